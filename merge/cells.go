@@ -7,7 +7,6 @@ import (
 	"fmt"
 
 	"aergo/branch"
-	"aergo/internal/hint"
 	"aergo/merge/cellwise"
 	"aergo/merge/hold"
 	"aergo/repo/editions"
@@ -97,6 +96,10 @@ func (m *orderBuilder) reconcile(ctx context.Context, sides branch.Sides) (*bran
 	sides.Nodes = x.Nodes(reader.Objects)
 	sides.Directory = reader.Directory
 
+	if m.IsUnjudged && !editions.Of(reader.Edition).Holds {
+		return reader.Reconcile(ctx, reader.Edition, sides)
+	}
+
 	joins := joinWatcher{runtime: m.ledger.Runtime}
 	sides.OnListJoin = joins.observe
 	found, err := m.Policy.Reconcile(ctx, &reader, sides)
@@ -128,7 +131,7 @@ func refuseWithoutHolds(ctx context.Context, sides branch.Sides, wrong *hold.Wro
 		}
 		place = "in " + name + "/" + keyText + ", "
 	}
-	return hint.With(fmt.Errorf("cannot merge: %s%w%.0w%.0w", place, wrong, ErrWrongResult, ErrSchemaConflict), "run aergo upgrade, and try again")
+	return hold.AdviseUpgrade(fmt.Errorf("cannot merge: %s%w%.0w%.0w", place, wrong, ErrWrongResult, ErrSchemaConflict))
 }
 
 // runReconciled runs the transactions that the [Merger] has selected for the merge. It then runs a batch,

@@ -12,7 +12,8 @@
 // the target nor undoes it.
 //
 // The rules of a released edition cannot change. Where they would damage a schema, the merge fails before the
-// block is sealed; see SchemaConflict.
+// block is sealed; see SchemaConflict. The caller may then merge again, and have package hold leave out the
+// cause.
 //
 // The package returns blocks. It does not move refs, and knows no branch names or remotes.
 package merge

@@ -1,13 +1,14 @@
 package merge
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"slices"
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/branch/runset"
+	"aergo/merge/hold"
 	"aergo/repo/object"
 	"aergo/table/operation"
 )
@@ -19,8 +20,8 @@ import (
 //	ours:   call pay(b, a, 10)   a: 100, b: 100
 //	theirs: revert of the first  put a=100, put b=100
 //
-// Only one of the two changes would count, and nothing would wait. Edition 3 accepts such a block, so the
-// producer refuses to make it, unless the user chooses the target's side.
+// Only one of the two changes would count, and nothing would wait. The editions accept such a block, so
+// the producer holds the revert, unless the user chooses the target's side.
 
 // checkRevertsKept fails if the merge has lost the revert of a call. It looks only at the reverts that had an
 // effect on the source, so that a choice is made once.
@@ -30,6 +31,7 @@ func (m *orderBuilder) checkRevertsKept(ctx context.Context, source branch.Block
 	}
 	chunks := &branch.ChunkReader{Chain: branch.Chain{Objects: m.writer}} // the merge may have signed a batch
 	revertedSince := map[object.Hash]map[branch.TxID]bool{}               // by the block that a revert was signed on
+	var faults []hold.Fault
 	check := func(r callRevert) error {
 		runs, err := m.ledger.Verdicts(source).Runs(ctx, r.batch.Mark.Height, r.batch.ID)
 		if verdict, _ := runset.VerdictOf(runs, r.index); err != nil || verdict != object.VerdictApplied {
@@ -45,7 +47,8 @@ func (m *orderBuilder) checkRevertsKept(ctx context.Context, source branch.Block
 		if err != nil || revertedSince[signedOn][r.call] {
 			return err
 		}
-		return m.refuseLostRevert(ctx, r.tx, r.chunk)
+		faults = append(faults, m.describeLostRevert(r))
+		return nil
 	}
 
 	for _, e := range m.draft.Run.Entries() {
@@ -53,7 +56,7 @@ func (m *orderBuilder) checkRevertsKept(ctx context.Context, source branch.Block
 			return err
 		}
 	}
-	return nil
+	return m.refuseLostReverts(ctx, faults)
 }
 
 // findRevertedCalls returns the calls that head has reverted by transactions which the block since lacks.
@@ -89,22 +92,29 @@ func eachCallRevert(ctx context.Context, chunks *branch.ChunkReader, id object.H
 	})
 }
 
-// refuseLostRevert returns the error for a lost revert, which names the first row that it writes.
-func (m *orderBuilder) refuseLostRevert(ctx context.Context, tx *object.Transaction, c *object.Chunk) error {
-	var first []byte
-	m.ledger.Runtime.Operations(tx, m.ledger.Runtime.Prepare(c.Names), func(ops []operation.Op) {
+// describeLostRevert returns the fault of a lost revert, in the first row that it writes.
+func (m *orderBuilder) describeLostRevert(r callRevert) hold.Fault {
+	f := hold.Fault{
+		Txs:   []branch.TxID{{Batch: r.batch.ID, Index: r.index}},
+		Words: "it reverts a call, but would have no effect, because other changes happen to leave the same values",
+	}
+	m.ledger.Runtime.Operations(r.tx, m.ledger.Runtime.Prepare(r.chunk.Names), func(ops []operation.Op) {
 		if len(ops) > 0 {
-			first = bytes.Clone(ops[0].Key)
+			f.Rows = []string{string(ops[0].Key)}
 		}
 	})
-	name, row, err := nameRow(ctx, m.draft.Run.State(), first)
+	return f
+}
+
+// refuseLostReverts returns the error for lost reverts, or nil if there are none.
+func (m *orderBuilder) refuseLostReverts(ctx context.Context, faults []hold.Fault) error {
+	if faults == nil {
+		return nil
+	}
+	name, row, err := nameRow(ctx, m.draft.Run.State(), []byte(cmp.Or(faults[0].Rows...)))
 	if err != nil {
 		return err
 	}
-	return &RowConflictError{Kind: ErrLostRevert, Conflicts: []RowConflict{{
-		Table:   name,
-		Problem: "the revert of a call on row " + row + " would have no effect, because other changes happen to leave the same values",
-		Advice: "to keep your values here and in every conflict, run aergo pull --keep-local, or merge with that option; " +
-			"if the call then still counts, reverse it with another call",
-	}}}
+	problem := "the revert of a call on row " + row + " would have no effect, because other changes happen to leave the same values"
+	return hold.Blame(&RowConflictError{Kind: ErrLostRevert, Conflicts: []RowConflict{{name, problem}}}, faults...)
 }

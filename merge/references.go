@@ -10,6 +10,7 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/hint"
+	"aergo/merge/hold"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -75,6 +76,8 @@ func (r References) FindLostMarks(ctx context.Context, before state.Tree) (lost 
 
 // CheckDeletions fails if after, the state of r, lacks a row of before that its rows still refer to.
 func (r References) CheckDeletions(ctx context.Context, before, after state.Tree) error {
+	var refusal error
+	var faults []hold.Fault
 	for _, id := range slices.Sorted(maps.Keys(r.referrers)) {
 		prefix := key.TablePrefix(id)
 		err := state.DiffWithin(ctx, before, after, state.Span{From: prefix, To: key.PrefixEnd(prefix)}, func(k, _, row []byte) error {
@@ -84,19 +87,27 @@ func (r References) CheckDeletions(ctx context.Context, before, after state.Tree
 			if _, isReferred, err := after.Get(ctx, table.ReferenceCountKey(k)); err != nil || !isReferred {
 				return err
 			}
+			faults = append(faults, hold.Fault{Rows: []string{string(k)}, Words: "it deletes a row that other rows refer to"})
+			if refusal != nil {
+				return nil
+			}
 			name, keyText, err := nameRow(ctx, before, k)
-			return cmp.Or(err, newConflictError([]SchemaConflict{{
+			refusal = newConflictError([]SchemaConflict{{
 				SchemaField: SchemaField{Table: name},
 				Problem:     fmt.Sprintf("row %s would be deleted, although other rows refer to it", keyText),
 				Advice: fmt.Sprintf("remove those rows, or the reference with aergo schema %s --drop-rule RULE; commit, and try again",
 					hint.Quote(r.referrers[id])),
-			}}))
+			}})
+			return err
 		})
 		if err != nil {
 			return err
 		}
 	}
-	return nil
+	if refusal == nil {
+		return nil
+	}
+	return hold.Blame(refusal, faults...)
 }
 
 // keepReferences keeps the references of the block's result in force, or fails.

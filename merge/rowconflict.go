@@ -1,19 +1,18 @@
 package merge
 
-import "aergo/internal/problem"
+import "errors"
 
 var (
 	// ErrFlaw is wrapped if a merge is refused because of a cellmerge.Flaw.
-	ErrFlaw = problem.NewSubkind("merge.flaw", "a row would be merged wrongly")
+	ErrFlaw = errors.New("a row would be merged wrongly")
 	// ErrLostRevert is wrapped if a merge is refused because the revert of a call would have no effect.
-	ErrLostRevert = problem.NewSubkind("merge.lost-revert", "a revert would be lost")
+	ErrLostRevert = errors.New("a revert would be lost")
 )
 
 // RowConflict is a row that the rules of a released edition would merge wrongly.
 type RowConflict struct {
 	Table   string
 	Problem string // a clause for the error message
-	Advice  string // a clause for the error's hint
 }
 
 // RowConflictError lists the rows for which a merge or replay is refused.
@@ -30,6 +29,3 @@ func (e *RowConflictError) Error() string {
 func (e *RowConflictError) Unwrap() []error {
 	return []error{e.Kind, ErrWrongResult, ErrSchemaConflict}
 }
-
-// Hint returns the advice for the first conflict.
-func (e *RowConflictError) Hint() string { return e.Conflicts[0].Advice }

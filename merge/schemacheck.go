@@ -114,6 +114,7 @@ func blameSource(ctx context.Context, l *branch.Ledger, p *Plan, cause error) er
 			}
 			conflicts = append(conflicts, SchemaConflict{
 				SchemaField: field,
+				IsFinal:     true,
 				Problem:     "the source is damaged: " + d.Problem,
 				Advice: "run aergo fsck --repair in the source's repository; or repair a copy here: " +
 					"aergo branch repaired " + p.Source.ID.Short() + " && aergo fsck --repair && aergo merge repaired",
@@ -150,6 +151,7 @@ func (w *joinWatcher) observe(j cellmerge.ListJoin) {
 
 	c := SchemaConflict{SchemaField: field, Problem: "both sides changed " + table.DescribeSchemaField(j.Field), Advice: chooseSide}
 	if j.Field == table.KeyField { // a new key requires moving the rows
+		c.IsFinal = true
 		c.Advice = "give both sides the same key with aergo schema " + hint.Quote(name) + " --key COLUMNS, commit, and merge again"
 		w.conflicts = append(w.conflicts, c)
 		return
@@ -180,6 +182,7 @@ func describeColumnJoin(runtime branch.Runtime, c *SchemaConflict, j cellmerge.L
 	ours, isOurs := table.ParseColumn(j.Field, j.Ours)
 	theirs, isTheirs := table.ParseColumn(j.Field, j.Theirs)
 	if !isOurs || !isTheirs {
+		c.IsFinal = true
 		c.Before = nil
 		c.Ours = nil
 		c.Theirs = nil

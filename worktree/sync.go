@@ -10,9 +10,9 @@ import (
 	"aergo/branch"
 	"aergo/branch/erasure"
 	"aergo/internal/hint"
+	"aergo/merge/hold"
 	"aergo/ops/erase"
 	"aergo/ops/plumbing"
-	"aergo/ops/renumber"
 	"aergo/repo"
 	"aergo/repo/ref"
 	"aergo/repo/shape"
@@ -195,9 +195,9 @@ func (s *SyncRound) exchange(ctx context.Context) error {
 	}
 
 	pulled, err := s.pull(ctx, false)
-	// The remote's calls keep their keys and results, so ours must run there. And only the remote can extend
-	// a local erasure to its newer commits.
-	if !s.SkipsPush && (errors.Is(err, renumber.ErrOtherRow) || errors.Is(err, branch.ErrErased) || errors.Is(err, erase.ErrErased)) {
+	// Without holds, a merge may be right only in the remote's order. And only the remote can extend a local
+	// erasure to its newer commits.
+	if !s.SkipsPush && (errors.Is(err, hold.ErrNeedsHolds) || errors.Is(err, branch.ErrErased) || errors.Is(err, erase.ErrErased)) {
 		_, pushErr := s.push(ctx, &pulled, true)
 		isCrossed := errors.Is(pushErr, erase.ErrErased) // the push's hint would say to pull
 		isDenied := errors.Is(pushErr, repo.ErrNotPermitted) || errors.Is(pushErr, plumbing.ErrProtected)

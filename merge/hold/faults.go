@@ -3,30 +3,56 @@ package hold
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
+	"aergo/internal/hint"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
+	"aergo/table"
 	"aergo/table/cellmerge"
+	"aergo/table/operation"
 )
 
-// Fault is something wrong that a check has found in the result of a merge. The check names what it knows,
-// and the policy holds the first of these that is still in effect:
+// Fault is something wrong that a check has found in the result of a merge. The check names what it knows.
+// The policy holds the named transactions, or else the source's last change to the named cells. Each time
+// that the same fault is reported again, it holds the first of these that is still in effect:
 //
-//  1. the named transactions;
-//  2. the transactions on the named rows that only one side has, the source's first;
-//  3. likewise, those on the tables of these rows;
+//  1. the source's changes to those cells, and then to their rows;
+//  2. the source's changes to the tables of these rows, and then its calls;
+//  3. the target's changes to the rows;
 //  4. everything incoming.
 //
-// So a fault that is reported again costs more each time, until the target is left as it was.
+// The source's undoing of a transaction counts as one of its changes. So a fault costs more each time, until
+// the target is left as it was.
 type Fault struct {
 	Txs    []cellmerge.Tx
-	Rows   []string      // state keys of rows or schemas
-	Field  string        // the stored name of the field to list the conflict under, if any
+	Rows   []string      // state keys of rows or schemas, the likeliest first; holding one row's changes is enough
+	Fields []string      // the stored names of the fields that matter, or nil for all
+	Field  string        // the field of the first row to list the conflict under, if any
 	Reason object.Reason // object.ReasonRule, or zero for object.ReasonHeld
 	Words  string        // see object.HoldCause
+	Scope  Scope
 }
+
+// Scope says where the cause of a Fault is.
+type Scope int
+
+// The scopes.
+const (
+	AnySide    Scope = iota
+	TargetSide       // in the target's changes to the named cells
+	WholeTable       // in all of the source's changes to the table of the first row
+)
+
+// faultID is equal for the reports of one fault.
+type faultID struct {
+	tx         cellmerge.Tx
+	row, words string
+}
+
+func (f *Fault) id() faultID { return faultID{cmp.Or(f.Txs...), cmp.Or(f.Rows...), f.Words} }
 
 type faultError struct {
 	error
@@ -46,6 +72,11 @@ func FaultsOf(err error) []Fault {
 	return nil
 }
 
+// AdviseUpgrade turns err into the one refusal of an edition without holds. It keeps its text and its code.
+func AdviseUpgrade(err error) error {
+	return hint.With(fmt.Errorf("%w%.0w", err, ErrNeedsHolds), "run aergo upgrade, and try again: the newest edition lists this as a conflict")
+}
+
 // Each report costs another merge. So after maxExactReports the policy holds whole tables, and after
 // maxTableReports everything. A fault that outlasts MaxReports is not the merge's doing.
 const (
@@ -57,8 +88,12 @@ const (
 // holdFaults acts on the next report for which there is something to hold.
 func (r *round) holdFaults() {
 	for r.reportsDone < len(r.Reports) && !r.hasChanged {
+		isOld := map[faultID]bool{}
+		for _, f := range slices.Concat(r.Reports[:r.reportsDone]...) {
+			isOld[f.id()] = true
+		}
 		r.reportsDone++
-		r.mend(r.Reports[r.reportsDone-1])
+		r.mend(r.Reports[r.reportsDone-1], func(f *Fault) bool { return isOld[f.id()] })
 	}
 }
 
@@ -72,45 +107,85 @@ func (r *round) holdFlaws(flaws []cellmerge.Flaw) {
 	for i, flaw := range flaws {
 		faults[i] = Fault{Rows: []string{flaw.Row}, Words: "it cannot be merged with an earlier conflict in its row"}
 	}
-	r.mend(faults)
+	r.mend(faults, func(*Fault) bool { return true })
 }
 
 // suspects indexes transactions by what a Fault may name.
 type suspects struct {
-	all            []*change
-	byTx           map[cellmerge.Tx][]*change
-	byRow, byTable map[string][]*change
+	all, calls []*change
+	byTx       map[cellmerge.Tx][]*change
+	byRow      map[string]rowWork
+	byTable    map[string][]*change
 }
 
 func newSuspects(changes []*change, isSuspect func(*change) bool) *suspects {
-	s := &suspects{byTx: map[cellmerge.Tx][]*change{}, byRow: map[string][]*change{}, byTable: map[string][]*change{}}
+	s := &suspects{byTx: map[cellmerge.Tx][]*change{}, byRow: map[string]rowWork{}, byTable: map[string][]*change{}}
 	for _, c := range changes {
 		if !isSuspect(c) {
 			continue
 		}
 		s.all, s.byTx[c.Tx] = append(s.all, c), []*change{c}
-		for _, op := range c.Ops {
-			s.byRow[string(op.Key)] = append(s.byRow[string(op.Key)], c)
+		if c.Ops == nil {
+			s.calls = append(s.calls, c)
+		}
+		for i, op := range c.Ops {
+			s.byRow[string(op.Key)] = append(s.byRow[string(op.Key)], step{c, &c.Ops[i]})
 			s.byTable[op.Table] = append(s.byTable[op.Table], c)
 		}
 	}
 	return s
 }
 
-// named returns the first suspects that f names, and their row.
-func (s *suspects) named(f *Fault) (found []*change, row string) {
+// A search returns the suspects to hold for a fault, and the row to list them under.
+type search func(*Fault) ([]*change, string)
+
+// inCells returns the named transactions, or else those that change the named fields of one row.
+func (s *suspects) inCells(f *Fault) (found []*change, _ string) {
 	for _, tx := range f.Txs {
 		found = append(found, s.byTx[tx]...)
 	}
 	if found != nil {
 		return found, cmp.Or(f.Rows...)
 	}
+	isNamed := func(name string) bool { return slices.Contains(f.Fields, name) }
 	for _, row := range f.Rows {
-		if s.byRow[row] != nil {
-			return s.byRow[row], row
+		for _, step := range s.byRow[row] {
+			if op := step.op; f.Fields == nil || op.Code.IsWholeRow() || op.MakesRow() || slices.ContainsFunc(op.Names(), isNamed) {
+				found = append(found, step.change)
+			}
+		}
+		if found != nil {
+			return found, row
 		}
 	}
 	return nil, ""
+}
+
+// likeliest returns the named transactions, or else the last that changes the named cells.
+func (s *suspects) likeliest(f *Fault) ([]*change, string) {
+	if f.Txs != nil {
+		found, _ := s.inCells(&Fault{Txs: f.Txs})
+		return found, cmp.Or(f.Rows...)
+	}
+	found, row := s.inCells(f)
+	return found[max(len(found)-1, 0):], row
+}
+
+func (s *suspects) inRows(f *Fault) ([]*change, string) { return s.inCells(&Fault{Rows: f.Rows}) }
+
+// companionsOf returns the transactions that delete or move a table's rows, if c drops it or changes its key.
+func (s *suspects) companionsOf(c *change) (found []*change) {
+	for _, op := range c.Ops {
+		if op.Code != operation.Define || op.ValueOf(table.DroppedField) == nil && op.ValueOf(table.KeyField) == nil {
+			continue
+		}
+		for _, other := range s.byTable[op.Table] {
+			if other.Batch == c.Batch {
+				found = append(found, other)
+			}
+		}
+	}
+	return found
 }
 
 func (s *suspects) inTables(f *Fault) ([]*change, string) {
@@ -122,41 +197,49 @@ func (s *suspects) inTables(f *Fault) ([]*change, string) {
 	return nil, ""
 }
 
-// calls returns the suspects whose rows are unknown.
-func (s *suspects) calls(f *Fault) ([]*change, string) {
-	return slices.DeleteFunc(slices.Clone(s.all), func(c *change) bool { return c.Ops != nil }), cmp.Or(f.Rows...)
-}
+// opaque returns the suspects whose rows are unknown.
+func (s *suspects) opaque(f *Fault) ([]*change, string) { return s.calls, cmp.Or(f.Rows...) }
 
 func (s *suspects) everything(f *Fault) ([]*change, string) { return s.all, cmp.Or(f.Rows...) }
 
 // mend holds transactions for each fault of one report.
-func (r *round) mend(faults []Fault) {
+func (r *round) mend(faults []Fault, isRepeated func(*Fault) bool) {
 	unseen := r.unseen(nil)
 	theirs := newSuspects(r.incoming(nil), func(c *change) bool { return r.isApplied(c) && r.mayHold(c) })
 	undone := newSuspects(unseen, func(c *change) bool { return !r.isApplied(c) && r.list.entries[c.Tx].Reason == object.ReasonNone })
 	ours := newSuspects(unseen, func(c *change) bool { return !r.KeepsTarget && r.isApplied(c) && r.mayHold(c) })
-	searches := []func(*Fault) ([]*change, string){theirs.everything, undone.everything}
+	wide := []search{theirs.everything, undone.everything}
 	if r.reportsDone <= maxTableReports {
-		searches = slices.Insert(searches, 0, theirs.inTables, undone.inTables, theirs.calls, ours.named)
-	}
-	if r.reportsDone <= maxExactReports {
-		searches = slices.Insert(searches, 0, theirs.named, undone.named)
+		wide = slices.Insert(wide, 0, theirs.inTables, undone.inTables, theirs.opaque, ours.inRows)
 	}
 
 	var kept []cellmerge.Tx
+	isDone := map[*change]bool{}
 	for i := range faults {
-		f := &faults[i]
-		var found []*change
-		cause := object.HoldCause{Reason: cmp.Or(f.Reason, object.ReasonHeld), Field: f.Field}
-		cause.Words = strings.ToValidUTF8(f.Words[:min(len(f.Words), object.MaxReasonBytes)], "")
-		for n := 0; n < len(searches) && len(found) == 0; n++ {
-			found, cause.Row = searches[n](f)
+		f, searches := &faults[i], []search{theirs.likeliest, undone.inCells}
+		switch {
+		case f.Scope == WholeTable:
+			searches = []search{theirs.inTables}
+		case f.Scope == TargetSide:
+			searches = []search{ours.inCells}
+		case r.reportsDone > maxExactReports:
+			searches = wide
+		case isRepeated(f):
+			searches = append([]search{theirs.inCells, undone.inCells, theirs.inRows, undone.inRows}, wide...)
 		}
+
+		found, cause := f.find(searches)
 		for _, c := range found {
-			if r.isApplied(c) {
-				r.hold(c, entry{HoldCause: cause})
-			} else {
+			if isDone[c] {
+				continue
+			}
+			isDone[c] = true
+			if !r.isApplied(c) {
 				kept = append(kept, c.Tx)
+				continue
+			}
+			for _, each := range append(theirs.companionsOf(c), c) {
+				r.hold(each, entry{HoldCause: cause})
 			}
 		}
 	}
@@ -164,4 +247,17 @@ func (r *round) mend(faults []Fault) {
 		r.keep(kept...)
 		r.hasChanged = true
 	}
+}
+
+// find returns the result of the first search that has one.
+func (f *Fault) find(searches []search) (found []*change, cause object.HoldCause) {
+	for n := 0; n < len(searches) && len(found) == 0; n++ {
+		found, cause.Row = searches[n](f)
+	}
+	if cause.Row == cmp.Or(f.Rows...) {
+		cause.Field = f.Field
+	}
+	cause.Reason = cmp.Or(f.Reason, object.ReasonHeld)
+	cause.Words = strings.ToValidUTF8(f.Words[:min(len(f.Words), object.MaxReasonBytes)], "")
+	return found, cause
 }

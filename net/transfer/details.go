@@ -3,12 +3,10 @@ package transfer
 import (
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"aergo/internal/problem"
 	"aergo/ops/mempool"
-	"aergo/ops/renumber"
 	"aergo/repo/object"
 )
 
@@ -25,12 +23,11 @@ type Details struct {
 	Subkinds   []string      // the IDs of the error's subkinds; see problem.NewSubkind
 	RetryAfter time.Duration // the wait that a busy network asks for, or 0
 	BusyReason string        // why the network is busy
-	Before     string        // see renumber.CommitBefore
 }
 
 // detailsOf returns the details of a local error.
 func detailsOf(err error) *Details {
-	d := &Details{Subkinds: problem.SubkindsOf(err), Before: renumber.CommitBefore(err)}
+	d := &Details{Subkinds: problem.SubkindsOf(err)}
 	if busy, ok := errors.AsType[*mempool.BusyError](err); ok {
 		d.RetryAfter, d.BusyReason = min(max(busy.RetryAfter, 0), maxRetryAfter), busy.Reason
 	}
@@ -42,14 +39,14 @@ func (d *Details) hasSubkind(target error) bool {
 	return slices.ContainsFunc(d.Subkinds, func(id string) bool { return errors.Is(problem.Subkind(id), target) })
 }
 
-func (d *Details) size() int { return 5 }
+func (d *Details) size() int { return 4 }
 func (d *Details) append(b []byte) []byte {
 	b = object.AppendArray(appendHead(b, d, numberDetails), len(d.Subkinds))
 	for _, id := range d.Subkinds {
 		b = object.AppendText(b, id)
 	}
 	b = object.AppendUint(b, uint64(d.RetryAfter.Milliseconds()))
-	return object.AppendText(object.AppendText(b, clip(d.BusyReason)), d.Before)
+	return object.AppendText(b, clip(d.BusyReason))
 }
 
 func (d *Details) read(r *object.Reader) {
@@ -57,15 +54,7 @@ func (d *Details) read(r *object.Reader) {
 		d.Subkinds = append(d.Subkinds, r.Text(maxCodeBytes))
 	}
 	d.RetryAfter = time.Duration(r.UintMax(uint64(maxRetryAfter.Milliseconds()))) * time.Millisecond
-	d.BusyReason, d.Before = r.Text(maxTextBytes), r.Text(2*object.HashSize)
-	if !isHashPrefix(d.Before) {
-		r.Fail("a commit that is not hexadecimal")
-	}
-}
-
-// isHashPrefix reports whether s can begin a hash. Hints put such a text into commands.
-func isHashPrefix(s string) bool {
-	return len(s) <= 2*object.HashSize && strings.Trim(s, "0123456789abcdef") == ""
+	d.BusyReason = r.Text(maxTextBytes)
 }
 
 // refusalIn returns the refusal that m is or carries, or nil if m reports no failure.

@@ -12,12 +12,12 @@ import (
 	"aergo/internal/problem"
 	"aergo/internal/test/must"
 	merges "aergo/merge"
+	"aergo/merge/hold"
 	"aergo/ops/edit"
 	"aergo/ops/governance"
 	"aergo/ops/mempool"
 	"aergo/ops/merging"
 	"aergo/ops/renumber"
-	"aergo/repo/object"
 )
 
 // sendInVersion sends messages, closes the stream, and returns the first message that arrives.
@@ -37,17 +37,19 @@ func sendInVersion(version uint64, all ...message) (message, error) {
 
 func TestRefusalsKeepTheirDetailsInEveryVersion(t *testing.T) {
 	both := func(kind, subkind error) error { return fmt.Errorf("%w: %w", kind, subkind) }
+	needsHolds := func(cause error) error { return hold.AdviseUpgrade(both(edit.ErrConflict, cause)) }
 	lostRevert := "the revert of a call on row a would have no effect, because other changes happen to leave the same values"
 	for released, sent := range map[string]error{
-		"merge: transactions conflict: the call 1a2b3c4d.0 was refused here earlier, and would run now": both(edit.ErrConflict, merging.ErrRepeatedCall),
-		"merge: transactions conflict: the revert 1a2b3c4d.0 would undo a change that is not applied":   both(edit.ErrConflict, merging.ErrStrayRevert),
-		"merge: transactions conflict: the result would break a constraint: duplicate key":              both(edit.ErrConflict, merging.ErrViolation),
+		"the call 1a2b3c4d.0 was refused here earlier, and would run now": needsHolds(merging.ErrViolation),
+		"the revert 1a2b3c4d.0 would undo a change that is not applied":   needsHolds(merging.ErrStrayRevert),
+		"the result would break a constraint: duplicate key":              needsHolds(merging.ErrViolation),
+		"a drop meets an earlier conflict: table t would lose column c":   needsHolds(merging.ErrViolation),
 
 		"cannot merge: table t: a column has two names": &merges.SchemaConflictError{Conflicts: make([]merges.SchemaConflict, 1)},
-		"cannot merge: table t: " + lostRevert: &merges.RowConflictError{
+		"cannot merge: table t: " + lostRevert: hold.AdviseUpgrade(&merges.RowConflictError{
 			Kind: merges.ErrLostRevert, Conflicts: []merges.RowConflict{{Problem: lostRevert}},
-		},
-		"1a2b3c4d.0, made after commit 5a000000, uses t/1": &renumber.Error{Before: object.Hash{0x5a}},
+		}),
+		"a change would reach another row than its author meant: 1a2b3c4d.0": hold.AdviseUpgrade(&renumber.Error{}),
 
 		"invalid block: critical extension 3 is unknown to this version": both(branch.ErrInvalid, branch.ErrUnknownExtension),
 		"submit: the network is busy: many wait; try again in 1s":        &mempool.BusyError{Reason: "many wait", RetryAfter: time.Second},
@@ -83,7 +85,7 @@ func TestRefusalsKeepTheirDetailsInEveryVersion(t *testing.T) {
 func TestUsersTextGivesARefusalNoSubkind(t *testing.T) {
 	m, err := sendInVersion(Version, refuse(fmt.Errorf("%w: row %q", edit.ErrConflict, merging.ErrViolation.Error())))
 	must.Do(t, err)
-	if err := refusalIn(m).err(); errors.Is(err, merging.ErrViolation) || !errors.Is(err, edit.ErrConflict) {
+	if err := refusalIn(m).err(); errors.Is(err, hold.ErrNeedsHolds) || !errors.Is(err, edit.ErrConflict) {
 		t.Errorf("%v has the subkinds %v", err, problem.SubkindsOf(err))
 	}
 }
@@ -95,7 +97,6 @@ func TestBadDetailsAreRefused(t *testing.T) {
 		"twice":             {&Details{}, &Details{}, failed},
 		"too long a wait":   {&Details{RetryAfter: 2 * maxRetryAfter}, failed},
 		"too many subkinds": {&Details{Subkinds: make([]string, maxSubkinds+1)}, failed},
-		"no commit":         {&Details{Before: "a; b"}, failed},
 	} {
 		if _, err := sendInVersion(Version, all...); !errors.Is(err, ErrProtocol) {
 			t.Errorf("%s: %v", name, err)
@@ -109,7 +110,6 @@ func TestBadDetailsAreRefused(t *testing.T) {
 func FuzzParseOldText(f *testing.F) {
 	for _, rest := range []string{"250ms", "1.5s", "-1s", "0", "9999h", "soon"} {
 		f.Add("submit: the network is busy: many wait; try again in " + rest)
-		f.Add("1a2b3c4d.0, made after commit " + rest + ", uses t/1")
 	}
 
 	f.Fuzz(func(t *testing.T, text string) {

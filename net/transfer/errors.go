@@ -195,9 +195,6 @@ func (e *RemoteError) details() *Details {
 	return parseOldText(e.Code, e.Text)
 }
 
-// CommitBefore lets renumber.CommitBefore read a remote's error.
-func (e *RemoteError) CommitBefore() string { return e.details().Before }
-
 // IsRemote tells package problem that the error was reported by the other side of a connection.
 func (*RemoteError) IsRemote() {}
 

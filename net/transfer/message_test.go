@@ -115,7 +115,7 @@ func samples() []message {
 		&description{refs{repo.RemoteRefs{
 			Head: ref.Head{Branch: "master"}, Boundary: []object.Hash{{1}}, Isolation: "serializable", MixedDialect: "aergo",
 		}}},
-		&Details{Subkinds: []string{"edit.violation"}, RetryAfter: time.Second, BusyReason: "many wait", Before: "5a669876"},
+		&Details{Subkinds: []string{"merge.needs-holds"}, RetryAfter: time.Second, BusyReason: "many wait"},
 	}
 }
 

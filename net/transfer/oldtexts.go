@@ -11,10 +11,12 @@ var oldTexts = [...]struct {
 	code            Code
 	phrase, subkind string
 }{
-	{CodeConflict, "was refused here earlier, and would run now", "edit.repeated-call"},
-	{CodeConflict, "would undo a change that is not applied", "edit.stray-revert"},
-	{CodeConflict, "the result would break a constraint", "edit.violation"},
-	{CodeUnmergeable, "would have no effect, because other changes happen to leave the same values", "merge.lost-revert"},
+	{CodeConflict, "was refused here earlier, and would run now", "merge.needs-holds"},
+	{CodeConflict, "would undo a change that is not applied", "merge.needs-holds"},
+	{CodeConflict, "the result would break a constraint", "merge.needs-holds"},
+	{CodeUnmergeable, "would have no effect, because other changes happen to leave the same values", "merge.needs-holds"},
+	{CodeConflict, "a drop meets an earlier conflict", "merge.needs-holds"},
+	{CodeUnmergeable, "would reach another row than its author meant", "merge.needs-holds"},
 	{CodeUnmergeable, "cannot merge: ", "merge.wrong-result"},
 	{CodeInvalid, "is unknown to this version", "branch.unknown-extension"},
 	{CodeDenied, "has no seat among the delegates", "transfer.no-seat"},
@@ -31,19 +33,12 @@ func parseOldText(code Code, text string) *Details {
 		}
 	}
 
-	switch code {
-	case CodeBusy:
+	if code == CodeBusy {
 		_, rest, _ := strings.Cut(text, "the network is busy: ")
 		reason, wait, _ := strings.Cut(rest, "; try again in ")
 		after, err := time.ParseDuration(wait)
 		if err == nil && after >= time.Millisecond && after <= maxRetryAfter {
 			d.RetryAfter, d.BusyReason = after, reason
-		}
-	case CodeUnmergeable:
-		_, rest, _ := strings.Cut(text, ", made after commit ")
-		commit, _, _ := strings.Cut(rest, ",")
-		if isHashPrefix(commit) {
-			d.Before = commit
 		}
 	}
 	return d

@@ -2,6 +2,8 @@ package edit
 
 import (
 	"bytes"
+	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,6 +11,7 @@ import (
 
 	"aergo/format"
 	"aergo/internal/hint"
+	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/editions"
 	rowkey "aergo/repo/state/key"
@@ -21,6 +24,29 @@ import (
 
 // GuessedKeyNote names the note of a schema that holds the field of a key column which nobody has stated.
 const GuessedKeyNote = "guessed-key"
+
+// MisfitsError lists the rows that do not fit a new key.
+type MisfitsError struct {
+	error
+	// Rows holds encoded keys: of a row without a value for the new key, or of two rows with the same value.
+	Rows [][][]byte
+}
+
+func (e *MisfitsError) Unwrap() error { return e.error }
+
+// MoveRows is like AddSchemaChange, for a merge that changes a table's key. That resolves the table's open
+// cells, so the caller has to open them again.
+func MoveRows(ctx context.Context, c *plumbing.Change, on Base, tableID string, key []string) ([]KeyMove, error) {
+	tree, err := on.Ledger.PendingState(ctx, on.Pending, on.Head)
+	if err != nil {
+		return nil, err
+	}
+	step := newSchemaStep(SchemaChange{Table: tableID, Key: key, ListsMoves: true})
+	step.isByMerge = true
+	var out SchemaChangeResult
+	err = changeSchema(ctx, c, on, tree, step, &out)
+	return out.Moves, err
+}
 
 // rekey changes the key columns, and returns the transactions that move the rows to their new keys. It fails
 // if the new keys are not unique.
@@ -147,6 +173,7 @@ func (ch *schemaChanger) fieldOf(name string) string {
 func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 	var moves [][]table.Spec // a deletion and an insertion each
 	var bad misfits
+	var refusal MisfitsError
 	taken := map[string][]rowkey.Component{}
 	oldKeys := map[string]bool{}
 	spelling := query.SpellingOf(ch.next)
@@ -158,13 +185,17 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 		key, fields, ok := ch.rekeyRow(old, comps, row)
 		if !ok {
 			bad.add(tuple, nil)
+			refusal.Rows = append(refusal.Rows, [][]byte{bytes.Clone(tuple)})
 			return nil
 		}
 		canonical := spelling.Canonical(key)
 		if other, twice := taken[canonical]; twice {
-			return hint.With(newColumnsError(ch.req.Table, "rows %s and %s would have the same key, %s",
-				keytext.Format(other), keytext.Format(comps), keytext.Format(key)),
-				"correct these rows with aergo put, or choose other columns with aergo schema TABLE --key COLUMN")
+			if refusal.error == nil {
+				refusal.error = newColumnsError(ch.req.Table, "rows %s and %s would have the same key, %s",
+					keytext.Format(other), keytext.Format(comps), keytext.Format(key))
+			}
+			refusal.Rows = append(refusal.Rows, [][]byte{bytes.Clone(tuple), rowkey.Append(nil, other...)})
+			return nil
 		}
 		taken[canonical] = comps
 		if ch.req.ListsMoves {
@@ -183,10 +214,10 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 	if err != nil {
 		return nil, err
 	}
-	if bad.count > 0 {
-		return nil, hint.With(newColumnsError(ch.req.Table, "%s cannot be the key, since some rows have no value for it: %s",
-			strings.Join(ch.req.Key, ", "), &bad),
-			"correct these rows with aergo put, or choose other columns with aergo schema TABLE --key COLUMN")
+	if refusal.Rows != nil {
+		refusal.error = cmp.Or(refusal.error,
+			newColumnsError(ch.req.Table, "%s cannot be the key, since some rows have no value for it: %s", strings.Join(ch.req.Key, ", "), &bad))
+		return nil, hint.With(&refusal, "correct these rows with aergo put, or choose other columns with aergo schema TABLE --key COLUMN")
 	}
 
 	ch.moving = oldKeys

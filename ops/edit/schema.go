@@ -72,9 +72,12 @@ type SchemaChange struct {
 type schemaStep struct {
 	SchemaChange
 	generated *generatedKeys
+	isByMerge bool // see MoveRows
 }
 
-func newSchemaStep(req SchemaChange) schemaStep { return schemaStep{req, new(generatedKeys)} }
+func newSchemaStep(req SchemaChange) schemaStep {
+	return schemaStep{SchemaChange: req, generated: new(generatedKeys)}
+}
 
 // ColumnRename gives a column another name.
 type ColumnRename struct{ From, To string }

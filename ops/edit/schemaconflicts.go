@@ -18,7 +18,7 @@ import (
 // given conversions or by moving rows to a new key. A write resolves a cell's conflict, so the other values
 // would be lost without the user seeing them.
 func (ch *schemaChanger) checkResolvesNoConflicts(conversions [][]table.Spec, movesRows bool) error {
-	if len(conversions) == 0 && !movesRows {
+	if len(conversions) == 0 && !movesRows || ch.req.isByMerge {
 		return nil
 	}
 	written := map[[2]string]bool{} // by encoded key and field

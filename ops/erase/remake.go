@@ -11,6 +11,7 @@ import (
 	"aergo/branch/erasure"
 	"aergo/branch/runset"
 	"aergo/merge"
+	"aergo/merge/cellwise"
 	"aergo/ops/edit"
 	"aergo/ops/merging"
 	"aergo/ops/plumbing"
@@ -41,12 +42,22 @@ func (x *recommit) remake(ctx context.Context, id object.Hash) (branch.Block, er
 		x.inheritPostponed(id, b.Absorbed)
 		return x.replaced[id], err
 	}
+	if len(body.Orders) == 1 {
+		order, err := x.ledger.Order(ctx, body.Orders[0])
+		if err != nil {
+			return b, err
+		}
+		if order.Holds != nil {
+			x.replaced[id], err = x.remakeHoldingReplay(ctx, id, head, order)
+			return x.replaced[id], err
+		}
+	}
 	can, err := x.canRepeatDecision(ctx, head, body)
 	if err != nil {
 		return b, err
 	}
 	if !can {
-		x.notef("left out the resolution %s, whose conflict has changed; see aergo conflicts", id.Short())
+		x.noteLeftOut(id)
 		x.replaced[id] = head
 		return head, nil
 	}
@@ -57,6 +68,65 @@ func (x *recommit) remake(ctx context.Context, id object.Hash) (branch.Block, er
 	}
 	x.replaced[id] = head
 	return head, nil
+}
+
+func (x *recommit) noteLeftOut(decision object.Hash) {
+	x.notef("left out the resolution %s, whose conflict has changed; see aergo conflicts", decision.Short())
+}
+
+// remakeHoldingReplay repeats on head the order of the block id, a replay that holds transactions. It takes
+// one block, so that none of them is left half applied.
+func (x *recommit) remakeHoldingReplay(ctx context.Context, id object.Hash, head branch.Block, old *object.Order) (branch.Block, error) {
+	sealer, err := x.change.Repo.Sealer(ctx, x.ledger)
+	if err != nil {
+		return head, err
+	}
+	req := merge.Request{Branch: x.on.ID, Message: old.Message, Signer: sealer, Now: x.change.Repo.Now()}
+	for _, h := range old.Holds {
+		items, err := x.remakeItems(ctx, h.Items)
+		if err != nil {
+			return head, err
+		}
+		for _, item := range items {
+			for i := uint64(0); i < item.Count && h.Fate == object.FateDisplaced; i++ {
+				tx := branch.TxID{Batch: item.Batch, Index: item.First + i}
+				req.Policy.Displaced = append(req.Policy.Displaced, cellwise.Claim{Tx: tx, Row: h.Row, Field: h.Field})
+			}
+		}
+	}
+	items, err := x.remakeItems(ctx, old.Items)
+	if err != nil {
+		return head, err
+	}
+
+	made, err := merge.Select(ctx, x.ledger, x.writer, merge.Selection{Target: head, Kind: old.Kind, Items: items}, req)
+	if errors.Is(err, merge.ErrNothing) || errors.Is(err, merge.ErrWrongResult) || errors.Is(err, branch.FaultOrderHold) {
+		x.noteLeftOut(id)
+		return head, nil
+	}
+	if err != nil {
+		return head, err
+	}
+	return made.Block, nil
+}
+
+// remakeItems returns the selections that take the place of old, without those that other clones must sign.
+func (x *recommit) remakeItems(ctx context.Context, old []object.Selection) (items []object.Selection, _ error) {
+	for _, item := range old {
+		batch, err := x.ledger.Batch(ctx, item.Batch)
+		if err != nil {
+			return nil, err
+		}
+		batch, ok, err := x.remakeBatch(ctx, batch)
+		if err != nil {
+			return nil, err
+		}
+		if ok {
+			item.Batch = batch.ID
+			items = append(items, item)
+		}
+	}
+	return items, nil
 }
 
 // canRepeatDecision reports whether a block that replays or drops transactions can be repeated whole on head.

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"aergo/branch"
-	"aergo/merge"
+	"aergo/merge/edition3"
 	"aergo/ops/exchange"
 	"aergo/repo/object"
 )
@@ -49,7 +49,7 @@ func (f *repeatedRevertFinder) eachMark(ctx context.Context, id object.Hash, run
 		return ignoreMissing(err)
 	}
 	err = f.chunks.Transactions(ctx, batch, run.First, run.Count, func(_ uint64, tx *object.Transaction, c *object.Chunk) error {
-		if mark, ok := tx.Revert(); ok && !merge.HasBlankReverts(c) {
+		if mark, ok := tx.Revert(); ok && !edition3.HasBlankReverts(c) {
 			fn(mark)
 		}
 		return nil

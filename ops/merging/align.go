@@ -6,7 +6,6 @@ import (
 
 	"aergo/branch"
 	"aergo/ops/edit"
-	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -89,14 +88,16 @@ func (t *keyChange) mergeCells(base, ours, theirs []byte) (fields []value.Field,
 	return fields, true
 }
 
-// align makes a block on top of head with the operations that alignedRows has returned for it.
-func (k *keySetter) align(onBranch object.Hash, head branch.Block, ops []table.Spec) (branch.Block, error) {
+const alignMessage = "Prepare the rows with hidden keys for a merge"
+
+// write makes a block on top of head with a transaction for each operation, if there are any.
+func (k *keySetter) write(onBranch object.Hash, head branch.Block, ops []table.Spec, message string) (branch.Block, error) {
 	if len(ops) == 0 {
 		return head, nil
 	}
 	on := edit.Base{Ledger: k.ledger, Head: head, Pending: branch.NewPendingBatch(head)}
-	if err := edit.WriteEach(k.ctx, &plumbing.Change{Repo: k.repo, Ledger: k.ledger, Writer: k.writer}, on, ops); err != nil {
+	if err := edit.WriteEach(k.ctx, k.change(), on, ops); err != nil {
 		return head, err
 	}
-	return k.seal(onBranch, head, on.Pending, "Prepare the rows with hidden keys for a merge")
+	return k.seal(onBranch, head, on.Pending, message)
 }

@@ -7,24 +7,30 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
-	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/hiddenkey"
 	"aergo/table/value"
 )
 
-// A table usually gets hidden keys because its key column has stopped being unique. Its rows then cannot all
-// move back to that key for a merge. Of the rows with one value, the one most like the merge base's row
-// moves. The others, and rows without a value, are set aside, and return once the merged rows have hidden
-// keys.
+// A table often gets a new key because the old one has stopped being unique. Its rows then cannot all move
+// back to that key for a merge. Of the rows with one value, the one most like the merge base's row moves. The
+// others, and rows without a value, are set aside, and return once the merged rows have the new key.
 
-// setAside deletes the rows of a table with hidden keys that do not fit its key at the merge base, and
-// records them in k.aside. tree is the state after on.Pending.
-func (k *keySetter) setAside(change *plumbing.Change, on edit.Base, tree state.Tree, schema *table.Schema, t *keyChange) error {
-	column, ok := schema.Column(columnNames(schema, t.base)[0])
-	if !ok || len(t.base) > 1 || !hiddenkey.Is(schema.Key) || !slices.Equal(t.next, keyFields(schema)) {
+// setAside deletes the rows of a table that do not fit its key at the merge base, and records them in
+// k.aside.
+func (k *keySetter) setAside(change *plumbing.Change, on edit.Base, schema *table.Schema, t *keyChange) error {
+	columns := columnNames(schema, t.base)
+	isMissing := func(name string) bool {
+		_, ok := schema.Column(name)
+		return !ok
+	}
+	if hiddenkey.Is(t.base) || slices.ContainsFunc(columns, isMissing) || !slices.Equal(t.next, keyFields(schema)) {
 		return nil
+	}
+	tree, err := k.ledger.PendingState(k.ctx, on.Pending, on.Head)
+	if err != nil {
+		return err
 	}
 	type rival struct {
 		table.Spec
@@ -33,20 +39,19 @@ func (k *keySetter) setAside(change *plumbing.Change, on edit.Base, tree state.T
 	var aside []table.Spec
 	kept, spelling := map[string]rival{}, query.SpellingOf(schema)
 	base, prefix := k.ledger.State(k.plan.Bases[0]), rowkey.TablePrefix(t.table)
-	err := tree.Range(k.ctx, prefix, rowkey.PrefixEnd(prefix), func(at, row []byte) (err error) {
+	err = tree.Range(k.ctx, prefix, rowkey.PrefixEnd(prefix), func(at, row []byte) (err error) {
 		r := rival{Spec: table.Spec{Code: table.Insert, Table: t.table, Fields: table.FieldList(slices.Clone(row)), Whole: true}}
 		if r.Key, err = rowkey.Decode(slices.Clone(at[len(prefix):])); err != nil {
 			return err
 		}
-		enc, _ := table.Lookup(row, column.Field())
-		former, ok := format.KeyOf(column.Type, enc)
+		former, ok := keyUnder(columns, schema, r.Key, row)
 		if !ok {
 			aside = append(aside, r.Spec)
 			return nil
 		}
-		old, _, err := base.Get(k.ctx, rowkey.RowFromEncoded(t.table, rowkey.Append(nil, former)))
+		old, _, err := base.Get(k.ctx, rowkey.RowFromEncoded(t.table, rowkey.Append(nil, former...)))
 		r.likeness = countSame(r.Fields, old)
-		name := spelling.Canonical([]rowkey.Component{former})
+		name := spelling.Canonical(former)
 		if other, isTaken := kept[name]; isTaken {
 			if other.likeness >= r.likeness {
 				r, other = other, r
@@ -65,6 +70,24 @@ func (k *keySetter) setAside(change *plumbing.Change, on edit.Base, tree state.T
 		aside[i] = table.Spec{Code: table.Del, Table: t.table, Key: aside[i].Key}
 	}
 	return edit.WriteEach(k.ctx, change, on, aside)
+}
+
+// keyUnder returns the key that a row would have under other columns, if it has values for them.
+func keyUnder(columns []string, schema *table.Schema, key []rowkey.Component, row []byte) (other []rowkey.Component, ok bool) {
+	for _, name := range columns {
+		if at := slices.Index(schema.Key, name); at >= 0 && at < len(key) {
+			other = append(other, key[at])
+			continue
+		}
+		column, _ := schema.Column(name)
+		enc, _ := table.Lookup(row, column.Field())
+		part, ok := format.KeyOf(column.Type, enc)
+		if !ok {
+			return nil, false
+		}
+		other = append(other, part)
+	}
+	return other, true
 }
 
 func countSame(fields []value.Field, row []byte) (n int) {

@@ -6,6 +6,7 @@ import (
 
 	"aergo/branch/approval"
 	"aergo/merge"
+	"aergo/merge/edition3"
 	"aergo/merge/hold"
 	"aergo/ops/edit"
 	"aergo/repo/object"
@@ -15,7 +16,7 @@ import (
 // and edits of rows that calls create need extra blocks.
 func (m *job) makeBlocks(ctx context.Context) error {
 	l, out := m.ledger, m.out
-	tables, err := findKeyChanges(ctx, l, m.plan, m.Mode)
+	tables, err := m.findKeyChanges(ctx)
 	if err != nil {
 		return err
 	}
@@ -29,22 +30,22 @@ func (m *job) makeBlocks(ctx context.Context) error {
 		return nil
 	}
 	var refused *merge.SchemaConflictError
-	if errors.As(err, &refused) {
-		return m.mergeSchemaConflicts(ctx, refused)
+	if errors.As(err, &refused) && hold.FaultsOf(err) == nil {
+		return m.blameSchemas(m.mergeSchemaConflicts(ctx, refused))
 	}
 	if err != nil {
 		return err
 	}
 
 	if misfits := tablesWithMisfits(res); len(misfits) > 0 {
-		if tables, err = findKeyChanges(ctx, l, m.plan, m.Mode, misfits...); err != nil {
+		if tables, err = m.findKeyChanges(ctx, misfits...); err != nil {
 			return err
 		}
 		if len(tables) > 0 {
 			return m.mergeByBaseKeys(ctx, tables)
 		}
 	}
-	switch strays, err := merge.FindStrayReverts(ctx, edit.WithWriter(l, m.writer), m.plan, res.Block); {
+	switch strays, err := edition3.FindStrayReverts(ctx, edit.WithWriter(l, m.writer), m.plan, res.Block); {
 	case err != nil:
 		return err
 	case len(strays) > 0:
@@ -88,16 +89,4 @@ func (m *job) replay(ctx context.Context) (*merge.Result, error) {
 		}
 	}
 	return merge.Merge(ctx, m.repo.WithProgress(m.ledger, "merging", m.plan.Replayed), m.writer, m.plan, order)
-}
-
-// policy says how the merge holds transactions.
-func (m *job) policy() hold.Policy {
-	p := hold.Policy{Retry: hold.RetryNone, KeepsTarget: m.from == FromPush || !m.decidesAlone}
-	switch m.from {
-	case FromBranch:
-		p.Retry = hold.RetrySameBranch
-	case FromOrigin: // what the origin has applied is decided
-		p.Retry = hold.RetryAll
-	}
-	return p
 }

@@ -1,15 +1,16 @@
 package merging
 
 import (
-	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"aergo/branch"
-	"aergo/internal/hint"
-	"aergo/merge"
+	"aergo/merge/hold"
 	"aergo/ops/plumbing"
 	"aergo/ops/renumber"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // checkRowsOfCalls refuses a block that applies a transaction to another row than its author meant.
@@ -20,23 +21,56 @@ func (v *Review) checkRowsOfCalls(ctx context.Context) error {
 	}
 
 	err := checker.CheckMerge(ctx, v.Before, v.merge.plan.Source, v.After)
-	if found := new(renumber.Error); errors.As(err, &found) {
-		return hint.With(err, "merge the commits before it with aergo merge "+found.Before.Short()+
-			", and make the later changes again with the new keys; or merge in the other direction")
+	first, ok := errors.AsType[*renumber.Error](err)
+	if !ok {
+		return err
 	}
-	return err
+	var faults []hold.Fault
+	for _, found := range append([]*renumber.Error{first}, first.Later...) {
+		faults = append(faults, hold.Fault{Txs: []branch.TxID{found.Tx}, Rows: []string{found.Row()}, Words: found.Reason()})
+	}
+	return hold.Blame(err, faults...)
 }
 
-// followIfRefused returns the result of a merge, unless that is a pull whose calls, reverts or rows cannot be
-// merged here although the remote has already merged the target. The target then takes the remote's head,
-// which runs nothing.
-func (m *job) followIfRefused(ctx context.Context, result error) error {
-	isOfCalls := errors.Is(result, renumber.ErrOtherRow) || errors.Is(result, branch.ErrErased) || errors.Is(result, branch.ErrSteps)
-	if !isOfCalls && !errors.Is(result, ErrStrayRevert) && !errors.Is(result, merge.ErrFlaw) || !m.from.isPull() {
-		return result
+// blameCalls is like hold.Blame, but first adds to each fault the merged call that has last changed its cells.
+// The policy cannot know which rows a call writes.
+func (v *Review) blameCalls(ctx context.Context, refusal error, faults []hold.Fault) error {
+	written, err := v.Ledger.Runtime.Written(branch.NewOverlay(ctx, v.Ledger.Runtime, v.Ledger.State(v.After)))
+	if err != nil {
+		return err
 	}
-	if can, err := m.canFastForward(ctx, m.plan.CanForward); err != nil || !can {
-		return cmp.Or(err, result)
+	if len(written) == 0 || v.merge.out.FastForward {
+		return hold.Blame(refusal, faults...)
 	}
-	return m.follow(ctx)
+
+	byRow := map[string][]*hold.Fault{}
+	for i := range faults {
+		for _, row := range faults[i].Rows {
+			byRow[row] = append(byRow[row], &faults[i])
+		}
+	}
+	note := func(t branch.TxTrace) error {
+		for i := 0; i < len(t.Effects) && t.IsOfContract; i++ {
+			for _, f := range byRow[string(t.Effects[i].Key)] {
+				if t.Before[i] == nil || t.After[i] == nil || differIn(t.Before[i], t.After[i], f.Fields...) {
+					f.Txs = []branch.TxID{{Batch: t.Batch.ID, Index: t.Index}}
+				}
+			}
+		}
+		return nil
+	}
+	err = v.merge.eachNewBlock(ctx, v.After.ID, func(l *branch.Ledger, b branch.Block) error { return l.Trace(ctx, b, note) })
+	if err != nil && !errors.Is(err, branch.ErrErased) && !errors.Is(err, branch.ErrInvalid) { // the policy then tries all calls
+		return err
+	}
+	return hold.Blame(refusal, faults...)
+}
+
+// differIn reports whether two rows differ in one of some fields.
+func differIn(a, b []byte, fields ...string) bool {
+	return slices.ContainsFunc(fields, func(field string) bool {
+		x, _ := table.Lookup(a, field)
+		y, _ := table.Lookup(b, field)
+		return !value.Equal(x, y)
+	})
 }

@@ -23,7 +23,14 @@ const (
 )
 
 // checks lists, in order, the faults that an edition's rules allow in a valid block, and that no command may
-// cause.
+// cause. A pick or a replay is refused for them. In a merge, a check names all causes with hold.Blame, and
+// they wait as conflicts.
+//
+// Some faults keep a block from being made at all, and are blamed where that shows:
+//   - dependents, clashes, unasked retries and flaws of rows, in package hold;
+//   - deleted rows that others refer to, and lost reverts of calls, in package merge;
+//   - schemas that do not fit together (schemas.go), rows that do not fit a new key (keyfaults.go), and lost
+//     edits of the rows that calls create (steps.go).
 var checks = [...]struct {
 	on      Stage
 	applies func(editions.Rules) bool // nil for every edition
@@ -33,7 +40,8 @@ var checks = [...]struct {
 	{on: mergeBlock | Pick | Replay, check: (*Review).checkRowsOfCalls},
 	{on: mergeBlock, check: (*Review).checkErased},
 	{on: mergeBlock, check: (*Review).checkDrops, applies: func(r editions.Rules) bool { return r.SchemaCells }},
-	{on: mergedHead, check: (*Review).checkNoCallRepeats, applies: func(r editions.Rules) bool { return r.CellMerge }},
+	{on: mergedHead, check: (*Review).enforceConstraints},
+	{on: Decision, check: (*Review).checkReplayedKeys, applies: func(r editions.Rules) bool { return r.Holds }},
 	{on: Decision, check: (*Review).checkReplayedReverts},
 }
 
@@ -64,15 +72,6 @@ func (v *Review) Check(ctx context.Context, stage Stage) error {
 // newReview returns the review of a block that the merge has made. made may be nil.
 func (m *job) newReview(after branch.Block, made *merge.Result) *Review {
 	return &Review{Repo: m.repo, Ledger: edit.WithWriter(m.ledger, m.writer), Before: m.plan.Target, After: after, Made: made, merge: m}
-}
-
-// checkHead checks the head that m.out names.
-func (m *job) checkHead(ctx context.Context) error {
-	head, err := edit.WithWriter(m.ledger, m.writer).Block(ctx, m.out.Block)
-	if err != nil {
-		return err
-	}
-	return m.newReview(head, nil).Check(ctx, mergedHead)
 }
 
 // checkUnseenWork refuses a cherry-pick whose schemas clash with work that its author had not seen.

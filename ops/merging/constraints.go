@@ -2,26 +2,23 @@ package merging
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
-	"aergo/internal/hint"
-	"aergo/internal/problem"
+	"aergo/branch"
+	"aergo/merge/hold"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 )
 
 // ErrViolation is wrapped, beside edit.ErrConflict, if a merge would break a constraint.
-var ErrViolation = problem.NewSubkind("edit.violation", "the result would break a constraint")
+var ErrViolation = errors.New("the result would break a constraint")
 
 // enforceConstraints checks the result of a merge, and corrects its generated columns.
-func (m *job) enforceConstraints(ctx context.Context) error {
+func (v *Review) enforceConstraints(ctx context.Context) (err error) {
+	m, l, merged := v.merge, v.Ledger, v.After
 	if m.out.UpToDate || m.out.FastForward && m.from != FromPush || !edit.CanHaveConstraints(m.repo, m.ledger) {
 		return nil
-	}
-	l := edit.WithWriter(m.ledger, m.writer)
-	merged, err := l.Block(ctx, m.out.Block)
-	if err != nil {
-		return err
 	}
 
 	head := merged
@@ -36,12 +33,21 @@ func (m *job) enforceConstraints(ctx context.Context) error {
 		err = nil
 	}
 	if edit.IsViolation(err) {
-		return hint.With(fmt.Errorf("merge: %w: %w: %w", edit.ErrConflict, ErrViolation, err),
-			"change the rows or the definition on one side, commit, and try again; aergo diff HEAD "+m.plan.Source.ID.Short()+" compares the sides")
+		return v.blameViolations(ctx, head, fmt.Errorf("merge: %w: %w: %w", edit.ErrConflict, ErrViolation, err))
 	}
 	if err == nil && head.ID != merged.ID && !m.DryRun {
 		m.repo.Opts.Note("generated columns were computed again from the merged rows")
 	}
 	m.out.Block, m.out.Height = head.ID, head.Height
 	return err
+}
+
+// blameViolations adds all violations at head to the refusal for the first.
+func (v *Review) blameViolations(ctx context.Context, head branch.Block, refusal error) error {
+	t := plumbing.Transition{Ledger: v.Ledger, Before: v.Ledger.State(v.Before), After: v.Ledger.State(head), BlamesAll: true}
+	err := v.Repo.Opts.Constraints.Check(ctx, v.Repo, t)
+	if err != nil && !edit.IsViolation(err) {
+		return err
+	}
+	return v.blameCalls(ctx, refusal, hold.FaultsOf(err))
 }

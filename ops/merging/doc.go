@@ -7,7 +7,8 @@
 //  2. Which blocks the merge takes (blocks.go). Usually that is one. Changed keys, conflicting schemas, stray
 //     reverts and edits of rows that calls create need more.
 //  3. Whether the result is right (checks.go). Cherry-picks and replays share these checks.
-//  4. What people are told (report.go).
+//  4. If it is not, what to hold back in the next attempt (holds.go).
+//  5. What people are told (report.go).
 //
 // Validators repeat none of these decisions, so any release may correct them.
 package merging

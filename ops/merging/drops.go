@@ -10,7 +10,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
-	"aergo/internal/hint"
+	"aergo/merge/hold"
 	"aergo/ops/edit"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -21,7 +21,7 @@ import (
 )
 
 // The edition gets some drops wrong when they meet an earlier conflict, because it looks only at the rows and
-// schemas that the sides show. Its rules are frozen, so these merges are refused.
+// schemas that the sides show. Its rules are frozen, so the causes have to wait.
 
 // checkDrops refuses a merge whose result loses a value with a column, has rows in a dropped table, or refers
 // to rows that a drop has deleted.
@@ -76,15 +76,12 @@ func (s openSchema) isSettled(field string) bool {
 	return exists && !c.Dropped && !s.IsDropped() && s.open[table.DroppedPart.Field(field)] == nil && s.open[table.DroppedField] == nil
 }
 
-func (t mergedTable) refuse(reason string) error {
-	return t.refuseWith(reason,
-		"run aergo resolve on the side that has conflicts, and merge again; or choose the side that drops, with --keep-local or --take-other")
-}
-
-func (t mergedTable) refuseWith(reason, advice string) error {
-	return hint.With(fmt.Errorf("merge: %w: a drop meets an earlier conflict: table %s %s",
-		edit.ErrConflict, cmp.Or(t.old.Name(), t.id), reason),
-		advice)
+// refuse returns the error for a wrong drop. field is the part of the schema that is at stake, and rows are
+// the other rows whose changes may be the cause.
+func (t mergedTable) refuse(reason, field string, rows ...string) error {
+	words := fmt.Sprintf("a drop meets an earlier conflict: table %s %s", cmp.Or(t.old.Name(), t.id), reason)
+	fault := hold.Fault{Rows: append([]string{schemaRow(t.id)}, rows...), Fields: []string{field, table.DroppedField}, Words: words}
+	return hold.Blame(fmt.Errorf("merge: %w: %s", edit.ErrConflict, words), fault)
 }
 
 func (d dropChecker) check(ctx context.Context) error {
@@ -112,7 +109,7 @@ func (d dropChecker) checkRows(ctx context.Context, t mergedTable) error {
 	if err := cmp.Or(errMerged, errOther); err != nil || rows <= had {
 		return err
 	}
-	return t.refuse("would be dropped, and still have rows")
+	return t.refuse("would be dropped, and still have rows", table.DroppedField)
 }
 
 func (d dropChecker) checkColumns(ctx context.Context, t mergedTable) error {
@@ -122,15 +119,14 @@ func (d dropChecker) checkColumns(ctx context.Context, t mergedTable) error {
 		}
 		was, _ := t.old.Column(field)
 		if !t.other.hasLost(field) { // the drop of its table waits, and so does what has kept the column
-			return t.refuseWith("would lose column "+was.Name+", which neither side has given up",
-				"merge with --take-other, which also decides the other conflicts; or, if a side has conflicts, run aergo resolve there first")
+			return t.refuse("would lose column "+was.Name+", which neither side has given up", table.DroppedPart.Field(field))
 		}
 		hasValue, err := d.hasUnseenValue(ctx, t.id, field, t.old.open[table.DroppedPart.Field(field)] != nil)
 		if err != nil {
 			return err
 		}
 		if hasValue {
-			return t.refuse("would lose column " + was.Name + ", with a value that the other side has not seen")
+			return t.refuse("would lose column "+was.Name+", with a value that the other side has not seen", table.DroppedPart.Field(field))
 		}
 	}
 	return nil
@@ -167,7 +163,7 @@ func (d dropChecker) checkReferences(ctx context.Context, t mergedTable) error {
 			return err
 		}
 		if hasDroppedRows && !isDisputed {
-			return t.refuse("would refer to deleted rows of " + parent)
+			return t.refuse("would refer to deleted rows of "+parent, field, string(k))
 		}
 	}
 	return nil

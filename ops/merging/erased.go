@@ -6,10 +6,10 @@ import (
 	"fmt"
 
 	"aergo/branch"
-	"aergo/internal/hint"
+	"aergo/merge/hold"
 	"aergo/ops/edit"
+	"aergo/repo/editions"
 	"aergo/repo/object"
-	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/value"
@@ -30,48 +30,50 @@ func (v *Review) checkErased(ctx context.Context) error {
 		if err := l.Validate(ctx, res.Block); !errors.Is(err, branch.FaultStateRoot) {
 			return ctx.Err()
 		}
-		return hint.With(fmt.Errorf("merge: %w: it cannot choose a side, since one of its calls writes an erased value", edit.ErrConflict),
-			"merge without choosing a side and without merge logic, and then choose with aergo resolve")
+		var faults []hold.Fault
+		for erased := range l.Erased.Now().Values() {
+			faults = append(faults, describeRevival(rowkey.RowFromEncoded(erased.Table, []byte(erased.Key)), erased.Field))
+		}
+		refusal := fmt.Errorf("merge: %w: it cannot choose a side, since one of its calls writes an erased value", edit.ErrConflict)
+		return v.blameCalls(ctx, refusal, faults)
 	}
 
-	// Merging in the other direction runs no such call, and the target can then fast-forward. Where it never
-	// does that, the value is listed as a conflict.
-	if len(res.Excluded) == 0 || m.from == FromPush && m.plan.FastForward || m.isApproved || !m.decidesAlone {
+	// Without holds, the way out is to merge in the other direction, which runs no such call, and to
+	// fast-forward. Where the target never does that, the value is listed as a conflict.
+	neverForwards := m.from == FromPush && m.plan.FastForward || m.isApproved || !m.decidesAlone
+	if len(res.Excluded) == 0 || neverForwards && !editions.Of(l.Edition).Holds {
 		return nil
 	}
-	revives, err := revivesValue(ctx, l, res.Block, m.plan.Target, m.plan.Source)
-	if err != nil || !revives {
+	faults, err := findRevivals(ctx, l, res.Block, m.plan.Target, m.plan.Source)
+	if err != nil {
 		return err
 	}
-	advice := fmt.Sprintf("merge the other way first: aergo merge %s --into %s; then merge again", m.target.Name, m.Source)
-	if _, err := m.repo.Refs.Branch(ctx, ref.Name(m.Source)); err != nil { // only a branch can take a merge
-		advice = fmt.Sprintf("merge the other way first: aergo branch reversed %s, then aergo merge %s --into reversed, then aergo merge reversed",
-			m.plan.Source.ID.Short(), m.target.Name)
+	if faults == nil {
+		return nil
 	}
-	switch {
-	case m.from == FromPush:
-		advice = fmt.Sprintf("merge here first with aergo pull origin:%s, then push again", m.target.Name)
-	case m.from.isPull():
-		advice = "run aergo sync, which has the remote merge your commits first"
-	}
-	return hint.With(fmt.Errorf("merge: a call would write an erased value again%.0w", branch.ErrErased), advice)
+	return v.blameCalls(ctx, fmt.Errorf("merge: a call would write an erased value again%.0w", branch.ErrErased), faults)
 }
 
-// revivesValue reports whether the state of merged has an erased value that is in neither side's state.
-func revivesValue(ctx context.Context, l *branch.Ledger, merged, target, source branch.Block) (bool, error) {
+func describeRevival(row []byte, field string) hold.Fault {
+	return hold.Fault{Rows: []string{string(row)}, Fields: []string{field}, Words: "it would write an erased value again"}
+}
+
+// findRevivals returns a fault for each erased value that the state of merged has, and neither side's.
+func findRevivals(ctx context.Context, l *branch.Ledger, merged, target, source branch.Block) (faults []hold.Fault, _ error) {
 	for v := range l.Erased.Now().Values() {
+		k := rowkey.RowFromEncoded(v.Table, []byte(v.Key))
 		var has [3]bool
 		for i, b := range [...]branch.Block{merged, target, source} {
-			row, _, err := l.State(b).Get(ctx, rowkey.RowFromEncoded(v.Table, []byte(v.Key)))
+			row, _, err := l.State(b).Get(ctx, k)
 			if err != nil {
-				return false, err
+				return nil, err
 			}
 			enc, exists := table.Lookup(row, v.Field)
 			has[i] = exists && object.Sum(enc) == v.Hash && !value.IsNumber(enc) // a sum can equal one by chance
 		}
 		if has == [...]bool{true, false, false} {
-			return true, nil
+			faults = append(faults, describeRevival(k, v.Field))
 		}
 	}
-	return false, nil
+	return faults, nil
 }

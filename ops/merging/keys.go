@@ -18,7 +18,6 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
-	"aergo/repo/store"
 	"aergo/table"
 	"aergo/table/hiddenkey"
 )
@@ -28,11 +27,16 @@ import (
 // then has three steps: a block on the first branch moves the rows back to the key id, the ordinary merge
 // runs, and a last block moves the merged rows to the key email.
 //
-// If rows of the table conflict, the merge is refused, because moving a row would resolve its conflict.
+// Moving a row resolves its open cells, so they are opened again under the new key (keycells.go). Changes that
+// cannot move wait (keyfaults.go).
 
 // ErrKeyChanged means that both sides changed the rows of a table, at least one changed its key, and they
 // cannot be merged.
 var ErrKeyChanged = problem.New("edit.key-changed", "its key was changed")
+
+// ErrMovesRows is wrapped, beside ErrKeyChanged, if the source has to merge the target first. A network and a
+// protected branch do not make the blocks that move rows.
+var ErrMovesRows = problem.NewSubkind("merge.moves-rows", "both sides changed rows")
 
 // keyChange describes a table whose rows both sides have changed, and whose key at least one side has
 // changed. The keys are lists of stored field names.
@@ -54,23 +58,6 @@ func (t *keyChange) command(s *table.Schema, fields []string) string {
 	return "aergo schema " + hint.Quote(cmp.Or(s.Name, t.table)) + " --key " + hint.Quote(columns)
 }
 
-// adviseOldKey returns instructions for resolving the conflicts of a refused merge individually. The
-// instructions merge into the side that changed the table's key. In the other direction, each transaction
-// that moves a conflicting row to its new key would be held back by the conflict. If both sides changed the
-// key, there is no such procedure.
-func (t *keyChange) adviseOldKey(p *merge.Plan) string {
-	commit, rest := " && aergo commit -m "+hint.Quote("Old key")+" && aergo merge ", "; then resolve, and change the key again"
-	switch {
-	case t.ours.Note(edit.GuessedKeyNote) != "" && t.theirs.Note(edit.GuessedKeyNote) != "": // the rows no longer fit the old key
-	case !t.theirsRekeyed:
-		return t.command(t.ours, t.base) + commit + p.Source.ID.Short() + rest
-	case !t.oursRekeyed:
-		return "aergo checkout -b old-key " + p.Source.ID.Short() + " && " + t.command(t.theirs, t.base) + commit + p.Target.ID.Short() +
-			rest + ", commit, and merge old-key into your branch"
-	}
-	return "give these rows the same values on both sides, commit, and merge again"
-}
-
 // columnNames returns the names of the columns that have the given stored field names.
 func columnNames(s *table.Schema, fields []string) []string {
 	names := slices.Clone(fields)
@@ -86,7 +73,8 @@ func columnNames(s *table.Schema, fields []string) []string {
 // findKeyChanges returns the tables whose rows must be merged under the key that they had at the merge base:
 // both sides have changed their rows, and at least one side has changed their key. For the tables in misfits,
 // one side's rows are enough.
-func findKeyChanges(ctx context.Context, l *branch.Ledger, p *merge.Plan, mode object.Mode, misfits ...string) ([]keyChange, error) {
+func (m *job) findKeyChanges(ctx context.Context, misfits ...string) ([]keyChange, error) {
+	l, p := m.ledger, m.plan
 	if !editions.Of(l.Edition).ComparesStates || len(p.Bases) == 0 {
 		return nil, nil
 	}
@@ -107,8 +95,8 @@ func findKeyChanges(ctx context.Context, l *branch.Ledger, p *merge.Plan, mode o
 	}
 	slices.Sort(names)
 	var out []keyChange
-	for _, name := range names {
-		x, err := findKeyChange(ctx, name, [...]state.Tree{base, ours, theirs}, mode, slices.Contains(misfits, name))
+	for _, name := range slices.DeleteFunc(names, m.holdsTable) {
+		x, err := m.findKeyChange(ctx, name, [...]state.Tree{base, ours, theirs}, slices.Contains(misfits, name))
 		if err != nil {
 			return nil, err
 		}
@@ -132,7 +120,7 @@ func tablesWithMisfits(res *merge.Result) (names []string) {
 
 // findKeyChange examines whether either side of a merge has changed the key of the named table. It returns
 // nil if an ordinary merge can handle the table.
-func findKeyChange(ctx context.Context, name string, states [3]state.Tree, mode object.Mode, hasMisfits bool) (*keyChange, error) {
+func (m *job) findKeyChange(ctx context.Context, name string, states [3]state.Tree, hasMisfits bool) (*keyChange, error) {
 	base, ours, theirs := states[0], states[1], states[2]
 	var schemas [3]*table.Schema
 	var keys [3][]string
@@ -152,8 +140,12 @@ func findKeyChange(ctx context.Context, name string, states [3]state.Tree, mode 
 	if err != nil || !oursRekeyed && !theirsRekeyed {
 		return nil, err
 	}
+	isDisputed, err := m.disagreesOn(ctx, name)
+	if err != nil {
+		return nil, err
+	}
 	for _, sides := range [][2]state.Tree{{base, ours}, {base, theirs}, {ours, theirs}} {
-		if differ, err := rowsDiffer(ctx, name, sides[0], sides[1]); err != nil || !differ && !hasMisfits {
+		if differ, err := rowsDiffer(ctx, name, sides[0], sides[1]); err != nil || !differ && !hasMisfits && !isDisputed {
 			return nil, err
 		}
 	}
@@ -161,9 +153,9 @@ func findKeyChange(ctx context.Context, name string, states [3]state.Tree, mode 
 		table: name, base: keys[0], next: keys[1], ours: schemas[1], theirs: schemas[2], oursRekeyed: oursRekeyed, theirsRekeyed: theirsRekeyed,
 	}
 	switch {
-	case !oursRekeyed, theirsRekeyed && mode == object.ModeTheirs:
+	case !oursRekeyed, theirsRekeyed && m.Mode == object.ModeTheirs:
 		out.next = keys[2]
-	case theirsRekeyed && !slices.Equal(keys[1], keys[2]) && mode != object.ModeOurs:
+	case theirsRekeyed && !slices.Equal(keys[1], keys[2]) && m.Mode != object.ModeOurs:
 		return nil, hint.With(
 			fmt.Errorf("table %s: %w on both sides, to %s and to %s",
 				out.name(), ErrKeyChanged, strings.Join(out.ours.Key, ", "), strings.Join(out.theirs.Key, ", ")),
@@ -249,12 +241,12 @@ func rowsDiffer(ctx context.Context, name string, a, b state.Tree) (bool, error)
 // takes m by value, because it replaces m.plan and m.ledger.
 func (m job) mergeByBaseKeys(ctx context.Context, tables []keyChange) error {
 	if !m.decidesAlone || m.isProtected {
-		return hint.With(fmt.Errorf("table %s: %w on one side, and both sides changed rows", tables[0].name(), ErrKeyChanged),
-			tables[0].adviseOldKey(m.plan))
+		return m.refuseToMove(&tables[0])
 	}
 
 	l := edit.WithWriter(m.ledger, m.writer) // l also reads the intermediate blocks
-	k := keySetter{ctx: ctx, repo: m.repo, sealer: m.sealer, ledger: l, writer: m.writer, tables: tables, plan: m.plan}
+	m.ledger = l
+	k := keySetter{job: m, ctx: ctx, tables: tables}
 	head, err := k.setKeys(m.target.ID, m.plan.Target, false)
 	if err != nil {
 		return err
@@ -264,18 +256,20 @@ func (m job) mergeByBaseKeys(ctx context.Context, tables []keyChange) error {
 		return err
 	}
 
+	if err := k.checkClashes(head, source); err != nil {
+		return err
+	}
 	ops, err := k.alignedRows(head, source)
 	if err != nil {
 		return err
 	}
-	if head, err = k.align(m.target.ID, head, ops[0]); err != nil {
+	if head, err = k.write(m.target.ID, head, ops[0], alignMessage); err != nil {
 		return err
 	}
-	if source, err = k.align(m.plan.Source.Branch, source, ops[1]); err != nil {
+	if source, err = k.write(m.plan.Source.Branch, source, ops[1], alignMessage); err != nil {
 		return err
 	}
 
-	m.ledger = l
 	m.plan, err = merge.NewPlan(ctx, l.Chain, l.Edition, head, source)
 	if err != nil {
 		return err
@@ -292,20 +286,21 @@ func (m job) mergeByBaseKeys(ctx context.Context, tables []keyChange) error {
 	if err != nil {
 		return err
 	}
+	head, err = k.reopen(head)
+	if err != nil {
+		return err
+	}
 	m.out.Block, m.out.Height = head.ID, head.Height
 	return nil
 }
 
 // keySetter makes the blocks that change the keys of tables before and after a merge.
 type keySetter struct {
+	job    // the merge that the user has requested
 	ctx    context.Context
-	repo   *plumbing.Repository
-	ledger *branch.Ledger
-	writer store.Writer
-	sealer edit.Sealer
 	tables []keyChange
-	plan   *merge.Plan  // the plan of the merge that the user requested
 	aside  []table.Spec // the insertions of the rows that setAside has deleted
+	open   []*openRow
 }
 
 // setKeys makes a block on top of head that sets the key columns of the tables: to the columns that they will
@@ -313,14 +308,10 @@ type keySetter struct {
 // returns head if the tables have these key columns already.
 func (k *keySetter) setKeys(onBranch object.Hash, head branch.Block, isMerged bool) (branch.Block, error) {
 	p := branch.NewPendingBatch(head)
-	change := &plumbing.Change{Repo: k.repo, Ledger: k.ledger, Writer: k.writer}
 	message := ""
-	for _, t := range k.tables {
-		tree, err := k.ledger.PendingState(k.ctx, p, head)
-		if err != nil {
-			return head, err
-		}
-		schema, err := readSchema(k.ctx, tree, t.table)
+	for i := range k.tables {
+		t := &k.tables[i]
+		schema, err := readSchema(k.ctx, k.ledger.State(head), t.table)
 		if err != nil {
 			return head, err
 		}
@@ -328,41 +319,53 @@ func (k *keySetter) setKeys(onBranch object.Hash, head branch.Block, isMerged bo
 		if isMerged {
 			fields = t.next
 		}
-		if slices.Equal(fields, keyFields(schema)) {
+		if schema == nil || slices.Equal(fields, keyFields(schema)) {
 			continue
-		}
-		if err := k.checkNoConflicts(head, &t); err != nil {
-			return head, err
 		}
 		names := columnNames(schema, fields)
 		message = fmt.Sprintf("Table %s has the key %s", t.table, strings.Join(names, ", "))
-		on := edit.Base{Ledger: k.ledger, Head: head, Pending: p}
-		if !isMerged {
-			if err := k.setAside(change, on, tree, schema, &t); err != nil {
-				return head, err
-			}
-			if tree, err = k.ledger.PendingState(k.ctx, p, head); err != nil {
-				return head, err
-			}
-		}
-		rekey := edit.SchemaChange{Table: t.table, Key: names}
-		if err := edit.AddSchemaChange(k.ctx, change, on, tree, rekey); err != nil {
-			return head, k.explainMisfits(&t, names, err)
-		}
-		switch {
-		case isMerged && t.dropsGeneratedKey():
-			err = k.dropGeneratedKey(change, on, t.table)
-		case isMerged:
-			err = k.bringBack(change, on, schema, t.table)
-		}
-		if err != nil {
-			return head, err
+		if err := k.setKey(edit.Base{Ledger: k.ledger, Head: head, Pending: p}, t, schema, names, isMerged); err != nil {
+			return head, k.blameMove(t, isMerged, err)
 		}
 	}
 	if p.Count() == 0 {
 		return head, nil
 	}
 	return k.seal(onBranch, head, p, message)
+}
+
+// setKey adds the transactions of setKeys for one table, whose new key has the given columns.
+func (k *keySetter) setKey(on edit.Base, t *keyChange, schema *table.Schema, key []string, isMerged bool) error {
+	change := k.change()
+	open, err := k.noteOpenRows(on, t, isMerged)
+	if err != nil {
+		return err
+	}
+	if isMerged {
+		open = k.open
+	} else if err := k.setAside(change, on, schema, t); err != nil {
+		return err
+	}
+	moves, err := edit.MoveRows(k.ctx, change, on, t.table, key)
+	if err != nil {
+		return err
+	}
+	followMoves(open, t, moves, isMerged)
+
+	if !isMerged {
+		return nil
+	}
+	if err := k.bringBack(change, on, schema, t.table); err != nil {
+		return err
+	}
+	if t.dropsGeneratedKey() {
+		return k.dropGeneratedKey(change, on, t.table)
+	}
+	return nil
+}
+
+func (k *keySetter) change() *plumbing.Change {
+	return &plumbing.Change{Repo: k.repo, Ledger: k.ledger, Writer: k.writer}
 }
 
 // dropsGeneratedKey reports whether one side has replaced the generated key with other columns, and dropped
@@ -380,47 +383,6 @@ func (k *keySetter) dropGeneratedKey(change *plumbing.Change, on edit.Base, tabl
 	}
 	drop := edit.SchemaChange{Table: tableName, Drop: []string{hiddenkey.Column}}
 	return edit.AddSchemaChange(k.ctx, change, on, tree, drop)
-}
-
-// explainMisfits returns the error for a merge whose rows could not be converted to the given key columns.
-// The error does not wrap edit.ErrColumns, because the user requested no schema change.
-func (k *keySetter) explainMisfits(t *keyChange, key []string, cause error) error {
-	misfit, ok := errors.AsType[*edit.ColumnsError](cause)
-	if !ok {
-		return fmt.Errorf("table %s: %w on one side, and both sides changed rows: %w", t.name(), ErrKeyChanged, cause)
-	}
-	return hint.With(
-		fmt.Errorf("table %s: %w on one side, and the merged rows do not fit the new key: %s", t.name(), ErrKeyChanged, misfit.Reason),
-		"edit these rows so that each has a unique "+strings.Join(key, ", ")+", commit, and merge again",
-	)
-}
-
-// checkNoConflicts fails if rows of the table have open conflicts at head, because moving the rows would
-// silently resolve them.
-func (k *keySetter) checkNoConflicts(head branch.Block, t *keyChange) error {
-	rows, err := edit.DescribeConflicts(k.ctx, k.ledger.State(head), t.table, t.ours, nil)
-	if err != nil || rows == "" {
-		return err
-	}
-
-	for _, side := range []struct {
-		block         branch.Block
-		place, advice string
-	}{
-		{k.plan.Target, "here", "resolve them first, then merge again; aergo conflicts lists them"},
-		{k.plan.Source, "on the source", "resolve them there first, then merge again; aergo conflicts --at " + k.plan.Source.ID.Short() + " lists them"},
-	} {
-		old, err := edit.DescribeConflicts(k.ctx, k.ledger.State(side.block), t.table, t.ours, nil)
-		if err != nil {
-			return err
-		}
-		if old != "" {
-			return hint.With(fmt.Errorf("table %s: %w on one side, and these rows have unresolved conflicts %s: %s",
-				t.name(), ErrKeyChanged, side.place, old), side.advice)
-		}
-	}
-	return hint.With(fmt.Errorf("table %s: %w on one side, and these rows conflict: %s", t.name(), ErrKeyChanged, rows),
-		"merge with --keep-local or --take-other; or, to resolve each conflict separately: "+t.adviseOldKey(k.plan))
 }
 
 // seal signs the pending batch p, and makes a block of it on top of head. The batch is marked as made by a

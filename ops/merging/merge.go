@@ -8,6 +8,7 @@ import (
 
 	"aergo/branch"
 	"aergo/merge"
+	"aergo/merge/hold"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
@@ -39,7 +40,7 @@ func Merge(ctx context.Context, r *plumbing.Repository, req Request) (exchange.M
 		if req.Message == "" {
 			req.Message = fmt.Sprintf("Merge %s into %s", req.Source, target.Name)
 		}
-		if out, err = MergeBlock(ctx, c, target, Source{source, req.route()}, req); err != nil || out.UpToDate {
+		if out, err = MergeBlock(ctx, c, target, Source{Block: source, From: req.route()}, req); err != nil || out.UpToDate {
 			return err
 		}
 		return walk.CheckNotBefore(ctx, r, source)
@@ -72,7 +73,9 @@ type job struct {
 	decidesAlone bool // see plumbing.Capabilities
 	isProtected  bool // the target changes only through proposals
 	isApproved   bool // the merge block carries approvals
+	isProposed   bool // the source is a proposal
 
+	reports    [][]hold.Fault          // the faults of the earlier attempts
 	unresolved explain.UndecidedCounts // the conflicts that fail a strict merge
 	// resolvedFields are the schema fields that a commit after the merge sets; see mergeSchemaConflicts.
 	resolvedFields map[merge.SchemaField]bool
@@ -107,6 +110,7 @@ func MergeBlock(ctx context.Context, c *plumbing.Change, target ref.Branch, sour
 		decidesAlone: c.Repo.Capabilities().DecidesAlone,
 		isProtected:  plumbing.CheckUnprotected(l.Directory, target) != nil,
 		isApproved:   len(req.Approvals) > 0,
+		isProposed:   source.IsProposed,
 	}
 	err = m.makePlan(ctx, source.Block)
 	if m.from.isPull() && errors.Is(err, plumbing.ErrBeyond) {
@@ -188,24 +192,6 @@ func (m *job) run(ctx context.Context) error {
 		return fmt.Errorf("cannot fast-forward %s: %w", m.target.Name, ErrDiverged)
 	}
 
-	if err := m.makeHead(ctx); err != nil {
-		return err
-	}
-	if err := m.checkHead(ctx); err != nil {
-		return err
-	}
-	if err := m.enforceConstraints(ctx); err != nil {
-		return err
-	}
-
-	for _, s := range plan.Spans {
-		out.Applied -= min(s.Count-plumbing.CountChanges(ctx, m.ledger.Chain, s.Batch)(s.First, s.Count), out.Applied)
-	}
-	return m.finishReport(ctx)
-}
-
-// makeHead fast-forwards or makes the merge's blocks, and records the new head in the report.
-func (m *job) makeHead(ctx context.Context) error {
 	if err := plumbing.CheckUnprotected(m.ledger.Directory, m.target); err != nil && !m.isApproved && !m.DryRun {
 		return err
 	}
@@ -214,14 +200,28 @@ func (m *job) makeHead(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := m.makeRightHead(ctx); err != nil {
+		return err
+	}
 
+	for _, s := range plan.Spans {
+		out.Applied -= min(s.Count-plumbing.CountChanges(ctx, m.ledger.Chain, s.Batch)(s.First, s.Count), out.Applied)
+	}
+	if err := m.finishReport(ctx); err != nil {
+		return err
+	}
+	return m.checkMayHold(ctx)
+}
+
+// makeHead fast-forwards or makes the merge's blocks, and records the new head in the report.
+func (m *job) makeHead(ctx context.Context) error {
 	switch can, err := m.canFastForward(ctx, m.plan.MayForward); {
 	case err != nil:
 		return err
 	case can && !m.Forward.Never:
 		return m.forward(ctx)
 	case (m.from == FromOrigin || m.from == FromPeer) && m.isCatchingUp():
-		return m.followIfRefused(ctx, m.mergeOrFollow(ctx))
+		return m.mergeOrFollow(ctx)
 	}
-	return m.followIfRefused(ctx, m.makeBlocks(ctx))
+	return m.makeBlocks(ctx)
 }

@@ -2,11 +2,8 @@ package merging
 
 import (
 	"context"
-	"fmt"
 
 	"aergo/branch"
-	"aergo/branch/conflicts"
-	"aergo/internal/problem"
 	"aergo/merge"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
@@ -87,7 +84,7 @@ func (m *job) followByMerge(ctx context.Context, report exchange.MergeResult) er
 		return err
 	}
 	again, inOrder := *m, report
-	again.out, inOrder.Overruled = &inOrder, nil
+	again.out, again.reports, inOrder.Overruled = &inOrder, nil, nil
 	again.plan, err = merge.NewPlan(ctx, l.Chain, l.Edition, fork, source)
 	if err != nil || again.makeBlocks(ctx) != nil || inOrder.UpToDate {
 		return ctx.Err() // the history may be missing, or too long for one block
@@ -125,6 +122,18 @@ func findFork(ctx context.Context, l *branch.Ledger, a, b branch.Block) (_ branc
 	return a, nil
 }
 
+// followInstead follows a source that contains the target, or else returns the error of the merge.
+func (m *job) followInstead(ctx context.Context, refusal error) error {
+	can, err := m.canFastForward(ctx, m.plan.CanForward)
+	if err != nil {
+		return err
+	}
+	if !can {
+		return refusal
+	}
+	return m.follow(ctx)
+}
+
 // follow moves the target to the source, and reports the target's transactions that the source has refused.
 func (m *job) follow(ctx context.Context) (err error) {
 	m.out.Overruled = nil
@@ -151,22 +160,4 @@ func (m *job) pusherMustFollow(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	return query.AreApart(ctx, m.ledger.State(m.plan.Target), m.ledger.State(m.plan.Source))
-}
-
-// ErrRepeatedCall is wrapped, beside edit.ErrConflict, if a push would run a refused call.
-var ErrRepeatedCall = problem.NewSubkind("edit.repeated-call", "was refused here earlier, and would run now")
-
-// checkNoCallRepeats fails if a push applies a call that the target had refused, although nobody has asked
-// for that. The caller may have paid in another way since.
-func (v *Review) checkNoCallRepeats(ctx context.Context) error {
-	if v.merge.from != FromPush || v.merge.choosesSide() {
-		return nil
-	}
-	calls, err := query.FindCalls(ctx, v.Ledger, v.Before, v.After, func(was, is conflicts.Status) bool {
-		return was.Waits() && !is.IsAbsent && is.Round <= was.Round
-	})
-	if err != nil || len(calls) == 0 {
-		return err
-	}
-	return fmt.Errorf("merge: %w: the call %s %w", edit.ErrConflict, query.ChangeName(ctx, v.Repo, exchange.TxID(calls[0])), ErrRepeatedCall)
 }

@@ -14,7 +14,7 @@ import (
 	"aergo/repo/store"
 )
 
-// Preview is a merge that is only tried out.
+// Preview is the merge of a proposal that is only tried out.
 type Preview struct {
 	Repo   *plumbing.Repository
 	Ledger *branch.Ledger
@@ -36,6 +36,7 @@ func (p Preview) Run(ctx context.Context) (_ exchange.MergeResult, unresolved ui
 		sealer:       p.scratchSealer,
 		decidesAlone: p.Directory.Network() == nil,
 		isProtected:  isProtected,
+		isProposed:   true,
 		isApproved:   isProtected || len(p.Approvals) > 0,
 	}
 	if err := m.makePlan(ctx, p.Source); err != nil {

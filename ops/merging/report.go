@@ -135,7 +135,7 @@ func WithoutChoice(ctx context.Context, l *branch.Ledger, w store.Writer, g expl
 		return branch.Block{}, err
 	}
 	signer := scratchSigner(g.After.Producer)
-	made, err := merge.Merge(ctx, l, w, plan, merge.Request{Branch: g.After.Branch, Now: g.After.TimeMillis, Signer: signer})
+	made, err := merge.Merge(ctx, l, w, plan, merge.Request{Branch: g.After.Branch, Now: g.After.TimeMillis, Signer: signer, IsUnjudged: true})
 	if errors.Is(err, merge.ErrNothing) || errors.Is(err, merge.ErrSchemaConflict) {
 		return g.Before, nil
 	}

@@ -60,7 +60,8 @@ func (req *Request) route() Route {
 // Source is the block that a merge brings.
 type Source struct {
 	branch.Block
-	From Route
+	From       Route
+	IsProposed bool // it is merged whole or not at all
 }
 
 // Route says where the source of a merge comes from. The target adopts the open conflicts of any source in

@@ -2,14 +2,18 @@ package merging
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 
 	"aergo/branch"
 	"aergo/merge"
+	"aergo/merge/hold"
 	"aergo/ops/edit"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -124,4 +128,28 @@ func (m *job) checkSourceApplied(ctx context.Context, merged state.Tree, refused
 		}
 	}
 	return nil
+}
+
+// blameSchemas names the causes of the schema conflicts that err lists, unless they are damage or two new
+// keys. Up to edition 2, choosing a side is the usual way to merge such schemas, and the error says so.
+func (m *job) blameSchemas(err error) error {
+	refused, ok := errors.AsType[*merge.SchemaConflictError](err)
+	if !ok || hold.FaultsOf(err) != nil || !editions.Of(m.ledger.Edition).SchemaCells {
+		return err
+	}
+	var faults []hold.Fault
+	for _, c := range refused.Conflicts {
+		if c.IsFinal {
+			return err
+		}
+		words := "it does not fit the other side's changes to " + table.DescribeSchemaField(c.Field) // c.Problem may quote a value
+		faults = append(faults, hold.Fault{Rows: []string{schemaRow(c.Table)}, Fields: []string{c.Field}, Words: words})
+	}
+	return hold.Blame(err, faults...)
+}
+
+// schemaRow returns the state key of the schema of a table that exists.
+func schemaRow(tableID string) string {
+	k, _ := rowkey.Schema(tableID) // the ID is from a key
+	return string(k)
 }

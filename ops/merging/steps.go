@@ -10,6 +10,7 @@ import (
 	"aergo/branch/conflicts"
 	"aergo/internal/hint"
 	"aergo/merge"
+	"aergo/merge/hold"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/repo/editions"
@@ -74,7 +75,9 @@ func (m job) mergeInSteps(ctx context.Context, lost *merge.Exclusion) error {
 		return err
 	}
 	if first.Block == m.plan.Target.ID {
-		return hint.With(refusal, "pick the call and then the change with aergo cherry-pick, and merge again")
+		return hold.Blame(refusal, hold.Fault{
+			Txs: []branch.TxID{branch.TxID(id)}, Rows: []string{string(lost.Key)}, Words: "it changes a row that a call of the same merge creates",
+		})
 	}
 
 	head, err := m.ledger.Block(ctx, first.Block)

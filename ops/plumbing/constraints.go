@@ -33,6 +33,8 @@ type Transition struct {
 	IsPending bool
 	// RowsAreChecked leaves only the definitions to check.
 	RowsAreChecked bool
+	// BlamesAll asks for all violations, as the hold.FaultsOf of the error.
+	BlamesAll bool
 }
 
 // A Filler computes defaults and generated columns. It is not safe for concurrent use.

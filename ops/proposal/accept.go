@@ -234,7 +234,7 @@ func (a *acceptJob) merge(ctx context.Context, p *proposalState) error {
 		return refusedf(p.Number, "%s", p.Waits)
 	}
 
-	merged, err := merging.MergeBlock(ctx, a.change, p.target, merging.Source{Block: p.plan.Source}, merging.Request{
+	merged, err := merging.MergeBlock(ctx, a.change, p.target, merging.Source{Block: p.plan.Source, IsProposed: true}, merging.Request{
 		Message: mergeMessage(p, &a.event), Strict: true, Approvals: p.carriedApprovals(),
 	})
 	if reason := p.describeRefusal(merged, err); reason != "" {

@@ -36,6 +36,8 @@ func (o *origin) previewMerge(ctx context.Context, p *proposalState, out *Detail
 	reason := p.describeRefusal(merged, err)
 	switch {
 	case out.Conflicts > 0:
+	case errors.Is(err, merging.ErrHolds):
+		out.Conflicts, out.Waits = max(merged.Dropped, 1), reason
 	case reason != "":
 		out.Waits = reason
 	case err != nil && isDeclined(ctx, err):
@@ -74,6 +76,9 @@ func (p *proposalState) describeRefusal(merged exchange.MergeResult, err error) 
 	switch {
 	case err == nil && merged.UpToDate:
 		return "it has no changes to merge"
+	case errors.Is(err, merging.ErrHolds):
+		return fmt.Sprintf("it conflicts with %s, which would leave out some changes; %s must merge it into a new branch from %[1]s, "+
+			"resolve any conflicts there, and propose that", p.Into, p.Author)
 	case errors.Is(err, merging.ErrNeedsSteps):
 		return fmt.Sprintf("%v; %s must first propose a branch that ends with that call", err, p.Author)
 	case errors.Is(err, merging.ErrStrayRevert):

@@ -479,5 +479,5 @@ func Pull(ctx context.Context, r *plumbing.Repository, req PullRequest) (PullRes
 	if err == nil && (route == merging.FromOrigin || route == merging.FromPeer && out.Open == 0) {
 		out.IsApart, err = query.StaysApart(ctx, r, out.Block, out.Source)
 	}
-	return out, advisePuller(err)
+	return out, err
 }

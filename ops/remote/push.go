@@ -11,6 +11,7 @@ import (
 	"aergo/branch"
 	"aergo/internal/hint"
 	"aergo/merge"
+	"aergo/merge/hold"
 	"aergo/ops/blobstore"
 	"aergo/ops/edit"
 	"aergo/ops/erase"
@@ -82,8 +83,27 @@ type PushResult struct {
 // Push asks a remote to merge a local branch into one of its branches. Only committed work is sent.
 //
 // If the remote's branch has the same name, the local branch is then fast-forwarded to it where that is safe;
-// see followRemote. Otherwise it takes the conflicts of its origin.
+// see followRemote. Otherwise it takes the conflicts of its origin. If a network would have to move rows to a
+// new key, the checked-out branch pulls first.
 func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushResult, error) {
+	out, refusal := pushOnce(ctx, r, req)
+	if !errors.Is(refusal, merging.ErrMovesRows) {
+		return out, refusal
+	}
+	current, err := r.CurrentBranch(ctx)
+	if err != nil {
+		return out, err
+	}
+	if cmp.Or(req.From, current.Name) != current.Name || out.Branch != current.Name || req.Mode != object.ModeExclude {
+		return out, refusal
+	}
+	if _, err := Pull(ctx, r, PullRequest{Remote: req.Remote, Strict: req.Strict}); err != nil {
+		return out, err
+	}
+	return pushOnce(ctx, r, req)
+}
+
+func pushOnce(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushResult, error) {
 	var out PushResult
 	b, err := req.localBranch(ctx, r)
 	if err != nil {
@@ -136,12 +156,11 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 	if plumbing.IsLacking(err) {
 		return out, lackingPushError(r, err)
 	}
-	if errors.Is(err, edit.ErrConflict) && !errors.Is(err, merging.ErrRepeatedCall) && !errors.Is(err, merging.ErrStrayRevert) &&
-		len(out.Cells) == 0 && editions.Of(r.Config().Edition).CellMerge {
+	if errors.Is(err, edit.ErrConflict) && !errors.Is(err, hold.ErrNeedsHolds) && len(out.Cells) == 0 && editions.Of(r.Config().Edition).CellMerge {
 		describeRefusal(ctx, r, other.Objects(), b.Head, answer.Branch, &out.Merged)
 	}
 	if err != nil {
-		return out, fmt.Errorf("remote: %w", advisePusher(r, name, req.Branch, err))
+		return out, fmt.Errorf("remote: %w", advisePusher(r, err))
 	}
 
 	noteUnsentFiles(ctx, r, other.Objects(), b.Head)

@@ -245,9 +245,6 @@ func mergeReceived(
 	if errors.Is(err, key.ErrNoKey) || errors.Is(err, plumbing.ErrNotPermitted) {
 		return parkPush(ctx, r, c, out, head, err)
 	}
-	if errors.Is(err, merging.ErrKeyChanged) { // the original hint has commands for this repository, not for the pusher's
-		return hint.With(err, "run aergo pull to merge here first, then push again")
-	}
 	if errors.Is(err, branch.ErrErased) { // only erase.ErrErased crosses the wire
 		return fmt.Errorf("%w%.0w", err, erase.ErrErased)
 	}

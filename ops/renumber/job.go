@@ -138,7 +138,7 @@ func (j *job) listBatches(s *stretch) (batches []branch.Batch, _ error) {
 	return batches, nil
 }
 
-// check returns an *Error for the first use that reaches another row on ours.
+// check returns an *Error for the uses that reach another row on ours.
 func (j *job) check() error {
 	if has, err := j.hasCalls(); err != nil || !has {
 		return err
@@ -153,8 +153,9 @@ func (j *job) check() error {
 	}
 
 	slices.SortFunc(uses, func(a, b use) int { return cmp.Or(b.user.age-a.user.age, strings.Compare(a.row, b.row)) })
+	var all []*Error
 	for _, u := range uses {
-		found := &Error{Tx: u.user.tx, Before: u.user.before, Fork: j.fork.ID, was: u.row, commit: j.commitOf(u.user.after)}
+		found := &Error{Tx: u.user.tx, Before: u.user.before, was: u.row, commit: j.commitOf(u.user.after)}
 		found.isUnknown = u.creator == nil || j.hasGaps && here[u.creator.tx].rows == nil
 		var isAstray bool
 		if found.isUnknown {
@@ -166,10 +167,14 @@ func (j *job) check() error {
 			return err
 		}
 		if isAstray {
-			return found
+			all = append(all, found)
 		}
 	}
-	return nil
+	if all == nil {
+		return nil
+	}
+	all[0].Later = all[1:]
+	return all[0]
 }
 
 // hasCalls reports whether theirs has a call. That is much faster to find out than to execute its blocks.

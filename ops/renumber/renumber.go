@@ -36,7 +36,7 @@ var ErrOtherRow = problem.New("renumber.other-row", "a change would reach anothe
 type Error struct {
 	Tx     branch.TxID
 	Before object.Hash // the source's last block without Tx
-	Fork   object.Hash // the last block that is on both chains
+	Later  []*Error    // the other such transactions
 
 	commit    object.Hash // the block with Tx if that has nothing else, and otherwise zero
 	was, now  string      // the row's state keys; now is empty if its call has not created it here
@@ -66,18 +66,11 @@ func formatRow(row string) string {
 	return name + "/" + keytext.Format(components)
 }
 
-// CommitBefore returns the short form of e.Before.
-func (e *Error) CommitBefore() string { return e.Before.Short() }
+// Row returns the state key by which the transaction's author knew the row.
+func (e *Error) Row() string { return e.was }
 
-// CommitBefore returns the short form of Error.Before if err is an Error, or a remote's report of an Error.
-// Otherwise it returns "".
-func CommitBefore(err error) string {
-	var found interface{ CommitBefore() string }
-	if !errors.As(err, &found) {
-		return ""
-	}
-	return found.CommitBefore()
-}
+// Reason says what is wrong with the transaction. It quotes keys, but no value of a cell.
+func (e *Error) Reason() string { return "it " + e.describeKeys() }
 
 // Checker runs the check on the blocks of a ledger.
 type Checker struct {
@@ -162,7 +155,7 @@ func (c Checker) CheckPending(ctx context.Context, was, now branch.Batch) error 
 
 	err = j.check()
 	if found := new(Error); errors.As(err, &found) {
-		why := object.Exclusion{Index: found.Tx.Index, Reason: object.ReasonContract, Found: []byte("it " + found.describeKeys())}
+		why := object.Exclusion{Index: found.Tx.Index, Reason: object.ReasonContract, Found: []byte(found.Reason())}
 		return &branch.ExcludedError{Exclusions: []object.Exclusion{why}}
 	}
 	return err

@@ -7,7 +7,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/branch/runset"
-	"aergo/merge"
+	"aergo/merge/edition3"
 	"aergo/ops/plumbing"
 	"aergo/repo/editions"
 	"aergo/repo/object"
@@ -145,7 +145,7 @@ func findReverts(ctx context.Context, l *branch.Ledger, items []object.Selection
 			return nil, err
 		}
 		err = chunks.Transactions(ctx, batch, item.First, item.Count, func(index uint64, tx *object.Transaction, c *object.Chunk) error {
-			if r, ok := tx.Revert(); ok && !merge.HasBlankReverts(c) {
+			if r, ok := tx.Revert(); ok && !edition3.HasBlankReverts(c) {
 				found = append(found, markedTx{branch.TxID{Batch: item.Batch, Index: index}, r})
 			}
 			return nil

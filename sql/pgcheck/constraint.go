@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"aergo/merge/hold"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	rowkey "aergo/repo/state/key"
@@ -115,6 +116,13 @@ func (x *comparison) addBadRow(t *relation, tuple []byte, c *constraint, cause e
 	var coded *pgparse.Error
 	if !errors.As(cause, &coded) {
 		return cause
+	}
+	if x.transition.BlamesAll {
+		var other []string
+		if duplicate, ok := errors.AsType[*duplicateError](cause); ok {
+			other = []string{t.stateKey(duplicate.holder)}
+		}
+		return x.blameRow(t, tuple, c, cause, hold.Fault{Rows: other})
 	}
 	row := edit.BadRow{Key: rowkey.RowFromEncoded(t.ID, tuple), Table: t.Name, Reason: c.label + ": " + coded.Message}
 	if len(c.columns) == 1 {

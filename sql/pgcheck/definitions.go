@@ -30,22 +30,35 @@ func (x *comparison) checkDefinitions() error {
 		return err
 	}
 	for _, flaw := range now {
-		if !slices.Contains(old, flaw) {
-			return &flaw
+		if slices.ContainsFunc(old, func(o definitionFlaw) bool { return o.ConstraintError == flaw.ConstraintError }) {
+			continue
+		}
+		if !x.transition.BlamesAll {
+			return &flaw.ConstraintError
+		}
+		if err := x.blameDefinition(flaw); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
+// A definitionFlaw is a definition that Postgres would refuse.
+type definitionFlaw struct {
+	edit.ConstraintError
+	subject  string // describes the definition
+	mentions string // has the names of the other objects that are involved
+}
+
 // A survey collects the definitions of a snapshot that Postgres would refuse.
 type survey struct {
 	*snapshot
-	flaws  []edit.ConstraintError
+	flaws  []definitionFlaw
 	owners map[string]string // describes the relation that has each stored name
 	err    error             // the first failure to read
 }
 
-func (s *snapshot) findFlaws(in plumbing.Transition) ([]edit.ConstraintError, error) {
+func (s *snapshot) findFlaws(in plumbing.Transition) ([]definitionFlaw, error) {
 	v := &survey{snapshot: s, owners: map[string]string{}}
 	tables, err := s.definitions.Tables()
 	v.note("", err)
@@ -75,10 +88,11 @@ func (s *snapshot) findFlaws(in plumbing.Transition) ([]edit.ConstraintError, er
 }
 
 // note records the error, if any, of a definition.
-func (v *survey) note(subject string, err error) {
+func (v *survey) note(subject string, err error, mentions ...string) {
 	const advice = "change or drop that definition first, with a Postgres client: aergo sql --serve"
 	if coded := new(pgparse.Error); errors.As(err, &coded) {
-		v.flaws = append(v.flaws, edit.ConstraintError{Text: subject + ": " + coded.Message, Code: coded.Code, Advice: advice})
+		refusal := edit.ConstraintError{Text: subject + ": " + coded.Message, Code: coded.Code, Advice: advice}
+		v.flaws = append(v.flaws, definitionFlaw{refusal, subject, coded.Missing + " " + strings.Join(mentions, " ")})
 	} else if v.err == nil {
 		v.err = err
 	}
@@ -86,7 +100,7 @@ func (v *survey) note(subject string, err error) {
 
 func (v *survey) claim(name, owner string) {
 	if other := v.owners[name]; other != "" {
-		v.note(owner, pgparse.Errorf("42P07", "%s has the same name", other))
+		v.note(owner, pgparse.Errorf("42P07", "%s has the same name", other), other)
 	}
 	v.owners[name] = owner
 }
@@ -122,7 +136,7 @@ func (v *survey) inspectTable(t *relation) {
 	for _, c := range t.Constraints {
 		if isLooseReference(c) {
 			_, _, err := t.referenceKeys(c)
-			v.note(prefix+"foreign key "+c.Name, err)
+			v.note(prefix+"foreign key "+c.Name, err, c.Table)
 		}
 	}
 	for at, c := range t.Columns {
@@ -169,6 +183,6 @@ func (v *survey) inspectView(view pgschema.View) {
 		return
 	}
 	if slices.Contains([]string{pgparse.CodeUndefinedTable, pgparse.CodeUndefinedColumn, "42702"}, coded.Code) {
-		v.note("view "+view.Name, err)
+		v.note("view "+view.Name, err, view.Query)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"maps"
 	"slices"
 
+	"aergo/merge/hold"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/repo/state"
@@ -41,8 +42,11 @@ func (Constraints) IsDefinition(field []byte) bool {
 // Check implements [plumbing.Constraints].
 func (c Constraints) Check(ctx context.Context, r *plumbing.Repository, t plumbing.Transition) error {
 	return c.compare(ctx, r, t, func(x *comparison) error {
-		if err := x.checkDefinitions(); err != nil || t.RowsAreChecked {
+		if err := x.checkDefinitions(); err != nil {
 			return err
+		}
+		if t.RowsAreChecked || x.faults != nil {
+			return nil
 		}
 		for _, check := range []func(*relation) error{x.checkRows, x.checkUnique, x.checkReferences} {
 			for _, changed := range x.changed {
@@ -77,6 +81,8 @@ type comparison struct {
 	changed       []*relation // the tables of after whose rows or definitions may have changed
 	redefines     bool        // a schema, a view or another object has changed
 	bad           edit.BadRowsError
+	faults        []hold.Fault   // only if the transition asks for them
+	redefinitions []redefinition // cache of listRedefinitions
 }
 
 func (c Constraints) compare(ctx context.Context, r *plumbing.Repository, t plumbing.Transition, fn func(*comparison) error) error {
@@ -87,7 +93,11 @@ func (c Constraints) compare(ctx context.Context, r *plumbing.Repository, t plum
 	if err := x.findChanged(); err != nil {
 		return err
 	}
-	if err := fn(x); x.bad.First == nil {
+	err := fn(x)
+	if err == nil && x.faults != nil {
+		return hold.Blame(x.bad.First, x.faults...)
+	}
+	if x.bad.First == nil || t.BlamesAll {
 		return err
 	}
 	return &x.bad

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/merge/hold"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgschema"
 	"aergo/sql/pgtype"
@@ -101,12 +102,17 @@ func (x *comparison) checkReference(child *relation, c *pgschema.Constraint) err
 	if err != nil {
 		return err
 	}
-	return x.find(from, doubted, func(_ digest, orphan *row) error {
+	return x.find(from, doubted, func(d digest, orphan *row) error {
 		missing := pgparse.Errorf(pgschema.CodeForeignKey, "there is no row in %s with %s", to.table.Name, from.show(orphan))
-		return child.refuse(orphan.tuple, "foreign key "+c.Name, missing)
+		key := &constraint{label: "foreign key " + c.Name, columns: c.Columns}
+		if x.transition.BlamesAll {
+			return x.blameRow(child, orphan.tuple, key, missing, hold.Fault{Rows: []string{doubted[d]}, Fields: to.table.IDs(to.inputs)})
+		}
+		return child.refuse(orphan.tuple, key.label, missing)
 	})
 }
 
+// findDoubtedKeys returns the keys that may lack a parent, each with a row that has gained or lost it.
 func (x *comparison) findDoubtedKeys(c *pgschema.Constraint, from, to *expression) (map[digest]string, error) {
 	doubted := map[digest]string{}
 	add := func(key *expression, r, other *row) error {
@@ -115,7 +121,7 @@ func (x *comparison) findDoubtedKeys(c *pgschema.Constraint, from, to *expressio
 		}
 		d, ok, err := key.digest(r)
 		if ok {
-			doubted[d] = ""
+			doubted[d] = key.table.stateKey(r.tuple)
 		}
 		if err == nil || isRowsFault(err) {
 			return nil

@@ -68,7 +68,7 @@ func (x *comparison) checkUnique(t *relation) error {
 			due, claims[c] = append(due, c), map[digest]string{}
 		}
 		if other, isTaken := claims[c][d]; isTaken {
-			return c.duplicateError([]byte(other), r)
+			return c.refuseDuplicate([]byte(other), r)
 		}
 		claims[c][d] = string(r.tuple)
 		return nil
@@ -89,7 +89,7 @@ func (x *comparison) checkUnique(t *relation) error {
 			if claims[c][d] == string(other.tuple) {
 				return nil
 			}
-			return x.addBadRow(t, []byte(claims[c][d]), c, c.duplicateError(other.tuple, other))
+			return x.addBadRow(t, []byte(claims[c][d]), c, c.refuseDuplicate(other.tuple, other))
 		})
 		if err != nil {
 			return err
@@ -98,8 +98,17 @@ func (x *comparison) checkUnique(t *relation) error {
 	return nil
 }
 
-func (c *constraint) duplicateError(holder []byte, values *row) error {
-	return pgparse.Errorf(pgschema.CodeUnique, "row %s has %s already", showKey(holder), c.expression.show(values))
+// A duplicateError knows the row that has the values already.
+type duplicateError struct {
+	error
+	holder []byte
+}
+
+func (e *duplicateError) Unwrap() error { return e.error }
+
+func (c *constraint) refuseDuplicate(holder []byte, values *row) error {
+	err := pgparse.Errorf(pgschema.CodeUnique, "row %s has %s already", showKey(holder), c.expression.show(values))
+	return &duplicateError{err, slices.Clone(holder)}
 }
 
 // show returns the key of a row whose digest is known.

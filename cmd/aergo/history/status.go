@@ -170,7 +170,7 @@ func (a Commands) printOutdated(st repo.Status) {
 	case o.Clone:
 		how = "To fix that, run aergo upgrade in its origin, and then here"
 	}
-	lack := "it refuses some merges of changed schemas"
+	lack := "it refuses some merges instead of listing their conflicts"
 	if !editions.Of(o.Edition).CellMerge {
 		lack = "with three or more people, an unresolved conflict can lose a value"
 	}

@@ -30,12 +30,12 @@ func (a Commands) Upgrade() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "upgrade",
 		Short: "Upgrade the repository to the newest merge rules",
-		Long: `Upgrade a repository from an earlier version to edition 3 of the merge rules, in
-which schemas merge like rows and an unresolved conflict never loses a value.
+		Long: `Upgrade a repository from an earlier version to edition 4 of the merge rules, in
+which a merge keeps every total and a conflict never stops it.
 Rows, history, conflicts and uncommitted changes are kept. You need the owner's
 key.
 
-Versions up to 0.3 cannot read the repository afterwards. Start with the
+Versions up to 0.5 cannot read the repository afterwards. Start with the
 repository that everyone pushes to; each clone is asked to upgrade when it next
 pulls. aergo undo reverses the upgrade.
 
@@ -73,15 +73,15 @@ func (a Commands) upgrade(ctx context.Context, req repo.UpgradeRequest) error {
 }
 
 // editionBenefits describes the advantages of the newest edition.
-const editionBenefits = "schemas merge like rows and an unresolved conflict never loses a value"
+const editionBenefits = "a merge keeps every total and a conflict never stops it"
 
 // describeUpgrade returns the output lines for an upgrade by the owner, or for its dry run.
 func describeUpgrade(u repo.UpgradeResult) []string {
 	did, has, reads := "Upgraded",
-		"Recorded it with an empty commit on ", "Versions up to 0.3 can no longer read this repository; its clones must upgrade before they pull again"
+		"Recorded it with an empty commit on ", "Versions up to 0.5 can no longer read this repository; its clones must upgrade before they pull again"
 	if u.DryRun {
 		did, has, reads = "Would upgrade",
-			"Would record it with an empty commit on ", "Versions up to 0.3 could no longer read this repository; nothing was changed"
+			"Would record it with an empty commit on ", "Versions up to 0.5 could no longer read this repository; nothing was changed"
 	}
 	lines := []string{fmt.Sprintf("%s from edition %d to %d, in which %s", did, u.From, u.To, editionBenefits)}
 	if len(u.Branches) > 0 {
@@ -107,7 +107,7 @@ func describeVote(u repo.UpgradeResult) []string {
 	}
 	return []string{
 		fmt.Sprintf("%s %s for edition %d, in which %s", u.Voter, did, u.To, editionBenefits), goes,
-		"From then on versions up to 0.3 cannot read this repository, nor follow the network",
+		"From then on versions up to 0.5 cannot read this repository, nor follow the network",
 	}
 }
 

@@ -1,34 +1,22 @@
-package merge
+package edition3
 
 import (
 	"context"
 
 	"aergo/branch"
+	"aergo/merge"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
 	"aergo/table"
 )
 
-// The revert of an increment is the opposite increment. It is stray if a merge applies it, but not the
-// transaction that it undoes:
-//
-//	base:   stock: 100
-//	ours:   sale of 90, and t1 has been discarded
-//	theirs: t1: sale of 60
-//	        t2: revert of t1, which would leave a stock of 70
-//
-// Edition 3 accepts such a block. But it gives up a revert if the target has another of the same transaction.
-// So the producer first commits a blank revert on the target: one that is marked like t2, and changes
-// nothing. Subtracting the 60 again would be no cure, since the source may have overwritten the number after
-// t2.
-
 // blankTable is the table from which a blank revert deletes a row, because a transaction needs an operation.
 // Its name is reserved, so it has no rows.
 const blankTable = "aergo.reverts"
 
-// AddBlankRevert adds a blank revert to a chunk that has no other kind of transaction.
-func AddBlankRevert(chunk *object.ChunkBuilder, mark object.Revert) error {
+// addBlankRevert adds a blank revert to a chunk that has no other kind of transaction.
+func addBlankRevert(chunk *object.ChunkBuilder, mark object.Revert) error {
 	row := key.Append(nil, key.Bytes(mark.Extension().Data))
 	builder := table.NewBuilder(chunk)
 	if err := builder.Add(&table.Op{Code: table.Del, Flags: table.Force, Table: blankTable, Tuple: row}); err != nil {
@@ -38,7 +26,7 @@ func AddBlankRevert(chunk *object.ChunkBuilder, mark object.Revert) error {
 	return nil
 }
 
-// HasBlankReverts reports whether a chunk was made by AddBlankRevert.
+// HasBlankReverts reports whether a chunk consists of blank reverts.
 func HasBlankReverts(c *object.Chunk) bool { return len(c.Names) == 1 && c.Names[0] == blankTable }
 
 // StrayRevert is a revert that a merge has applied although there was nothing to undo.
@@ -55,7 +43,7 @@ type StrayRevert struct {
 // FindStrayReverts returns the stray reverts in merged, the block of the plan p. It returns at most one for
 // each original, and those of one side only. It ignores what was already wrong on a side, since someone may
 // have corrected that by hand.
-func FindStrayReverts(ctx context.Context, l *branch.Ledger, p *Plan, merged branch.Block) ([]StrayRevert, error) {
+func FindStrayReverts(ctx context.Context, l *branch.Ledger, p *merge.Plan, merged branch.Block) ([]StrayRevert, error) {
 	if rules := editions.Of(l.Edition); !rules.MarkedReverts || rules.Holds {
 		return nil, nil
 	}

@@ -1,4 +1,4 @@
-package merge
+package edition3
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/branch/runset"
+	"aergo/merge"
 	"aergo/repo/object"
 	"aergo/table/operation"
 )
@@ -77,7 +78,7 @@ func (f *strayFinder) find(side, other branch.Block) (found []StrayRevert) {
 
 // findShared returns a stray revert that both sides have. Each must then have balanced it with another
 // relative, and the merge has left out both.
-func (f *strayFinder) findShared(p *Plan) []StrayRevert {
+func (f *strayFinder) findShared(p *merge.Plan) []StrayRevert {
 	isLost := map[object.Revert]bool{}
 	for _, lost := range f.lost {
 		original := originalOf(lost.Revert)
@@ -191,16 +192,23 @@ func (f *strayFinder) readRevertsAmong(txs []branch.TxID) (found []relative) {
 // readReverts leaves out blank reverts, and those of lists, which do no harm if they run once too often.
 func (f *strayFinder) readReverts(id object.Hash, runs ...object.Run) (found []relative) {
 	runtime, isIncr := f.ledger.Runtime, func(op operation.Op) bool { return op.Code == operation.Incr }
-	f.fail(eachTransaction(f.ctx, &f.chunks, id, runs, func(t storedTx) error {
-		if mark, ok := t.tx.Revert(); ok {
-			runtime.Operations(t.tx, runtime.Prepare(t.chunk.Names), func(ops []operation.Op) {
+	batch, err := f.ledger.Batch(f.ctx, id)
+	if f.fail(err) {
+		return nil
+	}
+	read := func(index uint64, tx *object.Transaction, chunk *object.Chunk) error {
+		if mark, ok := tx.Revert(); ok {
+			runtime.Operations(tx, runtime.Prepare(chunk.Names), func(ops []operation.Op) {
 				if slices.ContainsFunc(ops, isIncr) {
-					found = append(found, relative{branch.TxID{Batch: id, Index: t.index}, mark})
+					found = append(found, relative{branch.TxID{Batch: id, Index: index}, mark})
 				}
 			})
 		}
 		return nil
-	}))
+	}
+	for _, run := range runs {
+		f.fail(f.chunks.Transactions(f.ctx, batch, run.First, run.Count, read))
+	}
 	return found
 }
 

@@ -1,0 +1,245 @@
+package merging
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/branch"
+	"aergo/internal/hint"
+	"aergo/merge/cellwise"
+	"aergo/merge/hold"
+	"aergo/ops/edit"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/editions"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/cellmerge"
+	"aergo/table/operation"
+	"aergo/table/value"
+)
+
+// If changes cannot move to a table's new key, those of the side with the old key wait. Where that is not
+// allowed or does not help, the target keeps the table as it is, and all incoming changes to it wait.
+//
+// A transaction names its rows by their keys. So one that waits cannot be applied under another key, except by
+// a merge, which moves the rows back first.
+
+// maxKeyReports is the number of attempts after which a merge gives up moving a table's rows.
+const maxKeyReports = 5
+
+// blameTable marks a refusal as the fault of all incoming changes to a table.
+func (t *keyChange) blameTable(refusal error) error {
+	return hold.Blame(refusal, hold.Fault{
+		Rows: []string{schemaRow(t.table)}, Field: table.KeyField, Scope: hold.WholeTable,
+		Words: "the table has another key here, and the rows of the two sides do not fit together",
+	})
+}
+
+// holdsTable reports whether an earlier attempt has called blameTable.
+func (m *job) holdsTable(id string) bool {
+	return slices.ContainsFunc(m.reports, func(faults []hold.Fault) bool {
+		return faults[0].Scope == hold.WholeTable && faults[0].Rows[0] == schemaRow(id)
+	})
+}
+
+// refuseToMove returns the error of a target that cannot make the blocks that move rows.
+func (m *job) refuseToMove(t *keyChange) error {
+	refusal := fmt.Errorf("table %s: %w on one side, and %w", t.name(), ErrKeyChanged, ErrMovesRows)
+	if m.plan.FastForward && !m.isProtected { // the source has tried already
+		return t.blameTable(refusal)
+	}
+	return hint.With(refusal, "run aergo merge "+m.plan.Target.ID.Short()+" on the other branch first, in a clone")
+}
+
+// blameOldSide returns a refusal for faults of the side that has kept the old key.
+func (k *keySetter) blameOldSide(t *keyChange, problem string, faults []hold.Fault) error {
+	refusal := fmt.Errorf("table %s: %w on one side, and %s", t.name(), ErrKeyChanged, problem)
+	if faults == nil || len(k.reports) >= maxKeyReports || t.theirsRekeyed && (t.oursRekeyed || k.policy().KeepsTarget) {
+		return t.blameTable(refusal)
+	}
+	for i := 0; i < len(faults) && t.theirsRekeyed; i++ {
+		faults[i].Scope = hold.TargetSide
+	}
+	return hold.Blame(refusal, faults...)
+}
+
+// describeMisfit returns the fault of a row, or of two, that cannot have the new key.
+func (t *keyChange) describeMisfit(tuples ...[]byte) hold.Fault {
+	f := hold.Fault{Fields: t.next, Words: "its row does not fit the table's new key, " + strings.Join(columnNames(t.ours, t.next), ", ")}
+	for _, tuple := range tuples {
+		f.Rows = append(f.Rows, string(rowkey.RowFromEncoded(t.table, tuple)))
+	}
+	return f
+}
+
+// blameMove returns the error for a table whose rows could not move. It does not wrap edit.ErrColumns, because
+// the user has requested no change of a schema.
+func (k *keySetter) blameMove(t *keyChange, isMerged bool, cause error) error {
+	var faults []hold.Fault
+	if misfits, ok := errors.AsType[*edit.MisfitsError](cause); ok && isMerged {
+		for _, tuples := range misfits.Rows {
+			faults = append(faults, t.describeMisfit(tuples...))
+		}
+	}
+	if columns, ok := errors.AsType[*edit.ColumnsError](cause); ok {
+		return k.blameOldSide(t, "the merged rows do not fit the new key: "+columns.Reason, faults)
+	}
+	if errors.Is(cause, edit.ErrRefused) {
+		return t.blameTable(fmt.Errorf("table %s: %w on one side, and both sides changed rows: %w", t.name(), ErrKeyChanged, cause))
+	}
+	return cause
+}
+
+// disagreesOn reports whether one side has applied a change to a table that the other side leaves out. That is
+// like a change of its rows, although the merge base may have it.
+func (m *job) disagreesOn(ctx context.Context, tableID string) (bool, error) {
+	if !editions.Of(m.ledger.Edition).Holds {
+		return false, nil
+	}
+	target, source := m.plan.Target, m.plan.Source
+	past, err := cellwise.TryForward(ctx, m.ledger, target, source)
+	if err != nil {
+		return false, err
+	}
+	isInTable := func(op operation.Op) bool { return op.Table == tableID && op.Code != operation.Define }
+	for _, sides := range [][2]object.Hash{{target.ID, source.ID}, {source.ID, target.ID}} {
+		for _, tx := range past.LackedBy(sides[0], sides[1]) {
+			if c := past.Read(tx); c != nil && past.StatusAt(sides[0], tx).Waits() && slices.ContainsFunc(c.Ops, isInTable) {
+				return true, past.Err()
+			}
+		}
+	}
+	return false, past.Err()
+}
+
+// checkClashes finds the atomic transactions that set a cell under the old key, which one of the other side
+// may have changed under the new key. Package hold takes these for different rows. target and source have
+// the old keys again.
+func (k *keySetter) checkClashes(target, source branch.Block) error {
+	if !editions.Of(k.ledger.Edition).CellMerge {
+		return nil
+	}
+	past, err := cellwise.TryForward(k.ctx, k.ledger, target, source)
+	if err != nil {
+		return err
+	}
+	isHeld := map[branch.TxID]bool{}
+	for _, f := range slices.Concat(k.reports...) {
+		isHeld[cmp.Or(f.Txs...)] = true
+	}
+
+	for i := range k.tables {
+		t, old, moved := &k.tables[i], source.ID, target.ID
+		if t.theirsRekeyed {
+			old, moved = moved, old
+		}
+		if t.oursRekeyed == t.theirsRekeyed || !slices.ContainsFunc(past.ReadOnlyIn(moved, old, nil), t.editsAtomically) {
+			continue
+		}
+		var faults []hold.Fault
+		for _, c := range past.ReadOnlyIn(old, moved, nil) {
+			if row := t.findClash(past.History(), c, k.plan.Bases[0].ID, moved); row != "" && !isHeld[c.Tx] {
+				words := "the other side has changed the same row, and the table's key"
+				faults = append(faults, hold.Fault{Txs: []branch.TxID{c.Tx}, Rows: []string{row}, Words: words})
+			}
+		}
+		if faults != nil {
+			return cmp.Or(past.Err(), k.blameOldSide(t, "transactions of both sides set the same cell", faults))
+		}
+	}
+	return past.Err()
+}
+
+// editsAtomically reports whether c is an atomic transaction on the table's rows, other than a row's move.
+func (t *keyChange) editsAtomically(c *cellwise.Change) bool {
+	isInTable := func(op operation.Op) bool { return op.Table == t.table && op.Code != operation.Define }
+	isMove := len(c.Ops) == 2 && c.Ops[0].Code == operation.Del && c.Ops[1].Code == operation.Insert && c.Ops[0].Table == c.Ops[1].Table
+	return c.IsAtomic && !isMove && slices.ContainsFunc(c.Ops, isInTable)
+}
+
+// findClash returns a row in which c, if it is atomic, sets what the other side has changed since base. It
+// returns "" if there is none, or if that side has all the values of c.
+func (t *keyChange) findClash(past cellmerge.History, c *cellwise.Change, base, other object.Hash) (row string) {
+	if !t.editsAtomically(c) {
+		return ""
+	}
+	isThere := true
+	for _, op := range c.Ops {
+		was, is := past.Row(base, string(op.Key)).Fields, past.Row(other, string(op.Key)).Fields
+		fields := op.Names()
+		if op.Code == operation.Del {
+			fields = fieldNames(was)
+		}
+		for _, field := range fields {
+			v, _ := table.Lookup(is, field)
+			isThere = isThere && !op.Code.IsDelta() && value.Equal(v, op.ValueOf(field))
+		}
+		if op.Table == t.table && op.Code != operation.Define && !op.Code.IsDelta() && differIn(was, is, fields...) {
+			row = cmp.Or(row, string(op.Key))
+		}
+	}
+	if isThere {
+		return ""
+	}
+	return row
+}
+
+// checkReplayedKeys fails if a waiting transaction has been applied under another key than its author used.
+func (v *Review) checkReplayedKeys(ctx context.Context) error {
+	past, err := cellwise.TryForward(ctx, v.Ledger, v.Before, v.After)
+	if err != nil {
+		return err
+	}
+	type view struct {
+		block object.Hash
+		table string
+	}
+	isChecked := map[view]bool{}
+	for _, tx := range past.LackedBy(v.Before.ID, v.After.ID) {
+		c := past.Read(tx)
+		for i := 0; c != nil && i < len(c.Ops); i++ {
+			seen := view{c.Position.Block, c.Ops[i].Table}
+			if isChecked[seen] {
+				continue
+			}
+			isChecked[seen] = true
+			has, err := hasMovedRows(ctx, seen.table, v.Ledger.State(past.Header(seen.block)), v.Ledger.State(v.Before))
+			if err != nil && !plumbing.IsLacking(err) {
+				return err
+			}
+			if has {
+				name := query.ChangeName(ctx, v.Repo, exchange.TxID(tx))
+				return hint.With(fmt.Errorf("cannot apply %s to table %s: %w", name, seen.table, ErrKeyChanged),
+					"discard it with aergo resolve "+name+" --keep-local, and make the change again")
+			}
+		}
+	}
+	if err := past.Err(); !plumbing.IsLacking(err) {
+		return err
+	}
+	return nil
+}
+
+// hasMovedRows reports whether a table's rows are under different keys in two states.
+func hasMovedRows(ctx context.Context, tableID string, a, b state.Tree) (bool, error) {
+	var keys [2][]string
+	for i, tree := range [...]state.Tree{a, b} {
+		schema, err := readSchema(ctx, tree, tableID)
+		if err != nil {
+			return false, err
+		}
+		if schema == nil || len(schema.Key) == 0 {
+			return false, nil
+		}
+		keys[i] = keyFields(schema)
+	}
+	return wasRekeyed(ctx, tableID, a, b, keys[0], keys[1])
+}
