@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"aergo/ops/explain"
+	"aergo/ops/resolve"
 )
 
 type (
@@ -36,7 +37,7 @@ var ErrNewest = explain.ErrNewest
 // OpenCells calls fn, in row order, for every cell that has an unresolved conflict at a revision. It passes
 // the competing values and their authors.
 func (r *Repo) OpenCells(ctx context.Context, req OpenCellsRequest, fn func(OpenCell) error) error {
-	return explain.OpenCells(ctx, r.in, req, fn)
+	return resolve.OpenCells(ctx, r.in, req, fn)
 }
 
 // Conflicts calls fn with the conflict of every transaction excluded at a revision, newest decision first.

@@ -113,6 +113,8 @@ type MergeResult struct {
 	// rejected them in resolving a conflict. Staying lists the transactions that were rejected but cannot be
 	// undone.
 	TakenBack, Staying []Claim
+	// Suspended lists the transactions that the target had applied, and that now wait for a decision.
+	Suspended []Claim `json:",omitempty"`
 }
 
 // RowCounts says how the tables of two states differ.

@@ -60,12 +60,28 @@ type Claim struct {
 	// has applied. HasMoreApplied is set if the list may be incomplete.
 	Applied        []RowKey `json:",omitempty"`
 	HasMoreApplied bool     `json:",omitempty"`
+
+	// Reason is why the transaction was left out, and Cause says so in whole sentences. Both are set only
+	// while it waits.
+	Reason object.Reason `json:",omitempty"`
+	Cause  string        `json:",omitempty"`
+	// Dependents lists the first of the DependentCount transactions that build on this one. They wait with
+	// it, and are applied or discarded with it.
+	Dependents     []Claim `json:",omitempty"`
+	DependentCount uint64  `json:",omitempty"`
+
+	// The remaining fields are set only by a listing that tries the choices.
+
+	// Refusal is why choosing this alternative would fail now.
+	Refusal string `json:",omitempty"`
+	// IsOwn says that the user wrote it on this branch, which has since taken its origin's side.
+	IsOwn bool `json:",omitempty"`
 }
 
 // Content returns the claim without its origin, so that equal alternatives compare equal.
 func (c Claim) Content() Claim {
-	c.By, c.Applied, c.HasMoreApplied = nil, nil, false
-	return c
+	c.By = nil
+	return Claim{Version: c.Version, Waits: c.Waits, Operations: c.Operations, DependentCount: c.DependentCount}
 }
 
 // Writer is the author of a cell's present value.

@@ -25,6 +25,8 @@ type Circumstances struct {
 	// Settled is the block that resolved the transaction's dispute. It is nil if the dispute is open, or
 	// there was none.
 	Settled *Settlement
+	// Cause says in whole sentences why the transaction waits. It is empty if it does not.
+	Cause string `json:",omitempty"`
 }
 
 // Settlement is the block that has resolved a dispute.
@@ -109,6 +111,9 @@ func addConflict(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	}
 	now := &lazyRecords{}
 	if now.block, err = l.Block(ctx, b.Head); err != nil {
+		return err
+	}
+	if f.Cause, err = findCause(ctx, l, now.block, tx); ignoreMissing(err) != nil {
 		return err
 	}
 	listing, err := now.cellsListing(ctx, l, tx)

@@ -51,10 +51,11 @@ func DecidedCells(
 
 	var cells []*OpenRecord
 	for _, was := range before.Cells {
-		now := after.Cell(was.Row, was.Field)
-		gone := slices.DeleteFunc(slices.Clone(was.Others), func(x Option) bool {
-			return now != nil && slices.ContainsFunc(now.Others, func(y Option) bool { return y.Tx == x.Tx })
-		})
+		remains := map[exchange.TxID]bool{}
+		for _, x := range after.cell(was.Row, was.Field).Others {
+			remains[x.Tx] = true
+		}
+		gone := slices.DeleteFunc(slices.Clone(was.Others), func(x Option) bool { return remains[x.Tx] })
 		if len(gone) > 0 {
 			cells = append(cells, decidedCell(was, shown[was.Row], gone, isDone))
 		}

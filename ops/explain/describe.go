@@ -83,6 +83,11 @@ func DescribeSince(
 	if err := d.resolveWriters(ctx); err != nil {
 		return nil, err
 	}
+	if earlier.ID == at.ID {
+		if err := d.addCauses(ctx, cells, out); err != nil {
+			return nil, err
+		}
+	}
 	return out, d.nameCommits(ctx, out)
 }
 
@@ -90,7 +95,13 @@ func DescribeSince(
 func (d *describer) nameCommits(ctx context.Context, cells []exchange.OpenCell) error {
 	var writers []*Writer
 	for i := range cells {
-		for _, v := range cells[i].Versions() {
+		versions := cells[i].Versions()
+		for _, c := range cells[i].Others {
+			for j := range c.Dependents {
+				versions = append(versions, &c.Dependents[j].Version)
+			}
+		}
+		for _, v := range versions {
 			if v.By == nil {
 				continue
 			}
@@ -168,6 +179,26 @@ func splitStateKey(row string) (string, []rowkey.Component) {
 	return x.Table, x.Key
 }
 
+// DescribeTransactions returns a claim with the author and operations of each transaction.
+func DescribeTransactions(ctx context.Context, l *branch.Ledger, at branch.Block, txs []exchange.TxID) ([]exchange.Claim, error) {
+	if len(txs) == 0 {
+		return nil, nil
+	}
+	d := newDescriber(ctx, l, at)
+	var claims []exchange.Claim
+	for _, tx := range txs {
+		c, err := d.describeClaim(ctx, nil, Option{Tx: tx, Waits: true})
+		if err != nil {
+			return nil, err
+		}
+		claims = append(claims, c)
+	}
+	return claims, d.nameCommits(ctx, []exchange.OpenCell{{Others: claims}})
+}
+
+// maxListedDependents limits exchange.Claim.Dependents.
+const maxListedDependents = 100
+
 func (d *describer) describeClaim(ctx context.Context, o *OpenRecord, x Option) (c exchange.Claim, err error) {
 	if !x.Waits && !x.IsUnknown {
 		c.Version = versionOf(o.Field, x.Value)
@@ -175,7 +206,14 @@ func (d *describer) describeClaim(ctx context.Context, o *OpenRecord, x Option) 
 	if c.By, err = d.findWriter(ctx, x.Tx); err != nil || !x.Waits {
 		return c, err
 	}
-	c.Waits = true
+	c.Waits, c.DependentCount = true, uint64(len(x.Dependents))
+	for _, tx := range x.Dependents[:min(len(x.Dependents), maxListedDependents)] {
+		dependent, err := d.describeClaim(ctx, o, Option{Tx: tx, Waits: true})
+		if err != nil {
+			return c, err
+		}
+		c.Dependents = append(c.Dependents, dependent)
+	}
 	if c.By == nil {
 		return c, nil
 	}

@@ -129,11 +129,14 @@ func (g MergeBlocks) compareRecords(ctx context.Context, l *branch.Ledger, m *ex
 	if cells, err = withoutFollowers(ctx, l, g.After, cells); err != nil {
 		return u, err
 	}
+	if cells, err = Fold(ctx, l, g.After, cells); err != nil {
+		return u, err
+	}
 	m.CellCount = uint64(len(cells))
 	if m.Cells, err = g.describeWithRows(ctx, l, cells[:min(len(cells), maxMergedCells)]); err != nil {
 		return u, err
 	}
-	return u, g.reportGivenUp(ctx, l, changed, m)
+	return u, g.reportTakenBack(ctx, l, changed, m)
 }
 
 // markDecided sets Decided on each exclusion of m whose transaction is no longer in an unresolved conflict,
@@ -159,7 +162,13 @@ func (g MergeBlocks) describeWithRows(ctx context.Context, l *branch.Ledger, cel
 	}
 	var complete []*OpenRecord
 	for _, o := range cells {
-		complete = append(complete, records.Cell(o.Row, o.Field))
+		whole := records.Cell(o.Row, o.Field)
+		if o.Others != nil { // o has the groups, and whole the values
+			whole.Others = slices.Concat(
+				slices.DeleteFunc(whole.Others, func(x Option) bool { return x.Waits }),
+				slices.DeleteFunc(slices.Clone(o.Others), func(x Option) bool { return !x.Waits }))
+		}
+		complete = append(complete, whole)
 	}
 	return Describe(ctx, l, g.Forms, g.After, complete)
 }
@@ -178,13 +187,22 @@ func rowsOf(list []exchange.Exclusion) (rows []string) {
 	return rows
 }
 
-// reportGivenUp adds to m the transactions that the target had and that a user has rejected in resolving a
-// conflict. changed lists the transactions whose statuses the merge has changed.
-func (g MergeBlocks) reportGivenUp(ctx context.Context, l *branch.Ledger, changed []cellmerge.Tx, m *exchange.MergeResult) error {
-	d, onTarget := newDescriber(ctx, l, g.After), verdictsAt(l, g.Before)
+// ReportTakenBack adds to m the transactions that g.Before had applied, and that wait or are given up at
+// g.After.
+func (g MergeBlocks) ReportTakenBack(ctx context.Context, l *branch.Ledger, m *exchange.MergeResult) error {
+	changed, err := conflicts.DifferingStatuses(ctx, l.State(g.Before), l.State(g.After), nil)
+	if err != nil {
+		return err
+	}
+	return g.reportTakenBack(ctx, l, changed, m)
+}
+
+// reportTakenBack implements ReportTakenBack. changed lists the transactions whose statuses differ.
+func (g MergeBlocks) reportTakenBack(ctx context.Context, l *branch.Ledger, changed []cellmerge.Tx, m *exchange.MergeResult) error {
+	onTarget, isKnown := verdictsAt(l, g.Before), TransactionsOf(slices.Concat(m.TakenBack, m.Suspended))
 	reverts := repeatedRevertFinder{MergeBlocks: g, chunks: branch.ChunkReader{Chain: l.Chain}}
 	before, after := conflicts.Cached(l.State(g.Before)), conflicts.Cached(l.State(g.After))
-	var writers []*Writer
+	byList := map[*[]exchange.Claim][]exchange.TxID{}
 	for _, id := range changed {
 		was, errBefore := conflicts.StatusOf(ctx, before, id)
 		is, errAfter := conflicts.StatusOf(ctx, after, id)
@@ -192,35 +210,52 @@ func (g MergeBlocks) reportGivenUp(ctx context.Context, l *branch.Ledger, change
 			return err
 		}
 		tx := exchange.TxID(id)
-		isKnown := func(c exchange.Claim) bool { return c.By != nil && c.By.Transaction == tx }
-		if is.Said != cellmerge.GivenUp || was.IsAbsent || was.Said == cellmerge.GivenUp && !is.IsAbsent ||
-			slices.ContainsFunc(m.TakenBack, isKnown) {
+		isGivenUp := is.Said == cellmerge.GivenUp && (is.IsAbsent || was.Said != cellmerge.GivenUp)
+		isSuspended := is.Waits() && !is.EndsByEdit && editions.Of(l.Edition).Holds
+		if was.IsAbsent || isKnown[tx] || !isGivenUp && !isSuspended {
 			continue
 		}
-		if has, err := onTarget.has(ctx, tx); err != nil {
-			return err
-		} else if !has {
-			continue
-		}
-		if isRepeated, err := reverts.isRepeated(ctx, tx); err != nil {
-			return err
-		} else if isRepeated && is.IsAbsent {
-			continue
-		}
-		c, err := d.describeClaim(ctx, nil, Option{Tx: tx, Waits: true})
+		has, err := onTarget.has(ctx, tx)
 		if err != nil {
 			return err
 		}
-		if is.IsAbsent {
-			m.TakenBack = append(m.TakenBack, c)
-		} else {
-			m.Staying = append(m.Staying, c)
+		if !has {
+			continue
 		}
-		if c.By != nil {
-			writers = append(writers, c.By)
+		isRepeated, err := reverts.isRepeated(ctx, tx)
+		if err != nil {
+			return err
+		}
+
+		switch {
+		case isSuspended:
+			byList[&m.Suspended] = append(byList[&m.Suspended], tx)
+		case !is.IsAbsent:
+			byList[&m.Staying] = append(byList[&m.Staying], tx)
+		case !isRepeated:
+			byList[&m.TakenBack] = append(byList[&m.TakenBack], tx)
 		}
 	}
-	return d.setCommits(ctx, writers)
+
+	for list, txs := range byList {
+		claims, err := DescribeTransactions(ctx, l, g.After, txs)
+		if err != nil {
+			return err
+		}
+		*list = append(*list, claims...)
+	}
+	return nil
+}
+
+// TransactionsOf returns the set of the claims' transactions.
+func TransactionsOf(claims []exchange.Claim) map[exchange.TxID]bool {
+	txs := map[exchange.TxID]bool{}
+	for _, c := range claims {
+		if c.By != nil {
+			txs[c.By.Transaction] = true
+		}
+	}
+	return txs
 }
 
 // verdictReader reads the verdict tree of a block, and caches the verdicts by batch.

@@ -13,6 +13,11 @@ import (
 type OpenCellsRequest struct {
 	At    string // revision; empty for the checked-out branch
 	Table string // empty for all tables
+	// Rows, if not empty, limits the listing to these rows.
+	Rows []exchange.RowKey `json:",omitempty"`
+	// TriesChoices asks for the fields Refusal and IsOwn of the claims. Refusals are sought only among the
+	// first few, since each takes a decision in memory.
+	TriesChoices bool `json:",omitempty"`
 }
 
 // pageRows is the number of rows that OpenCells reads and describes at a time.
@@ -50,23 +55,46 @@ func OpenCells(ctx context.Context, r *plumbing.Repository, req OpenCellsRequest
 		name, _ := splitStateKey(row)
 		return name != req.Table
 	})
+	if len(req.Rows) > 0 {
+		if rows, err = stateKeysOf(ctx, query.Snapshot{Ledger: l, Tree: reader.tree}, req.Rows); err != nil {
+			return err
+		}
+	}
+	groups, err := GroupsAt(ctx, l, head)
+	if err != nil {
+		return err
+	}
 	for page := range slices.Chunk(rows, pageRows) {
 		records, err := reader.read(ctx, page)
 		if err != nil {
 			return err
 		}
-		if err := describeEach(ctx, reader, r.Opts.Forms, records.Cells, fn); err != nil {
+		if err := describeEach(ctx, reader, r.Opts.Forms, groups.fold(records.Cells), fn); err != nil {
 			return err
 		}
 	}
 
 	switch {
+	case len(req.Rows) > 0:
 	case req.Table == "":
-		return eachWithoutCell(ctx, reader, fn)
+		return eachWithoutCell(ctx, reader, groups, fn)
 	case len(rows) == 0: // a misspelt name must not look like a table without conflicts
 		return query.CheckTable(ctx, reader.tree, req.Table)
 	}
 	return nil
+}
+
+// stateKeysOf returns the sorted, distinct state keys of rows.
+func stateKeysOf(ctx context.Context, s query.Snapshot, rows []exchange.RowKey) ([]string, error) {
+	named := make([]exchange.Exclusion, len(rows))
+	for i, row := range rows {
+		id, err := s.TableID(ctx, row.Table)
+		if err != nil {
+			return nil, err
+		}
+		named[i] = exchange.Exclusion{Table: id, Key: row.Key}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(rowsOf(named)))), nil
 }
 
 func describeEach(
@@ -85,7 +113,7 @@ func describeEach(
 
 // eachWithoutCell calls fn for each transaction that has an unresolved conflict but appears in no cell's
 // conflict record.
-func eachWithoutCell(ctx context.Context, r *recordReader, fn func(exchange.OpenCell) error) error {
+func eachWithoutCell(ctx context.Context, r *recordReader, groups *Groups, fn func(exchange.OpenCell) error) error {
 	txs, err := undecidedWithoutCell(ctx, r.ledger, r.block)
 	if err != nil {
 		return err
@@ -95,7 +123,7 @@ func eachWithoutCell(ctx context.Context, r *recordReader, fn func(exchange.Open
 		for i, tx := range page {
 			cells[i] = &OpenRecord{Others: []Option{{Tx: tx, Waits: true}}}
 		}
-		if err := describeEach(ctx, r, nil, cells, fn); err != nil {
+		if err := describeEach(ctx, r, nil, groups.fold(cells), fn); err != nil {
 			return err
 		}
 	}

@@ -39,6 +39,8 @@ type Option struct {
 	// Value is the encoded value, or nil if the value is absent. For a row as a whole it is the encoded row.
 	Value []byte
 	Waits bool
+	// Dependents are the transactions that wait with this one. Only [Fold] sets them.
+	Dependents []exchange.TxID
 	// IsEarlier is true if this candidate value comes from a conflict that was recorded in the format of
 	// edition 1.
 	IsEarlier bool

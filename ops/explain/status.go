@@ -69,6 +69,9 @@ func tryStatus(ctx context.Context, r *plumbing.Repository) (query.Status, error
 	if st.Open, err = CountUndecided(ctx, chain, b); err != nil {
 		return st, err
 	}
+	if st.Dependents, err = countDependents(ctx, r, b, st.Open); err != nil {
+		return st, err
+	}
 	if st.Outdated, err = r.Outdated(ctx); err != nil {
 		return st, err
 	}

@@ -78,7 +78,7 @@ func withoutFollowers(ctx context.Context, l *branch.Ledger, at branch.Block, ce
 			}
 			drops[tableID] = open[table.DroppedField]
 		}
-		if !o.isRemovedBy(drops[tableID]) || slices.ContainsFunc(o.Others, func(x Option) bool { return x.Waits }) {
+		if !o.isRemovedBy(drops[tableID]) || o.hasWaiting() {
 			kept = append(kept, o)
 		}
 	}

@@ -394,6 +394,8 @@ type Status struct {
 	// Open is the number of excluded transactions that wait for a decision. The search is bounded, so old
 	// transactions may not be counted.
 	Open uint64
+	// Dependents is how many of these only wait with another one. It is 0 if too many wait to find that out.
+	Dependents uint64 `json:",omitempty"`
 	// Volumes lists the volumes that store file contents. If it is empty, they are in the repository's own
 	// folder.
 	Volumes []string

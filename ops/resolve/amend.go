@@ -28,6 +28,9 @@ func (s *rowResolver) setValues(ctx context.Context) error {
 	if err := s.checkOneAuthor(ctx); err != nil {
 		return err
 	}
+	if _, err := s.displaceLosers(ctx, s.findTypedChoices()); err != nil {
+		return err
+	}
 	p, err := s.writeChoices(ctx, s.choices)
 	if err != nil {
 		return err
@@ -35,36 +38,41 @@ func (s *rowResolver) setValues(ctx context.Context) error {
 	if len(waiting) == 0 {
 		return s.commitValues(ctx, p)
 	}
-	if p.Count() > 0 {
-		if _, err := s.commit(ctx, p, s.message, nil); err != nil {
-			return err
-		}
+	if err := s.commitAny(ctx, p); err != nil {
+		return err
 	}
 
-	var dependents []exchange.TxID
-	for _, item := range waiting {
-		before, tx := s.head, exchange.TxID{Batch: item.Batch, Index: item.First}
-		if slices.Contains(dependents, tx) {
+	for _, tx := range waiting {
+		if slices.Contains(s.followers, tx) {
 			continue
 		}
-		if err := s.amend(ctx, tx); err != nil {
-			return err
-		}
-		applied, err := s.applyDependents(ctx, before, tx)
+		before := s.head
+		signed, err := s.amend(ctx, tx)
 		if err != nil {
 			return err
 		}
-		dependents = append(dependents, applied...)
-	}
-
-	for _, tx := range dependents {
-		w, err := s.readWaiting(ctx, explain.NewOperationReader(s.ledger), tx)
+		referring, err := s.applyReferring(ctx, before, append([]exchange.TxID{tx}, signed...))
 		if err != nil {
 			return err
 		}
-		s.noteApplied(ctx, w)
+		for _, tx := range slices.Concat(signed, referring) {
+			s.toApply[tx], s.followers = true, append(s.followers, tx)
+		}
 	}
 	return nil
+}
+
+// findTypedChoices returns the new values that are among those of their open cells.
+func (s *rowResolver) findTypedChoices() (choices []choice) {
+	for i, o := range s.cells {
+		for _, x := range append([]explain.Option{o.Shown}, o.Others...) {
+			isTyped := func(f value.Field) bool { return f.Name == s.described[i].Field && value.Equal(f.Enc, x.Value) }
+			if !x.Waits && slices.ContainsFunc(s.Set, isTyped) {
+				choices = append(choices, choice{o, x})
+			}
+		}
+	}
+	return choices
 }
 
 // put returns the operation that writes the new values.
@@ -77,11 +85,7 @@ func (s *rowResolver) commitValues(ctx context.Context, p *branch.PendingBatch) 
 	if err := s.addTransactions(ctx, p, [][]table.Spec{{s.put()}}); err != nil {
 		return err
 	}
-	if p.Count() == 0 {
-		return nil
-	}
-	_, err := s.commit(ctx, p, s.message, nil)
-	return err
+	return s.commitAny(ctx, p)
 }
 
 // checkOneAuthor fails if several people's transactions wait for a cell, since the value may be meant for
@@ -103,46 +107,54 @@ func (s *rowResolver) checkOneAuthor(ctx context.Context) error {
 	return nil
 }
 
-// amend replaces a waiting transaction by one that leaves the new values in the row.
-func (s *rowResolver) amend(ctx context.Context, tx exchange.TxID) error {
-	w, err := s.readWaiting(ctx, explain.NewOperationReader(s.ledger), tx)
+// amend replaces a waiting transaction by one that leaves the new values in the row. It returns the dependents
+// that it has replaced too.
+func (s *rowResolver) amend(ctx context.Context, tx exchange.TxID) ([]exchange.TxID, error) {
+	w, err := s.newTxReader().read(ctx, tx)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := s.checkAmendable(ctx, w); err != nil {
-		return err
+		return nil, err
 	}
+	s.noteApplied(ctx, w)
 	if !slices.ContainsFunc(w.ops, func(op table.Op) bool { return string(op.Key) == s.cells[0].Row }) {
 		// The row is only in the way, as when it breaks a rule that the transaction adds.
 		if err := s.commitValues(ctx, branch.NewPendingBatch(s.head)); err != nil {
-			return err
+			return nil, err
 		}
-		s.noteApplied(ctx, w)
-		return s.applyWaiting(ctx, selectOne(tx))
+		return nil, s.applyWaiting(ctx, tx)
 	}
 
 	specs, err := s.repairSpecs(ctx, w.originalTx, nil, nil)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if specs, err = s.keepLaterEdits(ctx, w, specs); err != nil {
-		return err
+		return nil, err
 	}
 	put := s.put()
 	put.Table = s.schemas(ctx).TableName(put.Table)
+	before, set := s.head, []RowChange{{Table: put.Table, Key: put.Key, Fields: put.Fields}}
+	if err := s.makeRoom(ctx, tx, set); err != nil {
+		return nil, err
+	}
 	specs = withValues(specs, put)
-	s.noteApplied(ctx, w)
 	s.amended[len(s.amended)-1].Operations = operationsOf(specs)
 
 	p := branch.NewPendingBatch(s.head)
 	if err := s.addTransactions(ctx, p, [][]table.Spec{specs}); err != nil {
-		return err
+		return nil, err
 	}
 	if p.Count() == 0 { // the rows have all its values already
-		return orderStep{s.decisionBuilder, object.OrderDrop, new(exchange.MergeResult)}.decide(ctx, []object.Selection{selectOne(tx)})
+		err = s.drop(ctx, []object.Selection{selectOne(tx)})
+	} else {
+		_, err = s.commit(ctx, p, s.repairMessage(ctx, s.message, w.originalTx), &w.originalTx)
 	}
-	_, err = s.commit(ctx, p, s.repairMessage(ctx, s.message, w.originalTx), &w.originalTx)
-	return err
+	if err != nil {
+		return nil, err
+	}
+	return s.signDependents(ctx, before, tx, set)
 }
 
 // checkAmendable fails if a transaction cannot take a value.
@@ -174,9 +186,9 @@ func (s *rowResolver) cannotAmend(ctx context.Context, w waitingTx, why string) 
 }
 
 // keepLaterEdits adapts specs, the repeated operations of w, to the rows that w adds but that exist already.
-// A merge applies the author's later edits of a waiting row, which leaves a fragment with only the edited
-// fields. These keep their values. Any other row under that key is an error, since two rows must not be
-// mixed.
+// Before edition 4 a merge applied the author's later edits of a waiting row, which left a fragment with only
+// the edited fields. These keep their values. Any other row under that key is an error, since two rows must not
+// be mixed.
 func (s *rowResolver) keepLaterEdits(ctx context.Context, w waitingTx, specs []table.Spec) ([]table.Spec, error) {
 	names := s.schemas(ctx)
 	for _, i := range w.firstOfEachRow() {

@@ -115,10 +115,10 @@ func (s *rowResolver) keepApplied(ctx context.Context) error {
 		choices = append(choices, keepShown(records, records.Cell(row, cellmerge.Existence)))
 	}
 	p, err := s.writeChoices(ctx, choices)
-	if err == nil {
-		_, err = s.commit(ctx, p, s.message, nil)
+	if err != nil {
+		return err
 	}
-	return err
+	return s.commitAny(ctx, p)
 }
 
 // keepBoth applies the transactions that wait because of the requested key, and then gives new keys to all
@@ -133,10 +133,11 @@ func (s *rowResolver) keepBoth(ctx context.Context) error {
 		}
 	}
 	do, err := s.inExclusionOrder(ctx, s.toApply)
-	for i := 0; i < len(do) && err == nil; i++ {
-		err = s.applyWaiting(ctx, do[i])
-	}
 	if err != nil {
+		return err
+	}
+	s.keepsBothRows = true
+	if err := s.applyWaiting(ctx, do...); err != nil {
 		return err
 	}
 

@@ -125,8 +125,12 @@ func newPut(key []byte) (table.Spec, error) {
 
 // writeChoices returns a pending batch with the transactions that write the values chosen to resolve
 // conflicts. Unlike in an ordinary edit, the values are written exactly as recorded, even if they change
-// nothing.
+// nothing. It may first make blocks that take back the losers, and the batch may then be empty.
 func (d *decisionBuilder) writeChoices(ctx context.Context, choices []choice) (*branch.PendingBatch, error) {
+	choices, err := d.displaceLosers(ctx, choices)
+	if err != nil {
+		return nil, err
+	}
 	specs, err := d.specsOfChoices(ctx, choices)
 	if err != nil {
 		return nil, err

@@ -3,9 +3,11 @@ package resolve
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"aergo/branch"
+	"aergo/branch/runset"
 	"aergo/ops/access"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
@@ -27,6 +29,10 @@ type decisionBuilder struct {
 	head     branch.Block   // the newest block so far
 	message  string
 	isDryRun bool // set by a step to run all checks but discard the result
+
+	keepsBothRows bool   // see hold.Policy
+	hasDisplaced  bool   // a replay may have taken back a transaction of the branch
+	trial         *trial // nil unless the blocks are made in memory, without keys
 }
 
 // errDryRun rolls back the writes of a dry run.
@@ -56,14 +62,7 @@ func (v Service) update(ctx context.Context, operation, message string, fn func(
 			return err
 		}
 
-		if err := d.checkKeepsOriginsCalls(ctx, head); err != nil {
-			return err
-		}
-		review := merging.Review{Repo: v.repo, Ledger: l, Before: head, After: d.head}
-		if err := review.Check(ctx, merging.Decision); err != nil {
-			return err
-		}
-		if d.head, err = edit.EnforceOnHead(ctx, c, b, d.head, c.Repo.Sealer); err != nil {
+		if err := d.checkResult(ctx, c, head); err != nil {
 			return err
 		}
 		if err := edit.Advance(ctx, c, b, d.head.ID); err != nil || !d.isDryRun {
@@ -72,6 +71,37 @@ func (v Service) update(ctx context.Context, operation, message string, fn func(
 		return errDryRun
 	})
 	return plumbing.Ignore(err, errDryRun)
+}
+
+// checkResult checks the blocks that d has made since before, and corrects their generated columns.
+func (d *decisionBuilder) checkResult(ctx context.Context, c *plumbing.Change, before branch.Block) (err error) {
+	if d.trial == nil {
+		if err := d.checkKeepsOriginsCalls(ctx, before); err != nil {
+			return err
+		}
+	}
+	review := merging.Review{Repo: c.Repo, Ledger: d.ledger, Before: before, After: d.head}
+	if err := review.Check(ctx, merging.Decision); err != nil {
+		return err
+	}
+	d.head, err = edit.EnforceOnHead(ctx, c, d.branch, d.head, d.sealer)
+	return err
+}
+
+// now returns the time for the next block.
+func (d *decisionBuilder) now() uint64 {
+	if d.trial != nil {
+		return d.head.TimeMillis + 1
+	}
+	return d.change.Repo.Now()
+}
+
+// sealer implements edit.Sealer.
+func (d *decisionBuilder) sealer(ctx context.Context, l *branch.Ledger) (branch.Signer, error) {
+	if d.trial != nil {
+		return d.trial.sealer, nil
+	}
+	return d.change.Repo.Sealer(ctx, l)
 }
 
 // view returns a fresh overlay on the newest block.
@@ -96,6 +126,9 @@ func (d *decisionBuilder) readRow(ctx context.Context, key []byte) (row []byte, 
 
 // signers returns the identity that seals blocks, and the identity that signs new batches.
 func (d *decisionBuilder) signers(ctx context.Context) (sealer, author branch.Signer, err error) {
+	if d.trial != nil {
+		return d.trial.sealer, d.trial.author, nil
+	}
 	return edit.Signers(ctx, d.change.Repo, d.ledger, "")
 }
 
@@ -135,6 +168,23 @@ func selectOne(tx exchange.TxID) object.Selection {
 	return object.Selection{Batch: tx.Batch, First: tx.Index, Count: 1}
 }
 
+// selectAll returns the selections that name txs, in their order.
+func selectAll(txs []exchange.TxID) (items []object.Selection) {
+	for _, tx := range txs {
+		items = runset.Extend(items, selectOne(tx))
+	}
+	return items
+}
+
+// commitAny commits p with the decision's message, unless p is empty.
+func (d *decisionBuilder) commitAny(ctx context.Context, p *branch.PendingBatch) error {
+	if p.Count() == 0 {
+		return nil
+	}
+	_, err := d.commit(ctx, p, d.message, nil)
+	return err
+}
+
 // commit signs p as a batch, and makes the next block from it. If drop is not nil, the same block drops that
 // transaction. If the author has no write permission, the signer of the block authorizes the batch with an
 // [object.Order].
@@ -147,7 +197,7 @@ func (d *decisionBuilder) commit(ctx context.Context, p *branch.PendingBatch, me
 		return branch.Batch{}, err
 	}
 
-	next := branch.After(d.head, d.change.Repo.Now())
+	next := branch.After(d.head, d.now())
 	signed := branch.CommitRequest{Head: d.head, Author: author, Message: message, Authored: next.Now}
 	batch, err := d.ledger.SignPending(d.change.Writer, p, signed, object.Hash{})
 	if err != nil {
@@ -200,9 +250,21 @@ func (d *decisionBuilder) describe(ctx context.Context, cells []*explain.OpenRec
 	return explain.Describe(ctx, d.ledger, d.change.Repo.Opts.Forms, d.head, cells)
 }
 
-// describeDecided describes the cells that were decided since a block; see [explain.DecidedCells].
+// describeDecided returns the cells that were decided since a block (see [explain.DecidedCells]), and adds to
+// report the transactions that were taken back. Their values are left out of the cells.
 func (d *decisionBuilder) describeDecided(
-	ctx context.Context, since branch.Block, isDone func(exchange.TxID) bool,
+	ctx context.Context, since branch.Block, isDone func(exchange.TxID) bool, report *exchange.MergeResult,
 ) ([]exchange.OpenCell, error) {
-	return explain.DecidedCells(ctx, d.ledger, d.change.Repo.Opts.Forms, since, d.head, isDone)
+	if err := d.reportDisplaced(ctx, since, report); err != nil {
+		return nil, err
+	}
+	cells, err := explain.DecidedCells(ctx, d.ledger, d.change.Repo.Opts.Forms, since, d.head, isDone)
+	if err != nil {
+		return nil, err
+	}
+	isReported := explain.TransactionsOf(slices.Concat(report.TakenBack, report.Suspended))
+	for i := range cells {
+		cells[i].Others = slices.DeleteFunc(cells[i].Others, func(c exchange.Claim) bool { return c.By != nil && isReported[c.By.Transaction] })
+	}
+	return cells, nil
 }

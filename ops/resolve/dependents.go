@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"aergo/branch"
-	"aergo/branch/runset"
 	"aergo/contract/rule"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
@@ -24,11 +23,27 @@ type waitingTx struct {
 	described []exchange.Operation
 }
 
-func (d *decisionBuilder) readWaiting(ctx context.Context, reader *explain.OperationReader, tx exchange.TxID) (w waitingTx, err error) {
-	if w.originalTx, err = d.load(ctx, tx); err != nil {
-		return w, err
+// txReader reads transactions. It is fast if they are read in the order of their batch.
+type txReader struct {
+	ledger     *branch.Ledger
+	operations *explain.OperationReader
+	last       branch.Batch
+}
+
+func (d *decisionBuilder) newTxReader() *txReader {
+	return &txReader{ledger: d.ledger, operations: explain.NewOperationReader(d.ledger)}
+}
+
+func (r *txReader) read(ctx context.Context, tx exchange.TxID) (w waitingTx, err error) {
+	if r.last.ID != tx.Batch {
+		batch, err := r.ledger.Batch(ctx, tx.Batch)
+		if err != nil {
+			return w, err
+		}
+		r.last = batch
 	}
-	w.ops, w.described, err = reader.Read(ctx, w.batch, tx.Index)
+	w.originalTx = originalTx{r.last, tx.Index}
+	w.ops, w.described, err = r.operations.Read(ctx, w.batch, tx.Index)
 	return w, err
 }
 
@@ -63,16 +78,18 @@ type dependentSearch struct {
 	isNew  map[string]bool // by state key
 }
 
-// applyDependents applies and returns the dependents of the rows that the replacement of tx has added since
-// the block before, and then their dependents. One that would overwrite a value which its author has not
+// applyReferring applies and returns the transactions that wait for the rows which the replacements of txs
+// have added since the block before, and so on. One that would overwrite a value which its author has not
 // seen, or break a rule, keeps waiting.
-func (d *decisionBuilder) applyDependents(ctx context.Context, before branch.Block, tx exchange.TxID) (applied []exchange.TxID, err error) {
+func (d *decisionBuilder) applyReferring(
+	ctx context.Context, before branch.Block, txs []exchange.TxID,
+) (applied []exchange.TxID, err error) {
 	rules, err := d.newRowMover(ctx)
 	if err != nil {
 		return nil, err
 	}
 	s := dependentSearch{rowMover: rules, before: before, isNew: map[string]bool{}}
-	if err := s.noteNewRows(ctx, []exchange.TxID{tx}); err != nil {
+	if err := s.noteNewRows(ctx, txs); err != nil {
 		return nil, err
 	}
 
@@ -99,9 +116,9 @@ func (d *decisionBuilder) applyDependents(ctx context.Context, before branch.Blo
 
 // noteNewRows records the rows that the given transactions have added.
 func (s dependentSearch) noteNewRows(ctx context.Context, txs []exchange.TxID) error {
-	reader := explain.NewOperationReader(s.ledger)
+	reader := s.newTxReader()
 	for _, tx := range txs {
-		w, err := s.readWaiting(ctx, reader, tx)
+		w, err := reader.read(ctx, tx)
 		if err != nil {
 			return err
 		}
@@ -133,13 +150,14 @@ func (s dependentSearch) findReady(ctx context.Context) (ready []exchange.TxID, 
 		return nil, err
 	}
 
-	reader, isTaken := explain.NewOperationReader(s.ledger), map[string]bool{}
+	reader, isTaken := s.newTxReader(), map[string]bool{}
 	for _, x := range list {
-		mayLackRow := x.Reason == object.ReasonRule || x.Reason == object.ReasonInherited || x.Reason.Conflict()
+		mayLackRow := x.Reason.Conflict() ||
+			slices.Contains([]object.Reason{object.ReasonRule, object.ReasonInherited, object.ReasonDependent}, x.Reason)
 		if !mayLackRow || x.Decided && records.Against(x.Transaction) == nil {
 			continue
 		}
-		w, err := s.readWaiting(ctx, reader, x.Transaction)
+		w, err := reader.read(ctx, x.Transaction)
 		if plumbing.IsLacking(err) {
 			continue
 		}
@@ -194,14 +212,8 @@ func (s dependentSearch) refersToNew(op *table.Op, fields []value.Field) bool {
 
 // replay tries transactions as they were signed, and returns those that were applied.
 func (s dependentSearch) replay(ctx context.Context, txs []exchange.TxID) ([]exchange.TxID, error) {
-	txs = txs[:min(len(txs), object.MaxOrderItems)]
-	var items []object.Selection
-	for _, tx := range txs {
-		items = runset.Extend(items, selectOne(tx))
-	}
-
 	var result exchange.MergeResult
-	err := orderStep{s.decisionBuilder, object.OrderReplay, &result}.decide(ctx, items)
+	err := orderStep{s.decisionBuilder, object.OrderReplay, &result}.decide(ctx, selectAll(txs))
 	if errors.Is(err, edit.ErrConflict) && len(result.Excluded) > 0 {
 		return nil, nil
 	}

@@ -30,7 +30,7 @@ func (d *decisionBuilder) rewrite(ctx context.Context, tx exchange.TxID, set []R
 		return nil, err
 	}
 
-	names, name := d.schemas(ctx), d.nameOf(ctx, tx)
+	isGiven, name := d.findGiven(ctx, set), d.nameOf(ctx, tx)
 	advice := "the change was not applied; aergo why " + name +
 		" shows the values that it would write, and aergo put TABLE KEY FIELD=VALUE writes any that you still want"
 	for i := range ops {
@@ -43,13 +43,7 @@ func (d *decisionBuilder) rewrite(ctx context.Context, tx exchange.TxID, set []R
 		if err != nil {
 			return nil, err
 		}
-		isKept := func(at explain.Location) bool {
-			return !slices.ContainsFunc(set, func(c RowChange) bool {
-				isNamed := func(f value.Field) bool { return f.Name == names.NameOf(c.Table, at.Field) }
-				return exchange.RowLabel(c.Table, c.Key) == exchange.RowLabel(described[i].Table, described[i].Key) &&
-					slices.ContainsFunc(c.Fields, isNamed)
-			})
-		}
+		isKept := func(at explain.Location) bool { return !isGiven(described[i], at.Field) }
 		if slices.ContainsFunc(explain.Disagreements(&ops[i], row, true), isKept) {
 			return nil, hint.With(
 				fmt.Errorf("cannot apply change %s: %w: its conflicts have since been resolved differently", name, edit.ErrConflict),
@@ -90,8 +84,7 @@ func (o orderStep) decideListed(ctx context.Context, items []object.Selection) (
 	}
 
 	o.reportDecided(max(len(listed), 1))
-	_, err = o.commit(ctx, p, o.message, nil)
-	return rest, err
+	return rest, o.commitAny(ctx, p)
 }
 
 // chooseListed returns a pending batch that resolves each conflicting cell in which one of the given

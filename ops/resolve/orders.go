@@ -42,7 +42,7 @@ func (v Service) CherryPick(ctx context.Context, name, message string) (exchange
 func (v Service) DropExcluded(ctx context.Context, name, message string) (exchange.MergeResult, error) {
 	return v.runOrder(ctx, "excluded drop", cmp.Or(message, "Discard waiting changes"),
 		object.OrderDrop, func(d *decisionBuilder) ([]object.Selection, error) {
-			return d.selectExcluded(ctx, name)
+			return d.selectExcluded(ctx, object.OrderDrop, name)
 		})
 }
 
@@ -113,7 +113,7 @@ func (o orderStep) run(ctx context.Context, items []object.Selection) error {
 	ordered := runset.ByBatch(rest)
 	cells, err := o.describeDecided(ctx, head, func(tx exchange.TxID) bool {
 		return o.kind == object.OrderReplay && runset.Has(ordered[tx.Batch], tx.Index)
-	})
+	}, o.out)
 	o.out.GivenUp = slices.DeleteFunc(cells, func(c exchange.OpenCell) bool { return len(c.Others) == 0 })
 	if plumbing.IsLacking(err) { // only the report needs the earlier values
 		return nil
@@ -125,8 +125,9 @@ func (o orderStep) run(ctx context.Context, items []object.Selection) error {
 // transactions may have a value among the candidates of an unresolved conflict. If the error is
 // edit.ErrConflict, decide has made no block.
 func (o orderStep) decide(ctx context.Context, items []object.Selection) error {
-	head := o.head
+	head, decide := o.head, o.decideWhole
 	if o.kind != object.OrderPick {
+		decide = o.decideGroups
 		parts, rest, err := o.splitParts(ctx, items)
 		if err != nil {
 			return err
@@ -139,7 +140,7 @@ func (o orderStep) decide(ctx context.Context, items []object.Selection) error {
 		}
 	}
 	if len(items) > 0 {
-		if err := o.decideWhole(ctx, items); err != nil {
+		if err := decide(ctx, items); err != nil {
 			return err
 		}
 	}
@@ -161,19 +162,12 @@ func (o orderStep) decide(ctx context.Context, items []object.Selection) error {
 // decideWhole makes a block that cherry-picks, replays or drops entire transactions, and adds their verdicts
 // to the report. It makes no block if there is nothing to decide, or if no transaction applies.
 func (o orderStep) decideWhole(ctx context.Context, items []object.Selection) error {
-	r, out := o.change.Repo, o.out
+	out := o.out
 	if len(items) > object.MaxOrderItems {
 		return hint.With(fmt.Errorf("%s: %w: %d ranges of transactions are selected, and the limit is %d",
 			o.kind, plumbing.ErrTooLarge, len(items), object.MaxOrderItems), "select fewer transactions at a time")
 	}
-	signer, err := r.Sealer(ctx, o.ledger)
-	if err != nil {
-		return err
-	}
-
-	named := merge.Selection{Target: o.head, Kind: o.kind, Items: items}
-	res, err := merge.Select(ctx, o.ledger, o.change.Writer, named,
-		merge.Request{Branch: o.branch.ID, Message: o.message, Signer: signer, Now: r.Now()})
+	res, err := o.runSelection(ctx, o.kind, items, nil)
 	switch {
 	case errors.Is(err, merge.ErrNothing):
 		out.Already = res.Already
@@ -198,6 +192,7 @@ func (o orderStep) decideWhole(ctx context.Context, items []object.Selection) er
 		}
 	}
 
+	o.omitDisplaced(res, items)
 	applied, dropped := out.Applied, out.Dropped
 	merging.AddResult(out, res)
 	if len(res.Excluded) > 0 && o.kind == object.OrderPick {
@@ -274,11 +269,15 @@ func (o orderStep) describeExcluded(ctx context.Context, list []exchange.Exclusi
 	return fmt.Sprintf("%d changes are already in conflict on this branch", len(list))
 }
 
-// selectExcluded returns the excluded transactions that name selects, or all that wait for a decision if name
-// is empty. They are in chain order, since later transactions may depend on earlier ones.
-func (d *decisionBuilder) selectExcluded(ctx context.Context, name string) ([]object.Selection, error) {
+// selectExcluded returns the excluded transactions that name selects, with their groups, or all that wait for
+// a decision if name is empty. They are in chain order, since later transactions may depend on earlier ones.
+func (d *decisionBuilder) selectExcluded(ctx context.Context, kind object.OrderKind, name string) ([]object.Selection, error) {
 	if name != "" {
-		return explain.Select(ctx, d.change.Repo, d.ledger, name)
+		items, err := explain.Select(ctx, d.change.Repo, d.ledger, name)
+		if err != nil {
+			return nil, err
+		}
+		return d.withGroups(ctx, kind, items)
 	}
 	open, records, err := explain.LeftOutAt(ctx, d.ledger, d.head)
 	if err != nil {

@@ -51,6 +51,9 @@ type RepairResult struct {
 	Partial bool
 	// Dependents lists the transactions that later blocks have applied; see RepairRequest.WithDependents.
 	Dependents []exchange.TxID `json:",omitempty"`
+	// TakenBack and Suspended list the transactions of the branch that had to give way. The first are
+	// discarded, and the second wait for a decision.
+	TakenBack, Suspended []exchange.Claim `json:",omitempty"`
 }
 
 // Repair commits a new transaction to the checked out branch that repeats the operations of an excluded
@@ -67,13 +70,13 @@ func (v Service) Repair(ctx context.Context, req RepairRequest) (RepairResult, e
 		if err != nil {
 			return err
 		}
-		from := originalTx{signed, original.Transaction.Index}
+		before, from := d.head, originalTx{signed, original.Transaction.Index}
 		p, isPartial, err := d.buildReplacement(ctx, from, req.Set)
 		if err != nil {
 			return err
 		}
 
-		before, drop := d.head, &from
+		drop := &from
 		if isPartial {
 			drop = nil
 		}
@@ -84,11 +87,22 @@ func (v Service) Repair(ctx context.Context, req RepairRequest) (RepairResult, e
 		out = RepairResult{
 			Committed: edit.CommittedAs(d.branch.Name, d.head, batch), Original: from.id(), Author: signed.Author, Partial: isPartial,
 		}
-		if !req.WithDependents {
-			return nil
-		}
 		d.message = cmp.Or(d.message, "Apply waiting changes")
-		out.Dependents, err = d.applyDependents(ctx, before, from.id())
+		if !isPartial {
+			if out.Dependents, err = d.signDependents(ctx, before, from.id(), req.Set); err != nil {
+				return err
+			}
+		}
+		if req.WithDependents {
+			referring, err := d.applyReferring(ctx, before, append([]exchange.TxID{from.id()}, out.Dependents...))
+			if err != nil {
+				return err
+			}
+			out.Dependents = append(out.Dependents, referring...)
+		}
+		var report exchange.MergeResult
+		err = d.reportDisplaced(ctx, before, &report)
+		out.TakenBack, out.Suspended = report.TakenBack, report.Suspended
 		return err
 	})
 	return out, err
@@ -146,6 +160,9 @@ func (d *decisionBuilder) repairMessage(ctx context.Context, message string, fro
 func (d *decisionBuilder) authorRepair(
 	ctx context.Context, from originalTx, cells []*explain.OpenRecord, set []RowChange,
 ) (*branch.PendingBatch, error) {
+	if err := d.makeRoom(ctx, from.id(), set); err != nil {
+		return nil, err
+	}
 	specs, err := d.repairSpecs(ctx, from, cells, set)
 	if err != nil {
 		return nil, err

@@ -42,7 +42,7 @@ func (v Service) Replay(ctx context.Context, req ReplayRequest) (ReplayResult, e
 	err := v.update(ctx, "excluded replay", cmp.Or(req.Message, "Apply waiting changes"), func(d *decisionBuilder) error {
 		d.isDryRun = req.DryRun
 		out.Merged = exchange.MergeResult{Target: d.branch.Name, Block: d.head.ID, Height: d.head.Height, DryRun: req.DryRun}
-		items, err := d.selectExcluded(ctx, req.Name)
+		items, err := d.selectExcluded(ctx, object.OrderReplay, req.Name)
 		if err != nil {
 			return err
 		}
@@ -159,6 +159,7 @@ func (s *replayJob) sealUnchanged(ctx context.Context) error {
 	m.Noop += result.Noop
 	m.Resolved += result.Resolved
 	m.Already += result.Already
+	m.TakenBack, m.Suspended = append(m.TakenBack, result.TakenBack...), append(m.Suspended, result.Suspended...)
 	m.Excluded, m.Overruled, m.GivenUp = append(m.Excluded, result.Excluded...),
 		append(m.Overruled, result.Overruled...), append(m.GivenUp, result.GivenUp...)
 	if errors.Is(err, edit.ErrConflict) && len(result.Excluded) > 0 { // other parts of the replay may apply

@@ -3,7 +3,6 @@ package resolve
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -51,6 +50,9 @@ type Request struct {
 	// screen for hours while merges change the cell, and "theirs" would then choose a value that the user has
 	// never seen. Such a request fails with ErrChanged.
 	Seen string `json:",omitempty"`
+	// SparesOwn refuses ModeOurs if it would discard what the user wrote on this branch; see
+	// exchange.Claim.IsOwn.
+	SparesOwn bool `json:",omitempty"`
 }
 
 // ErrChanged means that a conflict has different values than the user saw.
@@ -82,6 +84,9 @@ type Decision struct {
 	Done  []exchange.Claim // waiting transactions that were applied
 	Open  uint64           // transactions that are left to decide
 	Moves []RowMove        `json:",omitempty"`
+	// TakenBack and Suspended list the transactions of the branch that had to give way. The first are
+	// discarded, and the second wait for a decision.
+	TakenBack, Suspended []exchange.Claim `json:",omitempty"`
 }
 
 // rowResolver decides the open cells of one row.
@@ -94,7 +99,12 @@ type rowResolver struct {
 	choices         []choice
 	toApply, toDrop map[exchange.TxID]bool
 	moves           []RowMove
-	amended         []exchange.Claim // the transactions that were applied with the values in Set, and their dependents
+	amended         []exchange.Claim // the transactions that were applied with the values in Set
+	followers       []exchange.TxID  // the transactions that were applied along with the chosen ones
+}
+
+func (d *decisionBuilder) newRowResolver(req Request) *rowResolver {
+	return &rowResolver{Request: req, decisionBuilder: d, toApply: map[exchange.TxID]bool{}, toDrop: map[exchange.TxID]bool{}}
 }
 
 // Decide resolves open cells of a row on the checked out branch, and decides the transactions that wait
@@ -108,8 +118,8 @@ func (v Service) Decide(ctx context.Context, req Request) (Decision, error) {
 
 	err := v.update(ctx, "resolve", req.Message, func(d *decisionBuilder) (err error) {
 		head := d.head
-		s := &rowResolver{Request: req, decisionBuilder: d, toApply: map[exchange.TxID]bool{}, toDrop: map[exchange.TxID]bool{}}
-		steps := []func(context.Context) error{s.findRow, s.choose, s.makeBlocks, s.keepApplied}
+		s := d.newRowResolver(req)
+		steps := []func(context.Context) error{s.findRow, s.choose, s.checkSparesOwn, s.makeBlocks, s.keepApplied}
 		if req.Both {
 			steps = []func(context.Context) error{s.findRow, s.keepBoth}
 		} else if len(req.Set) > 0 {
@@ -121,8 +131,13 @@ func (v Service) Decide(ctx context.Context, req Request) (Decision, error) {
 			}
 		}
 
-		out = Decision{Branch: d.branch.Name, Block: d.head.ID, Height: d.head.Height, Done: s.describeApplied(), Moves: s.moves}
-		out.Cells, err = d.describeDecided(ctx, head, func(tx exchange.TxID) bool { return s.toApply[tx] })
+		out = Decision{Branch: d.branch.Name, Block: d.head.ID, Height: d.head.Height, Moves: s.moves}
+		if out.Done, err = s.describeApplied(ctx); err != nil {
+			return err
+		}
+		var report exchange.MergeResult
+		out.Cells, err = d.describeDecided(ctx, head, func(tx exchange.TxID) bool { return s.toApply[tx] }, &report)
+		out.TakenBack, out.Suspended = report.TakenBack, report.Suspended
 		for i := 0; i < len(out.Cells) && req.Both; i++ {
 			if out.Cells[i].Field == cellmerge.Existence {
 				out.Cells[i].Others = nil // the other rows were moved, not discarded
@@ -170,6 +185,9 @@ func (s *rowResolver) findRow(ctx context.Context) (err error) {
 	}
 	for i := 0; i < len(rows) && len(s.cells) == 0; i++ {
 		s.cells = slices.DeleteFunc(slices.Clone(records.Cells), func(o *explain.OpenRecord) bool { return o.Row != rows[i] })
+	}
+	if s.cells, err = explain.Fold(ctx, l, s.head, s.cells); err != nil {
+		return err
 	}
 	if len(s.cells) == 0 {
 		return hint.With(fmt.Errorf("%s: %w: it has no unresolved conflict", rowName(s.Table, key), plumbing.ErrNothing),
@@ -285,7 +303,7 @@ func (s *rowResolver) choose(ctx context.Context) error {
 	for _, c := range all {
 		if c.Waits {
 			s.toApply[c.Tx], s.toDrop[c.Tx] = true, false
-		} else if slices.ContainsFunc(c.cell.Others, func(x explain.Option) bool { return !x.Waits }) {
+		} else if hasValues(c.cell) {
 			s.choices = append(s.choices, c)
 		}
 	}
@@ -393,79 +411,48 @@ func (s *rowResolver) makeBlocks(ctx context.Context) error {
 	}
 
 	p, err := s.writeChoices(ctx, s.choices)
-	if err == nil && p.Count() > 0 {
-		_, err = s.commit(ctx, p, s.message, nil)
-	}
 	if err != nil {
 		return err
 	}
-
-	if len(drop) > 0 {
-		if err := (orderStep{s.decisionBuilder, object.OrderDrop, new(exchange.MergeResult)}).decide(ctx, drop); err != nil {
-			return err
-		}
+	if err := s.commitAny(ctx, p); err != nil {
+		return err
 	}
-	for _, item := range do {
-		if err := s.applyWaiting(ctx, item); err != nil {
-			return err
-		}
+	if err := s.discard(ctx, drop); err != nil {
+		return err
 	}
-	return nil
+	return s.applyWaiting(ctx, do...)
 }
 
-// inExclusionOrder returns an [object.Selection] for each transaction that txs maps to true, in the order in
-// which the transactions were excluded.
-func (s *rowResolver) inExclusionOrder(ctx context.Context, txs map[exchange.TxID]bool) (out []object.Selection, err error) {
+// inExclusionOrder returns the transactions that txs maps to true, in the order in which they were excluded.
+func (s *rowResolver) inExclusionOrder(ctx context.Context, txs map[exchange.TxID]bool) (out []exchange.TxID, err error) {
 	open := maps.Clone(txs)
 	maps.DeleteFunc(open, func(_ exchange.TxID, is bool) bool { return !is })
-
 	list, err := explain.OldestFirst(ctx, s.ledger, s.head, open)
 	for i := range list {
-		out = append(out, selectOne(list[i].Transaction))
+		out = append(out, list[i].Transaction)
 	}
 	return out, err
 }
 
-// applyWaiting applies a waiting transaction. If the transaction still conflicts because its preconditions do
-// not hold, its operations are signed again as a new transaction that replaces it.
-func (s *rowResolver) applyWaiting(ctx context.Context, item object.Selection) error {
-	var tried exchange.MergeResult
-	err := orderStep{s.decisionBuilder, object.OrderReplay, &tried}.decide(ctx, []object.Selection{item})
-	if !errors.Is(err, edit.ErrConflict) || len(tried.Excluded) == 0 {
-		return err
-	}
-	if x := tried.Excluded[0]; !x.Reason.Conflict() {
-		name := s.nameOf(ctx, x.Transaction)
-		return hint.With(
-			fmt.Errorf("%s: %w: %s", name, edit.ErrRefused, strings.TrimSuffix(x.Reason.String()+": "+x.Words, ": ")),
-			"fix the cause first, or apply it with other values: aergo resolve "+name+" FIELD=VALUE",
-		)
-	}
-
-	from, err := s.load(ctx, exchange.TxID{Batch: item.Batch, Index: item.First})
-	if err != nil {
-		return err
-	}
-	p, err := s.authorRepair(ctx, from, nil, nil)
-	if err != nil {
-		return err
-	}
-	_, err = s.commit(ctx, p, s.repairMessage(ctx, s.message, from), &from)
-	return err
-}
-
 // describeApplied returns a description of each waiting transaction that was applied.
-func (s *rowResolver) describeApplied() (out []exchange.Claim) {
-	if len(s.Set) > 0 {
-		return s.amended
+func (s *rowResolver) describeApplied(ctx context.Context) ([]exchange.Claim, error) {
+	followers, err := explain.DescribeTransactions(ctx, s.ledger, s.head, s.followers)
+	if err != nil {
+		return nil, err
 	}
+	if len(s.Set) > 0 {
+		return append(s.amended, followers...), nil
+	}
+
+	var chosen []exchange.Claim
 	seen := map[exchange.TxID]bool{}
 	for i, o := range s.cells {
 		for j, x := range o.Others {
-			if s.toApply[x.Tx] && !seen[x.Tx] {
-				out, seen[x.Tx] = append(out, s.described[i].Others[j]), true
+			if c := s.described[i].Others[j]; s.toApply[x.Tx] && !seen[x.Tx] {
+				c.Reason, c.Cause, c.Dependents, c.DependentCount = object.ReasonNone, "", nil, 0
+				chosen, seen[x.Tx] = append(chosen, c), true
 			}
 		}
 	}
-	return out
+	return append(chosen, followers...), nil
 }

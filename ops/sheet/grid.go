@@ -13,6 +13,7 @@ import (
 	"aergo/ops/importer/change"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/ops/resolve"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -34,8 +35,9 @@ type grid struct {
 	columns    []*Column
 	keyColumns int // number of key columns among columns
 	keyless    bool
-	counters   change.Counters // by field name
-	fileOrder  fileOrder       // set by newWindowBuilder
+	counters   change.Counters  // by field name
+	fileOrder  fileOrder        // set by newWindowBuilder
+	adviser    *resolve.Adviser // set by markOpen
 }
 
 func (d *Session) openGrid(ctx context.Context, name string) (*grid, error) {

@@ -1,6 +1,7 @@
 package sheet
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"fmt"
@@ -26,6 +27,8 @@ type Option struct {
 	Shown string `json:"shown,omitempty"`
 	By    string `json:"by,omitempty"`
 	Of    string `json:"of"` // identifies the option in a Decision
+	// Cause says why changes wait for the cell. Only the first option has it, since the others may be refused.
+	Cause string `json:"cause,omitempty"`
 }
 
 // ofOurs is the value of the field Option.Of for the side of a conflict that the branch currently shows.
@@ -52,8 +55,12 @@ func (g *grid) openRows(ctx context.Context) (map[string][]*explain.OpenRecord, 
 	if err != nil {
 		return nil, err
 	}
+	cells, err := explain.Fold(ctx, d.ledger, d.head, records.Cells)
+	if err != nil {
+		return nil, err
+	}
 	rows := map[string][]*explain.OpenRecord{}
-	for _, o := range records.Cells {
+	for _, o := range cells {
 		if kind, name, tuple, err := rowkey.Split([]byte(o.Row)); err == nil && kind == rowkey.KindRow && name == tableID {
 			id := hex.EncodeToString(tuple)
 			rows[id] = append(rows[id], o)
@@ -73,7 +80,15 @@ func (g *grid) markOpen(ctx context.Context, row *Row, cells []*explain.OpenReco
 		return err
 	}
 
+	if g.adviser == nil {
+		if g.adviser, err = resolve.NewAdviser(ctx, g.session.r, g.session.head.ID.String()); err != nil {
+			return err
+		}
+	}
 	for i, o := range cells {
+		if err := g.adviser.Advise(ctx, &described[i]); err != nil {
+			return err
+		}
 		at := slices.IndexFunc(g.columns, func(c *Column) bool { return !c.Key && c.field == o.Field })
 		switch {
 		case o.Field == cellmerge.Existence || o.IsHidden && row.Open == nil:
@@ -105,6 +120,10 @@ func cellOptions(cell exchange.OpenCell, c *Column, tuple []byte) []Option {
 			o.By = claim.By.Author.Name
 		}
 		if i > 0 {
+			out[0].Cause = cmp.Or(out[0].Cause, claim.Cause, claim.Refusal)
+			if claim.Refusal != "" {
+				continue
+			}
 			if claim.By == nil {
 				continue // no transaction identifies it; only aergo resolve --theirs can choose it
 			}

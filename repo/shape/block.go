@@ -22,9 +22,10 @@ type Status struct {
 	// Unexecuted is set while a clone has blocks that it took from its remote without executing them to check
 	// their results.
 	Unexecuted *UnexecutedBlocks `json:"unexecuted,omitempty"`
-	Network    *FinalityStatus   `json:"network,omitempty"` // set in a repository that delegates run
-	Open       uint64            `json:"open,omitempty"`    // excluded transactions that are not decided yet
-	Upgrade    *Upgrade          `json:"upgrade,omitempty"` // set in a repository of an earlier edition
+	Network    *FinalityStatus   `json:"network,omitempty"`    // set in a repository that delegates run
+	Open       uint64            `json:"open,omitempty"`       // excluded transactions that are not decided yet
+	Dependents uint64            `json:"dependents,omitempty"` // those of them that only wait with another
+	Upgrade    *Upgrade          `json:"upgrade,omitempty"`    // set in a repository of an earlier edition
 	// UnsentErasure is set if an erasure that was made here has not reached the origin.
 	UnsentErasure bool `json:"unsent_erasure,omitempty"`
 	// UnsentFiles are the paths of the private files whose content no remote is known to have.
@@ -154,6 +155,7 @@ func OfStatus(st repo.Status) Status {
 	out := Status{
 		Branch: string(st.Branch), Tag: string(st.Tag), Head: st.Head, Height: st.Height, Pending: st.Pending, Others: st.Others,
 		Lacking: OfPartialClone(st.Lacking), Unexecuted: OfUnexecutedBlocks(st.Unexecuted), Open: st.Open, UnsentErasure: st.HasUnsentErasure,
+		Dependents:  st.Dependents,
 		UnsentFiles: st.UnsentFiles,
 	}
 	if o := st.Outdated; o != nil {

@@ -203,6 +203,10 @@ func Rule(r object.Reason) string {
 		return "it would break a rule of the table"
 	case object.ReasonContract:
 		return "the contract refused the call"
+	case object.ReasonDependent:
+		return "it builds on a change that was left out"
+	case object.ReasonHeld:
+		return "the merge held it back"
 	}
 	return r.String()
 }
@@ -225,6 +229,8 @@ type Fate struct {
 	Settled *Settlement `json:"settled,omitempty"`
 	// Call is set if the transaction is an applied call.
 	Call *CallOutcome `json:"call,omitempty"`
+	// Cause says in words why the transaction waits, if it does.
+	Cause string `json:"cause,omitempty"`
 }
 
 // Settlement is the block that resolved a transaction's last conflict.
@@ -263,6 +269,7 @@ func OfStory(s repo.Story) Story {
 	}
 	for _, f := range s.Fates {
 		j := Fate{Branch: string(f.Branch), Verdict: f.Verdict.String(), Block: f.Block, Height: f.Height, Time: f.Time, Call: ofCallOutcome(f)}
+		j.Cause = f.Cause
 		if f.Reason != nil {
 			j.Reason = new(ofExclusion(*f.Reason))
 		}

@@ -26,6 +26,19 @@ type Claim struct {
 	Operations []Operation `json:"operations,omitempty"`
 	// Applied lists the first few other rows of the same commit, whose changes the branch has applied.
 	Applied []RowKey `json:"applied,omitempty"`
+	// Reason is why a transaction waits, and Cause says so in words.
+	Reason string `json:"reason,omitempty"`
+	Cause  string `json:"cause,omitempty"`
+	// Dependents lists the first of the DependentCount later transactions that wait with this one.
+	Dependents     []Dependent `json:"dependents,omitempty"`
+	DependentCount uint64      `json:"dependent_count,omitempty"`
+	Refusal        string      `json:"refusal,omitempty"` // why choosing it would fail now
+}
+
+// Dependent is a transaction that waits because it builds on another.
+type Dependent struct {
+	Side
+	Operations []Operation `json:"operations,omitempty"`
 }
 
 // OfOpenCells returns the JSON form of cells with conflicts.
@@ -43,7 +56,13 @@ func OfOpenCell(c repo.OpenCell) OpenCell {
 func OfClaims(list []repo.Claim, field string) []Claim {
 	out := make([]Claim, len(list))
 	for i, c := range list {
-		out[i].Side = ofSide(c.Version, field)
+		out[i] = Claim{Side: ofSide(c.Version, field), Cause: c.Cause, DependentCount: c.DependentCount, Refusal: c.Refusal}
+		if c.Reason.Valid() {
+			out[i].Reason = c.Reason.String()
+		}
+		for _, x := range OfClaims(c.Dependents, "") {
+			out[i].Dependents = append(out[i].Dependents, Dependent{x.Side, x.Operations})
+		}
 		for _, row := range c.Applied {
 			out[i].Applied = append(out[i].Applied, RowKey{Table: row.Table, Key: Key(row.Key)})
 		}

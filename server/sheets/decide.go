@@ -113,5 +113,8 @@ func readOpenCells(v gateway.Visit, at object.Hash, table, rowID string) ([]repo
 		return nil, err
 	}
 	cells := slices.DeleteFunc(slices.Clone(records.Cells), func(o *explain.OpenRecord) bool { return o.Row != string(row) })
+	if cells, err = explain.Fold(ctx, l, b, cells); err != nil {
+		return nil, err
+	}
 	return explain.Describe(ctx, l, display.DescribeFormConflict, b, cells)
 }

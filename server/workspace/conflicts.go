@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"aergo/ops/query"
+	"aergo/ops/resolve"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -62,7 +63,14 @@ func (s *server) conflictsPage(v gateway.Visit, n notice) (gateway.Answer, error
 	}
 
 	formats := s.formats.At(query.NewReader(v.Repository().Inside()), at.ID.String())
+	adviser, err := resolve.NewAdviser(v.Context(), v.Repository().Inside(), at.ID.String())
+	if err != nil {
+		return gateway.Answer{}, err
+	}
 	for c := range slices.Values(open) {
+		if err := adviser.Advise(v.Context(), &c); err != nil {
+			return gateway.Answer{}, err
+		}
 		item, err := describeConflict(v, formats, at.ID, &c)
 		if err != nil {
 			return gateway.Answer{}, err

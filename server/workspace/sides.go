@@ -40,6 +40,10 @@ type side struct {
 	Operations []txview.Operation // the operations of a waiting transaction
 	Tx         string             // the waiting transaction's ID
 	By         *repo.Writer
+
+	Title, Button  string
+	Cause, Refusal string             // see repo.Claim
+	Later          []txview.Operation // those of the first transactions that wait with this one
 }
 
 // sideField is one field of a row that is offered, as a whole, as one way to resolve a conflict (a [side]).
@@ -86,12 +90,33 @@ func describeConflict(v gateway.Visit, formats *display.Revision, at object.Hash
 		item.Tx = item.Sides[1].Tx
 	case item.MayKeepBoth:
 		item.Summary = "Different rows were added with the same key."
+	case len(others) > 0 && others[0].Cause != "":
 	case len(others) > 0 && others[0].Waits:
 		item.Summary = cmp.Or(item.Summary, "The other change was not applied: it conflicts with this side, or breaks a rule.")
 	case c.Field == "" && !item.IsSchema:
 		item.Summary = "One side deleted the row, and the other edited it."
 	}
+	nameSides(item.Sides, slices.ContainsFunc(c.Others, func(x repo.Claim) bool { return x.IsOwn }))
 	return item, nil
+}
+
+// nameSides sets the titles and buttons. It calls no side local if the user's own value is only listed.
+func nameSides(sides []side, listsOwn bool) {
+	for i := range sides {
+		s := &sides[i]
+		s.Title, s.Button = "Other", "Take other"
+		if i == 0 {
+			s.Title, s.Button = "Local", "Keep local"
+		}
+		if listsOwn && i == 0 {
+			s.Title, s.Button = "From the origin", "Keep this"
+		} else if listsOwn {
+			s.Title, s.Button = "Not shown", "Take this"
+		}
+		if s.By != nil {
+			s.Button += ", by " + s.By.Author.Name
+		}
+	}
 }
 
 // distinctClaims removes each of a conflict's competing alternatives that differs from an earlier alternative
@@ -99,7 +124,7 @@ func describeConflict(v gateway.Visit, formats *display.Revision, at object.Hash
 func distinctClaims(all []repo.Claim) (out []repo.Claim) {
 	for _, x := range all {
 		isSame := func(other repo.Claim) bool {
-			other.By = x.By
+			other.By, other.IsOwn = x.By, x.IsOwn
 			return reflect.DeepEqual(other, x)
 		}
 		if !slices.ContainsFunc(out, isSame) {
@@ -118,10 +143,13 @@ type sideDescriber struct {
 }
 
 func (w sideDescriber) describe(x repo.Claim, choice string) side {
-	out, field := side{Choice: choice, By: x.By}, w.cell.Field
+	out, field := side{Choice: choice, By: x.By, Cause: x.Cause, Refusal: x.Refusal}, w.cell.Field
 	switch {
 	case x.Waits:
 		out.Words, out.Operations = "Apply the whole change", txview.Operations(x.Operations)
+		for _, later := range x.Dependents[:min(len(x.Dependents), maxSides)] {
+			out.Later = append(out.Later, txview.Operations(later.Operations)...)
+		}
 		if x.By != nil {
 			out.Tx = shape.TxID(x.By.Transaction)
 		}

@@ -181,7 +181,7 @@ func resolveConflict(ctx context.Context, r Repository, args arguments) ([]any, 
 
 	switch {
 	case choice == "local", choice == "ours":
-		req.Side = object.ModeOurs
+		req.Side, req.SparesOwn = object.ModeOurs, choice == "local"
 	case choice == "other", choice == "theirs":
 		req.Side = object.ModeTheirs
 	case choice == "both" && hasKey && req.Field == "":

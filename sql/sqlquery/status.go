@@ -79,7 +79,8 @@ func (s *Session) conflictRows(arguments []string, yield func(...any) error) err
 			if claim.By != nil {
 				author, tx = claim.By.Author.Name, claim.By.Transaction.String()
 			}
-			err := yield(orNull(c.Table), key, orNull(c.Field), contentOf(c.Ours), offerOf(c, claim), author, tx, orNull(c.Summary))
+			summary := orNull(cmp.Or(c.Summary, claim.Cause))
+			err := yield(orNull(c.Table), key, orNull(c.Field), contentOf(c.Ours), offerOf(c, claim), author, tx, summary)
 			if err != nil {
 				return err
 			}

@@ -261,7 +261,7 @@ func (a Commands) printStatus(st repo.Status, commit string, more StatusJSON) {
 	}
 	a.printUncommitted(st, more)
 	if st.Open > 0 {
-		merges.New(a.App).PrintUnresolved(st.Open)
+		merges.New(a.App).PrintGroups(st.Open, st.Dependents)
 	}
 	a.printVolumes(st)
 	a.printPendingElsewhere(st.Others)

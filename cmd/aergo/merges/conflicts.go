@@ -19,7 +19,7 @@ import (
 
 // Conflicts returns the command aergo conflicts.
 func (a Commands) Conflicts() *cobra.Command {
-	var req repo.OpenCellsRequest
+	req := repo.OpenCellsRequest{TriesChoices: true}
 	c := &cobra.Command{
 		Use:   "conflicts [TABLE]",
 		Short: "List unresolved conflicts, with values and authors",
@@ -29,7 +29,8 @@ records the other. A conflict stops no other work.
 
   aergo resolve                          go through the conflicts on a terminal
   aergo resolve TABLE KEY --keep-local   keep the value that the branch shows
-  aergo resolve TABLE KEY --take-other   take the other; of several, --of NAME
+  aergo resolve TABLE KEY --take-other   take the other
+  aergo resolve TABLE KEY --of NAME      choose a side by its author
   aergo resolve TABLE KEY FIELD=VALUE    set a new value, or amend a change
   aergo resolve CHANGE --keep-local      discard a change that waits as a whole
   aergo resolve CHANGE --take-other      apply it; FIELD=VALUE alters it
@@ -70,7 +71,7 @@ func (a Commands) listOpenCells(ctx context.Context, r repo.API, req repo.OpenCe
 		return err
 	}
 
-	count, example, named := 0, "", map[object.Hash]bool{}
+	count, example, byAuthor, named := 0, "", "", map[object.Hash]bool{}
 	order := tables.NewColumnOrder(r, req.At)
 	revoked := revokedSet{api: r, at: req.At}
 	var row []repo.OpenCell // the cells of one row, which arrive in the order of their names
@@ -86,7 +87,7 @@ func (a Commands) listOpenCells(ctx context.Context, r repo.API, req repo.OpenCe
 			if count > 0 {
 				a.UI.Printf("\n")
 			} else {
-				example = choices
+				example, byAuthor = choices, authorChoices(c)
 			}
 			count++
 			a.UI.PrintWrapped("", ui.Bold, cellTitle(c))
@@ -117,8 +118,14 @@ func (a Commands) listOpenCells(ctx context.Context, r repo.API, req repo.OpenCe
 		a.UI.Printf("\n")
 		a.UI.Advise(ui.Red, cli.Count(count, "conflict", ""), "run aergo resolve to go through them, or")
 		a.UI.PrintWrapped("  ", ui.Faint, example)
+		if byAuthor != "" {
+			a.UI.PrintWrapped("  ", ui.Faint, byAuthor)
+		}
 	default:
 		a.UI.Note("%s; run aergo resolve, or %s", cli.Count(count, "conflict", ""), example)
+		if byAuthor != "" {
+			a.UI.Note("to choose by author, run %s", byAuthor)
+		}
 	}
 	return err
 }

@@ -175,6 +175,9 @@ func (a Commands) merge(ctx context.Context, r repo.API, req repo.MergeRequest, 
 	if err != nil && !errors.Is(err, repo.ErrConflict) {
 		return cli.SuggestName(ctx, r, req.Source, cli.RevisionNames, err)
 	}
+	if err == nil {
+		a.tryChoices(ctx, r, &m)
+	}
 	if err == nil && hasChosen(m) {
 		defer a.noteKept(sides, "the values of "+string(m.Target), "the values of "+ui.Clean(req.Source))
 	}
@@ -246,11 +249,15 @@ func (a Commands) printMerged(m repo.MergeResult, about mergeReport) error {
 	if a.UI.JSON {
 		return a.UI.PrintJSON(mergedShape(m))
 	}
+	a.printMergedText(m, about)
+	return nil
+}
+
+func (a Commands) printMergedText(m repo.MergeResult, about mergeReport) {
 	a.UI.PrintWrapped("", ui.Plain, mergedLine(m, about))
 	cli.PrintExclusions(a.UI, about.names, withoutShownCells(m.Excluded, m), cli.ExclusionRowsMax)
 	a.printNeeds(m.Needs, about.names)
 	a.printDecidedAndOpen(m, about)
-	return nil
 }
 
 // withoutShownCells removes from list the conflicts whose cells the report of the merge m already shows, so
@@ -259,7 +266,17 @@ func withoutShownCells(list []repo.Exclusion, m repo.MergeResult) []repo.Exclusi
 	if len(m.Cells) == 0 {
 		return list
 	}
-	return slices.DeleteFunc(slices.Clone(list), func(x repo.Exclusion) bool { return x.Reason.Conflict() })
+	isShown := map[repo.TxID]bool{}
+	for _, c := range m.Cells {
+		for _, x := range c.Others[:min(len(c.Others), shownMax)] {
+			if x.Cause != "" {
+				isShown[x.By.Transaction] = true
+			}
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(list), func(x repo.Exclusion) bool {
+		return x.Reason.Conflict() || x.Reason == object.ReasonDependent || isShown[x.Transaction] && !isRevoked(x)
+	})
 }
 
 // printDecidedAndOpen prints the end of a merge's report: the values that were discarded or reverted, and the
@@ -328,8 +345,18 @@ func describeUnresolved(n uint64) string {
 }
 
 // PrintUnresolved says that n transactions have unresolved conflicts, and how to list them.
-func (a Commands) PrintUnresolved(n uint64) {
-	a.UI.Advise(ui.Red, describeUnresolved(n), "run aergo conflicts")
+func (a Commands) PrintUnresolved(n uint64) { a.PrintGroups(n, 0) }
+
+// PrintGroups is like PrintUnresolved, if some of the n transactions are known to wait only with another.
+func (a Commands) PrintGroups(n, dependents uint64) {
+	a.UI.Advise(ui.Red, describeUnresolved(n-dependents)+describeDependents(dependents), "run aergo conflicts")
+}
+
+func describeDependents(n uint64) string {
+	if n == 0 {
+		return ""
+	}
+	return ", and " + cli.Count(n, "later change waits", "later changes wait") + " too"
 }
 
 // WarnIfMuted reports n transactions with unresolved conflicts although --quiet hides the report. A conflict
@@ -446,5 +473,14 @@ func mergedCounts(m repo.MergeResult) (parts []string) {
 	if !slices.ContainsFunc(m.Excluded, isOpen) { // the merge has chosen a side
 		return append(parts, cli.Number(len(m.Excluded))+" discarded")
 	}
-	return append(parts, cli.Number(len(m.Excluded))+" in conflict")
+	dependents := 0
+	for _, x := range m.Excluded {
+		if x.Reason == object.ReasonDependent {
+			dependents++
+		}
+	}
+	if dependents == len(m.Excluded) { // their leader has waited before, or is discarded
+		dependents = 0
+	}
+	return append(parts, cli.Number(len(m.Excluded)-dependents)+" in conflict"+describeDependents(uint64(dependents)))
 }

@@ -1,8 +1,8 @@
 package merges
 
 import (
+	"cmp"
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 
@@ -11,8 +11,6 @@ import (
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/shape"
-
-	rowkey "aergo/repo/state/key"
 )
 
 // cellTitle formats the name of a cell for display: its row, the row's display name if it has one, and the
@@ -57,74 +55,6 @@ func claimText(c repo.Claim, field string) string {
 	return strings.ReplaceAll(strings.TrimSpace(operationLines(c.Operations)), "\n  ", "; ")
 }
 
-// resolveCommand returns the aergo resolve command line for a cell. The argument how is the option that
-// chooses the outcome, such as --take-other.
-func resolveCommand(tableName string, key []rowkey.Component, field, how string) string {
-	words := []string{tableName}
-	switch {
-	case isFile(tableName, key):
-		words, how = []string{key[0].String()}, "--file "+how
-	case len(key) > 0:
-		words = append(words, strings.TrimPrefix(cli.RowName(tableName, key), tableName+"/"))
-	default:
-		how = "--schema " + how
-	}
-	if field != "" && !strings.Contains(field, "=") {
-		words = append(words, field)
-	}
-	isOption := slices.ContainsFunc(words, func(w string) bool { return strings.HasPrefix(w, "-") })
-	for i := range words {
-		words[i] = cli.ShellWord(words[i])
-	}
-	if isOption {
-		return ui.Clean("aergo resolve " + how + " -- " + strings.Join(words, " "))
-	}
-	return ui.Clean("aergo resolve " + strings.Join(words, " ") + " " + how)
-}
-
-// sameClaim reports whether two alternatives of a conflict are equal apart from their writers.
-func sameClaim(a, b repo.Claim) bool { return reflect.DeepEqual(a.Content(), b.Content()) }
-
-// optionForOthers returns the simplest option of resolve that tells the different claims apart.
-func optionForOthers(claims []repo.Claim) string {
-	var distinct []repo.Claim // at most one for each author
-	for _, x := range claims {
-		if x.By == nil || slices.ContainsFunc(distinct, func(o repo.Claim) bool { return sameClaim(o, x) }) {
-			continue
-		}
-		if slices.ContainsFunc(distinct, func(o repo.Claim) bool { return o.By.Author.Name == x.By.Author.Name }) {
-			return "--of CHANGE"
-		}
-		distinct = append(distinct, x)
-	}
-	if len(distinct) > 1 {
-		return "--of NAME"
-	}
-	return "--take-other"
-}
-
-// resolveChoices returns the command that resolves a cell, followed by its alternative options.
-func resolveChoices(c repo.OpenCell) string {
-	if c.Table == "" {
-		tx := "CHANGE"
-		if by := c.Others[0].By; by != nil {
-			tx = by.ChangeName()
-		}
-		return "aergo resolve " + tx + " --keep-local or --take-other"
-	}
-
-	theirs := optionForOthers(c.Others)
-	text := resolveCommand(c.Table, c.Key, c.Field, "--keep-local")
-	if c.IsBetweenRows() {
-		return text + ", " + theirs + " or --both"
-	}
-	isCall := func(x repo.Claim) bool { return len(x.Operations) > 0 && x.Waits && x.Operations[0].Call != nil }
-	if c.Field == "" || len(c.Key) == 0 || slices.ContainsFunc(c.Others, isCall) {
-		return text + " or " + theirs
-	}
-	return text + ", " + theirs + " or " + ui.Clean(cli.ShellWord(c.Field)) + "=VALUE"
-}
-
 // printOpenCells prints the cells that a merge leaves in conflict: each value with its writer, and the
 // command that resolves it.
 func (a Commands) printOpenCells(m repo.MergeResult, about mergeReport) {
@@ -165,13 +95,16 @@ func printSides(s *ui.Streams, c repo.OpenCell, shown, listed string) {
 
 	var sides []side
 	if c.Table != "" {
-		sides = append(sides, newSide(shown, ui.Green, c, repo.Claim{Version: c.Ours}))
+		sides = append(sides, newSide(shownLabel(c, shown), ui.Green, c, repo.Claim{Version: c.Ours}))
 	}
 	for _, x := range c.Others[:min(len(c.Others), shownMax)] {
+		name := listedLabel(x, listed)
 		if x.Waits {
-			sides = append(sides, newSide("waiting", ui.Yellow, c, x))
-		} else {
-			sides = append(sides, newSide(listed, ui.Yellow, c, x))
+			name = "waiting"
+		}
+		sides = append(sides, newSide(name, ui.Yellow, c, x))
+		for _, later := range x.Dependents[:min(len(x.Dependents), dependentsMax)] {
+			sides = append(sides, newSide("  then", ui.Yellow, c, later))
 		}
 	}
 
@@ -192,7 +125,29 @@ func printSides(s *ui.Streams, c repo.OpenCell, shown, listed string) {
 	if more := len(c.Others) - shownMax; more > 0 {
 		s.Printf("  and %s more\n", cli.Number(more))
 	}
+	for _, line := range causesOf(c) {
+		s.PrintWrapped("  ", ui.Plain, line)
+	}
 }
+
+// causesOf says why the first changes of a conflict wait, and why sides cannot be chosen.
+func causesOf(c repo.OpenCell) (lines []string) {
+	add := func(line string) {
+		if line != "" && !slices.Contains(lines, line) {
+			lines = append(lines, line)
+		}
+	}
+	for _, x := range c.Others[:min(len(c.Others), shownMax)] {
+		add(x.Cause)
+		if isRefused(x) && (!x.Waits || x.Reason.Conflict()) { // otherwise the cause tells
+			add(x.By.Author.Name + "'s side cannot be chosen now: " + x.Refusal)
+		}
+	}
+	return lines
+}
+
+// dependentsMax is the maximum number of later changes that are shown with a waiting one.
+const dependentsMax = 3
 
 // printApplied names the other rows that the commits in a conflict have changed on the branch. It skips the
 // commits in named, and adds the others.
@@ -310,8 +265,46 @@ func (a Commands) printDecided(m repo.MergeResult, about mergeReport) {
 	if more := len(m.GivenUp) - len(givenUp); more > 0 {
 		a.UI.Printf("  and values in %s\n", cli.Count(more, "more cell", ""))
 	}
+	if about.action != mergeWords() && about.action != pushWords() {
+		a.printDisplaced(m.TakenBack, m.Suspended, m.DryRun)
+		return
+	}
 	a.printClaims(title+", because it was discarded on the other side", m.TakenBack)
+	a.printSuspended(m, about)
 	a.printClaims("Discarded on the other side, but kept because it cannot be reverted", m.Staying)
+}
+
+// printDisplaced prints the changes of the branch that have given way to a choice.
+func (a Commands) printDisplaced(discarded, waiting []repo.Claim, isDryRun bool) {
+	title := "Taken back"
+	if isDryRun {
+		title = "Would be taken back"
+	}
+	a.printClaims(title+" and discarded", discarded)
+	a.printClaims(title+" as a whole, to wait for a decision", waiting)
+	if n := len(discarded) + len(waiting); n > 0 && !isDryRun && a.UI.IsMuted() {
+		a.UI.Warn("this choice has taken back %s", cli.Changes(uint64(n)))
+	}
+}
+
+// printSuspended says whose applied changes a merge has made wait. The conflicts that follow show them.
+func (a Commands) printSuspended(m repo.MergeResult, about mergeReport) {
+	if len(m.Suspended) == 0 {
+		return
+	}
+	var authors []string
+	for _, x := range m.Suspended {
+		if x.By != nil {
+			authors = append(authors, x.By.Author.Name)
+		}
+	}
+	slices.Sort(authors)
+	title := "Taken back"
+	if m.DryRun || about.refused {
+		title = "Would be taken back"
+	}
+	a.UI.Printf("%s, to wait for a decision: %s by %s\n",
+		title, cli.Changes(uint64(len(m.Suspended))), ui.Clean(cmp.Or(strings.Join(slices.Compact(authors), ", "), "others")))
 }
 
 // CellReportJSON holds the fields that the report of a merge has from edition 2 on.
@@ -321,11 +314,12 @@ type CellReportJSON struct {
 	GivenUp   []shape.OpenCell `json:"given_up,omitempty"`
 	TakenBack []shape.Claim    `json:"taken_back,omitempty"`
 	Staying   []shape.Claim    `json:"staying,omitempty"`
+	Suspended []shape.Claim    `json:"suspended,omitempty"` // applied before, and waiting now
 }
 
 func cellReportShape(m repo.MergeResult) CellReportJSON {
 	return CellReportJSON{
 		Cells: shape.OfOpenCells(m.Cells), CellCount: m.CellCount, GivenUp: shape.OfOpenCells(m.GivenUp),
-		TakenBack: shape.OfClaims(m.TakenBack, ""), Staying: shape.OfClaims(m.Staying, ""),
+		TakenBack: shape.OfClaims(m.TakenBack, ""), Staying: shape.OfClaims(m.Staying, ""), Suspended: shape.OfClaims(m.Suspended, ""),
 	}
 }

@@ -84,6 +84,10 @@ func (a Commands) printNeeds(list []repo.Need, names cli.ChangeNames) {
 	}
 }
 
+func isHeld(x repo.Exclusion) bool {
+	return x.Reason == object.ReasonDependent || x.Reason == object.ReasonHeld
+}
+
 // orderHint suggests the command to run after a cherry-pick, replay or drop that changed nothing.
 func orderHint(m repo.MergeResult, names cli.ChangeNames) string {
 	switch {
@@ -91,6 +95,8 @@ func orderHint(m repo.MergeResult, names cli.ChangeNames) string {
 		return "to apply it all the same, run aergo resolve " + names.Of(m.Overruled[0].Transaction) + " --take-other"
 	case len(m.Needs) > 0:
 		return "pick the change that it depends on first: aergo cherry-pick " + names.Of(m.Needs[0].On)
+	case slices.ContainsFunc(m.Excluded, isHeld):
+		return "fix the cause first, or discard the change: aergo resolve " + names.Of(m.Excluded[0].Transaction) + " --keep-local"
 	case len(m.Excluded) > 0 && m.Excluded[0].Reason == object.ReasonRevoked:
 		return "to apply it in your own name, run aergo resolve " + names.Of(m.Excluded[0].Transaction) + " FIELD=VALUE"
 	case len(m.Excluded) > 0 && m.Excluded[0].Reason == object.ReasonContract:

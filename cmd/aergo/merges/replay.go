@@ -20,6 +20,7 @@ type RepairedJSON struct {
 	cli.CommittedJSON
 	Replaces string `json:"replaces"`
 	Author   string `json:"author"` // the author of the replaced transaction
+	DisplacedJSON
 }
 
 func newReplay(a Commands) *cobra.Command {
@@ -90,7 +91,12 @@ func (a Commands) repair(ctx context.Context, req repo.RepairRequest, set []stri
 		case err != nil:
 			return err
 		}
-		out := RepairedJSON{cli.CommittedShape(done.Committed), shape.TxID(done.Original), done.Author.Name}
+		out := RepairedJSON{
+			cli.CommittedShape(done.Committed), shape.TxID(done.Original), done.Author.Name, displacedShape(done.TakenBack, done.Suspended),
+		}
+		if !a.UI.JSON {
+			defer a.printDisplaced(done.TakenBack, done.Suspended, false)
+		}
 		original := "the original is dropped"
 		if done.Partial {
 			original = "the rest of the original stays"

@@ -28,6 +28,17 @@ type ResolvedJSON struct {
 	Done   []shape.Claim    `json:"done"`
 	Open   uint64           `json:"open"`
 	Moved  []MovedRowJSON   `json:"moved,omitempty"`
+	DisplacedJSON
+}
+
+// DisplacedJSON lists the changes of the branch that have given way to a choice.
+type DisplacedJSON struct {
+	TakenBack []shape.Claim `json:"taken_back,omitempty"` // discarded
+	Suspended []shape.Claim `json:"suspended,omitempty"`  // waiting
+}
+
+func displacedShape(takenBack, suspended []repo.Claim) DisplacedJSON {
+	return DisplacedJSON{shape.OfClaims(takenBack, ""), shape.OfClaims(suspended, "")}
 }
 
 // MovedRowJSON is a row that resolve --both has given a new key.
@@ -55,8 +66,9 @@ resolve asks about each conflict in turn.
 The resolution is committed at once, and aergo undo reverses it. Discarded
 values are printed with their authors. A change that was waiting for the cell
 is applied whole if you choose it or give it a new value, and discarded
-otherwise. You can also name such a change instead of TABLE and KEY, as aergo
-conflicts prints it.
+otherwise, both with the later changes that build on it. A transaction that must
+give way is taken back whole. You can also name a change instead of TABLE and
+KEY, as aergo conflicts prints it.
 
 If two people added different rows with the same key, you choose between whole
 rows. --both keeps both: the newer row gets a free key or --new-key, and
@@ -74,7 +86,7 @@ With --file, TABLE is a working file, and FIELD one of its titles or formulas.`,
   aergo resolve stock --schema price --keep-local`,
 		ValidArgsFunction: a.CompleteRow(1, ""),
 		RunE: func(c *cobra.Command, args []string) error {
-			req.Side = sides.mode()
+			req.Side, req.SparesOwn = sides.mode(), sides.local
 			if len(args) == 0 && !sides.isSet() && !slices.ContainsFunc([]string{"of", "both", "new-key", "schema", "file"}, c.Flags().Changed) {
 				return a.walkConflicts(c.Context(), req.Message)
 			}
@@ -185,6 +197,7 @@ func (a Commands) resolve(ctx context.Context, req repo.ResolveRequest, set []st
 			}
 			return a.UI.PrintJSON(ResolvedJSON{
 				string(done.Branch), done.Block, done.Height, shape.OfOpenCells(done.Cells), shape.OfClaims(done.Done, ""), done.Open, moved,
+				displacedShape(done.TakenBack, done.Suspended),
 			})
 		}
 		a.printResolved(done)
@@ -209,6 +222,7 @@ func (a Commands) printResolved(done repo.Decision) {
 	}
 	a.printClaims("Applied", done.Done)
 	a.printLosingClaims("Discarded", done.Cells)
+	a.printDisplaced(done.TakenBack, done.Suspended, false)
 	if done.Open > 0 {
 		a.PrintUnresolved(done.Open)
 	}

@@ -56,6 +56,9 @@ type syncer struct {
 	describe     func(repo.CommitResult) string // says what a commit of this round has changed
 	names        cli.ChangeNames
 	checkRemotes sync.Once
+
+	unprinted []syncReport
+	advise    func(*repo.MergeResult) // see tryChoices
 }
 
 // Sync returns the command aergo sync.
@@ -176,8 +179,10 @@ func (s *syncer) runRound(ctx context.Context) error {
 	return s.WithRepository(ctx, func(r repo.API) (err error) {
 		s.describe = func(done repo.CommitResult) string { return tables.DescribeCommit(ctx, r, done) }
 		s.names = cli.NewChangeNames(ctx, r)
+		s.advise = func(m *repo.MergeResult) { s.tryChoices(ctx, r, m) }
 		round := worktree.SyncRound{API: r, Repository: folder, Message: s.message, Describe: tables.DescribeUncommitted, Listener: s}
 		round.Remote, round.Branch = share.New(s.App).RemoteAndBranch(s.args)
+		defer s.printReports()
 		if s.problems, err = round.Run(ctx); err != nil {
 			return err
 		}
@@ -225,6 +230,7 @@ func (s *syncer) noteNoRemote(ctx context.Context, r repo.API) {
 
 // Staged implements worktree.SyncListener.
 func (s *syncer) Staged(file *worktree.StageResult) error {
+	s.printReports()
 	if file.Transactions == 0 {
 		tables.New(s.App).PrintNotes(ui.Clean(file.Path)+": ", file.Notes, file.IsUrgent)
 		return nil
@@ -264,7 +270,10 @@ func (s *syncer) Pulled(pulled repo.PullResult) error {
 		return nil
 	}
 	pulled.Open = 0 // printRound reports the count at the end
-	return s.printMerged(pulled.Merged, mergeReport{source: formatTarget(s.args), action: mergeWords(), names: s.names})
+	s.addReport(pulled.Merged, pulled.FastForward, func(m repo.MergeResult) {
+		s.printMergedText(m, mergeReport{source: formatTarget(s.args), action: mergeWords(), names: s.names})
+	})
+	return nil
 }
 
 // Pushed implements worktree.SyncListener.
@@ -289,11 +298,17 @@ func (s *syncer) Pushed(pushed repo.PushResult) error {
 	hasLostChanges := pushed.LocalMoved && len(pushed.Excluded)+len(pushed.Overruled) > 0
 	if !pushed.Created && !hasLostChanges && len(revokedIn(pushed.Merged)) == 0 &&
 		(pushed.FastForward || len(pushed.Excluded) <= reported) {
-		s.UI.Printf("Pushed to %s\n", formatTarget(s.args))
-		s.noteAnswers(pushed.Merged, s.names)
+		s.addReport(repo.MergeResult{}, false, func(repo.MergeResult) {
+			s.UI.Printf("Pushed to %s\n", formatTarget(s.args))
+			s.noteAnswers(pushed.Merged, s.names)
+		})
 		return nil
 	}
-	return s.printPushed(pushed, s.names, formatTarget(s.args), false)
+	s.addReport(pushed.Merged, hasLostChanges, func(m repo.MergeResult) {
+		pushed.Merged = m
+		s.printPushed(pushed, s.names, formatTarget(s.args), false)
+	})
+	return nil
 }
 
 // reportTags prints the tags that were pulled or pushed, and returns list with them appended.
@@ -316,6 +331,7 @@ func (s *syncer) TagDiffers(tag repo.TagConflict) {
 
 // Written implements worktree.SyncListener.
 func (s *syncer) Written(file *worktree.WriteResult) {
+	s.printReports()
 	s.done.Written, s.busy = append(s.done.Written, file.Path), true
 	tables.New(s.App).NoteWritten(file)
 }

@@ -1,6 +1,8 @@
 package merges
 
 import (
+	"slices"
+
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
@@ -14,6 +16,26 @@ const (
 	localSide, otherSide = "local", "other"
 	keepLocal, takeOther = "keep-local", "take-other"
 )
+
+// listsOwn reports whether the branch shows its origin's side in place of what the user wrote. Neither side
+// is then called local.
+func listsOwn(c repo.OpenCell) bool {
+	return slices.ContainsFunc(c.Others, func(x repo.Claim) bool { return x.IsOwn })
+}
+
+func shownLabel(c repo.OpenCell, usual string) string {
+	if listsOwn(c) {
+		return "origin"
+	}
+	return usual
+}
+
+func listedLabel(x repo.Claim, usual string) string {
+	if x.IsOwn {
+		return "yours"
+	}
+	return usual
+}
 
 // sideFlags are the options that choose a side. The hidden ones, --ours and --theirs, always name the target
 // and the source.

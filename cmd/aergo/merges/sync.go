@@ -238,6 +238,9 @@ func (a Commands) pull(ctx context.Context, r repo.API, args []string, sides sid
 	if err == nil && hasChosen(p.Merged) {
 		defer a.noteKept(sides, "your values, like --keep-local", "the remote's values, like --take-other")
 	}
+	if err == nil {
+		a.tryChoices(ctx, r, &p.Merged)
+	}
 	if p.IsApart {
 		defer a.UI.Warn("%s has all your changes, but has other rows; run aergo sync %[1]s", formatTarget(args))
 	}
@@ -388,7 +391,11 @@ func (a Commands) push(ctx context.Context, r repo.API, o pushOptions, req repo.
 	if p.Left != "" {
 		return pushWaitingError(p, formatTarget(args))
 	}
-	return cmp.Or(a.printPushed(p, cli.NewChangeNames(ctx, r), formatTarget(args), err != nil), err)
+	if err == nil {
+		a.tryChoices(ctx, r, &p.Merged)
+	}
+	a.printPushed(p, cli.NewChangeNames(ctx, r), formatTarget(args), err != nil)
+	return err
 }
 
 // pushWaitingError returns an error if a push has arrived in a shared folder but was not merged into its
@@ -404,7 +411,7 @@ func pushWaitingError(p repo.PushResult, where string) error {
 		remote.ErrWaits, p.Branch, where, p.Left))
 }
 
-func (a Commands) printPushed(p repo.PushResult, names cli.ChangeNames, where string, refused bool) error {
+func (a Commands) printPushed(p repo.PushResult, names cli.ChangeNames, where string, refused bool) {
 	about := mergeReport{source: where, action: pushWords(), refused: refused, followed: !refused && (p.LocalMoved || p.Block == p.Source)}
 	about.names, about.merged = names, p.LocalMerged && !p.LocalMoved
 	created, pushed := "Created", "Pushed"
@@ -420,25 +427,22 @@ func (a Commands) printPushed(p repo.PushResult, names cli.ChangeNames, where st
 			defer a.UI.Note("fast-forwarded your branch to %s", p.Commit().Short())
 		}
 		a.UI.Printf("%s %s at %s\n", created, where, p.Commit().Short())
-		return nil
+		return
 	case p.UpToDate && len(p.Overruled) == 0 && len(p.Tags) > 0:
 		a.UI.Printf("%s %s; %s has everything else\n", pushed, formatTags(p.Tags), where)
-		return nil
+		return
 	case p.UpToDate && len(p.Overruled) == 0:
 		a.UI.Printf("Already up to date: %s has all your commits\n", where)
-		return nil
+		return
 	case p.UpToDate:
 		a.UI.Printf("Already up to date: %s has merged all your commits, %s\n", where, overruledPart(p.Merged, about))
 		a.printOverruled(p.Merged, about)
 		a.printOpenCells(p.Merged, about)
 		a.printRevoked(p.Merged, about)
-		return nil
+		return
 	}
-	if err := a.printMerged(p.Merged, about); err != nil {
-		return err
-	}
+	a.printMergedText(p.Merged, about)
 	if p.LocalMoved && !p.LocalMerged {
 		a.UI.Note("fast-forwarded your branch to %s", p.Commit().Short())
 	}
-	return nil
 }

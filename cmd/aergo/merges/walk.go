@@ -1,6 +1,7 @@
 package merges
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,8 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/cmd/aergo/ui/prompt"
 	"aergo/internal/hint"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/shape"
@@ -78,14 +81,17 @@ func (w *conflictWalk) nextQuestion() (*prompt.Question, error) {
 	if err := w.readAhead(); err != nil || len(w.ahead) == 0 {
 		return nil, err
 	}
-	c := w.ahead[0]
+	c, err := w.withTriedChoices(w.ahead[0])
+	if err != nil {
+		return nil, err
+	}
 	w.ahead = w.ahead[1:]
 	w.asked[cellID(c)] = true
 
 	progress := fmt.Sprintf("Conflict %s of %s", cli.Number(len(w.asked)), cli.Number(max(w.total, len(w.asked))))
 	title := cellTitle(c)
-	if c.Summary != "" {
-		title += ": " + c.Summary
+	if about := cmp.Or(c.Summary, cmp.Or(causesOf(c)...)); about != "" {
+		title += ": " + about
 	}
 	if w.notice != "" {
 		progress += ". " + w.notice
@@ -97,6 +103,22 @@ func (w *conflictWalk) nextQuestion() (*prompt.Question, error) {
 		options[i].Choose = w.unlessChanged(c, options[i].Choose)
 	}
 	return &prompt.Question{Progress: progress, Title: title, Options: options}, nil
+}
+
+// withTriedChoices returns c with the sides marked that cannot be chosen.
+func (w *conflictWalk) withTriedChoices(c repo.OpenCell) (repo.OpenCell, error) {
+	req := repo.OpenCellsRequest{TriesChoices: true}
+	if c.Table != "" {
+		req.Rows = []exchange.RowKey{{Table: c.Table, Key: c.Key}}
+	}
+	err := w.repo.OpenCells(w.ctx, req, func(tried repo.OpenCell) error {
+		if cellID(tried) != cellID(c) {
+			return nil
+		}
+		c = tried
+		return errEnough
+	})
+	return c, plumbing.Ignore(err, errEnough)
 }
 
 // unlessChanged wraps choose, which carries out the user's answer about the cell c, so that the answer is
@@ -178,7 +200,7 @@ func (w *conflictWalk) options(c repo.OpenCell) []prompt.Option {
 
 	ours := cell
 	ours.Side = object.ModeOurs
-	options := []prompt.Option{w.claimOption("k", localSide, c, repo.Claim{Version: c.Ours}, ours)}
+	options := []prompt.Option{w.claimOption("k", shownLabel(c, localSide), c, repo.Claim{Version: c.Ours}, ours)}
 	var others []repo.Claim
 	for _, x := range c.Others {
 		if len(others) < shownMax && !slices.ContainsFunc(others, func(o repo.Claim) bool { return sameClaim(o, x) }) {
@@ -195,7 +217,9 @@ func (w *conflictWalk) options(c repo.OpenCell) []prompt.Option {
 		if len(others) > 1 {
 			key = strconv.Itoa(i + 1)
 		}
-		options = append(options, w.claimOption(key, otherSide, c, x, theirs))
+		if !isRefused(x) {
+			options = append(options, w.claimOption(key, listedLabel(x, otherSide), c, x, theirs))
+		}
 	}
 
 	if c.IsBetweenRows() {
@@ -277,11 +301,15 @@ func (w *conflictWalk) transactionOptions(x repo.Claim) []prompt.Option {
 		}
 	}
 	author, at, tx := writerCells(x.By)
-	return []prompt.Option{
+	options := []prompt.Option{
 		{Key: "o", Label: "drop", Text: "discard it", Choose: order(dropWords(), w.repo.DropExcluded)},
 		{
 			Key: "t", Label: "replay", Text: ui.Truncate(claimText(x, ""), walkTextMax), Note: strings.Join([]string{author, at, tx}, "  "),
 			Choose: order(replayWords(), w.repo.ReplayExcluded),
 		},
 	}
+	if isRefused(x) {
+		return options[:1]
+	}
+	return options
 }

@@ -65,7 +65,10 @@ func (a Commands) printFates(s repo.Story, names cli.ChangeNames, sides bool) {
 	for _, f := range s.Fates {
 		open = open || f.Reason != nil && f.Settled == nil
 		a.UI.Printf("%s\n", fateText(f))
-		if f.Conflict == nil {
+		if f.Cause != "" {
+			a.UI.PrintWrapped("  ", ui.Plain, f.Cause)
+		}
+		if f.Conflict == nil || f.Cause != "" && isHeld(f.Conflict.Exclusion) {
 			continue
 		}
 		if c := f.Conflict; c.IsListed && f.Settled == nil {

@@ -64,8 +64,8 @@ export class Choices {
     const edit = (...edits) => () => rows.edit(edits);
     const options = (list, name) => list.map(({ text, shown = text, by, of }) => ({ text: shown, by, choose: () => actions.decide({ row: row.id, at: row.block, column: name, of }) }));
 
-    if (row.open) return { text: "Merge conflict: one side deleted this row, and the other changed it.", answers: options(row.open) };
-    if (mark.open) return { text: "Merge conflict. Which value do you want to keep?", answers: options(mark.open, rows.columns[column].name), typable: true };
+    if (row.open) return { text: row.open[0].cause ?? "Merge conflict: one side deleted this row, and the other changed it.", answers: options(row.open) };
+    if (mark.open) return { text: `${mark.open[0].cause ?? "Merge conflict."} Which value do you want to keep?`, answers: options(mark.open, rows.columns[column].name), typable: true };
 
     if (row.problem && row.kind === "deleted") {
       const answers = [

@@ -1,0 +1,226 @@
+package explain
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/branch"
+	"aergo/branch/conflicts"
+	"aergo/ops/exchange"
+	"aergo/repo/object"
+	"aergo/table"
+	"aergo/table/cellmerge"
+	"aergo/table/value"
+)
+
+// addCauses sets the reason and cause of each waiting claim in described, which describes cells.
+func (d *describer) addCauses(ctx context.Context, cells []*OpenRecord, described []exchange.OpenCell) error {
+	reasons := reasonReader{ledger: d.ledger, next: d.at.ID, latest: exclusions{}, byBlock: map[object.Hash]exclusions{}}
+	tree := d.ledger.State(d.at).Cached(d.nodes)
+	for i, o := range cells {
+		for j, x := range o.Others {
+			c := cause{cell: &described[i], claim: &described[i].Others[j]}
+			if !x.Waits || c.claim.By == nil {
+				continue
+			}
+			found, err := reasons.find(ctx, x.Tx)
+			if ignoreMissing(err) != nil {
+				return err
+			}
+			status, err := conflicts.StatusOf(ctx, tree, cellmerge.Tx(x.Tx))
+			if err != nil {
+				return err
+			}
+			c.words, c.isDisplaced = exchange.ExclusionOf(x.Tx.Batch, found).Words, status.Said == cellmerge.Displaced
+			if len(c.cell.Key) > 0 {
+				c.row = d.names.renameFields(c.cell.Table, table.FieldList(o.Fields))
+			}
+			c.claim.Reason = found.Reason
+			c.claim.Cause = c.String()
+		}
+	}
+	return nil
+}
+
+type exclusions map[exchange.TxID]object.Exclusion
+
+// reasonReader finds why transactions were left out. It walks back along a chain as far as it must.
+type reasonReader struct {
+	ledger  *branch.Ledger
+	next    object.Hash // the newest block that is not in latest
+	latest  exclusions
+	byBlock map[object.Hash]exclusions
+}
+
+// find returns the latest exclusion of tx, as the block that first stated it has it, or the zero value.
+func (r *reasonReader) find(ctx context.Context, tx exchange.TxID) (object.Exclusion, error) {
+	for r.latest[tx].Reason == object.ReasonNone && !r.next.IsZero() {
+		b, err := r.ledger.Block(ctx, r.next)
+		if err != nil {
+			return object.Exclusion{}, err
+		}
+		if err := r.read(ctx, b.ID, r.latest); err != nil {
+			return object.Exclusion{}, err
+		}
+		r.next = b.Parent
+	}
+
+	x := r.latest[tx]
+	for x.Reason == object.ReasonInherited {
+		if r.byBlock[x.Block] == nil {
+			r.byBlock[x.Block] = exclusions{}
+			if err := r.read(ctx, x.Block, r.byBlock[x.Block]); err != nil {
+				return x, err
+			}
+		}
+		x = r.byBlock[x.Block][tx]
+	}
+	return x, nil
+}
+
+// read adds the exclusions of a block that to lacks.
+func (r *reasonReader) read(ctx context.Context, block object.Hash, to exclusions) error {
+	body, err := bodyOf(ctx, r.ledger, block)
+	if err != nil {
+		return err
+	}
+	for _, e := range body.Entries {
+		for _, x := range e.Excluded {
+			if tx := (exchange.TxID{Batch: e.Batch, Index: x.Index}); to[tx].Reason == object.ReasonNone {
+				to[tx] = x
+			}
+		}
+	}
+	return nil
+}
+
+// cause is what people are told about a waiting transaction.
+type cause struct {
+	cell        *exchange.OpenCell
+	claim       *exchange.Claim
+	row         []value.Field // the cell's row, as the branch has it
+	words       string        // of the exclusion
+	isDisplaced bool
+}
+
+func (c cause) String() string {
+	text := strings.TrimSuffix(c.describeObstacle(), ".") + "."
+	switch n := c.claim.DependentCount; n {
+	case 0:
+		return text
+	case 1:
+		return text + " 1 later change waits with it."
+	default:
+		return fmt.Sprintf("%s %d later changes wait with it.", text, n)
+	}
+}
+
+func (c cause) describeObstacle() string {
+	who, reason := c.claim.By.Author.Name, c.claim.Reason
+	switch {
+	case reason == object.ReasonDependent:
+		return who + "'s change builds on an earlier one, which was left out"
+	case reason == object.ReasonRule:
+		return cmp.Or(c.describeAmount(), who+"'s change") + " would break a rule" + c.detail()
+	case reason == object.ReasonContract:
+		return who + "'s call was refused by the contract" + c.detail()
+	case reason == object.ReasonResolver:
+		return who + "'s change was rejected by the branch's resolver" + c.detail()
+	case c.isDisplaced:
+		return who + "'s change was taken back, because a conflicting one was chosen"
+	case reason.Conflict():
+		return c.describeClash()
+	case reason == object.ReasonRevoked:
+		return who + "'s key is revoked"
+	case reason == object.ReasonType, reason == object.ReasonNoColumn, reason == object.ReasonBadKey:
+		return who + "'s change does not fit the table's columns"
+	case reason == object.ReasonLimit:
+		return who + "'s change would make the row too large"
+	}
+	return who + "'s change was held back" + c.detail()
+}
+
+func (c cause) detail() string { return strings.TrimSuffix(": "+c.words, ": ") }
+
+func (c cause) describeClash() string {
+	who, rival, what := c.claim.By.Author.Name, "another change", "changed "+cmp.Or(c.cell.Field, "the row")
+	if by := c.cell.Ours.By; by != nil && by.Author.Name != who {
+		rival = by.Author.Name
+	}
+	switch {
+	case len(c.cell.Key) == 0:
+		what = "changed the table"
+	case c.cell.Field != "":
+	case !c.cell.Ours.Exists && c.cell.Ours.By == nil:
+		return who + "'s change needs a row that is not here"
+	case !c.cell.Ours.Exists:
+		what = "deleted the row"
+	}
+	return fmt.Sprintf("%s's change waits as a whole, because %s has %s meanwhile", who, rival, what)
+}
+
+// describeAmount compares an addition to the cell with what is there, and ends with the subject of the next
+// sentence. It returns "" unless the transaction makes exactly one such addition.
+func (c cause) describeAmount() string {
+	var amounts []value.Field
+	for _, op := range c.claim.Operations {
+		for _, f := range op.Fields {
+			if op.Code == table.Incr && op.Table == c.cell.Table && slices.Equal(op.Key, c.cell.Key) && cmp.Or(c.cell.Field, f.Name) == f.Name {
+				amounts = append(amounts, f)
+			}
+		}
+	}
+	at := slices.IndexFunc(c.row, func(f value.Field) bool { return len(amounts) == 1 && f.Name == amounts[0].Name })
+	if at < 0 {
+		return ""
+	}
+
+	plain := func(enc []byte) string { return string(value.AppendPlain(nil, enc)) }
+	amount, isTaken := strings.CutPrefix(plain(amounts[0].Enc), "-")
+	format := "%s added %s, and %s is now %s. That"
+	if isTaken {
+		format = "%s took %s, and %s is now %s. That"
+	}
+	if rest, err := value.Add(c.row[at].Enc, amounts[0].Enc); err == nil && isTaken && strings.HasPrefix(plain(rest), "-") {
+		format = "%s took %s, but %s is only %s. That"
+	}
+	return fmt.Sprintf(format, c.claim.By.Author.Name, amount, c.row[at].Name, plain(c.row[at].Enc))
+}
+
+// findCause returns why tx waits at head, or "" if it does not.
+func findCause(ctx context.Context, l *branch.Ledger, head branch.Block, tx exchange.TxID) (string, error) {
+	status, err := conflicts.StatusOf(ctx, l.State(head), cellmerge.Tx(tx))
+	if err != nil {
+		return "", err
+	}
+	if !status.Waits() {
+		return "", nil
+	}
+	groups, err := GroupsAt(ctx, l, head)
+	if err != nil {
+		return "", err
+	}
+	group := groups.Of(tx)
+	if status, err = conflicts.StatusOf(ctx, l.State(head), cellmerge.Tx(group[0])); err != nil {
+		return "", err
+	}
+	records, err := RecordsOf(ctx, l, head, status.Row)
+	if err != nil {
+		return "", err
+	}
+
+	o := records.cell(status.Row, status.Field)
+	o.Others = []Option{{Tx: group[0], Waits: true, Dependents: group[1:]}}
+	described, err := Describe(ctx, l, nil, head, []*OpenRecord{o})
+	if err != nil {
+		return "", err
+	}
+	leader := described[0].Others[0]
+	if group[0] == tx || leader.By == nil {
+		return leader.Cause, nil
+	}
+	return "It builds on change " + leader.By.ChangeName() + ": " + leader.Cause, nil
+}

@@ -1,0 +1,168 @@
+package resolve
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/runset"
+	"aergo/internal/hint"
+	"aergo/merge"
+	"aergo/merge/cellwise"
+	"aergo/merge/hold"
+	"aergo/ops/edit"
+	"aergo/ops/exchange"
+	"aergo/ops/explain"
+	"aergo/ops/plumbing"
+	"aergo/repo/editions"
+	"aergo/repo/object"
+	"aergo/table/cellmerge"
+)
+
+// One side cancels an order and returns its stock, and the other marks it as paid. The status is then an open
+// cell. Writing "paid" there would leave the stock returned, so the whole cancellation is taken back first.
+
+// displaceLosers takes back the transactions that choices would halve, and returns the choices that are left
+// to write. A loser whose value was shown waits, and one that was only listed is discarded.
+func (d *decisionBuilder) displaceLosers(ctx context.Context, choices []choice) ([]choice, error) {
+	var claims []cellwise.Claim
+	isShown := map[cellmerge.Tx]bool{}
+	for _, c := range choices {
+		for i, x := range append([]explain.Option{c.cell.Shown}, c.cell.Others...) {
+			if x.Waits || x.IsEarlier || x.Tx == (exchange.TxID{}) || x.Tx == c.Tx || c.cell.Same(x, c.Option) {
+				continue
+			}
+			claims = append(claims, cellwise.Claim{Tx: cellmerge.Tx(x.Tx), Row: c.cell.Row, Field: c.cell.Field})
+			if i == 0 {
+				isShown[cellmerge.Tx(x.Tx)] = true
+			}
+		}
+	}
+	before := d.head
+	waiting, err := d.displace(ctx, claims)
+	if err != nil {
+		return nil, err
+	}
+	if d.head.ID == before.ID {
+		return choices, nil
+	}
+	if err := d.discard(ctx, slices.DeleteFunc(waiting, func(tx exchange.TxID) bool { return isShown[cellmerge.Tx(tx)] })); err != nil {
+		return nil, err
+	}
+	return d.renewChoices(ctx, choices)
+}
+
+// displace lets the policy take back the transactions whose writes are about to be replaced. It returns those
+// that then wait, without their dependents.
+func (d *decisionBuilder) displace(ctx context.Context, claims []cellwise.Claim) (waiting []exchange.TxID, err error) {
+	if !editions.Of(d.ledger.Edition).CellMerge {
+		return nil, nil
+	}
+	if claims, err = d.withoutSingles(ctx, claims); err != nil {
+		return nil, err
+	}
+	if len(claims) == 0 {
+		return nil, nil
+	}
+	res, err := d.runSelection(ctx, object.OrderReplay, nil, claims)
+	if err != nil {
+		return nil, plumbing.Ignore(err, merge.ErrNothing)
+	}
+
+	d.head, d.hasDisplaced = res.Block, true
+	for _, x := range res.Excluded {
+		if x.Reason != object.ReasonDependent {
+			waiting = append(waiting, exchange.TxID{Batch: x.Batch, Index: x.Index})
+		}
+	}
+	return waiting, nil
+}
+
+// withoutSingles returns one claim of each transaction that has several operations. So plain conflicts are
+// decided without reading the history.
+func (d *decisionBuilder) withoutSingles(ctx context.Context, claims []cellwise.Claim) (kept []cellwise.Claim, _ error) {
+	slices.SortStableFunc(claims, func(a, b cellwise.Claim) int { return a.Compare(b.Tx) })
+	reader := d.newTxReader()
+	for _, c := range slices.CompactFunc(claims, func(a, b cellwise.Claim) bool { return a.Tx == b.Tx }) {
+		w, err := reader.read(ctx, exchange.TxID(c.Tx))
+		if err != nil && !plumbing.IsLacking(err) {
+			return nil, err
+		}
+		if len(w.ops) > 1 {
+			kept = append(kept, c)
+		}
+	}
+	return kept, nil
+}
+
+// renewChoices returns the same choices among the present values, for the cells that still have several.
+func (d *decisionBuilder) renewChoices(ctx context.Context, choices []choice) (renewed []choice, _ error) {
+	rows := make([]string, len(choices))
+	for i, c := range choices {
+		rows[i] = c.cell.Row
+	}
+	records, err := explain.RecordsOf(ctx, d.ledger, d.head, rows...)
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range choices {
+		o := records.Cell(c.cell.Row, c.cell.Field)
+		if o == nil || !hasValues(o) {
+			continue
+		}
+		options := append([]explain.Option{o.Shown}, o.Others...)
+		at := slices.IndexFunc(options, func(x explain.Option) bool { return !x.Waits && (x.Tx == c.Tx || o.Same(x, c.Option)) })
+		if at >= 0 {
+			renewed = append(renewed, choice{o, options[at]})
+		}
+	}
+	return renewed, nil
+}
+
+// hasValues reports whether a cell lists a value, and not just waiting transactions.
+func hasValues(o *explain.OpenRecord) bool {
+	return slices.ContainsFunc(o.Others, func(x explain.Option) bool { return !x.Waits })
+}
+
+// runSelection makes the block of an order. The block does not become d.head.
+func (d *decisionBuilder) runSelection(
+	ctx context.Context, kind object.OrderKind, items []object.Selection, displaced []cellwise.Claim,
+) (*merge.Result, error) {
+	signer, err := d.sealer(ctx, d.ledger)
+	if err != nil {
+		return nil, err
+	}
+	res, err := merge.Select(ctx, d.ledger, d.change.Writer, merge.Selection{Target: d.head, Kind: kind, Items: items}, merge.Request{
+		Branch: d.branch.ID, Message: d.message, Signer: signer, Now: d.now(),
+		Policy: hold.Policy{Displaced: displaced, KeepsBothRows: d.keepsBothRows},
+	})
+	if stuck, ok := errors.AsType[*cellwise.UndoError](err); ok {
+		name := d.nameOf(ctx, exchange.TxID(stuck.Tx))
+		return nil, hint.With(
+			fmt.Errorf("%w: this choice would take back the whole of change %s, and a rule or a later call needs it", edit.ErrRefused, name),
+			"choose the other side, or first reverse what relies on that change; aergo why "+name+" shows it")
+	}
+	return res, err
+}
+
+// omitDisplaced removes from the result of a replay of items the transactions that it has taken back. They are
+// no failure, and describeDecided reports them.
+func (d *decisionBuilder) omitDisplaced(res *merge.Result, items []object.Selection) {
+	if len(res.Holds) == 0 {
+		return
+	}
+	asked, count := runset.ByBatch(items), len(res.Excluded)
+	res.Excluded = slices.DeleteFunc(res.Excluded, func(x merge.Exclusion) bool { return !runset.Has(asked[x.Batch], x.Index) })
+	d.hasDisplaced = d.hasDisplaced || len(res.Excluded) < count || res.Dropped > 0
+	res.Dropped, res.Again = 0, nil
+}
+
+// reportDisplaced adds to report the transactions that d has taken back since a block.
+func (d *decisionBuilder) reportDisplaced(ctx context.Context, since branch.Block, report *exchange.MergeResult) error {
+	if !d.hasDisplaced {
+		return nil
+	}
+	return explain.MergeBlocks{Before: since, Source: since, After: d.head}.ReportTakenBack(ctx, d.ledger, report)
+}

@@ -1,0 +1,169 @@
+package resolve
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/branch"
+	"aergo/merge"
+	"aergo/ops/edit"
+	"aergo/ops/exchange"
+	"aergo/ops/explain"
+	"aergo/ops/plumbing"
+	"aergo/ops/renumber"
+	"aergo/repo/editions"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/store"
+	"aergo/table/keytext"
+)
+
+// trial stands in for the keys in a decision that is only tried out. Its signatures are not valid.
+type trial struct{ sealer, author branch.Signer }
+
+// A trial may read every conflict of the branch. So a listing makes at most maxTrials, and fewer if they would
+// read more than maxTrialReads conflicts together.
+const maxTrials, maxTrialReads = 60, 20_000
+
+// Adviser finds out which choices to offer for the conflicts of one block.
+type Adviser struct {
+	at         decisionBuilder // each trial starts from a copy
+	trialsLeft uint64
+}
+
+// NewAdviser returns the Adviser for a revision. It takes no lock and needs no key.
+func NewAdviser(ctx context.Context, r *plumbing.Repository, rev string) (*Adviser, error) {
+	head, err := r.Resolve(ctx, plumbing.RevisionOrHead(rev))
+	if err != nil {
+		return nil, err
+	}
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return nil, err
+	}
+	open, err := explain.CountUndecided(ctx, l.Chain, head)
+	if err != nil {
+		return nil, err
+	}
+	b, err := r.CurrentBranch(ctx)
+	if err != nil && !errors.Is(err, plumbing.ErrDetached) {
+		return nil, err
+	}
+	if b.Head != head.ID {
+		b = ref.Branch{Head: head.ID}
+	}
+	at := decisionBuilder{change: &plumbing.Change{Repo: r}, ledger: l, branch: b, head: head}
+	return &Adviser{at, min(maxTrials, maxTrialReads/max(open, 1))}, nil
+}
+
+// OpenCells is like [explain.OpenCells], but also implements req.TriesChoices.
+func OpenCells(ctx context.Context, r *plumbing.Repository, req explain.OpenCellsRequest, fn func(exchange.OpenCell) error) error {
+	if !req.TriesChoices {
+		return explain.OpenCells(ctx, r, req, fn)
+	}
+	adviser, err := NewAdviser(ctx, r, req.At)
+	if err != nil {
+		return err
+	}
+	return explain.OpenCells(ctx, r, req, func(c exchange.OpenCell) error {
+		if err := adviser.Advise(ctx, &c); err != nil {
+			return err
+		}
+		return fn(c)
+	})
+}
+
+// Advise sets Refusal and IsOwn in the claims of a cell.
+func (a *Adviser) Advise(ctx context.Context, cell *exchange.OpenCell) error {
+	for i := range cell.Others {
+		c := &cell.Others[i]
+		if a.trialsLeft == 0 || c.By == nil || !editions.Of(a.at.ledger.Edition).CellMerge {
+			continue
+		}
+		a.trialsLeft--
+		// Any other failure may be due to the trial, or to a partial clone, and must not hide the choice.
+		if err := a.try(ctx, cell, c); isRefusal(err) {
+			c.Refusal = err.Error()
+		}
+	}
+	return cmp.Or(ctx.Err(), a.at.markOwn(ctx, cell))
+}
+
+func isRefusal(err error) bool {
+	kinds := []error{edit.ErrRefused, edit.ErrConflict, merge.ErrSchemaConflict, renumber.ErrOtherRow}
+	return slices.ContainsFunc(kinds, func(kind error) bool { return errors.Is(err, kind) })
+}
+
+// try chooses a claim in memory.
+func (a *Adviser) try(ctx context.Context, cell *exchange.OpenCell, c *exchange.Claim) error {
+	d, err := a.newTrial(ctx, c.By.Author)
+	if err != nil {
+		return err
+	}
+	tx := c.By.Transaction
+	isRenewable, err := d.isRenewable(ctx, c)
+	if err != nil {
+		return err
+	}
+	if isRenewable {
+		return nil
+	}
+
+	s := d.newRowResolver(Request{
+		Table: cell.Table, Key: keytext.Format(cell.Key), Schema: len(cell.Key) == 0, Field: cell.Field, RowOnly: true,
+		Of: fmt.Sprintf("%s.%d", tx.Batch, tx.Index),
+	})
+	steps := []func(context.Context) error{s.findRow, s.choose, s.makeBlocks}
+	if c.Waits {
+		s.toApply[tx] = true
+		steps = []func(context.Context) error{func(ctx context.Context) error { return s.applyWaiting(ctx, tx) }, s.keepApplied}
+	}
+	for _, step := range steps {
+		if err := step(ctx); err != nil {
+			return err
+		}
+	}
+	return d.checkResult(ctx, d.change, a.at.head)
+}
+
+func (a *Adviser) newTrial(ctx context.Context, author object.Identity) (*decisionBuilder, error) {
+	d, stored := a.at, a.at.ledger.Objects
+	w, err := store.NewScratch(ctx, stored)
+	if err != nil {
+		return nil, err
+	}
+	l := *d.ledger
+	l.IsScratch = func(ctx context.Context, id object.Hash) bool {
+		isStored, err := stored.Has(ctx, id)
+		return err == nil && !isStored // in doubt, the block is checked in full
+	}
+	d.ledger = edit.WithWriter(&l, w)
+	d.change = &plumbing.Change{Repo: d.change.Repo, Ledger: d.ledger, Writer: w}
+	d.branch.ID = cmp.Or(d.branch.ID, d.head.Branch)
+
+	private := key.FromSeed([key.SeedSize]byte{1})
+	d.trial = &trial{branch.Signer{Identity: l.Directory.Owner, Private: private}, branch.Signer{Identity: author, Private: private}}
+	return &d, nil
+}
+
+// isRenewable reports whether c is a call whose function has changed. Its author can sign it again.
+func (d *decisionBuilder) isRenewable(ctx context.Context, c *exchange.Claim) (bool, error) {
+	if len(c.Operations) == 0 || c.Operations[0].Call == nil {
+		return false, nil
+	}
+	calls, err := excludedCalls(ctx, d.ledger, d.head)
+	if err != nil {
+		return false, err
+	}
+	for _, call := range calls[c.By.Transaction.Batch] {
+		if call.id() == c.By.Transaction {
+			f, err := functionAt(ctx, d.ledger, d.head, call.Call)
+			return f != nil && f.Digest != call.Digest, err
+		}
+	}
+	return false, nil
+}
