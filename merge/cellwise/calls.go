@@ -22,7 +22,7 @@ type callableTables struct {
 
 // Call implements cellmerge.History.
 func (p *planner) Call(in, notIn cellmerge.Block, row string) cellmerge.Tx {
-	call := p.difference(in, notIn).call
+	call := p.callOnlyIn(in, notIn)
 	if call == (cellmerge.Tx{}) && p.rules.KeepsCalls && in == p.theirs.ID && notIn == p.ours.ID {
 		call = p.findCallLackedBySource()
 	}

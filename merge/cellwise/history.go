@@ -32,6 +32,7 @@ type history struct {
 	bases          map[[2]cellmerge.Block][]cellmerge.Block
 	chunks         branch.ChunkReader
 	origins        originIndex
+	lines          map[cellmerge.Block]line         // cache of planner.lineOf
 	reverts        map[object.Hash][]revertTx       // by batch; see loadReverts
 	marks          map[cellmerge.Tx]object.Revert   // marks of the reverts whose cell operations have been loaded
 	givenUpReverts map[object.Revert][]cellmerge.Tx // cache of planner.findGivenUpReverts
@@ -66,7 +67,7 @@ func newHistory(ctx context.Context, l *branch.Ledger, rules editions.Rules, m b
 	h := &history{
 		ctx: ctx, ledger: l, rules: rules, nodes: m.Nodes, chunks: branch.ChunkReader{Chain: l.Chain},
 		blocks: map[object.Hash]*blockView{}, batches: map[object.Hash]branch.Batch{}, bases: map[[2]cellmerge.Block][]cellmerge.Block{},
-		reverts: map[object.Hash][]revertTx{}, marks: map[cellmerge.Tx]object.Revert{},
+		reverts: map[object.Hash][]revertTx{}, marks: map[cellmerge.Tx]object.Revert{}, lines: map[cellmerge.Block]line{},
 	}
 	h.setWantedRows(nil)
 	h.origins.init([]branch.Block{m.Target, m.Source})

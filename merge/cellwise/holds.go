@@ -41,10 +41,7 @@ func (p *planner) readHolds() {
 	if len(p.Holds) == 0 {
 		return
 	}
-	incoming := make(map[cellmerge.Tx]*incomingTx, len(p.txs))
-	for i := range p.txs {
-		incoming[p.txs[i].Tx] = &p.txs[i]
-	}
+	incoming := p.indexIncoming()
 	p.held = map[cellmerge.Tx]*heldTx{}
 	isNamed := map[cellmerge.Tx]bool{}
 	for i := range p.Holds {
@@ -63,6 +60,14 @@ func (p *planner) readHolds() {
 			}
 		}
 	}
+}
+
+func (p *planner) indexIncoming() map[cellmerge.Tx]*incomingTx {
+	byTx := make(map[cellmerge.Tx]*incomingTx, len(p.txs))
+	for i := range p.txs {
+		byTx[p.txs[i].Tx] = &p.txs[i]
+	}
+	return byTx
 }
 
 func isTableKey(row string) bool {
@@ -121,6 +126,10 @@ func (p *planner) refuseHold(tx cellmerge.Tx, why string) {
 
 // leaveOutHeld excludes the held transactions from a new p.merge.
 func (p *planner) leaveOutHeld() {
+	if p.held == nil {
+		return
+	}
+	p.merge.IsHeld = func(tx cellmerge.Tx) bool { return p.held[tx] != nil }
 	for tx := range p.held {
 		p.merge.Left[tx] = true
 	}
@@ -143,7 +152,7 @@ func (p *planner) leaveOutHeld() {
 // Only implements cellmerge.History. cellmerge can leave out only what one side lacks. So a held transaction
 // that both sides have, as they do in a replay, counts as lacking on the source.
 func (p *planner) Only(in, notIn cellmerge.Block, row string) []*cellmerge.CellOp {
-	ops := slices.Clip(p.difference(in, notIn).ops[row])
+	ops := slices.Clip(p.opsOnlyIn(in, notIn, row))
 	if notIn != p.theirs.ID {
 		return ops
 	}

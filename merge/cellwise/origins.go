@@ -25,6 +25,9 @@ type originIndex struct {
 	// choosing is the set of blocks that perform a merge or a replay. A batch generated in such a block holds
 	// the values that the block's signer has chosen to resolve conflicts.
 	choosing map[object.Hash]bool
+	// commits holds the batch of each block that has one batch and no order, and next holds such a block by
+	// its parent.
+	commits, next map[object.Hash]object.Hash
 }
 
 // originRun is a range of consecutive transactions that a block has applied other than by a merge.
@@ -39,6 +42,7 @@ const cellOpBits = 24
 
 func (o *originIndex) init(heads []branch.Block) {
 	o.queued, o.runs, o.choosing = map[object.Hash]bool{{}: true}, map[object.Hash][]originRun{}, map[object.Hash]bool{}
+	o.commits, o.next = map[object.Hash]object.Hash{}, map[object.Hash]object.Hash{}
 	for _, b := range heads {
 		o.push(b)
 	}
@@ -77,6 +81,10 @@ func (h *history) indexBlock(b branch.Block) error {
 	if err != nil {
 		return err
 	}
+	if len(body.Orders) == 0 && len(body.Entries) == 1 && !b.Parent.IsZero() {
+		h.origins.commits[b.ID], h.origins.next[b.Parent] = body.Entries[0].Batch, b.ID
+	}
+
 	merges := make([]bool, 1+len(body.Orders)) // indexed by Entry.Order
 	for i, id := range body.Orders {
 		order, err := h.ledger.Order(h.ctx, id)

@@ -90,16 +90,17 @@ func (o *Outcome) Loses(side cellmerge.Block) bool {
 
 // MayHold reports whether the edition lets the order hold c.
 func (o *Outcome) MayHold(c *Change) bool {
-	if o.incoming == nil {
-		o.incoming = make(map[cellmerge.Tx]*incomingTx, len(o.p.txs))
-		for i := range o.p.txs {
-			o.incoming[o.p.txs[i].Tx] = &o.p.txs[i]
-		}
-	}
-	if in := o.incoming[c.Tx]; in != nil {
+	if in := o.findIncoming(c.Tx); in != nil {
 		return o.p.mayHold(in)
 	}
 	return c.Ops != nil && o.p.isInEffect(o.p.ours, c.Tx)
+}
+
+func (o *Outcome) findIncoming(tx cellmerge.Tx) *incomingTx {
+	if o.incoming == nil {
+		o.incoming = o.p.indexIncoming()
+	}
+	return o.incoming[tx]
 }
 
 // IsJoined reports whether merge logic, or a formula, decides between the sides' values of a cell.
@@ -196,6 +197,24 @@ func (o *Outcome) ReadOnlyIn(in, notIn cellmerge.Block, rows map[string]bool) (c
 		})
 	})
 	return changes
+}
+
+// Rehearse returns a function that runs incoming transactions on top of the target, one after another and as
+// they were written. It returns the reason if one does not apply.
+func (o *Outcome) Rehearse() func(*Change) *object.Exclusion {
+	p := o.p
+	overlay := branch.NewOverlay(p.ctx, p.ledger.Runtime, p.ours.state).WithBlock(p.Next)
+	return func(c *Change) *object.Exclusion {
+		in := o.findIncoming(c.Tx)
+		if in == nil {
+			return nil
+		}
+		out, err := overlay.WithAuthor(in.span.Batch.Actor(), p.Directory).Run(in.span, in.Index, in.tx, in.dict, true)
+		if p.fail(err) {
+			return nil
+		}
+		return out.Exclusion
+	}
 }
 
 // errEnough ends a count.

@@ -20,6 +20,8 @@ import (
 // Merger computes the merges and replays of one edition.
 type Merger struct {
 	Rules editions.Rules
+	// MayInterrupt lets Try return a partial Outcome; see interrupt.go. Reconcile must not have it.
+	MayInterrupt bool
 
 	hasNoShortPath bool // for tests: nothing is adopted, and cellmerge merges the clashes too
 }
@@ -91,6 +93,8 @@ type planner struct {
 	reviews    map[string]*tableReview  // by table; nil before edition 3
 	ourSchemas map[string]cellmerge.Row // cache of mergedSchema
 
+	mayInterrupt, isInterrupted bool
+
 	merge    *cellmerge.Merge
 	resolver *resolver
 	waiting  map[cellmerge.Tx]*cellmerge.Obstacle
@@ -114,7 +118,7 @@ func (merger Merger) plan(ctx context.Context, l *branch.Ledger, m branch.Sides)
 	if err := l.CheckForeign(ctx, p.common, p.sourceOnly); err != nil {
 		return nil, err
 	}
-	p.hasNoShortPath = merger.hasNoShortPath
+	p.hasNoShortPath, p.mayInterrupt = merger.hasNoShortPath, merger.MayInterrupt
 	if p.IsReplay {
 		p.readIncoming(slices.Clone(m.Spans))
 		p.contestWaiting()
@@ -139,6 +143,10 @@ func (merger Merger) plan(ctx context.Context, l *branch.Ledger, m branch.Sides)
 	t := &trial{planner: p, includesPlain: p.mayBeRefused() || p.mayNeedMisfits(), frozen: map[string]bool{}, mustRestart: true}
 	for t.mustRestart && p.err == nil {
 		p.mergeContested(t)
+	}
+	if p.isInterrupted {
+		p.recordWaiting(t)
+		return p, p.err
 	}
 	if p.err == nil {
 		p.buildResult(t)
@@ -226,7 +234,7 @@ func (p *planner) mergeContested(t *trial) {
 	t.mustRestart, t.late, t.refusals = false, nil, map[cellmerge.Tx]*object.Exclusion{}
 	t.byRow, t.byTx = p.spreadContested(), map[cellmerge.Tx]*incomingTx{}
 	p.resetMerge()
-	p.merge.MaySum, p.merge.MayStandOff = t.maySum, t.mayStandOff
+	p.merge.MaySum, p.merge.MayStandOff, p.merge.Interrupts = t.maySum, t.mayStandOff, t.interrupts
 	var all []cellmerge.IncomingTx
 	for i := range p.txs {
 		in := &p.txs[i]
@@ -250,7 +258,7 @@ func (p *planner) mergeContested(t *trial) {
 	p.waiting = p.merge.FindBlocked(all, t)
 	// --theirs applies a transaction by force if only conflicts block it. That may unblock or block other
 	// transactions.
-	for p.Mode == object.ModeTheirs && !t.mustRestart && p.forceBlocked(t) {
+	for p.Mode == object.ModeTheirs && !t.mustRestart && !p.isInterrupted && p.forceBlocked(t) {
 		t.late = nil
 		p.waiting = p.merge.FindBlocked(all, t)
 	}

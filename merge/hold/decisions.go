@@ -136,9 +136,20 @@ func (r *round) holdOverridden() {
 	})
 	for _, claim := range slices.CompactFunc(claims, func(a, b cellwise.Claim) bool { return a.Tx == b.Tx }) {
 		c := r.Read(claim.Tx)
-		if c != nil && c.IsAtomic && r.isApplied(c) && hasUnlikeParts(c.Ops) {
-			r.condemn(claim.Row, halved)
-			r.hold(c, cell{claim.Row, claim.Field}.conflict(object.FateDisplaced))
+		if c == nil || !c.IsAtomic || !r.isApplied(c) || !hasUnlikeParts(c.Ops) {
+			continue
+		}
+		r.condemn(claim.Row, halved)
+		at := cell{claim.Row, claim.Field}
+		if r.mayHold(c) {
+			r.hold(c, at.conflict(object.FateDisplaced))
+			continue
+		}
+		rows := map[string]bool{claim.Row: true} // it cannot be taken back, so its rivals must wait
+		for _, rival := range r.applied(append(r.incoming(rows), r.appliedSince([]*change{c}, rows)...)) {
+			if !r.past.Saw(rival.Tx, c.Tx) && !r.past.Saw(c.Tx, rival.Tx) {
+				r.hold(rival, at.conflict(object.FateWaits))
+			}
 		}
 	}
 }

@@ -14,14 +14,25 @@ import (
 // Each side is examined by itself, and only for what this merge leaves out. If a side already has a
 // transaction without the one that it was built on, a person has picked or replayed it there.
 
+// holdNewDependents follows up the holds of this round. If the target has changed, incoming transactions may
+// wait for nothing, and must be merged again before they lead a group.
+func (r *round) holdNewDependents() {
+	if r.hasTakenBack {
+		r.holdTargetDependents()
+	} else {
+		r.holdSourceDependents()
+	}
+}
+
 // holdTargetDependents takes back what was built on the transactions that the target loses.
 func (r *round) holdTargetDependents() {
-	if !r.Loses(r.target()) {
+	if !r.loses(r.target()) {
 		return
 	}
 	isOneSided := func(tx cellmerge.Tx) bool { return !r.past.Has(r.target(), tx) || !r.past.Has(r.source(), tx) }
 	shared := r.readAll(slices.DeleteFunc(slices.Clone(r.list.order), isOneSided))
-	g := r.findGroups(inOrder(append(r.ReadOnlyIn(r.target(), r.source(), nil), r.appliedSince(shared, nil)...)), nil)
+	g := newGraph(r)
+	g.addAll(inOrder(append(r.ReadOnlyIn(r.target(), r.source(), nil), r.appliedSince(shared, nil)...)))
 	for _, group := range g.groups {
 		leader := group.members[0]
 		if slices.ContainsFunc(group.members, func(m *member) bool { return r.stays[m.Tx] }) && !r.stays[leader.Tx] {
@@ -35,8 +46,41 @@ func (r *round) holdTargetDependents() {
 
 // holdSourceDependents holds the incoming transactions that were built on one that is left out.
 func (r *round) holdSourceDependents() {
-	if !r.sides.IsReplay && r.Loses(r.source()) {
-		r.findGroups(r.incoming(nil), nil).holdGroups()
+	if r.sides.IsReplay || r.hasSearchedSource || !r.loses(r.source()) {
+		return
+	}
+	r.hasSearchedSource = true
+	g := newGraph(r)
+	if r.IsPartial() || r.rounds > minRoundsForForecast {
+		g.foresee = r.newForecast()
+	}
+	g.addAll(r.incoming(nil))
+	g.holdGroups()
+}
+
+// minRoundsForForecast keeps forecasts out of small merges, where the rules may find a better order.
+const minRoundsForForecast = 3
+
+// newForecast returns a function that tells, of one incoming transaction after another, whether a rule will
+// refuse it once the dependents so far are held. Holding a cancellation may leave too little stock for the
+// next sale, which has a cancellation too, and each would otherwise take a round. It is trusted only about
+// rows whose rule is refusing something now.
+func (r *round) newForecast() func(*change) *object.Exclusion {
+	isRefusing := map[string]bool{}
+	for tx, ruling := range r.Rulings {
+		if _, isHeld := r.list.entries[tx]; !isHeld && ruling.Exclusion != nil && ruling.Exclusion.Reason == object.ReasonRule {
+			isRefusing[string(ruling.Exclusion.Key)] = true
+		}
+	}
+	if len(isRefusing) == 0 || r.loses(r.target()) {
+		return nil
+	}
+	run := r.Rehearse()
+	return func(c *change) *object.Exclusion {
+		if x := run(c); x != nil && x.Reason == object.ReasonRule && isRefusing[string(x.Key)] {
+			return x
+		}
+		return nil
 	}
 }
 
@@ -51,28 +95,35 @@ func (r *round) holdUnfounded() {
 	for _, c := range r.ends(asked) {
 		missing = append(missing, r.LackedBy(r.target(), c.Position.Block)...)
 	}
-	// A person may well want a single value without the one that it has replaced.
-	isFree := func(c *change, l link) bool { return !c.IsAtomic && l.kind < editsNewRow && !r.isChoice(c) }
-	r.findGroups(inOrder(append(asked, r.readAll(slices.Concat(missing, r.list.order))...)), isFree).holdGroups()
+	g := newGraph(r)
+	g.isAskedFor = true
+	g.addAll(inOrder(append(asked, r.readAll(slices.Concat(missing, r.list.order))...)))
+	g.holdGroups()
 }
 
-// findGroups returns the groups among the ordered transactions of one side. isFree may be nil.
-func (r *round) findGroups(changes []*change, isFree func(*change, link) bool) *graph {
-	g := newGraph(r)
-	twins := sync.OnceValue(r.findAppliedReverts)
+// addAll finds the groups among the ordered transactions of one side.
+func (g *graph) addAll(changes []*change) {
+	twins := sync.OnceValue(g.findAppliedReverts)
 	for _, c := range changes {
-		isApplied := r.isApplied(c)
-		if isApplied && g.groups == nil {
+		if mark, ok := c.Body.Revert(); ok && g.Status(c.Tx).Said == cellmerge.GivenUp && g.hasTwin(c, twins()[mark]) {
 			continue
 		}
-		if mark, ok := c.Body.Revert(); ok && r.Status(c.Tx).Said == cellmerge.GivenUp && r.hasTwin(c, twins()[mark]) {
-			continue
-		}
-		if l := g.findLink(c); !isApplied || l.on != nil && (isFree == nil || !isFree(c, l)) {
+		l := g.findLink(c)
+		switch {
+		case g.isLeftOut(c), l.on != nil && !(g.isAskedFor && g.standsAlone(c, l)):
 			g.add(c, l)
+		case g.foresee != nil:
+			if x := g.foresee(c); x != nil {
+				g.add(c, l).refusal = x
+			}
 		}
 	}
-	return g
+}
+
+// standsAlone reports whether c is a single value, which a person may well want without the one that it has
+// replaced.
+func (g *graph) standsAlone(c *change, l link) bool {
+	return !c.IsAtomic && l.kind < editsNewRow && !g.isChoice(c)
 }
 
 // findAppliedReverts returns the reverts that one side has, and that are in effect after the merge.
@@ -129,6 +180,9 @@ func (g *graph) holdGroups() {
 func (g *graph) causeOf(leader *member) object.HoldCause {
 	if e, ok := g.list.entries[leader.Tx]; ok {
 		return e.HoldCause
+	}
+	if x := leader.refusal; x != nil {
+		return object.HoldCause{Reason: x.Reason, Row: string(x.Key), Field: x.Field, Words: string(x.Found)}
 	}
 	s := g.Status(leader.Tx)
 	cause := object.HoldCause{Reason: object.ReasonHeld, Row: s.Row, Field: s.Field}

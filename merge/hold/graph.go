@@ -3,6 +3,7 @@ package hold
 import (
 	"slices"
 
+	"aergo/repo/object"
 	"aergo/repo/state/key"
 	"aergo/table/cellmerge"
 	"aergo/table/operation"
@@ -27,8 +28,9 @@ type group struct {
 
 type member struct {
 	*change
-	group *group
-	link  link // how it depends on an earlier member
+	group   *group
+	link    link              // how it depends on an earlier member
+	refusal *object.Exclusion // set if it is only foreseen to be left out
 }
 
 // link is the way in which one transaction depends on another.
@@ -51,7 +53,9 @@ const (
 // finds all dependents.
 type graph struct {
 	*round
-	groups []*group
+	groups     []*group
+	isAskedFor bool                            // a person wants the transactions applied
+	foresee    func(*change) *object.Exclusion // see newForecast; may be nil
 
 	writers   map[cell][]*member         // for cellmerge.Existence, all that changed the row
 	creators  map[string][]*member       // by row
@@ -78,7 +82,7 @@ func originalOf(c *change) cellmerge.Tx {
 }
 
 // add adds c to the group that it depends on, or makes it the leader of a new one.
-func (g *graph) add(c *change, l link) {
+func (g *graph) add(c *change, l link) *member {
 	m := &member{change: c, link: l}
 	if l.on != nil && l.on.group.closer == nil {
 		m.group = l.on.group
@@ -105,10 +109,14 @@ func (g *graph) add(c *change, l link) {
 			g.writers[cell{row, f.Name}] = append(g.writers[cell{row, f.Name}], m)
 		}
 	}
+	return m
 }
 
 // findLink returns the strongest way in which c depends on a member.
 func (g *graph) findLink(c *change) (best link) {
+	if g.groups == nil {
+		return best
+	}
 	try := func(kind linkKind, row string, candidates []*member) {
 		if best.on != nil && best.kind >= kind {
 			return

@@ -44,11 +44,12 @@ type Result struct {
 // job is one run of a Policy.
 type job struct {
 	Policy
-	sides       branch.Sides
-	list        *list
-	stays       map[cellmerge.Tx]bool // transactions of the target that must not be taken back
-	rounds      int
-	reportsDone int
+	sides        branch.Sides
+	list         *list
+	stays        map[cellmerge.Tx]bool // transactions of the target that must not be taken back
+	rounds       int
+	reportsDone  int
+	mayInterrupt bool
 }
 
 // checks lists what a round asks, in order. The target comes first, so that nothing waits for a transaction
@@ -62,7 +63,6 @@ var checks = [...]func(*round){
 	(*round).holdClashes,
 	(*round).holdOverridden,
 	(*round).holdSourceDependents,
-	(*round).holdFaults,
 }
 
 // Reconcile is like branch.Ledger.Reconcile, but chooses the holds. It returns a *cellwise.UndoError if a
@@ -72,7 +72,8 @@ func (p Policy) Reconcile(ctx context.Context, l *branch.Ledger, sides branch.Si
 	if !editions.Of(l.Edition).Holds {
 		return j.reconcileWithoutHolds(ctx, l)
 	}
-	for ; ; j.rounds++ {
+	j.mayInterrupt = true
+	for {
 		r, err := j.merge(ctx, l)
 		if stuck, ok := errors.AsType[*cellwise.UndoError](err); ok && !sides.IsReplay {
 			j.keep(j.list.leaderOf(stuck.Tx), stuck.Tx)
@@ -85,6 +86,13 @@ func (p Policy) Reconcile(ctx context.Context, l *branch.Ledger, sides branch.Si
 		for i := 0; i < len(checks) && !r.hasChanged; i++ {
 			checks[i](r)
 		}
+		if r.hasChanged && len(j.list.order) > len(j.stays) { // no merge should rebuild rows from dependents
+			r.holdNewDependents()
+		}
+		if r.IsPartial() && !r.hasChanged {
+			j.mayInterrupt, r.hasChanged = false, true
+		}
+		r.holdFaults()
 		var flaws []cellmerge.Flaw
 		if !r.hasChanged {
 			flaws = r.Flaws()
@@ -101,8 +109,9 @@ func (p Policy) Reconcile(ctx context.Context, l *branch.Ledger, sides branch.Si
 
 // merge merges with the holds so far.
 func (j *job) merge(ctx context.Context, l *branch.Ledger) (*round, error) {
+	j.rounds++
 	j.sides.Holds = j.list.holds()
-	outcome, err := cellwise.Merger{Rules: editions.Of(l.Edition)}.Try(ctx, l, j.sides)
+	outcome, err := cellwise.Merger{Rules: editions.Of(l.Edition), MayInterrupt: j.mayInterrupt}.Try(ctx, l, j.sides)
 	if err != nil {
 		return nil, err
 	}

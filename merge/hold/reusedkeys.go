@@ -33,18 +33,16 @@ func (f *clashFinder) findReusedKey(row string, theirs, ours rowWork) {
 	}
 }
 
-// editsOf returns the transactions of work that edit the row which was there before, and whose edit nobody
-// has deleted.
+// editsOf returns the transactions of work that edit the row which was there before. Deleting the row
+// afterwards does not help: the rules would take its last values to the new row.
 func (f *clashFinder) editsOf(work rowWork) (edits []*change) {
 	var created []*change
 	for _, s := range work {
 		follows := func(c *change) bool { return f.follows(s, c) }
 		switch {
-		case s.ByMerge:
-		case s.op.Code == operation.Del:
-			edits = slices.DeleteFunc(edits, follows)
+		case s.ByMerge || s.op.Code == operation.Del:
 		case f.createsRow(s.change, s.op) && !f.unhides(s):
-			created = append(created, s.change)
+			created, edits = append(created, s.change), slices.DeleteFunc(edits, follows)
 		case !slices.ContainsFunc(created, follows):
 			edits = append(edits, s.change)
 		}

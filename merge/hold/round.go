@@ -18,9 +18,11 @@ type round struct {
 	*cellwise.Outcome
 	past cellmerge.History
 
-	hasChanged bool // the list has changed, so the merge is out of date
-	onlyJudges bool // the edition has no holds
-	wrong      *WrongError
+	hasChanged        bool // the list has changed, so the merge is out of date
+	hasSearchedSource bool
+	hasTakenBack      bool // one of the new holds is of the target
+	onlyJudges        bool // the edition has no holds
+	wrong             *WrongError
 }
 
 func (r *round) target() cellmerge.Block { return r.sides.Target.ID }
@@ -28,6 +30,17 @@ func (r *round) source() cellmerge.Block { return r.sides.Source.ID }
 
 // isApplied reports whether a transaction of either side is in effect after the merge.
 func (r *round) isApplied(c *change) bool { return !r.Status(c.Tx).IsAbsent }
+
+// isLeftOut is the opposite of isApplied, but knows of the holds that this round has added.
+func (r *round) isLeftOut(c *change) bool {
+	e, isListed := r.list.entries[c.Tx]
+	return isListed && e.Fate != object.FateStays || !r.isApplied(c)
+}
+
+// loses reports whether a transaction that is in effect on a side is left out.
+func (r *round) loses(side cellmerge.Block) bool {
+	return r.Loses(side) || slices.ContainsFunc(r.list.order, func(tx cellmerge.Tx) bool { return !r.stays[tx] && r.past.Has(side, tx) })
+}
 
 func (r *round) applied(changes []*change) []*change {
 	return slices.DeleteFunc(slices.Clone(changes), func(c *change) bool { return !r.isApplied(c) })
@@ -42,6 +55,7 @@ func (r *round) mayHold(c *change) bool { return !r.stays[c.Tx] && r.MayHold(c) 
 func (r *round) hold(c *change, e entry) {
 	if !r.onlyJudges && r.mayHold(c) && r.list.set(c.Tx, e) {
 		r.hasChanged = true
+		r.hasTakenBack = r.hasTakenBack || r.past.Has(r.target(), c.Tx)
 	}
 }
 

@@ -218,3 +218,23 @@ func selectAll(txs ...cellmerge.Tx) (items []object.Selection) {
 	}
 	return items
 }
+
+func accounts() totals.Rows { return totals.Trades()[0].Start }
+
+func put(row, field string, n int64) []table.Spec {
+	return []table.Spec{totals.Op(table.Put, row, totals.Fields{field: n})}
+}
+
+func add(account string, n int64) table.Spec {
+	return totals.Op(table.Incr, "account/"+account, totals.Fields{"n": n})
+}
+
+// transfer saves the balances of two accounts.
+func transfer(from string, rest int64, to string, sum int64) []table.Spec {
+	return append(put("account/"+from, "n", rest), put("account/"+to, "n", sum)...)
+}
+
+// sale moves n from account a to a new row.
+func sale(k string, n, who int64) []table.Spec {
+	return []table.Spec{totals.Op(table.Insert, "sale/"+k, totals.Fields{"n": n, "who": who}), add("a", -n)}
+}

@@ -28,6 +28,9 @@ const (
 // FindFlaw returns a flaw of the merged row other than LostConflict, or nil. Call it after FindBlocked. It
 // may read more history than the merge has.
 func (m *Merge) FindFlaw(row string) *Flaw {
+	if m.Row(row).merge.isHeldOff() {
+		return nil
+	}
 	if m.mixesRivals(row) {
 		return &Flaw{Kind: MixedRivals, Row: row}
 	}

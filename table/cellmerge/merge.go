@@ -1,6 +1,7 @@
 package cellmerge
 
 import (
+	"maps"
 	"slices"
 
 	"aergo/repo/object"
@@ -120,6 +121,10 @@ type Merge struct {
 	// Forced holds the forced transactions, which a user applies in spite of obstacles. They never wait,
 	// and their values are shown: see RowResult.Forced.
 	Forced map[Tx]bool
+	// IsHeld, which may be nil, reports whether the merge's order has put a transaction into Left.
+	IsHeld func(Tx) bool
+	// Interrupts, which may be nil, can end FindBlocked before it excludes the given transactions.
+	Interrupts func(map[Tx]*Obstacle) bool
 
 	rows  map[string]*RowResult
 	pasts map[string]rowPast
@@ -178,7 +183,11 @@ func (m *Merge) Row(row string) *RowResult {
 		}
 		r := m.newRowMerge(row)
 		r.rowPast = m.pasts[row]
-		if v := r.findRivalry(); v != nil {
+		if r.isHeldOff() {
+			ours := r.rowAt(m.Ours).Row
+			m.rows[row] = &RowResult{Row: ours, Cells: map[string]Cell{}, Ours: ours, Theirs: r.rowAt(m.Theirs).Row, merge: r}
+			maps.Copy(m.rows[row].Cells, ours.Open)
+		} else if v := r.findRivalry(); v != nil {
 			m.rows[row] = v.run()
 		} else {
 			m.rows[row] = r.run()
@@ -193,6 +202,16 @@ func (m *Merge) Row(row string) *RowResult {
 		r.rows, r.lists = nil, nil // free the caches: most rows are merged only once
 	}
 	return m.rows[row]
+}
+
+// isHeldOff reports whether all of the source's work on the row is held, and the target keeps all of its own.
+// The row then stays as it is.
+func (r *rowMerge) isHeldOff() bool {
+	if r.IsHeld == nil {
+		return false
+	}
+	theirs := r.ownOps(1).all
+	return len(theirs) > 0 && !slices.ContainsFunc(theirs, func(a *CellOp) bool { return !r.IsHeld(a.Tx) }) && !r.excludesAny(r.ownOps(0).all)
 }
 
 // isIncluded reports whether the merge's result has tx.

@@ -72,6 +72,10 @@ func (m *Merge) FindBlocked(incoming []IncomingTx, trial Trial) map[Tx]*Obstacle
 		if len(found) == 0 {
 			break
 		}
+		if m.Interrupts != nil && m.Interrupts(found) {
+			maps.Copy(waiting, found)
+			return waiting
+		}
 
 		for tx := range found {
 			m.addStandoffs(standoffs, byTx[tx].Rows)
