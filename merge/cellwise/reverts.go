@@ -42,15 +42,19 @@ func (p *planner) findRepeatedReverts() {
 		return
 	}
 	joined := &cellmerge.Merge{History: p, Ours: p.ours.ID, Theirs: p.theirs.ID, Left: map[cellmerge.Tx]bool{}}
-	joined.MergeDecisions(decided)
+	decisions := joined.MergeDecisions(decided)
 
 	byBlock := map[cellmerge.Block]map[object.Original][]revertTx{}
 	for _, o := range originals {
-		before := p.Before(cellmerge.Tx{Batch: o.Batch, Index: o.Index})
+		original, count := cellmerge.Tx{Batch: o.Batch, Index: o.Index}, 1
+		if p.rules.Holds && cmp.Or(decisions[original], p.status(p.ours, original).Decision).Said == cellmerge.GivenUp {
+			count = 0 // a hold may have discarded it together with its revert
+		}
+		before := p.Before(original)
 		if byBlock[before] == nil {
 			byBlock[before] = p.revertsSince(before)
 		}
-		for _, tx := range p.findSurplus(slices.DeleteFunc(byBlock[before][o], func(r revertTx) bool { return joined.Left[r.Tx] })) {
+		for _, tx := range p.findSurplus(count, slices.DeleteFunc(byBlock[before][o], func(r revertTx) bool { return joined.Left[r.Tx] })) {
 			d := cellmerge.DecidedTx{IncomingTx: cellmerge.IncomingTx{Tx: tx}, IsRepeated: true}
 			ops, _ := p.operations(tx)
 			for _, op := range ops {
@@ -99,9 +103,8 @@ func (p *planner) contestedOriginals() []object.Original {
 
 // findSurplus takes the reverts of one original transaction. It returns the reverts that the merge must
 // discard, so that the original ends up in effect either once or not at all. It picks the source's reverts
-// before the target's, and the latest first.
-func (p *planner) findSurplus(reverts []revertTx) (surplus []cellmerge.Tx) {
-	count := 1
+// before the target's, and the latest first. count is that of the original by itself.
+func (p *planner) findSurplus(count int, reverts []revertTx) (surplus []cellmerge.Tx) {
 	for _, r := range reverts {
 		count += r.Count()
 	}

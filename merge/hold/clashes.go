@@ -51,6 +51,9 @@ func (r *round) holdClashes() {
 
 	isSet := sync.OnceValue(func() map[cell]bool { return cellsSetBy(incoming) })
 	for _, c := range f.found {
+		if f.countsOnce[c.incoming] {
+			c.problem = halved
+		}
 		loser, fate := c.incoming, object.FateWaits
 		switch {
 		case r.prefersSource() && r.mayHold(c.ours):
@@ -172,14 +175,17 @@ func isReplaced(c *change, cells map[cell]bool) bool {
 
 type clashFinder struct {
 	*round
-	oursLose bool
-	found    []clash
-	reloads  map[reload]bool         // cache of isReload
-	prints   map[*change]object.Hash // cache of fingerprint
+	oursLose   bool
+	found      []clash
+	countsOnce map[*change]bool        // in some cell, the target has made the same change
+	reloads    map[reload]bool         // cache of isReload
+	prints     map[*change]object.Hash // cache of fingerprint
 }
 
 func newClashFinder(r *round, oursLose bool) *clashFinder {
-	return &clashFinder{round: r, oursLose: oursLose, reloads: map[reload]bool{}, prints: map[*change]object.Hash{}}
+	return &clashFinder{
+		round: r, oursLose: oursLose, countsOnce: map[*change]bool{}, reloads: map[reload]bool{}, prints: map[*change]object.Hash{},
+	}
 }
 
 func (f *clashFinder) compareRow(row string, theirs, ours rowWork) {
@@ -193,7 +199,13 @@ func (f *clashFinder) compareRow(row string, theirs, ours rowWork) {
 		if f.oursLose { // a single value is overwritten by a choice
 			rivals = atomic(rivals)
 		}
-		if len(incoming) == 0 || len(rivals) == 0 || f.IsJoined(row, field) || f.areSame(incoming, atomic(rivals)) {
+		if len(incoming) == 0 || len(rivals) == 0 || f.IsJoined(row, field) {
+			continue
+		}
+		if f.areSame(incoming, atomic(rivals)) {
+			for _, c := range incoming {
+				f.countsOnce[c] = true
+			}
 			continue
 		}
 		f.pair(cell{row, field}, incoming, rivals, f.describeClash(cell{row, field}, rivals))

@@ -22,7 +22,7 @@ const editOfOtherRow = "an edit would reach another row, which has been given th
 // findReusedKey adds the clashes of one side's edits with the other side's replacement of their row.
 func (f *clashFinder) findReusedKey(row string, theirs, ours rowWork) {
 	problem := editOfOtherRow
-	if f.IsOpen(row) {
+	if f.IsOpen(row) || !f.past.Options(row).MayHaveRivals { // before edition 3, a key is all that identifies a row
 		problem = ""
 	}
 	if edits := f.editsOf(theirs); len(edits) > 0 {
@@ -40,7 +40,7 @@ func (f *clashFinder) editsOf(work rowWork) (edits []*change) {
 	for _, s := range work {
 		follows := func(c *change) bool { return f.follows(s, c) }
 		switch {
-		case s.ByMerge || s.op.Code == operation.Del:
+		case s.op.Code == operation.Del || f.isChoice(s.change):
 		case f.createsRow(s.change, s.op) && !f.unhides(s):
 			created, edits = append(created, s.change), slices.DeleteFunc(edits, follows)
 		case !slices.ContainsFunc(created, follows):
@@ -125,8 +125,8 @@ type reload struct {
 	table string
 }
 
-// isReload reports whether a deletion is part of loading its table again: the commit deletes all of several
-// rows and adds to no number, and most of the keys are back at head. Such keys keep their meaning.
+// isReload reports whether a deletion is part of loading its table again: the commit empties the table
+// and adds to no number, and most of the keys are back at head. Such keys keep their meaning.
 func (f *clashFinder) isReload(deletion step, head cellmerge.Block) bool {
 	id := reload{deletion.Position.Block, deletion.op.Table}
 	if is, ok := f.reloads[id]; ok {
@@ -148,8 +148,23 @@ func (f *clashFinder) isReload(deletion step, head cellmerge.Block) bool {
 			}
 		}
 	}
-	f.reloads[id] = deleted > 1 && 2*back > deleted && deleted >= f.CountRows(before, id.table)
+	row := string(deletion.op.Key)
+	if deleted == 1 && !isSimilar(f.past.Row(before, row).Fields, f.past.Row(head, row).Fields) { // one key proves little
+		back = 0
+	}
+	f.reloads[id] = 2*back > deleted && deleted >= f.CountRows(before, id.table)
 	return f.reloads[id]
+}
+
+// isSimilar reports whether a row has at least half of the values of an old one.
+func isSimilar(old, row []byte) bool {
+	same := 0
+	for name, v := range rowcodec.Fields(old) {
+		if now, _ := rowcodec.Lookup(row, string(name)); value.Equal(v, now) {
+			same++
+		}
+	}
+	return 2*same >= rowcodec.Count(old)
 }
 
 func hasAdditions(c *change) bool {

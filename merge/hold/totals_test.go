@@ -1,17 +1,23 @@
 package hold_test
 
 import (
+	"errors"
 	"flag"
+	"fmt"
 	"testing"
 
+	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/tier"
 	"aergo/internal/test/totals"
+	"aergo/merge/hold"
 	"aergo/repo/editions"
+	"aergo/repo/object"
 )
 
 var (
 	histories = tier.Flag("histories", 1000, "how many random histories to play of each trade")
+	length3   = flag.Int("length3", 4, "the length of the histories of edition 3")
 	steps     = flag.Int("steps", 36, "the length of a random history")
 )
 
@@ -57,5 +63,41 @@ func TestRandomHistoriesKeepTheirTotals(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// plainMerges is a world in which people only merge, in the given way, and discard.
+type plainMerges struct {
+	*world
+	do func(person, other int) (bool, error)
+}
+
+func (w plainMerges) Actions() []totals.Action {
+	return []totals.Action{{Name: "merges", NeedsOther: true, Do: w.do}, w.world.Actions()[1]}
+}
+
+// The judge must be able to fail, and edition 3 must refuse just what the judge rejects.
+func TestEdition3RefusesTheMergesThatWouldBeWrong(t *testing.T) {
+	for _, trade := range totals.Trades() {
+		w, wrong, needless := newWorld(t, editions.Edition3, trade.Start), 0, 0
+		mergeOrRefuse := func(person, other int) (bool, error) {
+			hasChanged, err := w.merge(person, other, object.ModeExclude, hold.Policy{})
+			if !errors.Is(err, hold.ErrNeedsHolds) {
+				return hasChanged, err
+			}
+			defer w.save(person)()
+			must.Do(t, w.runUnchecked(person, object.Order{Source: w.heads[other].ID}))
+			if trade.Check(w.Rows(person)) != nil {
+				wrong++
+				return false, nil
+			}
+			needless++
+			return false, fmt.Errorf("%v is right: %w", w.Rows(person), err)
+		}
+		tally := totals.Enumerate(plainMerges{w, mergeOrRefuse}, w.save, trade, *length3)
+		t.Logf("%s: %d of %d are wrong without the policy", trade.Name, wrong, tally.Histories+wrong)
+		if tally.Wrong > 0 || wrong == 0 {
+			t.Errorf("%d are accepted wrongly, and %d refused needlessly: %v", tally.Wrong-needless, needless, tally.Shortest)
+		}
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"aergo/dtt"
 	"aergo/internal/test/must"
 	"aergo/internal/test/totals"
+	"aergo/internal/test/unchecked"
 	"aergo/merge"
 	"aergo/merge/cellwise"
 	"aergo/merge/hold"
@@ -178,6 +179,15 @@ func (w *world) advance(person int, err error) (bool, error) {
 		return true, nil
 	}
 	return true, w.Validate(w.t.Context(), w.last.Block)
+}
+
+// runUnchecked carries out an order without the policy, and validates its block.
+func (w *world) runUnchecked(person int, o object.Order) (err error) {
+	o.Branch, o.TimeMillis = branchOf(person), w.tick()
+	if w.heads[person], err = unchecked.Run(w.t.Context(), w.Ledger, w.writer, w.heads[person], o, w.owner); err != nil {
+		return err
+	}
+	return w.Validate(w.t.Context(), w.heads[person])
 }
 
 // waiting returns the groups that wait on a branch.

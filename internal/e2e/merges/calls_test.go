@@ -12,6 +12,7 @@ import (
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/store"
@@ -52,7 +53,7 @@ func TestHistoriesBesideCalls(t *testing.T) {
 			var p *repoSubject
 			opts.NoRivals = true
 			_, err := historycheck.Play(func() historycheck.Subject {
-				p = newRepoSubject(t).withCalls()
+				p = newRepoSubjectOf(t, editions.Edition3).withCalls()
 				return p
 			}, seed, opts)
 			must.Do(t, err)

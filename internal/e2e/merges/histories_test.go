@@ -2,6 +2,7 @@ package merges_test
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,7 +16,11 @@ import (
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 	"aergo/internal/test/tier"
+	"aergo/internal/test/unchecked"
 	"aergo/merge/cellwise"
+	"aergo/merge/hold"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/editions"
 	"aergo/repo/object"
@@ -29,7 +34,8 @@ import (
 var histories = tier.Flag("histories", 67, "how many random histories of each kind")
 
 // TestRandomHistoriesMatchReferenceModel checks a real repository against the reference model. People edit,
-// merge and resolve conflicts through the API, and at the end every block is executed again.
+// merge and resolve conflicts through the API, and at the end every block is executed again. The model is of
+// the rules for cells, which edition 4 shares; totals_test.go judges what it holds.
 func TestRandomHistoriesMatchReferenceModel(t *testing.T) {
 	for name, opts := range map[string]historycheck.Options{"plain": {}, "back": {Back: true}, "groups": {Groups: true}} {
 		t.Run(name, func(t *testing.T) {
@@ -48,7 +54,7 @@ func TestRandomHistoriesMatchReferenceModel(t *testing.T) {
 // with the same key.
 func TestHistoriesOfRivals(t *testing.T) {
 	eachSeed(t, histories.For(t), func(t *testing.T, seed uint64) {
-		checkHistory(t, editions.Latest, func(subject func() historycheck.Subject) (historycheck.Result, error) {
+		checkHistory(t, editions.Edition3, func(subject func() historycheck.Subject) (historycheck.Result, error) {
 			return historycheck.PlayRivals(subject, seed, historycheck.Options{Back: seed%3 == 1, Groups: seed%3 == 2})
 		})
 	})
@@ -58,7 +64,7 @@ func TestMergesThatMixRivalsAreRefused(t *testing.T) {
 	t.Parallel()
 	refusals := 0
 	for seed, opts := range historycheck.MixingSeeds() {
-		checkHistory(t, editions.Latest, func(subject func() historycheck.Subject) (historycheck.Result, error) {
+		checkHistory(t, editions.Edition3, func(subject func() historycheck.Subject) (historycheck.Result, error) {
 			result, err := historycheck.PlayRivals(subject, seed, opts)
 			refusals += result.Refusals
 			return result, err
@@ -76,7 +82,7 @@ func TestMergeThatFlipsADeletionIsRefused(t *testing.T) {
 		if try == 100 {
 			t.Fatal("no merge was refused")
 		}
-		checkHistory(t, editions.Latest, func(subject func() historycheck.Subject) (_ historycheck.Result, err error) {
+		checkHistory(t, editions.Edition3, func(subject func() historycheck.Subject) (_ historycheck.Result, err error) {
 			result, err = historycheck.Play(subject, historycheck.FlippingSeed, historycheck.Options{NoRivals: true})
 			return result, err
 		})
@@ -85,7 +91,7 @@ func TestMergeThatFlipsADeletionIsRefused(t *testing.T) {
 
 func TestMergeThatUndoesHalfATransferIsRefused(t *testing.T) {
 	t.Parallel()
-	checkHistory(t, editions.Latest, func(subject func() historycheck.Subject) (historycheck.Result, error) {
+	checkHistory(t, editions.Edition3, func(subject func() historycheck.Subject) (historycheck.Result, error) {
 		result, err := historycheck.Play(subject, historycheck.KeepingSeed, historycheck.Options{Groups: true, NoRivals: true})
 		if result.Refusals == 0 {
 			t.Error("no merge was refused")
@@ -99,7 +105,7 @@ func refusalOf(err error) historycheck.Refusal {
 		"would be mixed up": historycheck.MixedRivals, "would change sides": historycheck.FlippedExistence,
 		"would not be fully undone": historycheck.KeptAddition,
 	} {
-		if err != nil && strings.HasSuffix(err.Error(), suffix) {
+		if err != nil && strings.Contains(err.Error(), suffix) {
 			return refusal
 		}
 	}
@@ -223,6 +229,9 @@ func (p *repoSubject) Merge(ours, theirs *historycheck.View) *historycheck.View 
 	if refusal := refusalOf(err); refusal != historycheck.Accepted {
 		return &historycheck.View{Refusal: refusal}
 	}
+	if errors.As(err, new(*hold.WrongError)) {
+		merged.Block, err = p.runUnchecked(object.Order{Source: theirs.Head.(object.Hash)})
+	}
 	p.must(err)
 	v := p.view(merged.Block)
 	for r, row := range v.Cells {
@@ -238,6 +247,21 @@ func (p *repoSubject) Merge(ours, theirs *historycheck.View) *historycheck.View 
 		v.Fault = p.checkPlain(merged.Block)
 	}
 	return v
+}
+
+// runUnchecked makes the block that aergo 0.5 would make, where today's producer asks for an upgrade.
+func (p *repoSubject) runUnchecked(o object.Order) (made object.Hash, err error) {
+	ctx := p.t.Context()
+	err = p.r.Inside().Update(ctx, "merge", func(c *plumbing.Change) error {
+		b, head, err := c.OnCurrentBranch(ctx)
+		p.must(err)
+		o.Branch, o.TimeMillis = b.ID, c.Repo.Now()
+		head, err = unchecked.Run(ctx, edit.WithWriter(c.Ledger, c.Writer), c.Writer, head, o, repotest.Signer("ada"))
+		p.must(err)
+		made = head.ID
+		return edit.Advance(ctx, c, b, made)
+	})
+	return made, err
 }
 
 // checkPlain checks that cellmerge gives the same result for the rows that a merge has decided without it. So
@@ -278,6 +302,10 @@ func (p *repoSubject) Decide(on *historycheck.View, tx int, do bool) *historyche
 			decided, err = decide(p.t.Context(), fmt.Sprintf("%s.%d", id.Batch, id.Index), "")
 			if refusalOf(err) == historycheck.MixedRivals {
 				return &historycheck.View{Refusal: historycheck.MixedRivals}
+			}
+			if errors.As(err, new(*hold.WrongError)) {
+				items := []object.Selection{{Batch: id.Batch, First: id.Index, Count: 1}}
+				decided.Block, err = p.runUnchecked(object.Order{Kind: object.OrderReplay, Items: items})
 			}
 			p.must(err)
 		}

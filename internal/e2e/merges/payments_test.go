@@ -14,6 +14,7 @@ import (
 	"aergo/internal/test/repotest"
 	"aergo/merge"
 	"aergo/repo"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/table"
@@ -52,8 +53,10 @@ type bank struct {
 	lostReverts int
 }
 
-func newBank(t *testing.T) *bank {
-	r := newRepoSubject(t).r
+func newBank(t *testing.T) *bank { return newBankOf(t, editions.Latest) }
+
+func newBankOf(t *testing.T, edition uint64) *bank {
+	r := newRepoSubjectOf(t, edition).r
 	_, err := r.SetContract(t.Context(), "bank", []byte(bankSource))
 	must.Do(t, err)
 	for _, name := range accounts {

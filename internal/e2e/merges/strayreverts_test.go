@@ -12,6 +12,7 @@ import (
 	"aergo/internal/test/repotest"
 	"aergo/ops/merging"
 	"aergo/repo"
+	"aergo/repo/editions"
 	"aergo/repo/ref"
 )
 
@@ -51,23 +52,25 @@ func TestRevertAppliesOnlyWithWhatItUndoes(t *testing.T) {
 			"ann move b a 60; ben merge ann; ben move a c 150; ann revert; ann revert; ann move a b 70; ben merge ann", [3]int{10, 40, 250},
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
-			b := newBank(t)
-			var got [3]int
-			for step := range strings.SplitSeq(test.steps, "; ") {
-				got = b.play(step)
-			}
-			if got != test.want {
-				t.Errorf("the balances are %v, want %v", got, test.want)
-			}
-			repotest.Verify(t, b.r)
-		})
+		for _, edition := range []uint64{editions.Edition3, editions.Latest} {
+			t.Run(fmt.Sprint(name, "/", edition), func(t *testing.T) {
+				b := newBankOf(t, edition)
+				var got [3]int
+				for step := range strings.SplitSeq(test.steps, "; ") {
+					got = b.play(step)
+				}
+				if got != test.want {
+					t.Errorf("the balances are %v, want %v", got, test.want)
+				}
+				repotest.Verify(t, b.r)
+			})
+		}
 	}
 }
 
 // Ben has discarded a move but has its restoration, which waits for Cyd. Both have the revert in between.
 func TestMergeIsRefusedIfBothSidesHaveTheStrayRevert(t *testing.T) {
-	b := newBank(t)
+	b := newBankOf(t, editions.Edition3)
 	const steps = "ben move a c 50; ann move a b 60; ben merge ann; ben drop; ann revert; cyd merge ann; cyd move a c 70; ann revert; " +
 		"ben merge ann; cyd merge ann"
 	for step := range strings.SplitSeq(steps, "; ") {
@@ -86,7 +89,7 @@ func TestMergeIsRefusedIfBothSidesHaveTheStrayRevert(t *testing.T) {
 func TestMovesApplyAtMostOnceAndAreUndoneAtMostOnce(t *testing.T) {
 	random.Each(t, histories.For(t)/6, func(t *testing.T, seed uint64) {
 		const moves, incr = 5, `{"op":"incr","table":%q,"key":%q,"fields":{%q:%d}}`
-		b, draw := newBank(t), rand.New(rand.NewPCG(seed, 0))
+		b, draw := newBankOf(t, editions.Latest-seed%2), rand.New(rand.NewPCG(seed, 0))
 		for i := range moves {
 			must.Do(t, b.commit(fmt.Sprintf(`{"op":"put","table":"counts","key":"m%d","fields":{"n":0}}`, i)))
 		}
@@ -140,18 +143,8 @@ func (b *bank) mergeAsAdvised(who, other string) {
 	}
 	err := try()
 	if errors.Is(err, merging.ErrStrayRevert) {
-		b.play(other + " merge " + who)
-		b.play(other + " drop")
-		repotest.Checkout(b.t, b.r, ref.Name(who))
-		err = try()
-	}
-	var advice interface{ Hint() string }
-	if errors.Is(err, merging.ErrStrayRevert) && errors.As(err, &advice) {
-		_, name, _ := strings.Cut(advice.Hint(), "aergo revert ")
-		for _, account := range accounts { // so that no check refuses the revert
-			must.Do(b.t, b.commit(fmt.Sprintf(`{"op":"incr","table":"accounts","key":%q,"fields":{"balance":500}}`, account)))
-		}
-		b.play(who + " revert " + name)
+		_, err = b.r.Upgrade(b.t.Context(), repo.UpgradeRequest{})
+		must.Do(b.t, err)
 		err = try()
 	}
 	if err != nil {

@@ -29,7 +29,7 @@ type audit struct {
 func invariants() []func(audit) *violation {
 	return []func(audit) *violation{
 		checkBranches, checkValues, checkNothingElse, checkRemovals, checkRivalRows,
-		checkCounters, checkAccounts, checkReferences, checkReplies, checkChaincode, checkInvoices, checkSchemas, checkStatus,
+		checkCounters, checkAccounts, checkShop, checkReferences, checkReplies, checkChaincode, checkInvoices, checkSchemas, checkStatus,
 	}
 }
 

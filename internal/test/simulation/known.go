@@ -30,6 +30,8 @@ var (
 	// A clone does not count a key as an administrator's if the hub registered it after the clone was made.
 	// So its merges exclude that key's changes to a closed contract.
 	laterAdministrator = knownFault{editions.Edition3}
+	// What was built on a waiting transaction would apply, so the merge is refused.
+	appliedDependent = knownFault{editions.Edition4}
 	// A [clash] may be any of the combinations above.
 	clashes = knownFault{editions.Edition3}
 )

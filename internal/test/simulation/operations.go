@@ -30,7 +30,7 @@ func families() []family {
 		crashFamily(), rivalFamily(),
 		registryFamily(), formulaFamily(), workbookFamily(), uploadFamily(), definitionFamily(),
 		encryptionFamily(), privateFileFamily(), searchFamily(), chaincodeFamily(),
-		peopleFamily(), directoryFamily(), counterFamily(), booksFamily(), tableFamily(), fileColumnFamily(),
+		peopleFamily(), directoryFamily(), counterFamily(), booksFamily(), tableFamily(), fileColumnFamily(), shopFamily(),
 	}
 }
 

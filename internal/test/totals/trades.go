@@ -121,7 +121,7 @@ func Trades() []Trade {
 		{"equal-transfers", accounts, slices.Concat(transfers("saves", save, equal, "ab", "bc", "ca", "da"), transfers("adds", add, equal, "ad"))},
 		{"orders", shop, []Move{sell(add, newKey), remove(add), cancel(add), pay()}},
 		{"orders-with-reused-keys", shop, []Move{sell(add, freeKey), sell(save, freeKey), remove(add), pay()}},
-		{"members", Rows{"sale/k1": {"n": 0, "who": 1000, "paid": 0}}, []Move{join(), leave(), pay()}},
+		{"members", Rows{"sale/k0": {"n": 0, "who": 999, "paid": cancelled}, "sale/k1": {"n": 0, "who": 1000, "paid": 0}}, []Move{join(), leave(), pay()}},
 	}
 }
 

@@ -1,0 +1,305 @@
+package merges_test
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"testing"
+
+	"aergo/branch"
+	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+	"aergo/internal/test/repotest"
+	"aergo/internal/test/tier"
+	"aergo/internal/test/totals"
+	"aergo/merge"
+	"aergo/ops/plumbing"
+	"aergo/ops/proposal"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/keytext"
+)
+
+var teamHistories = tier.Flag("teams", 40, "how many random histories a team plays of each trade")
+
+const totalsSource = `CREATE TABLE account (id TEXT PRIMARY KEY, n INTEGER CHECK (n >= 0), who INTEGER, paid INTEGER);
+CREATE TABLE sale (id TEXT PRIMARY KEY, n INTEGER CHECK (n >= 0), who INTEGER, paid INTEGER);
+CREATE FUNCTION pay(payer TEXT, payee TEXT) AS
+  UPDATE account SET n = n - 40 WHERE id = payer;
+  UPDATE account SET n = n + 40 WHERE id = payee;
+END;`
+
+// office implements totals.World through the API. People have either branches of the hub, or clones of it.
+type office struct {
+	t       *testing.T
+	trade   totals.Trade
+	hub     *repo.Repo
+	clones  []*repo.Repo
+	commits [totals.People][]object.Hash // each person's commits
+	stashes [totals.People]bool          // the person's next transaction goes to the stash
+	choices int                          // how many conflicts have been chosen
+}
+
+func nameOf(person int) string { return fmt.Sprint("p", person) }
+
+func newOffice(t *testing.T, trade totals.Trade, hasClones bool) *office {
+	w := repotest.NewWorld(t)
+	o := &office{t: t, trade: trade, hub: w.Init("/hub", "ada")}
+	_, err := o.hub.SetContract(t.Context(), "bank", []byte(totalsSource))
+	must.Do(t, err)
+	_, err = o.hub.Apply(t.Context(), "apply", [][]table.Spec{trade.Setup()})
+	must.Do(t, err)
+	repotest.Commit(t, o.hub, "start")
+	for person := range totals.People {
+		if hasClones {
+			o.clones = append(o.clones, w.Clone("/hub", "/"+nameOf(person), "ada"))
+		} else {
+			repotest.CheckoutNew(t, o.hub, ref.Name(nameOf(person)))
+		}
+	}
+	return o
+}
+
+// at returns the repository in which a person's branch is checked out.
+func (o *office) at(person int) *repo.Repo {
+	if o.clones != nil {
+		return o.clones[person]
+	}
+	repotest.Checkout(o.t, o.hub, ref.Name(nameOf(person)))
+	return o.hub
+}
+
+func (o *office) save(person int) func() {
+	head := repotest.Head(o.t, o.at(person))
+	return func() {
+		name := ref.Name(nameOf(person))
+		must.Do(o.t, o.hub.Inside().Update(o.t.Context(), "reset", func(c *plumbing.Change) error {
+			b, err := c.Repo.Refs.Branch(o.t.Context(), name)
+			old := b
+			b.Head, c.Discards, c.Force = head, true, true
+			c.SetBranch(old, b)
+			return err
+		}))
+	}
+}
+
+func (o *office) Rows(person int) totals.Rows { return o.rowsOf(o.at(person), "") }
+
+func (o *office) rowsOf(r *repo.Repo, at string) totals.Rows {
+	rows := totals.Rows{}
+	for _, name := range totals.Tables() {
+		must.Do(o.t, r.Rows(o.t.Context(), name, at, func(row repo.Row) error {
+			k, err := rowkey.Decode(row.Tuple)
+			rows.Add(name, k, table.FieldList(row.Data))
+			return err
+		}))
+	}
+	return rows
+}
+
+func (o *office) Commit(person int, tx []table.Spec) error {
+	r := o.at(person)
+	if _, err := r.Apply(o.t.Context(), "apply", [][]table.Spec{tx}); err != nil {
+		return err
+	}
+	if o.stashes[person] {
+		o.stashes[person] = false
+		_, err := r.StashPending(o.t.Context())
+		return err
+	}
+	return o.commit(person)
+}
+
+func (o *office) commit(person int) error {
+	done, err := o.at(person).Commit(o.t.Context(), repo.CommitRequest{Message: "work"})
+	if err == nil {
+		o.commits[person] = append(o.commits[person], done.Block)
+	}
+	return err
+}
+
+// A deed is what a person does in their repository.
+type deed func(r *repo.Repo, person, other int) error
+
+func (o *office) action(name string, weight int, needsOther bool, do deed) totals.Action {
+	return totals.Action{Name: name, Weight: weight, NeedsOther: needsOther, Do: func(person, other int) (bool, error) {
+		r := o.at(person)
+		heads := func() [2]object.Hash {
+			return [...]object.Hash{repotest.Head(o.t, r), repotest.Branch(o.t, o.hub, "master").Head}
+		}
+		before := heads()
+		err := do(r, person, other)
+		if after := heads(); after[1] != before[1] {
+			err = cmp.Or(err, o.trade.Check(o.rowsOf(o.hub, "master")))
+		}
+		return heads() != before, err
+	}}
+}
+
+// mayBeRefused is for all deeds but merges.
+func mayBeRefused(do deed) deed {
+	return func(r *repo.Repo, person, other int) error {
+		err := do(r, person, other)
+		for _, refusal := range []error{repo.ErrConflict, repo.ErrRefused, repo.ErrNothing, repo.ErrSeveral, repo.ErrPublished, branch.ErrStale, merge.ErrFlaw} {
+			err = plumbing.Ignore(err, refusal)
+		}
+		return err
+	}
+}
+
+func (o *office) Actions() []totals.Action {
+	actions := []totals.Action{
+		o.action("merges", 5, true, o.merge(object.ModeExclude)),
+		o.action("keeps local", 3, false, mayBeRefused(o.resolve(object.ModeOurs))),
+		o.action("takes other", 4, false, mayBeRefused(o.resolve(object.ModeTheirs))),
+		o.action("merges --ours", 1, true, o.merge(object.ModeOurs)),
+		o.action("merges --theirs", 1, true, o.merge(object.ModeTheirs)),
+		o.action("replays all", 1, false, mayBeRefused(func(r *repo.Repo, _, _ int) error {
+			_, err := r.ReplayExcluded(o.t.Context(), "", "")
+			return err
+		})),
+		o.action("reverts", 2, true, mayBeRefused(o.revert)),
+		o.action("pops the stash", 1, false, mayBeRefused(o.stashOrPop)),
+		o.action("calls", 1, true, mayBeRefused(o.call)),
+	}
+	if o.clones != nil {
+		return append(actions, o.action("syncs", 6, false, o.sync), o.action("pushes", 2, false, o.push))
+	}
+	return append(actions, o.action("picks from", 2, true, mayBeRefused(o.pick)), o.action("proposes", 2, false, o.propose))
+}
+
+func (o *office) merge(mode object.Mode) deed {
+	return func(r *repo.Repo, _, other int) (err error) {
+		if o.clones != nil {
+			_, err = r.Pull(o.t.Context(), repo.PullRequest{Remote: "/" + nameOf(other), Mode: mode})
+		} else {
+			_, err = r.Merge(o.t.Context(), repo.MergeRequest{Source: nameOf(other), Mode: mode})
+		}
+		return err
+	}
+}
+
+func (o *office) sync(r *repo.Repo, person, other int) error {
+	if _, err := r.Pull(o.t.Context(), repo.PullRequest{IsSync: true}); err != nil {
+		return err
+	}
+	return o.push(r, person, other)
+}
+
+func (o *office) push(r *repo.Repo, _, _ int) error {
+	_, err := r.Push(o.t.Context(), repo.PushRequest{})
+	return err
+}
+
+func (o *office) resolve(side object.Mode) deed {
+	return func(r *repo.Repo, _, _ int) error {
+		var cells []repo.OpenCell
+		must.Do(o.t, r.OpenCells(o.t.Context(), repo.OpenCellsRequest{}, func(c repo.OpenCell) error {
+			if len(c.Key) > 0 {
+				cells = append(cells, c)
+			}
+			return nil
+		}))
+		if cells == nil {
+			return nil
+		}
+		o.choices++
+		c := cells[o.choices%len(cells)]
+		_, err := r.Decide(o.t.Context(), repo.ResolveRequest{Table: c.Table, Key: keytext.Format(c.Key), Side: side})
+		return err
+	}
+}
+
+// revert reverts one of the person's last commits.
+func (o *office) revert(r *repo.Repo, person, back int) error {
+	own := o.commits[person]
+	if own == nil {
+		return nil
+	}
+	done, err := r.Revert(o.t.Context(), own[max(0, len(own)-1-back/2)].String(), "")
+	if err == nil {
+		o.commits[person] = append(own, done.Block)
+	}
+	return err
+}
+
+func (o *office) pick(r *repo.Repo, _, other int) (err error) {
+	if theirs := o.commits[other]; theirs != nil {
+		_, err = r.CherryPick(o.t.Context(), theirs[len(theirs)-1].String(), "")
+	}
+	return err
+}
+
+func (o *office) stashOrPop(r *repo.Repo, person, _ int) error {
+	stashes, err := r.Stashes(o.t.Context())
+	if err != nil || len(stashes) == 0 {
+		o.stashes[person] = true
+		return err
+	}
+	if _, err := r.PopStash(o.t.Context(), stashes[0].N); err != nil {
+		return err
+	}
+	return o.commit(person)
+}
+
+func (o *office) call(r *repo.Repo, person, other int) error {
+	if o.trade.Start["account/a"] == nil {
+		return nil
+	}
+	line := fmt.Sprintf(`{"call":"bank.pay","args":[%q,%q]}`, accounts[person], accounts[other])
+	if _, err := r.ApplyLines(o.t.Context(), repotest.Lines(line)); err != nil {
+		return err
+	}
+	return o.commit(person)
+}
+
+// propose has the branch merged into master, or else merges master into it.
+func (o *office) propose(r *repo.Repo, _, _ int) error {
+	p, err := r.Review(o.t.Context(), proposal.Request{Kind: proposal.Open, Into: "master"})
+	if err == nil {
+		_, err = r.Review(o.t.Context(), proposal.Request{Kind: proposal.Merge, Number: p.Number})
+	}
+	if errors.Is(err, repo.ErrConflict) || errors.Is(err, repo.ErrNothing) {
+		_, err = r.Merge(o.t.Context(), repo.MergeRequest{Source: "master"})
+	}
+	return err
+}
+
+// mergesAndChoices is an office in which people only merge and resolve.
+type mergesAndChoices struct{ *office }
+
+func (o mergesAndChoices) Actions() []totals.Action { return o.office.Actions()[:3] }
+
+func TestAllHistoriesOfFourStepsKeepTheirTotals(t *testing.T) {
+	for _, trade := range totals.Trades() {
+		t.Run(trade.Name, func(t *testing.T) {
+			t.Parallel()
+			o := newOffice(t, trade, false)
+			if tally := totals.Enumerate(mergesAndChoices{o}, o.save, trade, 4); tally.Wrong > 0 || tally.Histories == 0 {
+				t.Errorf("%d of %d histories are wrong: %v", tally.Wrong, tally.Histories, tally.Shortest)
+			}
+		})
+	}
+}
+
+func TestTeamsKeepTheirTotals(t *testing.T) {
+	first, count := random.Seed(t), uint64(teamHistories.For(t))
+	for _, trade := range totals.Trades() {
+		t.Run(trade.Name, func(t *testing.T) {
+			t.Parallel()
+			for seed := first; seed < first+count && !t.Failed(); seed++ {
+				t.Run(fmt.Sprint(seed), func(t *testing.T) {
+					var o *office
+					must.Do(t, totals.PlayRandom(func() totals.World {
+						o = newOffice(t, trade, seed%2 == 0)
+						return o
+					}, trade, 40, seed))
+					repotest.Sound(t, o.hub)
+				})
+			}
+		})
+	}
+}

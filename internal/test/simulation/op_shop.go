@@ -1,0 +1,98 @@
+package simulation
+
+import (
+	"fmt"
+	"slices"
+)
+
+const (
+	tills     = "tills"
+	sales     = "sales"
+	shopTotal = 400
+	cancelled = "cancelled"
+)
+
+// shopFamily makes transactions as an application does, each of which keeps one total. The model records
+// only that they happened: checkShop needs nothing more, and so excuses nothing.
+func shopFamily() family {
+	return family{weight: 6, setup: (*actor).createShop, operations: []operation{
+		{"save-balances", 3, func(a *actor) bool { return a.stageSavedTransfer() && a.oftenCommit() }},
+		{"sell", 2, func(a *actor) bool { return a.stageSale() && a.oftenCommit() }},
+		{"end-sale", 3, after((*actor).stageSale, func(a *actor) bool { return a.stageEndOfSale() && a.oftenCommit() })},
+		{"clash-of-transfers", 5, func(a *actor) bool {
+			return a.collide(a.inEitherOrder(clash{(*actor).stageSavedTransfer, both((*actor).stageSavedTransfer, (*actor).stageSavedTransfer)}))
+		}},
+		{"clash-of-sales", 5, func(a *actor) bool {
+			return a.collide(a.inEitherOrder(clash{(*actor).stageSale, both((*actor).stageSale, (*actor).stageEndOfSale)}))
+		}},
+		{"clash-of-endings", 3, func(a *actor) bool {
+			return a.stageSale() && a.collide(clash{(*actor).stageEndOfSale, (*actor).stageEndOfSale})
+		}},
+	}}
+}
+
+func both(first, second func(*actor) bool) func(*actor) bool {
+	return func(a *actor) bool { return first(a) && (a.chance(2) || a.commit()) && second(a) }
+}
+
+func (a *actor) createShop() {
+	if a.avoids(appliedDependent) {
+		return
+	}
+	a.prepare(`sql "CREATE TABLE tills (id TEXT PRIMARY KEY, balance INTEGER CHECK (balance >= 0))"`)
+	a.prepare(`sql "CREATE TABLE sales (id TEXT PRIMARY KEY, amount INTEGER, state TEXT)"`)
+	a.prepare(`sql "INSERT INTO tills VALUES ('a', 100), ('b', 100), ('c', 100), ('d', 100)"`)
+}
+
+func (a *actor) stageInShop(statements string, args ...any) bool {
+	line := `sql "BEGIN; ` + fmt.Sprintf(statements, args...) + `; COMMIT"`
+	return !a.avoids(appliedDependent) && a.run(line, a.stage(edit{kind: remark, cell: cell{table: tills}, dependent: true}))
+}
+
+func (v *view) till(key string) int64 { return v.number(cell{tills, key, "balance"}) }
+
+// stageSavedTransfer reads two balances, and saves both.
+func (a *actor) stageSavedTransfer() bool {
+	const save = "UPDATE tills SET balance = %d WHERE id = '%s'"
+	order, amount := a.random.Perm(4), pick[int64](a.random, 20, 20, 30)
+	from, to := string(rune('a'+order[0])), string(rune('a'+order[1]))
+	return a.view.till(from) >= amount && a.stageInShop(save+"; "+save, a.view.till(from)-amount, from, a.view.till(to)+amount, to)
+}
+
+// stageSale takes more than half of till a, so that two independent sales overdraw it.
+func (a *actor) stageSale() bool {
+	return a.view.till("a") > 0 && a.stageInShop("INSERT INTO sales VALUES ('%s', %d, 'new'); "+
+		"UPDATE tills SET balance = balance - %[2]d WHERE id = 'a'", a.newWord("sale"), a.view.till("a")/2+1)
+}
+
+// stageEndOfSale pays, cancels or deletes a sale.
+func (a *actor) stageEndOfSale() bool {
+	t := a.view.table(sales)
+	key := a.oneOf(slices.DeleteFunc(t.keys(), func(key string) bool { return t.rows[key]["state"] != "new" })...)
+	refund := "; UPDATE tills SET balance = balance + " + t.rows[key]["amount"] + " WHERE id = 'a'"
+	return key != "" && a.stageInShop(a.oneOf(
+		"UPDATE sales SET state = 'paid' WHERE id = '%s'",
+		"UPDATE sales SET state = 'cancelled' WHERE id = '%s'"+refund,
+		"DELETE FROM sales WHERE id = '%s'"+refund,
+	), key)
+}
+
+// checkShop checks the total of the tills and the sales, and that each sale has what its creator gave it.
+func checkShop(a audit) *violation {
+	total := int64(0)
+	for key := range a.table(tills).rows {
+		total += a.till(key)
+	}
+	for key, row := range a.table(sales).rows {
+		if row["amount"] == "" || row["state"] == "" {
+			return violationf("row without creator", "", "%s is %v", key, row)
+		}
+		if row["state"] != cancelled {
+			total += a.number(cell{sales, key, "amount"})
+		}
+	}
+	if a.exists(cell{table: tills}) && total != shopTotal {
+		return violationf("total", "", "%v and %v add up to %d", a.table(tills).rows, a.table(sales).rows, total)
+	}
+	return nil
+}
