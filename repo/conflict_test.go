@@ -142,7 +142,7 @@ func TestConflictReportsSidesForEachReason(t *testing.T) {
 		want = append(want, cmp.Or(sidesInEdition3[name], want[editions.Edition2]))
 		t.Run(name, func(t *testing.T) {
 			sinceEdition(t, 0, func(t *testing.T, edition uint64) {
-				checkMergeSides(t, initEdition(t, edition), first, c.theirs, c.ours, want[edition])
+				checkMergeSides(t, initEdition(t, edition), first, c.theirs, c.ours, want[min(edition, editions.Edition3)])
 			})
 		})
 	}

@@ -163,6 +163,9 @@ func TestProtectedBranchesTakeOnlyApprovedMerges(t *testing.T) {
 		{"entry beside the merge", unapproved, onlyMerges, func(m *mergeParts) { m.body.Entries[0].Order = 0 }},
 		{"ours", unapproved, "with --keep-local or --take-other", func(m *mergeParts) { m.MergeMode = object.ModeOurs }},
 		{"theirs", unapproved, "with --keep-local or --take-other", func(m *mergeParts) { m.MergeMode = object.ModeTheirs }},
+		{"holds", unapproved, "holds changes back", func(m *mergeParts) {
+			m.order.Holds = []object.Hold{{HoldCause: object.HoldCause{Reason: object.ReasonHeld}, Items: []object.Selection{{Batch: batch, Count: 1}}}}
+		}},
 		{"order of another source", unapproved, "does not match its second parent", func(m *mergeParts) { m.order.Source = other }},
 		{"malformed approvals", unapproved, "approvals: ", func(m *mergeParts) { m.order.Extensions[0].Data = []byte{1} }},
 		{"approval of another head", unapproved, "has not approved", func(m *mergeParts) { m.order.Extensions = approve("ada", other) }},

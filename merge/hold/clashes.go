@@ -257,7 +257,7 @@ func (f *clashFinder) pair(at cell, incoming, ours []*change, problem string) {
 }
 
 // describeClash returns the problem of applying both sides' transactions, or "" if a side has set the value
-// back or no total can depend on it.
+// back, a conflict is listed, or no total can depend on it.
 func (f *clashFinder) describeClash(at cell, rivals []*change) string {
 	if !f.onlyJudges {
 		return ""
@@ -266,10 +266,10 @@ func (f *clashFinder) describeClash(at cell, rivals []*change) string {
 	was := valueAt(f.past.Before(rivals[0].Tx))
 	isSetBack := value.Equal(was, valueAt(f.target())) || value.Equal(was, valueAt(f.source()))
 	mayCount := func(c *change) bool { return c.IsAtomic && (value.IsNumber(was) || hasUnlikeParts(c.Ops)) }
-	if isSetBack || !slices.ContainsFunc(rivals, mayCount) {
+	if isSetBack || was == nil || f.IsOpen(at.row) || !slices.ContainsFunc(rivals, mayCount) {
 		return ""
 	}
-	return "two transactions that set the same cell would both be applied"
+	return "two changes that set the same cell would both be applied"
 }
 
 func atomic(changes []*change) []*change {

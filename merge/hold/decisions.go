@@ -154,7 +154,7 @@ func (r *round) holdOverridden() {
 	}
 }
 
-const halved = "a transaction would be left half applied"
+const halved = "a change would be left half applied"
 
 // hasUnlikeParts is true for a cancellation that returns stock, and false for a statement that treats many
 // rows alike, one of which may well be overruled. Changes of schemas have their own conflicts.

@@ -32,7 +32,8 @@ func (r *round) holdTargetDependents() {
 	isOneSided := func(tx cellmerge.Tx) bool { return !r.past.Has(r.target(), tx) || !r.past.Has(r.source(), tx) }
 	shared := r.readAll(slices.DeleteFunc(slices.Clone(r.list.order), isOneSided))
 	g := newGraph(r)
-	g.addAll(inOrder(append(r.ReadOnlyIn(r.target(), r.source(), nil), r.appliedSince(shared, nil)...)))
+	own := inOrder(r.ReadOnlyIn(r.target(), r.source(), nil))
+	g.addAll(inOrder(slices.Concat(own, r.appliedSince(shared, nil), r.findRevertsOfLost(own))))
 	for _, group := range g.groups {
 		leader := group.members[0]
 		if slices.ContainsFunc(group.members, func(m *member) bool { return r.stays[m.Tx] }) && !r.stays[leader.Tx] {
@@ -42,6 +43,17 @@ func (r *round) holdTargetDependents() {
 		}
 	}
 	g.holdGroups()
+}
+
+// findRevertsOfLost returns the target's reverts of those changes that are left out. Unlike other dependents,
+// they make no sense alone, even if the source has them so.
+func (r *round) findRevertsOfLost(changes []*change) []*change {
+	lost := slices.DeleteFunc(slices.Clone(changes), func(c *change) bool { return !r.isLeftOut(c) || !hasAdditions(c) })
+	isLost := map[cellmerge.Tx]bool{}
+	for _, c := range lost {
+		isLost[c.Tx] = true
+	}
+	return slices.DeleteFunc(r.appliedSince(lost, nil), func(c *change) bool { return !isLost[originalOf(c)] })
 }
 
 // holdSourceDependents holds the incoming transactions that were built on one that is left out.

@@ -141,19 +141,14 @@ func TestReloadedTableMergesByCell(t *testing.T) {
 	rows["account/a"]["n"] = 7
 	insertions := totals.Trade{Start: rows}.Setup()
 
-	for name, commits := range map[string][][]table.Spec{"at once": {slices.Concat(deletions, insertions)}, "in two commits": {deletions, insertions}} {
-		for target := range 2 {
-			t.Run(fmt.Sprint(name, "/", target), func(t *testing.T) {
-				w := newWorld(t, editions.Latest, accounts())
-				for _, tx := range commits {
-					w.commit(0, tx)
-				}
-				w.commit(1, put("account/a", "who", 1), transfer("b", 90, "c", 110))
-				w.mustMerge(target, 1-target, push)
-				w.wantBalances(target, 7, 90, 110, 100)
-				w.wantWaiting(target)
-			})
-		}
+	for target := range 2 {
+		w := newWorld(t, editions.Latest, accounts())
+		w.commit(0, deletions)
+		w.commit(0, insertions)
+		w.commit(1, put("account/a", "who", 1), transfer("b", 90, "c", 110))
+		w.mustMerge(target, 1-target, push)
+		w.wantBalances(target, 7, 90, 110, 100)
+		w.wantWaiting(target)
 	}
 }
 

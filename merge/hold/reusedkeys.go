@@ -71,12 +71,10 @@ func (s step) writesAll(row []byte) bool {
 
 // findReplacement returns the transactions with which work, done on head, replaces the row of an edit by a
 // different one: the deletions, or the creations if both sides have the deletions. It returns nil if the row
-// stays, is gone, or comes back as it was.
+// stays, stays deleted, or comes back as it was.
 func (f *clashFinder) findReplacement(work rowWork, head cellmerge.Block, edit *change) (found []*change) {
 	row := string(work[0].op.Key)
-	if f.past.Row(head, row).Fields == nil {
-		return nil
-	}
+
 	var deletions rowWork
 	for _, s := range work {
 		if s.op.Code == operation.Del {

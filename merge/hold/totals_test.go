@@ -17,7 +17,6 @@ import (
 
 var (
 	histories = tier.Flag("histories", 1000, "how many random histories to play of each trade")
-	length3   = flag.Int("length3", 4, "the length of the histories of edition 3")
 	steps     = flag.Int("steps", 36, "the length of a random history")
 )
 
@@ -94,7 +93,7 @@ func TestEdition3RefusesTheMergesThatWouldBeWrong(t *testing.T) {
 			needless++
 			return false, fmt.Errorf("%v is right: %w", w.Rows(person), err)
 		}
-		tally := totals.Enumerate(plainMerges{w, mergeOrRefuse}, w.save, trade, *length3)
+		tally := totals.Enumerate(plainMerges{w, mergeOrRefuse}, w.save, trade, 4)
 		t.Logf("%s: %d of %d are wrong without the policy", trade.Name, wrong, tally.Histories+wrong)
 		if tally.Wrong > 0 || wrong == 0 {
 			t.Errorf("%d are accepted wrongly, and %d refused needlessly: %v", tally.Wrong-needless, needless, tally.Shortest)

@@ -32,6 +32,7 @@ var introduced = [Latest + 1][]string{
 		"GuardedReferences", "GuardedRoutes", "GuardedSplits", "LinksTrustWriters", "WitnessedChains", "SystemCalls", "FoundingFiles",
 		"LargeNetworks",
 	},
+	Edition4: {"Holds"},
 }
 
 func TestEachEditionHasItsBehaviours(t *testing.T) {

@@ -18,7 +18,7 @@ const maxJSONInteger = 1<<53 - 1
 
 // isOptional reports whether a field of v is left out if it is zero, as in the encoding.
 func isOptional(v reflect.Value, field string) bool {
-	return v.Type().Name() == "Receipt" && field == "written"
+	return v.Type().Name() == "Receipt" && field == "written" || v.Type().Name() == "Order" && name == "holds"
 }
 
 type jsonField struct {
@@ -142,6 +142,9 @@ func structFromJSON(tree any, v reflect.Value) error {
 	fields, ok := tree.(map[string]any)
 	if _, has := fields["written"]; ok && !has && isOptional(v, "written") {
 		fields["written"] = 0
+	}
+	if _, has := fields["holds"]; ok && !has && isOptional(v, "holds") {
+		fields["holds"] = []any{}
 	}
 	if !ok || len(fields) != v.NumField() {
 		return fmt.Errorf("%v is not an object of %d fields", tree, v.NumField())

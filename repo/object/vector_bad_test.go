@@ -155,7 +155,7 @@ func badBodies() []badCase {
 			entry(func(e *object.Entry) { e.Excluded[0], e.Excluded[1] = e.Excluded[1], e.Excluded[0] }), "not where it belongs",
 		},
 		{"no reason", exclusion(func(x *object.Exclusion) { x.Reason = object.ReasonNone }), "without a reason"},
-		{"unknown reason", exclusion(func(x *object.Exclusion) { x.Reason = 18 }), "above the limit of 17"},
+		{"unknown reason", exclusion(func(x *object.Exclusion) { x.Reason = 18 }), "without a reason"},
 		{"found of 15 bytes", exclusion(func(x *object.Exclusion) { x.Found = make([]byte, 15) }), "15 bytes"},
 		{
 			"reason that is not UTF-8",

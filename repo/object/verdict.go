@@ -60,15 +60,16 @@ const (
 	ReasonRevoked      Reason = 15 // the author's key is revoked
 	ReasonRule         Reason = 16 // the transaction would break a rule of a table
 	ReasonContract     Reason = 17 // the called contract refuses the call
-	ReasonDependent    Reason = 18 // held, because it builds on a transaction that is left out
-	ReasonHeld         Reason = 19 // held for another reason, which the words give
-	reasonCount               = 20
+	reasonUnused       Reason = 18 // the published vectors require readers to refuse it
+	ReasonDependent    Reason = 19 // held, because it builds on a transaction that is left out
+	ReasonHeld         Reason = 20 // held for another reason, which the words give
+	reasonCount               = 21
 )
 
 var reasonNames = [reasonCount]string{
 	"none", "field-changed", "row-gone", "row-exists", "row-changed", "row-missing", "type", "no-such-column",
 	"limit", "kept-ours", "superseded", "inherited", "malformed", "bad-key", "resolver", "revoked",
-	"rule", "contract", "dependent", "held",
+	"rule", "contract", "reason 18", "dependent", "held",
 }
 
 // Conflict reports whether r is a conflict with other transactions, rather than a fault that would exclude
@@ -81,7 +82,7 @@ func (r Reason) HasWords() bool {
 }
 
 // Valid reports whether r is a known reason other than ReasonNone.
-func (r Reason) Valid() bool { return r != ReasonNone && r < reasonCount }
+func (r Reason) Valid() bool { return r != ReasonNone && r != reasonUnused && r < reasonCount }
 
 // String returns the name of r in JSON output.
 func (r Reason) String() string {

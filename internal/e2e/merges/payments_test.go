@@ -285,7 +285,7 @@ func TestPutsKeepTheirPlaceAmongCalls(t *testing.T) {
 }
 
 func TestRevertWhoseValuesAreThereByChanceNeedsAChoice(t *testing.T) {
-	b := newBank(t)
+	b := newBankOf(t, editions.Edition3)
 	for step := range strings.SplitSeq("ann pay a c 20; ben merge ann; ann revert; ben move b a 20; ben pay c b 20; ben merge ann", "; ") {
 		b.play(step)
 	}

@@ -262,7 +262,7 @@ func (o *office) propose(r *repo.Repo, _, _ int) error {
 	if err == nil {
 		_, err = r.Review(o.t.Context(), proposal.Request{Kind: proposal.Merge, Number: p.Number})
 	}
-	if errors.Is(err, repo.ErrConflict) || errors.Is(err, repo.ErrNothing) {
+	if errors.Is(err, proposal.ErrRefused) || errors.Is(err, repo.ErrConflict) || errors.Is(err, repo.ErrNothing) {
 		_, err = r.Merge(o.t.Context(), repo.MergeRequest{Source: "master"})
 	}
 	return err

@@ -254,7 +254,11 @@ func (v *view) addConflict(c repo.OpenCell) error {
 			v.addListed(field.Enc)
 		}
 	}
+	claims := slices.Clone(c.Others)
 	for _, claim := range c.Others {
+		claims = append(claims, claim.Dependents...)
+	}
+	for _, claim := range claims {
 		v.addListed(claim.Value)
 		for _, field := range slices.Concat(claim.Fields, claim.Edited) {
 			v.addListed(field.Enc)
