@@ -219,7 +219,8 @@ func (r *round) mend(faults []Fault, isRepeated func(*Fault) bool) {
 		f, searches := &faults[i], []search{theirs.likeliest, undone.inCells}
 		switch {
 		case f.Scope == WholeTable:
-			searches = []search{theirs.inTables}
+			r.holdTable(f)
+			continue
 		case f.Scope == TargetSide:
 			searches = []search{ours.inCells}
 		case r.reportsDone > maxExactReports:
@@ -246,6 +247,16 @@ func (r *round) mend(faults []Fault, isRepeated func(*Fault) bool) {
 	if kept != nil {
 		r.keep(kept...)
 		r.hasChanged = true
+	}
+}
+
+// holdTable holds all incoming changes to a table as one conflict, even those that wait for other reasons.
+func (r *round) holdTable(f *Fault) {
+	all := newSuspects(r.incoming(nil), func(c *change) bool { return r.mayHold(c) && r.Status(c.Tx).Said != cellmerge.GivenUp })
+	found, cause := f.find([]search{all.inTables})
+	for _, c := range found {
+		r.list.set(c.Tx, entry{HoldCause: cause})
+		r.list.entries[c.Tx], r.hasChanged = entry{HoldCause: cause}, true
 	}
 }
 

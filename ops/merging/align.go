@@ -1,11 +1,13 @@
 package merging
 
 import (
+	"errors"
 	"maps"
 	"slices"
 
 	"aergo/branch"
 	"aergo/ops/edit"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -100,4 +102,33 @@ func (k *keySetter) write(onBranch object.Hash, head branch.Block, ops []table.S
 		return head, err
 	}
 	return k.seal(onBranch, head, on.Pending, message)
+}
+
+// renewDeletions deletes once more, under the old key, the rows that the source has moved and then deleted,
+// if the target has edited them. The conflict is then about the deletion. Otherwise the move would wait.
+func (k *keySetter) renewDeletions(target, source branch.Block) (branch.Block, error) {
+	for _, t := range k.tables {
+		if !t.theirsRekeyed || !editions.Of(k.ledger.Edition).Holds {
+			continue
+		}
+		var ops []table.Spec
+		prefix := rowkey.TablePrefix(t.table)
+		rows := state.Span{From: prefix, To: rowkey.PrefixEnd(prefix)}
+		err := state.DiffWithin(k.ctx, k.ledger.State(k.plan.Bases[0]), k.ledger.State(target), rows, func(at, old, ours []byte) error {
+			_, exists, err := k.ledger.State(source).Get(k.ctx, at)
+			if !exists && old != nil && ours != nil {
+				tuple := slices.Clone(at[len(prefix):])
+				ops = append(ops, t.newSpec(table.Insert, tuple, table.FieldList(slices.Clone(old))), t.newSpec(table.Del, tuple, nil))
+			}
+			return err
+		})
+		if err != nil {
+			return source, err
+		}
+		source, err = k.write(source.Branch, source, ops, "Delete rows under their old key")
+		if err != nil && !errors.Is(err, edit.ErrRefused) { // the source's rules may no longer allow such a row
+			return source, err
+		}
+	}
+	return source, nil
 }

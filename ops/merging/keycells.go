@@ -92,7 +92,9 @@ func (r *openRow) disputesKey() bool {
 	if hiddenkey.Is(key) {
 		return false
 	}
-	differs := func(a cellmerge.Alternative) bool { return differIn(a.Value, r.Fields, key...) }
+	differs := func(a cellmerge.Alternative) bool {
+		return cellmerge.IsRivalRow(a.Value) && differIn(a.Value, r.Fields, key...)
+	}
 	return slices.ContainsFunc(key, func(field string) bool { return r.Open[field] != nil }) ||
 		existence.HasRivals() && slices.ContainsFunc(existence, differs)
 }
@@ -171,6 +173,9 @@ func (k *keySetter) reopenTable(head branch.Block, t *keyChange) (branch.Block, 
 		return head, nil
 	}
 
+	if err := k.forgetListed(head, t); err != nil {
+		return head, err
+	}
 	head, err := k.mergeForks(head, stages[0], stages[1:])
 	if err != nil {
 		return head, err
@@ -187,6 +192,18 @@ func (k *keySetter) reopenTable(head branch.Block, t *keyChange) (branch.Block, 
 		}
 	}
 	return head, nil
+}
+
+// forgetListed removes from the report the values that were listed under the table's old key.
+func (k *keySetter) forgetListed(head branch.Block, t *keyChange) error {
+	records, err := conflicts.Open(k.ctx, k.ledger.State(head))
+	if err != nil {
+		return err
+	}
+	k.out.Excluded = slices.DeleteFunc(k.out.Excluded, func(x exchange.Exclusion) bool {
+		return x.Table == t.table && len(x.Key) > 0 && !records.Status(branch.TxID(x.Transaction)).IsAbsent
+	})
+	return records.Err()
 }
 
 // joinOpenRows returns the open rows of a table. A row that had conflicts both on a side and in the merge is
@@ -282,12 +299,13 @@ func fieldNames(row []byte) (names []string) {
 }
 
 // mergeForks commits neutral on head, and each of forks on top of that. It returns their merge.
-func (k *keySetter) mergeForks(head branch.Block, neutral []table.Spec, forks [][]table.Spec) (branch.Block, error) {
+func (k keySetter) mergeForks(head branch.Block, neutral []table.Spec, forks [][]table.Spec) (branch.Block, error) {
 	const message = "Carry conflicts over to the new key"
 	root, err := k.write(k.target.ID, head, neutral, message)
 	if err != nil {
 		return head, err
 	}
+	k.isOrdinary = true
 	head, err = k.write(k.target.ID, root, forks[0], message)
 	if err != nil {
 		return head, err

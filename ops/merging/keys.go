@@ -270,6 +270,10 @@ func (m job) mergeByBaseKeys(ctx context.Context, tables []keyChange) error {
 		return err
 	}
 
+	if source, err = k.renewDeletions(head, source); err != nil {
+		return err
+	}
+
 	m.plan, err = merge.NewPlan(ctx, l.Chain, l.Edition, head, source)
 	if err != nil {
 		return err
@@ -301,6 +305,9 @@ type keySetter struct {
 	tables []keyChange
 	aside  []table.Spec // the insertions of the rows that setAside has deleted
 	open   []*openRow
+	// isOrdinary makes commits that are not marked as part of a merge, so that their changes have names of
+	// their own.
+	isOrdinary bool
 }
 
 // setKeys makes a block on top of head that sets the key columns of the tables: to the columns that they will
@@ -393,7 +400,7 @@ func (k *keySetter) seal(onBranch object.Hash, head branch.Block, p *branch.Pend
 		return head, err
 	}
 	now := k.repo.Now()
-	signed := branch.CommitRequest{Head: head, Author: signer, Message: message, Authored: now, IsByMerge: true}
+	signed := branch.CommitRequest{Head: head, Author: signer, Message: message, Authored: now, IsByMerge: !k.isOrdinary}
 	batch, err := k.ledger.SignPending(k.writer, p, signed, object.Hash{})
 	if err != nil {
 		return head, err
