@@ -95,8 +95,11 @@ func storyEnvironment(getenv func(string) string) cli.Environment {
 
 // storyEdition returns the edition of a story's new repositories, or nil for the program's default.
 func storyEdition(getenv func(string) string) *uint64 {
-	first, second, third, newest := uint64(0), uint64(1), uint64(2), uint64(branch.Edition)
-	return map[string]*uint64{"first": &first, "second": &second, "third": &third, "fifth": new(uint64(3)), "newest": &newest}[getenv("STORY_EDITION")]
+	byRelease := map[string]uint64{"first": 0, "second": 1, "third": 2, "fifth": 3, "newest": branch.Edition}
+	if edition, ok := byRelease[getenv("STORY_EDITION")]; ok {
+		return &edition
+	}
+	return nil
 }
 
 // storyTime returns the time at which the n-th command of a story runs.

@@ -319,7 +319,7 @@ func TestUpgradeInStore(t *testing.T) {
 		d.env.Edition = nil
 		d.must("init", "--store", store, "two")
 		d.must("-C", "two", "put", "prices", "milk", "cents=99")
-		if out := d.must("-C", "one", "upgrade"); !strings.Contains(out, "Upgraded from edition 1 to 3") {
+		if out := d.must("-C", "one", "upgrade"); !strings.Contains(out, "Upgraded from edition 1 to 4") {
 			t.Errorf("upgrade: %s", out)
 		}
 		if out := d.must("-C", "two", "status"); strings.Contains(out, "edition") || !strings.Contains(out, "prices: 1 row added") {

@@ -99,7 +99,7 @@ func TestRowsMoveToAChangedKey(t *testing.T) {
 	}
 }
 
-// Conflicting rows cannot move to a new key. The merge lists them, and changes nothing.
+// A conflict beside a new key fails a strict merge, and choosing a side resolves it.
 func TestAChangedKeyAndADispute(t *testing.T) {
 	r := newPeopleRepo(t)
 	setKey(t, r, "name")
@@ -109,8 +109,8 @@ func TestAChangedKeyAndADispute(t *testing.T) {
 	repotest.Apply(t, r, `{"op":"put","table":"people","key":2,"fields":{"qty":2}}`)
 	repotest.Commit(t, r, "two")
 	before := dumpPeople(t, r)
-	_, err := r.Merge(t.Context(), repo.MergeRequest{Source: "pr"})
-	if !errors.Is(err, merging.ErrKeyChanged) || !strings.Contains(err.Error(), "2 qty") || dumpPeople(t, r) != before {
+	_, err := r.Merge(t.Context(), repo.MergeRequest{Source: "pr", Strict: true})
+	if !errors.Is(err, repo.ErrConflict) || dumpPeople(t, r) != before {
 		t.Fatalf("%v, and the rows are\n%s", err, dumpPeople(t, r))
 	}
 	_, err = r.Merge(t.Context(), repo.MergeRequest{Source: "pr", Mode: object.ModeTheirs})
@@ -165,7 +165,7 @@ func TestAChangedKeyChangesNoMerge(t *testing.T) {
 			}
 			repotest.Checkout(t, r, "master")
 			m, err := r.Merge(t.Context(), repo.MergeRequest{Source: "pr"})
-			if errors.Is(err, merging.ErrKeyChanged) || err == nil && len(m.Excluded) > 0 {
+			if err == nil && len(m.Excluded) > 0 {
 				ends[i] = []string{"disputed"}
 				continue
 			}

@@ -81,6 +81,7 @@ func (s openSchema) isSettled(field string) bool {
 func (t mergedTable) refuse(reason, field string, rows ...string) error {
 	words := fmt.Sprintf("a drop meets an earlier conflict: table %s %s", cmp.Or(t.old.Name(), t.id), reason)
 	fault := hold.Fault{Rows: append([]string{schemaRow(t.id)}, rows...), Fields: []string{field, table.DroppedField}, Words: words}
+	fault.Field = field
 	return hold.Blame(fmt.Errorf("merge: %w: %s", edit.ErrConflict, words), fault)
 }
 

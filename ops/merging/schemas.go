@@ -143,7 +143,7 @@ func (m *job) blameSchemas(err error) error {
 			return err
 		}
 		words := "it does not fit the other side's changes to " + table.DescribeSchemaField(c.Field) // c.Problem may quote a value
-		faults = append(faults, hold.Fault{Rows: []string{schemaRow(c.Table)}, Fields: []string{c.Field}, Words: words})
+		faults = append(faults, hold.Fault{Rows: []string{schemaRow(c.Table)}, Fields: []string{c.Field}, Field: c.Field, Words: words})
 	}
 	return hold.Blame(err, faults...)
 }

@@ -44,7 +44,7 @@ func TestLaterFormatsAreNoDamage(t *testing.T) {
 		{"config.json", func(now string) string {
 			return strings.Replace(now, `"version": 4`, `"version": 5`, 1)
 		}},
-		{"config.json", func(now string) string { return strings.Replace(now, `"edition": 3`, `"edition": 4`, 1) }},
+		{"config.json", func(now string) string { return strings.Replace(now, `"edition": 4`, `"edition": 5`, 1) }},
 		{"oplog", func(now string) string { return now + fmt.Sprintf("%08x %s\n", crc(entry), entry) }},
 		{"intent", func(string) string { return fmt.Sprintf("%08x %s", crc(entry), entry) }},
 		{branchFile, func(now string) string {

@@ -20,7 +20,7 @@ func advisePusher(r *plumbing.Repository, err error) error {
 		return hint.With(err, "the remote's owner, or every delegate, must run aergo upgrade there with this version or a newer one; "+
 			"then run aergo upgrade here, and aergo sync")
 	case errors.Is(err, merge.ErrWrongResult), errors.Is(err, merging.ErrKeyChanged):
-		return hint.With(err, "run aergo pull to merge here first, then push again")
+		return hint.With(err, "run aergo pull to merge here first, resolve the conflicts that aergo conflicts lists, then push again")
 	case errors.Is(err, branch.ErrUpgrade), editions.Of(r.Config().Edition).NeedsUpgrade && branch.FaultOf(err) == branch.FaultLater:
 		return hint.With(err,
 			"the remote's owner, or every delegate, must run aergo upgrade there with this version or a newer one; then push again")
