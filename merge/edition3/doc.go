@@ -1,5 +1,5 @@
 // Package edition3 has what a repository of edition 3 needs to merge reverts rightly. Later editions hold
-// transactions instead. Validators use none of it: the edition's rules are in package cellwise.
+// transactions instead, and use only the finder, as a check. Validators use none of it.
 //
 // The revert of an increment is the opposite increment. It is stray if a merge applies it, but not the
 // transaction that it undoes:

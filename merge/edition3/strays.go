@@ -44,7 +44,7 @@ type StrayRevert struct {
 // each original, and those of one side only. It ignores what was already wrong on a side, since someone may
 // have corrected that by hand.
 func FindStrayReverts(ctx context.Context, l *branch.Ledger, p *merge.Plan, merged branch.Block) ([]StrayRevert, error) {
-	if rules := editions.Of(l.Edition); !rules.MarkedReverts || rules.Holds {
+	if !editions.Of(l.Edition).MarkedReverts {
 		return nil, nil
 	}
 	f := newStrayFinder(ctx, l, merged)

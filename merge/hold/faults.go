@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"aergo/internal/hint"
 	"aergo/repo/object"
@@ -202,31 +203,39 @@ func (s *suspects) opaque(f *Fault) ([]*change, string) { return s.calls, cmp.Or
 
 func (s *suspects) everything(f *Fault) ([]*change, string) { return s.all, cmp.Or(f.Rows...) }
 
+// searchTarget returns a maker of searches among the target's transactions. It reads them only when a search
+// runs, since a shallow clone may lack them.
+func (r *round) searchTarget(isSuspect func(*change) bool) func(func(*suspects, *Fault) ([]*change, string)) search {
+	read := sync.OnceValue(func() *suspects { return newSuspects(r.unseen(nil), isSuspect) })
+	return func(method func(*suspects, *Fault) ([]*change, string)) search {
+		return func(f *Fault) ([]*change, string) { return method(read(), f) }
+	}
+}
+
 // mend holds transactions for each fault of one report.
 func (r *round) mend(faults []Fault, isRepeated func(*Fault) bool) {
-	unseen := r.unseen(nil)
 	theirs := newSuspects(r.incoming(nil), func(c *change) bool { return r.isApplied(c) && r.mayHold(c) })
-	undone := newSuspects(unseen, func(c *change) bool { return !r.isApplied(c) && r.list.entries[c.Tx].Reason == object.ReasonNone })
-	ours := newSuspects(unseen, func(c *change) bool { return !r.KeepsTarget && r.isApplied(c) && r.mayHold(c) })
-	wide := []search{theirs.everything, undone.everything}
+	undone := r.searchTarget(func(c *change) bool { return !r.isApplied(c) && r.list.entries[c.Tx].Reason == object.ReasonNone })
+	ours := r.searchTarget(func(c *change) bool { return !r.KeepsTarget && r.isApplied(c) && r.mayHold(c) })
+	wide := []search{theirs.everything, undone((*suspects).everything)}
 	if r.reportsDone <= maxTableReports {
-		wide = slices.Insert(wide, 0, theirs.inTables, undone.inTables, theirs.opaque, ours.inRows)
+		wide = slices.Insert(wide, 0, theirs.inTables, undone((*suspects).inTables), theirs.opaque, ours((*suspects).inRows))
 	}
 
 	var kept []cellmerge.Tx
 	isDone := map[*change]bool{}
 	for i := range faults {
-		f, searches := &faults[i], []search{theirs.likeliest, undone.inCells}
+		f, searches := &faults[i], []search{theirs.likeliest, undone((*suspects).inCells)}
 		switch {
 		case f.Scope == WholeTable:
 			r.holdTable(f)
 			continue
 		case f.Scope == TargetSide:
-			searches = []search{ours.inCells}
+			searches = []search{ours((*suspects).inCells)}
 		case r.reportsDone > maxExactReports:
 			searches = wide
 		case isRepeated(f):
-			searches = append([]search{theirs.inCells, undone.inCells, theirs.inRows, undone.inRows}, wide...)
+			searches = append([]search{theirs.inCells, undone((*suspects).inCells), theirs.inRows, undone((*suspects).inRows)}, wide...)
 		}
 
 		found, cause := f.find(searches)

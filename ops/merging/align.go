@@ -118,7 +118,7 @@ func (k *keySetter) renewDeletions(target, source branch.Block) (branch.Block, e
 			_, exists, err := k.ledger.State(source).Get(k.ctx, at)
 			if !exists && old != nil && ours != nil {
 				tuple := slices.Clone(at[len(prefix):])
-				ops = append(ops, t.newSpec(table.Insert, tuple, table.FieldList(slices.Clone(old))), t.newSpec(table.Del, tuple, nil))
+				ops = append(ops, t.newSpec(table.Insert, tuple, table.FieldList(slices.Clone(ours))), t.newSpec(table.Del, tuple, nil))
 			}
 			return err
 		})

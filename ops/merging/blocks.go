@@ -9,6 +9,7 @@ import (
 	"aergo/merge/edition3"
 	"aergo/merge/hold"
 	"aergo/ops/edit"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 )
 
@@ -45,11 +46,13 @@ func (m *job) makeBlocks(ctx context.Context) error {
 			return m.mergeByBaseKeys(ctx, tables)
 		}
 	}
-	switch strays, err := edition3.FindStrayReverts(ctx, edit.WithWriter(l, m.writer), m.plan, res.Block); {
-	case err != nil:
-		return err
-	case len(strays) > 0:
-		return m.mergeWithoutStrays(ctx, strays)
+	if !editions.Of(l.Edition).Holds {
+		switch strays, err := edition3.FindStrayReverts(ctx, edit.WithWriter(l, m.writer), m.plan, res.Block); {
+		case err != nil:
+			return err
+		case len(strays) > 0:
+			return m.mergeWithoutStrays(ctx, strays)
+		}
 	}
 	if err := m.newReview(res.Block, res).Check(ctx, mergeBlock); err != nil {
 		return err

@@ -40,6 +40,7 @@ var checks = [...]struct {
 	{on: mergeBlock | Pick | Replay, check: (*Review).checkRowsOfCalls},
 	{on: mergeBlock, check: (*Review).checkErased},
 	{on: mergeBlock, check: (*Review).checkDrops, applies: func(r editions.Rules) bool { return r.SchemaCells }},
+	{on: mergeBlock, check: (*Review).checkReverts, applies: func(r editions.Rules) bool { return r.Holds }},
 	{on: mergedHead, check: (*Review).enforceConstraints},
 	{on: Decision, check: (*Review).checkReplayedKeys, applies: func(r editions.Rules) bool { return r.Holds }},
 	{on: Decision, check: (*Review).checkReplayedReverts},

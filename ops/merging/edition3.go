@@ -7,13 +7,11 @@ import (
 	"fmt"
 
 	"aergo/branch"
-	"aergo/internal/hint"
 	"aergo/merge"
 	"aergo/merge/edition3"
 	"aergo/merge/hold"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
-	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/object"
 )
@@ -75,17 +73,6 @@ func (m job) mergeAgain(ctx context.Context, target, source branch.Block) (_ bra
 	}
 	m.out.UpToDate = m.out.Block == m.target.Head
 	return m.ledger.Block(ctx, m.out.Block)
-}
-
-// checkReplayedReverts fails if a replay has applied a stray revert.
-func (v *Review) checkReplayedReverts(ctx context.Context) error {
-	stray, err := edition3.FindReplayedStray(ctx, v.Ledger, v.Before, v.After)
-	if err != nil || stray == (branch.TxID{}) {
-		return plumbing.Ignore(err, plumbing.ErrBeyond) // the original is older than a shallow clone
-	}
-	name := query.ChangeName(ctx, v.Repo, exchange.TxID(stray))
-	return hint.With(fmt.Errorf("%w: the revert %s %w", edit.ErrConflict, name, ErrStrayRevert),
-		"apply that change first, or discard it and run aergo excluded drop "+name)
 }
 
 // endWithoutHolds handles a merge that has failed with cause. If a pull's remote has merged the target

@@ -74,6 +74,11 @@ func (k *keySetter) noteOpenRows(on edit.Base, t *keyChange, isMerged bool) (fou
 		if r.IsHidden() {
 			restorations = append(restorations, t.newSpec(table.Insert, tuple, table.FieldList(r.Fields)))
 		}
+		if r.Open[cellmerge.Existence].HasRivals() { // a move would delete only the rival that is shown
+			choice := t.newSpec(table.Replace, tuple, table.FieldList(r.Fields))
+			choice.Flags = table.Force
+			restorations = append(restorations, choice)
+		}
 		if isMerged && r.disputesKey() {
 			misfits = append(misfits, t.describeMisfit(tuple))
 		}
@@ -122,7 +127,7 @@ func followMoves(rows []*openRow, t *keyChange, moves []edit.KeyMove, isMerged b
 // newSpec returns an operation on a row of the table. It removes the fields that have no value.
 func (t *keyChange) newSpec(code table.Code, tuple []byte, fields []value.Field) table.Spec {
 	key, _ := rowkey.Decode(tuple) // it is the key of a stored row
-	s := table.Spec{Code: code, Table: t.table, Key: key, Whole: code == table.Insert, Literal: true}
+	s := table.Spec{Code: code, Table: t.table, Key: key, Whole: code == table.Insert || code == table.Replace, Literal: true}
 	for _, f := range fields {
 		if f.Enc == nil {
 			s.Unset = append(s.Unset, f.Name)

@@ -152,7 +152,7 @@ func (k *keySetter) checkClashes(target, source branch.Block) error {
 			}
 		}
 		if faults != nil {
-			return cmp.Or(past.Err(), k.blameOldSide(t, "transactions of both sides set the same cell", faults))
+			return cmp.Or(past.Err(), k.blameOldSide(t, "changes of both sides set the same cell", faults))
 		}
 	}
 	return past.Err()

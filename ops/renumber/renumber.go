@@ -80,7 +80,8 @@ type Checker struct {
 }
 
 // CheckMerge returns an *Error if the block made, which merges source into target, applies a transaction to
-// another row than source did. It executes nothing unless a table that calls write has new rows.
+// another row than source did. It executes nothing unless a table that calls write gains or loses
+// rows.
 func (c Checker) CheckMerge(ctx context.Context, target, source, made branch.Block) error {
 	j, err := c.newJob(ctx, source, made)
 	if err != nil {
@@ -89,6 +90,9 @@ func (c Checker) CheckMerge(ctx context.Context, target, source, made branch.Blo
 	creates, err := j.hasNewRow(target, made, anyRow)
 	if err == nil && !creates {
 		creates, err = j.hasNewRow(j.fork, source, anyRow)
+	}
+	if err == nil && !creates { // the source may have deleted its new row, which an earlier merge has brought
+		creates, err = j.hasNewRow(made, target, anyRow)
 	}
 	if err != nil || !creates && !j.hasGaps {
 		return err

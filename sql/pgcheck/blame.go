@@ -36,7 +36,7 @@ func (x *comparison) blameRow(t *relation, tuple []byte, c *constraint, cause er
 	}
 	for _, d := range changes {
 		if d.table == t.ID || d.table == pgschema.ObjectTable {
-			f.Rows, f.Fields = append(f.Rows, d.row), append(f.Fields, d.notes...)
+			f.Rows, f.Fields = append(f.Rows, d.row), append(f.Fields, d.findNotes(c)...)
 		}
 	}
 	x.bad.First, x.faults = cmp.Or(x.bad.First, t.refuse(tuple, c.label, cause)), append(x.faults, f)
@@ -70,6 +70,15 @@ type redefinition struct {
 	row, table string // its state key, and the table in that key
 	name       string
 	notes      []string // the changed fields of a schema that define constraints
+}
+
+// findNotes returns the changed notes that may define c: the one with its name, or else all.
+func (d redefinition) findNotes(c *constraint) []string {
+	name := c.label[strings.LastIndexByte(c.label, ' ')+1:]
+	if at := slices.IndexFunc(d.notes, func(note string) bool { return strings.HasSuffix(note, "."+name) }); at >= 0 {
+		return d.notes[at : at+1]
+	}
+	return d.notes
 }
 
 func (x *comparison) listRedefinitions() ([]redefinition, error) {
