@@ -25,6 +25,8 @@ type OpenCell struct {
 	// Summary puts a conflict of schemas into words: "ann renamed qty to count, ben to amount". It is empty
 	// for other cells.
 	Summary string `json:",omitempty"`
+	// RefusesBoth says that keeping both rows would fail now. It is set like Claim.Refusal.
+	RefusesBoth bool `json:",omitempty"`
 }
 
 // IsBetweenRows reports whether different new rows compete for the cell's key, so that both could be kept.
@@ -33,8 +35,26 @@ func (c *OpenCell) IsBetweenRows() bool {
 		return o.Table == c.Table && slices.Equal(o.Key, c.Key) && (o.Code == table.Insert || o.Code == table.Put)
 	}
 	return c.Field == "" && len(c.Key) > 0 && c.Ours.Exists && slices.ContainsFunc(c.Others, func(x Claim) bool {
-		return x.Exists && !reflect.DeepEqual(x.Fields, c.Ours.Fields) || slices.ContainsFunc(x.Operations, creates)
+		return x.Exists && !reflect.DeepEqual(x.Fields, c.Ours.Fields) || !x.SawRow && slices.ContainsFunc(x.Operations, creates)
 	})
+}
+
+// TakesValue reports whether a new value may resolve the cell. It would amend the waiting transactions, which
+// must therefore be one person's, be no calls, keep the row and have their columns.
+func (c *OpenCell) TakesValue() bool {
+	isFixed := func(o Operation) bool {
+		return o.Call != nil || o.Code == table.Del && o.Table == c.Table && slices.Equal(o.Key, c.Key)
+	}
+	authors := map[string]bool{}
+	for _, x := range c.Others {
+		if slices.ContainsFunc(x.Operations, isFixed) || x.Reason == object.ReasonNoColumn {
+			return false
+		}
+		if x.Waits && x.By != nil {
+			authors[x.By.Author.Name] = true
+		}
+	}
+	return c.Field != "" && len(c.Key) > 0 && len(authors) < 2
 }
 
 // Fingerprint returns a text that changes whenever a value of the conflict does. It ignores who wrote the
@@ -56,6 +76,7 @@ type Claim struct {
 	// all.
 	Waits      bool
 	Operations []Operation
+	SawRow     bool `json:",omitempty"` // the transaction edits the cell's row, and does not create it
 	// Applied lists the first few other rows that the same commit has changed, and whose changes the branch
 	// has applied. HasMoreApplied is set if the list may be incomplete.
 	Applied        []RowKey `json:",omitempty"`

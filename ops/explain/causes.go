@@ -9,6 +9,8 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
+	"aergo/contract/refusals"
+	"aergo/contract/rule"
 	"aergo/ops/exchange"
 	"aergo/repo/object"
 	"aergo/table"
@@ -38,11 +40,34 @@ func (d *describer) addCauses(ctx context.Context, cells []*OpenRecord, describe
 			if len(c.cell.Key) > 0 {
 				c.row = d.names.renameFields(c.cell.Table, table.FieldList(o.Fields))
 			}
+			if found.Reason == object.ReasonRule && c.cell.Table != "" {
+				if c.words, err = d.withCondition(o.Row, c.words); err != nil {
+					return err
+				}
+			}
 			c.claim.Reason = found.Reason
 			c.claim.Cause = c.String()
 		}
 	}
 	return nil
+}
+
+// withCondition adds to a refusal that names a check of a row's table what that check demands.
+func (d *describer) withCondition(row, refusal string) (string, error) {
+	tableID, _ := splitStateKey(row)
+	schema, err := d.names.schemas.Of(tableID)
+	if err != nil {
+		return "", err
+	}
+	if schema == nil {
+		return refusal, nil
+	}
+	for _, field := range schema.Rules {
+		if r, err := rule.Parse(field); err == nil && r.Check != nil && refusals.IsByCheck(refusal, r.ID, "") {
+			return refusal + ": " + r.Describe(schema), nil
+		}
+	}
+	return refusal, nil
 }
 
 type exclusions map[exchange.TxID]object.Exclusion
@@ -146,20 +171,25 @@ func (c cause) describeObstacle() string {
 func (c cause) detail() string { return strings.TrimSuffix(": "+c.words, ": ") }
 
 func (c cause) describeClash() string {
-	who, rival, what := c.claim.By.Author.Name, "another change", "changed "+cmp.Or(c.cell.Field, "the row")
-	if by := c.cell.Ours.By; by != nil && by.Author.Name != who {
-		rival = by.Author.Name
-	}
+	who, by := c.claim.By.Author.Name, c.cell.Ours.By
+	verb, what := "changed", cmp.Or(c.cell.Field, "the row")
 	switch {
 	case len(c.cell.Key) == 0:
-		what = "changed the table"
+		what = "the table"
+	case !c.cell.Ours.Exists && by == nil:
+		return who + "'s change needs a row or value that is not here"
 	case c.cell.Field != "":
-	case !c.cell.Ours.Exists && c.cell.Ours.By == nil:
-		return who + "'s change needs a row that is not here"
+	case c.cell.IsBetweenRows():
+		verb, what = "added", "another row with this key"
 	case !c.cell.Ours.Exists:
-		what = "deleted the row"
+		verb = "deleted"
+	case c.claim.SawRow:
+		verb = "replaced"
 	}
-	return fmt.Sprintf("%s's change waits as a whole, because %s has %s meanwhile", who, rival, what)
+	if by == nil || by.Author.Name == who {
+		return fmt.Sprintf("%s's change waits as a whole, because %s was %s meanwhile", who, what, verb)
+	}
+	return fmt.Sprintf("%s's change waits as a whole, because %s has %s %s meanwhile", who, by.Author.Name, verb, what)
 }
 
 // describeAmount compares an addition to the cell with what is there, and ends with the subject of the next

@@ -217,7 +217,9 @@ func (d *describer) describeClaim(ctx context.Context, o *OpenRecord, x Option) 
 	if c.By == nil {
 		return c, nil
 	}
-	_, c.Operations, err = d.read.Read(ctx, d.batches[x.Tx.Batch], x.Tx.Index)
+	ops, described, err := d.read.Read(ctx, d.batches[x.Tx.Batch], x.Tx.Index)
+	first := slices.IndexFunc(ops, func(op table.Op) bool { return o != nil && string(op.Key) == o.Row })
+	c.Operations, c.SawRow = described, first >= 0 && ops[first].Code == table.Put && ops[first].SawRow
 	d.names.renameOperations(c.Operations)
 	return c, ignoreMissing(err)
 }

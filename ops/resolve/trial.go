@@ -9,6 +9,7 @@ import (
 
 	"aergo/branch"
 	"aergo/merge"
+	"aergo/merge/hold"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
@@ -86,8 +87,14 @@ func (a *Adviser) Advise(ctx context.Context, cell *exchange.OpenCell) error {
 		}
 		a.trialsLeft--
 		// Any other failure may be due to the trial, or to a partial clone, and must not hide the choice.
-		if err := a.try(ctx, cell, c); isRefusal(err) {
+		switch err := a.try(ctx, cell, c, false); {
+		case errors.Is(err, hold.ErrNeedsHolds):
+			c.Refusal = "this repository's edition cannot take the other change back; run aergo upgrade"
+		case isRefusal(err):
 			c.Refusal = err.Error()
+		}
+		if c.Waits && cell.IsBetweenRows() && isRefusal(a.try(ctx, cell, c, true)) {
+			cell.RefusesBoth = true
 		}
 	}
 	return cmp.Or(ctx.Err(), a.at.markOwn(ctx, cell))
@@ -95,11 +102,11 @@ func (a *Adviser) Advise(ctx context.Context, cell *exchange.OpenCell) error {
 
 func isRefusal(err error) bool {
 	kinds := []error{edit.ErrRefused, edit.ErrConflict, merge.ErrSchemaConflict, renumber.ErrOtherRow}
-	return slices.ContainsFunc(kinds, func(kind error) bool { return errors.Is(err, kind) })
+	return hold.FaultsOf(err) != nil || slices.ContainsFunc(kinds, func(kind error) bool { return errors.Is(err, kind) })
 }
 
 // try chooses a claim in memory.
-func (a *Adviser) try(ctx context.Context, cell *exchange.OpenCell, c *exchange.Claim) error {
+func (a *Adviser) try(ctx context.Context, cell *exchange.OpenCell, c *exchange.Claim, keepsBoth bool) error {
 	d, err := a.newTrial(ctx, c.By.Author)
 	if err != nil {
 		return err
@@ -119,8 +126,14 @@ func (a *Adviser) try(ctx context.Context, cell *exchange.OpenCell, c *exchange.
 	})
 	steps := []func(context.Context) error{s.findRow, s.choose, s.makeBlocks}
 	if c.Waits {
-		s.toApply[tx] = true
-		steps = []func(context.Context) error{func(ctx context.Context) error { return s.applyWaiting(ctx, tx) }, s.keepApplied}
+		s.toApply[tx], s.keepsBothRows = true, keepsBoth
+		if err := s.applyWaiting(ctx, tx); err != nil {
+			return err
+		}
+		steps = []func(context.Context) error{s.keepApplied}
+	}
+	if keepsBoth { // the rest depends on the new key
+		return nil
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {

@@ -58,10 +58,10 @@ const (
 func describeConflict(v gateway.Visit, formats *display.Revision, at object.Hash, c *repo.OpenCell) (conflict, error) {
 	item := conflict{
 		ID: idOf(c), Table: c.Table, Key: txview.KeyText(c.Key), Name: c.Name, Field: c.Field, Summary: c.Summary,
-		IsSchema: c.Table != "" && len(c.Key) == 0, MayKeepBoth: c.IsBetweenRows(),
+		IsSchema: c.Table != "" && len(c.Key) == 0, MayKeepBoth: c.IsBetweenRows() && !c.RefusesBoth,
 	}
-	item.MayType = len(c.Key) > 0 && c.Field != "" && !sheet.IsReserved(c.Table)
-	if item.MayType {
+	if len(c.Key) > 0 && c.Field != "" && !sheet.IsReserved(c.Table) {
+		item.MayType = c.TakesValue()
 		item.Rest = describeRest(v, at, c.Table, c.Key, c.Field)
 	}
 	d := sideDescriber{cell: c, formats: &display.Table{}}

@@ -11,7 +11,6 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/repo"
-	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 )
 
@@ -75,13 +74,10 @@ func resolveChoices(c repo.OpenCell) string {
 		options = append(options, "--of "+possible[0].By.ChangeName())
 	}
 
-	takesNoValue := func(x repo.Claim) bool {
-		return x.Reason == object.ReasonDependent || len(x.Operations) > 0 && x.Waits && x.Operations[0].Call != nil
-	}
 	switch {
-	case c.IsBetweenRows():
+	case c.IsBetweenRows() && !c.RefusesBoth:
 		options = append(options, "--both")
-	case c.Field != "" && len(c.Key) > 0 && !slices.ContainsFunc(c.Others, takesNoValue):
+	case c.TakesValue():
 		options = append(options, ui.Clean(cli.ShellWord(c.Field))+"=VALUE")
 	}
 	return commandWith(c, options)

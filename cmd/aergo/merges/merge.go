@@ -473,14 +473,29 @@ func mergedCounts(m repo.MergeResult) (parts []string) {
 	if !slices.ContainsFunc(m.Excluded, isOpen) { // the merge has chosen a side
 		return append(parts, cli.Number(len(m.Excluded))+" discarded")
 	}
-	dependents := 0
-	for _, x := range m.Excluded {
-		if x.Reason == object.ReasonDependent {
-			dependents++
+	dependents := countDependents(m)
+	return append(parts, cli.Number(len(m.Excluded)-dependents)+" in conflict"+describeDependents(uint64(dependents)))
+}
+
+// countDependents counts the exclusions of a merge that only wait with another of them.
+func countDependents(m repo.MergeResult) (n int) {
+	isListed := map[repo.TxID]bool{}
+	for _, c := range m.Cells {
+		for _, x := range c.Others {
+			for _, later := range x.Dependents {
+				if later.By != nil {
+					isListed[later.By.Transaction] = true
+				}
+			}
 		}
 	}
-	if dependents == len(m.Excluded) { // their leader has waited before, or is discarded
-		dependents = 0
+	for _, x := range m.Excluded {
+		if x.Reason == object.ReasonDependent || isListed[x.Transaction] {
+			n++
+		}
 	}
-	return append(parts, cli.Number(len(m.Excluded)-dependents)+" in conflict"+describeDependents(uint64(dependents)))
+	if n == len(m.Excluded) { // their leader has waited before, or is discarded
+		return 0
+	}
+	return n
 }

@@ -138,7 +138,9 @@ func causesOf(c repo.OpenCell) (lines []string) {
 		}
 	}
 	for _, x := range c.Others[:min(len(c.Others), shownMax)] {
-		add(x.Cause)
+		if x.Reason != object.ReasonRevoked { // the report says so itself
+			add(x.Cause)
+		}
 		if isRefused(x) && (!x.Waits || x.Reason.Conflict()) { // otherwise the cause tells
 			add(x.By.Author.Name + "'s side cannot be chosen now: " + x.Refusal)
 		}

@@ -57,8 +57,9 @@ type syncer struct {
 	names        cli.ChangeNames
 	checkRemotes sync.Once
 
-	unprinted []syncReport
-	advise    func(*repo.MergeResult) // see tryChoices
+	dependents uint64 // see repo.Status
+	unprinted  []syncReport
+	advise     func(*repo.MergeResult) // see tryChoices
 }
 
 // Sync returns the command aergo sync.
@@ -199,7 +200,7 @@ func (s *syncer) runRound(ctx context.Context) error {
 
 		st, err := r.Status(ctx)
 		if err == nil {
-			s.done.Open = st.Open
+			s.done.Open, s.dependents = st.Open, st.Dependents
 		}
 		return err
 	})
@@ -306,6 +307,9 @@ func (s *syncer) Pushed(pushed repo.PushResult) error {
 	}
 	s.addReport(pushed.Merged, hasLostChanges, func(m repo.MergeResult) {
 		pushed.Merged = m
+		if pushed.LocalMoved {
+			pushed.Open = 0 // the count is that of this branch
+		}
 		s.printPushed(pushed, s.names, formatTarget(s.args), false)
 	})
 	return nil
@@ -343,7 +347,7 @@ func (s *syncer) printRound(notable bool, openBefore uint64) error {
 	case notable && s.UI.JSON:
 		return s.UI.PrintJSON(s.done)
 	case notable && s.done.Open > 0 && s.done.Open != openBefore:
-		s.PrintUnresolved(s.done.Open)
+		s.PrintGroups(s.done.Open, s.dependents)
 		s.WarnIfMuted(s.done.Open)
 	}
 	return nil

@@ -222,7 +222,7 @@ func (w *conflictWalk) options(c repo.OpenCell) []prompt.Option {
 		}
 	}
 
-	if c.IsBetweenRows() {
+	if c.IsBetweenRows() && !c.RefusesBoth {
 		both := cell
 		both.Both = true
 		options = append(options, prompt.Option{
@@ -231,7 +231,7 @@ func (w *conflictWalk) options(c repo.OpenCell) []prompt.Option {
 		})
 	}
 	// In FIELD=VALUE, a name that contains "=" or ends in ":" would be ambiguous.
-	if c.Field != "" && !cell.Schema && !strings.Contains(c.Field, "=") && !strings.HasSuffix(c.Field, ":") {
+	if c.TakesValue() && !strings.Contains(c.Field, "=") && !strings.HasSuffix(c.Field, ":") {
 		options = append(options, prompt.Option{
 			Key: "e", Label: "edit", Text: "type another value", TakesText: true,
 			Choose: func(text string) error { return w.setValue(cell, text) },
