@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
+	"aergo/table"
 	"aergo/table/cellmerge"
 	"aergo/table/execution"
 	"aergo/table/operation"
@@ -147,6 +149,20 @@ func (p *planner) leaveOutHeld() {
 			}
 		}
 	}
+}
+
+// authorOfRest returns the key whose rights apply to the changes that belong to no transaction. The zero key
+// has all rights. But with holds any writer can have anything given up, so the undoing of a schema or a
+// contract gets a key that nobody has.
+func (p *planner) authorOfRest() [object.PublicSize]byte {
+	contracts := string(key.TablePrefix(table.ContractTable))
+	isGuarded := func(row string) bool { return isSchemaKey(row) || strings.HasPrefix(row, contracts) }
+	for _, rows := range p.undone {
+		if p.rules.Holds && slices.ContainsFunc(rows, isGuarded) {
+			return object.Sum([]byte("nobody"))
+		}
+	}
+	return [object.PublicSize]byte{}
 }
 
 // Only implements cellmerge.History. cellmerge can leave out only what one side lacks. So a held transaction

@@ -113,8 +113,19 @@ func (o *Outcome) IsJoined(row, field string) bool {
 	return ok
 }
 
-// IsOpen reports whether a row has an open cell after the merge.
-func (o *Outcome) IsOpen(row string) bool { return o.p.conflicts.Row(row).Open != nil }
+// OpenCells returns the open cells of a row after the merge, but before the signer's choices.
+func (o *Outcome) OpenCells(row string) map[string]cellmerge.Cell { return o.p.conflicts.Row(row).Open }
+
+// MergedRow returns a contested row without the effects of incoming calls, and nil for any other row.
+func (o *Outcome) MergedRow(row string) *cellmerge.RowResult {
+	if !o.p.contested[row] {
+		return nil
+	}
+	return o.p.merge.Row(row)
+}
+
+// IsForced reports whether the merge applies a transaction in spite of its conflict.
+func (o *Outcome) IsForced() bool { return o.Adoption == nil && len(o.p.merge.Forced) > 0 }
 
 // CountRows returns the number of rows that a table has at a block.
 func (o *Outcome) CountRows(b cellmerge.Block, table string) uint64 {
@@ -141,11 +152,13 @@ func (p *planner) noteOverridden(row string, merged *cellmerge.RowResult, chosen
 }
 
 // Overridden returns, in no order, the writes that the signer's choices replace. It leaves out those that
-// are known not to be part of an atomic transaction.
+// are known to be neither a choice nor part of an atomic transaction.
 func (o *Outcome) Overridden() []Claim {
 	p := o.p
 	return slices.DeleteFunc(slices.Clone(p.overridden), func(c Claim) bool {
-		isSingle := func(op *cellmerge.CellOp) bool { return op.Tx == c.Tx && op.Whole.IsZero() }
+		isSingle := func(op *cellmerge.CellOp) bool {
+			return op.Tx == c.Tx && op.Whole.IsZero() && !op.Chooses && p.Open(p.Before(c.Tx), c.Row) == nil
+		}
 		return slices.ContainsFunc(p.Only(p.ours.ID, p.theirs.ID, c.Row), isSingle) ||
 			slices.ContainsFunc(p.Only(p.theirs.ID, p.ours.ID, c.Row), isSingle)
 	})

@@ -128,7 +128,7 @@ const restRows = 64
 // of their tables.
 func (t *trial) runRest(effects []execution.Effect) {
 	t.rest = map[string]state.Edit{}
-	t.overlay.WithAuthor([object.PublicSize]byte{}, t.Directory)
+	t.overlay.WithAuthor(t.authorOfRest(), t.Directory)
 	for queue := slices.Collect(slices.Chunk(effects, restRows)); len(queue) > 0 && t.err == nil && !t.mustRestart; queue = queue[1:] {
 		part, chunk := queue[0], object.NewChunkBuilder()
 		err := t.ledger.Runtime.ForceEffects(part, chunk)

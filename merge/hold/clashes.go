@@ -40,7 +40,7 @@ func (r *round) holdClashes() {
 	if len(ours) == 0 {
 		return
 	}
-	incoming := r.applied(r.incoming(rows))
+	incoming := slices.DeleteFunc(r.incoming(rows), func(c *change) bool { return !r.isApplied(c) && !r.mayYetApply(c) })
 	theirs := workByRow(incoming, rows)
 	f := newClashFinder(r, r.prefersSource())
 	for _, row := range slices.Sorted(maps.Keys(ours)) {
@@ -208,7 +208,7 @@ func (f *clashFinder) compareRow(row string, theirs, ours rowWork) {
 			}
 			continue
 		}
-		f.pair(cell{row, field}, incoming, rivals, f.describeClash(cell{row, field}, rivals))
+		f.pair(cell{row, field}, incoming, rivals, f.describeClash(cell{row, field}, theirs, rivals))
 	}
 
 	// A deletion sets every cell of its row.
@@ -239,7 +239,7 @@ func (f *clashFinder) findDeletions(work rowWork, head cellmerge.Block) (found [
 // pair adds a clash for each transaction of the losing side that has an unseen rival.
 func (f *clashFinder) pair(at cell, incoming, ours []*change, problem string) {
 	findRival := func(c *change, others []*change) int {
-		return slices.IndexFunc(others, func(x *change) bool { return !f.past.Saw(c.Tx, x.Tx) && !f.past.Saw(x.Tx, c.Tx) })
+		return slices.IndexFunc(others, func(x *change) bool { return f.areConcurrent(c.Tx, x.Tx) })
 	}
 	if f.oursLose {
 		for _, c := range ours {
@@ -258,15 +258,15 @@ func (f *clashFinder) pair(at cell, incoming, ours []*change, problem string) {
 
 // describeClash returns the problem of applying both sides' transactions, or "" if a side has set the value
 // back, a conflict is listed, or no total can depend on it.
-func (f *clashFinder) describeClash(at cell, rivals []*change) string {
-	if !f.onlyJudges {
+func (f *clashFinder) describeClash(at cell, theirs rowWork, rivals []*change) string {
+	if !f.onlyJudges || theirs[0].op.Code == operation.Del && !theirs[0].IsAtomic {
 		return ""
 	}
 	valueAt := func(b cellmerge.Block) []byte { return f.past.Row(b, at.row).Cell(at.field).Shown() }
 	was := valueAt(f.past.Before(rivals[0].Tx))
 	isSetBack := value.Equal(was, valueAt(f.target())) || value.Equal(was, valueAt(f.source()))
 	mayCount := func(c *change) bool { return c.IsAtomic && (value.IsNumber(was) || hasUnlikeParts(c.Ops)) }
-	if isSetBack || was == nil || f.IsOpen(at.row) || !slices.ContainsFunc(rivals, mayCount) {
+	if isSetBack || was == nil || f.OpenCells(at.row) != nil || !slices.ContainsFunc(rivals, mayCount) {
 		return ""
 	}
 	return "two changes that set the same cell would both be applied"

@@ -1,7 +1,6 @@
 package hold
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -11,7 +10,6 @@ import (
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/table/cellmerge"
-	"aergo/table/operation"
 )
 
 // Retry says whether a merge asks for the transactions that wait on its target. One that applies unasked may
@@ -125,43 +123,4 @@ func (p Policy) AllowsForward(ctx context.Context, l *branch.Ledger, target, sou
 	}
 	unasked := r.findUnasked()
 	return len(unasked) == 0, r.Err()
-}
-
-// holdOverridden takes back the whole of a transaction if a choice replaces one of its values, and its other
-// parts may exist for the sake of that value.
-func (r *round) holdOverridden() {
-	claims := slices.Concat(r.Displaced, r.Overridden())
-	slices.SortFunc(claims, func(a, b cellwise.Claim) int {
-		return cmp.Or(a.Compare(b.Tx), cmp.Compare(a.Row, b.Row), cmp.Compare(a.Field, b.Field))
-	})
-	for _, claim := range slices.CompactFunc(claims, func(a, b cellwise.Claim) bool { return a.Tx == b.Tx }) {
-		c := r.Read(claim.Tx)
-		if c == nil || !c.IsAtomic || !r.isApplied(c) || !hasUnlikeParts(c.Ops) {
-			continue
-		}
-		r.condemn(claim.Row, halved)
-		at := cell{claim.Row, claim.Field}
-		if r.mayHold(c) {
-			r.hold(c, at.conflict(object.FateDisplaced))
-			continue
-		}
-		rows := map[string]bool{claim.Row: true} // it cannot be taken back, so its rivals must wait
-		for _, rival := range r.applied(append(r.incoming(rows), r.appliedSince([]*change{c}, rows)...)) {
-			if !r.past.Saw(rival.Tx, c.Tx) && !r.past.Saw(c.Tx, rival.Tx) {
-				r.hold(rival, at.conflict(object.FateWaits))
-			}
-		}
-	}
-}
-
-const halved = "a change would be left half applied"
-
-// hasUnlikeParts is true for a cancellation that returns stock, and false for a statement that treats many
-// rows alike, one of which may well be overruled. Changes of schemas have their own conflicts.
-func hasUnlikeParts(ops []operation.Op) bool {
-	isDefinition := func(op operation.Op) bool { return op.Code == operation.Define }
-	isUnlike := func(op operation.Op) bool {
-		return op.Table != ops[0].Table || op.Code.IsDelta() != ops[0].Code.IsDelta()
-	}
-	return slices.ContainsFunc(ops, isUnlike) && !slices.ContainsFunc(ops, isDefinition)
 }

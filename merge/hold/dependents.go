@@ -19,7 +19,7 @@ import (
 func (r *round) holdNewDependents() {
 	if r.hasTakenBack {
 		r.holdTargetDependents()
-	} else {
+	} else if !r.sides.IsReplay {
 		r.holdSourceDependents()
 	}
 }
@@ -58,7 +58,11 @@ func (r *round) findRevertsOfLost(changes []*change) []*change {
 
 // holdSourceDependents holds the incoming transactions that were built on one that is left out.
 func (r *round) holdSourceDependents() {
-	if r.sides.IsReplay || r.hasSearchedSource || !r.loses(r.source()) {
+	if r.sides.IsReplay {
+		r.holdReplayedDependents(false)
+		return
+	}
+	if r.hasSearchedSource || !r.loses(r.source()) {
 		return
 	}
 	r.hasSearchedSource = true
@@ -96,11 +100,15 @@ func (r *round) newForecast() func(*change) *object.Exclusion {
 	}
 }
 
-// holdUnfounded holds the replayed transactions that were built on one that is still left out.
+// holdUnfounded holds the replayed transactions that were built on one that is still left out. They must
+// not displace anything.
 func (r *round) holdUnfounded() {
-	if !r.sides.IsReplay {
-		return
+	if r.sides.IsReplay {
+		r.holdReplayedDependents(true)
 	}
+}
+
+func (r *round) holdReplayedDependents(isHopeful bool) {
 
 	asked := r.incoming(nil)
 	var missing []cellmerge.Tx
@@ -108,7 +116,7 @@ func (r *round) holdUnfounded() {
 		missing = append(missing, r.LackedBy(r.target(), c.Position.Block)...)
 	}
 	g := newGraph(r)
-	g.isAskedFor = true
+	g.isAskedFor, g.isHopeful = true, isHopeful
 	g.addAll(inOrder(append(asked, r.readAll(slices.Concat(missing, r.list.order))...)))
 	g.holdGroups()
 }
@@ -122,7 +130,7 @@ func (g *graph) addAll(changes []*change) {
 		}
 		l := g.findLink(c)
 		switch {
-		case g.isLeftOut(c), l.on != nil && !(g.isAskedFor && g.standsAlone(c, l)):
+		case g.isLeftOut(c) && !(g.isHopeful && g.mayYetApply(c)), l.on != nil && !(g.isAskedFor && g.standsAlone(c, l)):
 			g.add(c, l)
 		case g.foresee != nil:
 			if x := g.foresee(c); x != nil {
@@ -151,7 +159,7 @@ func (r *round) findAppliedReverts() map[object.Revert][]*change {
 
 // hasTwin reports whether one of others has done the work of the revert c, which is then not missing.
 func (r *round) hasTwin(c *change, others []*change) bool {
-	return slices.ContainsFunc(others, func(x *change) bool { return !r.past.Saw(c.Tx, x.Tx) && !r.past.Saw(x.Tx, c.Tx) })
+	return slices.ContainsFunc(others, func(x *change) bool { return r.areConcurrent(c.Tx, x.Tx) })
 }
 
 // holdGroups holds each group that has a dependent, under its leader's cell. It holds the leader too, which

@@ -55,6 +55,7 @@ type graph struct {
 	*round
 	groups     []*group
 	isAskedFor bool                            // a person wants the transactions applied
+	isHopeful  bool                            // those that mayYetApply count as applied
 	foresee    func(*change) *object.Exclusion // see newForecast; may be nil
 
 	writers   map[cell][]*member         // for cellmerge.Existence, all that changed the row

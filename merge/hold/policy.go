@@ -62,7 +62,9 @@ var checks = [...]func(*round){
 	(*round).holdUnfounded,
 	(*round).holdClashes,
 	(*round).holdOverridden,
+	(*round).holdHidden,
 	(*round).holdSourceDependents,
+	(*round).auditSums,
 }
 
 // Reconcile is like branch.Ledger.Reconcile, but chooses the holds. It returns a *cellwise.UndoError if a
@@ -98,7 +100,7 @@ func (p Policy) Reconcile(ctx context.Context, l *branch.Ledger, sides branch.Si
 			flaws = r.Flaws()
 			r.holdFlaws(flaws)
 		}
-		if err := cmp.Or(r.Err(), ctx.Err()); err != nil {
+		if err := cmp.Or(r.Err(), r.refusal, ctx.Err()); err != nil {
 			return Result{}, err
 		}
 		if !r.hasChanged {

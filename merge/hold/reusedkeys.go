@@ -1,6 +1,7 @@
 package hold
 
 import (
+	"bytes"
 	"slices"
 
 	"aergo/table/cellmerge"
@@ -21,8 +22,12 @@ const editOfOtherRow = "an edit would reach another row, which has been given th
 
 // findReusedKey adds the clashes of one side's edits with the other side's replacement of their row.
 func (f *clashFinder) findReusedKey(row string, theirs, ours rowWork) {
+	now := f.past.Row(f.target(), row).Fields
+	if !f.sides.IsReplay && now != nil && bytes.Equal(now, f.past.Row(f.source(), row).Fields) {
+		return
+	}
 	problem := editOfOtherRow
-	if f.IsOpen(row) || !f.past.Options(row).MayHaveRivals { // before edition 3, a key is all that identifies a row
+	if f.OpenCells(row) != nil || !f.past.Options(row).MayHaveRivals { // before edition 3, a key is all that identifies a row
 		problem = ""
 	}
 	if edits := f.editsOf(theirs); len(edits) > 0 {
@@ -42,7 +47,7 @@ func (f *clashFinder) editsOf(work rowWork) (edits []*change) {
 		switch {
 		case s.op.Code == operation.Del || f.isChoice(s.change):
 		case f.createsRow(s.change, s.op) && !f.unhides(s):
-			created, edits = append(created, s.change), slices.DeleteFunc(edits, follows)
+			created = append(created, s.change)
 		case !slices.ContainsFunc(created, follows):
 			edits = append(edits, s.change)
 		}

@@ -23,6 +23,7 @@ type round struct {
 	hasTakenBack      bool // one of the new holds is of the target
 	onlyJudges        bool // the edition has no holds
 	wrong             *WrongError
+	refusal           error // why a replay cannot be made
 }
 
 func (r *round) target() cellmerge.Block { return r.sides.Target.ID }
@@ -35,6 +36,13 @@ func (r *round) isApplied(c *change) bool { return !r.Status(c.Tx).IsAbsent }
 func (r *round) isLeftOut(c *change) bool {
 	e, isListed := r.list.entries[c.Tx]
 	return isListed && e.Fate != object.FateStays || !r.isApplied(c)
+}
+
+// mayYetApply reports whether only a rule has refused a replayed transaction. Displacing its rival may make
+// room for it.
+func (r *round) mayYetApply(c *change) bool {
+	_, isListed := r.list.entries[c.Tx]
+	return r.sides.IsReplay && !r.onlyJudges && !isListed && r.Rulings[c.Tx] != nil
 }
 
 // loses reports whether a transaction that is in effect on a side is left out.
@@ -64,6 +72,11 @@ func (r *round) condemn(row, problem string) {
 	if r.wrong == nil {
 		r.wrong = &WrongError{row, problem}
 	}
+}
+
+// areConcurrent reports whether neither author had the other's transaction.
+func (r *round) areConcurrent(a, b cellmerge.Tx) bool {
+	return a != b && !r.past.Saw(a, b) && !r.past.Saw(b, a)
 }
 
 // inOrder sorts changes so that each follows those that its author had seen, and removes duplicates.

@@ -27,7 +27,7 @@ func traceItems(
 			return nil, nil, err
 		}
 		chosen := map[object.Hash][]object.Run{}
-		var inOrder []object.Selection
+		var inOrder, whole []object.Selection // whole has those that no resolver has altered
 		for i := range body.Entries {
 			e := &body.Entries[i]
 			for _, run := range e.Runs {
@@ -35,6 +35,9 @@ func traceItems(
 				chosen[e.Batch] = append(chosen[e.Batch], applied...)
 				for _, part := range applied {
 					inOrder = append(inOrder, object.Selection{Batch: e.Batch, First: part.First, Count: part.Count})
+					if run.Verdict == object.VerdictApplied || run.Verdict == object.VerdictNoop {
+						whole = append(whole, inOrder[len(inOrder)-1])
+					}
 				}
 				open[e.Batch] = runset.Subtract(open[e.Batch], applied)
 				if len(open[e.Batch]) == 0 {
@@ -50,6 +53,9 @@ func traceItems(
 				}
 				return nil
 			})
+			if err == nil && len(body.Orders) > 0 {
+				traced, err = replaceUnevenShares(ctx, l, traced, whole)
+			}
 			if err == nil && !b.Absorbed.IsZero() {
 				traced, err = retraceReverts(ctx, l, traced, inOrder)
 			}

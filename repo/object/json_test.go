@@ -18,7 +18,7 @@ const maxJSONInteger = 1<<53 - 1
 
 // isOptional reports whether a field of v is left out if it is zero, as in the encoding.
 func isOptional(v reflect.Value, field string) bool {
-	return v.Type().Name() == "Receipt" && field == "written" || v.Type().Name() == "Order" && name == "holds"
+	return v.Type().Name() == "Receipt" && field == "written" || v.Type().Name() == "Order" && field == "holds"
 }
 
 type jsonField struct {

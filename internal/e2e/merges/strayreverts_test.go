@@ -80,7 +80,7 @@ func TestMergeIsRefusedIfBothSidesHaveTheStrayRevert(t *testing.T) {
 		t.Fatalf("the merge ends with %v", err)
 	}
 	b.mergeAsAdvised("cyd", "ben")
-	if got, want := b.play("cyd merge ben"), [3]int{50, 100, 150}; got != want {
+	if got, want := b.play("cyd merge ben"), [3]int{30, 100, 170}; got != want {
 		t.Errorf("%s: the balances are %v, want %v", b, got, want)
 	}
 }

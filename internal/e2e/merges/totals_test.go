@@ -226,8 +226,9 @@ func (o *office) revert(r *repo.Repo, person, back int) error {
 	return err
 }
 
+// A pick or a stash goes by key and values alone, so it is left out where keys change their owners.
 func (o *office) pick(r *repo.Repo, _, other int) (err error) {
-	if theirs := o.commits[other]; theirs != nil {
+	if theirs := o.commits[other]; theirs != nil && !o.trade.ReusesKeys() {
 		_, err = r.CherryPick(o.t.Context(), theirs[len(theirs)-1].String(), "")
 	}
 	return err
@@ -236,7 +237,7 @@ func (o *office) pick(r *repo.Repo, _, other int) (err error) {
 func (o *office) stashOrPop(r *repo.Repo, person, _ int) error {
 	stashes, err := r.Stashes(o.t.Context())
 	if err != nil || len(stashes) == 0 {
-		o.stashes[person] = true
+		o.stashes[person] = !o.trade.ReusesKeys()
 		return err
 	}
 	if _, err := r.PopStash(o.t.Context(), stashes[0].N); err != nil {

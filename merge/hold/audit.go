@@ -1,0 +1,209 @@
+package hold
+
+import (
+	"maps"
+	"slices"
+	"sync"
+
+	"aergo/merge/cellwise"
+	"aergo/repo/object"
+	"aergo/table/cellmerge"
+	"aergo/table/operation"
+	"aergo/table/value"
+)
+
+// The other checks reason about what authors have seen. But a call does not say which cells it changes, and
+// a cherry-pick brings a transaction without what its author saw. So where the rules rebuild numbers from
+// history, the audit does the bookkeeping: a number must change by as much as the incoming transactions
+// changed it for their authors, less what is taken back.
+//
+//	ours:   call pay(c, a, 40)    c: 60
+//	theirs: c=51, d=149           c was 100, so it must become 11; forcing the 51 would make money
+
+// account adds up the changes of one number.
+type account struct {
+	expected      []byte // nil if a change is of an unknown amount
+	added, undone []*change
+	prints        map[object.Hash]*change
+	isFree        bool // no sum says what the number should be
+
+	// The value that the next author probably saw, and the block that has written it.
+	latest []byte
+	block  cellmerge.Block
+}
+
+type auditor struct {
+	*round
+	accounts map[cell]*account
+	cells    []cell
+	isReset  map[string]bool // by row
+}
+
+// auditSums undoes what it takes to make each number add up.
+func (r *round) auditSums() {
+	if r.IsPartial() || !r.IsForced() && !r.loses(r.target()) && (r.onlyJudges || !r.loses(r.source())) {
+		return
+	}
+	a := auditor{round: r, accounts: map[cell]*account{}, isReset: map[string]bool{}}
+	takenBack := slices.DeleteFunc(slices.Clone(r.list.order), func(tx cellmerge.Tx) bool { return !r.past.Has(r.target(), tx) })
+	rows := map[string]bool{}
+	for row := range r.ContestedRows() {
+		rows[row] = !isSchema(row)
+	}
+	changes := inOrder(slices.Concat(r.unseen(rows), r.incoming(rows), r.readAll(takenBack)))
+	for _, c := range changes {
+		a.enter(c)
+	}
+	a.auditDeletions(workByRow(r.applied(changes), rows))
+
+	var kept []cellmerge.Tx
+	for _, at := range a.cells {
+		if a.addsUp(at) {
+			continue
+		}
+		sum := a.accounts[at]
+		r.condemn(at.row, halved)
+		for _, c := range sum.added {
+			r.hold(c, entry{HoldCause: object.HoldCause{Reason: object.ReasonHeld, Row: at.row, Field: at.field, Words: "it would undo a part of another change"}})
+		}
+		for i := 0; i < len(sum.undone) && sum.added == nil; i++ {
+			kept = append(kept, sum.undone[i].Tx, r.list.leaderOf(sum.undone[i].Tx))
+		}
+	}
+	switch {
+	case kept == nil || r.onlyJudges:
+	case r.sides.IsReplay:
+		r.refusal = &cellwise.UndoError{Tx: kept[0]}
+	default:
+		r.keep(kept...)
+		r.hasChanged = true
+	}
+}
+
+// auditDeletions holds an incoming transaction that deletes a row for the sake of its other parts, if the row
+// is still there although nobody has brought it back.
+func (a *auditor) auditDeletions(byRow map[string]rowWork) {
+	for _, row := range slices.Sorted(maps.Keys(byRow)) {
+		for i, s := range byRow[row] {
+			if s.op.Code != operation.Del || !s.IsAtomic || a.past.Has(a.target(), s.Tx) || a.MergedRow(row).Shown() == nil {
+				continue
+			}
+			restores := func(x step) bool { return x.op.Code != operation.Del && !a.areConcurrent(x.Tx, s.Tx) }
+			if !slices.ContainsFunc(byRow[row][i+1:], restores) && hasUnlikeParts(s.Ops) {
+				a.hold(s.change, cell{row: row}.conflict(object.FateWaits))
+			}
+		}
+	}
+}
+
+// enter books the operations of a transaction.
+func (a *auditor) enter(c *change) {
+	was, is := a.past.Has(a.target(), c.Tx), a.isApplied(c)
+	if a.isChoice(c) {
+		return
+	}
+	printOf := sync.OnceValue(func() object.Hash { return fingerprint(c) })
+	for i := range c.Ops {
+		op, row := &c.Ops[i], string(c.Ops[i].Key)
+		if op.Code != operation.Incr && (op.Code != operation.Put || !op.SawRow) {
+			a.isReset[row] = a.isReset[row] || was || is
+			continue
+		}
+		for _, f := range op.Fields {
+			sum := a.accountOf(cell{row, f.Name})
+			if sum == nil {
+				continue
+			}
+			amount := a.amountOf(c, op, f, sum)
+			if op.Code == operation.Put && (was || is) { // a single value may replace anything, and equal changes count once
+				sum.isFree = sum.isFree || !c.IsAtomic || sum.prints[printOf()] != nil && a.areConcurrent(sum.prints[printOf()].Tx, c.Tx)
+				sum.prints[printOf()] = c
+			}
+			if was != is {
+				sum.book(c, amount, is)
+			}
+		}
+	}
+}
+
+// accountOf returns the account of a cell, or nil unless it is a number before and after the merge.
+func (a *auditor) accountOf(at cell) *account {
+	sum, ok := a.accounts[at]
+	if ok {
+		return sum
+	}
+	if merged := a.MergedRow(at.row); merged != nil && merged.Ours.Open == nil && value.IsNumber(merged.Cell(at.field).Shown()) {
+		if was := merged.Ours.Cell(at.field).Shown(); value.IsNumber(was) {
+			sum = &account{expected: was, prints: map[object.Hash]*change{}}
+			a.cells = append(a.cells, at)
+		}
+	}
+	a.accounts[at] = sum
+	return sum
+}
+
+// amountOf returns by how much an operation has changed a number for its author, or nil if that is unknown.
+func (a *auditor) amountOf(c *change, op *operation.Op, f operation.Arg, sum *account) []byte {
+	if sum.block != c.Position.Block {
+		sum.latest, sum.block = a.past.Row(a.past.Before(c.Tx), string(op.Key)).Cell(f.Name).Shown(), c.Position.Block
+	}
+	seen := sum.latest
+	if op.Code == operation.Incr {
+		sum.latest = plus(seen, f.Value)
+		return f.Value
+	}
+	sum.latest = f.Value
+	if !operation.SeenMatches(f.Seen, seen) {
+		return nil
+	}
+	return plus(f.Value, negated(seen))
+}
+
+func (sum *account) book(c *change, amount []byte, isAdded bool) {
+	switch {
+	case !isAdded:
+		sum.undone, amount = append(sum.undone, c), negated(amount)
+	case c.IsAtomic:
+		sum.added = append(sum.added, c)
+	}
+	sum.expected = plus(sum.expected, amount)
+}
+
+func (a *auditor) addsUp(at cell) bool {
+	sum := a.accounts[at]
+	if sum.isFree || a.isReset[at.row] || len(atomic(slices.Concat(sum.added, sum.undone))) == 0 || a.IsJoined(at.row, at.field) {
+		return true
+	}
+	if a.past.Call(a.source(), a.target(), at.row) != (cellmerge.Tx{}) && !a.IsForced() && sum.undone == nil {
+		return true // the calls have yet to run, and the rules keep each write in its place among them
+	}
+	if sum.expected == nil { // a call in the same commit is the only reason for doubt
+		return !slices.ContainsFunc(slices.Concat(sum.added, sum.undone), func(c *change) bool {
+			return a.past.Call(c.Position.Block, a.past.Before(c.Tx), at.row) != cellmerge.Tx{}
+		})
+	}
+	return value.Equal(sum.expected, a.MergedRow(at.row).Cell(at.field).Shown())
+}
+
+// plus returns nil unless both values are numbers with a sum.
+func plus(a, b []byte) []byte {
+	if !value.IsNumber(a) || !value.IsNumber(b) {
+		return nil
+	}
+	sum, err := value.Add(a, b)
+	if err != nil {
+		return nil
+	}
+	return sum
+}
+
+func negated(v []byte) []byte {
+	if !value.IsNumber(v) {
+		return nil
+	}
+	out, err := value.AppendNegated(nil, v)
+	if err != nil {
+		return nil
+	}
+	return out
+}

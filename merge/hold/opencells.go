@@ -1,0 +1,131 @@
+package hold
+
+import (
+	"cmp"
+	"slices"
+
+	"aergo/merge/cellwise"
+	"aergo/repo/object"
+	"aergo/table/cellmerge"
+	"aergo/table/operation"
+	"aergo/table/value"
+)
+
+// An atomic transaction may take part in an open cell, but only with the value that is shown. Otherwise it
+// would be half applied. A choice of its value stands for the transaction itself.
+
+// holdOverridden takes back the whole of a transaction if a choice replaces one of its values, and its other
+// parts may exist for the sake of that value.
+func (r *round) holdOverridden() {
+	claims := slices.Concat(r.Displaced, r.Overridden())
+	slices.SortFunc(claims, compareClaims)
+	for _, claim := range slices.CompactFunc(claims, func(a, b cellwise.Claim) bool { return a.Tx == b.Tx }) {
+		for _, c := range r.findWriters(claim) {
+			if c.IsAtomic && r.isApplied(c) && hasUnlikeParts(c.Ops) {
+				r.condemn(claim.Row, halved)
+				r.displace(c, cell{claim.Row, claim.Field})
+			}
+		}
+	}
+}
+
+// displace takes c back. If that is impossible, its rivals on the row wait instead.
+func (r *round) displace(c *change, at cell) {
+	if r.mayHold(c) {
+		r.hold(c, at.conflict(object.FateDisplaced))
+		return
+	}
+	rows := map[string]bool{at.row: true}
+	for _, rival := range r.applied(append(r.incoming(rows), r.appliedSince([]*change{c}, rows)...)) {
+		if r.areConcurrent(rival.Tx, c.Tx) {
+			r.hold(rival, at.conflict(object.FateWaits))
+		}
+	}
+}
+
+// findWriters returns the transaction of a claim or, if that is a choice, those whose value it has chosen.
+func (r *round) findWriters(claim cellwise.Claim) (writers []*change) {
+	c := r.Read(claim.Tx)
+	if c == nil || isSchema(claim.Row) {
+		return nil
+	}
+	if !r.isChoice(c) {
+		return []*change{c}
+	}
+	at := cell{claim.Row, claim.Field}
+	chosen, _ := valueSetBy(c, at)
+	for _, rival := range r.OpenCells(at.row)[at.field] {
+		if rival.By == (cellmerge.Tx{}) || value.Equal(rival.Value, chosen) {
+			continue
+		}
+		for _, w := range r.ReadOnlyIn(c.Position.Block, r.past.Before(rival.By), map[string]bool{at.row: true}) {
+			if v, ok := valueSetBy(w, at); ok && value.Equal(v, chosen) && r.areConcurrent(w.Tx, rival.By) {
+				writers = append(writers, w)
+			}
+		}
+	}
+	return inOrder(writers)
+}
+
+// valueSetBy returns the value that c leaves in a cell, and whether it sets the cell.
+func valueSetBy(c *change, at cell) (v []byte, ok bool) {
+	for _, op := range c.Ops {
+		switch {
+		case string(op.Key) != at.row:
+		case op.Code == operation.Del:
+			v, ok = nil, at.field == cellmerge.Existence
+		case at.field == cellmerge.Existence:
+			v, ok = cellmerge.Present(), true
+		case !op.Code.IsDelta() && op.ValueOf(at.field) != nil:
+			v, ok = op.ValueOf(at.field), true
+		}
+	}
+	return v, ok
+}
+
+// holdHidden holds an incoming atomic transaction whose value is not shown. The rules miss it if a later
+// write of the source is listed in its place.
+func (r *round) holdHidden() {
+	if r.IsPartial() || r.prefersSource() {
+		return
+	}
+	var found []cellwise.Claim
+	for row := range r.ContestedRows() {
+		open := r.OpenCells(row)
+		if open == nil || isSchema(row) {
+			continue
+		}
+		for _, op := range r.past.Only(r.source(), r.target(), row) {
+			values := open[op.Field]
+			if values == nil || op.Whole.IsZero() || op.Kind != cellmerge.Write || value.Equal(values.Shown(), op.Value) || values.HasRivals() {
+				continue
+			}
+			if by := values[0].By; by != op.Tx && !r.past.Saw(by, op.Tx) {
+				found = append(found, cellwise.Claim{Tx: op.Tx, Row: row, Field: op.Field})
+			}
+		}
+	}
+	slices.SortFunc(found, compareClaims)
+	for _, claim := range found {
+		if c := r.Read(claim.Tx); c != nil && r.isApplied(c) && hasUnlikeParts(c.Ops) {
+			r.condemn(claim.Row, halved)
+			r.hold(c, cell{claim.Row, claim.Field}.conflict(object.FateWaits))
+		}
+	}
+}
+
+func compareClaims(a, b cellwise.Claim) int {
+	return cmp.Or(a.Compare(b.Tx), cmp.Compare(a.Row, b.Row), cmp.Compare(a.Field, b.Field))
+}
+
+const halved = "a change would be left half applied"
+
+// hasUnlikeParts is true for a cancellation that returns stock, and false for a statement that treats many
+// rows alike, one of which may well be overruled. Changes of schemas have their own conflicts.
+func hasUnlikeParts(ops []operation.Op) bool {
+	isDefinition := func(op operation.Op) bool { return op.Code == operation.Define }
+	isUnlike := func(op operation.Op) bool {
+		return op.Table != ops[0].Table || op.Code.IsDelta() != ops[0].Code.IsDelta()
+	}
+	return slices.ContainsFunc(ops, isUnlike) && !slices.ContainsFunc(ops, isDefinition)
+}

@@ -1,0 +1,134 @@
+package rewrite
+
+import (
+	"context"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/runset"
+	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/value"
+)
+
+import rowkey "aergo/repo/state/key"
+
+// A merge divides the change of a row among its transactions, and the last writer of a cell makes up the
+// difference. So a transfer's share may include a part of an earlier transfer, or the undoing of its rival.
+// Reverting that share would change the total. Such a transaction is reverted as its author made it.
+
+// replaceUnevenShares returns traces, the effects of the chosen transactions in a merge or replay. If they
+// do not add up to what the authors did, each uneven one is replaced by its effects for its author.
+func replaceUnevenShares(
+	ctx context.Context, l *branch.Ledger, traces []branch.TxTrace, chosen []object.Selection,
+) ([]branch.TxTrace, error) {
+	authored, err := traceAuthors(ctx, l, chosen)
+	if plumbing.IsLacking(err) {
+		return traces, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	whole, uneven := tally{}, []int(nil)
+	for _, t := range authored {
+		whole.add(t.Effects, t.After, t.Before)
+	}
+	for i, t := range traces {
+		original, ok := authored[branch.TxID{Batch: t.Batch.ID, Index: t.Index}]
+		if !ok {
+			continue
+		}
+		own := tally{}
+		own.add(original.Effects, original.After, original.Before)
+		own.add(t.Effects, t.Before, t.After)
+		whole.add(t.Effects, t.Before, t.After)
+		if len(own) > 0 {
+			uneven = append(uneven, i)
+		}
+	}
+	for i := 0; i < len(uneven) && len(whole) > 0; i++ {
+		t := &traces[uneven[i]]
+		*t = authored[branch.TxID{Batch: t.Batch.ID, Index: t.Index}]
+	}
+	return traces, nil
+}
+
+// traceAuthors returns what the chosen transactions did for their authors, if they have several operations
+// and change no schema.
+func traceAuthors(ctx context.Context, l *branch.Ledger, chosen []object.Selection) (map[branch.TxID]branch.TxTrace, error) {
+	traces, chunks := map[branch.TxID]branch.TxTrace{}, branch.ChunkReader{Chain: l.Chain}
+	isDefinition := func(op table.Op) bool { return op.Code == table.Define }
+	for id, runs := range runset.ByBatch(chosen) {
+		batch, err := l.Batch(ctx, id)
+		if err != nil {
+			return nil, err
+		}
+		isWanted := map[uint64]bool{}
+		note := branch.WithNames(l.Runtime, func(index uint64, tx *object.Transaction, dict any) error {
+			l.Runtime.Operations(tx, dict, func(ops []table.Op) {
+				if len(ops) > 1 && !tx.RevertsCall() && !slices.ContainsFunc(ops, isDefinition) {
+					isWanted[index] = true
+				}
+			})
+			return nil
+		})
+		for _, run := range runs {
+			if err := chunks.Transactions(ctx, batch, run.First, run.Count, note); err != nil {
+				return nil, err
+			}
+		}
+		if len(isWanted) == 0 {
+			continue
+		}
+		err = l.TraceBatch(ctx, batch, func(t branch.TxTrace) error {
+			if isWanted[t.Index] {
+				traces[branch.TxID{Batch: id, Index: t.Index}] = t
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return traces, nil
+}
+
+// tally holds by how much each number has changed, unless by 0. A row's existence counts as 1.
+type tally map[cell][]byte
+
+// add adds the changes of the rows that effects name.
+func (t tally) add(effects []execution.Effect, before, after [][]byte) {
+	for i, e := range effects {
+		if rowkey.Kind(e.Key[0]) == rowkey.KindRow {
+			t.addRow(string(e.Key), before[i], true)
+			t.addRow(string(e.Key), after[i], false)
+		}
+	}
+}
+
+func (t tally) addRow(key string, row []byte, subtracts bool) {
+	if row == nil {
+		return
+	}
+	zero := value.AppendInt(nil, 0)
+	for _, f := range append(table.FieldList(row), value.Field{Enc: value.AppendInt(nil, 1)}) {
+		at, amount := cell{key, f.Name}, f.Enc
+		if !isNumber(amount) {
+			continue
+		}
+		// A number that is out of range leaves nil, and so counts as a difference.
+		if subtracts {
+			amount, _ = value.AppendNegated(nil, amount)
+		}
+		if sum, ok := t[at]; ok {
+			amount, _ = value.Add(sum, amount)
+		}
+		t[at] = amount
+		if value.Equal(amount, zero) {
+			delete(t, at)
+		}
+	}
+}
