@@ -3,7 +3,6 @@ package hold
 import (
 	"maps"
 	"slices"
-	"sync"
 
 	"aergo/merge/cellwise"
 	"aergo/repo/object"
@@ -36,7 +35,8 @@ type auditor struct {
 	*round
 	accounts map[cell]*account
 	cells    []cell
-	isReset  map[string]bool // by row
+	isReset  map[string]bool           // by row
+	stable   map[object.Hash][]*change // by fingerprint, those that are in effect before and after
 }
 
 // auditSums undoes what it takes to make each number add up.
@@ -44,13 +44,18 @@ func (r *round) auditSums() {
 	if r.IsPartial() || !r.IsForced() && !r.loses(r.target()) && (r.onlyJudges || !r.loses(r.source())) {
 		return
 	}
-	a := auditor{round: r, accounts: map[cell]*account{}, isReset: map[string]bool{}}
+	a := auditor{round: r, accounts: map[cell]*account{}, isReset: map[string]bool{}, stable: map[object.Hash][]*change{}}
 	takenBack := slices.DeleteFunc(slices.Clone(r.list.order), func(tx cellmerge.Tx) bool { return !r.past.Has(r.target(), tx) })
 	rows := map[string]bool{}
 	for row := range r.ContestedRows() {
 		rows[row] = !isSchema(row)
 	}
 	changes := inOrder(slices.Concat(r.unseen(rows), r.incoming(rows), r.readAll(takenBack)))
+	for _, c := range atomic(r.applied(changes)) {
+		if r.past.Has(r.target(), c.Tx) {
+			a.stable[fingerprint(c)] = append(a.stable[fingerprint(c)], c)
+		}
+	}
 	for _, c := range changes {
 		a.enter(c)
 	}
@@ -102,7 +107,8 @@ func (a *auditor) enter(c *change) {
 	if a.isChoice(c) {
 		return
 	}
-	printOf := sync.OnceValue(func() object.Hash { return fingerprint(c) })
+	id := fingerprint(c)
+	hasTwin := was != is && slices.ContainsFunc(a.stable[id], func(x *change) bool { return a.areConcurrent(x.Tx, c.Tx) })
 	for i := range c.Ops {
 		op, row := &c.Ops[i], string(c.Ops[i].Key)
 		if op.Code != operation.Incr && (op.Code != operation.Put || !op.SawRow) {
@@ -115,13 +121,19 @@ func (a *auditor) enter(c *change) {
 				continue
 			}
 			amount := a.amountOf(c, op, f, sum)
-			if op.Code == operation.Put && (was || is) { // a single value may replace anything, and equal changes count once
-				sum.isFree = sum.isFree || !c.IsAtomic || sum.prints[printOf()] != nil && a.areConcurrent(sum.prints[printOf()].Tx, c.Tx)
-				sum.prints[printOf()] = c
+			if op.Code == operation.Put && !c.IsAtomic && (was || is) { // a single value may replace anything
+				sum.isFree = true
 			}
-			if was != is {
-				sum.book(c, amount, is)
+			if was == is {
+				continue
 			}
+			if hasTwin { // equal changes count once
+				amount = value.AppendInt(nil, 0)
+			} else if twin := sum.prints[id]; twin != nil && a.areConcurrent(twin.Tx, c.Tx) && a.isApplied(twin) == is {
+				sum.isFree = true
+			}
+			sum.prints[id] = c
+			sum.book(c, amount, is)
 		}
 	}
 }

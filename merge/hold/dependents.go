@@ -100,11 +100,36 @@ func (r *round) newForecast() func(*change) *object.Exclusion {
 	}
 }
 
-// holdUnfounded holds the replayed transactions that were built on one that is still left out. They must
-// not displace anything.
+// holdUnfounded holds the preferred transactions that were built on one that stays left out. They must not
+// displace anything.
 func (r *round) holdUnfounded() {
-	if r.sides.IsReplay {
+	switch {
+	case r.sides.IsReplay:
 		r.holdReplayedDependents(true)
+	case r.prefersSource():
+		r.holdSourceDependents()
+		r.hasSearchedSource = r.hasChanged
+	}
+}
+
+// holdOverwritersOfKept protects the transactions that stay although the source has given them up. The source
+// may have reverted one, written its cells again, and discarded it together with the revert.
+func (r *round) holdOverwritersOfKept() {
+	g := newGraph(r)
+	for _, d := range r.Decided() {
+		if s := r.Status(d.Tx); s.Said == cellmerge.GivenUp && !s.IsAbsent && !d.IsRepeated && d.Rows != nil {
+			if c := r.Read(d.Tx); c != nil && c.IsAtomic {
+				g.add(c, link{})
+			}
+		}
+	}
+	if g.groups == nil {
+		return
+	}
+	for _, c := range r.applied(r.incoming(nil)) {
+		if l := g.findLink(c); l.on != nil && l.kind < editsNewRow {
+			r.hold(c, cell{row: l.row}.conflict(object.FateWaits))
+		}
 	}
 }
 
@@ -184,7 +209,10 @@ func (g *graph) holdGroups() {
 				g.condemn(m.link.row, "a change would be applied without the one that it builds on")
 			}
 			switch s := g.Status(m.Tx); {
-			case s.IsAbsent && s.Said == cellmerge.GivenUp && g.sides.Mode != object.ModeOurs:
+			case s.Said == cellmerge.GivenUp && (s.IsAbsent || m.link.on == nil):
+				if g.sides.Mode == object.ModeOurs && g.Rulings[m.Tx] != nil { // this merge has given it up
+					g.hold(m.change, entry{HoldCause: object.HoldCause{Fate: object.FateDiscarded, Reason: object.ReasonOurs}})
+				}
 			case m.link.on == nil:
 				g.hold(m.change, entry{HoldCause: cause})
 			case cause.Fate == object.FateDiscarded && !g.sides.IsReplay && g.isChoice(m.change): // nothing is left to choose

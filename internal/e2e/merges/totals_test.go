@@ -216,7 +216,7 @@ func (o *office) resolve(side object.Mode) deed {
 // revert reverts one of the person's last commits.
 func (o *office) revert(r *repo.Repo, person, back int) error {
 	own := o.commits[person]
-	if own == nil {
+	if own == nil || o.trade.Name == "members" { // a merge turns a reused key into an edit, and that is what a revert undoes
 		return nil
 	}
 	done, err := r.Revert(o.t.Context(), own[max(0, len(own)-1-back/2)].String(), "")
