@@ -49,8 +49,8 @@ type Request struct {
 	KeepsEmpty bool
 	// Policy chooses the transactions that a merge or replay holds.
 	Policy hold.Policy
-	// IsUnjudged lets an edition without holds give its result although that is wrong. Such a block is only for
-	// comparison, and may be invalid.
+	// IsUnjudged lets an edition without holds give its result although that is wrong. Such a block is only
+	// for comparison, and may be invalid.
 	IsUnjudged bool
 }
 

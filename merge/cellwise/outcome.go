@@ -93,6 +93,9 @@ func (o *Outcome) MayHold(c *Change) bool {
 	if in := o.findIncoming(c.Tx); in != nil {
 		return o.p.mayHold(in)
 	}
+	if o.Reconciliation != nil && o.Adoption != nil && !o.p.Has(o.p.ours.ID, c.Tx) { // an adoption lists no incoming ones
+		return !o.p.batch(c.Batch).IsSystem()
+	}
 	return c.Ops != nil && o.p.isInEffect(o.p.ours, c.Tx)
 }
 

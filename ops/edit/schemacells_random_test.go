@@ -16,7 +16,6 @@ import (
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 	"aergo/internal/test/tier"
-	"aergo/merge"
 	"aergo/ops/edit"
 	"aergo/ops/query"
 	"aergo/repo"
@@ -31,8 +30,7 @@ var schemaHistories = tier.Flag("schema-histories", 150, "histories of TestRando
 
 // Three branches randomly change the schemas and rows of two tables, merge each other and resolve conflicts.
 // Every table must stay readable, no value may be lost unless a user removed it, and the branches must
-// converge. A merge may be refused only if a drop meets an earlier conflict or would break a reference, and
-// its hint must help.
+// converge. No merge may be refused.
 func TestRandomSchemaConflicts(t *testing.T) {
 	seen := map[string]bool{}
 	random.Each(t, schemaHistories.For(t), func(t *testing.T, seed uint64) {
@@ -216,39 +214,9 @@ func (h *schemaHistory) makeChange(s *table.Schema, fresh string) (description s
 
 // merge merges a branch into the current one. Only a merge that chooses a side may remove values.
 func (h *schemaHistory) merge(source ref.Name, mode object.Mode) {
-	isMerged := func() bool {
-		h.log("merge %s %v", source, mode)
-		req := repo.MergeRequest{Source: string(source), Mode: mode}
-		_, err := h.r.Merge(h.t.Context(), req)
-		if errors.Is(err, merge.ErrSchemaConflict) && strings.Contains(err.Error(), "although other rows refer to it") {
-			h.log("%v", err)
-			_, err = h.r.ChangeSchema(h.t.Context(), repo.SchemaChange{Table: "u", DropRules: []string{"references t_id t"}})
-			must.Do(h.t, err)
-			repotest.Commit(h.t, h.r, "follow the hint")
-			_, err = h.r.Merge(h.t.Context(), req)
-		}
-		if errors.Is(err, edit.ErrConflict) && strings.Contains(err.Error(), "a drop meets an earlier conflict") {
-			h.log("%v", err)
-			return false
-		}
-		must.Do(h.t, err)
-		return true
-	}
-	for tries := 0; !isMerged(); tries++ { // follow the hint
-		switch tries {
-		case 0:
-			for _, side := range []ref.Name{source, h.on} {
-				h.checkout(side)
-				h.decideAll()
-			}
-		case 1:
-			s, err := h.r.Schema(h.t.Context(), "t", "")
-			must.Do(h.t, err)
-			mode = map[bool]object.Mode{true: object.ModeOurs, false: object.ModeTheirs}[s.IsDropped]
-		default:
-			h.t.Fatal("the hint does not help")
-		}
-	}
+	h.log("merge %s %v", source, mode)
+	_, err := h.r.Merge(h.t.Context(), repo.MergeRequest{Source: string(source), Mode: mode})
+	must.Do(h.t, err)
 	maps.Copy(h.written[h.on], h.written[source])
 	for v, isRemoved := range h.removed[source] {
 		h.removed[h.on][v] = h.removed[h.on][v] || isRemoved

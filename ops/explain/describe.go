@@ -221,6 +221,7 @@ func (d *describer) describeClaim(ctx context.Context, o *OpenRecord, x Option) 
 	first := slices.IndexFunc(ops, func(op table.Op) bool { return o != nil && string(op.Key) == o.Row })
 	c.Operations, c.SawRow = described, first >= 0 && ops[first].Code == table.Put && ops[first].SawRow
 	d.names.renameOperations(c.Operations)
+	hideErased(d.ledger, c.Operations)
 	return c, ignoreMissing(err)
 }
 

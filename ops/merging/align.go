@@ -25,7 +25,13 @@ import (
 // keys.
 func (k *keySetter) alignedRows(target, source branch.Block) (ops [2][]table.Spec, err error) {
 	base := k.ledger.State(k.plan.Bases[0])
-	for _, t := range k.tables {
+	for i, t := range k.tables {
+		if t.isDoubleReturn() {
+			if err := k.alignReturned(&k.tables[i], &ops); err != nil {
+				return ops, err
+			}
+			continue
+		}
 		isAnew := [2]bool{t.oursRekeyed && hiddenkey.Is(t.ours.Key), t.theirsRekeyed && hiddenkey.Is(t.theirs.Key)}
 		if isAnew != [2]bool{t.oursRekeyed, t.theirsRekeyed} {
 			continue
@@ -90,7 +96,7 @@ func (t *keyChange) mergeCells(base, ours, theirs []byte) (fields []value.Field,
 	return fields, true
 }
 
-const alignMessage = "Prepare the rows with hidden keys for a merge"
+const alignMessage = "Prepare the moved rows for a merge"
 
 // write makes a block on top of head with a transaction for each operation, if there are any.
 func (k *keySetter) write(onBranch object.Hash, head branch.Block, ops []table.Spec, message string) (branch.Block, error) {

@@ -32,8 +32,8 @@ func (v *Review) checkRowsOfCalls(ctx context.Context) error {
 	return hold.Blame(err, faults...)
 }
 
-// blameCalls is like hold.Blame, but first adds to each fault the merged call that has last changed its cells.
-// The policy cannot know which rows a call writes.
+// blameCalls is like hold.Blame, but first adds to each fault the merged call that has last changed its
+// cells. The policy cannot know which rows a call writes.
 func (v *Review) blameCalls(ctx context.Context, refusal error, faults []hold.Fault) error {
 	written, err := v.Ledger.Runtime.Written(branch.NewOverlay(ctx, v.Ledger.Runtime, v.Ledger.State(v.After)))
 	if err != nil {

@@ -40,11 +40,16 @@ var checks = [...]struct {
 	{on: mergeBlock | Pick | Replay, check: (*Review).checkRowsOfCalls},
 	{on: mergeBlock, check: (*Review).checkErased},
 	{on: mergeBlock, check: (*Review).checkDrops, applies: func(r editions.Rules) bool { return r.SchemaCells }},
-	{on: mergeBlock, check: (*Review).checkReverts, applies: func(r editions.Rules) bool { return r.Holds }},
+	{on: mergeBlock, check: (*Review).checkReverts, applies: canHold},
+	{on: mergeBlock, check: (*Review).checkMoves, applies: canHold},
 	{on: mergedHead, check: (*Review).enforceConstraints},
-	{on: Decision, check: (*Review).checkReplayedKeys, applies: func(r editions.Rules) bool { return r.Holds }},
+	{on: Replay, check: (*Review).checkReplayedCalls, applies: canHold},
+	{on: Decision, check: (*Review).checkReplayedDrops, applies: canHold},
+	{on: Decision, check: (*Review).checkReplayedKeys, applies: canHold},
 	{on: Decision, check: (*Review).checkReplayedReverts},
 }
+
+func canHold(r editions.Rules) bool { return r.Holds }
 
 // Review holds new blocks that are to be checked.
 type Review struct {

@@ -49,5 +49,5 @@ func (v *Review) blameViolations(ctx context.Context, head branch.Block, refusal
 	if err != nil && !edit.IsViolation(err) {
 		return err
 	}
-	return v.blameCalls(ctx, refusal, hold.FaultsOf(err))
+	return v.blameCalls(ctx, refusal, v.merge.withOldKeys(hold.FaultsOf(err)))
 }

@@ -10,6 +10,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
+	"aergo/internal/hint"
 	"aergo/merge/hold"
 	"aergo/ops/edit"
 	"aergo/repo/object"
@@ -208,4 +209,27 @@ func (d dropChecker) hasUnseenValue(ctx context.Context, tableID, field string, 
 		}
 	}
 	return false, nil
+}
+
+// checkReplayedDrops fails if a waiting drop has left rows in its table, which its author has not seen.
+func (v *Review) checkReplayedDrops(ctx context.Context) error {
+	after := v.Ledger.State(v.After)
+	schemas := state.Span{From: []byte{byte(rowkey.KindSchema)}, To: []byte{byte(rowkey.KindSchema) + 1}}
+	return state.DiffWithin(ctx, v.Ledger.State(v.Before), after, schemas, func(k, old, now []byte) error {
+		was := table.ReadStoredSchema(old)
+		if was.IsDropped() || !table.ReadStoredSchema(now).IsDropped() {
+			return nil
+		}
+		_, id, _, _ := rowkey.Split(k)
+		prefix := rowkey.TablePrefix(id)
+		rows, err := after.CountRange(ctx, prefix, rowkey.PrefixEnd(prefix))
+		if err != nil {
+			return err
+		}
+		if rows == 0 {
+			return nil
+		}
+		return hint.With(fmt.Errorf("%w: table %s would be dropped, and still have rows", edit.ErrRefused, cmp.Or(was.Name(), id)),
+			"discard the drop with aergo resolve CHANGE --keep-local, and drop the table again")
+	})
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"aergo/branch"
+	"aergo/internal/hint"
 	"aergo/merge/hold"
 	"aergo/ops/edit"
 	"aergo/repo/editions"
@@ -76,4 +77,17 @@ func findRevivals(ctx context.Context, l *branch.Ledger, merged, target, source 
 		}
 	}
 	return faults, nil
+}
+
+// checkReplayedCalls fails if a waiting call has written an erased value again.
+func (v *Review) checkReplayedCalls(ctx context.Context) error {
+	faults, err := findRevivals(ctx, v.Ledger, v.After, v.Before, v.Before)
+	if err != nil {
+		return err
+	}
+	if faults == nil {
+		return nil
+	}
+	return hint.With(fmt.Errorf("%w: it would write an erased value again", edit.ErrRefused),
+		"discard it with aergo resolve CHANGE --keep-local, and make the change again with another value")
 }

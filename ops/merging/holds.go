@@ -48,6 +48,7 @@ func (m *job) makeRightHead(ctx context.Context) error {
 
 // attempt makes the new head, and checks it.
 func (m *job) attempt(ctx context.Context) error {
+	m.moves = map[string]movedTable{}
 	if err := m.makeHead(ctx); err != nil {
 		return err
 	}

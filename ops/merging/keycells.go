@@ -37,8 +37,8 @@ type openRow struct {
 	oldKey, newKey []byte
 }
 
-// noteOpenRows adds the table's rows with open cells to k.open, and returns them. It restores the hidden ones,
-// so that they move too.
+// noteOpenRows adds the table's rows with open cells to k.open, and returns them. It restores the hidden
+// ones, so that they move too.
 func (k *keySetter) noteOpenRows(on edit.Base, t *keyChange, isMerged bool) (found []*openRow, _ error) {
 	tree := k.ledger.State(on.Head)
 	if !editions.Of(k.ledger.Edition).Holds {

@@ -29,8 +29,8 @@ import (
 // If changes cannot move to a table's new key, those of the side with the old key wait. Where that is not
 // allowed or does not help, the target keeps the table as it is, and all incoming changes to it wait.
 //
-// A transaction names its rows by their keys. So one that waits cannot be applied under another key, except by
-// a merge, which moves the rows back first.
+// A transaction names its rows by their keys. So one that waits cannot be applied under another key, except
+// by a merge, which moves the rows back first.
 
 // maxKeyReports is the number of attempts after which a merge gives up moving a table's rows.
 const maxKeyReports = 5
@@ -39,7 +39,7 @@ const maxKeyReports = 5
 func (t *keyChange) blameTable(refusal error) error {
 	return hold.Blame(refusal, hold.Fault{
 		Rows: []string{schemaRow(t.table)}, Field: table.KeyField, Scope: hold.WholeTable,
-		Words: "the table has another key here, and the rows of the two sides do not fit together",
+		Words: "the table's key was changed, and the rows of the two sides do not fit together",
 	})
 }
 
@@ -62,13 +62,46 @@ func (m *job) refuseToMove(t *keyChange) error {
 // blameOldSide returns a refusal for faults of the side that has kept the old key.
 func (k *keySetter) blameOldSide(t *keyChange, problem string, faults []hold.Fault) error {
 	refusal := fmt.Errorf("table %s: %w on one side, and %s", t.name(), ErrKeyChanged, problem)
-	if faults == nil || len(k.reports) >= maxKeyReports || t.theirsRekeyed && (t.oursRekeyed || k.policy().KeepsTarget) {
+	if faults == nil || !k.mayHoldOldSide(t) {
 		return t.blameTable(refusal)
 	}
 	for i := 0; i < len(faults) && t.theirsRekeyed; i++ {
 		faults[i].Scope = hold.TargetSide
 	}
 	return hold.Blame(refusal, faults...)
+}
+
+// movedTable lists how a merge has moved the rows of a table to its new key.
+type movedTable struct {
+	*keyChange
+	moves []edit.KeyMove
+}
+
+// withOldKeys turns the faults of moved rows into faults of the side with the old key, where that may be
+// held.
+func (m *job) withOldKeys(faults []hold.Fault) []hold.Fault {
+	for _, t := range m.moves {
+		if !m.mayHoldOldSide(t.keyChange) {
+			continue
+		}
+		oldKeys := map[string]string{}
+		for _, move := range t.moves {
+			oldKeys[string(rowkey.RowFromEncoded(t.table, move.To))] = string(rowkey.RowFromEncoded(t.table, move.From))
+		}
+		for i := range faults {
+			for at, row := range faults[i].Rows {
+				faults[i].Rows[at] = cmp.Or(oldKeys[row], row)
+				if oldKeys[row] != "" && t.theirsRekeyed {
+					faults[i].Scope = hold.TargetSide
+				}
+			}
+		}
+	}
+	return faults
+}
+
+func (m *job) mayHoldOldSide(t *keyChange) bool {
+	return len(m.reports) < maxKeyReports && (!t.theirsRekeyed || !t.oursRekeyed && !m.policy().KeepsTarget)
 }
 
 // describeMisfit returns the fault of a row, or of two, that cannot have the new key.
@@ -80,8 +113,8 @@ func (t *keyChange) describeMisfit(tuples ...[]byte) hold.Fault {
 	return f
 }
 
-// blameMove returns the error for a table whose rows could not move. It does not wrap edit.ErrColumns, because
-// the user has requested no change of a schema.
+// blameMove returns the error for a table whose rows could not move. It does not wrap edit.ErrColumns,
+// because the user has requested no change of a schema.
 func (k *keySetter) blameMove(t *keyChange, isMerged bool, cause error) error {
 	var faults []hold.Fault
 	if misfits, ok := errors.AsType[*edit.MisfitsError](cause); ok && isMerged {
@@ -98,8 +131,8 @@ func (k *keySetter) blameMove(t *keyChange, isMerged bool, cause error) error {
 	return cause
 }
 
-// disagreesOn reports whether one side has applied a change to a table that the other side leaves out. That is
-// like a change of its rows, although the merge base may have it.
+// disagreesOn reports whether one side has applied a change to a table that the other side leaves out. That
+// is like a change of its rows, although the merge base may have it.
 func (m *job) disagreesOn(ctx context.Context, tableID string) (bool, error) {
 	if !editions.Of(m.ledger.Edition).Holds {
 		return false, nil

@@ -27,8 +27,8 @@ import (
 // then has three steps: a block on the first branch moves the rows back to the key id, the ordinary merge
 // runs, and a last block moves the merged rows to the key email.
 //
-// Moving a row resolves its open cells, so they are opened again under the new key (keycells.go). Changes that
-// cannot move wait (keyfaults.go).
+// Moving a row resolves its open cells, so they are opened again under the new key (keycells.go). Changes
+// that cannot move wait (keyfaults.go).
 
 // ErrKeyChanged means that both sides changed the rows of a table, at least one changed its key, and they
 // cannot be merged.
@@ -94,7 +94,10 @@ func (m *job) findKeyChanges(ctx context.Context, misfits ...string) ([]keyChang
 		}
 	}
 	slices.Sort(names)
-	var out []keyChange
+	out, err := m.findDoubleReturns(ctx)
+	if err != nil {
+		return nil, err
+	}
 	for _, name := range slices.DeleteFunc(names, m.holdsTable) {
 		x, err := m.findKeyChange(ctx, name, [...]state.Tree{base, ours, theirs}, slices.Contains(misfits, name))
 		if err != nil {
@@ -245,7 +248,7 @@ func (m job) mergeByBaseKeys(ctx context.Context, tables []keyChange) error {
 	}
 
 	l := edit.WithWriter(m.ledger, m.writer) // l also reads the intermediate blocks
-	m.ledger = l
+	m.ledger, m.hasMovedRows = l, true
 	k := keySetter{job: m, ctx: ctx, tables: tables}
 	head, err := k.setKeys(m.target.ID, m.plan.Target, false)
 	if err != nil {
@@ -264,10 +267,10 @@ func (m job) mergeByBaseKeys(ctx context.Context, tables []keyChange) error {
 		return err
 	}
 	if head, err = k.write(m.target.ID, head, ops[0], alignMessage); err != nil {
-		return err
+		return k.blameMove(&tables[0], false, err)
 	}
 	if source, err = k.write(m.plan.Source.Branch, source, ops[1], alignMessage); err != nil {
-		return err
+		return k.blameMove(&tables[0], false, err)
 	}
 
 	if source, err = k.renewDeletions(head, source); err != nil {
@@ -362,6 +365,7 @@ func (k *keySetter) setKey(on edit.Base, t *keyChange, schema *table.Schema, key
 	if !isMerged {
 		return nil
 	}
+	k.moves[t.table] = movedTable{t, moves}
 	if err := k.bringBack(change, on, schema, t.table); err != nil {
 		return err
 	}

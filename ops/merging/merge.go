@@ -79,7 +79,9 @@ type job struct {
 	unresolved explain.UndecidedCounts // the conflicts that fail a strict merge
 	// resolvedFields are the schema fields that a commit after the merge sets; see mergeSchemaConflicts.
 	resolvedFields map[merge.SchemaField]bool
-	strayRounds    int // see maxStrayRounds
+	strayRounds    int                   // see maxStrayRounds
+	hasMovedRows   bool                  // this is the inner merge of mergeByBaseKeys
+	moves          map[string]movedTable // of this attempt, by table
 }
 
 // choosesSide reports whether the merge resolves conflicts with --ours or --theirs, including the conflicts

@@ -15,10 +15,13 @@ import (
 	"aergo/ops/query"
 )
 
-// checkReverts fails if a merge applies a revert without the transaction that it undoes. Package hold prevents
-// that, unless both sides have the revert.
+// checkReverts fails if a merge applies a revert without the transaction that it undoes. Package hold
+// prevents that, unless both sides have the revert.
 func (v *Review) checkReverts(ctx context.Context) error {
 	strays, err := edition3.FindStrayReverts(ctx, v.Ledger, v.merge.plan, v.After)
+	if plumbing.IsLacking(err) { // the reverts are older than a shallow clone
+		return nil
+	}
 	if err != nil {
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
 	"aergo/repo"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 )
 
@@ -52,6 +53,31 @@ func (w *world) diverge(base, ours, theirs string) {
 	repotest.Checkout(w.t, w.repo, "master")
 	w.sql(ours)
 	w.commit()
+}
+
+// newOldWorld returns a world of edition 3, which refuses a merge that would break a constraint.
+func newOldWorld(t *testing.T) *world {
+	opts := repotest.Options(t)
+	opts.Edition = new(uint64(editions.Edition3))
+	return newWorldWithOptions(t, opts)
+}
+
+// wantHeldAfterUpgrade expects the merge of side to list a conflict, and to break no constraint.
+func (w *world) wantHeldAfterUpgrade() {
+	ctx := w.t.Context()
+	must.Do(w.t, errorOf(w.repo.Upgrade(ctx, repo.UpgradeRequest{})))
+	before, err := w.repo.Inside().Resolve(ctx, "HEAD")
+	must.Do(w.t, err)
+	merged, err := w.repo.Merge(ctx, repo.MergeRequest{Source: "side"})
+	if err != nil || merged.Open == 0 {
+		w.t.Fatalf("%d conflicts: %v", merged.Open, err)
+	}
+	l, err := w.repo.Inside().Ledger(ctx)
+	must.Do(w.t, err)
+	after, err := l.Block(ctx, merged.Block)
+	must.Do(w.t, err)
+	must.Do(w.t, edit.CheckBlock(ctx, w.repo.Inside(), l, before, after))
+	repotest.Verify(w.t, w.repo)
 }
 
 func (w *world) mergeSide() error {
@@ -92,7 +118,7 @@ func wantViolation(t *testing.T, code string, err error) {
 	}
 }
 
-func TestMergeRefusesToBreakConstraints(t *testing.T) {
+func TestMergeBreaksNoConstraint(t *testing.T) {
 	const base = `CREATE TYPE mood AS ENUM ('sad', 'ok'); CREATE SEQUENCE numbers; CREATE TABLE p (id int PRIMARY KEY, code text UNIQUE);
 		CREATE TABLE t (id int PRIMARY KEY, s text, n int, m mood, starts timestamptz, ends timestamptz);
 		INSERT INTO p VALUES (1, 'a'); INSERT INTO t VALUES (1, NULL, 0, 'ok', '2027-05-01', '2027-05-20');`
@@ -123,7 +149,7 @@ func TestMergeRefusesToBreakConstraints(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, sides := range [][2]string{{k.ours, k.theirs}, {k.theirs, k.ours}} {
-				w := newWorld(t)
+				w := newOldWorld(t)
 				w.diverge(base+k.base, sides[0], sides[1])
 				head := repotest.Head(t, w.repo)
 				wantViolation(t, k.code, w.mergeSide())
@@ -132,6 +158,7 @@ func TestMergeRefusesToBreakConstraints(t *testing.T) {
 				if repotest.Head(t, w.repo) != head {
 					t.Error("the branch has moved")
 				}
+				w.wantHeldAfterUpgrade()
 			}
 		})
 	}
@@ -189,8 +216,24 @@ func TestHistoryCommandsRefuseToBreakConstraints(t *testing.T) {
 	wantViolation(t, "23505", errorOf(w.repo.Amend(ctx, repo.CommitRequest{}, false)))
 }
 
-func TestPullAndPushRefuseToBreakConstraints(t *testing.T) {
-	w, ctx := newWorld(t), t.Context()
+func TestPushHoldsWhatWouldBreakAConstraint(t *testing.T) {
+	for _, isForward := range []bool{false, true} {
+		w := newWorld(t)
+		w.sql(people)
+		w.commit()
+		clone := (&world{repo: w.clone()}).unchecked()
+		first := map[bool]*repo.Repo{false: w.repo, true: clone}[isForward]
+		repotest.Apply(t, first, putLine(1, `"s":"a"`))
+		repotest.Commit(t, first, "first")
+		repotest.Apply(t, clone, putLine(2, `"s":"A"`), putLine(3, `"s":"b"`))
+		repotest.Commit(t, clone, "duplicate")
+		must.Do(t, errorOf(clone.Push(t.Context(), repo.PushRequest{})))
+		w.want("SELECT id FROM t", "1; 3", "SELECT count(*) FROM aergo_conflicts", "1")
+	}
+}
+
+func TestPullAndPushRefuseToBreakConstraintsInEdition3(t *testing.T) {
+	w, ctx := newOldWorld(t), t.Context()
 	w.sql(people)
 	w.commit()
 	clone := w.clone()
@@ -263,9 +306,10 @@ func TestMergeComputesGeneratedColumns(t *testing.T) {
 		repotest.Verify(t, w.repo)
 	}
 
-	w := newWorld(t)
+	w := newOldWorld(t)
 	w.diverge(orderLines+"ALTER TABLE t ADD CHECK (total < 50)", "UPDATE t SET qty = 4", "UPDATE t SET price = 20")
 	wantViolation(t, "428C9", w.mergeSide())
+	w.wantHeldAfterUpgrade()
 }
 
 func TestResolveComputesGeneratedColumns(t *testing.T) {
