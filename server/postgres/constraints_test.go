@@ -55,8 +55,8 @@ func (w *world) diverge(base, ours, theirs string) {
 	w.commit()
 }
 
-// newOldWorld returns a world of edition 3, which refuses a merge that would break a constraint.
-func newOldWorld(t *testing.T) *world {
+// newEdition3World returns a world of edition 3, which refuses a merge that would break a constraint.
+func newEdition3World(t *testing.T) *world {
 	opts := repotest.Options(t)
 	opts.Edition = new(uint64(editions.Edition3))
 	return newWorldWithOptions(t, opts)
@@ -149,7 +149,7 @@ func TestMergeBreaksNoConstraint(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, sides := range [][2]string{{k.ours, k.theirs}, {k.theirs, k.ours}} {
-				w := newOldWorld(t)
+				w := newEdition3World(t)
 				w.diverge(base+k.base, sides[0], sides[1])
 				head := repotest.Head(t, w.repo)
 				wantViolation(t, k.code, w.mergeSide())
@@ -233,7 +233,7 @@ func TestPushHoldsWhatWouldBreakAConstraint(t *testing.T) {
 }
 
 func TestPullAndPushRefuseToBreakConstraintsInEdition3(t *testing.T) {
-	w, ctx := newOldWorld(t), t.Context()
+	w, ctx := newEdition3World(t), t.Context()
 	w.sql(people)
 	w.commit()
 	clone := w.clone()
@@ -306,7 +306,7 @@ func TestMergeComputesGeneratedColumns(t *testing.T) {
 		repotest.Verify(t, w.repo)
 	}
 
-	w := newOldWorld(t)
+	w := newEdition3World(t)
 	w.diverge(orderLines+"ALTER TABLE t ADD CHECK (total < 50)", "UPDATE t SET qty = 4", "UPDATE t SET price = 20")
 	wantViolation(t, "428C9", w.mergeSide())
 	w.wantHeldAfterUpgrade()
