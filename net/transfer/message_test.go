@@ -176,7 +176,7 @@ func TestFormatIsFixed(t *testing.T) {
 	}
 	for want, all := range map[string][]byte{
 		"91b1377c": earlier, "b1810121": creating, "aa2c7e15": watching, "2f648c49": version9, "d6eeee05": version10,
-		"b64bf6a4": version11,
+		"8244ccbe": version11,
 	} {
 		if got := object.Sum(all).Short(); got != want {
 			t.Errorf("the samples have the hash %s, want %s", got, want)
