@@ -215,24 +215,6 @@ func (o *Outcome) ReadOnlyIn(in, notIn cellmerge.Block, rows map[string]bool) (c
 	return changes
 }
 
-// Rehearse returns a function that runs incoming transactions on top of the target, one after another and as
-// they were written. It returns the reason if one does not apply.
-func (o *Outcome) Rehearse() func(*Change) *object.Exclusion {
-	p := o.p
-	overlay := branch.NewOverlay(p.ctx, p.ledger.Runtime, p.ours.state).WithBlock(p.Next)
-	return func(c *Change) *object.Exclusion {
-		in := o.findIncoming(c.Tx)
-		if in == nil {
-			return nil
-		}
-		out, err := overlay.WithAuthor(in.span.Batch.Actor(), p.Directory).Run(in.span, in.Index, in.tx, in.dict, true)
-		if p.fail(err) {
-			return nil
-		}
-		return out.Exclusion
-	}
-}
-
 // errEnough ends a count.
 var errEnough = errors.New("enough")
 

@@ -8,6 +8,7 @@ import (
 	"aergo/repo/object"
 	"aergo/table/cellmerge"
 	"aergo/table/operation"
+	"aergo/table/rowcodec"
 	"aergo/table/value"
 )
 
@@ -41,7 +42,7 @@ type auditor struct {
 
 // auditSums undoes what it takes to make each number add up.
 func (r *round) auditSums() {
-	if r.IsPartial() || !r.IsForced() && !r.loses(r.target()) && (r.onlyJudges || !r.loses(r.source())) {
+	if r.IsPartial() || !r.IsForced() && !r.loses(r.target()) && (r.onlyJudges || !r.loses(r.source())) && !r.setsCalledRows() {
 		return
 	}
 	a := auditor{round: r, accounts: map[cell]*account{}, isReset: map[string]bool{}, stable: map[object.Hash][]*change{}}
@@ -61,9 +62,10 @@ func (r *round) auditSums() {
 	}
 	a.auditDeletions(workByRow(r.applied(changes), rows))
 
+	merged := a.bookCalls()
 	var kept []cellmerge.Tx
 	for _, at := range a.cells {
-		if a.addsUp(at) {
+		if a.addsUp(at, merged[at.row]) {
 			continue
 		}
 		sum := a.accounts[at]
@@ -83,6 +85,40 @@ func (r *round) auditSums() {
 		r.keep(kept...)
 		r.hasChanged = true
 	}
+}
+
+// setsCalledRows reports whether an atomic transaction sets a cell of a contested row that calls change too.
+func (r *round) setsCalledRows() bool {
+	isSet := func(op *cellmerge.CellOp) bool {
+		return op.Kind == cellmerge.Write && !op.Whole.IsZero() && value.IsNumber(op.Value)
+	}
+	for row := range r.ContestedRows() {
+		if r.MayBeCalled(row) && (slices.ContainsFunc(r.past.Only(r.source(), r.target(), row), isSet) ||
+			slices.ContainsFunc(r.past.Only(r.target(), r.source(), row), isSet)) {
+			return true
+		}
+	}
+	return false
+}
+
+// bookCalls adds what the incoming calls do, and returns the merged rows that have accounts.
+func (a *auditor) bookCalls() map[string][]byte {
+	rows := make([]string, len(a.cells))
+	for i, at := range a.cells {
+		rows[i] = at.row
+	}
+	if len(rows) == 0 {
+		return nil
+	}
+	return a.RunCalls(rows, func(row string, before, after []byte) {
+		a.isReset[row] = a.isReset[row] || len(before) == 0 || len(after) == 0
+		for name, now := range rowcodec.Fields(after) {
+			if sum := a.accounts[cell{row, string(name)}]; sum != nil {
+				was, _ := rowcodec.Lookup(before, string(name))
+				sum.expected = plus(sum.expected, plus(now, negated(was)))
+			}
+		}
+	})
 }
 
 // auditDeletions holds an incoming transaction that deletes a row for the sake of its other parts, if the row
@@ -181,20 +217,18 @@ func (sum *account) book(c *change, amount []byte, isAdded bool) {
 	sum.expected = plus(sum.expected, amount)
 }
 
-func (a *auditor) addsUp(at cell) bool {
+func (a *auditor) addsUp(at cell, row []byte) bool {
 	sum := a.accounts[at]
 	if sum.isFree || a.isReset[at.row] || len(atomic(slices.Concat(sum.added, sum.undone))) == 0 || a.IsJoined(at.row, at.field) {
 		return true
 	}
-	if a.past.Call(a.source(), a.target(), at.row) != (cellmerge.Tx{}) && !a.IsForced() && sum.undone == nil {
-		return true // the calls have yet to run, and the rules keep each write in its place among them
-	}
 	if sum.expected == nil { // a call in the same commit is the only reason for doubt
-		return !slices.ContainsFunc(slices.Concat(sum.added, sum.undone), func(c *change) bool {
+		return !a.IsForced() && sum.undone == nil || !slices.ContainsFunc(slices.Concat(sum.added, sum.undone), func(c *change) bool {
 			return a.past.Call(c.Position.Block, a.past.Before(c.Tx), at.row) != cellmerge.Tx{}
 		})
 	}
-	return value.Equal(sum.expected, a.MergedRow(at.row).Cell(at.field).Shown())
+	got, _ := rowcodec.Lookup(row, at.field)
+	return value.Equal(sum.expected, got)
 }
 
 // plus returns nil unless both values are numbers with a sum.

@@ -42,6 +42,36 @@ func (r *round) followDisplacements() {
 	}
 }
 
+// holdAroundRevived concerns a transaction that a side has given up, and that is in effect all the same: it
+// cannot be undone, or the other side has decided for it. The first side may have reverted it, written its
+// cells again, and discarded it together with the revert. Of it and these writes, the incoming ones wait.
+func (r *round) holdAroundRevived() {
+	for _, side := range [...]cellmerge.Block{r.source(), r.target()} {
+		g := newGraph(r)
+		for _, d := range r.Decided() {
+			if s := r.StatusAt(side, d.Tx); !s.IsAbsent || s.Waits() || r.Status(d.Tx).IsAbsent {
+				continue
+			}
+			if c := r.Read(d.Tx); c != nil && c.IsAtomic {
+				g.add(c, link{})
+			}
+		}
+		if g.groups == nil {
+			continue
+		}
+		for _, c := range r.applied(append(r.incoming(nil), r.unseen(nil)...)) {
+			l := g.findLink(c)
+			if l.on == nil || !r.past.Has(side, c.Tx) {
+				continue
+			}
+			if side == r.target() {
+				c = l.on.change
+			}
+			r.hold(c, cell{row: l.row}.conflict(object.FateWaits))
+		}
+	}
+}
+
 // holdUnasked keeps transactions waiting that the merge would apply although nobody has asked for that.
 func (r *round) holdUnasked() {
 	unasked := r.findUnasked()

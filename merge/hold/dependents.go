@@ -112,27 +112,6 @@ func (r *round) holdUnfounded() {
 	}
 }
 
-// holdOverwritersOfKept protects the transactions that stay although the source has given them up. The source
-// may have reverted one, written its cells again, and discarded it together with the revert.
-func (r *round) holdOverwritersOfKept() {
-	g := newGraph(r)
-	for _, d := range r.Decided() {
-		if s := r.Status(d.Tx); s.Said == cellmerge.GivenUp && !s.IsAbsent && !d.IsRepeated && d.Rows != nil {
-			if c := r.Read(d.Tx); c != nil && c.IsAtomic {
-				g.add(c, link{})
-			}
-		}
-	}
-	if g.groups == nil {
-		return
-	}
-	for _, c := range r.applied(r.incoming(nil)) {
-		if l := g.findLink(c); l.on != nil && l.kind < editsNewRow {
-			r.hold(c, cell{row: l.row}.conflict(object.FateWaits))
-		}
-	}
-}
-
 func (r *round) holdReplayedDependents(isHopeful bool) {
 
 	asked := r.incoming(nil)

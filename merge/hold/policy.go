@@ -63,7 +63,7 @@ var checks = [...]func(*round){
 	(*round).holdClashes,
 	(*round).holdOverridden,
 	(*round).holdHidden,
-	(*round).holdOverwritersOfKept,
+	(*round).holdAroundRevived,
 	(*round).holdSourceDependents,
 	(*round).auditSums,
 }

@@ -89,6 +89,10 @@ func (f *clashFinder) findReplacement(work rowWork, head cellmerge.Block, edit *
 		if s.ByMerge || !s.op.MakesRow() && s.op.Flags&operation.Force == 0 || f.unhides(s) {
 			continue
 		}
+		if s.op.Code == operation.Insert && f.past.Row(f.past.Before(s.Tx), row).IsHidden() {
+			found = append(found, s.change)
+			continue
+		}
 		deletion, first := f.findDeletionBefore(s, deletions), s.change
 		if deletion != nil {
 			first = deletion
