@@ -1,6 +1,7 @@
 package hold
 
 import (
+	"errors"
 	"maps"
 	"slices"
 
@@ -24,6 +25,7 @@ import (
 type account struct {
 	expected      []byte // nil if a change is of an unknown amount
 	added, undone []*change
+	setters       []*change // the atomic transactions of the target that have set it, and stay
 	prints        map[object.Hash]*change
 	isFree        bool // no sum says what the number should be
 
@@ -63,27 +65,45 @@ func (r *round) auditSums() {
 	a.auditDeletions(workByRow(r.applied(changes), rows))
 
 	merged := a.bookCalls()
+	wrong := slices.DeleteFunc(a.cells, func(at cell) bool { return a.addsUp(at, merged[at.row]) })
+	if len(wrong) == 0 {
+		return
+	}
+	r.condemn(wrong[0].row, halved)
+	if !r.onlyJudges {
+		a.correct(wrong)
+	}
+}
+
+// ErrUnbalanced means that a merge would lose a part of a transaction, and no hold may prevent it.
+var ErrUnbalanced = errors.New("a number would lose a change that this branch has made")
+
+// correct holds what comes into the wrong cells. Failing that, it keeps what leaves them, and at last it takes
+// back what the rules have overlooked there.
+func (a *auditor) correct(wrong []cell) {
 	var kept []cellmerge.Tx
-	for _, at := range a.cells {
-		if a.addsUp(at, merged[at.row]) {
-			continue
-		}
+	for _, at := range wrong {
 		sum := a.accounts[at]
-		r.condemn(at.row, halved)
-		for _, c := range sum.added {
-			r.hold(c, entry{HoldCause: object.HoldCause{Reason: object.ReasonHeld, Row: at.row, Field: at.field, Words: "it would undo a part of another change"}})
+		held := sum.added
+		if held == nil && sum.undone == nil && !a.KeepsTarget {
+			held = sum.setters
 		}
-		for i := 0; i < len(sum.undone) && sum.added == nil; i++ {
-			kept = append(kept, sum.undone[i].Tx, r.list.leaderOf(sum.undone[i].Tx))
+		cause := object.HoldCause{Reason: object.ReasonHeld, Row: at.row, Field: at.field, Words: "it would undo a part of another change"}
+		for _, c := range held {
+			a.hold(c, entry{HoldCause: cause})
+		}
+		for i := 0; i < len(sum.undone) && held == nil; i++ {
+			kept = append(kept, sum.undone[i].Tx, a.list.leaderOf(sum.undone[i].Tx))
 		}
 	}
 	switch {
-	case kept == nil || r.onlyJudges:
-	case r.sides.IsReplay:
-		r.refusal = &cellwise.UndoError{Tx: kept[0]}
-	default:
-		r.keep(kept...)
-		r.hasChanged = true
+	case kept != nil && a.sides.IsReplay:
+		a.refusal = &cellwise.UndoError{Tx: kept[0]}
+	case kept != nil:
+		a.keep(kept...)
+		a.hasChanged = true
+	case !a.hasChanged:
+		a.refusal = ErrUnbalanced
 	}
 }
 
@@ -160,6 +180,9 @@ func (a *auditor) enter(c *change) {
 			if op.Code == operation.Put && !c.IsAtomic && (was || is) { // a single value may replace anything
 				sum.isFree = true
 			}
+			if was && is && c.IsAtomic && op.Code == operation.Put {
+				sum.setters = append(sum.setters, c)
+			}
 			if was == is {
 				continue
 			}
@@ -208,18 +231,17 @@ func (a *auditor) amountOf(c *change, op *operation.Op, f operation.Arg, sum *ac
 }
 
 func (sum *account) book(c *change, amount []byte, isAdded bool) {
-	switch {
-	case !isAdded:
-		sum.undone, amount = append(sum.undone, c), negated(amount)
-	case c.IsAtomic:
+	if isAdded {
 		sum.added = append(sum.added, c)
+	} else {
+		sum.undone, amount = append(sum.undone, c), negated(amount)
 	}
 	sum.expected = plus(sum.expected, amount)
 }
 
 func (a *auditor) addsUp(at cell, row []byte) bool {
 	sum := a.accounts[at]
-	if sum.isFree || a.isReset[at.row] || len(atomic(slices.Concat(sum.added, sum.undone))) == 0 || a.IsJoined(at.row, at.field) {
+	if sum.isFree || a.isReset[at.row] || len(atomic(slices.Concat(sum.added, sum.undone, sum.setters))) == 0 || a.IsJoined(at.row, at.field) {
 		return true
 	}
 	if sum.expected == nil { // a call in the same commit is the only reason for doubt

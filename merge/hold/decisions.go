@@ -49,7 +49,7 @@ func (r *round) holdAroundRevived() {
 	for _, side := range [...]cellmerge.Block{r.source(), r.target()} {
 		g := newGraph(r)
 		for _, d := range r.Decided() {
-			if s := r.StatusAt(side, d.Tx); !s.IsAbsent || s.Waits() || r.Status(d.Tx).IsAbsent {
+			if !r.past.Lacks(side, d.Tx) || r.Status(d.Tx).IsAbsent {
 				continue
 			}
 			if c := r.Read(d.Tx); c != nil && c.IsAtomic {

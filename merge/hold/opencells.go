@@ -21,6 +21,10 @@ func (r *round) holdOverridden() {
 	slices.SortFunc(claims, compareClaims)
 	for _, claim := range slices.CompactFunc(claims, func(a, b cellwise.Claim) bool { return a.Tx == b.Tx }) {
 		for _, c := range r.findWriters(claim) {
+			createsRow := func(op operation.Op) bool { return string(op.Key) == claim.Row && op.MakesRow() }
+			if claim.Field != cellmerge.Existence && slices.ContainsFunc(c.Ops, createsRow) { // the choice is an edit of that row
+				continue
+			}
 			if c.IsAtomic && r.isApplied(c) && hasUnlikeParts(c.Ops) {
 				r.condemn(claim.Row, halved)
 				r.displace(c, cell{claim.Row, claim.Field})
