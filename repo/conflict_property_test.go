@@ -96,6 +96,12 @@ func compareConflicts(t *testing.T, r *repo.Repo, edition uint64, block object.H
 		e := &body.Entries[i]
 		for _, x := range e.Excluded {
 			c := reported[repo.TxID{Batch: e.Batch, Index: x.Index}]
+			if x.Reason == object.ReasonDependent { // the block names the leader's cell, and the report its own
+				if c.Reason != x.Reason || slices.ContainsFunc(c.Cells, func(cell repo.Cell) bool { return !cell.Reason.Conflict() }) {
+					t.Errorf("%s.%d: a dependent is reported as %+v", e.Batch.Short(), x.Index, c)
+				}
+				continue
+			}
 			if len(c.Cells) == 0 {
 				t.Fatalf("%s.%d: no cell: %+v", e.Batch.Short(), x.Index, c)
 			}

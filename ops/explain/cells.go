@@ -125,6 +125,12 @@ func (b *conflictBuilder) conflictLocations(all bool) []Location {
 		return b.comparedLocations(first)
 	}
 	found := b.findDisagreements()
+	if b.Reason == object.ReasonDependent { // the block names the leader's cell, which this transaction may not touch
+		if !all {
+			return nil
+		}
+		return found
+	}
 	at := slices.IndexFunc(found, func(p Location) bool { return p.op == first.op && p.Field == first.Field })
 	if at >= 0 {
 		switch {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/branch/conflicts"
 	"aergo/branch/runset"
 	"aergo/internal/hint"
 	"aergo/merge"
@@ -18,6 +19,7 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/repo/editions"
 	"aergo/repo/object"
+	"aergo/repo/store"
 	"aergo/table/cellmerge"
 )
 
@@ -60,7 +62,7 @@ func (d *decisionBuilder) displace(ctx context.Context, claims []cellwise.Claim)
 	if !editions.Of(d.ledger.Edition).CellMerge {
 		return nil, nil
 	}
-	if claims, err = d.withoutSingles(ctx, claims); err != nil {
+	if claims, err = d.withoutPlainWrites(ctx, claims); err != nil {
 		return nil, err
 	}
 	if len(claims) == 0 {
@@ -80,17 +82,41 @@ func (d *decisionBuilder) displace(ctx context.Context, claims []cellwise.Claim)
 	return waiting, nil
 }
 
-// withoutSingles returns one claim of each transaction that has several operations. So plain conflicts are
-// decided without reading the history.
-func (d *decisionBuilder) withoutSingles(ctx context.Context, claims []cellwise.Claim) (kept []cellwise.Claim, _ error) {
+// withoutPlainWrites returns the claims of transactions that have several operations, or may have chosen the
+// value of such a transaction. So plain conflicts are decided without reading the history.
+func (d *decisionBuilder) withoutPlainWrites(ctx context.Context, claims []cellwise.Claim) (kept []cellwise.Claim, _ error) {
 	slices.SortStableFunc(claims, func(a, b cellwise.Claim) int { return a.Compare(b.Tx) })
-	reader := d.newTxReader()
-	for _, c := range slices.CompactFunc(claims, func(a, b cellwise.Claim) bool { return a.Tx == b.Tx }) {
+	reader, seen := d.newTxReader(), map[object.Hash]*conflicts.Set{} // by the block that an author saw
+	isPlain := func(c cellwise.Claim) (bool, error) {
 		w, err := reader.read(ctx, exchange.TxID(c.Tx))
-		if err != nil && !plumbing.IsLacking(err) {
-			return nil, err
+		if err != nil {
+			return false, err
 		}
-		if len(w.ops) > 1 {
+		if len(w.ops) > 1 || w.batch.ByMerge() {
+			return false, nil
+		}
+		mark := w.batch.Mark.Block
+		if seen[mark] == nil {
+			b, err := d.ledger.Block(ctx, mark)
+			if err != nil {
+				return false, err
+			}
+			if seen[mark], err = conflicts.Open(ctx, d.ledger.State(b)); err != nil {
+				return false, err
+			}
+		}
+		return seen[mark].Row(c.Row).Open == nil, seen[mark].Err()
+	}
+
+	for _, c := range claims {
+		if len(kept) > 0 && kept[len(kept)-1].Tx == c.Tx && kept[len(kept)-1].Row != c.Row {
+			continue // one row is enough to take back a transaction of several
+		}
+		switch is, err := isPlain(c); {
+		case plumbing.IsLacking(err), errors.Is(err, store.ErrNotFound): // a pick may have come without its mark
+		case err != nil:
+			return nil, err
+		case !is:
 			kept = append(kept, c)
 		}
 	}

@@ -30,6 +30,9 @@ type trial struct{ sealer, author branch.Signer }
 // read more than maxTrialReads conflicts together.
 const maxTrials, maxTrialReads = 60, 20_000
 
+// maxTriedDependents is the size of the largest group that a listing tries to apply.
+const maxTriedDependents = 500
+
 // Adviser finds out which choices to offer for the conflicts of one block.
 type Adviser struct {
 	at         decisionBuilder // each trial starts from a copy
@@ -82,7 +85,7 @@ func OpenCells(ctx context.Context, r *plumbing.Repository, req explain.OpenCell
 func (a *Adviser) Advise(ctx context.Context, cell *exchange.OpenCell) error {
 	for i := range cell.Others {
 		c := &cell.Others[i]
-		if a.trialsLeft == 0 || c.By == nil || !editions.Of(a.at.ledger.Edition).CellMerge {
+		if a.trialsLeft == 0 || c.By == nil || c.DependentCount > maxTriedDependents || !editions.Of(a.at.ledger.Edition).CellMerge {
 			continue
 		}
 		a.trialsLeft--

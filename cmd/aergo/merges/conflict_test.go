@@ -6,13 +6,12 @@ import (
 	"testing"
 	"time"
 
-	rowkey "aergo/repo/state/key"
-
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/shape"
+	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -73,7 +72,10 @@ func TestConflictTextCoversEveryKindOfValue(t *testing.T) {
 // TestEveryExclusionReasonHasASentence checks that every exclusion reason has a sentence of its own.
 func TestEveryExclusionReasonHasASentence(t *testing.T) {
 	seen := map[string]bool{}
-	for r := object.ReasonNone + 1; r.Valid(); r++ {
+	for r := range object.Reason(255) {
+		if !r.Valid() {
+			continue
+		}
 		words := shape.Rule(r)
 		if words == r.String() || seen[words] {
 			t.Errorf("%s: %q", r, words)
