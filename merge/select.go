@@ -69,18 +69,21 @@ func Select(ctx context.Context, l *branch.Ledger, w store.Writer, s Selection, 
 // reports the other selected transactions.
 func (s Selection) spans(ctx context.Context, c branch.Chain, onBranch object.Hash) (spans []branch.Span, skipped Result, err error) {
 	taken := map[object.Hash][]object.Run{}
+	var batch branch.Batch
+	var verdicts []object.Run // those of batch, which may have thousands of items
 	for _, item := range s.Items {
-		batch, err := c.Batch(ctx, item.Batch)
-		if err != nil {
-			return nil, skipped, err
+		if batch.Batch == nil || item.Batch != batch.ID {
+			if batch, err = c.Batch(ctx, item.Batch); err != nil {
+				return nil, skipped, err
+			}
+			if verdicts, err = c.Verdicts(s.Target).Runs(ctx, batch.Mark.Height, batch.ID); err != nil {
+				return nil, skipped, err
+			}
 		}
 		if batch.IsSystem() { // only a merge can bring a system batch
 			continue
 		}
-		have, err := c.Verdicts(s.Target).Runs(ctx, batch.Mark.Height, batch.ID)
-		if err != nil {
-			return nil, skipped, err
-		}
+
 		if err := branch.CheckBatchScope(batch, onBranch, s.Target.Height+1); err != nil {
 			return nil, skipped, fmt.Errorf("%s: %w", s.Kind, err)
 		}
@@ -88,7 +91,8 @@ func (s Selection) spans(ctx context.Context, c branch.Chain, onBranch object.Ha
 		// A cherry-pick applies to transactions that have no verdict on the target yet. A replay or a drop
 		// applies to excluded transactions.
 		named := object.Run{First: item.First, Count: item.Count}
-		open := runset.Union(runset.Intersect(runset.Only(have, object.VerdictExcluded), named))
+		have := runset.Clip(verdicts, named)
+		open := runset.Union(runset.Only(have, object.VerdictExcluded))
 		skipped.Already += item.Count - runset.Count(open)
 		if s.Kind == object.OrderPick {
 			if len(open) > 0 {
@@ -98,7 +102,7 @@ func (s Selection) spans(ctx context.Context, c branch.Chain, onBranch object.Ha
 			skipped.Already -= runset.Count(open)
 		}
 
-		open = runset.Subtract(open, taken[batch.ID])
+		open = runset.Subtract(open, runset.Intersect(taken[batch.ID], named))
 		taken[batch.ID] = append(taken[batch.ID], open...)
 		for _, run := range open {
 			span := branch.Span{Batch: batch, Order: 1, First: run.First, Count: run.Count, Replayed: s.Kind == object.OrderReplay}
