@@ -107,8 +107,8 @@ func (s *rowResolver) checkOneAuthor(ctx context.Context) error {
 	return nil
 }
 
-// amend replaces a waiting transaction by one that leaves the new values in the row. It returns the dependents
-// that it has replaced too.
+// amend replaces a waiting transaction by one that leaves the new values in the row. It returns the
+// dependents that it has replaced too.
 func (s *rowResolver) amend(ctx context.Context, tx exchange.TxID) ([]exchange.TxID, error) {
 	w, err := s.newTxReader().read(ctx, tx)
 	if err != nil {
@@ -187,8 +187,8 @@ func (s *rowResolver) cannotAmend(ctx context.Context, w waitingTx, why string) 
 
 // keepLaterEdits adapts specs, the repeated operations of w, to the rows that w adds but that exist already.
 // Before edition 4 a merge applied the author's later edits of a waiting row, which left a fragment with only
-// the edited fields. These keep their values. Any other row under that key is an error, since two rows must not
-// be mixed.
+// the edited fields. These keep their values. Any other row under that key is an error, since two rows must
+// not be mixed.
 func (s *rowResolver) keepLaterEdits(ctx context.Context, w waitingTx, specs []table.Spec) ([]table.Spec, error) {
 	names := s.schemas(ctx)
 	for _, i := range w.firstOfEachRow() {

@@ -173,8 +173,8 @@ func (d *decisionBuilder) runSelection(
 	return res, err
 }
 
-// omitDisplaced removes from the result of a replay of items the transactions that it has taken back. They are
-// no failure, and describeDecided reports them.
+// omitDisplaced removes from the result of a replay of items the transactions that it has taken back. They
+// are no failure, and describeDecided reports them.
 func (d *decisionBuilder) omitDisplaced(res *merge.Result, items []object.Selection) {
 	if len(res.Holds) == 0 {
 		return

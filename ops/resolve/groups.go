@@ -146,8 +146,8 @@ func (s *rowResolver) applyWaiting(ctx context.Context, leaders ...exchange.TxID
 	return nil
 }
 
-// replayGroups replays the groups of leaders together. If one cannot be applied, it makes no block and returns
-// the obstacle.
+// replayGroups replays the groups of leaders together. If one cannot be applied, it makes no block and
+// returns the obstacle.
 func (s *rowResolver) replayGroups(ctx context.Context, leaders ...exchange.TxID) (*exchange.Exclusion, error) {
 	items, err := s.withGroups(ctx, object.OrderReplay, selectAll(leaders))
 	if err != nil {

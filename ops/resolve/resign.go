@@ -91,13 +91,20 @@ func (d *decisionBuilder) makeRoom(ctx context.Context, tx exchange.TxID, set []
 	return err
 }
 
-// findStaleCells returns the cells of rows that are not as the author of w saw them, apart from the given ones.
+// findStaleCells returns the cells of rows that are not as the author of w saw them, apart from the given
+// ones.
 func (d *decisionBuilder) findStaleCells(ctx context.Context, w waitingTx, isGiven givenValues) (stale []*explain.OpenRecord, _ error) {
+	isRewritten := !slices.ContainsFunc(w.described, func(op exchange.Operation) bool { // the user has given every value
+		return slices.ContainsFunc(op.Fields, func(f value.Field) bool { return !isGiven(op, f.Name) })
+	})
 	for _, i := range w.firstOfEachRow() {
 		op := &w.ops[i]
 		row, _, err := d.readRow(ctx, op.Key)
 		if err != nil {
 			return nil, err
+		}
+		if isRewritten && (op.Code == table.Del) == (row == nil) { // it neither deletes nor restores a row
+			continue
 		}
 		for _, at := range explain.Disagreements(op, row, len(w.ops) == 1) {
 			if op.Code != table.Define && !isGiven(w.described[i], at.Field) {
@@ -231,8 +238,8 @@ type sequel struct {
 	isBlocked map[string]bool // the rows of those that do not
 }
 
-// try runs w, and reports whether it fits. An addition to an amended cell does not: it may return the six pens
-// of an order that now has two. Nor does a revert, for the same reason.
+// try runs w, and reports whether it fits. An addition to an amended cell does not: it may return the six
+// pens of an order that now has two. Nor does a revert, for the same reason.
 func (s *sequel) try(ctx context.Context, w waitingTx) (fits bool, err error) {
 	for i, op := range w.ops {
 		isAmended := func(f table.Arg) bool { return s.isGiven(w.described[i], f.Name) }

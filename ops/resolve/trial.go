@@ -26,8 +26,8 @@ import (
 // trial stands in for the keys in a decision that is only tried out. Its signatures are not valid.
 type trial struct{ sealer, author branch.Signer }
 
-// A trial may read every conflict of the branch. So a listing makes at most maxTrials, and fewer if they would
-// read more than maxTrialReads conflicts together.
+// A trial may read every conflict of the branch. So a listing makes at most maxTrials, and fewer if they
+// would read more than maxTrialReads conflicts together.
 const maxTrials, maxTrialReads = 60, 20_000
 
 // maxTriedDependents is the size of the largest group that a listing tries to apply.

@@ -27,7 +27,8 @@ type Option struct {
 	Shown string `json:"shown,omitempty"`
 	By    string `json:"by,omitempty"`
 	Of    string `json:"of"` // identifies the option in a Decision
-	// Cause says why changes wait for the cell. Only the first option has it, since the others may be refused.
+	// Cause says why changes wait for the cell. Only the first option has it, since the others may be
+	// refused.
 	Cause string `json:"cause,omitempty"`
 }
 

@@ -87,7 +87,7 @@ func TestConflictsPageKeepsRules(t *testing.T) {
 	ben.sync("Pushed")
 	ann.sync("unresolved conflict")
 
-	shown := ann.shownConflict("breaks a rule", "Apply the whole change")
+	shown := ann.shownConflict("would break a rule", "Apply the whole change", "cannot be chosen now")
 	ann.page("conflicts", shown+"&choice=theirs", http.StatusConflict, "with this name already")
 	ann.page("conflicts", shown+"&choice=ours", http.StatusOK, "No conflicts")
 }

@@ -2,9 +2,9 @@ package merges
 
 import "aergo/repo"
 
-// A sync merges in the clone and then at the origin, and the two may let opposite sides wait. If the clone then
-// follows the origin, the first report is out of date, and its hints would do the opposite of what they say. So
-// a report of conflicts is printed only after the exchange.
+// A sync merges in the clone and then at the origin, and the two may let opposite sides wait. If the clone
+// then follows the origin, the first report is out of date, and its hints would do the opposite of what they
+// say. So a report of conflicts is printed only after the exchange.
 
 // syncReport is the report of a pull or push in a sync.
 type syncReport struct {
