@@ -15,6 +15,7 @@ import (
 
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/merge/hold"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -157,7 +158,9 @@ func (c *corpus) step(i int) {
 	default:
 		c.work(c.r)
 	}
-	c.must(err)
+	if !errors.Is(err, hold.ErrNeedsHolds) { // the one refusal of editions 2 and 3
+		c.must(err)
+	}
 }
 
 // packCorpus writes a repository's configuration, packs and refs to file, as a gzipped tar archive.

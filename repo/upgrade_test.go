@@ -53,7 +53,7 @@ func TestUpgradeFromEachEdition(t *testing.T) {
 	t.Parallel()
 	for edition := range uint64(repo.NewEdition) {
 		r := initWithRow(t, faultfs.New(), edition)
-		version := []int{1, 2, 4}[edition]
+		version := []int{1, 2, 4, 4}[edition]
 		wantEdition(t, r, edition, version)
 		upgrade(t, r)
 		wantEdition(t, r, repo.NewEdition, 4)

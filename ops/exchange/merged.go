@@ -138,6 +138,9 @@ type RowKey struct {
 	Key   []rowkey.Component
 }
 
+// RowList names some rows.
+type RowList struct{ Keys []RowKey }
+
 // Exclusion is a transaction that a merge excluded, and the reason.
 type Exclusion struct {
 	Transaction TxID

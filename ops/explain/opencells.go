@@ -13,8 +13,8 @@ import (
 type OpenCellsRequest struct {
 	At    string // revision; empty for the checked-out branch
 	Table string // empty for all tables
-	// Rows, if not empty, limits the listing to these rows.
-	Rows []exchange.RowKey `json:",omitempty"`
+	// Rows, if not nil, limits the listing to these rows. The pointer keeps the request comparable.
+	Rows *exchange.RowList `json:",omitempty"`
 	// TriesChoices asks for the fields Refusal and IsOwn of the claims. Refusals are sought only among the
 	// first few, since each takes a decision in memory.
 	TriesChoices bool `json:",omitempty"`
@@ -55,8 +55,8 @@ func OpenCells(ctx context.Context, r *plumbing.Repository, req OpenCellsRequest
 		name, _ := splitStateKey(row)
 		return name != req.Table
 	})
-	if len(req.Rows) > 0 {
-		if rows, err = stateKeysOf(ctx, query.Snapshot{Ledger: l, Tree: reader.tree}, req.Rows); err != nil {
+	if req.Rows != nil {
+		if rows, err = stateKeysOf(ctx, query.Snapshot{Ledger: l, Tree: reader.tree}, req.Rows.Keys); err != nil {
 			return err
 		}
 	}
@@ -75,7 +75,7 @@ func OpenCells(ctx context.Context, r *plumbing.Repository, req OpenCellsRequest
 	}
 
 	switch {
-	case len(req.Rows) > 0:
+	case req.Rows != nil:
 	case req.Table == "":
 		return eachWithoutCell(ctx, reader, groups, fn)
 	case len(rows) == 0: // a misspelt name must not look like a table without conflicts

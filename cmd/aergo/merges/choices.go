@@ -144,9 +144,9 @@ func (a Commands) tryChoices(ctx context.Context, r repo.API, m *repo.MergeResul
 	if len(m.Cells) == 0 || m.DryRun || max(m.Open, countOpen(*m)) > triedMax || a.UI.JSON || a.UI.IsMuted() {
 		return
 	}
-	req := repo.OpenCellsRequest{At: m.Block.String(), TriesChoices: true}
+	req := repo.OpenCellsRequest{At: m.Block.String(), Rows: new(exchange.RowList), TriesChoices: true}
 	for _, c := range m.Cells {
-		req.Rows = append(req.Rows, exchange.RowKey{Table: c.Table, Key: c.Key})
+		req.Rows.Keys = append(req.Rows.Keys, exchange.RowKey{Table: c.Table, Key: c.Key})
 	}
 	err := r.OpenCells(ctx, req, func(tried repo.OpenCell) error {
 		if at := slices.IndexFunc(m.Cells, func(c repo.OpenCell) bool { return cellID(c) == cellID(tried) }); at >= 0 {

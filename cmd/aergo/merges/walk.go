@@ -109,7 +109,7 @@ func (w *conflictWalk) nextQuestion() (*prompt.Question, error) {
 func (w *conflictWalk) withTriedChoices(c repo.OpenCell) (repo.OpenCell, error) {
 	req := repo.OpenCellsRequest{TriesChoices: true}
 	if c.Table != "" {
-		req.Rows = []exchange.RowKey{{Table: c.Table, Key: c.Key}}
+		req.Rows = &exchange.RowList{Keys: []exchange.RowKey{{Table: c.Table, Key: c.Key}}}
 	}
 	err := w.repo.OpenCells(w.ctx, req, func(tried repo.OpenCell) error {
 		if cellID(tried) != cellID(c) {
