@@ -144,7 +144,7 @@ func (h *history) Saw(by, tx cellmerge.Tx) bool {
 	if !is {
 		return h.Has(h.Before(by), tx)
 	}
-	for _, run := range h.origins.runs[tx.Batch] {
+	for _, run := range slices.Backward(h.origins.runs[tx.Batch]) { // the origin comes before any replay
 		if pos, in := run.positionOf(tx.Index); in && pos.Block == at.Block {
 			return pos.Number < at.Number
 		}

@@ -16,6 +16,7 @@ import (
 	"aergo/repo/state/key"
 	"aergo/table/cellmerge"
 	"aergo/table/operation"
+	"aergo/table/rowcodec"
 	"aergo/table/value"
 )
 
@@ -171,7 +172,7 @@ func (o *Outcome) Overridden() []Claim {
 type Change struct {
 	cellmerge.Tx
 	Body     *object.Transaction
-	Ops      []operation.Op     // nil for a call and its revert
+	Ops      []operation.Op     // nil for a call and its revert; an edit lacks its generated columns
 	Position cellmerge.Position // where it was first applied
 	IsAtomic bool
 	ByMerge  bool // a merge has made it
@@ -190,7 +191,18 @@ func (o *Outcome) newChange(tx cellmerge.Tx, body *object.Transaction, ops []ope
 	}
 	batch := o.p.batch(tx.Batch)
 	isAtomic := ops == nil || !groupHash(tx, batch, ops).IsZero() && droppedTables(ops) == nil
+	for i := range ops {
+		if op := &ops[i]; op.Code == operation.Put && op.SawRow {
+			op.Fields = slices.DeleteFunc(op.Fields, func(f operation.Arg) bool { return o.isGenerated(op.Table, f.Name) })
+		}
+	}
 	return &Change{Tx: tx, Body: body, Ops: ops, Position: position, IsAtomic: isAtomic, ByMerge: batch.ByMerge()}
+}
+
+// isGenerated reports whether a column is computed again after each merge, so that its value says nothing.
+func (o *Outcome) isGenerated(tableName, field string) bool {
+	_, ok := rowcodec.Lookup(o.p.schemaRow(o.p.ours, tableName), table.NoteField("generated."+field))
+	return ok
 }
 
 // ReadOnlyIn returns, in no order, the transactions that are in effect at the first block and not at the

@@ -25,12 +25,18 @@ func (r *round) holdOverridden() {
 			if claim.Field != cellmerge.Existence && slices.ContainsFunc(c.Ops, createsRow) { // the choice is an edit of that row
 				continue
 			}
-			if c.IsAtomic && r.isApplied(c) && hasUnlikeParts(c.Ops) {
+			if r.wouldHalve(c, claim) {
 				r.condemn(claim.Row, halved)
 				r.displace(c, cell{claim.Row, claim.Field})
 			}
 		}
 	}
+}
+
+// wouldHalve reports whether c must not be in effect without its value of a cell.
+func (r *round) wouldHalve(c *change, claim cellwise.Claim) bool {
+	_, setsCell := valueSetBy(c, cell{claim.Row, claim.Field})
+	return setsCell && c.IsAtomic && r.isApplied(c) && hasUnlikeParts(c.Ops)
 }
 
 // displace takes c back. If that is impossible, its rivals on the row wait instead.
@@ -111,7 +117,7 @@ func (r *round) holdHidden() {
 	}
 	slices.SortFunc(found, compareClaims)
 	for _, claim := range found {
-		if c := r.Read(claim.Tx); c != nil && r.isApplied(c) && hasUnlikeParts(c.Ops) {
+		if c := r.Read(claim.Tx); c != nil && r.wouldHalve(c, claim) {
 			r.condemn(claim.Row, halved)
 			r.hold(c, cell{claim.Row, claim.Field}.conflict(object.FateWaits))
 		}

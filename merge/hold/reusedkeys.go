@@ -3,6 +3,7 @@ package hold
 import (
 	"bytes"
 	"slices"
+	"strings"
 
 	"aergo/table/cellmerge"
 	"aergo/table/operation"
@@ -163,12 +164,14 @@ func (f *clashFinder) isReload(deletion step, head cellmerge.Block) bool {
 	return f.reloads[id]
 }
 
-// isSimilar reports whether a row has at least half of the values of an old one.
+// isSimilar reports whether a row has the name or title of an old one, and at least half of its values.
 func isSimilar(old, row []byte) bool {
 	same := 0
 	for name, v := range rowcodec.Fields(old) {
 		if now, _ := rowcodec.Lookup(row, string(name)); value.Equal(v, now) {
 			same++
+		} else if strings.EqualFold(string(name), "name") || strings.EqualFold(string(name), "title") {
+			return false
 		}
 	}
 	return 2*same >= rowcodec.Count(old)

@@ -208,7 +208,7 @@ func (a *actor) checkOthersOpen(resolved conflict) *violation {
 // as it is, and to apply the listed change. Keeping both rows has a family of its own.
 func (a *actor) advisedChoices(open conflict) (keep, apply string) {
 	_, advice, _ := strings.Cut(a.execute("conflicts").notes, "run aergo resolve, or aergo ")
-	command, others, ok := strings.Cut(advice, " --keep-local")
+	command, others, ok := strings.Cut(advice, " --")
 	if !ok {
 		a.report(violationf("unknown hint", "", "%s cannot follow the advice %q on a conflict", a.name, advice))
 		return "", ""
@@ -217,12 +217,14 @@ func (a *actor) advisedChoices(open conflict) (keep, apply string) {
 		a.nameTransaction(args[1])
 		command = "resolve $tx"
 	}
-	switch {
-	case strings.Contains(others, "--take-other"):
-		return command + " --keep-local", command + " --take-other"
-	case strings.Contains(others, "in your own name"):
-		return command + " --keep-local", ""
+	options := regexp.MustCompile(`--(keep-local|take-other|ours|of [\w.]+)`).FindAllString("--"+others, 2)
+	var lines [2]string
+	for i, option := range options {
+		if option == "--of NAME" || option == "--of CHANGE" {
+			a.nameTransaction(open.transactions[0])
+			option = "--of $tx"
+		}
+		lines[i] = command + " " + option
 	}
-	a.nameTransaction(open.transactions[0])
-	return command + " --keep-local", command + " --of $tx"
+	return lines[0], lines[1]
 }
