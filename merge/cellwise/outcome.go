@@ -14,6 +14,7 @@ import (
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
+	"aergo/table"
 	"aergo/table/cellmerge"
 	"aergo/table/operation"
 	"aergo/table/rowcodec"
@@ -132,8 +133,8 @@ func (o *Outcome) MergedRow(row string) *cellmerge.RowResult {
 func (o *Outcome) IsForced() bool { return o.Adoption == nil && len(o.p.merge.Forced) > 0 }
 
 // CountRows returns the number of rows that a table has at a block.
-func (o *Outcome) CountRows(b cellmerge.Block, table string) uint64 {
-	prefix := key.TablePrefix(table)
+func (o *Outcome) CountRows(b cellmerge.Block, name string) uint64 {
+	prefix := key.TablePrefix(name)
 	n, err := o.p.view(b).state.CountRange(o.p.ctx, prefix, key.PrefixEnd(prefix))
 	o.p.fail(err)
 	return n
