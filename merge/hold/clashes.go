@@ -124,6 +124,9 @@ func mayClash(theirs, ours []*cellmerge.CellOp) bool {
 	if len(theirs) == 0 || len(ours) == 0 {
 		return false
 	}
+	if !slices.ContainsFunc(theirs, func(op *cellmerge.CellOp) bool { return !op.Whole.IsZero() }) {
+		return mayReuseKey(theirs, ours) || mayReuseKey(ours, theirs)
+	}
 	resetsRow := func(op *cellmerge.CellOp) bool {
 		return op.Field == cellmerge.Existence && op.Value == nil || op.Makes || op.Replaces
 	}

@@ -1,12 +1,9 @@
 package hold
 
 import (
-	"context"
 	"slices"
 	"sync"
 
-	"aergo/branch"
-	"aergo/merge/cellwise"
 	"aergo/repo/object"
 	"aergo/table/cellmerge"
 )
@@ -238,57 +235,4 @@ func (g *graph) doesHarm(m *member) bool {
 		return true
 	}
 	return m.IsAtomic && (m.link.kind != overwritesValue || hasAdditions(m.change))
-}
-
-// Dependents returns the transactions among waiting that depend on one of leaders, directly or not, in an
-// order in which they can be applied. All must wait or be given up at head.
-func Dependents(ctx context.Context, l *branch.Ledger, head branch.Block, leaders, waiting []cellmerge.Tx) ([]cellmerge.Tx, error) {
-	r, err := newRoundAt(ctx, l, head)
-	if err != nil {
-		return nil, err
-	}
-	isLeader := map[cellmerge.Tx]bool{}
-	for _, tx := range leaders {
-		isLeader[tx] = true
-	}
-	g := newGraph(r)
-	var found []cellmerge.Tx
-	for _, c := range r.readAll(slices.Concat(leaders, waiting)) {
-		if isLeader[c.Tx] {
-			g.add(c, link{})
-		} else if g.findLink(c).on != nil {
-			g.add(c, link{})
-			found = append(found, c.Tx)
-		}
-	}
-	return found, r.Err()
-}
-
-// Groups sorts transactions that wait at head into groups. Each begins with its leader, which depends on none
-// of the others. A transaction that no block has applied is in no group.
-func Groups(ctx context.Context, l *branch.Ledger, head branch.Block, waiting []cellmerge.Tx) ([][]cellmerge.Tx, error) {
-	r, err := newRoundAt(ctx, l, head)
-	if err != nil {
-		return nil, err
-	}
-	g := newGraph(r)
-	for _, c := range r.readAll(waiting) {
-		g.add(c, g.findLink(c))
-	}
-	groups := make([][]cellmerge.Tx, len(g.groups))
-	for i, group := range g.groups {
-		for _, m := range group.members {
-			groups[i] = append(groups[i], m.Tx)
-		}
-	}
-	return groups, r.Err()
-}
-
-// newRoundAt returns a round that only reads the history of head.
-func newRoundAt(ctx context.Context, l *branch.Ledger, head branch.Block) (*round, error) {
-	outcome, err := cellwise.TryForward(ctx, l, head, head)
-	if err != nil {
-		return nil, err
-	}
-	return &round{job: &job{sides: branch.Sides{Target: head, Source: head}}, Outcome: outcome, past: outcome.History()}, nil
 }

@@ -1,6 +1,7 @@
 package hold
 
 import (
+	"cmp"
 	"slices"
 
 	"aergo/repo/object"
@@ -33,6 +34,26 @@ type member struct {
 	refusal *object.Exclusion // set if it is only foreseen to be left out
 }
 
+// members lists members in order. open is the same, but is rid of closed groups as searches meet them.
+type members struct{ all, open []*member }
+
+// with adds m to a list, which may be nil.
+func (l *members) with(m *member) *members {
+	l = cmp.Or(l, &members{})
+	l.all, l.open = append(l.all, m), append(l.open, m)
+	return l
+}
+
+func (l *members) candidates(skipsClosed bool) []*member {
+	if !skipsClosed {
+		return l.all
+	}
+	for len(l.open) > 0 && l.open[len(l.open)-1].group.closer != nil {
+		l.open = l.open[:len(l.open)-1]
+	}
+	return l.open
+}
+
 // link is the way in which one transaction depends on another.
 type link struct {
 	on   *member // nil if there is no dependency
@@ -54,20 +75,21 @@ const (
 type graph struct {
 	*round
 	groups     []*group
+	closers    []*member                       // those that no later closer has seen
 	isAskedFor bool                            // a person wants the transactions applied
 	isHopeful  bool                            // those that mayYetApply count as applied
 	foresee    func(*change) *object.Exclusion // see newForecast; may be nil
 
-	writers   map[cell][]*member         // for cellmerge.Existence, all that changed the row
-	creators  map[string][]*member       // by row
-	resetters map[string][]*member       // by row, those that deleted or replaced it
-	families  map[cellmerge.Tx][]*member // a transaction and its reverts
+	writers   map[cell]*members         // for cellmerge.Existence, all that changed the row
+	creators  map[string]*members       // by row
+	resetters map[string]*members       // by row, those that deleted or replaced it
+	families  map[cellmerge.Tx]*members // a transaction and its reverts
 }
 
 func newGraph(r *round) *graph {
 	return &graph{
-		round: r, writers: map[cell][]*member{}, creators: map[string][]*member{}, resetters: map[string][]*member{},
-		families: map[cellmerge.Tx][]*member{},
+		round: r, writers: map[cell]*members{}, creators: map[string]*members{}, resetters: map[string]*members{},
+		families: map[cellmerge.Tx]*members{},
 	}
 }
 
@@ -95,19 +117,20 @@ func (g *graph) add(c *change, l link) *member {
 	m.group.net.add(c)
 	if n := len(m.group.members); n > 1 && m.group.net.isZero() || n <= 2 && l.kind == reverts && l.on == l.on.group.members[0] {
 		m.group.closer = m
+		g.closers = append(slices.DeleteFunc(g.closers, func(x *member) bool { return g.past.Saw(c.Tx, x.Tx) }), m)
 	}
 
-	g.families[originalOf(c)] = append(g.families[originalOf(c)], m)
+	g.families[originalOf(c)] = g.families[originalOf(c)].with(m)
 	for i := range c.Ops {
 		op, row := &c.Ops[i], string(c.Ops[i].Key)
 		if g.createsRow(c, op) {
-			g.creators[row] = append(g.creators[row], m)
+			g.creators[row] = g.creators[row].with(m)
 		} else if op.Code.IsWholeRow() {
-			g.resetters[row] = append(g.resetters[row], m)
+			g.resetters[row] = g.resetters[row].with(m)
 		}
-		g.writers[cell{row: row}] = append(g.writers[cell{row: row}], m)
+		g.writers[cell{row: row}] = g.writers[cell{row: row}].with(m)
 		for _, f := range op.Fields {
-			g.writers[cell{row, f.Name}] = append(g.writers[cell{row, f.Name}], m)
+			g.writers[cell{row, f.Name}] = g.writers[cell{row, f.Name}].with(m)
 		}
 	}
 	return m
@@ -118,11 +141,12 @@ func (g *graph) findLink(c *change) (best link) {
 	if g.groups == nil {
 		return best
 	}
-	try := func(kind linkKind, row string, candidates []*member) {
-		if best.on != nil && best.kind >= kind {
+	sawClosers := !slices.ContainsFunc(g.closers, func(m *member) bool { return !g.past.Saw(c.Tx, m.Tx) })
+	try := func(kind linkKind, row string, list *members) {
+		if list == nil || best.on != nil && best.kind >= kind {
 			return
 		}
-		for _, m := range slices.Backward(candidates) {
+		for _, m := range slices.Backward(list.candidates(sawClosers)) {
 			if closer := m.group.closer; g.past.Saw(c.Tx, m.Tx) && (closer == nil || !g.past.Saw(c.Tx, closer.Tx)) {
 				best = link{m, kind, row}
 				return

@@ -15,7 +15,7 @@ import (
 	"aergo/table"
 )
 
-var dependents = flag.Int("dependents", 100, "the smaller number of dependents whose cost is measured")
+var dependents = flag.Int("dependents", 80, "the smaller number of dependents whose cost is measured")
 
 // A chain is a long line of transactions that begins with one which cannot be merged.
 type chain struct {

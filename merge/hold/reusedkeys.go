@@ -21,6 +21,14 @@ import (
 
 const editOfOtherRow = "an edit would reach another row, which has been given the same key"
 
+// mayReuseKey is a quick test whether one side may have replaced a row that the other has edited.
+func mayReuseKey(replacing, editing []*cellmerge.CellOp) bool {
+	has := slices.ContainsFunc[[]*cellmerge.CellOp]
+	makes := func(op *cellmerge.CellOp) bool { return op.Makes }
+	deletes := func(op *cellmerge.CellOp) bool { return op.Field == cellmerge.Existence && op.Value == nil }
+	return has(replacing, makes) && (has(replacing, deletes) || has(editing, func(op *cellmerge.CellOp) bool { return !op.Makes }))
+}
+
 // findReusedKey adds the clashes of one side's edits with the other side's replacement of their row.
 func (f *clashFinder) findReusedKey(row string, theirs, ours rowWork) {
 	now := f.past.Row(f.target(), row).Fields

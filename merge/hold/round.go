@@ -86,7 +86,7 @@ func inOrder(changes []*change) []*change {
 }
 
 func (r *round) readAll(txs []cellmerge.Tx) (changes []*change) {
-	for _, tx := range txs {
+	for _, tx := range slices.SortedFunc(slices.Values(txs), cellmerge.Tx.Compare) { // so that each chunk is read once
 		if c := r.Read(tx); c != nil {
 			changes = append(changes, c)
 		}
@@ -114,7 +114,11 @@ func (r *round) unseen(rows map[string]bool) []*change {
 	if !r.sides.IsReplay {
 		return inOrder(r.ReadOnlyIn(r.target(), r.source(), rows))
 	}
-	return r.appliedSince(r.incoming(nil), rows)
+	asked := r.incoming(nil)
+	ends := r.ends(asked)
+	return slices.DeleteFunc(r.appliedSince(asked, rows), func(c *change) bool { // earlier in the same commit
+		return !slices.ContainsFunc(ends, func(end *change) bool { return !r.past.Saw(end.Tx, c.Tx) })
+	})
 }
 
 // appliedSince returns, in order, the target's transactions that the author of one of changes did not have.

@@ -208,8 +208,9 @@ func (a *actor) checkOthersOpen(resolved conflict) *violation {
 // as it is, and to apply the listed change. Keeping both rows has a family of its own.
 func (a *actor) advisedChoices(open conflict) (keep, apply string) {
 	_, advice, _ := strings.Cut(a.execute("conflicts").notes, "run aergo resolve, or aergo ")
-	command, others, ok := strings.Cut(advice, " --")
-	if !ok {
+	choice := regexp.MustCompile(` --(keep-local|take-other|ours|of [\w.]+)`)
+	command, options := choice.Split(advice, 2)[0], choice.FindAllString(advice, 2)
+	if options == nil {
 		a.report(violationf("unknown hint", "", "%s cannot follow the advice %q on a conflict", a.name, advice))
 		return "", ""
 	}
@@ -217,14 +218,13 @@ func (a *actor) advisedChoices(open conflict) (keep, apply string) {
 		a.nameTransaction(args[1])
 		command = "resolve $tx"
 	}
-	options := regexp.MustCompile(`--(keep-local|take-other|ours|of [\w.]+)`).FindAllString("--"+others, 2)
 	var lines [2]string
 	for i, option := range options {
-		if option == "--of NAME" || option == "--of CHANGE" {
+		if option == " --of NAME" || option == " --of CHANGE" {
 			a.nameTransaction(open.transactions[0])
-			option = "--of $tx"
+			option = " --of $tx"
 		}
-		lines[i] = command + " " + option
+		lines[i] = command + option
 	}
 	return lines[0], lines[1]
 }
