@@ -109,7 +109,7 @@ func (m *orderBuilder) reconcile(ctx context.Context, sides branch.Sides) (*bran
 	}
 	if errors.Is(err, hold.ErrUnbalanced) {
 		return nil, hint.With(fmt.Errorf("cannot merge: %w%.0w%.0w", err, ErrWrongResult, ErrSchemaConflict),
-			"merge in the other direction first, with aergo pull or aergo merge --into")
+			"merge in the other direction first, as aergo pull does before a push")
 	}
 	if wrong, ok := errors.AsType[*hold.WrongError](err); ok {
 		return nil, refuseWithoutHolds(ctx, sides, wrong)

@@ -231,7 +231,7 @@ func TestOpenAndBatchesRejectMalformedRecords(t *testing.T) {
 	bad := []state.Edit{
 		{Key: cell.Key, Value: rowWith(t, 1)},
 		{Key: cell.Key, Value: changed(cell.Value, 9, 0x83)}, // the length of the "about" value
-		{Key: wait.Key, Value: changed(wait.Value, 2, 3)},    // the kind of decision
+		{Key: wait.Key, Value: changed(wait.Value, 2, 4)},    // the kind of decision
 		{Key: wait.Key, Value: changed(wait.Value, 3, 4)},    // the flags
 		{Key: wait.Key, Value: append(slices.Clone(wait.Value), 0)},
 		{Key: wait.Key[:len(wait.Key)-1], Value: wait.Value},

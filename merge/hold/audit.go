@@ -78,8 +78,8 @@ func (r *round) auditSums() {
 // ErrUnbalanced means that a merge would lose a part of a transaction, and no hold may prevent it.
 var ErrUnbalanced = errors.New("a number would lose a change that this branch has made")
 
-// correct holds what comes into the wrong cells. Failing that, it keeps what leaves them, and at last it takes
-// back what the rules have overlooked there.
+// correct holds what comes into the wrong cells. Failing that, it keeps what leaves them, and at last it
+// takes back what the rules have overlooked there.
 func (a *auditor) correct(wrong []cell) {
 	var kept []cellmerge.Tx
 	for _, at := range wrong {
@@ -141,17 +141,25 @@ func (a *auditor) bookCalls() map[string][]byte {
 	})
 }
 
-// auditDeletions holds an incoming transaction that deletes a row for the sake of its other parts, if the row
-// is still there although nobody has brought it back.
+// auditDeletions finds a transaction that deletes a row for the sake of its other parts, while the row is
+// still there although nobody has brought it back. It holds whichever is incoming: that one, or the edits.
 func (a *auditor) auditDeletions(byRow map[string]rowWork) {
 	for _, row := range slices.Sorted(maps.Keys(byRow)) {
-		for i, s := range byRow[row] {
-			if s.op.Code != operation.Del || !s.IsAtomic || a.past.Has(a.target(), s.Tx) || a.MergedRow(row).Shown() == nil {
+		work := byRow[row]
+		for i, s := range work {
+			if s.op.Code != operation.Del || !s.IsAtomic || a.MergedRow(row).Shown() == nil {
 				continue
 			}
 			restores := func(x step) bool { return x.op.Code != operation.Del && !a.areConcurrent(x.Tx, s.Tx) }
-			if !slices.ContainsFunc(byRow[row][i+1:], restores) && hasUnlikeParts(s.Ops) {
-				a.hold(s.change, cell{row: row}.conflict(object.FateWaits))
+			if slices.ContainsFunc(work[i+1:], restores) || !hasUnlikeParts(s.Ops) {
+				continue
+			}
+			held := []*change{s.change}
+			if a.past.Has(a.target(), s.Tx) {
+				held = slices.DeleteFunc(work.changes(), func(c *change) bool { return a.past.Has(a.target(), c.Tx) })
+			}
+			for _, c := range held {
+				a.hold(c, cell{row: row}.conflict(object.FateWaits))
 			}
 		}
 	}

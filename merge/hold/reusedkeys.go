@@ -54,8 +54,10 @@ func (f *clashFinder) editsOf(work rowWork) (edits []*change) {
 	for _, s := range work {
 		follows := func(c *change) bool { return f.follows(s, c) }
 		switch {
-		case s.op.Code == operation.Del || f.isChoice(s.change):
-		case f.createsRow(s.change, s.op) && !f.unhides(s):
+		case s.op.Code == operation.Del:
+			created = slices.DeleteFunc(created, follows)
+		case f.isChoice(s.change):
+		case f.createsRow(s.change, s.op) && !f.past.Row(f.past.Before(s.Tx), string(s.op.Key)).IsHidden():
 			created = append(created, s.change)
 		case !slices.ContainsFunc(created, follows):
 			edits = append(edits, s.change)

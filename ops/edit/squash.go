@@ -245,12 +245,14 @@ func (s *squasher) squashRows(ctx context.Context, at squash.Place) (map[opID]*s
 	}
 	rows, all := map[string][]*squash.Write{}, map[opID]*squash.Write{}
 	err := s.eachOperations(ctx, func(n uint64, tx *object.Transaction, _ *object.Chunk, ops []table.Op) error {
+		bookings := squash.FindBookings(ops)
 		for i, op := range ops {
 			if op.Code == table.Define || !s.repeated[maphash.Bytes(s.seed, op.Key)] {
 				continue
 			}
 			op.Key, op.Fields = bytes.Clone(op.Key), slices.Clone(op.Fields)
 			w := &squash.Write{Op: op, IsAtomic: len(ops) > 1, IsFixed: len(tx.Extensions) > 0}
+			w.IsBooked = slices.ContainsFunc(bookings, func(name string) bool { return name != op.Table })
 			rows[string(op.Key)], all[opID{n, i}] = append(rows[string(op.Key)], w), w
 		}
 		return nil

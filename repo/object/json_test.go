@@ -145,6 +145,7 @@ func structFromJSON(tree any, v reflect.Value) error {
 	}
 	if _, has := fields["holds"]; ok && !has && isOptional(v, "holds") {
 		fields["holds"] = []any{}
+		defer v.FieldByName("Holds").SetZero()
 	}
 	if !ok || len(fields) != v.NumField() {
 		return fmt.Errorf("%v is not an object of %d fields", tree, v.NumField())

@@ -9,8 +9,9 @@
 // An element that is appended to a list and then removed goes too. Increments stay, and so do the writes that
 // they build on: each is an event such as a sale, which a merge admits or excludes by itself, and which still
 // counts if a later deletion loses a conflict. So do the numbers in a transaction of several operations,
-// which may balance each other. Rules and calls can still depend on a replaced value, so the caller must
-// check that the batch has the same result as before.
+// which may balance each other, and an edit or deletion that is booked in another table, which shows a merge
+// what the booking builds on. Rules and calls can still depend on a replaced value, so the caller must check
+// that the batch has the same result as before.
 package squash
 
 import (
@@ -27,8 +28,20 @@ import (
 type Write struct {
 	table.Op
 	IsAtomic  bool // its transaction has other operations too
+	IsBooked  bool // one of them changes a number in another table, as when a cancellation returns stock
 	IsFixed   bool // its transaction must stay as it is
 	isDropped bool
+}
+
+// FindBookings returns the tables in which the operations of one transaction change numbers.
+func FindBookings(ops []table.Op) (tables []string) {
+	isNumber := func(a table.Arg) bool { return !value.Absent(a.Value) && value.IsNumber(a.Value) }
+	for _, op := range ops {
+		if op.Code != table.Define && !slices.Contains(tables, op.Table) && slices.ContainsFunc(op.Fields, isNumber) {
+			tables = append(tables, op.Table)
+		}
+	}
+	return tables
 }
 
 // A Place says which of the writes of a cell stays.
@@ -78,8 +91,10 @@ func (w *Write) IsVoid() bool {
 
 // dropOverwritten drops the writes before last, which deletes or replaces the row.
 func dropOverwritten(before []byte, earlier []*Write, last *Write) bool {
+	isBooked := func(w *Write) bool { return w.IsBooked }
 	mustStay := func(w *Write) bool { return slices.ContainsFunc(w.Fields, w.mustKeep) }
-	if len(earlier) == 0 || (before != nil || last.IsAtomic) && slices.ContainsFunc(earlier, mustStay) {
+	if len(earlier) == 0 || last.IsBooked && slices.ContainsFunc(earlier, isBooked) ||
+		(before != nil || last.IsAtomic) && slices.ContainsFunc(earlier, mustStay) {
 		return false
 	}
 	for _, w := range earlier {
@@ -97,7 +112,7 @@ func dropOverwritten(before []byte, earlier []*Write, last *Write) bool {
 }
 
 func (w *Write) mustKeep(a table.Arg) bool {
-	return w.Code == table.Incr || w.IsAtomic && !value.Absent(a.Value) && value.IsNumber(a.Value)
+	return w.Code == table.Incr || w.IsBooked && w.SawRow || w.IsAtomic && !value.Absent(a.Value) && value.IsNumber(a.Value)
 }
 
 func (w *Write) argument(field string) *table.Arg {

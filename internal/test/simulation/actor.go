@@ -119,6 +119,7 @@ func (a *actor) perform(line string, execute func() outcome, effects []effect) b
 	}
 
 	a.countPaths(line)
+	a.checkNotRefused(line)
 	a.forgetLeftOut()
 	a.takeMergedOrigin()
 	modelBefore := a.repo.copy()

@@ -25,6 +25,7 @@
 //     its read has become stale;
 //   - stored files have their contents, unless the repository knows that it lacks them;
 //   - rules hold, every table can be read, and a new head passes verify, on both paths of the executor;
+//   - no conflict stops a merge;
 //   - status, push and conflicts agree on whether there is a conflict;
 //   - a command that fails has changed nothing, or says that it has, and none reports damage or a bug;
 //   - no command takes back a commit that another repository has.

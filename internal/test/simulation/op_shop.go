@@ -23,7 +23,8 @@ func shopFamily() family {
 			return a.collide(a.inEitherOrder(clash{(*actor).stageSavedTransfer, both((*actor).stageSavedTransfer, (*actor).stageSavedTransfer)}))
 		}},
 		{"clash-of-sales", 5, func(a *actor) bool {
-			return a.collide(a.inEitherOrder(clash{(*actor).stageSale, both((*actor).stageSale, (*actor).stageEndOfSale)}))
+			ended := both((*actor).stageSale, (*actor).stageEndOfSale)
+			return a.collide(a.inEitherOrder(clash{(*actor).stageSale, pick(a.random, ended, both(ended, (*actor).stageSale))}))
 		}},
 		{"clash-of-endings", 3, func(a *actor) bool {
 			return a.stageSale() && a.collide(clash{(*actor).stageEndOfSale, (*actor).stageEndOfSale})

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"aergo/internal/problem"
@@ -49,4 +50,13 @@ func (a *actor) mergeAsShown(number string, merged effect) bool {
 			a.name, number, a.last.problem.Message, shown.output))
 	}
 	return succeeded && a.violation == nil
+}
+
+// checkNotRefused checks that no conflict has stopped a merge, unless it is strict or needs approvals.
+func (a *actor) checkNotRefused(line string) {
+	verb, _, _ := strings.Cut(line, " ")
+	isMerge := slices.Contains([]string{"merge", "pull", "push", "sync"}, verb) && !strings.Contains(line, "--strict")
+	if isMerge && a.last.problem.Code == "conflict" && !a.isProtected && !a.avoids(appliedDependent) {
+		a.report(violationf("refused merge", "", "%s %s: %s", a.name, line, a.last.problem.Message))
+	}
 }

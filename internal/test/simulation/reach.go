@@ -42,7 +42,7 @@ func Paths() []string {
 
 		refusalPath("revert", "conflict"), refusalPath("revert", "nothing"), refusalPath("cherry-pick", "conflict"),
 		refusalPath("stash", "stale"), refusalPath("reset", "published"), refusalPath("commit", "published"),
-		refusalPath("push", "conflict"), refusalPath("push", "erased"), refusalPath("sync", "conflict"),
+		refusalPath("push", "erased"),
 	}
 	for _, c := range carriers() {
 		all = append(all, c.name)
