@@ -7,7 +7,6 @@ import (
 	"fmt"
 
 	"aergo/branch"
-	"aergo/internal/hint"
 	"aergo/merge/cellwise"
 	"aergo/merge/hold"
 	"aergo/repo/editions"
@@ -106,10 +105,6 @@ func (m *orderBuilder) reconcile(ctx context.Context, sides branch.Sides) (*bran
 	found, err := m.Policy.Reconcile(ctx, &reader, sides)
 	if len(joins.conflicts) > 0 { // a wrong join is also the likely cause of any error from Reconcile
 		return nil, newConflictError(joins.conflicts)
-	}
-	if errors.Is(err, hold.ErrUnbalanced) {
-		return nil, hint.With(fmt.Errorf("cannot merge: %w%.0w%.0w", err, ErrWrongResult, ErrSchemaConflict),
-			"merge in the other direction first, as aergo pull does before a push")
 	}
 	if wrong, ok := errors.AsType[*hold.WrongError](err); ok {
 		return nil, refuseWithoutHolds(ctx, sides, wrong)

@@ -1,15 +1,16 @@
 package hold
 
 import (
-	"errors"
 	"maps"
 	"slices"
 
 	"aergo/merge/cellwise"
 	"aergo/repo/object"
 	"aergo/table/cellmerge"
+	"aergo/table/execution"
 	"aergo/table/operation"
 	"aergo/table/rowcodec"
+	"aergo/table/roweffect"
 	"aergo/table/value"
 )
 
@@ -75,25 +76,23 @@ func (r *round) auditSums() {
 	}
 }
 
-// ErrUnbalanced means that a merge would lose a part of a transaction, and no hold may prevent it.
-var ErrUnbalanced = errors.New("a number would lose a change that this branch has made")
-
-// correct holds what comes into the wrong cells. Failing that, it keeps what leaves them, and at last it
-// takes back what the rules have overlooked there.
+// correct holds what comes into the wrong cells. Failing that, it keeps what leaves them. If nothing comes or
+// goes, the rules have mistaken an old value for a new one, and the signer chooses the right number.
 func (a *auditor) correct(wrong []cell) {
 	var kept []cellmerge.Tx
 	for _, at := range wrong {
 		sum := a.accounts[at]
-		held := sum.added
-		if held == nil && sum.undone == nil && !a.KeepsTarget {
-			held = sum.setters
-		}
 		cause := object.HoldCause{Reason: object.ReasonHeld, Row: at.row, Field: at.field, Words: "it would undo a part of another change"}
-		for _, c := range held {
+		for _, c := range sum.added {
 			a.hold(c, entry{HoldCause: cause})
 		}
-		for i := 0; i < len(sum.undone) && held == nil; i++ {
+		for i := 0; i < len(sum.undone) && sum.added == nil; i++ {
 			kept = append(kept, sum.undone[i].Tx, a.list.leaderOf(sum.undone[i].Tx))
+		}
+		if sum.added == nil && sum.undone == nil && sum.expected != nil {
+			choice := execution.Effect{Key: []byte(at.row)}
+			roweffect.AddField(&choice, at.field, sum.expected)
+			a.Carried = append(a.Carried, choice)
 		}
 	}
 	switch {
@@ -102,8 +101,6 @@ func (a *auditor) correct(wrong []cell) {
 	case kept != nil:
 		a.keep(kept...)
 		a.hasChanged = true
-	case !a.hasChanged:
-		a.refusal = ErrUnbalanced
 	}
 }
 

@@ -2,6 +2,7 @@ package hold
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 
 	"aergo/merge/cellwise"
@@ -11,8 +12,9 @@ import (
 	"aergo/table/value"
 )
 
-// An atomic transaction may take part in an open cell, but only with the value that is shown. Otherwise it
-// would be half applied. A choice of its value stands for the transaction itself.
+// A transaction whose parts depend on each other would be half applied if one of its values lost in an open
+// cell. So no merge opens such a cell, and a choice in an older one takes the whole transaction back. A
+// choice of its value stands for the transaction itself.
 
 // holdOverridden takes back the whole of a transaction if a choice replaces one of its values, and its other
 // parts may exist for the sake of that value.
@@ -115,11 +117,56 @@ func (r *round) holdHidden() {
 			}
 		}
 	}
-	slices.SortFunc(found, compareClaims)
-	for _, claim := range found {
-		if c := r.Read(claim.Tx); c != nil && r.wouldHalve(c, claim) {
-			r.condemn(claim.Row, halved)
-			r.hold(c, cell{claim.Row, claim.Field}.conflict(object.FateWaits))
+	for claim, c := range r.eachHalved(found) {
+		r.condemn(claim.Row, halved)
+		r.hold(c, cell{claim.Row, claim.Field}.conflict(object.FateWaits))
+	}
+}
+
+// holdChallengers holds the incoming edits that would open a cell of such a transaction of the target.
+func (r *round) holdChallengers() {
+	if r.IsPartial() || r.prefersSource() || r.sides.Mode == object.ModeOurs || r.onlyJudges {
+		return
+	}
+	var defended []cellwise.Claim
+	for row := range r.ContestedRows() {
+		open := r.OpenCells(row)
+		if open == nil || isSchema(row) {
+			continue
+		}
+		for _, op := range r.past.Only(r.target(), r.source(), row) {
+			isSet := op.Kind == cellmerge.Write && !op.Makes && (op.Field != cellmerge.Existence || op.Value == nil)
+			if isSet && !op.Whole.IsZero() && open[op.Field].Has(op.Value) {
+				defended = append(defended, cellwise.Claim{Tx: op.Tx, Row: row, Field: op.Field})
+			}
+		}
+	}
+	for claim := range r.eachHalved(defended) {
+		for _, op := range r.past.Only(r.source(), r.target(), claim.Row) {
+			if op.Field != claim.Field || op.Kind != cellmerge.Write || !r.areConcurrent(op.Tx, claim.Tx) {
+				continue
+			}
+			if c := r.Read(op.Tx); c != nil && r.isApplied(c) {
+				r.hold(c, cell{claim.Row, claim.Field}.conflict(object.FateWaits))
+			}
+		}
+	}
+}
+
+// eachHalved yields, in order, the claims for which wouldHalve is true. It reads each transaction once.
+func (r *round) eachHalved(claims []cellwise.Claim) iter.Seq2[cellwise.Claim, *change] {
+	slices.SortFunc(claims, compareClaims)
+	return func(yield func(cellwise.Claim, *change) bool) {
+		var c *change
+		isUnlike := false
+		for i, claim := range claims {
+			if i == 0 || claim.Tx != claims[i-1].Tx {
+				c = r.Read(claim.Tx)
+				isUnlike = c != nil && hasUnlikeParts(c.Ops)
+			}
+			if isUnlike && r.wouldHalve(c, claim) && !yield(claim, c) {
+				return
+			}
 		}
 	}
 }

@@ -63,6 +63,7 @@ var checks = [...]func(*round){
 	(*round).holdClashes,
 	(*round).holdOverridden,
 	(*round).holdHidden,
+	(*round).holdChallengers,
 	(*round).holdAroundRevived,
 	(*round).holdSourceDependents,
 	(*round).auditSums,

@@ -120,7 +120,7 @@ func (f *clashFinder) findReplacement(work rowWork, head cellmerge.Block, edit *
 
 func (f *clashFinder) findDeletionBefore(s step, deletions rowWork) *change {
 	for _, d := range slices.Backward(deletions) {
-		if f.follows(s, d.change) {
+		if !d.ByMerge && f.follows(s, d.change) {
 			return d.change
 		}
 	}

@@ -23,7 +23,7 @@ type round struct {
 	hasTakenBack      bool // one of the new holds is of the target
 	onlyJudges        bool // the edition has no holds
 	wrong             *WrongError
-	refusal           error // why no hold helps
+	refusal           error // why a replay cannot be made
 }
 
 func (r *round) target() cellmerge.Block { return r.sides.Target.ID }

@@ -15,9 +15,11 @@ import (
 	"aergo/repo/object"
 )
 
+const usualSteps = 36
+
 var (
 	histories = tier.Flag("histories", 1000, "how many random histories to play of each trade")
-	steps     = flag.Int("steps", 36, "the length of a random history")
+	steps     = flag.Int("steps", usualSteps, "the length of a random history")
 )
 
 // withoutSides is a world in which nobody pushes, or chooses a side for a whole merge.
@@ -97,6 +99,18 @@ func TestEdition3RefusesTheMergesThatWouldBeWrong(t *testing.T) {
 		t.Logf("%s: %d of %d are wrong without the policy", trade.Name, wrong, tally.Histories+wrong)
 		if tally.Wrong > 0 || wrong == 0 {
 			t.Errorf("%d are accepted wrongly, and %d refused needlessly: %v", tally.Wrong-needless, needless, tally.Shortest)
+		}
+	}
+}
+
+// Each of these histories needs a check that few others need.
+func TestRareHistoriesKeepTheirTotals(t *testing.T) {
+	seeds := map[string][]uint64{
+		"orders": {12, 65, 1867}, "orders-with-reused-keys": {117, 148, 579, 631, 1970}, "members": {44, 65, 95, 114, 463},
+	}
+	for _, trade := range totals.Trades() {
+		for _, seed := range seeds[trade.Name] {
+			must.Do(t, totals.PlayRandom(newWorld(t, editions.Latest, trade.Start).fork, trade, usualSteps, seed))
 		}
 	}
 }

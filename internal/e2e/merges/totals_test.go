@@ -292,15 +292,30 @@ func TestTeamsKeepTheirTotals(t *testing.T) {
 		t.Run(trade.Name, func(t *testing.T) {
 			t.Parallel()
 			for seed := first; seed < first+count && !t.Failed(); seed++ {
-				t.Run(fmt.Sprint(seed), func(t *testing.T) {
-					var o *office
-					must.Do(t, totals.PlayRandom(func() totals.World {
-						o = newOffice(t, trade, seed%2 == 0)
-						return o
-					}, trade, 40, seed))
-					repotest.Sound(t, o.hub)
-				})
+				t.Run(fmt.Sprint(seed), func(t *testing.T) { playTeam(t, trade, seed) })
 			}
 		})
 	}
+}
+
+// In these histories calls, reverts and picks hide what a transaction has changed.
+func TestRareTeamsKeepTheirTotals(t *testing.T) {
+	t.Parallel()
+	seeds := map[string][]uint64{
+		"transfers": {23, 82}, "equal-transfers": {3, 14, 48, 64, 127}, "orders": {24}, "orders-with-reused-keys": {104, 182}, "members": {2},
+	}
+	for _, trade := range totals.Trades() {
+		for _, seed := range seeds[trade.Name] {
+			playTeam(t, trade, seed)
+		}
+	}
+}
+
+func playTeam(t *testing.T, trade totals.Trade, seed uint64) {
+	var o *office
+	must.Do(t, totals.PlayRandom(func() totals.World {
+		o = newOffice(t, trade, seed%2 == 0)
+		return o
+	}, trade, 40, seed))
+	repotest.Sound(t, o.hub)
 }
