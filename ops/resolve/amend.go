@@ -62,13 +62,25 @@ func (s *rowResolver) setValues(ctx context.Context) error {
 	return nil
 }
 
-// findTypedChoices returns the new values that are among those of their open cells.
+// findTypedChoices returns the new values that an open cell lists, or that a single waiting edit writes.
 func (s *rowResolver) findTypedChoices() (choices []choice) {
 	for i, o := range s.cells {
 		for _, x := range append([]explain.Option{o.Shown}, o.Others...) {
 			isTyped := func(f value.Field) bool { return f.Name == s.described[i].Field && value.Equal(f.Enc, x.Value) }
 			if !x.Waits && slices.ContainsFunc(s.Set, isTyped) {
 				choices = append(choices, choice{o, x})
+			}
+		}
+		cell := &s.described[i]
+		for j, claim := range cell.Others {
+			isTyped := func(f value.Field) bool {
+				return f.Name == cell.Field &&
+					slices.ContainsFunc(s.Set, func(g value.Field) bool { return g.Name == f.Name && value.Equal(g.Enc, f.Enc) })
+			}
+			if cell.Ours.By != nil && len(claim.Operations) == 1 && slices.ContainsFunc(claim.Operations[0].Fields, isTyped) {
+				withWriter := *o // only an open cell records who has written its value
+				withWriter.Shown.Tx = cell.Ours.By.Transaction
+				choices = append(choices, choice{&withWriter, o.Others[j]})
 			}
 		}
 	}
