@@ -164,7 +164,8 @@ func TestProtectedBranchesTakeOnlyApprovedMerges(t *testing.T) {
 		{"ours", unapproved, "with --keep-local or --take-other", func(m *mergeParts) { m.MergeMode = object.ModeOurs }},
 		{"theirs", unapproved, "with --keep-local or --take-other", func(m *mergeParts) { m.MergeMode = object.ModeTheirs }},
 		{"holds", unapproved, "holds changes back", func(m *mergeParts) {
-			m.order.Holds = []object.Hold{{HoldCause: object.HoldCause{Reason: object.ReasonHeld}, Items: []object.Selection{{Batch: batch, Count: 1}}}}
+			cause := object.HoldCause{Reason: object.ReasonHeld}
+			m.order.Holds = []object.Hold{{HoldCause: cause, Items: []object.Selection{{Batch: batch, Count: 1}}}}
 		}},
 		{"order of another source", unapproved, "does not match its second parent", func(m *mergeParts) { m.order.Source = other }},
 		{"malformed approvals", unapproved, "approvals: ", func(m *mergeParts) { m.order.Extensions[0].Data = []byte{1} }},

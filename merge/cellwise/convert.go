@@ -102,7 +102,8 @@ func (h *history) convertPartial(b *blockView, cell conflictsv1.Cell, tx cellmer
 // opsOnCell returns the operations on cell that are in the history of the first block argument but not of the
 // second (notIn), latest first.
 func (h *history) opsOnCell(in, notIn cellmerge.Block, cell conflictsv1.Cell) []*cellmerge.CellOp {
-	cellOps := slices.DeleteFunc(slices.Clone(h.difference(in, notIn).ops[cell.Key]), func(a *cellmerge.CellOp) bool { return a.Field != cell.Field })
+	onRow := h.difference(in, notIn).ops[cell.Key]
+	cellOps := slices.DeleteFunc(slices.Clone(onRow), func(a *cellmerge.CellOp) bool { return a.Field != cell.Field })
 	slices.SortFunc(cellOps, func(a, b *cellmerge.CellOp) int { return b.Place.Compare(a.Place) })
 	return cellOps
 }

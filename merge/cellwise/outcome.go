@@ -114,7 +114,8 @@ func (o *Outcome) IsJoined(row, field string) bool {
 	if a, ok := p.resolver.answers[[2]string{row, field}]; ok {
 		return !a.Exclude
 	}
-	_, ok := p.resolver.joinResults(cellmerge.Conflict{Row: row, Field: field, Ours: p.shownRow(p.ours, row), Theirs: p.shownRow(p.theirs, row)})
+	c := cellmerge.Conflict{Row: row, Field: field, Ours: p.shownRow(p.ours, row), Theirs: p.shownRow(p.theirs, row)}
+	_, ok := p.resolver.joinResults(c)
 	return ok
 }
 

@@ -237,7 +237,7 @@ func (r *openRow) stage(base, now []byte) (specs []table.Spec) {
 		return r.stageRivals(now)
 	}
 
-	stages := make([][]value.Field, 2)
+	stages := [][]value.Field{nil, nil}
 	names := slices.AppendSeq(slices.Concat(fieldNames(base), fieldNames(now)), maps.Keys(r.Open))
 	slices.Sort(names)
 	for _, field := range slices.Compact(names) {

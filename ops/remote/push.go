@@ -156,7 +156,8 @@ func pushOnce(ctx context.Context, r *plumbing.Repository, req PushRequest) (Pus
 	if plumbing.IsLacking(err) {
 		return out, lackingPushError(r, err)
 	}
-	if errors.Is(err, edit.ErrConflict) && !errors.Is(err, hold.ErrNeedsHolds) && len(out.Cells) == 0 && editions.Of(r.Config().Edition).CellMerge {
+	if errors.Is(err, edit.ErrConflict) && !errors.Is(err, hold.ErrNeedsHolds) && len(out.Cells) == 0 &&
+		editions.Of(r.Config().Edition).CellMerge {
 		describeRefusal(ctx, r, other.Objects(), b.Head, answer.Branch, &out.Merged)
 	}
 	if err != nil {

@@ -108,7 +108,9 @@ func withBlockedMembers(groups *explain.Groups, failed []exchange.Exclusion) []e
 		isDone[group[0]] = true
 		for _, tx := range group {
 			if !hasFailed[tx] {
-				all = append(all, exchange.Exclusion{Transaction: tx, Reason: object.ReasonHeld, Words: "a change that waits with it cannot be applied"})
+				all = append(all, exchange.Exclusion{
+					Transaction: tx, Reason: object.ReasonHeld, Words: "a change that waits with it cannot be applied",
+				})
 			}
 		}
 	}

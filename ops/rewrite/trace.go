@@ -26,16 +26,14 @@ func traceItems(
 		if err != nil {
 			return nil, nil, err
 		}
-		chosen := map[object.Hash][]object.Run{}
-		var inOrder, whole []object.Selection // whole has those that no resolver has altered
+		var inOrder, whole []object.Selection
 		for i := range body.Entries {
 			e := &body.Entries[i]
 			for _, run := range e.Runs {
 				applied := runset.Intersect(open[e.Batch], run)
-				chosen[e.Batch] = append(chosen[e.Batch], applied...)
 				for _, part := range applied {
 					inOrder = append(inOrder, object.Selection{Batch: e.Batch, First: part.First, Count: part.Count})
-					if run.Verdict == object.VerdictApplied || run.Verdict == object.VerdictNoop {
+					if e.Order != 0 && (run.Verdict == object.VerdictApplied || run.Verdict == object.VerdictNoop) {
 						whole = append(whole, inOrder[len(inOrder)-1])
 					}
 				}
@@ -47,18 +45,7 @@ func traceItems(
 		}
 		var traced []branch.TxTrace
 		if inOrder != nil {
-			err = l.Trace(ctx, b, func(t branch.TxTrace) error {
-				if runset.Has(chosen[t.Batch.ID], t.Index) && !t.Batch.IsSystem() {
-					traced = append(traced, t)
-				}
-				return nil
-			})
-			if err == nil && len(body.Orders) > 0 {
-				traced, err = replaceUnevenShares(ctx, l, traced, whole)
-			}
-			if err == nil && !b.Absorbed.IsZero() {
-				traced, err = retraceReverts(ctx, l, traced, inOrder)
-			}
+			traced, err = traceChosen(ctx, l, b, inOrder, whole)
 			if err != nil {
 				return nil, nil, err
 			}
@@ -78,6 +65,29 @@ func traceItems(
 	}
 	slices.Reverse(blocks)
 	return slices.Concat(blocks...), since, nil
+}
+
+// traceChosen returns the changes of some transactions of a block. whole lists those of them that an order
+// has brought, and no resolver has altered.
+func traceChosen(ctx context.Context, l *branch.Ledger, b branch.Block, chosen, whole []object.Selection) ([]branch.TxTrace, error) {
+	var traced []branch.TxTrace
+	runs := runset.ByBatch(chosen)
+	err := l.Trace(ctx, b, func(t branch.TxTrace) error {
+		if runset.Has(runs[t.Batch.ID], t.Index) && !t.Batch.IsSystem() {
+			traced = append(traced, t)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	if traced, err = replaceUnevenShares(ctx, l, traced, whole); err != nil {
+		return nil, err
+	}
+	if b.Absorbed.IsZero() {
+		return traced, nil
+	}
+	return retraceReverts(ctx, l, traced, chosen)
 }
 
 // cell is a field of the row with a state key.

@@ -143,7 +143,9 @@ func (o *office) action(name string, weight int, needsOther bool, do deed) total
 func mayBeRefused(do deed) deed {
 	return func(r *repo.Repo, person, other int) error {
 		err := do(r, person, other)
-		for _, refusal := range []error{repo.ErrConflict, repo.ErrRefused, repo.ErrNothing, repo.ErrSeveral, repo.ErrPublished, branch.ErrStale, merge.ErrFlaw} {
+		for _, refusal := range []error{
+			repo.ErrConflict, repo.ErrRefused, repo.ErrNothing, repo.ErrSeveral, repo.ErrPublished, branch.ErrStale, merge.ErrFlaw,
+		} {
 			err = plumbing.Ignore(err, refusal)
 		}
 		return err

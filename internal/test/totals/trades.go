@@ -119,12 +119,17 @@ func Trades() []Trade {
 	accounts := Rows{"account/a": {"n": 100}, "account/b": {"n": 100}, "account/c": {"n": 100}, "account/d": {"n": 100}}
 	differing, equal := func(serial int64) int64 { return 47 + serial }, func(int64) int64 { return 40 }
 	shop := Rows{stock: {"n": 10}, "sale/k1": {"n": 1, "who": 1000, "paid": 0}}
+	club := Rows{"sale/k0": {"n": 0, "who": 999, "paid": cancelled}, "sale/k1": {"n": 0, "who": 1000, "paid": 0}}
 	return []Trade{
-		{"transfers", accounts, slices.Concat(transfers("saves", save, differing, "ab", "bc", "cd"), transfers("adds", add, differing, "ac", "ba"))},
-		{"equal-transfers", accounts, slices.Concat(transfers("saves", save, equal, "ab", "bc", "ca", "da"), transfers("adds", add, equal, "ad"))},
+		{"transfers", accounts, slices.Concat(
+			transfers("saves", save, differing, "ab", "bc", "cd"), transfers("adds", add, differing, "ac", "ba"),
+		)},
+		{"equal-transfers", accounts, slices.Concat(
+			transfers("saves", save, equal, "ab", "bc", "ca", "da"), transfers("adds", add, equal, "ad"),
+		)},
 		{"orders", shop, []Move{sell(add, newKey), remove(add), cancel(add), pay()}},
 		{"orders-with-reused-keys", shop, []Move{sell(add, freeKey), sell(save, freeKey), remove(add), pay()}},
-		{"members", Rows{"sale/k0": {"n": 0, "who": 999, "paid": cancelled}, "sale/k1": {"n": 0, "who": 1000, "paid": 0}}, []Move{join(), leave(), pay()}},
+		{"members", club, []Move{join(), leave(), pay()}},
 	}
 }
 
