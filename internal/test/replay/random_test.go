@@ -252,7 +252,7 @@ func TestRandomHistoriesReplayAndVerify(t *testing.T) {
 // Wherever a three-way merge by cell has a result, aergo must have the same one. Aergo may resolve more,
 // because it sees the individual steps: for example, both sides change a row alike and one then deletes it.
 // The source never recreates a deleted row, because its transactions know only the version of the old row,
-// which would cause more exclusions.
+// which would cause more exclusions. If the target does, an edit of the old row may wait.
 func TestMergeOfTwoBranchesAgreesWithThreeWayCellMerge(t *testing.T) {
 	r := random.New(t)
 	clean, excluded := 0, 0
@@ -264,10 +264,16 @@ func TestMergeOfTwoBranchesAgreesWithThreeWayCellMerge(t *testing.T) {
 		}
 		w.commit(root)
 		var tips [2]int
+		isReused := map[string]bool{}
 		for side := range tips {
 			for range 1 + r.IntN(4) {
 				state := w.states[tips[side]].clone()
 				state.edit(r, []map[string]bool{nil, gone}[side])
+				for k := range root {
+					if state[k] != nil && w.states[tips[side]][k] == nil {
+						isReused[k] = true
+					}
+				}
 				w.commit(state, tips[side])
 				tips[side] = len(w.states) - 1
 			}
@@ -275,7 +281,15 @@ func TestMergeOfTwoBranchesAgreesWithThreeWayCellMerge(t *testing.T) {
 		w.merge(w.states[tips[0]].clone(), tips[0], tips[1])
 		got := replayHistory(t, faultfs.New(), w.history(t), 1)
 		m := &got.Merges[0]
-		if len(m.Cells.Differ) > 0 || m.Cells.Conflicts == 0 && !m.Clean() {
+		differ, waiting := m.Cells.Differ, 0
+		for _, x := range m.Account.Excluded {
+			if k, _ := x.Key[0].Text(); isReused[k] {
+				differ = slices.DeleteFunc(differ, func(row string) bool { return strings.Contains(row, k) })
+				waiting++
+			}
+		}
+		isClean := m.Clean() || waiting > 0 && waiting == len(m.Account.Excluded)
+		if len(differ) > 0 || m.Cells.Conflicts == 0 && !isClean {
 			t.Errorf("%s\n%s%s", got, w.commits.String(), w.deltas.String())
 		}
 		if m.Cells.Conflicts == 0 {
