@@ -54,9 +54,8 @@ func (f *clashFinder) editsOf(work rowWork) (edits []*change) {
 	for _, s := range work {
 		follows := func(c *change) bool { return f.follows(s, c) }
 		switch {
-		case s.op.Code == operation.Del:
+		case s.op.Code == operation.Del || f.isChoice(s.change): // a choice may keep another row than the new one
 			created = slices.DeleteFunc(created, follows)
-		case f.isChoice(s.change):
 		case f.createsRow(s.change, s.op) && !f.past.Row(f.past.Before(s.Tx), string(s.op.Key)).IsHidden():
 			created = append(created, s.change)
 		case !slices.ContainsFunc(created, follows):
