@@ -7,5 +7,5 @@
 // returned unchecked (patch.go). A template is a file with placeholders for its values, which such an edit
 // fills in again (template.go). Rows move together with their comments (reorder.go).
 //
-// Files are held in memory, and must be in UTF-8. A YAML file must contain a single document.
+// Files are held in memory, and must be in UTF-8. Several YAML documents in a file are a list.
 package document

@@ -218,7 +218,7 @@ func TestReadRefusesMalformedOrOversizedDocuments(t *testing.T) {
 		{JSON, deep, "nested more than"},
 		{TOML, "a = " + deep, "nested more than"},
 		{YAML, "- &a [*a]", "inside its own anchor"},
-		{YAML, "- id: 1\n---\n- id: 2\n", "more than one YAML document"},
+		{YAML, "- id: 1\n---\n- id: 2\n", "not a row"},
 		{YAML, "- id: 1\n  id: 2\n", `line 2: member "id" appears twice`},
 		{YAML, "- id: 1\n- 2\n", "line 2: entry is not a row"},
 		{YAML, "- id: 1\n  [a]: 2\n", "a member's name"},

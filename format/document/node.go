@@ -32,6 +32,7 @@ type node struct {
 	isInline bool // the container is written in brackets
 	isOpaque bool // the entries have no bytes here, as in an alias, so edits replace the whole node
 	isAlias  bool
+	isStream bool     // the list of the documents of a YAML file
 	section  *section // set for a TOML table that is not inline
 }
 

@@ -173,6 +173,8 @@ func (r *round) insertFirstRow(e *entry) []splice {
 			path = append(slices.Clone(path), e.name)
 		}
 		return []splice{insertion(end, r.gapAtEnd()+r.writeTable(path, !r.hasIDs(), e.value, nil)+"\n")}
+	case r.sheet() == Documents && r.rows.isNull():
+		return []splice{{r.rows.span, r.gapAtEnd() + r.writeDocument(e.value, nil) + "\n"}}
 	case r.Syntax == YAML && r.rows.from == end:
 		return []splice{insertion(end, r.gapAtEnd()+r.writeBlockEntry(list, e, nil, "")+"\n")}
 	case r.Syntax == YAML && r.rows == r.root && r.beginsLine(r.rows.from):

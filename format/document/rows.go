@@ -16,6 +16,9 @@ import (
 // RootSheet is the sheet name for rows that are directly in the document's root.
 const RootSheet = "."
 
+// Documents is the sheet name for a YAML file whose documents are the rows, even if only one is left.
+const Documents = "(documents)"
+
 // The sheet names for a document without a table.
 const (
 	OneRow = "(one row)" // the root's members are the columns of a row with the id wholeID
@@ -110,6 +113,12 @@ func (f *file) resolvePath() bool {
 	case NoRows:
 		f.rows = &node{kind: mapping, isOpaque: true}
 		return true
+	case Documents:
+		f.rows = f.root
+		if f.root.kind == mapping {
+			f.rows = &node{span: f.root.span, kind: list, isStream: true, entries: []*entry{{span: f.root.span, value: f.root}}}
+		}
+		return f.rows.kind == list || f.rows.isNull()
 	case OneRow:
 		f.rows = &node{kind: mapping, isOpaque: true, entries: []*entry{{span: f.root.span, name: wholeID, value: f.root}}}
 		return f.root.kind == mapping
@@ -131,6 +140,9 @@ func (f *file) sheet() string { return cmp.Or(value.JoinPath(f.path...), RootShe
 // locate finds the rows: at the path in opt.Sheet, or otherwise in the only container that looks like a
 // table.
 func (f *file) locate(opt format.Options) error {
+	if opt.Sheet == "" && f.root.isStream {
+		opt.Sheet = Documents
+	}
 	if opt.Sheet != "" {
 		if opt.Sheet != RootSheet {
 			f.path = value.SplitPath(opt.Sheet)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -26,27 +27,53 @@ const (
 )
 
 func (yamlSyntax) parse(text []byte, start int) (*node, error) {
-	decoder := yaml.NewDecoder(bytes.NewReader(text))
-	var first, second yaml.Node
-	err := decoder.Decode(&first)
-	if errors.Is(err, io.EOF) {
-		root := nullNode()
-		root.span = span{len(text), len(text)}
-		return root, nil
+	w := yamlWalk{text: text, at: start}
+	stream, err := w.visitStream()
+	if err != nil {
+		return nil, err
 	}
-	if err == nil {
-		err = decoder.Decode(&second)
+	if len(stream.entries) == 1 {
+		return stream.entries[0].value, nil
 	}
-	if err == nil {
-		return nil, &format.Error{Line: second.Line, Err: format.NewError(format.ErrSyntax, "the file has more than one YAML document")}
-	}
-	if !errors.Is(err, io.EOF) {
-		return nil, yamlError(err)
-	}
+	return stream, nil
+}
 
-	w := yamlWalk{text: text, at: start, anchors: map[*yaml.Node]anchor{}, budget: expansionSlack + maxExpansion*len(text)}
-	w.skipPrologue()
-	return w.visit(first.Content[0], 0)
+// visitStream returns the list of the file's documents, without the empty ones. It has at least one entry.
+func (w *yamlWalk) visitStream() (*node, error) {
+	w.anchors, w.budget = map[*yaml.Node]anchor{}, expansionSlack+maxExpansion*len(w.text)
+	decoder := yaml.NewDecoder(bytes.NewReader(withOldVersion(w.text, w.at)))
+	stream, last := &node{kind: list, isStream: true}, nullNode()
+	last.span = span{len(w.text), len(w.text)}
+	for {
+		var y yaml.Node
+		err := decoder.Decode(&y)
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err != nil {
+			return nil, yamlError(err)
+		}
+		w.skipPrologue()
+		if last, err = w.visit(y.Content[0], 0); err != nil {
+			return nil, err
+		}
+		if last.from < last.to {
+			stream.entries = append(stream.entries, &entry{span: last.span, value: last})
+		}
+	}
+	if len(stream.entries) == 0 {
+		stream.entries = []*entry{{span: last.span, value: last}}
+	}
+	stream.span = span{stream.entries[0].from, stream.entries[len(stream.entries)-1].to}
+	return stream, nil
+}
+
+// withOldVersion replaces the directive %YAML 1.2, which the library refuses although it reads that version.
+func withOldVersion(text []byte, start int) []byte {
+	if !bytes.Contains(text, []byte("%YAML")) {
+		return text
+	}
+	return regexp.MustCompile(`(?m)^(%YAML[ \t]+1\.)2`).ReplaceAll(text[start:], []byte("${1}1"))
 }
 
 // yamlError converts a parser error to a format.Error, whose line number it takes from the message.
@@ -69,6 +96,8 @@ type yamlWalk struct {
 	anchors map[*yaml.Node]anchor // anchors whose nodes have been visited completely
 	budget  int                   // remaining bytes that the expanded values may take
 	deepest int
+	// isLiteral makes merge keys and repeated names ordinary members.
+	isLiteral bool
 }
 
 // anchor is a node that aliases may repeat, with the size and depth that each repetition adds.
@@ -110,7 +139,7 @@ func (w *yamlWalk) accept(mark string) bool {
 }
 
 func (w *yamlWalk) skipPrologue() {
-	for w.accept("%") {
+	for w.accept("%") || w.accept("...") {
 		w.skipUntil("\r\n")
 	}
 	w.accept("---")
@@ -252,7 +281,7 @@ func (w *yamlWalk) visitContainer(y *yaml.Node, depth int) (*node, error) {
 		if err != nil {
 			return nil, err
 		}
-		if n.kind == mapping && y.Content[i].ShortTag() == "!!merge" {
+		if n.kind == mapping && !w.isLiteral && y.Content[i].ShortTag() == "!!merge" {
 			merged = append(merged, e.value)
 		} else {
 			n.entries = append(n.entries, e)
@@ -263,7 +292,7 @@ func (w *yamlWalk) visitContainer(y *yaml.Node, depth int) (*node, error) {
 		w.accept(end)
 	}
 	n.to = w.at
-	if n.kind == list {
+	if n.kind == list || w.isLiteral {
 		return n, nil
 	}
 	if err := checkNames(w.text, n); err != nil {

@@ -1,6 +1,7 @@
 package document
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -114,6 +115,9 @@ func (s *source) writeBlockEntry(in kind, e, model *entry, indent string) string
 }
 
 func (yamlSyntax) insertBlock(s *source, in *node, at int, e *entry) splice {
+	if in.isStream {
+		return s.insertDocument(in, at, e.value)
+	}
 	own, indent := in.ownEntries(), s.indentOf(in.from)
 	if len(own) == 0 { // the mapping has only a merge key
 		return insertion(s.lineEnd(in.to), "\n"+indent+s.writeBlockEntry(in.kind, e, nil, indent))
@@ -130,9 +134,24 @@ func (yamlSyntax) insertBlock(s *source, in *node, at int, e *entry) splice {
 	return insertion(s.lineEnd(model.to), gap+indent+text)
 }
 
+func (s *source) insertDocument(in *node, at int, row *node) splice {
+	model := in.entries[max(at-1, 0)]
+	text := s.writeDocument(row, model.value)
+	if at == 0 {
+		return insertion(model.from, text+"\n---\n")
+	}
+	return insertion(s.lineEnd(model.to), "\n---\n"+text)
+}
+
 func (yamlSyntax) removeBlock(s *source, in *node, at int) []splice {
 	own := in.ownEntries()
 	switch e := own[at]; {
+	case in.isStream && at+1 < len(own):
+		return []splice{{span: span{e.from, own[at+1].from}}}
+	case in.isStream && at > 0:
+		return []splice{{span: span{s.lineEnd(own[at-1].to), s.lineEnd(e.to)}}}
+	case in.isStream:
+		return []splice{{span: e.span}}
 	case e.span == in.span:
 		open, end := brackets(in.kind)
 		if in.kind == list && in != s.root && s.beginsLine(in.from) { // unlike dashes, brackets must be indented below their name
@@ -146,4 +165,12 @@ func (yamlSyntax) removeBlock(s *source, in *node, at int) []splice {
 		next.skipBlank()
 		return []splice{{span: span{e.from, next.at}}}
 	}
+}
+
+func (s *source) writeDocument(row, like *node) string {
+	var members []string
+	for _, e := range orderedEntries(row, like) {
+		members = append(members, s.writeBlockEntry(mapping, e, modelFor(like, e), ""))
+	}
+	return cmp.Or(strings.Join(members, "\n"), "{}")
 }
