@@ -1,0 +1,188 @@
+package datamerge
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// columns are the merged columns of a CSV file.
+type columns struct {
+	header    string // empty if the file has none
+	names     []string
+	delimiter byte
+	gap       string // the delimiter as a text
+	// sources holds each column's index in each version, or -1. It is nil for a version that fits as it is.
+	sources [3][]int
+	dropped map[*sheet][]int // the same for the columns that a side has removed
+	partial map[string]bool  // the columns that a version lacks
+	rows    map[string]*node // by text, since the versions share most
+}
+
+func (c *columns) nameOf(i int) string {
+	if i < len(c.names) {
+		return c.names[i]
+	}
+	return "column " + strconv.Itoa(i+1)
+}
+
+func (m *merger) mergeColumns(sheets [3]*sheet) (c columns, _ error) {
+	c = columns{dropped: map[*sheet][]int{}, partial: map[string]bool{}, rows: map[string]*node{}}
+	c.delimiter, _ = pick([3]byte{sheets[base].delimiter, sheets[ours].delimiter, sheets[theirs].delimiter})
+	c.gap = string([]byte{c.delimiter})
+	if lacksHeader(sheets) {
+		for _, s := range sheets {
+			s.header = -1
+			if len(s.records) > 0 && (s.width != sheets[ours].width || s.delimiter != c.delimiter) {
+				return c, fmt.Errorf("%w: the columns have changed, and have no names", ErrUnsure)
+			}
+		}
+		return c, nil
+	}
+
+	p := matchColumns(sheets)
+	order, ok := p.order(ours)
+	if !ok {
+		return c, fmt.Errorf("%w: both sides have moved columns", ErrUnsure)
+	}
+	var header []string
+	for _, x := range order {
+		v := p.nodes(x)
+		if v[base] != nil && (v[ours] == nil || v[theirs] == nil) {
+			for s, sh := range sheets {
+				c.dropped[sh] = append(c.dropped[sh], x.at[s])
+			}
+			continue
+		}
+		name, ok := pick(v.each(func(n *node) string { return n.name }))
+		text, _ := pick(v.each(func(n *node) string { return n.text }))
+		if !ok {
+			return c, fmt.Errorf("%w: both sides have renamed the column %q", ErrUnsure, v[base].name)
+		}
+		if unquote(text) != name { // we have only changed the quotes
+			text = v[theirs].text
+		}
+		if _, isTaken := c.partial[name]; isTaken || name == "" {
+			if name != "" && sheets[ours].count(name) < 2 && sheets[theirs].count(name) < 2 {
+				return c, fmt.Errorf("%w: two columns would be named %q", ErrUnsure, name)
+			}
+			name = c.nameOf(len(c.names))
+		}
+		header, c.names = append(header, text), append(c.names, name)
+		for s, sh := range sheets {
+			c.sources[s] = append(c.sources[s], x.at[s])
+			c.partial[name] = c.partial[name] || x.at[s] < 0 && len(sh.records) > 0
+		}
+	}
+	if len(header) == 0 {
+		return c, fmt.Errorf("%w: no column is left", ErrUnsure)
+	}
+	c.header = strings.Join(header, c.gap)
+	for s, sh := range sheets {
+		if from := c.sources[s]; sh.delimiter == c.delimiter && len(from) == len(sh.names) && from[0] == 0 && slices.IsSorted(from) {
+			c.sources[s] = nil
+		}
+	}
+	return c, nil
+}
+
+func (s *sheet) count(name string) int {
+	return len(slices.DeleteFunc(slices.Clone(s.names), func(cell string) bool { return unquote(cell) != name }))
+}
+
+// lacksHeader reports whether the versions begin with different records, which look like rows.
+func lacksHeader(sheets [3]*sheet) bool {
+	for _, a := range sheets {
+		for _, b := range sheets {
+			if a.header < 0 || b.header < 0 || slices.Equal(a.names, b.names) {
+				continue
+			}
+			isRow := func(record string) bool { return withoutEnd(record) == withoutEnd(a.records[a.header]) }
+			isShared := func(cell string) bool {
+				return slices.ContainsFunc(b.names, func(x string) bool { return strings.EqualFold(unquote(x), unquote(cell)) })
+			}
+			if slices.ContainsFunc(b.rows(), isRow) || !slices.ContainsFunc(a.names, isShared) || isNumber(unquote(a.names[0])) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// matchColumns matches columns by name, and the others by their values.
+func matchColumns(sheets [3]*sheet) *plan {
+	p := &plan{}
+	for s, sh := range sheets {
+		for _, cell := range sh.names {
+			p.items[s] = append(p.items[s], &node{name: unquote(cell), text: cell})
+		}
+	}
+	var pairs [3]*pairing
+	for s := ours; s <= theirs; s++ {
+		pairs[s] = pairByName(p.items[base], p.items[s])
+		gone, added := pairs[s].rest()
+		if len(gone) == 0 || len(added) == 0 {
+			continue
+		}
+		before, after := sheets[base].values(), sheets[s].values()
+		for _, i := range gone {
+			best, most := -1, 0.5
+			for _, j := range added {
+				share := overlap(before[i], after[j])
+				if pairs[s].from[j] < 0 && (share > most || share == most && i == j) {
+					best, most = j, share
+				}
+			}
+			if best >= 0 {
+				pairs[s].join(i, best)
+			}
+		}
+	}
+	p.fill(pairs, pairByName)
+	return p
+}
+
+// values counts the values of each column in the first rows.
+func (s *sheet) values() []map[string]int {
+	counts := make([]map[string]int, len(s.names))
+	for i := range counts {
+		counts[i] = map[string]int{}
+	}
+	for _, record := range s.rows()[:min(len(s.rows()), sampleSize)] {
+		for i, cell := range s.cells(record) {
+			if value := unquote(cell); i < len(counts) && value != "" {
+				counts[i][value]++
+			}
+		}
+	}
+	return counts
+}
+
+// overlap returns the share of a's values that b has too. It is a half if a has none.
+func overlap(a, b map[string]int) float64 {
+	if len(a) == 0 {
+		return 0.5
+	}
+	all, common := 0, 0
+	for value, n := range a {
+		all, common = all+n, common+min(n, b[value])
+	}
+	return float64(common) / float64(all)
+}
+
+// editsDropped reports whether a side has changed a row in a column that the other side has removed.
+func editsDropped(v trio) bool {
+	if v[base] == nil || v[base].dropped == "" {
+		return false
+	}
+	old := strings.Split(v[base].dropped, "\x00")
+	for _, n := range v[ours:] {
+		isSame := func(before, after string) bool { return after == "" || after == cmp.Or(before, "=") }
+		if n != nil && n.dropped != "" && !slices.EqualFunc(old, strings.Split(n.dropped, "\x00"), isSame) {
+			return true
+		}
+	}
+	return false
+}

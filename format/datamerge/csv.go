@@ -1,0 +1,239 @@
+package datamerge
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"aergo/format"
+)
+
+// sheet is a version of a CSV file.
+type sheet struct {
+	text      string
+	records   []string // with their line ends
+	delimiter byte
+	width     int      // of most records
+	header    int      // the index of its record, or -1
+	names     []string // of the columns, as written
+}
+
+// sampleSize is the number of records or rows from which their habits are inferred.
+const sampleSize = 1000
+
+// cellEnd returns the length of the first cell, or -1 if its quotes are not closed.
+func cellEnd(text string, delimiter byte) int {
+	at := 0
+	for at < len(text) && text[at] == ' ' && delimiter != ' ' {
+		at++
+	}
+	for at < len(text) && text[at] == '"' {
+		n := strings.IndexByte(text[at+1:], '"')
+		if n < 0 {
+			return -1
+		}
+		at += n + 2
+	}
+	for at < len(text) && text[at] != delimiter && text[at] != '\n' && text[at] != '\r' {
+		at++
+	}
+	return at
+}
+
+// splitRecords returns up to limit records, and whether their quotes are closed.
+func splitRecords(text string, delimiter byte, limit int) (records []string, ok bool) {
+	records = make([]string, 0, min(limit, strings.Count(text, "\n")+1))
+	for at := 0; text != "" && len(records) < limit; {
+		n := cellEnd(text[at:], delimiter)
+		if n < 0 {
+			return records, false
+		}
+		at += n + 1
+		if at <= len(text) && text[at-1] == delimiter {
+			continue
+		}
+		if strings.HasPrefix(text[at-1:], "\r\n") {
+			at++
+		}
+		at = min(at, len(text))
+		records, text, at = append(records, text[:at]), text[at:], 0
+	}
+	return records, true
+}
+
+func withoutEnd(record string) string { return strings.TrimRight(record, "\r\n") }
+
+func (s *sheet) cells(record string) []string {
+	cells := make([]string, 0, s.width)
+	for record = withoutEnd(record); ; {
+		n := cellEnd(record, s.delimiter)
+		if n < 0 || n == len(record) {
+			return append(cells, record)
+		}
+		cells, record = append(cells, record[:n]), record[n+1:]
+	}
+}
+
+// unquote returns a cell's value, without the spaces that align it.
+func unquote(cell string) string {
+	cell = strings.Trim(cell, " ")
+	if len(cell) < 2 || cell[0] != '"' || cell[len(cell)-1] != '"' {
+		return cell
+	}
+	return strings.ReplaceAll(cell[1:len(cell)-1], `""`, `"`)
+}
+
+// findDelimiter returns a sheet without records, whose delimiter gives the most records of one width.
+func (m *merger) findDelimiter(text string) *sheet {
+	delimiters := []byte("\t;,|")
+	best, most := &sheet{text: text, delimiter: cmp.Or(m.Delimiter, ','), width: 1}, 0
+	if m.Delimiter != 0 {
+		delimiters = []byte{m.Delimiter}
+	} else if m.format == "tsv" && strings.Contains(text, "\t") {
+		delimiters = delimiters[:1]
+	}
+	for _, d := range delimiters {
+		s, counts := sheet{delimiter: d}, map[int]int{}
+		records, _ := splitRecords(text, d, sampleSize/10)
+		for i, record := range records {
+			width := len(s.cells(record))
+			counts[width]++
+			if i == 0 { // probably the header, whose names have no stray signs
+				counts[width] += len(records) / 3
+			}
+			if width > 1 && cmp.Or(counts[width]-most, width-best.width) > 0 {
+				best.delimiter, best.width, most = d, width, counts[width]
+			}
+		}
+	}
+	return best
+}
+
+func (m *merger) readSheet(text string) (*sheet, error) {
+	s := m.findDelimiter(text)
+	if err := s.split(); err != nil {
+		return nil, err
+	}
+	top := s.records[:min(len(s.records), sampleSize/50)]
+	s.header = slices.IndexFunc(top, func(record string) bool {
+		return 2*len(slices.DeleteFunc(s.cells(record), isBlank)) > s.width
+	})
+	if len(top) > 0 {
+		s.header = max(s.header, 0)
+		s.names = s.cells(top[s.header])
+	}
+	return s, nil
+}
+
+func (s *sheet) split() error {
+	records, ok := splitRecords(s.text, s.delimiter, len(s.text))
+	if !ok {
+		return format.NewError(format.ErrSyntax, "a quote in row %d is not closed", len(records)+1)
+	}
+	s.records = records
+	return nil
+}
+
+func (s *sheet) rows() []string { return s.records[s.header+1:] }
+
+// readTables returns the trees of the versions, each rewritten with the columns of the result. The titles are
+// a root's comment, and the header is its head.
+func (m *merger) readTables() (roots trio, err error) {
+	var sheets [3]*sheet
+	for s, text := range m.texts {
+		if sheets[s], err = m.readSheet(text); err != nil {
+			return roots, err
+		}
+	}
+	if m.columns, err = m.mergeColumns(sheets); err != nil {
+		return roots, err
+	}
+	for s, sh := range sheets {
+		if len(sh.records) > 0 {
+			roots[s] = m.tableOf(sh, m.columns.sources[s])
+		}
+	}
+	return roots, nil
+}
+
+func (m *merger) readMergedTable(text string) (*node, error) {
+	s := &sheet{text: text, delimiter: m.columns.delimiter, header: -1}
+	if err := s.split(); err != nil {
+		return nil, err
+	}
+	if m.columns.header != "" {
+		s.header = slices.IndexFunc(s.records, func(record string) bool { return withoutEnd(record) == m.columns.header })
+	}
+	return m.tableOf(s, nil), nil
+}
+
+// tableOf returns the tree of a sheet. For sources, see columns.
+func (m *merger) tableOf(s *sheet, sources []int) *node {
+	root := &node{text: s.text, kind: list, isStream: true, layout: &layout{usualGap: "\n"}}
+	if s.header >= 0 {
+		header := s.records[s.header]
+		root.usualGap = cmp.Or(header[len(withoutEnd(header)):], "\n")
+		root.comment, root.head = strings.Join(s.records[:s.header], ""), m.columns.header+root.usualGap
+	}
+	for _, record := range s.rows() {
+		text := withoutEnd(record)
+		row := m.columns.rows[text]
+		if sources != nil {
+			row = m.convertRow(s, text, sources)
+		} else if row == nil {
+			row = m.rowOf(text, s.cells(text))
+			m.columns.rows[text] = row
+		}
+		root.items, root.gaps = append(root.items, row), append(root.gaps, record[len(text):])
+	}
+	if n := len(root.gaps); n > 0 {
+		root.gaps, root.tail = root.gaps[:n-1], root.gaps[n-1]
+	}
+	root.render()
+	return m.seal(root)
+}
+
+func (m *merger) rowOf(text string, cells []string) *node {
+	row := &node{text: text, kind: mapping, layout: &layout{usualGap: m.columns.gap, items: make([]*node, len(cells))}}
+	nodes := make([]node, len(cells))
+	for i, cell := range cells {
+		nodes[i] = node{text: cell, name: m.columns.nameOf(i), value: unquote(cell), layout: m.bare}
+		row.items[i] = m.seal(&nodes[i])
+	}
+	return m.seal(row)
+}
+
+func (m *merger) convertRow(s *sheet, text string, sources []int) *node {
+	old := s.cells(text)
+	if len(old) == 1 && (s.width > 1 || text == "") { // a blank line or a remark
+		return m.rowOf(text, old)
+	}
+	cells := make([]string, len(sources))
+	for i, from := range sources {
+		if from >= 0 && from < len(old) {
+			cells[i], old[from] = old[from], ""
+		}
+	}
+	named := min(len(s.names), len(old))
+	cells = append(cells, old[named:]...)
+	for i, cell := range cells {
+		if cellEnd(cell, m.columns.delimiter) != len(cell) {
+			cells[i] = `"` + strings.ReplaceAll(cell, `"`, `""`) + `"`
+		}
+	}
+
+	row := m.rowOf(strings.Join(cells, m.columns.gap), cells)
+	for i, from := range sources {
+		row.items[i].isAbsent = from < 0
+	}
+	for _, cell := range old[:named] {
+		m.excuse(cell)
+	}
+	for _, i := range m.columns.dropped[s] {
+		row.dropped += "\x00"
+		if i >= 0 && i < len(old) {
+			row.dropped += "=" + unquote(old[i])
+		}
+	}
+	return row
+}
