@@ -175,7 +175,7 @@ type PendingMove struct {
 	Before, After state.Tree // the states around Moved
 }
 
-// CheckMove calls Ledger.CheckRebase and Ledger.CheckCalls.
+// CheckMove calls Ledger.CheckRebase, Ledger.CheckEdits and Ledger.CheckCalls.
 func (l *Ledger) CheckMove(ctx context.Context, w store.Writer, m PendingMove) error {
 	if l.CheckRebase == nil || m.Moved.Base.IsZero() {
 		return nil
@@ -187,28 +187,37 @@ func (l *Ledger) CheckMove(ctx context.Context, w store.Writer, m PendingMove) e
 	if err != nil {
 		return err
 	}
-	err = l.CheckRebase(ctx, state.New(w, base.Header.State), m.Before, m.After)
-	if err != nil || l.CheckCalls == nil || m.Moved.Calls == nil {
+	if err := l.CheckRebase(ctx, state.New(w, base.Header.State), m.Before, m.After); err != nil {
 		return err
 	}
-
-	was, err := m.Moved.storeCalls(w, base)
-	if err != nil {
-		return err
-	}
-	now, err := m.All.storeCalls(w, m.Head)
+	was, err := m.Moved.storeBatch(w, base)
 	if err != nil {
 		return err
 	}
 	withWrites := *l
 	withWrites.Chain, withWrites.Nodes = Chain{Objects: w}, nil
-	return l.CheckCalls(ctx, &withWrites, was, now)
+	if l.CheckCalls != nil && m.Moved.Calls != nil {
+		now, err := m.All.storeBatch(w, m.Head)
+		if err != nil {
+			return err
+		}
+		if err := l.CheckCalls(ctx, &withWrites, was, now); err != nil {
+			return err
+		}
+	}
+	if l.CheckEdits == nil {
+		return nil
+	}
+	return l.CheckEdits(ctx, &withWrites, was, m)
 }
 
-// storeCalls returns p, which has calls, as a batch on head that TraceBatch can read from w.
-func (p *PendingBatch) storeCalls(w store.Writer, head Block) (Batch, error) {
+// storeBatch returns p as a batch on head, whose transactions can be read from w.
+func (p *PendingBatch) storeBatch(w store.Writer, head Block) (Batch, error) {
 	batch, open := p.unsignedBatch()
-	batch.Mark, batch.Author.Key, batch.TimeMillis = head.Mark(), p.Calls.Key, p.TimeMillis
+	batch.Mark, batch.TimeMillis = head.Mark(), p.TimeMillis
+	if p.Calls != nil {
+		batch.Author.Key = p.Calls.Key
+	}
 	if open == nil {
 		return batch, nil
 	}

@@ -40,6 +40,8 @@ type Ledger struct {
 	// which they were made, to the state to, even though they execute there. result is the state that they
 	// produce on to. CheckRebase may be nil.
 	CheckRebase func(ctx context.Context, from, to, result state.Tree) error
+	// CheckEdits is like CheckRebase, and may read the transactions from was, and the history before them.
+	CheckEdits func(ctx context.Context, l *Ledger, was Batch, m PendingMove) error
 	// CheckCalls is like CheckRebase for pending transactions with calls. was holds them, with the mark of
 	// the block that they were made on. now ends with them, and has the mark of the new head.
 	CheckCalls func(ctx context.Context, l *Ledger, was, now Batch) error

@@ -8,6 +8,7 @@ import (
 	"aergo/branch"
 	"aergo/internal/hint"
 	"aergo/merge/cellwise"
+	"aergo/merge/hold"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
@@ -21,6 +22,27 @@ func ReviewPending(ctx context.Context, runtime branch.Runtime, m cellwise.Move)
 		return &branch.ExcludedError{Exclusions: []object.Exclusion{found.Exclusion}}
 	}
 	return err
+}
+
+// ReviewPendingEdits returns a *branch.ExcludedError, which wraps hold.ErrOtherRow, if the pending transactions
+// in was have moved to other rows than their author saw.
+func ReviewPendingEdits(ctx context.Context, l *branch.Ledger, was branch.Batch, m branch.PendingMove) error {
+	seen, err := l.Block(ctx, was.Mark.Block)
+	if err != nil {
+		return err
+	}
+	move := hold.Move{Seen: seen, Head: m.Head, Spans: []branch.Span{{Batch: was, Count: was.Count}}, Before: m.Before, After: m.After}
+	found, err := move.FindMisdirected(ctx, l)
+	if err != nil {
+		return err
+	}
+	if len(found) == 0 {
+		return nil
+	}
+	for i := range found {
+		found[i].Index += m.All.Count() - was.Count
+	}
+	return fmt.Errorf("%w; %w", &branch.ExcludedError{Exclusions: found}, hold.ErrOtherRow)
 }
 
 // ReviewPick fails with ErrSchemaConflict if a cherry-pick on target has made a block in which a merge would

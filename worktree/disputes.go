@@ -38,7 +38,7 @@ func (t *Tree) mergeForWrite(w *fileState, e *edits, theirs change.List) (change
 		mine, theirs = e.WithoutResults(undone.Then(mine)), undone.Then(theirs)
 		withheld = withheld.Then(undone.Inverse())
 	}
-	m := change.Merge(mine, theirs, change.Counters{Columns: change.CountersOf(e.Table.Schema).Columns, Own: t.Own})
+	m := e.MergeChanges(mine, theirs, change.Counters{Columns: change.CountersOf(e.Table.Schema).Columns, Own: t.Own})
 
 	ended := cellsWithout(cellsIn(earlier, undone), cellsIn(earlier, withheld))
 	earlier = e.disputesIn(cellsWithout(earlier, ended), m.ForTable)

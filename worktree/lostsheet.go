@@ -12,9 +12,9 @@ import (
 	"aergo/format/document"
 	"aergo/format/findkey"
 	"aergo/format/formats"
-	"aergo/ops/edit"
 	"aergo/repo"
 	"aergo/table/hiddenkey"
+	"aergo/table/keyguess"
 )
 
 // A table follows its sheet, or its member of a document, to a new name. If that is gone altogether, the file
@@ -105,7 +105,7 @@ func (t *Tree) whyTableStays(ctx context.Context, e *edits) string {
 	switch {
 	case len(schema.Rules) > 0 || t.isReferenced(ctx, e.Table.Name):
 		return "rules apply to table " + e.Table.Name
-	case hiddenkey.Is(schema.Key) || schema.Note(edit.GuessedKeyNote) != "":
+	case hiddenkey.Is(schema.Key) || schema.Note(keyguess.Note) != "":
 		return ""
 	}
 	if found, err := e.findRows(e.Copy.Data, e.Copy.Reading.Sheet); err == nil && !found.IsGuess && found.Key == schema.Key[0] {

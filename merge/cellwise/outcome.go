@@ -1,18 +1,21 @@
 package cellwise
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"iter"
 	"maps"
 	"slices"
+	"strings"
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/branch/runset"
 	"aergo/repo/editions"
 	"aergo/repo/object"
+	"aergo/repo/state"
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/cellmerge"
@@ -259,4 +262,43 @@ func (o *Outcome) PlainRowsOfGroups() (rows []string) {
 		}
 	}
 	return rows
+}
+
+// State returns the state at a block.
+func (o *Outcome) State(b cellmerge.Block) state.Tree { return o.p.view(b).state }
+
+// Fail keeps err for Err, and reports whether there is an error.
+func (o *Outcome) Fail(err error) bool { return o.p.fail(err) }
+
+// EachCommonRow calls fn for the rows that both sides may have changed, in the tables that isWanted accepts.
+// ours and theirs are their versions, which a replay leaves nil.
+func (o *Outcome) EachCommonRow(isWanted func(table string) bool, fn func(table, row string, ours, theirs []byte)) {
+	p := o.p
+	for rest := p.sortedRows; len(rest) > 0; {
+		kind, name, _, err := key.Split([]byte(rest[0].key))
+		if p.fail(err) {
+			return
+		}
+		prefix, n := string(key.TablePrefix(name)), 1
+		for kind == key.KindRow && n < len(rest) && strings.HasPrefix(rest[n].key, prefix) {
+			n++
+		}
+		rows := rest[:n]
+		rest = rest[n:]
+		if kind != key.KindRow || !isWanted(name) {
+			continue
+		}
+		for i, theirs := range p.rowsOnSource(rows) {
+			if row := rows[i]; p.contested[row.key] || row.clash != nil || !bytes.Equal(row.current, theirs) {
+				fn(name, row.key, row.onTarget, theirs)
+			}
+		}
+	}
+}
+
+func (p *planner) rowsOnSource(rows []*touchedRow) [][]byte {
+	if p.IsReplay {
+		return make([][]byte, len(rows))
+	}
+	return p.rowsAt(p.theirs.state, rows)
 }

@@ -136,7 +136,9 @@ func (p *planner) cellExclusion(in *incomingTx, row, field string) *object.Exclu
 // different values. Conflicts that the sides have only inherited from other branches stay unresolved, unless
 // Sides.StaysDeleted decides them.
 func (p *planner) addChoices(row string, merged *cellmerge.RowResult) {
-	p.chooseRival(row, merged)
+	if p.chooseRival(row, merged) {
+		return
+	}
 	chosen := map[string][]byte{}
 	if p.StaysDeleted != nil && merged.Open[cellmerge.Existence] != nil && p.StaysDeleted(row, merged) {
 		chosen[cellmerge.Existence] = nil

@@ -83,11 +83,18 @@ func withoutFields(row []byte, names []string) (rest []byte) {
 }
 
 // chooseRival resolves, with --ours or --theirs, the conflict between different rows that the two sides have
-// created under one key. It adds to the merge a write of the row that the merged result shows.
-func (p *planner) chooseRival(row string, merged *cellmerge.RowResult) {
-	if p.choosesSide() && merged.SidesAreRivals() {
-		p.found.Carried = append(p.found.Carried, execution.Effect{Key: []byte(row), Kind: execution.EffectPut, Row: merged.Fields})
+// created under one key. It adds a write of that side's row, and reports whether the rules show the other one,
+// as they do if both sides have first deleted an older row.
+func (p *planner) chooseRival(row string, merged *cellmerge.RowResult) (showsOther bool) {
+	if !p.choosesSide() || !merged.SidesAreRivals() {
+		return false
 	}
+	chosen := merged.Fields
+	if p.Mode == object.ModeTheirs {
+		chosen = merged.RivalOf(p.theirs.ID)
+	}
+	p.found.Carried = append(p.found.Carried, execution.Effect{Key: []byte(row), Kind: execution.EffectPut, Row: chosen})
+	return !bytes.Equal(chosen, merged.Fields)
 }
 
 // chosenSide returns the side that the merge of block id preferred, or zero if it preferred none.

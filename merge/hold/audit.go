@@ -1,7 +1,6 @@
 package hold
 
 import (
-	"maps"
 	"slices"
 
 	"aergo/merge/cellwise"
@@ -39,6 +38,8 @@ type auditor struct {
 	*round
 	accounts map[cell]*account
 	cells    []cell
+	work     map[string]rowWork        // what is in effect after the merge
+	merged   map[string][]byte         // the rows that have accounts
 	isReset  map[string]bool           // by row
 	stable   map[object.Hash][]*change // by fingerprint, those that are in effect before and after
 }
@@ -48,7 +49,42 @@ func (r *round) auditSums() {
 	if r.IsPartial() || !r.IsForced() && !r.loses(r.target()) && (r.onlyJudges || !r.loses(r.source())) && !r.setsCalledRows() {
 		return
 	}
-	a := auditor{round: r, accounts: map[cell]*account{}, isReset: map[string]bool{}, stable: map[object.Hash][]*change{}}
+	a := r.newAuditor()
+	r.auditWrites(a.work)
+	wrong := slices.DeleteFunc(a.cells, a.addsUp)
+	if len(wrong) == 0 {
+		return
+	}
+	r.condemn(wrong[0].row, halved)
+	if !r.onlyJudges {
+		a.correct(wrong)
+	}
+}
+
+// doubt is like condemn for a fault that may cancel out: it accepts a result whose numbers all add up.
+func (r *round) doubt(row, problem string) {
+	if !r.onlyJudges || r.wrong != nil || r.isBalanced {
+		return
+	}
+	r.isBalanced = r.newAuditor().provesAll()
+	if !r.isBalanced {
+		r.condemn(row, problem)
+	}
+}
+
+// provesAll reports whether the contested rows have only changes of numbers, which add up.
+func (a *auditor) provesAll() bool {
+	for at, sum := range a.accounts {
+		if a.MergedRow(at.row) != nil && (sum == nil || sum.isFree || sum.expected == nil || !a.addsUp(at)) {
+			return false
+		}
+	}
+	return len(a.cells) > 0 && len(a.isReset) == 0 && len(a.Carried) == 0
+}
+
+// newAuditor books all changes of the contested rows.
+func (r *round) newAuditor() *auditor {
+	a := &auditor{round: r, accounts: map[cell]*account{}, isReset: map[string]bool{}, stable: map[object.Hash][]*change{}}
 	takenBack := slices.DeleteFunc(slices.Clone(r.list.order), func(tx cellmerge.Tx) bool { return !r.past.Has(r.target(), tx) })
 	rows := map[string]bool{}
 	for row := range r.ContestedRows() {
@@ -63,17 +99,8 @@ func (r *round) auditSums() {
 	for _, c := range changes {
 		a.enter(c)
 	}
-	a.auditDeletions(workByRow(r.applied(changes), rows))
-
-	merged := a.bookCalls()
-	wrong := slices.DeleteFunc(a.cells, func(at cell) bool { return a.addsUp(at, merged[at.row]) })
-	if len(wrong) == 0 {
-		return
-	}
-	r.condemn(wrong[0].row, halved)
-	if !r.onlyJudges {
-		a.correct(wrong)
-	}
+	a.work, a.merged = workByRow(r.applied(changes), rows), a.bookCalls()
+	return a
 }
 
 // correct holds what comes into the wrong cells. Failing that, it keeps what leaves them. If nothing comes or
@@ -136,30 +163,6 @@ func (a *auditor) bookCalls() map[string][]byte {
 			}
 		}
 	})
-}
-
-// auditDeletions finds a transaction that deletes a row for the sake of its other parts, while the row is
-// still there although nobody has brought it back. It holds whichever is incoming: that one, or the edits.
-func (a *auditor) auditDeletions(byRow map[string]rowWork) {
-	for _, row := range slices.Sorted(maps.Keys(byRow)) {
-		work := byRow[row]
-		for i, s := range work {
-			if s.op.Code != operation.Del || !s.IsAtomic || a.MergedRow(row).Shown() == nil {
-				continue
-			}
-			restores := func(x step) bool { return x.op.Code != operation.Del && !a.areConcurrent(x.Tx, s.Tx) }
-			if slices.ContainsFunc(work[i+1:], restores) || !hasUnlikeParts(s.Ops) {
-				continue
-			}
-			held := []*change{s.change}
-			if a.past.Has(a.target(), s.Tx) {
-				held = slices.DeleteFunc(work.changes(), func(c *change) bool { return a.past.Has(a.target(), c.Tx) })
-			}
-			for _, c := range held {
-				a.hold(c, cell{row: row}.conflict(object.FateWaits))
-			}
-		}
-	}
 }
 
 // enter books the operations of a transaction.
@@ -244,7 +247,7 @@ func (sum *account) book(c *change, amount []byte, isAdded bool) {
 	sum.expected = plus(sum.expected, amount)
 }
 
-func (a *auditor) addsUp(at cell, row []byte) bool {
+func (a *auditor) addsUp(at cell) bool {
 	sum := a.accounts[at]
 	if sum.isFree || a.isReset[at.row] || len(atomic(slices.Concat(sum.added, sum.undone, sum.setters))) == 0 || a.IsJoined(at.row, at.field) {
 		return true
@@ -254,7 +257,7 @@ func (a *auditor) addsUp(at cell, row []byte) bool {
 			return a.past.Call(c.Position.Block, a.past.Before(c.Tx), at.row) != cellmerge.Tx{}
 		})
 	}
-	got, _ := rowcodec.Lookup(row, at.field)
+	got, _ := rowcodec.Lookup(a.merged[at.row], at.field)
 	return value.Equal(sum.expected, got)
 }
 

@@ -67,7 +67,7 @@ func (r *round) holdClashes() {
 		if fate == object.FateDisplaced && c.problem != "" {
 			r.condemn(c.row, halved)
 		} else if loser == c.incoming && c.problem != "" {
-			r.condemn(c.row, c.problem)
+			r.doubt(c.row, c.problem)
 		}
 		r.hold(loser, c.conflict(fate))
 	}
@@ -181,13 +181,13 @@ type clashFinder struct {
 	oursLose   bool
 	found      []clash
 	countsOnce map[*change]bool        // in some cell, the target has made the same change
-	reloads    map[reload]bool         // cache of isReload
+	reloads    map[tableAt]bool        // cache of isReload
 	prints     map[*change]object.Hash // cache of fingerprint
 }
 
 func newClashFinder(r *round, oursLose bool) *clashFinder {
 	return &clashFinder{
-		round: r, oursLose: oursLose, countsOnce: map[*change]bool{}, reloads: map[reload]bool{}, prints: map[*change]object.Hash{},
+		round: r, oursLose: oursLose, countsOnce: map[*change]bool{}, reloads: map[tableAt]bool{}, prints: map[*change]object.Hash{},
 	}
 }
 

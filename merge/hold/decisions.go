@@ -6,7 +6,6 @@ import (
 	"sync"
 
 	"aergo/branch"
-	"aergo/merge/cellwise"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/table/cellmerge"
@@ -141,12 +140,11 @@ func (p Policy) AllowsForward(ctx context.Context, l *branch.Ledger, target, sou
 	if p.Retry == RetryAll || !editions.Of(l.Edition).CellMerge {
 		return true, nil
 	}
-	outcome, err := cellwise.TryForward(ctx, l, target, source)
+	r, err := p.compare(ctx, l, target, source)
 	if err != nil {
 		return false, err
 	}
-	j := &job{Policy: p, sides: branch.Sides{Target: target, Source: source}}
-	r := &round{job: j, Outcome: outcome, past: outcome.History(), onlyJudges: true}
+	r.onlyJudges = true
 	if !editions.Of(l.Edition).Holds {
 		r.holdUnasked()
 		return r.wrong == nil, r.Err()

@@ -182,7 +182,7 @@ func (g *graph) holdGroups() {
 		}
 		for _, m := range group.members {
 			if g.onlyJudges && g.isApplied(m.change) && g.doesHarm(m) {
-				g.condemn(m.link.row, "a change would be applied without the one that it builds on")
+				g.doubt(m.link.row, "a change would be applied without the one that it builds on")
 			}
 			switch s := g.Status(m.Tx); {
 			case s.Said == cellmerge.GivenUp && (s.IsAbsent || m.link.on == nil):
@@ -231,7 +231,7 @@ func (g *graph) doesHarm(m *member) bool {
 	switch {
 	case m.link.kind == reverts || m.group.closer != nil && !hasAdditions(m.change) || m.link.row == "" || isSchema(m.link.row):
 		return false
-	case m.link.kind == editsNewRow && g.isNew(m.link.row):
+	case m.link.kind == editsNewRow && (g.isNew(m.link.row) || g.mixesRows(m.link.row)):
 		return true
 	}
 	return m.IsAtomic && (m.link.kind != overwritesValue || hasAdditions(m.change))

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 
 	"aergo/internal/hint"
@@ -278,6 +277,6 @@ func (f *Fault) find(searches []search) (found []*change, cause object.HoldCause
 		cause.Field = f.Field
 	}
 	cause.Reason = cmp.Or(f.Reason, object.ReasonHeld)
-	cause.Words = strings.ToValidUTF8(f.Words[:min(len(f.Words), object.MaxReasonBytes)], "")
+	cause.Words = shorten(f.Words)
 	return found, cause
 }

@@ -13,7 +13,8 @@ import (
 
 // B depends on A if B's author had A, and B
 //   - overwrites or deletes something that A changed,
-//   - touches a row that A created or deleted, or
+//   - touches a row that A created or deleted,
+//   - continues a shift of guessed keys that A has begun, or
 //   - reverts A.
 //
 // Additions to one value do not depend on each other.
@@ -84,12 +85,13 @@ type graph struct {
 	creators  map[string]*members       // by row
 	resetters map[string]*members       // by row, those that deleted or replaced it
 	families  map[cellmerge.Tx]*members // a transaction and its reverts
+	shifters  map[*shift]*members
 }
 
 func newGraph(r *round) *graph {
 	return &graph{
 		round: r, writers: map[cell]*members{}, creators: map[string]*members{}, resetters: map[string]*members{},
-		families: map[cellmerge.Tx]*members{},
+		families: map[cellmerge.Tx]*members{}, shifters: map[*shift]*members{},
 	}
 }
 
@@ -123,7 +125,11 @@ func (g *graph) add(c *change, l link) *member {
 	g.families[originalOf(c)] = g.families[originalOf(c)].with(m)
 	for i := range c.Ops {
 		op, row := &c.Ops[i], string(c.Ops[i].Key)
-		if g.createsRow(c, op) {
+		part := g.findShift(step{c, op})
+		if part != nil {
+			g.shifters[part] = g.shifters[part].with(m)
+		}
+		if part != nil || g.createsRow(c, op) {
 			g.creators[row] = g.creators[row].with(m)
 		} else if op.Code.IsWholeRow() {
 			g.resetters[row] = g.resetters[row].with(m)
@@ -156,6 +162,7 @@ func (g *graph) findLink(c *change) (best link) {
 	try(reverts, "", g.families[originalOf(c)])
 	for i := range c.Ops {
 		op, row := &c.Ops[i], string(c.Ops[i].Key)
+		try(editsNewRow, row, g.shifters[g.shifts[tableAt{c.Position.Block, op.Table}][row]])
 		switch {
 		case op.Code.IsWholeRow() || op.MakesRow():
 			try(overwritesNumber, row, g.writers[cell{row: row}])

@@ -5,14 +5,13 @@ import (
 	"slices"
 
 	"aergo/branch"
-	"aergo/merge/cellwise"
 	"aergo/table/cellmerge"
 )
 
 // Dependents returns the transactions among waiting that depend on one of leaders, directly or not, in an
 // order in which they can be applied. All must wait or be given up at head.
 func Dependents(ctx context.Context, l *branch.Ledger, head branch.Block, leaders, waiting []cellmerge.Tx) ([]cellmerge.Tx, error) {
-	r, err := newRoundAt(ctx, l, head)
+	r, err := Policy{}.compare(ctx, l, head, head)
 	if err != nil {
 		return nil, err
 	}
@@ -36,7 +35,7 @@ func Dependents(ctx context.Context, l *branch.Ledger, head branch.Block, leader
 // Groups sorts transactions that wait at head into groups. Each begins with its leader, which depends on none
 // of the others. A transaction that no block has applied is in no group.
 func Groups(ctx context.Context, l *branch.Ledger, head branch.Block, waiting []cellmerge.Tx) ([][]cellmerge.Tx, error) {
-	r, err := newRoundAt(ctx, l, head)
+	r, err := Policy{}.compare(ctx, l, head, head)
 	if err != nil {
 		return nil, err
 	}
@@ -51,13 +50,4 @@ func Groups(ctx context.Context, l *branch.Ledger, head branch.Block, waiting []
 		}
 	}
 	return groups, r.Err()
-}
-
-// newRoundAt returns a round that only reads the history of head.
-func newRoundAt(ctx context.Context, l *branch.Ledger, head branch.Block) (*round, error) {
-	outcome, err := cellwise.TryForward(ctx, l, head, head)
-	if err != nil {
-		return nil, err
-	}
-	return &round{job: &job{sides: branch.Sides{Target: head, Source: head}}, Outcome: outcome, past: outcome.History()}, nil
 }

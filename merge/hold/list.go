@@ -2,6 +2,7 @@ package hold
 
 import (
 	"cmp"
+	"strings"
 
 	"aergo/branch/runset"
 	"aergo/repo/object"
@@ -52,10 +53,10 @@ func (l *list) holds() []object.Hold {
 	return l.groupBy(func(c object.HoldCause) object.HoldCause { return object.HoldCause{Fate: c.Fate, Reason: c.Reason} })
 }
 
-func (l *list) groupBy(shorten func(object.HoldCause) object.HoldCause) (holds []object.Hold) {
+func (l *list) groupBy(simplify func(object.HoldCause) object.HoldCause) (holds []object.Hold) {
 	index := map[object.HoldCause]int{}
 	for _, tx := range l.order {
-		cause := shorten(l.entries[tx].HoldCause)
+		cause := simplify(l.entries[tx].HoldCause)
 		at, ok := index[cause]
 		if !ok {
 			at, index[cause] = len(holds), len(holds)
@@ -64,4 +65,9 @@ func (l *list) groupBy(shorten func(object.HoldCause) object.HoldCause) (holds [
 		holds[at].Items = runset.Extend(holds[at].Items, object.Selection{Batch: tx.Batch, First: tx.Index, Count: 1})
 	}
 	return holds
+}
+
+// shorten cuts the words of a hold to the length that an order allows.
+func shorten(words string) string {
+	return strings.ToValidUTF8(words[:min(len(words), object.MaxReasonBytes)], "")
 }

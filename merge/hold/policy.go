@@ -50,6 +50,26 @@ type job struct {
 	rounds       int
 	reportsDone  int
 	mayInterrupt bool
+
+	ctx     context.Context
+	guesses map[tableAt]*guess            // cache of findGuess
+	shifts  map[tableAt]map[string]*shift // cache of findShift
+}
+
+func (p Policy) newJob(ctx context.Context, sides branch.Sides) *job {
+	return &job{
+		Policy: p, sides: sides, list: newList(), stays: map[cellmerge.Tx]bool{},
+		ctx: ctx, guesses: map[tableAt]*guess{}, shifts: map[tableAt]map[string]*shift{},
+	}
+}
+
+// compare returns a round that merges nothing, and only reads the history of two blocks.
+func (p Policy) compare(ctx context.Context, l *branch.Ledger, target, source branch.Block) (*round, error) {
+	outcome, err := cellwise.TryForward(ctx, l, target, source)
+	if err != nil {
+		return nil, err
+	}
+	return &round{job: p.newJob(ctx, branch.Sides{Target: target, Source: source}), Outcome: outcome, past: outcome.History()}, nil
 }
 
 // checks lists what a round asks, in order. The target comes first, so that nothing waits for a transaction
@@ -60,6 +80,7 @@ var checks = [...]func(*round){
 	(*round).holdUnasked,
 	(*round).holdRivalRequests,
 	(*round).holdUnfounded,
+	(*round).holdShifts,
 	(*round).holdClashes,
 	(*round).holdOverridden,
 	(*round).holdHidden,
@@ -72,7 +93,7 @@ var checks = [...]func(*round){
 // Reconcile is like branch.Ledger.Reconcile, but chooses the holds. It returns a *cellwise.UndoError if a
 // replay must take back a transaction and cannot, and a *WrongError if the edition lacks the holds it needs.
 func (p Policy) Reconcile(ctx context.Context, l *branch.Ledger, sides branch.Sides) (Result, error) {
-	j := &job{Policy: p, sides: sides, list: newList(), stays: map[cellmerge.Tx]bool{}}
+	j := p.newJob(ctx, sides)
 	if !editions.Of(l.Edition).Holds {
 		return j.reconcileWithoutHolds(ctx, l)
 	}

@@ -36,7 +36,7 @@ func (f *clashFinder) findReusedKey(row string, theirs, ours rowWork) {
 		return
 	}
 	problem := editOfOtherRow
-	if f.OpenCells(row) != nil || !f.past.Options(row).MayHaveRivals { // before edition 3, a key is all that identifies a row
+	if !f.past.Options(row).MayHaveRivals || f.OpenCells(row) != nil && !f.mixesRows(row) {
 		problem = ""
 	}
 	if edits := f.editsOf(theirs); len(edits) > 0 {
@@ -45,6 +45,14 @@ func (f *clashFinder) findReusedKey(row string, theirs, ours rowWork) {
 	if edits := f.editsOf(ours); len(edits) > 0 {
 		f.pair(cell{row: row}, f.findReplacement(theirs, f.source(), edits[0]), edits, problem)
 	}
+}
+
+// mixesRows reports whether the merge shows a row that neither side has. Before edition 3 that is no mixture,
+// since a key is all that identifies a row.
+func (r *round) mixesRows(row string) bool {
+	m := r.MergedRow(row)
+	return m != nil && m.Shown() != nil && r.past.Options(row).MayHaveRivals &&
+		!bytes.Equal(m.Shown(), m.Ours.Shown()) && !bytes.Equal(m.Shown(), m.Theirs.Shown())
 }
 
 // editsOf returns the transactions of work that edit the row which was there before. Deleting the row
@@ -136,16 +144,10 @@ func (f *clashFinder) findSharedDeletion(s step, edit *change) *change {
 	return nil
 }
 
-// reload names the deletions of one block in one table.
-type reload struct {
-	block cellmerge.Block
-	table string
-}
-
 // isReload reports whether a deletion is part of loading its table again: the commit empties the table
 // and adds to no number, and most of the keys are back at head. Such keys keep their meaning.
 func (f *clashFinder) isReload(deletion step, head cellmerge.Block) bool {
-	id := reload{deletion.Position.Block, deletion.op.Table}
+	id := tableAt{deletion.Position.Block, deletion.op.Table}
 	if is, ok := f.reloads[id]; ok {
 		return is
 	}

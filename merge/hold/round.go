@@ -22,6 +22,7 @@ type round struct {
 	hasSearchedSource bool
 	hasTakenBack      bool // one of the new holds is of the target
 	onlyJudges        bool // the edition has no holds
+	isBalanced        bool // caches doubt
 	wrong             *WrongError
 	refusal           error // why a replay cannot be made
 }

@@ -58,9 +58,10 @@ func TestRandomHistoriesKeepTheirTotals(t *testing.T) {
 		t.Run(trade.Name, func(t *testing.T) {
 			t.Parallel()
 			start := newWorld(t, editions.Latest, trade.Start)
-			for n := uint64(0); n < uint64(count) && !t.Failed(); n++ {
+			for n, faults := uint64(0), 0; n < uint64(count) && faults < 3; n++ {
 				if err := totals.PlayRandom(start.fork, trade, *steps, first+n); err != nil {
 					t.Error(err)
+					faults++
 				}
 			}
 		})
@@ -78,7 +79,10 @@ func (w plainMerges) Actions() []totals.Action {
 }
 
 // The judge must be able to fail, and edition 3 must refuse just what the judge rejects.
-func TestEdition3RefusesTheMergesThatWouldBeWrong(t *testing.T) {
+func TestEdition3RefusesTheMergesThatWouldBeWrong(t *testing.T) { judgeEdition3(t, 4, nil) }
+
+// judgeEdition3 expects, by trade, so many refusals of merges whose total is right.
+func judgeEdition3(t *testing.T, length int, withRightTotal map[string]int) {
 	for _, trade := range totals.Trades() {
 		w, wrong, needless := newWorld(t, editions.Edition3, trade.Start), 0, 0
 		mergeOrRefuse := func(person, other int) (bool, error) {
@@ -95,9 +99,9 @@ func TestEdition3RefusesTheMergesThatWouldBeWrong(t *testing.T) {
 			needless++
 			return false, fmt.Errorf("%v is right: %w", w.Rows(person), err)
 		}
-		tally := totals.Enumerate(plainMerges{w, mergeOrRefuse}, w.save, trade, 4)
+		tally := totals.Enumerate(plainMerges{w, mergeOrRefuse}, w.save, trade, length)
 		t.Logf("%s: %d of %d are wrong without the policy", trade.Name, wrong, tally.Histories+wrong)
-		if tally.Wrong > 0 || wrong == 0 {
+		if tally.Wrong > needless || needless != withRightTotal[trade.Name] || wrong == 0 {
 			t.Errorf("%d are accepted wrongly, and %d refused needlessly: %v", tally.Wrong-needless, needless, tally.Shortest)
 		}
 	}
@@ -106,7 +110,7 @@ func TestEdition3RefusesTheMergesThatWouldBeWrong(t *testing.T) {
 // Each of these histories needs a check that few others need.
 func TestRareHistoriesKeepTheirTotals(t *testing.T) {
 	seeds := map[string][]uint64{
-		"orders": {12, 65, 1867}, "orders-with-reused-keys": {117, 148, 579, 631, 1970}, "members": {44, 65, 95, 114, 463},
+		"orders": {12, 65, 1867}, "orders-with-reused-keys": {117, 148, 579, 631, 1970}, "members": {44, 65, 95, 114, 463, 700616},
 	}
 	for _, trade := range totals.Trades() {
 		for _, seed := range seeds[trade.Name] {

@@ -22,9 +22,6 @@ import (
 	"aergo/table/value"
 )
 
-// GuessedKeyNote names the note of a schema that holds the field of a key column which nobody has stated.
-const GuessedKeyNote = "guessed-key"
-
 // MisfitsError lists the rows that do not fit a new key.
 type MisfitsError struct {
 	error

@@ -19,6 +19,7 @@ import (
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/hiddenkey"
+	"aergo/table/keyguess"
 	"aergo/table/value"
 )
 
@@ -100,7 +101,7 @@ type KeyMove struct{ From, To []byte }
 // its rows. It is atomic. If rows do not fit, the error wraps ErrColumns and names them.
 func ChangeSchema(ctx context.Context, r *plumbing.Repository, req SchemaChange) (SchemaChangeResult, error) {
 	if len(req.Key) > 0 && !hiddenkey.Is(req.Key) { // the key is stated from now on
-		notes := map[string]string{GuessedKeyNote: ""}
+		notes := map[string]string{keyguess.Note: ""}
 		maps.Copy(notes, req.Notes)
 		req.Notes = notes
 	}

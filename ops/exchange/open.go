@@ -40,14 +40,22 @@ func (c *OpenCell) IsBetweenRows() bool {
 }
 
 // TakesValue reports whether a new value may resolve the cell. It would amend the waiting transactions, which
-// must therefore be one person's, be no calls, keep the row and have their columns.
+// must therefore be one person's, be no calls, keep the row and have their columns. Nor is it offered in
+// place of an increment, if the other parts of its transaction would keep the old amount.
 func (c *OpenCell) TakesValue() bool {
 	isFixed := func(o Operation) bool {
 		return o.Call != nil || o.Code == table.Del && o.Table == c.Table && slices.Equal(o.Key, c.Key)
 	}
+	addsHere := func(o Operation) bool {
+		return o.Code == table.Incr && o.Table == c.Table && slices.Equal(o.Key, c.Key) &&
+			slices.ContainsFunc(o.Fields, func(f value.Field) bool { return f.Name == c.Field })
+	}
 	authors := map[string]bool{}
 	for _, x := range c.Others {
 		if slices.ContainsFunc(x.Operations, isFixed) || x.Reason == object.ReasonNoColumn {
+			return false
+		}
+		if x.Waits && len(x.Operations) > 1 && slices.ContainsFunc(x.Operations, addsHere) {
 			return false
 		}
 		if x.Waits && x.By != nil {

@@ -250,7 +250,7 @@ func (e *Edits) Merge(ctx context.Context, since TableChanges, add change.Counte
 	if err != nil {
 		return change.MergeResult{}, err
 	}
-	m := change.Merge(e.Changes, theirs, add)
+	m := e.MergeChanges(e.Changes, theirs, add)
 	m.Disputed = e.Disputes(m, theirs)
 	err = e.mergeHiddenRows(ctx, &m, e.KeptRows(theirs), add)
 	return m, err

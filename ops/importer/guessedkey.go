@@ -8,24 +8,28 @@ import (
 
 	"aergo/format"
 	"aergo/format/keyless"
-	"aergo/ops/edit"
 	"aergo/ops/importer/change"
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/hiddenkey"
+	"aergo/table/keyguess"
 	"aergo/table/value"
 )
 
 // guessedKey returns the column that was taken for the table's key without anybody stating it. It may have
 // given way to hidden keys since.
 func (t *Table) guessedKey() (table.Column, bool) {
-	return t.Schema.Column(change.NamesIn(t.Schema)[t.Schema.Note(edit.GuessedKeyNote)])
+	return t.Schema.Column(change.NamesIn(t.Schema)[t.Schema.Note(keyguess.Note)])
 }
 
 // MayLoseKey reports whether the table's key is a guess, and readErr may mean that a file has disproved it.
 func (t *Table) MayLoseKey(readErr error) bool {
+	return t.hasGuessedKey() && errors.As(readErr, new(*format.Error))
+}
+
+func (t *Table) hasGuessedKey() bool {
 	c, ok := t.guessedKey()
-	return ok && len(t.Schema.Key) == 1 && t.Schema.Key[0] == c.Name && errors.As(readErr, new(*format.Error))
+	return ok && len(t.Schema.Key) == 1 && t.Schema.Key[0] == c.Name
 }
 
 // HasLostKey reports whether the table's guessed key has given way to hidden keys.

@@ -20,6 +20,7 @@ import (
 	"aergo/repo/editions"
 	"aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/keyguess"
 	"aergo/table/normalize"
 	"aergo/table/value"
 )
@@ -141,7 +142,7 @@ func (im *importer) run(ctx context.Context, c *plumbing.Change, p *branch.Pendi
 	g := t.extendSchema(rows.Columns(), im.req.Types)
 	if im.req.IsKeyGuessed && !HasKey(t.Schema) && editions.Of(t.Edition).SchemaNotes {
 		column, _ := g.schema.Column(g.schema.Key[0])
-		g.schema.SetNote(edit.GuessedKeyNote, column.Field())
+		g.schema.SetNote(keyguess.Note, column.Field())
 	}
 	im.out.Rows, im.out.Columns, im.out.Grown = uint64(rows.Len()), rows.Columns(), g.grown
 	im.out.Notes = slices.Concat(im.out.Notes, rows.Notes(), formats.DateWarnings(rows))

@@ -38,6 +38,7 @@ var checks = [...]struct {
 }{
 	{on: Pick, check: (*Review).checkUnseenWork},
 	{on: mergeBlock | Pick | Replay, check: (*Review).checkRowsOfCalls},
+	{on: Pick, check: (*Review).checkPickedRows},
 	{on: mergeBlock, check: (*Review).checkErased},
 	{on: mergeBlock, check: (*Review).checkDrops, applies: func(r editions.Rules) bool { return r.SchemaCells }},
 	{on: mergeBlock, check: (*Review).checkReverts, applies: canHold},
@@ -78,13 +79,4 @@ func (v *Review) Check(ctx context.Context, stage Stage) error {
 // newReview returns the review of a block that the merge has made. made may be nil.
 func (m *job) newReview(after branch.Block, made *merge.Result) *Review {
 	return &Review{Repo: m.repo, Ledger: edit.WithWriter(m.ledger, m.writer), Before: m.plan.Target, After: after, Made: made, merge: m}
-}
-
-// checkUnseenWork refuses a cherry-pick whose schemas clash with work that its author had not seen.
-func (v *Review) checkUnseenWork(ctx context.Context) error {
-	err := merge.ReviewPick(ctx, v.Ledger, v.Before, v.Made)
-	if plumbing.IsLacking(err) {
-		return nil
-	}
-	return err
 }

@@ -139,6 +139,12 @@ func (r *Repository) newLedger(disk store.Store, dir *directory.Directory, editi
 		CheckRebase: func(ctx context.Context, from, to, result state.Tree) error {
 			return merge.ReviewPending(ctx, r.runtimeOf(edition), cellwise.Move{From: from, To: to, Result: result})
 		},
+		CheckEdits: func(ctx context.Context, l *branch.Ledger, was branch.Batch, m branch.PendingMove) error {
+			if err := merge.ReviewPendingEdits(ctx, l, was, m); !IsLacking(err) {
+				return err
+			}
+			return nil
+		},
 		CheckCalls: func(ctx context.Context, l *branch.Ledger, was, now branch.Batch) error {
 			return NewRenumberChecker(l).CheckPending(ctx, was, now)
 		},

@@ -51,6 +51,10 @@ type reverter struct {
 
 	overwritten func() (map[cell]bool, error) // caches findOverwritten, which is slow and rarely needed
 	signedOn    branch.Block                  // caches the block that the last batch was signed on
+
+	tip         branch.Block                    // the block of head
+	rowsByBatch map[object.Hash][][]byte        // the rows of the reverted transactions
+	replaced    map[object.Hash]map[string]bool // caches isReplaced
 }
 
 // inverse collects the operations that undo one transaction.
@@ -74,7 +78,12 @@ func newReverter(ctx context.Context, l *branch.Ledger, head branch.Block, items
 	if err != nil {
 		return nil, nil, err
 	}
-	u := &reverter{ctx: ctx, ledger: l}
+	u := &reverter{ctx: ctx, ledger: l, tip: head, rowsByBatch: map[object.Hash][][]byte{}, replaced: map[object.Hash]map[string]bool{}}
+	for _, t := range applied {
+		for _, e := range t.Effects {
+			u.rowsByBatch[t.Batch.ID] = append(u.rowsByBatch[t.Batch.ID], e.Key)
+		}
+	}
 	u.overwritten = sync.OnceValues(func() (map[cell]bool, error) { return findOverwritten(ctx, l, since, applied) })
 	u.oldest = head.ID
 	if len(since) > 0 {
@@ -172,7 +181,7 @@ func (u *reverter) revert(t *branch.TxTrace) (looksUndone bool, err error) {
 		if rowkey.Kind(t.Effects[i].Key[0]) == rowkey.KindSystem {
 			continue // the rules maintain their own records from the rows
 		}
-		if err := u.invertEffect(&inv, &t.Effects[i], t.Before[i], t.After[i]); err != nil {
+		if err := u.invertEffect(&inv, t, i); err != nil {
 			return false, err
 		}
 	}
@@ -243,9 +252,9 @@ func (u *reverter) add(tx *object.Transaction) error {
 	return nil
 }
 
-// invertEffect adds to inv the operations that undo e, a transaction's change to one row. before and after
-// are the row as it was before and after e.
-func (u *reverter) invertEffect(inv *inverse, e *execution.Effect, before, after []byte) error {
+// invertEffect adds to inv the operations that undo the effect i of t, a change to one row.
+func (u *reverter) invertEffect(inv *inverse, t *branch.TxTrace, i int) error {
+	e, before, after := &t.Effects[i], t.Before[i], t.After[i]
 	kind, name, tuple, err := rowkey.Split(e.Key)
 	if err != nil {
 		return err
@@ -270,6 +279,15 @@ func (u *reverter) invertEffect(inv *inverse, e *execution.Effect, before, after
 		inv.ops = append(inv.ops, op)
 		return err
 	case e.Kind == execution.EffectFields && current != nil:
+		if !isSameRow(current, after) {
+			isReplaced, err := u.isReplaced(t, e.Key)
+			if err != nil && !plumbing.IsLacking(err) {
+				return err
+			}
+			if isReplaced {
+				return newChangedError(name, tuple, "")
+			}
+		}
 		put := table.Op{Code: table.Put, Table: name, Tuple: tuple, SawRow: true}
 		if kind == rowkey.KindSchema {
 			put.Code = table.Define

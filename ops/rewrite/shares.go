@@ -2,10 +2,12 @@ package rewrite
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"aergo/branch"
 	"aergo/branch/runset"
+	"aergo/merge/hold"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/table"
@@ -24,7 +26,7 @@ import rowkey "aergo/repo/state/key"
 func replaceUnevenShares(
 	ctx context.Context, l *branch.Ledger, traces []branch.TxTrace, chosen []object.Selection,
 ) ([]branch.TxTrace, error) {
-	authored, err := traceAuthors(ctx, l, chosen)
+	authored, err := traceAuthors(ctx, l, chosen, func(ops []table.Op) bool { return len(ops) > 1 })
 	if plumbing.IsLacking(err) {
 		return traces, nil
 	}
@@ -56,9 +58,52 @@ func replaceUnevenShares(
 	return traces, nil
 }
 
-// traceAuthors returns what the chosen transactions did for their authors, if they have several operations
-// and change no schema.
-func traceAuthors(ctx context.Context, l *branch.Ledger, chosen []object.Selection) (map[branch.TxID]branch.TxTrace, error) {
+// replaceSharesOfOldRows is like replaceUnevenShares for the keys that b has given to other rows. There a
+// share leads from the old row's values, which its revert would write into the new row.
+func replaceSharesOfOldRows(
+	ctx context.Context, l *branch.Ledger, b branch.Block, traces []branch.TxTrace, chosen, whole []object.Selection,
+) ([]branch.TxTrace, error) {
+	var rows [][]byte
+	byID := map[branch.TxID]branch.TxTrace{}
+	for _, t := range traces {
+		byID[branch.TxID{Batch: t.Batch.ID, Index: t.Index}] = t
+		for _, e := range t.Effects {
+			rows = append(rows, e.Key)
+		}
+	}
+	parent, err := l.Block(ctx, b.Parent)
+	if err != nil {
+		return nil, err
+	}
+	isReplaced, err := hold.FindReplaced(ctx, l, parent, b, rows, func(branch.TxID) bool { return false })
+	if err != nil {
+		return nil, err
+	}
+	authored, err := traceAuthors(ctx, l, whole, func(ops []table.Op) bool {
+		return slices.ContainsFunc(ops, func(op table.Op) bool { return isReplaced[string(op.Key)] })
+	})
+	if err != nil {
+		return nil, err
+	}
+	if len(authored) == 0 {
+		return traces, nil
+	}
+	maps.Copy(byID, authored)
+	var all []branch.TxTrace
+	for _, s := range chosen {
+		for i := range s.Count {
+			if t, ok := byID[branch.TxID{Batch: s.Batch, Index: s.First + i}]; ok {
+				all = append(all, t)
+			}
+		}
+	}
+	return all, nil
+}
+
+// traceAuthors returns what the chosen transactions did for their authors, if they match and change no schema.
+func traceAuthors(
+	ctx context.Context, l *branch.Ledger, chosen []object.Selection, matches func([]table.Op) bool,
+) (map[branch.TxID]branch.TxTrace, error) {
 	traces, chunks := map[branch.TxID]branch.TxTrace{}, branch.ChunkReader{Chain: l.Chain}
 	isDefinition := func(op table.Op) bool { return op.Code == table.Define }
 	for id, runs := range runset.ByBatch(chosen) {
@@ -69,7 +114,7 @@ func traceAuthors(ctx context.Context, l *branch.Ledger, chosen []object.Selecti
 		isWanted := map[uint64]bool{}
 		note := branch.WithNames(l.Runtime, func(index uint64, tx *object.Transaction, dict any) error {
 			l.Runtime.Operations(tx, dict, func(ops []table.Op) {
-				if len(ops) > 1 && !tx.RevertsCall() && !slices.ContainsFunc(ops, isDefinition) {
+				if matches(ops) && !tx.RevertsCall() && !slices.ContainsFunc(ops, isDefinition) {
 					isWanted[index] = true
 				}
 			})

@@ -11,6 +11,7 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/problem"
+	"aergo/merge/hold"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
@@ -125,7 +126,11 @@ func (v Service) PopStash(ctx context.Context, n uint64) (Stash, error) {
 		}
 		err = setPending(ctx, c, on, p, on.Head)
 		if err == nil {
-			return nil, checkPopped(ctx, c, on, stashed)
+			err = checkPopped(ctx, c, on, stashed)
+			if !errors.Is(err, hold.ErrOtherRow) {
+				return nil, err
+			}
+			c.Pools = nil
 		}
 		var excluded *branch.ExcludedError
 		if !errors.As(err, &excluded) {

@@ -8,6 +8,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/runset"
 	"aergo/internal/hint"
+	"aergo/merge/hold"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/table/execution"
@@ -71,10 +72,12 @@ func traceItems(
 // has brought, and no resolver has altered.
 func traceChosen(ctx context.Context, l *branch.Ledger, b branch.Block, chosen, whole []object.Selection) ([]branch.TxTrace, error) {
 	var traced []branch.TxTrace
-	runs := runset.ByBatch(chosen)
+	runs, isPart := runset.ByBatch(chosen), false
 	err := l.Trace(ctx, b, func(t branch.TxTrace) error {
 		if runset.Has(runs[t.Batch.ID], t.Index) && !t.Batch.IsSystem() {
 			traced = append(traced, t)
+		} else {
+			isPart = true
 		}
 		return nil
 	})
@@ -83,6 +86,14 @@ func traceChosen(ctx context.Context, l *branch.Ledger, b branch.Block, chosen, 
 	}
 	if traced, err = replaceUnevenShares(ctx, l, traced, whole); err != nil {
 		return nil, err
+	}
+	if whole != nil && isPart { // all shares together lead back to the old rows
+		switch all, err := replaceSharesOfOldRows(ctx, l, b, traced, chosen, whole); {
+		case err == nil:
+			traced = all
+		case !plumbing.IsLacking(err):
+			return nil, err
+		}
 	}
 	if b.Absorbed.IsZero() {
 		return traced, nil
@@ -136,4 +147,20 @@ func findOverwritten(ctx context.Context, l *branch.Ledger, since []object.Hash,
 		}
 	}
 	return overwritten, nil
+}
+
+// isReplaced reports whether a row that t has edited has since lost its key to another row. It examines all
+// rows of t's commit at once.
+func (u *reverter) isReplaced(t *branch.TxTrace, row []byte) (bool, error) {
+	if found, ok := u.replaced[t.Batch.ID]; ok {
+		return found[string(row)], nil
+	}
+	seen, err := u.ledger.Block(u.ctx, t.Batch.Mark.Block)
+	if err != nil {
+		return false, err
+	}
+	isOwn := func(tx branch.TxID) bool { return u.rowsByBatch[tx.Batch] != nil }
+	found, err := hold.FindReplaced(u.ctx, u.ledger, seen, u.tip, u.rowsByBatch[t.Batch.ID], isOwn)
+	u.replaced[t.Batch.ID] = found
+	return found[string(row)], err
 }

@@ -304,16 +304,23 @@ func (r *RowResult) IsOnRival(tx Tx) bool {
 	return !slices.ContainsFunc(r.rivals.ops, func(o *rowOp) bool { return o.Tx == tx && (o.origin == Tx{} || r.rivals.shown.has(o.origin)) })
 }
 
+// RivalOf returns the merged fields of the row that a side shows, if SidesAreRivals.
+func (r *RowResult) RivalOf(side Block) []byte {
+	return r.rivals.alive[r.rivals.findShown(side)].Fields
+}
+
+// findShown returns the index in o.alive of the row that a block shows, or -1.
+func (o *rivalOutcome) findShown(b Block) int {
+	return slices.IndexFunc(o.alive, func(x *rivalResult) bool { return x.has(o.originAt(b)) })
+}
+
 // SidesAreRivals reports whether the two sides show different rows that were created independently under the
 // same key, and that both survive the merge.
 func (r *RowResult) SidesAreRivals() bool {
 	if r.rivals == nil || r.Shown() == nil || r.Ours.Shown() == nil || r.Theirs.Shown() == nil {
 		return false
 	}
-	find := func(b Block) int {
-		return slices.IndexFunc(r.rivals.alive, func(x *rivalResult) bool { return x.has(r.rivals.originAt(b)) })
-	}
-	ours, theirs := find(r.rivals.Ours), find(r.rivals.Theirs)
+	ours, theirs := r.rivals.findShown(r.rivals.Ours), r.rivals.findShown(r.rivals.Theirs)
 	return ours != theirs && min(ours, theirs) == 0
 }
 

@@ -218,7 +218,7 @@ func (o *office) resolve(side object.Mode) deed {
 // revert reverts one of the person's last commits.
 func (o *office) revert(r *repo.Repo, person, back int) error {
 	own := o.commits[person]
-	if own == nil || o.trade.Name == "members" { // a merge turns a reused key into an edit, and that is what a revert undoes
+	if own == nil {
 		return nil
 	}
 	done, err := r.Revert(o.t.Context(), own[max(0, len(own)-1-back/2)].String(), "")
@@ -228,9 +228,8 @@ func (o *office) revert(r *repo.Repo, person, back int) error {
 	return err
 }
 
-// A pick or a stash goes by key and values alone, so it is left out where keys change their owners.
 func (o *office) pick(r *repo.Repo, _, other int) (err error) {
-	if theirs := o.commits[other]; theirs != nil && !o.trade.ReusesKeys() {
+	if theirs := o.commits[other]; theirs != nil {
 		_, err = r.CherryPick(o.t.Context(), theirs[len(theirs)-1].String(), "")
 	}
 	return err
@@ -239,7 +238,7 @@ func (o *office) pick(r *repo.Repo, _, other int) (err error) {
 func (o *office) stashOrPop(r *repo.Repo, person, _ int) error {
 	stashes, err := r.Stashes(o.t.Context())
 	if err != nil || len(stashes) == 0 {
-		o.stashes[person] = !o.trade.ReusesKeys()
+		o.stashes[person] = true
 		return err
 	}
 	if _, err := r.PopStash(o.t.Context(), stashes[0].N); err != nil {
@@ -293,8 +292,10 @@ func TestTeamsKeepTheirTotals(t *testing.T) {
 	for _, trade := range totals.Trades() {
 		t.Run(trade.Name, func(t *testing.T) {
 			t.Parallel()
-			for seed := first; seed < first+count && !t.Failed(); seed++ {
-				t.Run(fmt.Sprint(seed), func(t *testing.T) { playTeam(t, trade, seed) })
+			for seed, faults := first, 0; seed < first+count && faults < 3; seed++ {
+				if !t.Run(fmt.Sprint(seed), func(t *testing.T) { playTeam(t, trade, seed) }) {
+					faults++
+				}
 			}
 		})
 	}
@@ -304,7 +305,7 @@ func TestTeamsKeepTheirTotals(t *testing.T) {
 func TestRareTeamsKeepTheirTotals(t *testing.T) {
 	t.Parallel()
 	seeds := map[string][]uint64{
-		"transfers": {23, 82}, "equal-transfers": {3, 14, 48, 64, 127}, "orders": {24}, "orders-with-reused-keys": {104, 182},
+		"transfers": {23, 82}, "equal-transfers": {3, 14, 48, 64, 127}, "orders": {24, 700191}, "orders-with-reused-keys": {104, 182, 4832915203950021634},
 		"members": {2, 4832915203950021542},
 	}
 	for _, trade := range totals.Trades() {

@@ -54,9 +54,6 @@ type Move struct {
 	Make func(rows Rows, serial int64) []table.Spec
 }
 
-// ReusesKeys reports whether different rows get the same key.
-func (t Trade) ReusesKeys() bool { return t.Name == "members" || t.Name == "orders-with-reused-keys" }
-
 // Setup returns the transaction that creates t.Start.
 func (t Trade) Setup() (tx []table.Spec) {
 	for _, name := range slices.Sorted(maps.Keys(t.Start)) {

@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"aergo/ops/display"
-	"aergo/ops/edit"
 	"aergo/ops/query"
 	"aergo/repo"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/hiddenkey"
+	"aergo/table/keyguess"
 	"aergo/table/keytext"
 	"aergo/table/value"
 )
@@ -112,7 +112,7 @@ func (s Source) tableDiff(formats *display.Table, list []repo.Difference, maxCol
 
 func describeSchema(d repo.Difference) (lines []string) {
 	for _, f := range d.Fields {
-		if f.Name != table.NoteField(edit.GuessedKeyNote) {
+		if f.Name != table.NoteField(keyguess.Note) {
 			lines = append(lines, Line(display.DescribeSchemaField(f)))
 		}
 	}

@@ -1,0 +1,82 @@
+package hold
+
+import (
+	"maps"
+	"slices"
+
+	"aergo/repo/object"
+	"aergo/table/operation"
+	"aergo/table/rowcodec"
+	"aergo/table/value"
+)
+
+// auditWrites finds a transaction that deletes a row or sets a cell for the sake of its other parts, while the
+// result lacks that change although nobody who has seen it has replaced it. The incoming side is held: that
+// transaction, or its rivals.
+func (r *round) auditWrites(byRow map[string]rowWork) {
+	chosen, isUnlike := r.findChosenValues(), map[*change]bool{}
+	for _, row := range slices.Sorted(maps.Keys(byRow)) {
+		work := byRow[row]
+		for i, s := range work {
+			if _, ok := isUnlike[s.change]; !ok {
+				isUnlike[s.change] = s.IsAtomic && hasUnlikeParts(s.Ops)
+			}
+			if !isUnlike[s.change] {
+				continue
+			}
+			at, isLost := r.findLostWrite(work, i, chosen)
+			if !isLost {
+				continue
+			}
+			held := []*change{s.change}
+			if r.past.Has(r.target(), s.Tx) {
+				held = slices.DeleteFunc(work.changes(), func(c *change) bool { return r.past.Has(r.target(), c.Tx) })
+			}
+			for _, c := range held {
+				r.hold(c, at.conflict(object.FateWaits))
+			}
+		}
+	}
+}
+
+// findChosenValues returns the values that the signer writes after the merge.
+func (r *round) findChosenValues() map[cell][]byte {
+	chosen := map[cell][]byte{}
+	for _, e := range r.Carried {
+		for _, f := range e.Fields {
+			chosen[cell{string(e.Key), f.Name}] = f.Value
+		}
+	}
+	return chosen
+}
+
+// findLostWrite returns a cell that step i of a row's work sets in vain.
+func (r *round) findLostWrite(work rowWork, i int, chosen map[cell][]byte) (_ cell, isLost bool) {
+	s, row := work[i], string(work[i].op.Key)
+	merged := r.MergedRow(row).Shown()
+	if s.op.Code == operation.Del {
+		restores := func(x step) bool { return x.op.Code != operation.Del && !r.areConcurrent(x.Tx, s.Tx) }
+		return cell{row: row}, merged != nil && !slices.ContainsFunc(work[i+1:], restores)
+	}
+	if merged == nil || s.op.Code != operation.Put || !s.op.SawRow {
+		return cell{}, false
+	}
+	for _, f := range s.op.Fields {
+		at := cell{row, f.Name}
+		shown, isChosen := chosen[at]
+		if !isChosen {
+			shown, _ = rowcodec.Lookup(merged, f.Name)
+		}
+		replaces := func(x step) bool {
+			return (x.op.Code.IsWholeRow() || x.op.ValueOf(f.Name) != nil) && !r.areConcurrent(x.Tx, s.Tx) && !x.ByMerge
+		}
+		wins := func(x step) bool {
+			return x.op.Code == operation.Put && value.Equal(x.op.ValueOf(f.Name), shown) && r.areConcurrent(x.Tx, s.Tx)
+		}
+		if shown != nil && !value.Equal(shown, f.Value) && !operation.SeenMatches(f.Seen, f.Value) && !r.IsJoined(row, f.Name) &&
+			!slices.ContainsFunc(work[i+1:], replaces) && slices.ContainsFunc(work, wins) {
+			return at, true
+		}
+	}
+	return cell{}, false
+}

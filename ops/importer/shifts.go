@@ -1,0 +1,87 @@
+package importer
+
+import (
+	"slices"
+	"strings"
+
+	"aergo/format"
+	"aergo/ops/importer/change"
+	"aergo/table/keyguess"
+	"aergo/table/rowcodec"
+	"aergo/table/value"
+)
+
+// MergeChanges is like change.Merge, for changes that start from e.Copy. If one side has moved rows to other
+// guessed keys, and the other has changed one of them, all these rows are disputed and stay as they are.
+func (e *Edits) MergeChanges(mine, theirs change.List, add change.Counters) change.MergeResult {
+	isShifted := e.findShiftedRows(mine, theirs)
+	if len(isShifted) == 0 {
+		return change.Merge(mine, theirs, add)
+	}
+	m := change.Merge(mine, slices.DeleteFunc(slices.Clone(theirs), func(c format.Change) bool { return isShifted[string(c.Tuple)] }), add)
+	m.ForTable = theirs.Inverse().Then(mine).Then(m.ForFile)
+	for _, c := range m.ForTable {
+		switch {
+		case !isShifted[string(c.Tuple)]:
+		case c.Added || c.Removed:
+			m.Disputed = append(m.Disputed, change.RowOf(c.Tuple, c.Removed, "kept"))
+		default:
+			for _, f := range c.Fields {
+				m.Disputed = append(m.Disputed, change.CellOf(c.Tuple, f.Name, f.After, f.Before))
+			}
+		}
+	}
+	return m
+}
+
+// findShiftedRows returns the keys of each shift that meets a change of another row under one of its keys.
+func (e *Edits) findShiftedRows(mine, theirs change.List) map[string]bool {
+	if !e.Table.hasGuessedKey() || len(mine) == 0 || len(theirs) == 0 || e.Copy.Rows == nil {
+		return nil
+	}
+	var sample [][]byte
+	for i := range min(e.Copy.Rows.Len(), keyguess.SampleRows) {
+		sample = append(sample, e.Copy.rowAt(i, true).data)
+	}
+	columns, isShifted := keyguess.Survey(sample), map[string]bool{}
+	edits := [...][]keyguess.Edit{e.listEdits(mine), e.listEdits(theirs)}
+	inFile, isDoubtful := map[string][]byte{}, map[string]bool{}
+	for _, x := range edits[0] {
+		inFile[x.Key] = x.New
+	}
+	for _, x := range edits[1] {
+		row, isEdited := inFile[x.Key]
+		isDoubtful[x.Key] = isEdited && !columns.AreAlike(row, x.New)
+	}
+	for _, shift := range slices.Concat(columns.FindShifts(edits[0]), columns.FindShifts(edits[1])) {
+		if slices.ContainsFunc(shift, func(k string) bool { return isDoubtful[k] }) {
+			for _, k := range shift {
+				isShifted[k] = true
+			}
+		}
+	}
+	return isShifted
+}
+
+// listEdits returns the whole rows before and after changes, under the names that e.Copy has for its columns.
+func (e *Edits) listEdits(changes change.List) (edits []keyguess.Edit) {
+	inFile := e.Copy.Names.Reversed()
+	for _, c := range changes {
+		x := keyguess.Edit{Key: string(c.Tuple)}
+		if old := e.Copy.rowAt(e.Copy.Rows.Find(c.Tuple)); old != nil {
+			x.Old = old.data
+		}
+		fields := slices.DeleteFunc(rowcodec.List(x.Old), func(f value.Field) bool { return change.FieldIn(&c, e.Copy.Names[f.Name]) != nil })
+		for _, f := range c.Fields {
+			if f.After != nil && inFile[f.Name] != "" {
+				fields = append(fields, value.Field{Name: inFile[f.Name], Enc: f.After})
+			}
+		}
+		slices.SortFunc(fields, func(a, b value.Field) int { return strings.Compare(a.Name, b.Name) })
+		if !c.Removed {
+			x.New, _ = rowcodec.Append(nil, fields) // storing the row reports an excessive one
+		}
+		edits = append(edits, x)
+	}
+	return edits
+}
