@@ -13,6 +13,7 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/state"
+	"aergo/table/cellmerge"
 )
 
 // MayForward reports whether the branch can be fast-forwarded from the target to the source, so that no block
@@ -53,12 +54,12 @@ func (m *orderBuilder) mergeCells(ctx context.Context, p *Plan) error {
 	defer func() { _ = resolving.Close() }()
 
 	sides := branch.Sides{Target: p.Target, Source: p.Source, Mode: m.Mode, Resolving: resolving}
-	recalculated := newRecalculatedRows(ctx, m.ledger, p)
+	s := &settler{recalculatedRows: newRecalculatedRows(ctx, m.ledger, p), join: m.Join, writers: map[cellmerge.Tx]bool{}}
 	if !m.IsProtected && (m.Mode == object.ModeExclude || m.Mode == object.ModeResolve) {
-		sides.StaysDeleted = recalculated.staysDeleted
+		sides.Settle = s.settle
 	}
 	found, err := m.reconcile(ctx, sides)
-	if err := cmp.Or(err, recalculated.err); err != nil {
+	if err := cmp.Or(err, s.err); err != nil {
 		return err
 	}
 	isEmpty := len(found.Spans)+len(found.Edits)+len(found.Carried) == 0
@@ -70,7 +71,7 @@ func (m *orderBuilder) mergeCells(ctx context.Context, p *Plan) error {
 		return err
 	}
 
-	m.keepsDeleted = len(recalculated.writers) > 0
+	m.settlement = s.message
 	if err := m.runReconciled(ctx, found); err != nil {
 		return err
 	}
@@ -80,7 +81,7 @@ func (m *orderBuilder) mergeCells(ctx context.Context, p *Plan) error {
 	if err := m.checkRevertsKept(ctx, p.Source); err != nil {
 		return err
 	}
-	recalculated.countAsApplied(m.result)
+	s.countAsApplied(m.result)
 	m.result.Again = retriedIn(found.Spans)
 	return nil
 }
@@ -142,8 +143,8 @@ func (m *orderBuilder) runReconciled(ctx context.Context, found *branch.Reconcil
 	}
 
 	message := "Choose the values of what has waited"
-	if m.keepsDeleted {
-		message = "Keep rows deleted in which only results of formulas have changed"
+	if m.settlement != "" {
+		message = m.settlement
 	} else if m.Mode != object.ModeExclude {
 		message = "Choose " + m.Mode.String() + " where both sides have changed a cell"
 	}

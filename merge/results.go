@@ -3,7 +3,6 @@ package merge
 import (
 	"context"
 	"maps"
-	"slices"
 
 	"aergo/branch"
 	"aergo/table"
@@ -20,17 +19,16 @@ type recalculatedRows struct {
 	ctx     context.Context
 	ledger  *branch.Ledger
 	plan    *Plan
-	records [2]*derived.Records   // formula records of the target and of the source
-	writers map[cellmerge.Tx]bool // transactions that wrote the rows found so far
+	records [2]*derived.Records // formula records of the target and of the source
 	err     error
 }
 
 func newRecalculatedRows(ctx context.Context, l *branch.Ledger, p *Plan) *recalculatedRows {
 	records := [2]*derived.Records{derived.NewRecords(ctx, l.State(p.Target)), derived.NewRecords(ctx, l.State(p.Source))}
-	return &recalculatedRows{ctx: ctx, ledger: l, plan: p, records: records, writers: map[cellmerge.Tx]bool{}}
+	return &recalculatedRows{ctx: ctx, ledger: l, plan: p, records: records}
 }
 
-// staysDeleted implements branch.Sides.StaysDeleted.
+// staysDeleted reports whether a row is one of them.
 func (c *recalculatedRows) staysDeleted(row string, merged *cellmerge.RowResult) bool {
 	kept, gone, records := merged.Ours.Fields, merged.Theirs.Fields, c.records[0]
 	if kept == nil {
@@ -51,11 +49,6 @@ func (c *recalculatedRows) staysDeleted(row string, merged *cellmerge.RowResult)
 		isRecalculated = isRecalculated && records.IsResult([]byte(row), field, enc)
 	}
 	c.err = records.Err()
-	if isRecalculated {
-		for _, a := range merged.Open[cellmerge.Existence] {
-			c.writers[a.By] = true
-		}
-	}
 	return isRecalculated
 }
 
@@ -74,12 +67,4 @@ func changedFields(base, row []byte) map[string][]byte {
 		return value.Equal(old, enc)
 	})
 	return changed
-}
-
-// countAsApplied removes from res.Excluded the transactions that wrote the recalculated rows, and counts them
-// in res.Applied, since they leave no conflict to resolve.
-func (c *recalculatedRows) countAsApplied(res *Result) {
-	before := len(res.Excluded)
-	res.Excluded = slices.DeleteFunc(res.Excluded, func(x Exclusion) bool { return c.writers[cellmerge.Tx{Batch: x.Batch, Index: x.Index}] })
-	res.Applied += uint64(before - len(res.Excluded))
 }

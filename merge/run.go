@@ -14,6 +14,7 @@ import (
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/store"
+	"aergo/table/cellmerge"
 	"aergo/table/execution"
 )
 
@@ -47,6 +48,9 @@ type Request struct {
 	IsProtected bool
 	// KeepsEmpty makes a block even if the source only adds commits without transactions to the target.
 	KeepsEmpty bool
+	// Join, if not nil, may resolve the open cells of a row, unless a side is chosen or the target is protected. It
+	// returns the values that Signer then writes.
+	Join func(ctx context.Context, row string, merged *cellmerge.RowResult) (map[string][]byte, error)
 	// Policy chooses the transactions that a merge or replay holds.
 	Policy hold.Policy
 	// IsUnjudged lets an edition without holds give its result although that is wrong. Such a block is only
@@ -91,8 +95,8 @@ type orderBuilder struct {
 	draft  branch.Draft
 	result *Result // nil until the order's transactions have run
 
-	holds        []object.Hold
-	keepsDeleted bool // the signer's choices keep recalculatedRows deleted
+	holds      []object.Hold
+	settlement string // the message for the choices of a settler
 }
 
 // newOrderBuilder starts the block that follows target. absorbed is the source of a merge, or nil.

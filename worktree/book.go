@@ -13,6 +13,7 @@ import (
 	"aergo/format"
 	"aergo/format/docversion"
 	"aergo/format/form"
+	"aergo/format/formats"
 	"aergo/format/workbook"
 	"aergo/internal/hint"
 	"aergo/ops/importer"
@@ -289,7 +290,17 @@ func (t *Tree) planBook(ctx context.Context, p *plan, e *edits, req Request) (pu
 			return put, after, fmt.Errorf("%s: %w: %s", p.Path, ErrForm, t.describeFormConflict(ctx, p.Path, words))
 		}
 		dropSuperseded(&c, e.book.others, next, known)
-		if err := t.storeBook(&put, p.Path, e, workbook.Manifest{Outline: c.now.Outline, Changes: words}, next); err != nil {
+		old, _ := t.formOf(ctx, p.Path) // a damaged form can be replaced
+		m := workbook.Manifest{Outline: c.now.Outline, Changes: words}
+		if stored, err := old.Manifest(formatOf(p.Path)); err == nil && p.renewsForm {
+			m.Changes, m.Origin = stored.Changes, stored.Origin
+		}
+		onlyColumns := !isMine && c.Shared == t.sharedForm(p.Path) && len(words) == len(c.otherChanges) && c.now.ChangesOnlyColumns(c.before)
+		f, err := t.makeBookForm(p.Path, e, m, next)
+		if err != nil {
+			return put, after, err
+		}
+		if err := t.storeBook(&put, p.Path, old, f, onlyColumns); err != nil {
 			return put, after, err
 		}
 		after.Shared = ""
@@ -340,9 +351,8 @@ func renewRanges(now *workbook.Snapshot, shared, known form.Details, isWhole boo
 	}
 }
 
-// storeBook adds fields to the operation put, so that put stores a workbook without its tables' values. The
-// given [form.Details] are not part of that stored workbook, but stay in fields of their own.
-func (t *Tree) storeBook(put *table.Spec, name string, e *edits, m workbook.Manifest, details form.Details) error {
+// makeBookForm returns the form of a workbook. The given [form.Details] stay in fields of their own.
+func (t *Tree) makeBookForm(name string, e *edits, m workbook.Manifest, details form.Details) (form.Form, error) {
 	if len(m.Changes) == 0 {
 		m.Changes = []string{"the workbook as one clone has it"}
 	}
@@ -353,14 +363,24 @@ func (t *Tree) storeBook(put *table.Spec, name string, e *edits, m workbook.Mani
 	}
 	book, err := e.latestBook(e.book.others).WithoutLinks(m.Outline, details)
 	if err != nil {
-		return err
+		return form.Form{}, err
 	}
 	f, err := form.FromBook(book, schemas, m)
 	if err != nil {
-		return err
+		return form.Form{}, err
 	}
 	if stored, err := form.LayoutIn(t.trackingRows[name]); err == nil && stored.Sheet != "" {
 		f.Sheet = stored.Sheet // the manifest has the name; changing this field would add a conflict
+	}
+	return f, nil
+}
+
+// storeBook adds the fields to put that replace a workbook's stored form by f.
+func (t *Tree) storeBook(put *table.Spec, name string, old, f form.Form, onlyColumns bool) (err error) {
+	kind, _ := formats.Workbook(formatOf(name)) // it is a workbook
+	f.Workbook, err = kind.LinkForm(old.Workbook, f.Workbook, onlyColumns)
+	if err != nil {
+		return err
 	}
 	err = f.Store(put, t.trackingRows[name])
 	put.Unset = slices.DeleteFunc(put.Unset, form.IsDetail)

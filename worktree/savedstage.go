@@ -321,7 +321,7 @@ func (t *Tree) renewForm(ctx context.Context, name, parent string) (bool, error)
 	if err != nil {
 		return false, err
 	}
-	p := &plan{StageResult: StageResult{Path: name}, state: w}
+	p := &plan{StageResult: StageResult{Path: name}, state: w, renewsForm: true}
 	if err := t.planForm(ctx, p, e, Request{Form: Mine}); err != nil || len(p.transactions) == 0 {
 		return false, err
 	}

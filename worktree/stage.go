@@ -132,6 +132,7 @@ type plan struct {
 	hasLayout    bool       // the file is in the shared layout once it is staged
 	lacksLayout  bool       // others have changed the shared layout since the file got it
 	sharesBytes  bool       // see hasNewBytes
+	renewsForm   bool       // the form is stored again, without a change; see renewForm
 	formSide     Side       // whose form the file gets; empty if the form is unchanged
 	transactions [][]table.Spec
 

@@ -29,6 +29,8 @@ type Manifest struct {
 	Tables    []TableSheet `json:"tables,omitempty"` // the other tables, in gap order
 	Outline   Outline      `json:"outline,omitempty"`
 	Changes   []string     `json:"changes,omitempty"` // changes since the previous form, in words; empty in the first form
+	// Origin is the hash of an earlier form, since which only columns have changed; see [Format.JoinForms].
+	Origin string `json:"origin,omitempty"`
 }
 
 // TableSheets returns the names of the sheets that hold tables.

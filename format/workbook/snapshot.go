@@ -162,19 +162,7 @@ func hasPortableGist(a Address) bool {
 	return isOwnName || slices.Contains([]Aspect{Content, Link, Visibility, MergedCells}, a.Aspect)
 }
 
-func normalizeGist(a Address, gist string) string {
-	if isFormula(a, gist) {
-		return NormalizeFormula(gist)
-	}
-	if !a.Aspect.IsObject() || gist == "" {
-		return gist
-	}
-	o := ParseObject(gist)
-	for i, f := range o.Formulas {
-		o.Formulas[i] = NormalizeFormula(f)
-	}
-	return o.String()
-}
+func normalizeGist(a Address, gist string) string { return rewriteFormulas(a, gist, NormalizeFormula) }
 
 // OtherChanges describes the changes to the workbook since an earlier snapshot that cannot be stored as a
 // [Detail] with an address of its own, such as "other notes on sheet Plan".
@@ -200,6 +188,29 @@ func (s *Snapshot) OtherChanges(before *Snapshot) (words []string) {
 	words = append(words, s.rangeChanges(before)...)
 	slices.Sort(words)
 	return slices.DeleteFunc(slices.Compact(words), func(w string) bool { return w == "" })
+}
+
+// ChangesOnlyColumns reports whether all of OtherChanges concern the tables' columns and the cells around them,
+// which [Format.JoinForms] can take to another form.
+func (s *Snapshot) ChangesOnlyColumns(before *Snapshot) bool {
+	m := s.Outline.compile()
+	for _, side := range []*Snapshot{s, before} {
+		for id, topics := range side.Topics {
+			for topic := range topics {
+				isJoined := slices.Contains([]string{Columns, ColumnFormulas, ColumnFormats, CellsAround}, topic) ||
+					topic == NativeTables && s.describeTopic(before, m, id, Columns) != ""
+				if !isJoined && s.describeTopic(before, m, id, topic) != "" {
+					return false
+				}
+			}
+		}
+	}
+	for a, text := range s.Outline {
+		if text != before.Outline[a] && s.movesTable(a) && (a.Aspect == RowState || text != inserted) {
+			return false
+		}
+	}
+	return true
 }
 
 // describeTopic describes how one category of a sheet's content, such as its columns, has changed since the

@@ -42,14 +42,21 @@ func (m *sheetMap) translator(toFile bool) *translator {
 // text converts the cell references in the Text or Gist of a [Detail] between their addresses in the file and
 // their permanent addresses in the repository. The detail's own address, a, must not have been converted yet.
 func (t *translator) text(a Address, text string) string {
+	if t.pattern == nil {
+		return text
+	}
+	return rewriteFormulas(a, text, func(f string) string { return t.formula(f, a.Sheet) })
+}
+
+// rewriteFormulas replaces each formula in the text of a detail.
+func rewriteFormulas(a Address, text string, rewrite func(string) string) string {
 	switch {
-	case t.pattern == nil:
 	case isFormula(a, text):
-		return t.formula(text, a.Sheet)
+		return rewrite(text)
 	case a.Aspect.IsObject() && text != "":
 		o := ParseObject(text)
 		for i, f := range o.Formulas {
-			o.Formulas[i] = t.formula(f, a.Sheet)
+			o.Formulas[i] = rewrite(f)
 		}
 		return o.String()
 	}

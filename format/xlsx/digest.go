@@ -226,7 +226,7 @@ func (d *digester) addAttachments(g *grid) {
 			table.Find("tableStyleInfo").Get("name"))
 	}
 	for _, pivot := range d.book.linked(g.file, "pivotTable") {
-		d.AddLook(g.name, workbook.NativeTables, pivot.Find("pivotTableDefinition").Get("name"))
+		d.AddLook(g.name, workbook.PivotTables, pivot.Find("pivotTableDefinition").Get("name"))
 	}
 	for _, list := range d.book.linked(g.file, "comments") {
 		for note := range list.All("comment") {

@@ -134,14 +134,14 @@ func (p *planner) cellExclusion(in *incomingTx, row, field string) *object.Exclu
 // addChoices adds the conflict resolutions in row that the merge's author has to sign. These are the values
 // of forced transactions and, with --ours or --theirs, that side's value wherever the two sides show
 // different values. Conflicts that the sides have only inherited from other branches stay unresolved, unless
-// Sides.StaysDeleted decides them.
+// Sides.Settle decides them.
 func (p *planner) addChoices(row string, merged *cellmerge.RowResult) {
 	if p.chooseRival(row, merged) {
 		return
 	}
 	chosen := map[string][]byte{}
-	if p.StaysDeleted != nil && merged.Open[cellmerge.Existence] != nil && p.StaysDeleted(row, merged) {
-		chosen[cellmerge.Existence] = nil
+	if p.Settle != nil && len(merged.Open) > 0 {
+		maps.Copy(chosen, p.Settle(row, merged))
 	}
 	for field, cell := range merged.Open {
 		if field == cellmerge.Existence && cell.HasRivals() {

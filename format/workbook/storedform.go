@@ -1,0 +1,251 @@
+package workbook
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sort"
+	"strings"
+
+	"aergo/format/formula"
+)
+
+// storedForm is a stored [Form] whose cells can be compared with those of another.
+type storedForm struct {
+	*version
+	gapIndex
+	data   []byte
+	lines  *sheetMap
+	tables map[string]*formTable // by sheet ID
+}
+
+// formTable is the place of a table in a storedForm.
+type formTable struct {
+	*Gap
+	names   map[int]string // the headings, by column
+	columns map[string]int
+	rows    map[string]int  // by mark
+	usual   map[Address]int // cache of findUsualRow
+	native  int             // the number of native tables on its sheet
+}
+
+func (t *formTable) last() int {
+	if len(t.Rows) == 0 {
+		return t.Header
+	}
+	return t.Rows[len(t.Rows)-1]
+}
+
+// headings returns the names of the columns from left to right.
+func (t *formTable) headings() []string {
+	return slices.SortedFunc(maps.Keys(t.columns), func(a, b string) int { return t.columns[a] - t.columns[b] })
+}
+
+func (f Format) readStoredForm(data []byte) (*storedForm, error) {
+	_, index, err := openIndex(data)
+	if err != nil {
+		return nil, err
+	}
+	b, err := f.OpenBytes(data)
+	if err != nil {
+		return nil, err
+	}
+	v, err := f.readVersion(data)
+	if err != nil {
+		return nil, err
+	}
+	if index.Outline == nil {
+		index.Outline = PlainOutline(v.Sheets)
+	}
+	s := &storedForm{version: v, gapIndex: index, data: data, lines: index.Outline.compile(), tables: map[string]*formTable{}}
+	for _, g := range append([]*Gap{index.Gap}, index.Gaps...) {
+		if g == nil || g.Columns == nil || s.lines.named(g.Sheet) == nil {
+			return nil, ErrForm
+		}
+		sheet, err := g.validate(b.Sheets())
+		if err != nil {
+			return nil, err
+		}
+		t := &formTable{Gap: g, names: map[int]string{}, columns: map[string]int{}, rows: map[string]int{}, usual: map[Address]int{}}
+		t.native = len(b.Sheets()[sheet].Tables)
+		for _, c := range v.cells[g.Sheet] {
+			if c.row == g.Header {
+				t.names[c.column], t.columns[c.text] = c.text, c.column
+			}
+		}
+		for i, mark := range g.Marks {
+			t.rows[mark] = g.Rows[i]
+		}
+		if len(t.columns) < len(t.names) || len(t.rows) < len(g.Rows) {
+			return nil, errAmbiguous
+		}
+		s.tables[s.lines.idOf(g.Sheet)] = t
+	}
+	return s, nil
+}
+
+var errAmbiguous = errors.New("two rows or columns of a table have one name")
+
+// origin identifies the last form before s, or s itself, that has changed more than the tables' columns.
+func (s *storedForm) origin() string { return originOf(s.Manifest, s.data) }
+
+func originOf(m Manifest, data []byte) string {
+	sum := sha256.Sum256(data)
+	return cmp.Or(m.Origin, hex.EncodeToString(sum[:16]))
+}
+
+// findIn returns the address in other of a cell, row or column. In a table, columns go by their headings,
+// and rows by their keys.
+func (s *storedForm) findIn(other *storedForm, a Address) (Address, bool) {
+	permanent := s.lines.identify(a)
+	own, t := s.tables[permanent.Sheet], other.tables[permanent.Sheet]
+	if own == nil || t == nil || own.names[a.Column] == "" {
+		at, ok := other.lines.locate(permanent)
+		return at, ok && (t == nil || t.names[at.Column] == "")
+	}
+	at := Address{Sheet: t.Sheet, Column: t.columns[own.names[a.Column]], Row: a.Row, Aspect: a.Aspect}
+	switch above := sort.SearchInts(own.Rows, a.Row+1) - 1; {
+	case a.Row == 0 || a.Row == MaxRows:
+	case a.Row < own.Header:
+		permanent.setColumn(Line{})
+		title, ok := other.lines.locate(permanent)
+		at.Row = title.Row
+		return at, ok && at.Column > 0
+	case a.Row > own.last():
+		at.Row += t.last() - own.last()
+	case above < 0:
+		at.Row += t.Header - own.Header
+	case t.rows[own.Marks[above]] == 0:
+		at.Row = 0
+		return at, false
+	default:
+		at.Row += t.rows[own.Marks[above]] - own.Rows[above]
+	}
+	return at, at.Column > 0
+}
+
+// findUsualRow returns a row that has the most frequent formula or format of a table's column.
+func (s *storedForm) findUsualRow(column Address) int {
+	t := s.tables[s.lines.idOf(column.Sheet)]
+	if row, ok := t.usual[column]; ok {
+		return row
+	}
+	counts, most := map[string]int{}, 0
+	for _, row := range t.Rows {
+		gist := s.describeCell(column, row)
+		counts[gist]++
+		if counts[gist] > most {
+			most, t.usual[column] = counts[gist], row
+		}
+	}
+	return t.usual[column]
+}
+
+// describeCell returns a text that is equal for the cells of a column that are copies of each other.
+func (s *storedForm) describeCell(column Address, row int) string {
+	column.Row = row
+	text := s.Details[column].Text
+	if !isFormula(column, text) {
+		return text
+	}
+	return formula.Copy(text, 0, MaxRows/2-row)
+}
+
+// textFor returns what s has for a cell of other, with the references of other. For a row that s lacks, that is
+// what its column usually has. It returns false if other lacks something that the text refers to.
+func (s *storedForm) textFor(other *storedForm, at Address) (text string, fits bool) {
+	own, ok := other.findIn(s, at)
+	if !ok && own.Column > 0 && own.Row == 0 && s.tables[s.lines.idOf(own.Sheet)] != nil {
+		own.Row = s.findUsualRow(own)
+		ok = own.Row > 0
+	}
+	if !ok {
+		return "", true
+	}
+	text, fits = s.Details[own].Text, true
+	if !isFormula(own, text) {
+		return text, true
+	}
+	text = formula.Rewrite(text, func(r formula.Ref) string {
+		moved, ok := s.followRef(other, r, own, at.Row)
+		fits = fits && ok && (r.Sheet == "" || strings.EqualFold(r.Sheet, other.lines.nameOf(s.lines.idOf(r.Sheet))))
+		return moved.String()
+	})
+	return text, fits
+}
+
+// followRef translates a reference in the cell own for a cell of other, which is in the given row.
+func (s *storedForm) followRef(other *storedForm, r formula.Ref, own Address, row int) (_ formula.Ref, fits bool) {
+	sheet := cmp.Or(r.Sheet, own.Sheet)
+	from, to := s.tables[s.lines.idOf(sheet)], other.tables[s.lines.idOf(sheet)]
+	isFilledDown := isCopied(r, own.Row) && own.Row <= s.tables[s.lines.idOf(own.Sheet)].last()
+	isInTable := r.IsRange && from != nil && to != nil
+	follow := func(column, line *formula.Line, isEnd bool) bool {
+		a := Address{Sheet: sheet, Column: column.N}
+		switch {
+		case isFilledDown && !line.Fixed:
+			line.N += row - own.Row
+		case isInTable && !isEnd && line.N == from.Header+1:
+			line.N = to.Header + 1
+		case isInTable && isEnd && line.N == from.last():
+			line.N = to.last()
+		default:
+			a.Row = line.N
+		}
+		at, ok := s.findIn(other, a)
+		column.N, line.N = at.Column, cmp.Or(at.Row, line.N)
+		return ok
+	}
+	fits = follow(&r.Left, &r.Top, false) && follow(&r.Right, &r.Bottom, true)
+	return r, fits
+}
+
+// LinkForm records in the stored form next how it follows from old. Its list of changes gets the cells whose
+// formulas differ. onlyColumns is the result of [Snapshot.ChangesOnlyColumns].
+func (f Format) LinkForm(old, next []byte, onlyColumns bool) ([]byte, error) {
+	_, index, err := openIndex(next)
+	if err != nil {
+		return nil, err
+	}
+	if _, before, err := openIndex(old); err == nil && onlyColumns { // next may replace a damaged form
+		index.Origin = originOf(before.Manifest, old)
+	}
+	for i, words := range index.Changes {
+		if sheet, ok := strings.CutPrefix(words, "other "+ColumnFormulas+" on sheet "); ok {
+			index.Changes[i] = cmp.Or(f.describeFormulas(old, next, sheet), words)
+		}
+	}
+	return WithManifest(next, index.Manifest)
+}
+
+// describeFormulas names the first cells of a table whose formulas differ between two stored forms. It returns
+// "" if it finds none.
+func (f Format) describeFormulas(old, next []byte, sheet string) string {
+	const maxCells = 3
+	before, errBefore := f.readStoredForm(old)
+	now, errNow := f.readStoredForm(next)
+	if errBefore != nil || errNow != nil || now.tables[now.lines.idOf(sheet)] == nil || before.tables[now.lines.idOf(sheet)] == nil {
+		return ""
+	}
+	var cells []string
+	t := now.tables[now.lines.idOf(sheet)]
+	for _, name := range t.headings() {
+		for _, row := range t.Rows {
+			at := Address{Sheet: sheet, Column: t.columns[name], Row: row}
+			if was, _ := before.textFor(now, at); !isSameFormula(was, now.Details[at].Text) {
+				cells = append(cells, at.String())
+			}
+		}
+	}
+	if len(cells) > maxCells {
+		cells = append(cells[:maxCells], fmt.Sprintf("%d more", len(cells)-maxCells))
+	}
+	if cells == nil {
+		return ""
+	}
+	return "other formulas in " + strings.Join(cells, ", ")
+}

@@ -1,0 +1,49 @@
+package merging
+
+import (
+	"context"
+
+	"aergo/format/form"
+	"aergo/ops/query"
+	"aergo/repo/object"
+	"aergo/repo/state/key"
+	"aergo/table/cellmerge"
+	"aergo/table/value"
+)
+
+// joinWorkbooks implements merge.Request.Join for the stored form of a workbook that both sides have changed.
+func (m *job) joinWorkbooks(ctx context.Context, row string, merged *cellmerge.RowResult) (map[string][]byte, error) {
+	const field = form.WorkbookField
+	if merged.Open[field] == nil || merged.Ours.Open[field] != nil || merged.Theirs.Open[field] != nil || len(m.plan.Bases) != 1 {
+		return nil, nil
+	}
+	_, name, tuple, err := key.Split([]byte(row))
+	if err != nil {
+		return nil, err
+	}
+	if name != query.TrackedFilesTable || len(tuple) == 0 {
+		return nil, nil
+	}
+	path, err := key.Decode(tuple)
+	if err != nil {
+		return nil, err
+	}
+	base, _, err := m.ledger.State(m.plan.Bases[0]).Get(ctx, []byte(row))
+	if err != nil {
+		return nil, err
+	}
+	var forms [3]form.Form
+	for i, row := range [...][]byte{base, merged.Ours.Fields, merged.Theirs.Fields} {
+		forms[i], err = form.FromRow(row, func(enc []byte) ([]byte, error) { return value.Whole(ctx, m.writer, enc) })
+		if err != nil { // a form that is damaged, erased or not in this clone stays in conflict
+			return nil, ctx.Err()
+		}
+	}
+	fields := form.JoinWorkbooks(path[0].String(), forms[0], forms[1], forms[2])
+	if fields == nil {
+		return nil, nil
+	}
+	put := func(h object.Hash, data []byte) error { return m.writer.Put(object.KindBlob, h, data) }
+	fields[field], err = value.AppendLong(nil, fields[field], put)
+	return fields, err
+}
