@@ -28,28 +28,6 @@ func GuardCalls(file []byte, t *Table, own []byte) ([]byte, error) {
 	return e.encode()
 }
 
-// RemoveNewGuards returns a CSV file without the guards that aergo has added to cells from other files. t is
-// the result of ReadCSV for file.
-func RemoveNewGuards(file []byte, t *Table, sources ...[]byte) ([]byte, error) {
-	isInSource := map[string]bool{}
-	for _, source := range sources {
-		if e := (csvEditor{t: t}); e.decode(source) == nil {
-			e.eachGuard(func(cell []byte) []byte { isInSource[string(cell)] = true; return cell }, nil)
-		}
-	}
-	e := csvEditor{t: t}
-	if err := e.decode(file); err != nil {
-		return nil, err
-	}
-	e.eachGuard(func(cell []byte) []byte {
-		if isInSource[string(cell)] {
-			return cell
-		}
-		return formulaguard.Remove(cell)
-	}, func(x edit) { e.edits = append(e.edits, x) })
-	return e.encode()
-}
-
 // LacksGuard reports whether a CSV file has a cell that aergo would write with a guard.
 func LacksGuard(file []byte, t *Table) bool {
 	e := csvEditor{t: t}

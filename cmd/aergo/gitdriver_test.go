@@ -52,9 +52,9 @@ func TestGitDriverMergesText(t *testing.T) {
 		"stated key": {attributes: "aergo-key=the%20p", diff: "s/1",
 			base: "id,the p,n|a,1,1|", ours: "id,the p,n|z,1,1|", theirs: "id,the p,n|a,1,2|", want: "id,the p,n|z,1,2|"},
 		"conflict": {base: base, ours: "id,p,n|a,2,10|b,2,5|", theirs: "id,p,n|a,3,8|b,2,6|", fails: true,
-			want: "id,p,n|<<<<<<< ours|a,2,8|=======|a,3,8|>>>>>>> theirs|b,2,6|"},
+			want: "id,p,n|<<<<<<< ours|a,2,8|####### base|a,1,8|=======|a,3,8|>>>>>>> theirs|b,2,6|"},
 		"deleted and edited": {base: base, ours: "id,p,n|b,2,5|", theirs: "id,p,n|a,3,8|b,2,5|", fails: true,
-			want: "id,p,n|<<<<<<< ours|=======|a,3,8|>>>>>>> theirs|b,2,5|"},
+			want: "id,p,n|<<<<<<< ours|####### base|a,1,10|=======|a,3,8|>>>>>>> theirs|b,2,5|"},
 		"added twice":           {ours: base, theirs: base + "c,3,3|", want: base + "c,3,3|", diff: "+ s/c"},
 		"renamed column":        {base: base, ours: "id,p,n|a,1,10|b,2,6|", theirs: "id,p,m|a,1,10|b,2,5|", want: "id,p,m|a,1,10|b,2,6|"},
 		"renamed and rewritten": {base: "id,p|a,1|b,2|c,3|", ours: "id,p|d,4|a,1|b,2|c,3|", theirs: "name,p|c,7|b,8|a,9|"},
@@ -70,19 +70,26 @@ func TestGitDriverMergesText(t *testing.T) {
 			want: `[{"id":1,"a":5,"b":null}]`},
 		"YAML around the rows": {name: "s.yaml", base: "v: 1|r:|- id: a|- id: b|w: 1|", ours: "v: 2|r:|- id: a|- id: b|w: 1|",
 			theirs: "v: 1|r:|- id: a|- id: b|w: 2|", want: "v: 2|r:|- id: a|- id: b|w: 2|", diff: "w: 2"},
+		"git's clean merge": {base: base, ours: "id,p,n|c,1,1|a,1,10|b,2,5|", theirs: base + "c,2,2|",
+			want: "id,p,n|c,1,1|a,1,10|b,2,5|c,2,2|"},
+		"a stated key objects": {attributes: "aergo-key=id", base: base, ours: "id,p,n|c,1,1|a,1,10|b,2,5|",
+			theirs: base + "c,2,2|", fails: true},
+		"base with markers": {base: base + "<<<<<<< x|c,1,1|=======|c,2,1|>>>>>>> y|", ours: base + "c,1,1|",
+			theirs: base + "c,2,1|", fails: true},
+		"moved row": {base: base, ours: base + "c,1,1|", theirs: "id,p,n|b,2,6|a,1,10|", diff: "> moved "},
 		"list": {name: "s.conf", attributes: "merge=aergo aergo-format=lines",
 			base: "a|b|c|", ours: "a|c|", theirs: "a|b|bb|c|", want: "a|bb|c|"},
 	} {
 		t.Run(title, func(t *testing.T) {
 			t.Parallel()
-			name, lines := cmp.Or(c.name, "s.csv"), strings.NewReplacer("|", "\n").Replace
+			name, lines := cmp.Or(c.name, "s.csv"), strings.NewReplacer("|", "\n", "#", "|").Replace
 			folder, isClean := mergeInGit(t, name, c.attributes, lines(c.base), lines(c.ours), lines(c.theirs))
 			got, _ := os.ReadFile(filepath.Join(folder, name))
 			if isClean == c.fails || c.want != "" && string(got) != lines(c.want) {
 				t.Errorf("clean: %v\n%s", isClean, got)
 			}
 			if c.diff != "" {
-				wantShown(t, gitserver.Git(t, folder, "diff", "theirs^", "theirs"), c.diff)
+				wantShown(t, gitserver.Git(t, folder, "-c", "diff.aergo.cells", "diff", "theirs^", "theirs"), c.diff)
 			}
 		})
 	}
@@ -128,7 +135,36 @@ func TestGitDriverMergesWorkbooks(t *testing.T) {
 			t.Errorf("merge %d: clean is %v", i, isClean)
 		}
 		wantShown(t, contents(folder), c.want...)
-		wantShown(t, gitserver.Git(t, folder, "diff", "theirs^", "theirs"), "- Other!A1: a", "+ left: c")
+		wantShown(t, gitserver.Git(t, folder, "-c", "diff.aergo.cells", "diff", "theirs^", "theirs"), "- Other!A1: a", "+ left: c")
+	}
+}
+
+func TestGitDriverDistrustsAWorkbooksHistory(t *testing.T) {
+	if !gitserver.HasGit(t) {
+		return
+	}
+	c := newGitClone(t)
+	c.write(".git/info/attributes", "s.xlsx aergo-counter=left")
+	save := func(price, left int, then string) {
+		f := excelize.NewFile()
+		f.SetSheetRow("Sheet1", "A1", &[]string{"id", "price", "left"})
+		f.SetSheetRow("Sheet1", "A2", &[]int{1, price, left})
+		must.Do(t, f.SaveAs(filepath.Join(c.folder, "s.xlsx")))
+		c.git("add -A; commit -m edit; " + then)
+	}
+	save(1, 100, "branch b")
+	save(1, 90, "switch b")
+	save(1, 97, "switch a; merge --squash b; commit -m squashed; switch b")
+	save(1, 96, "status")
+	if c.try("merge a") {
+		t.Error("a squashed sale counts twice")
+	}
+
+	c.git("reset --hard a")
+	save(2, 87, "switch a")
+	save(3, 87, "merge -s ours b; switch b; merge -s ours a~")
+	if c.try("merge a") {
+		t.Error("one price wins after crossed merges")
 	}
 }
 

@@ -17,7 +17,8 @@ func (m *merger) check(roots trio, result *node) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrUnsure, err)
 	}
-	if !hasShape(read, result) || countRepeats(read) > countRepeats(roots[ours])+countRepeats(roots[theirs]) {
+	repeats := countRepeats(read)
+	if !hasShape(read, result) || repeats > 0 && repeats > countRepeats(roots[ours])+countRepeats(roots[theirs]) {
 		return fmt.Errorf("%w: joined, they would have other values", ErrUnsure)
 	}
 	if len(m.places) > 0 {
@@ -26,7 +27,11 @@ func (m *merger) check(roots trio, result *node) error {
 	if err := m.checkEncodings(result.text); err != nil {
 		return err
 	}
-	return m.checkWords(result.text)
+	texts := append(m.texts[:], result.text)
+	if short := m.excerpts(texts); short != nil && m.checkWords(short) == nil {
+		return nil
+	}
+	return m.checkWords(texts)
 }
 
 // hasShape reports whether a node has the names and values that the merge has meant it to have.
@@ -37,6 +42,9 @@ func hasShape(n, meant *node) bool {
 
 // countRepeats returns the number of members whose name an earlier one has.
 func countRepeats(n *node) (count int) {
+	if len(n.items) == 0 {
+		return 0
+	}
 	seen := map[string]bool{}
 	for _, item := range n.items {
 		count += countRepeats(item) + oneIf(n.kind == mapping && seen[item.name])
@@ -45,13 +53,26 @@ func countRepeats(n *node) (count int) {
 	return count
 }
 
-// checkWords judges a result by its words, and so independently of how pieces were matched. It must have
+const manyCommonRows = 3
+
+// addsUp reports whether a count has changed by both changes, of which a common part may count once.
+func addsUp(a, b, both int32) bool {
+	if a < 0 {
+		a, b, both = -a, -b, -both
+	}
+	return both <= a+b && both >= a+b-max(min(a, b), 0)
+}
+
+// checkWords judges the last text by its words, independently of how pieces were matched. It must have
 // every word that a side has brought, and none more often than both sides together.
-func (m *merger) checkWords(result string) error {
+//
+// Sides with many rows in common that the base lacks, or the reverse, have a history that git does not show.
+// That is where rows get doubled, so there every word's count must add up. This refuses some sound merges.
+func (m *merger) checkWords(texts []string) error {
 	const merged = 3
 	isGap := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }
 	counts := map[string]*[4]int32{}
-	for s, text := range append(m.texts[:], result) {
+	for s, text := range texts {
 		for word := range strings.FieldsFuncSeq(text, isGap) {
 			n := counts[word]
 			if n == nil {
@@ -68,12 +89,13 @@ func (m *merger) checkWords(result string) error {
 	}
 	var odd []string
 	for word, n := range counts {
-		if n[merged] > n[ours]+n[theirs] || n[base]+n[merged] == 0 {
+		if n[merged] > n[ours]+n[theirs] || n[base]+n[merged] == 0 ||
+			m.commonRows >= manyCommonRows && !addsUp(n[ours]-n[base], n[theirs]-n[base], n[merged]-n[base]) {
 			odd = append(odd, word)
 		}
 	}
 	if len(odd) > 0 {
-		return fmt.Errorf("%w: %q would be lost or repeated", ErrUnsure, slices.Min(odd))
+		return fmt.Errorf("%w: the count of %q would not add up", ErrUnsure, slices.Min(odd))
 	}
 	return nil
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"aergo/format/linemerge"
 )
 
 // columns are the merged columns of a CSV file.
@@ -35,7 +37,7 @@ func (m *merger) mergeColumns(sheets [3]*sheet) (c columns, _ error) {
 	if lacksHeader(sheets) {
 		for _, s := range sheets {
 			s.header = -1
-			if len(s.records) > 0 && (s.width != sheets[ours].width || s.delimiter != c.delimiter) {
+			if len(s.records) > 0 && (s.width != sheets[ours].width && !s.sharesRecords(sheets[ours]) || s.delimiter != c.delimiter) {
 				return c, fmt.Errorf("%w: the columns have changed, and have no names", ErrUnsure)
 			}
 		}
@@ -90,6 +92,12 @@ func (m *merger) mergeColumns(sheets [3]*sheet) (c columns, _ error) {
 
 func (s *sheet) count(name string) int {
 	return len(slices.DeleteFunc(slices.Clone(s.names), func(cell string) bool { return unquote(cell) != name }))
+}
+
+// sharesRecords reports whether another version has a good part of the records unchanged.
+func (s *sheet) sharesRecords(other *sheet) bool {
+	shared := slices.DeleteFunc(linemerge.Align(s.records, other.records), func(j int) bool { return j < 0 })
+	return 2*len(shared) > len(s.records)
 }
 
 // lacksHeader reports whether the versions begin with different records, which look like rows.

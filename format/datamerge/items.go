@@ -15,7 +15,7 @@ func (m *merger) mergeItems(v trio, place string) *node {
 		p = m.planFor(v)
 		m.plans[v] = p
 	}
-	order, ok := p.order(max(m.winner, ours))
+	order, ok := p.order(m.winner)
 	if !ok && !m.IsSet {
 		m.conflict(v, place, bothReordered)
 	}
@@ -64,7 +64,7 @@ func (m *merger) mergeSlot(p *plan, x *slot, place string) *node {
 	case x.dispute != "":
 		return m.conflict(v, place, x.dispute)
 	case v[ours] != nil && v[theirs] != nil:
-		isOneChange := !kept.hasCounter && v[ours].sum == v[theirs].sum
+		isOneChange := !kept.hasCounter && (v[ours].sum == v[theirs].sum || p.rows.haveOneNewKey(v))
 		if x.isDoubtful && v[base].sum != v[ours].sum && v[base].sum != v[theirs].sum && !isOneChange {
 			return m.conflict(v, place, "both sides have changed it, and it may no longer be the same row")
 		}
@@ -74,7 +74,7 @@ func (m *merger) mergeSlot(p *plan, x *slot, place string) *node {
 	case m.isSame(v[base], kept):
 		return nil
 	}
-	return m.conflict(v, place, "one side has deleted it, and the other has changed it")
+	return m.conflict(v, place, "one side has deleted or replaced it, and the other has changed it")
 }
 
 // separateKeys makes a conflict of rows that have one key only because of the merge.

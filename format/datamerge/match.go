@@ -92,8 +92,9 @@ func (r *rowSet) doubtKeys(p *pairing, byKey []int, candidates []candidate) {
 		}
 	}
 	for i, l := range own {
-		if r.isSerial && l.kept == 0 && l.lost+oneIf(isShaken) > 1 {
+		if (r.isSerial || p.isDoubtful[i]) && l.kept == 0 && l.lost+oneIf(isShaken) > 1 {
 			p.isDoubtful[i] = true
+			p.from[p.to[i]], p.to[i] = -1, -1 // the contents may find a better partner
 		}
 	}
 }
@@ -161,8 +162,9 @@ func (r *rowSet) joinAlike(p *pairing, keyCounts bool) {
 	for _, c := range r.candidates(p) {
 		if p.to[c.i] >= 0 || p.from[c.j] >= 0 {
 			for _, i := range []int{c.i, p.from[c.j]} {
-				if best, ok := chosen[i]; ok && best.kept == c.kept && best.same == c.same && p.a[best.i].sum != p.a[c.i].sum ||
-					ok && best.i == c.i && best.likeness == c.likeness {
+				best, ok := chosen[i]
+				isTie := ok && best.kept == c.kept && best.same == c.same
+				if isTie && (best.i == c.i || p.a[best.i].sum != p.a[c.i].sum) { // equal rows may stand for each other
 					p.isDoubtful[i] = true
 				}
 			}
@@ -170,9 +172,9 @@ func (r *rowSet) joinAlike(p *pairing, keyCounts bool) {
 		}
 		against := c.lost + oneIf(keyCounts && len(r.key) > 0 && (!r.isSerial || c.changed > 0))
 		isSure := c.kept > against || against == 0 && c.isInPlace && len(r.key) == 0 && c.same > c.changed
-		if isSure || c.isInPlace || c.kept > 0 {
+		if isSure || c.kept > 0 {
 			p.join(c.i, c.j)
-			p.isDoubtful[c.i], chosen[c.i] = !isSure, c
+			p.isDoubtful[c.i], chosen[c.i] = !isSure || p.isDoubtful[c.i] && c.kept < 2, c
 		}
 	}
 }
@@ -183,9 +185,9 @@ func (r *rowSet) pairNew(a, b []*node) *pairing {
 	p.joinEqual(func(n *node) string { return r.sumOf(n, false) })
 	p.joinEqual(r.keyOf)
 	for _, c := range r.candidates(p) {
-		isOne := c.kept > c.lost+1 && r.size > 3 // in a shorter list every column seems telling
+		isOne := c.kept > c.lost && r.size > 3 // in a shorter list every column seems telling
 		if len(r.key) == 0 || r.isSerial {
-			isOne = c.kept > c.lost || len(r.key) == 0 && c.lost == 0 && c.changed <= 1 && c.same > 1
+			isOne = c.kept > c.lost || c.kept > 0 && c.kept == c.lost && r.size > 3 || len(r.key) == 0 && c.lost == 0 && c.changed <= 1 && c.same > 1
 		}
 		if isOne && p.to[c.i] < 0 && p.from[c.j] < 0 {
 			p.join(c.i, c.j)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/format/findkey"
 	"aergo/format/linemerge"
 	"aergo/table/inputerr"
 )
@@ -21,7 +22,9 @@ type merger struct {
 	seed        maphash.Seed
 	bare        *layout
 	plans       map[trio]*plan
-	keyed       map[*node]bool // the lists whose key is stated
+	keyed       map[*node]bool   // the lists whose key is stated
+	shared      map[string]*node // the items of long lists by their text, since the versions have most in common
+	commonRows  int              // the number of rows that both sides have added, or both deleted
 	guessedKeys []string
 	excused     []string // texts whose words may rightly be new or missing in the result
 
@@ -45,7 +48,7 @@ func (m *merger) excuse(text string) {
 
 // conflict records a conflict, and returns the winner's version.
 func (m *merger) conflict(v trio, place, reason string) *node {
-	m.places = append(m.places, strings.TrimPrefix(strings.TrimPrefix(place, "/")+": "+reason, ": "))
+	m.places = append(m.places, cmp.Or(strings.TrimPrefix(place, "/"), "the file")+": "+reason)
 	return v[m.winner]
 }
 
@@ -128,12 +131,12 @@ func (m *merger) mergeCells(v trio, place string) *node {
 
 // padded gives a row's versions one width. It fails if a side may have shifted cells.
 func (m *merger) padded(v trio) (out trio, ok bool) {
-	if v[base] == nil {
-		return v, false
-	}
-	width := max(len(v[base].items), len(v[ours].items), len(v[theirs].items))
+	width := max(len(v[base].children()), len(v[ours].items), len(v[theirs].items))
 	for s, n := range v {
-		if len(n.items) != len(v[base].items) && !strings.HasPrefix(n.text, v[base].text+m.columns.gap) {
+		if n == nil {
+			continue
+		}
+		if v[base] != nil && len(n.items) != len(v[base].items) && !strings.HasPrefix(n.text, v[base].text+m.columns.gap) {
 			return v, false
 		}
 		row, l := *n, *n.layout
@@ -163,7 +166,7 @@ func (m *merger) mergeWhole(v trio, place string) *node {
 	n := &node{name: v[ours].name}
 	body, ok := bodies[ours], true
 	switch isSame := func(a, b side) bool { return v[a] != nil && (bodies[a] == bodies[b] || m.isSame(v[a], v[b])) }; {
-	case isSame(base, ours):
+	case isSame(base, ours) && bodies[base] != bodies[theirs]:
 		body, n.value = bodies[theirs], v[theirs].value
 	case isSame(base, theirs):
 		n.value = v[ours].value
@@ -188,8 +191,10 @@ func (m *merger) mergeWhole(v trio, place string) *node {
 // and comments have one.
 func (m *merger) isSame(a, b *node) bool {
 	switch {
-	case a == nil || a.sum != b.sum:
+	case a == nil:
 		return false
+	case a.sum != b.sum:
+		return m.isCSV() && m.isSameAmount(a, b)
 	case a.text == b.text, m.isCSV():
 		return true
 	case !m.isJSON():
@@ -199,6 +204,25 @@ func (m *merger) isSame(a, b *node) bool {
 		return (a.body()[0] == '"') == (b.body()[0] == '"')
 	}
 	return slices.EqualFunc(a.items, b.items, m.isSame)
+}
+
+// isSameAmount reports whether two cells differ only in the zeros that a spreadsheet drops from a price.
+// Elsewhere these may count, as in version 1.10, or in 1.000 for a thousand.
+func (m *merger) isSameAmount(a, b *node) bool {
+	short := func(text string) string {
+		if at := strings.LastIndexAny(text, ".,"); at >= 0 && len(text)-at <= len(".00") {
+			return strings.TrimRight(strings.TrimRight(text, "0"), ".,")
+		}
+		return text
+	}
+	if !isNumber(a.value) || short(a.value) != short(b.value) {
+		return false
+	}
+	_, _, isAmount := findkey.Rank(a.name)
+	if isAmount {
+		m.excuse(a.value + " " + b.value)
+	}
+	return isAmount
 }
 
 func mergeLines(texts [3]string) (string, bool) {

@@ -40,65 +40,72 @@ const (
 	stock    = "id,p,n|a,1,10|b,2,5|"
 )
 
-// examples are options, base, ours, theirs and the result.
-func examples() map[string][5]string {
-	return map[string][5]string{
-		"renumbered":            {"csv", fees, noAnn, bobPaid, "No,name,town,paid|1,Bob,Rome,yes|2,Cy,Oslo,no|"},
-		"stated number":         {"csv key=no", fees, noAnn, bobPaid, "No,name,town,paid|1,Bob,Rome,no|2,Cy,Oslo,yes|"},
-		"renumbered and edited": {"csv", fees, "No,name,town,paid|1,Bob,Pisa,no|2,Cy,Bern,no|", bobPaid, conflict},
-		"number given again":    {"csv", fees, strings.Replace(fees, "Bob,Rome", "Di,Bern", 1), bobPaid, conflict},
-		"number given twice":    {"csv", fees, strings.Replace(fees, "3,", "4,", 1), fees + "4,Di,Bern,no|", conflict},
-		"corrected name":        {"csv", fees, strings.Replace(fees, "Bob", "Rob", 1), bobPaid, strings.Replace(bobPaid, "Bob", "Rob", 1)},
-		"one row, two numbers":  {"csv", fees, fees + "4,Di,Bern,no|", fees + "5,Di,Bern,no|", conflict},
-		"swapped values":        {"csv", "id,s,n|1,open,0|2,done,0|", "id,s,n|1,done,0|2,open,0|", "id,s,n|1,open,7|2,done,0|", conflict},
-		"shifted prices":        {"csv", stock, "id,p,n|a,2,10|b,3,5|", "id,p,n|a,1,9|b,2,5|", "id,p,n|a,2,9|b,3,5|"},
-		"replaced row":          {"csv", stock, "id,p,n|z,1,10|b,2,5|", "id,p,n|a,1,9|b,2,5|", conflict},
-		"deleted and edited":    {"csv", stock, "id,p,n|b,2,5|", "id,p,n|a,1,9|b,2,5|", conflict},
-		"all deleted":           {"csv", stock, "id,p,n|b,2,5|", "id,p,n|a,1,10|", "id,p,n|"},
-		"sorted":                {"csv", stock, stock + "d,1,1", stock + "c,7,7|", stock + "c,7,7|d,1,1"},
-		"moved":                 {"csv", stock, "id,p,n|b,2,5|a,1,10|", "id,p,n|a,1,9|b,2,5|c,1,1|", "id,p,n|b,2,5|a,1,9|c,1,1|"},
-		"moved twice":           {"yaml", "[a, b, c, d]", "[b, c, a, d]", "[b, c, d, a]", conflict},
-		"column and twins":      {"csv", "a,b|x,y|x,y|", "a,b,c|x,y,1|x,y,1|u,v,1|", "a,b|x,y|x,y|u,v|s,t|", "a,b,c|x,y,1|x,y,1|u,v,1|s,t,|"},
-		"two columns":           {"csv", "id|a|", "id,p|a,1|", "id,n|a,2|", "id,p,n|a,1,2|"},
-		"removed column":        {"csv", stock, "id,n|a,10|b,5|", stock + "c,7,8|", "id,n|a,10|b,5|c,8|"},
-		"removed and edited":    {"csv", stock, "id,n|a,10|b,5|", "id,p,n|a,2,10|b,2,5|", unsure},
-		"renamed twice":         {"csv", stock, "id,q,n|a,1,10|b,2,5|", "id,r,n|a,1,10|b,2,5|", unsure},
-		"no header":             {"csv", "a,x,1|b,x,2|", "z,x,1|a,x,1|b,x,2|", "a,x,5|b,x,2|", "z,x,1|a,x,5|b,x,2|"},
-		"shifted cells":         {"csv", stock + "c,3|", stock + "c,,3|", stock + "c,4|", conflict},
-		"short row":             {"csv", stock + "c,3|", stock + "c,3,1|", stock + "c,4|", stock + "c,4,1|"},
-		"title":                 {"csv", "May||" + stock, "June||" + stock, "May||" + stock + "c,1,1|", "June||" + stock + "c,1,1|"},
-		"other dialect":         {"csv", "id,p|a,1|", "\ufeffid;p\r|\"a\";\"1\"\r|", "id,p|a,x;y|", "\ufeffid;p\r|\"a\";\"x;y\"\r|"},
-		"two encodings":         {"csv", stock, stock + "é,1,1|", stock + "\xfc,2,2|", unsure},
-		"UTF-16":                {"csv", "a\x00|\x00", "a\x00|\x00b\x00", "a\x00|\x00c\x00", "a\x00|\x00b\x00|\x00c\x00"},
-		"counter":               {"csv counter=n", "id;n|a;1.200,50 €|", "id;n|a;1.100,50 €|", "id;n|a;1.200,25 €|", "id;n|a;1.100,25 €|"},
-		"unclear counter":       {"csv counter=n", "id;n|a;1.200|", "id;n|a;900|", "id;n|a;1.100|", conflict},
-		"counter by id":         {"yaml counter=n", "a: {n: 9}|b: {n: 1}|", "a: {n: 8}|b: {n: 1}|", "a: {n: 8}|b: {n: 2}|", "a: {n: 7}|b: {n: 2}|"},
-		"members": {"json", `[{"id":"a"}]`, `[{"id":"a"},{"id":"b","i":1e3}]`, `[{"id":"a"}, { "id":"c" }]`,
+// examples are a title, options, base, ours, theirs and the result.
+func examples() [][6]string {
+	return [][6]string{
+		{"renumbered", "csv", fees, noAnn, bobPaid, "No,name,town,paid|1,Bob,Rome,yes|2,Cy,Oslo,no|"},
+		{"stated number", "csv key=no", fees, noAnn, bobPaid, "No,name,town,paid|1,Bob,Rome,no|2,Cy,Oslo,yes|"},
+		{"renumbered and edited", "csv", fees, "No,name,town,paid|1,Bob,Pisa,no|2,Cy,Bern,no|", bobPaid, conflict},
+		{"number given again", "csv", fees, strings.Replace(fees, "Bob,Rome", "Di,Bern", 1), bobPaid, conflict},
+		{"number given twice", "csv", fees, strings.Replace(fees, "3,", "4,", 1), fees + "4,Di,Bern,no|", conflict},
+		{"corrected name", "csv", fees, strings.Replace(fees, "Bob", "Rob", 1), bobPaid, strings.Replace(bobPaid, "Bob", "Rob", 1)},
+		{"one row, two numbers", "csv", fees, fees + "4,Di,Bern,no|", fees + "5,Di,Bern,no|", conflict},
+		{"swapped values", "csv", "id,s,n|1,open,0|2,done,0|", "id,s,n|1,done,0|2,open,0|", "id,s,n|1,open,7|2,done,0|", conflict},
+		{"shifted prices", "csv", stock, "id,p,n|a,2,10|b,3,5|", "id,p,n|a,1,9|b,2,5|", "id,p,n|a,2,9|b,3,5|"},
+		{"replaced row", "csv", stock, "id,p,n|z,1,10|b,2,5|", "id,p,n|a,1,9|b,2,5|", conflict},
+		{"deleted and edited", "csv", stock, "id,p,n|b,2,5|", "id,p,n|a,1,9|b,2,5|", conflict},
+		{"all deleted", "csv", stock, "id,p,n|b,2,5|", "id,p,n|a,1,10|", "id,p,n|"},
+		{"sorted", "csv", stock, stock + "d,1,1", stock + "c,7,7|", stock + "c,7,7|d,1,1"},
+		{"moved", "csv", stock, "id,p,n|b,2,5|a,1,10|", "id,p,n|a,1,9|b,2,5|c,1,1|", "id,p,n|b,2,5|a,1,9|c,1,1|"},
+		{"moved twice", "yaml", "[a, b, c, d]", "[b, a, c, d]", "[a, c, b, d]", conflict},
+		{"two moves", "yaml", "[a, b, c, d]", "[b, a, c, d]", "[a, b, d, c]", "[b, a, d, c]"},
+		{"column and twins", "csv", "a,b|x,y|x,y|", "a,b,c|x,y,1|x,y,1|u,v,1|", "a,b|x,y|x,y|u,v|s,t|", "a,b,c|x,y,1|x,y,1|u,v,1|s,t,|"},
+		{"counts that do not add up", "csv", "id,p|a,x|", "id,p|b,x|c,x|d,x|", "id,p|a,x|b,x|c,x|d,x|e,y|", unsure},
+		{"new letters", "csv", "code,who|A,Ann|B,Bob|C,Cy|", "code,who|A,Bob|B,Cy|", "code,who|A,Ann|B,Bob|", conflict},
+		{"zeros of a price", "csv", "id,price|a,4.50|", "id,price|a,4.5|", "id,price|a,4.80|", "id,price|a,4.80|"},
+		{"zeros of a version", "csv", "id,v|a,1.1|", "id,v|a,1.10|", "id,v|a,1.2|", conflict},
+		{"two columns", "csv", "id|a|", "id,p|a,1|", "id,n|a,2|", "id,p,n|a,1,2|"},
+		{"removed column", "csv", stock, "id,n|a,10|b,5|", stock + "c,7,8|", "id,n|a,10|b,5|c,8|"},
+		{"removed and edited", "csv", stock, "id,n|a,10|b,5|", "id,p,n|a,2,10|b,2,5|", unsure},
+		{"renamed twice", "csv", stock, "id,q,n|a,1,10|b,2,5|", "id,r,n|a,1,10|b,2,5|", unsure},
+		{"no header", "csv", "a,x,1|b,x,2|", "z,x,1|a,x,1|b,x,2|", "a,x,5|b,x,2|", "z,x,1|a,x,5|b,x,2|"},
+		{"shifted cells", "csv", stock + "c,3|", stock + "c,,3|", stock + "c,4|", conflict},
+		{"short row", "csv", stock + "c,3|", stock + "c,3,1|", stock + "c,4|", stock + "c,4,1|"},
+		{"title", "csv", "May||" + stock, "June||" + stock, "May||" + stock + "c,1,1|", "June||" + stock + "c,1,1|"},
+		{"other dialect", "csv", "id,p|a,1|", "\ufeffid;p\r|\"a\";\"1\"\r|", "id,p|a,x;y|", "\ufeffid;p\r|\"a\";\"x;y\"\r|"},
+		{"two encodings", "csv", stock, stock + "é,1,1|", stock + "\xfc,2,2|", unsure},
+		{"UTF-16", "csv", "a\x00|\x00", "a\x00|\x00b\x00", "a\x00|\x00c\x00", "a\x00|\x00b\x00|\x00c\x00"},
+		{"counter", "csv counter=n", "id;n|a;1.200,50 €|", "id;n|a;1.100,50 €|", "id;n|a;1.200,25 €|", "id;n|a;1.100,25 €|"},
+		{"unclear counter", "csv counter=n", "id;n|a;1.200|", "id;n|a;900|", "id;n|a;1.100|", conflict},
+		{"counter by id", "yaml counter=n", "a: {n: 9}|b: {n: 1}|", "a: {n: 8}|b: {n: 1}|", "a: {n: 8}|b: {n: 2}|", "a: {n: 7}|b: {n: 2}|"},
+		{"members", "json", `[{"id":"a"}]`, `[{"id":"a"},{"id":"b","i":1e3}]`, `[{"id":"a"}, { "id":"c" }]`,
 			`[{"id":"a"},{"id":"b","i":1e3}, { "id":"c" }]`},
-		"first items":        {"json", `{"a": []}`, `{"a": [| "x"|]}`, `{"a": [| "y"|]}`, `{"a": [| "x",| "y"|]}`},
-		"other type":         {"json", `{"a":1}`, `{"a":"1"}`, `{"a":2}`, conflict},
-		"coordinates":        {"json", `[0,5]`, `[1,5]`, `[0,1]`, conflict},
-		"lines of JSON":      {"jsonl", `{"id":1,"a":1,"b":1}|`, `{"id":1,"a":2,"b":1}|`, `{"id":1,"a":1,"b":2}|`, `{"id":1,"a":2,"b":2}|`},
-		"renumbered members": {"yaml", "1: {a: x, p: 0}|2: {a: y, p: 0}|", "1: {a: y, p: 0}|", "1: {a: x, p: 1}|2: {a: y, p: 0}|", conflict},
-		"tags and aliases": {"yaml", "d: &d|  p: 5|", "d: &d|  p: 9|e: no|", "d: &d|  p: 5|f:|  <<: *d|  r: !Ref x|",
+		{"first items", "json", `{"a": []}`, `{"a": [| "x"|]}`, `{"a": [| "y"|]}`, `{"a": [| "x",| "y"|]}`},
+		{"other type", "json", `{"a":1}`, `{"a":"1"}`, `{"a":2}`, conflict},
+		{"coordinates", "json", `[0,5]`, `[1,5]`, `[0,1]`, conflict},
+		{"lines of JSON", "jsonl", `{"id":1,"a":1,"b":1}|`, `{"id":1,"a":2,"b":1}|`, `{"id":1,"a":1,"b":2}|`, `{"id":1,"a":2,"b":2}|`},
+		{"renumbered members", "yaml", "1: {a: x, p: 0}|2: {a: y, p: 0}|", "1: {a: y, p: 0}|", "1: {a: x, p: 1}|2: {a: y, p: 0}|", conflict},
+		{"tags and aliases", "yaml", "d: &d|  p: 5|", "d: &d|  p: 9|e: no|", "d: &d|  p: 5|f:|  <<: *d|  r: !Ref x|",
 			"d: &d|  p: 9|e: no|f:|  <<: *d|  r: !Ref x|"},
-		"lost anchor":  {"yaml", "a: &x 1|b: 2|", "b: 2|", "a: &x 1|b: *x|", unsure},
-		"indentation":  {"yaml", "a:|  - x|", "a:|- x|", "a:|  - x|  - y|", unsure},
-		"lost comment": {"yaml", "a: 1|---|b: 1|", "b: 1|", "a: 1|# why|---|b: 1|", unsure},
-		"comments":     {"yaml", "a: 1|# s|b: 1|", "a: 2|# s|x: 1|b: 1|", "a: 1 # why|# s|y: 1|b: 1|", "a: 2 # why|# s|x: 1|y: 1|b: 1|"},
-		"two images":   {"yaml", "- image: w1|  tty: true|", "- image: w2|  tty: true|", "- image: w3|  tty: true|", conflict},
-		"two versions": {"yaml", "- w1|- x|", "- w2|- x|", "- w3|- x|", conflict},
-		"two names":    {"yaml", "a: 1|z: 2|", "b: 1|z: 2|", "c: 1|z: 2|", conflict},
-		"arguments":    {"yaml", "[run]", "[run, -a, x]", "[run, -b, x]", conflict},
-		"documents":    {"yaml", "kind: A|n: 1|", "kind: A|n: 2|---|kind: B|", "kind: C|---|kind: A|n: 1|", "kind: C|---|kind: A|n: 2|---|kind: B|"},
-		"sections": {"toml", "v = 1|[[p]]|id = 'a'|", "v = 2|[[p]]|id = 'a'||[[p]]|id = 'b'|[p.q]|r = [1]|", "v = 1|w = 1|[[p]]|id = 'a'|n = 1_0|",
+		{"lost anchor", "yaml", "a: &x 1|b: 2|", "b: 2|", "a: &x 1|b: *x|", unsure},
+		{"indentation", "yaml", "a:|  - x|", "a:|- x|", "a:|  - x|  - y|", unsure},
+		{"lost comment", "yaml", "a: 1|---|b: 1|", "b: 1|", "a: 1|# why|---|b: 1|", unsure},
+		{"comments", "yaml", "a: 1|# s|b: 1|", "a: 2|# s|x: 1|b: 1|", "a: 1 # why|# s|y: 1|b: 1|", "a: 2 # why|# s|x: 1|y: 1|b: 1|"},
+		{"two images", "yaml", "- image: w1|  tty: true|", "- image: w2|  tty: true|", "- image: w3|  tty: true|", conflict},
+		{"two versions", "yaml", "- w1|- x|", "- w2|- x|", "- w3|- x|", conflict},
+		{"two names", "yaml", "a: 1|z: 2|", "b: 1|z: 2|", "c: 1|z: 2|", conflict},
+		{"arguments", "yaml", "[run]", "[run, -a, x]", "[run, -b, x]", conflict},
+		{"documents", "yaml", "kind: A|n: 1|", "kind: A|n: 2|---|kind: B|", "kind: C|---|kind: A|n: 1|", "kind: C|---|kind: A|n: 2|---|kind: B|"},
+		{"sections", "toml", "v = 1|[[p]]|id = 'a'|", "v = 2|[[p]]|id = 'a'||[[p]]|id = 'b'|[p.q]|r = [1]|",
+			"v = 1|w = 1|[[p]]|id = 'a'|n = 1_0|",
 			"v = 2|w = 1|[[p]]|id = 'a'|n = 1_0||[[p]]|id = 'b'|[p.q]|r = [1]|"},
-		"set": {"set", "a|b|", "a|c|", "a|d|", "a|c|d|"},
+		{"set", "set", "a|b|", "a|c|", "a|d|", "a|c|d|"},
 	}
 }
 
 func TestMergeKeepsTheAuthorsBytes(t *testing.T) {
-	for title, c := range examples() {
+	for _, example := range examples() {
+		title, c := example[0], example[1:]
 		name, opts := options(c[0])
 		outcome := func(v linemerge.Versions) string {
 			switch r, err := Merge(name, v, opts); {
@@ -153,7 +160,7 @@ func TestReviewObjectsOnlyWithAReason(t *testing.T) {
 
 func FuzzConflictsHavePlaces(f *testing.F) {
 	for _, c := range examples() {
-		f.Add(c[0], c[1], c[2], c[3])
+		f.Add(c[1], c[2], c[3], c[4])
 	}
 	f.Fuzz(func(t *testing.T, option, b, o, th string) {
 		name, opts := options(option)

@@ -3,7 +3,7 @@ package datamerge
 import (
 	"cmp"
 	"slices"
-	"strconv"
+
 	"strings"
 
 	"aergo/format/linemerge"
@@ -29,32 +29,37 @@ func (p *plan) commonOrder(winner side) ([]*slot, bool) {
 		common[s] = slices.DeleteFunc(slices.Clone(slots), func(x *slot) bool { return !x.isEverywhere() })
 	}
 	for s := ours; s <= theirs; s++ {
-		if slices.Equal(common[other(s)], common[base]) {
+		if slices.Equal(common[other(s)], common[base]) || slices.Equal(common[ours], common[theirs]) {
 			return common[s], true
 		}
 	}
 
-	var texts [3]string
-	byLine := map[string]*slot{}
-	for s, slots := range common {
-		lines := make([]string, len(slots))
-		for i, x := range slots {
-			lines[i] = strconv.Itoa(x.at[base])
-			byLine[lines[i]] = x
+	// Two slots change places if they do on either side. That is no order if it runs in a circle.
+	compare := func(a, b *slot) int {
+		sign := func(s side) int { return cmp.Compare(a.at[s], b.at[s]) }
+		merged, _ := pick([3]int{sign(base), sign(ours), sign(theirs)})
+		return merged
+	}
+	merged, budget := slices.SortedStableFunc(slices.Values(common[ours]), compare), maxComparisons
+	for s := ours; s <= theirs; s++ {
+		places := make([]int, len(merged))
+		for i, x := range merged {
+			places[i] = x.at[s]
 		}
-		texts[s] = strings.Join(lines, "\n")
-	}
-	text, ok := mergeLines(texts)
-	var merged []*slot
-	for line := range strings.SplitSeq(text, "\n") {
-		merged = append(merged, byLine[line])
-		delete(byLine, line)
-	}
-	if !ok || len(byLine) > 0 || slices.Contains(merged, nil) {
-		return common[winner], false
+		for i, stays := range linemerge.Increasing(places) {
+			for j := 0; stays < 0 && j < len(merged); j++ {
+				budget--
+				if budget < 0 || compare(merged[i], merged[j]) != cmp.Compare(i, j) {
+					return common[winner], false
+				}
+			}
+		}
 	}
 	return merged, true
 }
+
+// maxComparisons bounds the work of checking that two sides' moves fit together.
+const maxComparisons = 20_000_000
 
 // placed is a slot that a version lacks, between the indexes in the base of its neighbours on one side.
 type placed struct {

@@ -60,7 +60,11 @@ func (m *merger) planFor(v trio) *plan {
 	if p.rows == nil {
 		return p
 	}
+	for _, x := range p.slots[base] {
+		m.commonRows += oneIf(x.at[ours] < 0 && x.at[theirs] < 0)
+	}
 	for _, x := range p.slots[ours] {
+		m.commonRows += oneIf(x.at[base] < 0 && x.at[theirs] >= 0)
 		if n := p.nodes(x); n[base] == nil && n[theirs] != nil && p.rows.sumOf(n[ours], false) != p.rows.sumOf(n[theirs], false) {
 			x.dispute = "both sides have added it, with different values"
 		}
@@ -165,7 +169,8 @@ func (p *plan) disputeReplacements() {
 			}
 			n, gone, count := p.items[s][j], goneAt[gaps[s][j]], news[gaps[s][j]]
 			isAlike := func(old *node) bool { return old.sum == n.sum || n.kind != scalar && sharesHalf(old, n) }
-			mayBeEdit := p.rows != nil && !p.rows.isStated || slices.ContainsFunc(gone[:min(len(gone), maxRivals)], isAlike)
+			mayBeEdit := p.rows != nil && !p.rows.isStated && (len(n.items) <= 2 || count[other(s)] > 0) ||
+				slices.ContainsFunc(gone[:min(len(gone), maxRivals)], isAlike)
 			if goneSums[n.sum] || len(gone) > count[base] && mayBeEdit {
 				x.dispute = "it replaces something that the other side has replaced or deleted"
 			}

@@ -14,7 +14,7 @@ import (
 )
 
 func newMerger(name string, v linemerge.Versions, opts Options) (*merger, error) {
-	m := &merger{Options: opts, seed: maphash.MakeSeed(), plans: map[trio]*plan{}, bare: &layout{}}
+	m := &merger{Options: opts, seed: maphash.MakeSeed(), plans: map[trio]*plan{}, shared: map[string]*node{}, bare: &layout{}}
 	switch f := formats.ByFileName(name); {
 	case opts.IsSet:
 		m.format = "lines"
@@ -138,11 +138,24 @@ func (m *merger) cut(text string, p *document.Part, from int) *node {
 		if i > 0 || len(n.text) < len(text) { // the first comment describes the file
 			start = at + commentStart(text[at:child.From])
 		}
-		n.gaps, n.items, at = append(n.gaps, text[at:start]), append(n.items, m.cut(text, child, start)), child.To
+		cut := m.cut
+		if len(p.Parts) > sampleSize && len(child.Parts) > 1 {
+			cut = m.cutShared
+		}
+		n.gaps, n.items, at = append(n.gaps, text[at:start]), append(n.items, cut(text, child, start)), child.To
 	}
 	n.head, n.gaps, n.tail = n.gaps[0], n.gaps[1:], text[at:p.To]
 	n.usualGap = usualGap(n, text[:p.Parts[0].From])
 	return m.seal(n)
+}
+
+func (m *merger) cutShared(text string, p *document.Part, from int) *node {
+	n := m.shared[text[from:p.To]]
+	if n == nil {
+		n = m.cut(text, p, from)
+		m.shared[n.text] = n
+	}
+	return n
 }
 
 // usualGap infers the gap between items from the text before the first.

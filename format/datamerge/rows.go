@@ -45,7 +45,7 @@ func (m *merger) survey(items [3][]*node, isStated bool) *rowSet {
 		name := t.path[strings.LastIndexByte(t.path, '.')+1:]
 		rank, isNamed, isAmount := findkey.Rank(name)
 		isFit := t.path != "" && !strings.Contains(t.path, inList) && !isAmount && !t.hasCounter &&
-			10*t.filled >= 9*rows && 50*t.repeats <= t.filled && (isNamed || i == 0 || 2*t.words > t.filled)
+			10*t.filled >= 9*rows && 50*t.repeats <= t.filled && (isNamed || i == 0 && t.repeats == 0 || 2*t.words > t.filled)
 		order := []int{strings.Count(t.path, "."), rank, i}
 		if strings.EqualFold(name, "name") {
 			order[2] = -1
@@ -62,7 +62,10 @@ func (r *rowSet) tally(items [3][]*node) (all []*tally, rows int) {
 	byPath := map[string]*tally{}
 	for _, version := range items {
 		seen := map[field]bool{}
-		for _, row := range version[:min(len(version), 5*sampleSize)] {
+		if end := 2 * sampleSize; len(version) > 2*end {
+			version = slices.Concat(version[:end], version[len(version)-end:])
+		}
+		for _, row := range version {
 			if !isBlank(row.text) {
 				rows++
 			}
@@ -126,6 +129,11 @@ func (r *rowSet) keyOf(n *node) string {
 	return strings.Join(parts, ",")
 }
 
+// haveOneNewKey reports whether both sides have changed a row's key in the same way, other than by counting.
+func (r *rowSet) haveOneNewKey(v trio) bool {
+	return r != nil && !r.isSerial && r.keyOf(v[ours]) == r.keyOf(v[theirs]) && r.keyOf(v[ours]) != r.keyOf(v[base])
+}
+
 // eachField calls fn for the values of a row by which it can be compared.
 func (r *rowSet) eachField(n *node, skipsKey bool, fn func(field)) {
 	n.eachScalar("", func(path string, n *node) {
@@ -138,7 +146,7 @@ func (r *rowSet) eachField(n *node, skipsKey bool, fn func(field)) {
 // sumOf returns a hash of these values.
 func (r *rowSet) sumOf(n *node, skipsKey bool) string {
 	sum := n.sum
-	if skipsKey || r.ignored != nil {
+	if skipsKey || r.ignored != nil { // in CSV a missing cell equals an empty one
 		sum = 0
 		r.eachField(n, skipsKey, func(f field) { sum += maphash.Comparable(r.seed, f) })
 	}

@@ -66,7 +66,8 @@ func (n *node) find(path string) (written string, nodes []*node) {
 			return item.name, []*node{item}
 		}
 		if rest, ok := strings.CutPrefix(path[size:], "."); ok {
-			if written, nodes = item.find(rest); written != "" {
+			written, nodes = item.find(rest)
+			if written != "" {
 				return item.name + "." + written, append(nodes, item)
 			}
 		}
@@ -106,7 +107,8 @@ func (m *merger) addUp(v trio) (text string, ok bool) {
 	ways := []locale.Notation{locale.Point, locale.Comma}
 	if m.Decimal == ',' {
 		ways = ways[1:]
-	} else if m.Decimal == '.' || !m.isCSV() || m.columns.delimiter == ',' && !strings.Contains(v[base].value+v[ours].value+v[theirs].value, ",") {
+	} else if m.Decimal == '.' || !m.isCSV() ||
+		m.columns.delimiter == ',' && !strings.Contains(v[base].value+v[ours].value+v[theirs].value, ",") {
 		ways = ways[:1]
 	}
 	for _, way := range ways {

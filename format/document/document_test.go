@@ -32,6 +32,7 @@ var samples = []struct {
 	{TOML, "[a]\nname = \"Ada\"\n[c]\nname = \"Cy\"\nhome = { town = \"Oslo\" }\n[a.home]\ntown = \"Bern\"\n"},
 	{JSON, "{\n  \"a\": {\n    \"name\": \"Ada\",\n    \"tags\": [\"x\",\"y\"]\n  },\n  \"c\": {\n    \"name\": \"Cy\"\n  }\n}\n"},
 	{TOML, "people = [\n  # one\n  { id = \"a\", home.town = \"Oslo\" }, # first\n  { id = \"c\", note = 1_000 },\n]\n"},
+	{YAML, "%YAML 1.2\n---\nid: a # first\nname: Ada\n...\n---\n# second\nid: c\nhome:\n  town: Oslo\n---\n"},
 }
 
 var byID = format.Options{Key: []string{"id"}}

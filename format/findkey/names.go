@@ -115,6 +115,6 @@ func foldName(name string) string {
 // Rank rates a column's name as a key: the lower, the likelier. isNamed is set if the name suggests a key,
 // and isAmount if it suggests a price or a quantity.
 func Rank(name string) (rank int, isNamed, isAmount bool) {
-	rank = rankName(name, "")
+	rank = rankName(name, "rows")
 	return rank, rank != unnamed, rank == unnamed && (IsCount(name) || matchesList(amountWords, name))
 }

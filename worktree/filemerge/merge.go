@@ -1,16 +1,13 @@
 package filemerge
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"slices"
 
-	"aergo/format"
-	"aergo/format/formats"
-	"aergo/format/keyless"
+	"aergo/format/linemerge"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -19,24 +16,18 @@ import (
 	"aergo/worktree"
 )
 
-// Versions are the inputs of a merge.
-type Versions struct {
-	Base, Ours, Theirs []byte // Base is empty if both sides have added the file
-	// ByLine is the result of merging lines, or nil if that had a conflict. It is preferred if it has the
-	// right cells, since it also keeps both sides' changes of spelling.
-	ByLine []byte
-}
-
 // Result is a merged file.
 type Result struct {
 	Ours     []byte // with our side of each conflict; a workbook's table has the other side in notes
 	Theirs   []byte // with their side of each conflict; nil if there is none
 	Cells    []repo.OpenCell
 	Formulas []string // the addresses of a workbook's formulas that did not merge
+
+	GuessedKey []string
 }
 
-// Merge merges two versions of a file by cell.
-func Merge(ctx context.Context, f File, v Versions) (out Result, err error) {
+// Merge merges two versions of a workbook by cell. Package datamerge merges text files.
+func Merge(ctx context.Context, f File, v linemerge.Versions) (out Result, err error) {
 	if len(v.Ours) == 0 || len(v.Theirs) == 0 {
 		return out, errors.New("one side is empty")
 	}
@@ -50,19 +41,19 @@ func Merge(ctx context.Context, f File, v Versions) (out Result, err error) {
 		if err := s.dropTwins(ctx); err != nil {
 			return err
 		}
-		out, err = s.merge(ctx, "merged", object.ModeExclude, v)
+		out, err = s.merge(ctx, "merged", object.ModeExclude)
 		if err != nil {
 			return err
 		}
 
-		isInTable := slices.ContainsFunc(out.Cells, func(c repo.OpenCell) bool { return c.Table != repo.TrackedFilesTable })
+		if len(f.Key) == 0 && !hiddenkey.Is(s.key) {
+			out.GuessedKey = s.key
+		}
 		switch {
-		case v.ByLine != nil && !isInTable && s.hasSameCells(ctx, out.Ours, v.ByLine):
-			out = Result{Ours: v.ByLine}
 		case len(out.Formulas) > 0:
 			out.Theirs = v.Theirs
 		case len(out.Cells) > 0:
-			other, err := s.merge(ctx, "yielded", object.ModeTheirs, v)
+			other, err := s.merge(ctx, "yielded", object.ModeTheirs)
 			out.Theirs = other.Ours
 			if err != nil {
 				out.Theirs = v.Theirs
@@ -74,7 +65,7 @@ func Merge(ctx context.Context, f File, v Versions) (out Result, err error) {
 }
 
 // merge merges theirs into a new branch from ours, and writes its file.
-func (s *scratch) merge(ctx context.Context, branch ref.Name, mode object.Mode, v Versions) (out Result, _ error) {
+func (s *scratch) merge(ctx context.Context, branch ref.Name, mode object.Mode) (out Result, _ error) {
 	if err := s.fork(ctx, branch, "ours", nil); err != nil {
 		return out, err
 	}
@@ -106,36 +97,8 @@ func (s *scratch) merge(ctx context.Context, branch ref.Name, mode object.Mode, 
 	if err := errors.Join(err, tree.Close()); err != nil {
 		return out, err
 	}
-	if out.Ours, err = os.ReadFile(s.path(branch, s.Name)); err != nil {
-		return out, err
-	}
-	out.Ours, err = s.removeGuards(out.Ours, v)
+	out.Ours, err = os.ReadFile(s.path(branch, s.Name))
 	return out, err
-}
-
-// removeGuards takes out the apostrophes that aergo writes before formulas in a CSV file. In git they would
-// be edits that nobody has made.
-func (s *scratch) removeGuards(merged []byte, v Versions) ([]byte, error) {
-	name := FormatOf(s.Name)
-	if !formats.IsSeparated(name) || !bytes.Contains(merged, []byte("'")) {
-		return merged, nil
-	}
-	opt := format.Options{Lenient: true, Encoding: s.Reading.Encoding}
-	if len(s.Reading.Delimiter) == 1 {
-		opt.Delimiter = s.Reading.Delimiter[0]
-	}
-	rows, _, err := keyless.Read(name, merged, opt)
-	if err != nil {
-		return nil, err
-	}
-	return format.RemoveNewGuards(merged, rows, v.Ours, v.Theirs)
-}
-
-// hasSameCells reports whether other has the table of merged, the file of the branch merged.
-func (s *scratch) hasSameCells(ctx context.Context, merged, other []byte) bool {
-	differs := func(repo.Difference) error { return errors.New("different") }
-	return slices.Equal(merged, other) ||
-		s.fork(ctx, "lines", "merged", other) == nil && s.api.Diff(ctx, "merged", "lines", s.table, differs) == nil
 }
 
 // dropTwins deletes from theirs, which is checked out, the rows without a key that ours has added too. In git

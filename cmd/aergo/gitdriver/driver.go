@@ -9,30 +9,30 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/format/linemerge"
 	"aergo/internal/gitcmd"
 	"aergo/worktree"
 	"aergo/worktree/filemerge"
 	"aergo/worktree/gitimport"
 )
 
-type driver struct{ *cli.App }
+type driver struct {
+	*cli.App
+	variables []string // added to the environment of git
+}
 
 // Command returns the command aergo git.
 func Command(a *cli.App) *cobra.Command {
-	d := driver{a}
+	d := driver{App: a}
 	return cli.NewGroup("git", "Make git compare and merge data files by cell",
 		"Make git compare and merge data files by cell. This needs no aergo repository.",
-		&cobra.Command{
-			Use: "setup [PATTERN...]", Short: "Set up the git repository here", Long: aboutSetup,
-			Example: "  aergo git setup\n  aergo git setup 'data/*.csv'",
-			Args:    cli.ExpectArgs(0, -1),
-			RunE:    func(c *cobra.Command, args []string) error { return d.setUp(c.Context(), args) },
-		},
+		d.setupCommand(),
 		&cobra.Command{
 			Use: "diff PATH [OLD ID MODE NEW ID MODE [PATH HEADER]]", Short: "Compare two versions for git",
 			Hidden: true, Args: cli.ExpectArgs(1, 9),
@@ -48,6 +48,7 @@ func Command(a *cli.App) *cobra.Command {
 // git runs git in the user's git repository. Names of files must follow "--".
 func (d driver) git(ctx context.Context, args ...string) (out []byte, err error) {
 	cmd := exec.CommandContext(ctx, "git", args...)
+	cmd.Env = append(cmd.Environ(), d.variables...)
 	if cmd.Dir, err = d.Path("."); err != nil {
 		return nil, err
 	}
@@ -55,6 +56,16 @@ func (d driver) git(ctx context.Context, args ...string) (out []byte, err error)
 		err = cli.WithHint("check that git status works here", fmt.Errorf("%w: %w", gitimport.ErrGit, err))
 	}
 	return out, err
+}
+
+func (d driver) gitWords(ctx context.Context, args ...string) ([]string, error) {
+	out, err := d.git(ctx, args...)
+	return strings.Fields(string(out)), err
+}
+
+func (d driver) gitLine(ctx context.Context, args ...string) (string, error) {
+	out, err := d.git(ctx, args...)
+	return strings.TrimSuffix(string(out), "\n"), err
 }
 
 // isDifference reports whether git has failed only to say that files differ or conflict.
@@ -87,12 +98,16 @@ func (d driver) readAll(names ...string) (all [][]byte, _ error) {
 type attributes struct {
 	filemerge.File
 	isTable, isList bool
+	markerSize      int
 }
 
 func (d driver) attributesOf(ctx context.Context, path string) (attributes, error) {
 	out, err := d.git(ctx, "check-attr", "-z", "--all", "--", path)
-	a := attributes{File: filemerge.File{Name: path}, isTable: worktree.IsDataFile(path)}
+	a := attributes{File: filemerge.File{Name: path}, isTable: worktree.IsDataFile(path), markerSize: linemerge.MarkerSize}
 	for fields := strings.Split(string(out), "\x00"); len(fields) > 3; fields = fields[3:] {
+		if size, _ := strconv.Atoi(fields[2]); size > 0 && fields[1] == "conflict-marker-size" {
+			a.markerSize = size
+		}
 		name, isOurs := strings.CutPrefix(fields[1], "aergo-")
 		if !isOurs || fields[2] == "unset" {
 			continue

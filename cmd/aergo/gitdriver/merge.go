@@ -16,6 +16,9 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/merges"
 	"aergo/cmd/aergo/ui"
+	"aergo/format/datamerge"
+	"aergo/format/formats"
+	"aergo/format/linemerge"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/worktree/filemerge"
@@ -27,11 +30,27 @@ const maxListed = 50
 // mergeJob is one call of git's merge driver.
 type mergeJob struct {
 	driver
-	path, markerSize string
+	attributes
+	linemerge.Versions
+	files   []string // ours, base and theirs
+	path    string
+	markers linemerge.Markers
+	// depth is above 0 while git merges several common ancestors, to get the base of the user's merge.
+	depth int
+}
+
+// outcome is the file's new content.
+type outcome struct {
+	data    []byte
+	isClean bool
 }
 
 // merge merges three temporary files, ours, base and theirs, into the first. It fails after a conflict.
 func (d driver) merge(ctx context.Context, files []string, path, markerSize string) error {
+	size, err := strconv.Atoi(markerSize)
+	if err != nil {
+		return cli.Usagef("run aergo git setup again", "%q is not a size of markers", markerSize)
+	}
 	all, err := d.readAll(files...)
 	if err != nil {
 		return err
@@ -40,74 +59,168 @@ func (d driver) merge(ctx context.Context, files []string, path, markerSize stri
 	if err != nil {
 		return err
 	}
-	merged, failure := mergeJob{d, path, markerSize}.run(ctx, filemerge.Versions{Ours: all[0], Base: all[1], Theirs: all[2]})
-	return cmp.Or(os.WriteFile(target, merged, 0o666), failure)
-}
-
-// run returns the file's new content, even with an error.
-func (j mergeJob) run(ctx context.Context, v filemerge.Versions) ([]byte, error) {
-	byLine, lineErr := j.mergeLines(ctx, v)
-	if lineErr == nil {
-		v.ByLine = byLine
-	}
-
-	var merged filemerge.Result
-	a, err := j.attributesOf(ctx, j.path)
-	switch {
-	case err != nil:
-		return byLine, err
-	case a.isList:
-		merged, err = filemerge.MergeList(ctx, v)
-	case a.isTable:
-		merged, err = filemerge.Merge(ctx, a.File, v)
-	default:
-		return byLine, lineErr
-	}
-
-	if err != nil {
-		j.UI.Warn("cannot merge %s by cell: %s", ui.Clean(j.path), ui.Clean(err.Error()))
-		if len(a.Counters) > 0 { // lines may agree where counts must add up
-			return byLine, cli.ErrNo
+	j := &mergeJob{driver: d, files: files, path: path, markers: linemerge.Markers{Size: size}}
+	j.Ours, j.Base, j.Theirs = all[0], all[1], all[2]
+	out, failure := j.run(ctx)
+	if !out.isClean {
+		failure = cmp.Or(failure, ctx.Err(), cli.ErrNo)
+		if j.depth > 0 && !linemerge.HasMarkers(out.data) { // git ignores the failure, so the base must show it
+			out.data = linemerge.Result{{Conflict: &j.Versions}}.Marked(j.markers)
 		}
-		return byLine, cmp.Or(ctx.Err(), lineErr)
 	}
-	if merged.Theirs == nil {
-		return merged.Ours, nil
-	}
-	return j.showConflicts(ctx, merged)
+	return cmp.Or(os.WriteFile(target, out.data, 0o666), failure)
 }
 
-// showConflicts prints the conflicts, and puts both sides where the user will edit them.
-func (j mergeJob) showConflicts(ctx context.Context, m filemerge.Result) ([]byte, error) {
+// run returns an outcome even with an error.
+func (j *mergeJob) run(ctx context.Context) (outcome, error) {
+	byLine, err := j.mergeLines(ctx)
+	if err != nil {
+		return byLine, err
+	}
+	if j.attributes, err = j.attributesOf(ctx, j.path); err != nil {
+		return outcome{data: byLine.data}, err
+	}
+	if len(mergedHeads()) > 0 {
+		j.depth = max(j.markers.Size-j.markerSize, 0) / 2 // each level lengthens the markers
+	}
+	if !j.isTable && !j.isList {
+		return byLine, nil
+	}
+	if linemerge.HasMarkers(j.Base) {
+		return j.leaveToGit(byLine, errors.New("the common ancestors are in conflict")), nil
+	}
+	if !j.isList && formats.HasForm(filemerge.FormatOf(j.Name)) {
+		return j.mergeWorkbook(ctx)
+	}
+	return j.mergeText(ctx, byLine)
+}
+
+func (j *mergeJob) warn(text string) {
+	if j.depth == 0 {
+		j.UI.Warn("%s: %s", ui.Clean(j.path), ui.Clean(text))
+	}
+}
+
+// leaveToGit returns git's outcome, unless the file has counters: lines may agree where counts must add up.
+func (j *mergeJob) leaveToGit(byLine outcome, reason error) outcome {
+	j.warn(fmt.Sprintf("cannot merge by cell: %v", reason))
+	return outcome{byLine.data, byLine.isClean && len(j.Counters) == 0}
+}
+
+func (j *mergeJob) mergeText(ctx context.Context, byLine outcome) (outcome, error) {
+	opts, err := j.TextOptions()
+	if err != nil {
+		return j.leaveToGit(byLine, err), nil
+	}
+	opts.IsSet = j.isList
+	if byLine.isClean {
+		verdict, err := datamerge.Review(j.Name, j.Versions, byLine.data, opts)
+		if err != nil {
+			return j.leaveToGit(byLine, err), nil
+		}
+		if verdict == datamerge.Repeats {
+			j.warn("the merged file has an object with two members of one name")
+		}
+		if verdict == datamerge.Sound || verdict == datamerge.Repeats {
+			return byLine, nil
+		}
+		byLine.isClean = false
+	}
+
+	merged, err := datamerge.Merge(j.Name, j.Versions, opts)
+	if err != nil {
+		return j.leaveToGit(byLine, err), nil
+	}
+	if merged.Sums > 0 {
+		if err := j.checkCounters(ctx, merged.Sums); err != nil {
+			j.warn(fmt.Sprintf("cannot add up the counters: %v", err))
+			opts.NoSums = true
+			if merged, err = datamerge.Merge(j.Name, j.Versions, opts); err != nil {
+				return j.leaveToGit(byLine, err), nil
+			}
+		}
+	}
+	j.noteKeys(merged.GuessedKeys)
+	if len(merged.Places) == 0 {
+		return outcome{merged.Text.Ours(), true}, nil
+	}
+	return j.markConflicts(ctx, merged, byLine)
+}
+
+func (j *mergeJob) noteKeys(guessed []string) {
+	if len(guessed) > 0 && j.depth == 0 {
+		j.UI.Note("%s: guessed the key %s; aergo-key in .gitattributes states one", ui.Clean(j.path), ui.Clean(strings.Join(guessed, ", ")))
+	}
+}
+
+// markConflicts prints the conflicts, and marks them, unless git marks fewer lines.
+func (j *mergeJob) markConflicts(ctx context.Context, merged datamerge.Result, byLine outcome) (outcome, error) {
+	for _, place := range merged.Places[:min(len(merged.Places), maxListed)] {
+		j.warn("conflict in " + place)
+	}
+	if ours := merged.Text.Ours(); isBinary(ours) {
+		return outcome{data: ours}, j.saveTheirs(merged.Text.Theirs())
+	}
+	style, err := j.git(ctx, "config", "--default=", "--get", "merge.conflictStyle")
+	if err != nil {
+		return byLine, err
+	}
+	j.markers.Style = linemerge.Style(bytes.TrimSpace(style))
+	marked := merged.Text.Marked(j.markers)
+	if byGit := linemerge.MarkedLines(byLine.data); byGit > 0 && byGit < linemerge.MarkedLines(marked) && merged.Sums == 0 {
+		return byLine, nil
+	}
+	return outcome{data: marked}, nil
+}
+
+func (j *mergeJob) mergeWorkbook(ctx context.Context) (outcome, error) {
+	file, isClean := j.File, true
+	if len(file.Counters) > 0 {
+		if err := j.checkCounters(ctx, 0); err != nil {
+			j.warn(fmt.Sprintf("cannot add up the counters: %v", err))
+			file.Counters, isClean = nil, false
+		}
+	}
+	m, err := filemerge.Merge(ctx, file, j.Versions)
+	if err != nil {
+		return j.leaveToGit(outcome{data: j.Ours}, err), nil
+	}
+	j.noteKeys(m.GuessedKey)
+	if m.Theirs == nil {
+		return outcome{m.Ours, isClean}, nil
+	}
+
 	for _, c := range m.Cells[:min(len(m.Cells), maxListed)] {
-		j.UI.Warn("conflict in %s", ui.Clean(merges.ConflictLine(c)))
+		j.warn("conflict in " + merges.ConflictLine(c))
 	}
 	for _, at := range m.Formulas[:min(len(m.Formulas), maxListed)] {
-		j.UI.Warn("conflict in the formula of %s", ui.Clean(at))
+		j.warn("conflict in the formula of " + at)
 	}
-
-	// Without a base, git marks the lines in which the two outcomes differ.
-	marked, err := j.mergeLines(ctx, filemerge.Versions{Ours: m.Ours, Theirs: m.Theirs}, "-c", "merge.conflictStyle=merge")
 	lacksNote := func(c repo.OpenCell) bool {
 		return c.Table == repo.TrackedFilesTable || len(c.Key) == 0 || c.Field == ""
 	}
-	hasNotes := bytes.HasPrefix(m.Ours, []byte("PK")) && len(m.Formulas) == 0 && len(m.Cells) <= maxListed &&
-		!slices.ContainsFunc(m.Cells, lacksNote)
-	if hasNotes || !bytes.Equal(marked, m.Ours) {
-		return marked, cmp.Or(err, cli.ErrNo)
+	if len(m.Formulas) == 0 && len(m.Cells) <= maxListed && !slices.ContainsFunc(m.Cells, lacksNote) {
+		return outcome{data: m.Ours}, nil
 	}
+	return outcome{data: m.Ours}, j.saveTheirs(m.Theirs)
+}
 
+// saveTheirs writes their side of the conflicts beside a file that cannot have markers.
+func (j *mergeJob) saveTheirs(data []byte) error {
+	if j.depth > 0 {
+		return nil
+	}
 	suffix := filepath.Ext(j.path)
-	name := fmt.Sprintf("%s (theirs %s)%s", strings.TrimSuffix(j.path, suffix), object.Sum(m.Theirs).Short(), suffix)
-	if err := j.create(name, m.Theirs); err != nil {
-		return marked, err
+	name := fmt.Sprintf("%s (theirs %s)%s", strings.TrimSuffix(j.path, suffix), object.Sum(data).Short(), suffix)
+	if err := j.create(name, data); err != nil {
+		return err
 	}
 	j.UI.Warn("%s has their side of the conflicts; correct %s, and delete that copy", ui.Clean(name), ui.Clean(j.path))
-	return marked, cli.ErrNo
+	return nil
 }
 
 // create writes a file unless it exists. It follows no link that a commit may have put in its way.
-func (j mergeJob) create(name string, data []byte) error {
+func (j *mergeJob) create(name string, data []byte) error {
 	top, err := j.Path(".")
 	if err != nil {
 		return err
@@ -123,31 +236,21 @@ func (j mergeJob) create(name string, data []byte) error {
 	return root.WriteFile(name, data, 0o666)
 }
 
-// mergeLines is git's own merge. After a conflict it returns cli.ErrNo with the marked lines, or with our
-// version of a binary file.
-func (j mergeJob) mergeLines(ctx context.Context, v filemerge.Versions, options ...string) ([]byte, error) {
-	folder, err := os.MkdirTemp("", "aergo-lines-")
-	if err != nil {
-		return v.Ours, err
-	}
-	defer func() { _ = os.RemoveAll(folder) }()
+// mergeFile is git's own merge, with the labels of the driver's markers.
+const mergeFile = "merge-file -L ours -L base -L theirs"
 
-	args := slices.Concat(options, strings.Fields("merge-file --stdout -L ours -L base -L theirs"),
-		[]string{"--marker-size=" + j.markerSize, "--"})
-	for i, data := range [][]byte{v.Ours, v.Base, v.Theirs} {
-		if bytes.IndexByte(data[:min(len(data), 8000)], 0) >= 0 { // git's test
-			return v.Ours, cli.ErrNo
-		}
-		args = append(args, filepath.Join(folder, strconv.Itoa(i)))
-		if err := os.WriteFile(args[len(args)-1], data, 0o600); err != nil {
-			return v.Ours, err
-		}
+// mergeLines returns git's outcome, which for a binary file is our version.
+func (j *mergeJob) mergeLines(ctx context.Context) (outcome, error) {
+	if isBinary(j.Ours) || isBinary(j.Base) || isBinary(j.Theirs) {
+		return outcome{data: j.Ours}, nil
 	}
-	merged, err := j.git(ctx, args...)
-	if isDifference(err) {
-		return merged, cli.ErrNo
-	} else if err != nil {
-		return v.Ours, err
+	args := strings.Fields(fmt.Sprintf("%s --stdout --marker-size=%d --", mergeFile, j.markers.Size))
+	merged, err := j.git(ctx, append(args, j.files...)...)
+	if err != nil && !isDifference(err) {
+		return outcome{data: j.Ours}, err
 	}
-	return merged, nil
+	return outcome{merged, err == nil}, nil
 }
+
+// isBinary is git's test.
+func isBinary(data []byte) bool { return bytes.IndexByte(data[:min(len(data), 8000)], 0) >= 0 }
