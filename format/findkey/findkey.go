@@ -105,6 +105,10 @@ func findInSheet(formatName string, data []byte, opt format.Options, tableName s
 	if slices.Contains(names, hiddenkey.Column) {
 		return out, nil
 	}
+	// Programs write YAML's members alphabetically, so a container's image precedes its name.
+	if at := slices.Index(names, "name"); at > 0 && formatName == "yaml" {
+		names = slices.Insert(slices.Delete(names, at, at+1), 0, "name")
+	}
 	first := ""
 	if len(names) > 0 {
 		first = names[0]

@@ -121,3 +121,10 @@ func TestTheSheetIsFound(t *testing.T) {
 		}
 	}
 }
+
+func TestANameBeatsAnEarlierMemberInYAML(t *testing.T) {
+	found, err := Find("yaml", []byte("- image: web\n  name: front\n"), format.Options{}, "pod")
+	if err != nil || found.Key != "name" {
+		t.Errorf("%q, %v", found.Key, err)
+	}
+}
