@@ -59,6 +59,9 @@ func ReadCSV(r io.Reader, opt Options) (*Table, error) {
 			return nil, c.t.misfits.endWith(err)
 		}
 	}
+	if s.strayNote != "" {
+		c.notes = append(c.notes, s.strayNote)
+	}
 	return c.finish()
 }
 

@@ -116,7 +116,11 @@ func (e *csvEditor) decode(file []byte) error {
 func (e *csvEditor) encode() ([]byte, error) {
 	slices.SortStableFunc(e.edits, func(a, b edit) int { return a.at.from - b.at.from })
 	out, at := make([]byte, 0, len(e.text)+len(e.edits)*16), 0
+	staysWestern := isWestern(e.text) && e.bom == nil
 	for _, x := range e.edits {
+		if staysWestern {
+			x.with = encodeStray(x.with)
+		}
 		out, at = append(append(out, e.text[at:x.at.from]...), x.with...), x.at.to
 	}
 	out = append(out, e.text[at:]...)

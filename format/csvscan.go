@@ -42,6 +42,8 @@ type csvScanner struct {
 	scratch      []byte // unescaped contents of cells with doubled quotes
 	maxCellBytes int
 	names        []string
+	takesStray   bool // see stray.go
+	strayNote    string
 }
 
 func newCSVScanner(r io.Reader, opt Options) *csvScanner {
@@ -76,7 +78,7 @@ func (s *csvScanner) scan() (bool, error) {
 			err = s.split(raw)
 		}
 		if err == nil && (!utf8.Valid(raw) || s.in.decoded && bytes.Contains(raw, replacement)) {
-			err = s.encodingError()
+			err = s.readStray()
 		}
 		return err == nil, err
 	}

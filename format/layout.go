@@ -42,6 +42,7 @@ func (c *csvReader) detectLayout() error {
 	if err := s.in.detectEncoding(opt.Encoding); err != nil {
 		return err
 	}
+	s.takesStray = opt.Lenient && opt.Encoding == "" && !s.in.decoded
 	sample, err := s.in.sample(layoutBytes)
 	if err != nil {
 		return err
@@ -107,6 +108,7 @@ func (c *csvReader) findHeader(sample []byte, candidates string, lines int) erro
 		}
 		for i := range len(candidates) {
 			record := scanText(sample[at:], candidates[i], s.lineEnd)
+			record.takesStray = s.takesStray
 			more, err := record.scan()
 			if errors.Is(err, ErrEncoding) && record.line == 1 && end < layoutBytes { // or the sample may split a character
 				// The first line of this record has an encoding error. It may be the header, so do not skip

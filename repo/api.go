@@ -38,6 +38,7 @@ type API interface {
 // Reader reads rows and history. It waits for no lock.
 type Reader interface {
 	Status(ctx context.Context) (Status, error)
+	Position(ctx context.Context) (Position, error)
 	Get(ctx context.Context, tableName, key, at string) (Row, error)
 	Rows(ctx context.Context, tableName, at string, fn func(Row) error) error
 	ReadValue(ctx context.Context, enc []byte) ([]byte, error)

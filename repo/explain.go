@@ -66,6 +66,11 @@ func (r *Repo) Status(ctx context.Context) (Status, error) {
 	return explain.Status(ctx, r.in)
 }
 
+// Position returns the head of the checked out branch or tag, and whether it has pending transactions.
+func (r *Repo) Position(ctx context.Context) (Position, error) {
+	return explain.Position(ctx, r.in)
+}
+
 // Transaction returns a transaction's author, message and operations, without its verdicts on the branches.
 func (r *Repo) Transaction(ctx context.Context, name string) (Story, error) {
 	return explain.Transaction(ctx, r.in, name)

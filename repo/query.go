@@ -52,6 +52,8 @@ type (
 	UnprovenRead = query.UnprovenRead
 	// Status is the state of the branch or tag that is checked out.
 	Status = query.Status
+	// Position is the part of a Status that is cheap to read.
+	Position = query.Position
 	// Schedule is a block's Deterministic Transaction Tree: which of its transactions can run in parallel.
 	Schedule = query.Schedule
 	// ScheduleNode is a node of a block's transaction tree.

@@ -310,7 +310,7 @@ func (t *Tree) writeDraft(out *WriteResult, d *bookDraft, before *workbook.Snaps
 	// Forget the overwritten versions of the workbook's form in two cases. If the user has discarded their
 	// own form, they may make the same edits again. If the replaced form has other tables than the new form,
 	// the two cannot be compared.
-	if t.Own || earlier.Shared == outdatedForm || !slices.Equal(earlier.Tables, state.Tables) {
+	if t.cause.Discards || earlier.Shared == outdatedForm || !slices.Equal(earlier.Tables, state.Tables) {
 		state.Earlier = nil
 	} else {
 		snapshot, err := json.Marshal(before)

@@ -71,6 +71,12 @@ func damagedError(name string) error {
 		"your edits cannot be found without it; run aergo fsck --repair")
 }
 
+// cutText is a text with its pieces, which need not be hashed again when the text is stored.
+type cutText struct {
+	data   []byte
+	pieces []pieces.Piece
+}
+
 // storeContent saves a copy of a working file's bytes, and returns the hash that names the copy.
 func (t *Tree) storeContent(data []byte) (string, error) {
 	if err := t.makeRecordFolder(); err != nil {
@@ -89,7 +95,10 @@ func (t *Tree) storeContent(data []byte) (string, error) {
 		return name, t.writeOwn(name, t.codec.pack(nil, data))
 	}
 
-	all := t.scale.Cut(data)
+	all := t.lastCut.pieces
+	if !bytes.Equal(data, t.lastCut.data) {
+		all = t.scale.Cut(data)
+	}
 	if err := t.storePieces(data, all); err != nil {
 		return "", err
 	}

@@ -1,6 +1,7 @@
 package worktree
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -66,6 +67,7 @@ func (t *Tree) writeFromTable(ctx context.Context, out *WriteResult, w *fileStat
 	}
 
 	t.forget(out.Path)
+	out.isPlain = t.isLarge(w.Reading.Format, len(data)) && w.Reading.IsText() && !bytes.ContainsAny(data, `"'`)
 	if draft == nil {
 		return t.recordNew(out.Path, w, data)
 	}
@@ -281,7 +283,7 @@ func (t *Tree) applySharedForm(ctx context.Context, out *WriteResult) error {
 	}
 	d := form.Compare(e.Copy.File, c.File, e.Copy.Names, c.Names)
 	now.Form = formState{Shared: t.sharedForm(out.Path)}
-	if !t.Own { // with Own, the user discarded the old form, and may make it again
+	if !t.cause.Discards { // otherwise the user discarded the old form, and may make it again
 		now.Form.Replaced = d.Before
 	}
 	if !d.Changed {

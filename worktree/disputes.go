@@ -16,17 +16,11 @@ import (
 // the copy, an undo of the pull is just another change, from Pisa to Rome. So the record keeps the change
 // that was withheld from the file, from Rome to Pisa, and the two cancel out.
 
-// mergeForWrite merges the edits e with theirs, the table's changes since the copy, and updates the disputes
-// in w. The result lists only the disputes that the user has not been told of.
-func (t *Tree) mergeForWrite(w *fileState, e *edits, theirs change.List) (change.MergeResult, error) {
-	withheld, err := t.loadChanges(w.Withheld, e)
-	if err != nil {
-		return change.MergeResult{}, err
-	}
-	if w.Deleted, err = t.storeChanges(e.KeptRows(theirs), e.Table.Schema); err != nil {
-		return change.MergeResult{}, err
-	}
-
+// mergeForWrite merges the edits with the table's changes since the copy, and updates the disputes in w. The
+// result lists only the disputes that the user has not been told of. It also returns the changes that are
+// withheld from the file afterwards.
+func (in *writeInput) mergeForWrite(w *fileState) (change.MergeResult, change.List) {
+	e, theirs, withheld := in.edits, in.changes, in.withheld
 	w.dropProvisional()
 	earlier := e.openDisputes(w.Disputed).With(e.disputed)
 	withheld = changesAt(withheld.Then(e.withheld), withoutRestoredRows(earlier, e.Changes))
@@ -38,7 +32,7 @@ func (t *Tree) mergeForWrite(w *fileState, e *edits, theirs change.List) (change
 		mine, theirs = e.WithoutResults(undone.Then(mine)), undone.Then(theirs)
 		withheld = withheld.Then(undone.Inverse())
 	}
-	m := e.MergeChanges(mine, theirs, change.Counters{Columns: change.CountersOf(e.Table.Schema).Columns, Own: t.Own})
+	m := e.MergeChanges(mine, theirs, change.Counters{Columns: change.CountersOf(e.Table.Schema).Columns, Own: in.discards})
 
 	ended := cellsWithout(cellsIn(earlier, undone), cellsIn(earlier, withheld))
 	earlier = e.disputesIn(cellsWithout(earlier, ended), m.ForTable)
@@ -48,9 +42,7 @@ func (t *Tree) mergeForWrite(w *fileState, e *edits, theirs change.List) (change
 	// Without its first withheld change, the value from which an edit started is unknown. Such a dispute must
 	// not end when the table returns to a later value.
 	untraced := cellsWithout(earlier, cellsIn(earlier, withheld))
-	withheld = changesAt(withheld.Then(theirs), cellsWithout(w.Disputed, untraced))
-	w.Withheld, err = t.storeChanges(withheld, e.Table.Schema)
-	return m, err
+	return m, changesAt(withheld.Then(theirs), cellsWithout(w.Disputed, untraced))
 }
 
 // withoutRestoredRows omits the disputes about a row that the user has deleted and then put back. The new row

@@ -171,6 +171,11 @@ func (s snapshot) Status(ctx context.Context) (repo.Status, error) {
 	return repo.Status{Head: s.at.ID, Height: s.at.Height, Outdated: st.Outdated}, err
 }
 
+func (s snapshot) Position(ctx context.Context) (repo.Position, error) {
+	now, err := s.API.Position(ctx)
+	return repo.Position{Head: s.at.ID, Height: s.at.Height, Edition: now.Edition}, err
+}
+
 func (snapshot) Operations(context.Context) iter.Seq2[oplog.Entry, error] {
 	return func(func(oplog.Entry, error) bool) {}
 }

@@ -1,8 +1,11 @@
 package worktree
 
 import (
+	"context"
 	"encoding/json"
+	"strings"
 
+	"aergo/branch/erasure"
 	"aergo/table/value"
 )
 
@@ -39,4 +42,14 @@ func (t *Tree) blindStep(name string) (string, error) {
 		return name, err
 	}
 	return t.storeContent(data)
+}
+
+func (t *Tree) erasureTags(ctx context.Context) (names []string, err error) {
+	tags, err := t.api.Tags(ctx)
+	for _, tag := range tags {
+		if strings.HasPrefix(string(tag.Name), erasure.Prefix) {
+			names = append(names, string(tag.Name))
+		}
+	}
+	return names, err
 }

@@ -81,7 +81,12 @@ func (t *Tree) cutExcerpts(name string, index *importer.Index, rows change.List)
 	if err != nil || all == nil {
 		return nil, importer.ErrExcerpt
 	}
-	return index.CutText(importer.StoredText{Pieces: all, Load: t.loadPiece}, data, rows)
+	x, err := index.CutText(importer.StoredText{Pieces: all, Load: t.loadPiece}, data, rows)
+	if err != nil {
+		return nil, err
+	}
+	t.lastCut = cutText{data, x.Pieces}
+	return x, nil
 }
 
 // expand takes data, an edited version of the file f, and returns the whole edited file. If f is an excerpt,

@@ -61,7 +61,7 @@ func TestAWriteThatIsCutOffCountsOnce(t *testing.T) {
 		return err
 	}))
 	api := s.api
-	s.api = statusHookAPI{api, func() {
+	s.api = positionHookAPI{api, func() {
 		if _, err := os.Stat(then); err != nil && s.inFile()[1].left == 95 {
 			must.Do(t, os.CopyFS(then, os.DirFS(own)))
 		}
@@ -77,15 +77,15 @@ func TestAWriteThatIsCutOffCountsOnce(t *testing.T) {
 	s.want("then", "file", s.inFile(), sold)
 }
 
-// statusHookAPI is an API that calls a hook before each Status.
-type statusHookAPI struct {
+// positionHookAPI is an API that calls a hook before each Position.
+type positionHookAPI struct {
 	repo.API
 	first func()
 }
 
-func (d statusHookAPI) Status(ctx context.Context) (repo.Status, error) {
+func (d positionHookAPI) Position(ctx context.Context) (repo.Position, error) {
 	d.first()
-	return d.API.Status(ctx)
+	return d.API.Position(ctx)
 }
 
 // TestWhatIsSavedDuringAnAddIsAnEdit saves the file again after an add has read it. The next add must pick up

@@ -40,6 +40,9 @@ type layoutState struct {
 	// user last saved the file. The frame is the text around the rows (see package frame).
 	Earlier map[string][]string `json:"earlier,omitempty"`
 
+	// Proven names the last copy that was found to follow from its table and layout; see rebuilt.go.
+	Proven string `json:"proven,omitempty"`
+
 	isFramePlanned bool // the planned transactions share all of the file's frame
 }
 
@@ -108,8 +111,19 @@ func (t *Tree) planLayout(ctx context.Context, p *plan, e *edits, req Request) e
 	all, err := l.Transactions(ctx, edit)
 	p.transactions, p.Transactions = append(p.transactions, all...), p.Transactions+uint64(len(all))
 	p.Order, p.lacksLayout = e.isReordered(p.Path), p.state.Layout.Shared != l.Digest() || !hasSharedFrame
-	p.hasLayout = edit.IsCurrent && !edit.IsStale && hasSharedFrame && !p.isBehind && len(e.Fresh) == 0
+	p.hasLayout = edit.IsCurrent && !edit.IsStale && hasSharedFrame && !p.isBehind && e.onlyAppendsColumns()
+	p.extendsProof = p.hasLayout && p.state.Layout.Proven == p.state.Copy && len(all) == 0
 	return err
+}
+
+// onlyAppendsColumns reports whether the file's new columns, if any, are where every clone will put them.
+func (e *edits) onlyAppendsColumns() bool {
+	if len(e.Fresh) == 0 {
+		return true
+	}
+	isReadded := func(name string) bool { return e.Table.Schema.NewID(name) != "" }
+	return e.File.Reading.IsText() && !e.hasNewForm && !slices.ContainsFunc(e.Fresh, isReadded) &&
+		slices.Equal(e.File.Rows.Dialect().Columns, slices.Concat(e.Copy.Rows.Dialect().Columns, e.Fresh))
 }
 
 // stageFirstLayout adds uncommitted transactions that record the row order of one of a workbook's additional
@@ -183,6 +197,12 @@ func (t *Tree) applyLayout(ctx context.Context, out *WriteResult, layouts *impor
 	req.HasOtherDecimals = w.Layout.hasOtherDecimals(l)
 	isSharedChange := req.IsNewForm || w.Layout.SharedFrame != t.frameDigest(out.Path)
 	if w.hasLayout(l) && !isSharedChange {
+		return nil
+	}
+	if out.isPlain && l.IsEmpty() && !isSharedChange && w.Form.Shared == t.sharedForm("") {
+		w.Layout.Adoption, w.Layout.Proven = importer.Adoption{Order: true, Spelling: true, Frame: true}, w.Copy
+		t.recordLayout(out.Path, w, l)
+		t.indexFirstCopy(ctx, w)
 		return nil
 	}
 	if !isSharedChange && w.Layout.Shared == l.Digest() && w.Layout.Copy == out.patch.from {
@@ -325,7 +345,7 @@ func (t *Tree) arrange(
 	if columns.Changed {
 		w.Past = nil // past copies have the old form
 	}
-	if !t.Own { // with Own, the user discarded the old version, and may make it again
+	if !t.cause.Discards { // otherwise the user discarded the old version, and may make it again
 		w.Layout.recordFrame(a.Before, a.After)
 		if columns.Changed {
 			w.Form.Replaced = columns.Before

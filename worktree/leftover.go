@@ -9,7 +9,7 @@ import (
 	"aergo/repo"
 )
 
-// removeLeftovers forgets the files that the branch does not track. If t.Prunes is set, it also removes the
+// removeLeftovers forgets the files that the branch does not track. If the head has moved, it also removes the
 // files that a new clone would not get, provided that a commit has all that they hold.
 func (t *Tree) removeLeftovers(ctx context.Context, tracked map[string]string) (removed []WriteResult) {
 	for _, name := range sortedPaths(t.record.Files) {
@@ -23,7 +23,7 @@ func (t *Tree) removeLeftovers(ctx context.Context, tracked map[string]string) (
 			delete(t.readStamps, name)
 			continue
 		}
-		if t.Prunes && (!isTracked || t.hasNoTable(ctx, name)) && t.isDisposable(ctx, name, true) && atomicfile.Remove(t.root, name) == nil {
+		if t.cause.HeadMoved && (!isTracked || t.hasNoTable(ctx, name)) && t.isDisposable(ctx, name, true) && atomicfile.Remove(t.root, name) == nil {
 			for folder := path.Dir(name); folder != "." && atomicfile.Remove(t.root, folder) == nil; { // fails unless it is empty
 				folder = path.Dir(folder)
 			}

@@ -36,8 +36,8 @@ type conflictMark struct {
 	Text       string
 }
 
-// WriteAndMark is like Write, and also marks the conflicts in workbooks.
-func (t *Tree) WriteAndMark(ctx context.Context) ([]WriteResult, error) {
+// writeAndMark is like Write, and also marks the conflicts in workbooks.
+func (t *Tree) writeAndMark(ctx context.Context) ([]WriteResult, error) {
 	out, err := t.Write(ctx)
 	if err != nil || !slices.ContainsFunc(sortedPaths(t.record.Files), isWorkbook) {
 		return out, err

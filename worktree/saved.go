@@ -161,7 +161,7 @@ func (t *Tree) readSaved(ctx context.Context, name string, v savedVersion) (data
 // savedPut returns the operation that stores a version of a file. A workbook is inflated first, so that its
 // versions share their unchanged pieces.
 func (t *Tree) savedPut(ctx context.Context, name string, clock uint64, view savedView, data []byte) (put table.Spec, err error) {
-	status, err := t.api.Status(ctx)
+	status, err := importer.ReadPosition(ctx, t.api)
 	if err != nil {
 		return put, err
 	}

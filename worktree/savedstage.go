@@ -97,6 +97,8 @@ func (t *Tree) storeSaved(ctx context.Context, name string, p *plan) (bool, erro
 			return false, err
 		}
 		ops, next = slices.Insert(ops, 0, put), savedState{From: put.Key[2].String(), Clock: clock}
+	} else if p.isCurrent() {
+		w.Layout.Proven = w.Copy
 	}
 	if len(ops) > 0 {
 		err = t.applyBesideRows(ctx, before, ops)
@@ -120,54 +122,6 @@ func (t *Tree) applyBesideRows(ctx context.Context, before position, ops []table
 		}
 	}
 	return err
-}
-
-// isRebuilt reports whether the table and the shared layout give the bytes of a file's copy. A file that
-// lacks others' changes need only keep to a style. In doubt the answer is no, which merely costs space.
-func (t *Tree) isRebuilt(ctx context.Context, name string, p *plan, hasVersions bool) bool {
-	w, e := t.record.Files[name], &edits{}
-	if !formats.HasStyle(formatOf(name)) {
-		return false
-	}
-	if p.edits != nil && p.edits.File.IsExcerpt() {
-		e.Table, e.Copy = p.edits.Table, p.edits.File
-	}
-	if e.Copy.IsExcerpt() && hasVersions || t.readCopy(ctx, w, e) != nil {
-		return false
-	}
-	l, err := t.layoutOf(ctx, name, w)
-	isCurrent := p.hasLayout || p.Made || !p.isBehind && !p.lacksLayout && !p.NewlyTracked
-	if err != nil || !l.HasStyleOf(ctx, e.Copy, e.Table.Schema, !isCurrent) {
-		return false
-	}
-	switch {
-	case !isCurrent:
-		return true
-	case e.Copy.IsExcerpt():
-		return p.keepsTableDecimals(e.Table.Schema, hasVersions)
-	case t.isLarge(e.Copy.Format, len(e.Copy.Data)) && p.keepsTableDecimals(e.Table.Schema, hasVersions):
-		return true
-	}
-	data, err := t.rebuild(ctx, name, w.Table, l)
-	return err == nil && bytes.Equal(data, e.Copy.Data)
-}
-
-// rebuild returns a text file as a new clone writes it if it has no saved version.
-func (t *Tree) rebuild(ctx context.Context, name, tableName string, l *importer.Layout) ([]byte, error) {
-	shown, w, err := t.newFileState(ctx, name, tableName)
-	if err != nil {
-		return nil, err
-	}
-	data, _, err := t.firstFile(ctx, &WriteResult{Path: name}, w, shown)
-	if err != nil {
-		return nil, err
-	}
-	e := &edits{Edits: importer.Edits{Table: shown}}
-	if e.Copy, err = w.ReadCopy(ctx, shown, data); err != nil {
-		return nil, err
-	}
-	data, _, err = t.arrange(ctx, name, w, l, e, importer.ArrangeRequest{})
-	return data, err
 }
 
 // currentVersion returns a file's copy with the present rows of its tables. A version must hold no value that

@@ -47,18 +47,15 @@ func (t *Tree) LacksErasure(ctx context.Context) (bool, error) {
 // ApplyErasures takes erased values out of the working files, and out of their saved copies. It is for a
 // served folder, where no command may ever run. It returns the files that it could not update.
 func (t *Tree) ApplyErasures(ctx context.Context) (left []string, err error) {
-	t.Unattended, t.Prunes = true, true
-	err = t.WithErasures(ctx, func() error {
-		if t.isOff() {
-			left = sortedPaths(t.record.Files)
+	t.Unattended = true
+	written, err := t.Update(ctx, Cause{HeadMoved: true})
+	if t.isOff() {
+		left = sortedPaths(t.record.Files)
+	}
+	for _, w := range written {
+		if w.Left != nil {
+			left = append(left, w.Path)
 		}
-		written, err := t.Write(ctx)
-		for _, w := range written {
-			if w.Left != nil {
-				left = append(left, w.Path)
-			}
-		}
-		return err
-	})
+	}
 	return left, err
 }

@@ -130,6 +130,7 @@ type plan struct {
 	isBehind     bool       // the table will have changes that the file lacks
 	isPatched    bool       // the copy has been patched since the user saved it
 	hasLayout    bool       // the file is in the shared layout once it is staged
+	extendsProof bool       // the copy was proven, and the layout stays as it is
 	lacksLayout  bool       // others have changed the shared layout since the file got it
 	sharesBytes  bool       // see hasNewBytes
 	renewsForm   bool       // the form is stored again, without a change; see renewForm

@@ -62,6 +62,13 @@ func (e *FileStatus) IsUsable() bool { return !e.Missing && !e.TableDropped && e
 
 // Status returns the working files that have been edited or are missing, sorted by path.
 func (t *Tree) Status(ctx context.Context) (out []FileStatus, err error) {
+	if len(t.editsCache) == 0 && len(t.Touched()) > 0 { // so that Stage need not compare the files again
+		at, err := t.position(ctx)
+		if err != nil {
+			return nil, err
+		}
+		t.comparedAt = &at
+	}
 	err = t.readConsistent(ctx, func() (bool, error) {
 		out, err = t.status(ctx)
 		return len(out) == 0, err

@@ -51,22 +51,22 @@ func (t *Tree) recordStep(ctx context.Context, w *fileState, e *edits, wrote, ah
 	if e.saved && len(e.dropped)+len(e.keptColumns) == 0 {
 		w.Wider = nil
 	}
-	if len(droppedIn(e.Copy)) > 0 && !t.Own {
+	if len(droppedIn(e.Copy)) > 0 && !t.cause.Discards {
 		w.Wider = append([]widerCopy{{w.Copy, w.View}}, w.Wider[:min(len(w.Wider), maxPastCopies-1)]...)
 	}
 	w.Was = w.Was.Clone()
 	for field, name := range change.NamesIn(e.Table.Schema) {
-		if old := cmp.Or(w.Was[field], e.WasCalled[field], w.Columns[field]); old != "" && old != name && !t.Own {
+		if old := cmp.Or(w.Was[field], e.WasCalled[field], w.Columns[field]); old != "" && old != name && !t.cause.Discards {
 			w.Was[field] = old
 		}
-		if w.Columns[field] == "" && !t.Own {
+		if w.Columns[field] == "" && !t.cause.Discards {
 			w.Gained = append(slices.Clip(w.Gained), field)
 		}
 	}
 	if w.Ahead, err = t.storeChanges(ahead, e.Table.Schema); err != nil || len(wrote) == 0 {
 		return err
 	}
-	if t.Own && len(w.Since) == 0 {
+	if t.cause.Discards && len(w.Since) == 0 {
 		return nil
 	}
 	isIncoming, err := t.hasIncoming(ctx, w.Shows)
@@ -81,7 +81,7 @@ func (t *Tree) recordStep(ctx context.Context, w *fileState, e *edits, wrote, ah
 	}
 
 	w.Since = append([]string{name}, w.Since...)
-	if t.Own { // a discarded edit that is saved again is deliberate, so add no version
+	if t.cause.Discards { // a discarded edit that is saved again is deliberate, so add no version
 		return t.mergeSteps(w, e, 0)
 	}
 	if len(w.Since) > maxSteps {

@@ -5,10 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"aergo/branch"
-	"aergo/branch/erasure"
 	"aergo/internal/hint"
 	"aergo/merge/hold"
 	"aergo/ops/erase"
@@ -109,9 +107,7 @@ func (s *SyncRound) runSteps(ctx context.Context) (problems []error, err error) 
 	if err == nil {
 		err = s.exchange(ctx)
 	}
-	s.report(s.withTree(func(t *Tree) error {
-		return t.WithErasures(ctx, func() error { return s.writeEach(ctx, t) })
-	}))
+	s.report(s.withTree(func(t *Tree) error { return s.writeEach(ctx, t) }))
 	s.report(err)
 	return s.problems, nil
 }
@@ -129,20 +125,13 @@ func (s *SyncRound) withTree(fn func(t *Tree) error) error {
 	if err != nil {
 		return err
 	}
-	t.Unattended, t.Prunes = true, true
+	t.Unattended = true
 	return errors.Join(fn(t), t.Close())
 }
 
 // stageEach turns the edits of each working file into uncommitted transactions, one file at a time. It
 // returns the results for the files that yielded any transactions.
 func (s *SyncRound) stageEach(ctx context.Context, t *Tree) (staged []StageResult, err error) {
-	if len(t.Touched()) > 0 { // so that Stage need not compare the first edited file again
-		at, err := t.position(ctx)
-		if err != nil {
-			return nil, err
-		}
-		t.comparedAt = &at
-	}
 	edited, err := t.Status(ctx)
 	for i := range edited {
 		e := &edited[i]
@@ -295,7 +284,7 @@ func (s *SyncRound) push(ctx context.Context, pulled *repo.PullResult, hasCommit
 }
 
 func (s *SyncRound) writeEach(ctx context.Context, t *Tree) error {
-	done, err := t.WriteAndMark(ctx)
+	done, err := t.Update(ctx, Cause{HeadMoved: true})
 	for i := range done {
 		f := &done[i]
 		if f.Left != nil {
@@ -305,35 +294,4 @@ func (s *SyncRound) writeEach(ctx context.Context, t *Tree) error {
 		}
 	}
 	return err
-}
-
-// WithErasures calls write, which should update the working files. It first arranges for that update to
-// remove erased values from the files, and afterwards removes erased values from the files' stored history.
-func (t *Tree) WithErasures(ctx context.Context, write func() error) error {
-	erased, err := t.erasureTags(ctx)
-	if err != nil {
-		return err
-	}
-	if t.isOnEncryptedHost && !slices.Equal(erased, t.record.Erased) { // write would leave the files as they are
-		if _, _, err := t.Withdraw(ctx); err != nil {
-			return err
-		}
-	}
-	if err := t.NoticeErasures(erased); err != nil {
-		return err
-	}
-	if err := write(); err != nil {
-		return err
-	}
-	return t.PurgeErased(erased)
-}
-
-func (t *Tree) erasureTags(ctx context.Context) (names []string, err error) {
-	tags, err := t.api.Tags(ctx)
-	for _, tag := range tags {
-		if strings.HasPrefix(string(tag.Name), erasure.Prefix) {
-			names = append(names, string(tag.Name))
-		}
-	}
-	return names, err
 }

@@ -55,20 +55,17 @@ type Tree struct {
 	recordText []byte // the record as it was last read or written
 	parsed     format.ParseCache
 	codec      codec
+	lastCut    cutText
 	scale      pieces.Scale // the piece sizes, from the context of the last command
-	// Own is set if the tables changed because the user discarded their own edits. If the user then saves the
-	// same edits again, that counts as deliberate.
-	Own bool
 	// Unattended is set by sync, which may run unwatched while an editor has a file open.
 	Unattended bool
-	// Prunes is set if the branch has moved to other commits. Write then removes the files that these lack.
-	Prunes bool
 	// InGit is set if the files are versions from git, whose user has no aergo repository.
 	InGit bool
 
-	keepsContents bool // an earlier record may come back; see atomically
-	isRepairing   bool // see OpenToRepair
-	isRecordLost  bool // recordFile is damaged
+	cause         Cause // of the update that is under way
+	keepsContents bool  // an earlier record may come back; see atomically
+	isRepairing   bool  // see OpenToRepair
+	isRecordLost  bool  // recordFile is damaged
 
 	isOnEncryptedHost bool
 
@@ -307,9 +304,9 @@ func (t *Tree) position(ctx context.Context) (p position, err error) {
 		p.Operation = entry.N
 		break
 	}
-	st, err := t.api.Status(ctx)
+	st, err := importer.ReadPosition(ctx, t.api)
 	p.Height = st.Height
-	if st.Pending == 0 {
+	if !st.HasPending {
 		p.Block = st.Head.String()
 	}
 	return p, err

@@ -1,7 +1,6 @@
 package worktree
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -11,8 +10,6 @@ import (
 
 	"aergo/format"
 	"aergo/format/formats"
-	"aergo/format/workbook"
-	"aergo/internal/hint"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
 	"aergo/repo"
@@ -32,6 +29,7 @@ type WriteResult struct {
 	IsUrgent    bool          // the notes tell of a conflict or of values that are put back, so --quiet must show them
 	Recoded     string        // the file's old encoding, if it lacked a character and was replaced
 
+	isPlain bool        // it is a new large CSV file without quotes, so the default style cannot change it
 	patch   rowPatch    // lets applyLayout skip the unchanged rows
 	changes change.List // what was written into the file's copy
 }
@@ -274,97 +272,89 @@ func (t *Tree) catchUp(ctx context.Context, out *WriteResult, block string, sinc
 // file.
 func (t *Tree) writeChanges(ctx context.Context, out *WriteResult, e *edits, block string, since importer.TableChanges) error {
 	w := t.record.Files[out.Path]
-	if err := t.readCopy(ctx, w, e); err != nil {
-		return err
-	}
-	base, err := w.withTableColumns(e.Table, e.Copy, &edits{})
+	in, err := t.readForWrite(ctx, out.Path, e, block, since)
 	if err != nil {
 		return err
 	}
-	tableChanges, err := e.Table.Beyond(ctx, e.Copy, since, base)
-	if err != nil {
-		return err
-	}
-	if !out.Created && len(tableChanges)+len(e.unseen)+len(e.dropped) == 0 && bytes.Equal(base.Data, e.Copy.Data) {
+	if !out.Created && in.isUpToDate() {
 		delete(t.editsCache, out.Path)
 		return t.storeRowKeys(w, e.Copy) // the cells' types may have changed
 	}
-	if e.readErr != nil {
-		return e.readErr
-	}
-
-	order := t.rowOrder(ctx, out.Path, w)
-	copied, notes, err := editRows(base, tableChanges, order)
+	d, err := in.decide()
 	if err != nil {
 		return err
 	}
-	copied, next, err := expand(e.Copy, copied)
-	if err != nil {
-		return err
-	}
-	now := *w // the record stays as it is unless the file is written
-	m, err := t.mergeForWrite(&now, e, tableChanges)
-	if err != nil {
-		return err
-	}
-	wrote, reading := e.unseen.Then(m.ForFile), base.Reading
-	var file []byte
-	patched := copied
-	if e.File.Rows == nil && len(t.otherTables(pathOf(out.Path))) > 0 { // a past copy would lack the other tables' rows
-		file = copied
-	} else if e.File.Rows == nil {
-		copied, reading, err = t.pastCopyOr(w, block, copied, reading)
-		file = copied
-	} else if base, err = w.withTableColumns(e.Table, e.File, e); err == nil {
-		wrote = base.Within(wrote)
-		if file, notes, err = editRows(base, wrote, order); err == nil {
-			file, _, err = expand(e.File, file)
-		}
-	}
-	if err != nil {
+	if err := t.carryOut(ctx, out.Path, e, &d); err != nil {
 		return err
 	}
 
-	now.recordPast()
-	if err := t.recordStep(ctx, &now, e, wrote, m.ForTable); err != nil {
-		return err
-	}
-	now.Reading, now.Columns = reading, change.NamesIn(e.Table.Schema)
-	if err := t.storeTableKeys(ctx, &now, e.Table, copied); err != nil {
-		return err
-	}
-	if err = t.logWrite(w, e, now, copied, file); err == nil {
-		err = t.writeWithCopy(out.Path, &now, copied, file)
-	}
-	w.Intent = nil
-	if err != nil {
-		return err
-	}
-	out.Rows, out.Disputed, out.Notes = uint64(len(wrote)), m.Disputed, append(e.noteOnVersion(), notes...)
+	out.Rows, out.Disputed, out.Notes = uint64(len(d.wrote)), d.merged.Disputed, append(e.noteOnVersion(), d.notes...)
 	out.IsUrgent = len(e.unseen)+len(e.dropped)+len(e.WasCalled) > 0
-	if since.IsAll && bytes.Equal(base.Data, e.Copy.Data) && bytes.Equal(copied, patched) {
-		out.patch = rowPatch{w.Copy, tableChanges}
+	if since.IsAll && d.isRowPatch {
+		out.patch = rowPatch{in.state.Copy, in.changes}
 	}
-	if next.Rows != nil && bytes.Equal(copied, patched) {
-		t.storeIndex(now.Copy, next)
-	}
-	out.changes, out.Dropped = tableChanges, e.droppedColumns(out.Path, w.Table)
-	if added, _, removed := tableChanges.Count(); out.Created {
+	out.changes, out.Dropped = in.changes, e.droppedColumns(out.Path, w.Table)
+	if added, _, removed := in.changes.Count(); out.Created {
 		out.Rows = uint64(e.Copy.Rows.Len()) + added - removed
 	}
-	*w = now
 	return nil
 }
 
-// pastCopyOr returns the content that a file had at a block, and the settings for reading that content. If no
-// copy from that block is stored, it returns its arguments next and r unchanged.
-func (t *Tree) pastCopyOr(w *fileState, block string, next []byte, r ReadSettings) ([]byte, ReadSettings, error) {
-	i := slices.IndexFunc(w.Past, func(p pastCopy) bool { return p.Block == block })
-	if i < 0 {
-		return next, r, nil
+func (t *Tree) readForWrite(
+	ctx context.Context, name string, e *edits, block string, since importer.TableChanges,
+) (_ *writeInput, err error) {
+	w := t.record.Files[name]
+	if err := t.readCopy(ctx, w, e); err != nil {
+		return nil, err
 	}
-	data, err := t.loadContent(w.Past[i].Copy)
-	return data, w.Past[i].Reading, err
+	in := &writeInput{state: *w, edits: e, order: t.rowOrder(ctx, name, w), discards: t.cause.Discards}
+	if in.base, err = w.withTableColumns(e.Table, e.Copy, &edits{}); err != nil {
+		return nil, err
+	}
+	if in.changes, err = e.Table.Beyond(ctx, e.Copy, since, in.base); err != nil {
+		return nil, err
+	}
+	if in.withheld, err = t.loadChanges(w.Withheld, e); err != nil {
+		return nil, err
+	}
+	i := slices.IndexFunc(w.Past, func(p pastCopy) bool { return p.Block == block })
+	if i < 0 || e.File.Rows != nil || len(t.otherTables(pathOf(name))) > 0 { // a past copy would lack the other tables' rows
+		return in, nil
+	}
+	in.past = &pastVersion{reading: w.Past[i].Reading}
+	in.past.data, err = t.loadContent(w.Past[i].Copy)
+	return in, err
+}
+
+// carryOut writes a file, and stores what its record names. The record stays as it is unless all succeeds.
+func (t *Tree) carryOut(ctx context.Context, name string, e *edits, d *writeDecision) (err error) {
+	w, now := t.record.Files[name], d.state
+	if now.Deleted, err = t.storeChanges(d.kept, e.Table.Schema); err != nil {
+		return err
+	}
+	if now.Withheld, err = t.storeChanges(d.withheld, e.Table.Schema); err != nil {
+		return err
+	}
+	if err := t.recordStep(ctx, &now, e, d.wrote, d.merged.ForTable); err != nil {
+		return err
+	}
+	now.Reading, now.Columns = d.reading, change.NamesIn(e.Table.Schema)
+	if err := t.storeTableKeys(ctx, &now, e.Table, d.copied); err != nil {
+		return err
+	}
+
+	defer func() { w.Intent = nil }()
+	if err := t.logWrite(w, e, now, d.copied, d.file); err != nil {
+		return err
+	}
+	if err := t.writeWithCopy(name, &now, d.copied, d.file); err != nil {
+		return err
+	}
+	if d.excerpt.Rows != nil {
+		t.storeIndex(now.Copy, d.excerpt)
+	}
+	*w = now
+	return nil
 }
 
 // recordPast adds the file's stored copy to w.Past, the list of earlier copies by block. It does nothing
@@ -397,61 +387,4 @@ func (t *Tree) writeWithCopy(name string, w *fileState, base, file []byte) error
 	}
 	t.followWrite(name, &old, w, versions)
 	return err
-}
-
-// editRows returns the file with some rows changed, and notes for the user. Except for CSV, it reads the
-// result back to check that no other rows have changed.
-func editRows(c importer.File, all change.List, order workbook.Order) (data []byte, notes []string, err error) {
-	all = c.AsWritten(all)
-	data, notes, err = c.Edit(all, order)
-	if err != nil || len(all) == 0 || c.Reading.IsText() {
-		return data, notes, err
-	}
-	now, err := c.Reread(data)
-	if err != nil {
-		return nil, nil, err
-	}
-	done, err := importer.Between(c, now)
-	// If the file has no key column, a row in which most cells have changed is read as one removed row and
-	// one added row.
-	if err == nil && len(done) > len(all) && (!c.HidesKey() || len(done) > 2*len(all)) {
-		err = hint.With(fmt.Errorf("%w: its rows cannot be updated individually", ErrPath),
-			"save the data as CSV, and track that file instead: aergo add FILE --table TABLE")
-	}
-	return data, notes, err
-}
-
-// withTableColumns returns a version of the file in which columns are renamed, added and dropped to match the
-// table's current columns. Columns that the user has left out stay out, and columns that the user has renamed
-// keep their names.
-func (w *fileState) withTableColumns(t *importer.Table, c importer.File, e *edits) (importer.File, error) {
-	schema := t.Schema
-	shape, has := format.Shape{Names: map[string]string{}, Drop: droppedIn(c)}, c.Names.Reversed()
-	for i, name := range schema.Key {
-		has[name] = c.Rows.Columns()[i].Name
-	}
-	now := importer.View{Columns: change.NamesIn(schema)}
-	for _, column := range schema.Columns {
-		switch old := has[column.Name]; {
-		case old == "" && (w.Columns[column.Field()] == "" || e.misses(column.Name)):
-			shape.Add = append(shape.Add, column.Name)
-		case slices.Contains(e.Renamed, importer.ColumnRename{From: column.Name, To: old}):
-			now.Columns[column.Field()] = old
-		case old != "" && old != column.Name:
-			shape.Names[old] = column.Name
-		}
-	}
-	if shape.IsNone() {
-		return c.WithRoomFor(schema, e.Lacking), nil
-	}
-
-	data, err := formats.Reshape(c.Reading.Format, c.Data, c.Rows, shape, c.Options)
-	if err != nil {
-		return c, err
-	}
-	now.Reading = c.Reading.Renamed(shape.Names)
-	if c, err = now.ReadOwn(t, data); err != nil {
-		return c, err
-	}
-	return c.WithRoomFor(schema, e.Lacking), nil
 }

@@ -168,10 +168,12 @@ func storyRun(ts *testscript.TestScript, args []string) (code int) {
 	if n := len(args); n > 0 && strings.HasPrefix(args[n-1], "&") {
 		ts.Fatalf("in the background: exec aergo")
 	}
+	checkFiles := watchFiles(ts, args)
 	code, out, errs := runInProcess(ts, ts.Getenv, args)
 	_, _ = ts.Stdout().Write(out)
 	_, _ = ts.Stderr().Write(errs)
 	checkWords(ts, args, out, errs)
+	checkFiles(errs)
 	return code
 }
 

@@ -205,14 +205,8 @@ func cmdUnchanged(ts *testscript.TestScript, neg bool, args []string) {
 // heads.
 func describeRepository(ts *testscript.TestScript, folder string) string {
 	var b strings.Builder
-	getenvWithoutClock := func(name string) string { // keeps the story's clock from advancing
-		if strings.HasPrefix(name, "STORY_") {
-			return ""
-		}
-		return ts.Getenv(name)
-	}
 	for _, args := range [][]string{{"status"}, {"log"}, {"branch"}, {"tag"}, {"op", "log"}, {"diff"}} {
-		_, out, errs := runInProcess(ts, getenvWithoutClock, append([]string{"-C", folder, "--json"}, args...))
+		_, out, errs := runInProcess(ts, withoutStoryClock(ts), append([]string{"-C", folder, "--json"}, args...))
 		b.Write(out)
 		b.Write(errs)
 	}

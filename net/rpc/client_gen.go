@@ -634,6 +634,9 @@ func (c *Client) Status(ctx context.Context) (out repo.Status, err error) {
 	err = c.do(ctx, request{verb: "Status", out: []any{&out}})
 	return out, err
 }
+func (c *Client) Position(ctx context.Context) (out repo.Position, err error) {
+	return out, err
+}
 
 // StoreFile implements repo.API.
 func (c *Client) StoreFile(ctx context.Context, in io.Reader) (out object.FileRef, err error) {

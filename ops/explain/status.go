@@ -105,3 +105,45 @@ func tryStatus(ctx context.Context, r *plumbing.Repository) (query.Status, error
 	}
 	return st, nil
 }
+
+// Position returns the position of the checked out branch or tag. Unlike Status it reads no other branch.
+func Position(ctx context.Context, r *plumbing.Repository) (at query.Position, err error) {
+	err = r.ReadConsistent(ctx, func() (err error) {
+		at, err = tryPosition(ctx, r)
+		return err
+	})
+	if err != nil {
+		return at, err
+	}
+	return at, r.CheckVanishedOnce(ctx)
+}
+
+func tryPosition(ctx context.Context, r *plumbing.Repository) (query.Position, error) {
+	head, err := r.Resolve(ctx, "HEAD")
+	if err != nil {
+		return query.Position{}, err
+	}
+	at := query.Position{Head: head.ID, Height: head.Height, Edition: plumbing.NewEdition}
+	outdated, err := r.Outdated(ctx)
+	if err != nil {
+		return at, err
+	}
+	if outdated != nil {
+		at.Edition = outdated.Edition
+	}
+
+	h, err := r.Head(ctx)
+	if err != nil {
+		return at, err
+	}
+	if h.Tag != "" {
+		return at, nil
+	}
+	b, err := r.Refs.Branch(ctx, h.Branch)
+	if err != nil {
+		return at, err
+	}
+	pool, err := r.LoadPending(ctx, b)
+	at.Branch, at.HasPending = h.Branch, plumbing.PendingIn(pool) != nil
+	return at, err
+}

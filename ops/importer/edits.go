@@ -59,6 +59,9 @@ func (e *Edits) Find(v *View, r ReadSettings, data []byte, asIs bool) (err error
 	}, func(f File) (change.List, error) {
 		return Between(e.Copy, f)
 	})
+	if err == nil && !asIs && e.File.hasStrayBytes() {
+		err = format.CheckRecoded(e.Copy.Data, data)
+	}
 	if err == nil && !asIs {
 		e.File = e.File.restoreKeyZeros(e.Copy)
 	}
@@ -145,6 +148,9 @@ func (e *Edits) tableChanges(all change.List) change.List {
 		}
 		var more change.List
 		_ = e.File.Rows.Each(func(_ int, tuple, data []byte) error { // cannot fail: Sort has already read the rows
+			if before[name] == "" && cellIn(data, k.Name) == nil {
+				return nil
+			}
 			if had := e.Copy.rowAt(e.Copy.Rows.Find(tuple)); had != nil {
 				f := format.FieldChange{Name: name, Before: e.Copy.plainValue(before[name], cellIn(had.data, before[name]))}
 				f.After = bytes.Clone(e.Copy.plainValue(before[name], cellIn(data, k.Name)))

@@ -9,6 +9,7 @@ import (
 
 	"aergo/format/autoconvert"
 	"aergo/format/roworder"
+	"aergo/internal/pieces"
 	"aergo/ops/importer/change"
 	"aergo/table/normalize"
 )
@@ -56,7 +57,8 @@ type gap struct {
 // of the stored copy from which the edits started.
 type Excerpts struct {
 	Copy, File []byte
-	IsEdited   bool // the file differs from the copy
+	IsEdited   bool           // the file differs from the copy
+	Pieces     []pieces.Piece // of the whole file, if it is a text
 
 	index          *Index
 	ofCopy, ofFile excerpt

@@ -125,7 +125,7 @@ type StoredText struct {
 // they also contain the rows that the changes in the last argument affect.
 func (x *Index) CutText(copied StoredText, file []byte, rows change.List) (*Excerpts, error) {
 	now := x.Cut(file)
-	out := &Excerpts{IsEdited: !slices.Equal(copied.Pieces, now), index: x}
+	out := &Excerpts{IsEdited: !slices.Equal(copied.Pieces, now), Pieces: now, index: x}
 	out.ofCopy = excerpt{isSorted: x.IsSorted, leadRows: x.LeadRows}
 	out.ofFile = excerpt{whole: file}
 	if !out.IsEdited {

@@ -91,6 +91,9 @@ func (l *Layout) add(comps []key.Component, row []byte) {
 	}
 }
 
+// IsEmpty reports whether the rows are sorted by key, and written in the default style.
+func (l *Layout) IsEmpty() bool { return len(l.entries) == 0 }
+
 // Digest returns a text that changes whenever the layout does.
 func (l *Layout) Digest() string { return l.digest(orderField, spellingField) }
 

@@ -3,6 +3,7 @@ package importer
 import (
 	"bytes"
 	"context"
+	"unicode/utf8"
 
 	"aergo/format"
 	"aergo/format/spelling"
@@ -13,6 +14,9 @@ import (
 // HasStyleOf reports whether writing the rows of f in the layout's style gives the bytes of f. With
 // mayBeOwn, the style that most of f has will do.
 func (l *Layout) HasStyleOf(ctx context.Context, f File, schema *table.Schema, mayBeOwn bool) bool {
+	if f.hasStrayBytes() {
+		return false
+	}
 	_, s, err := l.load(ctx)
 	if err != nil {
 		return false
@@ -96,4 +100,9 @@ func (p Patched) rankRows(schema *table.Schema) *rankedRows {
 		}
 	}
 	return r
+}
+
+// hasStrayBytes reports whether a CSV file that is read as UTF-8 has bytes of Windows-1252.
+func (f File) hasStrayBytes() bool {
+	return f.Reading.IsText() && f.Rows.Dialect().Encoding == "" && !utf8.Valid(f.Data)
 }

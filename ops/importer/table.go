@@ -29,6 +29,7 @@ type API interface {
 	rowReader
 	conflictReader
 	Status(ctx context.Context) (query.Status, error)
+	Position(ctx context.Context) (query.Position, error)
 	Diff(ctx context.Context, from, to, tableName string, fn func(query.Difference) error) error
 	Apply(ctx context.Context, operation string, transactions [][]table.Spec) (edit.PendingSummary, error)
 	CheckApply(ctx context.Context, transactions [][]table.Spec) error
@@ -67,12 +68,21 @@ func Open(ctx context.Context, api API, name, rev string) (*Table, error) {
 	if !HasKey(schema) || len(schema.Columns) == 0 {
 		return nil, fmt.Errorf("table %s: %w", name, ErrKey)
 	}
-	t := &Table{Name: name, Schema: schema, Edition: plumbing.NewEdition, from: api, conflicts: api, rev: rev}
-	st, err := api.Status(ctx)
-	if st.Outdated != nil {
-		t.Edition = st.Outdated.Edition
+	at, err := ReadPosition(ctx, api)
+	return &Table{Name: name, Schema: schema, Edition: at.Edition, from: api, conflicts: api, rev: rev}, err
+}
+
+// ReadPosition is api.Position, also for a daemon of release 0.5 or earlier, which knows only Status.
+func ReadPosition(ctx context.Context, api API) (query.Position, error) {
+	if at, err := api.Position(ctx); err == nil {
+		return at, nil
 	}
-	return t, err
+	st, err := api.Status(ctx)
+	at := query.Position{Branch: st.Branch, Head: st.Head, Height: st.Height, HasPending: st.Pending > 0, Edition: plumbing.NewEdition}
+	if st.Outdated != nil {
+		at.Edition = st.Outdated.Edition
+	}
+	return at, err
 }
 
 // Known returns all rows that a table without a key column has at any of the revisions revs. A row that

@@ -43,6 +43,7 @@ type handleState struct {
 	// methods.
 	ledger         atomic.Value
 	firstOperation atomic.Uint64 // the first log entry of Options.Command; 0 until it has written one
+	hasAllFiles    atomic.Bool   // the last CheckVanished has succeeded
 }
 
 // sharedState is the state that all handles of an open repository have in common.

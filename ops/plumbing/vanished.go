@@ -102,7 +102,17 @@ func (r *Repository) CheckVanished(ctx context.Context) error {
 	}
 	// Use ReadConsistent, because an operation that is still running removes files before its entry is in the
 	// operation log.
-	return r.ReadConsistent(ctx, func() error { return r.CheckVanishedLocked(ctx) })
+	err := r.ReadConsistent(ctx, func() error { return r.CheckVanishedLocked(ctx) })
+	r.hasAllFiles.Store(err == nil)
+	return err
+}
+
+// CheckVanishedOnce is like CheckVanished, but does nothing if Options.Command has passed that check.
+func (r *Repository) CheckVanishedOnce(ctx context.Context) error {
+	if r.Opts.Command != "" && r.hasAllFiles.Load() {
+		return nil
+	}
+	return r.CheckVanished(ctx)
 }
 
 // CheckVanishedLocked is like CheckVanished, but the caller holds the lock.

@@ -6,3 +6,7 @@ const (
 	TrackedFilesTable = "aergo-files"
 	TrackedTableField = "table"
 )
+
+// TrackedLinesField takes the place of TrackedTableField for a plain file, whose table has its lines.
+// Releases up to 0.5 pass over such a file.
+const TrackedLinesField = "lines"

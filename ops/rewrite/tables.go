@@ -163,7 +163,8 @@ func (s *tableSet) noteFile(key []byte, fields []value.Field) {
 	for _, id := range s.ids {
 		name := value.AppendText(nil, id)
 		if slices.ContainsFunc(fields, func(f value.Field) bool {
-			return f.Name == query.TrackedTableField && bytes.Equal(f.Enc, name) || f.Name == saved.TablesField && value.Contains(f.Enc, name)
+			namesTable := f.Name == query.TrackedTableField || f.Name == query.TrackedLinesField
+			return namesTable && bytes.Equal(f.Enc, name) || f.Name == saved.TablesField && value.Contains(f.Enc, name)
 		}) {
 			s.files[string(key)] = true
 		}

@@ -85,7 +85,7 @@ func (s *scratch) merge(ctx context.Context, branch ref.Name, mode object.Mode) 
 		return out, err
 	}
 	tree.InGit = true
-	written, err := tree.WriteAndMark(ctx)
+	written, err := tree.Update(ctx, worktree.Cause{})
 	for i := range written {
 		err = errors.Join(err, written[i].Left)
 	}

@@ -42,7 +42,8 @@ type App struct {
 	DirectoryOf string // --of, for commands about a Directory
 	Encrypt     bool   // --encrypt, for commands that make a repository
 
-	After func(ctx context.Context, r repo.API) // runs after each successful WithRepository callback
+	Files FileRule
+	After func(ctx context.Context, r repo.API) error // runs after each successful WithRepository callback
 }
 
 // WithRepository opens the current repository, runs fn on it, and closes it.
@@ -64,10 +65,11 @@ func (a *App) WithRepository(ctx context.Context, fn func(r repo.API) error) err
 		return err
 	}
 	err = fn(r)
+	if err == nil && a.After != nil {
+		err = a.After(ctx, r)
+	}
 	if err != nil {
 		err = WithCompleted(ctx, r, explainMissingKey(ctx, r, user, err))
-	} else if a.After != nil {
-		a.After(ctx, r)
 	}
 	return cmp.Or(err, r.Close())
 }

@@ -89,7 +89,7 @@ func NewRoot(a *cli.App) *cobra.Command {
 		Args:              cobra.ArbitraryArgs,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		PersistentPreRunE: func(c *cobra.Command, args []string) error {
-			a.CommandName = commandName(c)
+			a.CommandName, a.Files = commandName(c), cli.FileRuleOf(c)
 			if err := cli.CheckFlags(c); err != nil {
 				return err
 			}

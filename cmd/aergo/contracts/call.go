@@ -32,8 +32,9 @@ table's rule refuses it in a merge, the call is excluded and reported.
 
 A function that writes nothing prints its result and changes nothing. For a
 parameter of type FILE, write @PATH; the file's content is stored with the call.`,
-		Example: "  aergo call bank.transfer a c 50\n  aergo call --dry-run bank.transfer a c 50\n  aergo call --dry-run --at v1 bank.interest 2.5",
-		Args:    cli.ExpectArgs(1, -1),
+		Example:     "  aergo call bank.transfer a c 50\n  aergo call --dry-run bank.transfer a c 50\n  aergo call --dry-run --at v1 bank.interest 2.5",
+		Args:        cli.ExpectArgs(1, -1),
+		Annotations: cli.LeavesFiles.Annotations(),
 		RunE: func(c *cobra.Command, args []string) error {
 			contract, function, ok := languages.CutName(args[0])
 			if !ok || contract == "" || function == "" {

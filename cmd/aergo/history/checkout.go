@@ -41,6 +41,7 @@ branch. If only one remote has a branch of that name, it is created from there.`
 		Example:           "  aergo checkout master\n  aergo checkout -b feature\n  aergo checkout -b fix v1\n  aergo checkout -",
 		Aliases:           []string{"co"},
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
+		Annotations:       cli.RefreshesFiles.Annotations(),
 		RunE: func(c *cobra.Command, args []string) error {
 			if at := c.ArgsLenAtDash(); c.Name() == "checkout" && create == "" && (at == 0 || at == 1) && len(args) > at {
 				return a.checkoutFiles(c.Context(), args[:at], args[at:])
@@ -74,7 +75,7 @@ branch. If only one remote has a branch of that name, it is created from there.`
 
 // checkoutFiles is git's checkout [REV] -- FILE..., the older name of restore.
 func (a Commands) checkoutFiles(ctx context.Context, rev, files []string) error {
-	a.CommandName = "restore" // which says how the working files are written
+	a.CommandName, a.Files = "restore", cli.RestoresFiles
 	return a.WithRepository(ctx, func(r repo.API) error { return a.restoreAsTyped(ctx, r, files, cli.Arg(rev, 0)) })
 }
 

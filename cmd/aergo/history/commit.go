@@ -48,6 +48,7 @@ func (a Commands) Commit() *cobra.Command {
 		Example: `  aergo commit -m "Import the accounts of March"
   aergo commit prices.csv -m "Raise the prices"
   aergo commit --amend`,
+		Annotations: cli.RefreshesFiles.Annotations(),
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			if err := cli.CheckOffer(o.Offer); err != nil {
 				return err

@@ -32,8 +32,9 @@ and files with the same name get separate tables.
 
 A table's key comes from --key, or is detected as by aergo add. The output names
 the keys and the skipped files, and says if the git history is shallow.`,
-		Example: "  aergo init prices && cd prices\n  aergo import-git ../prices-in-git\n  aergo import-git ../codes table.csv --key table.csv=name",
-		Args:    cli.ExpectArgs(1, -1),
+		Example:     "  aergo init prices && cd prices\n  aergo import-git ../prices-in-git\n  aergo import-git ../codes table.csv --key table.csv=name",
+		Args:        cli.ExpectArgs(1, -1),
+		Annotations: cli.RefreshesFiles.Annotations(),
 		RunE: func(c *cobra.Command, args []string) error {
 			req := gitimport.Request{Folder: args[0], Files: args[1:], Keys: map[string][]string{}, Environment: os.Environ()}
 			for _, k := range keys {

@@ -40,6 +40,7 @@ aergo undo brings the changes back, except for edits to cells that others have
 changed too.`,
 		Example:           "  aergo restore\n  aergo restore accounts.csv\n  aergo restore accounts ada\n  aergo restore accounts.csv --source v1",
 		ValidArgsFunction: a.CompleteRow(0, ""),
+		Annotations:       cli.RestoresFiles.Annotations(),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			return a.restoreAsTyped(ctx, r, args, source)
 		}),
@@ -211,6 +212,7 @@ branch has.`,
 		Example:           "  aergo reset HEAD~1\n  aergo reset --hard v1",
 		Args:              cli.ExpectArgs(0, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
+		Annotations:       cli.RefreshesFiles.Annotations(),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			req.To = cli.Arg(args, 0)
 			return a.reset(ctx, r, req)

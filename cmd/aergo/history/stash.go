@@ -42,6 +42,7 @@ branch is current. Stashes are never pushed.`,
 			RunE:  a.InRepository(a.listStashes),
 		})
 	c.Example = "  aergo stash\n  aergo stash pop"
+	c.Annotations = cli.RestoresFiles.Annotations()
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		return a.changeStash(c.Context(), "Saved your changes as", func(ctx context.Context, r repo.API) (repo.Stash, error) {
 			// If the pending transactions no longer apply (ErrStale), stash only these transactions. The
@@ -54,6 +55,7 @@ branch is current. Stashes are never pushed.`,
 	}
 	c.AddCommand(&cobra.Command{
 		Use: "push", Aliases: []string{"save"}, Short: c.Short, Hidden: true, Args: cli.ExpectArgs(0, 0), RunE: c.RunE,
+		Annotations: c.Annotations,
 	})
 	return c
 }
@@ -109,7 +111,9 @@ func (a Commands) changeStash(ctx context.Context, done string, call func(contex
 		// The files must show the changes that did apply, although the command fails. With --json, the error
 		// stays alone on standard error.
 		a.UI.Quiet = a.UI.Quiet || a.UI.JSON
-		tables.New(a.App).WriteFiles(ctx, r)
+		if err := tables.New(a.App).WriteFiles(ctx, r); err != nil {
+			return err
+		}
 		return cli.WithHint(mergeStashHint(s), &partialStashError{s})
 	})
 }

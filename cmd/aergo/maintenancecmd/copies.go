@@ -60,7 +60,7 @@ func (a Commands) repairCopies(ctx context.Context, r repo.API, left *repo.FsckR
 			lines = append(lines, describeRepair(repair))
 		}
 
-		written, err := t.WriteAndMark(ctx)
+		written, err := t.Update(ctx, worktree.Cause{})
 		for _, f := range written {
 			if f.Left != nil {
 				a.UI.Note("%s was not updated: %v", f.Path, f.Left)

@@ -49,6 +49,7 @@ the row would then do something else, nothing is erased.`,
 			}
 			return cli.ExpectArgs(2, -1)(c, args)
 		},
+		Annotations: cli.RefreshesFiles.Annotations(),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			if extends {
 				return a.extendErasures(ctx, r)
@@ -129,7 +130,9 @@ func (a Commands) pullBeforeErasing(ctx context.Context, r repo.API) error {
 		a.UI.Note("could not pull first: %v", err)
 	case !pulled.UpToDate:
 		a.UI.Note("pulled from origin first")
-		a.After(ctx, r)
+		if err := a.After(ctx, r); err != nil {
+			return err
+		}
 		if len(pulled.Excluded) > 0 {
 			return cli.WithHint("see them with aergo conflicts, and then run aergo erase again",
 				fmt.Errorf("nothing was erased, because the pull has left conflicts%.0w", repo.ErrConflict))

@@ -127,6 +127,7 @@ with the outcome of each. Add --dry-run to see that before you merge.`,
 		Example:           "  aergo merge feature\n  aergo merge feature --dry-run --list\n  aergo merge master --into feature --strict",
 		Args:              cli.ExpectArgs(1, 1),
 		ValidArgsFunction: a.Complete(cli.RevisionNames),
+		Annotations:       cli.RefreshesFiles.Annotations(),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			req.Source, req.Strict, req.Message, req.Forward = args[0], flags.strict, flags.message, flags.forward
 			return a.merge(ctx, r, req, into, flags.sides)

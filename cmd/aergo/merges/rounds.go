@@ -82,6 +82,7 @@ you stop it, and retries the steps that it skipped.`,
 		Example:           "  aergo sync -m \"Count the stock\"\n  aergo sync --watch",
 		Args:              cli.ExpectArgs(0, 1),
 		ValidArgsFunction: a.Complete(share.RemoteNames),
+		Annotations:       cli.WritesFiles.Annotations(),
 		RunE: func(c *cobra.Command, args []string) error {
 			s.args = args
 			if every <= 0 || c.Flags().Changed("every") && !watch {

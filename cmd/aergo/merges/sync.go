@@ -213,6 +213,7 @@ defaults to the name of the current branch.`,
 		Example:           "  aergo pull origin:master\n  aergo pull ../ada:feature\n  aergo pull",
 		Args:              cli.ExpectArgs(0, 2),
 		ValidArgsFunction: a.Complete(share.RemoteNames),
+		Annotations:       cli.RefreshesFiles.Annotations(),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			remote, branch := share.New(a.App).RemoteAndBranch(args)
 			return a.pull(ctx, r, args, flags.sides, repo.PullRequest{
@@ -322,6 +323,7 @@ use --delete-anyway on a branch that is not their own.`,
 		Example:           "  aergo push origin:master\n  aergo push ../ada:from-bob --strict\n  aergo push\n  aergo push --delete origin:feature",
 		Args:              cli.ExpectArgs(0, 2),
 		ValidArgsFunction: a.Complete(share.RemoteNames),
+		Annotations:       cli.RefreshesFiles.Annotations(),
 	}
 	c.RunE = a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 		remote, branch := share.New(a.App).RemoteAndBranch(args)

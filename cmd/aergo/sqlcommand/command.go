@@ -54,7 +54,8 @@ func Command(a *cli.App) *cobra.Command {
   aergo sql --dialect postgres "SELECT now()::date, id FROM accounts WHERE owner ILIKE 'a%'"
   aergo sql --at v1 --format csv < report.sql
   aergo sql --serve 5432`,
-		Args: cli.ExpectArgs(0, 1),
+		Args:        cli.ExpectArgs(0, 1),
+		Annotations: cli.LeavesFiles.Annotations(),
 		RunE: func(c *cobra.Command, args []string) error {
 			if serves {
 				if req.At != "" || req.DryRun || format != "" || params != nil || req.Dialect != "" && req.Dialect != sqlquery.PostgresDialect {

@@ -26,9 +26,10 @@ together or not at all. If any line fails, nothing changes.
 
 A put to a counter adds the difference from the current number, or from the
 number in "saw":{FIELD:NUMBER}. With "exact":true it sets the number instead.`,
-		Example: "  aergo apply changes.jsonl\n  generate | aergo apply -",
-		Args:    cli.ExpectArgs(1, 1),
-		RunE:    func(c *cobra.Command, args []string) error { return a.apply(c.Context(), args[0]) },
+		Example:     "  aergo apply changes.jsonl\n  generate | aergo apply -",
+		Args:        cli.ExpectArgs(1, 1),
+		Annotations: cli.LeavesFiles.Annotations(),
+		RunE:        func(c *cobra.Command, args []string) error { return a.apply(c.Context(), args[0]) },
 	}
 }
 

@@ -82,8 +82,7 @@ func (a Commands) MergeStrictly(ctx context.Context, r repo.API, isStrict bool, 
 	var found *worktree.FormulaConflict
 	err := a.withFiles(r, func(t *worktree.Tree) error {
 		known := t.FormulaConflicts()
-		t.Prunes = true
-		done, err := t.WriteAndMark(ctx)
+		done, err := t.Update(ctx, worktree.Cause{HeadMoved: true})
 		for _, c := range t.FormulaConflicts() {
 			if !slices.ContainsFunc(known, func(old worktree.FormulaConflict) bool { return old.String() == c.String() }) {
 				found = &c
@@ -103,8 +102,7 @@ func (a Commands) MergeStrictly(ctx context.Context, r repo.API, isStrict bool, 
 		return err
 	}
 	err = a.withFiles(r, func(t *worktree.Tree) error {
-		t.Own, t.Prunes = true, true
-		_, err := t.WriteAndMark(ctx)
+		_, err := t.Update(ctx, worktree.Cause{HeadMoved: true, Discards: true})
 		return err
 	})
 	return cmp.Or(err, cli.WithHint("to get both workbooks and resolve it, run aergo "+a.CommandName+" without --strict",

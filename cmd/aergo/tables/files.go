@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"io/fs"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -51,7 +49,8 @@ deleted.`,
   aergo add .
   aergo add prices.csv --table price_list --key region,sku
   aergo add prices.xlsx --sheet 2026 --last-row 40`,
-		Aliases: []string{"stage"},
+		Aliases:     []string{"stage"},
+		Annotations: cli.RefreshesFiles.Annotations(),
 		RunE: func(c *cobra.Command, args []string) error {
 			if tracked || all && len(args) == 0 {
 				return a.addAll(c, args, tracked)
@@ -277,91 +276,6 @@ func rowsChanged(added, changed, removed uint64) string {
 	return cmp.Or(formatCounts(added, changed, removed, rows), "no rows changed")
 }
 
-// writesFiles is the set of commands after which the working files may need updating.
-var writesFiles = map[string]bool{
-	"add": true, "commit": true, "checkout": true, "pull": true, "push": true, "merge": true, "undo": true, "restore": true,
-	"reset": true, "stash": true, "stash pop": true, "stash push": true, "switch": true, "cherry-pick": true, "revert": true,
-	"import-git":      true,
-	"excluded replay": true, "excluded drop": true, "resolve": true, "schema": true, "erase": true, "web": true, "drafts commit": true,
-}
-
-// WriteFiles brings the working files up to date after a command. The command has made its changes, so a
-// failure here is only a note.
-func (a Commands) WriteFiles(ctx context.Context, r repo.API) {
-	if !writesFiles[a.CommandName] {
-		return
-	}
-	err := a.withFiles(r, func(t *worktree.Tree) error {
-		t.Own = slices.Contains([]string{"restore", "stash", "stash push", "undo"}, a.CommandName)
-		t.Prunes = slices.Contains([]string{"checkout", "switch", "pull", "push", "merge", "reset", "revert", "cherry-pick"}, a.CommandName)
-		if a.CommandName != "erase" && a.CommandName != "pull" {
-			return a.write(ctx, t)
-		}
-		return t.WithErasures(ctx, func() error { return a.write(ctx, t) })
-	})
-	if err != nil {
-		a.UI.Note("could not update the working files: %v", err)
-	}
-}
-
-// writeCloned writes the working files of a new clone. Unlike write, it fails if the disk refuses one.
-func (a Commands) writeCloned(ctx context.Context, t *worktree.Tree) error {
-	done, err := t.WriteAndMark(ctx)
-	for i := range done {
-		if f := &done[i]; err == nil && errors.As(f.Left, new(*fs.PathError)) {
-			err = cli.WithHint("the clone has the table; to write its file, run aergo restore "+ui.Clean(cli.ShellWord(f.Path))+" there",
-				fmt.Errorf("%s was not written: %w", f.Path, f.Left))
-		} else {
-			a.noteWritten(f)
-		}
-	}
-	return err
-}
-
-func (a Commands) write(ctx context.Context, t *worktree.Tree) error {
-	done, err := t.WriteAndMark(ctx)
-	for i := range done {
-		a.noteWritten(&done[i])
-	}
-	return err
-}
-
-// noteWritten prints notes on the result of updating a working file from its table.
-func (a Commands) noteWritten(f *worktree.WriteResult) {
-	if f.Recoded != "" {
-		a.UI.Note("converted %s to UTF-8, because %s lacks some characters of the table", f.Path, f.Recoded)
-	}
-	switch {
-	case errors.Is(f.Left, worktree.ErrOpen):
-		a.UI.Note("%s was not updated: %v; close it, and the next commit, pull or sync updates it", f.Path, f.Left)
-	case errors.Is(f.Left, worktree.ErrUntracked):
-		a.UI.Note("%s was not updated: %v; %s", f.Path, f.Left, InTheWayAdvice(f.Path))
-	case fileAdvice(f.Left) != "":
-		a.UI.Note("%s was not updated: %v; %s", f.Path, f.Left, fileAdvice(f.Left))
-	case f.Left != nil:
-		a.UI.Note("%s was not updated: %v", f.Path, f.Left)
-	case f.Removed:
-		a.UI.Note("removed %s, which this branch does not have", f.Path)
-	case f.Created:
-		a.UI.Note("wrote %s of %s into %s", cli.Count(f.Rows, "row", ""), f.Table, f.Path)
-	case f.Rows > 0:
-		a.UI.Note("wrote %s of %s into %s", cli.Count(f.Rows, "changed row", ""), f.Table, f.Path)
-	case f.Rearranged:
-		a.UI.Note("updated the row order and spelling in %s", f.Path)
-	}
-	a.PrintNotes(f.Path+": ", f.Notes, f.IsUrgent)
-	if f.Dropped != nil {
-		a.UI.Note("%s: %v; %s", f.Path, f.Dropped, dropAdvice(f.Dropped))
-	}
-	some, more := f.Disputed.FirstFew()
-	for _, c := range some {
-		a.UI.Note("%s: %s; the file keeps its value", f.Path, c)
-	}
-	if more > 0 {
-		a.UI.Note("%s: %s", f.Path, moreDisputed(more))
-	}
-}
-
 // moreDisputed returns the last line of a truncated list of conflicting cells, of which n are omitted.
 func moreDisputed(n int) string {
 	return "and " + cli.Number(n) + " more; aergo status --json lists them all"
@@ -524,28 +438,4 @@ func differenceOf(tableName string, c *format.Change) repo.Difference {
 		d.Fields = append(d.Fields, repo.FieldDifference{Name: f.Name, Old: f.Before, New: f.After})
 	}
 	return d
-}
-
-// CloneFiles writes the working files of the new clone whose repository folder is at path. If the argument
-// none is true, it turns working files off instead.
-func (a Commands) CloneFiles(ctx context.Context, path string, none bool) error {
-	user, done, err := a.User()
-	if err != nil {
-		return err
-	}
-	defer done()
-	r, err := a.Open(ctx, path, user)
-	if err != nil {
-		return err
-	}
-	t, err := worktree.Open(r, path, "aergo "+a.CommandName)
-	if err == nil {
-		if none {
-			err = t.Forget()
-		} else {
-			err = a.writeCloned(ctx, t)
-		}
-		err = errors.Join(err, t.Close())
-	}
-	return errors.Join(err, r.Close())
 }

@@ -67,7 +67,8 @@ as by aergo add, unless you give --key.`,
   aergo import january.csv february.xlsx --table sales --key id
   aergo import prices.csv --table prices --key region,sku --delete-missing
   aergo export accounts --at v1 --format jsonl | aergo import - --format jsonl --table old --key id`,
-		Args: cli.ExpectArgs(1, -1),
+		Args:        cli.ExpectArgs(1, -1),
+		Annotations: cli.LeavesFiles.Annotations(),
 		RunE: func(c *cobra.Command, args []string) error {
 			o.files = args
 			if o.Table == "" {

@@ -57,6 +57,7 @@ sets the number instead.`,
   aergo put letters 1871-03-02 text:=@letter.txt scan:=@letter.png`,
 		Args:              cli.ExpectArgs(2, -1),
 		ValidArgsFunction: a.CompleteRow(-1, "="),
+		Annotations:       cli.LeavesFiles.Annotations(),
 		RunE: func(c *cobra.Command, args []string) error {
 			o.table, o.key, o.fields = args[0], args[1], args[2:]
 			if len(o.fields) == 0 && len(o.unset) == 0 && !o.replace && !o.insert {

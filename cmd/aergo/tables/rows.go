@@ -8,9 +8,8 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
-	"aergo/table"
-
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
 )
 
 // titleOf returns the past-tense verb that reports an operation on a row.
@@ -52,6 +51,7 @@ as 0. A merge sums the increments of both branches.`,
 		Example:           "  aergo incr accounts ada balance=5\n  aergo incr stock '[\"eu\",\"42\"]' count=-3 reserved=3",
 		Args:              cli.ExpectArgs(3, -1),
 		ValidArgsFunction: a.CompleteRow(-1, "="),
+		Annotations:       cli.LeavesFiles.Annotations(),
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.changeRow(c.Context(), args[0], args[1], args[2:], table.Spec{Code: table.Incr})
 		},
@@ -68,6 +68,7 @@ func (a Commands) Del() *cobra.Command {
 		Aliases:           []string{"rm"},
 		Args:              cli.ExpectArgs(2, 2),
 		ValidArgsFunction: a.CompleteRow(0, ""),
+		Annotations:       cli.LeavesFiles.Annotations(),
 		RunE: func(c *cobra.Command, args []string) error {
 			spec := table.Spec{Code: table.Del}
 			if force {

@@ -55,9 +55,10 @@ With --guest and --listen, others can edit with you. Each guest gets a personal
 address, and can read the whole repository and edit its tables. Each signs with
 a key that is kept among yours, and is added to the Directory as guest.NAME. The
 connection is not encrypted, so use a trusted network or a VPN.`,
-		Example: "  aergo web\n  aergo web --no-browser\n  aergo web --listen 192.168.1.20 --guest Bo --guest Cy",
-		Args:    cli.ExpectArgs(0, 0),
-		RunE:    func(c *cobra.Command, _ []string) error { return a.web(c.Context(), o) },
+		Example:     "  aergo web\n  aergo web --no-browser\n  aergo web --listen 192.168.1.20 --guest Bo --guest Cy",
+		Args:        cli.ExpectArgs(0, 0),
+		Annotations: cli.RefreshesFiles.Annotations(),
+		RunE:        func(c *cobra.Command, _ []string) error { return a.web(c.Context(), o) },
 	}
 	c.Flags().BoolVar(&o.noBrowser, "no-browser", false, "print the address without opening a browser")
 	c.Flags().StringArrayVar(&o.guests, "guest", nil, "let `NAME` edit from another machine (repeatable)")
@@ -111,7 +112,6 @@ func (a Commands) web(ctx context.Context, o webOptions) error {
 		name = "ledger"
 	}
 	// Working files are rewritten after a committed change, not after every API call from a page.
-	writeFiles := a.After
 	a.After = nil
 	a.Interactive = true
 
@@ -124,7 +124,7 @@ func (a Commands) web(ctx context.Context, o webOptions) error {
 			}
 			return repo.OpenDamaged(files, opts)
 		},
-		Edit: a.edit, Create: create, Committed: writeFiles, Guests: o.guests, GuestsAt: o.listen,
+		Edit: a.edit, Create: create, Committed: a.writeFiles, Guests: o.guests, GuestsAt: o.listen,
 		Clone: workspace.Clone{Folder: path, Describe: tables.DescribeUncommitted, Publish: share.New(a.App).Publish},
 	})
 	if errors.Is(err, localweb.ErrGuests) {
@@ -197,6 +197,13 @@ func (a Commands) edit(ctx context.Context, identity, command string, fn func(re
 		app.CommandName, app.Interactive = command, false
 	}
 	return app.WithRepository(ctx, fn)
+}
+
+// writeFiles updates the working files after a change on a page, which stands even if that fails.
+func (a Commands) writeFiles(ctx context.Context, r repo.API) {
+	if err := tables.New(a.App).WriteFiles(ctx, r); err != nil {
+		a.UI.Warn("%v", err)
+	}
 }
 
 // browse opens url with the command in $BROWSER, or with the system's default browser.

@@ -20,7 +20,7 @@ var readOnlyMethods = []string{
 	"Network", "OpenCells", "Operations", "ParseKey", "Prove", "ProveCall",
 	"MakeProof", "SignProof", "Query", "ReadFile", "ReadValue", "Remotes", "Resolve", "Rows",
 	"Schedule", "Schema", "SearchLog", "Show", "StaleResults", "Stashes", "Status", "Submission", "Tables", "Tags", "Transaction", "Verify",
-	"CheckApply", "CommitsOf", "DataKeys", "FindCommit", "PreviewPush", "Price", "Volumes", "Why",
+	"CheckApply", "CommitsOf", "DataKeys", "FindCommit", "Position", "PreviewPush", "Price", "Volumes", "Why",
 }
 
 func TestEveryChangingMethodIsCalled(t *testing.T) {

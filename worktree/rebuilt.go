@@ -1,0 +1,172 @@
+package worktree
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"aergo/format/formats"
+	"aergo/ops/importer"
+	"aergo/repo"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/keytext"
+)
+
+// isRebuilt reports whether the table and the shared layout give the bytes of a file's copy. A file that
+// lacks others' changes need only keep to a style. In doubt the answer is no, which merely costs space.
+func (t *Tree) isRebuilt(ctx context.Context, name string, p *plan, hasVersions bool) bool {
+	w, e := t.record.Files[name], &edits{}
+	if !formats.HasStyle(formatOf(name)) {
+		return false
+	}
+	if p.extendsProof && !hasVersions && t.areEditsRebuilt(ctx, name, p) {
+		return true
+	}
+	if p.edits != nil && p.edits.File.IsExcerpt() {
+		e.Table, e.Copy = p.edits.Table, p.edits.File
+	}
+	if e.Copy.IsExcerpt() && hasVersions || t.readCopy(ctx, w, e) != nil {
+		return false
+	}
+	l, err := t.layoutOf(ctx, name, w)
+	isCurrent := p.isCurrent()
+	if err != nil || !l.HasStyleOf(ctx, e.Copy, e.Table.Schema, !isCurrent) {
+		return false
+	}
+	switch {
+	case !isCurrent:
+		return true
+	case e.Copy.IsExcerpt():
+		return p.keepsTableDecimals(e.Table.Schema, hasVersions)
+	case t.isLarge(e.Copy.Format, len(e.Copy.Data)) && p.keepsTableDecimals(e.Table.Schema, hasVersions):
+		return true
+	}
+	data, err := t.rebuild(ctx, name, w.Table, l)
+	return err == nil && bytes.Equal(data, e.Copy.Data)
+}
+
+// isCurrent reports whether the staged file lacks none of the changes of others.
+func (p *plan) isCurrent() bool {
+	return p.hasLayout || p.Made || !p.isBehind && !p.lacksLayout && !p.NewlyTracked
+}
+
+// rebuild returns a text file as a new clone writes it if it has no saved version.
+func (t *Tree) rebuild(ctx context.Context, name, tableName string, l *importer.Layout) ([]byte, error) {
+	shown, w, err := t.newFileState(ctx, name, tableName)
+	if err != nil {
+		return nil, err
+	}
+	data, _, err := t.firstFile(ctx, &WriteResult{Path: name}, w, shown)
+	if err != nil {
+		return nil, err
+	}
+	e := &edits{Edits: importer.Edits{Table: shown}}
+	if e.Copy, err = w.ReadCopy(ctx, shown, data); err != nil {
+		return nil, err
+	}
+	data, _, err = t.arrange(ctx, name, w, l, e, importer.ArrangeRequest{})
+	return data, err
+}
+
+// maxProvenRows is the most rows that areEditsRebuilt looks up.
+const maxProvenRows = 64
+
+// areEditsRebuilt is isRebuilt for a CSV file whose previous copy was rebuilt. If the file is that copy with
+// some cells patched, only their rows can differ in a clone. So it rebuilds a file of these rows alone, and
+// looks for each of its lines. New empty columns look the same in all rows, so one row stands for them.
+func (t *Tree) areEditsRebuilt(ctx context.Context, name string, p *plan) bool {
+	e := p.edits
+	if e == nil || p.Form || p.isRekeyed || !e.isPatchedCopy() {
+		return false
+	}
+	if len(e.Fresh) == 0 && slices.ContainsFunc(p.transactions, func(tx []table.Spec) bool { return tx[0].Code == table.Define }) {
+		return false
+	}
+	some := someRows{API: t.api, table: p.Table}
+	for _, c := range e.Changes {
+		if !c.Removed {
+			some.tuples = append(some.tuples, c.Tuple)
+		}
+	}
+	for tuple := range e.File.Rows.Keys {
+		if len(some.tuples) > 0 {
+			break
+		}
+		some.tuples = append(some.tuples, bytes.Clone(tuple))
+	}
+	l, err := t.layoutOf(ctx, name, p.state)
+	if err != nil {
+		return false
+	}
+
+	t.api = some
+	data, err := t.rebuild(ctx, name, p.Table, l)
+	t.api = some.API
+	for line := range bytes.Lines(data) {
+		isWhole := bytes.HasSuffix(line, []byte("\n")) && bytes.Count(line, []byte(`"`))%2 == 0
+		if !isWhole || !bytes.HasPrefix(e.File.Data, line) && !bytes.Contains(e.File.Data, append([]byte("\n"), line...)) {
+			return false
+		}
+	}
+	return err == nil
+}
+
+// isPatchedCopy reports whether a CSV file differs from its copy only by a few rows, or only by new columns.
+func (e *edits) isPatchedCopy() bool {
+	if !e.File.Reading.IsText() || e.File.HidesKey() || len(e.Changes) > maxProvenRows {
+		return false
+	}
+	if len(e.Fresh) > 0 {
+		cells := strings.Repeat(cmp.Or(e.File.Rows.Dialect().Delimiter, ","), len(e.Fresh))
+		return len(e.Changes) == 0 && extendsLines(e.Copy.Data, e.File.Data, []byte(cells))
+	}
+	data, _, err := editRows(e.Copy, e.Changes, nil)
+	return err == nil && bytes.Equal(data, e.File.Data)
+}
+
+// extendsLines reports whether each line of after but the first is that of before, with a suffix.
+func extendsLines(before, after, suffix []byte) bool {
+	_, before, _ = bytes.Cut(before, []byte("\n"))
+	_, after, _ = bytes.Cut(after, []byte("\n"))
+	for line := range bytes.Lines(before) {
+		text := bytes.TrimRight(line, "\r\n")
+		for _, part := range [][]byte{text, suffix, line[len(text):]} {
+			var ok bool
+			if after, ok = bytes.CutPrefix(after, part); !ok {
+				return false
+			}
+		}
+	}
+	return len(before) > 0 && len(after) == 0
+}
+
+// someRows is a repository in which one table has only the rows with some keys.
+type someRows struct {
+	repo.API
+	table  string
+	tuples [][]byte
+}
+
+func (s someRows) Rows(ctx context.Context, tableName, at string, fn func(repo.Row) error) error {
+	if tableName != s.table {
+		return s.API.Rows(ctx, tableName, at, fn)
+	}
+	for _, tuple := range s.tuples {
+		comps, err := key.Decode(tuple)
+		if err != nil {
+			return err
+		}
+		row, err := s.Get(ctx, tableName, keytext.Format(comps), at)
+		if err != nil {
+			return err
+		}
+		row.Tuple = tuple
+		if err := fn(row); err != nil {
+			return err
+		}
+	}
+	return nil
+}

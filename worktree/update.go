@@ -1,0 +1,123 @@
+package worktree
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"aergo/branch/erasure"
+	"aergo/repo"
+	"aergo/repo/oplog"
+	"aergo/repo/ref"
+)
+
+// A Cause says what has happened to the tables since the files were last updated.
+type Cause struct {
+	// HeadMoved is set if the user has gone to other commits, or received some. The files that these lack are
+	// removed. An own commit or an undo does not count: undoing the first commit of a file must leave the file.
+	HeadMoved bool
+	// Discards is set if the user has taken back changes. If they save the same edits again, that is
+	// deliberate, and not the work of an editor that still has an old version.
+	Discards bool
+	// OnlyRecords is set if the user has only added or committed, which cannot have brought an erasure.
+	OnlyRecords bool
+}
+
+// An Effect is how far operations have changed what is checked out.
+type Effect int
+
+// The effects, in ascending order.
+const (
+	NoEffect Effect = iota
+	ChangesPending
+	ChangesHead
+)
+
+// EffectOf returns the greatest effect of some logged operations, given the branch that is checked out.
+func EffectOf(current ref.Name, entries ...oplog.Entry) (effect Effect) {
+	isHead := func(c oplog.Change) bool {
+		return c.Name == "HEAD" || c.Name == "branches/"+string(current) || strings.HasPrefix(c.Name, "tags/"+erasure.Prefix)
+	}
+	for i := range entries {
+		if slices.ContainsFunc(entries[i].Refs, isHead) {
+			return ChangesHead
+		}
+		if slices.ContainsFunc(entries[i].Pools, func(c oplog.Change) bool { return c.Name == string(current) }) {
+			effect = ChangesPending
+		}
+	}
+	return effect
+}
+
+// ReadCause reads the cause of an update from the operation log. own are the entries of the running command,
+// newest first. Earlier ones count if the files have not followed them, as after a push into this clone.
+func (t *Tree) ReadCause(ctx context.Context, current ref.Name, own []oplog.Entry) (Cause, error) {
+	var followed uint64
+	for _, w := range t.record.Files {
+		followed = max(followed, w.Shows.Operation)
+	}
+	all := slices.Clone(own)
+	for entry, err := range t.api.Operations(ctx) {
+		if err != nil {
+			return Cause{}, err
+		}
+		if entry.N <= followed || len(all) > len(own)+maxUnfollowed {
+			break
+		}
+		all = append(all, entry)
+	}
+
+	cause := Cause{OnlyRecords: len(own) > 0}
+	cause.HeadMoved = slices.ContainsFunc(all, func(e oplog.Entry) bool {
+		isNew := followed > 0 || len(own) > 0 && e.N >= own[len(own)-1].N
+		return isNew && !slices.Contains([]string{"commit", "undo", "erase"}, e.Verb) && EffectOf(current, e) == ChangesHead
+	})
+	for i := range own {
+		verb := own[i].Verb
+		cause.Discards = cause.Discards || verb == "restore" || verb == "undo"
+		cause.OnlyRecords = cause.OnlyRecords && slices.Contains([]string{addOperation, "import", "commit"}, verb)
+	}
+	return cause, nil
+}
+
+// maxUnfollowed bounds the entries of other commands that ReadCause reads.
+const maxUnfollowed = 64
+
+// Update is like Write, and also marks the conflicts in workbooks. After an erasure it takes the erased values
+// out of the files and of their stored history.
+func (t *Tree) Update(ctx context.Context, cause Cause) ([]WriteResult, error) {
+	t.cause = cause
+	defer func() { t.cause = Cause{} }()
+	if cause.OnlyRecords {
+		return t.writeAndMark(ctx)
+	}
+
+	erased, err := t.erasureTags(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if t.isOnEncryptedHost && !slices.Equal(erased, t.record.Erased) { // Write would leave the files as they are
+		if _, _, err := t.Withdraw(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if err := t.NoticeErasures(erased); err != nil {
+		return nil, err
+	}
+	written, err := t.writeAndMark(ctx)
+	if err != nil {
+		return written, err
+	}
+	return written, t.PurgeErased(erased)
+}
+
+// HasFailed reports whether a file should have been written, and could not be. That is not so for a file
+// that waits for its user, or that this clone does not use.
+func (t *Tree) HasFailed(w *WriteResult) bool {
+	if errors.As(w.Left, new(*AbsentError)) || errors.Is(w.Left, ErrPath) && t.record.Files[w.Path] == nil {
+		return false
+	}
+	expected := []error{nil, ErrOpen, ErrUntracked, ErrOwned, ErrDisputed, repo.ErrNoTable, repo.ErrOtherTable, repo.ErrStale}
+	return !slices.ContainsFunc(expected, func(kind error) bool { return errors.Is(w.Left, kind) })
+}
