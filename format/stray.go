@@ -34,8 +34,8 @@ func decodeStray(text []byte) (decoded []byte, ok bool) {
 	return decoded, ok
 }
 
-// isStray reports whether a result of utf8.DecodeRune begins with a stray byte, in a text that has some. Pairs
-// such as ß“ are valid UTF-8 by accident, for a letter of the N'Ko script.
+// isStray reports whether a result of utf8.DecodeRune begins with a stray byte, in a text that has some.
+// Pairs such as ß“ are valid UTF-8 by accident, for a letter of the N'Ko script.
 func isStray(r rune, size int) bool {
 	return r == utf8.RuneError && size == 1 || r >= 0x700 && r < 0x800
 }

@@ -67,7 +67,7 @@ func (t *Tree) writeFromTable(ctx context.Context, out *WriteResult, w *fileStat
 	}
 
 	t.forget(out.Path)
-	out.isPlain = t.isLarge(w.Reading.Format, len(data)) && w.Reading.IsText() && !bytes.ContainsAny(data, `"'`)
+	out.isBare = t.isLarge(w.Reading.Format, len(data)) && w.Reading.IsText() && !bytes.ContainsAny(data, `"'`)
 	if draft == nil {
 		return t.recordNew(out.Path, w, data)
 	}

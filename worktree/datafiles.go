@@ -93,6 +93,9 @@ func (t *Tree) checkDocument(name string) error {
 	if err != nil {
 		return err
 	}
+	if hasNoText(data) {
+		return nil
+	}
 	_, err = findkey.Find(formatOf(name), data, format.Options{Lenient: true}, "")
 	return err
 }

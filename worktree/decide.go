@@ -139,6 +139,9 @@ func (w *fileState) withTableColumns(t *importer.Table, c importer.File, e *edit
 			shape.Names[old] = column.Name
 		}
 	}
+	if w.keepsMembers && formats.IsJSON(c.Format) {
+		shape.Add = nil
+	}
 	if shape.IsNone() {
 		return c.WithRoomFor(schema, e.Lacking), nil
 	}

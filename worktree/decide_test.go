@@ -9,6 +9,7 @@ import (
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
 	"aergo/repo"
+	"aergo/table"
 	"aergo/table/value"
 )
 

@@ -176,6 +176,11 @@ func (s snapshot) Position(ctx context.Context) (repo.Position, error) {
 	return repo.Position{Head: s.at.ID, Height: s.at.Height, Edition: now.Edition}, err
 }
 
+func (s snapshot) SearchLog(ctx context.Context, req repo.LogRequest, fn func(repo.Block) error) error {
+	req.Rev = s.revision(req.Rev)
+	return s.API.SearchLog(ctx, req, fn)
+}
+
 func (snapshot) Operations(context.Context) iter.Seq2[oplog.Entry, error] {
 	return func(func(oplog.Entry, error) bool) {}
 }

@@ -199,7 +199,7 @@ func (t *Tree) applyLayout(ctx context.Context, out *WriteResult, layouts *impor
 	if w.hasLayout(l) && !isSharedChange {
 		return nil
 	}
-	if out.isPlain && l.IsEmpty() && !isSharedChange && w.Form.Shared == t.sharedForm("") {
+	if out.isBare && l.IsEmpty() && !isSharedChange && w.Form.Shared == t.sharedForm("") {
 		w.Layout.Adoption, w.Layout.Proven = importer.Adoption{Order: true, Spelling: true, Frame: true}, w.Copy
 		t.recordLayout(out.Path, w, l)
 		t.indexFirstCopy(ctx, w)

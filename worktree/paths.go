@@ -15,6 +15,7 @@ import (
 
 	"aergo/format/formats"
 	"aergo/internal/hint"
+	"aergo/repo"
 	"aergo/repo/durable"
 )
 
@@ -35,16 +36,21 @@ func (t *Tree) checkTrackable(name string) error {
 // forbiddenInPaths has the characters that would change a path's meaning in a clone on Windows.
 const forbiddenInPaths = `\:`
 
-// checkPath returns an error unless a path from a repository is safe to write: below the folder, outside the
-// repository, through no link, and to a supported file format.
+// checkPath is like checkPlace for a file with rows, which must have a supported format.
 func (t *Tree) checkPath(name string) error {
+	if formatOf(name) == "" {
+		return fmt.Errorf("%s: %w: only CSV, TSV, JSON, JSON lines, YAML, TOML, XLSX and ODS files are supported", name, ErrPath)
+	}
+	return t.checkPlace(name)
+}
+
+// checkPlace returns an error unless a path from a repository is safe to write: below the folder, outside the
+// repository, and through no link.
+func (t *Tree) checkPlace(name string) error {
 	if t.record.Files[pathOf(name)] != nil {
 		name = pathOf(name)
 	}
 	refuse := func(why string) error { return fmt.Errorf("%s: %w: %s", name, ErrPath, why) }
-	if formatOf(name) == "" {
-		return refuse("only CSV, TSV, JSON, JSON lines, YAML, TOML, XLSX and ODS files are supported")
-	}
 	if isExternal(name) && t.record.Files[name] != nil {
 		if t.isMissing(name) {
 			m, _ := t.readMarker(name)
@@ -62,6 +68,9 @@ func (t *Tree) checkPath(name string) error {
 		if strings.HasPrefix(path.Base(part), ".") {
 			return refuse(path.Base(part) + " begins with a dot")
 		}
+		if part != name && isShortName(path.Base(part)) {
+			return refuse("on Windows, " + part + " may stand for a hidden folder")
+		}
 		info, err := t.root.Lstat(part)
 		if err == nil && info.Mode()&fs.ModeSymlink != 0 {
 			return refuse(part + " is a symbolic link")
@@ -78,6 +87,13 @@ func (t *Tree) checkPath(name string) error {
 		}
 	}
 	return nil
+}
+
+// isShortName reports whether a name has the form of AERGO~1, by which Windows also knows .aergo.
+func isShortName(name string) bool {
+	const maxStem = 6
+	stem, number, _ := strings.Cut(strings.TrimRight(name, ". "), "~")
+	return len(stem) <= maxStem && len(number) == 1 && isDigits(number)
 }
 
 // isTooLong reports whether the disk refuses an element of a path for its length. It looks each element up at
@@ -135,7 +151,7 @@ func (t *Tree) Path(absolute string) (string, error) {
 	if t.isTooLong(name) { // no such file can exist here, but the user may want to untrack it
 		return name, nil
 	}
-	return name, t.checkPath(name)
+	return name, t.checkPlace(name)
 }
 
 // checkExternal returns an error unless name, a working file outside the clone's folder, may be written. It
@@ -205,10 +221,17 @@ func (t *Tree) TableOf(ctx context.Context, absolute string) (string, error) {
 	if err != nil {
 		return "", nil //nolint:nilerr // no working file can be there
 	}
+	if formatOf(name) == "" { // most such names are tables, which must be found even if their changes are stale
+		plain, err := PlainFiles(ctx, t.api, "")
+		if errors.Is(err, repo.ErrStale) {
+			plain, err = PlainFiles(ctx, t.api, "HEAD")
+		}
+		return plain[name], err
+	}
 	if err := t.detectRenames(ctx); err != nil {
 		return "", err
 	}
-	tracked, err := t.trackedFiles(ctx)
+	tracked, err := t.allTracked(ctx)
 	for _, w := range t.record.Files {
 		if w.RenamedFrom == name {
 			return w.Table, err

@@ -22,6 +22,9 @@ func (t *Tree) isRebuilt(ctx context.Context, name string, p *plan, hasVersions 
 	if !formats.HasStyle(formatOf(name)) {
 		return false
 	}
+	if formats.IsJSON(formatOf(name)) && p.edits != nil && (hasVersions || len(p.edits.Fresh) > 0) {
+		return false // after a merge, the other side's new rows would get this side's new members as null
+	}
 	if p.extendsProof && !hasVersions && t.areEditsRebuilt(ctx, name, p) {
 		return true
 	}
@@ -41,7 +44,7 @@ func (t *Tree) isRebuilt(ctx context.Context, name string, p *plan, hasVersions 
 		return true
 	case e.Copy.IsExcerpt():
 		return p.keepsTableDecimals(e.Table.Schema, hasVersions)
-	case t.isLarge(e.Copy.Format, len(e.Copy.Data)) && p.keepsTableDecimals(e.Table.Schema, hasVersions):
+	case !hasVersions && t.isLarge(e.Copy.Format, len(e.Copy.Data)) && p.keepsTableDecimals(e.Table.Schema, hasVersions):
 		return true
 	}
 	data, err := t.rebuild(ctx, name, w.Table, l)

@@ -36,6 +36,7 @@ type record struct {
 	Version int                   `json:"version"`
 	None    bool                  `json:"none,omitempty"`    // this clone has no working files
 	Files   map[string]*fileState `json:"files"`             // by path
+	Plain   map[string]*fileState `json:"plain,omitempty"`   // the plain files, by path
 	Exports map[string]export     `json:"exports,omitempty"` // exported files, by absolute path
 	Erased  []string              `json:"erased,omitempty"`  // tags of the erasures already purged from the steps
 	Claims  map[string]claim      `json:"claims,omitempty"`  // claims on files that other clones can reach, by path
@@ -91,11 +92,16 @@ type fileState struct {
 	// Marked is a hash of the workbook's conflict notes and of the file's size and time, as of the last check
 	// of the notes (marks.go). It is empty if the file has never had conflict notes.
 	Marked string `json:"marked,omitempty"`
+	// HasMarkers is set for a plain file into which aergo add has written both sides of a conflict.
+	HasMarkers bool `json:"markers,omitempty"`
 	// RenamedFrom is the name that the repository still has for a file that was renamed here (rename.go).
 	RenamedFrom string `json:"renamed_from,omitempty"`
 	// Intent records in advance a change of the table or the file that is under way, for recovery after a
 	// crash. It is nil at other times.
 	Intent *intent `json:"intent,omitempty"`
+
+	// keepsMembers is set for an author's bytes. A new column then gives the rows of JSON no null members.
+	keepsMembers bool
 }
 
 // pastCopy is the content that a file had when its table was at a block.
@@ -196,7 +202,7 @@ func (t *Tree) save() error {
 		return err
 	}
 	used := map[string]bool{}
-	for _, w := range t.record.Files {
+	for _, w := range t.record.allFiles() {
 		w.markUsed(used)
 	}
 	return t.removeUnused(used)
@@ -235,7 +241,7 @@ func (w *fileState) markUsed(used map[string]bool) {
 // Forget turns working files off for this clone. Existing files stay on disk.
 func (t *Tree) Forget() error {
 	return t.update(context.Background(), func() error {
-		t.record.None, t.record.Files = true, map[string]*fileState{}
+		t.record.None, t.record.Files, t.record.Plain = true, map[string]*fileState{}, nil
 		return nil
 	})
 }
@@ -266,7 +272,7 @@ func (t *Tree) NoticeErasures(tags []string) error {
 		return nil
 	}
 	return t.update(context.Background(), func() error {
-		for name, f := range t.record.Files {
+		for name, f := range t.record.allFiles() {
 			f.Shows, f.MayHoldErased = position{}, isWorkbook(name) && !isOtherTable(name)
 		}
 		return nil

@@ -35,7 +35,7 @@ func (t *Tree) detectRenames(ctx context.Context) error {
 		if !t.isMovable(name) || !t.isMissing(name) {
 			continue
 		}
-		tracked, err := t.trackedFiles(ctx)
+		tracked, err := t.allTracked(ctx)
 		if err != nil {
 			return err
 		}
@@ -227,7 +227,7 @@ func (t *Tree) findNewName(tracked map[string]string, old string) string {
 }
 
 func (t *Tree) renameFile(old, name string) error {
-	if err := errors.Join(t.checkPath(old), t.checkClosed(old)); err != nil {
+	if err := errors.Join(t.checkPlace(old), t.checkClosed(old)); err != nil {
 		return err
 	}
 	if err := t.root.MkdirAll(path.Dir(name), 0o755); err != nil {

@@ -81,6 +81,7 @@ func (t *Tree) atomically(ctx context.Context, stage func() error) error {
 			w.Reported = now.Disputed
 		}
 	}
+	t.record.Plain = old.Plain
 	clear(t.record.Files)
 	clear(t.editsCache)
 	for name, w := range old.Files {

@@ -61,6 +61,8 @@ type savedState struct {
 	// IsDue is set if no version has the copy's bytes, as after a crash or an erasure. The file then counts
 	// as changed.
 	IsDue bool `json:"due,omitempty"`
+	// IsMerged is set if the copy was merged from the bytes of several commits; see savedmerge.go.
+	IsMerged bool `json:"merged,omitempty"`
 }
 
 func (v savedVersion) id() string { return v.key[2].String() }

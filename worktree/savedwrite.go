@@ -27,6 +27,7 @@ type savedWrite struct {
 	layouts     *importer.Layouts
 	wasCurrent  bool         // before this write, the copy followed from the same versions
 	columns     change.Names // and had these columns
+	isUnmerged  bool         // no merge has changed the file since it was saved
 }
 
 // beginSavedWrite reads a file's versions, and records what has become of those that the file had.
@@ -38,6 +39,7 @@ func (t *Tree) beginSavedWrite(ctx context.Context, name, tableName string, layo
 	}
 	now := stateOf(versions, "", "")
 	s.wasCurrent, s.columns = w.Saved.Digest == now.Digest && w.Saved.Copy == w.Copy, w.Columns
+	s.isUnmerged, w.keepsMembers = s.wasCurrent && !w.Saved.IsMerged && !t.cause.HeadMoved, s.hasContent()
 	switch {
 	case w.Saved.Digest == now.Digest && w.Saved.Clock == now.Clock:
 	case s.hasContent():
@@ -91,8 +93,11 @@ func (s *savedWrite) finish(ctx context.Context, out *WriteResult) error {
 		return nil
 	}
 	old, err := s.uneditedFile()
-	if old == nil {
+	if err != nil {
 		return err
+	}
+	if old == nil {
+		return s.respellEdited(ctx, out)
 	}
 
 	d, from, err := s.build(ctx)
@@ -164,6 +169,7 @@ func (s *savedWrite) describe(d *bookDraft, from string) {
 	if !isWorkbook(s.name) && s.isLarge(formatOf(s.name), len(d.data())) && !s.recordReplaced(&now, d.patched) {
 		now.Copy, now.Replaced = "", "" // the next write tries again
 	}
+	now.IsMerged = d.isMerged
 	d.tables[0].state.Saved = now
 	s.storeIndex(id, d.tables[0].file)
 }
@@ -172,9 +178,26 @@ func (s *savedWrite) layoutOf(part draftTable) *importer.Layout {
 	return s.layouts.Of(part.state.Table, s.firstName(part.name, part.state))
 }
 
-// build returns the newest version that has the shared form, patched to match the repository, and that
-// version's id. The draft is nil if there is none, because both sides of a merge have changed the form.
+// build returns the file that follows from the versions, and the id of the one that it stands for.
 func (s *savedWrite) build(ctx context.Context) (d *bookDraft, from string, err error) {
+	if len(s.versions) == 1 {
+		d, from, err = s.buildPatched(ctx)
+		if err != nil || d != nil && len(d.patched) == 0 || s.isUnmerged {
+			return d, from, err
+		}
+	}
+	if merged, _, failure := s.buildMerged(ctx); failure == nil { // patching needs no history, and gives the same values
+		return merged, s.versions[0].id(), s.guardCalls(merged)
+	}
+	if len(s.versions) == 1 {
+		return d, from, nil
+	}
+	return s.buildPatched(ctx)
+}
+
+// buildPatched returns the newest version that has the shared form, patched to match the repository, and
+// that version's id. The draft is nil if there is none, because both sides of a merge have changed the form.
+func (s *savedWrite) buildPatched(ctx context.Context) (d *bookDraft, from string, err error) {
 	for _, v := range s.versions {
 		if v.isEmpty() || d != nil && !formats.HasStyle(formatOf(s.name)) {
 			continue
@@ -222,23 +245,30 @@ func (s *savedWrite) patch(ctx context.Context, v savedVersion) (*bookDraft, err
 
 	d.share(s.sharedForm(s.name), details)
 	isPatched := !bytes.Equal(d.data(), data)
+	keepsOrder := func(i int) bool { return !isPatched && view.Tables[i].Layout == s.layoutOf(d.tables[i]).Digest() }
+	return d, s.arrangeDraft(ctx, d, isNewForm, keepsOrder)
+}
+
+// arrangeDraft gives a draft the shared frame, and the shared order in the tables that do not keep theirs.
+// With isNewForm it also gets the shared columns and comments.
+func (s *savedWrite) arrangeDraft(ctx context.Context, d *bookDraft, isNewForm bool, keepsOrder func(table int) bool) (err error) {
 	for i, part := range d.tables {
-		l := s.layoutOf(part)
-		req := importer.ArrangeRequest{IsNewForm: isNewForm, KeepsSpelling: true, KeepsOrder: !isPatched && view.Tables[i].Layout == l.Digest()}
+		req := importer.ArrangeRequest{IsNewForm: isNewForm, KeepsSpelling: true, KeepsOrder: keepsOrder(i)}
 		earlier, replaced := part.state.Layout.Earlier, part.state.Form.Replaced
-		data, _, err := s.arrange(ctx, part.name, part.state, l, &edits{Edits: importer.Edits{Table: part.shown, Copy: d.tables[i].file}}, req)
+		e := &edits{Edits: importer.Edits{Table: part.shown, Copy: d.tables[i].file}}
+		data, _, err := s.arrange(ctx, part.name, part.state, s.layoutOf(part), e, req)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		part.state.Layout.Earlier, part.state.Form.Replaced = earlier, replaced // the user never had that version
 		if err := d.replace(data); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	if isNewForm {
 		d.tables[0].file, err = s.withSharedComments(ctx, s.name, d.tables[0].file)
 	}
-	return d, err
+	return err
 }
 
 // patchRows returns a version of a file with the columns and rows that its tables have now. Every row is
@@ -272,6 +302,7 @@ func (t *Tree) patchTable(ctx context.Context, part *draftTable, s savedTable, d
 		w.Shows = at
 	}
 	w.Columns, w.Reading, w.Layout.Adoption = s.Columns, s.Reading, importer.Adoption{Order: true, Spelling: true, Frame: true}
+	w.keepsMembers = true
 	w.Reading.Format, part.shown, part.state = formatOf(part.name), shown, w
 	if w.Reading.Known, err = shown.Known(ctx, ""); err != nil {
 		return nil, err

@@ -18,12 +18,12 @@ func (t *Tree) Withdraw(ctx context.Context) (removed, kept []string, err error)
 		if err != nil {
 			return err
 		}
-		for _, name := range sortedPaths(t.record.Files) {
+		for _, name := range sortedPaths(t.record.allFiles()) {
 			switch {
 			case isOtherTable(name):
 			case t.isMissing(name):
 				t.forget(name)
-			case t.isDisposable(ctx, name, status.Pending > 0) && t.root.Remove(name) == nil:
+			case t.isDisposable(name, status.Pending > 0) && t.root.Remove(name) == nil:
 				t.forget(name)
 				removed = append(removed, name)
 			default:
@@ -50,7 +50,7 @@ func (t *Tree) ApplyErasures(ctx context.Context) (left []string, err error) {
 	t.Unattended = true
 	written, err := t.Update(ctx, Cause{HeadMoved: true})
 	if t.isOff() {
-		left = sortedPaths(t.record.Files)
+		left = sortedPaths(t.record.allFiles())
 	}
 	for _, w := range written {
 		if w.Left != nil {

@@ -80,6 +80,7 @@ func (t *Tree) tablesOf(names []string) (tables []string) {
 func (t *Tree) forget(name string) {
 	for _, name := range t.withOtherTables(name) {
 		delete(t.record.Files, name)
+		delete(t.record.Plain, name)
 		delete(t.editsCache, name)
 	}
 }
@@ -169,9 +170,6 @@ func (w *fileState) firstVersion(version string) string { return cmp.Or(w.Aliase
 // workbooks with several tables. A workbook's name selects all its tables, unless the request names one table
 // or sheet. A named sheet that holds no table yet becomes a new table.
 func (t *Tree) stageTables(ctx context.Context, names []string, req Request) ([]StageResult, error) {
-	if err := t.detectRenames(ctx); err != nil {
-		return nil, err
-	}
 	if len(names) == 1 && hasTrackingRow(names[0]) && isWorkbook(names[0]) && t.record.Files[names[0]] != nil && !req.TakeOver {
 		name, err := t.chooseTable(ctx, names[0], &req)
 		if err != nil {

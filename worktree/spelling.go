@@ -27,9 +27,11 @@ func (t *Tree) isOtherSpelling(a, b string) bool {
 
 // trackedSpelling returns the working file of which name is another spelling, or "".
 func (t *Tree) trackedSpelling(name string) string {
-	for other := range t.record.Files {
-		if t.isOtherSpelling(name, other) {
-			return other
+	for _, files := range []map[string]*fileState{t.record.Files, t.record.Plain} {
+		for other := range files {
+			if t.isOtherSpelling(name, other) {
+				return other
+			}
 		}
 	}
 	return ""
@@ -37,7 +39,7 @@ func (t *Tree) trackedSpelling(name string) string {
 
 // respell returns the name under which a file is tracked, or else the name that its folder lists.
 func (t *Tree) respell(name string) string {
-	if t.record.Files[name] != nil {
+	if t.record.stateOf(name) != nil {
 		return name
 	}
 	if tracked := t.trackedSpelling(name); tracked != "" {

@@ -50,6 +50,8 @@ type Request struct {
 	Drops bool
 	// TakeOver makes this clone the owner of a file that another clone uses.
 	TakeOver bool
+	// Plain tracks a new file by its lines, even if its name suggests rows.
+	Plain bool
 }
 
 // readingOf returns the request's read settings for a file, with the format that its name implies.
@@ -92,6 +94,7 @@ type StageResult struct {
 	RenamedFrom    string                  `json:"renamed_from,omitempty"` // the file's previous name
 	Form           bool                    `json:"form,omitempty"`         // the file's new form is shared
 	Order          bool                    `json:"order,omitempty"`        // the file's new row order is shared
+	IsPlain        bool                    `json:"plain,omitempty"`        // the counts are of lines
 	FormDropped    bool                    `json:"-"`                      // the file loses a change of its form
 	Counters       table.Tallies           `json:"-"`                      // the outcome of the edits of counters
 	IsUrgent       bool                    `json:"-"`                      // as in WriteResult
@@ -144,14 +147,10 @@ type plan struct {
 // untracked file becomes a working file, and its table is created if necessary.
 func (t *Tree) Stage(ctx context.Context, names []string, req Request) (out []StageResult, err error) {
 	names = withoutRepeats(names)
-	for _, name := range names {
-		if err := t.checkTrackable(name); err != nil {
-			return nil, err
-		}
-	}
+
 	err = t.update(ctx, func() error {
 		return t.atomically(ctx, func() error {
-			out, err = t.stageTables(ctx, names, req)
+			out, err = t.stageAll(ctx, names, req)
 			return err
 		})
 	})

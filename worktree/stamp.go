@@ -28,7 +28,7 @@ type sighting struct {
 // A result that keeps changing means that a file is being saved.
 func (t *Tree) Touched() map[string]Stamp {
 	out := map[string]Stamp{}
-	for name, w := range t.record.Files {
+	for name, w := range t.record.allFiles() {
 		now, _ := t.stamp(name) // a file is missing for a moment while some programs save
 		if now != (Stamp{w.Bytes, w.Time}) {
 			out[name] = now

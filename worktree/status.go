@@ -1,6 +1,7 @@
 package worktree
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,6 +48,8 @@ type FileStatus struct {
 	RenamedFrom string `json:"renamed_from,omitempty"`
 	// Respelled is set if the file's bytes have changed, but none of the above.
 	Respelled bool `json:"respelled,omitempty"`
+	// IsPlain is set for a file without rows of its own. The counts are then of lines.
+	IsPlain bool `json:"plain,omitempty"`
 	// NotOwned says why this clone does not use the file. Its edits are then not examined.
 	NotOwned string `json:"not_owned,omitempty"`
 }
@@ -85,7 +88,7 @@ func (t *Tree) status(ctx context.Context) ([]FileStatus, error) {
 			return nil, err
 		}
 	}
-	var out []FileStatus
+	out := t.plainStatus()
 	for _, name := range sortedPaths(t.record.Files) {
 		if dropped, err := t.isDropped(ctx, t.record.Files[name].Table); err != nil || dropped {
 			if err != nil {
@@ -117,6 +120,7 @@ func (t *Tree) status(ctx context.Context) ([]FileStatus, error) {
 			out = append(out, s)
 		}
 	}
+	slices.SortFunc(out, func(a, b FileStatus) int { return cmp.Compare(a.Path, b.Path) })
 	return out, nil
 }
 
@@ -186,6 +190,13 @@ func (e *edits) count(all change.List) (added, changed, removed uint64) {
 
 // Changes calls fn for each row that has been edited in a file, in ascending order of keys.
 func (t *Tree) Changes(ctx context.Context, name string, fn func(format.Change) error) error {
+	if t.record.Plain[name] != nil {
+		changes, err := t.plainChanges(name)
+		for i := 0; err == nil && i < len(changes); i++ {
+			err = fn(changes[i])
+		}
+		return err
+	}
 	var e *edits
 	err := t.readConsistent(ctx, func() (_ bool, err error) {
 		if t.record.Files[name] == nil {
@@ -227,13 +238,13 @@ func (t *Tree) Unwritten(ctx context.Context) (out []UnwrittenFile, err error) {
 	if t.isOff() {
 		return nil, nil
 	}
-	tracked, err := t.trackedFiles(ctx)
+	tracked, err := t.allTracked(ctx)
 	if err != nil {
 		return nil, err
 	}
 
 	for _, name := range sortedPaths(tracked) {
-		if t.record.Files[name] != nil || t.record.Claims[name].Untracked || isOtherTable(name) || t.checkPath(name) != nil {
+		if t.record.stateOf(name) != nil || t.record.Claims[name].Untracked || isOtherTable(name) || t.checkPlace(name) != nil {
 			continue
 		}
 		schema, err := t.api.Schema(ctx, tracked[name], "")
@@ -261,23 +272,23 @@ type StaleFile struct {
 // StaleFiles returns the files, sorted by path, that have not been written since others moved the branch, for
 // example by a push. It returns none while changes are pending, since the next commit updates the files.
 func (t *Tree) StaleFiles(ctx context.Context) (out []StaleFile, err error) {
-	if len(t.record.Files) == 0 {
+	if !t.HasFiles() {
 		return nil, nil
 	}
 	at, err := t.position(ctx)
 	if err != nil || at.Block == "" {
 		return nil, err
 	}
-	for _, name := range sortedPaths(t.record.Files) {
-		w := t.record.Files[name]
+	for _, name := range sortedPaths(t.record.allFiles()) {
+		w := t.record.stateOf(name)
 		if _, err := t.stat(name); err != nil || w.Shows.Block == "" || w.Shows.Block == at.Block || t.checkOwner(name) != nil {
 			continue
 		}
-		dropped, err := t.isDropped(ctx, w.Table)
-		if err != nil {
+		schema, err := t.api.Schema(ctx, w.Table, "")
+		if err != nil && !errors.Is(err, repo.ErrNoTable) {
 			return nil, err
 		}
-		if current, err := t.isCurrent(ctx, w.Shows, at); err != nil || current || dropped {
+		if current, err := t.isCurrent(ctx, w.Shows, at); err != nil || current || !importer.HasKey(schema) {
 			if err != nil {
 				return nil, err
 			}

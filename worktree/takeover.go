@@ -225,7 +225,7 @@ func (w *fileState) readKnownColumns(shown *importer.Table, data []byte) (import
 // clone's own folder is tracked by all clones, so it can be untracked only while it belongs to another clone.
 func (t *Tree) Untrack(ctx context.Context, names []string) error {
 	return t.update(ctx, func() error {
-		tracked, err := t.trackedFiles(ctx)
+		tracked, err := t.allTracked(ctx)
 		if err != nil {
 			return err
 		}

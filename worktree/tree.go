@@ -68,6 +68,7 @@ type Tree struct {
 	isRecordLost  bool  // recordFile is damaged
 
 	isOnEncryptedHost bool
+	tracksAny         bool // trackedFiles has seen a row, perhaps that of a plain file
 
 	editsCache    map[string]*edits   // cached comparisons, by path
 	comparedAt    *position           // where editsCache was filled; nil unless the next update may reuse it
@@ -127,7 +128,7 @@ func (t *Tree) Close() error {
 }
 
 // HasFiles reports whether the clone has a record of any file.
-func (t *Tree) HasFiles() bool { return len(t.record.Files) > 0 }
+func (t *Tree) HasFiles() bool { return len(t.record.Files)+len(t.record.Plain) > 0 }
 
 // update calls fn while holding the lock that guards the clone's record of its working files. It rereads that
 // record first, and saves it afterwards unless fn fails.
@@ -247,6 +248,7 @@ func (t *Tree) trackedFiles(ctx context.Context) (map[string]string, error) {
 	tracked := map[string]string{}
 	t.trackingRows = map[string][]byte{}
 	err := t.api.Rows(ctx, repo.TrackedFilesTable, "", func(row repo.Row) error {
+		t.tracksAny = true
 		shows, _ := table.Lookup(row.Data, repo.TrackedTableField)
 		path, err := key.Decode(row.Tuple)
 		if name, ok := value.AsText(shows); ok && err == nil && len(path) == 1 {

@@ -53,7 +53,7 @@ func (t *Tree) findUntracked(ctx context.Context, limit int) ([]UntrackedFile, e
 	if err := t.detectRenames(ctx); err != nil {
 		return nil, err
 	}
-	tracked, err := t.trackedFiles(ctx)
+	tracked, err := t.allTracked(ctx)
 	if err != nil {
 		return nil, err
 	}

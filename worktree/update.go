@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
-	"aergo/branch/erasure"
 	"aergo/repo"
 	"aergo/repo/oplog"
 	"aergo/repo/ref"
@@ -15,7 +13,8 @@ import (
 // A Cause says what has happened to the tables since the files were last updated.
 type Cause struct {
 	// HeadMoved is set if the user has gone to other commits, or received some. The files that these lack are
-	// removed. An own commit or an undo does not count: undoing the first commit of a file must leave the file.
+	// removed. An own commit or an undo does not count: undoing the first commit of a file must leave the
+	// file.
 	HeadMoved bool
 	// Discards is set if the user has taken back changes. If they save the same edits again, that is
 	// deliberate, and not the work of an editor that still has an old version.
@@ -37,7 +36,7 @@ const (
 // EffectOf returns the greatest effect of some logged operations, given the branch that is checked out.
 func EffectOf(current ref.Name, entries ...oplog.Entry) (effect Effect) {
 	isHead := func(c oplog.Change) bool {
-		return c.Name == "HEAD" || c.Name == "branches/"+string(current) || strings.HasPrefix(c.Name, "tags/"+erasure.Prefix)
+		return c.Name == "HEAD" || c.Name == "branches/"+string(current)
 	}
 	for i := range entries {
 		if slices.ContainsFunc(entries[i].Refs, isHead) {
@@ -54,7 +53,7 @@ func EffectOf(current ref.Name, entries ...oplog.Entry) (effect Effect) {
 // newest first. Earlier ones count if the files have not followed them, as after a push into this clone.
 func (t *Tree) ReadCause(ctx context.Context, current ref.Name, own []oplog.Entry) (Cause, error) {
 	var followed uint64
-	for _, w := range t.record.Files {
+	for _, w := range t.record.allFiles() {
 		followed = max(followed, w.Shows.Operation)
 	}
 	all := slices.Clone(own)
@@ -84,8 +83,8 @@ func (t *Tree) ReadCause(ctx context.Context, current ref.Name, own []oplog.Entr
 // maxUnfollowed bounds the entries of other commands that ReadCause reads.
 const maxUnfollowed = 64
 
-// Update is like Write, and also marks the conflicts in workbooks. After an erasure it takes the erased values
-// out of the files and of their stored history.
+// Update is like Write, and also marks the conflicts in workbooks. After an erasure it takes the erased
+// values out of the files and of their stored history.
 func (t *Tree) Update(ctx context.Context, cause Cause) ([]WriteResult, error) {
 	t.cause = cause
 	defer func() { t.cause = Cause{} }()
@@ -115,9 +114,9 @@ func (t *Tree) Update(ctx context.Context, cause Cause) ([]WriteResult, error) {
 // HasFailed reports whether a file should have been written, and could not be. That is not so for a file
 // that waits for its user, or that this clone does not use.
 func (t *Tree) HasFailed(w *WriteResult) bool {
-	if errors.As(w.Left, new(*AbsentError)) || errors.Is(w.Left, ErrPath) && t.record.Files[w.Path] == nil {
+	if errors.As(w.Left, new(*AbsentError)) || errors.Is(w.Left, ErrPath) && t.record.stateOf(w.Path) == nil {
 		return false
 	}
-	expected := []error{nil, ErrOpen, ErrUntracked, ErrOwned, ErrDisputed, repo.ErrNoTable, repo.ErrOtherTable, repo.ErrStale}
+	expected := []error{nil, ErrOpen, ErrUntracked, ErrOwned, ErrDisputed, ErrEdited, repo.ErrNoTable, repo.ErrOtherTable, repo.ErrStale}
 	return !slices.ContainsFunc(expected, func(kind error) bool { return errors.Is(w.Left, kind) })
 }

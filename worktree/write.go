@@ -19,6 +19,7 @@ import (
 type WriteResult struct {
 	Path, Table string
 	Rows        uint64 // the number of rows changed in the file
+	IsPlain     bool   // Rows counts lines
 	Created     bool
 	Removed     bool          // the branch does not have the file
 	Rearranged  bool          // the file got the shared row order and spelling
@@ -29,7 +30,7 @@ type WriteResult struct {
 	IsUrgent    bool          // the notes tell of a conflict or of values that are put back, so --quiet must show them
 	Recoded     string        // the file's old encoding, if it lacked a character and was replaced
 
-	isPlain bool        // it is a new large CSV file without quotes, so the default style cannot change it
+	isBare  bool        // it is a new large CSV file without quotes, so the default style cannot change it
 	patch   rowPatch    // lets applyLayout skip the unchanged rows
 	changes change.List // what was written into the file's copy
 }
@@ -40,8 +41,11 @@ func (t *Tree) Write(ctx context.Context) (out []WriteResult, err error) {
 	if t.isOff() {
 		return nil, nil
 	}
-	if tracked, err := t.trackedFiles(ctx); err != nil || len(tracked)+len(t.record.Files)+len(t.record.Claims) == 0 {
+	if _, err := t.trackedFiles(ctx); err != nil {
 		return nil, err
+	}
+	if !t.tracksAny && !t.HasFiles() && len(t.record.Claims) == 0 {
+		return nil, nil
 	}
 	err = t.update(ctx, func() error {
 		tracked, renames, err := t.followRenames(ctx) // reread: a file may have been added while waiting for the lock
@@ -52,7 +56,16 @@ func (t *Tree) Write(ctx context.Context) (out []WriteResult, err error) {
 		if err != nil {
 			return err
 		}
-		out = t.removeLeftovers(ctx, tracked)
+		plain, err := PlainFiles(ctx, t.api, "")
+		if err != nil {
+			return err
+		}
+		out = t.removeLeftovers(ctx, tracked, plain)
+		written, err := t.writePlainFiles(ctx, plain, tracked)
+		if err != nil {
+			return err
+		}
+		out = append(out, written...)
 
 		for _, name := range sortedPaths(tracked) {
 			if t.record.Claims[name].Untracked || isOtherTable(name) && t.record.Files[pathOf(name)] != nil {

@@ -12,12 +12,12 @@ import (
 
 	"aergo/ops/plumbing"
 	"aergo/repo/local"
-	"aergo/repo/ref"
 	"aergo/worktree"
 )
 
 // watchFiles returns a function to call after a command, with its standard error. If the command has moved
-// the head of its repository, each working file must be up to date or edited, unless the command has named it.
+// the head of its repository, each working file must be up to date or edited, unless the command has named
+// it.
 func watchFiles(ts *testscript.TestScript, args []string) func(errs []byte) {
 	folder := ts.MkAbs(".")
 	if len(args) > 1 && args[0] == "-C" {
@@ -29,6 +29,9 @@ func watchFiles(ts *testscript.TestScript, args []string) func(errs []byte) {
 	}
 
 	before := readHead(own)
+	if before == "" {
+		ts.Fatalf("cannot read the head of %s", own)
+	}
 	return func(errs []byte) {
 		if readHead(own) == before || len(storyOf(ts).services) > 0 { // a daemon moves heads by itself
 			return
@@ -53,10 +56,10 @@ func watchFiles(ts *testscript.TestScript, args []string) func(errs []byte) {
 
 // readHead returns a text that changes when the head of a repository moves.
 func readHead(own string) string {
-	text, _ := os.ReadFile(filepath.Join(own, "HEAD"))
-	var head struct{ Branch ref.Name }
-	_ = json.Unmarshal(text, &head)
-	current, _ := os.ReadFile(filepath.Join(own, plumbing.RefFile("branches/"+string(head.Branch))))
+	text, _ := os.ReadFile(filepath.Join(own, plumbing.RefFile("HEAD")))
+	_, name, _ := strings.Cut(string(text), "\nbranch ")
+	name, _, _ = strings.Cut(name, "\n")
+	current, _ := os.ReadFile(filepath.Join(own, plumbing.RefFile("branches/"+name)))
 	return string(text) + string(current)
 }
 

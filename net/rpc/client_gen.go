@@ -387,6 +387,12 @@ func (c *Client) PopStash(ctx context.Context, n uint64) (out repo.Stash, err er
 	return out, err
 }
 
+// Position implements repo.API.
+func (c *Client) Position(ctx context.Context) (out repo.Position, err error) {
+	err = c.do(ctx, request{verb: "Position", out: []any{&out}})
+	return out, err
+}
+
 // Price implements repo.API.
 func (c *Client) Price(ctx context.Context, req repo.PriceRequest) (out repo.Price, err error) {
 	err = c.do(ctx, request{verb: "Price", args: []any{req}, out: []any{&out}})
@@ -632,9 +638,6 @@ func (c *Client) Stashes(ctx context.Context) (out []repo.Stash, err error) {
 // Status implements repo.API.
 func (c *Client) Status(ctx context.Context) (out repo.Status, err error) {
 	err = c.do(ctx, request{verb: "Status", out: []any{&out}})
-	return out, err
-}
-func (c *Client) Position(ctx context.Context) (out repo.Position, err error) {
 	return out, err
 }
 

@@ -43,7 +43,7 @@ type App struct {
 	Encrypt     bool   // --encrypt, for commands that make a repository
 
 	Files FileRule
-	After func(ctx context.Context, r repo.API) error // runs after each successful WithRepository callback
+	After func(ctx context.Context, a *App, r repo.API) error // runs after each successful WithRepository callback
 }
 
 // WithRepository opens the current repository, runs fn on it, and closes it.
@@ -66,7 +66,7 @@ func (a *App) WithRepository(ctx context.Context, fn func(r repo.API) error) err
 	}
 	err = fn(r)
 	if err == nil && a.After != nil {
-		err = a.After(ctx, r)
+		err = a.After(ctx, a, r)
 	}
 	if err != nil {
 		err = WithCompleted(ctx, r, explainMissingKey(ctx, r, user, err))

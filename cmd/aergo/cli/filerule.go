@@ -6,7 +6,7 @@ import "github.com/spf13/cobra"
 type FileRule string
 
 const (
-	// LeavesFiles is for commands that scripts run many times. Their changes reach the files with the commit.
+	// LeavesFiles updates them only if the head moves. It is for commands that scripts run many times.
 	LeavesFiles FileRule = "leaves"
 	// RefreshesFiles updates the files even if the command has changed nothing.
 	RefreshesFiles FileRule = "refreshes"

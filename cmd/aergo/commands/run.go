@@ -13,12 +13,13 @@ import (
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
 	"aergo/internal/problem"
+	"aergo/repo"
 )
 
 // Run executes one command and returns the exit code of the process.
 func Run(ctx context.Context, args []string, streams *ui.Streams, env cli.Environment) int {
 	a := &cli.App{UI: streams, Env: env, Args: args}
-	a.After = tables.New(a).WriteFiles
+	a.After = func(ctx context.Context, in *cli.App, r repo.API) error { return tables.New(in).WriteFiles(ctx, r) }
 	root := NewRoot(a)
 	root.SetArgs(expandCountFlags(args)) // never nil, or cobra would use os.Args
 	root.SetIn(streams.In)

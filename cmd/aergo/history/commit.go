@@ -3,6 +3,7 @@ package history
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -119,6 +120,11 @@ func (a Commands) commit(ctx context.Context, r repo.API, args []string, o commi
 		if err := files.StageAll(ctx, r, o.Tables...); err != nil {
 			return err
 		}
+		now, err := files.TablesNamed(ctx, r, args) // a file may have got a new table
+		if err != nil {
+			return err
+		}
+		o.Tables = slices.Compact(slices.Sorted(slices.Values(append(o.Tables, now...))))
 	}
 	if err := files.RenewSaved(ctx, r, o.Amends); err != nil {
 		return err
@@ -140,6 +146,9 @@ func (a Commands) commit(ctx context.Context, r repo.API, args []string, o commi
 		return err
 	}
 
+	if err := merges.New(a.App).ResolveRewritten(ctx, r, done.Block); err != nil { // the commit stands
+		a.UI.Warn("cannot resolve the conflicts in plain files: %v", err)
+	}
 	if a.UI.JSON {
 		return a.UI.PrintJSON(cli.CommittedShape(done))
 	}

@@ -234,7 +234,7 @@ func (a Commands) printChanges(ctx context.Context, r repo.API, b repo.Block, o 
 		_, err := tables.New(a.App).DiffStat(ctx, r, before, after, o.search.Table)
 		return err
 	}
-	show := tables.OnlyRow(o.search.Key, tables.New(a.App).DiffPrinter(ctx, r, after))
+	show := tables.OnlyRow(o.search.Key, tables.New(a.App).PrinterBetween(ctx, r, before, after))
 	return r.Diff(ctx, before, after, o.search.Table, repo.WholeDifferences(ctx, r, show))
 }
 

@@ -55,10 +55,14 @@ func (a Commands) restoreAsTyped(ctx context.Context, r repo.API, args []string,
 	key := ""
 	for i := 1; i < len(args); i++ {
 		name, err := tables.New(a.App).TableOf(ctx, r, args[i])
+		if err != nil {
+			return err
+		}
+		lines, err := tables.New(a.App).LineTableOf(ctx, r, args[i])
 		switch {
 		case err != nil:
 			return err
-		case name != args[i]:
+		case name != args[i], lines != "":
 		case len(args) == 2:
 			args, key = args[:1], name
 		default:

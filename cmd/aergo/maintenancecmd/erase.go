@@ -130,7 +130,7 @@ func (a Commands) pullBeforeErasing(ctx context.Context, r repo.API) error {
 		a.UI.Note("could not pull first: %v", err)
 	case !pulled.UpToDate:
 		a.UI.Note("pulled from origin first")
-		if err := a.After(ctx, r); err != nil {
+		if err := a.After(ctx, a.App, r); err != nil {
 			return err
 		}
 		if len(pulled.Excluded) > 0 {

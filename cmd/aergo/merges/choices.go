@@ -75,6 +75,7 @@ func resolveChoices(c repo.OpenCell) string {
 	}
 
 	switch {
+	case isInLines(c):
 	case c.IsBetweenRows() && !c.RefusesBoth:
 		options = append(options, "--both")
 	case c.TakesValue():
@@ -88,6 +89,9 @@ func isRefused(x repo.Claim) bool { return x.Refusal != "" }
 // commandWith returns the command for a cell with the first of options, followed by the others.
 func commandWith(c repo.OpenCell, options []string) string {
 	text := resolveCommand(c.Table, c.Key, c.Field, options[0])
+	if isInLines(c) {
+		text = "aergo resolve " + ui.Clean(cli.ShellWord(c.Table)) + " " + options[0]
+	}
 	if c.Table == "" {
 		tx := "CHANGE"
 		if by := c.Others[0].By; by != nil {
@@ -156,5 +160,8 @@ func (a Commands) tryChoices(ctx context.Context, r repo.API, m *repo.MergeResul
 	})
 	if err != nil && !plumbing.IsLacking(err) {
 		a.UI.Warn("cannot tell which choices would succeed: %v", err)
+	}
+	for i, c := range m.Cells {
+		m.Cells[i] = withLocalLines(ctx, r, c)
 	}
 }

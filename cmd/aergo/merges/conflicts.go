@@ -74,6 +74,7 @@ func (a Commands) listOpenCells(ctx context.Context, r repo.API, req repo.OpenCe
 	count, example, byAuthor, named := 0, "", "", map[object.Hash]bool{}
 	order := tables.NewColumnOrder(r, req.At)
 	revoked := revokedSet{api: r, at: req.At}
+	lines := lineFinder{api: r, rev: req.At}
 	var row []repo.OpenCell // the cells of one row, which arrive in the order of their names
 	printRow := func() {
 		if a.UI.IsTerminal {
@@ -90,8 +91,8 @@ func (a Commands) listOpenCells(ctx context.Context, r repo.API, req repo.OpenCe
 				example, byAuthor = choices, authorChoices(c)
 			}
 			count++
-			a.UI.PrintWrapped("", ui.Bold, cellTitle(c))
-			printSides(a.UI, c, localSide, otherSide)
+			a.UI.PrintWrapped("", ui.Bold, cellTitle(c)+lines.suffix(ctx, c))
+			printSides(a.UI, withLocalLines(ctx, r, c), localSide, otherSide)
 			printApplied(a.UI, c, named)
 		}
 		row = row[:0]

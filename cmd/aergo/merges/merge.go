@@ -176,6 +176,11 @@ func (a Commands) merge(ctx context.Context, r repo.API, req repo.MergeRequest, 
 	if err != nil && !errors.Is(err, repo.ErrConflict) {
 		return cli.SuggestName(ctx, r, req.Source, cli.RevisionNames, err)
 	}
+	if err == nil && into == "" {
+		if err := a.finishFiles(ctx, r, &m, req.Mode); err != nil {
+			return err
+		}
+	}
 	if err == nil {
 		a.tryChoices(ctx, r, &m)
 	}

@@ -19,6 +19,9 @@ func cellTitle(c repo.OpenCell) string {
 	if c.Table == "" {
 		return "a waiting change"
 	}
+	if isInLines(c) {
+		return c.Table
+	}
 	title := RowOf(c.Table, c.Key)
 	if c.Name != "" && !strings.HasSuffix(title, "/"+c.Name) {
 		title += " (" + truncate(c.Name) + ")"
@@ -48,6 +51,9 @@ func truncate(text string) string { return ui.Truncate(text, briefMax) }
 func claimText(c repo.Claim, field string) string {
 	if !c.Waits {
 		return versionText(c.Version, field)
+	}
+	if writesLines(c) {
+		return c.Operations[0].Table + ": " + truncate(strings.Join(describeLines(linesOf(c, "")), " / "))
 	}
 	if len(c.Operations) == 0 {
 		return "(change not in this clone, or unreadable)"
@@ -93,6 +99,10 @@ func printSides(s *ui.Streams, c repo.OpenCell, shown, listed string) {
 		s.PrintWrapped("  ", ui.Plain, c.Summary)
 	}
 
+	if isInLines(c) {
+		printLineSides(s, c, shown, listed)
+		return
+	}
 	var sides []side
 	if c.Table != "" {
 		sides = append(sides, newSide(shownLabel(c, shown), ui.Green, c, repo.Claim{Version: c.Ours}))
@@ -155,7 +165,7 @@ const dependentsMax = 3
 // commits in named, and adds the others.
 func printApplied(s *ui.Streams, c repo.OpenCell, named map[object.Hash]bool) {
 	for _, x := range c.Others[:min(len(c.Others), shownMax)] {
-		if len(x.Applied) == 0 || named[x.By.Transaction.Batch] {
+		if len(x.Applied) == 0 || isInLines(c) || named[x.By.Transaction.Batch] {
 			continue
 		}
 		named[x.By.Transaction.Batch] = true

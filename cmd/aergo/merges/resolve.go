@@ -76,7 +76,9 @@ references to it are updated. Add --keep-local, --take-other or --of to say
 which row keeps its key.
 
 With --schema there is no KEY, and FIELD is a column or a rule of the table.
-With --file, TABLE is a working file, and FIELD one of its titles or formulas.`,
+With --file, TABLE is a working file, and FIELD one of its titles or formulas.
+A plain file, such as README.md, needs only its name. To keep something of both
+sides, edit and commit it, and then use --keep-local if a conflict is left.`,
 		Example: `  aergo resolve
   aergo resolve stock pen price --take-other
   aergo resolve stock pen --of ann
@@ -90,7 +92,7 @@ With --file, TABLE is a working file, and FIELD one of its titles or formulas.`,
 			if len(args) == 0 && !sides.isSet() && !slices.ContainsFunc([]string{"of", "both", "new-key", "schema", "file"}, c.Flags().Changed) {
 				return a.walkConflicts(c.Context(), req.Message)
 			}
-			if isOfFile {
+			if isOfFile || len(args) == 1 && !req.Schema && a.isPlainFile(c.Context(), args[0]) {
 				args = slices.Insert(args, 0, repo.TrackedFilesTable)
 			}
 			if namesChange(args, req) {
@@ -186,7 +188,13 @@ func (a Commands) resolve(ctx context.Context, req repo.ResolveRequest, set []st
 				return err
 			}
 		}
-		done, err := r.Decide(ctx, req)
+		lines := ""
+		if req.Table == repo.TrackedFilesTable && req.Field == "" && len(set) == 0 && !req.Both {
+			if lines, err = tables.New(a.App).LineTableOf(ctx, r, req.Key); err != nil {
+				return err
+			}
+		}
+		done, err := decide(ctx, r, req, lines)
 		if err != nil {
 			return err
 		}
@@ -199,6 +207,10 @@ func (a Commands) resolve(ctx context.Context, req repo.ResolveRequest, set []st
 				string(done.Branch), done.Block, done.Height, shape.OfOpenCells(done.Cells), shape.OfClaims(done.Done, ""), done.Open, moved,
 				displacedShape(done.TakenBack, done.Suspended),
 			})
+		}
+		if lines != "" {
+			a.UI.Printf("Resolved %s on %s as %s\n", ui.Clean(req.Key), done.Branch, done.Block.Short())
+			done = repo.Decision{Open: done.Open}
 		}
 		a.printResolved(done)
 		return nil

@@ -68,6 +68,7 @@ remote has pruned commits that you never fetched, --depth skips them.`,
 		Example:           "  aergo fetch\n  aergo fetch ada:feature && aergo diff master ada/feature\n  aergo fetch --unshallow",
 		Args:              cli.ExpectArgs(0, 2),
 		ValidArgsFunction: a.Complete(share.RemoteNames),
+		Annotations:       cli.LeavesFiles.Annotations(),
 		RunE: func(c *cobra.Command, args []string) error {
 			remote, branch := share.New(a.App).RemoteAndBranch(args)
 			deeper := all || c.Flags().Changed("depth")
@@ -240,6 +241,9 @@ func (a Commands) pull(ctx context.Context, r repo.API, args []string, sides sid
 		defer a.noteKept(sides, "your values, like --keep-local", "the remote's values, like --take-other")
 	}
 	if err == nil {
+		if err := a.finishFiles(ctx, r, &p.Merged, req.Mode); err != nil {
+			return err
+		}
 		a.tryChoices(ctx, r, &p.Merged)
 	}
 	if p.IsApart {
@@ -360,6 +364,9 @@ func (a Commands) push(ctx context.Context, r repo.API, o pushOptions, req repo.
 	if mayBeEmpty(err) && !dryRun {
 		p, err = share.New(a.App).PushToEmpty(ctx, req, err)
 	}
+	if err == nil {
+		err = a.pushMergedForms(ctx, r, req, &p)
+	}
 	if err == nil && hasChosen(p.Merged) {
 		defer a.noteKept(o.sides, "the remote's values and discarded yours, like --take-other", "your values, like --keep-local")
 	}
@@ -447,4 +454,17 @@ func (a Commands) printPushed(p repo.PushResult, names cli.ChangeNames, where st
 	if p.LocalMoved && !p.LocalMerged {
 		a.UI.Note("fast-forwarded your branch to %s", p.Commit().Short())
 	}
+}
+
+// pushMergedForms completes the merge of a push that the local branch has followed, and sends the result.
+func (a Commands) pushMergedForms(ctx context.Context, r repo.API, req repo.PushRequest, p *repo.PushResult) error {
+	conflicts := len(p.Excluded)
+	if p.LocalMoved || p.LocalMerged {
+		tables.Commands(a).MergeForms(ctx, r, &p.Merged)
+	}
+	if len(p.Excluded) == conflicts {
+		return nil
+	}
+	_, err := r.Push(ctx, req)
+	return err
 }

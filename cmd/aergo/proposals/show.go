@@ -48,7 +48,7 @@ func (a Commands) proposalCommand(
 func (a Commands) diff() *cobra.Command {
 	c := a.proposalCommand("diff NUMBER [TABLE]", "Show a proposal's changes, cell by cell", 2,
 		func(ctx context.Context, r repo.API, d *proposal.Details, more []string) error {
-			each := repo.WholeDifferences(ctx, r, tables.New(a.App).DiffPrinter(ctx, r, d.Head.String()))
+			each := repo.WholeDifferences(ctx, r, tables.New(a.App).PrinterBetween(ctx, r, d.Base.String(), d.Head.String()))
 			return r.Diff(ctx, d.Base.String(), d.Head.String(), cli.Arg(more, 0), each)
 		})
 	tables.New(a.App).AddFormatFlag(c)

@@ -47,7 +47,7 @@ func runShell(ctx context.Context, a *cli.App, r repo.API, dialect string) error
 			req := repo.ExecuteRequest{SQL: s.SQL, Dialect: dialect, Before: s.Before, DryRun: s.Open}
 			err := cmp.Or(run(ctx, committer{r, a}, to, "", req), to.Failed())
 			if err == nil && a.After != nil && !s.Open && !onlyReads(req) {
-				return a.After(ctx, r)
+				return a.After(ctx, a, r)
 			}
 			return err
 		},

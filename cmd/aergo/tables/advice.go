@@ -22,7 +22,14 @@ func fileAdvice(err error) string {
 	var refusal *worktree.OwnerError
 	var conflict *worktree.DroppedError
 	var absent *worktree.AbsentError
+	var lines *worktree.LineConflictError
 	switch {
+	case errors.As(err, &lines):
+		file := ui.Clean(cli.ShellWord(lines.Path))
+		if lines.IsMarked {
+			return "edit these places, and run aergo add " + file
+		}
+		return "aergo add " + file + " marks them in a text; with --as-is your version wins, and with aergo restore " + file + " the other"
 	case errors.As(err, &absent):
 		return absentAdvice(absent.Path)
 	case errors.As(err, &refusal):

@@ -45,7 +45,7 @@ func (v *DiffView) AddFlags(c *cobra.Command) {
 // PrintChanges prints the differences between two states, and reports whether there are any.
 func (a Commands) PrintChanges(ctx context.Context, r repo.API, of Comparison, v DiffView) (differ bool, err error) {
 	if v == (DiffView{}) {
-		show := a.DiffPrinter(ctx, r, of.To)
+		show := a.PrinterBetween(ctx, r, of.From, of.To)
 		err := r.Diff(ctx, of.From, of.To, of.Table, repo.WholeDifferences(ctx, r, func(d repo.Difference) error {
 			differ = true
 			return show(d)
@@ -125,7 +125,10 @@ func ChangedNames(ctx context.Context, r repo.API, of Comparison) (map[string]st
 
 // filesByTable returns the path of each table's working file, at the last of the revisions that has one.
 func filesByTable(ctx context.Context, r repo.API, revs ...string) (map[string]string, error) {
-	files := map[string]string{}
+	files, err := plainFilesByTable(ctx, r, revs...)
+	if err != nil {
+		return nil, err
+	}
 	for _, rev := range revs {
 		err := r.Rows(ctx, repo.TrackedFilesTable, rev, func(row repo.Row) error {
 			enc, _ := table.Lookup(row.Data, repo.TrackedTableField)

@@ -149,6 +149,7 @@ func (c *changeCounter) add(d repo.Difference) {
 	switch {
 	case d.Schema:
 		stat.Schema = true
+	case onlyLinksLines(d):
 	case d.Kind == repo.Added:
 		stat.Added++
 	case d.Kind == repo.Removed:

@@ -22,8 +22,8 @@ func (a Commands) ReplaceFileNames(c *cobra.Command, args []string) error {
 	}
 	first, last, isList := findTableArgument(c.Use)
 	option := c.Flags().Lookup("table")
-	hasOption := option != nil && worktree.IsFileName(option.Value.String())
-	if !hasOption && (first < 0 || !slices.ContainsFunc(args, worktree.IsFileName)) {
+	hasOption := option != nil && a.mayBeFile(option.Value.String())
+	if !hasOption && (first < 0 || !slices.ContainsFunc(args, a.mayBeFile)) {
 		return nil
 	}
 
@@ -47,6 +47,12 @@ func (a Commands) ReplaceFileNames(c *cobra.Command, args []string) error {
 		return option.Value.Set(a.tableFor(ctx, r, option.Value.String()))
 	}
 	return nil
+}
+
+// mayBeFile reports whether an argument is worth looking up among the working files.
+func (a Commands) mayBeFile(typed string) bool {
+	info, err := a.Stat(typed)
+	return worktree.IsFileName(typed) || err == nil && !info.IsDir()
 }
 
 func (a Commands) openSilently(ctx context.Context) (repo.API, error) {
@@ -89,7 +95,7 @@ func isRevision(ctx context.Context, r repo.API, arg string) bool {
 // tableFor is like TableOf, but if the typed name is that of an existing table, it returns that table. It
 // ignores errors, which the command will encounter and report itself.
 func (a Commands) tableFor(ctx context.Context, r repo.API, typed string) string {
-	if !worktree.IsFileName(typed) {
+	if !a.mayBeFile(typed) {
 		return typed
 	}
 	all, _ := r.Tables(ctx, "")

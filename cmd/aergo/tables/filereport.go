@@ -115,3 +115,13 @@ func (a Commands) PrintInTheWay(files []worktree.UnwrittenFile) {
 		a.UI.Advise(ui.Yellow, ui.Clean(f.Path+" is not in use, because it was not written from table "+f.Table), InTheWayAdvice(f.Path))
 	}
 }
+
+// MergeForms completes a merge; see [worktree.Tree.MergeForms]. The merge is done, so an error is a warning.
+func (a Commands) MergeForms(ctx context.Context, r repo.API, m *repo.MergeResult) {
+	if len(m.Excluded) == 0 {
+		return
+	}
+	if err := a.withFiles(r, func(t *worktree.Tree) error { return t.MergeForms(ctx, m) }); err != nil {
+		a.UI.Warn("cannot merge the texts of files: %v", err)
+	}
+}

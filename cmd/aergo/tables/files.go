@@ -31,7 +31,8 @@ func (a Commands) Add() *cobra.Command {
 table from the file and tracks it as a working file: commit, pull, merge and
 checkout keep it up to date, and preserve edits that you have not added yet. The
 file can be CSV, JSON, JSON lines, YAML, TOML or a workbook. To create a table
-from another sheet too, add the workbook again with --sheet.
+from another sheet too, add the workbook again with --sheet. Any other file that
+you name, such as README.md, is a plain file, and merges by line.
 
 Given a folder, add reads your edits to the working files below it, and starts
 tracking the data files that aergo status lists as untracked.
@@ -88,6 +89,7 @@ deleted.`,
 		"use `COLUMN,...` as the key of a new table (default: a column named like a key, or the first unique one)")
 	f.BoolVar(&req.AsIs, "as-is", false, "accept the file even if it undoes others' changes, looks damaged or has lost most rows")
 	f.BoolVar(&req.Repairs, "repair", false, "add your edits, but restore missing columns and the values that a spreadsheet has changed")
+	f.BoolVar(&req.Plain, "plain", false, "track a new file by its lines, and read no rows from it")
 	f.BoolVar(&req.TakeOver, "take-over", false, "move the file from another clone to this one")
 	f.BoolVar(&untrack, "untrack", false, "stop tracking a file outside the folder, another clone's file, or a sheet (FILE:TABLE)")
 	f.BoolVar(&everywhere, "everywhere", false, "with --untrack, stop tracking it in all clones; its table stays")
@@ -97,6 +99,9 @@ deleted.`,
 	f.BoolVarP(&tracked, "update", "u", false, "")
 	cli.HideFlags(c, "all", "update")
 	addReadingFlags(f, &reading)
+	for _, other := range []string{"table", "key", "untrack"} {
+		c.MarkFlagsMutuallyExclusive("plain", other)
+	}
 	return c
 }
 
@@ -202,7 +207,10 @@ func (a Commands) addAll(c *cobra.Command, args []string, onlyTracked bool) erro
 	return a.WithRepository(ctx, func(r repo.API) error {
 		files, err := a.ReportFiles(ctx, r)
 		for _, e := range files.Edited {
-			if e.Missing { // git would record the deletion
+			if e.Missing && e.IsPlain {
+				a.UI.Warn("%s is missing; to remove it from all clones, run aergo add --untrack --everywhere %s",
+					ui.Clean(e.Path), ui.Clean(cli.ShellWord(e.Path)))
+			} else if e.Missing { // git would record the deletion
 				a.UI.Warn(`%s is missing, but its table stays; to drop that, run aergo sql "DROP TABLE %s"`, ui.Clean(e.Path), ui.Clean(e.Table))
 			}
 		}
@@ -270,10 +278,14 @@ func (a Commands) noteColumns(done *worktree.StageResult) {
 	}
 }
 
-// rowsChanged says how many rows of a file were added, changed and removed.
-func rowsChanged(added, changed, removed uint64) string {
-	rows := func(n uint64) string { return cli.Count(n, "row", "") }
-	return cmp.Or(formatCounts(added, changed, removed, rows), "no rows changed")
+// rowsChanged says how many rows of a file, or lines of a plain file, were added, changed and removed.
+func rowsChanged(isPlain bool, added, changed, removed uint64) string {
+	unit := "row"
+	if isPlain {
+		unit = "line"
+	}
+	rows := func(n uint64) string { return cli.Count(n, unit, "") }
+	return cmp.Or(formatCounts(added, changed, removed, rows), "no "+unit+"s changed")
 }
 
 // moreDisputed returns the last line of a truncated list of conflicting cells, of which n are omitted.
@@ -315,7 +327,7 @@ func (a Commands) PrintFiles(edited []worktree.FileStatus) {
 
 // describeEdits returns the entry that aergo status prints for an edited file.
 func describeEdits(e *worktree.FileStatus) ui.Item {
-	item := ui.Item{Name: e.Path, Text: rowsChanged(e.Added, e.Changed, e.Removed)}
+	item := ui.Item{Name: e.Path, Text: rowsChanged(e.IsPlain, e.Added, e.Changed, e.Removed)}
 	switch {
 	case e.Missing && filepath.IsAbs(e.Path):
 		item.Text = "is missing; " + absentAdvice(e.Path)
@@ -397,6 +409,13 @@ func (a Commands) diffFiles(ctx context.Context, r repo.API, tableName string) (
 		show := a.DiffPrinter(ctx, r, "")
 		for _, e := range edited {
 			if !e.IsUsable() || tableName != "" && e.Table != tableName {
+				continue
+			}
+			if e.IsPlain {
+				differ = true
+				if err := a.diffPlain(ctx, t, &e, show); err != nil {
+					return err
+				}
 				continue
 			}
 			err := t.Changes(ctx, e.Path, func(c format.Change) error {

@@ -10,6 +10,7 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/worktree"
+	"aergo/worktree/linetable"
 )
 
 // The limits of a generated commit message.
@@ -34,7 +35,7 @@ func DescribeUncommitted(ctx context.Context, r repo.API, files []worktree.Stage
 	order := NewColumnOrder(r, "")
 	rows := 0
 	err := r.Diff(ctx, "", "", "", func(d repo.Difference) error {
-		if d.Table == repo.TrackedFilesTable {
+		if d.Table == repo.TrackedFilesTable || onlyLinksLines(d) {
 			return nil
 		}
 		if rows == messageCountedRows {
@@ -68,7 +69,7 @@ func DescribeUncommitted(ctx context.Context, r repo.API, files []worktree.Stage
 	if more := rows - len(lines); more > 0 {
 		lines = append(lines, "and "+cli.Number(more)+" more")
 	}
-	return ui.Clean(subject) + "\n\n" + strings.Join(lines, "\n")
+	return ui.Clean(subject) + "\n\n" + strings.Join(slices.Compact(lines), "\n")
 }
 
 // describeFiles lists the files' paths, each with any rename, new order or new layout. It returns "tables" if
@@ -91,6 +92,9 @@ func describeDifference(ctx context.Context, order *ColumnOrder, d repo.Differen
 		return "Change the columns of " + ui.Clean(d.Table)
 	}
 
+	if slices.ContainsFunc(d.Fields, func(f repo.FieldDifference) bool { return f.Name == linetable.TextField }) {
+		return "Update " + ui.Clean(d.Table)
+	}
 	row := rowDiffOf(d)
 	title := row.Table + "/" + ui.Truncate(row.Key, messageKeyWidth)
 	switch d.Kind {

@@ -21,8 +21,10 @@ func (a Commands) printStageResult(done *worktree.StageResult) error {
 	}
 	a.PrintNotes("", done.Notes, done.IsUrgent)
 	a.noteColumns(done)
-	what := rowsChanged(done.Added, done.Changed, done.Removed) + describeFileChanges(done.RenamedFrom, done.Order, done.Form)
-	if done.Made {
+	what := rowsChanged(done.IsPlain, done.Added, done.Changed, done.Removed) + describeFileChanges(done.RenamedFrom, done.Order, done.Form)
+	if done.Made && done.IsPlain {
+		what = "new plain file with " + cli.Count(done.Added, "line", "")
+	} else if done.Made {
 		what = "new table " + ui.Clean(done.Table) + " with " + cli.Count(done.Added, "row", "")
 	}
 	if done.KeyFound {

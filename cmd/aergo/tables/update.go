@@ -76,7 +76,7 @@ func (a Commands) update(ctx context.Context, t *worktree.Tree, cause worktree.C
 			a.noteWritten(f)
 			continue
 		}
-		err = cli.WithDefaultHint("the table is up to date; remove the cause, and run aergo add "+ui.Clean(cli.ShellWord(f.Path))+" in the clone",
+		err = cli.WithDefaultHint("the table is up to date; fix the cause and run aergo add "+ui.Clean(cli.ShellWord(f.Path))+" in the clone",
 			fmt.Errorf("%s was not written: %w", f.Path, f.Left))
 	}
 	return err
@@ -98,6 +98,8 @@ func (a Commands) noteWritten(f *worktree.WriteResult) {
 		a.UI.Note("%s was not updated: %v", f.Path, f.Left)
 	case f.Removed:
 		a.UI.Note("removed %s, which this branch does not have", f.Path)
+	case f.IsPlain && (f.Created || f.Rows > 0):
+		a.UI.Note("wrote %s", f.Path)
 	case f.Created:
 		a.UI.Note("wrote %s of %s into %s", cli.Count(f.Rows, "row", ""), f.Table, f.Path)
 	case f.Rows > 0:
