@@ -112,6 +112,8 @@ func TestGitHistoriesKeepRowsAndCounts(t *testing.T) {
 	}
 
 	t.Run("twice crossed", func(t *testing.T) { playGitHistory(t, 187) })
+	t.Run("squashed back", func(t *testing.T) { playGitHistory(t, 224) })
+	t.Run("row doubled in the base", func(t *testing.T) { playGitHistory(t, 300) })
 	random.Each(t, tier.Rounds(t, 30), playGitHistory)
 }
 

@@ -245,6 +245,11 @@ func (x change) repeats(changes []change, needed int) bool {
 			starts[sum] = append(starts[sum], i)
 		}
 		sum += y.counts
+		// A merge may have discounted some commits, so the first ones are also found by taking the last away.
+		isFirst := func(to int) bool { return to > needed && x.hasEditsOf(changes[:to]) }
+		if y.IsMerge && !y.IsLater && slices.ContainsFunc(starts[sum-y.sinceBase.counts+x.counts], isFirst) {
+			return true
+		}
 		if i >= needed && slices.ContainsFunc(starts[sum-x.counts], func(from int) bool { return x.hasEditsOf(changes[from : i+1]) }) {
 			return true
 		}

@@ -113,6 +113,12 @@ func (j *mergeJob) mergeText(ctx context.Context, byLine outcome) (outcome, erro
 		return j.leaveToGit(byLine, err), nil
 	}
 	opts.IsSet = j.isList
+	if byLine.isClean && j.depth > 0 {
+		// Lines may double a row in the base. Each side would then seem to delete one copy, and none be left.
+		if merged, err := datamerge.Merge(j.Name, j.Versions, opts); err == nil && len(merged.Places)+merged.Sums == 0 {
+			return outcome{merged.Text.Ours(), true}, nil
+		}
+	}
 	if byLine.isClean {
 		verdict, err := datamerge.Review(j.Name, j.Versions, byLine.data, opts)
 		if err != nil {
