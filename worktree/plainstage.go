@@ -143,13 +143,20 @@ func (t *Tree) isNewPlain(ctx context.Context, name string, req Request) bool {
 
 func hasNoText(data []byte) bool { return isBlank(bytes.TrimPrefix(data, []byte("\ufeff"))) }
 
-// isProse reports whether a .txt file is no table. In a table most lines have equally many separators, which
-// no space follows as in a sentence, or a column is named like a key.
+// isProse reports whether a .txt file is no table. In a table all lines have equally many separators, or most
+// have that no space follows. A single column is named like a key, or is a list of words.
 func isProse(data []byte) bool {
 	const sampleBytes = 64 << 10
 	sample := bytes.ReplaceAll(data[:min(len(data), sampleBytes)], []byte{0}, nil) // it may be UTF-16
 	lines := bytes.FieldsFunc(sample, func(r rune) bool { return r == '\n' || r == '\r' })
 	for _, separator := range []string{",", ";", "\t", "|"} {
+		isOdd := func(line []byte) bool {
+			n := bytes.Count(bytes.TrimSpace(line), []byte(separator))
+			return n == 0 || n != bytes.Count(lines[0], []byte(separator))
+		}
+		if len(lines) > 1 && !slices.ContainsFunc(lines, isOdd) {
+			return false
+		}
 		byCount := map[int]int{}
 		for _, line := range lines {
 			line = bytes.TrimSpace(line)
@@ -161,7 +168,8 @@ func isProse(data []byte) bool {
 		}
 	}
 	found, err := findkey.Find("csv", data, format.Options{}, "")
-	return err != nil || !found.Named || strings.Contains(found.Key, " ")
+	isList := len(lines) > 1 && found.IsGuess && !bytes.ContainsAny(sample, " =")
+	return err != nil || !found.Named && !isList || strings.Contains(found.Key, " ")
 }
 
 func (t *Tree) planPlain(ctx context.Context, p *plainPlan, plain map[string]string, req Request) error {
