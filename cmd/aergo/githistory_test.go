@@ -114,6 +114,7 @@ func TestGitHistoriesKeepRowsAndCounts(t *testing.T) {
 	t.Run("twice crossed", func(t *testing.T) { playGitHistory(t, 187) })
 	t.Run("squashed back", func(t *testing.T) { playGitHistory(t, 224) })
 	t.Run("row doubled in the base", func(t *testing.T) { playGitHistory(t, 300) })
+	t.Run("squash across the base", func(t *testing.T) { playGitHistory(t, 419) })
 	random.Each(t, tier.Rounds(t, 30), playGitHistory)
 }
 

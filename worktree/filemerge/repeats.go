@@ -229,6 +229,9 @@ func (c *Counters) Repeated(h History) (string, error) {
 // repeats reports whether x may be a copy of a run of changes, which includes the index needed unless that
 // is negative.
 func (x change) repeats(changes []change, needed int) bool {
+	if x.IsMerge { // it may leave the part of a squash that the base lacks
+		x = *x.sinceBase
+	}
 	if !x.isContested || x.IsLater {
 		return false
 	}

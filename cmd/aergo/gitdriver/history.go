@@ -159,7 +159,7 @@ func isZero(id string) bool { return strings.Trim(id, "0") == "" }
 // log returns commits, once for each file that they change.
 func (j *mergeJob) log(ctx context.Context, args ...string) (commits []filemerge.Commit, _ error) {
 	const options = "-c log.follow=false -c log.diffMerges=separate log --raw --no-abbrev --no-color --no-show-signature -M1% -m " +
-		"--full-history --topo-order --reverse --format=%x00%H,%P%x00%at%x00%ct%x00%ae%s%x00%B%x00"
+		"--full-history --sparse --topo-order --reverse --format=%x00%H,%P%x00%at%x00%ct%x00%ae%s%x00%B%x00"
 	out, err := j.git(ctx, append(strings.Fields(options), args...)...)
 	if err != nil {
 		return nil, err
