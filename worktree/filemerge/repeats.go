@@ -2,6 +2,7 @@ package filemerge
 
 import (
 	"cmp"
+	"errors"
 	"hash/maphash"
 	"maps"
 	"math/big"
@@ -37,7 +38,7 @@ type History struct {
 type Counters struct {
 	reader
 	names     []string
-	base      snapshot
+	total     uint64 // the sum of both sides' changes, like change.contested
 	byWords   bool
 	contested map[cell]bool
 	common    map[cell]bool // all three versions have them
@@ -76,13 +77,13 @@ func (c *Counters) find(f File, v linemerge.Versions) (err error) {
 			return err
 		}
 	}
-	c.base = all[0]
-	for at, old := range c.base.counts {
+	for at, old := range all[0].counts {
 		ours, inOurs := all[1].counts[at]
 		theirs, inTheirs := all[2].counts[at]
 		c.common[at] = inOurs && inTheirs
 		if c.common[at] && ours != old && theirs != old {
 			c.contested[at] = true
+			c.total += (ours + theirs - 2*old) * c.weight(at)
 		}
 	}
 	return nil
@@ -139,11 +140,9 @@ func billionths(text string) uint64 {
 // change is what a commit has done.
 type change struct {
 	Commit
-	counts      uint64 // a hash of the counters' differences; the hashes of several commits add up
-	isContested bool
-	others      map[uint64]bool // the other cells that have come or gone
-	// sinceBase leads from the base to the commit. Unlike a sum of commits, it has what merges have decided.
-	sinceBase *change
+	counts    uint64          // a hash of the counters' differences; the hashes of several commits add up
+	contested uint64          // the same for the counters that both sides have changed
+	others    map[uint64]bool // the other cells that have come or gone
 }
 
 func (c *Counters) changes(commits []Commit, load func(string) ([]byte, error)) (all []change, _ error) {
@@ -166,19 +165,36 @@ func (c *Counters) changes(commits []Commit, load func(string) ([]byte, error)) 
 			}
 			pair[i], lastID = last, id
 		}
-		x := c.subtract(commit, pair[0], pair[1])
-		x.sinceBase = new(c.subtract(commit, c.base, pair[1]))
-		all = append(all, x)
+		all = append(all, c.subtract(commit, pair[0], pair[1]))
 	}
 	return all, nil
+}
+
+func (c *Counters) weight(at cell) uint64 { return maphash.Comparable(c.seed, at) | 1 }
+
+// checkTotal fails if the commits do not explain the counters. A merge has then discounted some of them, so
+// that a copy of the others would equal no run.
+func (c *Counters) checkTotal(changes []change) error {
+	sum, hasMerge := uint64(0), false
+	for _, x := range changes {
+		if !x.IsLater {
+			sum, hasMerge = sum+x.contested, hasMerge || x.IsMerge
+		}
+	}
+	if hasMerge && sum != c.total {
+		return errors.New("an earlier merge has set them to something other than the sum")
+	}
+	return nil
 }
 
 func (c *Counters) subtract(commit Commit, before, after snapshot) change {
 	x := change{Commit: commit, others: map[uint64]bool{}}
 	for at, now := range after.counts {
 		if old, ok := before.counts[at]; ok && old != now && c.common[at] {
-			x.counts += (now - old) * (maphash.Comparable(c.seed, at) | 1)
-			x.isContested = x.isContested || c.contested[at]
+			x.counts += (now - old) * c.weight(at)
+			if c.contested[at] {
+				x.contested += (now - old) * c.weight(at)
+			}
 		}
 	}
 	for _, s := range []snapshot{before, after} {
@@ -223,36 +239,28 @@ func (c *Counters) Repeated(h History) (string, error) {
 			return x.ID, nil
 		}
 	}
-	return "", nil
+	if picked >= 0 {
+		return "", nil
+	}
+	return "", c.checkTotal(slices.Concat(ours, theirs))
 }
 
 // repeats reports whether x may be a copy of a run of changes, which includes the index needed unless that
 // is negative.
 func (x change) repeats(changes []change, needed int) bool {
-	if x.IsMerge { // it may leave the part of a squash that the base lacks
-		x = *x.sinceBase
-	}
-	if !x.isContested || x.IsLater {
+	if x.contested == 0 || x.IsLater {
 		return false
 	}
 	sum, starts := uint64(0), map[uint64][]int{}
 	for i, y := range changes {
 		isNamed := strings.Contains(x.Message, y.ID) || x.Authorship == y.Authorship && x.IsRewritten
-		if isNamed && y.isContested && !y.IsLater && (needed < 0 || i == needed) {
-			return true
-		}
-		if i >= needed && x.counts == y.sinceBase.counts && x.hasEditsOf([]change{*y.sinceBase}) {
+		if isNamed && y.contested != 0 && !y.IsLater && (needed < 0 || i == needed) {
 			return true
 		}
 		if !y.IsLater && (needed < 0 || i <= needed) {
 			starts[sum] = append(starts[sum], i)
 		}
 		sum += y.counts
-		// A merge may have discounted some commits, so the first ones are also found by taking the last away.
-		isFirst := func(to int) bool { return to > needed && x.hasEditsOf(changes[:to]) }
-		if y.IsMerge && !y.IsLater && slices.ContainsFunc(starts[sum-y.sinceBase.counts+x.counts], isFirst) {
-			return true
-		}
 		if i >= needed && slices.ContainsFunc(starts[sum-x.counts], func(from int) bool { return x.hasEditsOf(changes[from : i+1]) }) {
 			return true
 		}
