@@ -37,9 +37,12 @@ type Sides struct {
 	// OnListJoin is called for each list that both sides have changed and that edition 2 merges element by
 	// element. It only informs the block's producer; validators leave it nil.
 	OnListJoin func(cellmerge.ListJoin)
-	// Settle lets the block's producer resolve the conflicts of a row. It returns the values to write, by field. They
-	// only add to Reconciliation.Carried, which the merge's author signs. Validators leave Settle nil.
+	// Settle lets the block's producer resolve the conflicts of a row. It returns the values to write, by
+	// field. They only add to Reconciliation.Carried, which the merge's author signs. Validators leave
+	// Settle nil.
 	Settle func(row string, merged *cellmerge.RowResult) map[string][]byte
+	// StaysDeleted is like Settle, but only chooses the deletion of a row whose existence is in conflict.
+	StaysDeleted func(row string, merged *cellmerge.RowResult) bool
 }
 
 // Reconcile compares the sides of a merge by the given edition. Edition 0 has no Merger; see SettleSpans.
