@@ -98,7 +98,8 @@ func (r *round) findShifts(g *guess, at tableAt, before, after state.Tree) map[s
 	var edits []keyguess.Edit
 	r.Fail(state.DiffWithin(r.ctx, before, after, spanOf(at.table), func(k, was, is []byte) error {
 		if !g.AreAlike(was, is) {
-			edits = append(edits, keyguess.Edit{Key: string(k), Old: bytes.Clone(was), New: bytes.Clone(is)})
+			tuple := bytes.Clone(k[len(key.TablePrefix(at.table)):])
+			edits = append(edits, keyguess.Edit{Key: string(k), Tuple: tuple, Old: bytes.Clone(was), New: bytes.Clone(is)})
 		}
 		return nil
 	}))

@@ -53,7 +53,11 @@ func (e *Edits) findShiftedRows(mine, theirs change.List) map[string]bool {
 		row, isEdited := inFile[x.Key]
 		isDoubtful[x.Key] = isEdited && !columns.AreAlike(row, x.New)
 	}
+	isPlain := findPlainDisputes(mine, theirs)
 	for _, shift := range slices.Concat(columns.FindShifts(edits[0]), columns.FindShifts(edits[1])) {
+		if len(shift) == 1 && isPlain[shift[0]] {
+			continue
+		}
 		if slices.ContainsFunc(shift, func(k string) bool { return isDoubtful[k] }) {
 			for _, k := range shift {
 				isShifted[k] = true
@@ -63,11 +67,34 @@ func (e *Edits) findShiftedRows(mine, theirs change.List) map[string]bool {
 	return isShifted
 }
 
+// findPlainDisputes returns the rows in which one side has changed only texts that the other has changed too.
+// If such a row was typed over, its disputed cells show the whole conflict.
+func findPlainDisputes(mine, theirs change.List) map[string]bool {
+	inFile, isPlain := map[string]*format.Change{}, map[string]bool{}
+	for i := range mine {
+		inFile[string(mine[i].Tuple)] = &mine[i]
+	}
+	isWithin := func(part, whole *format.Change) bool {
+		for _, f := range part.Fields {
+			if _, isText := value.AsText(f.After); !isText || change.FieldIn(whole, f.Name) == nil {
+				return false
+			}
+		}
+		return true
+	}
+	for i := range theirs {
+		if c := inFile[string(theirs[i].Tuple)]; c != nil {
+			isPlain[string(c.Tuple)] = isWithin(c, &theirs[i]) || isWithin(&theirs[i], c)
+		}
+	}
+	return isPlain
+}
+
 // listEdits returns the whole rows before and after changes, under the names that e.Copy has for its columns.
 func (e *Edits) listEdits(changes change.List) (edits []keyguess.Edit) {
 	inFile := e.Copy.Names.Reversed()
 	for _, c := range changes {
-		x := keyguess.Edit{Key: string(c.Tuple)}
+		x := keyguess.Edit{Key: string(c.Tuple), Tuple: c.Tuple}
 		if old := e.Copy.rowAt(e.Copy.Rows.Find(c.Tuple)); old != nil {
 			x.Old = old.data
 		}

@@ -12,8 +12,10 @@ import (
 	"bytes"
 	"maps"
 	"slices"
+	"strings"
 	"unicode"
 
+	"aergo/repo/state/key"
 	"aergo/table/rowcodec"
 	"aergo/table/value"
 )
@@ -61,6 +63,7 @@ func (c Columns) AreAlike(a, b []byte) bool {
 // Edit is the change of the row under a key. An absent row is nil.
 type Edit struct {
 	Key      string
+	Tuple    []byte // the encoded values of the key
 	Old, New []byte
 }
 
@@ -77,7 +80,7 @@ func (c Columns) FindShifts(edits []Edit) (shifts []Shift) {
 		switch isUpdate := e.Old != nil && e.New != nil; {
 		case moved[i], moved != nil && isUpdate && countEqual(c.names, e.Old, e.New) == 0:
 			renumbered = append(renumbered, e.Key)
-		case isUpdate && c.isTypedOver(e):
+		case isUpdate && !isWord(e.Tuple) && c.isTypedOver(e):
 			shifts = append(shifts, Shift{e.Key})
 		}
 	}
@@ -163,6 +166,13 @@ func (c Columns) isTypedOver(e Edit) bool {
 		was, is := foldText(e.Old, field), foldText(e.New, field)
 		return bytes.Contains(was, is) || bytes.Contains(is, was)
 	})
+}
+
+// isWord reports whether a key is a text without digits. It is then no numbering, but a name that the row has
+// kept.
+func isWord(tuple []byte) bool {
+	parts, err := key.Decode(tuple)
+	return err == nil && len(parts) == 1 && !strings.ContainsFunc(parts[0].String(), unicode.IsDigit)
 }
 
 func foldText(row []byte, field string) []byte {

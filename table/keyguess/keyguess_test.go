@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"aergo/internal/test/must"
+	"aergo/repo/state/key"
 	"aergo/table/keyguess"
 	"aergo/table/rowcodec"
 	"aergo/table/value"
@@ -52,6 +53,17 @@ func TestShiftsFollowTheContents(t *testing.T) {
 		}
 		if got := fmt.Sprint(keyguess.Survey(slices.Collect(maps.Values(before))).FindShifts(edits)); got != c.want {
 			t.Errorf("%s: the shifts are %s, want %s", c.name, got, c.want)
+		}
+	}
+}
+
+func TestRowThatKeepsAWordAsItsKeyIsNotTypedOver(t *testing.T) {
+	rows := parse(t, "Ann,Ulm Bob,Rome")
+	columns := keyguess.Survey(slices.Collect(maps.Values(rows)))
+	for k, want := range map[key.Component]int{key.Text("chair"): 0, key.Text("A-7"): 1, key.Int(7): 1} {
+		edit := keyguess.Edit{Tuple: key.Append(nil, k), Old: rows["1"], New: rows["2"]}
+		if got := columns.FindShifts([]keyguess.Edit{edit}); len(got) != want {
+			t.Errorf("the key %v has %d shifts, want %d", k, len(got), want)
 		}
 	}
 }
