@@ -24,8 +24,8 @@ func ReviewPending(ctx context.Context, runtime branch.Runtime, m cellwise.Move)
 	return err
 }
 
-// ReviewPendingEdits returns a *branch.ExcludedError, which wraps hold.ErrOtherRow, if the pending transactions
-// in was have moved to other rows than their author saw.
+// ReviewPendingEdits returns a *branch.ExcludedError, which wraps hold.ErrOtherRow, if the pending
+// transactions in was have moved to other rows than their author saw.
 func ReviewPendingEdits(ctx context.Context, l *branch.Ledger, was branch.Batch, m branch.PendingMove) error {
 	seen, err := l.Block(ctx, was.Mark.Block)
 	if err != nil {

@@ -48,8 +48,8 @@ type Request struct {
 	IsProtected bool
 	// KeepsEmpty makes a block even if the source only adds commits without transactions to the target.
 	KeepsEmpty bool
-	// Join, if not nil, may resolve the open cells of a row, unless a side is chosen or the target is protected. It
-	// returns the values that Signer then writes.
+	// Join, if not nil, may resolve the open cells of a row, unless a side is chosen or the target is
+	// protected. It returns the values that Signer then writes.
 	Join func(ctx context.Context, row string, merged *cellmerge.RowResult) (map[string][]byte, error)
 	// Policy chooses the transactions that a merge or replay holds.
 	Policy hold.Policy

@@ -6,8 +6,8 @@ import (
 	"aergo/table/value"
 )
 
-// JoinWorkbooks merges the workbooks of two forms of the file at path. It returns the fields that the merged row
-// must get, with nil for those to remove, or no fields if the workbooks conflict.
+// JoinWorkbooks merges the workbooks of two forms of the file at path. It returns the fields that the merged
+// row must get, with nil for those to remove, or no fields if the workbooks conflict.
 func JoinWorkbooks(path string, base, a, b Form) map[string][]byte {
 	kind, isWorkbook := formats.ByFileName(path).(workbook.Format)
 	if !isWorkbook {

@@ -11,12 +11,12 @@ import (
 	"aergo/format/formula"
 )
 
-// The columns of a table and their formulas are part of the stored form, which is one value. Two forms can still
-// be joined if one of them, the donor, has changed nothing else. The other, the keeper, gets the donor's new
-// columns, and then each cell that only the donor has changed.
+// The columns of a table and their formulas are part of the stored form, which is one value. Two forms can
+// still be joined if one of them, the donor, has changed nothing else. The other, the keeper, gets the
+// donor's new columns, and then each cell that only the donor has changed.
 //
-// Two people who append a column both call it F. The donor's is inserted before the keeper's, so it gets a new
-// permanent name, and the details that mention it must follow.
+// Two people who append a column both call it F. The donor's is inserted before the keeper's, so it gets a
+// new permanent name, and the details that mention it must follow.
 
 // Stored is a stored form with the details that have changed since.
 type Stored struct {
@@ -24,7 +24,8 @@ type Stored struct {
 	Details Changes
 }
 
-// Join is the result of JoinForms. Its Details are those that the merge of the sides' details would get wrong.
+// Join is the result of JoinForms. Its Details are those that the merge of the sides' details would get
+// wrong.
 type Join struct {
 	Stored
 	Gone []Address // the details to remove

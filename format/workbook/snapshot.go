@@ -190,8 +190,8 @@ func (s *Snapshot) OtherChanges(before *Snapshot) (words []string) {
 	return slices.DeleteFunc(slices.Compact(words), func(w string) bool { return w == "" })
 }
 
-// ChangesOnlyColumns reports whether all of OtherChanges concern the tables' columns and the cells around them,
-// which [Format.JoinForms] can take to another form.
+// ChangesOnlyColumns reports whether all of OtherChanges concern the tables' columns and the cells around
+// them, which [Format.JoinForms] can take to another form.
 func (s *Snapshot) ChangesOnlyColumns(before *Snapshot) bool {
 	m := s.Outline.compile()
 	for _, side := range []*Snapshot{s, before} {

@@ -155,8 +155,8 @@ func (s *storedForm) describeCell(column Address, row int) string {
 	return formula.Copy(text, 0, MaxRows/2-row)
 }
 
-// textFor returns what s has for a cell of other, with the references of other. For a row that s lacks, that is
-// what its column usually has. It returns false if other lacks something that the text refers to.
+// textFor returns what s has for a cell of other, with the references of other. For a row that s lacks, that
+// is what its column usually has. It returns false if other lacks something that the text refers to.
 func (s *storedForm) textFor(other *storedForm, at Address) (text string, fits bool) {
 	own, ok := other.findIn(s, at)
 	if !ok && own.Column > 0 && own.Row == 0 && s.tables[s.lines.idOf(own.Sheet)] != nil {
@@ -222,8 +222,8 @@ func (f Format) LinkForm(old, next []byte, onlyColumns bool) ([]byte, error) {
 	return WithManifest(next, index.Manifest)
 }
 
-// describeFormulas names the first cells of a table whose formulas differ between two stored forms. It returns
-// "" if it finds none.
+// describeFormulas names the first cells of a table whose formulas differ between two stored forms. It
+// returns "" if it finds none.
 func (f Format) describeFormulas(old, next []byte, sheet string) string {
 	const maxCells = 3
 	before, errBefore := f.readStoredForm(old)

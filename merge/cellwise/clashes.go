@@ -52,7 +52,8 @@ func (p *planner) findClashes() {
 
 	var rows []*touchedRow
 	for _, row := range p.sortedRows {
-		// Both paths give the same result, but only the long one lets the producer settle a row of aergo's own tables.
+		// Both paths give the same result, but only the long one lets the producer settle a row of aergo's
+		// own tables.
 		if row.clash != nil && row.clash.fields != nil && (p.Settle == nil || !p.rules.RivalRows || p.mayHaveRivals(row.key)) {
 			rows = append(rows, row)
 		}

@@ -83,8 +83,8 @@ func withoutFields(row []byte, names []string) (rest []byte) {
 }
 
 // chooseRival resolves, with --ours or --theirs, the conflict between different rows that the two sides have
-// created under one key. It adds a write of that side's row, and reports whether the rules show the other one,
-// as they do if both sides have first deleted an older row.
+// created under one key. It adds a write of that side's row, and reports whether the rules show the other
+// one, as they do if both sides have first deleted an older row.
 func (p *planner) chooseRival(row string, merged *cellmerge.RowResult) (showsOther bool) {
 	if !p.choosesSide() || !merged.SidesAreRivals() {
 		return false

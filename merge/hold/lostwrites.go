@@ -10,9 +10,9 @@ import (
 	"aergo/table/value"
 )
 
-// auditWrites finds a transaction that deletes a row or sets a cell for the sake of its other parts, while the
-// result lacks that change although nobody who has seen it has replaced it. The incoming side is held: that
-// transaction, or its rivals.
+// auditWrites finds a transaction that deletes a row or sets a cell for the sake of its other parts, while
+// the result lacks that change although nobody who has seen it has replaced it. The incoming side is held:
+// that transaction, or its rivals.
 func (r *round) auditWrites(byRow map[string]rowWork) {
 	chosen, isUnlike := r.findChosenValues(), map[*change]bool{}
 	for _, row := range slices.Sorted(maps.Keys(byRow)) {

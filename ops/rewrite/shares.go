@@ -100,7 +100,8 @@ func replaceSharesOfOldRows(
 	return all, nil
 }
 
-// traceAuthors returns what the chosen transactions did for their authors, if they match and change no schema.
+// traceAuthors returns what the chosen transactions did for their authors, if they match and change no
+// schema.
 func traceAuthors(
 	ctx context.Context, l *branch.Ledger, chosen []object.Selection, matches func([]table.Op) bool,
 ) (map[branch.TxID]branch.TxTrace, error) {

@@ -12,7 +12,7 @@ import (
 const (
 	driverAttributes = " diff=aergo merge=aergo"
 	gitsAttributes   = " !diff !merge"
-	programsHeading  = "# aergo leaves programs' own files to git"
+	programsHeading  = "# aergo does not merge programs' own files"
 )
 
 // withPatterns returns a .gitattributes that gives the patterns to the drivers, and those that it lacked.
