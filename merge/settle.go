@@ -11,8 +11,9 @@ import (
 // settler resolves the conflicts that need no person, by values that the merge's author signs.
 type settler struct {
 	*recalculatedRows
-	join    func(context.Context, string, *cellmerge.RowResult) (map[string][]byte, error) // may be nil
-	writers map[cellmerge.Tx]bool                                                          // of the values in conflict, whether all of them are settled
+	join func(context.Context, string, *cellmerge.RowResult) (map[string][]byte, error) // may be nil
+	// writers has the transactions of the values in conflict, and whether all their values are settled.
+	writers map[cellmerge.Tx]bool
 	message string
 }
 

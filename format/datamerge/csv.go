@@ -215,7 +215,7 @@ func (m *merger) convertRow(s *sheet, text string, sources []int) *node {
 		}
 	}
 	named := min(len(s.names), len(old))
-	cells = append(cells, old[named:]...)
+	cells = slices.Concat(cells, old[named:])
 	for i, cell := range cells {
 		if cellEnd(cell, m.columns.delimiter) != len(cell) {
 			cells[i] = `"` + strings.ReplaceAll(cell, `"`, `""`) + `"`

@@ -152,7 +152,8 @@ func (f *clashFinder) findNewRow(work rowWork, head cellmerge.Block) (created []
 			deletion = &work[i]
 			continue
 		case s.op.Code.IsDelta() || f.unhides(s):
-		case deletion != nil && (deletion.ByMerge || s.writesAll(f.past.Row(f.past.Before(deletion.Tx), row).Fields) || f.isReload(*deletion, head)):
+		case deletion != nil && (deletion.ByMerge || s.writesAll(f.past.Row(f.past.Before(deletion.Tx), row).Fields)):
+		case deletion != nil && f.isReload(*deletion, head):
 		case deletion != nil || f.createsRow(s.change, s.op) || f.findShift(s) != nil:
 			created = after.Fields
 		case (s.ByMerge || before.HasRivals()) && s.op.Code == operation.Replace: // a choice between rows

@@ -310,8 +310,8 @@ func (r *RowResult) RivalOf(side Block) []byte {
 }
 
 // findShown returns the index in o.alive of the row that a block shows, or -1.
-func (o *rivalOutcome) findShown(b Block) int {
-	return slices.IndexFunc(o.alive, func(x *rivalResult) bool { return x.has(o.originAt(b)) })
+func (r *rivalOutcome) findShown(b Block) int {
+	return slices.IndexFunc(r.alive, func(x *rivalResult) bool { return x.has(r.originAt(b)) })
 }
 
 // SidesAreRivals reports whether the two sides show different rows that were created independently under the

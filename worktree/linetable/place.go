@@ -25,11 +25,12 @@ func placesBetween(above, below string, old Lines, texts []string) ([]string, bo
 	if len(texts) == 0 {
 		return nil, true
 	}
-	prefix := prefixBetween(above, below)
 	sum := sha256.Sum256(fmt.Append(nil, below, texts))
-	for _, b := range sum[:hashLetters] {
-		prefix += string(rune('a' + b%base))
+	letters := sum[:hashLetters]
+	for i, b := range letters {
+		letters[i] = 'a' + b%base
 	}
+	prefix := prefixBetween(above, below) + string(letters)
 	number := []byte{}
 	for n := len(texts) - 1; n > 0; n /= base {
 		number = append(number, 'a')

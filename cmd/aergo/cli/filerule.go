@@ -2,7 +2,7 @@ package cli
 
 import "github.com/spf13/cobra"
 
-// Working files follow the operations that a command has logged. A FileRule is a command's exception to that.
+// A FileRule is a command's exception to the rule that working files follow its logged operations.
 type FileRule string
 
 const (

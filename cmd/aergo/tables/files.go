@@ -64,18 +64,8 @@ deleted.`,
 					req.Reading = &reading
 				}
 			}
-			if req.Form != "" && req.Form != worktree.Mine && req.Form != worktree.Theirs {
-				return cli.Usagef("write --form mine or --form theirs, to say whose titles, formulas and formatting win",
-					"add: --form takes mine or theirs, not %q", req.Form)
-			}
-			if req.Repairs && (req.AsIs || untrack) {
-				return cli.Usagef("usage: aergo add --repair FILE", "add: --repair goes with neither --as-is nor --untrack")
-			}
-			if untrack && (req.TakeOver || req.AsIs || req.Table != "" || len(req.Key) > 0 || req.Form != "" || req.Reading != nil) {
-				return cli.Usagef("usage: aergo add --untrack FILE", "add: --untrack takes no other options")
-			}
-			if everywhere && !untrack {
-				return cli.Usagef("usage: aergo add --untrack --everywhere FILE", "add: --everywhere goes with --untrack")
+			if err := checkAddOptions(req, untrack, everywhere); err != nil {
+				return err
 			}
 			if untrack {
 				return a.untrack(c.Context(), args, everywhere)
@@ -103,6 +93,23 @@ deleted.`,
 		c.MarkFlagsMutuallyExclusive("plain", other)
 	}
 	return c
+}
+
+func checkAddOptions(req worktree.Request, untrack, everywhere bool) error {
+	if req.Form != "" && req.Form != worktree.Mine && req.Form != worktree.Theirs {
+		return cli.Usagef("write --form mine or --form theirs, to say whose titles, formulas and formatting win",
+			"add: --form takes mine or theirs, not %q", req.Form)
+	}
+	if req.Repairs && (req.AsIs || untrack) {
+		return cli.Usagef("usage: aergo add --repair FILE", "add: --repair goes with neither --as-is nor --untrack")
+	}
+	if untrack && (req.TakeOver || req.AsIs || req.Table != "" || len(req.Key) > 0 || req.Form != "" || req.Reading != nil) {
+		return cli.Usagef("usage: aergo add --untrack FILE", "add: --untrack takes no other options")
+	}
+	if everywhere && !untrack {
+		return cli.Usagef("usage: aergo add --untrack --everywhere FILE", "add: --everywhere goes with --untrack")
+	}
+	return nil
 }
 
 func addReadingFlags(f *pflag.FlagSet, reading *worktree.ReadSettings) {
