@@ -78,6 +78,9 @@ func (m *orderBuilder) mergeCells(ctx context.Context, p *Plan) error {
 	if err := m.completeDrops(ctx, p); err != nil {
 		return err
 	}
+	if err := m.complete(ctx); err != nil {
+		return err
+	}
 	if err := m.checkRevertsKept(ctx, p.Source); err != nil {
 		return err
 	}

@@ -60,7 +60,7 @@ func ReviewPick(ctx context.Context, l *branch.Ledger, target branch.Block, pick
 		return err
 	}
 	var found *cellwise.MoveError
-	move := cellwise.Move{From: l.State(seen), To: l.State(target), Result: l.State(picked.Block)}
+	move := cellwise.Move{From: l.State(seen), To: l.State(target), Result: l.State(picked.Block), IsCompleted: true}
 	if err := move.Review(ctx, l.Runtime); !errors.As(err, &found) {
 		return err
 	}

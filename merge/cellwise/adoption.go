@@ -163,7 +163,7 @@ func (a *adopter) checkUnchanged(side *blockView, span state.Span) error {
 
 func (a *adopter) addTx(_ uint64, tx *object.Transaction, dict any) error {
 	isPlain := false
-	if tx.Kind == object.TransactionOperations && len(tx.Extensions) == 0 {
+	if tx.Kind == object.TransactionOperations && tx.IsOrdinary() {
 		a.ledger.Runtime.Operations(tx, dict, func(ops []operation.Op) {
 			isPlain = len(ops) == 1 && a.isPlainEdit(&ops[0])
 			if isPlain {

@@ -14,6 +14,7 @@ import (
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/keytext"
+	"aergo/table/migration"
 	"aergo/table/value"
 )
 
@@ -28,6 +29,8 @@ type Move struct {
 	From, To, Result state.Tree
 	// IsRevert is set if the changes undo a part of the way from From to To, which then is no objection.
 	IsRevert bool
+	// IsCompleted is set if the rows of To have been given the fills and conversions that the changes bring.
+	IsCompleted bool
 }
 
 // MoveError is a conflict between a change of a schema and other work.
@@ -54,6 +57,9 @@ func (m Move) Review(ctx context.Context, runtime branch.Runtime) error {
 	}
 	for _, k := range slices.Sorted(maps.Keys(changed)) {
 		if err := m.reviewTable(ctx, runtime, k); err != nil {
+			return err
+		}
+		if err := m.ReviewMigration(ctx, []byte(k)); err != nil {
 			return err
 		}
 	}
@@ -87,15 +93,23 @@ func (m Move) reviewTable(ctx context.Context, runtime branch.Runtime, k string)
 	return nil
 }
 
-// readSchemas returns the schemas that the two sides would have as branches, and their base.
-func (m Move) readSchemas(ctx context.Context, k string) (r *tableReview, base table.StoredSchema, err error) {
-	var versions [3]table.StoredSchema
+// readVersions returns a schema as From, To and Result have it.
+func (m Move) readVersions(ctx context.Context, k []byte) (versions [3]table.StoredSchema, _ error) {
 	for i, tree := range []state.Tree{m.From, m.To, m.Result} {
-		row, _, err := tree.Get(ctx, []byte(k))
+		row, _, err := tree.Get(ctx, k)
 		if err != nil {
-			return nil, nil, err
+			return versions, err
 		}
 		versions[i] = table.ReadStoredSchema(row)
+	}
+	return versions, nil
+}
+
+// readSchemas returns the schemas that the two sides would have as branches, and their base.
+func (m Move) readSchemas(ctx context.Context, k string) (r *tableReview, base table.StoredSchema, err error) {
+	versions, err := m.readVersions(ctx, []byte(k))
+	if err != nil {
+		return nil, nil, err
 	}
 	base, to, result := versions[0], versions[1], versions[2]
 	moved := maps.Clone(base)
@@ -135,7 +149,7 @@ func (m Move) reviewRows(ctx context.Context, r *tableReview, o *objection) erro
 	if o.side == 1 {
 		from, to = m.From, m.To
 	}
-	prefix := key.TablePrefix(r.name)
+	prefix, fill := key.TablePrefix(r.name), migration.Fill(r.schemas[o.side], o.id)
 	return state.DiffWithin(ctx, from, to, state.Span{From: prefix, To: key.PrefixEnd(prefix)}, func(k, before, after []byte) error {
 		// The schema has judged the values of a moved row, except in a restored one, which keeps them all.
 		if !o.isWork(r, after, before) || o.side == 0 && o.part != "" && before == nil {
@@ -144,6 +158,9 @@ func (m Move) reviewRows(ctx context.Context, r *tableReview, o *objection) erro
 		left, exists, err := m.Result.Get(ctx, k)
 		if err != nil || !exists || !o.isWork(r, left, before) {
 			return err
+		}
+		if v, _ := table.Lookup(left, o.id); m.IsRevert && before != nil && value.Equal(v, fill) && fill != nil { // a merge has put it there
+			return nil
 		}
 		at := object.Exclusion{Reason: object.ReasonFieldChanged, Key: bytes.Clone(k), Field: o.id}
 		if o.part == "" {

@@ -264,6 +264,19 @@ func (o *Outcome) PlainRowsOfGroups() (rows []string) {
 	return rows
 }
 
+// RowsOfDerivedWrites returns the contested rows of the incoming transactions that have object.ExtensionDerived.
+func (o *Outcome) RowsOfDerivedWrites() map[string]bool {
+	rows := map[string]bool{}
+	for i := range o.p.txs {
+		for _, row := range o.p.txs[i].rows {
+			if o.p.txs[i].tx.IsDerived() && o.p.contested[row.key] {
+				rows[row.key] = true
+			}
+		}
+	}
+	return rows
+}
+
 // State returns the state at a block.
 func (o *Outcome) State(b cellmerge.Block) state.Tree { return o.p.view(b).state }
 

@@ -11,6 +11,7 @@ import (
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/cellmerge"
+	"aergo/table/migration"
 	"aergo/table/value"
 )
 
@@ -100,7 +101,11 @@ func (p *planner) reviewSchemas() {
 		mayBeNew := func(side int, fields ...string) bool { return p.mayBeNew(r, side, fields...) }
 		for side := range 2 {
 			r.listPossibleObjections(p.ledger.Runtime, side, mayBeNew)
-			r.defaults[side] = newDefaults(r.schemas[side], r.schemas[1-side])
+			if p.rules.NotedFills {
+				r.defaults[side] = migration.NewFills(r.schemas[side], r.schemas[1-side])
+			} else {
+				r.defaults[side] = newDefaults(r.schemas[side], r.schemas[1-side])
+			}
 		}
 		for side := range 2 {
 			p.examineRows(r, side, wanted)

@@ -319,11 +319,13 @@ func (f *clashFinder) areSame(a, b []*change) bool {
 	return slices.EqualFunc(a, b, func(x, y *change) bool { return printOf(x) == printOf(y) })
 }
 
-// fingerprint is equal for transactions that replace the same values with the same values, and add nothing.
+// fingerprint is equal for transactions that replace the same values with the same values, and neither add
+// nor derive anything.
 func fingerprint(c *change) object.Hash {
 	var b []byte
+	isUnique := isDerived(c)
 	for _, op := range c.Ops {
-		if op.Code.IsDelta() {
+		if op.Code.IsDelta() || isUnique {
 			return object.Sum(object.AppendUint(c.Batch[:], c.Index))
 		}
 		b = object.AppendArray(object.AppendBytes(object.AppendBytes(b, op.Key), op.RowSeen), len(op.Fields))

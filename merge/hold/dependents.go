@@ -1,6 +1,7 @@
 package hold
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 
@@ -125,14 +126,20 @@ func (r *round) holdReplayedDependents(isHopeful bool) {
 // addAll finds the groups among the ordered transactions of one side.
 func (g *graph) addAll(changes []*change) {
 	twins := sync.OnceValue(g.findAppliedReverts)
-	for _, c := range changes {
+	isOut := func(c *change) bool { return g.isLeftOut(c) && !(g.isHopeful && g.mayYetApply(c)) }
+	for unit := range splitUnits(changes) {
+		c := unit[0]
 		if mark, ok := c.Body.Revert(); ok && g.Status(c.Tx).Said == cellmerge.GivenUp && g.hasTwin(c, twins()[mark]) {
 			continue
 		}
-		l := g.findLink(c)
-		switch {
-		case g.isLeftOut(c) && !(g.isHopeful && g.mayYetApply(c)), l.on != nil && !(g.isAskedFor && g.standsAlone(c, l)):
-			g.add(c, l)
+		l := g.findUnitLink(unit)
+		switch at := slices.IndexFunc(unit, isOut); {
+		case at >= 0:
+			g.addUnit(unit, l).culprit = unit[at]
+		case l.on != nil && !(g.isAskedFor && len(unit) == 1 && g.standsAlone(c, l)):
+			g.addUnit(unit, l)
+		case len(unit) > 1:
+			g.foresee = nil // it would have to follow the migration
 		case g.foresee != nil:
 			if x := g.foresee(c); x != nil {
 				g.add(c, l).refusal = x
@@ -202,18 +209,19 @@ func (g *graph) holdGroups() {
 
 // causeOf returns why the leader of a group is left out.
 func (g *graph) causeOf(leader *member) object.HoldCause {
-	if e, ok := g.list.entries[leader.Tx]; ok {
+	tx := cmp.Or(leader.culprit, leader.change).Tx
+	if e, ok := g.list.entries[tx]; ok {
 		return e.HoldCause
 	}
 	if x := leader.refusal; x != nil {
 		return object.HoldCause{Reason: x.Reason, Row: string(x.Key), Field: x.Field, Words: string(x.Found)}
 	}
-	s := g.Status(leader.Tx)
+	s := g.Status(tx)
 	cause := object.HoldCause{Reason: object.ReasonHeld, Row: s.Row, Field: s.Field}
 	if s.Said == cellmerge.GivenUp {
 		cause.Fate = object.FateDiscarded
 	}
-	if ruling := g.Rulings[leader.Tx]; ruling != nil && ruling.Exclusion != nil {
+	if ruling := g.Rulings[tx]; ruling != nil && ruling.Exclusion != nil {
 		cause.Reason = ruling.Exclusion.Reason
 		if cause.Reason == object.ReasonRule {
 			cause.Words = string(ruling.Exclusion.Found)
@@ -229,6 +237,8 @@ func (g *graph) causeOf(leader *member) object.HoldCause {
 // Editions without holds have their own remedy for reverts.
 func (g *graph) doesHarm(m *member) bool {
 	switch {
+	case m.link.kind == followsMigration && m.link.row == "", m.culprit != nil && m.culprit != m.change:
+		return true
 	case m.link.kind == reverts || m.group.closer != nil && !hasAdditions(m.change) || m.link.row == "" || isSchema(m.link.row):
 		return false
 	case m.link.kind == editsNewRow && (g.isNew(m.link.row) || g.mixesRows(m.link.row)):

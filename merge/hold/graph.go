@@ -14,7 +14,8 @@ import (
 // B depends on A if B's author had A, and B
 //   - overwrites or deletes something that A changed,
 //   - touches a row that A created or deleted,
-//   - continues a shift of guessed keys that A has begun, or
+//   - continues a shift of guessed keys that A has begun,
+//   - follows A as a migration, or
 //   - reverts A.
 //
 // Additions to one value do not depend on each other.
@@ -32,6 +33,7 @@ type member struct {
 	*change
 	group   *group
 	link    link              // how it depends on an earlier member
+	culprit *change           // the tied change for whose sake it is left out, or nil
 	refusal *object.Exclusion // set if it is only foreseen to be left out
 }
 
@@ -68,6 +70,7 @@ const (
 	overwritesValue  linkKind = iota
 	overwritesNumber          // or a whole row
 	editsNewRow
+	followsMigration
 	reverts
 )
 
@@ -81,17 +84,19 @@ type graph struct {
 	isHopeful  bool                            // those that mayYetApply count as applied
 	foresee    func(*change) *object.Exclusion // see newForecast; may be nil
 
-	writers   map[cell]*members         // for cellmerge.Existence, all that changed the row
-	creators  map[string]*members       // by row
-	resetters map[string]*members       // by row, those that deleted or replaced it
-	families  map[cellmerge.Tx]*members // a transaction and its reverts
-	shifters  map[*shift]*members
+	writers    map[cell]*members         // for cellmerge.Existence, all that changed the row
+	creators   map[string]*members       // by row
+	resetters  map[string]*members       // by row, those that deleted or replaced it
+	families   map[cellmerge.Tx]*members // a transaction and its reverts
+	shifters   map[*shift]*members
+	definers   map[string]*members // by table, the migrations that change its schema
+	migrations *members            // all that change a schema or record a version
 }
 
 func newGraph(r *round) *graph {
 	return &graph{
 		round: r, writers: map[cell]*members{}, creators: map[string]*members{}, resetters: map[string]*members{},
-		families: map[cellmerge.Tx]*members{}, shifters: map[*shift]*members{},
+		families: map[cellmerge.Tx]*members{}, shifters: map[*shift]*members{}, definers: map[string]*members{},
 	}
 }
 
@@ -160,8 +165,12 @@ func (g *graph) findLink(c *change) (best link) {
 		}
 	}
 	try(reverts, "", g.families[originalOf(c)])
+	if g.migrations != nil && recordsVersion(c) {
+		try(followsMigration, "", g.migrations)
+	}
 	for i := range c.Ops {
 		op, row := &c.Ops[i], string(c.Ops[i].Key)
+		try(followsMigration, row, g.definers[op.Table])
 		try(editsNewRow, row, g.shifters[g.shifts[tableAt{c.Position.Block, op.Table}][row]])
 		switch {
 		case op.Code.IsWholeRow() || op.MakesRow():

@@ -21,12 +21,15 @@ func Dependents(ctx context.Context, l *branch.Ledger, head branch.Block, leader
 	}
 	g := newGraph(r)
 	var found []cellmerge.Tx
-	for _, c := range r.readAll(slices.Concat(leaders, waiting)) {
-		if isLeader[c.Tx] {
-			g.add(c, link{})
-		} else if g.findLink(c).on != nil {
-			g.add(c, link{})
-			found = append(found, c.Tx)
+	for unit := range splitUnits(r.readAll(slices.Concat(leaders, waiting))) {
+		if !slices.ContainsFunc(unit, func(c *change) bool { return isLeader[c.Tx] }) && g.findUnitLink(unit).on == nil {
+			continue
+		}
+		g.addUnit(unit, link{})
+		for _, c := range unit {
+			if !isLeader[c.Tx] {
+				found = append(found, c.Tx)
+			}
 		}
 	}
 	return found, r.Err()
@@ -40,8 +43,8 @@ func Groups(ctx context.Context, l *branch.Ledger, head branch.Block, waiting []
 		return nil, err
 	}
 	g := newGraph(r)
-	for _, c := range r.readAll(waiting) {
-		g.add(c, g.findLink(c))
+	for unit := range splitUnits(r.readAll(waiting)) {
+		g.addUnit(unit, g.findUnitLink(unit))
 	}
 	groups := make([][]cellmerge.Tx, len(g.groups))
 	for i, group := range g.groups {

@@ -146,7 +146,7 @@ func (r *round) holdChallengers() {
 			if op.Field != claim.Field || op.Kind != cellmerge.Write || !r.areConcurrent(op.Tx, claim.Tx) {
 				continue
 			}
-			if c := r.Read(op.Tx); c != nil && r.isApplied(c) {
+			if c := r.Read(op.Tx); c != nil && r.isApplied(c) && !c.Body.IsTied() { // a migration converts the value, or waits
 				r.hold(c, cell{claim.Row, claim.Field}.conflict(object.FateWaits))
 			}
 		}
@@ -180,7 +180,6 @@ const halved = "a change would be left half applied"
 // hasUnlikeParts is true for a cancellation that returns stock, and false for a statement that treats many
 // rows alike, one of which may well be overruled. Changes of schemas have their own conflicts.
 func hasUnlikeParts(ops []operation.Op) bool {
-	isDefinition := func(op operation.Op) bool { return op.Code == operation.Define }
 	isUnlike := func(op operation.Op) bool {
 		return op.Table != ops[0].Table || op.Code.IsDelta() != ops[0].Code.IsDelta()
 	}

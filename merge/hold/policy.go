@@ -82,6 +82,7 @@ var checks = [...]func(*round){
 	(*round).holdUnfounded,
 	(*round).holdShifts,
 	(*round).holdClashes,
+	(*round).holdDerived,
 	(*round).holdOverridden,
 	(*round).holdHidden,
 	(*round).holdChallengers,

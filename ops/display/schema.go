@@ -9,6 +9,7 @@ import (
 	"aergo/contract/rule"
 	"aergo/ops/query"
 	"aergo/table"
+	"aergo/table/migration"
 	"aergo/table/value"
 )
 
@@ -29,6 +30,9 @@ type schemaColumn struct {
 func DescribeSchemaField(f query.FieldDifference) string {
 	first, isColumn := strings.CutPrefix(f.Name, columnPrefix)
 	was, now := parseColumn(first, f.Old), parseColumn(first, f.New)
+	if text := migration.Describe(f.Name, f.New); text != "" && len(f.New) > 0 {
+		return text
+	}
 	if text := describeRule(f); text != "" {
 		return text
 	}

@@ -295,6 +295,7 @@ type specWriter struct {
 	pending     *branch.PendingBatch
 	overlay     *branch.Overlay
 	conflicts   *openConflicts
+	tie         *tie
 	changes     *changeLog
 	largeValues LargeValueWriter
 
@@ -322,6 +323,7 @@ func newSpecWriter(ctx context.Context, c *plumbing.Change, on Base, tree state.
 		overlay:     overlay,
 		conflicts:   open,
 		changes:     on.changes,
+		tie:         on.tie,
 		largeValues: NewLargeValueWriter(ctx, c, l.Edition),
 	}, err
 }
@@ -397,6 +399,7 @@ func (w *specWriter) write(i int, specs []table.Spec) (changed bool, err error) 
 	if resolves, err := w.conflicts.resolve(&tx, w.dict, w.overlay.Effects()); err != nil || !resolves && !changed {
 		return false, err
 	}
+	tx.Extensions = w.markTransaction(specs)
 	p.Open.Add(&tx)
 	return true, w.closeFullChunk()
 }

@@ -7,6 +7,7 @@ import (
 	"aergo/repo/editions"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/migration"
 	"aergo/table/value"
 )
 
@@ -60,4 +61,29 @@ func (ch *schemaChanger) addsWithDefault(c table.Column) bool {
 	isDefault := func(r Rule) bool { return r.Kind == string(lang.RuleDefault) && slices.Contains(r.Columns, c.Name) }
 	return editions.Of(ch.edition).SchemaCells && ch.before != nil && len(ch.req.Key) == 0 &&
 		!slices.ContainsFunc(ch.before.Columns, isSame) && slices.ContainsFunc(ch.req.Rules, isDefault)
+}
+
+// noteFills keeps the fill of each column whose default changes; see package migration.
+func (ch *schemaChanger) noteFills() error {
+	if ch.before == nil || !editions.Of(ch.edition).SchemaNotes {
+		return nil
+	}
+	was, is := listDefaults(ch.before), listDefaults(ch.next)
+	for _, c := range ch.before.Columns {
+		name, text := migration.FillNote(c.Field(), was[c.Field()])
+		if !value.Same(was[c.Field()], is[c.Field()]) && ch.next.Note(name) == "" && table.IsValidNote(name, text) {
+			ch.next.SetNote(name, text)
+		}
+	}
+	return nil
+}
+
+func listDefaults(s *table.Schema) map[string][]byte {
+	byField := map[string][]byte{}
+	for _, f := range s.Rules {
+		if d, ok := table.DefaultValue(table.RuleField(f.Name), f.Enc); ok {
+			byField[d.Name] = d.Enc
+		}
+	}
+	return byField
 }

@@ -25,15 +25,17 @@ func (d *Draft) WriteTo(s *Script, asOne bool) (split bool, err error) {
 	}
 
 	r := &draftReplay{script: s, asOne: asOne || d.defersReferences, defersReferences: d.defersReferences}
-	for _, t := range d.levels {
-		for _, req := range t.schemas {
-			if err := r.changeSchema(req); err != nil {
-				return false, err
+	err = s.tieWrites(slices.ContainsFunc(d.levels, func(t *level) bool { return len(t.schemas) > 0 }), func() error {
+		for _, t := range d.levels {
+			for _, req := range t.schemas {
+				if err := r.changeSchema(req); err != nil {
+					return err
+				}
 			}
+			r.rows = append(r.rows, t.rows...)
 		}
-		r.rows = append(r.rows, t.rows...)
-	}
-	err = r.flush()
+		return r.flush()
+	})
 	return r.isSplit, err
 }
 

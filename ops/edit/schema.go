@@ -73,7 +73,8 @@ type SchemaChange struct {
 type schemaStep struct {
 	SchemaChange
 	generated *generatedKeys
-	isByMerge bool // see MoveRows
+	isByMerge bool         // see MoveRows
+	puts      []table.Spec // see Script.Convert
 }
 
 func newSchemaStep(req SchemaChange) schemaStep {
@@ -210,7 +211,9 @@ func (ch *schemaChanger) run() error {
 		lateRules = slices.DeleteFunc(slices.Clone(ch.req.Rules), isDefault)
 		ch.req.Rules = slices.DeleteFunc(slices.Clone(ch.req.Rules), func(r Rule) bool { return !isDefault(r) })
 	}
-	for _, step := range []func() error{ch.changeRules, ch.changeIndexes, ch.changeNotes, ch.fillDefaults, ch.writeSchema, ch.renameTable} {
+	for _, step := range []func() error{
+		ch.changeRules, ch.changeIndexes, ch.changeNotes, ch.noteFills, ch.fillDefaults, ch.writeSchema, ch.renameTable,
+	} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -450,7 +453,7 @@ func (ch *schemaChanger) declareColumns() error {
 			}
 			c = table.Column{Name: want.Name, ID: ch.next.NewID(want.Name), Position: ch.next.Next()}
 		}
-		if !ok || c.Type != want.Type || c.Found || c.Open {
+		if !ok && ch.mayHaveUndeclared() || ok && (c.Type != want.Type || c.Found || c.Open) {
 			ch.retyped = append(ch.retyped, want.Name)
 		}
 		if c.Type != want.Type {
@@ -527,4 +530,13 @@ func (ch *schemaChanger) reorder() error {
 		ch.next = ch.next.With(c)
 	}
 	return nil
+}
+
+// mayHaveUndeclared reports whether rows or keys may already have values for a new column.
+func (ch *schemaChanger) mayHaveUndeclared() bool {
+	isUndeclared := func(name string) bool {
+		_, ok := ch.before.Column(name)
+		return !ok
+	}
+	return ch.before.IsOpen() || !editions.Of(ch.edition).SchemaCells || len(ch.req.Key) > 0 || slices.ContainsFunc(ch.before.Key, isUndeclared)
 }

@@ -29,6 +29,7 @@ type Script struct {
 	levels []*level // the pending transactions, then one copy per open Begin
 
 	isDraft   bool
+	tie       tie
 	inherited uint64 // the number of pending transactions whose state the script was given
 }
 
@@ -85,7 +86,7 @@ func (s *Script) State() (query.Snapshot, error) {
 func (s *Script) Base() (Base, error) {
 	t := s.top()
 	err := s.updateState(t)
-	return Base{Ledger: s.ledger, Head: s.head, Pending: t.pending, state: t.state, changes: t.changes}, err
+	return Base{Ledger: s.ledger, Head: s.head, Pending: t.pending, state: t.state, changes: t.changes, tie: &s.tie}, err
 }
 
 // setTime makes the pending transactions run at the time s.now, which the first call of setTime reads from
@@ -222,6 +223,13 @@ func (s *Script) applySchemaStep(req schemaStep) (lost []string, err error) {
 			return nil, ErrRowsFirst
 		}
 	}
+	if s.isDraft && s.IsOpen() && s.tie == untied { // the draft may hand its own transactions over
+		s.tie = tieBegins
+	}
+	if req.puts != nil {
+		t.schemas = append(t.schemas, req)
+		return nil, s.writeConverted(req.puts)
+	}
 	on, err := s.Base()
 	if err != nil {
 		return nil, err
@@ -302,13 +310,15 @@ func (s *Script) Rollback() [][]table.Spec {
 func (s *Script) Commit() error {
 	t := s.top()
 	s.levels = s.levels[:len(s.levels)-1]
-	for _, req := range t.schemas {
-		if _, err := s.applySchemaStep(req); err != nil {
-			return err
+	return s.tieWrites(len(t.schemas) > 0, func() error {
+		for _, req := range t.schemas {
+			if _, err := s.applySchemaStep(req); err != nil {
+				return err
+			}
 		}
-	}
-	if len(t.rows) == 0 {
-		return nil
-	}
-	return s.Write(slices.Concat(t.rows...))
+		if len(t.rows) == 0 {
+			return nil
+		}
+		return s.Write(slices.Concat(t.rows...))
+	})
 }

@@ -35,6 +35,7 @@ type squasher struct {
 	seed     maphash.Seed
 	repeated map[uint64]bool     // the hashes of those rows' keys
 	dropped  map[string][]string // by table, the fields that the transactions write and then drop
+	derived  map[string]bool     // the repeated rows with a value that was computed from the one before
 }
 
 // Squash returns the transactions p, which run on head, without their replaced values. If that would change
@@ -42,7 +43,7 @@ type squasher struct {
 func Squash(
 	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, head branch.Block, p *branch.PendingBatch,
 ) (*branch.PendingBatch, error) {
-	s := squasher{ledger: WithWriter(l, w), writer: w, head: head, pending: p, seed: maphash.MakeSeed()}
+	s := squasher{ledger: WithWriter(l, w), writer: w, head: head, pending: p, seed: maphash.MakeSeed(), derived: map[string]bool{}}
 	found, err := s.survey(ctx)
 	if err != nil || len(s.repeated)+len(found.defined) == 0 && !found.hasUnusedNames {
 		return p, err
@@ -189,7 +190,7 @@ func (s *squasher) eachOperations(ctx context.Context, fn func(uint64, *object.T
 			ops, _ = decoder.Decode(tx.Payload) // the commit refuses an undecodable transaction
 		}
 		for i, op := range ops {
-			if dropped := s.dropped[op.Table]; dropped != nil && op.Code != table.Define && len(tx.Extensions) == 0 {
+			if dropped := s.dropped[op.Table]; dropped != nil && op.Code != table.Define && tx.IsOrdinary() {
 				ops[i].Fields = slices.DeleteFunc(op.Fields, func(a table.Arg) bool { return slices.Contains(dropped, a.Name) })
 			}
 		}
@@ -251,7 +252,10 @@ func (s *squasher) squashRows(ctx context.Context, at squash.Place) (map[opID]*s
 				continue
 			}
 			op.Key, op.Fields = bytes.Clone(op.Key), slices.Clone(op.Fields)
-			w := &squash.Write{Op: op, IsAtomic: len(ops) > 1, IsFixed: len(tx.Extensions) > 0}
+			w := &squash.Write{Op: op, IsAtomic: len(ops) > 1, IsFixed: !tx.IsOrdinary()}
+			if tx.IsDerived() {
+				s.derived[string(op.Key)] = true
+			}
 			w.IsBooked = slices.ContainsFunc(bookings, func(name string) bool { return name != op.Table })
 			rows[string(op.Key)], all[opID{n, i}] = append(rows[string(op.Key)], w), w
 		}
@@ -308,6 +312,9 @@ func (s *squasher) rewrite(ctx context.Context, writes map[opID]*squash.Write) (
 		case left > 0:
 			kept = append(kept, *tx)
 			kept[len(kept)-1].Payload = builder.AppendPayload(nil)
+			if tx.IsOrdinary() && !tx.IsDerived() && slices.ContainsFunc(ops, func(op table.Op) bool { return s.derived[string(op.Key)] }) {
+				kept[len(kept)-1].Extensions = append(slices.Clip(tx.Extensions), object.Extension{ID: object.ExtensionDerived})
+			}
 		}
 		if tx != &in.Transactions[len(in.Transactions)-1] {
 			return nil

@@ -105,7 +105,8 @@ type MergeResult struct {
 	Cells     []OpenCell
 	CellCount uint64
 	// ChangedAnswers lists the first few calls whose answer or events in the merge differ from the source's.
-	ChangedAnswers []TxID `json:",omitempty"`
+	ChangedAnswers []TxID     `json:",omitempty"`
+	Backfills      []Backfill `json:",omitempty"`
 	// GivenUp lists the cells whose conflicts were resolved by dropping a transaction, by replaying a
 	// transaction or by choosing a side. Each cell has the values that lost.
 	GivenUp []OpenCell

@@ -44,6 +44,9 @@ func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.M
 	if err := g.reportAnswers(ctx, l, m); err != nil {
 		return UndecidedCounts{}, err
 	}
+	if err := g.reportBackfills(ctx, l, m); err != nil && !plumbing.IsLacking(err) {
+		return UndecidedCounts{}, err
+	}
 	first, err := g.findFirstConflicts(ctx, l)
 	if err != nil {
 		return UndecidedCounts{}, err

@@ -40,6 +40,7 @@ var checks = [...]struct {
 	{on: mergeBlock | Pick | Replay, check: (*Review).checkRowsOfCalls},
 	{on: Pick, check: (*Review).checkPickedRows},
 	{on: mergeBlock, check: (*Review).checkErased},
+	{on: mergeBlock, check: (*Review).checkMigrations, applies: func(r editions.Rules) bool { return r.SchemaNotes }},
 	{on: mergeBlock, check: (*Review).checkDrops, applies: func(r editions.Rules) bool { return r.SchemaCells }},
 	{on: mergeBlock, check: (*Review).checkReverts, applies: canHold},
 	{on: mergeBlock, check: (*Review).checkMoves, applies: canHold},

@@ -225,7 +225,8 @@ func (t *keyChange) findClash(past cellmerge.History, c *cellwise.Change, base, 
 	return row
 }
 
-// checkReplayedKeys fails if a waiting transaction has been applied under another key than its author used.
+// checkReplayedKeys fails if a waiting transaction has been applied under another key, or other units, than its
+// author used.
 func (v *Review) checkReplayedKeys(ctx context.Context) error {
 	past, err := cellwise.TryForward(ctx, v.Ledger, v.Before, v.After)
 	if err != nil {
@@ -244,14 +245,8 @@ func (v *Review) checkReplayedKeys(ctx context.Context) error {
 				continue
 			}
 			isChecked[seen] = true
-			has, err := hasMovedRows(ctx, seen.table, v.Ledger.State(past.Header(seen.block)), v.Ledger.State(v.Before))
-			if err != nil && !plumbing.IsLacking(err) {
+			if err := v.checkAuthorsView(ctx, tx, seen.table, v.Ledger.State(past.Header(seen.block))); !plumbing.IsLacking(err) && err != nil {
 				return err
-			}
-			if has {
-				name := query.ChangeName(ctx, v.Repo, exchange.TxID(tx))
-				return hint.With(fmt.Errorf("cannot apply %s to table %s: %w", name, seen.table, ErrKeyChanged),
-					"discard it with aergo resolve "+name+" --keep-local, and make the change again")
 			}
 		}
 	}
@@ -259,6 +254,25 @@ func (v *Review) checkReplayedKeys(ctx context.Context) error {
 		return err
 	}
 	return nil
+}
+
+func (v *Review) checkAuthorsView(ctx context.Context, tx branch.TxID, tableID string, seen state.Tree) error {
+	move := cellwise.Move{From: seen, To: v.Ledger.State(v.Before), Result: v.Ledger.State(v.After), IsCompleted: true}
+	hasMoved, err := hasMovedRows(ctx, tableID, move.From, move.To)
+	if err != nil {
+		return err
+	}
+	cause := ErrKeyChanged
+	if !hasMoved {
+		err := move.ReviewMigration(ctx, []byte(schemaRow(tableID)))
+		if !errors.As(err, new(*cellwise.MoveError)) {
+			return err
+		}
+		cause = fmt.Errorf("%w: %w", edit.ErrRefused, err)
+	}
+	name := query.ChangeName(ctx, v.Repo, exchange.TxID(tx))
+	return hint.With(fmt.Errorf("cannot apply %s to table %s: %w", name, tableID, cause),
+		"discard it with aergo resolve "+name+" --keep-local, and make the change again")
 }
 
 // hasMovedRows reports whether a table's rows are under different keys in two states.

@@ -7,6 +7,7 @@ import (
 	"aergo/repo/ref"
 	"aergo/repo/state"
 	"aergo/table"
+	"aergo/table/migration"
 )
 
 // Constraints interprets the SQL definitions in the notes of schemas, such as a unique index on an
@@ -21,6 +22,8 @@ type Constraints interface {
 	// NewFiller returns a Filler that takes enum types and sequences from tree, a state of the named branch.
 	// The empty name is the checked-out branch.
 	NewFiller(ctx context.Context, r *Repository, l *branch.Ledger, tree state.Tree, name ref.Name) Filler
+	// NewConverter is like NewFiller for a Converter.
+	NewConverter(ctx context.Context, r *Repository, l *branch.Ledger, tree state.Tree, name ref.Name) Converter
 }
 
 // A Transition leads from a state to the state that is to replace it.
@@ -44,4 +47,11 @@ type Filler interface {
 	// Fill completes a put, an insert or a replace, which names its table and columns by their IDs. row is
 	// the stored row, or nil for a new row.
 	Fill(spec *table.Spec, s *table.Schema, row []byte) error
+}
+
+// A Converter computes what a migration would have made of a row.
+type Converter interface {
+	// Convert returns the new value of c's column. fits is false if the expression fails for this row.
+	Convert(c *migration.Conversion, tuple, row []byte) (enc []byte, fits bool, err error)
+	Close()
 }

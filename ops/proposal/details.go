@@ -24,6 +24,7 @@ type Details struct {
 	// few of their cells.
 	Conflicts uint64
 	Cells     []exchange.OpenCell
+	Backfills []exchange.Backfill `json:",omitempty"`
 }
 
 // Commit describes one batch whose transactions, or some of them, the proposed merge would add to the target.

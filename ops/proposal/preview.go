@@ -32,7 +32,7 @@ func (o *origin) previewMerge(ctx context.Context, p *proposalState, out *Detail
 		return nil
 	}
 
-	out.Conflicts, out.Cells = unresolved+countRefused(err), merged.Cells
+	out.Conflicts, out.Cells, out.Backfills = unresolved+countRefused(err), merged.Cells, merged.Backfills
 	reason := p.describeRefusal(merged, err)
 	switch {
 	case out.Conflicts > 0:

@@ -167,7 +167,13 @@ func (o orderStep) decideWhole(ctx context.Context, items []object.Selection) er
 		return hint.With(fmt.Errorf("%s: %w: %d ranges of transactions are selected, and the limit is %d",
 			o.kind, plumbing.ErrTooLarge, len(items), object.MaxOrderItems), "select fewer transactions at a time")
 	}
+	head := o.head
+	migrations, err := o.prepareMigrations(ctx, items)
+	if err != nil {
+		return err
+	}
 	res, err := o.runSelection(ctx, o.kind, items, nil)
+	o.head = head
 	switch {
 	case errors.Is(err, merge.ErrNothing):
 		out.Already = res.Already
@@ -199,18 +205,19 @@ func (o orderStep) decideWhole(ctx context.Context, items []object.Selection) er
 		out.Needs, err = o.findDependencies(ctx, items, res.Excluded)
 		return err
 	}
-	if err := o.review(ctx, res); err != nil {
+	out.Applied, out.Dropped = out.Applied+applied, out.Dropped+dropped
+	if len(res.Excluded) > 0 && res.Applied == 0 {
+		return nil
+	}
+	o.head = res.Block
+	if err := o.completeMigrations(ctx, migrations); err != nil {
 		return err
 	}
-	out.Applied, out.Dropped = out.Applied+applied, out.Dropped+dropped
-	if len(res.Excluded) == 0 || res.Applied > 0 {
-		o.head = res.Block
-	}
-	return nil
+	return o.review(ctx, head, *res)
 }
 
 // review refuses a cherry-pick or a replay for the conflicts that no precondition shows.
-func (o orderStep) review(ctx context.Context, res *merge.Result) error {
+func (o orderStep) review(ctx context.Context, before branch.Block, res merge.Result) error {
 	l := edit.WithWriter(o.ledger, o.change.Writer)
 	switch o.kind {
 	case object.OrderDrop:
@@ -218,7 +225,8 @@ func (o orderStep) review(ctx context.Context, res *merge.Result) error {
 	case object.OrderReplay:
 		return o.checkReplayedRows(ctx, res.Block)
 	}
-	review := merging.Review{Repo: o.change.Repo, Ledger: l, Before: o.head, After: res.Block, Made: res}
+	review := merging.Review{Repo: o.change.Repo, Ledger: l, Before: before, After: res.Block, Made: &res}
+	res.Block = o.head // with the converted rows
 	return review.Check(ctx, merging.Pick)
 }
 

@@ -137,6 +137,8 @@ type Rules struct {
 	KeepsJoins bool
 	// Holds lets an order to merge or replay list transactions that the block leaves out; see object.Hold.
 	Holds bool
+	// NotedFills makes a merge give rows the value that a new column began with, and not its present default.
+	NotedFills bool
 	// Proposals enables proposals to merge a branch, with their reviews.
 	Proposals bool
 
@@ -450,7 +452,8 @@ var table = [Latest + 1]Rules{
 		LinksTrustWriters:     true,
 		WitnessedChains:       true,
 
-		Holds: true,
+		Holds:      true,
+		NotedFills: true,
 	},
 }
 

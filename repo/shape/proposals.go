@@ -5,6 +5,7 @@ import (
 
 	"aergo/branch/approval"
 	"aergo/consensus/directory"
+	"aergo/ops/exchange"
 	"aergo/ops/proposal"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -44,9 +45,10 @@ func OfProposal(p proposal.Proposal) Proposal {
 // ProposalDetails is a proposal with its comments, reviews and commits.
 type ProposalDetails struct {
 	Proposal
-	Acts      []ProposalAct    `json:"acts"`
-	Commits   []ProposalCommit `json:"commits"`
-	Conflicts uint64           `json:"conflicts"`
+	Acts      []ProposalAct       `json:"acts"`
+	Commits   []ProposalCommit    `json:"commits"`
+	Conflicts uint64              `json:"conflicts"`
+	Backfills []exchange.Backfill `json:"backfills,omitempty"`
 }
 
 // ProposalAct is an event in the history of a proposal, such as a comment or an approval.
@@ -76,7 +78,7 @@ type ProposalCommit struct {
 
 // OfProposalDetails returns the JSON form of one proposal.
 func OfProposalDetails(d proposal.Details) ProposalDetails {
-	out := ProposalDetails{Proposal: OfProposal(d.Proposal), Commits: []ProposalCommit{}, Conflicts: d.Conflicts}
+	out := ProposalDetails{Proposal: OfProposal(d.Proposal), Commits: []ProposalCommit{}, Conflicts: d.Conflicts, Backfills: d.Backfills}
 	for i := range d.Events {
 		e := &d.Events[i]
 		out.Acts = append(out.Acts, ProposalAct{

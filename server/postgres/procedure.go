@@ -65,7 +65,7 @@ func (s *session) call(ctx context.Context, p *portal, c *procedure.Call) (tag s
 		return "", err
 	}
 
-	row, err := s.db.Call(ctx, c, params, committed)
+	row, err := s.db.Call(ctx, c, params, committed, func(text string) { s.notice(levelWarning, errorf(codeDone, "", "%s", text)) })
 	if err == nil && c.Name() == procedure.SwitchName {
 		_, err = s.updateReadOnly()
 	}

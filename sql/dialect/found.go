@@ -124,7 +124,7 @@ func (a incrementFinder) items(set assignment) []*item {
 // are none. It returns false if e is not such a sum, or if the other terms depend on the row or on a query.
 func (a incrementFinder) remainder(e *expr, column string) (*expr, bool) {
 	switch {
-	case e.op == opList && len(e.args) == 1:
+	case e.op == opList && len(e.args) == 1, e.call != nil && len(e.args) > 0 && (e.word == "coalesce" || e.word == "ifnull"):
 		return a.remainder(e.args[0], column)
 	case e.op == opColumn:
 		return nil, a.isColumn(e, column)
@@ -148,6 +148,19 @@ func (a incrementFinder) remainder(e *expr, column string) (*expr, bool) {
 		return &expr{op: opInfix, word: "+", token: e.token, args: []*expr{left, rest}}, true
 	}
 	return nil, false
+}
+
+// ReadsOwnColumn reports whether the assignment i of a statement mentions the column that it sets.
+func (s *Statement) ReadsOwnColumn(i int) bool {
+	return mentions(s.change.sets[i].value, s.change.sets[i].column.text)
+}
+
+func mentions(e *expr, column string) bool {
+	if e == nil || e.op != opColumn {
+		return e != nil && slices.ContainsFunc(e.args, func(arg *expr) bool { return mentions(arg, column) })
+	}
+	parts := e.nameParts()
+	return len(parts) > 0 && strings.EqualFold(parts[len(parts)-1], column) && !strings.EqualFold(parts[0], "excluded")
 }
 
 // isColumn reports whether an expression is a column of the row that is changed.

@@ -1,18 +1,15 @@
 package pgdefine
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 
 	"aergo/contract/lang"
 	"aergo/ops/edit"
-	rowkey "aergo/repo/state/key"
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
 	"aergo/sql/pgschema"
-	"aergo/sql/pgtype"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -98,7 +95,7 @@ func (e *tableEdit) alterColumn(at int, a *pgparse.Action) {
 }
 
 func (e *tableEdit) addColumn(a *pgparse.Action) {
-	views, name := e.viewsOn(e.t.Name), lexer.Quote(a.Column.Name)
+	views := e.viewsOn(e.t.Name)
 	at := e.declare(e.definedColumn(a.Column))
 	e.describeColumn(at, a.Column)
 	c := e.t.Columns[at]
@@ -109,7 +106,7 @@ func (e *tableEdit) addColumn(a *pgparse.Action) {
 	e.save()
 
 	if !isFilled && (c.Default != "" || c.Generated != "") {
-		e.query("UPDATE "+lexer.Quote(e.t.Name)+" SET "+name+" = DEFAULT", nil)
+		e.fillColumn(c)
 	}
 	at = e.t.Column(c.Name)
 	if !isFilled && c.NotNull {
@@ -197,6 +194,8 @@ func (e *tableEdit) setType(at int, a *pgparse.Action) {
 		fail(pgparse.CodeUnsupported, "cannot alter type of a column used by a generated column")
 	}
 
+	next.ID = old.ID
+	conversion := e.describeConversion(next, using.Source)
 	changes := len(e.convertValues(old, next, using.Source)) > 0
 	switch key := e.t.Constraints; {
 	case !changes && old.Storage == next.Storage && classOf(old.Type) == classOf(next.Type):
@@ -212,36 +211,14 @@ func (e *tableEdit) setType(at int, a *pgparse.Action) {
 	default:
 		e.suspendConstraints(func(columns []int) bool { return slices.Contains(columns, at) }, func() { e.retype(old, next, using.Source) })
 	}
+	if changes || !keepsValues(old, next, using.Expr) {
+		e.noteConversion(conversion)
+	}
 	for _, v := range views {
 		if e.hasChanged(v) {
 			fail(pgparse.CodeUnsupported, "cannot alter type of a column used by a view or rule")
 		}
 	}
-}
-
-// convertValues returns the puts that set a column to the values of the expression using, for the rows whose
-// stored value changes.
-func (e *tableEdit) convertValues(old, next pgschema.Column, using string) (puts []table.Spec) {
-	var keys [][]rowkey.Component
-	e.eachKey(e.t.Name, func(key []rowkey.Component) { keys = append(keys, key) })
-	assign := must(pgtype.FindCast(next.Type, next.Type, next.Mod, pgtype.Assignment))
-
-	e.query("SELECT "+lexer.Quote(old.Name)+", ("+using+")::"+next.TypeName()+" FROM "+lexer.Quote(e.t.Name), func(row []pgtype.Value) {
-		key, v := keys[0], row[1]
-		keys = keys[1:]
-		if assign != nil {
-			v = must(assign(&pgtype.Env{}, v))
-		}
-		enc := must(pgtype.EncodeFor(nil, next.Storage, next.Type, v))
-		if before, _ := pgtype.EncodeFor(nil, old.Storage, old.Type, row[0]); !bytes.Equal(before, enc) {
-			put := table.Spec{Code: table.Put, Table: e.t.ID, Key: key, Fields: []value.Field{{Name: old.Name, Enc: enc}}}
-			if value.IsNumber(enc) && value.Equal(before, enc) { // an ordinary put would not replace 5.00 by 5.000
-				put.Literal, put.Flags = true, table.Exact
-			}
-			puts = append(puts, put)
-		}
-	})
-	return puts
 }
 
 // retype changes the type of a column. If using is not empty, it also sets the column to the values of that
@@ -251,15 +228,12 @@ func (e *tableEdit) retype(old, next pgschema.Column, using string) {
 	if using != "" {
 		puts = e.convertValues(old, next, using)
 	}
-	next.ID = old.ID
 	e.dropRulesOn(e.t.Column(old.Name), lang.RuleCheck, lang.RuleDefault)
 	if stored, _ := e.t.Schema.Column(old.Name); puts != nil || stored.Digits > 0 && !slices.Contains(e.t.Key, e.t.Column(old.Name)) {
 		e.req.Columns = []table.Column{{Name: old.Name, Type: value.TypeAny}} // temporary; fits old and new values
 		e.save()
 	}
-	for _, put := range puts {
-		check(e.t.Explain(&pgtype.Env{}, e.w.Write(put), nil))
-	}
+	e.writeValues(puts)
 
 	e.declareType(&next)
 	at := e.t.Column(old.Name)

@@ -207,4 +207,5 @@ type Assigned struct {
 	// IsAddition is set if the new value is the old value plus an amount that does not depend on the row.
 	IsAddition bool
 	ReadsRow   bool // the new value is computed from the old row
+	ReadsOwn   bool // and from the old value
 }

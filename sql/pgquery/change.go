@@ -267,7 +267,8 @@ func (ch *change) assignments(list []pgparse.Assignment, sc *scope) func() []val
 				ch.checkWritable(a.Column, false)
 				a.value = ch.assign(values[i], a.Column)
 				a.ReadsRow = slices.Contains(a.value.uses, ch.frame)
-				a.IsAddition = sources != nil && sources[i].Op == pgparse.Operator && ch.isAddition(sources[i], a.Column, sc)
+				a.ReadsOwn = a.ReadsRow && (sources == nil || ch.readsColumn(sources[i], a.Column, sc))
+				a.IsAddition = a.ReadsOwn && sources != nil && sources[i].Op != pgparse.Column && ch.isAddition(sources[i], a.Column, sc)
 			}
 			all, assigned = append(all, a), append(assigned, a.Assigned)
 		}
@@ -312,32 +313,4 @@ func (ch *change) assignedValues(set pgparse.Assignment, sc *scope) (sources []*
 		panic(errorf(pgparse.CodeSyntax, "number of columns does not match number of values"))
 	}
 	return sources, values
-}
-
-// isAddition reports whether an expression is a column of the changed row plus or minus amounts that do not
-// depend on that row.
-func (ch *change) isAddition(e *pgparse.Expr, column int, sc *scope) bool {
-	if e.Op == pgparse.Column {
-		col := ch.compiler.findColumn(e, sc).column
-		return col != nil && col.owner != nil && col.owner.frame == ch.frame && col.value().at == column
-	}
-	if t := ch.target.Columns[column].Type; e.Op != pgparse.Operator || len(e.Args) != 2 || !isInteger(t) && t != pgtype.Numeric {
-		return false
-	}
-	left, right := e.Args[0], e.Args[1]
-	return (e.Text == "+" || e.Text == "-") && ch.isAddition(left, column, sc) && ch.isIndependent(right, sc) ||
-		e.Text == "+" && ch.isAddition(right, column, sc) && ch.isIndependent(left, sc)
-}
-
-func (ch *change) isIndependent(e *pgparse.Expr, sc *scope) bool {
-	switch {
-	case e == nil:
-		return true
-	case e.Query != nil || e.Call != nil:
-		return false
-	case e.Op == pgparse.Column:
-		col := ch.compiler.findColumn(e, sc).column
-		return col != nil && !slices.Contains(col.value().uses, ch.frame)
-	}
-	return !slices.ContainsFunc(e.Args, func(arg *pgparse.Expr) bool { return !ch.isIndependent(arg, sc) })
 }

@@ -6,9 +6,11 @@ import (
 	"strings"
 
 	"aergo/ops/query"
+	"aergo/repo/state/key"
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
+	"aergo/table/migration"
 	"aergo/table/value"
 )
 
@@ -177,4 +179,24 @@ func replaceNames(text string, replace func(lexer.Token) (string, bool)) string 
 		}
 	}
 	return out.String() + text[from:]
+}
+
+// RecordColumn describes a column for a migration.Conversion.
+func (t *Table) RecordColumn(c Column) migration.Column {
+	return migration.Column{Name: c.Name, ID: c.ID, Storage: c.Storage, Type: c.TypeNoteText(), KeyPart: slices.Index(t.Key, t.Column(c.Name)) + 1}
+}
+
+// OfRecords returns a table that has just the recorded columns.
+func OfRecords(columns []migration.Column) *Table {
+	t := &Table{}
+	for at, r := range columns {
+		c := Column{Name: r.Name, ID: r.ID, Storage: r.Storage, Type: pgtype.Of(r.Storage), Mod: pgtype.NoMod}
+		c.readTypeNote(r.Type)
+		t.Columns = append(t.Columns, c)
+		if r.KeyPart > 0 && r.KeyPart <= key.MaxBytes {
+			t.Key = append(t.Key, slices.Repeat([]int{-1}, max(r.KeyPart-len(t.Key), 0))...)
+			t.Key[r.KeyPart-1] = at
+		}
+	}
+	return t
 }

@@ -149,6 +149,7 @@ func (t *target) compareColumn(u *rowUpdate, a pgquery.Assigned, old, next []pgt
 			u.Incr = append(u.Incr, value.Field{Name: name, Enc: added})
 		} else {
 			u.Put = append(u.Put, value.Field{Name: name, Enc: after})
+			u.IsDerived = u.IsDerived || a.ReadsOwn
 		}
 	}
 	return nil

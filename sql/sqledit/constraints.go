@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"aergo/ops/edit"
+	"aergo/table"
 )
 
 // Check is a test that a transaction has to pass before it is committed.
@@ -35,6 +36,18 @@ func (w *Workspace) DeferReferences() { w.tx.draft.DeferReferences() }
 // DefersReferences reports whether the transaction accepts writes that violate foreign keys.
 func (w *Workspace) DefersReferences() bool {
 	return w.tx.draft != nil && w.tx.draft.DefersReferences()
+}
+
+// Convert is like ChangeSchema for [edit.Script.Convert].
+func (w *Workspace) Convert(tableName string, puts []table.Spec) error {
+	if len(puts) == 0 {
+		return nil
+	}
+	if err := w.tx.x.chargeSize(puts); err != nil {
+		return err
+	}
+	w.tx.draft.Savepoint()
+	return w.Script.Convert(tableName, puts)
 }
 
 // ChangeSchema changes the schema of a table, even if the current statement has already changed rows.

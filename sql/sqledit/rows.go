@@ -282,6 +282,7 @@ func (x *executor) changesOf(st *dialect.Statement, t target, sets []string, fou
 			continue
 		}
 		u.Put = append(u.Put, value.Field{Name: name, Enc: slices.Clone(next)})
+		u.IsDerived = u.IsDerived || st.ReadsOwnColumn(i)
 	}
 	if t.generated != nil && changed != nil {
 		generated, err := x.regenerate(st, t, key, changed)

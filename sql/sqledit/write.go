@@ -16,6 +16,7 @@ type RowUpdate struct {
 	Put, Incr []value.Field
 	Respelled []value.Field      // equal numbers with different digits, which an ordinary put would ignore
 	NewKey    []rowkey.Component // nil unless the key changes
+	IsDerived bool               // see table.Spec
 }
 
 // Specs returns the operations that apply u to a row, or nil if it changes nothing.
@@ -32,7 +33,7 @@ func (u RowUpdate) Specs(s *edit.Script, tableID string, key []rowkey.Component)
 		key = u.NewKey
 	}
 	for _, spec := range [...]table.Spec{
-		{Code: table.Put, Fields: u.Put},
+		{Code: table.Put, Fields: u.Put, IsDerived: u.IsDerived},
 		{Code: table.Put, Fields: u.Respelled, Literal: true, Flags: table.Exact},
 		{Code: table.Incr, Fields: u.Incr},
 	} {

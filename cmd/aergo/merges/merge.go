@@ -13,6 +13,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
+	"aergo/ops/exchange"
 	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -43,7 +44,8 @@ type MergedJSON struct {
 	// Doubled lists incoming rows that the target already has under a differently spelled key.
 	Doubled []shape.RowKey `json:"doubled,omitempty"`
 	// ChangedAnswers lists the first few calls that answer otherwise in the merge.
-	ChangedAnswers []string `json:"changed_answers,omitempty"`
+	ChangedAnswers []string            `json:"changed_answers,omitempty"`
+	Backfills      []exchange.Backfill `json:"backfills,omitempty"`
 	CellReportJSON
 
 	Incoming []IncomingJSON `json:"incoming,omitempty"`
@@ -75,6 +77,7 @@ func mergedShape(m repo.MergeResult) MergedJSON {
 	for _, d := range m.Doubled {
 		out.Doubled = append(out.Doubled, shape.RowKey{Table: d.Table, Key: shape.Key(d.Key)})
 	}
+	out.Backfills = m.Backfills
 	for _, tx := range m.ChangedAnswers {
 		out.ChangedAnswers = append(out.ChangedAnswers, shape.TxID(tx))
 	}
@@ -289,7 +292,7 @@ func withoutShownCells(list []repo.Exclusion, m repo.MergeResult) []repo.Exclusi
 // conflicts that remain.
 func (a Commands) printDecidedAndOpen(m repo.MergeResult, about mergeReport) {
 	a.noteDoubled(m)
-	a.noteAnswers(m, about.names)
+	a.noteSurprises(m, about.names)
 	a.printOverruled(m, about)
 	a.printDecided(m, about)
 	a.printOpenCells(m, about)
@@ -309,7 +312,10 @@ func (a Commands) noteDoubled(m repo.MergeResult) {
 	}
 }
 
-func (a Commands) noteAnswers(m repo.MergeResult, names cli.ChangeNames) {
+func (a Commands) noteSurprises(m repo.MergeResult, names cli.ChangeNames) {
+	for _, b := range m.Backfills {
+		a.UI.Note("%s", ui.Clean(b.String()))
+	}
 	for _, tx := range m.ChangedAnswers {
 		a.UI.Note("call %s has another answer or other events in the merge; aergo why %[1]s shows the call", names.Of(tx))
 	}

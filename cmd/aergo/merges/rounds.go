@@ -302,7 +302,7 @@ func (s *syncer) Pushed(pushed repo.PushResult) error {
 		(pushed.FastForward || len(pushed.Excluded) <= reported) {
 		s.addReport(repo.MergeResult{}, false, func(repo.MergeResult) {
 			s.UI.Printf("Pushed to %s\n", formatTarget(s.args))
-			s.noteAnswers(pushed.Merged, s.names)
+			s.noteSurprises(pushed.Merged, s.names)
 		})
 		return nil
 	}

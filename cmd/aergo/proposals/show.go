@@ -113,12 +113,15 @@ func changeLines(ctx context.Context, r repo.API, d *proposal.Details) (lines []
 	return lines, err
 }
 
-func conflictLines(d *proposal.Details) []string {
+func conflictLines(d *proposal.Details) (lines []string) {
+	for _, b := range d.Backfills {
+		lines = append(lines, b.String())
+	}
 	if d.Conflicts == 0 {
-		return nil
+		return lines
 	}
 
-	lines := []string{fmt.Sprintf("%s in conflict with %s:", cli.Count(d.Conflicts, "transaction is", "transactions are"), d.Into)}
+	lines = append(lines, fmt.Sprintf("%s in conflict with %s:", cli.Count(d.Conflicts, "transaction is", "transactions are"), d.Into))
 	for i := range d.Cells {
 		c := &d.Cells[i]
 		switch {

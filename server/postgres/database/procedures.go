@@ -19,13 +19,15 @@ import (
 // Call runs a procedure on the database, and returns its row. committed is the result of the SQL commit that
 // the connection made just before the call. On connections where each SQL commit makes a block, the procedure
 // aergo_commit returns that result.
-func (db *Database) Call(ctx context.Context, c *procedure.Call, params map[string]string, committed CommitResult) ([][]byte, error) {
+func (db *Database) Call(
+	ctx context.Context, c *procedure.Call, params map[string]string, committed CommitResult, warn func(string),
+) ([][]byte, error) {
 	t, err := db.Begin(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer t.Close()
-	return c.Run(ctx, operator{t, committed}, params)
+	return c.Run(ctx, operator{t, committed, warn}, params)
 }
 
 // operator gives the SQL procedures of one connection access to the repository. Its current branch is the
@@ -34,6 +36,7 @@ func (db *Database) Call(ctx context.Context, c *procedure.Call, params map[stri
 type operator struct {
 	t         *Transaction
 	committed CommitResult
+	warn      func(string)
 }
 
 // operate runs an operation that changes a branch or a tag through the Writer.
@@ -149,7 +152,11 @@ func (o operator) Merge(ctx context.Context, req repo.MergeRequest) (out repo.Me
 	if err != nil {
 		return out, err
 	}
-	return operateOnCurrentBranch(ctx, o, func(r *repo.Repo) (repo.MergeResult, error) { return r.Merge(ctx, req) })
+	out, err = operateOnCurrentBranch(ctx, o, func(r *repo.Repo) (repo.MergeResult, error) { return r.Merge(ctx, req) })
+	for _, b := range out.Backfills {
+		o.warn(b.String())
+	}
+	return out, err
 }
 
 func (o operator) Revert(ctx context.Context, name, message string) (repo.CommitResult, error) {

@@ -1,0 +1,100 @@
+package hold
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"slices"
+	"strings"
+
+	"aergo/branch"
+	"aergo/table"
+	"aergo/table/cellmerge"
+	"aergo/table/migration"
+	"aergo/table/operation"
+)
+
+// A migration is a run of tied transactions (object.ExtensionTied), or a single definition with notes. It is in
+// effect whole or not at all. What its author then writes to its tables depends on it, since those rows have its
+// columns and units. So does a row that records a version, which some tools write in a later transaction.
+
+// splitUnits divides ordered changes into runs of tied ones. Most runs have one.
+func splitUnits(changes []*change) iter.Seq[[]*change] {
+	return func(yield func([]*change) bool) {
+		for len(changes) > 0 {
+			n := 1
+			for n < len(changes) && changes[n].Body.IsTied() && changes[n].Batch == changes[0].Batch && changes[n].Index == changes[n-1].Index+1 {
+				n++
+			}
+			if !yield(changes[:n]) {
+				return
+			}
+			changes = changes[n:]
+		}
+	}
+}
+
+func isDefinition(op operation.Op) bool { return op.Code == operation.Define }
+
+func recordsVersion(c *change) bool {
+	return slices.ContainsFunc(c.Ops, func(op operation.Op) bool { return !isDefinition(op) && migration.RecordsVersions(op.Table) })
+}
+
+// setsType reports whether c declares a type of Postgres, whose note would not fit without the rest of c.
+func setsType(c *change) bool {
+	isType := func(f operation.Arg) bool { return strings.HasPrefix(f.Name, table.NoteField("type.")) }
+	return slices.ContainsFunc(c.Ops, func(op operation.Op) bool {
+		return isDefinition(op) && len(op.Fields) > 1 && slices.ContainsFunc(op.Fields, isType)
+	})
+}
+
+// findUnitLink is findLink for a run of tied changes.
+func (g *graph) findUnitLink(unit []*change) (l link) {
+	for i := 0; i < len(unit) && l.on == nil; i++ {
+		l = g.findLink(unit[i])
+	}
+	return l
+}
+
+// addUnit is add for a run of tied changes. It returns the first, on which the others depend.
+func (g *graph) addUnit(unit []*change, l link) (first *member) {
+	for _, c := range unit {
+		m := g.add(c, l)
+		first = cmp.Or(first, m)
+		l = link{on: first, kind: followsMigration}
+		for _, op := range c.Ops {
+			if isDefinition(op) || migration.RecordsVersions(op.Table) {
+				g.migrations = g.migrations.with(m)
+			}
+			if isDefinition(op) && (len(unit) > 1 || setsType(c)) {
+				g.definers[op.Table] = g.definers[op.Table].with(m)
+			}
+		}
+	}
+	return first
+}
+
+// FindIndivisible returns those of some incoming transactions that must not be applied in part, since they belong
+// to a migration.
+func FindIndivisible(ctx context.Context, l *branch.Ledger, target, source branch.Block, txs map[cellmerge.Tx]bool) ([]cellmerge.Tx, error) {
+	r, err := Policy{}.compare(ctx, l, target, source)
+	if err != nil {
+		return nil, err
+	}
+	incoming := r.incoming(nil)
+	versions := slices.DeleteFunc(slices.Clone(incoming), func(c *change) bool { return !recordsVersion(c) })
+	var found []cellmerge.Tx
+	for unit := range splitUnits(incoming) {
+		at := slices.IndexFunc(unit, func(c *change) bool { return txs[c.Tx] })
+		if at < 0 {
+			continue
+		}
+		c := unit[at]
+		isRecorded := slices.ContainsFunc(versions, func(v *change) bool { return r.past.Saw(v.Tx, c.Tx) })
+		hasOtherParts := slices.ContainsFunc(c.Ops, func(op operation.Op) bool { return op.Table != c.Ops[0].Table })
+		if len(unit) > 1 || setsType(c) || slices.ContainsFunc(c.Ops, isDefinition) && (isRecorded || hasOtherParts) {
+			found = append(found, c.Tx)
+		}
+	}
+	return found, r.Err()
+}

@@ -1,0 +1,156 @@
+package explain
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"aergo/branch"
+	"aergo/merge/cellwise"
+	"aergo/ops/exchange"
+	"aergo/ops/query"
+	"aergo/repo/state"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/migration"
+	"aergo/table/operation"
+	"aergo/table/value"
+)
+
+// reportBackfills lists the columns that one side's migration has updated, in tables to which the other side has
+// added rows.
+func (g MergeBlocks) reportBackfills(ctx context.Context, l *branch.Ledger, m *exchange.MergeResult) error {
+	m.Backfills = nil
+	if m.UpToDate || m.FastForward || len(m.Bases) == 0 {
+		return nil
+	}
+	base, err := l.Block(ctx, m.Bases[0])
+	if err != nil {
+		return err
+	}
+	for _, sides := range [...][2]branch.Block{{g.Source, g.Before}, {g.Before, g.Source}} {
+		tables, err := findOutgrown(ctx, l.State(base), l.State(sides[0]), l.State(sides[1]))
+		if err != nil {
+			return err
+		}
+		if len(tables) == 0 {
+			continue
+		}
+		past, err := cellwise.TryForward(ctx, l, sides[1], sides[0])
+		if err != nil {
+			return err
+		}
+		for _, c := range past.ReadOnlyIn(sides[0].ID, sides[1].ID, nil) {
+			isMigration := c.Body.IsTied() || slices.ContainsFunc(c.Ops, func(op operation.Op) bool { return migration.RecordsVersions(op.Table) })
+			for _, op := range c.Ops {
+				if t := tables[op.Table]; t != nil && !c.ByMerge && (op.Code == operation.Put && op.SawRow || op.Code == operation.Incr) {
+					t.noteUpdate(op.Fields, isMigration)
+				}
+			}
+		}
+		if err := past.Err(); err != nil {
+			return err
+		}
+		for _, id := range slices.Sorted(maps.Keys(tables)) {
+			t := tables[id]
+			for _, field := range slices.Sorted(maps.Keys(t.updated)) {
+				if c, ok := t.now.Column(field); ok && !c.Dropped {
+					m.Backfills = append(m.Backfills, exchange.Backfill{Table: cmp.Or(t.now.Name(), id), Column: c.Name, Rows: t.added})
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// outgrownTable is a table that one side may have migrated, while the other has added rows.
+type outgrownTable struct {
+	old, now    table.StoredSchema
+	fills       []value.Field
+	conversions []migration.Conversion
+	added       uint64
+	updated     map[string]bool
+}
+
+func (t *outgrownTable) noteUpdate(fields []operation.Arg, isMigration bool) {
+	for _, f := range fields {
+		isRepeated := slices.ContainsFunc(t.fills, func(fill value.Field) bool { return fill.Name == f.Name && value.Equal(fill.Enc, f.Value) }) ||
+			slices.ContainsFunc(t.conversions, func(c migration.Conversion) bool { return c.To.ID == f.Name }) ||
+			t.now[table.NoteField("generated."+f.Name)] != nil
+		isNew := t.old[table.ColumnField(f.Name)] == nil && t.now[table.NoteField(query.TypeNote+"."+f.Name)] != nil
+		if !isRepeated && (isMigration || isNew) {
+			t.updated[f.Name] = true
+		}
+	}
+}
+
+// findOutgrown returns such tables by ID. There are none unless own has changed a schema or recorded a version.
+func findOutgrown(ctx context.Context, base, own, other state.Tree) (map[string]*outgrownTable, error) {
+	changed, migrates := map[string][]byte{}, false
+	for _, kind := range []key.Kind{key.KindSchema, key.KindRow} {
+		for rest, more := (state.Span{From: []byte{byte(kind)}, To: []byte{byte(kind) + 1}}), true; more; {
+			err := state.DiffWithin(ctx, base, own, rest, func(k, _, _ []byte) error {
+				_, id, _, err := key.Split(k)
+				if err != nil {
+					return err
+				}
+				if kind == key.KindSchema || migration.RecordsVersions(id) {
+					migrates = true
+					return nil
+				}
+				changed[id], rest.From = key.TablePrefix(id), key.PrefixEnd(key.TablePrefix(id))
+				return errNextTable
+			})
+			more = errors.Is(err, errNextTable)
+			if err != nil && !more {
+				return nil, err
+			}
+		}
+	}
+	if !migrates {
+		return nil, nil
+	}
+	tables := map[string]*outgrownTable{}
+	for id, prefix := range changed {
+		t, err := readOutgrown(ctx, id, base, own)
+		if err != nil {
+			return nil, err
+		}
+		if len(t.old) == 0 {
+			continue
+		}
+		err = state.DiffWithin(ctx, base, other, state.Span{From: prefix, To: key.PrefixEnd(prefix)}, func(_, was, _ []byte) error {
+			if was == nil {
+				t.added++
+				tables[id] = t
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return tables, nil
+}
+
+var errNextTable = errors.New("skip the rest of the table")
+
+func readOutgrown(ctx context.Context, id string, base, own state.Tree) (*outgrownTable, error) {
+	k, err := key.Schema(id)
+	if err != nil {
+		return nil, err
+	}
+	was, _, err := base.Get(ctx, k)
+	if err != nil {
+		return nil, err
+	}
+	is, _, err := own.Get(ctx, k)
+	if err != nil {
+		return nil, err
+	}
+	t := &outgrownTable{old: table.ReadStoredSchema(was), now: table.ReadStoredSchema(is), updated: map[string]bool{}}
+	t.fills, t.conversions = migration.NewFills(t.now, t.old), migration.NewConversions(t.now, t.old)
+	return t, nil
+}

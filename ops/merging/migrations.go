@@ -1,0 +1,134 @@
+package merging
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"aergo/branch"
+	"aergo/branch/conflicts"
+	"aergo/merge"
+	"aergo/merge/hold"
+	"aergo/ops/edit"
+	"aergo/ops/migrating"
+	"aergo/repo/editions"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/execution"
+)
+
+// migrateRows implements merge.Request.Complete. If a row cannot be migrated, the incoming side waits.
+func (m *job) migrateRows(ctx context.Context, merged state.Tree, write func([]execution.Effect) (*merge.Exclusion, error)) error {
+	l := edit.WithWriter(m.ledger, m.writer)
+	if len(m.plan.Bases) == 0 || !editions.Of(l.Edition).SchemaNotes {
+		return nil
+	}
+	site := migrating.Site{Repo: m.repo, Ledger: l, Writer: m.writer, Branch: m.target.Name}
+	sides := [...]state.Tree{l.State(m.plan.Target), l.State(m.plan.Source)}
+	for old := range sides {
+		effects, err := site.Complete(ctx, migrating.Merge{Base: l.State(m.plan.Bases[0]), Old: sides[old], Other: sides[1-old], Merged: merged})
+		if bad, ok := errors.AsType[*migrating.RowError](err); ok {
+			return blameMigration(bad.Row, bad.Conversion.Field, bad.Error(), old == 0)
+		}
+		if err != nil {
+			return err
+		}
+		if len(effects) == 0 {
+			continue
+		}
+		if m.takesOneBlock() {
+			return blameMigration(string(effects[len(effects)/2].Key), "", "the other side has rows to convert", old == 0)
+		}
+		refused, err := write(effects)
+		if err != nil {
+			return err
+		}
+		if refused != nil {
+			return blameMigration(string(refused.Key), "", "a converted row would be refused: "+refused.Reason.String(), old == 0)
+		}
+	}
+	return nil
+}
+
+// blameMigration blames a row, or the migration of its table if that is incoming. note is the field of the
+// conversion, if known.
+func blameMigration(row, note, words string, isIncoming bool) error {
+	fault := hold.Fault{Rows: []string{row}, Words: words}
+	if _, id, _, err := key.Split([]byte(row)); err == nil && isIncoming {
+		fault.Rows[0] = schemaRow(id)
+		if note != "" {
+			fault.Fields = []string{note}
+		}
+	}
+	return hold.Blame(fmt.Errorf("merge: %w: %s", edit.ErrConflict, words), fault)
+}
+
+// checkMigrations refuses a merge that leaves a cell of an incoming migration in conflict, and applies the rest.
+func (v *Review) checkMigrations(ctx context.Context) error {
+	source := v.merge.plan.Source
+	partial, err := v.findPartial(ctx)
+	if err != nil {
+		return err
+	}
+	if len(partial) == 0 {
+		return nil
+	}
+	isPartial := map[branch.TxID]bool{}
+	for tx := range partial {
+		isPartial[tx] = true
+	}
+	found, err := hold.FindIndivisible(ctx, v.Ledger, v.Before, source, isPartial)
+	if err != nil {
+		return err
+	}
+	if len(found) == 0 {
+		return nil
+	}
+	var faults []hold.Fault
+	for _, tx := range found {
+		at := partial[tx]
+		words := "a migration applies whole, and the other side has changed one of its rows"
+		if key.Kind(at[0][0]) == key.KindSchema {
+			words = "a migration applies whole, and its change of " + table.DescribeSchemaField(at[1]) + " conflicts with the other side's work"
+		}
+		faults = append(faults, hold.Fault{Txs: []branch.TxID{tx}, Rows: []string{at[0]}, Field: at[1], Words: words})
+	}
+	return hold.Blame(fmt.Errorf("merge: %w: %s", edit.ErrConflict, faults[0].Words), faults...)
+}
+
+// findPartial returns the transactions that are in effect although one of their values is not shown, each with
+// that row and field. It returns none unless the sides' schemas differ.
+func (v *Review) findPartial(ctx context.Context) (map[branch.TxID][2]string, error) {
+	if v.merge.Mode == object.ModeTheirs {
+		return nil, nil
+	}
+	records, err := conflicts.Open(ctx, v.Ledger.State(v.After))
+	if err != nil {
+		return nil, err
+	}
+	partial, differs := map[branch.TxID][2]string{}, false
+	schemas := state.Span{From: []byte{byte(key.KindSchema)}, To: []byte{byte(key.KindSchema) + 1}}
+	err = state.DiffWithin(ctx, v.Ledger.State(v.Before), v.Ledger.State(v.merge.plan.Source), schemas, func(k, _, _ []byte) error {
+		differs = true
+		open := records.Row(string(k)).Open
+		for _, field := range slices.Sorted(maps.Keys(open)) {
+			for _, a := range open[field].Listed() {
+				partial[a.By] = cmp.Or(partial[a.By], [2]string{string(k), field})
+			}
+		}
+		return nil
+	})
+	for i := 0; i < len(v.Made.Excluded) && differs; i++ {
+		if x := &v.Made.Excluded[i]; len(x.Key) > 0 {
+			tx := branch.TxID{Batch: x.Batch, Index: x.Index}
+			partial[tx] = cmp.Or(partial[tx], [2]string{string(x.Key), x.Field})
+		}
+	}
+	maps.DeleteFunc(partial, func(tx branch.TxID, _ [2]string) bool { return records.Status(tx).IsAbsent })
+	return partial, cmp.Or(err, records.Err())
+}

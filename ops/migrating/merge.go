@@ -1,0 +1,258 @@
+package migrating
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"aergo/branch/conflicts"
+	"aergo/repo/state"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/cellmerge"
+	"aergo/table/execution"
+	"aergo/table/migration"
+	"aergo/table/value"
+)
+
+// Merge holds the states of a merge. Old is the side whose rows are examined, and Other may have migrations that
+// it lacks.
+type Merge struct{ Base, Old, Other, Merged state.Tree }
+
+// Complete returns the writes that convert what m.Old has contributed. The rules have added the fills.
+func (s Site) Complete(ctx context.Context, m Merge) (effects []execution.Effect, _ error) {
+	schemas := state.Span{From: []byte{byte(key.KindSchema)}, To: []byte{byte(key.KindSchema) + 1}}
+	err := state.DiffWithin(ctx, m.Old, m.Merged, schemas, func(k, was, is []byte) error {
+		if was == nil || is == nil {
+			return nil
+		}
+		old, merged := table.ReadStoredSchema(was), table.ReadStoredSchema(bytes.Clone(is))
+		p, err := s.newPlan(k, merged, old)
+		if err != nil {
+			return err
+		}
+		lost := migration.NewConversions(old, merged)
+		if len(p.conversions)+len(lost) == 0 {
+			return nil
+		}
+		base, err := readSchema(ctx, m.Base, k)
+		if err != nil {
+			return err
+		}
+		t := &tableMerge{plan: p, Merge: m, hasOldBase: len(migration.NewConversions(merged, base)) >= len(p.conversions)}
+		for i := range lost {
+			if base[lost[i].Field] == nil || lost[i].IsFill {
+				continue
+			}
+			if err := t.checkReverted(ctx, &lost[i]); err != nil {
+				return err
+			}
+		}
+		return p.withConverter(ctx, m.Merged, func() error {
+			found, err := t.complete(ctx)
+			effects = append(effects, found...)
+			return err
+		})
+	})
+	return effects, err
+}
+
+type tableMerge struct {
+	*plan
+	Merge
+	hasOldBase bool // the base lacks the conversions too
+}
+
+// checkReverted fails if the old side has written in the units of a conversion that the other side has undone.
+func (t *tableMerge) checkReverted(ctx context.Context, c *migration.Conversion) error {
+	return state.DiffWithin(ctx, t.Other, t.Merged, t.span(), func(k, was, is []byte) error {
+		if v := readCells(is)[c.To.ID]; v != nil && !value.Equal(v, readCells(was)[c.To.ID]) {
+			return t.refuse(string(k), c, "cannot be converted back")
+		}
+		return nil
+	})
+}
+
+func (t *tableMerge) complete(ctx context.Context) (effects []execution.Effect, _ error) {
+	if len(t.conversions) == 0 {
+		return nil, nil
+	}
+	rows := map[string]bool{}
+	note := func(k, _, _ []byte) error {
+		rows[string(k)] = true
+		return nil
+	}
+	if err := state.DiffWithin(ctx, t.Other, t.Merged, t.span(), note); err != nil {
+		return nil, err
+	}
+	if t.hasOldBase {
+		if err := state.DiffWithin(ctx, t.Base, t.Old, t.span(), note); err != nil {
+			return nil, err
+		}
+	}
+	records, err := conflicts.Open(ctx, t.Merged)
+	if err != nil {
+		return nil, err
+	}
+	for part := range slices.Chunk(slices.Sorted(maps.Keys(rows)), rowsAtOnce) {
+		all, err := t.readRows(ctx, part)
+		if err != nil {
+			return nil, err
+		}
+		for _, r := range all {
+			r.open = records.Row(r.key).Open
+			found, err := t.completeRow(r)
+			if err != nil {
+				return nil, err
+			}
+			effects = append(effects, found...)
+		}
+	}
+	loosen, settle, err := t.settleTypes(ctx, records.Row(t.key).Open)
+	return slices.Concat(loosen, effects, settle), cmp.Or(err, records.Err())
+}
+
+const rowsAtOnce = 4096
+
+// versions holds a row in the states of a Merge.
+type versions struct {
+	key                      string
+	base, old, other, merged cells
+	open                     map[string]cellmerge.Cell
+}
+
+func (t *tableMerge) readRows(ctx context.Context, rows []string) (all []versions, err error) {
+	keys := make([][]byte, len(rows))
+	for i, row := range rows {
+		keys[i] = []byte(row)
+	}
+	var in [4][][]byte
+	for i, tree := range [...]state.Tree{t.Base, t.Old, t.Other, t.Merged} {
+		in[i], err = tree.GetAll(ctx, keys, 1)
+		if err != nil {
+			return nil, err
+		}
+	}
+	for i, row := range rows {
+		r := versions{key: row, old: readCells(in[1][i]), other: readCells(in[2][i]), merged: readCells(in[3][i])}
+		if t.hasOldBase {
+			r.base = readCells(in[0][i])
+		}
+		all = append(all, r)
+	}
+	return all, nil
+}
+
+// settleTypes returns the writes around those of the rows, for the columns whose new type is in conflict with
+// old values. Meanwhile such a column takes any value, so that a revert can take the same way back.
+func (t *tableMerge) settleTypes(ctx context.Context, open map[string]cellmerge.Cell) (before, after []execution.Effect, _ error) {
+	other, err := readSchema(ctx, t.Other, []byte(t.key))
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, id := range t.listColumns() {
+		field := table.TypePart.Field(id)
+		if open[field] == nil && value.Same(other[field], t.schema[field]) {
+			continue
+		}
+		defined, _ := t.schema.Definition(id)
+		loose := defined
+		loose.Type, loose.Digits = value.TypeAny, 0
+		before = append(before, write(t.key, cells{field: table.TypePart.Value(defined, loose)}, []string{field})...)
+		after = append(after, write(t.key, cells(other), []string{field})...)
+	}
+	return before, after, nil
+}
+
+func (t *tableMerge) completeRow(r versions) ([]execution.Effect, error) {
+	switch {
+	case r.open[cellmerge.Existence] != nil:
+		return t.completeDeletion(r)
+	case r.merged == nil:
+		return nil, nil
+	case r.other != nil:
+		return t.completeEdit(r)
+	case slices.ContainsFunc(t.listColumns(), func(field string) bool { return r.open[field] != nil }):
+		return nil, t.refuse(r.key, &t.conversions[0], "is in conflict")
+	}
+	now, err := t.migrate(r.key, r.merged, nil)
+	return write(r.key, now, slices.DeleteFunc(t.listColumns(), func(f string) bool { return bytes.Equal(now[f], r.merged[f]) })), err
+}
+
+// completeDeletion lets the old side's deletion win over a side that has only migrated the row.
+func (t *tableMerge) completeDeletion(r versions) ([]execution.Effect, error) {
+	if r.old != nil || r.base == nil || r.other == nil {
+		return nil, t.refuse(r.key, &t.conversions[0], changedTwice)
+	}
+	expected, err := t.migrate(r.key, r.base, r.other)
+	if err != nil {
+		return nil, err
+	}
+	if !maps.EqualFunc(expected, r.other, value.Equal) {
+		return nil, nil
+	}
+	return []execution.Effect{{Key: []byte(r.key), Kind: execution.EffectDelete}}, nil
+}
+
+// completeEdit converts a row that both sides have, if the old side has changed what a conversion reads.
+func (t *tableMerge) completeEdit(r versions) ([]execution.Effect, error) {
+	var due []string
+	for _, c := range t.conversions {
+		if !c.IsFill && slices.ContainsFunc(c.Fields(), func(f string) bool { return r.isEdited(f) || slices.Contains(due, f) }) {
+			due = append(due, c.To.ID)
+		}
+	}
+	if due == nil {
+		return nil, nil
+	}
+	var expected cells
+	if r.base != nil {
+		var err error
+		expected, err = t.migrate(r.key, r.base, r.other)
+		if err != nil {
+			return nil, err
+		}
+	}
+	old := maps.Clone(r.merged)
+	for i, c := range t.conversions {
+		field := c.To.ID
+		old.set(field, r.old[field])
+		isUntouched := expected != nil && value.Equal(expected[field], r.other[field])
+		hasOldValue := r.open[field] == nil && value.Equal(r.merged[field], r.old[field])
+		if slices.Contains(due, field) && !hasOldValue && (!isUntouched || !r.hasAllEdits(field)) {
+			return nil, t.refuse(r.key, &t.conversions[i], changedTwice)
+		}
+	}
+	now, err := t.migrate(r.key, old, r.other)
+	return write(r.key, now, slices.DeleteFunc(t.listColumns(), func(f string) bool { return !slices.Contains(due, f) })), err
+}
+
+// isEdited reports whether the old side has contributed to a field, be it with the value that the other side has.
+func (r versions) isEdited(field string) bool {
+	return r.open[field] != nil || !value.Equal(r.merged[field], r.other[field]) ||
+		r.base != nil && !value.Equal(r.old[field], r.base[field]) && value.Equal(r.old[field], r.other[field])
+}
+
+// hasAllEdits reports whether the merge has taken all that the old side has done to a field, and nothing else.
+func (r versions) hasAllEdits(field string) bool {
+	if cell := r.open[field]; cell != nil {
+		isThird := func(a cellmerge.Alternative) bool {
+			v := cells{}
+			v.set(field, a.Value)
+			return !value.Equal(v[field], r.old[field]) && !value.Equal(v[field], r.other[field])
+		}
+		return !slices.ContainsFunc(cell, isThird)
+	}
+	if value.Equal(r.old[field], r.base[field]) {
+		return true
+	}
+	if slices.ContainsFunc([]cells{r.base, r.old, r.other, r.merged}, func(c cells) bool { return c[field] == nil || !value.IsNumber(c[field]) }) {
+		return false
+	}
+	// The rules have added the old side's increments to the converted value.
+	left, errLeft := value.Add(r.merged[field], r.base[field])
+	right, errRight := value.Add(r.other[field], r.old[field])
+	return errLeft == nil && errRight == nil && value.Equal(left, right)
+}

@@ -1,0 +1,166 @@
+package migrating
+
+import (
+	"bytes"
+	"context"
+	"maps"
+	"slices"
+
+	"aergo/branch"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/migration"
+	"aergo/table/operation"
+	"aergo/table/value"
+)
+
+// An Order is a cherry-pick or a replay that brings migrations. Their transactions write the rows that their
+// author had, and the branch's other rows need a commit before them, and one after.
+type Order struct {
+	head  state.Tree
+	plans []*plan
+	// first has the first write of each cell. A row that is added or deleted has the empty field.
+	first map[[2]string]operation.Arg
+}
+
+// ReadOrder examines the transactions that are about to run on head.
+func (s Site) ReadOrder(ctx context.Context, head state.Tree, items []object.Selection) (*Order, error) {
+	o, defined := &Order{head: head, first: map[[2]string]operation.Arg{}}, map[string]table.StoredSchema{}
+	err := s.eachOperation(ctx, items, func(op *operation.Op) {
+		for i := 0; i < len(op.Fields) && op.Code == operation.Define; i++ {
+			if defined[string(op.Key)] == nil {
+				defined[string(op.Key)] = table.StoredSchema{}
+			}
+			defined[string(op.Key)][op.Fields[i].Name] = bytes.Clone(op.Fields[i].Value)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, k := range slices.Sorted(maps.Keys(defined)) {
+		old, err := readSchema(ctx, head, []byte(k))
+		if err != nil {
+			return nil, err
+		}
+		migrated := table.StoredSchema{}
+		maps.Copy(migrated, old)
+		maps.Copy(migrated, defined[k])
+		maps.DeleteFunc(migrated, func(_ string, enc []byte) bool { return value.Absent(enc) })
+		p, err := s.newPlan([]byte(k), migrated, old)
+		if err != nil {
+			return nil, err
+		}
+		if len(old) > 0 && len(p.fills)+len(p.conversions) > 0 {
+			o.plans = append(o.plans, p)
+		}
+	}
+	if o.plans == nil {
+		return o, nil
+	}
+	return o, s.eachOperation(ctx, items, o.noteWrites)
+}
+
+func (s Site) eachOperation(ctx context.Context, items []object.Selection, fn func(*operation.Op)) error {
+	l := s.Ledger
+	chunks := branch.ChunkReader{Chain: l.Chain}
+	each := branch.WithNames(l.Runtime, func(_ uint64, tx *object.Transaction, dict any) error {
+		l.Runtime.Operations(tx, dict, func(ops []operation.Op) {
+			for i := range ops {
+				fn(&ops[i])
+			}
+		})
+		return nil
+	})
+	for _, item := range items {
+		batch, err := l.Batch(ctx, item.Batch)
+		if err != nil {
+			return err
+		}
+		if err := chunks.Transactions(ctx, batch, item.First, item.Count, each); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (o *Order) noteWrites(op *operation.Op) {
+	if op.Code.IsWholeRow() {
+		o.first[[2]string{string(op.Key)}] = operation.Arg{}
+	}
+	for _, f := range op.Fields {
+		if at := [2]string{string(op.Key), f.Name}; o.first[at].Name == "" && !op.Code.IsDelta() {
+			o.first[at] = operation.Arg{Name: f.Name, Seen: bytes.Clone(f.Seen)}
+		}
+	}
+}
+
+func (o *Order) writes(row, field string) bool {
+	_, isWhole := o.first[[2]string{row}]
+	return isWhole || o.first[[2]string{row, field}].Name != ""
+}
+
+// Prepare returns the writes that give rows their fills beforehand, since a migration may require a value.
+func (o *Order) Prepare(ctx context.Context) (effects []execution.Effect, _ error) {
+	for _, p := range o.plans {
+		fills, columns := cells{}, []string(nil)
+		for _, f := range p.fills {
+			fills[f.Name], columns = f.Enc, append(columns, table.ColumnField(f.Name))
+		}
+		err := o.head.Range(ctx, p.span().From, p.span().To, func(k, row []byte) error {
+			due := slices.DeleteFunc(slices.Sorted(maps.Keys(fills)), func(field string) bool {
+				_, has := table.Lookup(row, field)
+				return has || o.writes(string(k), field)
+			})
+			if len(due) > 0 {
+				effects = append(append(effects, write(p.key, cells(p.schema), columns)...), write(string(k), fills, due)...)
+				columns = nil
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return effects, nil
+}
+
+// Complete returns the writes that convert rows in the state after the order.
+func (o *Order) Complete(ctx context.Context, after state.Tree) (effects []execution.Effect, _ error) {
+	for _, p := range o.plans {
+		now, err := readSchema(ctx, after, []byte(p.key))
+		if err != nil {
+			return nil, err
+		}
+		p.conversions = slices.DeleteFunc(p.conversions, func(c migration.Conversion) bool { return now[c.Field] == nil })
+		if len(p.conversions) == 0 {
+			continue
+		}
+		err = p.withConverter(ctx, after, func() error {
+			return o.head.Range(ctx, p.span().From, p.span().To, func(k, row []byte) error {
+				found, err := o.completeRow(p, string(k), readCells(row))
+				effects = append(effects, found...)
+				return err
+			})
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return effects, nil
+}
+
+func (o *Order) completeRow(p *plan, row string, old cells) ([]execution.Effect, error) {
+	for i, c := range p.conversions { // a replay forces its values
+		if f := o.first[[2]string{row, c.To.ID}]; f.Name != "" && old[c.To.ID] != nil && !operation.SeenMatches(f.Seen, old[c.To.ID]) {
+			return nil, p.refuse(row, &p.conversions[i], changedTwice)
+		}
+	}
+	due := slices.DeleteFunc(p.listColumns(), func(field string) bool { return o.writes(row, field) })
+	if len(due) == 0 {
+		return nil, nil
+	}
+	now, err := p.migrate(row, old, nil)
+	return write(row, now, slices.DeleteFunc(due, func(field string) bool { return bytes.Equal(now[field], old[field]) })), err
+}

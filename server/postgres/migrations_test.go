@@ -1,0 +1,175 @@
+package postgres
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+)
+
+const migratedSchema = `CREATE TABLE schema_migrations (version text PRIMARY KEY);
+CREATE TABLE shops (id integer PRIMARY KEY); INSERT INTO shops VALUES (1);
+CREATE TABLE items (id integer PRIMARY KEY, name varchar(20) NOT NULL, price integer, code text, state text, at timestamp, shop integer);
+INSERT INTO items VALUES (1, 'pen', 150, '11', 'new', '2026-01-01 10:00', 1), (2, 'ink', 420, '12', 'old', '2026-01-02 23:00', 1)`
+
+// otherWrites returns what master does while a branch migrates. No migration fails for the first.
+func otherWrites() []string {
+	return []string{
+		"INSERT INTO items VALUES (3, 'pad', 900, '13', 'new', '2026-01-03 11:00', 1)",
+		"BEGIN; INSERT INTO shops VALUES (2); INSERT INTO items VALUES (3, 'PEN', 2000, '11', 'odd', NULL, 9), (4, 'board', 0, NULL, NULL, NULL, 2); COMMIT",
+		"UPDATE items SET name = 'ax', price = 300, code = '21', state = 'old', at = '2026-02-01 12:00' WHERE id = 1",
+		"UPDATE items SET price = price + 50 WHERE id = 2",
+		"BEGIN; UPDATE items SET price = 700, at = NULL WHERE id = 1; INSERT INTO shops VALUES (3); COMMIT",
+		"DELETE FROM items WHERE id = 2",
+	}
+}
+
+// describe returns the definitions and rows that a migration may change.
+func (c *client) describe() string {
+	return c.query(`SELECT table_name, column_name, data_type, is_nullable, character_maximum_length, column_default IS NULL
+FROM information_schema.columns WHERE table_schema = 'public' ORDER BY 1, 2;
+SELECT indexname FROM pg_indexes WHERE schemaname = 'public' ORDER BY 1;
+SELECT conname FROM pg_constraint WHERE connamespace = 'public'::regnamespace ORDER BY 1;
+SELECT typname FROM pg_type WHERE typtype = 'e'; TABLE schema_migrations`) + "\n" + c.query("SELECT * FROM items ORDER BY id")
+}
+
+// migrationJudge compares merges with a database that runs the writes, and then the migration.
+type migrationJudge struct {
+	newReference func(t *testing.T) *client
+	checkDump    func(t *testing.T, address string) // may be nil
+	right, all   atomic.Int64
+}
+
+func (j *migrationJudge) run(t *testing.T, pick func(migration int) []string) {
+	text, err := os.ReadFile("testdata/migrations.txt")
+	must.Do(t, err)
+	t.Run("all", func(t *testing.T) {
+		for i, statements := range strings.Split(strings.TrimSpace(string(text)), "\n") {
+			t.Run(fmt.Sprint(i+1), func(t *testing.T) {
+				t.Parallel()
+				for n, write := range pick(i) {
+					const version = "INSERT INTO schema_migrations VALUES ('2')" // Django may write it after the commit
+					endings := [...]string{version + "; COMMIT", "COMMIT; " + version}
+					j.judge(t, write, "BEGIN; "+statements+"; "+endings[(i+n)%2])
+				}
+			})
+		}
+	})
+	t.Logf("%d of %d merges give the rows", j.right.Load(), j.all.Load())
+	if 5*j.right.Load() < 4*j.all.Load() {
+		t.Error("that is less than four in five")
+	}
+}
+
+func (j *migrationJudge) judge(t *testing.T, write, migration string) {
+	reference, want := j.newReference(t), "no rows, since the migration fails"
+	reference.run(migratedSchema, write)
+	if strings.Contains(reference.query(migration), "COMMIT") {
+		want = reference.describe()
+		j.all.Add(2)
+	}
+
+	w := newEmptyWorld(t)
+	c := w.connect("shop")
+	c.run(migratedSchema, "SELECT aergo_commit('base')", "SELECT aergo_branch('side')", write, "SELECT aergo_commit('write')")
+	c.run("SELECT aergo_branch('written')", "SELECT aergo_branch('picking')")
+	written := c.describe()
+	c.run("SELECT aergo_switch('side')", migration, "SELECT aergo_commit('migration')", "SELECT aergo_branch('migrated')")
+	migrated := c.describe()
+	expect := func(step, want string) {
+		t.Helper()
+		if got := c.describe(); got != want {
+			t.Errorf("%s\n%s\n%s gives\n%s\nwant\n%s", write, migration, step, got, want)
+		}
+	}
+	merge := func(into, source string) (conflicts string) {
+		c.run("SELECT aergo_switch('"+into+"')", "SELECT aergo_merge('"+source+"')")
+		return c.query("SELECT count(*) FROM aergo_conflicts")
+	}
+
+	if conflicts := merge("side", "written"); conflicts == "0" {
+		j.right.Add(1)
+		expect("the merge into the migration", want)
+	} else if definitions, _, _ := strings.Cut(migrated, "\n"); !strings.HasPrefix(c.describe(), definitions) {
+		expect("the conflict beside the migration", migrated)
+	}
+
+	conflicts := merge("master", "migrated")
+	if j.checkDump != nil {
+		j.checkDump(t, w.address)
+	}
+	if conflicts == "0" {
+		j.right.Add(1)
+		expect("the merge", want)
+		c.run("SELECT aergo_revert('HEAD')")
+		expect("its revert", written)
+	} else {
+		expect("the conflict", written)
+		if conflicts != "1" {
+			t.Errorf("%s\n%s\nhave %s conflicts", write, migration, conflicts)
+		}
+		if done, err := w.repo.ReplayExcluded(t.Context(), "", ""); err == nil && len(done.TakenBack)+len(done.Suspended)+len(done.GivenUp) == 0 {
+			expect("taking the migration", want)
+		}
+	}
+
+	repotest.Checkout(t, w.repo, "picking")
+	c.run("SELECT aergo_switch('picking')")
+	if _, err := w.repo.CherryPick(t.Context(), "migrated", ""); err == nil {
+		expect("the pick", want)
+	} else if write == otherWrites()[0] && conflicts == "0" {
+		t.Errorf("%s\nmerges, but the pick fails: %v", migration, err)
+	}
+
+	if merge("written", "side") == "0" {
+		expect("the merge back", want)
+	} else {
+		expect("the conflict of the merge back", written)
+	}
+	repotest.Verify(t, w.repo)
+}
+
+func TestMigrationsMergeAsIfTheyRanLast(t *testing.T) {
+	t.Parallel()
+	j := migrationJudge{newReference: func(t *testing.T) *client { return newEmptyWorld(t).connect("shop") }}
+	j.run(t, func(migration int) []string {
+		if testing.Short() && migration%8 != 7 {
+			return nil
+		}
+		return []string{otherWrites()[0], otherWrites()[1+migration%5]}
+	})
+}
+
+func TestAdditionsCountByTheirMeaning(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ start, value, want string }{
+		{"5", "COALESCE(n, 0) + 1", "7|0"},
+		{"5", "1 + (COALESCE(t.n, 0)::bigint - abs(-3))", "1|0"},
+		{"5", "COALESCE(n + 1, 1)", "7|0"},
+		{"5", "CASE WHEN n IS NULL THEN 1 ELSE n + 1 END", "7|0"},
+		{"5", "CASE WHEN id = 1 THEN n + 2 ELSE n END", "9|0"},
+		{"NULL", "COALESCE(n, 0) + 1", "1|1"},
+		{"5", "n * 2", "10|1"},
+		{"5", "n + id", "6|1"},
+		{"5", "greatest(n - 1, 0)", "4|1"},
+		{"5", "(SELECT max(n) + 1 FROM t)", "6|1"},
+		{"5", "id + 7", "8|0"},
+	} {
+		for _, update := range []string{"UPDATE t SET n = %s", "BEGIN; UPDATE t SET n = %s; INSERT INTO u VALUES (1); COMMIT"} {
+			update, client := fmt.Sprintf(update, c.value), newEmptyWorld(t).connect("shop")
+			if strings.HasPrefix(update, "BEGIN") && strings.HasSuffix(c.want, "0") {
+				continue
+			}
+			client.run("CREATE TABLE u (id int PRIMARY KEY); CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t VALUES (1, "+c.start+")",
+				"SELECT aergo_commit('base')", "SELECT aergo_branch('side')", update, "SELECT aergo_commit('ours')",
+				"SELECT aergo_switch('side')", update, "SELECT aergo_commit('theirs')", "SELECT aergo_merge('master')")
+			if got := client.query("SELECT n, (SELECT count(*) FROM aergo_conflicts) FROM t"); got != c.want {
+				t.Errorf("%s on both sides gives the value and conflicts %s, want %s", update, got, c.want)
+			}
+		}
+	}
+}

@@ -1,0 +1,147 @@
+// Package migration reads and writes the notes in which a schema records what its changes have done to rows.
+// With them, a merge can do the same to the rows of a branch that has not seen these changes.
+//
+// A column's fill is the value that the existing rows got when it was added. That is its default, unless a note
+// says otherwise. A [Conversion] has computed a column's values from each row.
+package migration
+
+import (
+	"cmp"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"aergo/table"
+	"aergo/table/value"
+)
+
+const fillPrefix, conversionPrefix = "fill.", "conversion."
+
+// Describe puts a field of a schema into words. It returns "" unless that is one of these notes.
+func Describe(field string, enc []byte) string {
+	s := table.StoredSchema{field: enc}
+	if id, ok := strings.CutPrefix(field, table.NoteField(fillPrefix)); ok {
+		if fill := Fill(s, id); fill != nil {
+			return fmt.Sprintf("%s: older rows get %s", id, value.AppendJSON(nil, fill))
+		}
+		return id + ": older rows get no value"
+	}
+	var c Conversion
+	if text, _ := value.AsText(enc); !strings.HasPrefix(field, table.NoteField(conversionPrefix)) || json.Unmarshal(text, &c) != nil {
+		return ""
+	}
+	return c.To.Name + ": older rows get " + c.Using
+}
+
+// FillNote returns the note that records a column's fill, which may be nil.
+func FillNote(field string, enc []byte) (name, text string) {
+	if enc == nil {
+		enc = value.AppendNull(nil)
+	}
+	return fillPrefix + field, hex.EncodeToString(enc)
+}
+
+// Fill returns the fill of a column, or nil. Edition 4 depends on the result.
+func Fill(s table.StoredSchema, field string) []byte {
+	text, isNoted := value.AsText(s[table.NoteField(fillPrefix+field)])
+	if !isNoted {
+		for _, name := range slices.Sorted(maps.Keys(s)) {
+			if d, ok := table.DefaultValue(name, s[name]); ok && d.Name == field {
+				return d.Enc
+			}
+		}
+		return nil
+	}
+	enc, err := hex.AppendDecode(nil, text)
+	if err != nil || value.Check(enc) != nil || slices.Contains([]value.Kind{value.KindNull, value.KindLong, value.KindFile}, value.KindOf(enc)) {
+		return nil
+	}
+	return enc
+}
+
+// NewFills returns the fills of the columns that own has, and other has never had.
+func NewFills(own, other table.StoredSchema) (fills []value.Field) {
+	for _, id := range own.ColumnIDs() {
+		if c, ok := own.Column(id); !ok || c.Dropped || own.IsDropped() || other[table.ColumnField(id)] != nil {
+			continue
+		}
+		if enc := Fill(own, id); !value.Absent(enc) {
+			fills = append(fills, value.Field{Name: id, Enc: enc})
+		}
+	}
+	return fills
+}
+
+// Conversion is a change of a type, or the first values of a column that has no constant fill.
+type Conversion struct {
+	Order  int      `json:"order"` // among those of its table
+	To     Column   `json:"to"`
+	Using  string   `json:"using"` // an expression of Postgres
+	Inputs []Column `json:"inputs,omitempty"`
+	Zone   string   `json:"zone,omitempty"` // the session's time zone
+	IsFill bool     `json:"fill,omitempty"` // the column was new
+
+	Field string `json:"-"` // the field of the schema that has the note
+}
+
+// Column is a column as it was at a Conversion.
+type Column struct {
+	Name    string     `json:"name"`
+	ID      string     `json:"id"`
+	Storage value.Type `json:"storage"`
+	Type    string     `json:"type,omitempty"` // as declared
+	KeyPart int        `json:"key,omitempty"`  // its place in the key, from 1
+}
+
+// Note returns the note that adds c to a schema. Two conversions of a column that start from one schema get one
+// name, and so conflict unless they are equal.
+func (c Conversion) Note(s *table.Schema) (name, text string) {
+	for n := 1; name == "" || s.Note(name) != ""; n++ {
+		name = fmt.Sprintf("%s%s.%d", conversionPrefix, c.To.ID, n)
+	}
+	for other := range s.Notes {
+		if strings.HasPrefix(other, conversionPrefix) {
+			c.Order++
+		}
+	}
+	data, _ := json.Marshal(c) //nolint:errchkjson // it holds only texts and numbers
+	return name, string(data)
+}
+
+// Fields returns the fields that c writes and reads.
+func (c *Conversion) Fields() []string {
+	fields := []string{c.To.ID}
+	for _, in := range c.Inputs {
+		fields = append(fields, in.ID)
+	}
+	return fields
+}
+
+// NewConversions returns, in order, the conversions that own has and other lacks.
+func NewConversions(own, other table.StoredSchema) (all []Conversion) {
+	for field, enc := range own {
+		if other[field] != nil || own.IsDropped() || other.IsDropped() || !strings.HasPrefix(field, table.NoteField(conversionPrefix)) {
+			continue
+		}
+		c := Conversion{Field: field}
+		if text, _ := value.AsText(enc); json.Unmarshal(text, &c) == nil && own[table.ColumnField(c.To.ID)] != nil {
+			all = append(all, c)
+		}
+	}
+	slices.SortFunc(all, func(a, b Conversion) int { return cmp.Or(cmp.Compare(a.Order, b.Order), cmp.Compare(a.Field, b.Field)) })
+	return all
+}
+
+// RecordsVersions reports whether a table has the name of one in which a tool lists the migrations that have run.
+func RecordsVersions(name string) bool {
+	name = strings.ToLower(name[strings.LastIndexByte(name, '.')+1:])
+	switch name {
+	case "alembic_version", "databasechangelog", "flyway_schema_history", "goose_db_version", "schema_version", "sequelizemeta", "version",
+		"__efmigrationshistory", "doctrine_migration_versions", "atlas_schema_revisions":
+		return true
+	}
+	return strings.HasSuffix(name, "migrations")
+}
