@@ -7,6 +7,7 @@ import (
 
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
 )
 
 // ErrOverlap means that others have changed what a draft writes.
@@ -37,13 +38,21 @@ func (d *Draft) CheckDisjoint(now Base) error {
 	if err := d.checkDefinitions(now); err != nil {
 		return err
 	}
-	keys, workers := rowKeys(d.writes()), d.repo.Workers.Workers()
+	if err := d.checkKeys(now); err != nil {
+		return err
+	}
+	return d.compareRows(now, d.writes(), isSameRow)
+}
+
+// compareRows returns ErrOverlap unless each row of some writes is alike in now and in the draft's base.
+func (d *Draft) compareRows(now Base, writes [][]table.Spec, isAlike func(was, is []byte) bool) error {
+	keys, workers := rowKeys(writes), d.repo.Workers.Workers()
 	was, err := d.base.tree().GetAll(d.ctx, keys, workers)
 	if err != nil {
 		return err
 	}
 	is, err := now.state.tree().GetAll(d.ctx, keys, workers)
-	if err == nil && (d.rewriteCount > maxRewrites || !slices.EqualFunc(was, is, isSameRow)) {
+	if err == nil && (d.rewriteCount > maxRewrites || !slices.EqualFunc(was, is, isAlike)) {
 		return ErrOverlap
 	}
 	return err

@@ -16,6 +16,7 @@ type Rewrite struct {
 	Table   string
 	Key     []rowkey.Component
 	Columns []string
+	IsOfKey bool // only the row's existence matters
 }
 
 const (
@@ -62,10 +63,25 @@ func (d *Draft) writes() [][]table.Spec {
 	for _, t := range d.levels {
 		all = append(all, t.rows...)
 		for _, r := range t.rewrites {
-			all = append(all, []table.Spec{{Table: r.Table, Key: r.Key}})
+			if !r.IsOfKey {
+				all = append(all, []table.Spec{{Table: r.Table, Key: r.Key}})
+			}
 		}
 	}
 	return all
+}
+
+// checkKeys returns ErrOverlap if now has lost a row whose key the draft rewrites.
+func (d *Draft) checkKeys(now Base) error {
+	var rows [][]table.Spec
+	for _, t := range d.levels {
+		for _, r := range t.rewrites {
+			if r.IsOfKey {
+				rows = append(rows, []table.Spec{{Table: r.Table, Key: r.Key}})
+			}
+		}
+	}
+	return d.compareRows(now, rows, func(was, is []byte) bool { return was == nil || is != nil })
 }
 
 // WriteGuarded is like [Draft.WriteTo] with asOne set, for a transaction that may be applied to a later state

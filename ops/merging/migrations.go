@@ -31,8 +31,14 @@ func (m *job) migrateRows(ctx context.Context, merged state.Tree, write func([]e
 	site := migrating.Site{Repo: m.repo, Ledger: l, Writer: m.writer, Branch: m.target.Name}
 	sides := [...]state.Tree{l.State(m.plan.Target), l.State(m.plan.Source)}
 	for old := range sides {
-		effects, err := site.Complete(ctx, migrating.Merge{Base: l.State(m.plan.Bases[0]), Old: sides[old], Other: sides[1-old], Merged: merged})
+		effects, err := site.Complete(ctx, migrating.Merge{
+			Base: l.State(m.plan.Bases[0]), Old: sides[old], Other: sides[1-old], Merged: merged, HoldsTable: m.holdsTable,
+		})
 		if bad, ok := errors.AsType[*migrating.RowError](err); ok {
+			if bad.Conversion.To.KeyPart > 0 && old == 1 { // no state shows whether a deletion under an old key waits
+				fault := hold.Fault{Rows: []string{bad.Schema}, Field: table.KeyField, Scope: hold.WholeTable, Words: bad.Error()}
+				return hold.Blame(fmt.Errorf("merge: %w: %w", edit.ErrConflict, bad), fault)
+			}
 			return blameMigration(bad.Row, bad.Conversion.Field, bad.Error(), old == 0)
 		}
 		if err != nil {

@@ -19,7 +19,11 @@ import (
 
 // Merge holds the states of a merge. Old is the side whose rows are examined, and Other may have migrations that
 // it lacks.
-type Merge struct{ Base, Old, Other, Merged state.Tree }
+type Merge struct {
+	Base, Old, Other, Merged state.Tree
+	// HoldsTable reports whether the merge leaves out all incoming changes of a table.
+	HoldsTable func(id string) bool
+}
 
 // Complete returns the writes that convert what m.Old has contributed. The rules have added the fills.
 func (s Site) Complete(ctx context.Context, m Merge) (effects []execution.Effect, _ error) {
@@ -34,7 +38,7 @@ func (s Site) Complete(ctx context.Context, m Merge) (effects []execution.Effect
 			return err
 		}
 		lost := migration.NewConversions(old, merged)
-		if len(p.conversions)+len(lost) == 0 {
+		if len(p.conversions)+len(lost) == 0 || m.HoldsTable(p.table) {
 			return nil
 		}
 		base, err := readSchema(ctx, m.Base, k)
@@ -167,7 +171,10 @@ func (t *tableMerge) settleTypes(ctx context.Context, open map[string]cellmerge.
 }
 
 func (t *tableMerge) completeRow(r versions) ([]execution.Effect, error) {
+	ofKey := slices.IndexFunc(t.conversions, func(c migration.Conversion) bool { return c.To.KeyPart > 0 })
 	switch {
+	case ofKey >= 0:
+		return nil, t.refuse(r.key, &t.conversions[ofKey], "was changed under its old key")
 	case r.open[cellmerge.Existence] != nil:
 		return t.completeDeletion(r)
 	case r.merged == nil:
@@ -200,7 +207,7 @@ func (t *tableMerge) completeDeletion(r versions) ([]execution.Effect, error) {
 func (t *tableMerge) completeEdit(r versions) ([]execution.Effect, error) {
 	var due []string
 	for _, c := range t.conversions {
-		if !c.IsFill && slices.ContainsFunc(c.Fields(), func(f string) bool { return r.isEdited(f) || slices.Contains(due, f) }) {
+		if !c.IsDrawn() && slices.ContainsFunc(c.Fields(), func(f string) bool { return r.isEdited(f) || slices.Contains(due, f) }) {
 			due = append(due, c.To.ID)
 		}
 	}

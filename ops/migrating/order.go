@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	"aergo/branch"
 	"aergo/repo/object"
@@ -137,6 +138,9 @@ func (o *Order) Complete(ctx context.Context, after state.Tree) (effects []execu
 		if len(p.conversions) == 0 {
 			continue
 		}
+		if err := o.checkRowsExist(ctx, p); err != nil {
+			return nil, err
+		}
 		err = p.withConverter(ctx, after, func() error {
 			return o.head.Range(ctx, p.span().From, p.span().To, func(k, row []byte) error {
 				found, err := o.completeRow(p, string(k), readCells(row))
@@ -149,6 +153,27 @@ func (o *Order) Complete(ctx context.Context, after state.Tree) (effects []execu
 		}
 	}
 	return effects, nil
+}
+
+// checkRowsExist fails if the order converts a row that the branch has deleted, which would bring it back.
+func (o *Order) checkRowsExist(ctx context.Context, p *plan) error {
+	var rows []string
+	for at, f := range o.first {
+		if f.Name != "" && strings.HasPrefix(at[0], string(p.prefix)) && !o.writes(at[0], "") && !operation.SeenMatches(f.Seen, nil) {
+			rows = append(rows, at[0])
+		}
+	}
+	slices.Sort(rows)
+	for _, row := range slices.Compact(rows) {
+		_, exists, err := o.head.Get(ctx, []byte(row))
+		if err != nil {
+			return err
+		}
+		if !exists {
+			return p.refuse(row, &p.conversions[0], "was deleted")
+		}
+	}
+	return nil
 }
 
 func (o *Order) completeRow(p *plan, row string, old cells) ([]execution.Effect, error) {

@@ -63,6 +63,7 @@ const (
 // plan is what the rows of a table have missed.
 type plan struct {
 	Site
+	table       string
 	key         string             // of the schema
 	prefix      []byte             // of the rows
 	schema      table.StoredSchema // the migrated one
@@ -74,7 +75,7 @@ type plan struct {
 func (s Site) newPlan(k []byte, migrated, old table.StoredSchema) (*plan, error) {
 	_, name, _, err := key.Split(k)
 	return &plan{
-		Site: s, key: string(k), prefix: key.TablePrefix(name), schema: migrated,
+		Site: s, table: name, key: string(k), prefix: key.TablePrefix(name), schema: migrated,
 		fills: migration.NewFills(migrated, old), conversions: migration.NewConversions(migrated, old),
 	}, err
 }
@@ -140,7 +141,7 @@ func (p *plan) migrate(row string, old, known cells) (cells, error) {
 }
 
 func (p *plan) isDrawn(field string) bool {
-	return slices.ContainsFunc(p.conversions, func(c migration.Conversion) bool { return c.IsFill && c.To.ID == field })
+	return slices.ContainsFunc(p.conversions, func(c migration.Conversion) bool { return c.IsDrawn() && c.To.ID == field })
 }
 
 func (p *plan) convert(c *migration.Conversion, row string, now cells) ([]byte, error) {
@@ -158,6 +159,9 @@ func (p *plan) convert(c *migration.Conversion, row string, now cells) ([]byte, 
 	enc, fits, err := p.converter.Convert(c, []byte(row[len(p.prefix):]), stored)
 	if err != nil {
 		return nil, err
+	}
+	if !fits && c.IsFill && !c.IsDrawn() {
+		return nil, nil // the check of constraints reports a generated column, with Postgres' code
 	}
 	if !fits {
 		return nil, p.refuse(row, c, doesNotFit)

@@ -331,7 +331,7 @@ func CheckOut(ctx context.Context, r *plumbing.Repository, name ref.Name) (Check
 }
 
 // CheckoutNew creates a branch and checks it out. If it starts at the head of the previous branch, the
-// pending transactions move to the new branch.
+// pending transactions move to the new branch, unless [MarkServed] keeps them.
 func CheckoutNew(ctx context.Context, r *plumbing.Repository, name ref.Name, at string) (Checkout, error) {
 	var out Checkout
 	err := r.Update(ctx, "checkout", func(c *plumbing.Change) error {
@@ -359,7 +359,7 @@ func CheckoutNew(ctx context.Context, r *plumbing.Repository, name ref.Name, at 
 		p := plumbing.PendingIn(contents)
 		switch {
 		case p == nil:
-		case old.Head != b.Head:
+		case old.Head != b.Head || isServed(r, old.Name):
 			out.Left = p.Count()
 		default:
 			out.Carried = p.Count()

@@ -2,7 +2,8 @@
 // between clones.
 //
 // As in Postgres, the position of a sequence is not transactional. It is outside version control too: each
-// folder of a repository has one counter for a sequence, and all its branches draw from that counter.
+// folder of a repository has one counter for a sequence, and all its branches draw from that counter. Only a
+// branch that sets the position gets its own; see [Counters.Fork].
 //
 // Folders cannot coordinate, so they count in different parts of the range. The folder in which the sequence
 // was created counts from its start, unless it has a remote. Every other folder, including a copy or a
@@ -28,6 +29,7 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/repo/durable"
 	"aergo/repo/lock"
+	"aergo/repo/ref"
 )
 
 // Errors of Next and Set.
@@ -127,12 +129,15 @@ func (d Definition) randomStart() (int64, error) {
 
 // counter is the state of an SQL sequence, as one copy of the repository stores it in its folder.
 type counter struct {
-	Position          // the last value that any process has reserved
-	Folder     string // where it was written; a counter found elsewhere is a copy, and is ignored
-	IsRandom   bool   // the counter began at a random value
-	Branch     string // the branch that last used the counter
-	IsShared   bool   // several branches have used the counter
-	generation uint64 // reservations by this process so far; each is larger than the last
+	Position                     // the last value that any process has reserved
+	Folder     string            // where it was written; a counter found elsewhere is a copy, and is ignored
+	IsRandom   bool              // the counter began at a random value
+	Branch     string            // the branch that last used the counter
+	IsShared   bool              // several branches have used the counter
+	Creator    string            `json:",omitempty"` // the branch that has created or restarted the sequence
+	SetBy      string            `json:",omitempty"` // the branch that has last set the position
+	Forks      map[string]uint64 `json:",omitempty"` // the branches with their own counter, and their nonces
+	generation uint64            // reservations by this process so far; each is larger than the last
 
 	issued   Position // the last value that this process has issued
 	limit    Position // the last value that this process has reserved
@@ -144,6 +149,7 @@ type counter struct {
 type Counters struct {
 	folder  string // empty if the counters live only in memory
 	isClone func() bool
+	refs    *ref.Store
 
 	mu   sync.Mutex
 	byID map[string]*counter
@@ -153,6 +159,7 @@ type Counters struct {
 func Of(r *plumbing.Repository) *Counters {
 	return plumbing.Shared(r, func(opener *plumbing.Repository) *Counters {
 		c := &Counters{byID: map[string]*counter{}, isClone: func() bool { return len(opener.Config().Remotes) > 0 }}
+		c.refs = opener.Refs
 		if r.Opts.DerivedPath != "" {
 			c.folder, _ = filepath.Abs(filepath.Join(r.Opts.DerivedPath, "sequences")) // on failure the counters stay in memory
 		}
@@ -171,10 +178,14 @@ const (
 // Next returns the next value of a sequence for a branch. isTaken, if not nil, reports whether a row already
 // has the value, which can happen if another copy of the repository has drawn values from the same part of
 // the sequence's range. If the value is taken and the counter began at a random value, the counter jumps to a
-// new random value.
+// new random value. If another branch has set the position, taken values are skipped.
 func (c *Counters) Next(ctx context.Context, d Definition, branch string, isTaken func(int64) (bool, error)) (int64, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	d, err := c.findFork(ctx, d, branch)
+	if err != nil {
+		return 0, err
+	}
 	for jumps := 0; ; jumps++ {
 		n := c.byID[d.Counter]
 		if n == nil || n.reserved == 0 || !n.IsShared && n.Branch != branch {
@@ -190,11 +201,15 @@ func (c *Counters) Next(ctx context.Context, d Definition, branch string, isTake
 		n.issued = next
 		n.reserved--
 
-		if !n.IsRandom || isTaken == nil || jumps == maxJumps {
+		skips := !n.IsRandom && !d.Cycles && (n.SetBy != "" && n.SetBy != branch || len(n.Forks) > 0)
+		if isTaken == nil || !skips && (!n.IsRandom || jumps >= maxJumps) {
 			return next.Last, nil
 		}
 		if taken, err := isTaken(next.Last); err != nil || !taken {
 			return next.Last, err
+		}
+		if skips {
+			continue
 		}
 		if err := c.update(ctx, d.Counter, func(n *counter, _ bool) error { return n.reserve(d, branch, false) }); err != nil {
 			return 0, err
@@ -210,7 +225,7 @@ func (n *counter) reserve(d Definition, branch string, exists bool) error {
 		}
 		n.Position, n.IsRandom, n.reserved = Position{Last: start}, true, 0
 	}
-	n.IsShared = n.IsShared || n.Branch != "" && n.Branch != branch
+	n.IsShared = n.isUsedBeside(branch)
 	n.Branch = branch
 	if n.reserved > 0 {
 		return nil
@@ -288,9 +303,13 @@ func (c *Counters) Close() error {
 }
 
 // Position returns the current position of a sequence, and false if this folder has no counter for it yet.
-func (c *Counters) Position(d Definition) (Position, bool, error) {
+func (c *Counters) Position(ctx context.Context, d Definition, branch string) (Position, bool, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	d, err := c.findFork(ctx, d, branch)
+	if err != nil {
+		return Position{}, false, err
+	}
 	n, exists, err := c.read(d.Counter)
 	if n.reserved > 0 && n.Position == c.byID[d.Counter].Position {
 		return n.issued, true, err
@@ -303,18 +322,18 @@ func (c *Counters) Position(d Definition) (Position, bool, error) {
 // A sequence that was dropped and is created again begins anew. But if another branch has used a sequence of
 // this name, the two share its counter: that branch has probably run the same migration, and will be merged.
 func (c *Counters) Create(ctx context.Context, name, branch string, start int64) (string, error) {
-	return c.choose(ctx, name, Position{Last: start}, func(n *counter) bool { return n.IsShared || n.Branch != "" && n.Branch != branch })
+	return c.choose(ctx, name, branch, Position{Last: start}, func(n *counter) bool { return n.isUsedBeside(branch) })
 }
 
 // Restart returns the name of a new counter that begins at start.
-func (c *Counters) Restart(ctx context.Context, name string, start int64) (string, error) {
-	return c.choose(ctx, name, Position{Last: start}, nil)
+func (c *Counters) Restart(ctx context.Context, name, branch string, start int64) (string, error) {
+	return c.choose(ctx, name, branch, Position{Last: start}, nil)
 }
 
 // choose returns the ID of the [counter], the stored state of a sequence, to use for the named sequence. It
 // reuses the newest counter with that name if the counter is unused and its position equals start, or if the
 // function shares returns true for it. Otherwise it returns the ID of a new counter.
-func (c *Counters) choose(ctx context.Context, name string, start Position, shares func(*counter) bool) (string, error) {
+func (c *Counters) choose(ctx context.Context, name, branch string, start Position, shares func(*counter) bool) (string, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var last *counter
@@ -332,13 +351,13 @@ func (c *Counters) choose(ctx context.Context, name string, start Position, shar
 	}
 
 	switch {
-	case last != nil && (last.Position == start && last.Branch == "" || shares != nil && shares(last)):
+	case last != nil && (last.Position == start && last.Branch == "" && last.Forks == nil || shares != nil && shares(last)):
 		return lastID, nil
 	case shares != nil && c.isClone():
 		return id, nil // Next begins at a random value
 	}
 	return id, c.update(ctx, id, func(n *counter, _ bool) error {
-		n.Position = start
+		n.Position, n.Creator = start, branch
 		return nil
 	})
 }
@@ -363,6 +382,7 @@ func (c *Counters) read(id string) (*counter, bool, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return n, false, err
 	}
+	n.Forks = nil
 	if json.Unmarshal(data, n) != nil || n.Folder != c.folder {
 		return new(counter), false, nil //nolint:nilerr // a lost counter begins again at a random value
 	}

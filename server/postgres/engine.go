@@ -117,7 +117,7 @@ func (s *session) runTrees(
 ) (count uint64, err error) {
 	opts := s.tableOptions(ctx, w)
 	opts.Values = values
-	opts.IsLocked = func(key []byte) bool { return s.isRowLocked(ctx, key, st.lock) }
+	opts.IsLocked = func(row pgtable.SelectedRow) bool { return s.isRowLocked(ctx, row, st.lock) }
 	if isExplainedChange(st) {
 		opts.Explain, opts.Locks = pgtable.ExplainOperations(fn), nil
 	}

@@ -66,10 +66,14 @@ func TestPgbenchBalancesAddUpAfterRunsInEveryProtocol(t *testing.T) {
 
 // runAgainst runs a program in a folder, and returns its standard output.
 func runAgainst(t *testing.T, w *world, folder string, command ...string) string {
+	return runAgainstAddress(t, w.address, folder, command...)
+}
+
+func runAgainstAddress(t *testing.T, address, folder string, command ...string) string {
 	var complaints strings.Builder
 	cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
 	cmd.Dir, cmd.Stderr = folder, &complaints
-	cmd.Env = append(os.Environ(), "TZ=UTC", "DATABASE_URL="+strings.Replace(w.address, "postgres:", "postgresql:", 1))
+	cmd.Env = append(os.Environ(), "TZ=UTC", "DATABASE_URL="+strings.Replace(address, "postgres:", "postgresql:", 1))
 	out, err := cmd.Output()
 	if err != nil {
 		t.Fatalf("%s: %v\n%s%s", command[0], err, out, complaints.String())

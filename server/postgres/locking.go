@@ -8,6 +8,7 @@ import (
 	"aergo/server/postgres/command"
 	"aergo/server/postgres/locks"
 	"aergo/sql/pgparse"
+	"aergo/sql/pgtable"
 	"aergo/sql/sqledit"
 )
 
@@ -150,7 +151,8 @@ func (s *session) lockRows(ctx context.Context, keys [][]byte, how *pgparse.Lock
 		if !s.hasRoomForRowLock() {
 			break
 		}
-		if err := s.acquire(ctx, &s.block.locks, locks.Request{Name: name, Mode: lockMode(how.IsShared)}, !how.NoWait); err != nil {
+		req := locks.Request{Name: name, Mode: lockMode(how.Strength <= pgparse.ForShare)}
+		if err := s.acquire(ctx, &s.block.locks, req, !how.NoWait); err != nil {
 			return err
 		}
 	}
@@ -159,13 +161,13 @@ func (s *session) lockRows(ctx context.Context, keys [][]byte, how *pgparse.Lock
 
 // isRowLocked implements SKIP LOCKED. It takes the row's lock if it is free, so that two workers never pick
 // the same row.
-func (s *session) isRowLocked(ctx context.Context, key []byte, how *pgparse.Lock) bool {
-	isFree, _ := s.callLockOnce(ctx, string(key), func() (bool, error) { // a differing replay fails the result check
+func (s *session) isRowLocked(ctx context.Context, row pgtable.SelectedRow, how *pgparse.Lock) bool {
+	isFree, _ := s.callLockOnce(ctx, row.StateKey, func() (bool, error) { // a differing replay fails the result check
 		if l := inputsOf(ctx).locker; l != nil {
-			return !l.isRowLocked(key), nil
+			return !l.isRowLocked(row), nil
 		}
-		req, held := locks.Request{Name: s.lockName(rowLock, string(key)), Mode: lockMode(how.IsShared)}, len(s.block.locks)
-		hasRoom := s.hasRoomForRowLock()
+		req := locks.Request{Name: s.lockName(rowLock, row.StateKey), Mode: lockMode(how.Strength <= pgparse.ForShare)}
+		held, hasRoom := len(s.block.locks), s.hasRoomForRowLock()
 		err := s.acquire(ctx, &s.block.locks, req, false)
 		if !hasRoom {
 			s.releaseLocks(&s.block.locks, held)

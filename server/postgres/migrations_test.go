@@ -157,7 +157,9 @@ func TestAdditionsCountByTheirMeaning(t *testing.T) {
 		{"5", "n + id", "6|1"},
 		{"5", "greatest(n - 1, 0)", "4|1"},
 		{"5", "(SELECT max(n) + 1 FROM t)", "6|1"},
+		{"5", "old.n + 1 FROM t old", "6|1"},
 		{"5", "id + 7", "8|0"},
+		{"5", "(SELECT count(*) FROM u)", "0|0"},
 	} {
 		for _, update := range []string{"UPDATE t SET n = %s", "BEGIN; UPDATE t SET n = %s; INSERT INTO u VALUES (1); COMMIT"} {
 			update, client := fmt.Sprintf(update, c.value), newEmptyWorld(t).connect("shop")

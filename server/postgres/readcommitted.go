@@ -48,7 +48,7 @@ func (s *session) follow() error {
 	}
 
 	err = b.tx.Follow(now, func(key []byte) bool {
-		return len(b.writeLocks) == maxWriteLocks || s.holds(locks.Request{Name: s.lockName(rowLock, string(key)), Mode: locks.Shared})
+		return len(b.writeLocks) == maxWriteLocks || s.holds(locks.Request{Name: s.lockName(rowLock, string(key)), Mode: locks.Keep})
 	})
 	b.isCurrent, b.isStranded = true, errors.Is(err, edit.ErrOverlap)
 	if b.isStranded {
@@ -117,13 +117,62 @@ func (l *statementLocker) Lock(c pgtable.Claim, name string) error {
 		return l.lock(uniqueLock, name, locks.Exclusive, true)
 	case pgtable.NeedsParent, pgtable.RemovesParent:
 		return l.lock(parentLock, name, lockMode(c == pgtable.NeedsParent), true)
+	case pgtable.LeavesParent:
+		return l.lock(parentLock, name, locks.Keep, true)
 	case pgtable.MovesRow:
 		return l.lock(moveLock, name, locks.Commit, true)
+	case pgtable.RemovesKey:
+		return l.lock(rowLock, name, locks.Exclusive, true)
 	}
-	if c == pgtable.SelectsRow && l.selecting != nil {
-		return l.lock(rowLock, name, lockMode(l.selecting.IsShared), !l.selecting.NoWait)
+	return l.lock(rowLock, name, locks.Update, true)
+}
+
+// Strength implements pgtable.Locker.
+func (l *statementLocker) Strength() pgparse.Strength {
+	if l.selecting == nil { // the clause is in a view
+		return pgparse.ForUpdate
 	}
-	return l.lock(rowLock, name, locks.Exclusive, true)
+	return l.selecting.Strength
+}
+
+func rowMode(s pgparse.Strength) locks.Mode {
+	return [...]locks.Mode{
+		pgparse.ForKeyShare: locks.Keep, pgparse.ForShare: locks.Shared,
+		pgparse.ForNoKeyUpdate: locks.Update, pgparse.ForUpdate: locks.Exclusive,
+	}[s]
+}
+
+// Select implements pgtable.Locker.
+func (l *statementLocker) Select(row pgtable.SelectedRow) error {
+	return l.lockTogether(row, l.selecting == nil || !l.selecting.NoWait)
+}
+
+// lockTogether takes all locks of a row, or none. To the client they are one lock, so it holds none of them
+// while it waits for another: the holder may yet write both the row and a child, in any order.
+func (l *statementLocker) lockTogether(row pgtable.SelectedRow, wait bool) error {
+	take := func(i int, wait bool) error {
+		if i == 0 {
+			return l.lock(rowLock, row.StateKey, rowMode(l.Strength()), wait)
+		}
+		return l.lock(parentLock, row.Parents[i-1], locks.Update, wait)
+	}
+	held := &l.session.block.writeLocks
+	for i, before := 0, len(*held); i <= len(row.Parents); i++ {
+		err := take(i, false)
+		if err == nil {
+			continue
+		}
+		l.session.releaseLocks(held, before)
+		if !wait {
+			return err
+		}
+		l.hasFailed = false
+		if err := take(i, true); err != nil {
+			return err
+		}
+		i = -1
+	}
+	return nil
 }
 
 func (l *statementLocker) lockTables(names []string) error {
@@ -169,7 +218,7 @@ func (l *statementLocker) isWritten(kind, name string, mode locks.Mode) bool {
 		return s.block.tx.IsWrittenSince([][]byte{[]byte(name)})
 	}
 	var claims [][]byte
-	for _, other := range [...]locks.Mode{locks.Exclusive, locks.Shared, locks.Commit} {
+	for _, other := range [...]locks.Mode{locks.Exclusive, locks.Update, locks.Shared, locks.Keep, locks.Commit} {
 		if mode.Excludes(other) {
 			claims = append(claims, claimOf(locks.Request{Name: s.lockName(kind, name), Mode: other}))
 		}
@@ -200,12 +249,12 @@ func (l *statementLocker) Try(fn func() bool) {
 
 // IsLate implements pgtable.Locker.
 func (l *statementLocker) IsLate(stateKey string) bool {
-	return l.knowsRows && !l.session.holds(locks.Request{Name: l.session.lockName(rowLock, stateKey)})
+	return l.knowsRows && !l.session.holds(locks.Request{Name: l.session.lockName(rowLock, stateKey), Mode: locks.Update})
 }
 
 // isRowLocked implements SKIP LOCKED. It takes the row's lock if it is free.
-func (l *statementLocker) isRowLocked(key []byte) bool {
-	err := l.lock(rowLock, string(key), lockMode(l.selecting.IsShared), false)
+func (l *statementLocker) isRowLocked(row pgtable.SelectedRow) bool {
+	err := l.lockTogether(row, false)
 	l.hasFailed = false
 	return err != nil
 }

@@ -70,6 +70,11 @@ func TestWriterWaitsAndSeesTheFirstCommit(t *testing.T) {
 		{"UPDATE t SET id = 7 WHERE id = 1", "UPDATE t SET n = 0", "UPDATE 2"},
 		{"UPDATE t SET n = 5", "SELECT n FROM t WHERE id = 1 FOR SHARE", "5"},
 		{"SELECT FROM t FOR SHARE", "DELETE FROM t", "DELETE 2"},
+		{"SELECT FROM t FOR KEY SHARE", "DELETE FROM t", "DELETE 2"},
+		{"SELECT FROM t FOR KEY SHARE", "UPDATE t SET name = 'c' WHERE id = 1", "UPDATE 1"},
+		{"SELECT FROM t FOR UPDATE", "INSERT INTO child (t) VALUES (1)", "INSERT 0 1"},
+		{"SELECT FROM t FOR UPDATE", "INSERT INTO child (name) VALUES ('b')", "INSERT 0 1"},
+		{"INSERT INTO child (t) VALUES (1)", "SELECT n FROM t WHERE id = 1 FOR UPDATE", "1"},
 		{"DELETE FROM t", "INSERT INTO t VALUES (3, 'a')", "INSERT 0 1"},
 		{"INSERT INTO t VALUES (3)", "INSERT INTO t VALUES (3)", "23505"},
 		{"INSERT INTO prices VALUES (1.5)", "INSERT INTO prices VALUES (1.50)", "23505"},
@@ -214,4 +219,41 @@ func TestCheckoutMovesNoConnection(t *testing.T) {
 	must.Do(t, err)
 	c.run("DELETE FROM accounts", "DISCARD ALL", "SELECT aergo_commit('Close all')")
 	w.connect("shop").check("SELECT count(*) FROM accounts; SELECT count(*) FROM accounts AS OF 'master'", "2; 0")
+}
+
+func TestWeakLocksLetOthersPass(t *testing.T) {
+	for _, each := range [][2]string{
+		{"SELECT * FROM t FOR KEY SHARE", "UPDATE t SET n = 9"},
+		{"UPDATE t SET n = 9", "SELECT * FROM t FOR KEY SHARE"},
+		{"SELECT * FROM t FOR NO KEY UPDATE", "INSERT INTO child (t) VALUES (1)"},
+		{"SELECT * FROM t FOR UPDATE", "DELETE FROM child"},
+	} {
+		w := newWorld(t)
+		a := w.connect("shop")
+		a.run(meetingTables, "INSERT INTO child (t) VALUES (1)", "BEGIN", each[0], "INSERT INTO prices VALUES (1)")
+		w.connect("shop").run("SET lock_timeout = 1", each[1], "INSERT INTO prices VALUES (2)")
+		a.check("TABLE prices; COMMIT", "1; 2; COMMIT")
+	}
+}
+
+func TestKeyShareNoticesDeletionByCommand(t *testing.T) {
+	w := newWorld(t)
+	a := w.connect("shop")
+	a.run(meetingTables, "BEGIN", "SELECT id FROM t FOR KEY SHARE", "INSERT INTO prices VALUES (1)")
+	w.execute("DELETE FROM t WHERE id = 1")
+	a.check("COMMIT", "40001")
+}
+
+func TestWaitingForUpdateLetsTheOtherWriteParentAndChild(t *testing.T) {
+	const child, parent = "INSERT INTO child (t) VALUES (1)", "UPDATE t SET n = 5 WHERE id = 1"
+	for _, order := range [][2]string{{child, parent}, {parent, child}} {
+		w := newWorld(t)
+		a := w.connect("shop")
+		a.run(meetingTables, "BEGIN", order[0])
+		answer := w.startWaiting(w.connect("shop"), "SELECT n FROM t WHERE id = 1 FOR UPDATE")
+		a.run(order[1], "COMMIT")
+		if got := <-answer; got != "5" {
+			t.Errorf("after %q the query gets %s", order, got)
+		}
+	}
 }

@@ -25,6 +25,7 @@ type heldAnswer struct {
 // runPortal calls answer, which runs a portal to its end and sends its results. It may call answer again,
 // either immediately or at the end of the implicit transaction.
 func (s *session) runPortal(p *portal, answer func() error) error {
+	s.showState("active", p.sql)
 	if c, ok := p.command.(command.Execute); ok {
 		if err := s.bindExecute(p, c); err != nil {
 			return err

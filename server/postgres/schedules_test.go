@@ -27,6 +27,9 @@ const scheduleTables = `
 	CREATE TABLE teams (id int PRIMARY KEY);
 	CREATE TABLE members (id serial PRIMARY KEY, team int REFERENCES teams ON DELETE CASCADE);
 	CREATE TABLE notes (n int);
+	CREATE TABLE folders (id int PRIMARY KEY, n int);
+	CREATE TABLE files (id serial PRIMARY KEY, folder int REFERENCES folders);
+	INSERT INTO folders VALUES (1, 0), (2, 0), (3, 0);
 	INSERT INTO stock VALUES (1, 3), (2, 3), (3, 3);
 	INSERT INTO teams VALUES (1), (2), (3)`
 
@@ -61,6 +64,17 @@ var scheduleFamilies = [][]string{{
 	"INSERT INTO members (team) VALUES (?)",
 	"DELETE FROM teams WHERE id = ? AND ? = 1",
 	"INSERT INTO teams VALUES (3 + ?)",
+}, {
+	"SELECT * FROM folders f LEFT JOIN files ON folder = f.id ORDER BY 1, 3",
+	"INSERT INTO files (folder) VALUES (?)",
+	"DELETE FROM files WHERE id = ?",
+	"UPDATE folders SET n = n + 1 WHERE id = ?",
+	"SELECT id FROM folders WHERE id = ? FOR UPDATE",
+	"SELECT id FROM folders WHERE id = ? FOR UPDATE NOWAIT",
+	"SELECT id FROM folders ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED",
+	"SELECT id FROM folders WHERE id = ? FOR NO KEY UPDATE",
+	"SELECT id FROM folders WHERE id = ? FOR SHARE",
+	"SELECT id FROM folders WHERE id = ? FOR KEY SHARE",
 }, {
 	"SELECT n, count(*) FROM notes GROUP BY n ORDER BY n",
 	"INSERT INTO notes SELECT ? FROM generate_series(1, 20 * ?)",

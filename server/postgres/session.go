@@ -44,6 +44,7 @@ type session struct {
 	settings  settings
 	block     txBlock
 	temporary temporaryTables
+	activity  activity
 	locks     []locks.Request // advisory locks that outlast transactions
 	held      *heldAnswer     // nil if all of out may be sent
 
@@ -67,7 +68,7 @@ func newSession(ctx context.Context, v *Server, conn net.Conn) *session {
 func (s *session) newCatalog() *pgcatalog.Catalog {
 	return pgcatalog.New(pgcatalog.Session{
 		User: s.db.User, Database: s.dbName, PID: s.id, ReadOnly: s.settings.isReadOnly, Databases: s.db.Others,
-		Setting: s.settings.get, Settings: s.settings.all,
+		Setting: s.settings.get, Settings: s.settings.all, Activities: s.listActivities,
 		SetSetting: func(name, value string, local bool) error {
 			return s.set(command.Set{Name: strings.ToLower(name), Value: value, IsLocal: local})
 		},
@@ -260,12 +261,13 @@ func (s *session) sendReady() error {
 		s.send(&pgproto3.ParameterStatus{Name: name, Value: value})
 	}
 
-	status := byte('I')
+	status, state := byte('I'), "idle"
 	if s.block.hasFailed {
-		status = 'E'
+		status, state = 'E', "idle in transaction (aborted)"
 	} else if s.block.isExplicit {
-		status = 'T'
+		status, state = 'T', "idle in transaction"
 	}
+	s.showState(state, "")
 	s.send(&pgproto3.ReadyForQuery{TxStatus: status})
 	return s.flush()
 }

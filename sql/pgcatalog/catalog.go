@@ -26,6 +26,8 @@ type Session struct {
 	// MayWrite returns an error if the session may not advance a sequence now. If it is nil, ReadOnly
 	// decides.
 	MayWrite func(ctx context.Context) error
+	// Activities lists the connections that the user may know of. It may be nil.
+	Activities func() []Activity
 	// Notice sends the client a notice. It may be nil.
 	Notice func(message string)
 

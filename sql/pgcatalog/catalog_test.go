@@ -163,7 +163,7 @@ func TestRefusalNamesUnsupportedFeature(t *testing.T) {
 	for sql, name := range map[string]string{
 		"SELECT * FROM pg_catalog.pg_locks":           "pg_locks",
 		"SELECT * FROM information_schema.attributes": "attributes",
-		"SELECT * FROM pg_stat_activity":              "pg_stat_activity",
+		"SELECT * FROM pg_stat_bgwriter":              "pg_stat_bgwriter",
 		"SELECT 'a'::tsvector":                        "tsvector",
 		"SELECT amname COLLATE \"de_DE\" FROM pg_am":  "de_DE",
 	} {

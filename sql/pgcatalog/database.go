@@ -41,6 +41,7 @@ type relation struct {
 
 	table     *relation // of an index, or of a sequence that a column owns
 	keys      []int64   // column numbers in table, from 1; 0 for an expression
+	included  []int64   // likewise, after INCLUDE
 	index     pgschema.IndexRecord
 	isPrimary bool
 
@@ -262,7 +263,7 @@ func (d *Database) describeConstraints(r *relation) {
 		}
 
 		if c.IsUnique() {
-			record := pgschema.IndexRecord{IsUnique: true}
+			record := pgschema.IndexRecord{IsUnique: true, Included: c.Included}
 			for _, name := range r.names(c.keys) {
 				record.Elements = append(record.Elements, pgschema.IndexElement{Value: pgparse.Identifier(name)})
 			}
@@ -285,7 +286,10 @@ func isNeverTaken(string) bool { return false }
 
 func (d *Database) addIndex(r *relation, name string, keys []int64, record pgschema.IndexRecord) *relation {
 	added := &relation{kind: indexKind, rows: r.rows, table: r, keys: keys, index: record}
-	for _, n := range keys {
+	if columns, ok := r.definition.ColumnsByID(record.Included); ok {
+		added.included = slices.DeleteFunc(r.numbers(columns), func(n int64) bool { return n == 0 })
+	}
+	for _, n := range slices.Concat(keys, added.included) {
 		c := column{name: "expr", typ: pgtype.Text, mod: pgtype.NoMod}
 		if n > 0 {
 			c.name, c.typ, c.mod = r.columns[n-1].name, r.columns[n-1].typ, r.columns[n-1].mod

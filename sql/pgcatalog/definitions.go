@@ -49,7 +49,7 @@ func (d *Database) showConstraint(c *constraint, isPretty bool) string {
 	case pgschema.PrimaryKey:
 		text = "PRIMARY KEY (" + columns + ")"
 	case pgschema.Unique:
-		text = "UNIQUE (" + columns + ")"
+		text = "UNIQUE (" + columns + ")" + c.index.showIncluded()
 	case pgschema.ForeignKey:
 		other := c.index.table
 		text = fmt.Sprintf("FOREIGN KEY (%s) REFERENCES %s(%s)", columns, d.qualify(other.schema, other.name), other.columnList(c.refKeys))
@@ -81,11 +81,18 @@ func (r *relation) showIndex(tableName string) string {
 		elements = append(elements, strings.TrimSpace(e.Value+" "+e.Options))
 	}
 	text := fmt.Sprintf("%s %s ON %s USING %s (%s)",
-		words, pgparse.Identifier(r.name), tableName, cmp.Or(r.index.Method, "btree"), strings.Join(elements, ", "))
+		words, pgparse.Identifier(r.name), tableName, cmp.Or(r.index.Method, "btree"), strings.Join(elements, ", ")) + r.showIncluded()
 	if r.index.Where != "" {
 		text += " WHERE (" + r.index.Where + ")"
 	}
 	return text
+}
+
+func (r *relation) showIncluded() string {
+	if len(r.included) == 0 {
+		return ""
+	}
+	return " INCLUDE (" + r.table.columnList(r.included) + ")"
 }
 
 // showDefault returns the default of a column. A sequence name in it is qualified as the session's search

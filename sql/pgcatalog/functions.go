@@ -313,8 +313,11 @@ func (d *Database) indexDefinition(v []any) any {
 	case len(v) == 1 || v[1] == int64(0):
 		return d.qualifyTypes(r.showIndex(r.schema.qualify(r.table.name)))
 	}
-	if n := v[1].(int64); n > 0 && n <= int64(len(r.keys)) {
+	switch n := v[1].(int64); {
+	case n > 0 && n <= int64(len(r.keys)):
 		return r.index.Elements[n-1].Value
+	case n > 0 && n <= int64(len(r.columns)):
+		return pgparse.Identifier(r.columns[n-1].name)
 	}
 	return ""
 }

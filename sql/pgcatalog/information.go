@@ -20,11 +20,15 @@ func (d *Database) informationRows(name string, add func(row)) {
 		}
 	case "character_sets":
 		add(row{"character_set_name": "UTF8", "character_repertoire": "UCS", "form_of_use": "UTF8", "default_collate_catalog": db})
-	case "tables", "views", "columns", "table_privileges":
+	case "tables", "views", "columns", "table_privileges", "column_privileges":
 		for _, r := range d.relations() {
 			if r.kind == tableKind || r.kind == viewKind {
 				d.relationRows(name, r, add)
 			}
+		}
+	case "routines", "parameters":
+		for _, f := range d.contractFunctions() {
+			d.routineRows(name, f, add)
 		}
 	case "sequences":
 		for _, r := range ofKind(d.userTables(), sequenceKind) {
@@ -83,11 +87,39 @@ func (d *Database) relationRows(view string, r *relation, add func(row)) {
 			add(out)
 		}
 	case view == "table_privileges":
-		for _, right := range [...]string{"SELECT", "INSERT", "UPDATE", "DELETE"} {
-			if user := d.session.User; right == "SELECT" || d.isWritable(r) {
-				add(d.addTableColumns(r, row{"grantor": user, "grantee": user, "privilege_type": right, "is_grantable": "NO", "with_hierarchy": "NO"}))
-			}
+		d.privilegeRows(r, "", add, "SELECT", "INSERT", "UPDATE", "DELETE")
+	case view == "column_privileges":
+		for _, c := range r.columns {
+			d.privilegeRows(r, c.name, add, "SELECT", "INSERT", "UPDATE", "REFERENCES")
 		}
+	}
+}
+
+func (d *Database) privilegeRows(r *relation, column string, add func(row), rights ...string) {
+	for _, right := range rights {
+		if user := d.session.User; right == "SELECT" || d.isWritable(r) {
+			add(d.addTableColumns(r, row{
+				"grantor": user, "grantee": user, "column_name": column, "privilege_type": right, "is_grantable": "NO", "with_hierarchy": "NO",
+			}))
+		}
+	}
+}
+
+func (d *Database) routineRows(view string, f function, add func(row)) {
+	db := d.session.Database
+	of := func(out row) {
+		out["specific_catalog"], out["specific_schema"], out["specific_name"] = db, public.name, f.name+"_"+showInt(f.oid)
+		add(out)
+	}
+	if view == "routines" {
+		of(row{
+			"routine_catalog": db, "routine_schema": public.name, "routine_name": f.name, "routine_type": "FUNCTION", "routine_body": "EXTERNAL",
+			"data_type": f.result.String(), "type_udt_name": f.result.Info().Name,
+		})
+		return
+	}
+	for i, p := range f.parameters {
+		of(row{"ordinal_position": i + 1, "parameter_mode": "IN", "parameter_name": p.name, "data_type": p.typ.String()})
 	}
 }
 

@@ -87,6 +87,10 @@ func (d *Database) serverRows(name string, add func(row)) {
 		}
 	case "pg_user":
 		add(row{"usesysid": userOID, "usename": user, "usecreatedb": false, "usesuper": false, "userepl": false, "usebypassrls": false})
+	case "pg_stat_activity":
+		if d.session.Activities != nil {
+			addRows(d.session.Activities(), add, d.activityRow)
+		}
 	case "pg_stat_gssapi":
 		add(row{"pid": int64(d.session.PID), "gss_authenticated": false, "encrypted": false})
 	case "pg_settings":
@@ -353,10 +357,10 @@ func indexRow(r *relation) row {
 	}
 	return row{
 		"indexprs": orNull(strings.Join(expressions, ", ")), "indpred": predicate,
-		"indexrelid": r.oid, "indrelid": r.table.oid, "indnatts": len(r.keys), "indnkeyatts": len(r.keys),
+		"indexrelid": r.oid, "indrelid": r.table.oid, "indnatts": len(r.columns), "indnkeyatts": len(r.keys),
 		"indisunique": r.index.IsUnique, "indisprimary": r.isPrimary,
 		"indimmediate": true, "indisvalid": true, "indisready": true, "indislive": true,
-		"indkey":       vector(func(at int) int64 { return r.keys[at] }),
+		"indkey":       pgtype.Array{Elements: pgtype.ArrayOf(slices.Concat(r.keys, r.included)...).Elements},
 		"indcollation": vector(func(at int) int64 { return collation(r.columns[at].typ.Info()) }),
 		"indclass":     vector(func(at int) int64 { return r.operatorClass(at).oid() }),
 		"indoption":    vector(func(at int) int64 { return orderFlags(r.index.Elements[at]) }),

@@ -122,12 +122,24 @@ func (d *Database) setValue(s pgschema.OwnedSequence, v []any) any {
 // that another clone has probably generated, as after setval(max(id)). The sequence may then continue from a
 // different number, since both clones would otherwise generate the same values.
 func (d *Database) moveSequence(s pgschema.OwnedSequence, to sequence.Position) error {
+	if to.Last < s.Min || to.Last > s.Max {
+		return sequence.ErrRange
+	}
+	branch, err := d.definitions.Branch()
+	if err != nil {
+		return err
+	}
+	own, err := d.counters().Fork(d.ctx, s.Definition, branch)
+	if err != nil {
+		return err
+	}
+
 	last := to.Last
 	if !to.IsCalled {
 		last -= s.Increment
 	}
 	if s.Table == nil || !slices.Equal(s.Table.Key, []int{s.Column}) || !s.IsFar(last) {
-		return d.counters().Set(d.ctx, s.Definition, to)
+		return d.counters().Set(d.ctx, own, to)
 	}
 
 	stored, err := d.definitions.Reader().Table(d.ctx, s.Table.Name, "")
@@ -141,10 +153,10 @@ func (d *Database) moveSequence(s pgschema.OwnedSequence, to sequence.Position) 
 		return err
 	}
 	if !hasRow {
-		return d.counters().Set(d.ctx, s.Definition, to)
+		return d.counters().Set(d.ctx, own, to)
 	}
 
-	isSet, err := d.counters().SetAfterRow(d.ctx, s.Definition, to)
+	isSet, err := d.counters().SetAfterRow(d.ctx, own, to)
 	if err == nil && !isSet && d.session.Notice != nil {
 		d.session.Notice(fmt.Sprintf("sequence %s goes on elsewhere, since a clone may draw the values after %d", s.Name, last))
 	}
@@ -162,7 +174,9 @@ func (d *Database) currentValue(counter, what string) any {
 // the keys of a table, it returns the table's highest key. The reason is that other clones generate keys in
 // other ranges, and a database restored from a dump must not collide with their rows.
 func (d *Database) position(s pgschema.OwnedSequence) sequence.Position {
-	at, isCounted, err := d.counters().Position(s.Definition)
+	branch, err := d.definitions.Branch()
+	d.fail(err)
+	at, isCounted, err := d.counters().Position(d.ctx, s.Definition, branch)
 	d.fail(err)
 	if isCounted {
 		return at

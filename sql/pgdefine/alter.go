@@ -144,6 +144,8 @@ func (e *tableEdit) dropColumn(name string, cascades bool) {
 		e.dropPrimaryKey()
 	}
 
+	e.dropIncluders(name, cascades)
+
 	// Dropping the column makes its constraints and indexes inactive. They become active again if the drop is
 	// reverted.
 	e.req.Drop = []string{name}

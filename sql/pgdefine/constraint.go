@@ -33,13 +33,14 @@ func (e *tableEdit) isNameTaken() func(name string) bool {
 
 func (e *tableEdit) addConstraint(k *pgparse.Constraint) {
 	c := &pgschema.Constraint{Name: k.Name, Kind: pgschema.Kind(k.Kind), Columns: columnsOf(e.t, k.Columns...)}
+	c.Included = e.t.IDs(columnsOf(e.t, k.Included...))
 	switch {
 	case k.Index != "":
 		index := e.t.Constraint(k.Index)
 		if index == nil || !index.IsIndex {
 			fail(pgparse.CodeUndefinedObject, "table %q has no unique index %q on plain columns", e.t.Name, k.Index)
 		}
-		c.Name, c.Columns = cmp.Or(c.Name, index.Name), index.Columns
+		c.Name, c.Columns, c.Included = cmp.Or(c.Name, index.Name), index.Columns, index.Included
 		e.detach(index)
 		e.save()
 	case c.Kind == pgschema.Check:
@@ -53,7 +54,7 @@ func (e *tableEdit) addConstraint(k *pgparse.Constraint) {
 	own := e.splitName(e.t.Name)
 	switch {
 	case c.Name == "":
-		c.Name = pgschema.ConstraintName(own.Name, c.Kind, e.t.Names(c.Columns), e.isNameTaken())
+		c.Name = pgschema.ConstraintName(own.Name, c.Kind, append(e.t.Names(c.Columns), k.Included...), e.isNameTaken())
 	case e.t.Constraint(c.Name) != nil && !c.IsUnique():
 		fail(codeDuplicateObject, "constraint %q for relation %q already exists", c.Name, own.Name)
 	case c.IsUnique() && e.isNameTaken()(c.Name):
@@ -439,6 +440,7 @@ func (r *runner) createIndex(c *pgparse.CreateIndex) {
 		names = append(names, strings.Replace(pgparse.Item{Value: element.Value.Expr}.Name(), "?column?", "expr", 1))
 		x.Columns, x.Elements = append(x.Columns, at), append(x.Elements, pgschema.IndexElement{Value: text, Options: element.Options})
 	}
+	x.Included, names = e.t.IDs(columnsOf(e.t, c.Included...)), append(names, c.Included...)
 	if c.Where != nil {
 		checkImmutable(c.Where.Expr, "index predicate")
 		e.compile(c.Where.Expr, pgquery.Column{Name: "WHERE", Type: pgtype.Bool})
@@ -459,12 +461,13 @@ func (r *runner) createIndex(c *pgparse.CreateIndex) {
 func (e *tableEdit) addIndex(x *pgschema.Index) {
 	isPlain := !slices.Contains(x.Columns, -1) && len(slices.Compact(slices.Sorted(slices.Values(x.Columns)))) == len(x.Columns)
 	if isPlain && x.IsUnique && x.Where == "" {
-		e.attach(&pgschema.Constraint{Name: x.Name, Kind: pgschema.Unique, Columns: x.Columns, IsIndex: true})
+		options := pgschema.Options{Included: x.Included}
+		e.attach(&pgschema.Constraint{Name: x.Name, Kind: pgschema.Unique, Columns: x.Columns, IsIndex: true, Options: options})
 		return
 	}
 	e.withRows(func(db *pgtable.Database) { check(db.CheckUnique(e.t, x)) })
 
-	record, needsNote := x.IndexRecord, !isPlain || x.Where != "" || x.Method != ""
+	record, needsNote := x.IndexRecord, !isPlain || x.Where != "" || x.Method != "" || x.Included != nil
 	record.HasIndex, record.Elements = isPlain && (x.Method == "" || x.Method == "hash"), nil
 	record.Where, _ = e.t.StoreExpression(x.Where)
 	for _, element := range x.Elements {
@@ -493,4 +496,19 @@ func (e *tableEdit) removeIndex(x *pgschema.Index) {
 	}
 	e.note(pgschema.NoteName(pgschema.IndexNote, x.Name), "")
 	e.note(pgschema.NoteName(pgschema.RemarkNote, x.Name), "")
+}
+
+// dropIncluders drops the indexes and constraints that have a column after INCLUDE.
+func (e *tableEdit) dropIncluders(name string, cascades bool) {
+	id := e.t.Columns[e.t.Column(name)].ID
+	for _, c := range e.t.Constraints {
+		if slices.Contains(c.Included, id) {
+			e.dropConstraint(c, cascades)
+		}
+	}
+	for _, x := range e.t.Indexes {
+		if slices.Contains(x.Included, id) {
+			e.removeIndex(x)
+		}
+	}
 }

@@ -83,7 +83,7 @@ func (r *runner) newCounter(s *pgschema.Sequence, start int64) string {
 	case s.Counter == "":
 		r.counters[s.Name] = must(counters.Create(r.ctx, s.Name, must(d.Branch()), start))
 	default:
-		r.counters[s.Name] = must(counters.Restart(r.ctx, s.Name, start))
+		r.counters[s.Name] = must(counters.Restart(r.ctx, s.Name, must(d.Branch()), start))
 	}
 	return r.counters[s.Name]
 }

@@ -285,7 +285,7 @@ func (p *parser) createIndex() *CreateIndex {
 	p.expect("(")
 	x.Elements = lexer.List(&p.Cursor, p.indexElement)
 	p.expect(")")
-	p.refuseIfNext("include")
+	x.Included = p.includedColumns()
 	p.refuseIfNext("nulls", "not", "distinct")
 	p.Accept("nulls", "distinct")
 	p.skipStorage()
@@ -293,6 +293,17 @@ func (p *parser) createIndex() *CreateIndex {
 		x.Where = p.withSource(p.value)
 	}
 	return x
+}
+
+func (p *parser) includedColumns() []string {
+	if !p.Accept("include") {
+		return nil
+	}
+	names := p.names()
+	if names == nil {
+		p.fail("a list of columns")
+	}
+	return names
 }
 
 func (p *parser) indexElement() IndexElement {

@@ -191,6 +191,7 @@ func (p *parser) constraint(name string, column []string) *Constraint {
 		p.refuseIfNext("nulls", "not", "distinct")
 		p.Accept("nulls", "distinct")
 		readColumns()
+		c.Included = p.includedColumns()
 	case column != nil, p.Accept("foreign", "key"):
 		c.Kind = "f"
 		readColumns()

@@ -91,11 +91,12 @@ type Identity struct {
 
 // Constraint is a constraint that a statement defines: a primary key, unique key, foreign key or check.
 type Constraint struct {
-	Name    string
-	Kind    string // as in pg_constraint: p, u, f or c
-	Columns []string
-	Check   *Expression
-	Index   string // after USING INDEX
+	Name     string
+	Kind     string // as in pg_constraint: p, u, f or c
+	Columns  []string
+	Check    *Expression
+	Index    string // after USING INDEX
+	Included []string
 
 	Table              ObjectName // the table that a foreign key refers to
 	Key                []string
@@ -153,6 +154,7 @@ type CreateIndex struct {
 	IsUnique, IfNotExists bool
 	Method                string // empty for btree
 	Elements              []IndexElement
+	Included              []string
 	Where                 *Expression
 }
 

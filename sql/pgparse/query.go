@@ -75,9 +75,9 @@ func (p *parser) lock(q *Query) {
 	if p.Accept("read", "only") {
 		return
 	}
-	lock := &Lock{IsShared: p.Accept("key", "share") || p.Accept("share")}
-	if !lock.IsShared && !p.Accept("no", "key", "update") {
-		p.expect("update")
+	lock := &Lock{Strength: p.lockStrength()}
+	if earlier := p.result.Lock; earlier != nil { // a statement locks all its rows alike
+		lock.Strength = max(lock.Strength, earlier.Strength)
 	}
 	if q.Lock != nil {
 		panic(Unsupported("several locking clauses in a query"))
@@ -88,6 +88,19 @@ func (p *parser) lock(q *Query) {
 	lock.NoWait = p.Accept("nowait")
 	lock.SkipsLocked = !lock.NoWait && p.Accept("skip", "locked")
 	q.Lock, p.result.Lock = lock, lock
+}
+
+func (p *parser) lockStrength() Strength {
+	switch {
+	case p.Accept("key", "share"):
+		return ForKeyShare
+	case p.Accept("share"):
+		return ForShare
+	case p.Accept("no", "key", "update"):
+		return ForNoKeyUpdate
+	}
+	p.expect("update")
+	return ForUpdate
 }
 
 func (p *parser) intersections(q *Query) *Query {

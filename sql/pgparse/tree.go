@@ -61,10 +61,21 @@ type Assignment struct {
 	Value   *Expr
 }
 
+// Strength is the kind of a Lock.
+type Strength int
+
+// The strengths, in ascending order.
+const (
+	ForKeyShare Strength = iota
+	ForShare
+	ForNoKeyUpdate
+	ForUpdate
+)
+
 // Lock is FOR UPDATE, FOR SHARE or one of their variants.
 type Lock struct {
 	Tables      []string // after OF
-	IsShared    bool     // FOR SHARE or FOR KEY SHARE
+	Strength    Strength
 	NoWait      bool
 	SkipsLocked bool
 }

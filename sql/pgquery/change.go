@@ -17,6 +17,7 @@ type change struct {
 	target    *Target
 	alias     string
 	frame     *frame // the row being changed; holds the new values after the write
+	rereads   bool   // a subquery or join reads the table too, and may find that row
 
 	generated []assignment // the generated columns, evaluated over generator
 	generator *frame
@@ -42,6 +43,7 @@ func (c *compiler) change(st *pgparse.Change, outer *scope, isTop bool) *change 
 	}
 	ch := &change{compiler: c, relation: &relation{isVolatile: true}, alias: cmp.Or(st.Table.Alias, st.Table.Name)}
 	ch.target = c.findTarget(st.Table, written)
+	ch.rereads = slices.ContainsFunc(c.sources, func(s *pgparse.Source) bool { return s != st.Table && s.Name == st.Table.Name })
 	ch.compileGenerated()
 	var rows loop
 	var sc *scope
@@ -267,7 +269,8 @@ func (ch *change) assignments(list []pgparse.Assignment, sc *scope) func() []val
 				ch.checkWritable(a.Column, false)
 				a.value = ch.assign(values[i], a.Column)
 				a.ReadsRow = slices.Contains(a.value.uses, ch.frame)
-				a.ReadsOwn = a.ReadsRow && (sources == nil || ch.readsColumn(sources[i], a.Column, sc))
+				a.ReadsOwn = (a.ReadsRow || ch.rereads) && (sources == nil || ch.readsColumn(sources[i], a.Column, sc)) ||
+					ch.rereads && slices.ContainsFunc(a.value.uses, func(f *frame) bool { return f != ch.frame })
 				a.IsAddition = a.ReadsOwn && sources != nil && sources[i].Op != pgparse.Column && ch.isAddition(sources[i], a.Column, sc)
 			}
 			all, assigned = append(all, a), append(assigned, a.Assigned)

@@ -70,6 +70,7 @@ type compiler struct {
 	guarded     int      // depth of constructs such as CASE, which may skip their operands
 	nodes       int      // the number of expressions and tables compiled so far
 
+	sources   []*pgparse.Source         // the tables that the statement names
 	bound     map[*pgparse.Expr]binding // the columns that stars have been expanded to
 	common    map[*pgparse.CommonTable]*commonTable
 	constants []*expr   // evaluated before any row is read, as in Postgres
@@ -130,7 +131,7 @@ func Compile(ctx context.Context, st *pgparse.Statement, opts Options) (p *Plan,
 	defer catch(&err)
 
 	c := newCompiler(ctx, opts)
-	c.isStatement = true
+	c.isStatement, c.sources = true, st.Tables
 	for len(c.Params) < st.Params {
 		c.Params = append(c.Params, 0)
 	}

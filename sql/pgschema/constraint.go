@@ -62,6 +62,8 @@ type Options struct {
 	OnUpdate     Action `json:"on update,omitempty"`
 	IsDeferrable bool   `json:"deferrable,omitempty"`
 	IsDeferred   bool   `json:"deferred,omitempty"`
+	// Included has the IDs of the columns after INCLUDE, which only the catalog shows.
+	Included []string `json:"include,omitempty"`
 }
 
 // ConstraintRecord is the content of the schema note about a constraint. There is no note if the schema rule
@@ -97,6 +99,8 @@ type IndexRecord struct {
 	// HasIndex is set if the schema declares an index of the same name. If HasIndex is set and that index is
 	// missing, this record is ignored.
 	HasIndex bool `json:"stored,omitempty"`
+	// Included has the IDs of the columns after INCLUDE, which only the catalog shows.
+	Included []string `json:"include,omitempty"`
 }
 
 // IndexElement is a column or an expression of an index.

@@ -33,9 +33,8 @@ type Options struct {
 	Values []pgtype.Value
 	// Reserve reserves memory for the statement; see the field of the same name in [pgquery.Options].
 	Reserve func(moreBytes int64) error
-	// IsLocked reports whether another transaction has locked the row with the given state key. It may be
-	// nil.
-	IsLocked func(stateKey []byte) bool
+	// IsLocked reports whether another transaction has locked a row. It may be nil.
+	IsLocked func(row SelectedRow) bool
 	// Indexes, if not nil, keeps indexes open from statement to statement.
 	Indexes *index.Finder
 	// Locks is nil unless the statement locks what it writes.

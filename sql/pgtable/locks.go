@@ -4,7 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/ops/edit"
 	"aergo/repo/state/key"
+	"aergo/sql/pgparse"
 	"aergo/sql/pgschema"
 	"aergo/sql/pgtype"
 )
@@ -16,18 +18,30 @@ type Claim uint8
 const (
 	WritesTable   Claim = iota // the table's name
 	WritesRow                  // the row's state key
-	SelectsRow                 // likewise, with FOR UPDATE or FOR SHARE
+	RemovesKey                 // likewise, for a row that is deleted or loses a unique value
 	WritesUnique               // a value that a unique constraint or index gains or loses
-	NeedsParent                // a value that a foreign key gains or loses
+	NeedsParent                // a value that a foreign key gains
+	LeavesParent               // the same name, for a value that it loses
 	RemovesParent              // the same name, for a value that the referenced columns lose
 	MovesRow                   // no name; a row gets another key
 )
+
+// A SelectedRow is a row under FOR UPDATE or FOR SHARE.
+type SelectedRow struct {
+	StateKey string
+	// Parents has the names under which a new child would lock the row, if none may be added.
+	Parents []string
+}
 
 // A Locker makes a statement wait for the transactions whose changes it may depend on. If these commit, the
 // statement has worked on old rows, and the caller has to run it again.
 type Locker interface {
 	// Lock takes a lock until the transaction ends.
 	Lock(c Claim, name string) error
+	// Strength returns that of the statement's FOR UPDATE or FOR SHARE.
+	Strength() pgparse.Strength
+	// Select locks a row for that clause.
+	Select(row SelectedRow) error
 	// Try calls fn, and releases the locks that it has taken unless it returns true.
 	Try(fn func() (keep bool))
 	// IsLate reports whether the statement is running again, and had not found this row before.
@@ -60,21 +74,22 @@ func (t *target) Claim(row []pgtype.Value, deletes bool) (bool, error) {
 	if t.db.relations == 1 && !t.db.pending.isRunning && locks.IsLate(name) {
 		return false, nil
 	}
-	if deletes && t.IsReferenced {
-		if err := t.awaitReferences(row); err != nil {
-			return false, err
-		}
+	if !deletes {
+		return true, locks.Lock(WritesRow, name)
 	}
-	return true, locks.Lock(WritesRow, name)
+	if err := t.awaitReferences(row); err != nil {
+		return false, err
+	}
+	return true, locks.Lock(RemovesKey, name)
 }
 
 // awaitReferences waits for the transactions that refer to a row, and keeps no lock. They may yet write the
 // row, which would be a deadlock if the waiter had locked it.
 func (t *target) awaitReferences(row []pgtype.Value) (err error) {
 	t.db.opts.Locks.Try(func() bool {
-		for _, c := range t.Constraints {
-			if err == nil && c.Kind != pgschema.Check && c.Kind != pgschema.ForeignKey {
-				err = t.lockValues(RemovesParent, t.rows.ID(), c.Columns, row)
+		for _, name := range t.listParentLocks(row) {
+			if err == nil {
+				err = t.db.lock(RemovesParent, name)
 			}
 		}
 		return false
@@ -122,7 +137,15 @@ func (t *target) lockNewKey(old, next []pgtype.Value) error {
 
 func (t *target) lockConstraint(c *pgschema.Constraint, old, next []pgtype.Value) error {
 	if c.Kind == pgschema.ForeignKey {
-		return t.lockValues(NeedsParent, c.Table, c.Columns, old, next)
+		if err := t.lockValues(LeavesParent, c.Table, c.Columns, old); err != nil {
+			return err
+		}
+		return t.lockValues(NeedsParent, c.Table, c.Columns, next)
+	}
+	if old != nil {
+		if err := t.db.lock(RemovesKey, t.stateKey(old[len(old)-1])); err != nil {
+			return err
+		}
 	}
 	if t.IsReferenced {
 		if err := t.lockValues(RemovesParent, t.rows.ID(), c.Columns, old); err != nil {
@@ -139,25 +162,45 @@ func (t *target) lockUnique(c *pgschema.Constraint, rows ...[]pgtype.Value) erro
 	return t.lockValues(WritesUnique, t.rows.ID()+"\x00"+c.Name, c.Columns, rows...)
 }
 
-// lockValues locks the values that each row has in some columns, unless one is NULL. The order of the columns
-// does not count for a reference, which may list them in another order than its parent.
+// lockValues locks the values that each row has in some columns.
 func (t *target) lockValues(c Claim, scope string, columns []int, rows ...[]pgtype.Value) error {
 	for _, row := range rows {
-		if row == nil || slices.ContainsFunc(columns, func(at int) bool { return row[at] == nil }) {
-			continue
-		}
-		values := make([]string, len(columns))
-		for i, at := range columns {
-			values[i] = string(pgtype.AppendKey(nil, t.columns[at].Type, row[at]))
-		}
-		if c != WritesUnique {
-			slices.Sort(values)
-		}
-		if err := t.db.lock(c, scope+"\x00"+strings.Join(values, "")); err != nil {
-			return err
+		if name := t.nameValues(c, scope, columns, row); name != "" {
+			if err := t.db.lock(c, name); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
+}
+
+// nameValues returns the name of the lock on a row's values, or "" if one is NULL. The order of the columns
+// does not count for a reference, which may list them in another order than its parent.
+func (t *storedTable) nameValues(c Claim, scope string, columns []int, row []pgtype.Value) string {
+	if row == nil || slices.ContainsFunc(columns, func(at int) bool { return row[at] == nil }) {
+		return ""
+	}
+	values := make([]string, len(columns))
+	for i, at := range columns {
+		values[i] = string(pgtype.AppendKey(nil, t.columns[at].Type, row[at]))
+	}
+	if c != WritesUnique {
+		slices.Sort(values)
+	}
+	return scope + "\x00" + strings.Join(values, "")
+}
+
+// listParentLocks returns the names under which children lock a row.
+func (t *storedTable) listParentLocks(row []pgtype.Value) (names []string) {
+	for _, c := range t.Constraints {
+		if !t.IsReferenced || !c.IsUnique() {
+			continue
+		}
+		if name := t.nameValues(NeedsParent, t.rows.ID(), c.Columns, row); name != "" {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // lock locks the entries that a change from old to next removes from the index and adds to it.
@@ -198,4 +241,51 @@ func (t *target) lockTable() error {
 		t.lockedIndexes = append(t.lockedIndexes, x)
 	}
 	return t.db.lock(WritesTable, t.Name)
+}
+
+// Lock implements pgquery.Table. A row of an earlier revision cannot change.
+func (t *storedTable) Lock(id string) error {
+	if t.revision != "" || t.db.workspace.Script == nil {
+		return nil
+	}
+	tableID, parts, err := t.locate(id)
+	if err != nil {
+		return err
+	}
+	locks := t.db.opts.Locks
+	t.db.workspace.NoteRewrite(edit.Rewrite{Table: tableID, Key: parts, IsOfKey: locks != nil && locks.Strength() == pgparse.ForKeyShare})
+	if locks == nil {
+		return nil
+	}
+	row, err := t.selectRow(id)
+	if err != nil {
+		return err
+	}
+	return locks.Select(row)
+}
+
+// IsLocked implements pgquery.Table.
+func (t *storedTable) IsLocked(id string) (bool, error) {
+	if t.revision != "" || t.db.workspace.Script == nil || t.db.opts.IsLocked == nil {
+		return false, nil
+	}
+	row, err := t.selectRow(id)
+	return err == nil && t.db.opts.IsLocked(row), err
+}
+
+func (t *storedTable) selectRow(id string) (SelectedRow, error) {
+	out := SelectedRow{StateKey: t.stateKey(id)}
+	if locks := t.db.opts.Locks; locks == nil || locks.Strength() != pgparse.ForUpdate || !t.IsReferenced {
+		return out, nil
+	}
+	tableID, parts, err := t.locate(id)
+	if err != nil {
+		return out, err
+	}
+	row := make([]pgtype.Value, 2*len(t.columns)+1)
+	if _, err := t.load(row, tableID, parts); err != nil {
+		return out, err
+	}
+	out.Parents = t.listParentLocks(row)
+	return out, nil
 }

@@ -145,28 +145,6 @@ func idOf(parts []key.Component) string {
 	return string(tuple)
 }
 
-// Lock implements pgquery.Table. A row of an earlier revision cannot change.
-func (t *storedTable) Lock(id string) error {
-	if t.revision != "" || t.db.workspace.Script == nil {
-		return nil
-	}
-	tableID, parts, err := t.locate(id)
-	if err != nil {
-		return err
-	}
-	t.db.workspace.NoteRewrite(edit.Rewrite{Table: tableID, Key: parts})
-	return t.db.lock(SelectsRow, t.stateKey(id))
-}
-
-// IsLocked implements pgquery.Table.
-func (t *storedTable) IsLocked(id string) (bool, error) {
-	if t.revision != "" || t.db.workspace.Script == nil || t.db.opts.IsLocked == nil {
-		return false, nil
-	}
-	tableID, err := t.id()
-	return err == nil && t.db.opts.IsLocked(append(key.TablePrefix(tableID), id...)), err
-}
-
 // checkRow refuses a row that breaks NOT NULL or a CHECK.
 func (t *target) checkRow(row []pgtype.Value) error {
 	env, row, exceptions := t.db.opts.Env, row[:len(t.columns)], row[len(t.columns):]
@@ -233,7 +211,7 @@ func (t *target) Reload(row []pgtype.Value) error {
 
 // load fills row with the current values stored under a key, and reports whether that row exists. A long
 // value that the statement has just written is left unchanged in row.
-func (t *target) load(row []pgtype.Value, tableID string, parts []key.Component) (bool, error) {
+func (t *storedTable) load(row []pgtype.Value, tableID string, parts []key.Component) (bool, error) {
 	script := t.db.workspace.Script
 	parts, exists, err := script.Find(tableID, parts)
 	if err != nil || !exists {

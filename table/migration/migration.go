@@ -111,6 +111,9 @@ func (c Conversion) Note(s *table.Schema) (name, text string) {
 	return name, string(data)
 }
 
+// IsDrawn reports whether c gives a new column values that do not follow from the row, such as random IDs.
+func (c *Conversion) IsDrawn() bool { return c.IsFill && len(c.Inputs) == 0 }
+
 // Fields returns the fields that c writes and reads.
 func (c *Conversion) Fields() []string {
 	fields := []string{c.To.ID}

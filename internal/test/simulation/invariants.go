@@ -29,7 +29,8 @@ type audit struct {
 func invariants() []func(audit) *violation {
 	return []func(audit) *violation{
 		checkBranches, checkValues, checkNothingElse, checkRemovals, checkRivalRows,
-		checkCounters, checkAccounts, checkShop, checkReferences, checkReplies, checkChaincode, checkInvoices, checkSchemas, checkStatus,
+		checkCounters, checkAccounts, checkShop, checkFares,
+		checkReferences, checkReplies, checkChaincode, checkInvoices, checkSchemas, checkStatus,
 	}
 }
 

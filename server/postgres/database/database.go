@@ -31,8 +31,9 @@ var (
 // Name is a repository, with the branch or revision that a database name selects.
 type Name struct {
 	Repository string
-	Branch     ref.Name // from REPOSITORY/BRANCH
+	Branch     ref.Name // from REPOSITORY/BRANCH or REPOSITORY:BRANCH
 	Revision   string   // from REPOSITORY@REVISION
+	IsPinned   bool     // by the colon: the branch can be written even if it is not checked out
 }
 
 // ParseName returns the possible meanings of a database name, longest repository name first. Both
@@ -42,6 +43,9 @@ func ParseName(name string) []Name {
 		return []Name{{Repository: repository, Revision: revision}}
 	}
 
+	if repository, branch, _ := strings.Cut(name, ":"); branch != "" {
+		return []Name{{Repository: repository, Branch: ref.Name(branch), IsPinned: true}}
+	}
 	const maxParts = 16
 	parts := strings.SplitN(name, "/", maxParts)
 	all := make([]Name, 0, len(parts))
@@ -84,6 +88,9 @@ type Database struct {
 	// handle is a result of Open, parent, moved to the branch handleBranch.
 	handle, parent *repo.Repo
 	handleBranch   ref.Name
+	// unmark ends the mark that the connection has set on the branch served; see markServed.
+	served ref.Name
+	unmark func()
 }
 
 // IsSwitched reports whether aergo_switch has moved the connection.
@@ -99,8 +106,11 @@ func (db *Database) switchTo(name Name) {
 	db.Name = name
 }
 
-// Close frees the resources that are cached between transactions.
-func (db *Database) Close() { db.spare.Close() }
+// Close frees the resources that are kept between transactions.
+func (db *Database) Close() {
+	db.spare.Close()
+	db.endServing()
+}
 
 // Writer writes the changes of transactions to a repository. It is safe for concurrent use.
 type Writer interface {
@@ -159,7 +169,7 @@ func (t *Transaction) begin(ctx context.Context) (err error) {
 	}
 	t.scope = db.Repository + "@" + string(t.branch)
 
-	t.hasPool = db.IsOwn && t.branch != "" && (db.IsSwitched() || t.branch == db.checkout.Branch)
+	t.hasPool = db.IsOwn && t.branch != "" && (db.IsPinned || db.IsSwitched() || t.branch == db.checkout.Branch)
 	if t.branch != "" { // the connection works there as if it were checked out
 		if db.parent != t.repo || db.handleBranch != t.branch {
 			db.handle, db.parent, db.handleBranch = onBranch(t.repo, t.branch), t.repo, t.branch
@@ -173,6 +183,7 @@ func (t *Transaction) begin(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	t.markServed()
 	t.moveTo(now)
 	t.Transaction, err = sqledit.Begin(ctx, sqledit.Options{
 		Repo: t.repo.Inside(), Base: now.Base, Source: sqlquery.WithResolver(source{t.repo, t.branch}, at.resolve, at.state),
@@ -280,7 +291,8 @@ func (t *Transaction) MayWrite(ctx context.Context) error {
 		return ReadOnlyError("connect to "+t.db.Repository+"/BRANCH", "a revision cannot be changed")
 	}
 	if t.db.IsOwn && !t.hasPool {
-		return ReadOnlyError("run SELECT aergo_switch('"+string(t.branch)+"')", "%s was not checked out when the connection began", t.branch)
+		advice := fmt.Sprintf("connect to %s:%s, or run SELECT aergo_switch('%[2]s')", t.db.Repository, t.branch)
+		return ReadOnlyError(advice, "%s was not checked out when the connection began", t.branch)
 	}
 	return t.db.Writer.May(ctx, t.repo, t.branch)
 }

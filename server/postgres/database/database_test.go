@@ -107,7 +107,8 @@ func (s *shop) want(tx *Transaction, sql, want string) {
 
 func TestDatabaseNameHasFewReadings(t *testing.T) {
 	for name, want := range map[string]string{
-		"a": "[{a  }]", "a/b/c": "[{a/b/c  } {a/b c } {a b/c }]", "a/b@v1/x@{2}": "[{a/b  v1/x@{2}}]",
+		"a": "[{a   false}]", "a/b/c": "[{a/b/c   false} {a/b c  false} {a b/c  false}]", "a/b@v1/x@{2}": "[{a/b  v1/x@{2} false}]",
+		"a/b:c/d": "[{a/b c/d  true}]", "a@2026-01-01T10:00": "[{a  2026-01-01T10:00 false}]",
 	} {
 		if got := fmt.Sprint(ParseName(name)); got != want {
 			t.Errorf("%s can mean %s", name, got)

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"aergo/ops/edit"
+	"aergo/ops/refedit"
 	"aergo/repo"
 	"aergo/repo/ref"
 )
@@ -25,4 +26,28 @@ func (PendingWriter) Write(
 // Operate implements Writer.
 func (PendingWriter) Operate(_ context.Context, r *repo.Repo, _ ref.Name, fn func(r *repo.Repo) (any, error)) (any, error) {
 	return fn(r)
+}
+
+// markServed keeps the uncommitted changes that the connection sees on their branch. To the client they are
+// committed. A pinned client will come back for them, so its mark lasts as long as the server.
+func (t *Transaction) markServed() {
+	db := t.db
+	if db.served == t.branch {
+		return
+	}
+	db.endServing()
+	if !t.hasPool {
+		return
+	}
+	db.served = t.branch
+	if unmark := refedit.MarkServed(t.repo.Inside(), t.branch); !db.IsPinned {
+		db.unmark = unmark
+	}
+}
+
+func (db *Database) endServing() {
+	if db.unmark != nil {
+		db.unmark()
+	}
+	db.served, db.unmark = "", nil
 }

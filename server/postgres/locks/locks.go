@@ -19,14 +19,15 @@ var (
 // Owner identifies the holder of locks. It waits for at most one lock at a time.
 type Owner uint32
 
-// Mode is the mode of a lock. Several owners can hold a lock together if they have the same mode, and that
-// mode is not Exclusive.
+// Mode is the mode of a lock; see [Mode.Excludes].
 type Mode uint8
 
-// The modes of a lock.
+// The modes of a lock. Each of the first four includes the ones after it, up to Keep.
 const (
 	Exclusive Mode = iota
+	Update         // the owner is changing the resource, but not removing it
 	Shared         // the owner relies on the resource not changing
+	Keep           // the owner relies only on the resource not being removed
 	Commit         // the owner is changing the resource, and resolves conflicts with other writers itself
 )
 
@@ -40,7 +41,20 @@ type Request struct {
 }
 
 // Excludes reports whether two owners cannot hold one lock in the modes m and other.
-func (m Mode) Excludes(other Mode) bool { return m != other || m == Exclusive }
+func (m Mode) Excludes(other Mode) bool {
+	switch stronger, weaker := min(m, other), max(m, other); weaker {
+	case Keep:
+		return stronger == Exclusive
+	case Shared, Commit:
+		return stronger != weaker
+	default:
+		return true
+	}
+}
+
+func (m Mode) includes(other Mode) bool {
+	return m == other || m == Exclusive || m < other && other != Commit
+}
 
 // Manager grants locks. The zero Manager is ready to use, and safe for concurrent use.
 type Manager struct {
@@ -81,12 +95,12 @@ func (m *Manager) IsHeld(name string) bool {
 	return m.locks[name] != nil
 }
 
-// Holds reports whether an owner holds a lock, in the requested mode or exclusively.
+// Holds reports whether an owner holds a lock, in the requested mode or a stronger one.
 func (m *Manager) Holds(owner Owner, req Request) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	l := m.locks[req.Name]
-	return l != nil && (slices.Contains(l.holds, hold{owner, req.Mode}) || slices.Contains(l.holds, hold{owner, Exclusive}))
+	return l != nil && slices.ContainsFunc(l.holds, func(h hold) bool { return h.owner == owner && h.mode.includes(req.Mode) })
 }
 
 // IsWaiting reports whether an owner waits for a lock.
