@@ -20,7 +20,7 @@ func (ch *schemaChanger) fillDefaults() error {
 	for _, f := range ch.next.Rules {
 		d, isDefault := table.DefaultValue(table.RuleField(f.Name), f.Enc)
 		c, _ := ch.next.For(ch.next.NameOf(d.Name))
-		if isDefault && ch.addsWithDefault(c) {
+		if isDefault && c.Field() == d.Name && ch.addsWithDefault(c) { // a dropped column may have had the name
 			defaults = append(defaults, d)
 			declared = declared.With(c)
 			declared.Rules = append(declared.Rules, f)
