@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"maps"
 
 	"aergo/branch/dirtyrows"
 	"aergo/consensus/directory"
@@ -203,6 +204,16 @@ func (d *Overlay) Edit(edits []state.Edit) {
 	for _, e := range edits {
 		d.store(string(e.Key), dirtyrows.Row{Data: e.Value, Exists: !e.Delete})
 	}
+}
+
+// Put records the effect of a transaction that the caller knows without running it. A nil row is deleted.
+func (d *Overlay) Put(k, row []byte) { d.set(string(k), dirtyrows.Row{Data: row, Exists: row != nil}) }
+
+// Grow makes room for n more rows.
+func (d *Overlay) Grow(n int) {
+	rows := make(map[string]dirtyrows.Row, len(d.rows)+n)
+	maps.Copy(rows, d.rows)
+	d.rows = rows
 }
 
 // Run runs tx, a transaction of the [Span] span, in the same way as it will run in a block. If keep is set,

@@ -370,6 +370,13 @@ func (h *checker) checkRowRules(set *Set, rules []*Rule, c *rowChange, row *rela
 	return nil
 }
 
+// Admits reports whether a row is known to meet the rules that involve no other row.
+func (s *Set) Admits(tuple, data []byte) bool {
+	var h checker
+	err := h.checkRowRules(s, s.Rules, &rowChange{}, &relation.Row{Table: s.Table, Tuple: tuple, Data: data})
+	return err == nil && h.violation == nil
+}
+
 // label returns the rule's name for an exclusion's message or, if the rule is unnamed, its description.
 func (r *Rule) label(s *table.Schema) string {
 	if strings.HasPrefix(r.ID, string(r.Kind)+" ") {

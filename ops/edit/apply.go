@@ -258,6 +258,16 @@ func (a *specAuthor) addAll(transactions [][]table.Spec, workers int) error {
 
 // add adds one transaction. i is its index in the request, for errors.
 func (a *specAuthor) add(i int, specs []table.Spec) error {
+	isNormalized, err := a.isNormalized(specs)
+	if err != nil {
+		return err
+	}
+	if isNormalized {
+		a.counter.last = nil
+		_, err := a.writer.write(i, specs)
+		return err
+	}
+
 	before, specs, err := a.normalizer.Normalize(specs)
 	if errors.Is(err, ErrColumns) || errors.Is(err, ErrComma) || errors.Is(err, ErrRefused) {
 		return &ApplyError{Index: i, Err: err}
@@ -304,6 +314,7 @@ type specWriter struct {
 	names   int // number of names in the chunk when dict was built
 	dict    any
 	payload []byte
+	run     bulkRun
 }
 
 // newSpecWriter returns a specWriter for tree. overlay must be an empty overlay of tree.
@@ -330,6 +341,21 @@ func newSpecWriter(ctx context.Context, c *plumbing.Change, on Base, tree state.
 
 // write adds one transaction, unless it would change nothing. i is its index in the request, for errors.
 func (w *specWriter) write(i int, specs []table.Spec) (changed bool, err error) {
+	if err := w.followRun(specs); err != nil {
+		return false, err
+	}
+	isWritten, err := w.writeUntried(specs)
+	if err != nil {
+		return false, err
+	}
+	if isWritten {
+		return true, nil
+	}
+	return w.writeTried(i, specs)
+}
+
+// writeTried is like write, and runs the transaction to learn its effects.
+func (w *specWriter) writeTried(i int, specs []table.Spec) (changed bool, err error) {
 	l, p := w.ledger, w.pending
 	if isCall(specs) {
 		if _, err := w.addCall(specs[0].Call); err != nil {
@@ -422,7 +448,7 @@ func (w *specWriter) closeFullChunk() error {
 
 // addCall adds a call of a contract.
 func (w *specWriter) addCall(c *table.Call) (CallResult, error) {
-	w.changes.isPartial = true
+	w.changes.isPartial, w.run = true, bulkRun{}
 	out, err := w.callWriter().Write(c)
 	if err == nil {
 		err = w.closeFullChunk()

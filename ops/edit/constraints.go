@@ -166,6 +166,9 @@ func EnforceOnPending(ctx context.Context, c *plumbing.Change, on Base, edited *
 	if t.After, err = on.Ledger.PendingState(ctx, on.Pending, on.Head); err != nil {
 		return err
 	}
+	if nodes := on.state.cache; nodes != nil {
+		t.Before, t.After = t.Before.Cached(nodes), t.After.Cached(nodes)
+	}
 	err = Enforce(ctx, c.Repo, &t, func(corrections [][]table.Spec) error {
 		if err := AddTransactions(ctx, c, on, corrections, new(PendingSummary)); err != nil {
 			return err

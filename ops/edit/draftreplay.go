@@ -1,6 +1,7 @@
 package edit
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -68,6 +69,7 @@ func (d *Draft) handOver(s *Script) error {
 	if err != nil {
 		return err
 	}
+	d.top().author = nil // frees its rows
 	own, chunks, _, err := d.Close()
 	if err != nil {
 		return err
@@ -85,7 +87,24 @@ func (d *Draft) handOver(s *Script) error {
 	}
 	t.pending.Closed = append(t.pending.Closed, own.Closed...)
 	t.author, t.changes.isPartial = nil, true
-	return nil
+	if s.isDraft {
+		return nil
+	}
+	return s.ledger.Materialise(s.ctx, heldChunks{w, d.scratch}, t.pending, s.head)
+}
+
+// heldChunks reads the chunks that were just written from memory, which spares unpacking and hashing them.
+type heldChunks struct {
+	store.Writer
+	held *store.Scratch
+}
+
+// Get implements store.Reader.
+func (w heldChunks) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+	if data, ok := w.held.Held(h); ok && !w.Replaces(h) {
+		return data, nil
+	}
+	return w.Writer.Get(ctx, h)
 }
 
 // draftReplay replays the writes that a [Draft] has recorded on a [Script], which enforces all rules after

@@ -53,6 +53,9 @@ func (t *level) restart(head branch.Block, m memoryState) {
 
 func (t *level) hasWrites() bool { return len(t.rows)+len(t.schemas)+len(t.rewrites) > 0 }
 
+// keptRows is how many rows an author may hold although the state has them too. A small overlay is faster.
+const keptRows = 1000
+
 // updateState brings t.state up to date.
 func (s *Script) updateState(t *level) error {
 	s.readOwnWrites()
@@ -61,6 +64,9 @@ func (s *Script) updateState(t *level) error {
 		return err
 	}
 	t.state, *t.changes = next, changeLog{}
+	if t.written > keptRows {
+		t.author = nil
+	}
 	return nil
 }
 

@@ -171,10 +171,15 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 	var moves [][]table.Spec // a deletion and an insertion each
 	var bad misfits
 	var refusal MisfitsError
-	taken := map[string][]rowkey.Component{}
-	oldKeys := map[string]bool{}
+	prefix := rowkey.TablePrefix(ch.req.Table)
+	count, err := ch.tree.CountRange(ch.ctx, prefix, rowkey.PrefixEnd(prefix))
+	if err != nil {
+		return nil, err
+	}
+	taken := make(map[string][]rowkey.Component, count)
+	oldKeys := make(map[string]bool, count)
 	spelling := query.SpellingOf(ch.next)
-	err := ch.eachRow(func(tuple, row []byte) error {
+	err = ch.eachRow(func(tuple, row []byte) error {
 		comps, err := rowkey.Decode(tuple)
 		if err != nil {
 			return err

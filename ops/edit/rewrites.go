@@ -42,8 +42,9 @@ func (d *Draft) NoteRewrite(r Rewrite) {
 // WrittenKeys returns the state keys of the rows that the draft changes, or sets to the values that they
 // already have (see [Rewrite]).
 func (d *Draft) WrittenKeys() [][]byte {
-	var keys [][]byte
-	for _, specs := range d.writes() {
+	writes := d.writes()
+	keys := make([][]byte, 0, len(writes))
+	for _, specs := range writes {
 		for i := range specs {
 			if len(specs[i].Key) == 0 {
 				continue

@@ -138,7 +138,7 @@ func changeSchema(ctx context.Context, c *plumbing.Change, on Base, tree state.T
 	if err != nil {
 		return err
 	}
-	schemas := query.NewSchemas(ctx, overlay)
+	schemas := query.NewSchemas(ctx, overlay).SharedIn(c.Repo)
 	req.Table, err = schemas.TableID(req.Table)
 	if err != nil {
 		return err
@@ -149,7 +149,7 @@ func changeSchema(ctx context.Context, c *plumbing.Change, on Base, tree state.T
 	}
 	ch := &schemaChanger{
 		ctx: ctx, req: req, edition: on.Ledger.Edition, tree: tree, schemas: schemas, before: before, next: before.Copy(), out: out,
-		write: writer.write,
+		write: writer.write, overlay: overlay,
 	}
 	if err := ch.matchReferencedKeys(); err != nil {
 		return err
@@ -163,6 +163,7 @@ type schemaChanger struct {
 	req     schemaStep
 	edition uint64
 	tree    state.Tree
+	overlay *branch.Overlay // receives the writes
 	schemas *query.Schemas
 	before  *table.Schema // nil if the table has no schema yet
 	next    *table.Schema
@@ -224,6 +225,7 @@ func (ch *schemaChanger) run() error {
 			return err
 		}
 	}
+	ch.overlay.Grow(len(values) + 2*len(rows))
 	for _, specs := range append(values, rows...) {
 		if err := ch.ctx.Err(); err != nil {
 			return err
@@ -263,7 +265,8 @@ func (ch *schemaChanger) writeDifference(from, to *table.Schema) error {
 	if from != nil {
 		had = from.Fields()
 	}
-	for _, f := range to.Fields() {
+	has := to.Fields()
+	for _, f := range has {
 		if !slices.ContainsFunc(had, func(o value.Field) bool { return o.Name == f.Name && value.Same(o.Enc, f.Enc) }) {
 			spec.Fields = append(spec.Fields, f)
 		}
@@ -271,7 +274,7 @@ func (ch *schemaChanger) writeDifference(from, to *table.Schema) error {
 	for _, f := range had {
 		_, isRule := table.RuleID(f.Name)
 		sameName := func(n value.Field) bool { return n.Name == f.Name }
-		if (isRule || table.IsIndexField(f.Name) || table.IsNoteField(f.Name)) && !slices.ContainsFunc(to.Fields(), sameName) {
+		if (isRule || table.IsIndexField(f.Name) || table.IsNoteField(f.Name)) && !slices.ContainsFunc(has, sameName) {
 			spec.Unset = append(spec.Unset, f.Name)
 		}
 	}

@@ -208,15 +208,34 @@ func (c *tipCache) extendPool(ctx context.Context, change *plumbing.Change, out 
 	// Other processes execute what follows the stored result, so that must stay cheap.
 	isCostly := change.Writer != nil || on.Pending.Open.SizeBytes() > maxOpenBytes || len(s.top().schemas) > 0
 	if isCostly || !editions.Of(l.Edition).MixedTransactions { // checkMixedRules relies on the execution
-		if err := storeResult(ctx, change, on); err != nil {
+		if err := storeTip(ctx, change, on); err != nil {
 			return nil, err
 		}
 	}
 	if needsCheck {
-		return s, EnforceOnPending(ctx, change, Base{Ledger: l, Head: t.head, Pending: on.Pending}, before)
+		on.state = memoryState{cache: t.state.cache}
+		return s, EnforceOnPending(ctx, change, on, before)
 	}
 	noteChecked(r, before, on)
 	return s, nil
+}
+
+// maxDefinitionNames limits the names in the open chunk of a tip. Each definition adds some, and stores and
+// reads the whole chunk again.
+const maxDefinitionNames = 256
+
+// storeTip is like storeResult, for a server that may do so after each of many definitions.
+func storeTip(ctx context.Context, c *plumbing.Change, on Base) error {
+	_, w, err := c.Begin(ctx)
+	if err != nil {
+		return err
+	}
+	if err := on.Pending.CloseChunk(w, len(on.Pending.Open.Names()) > maxDefinitionNames); err != nil {
+		return err
+	}
+	cached := *on.Ledger
+	cached.Nodes, on.Ledger = on.state.cache, &cached
+	return storeResult(ctx, c, on)
 }
 
 // advance caches the tip that the applied change of s has left.

@@ -92,6 +92,7 @@ func (l *Lookup) Prepare(ctx context.Context) error {
 func (l *Lookup) index(ctx context.Context) (*index, error) {
 	f := l.finder
 	if x := f.open[l.folder.id]; x != nil {
+		x.def = l.def // an earlier caller's Function may no longer work
 		// A long-lived finder reopens the index from time to time, so that the changes in memory are written
 		// to a file.
 		if x.rowsRead < x.rowsReadAtOpen+moreRows && x.advance(ctx, l.table, fewRows) {

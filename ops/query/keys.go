@@ -48,8 +48,8 @@ func (k *KeyFinder) Find(tableName string, comps []rowkey.Component) ([]rowkey.C
 	}
 	var others [][]rowkey.Component
 	isText := comps[0].Type() == rowkey.TypeText
-	if kinds.hasRows || kinds.hasNonCanonical || isText && kinds.integers || !isText && kinds.texts ||
-		len(comps) > 1 || !normalize.IsCanonicalKey(rowkey.Append(nil, comps...)) {
+	if len(comps) > 1 || !isText && kinds.texts || // the other spellings of an integer are texts
+		isText && (kinds.hasRows || kinds.hasNonCanonical || kinds.integers || !isCanonical(comps)) {
 		spelling, err := k.Spelling(tableName)
 		if err != nil {
 			return nil, false, err
@@ -66,11 +66,17 @@ func (k *KeyFinder) Find(tableName string, comps []rowkey.Component) ([]rowkey.C
 	}
 	comps, err = k.keyForNewRow(tableName, comps, *kinds)
 	if err == nil && comps[0].Type() != rowkey.TypeBytes {
-		kinds.hasNonCanonical = kinds.hasNonCanonical || !normalize.IsCanonicalKey(rowkey.Append(nil, comps...))
+		kinds.hasNonCanonical = kinds.hasNonCanonical || !isCanonical(comps)
 		kinds.texts = kinds.texts || comps[0].Type() == rowkey.TypeText
 		kinds.integers = kinds.integers || comps[0].Type() == rowkey.TypeInt
 	}
 	return comps, false, err
+}
+
+func isCanonical(comps []rowkey.Component) bool {
+	var memory [64]byte
+	return !slices.ContainsFunc(comps, func(c rowkey.Component) bool { return c.Type() == rowkey.TypeText }) ||
+		normalize.IsCanonicalKey(rowkey.Append(memory[:0], comps...))
 }
 
 // Spelling returns the rules that decide which notations of a key name the same row in a table.

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"aergo/branch"
 	"aergo/internal/hint"
@@ -215,124 +214,6 @@ func Schema(ctx context.Context, r *plumbing.Repository, tableName, at string) (
 	}
 	schema, err := s.Named(tableName)
 	return s.NameReferences(schema), err
-}
-
-// Table is the name of a table with the number of its rows.
-type Table struct {
-	Name string
-	Rows uint64
-}
-
-// Tables returns the tables at a revision, sorted by name. The cost grows with the number of tables, not of
-// rows.
-func Tables(ctx context.Context, r *plumbing.Repository, at string) ([]Table, error) {
-	s, err := StateAt(ctx, r, at)
-	if err != nil {
-		return nil, err
-	}
-	rows, err := nonEmptyTables(ctx, r, s.Tree)
-	if err != nil {
-		return nil, err
-	}
-	withSchema, err := tablesOf(ctx, s.Tree, rowkey.KindSchema)
-	if err != nil {
-		return nil, err
-	}
-	names := append(rows, withSchema...)
-	slices.Sort(names)
-
-	var out []Table
-	schemas := s.Schemas(ctx)
-	for _, n := range slices.Compact(names) {
-		if r.CheckCanRead(n) != nil {
-			continue
-		}
-		count, err := countRows(ctx, s.Tree, n)
-		if err != nil {
-			return nil, err
-		}
-		if count == 0 {
-			if stated, err := hasDeclaredColumns(ctx, s.Tree, n); err != nil {
-				return nil, err
-			} else if !stated {
-				continue
-			}
-		}
-		out = append(out, Table{Name: schemas.TableName(n), Rows: count})
-	}
-	slices.SortFunc(out, func(a, b Table) int { return cmp.Compare(a.Name, b.Name) })
-	return out, nil
-}
-
-// nonEmptyTables returns the tables that have rows. In a partial clone these are the tables that were cloned.
-func nonEmptyTables(ctx context.Context, r *plumbing.Repository, tree state.Tree) ([]string, error) {
-	if !r.IsFiltered() {
-		return tablesOf(ctx, tree, rowkey.KindRow)
-	}
-	var names []string
-	for _, n := range r.Partial().Tables {
-		count, err := countRows(ctx, tree, n)
-		if err != nil {
-			return nil, err
-		}
-		if count > 0 {
-			names = append(names, n)
-		}
-	}
-	return names, nil
-}
-
-// tablesOf returns the tables that have state keys of the given kind, such as keys of rows or of schemas. It
-// reads one key for each table.
-func tablesOf(ctx context.Context, tree state.Tree, kind rowkey.Kind) ([]string, error) {
-	var names []string
-	c := tree.Cursor(ctx)
-	for ok := c.Seek([]byte{byte(kind)}); ok && c.Key()[0] == byte(kind); {
-		_, name, _, err := rowkey.Split(c.Key())
-		if err != nil {
-			return nil, err
-		}
-		names = append(names, name)
-		if kind == rowkey.KindSchema {
-			ok = c.Next()
-			continue
-		}
-		ok = c.Seek(rowkey.PrefixEnd(rowkey.TablePrefix(name)))
-	}
-	return names, c.Err()
-}
-
-// hasDeclaredColumns reports whether a table has a schema with a column or a key. The schema of a dropped
-// table has neither.
-func hasDeclaredColumns(ctx context.Context, tree state.Tree, name string) (bool, error) {
-	k, err := rowkey.Schema(name)
-	if err != nil {
-		return false, nil
-	}
-	row, ok, err := tree.Get(ctx, k)
-	if err != nil || !ok {
-		return false, err
-	}
-	schema, err := table.ParseRepairedSchema(row)
-	return err == nil && len(schema.Columns)+len(schema.Key) > 0, err
-}
-
-// CheckTable fails with ErrNoTable if a table has neither a schema nor rows.
-func CheckTable(ctx context.Context, tree state.Tree, name string) error {
-	if rowkey.CheckTable(name) == nil {
-		if stated, err := hasDeclaredColumns(ctx, tree, name); err != nil || stated {
-			return err
-		}
-		if n, err := countRows(ctx, tree, name); err != nil || n > 0 {
-			return err
-		}
-	}
-	return fmt.Errorf("table %q: %w", name, ErrNoTable)
-}
-
-func countRows(ctx context.Context, tree state.Tree, name string) (uint64, error) {
-	prefix := rowkey.TablePrefix(name)
-	return tree.CountRange(ctx, prefix, rowkey.PrefixEnd(prefix))
 }
 
 // Rows calls fn for every row of a table at a revision, in the order of keys. Only Table, Tuple and Data are

@@ -2,26 +2,29 @@ package query
 
 import (
 	"bytes"
+	"hash/maphash"
 
 	"aergo/internal/cache"
 	"aergo/ops/plumbing"
 	"aergo/table"
 )
 
-// schemaCache caches parsed schemas, keyed by their encoded rows. Without it, parsing them is a fifth of the
-// work of a short SQL statement. It is safe for concurrent use.
+// schemaCache holds parsed schemas by the hashes of their rows. It is safe for concurrent use.
 type schemaCache struct {
-	parsed cache.LRU[string, *table.Schema]
+	seed   maphash.Seed
+	parsed cache.Bounded[uint64, parsedSchema]
 }
 
-const (
-	cachedSchemas        = 128
-	maxCachedSchemaBytes = 16 << 10
-)
+type parsedSchema struct {
+	row    []byte
+	schema *table.Schema
+}
+
+// cachedSchemaBytes is enough for the rows of about 2,000 ordinary schemas.
+const cachedSchemaBytes = 4 << 20
 
 func newSchemaCache(*plumbing.Repository) *schemaCache {
-	parsed := cache.NewLRU[string, *table.Schema](cachedSchemas)
-	return &schemaCache{parsed}
+	return &schemaCache{maphash.MakeSeed(), cache.NewBounded[uint64, parsedSchema](cachedSchemaBytes)}
 }
 
 // SchemaParser returns a [table.ParseSchema] whose results all users of r share, and must not modify.
@@ -31,15 +34,15 @@ func SchemaParser(r *plumbing.Repository) func(row []byte) (*table.Schema, error
 
 // parse is table.ParseSchema with caching. The caller must not modify the result.
 func (c *schemaCache) parse(row []byte) (*table.Schema, error) {
-	if len(row) > maxCachedSchemaBytes {
-		return table.ParseSchema(row)
+	h := maphash.Bytes(c.seed, row)
+	if known, ok := c.parsed.Get(h); ok && bytes.Equal(known.row, row) {
+		return known.schema, nil
 	}
-	if s, ok := c.parsed.Get(string(row)); ok {
-		return s, nil
+	row = bytes.Clone(row) // the schema points into its row, which points into a node
+	s, err := table.ParseSchema(row)
+	if err != nil {
+		return nil, err
 	}
-	s, err := table.ParseSchema(bytes.Clone(row)) // the schema points into its row, which points into a node
-	if err == nil {
-		c.parsed.Add(string(row), s)
-	}
-	return s, err
+	c.parsed.Add(h, parsedSchema{row, s}, len(row))
+	return s, nil
 }

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -57,6 +58,9 @@ func (s *Schemas) findTable(name string) (string, error) {
 
 	id, wanted := name, value.AppendText(nil, name)
 	err = s.view.Rows([]byte{byte(rowkey.KindSchema)}, func(k, row []byte) (more bool, err error) {
+		if !bytes.Contains(row, []byte(name)) { // much faster than reading the fields
+			return true, nil
+		}
 		given, _ := table.Lookup(row, table.NameField)
 		if _, isDropped := table.Lookup(row, table.DroppedField); isDropped || !value.Same(given, wanted) {
 			return true, nil

@@ -19,10 +19,12 @@ import (
 	"aergo/sql/sqledit"
 )
 
-// COPY FROM runs an INSERT whenever it has collected this many values or bytes.
+// COPY FROM inserts its rows in batches. Each may rewrite all of the table's nodes, and read it for a unique
+// index. So a batch is batchGrowth times as large as all earlier ones, for which memory is reserved.
 const (
-	batchValues = 20_000
-	batchBytes  = 1 << 20
+	minBatchBytes = 1 << 20
+	maxBatchBytes = 64 << 20
+	batchGrowth   = 3
 )
 
 // copy runs COPY.
@@ -136,7 +138,7 @@ func (s *session) copyFrom(ctx context.Context, tableName string, query *stateme
 			return 0, &positionError{error: err, where: sanitize(fmt.Sprintf("COPY %s, line %d", tableName, in.Line))}
 		}
 
-		if len(b.rows)*len(query.columns) >= batchValues || b.sizeBytes >= batchBytes {
+		if b.sizeBytes >= min(max(minBatchBytes, batchGrowth*b.insertedBytes), maxBatchBytes) {
 			if err := b.insert(ctx); err != nil {
 				return 0, err
 			}
@@ -154,7 +156,9 @@ type batch struct {
 
 	rows      [][]pgtype.Value
 	sizeBytes int
-	count     uint64
+
+	count         uint64 // of the earlier batches
+	insertedBytes int
 }
 
 func (b *batch) add(cells [][]byte) (err error) {
@@ -193,6 +197,7 @@ func (b *batch) insert(ctx context.Context) error {
 	}
 
 	b.count += uint64(len(rows))
+	b.insertedBytes += size
 	b.rows, b.sizeBytes = nil, 0
 	return s.runStep(ctx, sqledit.Step{Changes: true, SizeBytes: size, Run: func(ctx context.Context, w *sqledit.Workspace) error {
 		db := pgtable.Open(ctx, w, s.tableOptions(ctx, w))

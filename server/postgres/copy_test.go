@@ -13,10 +13,9 @@ import (
 )
 
 // A restore copies into a table whose definition is uncommitted. A batch must not read the earlier batches,
-// and the commit must not write the rows a second time.
+// no row needs a trial run, and the commit must not write the rows a second time.
 func TestCopyIntoANewTableHandlesEachRowOnce(t *testing.T) {
-	const columns, maxAllocations = 10, 82 // a row takes 72, and over 90 with either fault
-	const rows = 8 * batchValues / columns
+	const rows, maxAllocations = 16_000, 60 // a row takes 57
 	var data []byte
 	for i := range rows {
 		data = fmt.Appendf(data, "%d,1,2,3,4,5,6,7,8,crate %d\n", i, i)

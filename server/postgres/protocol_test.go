@@ -287,7 +287,7 @@ func TestCopyReadsAndWritesTextAndCSVAndRefusesBadRows(t *testing.T) {
 		return tag.String() + code(err)
 	}
 	var many strings.Builder
-	for i := range batchValues + 1 {
+	for i := range minBatchBytes/valueBytes + 1 {
 		fmt.Fprintln(&many, 100+i)
 	}
 	for _, each := range [][3]string{

@@ -2,8 +2,8 @@
 // functions that describe the session and its tables, and those of sequences.
 //
 // The catalog is that of Postgres 15 with one role, the user. It shows the tables that the connection may
-// read. It is built anew for each statement, and only as far as the statement needs it. It stores nothing in
-// a repository and is read-only. No query is recognized by its text.
+// read. It is built only as far as statements need it, and kept until a definition changes. It stores nothing
+// in a repository and is read-only. No query is recognized by its text.
 package pgcatalog
 
 import (
@@ -71,11 +71,17 @@ type Database struct {
 	rowCache       map[*relation][][]any
 	sequences      map[int64]pgschema.OwnedSequence // the sequences looked up so far, by OID
 
-	isLoaded     bool
-	tables       []*relation          // the user's tables, views and sequences
-	objects      map[int64]any        // relations and constraints, by their OIDs
-	byStoredName map[string]*relation // the user's relations, by their stored names
-	err          error                // the first error in reading the repository
+	userRelations
+	shared   *sharedCatalog // nil until userRelations is complete
+	isLoaded bool
+	err      error // the first error in reading the repository
+}
+
+// userRelations describes the objects of a repository.
+type userRelations struct {
+	tables       []*relation   // tables, views and sequences
+	objects      map[int64]any // relations and constraints, by their OIDs
+	byStoredName map[string]*relation
 }
 
 // Open returns the catalog for one statement in a workspace. It reads the repository only on demand.

@@ -7,7 +7,6 @@ import (
 	"strconv"
 
 	"aergo/format"
-	"aergo/ops/display"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgschema"
 	"aergo/sql/pgtype"
@@ -29,7 +28,6 @@ type relation struct {
 	stored  string // the name in the repository
 	kind    string
 	columns []column
-	rows    int64
 	comment string
 
 	query string // of a view
@@ -109,23 +107,25 @@ func (d *Database) addRelation(wanted string, r *relation) *relation {
 
 // userTables returns the tables, views and sequences of the repository.
 func (d *Database) userTables() []*relation {
-	if d.isLoaded {
-		return d.tables
+	if !d.isLoaded {
+		d.isLoaded = true
+		d.load()
 	}
-	d.isLoaded, d.objects, d.byStoredName = true, map[int64]any{}, map[string]*relation{}
+	return d.tables
+}
+
+// describeAll builds d.userRelations. It omits aergo's own tables, which migration tools would offer to drop.
+func (d *Database) describeAll() {
+	d.userRelations = userRelations{objects: map[int64]any{}, byStoredName: map[string]*relation{}}
 	for _, r := range d.systemRelations() {
 		d.objects[r.oid] = r
 	}
-
-	listed, err := d.workspace.Source.Tables(d.ctx, "")
+	listed, err := d.definitions.Tables()
 	d.fail(err)
 	for _, t := range listed {
-		definition, err := d.definitions.Table(t.Name)
-		d.fail(err)
-		if definition != nil && !display.IsInternal(t.Name) { // hide aergo's own tables, which migration tools would offer to drop
-			d.tables = append(d.tables, d.addRelation(t.Name, &relation{kind: tableKind, rows: int64(t.Rows), definition: definition}))
-		}
+		d.tables = append(d.tables, d.addRelation(t.Name, &relation{kind: tableKind, definition: t}))
 	}
+
 	tables := d.tables
 	d.addViews()
 	for _, r := range tables {
@@ -141,7 +141,21 @@ func (d *Database) userTables() []*relation {
 	for _, r := range ofKind(d.tables, viewKind) {
 		r.columns, _ = d.inferColumns(r.stored) // a view of a dropped table has no columns
 	}
-	return d.tables
+}
+
+// countRows returns the number of rows that the statistics show for r.
+func (d *Database) countRows(r *relation) int64 {
+	switch {
+	case r.kind == sequenceKind:
+		return 1
+	case r.kind == indexKind:
+		return d.countRows(r.table)
+	case r.definition == nil:
+		return 0
+	}
+	count, err := d.definitions.CountRows(r.definition.ID)
+	d.fail(err)
+	return int64(count)
 }
 
 // relations returns all relations in pg_class.
@@ -179,7 +193,7 @@ func (d *Database) addSequences() {
 	all, err := d.definitions.Sequences()
 	d.fail(err)
 	for _, s := range all {
-		r := &relation{kind: sequenceKind, sequence: s.Sequence, rows: 1, columns: sequenceColumns()}
+		r := &relation{kind: sequenceKind, sequence: s.Sequence, columns: sequenceColumns()}
 		r.comment = d.commentOf(pgschema.SequenceObject, s.Name)
 		if s.Table != nil && d.byStoredName[s.Table.Name] != nil {
 			r.table = d.byStoredName[s.Table.Name]
@@ -285,7 +299,7 @@ func (d *Database) describeConstraints(r *relation) {
 func isNeverTaken(string) bool { return false }
 
 func (d *Database) addIndex(r *relation, name string, keys []int64, record pgschema.IndexRecord) *relation {
-	added := &relation{kind: indexKind, rows: r.rows, table: r, keys: keys, index: record}
+	added := &relation{kind: indexKind, table: r, keys: keys, index: record}
 	if columns, ok := r.definition.ColumnsByID(record.Included); ok {
 		added.included = slices.DeleteFunc(r.numbers(columns), func(n int64) bool { return n == 0 })
 	}

@@ -16,7 +16,7 @@ import (
 func (d *Database) systemRows(name string, add func(row)) {
 	switch name {
 	case "pg_class":
-		addRows(d.relations(), add, classRow)
+		addRows(d.relations(), add, d.classRow)
 	case "pg_attribute", "pg_attrdef":
 		for _, r := range d.relations() {
 			for i, c := range r.columns {
@@ -166,10 +166,10 @@ func databaseRow(name string) row {
 	}
 }
 
-func classRow(r *relation) row {
+func (d *Database) classRow(r *relation) row {
 	out := row{
 		"oid": r.oid, "relname": r.name, "relnamespace": r.schema, "relowner": userOID, "relkind": r.kind,
-		"reltuples": float64(r.rows), "relhasindex": r.indexes != nil, "relnatts": len(r.columns), "relpersistence": "p",
+		"reltuples": float64(d.countRows(r)), "relhasindex": r.indexes != nil, "relnatts": len(r.columns), "relpersistence": "p",
 		"relispopulated": true, "relreplident": "n",
 	}
 	if r.kind == tableKind {
@@ -194,7 +194,7 @@ func (d *Database) tableRow(r *relation) row {
 		"schemaname": r.schema.name, "tablename": r.name, "tableowner": d.session.User, "hasindexes": r.indexes != nil,
 		"hasrules": false, "hastriggers": r.isLinked, "rowsecurity": false,
 		"viewname": r.name, "viewowner": d.session.User, "definition": orNull(d.showView(r)),
-		"relid": r.oid, "relname": r.name, "n_live_tup": r.rows, "n_dead_tup": 0,
+		"relid": r.oid, "relname": r.name, "n_live_tup": d.countRows(r), "n_dead_tup": 0,
 	}
 }
 

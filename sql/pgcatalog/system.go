@@ -84,9 +84,16 @@ func (d *Database) Relation(schema, name string) (*pgquery.Relation, error) {
 	if r := d.systemRelation(schema, name); r != nil {
 		columns := append(queryColumns(r.columns), pgquery.Column{Name: "tableoid", Type: pgtype.OID, Mod: pgtype.NoMod, IsHidden: true})
 		columns = append(columns, pgquery.Column{Name: "xmin", Type: pgtype.XID, Mod: pgtype.NoMod, IsHidden: true})
-		return &pgquery.Relation{Columns: columns, Rows: func() ([][]any, error) {
-			rows := d.rowsOf(r)
-			return rows, d.err
+		return &pgquery.Relation{Columns: columns, Each: func(yield func([]any) bool) error {
+			// Tools skip the rows whose xmin they have seen, so every row has to look new.
+			full := slices.Concat(make([]any, len(r.columns)), []any{r.oid, time.Now().Unix()})
+			for _, values := range d.rowsOf(r) {
+				copy(full, values)
+				if d.err != nil || !yield(full) {
+					break
+				}
+			}
+			return d.err
 		}}, nil
 	}
 	if schema == system.name || schema == information.name {
@@ -117,12 +124,16 @@ func queryColumns(columns []column) (all []pgquery.Column) {
 // rowsOf returns the rows of a catalog table. It caches them for other references to the table in the same
 // query.
 func (d *Database) rowsOf(r *relation) [][]any {
-	if rows, ok := d.rowCache[r]; ok {
-		return rows
+	rows, ok := d.rowCache[r]
+	if !ok {
+		rows = d.sharedRows(r)
+		d.rowCache[r] = rows
 	}
+	return rows
+}
 
-	xmin := time.Now().Unix() // tools skip the rows whose xmin they have seen, so every row has to look new
-	blank, positions := append(make([]any, len(r.columns)), r.oid, xmin), map[string]int{}
+func (d *Database) buildRows(r *relation) [][]any {
+	blank, positions := make([]any, len(r.columns)), map[string]int{}
 	for i, c := range r.columns {
 		positions[c.name] = i
 		if c.required {
@@ -145,7 +156,6 @@ func (d *Database) rowsOf(r *relation) [][]any {
 	} else {
 		d.systemRows(r.name, add)
 	}
-	d.rowCache[r] = rows
 	return rows
 }
 

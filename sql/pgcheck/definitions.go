@@ -2,7 +2,6 @@ package pgcheck
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -21,11 +20,11 @@ func (x *comparison) checkDefinitions() error {
 	if !x.redefines {
 		return nil
 	}
-	now, err := x.after.findFlaws(x.transition)
+	now, err := x.after.findFlaws(x.transition, x.changedIDs)
 	if err != nil || now == nil {
 		return err
 	}
-	old, err := x.before.findFlaws(x.transition)
+	old, err := x.before.findFlaws(x.transition, x.changedIDs)
 	if err != nil {
 		return err
 	}
@@ -54,27 +53,39 @@ type definitionFlaw struct {
 type survey struct {
 	*snapshot
 	flaws  []definitionFlaw
-	owners map[string]string // describes the relation that has each stored name
-	err    error             // the first failure to read
+	owners map[string]owner // by stored name
+	err    error            // the first failure to read
 }
 
-func (s *snapshot) findFlaws(in plumbing.Transition) ([]definitionFlaw, error) {
-	v := &survey{snapshot: s, owners: map[string]string{}}
-	tables, err := s.definitions.Tables()
-	v.note("", err)
-	for _, each := range tables {
-		t, err := s.table(each.ID)
-		v.note("", err)
-		if t != nil {
-			v.inspectTable(t)
-			v.claimNames(t)
-		}
-	}
+// An owner is a relation that has a name.
+type owner struct {
+	kind, name string
+	table      string // of an index
+}
 
+func (o owner) String() string {
+	if o.table != "" {
+		return o.kind + " " + o.name + " of table " + o.table
+	}
+	return o.kind + " " + o.name
+}
+
+// findFlaws returns the flaws that changes of the tables with the given IDs, or of views, can have caused.
+func (s *snapshot) findFlaws(in plumbing.Transition, changed map[string]bool) ([]definitionFlaw, error) {
+	const namesPerTable = 6
+	tables, err := s.definitions.Tables()
+	v := &survey{snapshot: s, owners: make(map[string]owner, namesPerTable*len(tables))}
+	v.note("", err)
+	for _, t := range tables {
+		if changed[t.ID] || t.MayShareSequence || slices.ContainsFunc(t.Constraints, isLooseReference) {
+			v.inspectTable(t.ID)
+		}
+		v.claimNames(t)
+	}
 	sequences, err := s.definitions.Sequences()
 	v.note("", err)
 	for _, each := range sequences {
-		v.claim(each.Name, "sequence "+each.Name)
+		v.claim(each.Name, owner{kind: "sequence", name: each.Name})
 	}
 	if in.IsPending {
 		return v.flaws, v.err
@@ -90,7 +101,7 @@ func (s *snapshot) findFlaws(in plumbing.Transition) ([]definitionFlaw, error) {
 // note records the error, if any, of a definition.
 func (v *survey) note(subject string, err error, mentions ...string) {
 	const advice = "change or drop that definition first, with a Postgres client: aergo sql --serve"
-	if coded := new(pgparse.Error); errors.As(err, &coded) {
+	if coded, ok := errors.AsType[*pgparse.Error](err); ok {
 		refusal := edit.ConstraintError{Text: subject + ": " + coded.Message, Code: coded.Code, Advice: advice}
 		v.flaws = append(v.flaws, definitionFlaw{refusal, subject, coded.Missing + " " + strings.Join(mentions, " ")})
 	} else if v.err == nil {
@@ -98,23 +109,23 @@ func (v *survey) note(subject string, err error, mentions ...string) {
 	}
 }
 
-func (v *survey) claim(name, owner string) {
-	if other := v.owners[name]; other != "" {
-		v.note(owner, pgparse.Errorf("42P07", "%s has the same name", other), other)
+func (v *survey) claim(name string, by owner) {
+	if other, isTaken := v.owners[name]; isTaken {
+		v.note(by.String(), pgparse.Errorf("42P07", "%s has the same name", other), other.String())
 	}
-	v.owners[name] = owner
+	v.owners[name] = by
 }
 
 // claimNames claims the names of a table and of its indexes, if it was defined in Postgres' dialect.
-func (v *survey) claimNames(t *relation) {
+func (v *survey) claimNames(t *pgschema.Table) {
 	if !slices.ContainsFunc(t.Columns, func(c pgschema.Column) bool { return c.IsDeclared }) {
 		return
 	}
-	v.claim(t.Name, "table "+t.Name)
+	v.claim(t.Name, owner{kind: "table", name: t.Name})
 	schema, _, err := v.definitions.SplitName(t.Name)
 	v.note("", err)
 	claimIndex := func(name string) {
-		v.claim(pgschema.StoredName(schema, name), fmt.Sprintf("index %s of table %s", name, t.Name))
+		v.claim(pgschema.StoredName(schema, name), owner{"index", name, t.Name})
 	}
 	for _, c := range t.Constraints {
 		if c.IsUnique() {
@@ -126,7 +137,13 @@ func (v *survey) claimNames(t *relation) {
 	}
 }
 
-func (v *survey) inspectTable(t *relation) {
+func (v *survey) inspectTable(id string) {
+	t, err := v.table(id)
+	v.note("", err)
+	if t == nil {
+		return
+	}
+
 	prefix := "table " + t.Name + ": "
 	for _, c := range slices.Concat(t.generated(), t.checks(), t.uniques()) {
 		if isRepeatable(c.expression.text) {
@@ -173,7 +190,7 @@ func (v *survey) inspectView(view pgschema.View) {
 	if view.Dialect != sqlquery.PostgresDialect {
 		return
 	}
-	v.claim(view.Name, "view "+view.Name)
+	v.claim(view.Name, owner{kind: "view", name: view.Name})
 	st, err := pgparse.Parse("SELECT * FROM " + lexer.Quote(view.Name))
 	if err == nil {
 		_, err = v.engine.Compile(st, nil)

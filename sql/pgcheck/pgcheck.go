@@ -78,8 +78,9 @@ func (c Constraints) Regenerate(ctx context.Context, r *plumbing.Repository, t p
 type comparison struct {
 	before, after *snapshot
 	transition    plumbing.Transition
-	changed       []*relation // the tables of after whose rows or definitions may have changed
-	redefines     bool        // a schema, a view or another object has changed
+	changed       []*relation     // the tables of after whose rows or definitions may have changed
+	changedIDs    map[string]bool // likewise, of either state
+	redefines     bool            // a schema, a view or another object has changed
 	bad           edit.BadRowsError
 	faults        []hold.Fault   // only if the transition asks for them
 	redefinitions []redefinition // cache of listRedefinitions
@@ -105,6 +106,7 @@ func (c Constraints) compare(ctx context.Context, r *plumbing.Repository, t plum
 
 func (x *comparison) findChanged() error {
 	ids := map[string]bool{}
+	x.changedIDs = ids
 	if err := x.addChangedTables(ids, rowkey.KindSchema); err != nil {
 		return err
 	}

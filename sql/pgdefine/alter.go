@@ -16,7 +16,7 @@ import (
 
 func (r *runner) alterTable(c *pgparse.AlterTable) {
 	if !slices.ContainsFunc(c.Actions, func(a *pgparse.Action) bool { return a.Kind != pgparse.NoChange }) {
-		if r.relations()[storedName(c.Name)].kind != "" { // pg_dump uses ALTER TABLE to set the owners of views and sequences too
+		if r.relation(storedName(c.Name)).kind != "" { // pg_dump uses ALTER TABLE to set the owners of views and sequences too
 			return
 		}
 	}
@@ -257,7 +257,7 @@ func (r *runner) rename(c *pgparse.Rename) {
 		return
 	}
 	kind := c.Kind
-	if found := r.relations()[storedName(c.Name)].kind; kind == tableKind && found != "" {
+	if found := r.relation(storedName(c.Name)).kind; kind == tableKind && found != "" {
 		kind = found
 	}
 	from, to := r.find(kind, c.Name, c.IfExists), pgparse.ObjectName{Schema: c.Name.Schema, Name: c.To}
@@ -270,7 +270,7 @@ func (r *runner) rename(c *pgparse.Rename) {
 	case tableKind:
 		r.renameTable(from, storedName(to))
 	case indexKind:
-		e := r.edit(r.relations()[from].table.Name)
+		e := r.edit(r.relation(from).table.Name)
 		if k := e.t.Constraint(c.Name.Name); k != nil {
 			e.renameConstraint(k, c.To)
 		} else {

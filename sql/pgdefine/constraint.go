@@ -2,6 +2,7 @@ package pgdefine
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -25,9 +26,9 @@ import (
 // isNameTaken returns a function that reports whether a name is unavailable for a new constraint, index or
 // sequence.
 func (e *tableEdit) isNameTaken() func(name string) bool {
-	all, schema := e.relations(), e.splitName(e.t.Name).Schema
+	schema := e.splitName(e.t.Name).Schema
 	return func(name string) bool {
-		return e.t.Constraint(name) != nil || all[pgschema.StoredName(schema, name)].kind != ""
+		return e.t.Constraint(name) != nil || e.relation(pgschema.StoredName(schema, name)).kind != ""
 	}
 }
 
@@ -317,21 +318,28 @@ func (e *tableEdit) setPrimaryKey(c *pgschema.Constraint) {
 	if e.t.HasPrimaryKey() {
 		fail(codeBadTable, "multiple primary keys for table %q are not allowed", e.t.Name)
 	}
-	e.checkDistinct(c)
 	names := e.t.Names(c.Columns)
+	checkRows := func() {
+		c.Columns = columnsOf(e.t, names...)
+		e.checkDistinct(c)
+		for _, at := range c.Columns {
+			e.checkNoNulls(at)
+		}
+	}
 	state := func() {
 		e.keepOrder()
 		e.optionalNote(pgschema.KeyNote, c.Name)
 		e.req.Key = names
 	}
 	if e.isNew {
+		e.checkDistinct(c)
 		state()
 		e.t.Key, e.t.Constraints = c.Columns, append(e.t.Constraints, c)
 		return
 	}
 
-	for _, at := range c.Columns {
-		e.checkNoNulls(at)
+	if slices.ContainsFunc(c.Columns, func(at int) bool { return !hasOneSpelling(e.t.Columns[at]) }) {
+		checkRows()
 	}
 	e.suspendConstraints(func([]int) bool { return true }, func() {
 		for _, at := range columnsOf(e.t, names...) {
@@ -341,10 +349,20 @@ func (e *tableEdit) setPrimaryKey(c *pgschema.Constraint) {
 			e.dropRulesOn(at, lang.RuleRequired, lang.RuleDefault)
 		}
 		state()
-		e.save()
+		err := catchFailure(e.save)
+		if errors.As(err, new(*edit.MisfitsError)) {
+			checkRows() // for Postgres' error
+		}
+		check(err)
 		e.req.Drop = []string{hiddenkey.Column}
 		e.save()
 	})
+}
+
+// hasOneSpelling reports whether equal values of a column become equal keys, so that moving the rows to their
+// keys finds all duplicates.
+func hasOneSpelling(c pgschema.Column) bool {
+	return c.IsDeclared && slices.Contains([]pgtype.Type{pgtype.Int2, pgtype.Int4, pgtype.Int8, pgtype.Text}, c.Type)
 }
 
 // dropPrimaryKey removes the primary key, and gives the rows generated keys.

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"aergo/repo/editions"
+	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
@@ -55,6 +56,9 @@ type runner struct {
 	ctx   context.Context
 	w     *sqledit.Workspace
 	count uint64 // number of rows inserted by CREATE TABLE AS
+
+	known     *pgschema.Database // the last result of definitions
+	knownRoot object.Hash        // its state
 }
 
 type bailout struct{ err error }
@@ -169,7 +173,10 @@ func (r *runner) rules() editions.Rules { return editions.Of(r.w.Script.Edition(
 
 // definitions returns the definitions with all changes so far.
 func (r *runner) definitions() *pgschema.Database {
-	return pgschema.Open(must(r.w.Latest(r.ctx)), r.w.Source)
+	if root := must(r.w.Script.State()).Tree.Root(); r.known == nil || root != r.knownRoot {
+		r.known, r.knownRoot = pgschema.Open(must(r.w.Latest(r.ctx)), r.w.Source), root
+	}
+	return r.known
 }
 
 // withRows calls fn with a [pgtable.Database] through which fn can read the tables' current rows.
@@ -218,31 +225,40 @@ type relation struct {
 	table *pgschema.Table // the table of an index
 }
 
-// relations returns all relations by their stored names.
-func (r *runner) relations() map[string]relation {
-	d, all := r.definitions(), map[string]relation{}
+// eachRelation calls fn with all relations and their stored names.
+func (r *runner) eachRelation(fn func(string, relation)) {
+	d := r.definitions()
 	for _, t := range must(d.Tables()) {
 		schema, _, err := d.SplitName(t.Name)
 		check(err)
 		for _, c := range t.Constraints {
 			if c.IsUnique() {
-				all[pgschema.StoredName(schema, c.Name)] = relation{indexKind, t}
+				fn(pgschema.StoredName(schema, c.Name), relation{indexKind, t})
 			}
 		}
 		for _, x := range t.Indexes {
-			all[pgschema.StoredName(schema, x.Name)] = relation{indexKind, t}
+			fn(pgschema.StoredName(schema, x.Name), relation{indexKind, t})
 		}
 	}
 	for _, s := range must(d.Sequences()) {
-		all[s.Name] = relation{kind: sequenceKind}
+		fn(s.Name, relation{kind: sequenceKind})
 	}
 	for _, v := range must(d.Views()) {
-		all[v.Name] = relation{kind: viewKind}
+		fn(v.Name, relation{kind: viewKind})
 	}
 	for _, t := range must(d.Tables()) {
-		all[t.Name] = relation{kind: tableKind}
+		fn(t.Name, relation{kind: tableKind})
 	}
-	return all
+}
+
+// relation returns the relation with a stored name. Its kind is empty if there is none.
+func (r *runner) relation(stored string) (found relation) {
+	r.eachRelation(func(name string, each relation) {
+		if name == stored {
+			found = each
+		}
+	})
+	return found
 }
 
 // find returns the stored name of a relation of the given kind. If the relation does not exist, it fails, or
@@ -256,7 +272,7 @@ func (r *runner) find(kind string, n pgparse.ObjectName, isTolerant bool) string
 			return t.Name
 		}
 	}
-	switch found := r.relations()[name].kind; {
+	switch found := r.relation(name).kind; {
 	case found == kind:
 		return name
 	case found != "":
@@ -281,7 +297,7 @@ func (r *runner) checkSchema(n pgparse.ObjectName) {
 func (r *runner) checkNameIsFree(n pgparse.ObjectName, isTolerant bool) bool {
 	r.checkSchema(n)
 	name := storedName(n)
-	if r.relations()[name].kind != "" {
+	if r.relation(name).kind != "" {
 		r.failOrSkip(isTolerant, codeDuplicateTable, "relation %q already exists", n.Name)
 		return false
 	}

@@ -61,7 +61,7 @@ func (r *runner) dropTable(t *pgschema.Table) {
 }
 
 func (r *runner) dropIndex(stored string, cascades bool) {
-	e, name := r.edit(r.relations()[stored].table.Name), r.splitName(stored).Name
+	e, name := r.edit(r.relation(stored).table.Name), r.splitName(stored).Name
 	if c := e.t.Constraint(name); c != nil && c.IsUnique() {
 		refuseDependents(c.IsIndex, "index "+name, "constraint "+name)
 		e.dropConstraint(c, cascades)
@@ -91,7 +91,8 @@ func (r *runner) dropObject(c *pgparse.Drop, name string) {
 
 func (r *runner) emptySchema(schema string, cascades bool) {
 	for _, kind := range []string{viewKind, tableKind, sequenceKind} {
-		all := r.relations()
+		all := map[string]relation{}
+		r.eachRelation(func(name string, each relation) { all[name] = each })
 		maps.DeleteFunc(all, func(stored string, o relation) bool { return o.kind != kind || r.splitName(stored).Schema != schema })
 		names := slices.Sorted(maps.Keys(all))
 		if names != nil {

@@ -33,7 +33,7 @@ func (r *runner) findEnum(n pgparse.ObjectName, isTolerant bool) *pgtype.Enum {
 func (r *runner) checkTypeIsFree(n pgparse.ObjectName) {
 	r.checkSchema(n)
 	name := storedName(n)
-	if kind := r.relations()[name].kind; kind == tableKind || kind == viewKind || r.enum(name) != nil {
+	if kind := r.relation(name).kind; kind == tableKind || kind == viewKind || r.enum(name) != nil {
 		fail(codeDuplicateObject, "type %q already exists", n.Name)
 	}
 	if other := must(r.definitions().Enum(pgtype.EnumType(name))); other != nil || strings.Contains(n.Name, ".") {

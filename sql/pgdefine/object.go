@@ -104,7 +104,7 @@ func (r *runner) comment(c *pgparse.Comment) {
 	case viewKind, sequenceKind:
 		r.setComment(kind, r.find(c.Kind, c.Name, false), c.Text)
 	case indexKind:
-		e := r.edit(r.relations()[r.find(indexKind, c.Name, false)].table.Name)
+		e := r.edit(r.relation(r.find(indexKind, c.Name, false)).table.Name)
 		e.note(pgschema.NoteName(pgschema.RemarkNote, c.Name.Name), c.Text)
 		e.save()
 	default:
@@ -181,7 +181,7 @@ func nameList(columns []pgquery.Column) string {
 
 func (r *runner) createView(c *pgparse.CreateView) {
 	name, query := storedName(c.Name), c.Source
-	replaces := c.Replaces && r.relations()[name].kind == viewKind
+	replaces := c.Replaces && r.relation(name).kind == viewKind
 	if !replaces && !r.checkNameIsFree(c.Name, c.IfNotExists) {
 		return
 	}

@@ -2,32 +2,54 @@ package pgschema
 
 import (
 	"slices"
+	"strings"
 
 	"aergo/internal/cache"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
-	"aergo/table"
 )
 
 // tableCache holds the results of Of, by the schemas that the readers of a repository share.
 type tableCache struct {
-	tables cache.LRU[*table.Schema, *Table]
+	tables cache.Bounded[query.ListedTable, *Table]
 }
 
-const cachedTables = 128
+const cachedColumns = 1 << 15
 
-// Read is like Of, and decodes the notes of a schema only once.
-func Read(stored *query.TableReader) *Table {
-	c := plumbing.Shared(stored.Repository(), func(*plumbing.Repository) *tableCache {
-		return &tableCache{cache.NewLRU[*table.Schema, *Table](cachedTables)}
+func cacheOf(r *plumbing.Repository) *tableCache {
+	return plumbing.Shared(r, func(*plumbing.Repository) *tableCache {
+		return &tableCache{cache.NewBounded[query.ListedTable, *Table](cachedColumns)}
 	})
-	t, ok := c.tables.Get(stored.Schema)
-	if !ok || t.Name != stored.Name {
-		t = Of(stored.Name, stored.Schema)
-		if t == nil {
-			return nil
-		}
-		c.tables.Add(stored.Schema, t)
+}
+
+// describe is like Of, and decodes the notes of a schema only once. The result must not be modified.
+func (c *tableCache) describe(stored query.ListedTable) *Table {
+	if t, ok := c.tables.Get(stored); ok {
+		return t
+	}
+	t := Of(stored.Name, stored.Schema)
+	if t == nil {
+		return nil
+	}
+	t.ID = stored.ID
+	for _, column := range t.Columns {
+		t.hasEnums = t.hasEnums || column.Enum != nil
+		isOwn := column.Sequence != nil && column.Default == NextValueCall(column.Sequence.Name)
+		t.MayShareSequence = t.MayShareSequence || !isOwn && strings.Contains(strings.ToLower(column.Default), "nextval")
+	}
+	c.tables.Add(stored, t, len(t.Columns))
+	return t
+}
+
+func listingOf(stored *query.TableReader) query.ListedTable {
+	return query.ListedTable{ID: stored.ID(), Name: stored.Name, Schema: stored.Schema}
+}
+
+// Read is like Of, for a table of a repository. The caller may modify the result.
+func Read(stored *query.TableReader) *Table {
+	t := cacheOf(stored.Repository()).describe(listingOf(stored))
+	if t == nil {
+		return nil
 	}
 	return t.clone()
 }

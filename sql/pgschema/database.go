@@ -62,10 +62,11 @@ func QuoteStored(name string) string {
 	return strings.Join(parts, ".")
 }
 
-// Database reads and caches the definitions in one state. It is not safe for concurrent use.
+// Database reads and caches the definitions in one state. It is not safe for concurrent use. All Databases
+// of a repository share the tables that they return, which therefore must not be modified.
 type Database struct {
 	ctx    context.Context
-	source sqlquery.Source
+	shared *tableCache
 	reader *query.Reader
 
 	branch  string
@@ -78,7 +79,8 @@ type Database struct {
 // Open returns a Database for the current state, which is the state that source reads under ctx when no
 // revision is given. Definitions are read on demand.
 func Open(ctx context.Context, source sqlquery.Source) *Database {
-	return &Database{ctx: ctx, source: source, reader: source.Reader(), tables: map[string]*Table{}}
+	reader := source.Reader()
+	return &Database{ctx: ctx, shared: cacheOf(reader.Repository()), reader: reader, tables: map[string]*Table{}}
 }
 
 // Reader returns the [query.Reader] through which d reads the repository's tables.
@@ -113,19 +115,24 @@ func (d *Database) Table(name string) (*Table, error) {
 		return nil, err
 	}
 
-	t := Read(stored)
-	if t == nil {
-		t = &Table{Name: name, Schema: stored.Schema}
-	}
-	if err := t.LinkEnums(d.Enum); err != nil {
-		return nil, err
-	}
-	_, rows := stored.State()
-	if _, t.ID, _, err = rowkey.Split(rowkey.Append(slices.Clip(rows.From), rowkey.Int(0))); err != nil {
+	t, err := d.describe(listingOf(stored))
+	if err != nil {
 		return nil, err
 	}
 	d.tables[name] = t
 	return t, nil
+}
+
+func (d *Database) describe(stored query.ListedTable) (*Table, error) {
+	t := d.shared.describe(stored)
+	if t == nil {
+		return &Table{Name: stored.Name, ID: stored.ID, Schema: stored.Schema}, nil
+	}
+	if !t.hasEnums {
+		return t, nil
+	}
+	t = t.clone()
+	return t, t.LinkEnums(d.Enum)
 }
 
 // TableByID is like Table, but takes the ID of the table.
@@ -134,7 +141,7 @@ func (d *Database) TableByID(id string) (*Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	t, err := d.Table(state.Schemas(d.ctx).TableName(id))
+	t, err := d.Table(state.Schemas(d.ctx).SharedIn(d.reader.Repository()).TableName(id))
 	if t == nil || t.ID != id { // another table may have taken the name of a dropped one
 		return nil, err
 	}
@@ -147,16 +154,19 @@ func (d *Database) Tables() ([]*Table, error) {
 	if d.all != nil {
 		return d.all, nil
 	}
-	listed, err := d.source.Tables(d.ctx, "")
+	listed, err := d.reader.Tables(d.ctx, "")
 	if err != nil {
 		return nil, err
 	}
-	all := []*Table{}
+	all := make([]*Table, 0, len(listed))
 	for _, each := range listed {
 		if display.IsInternal(each.Name) {
 			continue
 		}
-		t, err := d.Table(each.Name)
+		t, err := d.describe(each)
+		if each.Schema == nil { // Table reports a damaged schema
+			t, err = d.Table(each.Name)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -166,6 +176,16 @@ func (d *Database) Tables() ([]*Table, error) {
 	}
 	d.all = all
 	return all, nil
+}
+
+// CountRows returns the number of rows in the table with the given ID.
+func (d *Database) CountRows(id string) (uint64, error) {
+	now, err := d.reader.State(d.ctx, "")
+	if err != nil {
+		return 0, err
+	}
+	prefix := rowkey.TablePrefix(id)
+	return now.Tree.CountRange(d.ctx, prefix, rowkey.PrefixEnd(prefix))
 }
 
 // Reference is a foreign key together with its table.
@@ -184,7 +204,7 @@ func (t *Table) ReferencedColumns(c *Constraint) ([]int, bool) {
 	return columns, ok && len(columns) == len(c.Columns)
 }
 
-// ReferencesTo returns the foreign keys that refer to t, including self-references.
+// ReferencesTo returns copies of the foreign keys that refer to t, including self-references.
 func (d *Database) ReferencesTo(t *Table) ([]Reference, error) {
 	if !t.IsReferenced {
 		return nil, nil
@@ -197,7 +217,7 @@ func (d *Database) ReferencesTo(t *Table) ([]Reference, error) {
 				continue
 			}
 			if to, ok := t.ReferencedColumns(c); ok {
-				found = append(found, Reference{From: from, Constraint: c, To: to})
+				found = append(found, Reference{From: from, Constraint: new(*c), To: to})
 			}
 		}
 	}
@@ -206,10 +226,8 @@ func (d *Database) ReferencesTo(t *Table) ([]Reference, error) {
 
 // Objects returns the objects of a kind, sorted by name.
 func (d *Database) Objects(kind ObjectKind) ([]Object, error) {
-	if d.objects == nil {
-		if err := d.readObjects(); err != nil {
-			return nil, err
-		}
+	if err := d.readObjects(); err != nil {
+		return nil, err
 	}
 	return slices.DeleteFunc(slices.Clone(d.objects), func(o Object) bool { return o.Kind != kind }), nil
 }
@@ -226,6 +244,9 @@ func (d *Database) Object(kind ObjectKind, name string) (string, error) {
 }
 
 func (d *Database) readObjects() error {
+	if d.objects != nil {
+		return nil
+	}
 	objects := []Object{}
 	err := d.eachRecord(ObjectTable, ObjectField, func(key []rowkey.Component, text string) {
 		if len(key) == 2 {
@@ -258,7 +279,7 @@ type OwnedSequence struct {
 	Column int
 }
 
-// Sequences returns all sequences.
+// Sequences returns copies of all sequences.
 func (d *Database) Sequences() ([]OwnedSequence, error) {
 	objects, err := d.Objects(SequenceObject)
 	if err != nil {
@@ -279,15 +300,15 @@ func (d *Database) Sequences() ([]OwnedSequence, error) {
 }
 
 func (t *Table) sequences() (all []OwnedSequence) {
-	for i, c := range t.Columns {
-		if c.Sequence != nil {
-			all = append(all, OwnedSequence{Sequence: c.Sequence, Table: t, Column: i})
+	for i := range t.Columns {
+		if s := t.Columns[i].Sequence; s != nil {
+			all = append(all, OwnedSequence{Sequence: new(*s), Table: t, Column: i})
 		}
 	}
 	return all
 }
 
-// Sequence returns the named sequence. The result's Sequence field is nil if there is none.
+// Sequence returns a copy of the named sequence. The result's Sequence field is nil if there is none.
 func (d *Database) Sequence(name string) (OwnedSequence, error) {
 	isNamed := func(s OwnedSequence) bool { return s.Name == name }
 
@@ -311,4 +332,30 @@ func (d *Database) Sequence(name string) (OwnedSequence, error) {
 // Comment returns the comment of a view or of an object that belongs to no table.
 func (d *Database) Comment(kind ObjectKind, name string) (string, error) {
 	return d.Object(CommentObject, string(kind)+" "+name)
+}
+
+// Version identifies the definitions of a state.
+type Version struct {
+	tables  []*Table
+	objects []Object
+	views   []View
+}
+
+// Version returns the version of d's definitions.
+func (d *Database) Version() (v Version, err error) {
+	if v.tables, err = d.Tables(); err != nil {
+		return v, err
+	}
+	if err := d.readObjects(); err != nil {
+		return v, err
+	}
+	v.objects = d.objects
+	v.views, err = d.Views()
+	return v, err
+}
+
+// Is reports whether two versions are known to have the same definitions.
+func (v Version) Is(other Version) bool {
+	isSame := func(a, b *Table) bool { return a.Schema == b.Schema && a.Name == b.Name && a.ID == b.ID }
+	return slices.EqualFunc(v.tables, other.tables, isSame) && slices.Equal(v.objects, other.objects) && slices.Equal(v.views, other.views)
 }

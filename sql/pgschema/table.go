@@ -24,7 +24,7 @@ import (
 // Table is the definition of a table.
 type Table struct {
 	Name   string
-	ID     string        // the name with which the table was created; set only by a Database
+	ID     string        // the name with which the table was created; not set by Of
 	Schema *table.Schema // nil if the table has no schema
 
 	Columns     []Column // in the order of SELECT *
@@ -33,7 +33,9 @@ type Table struct {
 	Indexes     []*Index // excludes the indexes of unique constraints
 	Comment     string
 
-	IsReferenced bool // other tables may have foreign keys to it
+	IsReferenced     bool // other tables may have foreign keys to it
+	MayShareSequence bool // a default may draw from a sequence that its column does not own; not set by Of
+	hasEnums         bool
 }
 
 // Identity says whether a column is GENERATED ... AS IDENTITY.

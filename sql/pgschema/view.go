@@ -29,8 +29,18 @@ func (d *Database) Views() (all []View, err error) {
 // eachRecord calls fn with the key and a text field of each row of an internal table. It skips malformed
 // rows, which any writer can create.
 func (d *Database) eachRecord(tableName, field string, fn func(key []rowkey.Component, text string)) error {
+	if d.reader.Repository().CheckCanRead(tableName) != nil {
+		return nil //nolint:nilerr // a filtered clone lacks the table
+	}
+	count, err := d.CountRows(tableName)
+	if err != nil {
+		return err
+	}
+	if count == 0 { // looking for a missing table would read all schemas
+		return nil
+	}
 	stored, err := d.reader.Table(d.ctx, tableName, "")
-	if errors.Is(err, query.ErrNoTable) || err != nil && d.reader.Repository().CheckCanRead(tableName) != nil {
+	if errors.Is(err, query.ErrNoTable) {
 		return nil
 	}
 	if err != nil {

@@ -4,9 +4,7 @@ import (
 	"slices"
 
 	"aergo/sql/pgparse"
-	"aergo/sql/pgquery"
 	"aergo/sql/pgschema"
-	"aergo/sql/pgtype"
 )
 
 // arbiters returns the unique constraints that an ON CONFLICT clause selects, and the selected unique indexes
@@ -84,99 +82,4 @@ func splitAnd(e *pgparse.Expr) (parts []*pgparse.Expr) {
 		parts = append(parts, splitAnd(arg)...)
 	}
 	return parts
-}
-
-// indexRows finds rows by a unique index that is partial or on expressions. Such an index is not stored, so
-// it is built in memory on first use, and extended with the statement's writes. An entry may be stale, so
-// each match is checked against the current row.
-type indexRows struct {
-	target   *target
-	name     string
-	entry    func(row []pgtype.Value) (pgtype.Value, error) // returns a Record, or NULL for a row outside the index
-	ids      map[string]pgtype.Value
-	isLoaded bool
-}
-
-// entryBytes is the approximate size of an entry of indexRows, excluding its key and ID.
-const entryBytes = 64
-
-func (t *target) newIndexRows(x *pgschema.Index) (*indexRows, error) {
-	list, condition := "", "true"
-	for _, element := range x.Elements {
-		list += ", (" + element.Value + ")"
-	}
-	if x.Where != "" {
-		condition = x.Where
-	}
-	e, err := pgparse.ParseExpr("CASE WHEN " + condition + " THEN ROW(" + list[2:] + ") END")
-	if err != nil {
-		return nil, err
-	}
-	entry, err := t.db.CompileExpr(e, t.columns, pgquery.Column{})
-	return &indexRows{target: t, name: x.Name, entry: entry, ids: map[string]pgtype.Value{}}, err
-}
-
-// keyOf returns the key of a row in the index, or "" if the row can collide with no other.
-func (x *indexRows) keyOf(row []pgtype.Value) (string, error) {
-	v, err := x.entry(row[:len(x.target.columns)])
-	record, ok := v.(pgtype.Record)
-	if !ok || slices.ContainsFunc(record.Values, func(v pgtype.Value) bool { return v == nil }) {
-		return "", err
-	}
-	return string(pgtype.AppendKey(nil, pgtype.RecordType, record)), nil
-}
-
-func (x *indexRows) add(row []pgtype.Value) error {
-	if err := x.loadExisting(); err != nil {
-		return err
-	}
-	key, err := x.keyOf(row)
-	if key == "" {
-		return err
-	}
-	x.ids[key] = row[len(row)-1]
-	return x.target.db.reserve(int64(entryBytes + len(key) + pgtype.Size(row[len(row)-1])))
-}
-
-// loadExisting adds the rows that existed before the statement. Only the first call has an effect.
-func (x *indexRows) loadExisting() (err error) {
-	if x.isLoaded {
-		return nil
-	}
-	x.isLoaded = true
-	all := pgquery.Request{Values: []int{2 * len(x.target.columns)}}
-	for column := range x.target.columns {
-		all.Values = append(all.Values, column)
-	}
-	failed := x.target.Open(all)("", nil, func(row []pgtype.Value) bool {
-		err = x.add(row)
-		return err == nil
-	})
-	if failed != nil {
-		return failed
-	}
-	return err
-}
-
-func (x *indexRows) find(row []pgtype.Value) ([]pgtype.Value, error) {
-	if err := x.loadExisting(); err != nil {
-		return nil, err
-	}
-	if err := x.lock(nil, row); err != nil {
-		return nil, err
-	}
-	want, err := x.keyOf(row)
-	if x.ids[want] == nil {
-		return nil, err
-	}
-
-	existing, err := x.target.findByID(x.ids[want])
-	if existing == nil {
-		return nil, err
-	}
-	now, err := x.keyOf(existing)
-	if now != want {
-		return nil, err
-	}
-	return existing, nil
 }

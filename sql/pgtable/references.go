@@ -39,7 +39,7 @@ type keyChanges struct {
 // add.
 type pendingWork struct {
 	keys      []*keyChanges
-	unique    []*pgschema.Table // changed tables that have unique indexes without rules
+	unique    []*newEntries
 	isRunning bool
 }
 
@@ -104,8 +104,15 @@ func (t *target) noteWrite(old, next []pgtype.Value) (err error) {
 		}
 		t.foundKeys, t.defers = true, defers
 		pending.keys = slices.Concat(pending.keys, t.outgoing, t.incoming)
-		if next != nil && slices.ContainsFunc(t.Indexes, func(x *pgschema.Index) bool { return x.IsUnique }) {
-			pending.unique = append(pending.unique, t.Table)
+	}
+	if next != nil && t.entries == nil {
+		if err := t.watchIndexes(); err != nil {
+			return err
+		}
+	}
+	for _, e := range t.entries {
+		if err := e.add(next); err != nil {
+			return err
 		}
 	}
 
@@ -168,12 +175,9 @@ func (db *Database) finish() error {
 			return err
 		}
 	}
-	for _, t := range pending.unique {
-		db.workspace.DependOnReads()
-		for _, x := range t.Indexes {
-			if err := db.CheckUnique(t, x); err != nil {
-				return err
-			}
+	for _, e := range pending.unique {
+		if err := db.checkEntries(e); err != nil {
+			return err
 		}
 	}
 	return db.ctx.Err()
@@ -323,31 +327,6 @@ func (db *Database) checkOrDefer(k *keyChanges) error {
 		return nil
 	}
 	return db.checkKeyChanges(k)
-}
-
-// CheckUnique fails if two rows have the same values in a unique index. It reads the whole table.
-func (db *Database) CheckUnique(t *pgschema.Table, x *pgschema.Index) error {
-	if !x.IsUnique {
-		return nil
-	}
-	var names, values, texts, conditions []string
-	for _, e := range x.Elements {
-		names, values = append(names, e.Value), append(values, "("+e.Value+")")
-		texts, conditions = append(texts, "min(("+e.Value+")::text)"), append(conditions, "("+e.Value+") IS NOT NULL")
-	}
-	if x.Where != "" {
-		conditions = append(conditions, "("+x.Where+")")
-	}
-	found, err := db.runLatest(fmt.Sprintf("SELECT concat_ws(', ', %s) FROM %s WHERE %s GROUP BY %s HAVING count(*) > 1 LIMIT 1",
-		strings.Join(texts, ", "), lexer.Quote(t.Name), strings.Join(conditions, " AND "), strings.Join(values, ", ")), nil)
-	if found == nil {
-		return err
-	}
-	return &pgschema.Error{
-		Code: pgschema.CodeUnique, Table: t.Name, Constraint: x.Name,
-		Message: fmt.Sprintf("duplicate key value violates unique constraint %q", x.Name),
-		Detail:  fmt.Sprintf("Key (%s)=(%.200s) already exists.", strings.Join(names, ", "), found[0]),
-	}
 }
 
 // deferredKeys holds the foreign key checks that are deferred until COMMIT. Checking values again is

@@ -25,7 +25,8 @@ type target struct {
 	indexed []*indexRows        // lookups for unique indexes, updated on each write
 	keyRows *uniqueRows         // one of uniques; nil unless hasLooseKey
 
-	lockedIndexes []*indexRows // the unique indexes, if the statement takes locks
+	entries       []*newEntries // see watchIndexes
+	lockedIndexes []*indexRows  // the unique indexes, if the statement takes locks
 
 	outgoing, incoming []*keyChanges // see findKeys
 	foundKeys, defers  bool          // whether findKeys has run, and whether references were deferred at that time
@@ -138,11 +139,8 @@ func (t *storedTable) locate(rowID pgtype.Value) (tableID string, parts []key.Co
 }
 
 func idOf(parts []key.Component) string {
-	var tuple []byte
-	for _, part := range parts {
-		tuple = key.Append(tuple, part)
-	}
-	return string(tuple)
+	var memory [64]byte
+	return string(key.Append(memory[:0], parts...))
 }
 
 // checkRow refuses a row that breaks NOT NULL or a CHECK.

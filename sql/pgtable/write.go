@@ -24,7 +24,7 @@ func (t *target) Insert(row []pgtype.Value) error {
 		return err
 	}
 
-	spec := table.Spec{Code: table.Insert, Table: tableID, Whole: true}
+	spec := table.Spec{Code: table.Insert, Table: tableID, Whole: true, Fields: make([]value.Field, 0, len(t.columns)-len(t.Table.Key))}
 	for column, c := range t.columns {
 		if row[column] == nil || slices.Contains(t.Table.Key, column) {
 			continue

@@ -66,10 +66,11 @@ func ComponentFromJSON(t value.Type, enc []byte) (key.Component, error) {
 		return key.Component{}, inputerr.Misfit(t, s)
 	}
 	kind := value.KindOf(enc)
-	if n, ok := normalize.IntegerText(string(value.AppendPlain(nil, enc))); ok &&
-		(t == value.TypeInteger || t == value.TypeAny) && kind == value.KindDecimal {
-		c, _ := ParseComponent(value.TypeInteger, []byte(n))
-		return c, nil
+	if (t == value.TypeInteger || t == value.TypeAny) && kind == value.KindDecimal {
+		if n, ok := normalize.IntegerText(string(value.AppendPlain(nil, enc))); ok {
+			c, _ := ParseComponent(value.TypeInteger, []byte(n))
+			return c, nil
+		}
 	}
 	isScalar := t == value.TypeText && (kind == value.KindInteger || kind == value.KindDecimal || kind == value.KindBool)
 	if fixed && kind == value.KindNull || !isScalar && !t.Fits(enc) {

@@ -17,6 +17,9 @@ const maxVariants = 64
 // KeyVariants returns the other spellings of a key under which its row may have been created. The result is
 // empty if the key has only one spelling, and is limited to the first maxVariants.
 func KeyVariants(comps []key.Component) [][]key.Component {
+	if !slices.ContainsFunc(comps, func(c key.Component) bool { return componentVariants(c) != nil }) {
+		return nil
+	}
 	all := [][]key.Component{nil}
 	for _, c := range comps {
 		var next [][]key.Component

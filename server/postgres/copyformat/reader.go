@@ -2,6 +2,7 @@ package copyformat
 
 import (
 	"bufio"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -24,6 +25,7 @@ type Reader struct {
 	in          *bufio.Reader
 	maxRowBytes int
 	ended       bool
+	isSpecial   [256]bool
 
 	row   []byte // holds the cells that split returns
 	width int    // the number of cells in the previous row
@@ -31,7 +33,11 @@ type Reader struct {
 
 // NewReader returns a Reader for rows of at most maxRowBytes bytes each.
 func NewReader(in io.Reader, f Format, maxRowBytes int) *Reader {
-	return &Reader{format: f, in: bufio.NewReader(in), maxRowBytes: maxRowBytes}
+	r := &Reader{format: f, in: bufio.NewReader(in), maxRowBytes: maxRowBytes}
+	for _, c := range [...]byte{'\\', '\n', '\r', f.delimiter, f.quote, f.escape} {
+		r.isSpecial[c] = true
+	}
+	return r
 }
 
 // Read returns the next row, which the caller owns, or io.EOF after the last.
@@ -74,6 +80,9 @@ func (r *Reader) split() ([][]byte, error) {
 	r.row = r.row[:0]
 	inQuotes, escaped := false, false
 	for size := 0; ; size++ {
+		if !escaped {
+			size += r.takeOrdinary(r.maxRowBytes - size)
+		}
 		c, err := r.in.ReadByte()
 		switch {
 		case errors.Is(err, io.EOF) && inQuotes:
@@ -106,6 +115,17 @@ func (r *Reader) split() ([][]byte, error) {
 	}
 }
 
+// takeOrdinary moves up to limit buffered bytes without a special meaning to r.row, and returns their number.
+func (r *Reader) takeOrdinary(limit int) (n int) {
+	ahead, _ := r.in.Peek(min(r.in.Buffered(), limit)) // reads nothing
+	for n < len(ahead) && !r.isSpecial[ahead[n]] {
+		n++
+	}
+	r.row = append(r.row, ahead[:n]...)
+	_, _ = r.in.Discard(n)
+	return n
+}
+
 // endLine skips the line feed after a carriage return.
 func (r *Reader) endLine(c byte) error {
 	if c != '\r' {
@@ -123,6 +143,9 @@ func (r *Reader) endLine(c byte) error {
 
 func (f Format) unquote(written []byte) []byte {
 	cell := make([]byte, 0, len(written))
+	if bytes.IndexByte(written, f.quote) < 0 {
+		return append(cell, written...)
+	}
 	inQuotes := false
 	for i := 0; i < len(written); i++ {
 		switch c := written[i]; {
@@ -140,6 +163,9 @@ func (f Format) unquote(written []byte) []byte {
 
 func unescape(written []byte) []byte {
 	cell := make([]byte, 0, len(written))
+	if bytes.IndexByte(written, '\\') < 0 {
+		return append(cell, written...)
+	}
 	for len(written) > 0 {
 		c, n := written[0], 1
 		if c == '\\' && len(written) > 1 {

@@ -1,0 +1,220 @@
+package edit
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"aergo/contract/rule"
+	"aergo/contract/vm"
+	"aergo/ops/query"
+	"aergo/repo/editions"
+	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/normalize"
+	"aergo/table/rowcodec"
+	"aergo/table/value"
+)
+
+// Like an import, a long run of new or moved rows is encoded without a trial run, and executed only when it
+// joins the pool. The effect of such rows must be evident: they fit their columns and rules as they are, and
+// no rule relates them to other rows. Every other row is tried as usual, and so gets the usual error. Both
+// ways make the same transactions.
+
+// bulkAfterRows is the number of rows for one table from which it pays to prepare a bulkTable.
+const bulkAfterRows = 32
+
+// A bulkRun counts the latest transactions of a specWriter, as long as they write whole rows of one table.
+type bulkRun struct {
+	tableID string
+	rows    int
+	table   *bulkTable // nil if the rows have to be tried
+}
+
+// A bulkTable is a table whose rows do not depend on each other.
+type bulkTable struct {
+	rules       *rule.Set // may be nil
+	prefixBytes int       // of its state keys
+	key         []table.Column
+	columns     []table.Column // the others, sorted by their stored names
+	positions   map[string]int // in columns, by stored name
+
+	cells   [][]byte // by position
+	args    []table.Arg
+	builder *table.Builder
+}
+
+// isInsertOrMove reports whether a transaction inserts a row, perhaps after deleting one of the same table.
+func isInsertOrMove(specs []table.Spec) bool {
+	is := func(s *table.Spec, code table.Code) bool {
+		return s.Code == code && s.Flags == 0 && s.Call == nil && len(s.Unset) == 0 && s.Table == specs[0].Table
+	}
+	return len(specs) == 1 && is(&specs[0], table.Insert) ||
+		len(specs) == 2 && is(&specs[0], table.Del) && len(specs[0].Fields) == 0 && is(&specs[1], table.Insert)
+}
+
+// followRun updates w.run for the next transaction.
+func (w *specWriter) followRun(specs []table.Spec) (err error) {
+	switch {
+	case !isInsertOrMove(specs):
+		w.run = bulkRun{}
+		return nil
+	case w.run.tableID != specs[0].Table:
+		w.run = bulkRun{tableID: specs[0].Table}
+	}
+	w.run.rows++
+	if w.run.rows == bulkAfterRows && rowkey.CheckTable(w.run.tableID) == nil {
+		w.run.table, err = w.newBulkTable(w.run.tableID)
+	}
+	return err
+}
+
+// newBulkTable returns nil if the rows of a table have to be tried.
+func (w *specWriter) newBulkTable(id string) (*bulkTable, error) {
+	if !editions.Of(w.ledger.Edition).SchemaCells || id == vm.ContractTable || w.conflicts.edition1.HasConflicts() {
+		return nil, nil
+	}
+	schema, err := query.NewSchemas(w.ctx, w.overlay).SharedIn(w.change.Repo).Of(id)
+	if err != nil {
+		return nil, err
+	}
+	rules := rule.Of(id, schema)
+	if schema.IsOpen() || len(schema.Key) == 0 || rules != nil && (rules.By != "" || rules.Handovers != nil || rules.AffectsEntries(nil)) {
+		return nil, nil
+	}
+
+	t := &bulkTable{
+		rules: rules, positions: map[string]int{}, prefixBytes: len(rowkey.TablePrefix(id)), builder: table.NewBuilder(w.pending.Open),
+	}
+	for _, name := range schema.Key {
+		c, _ := schema.Column(name)
+		t.key = append(t.key, c)
+	}
+	t.columns = slices.DeleteFunc(slices.Clone(schema.Columns), func(c table.Column) bool { return slices.Contains(schema.Key, c.Name) })
+	slices.SortFunc(t.columns, func(a, b table.Column) int { return strings.Compare(a.Field(), b.Field()) })
+	for i := range t.columns {
+		t.positions[t.columns[i].Field()] = i
+	}
+	t.cells = make([][]byte, len(t.columns))
+	return t, nil
+}
+
+// isNormalized reports whether a Normalizer would leave a transaction of the current run as it is.
+func (a *specAuthor) isNormalized(specs []table.Spec) (bool, error) {
+	t := a.writer.run.table
+	if t == nil || len(specs) != 1 || !isInsertOrMove(specs) || a.normalizer.fill != nil {
+		return false, nil
+	}
+	spec := &specs[0]
+	isDate := func(c table.Column) bool { return c.Type.IsDate() }
+	if !spec.Whole || spec.Table != a.writer.run.tableID || !t.fitsKey(spec.Key) || slices.ContainsFunc(t.key, isDate) {
+		return false, nil
+	}
+	for _, f := range spec.Fields {
+		at, ok := t.positions[f.Name]
+		if !ok {
+			return false, nil
+		}
+		c := &t.columns[at]
+		if fitted, ok := normalize.Fit(f.Enc, c.Type, int(c.Digits)); !ok || c.Name != f.Name || c.Found || !bytes.Equal(fitted, f.Enc) {
+			return false, nil
+		}
+	}
+	_, exists, err := a.normalizer.keys.Find(spec.Table, spec.Key)
+	return !exists, err
+}
+
+func (t *bulkTable) fitsKey(key []rowkey.Component) bool {
+	return slices.EqualFunc(t.key, key, func(c table.Column, part rowkey.Component) bool {
+		want, isStated := table.ComponentType(c.Type)
+		return isStated && part.Type() == want
+	})
+}
+
+// encodeRow returns the stored row for some fields, and leaves them in t.args. It returns nil unless all are
+// short, and fit their columns.
+func (t *bulkTable) encodeRow(fields []value.Field) []byte {
+	if hasLong(fields) {
+		return nil
+	}
+	clear(t.cells)
+	for _, f := range fields {
+		at, ok := t.positions[f.Name]
+		kind := value.KindOf(f.Enc)
+		isInline := kind != value.KindAbsent && kind != value.KindLong && kind != value.KindFile
+		if !ok || !isInline || t.cells[at] != nil || !t.columns[at].Type.Fits(f.Enc) {
+			return nil
+		}
+		t.cells[at] = f.Enc
+	}
+
+	t.args = t.args[:0]
+	row := object.AppendArray(make([]byte, 0, fieldsBytes(fields)+2*len(fields)+1), 2*len(fields))
+	for at, enc := range t.cells {
+		if enc != nil {
+			name := t.columns[at].Field()
+			t.args, row = append(t.args, table.Arg{Name: name, Value: enc}), append(object.AppendText(row, name), enc...)
+		}
+	}
+	return row
+}
+
+// writeUntried adds a transaction of the current run if its effect is evident, and reports whether it is.
+func (w *specWriter) writeUntried(specs []table.Spec) (bool, error) {
+	t, last := w.run.table, len(specs)-1
+	if t == nil || !t.fitsKey(specs[last].Key) || last > 0 && t.rules != nil && t.rules.Referenced {
+		return false, nil
+	}
+	row := t.encodeRow(specs[last].Fields)
+	if row == nil {
+		return false, nil
+	}
+
+	var ops [2]table.Op
+	t.builder.Reset()
+	for i := range specs {
+		op := &ops[i]
+		isEvident, err := w.prepareOp(op, &specs[i])
+		if err != nil {
+			return false, err
+		}
+		if !isEvident || t.builder.Add(op) != nil {
+			return false, nil //nolint:nilerr // the trial reports it
+		}
+	}
+	if t.rules != nil && !t.rules.Admits(ops[last].Tuple, row) {
+		return false, nil
+	}
+
+	if last > 0 {
+		w.overlay.Put(ops[0].Key, nil)
+	}
+	w.overlay.Put(ops[last].Key, row)
+	w.payload = t.builder.AppendPayload(w.payload[:0])
+	w.pending.Open.Add(&object.Transaction{Payload: w.payload, Extensions: w.markTransaction(specs)})
+	return true, w.closeFullChunk()
+}
+
+// prepareOp fills in the deletion or the insertion of a row. It reports whether the row is there to be
+// deleted, or its key is free.
+func (w *specWriter) prepareOp(op *table.Op, spec *table.Spec) (bool, error) {
+	k, err := rowkey.Row(spec.Table, spec.Key...)
+	if err != nil {
+		return false, nil //nolint:nilerr // the trial reports it
+	}
+	old, exists, err := w.overlay.Row(k)
+	if err != nil {
+		return false, err
+	}
+	if exists != (spec.Code == table.Del) || w.conflicts.edition2.IsWatching() && w.conflicts.edition2.Watches(k) {
+		return false, nil
+	}
+	*op = table.Op{Code: spec.Code, Table: spec.Table, Key: k, Tuple: k[w.run.table.prefixBytes:]}
+	if exists {
+		op.RowSeen = rowcodec.VersionOf(old)
+	} else {
+		op.Fields = w.run.table.args
+	}
+	return true, w.conflicts.edition2.Err()
+}

@@ -1,0 +1,147 @@
+package pgtable
+
+import (
+	"fmt"
+	"strings"
+
+	"aergo/sql/lexer"
+	"aergo/sql/pgparse"
+	"aergo/sql/pgquery"
+	"aergo/sql/pgschema"
+	"aergo/sql/pgtype"
+)
+
+// newEntries holds the keys that a statement has added to a unique index.
+type newEntries struct {
+	rows  *indexRows
+	index *pgschema.Index
+	keys  []string
+}
+
+// watchIndexes makes t collect the new entries of its unique indexes, for the end of the statement.
+func (t *target) watchIndexes() error {
+	for _, x := range t.Indexes {
+		if !x.IsUnique {
+			continue
+		}
+		rows, err := t.newIndexRows(x)
+		if err != nil {
+			return err
+		}
+		t.entries = append(t.entries, &newEntries{rows: rows, index: x})
+	}
+	t.db.pending.unique = append(t.db.pending.unique, t.entries...)
+	return nil
+}
+
+// add notes the entry of a written row, which may be nil.
+func (e *newEntries) add(next []pgtype.Value) error {
+	if next == nil {
+		return nil
+	}
+	key, err := e.rows.keyOf(next)
+	if key != "" {
+		e.keys = append(e.keys, key)
+	}
+	return err
+}
+
+// checkEntries fails if two rows now have one of the keys in e.
+func (db *Database) checkEntries(e *newEntries) error {
+	if e.keys == nil {
+		return nil
+	}
+	db.workspace.DependOnReads()
+	ctx, err := db.workspace.Latest(db.ctx)
+	if err != nil {
+		return err
+	}
+	latest := Open(ctx, db.workspace, db.opts)
+	defer latest.Close()
+	t, err := latest.findTable(e.rows.target.Name, "")
+	if t == nil {
+		return err
+	}
+	x, err := (&target{storedTable: t}).newIndexRows(e.index)
+	if err != nil {
+		return err
+	}
+	ids, ok, err := x.search(e.keys...)
+	if err != nil {
+		return err
+	}
+	if !ok {
+		return db.CheckUnique(t.Table, e.index)
+	}
+
+	if len(ids) < 2 {
+		return nil
+	}
+	isTaken := map[string]bool{}
+	for _, id := range ids {
+		row, key, err := x.read(id)
+		if err != nil {
+			return err
+		}
+		if isTaken[key] {
+			return x.refuse(e.index, row)
+		}
+		isTaken[key] = key != ""
+	}
+	return nil
+}
+
+// refuse returns the error for a row whose key another row has.
+func (x *indexRows) refuse(in *pgschema.Index, row []pgtype.Value) error {
+	t := x.target
+	var texts []string
+	for _, e := range in.Elements {
+		texts = append(texts, "("+e.Value+")::text")
+	}
+	e, err := pgparse.ParseExpr("concat_ws(', ', " + strings.Join(texts, ", ") + ")")
+	if err != nil {
+		return err
+	}
+	show, err := t.db.CompileExpr(e, t.columns, pgquery.Column{})
+	if err != nil {
+		return err
+	}
+	values, err := show(row)
+	if err != nil {
+		return err
+	}
+	return duplicateError(t.Table, in, values)
+}
+
+// CheckUnique fails if two rows have the same values in a unique index. It reads the whole table.
+func (db *Database) CheckUnique(t *pgschema.Table, x *pgschema.Index) error {
+	if !x.IsUnique {
+		return nil
+	}
+	var values, texts, conditions []string
+	for _, e := range x.Elements {
+		values = append(values, "("+e.Value+")")
+		texts, conditions = append(texts, "min(("+e.Value+")::text)"), append(conditions, "("+e.Value+") IS NOT NULL")
+	}
+	if x.Where != "" {
+		conditions = append(conditions, "("+x.Where+")")
+	}
+	found, err := db.runLatest(fmt.Sprintf("SELECT concat_ws(', ', %s) FROM %s WHERE %s GROUP BY %s HAVING count(*) > 1 LIMIT 1",
+		strings.Join(texts, ", "), lexer.Quote(t.Name), strings.Join(conditions, " AND "), strings.Join(values, ", ")), nil)
+	if found == nil {
+		return err
+	}
+	return duplicateError(t, x, found[0])
+}
+
+func duplicateError(t *pgschema.Table, x *pgschema.Index, values pgtype.Value) error {
+	var names []string
+	for _, e := range x.Elements {
+		names = append(names, e.Value)
+	}
+	return &pgschema.Error{
+		Code: pgschema.CodeUnique, Table: t.Name, Constraint: x.Name,
+		Message: fmt.Sprintf("duplicate key value violates unique constraint %q", x.Name),
+		Detail:  fmt.Sprintf("Key (%s)=(%.200s) already exists.", strings.Join(names, ", "), values),
+	}
+}
