@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/internal/test/gitea"
 	"aergo/internal/test/must"
 	"aergo/internal/test/pgcluster"
 	"aergo/internal/test/rows"
@@ -60,7 +61,8 @@ func findProgram(variable, name string) string {
 // peerVersions lists the other programs that are installed.
 func (w *benchEnv) peerVersions() string {
 	var all []string
-	for _, peer := range append([]tool{w.git, w.dolt, w.pgbench, w.comet}, w.databases...) {
+	application := tool{name: "Gitea", binary: gitea.Program()}
+	for _, peer := range append([]tool{w.git, w.dolt, w.pgbench, w.comet, application}, w.databases...) {
 		if peer.binary == "" {
 			continue
 		}

@@ -19,6 +19,7 @@ type serverAddresses struct {
 	Addresses []string `json:"addresses"`
 	Gateway   string   `json:"gateway"`
 	URL       string   `json:"url"`
+	pid       int
 }
 
 // serve runs a command of aergo until the benchmark ends.
@@ -33,6 +34,7 @@ func (w *benchEnv) serve(args ...string) (s serverAddresses) {
 		_ = cmd.Wait()
 	})
 	must.Do(w.b, json.NewDecoder(out).Decode(&s))
+	s.pid = cmd.Process.Pid
 	return s
 }
 

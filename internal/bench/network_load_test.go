@@ -292,15 +292,18 @@ func usage(processes []int) (busy time.Duration, rssBytes int64, err error) {
 			return 0, 0, err
 		}
 		_, rest, _ := strings.Cut(string(stat), ") ")
-		fields := strings.Fields(rest) // starts with field 3 of stat
-		for _, field := range fields[14-3 : 16-3] {
+		fields := strings.Fields(rest)              // starts with field 3 of stat
+		for _, field := range fields[14-3 : 18-3] { // includes the children that have ended
 			ticks, err := strconv.ParseInt(field, 10, 64)
 			if err != nil {
 				return 0, 0, err
 			}
 			busy += time.Duration(ticks) * tick
 		}
-		_, rest, _ = strings.Cut(string(status), "VmHWM:")
+		_, rest, isAlive := strings.Cut(string(status), "VmHWM:")
+		if !isAlive {
+			continue
+		}
 		kilobytes, err := strconv.ParseInt(strings.Fields(rest)[0], 10, 64)
 		if err != nil {
 			return 0, 0, err

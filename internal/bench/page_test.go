@@ -60,7 +60,7 @@ func BenchmarkPage(b *testing.B) {
 		{"Commands", (*tableBench).measureCommands},
 		{"Queries", (*tableBench).measureQueries},
 		{"Transfers", (*tableBench).measureTransfers},
-		{"Postgres clients", (*tableBench).measurePgbench},
+		{"Postgres clients", (*tableBench).measurePostgres},
 		{"Networks", (*tableBench).measureNetworks},
 	}
 	var measured []*results

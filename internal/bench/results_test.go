@@ -39,10 +39,14 @@ func (r *results) addFigure(column, job string, v float64) {
 // add records a program's median cost for a job.
 func (r *results) add(program, job string, took []cost) {
 	c := median(took)
-	r.set(program, job, cell{fmt.Sprintf("%s (%s)", formatFigure(millis(c.wall)), formatFigure(millis(c.cpu))), c.wall})
+	r.addTimes(program, job, c)
 	if program == "aergo" {
 		r.addFigure("MiB", job, mebi(c.rssBytes))
 	}
+}
+
+func (r *results) addTimes(program, job string, c cost) {
+	r.set(program, job, cell{fmt.Sprintf("%s (%s)", formatFigure(millis(c.wall)), formatFigure(millis(c.cpu))), c.wall})
 }
 
 // addServed records only the elapsed time, because a client's processor time and memory omit its server's.

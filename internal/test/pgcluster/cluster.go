@@ -26,6 +26,13 @@ const nobody = 65534
 // aergo, the server sorts texts by their bytes and starts in the zone UTC. The options go to the server.
 func Start(t testing.TB, options ...string) string {
 	t.Helper()
+	database, _ := StartProcess(t, options...)
+	return database
+}
+
+// StartProcess is like Start, and also returns the ID of the server's first process.
+func StartProcess(t testing.TB, options ...string) (database string, pid int) {
+	t.Helper()
 	folder, err := os.MkdirTemp("", "postgres") //nolint:usetesting // other users cannot enter a test's folders
 	must.Do(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(folder) })
@@ -56,5 +63,5 @@ func Start(t testing.TB, options ...string) string {
 		_ = server.Wait()
 	})
 	must.Become(t, "Postgres is ready", func() bool { return command("pg_isready", "-h", host, "-p", port, "-U", "ada").Run() == nil })
-	return "postgres://ada@" + address + "/postgres?sslmode=disable"
+	return "postgres://ada@" + address + "/postgres?sslmode=disable", server.Process.Pid
 }
