@@ -222,7 +222,7 @@ func (c *tipCache) extendPool(ctx context.Context, change *plumbing.Change, out 
 
 // maxDefinitionNames limits the names in the open chunk of a tip. Each definition adds some, and stores and
 // reads the whole chunk again.
-const maxDefinitionNames = 256
+const maxDefinitionNames = 96
 
 // storeTip is like storeResult, for a server that may do so after each of many definitions.
 func storeTip(ctx context.Context, c *plumbing.Change, on Base) error {

@@ -55,9 +55,12 @@ func (s *snapshot) table(id string) (*relation, error) {
 	if errors.As(err, new(*table.SchemaError)) { // aergo fsck reports it
 		return nil, nil
 	}
-	if t == nil || t.Columns == nil || len(t.Schema.Notes) == 0 {
+	if err != nil {
 		return nil, err
 	}
-	s.tables[id] = newRelation(s, t)
+	s.tables[id] = nil
+	if t != nil && t.Columns != nil && len(t.Schema.Notes) > 0 {
+		s.tables[id] = newRelation(s, t)
+	}
 	return s.tables[id], nil
 }
