@@ -88,6 +88,6 @@ func (x *recommit) mergeOrigin(ctx context.Context, head branch.Block) (branch.B
 	if at < 0 {
 		return head, false
 	}
-	merged, err := x.merge(ctx, head, x.heads[at], merging.Request{Message: "Merge the origin's " + string(x.on.Name)})
+	merged, err := x.merge(ctx, head, x.heads[at], merging.FromOrigin, merging.Request{Message: "Merge the origin's " + string(x.on.Name)})
 	return merged, err == nil
 }

@@ -190,14 +190,14 @@ func (x *recommit) remakeMerge(ctx context.Context, head, b branch.Block, body *
 // head lacks, since the usual rules would give other values.
 func (x *recommit) repeatMerge(ctx context.Context, head, source branch.Block, body *object.Body) (branch.Block, error) {
 	if len(body.Orders) == 0 {
-		return x.merge(ctx, head, source, merging.Request{})
+		return x.merge(ctx, head, source, merging.FromRemote, merging.Request{})
 	}
 	order, err := x.ledger.Order(ctx, body.Orders[0])
 	if err != nil {
 		return head, err
 	}
 	if order.Mode != object.ModeResolve {
-		return x.merge(ctx, head, source, merging.Request{Message: order.Message, Mode: order.Mode})
+		return x.merge(ctx, head, source, merging.FromRemote, merging.Request{Message: order.Message, Mode: order.Mode})
 	}
 	logic, err := x.ledger.MergeLogic(ctx, head, x.on.ID)
 	if err != nil {
@@ -206,15 +206,15 @@ func (x *recommit) repeatMerge(ctx context.Context, head, source branch.Block, b
 	if logic == nil {
 		return head, errors.New("it needs the merge logic of its branch")
 	}
-	return x.merge(ctx, head, source, merging.Request{Message: order.Message})
+	return x.merge(ctx, head, source, merging.FromRemote, merging.Request{Message: order.Message})
 }
 
 // merge merges source into head, and moves no ref.
-func (x *recommit) merge(ctx context.Context, head, source branch.Block, req merging.Request) (branch.Block, error) {
+func (x *recommit) merge(ctx context.Context, head, source branch.Block, from merging.Route, req merging.Request) (branch.Block, error) {
 	target := x.on
 	target.Name, target.Head = erasure.Prefix+"work", head.ID // the branch's pending transactions follow later
 	unapplied := &plumbing.Change{Repo: x.change.Repo, Ledger: x.ledger, Writer: x.writer}
-	out, err := merging.MergeBlock(ctx, unapplied, target, merging.Source{Block: source, From: merging.FromRemote}, req)
+	out, err := merging.MergeBlock(ctx, unapplied, target, merging.Source{Block: source, From: from}, req)
 	if err != nil {
 		return head, err
 	}

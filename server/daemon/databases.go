@@ -56,7 +56,17 @@ func (all *pgDatabases) connect(ctx context.Context, login postgres.Login) (*dat
 		return nil, err
 	}
 
-	for _, name := range database.ParseName(login.Database) {
+	readings := database.ParseName(login.Database)
+	if login.Database == database.Maintenance {
+		readable, err := g.readableRepositories(ctx)
+		if err != nil {
+			return nil, err
+		}
+		for _, name := range readable {
+			readings = append(readings, database.Beginning(name))
+		}
+	}
+	for _, name := range readings {
 		if all.d.repositories.Check(name.Repository) != nil {
 			continue
 		}

@@ -25,3 +25,12 @@ func TestActivityShowsOnlyTheUsersOwnConnections(t *testing.T) {
 	w.connect("ada").check(others, "till|idle in transaction|SELECT 'ada'|t")
 	w.connect(Anybody).check("SELECT state FROM pg_stat_activity", "active")
 }
+
+func TestToolsFindTheirDatabasesAndRights(t *testing.T) {
+	newWorld(t).connect("postgres").check(
+		"SELECT datname FROM pg_database ORDER BY 1", "postgres; shop",
+		"SELECT count(*) FROM pg_tables WHERE schemaname = 'public'", "0",
+		"CREATE TABLE t (a int)", "25006",
+		"SELECT pg_has_role(oid, current_user, 'USAGE') FROM pg_roles WHERE rolname = 'aergo'", "t",
+	)
+}

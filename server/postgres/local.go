@@ -53,7 +53,11 @@ func NewLocalServer(own LocalRepository, at net.Addr) (*Server, string, error) {
 }
 
 func (own LocalRepository) database(name string) (*database.Database, error) {
-	for _, reading := range database.ParseName(name) {
+	readings := database.ParseName(name)
+	if name == database.Maintenance {
+		readings = append(readings, database.Beginning(own.Name))
+	}
+	for _, reading := range readings {
 		if reading.Repository == own.Name {
 			return &database.Database{
 				Name: reading, User: own.User, Open: own.Open, Writer: database.PendingWriter{}, IsOwn: true, BeforeCommit: own.BeforeCommit,

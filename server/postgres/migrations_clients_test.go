@@ -17,6 +17,7 @@ import (
 
 	"aergo/internal/test/must"
 	"aergo/internal/test/pgcluster"
+	"aergo/internal/test/random"
 )
 
 func TestSameAnswersAsPostgresAfterMergedMigrations(t *testing.T) {
@@ -47,6 +48,7 @@ func TestSameAnswersAsPostgresAfterMergedMigrations(t *testing.T) {
 		},
 	}
 	j.run(t, func(int) []string { return otherWrites() })
+	random.Each(t, *migrationCount, j.judgeRandom)
 }
 
 // The framework runs each migration on a branch, while every table of master gains a row.

@@ -1,13 +1,16 @@
 package postgres
 
 import (
+	"flag"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
 
 	"aergo/internal/test/must"
+	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 )
 
@@ -45,10 +48,9 @@ type migrationJudge struct {
 }
 
 func (j *migrationJudge) run(t *testing.T, pick func(migration int) []string) {
-	text, err := os.ReadFile("testdata/migrations.txt")
-	must.Do(t, err)
+
 	t.Run("all", func(t *testing.T) {
-		for i, statements := range strings.Split(strings.TrimSpace(string(text)), "\n") {
+		for i, statements := range readMigrations(t) {
 			t.Run(fmt.Sprint(i+1), func(t *testing.T) {
 				t.Parallel()
 				for n, write := range pick(i) {
@@ -63,6 +65,31 @@ func (j *migrationJudge) run(t *testing.T, pick func(migration int) []string) {
 	if 5*j.right.Load() < 4*j.all.Load() {
 		t.Error("that is less than four in five")
 	}
+}
+
+func readMigrations(t *testing.T) []string {
+	text, err := os.ReadFile("testdata/migrations.txt")
+	must.Do(t, err)
+	return strings.Split(strings.TrimSpace(string(text)), "\n")
+}
+
+// judgeRandom judges a migration and writes that are each made of several of the listed ones.
+func (j *migrationJudge) judgeRandom(t *testing.T, seed uint64) {
+	rng := rand.New(rand.NewPCG(seed, 0))
+	draw := func(all []string) string {
+		c := j.newReference(t)
+		c.run(migratedSchema)
+		var parts []string
+		for want := 2 + rng.IntN(2); len(parts) < want; {
+			part := all[rng.IntN(len(all))]
+			if _, err := c.Exec(t.Context(), part); err == nil {
+				parts = append(parts, part)
+			}
+			c.run("ROLLBACK")
+		}
+		return strings.Join(parts, "; ")
+	}
+	j.judge(t, draw(otherWrites()), "BEGIN; "+draw(readMigrations(t))+"; INSERT INTO schema_migrations VALUES ('2'); COMMIT")
 }
 
 func (j *migrationJudge) judge(t *testing.T, write, migration string) {
@@ -142,6 +169,15 @@ func TestMigrationsMergeAsIfTheyRanLast(t *testing.T) {
 		}
 		return []string{otherWrites()[0], otherWrites()[1+migration%5]}
 	})
+}
+
+var migrationCount = flag.Int("migrations", 8, "how many random migrations are merged")
+
+func TestRandomMigrationsMergeAsIfTheyRanLast(t *testing.T) {
+	t.Parallel()
+	j := migrationJudge{newReference: func(t *testing.T) *client { return newEmptyWorld(t).connect("shop") }}
+	random.Each(t, *migrationCount, j.judgeRandom)
+	t.Logf("%d of %d merges give the rows", j.right.Load(), j.all.Load())
 }
 
 func TestAdditionsCountByTheirMeaning(t *testing.T) {

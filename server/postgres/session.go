@@ -38,6 +38,7 @@ type session struct {
 	work         workReservation          // taken from memoryLimits.work
 
 	dbName    string // as the client wrote it
+	loginName string // likewise
 	db        *database.Database
 	catalog   *pgcatalog.Catalog
 	indexes   index.Finder
@@ -67,7 +68,7 @@ func newSession(ctx context.Context, v *Server, conn net.Conn) *session {
 // newCatalog returns the session's pg_catalog and information_schema.
 func (s *session) newCatalog() *pgcatalog.Catalog {
 	return pgcatalog.New(pgcatalog.Session{
-		User: s.db.User, Database: s.dbName, PID: s.id, ReadOnly: s.settings.isReadOnly, Databases: s.db.Others,
+		User: s.db.User, Login: s.loginName, Database: s.dbName, PID: s.id, ReadOnly: s.settings.isReadOnly, Databases: s.db.Others,
 		Setting: s.settings.get, Settings: s.settings.all, Activities: s.listActivities,
 		SetSetting: func(name, value string, local bool) error {
 			return s.set(command.Set{Name: strings.ToLower(name), Value: value, IsLocal: local})

@@ -68,7 +68,8 @@ func (s *session) logIn(end context.CancelCauseFunc) error {
 		return err
 	}
 
-	s.dbName = cmp.Or(hello.Parameters["database"], hello.Parameters["user"])
+	s.loginName = hello.Parameters["user"]
+	s.dbName = cmp.Or(hello.Parameters["database"], s.loginName)
 	login := Login{Database: s.dbName, End: end}
 	if hello.Parameters["user"] != Anybody {
 		if login.Password, err = s.askPassword(); err != nil {

@@ -18,6 +18,7 @@ import (
 // Session describes the connection that a Catalog serves.
 type Session struct {
 	User, Database string
+	Login          string // the name that the client gave, which need not be User
 	PID            uint32
 	ReadOnly       bool
 	// Databases lists the databases that the user may open. If it is nil, only the current database is

@@ -79,9 +79,13 @@ func (d *Database) serverRows(name string, add func(row)) {
 	case "pg_database":
 		addRows(d.databases(), add, databaseRow)
 	case "pg_roles":
-		for _, oid := range [...]int64{userOID, ownerOID} {
+		roles := []int64{userOID, ownerOID}
+		if cmp.Or(d.session.Login, user) != user { // tools look up their rights under that name
+			roles = append(roles, loginOID)
+		}
+		for _, oid := range roles {
 			add(row{
-				"oid": oid, "rolname": d.roleName(oid), "rolcanlogin": oid == userOID, "rolinherit": true, "rolconnlimit": -1, "rolsuper": false,
+				"oid": oid, "rolname": d.roleName(oid), "rolcanlogin": oid != ownerOID, "rolinherit": true, "rolconnlimit": -1, "rolsuper": false,
 				"rolcreaterole": false, "rolcreatedb": false, "rolreplication": false, "rolbypassrls": false,
 			})
 		}
@@ -133,7 +137,7 @@ const (
 
 // roleName returns the name of a role, or "" if there is none with that OID.
 func (d *Database) roleName(oid int64) string {
-	return map[int64]string{userOID: d.session.User, ownerOID: ownerRole}[oid]
+	return map[int64]string{userOID: d.session.User, loginOID: d.session.Login, ownerOID: ownerRole}[oid]
 }
 
 func addRows[T any](all []T, add func(row), rowOf func(T) row) {

@@ -21,7 +21,8 @@ var systemText string
 // tablespace and collation.
 const (
 	userOID       = 10
-	ownerOID      = 6171 // of ownerRole
+	loginOID      = 16384 // of Session.Login
+	ownerOID      = 6171  // of ownerRole
 	tablespaceOID = 1663
 	heapOID       = 2
 	btreeOID      = 403

@@ -52,6 +52,8 @@ type edit struct {
 	amount int64
 	payee  string // the row that a transfer credits; cell is the debited row
 	isCall bool   // the edit is a call of a contract
+	// moves has what a transaction of the shop adds to each till.
+	moves [4]int64
 	// customer is the word on the invoice that the edit settles.
 	customer string
 	// isForbidden marks an edit that its author may make in their clone, but not in the hub.
@@ -160,16 +162,23 @@ func (m *model) list(s set) []*edit {
 // differOnlyInDecisions reports whether two sets have the same edits, apart from conflict resolutions. The
 // model records a resolution for each merge that was allowed to resolve conflicts. If that merge found no
 // conflict, no block holds the resolution. Nor does one hold a row that its own commit has deleted again,
-// or a write that was reverted before it was committed.
+// or a write or transfer that was reversed before it was committed.
 func (m *model) differOnlyInDecisions(a, b set) bool {
 	differences := branchEdits(m.list(a.minus(b).union(b.minus(a))))
+	var moved [4]int64
+	for _, e := range differences {
+		for till, amount := range e.moves {
+			moved[till] += amount
+		}
+	}
 	return !differences.any(func(e *edit) bool {
 		ofRow := differences.filter(func(other *edit) bool { return other.wholeRow() == e.wholeRow() })
 		isSquashed := e.row != "" && ofRow[0].kind == insertion && ofRow[len(ofRow)-1].kind == removal
 		isUndone := ofRow.any(func(other *edit) bool {
 			return e.commit.has(other) && (e.kind == write && other.cancels.has(e) || other.kind == write && e.cancels.has(other))
 		})
-		return e.kind != decision && !isSquashed && !isUndone
+		isOffset := e.moves != [4]int64{} && moved == [4]int64{}
+		return e.kind != decision && !isSquashed && !isUndone && !isOffset
 	})
 }
 

@@ -45,9 +45,9 @@ func (a *actor) createShop() {
 	a.prepare(`sql "INSERT INTO tills VALUES ('a', 100), ('b', 100), ('c', 100), ('d', 100)"`)
 }
 
-func (a *actor) stageInShop(statements string, args ...any) bool {
+func (a *actor) stageInShop(moves [4]int64, statements string, args ...any) bool {
 	line := `sql "BEGIN; ` + fmt.Sprintf(statements, args...) + `; COMMIT"`
-	return !a.avoids(appliedDependent) && a.run(line, a.stage(edit{kind: remark, cell: cell{table: tills}, dependent: true}))
+	return !a.avoids(appliedDependent) && a.run(line, a.stage(edit{kind: remark, cell: cell{table: tills}, dependent: true, moves: moves}))
 }
 
 func (v *view) till(key string) int64 { return v.number(cell{tills, key, "balance"}) }
@@ -57,12 +57,14 @@ func (a *actor) stageSavedTransfer() bool {
 	const save = "UPDATE tills SET balance = %d WHERE id = '%s'"
 	order, amount := a.random.Perm(4), pick[int64](a.random, 20, 20, 30)
 	from, to := string(rune('a'+order[0])), string(rune('a'+order[1]))
-	return a.view.till(from) >= amount && a.stageInShop(save+"; "+save, a.view.till(from)-amount, from, a.view.till(to)+amount, to)
+	var moves [4]int64
+	moves[order[0]], moves[order[1]] = -amount, amount
+	return a.view.till(from) >= amount && a.stageInShop(moves, save+"; "+save, a.view.till(from)-amount, from, a.view.till(to)+amount, to)
 }
 
 // stageSale takes more than half of till a, so that two independent sales overdraw it.
 func (a *actor) stageSale() bool {
-	return a.view.till("a") > 0 && a.stageInShop("INSERT INTO sales VALUES ('%s', %d, 'new'); "+
+	return a.view.till("a") > 0 && a.stageInShop([4]int64{}, "INSERT INTO sales VALUES ('%s', %d, 'new'); "+
 		"UPDATE tills SET balance = balance - %[2]d WHERE id = 'a'", a.newWord("sale"), a.view.till("a")/2+1)
 }
 
@@ -71,7 +73,7 @@ func (a *actor) stageEndOfSale() bool {
 	t := a.view.table(sales)
 	key := a.oneOf(slices.DeleteFunc(t.keys(), func(key string) bool { return t.rows[key]["state"] != "new" })...)
 	refund := "; UPDATE tills SET balance = balance + " + t.rows[key]["amount"] + " WHERE id = 'a'"
-	return key != "" && a.stageInShop(a.oneOf(
+	return key != "" && a.stageInShop([4]int64{}, a.oneOf(
 		"UPDATE sales SET state = 'paid' WHERE id = '%s'",
 		"UPDATE sales SET state = 'cancelled' WHERE id = '%s'"+refund,
 		"DELETE FROM sales WHERE id = '%s'"+refund,

@@ -36,6 +36,13 @@ type Name struct {
 	IsPinned   bool     // by the colon: the branch can be written even if it is not checked out
 }
 
+// Maintenance is the database that tools open to list the others. Unless a repository has this name, it is
+// the Beginning of one that the user may read.
+const Maintenance = "postgres"
+
+// Beginning returns the name of a repository's first block, which has no tables.
+func Beginning(repository string) Name { return Name{Repository: repository, Revision: "HEAD@0"} }
+
 // ParseName returns the possible meanings of a database name, longest repository name first. Both
 // repositories and branches may have slashes in their names.
 func ParseName(name string) []Name {
