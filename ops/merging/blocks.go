@@ -17,6 +17,9 @@ import (
 // and edits of rows that calls create need extra blocks.
 func (m *job) makeBlocks(ctx context.Context) error {
 	l, out := m.ledger, m.out
+	if err := m.checkCopies(ctx); err != nil {
+		return err
+	}
 	tables, err := m.findKeyChanges(ctx)
 	if err != nil {
 		return err

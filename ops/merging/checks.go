@@ -29,6 +29,7 @@ const (
 // Some faults keep a block from being made at all, and are blamed where that shows:
 //   - dependents, clashes, unasked retries and flaws of rows, in package hold;
 //   - deleted rows that others refer to, and lost reverts of calls, in package merge;
+//   - deleted rows that live on in a copy of their table (copies.go);
 //   - schemas that do not fit together (schemas.go), rows that do not fit a new key (keyfaults.go), and lost
 //     edits of the rows that calls create (steps.go).
 var checks = [...]struct {

@@ -1,0 +1,91 @@
+package merging
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"aergo/merge/hold"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/repo/editions"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	"aergo/repo/state/key"
+	"aergo/table"
+)
+
+// A migration may copy a table into a new one, and drop the old one. Nothing records where the rows went. The
+// other side's edits conflict with the drop, but its deletions agree with it, and the rows would live on in the
+// copy.
+
+// checkCopies blames a table that one side may have replaced by a copy, if the other has deleted rows of it.
+func (m *job) checkCopies(ctx context.Context) error {
+	l, p := m.ledger, m.plan
+	if !editions.Of(l.Edition).Holds || len(p.Bases) == 0 || m.Mode != object.ModeExclude {
+		return nil
+	}
+	base, sides := l.State(p.Bases[0]), [...]state.Tree{l.State(p.Target), l.State(p.Source)}
+	for i, side := range sides {
+		ids, err := findReplaced(ctx, base, side, sides[1-i])
+		if err != nil {
+			return err
+		}
+		for _, id := range slices.DeleteFunc(ids, m.holdsTable) {
+			hasLost, err := hasLostRows(ctx, id, base, sides[1-i])
+			if err != nil {
+				return err
+			}
+			if hasLost {
+				const words = "one side has deleted rows, and the other may have copied them into a new table"
+				fault := hold.Fault{Rows: []string{schemaRow(id)}, Scope: hold.WholeTable, Words: words}
+				return hold.Blame(fmt.Errorf("merge: %w: table %s: %s", edit.ErrConflict, id, words), fault)
+			}
+		}
+	}
+	return nil
+}
+
+// findReplaced returns the tables of Postgres that only side has dropped or given another key, if it has also
+// filled a new table.
+func findReplaced(ctx context.Context, base, side, other state.Tree) (ids []string, _ error) {
+	hasCopy := false
+	schemas := state.Span{From: []byte{byte(key.KindSchema)}, To: []byte{byte(key.KindSchema) + 1}}
+	err := state.DiffWithin(ctx, base, side, schemas, func(k, before, now []byte) error {
+		_, id, _, err := key.Split(k)
+		if err != nil {
+			return err
+		}
+		was, is := table.ReadStoredSchema(before), table.ReadStoredSchema(now)
+		if before == nil {
+			hasRows, err := rowsDiffer(ctx, id, base, side)
+			hasCopy = hasCopy || hasRows || is.IsDropped() // taking the old name moves the rows once more
+			return err
+		}
+		isKept := func(s table.StoredSchema) bool { return !s.IsDropped() && slices.Equal(was.Key(), s.Key()) }
+		if isKept(is) || !slices.ContainsFunc(was.ColumnIDs(), func(c string) bool { return was[table.NoteField("type."+c)] != nil }) {
+			return nil
+		}
+		others, _, err := other.Get(ctx, k)
+		if isKept(table.ReadStoredSchema(others)) {
+			ids = append(ids, id)
+		}
+		return err
+	})
+	if !hasCopy {
+		return nil, err
+	}
+	return ids, err
+}
+
+func hasLostRows(ctx context.Context, id string, before, now state.Tree) (bool, error) {
+	prefix := key.TablePrefix(id)
+	err := state.DiffWithin(ctx, before, now, state.Span{From: prefix, To: key.PrefixEnd(prefix)}, func(_, _, row []byte) error {
+		if row == nil {
+			return errStop
+		}
+		return nil
+	})
+	return errors.Is(err, errStop), plumbing.Ignore(err, errStop)
+}
