@@ -53,21 +53,29 @@ func countRepeats(n *node) (count int) {
 	return count
 }
 
-const manyCommonRows = 3
-
-// addsUp reports whether a count has changed by both changes, of which a common part may count once.
-func addsUp(a, b, both int32) bool {
-	if a < 0 {
-		a, b, both = -a, -b, -both
+// findDoubled returns a row that both sides have brought, and that merged has more often than either. That
+// happens if one change has reached both, and looks like an edit on one side but like a new row on the other.
+func (p *plan) findDoubled(merged []*node) *node {
+	if p.rows == nil {
+		return nil
 	}
-	return both <= a+b && both >= a+b-max(min(a, b), 0)
+	counts := map[string][4]int32{}
+	for s, rows := range append(p.items[:], merged) {
+		for _, row := range rows {
+			sum := p.rows.sumOf(row, false)
+			n := counts[sum]
+			n[s]++
+			counts[sum] = n
+			if n[base] == 0 && min(n[ours], n[theirs]) > 0 && n[s] > max(n[ours], n[theirs]) {
+				return row
+			}
+		}
+	}
+	return nil
 }
 
 // checkWords judges the last text by its words, independently of how pieces were matched. It must have
 // every word that a side has brought, and none more often than both sides together.
-//
-// Sides with many rows in common that the base lacks, or the reverse, have a history that git does not show.
-// That is where rows get doubled, so there every word's count must add up. This refuses some sound merges.
 func (m *merger) checkWords(texts []string) error {
 	const merged = 3
 	isGap := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }
@@ -89,8 +97,7 @@ func (m *merger) checkWords(texts []string) error {
 	}
 	var odd []string
 	for word, n := range counts {
-		if n[merged] > n[ours]+n[theirs] || n[base]+n[merged] == 0 ||
-			m.commonRows >= manyCommonRows && !addsUp(n[ours]-n[base], n[theirs]-n[base], n[merged]-n[base]) {
+		if n[merged] > n[ours]+n[theirs] || n[base]+n[merged] == 0 {
 			odd = append(odd, word)
 		}
 	}

@@ -16,6 +16,7 @@ type columns struct {
 	names     []string
 	delimiter byte
 	gap       string // the delimiter as a text
+	lineEnd   string // of the records, if each version keeps to one; lines within cells keep theirs
 	// sources holds each column's index in each version, or -1. It is nil for a version that fits as it is.
 	sources [3][]int
 	dropped map[*sheet][]int // the same for the columns that a side has removed
@@ -34,6 +35,9 @@ func (m *merger) mergeColumns(sheets [3]*sheet) (c columns, _ error) {
 	c = columns{dropped: map[*sheet][]int{}, partial: map[string]bool{}, rows: map[string]*node{}}
 	c.delimiter, _ = pick([3]byte{sheets[base].delimiter, sheets[ours].delimiter, sheets[theirs].delimiter})
 	c.gap = string([]byte{c.delimiter})
+	if ends := [3]string{sheets[base].lineEnd(), sheets[ours].lineEnd(), sheets[theirs].lineEnd()}; !slices.Contains(ends[:], "") {
+		c.lineEnd, _ = pick(ends)
+	}
 	if lacksHeader(sheets) {
 		for _, s := range sheets {
 			s.header = -1

@@ -134,6 +134,26 @@ func (s *sheet) split() error {
 	return nil
 }
 
+// lineEnd returns the end that all records but the last have, or "".
+func (s *sheet) lineEnd() (end string) {
+	for i, record := range s.records[:max(len(s.records)-1, 0)] {
+		own := record[len(withoutEnd(record)):]
+		if i > 0 && own != end {
+			return ""
+		}
+		end = own
+	}
+	return end
+}
+
+func (s *sheet) setLineEnd(end string) {
+	for i, record := range s.records {
+		if text := withoutEnd(record); end != "" && text != record && record[len(text):] != end {
+			s.records[i] = text + end
+		}
+	}
+}
+
 func (s *sheet) rows() []string { return s.records[s.header+1:] }
 
 // readTables returns the trees of the versions, each rewritten with the columns of the result. The titles are
@@ -150,6 +170,7 @@ func (m *merger) readTables() (roots trio, err error) {
 	}
 	for s, sh := range sheets {
 		if len(sh.records) > 0 {
+			sh.setLineEnd(m.columns.lineEnd)
 			roots[s] = m.tableOf(sh, m.columns.sources[s])
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
+
+	"aergo/table/inputerr"
 )
 
 const bothReordered = "both sides have changed the order"
@@ -41,6 +43,9 @@ func (m *merger) mergeItems(v trio, place string) *node {
 			headings[item.comment] = true
 		}
 		n.items = append(n.items, item)
+	}
+	if row := p.findDoubled(n.items); row != nil && len(m.places) == 0 && !m.IsSet {
+		m.failure = fmt.Errorf("%w: both sides have the new row %q, and it would be doubled", ErrUnsure, inputerr.Abbreviate(row.body()))
 	}
 	if len(n.items) == 0 && v[ours].isStream && isBlank(n.tail) {
 		n.tail = ""

@@ -29,28 +29,53 @@ func isValidJSON(text string, allowsRepeats bool) bool {
 }
 
 // outlineJSON returns the list of the values in a text.
-func outlineJSON(text string) (document.Part, error) {
+func (m *merger) outlineJSON(text string) (document.Part, error) {
 	data := []byte(text)
 	jsonscan.BlankCommas(data)
-	r, root := jsonReader{newDecoder(data, true), text}, document.Part{To: len(text), IsList: true}
+	r, root := jsonReader{newDecoder(data, true), text, m}, document.Part{To: len(text), IsList: true}
+	if m.format == "jsonl" {
+		root.Parts = make([]document.Part, 0, strings.Count(text, "}\n")+1)
+	}
 	for !isBlank(text[r.InputOffset():]) {
-		p, err := r.part(false)
+		p, err := r.row(m.format == "jsonl" && len(root.Parts) >= sampleSize)
 		if err != nil {
 			return root, format.NewError(format.ErrSyntax, "not valid JSON: %v", err)
 		}
-		root.Parts = append(root.Parts, p)
+		r.add(&root, p)
 	}
 	return root, nil
 }
 
 type jsonReader struct {
 	*jsontext.Decoder
-	text string
+	text   string
+	merger *merger
+}
+
+// add appends a part. An item of a long list is cut at once, so that its parts need not be kept.
+func (r jsonReader) add(parent *document.Part, p document.Part) {
+	if len(parent.Parts) >= sampleSize && len(p.Parts) > 1 {
+		r.merger.cutShared(r.text, &p, p.From)
+		p.Parts = nil
+	}
+	parent.Parts = append(parent.Parts, p)
 }
 
 // next returns the offset of the next token.
 func (r jsonReader) next() int {
 	return len(r.text) - len(strings.TrimLeft(r.text[r.InputOffset():], " \t\r\n,:"))
+}
+
+// row reads a value at the top level. If maySkip is set, a line that is cut already gets no parts.
+func (r jsonReader) row(maySkip bool) (document.Part, error) {
+	const maxLine = 4096 // a line may hold any number of values
+	from := r.next()
+	line, _, _ := strings.Cut(r.text[from:min(from+maxLine, len(r.text))], "\n")
+	if !maySkip || !strings.HasPrefix(line, "{") || r.merger.shared[line] == nil {
+		return r.part(false)
+	}
+	to := from + len(line)
+	return document.Part{From: from, ValueFrom: from, ValueTo: to, To: to, IsMapping: true, IsInline: true}, r.SkipValue()
 }
 
 func (r jsonReader) part(isMember bool) (document.Part, error) {
@@ -77,7 +102,7 @@ func (r jsonReader) part(isMember bool) (document.Part, error) {
 		if err != nil {
 			return p, err
 		}
-		p.Parts = append(p.Parts, child)
+		r.add(&p, child)
 	}
 	if p.IsInline {
 		_, err = r.ReadToken()

@@ -172,6 +172,7 @@ func (r *rowSet) joinAlike(p *pairing, keyCounts bool) {
 		}
 		against := c.lost + oneIf(keyCounts && len(r.key) > 0 && (!r.isSerial || c.changed > 0))
 		isSure := c.kept > against || against == 0 && c.isInPlace && len(r.key) == 0 && c.same > c.changed
+		isSure = isSure || c.isInPlace && c.same >= 2*c.changed && r.haveLeadingKey(p.a[c.i], p.b[c.j])
 		if isSure || c.kept > 0 {
 			p.join(c.i, c.j)
 			p.isDoubtful[c.i], chosen[c.i] = !isSure || p.isDoubtful[c.i] && c.kept < 2, c

@@ -22,9 +22,9 @@ type merger struct {
 	seed        maphash.Seed
 	bare        *layout
 	plans       map[trio]*plan
-	keyed       map[*node]bool   // the lists whose key is stated
-	shared      map[string]*node // the items of long lists by their text, since the versions have most in common
-	commonRows  int              // the number of rows that both sides have added, or both deleted
+	keyed       map[*node]bool        // the lists whose key is stated
+	shared      map[string]*node      // the items of long lists by their text, since the versions have most in common
+	layouts     map[[3]string]*layout // those of scalars, by comment, head and tail
 	guessedKeys []string
 	excused     []string // texts whose words may rightly be new or missing in the result
 
@@ -108,6 +108,12 @@ func (m *merger) mergeCells(v trio, place string) *node {
 	width := len(v[ours].items)
 	isOther := func(n *node) bool { return n != nil && len(n.items) != width }
 	if slices.ContainsFunc(v[:], isOther) {
+		for s := ours; s <= theirs && v[base] != nil; s++ { // a side may only have added or removed empty cells
+			if strings.TrimRight(v[s].text, m.columns.gap) == strings.TrimRight(v[base].text, m.columns.gap) &&
+				len(v[other(s)].items) == len(v[s].items) {
+				return v[other(s)]
+			}
+		}
 		var ok bool
 		if v, ok = m.padded(v); !ok {
 			return m.conflict(v, place, "both sides have changed the row, and one its number of cells")

@@ -60,7 +60,8 @@ func examples() [][6]string {
 		{"moved twice", "yaml", "[a, b, c, d]", "[b, a, c, d]", "[a, c, b, d]", conflict},
 		{"two moves", "yaml", "[a, b, c, d]", "[b, a, c, d]", "[a, b, d, c]", "[b, a, d, c]"},
 		{"column and twins", "csv", "a,b|x,y|x,y|", "a,b,c|x,y,1|x,y,1|u,v,1|", "a,b|x,y|x,y|u,v|s,t|", "a,b,c|x,y,1|x,y,1|u,v,1|s,t,|"},
-		{"counts that do not add up", "csv", "id,p|a,x|", "id,p|b,x|c,x|d,x|", "id,p|a,x|b,x|c,x|d,x|e,y|", unsure},
+		{"common rows", "csv", "id,p|a,x|", "id,p|b,x|c,x|d,x|", "id,p|a,x|b,x|c,x|d,x|e,y|", "id,p|b,x|c,x|d,x|e,y|"},
+		{"edited and added", "csv", "a,b,n|x,y,1|x,z,1|u,z,1|", "a,b,n|x,y,2|x,z,1|u,z,1|", "a,b,n|x,y,1|x,z,1|u,z,1|x,y,2|", unsure},
 		{"new letters", "csv", "code,who|A,Ann|B,Bob|C,Cy|", "code,who|A,Bob|B,Cy|", "code,who|A,Ann|B,Bob|", conflict},
 		{"zeros of a price", "csv", "id,price|a,4.50|", "id,price|a,4.5|", "id,price|a,4.80|", "id,price|a,4.80|"},
 		{"zeros of a version", "csv", "id,v|a,1.1|", "id,v|a,1.10|", "id,v|a,1.2|", conflict},
@@ -71,6 +72,8 @@ func examples() [][6]string {
 		{"no header", "csv", "a,x,1|b,x,2|", "z,x,1|a,x,1|b,x,2|", "a,x,5|b,x,2|", "z,x,1|a,x,5|b,x,2|"},
 		{"shifted cells", "csv", stock + "c,3|", stock + "c,,3|", stock + "c,4|", conflict},
 		{"short row", "csv", stock + "c,3|", stock + "c,3,1|", stock + "c,4|", stock + "c,4,1|"},
+		{"filled row", "csv", stock + "c,3|", stock + "c,,3|", stock + "c,3,|", stock + "c,,3|"},
+		{"lines in a cell", "csv", "id,p\r|a,\"x|y\"", "id,p\r|a,\"x|y\"\r|b,z\r|", "id,p|a,\"x|w\"|", "id,p|a,\"x|w\"|b,z|"},
 		{"title", "csv", "May||" + stock, "June||" + stock, "May||" + stock + "c,1,1|", "June||" + stock + "c,1,1|"},
 		{"other dialect", "csv", "id,p|a,1|", "\ufeffid;p\r|\"a\";\"1\"\r|", "id,p|a,x;y|", "\ufeffid;p\r|\"a\";\"x;y\"\r|"},
 		{"two encodings", "csv", stock, stock + "é,1,1|", stock + "\xfc,2,2|", unsure},
@@ -122,6 +125,38 @@ func TestMergeKeepsTheAuthorsBytes(t *testing.T) {
 		got, reverse := outcome(versions(c[1], c[2], c[3])), outcome(versions(c[1], c[3], c[2]))
 		if got != c[4] || len(reverse) != len(got) {
 			t.Errorf("%s: got %q, and in reverse %q", title, got, reverse)
+		}
+	}
+}
+
+func TestTwoLeadingColumnsIdentifyARow(t *testing.T) {
+	var rows strings.Builder
+	for i := range 30 {
+		fmt.Fprintf(&rows, "t%d,f%d,text,no,|", i/5, i%5)
+	}
+	text := func(last string) string {
+		return "table,field,type,needed,note|" + rows.String() + "t9,f0,text," + last
+	}
+	r, err := Merge("f.csv", versions(text("no,old|"), text("no,new|"), text("yes,old|")), Options{})
+	must.Do(t, err)
+	if string(r.Text.Ours()) != string(lines(text("yes,new|"))) {
+		t.Error(r.Places)
+	}
+}
+
+func TestLongListsMergeLikeShortOnes(t *testing.T) {
+	for name, f := range map[string][3]string{"f.jsonl": {"", "|", ""}, "f.json": {"[|", ",|", "{}]"}} {
+		var rows strings.Builder
+		for i := range 2 * sampleSize {
+			fmt.Fprintf(&rows, `{"id":%d,"a":0,"b":[0]}%s`, i, f[1])
+		}
+		text := func(row string) string {
+			return f[0] + strings.Replace(rows.String(), `1500,"a":0,"b":[0]`, "1500,"+row, 1) + f[2]
+		}
+		r, err := Merge(name, versions(text(`"a":0,"b":[0]`), text(`"a":1,"b":[0]`), text(`"a":0,"b":[2]`)), Options{})
+		must.Do(t, err)
+		if string(r.Text.Ours()) != string(lines(text(`"a":1,"b":[2]`))) {
+			t.Error(name, r.Places)
 		}
 	}
 }

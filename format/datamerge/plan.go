@@ -60,11 +60,7 @@ func (m *merger) planFor(v trio) *plan {
 	if p.rows == nil {
 		return p
 	}
-	for _, x := range p.slots[base] {
-		m.commonRows += oneIf(x.at[ours] < 0 && x.at[theirs] < 0)
-	}
 	for _, x := range p.slots[ours] {
-		m.commonRows += oneIf(x.at[base] < 0 && x.at[theirs] >= 0)
 		if n := p.nodes(x); n[base] == nil && n[theirs] != nil && p.rows.sumOf(n[ours], false) != p.rows.sumOf(n[theirs], false) {
 			x.dispute = "both sides have added it, with different values"
 		}

@@ -15,6 +15,7 @@ import (
 
 func newMerger(name string, v linemerge.Versions, opts Options) (*merger, error) {
 	m := &merger{Options: opts, seed: maphash.MakeSeed(), plans: map[trio]*plan{}, shared: map[string]*node{}, bare: &layout{}}
+	m.layouts = map[[3]string]*layout{}
 	switch f := formats.ByFileName(name); {
 	case opts.IsSet:
 		m.format = "lines"
@@ -73,7 +74,7 @@ func (m *merger) read(text string) (*node, error) {
 	case "toml":
 		p, err = document.OutlineTOML([]byte(text))
 	default:
-		p, err = outlineJSON(text)
+		p, err = m.outlineJSON(text)
 	}
 	if err != nil {
 		return nil, err
@@ -114,16 +115,16 @@ func isNested(p *document.Part) bool {
 
 // cut returns the node of a part whose comment begins at from.
 func (m *merger) cut(text string, p *document.Part, from int) *node {
-	n := &node{text: text[from:p.To], name: p.Name, value: p.Value, isInline: p.IsInline, layout: &layout{comment: text[from:p.From]}}
+	n := &node{text: text[from:p.To], name: p.Name, value: p.Value, isInline: p.IsInline}
 	if !p.IsList && !p.IsMapping || p.IsInline && hasComments(text, p) {
-		n.head, n.tail = text[p.From:p.ValueFrom], text[max(p.ValueFrom, p.ValueTo):p.To]
+		n.layout = m.scalarLayout(text[from:p.From], text[p.From:p.ValueFrom], text[max(p.ValueFrom, p.ValueTo):p.To])
 		if len(p.Parts) > 0 { // such a comment may belong to either neighbour, so the lines are merged
 			n.value = n.body()
 		}
 		return m.seal(n)
 	}
 
-	n.kind, n.usualGap = mapping, "\n"
+	n.kind, n.layout = mapping, &layout{comment: text[from:p.From], usualGap: "\n"}
 	if p.IsList {
 		n.kind = list
 	}
@@ -132,6 +133,7 @@ func (m *merger) cut(text string, p *document.Part, from int) *node {
 		return m.seal(n)
 	}
 	at := p.From
+	n.gaps, n.items = make([]string, 0, len(p.Parts)), make([]*node, 0, len(p.Parts))
 	for i := range p.Parts {
 		child := &p.Parts[i]
 		start := child.From
@@ -139,7 +141,7 @@ func (m *merger) cut(text string, p *document.Part, from int) *node {
 			start = at + commentStart(text[at:child.From])
 		}
 		cut := m.cut
-		if len(p.Parts) > sampleSize && len(child.Parts) > 1 {
+		if len(p.Parts) > sampleSize && (child.IsList || child.IsMapping) && len(child.Parts) != 1 {
 			cut = m.cutShared
 		}
 		n.gaps, n.items, at = append(n.gaps, text[at:start]), append(n.items, cut(text, child, start)), child.To
@@ -147,6 +149,16 @@ func (m *merger) cut(text string, p *document.Part, from int) *node {
 	n.head, n.gaps, n.tail = n.gaps[0], n.gaps[1:], text[at:p.To]
 	n.usualGap = usualGap(n, text[:p.Parts[0].From])
 	return m.seal(n)
+}
+
+func (m *merger) scalarLayout(comment, head, tail string) *layout {
+	texts := [3]string{comment, head, tail}
+	l := m.layouts[texts]
+	if l == nil {
+		l = &layout{comment: comment, head: head, tail: tail}
+		m.layouts[texts] = l
+	}
+	return l
 }
 
 func (m *merger) cutShared(text string, p *document.Part, from int) *node {

@@ -17,10 +17,11 @@ type rowSet struct {
 	isStated bool
 	isSerial bool // the guessed key ends in digits, so it may be a mere position
 	// telling holds the columns whose words tell rows apart, like names and addresses.
-	telling map[string]bool
-	ignored map[string]bool
-	size    int // of the longest version
-	seed    maphash.Seed
+	telling    map[string]bool
+	isLedByKey bool // no column is a key, but the first two are one together
+	ignored    map[string]bool
+	size       int // of the longest version
+	seed       maphash.Seed
 }
 
 // tally describes a column, over all versions.
@@ -54,7 +55,30 @@ func (m *merger) survey(items [3][]*node, isStated bool) *rowSet {
 			r.key, r.isSerial, best = []string{t.path}, 10*t.serials >= 9*t.filled, order
 		}
 	}
+	r.isLedByKey = r.key == nil && m.isCSV() && r.size > maxRivals && !slices.ContainsFunc(items[:], repeatsLeadingCells)
 	return r
+}
+
+// leadingCells returns the first two values of a longer row, if both are words.
+func leadingCells(row *node) (cells [2]string) {
+	if len(row.items) > 2 && isWord(row.items[0].value) && isWord(row.items[1].value) {
+		cells = [2]string{row.items[0].value, row.items[1].value}
+	}
+	return cells
+}
+
+func repeatsLeadingCells(rows []*node) bool {
+	seen := map[[2]string]bool{{}: true}
+	return slices.ContainsFunc(rows, func(row *node) bool {
+		cells := leadingCells(row)
+		isSeen := seen[cells]
+		seen[cells] = true
+		return isSeen
+	})
+}
+
+func (r *rowSet) haveLeadingKey(a, b *node) bool {
+	return r.isLedByKey && leadingCells(a) == leadingCells(b)
 }
 
 // tally describes the columns in their order, and returns the number of rows that it has looked at.
