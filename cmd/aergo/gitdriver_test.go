@@ -13,6 +13,7 @@ import (
 	"aergo/internal/problem"
 	"aergo/internal/test/gitserver"
 	"aergo/internal/test/must"
+	"aergo/internal/test/office"
 )
 
 // mergeInGit merges three versions of a file with git. It returns the folder, and whether the merge is clean.
@@ -136,6 +137,34 @@ func TestGitDriverMergesWorkbooks(t *testing.T) {
 		}
 		wantShown(t, contents(folder), c.want...)
 		wantShown(t, gitserver.Git(t, folder, "-c", "diff.aergo.cells", "diff", "theirs^", "theirs"), "- Other!A1: a", "+ left: c")
+	}
+}
+
+func TestGitDriverMergesFormulasAndColumns(t *testing.T) {
+	if !gitserver.HasGit(t) {
+		return
+	}
+	const formulas, log = "A1 sku|n|sum ink|5|=B2*2 pen|7|=B3*2 tea|9|=B4*2", "A1 who|what ann|tea ann|ink bo|tea bo|ink"
+	for _, c := range [][4]string{ // base, ours, theirs, and what the result shows
+		{formulas, "C2 =B2*3", "C4 =B4*4", "ink|5|=B2*3 pen|7|=B3*2 tea|9|=B4*4"},
+		{formulas, "D1 half =B2/2 =B3/2 =B4/2", "D1 shelf x y z", "|half |shelf |=B4/2 |z"},
+		{log, "A4 cy|pen bo|tea bo|ink", "A4 cy|pen cy|pen bo|tea bo|ink", "ann|ink_cy|pen_cy|pen_bo|tea"},
+	} {
+		var books [3]string
+		for i := range books {
+			path := filepath.Join(t.TempDir(), "s.xlsx")
+			must.Do(t, office.Edit(path, "S set "+c[0], "S set "+c[i]))
+			data, err := os.ReadFile(path)
+			must.Do(t, err)
+			books[i] = string(data)
+		}
+		folder, isClean := mergeInGit(t, "s.xlsx", "", books[0], books[1], books[2])
+		if !isClean {
+			t.Errorf("%q conflicts", c)
+		}
+		text, err := office.Print(filepath.Join(folder, "s.xlsx"))
+		must.Do(t, err)
+		wantShown(t, strings.ReplaceAll(text, " ", "_"), strings.Fields(c[3])...)
 	}
 }
 

@@ -96,6 +96,51 @@ func TestGitDriverCountsASaleOnce(t *testing.T) {
 	}
 }
 
+func TestGitDriverFindsASquashWithFurtherEdits(t *testing.T) {
+	if !gitserver.HasGit(t) {
+		return
+	}
+	// A commit gives the stocks of rye and tea, the note on rye, another file, and its message. b makes
+	// all but the last, and then merges that. The merge must leave the wanted rye, or stop if that is 0.
+	for script, want := range map[string]int{
+		"97,50,-,-,Sell; 96,50,-,-,More; 97,48,-,-,Week":   0,
+		"97,50,-,-,Sell; 96,50,-,-,More; 97,50,x,-,Week":   0,
+		"97,50,-,-,Sell; 96,50,-,-,More; 96,48,-,-,Week":   0,
+		"97,50,-,-,Sell; 96,50,-,-,More; 99,48,-,-,Week":   0,
+		"97,50,-,-,Sell; 97,50,-,x,More; 97,48,-,-,Week":   0,
+		"97,45,-,-,Sell; 90,45,-,-,Week":                   0,
+		"97,50,x,-,Sell; 90,50,x,-,Week":                   0,
+		"97,50,-,x,Sell; 90,50,-,x,Week":                   0,
+		"97,50,-,-,Sell; 90,50,-,-,Sell (#4)":              0,
+		"97,50,-,-,Sell; 90,48,x,x,Week":                   87,
+		"97,50,x,-,Sell; 96,50,x,-,More; 97,48,-,-,Week":   93,
+		"97,50,2026-05-04,-,Sell; 90,50,2026-05-04,-,Sell": 87,
+	} {
+		t.Run(script, func(t *testing.T) {
+			t.Parallel()
+			c, steps := newGitClone(t), strings.Split("100,50,-,-,Start; "+script, "; ")
+			for i, step := range steps {
+				switch i {
+				case 1:
+					c.git("switch -c b")
+				case len(steps) - 1:
+					c.git("switch a")
+				}
+				f := strings.Split(step, ",")
+				c.write("stock.csv", fmt.Sprintf("item,left,note\nrye,%s,%s\ntea,%s,-\n", f[0], f[2], f[1]))
+				c.write("other", f[3])
+				c.write(".git/message", f[4])
+				c.git("add -A; commit -F .git/message")
+			}
+			c.git("switch b")
+			isClean := c.try("merge a")
+			if got := c.read("stock.csv"); isClean != (want > 0) || isClean && !strings.Contains(got, fmt.Sprint("rye,", want)) {
+				t.Errorf("clean: %v\n%s", isClean, got)
+			}
+		})
+	}
+}
+
 // gitState is what a commit means. Each sale is another power of two, so the stock shows which have counted.
 type gitState struct {
 	id, parent  string

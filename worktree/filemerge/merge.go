@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 
@@ -101,23 +102,20 @@ func (s *scratch) merge(ctx context.Context, branch ref.Name, mode object.Mode) 
 	return out, err
 }
 
-// dropTwins deletes from theirs, which is checked out, the rows without a key that ours has added too. In git
-// these are one change that has reached both sides, as by a cherry-pick.
+// dropTwins deletes the rows without a key that both sides have added, on the side that has fewer of them. In
+// git these are one change that has reached both sides, as by a cherry-pick.
 func (s *scratch) dropTwins(ctx context.Context) error {
 	if !hiddenkey.Is(s.key) {
 		return nil
 	}
-	added := map[string]int{}
-	var deletions [][]table.Spec
-	for _, side := range []string{"ours", "theirs"} {
-		err := s.api.Diff(ctx, string(base), side, s.table, func(d repo.Difference) error {
-			switch cells := fmt.Sprint(d.Fields); {
-			case d.Kind != repo.Added || d.Schema:
-			case side == "ours":
-				added[cells]++
-			case added[cells] > 0:
-				added[cells]--
-				deletions = append(deletions, []table.Spec{{Code: table.Del, Table: s.table, Key: slices.Clone(d.Key)}})
+	sides, added := [2]ref.Name{"ours", "theirs"}, map[string][2][][]table.Spec{}
+	for i, side := range sides {
+		err := s.api.Diff(ctx, string(base), string(side), s.table, func(d repo.Difference) error {
+			if d.Kind == repo.Added && !d.Schema {
+				cells := fmt.Sprint(d.Fields)
+				both := added[cells]
+				both[i] = append(both[i], []table.Spec{{Code: table.Del, Table: s.table, Key: slices.Clone(d.Key)}})
+				added[cells] = both
 			}
 			return nil
 		})
@@ -125,8 +123,26 @@ func (s *scratch) dropTwins(ctx context.Context) error {
 			return err
 		}
 	}
+	var deletions [2][][]table.Spec
+	for _, cells := range slices.Sorted(maps.Keys(added)) {
+		both, fewer := added[cells], 1
+		if len(both[0]) < len(both[1]) {
+			fewer = 0
+		}
+		deletions[fewer] = append(deletions[fewer], both[fewer]...)
+	}
+	if err := s.commitTo(ctx, sides[1], deletions[1]); err != nil {
+		return err
+	}
+	return s.commitTo(ctx, sides[0], deletions[0])
+}
+
+func (s *scratch) commitTo(ctx context.Context, branch ref.Name, deletions [][]table.Spec) error {
 	if len(deletions) == 0 {
 		return nil
+	}
+	if _, err := s.api.Checkout(ctx, branch); ignore(err, repo.ErrNothing) != nil {
+		return err
 	}
 	if _, err := s.api.Apply(ctx, "del", deletions); err != nil {
 		return err

@@ -15,16 +15,19 @@ import (
 // git keeps versions, not operations. After a cherry-pick or a squash, one sale is in both sides' counters,
 // and would count twice. It shows as a commit on one side that changes the counters exactly as a run of
 // commits on the other does. Two equal sales look the same, so they are told apart only if they come with
-// different edits of other cells.
+// different edits of other cells. For a copy with further edits, see partial.go.
 
 // Commit is a commit that has changed a file, on one side of a merge.
 type Commit struct {
-	ID, Message   string
-	Authorship    string // what a cherry-pick keeps: the author, the time of writing and the subject
-	IsRewritten   bool   // it was committed at another time
-	IsLater       bool   // it only follows the side, so it matters only as the end of a squashed run
-	IsMerge       bool   // it has no change of its own, and is listed once for each parent
-	Before, After string // the ids of the file's versions
+	ID, Message        string
+	Authorship         string   // what a cherry-pick keeps: the author, the time of writing and the subject
+	IsRewritten        bool     // it was committed at another time
+	IsLater            bool     // it only follows the side, so it matters only as the end of a squashed run
+	IsMerge            bool     // it has no change of its own, and is listed once for each parent
+	IsTip              bool     // it is the side's last commit
+	Written, Committed int64    // Unix times
+	Others             []string // the ids of the versions that it has given other files
+	Before, After      string   // the ids of the file's versions
 }
 
 // History holds the commits that only one side has, the oldest first.
@@ -95,7 +98,7 @@ func (c *Counters) Len() int { return len(c.contested) }
 // snapshot is a version, in a form that can be subtracted.
 type snapshot struct {
 	counts map[cell]uint64 // in billionths, modulo 2^64
-	others map[uint64]bool // the hashes of the other cells
+	others map[uint64]bool // the hashes of the other cells; see hashCell
 }
 
 func (c *Counters) snapshot(version []byte) (snapshot, error) {
@@ -111,7 +114,7 @@ func (c *Counters) snapshot(version []byte) (snapshot, error) {
 		}
 		for column, text := range x.cells {
 			if text != "" && !slices.Contains(c.names, column) {
-				s.others[maphash.Comparable(c.seed, [3]string{name, column, text})] = true
+				s.others[c.hashCell(name, column, text)] = true
 			}
 		}
 	}
@@ -141,6 +144,7 @@ func billionths(text string) uint64 {
 type change struct {
 	Commit
 	counts    uint64          // a hash of the counters' differences; the hashes of several commits add up
+	deltas    map[cell]uint64 // the differences themselves
 	contested uint64          // the same for the counters that both sides have changed
 	others    map[uint64]bool // the other cells that have come or gone
 }
@@ -188,9 +192,10 @@ func (c *Counters) checkTotal(changes []change) error {
 }
 
 func (c *Counters) subtract(commit Commit, before, after snapshot) change {
-	x := change{Commit: commit, others: map[uint64]bool{}}
+	x := change{Commit: commit, deltas: map[cell]uint64{}, others: map[uint64]bool{}}
 	for at, now := range after.counts {
 		if old, ok := before.counts[at]; ok && old != now && c.common[at] {
+			x.deltas[at] = now - old
 			x.counts += (now - old) * c.weight(at)
 			if c.contested[at] {
 				x.contested += (now - old) * c.weight(at)
@@ -207,15 +212,22 @@ func (c *Counters) subtract(commit Commit, before, after snapshot) change {
 	return x
 }
 
-// Repeated returns the id of a commit whose change of the counters the other side has too, or "".
-func (c *Counters) Repeated(h History) (string, error) {
+// Repeat is a commit whose change of the counters the other side may have too.
+type Repeat struct {
+	ID string // empty if there is none
+	// IsChance is set if only one number agrees, as it does whenever two people each sell one item.
+	IsChance bool
+}
+
+// Repeated looks for a change that both sides have.
+func (c *Counters) Repeated(h History) (Repeat, error) {
 	ours, err := c.changes(h.Ours, h.Load)
 	if err != nil {
-		return "", err
+		return Repeat{}, err
 	}
 	theirs, err := c.changes(h.Theirs, h.Load)
 	if err != nil {
-		return "", err
+		return Repeat{}, err
 	}
 
 	picked := slices.IndexFunc(theirs, func(x change) bool { return x.ID == h.Picked })
@@ -231,18 +243,22 @@ func (c *Counters) Repeated(h History) (string, error) {
 	}
 	for _, x := range ours {
 		if x.repeats(theirs, picked) {
-			return x.ID, nil
+			return Repeat{ID: x.ID}, nil
 		}
 	}
 	for _, x := range applied {
 		if x.repeats(ours, -1) {
-			return x.ID, nil
+			return Repeat{ID: x.ID}, nil
 		}
 	}
-	if picked >= 0 {
-		return "", nil
+	found := findPartial(ours, theirs, picked)
+	if back := findPartial(applied, ours, -1); found.ID == "" || back.ID != "" && !back.IsChance {
+		found = back
 	}
-	return "", c.checkTotal(slices.Concat(ours, theirs))
+	if picked >= 0 {
+		return found, nil
+	}
+	return found, c.checkTotal(slices.Concat(ours, theirs))
 }
 
 // repeats reports whether x may be a copy of a run of changes, which includes the index needed unless that

@@ -39,16 +39,22 @@ func (j *mergeJob) checkCounters(ctx context.Context, sums int) error {
 	if err != nil {
 		return err
 	}
+	chance := ""
 	for _, h := range histories {
 		for _, c := range counters {
-			id, err := c.Repeated(h)
+			found, err := c.Repeated(h)
 			if err != nil {
 				return err
 			}
-			if id != "" {
-				return fmt.Errorf("both sides have the change of commit %.8s, as after a squash or a cherry-pick", id)
+			if found.IsChance {
+				chance = found.ID
+			} else if found.ID != "" {
+				return fmt.Errorf("both sides seem to have a change of commit %.8s, as after a squash or a cherry-pick", found.ID)
 			}
 		}
+	}
+	if chance != "" {
+		j.warn(fmt.Sprintf("two equal changes of a counter were added up; correct it if commit %.8s contains a copy of the other", chance))
 	}
 	return nil
 }
@@ -146,12 +152,32 @@ func (j *mergeJob) commitsOf(ctx context.Context, side, other string, paths []st
 	if err != nil {
 		return nil, err
 	}
+	if err := j.addOtherFiles(ctx, commits, side, other); err != nil {
+		return nil, err
+	}
 	later, err := j.log(ctx, append([]string{"--ancestry-path", "--branches", "--remotes", "^" + side}, paths...)...)
 	for _, c := range later[:min(len(later), maxLater)] {
 		c.IsLater = true
 		commits = append(commits, c)
 	}
 	return commits, err
+}
+
+// addOtherFiles sets the fields of a side's commits that need the history of all files.
+func (j *mergeJob) addOtherFiles(ctx context.Context, commits []filemerge.Commit, side, other string) error {
+	all, err := j.log(ctx, "--no-merges", "--no-renames", other+".."+side)
+	if err != nil {
+		return err
+	}
+	versions, tip := map[string][]string{}, ""
+	for _, c := range all {
+		versions[c.ID], tip = append(versions[c.ID], c.After), c.ID
+	}
+	for i, c := range commits {
+		commits[i].IsTip = c.ID == tip
+		commits[i].Others = slices.DeleteFunc(slices.Clone(versions[c.ID]), func(id string) bool { return id == c.After || isZero(id) })
+	}
+	return nil
 }
 
 func isZero(id string) bool { return strings.Trim(id, "0") == "" }
@@ -167,6 +193,9 @@ func (j *mergeJob) log(ctx context.Context, args ...string) (commits []filemerge
 	for f := strings.Split(string(out), "\x00")[1:]; len(f) >= 6; f = f[6:] {
 		id, parents, _ := strings.Cut(f[0], ",")
 		c := filemerge.Commit{ID: id, IsMerge: strings.Contains(parents, " "), Authorship: f[1] + f[3], IsRewritten: f[1] != f[2], Message: f[4]}
+		if _, err := fmt.Sscan(f[1]+" "+f[2], &c.Written, &c.Committed); err != nil {
+			return nil, fmt.Errorf("the dates of commit %.8s: %w", id, err)
+		}
 		for line := range strings.Lines(f[5]) {
 			if words := strings.Fields(line); len(words) > 4 {
 				c.Before, c.After = words[2], words[3]
