@@ -54,7 +54,7 @@ type Request struct {
 	Join func(ctx context.Context, row string, merged *cellmerge.RowResult) (map[string][]byte, error)
 	// Complete, if not nil, gets the merged state, and may have Signer change it by calling write. That returns
 	// the first change that was refused, if any.
-	Complete func(ctx context.Context, merged state.Tree, write func([]execution.Effect) (*Exclusion, error)) error
+	Complete func(ctx context.Context, merged state.Tree, write func(effects []execution.Effect, message string) (*Exclusion, error)) error
 	// Policy chooses the transactions that a merge or replay holds.
 	Policy hold.Policy
 	// IsUnjudged lets an edition without holds give its result although that is wrong. Such a block is only

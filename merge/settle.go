@@ -54,9 +54,9 @@ func (m *orderBuilder) complete(ctx context.Context) error {
 		return nil
 	}
 	res := m.result
-	return m.Complete(ctx, m.draft.Run.State(), func(effects []execution.Effect) (*Exclusion, error) {
+	return m.Complete(ctx, m.draft.Run.State(), func(effects []execution.Effect, message string) (*Exclusion, error) {
 		count, forced := len(res.Excluded), res.Forced
-		if err := m.runEffects(ctx, effects, "Migrate the rows of the other side"); err != nil {
+		if err := m.runEffects(ctx, effects, message); err != nil {
 			return nil, err
 		}
 		if len(res.Excluded) > count {

@@ -19,11 +19,12 @@ import (
 
 // bookDraft is a workbook that is about to be written, with the new [fileState] of each of its tables.
 type bookDraft struct {
-	tables   []draftTable // the main table first
-	outline  workbook.Outline
-	notes    []string
-	isMerged bool        // see buildMerged
-	patched  change.List // the rows in which it differs from the saved version that it was made from
+	tables           []draftTable // the main table first
+	outline          workbook.Outline
+	notes            []string
+	isMerged         bool        // see buildMerged
+	overridesAliases bool        // see aliases.go
+	patched          change.List // the rows in which it differs from the saved version that it was made from
 }
 
 // draftTable is one table of a [bookDraft], a workbook that is about to be written.

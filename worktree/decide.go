@@ -15,14 +15,15 @@ import (
 
 // writeInput is all that decides how a file gets its table's changes.
 type writeInput struct {
-	state    fileState
-	edits    *edits        // the copy, the file, and how they differ
-	base     importer.File // the copy, with the table's present columns
-	changes  change.List   // the table's changes since the copy
-	withheld change.List   // earlier changes that the file lacks, because they are disputed
-	past     *pastVersion  // the file as it was saved at the present commit, if known
-	order    workbook.Order
-	discards bool // as in Cause
+	state     fileState
+	edits     *edits        // the copy, the file, and how they differ
+	base      importer.File // the copy, with the table's present columns
+	changes   change.List   // the table's changes since the copy
+	withheld  change.List   // earlier changes that the file lacks, because they are disputed
+	past      *pastVersion  // the file as it was saved at the present commit, if known
+	order     workbook.Order
+	spellings [][]byte // see readSpellings
+	discards  bool     // as in Cause
 }
 
 type pastVersion struct {
@@ -92,6 +93,10 @@ func (in *writeInput) patchEdited(d writeDecision) (writeDecision, error) {
 	d.wrote, d.isRowPatch = file.Within(d.wrote), bytes.Equal(file.Data, e.Copy.Data)
 	if d.file, d.notes, err = editRows(file, d.wrote, in.order); err != nil {
 		return d, err
+	}
+	if in.spellings != nil {
+		d.file = respell(file, d.file, append([][]byte{e.File.Data}, in.spellings...))
+		d.copied = respell(in.base, d.copied, append([][]byte{e.Copy.Data}, in.spellings...))
 	}
 	d.file, _, err = expand(e.File, d.file)
 	return d, err

@@ -12,17 +12,25 @@ import (
 	"aergo/table/value"
 )
 
-// MergeForms completes the merge m into the checked out branch. The form of a document is one cell, so any
-// two changes of it conflict. If the documents themselves merge, MergeForms resolves that conflict by a
-// commit with the merged form, and takes it out of m. A conflict that it cannot resolve stays listed.
+// MergeForms completes the merge m into the checked out branch, by further commits.
+//
+// A merge joins the forms of a document only by line. If they conflict although the documents themselves
+// merge, MergeForms resolves that conflict, and takes it out of m. It also lets tables follow their aliases.
 func (t *Tree) MergeForms(ctx context.Context, m *repo.MergeResult) error {
-	var names []string
-	for _, x := range m.Excluded {
-		if x.Table == repo.TrackedFilesTable && len(x.Key) == 1 && formats.MayBeDocument(formatOf(x.Key[0].String())) {
-			names = append(names, x.Key[0].String())
-		}
+	if m.DryRun || m.UpToDate || m.FastForward {
+		return nil
 	}
-	if len(names) == 0 || m.DryRun {
+	tracked, err := t.trackedFiles(ctx)
+	if err != nil {
+		return err
+	}
+	hasConflict := func(name string) bool {
+		return slices.ContainsFunc(m.Excluded, func(x repo.Exclusion) bool { return isRowOfFile(x.Table, x.Key, name) })
+	}
+	names := slices.DeleteFunc(sortedPaths(tracked), func(name string) bool {
+		return formatOf(name) != "yaml" && (!formats.MayBeDocument(formatOf(name)) || !hasConflict(name))
+	})
+	if len(names) == 0 {
 		return nil
 	}
 	at, err := importer.ReadPosition(ctx, t.api)
@@ -33,16 +41,29 @@ func (t *Tree) MergeForms(ctx context.Context, m *repo.MergeResult) error {
 		return nil
 	}
 	return t.update(ctx, func() error {
-		for _, name := range withoutRepeats(names) {
-			done, err := t.mergeForm(ctx, name)
-			if err != nil {
+		layouts, err := importer.ReadLayouts(ctx, t.api)
+		if err != nil {
+			return err
+		}
+		for _, name := range names {
+			s := &savedWrite{Tree: t, name: name, table: tracked[name], layouts: layouts}
+			if s.versions, err = t.savedVersions(ctx, name, s.table, ""); err != nil {
+				return err
+			}
+			if len(s.versions) > 1 && !slices.ContainsFunc(m.Excluded, func(x repo.Exclusion) bool { return x.Table == s.table }) {
+				if err := s.followAliases(ctx, m.Block); err != nil {
+					return err
+				}
+			}
+			if !hasConflict(name) {
 				continue
 			}
-			isOfFile := func(tableName string, row []key.Component) bool {
-				return tableName == repo.TrackedFilesTable && len(row) == 1 && row[0].String() == name
+			done, err := s.mergeForm(ctx)
+			if err != nil { // the conflict stays listed
+				continue
 			}
-			m.Excluded = slices.DeleteFunc(m.Excluded, func(x repo.Exclusion) bool { return isOfFile(x.Table, x.Key) })
-			m.Cells = slices.DeleteFunc(m.Cells, func(c repo.OpenCell) bool { return isOfFile(c.Table, c.Key) })
+			m.Excluded = slices.DeleteFunc(m.Excluded, func(x repo.Exclusion) bool { return isRowOfFile(x.Table, x.Key, name) })
+			m.Cells = slices.DeleteFunc(m.Cells, func(c repo.OpenCell) bool { return isRowOfFile(c.Table, c.Key, name) })
 			m.CellCount -= min(m.CellCount, uint64(len(done.Cells)))
 			m.Open = done.Open
 		}
@@ -50,18 +71,11 @@ func (t *Tree) MergeForms(ctx context.Context, m *repo.MergeResult) error {
 	})
 }
 
-func (t *Tree) mergeForm(ctx context.Context, name string) (done repo.Decision, _ error) {
-	tracked, err := t.trackedFiles(ctx)
-	if err != nil {
-		return done, err
-	}
-	s := &savedWrite{Tree: t, name: name, table: tracked[name]}
-	if s.layouts, err = importer.ReadLayouts(ctx, t.api); err != nil {
-		return done, err
-	}
-	if s.versions, err = t.savedVersions(ctx, name, s.table, ""); err != nil {
-		return done, err
-	}
+func isRowOfFile(tableName string, row []key.Component, name string) bool {
+	return tableName == repo.TrackedFilesTable && len(row) == 1 && row[0].String() == name
+}
+
+func (s *savedWrite) mergeForm(ctx context.Context) (done repo.Decision, _ error) {
 	d, text, err := s.buildMerged(ctx)
 	if err != nil {
 		return done, err
@@ -70,13 +84,13 @@ func (t *Tree) mergeForm(ctx context.Context, name string) (done repo.Decision, 
 		return done, errNoSides
 	}
 	main := d.tables[0]
-	put, err := importer.FormPut(name, nil, main.file.File, columnsIn(main.file, main.shown.Schema))
+	put, err := importer.FormPut(s.name, nil, main.file.File, columnsIn(main.file, main.shown.Schema))
 	if err != nil {
 		return done, err
 	}
 
-	req := repo.ResolveRequest{Table: repo.TrackedFilesTable, Key: keytext.Format(put.Key), Message: "Merge the text of " + name}
-	err = t.api.OpenCells(ctx, repo.OpenCellsRequest{Table: req.Table}, func(c repo.OpenCell) error {
+	req := repo.ResolveRequest{Table: repo.TrackedFilesTable, Key: keytext.Format(put.Key), Message: "Merge the text of " + s.name}
+	err = s.api.OpenCells(ctx, repo.OpenCellsRequest{Table: req.Table}, func(c repo.OpenCell) error {
 		if keytext.Format(c.Key) != req.Key {
 			return nil
 		}
@@ -93,5 +107,5 @@ func (t *Tree) mergeForm(ctx context.Context, name string) (done repo.Decision, 
 	if len(req.Set) == 0 {
 		return done, errNoSides
 	}
-	return t.api.Decide(ctx, req)
+	return s.api.Decide(ctx, req)
 }

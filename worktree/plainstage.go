@@ -123,7 +123,7 @@ func (t *Tree) isNewPlain(ctx context.Context, name string, req Request) bool {
 	switch {
 	case !hasTrackingRow(name) || req.asksForRows():
 		return false
-	case req.Plain:
+	case req.Plain, t.wouldBecomeList(ctx, name):
 		return true
 	case formatOf(name) == "":
 		return formats.ByFileName(name) == nil && !strings.EqualFold(path.Ext(name), ".xls")

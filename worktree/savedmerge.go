@@ -27,8 +27,9 @@ const maxLaterCommits = 64
 // mergedText is a file that consists of its authors' bytes.
 type mergedText struct {
 	data         []byte
-	isByLine     bool // git gives the same bytes
-	hasConflicts bool // one side has been chosen in some places
+	isByLine     bool        // git gives the same bytes
+	join         *repo.Block // the commit that has merged it, if any
+	hasConflicts bool        // one side has been chosen in some places
 }
 
 // textMerger finds the bytes of one file at earlier commits.
@@ -60,7 +61,7 @@ func (s *savedWrite) buildMerged(ctx context.Context) (*bookDraft, mergedText, e
 		if err != nil {
 			continue
 		}
-		d.isMerged = true
+		d.isMerged, d.overridesAliases = true, len(d.patched) > 0 && overridesAlias(s.name, text.data, d.data())
 		added, _, _ := d.patched.Count()
 		keepsOrder := func(int) bool { return text.isByLine && added == 0 }
 		d.share(s.sharedForm(s.name), nil)
@@ -204,7 +205,7 @@ func (m *textMerger) mergeAt(ctx context.Context, join *repo.Block) (text merged
 	if err != nil {
 		return text, err
 	}
-	text = mergedText{merged.Ours(), isByLine && ours.isByLine && theirs.isByLine, ours.hasConflicts || theirs.hasConflicts}
+	text = mergedText{merged.Ours(), isByLine && ours.isByLine && theirs.isByLine, join, ours.hasConflicts || theirs.hasConflicts}
 	if merged.Conflicts() > 0 {
 		text.hasConflicts = true
 		hasForm, err := m.findSidesWithForm(ctx, join)
@@ -232,10 +233,17 @@ func (m *textMerger) findSidesWithForm(ctx context.Context, join *repo.Block) (h
 		}
 		has[i] = withoutAmendments(then.sharedForm(m.name)) == withoutAmendments(m.sharedForm(m.name))
 	}
-	if has == [2]bool{} {
+	if has != [2]bool{} {
+		return has, nil
+	}
+	then, err := m.treeAt(ctx, join.ID.String())
+	if err != nil {
+		return has, err
+	}
+	if withoutAmendments(then.sharedForm(m.name)) != withoutAmendments(m.sharedForm(m.name)) {
 		return has, errNoSides
 	}
-	return has, nil
+	return [2]bool{true, true}, nil // the merge has joined their forms
 }
 
 // readIncoming returns the file that a merge or a cherry-pick brings, and the revision that it started from.

@@ -109,6 +109,9 @@ func (s *savedWrite) finish(ctx context.Context, out *WriteResult) error {
 		w.Saved = stateOf(s.versions, w.Copy, w.Saved.From)
 		return ctx.Err()
 	}
+	if d.overridesAliases && !s.wasCurrent {
+		out.Notes, out.IsUrgent = append(out.Notes, overridesAliases), true
+	}
 	if err := d.stampIfCounting(); err != nil {
 		return err
 	}
@@ -192,7 +195,7 @@ func (s *savedWrite) build(ctx context.Context) (d *bookDraft, from string, err 
 	if len(s.versions) == 1 {
 		return d, from, nil
 	}
-	return s.buildPatched(ctx)
+	return s.buildRespelled(ctx)
 }
 
 // buildPatched returns the newest version that has the shared form, patched to match the repository, and
@@ -252,6 +255,9 @@ func (s *savedWrite) patch(ctx context.Context, v savedVersion) (*bookDraft, err
 // arrangeDraft gives a draft the shared frame, and the shared order in the tables that do not keep theirs.
 // With isNewForm it also gets the shared columns and comments.
 func (s *savedWrite) arrangeDraft(ctx context.Context, d *bookDraft, isNewForm bool, keepsOrder func(table int) bool) (err error) {
+	if err := s.checkDocuments(ctx, d); err != nil {
+		return err
+	}
 	for i, part := range d.tables {
 		req := importer.ArrangeRequest{IsNewForm: isNewForm, KeepsSpelling: true, KeepsOrder: keepsOrder(i)}
 		earlier, replaced := part.state.Layout.Earlier, part.state.Form.Replaced

@@ -74,7 +74,7 @@ func (t *Tree) ReadCause(ctx context.Context, current ref.Name, own []oplog.Entr
 	})
 	for i := range own {
 		verb := own[i].Verb
-		cause.Discards = cause.Discards || verb == "restore" || verb == "undo"
+		cause.Discards = cause.Discards || verb == "restore" || verb == "reset" || verb == "undo"
 		cause.OnlyRecords = cause.OnlyRecords && slices.Contains([]string{addOperation, "import", "commit"}, verb)
 	}
 	return cause, nil

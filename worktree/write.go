@@ -330,6 +330,11 @@ func (t *Tree) readForWrite(
 	if in.withheld, err = t.loadChanges(w.Withheld, e); err != nil {
 		return nil, err
 	}
+	if e.File.Rows != nil && len(in.changes) > 0 {
+		if in.spellings, err = t.readSpellings(ctx, name, w.Table); err != nil {
+			return nil, err
+		}
+	}
 	i := slices.IndexFunc(w.Past, func(p pastCopy) bool { return p.Block == block })
 	if i < 0 || e.File.Rows != nil || len(t.otherTables(pathOf(name))) > 0 { // a past copy would lack the other tables' rows
 		return in, nil

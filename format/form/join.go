@@ -1,7 +1,11 @@
 package form
 
 import (
+	"bytes"
+
+	"aergo/format/datamerge"
 	"aergo/format/formats"
+	"aergo/format/linemerge"
 	"aergo/format/workbook"
 	"aergo/table/value"
 )
@@ -26,4 +30,23 @@ func JoinWorkbooks(path string, base, a, b Form) map[string][]byte {
 		fields[fieldOf(at)] = value.AppendText(nil, text)
 	}
 	return fields
+}
+
+// JoinTemplates is like JoinWorkbooks for the templates of a document, which it merges by line.
+func JoinTemplates(path string, base, a, b Form) map[string][]byte {
+	for _, f := range []Form{base, a, b} {
+		if f.Template == nil || f.Sheet != base.Sheet || bytes.IndexByte(f.Template, 0) >= 0 { // aergo 0.4 appended notes
+			return nil
+		}
+	}
+	v := linemerge.Versions{Base: base.Template, Ours: a.Template, Theirs: b.Template}
+	merged := linemerge.Merge(v)
+	if merged.Conflicts() > 0 {
+		return nil
+	}
+	verdict, err := datamerge.Review(path, v, merged.Ours(), datamerge.Options{})
+	if err != nil || verdict != datamerge.Sound {
+		return nil
+	}
+	return map[string][]byte{TemplateField: value.AppendBytes(nil, merged.Ours())}
 }

@@ -15,8 +15,8 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
-	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/repo/editions"
 	"aergo/table"
 	"aergo/table/hiddenkey"
 	"aergo/table/largevalue"
@@ -78,7 +78,7 @@ func ReadPosition(ctx context.Context, api API) (query.Position, error) {
 		return at, nil
 	}
 	st, err := api.Status(ctx)
-	at := query.Position{Branch: st.Branch, Head: st.Head, Height: st.Height, HasPending: st.Pending > 0, Edition: plumbing.NewEdition}
+	at := query.Position{Branch: st.Branch, Head: st.Head, Height: st.Height, HasPending: st.Pending > 0, Edition: editions.Edition3}
 	if st.Outdated != nil {
 		at.Edition = st.Outdated.Edition
 	}

@@ -115,10 +115,19 @@ func (e *Edits) Transactions(rows change.List, add change.Counters) (all [][]tab
 	g := t.extendSchema(columns, nil)
 	all = append(all, t.schemaTransaction(g.schema)...)
 
+	partners, at := e.findNewKeys(rows), map[string]int{}
 	for _, c := range e.UnderNewNames(rows) {
 		spec, err := t.specOf(&c, add)
 		if err != nil {
 			return nil, nil, err
+		}
+		partner, hasPartner := partners[string(c.Tuple)]
+		if i, ok := at[partner]; ok {
+			all[i] = append(all[i], spec)
+			continue
+		}
+		if hasPartner {
+			at[string(c.Tuple)] = len(all)
 		}
 		all = append(all, []table.Spec{spec})
 	}

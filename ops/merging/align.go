@@ -43,11 +43,15 @@ func (k *keySetter) alignedRows(target, source branch.Block) (ops [2][]table.Spe
 				return nil
 			}
 			old, isOld, err := base.Get(k.ctx, at)
-			if err != nil || !isOld {
+			if err != nil {
 				return err
+			}
+			if !isOld && (ours == nil || theirs == nil) {
+				return nil
 			}
 			comps, err := rowkey.Decode(slices.Clone(at[len(prefix):]))
 			fields, ok := t.mergeCells(old, ours, theirs)
+			fields = k.setNewColumnsAside(&t, fields)
 			for side, row := range [][]byte{ours, theirs} {
 				if ok && row != nil && isAnew[side] {
 					ops[side] = append(ops[side], table.Spec{Code: table.Del, Table: t.table, Key: comps})
@@ -66,7 +70,7 @@ func (k *keySetter) alignedRows(target, source branch.Block) (ops [2][]table.Spe
 }
 
 // mergeCells returns the fields of a row with the changes of both sides, and with the source's hidden key. It
-// returns false if they conflict, or if one side lacks the column of a value.
+// returns false if they conflict, or if one side has dropped the column of a value.
 func (t *keyChange) mergeCells(base, ours, theirs []byte) (fields []value.Field, ok bool) {
 	names := map[string]bool{}
 	for _, f := range slices.Concat(table.FieldList(ours), table.FieldList(theirs)) {
@@ -80,6 +84,10 @@ func (t *keyChange) mergeCells(base, ours, theirs []byte) (fields []value.Field,
 		other, inTheirs := t.theirs.For(name)
 		switch {
 		case name == t.next[0]:
+		case inOurs != inTheirs && !column.Dropped && !other.Dropped && old == nil && ours != nil && theirs != nil:
+			if inOurs {
+				merged = our
+			}
 		case !inOurs || !inTheirs || column.Dropped || other.Dropped,
 			(ours == nil || theirs == nil) && old == nil: // a new value in a deleted row
 			return nil, false
@@ -94,6 +102,20 @@ func (t *keyChange) mergeCells(base, ours, theirs []byte) (fields []value.Field,
 		}
 	}
 	return fields, true
+}
+
+// setNewColumnsAside returns the fields that both sides have columns for. The row gets the others back after
+// the merge.
+func (k *keySetter) setNewColumnsAside(t *keyChange, fields []value.Field) []value.Field {
+	common, own := t.splitFields(fields)
+	at := slices.IndexFunc(common, func(f value.Field) bool { return f.Name == t.next[0] })
+	if own == nil || at < 0 {
+		return fields
+	}
+	hidden, _ := value.AsText(common[at].Enc)
+	key := []rowkey.Component{rowkey.Text(string(hidden))}
+	k.aside = append(k.aside, table.Spec{Code: table.Put, Table: t.table, Key: key, Fields: own, Literal: true})
+	return common
 }
 
 const alignMessage = "Prepare the moved rows for a merge"

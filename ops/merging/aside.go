@@ -1,12 +1,15 @@
 package merging
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 
 	"aergo/format"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/repo/editions"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/hiddenkey"
@@ -65,11 +68,55 @@ func (k *keySetter) setAside(change *plumbing.Change, on edit.Base, schema *tabl
 		return err
 	}
 
-	k.aside = append(k.aside, aside...)
+	k.addAside(t, aside)
 	for i := range aside {
 		aside[i] = table.Spec{Code: table.Del, Table: t.table, Key: aside[i].Key}
 	}
 	return edit.WriteEach(k.ctx, change, on, aside)
+}
+
+// addAside records one side's rows. Under generated keys, a row that the other side has set aside too counts
+// once, like the rows that both have added under the old key.
+func (k *keySetter) addAside(t *keyChange, rows []table.Spec) {
+	if !hiddenkey.Is(t.ours.Key) || !hiddenkey.Is(t.theirs.Key) || !editions.Of(k.ledger.Edition).Holds {
+		k.aside = append(k.aside, rows...)
+		return
+	}
+	others := map[string][]int{}
+	for i := range k.aside {
+		if row := &k.aside[i]; row.Table == t.table {
+			common, _ := t.splitFields(row.Fields)
+			others[fmt.Sprint(common)] = append(others[fmt.Sprint(common)], i)
+		}
+	}
+	for _, row := range rows {
+		common, own := t.splitFields(row.Fields)
+		text := fmt.Sprint(common)
+		if len(others[text]) == 0 {
+			k.aside = append(k.aside, row)
+			continue
+		}
+		twin := &k.aside[others[text][0]]
+		twin.Fields, others[text] = append(twin.Fields, own...), others[text][1:]
+		slices.SortFunc(twin.Fields, func(a, b value.Field) int { return cmp.Compare(a.Name, b.Name) })
+		if row.Key[0].String() < twin.Key[0].String() { // whichever side merges
+			twin.Key = row.Key
+		}
+	}
+}
+
+// splitFields separates the fields that both sides have columns for from the others.
+func (t *keyChange) splitFields(fields []value.Field) (common, own []value.Field) {
+	for _, f := range fields {
+		_, inOurs := t.ours.For(f.Name)
+		_, inTheirs := t.theirs.For(f.Name)
+		if inOurs && inTheirs || f.Name == t.next[0] {
+			common = append(common, f)
+		} else {
+			own = append(own, f)
+		}
+	}
+	return common, own
 }
 
 // keyUnder returns the key that a row would have under other columns, if it has values for them.

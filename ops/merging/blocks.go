@@ -85,7 +85,7 @@ func (m *job) replay(ctx context.Context) (*merge.Result, error) {
 	order.Settled = m.resolvedFields
 	order.IsProtected = m.isProtected
 	order.Policy = m.policy()
-	order.Join, order.Complete = m.joinWorkbooks, m.migrateRows
+	order.Join, order.Complete = m.joinForms, m.complete
 	if order.Mode == object.ModeExclude {
 		order.Logic, err = m.ledger.MergeLogicOf(ctx, m.plan.Target, m.target)
 		if err != nil {

@@ -22,7 +22,7 @@ import (
 	"aergo/table/execution"
 )
 
-// migrateRows implements merge.Request.Complete. If a row cannot be migrated, the incoming side waits.
+// migrateRows converts the other side's rows. If a row cannot be migrated, the incoming side waits.
 func (m *job) migrateRows(ctx context.Context, merged state.Tree, write func([]execution.Effect) (*merge.Exclusion, error)) error {
 	l := edit.WithWriter(m.ledger, m.writer)
 	if len(m.plan.Bases) == 0 || !editions.Of(l.Edition).SchemaNotes {

@@ -173,16 +173,16 @@ func (a Commands) merge(ctx context.Context, r repo.API, req repo.MergeRequest, 
 	a.SetGCPercent(cli.LavishGCPercent)
 	var m repo.MergeResult
 	err := tables.Commands(a).MergeStrictly(ctx, r, req.Strict && !req.DryRun, func() (err error) {
-		m, err = r.Merge(ctx, req)
-		return err
+		if m, err = r.Merge(ctx, req); err != nil {
+			return err
+		}
+		if into != "" {
+			return nil
+		}
+		return a.finishFiles(ctx, r, &m, req.Mode)
 	})
 	if err != nil && !errors.Is(err, repo.ErrConflict) {
 		return cli.SuggestName(ctx, r, req.Source, cli.RevisionNames, err)
-	}
-	if err == nil && into == "" {
-		if err := a.finishFiles(ctx, r, &m, req.Mode); err != nil {
-			return err
-		}
 	}
 	if err == nil {
 		a.tryChoices(ctx, r, &m)

@@ -35,7 +35,12 @@ is applied.
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.runOrder(c.Context(), mergeReport{source: args[0], action: pickWords()},
 				func(ctx context.Context, r repo.API) (repo.MergeResult, error) {
-					return r.CherryPick(ctx, args[0], message)
+					m, err := r.CherryPick(ctx, args[0], message)
+					if err != nil {
+						return m, err
+					}
+					tables.Commands(a).MergeForms(ctx, r, &m)
+					return m, nil
 				})
 		},
 	}

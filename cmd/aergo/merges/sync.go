@@ -231,8 +231,10 @@ func (a Commands) pull(ctx context.Context, r repo.API, args []string, sides sid
 	a.SetGCPercent(cli.LavishGCPercent)
 	var p repo.PullResult
 	err := tables.Commands(a).MergeStrictly(ctx, r, req.Strict, func() (err error) {
-		p, err = r.Pull(ctx, req)
-		return err
+		if p, err = r.Pull(ctx, req); err != nil {
+			return err
+		}
+		return a.finishFiles(ctx, r, &p.Merged, req.Mode)
 	})
 	if err != nil && !errors.Is(err, repo.ErrConflict) {
 		return hintOrigin(req.Remote, err)
@@ -241,9 +243,6 @@ func (a Commands) pull(ctx context.Context, r repo.API, args []string, sides sid
 		defer a.noteKept(sides, "your values, like --keep-local", "the remote's values, like --take-other")
 	}
 	if err == nil {
-		if err := a.finishFiles(ctx, r, &p.Merged, req.Mode); err != nil {
-			return err
-		}
 		a.tryChoices(ctx, r, &p.Merged)
 	}
 	if p.IsApart {
@@ -458,13 +457,21 @@ func (a Commands) printPushed(p repo.PushResult, names cli.ChangeNames, where st
 
 // pushMergedForms completes the merge of a push that the local branch has followed, and sends the result.
 func (a Commands) pushMergedForms(ctx context.Context, r repo.API, req repo.PushRequest, p *repo.PushResult) error {
-	conflicts := len(p.Excluded)
-	if p.LocalMoved || p.LocalMerged {
-		tables.Commands(a).MergeForms(ctx, r, &p.Merged)
-	}
-	if len(p.Excluded) == conflicts {
+	if !p.LocalMoved && !p.LocalMerged {
 		return nil
 	}
-	_, err := r.Push(ctx, req)
+	before, err := r.Resolve(ctx, "HEAD")
+	if err != nil {
+		return err
+	}
+	tables.Commands(a).MergeForms(ctx, r, &p.Merged)
+	after, err := r.Resolve(ctx, "HEAD")
+	if err != nil {
+		return err
+	}
+	if after.ID == before.ID {
+		return nil
+	}
+	_, err = r.Push(ctx, req)
 	return err
 }

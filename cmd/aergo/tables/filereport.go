@@ -118,7 +118,7 @@ func (a Commands) PrintInTheWay(files []worktree.UnwrittenFile) {
 
 // MergeForms completes a merge; see [worktree.Tree.MergeForms]. The merge is done, so an error is a warning.
 func (a Commands) MergeForms(ctx context.Context, r repo.API, m *repo.MergeResult) {
-	if len(m.Excluded) == 0 {
+	if m.UpToDate || m.FastForward {
 		return
 	}
 	if err := a.withFiles(r, func(t *worktree.Tree) error { return t.MergeForms(ctx, m) }); err != nil {

@@ -31,6 +31,7 @@ func families() []family {
 		registryFamily(), formulaFamily(), workbookFamily(), uploadFamily(), definitionFamily(),
 		encryptionFamily(), privateFileFamily(), searchFamily(), chaincodeFamily(),
 		peopleFamily(), directoryFamily(), counterFamily(), booksFamily(), tableFamily(), fileColumnFamily(), shopFamily(),
+		plainFileFamily(),
 		migrationFamily(),
 	}
 }

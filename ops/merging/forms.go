@@ -11,9 +11,12 @@ import (
 	"aergo/table/value"
 )
 
-// joinWorkbooks implements merge.Request.Join for the stored form of a workbook that both sides have changed.
-func (m *job) joinWorkbooks(ctx context.Context, row string, merged *cellmerge.RowResult) (map[string][]byte, error) {
-	const field = form.WorkbookField
+// joinForms implements merge.Request.Join for the form of a file that both sides have changed.
+func (m *job) joinForms(ctx context.Context, row string, merged *cellmerge.RowResult) (map[string][]byte, error) {
+	field, join := form.WorkbookField, form.JoinWorkbooks
+	if merged.Open[form.TemplateField] != nil {
+		field, join = form.TemplateField, form.JoinTemplates
+	}
 	if merged.Open[field] == nil || merged.Ours.Open[field] != nil || merged.Theirs.Open[field] != nil || len(m.plan.Bases) != 1 {
 		return nil, nil
 	}
@@ -39,7 +42,7 @@ func (m *job) joinWorkbooks(ctx context.Context, row string, merged *cellmerge.R
 			return nil, ctx.Err()
 		}
 	}
-	fields := form.JoinWorkbooks(path[0].String(), forms[0], forms[1], forms[2])
+	fields := join(path[0].String(), forms[0], forms[1], forms[2])
 	if fields == nil {
 		return nil, nil
 	}

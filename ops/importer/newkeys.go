@@ -1,0 +1,67 @@
+package importer
+
+import (
+	"bytes"
+	"slices"
+
+	"aergo/format"
+	"aergo/ops/importer/change"
+	"aergo/repo/editions"
+)
+
+// Editing a guessed key removes one row and adds another. The two are one transaction, so that a merge does
+// not keep both rows if one person turns web:1 into web:2, and another into web:3.
+
+// maxNeighbours is the number of removed rows with which an added one is compared.
+const maxNeighbours = 16
+
+// findNewKeys pairs the keys of removed and added rows that have the same place, and half of their values.
+// Each key maps to the other.
+func (e *Edits) findNewKeys(rows change.List) map[string]string {
+	added, _, removed := rows.Count()
+	if added == 0 || removed == 0 || e.Copy.Rows == nil || !e.Table.hasGuessedKey() || !editions.Of(e.Table.Edition).Holds {
+		return nil
+	}
+	byKey := map[string]*format.Change{}
+	for i := range rows {
+		if c := &rows[i]; c.Added || c.Removed {
+			byKey[string(c.Tuple)] = c
+		}
+	}
+	gone, partners := e.Copy.groupByRowAbove(byKey), map[string]string{}
+	for above, run := range e.File.groupByRowAbove(byKey) {
+		rest := gone[above]
+		for _, c := range run {
+			i := slices.IndexFunc(rest[:min(len(rest), maxNeighbours)], func(old *format.Change) bool { return isEditOf(c, old) })
+			if i >= 0 {
+				partners[string(c.Tuple)], partners[string(rest[i].Tuple)] = string(rest[i].Tuple), string(c.Tuple)
+				rest = rest[i+1:]
+			}
+		}
+	}
+	return partners
+}
+
+// groupByRowAbove returns the changes of a file's rows, in its order, by the nearest other row above them.
+func (f File) groupByRowAbove(byKey map[string]*format.Change) map[string][]*format.Change {
+	var above []byte
+	runs, tuples := map[string][]*format.Change{}, f.tuples()
+	for _, i := range f.Rows.InputOrder() {
+		if c := byKey[string(tuples[i])]; c != nil {
+			runs[string(above)] = append(runs[string(above)], c)
+		} else {
+			above = tuples[i]
+		}
+	}
+	return runs
+}
+
+func isEditOf(c, old *format.Change) bool {
+	same := 0
+	for _, was := range old.Fields {
+		if slices.ContainsFunc(c.Fields, func(f format.FieldChange) bool { return f.Name == was.Name && bytes.Equal(f.After, was.Before) }) {
+			same++
+		}
+	}
+	return c.Added && old.Removed && 2*same >= len(old.Fields)
+}
