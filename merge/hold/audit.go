@@ -194,9 +194,11 @@ func (a *auditor) enter(c *change) {
 			if was == is {
 				continue
 			}
-			if hasTwin { // equal changes count once
+			twin := sum.prints[id]
+			movesWithTwin := twin != nil && a.areConcurrent(twin.Tx, c.Tx) && a.isApplied(twin) == is
+			if hasTwin || movesWithTwin && op.Code == operation.Put { // equal changes count once
 				amount = value.AppendInt(nil, 0)
-			} else if twin := sum.prints[id]; twin != nil && a.areConcurrent(twin.Tx, c.Tx) && a.isApplied(twin) == is {
+			} else if movesWithTwin {
 				sum.isFree = true
 			}
 			sum.prints[id] = c

@@ -88,6 +88,7 @@ var checks = [...]func(*round){
 	(*round).holdChallengers,
 	(*round).holdAroundRevived,
 	(*round).holdSourceDependents,
+	(*round).holdSecondDeletions,
 	(*round).auditSums,
 }
 

@@ -82,6 +82,12 @@ func (f *clashFinder) unhides(s step) bool {
 	return row.IsHidden() && s.writesAll(row.Fields)
 }
 
+// replacesHidden reports whether a step puts a whole row in the place of one whose deletion was in conflict.
+func (f *clashFinder) replacesHidden(s step) bool {
+	row := f.past.Row(f.past.Before(s.Tx), string(s.op.Key))
+	return row.IsHidden() && (s.op.Code == operation.Insert || s.op.MakesRow() && len(s.op.Fields) >= rowcodec.Count(row.Fields))
+}
+
 // writesAll reports whether a step writes all the values of a row.
 func (s step) writesAll(row []byte) bool {
 	for name, v := range rowcodec.Fields(row) {
@@ -107,7 +113,7 @@ func (f *clashFinder) findReplacement(work rowWork, head cellmerge.Block, edit *
 		if s.ByMerge || !s.op.MakesRow() && s.op.Flags&operation.Force == 0 || f.unhides(s) {
 			continue
 		}
-		if s.op.Code == operation.Insert && f.past.Row(f.past.Before(s.Tx), row).IsHidden() {
+		if f.replacesHidden(s) {
 			found = append(found, s.change)
 			continue
 		}

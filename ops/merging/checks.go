@@ -50,6 +50,7 @@ var checks = [...]struct {
 	{on: Decision, check: (*Review).checkReplayedDrops, applies: canHold},
 	{on: Decision, check: (*Review).checkReplayedKeys, applies: canHold},
 	{on: Decision, check: (*Review).checkReplayedReverts},
+	{on: Decision, check: (*Review).checkSurvivors, applies: canHold},
 }
 
 func canHold(r editions.Rules) bool { return r.Holds }

@@ -22,11 +22,21 @@ import rowkey "aergo/repo/state/key"
 // Reverting that share would change the total. Such a transaction is reverted as its author made it.
 
 // replaceUnevenShares returns traces, the effects of the chosen transactions in a merge or replay. If they
-// do not add up to what the authors did, each uneven one is replaced by its effects for its author.
+// do not add up to what the authors did, each uneven one is replaced by its effects for its author. If the
+// block holds transactions, that includes a single edit whose share has brought its row back.
 func replaceUnevenShares(
-	ctx context.Context, l *branch.Ledger, traces []branch.TxTrace, chosen []object.Selection,
+	ctx context.Context, l *branch.Ledger, traces []branch.TxTrace, chosen []object.Selection, holds bool,
 ) ([]branch.TxTrace, error) {
-	authored, err := traceAuthors(ctx, l, chosen, func(ops []table.Op) bool { return len(ops) > 1 })
+	isNew := map[string]bool{}
+	for _, t := range traces {
+		for i, e := range t.Effects {
+			if holds && t.Before[i] == nil {
+				isNew[string(e.Key)] = true
+			}
+		}
+	}
+	revives := func(op table.Op) bool { return op.Code.IsFieldwise() && op.SawRow && isNew[string(op.Key)] }
+	authored, err := traceAuthors(ctx, l, chosen, func(ops []table.Op) bool { return len(ops) > 1 || slices.ContainsFunc(ops, revives) })
 	if plumbing.IsLacking(err) {
 		return traces, nil
 	}
@@ -56,6 +66,15 @@ func replaceUnevenShares(
 		*t = authored[branch.TxID{Batch: t.Batch.ID, Index: t.Index}]
 	}
 	return traces, nil
+}
+
+func hasHolds(ctx context.Context, l *branch.Ledger, b branch.Block) (bool, error) {
+	body, err := l.Body(ctx, b)
+	if err != nil || len(body.Orders) == 0 {
+		return false, err
+	}
+	order, err := l.Order(ctx, body.Orders[0])
+	return err == nil && order.Holds != nil, err
 }
 
 // replaceSharesOfOldRows is like replaceUnevenShares for the keys that b has given to other rows. There a

@@ -84,7 +84,11 @@ func traceChosen(ctx context.Context, l *branch.Ledger, b branch.Block, chosen, 
 	if err != nil {
 		return nil, err
 	}
-	if traced, err = replaceUnevenShares(ctx, l, traced, whole); err != nil {
+	holds, err := hasHolds(ctx, l, b)
+	if err != nil {
+		return nil, err
+	}
+	if traced, err = replaceUnevenShares(ctx, l, traced, whole, holds); err != nil {
 		return nil, err
 	}
 	if whole != nil && isPart { // all shares together lead back to the old rows

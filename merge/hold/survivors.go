@@ -1,0 +1,86 @@
+package hold
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"aergo/branch"
+	"aergo/repo/object"
+	"aergo/table/cellmerge"
+	"aergo/table/operation"
+)
+
+// A decision may take several blocks, and the choice of a row in one can outweigh what another applies or takes
+// back. So its result is audited as a whole, by counting how often each row is created and deleted.
+
+// FindSurvivor returns a transaction whose row should have gone between two blocks, and is still there. Either
+// the transaction deletes that row and was applied, or it has created it and was taken back. The result is zero
+// unless the transaction's other parts depend on that.
+func FindSurvivor(ctx context.Context, l *branch.Ledger, before, after branch.Block) (cellmerge.Tx, error) {
+	r, err := Policy{}.compare(ctx, l, before, after)
+	if err != nil {
+		return cellmerge.Tx{}, err
+	}
+	gained, removers := map[string]int{}, map[string]cellmerge.Tx{}
+	book := func(changes []*change, sign int) {
+		for _, c := range changes {
+			isUnlike := c.IsAtomic && hasUnlikeParts(c.Ops)
+			for i := range c.Ops {
+				row, n := string(c.Ops[i].Key), sign*r.countNewRows(c, &c.Ops[i])
+				gained[row] += n
+				if n < 0 && isUnlike {
+					removers[row] = c.Tx
+				}
+			}
+		}
+	}
+	book(r.applied(r.incoming(nil)), 1)
+	book(r.readAll(r.LackedBy(after.ID, before.ID)), -1)
+	for _, row := range slices.Sorted(maps.Keys(removers)) {
+		if gained[row] < 0 && r.past.Row(after.ID, row).Fields != nil {
+			return removers[row], r.Err()
+		}
+	}
+	return cellmerge.Tx{}, r.Err()
+}
+
+// holdSecondDeletions holds an incoming transaction that deletes a row which the target has deleted too, if the
+// change that had brought the row back in between is left out. A pick can hide the target's deletion from the
+// search for clashes, since both sides then have it.
+func (r *round) holdSecondDeletions() {
+	if r.IsPartial() || r.onlyJudges || r.sides.IsReplay || !r.loses(r.source()) {
+		return
+	}
+	deleters := map[string]*change{}
+	for _, c := range r.incoming(nil) {
+		isUnlike := c.IsAtomic && hasUnlikeParts(c.Ops)
+		for i := 0; i < len(c.Ops) && isUnlike; i++ {
+			row := string(c.Ops[i].Key)
+			switch n := r.countNewRows(c, &c.Ops[i]); {
+			case n < 0 && r.isApplied(c):
+				deleters[row] = c
+			case n > 0 && deleters[row] != nil && !r.isApplied(c) && r.isDeletedByPick(row, deleters[row]):
+				r.hold(deleters[row], cell{row: row}.conflict(object.FateWaits))
+			}
+		}
+	}
+}
+
+// isDeletedByPick reports whether both sides have a deletion of a row that the author of c had not seen.
+func (r *round) isDeletedByPick(row string, c *change) bool {
+	return slices.ContainsFunc(r.past.Only(r.target(), r.past.Before(c.Tx), row), func(op *cellmerge.CellOp) bool {
+		return op.Field == cellmerge.Existence && op.Value == nil && r.past.Has(r.source(), op.Tx) && !r.Status(op.Tx).IsAbsent
+	})
+}
+
+// countNewRows returns 1 if an operation creates its row, and -1 if it deletes it. A choice does neither.
+func (r *round) countNewRows(c *change, op *operation.Op) int {
+	switch {
+	case op.Code == operation.Del && !r.isChoice(c):
+		return -1
+	case r.createsRow(c, op) && !r.isChoice(c):
+		return 1
+	}
+	return 0
+}
