@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"aergo/repo/object"
+	"aergo/table/execution"
 	"aergo/table/operation"
 	"aergo/table/rowcodec"
 	"aergo/table/value"
@@ -34,6 +35,11 @@ func (r *round) auditWrites(byRow map[string]rowWork) {
 			}
 			for _, c := range held {
 				r.hold(c, at.conflict(object.FateWaits))
+			}
+			if len(held) == 0 && s.op.Code == operation.Del && !r.onlyJudges && r.past.Row(r.target(), row).Fields == nil {
+				// Taking back an earlier deletion has brought the row back.
+				r.Carried = append(r.Carried, execution.Effect{Key: []byte(row), Kind: execution.EffectDelete})
+				break
 			}
 		}
 	}

@@ -104,6 +104,9 @@ func (s step) writesAll(row []byte) bool {
 func (f *clashFinder) findReplacement(work rowWork, head cellmerge.Block, edit *change) (found []*change) {
 	row := string(work[0].op.Key)
 
+	// An open cell of a row that was restored and deleted again would pass to the key's next row.
+	open := f.OpenCells(row)
+	outlivesRow := len(open) > 1 && open[cellmerge.Existence] != nil
 	var deletions rowWork
 	for _, s := range work {
 		if s.op.Code == operation.Del {
@@ -123,7 +126,7 @@ func (f *clashFinder) findReplacement(work rowWork, head cellmerge.Block, edit *
 		} else if s.op.MakesRow() {
 			deletion = f.findSharedDeletion(s, edit)
 		}
-		if deletion != nil && !deletion.ByMerge && !s.writesAll(f.past.Row(f.past.Before(deletion.Tx), row).Fields) &&
+		if deletion != nil && !deletion.ByMerge && (outlivesRow || !s.writesAll(f.past.Row(f.past.Before(deletion.Tx), row).Fields)) &&
 			!f.isReload(step{deletion, s.op}, head) {
 			found = append(found, first)
 		}

@@ -22,21 +22,11 @@ import rowkey "aergo/repo/state/key"
 // Reverting that share would change the total. Such a transaction is reverted as its author made it.
 
 // replaceUnevenShares returns traces, the effects of the chosen transactions in a merge or replay. If they
-// do not add up to what the authors did, each uneven one is replaced by its effects for its author. If the
-// block holds transactions, that includes a single edit whose share has brought its row back.
+// do not add up to what the authors did, each uneven one is replaced by its effects for its author.
 func replaceUnevenShares(
-	ctx context.Context, l *branch.Ledger, traces []branch.TxTrace, chosen []object.Selection, holds bool,
+	ctx context.Context, l *branch.Ledger, traces []branch.TxTrace, chosen []object.Selection,
 ) ([]branch.TxTrace, error) {
-	isNew := map[string]bool{}
-	for _, t := range traces {
-		for i, e := range t.Effects {
-			if holds && t.Before[i] == nil {
-				isNew[string(e.Key)] = true
-			}
-		}
-	}
-	revives := func(op table.Op) bool { return op.Code.IsFieldwise() && op.SawRow && isNew[string(op.Key)] }
-	authored, err := traceAuthors(ctx, l, chosen, func(ops []table.Op) bool { return len(ops) > 1 || slices.ContainsFunc(ops, revives) })
+	authored, err := traceAuthors(ctx, l, chosen, func(ops []table.Op) bool { return len(ops) > 1 })
 	if plumbing.IsLacking(err) {
 		return traces, nil
 	}
@@ -68,38 +58,40 @@ func replaceUnevenShares(
 	return traces, nil
 }
 
-func hasHolds(ctx context.Context, l *branch.Ledger, b branch.Block) (bool, error) {
-	body, err := l.Body(ctx, b)
-	if err != nil || len(body.Orders) == 0 {
-		return false, err
-	}
-	order, err := l.Order(ctx, body.Orders[0])
-	return err == nil && order.Holds != nil, err
-}
-
-// replaceSharesOfOldRows is like replaceUnevenShares for the keys that b has given to other rows. There a
-// share leads from the old row's values, which its revert would write into the new row.
-func replaceSharesOfOldRows(
-	ctx context.Context, l *branch.Ledger, b branch.Block, traces []branch.TxTrace, chosen, whole []object.Selection,
-) ([]branch.TxTrace, error) {
-	var rows [][]byte
-	byID := map[branch.TxID]branch.TxTrace{}
-	for _, t := range traces {
-		byID[branch.TxID{Batch: t.Batch.ID, Index: t.Index}] = t
-		for _, e := range t.Effects {
-			rows = append(rows, e.Key)
-		}
-	}
+// findForeignRows returns the rows in which a share of b leads from values that must not come back: those of an
+// atomic transaction that b takes back and, if traces is only a part of b, those of a key's former row.
+func findForeignRows(ctx context.Context, l *branch.Ledger, b branch.Block, traces []branch.TxTrace, isPart bool) (map[string]bool, error) {
 	parent, err := l.Block(ctx, b.Parent)
 	if err != nil {
 		return nil, err
 	}
-	isReplaced, err := hold.FindReplaced(ctx, l, parent, b, rows, func(branch.TxID) bool { return false })
-	if err != nil {
-		return nil, err
+	found, err := hold.FindTakenBackRows(ctx, l, parent, b)
+	if err != nil || !isPart { // all shares together lead back to the former rows
+		return found, err
+	}
+	var rows [][]byte
+	for _, t := range traces {
+		for _, e := range t.Effects {
+			rows = append(rows, e.Key)
+		}
+	}
+	replaced, err := hold.FindReplaced(ctx, l, parent, b, rows, func(branch.TxID) bool { return false })
+	for row, is := range replaced {
+		found[row] = found[row] || is
+	}
+	return found, err
+}
+
+// replaceForeignShares is like replaceUnevenShares for the result of findForeignRows.
+func replaceForeignShares(
+	ctx context.Context, l *branch.Ledger, isForeign map[string]bool, traces []branch.TxTrace, chosen, whole []object.Selection,
+) ([]branch.TxTrace, error) {
+	byID := map[branch.TxID]branch.TxTrace{}
+	for _, t := range traces {
+		byID[branch.TxID{Batch: t.Batch.ID, Index: t.Index}] = t
 	}
 	authored, err := traceAuthors(ctx, l, whole, func(ops []table.Op) bool {
-		return slices.ContainsFunc(ops, func(op table.Op) bool { return isReplaced[string(op.Key)] })
+		return slices.ContainsFunc(ops, func(op table.Op) bool { return isForeign[string(op.Key)] })
 	})
 	if err != nil {
 		return nil, err

@@ -84,15 +84,16 @@ func traceChosen(ctx context.Context, l *branch.Ledger, b branch.Block, chosen, 
 	if err != nil {
 		return nil, err
 	}
-	holds, err := hasHolds(ctx, l, b)
-	if err != nil {
+	if traced, err = replaceUnevenShares(ctx, l, traced, whole); err != nil {
 		return nil, err
 	}
-	if traced, err = replaceUnevenShares(ctx, l, traced, whole, holds); err != nil {
-		return nil, err
-	}
-	if whole != nil && isPart { // all shares together lead back to the old rows
-		switch all, err := replaceSharesOfOldRows(ctx, l, b, traced, chosen, whole); {
+	if whole != nil {
+		foreign, err := findForeignRows(ctx, l, b, traced, isPart)
+		all := traced
+		if err == nil && len(foreign) > 0 {
+			all, err = replaceForeignShares(ctx, l, foreign, traced, chosen, whole)
+		}
+		switch {
 		case err == nil:
 			traced = all
 		case !plumbing.IsLacking(err):
