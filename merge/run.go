@@ -52,8 +52,8 @@ type Request struct {
 	// Join, if not nil, may resolve the open cells of a row, unless a side is chosen or the target is
 	// protected. It returns the values that Signer then writes.
 	Join func(ctx context.Context, row string, merged *cellmerge.RowResult) (map[string][]byte, error)
-	// Complete, if not nil, gets the merged state, and may have Signer change it by calling write. That returns
-	// the first change that was refused, if any.
+	// Complete, if not nil, gets the merged state, and may have Signer change it by calling write. That
+	// returns the first change that was refused, if any.
 	Complete func(ctx context.Context, merged state.Tree, write func(effects []execution.Effect, message string) (*Exclusion, error)) error
 	// Policy chooses the transactions that a merge or replay holds.
 	Policy hold.Policy

@@ -40,8 +40,8 @@ type Spec struct {
 	// [Exception]) and not as 8.00. It is for values from a file, because the code that read the file has
 	// already removed the column's own currency symbol.
 	KeepsUnits bool `json:",omitempty"`
-	// IsDerived says that a value was computed from the one that it replaces, as in n = n * 2. A merge then does
-	// not take an equal value of the other side for the same change.
+	// IsDerived says that a value was computed from the one that it replaces, as in n = n * 2. A merge then
+	// does not take an equal value of the other side for the same change.
 	IsDerived bool `json:",omitempty"`
 	// Call, if set, makes this a contract call, and the other fields are ignored. A call must be the only
 	// Spec of its transaction.

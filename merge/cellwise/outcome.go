@@ -264,7 +264,8 @@ func (o *Outcome) PlainRowsOfGroups() (rows []string) {
 	return rows
 }
 
-// RowsOfDerivedWrites returns the contested rows of the incoming transactions that have object.ExtensionDerived.
+// RowsOfDerivedWrites returns the contested rows of the incoming transactions that have
+// object.ExtensionDerived.
 func (o *Outcome) RowsOfDerivedWrites() map[string]bool {
 	rows := map[string]bool{}
 	for i := range o.p.txs {

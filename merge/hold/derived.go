@@ -8,8 +8,8 @@ import (
 	"aergo/table/operation"
 )
 
-// holdDerived holds an incoming write that agrees with one of the target only because both have read the cell.
-// If each side doubles 5, the cell is 10 on both, but one doubling would be lost.
+// holdDerived holds an incoming write that agrees with one of the target only because both have read the
+// cell. If each side doubles 5, the cell is 10 on both, but one doubling would be lost.
 func (r *round) holdDerived() {
 	if r.sides.IsReplay || r.sides.Mode == object.ModeTheirs || r.sides.Mode == object.ModeOurs {
 		return

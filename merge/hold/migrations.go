@@ -14,9 +14,10 @@ import (
 	"aergo/table/operation"
 )
 
-// A migration is a run of tied transactions (object.ExtensionTied), or a single definition with notes. It is in
-// effect whole or not at all. What its author then writes to its tables depends on it, since those rows have its
-// columns and units. So does a row that records a version, which some tools write in a later transaction.
+// A migration is a run of tied transactions (object.ExtensionTied), or a single definition with notes. It is
+// in effect whole or not at all. What its author then writes to its tables depends on it, since those rows
+// have its columns and units. So does a row that records a version, which some tools write in a later
+// transaction.
 
 // splitUnits divides ordered changes into runs of tied ones. Most runs have one.
 func splitUnits(changes []*change) iter.Seq[[]*change] {
@@ -74,9 +75,11 @@ func (g *graph) addUnit(unit []*change, l link) (first *member) {
 	return first
 }
 
-// FindIndivisible returns those of some incoming transactions that must not be applied in part, since they belong
-// to a migration.
-func FindIndivisible(ctx context.Context, l *branch.Ledger, target, source branch.Block, txs map[cellmerge.Tx]bool) ([]cellmerge.Tx, error) {
+// FindIndivisible returns those of some incoming transactions that must not be applied in part, since they
+// belong to a migration.
+func FindIndivisible(
+	ctx context.Context, l *branch.Ledger, target, source branch.Block, txs map[cellmerge.Tx]bool,
+) ([]cellmerge.Tx, error) {
 	r, err := Policy{}.compare(ctx, l, target, source)
 	if err != nil {
 		return nil, err

@@ -11,12 +11,12 @@ import (
 	"aergo/table/operation"
 )
 
-// A decision may take several blocks, and the choice of a row in one can outweigh what another applies or takes
-// back. So its result is audited as a whole, by counting how often each row is created and deleted.
+// A decision may take several blocks, and the choice of a row in one can outweigh what another applies or
+// takes back. So its result is audited as a whole, by counting how often each row is created and deleted.
 
-// FindSurvivor returns a transaction whose row should have gone between two blocks, and is still there. Either
-// the transaction deletes that row and was applied, or it has created it and was taken back. The result is zero
-// unless the transaction's other parts depend on that.
+// FindSurvivor returns a transaction whose row should have gone between two blocks, and is still there.
+// Either the transaction deletes that row and was applied, or it has created it and was taken back. The
+// result is zero unless the transaction's other parts depend on that.
 func FindSurvivor(ctx context.Context, l *branch.Ledger, before, after branch.Block) (cellmerge.Tx, error) {
 	r, err := Policy{}.compare(ctx, l, before, after)
 	if err != nil {
@@ -45,9 +45,9 @@ func FindSurvivor(ctx context.Context, l *branch.Ledger, before, after branch.Bl
 	return cellmerge.Tx{}, r.Err()
 }
 
-// holdSecondDeletions holds an incoming transaction that deletes a row which the target has deleted too, if the
-// change that had brought the row back in between is left out. A pick can hide the target's deletion from the
-// search for clashes, since both sides then have it.
+// holdSecondDeletions holds an incoming transaction that deletes a row which the target has deleted too, if
+// the change that had brought the row back in between is left out. A pick can hide the target's deletion from
+// the search for clashes, since both sides then have it.
 func (r *round) holdSecondDeletions() {
 	if r.IsPartial() || r.onlyJudges || r.sides.IsReplay || !r.loses(r.source()) {
 		return

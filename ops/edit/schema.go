@@ -541,5 +541,6 @@ func (ch *schemaChanger) mayHaveUndeclared() bool {
 		_, ok := ch.before.Column(name)
 		return !ok
 	}
-	return ch.before.IsOpen() || !editions.Of(ch.edition).SchemaCells || len(ch.req.Key) > 0 || slices.ContainsFunc(ch.before.Key, isUndeclared)
+	return ch.before.IsOpen() || !editions.Of(ch.edition).SchemaCells || len(ch.req.Key) > 0 ||
+		slices.ContainsFunc(ch.before.Key, isUndeclared)
 }

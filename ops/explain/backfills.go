@@ -19,8 +19,8 @@ import (
 	"aergo/table/value"
 )
 
-// reportBackfills lists the columns that one side's migration has updated, in tables to which the other side has
-// added rows.
+// reportBackfills lists the columns that one side's migration has updated, in tables to which the other side
+// has added rows.
 func (g MergeBlocks) reportBackfills(ctx context.Context, l *branch.Ledger, m *exchange.MergeResult) error {
 	m.Backfills = nil
 	if m.UpToDate || m.FastForward || len(m.Bases) == 0 {
@@ -76,7 +76,8 @@ type outgrownTable struct {
 
 func (t *outgrownTable) noteUpdate(fields []operation.Arg, isMigration bool) {
 	for _, f := range fields {
-		isRepeated := slices.ContainsFunc(t.fills, func(fill value.Field) bool { return fill.Name == f.Name && value.Equal(fill.Enc, f.Value) }) ||
+		isFill := func(fill value.Field) bool { return fill.Name == f.Name && value.Equal(fill.Enc, f.Value) }
+		isRepeated := slices.ContainsFunc(t.fills, isFill) ||
 			slices.ContainsFunc(t.conversions, func(c migration.Conversion) bool { return c.To.ID == f.Name }) ||
 			t.now[table.NoteField("generated."+f.Name)] != nil
 		isNew := t.old[table.ColumnField(f.Name)] == nil && t.now[table.NoteField(query.TypeNote+"."+f.Name)] != nil
@@ -86,7 +87,8 @@ func (t *outgrownTable) noteUpdate(fields []operation.Arg, isMigration bool) {
 	}
 }
 
-// findOutgrown returns such tables by ID. There are none unless own has changed a schema or recorded a version.
+// findOutgrown returns such tables by ID. There are none unless own has changed a schema or recorded a
+// version.
 func findOutgrown(ctx context.Context, base, own, other state.Tree) (map[string]*outgrownTable, error) {
 	changed, migrates := map[string][]byte{}, false
 	for _, kind := range []key.Kind{key.KindSchema, key.KindRow} {

@@ -17,8 +17,8 @@ import (
 )
 
 // A migration may copy a table into a new one, and drop the old one. Nothing records where the rows went. The
-// other side's edits conflict with the drop, but its deletions agree with it, and the rows would live on in the
-// copy.
+// other side's edits conflict with the drop, but its deletions agree with it, and the rows would live on in
+// the copy.
 
 // checkCopies blames a table that one side may have replaced by a copy, if the other has deleted rows of it.
 func (m *job) checkCopies(ctx context.Context) error {

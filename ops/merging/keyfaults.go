@@ -225,8 +225,8 @@ func (t *keyChange) findClash(past cellmerge.History, c *cellwise.Change, base, 
 	return row
 }
 
-// checkReplayedKeys fails if a waiting transaction has been applied under another key, or other units, than its
-// author used.
+// checkReplayedKeys fails if a waiting transaction has been applied under another key, or other units, than
+// its author used.
 func (v *Review) checkReplayedKeys(ctx context.Context) error {
 	past, err := cellwise.TryForward(ctx, v.Ledger, v.Before, v.After)
 	if err != nil {

@@ -74,7 +74,8 @@ func blameMigration(row, note, words string, isIncoming bool) error {
 	return hold.Blame(fmt.Errorf("merge: %w: %s", edit.ErrConflict, words), fault)
 }
 
-// checkMigrations refuses a merge that leaves a cell of an incoming migration in conflict, and applies the rest.
+// checkMigrations refuses a merge that leaves a cell of an incoming migration in conflict, and applies the
+// rest.
 func (v *Review) checkMigrations(ctx context.Context) error {
 	source := v.merge.plan.Source
 	partial, err := v.findPartial(ctx)
@@ -107,8 +108,8 @@ func (v *Review) checkMigrations(ctx context.Context) error {
 	return hold.Blame(fmt.Errorf("merge: %w: %s", edit.ErrConflict, faults[0].Words), faults...)
 }
 
-// findPartial returns the transactions that are in effect although one of their values is not shown, each with
-// that row and field. It returns none unless the sides' schemas differ.
+// findPartial returns the transactions that are in effect although one of their values is not shown, each
+// with that row and field. It returns none unless the sides' schemas differ.
 func (v *Review) findPartial(ctx context.Context) (map[branch.TxID][2]string, error) {
 	if v.merge.Mode == object.ModeTheirs {
 		return nil, nil

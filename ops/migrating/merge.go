@@ -17,8 +17,8 @@ import (
 	"aergo/table/value"
 )
 
-// Merge holds the states of a merge. Old is the side whose rows are examined, and Other may have migrations that
-// it lacks.
+// Merge holds the states of a merge. Old is the side whose rows are examined, and Other may have migrations
+// that it lacks.
 type Merge struct {
 	Base, Old, Other, Merged state.Tree
 	// HoldsTable reports whether the merge leaves out all incoming changes of a table.
@@ -69,7 +69,8 @@ type tableMerge struct {
 	hasOldBase bool // the base lacks the conversions too
 }
 
-// checkReverted fails if the old side has written in the units of a conversion that the other side has undone.
+// checkReverted fails if the old side has written in the units of a conversion that the other side has
+// undone.
 func (t *tableMerge) checkReverted(ctx context.Context, c *migration.Conversion) error {
 	return state.DiffWithin(ctx, t.Other, t.Merged, t.span(), func(k, was, is []byte) error {
 		if v := readCells(is)[c.To.ID]; v != nil && !value.Equal(v, readCells(was)[c.To.ID]) {
@@ -236,13 +237,15 @@ func (t *tableMerge) completeEdit(r versions) ([]execution.Effect, error) {
 	return write(r.key, now, slices.DeleteFunc(t.listColumns(), func(f string) bool { return !slices.Contains(due, f) })), err
 }
 
-// isEdited reports whether the old side has contributed to a field, be it with the value that the other side has.
+// isEdited reports whether the old side has contributed to a field, be it with the value that the other side
+// has.
 func (r versions) isEdited(field string) bool {
 	return r.open[field] != nil || !value.Equal(r.merged[field], r.other[field]) ||
 		r.base != nil && !value.Equal(r.old[field], r.base[field]) && value.Equal(r.old[field], r.other[field])
 }
 
-// hasAllEdits reports whether the merge has taken all that the old side has done to a field, and nothing else.
+// hasAllEdits reports whether the merge has taken all that the old side has done to a field, and nothing
+// else.
 func (r versions) hasAllEdits(field string) bool {
 	if cell := r.open[field]; cell != nil {
 		isThird := func(a cellmerge.Alternative) bool {
@@ -255,7 +258,8 @@ func (r versions) hasAllEdits(field string) bool {
 	if value.Equal(r.old[field], r.base[field]) {
 		return true
 	}
-	if slices.ContainsFunc([]cells{r.base, r.old, r.other, r.merged}, func(c cells) bool { return c[field] == nil || !value.IsNumber(c[field]) }) {
+	lacksNumber := func(c cells) bool { return c[field] == nil || !value.IsNumber(c[field]) }
+	if slices.ContainsFunc([]cells{r.base, r.old, r.other, r.merged}, lacksNumber) {
 		return false
 	}
 	// The rules have added the old side's increments to the converted value.

@@ -8,8 +8,8 @@
 //	merged:    1: 3.00, 2: 20.00
 //
 // Package migration has the notes that make this possible. The invariant is that no value of the old side is
-// shown or listed under the new definition unless it has been converted. Where that cannot be done, the error is
-// a *RowError.
+// shown or listed under the new definition unless it has been converted. Where that cannot be done, the error
+// is a *RowError.
 package migrating
 
 import (
@@ -116,8 +116,8 @@ func (c cells) set(field string, enc []byte) {
 	}
 }
 
-// migrate returns what the migration makes of a row. known is the row as the migration has left it, or nil. It
-// supplies the fills that would be drawn anew, such as random IDs.
+// migrate returns what the migration makes of a row. known is the row as the migration has left it, or nil.
+// It supplies the fills that would be drawn anew, such as random IDs.
 func (p *plan) migrate(row string, old, known cells) (cells, error) {
 	now := maps.Clone(old)
 	for _, f := range p.fills {

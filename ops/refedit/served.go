@@ -24,8 +24,8 @@ type servedBranches struct {
 	unlock  map[ref.Name]func()
 }
 
-// MarkServed records that a client relies on a branch's pending transactions, so that [CheckoutNew] leaves them
-// there. The mark lasts until unmark is called, or the repository is closed.
+// MarkServed records that a client relies on a branch's pending transactions, so that [CheckoutNew] leaves
+// them there. The mark lasts until unmark is called, or the repository is closed.
 func MarkServed(r *plumbing.Repository, name ref.Name) (unmark func()) {
 	s := plumbing.Shared(r, func(*plumbing.Repository) *servedBranches {
 		return &servedBranches{clients: map[ref.Name]int{}, unlock: map[ref.Name]func(){}}

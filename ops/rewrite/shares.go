@@ -58,8 +58,8 @@ func replaceUnevenShares(
 	return traces, nil
 }
 
-// findForeignRows returns the rows in which a share of b leads from values that must not come back: those of an
-// atomic transaction that b takes back and, if traces is only a part of b, those of a key's former row.
+// findForeignRows returns the rows in which a share of b leads from values that must not come back: those of
+// an atomic transaction that b takes back and, if traces is only a part of b, those of a key's former row.
 func findForeignRows(ctx context.Context, l *branch.Ledger, b branch.Block, traces []branch.TxTrace, isPart bool) (map[string]bool, error) {
 	parent, err := l.Block(ctx, b.Parent)
 	if err != nil {

@@ -7,9 +7,9 @@ import (
 	"aergo/repo/ref"
 )
 
-// Fork prepares a branch to set the position of a sequence, and returns the definition to set it with. That has
-// a counter of the branch's own, so that other branches count on as before. The main branch keeps the shared
-// counter, and so does a branch that has made a sequence which no other has used.
+// Fork prepares a branch to set the position of a sequence, and returns the definition to set it with. That
+// has a counter of the branch's own, so that other branches count on as before. The main branch keeps the
+// shared counter, and so does a branch that has made a sequence which no other has used.
 func (c *Counters) Fork(ctx context.Context, d Definition, branch string) (Definition, error) {
 	all, err := c.refs.Branches(ctx)
 	if err != nil {

@@ -25,5 +25,6 @@ func (t *Transaction) IsDerived() bool {
 
 // IsOrdinary reports whether t has no other extensions than these two.
 func (t *Transaction) IsOrdinary() bool {
-	return !slices.ContainsFunc(t.Extensions, func(e Extension) bool { return e.Critical || e.ID != ExtensionTied && e.ID != ExtensionDerived })
+	isOther := func(e Extension) bool { return e.Critical || e.ID != ExtensionTied && e.ID != ExtensionDerived }
+	return !slices.ContainsFunc(t.Extensions, isOther)
 }

@@ -132,7 +132,8 @@ func (j *migrationJudge) judge(t *testing.T, write, migration string) {
 	if conflicts == "0" {
 		j.right.Add(1)
 		expect("the merge", want)
-		// A revert goes back step by step. That may be refused if a new column is converted beside another one.
+		// A revert goes back step by step. That may be refused if a new column is converted beside another
+		// one.
 		mayFail := strings.Contains(migration, "rank TYPE") && strings.Count(migration, " TYPE ") > 1
 		if c.query("SELECT aergo_revert('HEAD')") == "23000" && mayFail {
 			expect("its refused revert", want)

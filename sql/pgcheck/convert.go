@@ -15,7 +15,9 @@ import (
 )
 
 // NewConverter implements [plumbing.Constraints].
-func (c Constraints) NewConverter(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, tree state.Tree, name ref.Name) plumbing.Converter {
+func (c Constraints) NewConverter(
+	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, tree state.Tree, name ref.Name,
+) plumbing.Converter {
 	in := open(ctx, c.Source(r), l, tree)
 	in.definitions.SetBranch(string(name))
 	return converter{in, map[*migration.Conversion]*conversion{}}

@@ -16,8 +16,8 @@ import (
 	"aergo/table/value"
 )
 
-// This file gives existing rows the values of a new or changed column, and notes how, so that a merge can do the
-// same for the rows of other branches; see package migration.
+// This file gives existing rows the values of a new or changed column, and notes how, so that a merge can do
+// the same for the rows of other branches; see package migration.
 
 // convertValues returns the puts that set a column to the values of the expression using, for the rows whose
 // stored value changes.
@@ -55,7 +55,8 @@ func (e *tableEdit) fillColumn(c pgschema.Column) {
 	e.writeValues(puts)
 	x := parseExpression(source).Expr
 	isDrawn := c.Generated != "" || pgschema.Contains(x, func(n *pgparse.Expr) bool {
-		return n.Op == pgparse.Call && slices.Contains([]string{"random", "nextval", "gen_random_uuid", "uuid_generate_v4", "clock_timestamp"}, n.Text)
+		return n.Op == pgparse.Call &&
+			slices.Contains([]string{"random", "nextval", "gen_random_uuid", "uuid_generate_v4", "clock_timestamp"}, n.Text)
 	})
 	// Where each row has a value of its own, the fill stands in until a merge has computed that.
 	var fill []byte

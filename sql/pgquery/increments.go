@@ -7,8 +7,8 @@ import (
 	"aergo/sql/pgtype"
 )
 
-// isAddition reports whether an expression is a column of the changed row plus an amount that does not depend on
-// that row, as long as the column is not NULL.
+// isAddition reports whether an expression is a column of the changed row plus an amount that does not depend
+// on that row, as long as the column is not NULL.
 func (ch *change) isAddition(e *pgparse.Expr, column int, sc *scope) bool {
 	if t := ch.target.Columns[column].Type; e == nil || !isInteger(t) && t != pgtype.Numeric {
 		return false
@@ -67,7 +67,8 @@ func (ch *change) readsColumn(e *pgparse.Expr, column int, sc *scope) bool {
 		slices.ContainsFunc(e.Args, func(arg *pgparse.Expr) bool { return ch.readsColumn(arg, column, sc) }))
 }
 
-// isIndependent reports whether an expression reads neither the changed row nor a query, which may find that row.
+// isIndependent reports whether an expression reads neither the changed row nor a query, which may find that
+// row.
 func (ch *change) isIndependent(e *pgparse.Expr, sc *scope) bool {
 	switch {
 	case e == nil:

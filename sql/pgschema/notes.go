@@ -183,7 +183,8 @@ func replaceNames(text string, replace func(lexer.Token) (string, bool)) string 
 
 // RecordColumn describes a column for a migration.Conversion.
 func (t *Table) RecordColumn(c Column) migration.Column {
-	return migration.Column{Name: c.Name, ID: c.ID, Storage: c.Storage, Type: c.TypeNoteText(), KeyPart: slices.Index(t.Key, t.Column(c.Name)) + 1}
+	part := slices.Index(t.Key, t.Column(c.Name)) + 1
+	return migration.Column{Name: c.Name, ID: c.ID, Storage: c.Storage, Type: c.TypeNoteText(), KeyPart: part}
 }
 
 // OfRecords returns a table that has just the recorded columns.

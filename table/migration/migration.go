@@ -1,8 +1,8 @@
 // Package migration reads and writes the notes in which a schema records what its changes have done to rows.
 // With them, a merge can do the same to the rows of a branch that has not seen these changes.
 //
-// A column's fill is the value that the existing rows got when it was added. That is its default, unless a note
-// says otherwise. A [Conversion] has computed a column's values from each row.
+// A column's fill is the value that the existing rows got when it was added. That is its default, unless a
+// note says otherwise. A [Conversion] has computed a column's values from each row.
 package migration
 
 import (
@@ -56,7 +56,8 @@ func Fill(s table.StoredSchema, field string) []byte {
 		return nil
 	}
 	enc, err := hex.AppendDecode(nil, text)
-	if err != nil || value.Check(enc) != nil || slices.Contains([]value.Kind{value.KindNull, value.KindLong, value.KindFile}, value.KindOf(enc)) {
+	unfit := []value.Kind{value.KindNull, value.KindLong, value.KindFile}
+	if err != nil || value.Check(enc) != nil || slices.Contains(unfit, value.KindOf(enc)) {
 		return nil
 	}
 	return enc
@@ -96,8 +97,8 @@ type Column struct {
 	KeyPart int        `json:"key,omitempty"`  // its place in the key, from 1
 }
 
-// Note returns the note that adds c to a schema. Two conversions of a column that start from one schema get one
-// name, and so conflict unless they are equal.
+// Note returns the note that adds c to a schema. Two conversions of a column that start from one schema get
+// one name, and so conflict unless they are equal.
 func (c Conversion) Note(s *table.Schema) (name, text string) {
 	for n := 1; name == "" || s.Note(name) != ""; n++ {
 		name = fmt.Sprintf("%s%s.%d", conversionPrefix, c.To.ID, n)
@@ -138,7 +139,8 @@ func NewConversions(own, other table.StoredSchema) (all []Conversion) {
 	return all
 }
 
-// RecordsVersions reports whether a table has the name of one in which a tool lists the migrations that have run.
+// RecordsVersions reports whether a table has the name of one in which a tool lists the migrations that have
+// run.
 func RecordsVersions(name string) bool {
 	name = strings.ToLower(name[strings.LastIndexByte(name, '.')+1:])
 	switch name {
