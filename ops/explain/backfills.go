@@ -11,6 +11,8 @@ import (
 	"aergo/merge/cellwise"
 	"aergo/ops/exchange"
 	"aergo/ops/query"
+	"aergo/repo/editions"
+	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -31,38 +33,70 @@ func (g MergeBlocks) reportBackfills(ctx context.Context, l *branch.Ledger, m *e
 		return err
 	}
 	for _, sides := range [...][2]branch.Block{{g.Source, g.Before}, {g.Before, g.Source}} {
-		tables, err := findOutgrown(ctx, l.State(base), l.State(sides[0]), l.State(sides[1]))
-		if err != nil {
+		if err := addBackfills(ctx, l, work{base, sides[0]}, work{base, sides[1]}, m); err != nil {
 			return err
-		}
-		if len(tables) == 0 {
-			continue
-		}
-		past, err := cellwise.TryForward(ctx, l, sides[1], sides[0])
-		if err != nil {
-			return err
-		}
-		for _, c := range past.ReadOnlyIn(sides[0].ID, sides[1].ID, nil) {
-			isMigration := c.Body.IsTied() || slices.ContainsFunc(c.Ops, func(op operation.Op) bool { return migration.RecordsVersions(op.Table) })
-			for _, op := range c.Ops {
-				if t := tables[op.Table]; t != nil && !c.ByMerge && (op.Code == operation.Put && op.SawRow || op.Code == operation.Incr) {
-					t.noteUpdate(op.Fields, isMigration)
-				}
-			}
-		}
-		if err := past.Err(); err != nil {
-			return err
-		}
-		for _, id := range slices.Sorted(maps.Keys(tables)) {
-			t := tables[id]
-			for _, field := range slices.Sorted(maps.Keys(t.updated)) {
-				if c, ok := t.now.Column(field); ok && !c.Dropped {
-					m.Backfills = append(m.Backfills, exchange.Backfill{Table: cmp.Or(t.now.Name(), id), Column: c.Name, Rows: t.added})
-				}
-			}
 		}
 	}
 	return nil
+}
+
+// ReportPickedBackfills is the same for a cherry-pick from before to after, whose oldest batch is first.
+func ReportPickedBackfills(
+	ctx context.Context, l *branch.Ledger, before, after branch.Block, first object.Hash, m *exchange.MergeResult,
+) error {
+	if !editions.Of(l.Edition).SchemaNotes {
+		return nil
+	}
+	batch, err := l.Batch(ctx, first)
+	if err != nil {
+		return err
+	}
+	seen, err := l.Block(ctx, batch.Mark.Block)
+	if err != nil {
+		return err
+	}
+	return addBackfills(ctx, l, work{before, after}, work{seen, before}, m)
+}
+
+// work is what a side has done between two blocks.
+type work struct{ from, to branch.Block }
+
+func addBackfills(ctx context.Context, l *branch.Ledger, own, other work, m *exchange.MergeResult) error {
+	tables, err := findOutgrown(ctx, l, own, other)
+	if err != nil {
+		return err
+	}
+	if len(tables) == 0 {
+		return nil
+	}
+	past, err := cellwise.TryForward(ctx, l, other.to, own.to)
+	if err != nil {
+		return err
+	}
+	changes := past.ReadOnlyIn(own.to.ID, other.to.ID, nil)
+	slices.SortFunc(changes, func(a, b *cellwise.Change) int { return a.Position.Compare(b.Position) })
+	for i, c := range changes {
+		// The first part of a migration has no mark, and some tools record the version afterwards.
+		isMigration := slices.ContainsFunc(changes[i:min(i+2, len(changes))], showsMigration)
+		for _, op := range c.Ops {
+			if t := tables[op.Table]; t != nil && !c.ByMerge && (op.Code == operation.Put && op.SawRow || op.Code == operation.Incr) {
+				t.noteUpdate(op.Fields, isMigration)
+			}
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(tables)) {
+		t := tables[id]
+		for _, field := range slices.Sorted(maps.Keys(t.updated)) {
+			if c, ok := t.now.Column(field); ok && !c.Dropped {
+				m.Backfills = append(m.Backfills, exchange.Backfill{Table: cmp.Or(t.now.Name(), id), Column: c.Name, Rows: t.added})
+			}
+		}
+	}
+	return past.Err()
+}
+
+func showsMigration(c *cellwise.Change) bool {
+	return c.Body.IsTied() || slices.ContainsFunc(c.Ops, func(op operation.Op) bool { return migration.RecordsVersions(op.Table) })
 }
 
 // outgrownTable is a table that one side may have migrated, while the other has added rows.
@@ -89,11 +123,12 @@ func (t *outgrownTable) noteUpdate(fields []operation.Arg, isMigration bool) {
 
 // findOutgrown returns such tables by ID. There are none unless own has changed a schema or recorded a
 // version.
-func findOutgrown(ctx context.Context, base, own, other state.Tree) (map[string]*outgrownTable, error) {
+func findOutgrown(ctx context.Context, l *branch.Ledger, own, other work) (map[string]*outgrownTable, error) {
+	base, now := l.State(own.from), l.State(own.to)
 	changed, migrates := map[string][]byte{}, false
 	for _, kind := range []key.Kind{key.KindSchema, key.KindRow} {
 		for rest, more := (state.Span{From: []byte{byte(kind)}, To: []byte{byte(kind) + 1}}), true; more; {
-			err := state.DiffWithin(ctx, base, own, rest, func(k, _, _ []byte) error {
+			err := state.DiffWithin(ctx, base, now, rest, func(k, _, _ []byte) error {
 				_, id, _, err := key.Split(k)
 				if err != nil {
 					return err
@@ -116,14 +151,15 @@ func findOutgrown(ctx context.Context, base, own, other state.Tree) (map[string]
 	}
 	tables := map[string]*outgrownTable{}
 	for id, prefix := range changed {
-		t, err := readOutgrown(ctx, id, base, own)
+		t, err := readOutgrown(ctx, id, base, now)
 		if err != nil {
 			return nil, err
 		}
 		if len(t.old) == 0 {
 			continue
 		}
-		err = state.DiffWithin(ctx, base, other, state.Span{From: prefix, To: key.PrefixEnd(prefix)}, func(_, was, _ []byte) error {
+		rows := state.Span{From: prefix, To: key.PrefixEnd(prefix)}
+		err = state.DiffWithin(ctx, l.State(other.from), l.State(other.to), rows, func(_, was, _ []byte) error {
 			if was == nil {
 				t.added++
 				tables[id] = t

@@ -20,6 +20,7 @@ import (
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/execution"
+	"aergo/table/migration"
 )
 
 // migrateRows converts the other side's rows. If a row cannot be migrated, the incoming side waits.
@@ -39,7 +40,7 @@ func (m *job) migrateRows(ctx context.Context, merged state.Tree, write func([]e
 				fault := hold.Fault{Rows: []string{bad.Schema}, Field: table.KeyField, Scope: hold.WholeTable, Words: bad.Error()}
 				return hold.Blame(fmt.Errorf("merge: %w: %w", edit.ErrConflict, bad), fault)
 			}
-			return blameMigration(bad.Row, bad.Conversion.Field, bad.Error(), old == 0)
+			return blameMigration(bad.Row, bad.Conversion, bad.Error(), old == 0)
 		}
 		if err != nil {
 			return err
@@ -48,27 +49,26 @@ func (m *job) migrateRows(ctx context.Context, merged state.Tree, write func([]e
 			continue
 		}
 		if m.takesOneBlock() {
-			return blameMigration(string(effects[len(effects)/2].Key), "", "the other side has rows to convert", old == 0)
+			return blameMigration(string(effects[len(effects)/2].Key), nil, "the other side has rows to convert", old == 0)
 		}
 		refused, err := write(effects)
 		if err != nil {
 			return err
 		}
 		if refused != nil {
-			return blameMigration(string(refused.Key), "", "a converted row would be refused: "+refused.Reason.String(), old == 0)
+			return blameMigration(string(refused.Key), nil, "a converted row would be refused: "+refused.Reason.String(), old == 0)
 		}
 	}
 	return nil
 }
 
-// blameMigration blames a row, or the migration of its table if that is incoming. note is the field of the
-// conversion, if known.
-func blameMigration(row, note, words string, isIncoming bool) error {
+// blameMigration blames a row, or the migration of its table if that is incoming. c may be nil.
+func blameMigration(row string, c *migration.Conversion, words string, isIncoming bool) error {
 	fault := hold.Fault{Rows: []string{row}, Words: words}
 	if _, id, _, err := key.Split([]byte(row)); err == nil && isIncoming {
 		fault.Rows[0] = schemaRow(id)
-		if note != "" {
-			fault.Fields = []string{note}
+		if c != nil {
+			fault.Fields, fault.Field = []string{c.Field}, table.TypePart.Field(c.To.ID)
 		}
 	}
 	return hold.Blame(fmt.Errorf("merge: %w: %s", edit.ErrConflict, words), fault)

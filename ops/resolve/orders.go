@@ -94,7 +94,7 @@ const hintUnapplied = "nothing was changed; aergo why CHANGE shows why one confl
 // discards.
 func (o orderStep) run(ctx context.Context, items []object.Selection) error {
 	if o.kind == object.OrderPick {
-		return o.decide(ctx, items)
+		return o.pick(ctx, items)
 	}
 
 	head := o.head
@@ -116,6 +116,21 @@ func (o orderStep) run(ctx context.Context, items []object.Selection) error {
 	}, o.out)
 	o.out.GivenUp = slices.DeleteFunc(cells, func(c exchange.OpenCell) bool { return len(c.Others) == 0 })
 	if plumbing.IsLacking(err) { // only the report needs the earlier values
+		return nil
+	}
+	return err
+}
+
+func (o orderStep) pick(ctx context.Context, items []object.Selection) error {
+	head := o.head
+	if err := o.decide(ctx, items); err != nil {
+		return err
+	}
+	if o.head.ID == head.ID {
+		return nil
+	}
+	err := explain.ReportPickedBackfills(ctx, o.ledger, head, o.head, items[0].Batch, o.out)
+	if plumbing.IsLacking(err) {
 		return nil
 	}
 	return err
