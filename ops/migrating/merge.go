@@ -172,7 +172,7 @@ func (t *tableMerge) settleTypes(ctx context.Context, open map[string]cellmerge.
 }
 
 func (t *tableMerge) completeRow(r versions) ([]execution.Effect, error) {
-	ofKey := slices.IndexFunc(t.conversions, func(c migration.Conversion) bool { return c.To.KeyPart > 0 })
+	ofKey := slices.IndexFunc(t.conversions, convertsKey)
 	switch {
 	case ofKey >= 0:
 		return nil, t.refuse(r.key, &t.conversions[ofKey], "was changed under its old key")

@@ -24,6 +24,8 @@ type Order struct {
 	plans []*plan
 	// first has the first write of each cell. A row that is added or deleted has the empty field.
 	first map[[2]string]operation.Arg
+	// removed has the rows that the order deletes without having added them.
+	removed []string
 }
 
 // ReadOrder examines the transactions that are about to run on head.
@@ -87,6 +89,9 @@ func (s Site) eachOperation(ctx context.Context, items []object.Selection, fn fu
 }
 
 func (o *Order) noteWrites(op *operation.Op) {
+	if op.Code == operation.Del && !o.writes(string(op.Key), "") {
+		o.removed = append(o.removed, string(op.Key))
+	}
 	if op.Code.IsWholeRow() {
 		o.first[[2]string{string(op.Key)}] = operation.Arg{}
 	}
@@ -158,6 +163,9 @@ func (o *Order) Complete(ctx context.Context, after state.Tree) (effects []execu
 // checkRowsExist fails if the order converts a row that the branch has deleted, which would bring it back.
 func (o *Order) checkRowsExist(ctx context.Context, p *plan) error {
 	var rows []string
+	if slices.ContainsFunc(p.conversions, convertsKey) { // rows move by a deletion and an insertion
+		rows = slices.DeleteFunc(slices.Clone(o.removed), func(row string) bool { return !strings.HasPrefix(row, string(p.prefix)) })
+	}
 	for at, f := range o.first {
 		if f.Name != "" && strings.HasPrefix(at[0], string(p.prefix)) && !o.writes(at[0], "") && !operation.SeenMatches(f.Seen, nil) {
 			rows = append(rows, at[0])

@@ -140,6 +140,8 @@ func (p *plan) migrate(row string, old, known cells) (cells, error) {
 	return now, nil
 }
 
+func convertsKey(c migration.Conversion) bool { return c.To.KeyPart > 0 }
+
 func (p *plan) isDrawn(field string) bool {
 	return slices.ContainsFunc(p.conversions, func(c migration.Conversion) bool { return c.IsDrawn() && c.To.ID == field })
 }
