@@ -38,6 +38,7 @@ func (c *Cache) At(reader *query.Reader, rev string) *Revision {
 type Table struct {
 	Schema *table.Schema // nil if the table has none
 	Form   object.Hash   // changes whenever the formats do
+	File   *File         // nil if no working file holds the table
 
 	// These maps are keyed by stored field name, since columns can be renamed after the form was stored.
 	notations map[string]locale.Style
@@ -85,20 +86,23 @@ func (r *Revision) readForm(ctx context.Context, name string, t *Table) error {
 		return err
 	}
 
-	var own, others []trackedFile
+	var own, others []File
 	c := files.Rows(ctx)
 	for ok := c.Seek(nil, nil); ok; ok = c.Next() {
 		file := newTrackedFile(c.Tuple(), c.Stored())
-		isOwn := file.table == name || file.table == id
+		isOwn := file.Table == name || file.Table == id
+		if isOwn && t.File == nil {
+			t.File = &file
+		}
 		switch {
-		case file.isWorkbook && isOwn:
+		case file.IsWorkbook && isOwn:
 			own = append(own, file)
-		case file.isWorkbook:
+		case file.IsWorkbook:
 			others = append(others, file)
 		case isOwn && file.hasLayout:
-			f, err := form.FromRow(file.row, func(enc []byte) ([]byte, error) { return r.reader.ReadValue(ctx, enc) })
+			f, err := form.FromRow(file.Row, func(enc []byte) ([]byte, error) { return r.reader.ReadValue(ctx, enc) })
 			t.useLayout(f.Layout)
-			t.Form = object.Sum(file.row)
+			t.Form = object.Sum(file.Row)
 			return err
 		}
 	}
@@ -110,7 +114,7 @@ func (r *Revision) readForm(ctx context.Context, name string, t *Table) error {
 		}
 		for _, known := range []string{name, id} {
 			if numbers, ok := tables[known]; ok {
-				t.numbers, t.Form = numbers, object.Sum(file.row)
+				t.numbers, t.Form, t.File = numbers, object.Sum(file.Row), &file
 				return nil
 			}
 		}

@@ -17,23 +17,29 @@ import (
 	"aergo/table/value"
 )
 
-// trackedFile is a row of query.TrackedFilesTable.
-type trackedFile struct {
-	path, table           string
-	row                   []byte
-	hasLayout, isWorkbook bool
+// File is a working file, as its row of query.TrackedFilesTable describes it.
+type File struct {
+	Path, Format string
+	Table        string // the main table
+	Row          []byte
+	IsWorkbook   bool
+
+	hasLayout bool
 }
 
-func newTrackedFile(tuple, row []byte) trackedFile {
-	f := trackedFile{row: row}
+func newTrackedFile(tuple, row []byte) File {
+	f := File{Row: row}
 	if key, err := rowkey.Decode(tuple); err == nil && len(key) == 1 {
-		f.path = key[0].String()
+		f.Path = key[0].String()
+	}
+	if kind := formats.ByFileName(f.Path); kind != nil {
+		f.Format = kind.Name()
 	}
 	enc, _ := table.Lookup(row, query.TrackedTableField)
 	name, _ := value.AsText(enc)
-	f.table = string(name)
+	f.Table = string(name)
 	_, f.hasLayout = table.Lookup(row, form.LayoutField)
-	_, f.isWorkbook = table.Lookup(row, form.WorkbookField)
+	_, f.IsWorkbook = table.Lookup(row, form.WorkbookField)
 	return f
 }
 
@@ -51,15 +57,15 @@ type Cache struct {
 	books cache.LRU[object.Hash, bookFormats]
 }
 
-func (c *Cache) numberFormats(ctx context.Context, reader *query.Reader, file trackedFile) (bookFormats, error) {
+func (c *Cache) numberFormats(ctx context.Context, reader *query.Reader, file File) (bookFormats, error) {
 	c.once.Do(func() { c.books = cache.NewLRU[object.Hash, bookFormats](cachedBooks) })
-	id := object.Sum(file.row)
+	id := object.Sum(file.Row)
 	if tables, ok := c.books.Get(id); ok {
 		return tables, nil
 	}
 
 	var readErr error
-	f, err := form.FromRow(file.row, func(enc []byte) ([]byte, error) {
+	f, err := form.FromRow(file.Row, func(enc []byte) ([]byte, error) {
 		enc, readErr = reader.ReadValue(ctx, enc)
 		return enc, readErr
 	})
@@ -71,8 +77,8 @@ func (c *Cache) numberFormats(ctx context.Context, reader *query.Reader, file tr
 	}
 
 	var tables bookFormats
-	if kind, ok := formats.ByFileName(file.path).(workbook.Format); ok && err == nil {
-		tables = readBook(kind, file.table, &f)
+	if kind, ok := formats.ByFileName(file.Path).(workbook.Format); ok && err == nil {
+		tables = readBook(kind, file.Table, &f)
 	}
 	c.books.Add(id, tables)
 	return tables, nil

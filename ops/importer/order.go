@@ -2,11 +2,13 @@ package importer
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"slices"
 
 	"aergo/format/roworder"
 	"aergo/table"
+	"aergo/table/value"
 )
 
 // Order returns the indexes of the ascending keys tuples, in the shared order of their rows. It returns nil
@@ -20,8 +22,9 @@ func (l *Layout) Order(ctx context.Context, tuples [][]byte, isAdopted bool) ([]
 }
 
 // KeepPlaces returns the transactions that keep rows in their places when their keys change. tuples holds the
-// ascending keys of all rows before the change, and newKeys maps some of them to their new keys.
-func (l *Layout) KeepPlaces(ctx context.Context, tuples [][]byte, newKeys map[string][]byte) ([][]table.Spec, error) {
+// ascending keys of all rows before the change, and newKeys maps some of them to their new keys. The new
+// rows with the keys appended follow all others.
+func (l *Layout) KeepPlaces(ctx context.Context, tuples [][]byte, newKeys map[string][]byte, appended ...[]byte) ([][]table.Spec, error) {
 	patches, _, err := l.load(ctx)
 	if err != nil {
 		return nil, err
@@ -36,6 +39,7 @@ func (l *Layout) KeepPlaces(ctx context.Context, tuples [][]byte, newKeys map[st
 			inFile[position] = tuple
 		}
 	}
+	inFile = append(inFile, appended...)
 	sorted := slices.SortedFunc(slices.Values(inFile), bytes.Compare)
 	after := roworder.Version{Rows: marksOf(sorted), Order: make([]int, len(sorted))}
 	for position, tuple := range inFile {
@@ -47,6 +51,14 @@ func (l *Layout) KeepPlaces(ctx context.Context, tuples [][]byte, newKeys map[st
 		return nil, nil
 	}
 	return l.orderTransactions(p), nil
+}
+
+// LayoutPath returns the path under which the layout of a file is stored, which is the file's first path. row
+// is its row in TrackedFilesTable.
+func LayoutPath(path string, row []byte) string {
+	enc, _ := table.Lookup(row, FirstNameField)
+	first, _ := value.AsText(enc)
+	return cmp.Or(string(first), path)
 }
 
 func marksOf(tuples [][]byte) []roworder.Mark {

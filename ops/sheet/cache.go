@@ -22,6 +22,7 @@ const (
 type Cache struct {
 	formats           display.Cache
 	results, segments lruList
+	series            lruList
 	maxSegmentBytes   int // replaces segmentBytes in tests
 	topRows           int // replaces topRows in tests
 

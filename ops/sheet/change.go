@@ -9,6 +9,7 @@ import (
 
 	"aergo/branch"
 	"aergo/format"
+	"aergo/ops/display"
 	"aergo/ops/draft"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
@@ -72,13 +73,15 @@ type CellChange struct {
 	// Clash is true if the cell has changed since the draft's author saw it. The field Was then differs from
 	// the value that the author saw.
 	Clash bool `json:"clash,omitempty"`
+	// Words is the change of a long text, word by word.
+	Words []display.Passage `json:"words,omitempty"`
 
 	column *Column
 	value  []byte
 }
 
 func newCellChange(c *Column, tuple, was, now []byte) CellChange {
-	x := CellChange{Column: c.Name, Was: c.text(was), Now: c.text(now), column: c, value: now}
+	x := CellChange{Column: c.Name, Was: c.text(was), Now: c.text(now), Words: display.DiffWords(was, now), column: c, value: now}
 	shown := c.formats.Format(tuple).Contrast(was, now)
 	x.WasShown, x.NowShown = unlessEqual(shown[0], x.Was), unlessEqual(shown[1], x.Now)
 	return x

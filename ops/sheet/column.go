@@ -19,6 +19,10 @@ type Column struct {
 	Counter bool   `json:"counter,omitempty"` // an edit is applied as an increment
 	// Checkbox holds the texts for false and true, if the column holds booleans.
 	Checkbox []string `json:"checkbox,omitempty"`
+	// Title is set for the column whose texts name the rows for people.
+	Title      bool   `json:"title,omitempty"`
+	References string `json:"references,omitempty"` // the table whose keys the column holds
+	Next       string `json:"next,omitempty"`       // the key that the action Number would give a new row
 
 	declared table.Column
 	field    string // the field name in stored rows and drafts
@@ -77,6 +81,8 @@ func (c *Column) parse(f display.Format, text string, before []byte) ([]byte, er
 		return value.AppendNull(nil), nil
 	case t.HasExceptions() && c.declared.Found && locale.IsGap([]byte(text)):
 		return value.AppendText(nil, text), nil
+	case t.IsNumber() && c.Counter:
+		return c.parseSum(f, text)
 	case t.IsNumber():
 		return c.parseNumber(f, text)
 	}

@@ -12,6 +12,7 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/table"
+	"aergo/table/value"
 )
 
 // Action is the kind of an Edit.
@@ -23,6 +24,8 @@ const (
 	Revert  Action = "revert"  // discards the draft's edit of a cell, or of a row if there is no column
 	Delete  Action = "delete"  // deletes a row
 	Restore Action = "restore" // undoes the deletion of a row, and keeps its edited cells
+	Number  Action = "number"  // gives a new row without a key the next number, if the table's keys count up
+	Recall  Action = "recall"  // sets a cell, or without a column a row, to its values in the block From
 )
 
 // Edit is one change of a draft.
@@ -36,6 +39,8 @@ type Edit struct {
 	Formatted bool `json:"formatted,omitempty"`
 	// At is the block in which the author saw the row; zero means the head.
 	At object.Hash `json:"at,omitzero"`
+	// From is the block whose values Recall takes.
+	From object.Hash `json:"from,omitzero"`
 }
 
 // maxIDBytes limits the length of a new row's ID.
@@ -84,9 +89,10 @@ func (d *Session) Edit(ctx context.Context, tableName string, edits []Edit) (und
 // editor applies edits to a draft's rows of one table.
 type editor struct {
 	*grid
-	draft *draft.Draft
-	rows  map[string]*draft.Row
-	undo  []Edit // edits that undo the changes, to be applied in reverse order
+	draft  *draft.Draft
+	rows   map[string]*draft.Row
+	undo   []Edit  // edits that undo the changes, to be applied in reverse order
+	series *series // set by the first Number
 }
 
 func newEditor(g *grid, f *draft.Draft) *editor {
@@ -123,8 +129,12 @@ func (e *editor) apply(ctx context.Context, edit Edit) error {
 	case edit.Do == Restore:
 		e.setDeleted(r, object.Hash{})
 		return nil
+	case edit.Do == Number:
+		return e.number(ctx, r, edit)
+	case edit.Do == Recall:
+		return e.recall(ctx, r, edit)
 	case edit.Do != Set && edit.Do != Revert:
-		return userErrorf("use set, revert, delete or restore", "unknown action %.40q", edit.Do)
+		return userErrorf("use set, revert, delete, restore, number or recall", "unknown action %.40q", edit.Do)
 	}
 
 	c, err := e.column(edit.Column)
@@ -224,6 +234,52 @@ func (e *editor) typeInto(ctx context.Context, r *draft.Row, c *Column, edit Edi
 		return why
 	}
 	return err
+}
+
+// recall puts earlier values of a row into the draft.
+func (e *editor) recall(ctx context.Context, r *draft.Row, edit Edit) error {
+	tuple, err := tupleOf(r.ID)
+	if err != nil {
+		return err
+	}
+	columns := e.columns
+	if edit.Column != "" {
+		c, err := e.column(edit.Column)
+		if err != nil {
+			return err
+		}
+		columns = []*Column{c}
+	}
+	then, err := e.storedRow(ctx, edit.From, tuple)
+	if err != nil {
+		return err
+	}
+	if then == nil {
+		return userErrorf("choose another version", "the row did not exist in that version")
+	}
+
+	e.setDeleted(r, object.Hash{})
+	for _, c := range columns {
+		seen, name, err := e.cellAt(ctx, r, c, edit.At)
+		if err != nil {
+			return err
+		}
+		enc, _ := table.Lookup(then, c.field)
+		if isBlank(enc) {
+			enc = value.AppendNull(nil)
+		}
+		switch {
+		case c.Key || sameValue(enc, seen):
+			e.setCell(r, c, nil)
+		case !isTypable(enc) || !isTypable(seen):
+			return userErrorf("open the row, and restore it there", "%s: %s is too large to restore here", name, c.Name)
+		case !isBlank(enc) && !c.declared.Type.Fits(enc) && !c.declared.Found:
+			return userErrorf("type the value instead", "%s: column %s had another type in that version", name, c.Name)
+		default:
+			e.setCell(r, c, &draft.Cell{Field: c.field, Value: enc, At: edit.At})
+		}
+	}
+	return nil
 }
 
 // cellAt returns the value of a cell as of block at, and the name of its row for messages.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/branch"
 	"aergo/ops/importer"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
@@ -44,17 +45,27 @@ func (g *grid) loadFileOrder(ctx context.Context) error {
 	return nil
 }
 
-// readLayout returns the layout of the table's file, and the table's keys. The layout is nil if none is
-// stored, or if the table is too large.
-func (g *grid) readLayout(ctx context.Context) (_ *importer.Layout, tuples [][]byte, err error) {
+// readLayout returns the layout of the table's file, and the table's keys. The layout is nil if the table is
+// too large, or if no layout is stored and mayBeEmpty is false.
+func (g *grid) readLayout(ctx context.Context, mayBeEmpty bool) (_ *importer.Layout, tuples [][]byte, err error) {
 	count, err := g.Count(ctx, nil, nil)
 	if err != nil || count > maxFileOrderRows {
 		return nil, nil, err
 	}
 	file := &layoutReader{Reader: g.session.reader, grid: g}
 	layouts, err := importer.ReadLayouts(ctx, file)
-	if err != nil || file.path == "" {
+	if err != nil {
 		return nil, nil, err
+	}
+	edition, err := branch.EditionOf(g.session.head)
+	if err != nil {
+		return nil, nil, err
+	}
+	if f := g.formats.File; file.path == "" && mayBeEmpty && f != nil && importer.HasLayout(f.Format, edition) {
+		file.table, file.path = g.ID(), importer.LayoutPath(f.Path, f.Row)
+	}
+	if file.path == "" {
+		return nil, nil, nil
 	}
 
 	c := g.Rows(ctx)
@@ -68,7 +79,7 @@ func (g *grid) readLayout(ctx context.Context) (_ *importer.Layout, tuples [][]b
 }
 
 func (g *grid) readFileOrder(ctx context.Context) (fileOrder, error) {
-	layout, tuples, err := g.readLayout(ctx)
+	layout, tuples, err := g.readLayout(ctx, false)
 	if layout == nil {
 		return nil, err
 	}

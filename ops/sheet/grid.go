@@ -59,6 +59,7 @@ func (d *Session) openGrid(ctx context.Context, name string) (*grid, error) {
 	}
 
 	g.arrangeColumns(found)
+	g.findReferences(ctx)
 	d.grids[name] = g
 	return g, nil
 }
@@ -96,6 +97,7 @@ func (g *grid) arrangeColumns(found []format.Column) {
 	g.keyless = hiddenkey.Is(schema.Key)
 	g.counters.Columns = map[string]bool{}
 	var fields []*Column
+	title := g.formats.TitleColumn()
 	for _, f := range found {
 		declared, ok := schema.Column(f.Name)
 		if !ok {
@@ -104,6 +106,7 @@ func (g *grid) arrangeColumns(found []format.Column) {
 		c := &Column{Name: f.Name, Type: f.Type.String(), Key: f.Key, Counter: declared.Counter, declared: declared, field: declared.Field()}
 		g.counters.Columns[c.field] = c.Counter
 		c.formats = g.formats.Column(f.Name)
+		c.Title = !f.Key && f.Name == title
 		c.hasFormats = c.formats.HasFormats()
 		if f.Type == value.TypeBool {
 			c.Checkbox = []string{c.text(value.AppendBool(nil, false)), c.text(value.AppendBool(nil, true))}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"aergo/format"
 	"aergo/ops/draft"
@@ -80,25 +81,34 @@ func (g *grid) moveRow(ctx context.Context, c *Change, put table.Spec) ([]table.
 	return []table.Spec{{Code: table.Del, Table: c.Table, Key: put.Key}, insert}, err
 }
 
-// keepPlaces returns the transactions that keep the rows whose keys change at their places in the file.
+// keepPlaces returns the transactions that give rows the places in the file that they had in the sheet: a row
+// whose key changes stays, and new rows follow all others.
 func (g *grid) keepPlaces(ctx context.Context, changes []*Change) ([][]table.Spec, error) {
 	newKeys, deleted := map[string][]byte{}, map[string]bool{}
+	var added []*Change
 	for _, c := range changes {
 		switch {
 		case c.Table != g.Name:
 		case c.changesKey():
 			newKeys[string(c.tuple)] = c.newKey
+		case c.Kind == Added && !g.keyless:
+			added = append(added, c)
 		case c.Kind == Deleted:
 			deleted[string(c.tuple)] = true
 		}
 	}
-	if len(newKeys) == 0 {
+	if len(newKeys)+len(added) == 0 {
 		return nil, nil
 	}
 
-	layout, tuples, err := g.readLayout(ctx)
+	layout, tuples, err := g.readLayout(ctx, true)
 	if layout == nil {
 		return nil, err
 	}
-	return layout.KeepPlaces(ctx, slices.DeleteFunc(tuples, func(tuple []byte) bool { return deleted[string(tuple)] }), newKeys)
+	slices.SortFunc(added, func(a, b *Change) int { return strings.Compare(a.Row, b.Row) }) // as in the sheet
+	var appended [][]byte
+	for _, c := range added {
+		appended = append(appended, c.newKey)
+	}
+	return layout.KeepPlaces(ctx, slices.DeleteFunc(tuples, func(tuple []byte) bool { return deleted[string(tuple)] }), newKeys, appended...)
 }

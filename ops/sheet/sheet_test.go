@@ -236,7 +236,7 @@ func TestAKeyIsTakenOverFromADeletedRow(t *testing.T) {
 	}
 	s.edit("Bo", s.set("new-1", "sku", "a1"), Edit{Do: Delete, Row: s.row("Bo", "a1").ID})
 	must.Do(t, s.commit("Bo"))
-	s.shows("Bo", Request{}, "a1|Paste|||", eclair, bond)
+	s.shows("Bo", Request{}, eclair, bond, "a1|Paste|||") // where it was typed
 }
 
 // lossy is an API that accepts a submitted batch, but whose response is lost.

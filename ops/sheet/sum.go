@@ -38,7 +38,13 @@ func (d *Session) Summarize(ctx context.Context, req Request, left, right int) (
 
 	s := &summer{windowBuilder: b, left: left, right: right}
 	small := req
-	small.Count = min(req.Count, MaxRows)
+	isRearranged, err := b.isRearranged(ctx, req)
+	if err != nil {
+		return Summary{}, err
+	}
+	if !isRearranged { // addRange adds the other rows
+		small.Count = min(req.Count, MaxRows)
+	}
 	ids, inHead, err := b.selectRows(ctx, small)
 	if err != nil {
 		return Summary{}, err

@@ -18,6 +18,8 @@ type View struct {
 	Filters    []Filter // a row must match all of them
 	Search     string   // text to find in any cell, ignoring case and accents
 	Formatted  bool     // applies to the texts of the filters, as in Edit
+
+	searched [2]string // if set, Search looks only in these columns
 }
 
 // Filter is a condition on a column.
@@ -87,8 +89,10 @@ func (g *grid) newRowFilter(v View) (*rowFilter, error) {
 
 	search := wordTest{word: fulltext.AppendFolded(nil, []byte(v.Search)), want: true}
 	if len(search.word) > 0 {
-		for i := range g.columns {
-			search.columns, rf.reads[i] = append(search.columns, i), true
+		for i, c := range g.columns {
+			if v.searched[0] == "" || slices.Contains(v.searched[:], c.Name) {
+				search.columns, rf.reads[i] = append(search.columns, i), true
+			}
 		}
 		rf.words = append(rf.words, search)
 	}

@@ -13,6 +13,7 @@ import (
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
+	"aergo/table/value"
 )
 
 // Request asks for some rows of a sheet.
@@ -23,6 +24,7 @@ type Request struct {
 	// the rows with unresolved conflicts.
 	Only        string
 	From, Count int
+	Held        []HeldRow // ignored in a table of more than maxFileOrderRows
 }
 
 // Window is a range of a sheet's rows: the table at the head, with the user's draft applied.
@@ -55,6 +57,10 @@ type Row struct {
 	Deleter string        `json:"deleter,omitempty"` // another user whose draft deletes the row
 	Hidden  bool          `json:"hidden,omitempty"`  // a merge deleted the row, and that is in conflict
 	Open    []Option      `json:"open,omitempty"`    // options for a conflict about the row's existence
+	// NewID is the ID that the row has after a commit, if the draft gives it a key.
+	NewID string `json:"new_id,omitempty"`
+	// Dates has the cells of date columns in ISO 8601, by column, where Cells has another notation.
+	Dates map[int]string `json:"dates,omitempty"`
 }
 
 // Mark holds the annotations of a cell.
@@ -95,7 +101,8 @@ type windowBuilder struct {
 	others    map[string][]authoredChange
 	open      map[string][]*explain.OpenRecord
 	tail      []string // IDs of the rows that follow the committed rows
-	textBytes int      // bytes of cell text so far
+	drafts    []Draft
+	textBytes int // bytes of cell text so far
 }
 
 type authoredChange struct {
@@ -117,6 +124,14 @@ func (d *Session) Window(ctx context.Context, req Request) (Window, error) {
 	p, err := g.newWindowBuilder(ctx, &w)
 	if err != nil {
 		return w, err
+	}
+
+	numbers, err := g.findSeries(ctx, p.drafts)
+	if err != nil {
+		return w, err
+	}
+	if numbers != nil {
+		g.numberedColumn().Next = numbers.next()
 	}
 
 	ids, inHead, err := p.selectRows(ctx, req)
@@ -147,7 +162,7 @@ func (g *grid) newWindowBuilder(ctx context.Context, w *Window) (*windowBuilder,
 	if err := g.loadFileOrder(ctx); err != nil {
 		return nil, err
 	}
-	p := &windowBuilder{grid: g, mine: map[string]*Change{}, others: map[string][]authoredChange{}}
+	p := &windowBuilder{grid: g, drafts: drafts, mine: map[string]*Change{}, others: map[string][]authoredChange{}}
 	if p.open, err = g.openRows(ctx); err != nil {
 		return nil, err
 	}
@@ -209,18 +224,45 @@ func (b *windowBuilder) selectRows(ctx context.Context, req Request) (ids []stri
 	default:
 		return nil, 0, userErrorf("use pending or conflicts", "unknown value %.40q for only", req.Only)
 	}
-	if b.showsAllByKey(req.View) {
-		return b.selectByKey(ctx, req)
+	isRearranged, err := b.isRearranged(ctx, req)
+	if err != nil {
+		return nil, 0, err
 	}
-
-	o, err := b.sortedRows(ctx, req.View, min(req.From, math.MaxInt-req.Count)+req.Count)
+	var o *rowOrder
+	switch {
+	case isRearranged:
+		o, err = b.rearrangedRows(ctx, req)
+	case b.showsAllByKey(req.View):
+		return b.selectByKey(ctx, req)
+	default:
+		req.Held = nil
+		o, err = b.sortedRows(ctx, req.View, min(req.From, math.MaxInt-req.Count)+req.Count)
+	}
 	if err != nil {
 		return nil, 0, err
 	}
 	for i := req.From; i < len(o.rows) && len(ids) < req.Count; i++ {
 		ids = append(ids, hex.EncodeToString(o.tuple(o.rows[i])))
 	}
-	return ids, o.total, b.addEditedMatches(req.View)
+	return ids, o.total, b.addEditedMatches(req.View, req.Held)
+}
+
+// isRearranged reports whether the rows of a request are not simply in the order of their stored values.
+func (b *windowBuilder) isRearranged(ctx context.Context, req Request) (bool, error) {
+	if len(req.Held) == 0 {
+		return false, nil
+	}
+	count, err := b.Count(ctx, nil, nil)
+	return count <= maxFileOrderRows, err
+}
+
+// rearrangedRows returns all rows of a request for which isRearranged holds.
+func (b *windowBuilder) rearrangedRows(ctx context.Context, req Request) (*rowOrder, error) {
+	o, err := b.sortedRows(ctx, req.View, maxFileOrderRows)
+	if err != nil {
+		return nil, err
+	}
+	return b.holdRows(ctx, o, req.Held)
 }
 
 // selectByKey implements selectRows for a view of all rows in key order. It reads no row before the requested
@@ -245,7 +287,7 @@ func (b *windowBuilder) selectByKey(ctx context.Context, req Request) (ids []str
 
 // addEditedMatches finds the rows that pass the filter of the [View] v only because of the user's edits. It
 // adds them to b.tail, the rows that are shown after the committed rows.
-func (b *windowBuilder) addEditedMatches(v View) error {
+func (b *windowBuilder) addEditedMatches(v View, held []HeldRow) error {
 	ch, err := b.newRowFilter(v)
 	if err != nil {
 		return err
@@ -253,7 +295,7 @@ func (b *windowBuilder) addEditedMatches(v View) error {
 
 	var found []string
 	for id, c := range b.mine {
-		if c.Kind != Changed || c.Problem != "" {
+		if c.Kind != Changed || c.Problem != "" || slices.ContainsFunc(held, func(h HeldRow) bool { return h.Row == id }) {
 			continue
 		}
 		values, err := b.values(c.tuple, c.stored)
@@ -287,6 +329,7 @@ func (b *windowBuilder) buildRow(ctx context.Context, id string) (*Row, error) {
 
 	if c := b.mine[id]; c != nil {
 		row.Kind, row.Problem, values = c.Kind, c.Problem, b.overlay(values, c)
+		row.NewID = hex.EncodeToString(c.newKey)
 		for _, x := range c.Cells {
 			m := row.mark(slices.Index(b.columns, x.column))
 			m.Was, m.WasShown, m.Clash = &x.Was, x.WasShown, x.Clash
@@ -309,6 +352,12 @@ func (b *windowBuilder) buildRow(ctx context.Context, id string) (*Row, error) {
 			text, row.mark(i).Cut = strings.ToValidUTF8(text[:min(len(text), cutBytes)], "")+"…", true
 		}
 		row.Cells = append(row.Cells, text)
+		if iso, _ := value.AsText(values[i]); c.declared.Type.IsDate() && string(iso) != text {
+			if row.Dates == nil {
+				row.Dates = map[int]string{}
+			}
+			row.Dates[i] = string(iso)
+		}
 	}
 	b.formatCells(row, values)
 	return row, b.markOpen(ctx, row, b.open[id])

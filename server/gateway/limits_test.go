@@ -90,7 +90,7 @@ func TestLongTextsAndListsAreTruncated(t *testing.T) {
 	}
 	long := repo.Conflict{Operations: make([]repo.Operation, 60)}
 	long.Cells = slices.Grow(long.Cells, 30)[:30]
-	c := txview.ConflictOf(long)
+	c := txview.ConflictOf(t.Context(), cells.Source{}, long)
 	if len(c.Operations) != txview.MaxOperations || len(c.Cells) != txview.MaxCells || c.MoreCells != 30-txview.MaxCells {
 		t.Errorf("%d operations, %d fields and %d more", len(c.Operations), len(c.Cells), c.MoreCells)
 	}

@@ -25,15 +25,21 @@ type blockView struct {
 	Labels    []commitgraph.Label
 	Author    string
 	Message   string
-	Body      string // the message after its first line
+	Body      string      // the message after its first line
+	Reverted  *repo.Block // the commit that Body names by its hash
 	Parent    object.Hash
-	Shown     []repo.Exclusion
+	Shown     []exclusionItem
 	More      int                         // number of exclusions that are not listed
 	Commits   map[object.Hash]object.Hash // the hash by which the history lists each batch
 	Changes   []cells.TableDiff
 	Truncated bool
 	Tree      *icicle // nil if the block has no transactions
 	Schedule  *repo.Schedule
+}
+
+type exclusionItem struct {
+	repo.Exclusion
+	Row cells.RowTitle
 }
 
 func (v *visit) blockPage() (answer, error) {
@@ -49,7 +55,11 @@ func (v *visit) blockPage() (answer, error) {
 	m.Labels, m.Author, m.Message = v.blockLabels()[b.ID], authorOf(m.Block), messageOf(m.Block)
 	_, body, _ := strings.Cut(m.Message, "\n")
 	m.Body = strings.TrimSpace(body)
-	m.Shown = m.Block.Excluded[:min(len(m.Block.Excluded), blockExclusions)]
+	m.Reverted = v.findReverted(m.Body)
+	rows := Visit{v}.Rows(at)
+	for _, x := range m.Block.Excluded[:min(len(m.Block.Excluded), blockExclusions)] {
+		m.Shown = append(m.Shown, exclusionItem{x, rows.Title(v.ctx, x.Table, x.Key, nil)})
+	}
 	m.More = len(m.Block.Excluded) - len(m.Shown)
 	if m.Commits, err = v.findCommits(&m.Block); err != nil && !isMissingFromClone(err) {
 		return answer{}, err
@@ -64,7 +74,24 @@ func (v *visit) blockPage() (answer, error) {
 	if m.Schedule, m.Tree, err = v.readTree(at); err != nil && !isMissingFromClone(err) {
 		return answer{}, err
 	}
-	return v.render(answer{}, "block", pageFrame{Title: "Commit " + b.ID.Short(), Page: "history", Main: m})
+	return v.render(answer{}, "block", pageFrame{Title: commitTitle(m.Block), Page: "history", Main: m})
+}
+
+// findReverted returns the commit that the default message of a revert names, or nil.
+func (v *visit) findReverted(body string) *repo.Block {
+	rev, isRevert := strings.CutPrefix(body, "This reverts commit ")
+	if !isRevert {
+		return nil
+	}
+	b, err := v.resolveBlock(strings.TrimSuffix(rev, "."))
+	if err != nil {
+		return nil
+	}
+	commit, err := v.repo.Show(v.ctx, b.ID.String())
+	if err != nil {
+		return nil
+	}
+	return &commit
 }
 
 // findCommits returns the commit of each batch in a block, or the batch's own hash if it was picked from
@@ -152,5 +179,5 @@ func (v *visit) treePage() (answer, error) {
 	for _, n := range []int{2, 4, 8, 16} {
 		m.Speed = append(m.Speed, speedItem{n, float64(m.Schedule.Work) / float64(max(m.Schedule.Makespan[n], 1))})
 	}
-	return v.render(answer{}, "tree", pageFrame{Title: "Tree of " + b.ID.Short(), Page: "history", Main: m})
+	return v.render(answer{}, "tree", pageFrame{Title: "Transaction tree", Page: "history", Main: m})
 }

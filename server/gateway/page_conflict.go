@@ -1,10 +1,13 @@
 package gateway
 
 import (
+	"cmp"
 	"net/http"
 
 	"aergo/repo"
 	"aergo/repo/shape"
+	"aergo/repo/words"
+	"aergo/server/gateway/cells"
 	"aergo/server/gateway/txview"
 )
 
@@ -34,20 +37,21 @@ func (v *visit) txPage() (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
+	var rows cells.Source
+	if len(s.Fates) > 0 {
+		rows = Visit{v}.Rows(s.Fates[0].Block.String())
+	}
 	m := txView{
-		Story: s, ID: shape.TxID(s.Transaction), Operations: txview.Operations(s.Operations),
+		Story: s, ID: shape.TxID(s.Transaction), Operations: txview.Operations(v.ctx, rows, s.Operations),
 		More: max(len(s.Operations)-txview.MaxOperations, 0),
 	}
 	for _, f := range s.Fates {
 		item := verdictItem{Fate: f, Verdict: f.Verdict.String()}
 		if f.Conflict != nil {
-			c := txview.ConflictOf(*f.Conflict)
-			if err := c.FormatValues(v.ctx, *f.Conflict, Visit{v}.Formats(f.Block.String())); err != nil {
-				return answer{}, err
-			}
-			item.Conflict = &c
+			item.Conflict = new(txview.ConflictOf(v.ctx, Visit{v}.Rows(f.Block.String()), *f.Conflict))
 		}
 		m.Fates = append(m.Fates, item)
 	}
-	return v.render(answer{}, "tx", pageFrame{Title: "Transaction " + s.Transaction.String(), Page: "history", Main: m})
+	title := cmp.Or(cells.Line(words.FirstLine(s.Message)), "Change")
+	return v.render(answer{}, "tx", pageFrame{Title: title, Page: "history", Main: m})
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 	"strconv"
+	"strings"
 
 	"aergo/ops/display"
 	"aergo/ops/query"
@@ -22,8 +23,13 @@ func (v Visit) Formats(rev string) *display.Revision {
 // Diffs lays out row differences for display. rev is the later revision of the diff, and supplies the rows'
 // names and display formats.
 func (v Visit) Diffs(list []repo.Difference, rev string) ([]cells.TableDiff, error) {
+	return v.Rows(rev).Diffs(v.v.ctx, list, v.v.g.opts.limits.diffColumns)
+}
+
+// Rows returns the source of the names and formats of rows, at a revision that the caller may read.
+func (v Visit) Rows(rev string) cells.Source {
 	get := func(table, key string) (repo.Row, error) { return v.v.repo.Get(v.v.ctx, table, key, rev) }
-	return cells.Source{Formats: v.Formats(rev), Get: get}.Diffs(v.v.ctx, list, v.v.g.opts.limits.diffColumns)
+	return cells.Source{Formats: v.Formats(rev), Get: get}
 }
 
 // changes returns at most limit rows that differ between two blocks, after skipping the first skip, and
@@ -160,14 +166,31 @@ func (v *visit) newPicker(p revisionPicker, recent []repo.Block) revisionPicker 
 		group.Options = append(group.Options, revisionOption{c.Name, c.Name})
 	}
 	for _, b := range recent {
-		title := words.FirstLine(messageOf(b)) + " (" + authorOf(b) + b.Time.UTC().Format(", 2 Jan") + ")"
-		commits.Options = append(commits.Options, revisionOption{b.ID.String(), cells.Line(title)})
+		commits.Options = append(commits.Options, revisionOption{b.ID.String(), commitTitle(b)})
 	}
 
 	isChosen := func(o revisionOption) bool { return o.Value == p.Chosen }
 	if p.Chosen != "" && !slices.ContainsFunc(slices.Concat(branches.Options, tags.Options, commits.Options), isChosen) {
-		commits.Options = slices.Insert(commits.Options, 0, revisionOption{p.Chosen, cells.Line(p.Chosen)})
+		commits.Options = slices.Insert(commits.Options, 0, revisionOption{p.Chosen, v.revisionTitle(p.Chosen)})
 	}
 	p.Groups = slices.DeleteFunc([]revisionGroup{branches, tags, commits}, func(g revisionGroup) bool { return len(g.Options) == 0 })
 	return p
+}
+
+// commitTitle names a commit by its message, author and day.
+func commitTitle(b repo.Block) string {
+	return cells.Line(words.FirstLine(messageOf(b)) + " (" + authorOf(b) + b.Time.UTC().Format(", 2 Jan") + ")")
+}
+
+// revisionTitle returns a revision as it is if it is a name, and the title of its commit if it is a hash.
+func (v *visit) revisionTitle(rev string) string {
+	b, err := v.resolveBlock(rev)
+	if err != nil || rev == "" || !strings.HasPrefix(b.ID.String(), rev) {
+		return cells.Line(rev)
+	}
+	commit, err := v.repo.Show(v.ctx, b.ID.String())
+	if err != nil {
+		return cells.Line(rev)
+	}
+	return commitTitle(commit)
 }

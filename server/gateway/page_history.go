@@ -163,6 +163,7 @@ type historyView struct {
 	Steps  []commitgraph.Step
 	Next   string
 	Rev    string
+	Name   string // Rev for people
 	Left   int    // number of graph lines that are omitted
 	Folded uint64 // number of folded merges
 
@@ -179,7 +180,7 @@ func (v *visit) historyPage() (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	m.Steps, m.Left = steps, h.Left
+	m.Steps, m.Left, m.Name = steps, h.Left, v.revisionTitle(m.Rev)
 	for _, s := range steps {
 		if s.Folded {
 			m.Folded++

@@ -1,22 +1,24 @@
 package gateway
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
 	"aergo/ops/display"
-	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/server/gateway/cells"
 	"aergo/server/gateway/htmlform"
 	"aergo/table/keytext"
+	"aergo/table/value"
 )
 
 type rowView struct {
 	Table, Key, At string
-	Name           string // see query.RowName
+	Title          cells.RowTitle
+	IsOld          bool // the row is shown at a tag or a commit
 	Block          object.Hash
 	IsDeleted      bool
 	Fields         []blameItem
@@ -70,11 +72,17 @@ func (v *visit) readRow(m *rowView) (row repo.Row, err error) {
 	case m.IsDeleted && len(edits) == 0:
 		return row, getErr
 	case m.IsDeleted:
+		var last []value.Field
+		for _, f := range edits[0].Fields {
+			last = append(last, value.Field{Name: f.Name, Enc: f.Old})
+		}
+		m.Title = cells.TitleOf(formats, []rowkey.Component{rowkey.Text(m.Key)}, last)
+		m.Title.Key = m.Key
 		return row, nil
 	}
 
 	m.Key = keytext.Format(row.Key)
-	m.Name = cells.Line(query.RowName(row.Fields, m.Key))
+	m.Title = cells.TitleOf(formats, row.Key, row.Fields)
 	return row, v.readFields(m, row, formats)
 }
 
@@ -107,7 +115,9 @@ func (v *visit) rowPage() (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	if b, known := v.branchOrHome(m.At); known && v.mayEdit() && !m.IsDeleted {
+	b, isBranch := v.branchOrHome(m.At)
+	m.IsOld = !isBranch
+	if isBranch && v.mayEdit() && !m.IsDeleted {
 		m.Branch = string(b.Name)
 		for _, f := range row.Fields {
 			if in, ok := htmlform.Input(f.Name, f.Enc); ok {
@@ -126,5 +136,5 @@ func (v *visit) rowPage() (answer, error) {
 		m.Form = htmlform.NewID()
 	}
 	return v.render(answer{transient: m.Form != ""}, "row",
-		pageFrame{Title: name + "/" + cells.Line(m.Key), At: m.At, Page: "overview", Main: m})
+		pageFrame{Title: name + " / " + cmp.Or(m.Title.Name, cells.Line(m.Key)), At: m.At, Page: "overview", Main: m})
 }

@@ -131,13 +131,28 @@ func (h *sheetDriver) click(selector string) {
 	}
 }
 
-// openEditor opens the editor of a cell with a double click, or with two taps on a phone.
-func (h *sheetDriver) openEditor(row, column int) {
+// selectCell puts the cursor on a cell. On a phone, it closes the card that the tap has opened.
+func (h *sheetDriver) selectCell(row, column int) {
 	h.t.Helper()
 	h.click(cell(row, column))
 	h.waitForCursor(row, column)
+	if h.evaluate(`String(document.querySelector("#card").open)`) == "true" {
+		h.closeCard()
+	}
+}
+
+func (h *sheetDriver) closeCard() {
+	h.t.Helper()
+	h.click("#card-done")
+	h.waitFor(`$("#card").open`, "false")
+}
+
+// openEditor opens the editor of a cell with a double click, or with a phone's keyboard.
+func (h *sheetDriver) openEditor(row, column int) {
+	h.t.Helper()
+	h.selectCell(row, column)
 	if x, y := h.middle(cell(row, column)); h.width == phone {
-		h.do(chromedp.TapXY(x, y))
+		h.press("F2")
 	} else {
 		h.do(chromedp.MouseClickXY(x, y, chromedp.ClickCount(2)))
 	}

@@ -133,7 +133,7 @@ func TestBrowserSheetByMouseAndFinger(t *testing.T) {
 		h := w.openWindow(width, s.Guests()[0].URL)
 
 		// Resolve the merge's two conflicts, the first with a click and the second by typing a value.
-		h.click(cell(1, 2))
+		h.selectCell(1, 2)
 		h.waitForText("#choices", "13,00")
 		h.screenshotAndAudit("conflict")
 		h.click("#choices button:nth-child(2)")
@@ -144,18 +144,18 @@ func TestBrowserSheetByMouseAndFinger(t *testing.T) {
 		wantField(t, r, "b2", "left", "6")
 
 		// Bo sees Cy's uncommitted edit and types another price, but Cy commits first.
-		h.click(cell(0, 2))
+		h.selectCell(0, 2)
 		h.waitForText("#about", "Uncommitted edit by Cy: “9,99”")
 		h.screenshotAndAudit("others")
 		h.press("ArrowDown")
 		h.openEditor(0, 2)
 		h.press("Backspace", "Backspace", "50")
-		h.click(cell(3, 1))
+		h.selectCell(3, 1)
 		h.waitForRow(0, "a1|Glue|9,50|10")
 		cy.commit()
 		h.click("#only-conflicts")
 		h.waitForText("#count", "1 row found")
-		h.click(cell(0, 2))
+		h.waitForCursor(0, 2)
 		h.waitForText("#choices", "9,99 committed")
 		h.click("#choices button")
 		h.waitForText("#count", "0 rows")
@@ -173,13 +173,17 @@ func TestBrowserSheetByMouseAndFinger(t *testing.T) {
 		h.click("#arrange")
 
 		h.click("#add")
+		if width == phone {
+			h.click("#field-0")
+		}
 		h.press("e5", "Tab", "Nails", "Enter")
 		h.waitForRow(4, "e5|Nails||")
 		if width == desktop {
 			h.drag(cell(0, 1), cell(1, 2))
 			h.waitFor(`document.querySelectorAll("[aria-selected=true]").length`, "4")
 		} else {
-			h.click(cell(1, 1))
+			h.closeCard()
+			h.selectCell(1, 1)
 		}
 		h.click("#delete")
 		h.waitFor(`!!$(".deleted")`, "true")
@@ -213,7 +217,7 @@ func TestBrowserSheetScrollsHugeTableRenderingFewRows(t *testing.T) {
 
 	h.evaluate(`document.querySelector("#scroller").scrollTop /= 2, ""`)
 	h.waitForRow(rows/2, "150001|n150001")
-	h.click(cell(rows/2, 1))
+	h.selectCell(rows/2, 1)
 	h.waitForCursor(rows/2, 1)
 	h.waitFor(`document.querySelectorAll("[role=row]").length < 50`, "true")
 }

@@ -36,7 +36,8 @@ func TestBrowserShowsValuesAsTheWorkbookDoes(t *testing.T) {
 		h.waitFor(`$("#cell-0-5").classList.contains("checked")`, "false")
 		h.click(cell(1, 5))
 		if width == phone {
-			h.click(cell(1, 5))
+			h.click("#field-5")
+			h.closeCard()
 		}
 		h.waitFor(`$("#cell-1-5").classList.contains("checked")`, "true")
 

@@ -21,6 +21,7 @@ type pageView struct {
 	Table       string
 	Branch      string      // a branch name, or another revision
 	Commit      object.Hash // the commit if Branch is not a branch; zero otherwise
+	Version     *repo.Block // describes Commit
 	Tables      []repo.Table
 	Uncommitted []string
 	Branches    []ref.Branch
@@ -36,6 +37,11 @@ func (s *server) page(v gateway.Visit) (gateway.Answer, error) {
 			return gateway.Answer{}, err
 		}
 		m.Branch, m.Commit = cmp.Or(v.Param("branch"), viewer.At.String()), viewer.At
+		version, err := v.Commit(viewer.At.String())
+		if err != nil {
+			return gateway.Answer{}, err
+		}
+		m.Version = &version
 	}
 
 	tables, err := v.Repository().Tables(v.Context(), cmp.Or(m.Commit, b.Head).String())

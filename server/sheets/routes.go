@@ -3,6 +3,7 @@ package sheets
 import (
 	"encoding/json"
 	"net/http"
+	"slices"
 	"strconv"
 
 	"aergo/ops/plumbing"
@@ -79,6 +80,9 @@ func parseRequest(v gateway.Visit) (req sheet.Request, err error) {
 	if text := v.Param("filter"); text != "" && json.Unmarshal([]byte(text), &req.Filters) != nil {
 		return req, usageError(`filter must be a list like [{"column":"price","is":">","text":"5"}]`)
 	}
+	if text := v.Param("hold"); text != "" && json.Unmarshal([]byte(text), &req.Held) != nil {
+		return req, usageError(`hold must be a list like [{"row":"...","position":5}]`)
+	}
 
 	req.Formatted = v.Param("formatted") == "true"
 	if !req.Formatted && v.Param("formatted") != "" && v.Param("formatted") != "false" {
@@ -139,6 +143,19 @@ func (s *server) history(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.JSON(h), err
 }
 
+func (s *server) choices(v gateway.Visit) (gateway.Answer, error) {
+	table, err := v.RequireParam("table")
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	d, _, err := s.openReadableSession(v)
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	choices, err := d.Choices(v.Context(), table, v.Param("column"), v.Param("search"))
+	return gateway.JSON(choices), err
+}
+
 func (s *server) stamp(v gateway.Visit) (gateway.Answer, error) {
 	d, _, err := s.openReadableSession(v)
 	if err != nil {
@@ -154,7 +171,11 @@ func (s *server) drafts(v gateway.Visit) (gateway.Answer, error) {
 		return gateway.Answer{}, err
 	}
 	drafts, err := d.Drafts(v.Context())
-	return gateway.JSON(map[string]any{"items": drafts}), err
+	message := ""
+	if i := slices.IndexFunc(drafts, func(f sheet.Draft) bool { return f.Mine }); i >= 0 {
+		message = sheet.SuggestMessage(drafts[i].Changes)
+	}
+	return gateway.JSON(map[string]any{"items": drafts, "message": message}), err
 }
 
 func (s *server) edit(v gateway.Visit) (gateway.Answer, error) {
@@ -173,16 +194,19 @@ func (s *server) edit(v gateway.Visit) (gateway.Answer, error) {
 		return gateway.Answer{}, err
 	}
 
-	// The outcome of an edit reveals the cell's value at the block e.At, so the caller must be allowed to
-	// read that block.
+	// The outcome of an edit reveals the cell's value at the blocks e.At and e.From, so the caller must be
+	// allowed to read them.
 	readable := map[object.Hash]bool{{}: true}
 	for _, e := range in.Edits {
-		if !readable[e.At] {
-			if _, err := v.Block(e.At.String()); err != nil {
+		for _, block := range [...]object.Hash{e.At, e.From} {
+			if readable[block] {
+				continue
+			}
+			if _, err := v.Block(block.String()); err != nil {
 				return gateway.Answer{}, err
 			}
+			readable[block] = true
 		}
-		readable[e.At] = true
 	}
 
 	undo, err := d.Edit(v.Context(), table, in.Edits)

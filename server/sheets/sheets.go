@@ -52,9 +52,11 @@ func Part(opts Options) gateway.Part {
 		Routes: []gateway.Route{
 			{Name: "sheet", Page: true, Params: view, Handle: s.page},
 			{Name: "table", Page: true, Params: []string{"table", "at", "from", "columns", "cursor"}, Handle: redirectTable},
-			{Name: "sheet", Params: append([]string{"from", "limit", "formatted"}, view...), Handle: s.window},
-			{Name: "sheet-sum", Params: append([]string{"from", "limit", "formatted", "left", "right"}, view...), Handle: s.sum},
+			{Name: "sheet", Params: append([]string{"from", "limit", "formatted", "hold"}, view...), Handle: s.window},
+			{Name: "sheet-sum", Params: append([]string{"from", "limit", "formatted", "hold", "left", "right"}, view...), Handle: s.sum},
 			{Name: "sheet-history", Params: []string{"table", "branch", "row", "column"}, Handle: s.history},
+			{Name: "sheet-choices", Params: []string{"table", "branch", "column", "search"}, Handle: s.choices},
+			{Name: "sheet-news", Params: []string{"branch", "since"}, Handle: news},
 			{Name: "sheet-stamp", Params: []string{"branch"}, Handle: s.stamp},
 			{Name: "drafts", Params: []string{"branch"}, Handle: s.drafts},
 			{Name: "draft", Post: true, Params: []string{"table", "branch"}, Handle: s.edit},

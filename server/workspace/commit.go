@@ -1,8 +1,11 @@
 package workspace
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 
 	"aergo/ops/sheet"
 	"aergo/repo"
@@ -39,7 +42,25 @@ func (s *server) commitPage(v gateway.Visit, n notice) (gateway.Answer, error) {
 			return gateway.Answer{}, err
 		}
 	}
+	m.Message = cmp.Or(m.Message, m.suggestMessage())
 	return v.Render(gateway.Page{Template: "commit", Title: "Commit", At: string(b.Name), Main: m})
+}
+
+// suggestMessage returns a message that names the edited files and tables.
+func (m *commitView) suggestMessage() string {
+	const maxNamed = 3
+	var names []string
+	for _, f := range m.Files {
+		names = append(names, f.Path)
+	}
+	names = append(names, m.Tables...)
+	switch {
+	case len(names) == 0:
+		return ""
+	case len(names) > maxNamed:
+		return fmt.Sprintf("Update %s and %d more", strings.Join(names[:maxNamed], ", "), len(names)-maxNamed)
+	}
+	return "Update " + strings.Join(names, ", ")
 }
 
 var errEnough = errors.New("enough")

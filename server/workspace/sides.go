@@ -21,21 +21,23 @@ import (
 
 // conflict is an unresolved conflict ([repo.OpenCell]), prepared for display.
 type conflict struct {
-	ID                      conflictID
-	Table, Key, Name, Field string
-	Summary                 string
-	Rest                    string // the row's other cells
-	Sides                   []side // the branch's own side comes first
-	Tx                      string // ID of the waiting transaction, if Table is empty
-	IsSchema                bool
-	MayKeepBoth, MayType    bool
+	ID                   conflictID
+	Table, Key, Field    string
+	Row                  cells.RowTitle
+	Summary              string
+	Rest                 string // the row's other cells
+	Sides                []side // the branch's own side comes first
+	Tx                   string // ID of the waiting transaction, if Table is empty
+	IsSchema             bool
+	MayKeepBoth, MayType bool
 }
 
 // side is one way to resolve a conflict.
 type side struct {
 	Choice     string
-	Text       string // a value
-	Words      string // a description, in place of a value
+	Text       string            // a value
+	Passages   []display.Passage // a long value, with the words marked that the other side lacks
+	Words      string            // a description, in place of a value
 	Fields     []sideField
 	Operations []txview.Operation // the operations of a waiting transaction
 	Tx         string             // the waiting transaction's ID
@@ -57,14 +59,18 @@ const (
 
 func describeConflict(v gateway.Visit, formats *display.Revision, at object.Hash, c *repo.OpenCell) (conflict, error) {
 	item := conflict{
-		ID: idOf(c), Table: c.Table, Key: txview.KeyText(c.Key), Name: c.Name, Field: c.Field, Summary: c.Summary,
+		ID: idOf(c), Table: c.Table, Key: txview.KeyText(c.Key), Field: c.Field, Summary: c.Summary,
 		IsSchema: c.Table != "" && len(c.Key) == 0, MayKeepBoth: c.IsBetweenRows() && !c.RefusesBoth,
 	}
 	if len(c.Key) > 0 && c.Field != "" && !sheet.IsReserved(c.Table) {
 		item.MayType = c.TakesValue()
 		item.Rest = describeRest(v, at, c.Table, c.Key, c.Field)
 	}
+	rows := v.Rows(at.String())
+	item.Row = rows.Title(v.Context(), c.Table, c.Key, c.Ours.Fields)
+	item.Row.Name = cmp.Or(cells.Line(c.Name), item.Row.Name)
 	d := sideDescriber{cell: c, formats: &display.Table{}}
+	d.describeOperations = func(ops []repo.Operation) []txview.Operation { return txview.Operations(v.Context(), rows, ops) }
 	if c.Table != "" {
 		var err error
 		if d.formats, err = formats.Table(v.Context(), c.Table); err != nil {
@@ -140,15 +146,17 @@ type sideDescriber struct {
 	claims  []repo.Claim // the claims of all sides on the page
 	formats *display.Table
 	schema  *table.Schema
+
+	describeOperations func([]repo.Operation) []txview.Operation
 }
 
 func (w sideDescriber) describe(x repo.Claim, choice string) side {
 	out, field := side{Choice: choice, By: x.By, Cause: x.Cause, Refusal: x.Refusal}, w.cell.Field
 	switch {
 	case x.Waits:
-		out.Words, out.Operations = "Apply the whole change", txview.Operations(x.Operations)
+		out.Words, out.Operations = "Apply the whole change", w.describeOperations(x.Operations)
 		for _, later := range x.Dependents[:min(len(x.Dependents), maxSides)] {
-			out.Later = append(out.Later, txview.Operations(later.Operations)...)
+			out.Later = append(out.Later, w.describeOperations(later.Operations)...)
 		}
 		if x.By != nil {
 			out.Tx = shape.TxID(x.By.Transaction)
@@ -167,6 +175,13 @@ func (w sideDescriber) describe(x repo.Claim, choice string) side {
 		out.Fields = w.fields(x.Fields)
 	default:
 		out.Text = w.text(field, x.Value)
+		if len(w.claims) == 2 {
+			other := w.claims[0]
+			if choice == chooseOurs {
+				other = w.claims[1]
+			}
+			out.Passages = cells.Words(other.Value, x.Value)
+		}
 	}
 	if out.Text+out.Words == "" && len(out.Fields) == 0 {
 		out.Words = "Empty"

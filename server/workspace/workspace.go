@@ -67,6 +67,7 @@ func Part(opts Options) gateway.Part {
 		{Name: "download", Page: true, Params: download, Handle: s.download},
 		{Name: "table-file", Params: download, Handle: s.download},
 		{Name: "table-file", Post: true, Params: uploadParams, Handle: s.upload},
+		{Name: "origin-news", Handle: s.originNews},
 		{Name: "excluded", Page: true, Params: []string{"rev", "cursor"}, Handle: redirectExcluded},
 	}
 	for _, f := range []form{
@@ -75,6 +76,7 @@ func Part(opts Options) gateway.Part {
 		{"new-table", []string{"branch"}, s.newTablePage, s.createTable},
 		{"branches", []string{"branch"}, s.branchesPage, s.changeBranch},
 		{"revert", []string{"rev", "branch"}, s.revertPage, s.revert},
+		{"restore", []string{"table", "key", "rev", "branch", "older"}, s.restorePage, s.restore},
 		{"commit", []string{"branch", "done"}, s.commitPage, s.commit},
 		{"sync", nil, s.syncPage, s.sync},
 	} {

@@ -1,15 +1,16 @@
 package cells
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
 
 	"aergo/ops/display"
-	"aergo/ops/query"
 	"aergo/repo"
 	rowkey "aergo/repo/state/key"
+	"aergo/repo/words"
 	"aergo/table"
 	"aergo/table/hiddenkey"
 	"aergo/table/keyguess"
@@ -28,13 +29,18 @@ type TableDiff struct {
 	Notes []Note
 }
 
+// RowTitle identifies a row for people.
+type RowTitle struct {
+	Key      string // formatted for display
+	Name     string // see display.Table.RowName
+	HidesKey bool   // the table's file has no key, so Key means nothing to people
+}
+
 // RowDiff describes, for display, how a row differs between two versions of its table.
 type RowDiff struct {
-	Key      string // formatted for display
-	Name     string // see query.RowName
-	HidesKey bool   // the table's file has no key, so Key means nothing to people
-	Kind     repo.DifferenceKind
-	Cells    []FieldDiff // one for each column
+	RowTitle
+	Kind  repo.DifferenceKind
+	Cells []FieldDiff // one for each column
 }
 
 // FieldDiff holds the old and the new value of a field. Unless it differs, only New is set.
@@ -42,6 +48,7 @@ type FieldDiff struct {
 	Name     string
 	Old, New Cell
 	Differs  bool
+	Words    []display.Passage // if set, shown instead of Old and New
 }
 
 // Source provides the rows and the display formats at the later revision of a diff.
@@ -64,7 +71,7 @@ func (s Source) Diffs(ctx context.Context, list []repo.Difference, columns int) 
 		var part []repo.Difference
 		part, list = list[:end], list[end:]
 		if display.IsInternal(part[0].Table) {
-			notes = append(notes, notesOf(part)...)
+			notes = appendNotes(notes, part)
 			continue
 		}
 
@@ -73,6 +80,9 @@ func (s Source) Diffs(ctx context.Context, list []repo.Difference, columns int) 
 			return nil, err
 		}
 		tables = append(tables, s.tableDiff(formats, part, columns))
+	}
+	if len(tables) > 0 { // bookkeeping accompanies edits, and would only distract from them
+		notes = slices.DeleteFunc(notes, func(n Note) bool { return n.isRoutine })
 	}
 	if len(notes) > 0 {
 		tables = append(tables, TableDiff{Notes: notes})
@@ -93,7 +103,7 @@ func (s Source) tableDiff(formats *display.Table, list []repo.Difference, maxCol
 			continue
 		}
 		row := wholeRow{d, display.FieldsOf(d, func(key string) (repo.Row, error) { return s.Get(d.Table, key) })}
-		named := row.name(formats)
+		named := RowDiff{RowTitle: TitleOf(formats, d.Key, row.fields), Kind: d.Kind}
 		rows, out.Rows = append(rows, row), append(out.Rows, named)
 		for _, f := range row.fields {
 			isName := named.Name != "" && Of(f.Enc).Text == named.Name // the row's title shows it already
@@ -104,6 +114,11 @@ func (s Source) tableDiff(formats *display.Table, list []repo.Difference, maxCol
 	}
 
 	slices.SortStableFunc(out.Columns, formats.CompareColumns)
+	if len(out.Columns) > narrowColumns {
+		edited := editedColumns(list)
+		others := slices.DeleteFunc(slices.Clone(out.Columns), func(name string) bool { return edited[name] })
+		out.Columns = append(slices.DeleteFunc(out.Columns, func(name string) bool { return !edited[name] }), others...)
+	}
 	for i := range rows {
 		out.Rows[i].Cells = rows[i].cells(formats, out.Columns)
 	}
@@ -143,43 +158,103 @@ func (r *wholeRow) cells(formats *display.Table, columns []string) []FieldDiff {
 	return out
 }
 
-func changedColumns(list []repo.Difference, limit int) (columns []string, isTruncated bool) {
+// narrowColumns is the number of columns that are in view without scrolling. In a wider table the edited
+// columns come first.
+const narrowColumns = 5
+
+// editedColumns returns the columns that differ in rows which both versions have.
+func editedColumns(list []repo.Difference) map[string]bool {
+	edited := map[string]bool{}
 	for _, d := range list {
 		for _, f := range d.Fields {
-			switch {
-			case d.Schema || slices.Contains(columns, f.Name):
-			case len(columns) == limit:
-				return columns, true
-			default:
-				columns = append(columns, f.Name)
+			if !d.Schema && d.Kind == repo.Changed {
+				edited[f.Name] = true
+			}
+		}
+	}
+	return edited
+}
+
+// changedColumns returns up to limit columns that differ. Added and removed rows get the room that edited
+// rows leave.
+func changedColumns(list []repo.Difference, limit int) (columns []string, isTruncated bool) {
+	for _, isEdited := range [...]bool{true, false} {
+		for _, d := range list {
+			for _, f := range d.Fields {
+				switch {
+				case d.Schema || isEdited != (d.Kind == repo.Changed) || slices.Contains(columns, f.Name):
+				case len(columns) == limit:
+					return columns, true
+				default:
+					columns = append(columns, f.Name)
+				}
 			}
 		}
 	}
 	return columns, false
 }
 
-// name returns a RowDiff with its key and name, but no cells. In a keyless table, a row without a name is
+// TitleOf returns the title of a row with the given fields. In a keyless table, a row without a name is
 // labeled by its first cell, as in a sheet.
-func (r *wholeRow) name(formats *display.Table) RowDiff {
-	row, fields := RowDiff{Key: keytext.Format(r.Key), Kind: r.Kind}, r.fields
-	row.Name = Line(query.RowName(fields, row.Key))
-	if formats.Schema == nil || !hiddenkey.Is(formats.Schema.Key) || len(fields) == 0 {
+func TitleOf(formats *display.Table, key []rowkey.Component, fields []value.Field) RowTitle {
+	if len(key) == 0 {
+		return RowTitle{}
+	}
+	row := RowTitle{Key: keytext.Format(key), HidesKey: formats.Schema != nil && hiddenkey.Is(formats.Schema.Key)}
+	row.Name = Line(formats.RowName(fields, row.Key))
+	if row.Name != "" || !row.HidesKey {
 		return row
 	}
 
-	if row.Name == "" {
+	if len(fields) > 0 {
 		first := slices.MinFunc(fields, func(a, b value.Field) int { return formats.CompareColumns(a.Name, b.Name) })
 		row.Name = Line(formats.Column(first.Name).Format(nil).Shown(first.Enc))
 	}
-	row.HidesKey = row.Name != ""
+	row.Name = cmp.Or(row.Name, "A row")
 	return row
+}
+
+// FormatsOf returns the formats of a table, or plain formats if they cannot be read. The zero Source has only
+// plain formats.
+func (s Source) FormatsOf(ctx context.Context, tableName string) *display.Table {
+	if s.Formats != nil {
+		if formats, err := s.Formats.Table(ctx, tableName); err == nil {
+			return formats
+		}
+	}
+	return &display.Table{}
+}
+
+// Title returns the title of a row. If the row does not exist, the fields name it.
+func (s Source) Title(ctx context.Context, tableName string, key []rowkey.Component, fields []value.Field) RowTitle {
+	if s.Get != nil && len(key) > 0 {
+		if row, err := s.Get(tableName, keytext.Format(key)); err == nil {
+			fields = row.Fields
+		}
+	}
+	return TitleOf(s.FormatsOf(ctx, tableName), key, fields)
 }
 
 // FieldDiffOf formats the old and new values of a changed field. It shows all digits if rounding would hide
 // the change.
 func FieldDiffOf(format display.Format, f repo.FieldDifference) FieldDiff {
 	texts := format.Contrast(f.Old, f.New)
-	return FieldDiff{Name: f.Name, Old: formatted(format, f.Old, texts[0]), New: formatted(format, f.New, texts[1]), Differs: true}
+	return FieldDiff{
+		Name: f.Name, Old: formatted(format, f.Old, texts[0]), New: formatted(format, f.New, texts[1]), Differs: true,
+		Words: Words(f.Old, f.New),
+	}
+}
+
+// Words is like display.DiffWords, but its passages have no control characters.
+func Words(before, after []byte) []display.Passage {
+	clean := func(text string) string {
+		return words.Clean(strings.NewReplacer("\r", "", "\n", " ↵ ").Replace(text))
+	}
+	all := display.DiffWords(before, after)
+	for i, p := range all {
+		all[i] = display.Passage{Kept: clean(p.Kept), Removed: clean(p.Removed), Added: clean(p.Added)}
+	}
+	return all
 }
 
 // InFormat is like Of, but formats the value as its working file does.

@@ -5,9 +5,12 @@ import (
 
 	"aergo/format/form"
 	"aergo/ops/display"
+	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/table"
+	"aergo/table/derived"
 	"aergo/table/keytext"
+	"aergo/table/saved"
 	"aergo/table/value"
 )
 
@@ -15,12 +18,31 @@ import (
 type Note struct {
 	Text   string
 	Fields []FieldDiff // for a reviewer who wants the details
+
+	isRoutine bool // aergo has made the change by itself
 }
 
 // maxNoteFields is the maximum number of fields in a Note.
 const maxNoteFields = 100
 
-func notesOf(list []repo.Difference) (notes []Note) {
+// DescribeBookkeeping describes any change of a table in which aergo keeps the details of working files. The
+// keys and values of these tables mean nothing to people. It returns "" for other tables.
+func DescribeBookkeeping(tableName string) string {
+	switch tableName {
+	case query.LayoutTable:
+		return "Changed the order of a file's rows, or how its values are written"
+	case derived.Table:
+		return "Recorded the results of a workbook's formulas"
+	case saved.Table:
+		return "Stored a file as it was saved"
+	}
+	return ""
+}
+
+func appendNotes(notes []Note, list []repo.Difference) []Note {
+	if text := DescribeBookkeeping(list[0].Table); text != "" {
+		return append(notes, Note{Text: text, isRoutine: true})
+	}
 	for _, d := range list {
 		if d.Schema {
 			continue
@@ -41,7 +63,7 @@ func describeChange(d repo.Difference) string {
 	key := keytext.Format(d.Key)
 	switch {
 	case d.Table == repo.TrackedFilesTable && d.Kind == repo.Changed:
-		return "Changed the layout of " + key
+		return "Changed the formatting of " + key
 	case d.Table == repo.TrackedFilesTable:
 		return verb + " the file " + key
 	case d.Table == table.ContractTable:

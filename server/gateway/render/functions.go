@@ -10,27 +10,25 @@ import (
 	"aergo/repo/shape"
 	"aergo/repo/words"
 	"aergo/server/gateway/cells"
-	"aergo/server/gateway/txview"
 )
 
 // templateFuncs returns the functions that all templates can call.
 func templateFuncs() template.FuncMap {
 	return template.FuncMap{
-		"short":   func(h object.Hash) string { return h.Short() },
-		"number":  func(n uint64) string { return words.Number(int64(min(n, 1<<62))) },
-		"count":   func(n uint64, one, many string) string { return words.Count(int64(min(n, 1<<62)), one, many) },
-		"clean":   words.Clean,
-		"first":   func(message string) string { return words.Clean(words.FirstLine(message)) },
-		"lines":   cells.Lines,
-		"cell":    cells.Of,
-		"reason":  shape.Rule,
-		"txid":    shape.TxID,
-		"keyText": txview.KeyText,
-		"args":    namedArgs,
-		"rowAt":   rowAt,
-		"uint":    func(n int) uint64 { return uint64(max(n, 0)) },
-		"stamp":   func(t time.Time) string { return t.UTC().Format(time.RFC3339) },
-		"when":    func(t time.Time) string { return t.UTC().Format("2 Jan 2006, 15:04") },
+		"short":  func(h object.Hash) string { return h.Short() },
+		"number": func(n uint64) string { return words.Number(int64(min(n, 1<<62))) },
+		"count":  func(n uint64, one, many string) string { return words.Count(int64(min(n, 1<<62)), one, many) },
+		"clean":  words.Clean,
+		"first":  func(message string) string { return words.Clean(words.FirstLine(message)) },
+		"lines":  cells.Lines,
+		"cell":   cells.Of,
+		"reason": shape.Rule,
+		"txid":   shape.TxID,
+		"args":   namedArgs,
+		"rowAt":  rowAt,
+		"uint":   func(n int) uint64 { return uint64(max(n, 0)) },
+		"stamp":  func(t time.Time) string { return t.UTC().Format(time.RFC3339) },
+		"when":   func(t time.Time) string { return t.UTC().Format("2 Jan 2006, 15:04") },
 	}
 }
 

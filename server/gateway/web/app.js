@@ -49,12 +49,6 @@ document.querySelector("form.query")?.addEventListener("keydown", (event) => {
 // A keyboard can scroll only the boxes that it can focus.
 for (const box of document.querySelectorAll(".scroll, pre.preview")) box.tabIndex = 0;
 
-// In a wide diff, start at the first changed cell. The rows' names stay in sight.
-for (const { parentElement: box } of document.querySelectorAll(".whole-rows")) {
-  const cell = box.querySelector(".changed .differs");
-  if (cell) box.scrollLeft = cell.getBoundingClientRect().right - box.getBoundingClientRect().right;
-}
-
 // If a row of links is wider than the screen, scroll the current link into view.
 for (const link of document.querySelectorAll("nav > [aria-current], .tabs > div > [aria-current]")) {
   const line = link.parentElement;

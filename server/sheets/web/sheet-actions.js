@@ -29,12 +29,16 @@ export class Actions {
     if (this.#rows.readOnly) return `This table is read-only: ${this.#rows.readOnly}.`;
     if (row.kind === "deleted" || row.hidden) return "This row is deleted.";
     if (row.marks?.[column]?.cut) return "This value is too large to edit here. Change it with aergo put.";
+    if (this.#isFormula(row, column)) return `${this.#rows.columns[column].name} is computed by a formula. To change the formula, edit the workbook.`;
   }
 
   // type stores a text in a cell. If the cell has a merge conflict, the text resolves it immediately instead.
-  type(row, column, text) {
-    if (row.marks?.[column]?.open) return this.decide({ row: row.id, at: row.block, column: this.#rows.columns[column].name, text, formatted: true });
-    return this.#rows.edit([{ do: "set", row, column, text, formatted: true }]);
+  // In a counter, a text with a sign is added to began, the text that the cell had. failed gets a refusal.
+  type(row, column, text, { began = "", failed } = {}) {
+    const { name, counter } = this.#rows.columns[column];
+    if (counter) text = (/^\s*[+-]/.test(text) ? (began || "0") + text.trim() : text).replace(/^\s*=/, "");
+    if (row.marks?.[column]?.open) return this.decide({ row: row.id, at: row.block, column: name, text, formatted: true }, failed);
+    return this.#rows.edit([{ do: "set", row, column, text, formatted: true }], failed);
   }
 
   // toggle ticks the selected check boxes, or clears them if the one at the cursor is ticked. It returns false if the
@@ -49,9 +53,9 @@ export class Actions {
     return true;
   }
 
-  async decide(decision) {
+  async decide(decision, failed) {
     let block;
-    const succeeded = await this.#rows.step(async () => ({ block } = await this.#api.decide(decision)));
+    const succeeded = await this.#rows.step(async () => ({ block } = await this.#api.decide(decision)), failed);
     if (succeeded) this.#status.announce("Resolved the conflict.", this.#api.page("block", { rev: block }));
     return succeeded;
   }
@@ -113,7 +117,7 @@ export class Actions {
       return this.#alert.show("A selected value is too large to copy. Download the table to get it.");
     }
 
-    const each = (fn) => rows.map((row) => count(left, right).map((column) => fn(row, column)));
+    const each = (fn) => rows.map((row) => count(left, right).map((column) => (this.#rows.formula(row, column) === "outdated" ? "" : fn(row, column))));
     const cells = each((row, column) => this.#rows.text(row, column));
     const values = each((row, column) => this.#rows.unsaved(row, column) ?? row.cells[column] ?? "");
     data.setData("text/plain", clipboard.plain(cells));
@@ -140,6 +144,11 @@ export class Actions {
     }
   }
 
+  // #isFormula reports whether a formula fills the cell. A conflict there must still be resolved.
+  #isFormula(row, column) {
+    return !!this.#rows.formula(row, column) && !row.marks?.[column]?.open;
+  }
+
   // #isSkipped reports whether clearing or filling a range skips the cell.
   #isSkipped(row, column) {
     const isKey = this.#rows.columns[column].key && row.kind !== "added";
@@ -152,7 +161,7 @@ export class Actions {
     return this.#edit((bottom - top + 1) * (right - left + 1), async () => {
       const rows = await this.#rows.range(top, bottom);
       const edits = rows.flatMap((row, i) => count(left, right).map((column) => ({ do: "set", row, column, text: textOf(row, column, rows, i), formatted: true })));
-      const changes = edits.filter(({ row, column, text }) => text !== undefined && text !== this.#rows.exact(row, column));
+      const changes = edits.filter(({ row, column, text }) => text !== undefined && text !== this.#rows.exact(row, column) && (right === left || !this.#isFormula(row, column)));
 
       const obstacle = changes.map(({ row, column }) => this.obstacle(row, column)).find(Boolean);
       if (right > left && changes.some(({ row, column }) => this.#rows.columns[column].key && row.kind !== "added")) {

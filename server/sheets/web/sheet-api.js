@@ -9,16 +9,18 @@ export class Refusal extends Error {
 }
 
 export class Api {
+  held = []; // the rows that keep their positions in the view
+
   constructor({ repository, table, branch }) {
     Object.assign(this, { repository, table, branch });
   }
 
   rows(view, from, limit, signal) {
-    return this.#request("sheet", { ...view, formatted: true, table: this.table, from, limit }, undefined, signal);
+    return this.#request("sheet", { ...view, ...this.#hold, formatted: true, table: this.table, from, limit }, undefined, signal);
   }
 
   sum(view, area, signal) {
-    return this.#request("sheet-sum", { ...view, formatted: true, table: this.table, ...area }, undefined, signal);
+    return this.#request("sheet-sum", { ...view, ...this.#hold, formatted: true, table: this.table, ...area }, undefined, signal);
   }
 
   history(row, column, signal) {
@@ -29,8 +31,17 @@ export class Api {
     return (await this.#request("sheet-stamp")).stamp;
   }
 
-  async drafts() {
-    return (await this.#request("drafts")).items;
+  choices(column, search, signal) {
+    return this.#request("sheet-choices", { table: this.table, column, search }, undefined, signal);
+  }
+
+  async news(since) {
+    return (await this.#request("sheet-news", { since })).items;
+  }
+
+  // drafts returns everybody's drafts as items, and a message for the user's own.
+  drafts() {
+    return this.#request("drafts");
   }
 
   // edit applies edits to the user's draft, and returns the edits that undo them.
@@ -53,6 +64,10 @@ export class Api {
   // page returns the address of another page of the repository.
   page(name, parameters) {
     return `/r/${this.repository}/-/${name}` + (parameters ? `?${new URLSearchParams(parameters)}` : "");
+  }
+
+  get #hold() {
+    return this.held.length > 0 ? { hold: JSON.stringify(this.held) } : {};
   }
 
   async #request(route, parameters = {}, body, signal) {

@@ -13,7 +13,8 @@ export const counted = (n, noun) => `${n.toLocaleString("en")} ${noun}${n === 1 
 export const short = (text) => (text.length > 120 ? text.slice(0, 120) + "…" : text);
 
 // valueChange returns the elements for the old and the new value of a cell, as the table's file shows them.
-export function valueChange({ was, now, was_shown = was, now_shown = now }) {
+export function valueChange({ was, now, was_shown = was, now_shown = now, words }) {
+  if (words) return [make("span", ...words.flatMap(({ kept, removed, added }) => [kept, removed && make("del", removed), added && make("ins", added)]).filter(Boolean))];
   const value = (tag, shown, plain) => Object.assign(make(tag, short(shown) || "(empty)"), shown === plain ? {} : { title: plain });
   return was ? [value("del", was_shown, was), " ", value("ins", now_shown, now)] : [value("ins", now_shown, now)];
 }

@@ -1,21 +1,25 @@
 // The text field in which the user edits a cell.
 
 import { EXACT, parse } from "./sheet-clipboard.js";
+import { byId } from "./sheet-dom.js";
+import { Picker } from "./sheet-picker.js";
 
 const ARROWS = { ArrowUp: [-1, 0], ArrowDown: [1, 0], ArrowLeft: [0, -1], ArrowRight: [0, 1] };
 
 export class Editor {
   #field;
   #parts;
+  #picker;
   #open; // while editing: the row as the user saw it, the column, and the initial text
   #tabbedFrom; // where a run of Tab presses began; Enter returns to that column
 
   constructor(field, parts) {
     this.#field = field;
     this.#parts = parts;
+    this.#picker = new Picker(byId("picker"), parts, () => this.#place());
 
     field.addEventListener("keydown", (event) => this.#key(event));
-    field.addEventListener("input", () => this.#place());
+    field.addEventListener("input", () => (this.#place(), this.#picker.update()));
     field.addEventListener("blur", () => document.hasFocus() && this.close());
     field.addEventListener("paste", (event) => this.#paste(event));
     parts.grid.addEventListener("draw", () => this.#open && this.#place());
@@ -35,7 +39,7 @@ export class Editor {
     if (obstacle) return alert.show(obstacle);
 
     const field = this.#field;
-    field.value = rows.exact(row, column);
+    field.value = rows.editable(row, column);
     this.#open = { row, column, began: field.value, arrowsLeave: text !== undefined };
     field.value = text ?? field.value;
     field.setAttribute("aria-label", rows.columns[column].name);
@@ -44,6 +48,7 @@ export class Editor {
     grid.moveTo(grid.cursor.row, column);
     field.focus({ preventScroll: true });
     field.setSelectionRange(field.value.length, field.value.length);
+    this.#picker.open(field, row, column, (chosen) => ((field.value = chosen), this.close()));
   }
 
   // close ends editing, and stores the typed text unless keep is false.
@@ -52,13 +57,14 @@ export class Editor {
     const { rows, grid, actions, alert } = this.#parts;
     const [{ row, column, began }, text] = [this.#open, this.#field.value];
     this.#open = undefined;
+    this.#picker.close();
     if (document.activeElement === this.#field) grid.focus();
     this.#field.hidden = true;
     grid.draw();
 
     const shown = alert.shown;
     if (!keep || text === began) return;
-    if (await actions.type(row, column, text)) return alert.hide(shown);
+    if (await actions.type(row, column, text, { began })) return alert.hide(shown);
 
     // The text was refused. Reopen the editor with it, unless the user has moved on to something else.
     if (this.#open || rows.isSaving || document.activeElement !== grid.element) return;
@@ -88,6 +94,8 @@ export class Editor {
     const { grid, alert } = this.#parts;
     const arrow = this.#open.arrowsLeave && !event.shiftKey && ARROWS[event.key];
     if (event.isComposing) return;
+    if (this.#picker.key(event)) return event.preventDefault();
+    if (event.key === "Enter" || event.key === "Tab") this.#field.value = this.#picker.chosen ?? this.#field.value;
 
     if (event.key === "Enter" && (event.altKey || event.shiftKey)) {
       document.execCommand("insertText", false, "\n");
@@ -143,5 +151,6 @@ export class Editor {
     grid.place(this.#field, grid.cursor);
     this.#field.style.height = "0";
     this.#field.style.height = `${this.#field.scrollHeight + 4}px`;
+    if (!byId("picker").hidden) grid.place(byId("picker"), grid.cursor, true);
   }
 }

@@ -1,6 +1,8 @@
 // The grid draws the visible part of a sheet, and holds the cursor and the selection. It dispatches a "draw" event
 // after each redraw.
 
+import { hasPicker } from "./sheet-picker.js";
+
 // maxHeight returns the greatest height in pixels that browsers allow for an element; Chromium's limit is in device
 // pixels. A taller table is mapped onto this height, and so scrolls faster.
 const maxHeight = () => Math.min(8_000_000, Math.floor(30_000_000 / devicePixelRatio));
@@ -9,7 +11,7 @@ const OVERSCAN_ROWS = 6; // rows that are drawn above and below the visible ones
 const NARROW = 600; // in a window of fewer pixels, the first column is not frozen
 
 const clamp = (n, low, high) => Math.max(low, Math.min(n, high));
-const isNumber = (column) => column.type === "integer" || column.type === "decimal";
+export const isNumber = (column) => column.type === "integer" || column.type === "decimal";
 
 function element(parent, role) {
   const e = parent.appendChild(document.createElement("div"));
@@ -56,6 +58,10 @@ export class Grid extends EventTarget {
   // rowsPerPage is the number of rows by which Page Down moves the cursor.
   get rowsPerPage() {
     return Math.max(1, Math.floor(this.#scroller.clientHeight / this.#height) - 2);
+  }
+
+  get isNarrow() {
+    return this.#scroller.clientWidth < NARROW;
   }
 
   focus() {
@@ -149,6 +155,11 @@ export class Grid extends EventTarget {
     this.corner = isNewView ? this.cursor : this.#clampCell({ ...this.corner, row: this.corner.row + by });
 
     if (isNewView) this.#scroller.scrollTop = 0;
+
+    // A list of edits or conflicts starts at its first marked cell, which may be far to the right.
+    const marks = Object.entries((isNewView && this.#rows.view.only && this.#rows.at(0)?.marks) || {});
+    const [column] = marks.find(([, mark]) => mark.open || mark.clash) ?? marks.find(([, mark]) => mark.was !== undefined || mark.others) ?? [];
+    if (column) return this.moveTo(0, Number(column));
     this.draw();
   }
 
@@ -242,8 +253,8 @@ export class Grid extends EventTarget {
 
     columns.forEach((index, i) => {
       const [cell, column] = [line.children[i + 1], this.#rows.columns[index]];
-      cell.className = classes({ frozen: index < this.#frozen, number: isNumber(column), centered: column.checkbox, keyed: column.key });
-      cell.title = [column.name, column.type, column.key && "key", column.counter && "counter"].filter(Boolean).join(" · ");
+      cell.className = classes({ frozen: index < this.#frozen, number: isNumber(column), centered: column.checkbox, keyed: column.key, formula: column.formula });
+      cell.title = [column.name, column.type, column.key && "key", column.counter && "counter", column.formula && `formula ${column.formula}`].filter(Boolean).join(" · ");
       cell.setAttribute("aria-sort", column.name === sort ? (order ?? "ascending") : "none");
       setText(cell, column.name);
       if (!cell.lastElementChild) cell.appendChild(document.createElement("span")).className = "grip";
@@ -255,7 +266,7 @@ export class Grid extends EventTarget {
     const [line, row] = [this.#line(index, columns, "gridcell"), rows.at(index)];
     const isBlank = rows.isBlank(row);
     line.style.top = `${y}px`;
-    line.className = classes({ [row?.kind]: row?.kind && !isBlank, deleted: row?.hidden || row?.kind === "deleted", problem: row?.problem || row?.open });
+    line.className = classes({ loading: !row, [row?.kind]: row?.kind && !isBlank, deleted: row?.hidden || row?.kind === "deleted", problem: row?.problem || row?.open });
     line.firstChild.className = classes({ gutter: true, frozen: true, others: row?.deleter });
     setText(line.firstChild, isBlank ? "+" : String(index + 1));
 
@@ -264,6 +275,8 @@ export class Grid extends EventTarget {
       const [cell, mark] = [line.children[i + 1], row?.marks?.[column] ?? {}];
       const isCursor = index === this.cursor.row && column === this.cursor.column;
       const checked = row && rows.checked(row, column);
+      const formula = row && !isBlank && rows.formula(row, column);
+      const next = isBlank && rows.columns[column].next;
       cell.id = `cell-${index}-${column}`;
       cell.setAttribute("aria-selected", index >= top && index <= bottom && column >= left && column <= right);
       cell.className = classes({
@@ -276,7 +289,13 @@ export class Grid extends EventTarget {
         unsaved: row && rows.unsaved(row, column) !== undefined,
         disputed: mark.clash || mark.open,
         others: mark.others,
+        formula,
+        outdated: formula === "outdated",
+        news: row && rows.isNews(row, column),
+        picks: isCursor && !rows.readOnly && !formula && hasPicker(rows.columns[column]),
       });
+      if (next) cell.dataset.next = next;
+      else delete cell.dataset.next;
       setText(cell, row ? rows.text(row, column).slice(0, 300).replace(/\r?\n/g, " ↵ ") : "");
     });
   }

@@ -22,6 +22,10 @@ export class History {
     panel.querySelector("button").addEventListener("click", () => this.toggle());
   }
 
+  get isOpen() {
+    return !this.#panel.hidden;
+  }
+
   toggle() {
     this.#panel.hidden = !this.#panel.hidden;
     byId("show-history").setAttribute("aria-expanded", !this.#panel.hidden);
@@ -47,6 +51,7 @@ export class History {
     byId("row-page").href = api.page("row", { table: api.table, key: row.key ?? "", at: api.branch });
     if (row.kind === "added") return this.#show("New row", "This row is not committed yet.");
     this.#panel.setAttribute("aria-busy", true);
+    for (const button of this.#panel.querySelectorAll(".restore")) button.disabled = true; // they belong to the previous cell
     this.#timer = setTimeout(() => this.#load(row, ofCell ? column.name : ""), DEBOUNCE_MS);
   }
 
@@ -57,19 +62,31 @@ export class History {
       const { name, title, commits, more } = await api.history(row.id, column, signal);
       const heading = (title ? `${title} (${name})` : name) + (column && ` · ${column}`);
       const note = commits.length === 0 ? "No commit has changed this value." : more ? "Older commits are not shown." : "";
-      this.#show(heading, note, commits.map((commit) => this.#entry(commit, !column)));
+      this.#show(heading, note, commits.map((commit, i) => this.#entry(commit, column, i > 0)));
     } catch (error) {
       if (!signal.aborted) this.#show("History", error.message);
     }
   }
 
-  #entry({ commit, author, time, message, cells }, withColumns) {
+  #entry({ block, commit, author, time, message, cells }, column, isEarlier) {
     const link = make("a", message.split("\n")[0] || "No message");
     link.href = this.#parts.api.page("block", { rev: commit });
-    const changes = cells.map((cell) => make("p", withColumns ? make("i", cell.column) : "", ...valueChange(cell)));
+    const changes = cells.map((cell) => make("p", column ? "" : make("i", cell.column), ...valueChange(cell)));
     const facts = make("p", make("b", author), " ", dates.format(new Date(time)));
     facts.className = "note";
-    return make("li", ...changes, facts, link);
+    if (!isEarlier || this.#parts.rows.readOnly) return make("li", ...changes, facts, link);
+
+    const restore = Object.assign(make("button", "Restore"), { className: "restore", title: `Put ${column ? "this value" : "this version of the row"} into your draft` });
+    restore.addEventListener("click", () => this.#restore(block, column));
+    return make("li", restore, ...changes, facts, link);
+  }
+
+  // #restore puts the values that the row, or one of its cells, had in a block into the draft.
+  async #restore(from, name) {
+    const { rows, grid, status } = this.#parts;
+    const edit = { do: "recall", from, row: rows.at(grid.cursor.row), column: name ? grid.cursor.column : undefined };
+    grid.focus();
+    if (await rows.edit([edit])) status.announce("Restored in your draft. Commit to keep it.");
   }
 
   #show(heading, note, entries = []) {

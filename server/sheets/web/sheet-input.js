@@ -3,6 +3,7 @@
 import { EXACT } from "./sheet-clipboard.js";
 
 const CHECKBOX_RADIUS = 12; // a click within this many pixels of a check box's centre toggles it
+const ARROW_WIDTH = 26; // of the arrow that opens a picker, in pixels
 
 export function listen(parts) {
   listenToKeys(parts);
@@ -77,11 +78,12 @@ function targetOf(key, far, { row, column }, { rows, grid }) {
   }[key];
 }
 
-function listenToPointer({ grid, editor, view, actions }) {
+function listenToPointer({ rows, grid, editor, view, actions, card, history }) {
   const e = grid.element;
   let drag; // handles pointer moves while the button is down
   let isTouch = false;
   let isGrip = false;
+  let isArrow = false;
 
   const select = ({ row, column }, extend, wholeRows = column < 0) => grid.moveTo(row, column, { extend, wholeRows });
 
@@ -89,6 +91,7 @@ function listenToPointer({ grid, editor, view, actions }) {
     const at = grid.cellAt(event);
     isTouch = event.pointerType === "touch";
     isGrip = event.target.matches(".grip");
+    isArrow = event.target.matches(".picks") && event.target.getBoundingClientRect().right - event.clientX <= ARROW_WIDTH;
     if (event.button !== 0) return;
 
     if (isGrip) {
@@ -108,16 +111,21 @@ function listenToPointer({ grid, editor, view, actions }) {
   addEventListener("pointerup", () => (drag = undefined));
   addEventListener("pointercancel", () => (drag = undefined));
 
-  // Dragging a finger scrolls, so a touch selects a cell only when the finger is lifted. A second tap edits the cell.
+  // Dragging a finger scrolls, so a touch selects a cell only when the finger is lifted. On a phone that opens the row's
+  // card, unless the cell has a conflict or its history is shown. On a wider screen, a second tap edits the cell.
   e.addEventListener("click", (event) => {
     const at = grid.cellAt(event);
     if (event.target.closest(".head")) return at.column >= 0 && !isGrip && view.sortBy(at.column);
     const isCursor = at.row === grid.cursor.row && at.column === grid.cursor.column;
+    if (!isTouch && isArrow) return editor.open();
     if (!isTouch) return void (isCursor && !event.shiftKey && isOnCheckbox(event) && actions.toggle());
-    if (!isCursor) select(at, false);
+    const hasQuestion = event.target.matches(".disputed") || !!rows.at(at.row)?.open || (rows.at(at.row)?.problem && rows.at(at.row).kind !== "added");
+    if (grid.isNarrow && !hasQuestion && !history.isOpen) (select(at, false, false), card.open());
+    else if (!isCursor) select(at, false);
     else if (!event.target.matches(".checkbox") || !actions.toggle()) editor.open();
   });
   e.addEventListener("dblclick", (event) => !isTouch && event.target.matches("[role=gridcell]") && !isOnCheckbox(event) && editor.open());
+  e.addEventListener("dblclick", (event) => event.target.matches("[role=rowheader]") && card.open());
 }
 
 function isOnCheckbox({ target, clientX }) {

@@ -8,6 +8,7 @@ export class Pending {
   #dialog;
   #form;
   #parts;
+  #suggested = ""; // the message that the server has suggested last
 
   constructor(dialog, parts) {
     this.#dialog = dialog;
@@ -32,8 +33,22 @@ export class Pending {
     this.#form.elements.drop.textContent = "Discard my changes";
     this.#dialog.lastElementChild.replaceChildren();
     grid.focus(); // a closing dialog restores the earlier focus; its "close" event comes too late to set the focus
+    if (this.#form.elements.message.value === this.#suggested) this.#form.elements.message.value = "";
     this.#dialog.showModal();
-    await this.#step(async () => this.#list(await api.drafts()));
+    await this.#step(async () => {
+      const { items, message } = await api.drafts();
+      this.#list(items);
+      this.#suggest(message);
+    });
+  }
+
+  // #suggest offers a message unless the user has typed one. Enter confirms it, and typing replaces it.
+  #suggest(text) {
+    const { message } = this.#form.elements;
+    this.#suggested = text;
+    if (message.value) return;
+    message.value = text;
+    message.select();
   }
 
   // #syncForm is the form of the Sync button, if that would share a commit of this sheet.
@@ -55,7 +70,7 @@ export class Pending {
     const { message, commit, only } = this.#form.elements;
     let done;
     commit.disabled = only.disabled = true;
-    const succeeded = await this.#step(async () => (done = await api.commit(message.value)));
+    const succeeded = await this.#step(async () => (done = await rows.holdInPlace(() => api.commit(message.value.trim() || this.#suggested))));
     commit.disabled = only.disabled = false;
     if (!succeeded) return;
 
@@ -112,7 +127,7 @@ function section({ name, mine, changes }) {
 }
 
 function line({ table, name, title, kind, cells = [], problem }) {
-  const item = make("li", make("b", `${table} / ${title ? `${short(name)} (${title})` : short(name)}`));
+  const item = make("li", make("b", `${table} / ${title ? `${title} (${short(name)})` : short(name)}`));
   if (kind !== "changed") item.append(make("em", kind));
 
   for (const cell of cells) item.append(" ", make("span", make("i", cell.column), ...valueChange(cell)));

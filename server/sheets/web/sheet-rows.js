@@ -6,6 +6,7 @@ import { Refusal } from "./sheet-api.js";
 const PAGE_ROWS = 100; // rows are requested in pages of this size while the user scrolls
 const MAX_REQUEST_ROWS = 1000; // the server's limit
 const MAX_CACHED_ROWS = 30_000;
+const MAX_HELD_ROWS = 50; // they are part of each request's URL
 const POLL_MS = 2000;
 
 const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
@@ -18,6 +19,7 @@ export class Rows extends EventTarget {
   proposes = false; // whether a commit opens a proposal
   view = {}; // search, filter and order, as parameters of the route "sheet"
   busy = false; // whether another view is loading
+  calculating = false; // whether the server is still computing formulas
   offline = false;
   undone = [];
   done = []; // for each step, the edits that undo it
@@ -33,6 +35,7 @@ export class Rows extends EventTarget {
   #added = []; // new rows that the server's total does not count yet
   #blank; // the empty row after the last one; typing into it adds a row
   #unsaved = new Map(); // texts that are not stored yet, by row ID and column name
+  #news = new Set(); // the cells that other people have changed in view, named like those of #unsaved
   #wanted = [0, 0];
   #loading = false;
   #queue = Promise.resolve();
@@ -58,6 +61,11 @@ export class Rows extends EventTarget {
   // stamp is a token that changes whenever the branch or any draft changes.
   get stamp() {
     return this.#stamp;
+  }
+
+  // block is the version of the table that the rows show.
+  get block() {
+    return this.#block;
   }
 
   get isSaving() {
@@ -91,6 +99,33 @@ export class Rows extends EventTarget {
     return this.unsaved(row, column) ?? row.exact?.[column] ?? this.text(row, column);
   }
 
+  // editable returns the text with which the editing of a cell begins. In a counter a leading minus subtracts, so a
+  // negative number follows an equals sign.
+  editable(row, column) {
+    const text = this.exact(row, column);
+    return this.columns[column].counter && text.startsWith("-") ? `=${text}` : text;
+  }
+
+  // names returns the texts by which people know a row: its title, and then its key.
+  names(row) {
+    const texts = (kind) => this.columns.flatMap((about, column) => (about[kind] ? this.text(row, column) : []));
+    return [...texts("title"), ...texts("key")].filter(Boolean);
+  }
+
+  // formula returns "saved", "computed" or "outdated" for the result of a formula, and undefined for other cells.
+  formula(row, column) {
+    return row.marks?.[column]?.formula ?? (this.columns[column].formula && row.kind === "added" && !row.cells.length ? "outdated" : undefined);
+  }
+
+  isNews(row, column) {
+    return this.#news.has(`${row.id} ${this.columns[column].name}`);
+  }
+
+  forgetNews() {
+    this.#news.clear();
+    this.#emit("change");
+  }
+
   // checked reports whether the check box of a cell is ticked. It returns undefined if the cell has no check box.
   checked(row, column) {
     const state = this.columns[column].checkbox?.indexOf(this.text(row, column));
@@ -106,6 +141,7 @@ export class Rows extends EventTarget {
     this.#search.abort(); // the server can stop scanning for the previous view
     this.#search = new AbortController();
     this.view = view;
+    this.#api.held = [];
     this.busy = true;
     this.#wanted = [0, 0];
     this.#epoch++;
@@ -144,7 +180,7 @@ export class Rows extends EventTarget {
       try {
         const stamp = await this.#api.stamp();
         this.#setOffline(false);
-        if (stamp !== this.#stamp) await this.refresh();
+        if (stamp !== this.#stamp || this.calculating) await this.refresh();
       } catch {
         this.#setOffline(true);
       }
@@ -172,9 +208,11 @@ export class Rows extends EventTarget {
 
   // edit displays edits immediately, and queues them for storing. Each edit is { do, row, column, text }, with a row of
   // this sheet and a column index, and has formatted set if a person typed the text. The result reports whether the
-  // server accepted the edits.
-  edit(edits) {
+  // server accepted the edits. If not, failed gets the error. A new row without a key gets the next number.
+  edit(edits, failed) {
     const sent = edits.map(({ row, column, ...rest }) => ({ ...rest, row: row.id, at: row.block, column: this.columns[column]?.name }));
+    const added = this.columns.some(({ next }) => next) ? new Set(edits.map(({ row }) => row).filter((row) => row.isLocal)) : [];
+    for (const row of added) sent.push({ do: "number", row: row.id });
     for (const { row } of edits) this.#adopt(row);
     for (const e of sent) if (e.do === "set" && e.column) this.#unsaved.set(`${e.row} ${e.column}`, e.text);
 
@@ -183,7 +221,22 @@ export class Rows extends EventTarget {
       if (undo.length === 0) return;
       this.done.push(undo);
       this.undone = [];
-    });
+    }, failed);
+  }
+
+  // holdInPlace runs a commit, and keeps the user's rows around the visible ones where they are. Otherwise a new row
+  // would jump to its place in the order, and an edited one could leave the filter. Another view releases them.
+  async holdInPlace(commit) {
+    const from = Math.max(0, this.#wanted[0] - PAGE_ROWS / 2);
+    const { rows } = await this.#api.rows(this.view, from, Math.min(MAX_REQUEST_ROWS, this.#wanted[1] - from + PAGE_ROWS));
+    const result = await commit();
+
+    const isArranged = this.view.sort || this.view.filter || this.view.search;
+    const wasHeld = new Set(this.#api.held.map(({ row }) => row));
+    const kept = rows.filter(({ kind }) => kind !== "deleted").map((row, i) => ({ row, position: from + i }));
+    const held = kept.filter(({ row }) => row.new_id || wasHeld.has(row.id) || (row.kind === "changed" && isArranged));
+    this.#api.held = held.slice(-MAX_HELD_ROWS).map(({ row, position }) => ({ row: row.new_id ?? row.id, position }));
+    return result;
   }
 
   // undo reverts the last step, or redoes the last undone step if again is set. It returns the first edit that it
@@ -244,7 +297,21 @@ export class Rows extends EventTarget {
     this.#blank = this.fresh();
   }
 
+  // #findNews notes the loaded cells that another version shows differently, although the user has not edited them.
+  #findNews(part) {
+    if (part.block === this.#block || part.columns?.length !== this.columns.length) return;
+    const known = new Map([...this.#rows.values()].map((row) => [row.id, row]));
+    for (const row of part.rows) {
+      const old = known.get(row.id);
+      if (!old || old.kind || row.kind) continue;
+      const isNews = (i) => row.cells[i] !== old.cells[i] && this.unsaved(row, i) === undefined && !old.marks?.[i]?.open && !row.marks?.[i]?.formula;
+      part.columns.forEach(({ name }, i) => isNews(i) && this.#news.add(`${row.id} ${name}`));
+    }
+  }
+
   #replace(part, from) {
+    this.#findNews(part);
+    this.calculating = !!part.calculating;
     Object.assign(this, { columns: part.columns ?? [], pending: part.pending, conflicts: part.conflicts, readOnly: part.read_only });
     this.proposes = !!part.proposes;
     this.#loadedView = this.view;

@@ -12,20 +12,29 @@ export class Status {
   constructor(parts) {
     this.#parts = parts;
     parts.grid.addEventListener("draw", () => this.#draw());
+    parts.rows.addEventListener("change", () => this.#drawProgress());
   }
 
   announce(text, address) {
     const link = make("a", "View");
     link.href = address;
-    byId("about").replaceChildren(text, link);
+    byId("about").replaceChildren(text, address ? link : "");
     this.#announcedAt = JSON.stringify(this.#parts.grid.cursor);
+  }
+
+  #drawProgress() {
+    const { offline, busy, isSaving, calculating, columns } = this.#parts.rows;
+    const isWaiting = offline && columns.length === 0;
+    const text = isWaiting ? "Waiting for the server…" : busy ? "Loading…" : isSaving ? "Saving…" : calculating ? "Computing formulas…" : "";
+    byId("loading").hidden = !text;
+    if (text) byId("loading").textContent = text;
   }
 
   #draw() {
     const { rows, grid } = this.#parts;
     const row = rows.at(grid.cursor.row);
     byId("sheet").classList.toggle("editable", !rows.readOnly);
-    byId("sheet").dataset.state = rows.isSaving || rows.busy ? "working" : "ready";
+    byId("sheet").dataset.state = rows.isSaving || rows.busy || rows.calculating ? "working" : "ready";
     byId("undo").disabled = rows.done.length === 0;
     byId("redo").disabled = rows.undone.length === 0;
     byId("delete").textContent = row?.kind === "deleted" ? "Restore row" : "Delete row";
@@ -60,22 +69,38 @@ export class Status {
   #about(row, column) {
     const { rows } = this.#parts;
     if (rows.offline) return rows.isSaving ? "Not saved yet: the server cannot be reached. Keep this page open." : "The server cannot be reached.";
-    const exact = row && rows.exact(row, column) !== rows.text(row, column) && `Exact value: ${rows.exact(row, column)}`;
-    if (rows.readOnly) return [`Read-only: ${rows.readOnly}.`, exact].filter(Boolean).join(" ");
     if (!row) return "";
-    if (rows.isBlank(row)) return "Type or paste here to add rows.";
+    if (rows.isBlank(row)) return this.#parts.grid.isNarrow ? "Tap here to add a row." : "Type or paste here to add rows.";
+    const counter = rows.columns[column].counter && !rows.readOnly && "This column is a counter: +5 adds 5, and concurrent edits are summed.";
+    return [this.describeRow(row), this.describeCell(row, column), counter].filter(Boolean).join(" ");
+  }
 
-    const mark = row.marks?.[column] ?? {};
-    const quoted = (text) => (text ? `“${text.slice(0, 200)}”` : "empty");
+  describeRow(row) {
+    const { readOnly, offline } = this.#parts.rows;
     return [
-      (row.open || mark.open || mark.clash) && "Conflict: press Enter to choose a value.",
+      offline && "The server cannot be reached. Keep this page open.",
+      readOnly && `Read-only: ${readOnly}.`,
+      row.open && !readOnly && "Conflict: choose whether this row stays.",
       row.problem && `${row.problem[0].toUpperCase()}${row.problem.slice(1)}.`,
       row.kind === "deleted" && "You deleted this row.",
+      row.deleter && `Uncommitted deletion by ${row.deleter}.`,
+    ]
+      .filter(Boolean)
+      .join(" ");
+  }
+
+  describeCell(row, column) {
+    const { rows } = this.#parts;
+    const mark = row.marks?.[column] ?? {};
+    const quoted = (text) => (text ? `“${text.slice(0, 200)}”` : "empty");
+    const isOutdated = mark.formula === "outdated";
+    return [
+      (mark.open || mark.clash) && !rows.readOnly && "Conflict: choose a value, or type another.",
       row.kind === "changed" && mark.was !== undefined && `Not committed yet; the committed value is ${quoted(mark.was_shown ?? mark.was)}.`,
       ...(mark.others ?? []).map(({ name, text, shown = text }) => `Uncommitted edit by ${name}: ${quoted(shown)}.`),
-      row.deleter && `Uncommitted deletion by ${row.deleter}.`,
-      rows.columns[column].counter && "This column is a counter: concurrent edits are summed.",
-      exact,
+      mark.formula && !isOutdated && `Formula${rows.columns[column].formula ? `: ${rows.columns[column].formula}` : "."}`,
+      isOutdated && (rows.calculating ? "Computing…" : `Outdated, and left out of sums: ${mark.why}.`),
+      !isOutdated && rows.exact(row, column) !== rows.text(row, column) && `Exact value: ${rows.exact(row, column)}`,
     ]
       .filter(Boolean)
       .join(" ");

@@ -1,7 +1,7 @@
 // The sum and the count of the selected cells. The server computes them, so they are exact and include rows that are
 // not loaded.
 
-import { byId, make } from "./sheet-dom.js";
+import { byId, counted, make } from "./sheet-dom.js";
 
 const DEBOUNCE_MS = 120; // how long the selection must be unchanged before its sum is requested
 
@@ -21,7 +21,7 @@ export class Summary {
     const { top, bottom, left, right } = grid.selection;
     const isRange = (top < bottom || left < right) && !rows.busy && !rows.isSaving;
     const area = { from: top, limit: bottom - top + 1, left, right };
-    const asked = isRange && JSON.stringify([area, rows.view, rows.stamp]);
+    const asked = isRange && JSON.stringify([area, rows.view, rows.stamp, rows.calculating]);
     if (asked === this.#requestKey) return;
 
     this.#requestKey = asked;
@@ -38,8 +38,8 @@ export class Summary {
     const summary = await api.sum(rows.view, area, signal).catch(() => undefined); // the next selection tries again
     if (!summary || signal.aborted) return;
 
-    const { count, numbers, sum, shown = sum, exact = shown } = summary;
+    const { count, numbers, outdated, sum, shown = sum, exact = shown } = summary;
     const total = make("span", "Sum ", make("b", shown), exact === shown ? "" : ` (${exact})`);
-    byId("summary").replaceChildren(numbers > 0 ? total : "", " ", make("span", "Count ", make("b", count.toLocaleString("en"))));
+    byId("summary").replaceChildren(numbers > 0 ? total : "", " ", make("span", "Count ", make("b", count.toLocaleString("en"))), outdated ? ` without ${counted(outdated, "outdated result")}` : "");
   }
 }

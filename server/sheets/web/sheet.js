@@ -2,12 +2,14 @@
 
 import { Actions } from "./sheet-actions.js";
 import { Api } from "./sheet-api.js";
+import { Card } from "./sheet-card.js";
 import { Choices } from "./sheet-choices.js";
 import { Alert, byId } from "./sheet-dom.js";
 import { Editor } from "./sheet-editor.js";
 import { Grid } from "./sheet-grid.js";
 import { History } from "./sheet-history.js";
 import { listen } from "./sheet-input.js";
+import { News } from "./sheet-news.js";
 import { Pending } from "./sheet-pending.js";
 import { Rows } from "./sheet-rows.js";
 import { Status } from "./sheet-status.js";
@@ -28,19 +30,22 @@ parts.view = new View(parts);
 parts.pending = new Pending(byId("pending"), parts);
 parts.summary = new Summary(parts);
 parts.history = new History(byId("history"), parts);
+parts.card = new Card(byId("card"), parts);
+parts.news = new News(byId("news"), parts);
 listen(parts);
 
-const { actions, editor, pending, view } = parts;
+const { actions, card, editor, pending, view } = parts;
 rows.addEventListener("trouble", ({ detail }) => alert.show(detail.message));
 
 async function addRow() {
   if (rows.view.only) await view.only("");
-  grid.moveTo(rows.length - 1, 0);
-  editor.open("");
+  grid.moveTo(rows.length - 1, Math.max(0, rows.columns.findIndex(({ next, formula }) => !next && !formula)));
+  if (grid.isNarrow) card.open();
+  else editor.open("");
 }
 
 // Each button returns the keyboard focus to the grid.
-const buttons = { add: addRow, delete: () => actions.deleteRows(), undo: () => actions.undo(false), redo: () => actions.undo(true), review: () => pending.open() };
+const buttons = { add: addRow, "add-card": addRow, delete: () => actions.deleteRows(), undo: () => actions.undo(false), redo: () => actions.undo(true), review: () => pending.open() };
 for (const [id, press] of Object.entries(buttons)) {
   byId(id).addEventListener("click", () => (grid.focus(), press()));
 }
@@ -54,12 +59,12 @@ byId("show-tools").addEventListener("click", ({ target }) => showTools(target.ar
 // Ctrl+F and Ctrl+S go to the sheet. The browser's own search would find only the rows that are drawn.
 addEventListener("keydown", (event) => {
   const press = (event.ctrlKey || event.metaKey) && !event.altKey && { f: () => (showTools(true), byId("find").select()), s: () => pending.open() }[event.key];
-  if (!press) return;
+  if (!press || byId("card").open) return;
   event.preventDefault();
   press();
 });
 
-addEventListener("beforeunload", (event) => (rows.isSaving || editor.isOpen) && event.preventDefault());
+addEventListener("beforeunload", (event) => (rows.isSaving || editor.isOpen || card.isEditing) && event.preventDefault());
 
 grid.focus();
 await view.begin();

@@ -18,6 +18,24 @@ document.addEventListener("submit", (event) => {
 });
 addEventListener("pageshow", (event) => event.persisted && document.querySelector("form[aria-busy]") && location.reload());
 
+// Enter confirms a suggested message, and typing replaces it.
+document.querySelector("main [name=message][autofocus]")?.select();
+
+// The Sync button says when colleagues have pushed something. Asking changes nothing, so it needs no click.
+const NEWS_MS = 30_000;
+async function askOrigin() {
+  const address = document.getElementById("sync")?.dataset.news;
+  if (!address || document.hidden) return;
+  const answer = await fetch(location.origin + address).then((answer) => answer.json()).catch(() => ({})); // offline is no news
+  const button = document.getElementById("sync");
+  if (answer.news === undefined || !button) return;
+  button.classList.toggle("news", answer.news);
+  document.getElementById("origin-news").hidden = !answer.news;
+}
+askOrigin();
+setInterval(askOrigin, NEWS_MS);
+document.addEventListener("visibilitychange", askOrigin);
+
 // A sheet commits without reloading the page, so the counts in the header must be refreshed.
 document.addEventListener("committed", async () => {
   const answer = await fetch(location.href);

@@ -1,0 +1,126 @@
+package sheet
+
+import (
+	"context"
+	"encoding/hex"
+	"slices"
+
+	"aergo/contract/lang"
+	"aergo/contract/rule"
+	"aergo/format"
+	"aergo/ops/query"
+	rowkey "aergo/repo/state/key"
+)
+
+// Choice is a value that a column offers.
+type Choice struct {
+	Text  string `json:"text"`
+	Title string `json:"title,omitempty"` // the name of the row that Text refers to
+}
+
+// Choices lists the values that a column offers for a search.
+type Choices struct {
+	Items []Choice `json:"items"`
+	More  bool     `json:"more,omitempty"` // further values match
+}
+
+// maxChoices limits Choices.Items.
+const maxChoices = 50
+
+// findReferences sets References in the columns that alone refer to another table.
+func (g *grid) findReferences(ctx context.Context) {
+	if g.Schema == nil || len(g.Schema.Rules) == 0 {
+		return
+	}
+	schemas := query.Snapshot{Ledger: g.session.ledger, Tree: g.session.ledger.State(g.session.head)}.Schemas(ctx)
+	for _, f := range g.Schema.Rules {
+		r, err := rule.Parse(f)
+		if err != nil || r.Kind != lang.RuleReferences || len(r.Columns) != 1 {
+			continue
+		}
+		if i := slices.IndexFunc(g.columns, func(c *Column) bool { return c.field == r.Columns[0] }); i >= 0 {
+			g.columns[i].References = schemas.TableName(r.Table)
+		}
+	}
+}
+
+// Choices returns the values that a column offers and that match search: the rows of the table that it refers
+// to, including the user's new rows.
+func (d *Session) Choices(ctx context.Context, tableName, column, search string) (Choices, error) {
+	g, err := d.openGrid(ctx, tableName)
+	if err != nil {
+		return Choices{}, err
+	}
+	c, err := g.column(column)
+	if err != nil {
+		return Choices{}, err
+	}
+	if c.References == "" {
+		return Choices{Items: []Choice{}}, nil
+	}
+	return d.referenceChoices(ctx, c.References, search)
+}
+
+func (d *Session) referenceChoices(ctx context.Context, tableName, search string) (Choices, error) {
+	out := Choices{Items: []Choice{}}
+	g, err := d.openGrid(ctx, tableName)
+	if err != nil || g.keyColumns != 1 {
+		return out, err
+	}
+	key := slices.IndexFunc(g.columns, func(c *Column) bool { return c.Key })
+	title := slices.IndexFunc(g.columns, func(c *Column) bool { return c.Title })
+
+	b, err := g.newWindowBuilder(ctx, &Window{})
+	if err != nil {
+		return out, err
+	}
+	view := View{Search: search, searched: [2]string{g.columns[key].Name, g.columns[max(title, 0)].Name}}
+	ids, total, err := b.selectRows(ctx, Request{View: view, Count: maxChoices})
+	if err != nil {
+		return out, err
+	}
+	filter, err := g.newRowFilter(view)
+	if err != nil {
+		return out, err
+	}
+	exact, err := g.findRowWithKey(ctx, g.columns[key], search)
+	if err != nil {
+		return out, err
+	}
+
+	out.More = total > len(ids)
+	for _, id := range slices.Concat(exact, ids, b.tail) {
+		row := &Row{ID: id}
+		values, err := b.committedValues(ctx, row)
+		if err != nil {
+			return out, err
+		}
+		if c := b.mine[id]; c != nil {
+			row.Hidden, values = row.Hidden || c.Kind == Deleted, b.overlay(values, c)
+		}
+		choice := Choice{Text: g.columns[key].text(values[key])}
+		if title >= 0 && isTypable(values[title]) {
+			choice.Title = g.columns[title].text(values[title])
+		}
+		if !row.Hidden && choice.Text != "" && filter.matches(nil, values) && !slices.Contains(out.Items, choice) {
+			out.Items = append(out.Items, choice)
+		}
+	}
+	return out, nil
+}
+
+// findRowWithKey returns the ID of the row whose key is text, if there is such a row. It is offered first, so
+// that typing 1 does not choose 10.
+func (g *grid) findRowWithKey(ctx context.Context, key *Column, text string) (ids []string, err error) {
+	enc, _ := key.parse(key.typingFormat(nil, false), text, nil) // other texts are no key
+	part, ok := format.KeyOf(key.declared.Type, enc)
+	if !ok {
+		return nil, nil
+	}
+	tuple := rowkey.Append(nil, part)
+	row, err := g.storedRow(ctx, g.session.head.ID, tuple)
+	if row == nil {
+		return nil, err
+	}
+	return []string{hex.EncodeToString(tuple)}, nil
+}

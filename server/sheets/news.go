@@ -1,0 +1,42 @@
+package sheets
+
+import (
+	"aergo/ops/query"
+	"aergo/repo/object"
+	"aergo/repo/words"
+	"aergo/server/gateway"
+)
+
+// newsJSON is a commit by somebody else.
+type newsJSON struct {
+	Commit  object.Hash `json:"commit"`
+	Author  string      `json:"author"`
+	Message string      `json:"message"` // the first line
+}
+
+// news lists the commits that others have added to a branch since a block, newest first.
+func news(v gateway.Visit) (gateway.Answer, error) {
+	rev, err := v.RequireParam("since")
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	since, err := v.Block(rev)
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	b, err := branchOf(v)
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+
+	blocks, err := query.CommitsBetween(v.Context(), v.Repository().Inside(), since.ID.String(), b.Head.String())
+	items := []newsJSON{}
+	for _, block := range blocks {
+		for _, c := range block.Commits() {
+			if c.Author != v.Who().Name && !block.IsRoutineMerge() {
+				items = append(items, newsJSON{c.ID, c.Author, words.FirstLine(c.Message)})
+			}
+		}
+	}
+	return gateway.JSON(map[string][]newsJSON{"items": items}), err
+}
