@@ -281,7 +281,7 @@ func (t *Tree) apply(ctx context.Context, plans []plan) error {
 		p := &plans[i]
 		p.addSummary(done)
 		if p.edits != nil {
-			err = p.edits.File.ListBadRows(err, p.edits.Table, p.Path+": ")
+			err = p.edits.ListBadRows(err, p.Path+": ")
 		}
 	}
 	return err

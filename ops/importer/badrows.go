@@ -9,16 +9,46 @@ import (
 
 	"aergo/format"
 	"aergo/ops/edit"
+	"aergo/ops/importer/change"
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/inputerr"
 	"aergo/table/keytext"
+	"aergo/table/normalize"
 	"aergo/table/value"
 )
 
-// ListBadRows extends a refusal by the rows of t that break rules, each with its line and its values in f.
+// ListBadRows extends a refusal by the rows that break rules, each with its line and its values in the file.
 // prefix, such as the file's name, begins each line. Other errors are returned as they are.
-func (f File) ListBadRows(refusal error, t *Table, prefix string) error {
+func (e *Edits) ListBadRows(refusal error, prefix string) error {
+	if refusal == nil {
+		return nil
+	}
+	return e.File.listBadRows(refusal, e.Table, prefix, e.describeSums())
+}
+
+// describeSums explains, by row, the counters that others have changed too. The file's number may then obey
+// a rule that the sum breaks.
+func (e *Edits) describeSums() map[string]string {
+	const text = "; %s was %s when you got the file and is %s now, so your edit would make it %s"
+	edited, sums := e.Changes.ByKey(), map[string]string{}
+	for _, c := range e.ForTable {
+		for _, f := range c.Fields {
+			row := edited[string(c.Tuple)]
+			if row == nil {
+				break
+			}
+			if own := change.FieldIn(row, f.Name); own != nil && !normalize.SamePlain(own.After, f.After) {
+				sums[string(c.Tuple)] += fmt.Sprintf(text, f.Name,
+					change.PlainText(own.Before), change.PlainText(f.Before), change.PlainText(f.After))
+			}
+		}
+	}
+	return sums
+}
+
+// listBadRows is ListBadRows for the rows of t in f. notes has a text to add for some rows, by their keys.
+func (f File) listBadRows(refusal error, t *Table, prefix string, notes map[string]string) error {
 	var bad *edit.BadRowsError
 	if !errors.As(refusal, &bad) || f.Rows == nil {
 		return refusal
@@ -38,7 +68,7 @@ func (f File) ListBadRows(refusal error, t *Table, prefix string) error {
 		_, id, tuple, _ := key.Split(row.Key)
 		if t.Name == id || t.Name == row.Table {
 			each := f.locate(tuple, t.Schema.NameOf(row.Field))
-			each.text += ": " + strings.TrimPrefix(row.Reason, id+": ")
+			each.text += ": " + strings.TrimPrefix(row.Reason, id+": ") + notes[string(tuple)]
 			found = append(found, each)
 		}
 	}

@@ -76,6 +76,7 @@ func RunSince(ctx context.Context, api API, file Export, req Request) (out Resul
 	out.Notes, out.Columns, out.Rows = e.File.Rows.Notes(), e.File.Rows.Columns(), uint64(e.File.Rows.Len())
 	switch {
 	case req.DryRun:
+		out.Changes, out.NewColumns = m.ForTable[:min(len(m.ForTable), SampleRows)], e.Fresh
 		err = api.CheckApply(ctx, transactions)
 	case req.IfChanged && len(transactions) == 0:
 		return out, fmt.Errorf("table %s: %w", req.Table, ErrUnchanged)
@@ -83,7 +84,7 @@ func RunSince(ctx context.Context, api API, file Export, req Request) (out Resul
 		out.Prepared, err = api.Apply(ctx, "import", transactions)
 	}
 	out.Unchanged += out.Rows - out.Added - out.Changed
-	return out, e.File.ListBadRows(err, e.Table, "")
+	return out, e.ListBadRows(err, "")
 }
 
 // copyAt returns an [Edits] without changes whose Copy, the version that the user started from, is the table

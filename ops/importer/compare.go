@@ -196,7 +196,8 @@ func (t *Table) Beyond(ctx context.Context, f File, since TableChanges, others .
 					return err
 				}
 			}
-			if before, after := shownValue(cell.After), shownValue(cell.Before); !normalize.SamePlain(before, after) {
+			before, after := shownValue(cell.After), shownValue(cell.Before)
+			if !normalize.SamePlain(before, after) && !(f.IsWorkbook() && differsInLineEnds(before, after)) {
 				c.Fields = append(c.Fields, format.FieldChange{Name: cell.Name, Before: bytes.Clone(before), After: bytes.Clone(after)})
 			}
 		}

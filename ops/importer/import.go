@@ -54,7 +54,7 @@ func Run(ctx context.Context, r *plumbing.Repository, in io.Reader, req Request)
 			return im.run(ctx, c, p, head)
 		})
 		if err != nil || !req.DryRun {
-			return im.file.ListBadRows(err, &im.before.Table, "")
+			return im.file.listBadRows(err, &im.before.Table, "", nil)
 		}
 		im.out.Branch, im.out.Transactions, im.out.Pending = "", 0, 0
 		im.out.Sample, err = sampleOf(im.file.Rows)
@@ -148,6 +148,9 @@ func (im *importer) run(ctx context.Context, c *plumbing.Change, p *branch.Pendi
 	im.out.Notes = slices.Concat(im.out.Notes, rows.Notes(), formats.DateWarnings(rows))
 	if len(g.fresh) > 0 && !t.Schema.IsOpen() && !im.req.AddColumns {
 		return &UnknownColumnsError{Table: t.Name, Columns: g.fresh}
+	}
+	if im.req.DryRun {
+		im.out.NewColumns = g.fresh
 	}
 	first, err := im.trackingTransaction(g.schema)
 	if err == nil && len(first) > 0 {
@@ -268,12 +271,24 @@ func (im *importer) addRow(c *format.Change) error {
 			}
 		}
 	}
+	if im.req.DryRun && len(im.out.Changes) < SampleRows {
+		im.out.Changes = append(im.out.Changes, cloneChange(c))
+	}
 	spec, err := im.before.specOf(c, change.Counters{})
 	if err != nil {
 		return err
 	}
 	spec.KeepsUnits = im.req.Format != jsonName // tells a plumbing.Filler that empty cells are ambiguous
 	return im.ingest.addRow(spec, c.Added)
+}
+
+// cloneChange returns a copy of c that shares no buffer with the comparison.
+func cloneChange(c *format.Change) format.Change {
+	out := format.Change{Tuple: slices.Clone(c.Tuple), Added: c.Added, Removed: c.Removed}
+	for _, f := range c.Fields {
+		out.Fields = append(out.Fields, format.FieldChange{Name: f.Name, Before: slices.Clone(f.Before), After: slices.Clone(f.After)})
+	}
+	return out
 }
 
 // isSameCell reports whether a cell of the file has the same value as the table's cell.
@@ -301,8 +316,12 @@ func (im *importer) isSameCell(f format.FieldChange) bool {
 
 // isLostIn reports whether a value in the table differs from the file's only because the format cannot
 // represent it: Parquet stores null for a value that does not fit its column's type, and timestamps in UTC.
-// Such a difference is never an edit, whether or not the file's earlier version is known.
+// A workbook may lose the CR of a line break. Such a difference is never an edit, whether or not the file's
+// earlier version is known.
 func isLostIn(formatName string, t value.Type, inTable, inFile []byte) bool {
+	if formatName == "xlsx" || formatName == "ods" {
+		return differsInLineEnds(inTable, inFile)
+	}
 	if formatName != "parquet" || value.Absent(inTable) {
 		return false
 	}

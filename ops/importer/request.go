@@ -73,6 +73,10 @@ type Result struct {
 	FoundKey, Sheet string
 	// Sample has the file's first rows, after a dry run.
 	Sample []format.Change `json:",omitempty"`
+	// Changes has the first changes to the rows, and NewColumns the columns that the table gains, after a dry
+	// run.
+	Changes    []format.Change `json:",omitempty"`
+	NewColumns []string        `json:",omitempty"`
 }
 
 // UnknownColumnsError names columns of a file that the table does not have. It matches edit.ErrColumns.

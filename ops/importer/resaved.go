@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"slices"
@@ -24,6 +25,9 @@ import (
 // explain. It describes the others in e.damage, and records in e.File the layouts that it detects.
 func (e *Edits) withoutDamage(all change.List) (change.List, error) {
 	a, b, tally := e.Copy, e.File, autoconvert.Tally{}
+	if b.IsWorkbook() {
+		all = all.Where(func(_ *format.Change, f *format.FieldChange) bool { return !differsInLineEnds(f.Before, f.After) })
+	}
 	if !e.asIs && (b.Reading.IsText() || b.IsWorkbook() || b.Reading.once != nil) {
 		for i := range all {
 			countChangedCells(tally, &all[i])
@@ -76,6 +80,15 @@ func (e *Edits) withoutDamage(all change.List) (change.List, error) {
 		}
 	}
 	return all, nil
+}
+
+// differsInLineEnds reports whether two encoded texts differ only in that one has CRLF where the other has
+// LF. In a workbook that is no edit: nobody can type it, and LibreOffice saves every line break as LF.
+func differsInLineEnds(a, b []byte) bool {
+	x, isText := value.AsText(a)
+	y, isAlsoText := value.AsText(b)
+	crlf, lf := []byte("\r\n"), []byte("\n")
+	return isText && isAlsoText && len(x) != len(y) && bytes.Equal(bytes.ReplaceAll(x, crlf, lf), bytes.ReplaceAll(y, crlf, lf))
 }
 
 // restoreCenturies corrects the edited dates of a column from whose years a spreadsheet has dropped the

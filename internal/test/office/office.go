@@ -13,7 +13,7 @@ import (
 )
 
 // Edit opens or creates a workbook, carries out some commands, and saves it. A command is one of these, with
-// spaces between its words. A sheet that is not there is added.
+// spaces between its words. A sheet that is not there is added, and ↵ in a text is a line break.
 //
 //	SHEET set CELL ROW...    rows from a cell down, with | between their cells: numbers, =formulas or texts
 //	SHEET insert-row N       likewise delete-row; insert-column and delete-column take a letter
@@ -91,7 +91,7 @@ func setRows(f *excelize.File, sheet, corner string, rows []string) error {
 			case notNumber == nil:
 				err = errors.Join(err, f.SetCellValue(sheet, cell, number))
 			default:
-				err = errors.Join(err, f.SetCellStr(sheet, cell, text))
+				err = errors.Join(err, f.SetCellStr(sheet, cell, strings.ReplaceAll(text, "↵", "\n")))
 			}
 		}
 	}
