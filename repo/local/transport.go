@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
+	"sync"
 
 	"aergo/internal/problem"
 	"aergo/net/peer"
@@ -40,6 +42,23 @@ func (c *connector) transportFor(ctx context.Context, typed string) (transport, 
 		return c.user.newWebTransport(typed, private)
 	}
 	return c.user.newPeerTransport(typed, private)
+}
+
+// OpenStream opens a stream of a protocol to the daemon at an address, and returns it with the name of the
+// repository that the address names. It is only for aergo's own commands, and may change.
+func OpenStream(ctx context.Context, address, protocol string, by User) (_ io.ReadWriteCloser, repository string, err error) {
+	if by, err = by.withDefaults(); err != nil {
+		return nil, "", err
+	}
+	way, err := (&connector{user: by, keys: by.Keys()}).transportFor(ctx, address)
+	if err != nil {
+		return nil, "", err
+	}
+	s, repository, err := way.open(ctx, protocol)
+	if err != nil {
+		return nil, "", errors.Join(err, way.Close())
+	}
+	return soleStream{s, sync.OnceValue(way.Close)}, repository, nil
 }
 
 // noRepositoryError returns the error for a daemon's address that lacks a repository name.

@@ -16,6 +16,7 @@ import (
 	"aergo/internal/bytesize"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
+	"aergo/net/invite"
 	"aergo/net/peer"
 	"aergo/net/rpc"
 	"aergo/net/transfer"
@@ -190,6 +191,7 @@ func (d *Daemon) start(ctx context.Context) error {
 	d.peers.Handle(transfer.Protocol, func(ctx context.Context, from peer.ID, stream peer.Stream) {
 		d.serveStream(ctx, from, peer.Bind(stream, d.peers.ID()))
 	})
+	d.peers.Handle(invite.Protocol, d.serveInvitations)
 	if err := d.networks.start(); err != nil {
 		return err
 	}
@@ -204,6 +206,7 @@ func (d *Daemon) start(ctx context.Context) error {
 			return err
 		}
 	}
+	d.people.SetPages(d.pagesOrigin())
 	if d.opts.Caller != nil {
 		if err := d.startSockets(); err != nil {
 			return err

@@ -107,6 +107,8 @@ var entrances = []struct {
 		byPost("/new", "name=$id", createRepository),
 	)},
 
+	{"invitations", startHostWithAccounts, byPost(stockPage+"invite", "name=$id&may=admin", invitePerson)},
+
 	{"sheets", startHost, slices.Concat(
 		by("api draft", (*attempt).draftRow, editDraft),
 		by("api draft-drop", afterDraft("draft-drop", "{}"), dropDraft),

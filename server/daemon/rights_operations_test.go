@@ -15,6 +15,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/server/people"
 	"aergo/table/value"
 )
 
@@ -89,6 +90,12 @@ var (
 	}}
 	grantAccess = &operation{"grant access", func(*attempt) {}, func(a *attempt) bool {
 		return a.directory().MayPush(repotest.Key("reader").Public(), string(a.branch), a.repo.Inside().Now())
+	}}
+
+	invitePerson = &operation{"invite a person", func(*attempt) {}, func(a *attempt) bool {
+		links, err := a.d.people.Registry().Links()
+		must.Do(a.t, err)
+		return slices.ContainsFunc(links, func(l people.Link) bool { return l.Name == a.id })
 	}}
 
 	createRepository = &operation{"create a repository", func(*attempt) {}, func(a *attempt) bool { return a.hosts(a.id) }}

@@ -21,6 +21,7 @@ import (
 	"aergo/repo/lock"
 	"aergo/repo/ref"
 	"aergo/server/daemon/service"
+	"aergo/server/people"
 	"aergo/server/provision"
 )
 
@@ -57,6 +58,19 @@ func startHost(t *testing.T) *site {
 	s.owner = s.repo
 	s.addClients()
 	s.fill()
+	return s
+}
+
+// startHostWithAccounts is like startHost. The roles whose keys are current also have an account on the host.
+func startHostWithAccounts(t *testing.T) *site {
+	s := startHost(t)
+	for _, r := range roles {
+		if r.key == current || r.name == "owner" {
+			_, err := s.d.people.Registry().Do(t.Context(), "operator:ada", people.Request{Verb: people.Add, Person: s.identityOf(r), ByOperator: true})
+			must.Do(t, err)
+		}
+	}
+	hosttest.Followed(t, s.d.people.Registry())
 	return s
 }
 

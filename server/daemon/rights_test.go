@@ -110,6 +110,7 @@ var rights = []struct {
 
 	{protectBranch, allowed{"team-#": admins}},
 	{grantAccess, allowed{"team-#": admins}},
+	{invitePerson, allowed{"master": admins}},
 	{eraseValue, allowed{"team-a": admins}},
 	{pushErasure, allowed{"team-a": admins}},
 
@@ -211,6 +212,7 @@ var unchanging = []string{
 	"api price", "page try", "aergo_switch", "aergo_conflicts",
 	"page commit", "page sync", // only in aergo web
 	"api people", "page people", "api hooks", "page hooks", "api watch", "page watch", // the host's own records
+	"page join", "page withdraw", "page signout", // these need a link or a sign-in, and no right in a repository
 }
 
 // checkTableIsComplete fails for a route, procedure or way that the table leaves out, and for a row that

@@ -49,16 +49,17 @@ func TestRealBrowserSignsInWithOpenIDAndLDAP(t *testing.T) {
 	press := func(form string) chromedp.Action[chromedp.Void] {
 		return chromedp.Click(`form[action="` + form + `"] > button:not([name])`)
 	}
+	unfold := func(details string) chromedp.Action[chromedp.Void] { return chromedp.Click(details + " > summary") }
 
 	step("Use a token", chromedp.Navigate(host+"/account"))
 	step("@finance", chromedp.Click(`a[href^="/signin-oidc"]`))
-	step("shown only once", press("/people/add-token"))
+	step("shown only once", unfold("#programs"), press("/people/add-token"))
 	step("All people", chromedp.Click(`a[href="/people"]`))
-	step("invited", chromedp.SendKeys(`[name=person]`, "ben"), press("/people/add"))
+	step("has not signed in yet", chromedp.SendKeys(`[name=person]`, "ben"), press("/people/add"))
 	step("as the owner", chromedp.Navigate(host+"/r/shop/-/access"))
-	step("@choir", chromedp.SendKeys(`[list=teams]`, "@choir"), press("/r/shop/-/access"))
+	step("@choir", unfold(".further"), chromedp.SendKeys(`[list=teams]`, "@choir"), press("/r/shop/-/access"))
 	step("Sign out", chromedp.Click(`a[href="/account"]`))
-	step("Sign in", press("/people/sign-out"))
+	step("Sign in", unfold("#sign-out"), press("/people/sign-out"))
 
 	step("Password", chromedp.Click(`a[href="/signin"]`))
 	step("shop", chromedp.SendKeys(`[name=name]`, "ben"), chromedp.SendKeys(`[name=password]`, "ben's password"), press("/signin"))

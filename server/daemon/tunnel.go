@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"aergo/net/invite"
 	"aergo/net/peer"
 	"aergo/net/transfer"
 	"aergo/net/tunnel"
@@ -14,13 +15,15 @@ import (
 // newTunnel returns the server that carries peer streams, normally opened over libp2p, inside requests to the
 // gateway.
 func (d *Daemon) newTunnel() *tunnel.Server {
-	converse := func(ctx context.Context, from key.Public, stream *tunnel.Stream) {
-		if id, err := peer.IDOf(from); err == nil {
-			d.serveStream(ctx, id, stream)
+	asPeer := func(serve func(context.Context, peer.ID, peer.Stream)) tunnel.Handler {
+		return func(ctx context.Context, from key.Public, stream *tunnel.Stream) {
+			if id, err := peer.IDOf(from); err == nil {
+				serve(ctx, id, stream)
+			}
 		}
 	}
 	return tunnel.NewServer(tunnel.ServerOptions{
-		Handlers: map[string]tunnel.Handler{transfer.Protocol: converse},
+		Handlers: map[string]tunnel.Handler{transfer.Protocol: asPeer(d.serveStream), invite.Protocol: asPeer(d.serveInvitations)},
 		Token:    d.keyOfToken,
 		// Allow twice as many streams as the daemon allows concurrent transfer sessions (conversations). The
 		// extra streams are for clients that are being told that the daemon is busy, or are fetching their

@@ -100,7 +100,11 @@ func (d *Daemon) startGateway(at string) (*webServer, error) {
 
 	d.routes = g.Routes
 	server := g.Server()
-	server.Handler = d.conns.handler(server.Handler)
+	pages := d.conns.handler(server.Handler)
+	server.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		d.people.Renew(w, r)
+		pages.ServeHTTP(w, r)
+	})
 	return d.startWeb("gateway", at, server)
 }
 

@@ -55,6 +55,16 @@ func (v *visit) checkOrigin() error {
 	return nil
 }
 
+// OriginOf returns the scheme and host by which a browser has reached the gateway. Behind a proxy, only a
+// form's Origin or the proxy can tell whether that was HTTPS.
+func OriginOf(r *http.Request) string {
+	secure := "https://" + r.Host
+	if r.TLS != nil || r.Header.Get("Origin") == secure || r.Header.Get("X-Forwarded-Proto") == "https" {
+		return secure
+	}
+	return "http://" + r.Host
+}
+
 func (v *visit) readForm() error {
 	if err := v.req.ParseForm(); err != nil {
 		var tooLarge *http.MaxBytesError

@@ -68,6 +68,8 @@ func hintByID(id string) string {
 		return "use letters, digits, dashes and dots, without spaces"
 	case "directory.unknown":
 		return "check the name; a team's name begins with @"
+	case "key.bad-name":
+		return "use Latin letters, digits and . _ - in the name"
 	case "proposal.refused":
 		return "open the proposal again to see what it needs"
 	}

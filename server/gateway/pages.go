@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/net/invite"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/server/gateway/commitgraph"
@@ -33,7 +34,13 @@ func newPages(parts []Part) (*render.Pages, error) {
 			trees = append(trees, p.Files)
 		}
 	}
-	return render.New(trees, staticPrefix, template.FuncMap{"link": Link, "subject": messageOf, "author": authorOf, "selectAll": selectAll})
+	return render.New(trees, staticPrefix, template.FuncMap{"link": Link, "subject": messageOf, "author": authorOf, "selectAll": selectAll, "warning": linkWarning})
+}
+
+// linkWarning returns the warning about an invitation's link, or "".
+func linkWarning(address string) string {
+	l, _ := invite.ParseLink(address)
+	return l.Warning()
 }
 
 // Link returns the address of a page of a repository. pairs are names and values of parameters. Empty values
@@ -122,9 +129,26 @@ func withCaching(page handler) handler {
 
 // errorPage renders an error as an HTML page.
 func (v *visit) errorPage(p errorResponse) ([]byte, error) {
-	f := pageFrame{Title: http.StatusText(p.Status), Main: p, Page: "error"}
-	a, err := v.render(answer{}, "error", f)
+	a, err := v.render(answer{}, "error", pageFrame{Title: errorTitle(p.Status), Main: p, Page: "error"})
 	return a.body, err
+}
+
+// errorTitle says in plain words what an HTTP status means for the person who has asked.
+func errorTitle(status int) string {
+	switch status {
+	case http.StatusNotFound, http.StatusMisdirectedRequest:
+		return "Not found"
+	case http.StatusUnauthorized:
+		return "You are not signed in"
+	case http.StatusForbidden:
+		return "You may not do this"
+	case http.StatusServiceUnavailable, http.StatusTooManyRequests:
+		return "The server is busy"
+	}
+	if status >= http.StatusInternalServerError {
+		return "Something went wrong"
+	}
+	return "That did not work"
 }
 
 func (v *visit) serveStatic() (answer, error) {

@@ -169,7 +169,7 @@ func TestHeadersOfEveryAnswer(t *testing.T) {
 	} {
 		h := tryGet(t, g, "", target, "Origin", "https://example.com").Header()
 		for name, want := range map[string]string{
-			"X-Content-Type-Options": "nosniff", "X-Frame-Options": "DENY", "Referrer-Policy": "no-referrer",
+			"X-Content-Type-Options": "nosniff", "X-Frame-Options": "DENY", "Referrer-Policy": "same-origin",
 			"Cross-Origin-Resource-Policy": "same-origin", "Vary": "Accept, Authorization",
 			"Access-Control-Allow-Origin": "",
 		} {

@@ -26,6 +26,9 @@ type Part struct {
 	// define "bar-head" for styles and scripts. Pages with these controls are not cached. Only one [Part] of
 	// a gateway sets Bar.
 	Bar func(v Visit, branch ref.Name) any
+	// SignIn returns the page that tells an anonymous browser how to sign in, instead of an error. Only one
+	// [Part] of a gateway sets it.
+	SignIn func(v Visit) (Answer, error)
 	// Files holds templates, scripts and styles, in the layout that render.New expects. It may be nil. A page
 	// defines "main", and may define "head".
 	Files fs.FS
@@ -147,7 +150,7 @@ func (v Visit) Branches() []ref.Branch { return v.v.branches }
 // ListedBranches is like Branches, without aergo's internal branches.
 func (v Visit) ListedBranches() []ref.Branch { return v.v.listedBranches() }
 
-// RequireSignIn returns an error for an anonymous caller, which makes a browser ask for a token.
+// RequireSignIn returns an error for an anonymous caller, whose browser is then told how to sign in.
 func (v Visit) RequireSignIn() error {
 	if v.v.who == (object.Identity{}) {
 		return errNoToken

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"math"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -67,6 +68,9 @@ var (
 	}
 	errNoToken = &requestError{http.StatusUnauthorized, "unauthenticated", "this request needs a token",
 		"send it as Authorization: Bearer TOKEN"}
+	// ErrAskForToken makes a browser ask for a token.
+	ErrAskForToken error = &requestError{http.StatusUnauthorized, "unauthenticated", "this page needs a token",
+		"reload the page, and give any name, with the token as the password"}
 	errTimeout = &requestError{
 		http.StatusServiceUnavailable, "timeout", "the request took too long", "ask for fewer rows, with a smaller limit",
 	}
@@ -103,6 +107,9 @@ func (v *visit) explainError(err error) errorResponse {
 			p.Message, p.Hint = "the server failed to answer the request", "try again later, or ask its operator to check the daemon's log"
 		}
 		return p
+	}
+	if own == errNoPage && v.route.page {
+		return errorResponse{own.status, own.code, own.message, "check the address, or go back"}
 	}
 	if own.code == "usage" && own.hint == "" {
 		return errorResponse{own.status, own.code, own.message, v.paramsHint()}
@@ -143,6 +150,9 @@ type problemJSON struct {
 // answerError returns the response for an error: HTML for a page, and JSON for the API.
 func (v *visit) answerError(err error) answer {
 	p := v.explainError(err)
+	if page, ok := v.signInPage(err, p); ok {
+		return page
+	}
 	a := answer{status: p.Status, contentType: jsonType, transient: true}
 	var own *requestError
 	if errors.As(err, &own) {
@@ -150,7 +160,7 @@ func (v *visit) answerError(err error) answer {
 		case http.StatusUnauthorized:
 			a.header = [][2]string{{"WWW-Authenticate", `Bearer realm="aergo"`}}
 			if v.route.page {
-				a.header = [][2]string{{"WWW-Authenticate", `Basic realm="aergo: any name, and a token as password", charset="UTF-8"`}}
+				a.header = [][2]string{{"WWW-Authenticate", basicChallenge}}
 			}
 		case http.StatusMethodNotAllowed:
 			a.header = [][2]string{{"Allow", v.allowedMethods()}}
@@ -175,6 +185,28 @@ func (v *visit) answerError(err error) answer {
 	a.body = encode(shape)
 	return a
 }
+
+// signInPage returns the page that says how to sign in, if an anonymous caller needs it instead of the error
+// p. A private repository and a missing one get the same page.
+func (v *visit) signInPage(err error, p errorResponse) (answer, bool) {
+	i := slices.IndexFunc(v.g.opts.Parts, func(p Part) bool { return p.SignIn != nil })
+	if i < 0 || !v.route.page || v.who != (object.Identity{}) || !errors.Is(err, errNoToken) && p.Code != "no-repository" {
+		return answer{}, false
+	}
+	page, err := v.g.opts.Parts[i].SignIn(Visit{v})
+	if err != nil {
+		return answer{}, false
+	}
+
+	challenge := `Bearer realm="aergo"` // for which a browser shows the page, and opens no dialog
+	if !strings.Contains(v.req.Header.Get("Accept"), "text/html") {
+		challenge = basicChallenge
+	}
+	header := [][2]string{{"WWW-Authenticate", challenge}}
+	return answer{status: page.Status, contentType: page.Type, body: page.Body, header: header, transient: true}, true
+}
+
+const basicChallenge = `Basic realm="aergo: any name, and a token as password", charset="UTF-8"`
 
 func (v *visit) allowedMethods() string {
 	switch {

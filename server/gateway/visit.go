@@ -205,7 +205,7 @@ func (v *visit) write(w http.ResponseWriter, a answer) (status int, sizeBytes in
 // setHeaders sets the security and caching headers, and then the answer's own headers.
 func (v *visit) setHeaders(h http.Header, a answer) {
 	h.Set("X-Content-Type-Options", "nosniff")
-	h.Set("Referrer-Policy", "no-referrer")
+	h.Set("Referrer-Policy", "same-origin") // without HTTPS, only the Origin of a form shows where it is from
 	h.Set("X-Frame-Options", "DENY")
 	h.Set("Cross-Origin-Resource-Policy", "same-origin")
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
@@ -236,7 +236,11 @@ func (v *visit) setHeaders(h http.Header, a answer) {
 		h.Set("ETag", a.etag)
 	}
 	for _, x := range a.header {
-		h.Set(x[0], x[1])
+		if x[0] == "Set-Cookie" {
+			h.Add(x[0], x[1])
+		} else {
+			h.Set(x[0], x[1])
+		}
 	}
 }
 

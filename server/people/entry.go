@@ -2,6 +2,7 @@ package people
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -34,6 +35,11 @@ const (
 	SignIn ChangeKind = "sign-in" // a sign-in added a person or account, or changed the email or groups
 	Note   ChangeKind = "note"    // records a change outside the registry
 
+	// Changes of links. Entry.Person is the invited person, who may not exist yet.
+	AddLink    ChangeKind = "add-link"
+	RemoveLink ChangeKind = "remove-link"
+	UseLink    ChangeKind = "use-link"
+
 	SetGroups ChangeKind = "groups" // the provider reported new groups outside a successful sign-in
 	Suspend   ChangeKind = "suspend"
 	Resume    ChangeKind = "resume"
@@ -62,10 +68,11 @@ type Entry struct {
 	Account string     `json:"account,omitempty"`
 	Email   string     `json:"email,omitempty"`
 	Token   string     `json:"token,omitempty"` // the token's ID
-	Hash    string     `json:"hash,omitempty"`  // the token's hash; omitted by History
+	Hash    string     `json:"hash,omitempty"`  // the hash of a token or link; omitted by History
 	Until   time.Time  `json:"until,omitzero"`
 	Label   string     `json:"label,omitempty"` // label of a key or token; otherwise the reason
 
+	Link       *Link    `json:"link,omitempty"`
 	Parent     Parent   `json:"parent,omitzero"`      // of a key or token
 	Source     Source   `json:"source,omitempty"`     // of a suspension
 	Profile    *Profile `json:"profile,omitempty"`    // omitted by History
@@ -85,6 +92,12 @@ func (e Entry) Words() string {
 	switch e.Verb {
 	case Note:
 		return e.Person + " " + e.Label
+	case AddLink:
+		return "the link " + e.Link.ID + " was made for " + e.Link.Purpose()
+	case RemoveLink:
+		return "the link " + e.Link.ID + " for " + e.Link.Purpose() + " was withdrawn"
+	case UseLink:
+		text = "used the link " + e.Link.ID
 	case Add:
 		text = "was added, in " + teams
 		if e.Invited {
@@ -141,6 +154,7 @@ type state struct {
 	keys     map[key.Public]string // name of each key's current or former owner
 	accounts map[string]string
 	tokens   map[string]tokenRef // by hash, including removed tokens
+	links    map[string]Link     // by hash, including those that are used or have expired
 	teams    map[string]bool     // every team that has ever been used
 
 	groups    map[string]Group  // by ID
@@ -154,7 +168,7 @@ type tokenRef struct{ person, id string }
 func newState() state {
 	return state{
 		people: map[string]*Person{}, keys: map[key.Public]string{}, accounts: map[string]string{},
-		tokens: map[string]tokenRef{}, teams: map[string]bool{Everyone: true},
+		tokens: map[string]tokenRef{}, links: map[string]Link{}, teams: map[string]bool{Everyone: true},
 		groups: map[string]Group{}, userNames: map[string]string{}, children: map[string]bool{},
 	}
 }
@@ -174,6 +188,11 @@ func (s *state) apply(e Entry) error {
 		return nil
 	case e.Verb == SetGroup, e.Verb == RemoveGroup:
 		s.applyGroup(e)
+		return nil
+	case e.Link == nil && (e.Verb == AddLink || e.Verb == RemoveLink || e.Verb == UseLink):
+		return errors.New("it names no link")
+	case e.Verb == AddLink, e.Verb == RemoveLink:
+		s.applyLink(e)
 		return nil
 	case known == nil && (e.Verb != Add && e.Verb != SignIn || e.Key.IsZero()):
 		return fmt.Errorf("it refers to %q, who was never added", e.Person)
@@ -212,8 +231,13 @@ func (s *state) apply(e Entry) error {
 	if e.Account != "" {
 		s.accounts[e.Account] = p.Name
 	}
-	if e.Hash != "" {
+	if e.Verb == UseLink {
+		s.applyLink(e)
+	} else if e.Hash != "" {
 		s.tokens[e.Hash] = tokenRef{p.Name, e.Token}
+	}
+	if p.Sessions != known.Sessions {
+		s.dropLinksOf(p.Name)
 	}
 	for _, team := range e.Teams {
 		s.teams[team] = true
@@ -228,6 +252,8 @@ func (p *Person) apply(e Entry) bool {
 		p.Joined, p.Invited = sortedSet(e.Teams), e.Invited
 	case Invite:
 		p.Invited = true
+	case UseLink:
+		p.UsesLinks = true
 	case SetMail:
 		p.Email = e.Email
 	case SignIn:
@@ -264,7 +290,7 @@ func (p *Person) apply(e Entry) bool {
 		p.Sessions = e.N
 	case Revoke:
 		*p = Person{
-			Name: p.Name, Login: p.Login, Email: p.Email, Accounts: p.Accounts, Holders: p.Holders,
+			Name: p.Name, Login: p.Login, Email: p.Email, Accounts: p.Accounts, Holders: p.Holders, UsesLinks: p.UsesLinks,
 			Left: true, Former: with(p.Former, p.Keys()...), Sessions: e.N,
 		}
 	case Restore:

@@ -14,6 +14,9 @@ const (
 	maxStemBytes  = 56 // leaves room for a number
 )
 
+// anonymousStem is the name for a login that has no Latin letter or digit.
+const anonymousStem = "person"
+
 // foldLogin returns the form in which the names that providers use are compared.
 func foldLogin(login string) string { return strings.ToLower(norm.NFC.String(login)) }
 
@@ -36,7 +39,7 @@ func plainName(login string) string {
 		}
 		return '_'
 	}, spelled.Replace(norm.NFD.String(login)))
-	return cmp.Or(strings.Trim(name[:min(len(name), maxStemBytes)], "_.-@"), "person")
+	return cmp.Or(strings.Trim(name[:min(len(name), maxStemBytes)], "_.-@"), anonymousStem)
 }
 
 // newPerson returns a person with an unused name, for a login that ByUserName does not know. Two logins never

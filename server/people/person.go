@@ -31,6 +31,8 @@ type Person struct {
 	Accounts []string // the person's sign-in accounts; see Account.ID
 	Invited  bool     // the next new account with this name is linked to this person
 	Left     bool
+	// UsesLinks is set once the person has signed in with a link.
+	UsesLinks bool
 
 	// Account is the account with which the person last signed in.
 	Account string
@@ -112,6 +114,12 @@ func (p *Person) holdersWith(maker *Person) []string {
 
 // IsActive reports whether the person has neither left nor been suspended.
 func (p *Person) IsActive() bool { return !p.Left && len(p.Suspensions) == 0 }
+
+// IsProgram reports whether p is an account for a program: it cannot sign in, and can authenticate only with
+// the tokens that administrators create.
+func (p *Person) IsProgram() bool {
+	return len(p.Accounts) == 0 && !p.Invited && !p.UsesLinks && p.Kept
+}
 
 // fitsTeams reports whether the union of the lists has at most MaxTeams teams.
 func fitsTeams(teams ...[]string) bool { return len(sortedSet(slices.Concat(teams...))) <= MaxTeams }

@@ -57,7 +57,7 @@ func TestManagingPeopleEnforcesPermissions(t *testing.T) {
 	ben.Wants(200, "block", hosttest.ShopAPI+"grants", map[string]string{"who": "root", "may": "read"})
 	root.Wants(200, `{"who":"@sales","may":"propose","branches":"*"}`, hosttest.ShopAPI+"grants", nil)
 
-	root.Wants(200, `class="bad">revoked`, "/people/revoke", url.Values{"person": {"ben"}, "label": {"retired"}})
+	root.Wants(200, `class="bad">removed`, "/people/revoke", url.Values{"person": {"ben"}, "label": {"retired"}})
 	if log := root.Wants(200,
 		`"by":"root","verb":"revoke","person":"ben","label":"retired"`, "/api/v1/people-log?after=1", nil); strings.Contains(log, "hash") {
 		t.Errorf("the log is %s", log)

@@ -15,11 +15,16 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
+// Host is a name of the loopback address in that browser. It treats the name as another machine without
+// HTTPS.
+const Host = "tables.test"
+
 // Start starts a browser that exits when the test ends, and returns its context. It runs the program named,
 // which callers take from AERGO_CHROMIUM, or else an installed Chromium or Chrome.
 func Start(t *testing.T, named string) context.Context {
 	t.Helper()
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(find(t, named)), chromedp.UserDataDir(t.TempDir()))
+	options = append(options, chromedp.Flag("host-resolver-rules", "MAP "+Host+" 127.0.0.1"))
 	if os.Geteuid() == 0 {
 		options = append(options, chromedp.NoSandbox) // Chromium has no sandbox for root
 	}

@@ -16,8 +16,9 @@ for (const code of document.querySelectorAll("code.copy")) {
   code.setAttribute("role", "button");
   code.title = "Copy";
   const copy = async () => {
-    if (!navigator.clipboard) return; // the clipboard API exists only in secure contexts
-    await navigator.clipboard.writeText(code.textContent);
+    getSelection().selectAllChildren(code);
+    if (navigator.clipboard) await navigator.clipboard.writeText(code.textContent);
+    else document.execCommand("copy"); // without HTTPS there is no clipboard API
     code.classList.add("copied");
     setTimeout(() => code.classList.remove("copied"), 900);
   };
@@ -45,6 +46,12 @@ document.querySelector("form.query")?.addEventListener("keydown", (event) => {
   event.preventDefault();
   event.currentTarget.requestSubmit();
 });
+
+const back = document.getElementById("go-back");
+if (back && history.length > 1) {
+  back.hidden = false;
+  back.addEventListener("click", () => history.back());
+}
 
 // A keyboard can scroll only the boxes that it can focus.
 for (const box of document.querySelectorAll(".scroll, pre.preview")) box.tabIndex = 0;

@@ -34,6 +34,10 @@ const (
 	retryAfter = 30 * time.Second
 )
 
+// ErrUnconfirmed is wrapped if a repository has an identity of a person's name, and nobody has said whether
+// that is the same person.
+var ErrUnconfirmed = errors.New("this repository knows someone of that name")
+
 // Follower keeps the Directories of a host in step with its registry of people. It is safe for concurrent
 // use.
 type Follower struct {
@@ -158,10 +162,48 @@ func (f *Follower) Introduce(ctx context.Context, r *repo.Repo, changes []direct
 			return nil, err
 		}
 		if p != nil && !p.Left && p.Name == name {
-			all = slices.Insert(all, 0, admissionChange(p, nil))
+			all = slices.Insert(all, 0, d.admissionChange(p, nil))
 		}
 	}
 	return all, nil
+}
+
+// Enroll returns the changes that make a person known to a repository. isSame confirms that an identity
+// which has the person's name, but none of their keys, is that person. The error wraps
+// directory.ErrNameTaken if the name is another person's.
+func (f *Follower) Enroll(ctx context.Context, r *repo.Repo, p *people.Person, isSame bool) ([]directory.Change, error) {
+	d, err := f.newPlanner(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	known := d.Identity(p.Name)
+	if known == nil && p.Name != d.Owner.Name {
+		c := d.admissionChange(p, d.granted)
+		if err := d.Allows(d.edition, c); errors.Is(err, directory.ErrNameTaken) {
+			return nil, hint.With(err, "choose another name")
+		} else if err != nil {
+			return nil, err
+		}
+		return []directory.Change{c}, nil
+	}
+	if d.isSamePerson(p) || slices.Contains(p.Keys(), d.Owner.Key) {
+		return nil, nil
+	}
+	if known == nil || known.Kind != directory.Client || p.Name == d.Owner.Name {
+		return nil, hint.With(fmt.Errorf("%s: %w: it belongs to the repository's owner or to a server", p.Name, directory.ErrNameTaken),
+			"choose another name")
+	}
+
+	holder, err := f.registry.ByKey(known.Key)
+	if err != nil {
+		return nil, err
+	}
+	isLeftover := holder == nil && d.IsKept(known.Key) // from a crash while the person was being added
+	if !isSame && !isLeftover && !d.wasKeptFor(p) {
+		return nil, hint.With(fmt.Errorf("%s: %w: %w", p.Name, directory.ErrNameTaken, ErrUnconfirmed),
+			"if it is the same person, add --same-person; otherwise choose another name")
+	}
+	return admin.Enroll(d.Directory, p.Name, p.Key, p.Kept).Changes, nil
 }
 
 // follow brings a repository's Directory up to date with the registry, as far as the Directory accepts the

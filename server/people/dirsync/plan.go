@@ -2,8 +2,9 @@
 // clone can be verified without the host. A team is a role in a Directory. A Directory lists the members of
 // each team that it grants a right, with their keys and teams, and revokes people who have left.
 //
-// The package grants nothing. It does not touch the owner, servers, roles that are not teams, or an identity
-// that shares only its name with one of the host's people.
+// The package gives no person a right. It does not touch the owner, servers, roles that are not teams, or an
+// identity that shares only its name with one of the host's people. If the owner is one of these people,
+// their other keys become administrators.
 package dirsync
 
 import (
@@ -13,6 +14,8 @@ import (
 	"strings"
 
 	"aergo/consensus/directory"
+	"aergo/ops/admin"
+	"aergo/repo/editions"
 	"aergo/repo/key"
 	"aergo/server/people"
 )
@@ -56,6 +59,8 @@ func (d *planner) next(p *people.Person) step {
 	case p.Name == d.Owner.Name && (slices.Contains(p.Keys(), d.Owner.Key) || slices.Contains(p.Former, d.Owner.Key)):
 		if p.Left {
 			s.trouble = errors.New(p.Name + " is revoked, but still owns it")
+		} else if slices.Contains(p.Keys(), d.Owner.Key) {
+			s.changes = d.enrollOwnersKey(p)
 		}
 	case p.Left:
 		if known != nil && known.Key != (directory.Key{}) {
@@ -69,15 +74,32 @@ func (d *planner) next(p *people.Person) step {
 	case known != nil:
 		s.trouble = fmt.Errorf("its Directory has a different %s; if that is the same person, run aergo people key %[1]s %x", p.Name, known.Key)
 	default:
-		return d.addIfAllowed(s, admissionChange(p, d.granted))
+		return d.addIfAllowed(s, d.admissionChange(p, d.granted))
 	}
 	return s
 }
 
-// admissionChange returns the change that makes a person known to a Directory.
-func admissionChange(p *people.Person, granted []string) directory.Change {
+// admissionChange returns the change that makes a person known to a Directory. If the repository comes from
+// one that had the person, their name is free only for a key that they had there. The others follow.
+func (d *planner) admissionChange(p *people.Person, granted []string) directory.Change {
 	who := &directory.Identity{Name: p.Name, Kind: directory.Client, Key: p.Key, Roles: rolesOf(p, nil, granted), Since: sinceOf(p, 0)}
-	return directory.Change{Add: who, Kept: p.Kept}
+	for _, k := range p.Keys() {
+		if d.Source().Bearer(k).Name == p.Name {
+			who.Key = k
+			break
+		}
+	}
+	return directory.Change{Add: who, Kept: p.Kept && who.Key == p.Key}
+}
+
+// enrollOwnersKey returns the changes for the next key of the owner that the Directory lacks, if any.
+func (d *planner) enrollOwnersKey(p *people.Person) []directory.Change {
+	for _, k := range p.Keys() {
+		if _, isListed := d.Record(k); !isListed && k != d.Owner.Key && editions.Of(d.edition).AdditionalKeys {
+			return admin.Enroll(d.Directory, p.Name, k, p.Kept && k == p.Key).Changes
+		}
+	}
+	return nil
 }
 
 // rolesOf returns a person's sorted roles for a Directory. localRoles are roles that the Directory has
@@ -188,19 +210,22 @@ func (d *planner) update(s step, p *people.Person, known directory.Identity) ste
 // restore gives a revoked identity the new key of a person who was restored. An identity that the
 // repository's administrators revoked stays revoked, as does a different identity of the same name.
 func (d *planner) restore(s step, p *people.Person) step {
-	wasKept := func(k key.Public) bool {
-		record, _ := d.Record(k)
-		return record.Identity == p.Name && record.Kept
-	}
-
 	switch _, known := d.Record(p.Key); {
 	case !slices.ContainsFunc(d.granted, p.In):
-	case !known && slices.ContainsFunc(p.Former, wasKept):
+	case !known && d.wasKeptFor(p):
 		return d.addIfAllowed(s, directory.Change{Rotate: &directory.Rotation{Name: p.Name, Key: p.Key}, Kept: p.Kept})
 	default:
 		s.trouble = errors.New("its Directory has revoked " + p.Name)
 	}
 	return s
+}
+
+// wasKeptFor reports whether the identity of p's name has had a key that the host kept for p.
+func (d *planner) wasKeptFor(p *people.Person) bool {
+	return slices.ContainsFunc(p.Former, func(k key.Public) bool {
+		record, _ := d.Record(k)
+		return record.Identity == p.Name && record.Kept
+	})
 }
 
 // grantsMore reports whether the Directory grants rights to k through a team that p is not in.

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"aergo/repo/crypt"
-	"aergo/server/people"
+	"aergo/repo/durable"
 )
 
 const (
@@ -35,7 +35,7 @@ type cookieCodec struct {
 }
 
 // openCookies returns a cookieCodec with the secret in folder, which it creates if needed. cipher is nil
-// unless the host is encrypted.
+// unless the host is encrypted. If only storing a new secret fails, the codec works all the same.
 func openCookies(folder, publicURL string, cipher *crypt.Cipher) (*cookieCodec, error) {
 	c := &cookieCodec{secure: strings.HasPrefix(strings.ToLower(publicURL), "https:"), now: time.Now}
 	path := filepath.Join(folder, secretFile)
@@ -53,9 +53,9 @@ func openCookies(folder, publicURL string, cipher *crypt.Cipher) (*cookieCodec, 
 	c.secret = make([]byte, secretBytes)
 	_, _ = rand.Read(c.secret) // rand.Read never fails
 	if err := os.MkdirAll(folder, 0o700); err != nil {
-		return nil, err
+		return c, err
 	}
-	return c, os.WriteFile(path, cipher.Encrypt(c.secret), 0o600)
+	return c, durable.Replace(durable.Disk(folder), secretFile, cipher.Encrypt(c.secret), 0o600)
 }
 
 // cookiePayload is the content of a cookie.
@@ -111,26 +111,6 @@ func readCookie[T any](c *cookieCodec, r *http.Request, kind string) (value T, o
 	return s.Value, true
 }
 
-// session is the content of a session cookie. It identifies the signed-in person.
-type session struct {
-	Key      string // the person's Key at sign-in
-	Name     string
-	Sessions uint64 // Person.Sessions at sign-in
-}
-
-// Session returns the person who is signed in with the browser that sent a request, or nil.
-func (s *Service) Session(r *http.Request) (*people.Person, error) {
-	if s.cookies == nil {
-		return nil, nil
-	}
-	claimed, ok := readCookie[session](s.cookies, r, sessionCookie)
-	if !ok {
-		return nil, nil
-	}
-
-	p, err := s.registry.ByName(claimed.Name)
-	if err != nil || p == nil || !p.IsActive() || p.Sessions != claimed.Sessions || p.Key.String() != claimed.Key {
-		return nil, err
-	}
-	return p, nil
-}
+// linkKind returns the kind of the cookie that a link sets. It differs between hosts, since a browser shares
+// its cookies among all ports of a machine, and a lost one cannot be renewed by signing in again.
+func (c *cookieCodec) linkKind() string { return "aergo-" + c.sign("link", "")[:8] }

@@ -10,7 +10,6 @@ import (
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/server/gateway"
-	"aergo/server/people"
 )
 
 // grantJSON is a grant of a repository's Directory.
@@ -71,40 +70,24 @@ func (s *Service) grantsOf(v gateway.Visit) (grantsJSON, error) {
 		return grantsJSON{}, err
 	}
 
-	out := grantsJSON{Owner: d.Owner.Name, Grants: []grantJSON{}, Admin: isAdmin}
+	return grantsJSON{Owner: d.Owner.Name, Grants: listGrants(d), Admin: isAdmin}, nil
+}
+
+func listGrants(d *directory.Directory) []grantJSON {
+	all := []grantJSON{}
 	for _, g := range d.Grants() {
 		who := g.Subject
 		if team, isTeam := strings.CutPrefix(who, directory.RolePrefix); isTeam {
 			who = "@" + team
 		}
-		out.Grants = append(out.Grants, grantJSON{who, g.May.String(), g.Pattern})
+		all = append(all, grantJSON{who, g.May.String(), g.Pattern})
 	}
-	return out, nil
+	return all
 }
 
 func (s *Service) grants(v gateway.Visit) (gateway.Answer, error) {
 	out, err := s.grantsOf(v)
 	return gateway.JSON(out), err
-}
-
-func (s *Service) accessPage(v gateway.Visit) (gateway.Answer, error) {
-	var view struct {
-		grantsJSON
-		Teams []people.TeamJSON // the teams that an administrator can choose from
-	}
-	var err error
-	if view.grantsJSON, err = s.grantsOf(v); err != nil {
-		return gateway.Answer{}, err
-	}
-
-	if _, refused := s.Caller(v); refused == nil && view.Admin {
-		snapshot, err := s.registry.Snapshot()
-		if err != nil {
-			return gateway.Answer{}, err
-		}
-		view.Teams = snapshot.TeamsJSON()
-	}
-	return v.Render(gateway.Page{Template: "access", Title: "Access", Main: view})
 }
 
 func (s *Service) grant(v gateway.Visit) (gateway.Answer, error) {

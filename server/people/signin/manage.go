@@ -25,7 +25,7 @@ func (s *Service) peopleRoutes() []gateway.Route {
 		{Name: "teams", Host: true, Handle: s.teams},
 		s.scimRoute(),
 
-		{Name: "account", Host: true, Page: true, Handle: s.requireSignIn(s.accountPage), Params: []string{"name"}},
+		{Name: "account", Host: true, Page: true, Handle: s.requireSignIn(s.accountPage), Params: []string{"name", "done"}},
 		{Name: "people", Host: true, Page: true, Handle: s.requireSignIn(s.listPage), Params: []string{"team"}},
 		{Name: "people", Host: true, Page: true, Post: true, Rest: true, Handle: s.changeByForm},
 	}
@@ -34,7 +34,7 @@ func (s *Service) peopleRoutes() []gateway.Route {
 // requireSignIn wraps a page so that an anonymous browser signs in first, and then returns to it.
 func (s *Service) requireSignIn(page func(gateway.Visit) (gateway.Answer, error)) func(gateway.Visit) (gateway.Answer, error) {
 	return func(v gateway.Visit) (gateway.Answer, error) {
-		if s.cookies != nil && v.Who() == (object.Identity{}) {
+		if s.hasProvider() && v.Who() == (object.Identity{}) {
 			return gateway.SeeOther("/signin?next=" + url.QueryEscape(v.Request().URL.RequestURI())), nil
 		}
 		return page(v)
@@ -155,17 +155,13 @@ func (s *Service) applyChange(v gateway.Visit, req people.Request) (people.Resul
 	if err != nil {
 		return people.Result{}, err
 	}
-	if gives := req.Verb == people.AddToken || req.Verb == people.AddKey; gives && p.Name != caller.Name && !isProgram(p) {
+	if gives := req.Verb == people.AddToken || req.Verb == people.AddKey; gives && p.Name != caller.Name && !p.IsProgram() {
 		return people.Result{}, forbidden("only "+p.Name+" can add tokens and keys of "+p.Name,
 			"ask the operator to run aergo people token "+p.Name)
 	}
 	req.Person = p.Name
 	return s.registry.Do(v.Context(), caller.Name, req)
 }
-
-// isProgram reports whether p is an account for a program: it cannot sign in, and can authenticate only with
-// the tokens that administrators create.
-func isProgram(p *people.Person) bool { return len(p.Accounts) == 0 && !p.Invited && p.Kept }
 
 func (s *Service) change(v gateway.Visit) (gateway.Answer, error) {
 	var req people.Request

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/net/invite"
 	"aergo/server/gateway"
 	"aergo/server/people"
 )
@@ -12,16 +13,30 @@ import (
 // listView is the data for the page that lists people.
 type listView struct {
 	listJSON
-	Team string // list only this team's members; empty for everyone
+	outcome
+	Team        string // list only this team's members; empty for everyone
+	Open        []invite.Invitation
+	HasProvider bool
 }
 
 func (s *Service) listPage(v gateway.Visit) (gateway.Answer, error) {
+	return s.renderPeople(v, outcome{})
+}
+
+func (s *Service) renderPeople(v gateway.Visit, done outcome) (gateway.Answer, error) {
 	all, err := s.listPeople(v)
 	if err != nil {
 		return gateway.Answer{}, err
 	}
+	links, err := s.registry.Links()
+	if err != nil {
+		return gateway.Answer{}, err
+	}
 
-	view := listView{all, v.Param("team")}
+	view := listView{listJSON: all, outcome: done, Team: v.Param("team"), HasProvider: s.hasProvider()}
+	for _, l := range links {
+		view.Open = append(view.Open, l.Invitation)
+	}
 	if view.Team != "" {
 		view.People = slices.DeleteFunc(view.People, func(p people.PersonJSON) bool { return !slices.Contains(p.Teams, view.Team) })
 	}
@@ -31,24 +46,38 @@ func (s *Service) listPage(v gateway.Visit) (gateway.Answer, error) {
 // accountView is the data for the account page of one person.
 type accountView struct {
 	*people.Person
+	outcome
 	IsOwn, IsAdmin bool // the viewer is this person; the viewer is an administrator
 	MayAdd         bool // the viewer may add tokens and keys
-	Secret         string
+	HasProvider    bool
+	UsesToken      bool                // the viewer has signed in with a token
+	HasSignedOut   bool                // the viewer has just signed their other browsers out
+	Open           []invite.Invitation // the links that sign in as this person
+	Secret         string              // a token that has just been made
 }
 
 func (s *Service) accountPage(v gateway.Visit) (gateway.Answer, error) {
-	return s.renderAccount(v, v.Param("name"), "")
+	return s.renderAccount(v, v.Param("name"), accountView{HasSignedOut: v.Param("done") == "signed-out"})
 }
 
-// renderAccount renders a person's account page. secret is a newly created token to show, or empty.
-func (s *Service) renderAccount(v gateway.Visit, name, secret string) (gateway.Answer, error) {
+// renderAccount renders a person's account page. view has the result of the last form.
+func (s *Service) renderAccount(v gateway.Visit, name string, view accountView) (gateway.Answer, error) {
 	caller, p, err := s.targetPerson(v, name)
 	if err != nil {
 		return gateway.Answer{}, err
 	}
+	links, err := s.registry.Links()
+	if err != nil {
+		return gateway.Answer{}, err
+	}
 
-	view := accountView{Person: p, IsOwn: p.Name == caller.Name, IsAdmin: caller.In(people.Admins), Secret: secret}
-	view.MayAdd = view.IsOwn || isProgram(p)
+	view.Person, view.IsOwn, view.IsAdmin = p, p.Name == caller.Name, caller.In(people.Admins)
+	view.MayAdd, view.HasProvider, view.UsesToken = view.IsOwn || p.IsProgram(), s.hasProvider(), v.Token() != ""
+	for _, l := range links {
+		if l.Name == p.Name && l.Kind != invite.Newcomer {
+			view.Open = append(view.Open, l.Invitation)
+		}
+	}
 	page := gateway.Page{Template: "account", Title: p.Name, Main: view}
 	if !view.IsOwn {
 		page.Tab = "people"
@@ -71,7 +100,7 @@ func (s *Service) changeByForm(v gateway.Visit) (gateway.Answer, error) {
 	case err != nil:
 		return gateway.Answer{}, err
 	case done.Secret != "": // do not redirect, since the secret can be shown only once
-		return s.renderAccount(v, done.Person, done.Secret)
+		return s.renderAccount(v, done.Person, accountView{Secret: done.Secret})
 	case done.Person == v.Who().Name && (done.Verb == people.SignOut || done.Verb == people.Revoke):
 		return gateway.SeeOther("/"), nil
 	}

@@ -1,6 +1,6 @@
 // Package signin is the service that signs people in to a daemon. It recognises their sessions, serves the
-// routes and pages that manage people, teams and grants, and keeps the repositories in step with the registry
-// of people.
+// routes and pages that manage people, invitations, teams and grants, and keeps the repositories in step with
+// the registry of people.
 //
 // It stores no passwords, and for sessions only the key that signs their cookies. Each repository's Directory
 // decides what a person may do there.
@@ -11,7 +11,11 @@ import (
 	"embed"
 	"errors"
 	"net/http"
+	"slices"
+	"sync/atomic"
+	"syscall"
 
+	"aergo/internal/problem"
 	"aergo/repo/key"
 	"aergo/server/daemon/service"
 	"aergo/server/gateway"
@@ -32,7 +36,8 @@ type Service struct {
 	registry *people.Registry
 	follower *dirsync.Follower
 	provider *oidc.Provider // nil without OpenID Connect
-	cookies  *cookieCodec   // nil if sign-in is not configured
+	cookies  *cookieCodec
+	pages    atomic.Pointer[string] // see SetPages
 	guesses  ldap.GuessLimiter
 }
 
@@ -54,12 +59,11 @@ func (s *Service) Start(host service.Host) error {
 		host.Log().Error("people", "error", err.Error()) // a daemon must start on a full disk
 	}
 
-	if s.OIDC.Issuer != "" || s.LDAP.URL != "" {
-		if err := s.startSignIn(); err != nil {
-			return err
-		}
+	if err := s.startSignIn(); err != nil {
+		return err
 	}
-	host.Show(gateway.Part{Routes: append(s.peopleRoutes(), s.grantRoutes()...), Tabs: s.tabs(), Files: files})
+	routes := slices.Concat(s.signInRoutes(), s.peopleRoutes(), s.grantRoutes(), s.linkRoutes())
+	host.Show(gateway.Part{Routes: routes, Tabs: s.tabs(), Files: files, SignIn: s.askToSignIn})
 
 	s.follower = dirsync.New(s.registry, host)
 	host.Go(s.follower.Run)
@@ -79,15 +83,20 @@ func (s *Service) startSignIn() (err error) {
 	if err != nil {
 		return err
 	}
-	if s.cookies, err = openCookies(s.registry.Folder(), s.URL, cipher); err != nil {
+	s.cookies, err = openCookies(s.registry.Folder(), s.URL, cipher)
+	if problem.Is(err, syscall.ENOSPC) {
+		s.host.Log().Error("sign-ins will end when the daemon stops", "error", err.Error())
+	} else if err != nil {
 		return err
 	}
-	s.host.Show(gateway.Part{Routes: s.signInRoutes()})
 	if s.LDAP.URL != "" && s.LDAPCheck > 0 {
 		s.host.Go(s.watchDirectory)
 	}
 	return nil
 }
+
+// hasProvider reports whether people can sign in with OpenID Connect or LDAP.
+func (s *Service) hasProvider() bool { return s.OIDC.Issuer != "" || s.LDAP.URL != "" }
 
 func (s *Service) tabs() []gateway.Tab {
 	is := func(team string) func(v gateway.Visit) bool {

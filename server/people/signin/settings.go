@@ -17,11 +17,12 @@ import (
 
 // Config says how people sign in. Settings describes each field.
 type Config struct {
-	URL     string
-	Lasts   time.Duration
-	Groups  []string
-	Require string
-	CA      string
+	URL      string
+	Lasts    time.Duration
+	Groups   []string
+	Require  string
+	CA       string
+	Inviters string
 
 	TokenDays int
 
@@ -52,6 +53,9 @@ func (c *Config) Settings() []setting.Setting {
 			Name: "signin_groups", Help: "turn the groups that match `PATTERN` into teams, or map one as GROUP=TEAM; may be repeated (default: all groups)", Into: &c.Groups,
 		},
 		{Name: "signin_require", Help: "let only members of `GROUP` sign in", Into: &c.Require},
+		{
+			Name: "signin_inviters", Help: "let members of `TEAM` invite new people to their repositories (default: everyone, or with a provider aergo-admins)", Into: &c.Inviters,
+		},
 		{Name: "signin_ca", Help: "trust the certificates in `FILE`, not the system's, for OpenID Connect and LDAP", Into: &c.CA, IsPath: true},
 
 		{Name: "oidc_issuer", Help: "let people sign in at the OpenID provider with `URL`", Into: &c.OIDC.Issuer},
@@ -83,6 +87,8 @@ func (c *Config) Check() error {
 	switch {
 	case c.URL != "" && (!isSafe || strings.Trim(at.Path, "/") != ""):
 		return setting.Invalidf("signin_url", "it must be https://HOST or https://HOST:PORT, without a path")
+	case c.Inviters != "" && c.Inviters != people.Everyone && !people.IsTeamName(c.Inviters):
+		return setting.Invalidf("signin_inviters", "it must be the name of a team, without the @")
 	case c.TokenDays < 0 || c.TokenDays > 36500:
 		return setting.Invalidf("token_days", "it must be 0 to 36500")
 	case c.LDAPCheck != 0 && c.LDAPCheck < time.Second:

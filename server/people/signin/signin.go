@@ -34,6 +34,8 @@ type signInView struct {
 	Next     string
 	Name     string // the name from a failed attempt
 	Problem  string
+	IsNeeded bool // the caller has asked for another page
+	IsNew    bool // the host has no people yet
 }
 
 func (s *Service) signInRoutes() []gateway.Route {
@@ -41,6 +43,7 @@ func (s *Service) signInRoutes() []gateway.Route {
 		return gateway.Route{Name: name, Page: true, Host: true, Handle: handle, Params: params}
 	}
 	routes := []gateway.Route{page("signin", s.showSignIn, "next"), page("signin-token", askForToken)}
+	routes = append(routes, gateway.Route{Name: "signout", Page: true, Host: true, Post: true, Handle: s.signOut})
 
 	if s.provider != nil {
 		callback := page("signin-callback", s.handleCallback)
@@ -80,27 +83,39 @@ func (s *Service) origin(v gateway.Visit) (string, error) {
 }
 
 func (s *Service) showSignIn(v gateway.Visit) (gateway.Answer, error) {
+	if v.Token() != "" && !s.hasProvider() {
+		return askForToken(v)
+	}
 	return s.renderSignIn(v, http.StatusOK, signInView{Next: localPath(v.Param("next"))})
 }
 
+// askToSignIn shows how to sign in, instead of a page that an anonymous caller may not see.
+func (s *Service) askToSignIn(v gateway.Visit) (gateway.Answer, error) {
+	page := signInView{Next: "/", IsNeeded: true}
+	if v.Request().Method != http.MethodPost {
+		page.Next = localPath(v.Request().URL.RequestURI())
+	}
+	return s.renderSignIn(v, http.StatusUnauthorized, page)
+}
+
 func (s *Service) renderSignIn(v gateway.Visit, status int, page signInView) (gateway.Answer, error) {
-	if _, err := s.origin(v); err != nil {
+	if _, err := s.origin(v); err != nil && s.hasProvider() {
 		return gateway.Answer{}, err
 	}
 	if issuer, ok := safeURL(s.OIDC.Issuer); ok {
 		page.Provider = issuer.Hostname()
 	}
-	page.LDAP = s.LDAP.URL != ""
+	page.LDAP, page.IsNew = s.LDAP.URL != "", s.IsNew()
 
 	a, err := v.Render(gateway.Page{Template: "reception", Title: "Sign in", Main: page})
 	a.Status = status
 	return a, err
 }
 
-// askForToken makes a browser ask for a token, as /signin does on a host without a provider.
+// askForToken makes a browser ask for a token.
 func askForToken(v gateway.Visit) (gateway.Answer, error) {
-	if err := v.RequireSignIn(); err != nil {
-		return gateway.Answer{}, err
+	if v.RequireSignIn() != nil {
+		return gateway.Answer{}, gateway.ErrAskForToken
 	}
 	return v.Render(gateway.Page{Template: "signin", Title: "Signed in"})
 }
@@ -191,6 +206,6 @@ func (s *Service) startSession(v gateway.Visit, account people.Account, next str
 
 	s.host.Log().Info("signed in", "identity", p.Name, "account", account.ID)
 	a := gateway.SeeOther(next)
-	a.Header = append(a.Header, s.cookies.set(sessionCookie, session{p.Key.String(), p.Name, p.Sessions}, s.Lasts))
+	a.Header = append(a.Header, s.providerCookie(p))
 	return a, nil
 }

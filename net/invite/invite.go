@@ -1,0 +1,98 @@
+// Package invite describes the links with which a host lets people and their devices in, and implements the
+// protocol by which commands make, list, withdraw and accept them. PROTOCOL.md specifies it.
+//
+// The package checks no rights and stores nothing; server/people does.
+package invite
+
+import (
+	"strings"
+	"time"
+)
+
+// OperatorPrefix begins the name under which a host's operator acts. No person's name has a colon.
+const OperatorPrefix = "operator:"
+
+// Kind says what an invitation does for the person who accepts it.
+type Kind string
+
+// The kinds of invitations.
+const (
+	Newcomer Kind = "person"   // adds a person to the host
+	Device   Kind = "device"   // signs in a further browser or computer of a person
+	Recovery Kind = "recovery" // is like Device, but an administrator makes it, and it signs out all other browsers
+)
+
+// Invitation is a link without its secret.
+type Invitation struct {
+	ID    string    `json:"id"`
+	Kind  Kind      `json:"kind"`
+	Name  string    `json:"name"` // empty for a host's first administrator, who chooses it
+	By    string    `json:"by"`
+	Until time.Time `json:"until"`
+
+	IsAdmin    bool   `json:"admin,omitempty"`      // the person will manage the host's people
+	Repository string `json:"repository,omitempty"` // the repository in which the person gets May
+	May        string `json:"may,omitempty"`
+}
+
+// Verb is the action of a request.
+type Verb string
+
+// The verbs. Show and Accept need only the secret of a link; the others need a person of the host.
+const (
+	Create   Verb = "create"
+	List     Verb = "list"
+	Withdraw Verb = "withdraw"
+	Show     Verb = "show"
+	Accept   Verb = "accept"
+)
+
+// Request asks a host to do something with invitations.
+type Request struct {
+	Verb       Verb   `json:"verb"`
+	Repository string `json:"repository,omitempty"` // for Create and List
+
+	// For Create, Name is the person to invite; without it, the link is for another device of the caller. For
+	// Accept, it is the name that a first administrator has chosen.
+	Name    string `json:"name,omitempty"`
+	May     string `json:"may,omitempty"` // a permission in Repository; the default is write
+	IsAdmin bool   `json:"admin,omitempty"`
+	// IsSamePerson confirms that Name is the person whom the repository already knows under that name.
+	IsSamePerson bool  `json:"same_person,omitempty"`
+	Seconds      int64 `json:"seconds,omitempty"` // the link's lifetime; 0 is the default
+	// Origin is the scheme and host by which the caller reaches the host's pages, if it knows them.
+	Origin string `json:"origin,omitempty"`
+
+	ID     string `json:"id,omitempty"`     // for Withdraw
+	Secret string `json:"secret,omitempty"` // for Show and Accept
+}
+
+// Answer is the result of a request.
+type Answer struct {
+	// Invitation is the one that the request is about. It has no ID if Create has found that the person has
+	// an account, and has given them access at once.
+	Invitation Invitation `json:"invitation,omitzero"`
+	// Link is set by Create. It cannot be shown again.
+	Link string `json:"link,omitempty"`
+	// Open is set by List.
+	Open []Invitation `json:"open,omitempty"`
+	// Repositories is set by Show and Accept to the invitation's repository, or else to some that its person
+	// can read.
+	Repositories []string `json:"repositories,omitempty"`
+}
+
+// Maker returns the name of the person who has made the invitation, without the mark of an operator.
+func (i Invitation) Maker() string { return strings.TrimPrefix(i.By, OperatorPrefix) }
+
+// Purpose says in a few words what an invitation is for.
+func (i Invitation) Purpose() string {
+	switch {
+	case i.Name == "":
+		return "the first administrator"
+	case i.Kind == Device:
+		return "another device of " + i.Name
+	case i.Kind == Recovery:
+		return i.Name + ", to sign in again"
+	}
+	return i.Name
+}
