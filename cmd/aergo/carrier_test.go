@@ -17,6 +17,7 @@ import (
 	"aergo/internal/problem"
 	"aergo/internal/test/gitserver"
 	"aergo/internal/test/must"
+	"aergo/internal/test/objectstore"
 	"aergo/internal/test/tier"
 )
 
@@ -69,6 +70,27 @@ func TestGitRemoteTakesConcurrentPushers(t *testing.T) {
 	pushing.Wait()
 	d.mustAll("pull; verify")
 	d.wantValues(map[string]string{"t x": strconv.Itoa(len(pushers))})
+}
+
+func TestGitRemotesAndBucketsTakeRequests(t *testing.T) {
+	t.Setenv("AWS_ACCESS_KEY_ID", objectstore.KeyID)
+	t.Setenv("AWS_SECRET_ACCESS_KEY", objectstore.Secret)
+	places := []string{"s3://" + objectstore.Bucket + "/prices?endpoint=" + objectstore.New(t).URL}
+	if gitserver.HasGit(t) {
+		places = append(places, "git+"+gitserver.New(t).URL)
+	}
+	for _, place := range places {
+		owner, laptop := newRunner(t), newRunner(t)
+		owner.mustAll("init; put t x n=0; commit -m first; share " + place)
+		laptop.mustAll("clone " + place + " .; incr t x n=1; commit -m more")
+		laptop.wantFailure(problem.ExitNotPermitted, "aergo invite --request", "push")
+
+		said := strings.Fields(laptop.must("invite", "--request"))
+		owner.mustAll("invite ada --accept " + strings.ToLower(said[len(said)-1]))
+		laptop.mustAll("push")
+		owner.mustAll("pull; verify")
+		owner.wantValues(map[string]string{"t x": "1"})
+	}
 }
 
 func TestGitRemoteSyncsAndErasesWithoutChangingGitBranches(t *testing.T) {

@@ -123,6 +123,7 @@ func shapes() map[string]any {
 		"daemon restore":                      &hostbackup.RestoreResult{},
 		"daemon schedules":                    &mirror.State{},
 		"remote":                              &share.RemoteJSON{},
+		"invite":                              &share.InvitedJSON{},
 		"share":                               &share.LocationJSON{},
 		"network known":                       &network.KnownNetworkJSON{},
 		"fetch":                               &merges.FetchedJSON{},

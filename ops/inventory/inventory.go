@@ -93,6 +93,7 @@ var list = [...]struct {
 	{"published/*", 0},
 	{"finality/*", 0},
 	{"evidence/*", Whole},
+	{"requests/*", 0}, // anybody may leave one, so a bad one is no damage
 
 	{"network/journal", Local}, // a restored copy would lack votes that other nodes have received
 	{"network/snapshot", 0},

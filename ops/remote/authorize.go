@@ -12,7 +12,6 @@ import (
 	"aergo/ops/admin"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
-	"aergo/repo/key"
 	"aergo/repo/ref"
 )
 
@@ -20,6 +19,10 @@ import (
 // may sign the merge block does so. Push itself does not return this error: it sets PushResult.Left, and the
 // caller may return the error.
 var ErrWaits = problem.New("remote.waits", "the push was not merged into branch")
+
+// ErrStranger is wrapped, beside plumbing.ErrNotPermitted, if a shared folder does not know the key of a
+// push.
+var ErrStranger = problem.NewSubkind("remote.stranger", "the shared folder does not know the key")
 
 // authorizePush checks a push against the rights of r's actor, even if the push needs no merge and therefore
 // no seal. It removes the tags that the actor may not write from req, and returns them.
@@ -66,20 +69,20 @@ func admitToSharedFolder(ctx context.Context, r *plumbing.Repository, to ref.Nam
 	}
 	k, _ := r.Opts.Actor.Key()
 	if err := admin.CheckCanPush(ctx, r, k, string(to)); err != nil {
-		return nil, pushDeniedError(d, r.Opts.Identity, k, err)
+		return nil, pushDeniedError(d, k, err)
 	}
 	return r, nil
 }
 
 // pushDeniedError explains why d refuses a push, with a hint for the command that its owner can run.
-func pushDeniedError(d *directory.Directory, name string, k directory.Key, cause error) error {
+func pushDeniedError(d *directory.Directory, k directory.Key, cause error) error {
 	owner := d.Owner.Name
 	record, isKnown := d.Record(k)
 	switch {
 	case !isKnown:
 		return hint.With(
-			fmt.Errorf("%w: %s has not given you access", plumbing.ErrNotPermitted, owner),
-			fmt.Sprintf("ask %s to run aergo share add %s %s", owner, name, key.Public(k)),
+			problem.Mark(fmt.Errorf("%w: %s has not given this computer access", plumbing.ErrNotPermitted, owner), ErrStranger),
+			"ask for it with aergo invite --request, and tell "+owner+" the code that it prints",
 		)
 	case record.State != directory.Current && record.Identity == owner:
 		return hint.With(

@@ -106,6 +106,10 @@ func (d *Directory) configure(c plumbing.Config) error {
 	return plumbing.WriteConfig(d.scratch.FS, c)
 }
 
+// Folder returns the remote repository if it is in a folder or an object store, and nil if a daemon serves
+// it.
+func (d *Directory) Folder() *plumbing.Repository { return FolderOf(d.peer.remote) }
+
 // Directory returns a description of the Directory.
 func (d *Directory) Directory(ctx context.Context) (admin.DirectoryInfo, error) {
 	return admin.Directory(ctx, d.scratch)
@@ -126,6 +130,13 @@ func (d *Directory) ChangeDirectory(ctx context.Context, req admin.DirectoryChan
 	}
 
 	out, err := d.signAndSubmit(ctx, to, req)
+	if errors.Is(err, directory.ErrInvalid) { // a Directory's first block does not show the edition, whose rules the change broke
+		for _, c := range req.Changes {
+			if why := d.Newest.Allows(editions.Latest, c); why != nil {
+				return out, why
+			}
+		}
+	}
 	// A proposed change of the network's settings is voted on by the delegates. If a governor has chosen the
 	// delegates, the Directory does not list them, so retry with the delegates' keys from the last
 	// certificate.

@@ -52,7 +52,7 @@ func CheckMove(ctx context.Context, r *plumbing.Repository, to Destination) erro
 
 	switch c := r.Config(); {
 	case c.Shared:
-		return hint.With(fmt.Errorf("%w: it is already a shared folder", ErrUnfit), "to give someone access, run aergo share add NAME KEY")
+		return hint.With(fmt.Errorf("%w: it is already a shared folder", ErrUnfit), "to give someone access, run aergo invite NAME")
 	case len(c.Volumes) > 0: // volumes identify a repository by its Directory, which Move replaces
 		return hint.With(fmt.Errorf("%w: its files are stored in volumes", ErrUnfit),
 			"share it in place by running aergo share . here, or share a clone of it")

@@ -22,8 +22,10 @@ type People struct {
 	Address string // address of the shared copy; empty if it is the repository itself
 	admin.DirectoryInfo
 
-	change func(context.Context, admin.DirectoryChange) (admin.DirectoryChangeResult, error)
-	close  func() error
+	directory *directory.Directory
+	folder    *plumbing.Repository // nil if a daemon serves the shared copy
+	change    func(context.Context, admin.DirectoryChange) (admin.DirectoryChangeResult, error)
+	close     func() error
 }
 
 // Open reads the Directory of the named remote. If name is empty, it reads the repository's own Directory if
@@ -31,11 +33,15 @@ type People struct {
 func Open(ctx context.Context, r *plumbing.Repository, name ref.Name) (*People, error) {
 	c := r.Config()
 	if name == "" && c.Shared {
+		d, err := r.CurrentDirectory(ctx)
+		if err != nil {
+			return nil, err
+		}
 		info, err := admin.Directory(ctx, r)
 		change := func(ctx context.Context, req admin.DirectoryChange) (admin.DirectoryChangeResult, error) {
 			return admin.ChangeDirectory(ctx, r, req)
 		}
-		return &People{DirectoryInfo: info, change: change, close: func() error { return nil }}, err
+		return &People{DirectoryInfo: info, directory: d, folder: r, change: change, close: func() error { return nil }}, err
 	}
 
 	if name == "" {
@@ -55,15 +61,23 @@ func Open(ctx context.Context, r *plumbing.Repository, name ref.Name) (*People, 
 	if err != nil {
 		return nil, errors.Join(err, dir.Close())
 	}
-	return &People{Address: address, DirectoryInfo: info, change: dir.ChangeDirectory, close: dir.Close}, nil
+	return &People{
+		Address: address, DirectoryInfo: info, directory: dir.Newest, folder: dir.Folder(), change: dir.ChangeDirectory, close: dir.Close,
+	}, nil
 }
 
 // Close closes the connection to the shared copy.
 func (p *People) Close() error { return p.close() }
 
 // Add adds a user with a permission on every branch. The key may be zero for a known user, whose roles and
-// validity are kept. It returns the errors of admin.ChangeDirectory.
+// validity are kept. A new key under the owner's name is another computer of the owner; see [admin.Enroll].
+// It returns the errors of admin.ChangeDirectory.
 func (p *People) Add(ctx context.Context, name string, k key.Public, may directory.Permission) (admin.DirectoryChangeResult, error) {
+	if name == p.Owner.Name && !k.IsZero() && k != p.Owner.Key {
+		e := admin.Enroll(p.directory, name, k, false)
+		return p.applyChanges(ctx, "Let another computer of "+name+" in", e.Granting(may)...)
+	}
+
 	who := directory.Identity{Name: name, Kind: directory.Client}
 	if at := slices.IndexFunc(p.Identities, func(i directory.Identity) bool { return i.Name == name }); at >= 0 {
 		who = p.Identities[at]
@@ -81,12 +95,15 @@ func (p *People) Remove(ctx context.Context, name string) (admin.DirectoryChange
 	return p.applyChanges(ctx, "Revoke the key of "+name, directory.Change{Revoke: name})
 }
 
+func (p *People) errNotOwner() error {
+	return hint.With(fmt.Errorf("%w: only %s, who owns the shared folder, can add or remove people", plumbing.ErrNotPermitted, p.Owner.Name),
+		"ask "+p.Owner.Name+" to do it, on the computer that has shared the folder")
+}
+
 func (p *People) applyChanges(ctx context.Context, message string, changes ...directory.Change) (admin.DirectoryChangeResult, error) {
 	out, err := p.change(ctx, admin.DirectoryChange{Changes: changes, Message: message})
 	if errors.Is(err, key.ErrNoKey) {
-		err = hint.With(
-			fmt.Errorf("%w: only %s, who owns the shared folder, can add or remove people", plumbing.ErrNotPermitted, p.Owner.Name),
-			"ask the owner to run the command")
+		err = p.errNotOwner()
 	}
 	if errors.Is(err, plumbing.ErrNotPermitted) {
 		err = hint.With(err, "ask "+p.Owner.Name+" to run the same command")

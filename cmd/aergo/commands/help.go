@@ -28,10 +28,10 @@ type helpSection struct {
 func everydayCommands() []helpSection {
 	return []helpSection{
 		{"Start:", []string{"init", "clone"}},
-		{"Change data:", []string{"add", "put", "sql", "commit", "undo"}},
+		{"Change data:", []string{"add", "sql", "commit", "undo"}},
 		{"Look:", []string{"status", "diff", "log", "ls", "web"}},
 		{"Branch and merge:", []string{"branch", "checkout", "merge", "conflicts", "resolve"}},
-		{"Work with others:", []string{"pull", "push", "sync"}},
+		{"Work with others:", []string{"invite", "pull", "push", "sync"}},
 	}
 }
 

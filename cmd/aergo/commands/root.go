@@ -203,6 +203,7 @@ func versioningFactories(a *cli.App) []commandFactory {
 		{"fetch", groupShare, m.Fetch},
 		{"remote", groupShare, s.Remote},
 		{"share", groupShare, s.Share},
+		{"invite", groupShare, s.Invite},
 		{"directory", groupShare, n.Directory},
 		{"propose", groupShare, proposals.New(a).Propose},
 		{"proposals", groupShare, proposals.New(a).Proposals},

@@ -10,12 +10,15 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/hostcmd"
+	"aergo/cmd/aergo/peoplecmd"
 	"aergo/internal/atomicfile"
+	"aergo/net/invite"
 	"aergo/net/peer"
 	"aergo/repo"
 	"aergo/repo/local"
@@ -23,6 +26,7 @@ import (
 	"aergo/server/daemon"
 	"aergo/server/daemon/setting"
 	"aergo/server/hostbackup"
+	"aergo/server/people"
 )
 
 // daemonFile is the name of the daemon's default configuration file in AERGO_HOME.
@@ -70,6 +74,9 @@ Without --public, it accepts connections only from this machine. Clients are
 identified by their keys. A repository's owner may do everything, and others may
 do what its Directory permits. The repository is invisible to anyone who may not
 read it. While the daemon runs, your own commands on this machine go through it.
+
+With --gateway, it also serves web pages. A new host prints a link for its first
+administrator, who invites everyone else there.
 
 --store also serves a repository from an object store. The root then needs no
 data, so a lost daemon is replaced by starting another.
@@ -267,6 +274,9 @@ func (a Commands) serve(ctx context.Context, settings daemon.Settings, config st
 		a.UI.Note("backups cannot check that they have the daemon's keys and settings: %v", err)
 	}
 	err = a.announce(d, settings)
+	if err == nil && d.NeedsAdministrator() {
+		a.offerFirstLink(ctx, settings.Root)
+	}
 	if err == nil {
 		<-ctx.Done()
 	}
@@ -372,6 +382,23 @@ func (a Commands) announce(d *daemon.Daemon, settings daemon.Settings) error {
 		a.UI.Note("serving branch dev of %s at %s, without a token, with the accounts of Hardhat and anvil", settings.EthereumDev, out.Ethereum)
 	}
 	return a.UI.Flush()
+}
+
+// offerFirstLink gives whoever has started a new host a link for its first administrator. Output that is no
+// terminal may be a log, so it gets only the command that makes one.
+func (a Commands) offerFirstLink(ctx context.Context, root string) {
+	if !a.UI.IsTerminal || a.UI.JSON {
+		a.UI.Note("nobody can sign in yet; for a link, run aergo invite --admin --root %s", cli.ShellWord(root))
+		return
+	}
+	first := people.Link{Invitation: invite.Invitation{Kind: invite.Newcomer, IsAdmin: true}}
+	made, err := peoplecmd.MakeLink(ctx, a.App, root, first, 24*time.Hour)
+	if err != nil {
+		a.UI.Warn("cannot make a link for the first administrator: %v", err)
+		return
+	}
+	a.UI.Printf("\nOpen this link to become the host's first administrator:\n\n  %s\n\n", made.Link)
+	_ = a.UI.Flush() // announce has just written to the same terminal
 }
 
 // writeReady atomically writes the file by which a waiting script learns that a daemon is ready.

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/net/invite"
 	"aergo/server/people"
 )
 
@@ -38,10 +39,10 @@ func Command(app *cli.App, findRoot RootFinder) *cobra.Command {
 serves. Run it on the daemon's machine, as its user, whether or not the daemon
 is running.
 
-People join by signing in with OpenID Connect or LDAP, or are added here. The
-daemon keeps a key for each person, and signs their actions on its pages and
-with their tokens. After aergo directory grant @TEAM PERMISSION, a repository's
-Directory lists the team's members automatically.
+People join with a link from aergo invite, by signing in with OpenID Connect or
+LDAP, or are added here. The daemon keeps a key for each person, and signs their
+actions on its pages and with their tokens. After aergo directory grant @TEAM
+PERMISSION, a repository's Directory lists the team's members automatically.
 
 All people are in @everyone. Members of @aergo-admins can manage people on the
 web pages.`,
@@ -86,7 +87,7 @@ func Open(a *cli.App, root string) (users *people.Registry, by string, err error
 	done()
 
 	own := user.Options(root).Keys
-	return people.Open(root, people.Options{Own: own, Clock: a.Env.Clock}), "operator:" + user.Identity, nil
+	return people.Open(root, people.Options{Own: own, Clock: a.Env.Clock}), invite.OperatorPrefix + user.Identity, nil
 }
 
 // open calls Open for the root that --config and --root select. The working directory counts as the root only
@@ -129,7 +130,10 @@ func (a *commands) applyChange(ctx context.Context, req people.Request) error {
 		a.UI.Note("%s; the token is shown only once", done.Words())
 		a.UI.Printf("%s\n", done.Secret)
 		return nil
-	case done.Own:
+	case done.Invited || done.Verb == people.Invite:
+		defer a.UI.Note("without OpenID Connect or LDAP, they need a link: aergo invite %s", done.Person)
+	}
+	if done.Own {
 		a.UI.Note("%s is one of your own identities: the daemon signs with that key", done.Person)
 	}
 	a.UI.Printf("%s\n", done.Words())

@@ -14,6 +14,7 @@ import (
 	"aergo/cmd/aergo/network"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
+	"aergo/net/invite"
 	"aergo/repo"
 	"aergo/repo/durable"
 	"aergo/repo/ref"
@@ -28,10 +29,10 @@ const aboutClone = `Copy a repository with its branches and tags, and remember i
 origin. You own the clone and may commit to it. Your commits go back by a push,
 or by a pull on the other side.
 
-REPOSITORY is an address, or the path of a repository, bundle or backup. It can
-also be IDENTITY/NAME@NETWORK, a name registered in a network; NETWORK is that
-network's address or its local name (see aergo network known). The name is
-looked up only once.
+REPOSITORY is an address, a link from aergo invite, or the path of a repository,
+bundle or backup. It can also be IDENTITY/NAME@NETWORK, a name registered in a
+network; NETWORK is that network's address or its local name (see aergo network
+known). The name is looked up only once.
 
 If the history is larger than a few megabytes, clone checks only its hashes,
 signatures and permissions. The commits are replayed later: by the first aergo
@@ -88,7 +89,7 @@ func (a Commands) Clone() *cobra.Command {
 			if !verify {
 				req.CopyFromBytes = copyFromBytes
 			}
-			return a.clone(c.Context(), args[0], cmp.Or(cli.Arg(args, 1), a.defaultCloneName(args[0])), req, noFiles)
+			return a.clone(c.Context(), args[0], cli.Arg(args, 1), req, noFiles)
 		},
 	}
 	c.Flags().StringVarP(&branch, "branch", "b", "", "check out `BRANCH` (default: the remote's current branch)")
@@ -139,6 +140,7 @@ func sourceHint(typed string) string {
 	return "give the repository's folder or address; aergo init DIR creates a new repository"
 }
 
+// clone copies the repository at from into the folder dir, or into a folder of its name if dir is empty.
 func (a Commands) clone(ctx context.Context, from, dir string, req repo.CloneRequest, noFiles bool) error {
 	for _, name := range []ref.Name{req.Branch, req.Remote} {
 		if name == "" {
@@ -148,6 +150,16 @@ func (a Commands) clone(ctx context.Context, from, dir string, req repo.CloneReq
 			return err
 		}
 	}
+	link, isLink := invite.ParseLink(from)
+	if isLink {
+		name, err := a.repositoryOfLink(ctx, link, dir)
+		if err != nil {
+			return err
+		}
+		from = link.Origin + "/" + name
+	}
+	dir = cmp.Or(dir, a.defaultCloneName(from))
+
 	var err error
 	if n, ok := network.New(a.App).NetworkName(from); ok {
 		req.Named, err = network.New(a.App).Resolve(ctx, n)
@@ -160,6 +172,11 @@ func (a Commands) clone(ctx context.Context, from, dir string, req repo.CloneReq
 	var made repo.CloneResult
 	var commit string
 	path, err := a.InNewRepository(ctx, dir, func(path string, opts repo.Options) error {
+		if isLink { // only now, so that a folder in the way does not use the link up
+			if _, err := a.acceptLink(ctx, link, ""); err != nil {
+				return err
+			}
+		}
 		r, cloned, err := repo.Clone(ctx, cli.OpenFolder(path), opts, req)
 		if errors.Is(err, repo.ErrNoRepository) {
 			return cli.WithDefaultHint(sourceHint(from), err)

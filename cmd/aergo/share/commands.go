@@ -1,5 +1,5 @@
 // Package share implements the commands that copy and share a repository, manage remotes and submit
-// transactions: clone, create, share, remote and submit.
+// transactions: clone, create, share, invite, remote and submit.
 //
 // Fetch, pull and push are in package merges.
 package share

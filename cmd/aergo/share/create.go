@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/ops/sharing"
 	"aergo/repo"
 	"aergo/repo/local"
 	"aergo/repo/ref"
@@ -18,6 +20,8 @@ import (
 type CreatedJSON struct {
 	Address string `json:"address"`
 	Remote  string `json:"remote,omitempty"` // the remote's name; omitted with --empty
+	// People are those of the shared folder who have got access.
+	People []string `json:"people,omitempty"`
 }
 
 const aboutCreate = `Create a repository on a host with the branches, tags and stored files of this
@@ -25,13 +29,14 @@ one, and remember it as the remote origin. Uncommitted changes stay here. With
 --empty, create an empty repository that you then clone or push to.
 
 The host's daemon owns the new repository and signs its commits. You are its
-administrator, and nobody else has access until you grant it with aergo
-directory --of ADDRESS. The host's operator decides who may create repositories.`
+administrator, and let others in with aergo invite. If you administer a shared
+folder that is this repository's origin, its people keep their access on the
+host. The host's operator decides who may create repositories.`
 
 // Create returns the command aergo create.
 func (a Commands) Create() *cobra.Command {
 	var origin string
-	var empty bool
+	var empty, noPeople bool
 	c := &cobra.Command{
 		Use:     "create ADDRESS",
 		Short:   "Publish this repository on a host",
@@ -50,11 +55,12 @@ func (a Commands) Create() *cobra.Command {
 			case empty:
 				return a.createEmpty(c.Context(), address)
 			}
-			return a.createFromHere(c.Context(), address, ref.Name(origin))
+			return a.createFromHere(c.Context(), address, ref.Name(origin), !noPeople)
 		},
 	}
 	c.Flags().StringVarP(&origin, "origin", "o", "origin", "name the remote `NAME`")
 	c.Flags().BoolVar(&empty, "empty", false, "create an empty repository; no local repository is needed")
+	c.Flags().BoolVar(&noPeople, "no-people", false, "give the people of your shared folder no access to the copy")
 	return c
 }
 
@@ -77,12 +83,13 @@ func (a Commands) createEmpty(ctx context.Context, address string) error {
 	return a.UI.Result(CreatedJSON{Address: address}, "Created the empty repository %s; run aergo clone to work in it\n", ui.Clean(address))
 }
 
-func (a Commands) createFromHere(ctx context.Context, address string, origin ref.Name) error {
+func (a Commands) createFromHere(ctx context.Context, address string, origin ref.Name, carries bool) error {
 	if _, err := a.Find(); errors.Is(err, repo.ErrNoRepository) {
 		return cli.WithDefaultHint("run this in the repository that you want to publish, or create an empty one: aergo create --empty "+address,
 			err)
 	}
 
+	var carried []string
 	err := a.WithFolder(ctx, func(r *repo.Repo) error {
 		// Add the remote first, so that nothing is created on the host if the remote's name is already in
 		// use.
@@ -101,12 +108,35 @@ func (a Commands) createFromHere(ctx context.Context, address string, origin ref
 		if _, err := r.Fetch(ctx, string(origin), ""); err != nil {
 			a.UI.Note("created the repository, but could not fetch its branches (%v); run aergo fetch", err)
 		}
+		if carries {
+			carried = a.carryPeople(ctx, r, origin)
+		}
 		return nil
 	})
 	if err != nil {
 		return err
 	}
 
-	return a.UI.Result(CreatedJSON{Address: address, Remote: string(origin)},
-		"Created %s from this repository, as the remote %s\n", ui.Clean(address), origin)
+	text := fmt.Sprintf("Created %s from this repository, as the remote %s\n", ui.Clean(address), origin)
+	if len(carried) > 0 {
+		text += "Gave the same access as in the shared folder to " + strings.Join(carried, ", ") + "\n"
+		defer a.UI.Note("their keys work there; for a browser, each needs a link: aergo invite NAME --same-person --remote %s", origin)
+	}
+	return a.UI.Result(CreatedJSON{Address: address, Remote: string(origin), People: carried}, "%s", text)
+}
+
+// carryPeople takes the people of the shared folder along to a new remote, and returns their names. The
+// remote exists by now, so a failure is only a warning.
+func (a Commands) carryPeople(ctx context.Context, r *repo.Repo, to ref.Name) []string {
+	if c := r.Inside().Config(); !c.Shared && isHostAddress(c.Remotes[repo.DefaultRemote]) {
+		return nil
+	}
+	carried, err := sharing.CarryPeople(ctx, r.Inside(), to)
+	if err != nil {
+		carried.Left = append(carried.Left, err)
+	}
+	for _, why := range carried.Left {
+		a.UI.Warn("not everyone from the shared folder has access to the copy: %v; run aergo invite NAME --remote %s", why, to)
+	}
+	return carried.Names
 }

@@ -79,7 +79,7 @@ func (a Commands) fill(ctx context.Context, r *repo.Repo, to sharing.Destination
 	if to.Remote != repo.DefaultRemote {
 		option = " --remote " + string(to.Remote)
 	}
-	a.UI.Note("%s is now a shared folder; to let others push there, run aergo share add NAME KEY%s", ui.Clean(to.Address), option)
+	a.UI.Note("%s is now a shared folder; to let others push there, run aergo invite NAME%s", ui.Clean(to.Address), option)
 	if to.IsFork {
 		return track(ctx, r, to)
 	}

@@ -12,7 +12,7 @@ import (
 // and anywhere else as aergo share does.
 func (a Commands) Publish(ctx context.Context, address string) error {
 	if strings.Contains(address, "://") && !backend.IsStore(address) {
-		return a.createFromHere(ctx, address, repo.DefaultRemote)
+		return a.createFromHere(ctx, address, repo.DefaultRemote, true)
 	}
 	return a.share(ctx, address, repo.DefaultRemote, "")
 }

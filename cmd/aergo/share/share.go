@@ -24,9 +24,9 @@ import (
 	"aergo/repo/store/backend"
 )
 
-const aboutShare = `Share the repository through a folder on a shared disk. The people that you add
-clone it, and merge by pushing with their own keys. No daemon is needed, and no
-private key is stored there.
+const aboutShare = `Share the repository through a folder on a shared disk. The people whom you
+invite clone it, and merge by pushing with their own keys. No daemon is needed,
+and no private key is stored there.
 
 FOLDER receives all commits and the Directory, which holds the permissions. This
 repository then becomes a clone of FOLDER, with the remote name origin. If
@@ -142,7 +142,7 @@ func (a Commands) checkDestination(typed, groupName string) error {
 	case !isStore && strings.Contains(typed, "://"):
 		return cli.Usagef("name a folder, git+URL or s3://BUCKET/PATH; to serve this repository: aergo daemon", "share: %q is not a folder", typed)
 	case typed == "" || !isStore && missing != nil && !strings.ContainsAny(typed, `/\`): // a bare word, such as "list" or a person's name
-		hint := "aergo share lists the people, and aergo share add NAME KEY adds one; to share through a new folder, write " + cli.ShellWord("./"+typed)
+		hint := "aergo share lists the people, and aergo invite NAME adds one; to share through a new folder, write " + cli.ShellWord("./"+typed)
 		return cli.Usagef(hint, "share: %q is neither a command nor a folder", typed)
 	}
 	return nil
@@ -338,11 +338,11 @@ func (a Commands) printDestination(made LocationJSON) error {
 
 	a.UI.Printf(`%s
 
-Each of the others runs these commands, and sends you the printed key:
+Each of the others clones it, asks for access there, and tells you the printed code:
   aergo clone %s
-  aergo directory key
-You then give them access:
-  aergo share add NAME KEY%s
+  aergo invite --request
+You then let them in:
+  aergo invite NAME --accept CODE%s
 `, text, ui.Clean(cli.ShellWord(made.Place)), flag)
 	return nil
 }

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"net"
 	"os/exec"
 	"path/filepath"
 	"runtime"
@@ -16,6 +15,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/share"
 	"aergo/cmd/aergo/tables"
+	"aergo/internal/ownaddress"
 	"aergo/repo"
 	"aergo/repo/local"
 	"aergo/repo/object"
@@ -55,12 +55,13 @@ With --guest and --listen, others can edit with you. Each guest gets a personal
 address, and can read the whole repository and edit its tables. Each signs with
 a key that is kept among yours, and is added to the Directory as guest.NAME. The
 connection is not encrypted, so use a trusted network or a VPN.`,
-		Example:     "  aergo web\n  aergo web --no-browser\n  aergo web --listen 192.168.1.20 --guest Bo --guest Cy",
+		Example:     "  aergo web\n  aergo web --no-browser --port 8080\n  aergo web --listen 192.168.1.20 --guest Bo --guest Cy",
 		Args:        cli.ExpectArgs(0, 0),
 		Annotations: cli.RefreshesFiles.Annotations(),
 		RunE:        func(c *cobra.Command, _ []string) error { return a.web(c.Context(), o) },
 	}
 	c.Flags().BoolVar(&o.noBrowser, "no-browser", false, "print the address without opening a browser")
+	c.Flags().Uint16VarP(&o.port, "port", "p", 0, "serve at 127.0.0.1:`PORT` (default: a free port)")
 	c.Flags().StringArrayVar(&o.guests, "guest", nil, "let `NAME` edit from another machine (repeatable)")
 	c.Flags().StringVar(&o.listen, "listen", "", "accept guests at `IP[:PORT]`, an address of this machine")
 	return c
@@ -68,6 +69,7 @@ connection is not encrypted, so use a trusted network or a VPN.`,
 
 type webOptions struct {
 	noBrowser bool
+	port      uint16
 	guests    []string
 	listen    string
 }
@@ -76,11 +78,8 @@ type webOptions struct {
 // if it has one.
 func guestsHint() string {
 	ip := "IP"
-	addresses, _ := net.InterfaceAddrs() // on failure the hint keeps the placeholder
-	for _, at := range addresses {
-		if own, ok := at.(*net.IPNet); ok && own.IP.IsPrivate() && ip == "IP" {
-			ip = own.IP.String()
-		}
+	if own, ok := ownaddress.Find(); ok && own.IsPrivate() {
+		ip = own.String()
 	}
 	return "usage: aergo web --listen " + ip + " --guest NAME"
 }
@@ -124,8 +123,10 @@ func (a Commands) web(ctx context.Context, o webOptions) error {
 			}
 			return repo.OpenDamaged(files, opts)
 		},
-		Edit: a.edit, Create: create, Committed: a.writeFiles, Guests: o.guests, GuestsAt: o.listen,
-		Clone: workspace.Clone{Folder: path, Describe: tables.DescribeUncommitted, Publish: share.New(a.App).Publish},
+		Edit: a.edit, Create: create, Committed: a.writeFiles, Guests: o.guests, GuestsAt: o.listen, Port: o.port,
+		Clone: workspace.Clone{
+			Folder: path, Describe: tables.DescribeUncommitted, Publish: share.New(a.App).Publish, AskHost: share.New(a.App).AskHost,
+		},
 	})
 	if errors.Is(err, localweb.ErrGuests) {
 		return cli.Usagef(guestsHint(), "%v", err)

@@ -1,10 +1,13 @@
 package simulation
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"path"
 	"slices"
+
+	"aergo/ops/sharing"
 )
 
 // peopleFamily returns the operations by which the owner removes a person from the hub, lets them in again,
@@ -30,9 +33,33 @@ func (a *actor) leaveAndReturn() bool {
 	if a.chance(2) {
 		owner.pull()
 	}
-	a.registerNewKey()
+	if a.plan.uses(encryptionFamily()) { // the spare home could not decrypt the hub
+		a.registerNewKey()
+	} else {
+		a.requestAccess()
+	}
 	a.returnWithNewKey()
 	return a.violation == nil
+}
+
+// requestAccess asks for access with a new key in spareHome, and makes the owner accept the request.
+func (a *actor) requestAccess() {
+	if a.violation != nil {
+		return
+	}
+	spare := a.actor(&site{identity: a.identity, folder: a.folder, home: spareHome}, 0)
+	var req sharing.Request
+	if out := spare.execute("invite --request"); json.Unmarshal([]byte(out.output), &req) != nil {
+		a.report(violationf("refusal", "", "%s cannot ask for access: %s", a.name, out.notes))
+		return
+	}
+	a.setVariable("code", "(cd "+a.folder+" && "+spare.assignments(a.identity)+" aergo invite --request | tail -1)", req.Code)
+
+	grant := "write"
+	if a.isAdministrator() {
+		grant = "admin"
+	}
+	a.actor(a.team[0], 0).must(fmt.Sprintf("invite %s --accept $code --grant %s", a.identity, grant))
 }
 
 // changeKey replaces the actor's key while the actor has a commit to push. The old key cannot push it any
