@@ -28,6 +28,8 @@ type File struct {
 	Name   string // without a folder
 	Data   []byte
 	Tables []string // all tables that the file holds
+	// IsPlain is set if the file has only the table's rows, and is no working file.
+	IsPlain bool
 }
 
 // Download returns a table at a commit, in the format and layout of its working file. If formatName is
@@ -60,7 +62,7 @@ func Download(ctx context.Context, api repo.API, tableName string, at branch.Blo
 }
 
 func plainDownload(ctx context.Context, api repo.API, tableName, formatName string) (File, error) {
-	file := File{Name: tableName + "." + formatName, Tables: []string{tableName}}
+	file := File{Name: tableName + "." + formatName, Tables: []string{tableName}, IsPlain: true}
 	shown, err := importer.Open(ctx, api, tableName, "")
 	if err == nil {
 		file.Data, _, err = shown.Show(ctx, formatName, form.Form{})

@@ -7,7 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"path/filepath"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -23,50 +23,79 @@ import (
 // upload may be a copy of that file, whose edits of counters would then count twice.
 var ErrEdited = problem.New("files.edited", "the working file has uncommitted edits")
 
-// Upload is a file that creates or updates a table.
+// Upload is a file that creates or updates tables.
 type Upload struct {
 	Name string // without a folder
 	Data []byte
-	// Table is the table's name. The default is the table of the tracked file with that name, or else the
-	// file's name.
-	Table string
-
-	// Key, Types and Reading apply to a new table.
-	Key     []string
-	Types   map[string]value.Type
-	Reading ReadSettings
+	// UploadTable is the table that the file creates or updates. Its default is the table of the tracked file
+	// with that name, or else has the file's name.
+	UploadTable
+	// More are further sheets of a workbook that become new tables.
+	More []UploadTable
 
 	// Base is the commit at which the file was downloaded. Only the edits since then count, so the changes
 	// that others have made meanwhile are kept. If it is empty, the table gets the file's rows.
 	Base string
+	// IsForeign is set for a file that was never a download, such as a supplier's list. It adds and updates
+	// rows, and leaves the working file's other rows, columns and sheets alone. With Deletes, the rows that
+	// it lacks are deleted.
+	IsForeign, Deletes bool
+	// FindsCopy takes a name such as "shop (1).xlsx" for a copy of the working file shop.xlsx.
+	FindsCopy bool
 	// Force accepts a file even if most rows are missing from it, or a spreadsheet seems to have changed
 	// its keys or values. It also makes the file's values win in cells that the table has changed too.
 	Force bool
+}
+
+// UploadTable says how a part of an upload becomes a table. Key and Types apply only to a new table.
+type UploadTable struct {
+	Table   string
+	Key     []string
+	Types   map[string]value.Type
+	Reading ReadSettings
+}
+
+func (u *UploadTable) request() Request {
+	return Request{Table: u.Table, Key: u.Key, Types: u.Types, Reading: &u.Reading}
 }
 
 // UploadResult describes the effect of an upload.
 type UploadResult struct {
 	// Tables has an entry for each table in the file. An entry's field Made is set if the upload creates that
 	// table.
-	Tables  []StageResult
-	Columns []format.Column // the columns of a new table, after a preview
-	// Sample is set by a preview. It has the first few changes to the table that the upload names.
-	Sample []format.Change
+	Tables []StageResult
+	// Previews is set by a preview, for each of these tables by its name.
+	Previews map[string]TablePreview
 }
 
-// UploadPlan describes how an uploaded file will be staged, and which table it creates or updates.
+// TablePreview shows what an upload would do to a table.
+type TablePreview struct {
+	Sheet   string          // if it is known
+	Columns []format.Column // of a new table
+	Sample  []format.Change // the first few changes
+}
+
+// UploadPlan describes how an uploaded file will be staged, and which tables it creates or updates.
 type UploadPlan struct {
 	Upload
-	IsNew bool // the table does not exist
+	IsNew bool // Upload.Table does not exist
+	// Updates is the existing table to whose download Base refers, or empty. If a sheet of a tracked workbook
+	// becomes a new table, it is the workbook's first table.
+	Updates string
+	// IsCopy is set if the file's name or sheets are those of that table's working file. IsPlainCopy is set
+	// if its name is that of a download without the working file's layout; see [File].
+	IsCopy, IsPlainCopy bool
 	// IsInPlace is set if the upload is identical to a file in the repository's own folder. That file is then
 	// staged, as by aergo add.
 	IsInPlace bool
+	// Tracked lists the tables of the tracked workbook that the file is a copy of, with their sheets.
+	Tracked []UploadTable
 
 	path       string // the working file's path; empty if the rows are imported without one
 	repository string
 }
 
-// PlanUpload finds the table and the working file of an upload. repository is the repository's own folder if
+// PlanUpload finds the tables and the working file of an upload. repository is the repository's own folder if
 // the current branch has working files there, and otherwise empty.
 func PlanUpload(ctx context.Context, api repo.API, repository string, u Upload) (*UploadPlan, error) {
 	if err := checkUploadName(u.Name); err != nil {
@@ -77,21 +106,22 @@ func PlanUpload(ctx context.Context, api repo.API, repository string, u Upload) 
 		return nil, err
 	}
 	p := &UploadPlan{Upload: u, repository: repository}
-	p.Table = cmp.Or(u.Table, tracked[u.Name])
-	for _, name := range sortedPaths(tracked) {
-		if p.Table == "" && filepath.Base(name) == u.Name {
-			p.Table = tracked[name]
-		}
-	}
-	p.Table = presentName(ctx, api, cmp.Or(p.Table, tableNameOf(u.Name)))
-
+	original := findOriginal(tracked, u.Name, u.FindsCopy)
+	p.Table = presentName(ctx, api, cmp.Or(u.Table, tracked[original], tableNameOf(u.Name)))
 	if p.IsNew, err = isMissing(ctx, api, p.Table); err != nil {
 		return nil, err
 	}
-	if !p.IsNew {
-		p.path, err = findFile(ctx, api, p.Table)
-	} else if tracked[u.Name] == "" || tracked[u.Name] == p.Table {
+	if err := p.checkMore(ctx, api); err != nil {
+		return nil, err
+	}
+
+	switch {
+	case !p.IsNew:
+		err = p.planUpdate(ctx, api)
+	case tracked[u.Name] == "" || tracked[u.Name] == p.Table:
 		p.path = u.Name
+	default:
+		err = p.planFurtherSheet(ctx, api, u.Name)
 	}
 	if formatOf(p.path) != formatOf(u.Name) {
 		p.path = ""
@@ -100,6 +130,61 @@ func PlanUpload(ctx context.Context, api repo.API, repository string, u Upload) 
 		return p, err
 	}
 	return p, withTree(api, repository, func(t *Tree) error { return p.compareWithFolder(ctx, t) })
+}
+
+// checkMore returns an error unless each further sheet is to become a table of its own.
+func (p *UploadPlan) checkMore(ctx context.Context, api repo.API) error {
+	tables, sheets := []string{p.Table}, []string{p.Reading.Sheet}
+	for i := range p.More {
+		more := &p.More[i]
+		more.Table = cmp.Or(more.Table, tableNameOf(more.Reading.Sheet+"."))
+		isNew, err := isMissing(ctx, api, more.Table)
+		switch {
+		case err != nil:
+			return err
+		case !isWorkbook(p.Name) || more.Reading.Sheet == "" || slices.Contains(sheets, more.Reading.Sheet):
+			return problem.Usagef("name each sheet once", "each further table needs a sheet of its own")
+		case !isNew || slices.Contains(tables, more.Table):
+			return problem.Usagef("give the table of that sheet another name",
+				"sheet %q: there is a table %s already", more.Reading.Sheet, more.Table)
+		}
+		tables, sheets = append(tables, more.Table), append(sheets, more.Reading.Sheet)
+	}
+	return nil
+}
+
+// planUpdate finds the working file of an existing table, and whether the upload is a copy of it.
+func (p *UploadPlan) planUpdate(ctx context.Context, api repo.API) (err error) {
+	p.Updates = p.Table
+	if p.path, err = findFile(ctx, api, p.Table); err != nil {
+		return err
+	}
+	isSameKind := formatOf(p.Name) == formatOf(p.path) || isWorkbook(p.Name) && isWorkbook(p.path)
+	p.IsCopy, p.IsPlainCopy = isSameKind && isCopyName(p.Name, p.path), isCopyName(p.Name, p.Table+".csv")
+	tables, hasAll, err := p.tablesOf(ctx, api, p.path)
+	p.IsCopy = p.IsCopy || hasAll && len(tables) > 1
+	if p.IsCopy && hasAll {
+		p.Tracked = tables
+	}
+	return err
+}
+
+// planFurtherSheet ties a new table to the tracked file name, if it is on another sheet of that workbook.
+func (p *UploadPlan) planFurtherSheet(ctx context.Context, api repo.API, name string) error {
+	tables, hasAll, err := p.tablesOf(ctx, api, name)
+	isTaken := slices.ContainsFunc(tables, func(t UploadTable) bool { return t.Reading.Sheet == p.Reading.Sheet })
+	if hasAll && p.Reading.Sheet != "" && !isTaken {
+		p.path, p.Updates, p.IsCopy, p.Tracked = name, tables[0].Table, true, tables
+	}
+	return err
+}
+
+// newTables returns the tables that the upload creates.
+func (p *UploadPlan) newTables() []UploadTable {
+	if p.IsNew {
+		return append([]UploadTable{p.UploadTable}, p.More...)
+	}
+	return p.More
 }
 
 func checkUploadName(name string) error {
@@ -136,20 +221,20 @@ func (p *UploadPlan) compareWithFolder(ctx context.Context, t *Tree) error {
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
-		p.IsInPlace = err == nil && bytes.Equal(data, p.Data) && (p.IsNew || t.record.Files[p.path] != nil)
-		if p.IsNew && err == nil && !p.IsInPlace {
+		p.IsInPlace = err == nil && bytes.Equal(data, p.Data) && (p.Updates == "" || t.record.Files[p.path] != nil)
+		if p.Updates == "" && err == nil && !p.IsInPlace {
 			return hint.With(fmt.Errorf("%s: %w: the repository's folder has another file of that name", p.path, ErrPath),
 				"rename the file, and try again")
 		}
 	}
-	if p.IsNew || p.IsInPlace {
+	if p.Updates == "" || p.IsInPlace {
 		return nil
 	}
 
 	edited, err := t.Status(ctx)
 	for i := range edited {
 		e := &edited[i]
-		if presentName(ctx, t.api, e.Table) == p.Table && e.IsUsable() && !e.Respelled {
+		if (presentName(ctx, t.api, e.Table) == p.Updates || pathOf(e.Path) == p.path) && e.IsUsable() && !e.Respelled {
 			return fmt.Errorf("%s: %w", pathOf(e.Path), ErrEdited)
 		}
 	}
@@ -158,21 +243,51 @@ func (p *UploadPlan) compareWithFolder(ctx context.Context, t *Tree) error {
 
 // Preview returns the result that Stage would have, without changing any table.
 func (p *UploadPlan) Preview(ctx context.Context, api repo.API) (UploadResult, error) {
-	if p.path == "" {
-		return p.importRows(ctx, api, true)
+	if !p.usesFile(ctx, api) {
+		return p.importAll(ctx, api, true)
 	}
-	return p.withFile(ctx, api, p.previewIn)
+	return p.withFile(ctx, api, func(ctx context.Context, t *Tree) (UploadResult, error) {
+		out, err := p.previewEdits(ctx, t)
+		if err != nil {
+			return out, err
+		}
+		return out, p.previewNewTables(ctx, t, &out)
+	})
 }
 
 // Stage turns the upload into uncommitted changes. If it fails, some of them may have been made.
 func (p *UploadPlan) Stage(ctx context.Context, api repo.API) (UploadResult, error) {
-	if p.path == "" {
-		return p.importRows(ctx, api, false)
+	if !p.usesFile(ctx, api) {
+		return p.importAll(ctx, api, false)
 	}
 	return p.withFile(ctx, api, func(ctx context.Context, t *Tree) (out UploadResult, err error) {
-		out.Tables, err = t.Stage(ctx, p.names(t), p.request())
-		return out, err
+		if p.Updates != "" {
+			if out.Tables, err = t.Stage(ctx, t.withOtherTables(p.path), p.editsRequest()); err != nil {
+				return out, err
+			}
+		}
+		for _, table := range p.newTables() { // each is one aergo add FILE --sheet NAME
+			added, err := t.Stage(ctx, []string{p.path}, table.request())
+			if err != nil {
+				return out, err
+			}
+			out.Tables = append(out.Tables, added...)
+		}
+		return out, nil
 	})
+}
+
+// usesFile reports whether the upload takes the place of a working file. A new sheet of a tracked workbook
+// brings the whole file along. Without a base, that is safe only if it changes none of the other tables.
+func (p *UploadPlan) usesFile(ctx context.Context, api repo.API) bool {
+	if p.path == "" || p.IsForeign && p.Updates != "" && !p.IsInPlace {
+		return false
+	}
+	if !p.IsNew || p.Updates == "" || p.Base != "" || p.IsInPlace {
+		return true
+	}
+	edits, err := p.withFile(ctx, api, p.previewEdits)
+	return err == nil && !slices.ContainsFunc(edits.Tables, func(t StageResult) bool { return t.Added+t.Changed+t.Removed > 0 })
 }
 
 // withFile calls fn with a [Tree] in which the uploaded file is the table's working file. If p.IsInPlace is
@@ -211,9 +326,9 @@ func (p *UploadPlan) withFile(
 }
 
 // saveIn imitates a user who edits a working file. In the temporary [Tree] t, it writes the table's working
-// file, unless the table is new, and then overwrites that file with the uploaded data.
+// file, if it has one yet, and then overwrites that file with the uploaded data.
 func (p *UploadPlan) saveIn(ctx context.Context, t *Tree) error {
-	if !p.IsNew {
+	if p.Updates != "" {
 		if err := t.writeOnly(ctx, p.path); err != nil {
 			return err
 		}
@@ -221,38 +336,24 @@ func (p *UploadPlan) saveIn(ctx context.Context, t *Tree) error {
 	return t.root.WriteFile(p.path, p.Data, 0o600)
 }
 
-func (p *UploadPlan) names(t *Tree) []string {
-	if p.IsNew {
-		return []string{p.path}
-	}
-	return t.withOtherTables(p.path)
-}
-
-func (p *UploadPlan) request() Request {
-	if p.IsNew {
-		return Request{Table: p.Table, Key: p.Key, Types: p.Types, Reading: &p.Reading}
-	}
-	return Request{AsIs: p.Force, Unasked: !p.Force}
-}
+func (p *UploadPlan) editsRequest() Request { return Request{AsIs: p.Force, Unasked: !p.Force} }
 
 // errPreviewed ends a preview with an error, so that the record of working files is not saved.
 var errPreviewed = errors.New("previewed")
 
-func (p *UploadPlan) previewIn(ctx context.Context, t *Tree) (out UploadResult, err error) {
-	if p.IsNew {
-		out.Tables = []StageResult{{Path: p.path, NewlyTracked: true}}
-		file, err := t.importFile(ctx, &out.Tables[0], p.request(), true)
-		out.Columns, out.Sample = file.result.Columns, file.result.Sample
-		return out, err
+// previewEdits previews the changes to the tables that the working file has already.
+func (p *UploadPlan) previewEdits(ctx context.Context, t *Tree) (out UploadResult, err error) {
+	out.Previews = map[string]TablePreview{}
+	if p.Updates == "" {
+		return out, nil
 	}
-
 	err = t.update(ctx, func() error {
-		plans, err := t.planAll(ctx, p.names(t), p.request())
+		plans, err := t.planAll(ctx, t.withOtherTables(p.path), p.editsRequest())
 		for i := range plans {
 			out.Tables = append(out.Tables, plans[i].StageResult)
-			if e := plans[i].edits; e != nil && presentName(ctx, t.api, plans[i].Table) == p.Table {
-				changes := e.UnderNewNames(e.Changes)
-				out.Sample = changes[:min(len(changes), importer.SampleRows)]
+			if e := plans[i].edits; e != nil {
+				changes := e.UnderNewNames(e.ForTable)
+				out.Previews[presentName(ctx, t.api, plans[i].Table)] = TablePreview{Sample: changes[:min(len(changes), importer.SampleRows)]}
 			}
 		}
 		return cmp.Or(err, errPreviewed)
@@ -263,60 +364,19 @@ func (p *UploadPlan) previewIn(ctx context.Context, t *Tree) (out UploadResult, 
 	return out, err
 }
 
-// importRows imports the rows of an upload directly, without staging it as a working file. It is used if the
-// upload's format differs from that of the table's working file, or if another table's file already has the
-// upload's name.
-func (p *UploadPlan) importRows(ctx context.Context, api repo.API, isDryRun bool) (UploadResult, error) {
-	reading := p.Reading
-	reading.Format = formatOf(p.Name)
-	req := reading.Request()
-	req.Table, req.AddColumns, req.DeleteMissing, req.DryRun = p.Table, true, true, isDryRun
-	if p.IsNew {
-		req.Key, req.Types = p.Key, p.Types
+// previewNewTables adds the tables that the upload creates to out.
+func (p *UploadPlan) previewNewTables(ctx context.Context, t *Tree, out *UploadResult) error {
+	for i, table := range p.newTables() {
+		staged := StageResult{Path: p.path, NewlyTracked: true}
+		if i > 0 || p.Updates != "" {
+			staged.Path += tableSeparator + table.Table
+		}
+		file, err := t.importFile(ctx, &staged, table.request(), true)
+		if err != nil {
+			return err
+		}
+		out.Tables = append(out.Tables, staged)
+		out.Previews[table.Table] = TablePreview{file.reading.Sheet, file.result.Columns, file.result.Sample}
 	}
-
-	done, err := p.runImport(ctx, api, req)
-	out := UploadResult{Tables: []StageResult{{
-		Path: p.Name, Table: p.Table, Made: p.IsNew, Added: done.Added, Changed: done.Changed, Removed: done.Removed,
-		Transactions: done.Transactions, Notes: done.Notes,
-	}}}
-	if p.IsNew {
-		out.Tables[0].Key, out.Columns, out.Sample = p.Key, done.Columns, done.Sample
-	}
-	if done.FoundKey != "" {
-		out.Tables[0].Key = []string{done.FoundKey}
-	}
-	return out, err
-}
-
-// runImport imports the upload. Unless p.Force is set, it refuses the same edits as aergo add.
-func (p *UploadPlan) runImport(ctx context.Context, api repo.API, req repo.ImportRequest) (repo.ImportResult, error) {
-	schema, err := api.Schema(ctx, p.Table, "")
-	if err != nil && !errors.Is(err, repo.ErrNoTable) {
-		return repo.ImportResult{}, err
-	}
-	if !p.IsNew && importer.HasKey(schema) && len(schema.Columns) > 0 {
-		return importer.RunSince(ctx, api, importer.Export{
-			Name: p.Name, Data: p.Data, Revision: cmp.Or(p.Base, "HEAD"), AddsToCounters: p.Base != "", IsChecked: !p.Force, AsIs: p.Force,
-		}, req)
-	}
-	if p.IsNew {
-		return api.Import(ctx, bytes.NewReader(p.Data), req)
-	}
-
-	// A table without a schema cannot be written as a file to compare the upload with. So it has no base, and
-	// a dry run counts the missing rows.
-	if p.Base != "" {
-		return repo.ImportResult{}, fmt.Errorf("table %s: %w", p.Table, ErrKey)
-	}
-	trial := req
-	trial.DryRun = true
-	done, err := api.Import(ctx, bytes.NewReader(p.Data), trial)
-	if err != nil {
-		return done, err
-	}
-	if err := importer.CheckMostRows(p.Data, int(done.Removed), int(done.Removed+done.Rows-done.Added)); err != nil && !p.Force {
-		return repo.ImportResult{}, fmt.Errorf("%s: %w", p.Name, err)
-	}
-	return api.Import(ctx, bytes.NewReader(p.Data), req)
+	return nil
 }

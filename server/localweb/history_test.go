@@ -63,7 +63,7 @@ func TestHistoryReadsLikeTheFileAndTheLog(t *testing.T) {
 		"history?merges=all":       {[]string{merge}, []string{"brought nothing new"}},
 		"row?table=prices&key=A1":  {[]string{`"row-name">Glue<`, ">$9.35<", "<span>ben</span>", "Dearer glue"}, nil},
 		"row?table=prices&key=A6":  {[]string{"This row was deleted", ">$18.75<"}, []string{"<summary>Edit"}},
-		"row?table=prices&key=A99": {[]string{"Not Found"}, nil},
+		"row?table=prices&key=A99": {[]string{"Not found"}, nil},
 	} {
 		_, body := doRequest(t, browser, newRequest(t, http.MethodGet, "http://"+s.host()+"/r/shop/-/"+page, ""))
 		if strings.Contains(body, hostileText) {

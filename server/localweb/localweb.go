@@ -27,6 +27,7 @@ import (
 	"sync"
 	"time"
 
+	"aergo/internal/problem"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -58,6 +59,8 @@ type Options struct {
 	// IP or IP:PORT.
 	Guests   []string
 	GuestsAt string
+	// Port is the owner's port at 127.0.0.1. If it is 0, any free port of a loopback address will do.
+	Port uint16
 }
 
 // Server serves a repository until it is closed.
@@ -76,7 +79,7 @@ type Server struct {
 	session     string // value of the owner's session cookie
 }
 
-// Listen starts to listen, on any free port, and adds new guests to the Directory.
+// Listen starts to listen, and adds new guests to the Directory.
 func Listen(ctx context.Context, opts Options) (*Server, error) {
 	if err := ref.Name(opts.Name).CheckPart(); err != nil {
 		return nil, err
@@ -99,7 +102,7 @@ func Listen(ctx context.Context, opts Options) (*Server, error) {
 		return nil, err
 	}
 
-	if s.listener, err = listen(); err != nil {
+	if s.listener, err = listen(opts.Port); err != nil {
 		return nil, err
 	}
 	s.cookieName = fmt.Sprintf("aergo-%d", s.listener.Addr().(*net.TCPAddr).Port)
@@ -127,8 +130,12 @@ func (s *Server) run(ctx context.Context, identity, command string, fn func(r re
 
 // listen listens on a loopback address. On Linux, where all of 127.0.0.0/8 is loopback, it picks a random
 // address in that range, because browsers send a host's cookies to all its ports, and other programs listen
-// on 127.0.0.1.
-func listen() (net.Listener, error) {
+// on 127.0.0.1. Whoever names a port needs the usual address, as for a tunnel.
+func listen(port uint16) (net.Listener, error) {
+	if port != 0 {
+		l, err := net.Listen("tcp4", fmt.Sprintf("127.0.0.1:%d", port))
+		return l, problem.WithHint("choose another port with --port, or leave the option out", err)
+	}
 	if runtime.GOOS == "linux" {
 		var b [3]byte
 		_, _ = rand.Read(b[:]) // rand.Read never fails

@@ -3,6 +3,7 @@ package workspace
 import (
 	"slices"
 
+	"aergo/ops/access"
 	"aergo/ops/plumbing"
 	"aergo/ops/proposal"
 	"aergo/ops/query"
@@ -24,6 +25,7 @@ type bar struct {
 	IsCurrent bool // the branch is checked out
 	MayChange bool // the caller may change tables and columns on this branch
 	MayBranch bool
+	MayInvite bool // the Access page can let others in, or this computer
 
 	Draft       []*sheet.Change // the changes in the caller's draft
 	Uncommitted int             // edited working files and changes from the command line; only for the owner
@@ -53,7 +55,14 @@ func (s *server) bar(v gateway.Visit, name ref.Name) any {
 		m.Uncommitted = s.countUncommitted(v)
 		m.Remote, _ = readRemote(v)
 	}
+	m.MayInvite = m.Remote != nil || s.Clone == nil && isAdmin(v)
 	return m
+}
+
+func isAdmin(v gateway.Visit) bool {
+	r := v.Repository().Inside()
+	d, err := r.CurrentDirectory(v.Context())
+	return err == nil && access.Allows(d, v.Who().Key, access.Administer, access.AllBranches, r.Now())
 }
 
 // mayBranch reports whether the caller may create any branch. Anyone who may propose can create a branch

@@ -55,7 +55,7 @@ func (s *server) download(v gateway.Visit) (gateway.Answer, error) {
 
 	if v.Request().Method == http.MethodGet {
 		for _, table := range file.Tables {
-			versionsOf(v, table).add(at.ID)
+			versionsOf(v, table).add(version{at.ID.String(), file.IsPlain})
 		}
 	}
 	header := [][2]string{{"Content-Disposition", attachment(file.Name)}}

@@ -25,6 +25,8 @@ type notice struct {
 	Problems []gateway.Problem
 	Commit   *repo.Block // the commit that the form has made, if any
 	Lines    []string    // other results
+
+	isStranger bool // a problem is that the shared folder does not know this computer
 }
 
 // maxFormBytes limits the total size of a form's fields.

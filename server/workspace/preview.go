@@ -2,6 +2,7 @@ package workspace
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"aergo/format"
@@ -12,26 +13,37 @@ import (
 	"aergo/server/gateway/cells"
 	"aergo/table/hiddenkey"
 	"aergo/table/keytext"
+	"aergo/table/value"
 	"aergo/worktree"
 )
 
 // uploadJSON is the answer to an upload.
 type uploadJSON struct {
-	Table   string   `json:"table"`
-	IsNew   bool     `json:"new"`
-	Sheets  []string `json:"sheets,omitempty"` // the sheet names, if the file is a workbook
-	Message string   `json:"message"`          // the default commit message
+	Table  string   `json:"table"`
+	IsNew  bool     `json:"new"`
+	Sheets []string `json:"sheets,omitempty"` // the sheet names, if the file is a workbook
+	// Tracked maps the sheets that are tables already to these tables, if the file is a copy of their
+	// workbook.
+	Tracked map[string]string `json:"tracked,omitempty"`
+	Message string            `json:"message"` // the default commit message
 
 	Base     string        `json:"base,omitempty"`
 	Versions []versionJSON `json:"versions,omitempty"`
 
-	Head    object.Hash            `json:"head,omitzero"`
-	Tables  []worktree.StageResult `json:"tables,omitempty"`
-	Columns []columnJSON           `json:"columns,omitempty"`
-	Sample  []sampleJSON           `json:"sample,omitempty"`
+	Head        object.Hash            `json:"head,omitzero"`
+	Tables      []worktree.StageResult `json:"tables,omitempty"`
+	previewJSON                        // of Table
+	More        map[string]previewJSON `json:"more,omitempty"` // of the file's other tables, by name
 
 	Commit *object.Hash     `json:"commit,omitempty"`
 	Error  *gateway.Problem `json:"error,omitempty"`
+}
+
+// previewJSON shows what an upload would do to one table.
+type previewJSON struct {
+	Sheet   string       `json:"sheet,omitempty"`
+	Columns []columnJSON `json:"columns,omitempty"` // of a new table
+	Sample  []sampleJSON `json:"sample,omitempty"`
 }
 
 // versionJSON is a commit at which the caller downloaded or uploaded the table as a file.
@@ -61,13 +73,19 @@ type cellJSON struct {
 }
 
 func (out *uploadJSON) describePlan(p *worktree.UploadPlan) {
-	out.Table, out.IsNew = p.Table, p.IsNew
-	out.Message = "Update " + p.Table + " from " + p.Name
-	if !p.IsNew {
-		return
+	out.Table, out.IsNew, out.Tracked = p.Table, p.IsNew, map[string]string{}
+	switch {
+	case p.IsNew:
+		out.Message = "Add " + p.Name
+	case len(p.Tracked) > 1:
+		out.Message = "Update the tables from " + p.Name
+	default:
+		out.Message = "Update " + p.Table + " from " + p.Name
 	}
 
-	out.Message = "Add " + p.Name
+	for _, t := range p.Tracked {
+		out.Tracked[t.Reading.Sheet] = t.Table
+	}
 	if f := formats.ByFileName(p.Name); f != nil {
 		sheets, _ := formats.Headings(f.Name(), p.Data) // the preview reports a file that cannot be read
 		for _, s := range sheets {
@@ -77,33 +95,39 @@ func (out *uploadJSON) describePlan(p *worktree.UploadPlan) {
 }
 
 func (out *uploadJSON) describeResult(v gateway.Visit, done worktree.UploadResult) {
-	out.Tables = done.Tables
-	var key []string
+	out.Tables, out.More = done.Tables, map[string]previewJSON{}
 	for i := range out.Tables {
 		t := &out.Tables[i]
 		t.Notes = withoutCommands(t.Notes)
+		preview, ok := done.Previews[t.Table]
 		if t.Table == out.Table {
-			key = t.Key
+			out.previewJSON = describePreview(v, out.Head, t, preview)
+		} else if ok {
+			out.More[t.Table] = describePreview(v, out.Head, t, preview)
 		}
 	}
+}
 
-	slices.SortStableFunc(done.Columns, func(a, b format.Column) int { return a.Position - b.Position })
-	for _, c := range done.Columns {
+func describePreview(v gateway.Visit, head object.Hash, t *worktree.StageResult, p worktree.TablePreview) previewJSON {
+	out := previewJSON{Sheet: p.Sheet}
+	slices.SortStableFunc(p.Columns, func(a, b format.Column) int { return a.Position - b.Position })
+	for _, c := range p.Columns {
 		if c.Name != hiddenkey.Column {
 			out.Columns = append(out.Columns, columnJSON{c.Name, c.Type.String(), c.Key})
 		}
 	}
-	for _, c := range done.Sample {
-		row := sampleOf(c, key)
+	for _, c := range p.Sample {
+		row := sampleOf(c, t.Key)
 		if parts, err := rowkey.Decode(c.Tuple); err == nil && !c.Added && !c.Removed {
 			var shown []string
 			for _, f := range c.Fields {
 				shown = append(shown, f.Name)
 			}
-			row.Rest = describeRest(v, out.Head, out.Table, parts, shown...)
+			row.Rest = describeRest(v, head, t.Table, parts, shown...)
 		}
 		out.Sample = append(out.Sample, row)
 	}
+	return out
 }
 
 // sampleOf converts a changed row to text. If key names the key's columns, they are included as cells.
@@ -126,8 +150,12 @@ func sampleOf(c format.Change, key []string) sampleJSON {
 	return row
 }
 
+// cellText returns a value on one line.
 func cellText(enc []byte) string {
 	c := cells.Of(enc)
+	if text, ok := value.AsText(enc); ok {
+		return cells.Line(strings.NewReplacer("\r\n", " ↵ ", "\n", " ↵ ").Replace(string(text)))
+	}
 	if c.Kind == "null" {
 		return ""
 	}

@@ -1,8 +1,6 @@
 package workspace
 
 import (
-	"cmp"
-	"encoding/json"
 	"fmt"
 	"net/url"
 	"strings"
@@ -85,25 +83,4 @@ func stageRule(v gateway.Visit, api repo.API) (string, error) {
 	req.Rules = []repo.Rule{rule}
 	_, err = api.ChangeSchema(v.Context(), req)
 	return "Add a rule to " + req.Table, err
-}
-
-// readUploadRules returns the counters and rules that an upload asks for, or nil if it asks for none.
-func readUploadRules(v gateway.Visit, tableName string) (*repo.SchemaChange, error) {
-	req := &repo.SchemaChange{Table: tableName}
-	var choices []ruleChoice
-	if json.Unmarshal([]byte(cmp.Or(v.Param("counters"), "[]")), &req.Counters) != nil ||
-		json.Unmarshal([]byte(cmp.Or(v.Param("rules"), "[]")), &choices) != nil {
-		return nil, usageError("counters or rules cannot be read", `write them like ["left"] and [{"column":"left","is":"min","value":"0"}]`)
-	}
-	for _, c := range choices {
-		rule, err := c.parse()
-		if err != nil {
-			return nil, err
-		}
-		req.Rules = append(req.Rules, rule)
-	}
-	if len(req.Counters)+len(req.Rules) == 0 {
-		return nil, nil
-	}
-	return req, nil
 }

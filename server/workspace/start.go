@@ -50,5 +50,9 @@ func (s Start) create(v gateway.Visit) (_ gateway.Answer, err error) {
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-	return gateway.SeeOther(gateway.Link(s.Name, "")), s.Create(v.Context(), address)
+	next := gateway.Link(s.Name, "")
+	if address != "" && !isOnHost(address) {
+		next = gateway.Link(s.Name, "access", "after", "clone")
+	}
+	return gateway.SeeOther(next), s.Create(v.Context(), address)
 }

@@ -21,6 +21,7 @@ type syncView struct {
 	notice
 	Address    string // address of a remote that could not be added
 	IsNew      bool   // the remote was to be created, not just connected
+	MayAsk     bool   // the push was refused, since the shared folder does not know this computer
 	MayPropose bool   // the push was refused, and a proposal may be accepted
 }
 
@@ -29,6 +30,7 @@ func (s *server) syncPage(v gateway.Visit, n notice) (gateway.Answer, error) {
 		return gateway.Answer{}, err
 	}
 	m := syncView{notice: n, Address: field(v, "address"), IsNew: field(v, "do") != "connect"}
+	m.MayAsk = n.isStranger
 	for _, p := range n.Problems {
 		m.MayPropose = m.MayPropose || p.Code == "protected" && field(v, "do") == "sync"
 	}
@@ -99,6 +101,7 @@ func (s *server) runRound(v gateway.Visit, shown ref.Name, command string) (*syn
 		}
 		for _, p := range problems {
 			report.Problems = append(report.Problems, v.Explain(p))
+			report.isStranger = report.isStranger || errors.Is(p, remote.ErrStranger)
 		}
 		return err
 	})

@@ -38,23 +38,43 @@ func versionsOf(v gateway.Visit, table string) versionList {
 	return versionList{filepath.Join(r.Opts.DerivedPath, "downloads", name), r.Cipher()}
 }
 
-func (l versionList) read() []string {
+// version is an entry of a versionList.
+type version struct {
+	commit  string
+	isPlain bool // see worktree.File
+}
+
+// plainMark follows the commit of a plain download in the list's file.
+const plainMark = "+plain"
+
+func (l versionList) read() (all []version) {
 	stored, _ := os.ReadFile(l.path)
 	data, err := l.cipher.Decrypt(stored)
 	if err != nil {
 		return nil
 	}
-	return strings.Fields(string(data))
+	for line := range strings.FieldsSeq(string(data)) {
+		commit, isPlain := strings.CutSuffix(line, plainMark)
+		all = append(all, version{commit, isPlain})
+	}
+	return all
 }
 
-func (l versionList) add(commit object.Hash) {
+func (l versionList) add(newest version) {
 	if l.path == "" {
 		return
 	}
-	older := slices.DeleteFunc(l.read(), func(old string) bool { return old == commit.String() })
-	all := append([]string{commit.String()}, older[:min(len(older), maxVersions-1)]...)
+	older := slices.DeleteFunc(l.read(), func(old version) bool { return old == newest })
+	var text []byte
+	for _, v := range slices.Concat([]version{newest}, older[:min(len(older), maxVersions-1)]) {
+		text = append(text, v.commit...)
+		if v.isPlain {
+			text = append(text, plainMark...)
+		}
+		text = append(text, '\n')
+	}
 	_ = os.MkdirAll(filepath.Dir(l.path), 0o777)
-	_ = os.WriteFile(l.path, l.cipher.Encrypt([]byte(strings.Join(all, "\n"))), 0o666)
+	_ = os.WriteFile(l.path, l.cipher.Encrypt(text), 0o666)
 }
 
 func (l versionList) clear() { _ = os.Remove(l.path) }

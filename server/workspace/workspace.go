@@ -12,6 +12,7 @@ import (
 	"embed"
 	"sync"
 
+	"aergo/net/invite"
 	"aergo/ops/display"
 	"aergo/ops/sheet"
 	"aergo/repo"
@@ -45,6 +46,8 @@ type Clone struct {
 	// Publish creates a copy of this repository at address, in a folder or on a host, and adds the copy as
 	// the remote named "origin".
 	Publish func(ctx context.Context, address string) error
+	// AskHost sends a request about invitations to the host of the repository at address.
+	AskHost func(ctx context.Context, address string, req invite.Request) (invite.Answer, error)
 }
 
 type server struct {
@@ -83,13 +86,15 @@ func Part(opts Options) gateway.Part {
 		routes = append(routes, f.routes()...)
 	}
 
-	return gateway.Part{
-		Files: files, Routes: routes, Bar: s.bar,
-		Tabs: []gateway.Tab{
-			{Title: "Conflicts", Page: "conflicts", Param: "rev", Count: gateway.CountConflicts},
-			{Title: "Branches", Page: "branches"},
-		},
+	tabs := []gateway.Tab{
+		{Title: "Conflicts", Page: "conflicts", Param: "rev", Count: gateway.CountConflicts},
+		{Title: "Branches", Page: "branches"},
 	}
+	if s.Clone != nil { // a host has its own page for this
+		routes = append(routes, form{"access", []string{"after"}, s.teamPage, s.changeTeam}.routes()...)
+		tabs = append(tabs, gateway.Tab{Title: "Access", Page: "access", Shown: s.isOwner})
+	}
+	return gateway.Part{Files: files, Routes: routes, Bar: s.bar, Tabs: tabs}
 }
 
 // Service adds the pages to a daemon. To change anything there, a caller needs a key that the daemon holds.

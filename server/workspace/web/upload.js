@@ -1,6 +1,7 @@
 // The upload page. The file stays in the browser, and is sent again for each preview and for the commit.
 
 import { takeFile } from "./handover.js";
+import { Part, make, note, showChanges, showNewTable } from "./upload-preview.js";
 
 const byId = (id) => document.getElementById(id);
 const form = byId("upload");
@@ -8,33 +9,31 @@ const { repository, branch } = form.dataset;
 const fields = form.elements;
 
 let file;
-let key = []; // the key columns that the user has chosen; if empty, the server detects the key
-let types = new Map();
-let ticked = new Set(); // the labels of the ticked counters and rules
-let head; // the branch's head at the time of the displayed preview
+let target; // the table that the file updates; "" for new tables, and undefined until the server has proposed one
+let parts = []; // the new tables
+let shown; // the name of the table whose preview is open
+let last = {}; // the answer to the last preview
 let latest = 0; // numbers the requests, so that the answer to an older one is dropped
 
-// The check boxes below a new column's name. All but "Counter" are rules.
-const OPTIONS = [
-  { title: "Counter", forNumbers: true },
-  { title: "Not negative", forNumbers: true, rule: { is: "min", value: "0" } },
-  { title: "Required", rule: { is: "required" } },
-  { title: "Unique", rule: { is: "unique" } },
-];
+const counted = (n, noun) => `${n.toLocaleString()} ${noun}${n === 1 ? "" : "s"}`;
+const isForeign = () => last.base === "elsewhere";
+const shownPart = () => parts.find((part) => part.table === shown) ?? (target ? undefined : parts[0]);
 
-function make(tag, ...children) {
-  const element = document.createElement(tag);
-  element.append(...children.filter(Boolean));
-  return element;
+function buildQuery(more) {
+  const query = new URLSearchParams({ name: file.name, branch, base: fields.base.value || "detect", ...more });
+  const [first, ...others] = target ? [{ table: target, sheet: fields.sheet.value, header_row: Number(fields.header_row.value) }, ...parts] : parts;
+  for (const [name, value] of Object.entries(first?.toJSON?.() ?? first ?? {})) {
+    if (value) query.set(name, typeof value === "object" ? JSON.stringify(value) : value);
+  }
+  if (others.length > 0) query.set("more", JSON.stringify(others));
+  for (const name of ["dates", "decimal", "encoding", "message"]) if (fields[name].value) query.set(name, fields[name].value);
+  for (const name of ["force", "delete"]) if (fields[name].checked) query.set(name, "true");
+  return query;
 }
 
-const counted = (n, noun) => `${n.toLocaleString()} ${noun}${n === 1 ? "" : "s"}`;
-
 async function send(more) {
-  const query = new URLSearchParams({ name: file.name, branch, key: JSON.stringify(key), types: JSON.stringify(Object.fromEntries(types)), ...more });
-  for (const [name, value] of new FormData(form)) if (value) query.set(name, value);
   try {
-    const answer = await fetch(`/api/v1/repositories/${repository}/-/table-file?${query}`, { method: "POST", body: file });
+    const answer = await fetch(`/api/v1/repositories/${repository}/-/table-file?${buildQuery(more)}`, { method: "POST", body: file });
     return await answer.json();
   } catch {
     return { error: { message: "the file could not be sent", hint: "it may have changed on disk, or be larger than 16 MiB; choose it again" } };
@@ -47,14 +46,29 @@ async function preview(problem) {
   form.dataset.state = "working";
   const answer = await send();
   if (number !== latest) return;
+  if (target === undefined && answer.table && adopt(answer)) return preview(problem);
 
+  last = answer.table ? answer : { ...last, error: answer.error };
   showProblem(answer.error ?? problem);
-  if (answer.table) showSettings(answer);
-  byId("summary").replaceChildren(...(answer.error ? [] : summarize(answer)));
-  if (!answer.error) showRows(answer);
-  head = answer.head;
-  fields.commit.disabled = Boolean(answer.error);
+  show();
   form.dataset.state = "ready";
+}
+
+// adopt takes the server's proposal for a file that has just been chosen, and reports whether it has changed the request.
+function adopt({ table, new: isNew, sheets = [], sheet }) {
+  target = isNew ? "" : table;
+  if (!isNew) return false;
+  const hasSheets = sheets.length > 1;
+  parts = [hasSheets ? newPart(sheet ?? sheets[0]) : new Part("", table)];
+  return hasSheets;
+}
+
+// newPart returns a part whose table is named after its sheet or file, with a number if that name is taken.
+function newPart(sheet, stem = sheet) {
+  const taken = [...fields.target.options].map((option) => option.value).concat(parts.map((part) => part.table));
+  let name = stem;
+  for (let n = 2; taken.includes(name); n++) name = `${stem} ${n}`;
+  return new Part(sheet, name);
 }
 
 function showProblem(problem) {
@@ -62,113 +76,170 @@ function showProblem(problem) {
   byId("problem").hidden = !problem;
   message.textContent = problem?.message;
   hint.textContent = problem?.hint && problem.hint + ".";
-  if (["most-rows", "lost-zeros", "converted", "disputed"].includes(problem?.code)) byId("forcing").hidden = false;
+  if (["most-rows", "lost-zeros", "converted", "disputed"].includes(problem?.code) && !isForeign()) byId("forcing").hidden = false;
 }
 
-function showSettings({ table, message, sheets = [], versions = [], base, new: isNew }) {
-  fields.table.value = table;
-  fields.message.placeholder = message;
-  byId("reading").hidden = !isNew;
+function show() {
+  const tables = last.error ? [] : (last.tables ?? []);
+  const changed = tables.filter((t) => t.made || t.added + t.changed + t.removed > 0 || t.transactions > 0);
+  fields.message.placeholder = last.message ?? "";
+  showSource();
+  showSheets();
+  byId("summary").replaceChildren(...summarize(changed, tables));
+  showDeleting(tables);
+  showParts([...new Set([...changed.map((t) => t.table), ...parts.map((part) => part.table)])]);
+  fields.commit.disabled = Boolean(last.error) || (byId("deleting").className === "needed" && !fields.delete.checked);
+}
+
+// showSource shows where the rows go, and what kind of file they come from.
+function showSource() {
+  const { versions = [], sheets = [], base, tracked } = last;
+  fields.target.value = target ?? "";
+  const download = ({ commit, time }) => new Option(`My copy of ${new Date(time).toLocaleString([], { dateStyle: "medium", timeStyle: "short" })}, with my edits`, commit);
+  byId("bases").hidden = !target || !base;
+  fields.base.replaceChildren(...versions.map(download), new Option("From elsewhere: add and update rows", "elsewhere"), new Option("A replacement, also for newer changes", "none"));
+  fields.base.value = target ? (base ?? "") : "";
 
   const sheet = fields.sheet.value;
-  byId("sheets").hidden = sheets.length < 2;
+  byId("from-sheet").hidden = !target || !isForeign() || Boolean(tracked) || sheets.length < 2;
   fields.sheet.replaceChildren(new Option("Detected", ""), ...sheets.map((name) => new Option(name, name, false, name === sheet)));
-
-  const since = ({ commit, time }) => new Option(`My edits to the version of ${new Date(time).toLocaleString()}`, commit);
-  byId("bases").hidden = versions.length === 0;
-  fields.base.replaceChildren(...versions.map(since), new Option("The whole file, also over newer changes", "none"));
-  fields.base.value = base ?? "";
 }
 
-function summarize({ tables, columns = [], base, new: isNew }) {
-  const lines = tables.flatMap(({ table, added, changed, removed, notes = [] }) => [
-    make("p", make("b", isNew ? `New table ${table}: ` : `Update of ${table}: `), isNew ? counted(added, "row") : `${counted(added, "row")} added, ${changed} changed, ${removed} removed`),
-    ...notes.map((note) => Object.assign(make("p", note + "."), { className: "note" })),
+function showSheets() {
+  const { sheets = [], tracked } = last;
+  const tied = new Set(target ? Object.keys(tracked ?? {}) : []);
+  const focused = document.activeElement.ariaLabel;
+  byId("sheets").hidden = sheets.length < 2 || Boolean(target && (tied.size === 0 || isForeign()));
+  byId("sheets").querySelector("div").replaceChildren(...sheets.map((sheet) => {
+    const checked = tied.has(sheet) || parts.some((part) => part.sheet === sheet);
+    const box = Object.assign(make("input"), { type: "checkbox", ariaLabel: `Sheet ${sheet}`, checked, disabled: tied.has(sheet) });
+    box.addEventListener("change", () => {
+      parts = box.checked ? [...parts, newPart(sheet)] : parts.filter((part) => part.sheet !== sheet);
+      shown = parts.at(-1)?.table;
+    });
+    return make("label", box, ` ${sheet}`);
+  }));
+  byId("tick-all").parentElement.hidden = Boolean(target) || sheets.length < 3 || parts.length === sheets.length;
+  [...byId("sheets").querySelectorAll("input")].find((box) => box.ariaLabel === focused)?.focus();
+}
+
+function summarize(changed, all) {
+  if (all.length > 0 && changed.length === 0) return [make("p", "The file changes no row.")];
+  const lines = changed.flatMap(({ table, made, added, changed, removed, notes = [] }) => [
+    make("p", make("b", made ? `New table ${table}: ` : `Update of ${table}: `), made ? counted(added, "row") : `${counted(added, "row")} added, ${changed} changed, ${removed} removed`),
+    ...notes.map((text) => note(text + ".")),
   ]);
-  if (isNew) lines.push(make("p", columns.some((c) => c.key) ? "The key identifies a row when people's edits are merged. Check it, and the types." : "No column is unique, so rows are told apart by their content. You can choose a key."));
-  if (base === "none") lines.push(make("p", "The table will match the file. Changes that others made after you got the file are overwritten."));
+  if (all.length === 0 || !target) return lines;
+  if (isForeign()) lines.push(note("The file's values replace those in the table. Rows and columns that it lacks stay as they are."));
+  if (last.base === "none") lines.push(make("p", "The table will match the file. Changes that others made after you got the file are overwritten."));
   return lines;
 }
 
-function showRows({ columns, sample = [], new: isNew }) {
-  const focused = document.activeElement.ariaLabel;
+// showDeleting offers to delete the rows that a file from elsewhere lacks. Any other file that deletes needs the same tick.
+function showDeleting(tables) {
+  const rows = tables.reduce((sum, t) => sum + t.removed, 0);
+  const columns = tables.flatMap((t) => t.deleted_columns ?? []);
+  const lacking = [rows > 0 && counted(rows, "row"), columns.length > 0 && `the column ${columns.join(", ")}`].filter(Boolean).join(" and ");
+  const isNeeded = !isForeign() && lacking !== "";
+  Object.assign(byId("deleting"), { hidden: !isNeeded && !(target && isForeign()), className: isNeeded ? "needed" : "" });
+  byId("deleting").querySelector("span").textContent = isNeeded ? `Delete ${lacking}, which the file lacks` : "Also delete the rows that the file lacks";
+}
+
+// showParts shows a button for each table, and the settings and preview of one.
+function showParts(names) {
+  if (!names.includes(shown)) shown = names[0];
+  byId("parts").hidden = names.length < 2;
+  byId("parts").replaceChildren(...names.map((name) => {
+    const button = Object.assign(make("button", name), { type: "button", ariaPressed: String(name === shown) });
+    button.addEventListener("click", () => {
+      shown = name;
+      showParts(names);
+      byId("parts").querySelector("[aria-pressed=true]").focus();
+    });
+    return button;
+  }));
+
+  const part = shownPart();
+  byId("settings").hidden = !part && !isForeign();
+  byId("naming").hidden = !part;
+  if (part) [fields.table.value, fields.header_row.value] = [part.table, part.headerRow ?? ""];
+  showPreview(part, shown === last.table ? last : Object.hasOwn(last.more ?? {}, shown) && last.more[shown]);
+}
+
+function showPreview(part, rows) {
+  if (last.error && part && byId("preview").part === part) return; // keep the boxes, with which to correct the error
   const table = byId("preview").firstElementChild;
-  byId("preview").hidden = !isNew && sample.length === 0;
-  byId("about-rules").hidden = !isNew;
-  if (isNew) {
-    const line = (row) => make("tr", ...columns.map(({ name }) => make("td", row.cells.find((cell) => cell.column === name)?.now)));
-    table.replaceChildren(make("thead", make("tr", ...columns.map((column) => heading(column, columns)))), make("tbody", ...sample.map(line)));
-  } else {
-    const rest = (row) => row.rest && Object.assign(make("p", row.rest), { className: "note" });
-    const cell = ({ column, was, now }) => make("p", column + " ", was && make("del", was), now && make("ins", now));
-    const line = (row) => make("tr", make("td", row.key), make("td", row.kind), make("td", ...row.cells.map(cell), rest(row)));
-    table.replaceChildren(make("thead", make("tr", make("th", "First rows"), make("th", "Change"), make("th", "Cells"))), make("tbody", ...sample.map(line)));
-  }
-  [...table.querySelectorAll("input, select")].find((control) => control.ariaLabel === focused)?.focus();
+  byId("preview").part = part;
+  byId("preview").hidden = Boolean(last.error) || !(part ? rows?.columns : rows?.sample);
+  byId("about-rules").hidden = byId("about-key").hidden = !part || byId("preview").hidden;
+  if (byId("preview").hidden) return;
+  if (!part) return showChanges(table, rows);
+
+  showNewTable(table, part, rows);
+  byId("about-key").textContent = rows.columns.some((column) => column.key)
+    ? "The key identifies a row when people's edits are merged. Check it, and the types."
+    : "No column is unique, so rows are told apart by their content. You can choose a key.";
 }
 
-function heading({ name, type, key: isKey }, columns) {
-  const select = byId("types").content.firstElementChild.cloneNode(true);
-  if (![...select.options].some((option) => option.value === type)) select.append(new Option(type));
-  Object.assign(select, { value: type, ariaLabel: `Type of ${name}` });
-  select.addEventListener("change", () => types.set(name, select.value));
-
-  const box = Object.assign(make("input"), { type: "checkbox", className: "key-box", checked: isKey, ariaLabel: `Key: ${name}` });
-  box.addEventListener("change", () => {
-    const boxes = byId("preview").querySelectorAll(".key-box");
-    key = columns.filter((_, i) => boxes[i].checked).map((column) => column.name);
-  });
-  const options = OPTIONS.filter(({ forNumbers }) => !isKey && (!forNumbers || ["integer", "decimal"].includes(type)));
-  return make("th", make("b", name), select, make("label", box, " Key"), ...options.map((option) => optionBox(name, option)));
-}
-
-function optionBox(column, { title, rule }) {
-  const ariaLabel = `${title}: ${column}`;
-  const box = Object.assign(make("input"), { type: "checkbox", className: "option-box", checked: ticked.has(ariaLabel), ariaLabel, column, rule });
-  box.addEventListener("change", (event) => {
-    event.stopPropagation(); // the preview does not depend on it
-    ticked[box.checked ? "add" : "delete"](ariaLabel);
-  });
-  return make("label", box, ` ${title}`);
-}
-
-// chosenOptions returns the parameters for the ticked boxes that the preview shows.
-function chosenOptions() {
-  const boxes = [...byId("preview").querySelectorAll(".option-box:checked")];
-  return {
-    counters: JSON.stringify(boxes.filter(({ rule }) => !rule).map(({ column }) => column)),
-    rules: JSON.stringify(boxes.filter(({ rule }) => rule).map(({ column, rule }) => ({ column, ...rule }))),
-  };
+// aim makes the file update a table, or with "" become new ones.
+function aim(table) {
+  [target, parts, shown] = [table, [], undefined];
+  if (table === "") parts = [last.sheets?.length > 1 ? newPart(last.sheets[0]) : newPart("", file.name.replace(/\.[^.]*$/, ""))];
+  fields.base.replaceChildren();
+  fields.sheet.replaceChildren();
+  fields.header_row.value = "";
+  fields.force.checked = fields.delete.checked = false;
+  byId("preview").hidden = byId("forcing").hidden = true;
 }
 
 function choose(chosen) {
   if (!chosen) return;
-  [file, key, types, ticked] = [chosen, [], new Map(), new Set()];
+  [file, last] = [chosen, {}];
   form.reset();
-  fields.base.replaceChildren();
-  fields.table.value = form.dataset.table;
-  byId("preview").hidden = byId("forcing").hidden = true;
+  aim(form.dataset.table || undefined);
+  show();
   form.hidden = false;
   preview();
 }
 
 byId("file").addEventListener("change", (event) => choose(event.target.files[0]));
 
-form.addEventListener("change", ({ target }) => {
-  if (target === fields.sheet || target === fields.header_row) [key, types] = [[], new Map()];
-  if (target === fields.table) fields.base.replaceChildren();
-  // Unticking the only key column is the first step of choosing another.
-  if (target.closest("#preview") && target.type === "checkbox" && key.length === 0) fields.commit.disabled = true;
-  else if (target !== fields.message) preview();
+byId("tick-all").addEventListener("click", () => {
+  for (const sheet of last.sheets) if (!parts.some((part) => part.sheet === sheet)) parts.push(newPart(sheet));
+  preview();
+});
+
+form.addEventListener("change", ({ target: control }) => {
+  const part = shownPart();
+  if (control === fields.message) return;
+  if (control === fields.target) aim(control.value);
+  if (control === fields.table) shown = part.table = control.value.trim() || part.table;
+  if (control === fields.header_row && part) {
+    part.headerRow = Number(control.value) || undefined;
+    part.startOver();
+  }
+  if (control === fields.base) {
+    fields.delete.checked = false;
+    if (control.value === "elsewhere") parts = [];
+  }
+
+  // Unticking the only key column, or the only sheet, is the first step of choosing another.
+  if ((control.className === "key-box" && part.key.length === 0) || (!target && parts.length === 0)) {
+    latest++;
+    fields.commit.disabled = true;
+    form.dataset.state = "ready";
+  } else preview();
 });
 
 form.addEventListener("submit", async (event) => {
   event.preventDefault();
   if (fields.commit.disabled) return;
   fields.commit.disabled = true;
-  const answer = await send({ head, ...chosenOptions() });
+  form.dataset.state = "working";
+  const answer = await send({ head: last.head });
   if (answer.error) return preview(answer.error);
-  location.assign(`/r/${repository}/-/sheet?${new URLSearchParams({ table: answer.table, branch })}`);
+  const table = answer.tables?.find((t) => t.made || t.added + t.changed + t.removed > 0)?.table ?? answer.table;
+  location.assign(parts.length > 1 ? `/r/${repository}?${new URLSearchParams({ at: branch })}` : `/r/${repository}/-/sheet?${new URLSearchParams({ table, branch })}`);
 });
 
 if (location.hash === "#dropped") choose(await takeFile());

@@ -1,0 +1,72 @@
+package worktree
+
+import (
+	"context"
+	"path"
+	"slices"
+	"strings"
+
+	"aergo/format/formats"
+	"aergo/repo"
+)
+
+// findOriginal returns the tracked file that an upload is named after, or "". With findsCopy, a name that a
+// browser gives a second download counts too.
+func findOriginal(tracked map[string]string, name string, findsCopy bool) string {
+	if tracked[name] != "" {
+		return name
+	}
+	paths := slices.DeleteFunc(sortedPaths(tracked), func(p string) bool { return formatOf(p) == "" })
+	i := slices.IndexFunc(paths, func(p string) bool { return path.Base(p) == name })
+	if i < 0 && findsCopy {
+		i = slices.IndexFunc(paths, func(p string) bool { return isCopyName(name, p) })
+	}
+	if i < 0 {
+		return ""
+	}
+	return paths[i]
+}
+
+// isCopyName reports whether name is that of the file original in any format, perhaps with the number that a
+// browser adds: shop (1).xlsx, shop(1).xlsx, shop-1.xlsx or shop 2.xlsx.
+func isCopyName(name, original string) bool {
+	suffix, ok := strings.CutPrefix(strings.ToLower(tableNameOf(name)), strings.ToLower(tableNameOf(original)))
+	digits := strings.Trim(suffix, " -()")
+	if !ok || len(digits) > 2 || strings.Trim(digits, "0123456789") != "" {
+		return false
+	}
+	return slices.Contains([]string{"", " (" + digits + ")", "(" + digits + ")", "-" + digits, " " + digits}, suffix)
+}
+
+// tablesOf returns the tables of the tracked workbook name, the first at the front, and whether the upload
+// has all their sheets. It returns none unless both files are workbooks.
+func (p *UploadPlan) tablesOf(ctx context.Context, api repo.API, name string) (tables []UploadTable, hasAll bool, err error) {
+	if !isWorkbook(name) || !isWorkbook(p.Name) {
+		return nil, false, nil
+	}
+	t := &Tree{api: api}
+	tracked, err := t.trackedFiles(ctx)
+	if err != nil {
+		return nil, false, err
+	}
+	form, err := t.formOf(ctx, name)
+	if err != nil {
+		return nil, false, err
+	}
+
+	manifest, _ := form.Manifest(formatOf(name)) // a workbook without a readable form has no known sheet
+	tables = []UploadTable{{Table: presentName(ctx, api, tracked[name]), Reading: ReadSettings{Sheet: manifest.MainSheet}}}
+	for _, s := range manifest.Tables {
+		reading := ReadSettings{Sheet: s.Sheet, HeaderRow: s.HeaderRow}
+		if last, err := formats.LastLine(formatOf(p.Name), s.Sheet, p.Data); err == nil && s.Below > 0 {
+			reading.LastRow = last - s.Below
+		}
+		tables = append(tables, UploadTable{Table: presentName(ctx, api, s.Table), Reading: reading})
+	}
+
+	headings, _ := formats.Headings(formatOf(p.Name), p.Data) // the preview reports a file that cannot be read
+	lacks := func(t UploadTable) bool {
+		return !slices.ContainsFunc(headings, func(h formats.Heading) bool { return h.Sheet == t.Reading.Sheet })
+	}
+	return tables, !slices.ContainsFunc(tables, lacks), nil
+}
