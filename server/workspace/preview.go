@@ -1,12 +1,15 @@
 package workspace
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"time"
 
 	"aergo/format"
 	"aergo/format/formats"
+	"aergo/ops/display"
+	"aergo/repo"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/server/gateway"
@@ -26,6 +29,8 @@ type uploadJSON struct {
 	// workbook.
 	Tracked map[string]string `json:"tracked,omitempty"`
 	Message string            `json:"message"` // the default commit message
+	// Fits is a table that has all columns of a new one, and whose key is among them.
+	Fits string `json:"fits,omitempty"`
 
 	Base     string        `json:"base,omitempty"`
 	Versions []versionJSON `json:"versions,omitempty"`
@@ -106,6 +111,35 @@ func (out *uploadJSON) describeResult(v gateway.Visit, done worktree.UploadResul
 			out.More[t.Table] = describePreview(v, out.Head, t, preview)
 		}
 	}
+}
+
+// findFittingTable returns the first table that a file with some columns could update without adding one, or
+// "" if there is none.
+func findFittingTable(ctx context.Context, api repo.API, columns []columnJSON) (string, error) {
+	tables, err := api.Tables(ctx, "")
+	if err != nil || len(columns) < 2 {
+		return "", err
+	}
+	for _, t := range tables {
+		schema, err := api.Schema(ctx, t.Name, "")
+		if err != nil {
+			return "", err
+		}
+		if schema == nil || display.IsInternal(t.Name) {
+			continue
+		}
+		isUnknown := func(c columnJSON) bool {
+			_, ok := schema.Column(c.Name)
+			return !ok && !slices.Contains(schema.Key, c.Name)
+		}
+		isLacking := func(name string) bool {
+			return !slices.ContainsFunc(columns, func(c columnJSON) bool { return c.Name == name })
+		}
+		if !slices.ContainsFunc(columns, isUnknown) && !slices.ContainsFunc(schema.Key, isLacking) {
+			return t.Name, nil
+		}
+	}
+	return "", nil
 }
 
 func describePreview(v gateway.Visit, head object.Hash, t *worktree.StageResult, p worktree.TablePreview) previewJSON {

@@ -153,15 +153,23 @@ func (j *uploadJob) run(u worktree.Upload, choices []tableChoice) (err error) {
 		j.out.Head = st.Head
 		switch v.Param("head") {
 		case "":
-			done, err := j.plan.Preview(v.Context(), api)
-			j.out.describeResult(v, done)
-			return err
+			return j.preview(api)
 		case st.Head.String():
 			return j.commit(api)
 		}
 		return gateway.NewError(http.StatusConflict, "changed", "someone has committed since the preview was made",
 			"check the new preview, and commit again")
 	})
+}
+
+func (j *uploadJob) preview(api repo.API) error {
+	ctx := j.visit.Context()
+	done, err := j.plan.Preview(ctx, api)
+	j.out.describeResult(j.visit, done)
+	if err == nil && j.plan.IsNew && j.plan.Updates == "" {
+		j.out.Fits, err = findFittingTable(ctx, api, j.out.Columns)
+	}
+	return err
 }
 
 // stage turns the file, its counters and its rules into uncommitted changes.

@@ -100,6 +100,9 @@ function showSource() {
   fields.base.replaceChildren(...versions.map(download), new Option("From elsewhere: add and update rows", "elsewhere"), new Option("A replacement, also for newer changes", "none"));
   fields.base.value = target ? (base ?? "") : "";
 
+  byId("fits").hidden = !last.fits || Boolean(target) || parts.length > 1;
+  byId("fits").lastElementChild.textContent = `Update ${last.fits} instead`;
+
   const sheet = fields.sheet.value;
   byId("from-sheet").hidden = !target || !isForeign() || Boolean(tracked) || sheets.length < 2;
   fields.sheet.replaceChildren(new Option("Detected", ""), ...sheets.map((name) => new Option(name, name, false, name === sheet)));
@@ -203,6 +206,11 @@ function choose(chosen) {
 }
 
 byId("file").addEventListener("change", (event) => choose(event.target.files[0]));
+
+byId("fits").lastElementChild.addEventListener("click", () => {
+  aim(last.fits);
+  preview();
+});
 
 byId("tick-all").addEventListener("click", () => {
   for (const sheet of last.sheets) if (!parts.some((part) => part.sheet === sheet)) parts.push(newPart(sheet));
