@@ -122,6 +122,10 @@ func (o *Outcome) IsJoined(row, field string) bool {
 	return ok
 }
 
+// LogicFailures returns the errors of merge logic, by the write that it was asked about. The cell is empty if
+// it was asked to mend a rule. Validators reject a block with any such failure.
+func (o *Outcome) LogicFailures() map[Claim]error { return o.p.logicFailures }
+
 // OpenCells returns the open cells of a row after the merge, but before the signer's choices.
 func (o *Outcome) OpenCells(row string) map[string]cellmerge.Cell { return o.p.conflicts.Row(row).Open }
 

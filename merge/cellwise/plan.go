@@ -22,6 +22,9 @@ type Merger struct {
 	Rules editions.Rules
 	// MayInterrupt lets Try return a partial Outcome; see interrupt.go. Reconcile must not have it.
 	MayInterrupt bool
+	// ListsFailures lets Try go on where merge logic fails; see [Outcome.LogicFailures]. Reconcile must not
+	// have it.
+	ListsFailures bool
 
 	hasNoShortPath bool // for tests: nothing is adopted, and cellmerge merges the clashes too
 }
@@ -94,6 +97,7 @@ type planner struct {
 	ourSchemas map[string]cellmerge.Row // cache of mergedSchema
 
 	mayInterrupt, isInterrupted bool
+	logicFailures               map[Claim]error // nil unless they are listed
 
 	merge    *cellmerge.Merge
 	resolver *resolver
@@ -119,6 +123,9 @@ func (merger Merger) plan(ctx context.Context, l *branch.Ledger, m branch.Sides)
 		return nil, err
 	}
 	p.hasNoShortPath, p.mayInterrupt = merger.hasNoShortPath, merger.MayInterrupt
+	if merger.ListsFailures {
+		p.logicFailures = map[Claim]error{}
+	}
 	if p.IsReplay {
 		p.readIncoming(slices.Clone(m.Spans))
 		p.contestWaiting()

@@ -58,21 +58,38 @@ func (r *resolver) join(c cellmerge.Conflict) ([]byte, bool) {
 	if errors.Is(err, execution.ErrResolver) && hasException(schema, c) { // merge logic assumes values of the column's type
 		return nil, false
 	}
-	if r.fail(err) || resolution.Unruled {
+	if err == nil && !resolution.Unruled && !resolution.Exclude {
+		err = checkAnswer(schema, name, c.Field, resolution.Value)
+	}
+	if r.listFailure(Claim{c.Writer.Tx, c.Row, c.Field}, err) || r.fail(err) || resolution.Unruled {
 		return nil, false
 	}
 	r.answers[[2]string{c.Row, c.Field}], r.resolved[c.Row] = logicAnswer{c.Writer.Tx, resolution}, append(r.resolved[c.Row], c.Field)
 	if resolution.Exclude {
 		return nil, false
 	}
+	return nilIfAbsent(resolution.Value), true
+}
+
+// checkAnswer fails if merge logic has given a value that its column does not allow.
+func checkAnswer(schema []byte, tableName, field string, answer []byte) error {
 	if parsed, err := table.ParseSchema(schema); schema != nil && err == nil {
-		if reason := parsed.FitsIn(table.TypesEdition, c.Field, resolution.Value); reason != object.ReasonNone {
-			r.fail(hint.With(fmt.Errorf("%w: %s.%s: the answer does not fit: %v", execution.ErrResolver, name, c.Field, reason),
+		if reason := parsed.FitsIn(table.TypesEdition, field, answer); reason != object.ReasonNone {
+			return hint.With(fmt.Errorf("%w: %s.%s: the answer does not fit: %v", execution.ErrResolver, tableName, field, reason),
 				"the branch's merge logic gives a value that the column does not allow; aergo branch shows the logic, "+
-					"and aergo schema TABLE the columns; change the row or the column, and merge again"))
+					"and aergo schema TABLE the columns; change the row or the column, and merge again")
 		}
 	}
-	return nilIfAbsent(resolution.Value), true
+	return nil
+}
+
+// listFailure reports whether err is a failure of merge logic that the planner may pass over.
+func (p *planner) listFailure(at Claim, err error) bool {
+	if p.logicFailures == nil || !errors.Is(err, execution.ErrResolver) {
+		return false
+	}
+	p.logicFailures[at] = err
+	return true
 }
 
 // joinResults resolves a conflict in which at least one value is the result of a spreadsheet formula (see

@@ -227,6 +227,8 @@ func (t *trial) run(in *incomingTx, keep bool) bool {
 	switch {
 	case errors.Is(err, table.ErrNoRow):
 		t.refusals[in.Tx] = &object.Exclusion{Reason: object.ReasonRowGone, Key: in.ops[0].Key}
+	case t.listFailure(Claim{Tx: in.Tx}, err):
+		t.refusals[in.Tx] = &object.Exclusion{Reason: object.ReasonResolver}
 	case t.fail(err):
 		return true
 	case out.Exclusion == nil:

@@ -234,7 +234,7 @@ func (a *auditor) amountOf(c *change, op *operation.Op, f operation.Arg, sum *ac
 		return f.Value
 	}
 	sum.latest = f.Value
-	if !operation.SeenMatches(f.Seen, seen) {
+	if !operation.SeenMatches(f.Seen, seen) && !value.Equal(f.Value, seen) { // a pick may have found its value there
 		return nil
 	}
 	return plus(f.Value, negated(seen))

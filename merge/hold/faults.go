@@ -78,7 +78,7 @@ func AdviseUpgrade(err error) error {
 }
 
 // Each report costs another merge. So after maxExactReports the policy holds whole tables, and after
-// maxTableReports everything. A fault that outlasts MaxReports is not the merge's doing.
+// maxTableReports everything. After MaxReports the caller sets [Policy.LastResort].
 const (
 	maxExactReports = 8
 	maxTableReports = 12
@@ -94,6 +94,27 @@ func (r *round) holdFaults() {
 		}
 		r.reportsDone++
 		r.mend(r.Reports[r.reportsDone-1], func(f *Fault) bool { return isOld[f.id()] })
+	}
+}
+
+// holdEverything implements [Policy.LastResort].
+func (r *round) holdEverything() {
+	if r.LastResort == "" {
+		return
+	}
+	var kept []cellmerge.Tx
+	for _, c := range r.unseen(nil) {
+		if !r.isApplied(c) && !r.stays[c.Tx] {
+			kept = append(kept, c.Tx)
+		}
+	}
+	if kept != nil {
+		r.keep(kept...)
+		r.hasChanged = true
+		return
+	}
+	for _, c := range r.incoming(nil) {
+		r.hold(c, entry{HoldCause: object.HoldCause{Reason: object.ReasonHeld, Words: shorten(r.LastResort)}})
 	}
 }
 

@@ -40,7 +40,7 @@ func (m Move) FindMisdirected(ctx context.Context, l *branch.Ledger) (found []ob
 	note := branch.WithNames(l.Runtime, func(index uint64, tx *object.Transaction, dict any) error {
 		l.Runtime.Operations(tx, dict, func(ops []operation.Op) {
 			for i := range ops {
-				if op := &ops[i]; op.Code.IsDelta() && op.Flags&operation.Create == 0 || op.Code == operation.Put && op.SawRow {
+				if op := &ops[i]; EditsSeenRow(op) {
 					rows = append(rows, bytes.Clone(op.Key))
 					edits = append(edits, object.Exclusion{Index: index, Reason: object.ReasonRowGone, Key: rows[len(rows)-1]})
 				}
@@ -59,6 +59,11 @@ func (m Move) FindMisdirected(ctx context.Context, l *branch.Ledger) (found []ob
 		return nil, err
 	}
 	return slices.DeleteFunc(edits, func(x object.Exclusion) bool { return !isReplaced[string(x.Key)] }), nil
+}
+
+// EditsSeenRow reports whether op changes some fields of a row that its author saw.
+func EditsSeenRow(op *operation.Op) bool {
+	return op.Code.IsDelta() && op.Flags&operation.Create == 0 || op.Code == operation.Put && op.SawRow
 }
 
 // FindReplaced returns those of some state keys that belong to one row at seen, and to another at head. It

@@ -31,6 +31,8 @@ type Policy struct {
 	KeepsBothRows bool
 	// Reports holds the faults of each earlier attempt at this merge, in order.
 	Reports [][]Fault
+	// LastResort, if not empty, says why everything incoming must wait, and the target stay as it is.
+	LastResort string
 }
 
 // Result is a merge or replay with the holds that its order must list.
@@ -75,6 +77,8 @@ func (p Policy) compare(ctx context.Context, l *branch.Ledger, target, source br
 // checks lists what a round asks, in order. The target comes first, so that nothing waits for a transaction
 // that is taken back.
 var checks = [...]func(*round){
+	(*round).holdEverything,
+	(*round).holdLogicFailures,
 	(*round).followDisplacements,
 	(*round).holdTargetDependents,
 	(*round).holdUnasked,
@@ -138,7 +142,8 @@ func (p Policy) Reconcile(ctx context.Context, l *branch.Ledger, sides branch.Si
 func (j *job) merge(ctx context.Context, l *branch.Ledger) (*round, error) {
 	j.rounds++
 	j.sides.Holds = j.list.holds()
-	outcome, err := cellwise.Merger{Rules: editions.Of(l.Edition), MayInterrupt: j.mayInterrupt}.Try(ctx, l, j.sides)
+	rules := editions.Of(l.Edition)
+	outcome, err := cellwise.Merger{Rules: rules, MayInterrupt: j.mayInterrupt, ListsFailures: rules.Holds}.Try(ctx, l, j.sides)
 	if err != nil {
 		return nil, err
 	}

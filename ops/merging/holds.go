@@ -7,15 +7,21 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/branch/approval"
 	"aergo/internal/hint"
+	"aergo/merge"
 	"aergo/merge/hold"
 	"aergo/ops/edit"
 	"aergo/repo/editions"
 	"aergo/repo/object"
+	"aergo/repo/state"
+	"aergo/repo/state/key"
+	"aergo/table/execution"
 )
 
-// ErrHolds is wrapped, beside edit.ErrConflict, if the merge of a proposal would leave transactions out.
-var ErrHolds = errors.New("some changes would be left out, and a proposal is merged whole")
+// ErrHolds is wrapped, beside edit.ErrConflict, if the merge of a proposal would leave transactions out, or
+// correct their values.
+var ErrHolds = errors.New("some changes would be left out or corrected, and a proposal is merged whole")
 
 // makeRightHead merges until no check finds a fault. Each attempt holds the causes of the earlier faults.
 func (m *job) makeRightHead(ctx context.Context) error {
@@ -34,16 +40,66 @@ func (m *job) makeRightHead(ctx context.Context) error {
 			return m.followInstead(ctx, err)
 		case !editions.Of(m.ledger.Edition).Holds:
 			return m.endWithoutHolds(ctx, err)
+		case errors.Is(err, execution.ErrResolver): // no hold of single writes has avoided it
+			return m.holdEverything(ctx, err, "the branch's merge logic has failed")
 		case faults == nil:
 			return err
 		case wasForward && !m.Forward.Never:
 			m.Forward.Never = true
+		case len(m.reports) == hold.MaxReports && m.choosesSide():
+			return m.mergeWithoutChoice(ctx, err)
 		case len(m.reports) == hold.MaxReports:
-			return hint.With(err, "resolve the conflicts that aergo conflicts lists on either side, and merge again")
+			return m.holdEverything(ctx, err, faults[0].Words)
 		default:
 			m.reports = append(m.reports, faults)
 		}
 	}
+}
+
+// mergeWithoutChoice merges as if no side had been chosen, since the choice leads to a fault that no hold
+// avoids. It returns that fault if the choice was all that there was to do.
+func (m *job) mergeWithoutChoice(ctx context.Context, fault error) error {
+	m.Mode, m.reports = object.ModeExclude, nil
+	if err := m.makeRightHead(ctx); err != nil {
+		return err
+	}
+	if m.out.UpToDate {
+		return fault
+	}
+	m.repo.Opts.Note("no side was chosen, and the conflicts are listed instead: " + fault.Error())
+	return nil
+}
+
+// holdEverything is the last resort: it makes a merge block in which all incoming transactions wait. That
+// needs no check but that the target's tables stay as they are. If they do not, it returns the last fault.
+func (m *job) holdEverything(ctx context.Context, fault error, words string) error {
+	signer, err := m.sealer(ctx, m.ledger)
+	if err != nil {
+		return err
+	}
+	order := merge.Request{
+		Branch: m.target.ID, Message: m.Message, Signer: signer, Orderer: m.Orderer, Now: m.repo.Now(), KeepsEmpty: true,
+		Extensions: approval.Extensions(m.Approvals),
+		Policy:     hold.Policy{KeepsTarget: true, LastResort: "all changes of this merge wait, since one of them has a fault: " + words},
+	}
+	res, err := merge.Merge(ctx, m.ledger, m.writer, m.plan, order)
+	if errors.Is(err, merge.ErrNothing) {
+		m.out.UpToDate = true
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	l := edit.WithWriter(m.ledger, m.writer)
+	for _, kind := range [...]key.Kind{key.KindSchema, key.KindRow} {
+		span := state.Span{From: []byte{byte(kind)}, To: []byte{byte(kind) + 1}}
+		err := state.DiffWithin(ctx, l.State(m.plan.Target), l.State(res.Block), span, func(_, _, _ []byte) error { return fault })
+		if err != nil {
+			return err
+		}
+	}
+	return m.report(ctx, res)
 }
 
 // attempt makes the new head, and checks it.
@@ -71,7 +127,8 @@ func (m *job) policy() hold.Policy {
 	return p
 }
 
-// checkMayHold fails if a proposal's merge holds transactions, and its report shows no conflict for that.
+// checkMayHold fails if a proposal's merge holds transactions, and its report shows no conflict for that. It
+// also fails if the signer had to correct a value, and the target takes nothing but the approved changes.
 func (m *job) checkMayHold(ctx context.Context) error {
 	if !m.isProposed && !m.takesOneBlock() || m.out.UpToDate || m.out.FastForward || m.DryRun && m.unresolved.Fresh > 0 {
 		return nil
@@ -81,17 +138,20 @@ func (m *job) checkMayHold(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		isWhole := !m.takesOneBlock() || !editions.Of(l.Edition).Holds ||
+			!slices.ContainsFunc(body.Entries, func(e object.Entry) bool { return e.Order == 0 })
 		for _, id := range body.Orders {
 			order, err := l.Order(ctx, id)
 			if err != nil {
 				return err
 			}
-			if order.Holds != nil {
-				return hint.With(fmt.Errorf("merge: %w: %w", edit.ErrConflict, ErrHolds),
-					"make this merge on a new branch from "+string(m.target.Name)+", resolve any conflicts there, and run aergo propose")
-			}
+			isWhole = isWhole && order.Holds == nil
 		}
-		return nil
+		if isWhole {
+			return nil
+		}
+		return hint.With(fmt.Errorf("merge: %w: %w", edit.ErrConflict, ErrHolds),
+			"make this merge on a new branch from "+string(m.target.Name)+", resolve any conflicts there, and run aergo propose")
 	})
 }
 

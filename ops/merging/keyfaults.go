@@ -50,10 +50,11 @@ func (m *job) holdsTable(id string) bool {
 	})
 }
 
-// refuseToMove returns the error of a target that cannot make the blocks that move rows.
+// refuseToMove returns the error of a target that cannot make the blocks that move rows. A pusher is asked to
+// make them, unless they have tried already, and so is the author of a proposal. Otherwise the table waits.
 func (m *job) refuseToMove(t *keyChange) error {
 	refusal := fmt.Errorf("table %s: %w on one side, and %w", t.name(), ErrKeyChanged, ErrMovesRows)
-	if m.plan.FastForward && !m.isProtected { // the source has tried already
+	if !m.isProtected && (m.plan.FastForward || m.from != FromPush && !m.isProposed) {
 		return t.blameTable(refusal)
 	}
 	return hint.With(refusal, "run aergo merge "+m.plan.Target.ID.Short()+" on the other branch first, in a clone")
@@ -186,6 +187,35 @@ func (k *keySetter) checkClashes(target, source branch.Block) error {
 		}
 		if faults != nil {
 			return cmp.Or(past.Err(), k.blameOldSide(t, "changes of both sides set the same cell", faults))
+		}
+	}
+	return past.Err()
+}
+
+// checkKeysApply blames a table whose new key belongs to an incoming migration that waits at merged. Moving
+// the rows would apply a part of it.
+func (k *keySetter) checkKeysApply(merged branch.Block) error {
+	if !editions.Of(k.ledger.Edition).Holds {
+		return nil
+	}
+	past, err := cellwise.TryForward(k.ctx, k.ledger, k.plan.Target, merged)
+	if err != nil {
+		return err
+	}
+	for i := range k.tables {
+		t := &k.tables[i]
+		isLeftOut := func(c *cellwise.Change) bool {
+			setsKey := func(op operation.Op) bool {
+				return op.Code == operation.Define && op.Table == t.table && op.Writes(table.KeyField)
+			}
+			return !c.ByMerge && slices.ContainsFunc(c.Ops, setsKey) && past.Status(c.Tx).IsAbsent
+		}
+		definitions := map[string]bool{schemaRow(t.table): true}
+		if !t.theirsRekeyed || t.oursRekeyed {
+			continue
+		}
+		if slices.ContainsFunc(past.ReadOnlyIn(k.plan.Source.ID, k.plan.Target.ID, definitions), isLeftOut) {
+			return cmp.Or(past.Err(), k.blameOldSide(t, "the migration that changes it waits", nil))
 		}
 	}
 	return past.Err()

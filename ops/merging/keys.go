@@ -20,6 +20,7 @@ import (
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/hiddenkey"
+	"aergo/table/migration"
 )
 
 // A merge matches rows by key, so it cannot directly merge a table whose key has changed on one side. Suppose
@@ -194,8 +195,21 @@ func keyFields(s *table.Schema) []string {
 
 // wasRekeyed reports whether the rows of a table have moved from one key to another, as opposed to the key
 // columns being renamed. Key columns are not stored as fields. So the rows have moved if a column of the new
-// key was a field before, or a column of the old key is a field now.
+// key was a field before, or a column of the old key is a field now. Neither shows if the columns are new,
+// dropped or in another order, so the keys are compared first.
 func wasRekeyed(ctx context.Context, name string, before, now state.Tree, from, to []string) (bool, error) {
+	if slices.Equal(from, to) {
+		return false, nil
+	}
+	schema, _, err := now.Get(ctx, []byte(schemaRow(name)))
+	if err != nil {
+		return false, err
+	}
+	isReordered := !slices.ContainsFunc(from, func(f string) bool { return !slices.Contains(to, f) })
+	if len(from) != len(to) || isReordered || migration.IsDeclared(table.ReadStoredSchema(schema)) { // its renames keep the fields
+		return true, nil
+	}
+
 	for _, side := range []struct {
 		tree       state.Tree
 		key, apart []string
@@ -249,7 +263,7 @@ func (m job) mergeByBaseKeys(ctx context.Context, tables []keyChange) error {
 
 	l := edit.WithWriter(m.ledger, m.writer) // l also reads the intermediate blocks
 	m.ledger, m.hasMovedRows = l, true
-	k := keySetter{job: m, ctx: ctx, tables: tables}
+	k := keySetter{job: m, ctx: ctx, tables: tables, writtenMillis: m.repo.Now()}
 	head, err := k.setKeys(m.target.ID, m.plan.Target, false)
 	if err != nil {
 		return err
@@ -289,6 +303,9 @@ func (m job) mergeByBaseKeys(ctx context.Context, tables []keyChange) error {
 	if err != nil {
 		return err
 	}
+	if err := k.checkKeysApply(head); err != nil {
+		return err
+	}
 	head, err = k.setKeys(m.target.ID, head, true)
 	if err != nil {
 		return err
@@ -308,6 +325,8 @@ type keySetter struct {
 	tables []keyChange
 	aside  []table.Spec // the insertions of the rows that setAside has deleted
 	open   []*openRow
+	// writtenMillis is the time of all its batches, by which a revert knows that they belong together.
+	writtenMillis uint64
 	// isOrdinary makes commits that are not marked as part of a merge, so that their changes have names of
 	// their own.
 	isOrdinary bool
@@ -404,7 +423,7 @@ func (k *keySetter) seal(onBranch object.Hash, head branch.Block, p *branch.Pend
 		return head, err
 	}
 	now := k.repo.Now()
-	signed := branch.CommitRequest{Head: head, Author: signer, Message: message, Authored: now, IsByMerge: !k.isOrdinary}
+	signed := branch.CommitRequest{Head: head, Author: signer, Message: message, Authored: k.writtenMillis, IsByMerge: !k.isOrdinary}
 	batch, err := k.ledger.SignPending(k.writer, p, signed, object.Hash{})
 	if err != nil {
 		return head, err

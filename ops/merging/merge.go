@@ -131,6 +131,9 @@ func MergeBlock(ctx context.Context, c *plumbing.Change, target ref.Branch, sour
 		out.Block, out.Height = target.Head, m.plan.Target.Height
 		return out, err
 	}
+	if source.MovesNoBranch {
+		return out, nil
+	}
 	return out, edit.Advance(ctx, c, target, out.Block)
 }
 

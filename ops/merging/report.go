@@ -94,6 +94,10 @@ func (m *job) finishReport(ctx context.Context) error {
 		return err
 	}
 
+	if err == nil {
+		out.Inherited = min(out.Inherited, left.Inherited) // the source may have resolved them since
+	}
+
 	// Only the transactions that the merge brings count, so that an old conflict does not block other work.
 	// If the merge brings nothing, the source's transactions that an earlier merge excluded count too.
 	// Failing then holds up no work, and keeps a repeated merge from looking clean.

@@ -62,6 +62,8 @@ type Source struct {
 	branch.Block
 	From       Route
 	IsProposed bool // it is merged whole or not at all
+	// MovesNoBranch makes the merge store its blocks, and leave the target where it is.
+	MovesNoBranch bool
 }
 
 // Route says where the source of a merge comes from. The target adopts the open conflicts of any source in

@@ -77,8 +77,8 @@ func (p *proposalState) describeRefusal(merged exchange.MergeResult, err error) 
 	case err == nil && merged.UpToDate:
 		return "it has no changes to merge"
 	case errors.Is(err, merging.ErrHolds):
-		return fmt.Sprintf("it conflicts with %s, which would leave out some changes; %s must merge it into a new branch from %[1]s, "+
-			"resolve any conflicts there, and propose that", p.Into, p.Author)
+		return fmt.Sprintf("it conflicts with %s, which would leave out or correct some changes; %s must merge it into a new branch "+
+			"from %[1]s, resolve any conflicts there, and propose that", p.Into, p.Author)
 	case errors.Is(err, merging.ErrNeedsSteps):
 		return fmt.Sprintf("%v; %s must first propose a branch that ends with that call", err, p.Author)
 	case errors.Is(err, merging.ErrStrayRevert):

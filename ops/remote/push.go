@@ -83,27 +83,8 @@ type PushResult struct {
 // Push asks a remote to merge a local branch into one of its branches. Only committed work is sent.
 //
 // If the remote's branch has the same name, the local branch is then fast-forwarded to it where that is safe;
-// see followRemote. Otherwise it takes the conflicts of its origin. If a network would have to move rows to a
-// new key, the checked-out branch pulls first.
+// see followRemote. Otherwise it takes the conflicts of its origin.
 func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushResult, error) {
-	out, refusal := pushOnce(ctx, r, req)
-	if !errors.Is(refusal, merging.ErrMovesRows) {
-		return out, refusal
-	}
-	current, err := r.CurrentBranch(ctx)
-	if err != nil {
-		return out, err
-	}
-	if cmp.Or(req.From, current.Name) != current.Name || out.Branch != current.Name || req.Mode != object.ModeExclude {
-		return out, refusal
-	}
-	if _, err := Pull(ctx, r, PullRequest{Remote: req.Remote, Strict: req.Strict}); err != nil {
-		return out, err
-	}
-	return pushOnce(ctx, r, req)
-}
-
-func pushOnce(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushResult, error) {
 	var out PushResult
 	b, err := req.localBranch(ctx, r)
 	if err != nil {
@@ -139,7 +120,7 @@ func pushOnce(ctx context.Context, r *plumbing.Repository, req PushRequest) (Pus
 		return out, err
 	}
 	// Do not hold the local lock here: two repositories may push to each other.
-	answer, err := requestMerge(ctx, r, other, b, exchange.RemoteMerge{
+	answer, pushed, err := requestMerge(ctx, r, other, b, exchange.RemoteMerge{
 		Branch: req.Branch, Head: b.Head, Tags: tags, Mode: req.Mode, Strict: req.Strict, Message: req.Message,
 	})
 	if err == nil {
@@ -176,17 +157,84 @@ func pushOnce(ctx context.Context, r *plumbing.Repository, req PushRequest) (Pus
 		if out.Open > 0 && !out.LocalMoved && b.Name == req.Branch {
 			out.Behind = takeConflicts(ctx, r, home, b, &out)
 		}
-		explain.ReportPush(ctx, r, b.Head, out.LocalMoved, &out.Merged, merging.WithoutChoice)
+		explain.ReportPush(ctx, r, pushed, out.LocalMoved, &out.Merged, merging.WithoutChoice)
 	}
 	return out, nil
 }
 
+// maxPreparedPushes bounds how often a push is prepared again because the network's branch has moved.
+const maxPreparedPushes = 8
+
 // requestMerge asks a remote to merge the head of b.
+//
+// A network does not make the blocks that move rows to a new key. If it would have to, the merge is made
+// here, beside b, and its result is pushed instead. pushed is the head that was sent last.
+func requestMerge(
+	ctx context.Context, r *plumbing.Repository, other exchange.Remote, b ref.Branch, req exchange.RemoteMerge,
+) (answer exchange.RemoteMergeResult, pushed object.Hash, err error) {
+	answer, err = requestSignedMerge(ctx, r, other, b, req)
+	for range maxPreparedPushes {
+		if !errors.Is(err, merging.ErrMovesRows) {
+			break
+		}
+		prepared := b
+		prepared.Head, err = prepareMerge(ctx, r, other, b, req)
+		if err != nil {
+			break
+		}
+		req.Head = prepared.Head
+		answer, err = requestSignedMerge(ctx, r, other, prepared, req)
+	}
+	return answer, req.Head, err
+}
+
+// prepareMerge merges the remote's branch into b, with the side that req chooses, and returns the new head. b
+// does not move.
+func prepareMerge(
+	ctx context.Context, r *plumbing.Repository, other exchange.Remote, b ref.Branch, req exchange.RemoteMerge,
+) (head object.Hash, _ error) {
+	refs, err := remoteRefs(ctx, r, other)
+	if err != nil {
+		return head, err
+	}
+	theirs, err := branchNamed(refs, req.Branch)
+	if err != nil {
+		return head, err
+	}
+	if err := PrefetchChecked(ctx, r, other.Objects(), theirs.Head); err != nil {
+		return head, err
+	}
+	if _, err := prefetchFiles(ctx, r, other.Objects(), theirs.Head); err != nil {
+		return head, err
+	}
+
+	opposite := map[object.Mode]object.Mode{object.ModeOurs: object.ModeTheirs, object.ModeTheirs: object.ModeOurs}
+	backwards := merging.Request{
+		Mode: cmp.Or(opposite[req.Mode], req.Mode), Strict: req.Strict, Message: fmt.Sprintf("Merge %s into %s", req.Branch, b.Name),
+	}
+	err = receiveFrom(ctx, r, other.Objects(), "push", func(c *plumbing.Change, rc *Receiver) error {
+		if err := Admit(ctx, r, c, rc, theirs.Head); err != nil {
+			return err
+		}
+		c.Ledger = rc.Ledger
+		source, err := rc.Ledger.Block(ctx, theirs.Head)
+		if err != nil {
+			return err
+		}
+		from := merging.Source{Block: source, From: merging.FromRemote, MovesNoBranch: true}
+		merged, err := merging.MergeBlock(ctx, c, b, from, backwards)
+		head = merged.Block
+		return err
+	})
+	return head, err
+}
+
+// requestSignedMerge asks a remote once to merge the head of b.
 //
 // A network with fees charges only people who have signed, and refuses a push that brings no new commit. Such
 // a push is retried with an empty commit on top. The commit is the pusher's consent to pay, and no delegate
 // can use it twice, since it is no longer new to the network afterwards. b does not move.
-func requestMerge(
+func requestSignedMerge(
 	ctx context.Context, r *plumbing.Repository, other exchange.Remote, b ref.Branch, req exchange.RemoteMerge,
 ) (exchange.RemoteMergeResult, error) {
 	answer, err := other.Merge(ctx, localSource{repo: r}, req)

@@ -305,7 +305,8 @@ func TestTeamsKeepTheirTotals(t *testing.T) {
 func TestRareTeamsKeepTheirTotals(t *testing.T) {
 	t.Parallel()
 	seeds := map[string][]uint64{
-		"transfers": {23, 82}, "equal-transfers": {3, 14, 48, 64, 127, 1200013, 1200121}, "orders": {24, 700191, 990108, 1600032},
+		"transfers": {23, 82}, "equal-transfers": {3, 14, 48, 64, 127, 1200013, 1200121, 560116205674600469},
+		"orders":                  {24, 700191, 990108, 1600032},
 		"orders-with-reused-keys": {104, 182, 880053, 880102, 1400145, 1600032, 1600054, 4832915203950021634},
 		"members":                 {2, 990146, 1600199, 4832915203950021542},
 	}
