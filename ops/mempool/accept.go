@@ -312,6 +312,9 @@ func accept(
 	if err != nil || len(undecided) == 0 {
 		return nil, err
 	}
+	if err := q.checkSameRows(ctx, re.Head(), a); err != nil && !plumbing.IsLacking(err) {
+		return nil, fmt.Errorf("changes %s: %w", a.Batch.ID.Short(), err)
+	}
 	at, err := earliestBlockTime(q.ledger, a, now)
 	if err != nil {
 		return nil, err

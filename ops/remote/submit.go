@@ -10,6 +10,7 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/hint"
+	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
@@ -73,6 +74,9 @@ func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req 
 		out.Submitted, err = to.Submit(ctx, s)
 		return err
 	})
+	if errors.Is(err, edit.ErrConflict) { // a daemon sends no hints
+		return out, hint.With(err, mempool.HintOtherRow)
+	}
 	if err != nil {
 		return out, err
 	}
