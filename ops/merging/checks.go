@@ -41,7 +41,8 @@ var checks = [...]struct {
 	{on: mergeBlock | Pick | Replay, check: (*Review).checkRowsOfCalls},
 	{on: Pick, check: (*Review).checkPickedRows},
 	{on: mergeBlock, check: (*Review).checkErased},
-	{on: mergeBlock, check: (*Review).checkMigrations, applies: func(r editions.Rules) bool { return r.SchemaNotes }},
+	{on: mergeBlock | Pick | Decision, check: (*Review).checkUnrecorded, applies: hasNotes},
+	{on: mergeBlock, check: (*Review).checkMigrations, applies: hasNotes},
 	{on: mergeBlock, check: (*Review).checkDrops, applies: func(r editions.Rules) bool { return r.SchemaCells }},
 	{on: mergeBlock, check: (*Review).checkReverts, applies: canHold},
 	{on: mergeBlock, check: (*Review).checkMoves, applies: canHold},
@@ -54,6 +55,8 @@ var checks = [...]struct {
 }
 
 func canHold(r editions.Rules) bool { return r.Holds }
+
+func hasNotes(r editions.Rules) bool { return r.SchemaNotes }
 
 // Review holds new blocks that are to be checked.
 type Review struct {
