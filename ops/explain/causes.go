@@ -149,7 +149,7 @@ func (c cause) describeObstacle() string {
 	case reason == object.ReasonDependent:
 		return who + "'s change builds on an earlier one, which was left out"
 	case reason == object.ReasonRule:
-		return cmp.Or(c.describeAmount(), who+"'s change") + " would break a rule" + c.detail()
+		return cmp.Or(c.describeAmount(), who+"'s change would break") + " a rule" + c.detail()
 	case reason == object.ReasonContract:
 		return who + "'s call was refused by the contract" + c.detail()
 	case reason == object.ReasonResolver:
@@ -192,7 +192,7 @@ func (c cause) describeClash() string {
 	return fmt.Sprintf("%s's change waits as a whole, because %s has %s %s meanwhile", who, by.Author.Name, verb, what)
 }
 
-// describeAmount compares an addition to the cell with what is there, and ends with the subject of the next
+// describeAmount compares an addition to the cell with what is there, and ends with the verb of the next
 // sentence. It returns "" unless the transaction makes exactly one such addition.
 func (c cause) describeAmount() string {
 	var amounts []value.Field
@@ -210,12 +210,12 @@ func (c cause) describeAmount() string {
 
 	plain := func(enc []byte) string { return string(value.AppendPlain(nil, enc)) }
 	amount, isTaken := strings.CutPrefix(plain(amounts[0].Enc), "-")
-	format := "%s added %s, and %s is now %s. That"
+	format := "%s added %s, and %s is now %s. In the merge, that broke"
 	if isTaken {
-		format = "%s took %s, and %s is now %s. That"
+		format = "%s took %s, and %s is now %s. In the merge, that broke"
 	}
 	if rest, err := value.Add(c.row[at].Enc, amounts[0].Enc); err == nil && isTaken && strings.HasPrefix(plain(rest), "-") {
-		format = "%s took %s, but %s is only %s. That"
+		format = "%s took %s, but %s is only %s. That would break"
 	}
 	return fmt.Sprintf(format, c.claim.By.Author.Name, amount, c.row[at].Name, plain(c.row[at].Enc))
 }

@@ -11,6 +11,7 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/store"
 	"aergo/table/cellmerge"
+	"aergo/table/operation"
 )
 
 // DecidedCells compares two blocks, from and to. It returns the cells that have an unresolved conflict in the
@@ -50,12 +51,19 @@ func DecidedCells(
 	}
 
 	var cells []*OpenRecord
+	chunks := branch.ChunkReader{Chain: l.Chain}
 	for _, was := range before.Cells {
 		remains := map[exchange.TxID]bool{}
 		for _, x := range after.cell(was.Row, was.Field).Others {
 			remains[x.Tx] = true
 		}
 		gone := slices.DeleteFunc(slices.Clone(was.Others), func(x Option) bool { return remains[x.Tx] })
+		replacesShown := func(x Option) bool {
+			return !x.Waits || isDone(x.Tx) && !onlyAddsTo(ctx, l, &chunks, x.Tx, was)
+		}
+		if len(gone) > 0 && was.Row != "" && slices.ContainsFunc(gone, replacesShown) {
+			gone = slices.Insert(gone, 0, was.Shown)
+		}
 		if len(gone) > 0 {
 			cells = append(cells, decidedCell(was, shown[was.Row], gone, isDone))
 		}
@@ -63,10 +71,25 @@ func DecidedCells(
 	return DescribeSince(ctx, l, forms, from, to, cells)
 }
 
+// onlyAddsTo reports whether a transaction is known to set no value in a cell, so that the cell's value lives
+// on in the result.
+func onlyAddsTo(ctx context.Context, l *branch.Ledger, chunks *branch.ChunkReader, id exchange.TxID, cell *OpenRecord) (only bool) {
+	batch, err := l.Batch(ctx, id.Batch)
+	if err != nil {
+		return false
+	}
+	sets := func(op operation.Op) bool { return string(op.Key) == cell.Row && !op.Code.IsDelta() && op.Writes(cell.Field) }
+	err = chunks.Transactions(ctx, batch, id.Index, 1, branch.WithNames(l.Runtime, func(_ uint64, tx *object.Transaction, dict any) error {
+		l.Runtime.Operations(tx, dict, func(ops []operation.Op) { only = len(ops) > 0 && !slices.ContainsFunc(ops, sets) })
+		return nil
+	}))
+	return err == nil && only
+}
+
 // decidedCell returns a record of a cell after its conflict was decided. The argument was is the cell's
 // record from before the decision, and row holds the value that the cell shows now. gone lists the
 // conflicting values that the cell no longer has. The field Others of the result holds the values that lost,
-// chosen from gone and the previously shown value.
+// chosen from gone.
 func decidedCell(was *OpenRecord, row []byte, gone []Option, isDone func(exchange.TxID) bool) *OpenRecord {
 	o := &OpenRecord{Row: was.Row, Field: was.Field}
 	o.setRow(row, cellmerge.Row{})
@@ -77,9 +100,6 @@ func decidedCell(was *OpenRecord, row []byte, gone []Option, isDone func(exchang
 		return o.Same(x, o.Shown)
 	}
 
-	if was.Row != "" && slices.ContainsFunc(gone, func(x Option) bool { return !x.Waits || isDone(x.Tx) }) {
-		gone = slices.Insert(gone, 0, was.Shown)
-	}
 	o.Others = slices.DeleteFunc(gone, func(x Option) bool {
 		return x.Waits && isDone(x.Tx) || !x.Waits && (isShown(x) || x.Tx == (exchange.TxID{}) && x.Value == nil)
 	})
