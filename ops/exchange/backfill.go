@@ -2,11 +2,14 @@ package exchange
 
 import "fmt"
 
-// Backfill is a column that a migration has filled by statements of its own, which a merge cannot repeat.
+// Backfill is a column or a table that a migration has filled by statements of its own, which a merge cannot
+// repeat.
 type Backfill struct {
 	Table  string `json:"table"`
-	Column string `json:"column"`
-	Rows   uint64 `json:"rows"` // added by the other side
+	Column string `json:"column"` // empty if Into is set
+	Rows   uint64 `json:"rows"`   // added by the other side
+	// Into is a table to which the migration has added rows with values from the rows of Table.
+	Into string `json:"into,omitempty"`
 }
 
 func (b Backfill) String() string {
@@ -14,5 +17,9 @@ func (b Backfill) String() string {
 	if b.Rows == 1 {
 		rows, them = "row", "it"
 	}
-	return fmt.Sprintf("%d %s of %s came after the backfill of %s; repeat its UPDATE for %s", b.Rows, rows, b.Table, b.Column, them)
+	filled, statement := b.Column, "UPDATE"
+	if b.Into != "" {
+		filled, statement = "table "+b.Into, "INSERT ... SELECT"
+	}
+	return fmt.Sprintf("%d %s of %s came after the backfill of %s; repeat its %s for %s", b.Rows, rows, b.Table, filled, statement, them)
 }

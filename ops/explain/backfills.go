@@ -75,6 +75,7 @@ func addBackfills(ctx context.Context, l *branch.Ledger, own, other work, m *exc
 	}
 	changes := past.ReadOnlyIn(own.to.ID, other.to.ID, nil)
 	slices.SortFunc(changes, func(a, b *cellwise.Change) int { return a.Position.Compare(b.Position) })
+	inserted := map[string]*insertion{}
 	for i, c := range changes {
 		// The first part of a migration has no mark, and some tools record the version afterwards.
 		isMigration := slices.ContainsFunc(changes[i:min(i+2, len(changes))], showsMigration)
@@ -83,6 +84,10 @@ func addBackfills(ctx context.Context, l *branch.Ledger, own, other work, m *exc
 				t.noteUpdate(op.Fields, isMigration)
 			}
 		}
+		noteInsertions(inserted, c, isMigration)
+	}
+	if err := addCopies(ctx, l, own, inserted, tables, m); err != nil {
+		return err
 	}
 	for _, id := range slices.Sorted(maps.Keys(tables)) {
 		t := tables[id]
@@ -121,36 +126,24 @@ func (t *outgrownTable) noteUpdate(fields []operation.Arg, isMigration bool) {
 	}
 }
 
-// findOutgrown returns such tables by ID. There are none unless own has changed a schema or recorded a
-// version.
+// findOutgrown returns such tables by ID. There are none unless own has changed rows, and has changed a
+// schema or recorded a version.
 func findOutgrown(ctx context.Context, l *branch.Ledger, own, other work) (map[string]*outgrownTable, error) {
 	base, now := l.State(own.from), l.State(own.to)
-	changed, migrates := map[string][]byte{}, false
-	for _, kind := range []key.Kind{key.KindSchema, key.KindRow} {
-		for rest, more := (state.Span{From: []byte{byte(kind)}, To: []byte{byte(kind) + 1}}), true; more; {
-			err := state.DiffWithin(ctx, base, now, rest, func(k, _, _ []byte) error {
-				_, id, _, err := key.Split(k)
-				if err != nil {
-					return err
-				}
-				if kind == key.KindSchema || migration.RecordsVersions(id) {
-					migrates = true
-					return nil
-				}
-				changed[id], rest.From = key.TablePrefix(id), key.PrefixEnd(key.TablePrefix(id))
-				return errNextTable
-			})
-			more = errors.Is(err, errNextTable)
-			if err != nil && !more {
-				return nil, err
-			}
-		}
+	changed, migrates, err := listChangedTables(ctx, base, now)
+	if err != nil {
+		return nil, err
 	}
-	if !migrates {
+	if !migrates || len(changed) == 0 {
 		return nil, nil
 	}
+	grown, _, err := listChangedTables(ctx, l.State(other.from), l.State(other.to))
+	if err != nil {
+		return nil, err
+	}
 	tables := map[string]*outgrownTable{}
-	for id, prefix := range changed {
+	for _, id := range grown {
+		prefix := key.TablePrefix(id)
 		t, err := readOutgrown(ctx, id, base, now)
 		if err != nil {
 			return nil, err
@@ -171,6 +164,32 @@ func findOutgrown(ctx context.Context, l *branch.Ledger, own, other work) (map[s
 		}
 	}
 	return tables, nil
+}
+
+// listChangedTables returns the tables whose rows differ between two states. migrates is set if a schema
+// differs, or a table of versions, which is not listed.
+func listChangedTables(ctx context.Context, base, now state.Tree) (ids []string, migrates bool, _ error) {
+	for _, kind := range []key.Kind{key.KindSchema, key.KindRow} {
+		for rest, more := (state.Span{From: []byte{byte(kind)}, To: []byte{byte(kind) + 1}}), true; more; {
+			err := state.DiffWithin(ctx, base, now, rest, func(k, _, _ []byte) error {
+				_, id, _, err := key.Split(k)
+				if err != nil {
+					return err
+				}
+				if kind == key.KindSchema || migration.RecordsVersions(id) {
+					migrates = true
+					return nil
+				}
+				ids, rest.From = append(ids, id), key.PrefixEnd(key.TablePrefix(id))
+				return errNextTable
+			})
+			more = errors.Is(err, errNextTable)
+			if err != nil && !more {
+				return nil, false, err
+			}
+		}
+	}
+	return ids, migrates, nil
 }
 
 var errNextTable = errors.New("skip the rest of the table")
