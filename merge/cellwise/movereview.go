@@ -162,12 +162,24 @@ func (m Move) reviewRows(ctx context.Context, r *tableReview, o *objection) erro
 		if v, _ := table.Lookup(left, o.id); m.IsRevert && before != nil && value.Equal(v, fill) && fill != nil { // a merge has put it there
 			return nil
 		}
+		if m.IsRevert && o.part == "" && before != nil && gainsOnlyFills(r.schemas[1], before, left) {
+			return nil
+		}
 		at := object.Exclusion{Reason: object.ReasonFieldChanged, Key: bytes.Clone(k), Field: o.id}
 		if o.part == "" {
 			at.Reason = object.ReasonRowChanged
 		}
 		return o.newMoveError(r, at)
 	})
+}
+
+// gainsOnlyFills reports whether a row is as it was, but for the fills of further columns.
+func gainsOnlyFills(schema table.StoredSchema, was, is []byte) bool {
+	rest := slices.DeleteFunc(table.FieldList(is), func(f value.Field) bool {
+		_, had := table.Lookup(was, f.Name)
+		return !had && value.Same(f.Enc, migration.Fill(schema, f.Name))
+	})
+	return slices.EqualFunc(rest, table.FieldList(was), func(a, b value.Field) bool { return a.Name == b.Name && value.Same(a.Enc, b.Enc) })
 }
 
 func (o *objection) newMoveError(r *tableReview, at object.Exclusion) error {

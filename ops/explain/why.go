@@ -138,12 +138,66 @@ func selectBlock(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 			b = shown
 		}
 	}
-	out, err := selectApplied(ctx, l, b)
+	out, err := selectWithMerge(ctx, l, b)
 	if err == nil && len(out) == 0 {
 		err = hint.With(fmt.Errorf("commit %s: %w: it applied no changes", b.ID.Short(), plumbing.ErrNothing),
 			"name a commit that changed something; aergo log lists the commits, and aergo show COMMIT their changes")
 	}
 	return out, err
+}
+
+// selectWithMerge is like selectApplied. But if b ends a merge that has moved rows to a new key, it selects
+// all blocks of that merge. Those that move rows have the same time of writing.
+func selectWithMerge(ctx context.Context, l *branch.Ledger, b branch.Block) ([]object.Selection, error) {
+	own, err := selectApplied(ctx, l, b)
+	if err != nil {
+		return nil, err
+	}
+	written, isMove, err := readMoveTime(ctx, l, b)
+	if err != nil || !isMove {
+		return own, err
+	}
+	all, hasMerge := own, false
+	for !b.Parent.IsZero() {
+		b, err = l.Block(ctx, b.Parent)
+		if err != nil {
+			return nil, err
+		}
+		at, isMove, err := readMoveTime(ctx, l, b)
+		if err != nil {
+			return nil, err
+		}
+		isMerge := !hasMerge && !b.Absorbed.IsZero()
+		if !isMerge && (!isMove || at != written) {
+			break
+		}
+		earlier, err := selectApplied(ctx, l, b)
+		if err != nil {
+			return nil, err
+		}
+		all, hasMerge = append(earlier, all...), hasMerge || isMerge
+	}
+	if !hasMerge {
+		return own, nil
+	}
+	return all, nil
+}
+
+// readMoveTime returns the time of b's batch, if it has just one, which a merge has made outside of its own
+// block.
+func readMoveTime(ctx context.Context, l *branch.Ledger, b branch.Block) (millis uint64, ok bool, _ error) {
+	body, err := l.Body(ctx, b)
+	if err != nil {
+		return 0, false, err
+	}
+	if len(body.Orders) > 0 || len(body.Entries) != 1 {
+		return 0, false, nil
+	}
+	batch, err := l.Batch(ctx, body.Entries[0].Batch)
+	if err != nil {
+		return 0, false, err
+	}
+	return batch.TimeMillis, batch.ByMerge(), nil
 }
 
 // selectRange returns, oldest first, the transactions that were applied in the revision range from..to,

@@ -65,6 +65,25 @@ func (s Site) ReadOrder(ctx context.Context, head state.Tree, items []object.Sel
 	return o, s.eachOperation(ctx, items, o.noteWrites)
 }
 
+// ChangesKey reports whether some transactions give a key to a table that head has.
+func (s Site) ChangesKey(ctx context.Context, head state.Tree, items []object.Selection) (bool, error) {
+	var schemas [][]byte
+	err := s.eachOperation(ctx, items, func(op *operation.Op) {
+		if op.Code == operation.Define && op.Writes(table.KeyField) {
+			schemas = append(schemas, bytes.Clone(op.Key))
+		}
+	})
+	if err != nil {
+		return false, err
+	}
+	for _, k := range schemas {
+		if _, exists, err := head.Get(ctx, k); err != nil || exists {
+			return exists, err
+		}
+	}
+	return false, nil
+}
+
 func (s Site) eachOperation(ctx context.Context, items []object.Selection, fn func(*operation.Op)) error {
 	l := s.Ledger
 	chunks := branch.ChunkReader{Chain: l.Chain}

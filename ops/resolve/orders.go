@@ -122,14 +122,19 @@ func (o orderStep) run(ctx context.Context, items []object.Selection) error {
 }
 
 func (o orderStep) pick(ctx context.Context, items []object.Selection) error {
-	head := o.head
-	if err := o.decide(ctx, items); err != nil {
+	head, blank := o.head, *o.out
+	err := o.decide(ctx, items)
+	if errors.Is(err, edit.ErrConflict) || errors.Is(err, merge.ErrSchemaConflict) {
+		o.head = head
+		return o.pickByMerge(ctx, items, blank, err)
+	}
+	if err != nil {
 		return err
 	}
 	if o.head.ID == head.ID {
 		return nil
 	}
-	err := explain.ReportPickedBackfills(ctx, o.ledger, head, o.head, items[0].Batch, o.out)
+	err = explain.ReportPickedBackfills(ctx, o.ledger, head, o.head, items[0].Batch, o.out)
 	if plumbing.IsLacking(err) {
 		return nil
 	}

@@ -122,6 +122,9 @@ func (u *reverter) revertAll(applied []branch.TxTrace, w store.Writer, skipChang
 			return nil, err
 		}
 		looksUndone, err := u.revert(t)
+		if isRefusal(err) && !errors.As(err, new(*ChangedError)) {
+			err = u.revertWithKey(applied[:i+1], err)
+		}
 		switch {
 		case errors.Is(err, edit.ErrConflict) && wroteOnlyResults(u.records, t):
 			continue

@@ -36,7 +36,8 @@ func (c *client) describe() string {
 	return c.query(`SELECT table_name, column_name, data_type, is_nullable, character_maximum_length, column_default IS NULL
 FROM information_schema.columns WHERE table_schema = 'public' ORDER BY 1, 2;
 SELECT indexname FROM pg_indexes WHERE schemaname = 'public' ORDER BY 1;
-SELECT conname FROM pg_constraint WHERE connamespace = 'public'::regnamespace ORDER BY 1;
+SELECT conname, CASE contype WHEN 'p' THEN pg_get_constraintdef(oid) END FROM pg_constraint
+WHERE connamespace = 'public'::regnamespace ORDER BY 1;
 SELECT typname FROM pg_type WHERE typtype = 'e'; TABLE schema_migrations`) + "\n" + c.query("SELECT * FROM items ORDER BY id")
 }
 
@@ -241,18 +242,74 @@ func TestDeletedRowDoesNotLiveOnInACopy(t *testing.T) {
 
 func TestNewPrimaryKeyReachesTheOtherSidesRows(t *testing.T) {
 	t.Parallel()
-	const migration = "ALTER TABLE items DROP CONSTRAINT items_pkey, ADD PRIMARY KEY (id, name)"
-	for _, write := range otherWrites() {
+	const dropKey = "ALTER TABLE items DROP CONSTRAINT items_pkey"
+	for _, migration := range []string{
+		dropKey + ", ADD PRIMARY KEY (id, name)", dropKey + ", ADD PRIMARY KEY (name)", dropKey,
+		"BEGIN; ALTER TABLE items ADD rank int NOT NULL DEFAULT 1; " + dropKey + ", ADD PRIMARY KEY (rank, id); COMMIT",
+	} {
+		for n, write := range otherWrites() {
+			reference := newEmptyWorld(t).connect("shop")
+			reference.run(migratedSchema, write, migration)
+			w := newEmptyWorld(t)
+			w.diverge(migratedSchema, write, migration)
+			c := w.connect("shop")
+			c.run("SELECT aergo_branch('picking')")
+			before, want := c.describe(), reference.describe()
+			expect := func(step, want string) {
+				t.Helper()
+				if got := c.describe(); got != want {
+					t.Errorf("%s\n%s\n%s gives\n%s\nwant\n%s", write, migration, step, got, want)
+				}
+			}
+
+			c.run("SELECT aergo_merge('side')")
+			if conflicts := c.query("SELECT count(*) FROM aergo_conflicts"); conflicts != "0" {
+				expect("the conflict", before)
+				if conflicts != "1" || n == 0 {
+					t.Errorf("%s\n%s\nhave %s conflicts", write, migration, conflicts)
+				}
+				continue
+			}
+			expect("the merge", want)
+			if _, err := w.repo.Revert(t.Context(), "HEAD", ""); err != nil {
+				t.Errorf("%s\n%s\nits revert gives %v", write, migration, err)
+			}
+			expect("its revert", before)
+
+			repotest.Checkout(t, w.repo, "picking")
+			c.run("SELECT aergo_switch('picking')")
+			if _, err := w.repo.CherryPick(t.Context(), "side", ""); err != nil {
+				t.Errorf("%s\n%s\nits pick gives %v", write, migration, err)
+			}
+			expect("the pick", want)
+			repotest.Verify(t, w.repo)
+		}
+	}
+}
+
+// No row of such a table has the new key's columns as fields, or the old key's afterwards.
+func TestKeyOfOtherColumnsNeverMisplacesARow(t *testing.T) {
+	t.Parallel()
+	const schema = "CREATE TABLE t (a int, b int, n int, PRIMARY KEY (a, b)); INSERT INTO t VALUES (1, 2, 0)"
+	const write = "INSERT INTO t VALUES (3, 4, 0)"
+	for _, migration := range []string{
+		"ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (b, a)",
+		"BEGIN; ALTER TABLE t DROP b, ADD c int NOT NULL DEFAULT 9, ADD PRIMARY KEY (a, c); COMMIT",
+		"ALTER TABLE t RENAME b TO c",
+	} {
 		reference := newEmptyWorld(t).connect("shop")
-		reference.run(migratedSchema, write, migration)
-		w := newEmptyWorld(t)
-		w.diverge(migratedSchema, write, migration)
-		c := w.connect("shop")
-		before := c.describe()
-		c.run("SELECT aergo_merge('side')")
-		got, conflicts := c.describe(), c.query("SELECT count(*) FROM aergo_conflicts")
-		if want := map[string]string{"0": reference.describe(), "1": before}[conflicts]; got != want {
-			t.Errorf("%s has %s conflicts, and leaves\n%s", write, conflicts, got)
+		reference.run(schema, write, migration)
+		for _, sides := range [][2]string{{write, migration}, {migration, write}} {
+			w := newEmptyWorld(t)
+			w.diverge(schema, sides[0], sides[1])
+			c := w.connect("shop")
+			const rows = "SELECT * FROM t ORDER BY a"
+			before := c.query(rows)
+			c.run("SELECT aergo_merge('side')")
+			conflicts := c.query("SELECT count(*) FROM aergo_conflicts")
+			if got, want := c.query(rows), map[string]string{"0": reference.query(rows), "1": before}[conflicts]; got != want {
+				t.Errorf("%q have %s conflicts, and leave %s, want %s", sides, conflicts, got, want)
+			}
 		}
 	}
 }

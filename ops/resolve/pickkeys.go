@@ -1,0 +1,88 @@
+package resolve
+
+import (
+	"context"
+	"errors"
+
+	"aergo/branch"
+	"aergo/merge"
+	"aergo/ops/edit"
+	"aergo/ops/exchange"
+	"aergo/ops/merging"
+	"aergo/ops/migrating"
+	"aergo/ops/plumbing"
+	"aergo/repo/editions"
+	"aergo/repo/object"
+)
+
+// A new key moves the rows that its author had, each by a transaction that needs the row unchanged. Only a
+// merge can move the others. So such transactions are picked onto the last block that their author and this
+// branch share, and that pick is merged. None of the author's other commits come with it.
+
+// pickByMerge picks items in that way if they change a key, and if it leaves no conflict. Otherwise it
+// returns refusal, the error of the plain pick. blank is the report before that.
+func (o orderStep) pickByMerge(ctx context.Context, items []object.Selection, blank exchange.MergeResult, refusal error) error {
+	base, ok, err := o.findBaseOfKeyChange(ctx, items)
+	if err != nil && !plumbing.IsLacking(err) {
+		return err
+	}
+	if !ok {
+		return refusal
+	}
+
+	aside, report := *o.decisionBuilder, blank
+	aside.head = base
+	err = orderStep{&aside, o.kind, &report}.decide(ctx, items)
+	if err == nil && aside.head.ID != base.ID {
+		target := o.branch
+		target.Head = o.head.ID
+		source := merging.Source{Block: aside.head, MovesNoBranch: true}
+		report, err = merging.MergeBlock(ctx, o.change, target, source, merging.Request{Message: o.message, Strict: true})
+	}
+	switch {
+	case errors.Is(err, edit.ErrConflict), errors.Is(err, edit.ErrRefused), errors.Is(err, merge.ErrSchemaConflict),
+		errors.Is(err, merging.ErrKeyChanged), err == nil && report.UpToDate:
+		return refusal
+	case err != nil:
+		return err
+	}
+	*o.out = blank
+	o.out.Applied, o.out.Backfills = min(report.Applied, countSelected(items)), report.Backfills
+	o.head, err = o.ledger.Block(ctx, report.Block)
+	return err
+}
+
+// findBaseOfKeyChange returns that block. ok is false if items change no key, or the branch is still there.
+func (o orderStep) findBaseOfKeyChange(ctx context.Context, items []object.Selection) (base branch.Block, ok bool, _ error) {
+	l := o.ledger
+	if !editions.Of(l.Edition).Holds {
+		return base, false, nil
+	}
+	changesKey, err := migrating.Site{Ledger: l}.ChangesKey(ctx, l.State(o.head), items)
+	if err != nil || !changesKey {
+		return base, false, err
+	}
+	batch, err := l.Batch(ctx, items[0].Batch)
+	if err != nil {
+		return base, false, err
+	}
+	seen, err := l.Block(ctx, batch.Mark.Block)
+	if err != nil {
+		return base, false, err
+	}
+	bases, err := merge.Base(ctx, l.Chain, o.head, seen)
+	if err != nil {
+		return base, false, err
+	}
+	if len(bases) != 1 || bases[0].ID == o.head.ID {
+		return base, false, nil
+	}
+	return bases[0], true, nil
+}
+
+func countSelected(items []object.Selection) (n uint64) {
+	for _, item := range items {
+		n += item.Count
+	}
+	return n
+}
