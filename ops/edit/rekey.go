@@ -176,6 +176,7 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 	if err != nil {
 		return nil, err
 	}
+	moves, ch.leaving = slices.Grow(moves, int(count)), make([][]byte, 0, count)
 	taken := make(map[string][]rowkey.Component, count)
 	oldKeys := make(map[string]bool, count)
 	spelling := query.SpellingOf(ch.next)
@@ -207,6 +208,7 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 			return nil
 		}
 		oldKeys[string(tuple)] = true
+		ch.leaving = append(ch.leaving, slices.Concat(prefix, tuple))
 		moves = append(moves, []table.Spec{
 			{Code: table.Del, Table: ch.req.Table, Key: comps},
 			{Code: table.Insert, Table: ch.req.Table, Key: key, Fields: fields, Whole: true},

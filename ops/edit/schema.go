@@ -171,6 +171,7 @@ type schemaChanger struct {
 	retyped []string               // columns whose values must be checked
 	dates   map[string]*dateColumn // the retyped columns that become dates
 	moving  map[string]bool        // encoded keys of the rows that move to a new key
+	leaving [][]byte               // their state keys, ascending
 	later   []string               // old key columns to drop once the rows have moved
 	out     *SchemaChangeResult
 	write   func(i int, specs []table.Spec) (bool, error)
@@ -226,6 +227,9 @@ func (ch *schemaChanger) run() error {
 		}
 	}
 	ch.overlay.Grow(len(values) + 2*len(rows))
+	if err := ch.overlay.Prefetch(ch.leaving, 1); err != nil {
+		return err
+	}
 	for _, specs := range append(values, rows...) {
 		if err := ch.ctx.Err(); err != nil {
 			return err

@@ -31,6 +31,27 @@ func BenchmarkStatements(b *testing.B) {
 	}
 }
 
+// BenchmarkBulk loads 100,000 rows like those of pgbench, and gives them a key afterwards.
+func BenchmarkBulk(b *testing.B) {
+	var rows []byte
+	for i := range 100_000 {
+		rows = fmt.Appendf(rows, "%d,1,0,%84s\n", i+1, "")
+	}
+	for _, each := range []struct{ name, key, then string }{
+		{"COPY", "PRIMARY KEY", ""}, {"COPY and a key", "NOT NULL", "ALTER TABLE t ADD PRIMARY KEY (aid)"},
+	} {
+		b.Run(each.name, func(b *testing.B) {
+			for b.Loop() {
+				c := newWorld(b).connect("shop")
+				c.run("CREATE TABLE t (aid int " + each.key + ", bid int, abalance int, filler char(84))")
+				_, err := c.PgConn().CopyFrom(b.Context(), bytes.NewReader(rows), "COPY t FROM STDIN CSV")
+				must.Do(b, err)
+				c.run(each.then)
+			}
+		})
+	}
+}
+
 // BenchmarkQueries times queries that read all of 200,000 orders.
 func BenchmarkQueries(b *testing.B) {
 	w := newWorld(b)

@@ -23,6 +23,7 @@ type target struct {
 	keys    *sqledit.HiddenKeys // nil until it is needed
 	uniques []*uniqueRows       // lookups for unique constraints, updated on each write
 	indexed []*indexRows        // lookups for unique indexes, updated on each write
+	tableID string              // empty until the first insertion
 	keyRows *uniqueRows         // one of uniques; nil unless hasLooseKey
 
 	entries       []*newEntries // see watchIndexes

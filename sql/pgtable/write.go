@@ -15,16 +15,17 @@ import (
 )
 
 // Insert implements pgquery.Writer.
-func (t *target) Insert(row []pgtype.Value) error {
-	tableID, err := t.id()
-	if err != nil {
-		return err
+func (t *target) Insert(row []pgtype.Value) (err error) {
+	if t.tableID == "" {
+		if t.tableID, err = t.id(); err != nil {
+			return err
+		}
 	}
 	if err := t.checkRow(row); err != nil {
 		return err
 	}
 
-	spec := table.Spec{Code: table.Insert, Table: tableID, Whole: true, Fields: make([]value.Field, 0, len(t.columns)-len(t.Table.Key))}
+	spec := table.Spec{Code: table.Insert, Table: t.tableID, Whole: true, Fields: make([]value.Field, 0, len(t.columns)-len(t.Table.Key))}
 	for column, c := range t.columns {
 		if row[column] == nil || slices.Contains(t.Table.Key, column) {
 			continue
@@ -36,7 +37,7 @@ func (t *target) Insert(row []pgtype.Value) error {
 		spec.Fields = append(spec.Fields, value.Field{Name: c.Name, Enc: enc})
 	}
 	if first := t.Table.Key[0]; t.hasGeneratedKey() && row[first] == nil {
-		if row[first], err = t.newKey(tableID, spec.Fields); err != nil {
+		if row[first], err = t.newKey(t.tableID, spec.Fields); err != nil {
 			return err
 		}
 	}
