@@ -78,7 +78,9 @@ func onlyAddsTo(ctx context.Context, l *branch.Ledger, chunks *branch.ChunkReade
 	if err != nil {
 		return false
 	}
-	sets := func(op operation.Op) bool { return string(op.Key) == cell.Row && !op.Code.IsDelta() && op.Writes(cell.Field) }
+	sets := func(op operation.Op) bool {
+		return string(op.Key) == cell.Row && !op.Code.IsDelta() && op.Writes(cell.Field)
+	}
 	err = chunks.Transactions(ctx, batch, id.Index, 1, branch.WithNames(l.Runtime, func(_ uint64, tx *object.Transaction, dict any) error {
 		l.Runtime.Operations(tx, dict, func(ops []operation.Op) { only = len(ops) > 0 && !slices.ContainsFunc(ops, sets) })
 		return nil
