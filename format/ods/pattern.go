@@ -38,7 +38,8 @@ func (p *patch) findPattern() {
 	var sample []int
 	for row := max(p.Header+1, p.Last-workbook.SampleRows+1); row <= p.Last; row++ {
 		tags.Add(string(xmledit.Without(p.rows[row].Raw, "visibility", "xml:id")))
-		if row == p.Last || slices.ContainsFunc(p.rows[row].Elements(), func(c *xmledit.Node) bool { return !isBlank(c) }) {
+		hasContent := slices.ContainsFunc(p.rows[row].Elements(), func(c *xmledit.Node) bool { return !isBlank(c) })
+		if hasContent || row == p.Last || p.IsForm { // the rows of a form are blank but for their formulas
 			sample = append(sample, row)
 		}
 	}

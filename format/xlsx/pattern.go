@@ -45,6 +45,9 @@ func (p *patch) findPattern() {
 			rows++
 		}
 	}
+	if p.IsForm { // its rows are blank but for their formulas
+		rows = min(p.Last-p.Header, workbook.SampleRows)
+	}
 
 	tag, _ := tags.Most()
 	p.pattern = pattern{open: []byte(tag), columns: map[int]columnStyle{}}

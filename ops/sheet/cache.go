@@ -4,8 +4,10 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"time"
 
 	"aergo/ops/display"
+	"aergo/ops/recalc"
 	"aergo/repo/object"
 )
 
@@ -21,10 +23,12 @@ const (
 // and locks. The zero value is ready to use. It is safe for concurrent use, also across repositories.
 type Cache struct {
 	formats           display.Cache
+	workbooks         recalc.Cache
 	results, segments lruList
 	series            lruList
-	maxSegmentBytes   int // replaces segmentBytes in tests
-	topRows           int // replaces topRows in tests
+	maxSegmentBytes   int           // replaces segmentBytes in tests
+	topRows           int           // replaces topRows in tests
+	resultsWait       time.Duration // replaces resultsWait in tests
 
 	mu    sync.Mutex
 	locks map[object.Hash]chan struct{}

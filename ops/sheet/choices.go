@@ -1,15 +1,23 @@
 package sheet
 
 import (
+	"bytes"
 	"context"
 	"encoding/hex"
+	"errors"
 	"slices"
 
 	"aergo/contract/lang"
 	"aergo/contract/rule"
 	"aergo/format"
+	"aergo/ops/display"
+	"aergo/ops/fulltext"
+	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/inputerr"
+	"aergo/table/value"
 )
 
 // Choice is a value that a column offers.
@@ -45,7 +53,7 @@ func (g *grid) findReferences(ctx context.Context) {
 }
 
 // Choices returns the values that a column offers and that match search: the rows of the table that it refers
-// to, including the user's new rows.
+// to, including the user's new rows, or else the values of its drop-down list.
 func (d *Session) Choices(ctx context.Context, tableName, column, search string) (Choices, error) {
 	g, err := d.openGrid(ctx, tableName)
 	if err != nil {
@@ -56,9 +64,39 @@ func (d *Session) Choices(ctx context.Context, tableName, column, search string)
 		return Choices{}, err
 	}
 	if c.References == "" {
-		return Choices{Items: []Choice{}}, nil
+		return g.listChoices(ctx, c, search)
 	}
 	return d.referenceChoices(ctx, c.References, search)
+}
+
+// listChoices returns the values of a workbook's drop-down list. A value that equals search comes first, and
+// then those that begin with it.
+func (g *grid) listChoices(ctx context.Context, c *Column, search string) (Choices, error) {
+	b, err := g.newWindowBuilder(ctx, &Window{})
+	if err != nil {
+		return Choices{}, err
+	}
+	if err := b.loadResults(ctx, true); err != nil {
+		return Choices{}, err
+	}
+
+	wanted := fulltext.AppendFolded(nil, []byte(search))
+	var equal, beginning, others []Choice
+	for _, text := range g.results.List(c.Name).Values {
+		if enc, err := c.parse(display.Format{}, text, nil); err == nil {
+			text = c.formats.Format(nil).Exact(enc) // as the user would type it
+		}
+		switch folded := fulltext.AppendFolded(nil, []byte(text)); {
+		case bytes.Equal(folded, wanted):
+			equal = append(equal, Choice{Text: text})
+		case bytes.HasPrefix(folded, wanted):
+			beginning = append(beginning, Choice{Text: text})
+		case bytes.Contains(folded, wanted):
+			others = append(others, Choice{Text: text})
+		}
+	}
+	all := slices.Concat(equal, beginning, others)
+	return Choices{Items: append([]Choice{}, all[:min(len(all), maxChoices)]...), More: len(all) > maxChoices}, nil
 }
 
 func (d *Session) referenceChoices(ctx context.Context, tableName, search string) (Choices, error) {
@@ -123,4 +161,42 @@ func (g *grid) findRowWithKey(ctx context.Context, key *Column, text string) (id
 		return nil, err
 	}
 	return []string{hex.EncodeToString(tuple)}, nil
+}
+
+// nameReferences sets row.Names. A partial clone may lack the other table, and then shows only keys.
+func (g *grid) nameReferences(ctx context.Context, row *Row, values [][]byte) error {
+	for i, c := range g.columns {
+		if c.References == "" || isEmpty(values[i]) {
+			continue
+		}
+		name, err := g.session.titleOf(ctx, c.References, values[i])
+		if err != nil && !plumbing.IsLacking(err) && !errors.Is(err, plumbing.ErrOtherTable) && !errors.Is(err, query.ErrNoTable) {
+			return err
+		}
+		if name != "" && row.Names == nil {
+			row.Names = map[int]string{}
+		}
+		if name != "" {
+			row.Names[i] = name
+		}
+	}
+	return nil
+}
+
+// titleOf returns the title of the committed row whose key is the encoded value key, or "".
+func (d *Session) titleOf(ctx context.Context, tableName string, key []byte) (string, error) {
+	g, err := d.openGrid(ctx, tableName)
+	if err != nil || g.keyColumns != 1 {
+		return "", err
+	}
+	keyColumn := g.columns[slices.IndexFunc(g.columns, func(c *Column) bool { return c.Key })]
+	title := slices.IndexFunc(g.columns, func(c *Column) bool { return c.Title })
+	part, ok := format.KeyOf(keyColumn.declared.Type, key)
+	if !ok || title < 0 {
+		return "", nil
+	}
+	stored, err := g.storedRow(ctx, d.head.ID, rowkey.Append(nil, part))
+	enc, _ := table.Lookup(stored, g.columns[title].field)
+	text, _ := value.AsText(enc)
+	return inputerr.Abbreviate(string(text)), err
 }

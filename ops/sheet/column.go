@@ -23,6 +23,11 @@ type Column struct {
 	Title      bool   `json:"title,omitempty"`
 	References string `json:"references,omitempty"` // the table whose keys the column holds
 	Next       string `json:"next,omitempty"`       // the key that the action Number would give a new row
+	// Formula is set if a formula of the table's workbook fills the column.
+	Formula string `json:"formula,omitempty"`
+	// List is set if the workbook has a drop-down list for the column: "only" if it takes no other values,
+	// and otherwise "open".
+	List string `json:"list,omitempty"`
 
 	declared table.Column
 	field    string // the field name in stored rows and drafts

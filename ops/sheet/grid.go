@@ -13,6 +13,7 @@ import (
 	"aergo/ops/importer/change"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/ops/recalc"
 	"aergo/ops/resolve"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -37,6 +38,7 @@ type grid struct {
 	keyless    bool
 	counters   change.Counters  // by field name
 	fileOrder  fileOrder        // set by newWindowBuilder
+	results    *recalc.Table    // set by loadResults
 	adviser    *resolve.Adviser // set by markOpen
 }
 

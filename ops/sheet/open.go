@@ -121,7 +121,7 @@ func cellOptions(cell exchange.OpenCell, c *Column, tuple []byte) []Option {
 			o.By = claim.By.Author.Name
 		}
 		if i > 0 {
-			out[0].Cause = cmp.Or(out[0].Cause, claim.Cause, claim.Refusal)
+			out[0].Cause = cmp.Or(out[0].Cause, claim.Cause, display.DescribeRefusal(claim.Refusal))
 			if claim.Refusal != "" {
 				continue
 			}
@@ -191,6 +191,9 @@ func (d *Session) Request(ctx context.Context, tableName string, x Decision) (re
 
 	req.Key = keyText(tuple)
 	req.Message = fmt.Sprintf("Resolve %s/%s, chosen by %s", tableName, req.Key, d.Who.Name)
+	if g.keyless {
+		req.Message = fmt.Sprintf("Resolve a row of %s, chosen by %s", tableName, d.Who.Name)
+	}
 	switch x.Of {
 	case ofOurs:
 		req.Side, req.Of = object.ModeOurs, ""

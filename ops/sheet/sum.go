@@ -8,6 +8,7 @@ import (
 
 	"aergo/ops/columnar"
 	"aergo/ops/display"
+	"aergo/ops/recalc"
 	"aergo/table/decimal"
 	"aergo/table/value"
 )
@@ -19,6 +20,8 @@ type Summary struct {
 	Sum     string `json:"sum"`             // exact sum of the numbers, in plain form
 	Shown   string `json:"shown,omitempty"` // Sum in the numbers' format, if they share one
 	Exact   string `json:"exact,omitempty"` // see display.Format
+	// Outdated is the number of outdated results of formulas, which the other fields leave out.
+	Outdated int `json:"outdated,omitempty"`
 }
 
 // Summarize adds up the cells in the rows that req selects, in the columns with indexes left through right.
@@ -33,6 +36,9 @@ func (d *Session) Summarize(ctx context.Context, req Request, left, right int) (
 	}
 	b, err := g.newWindowBuilder(ctx, &Window{})
 	if err != nil {
+		return Summary{}, err
+	}
+	if err := b.loadResults(ctx, false); err != nil {
 		return Summary{}, err
 	}
 
@@ -68,10 +74,10 @@ type summer struct {
 	*windowBuilder
 	left, right int
 
-	count, numbers int
-	sum            decimal.Number
-	format         display.Format // the format of the first number
-	isMixed        bool           // the numbers have different formats
+	count, numbers, outdated int
+	sum                      decimal.Number
+	format                   display.Format // the format of the first number
+	isMixed                  bool           // the numbers have different formats
 }
 
 func (s *summer) addRows(ctx context.Context, ids []string) error {
@@ -83,7 +89,7 @@ func (s *summer) addRows(ctx context.Context, ids []string) error {
 		}
 		tuple, _ := hex.DecodeString(id) // a new row's ID is not a key
 		if !row.Hidden {
-			s.addRow(s.mine[id], tuple, values)
+			s.addRow(id, tuple, values)
 		}
 	}
 	return nil
@@ -118,7 +124,7 @@ func (s *summer) addRange(ctx context.Context, v View, first, last int) error {
 				values[i] = in.values[i].At(row)
 			}
 			id = hex.AppendEncode(id[:0], tuple)
-			s.addRow(s.mine[string(id)], tuple, values)
+			s.addRow(string(id), tuple, values)
 		}
 		return nil
 	})
@@ -149,15 +155,21 @@ func (s *summer) rangePredicate(ctx context.Context, v View, first, last int) (f
 	}, by, err
 }
 
-// addRow adds the cells of a row, after applying the change c if that is not nil.
-func (s *summer) addRow(c *Change, tuple []byte, values [][]byte) {
-	switch {
+// addRow adds the cells of a row, with the user's draft and the results of formulas applied.
+func (s *summer) addRow(id string, tuple []byte, values [][]byte) {
+	switch c := s.mine[id]; {
 	case c == nil:
 	case c.Kind == Deleted:
 		return
 	default:
 		values = s.overlay(values, c)
 	}
+	s.overlayResults(id, values, func(column int, r recalc.Result) {
+		if r.State == recalc.Outdated && column >= s.left && column <= s.right {
+			values[column] = nil
+			s.outdated++
+		}
+	})
 
 	for i := s.left; i <= s.right; i++ {
 		if isEmpty(values[i]) {
@@ -180,7 +192,7 @@ func (s *summer) addRow(c *Change, tuple []byte, values [][]byte) {
 
 func (s *summer) summary() Summary {
 	plain := s.sum.Append(nil)
-	out := Summary{Count: s.count, Numbers: s.numbers, Sum: string(plain)}
+	out := Summary{Count: s.count, Numbers: s.numbers, Sum: string(plain), Outdated: s.outdated}
 	enc, err := value.ParsePlain(nil, value.TypeAny, plain)
 	if err == nil && s.numbers > 0 && !s.isMixed {
 		out.Shown, out.Exact = s.format.Shown(enc), s.format.Exact(enc)

@@ -12,6 +12,7 @@ import (
 	"aergo/ops/draft"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
+	"aergo/ops/recalc"
 	"aergo/repo/object"
 	"aergo/table/value"
 )
@@ -35,6 +36,8 @@ type Window struct {
 	Rows      []*Row      `json:"rows"`
 	Pending   []Tally     `json:"pending"`   // rows per draft, counted over all tables
 	Conflicts int         `json:"conflicts"` // rows of this table with unresolved conflicts
+	// IsCalculating is set while formulas are being computed. Their results are outdated until then.
+	IsCalculating bool `json:"calculating,omitempty"`
 }
 
 // Tally counts the changed rows in one user's draft.
@@ -61,16 +64,20 @@ type Row struct {
 	NewID string `json:"new_id,omitempty"`
 	// Dates has the cells of date columns in ISO 8601, by column, where Cells has another notation.
 	Dates map[int]string `json:"dates,omitempty"`
+	// Names has the titles of the rows that the cells refer to, by column.
+	Names map[int]string `json:"names,omitempty"`
 }
 
 // Mark holds the annotations of a cell.
 type Mark struct {
-	Was      *string  `json:"was,omitempty"`       // the committed value, if the draft changes it
-	WasShown string   `json:"was_shown,omitempty"` // see CellChange
-	Clash    bool     `json:"clash,omitempty"`     // see CellChange
-	Cut      bool     `json:"cut,omitempty"`       // the text is truncated
-	Others   []Other  `json:"others,omitempty"`    // edits in other users' drafts
-	Open     []Option `json:"open,omitempty"`      // options for an open merge conflict
+	Was      *string      `json:"was,omitempty"`       // the committed value, if the draft changes it
+	WasShown string       `json:"was_shown,omitempty"` // see CellChange
+	Clash    bool         `json:"clash,omitempty"`     // see CellChange
+	Cut      bool         `json:"cut,omitempty"`       // the text is truncated
+	Others   []Other      `json:"others,omitempty"`    // edits in other users' drafts
+	Open     []Option     `json:"open,omitempty"`      // options for an open merge conflict
+	Formula  recalc.State `json:"formula,omitempty"`   // set for the result of a formula
+	Why      string       `json:"why,omitempty"`       // why that result is outdated
 }
 
 // Other is another user's uncommitted edit of a cell.
@@ -102,7 +109,8 @@ type windowBuilder struct {
 	open      map[string][]*explain.OpenRecord
 	tail      []string // IDs of the rows that follow the committed rows
 	drafts    []Draft
-	textBytes int // bytes of cell text so far
+	newTuples map[string][]byte // the keys that the user's rows have in the workbook, by row ID
+	textBytes int               // bytes of cell text so far
 }
 
 type authoredChange struct {
@@ -126,6 +134,10 @@ func (d *Session) Window(ctx context.Context, req Request) (Window, error) {
 		return w, err
 	}
 
+	if err := p.loadResults(ctx, false); err != nil {
+		return w, err
+	}
+	w.IsCalculating = g.results != nil && g.results.IsPending
 	numbers, err := g.findSeries(ctx, p.drafts)
 	if err != nil {
 		return w, err
@@ -249,7 +261,7 @@ func (b *windowBuilder) selectRows(ctx context.Context, req Request) (ids []stri
 
 // isRearranged reports whether the rows of a request are not simply in the order of their stored values.
 func (b *windowBuilder) isRearranged(ctx context.Context, req Request) (bool, error) {
-	if len(req.Held) == 0 {
+	if len(req.Held) == 0 && !b.readsResults(req.View) {
 		return false, nil
 	}
 	count, err := b.Count(ctx, nil, nil)
@@ -258,7 +270,13 @@ func (b *windowBuilder) isRearranged(ctx context.Context, req Request) (bool, er
 
 // rearrangedRows returns all rows of a request for which isRearranged holds.
 func (b *windowBuilder) rearrangedRows(ctx context.Context, req Request) (*rowOrder, error) {
-	o, err := b.sortedRows(ctx, req.View, maxFileOrderRows)
+	var o *rowOrder
+	var err error
+	if b.readsResults(req.View) {
+		o, err = b.sortByResults(ctx, req.View)
+	} else {
+		o, err = b.sortedRows(ctx, req.View, maxFileOrderRows)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -301,6 +319,9 @@ func (b *windowBuilder) addEditedMatches(v View, held []HeldRow) error {
 		values, err := b.values(c.tuple, c.stored)
 		if err != nil {
 			return err
+		}
+		if b.readsResults(v) {
+			b.overlayResults(id, values, dropOutdated(values))
 		}
 		if !ch.matches(c.tuple, values) && ch.matches(c.tuple, b.overlay(values, c)) {
 			found = append(found, id)
@@ -345,6 +366,8 @@ func (b *windowBuilder) buildRow(ctx context.Context, id string) (*Row, error) {
 		}
 	}
 
+	b.overlayResults(id, values, func(column int, r recalc.Result) { row.mark(column).Formula, row.mark(column).Why = r.State, r.Why })
+
 	for i, c := range b.columns {
 		text := c.text(values[i])
 		b.textBytes += len(text)
@@ -360,6 +383,9 @@ func (b *windowBuilder) buildRow(ctx context.Context, id string) (*Row, error) {
 		}
 	}
 	b.formatCells(row, values)
+	if err := b.nameReferences(ctx, row, values); err != nil {
+		return nil, err
+	}
 	return row, b.markOpen(ctx, row, b.open[id])
 }
 

@@ -43,6 +43,7 @@ type tabLink struct {
 // refChoice is a branch or tag in the revision menu.
 type refChoice struct {
 	Name   string
+	Title  string // set if Name is a hash
 	Tag    bool
 	Chosen bool
 }
@@ -216,7 +217,7 @@ func (v *visit) refChoices(at string) []refChoice {
 	}
 	out = out[:min(len(out), v.g.opts.limits.choices)]
 	if at != "" && !slices.ContainsFunc(out, func(n refChoice) bool { return n.Chosen }) {
-		out = append([]refChoice{{Name: at, Chosen: true}}, out...)
+		out = append([]refChoice{{Name: at, Title: v.revisionTitle(at), Chosen: true}}, out...)
 	}
 	return out
 }

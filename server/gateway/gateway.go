@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"aergo/ops/display"
+	"aergo/ops/recalc"
 	"aergo/repo/object"
 	"aergo/server/gateway/htmlform"
 	"aergo/server/gateway/render"
@@ -101,6 +102,7 @@ type Gateway struct {
 	queryGate *Throttle // limits concurrent SQL queries
 	reach     *reachCache
 	formats   display.Cache
+	workbooks recalc.Cache
 	sentForms htmlform.ReplayGuard // forms that have added to counters, or called a contract
 }
 

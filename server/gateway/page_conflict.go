@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 
+	"aergo/ops/display"
 	"aergo/repo"
 	"aergo/repo/shape"
 	"aergo/repo/words"
@@ -29,6 +30,7 @@ type txView struct {
 type verdictItem struct {
 	repo.Fate
 	Verdict  string
+	Message  string // of the order
 	Conflict *txview.Conflict
 }
 
@@ -47,6 +49,9 @@ func (v *visit) txPage() (answer, error) {
 	}
 	for _, f := range s.Fates {
 		item := verdictItem{Fate: f, Verdict: f.Verdict.String()}
+		if f.Order != nil {
+			item.Message = display.DescribeMerge(f.Order.Message, nil)
+		}
 		if f.Conflict != nil {
 			item.Conflict = new(txview.ConflictOf(v.ctx, Visit{v}.Rows(f.Block.String()), *f.Conflict))
 		}

@@ -5,9 +5,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"aergo/ops/display"
 	"aergo/ops/query"
+	"aergo/ops/recalc"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/shape"
@@ -29,7 +31,22 @@ func (v Visit) Diffs(list []repo.Difference, rev string) ([]cells.TableDiff, err
 // Rows returns the source of the names and formats of rows, at a revision that the caller may read.
 func (v Visit) Rows(rev string) cells.Source {
 	get := func(table, key string) (repo.Row, error) { return v.v.repo.Get(v.v.ctx, table, key, rev) }
-	return cells.Source{Formats: v.Formats(rev), Get: get}
+	return cells.Source{Formats: v.Formats(rev), Get: get, Results: func(table string) *recalc.Table { return v.v.results(table, rev) }}
+}
+
+// resultsWait is how long a page waits for the results of formulas, before it shows them as outdated.
+const resultsWait = 3 * time.Second
+
+// results returns the results of a table's formulas, or nil if it has none or cannot be read.
+func (v *visit) results(table, rev string) *recalc.Table {
+	b, err := v.repo.Resolve(v.ctx, rev)
+	if err != nil {
+		return nil
+	}
+	reader, at := query.NewReader(v.repo.Inside()), b.ID.String()
+	req := recalc.Request{Reader: reader, Formats: v.g.formats.At(reader, at), Rev: at, Table: table, Wait: resultsWait}
+	results, _ := v.g.workbooks.Table(v.ctx, req) // reading the rows reports the error
+	return results
 }
 
 // changes returns at most limit rows that differ between two blocks, after skipping the first skip, and
@@ -184,8 +201,11 @@ func commitTitle(b repo.Block) string {
 
 // revisionTitle returns a revision as it is if it is a name, and the title of its commit if it is a hash.
 func (v *visit) revisionTitle(rev string) string {
+	if rev == "" || strings.Trim(rev, "0123456789abcdef") != "" {
+		return cells.Line(rev)
+	}
 	b, err := v.resolveBlock(rev)
-	if err != nil || rev == "" || !strings.HasPrefix(b.ID.String(), rev) {
+	if err != nil || !strings.HasPrefix(b.ID.String(), rev) {
 		return cells.Line(rev)
 	}
 	commit, err := v.repo.Show(v.ctx, b.ID.String())

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/ops/display"
 	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -76,7 +77,7 @@ func (v *visit) homeRevision() string {
 func messageOf(b repo.Block) string {
 	var messages []string
 	for _, c := range b.Commits() {
-		messages = append(messages, c.Message)
+		messages = append(messages, display.DescribeMerge(c.Message, b.Batches))
 	}
 	if len(b.Batches)+len(b.Orders) == 0 && messages[0] == "" {
 		return "Empty commit"

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/ops/display"
+	"aergo/ops/recalc"
 	"aergo/repo"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
@@ -94,12 +95,20 @@ func (v *visit) readFields(m *rowView, row repo.Row, formats *display.Table) err
 			blamed = append(blamed, repo.FieldBlame{Field: f.Name, Value: f.Enc})
 		}
 	}
+	results, tuple := v.results(m.Table, m.Block.String()), rowkey.Append(nil, row.Key...)
+	for i := 0; results != nil && i < len(formats.Schema.Columns); i++ { // a new row has no stored results
+		name := formats.Schema.Columns[i].Name
+		isListed := slices.ContainsFunc(blamed, func(b repo.FieldBlame) bool { return b.Field == name })
+		if !isListed && results.Result(tuple, name).State == recalc.Computed {
+			blamed = append(blamed, repo.FieldBlame{Field: name})
+		}
+	}
 	for _, b := range blamed {
-		format, cell := formats.Column(b.Field).Format(rowkey.Append(nil, row.Key...)), cells.Full(b.Value)
+		format, cell := formats.Column(b.Field).Format(tuple), cells.Full(b.Value)
 		if format != (display.Format{}) {
 			cell = cells.InFormat(format, b.Value)
 		}
-		m.Fields = append(m.Fields, blameItem{b, cell})
+		m.Fields = append(m.Fields, blameItem{b, cell.Current(format, results.Result(tuple, b.Field))})
 	}
 	return err
 }
@@ -132,6 +141,9 @@ func (v *visit) rowPage() (answer, error) {
 			m.Inputs = htmlform.RowFields(m.Inputs, schema, row.Fields)
 		}
 	}
+	m.Inputs = slices.DeleteFunc(m.Inputs, func(in htmlform.Field) bool {
+		return slices.ContainsFunc(m.Fields, func(f blameItem) bool { return f.Field == in.Name && f.Cell.Formula != "" })
+	})
 	if slices.ContainsFunc(m.Inputs, func(f htmlform.Field) bool { return f.Counts }) {
 		m.Form = htmlform.NewID()
 	}

@@ -80,6 +80,7 @@ func TestBrowserEntersAnOrderWithPickers(t *testing.T) {
 		h.waitForText(".picker:not([hidden])", "Today")
 		h.press("1.2.2024", "Enter")
 		h.waitForRow(2, "R-010|Cy|b2|01.02.2024")
+		h.waitFor(`$("#cell-2-2").dataset.name`, "Éclair")
 
 		if width == phone {
 			h.waitForText("#card-title", "Cy")
@@ -191,5 +192,70 @@ func TestBrowserRestoresEarlierVersions(t *testing.T) {
 		wantContains(t, h.activate("#restore"), "Restore prices as of “The price list”")
 		wantField(t, r, "a1", "name", `"Glue"`)
 		wantField(t, r, "b2", "price", "12.50")
+	})
+}
+
+func TestBrowserComputesFormulasAndOffersLists(t *testing.T) {
+	atBothWidths(t, func(w *browser, width int64) {
+		ann, ben := teamWithOrders(t)
+		h := w.openWindow(width, ann.server.Guests()[0].URL)
+		h.openTable("orders")
+		h.typeInto(0, 2, "Qty", "10")
+		h.evaluate(`document.querySelector("#scroller").scrollLeft = 330, ""`)
+		h.waitForText(cell(0, 6)+".formula", "45.00")
+		h.waitForText(cell(0, 9)+".outdated", "2.21")
+
+		if width == phone {
+			h.click(cell(0, 4))
+			h.click("#card [name=Status]")
+		} else {
+			h.openEditor(0, 4)
+		}
+		h.waitForText("[role=listbox]", "sent")
+		h.screenshotAndAudit("list")
+		h.click("[data-text=sent]")
+		h.waitForText(cell(0, 4), "sent")
+		if width == phone {
+			h.waitForText("#field-9-note", "cannot compute the function FV")
+			h.waitFor(`$("#field-6").readOnly + " " + $("#field-6").value`, "true 45.00")
+			h.screenshotAndAudit("formulas")
+			h.closeCard()
+		} else {
+			h.click(cell(0, 6))
+			h.press("1")
+			h.waitForText("#alert", "Total is computed by a formula")
+			h.drag(cell(0, 9), cell(2, 9))
+			h.waitForText("#summary", "Sum 4.41 Count 2 without 1 outdated result")
+			h.screenshotAndAudit("formulas")
+		}
+		h.press("Ctrl+s", "Enter")
+		h.waitForText("#about", "1 row committed")
+		wantContains(t, h.activate("#about a"), "orders: change Qty and Status of 1 row", "45.00")
+		h.screenshotAndAudit("wide-diff")
+
+		// Ben's clone hears of the commit without fetching it.
+		ann.sync()
+		ben.serve()
+		h.navigateBy(chromedp.Navigate(ben.server.URL()))
+		h.openTable("orders")
+		h.waitForText("#sync.news", "Sync")
+		h.screenshotAndAudit("origin-news")
+	})
+}
+
+func TestBrowserMarksChangedWords(t *testing.T) {
+	atBothWidths(t, func(w *browser, width int64) {
+		const text = "A strong glue for wood and paper, which dries in an hour and can be sanded"
+		h := openSheetAsOwner(w, width, serveTo(t, withTable(t, "sku;name;about\na1;Glue;"+text+"\n")))
+		h.typeInto(0, 2, "about", strings.Replace(text, "an hour", "two days", 1))
+		h.press("Ctrl+s")
+		h.waitFor(`$("#drafts del")?.textContent + " > " + $("#drafts ins")?.textContent`, "an hour > two days")
+		h.press("Enter")
+		h.waitForText("#about", "1 row committed")
+		h.activate("#about a")
+		if got := h.evaluate(`document.querySelector(".words ins").textContent`); got != "two days" {
+			t.Errorf("the commit marks %q", got)
+		}
+		h.screenshotAndAudit("words")
 	})
 }

@@ -15,7 +15,6 @@ import (
 	"aergo/repo/shape"
 	"aergo/server/gateway"
 	"aergo/server/gateway/cells"
-	"aergo/table/keytext"
 )
 
 // proposalURL returns the URL of a proposal's page.
@@ -91,7 +90,7 @@ type proposalView struct {
 	IsGone   bool // the proposal's blocks have been garbage-collected
 	Skip     uint64
 	Next     uint64 // offset of the next page's first row; 0 if there is none
-	InTheWay []proposal.Cell
+	InTheWay []namedCell
 	Asked    proposal.Cell // the cell that the viewer is about to comment on
 	May      rights
 	IsOwn    bool // the viewer opened the proposal, or signed one of its commits
@@ -104,6 +103,12 @@ type tableChange struct {
 	cells.TableDiff
 	Lines []rowChange
 	Span  int
+}
+
+// namedCell is a cell, or a row if Field is empty.
+type namedCell struct {
+	Table, Field string
+	Row          cells.RowTitle
 }
 
 type rowChange struct {
@@ -128,7 +133,7 @@ func proposalPage(v gateway.Visit, d proposal.Details) (_ gateway.Answer, err er
 	m.MayEdit = m.May.name == d.Author && d.State == proposal.IsOpen && remoteOf(v) == ""
 	for i := range d.Cells {
 		if c := &d.Cells[i]; c.Table != "" {
-			m.InTheWay = append(m.InTheWay, proposal.Cell{Table: c.Table, Row: keytext.Format(c.Key), Field: c.Field})
+			m.InTheWay = append(m.InTheWay, namedCell{c.Table, c.Field, v.Rows(m.Head.String()).Title(v.Context(), c.Table, c.Key, nil)})
 		}
 	}
 

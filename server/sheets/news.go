@@ -1,6 +1,7 @@
 package sheets
 
 import (
+	"aergo/ops/display"
 	"aergo/ops/query"
 	"aergo/repo/object"
 	"aergo/repo/words"
@@ -34,7 +35,7 @@ func news(v gateway.Visit) (gateway.Answer, error) {
 	for _, block := range blocks {
 		for _, c := range block.Commits() {
 			if c.Author != v.Who().Name && !block.IsRoutineMerge() {
-				items = append(items, newsJSON{c.ID, c.Author, words.FirstLine(c.Message)})
+				items = append(items, newsJSON{c.ID, c.Author, words.FirstLine(display.DescribeMerge(c.Message, block.Batches))})
 			}
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"aergo/server/gateway"
 	"aergo/server/gateway/htmlform"
 	"aergo/server/sheets"
+	"aergo/table/hiddenkey"
 	"aergo/table/keytext"
 )
 
@@ -91,6 +92,9 @@ func (s *server) parseChoice(v gateway.Visit, name ref.Name, id conflictID) (req
 		}
 		req.Key = keytext.Format(key)
 		subject = strings.TrimSpace(id.Table + "/" + req.Key + " " + id.Field)
+		if schema, _ := v.Repository().Schema(v.Context(), id.Table, string(name)); schema != nil && hiddenkey.Is(schema.Key) {
+			subject = "a row of " + id.Table // its key means nothing to people
+		}
 	}
 	req.Message = s.signedMessage(v, "Resolve "+subject)
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/ops/recalc"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/server/gateway"
@@ -25,10 +26,13 @@ func describeRest(v gateway.Visit, at object.Hash, table string, key []rowkey.Co
 	}
 
 	var rest []string
+	results := v.Rows(at.String()).Results(table)
 	slices.SortStableFunc(row.Fields, func(a, b value.Field) int { return formats.CompareColumns(a.Name, b.Name) })
 	for _, f := range row.Fields[:min(len(row.Fields), maxSideFields)] {
-		if cellText(f.Enc) != "" && !slices.Contains(shown, f.Name) {
-			rest = append(rest, f.Name+": "+cells.InFormat(formats.Column(f.Name).Format(row.Tuple), f.Enc).Text)
+		format := formats.Column(f.Name).Format(row.Tuple)
+		cell := cells.InFormat(format, f.Enc).Current(format, results.Result(rowkey.Append(nil, row.Key...), f.Name))
+		if cell.Text != "" && cell.Kind != "null" && cell.Formula != recalc.Outdated && !slices.Contains(shown, f.Name) {
+			rest = append(rest, f.Name+": "+cell.Text)
 		}
 	}
 	return cells.Line(strings.Join(rest, " · "))

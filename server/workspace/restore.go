@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"aergo/branch"
-	"aergo/ops/edit"
+	"aergo/ops/display"
 	"aergo/ops/sheet"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -16,7 +16,6 @@ import (
 	"aergo/repo/words"
 	"aergo/server/gateway"
 	"aergo/server/gateway/cells"
-	"aergo/table/keytext"
 )
 
 // Limits of the page that restores a table.
@@ -41,12 +40,13 @@ type versionsView struct {
 type restoreView struct {
 	notice
 	restoreTarget
-	Version repo.Block
-	Rev     object.Hash
-	Changes []cells.TableDiff
-	Rows    uint64 // the number of rows that change, up to restoredRows
-	HasMore bool
-	Message string
+	Version         repo.Block
+	Rev             object.Hash
+	Changes         []cells.TableDiff
+	Rows            uint64 // the number of rows that change, up to restoredRows
+	HasMore         bool
+	HasOtherColumns bool
+	Message         string
 }
 
 func readRestoreTarget(v gateway.Visit) (t restoreTarget, err error) {
@@ -116,26 +116,28 @@ func versionsPage(v gateway.Visit, t restoreTarget) (gateway.Answer, error) {
 // readChanges compares the branch's head with the version to restore.
 func (m *restoreView) readChanges(v gateway.Visit, then branch.Block) error {
 	var list []repo.Difference
-	key := m.Key
-	if row, err := v.Repository().Get(v.Context(), m.Table, m.Key, then.ID.String()); m.Key != "" && err == nil {
-		key = keytext.Format(row.Key) // the key may have another spelling
+	plan, err := m.plan(v.Context(), v.Repository(), then.ID, m.Branch.Head)
+	if err != nil {
+		return err
 	}
-	err := v.Repository().Diff(v.Context(), m.Branch.Head.String(), then.ID.String(), m.Table, func(d repo.Difference) error {
-		switch {
-		case d.Schema || d.Table != m.Table || key != "" && keytext.Format(d.Key) != key:
-		case len(list) == restoredRows:
+	err = plan.each(v.Context(), func(d repo.Difference) error {
+		if len(list) == restoredRows {
 			m.HasMore = true
 			return errEnough
-		default:
-			list = append(list, d)
 		}
+		list = append(list, d)
 		return nil
 	})
 	if err != nil && !errors.Is(err, errEnough) {
 		return err
 	}
-	m.Rows = uint64(len(list))
-	m.Changes, err = v.Diffs(list, then.ID.String())
+
+	shown := then.ID
+	if plan.hasOtherColumns {
+		shown = m.Branch.Head
+	}
+	m.Rows, m.HasOtherColumns = uint64(len(list)), plan.hasOtherColumns
+	m.Changes, err = v.Diffs(list, shown.String())
 	return err
 }
 
@@ -145,7 +147,7 @@ func (t restoreTarget) describe(version repo.Block) string {
 	if t.Key != "" {
 		subject = "a row of " + t.Table
 	}
-	message := words.FirstLine(version.Commits()[0].Message)
+	message := words.FirstLine(display.DescribeMerge(version.Commits()[0].Message, version.Batches))
 	if message == "" || len(message) > 200 {
 		return "Restore an earlier version of " + subject
 	}
@@ -177,16 +179,11 @@ func (s *server) restore(v gateway.Visit) (gateway.Answer, error) {
 			if err := t.checkUnchanged(v, api); err != nil {
 				return "", err
 			}
-			_, err := api.RestoreFrom(v.Context(), then.ID.String(), []string{t.Table}, t.Key)
-			return cmp.Or(strings.TrimSpace(field(v, "message")), t.describe(version)), err
+			return cmp.Or(strings.TrimSpace(field(v, "message")), t.describe(version)), t.stage(v.Context(), api, then.ID)
 		})
 		return err
 	})
-	switch {
-	case errors.Is(err, edit.ErrColumns):
-		return gateway.Answer{}, gateway.NewError(http.StatusConflict, v.Explain(err).Code,
-			t.Table+" had other columns in that version", "revert the commit that changed them on the History tab, and try again")
-	case err == nil && commit.IsZero():
+	if err == nil && commit.IsZero() {
 		return gateway.SeeOther(gateway.Link(v.Name(), "sheet", "table", t.Table, "branch", t.Branch.Name)), nil
 	}
 	return gateway.SeeOther(gateway.Link(v.Name(), "block", "rev", commit)), err

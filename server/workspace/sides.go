@@ -151,7 +151,7 @@ type sideDescriber struct {
 }
 
 func (w sideDescriber) describe(x repo.Claim, choice string) side {
-	out, field := side{Choice: choice, By: x.By, Cause: x.Cause, Refusal: x.Refusal}, w.cell.Field
+	out, field := side{Choice: choice, By: x.By, Cause: x.Cause, Refusal: display.DescribeRefusal(x.Refusal)}, w.cell.Field
 	switch {
 	case x.Waits:
 		out.Words, out.Operations = "Apply the whole change", w.describeOperations(x.Operations)

@@ -5,6 +5,7 @@ package cells
 import (
 	"strings"
 
+	"aergo/ops/recalc"
 	"aergo/repo/words"
 	"aergo/table/value"
 )
@@ -17,6 +18,8 @@ type Cell struct {
 
 	Exact     string // with all digits, if Text is rounded
 	IsChecked bool   // the value is the boolean true
+
+	Formula recalc.State // set for the result of a formula
 }
 
 // Of returns the cell of an encoded value, on one line.

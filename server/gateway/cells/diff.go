@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"aergo/ops/display"
+	"aergo/ops/recalc"
 	"aergo/repo"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/words"
@@ -55,6 +56,20 @@ type FieldDiff struct {
 type Source struct {
 	Formats *display.Revision
 	Get     func(table, key string) (repo.Row, error)
+	Results func(table string) *recalc.Table
+}
+
+// Current returns a cell as it is shown for the present values of its row: if it holds the outdated result of
+// a formula, it is replaced by the computed one, or else marked.
+func (c Cell) Current(format display.Format, r recalc.Result) Cell {
+	if r.State == recalc.Computed {
+		c = InFormat(format, r.Value)
+	}
+	if c.Kind == "null" && r.State != "" {
+		c = Of(nil)
+	}
+	c.Formula = r.State
+	return c
 }
 
 // Diffs groups differences by table, and limits each table to the given number of columns. Internal tables
@@ -119,8 +134,12 @@ func (s Source) tableDiff(formats *display.Table, list []repo.Difference, maxCol
 		others := slices.DeleteFunc(slices.Clone(out.Columns), func(name string) bool { return edited[name] })
 		out.Columns = append(slices.DeleteFunc(out.Columns, func(name string) bool { return !edited[name] }), others...)
 	}
+	var results *recalc.Table
+	if len(rows) > 0 {
+		results = s.Results(out.Table)
+	}
 	for i := range rows {
-		out.Rows[i].Cells = rows[i].cells(formats, out.Columns)
+		out.Rows[i].Cells = rows[i].cells(formats, results, out.Columns)
 	}
 	return out
 }
@@ -140,7 +159,7 @@ type wholeRow struct {
 	fields []value.Field
 }
 
-func (r *wholeRow) cells(formats *display.Table, columns []string) []FieldDiff {
+func (r *wholeRow) cells(formats *display.Table, results *recalc.Table, columns []string) []FieldDiff {
 	out, tuple := make([]FieldDiff, len(columns)), rowkey.Append(nil, r.Key...)
 	for i, name := range columns {
 		format := formats.Column(name).Format(tuple)
@@ -153,6 +172,9 @@ func (r *wholeRow) cells(formats *display.Table, columns []string) []FieldDiff {
 			out[i] = FieldDiff{Name: name, New: InFormat(format, r.fields[kept].Enc)}
 		default:
 			out[i] = FieldDiff{Name: name, New: Of(nil)}
+		}
+		if changed < 0 && r.Kind != repo.Removed { // a changed cell shows what was committed
+			out[i].New = out[i].New.Current(format, results.Result(tuple, name))
 		}
 	}
 	return out

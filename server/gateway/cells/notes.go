@@ -28,12 +28,12 @@ const maxNoteFields = 100
 // DescribeBookkeeping describes any change of a table in which aergo keeps the details of working files. The
 // keys and values of these tables mean nothing to people. It returns "" for other tables.
 func DescribeBookkeeping(tableName string) string {
-	switch tableName {
-	case query.LayoutTable:
+	switch {
+	case tableName == query.LayoutTable:
 		return "Changed the order of a file's rows, or how its values are written"
-	case derived.Table:
+	case tableName == derived.Table:
 		return "Recorded the results of a workbook's formulas"
-	case saved.Table:
+	case saved.IsTable(tableName):
 		return "Stored a file as it was saved"
 	}
 	return ""

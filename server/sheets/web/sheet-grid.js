@@ -23,6 +23,12 @@ function setText(e, text) {
   if (e.textContent !== text) e.textContent = text;
 }
 
+// setData sets or removes a text that the style sheet shows in a cell.
+function setData(e, name, text) {
+  if (text) e.dataset[name] = text;
+  else delete e.dataset[name];
+}
+
 export class Grid extends EventTarget {
   cursor = { row: 0, column: 0 };
   corner = { row: 0, column: 0 }; // the corner of the selection opposite the cursor
@@ -193,7 +199,7 @@ export class Grid extends EventTarget {
   #width(column) {
     const { name } = this.#rows.columns[column];
     if (!this.#widths.has(name)) {
-      const lengths = Array.from({ length: 50 }, (_, i) => this.#rows.at(i)).map((row) => (row ? this.#rows.text(row, column).length : 0));
+      const lengths = Array.from({ length: 50 }, (_, i) => this.#rows.at(i)).map((row) => (row ? this.#rows.text(row, column).length + (this.#rows.referred(row, column)?.length ?? -1) + 1 : 0));
       const widest = Math.min(340, this.#scroller.clientWidth * 0.45);
       this.#widths.set(name, Math.round(clamp(8 * Math.max(name.length + 3, ...lengths) + 24, Math.min(120, widest / 2), widest)));
     }
@@ -253,7 +259,7 @@ export class Grid extends EventTarget {
 
     columns.forEach((index, i) => {
       const [cell, column] = [line.children[i + 1], this.#rows.columns[index]];
-      cell.className = classes({ frozen: index < this.#frozen, number: isNumber(column), centered: column.checkbox, keyed: column.key, formula: column.formula });
+      cell.className = classes({ frozen: index < this.#frozen, number: isNumber(column) && !column.references, centered: column.checkbox, keyed: column.key, formula: column.formula });
       cell.title = [column.name, column.type, column.key && "key", column.counter && "counter", column.formula && `formula ${column.formula}`].filter(Boolean).join(" · ");
       cell.setAttribute("aria-sort", column.name === sort ? (order ?? "ascending") : "none");
       setText(cell, column.name);
@@ -281,7 +287,7 @@ export class Grid extends EventTarget {
       cell.setAttribute("aria-selected", index >= top && index <= bottom && column >= left && column <= right);
       cell.className = classes({
         frozen: column < this.#frozen,
-        number: isNumber(rows.columns[column]),
+        number: isNumber(rows.columns[column]) && !rows.columns[column].references,
         checkbox: checked !== undefined,
         checked,
         cursor: isCursor,
@@ -294,8 +300,8 @@ export class Grid extends EventTarget {
         news: row && rows.isNews(row, column),
         picks: isCursor && !rows.readOnly && !formula && hasPicker(rows.columns[column]),
       });
-      if (next) cell.dataset.next = next;
-      else delete cell.dataset.next;
+      setData(cell, "next", next);
+      setData(cell, "name", row && rows.referred(row, column));
       setText(cell, row ? rows.text(row, column).slice(0, 300).replace(/\r?\n/g, " ↵ ") : "");
     });
   }

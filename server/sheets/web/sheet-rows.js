@@ -112,6 +112,11 @@ export class Rows extends EventTarget {
     return [...texts("title"), ...texts("key")].filter(Boolean);
   }
 
+  // referred returns the title of the row that a cell refers to, if that is known.
+  referred(row, column) {
+    return this.unsaved(row, column) === undefined ? row.names?.[column] : undefined;
+  }
+
   // formula returns "saved", "computed" or "outdated" for the result of a formula, and undefined for other cells.
   formula(row, column) {
     return row.marks?.[column]?.formula ?? (this.columns[column].formula && row.kind === "added" && !row.cells.length ? "outdated" : undefined);
@@ -179,8 +184,9 @@ export class Rows extends EventTarget {
       if (document.hidden || this.isSaving || this.busy) continue;
       try {
         const stamp = await this.#api.stamp();
+        const wasOffline = this.offline;
         this.#setOffline(false);
-        if (stamp !== this.#stamp || this.calculating) await this.refresh();
+        if (stamp !== this.#stamp || wasOffline) await this.refresh();
       } catch {
         this.#setOffline(true);
       }
@@ -204,6 +210,7 @@ export class Rows extends EventTarget {
     if (part) this.#replace(part, from);
     else this.view = this.#loadedView;
     this.#emit("change", { isNewView });
+    if (part?.calculating) this.refresh(); // the server waits for the results before it answers
   }
 
   // edit displays edits immediately, and queues them for storing. Each edit is { do, row, column, text }, with a row of

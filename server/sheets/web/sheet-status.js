@@ -95,6 +95,7 @@ export class Status {
     const quoted = (text) => (text ? `“${text.slice(0, 200)}”` : "empty");
     const isOutdated = mark.formula === "outdated";
     return [
+      rows.referred(row, column) && `${rows.referred(row, column)}.`,
       (mark.open || mark.clash) && !rows.readOnly && "Conflict: choose a value, or type another.",
       row.kind === "changed" && mark.was !== undefined && `Not committed yet; the committed value is ${quoted(mark.was_shown ?? mark.was)}.`,
       ...(mark.others ?? []).map(({ name, text, shown = text }) => `Uncommitted edit by ${name}: ${quoted(shown)}.`),

@@ -40,6 +40,6 @@ export class Summary {
 
     const { count, numbers, outdated, sum, shown = sum, exact = shown } = summary;
     const total = make("span", "Sum ", make("b", shown), exact === shown ? "" : ` (${exact})`);
-    byId("summary").replaceChildren(numbers > 0 ? total : "", " ", make("span", "Count ", make("b", count.toLocaleString("en"))), outdated ? ` without ${counted(outdated, "outdated result")}` : "");
+    byId("summary").replaceChildren(numbers > 0 ? total : "", " ", make("span", "Count ", make("b", count.toLocaleString("en"))), outdated ? make("span", ` without ${counted(outdated, "outdated result")}`) : "");
   }
 }

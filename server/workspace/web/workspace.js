@@ -21,11 +21,11 @@ addEventListener("pageshow", (event) => event.persisted && document.querySelecto
 // Enter confirms a suggested message, and typing replaces it.
 document.querySelector("main [name=message][autofocus]")?.select();
 
-// The Sync button says when colleagues have pushed something. Asking changes nothing, so it needs no click.
+// Above a sheet, the Sync button says when colleagues have pushed something. Asking changes nothing.
 const NEWS_MS = 30_000;
 async function askOrigin() {
   const address = document.getElementById("sync")?.dataset.news;
-  if (!address || document.hidden) return;
+  if (!address || document.hidden || !document.getElementById("sheet")) return; // other pages may not fetch
   const answer = await fetch(location.origin + address).then((answer) => answer.json()).catch(() => ({})); // offline is no news
   const button = document.getElementById("sync");
   if (answer.news === undefined || !button) return;
@@ -44,6 +44,7 @@ document.addEventListener("committed", async () => {
     const fresh = answer.ok && page.querySelector(selector);
     if (fresh) document.querySelector(selector).replaceChildren(...fresh.childNodes);
   }
+  askOrigin();
 });
 
 const uploadPage = document.querySelector("[data-upload]")?.dataset.upload;

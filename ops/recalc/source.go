@@ -1,0 +1,304 @@
+package recalc
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"aergo/branch"
+	"aergo/format/form"
+	"aergo/format/formats"
+	"aergo/format/workbook"
+	"aergo/ops/display"
+	"aergo/ops/importer"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/object"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/derived"
+	"aergo/table/largevalue"
+	"aergo/table/value"
+)
+
+// source is a workbook in a repository. Opening it costs the same for any size of workbook.
+type source struct {
+	Request
+	file    *display.File
+	state   query.Snapshot
+	tableID string
+	id      object.Hash // of all that the results depend on
+	formID  object.Hash
+	pending *Table // the answer until there are results
+}
+
+// openSource returns the workbook that holds the requested table, or nil if there is none.
+func openSource(ctx context.Context, req Request) (*source, error) {
+	formats, err := req.Formats.Table(ctx, req.Table)
+	if err != nil || formats.File == nil || !formats.File.IsWorkbook || formats.Schema == nil {
+		return nil, err
+	}
+	rows, err := req.Reader.Table(ctx, req.Table, req.Rev)
+	if err != nil {
+		return nil, err
+	}
+	s := &source{Request: req, file: formats.File, tableID: rows.ID(), formID: object.Sum(formats.File.Row)}
+	if s.state, err = req.Reader.State(ctx, req.Rev); err != nil {
+		return nil, err
+	}
+	today := time.Now().Format(time.DateOnly)
+	s.id = object.Sum(fmt.Appendf(nil, "%s %s %s %s %q", s.formID, s.state.Tree.Root(), rows.Version, today, req.Edits))
+
+	record, err := s.readRecord(ctx, s.tableID)
+	s.pending = outdatedTable(formats.Schema, record, beingComputed)
+	return s, err
+}
+
+func (s *source) readRecord(ctx context.Context, tableID string) (*derived.Record, error) {
+	record := derived.NewRecord(tableID)
+	if err := record.Load(ctx, s.state.Tree); err != nil && !plumbing.IsLacking(err) {
+		return record, err
+	}
+	return record, nil
+}
+
+// outdatedTable returns a table in which every cell of a column with formulas is outdated.
+func outdatedTable(schema *table.Schema, record *derived.Record, why string) *Table {
+	t := &Table{formulas: map[string]string{}, unknown: map[string]Result{}}
+	for _, c := range schema.Columns {
+		if !slices.Contains(record.Fields(), c.Field()) {
+			continue
+		}
+		t.unknown[c.Name] = Result{State: Outdated, Why: why}
+		if f, ok := record.Formula(c.Field()); !ok || f.IsCommon {
+			t.formulas[c.Name] = "in the workbook"
+		}
+	}
+	return t
+}
+
+// book holds all that is needed to build a workbook, without a repository.
+type book struct {
+	format   string
+	edition  uint64
+	form     form.Form
+	manifest workbook.Manifest
+	tables   []*bookTable // in the order of the manifest, with nil for a table that is gone
+	obstacle string       // why the workbook cannot be built, if it cannot
+}
+
+// bookTable is a table of a workbook, with the edits applied.
+type bookTable struct {
+	id, name string
+	schema   *table.Schema
+	record   *derived.Record
+	rows     []bookRow // by key
+	file     importer.File
+}
+
+type bookRow struct {
+	derived.Row
+	data     []byte // as in query.Row, with its long values
+	position int    // orders the rows on the sheet
+}
+
+func (s *source) readBook(ctx context.Context) (*book, error) {
+	b := &book{format: s.file.Format}
+	l, err := s.Reader.Repository().Ledger(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if b.edition, err = editionAt(ctx, l, s.Rev); err != nil {
+		return nil, err
+	}
+	b.form, err = form.FromRow(s.file.Row, func(enc []byte) ([]byte, error) { return s.Reader.ReadValue(ctx, enc) })
+	if err == nil {
+		b.manifest, err = b.form.Manifest(b.format)
+	}
+	ids := []string{s.file.Table}
+	for _, t := range b.manifest.Tables {
+		ids = append(ids, t.Table)
+	}
+	if err != nil {
+		b.obstacle, ids = "the workbook cannot be read here", []string{s.tableID}
+	}
+
+	cells := 0
+	for _, id := range ids {
+		t, err := s.openTable(ctx, id, &cells)
+		if plumbing.IsLacking(err) || errors.Is(err, plumbing.ErrOtherTable) {
+			b.obstacle, err = "this clone lacks a part of the workbook", nil
+		}
+		if err != nil && !errors.Is(err, query.ErrNoTable) {
+			return nil, err
+		}
+		b.tables = append(b.tables, t)
+	}
+	if cells > maxCells {
+		b.obstacle = "the workbook is too large to compute here"
+	}
+
+	needsRows := b.obstacle == "" && b.mayHaveFormulasOrLists()
+	for _, t := range b.tables {
+		needsRows = needsRows || t != nil && len(t.record.Fields()) > 0
+	}
+	if !needsRows {
+		b.obstacle = cmp.Or(b.obstacle, "the workbook has no formulas")
+		return b, ctx.Err()
+	}
+	for _, t := range b.tables {
+		if t != nil && (b.obstacle == "" || len(b.tables) == 1) {
+			if err := s.readRows(ctx, t); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return b, nil
+}
+
+func editionAt(ctx context.Context, l *branch.Ledger, rev string) (uint64, error) {
+	id, err := object.ParseHash(rev)
+	if err != nil {
+		return 0, err
+	}
+	block, err := l.Block(ctx, id)
+	if err != nil {
+		return 0, err
+	}
+	return branch.EditionOf(block)
+}
+
+// mayHaveFormulasOrLists reports whether the form may give a table a formula or a drop-down list.
+func (b *book) mayHaveFormulasOrLists() bool {
+	kind, err := formats.Workbook(b.format)
+	if err != nil {
+		return false
+	}
+	opened, err := kind.OpenBytes(b.form.Workbook)
+	if err != nil {
+		return false
+	}
+	finder, canTell := opened.(workbook.FormulaFinder)
+	for i, lists := range listsOf(opened) {
+		holdsTable := slices.Contains(b.manifest.TableSheets(), opened.Sheets()[i].Name)
+		if holdsTable && (len(lists) > 0 || !canTell || finder.MayHaveFormulas(i)) {
+			return true
+		}
+	}
+	return len(b.form.Details) > 0
+}
+
+// openTable returns a table without its rows, and adds its size to cells.
+func (s *source) openTable(ctx context.Context, id string, cells *int) (*bookTable, error) {
+	name := s.state.Schemas(ctx).TableName(id)
+	rows, err := s.Reader.Table(ctx, name, s.Rev)
+	if err != nil {
+		return nil, err
+	}
+	if !importer.HasKey(rows.Schema) {
+		return nil, query.ErrNoTable
+	}
+	count, err := rows.Count(ctx, nil, nil)
+	if err != nil {
+		return nil, err
+	}
+	*cells += int(count) * len(rows.Schema.Columns)
+	record, err := s.readRecord(ctx, rows.ID())
+	return &bookTable{id: rows.ID(), name: name, schema: rows.Schema, record: record}, err
+}
+
+// readRows reads the rows of a table with their places in the file, and applies the edits.
+func (s *source) readRows(ctx context.Context, t *bookTable) error {
+	reader, err := s.Reader.Table(ctx, t.name, s.Rev)
+	if err != nil {
+		return err
+	}
+	var tuples [][]byte
+	c := reader.Rows(ctx)
+	add := query.ExpandRows(ctx, s.Reader, func(row query.Row) error {
+		t.rows = append(t.rows, bookRow{Row: derived.StoredRow(t.schema, row.Tuple, bytes.Clone(c.Stored())), data: bytes.Clone(row.Data)})
+		tuples = append(tuples, row.Tuple)
+		return nil
+	})
+	for ok := c.Seek(nil, nil); ok; ok = c.Next() {
+		if err := add(query.Row{Table: t.name, Tuple: bytes.Clone(c.Tuple()), Data: c.Data()}); err != nil {
+			return err
+		}
+	}
+	if err := c.Err(); err != nil {
+		return err
+	}
+
+	layouts, err := importer.ReadLayouts(ctx, layoutRows{s.Reader, s.state.Tree, t.id})
+	if err != nil {
+		return err
+	}
+	order, err := layouts.Of(t.id, importer.LayoutPath(s.file.Path, s.file.Row)).Order(ctx, tuples, true)
+	if err != nil {
+		return err
+	}
+	for position, i := range order {
+		t.rows[i].position = position
+	}
+	t.apply(s.Edits)
+	return nil
+}
+
+// layoutRows reads the layouts of one table.
+type layoutRows struct {
+	*query.Reader
+	tree    state.Tree
+	tableID string
+}
+
+func (r layoutRows) Rows(ctx context.Context, name, _ string, fn func(query.Row) error) error {
+	prefix, skip := rowkey.RowFromEncoded(name, rowkey.Append(nil, rowkey.Text(r.tableID))), len(rowkey.TablePrefix(name))
+	return r.tree.Range(ctx, prefix, rowkey.PrefixEnd(prefix), func(key, row []byte) error {
+		return fn(query.Row{Tuple: key[skip:], Data: row})
+	})
+}
+
+// apply applies the edits that concern the table. New rows follow all others.
+func (t *bookTable) apply(edits []Edit) {
+	byKey, end := make(map[string]bookRow, len(t.rows)), len(t.rows)
+	for _, row := range t.rows {
+		byKey[string(row.Tuple)] = row
+	}
+	var changed []bookRow
+	for _, e := range edits {
+		row, exists := byKey[string(e.Tuple)]
+		if e.Table != t.name || e.Tuple != nil && !exists {
+			continue
+		}
+		delete(byKey, string(e.Tuple))
+		if !exists {
+			row, end = bookRow{Row: derived.Row{Values: map[string][]byte{}}, position: end}, end+1
+		}
+		if e.NewTuple != nil {
+			changed = append(changed, t.edited(row, e))
+		}
+	}
+	for _, row := range changed {
+		byKey[string(row.Tuple)] = row
+	}
+	t.rows = slices.SortedFunc(maps.Values(byKey), func(a, b bookRow) int { return bytes.Compare(a.Tuple, b.Tuple) })
+}
+
+func (t *bookTable) edited(row bookRow, e Edit) bookRow {
+	fields := table.FieldList(row.data)
+	for _, f := range e.Fields {
+		if c, ok := t.schema.Column(f.Name); ok {
+			row.Values[c.Field()] = f.Enc
+			fields = append(slices.DeleteFunc(fields, func(old value.Field) bool { return old.Name == f.Name }), f)
+		}
+	}
+	slices.SortFunc(fields, func(a, b value.Field) int { return cmp.Compare(a.Name, b.Name) })
+	row.Tuple, row.data = e.NewTuple, largevalue.AppendInputRow(nil, fields)
+	return row
+}

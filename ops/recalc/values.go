@@ -1,0 +1,88 @@
+package recalc
+
+import (
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	"aergo/format/formula/eval"
+	"aergo/format/workbook"
+	"aergo/table/value"
+)
+
+// valueOf returns the value of a cell as a formula sees it.
+func valueOf(c *workbook.Cell) eval.Value {
+	switch {
+	case c.IsError:
+		return eval.Value{Kind: eval.Error, Text: c.Text}
+	case c.IsEmpty || c.Text == "": // a table does not tell the two apart
+		return eval.Value{}
+	case c.IsMoment:
+		if days, ok := daysOf(c.Text); ok {
+			return eval.Value{Kind: eval.Number, Number: days}
+		}
+	case c.IsText:
+	case c.Text == "true":
+		return eval.Value{Kind: eval.Truth, Number: 1}
+	case c.Text == "false":
+		return eval.Value{Kind: eval.Truth}
+	default:
+		if n, err := strconv.ParseFloat(c.Text, 64); err == nil {
+			return eval.Value{Kind: eval.Number, Number: n}
+		}
+	}
+	return eval.Value{Kind: eval.Text, Text: c.Text}
+}
+
+// daysOf returns the number by which a spreadsheet stores a date, a time or a duration.
+func daysOf(text string) (float64, bool) {
+	if length, ok := workbook.AsDuration(text); ok {
+		return length.Hours() / 24, true
+	}
+	at, _, ok := value.ParseDate([]byte(text))
+	return eval.Days(at), ok
+}
+
+// encodeResult returns a result as a value of a column of type t.
+func encodeResult(v eval.Value, t value.Type) []byte {
+	text := v.String()
+	switch {
+	case text == "":
+		return value.AppendNull(nil)
+	case v.Kind == eval.Truth:
+		return value.AppendBool(nil, v.Number != 0)
+	case v.Kind != eval.Number:
+		return value.AppendText(nil, text)
+	}
+
+	switch at, ok := eval.Time(v.Number); {
+	case !ok || !t.IsDate() || (t == value.TypeTime) != (v.Number < 1):
+	case t == value.TypeTime:
+		return value.AppendText(nil, at.Format(time.TimeOnly))
+	case t == value.TypeDate && v.Number == math.Trunc(v.Number):
+		return value.AppendText(nil, at.Format(time.DateOnly))
+	default:
+		return value.AppendText(nil, at.Format("2006-01-02T15:04:05"))
+	}
+	enc, err := value.ParsePlain(nil, value.TypeAny, []byte(text))
+	if err != nil {
+		return value.AppendText(nil, text)
+	}
+	return enc
+}
+
+// isSameResult reports whether the evaluator has reproduced the result that a spreadsheet has saved. A column
+// of mixed values stores numbers and dates as texts.
+func isSameResult(v eval.Value, saved *cell) bool {
+	if v.Kind != eval.Number {
+		return strings.EqualFold(strings.TrimSpace(v.String()), strings.TrimSpace(saved.text))
+	}
+	const second = 1.0 / (24 * 60 * 60)
+	if days, ok := daysOf(saved.text); ok {
+		return math.Abs(v.Number-days) <= second
+	}
+	const precision = 1e-9
+	n, err := strconv.ParseFloat(saved.text, 64)
+	return err == nil && math.Abs(v.Number-n) <= precision*max(1, math.Abs(n))
+}

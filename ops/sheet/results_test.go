@@ -1,0 +1,144 @@
+package sheet
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/ops/recalc"
+	"aergo/repo"
+	"aergo/worktree"
+)
+
+// newOrderShop adds a workbook that LibreOffice has saved. Its sheet Orders is the table prices:
+//
+//	No  Product  Qty  Day  Status  Price      Total      Running     Due       Interest
+//	                       a list  a VLOOKUP  Qty*Price  SUM(G$2:G)  Day+term  FV(...), which aergo lacks
+//
+// Products has Name, Price, Sold (a SUMIF over Orders) and Gross, which reads the tax on a third sheet.
+func newOrderShop(t *testing.T, kind string) *shop {
+	t.Helper()
+	data, err := os.ReadFile("testdata/orders." + kind)
+	must.Do(t, err)
+	folder, name := t.TempDir(), "orders."+kind
+	must.Do(t, os.WriteFile(filepath.Join(folder, name), data, 0o600))
+	must.Do(t, os.Mkdir(filepath.Join(folder, ".aergo"), 0o700))
+
+	s := &shop{t: t, r: repotest.New(t)}
+	s.cache.resultsWait = time.Minute
+	tree, err := worktree.Open(s.r, filepath.Join(folder, ".aergo"), "test")
+	must.Do(t, err)
+	defer tree.Close()
+	for _, sheet := range [][3]string{{"Orders", "prices", "No"}, {"Products", "products", "Name"}} {
+		req := worktree.Request{Table: sheet[1], Key: sheet[2:], Reading: &worktree.ReadSettings{Sheet: sheet[0]}}
+		_, err = tree.Stage(t.Context(), []string{name}, req)
+		must.Do(t, err)
+	}
+	repotest.Commit(t, s.r, "Add the orders")
+	return s
+}
+
+// wantColumn checks the cells of a column. A computed result has a = before it, and an outdated one a ?.
+func (s *shop) wantColumn(name string, req Request, column, want string) {
+	s.t.Helper()
+	w := s.window(name, req)
+	i := slices.IndexFunc(w.Columns, func(c *Column) bool { return c.Name == column })
+	var got []string
+	for _, r := range w.Rows {
+		got = append(got, map[recalc.State]string{recalc.Computed: "=", recalc.Outdated: "?"}[r.mark(i).Formula]+r.Cells[i])
+	}
+	if strings.Join(got, " ") != want {
+		s.t.Errorf("%s sees %s as %q, want %q: %s", name, column, got, want, w.Rows[0].mark(i).Why)
+	}
+}
+
+func TestFormulasAreComputedForDisplay(t *testing.T) {
+	for _, kind := range []string{"xlsx", "ods"} {
+		t.Run(kind, func(t *testing.T) {
+			s, all, products := newOrderShop(t, kind), Request{}, Request{Table: "products"}
+			s.wantColumn("Bo", all, "Total", "9 15 4.5")
+			s.wantColumn("Bo", all, "Interest", "2.21 3.31 1.1")
+			s.wantColumn("Bo", products, "Sold", "3 3 0")
+
+			s.edit("Bo", s.set("1", "Qty", "10"), s.set("new-1", "Product", "Salt"), s.set("new-1", "Qty", "5"),
+				s.set("new-1", "Day", "2024-02-20"), Edit{Do: Number, Row: "new-1"})
+			s.wantColumn("Cy", all, "Total", "9 15 4.5")
+			for range 2 { // in the draft, and committed
+				s.wantColumn("Bo", all, "Total", "=45 15 4.5 =4")
+				s.wantColumn("Bo", all, "Running", "=45 =60 =64.5 =68.5")
+				s.wantColumn("Bo", all, "Due", "2024-02-19 2024-02-23 2024-03-05 =2024-03-05")
+				s.wantColumn("Bo", all, "Interest", "?2.21 3.31 1.1 ?")
+				s.wantColumn("Bo", products, "Sold", "=11 =3 =5")
+				_ = s.commit("Bo") // the second time there is nothing to commit
+			}
+			if got := repotest.Field(t, s.r, "prices", "1", "Total"); got != "9" {
+				t.Errorf("the total %s was signed", got)
+			}
+
+			// A change in another table counts too.
+			repotest.Apply(t, s.r, `{"op":"put","table":"products","key":"Rye","fields":{"Price":20}}`)
+			repotest.Commit(t, s.r, "Dearer rye")
+			s.wantColumn("Cy", all, "Total", "=45 =60 =4.5 =4")
+			s.wantColumn("Cy", products, "Gross", "5.4 =24 0.96")
+		})
+	}
+}
+
+func TestSumsAndViewsUseTheShownResults(t *testing.T) {
+	s := newOrderShop(t, "xlsx")
+	s.edit("Bo", s.set("3", "Qty", "10"))
+	must.Do(t, s.commit("Bo"))
+
+	s.wantColumn("Bo", Request{View: View{Sort: "Total", Descending: true}}, "Total", "=45 15 9")
+	s.wantColumn("Bo", Request{View: View{Filters: []Filter{{"Total", ">", "40"}}}}, "No", "3")
+	s.wantColumn("Bo", Request{View: View{Filters: []Filter{{"Interest", "<", "3"}}}}, "No", "1")
+	for column, want := range map[int]Summary{6: {Numbers: 3, Sum: "69"}, 9: {Numbers: 2, Sum: "5.52", Outdated: 1}} {
+		got, err := s.session("Bo").Summarize(t.Context(), Request{Table: "prices", Count: 9}, column, column)
+		if err != nil || got.Numbers != want.Numbers || strings.TrimSuffix(got.Sum, ".0") != want.Sum || got.Outdated != want.Outdated {
+			t.Errorf("the sum of column %d is %+v, %v; want %+v", column, got, err, want)
+		}
+	}
+}
+
+func TestResultsAreOutdatedUntilTheyAreComputed(t *testing.T) {
+	s := newOrderShop(t, "xlsx")
+	s.edit("Bo", s.set("1", "Qty", "10"))
+	s.cache.resultsWait = time.Nanosecond
+	w := s.window("Bo", Request{})
+	if mark := w.Rows[0].Marks[6]; w.IsCalculating != (mark.Formula == recalc.Outdated) || !w.IsCalculating && w.Rows[0].Cells[6] != "45" {
+		t.Errorf("the total is %s, %+v", w.Rows[0].Cells[6], mark)
+	}
+}
+
+func TestAnImportedWorkbookShowsNoOutdatedResult(t *testing.T) {
+	file, err := os.Open("testdata/orders.xlsx")
+	must.Do(t, err)
+	defer file.Close()
+	s := &shop{t: t, r: repotest.New(t)}
+	s.cache.resultsWait = time.Minute
+	_, err = s.r.Import(t.Context(), file, repo.ImportRequest{Table: "prices", Format: "xlsx", Key: []string{"No"}, Sheet: "Orders", File: "o.xlsx"})
+	must.Do(t, err)
+	repotest.Commit(t, s.r, "Import")
+
+	s.edit("Bo", s.set("1", "Qty", "10"))
+	s.wantColumn("Bo", Request{}, "Total", "=45 =15 =4.5")
+}
+
+func TestDropDownListsAreOffered(t *testing.T) {
+	for _, kind := range []string{"xlsx", "ods"} {
+		s := newOrderShop(t, kind)
+		_, err := s.session("Bo").Edit(t.Context(), "products", []Edit{{Do: Set, Row: "new-1", Column: "Name", Text: "Green tea"}})
+		must.Do(t, err)
+		if c := s.window("Bo", Request{}).Columns; c[1].List != "open" || c[4].List != "only" || c[2].List != "" || c[8].Formula != "=Day+term" {
+			t.Errorf("%s: the columns are %+v, %+v and %+v", kind, c[1], c[4], c[8])
+		}
+		s.wantChoices("prices", "Status", "", "new paid sent")
+		s.wantChoices("prices", "Status", "N", "new sent")
+		s.wantChoices("prices", "Product", "tea", "Tea Green tea")
+	}
+}

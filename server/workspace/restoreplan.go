@@ -1,0 +1,138 @@
+package workspace
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+
+	"aergo/ops/edit"
+	"aergo/ops/query"
+	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/server/gateway"
+	"aergo/table"
+	"aergo/table/keytext"
+	"aergo/table/value"
+)
+
+// rowHistory reads the versions of tables.
+type rowHistory interface {
+	Schema(ctx context.Context, tableName, at string) (*table.Schema, error)
+	Get(ctx context.Context, tableName, key, at string) (repo.Row, error)
+	Diff(ctx context.Context, from, to, tableName string, fn func(repo.Difference) error) error
+}
+
+// restorePlan leads from the present rows of a table to those of an earlier version, in the present columns.
+type restorePlan struct {
+	restoreTarget
+	history         rowHistory
+	then, now       string
+	newColumns      []string // those that the version lacks
+	hasOtherColumns bool
+}
+
+func (t restoreTarget) plan(ctx context.Context, history rowHistory, then, now object.Hash) (*restorePlan, error) {
+	p := &restorePlan{restoreTarget: t, history: history, then: then.String(), now: now.String()}
+	if row, err := history.Get(ctx, t.Table, t.Key, p.then); t.Key != "" && err == nil {
+		p.Key = keytext.Format(row.Key) // the key may have another spelling
+	}
+	present, err := history.Schema(ctx, t.Table, p.now)
+	if err != nil || present == nil {
+		return p, err
+	}
+	old, err := history.Schema(ctx, t.Table, p.then)
+	if err != nil && !errors.Is(err, repo.ErrNoTable) {
+		return nil, err
+	}
+	if old == nil || !slices.Equal(keyFields(old), keyFields(present)) {
+		return nil, gateway.NewError(http.StatusConflict, "changed", t.Table+" had another key or name in that version, or did not exist",
+			"choose a later version, or revert the commit that changed the table on the History tab")
+	}
+
+	p.hasOtherColumns = len(old.Columns) != len(present.Columns)
+	for _, c := range present.Columns {
+		i := slices.IndexFunc(old.Columns, func(other table.Column) bool { return other.Field() == c.Field() })
+		if i < 0 {
+			p.newColumns = append(p.newColumns, c.Name)
+		}
+		p.hasOtherColumns = p.hasOtherColumns || i < 0 || old.Columns[i].Name != c.Name
+	}
+	return p, nil
+}
+
+// keyFields returns the fields of a table's key, which stay the same when a column is renamed.
+func keyFields(schema *table.Schema) (fields []string) {
+	for _, name := range schema.Key {
+		c, _ := schema.Column(name) // a key without a column is compared by its length alone
+		fields = append(fields, c.Field())
+	}
+	return fields
+}
+
+// each calls fn with the change of each row.
+func (p *restorePlan) each(ctx context.Context, fn func(repo.Difference) error) error {
+	// A diff names columns as its later revision does, so it is read forwards and turned round.
+	return p.history.Diff(ctx, p.then, p.now, p.Table, func(d repo.Difference) error {
+		if d.Schema || d.Table != p.Table || p.Key != "" && keytext.Format(d.Key) != p.Key {
+			return nil
+		}
+		switch d.Kind {
+		case repo.Added:
+			d.Kind = repo.Removed
+		case repo.Removed:
+			d.Kind = repo.Added
+		}
+		var fields []repo.FieldDifference
+		for _, f := range d.Fields {
+			if d.Kind == repo.Removed || !slices.Contains(p.newColumns, f.Name) {
+				fields = append(fields, repo.FieldDifference{Name: f.Name, Old: f.New, New: f.Old})
+			}
+		}
+		if d.Kind == repo.Changed && len(fields) == 0 {
+			return nil
+		}
+		d.Fields = fields
+		return fn(d)
+	})
+}
+
+// stage makes the uncommitted changes that restore a version. RestoreFrom also restores the order of the
+// file, but refuses a table whose columns have changed. The page has said what happens to these.
+func (t restoreTarget) stage(ctx context.Context, api repo.API, then object.Hash) error {
+	now, err := api.Position(ctx)
+	if err != nil {
+		return err
+	}
+	p, err := t.plan(ctx, api, then, now.Head)
+	if err != nil {
+		return err
+	}
+	if _, err := api.RestoreFrom(ctx, p.then, []string{t.Table}, t.Key); !errors.Is(err, edit.ErrColumns) {
+		return err
+	}
+
+	var deletions, puts [][]table.Spec
+	err = p.each(ctx, query.ExpandDifferences(ctx, api, func(d repo.Difference) error {
+		spec := table.Spec{Code: table.Put, Table: t.Table, Key: d.Key}
+		if d.Kind == repo.Removed {
+			spec.Code = table.Del
+			deletions = append(deletions, []table.Spec{spec})
+			return nil
+		}
+		for _, f := range d.Fields {
+			if f.New == nil {
+				spec.Unset = append(spec.Unset, f.Name)
+			} else {
+				spec.Fields = append(spec.Fields, value.Field{Name: f.Name, Enc: f.New})
+			}
+		}
+		puts = append(puts, []table.Spec{spec})
+		return nil
+	}))
+	if err != nil || len(deletions)+len(puts) == 0 {
+		return err
+	}
+	_, err = api.Apply(ctx, "restore", append(deletions, puts...)) // deletions may free unique values
+	return err
+}
