@@ -19,12 +19,15 @@ func TestLinksWarnUnlessTheyTravelByHTTPS(t *testing.T) {
 }
 
 func FuzzParseLink(f *testing.F) {
-	for _, seed := range []string{"https://h/join#A", " http://[::1]:1/join?x=1#B ", "https://h/join", "https://u:p@h/join#C", "aergo://h/join#D"} {
+	for _, seed := range []string{
+		"https://h/join#A", " http://[::1]:1/join?x=1#B ", "https://h/join", "https://u:p@h/join#C", "aergo://h/join#D",
+	} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, typed string) {
 		l, ok := ParseLink(typed)
-		if ok && (l.Secret == "" || !strings.HasPrefix(l.Origin, "http") || strings.Count(l.Origin, "/") != 2 || strings.Contains(l.Origin, "@")) {
+		if ok && (l.Secret == "" || !strings.HasPrefix(l.Origin, "http") ||
+			strings.Count(l.Origin, "/") != 2 || strings.Contains(l.Origin, "@")) {
 			t.Errorf("%q gives %#v", typed, l)
 		}
 	})

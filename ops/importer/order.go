@@ -39,7 +39,7 @@ func (l *Layout) KeepPlaces(ctx context.Context, tuples [][]byte, newKeys map[st
 			inFile[position] = tuple
 		}
 	}
-	inFile = append(inFile, appended...)
+	inFile = slices.Concat(inFile, appended)
 	sorted := slices.SortedFunc(slices.Values(inFile), bytes.Compare)
 	after := roworder.Version{Rows: marksOf(sorted), Order: make([]int, len(sorted))}
 	for position, tuple := range inFile {

@@ -25,7 +25,8 @@ func (d *Daemon) serveInvitations(ctx context.Context, from peer.ID, stream peer
 		verb = req.Verb
 		return d.people.AnswerPeer(ctx, k, req)
 	})
-	d.log.Log(ctx, outcomeLevel(ctx, err), "invitation", "peer", string(from), "verb", string(verb[:min(len(verb), 20)]), "error", errorText(err))
+	d.log.Log(ctx, outcomeLevel(ctx, err), "invitation",
+		"peer", string(from), "verb", string(verb[:min(len(verb), 20)]), "error", errorText(err))
 }
 
 // pagesOrigin returns the scheme and host at which other machines probably reach the gateway, or "" if there

@@ -66,7 +66,8 @@ func startHostWithAccounts(t *testing.T) *site {
 	s := startHost(t)
 	for _, r := range roles {
 		if r.key == current || r.name == "owner" {
-			_, err := s.d.people.Registry().Do(t.Context(), "operator:ada", people.Request{Verb: people.Add, Person: s.identityOf(r), ByOperator: true})
+			_, err := s.d.people.Registry().Do(t.Context(), "operator:ada",
+				people.Request{Verb: people.Add, Person: s.identityOf(r), ByOperator: true})
 			must.Do(t, err)
 		}
 	}

@@ -34,7 +34,9 @@ func newPages(parts []Part) (*render.Pages, error) {
 			trees = append(trees, p.Files)
 		}
 	}
-	return render.New(trees, staticPrefix, template.FuncMap{"link": Link, "subject": messageOf, "author": authorOf, "selectAll": selectAll, "warning": linkWarning})
+	return render.New(trees, staticPrefix, template.FuncMap{
+		"link": Link, "subject": messageOf, "author": authorOf, "selectAll": selectAll, "warning": linkWarning,
+	})
 }
 
 // linkWarning returns the warning about an invitation's link, or "".

@@ -38,14 +38,15 @@ func (r *Registry) FindLink(secret string, k key.Public) (Link, error) {
 		return l
 	})
 
-	why := ""
+	var why string
 	switch {
 	case err != nil:
 		return l, err
 	case isOpen, l.isUsed && !k.IsZero() && l.usedBy == k:
 		return l, nil
 	case l.isUsed:
-		return l, LinkError("has been used already", "if that was not you, tell the person who sent it; for another device, make a link on your Account page")
+		return l, LinkError("has been used already",
+			"if that was not you, tell the person who sent it; for another device, make a link on your Account page")
 	case isKnown:
 		why = "has expired"
 	case invite.Link{Secret: secret}.IsComplete():

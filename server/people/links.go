@@ -160,7 +160,8 @@ func InactiveError(p *Person) error {
 
 // NoPagesError returns the error for a link to a host that has no gateway.
 func NoPagesError() error {
-	return problem.Usagef("the operator has to start the daemon with --gateway IP:PORT", "the host serves no pages, so a link would lead nowhere")
+	return problem.Usagef("the operator has to start the daemon with --gateway IP:PORT",
+		"the host serves no pages, so a link would lead nowhere")
 }
 
 // checkNotOwn refuses to invite one of the daemon's own identities, unless the operator does.

@@ -22,7 +22,8 @@ type StepsJSON struct {
 // inviteToFolder handles the requests for access to a shared folder, an object store or a git remote.
 func (a Commands) inviteToFolder(ctx context.Context, o *inviteOptions) error {
 	if o.isAdmin || o.isSamePerson || o.lifetime != 0 {
-		return cli.Usagef("leave the option out; --grant admin makes an administrator", "invite: --admin, --same-person and --expires are for a host")
+		return cli.Usagef("leave the option out; --grant admin makes an administrator",
+			"invite: --admin, --same-person and --expires are for a host")
 	}
 	user, done, err := a.User()
 	if err != nil {

@@ -178,12 +178,12 @@ func (a Commands) acceptAndReport(ctx context.Context, link invite.Link, name st
 	}
 
 	shape := InvitedJSON{Invitation: out.Invitation}
-	text := fmt.Sprintf("This computer is signed in to %s as %s\n", link.Origin, ui.Clean(out.Invitation.Name))
+	lines := []string{fmt.Sprintf("This computer is signed in to %s as %s", link.Origin, ui.Clean(out.Invitation.Name))}
 	for _, name := range out.Repositories {
 		shape.Repositories = append(shape.Repositories, link.Origin+"/"+name)
-		text += "  aergo clone " + ui.Clean(cli.ShellWord(link.Origin+"/"+name)) + "\n"
+		lines = append(lines, "  aergo clone "+ui.Clean(cli.ShellWord(link.Origin+"/"+name)))
 	}
-	return a.UI.Result(shape, "%s", text)
+	return a.UI.Result(shape, "%s\n", strings.Join(lines, "\n"))
 }
 
 // repositoryOfLink returns the name of the repository that a clone of a link copies. If the link leads to

@@ -118,7 +118,8 @@ func TestALinkGivesNoMoreThanItsMakerHas(t *testing.T) {
 	lea.Wants(409, "already taken", invitePage, url.Values{"name": {hosttest.Owner}})
 	tess.Wants(409, "the host itself", "/invite", url.Values{"name": {"ADA"}, "new": {"yes"}})
 	tess.Wants(409, "has an account already", "/invite", url.Values{"name": {"ben"}, "new": {"yes"}})
-	if page := lea.Wants(200, "No link is needed", invitePage, url.Values{"name": {"tess"}, "may": {"admin"}}); strings.Contains(page, "/join#") {
+	form := url.Values{"name": {"tess"}, "may": {"admin"}}
+	if page := lea.Wants(200, "No link is needed", invitePage, form); strings.Contains(page, "/join#") {
 		t.Error("lea has got a link that signs in as tess")
 	}
 	h.Hire("job", "finance").Wants(403, "a token cannot", "/invite", url.Values{"device": {"yes"}})

@@ -35,7 +35,7 @@ func TestASignInByLinkLastsWhileItIsUsed(t *testing.T) {
 		must.Do(t, err)
 		return p != nil
 	}
-	if !visitAfter(300) || !visitAfter(300) || visitAfter(400) {
+	if !visitAfter(300) || !visitAfter(399) || visitAfter(400) {
 		t.Error("want a sign-in that ends 400 days after its last use")
 	}
 }
