@@ -261,7 +261,9 @@ func (t *Tree) addTable(ctx context.Context, name string, req Request) ([]StageR
 			fmt.Errorf("%s: %w: it already holds table %s", path, ErrPath, main.Name),
 			"run aergo upgrade to allow several tables in one file, or keep each table in a file of its own")
 	}
-	if _, err := t.importFile(ctx, &StageResult{Path: name}, req, true); err != nil {
+	requests := append([]Request{req}, req.moreSheets...)
+	names, err := t.checkNewSheets(ctx, name, requests)
+	if err != nil {
 		return nil, err
 	}
 	if err := t.checkFormIsCurrent(ctx, path); err != nil {
@@ -273,9 +275,13 @@ func (t *Tree) addTable(ctx context.Context, name string, req Request) ([]StageR
 	if err != nil {
 		return out, err
 	}
-	added, err := t.stage(ctx, []string{name}, req)
-	if err != nil {
-		return out, err
+	var added []StageResult
+	for i, name := range names {
+		staged, err := t.stage(ctx, []string{name}, requests[i])
+		if err != nil {
+			return out, err
+		}
+		added = append(added, staged...)
 	}
 	if err := t.save(); err != nil { // after a crash, the next add of the file completes its form
 		return out, err
@@ -285,6 +291,27 @@ func (t *Tree) addTable(ctx context.Context, name string, req Request) ([]StageR
 		added[0].Transactions += shared[i].Transactions
 	}
 	return append(out, added...), err
+}
+
+// checkNewSheets returns the names under which the sheets of some requests will be tracked, if each can
+// become a new table. first is that of the first request.
+func (t *Tree) checkNewSheets(ctx context.Context, first string, requests []Request) (names []string, err error) {
+	for i := range requests {
+		name := first
+		if i > 0 {
+			if name, err = t.chooseTable(ctx, pathOf(first), &requests[i]); err != nil {
+				return nil, err
+			}
+		}
+		if name == "" || t.record.Files[name] != nil {
+			return nil, fmt.Errorf("%s: %w: table %s needs a sheet of its own", pathOf(first), ErrPath, requests[i].Table)
+		}
+		if _, err := t.importFile(ctx, &StageResult{Path: name}, requests[i], true); err != nil {
+			return nil, err
+		}
+		names = append(names, name)
+	}
+	return names, nil
 }
 
 // untrackTable stops tracking a table of a workbook other than its main table. The table's sheet becomes an

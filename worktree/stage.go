@@ -52,6 +52,10 @@ type Request struct {
 	TakeOver bool
 	// Plain tracks a new file by its lines, even if its name suggests rows.
 	Plain bool
+
+	// moreSheets become tables along with a further sheet of a tracked workbook. That updates the workbook's
+	// form only once.
+	moreSheets []Request
 }
 
 // readingOf returns the request's read settings for a file, with the format that its name implies.

@@ -266,8 +266,8 @@ func (p *UploadPlan) Stage(ctx context.Context, api repo.API) (UploadResult, err
 				return out, err
 			}
 		}
-		for _, table := range p.newTables() { // each is one aergo add FILE --sheet NAME
-			added, err := t.Stage(ctx, []string{p.path}, table.request())
+		for _, req := range p.newTableRequests() {
+			added, err := t.Stage(ctx, []string{p.path}, req)
 			if err != nil {
 				return out, err
 			}
@@ -275,6 +275,20 @@ func (p *UploadPlan) Stage(ctx context.Context, api repo.API) (UploadResult, err
 		}
 		return out, nil
 	})
+}
+
+// newTableRequests returns the requests of aergo add that create the new tables: one that starts to track the
+// file if it is new, and one for all further sheets.
+func (p *UploadPlan) newTableRequests() (all []Request) {
+	for i, table := range p.newTables() {
+		if i == 0 || i == 1 && p.Updates == "" {
+			all = append(all, table.request())
+			continue
+		}
+		last := &all[len(all)-1]
+		last.moreSheets = append(last.moreSheets, table.request())
+	}
+	return all
 }
 
 // usesFile reports whether the upload takes the place of a working file. A new sheet of a tracked workbook

@@ -6,10 +6,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"aergo/ops/importer"
 	"aergo/repo"
+	"aergo/table/hiddenkey"
 )
 
 // importAll imports the rows of an upload, and leaves the working file's form alone. That is the way of a
@@ -26,7 +28,7 @@ func (p *UploadPlan) importAll(ctx context.Context, api repo.API, isDryRun bool)
 		updated = []UploadTable{{Table: p.Table, Reading: p.Reading}}
 	}
 
-	for i, table := range append(updated[:len(updated):len(updated)], p.newTables()...) {
+	for i, table := range append(slices.Clip(updated), p.newTables()...) {
 		if err := p.importRows(ctx, api, table, i >= len(updated), isDryRun, &out); err != nil {
 			return out, err
 		}
@@ -40,6 +42,7 @@ func (p *UploadPlan) importRows(ctx context.Context, api repo.API, table UploadT
 	req := table.Reading.Request()
 	req.Table, req.Key, req.Types = table.Table, table.Key, table.Types
 	req.AddColumns, req.DeleteMissing, req.DryRun = true, !p.IsForeign || p.Deletes, isDryRun
+	req.IsPartial = p.IsForeign
 	done, err := p.runImport(ctx, api, req, isNew)
 
 	staged := StageResult{
@@ -56,8 +59,16 @@ func (p *UploadPlan) importRows(ctx context.Context, api repo.API, table UploadT
 	} else if len(done.NewColumns) > 0 {
 		staged.Notes = append(staged.Notes, "the table gains the file's other columns: "+strings.Join(done.NewColumns, ", "))
 	}
+	if p.IsForeign && !isNew && done.Added > 0 && hasHiddenKey(ctx, api, table.Table) {
+		staged.Notes = append(staged.Notes, "the table has no key, so each row that differs is added; to update rows, first choose its key")
+	}
 	out.Tables, out.Previews[table.Table] = append(out.Tables, staged), preview
 	return err
+}
+
+func hasHiddenKey(ctx context.Context, api repo.API, tableName string) bool {
+	schema, err := api.Schema(ctx, tableName, "")
+	return err == nil && schema != nil && slices.Contains(schema.Key, hiddenkey.Column)
 }
 
 // runImport imports the upload into one table. Unless p.Force is set, it refuses the same edits of a download

@@ -296,6 +296,8 @@ func (im *importer) isSameCell(f format.FieldChange) bool {
 	t, was, is := im.ingest.columns[f.Name].Type, f.Before, f.After
 	isTyped := im.req.Format == jsonName // JSON has types, and distinguishes null, a missing field and ""
 	switch {
+	case im.req.IsPartial && format.IsUnnamed(f.Name) && normalize.SamePlain(nil, is):
+		return true
 	case is == nil: // a file that replaces the table has no value where it has no member
 		return !isTyped && !(im.req.Lenient && im.req.DeleteMissing)
 	case was == nil:

@@ -49,6 +49,9 @@ type Request struct {
 	Sheet     string // sheet, table or member of a file that has several
 	Guarded   bool   // a leading apostrophe in CSV only guards against formulas, and is stripped
 	Lenient   bool   `json:",omitempty"` // read the file as a working file: see format.Options
+	// IsPartial is set if the file may lack columns. A lenient reader takes the table's columns without a
+	// heading for empty ones of the file, which then clear nothing.
+	IsPartial bool `json:",omitempty"`
 	// IsKeyGuessed says that Key was detected, so that it gives way when a working file disproves it.
 	IsKeyGuessed bool `json:",omitempty"`
 }

@@ -136,6 +136,7 @@ const (
 	idleTimeout       = time.Minute
 	writeTimeout      = time.Minute // on top of Options.Timeout
 	bodyTimeout       = time.Minute
+	slowFactor        = 10 // see Route.Slow
 )
 
 // Server returns an http.Server that serves the gateway, with timeouts and a limit on headers. The caller
@@ -263,7 +264,19 @@ func (v *visit) answer(w http.ResponseWriter) (answer, error) {
 	if rt.post || rt.anyMethod {
 		r.Body = http.MaxBytesReader(w, r.Body, v.g.opts.MaxSubmitBytes)
 	}
+	if rt.slow {
+		v.extendTimeout(w)
+	}
 	return rt.handle(v)
+}
+
+// extendTimeout gives the visit the time of a slow route.
+func (v *visit) extendTimeout(w http.ResponseWriter) {
+	limit := slowFactor * v.g.opts.Timeout
+	ctx, cancel := context.WithTimeout(v.sendCtx, limit)
+	v.ctx, v.req, v.cleanups = ctx, v.req.WithContext(ctx), append(v.cleanups, cancel)
+	control, end := http.NewResponseController(w), time.Now().Add(limit+writeTimeout)
+	_, _ = control.SetReadDeadline(end), control.SetWriteDeadline(end) // some writers have no deadlines
 }
 
 // clientOf returns the address that a request comes from.

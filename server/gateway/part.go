@@ -42,6 +42,7 @@ type Route struct {
 	Host   bool     // not about a repository: /api/v1/NAME or /NAME, open to any caller
 	Post   bool     // accepts POST, except from other sites, instead of GET; a name can have both
 	Rest   bool     // further path segments may follow the name
+	Slow   bool     // may take ten times Options.Timeout, since it works on a whole file
 	Params []string // the allowed query parameters
 	Handle func(v Visit) (Answer, error)
 
@@ -216,7 +217,7 @@ func partRoutes(parts []Part) []route {
 		for _, r := range p.Routes {
 			out = append(out, route{
 				name: r.Name, page: r.Page, repository: !r.Host, post: r.Post, rest: r.Rest, params: r.Params, handle: r.answer,
-				anyParams: r.AnyParams, anyMethod: r.AnyMethod,
+				anyParams: r.AnyParams, anyMethod: r.AnyMethod, slow: r.Slow,
 			})
 		}
 	}

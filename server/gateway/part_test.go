@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+	"time"
 )
 
 // notesPart returns a Part with a page, a handler for the page's form, and a host-wide route.
@@ -71,5 +72,22 @@ func TestAPartHasTheRightsAndTheLayoutOfTheGateway(t *testing.T) {
 
 	if out := tryGet(t, g, "bob", "/r/codecs"); out.Code != http.StatusOK || strings.Contains(out.Body.String(), "Notes") {
 		t.Errorf("bob is shown a tab that is for others: %d", out.Code)
+	}
+}
+
+func TestASlowRouteHasMoreTime(t *testing.T) {
+	t.Parallel()
+	hoursLeft := func(v Visit) (Answer, error) {
+		end, _ := v.Context().Deadline()
+		return JSON(time.Until(end).Round(time.Hour).String()), nil
+	}
+	routes := []Route{{Name: "quick", Host: true, Handle: hoursLeft}, {Name: "slow", Host: true, Slow: true, Handle: hoursLeft}}
+	g := newWorld(t).gateway(func(o *Options) { o.Timeout, o.Parts = time.Hour, []Part{{Routes: routes}} })
+	for name, want := range map[string]string{"quick": `"1h0m0s"`, "slow": `"10h0m0s"`} {
+		answer := httptest.NewRecorder()
+		g.ServeHTTP(answer, httptest.NewRequestWithContext(t.Context(), http.MethodGet, apiPrefix+name, nil))
+		if got := strings.TrimSpace(answer.Body.String()); got != want {
+			t.Errorf("%s has %s, want %s", name, got, want)
+		}
 	}
 }

@@ -48,7 +48,7 @@ var listRouteByCode = map[string]string{
 
 // apiHint returns a hint for programs and browsers, which have no command line.
 func (v *visit) apiHint(k problem.Kind) string {
-	if v.route.page {
+	if v.route.page || v.req.Header.Get("Cookie") != "" { // a page's own script sends its cookie
 		return pageHint(k)
 	}
 	if to := listRouteByCode[k.Code]; to != "" && v.name != "" {

@@ -29,6 +29,7 @@ type route struct {
 	required   []string // the parameters that must be given
 	anyParams  bool     // the handler parses the query itself
 	anyMethod  bool     // the handler checks the method itself
+	slow       bool     // see Route.Slow
 	handle     handler
 }
 

@@ -76,7 +76,9 @@ func TestEverySheetOfAnUploadStaysTiedToTheWorkbook(t *testing.T) {
 	ann.mustUpload("name=staff.csv&table=Staff&base=elsewhere", "id,name\n2,Bea\n")
 	ann.wantInBook("Bea", "Pisa", "Remember")
 
-	for _, more := range []string{`[{"sheet":"Notes","table":"Towns"}]`, `[{"table":"x"}]`, `[{"sheet":"Notes"},{"sheet":"Notes","table":"y"}]`, `{`} {
+	for _, more := range []string{
+		`[{"sheet":"Notes","table":"Towns"}]`, `[{"table":"x"}]`, `[{"sheet":"Notes"},{"sheet":"Notes","table":"y"}]`, `{`,
+	} {
 		if status, text := ann.upload("name=shop.xlsx&more="+url.QueryEscape(more), book); status != http.StatusBadRequest {
 			t.Errorf("%s: %d %s", more, status, text)
 		}
@@ -145,7 +147,8 @@ func TestAnUploadThatOversellsSaysWhatOthersHaveSold(t *testing.T) {
 	book := editBook(t, ann.download("table=prices"), "Prices set C2 1")
 	ann.commitFields("a", `{"left":2}`)
 
-	if _, preview := ann.send(http.MethodPost, uploadRoute+"name=shop.xlsx&base=detect", book); !strings.Contains(preview, `"was":"2","now":"-2"`) {
+	_, preview := ann.send(http.MethodPost, uploadRoute+"name=shop.xlsx&base=detect", book)
+	if !strings.Contains(preview, `"was":"2","now":"-2"`) {
 		t.Errorf("the preview is %s", preview)
 	}
 	const want = "left was 5 when you got the file and is 2 now, so your edit would make it -2"
@@ -174,4 +177,29 @@ func TestLineEndsThatASpreadsheetHasChangedAreNoEdits(t *testing.T) {
 	if got := ann.download("format=csv&table=prices"); got != want {
 		t.Errorf("the table is %q", got)
 	}
+}
+
+func TestAFileFromElsewhereKeepsColumnsWithoutAHeading(t *testing.T) {
+	t.Parallel()
+	ann, _ := newTeam(t)
+	ann.signIn(ann.server.URL()).mustUpload("name=shop.xlsx&table=prices", editBook(t, "", "Prices set A1 sku|price a|1|old b|2|new"))
+	for _, query := range []string{"", "&delete=true"} {
+		ann.mustUpload("name=list.csv&table=prices&base=elsewhere"+query, "sku,price\na,3\nb,2\n")
+		ann.wantInBook("a|3|old b|2|new")
+	}
+}
+
+func TestManySheetsOfAnUploadBecomeTablesAtOnce(t *testing.T) {
+	t.Parallel()
+	ann, ben := newTeam(t)
+	book := editBook(t, shopBook(t), "Staff set A1 id|name 1|Ann", "Vans set A1 id|plate 7|AB")
+	more := url.QueryEscape(`[{"sheet":"Towns"},{"sheet":"Staff"},{"sheet":"Vans"}]`)
+	ann.signIn(ann.server.URL()).mustUpload("name=shop.xlsx&sheet=Prices&table=prices&more="+more, book)
+	ann.sync("Pushed")
+
+	ben.signIn(ben.server.URL()).sync("Pulled")
+	ben.mustUpload("name=v.csv&table=Vans&base=elsewhere", "id,plate\n8,CD\n")
+	ben.mustUpload("name=shop.xlsx&base=detect", editBook(t, ben.download("table=Staff"), "Staff set B2 Anna", "Towns set B2 Rome"))
+	ben.wantRows("Staff", "id,name 1,Anna")
+	ben.wantInBook("1|Rome", "1|Anna", "7|AB 8|CD", "Remember")
 }

@@ -150,8 +150,13 @@ func describePreview(v gateway.Visit, head object.Hash, t *worktree.StageResult,
 			out.Columns = append(out.Columns, columnJSON{c.Name, c.Type.String(), c.Key})
 		}
 	}
+	schema, _ := v.Repository().Schema(v.Context(), t.Table, head.String()) // a new table has none
+	isHidden := schema != nil && slices.Contains(schema.Key, hiddenkey.Column)
 	for _, c := range p.Sample {
 		row := sampleOf(c, t.Key)
+		if isHidden {
+			row.Key = ""
+		}
 		if parts, err := rowkey.Decode(c.Tuple); err == nil && !c.Added && !c.Removed {
 			var shown []string
 			for _, f := range c.Fields {

@@ -69,7 +69,7 @@ func Part(opts Options) gateway.Part {
 		{Name: "upload", Page: true, Params: []string{"table", "branch"}, Handle: s.uploadPage},
 		{Name: "download", Page: true, Params: download, Handle: s.download},
 		{Name: "table-file", Params: download, Handle: s.download},
-		{Name: "table-file", Post: true, Params: uploadParams, Handle: s.upload},
+		{Name: "table-file", Post: true, Slow: true, Params: uploadParams, Handle: s.upload},
 		{Name: "origin-news", Handle: s.originNews},
 		{Name: "excluded", Page: true, Params: []string{"rev", "cursor"}, Handle: redirectExcluded},
 	}

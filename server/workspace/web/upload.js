@@ -244,8 +244,14 @@ form.addEventListener("submit", async (event) => {
   if (fields.commit.disabled) return;
   fields.commit.disabled = true;
   form.dataset.state = "working";
+  const label = fields.commit.textContent;
+  fields.commit.textContent = "Committing…";
   const answer = await send({ head: last.head });
-  if (answer.error) return preview(answer.error);
+  if (answer.error) {
+    fields.commit.textContent = label;
+    await preview(answer.error);
+    return byId("problem").scrollIntoView({ block: "center" });
+  }
   const table = answer.tables?.find((t) => t.made || t.added + t.changed + t.removed > 0)?.table ?? answer.table;
   location.assign(parts.length > 1 ? `/r/${repository}?${new URLSearchParams({ at: branch })}` : `/r/${repository}/-/sheet?${new URLSearchParams({ table, branch })}`);
 });
