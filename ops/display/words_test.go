@@ -10,7 +10,7 @@ import (
 func TestDiffWordsMarksTheChangedWords(t *testing.T) {
 	long := strings.Repeat("word ", 200)
 	for _, c := range []struct{ was, now, want string }{
-		{"Deliver to the back door before noon", "Deliver to the front gate before noon!", "Deliver to the [back door>front gate] before noon[>!]"},
+		{"Leave at the back door before noon", "Leave at the front gate before noon!", "Leave at the [back door>front gate] before noon[>!]"},
 		{long + "old", long + "new", "…" + long[:contextLength] + "[old>new]"},
 		{strings.Repeat("東京", 20) + "都", strings.Repeat("東京", 20) + "府", strings.Repeat("東京", 20) + "[都>府]"},
 		{"short text", "short test", ""},

@@ -268,7 +268,7 @@ func (c formulaColumn) compute(g *grid, e *eval.Evaluator) {
 		case err != nil:
 			results[string(at.tuple)] = Result{State: Outdated, Why: err.Error()}
 		default:
-			results[string(at.tuple)] = Result{State: Computed, Value: encodeResult(v, c.Type)}
+			results[string(at.tuple)] = Result{State: Computed, Value: encodeResult(v, resultType(c.Type, g.cell(at.Place)))}
 		}
 	}
 	c.table.results[c.Name] = results

@@ -44,6 +44,15 @@ func daysOf(text string) (float64, bool) {
 	return eval.Days(at), ok
 }
 
+// resultType returns the type of a cell's result in a column of type t. A column of mixed values may have
+// dates, which only their earlier results tell from numbers.
+func resultType(t value.Type, c *cell) value.Type {
+	if _, found, isDate := value.ParseDate([]byte(c.text)); isDate && !t.IsDate() {
+		return found
+	}
+	return t
+}
+
 // encodeResult returns a result as a value of a column of type t.
 func encodeResult(v eval.Value, t value.Type) []byte {
 	text := v.String()

@@ -121,7 +121,8 @@ func TestAnImportedWorkbookShowsNoOutdatedResult(t *testing.T) {
 	defer file.Close()
 	s := &shop{t: t, r: repotest.New(t)}
 	s.cache.resultsWait = time.Minute
-	_, err = s.r.Import(t.Context(), file, repo.ImportRequest{Table: "prices", Format: "xlsx", Key: []string{"No"}, Sheet: "Orders", File: "o.xlsx"})
+	req := repo.ImportRequest{Table: "prices", Format: "xlsx", Key: []string{"No"}, Sheet: "Orders", File: "o.xlsx"}
+	_, err = s.r.Import(t.Context(), file, req)
 	must.Do(t, err)
 	repotest.Commit(t, s.r, "Import")
 

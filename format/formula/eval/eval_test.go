@@ -135,7 +135,9 @@ func TestAnEndedContextStopsAFormula(t *testing.T) {
 }
 
 func FuzzFormula(f *testing.F) {
-	for _, seed := range []string{`IF(A1>1,MID(C1,2,9),-B1%)`, `SUMPRODUCT((A1:B1>5)*A1:B1)`, `COUNTIFS(A1:C1,"<>t*")`, `INDEX(A1:C1,2)&TEXT(A1,"0.0")`} {
+	for _, seed := range []string{
+		`IF(A1>1,MID(C1,2,9),-B1%)`, `SUMPRODUCT((A1:B1>5)*A1:B1)`, `COUNTIFS(A1:C1,"<>t*")`, `INDEX(A1:C1,2)&TEXT(A1,"0.0")`,
+	} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

@@ -18,14 +18,20 @@ import (
 )
 
 // inputs are the values that each formula is tried with, in every pair. nil is an empty cell.
-var inputs = []any{nil, 0.0, 1.0, 2.0, -3.0, 2.675, 1.005, -0.5, 0.1, 1234.5, 45351.0, 45322.75, "Tea", "tea", " a  b ", "Éclair", "7", "t*", ">1", true}
+var inputs = []any{
+	nil, 0.0, 1.0, 2.0, -3.0, 2.675, 1.005, -0.5, 0.1, 1234.5, 45351.0, 45322.75,
+	"Tea", "tea", " a  b ", "Éclair", "7", "t*", ">1", true,
+}
 
 // catalogue is the sheet Data, in which formulas look things up.
 var catalogue = [][]any{
-	{1.0, "Tea", 4.5}, {2.0, "Rye", 0.1}, {7.0, "Green tea", nil}, {1234.5, "7", -2.0}, {nil, "Éclair", 1.005}, {45351.0, "TEA", "n/a"}, {nil, nil, 8.0},
+	{1.0, "Tea", 4.5}, {2.0, "Rye", 0.1}, {7.0, "Green tea", nil}, {1234.5, "7", -2.0},
+	{nil, "Éclair", 1.005}, {45351.0, "TEA", "n/a"}, {nil, nil, 8.0},
 }
 
 // officeFormulas read the inputs as A1 and B1.
+//
+//nolint:misspell // these are the names of functions
 const officeFormulas = `A1+B1; A1-B1; A1*B1; A1/B1; A1^B1; -A1^2; A1*-B1; 1-(-A1); A1%*B1; A1&B1; A1&" "&B1*2; A1+B1*2-1/4; (A1+B1)*(A1-B1)
 A1=B1; A1<>B1; A1<B1; A1<=B1; A1>B1; A1>=B1; A1=""; A1<>""; A1*3=0.3; A1; +A1
 IF(A1="","",A1*B1); IF(A1,B1); IF(B1=0,0,A1/B1); IF(A1>1,"big",IF(A1<0,-B1,)); _xlfn.IFS(A1=1,"a",B1=1,"b"); IF(A1>B1,NA(),ROW()-ROW(A1))
