@@ -71,9 +71,15 @@ function newPart(sheet, stem = sheet) {
   return new Part(sheet, name);
 }
 
+// A browser reports no change if the same file is chosen again, as it is after a correction.
+function forgetChoice() {
+  byId("file").value = "";
+}
+
 function showProblem(problem) {
   const [message, hint] = byId("problem").querySelectorAll("b, p + p");
   byId("problem").hidden = !problem;
+  if (problem) forgetChoice();
   message.textContent = problem?.message;
   hint.textContent = problem?.hint && problem.hint + ".";
   if (["most-rows", "lost-zeros", "converted", "disputed"].includes(problem?.code) && !isForeign()) byId("forcing").hidden = false;
@@ -205,6 +211,7 @@ function choose(chosen) {
   preview();
 }
 
+byId("file").addEventListener("click", forgetChoice);
 byId("file").addEventListener("change", (event) => choose(event.target.files[0]));
 
 byId("fits").lastElementChild.addEventListener("click", () => {
