@@ -2,7 +2,9 @@ package datamerge
 
 import (
 	"cmp"
+	"hash/maphash"
 	"slices"
+	"strings"
 )
 
 // A stated key says which rows are the same. A guessed key is one witness among the columns:
@@ -190,9 +192,57 @@ func (r *rowSet) pairNew(a, b []*node) *pairing {
 		if len(r.key) == 0 || r.isSerial {
 			isOne = c.kept > c.lost || c.kept > 0 && c.kept == c.lost && r.size > 3 || len(r.key) == 0 && c.lost == 0 && c.changed <= 1 && c.same > 1
 		}
-		if isOne && p.to[c.i] < 0 && p.from[c.j] < 0 {
+		if isOne && p.to[c.i] < 0 && p.from[c.j] < 0 && r.areUnusuallyAlike(a[c.i], b[c.j]) {
 			p.join(c.i, c.j)
 		}
 	}
 	return p
+}
+
+// areUnusuallyAlike reports whether two rows have more in common than different rows of this list do. Where
+// many rows differ only in their language or their day, two new ones that do so are two rows.
+func (r *rowSet) areUnusuallyAlike(a, b *node) bool {
+	if r.compare(a, b).changed == 0 || r.compare(b, a).changed == 0 { // one only fills in the other
+		return true
+	}
+	inB := map[field]bool{}
+	r.eachField(b, true, func(f field) { inB[f] = true })
+	var paths []string
+	r.eachField(a, true, func(f field) {
+		if inB[f] {
+			paths = append(paths, f.path)
+		}
+	})
+	slices.Sort(paths)
+	return r.identify(slices.Compact(paths))
+}
+
+// maxColumnSets bounds the work of identify. Further sets count as identifying, which gives a conflict.
+const maxColumnSets = 256
+
+// identify reports whether some columns together tell each side's rows apart, as nearly as a key must.
+func (r *rowSet) identify(paths []string) bool {
+	name := strings.Join(paths, "\x00")
+	if does, ok := r.identifying[name]; ok || len(r.identifying) == maxColumnSets {
+		return does || !ok
+	}
+	filled, repeats := 0, 0
+	for _, version := range r.versions[ours:] {
+		first := map[uint64]uint64{} // the sum of the first row with these values
+		for _, row := range sample(version) {
+			sum, count := uint64(0), 0
+			r.eachField(row, true, func(f field) {
+				if _, ok := slices.BinarySearch(paths, f.path); ok {
+					sum, count = sum+maphash.Comparable(r.seed, f), count+1
+				}
+			})
+			if count < len(paths) {
+				continue
+			}
+			first[sum] = cmp.Or(first[sum], row.sum)
+			filled, repeats = filled+1, repeats+oneIf(first[sum] != row.sum)
+		}
+	}
+	r.identifying[name] = 50*repeats <= filled
+	return r.identifying[name]
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"unicode"
 
 	"aergo/format/linemerge"
 	"aergo/internal/test/must"
@@ -61,6 +62,8 @@ func examples() [][6]string {
 		{"two moves", "yaml", "[a, b, c, d]", "[b, a, c, d]", "[a, b, d, c]", "[b, a, d, c]"},
 		{"column and twins", "csv", "a,b|x,y|x,y|", "a,b,c|x,y,1|x,y,1|u,v,1|", "a,b|x,y|x,y|u,v|s,t|", "a,b,c|x,y,1|x,y,1|u,v,1|s,t,|"},
 		{"common rows", "csv", "id,p|a,x|", "id,p|b,x|c,x|d,x|", "id,p|a,x|b,x|c,x|d,x|e,y|", "id,p|b,x|c,x|d,x|e,y|"},
+		{"same deletion among others", "csv", stock + "c,3,3|", "id,p,n|c,3,3|", "id,p,n|b,2,5|c,3,3|d,1,10|e,1,10|",
+			"id,p,n|c,3,3|d,1,10|e,1,10|"},
 		{"edited and added", "csv", "a,b,n|x,y,1|x,z,1|u,z,1|", "a,b,n|x,y,2|x,z,1|u,z,1|", "a,b,n|x,y,1|x,z,1|u,z,1|x,y,2|", unsure},
 		{"new letters", "csv", "code,who|A,Ann|B,Bob|C,Cy|", "code,who|A,Bob|B,Cy|", "code,who|A,Ann|B,Bob|", conflict},
 		{"zeros of a price", "csv", "id,price|a,4.50|", "id,price|a,4.5|", "id,price|a,4.80|", "id,price|a,4.80|"},
@@ -90,6 +93,14 @@ func examples() [][6]string {
 		{"renumbered members", "yaml", "1: {a: x, p: 0}|2: {a: y, p: 0}|", "1: {a: y, p: 0}|", "1: {a: x, p: 1}|2: {a: y, p: 0}|", conflict},
 		{"tags and aliases", "yaml", "d: &d|  p: 5|", "d: &d|  p: 9|e: no|", "d: &d|  p: 5|f:|  <<: *d|  r: !Ref x|",
 			"d: &d|  p: 9|e: no|f:|  <<: *d|  r: !Ref x|"},
+		{"moved to an anchor", "yaml", "f:|  a: x|  b: y|", "e: &e|  a: x|  b: y|f:|  <<: *e|", "f:|  a: z|  b: y|",
+			"e: &e|  a: z|  b: y|f:|  <<: *e|"},
+		{"replaced by an alias", "yaml", "f:|  a: x|", "e: &e|  a: x|f: *e|", "f:|  a: z|", "e: &e|  a: z|f: *e|"},
+		{"two blocks folded", "yaml", "f:|  a: x|g:|  a: x|", "e: &e|  a: x|f: *e|g: *e|", "f:|  a: z|g:|  a: x|", conflict},
+		{"folded into an old block", "yaml", "f:|  a: x|g:|  a: x|", "f: &f|  a: x|g: *f|", "f:|  a: x|g:|  a: z|", conflict},
+		{"moved and edited", "yaml", "f:|  a: x|", "e: &e|  a: w|f: *e|", "f:|  a: z|", conflict},
+		{"symbols", "yaml", "o: [ :d, :m ]|t: ', :x'|", "o: [ :d, :m, :y ]|t: ', :x'|", "o: [ :d, :m ]|t: ', :z'|",
+			"o: [ :d, :m, :y ]|t: ', :z'|"},
 		{"lost anchor", "yaml", "a: &x 1|b: 2|", "b: 2|", "a: &x 1|b: *x|", unsure},
 		{"indentation", "yaml", "a:|  - x|", "a:|- x|", "a:|  - x|  - y|", unsure},
 		{"lost comment", "yaml", "a: 1|---|b: 1|", "b: 1|", "a: 1|# why|---|b: 1|", unsure},
@@ -141,6 +152,53 @@ func TestTwoLeadingColumnsIdentifyARow(t *testing.T) {
 	must.Do(t, err)
 	if string(r.Text.Ours()) != string(lines(text("yes,new|"))) {
 		t.Error(r.Places)
+	}
+}
+
+func TestOrdersConflictOnlyIfBothAreByHand(t *testing.T) {
+	// A letter stands for a row, and a capital for that row with a name that sorts last.
+	table := func(order string) string {
+		text := "id,name,town|"
+		for _, c := range order {
+			row, name := unicode.ToLower(c), "n"
+			if row != c {
+				name = "z"
+			}
+			text += fmt.Sprintf("k%d,%s%c,t%d|", (row-'a')*5%12+10, name, row, (row-'a')*7%12+10)
+		}
+		return text
+	}
+	const byName, byTown, byID = "abcdefghijkl", "ahcjelgbidkf", "afkdibglejch"
+	for title, c := range map[string][4]string{
+		"sorted beside a move":         {byName, byTown, "bcdefgahijkl", byTown},
+		"sorted beside an edit":        {byName, byTown, "abdefghijklC", "ahCjelgbidkf"},
+		"two edits in a sorted table":  {byName, "acdefghijklB", "abcdefgijklH", "acdefgijklBH"},
+		"moved beside an edit":         {byName, "abdcefghijkl", "abcefghijklD", "abDcefghijkl"},
+		"two moves":                    {byName, "abdcefghijkl", "abcedfghijkl", ""},
+		"two rankings":                 {byName, "lkabjcdihefg", "gaflbekcdjhi", ""},
+		"two sorts, of which ours won": {byName, byTown, byID, byTown},
+	} {
+		r, err := Merge("f.csv", versions(table(c[0]), table(c[1]), table(c[2])), Options{Key: []string{"id"}})
+		must.Do(t, err)
+		if isClean := len(r.Places) == 0; isClean != (c[3] != "") || isClean && string(r.Text.Ours()) != string(lines(table(c[3]))) {
+			t.Errorf("%s: %v\n%s", title, r.Places, r.Text.Ours())
+		}
+	}
+}
+
+func TestSimilarNewRowsConflictOnlyIfTheListHasNoSuchRows(t *testing.T) {
+	var translated, people strings.Builder
+	for i := range 30 {
+		fmt.Fprintf(&translated, "%d,%d,word%c|", i/3, i%3, 'a'+i/3+i%3/2*10)
+		fmt.Fprintf(&people, "%d,%d,word%d|", i/3, i%3, i%28)
+	}
+	for rows, isClean := range map[string]bool{translated.String(): true, people.String(): false} {
+		old := "item,language,name|" + rows
+		r, err := Merge("f.csv", versions(old, old+"20,1,Luna|", old+"20,2,Luna|"), Options{})
+		must.Do(t, err)
+		if len(r.Places) == 0 != isClean || isClean && string(r.Text.Ours()) != string(lines(old+"20,1,Luna|20,2,Luna|")) {
+			t.Errorf("%v\n%s", r.Places, r.Text.Ours())
+		}
 	}
 }
 

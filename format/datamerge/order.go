@@ -3,7 +3,6 @@ package datamerge
 import (
 	"cmp"
 	"slices"
-
 	"strings"
 
 	"aergo/format/linemerge"
@@ -34,7 +33,17 @@ func (p *plan) commonOrder(winner side) ([]*slot, bool) {
 		}
 	}
 
-	// Two slots change places if they do on either side. That is no order if it runs in a circle.
+	if merged, ok := joinMoves(common); ok {
+		return merged, true
+	}
+	if settled, ok := p.settleOrder(common); ok {
+		return settled, true
+	}
+	return common[winner], false
+}
+
+// joinMoves lets two slots change places if they do on either side. That is no order if it runs in a circle.
+func joinMoves(common [3][]*slot) ([]*slot, bool) {
 	compare := func(a, b *slot) int {
 		sign := func(s side) int { return cmp.Compare(a.at[s], b.at[s]) }
 		merged, _ := pick([3]int{sign(base), sign(ours), sign(theirs)})
@@ -50,7 +59,7 @@ func (p *plan) commonOrder(winner side) ([]*slot, bool) {
 			for j := 0; stays < 0 && j < len(merged); j++ {
 				budget--
 				if budget < 0 || compare(merged[i], merged[j]) != cmp.Compare(i, j) {
-					return common[winner], false
+					return nil, false
 				}
 			}
 		}

@@ -11,6 +11,8 @@ type plan struct {
 	items [3][]*node
 	slots [3][]*slot // of each item
 	rows  *rowSet    // nil unless the items are rows
+
+	isTable bool // they are the rows of a CSV file
 }
 
 // slot is an item, in the versions that have it.
@@ -49,7 +51,7 @@ func (m *merger) planFor(v trio) *plan {
 	pair, pairNew := pairMembers, pairByName
 	if v[ours].kind == list && !isOneDocument {
 		p.rows = m.survey(p.items, m.keyed[v[ours]] || m.keyed[v[theirs]])
-		pair, pairNew = p.rows.pair, p.rows.pairNew
+		pair, pairNew, p.isTable = p.rows.pair, p.rows.pairNew, m.isCSV()
 	}
 	p.fill([3]*pairing{nil, pair(p.items[base], p.items[ours]), pair(p.items[base], p.items[theirs])}, pairNew)
 	if m.IsSet {

@@ -45,6 +45,11 @@ func (m *merger) readAll() (roots trio, err error) {
 	if roots, err = read(); err != nil {
 		return roots, err
 	}
+	if m.followAnchors(roots) {
+		if roots, err = read(); err != nil {
+			return roots, err
+		}
+	}
 	return roots, m.findStated(roots)
 }
 

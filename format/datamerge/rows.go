@@ -22,6 +22,9 @@ type rowSet struct {
 	ignored    map[string]bool
 	size       int // of the longest version
 	seed       maphash.Seed
+
+	versions    [3][]*node
+	identifying map[string]bool // the answers of identify
 }
 
 // tally describes a column, over all versions.
@@ -34,6 +37,7 @@ type tally struct {
 
 func (m *merger) survey(items [3][]*node, isStated bool) *rowSet {
 	r := &rowSet{isStated: isStated, telling: map[string]bool{}, ignored: m.columns.partial, seed: m.seed}
+	r.versions, r.identifying = items, map[string]bool{}
 	r.size = max(len(items[base]), len(items[ours]), len(items[theirs]))
 	if isStated {
 		r.key = m.Key
@@ -86,10 +90,7 @@ func (r *rowSet) tally(items [3][]*node) (all []*tally, rows int) {
 	byPath := map[string]*tally{}
 	for _, version := range items {
 		seen := map[field]bool{}
-		if end := 2 * sampleSize; len(version) > 2*end {
-			version = slices.Concat(version[:end], version[len(version)-end:])
-		}
-		for _, row := range version {
+		for _, row := range sample(version) {
 			if !isBlank(row.text) {
 				rows++
 			}
@@ -111,6 +112,14 @@ func (r *rowSet) tally(items [3][]*node) (all []*tally, rows int) {
 		}
 	}
 	return all, rows
+}
+
+// sample returns the first and the last rows of a long list.
+func sample(rows []*node) []*node {
+	if end := 2 * sampleSize; len(rows) > 2*end {
+		return slices.Concat(rows[:end], rows[len(rows)-end:])
+	}
+	return rows
 }
 
 func oneIf(is bool) int {

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"go.yaml.in/yaml/v3"
 
@@ -41,7 +42,9 @@ func (yamlSyntax) parse(text []byte, start int) (*node, error) {
 // visitStream returns the list of the file's documents, without the empty ones. It has at least one entry.
 func (w *yamlWalk) visitStream() (*node, error) {
 	w.anchors, w.budget = map[*yaml.Node]anchor{}, expansionSlack+maxExpansion*len(w.text)
-	decoder := yaml.NewDecoder(bytes.NewReader(withOldVersion(w.text, w.at)))
+	var text []byte
+	text, w.hasMasks = maskColons(withOldVersion(w.text, w.at))
+	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	stream, last := &node{kind: list, isStream: true}, nullNode()
 	last.span = span{len(w.text), len(w.text)}
 	for {
@@ -76,6 +79,28 @@ func withOldVersion(text []byte, start int) []byte {
 	return regexp.MustCompile(`(?m)^(%YAML[ \t]+1\.)2`).ReplaceAll(text[start:], []byte("${1}1"))
 }
 
+// colonMask is a letter for private use, which stands for a colon while the library reads a text.
+const colonMask = "\ue03a"
+
+// maskColons hides the colons that begin a word in brackets, as in Ruby's [:day, :month]. YAML allows them,
+// but the library does not. It reports whether there were any.
+func maskColons(text []byte) ([]byte, bool) {
+	var masked []byte
+	copied := 0
+	for i := 0; i+1 < len(text); i++ {
+		if text[i] != ':' || !unicode.IsLetter(rune(text[i+1])) {
+			continue
+		}
+		if before := bytes.TrimRight(text[:i], " \t\r\n"); len(before) > 0 && strings.IndexByte("[{,", before[len(before)-1]) >= 0 {
+			masked, copied = append(append(masked, text[copied:i]...), colonMask...), i+1
+		}
+	}
+	if masked == nil || bytes.Contains(text, []byte(colonMask)) || regexp.MustCompile(`(?i)\\u0*e03a`).Match(text) {
+		return text, false
+	}
+	return append(masked, text[copied:]...), true
+}
+
 // yamlError converts a parser error to a format.Error, whose line number it takes from the message.
 func yamlError(err error) error {
 	message, line := strings.TrimPrefix(err.Error(), "yaml: "), 0
@@ -98,6 +123,7 @@ type yamlWalk struct {
 	deepest int
 	// isLiteral makes merge keys and repeated names ordinary members.
 	isLiteral bool
+	hasMasks  bool // see maskColons
 }
 
 // anchor is a node that aliases may repeat, with the size and depth that each repetition adds.
@@ -161,6 +187,9 @@ func (w *yamlWalk) skipProperties(y *yaml.Node) {
 func (w *yamlWalk) visit(y *yaml.Node, depth int) (n *node, err error) {
 	if depth > maxDepth {
 		return nil, depthError(w.text, w.at)
+	}
+	if w.hasMasks {
+		y.Value = strings.ReplaceAll(y.Value, colonMask, ":")
 	}
 	w.skipProperties(y)
 	room, deepest := w.budget, w.deepest
