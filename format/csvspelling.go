@@ -308,7 +308,12 @@ func (d *csvDocument) Render(s *spelling.Spelling, to spelling.Target) (spelling
 	}
 
 	title := w.endLine(w.renderLines(s, frame.Title, to.Frame.Lines(frame.Title)))
-	out := w.appendRecord(append(make([]byte, 0, len(d.text)), title...), s, 0, places, nil)
+	out := append(make([]byte, 0, len(d.text)), title...)
+	if to.KeepsText && !reordered { // it may have fewer cells than some rows
+		out = append(out, d.header.of(d.text)...)
+	} else {
+		out = w.appendRecord(out, s, 0, places, nil)
+	}
 	texts := make([][]byte, len(d.rows))
 	for _, row := range to.Order {
 		switch {

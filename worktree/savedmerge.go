@@ -2,6 +2,7 @@ package worktree
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -10,6 +11,8 @@ import (
 	"aergo/format/datamerge"
 	"aergo/format/formats"
 	"aergo/format/linemerge"
+	"aergo/ops/importer"
+	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/object"
 )
@@ -93,30 +96,76 @@ func (s *savedWrite) readAlikeViews(ctx context.Context) (views []savedView, _ e
 }
 
 // findJoin returns the newest merge or cherry-pick up to rev that has changed the file, and left it with the
-// given versions. One version may be enough, since a side that keeps to a style stores none.
+// given versions. One version may be enough, since a side that keeps to a style stores none. If that side has
+// changed no row either, only the layout shows that it has saved the file.
 func (m *textMerger) findJoin(ctx context.Context, rev string, versions []savedVersion) (join repo.Block, _ error) {
-	errFound := errors.New("found")
-	for _, tableName := range []string{m.table, versions[0].table}[:min(len(versions), 2)] {
-		req := repo.LogRequest{Rev: rev, Table: tableName, Merged: true, Limit: maxLaterCommits}
-		err := m.api.SearchLog(ctx, req, func(b repo.Block) error {
-			join = b
-			if isJoin(&b) || slices.ContainsFunc(versions, func(v savedVersion) bool { return v.revision() == b.Parents[0].String() }) {
-				return errFound
-			}
-			return nil
-		})
-		if !errors.Is(err, errFound) {
+	searches := []repo.LogRequest{{Table: m.table, Merged: true, Limit: maxLaterCommits}}
+	if len(versions) > 1 {
+		searches = append(searches, repo.LogRequest{Table: versions[0].table, Merged: true, Limit: maxLaterCommits})
+	} else if v := versions[0]; m.lacksLayout(ctx, rev, v) { // the merge has brought either the version or the layout
+		searches = append(searches, repo.LogRequest{Table: v.table, Without: v.revision()},
+			repo.LogRequest{Table: query.LayoutTable, Without: v.revision()})
+	}
+	for _, req := range searches {
+		req.Rev = rev
+		found, ok := m.searchJoin(ctx, req, versions)
+		if !ok || found.Height <= join.Height {
 			continue
 		}
-		then, err := m.savedVersions(ctx, m.name, m.table, join.ID.String())
+		then, err := m.savedVersions(ctx, m.name, m.table, found.ID.String())
 		if err != nil {
 			return join, err
 		}
-		if isJoin(&join) && stateOf(then, "", "") == stateOf(versions, "", "") {
-			return join, nil
+		if stateOf(then, "", "") == stateOf(versions, "", "") {
+			join = found
 		}
 	}
-	return join, errNoSides
+	if join.ID.IsZero() {
+		return join, errNoSides
+	}
+	return join, nil
+}
+
+// searchJoin returns the first join that a search lists, unless the commit of a version comes before it.
+func (m *textMerger) searchJoin(ctx context.Context, req repo.LogRequest, versions []savedVersion) (join repo.Block, ok bool) {
+	errFound := errors.New("found")
+	err := m.api.SearchLog(ctx, req, func(b repo.Block) error {
+		join = b
+		parent := b.Parents[0].String()
+		if req.Table == query.LayoutTable && (!isJoin(&b) || m.layoutAt(ctx, b.ID.String()) == m.layoutAt(ctx, parent)) {
+			return nil // that table has the layouts of all files
+		}
+		if isJoin(&b) || slices.ContainsFunc(versions, func(v savedVersion) bool { return v.revision() == parent }) {
+			return errFound
+		}
+		return nil
+	})
+	return join, errors.Is(err, errFound) && isJoin(&join)
+}
+
+// lacksLayout reports whether the layout of a text file may have changed between a version and rev, which is
+// empty for the present.
+func (s *savedWrite) lacksLayout(ctx context.Context, rev string, v savedVersion) bool {
+	if !formats.HasStyle(formatOf(s.name)) {
+		return false
+	}
+	view, err := s.readView(ctx, v)
+	return err == nil && len(view.Tables) == 1 && view.Tables[0].Layout != s.layoutAt(ctx, rev)
+}
+
+// layoutAt returns the digest of the file's layout at a revision, or "" if the clone lacks that state.
+func (s *savedWrite) layoutAt(ctx context.Context, rev string) string {
+	layouts := s.layouts
+	if rev != "" {
+		at, err := s.api.Resolve(ctx, rev)
+		if err != nil {
+			return ""
+		}
+		if layouts, err = importer.ReadLayouts(ctx, snapshot{s.api, at}); err != nil {
+			return ""
+		}
+	}
+	return layouts.Of(s.table, s.firstName(s.name, cmp.Or(s.record.Files[s.name], &fileState{}))).Digest()
 }
 
 func isJoin(b *repo.Block) bool {

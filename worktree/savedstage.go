@@ -97,8 +97,17 @@ func (t *Tree) storeSaved(ctx context.Context, name string, p *plan) (bool, erro
 			return false, err
 		}
 		ops, next = slices.Insert(ops, 0, put), savedState{From: put.Key[2].String(), Clock: clock}
-	} else if p.isCurrent() {
-		w.Layout.Proven = w.Copy
+	} else {
+		if p.isCurrent() {
+			w.Layout.Proven = w.Copy
+		}
+		if len(ops) > 0 { // the file now keeps to its style, which a merge with another version must notice
+			l, err := t.layoutOf(ctx, name, w)
+			if err != nil {
+				return false, err
+			}
+			ops = append(ops, l.Touch()...)
+		}
 	}
 	if len(ops) > 0 {
 		err = t.applyBesideRows(ctx, before, ops)

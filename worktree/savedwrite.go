@@ -28,6 +28,7 @@ type savedWrite struct {
 	wasCurrent  bool         // before this write, the copy followed from the same versions
 	columns     change.Names // and had these columns
 	isUnmerged  bool         // no merge has changed the file since it was saved
+	isRestyled  bool         // the layout of a text file has changed since the copy got it
 }
 
 // beginSavedWrite reads a file's versions, and records what has become of those that the file had.
@@ -38,7 +39,8 @@ func (t *Tree) beginSavedWrite(ctx context.Context, name, tableName string, layo
 		return s, err
 	}
 	now := stateOf(versions, "", "")
-	s.wasCurrent, s.columns = w.Saved.Digest == now.Digest && w.Saved.Copy == w.Copy, w.Columns
+	s.isRestyled = formats.HasStyle(formatOf(name)) && w.Layout.Shared != layouts.Of(tableName, t.firstName(name, w)).Digest()
+	s.wasCurrent, s.columns = w.Saved.Digest == now.Digest && w.Saved.Copy == w.Copy && !s.isRestyled, w.Columns
 	s.isUnmerged, w.keepsMembers = s.wasCurrent && !w.Saved.IsMerged && !t.cause.HeadMoved, s.hasContent()
 	switch {
 	case w.Saved.Digest == now.Digest && w.Saved.Clock == now.Clock:
@@ -140,7 +142,7 @@ func (s *savedWrite) keepsCopy(ctx context.Context, w *fileState) bool {
 	switch {
 	case isWorkbook(s.name) && (w.Form.Shared == "" || isOwn && len(s.versions) > 1): // it may have what no other file has
 		return true
-	case len(s.versions) > 1:
+	case len(s.versions) > 1, s.isRestyled && s.lacksLayout(ctx, "", s.versions[0]):
 		return false
 	}
 	view, err := s.readView(ctx, s.versions[0])
@@ -185,7 +187,7 @@ func (s *savedWrite) layoutOf(part draftTable) *importer.Layout {
 func (s *savedWrite) build(ctx context.Context) (d *bookDraft, from string, err error) {
 	if len(s.versions) == 1 {
 		d, from, err = s.buildPatched(ctx)
-		if err != nil || d != nil && len(d.patched) == 0 || s.isUnmerged {
+		if err != nil || s.isUnmerged || d != nil && len(d.patched) == 0 && !s.lacksLayout(ctx, "", s.versions[0]) {
 			return d, from, err
 		}
 	}

@@ -33,11 +33,14 @@ func (p *plan) commonOrder(winner side) ([]*slot, bool) {
 		}
 	}
 
-	if merged, ok := joinMoves(common); ok {
-		return merged, true
+	o, t := p.explainOrder(common, ours), p.explainOrder(common, theirs)
+	if o.motive == byHand || t.motive == byHand { // the moves of two sorts would give a third order
+		if merged, ok := joinMoves(common); ok {
+			return merged, true
+		}
 	}
-	if settled, ok := p.settleOrder(common); ok {
-		return settled, true
+	if o.motive != byHand || t.motive != byHand {
+		return p.settleOrder(common, o, t), true
 	}
 	return common[winner], false
 }

@@ -31,27 +31,20 @@ type arrangement struct {
 // minSorted is the number of rows from which their order by a column is no chance.
 const minSorted = 8
 
-// settleOrder returns one order for the common rows of a table, unless both sides have ordered them by hand.
-func (p *plan) settleOrder(common [3][]*slot) ([]*slot, bool) {
-	if !p.isTable || len(common[base]) < minSorted {
-		return nil, false
-	}
-	o, t := p.explainOrder(common, ours), p.explainOrder(common, theirs)
-	if o.motive == byHand && t.motive == byHand {
-		return nil, false
-	}
+// settleOrder returns the prevailing order of the common rows, given the arrangements of ours and theirs.
+func (p *plan) settleOrder(common [3][]*slot, o, t arrangement) []*slot {
 	winner, chosen := ours, o
 	if cmp.Or(int(t.motive-o.motive), o.falls-t.falls) > 0 {
 		winner, chosen = theirs, t
 	}
 	if chosen.motive == byHand || chosen.falls > 0 {
-		return common[winner], true
+		return common[winner]
 	}
 	merged := func(x *slot) string {
 		value, _ := pick([3]string{p.cell(x, base, chosen.column), p.cell(x, ours, chosen.column), p.cell(x, theirs, chosen.column)})
 		return value
 	}
-	return slices.SortedStableFunc(slices.Values(common[winner]), func(a, b *slot) int { return chosen.compare(merged(a), merged(b)) }), true
+	return slices.SortedStableFunc(slices.Values(common[winner]), func(a, b *slot) int { return chosen.compare(merged(a), merged(b)) })
 }
 
 func (p *plan) cell(x *slot, s side, column int) string {
@@ -63,6 +56,9 @@ func (p *plan) cell(x *slot, s side, column int) string {
 
 func (p *plan) explainOrder(common [3][]*slot, s side) arrangement {
 	best := arrangement{motive: byHand}
+	if !p.isTable || len(common[s]) < minSorted {
+		return best
+	}
 	for column := range p.items[s][common[s][0].at[s]].items {
 		for _, compare := range collations() {
 			rises, falls := p.countSteps(common[s], s, column, compare)

@@ -92,7 +92,19 @@ func (l *Layout) add(comps []key.Component, row []byte) {
 }
 
 // IsEmpty reports whether the rows are sorted by key, and written in the default style.
-func (l *Layout) IsEmpty() bool { return len(l.entries) == 0 }
+func (l *Layout) IsEmpty() bool { return !l.has(orderField) && !l.HasStyle() }
+
+// HasStyle reports whether the file may be written in another style than the default.
+func (l *Layout) HasStyle() bool { return l.has(spellingField) }
+
+func (l *Layout) has(field string) bool {
+	touched := value.AppendBytes(nil, nil)
+	return slices.ContainsFunc(l.entries, func(e layoutEntry) bool { return e.field == field && !bytes.Equal(e.enc, touched) })
+}
+
+// Touch returns a transaction that changes the layout's digests, and nothing else. It leaves a trace of a
+// change of formatting that needs no other entry.
+func (l *Layout) Touch() []table.Spec { return l.newEntry(spellingField, nil) }
 
 // Digest returns a text that changes whenever the layout does.
 func (l *Layout) Digest() string { return l.digest(orderField, spellingField) }
