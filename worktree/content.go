@@ -153,6 +153,10 @@ func stripChecksum(name string, sealed []byte) ([]byte, error) {
 // loadContent returns the data, such as a copy of a working file, that is stored under name (see
 // [contentName]).
 func (t *Tree) loadContent(name string) ([]byte, error) {
+	if data := t.newCopy.data; data != nil && name == t.newCopy.name {
+		t.newCopy.data = nil
+		return data, nil
+	}
 	all, err := t.loadPieceList(name)
 	if err != nil {
 		return nil, err

@@ -67,13 +67,32 @@ func (t *Tree) writeFromTable(ctx context.Context, out *WriteResult, w *fileStat
 	}
 
 	t.forget(out.Path)
-	out.isBare = t.isLarge(w.Reading.Format, len(data)) && w.Reading.IsText() && !bytes.ContainsAny(data, `"'`)
+	out.isBare = t.isLarge(w.Reading.Format, len(data)) && w.Reading.IsText() && !mayHaveGuards(data)
 	if draft == nil {
-		return t.recordNew(out.Path, w, data)
+		err := t.recordNew(out.Path, w, data)
+		if err == nil && out.isBare {
+			t.newCopy.name, t.newCopy.data = w.Copy, data
+		}
+		return err
 	}
 	shared, err := t.sharedDetails(ctx, out.Path)
 	draft.share(t.sharedForm(out.Path), shared)
 	return errors.Join(err, t.recordDraft(draft))
+}
+
+// mayHaveGuards reports whether a cell of a CSV file may begin with a sign that keeps a spreadsheet from
+// converting it. Such a cell may be read as another text, and then be written differently.
+func mayHaveGuards(data []byte) bool {
+	for rest := data; ; {
+		i := bytes.IndexByte(rest, '\'')
+		if i < 0 {
+			return bytes.Contains(data, []byte(`="`))
+		}
+		if i == 0 || bytes.IndexByte([]byte(",\t\r\n\" "), rest[i-1]) >= 0 {
+			return true
+		}
+		rest = rest[i+1:]
+	}
 }
 
 func (t *Tree) recordNew(name string, w *fileState, data []byte) error {

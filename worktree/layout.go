@@ -199,7 +199,9 @@ func (t *Tree) applyLayout(ctx context.Context, out *WriteResult, layouts *impor
 	if w.hasLayout(l) && !isSharedChange {
 		return nil
 	}
-	if out.isBare && l.IsEmpty() && !isSharedChange && w.Form.Shared == t.sharedForm("") {
+	hasSpelling := out.isBare && !l.HasStyle() && !isSharedChange && w.Form.Shared == t.sharedForm("")
+	req.KeepsSpelling = req.KeepsSpelling || hasSpelling
+	if hasSpelling && l.IsEmpty() {
 		w.Layout.Adoption, w.Layout.Proven = importer.Adoption{Order: true, Spelling: true, Frame: true}, w.Copy
 		t.recordLayout(out.Path, w, l)
 		t.indexFirstCopy(ctx, w)

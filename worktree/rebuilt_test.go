@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/internal/test/must"
+	"aergo/repo/state/key"
 	"aergo/worktree"
 )
 
@@ -29,6 +31,31 @@ func TestClonesGetTheBytesOfEachEditedCell(t *testing.T) {
 				ada.commitEdit("450,"+cells, "450,n450,1.25")
 			}
 			check(string(data), strings.Replace(strings.ReplaceAll(string(data), end, ","+end), "price,", "price,note", 1))
+		}
+	}
+}
+
+// A new large file skips the default style, as if it had that already.
+func TestLargeNewFilesHaveTheDefaultStyle(t *testing.T) {
+	for _, cell := range []string{`"a,b"`, `"say ""hi"""`, "\"two\nlines\"", "O'Brien", "'=x", `"#N/A"`, `"[1,2]"`} {
+		for _, step := range []int{1, 7} { // sorted, or not
+			data := []byte("id,name\n")
+			for i := range 500 {
+				name := fmt.Sprint("n", i)
+				if i%50 == 3 {
+					name = cell
+				}
+				data = fmt.Appendf(data, "%d,%s\n", i*step%500, name)
+			}
+			ben := newLedger(t, "t.csv", smallPieces, data, worktree.Request{}).newClone()
+			if !bytes.Equal(ben.read(), data) {
+				t.Fatalf("a clone differs for %s", cell)
+			}
+			must.Do(t, ben.apply(putName(key.Int(3*int64(step)), "x,y"), putName(key.Int(900), "z,")))
+			ben.commitAndWrite()
+			if !bytes.Equal(ben.newClone().read(), ben.read()) {
+				t.Errorf("the clones differ after a change beside %s", cell)
+			}
 		}
 	}
 }

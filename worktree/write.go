@@ -30,7 +30,7 @@ type WriteResult struct {
 	IsUrgent    bool          // the notes tell of a conflict or of values that are put back, so --quiet must show them
 	Recoded     string        // the file's old encoding, if it lacked a character and was replaced
 
-	isBare  bool        // it is a new large CSV file without quotes, so the default style cannot change it
+	isBare  bool        // it is a new large CSV file without guards, so the default style cannot change it
 	patch   rowPatch    // lets applyLayout skip the unchanged rows
 	changes change.List // what was written into the file's copy
 }
