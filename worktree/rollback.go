@@ -50,6 +50,37 @@ func (j *journal) ChangeSchema(ctx context.Context, req repo.SchemaChange) (repo
 	return done, err
 }
 
+func (j *journal) Commit(ctx context.Context, req repo.CommitRequest) (repo.CommitResult, error) {
+	done, err := j.API.Commit(ctx, req)
+	j.count(1, err)
+	return done, err
+}
+
+// attempt calls fn, which tries to spare the user a conflict, and reports whether it has succeeded. Otherwise
+// it takes back the operations of fn. It fails only if it cannot.
+func (t *Tree) attempt(ctx context.Context, fn func(*journal) error) (bool, error) {
+	before, err := t.position(ctx)
+	if err != nil {
+		return false, err
+	}
+	j := &journal{API: t.api, tree: t}
+	failure := fn(j)
+	if failure == nil {
+		return true, nil
+	}
+
+	ctx = context.WithoutCancel(ctx)
+	now, err := t.position(ctx)
+	if err != nil || j.operations == 0 {
+		return false, err
+	}
+	if now.Operation != before.Operation+j.operations { // somebody else has written meanwhile
+		return false, failure
+	}
+	_, err = t.api.UndoMany(ctx, repo.UndoRequest{To: before.Operation})
+	return false, err
+}
+
 // atomically calls stage, and takes back its operations if it fails. They stay if anybody else has changed
 // the repository meanwhile.
 func (t *Tree) atomically(ctx context.Context, stage func() error) error {

@@ -32,6 +32,9 @@ func (t *Table) hasGuessedKey() bool {
 	return ok && len(t.Schema.Key) == 1 && t.Schema.Key[0] == c.Name
 }
 
+// HasStatedKey reports whether somebody has said what identifies the table's rows.
+func (t *Table) HasStatedKey() bool { return !t.hasGuessedKey() && !hiddenkey.Is(t.Schema.Key) }
+
 // HasLostKey reports whether the table's guessed key has given way to hidden keys.
 func (t *Table) HasLostKey() bool {
 	_, ok := t.guessedKey()

@@ -116,6 +116,18 @@ func (a Commands) PrintInTheWay(files []worktree.UnwrittenFile) {
 	}
 }
 
+// RetryBesideForms reports whether refused changes have applied; see [worktree.Tree.RetryBesideForms].
+func (a Commands) RetryBesideForms(ctx context.Context, r repo.API, retry worktree.Retry) (isDone bool) {
+	err := a.withFiles(r, func(t *worktree.Tree) (err error) {
+		isDone, err = t.RetryBesideForms(ctx, retry)
+		return err
+	})
+	if err != nil {
+		a.UI.Warn("cannot merge the texts of files: %v", err)
+	}
+	return isDone
+}
+
 // MergeForms completes a merge; see [worktree.Tree.MergeForms]. The merge is done, so an error is a warning.
 func (a Commands) MergeForms(ctx context.Context, r repo.API, m *repo.MergeResult) {
 	if m.UpToDate || m.FastForward {

@@ -1,0 +1,207 @@
+package worktree
+
+import (
+	"bytes"
+	"context"
+	"slices"
+
+	"aergo/format/datamerge"
+	"aergo/format/form"
+	"aergo/format/linemerge"
+	"aergo/ops/importer"
+	"aergo/repo"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// A cherry-pick or a stash replaces the template of a document, and is refused if the branch has changed the
+// same lines of it. Unlike a merge, it leaves no conflict that could be resolved afterwards. So the template
+// is first set back to the one that the incoming changes expect, and then replaced by the merged text's.
+
+// A Retry applies changes again that were refused, or have partly stayed in a stash.
+type Retry struct {
+	Base   string // the revision on which they were made
+	Picked string // the commit that has them; empty for a stash, whose changes stay uncommitted
+	// Apply takes one operation unless it fails, and reports whether all changes have applied.
+	Apply func() (isWhole bool, err error)
+}
+
+// RetryBesideForms calls r.Apply in such a way that the documents which both sides have changed merge by
+// their texts. It reports whether all went well, and otherwise leaves the repository as it was.
+func (t *Tree) RetryBesideForms(ctx context.Context, r Retry) (isDone bool, _ error) {
+	at, err := importer.ReadPosition(ctx, t.api)
+	if err != nil || r.Picked != "" && at.HasPending {
+		return false, err
+	}
+	documents, err := t.findChangedDocuments(ctx, r)
+	if err != nil || len(documents) == 0 { // the first refusal says what is in the way
+		return false, ctx.Err()
+	}
+	err = t.update(ctx, func() (err error) {
+		isDone, err = t.attempt(ctx, func(j *journal) error { return t.retry(ctx, j, r, documents) })
+		return err
+	})
+	return isDone, err
+}
+
+func (t *Tree) retry(ctx context.Context, j *journal, r Retry, documents []changedDocument) error {
+	store := func(message string, put func(*changedDocument) (table.Spec, error)) error {
+		var puts [][]table.Spec
+		for i := range documents {
+			op, err := put(&documents[i])
+			if err != nil {
+				return err
+			}
+			if len(op.Fields)+len(op.Unset) > 0 {
+				puts = append(puts, []table.Spec{op})
+			}
+		}
+		if len(puts) == 0 {
+			return nil
+		}
+		if _, err := j.Apply(ctx, addOperation, puts); err != nil || r.Picked == "" {
+			return err
+		}
+		_, err := j.Commit(ctx, repo.CommitRequest{Message: message})
+		return err
+	}
+
+	err := store("Prepare the texts of files for a cherry-pick", func(d *changedDocument) (table.Spec, error) { return d.setBack, nil })
+	if err != nil {
+		return err
+	}
+	isWhole, err := r.Apply()
+	if err != nil {
+		return err
+	}
+	j.operations++
+	if !isWhole {
+		return errNeedsUser
+	}
+	if _, err := t.trackedFiles(ctx); err != nil {
+		return err
+	}
+	return store("Merge the texts of files", func(d *changedDocument) (table.Spec, error) { return t.mergeTemplate(ctx, d) })
+}
+
+// changedDocument is a file whose template has changed since the base of incoming changes.
+type changedDocument struct {
+	name, table string
+	base, ours  []byte
+	merged      []byte
+	versions    []savedVersion // at the branch's head
+	setBack     table.Spec     // gives it the template of the base
+}
+
+func (d *changedDocument) merge(theirs []byte) error {
+	merged, _, err := mergeData(d.name, linemerge.Versions{Base: d.base, Ours: d.ours, Theirs: theirs}, datamerge.Options{})
+	if err != nil {
+		return err
+	}
+	if merged.Conflicts() > 0 {
+		return errNeedsUser
+	}
+	d.merged = merged.Ours()
+	return nil
+}
+
+func (t *Tree) findChangedDocuments(ctx context.Context, r Retry) (all []changedDocument, _ error) {
+	tracked, err := t.trackedFiles(ctx)
+	if err != nil {
+		return nil, err
+	}
+	then, err := t.treeAt(ctx, r.Base)
+	if err != nil {
+		return nil, err
+	}
+	head, err := t.treeAt(ctx, "HEAD")
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range sortedPaths(tracked) {
+		old, hasOld := table.Lookup(then.trackingRows[name], form.TemplateField)
+		now, hasNow := table.Lookup(t.trackingRows[name], form.TemplateField)
+		if !hasOld || !hasNow || bytes.Equal(old, now) || t.sharedForm(name) != head.sharedForm(name) {
+			continue
+		}
+		d := changedDocument{name: name, table: tracked[name], setBack: importer.TrackingPut(name)}
+		if old, err = t.api.ReadValue(ctx, old); err != nil {
+			return nil, err
+		}
+		d.setBack.Fields = []value.Field{{Name: form.TemplateField, Enc: old}}
+		if d.base, err = t.downloadAt(ctx, name, d.table, r.Base); err != nil {
+			return nil, err
+		}
+		if d.ours, err = t.downloadAt(ctx, name, d.table, "HEAD"); err != nil {
+			return nil, err
+		}
+		if d.versions, err = t.savedVersions(ctx, name, d.table, "HEAD"); err != nil {
+			return nil, err
+		}
+		if r.Picked != "" { // a conflict then shows before anything is changed
+			theirs, err := t.downloadAt(ctx, name, d.table, r.Picked)
+			if err != nil {
+				return nil, err
+			}
+			if err := d.merge(theirs); err != nil {
+				return nil, err
+			}
+		}
+		all = append(all, d)
+	}
+	return all, nil
+}
+
+// mergeTemplate returns the operation that stores the form of a document's merged text.
+func (t *Tree) mergeTemplate(ctx context.Context, d *changedDocument) (put table.Spec, _ error) {
+	if d.merged == nil {
+		theirs, err := t.readPoppedText(ctx, d)
+		if err != nil {
+			return put, err
+		}
+		if err := d.merge(theirs); err != nil {
+			return put, err
+		}
+	}
+	shown, w, err := t.newFileState(ctx, d.name, d.table)
+	if err != nil {
+		return put, err
+	}
+	if _, _, err := t.firstFile(ctx, &WriteResult{Path: d.name}, w, shown); err != nil { // to learn how it is read
+		return put, err
+	}
+	draft, err := t.patchRows(ctx, d.name, savedView{Tables: []savedTable{{Table: d.table, View: w.View}}}, d.merged)
+	if err != nil {
+		return put, err
+	}
+	file := draft.tables[0].file
+	return importer.FormPut(d.name, t.trackingRows[d.name], file.File, columnsIn(file, shown.Schema))
+}
+
+// readPoppedText returns the version that a popped stash has saved, or else the file in its present form.
+func (t *Tree) readPoppedText(ctx context.Context, d *changedDocument) ([]byte, error) {
+	versions, err := t.savedVersions(ctx, d.name, d.table, "")
+	if err != nil {
+		return nil, err
+	}
+	versions = slices.DeleteFunc(versions, (&savedWrite{versions: d.versions}).isSide)
+	switch {
+	case len(versions) > 1:
+		return nil, errNeedsUser
+	case len(versions) == 1:
+		return t.readSaved(ctx, d.name, versions[0])
+	}
+	if now, _ := table.Lookup(t.trackingRows[d.name], form.TemplateField); t.hasValue(ctx, now, d.setBack.Fields[0].Enc) {
+		return d.base, nil // they have left its text alone
+	}
+	l, err := t.layoutOf(ctx, d.name, &fileState{Table: d.table})
+	if err != nil {
+		return nil, err
+	}
+	return t.rebuild(ctx, d.name, d.table, l)
+}
+
+func (t *Tree) hasValue(ctx context.Context, stored, want []byte) bool {
+	enc, err := t.api.ReadValue(ctx, stored)
+	return err == nil && bytes.Equal(enc, want)
+}
