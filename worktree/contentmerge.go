@@ -19,8 +19,8 @@ import (
 
 // A merge follows rows by their keys. To it, a corrected key is a deleted row and a new one, which conflict
 // with any change of that row on the other side, even with the same correction. If nobody has stated the key,
-// the rows' contents know better. So where all conflicts are of rows, and the two files merge by their contents
-// without a doubt, the merged file is committed in their place. Otherwise all conflicts stay as they are.
+// the rows' contents know better. So where all conflicts are of rows, and the two files merge by their
+// contents without a doubt, the merged file is committed in their place. Otherwise all conflicts stay.
 
 // errNeedsUser means that the conflicts of a merge are not all of that kind.
 var errNeedsUser = errors.New("the conflicts need a decision")

@@ -131,8 +131,8 @@ func (s *savedWrite) mergeForm(ctx context.Context) (done repo.Decision, _ error
 	return s.api.Decide(ctx, req)
 }
 
-// replaceForm commits the whole form of a merged text. That removes the stored changes of its comments, and so
-// resolves their conflicts, which are listed in done.
+// replaceForm commits the whole form of a merged text. That removes the stored changes of its comments, and
+// so resolves their conflicts, which are listed in done.
 func (s *savedWrite) replaceForm(ctx context.Context, main draftTable, message string, done *repo.Decision) error {
 	at, err := importer.ReadPosition(ctx, s.api)
 	if err != nil || at.HasPending {

@@ -15,6 +15,7 @@ import (
 	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/table/hiddenkey"
 )
 
 // A merge leaves a text file with one saved version of each side. Patching one of them would spell the
@@ -174,7 +175,7 @@ func isJoin(b *repo.Block) bool {
 
 // textAt returns the file as its authors had written it at a commit. It lacks later changes by put or SQL.
 func (m *textMerger) textAt(ctx context.Context, rev string) (mergedText, error) {
-	at, err := m.api.Resolve(ctx, rev)
+	at, err := m.resolveAuthored(ctx, rev)
 	if err != nil {
 		return mergedText{}, err
 	}
@@ -196,6 +197,29 @@ func (m *textMerger) textAt(ctx context.Context, rev string) (mergedText, error)
 	}
 	data, err := m.readSaved(ctx, m.name, versions[0])
 	return mergedText{data: data, isByLine: true}, err
+}
+
+// maxPreparations bounds the commits with which a merge prepares a side that has given up its key.
+const maxPreparations = 4
+
+// resolveAuthored returns the commit at rev, or the one before it that a merge has prepared. In these
+// preparations the table has its old key again, and shows its hidden keys as a column that no author had.
+func (m *textMerger) resolveAuthored(ctx context.Context, rev string) (branch.Block, error) {
+	for range maxPreparations {
+		at, err := m.api.Resolve(ctx, rev)
+		if err != nil {
+			return at, err
+		}
+		schema, _ := m.api.Schema(ctx, m.table, at.ID.String()) // reading the rows later reports any error
+		if schema == nil || hiddenkey.Is(schema.Key) {
+			return at, nil
+		}
+		if _, isShown := schema.Column(hiddenkey.Column); !isShown {
+			return at, nil
+		}
+		rev = at.Parent.String()
+	}
+	return branch.Block{}, errNoSides
 }
 
 // rebuildAt returns the file that a new clone of a commit gets, if that has no saved version.
