@@ -10,7 +10,7 @@ import (
 // corrects a value in the block:
 //
 //	form:            errors: &e       form:
-//	  blank: emtpy     blank: emtpy     blank: empty
+//	  blank: unset     blank: unset     blank: empty
 //	                 form:
 //	                   <<: *e
 //
