@@ -154,7 +154,7 @@ func (t *Tree) mergeFileAt(ctx context.Context, tableName string, revs [3]string
 	if len(merged.Places) > 0 {
 		return u, errNeedsUser
 	}
-	return Upload{Name: path.Base(name), Table: tableName, Data: merged.Text.Ours(), Force: true}, nil
+	return Upload{Name: path.Base(name), UploadTable: UploadTable{Table: tableName}, Data: merged.Text.Ours(), Force: true}, nil
 }
 
 // downloadAt returns a working file as a new clone of a revision gets it. It fails if its name differs there.
