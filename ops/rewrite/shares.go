@@ -71,8 +71,11 @@ func findForeignRows(ctx context.Context, l *branch.Ledger, b branch.Block, trac
 	}
 	var rows [][]byte
 	for _, t := range traces {
-		for _, e := range t.Effects {
+		for i, e := range t.Effects {
 			rows = append(rows, e.Key)
+			if t.Before[i] == nil && e.Kind == execution.EffectFields { // an edit's share may bring its whole row back
+				found[string(e.Key)] = true
+			}
 		}
 	}
 	replaced, err := hold.FindReplaced(ctx, l, parent, b, rows, func(branch.TxID) bool { return false })
