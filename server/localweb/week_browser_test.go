@@ -193,7 +193,7 @@ func (w *week) settleOversoldArticle() {
 	w.ben.waitForRow(2, "3|Salt|2|0|0")
 	w.look(w.ben, "settled")
 
-	w.ben.activate(`nav.tabs a[href*="/log"]`)
+	w.ben.activate(`nav.tabs a[href*="/history"]`)
 	w.look(w.ben, "history", "ann", "ben", "cy")
 	w.ben.activate(`main a[href*="/block"]`)
 	w.look(w.ben, "commit", "Salt")
@@ -254,5 +254,5 @@ func (w *week) removeColleague() {
 	}
 	w.look(w.cy, "removed", "Sign in")
 	w.ann.goHome()
-	wantContains(w.t, w.ann.activate(`nav.tabs a[href*="/log"]`), "cy")
+	wantContains(w.t, w.ann.activate(`nav.tabs a[href*="/history"]`), "cy")
 }
