@@ -66,6 +66,14 @@ func editInLibreOffice(t *testing.T, path string, commands ...string) {
 // colleague is a person's browser on a host with the repository shop.
 type colleague struct{ *sheetDriver }
 
+// openLink opens an invitation, whose page at once loads another, and waits for an element of the second.
+func (c *colleague) openLink(link, selector string) {
+	c.t.Helper()
+	c.do(chromedp.Evaluate[chromedp.Void](fmt.Sprintf("void setTimeout(() => location.assign(%q))", link)))
+	c.do(chromedp.WaitVisible(chromedp.CSS(selector)))
+	c.wait(`document.readyState === "complete"`)
+}
+
 // goToHost follows links to one of the host's own pages.
 func (c *colleague) goToHost(path string) {
 	c.t.Helper()

@@ -68,8 +68,9 @@ func (w *week) look(c *colleague, name string, wants ...string) {
 // join opens a link in a browser of its own.
 func (w *week) join(link string, width int64, name string, wants ...string) *colleague {
 	w.t.Helper()
-	c := &colleague{newBrowser(w.t).openWindow(width, link)}
-	c.do(chromedp.WaitVisible(chromedp.CSS("#join")))
+	origin, _, _ := strings.Cut(link, "/join")
+	c := &colleague{newBrowser(w.t).openWindow(width, origin)}
+	c.openLink(link, "#join")
 	w.look(c, name, append(wants, "does not use HTTPS")...)
 	return c
 }
@@ -109,8 +110,7 @@ func (w *week) inviteColleagues() {
 
 		c := w.join(link, width, "welcome-"+name, "ann invites you to shop")
 		wantContains(w.t, c.activate("#join button"), "Products")
-		w.ann.navigateBy(chromedp.Navigate(link))
-		w.ann.do(chromedp.WaitVisible(chromedp.CSS("[role=alert]")))
+		w.ann.openLink(link, "[role=alert]")
 		w.look(w.ann, "used-link", "has been used")
 		return c
 	}
