@@ -60,7 +60,9 @@ func replaceUnevenShares(
 
 // findForeignRows returns the rows in which a share of b leads from values that must not come back: those of
 // an atomic transaction that b takes back and, if traces is only a part of b, those of a key's former row.
-func findForeignRows(ctx context.Context, l *branch.Ledger, b branch.Block, traces []branch.TxTrace, isPart bool) (map[string]bool, error) {
+func findForeignRows(
+	ctx context.Context, l *branch.Ledger, b branch.Block, traces []branch.TxTrace, whole []object.Selection, isPart bool,
+) (map[string]bool, error) {
 	parent, err := l.Block(ctx, b.Parent)
 	if err != nil {
 		return nil, err
@@ -69,12 +71,23 @@ func findForeignRows(ctx context.Context, l *branch.Ledger, b branch.Block, trac
 	if err != nil || !isPart { // all shares together lead back to the former rows
 		return found, err
 	}
+	isCreated, err := findRows(ctx, l, whole, func(op table.Op) bool { return op.MakesRow() })
+	if err != nil {
+		return nil, err
+	}
 	var rows [][]byte
 	for _, t := range traces {
 		for i, e := range t.Effects {
 			rows = append(rows, e.Key)
 			if t.Before[i] == nil && e.Kind == execution.EffectFields { // an edit's share may bring its whole row back
 				found[string(e.Key)] = true
+			}
+			if t.Before[i] != nil && isCreated[string(e.Key)] { // b may have brought the former row too
+				_, existed, err := l.State(parent).Get(ctx, e.Key)
+				if err != nil {
+					return nil, err
+				}
+				found[string(e.Key)] = found[string(e.Key)] || !existed
 			}
 		}
 	}

@@ -88,7 +88,7 @@ func traceChosen(ctx context.Context, l *branch.Ledger, b branch.Block, chosen, 
 		return nil, err
 	}
 	if whole != nil {
-		foreign, err := findForeignRows(ctx, l, b, traced, isPart)
+		foreign, err := findForeignRows(ctx, l, b, traced, whole, isPart)
 		all := traced
 		if err == nil && len(foreign) > 0 {
 			all, err = replaceForeignShares(ctx, l, foreign, traced, chosen, whole)
@@ -100,10 +100,16 @@ func traceChosen(ctx context.Context, l *branch.Ledger, b branch.Block, chosen, 
 			return nil, err
 		}
 	}
-	if b.Absorbed.IsZero() {
+	if !b.Absorbed.IsZero() {
+		if traced, err = retraceReverts(ctx, l, traced, chosen); err != nil {
+			return nil, err
+		}
+	}
+	split, err := splitReplacements(ctx, l, b, traced, whole)
+	if plumbing.IsLacking(err) {
 		return traced, nil
 	}
-	return retraceReverts(ctx, l, traced, chosen)
+	return split, err
 }
 
 // cell is a field of the row with a state key.

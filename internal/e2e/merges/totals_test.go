@@ -308,7 +308,7 @@ func TestRareTeamsKeepTheirTotals(t *testing.T) {
 		"transfers": {23, 82}, "equal-transfers": {3, 14, 48, 64, 127, 1200013, 1200121, 560116205674600469},
 		"orders":                  {24, 700191, 990108, 1600032},
 		"orders-with-reused-keys": {104, 182, 880053, 880102, 1400145, 1600032, 1600054, 4832915203950021634},
-		"members":                 {2, 990146, 1600199, 4832915203950021542, 2711477160585274641},
+		"members":                 {2, 990146, 1600199, 4832915203950021542, 2711477160585274641, 11445302969727959196},
 	}
 	for _, trade := range totals.Trades() {
 		for _, seed := range seeds[trade.Name] {
