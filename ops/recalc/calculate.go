@@ -24,7 +24,7 @@ func (b *book) calculate(ctx context.Context) (tables map[string]*Table) {
 	}
 	defer func() { // no request surrounds this goroutine, so a panic would end the server
 		if failure := recover(); failure != nil {
-			tables = b.withoutWorkbook(fmt.Sprintf("aergo has a bug: %v", failure))
+			tables = b.withoutWorkbook(fmt.Sprintf("the calculation has a bug: %v", failure))
 		}
 	}()
 	tables, err := b.calculateWorkbook(ctx)

@@ -61,7 +61,8 @@ func TestPagesShowNoOutdatedResultAsCurrent(t *testing.T) {
 	ann, _ := teamWithOrders(t)
 	head := ann.commitLines("More tea", `{"op":"put","table":"orders","key":1,"fields":{"Qty":10,"Due":"2030-01-01"}}`)
 	for _, page := range []string{"row?table=orders&key=1", "block?rev=" + head} {
-		text, _, _ := strings.Cut(ann.page(page, "", http.StatusOK, ">45.00<", `outdated" title="The outdated result of a formula">2.21<`), "<h2>History")
+		whole := ann.page(page, "", http.StatusOK, ">45.00<", `outdated" title="The outdated result of a formula">2.21<`)
+		text, _, _ := strings.Cut(whole, "<h2>History")
 		if strings.Contains(text, ">9.00<") {
 			t.Errorf("%s shows the old total:\n%s", page, text)
 		}
