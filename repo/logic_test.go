@@ -158,8 +158,21 @@ func TestMergeByRules(t *testing.T) {
 	repotest.Verify(t, r)
 }
 
-func TestMergeByRulesThatFail(t *testing.T) {
+func TestMergeHoldsWhatItsRulesFailOn(t *testing.T) {
 	r := repotest.New(t)
+	setUpConflictingBranches(t, r, "on *:\n  fail('ask');")
+	m, err := r.Merge(t.Context(), repo.MergeRequest{Source: "field"})
+	if err != nil || m.Applied != 1 || len(m.Excluded) != 1 {
+		t.Errorf("%+v, %v", m, err)
+	}
+	repotest.WantField(t, r, "a", "n", "8")
+	repotest.WantField(t, r, "b", "n", "11")
+	repotest.Verify(t, r)
+}
+
+// Before edition 4 a merge cannot hold a transaction back, so it is refused.
+func TestMergeByRulesThatFail(t *testing.T) {
+	r := initEdition(t, 3)
 	setUpConflictingBranches(t, r, "on *:\n  fail('ask');")
 	before := repotest.Head(t, r)
 	var e *resolver.Error

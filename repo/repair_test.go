@@ -290,7 +290,8 @@ func mergeRepair(t *testing.T, edition uint64, theirs string, want object.Verdic
 		t.Fatal(err)
 	}
 	m, err := r.Merge(ctx, repo.MergeRequest{Source: "master", Into: "copy", Mode: object.ModeOurs})
-	if err != nil || m.Dropped+m.Inherited != 1 || (m.Dropped == 1) != (want == object.VerdictDropped) || m.Open != 0 {
+	// The repair has settled the conflict, so none is inherited.
+	if err != nil || m.Inherited != 0 || m.Dropped > 1 || (m.Dropped == 1) != (want == object.VerdictDropped) || m.Open != 0 {
 		t.Fatalf("merged %+v, %v", m, err)
 	}
 	repotest.Checkout(t, r, "copy")
