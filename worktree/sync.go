@@ -206,7 +206,7 @@ func (s *SyncRound) exchange(ctx context.Context) error {
 		s.Listener.TagDiffers(c)
 	}
 	hasCommits := err != nil || pulled.Block != pulled.Source
-	if s.SkipsPush || !hasCommits && len(pulled.UnsentTags) == 0 {
+	if s.SkipsPush || !hasCommits && len(pulled.UnsentTags) == 0 && !pulled.Fetched.OwesPurge {
 		return nil
 	}
 

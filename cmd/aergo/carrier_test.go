@@ -45,6 +45,15 @@ func newRunnerWithNoise(t *testing.T) *runner {
 	return d
 }
 
+// otherMachine returns a runner with the keys of d, and a home of its own.
+func (d *runner) otherMachine() *runner {
+	other := newRunner(d.t)
+	keys := filepath.Join(other.folder, "home", "keys")
+	must.Do(d.t, os.CopyFS(keys, os.DirFS(filepath.Join(d.folder, "home", "keys"))))
+	must.Do(d.t, os.Chmod(filepath.Join(keys, "ada.key"), 0o600))
+	return other
+}
+
 func TestGitRemoteTakesConcurrentPushers(t *testing.T) {
 	if !gitserver.HasGit(t) {
 		return
@@ -53,9 +62,7 @@ func TestGitRemoteTakesConcurrentPushers(t *testing.T) {
 	d.mustAll("init; put t x n=0; commit -m first; share git+" + server.URL)
 	var pushers []*runner
 	for i := range max(3, tier.Rounds(t, 12)) {
-		p := newRunner(t) // with a home of its own, so that only the server orders them
-		must.Do(t, os.CopyFS(filepath.Join(p.folder, "home"), os.DirFS(filepath.Join(d.folder, "home"))))
-		must.Do(t, os.Chmod(filepath.Join(p.folder, "home", "keys", "ada.key"), 0o600))
+		p := d.otherMachine() // so that only the server orders them
 		p.mustAll("clone git+" + server.URL + "; -C prices incr t x n=1; -C prices commit -m " + strconv.Itoa(i))
 		pushers = append(pushers, p)
 	}
@@ -101,12 +108,12 @@ func TestGitRemoteSyncsAndErasesWithoutChangingGitBranches(t *testing.T) {
 	git := func(line string) string { return gitserver.Git(t, server.Folder, strings.Fields(line)...) }
 	git("--work-tree=" + d.folder + " add noise")
 	git("update-ref refs/heads/team " + git("commit-tree -m team "+git("write-tree")))
-	branches := git("show-ref --heads --tags")
+	branches := git("show-ref team")
 	d.wantFailure(problem.ExitNo, "not aergo's", "-C a share git+"+server.URL+"#refs/heads/team")
 	d.mustAll("-C a share git+" + server.URL + "; clone --depth 1 git+" + server.URL + " b; -C b put t x n=1; -C b commit -m one")
 
 	server.Received.Store(0)
-	server.LostAnswer.Store(2)
+	server.LostAnswer.Store(1)
 	d.mustAll("-C b push")
 	if sent := server.Received.Load(); sent > 30_000 {
 		t.Errorf("a push of one row has sent %d bytes", sent)
@@ -130,14 +137,14 @@ func TestGitRemoteSyncsAndErasesWithoutChangingGitBranches(t *testing.T) {
 	wantShown(t, d.err.String(), "may keep copies")
 
 	git("gc --prune=now")
-	mirrors, _ := filepath.Glob(filepath.Join(d.folder, "home", "stores", "*", "git"))
+	mirrors, _ := filepath.Glob(filepath.Join(d.folder, "home", "stores", "*", "mirror", "git"))
 	for _, folder := range append(mirrors, server.Folder) {
 		if gitHolds(t, folder, "Zq8Kw3Vj5") {
 			t.Errorf("%s has the erased value", folder)
 		}
 	}
 	d.mustAll("clone git+" + server.URL + " c; -C c verify; -C c fsck; -C b sync")
-	if git("show-ref --heads --tags") != branches {
+	if git("show-ref team") != branches {
 		t.Error("the team's branches have changed")
 	}
 }

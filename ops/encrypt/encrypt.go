@@ -112,7 +112,7 @@ func Apply(ctx context.Context, stored billy.Filesystem, opts plumbing.Options, 
 		return Status{}, err
 	}
 	if nextState == crypt.Complete {
-		return StatusOf(next, nextState), next.Save(stored, nextState)
+		return StatusOf(next, nextState), save(ctx, stored, next, nextState)
 	}
 
 	volumes, err := blobstore.OwnedFolders(r)
@@ -129,7 +129,7 @@ func Apply(ctx context.Context, stored billy.Filesystem, opts plumbing.Options, 
 			return Status{}, err
 		}
 	}
-	if err := next.Save(stored, nextState); err != nil {
+	if err := save(ctx, stored, next, nextState); err != nil {
 		return Status{}, err
 	}
 	if err := rewriteAll(ctx, r, next, volumes); err != nil {
@@ -139,7 +139,12 @@ func Apply(ctx context.Context, stored billy.Filesystem, opts plumbing.Options, 
 		return Status{}, err
 	}
 	next = next.Retire(!r.IsDurableWhenSynced())
-	return StatusOf(next, crypt.Complete), next.Save(stored, crypt.Complete)
+	return StatusOf(next, crypt.Complete), save(ctx, stored, next, crypt.Complete)
+}
+
+// save writes the key file and its copy.
+func save(ctx context.Context, stored billy.Filesystem, cipher *crypt.Cipher, state crypt.State) error {
+	return inOneCommit(ctx, stored, func() error { return cipher.Save(stored, state) })
 }
 
 // open opens a repository in any state of encryption, without recovery.
@@ -172,7 +177,7 @@ func prepare(ctx context.Context, r *plumbing.Repository, next *crypt.Cipher) er
 	if err != nil {
 		return err
 	}
-	return durable.Replace(r.FS, crypt.SealedConfig, next.Encrypt(config), 0o644)
+	return inOneCommit(ctx, r.FS, func() error { return durable.Replace(r.FS, crypt.SealedConfig, next.Encrypt(config), 0o644) })
 }
 
 // RepairKeyFile replaces a lost or damaged key file by its copy, and reports whether it did.

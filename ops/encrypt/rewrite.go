@@ -85,7 +85,7 @@ func rewriteAll(ctx context.Context, r *plumbing.Repository, cipher *crypt.Ciphe
 	// key is outdated.
 	stored := crypt.Stored(r.FS)
 	for _, name := range [...]string{crypt.SealedConfig, "."} {
-		if err := w.Rewrite(ctx, stored, name); err != nil {
+		if err := inOneCommit(ctx, stored, func() error { return w.Rewrite(ctx, stored, name) }); err != nil {
 			return err
 		}
 	}
@@ -108,6 +108,15 @@ func rewriteAll(ctx context.Context, r *plumbing.Repository, cipher *crypt.Ciphe
 		}
 	}
 	return removeCaches(local)
+}
+
+// inOneCommit calls fn. In a git remote or a site, where each synced file would be a commit, it publishes
+// fn's writes together.
+func inOneCommit(ctx context.Context, stored billy.Filesystem, fn func() error) error {
+	if folder, ok := stored.(*bucket.FS); ok && folder.IsCarried() {
+		return folder.Whole(ctx, "", fn)
+	}
+	return fn()
 }
 
 // closePacks closes the stores for good. On exFAT and network drives, Windows replaces no open file.

@@ -502,7 +502,7 @@ func Purge(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) err
 	if _, err = walk.Collect(ctx, r, keep...); err != nil {
 		return err
 	}
-	if err := purgeStore(ctx, r); err != nil {
+	if err := purgeStores(ctx, r); err != nil {
 		return err
 	}
 	if err := checkPurged(ctx, r); err != nil {

@@ -14,6 +14,7 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
 	"aergo/repo/crypt"
+	"aergo/repo/store/bucket"
 )
 
 // GC removes the objects that are not reachable from branches, tags, remote branches, pools or the newest
@@ -27,8 +28,20 @@ func GC(ctx context.Context, r *plumbing.Repository) (walk.GCReport, error) {
 	if err := erase.FinishForms(ctx, r); err != nil {
 		return walk.GCReport{}, err
 	}
-	return collect(ctx, r, walk.AllGarbage)
+
+	var report walk.GCReport
+	err := r.Batch(ctx, func(r *plumbing.Repository) (err error) {
+		report, err = collect(ctx, r, walk.AllGarbage)
+		return err
+	})
+	if errors.Is(err, bucket.ErrPurgeOwed) && errors.Is(err, bucket.ErrRefused) {
+		r.Opts.Note(noteKept)
+		return report, nil
+	}
+	return report, err
 }
+
+const noteKept = "unused objects were kept, because you may not list and delete objects in the object store, or force-push to git"
 
 func collect(ctx context.Context, r *plumbing.Repository, how walk.Thoroughness) (walk.GCReport, error) {
 	report, err := walk.CollectConcurrently(ctx, r, how)
@@ -71,7 +84,7 @@ func sweep(ctx context.Context, r *plumbing.Repository, at billy.Filesystem) err
 	}
 	_, err := store.Sweep(ctx, r.Opts.Clock())
 	if errors.Is(err, fs.ErrPermission) {
-		r.Opts.Note("unused objects were kept, because you may not list and delete objects in the object store")
+		r.Opts.Note(noteKept)
 		return nil
 	}
 	return err

@@ -21,6 +21,8 @@ import (
 // and then checks that no operation has begun (ReadConsistent). The writer announces its operation (the
 // intent) and then lists the files. At least one of the two sees the other: either the rewind is refused, or
 // the reader starts again and hands out the new head.
+//
+// In a git remote or a site, readers cannot or should not write. There every head counts as published.
 
 // publication records that a branch head has been sent to another repository.
 type publication struct {
@@ -52,9 +54,18 @@ func (p publication) file() string {
 
 // publications returns the branch heads that are recorded as sent to other repositories. Each is recorded in
 // the name of a file in PublishedFolder; files with other names are ignored.
-func (r *Repository) publications() ([]publication, error) {
+func (r *Repository) publications(ctx context.Context) (all []publication, _ error) {
+	if r.isCarried() {
+		branches, err := r.Refs.Branches(ctx)
+		if err != nil {
+			return nil, err
+		}
+		for _, b := range branches {
+			all = append(all, publication{branch: publicationKey(b), head: b.Head})
+		}
+	}
+
 	names, err := durable.Names(r.FS, PublishedFolder)
-	var all []publication
 	for _, name := range names {
 		name, pushing := strings.CutSuffix(name, pushingSuffix)
 		key, digits, _ := strings.Cut(name, "-")
@@ -170,8 +181,11 @@ func (r *Repository) editPublications(ctx context.Context, plan func(known []pub
 	isObjectStore := !r.IsDurableWhenSynced()
 	needsLock := false
 	run := func(store bool) error {
-		known, _ := r.publications()
+		known, _ := r.publications(ctx)
 		edit, err := plan(known)
+		if r.isCarried() {
+			edit = publicationEdit{add: slices.DeleteFunc(edit.add, func(p publication) bool { return !p.linked })}
+		}
 		if err != nil || len(edit.add)+len(edit.remove) == 0 || !r.Capabilities().DecidesAlone {
 			return err // delegates never drop a block
 		}

@@ -42,6 +42,8 @@ type FetchResult struct {
 	Removed []ref.Tag `json:",omitempty"`
 	// MainBranch is the remote's main branch. A daemon of release 0.5 or earlier leaves it empty.
 	MainBranch ref.Name `json:",omitempty"`
+	// OwesPurge is set if the remote has an erasure, but still stores its values. Any push removes them.
+	OwesPurge bool `json:",omitempty"`
 }
 
 // PullRequest holds the options of a pull.
@@ -114,6 +116,7 @@ func (f *fetchJob) run(ctx context.Context, remote string) (FetchResult, error) 
 	}
 	if err == nil {
 		f.rememberTags(ctx)
+		f.noteOwedPurge(other)
 	}
 	if err == nil && name == DefaultName {
 		erase.NoteSent(ctx, f.repo, func(tag ref.Name) bool {
@@ -133,6 +136,15 @@ func (f *fetchJob) run(ctx context.Context, remote string) (FetchResult, error) 
 		err = hint.With(fmt.Errorf("%s never had some of the missing commits%.0w", remote, plumbing.ErrRemotePartial), hintArchive)
 	}
 	return f.out, err
+}
+
+// noteOwedPurge reports a remote without a daemon whose last erasure was interrupted or refused.
+func (f *fetchJob) noteOwedPurge(other exchange.Remote) {
+	folder := FolderOf(other)
+	f.out.OwesPurge = folder != nil && folder.Capabilities().DecidesAlone && erase.IsInterrupted(folder)
+	if f.out.OwesPurge {
+		f.repo.Opts.Note("the remote still stores erased values; a sync or a push by somebody who may write there removes them")
+	}
 }
 
 const hintArchive = "name a clone or a backup that has them: aergo fetch --unshallow PATH"

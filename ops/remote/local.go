@@ -3,6 +3,7 @@ package remote
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"aergo/ops/admin"
 	"aergo/ops/blobstore"
@@ -15,6 +16,7 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/store"
+	"aergo/repo/store/bucket"
 )
 
 // Local returns an open repository as an exchange.Remote. Closing the result closes r. The remote does not
@@ -40,11 +42,36 @@ var (
 )
 
 // Home implements Remote.
-func (l localRemote) Home(ctx context.Context) (exchange.Home, error) { return Home(ctx, l.repo) }
+func (l localRemote) Home(ctx context.Context) (exchange.Home, error) {
+	return readAnew(l.repo, func() (exchange.Home, error) { return Home(ctx, l.repo) })
+}
+
+// readAnew calls read, and once more without the cache if it has found damage in a repository that has one.
+func readAnew[T any](r *plumbing.Repository, read func() (T, error)) (T, error) {
+	out, err := read()
+	if errors.Is(err, store.ErrCorrupt) && r.DiscardCache() {
+		return read()
+	}
+	return out, err
+}
+
+// change calls fn as one change of the remote, and returns its result; see plumbing.Repository.Batch.
+func change[T any](ctx context.Context, l localRemote, fn func(*plumbing.Repository) (T, error)) (T, error) {
+	var out, none T
+	var failure error
+	err := l.repo.Batch(ctx, func(r *plumbing.Repository) error {
+		out, failure = fn(r)
+		return failure
+	})
+	if failure == nil && err != nil && !errors.Is(err, bucket.ErrPurgeOwed) { // the result has not arrived
+		return none, err
+	}
+	return out, err
+}
 
 // Refs implements Remote.
 func (l localRemote) Refs(ctx context.Context) (exchange.RemoteRefs, error) {
-	return Offer(ctx, l.repo)
+	return readAnew(l.repo, func() (exchange.RemoteRefs, error) { return Offer(ctx, l.repo) })
 }
 
 // Objects implements Remote.
@@ -52,12 +79,21 @@ func (l localRemote) Objects() exchange.Source { return localSource(l) }
 
 // Merge implements Remote.
 func (l localRemote) Merge(ctx context.Context, from exchange.Source, req exchange.RemoteMerge) (exchange.RemoteMergeResult, error) {
-	return Receive(ctx, l.repo, l.bindRecipient(ctx, from), req)
+	from = l.bindRecipient(ctx, from)
+	return change(ctx, l, func(r *plumbing.Repository) (exchange.RemoteMergeResult, error) {
+		own := req
+		own.Tags = slices.Clone(req.Tags) // Receive filters them in place
+		return Receive(ctx, r, from, own)
+	})
 }
 
 // TakeFiles implements FileTaker.
 func (l localRemote) TakeFiles(ctx context.Context, from exchange.Source, _ ref.Name, files []object.FileRef) error {
-	missing, _, err := fetchContents(ctx, l.repo, l.bindRecipient(ctx, from), blobstore.SetOf(files...))
+	from = l.bindRecipient(ctx, from)
+	missing, err := change(ctx, l, func(r *plumbing.Repository) ([]object.FileRef, error) {
+		missing, _, err := fetchContents(ctx, r, from, blobstore.SetOf(files...))
+		return missing, err
+	})
 	if err != nil {
 		return err
 	}
@@ -101,19 +137,23 @@ func (l localRemote) NoteLink(ctx context.Context, name ref.Name) (exchange.Role
 
 // Govern implements Governor.
 func (l localRemote) Govern(ctx context.Context, s mempool.Submission) (admin.DirectoryChangeResult, error) {
-	return admin.Govern(ctx, l.repo, s)
+	return change(ctx, l, func(r *plumbing.Repository) (admin.DirectoryChangeResult, error) { return admin.Govern(ctx, r, s) })
 }
 
 // Submit implements Submitter. If no process is making blocks from the accepted batches, Submit makes the
 // block itself.
 func (l localRemote) Submit(ctx context.Context, s mempool.Submission) (mempool.SubmitResult, error) {
-	out, err := mempool.Submit(ctx, l.repo, s)
-	if err != nil || out.Settled() || mempool.Of(l.repo).HasSealer() {
+	return change(ctx, l, func(r *plumbing.Repository) (mempool.SubmitResult, error) { return submitAndSeal(ctx, r, s) })
+}
+
+func submitAndSeal(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (mempool.SubmitResult, error) {
+	out, err := mempool.Submit(ctx, r, s)
+	if err != nil || out.Settled() || mempool.Of(r).HasSealer() {
 		return out, err
 	}
-	after, err := mempool.Await(ctx, l.repo, s.Branch, out.Batch, mempool.UntilBlock)
+	after, err := mempool.Await(ctx, r, s.Branch, out.Batch, mempool.UntilBlock)
 	if err != nil {
-		// The batch is accepted, and the next process that makes a block will include it.
+		// Except in git or a site, the batch stays accepted, and the next block includes it.
 		return out, err
 	}
 	return after, nil
@@ -137,7 +177,7 @@ func (o localSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	data, err := l.Objects.Get(ctx, h)
+	data, err := readAnew(o.repo, func() ([]byte, error) { return l.Objects.Get(ctx, h) })
 	if !errors.Is(err, store.ErrNotFound) {
 		return data, err
 	}

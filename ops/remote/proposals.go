@@ -48,7 +48,7 @@ func Deliver(ctx context.Context, r *plumbing.Repository, remote string, s mempo
 	defer done()
 
 	if folder, isLocal := to.(localRemote); isLocal {
-		_, err = accept(ctx, folder.repo, s)
+		_, err = change(ctx, folder, func(r *plumbing.Repository) (mempool.SubmitResult, error) { return accept(ctx, r, s) })
 	} else {
 		_, err = to.Submit(ctx, s)
 	}

@@ -25,6 +25,7 @@ import (
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/repo/store/bucket"
 )
 
 // lackingPushError returns the error for a push that needs objects which a partial clone lacks. It blames
@@ -84,6 +85,8 @@ type PushResult struct {
 //
 // If the remote's branch has the same name, the local branch is then fast-forwarded to it where that is safe;
 // see followRemote. Otherwise it takes the conflicts of its origin.
+//
+// If the remote cannot let go of erased values, the push is completed all the same, and then fails.
 func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushResult, error) {
 	var out PushResult
 	b, err := req.localBranch(ctx, r)
@@ -123,6 +126,10 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 	answer, pushed, err := requestMerge(ctx, r, other, b, exchange.RemoteMerge{
 		Branch: req.Branch, Head: b.Head, Tags: tags, Mode: req.Mode, Strict: req.Strict, Message: req.Message,
 	})
+	var owed error
+	if errors.Is(err, bucket.ErrPurgeOwed) {
+		owed, err = fmt.Errorf("the remote has your commits and erasures, but %w", err), nil
+	}
 	if err == nil {
 		r.EndPush(ctx, b)
 		RememberTags(r, r.Config().Remotes[name], answer.Tags)
@@ -148,7 +155,7 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 	noteUnsentFiles(ctx, r, other.Objects(), b.Head)
 	out.settleErasures(ctx, r, req.Remote)
 	if out.Left != "" {
-		return out, nil
+		return out, owed
 	}
 	out.LocalMoved, out.Behind = fetchPushResult(ctx, r, other, name, b, &answer)
 	if out.Behind == nil {
@@ -159,7 +166,7 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 		}
 		explain.ReportPush(ctx, r, pushed, out.LocalMoved, &out.Merged, merging.WithoutChoice)
 	}
-	return out, nil
+	return out, owed
 }
 
 // maxPreparedPushes bounds how often a push is prepared again because the network's branch has moved.
@@ -275,7 +282,7 @@ func isRefusal(err error) bool {
 		edit.ErrConflict, branch.ErrInvalid, branch.ErrUpgrade, branch.ErrStale, branch.ErrAhead, ref.ErrExists, ref.ErrBadName,
 		plumbing.ErrNotPermitted, plumbing.ErrProtected, plumbing.ErrDelegated, plumbing.ErrQuota, plumbing.ErrTooLarge,
 		fs.ErrPermission, merge.ErrSchemaConflict, merging.ErrKeyChanged, governance.ErrFunds, governance.ErrFeeLimit, governance.ErrUnsigned,
-		branch.ErrSteps, erase.ErrErased, erase.ErrNotYours, renumber.ErrOtherRow,
+		branch.ErrSteps, erase.ErrErased, erase.ErrNotYours, renumber.ErrOtherRow, bucket.ErrRefused, bucket.ErrConflict,
 	}
 	return plumbing.IsLacking(err) || slices.ContainsFunc(refusals, func(refusal error) bool { return errors.Is(err, refusal) })
 }

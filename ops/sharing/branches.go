@@ -55,11 +55,16 @@ func sendEdit(ctx context.Context, other exchange.Remote, req exchange.BranchEdi
 	if folder == nil {
 		return ref.Branch{}, fmt.Errorf("it cannot delete or rename branches: %w", errors.ErrUnsupported)
 	}
-	folder, err := folder.Identified(ctx)
-	if err != nil {
-		return ref.Branch{}, err
-	}
-	return ApplyBranchEdit(ctx, folder, req)
+	var edited ref.Branch
+	err := folder.Batch(ctx, func(r *plumbing.Repository) error {
+		r, err := r.Identified(ctx)
+		if err != nil {
+			return err
+		}
+		edited, err = ApplyBranchEdit(ctx, r, req)
+		return err
+	})
+	return edited, err
 }
 
 // moveTracking removes the remote-tracking branch or, if req has a new name, renames it.

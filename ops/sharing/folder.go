@@ -98,24 +98,35 @@ func Move(ctx context.Context, r *plumbing.Repository, to Destination) error {
 	opts := r.Opts
 	opts.Lock, opts.MempoolLock, opts.DerivedPath = to.Lock, nil, ""
 	if to.IsFork {
-		fork, err := remote.Fork(ctx, to.Files, opts, r, to.Branches[0])
-		if err != nil {
-			return err
-		}
-		return errors.Join(InPlace(ctx, fork), fork.Close())
+		return plumbing.Batch(ctx, to.Files, func() error {
+			fork, err := remote.Fork(ctx, to.Files, opts, r, to.Branches[0])
+			if err != nil {
+				return err
+			}
+			return errors.Join(InPlace(ctx, fork), fork.Close())
+		})
 	}
 
-	shared, err := plumbing.Open(to.Files, opts)
-	if errors.Is(err, plumbing.ErrNoRepository) {
-		if len(to.Branches) > 0 {
-			to.Branches = append(slices.Clip(to.Branches), plumbing.ProposalsBranch) // see deleteProposals
-		}
-		shared, _, err = remote.Duplicate(ctx, to.Files, opts, r, to.Branches...)
+	if len(to.Branches) > 0 {
+		to.Branches = append(slices.Clip(to.Branches), plumbing.ProposalsBranch) // see deleteProposals
 	}
+	var shared *plumbing.Repository
+	release := func() {
+		if shared != nil {
+			_ = shared.Release()
+		}
+	}
+	defer release()
+	err := plumbing.Batch(ctx, to.Files, func() (err error) {
+		release()
+		if shared, err = plumbing.Open(to.Files, opts); errors.Is(err, plumbing.ErrNoRepository) {
+			shared, _, err = remote.Duplicate(ctx, to.Files, opts, r, to.Branches...)
+		}
+		return err
+	})
 	if err != nil {
 		return err
 	}
-	defer func() { _ = shared.Close() }()
 
 	tags, err := shared.Refs.Tags(ctx)
 	if err != nil {

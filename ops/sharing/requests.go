@@ -204,6 +204,10 @@ func (p *People) Ask(ctx context.Context, name string, private key.Private) (Req
 // changeRequests removes the request of the key k and the files that no longer wait. It then calls fn with
 // the number of the other requests.
 func (p *People) changeRequests(ctx context.Context, k key.Public, fn func(others int) error) error {
+	return plumbing.Batch(ctx, p.folder.FS, func() error { return p.replaceRequests(ctx, k, fn) }) // it reads only files
+}
+
+func (p *People) replaceRequests(ctx context.Context, k key.Public, fn func(others int) error) error {
 	unlock, err := p.folder.Acquire(ctx)
 	if err != nil {
 		return err

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 
 	"aergo/net/transfer"
@@ -23,6 +22,9 @@ type connector struct {
 	user       User
 	repository string // path of the local repository's folder
 	keys       *key.Keyring
+
+	mu      sync.Mutex
+	fetched map[string]*bucket.FS // the git remotes that the command has opened, by address
 }
 
 // dial opens the remote repository at the address typed. Networking is started only here, so purely local
@@ -30,6 +32,14 @@ type connector struct {
 func (c *connector) dial(ctx context.Context, typed string) (repo.Remote, error) {
 	if backend.IsStore(typed) {
 		return c.openStore(typed)
+	}
+	if err := backend.CheckNotGit(typed, ""); err != nil {
+		return nil, err
+	}
+	if c.isKnownSite(typed) {
+		if other, err := c.openSite(ctx, typed); !errors.Is(err, site.ErrAbsent) {
+			return other, err
+		}
 	}
 	way, err := c.transportFor(ctx, typed)
 	if err != nil {
@@ -41,55 +51,11 @@ func (c *connector) dial(ctx context.Context, typed string) (repo.Remote, error)
 		_ = os.Remove(c.spoolFolder())
 		err = errors.Join(err, way.Close())
 		if errors.Is(err, tunnel.ErrIntercepted) {
-			return c.openSite(ctx, typed, err)
+			return c.openOtherServer(ctx, typed, err)
 		}
 		return nil, err
 	}
 	return &daemonRemote{Client: client, transport: way, user: c.user, spool: c.spoolFolder()}, nil
-}
-
-// openStore opens a repository in an object store. Its cache is in the user's home, shared by all of the
-// user's repositories that fetch from it.
-func (c *connector) openStore(typed string) (repo.Remote, error) {
-	at, err := backend.ParseStored(typed)
-	if err != nil {
-		return nil, err
-	}
-	return c.openCached(at, func(cache string) *bucket.FS { return backend.OpenBucket(at, cache, c.user.Detail) })
-}
-
-// openSite opens the repository that a web site publishes as plain files. If there is none, it returns
-// noDaemon, the failure to reach a daemon at that address.
-func (c *connector) openSite(ctx context.Context, typed string, noDaemon error) (repo.Remote, error) {
-	authorities, err := c.user.certPool()
-	if err != nil {
-		return nil, err
-	}
-	client := site.NewClient(strings.TrimRight(typed, "/"), authorities)
-	if _, _, err := client.Load(ctx, "root", ""); err != nil {
-		client.Close()
-		return nil, noDaemon
-	}
-	// Without Options.Open, the site cannot send the reader's credentials to an object store.
-	return c.openCached(bucket.Address{Carrier: typed}, func(cache string) *bucket.FS {
-		return bucket.New(context.WithoutCancel(ctx), client, bucket.Options{Cache: cache, Closed: client.Close})
-	})
-}
-
-// openCached opens the repository in the files that open returns, given the cache of their address.
-func (c *connector) openCached(at bucket.Address, open func(cache string) *bucket.FS) (repo.Remote, error) {
-	cache := backend.CachePath(filepath.Join(c.user.Home, storesFolder), at)
-	if err := os.MkdirAll(cache, 0o700); err != nil {
-		return nil, err
-	}
-	files := open(cache)
-	other := c.user
-	other.Progress = nil // progress is reported only for the local repository
-	r, err := repo.Open(files, other.options(cache))
-	if err != nil {
-		return nil, errors.Join(err, files.Close())
-	}
-	return repo.AsRemote(r), nil
 }
 
 // open connects to a repository over a transport.

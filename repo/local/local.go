@@ -40,6 +40,9 @@ func Open(ctx context.Context, dir string, by User) (repo.API, error) {
 	if err != nil {
 		return nil, err
 	}
+	if folder, ok := files.(*bucket.FS); ok && by.Whole { // a single command
+		folder.PromiseOneWriter()
+	}
 	r, err := repo.Open(files, by.Options(path))
 	if err != nil {
 		return nil, err

@@ -21,6 +21,7 @@ import (
 	"aergo/ops/synced"
 	"aergo/repo"
 	"aergo/repo/key"
+	"aergo/repo/store/backend"
 )
 
 // Names of the files and folders that hold a user's configuration.
@@ -207,6 +208,9 @@ func (u User) Options(path string) repo.Options {
 		other := u
 		other.Progress = nil // progress is reported only for the repository at path
 		r, err := u.caller().OpenPath(typed, other.options)
+		if errors.Is(err, repo.ErrNoRepository) {
+			return nil, cmp.Or(backend.CheckNotGit(typed, u.absPath(typed)), err)
+		}
 		if err == nil && u.Note != nil && len(synced.Glance(ctx, r.Inside())) > 0 {
 			u.Note("commits may be hidden in a sync client's conflicted copies; run aergo -C " + hint.Quote(typed) + " fsck --repair")
 		}

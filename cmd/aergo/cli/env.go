@@ -282,9 +282,13 @@ func (a *App) Address(typed string) (string, error) {
 		return at.String(), err
 	}
 	if strings.Contains(typed, "://") {
-		return typed, nil
+		return typed, backend.CheckNotGit(typed, "")
 	}
-	return a.Path(typed)
+	path, err := a.Path(typed)
+	if err != nil {
+		return "", err
+	}
+	return path, backend.CheckNotGit(typed, path)
 }
 
 // StoreAddress parses the address of an object store, a git remote or a site as the user typed it.

@@ -241,5 +241,25 @@ func (a *commands) apply(ctx context.Context, change repo.EncryptionChange, need
 	if err != nil {
 		return err
 	}
+	if a.root == "" && !needsEncrypted {
+		if err := a.removeCaches(ctx); err != nil {
+			return err
+		}
+	}
 	return a.printStatus()
+}
+
+// removeCaches removes the copies of the repository's remotes from the user's home, where they may be plain.
+func (a *commands) removeCaches(ctx context.Context) error {
+	user, err := a.SilentUser()
+	if err != nil {
+		return err
+	}
+	return a.WithFolder(ctx, func(r *repo.Repo) error {
+		remotes, err := r.Remotes(ctx)
+		for _, remote := range remotes {
+			err = errors.Join(err, user.RemoveCache(remote.URL))
+		}
+		return err
+	})
 }

@@ -14,6 +14,7 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/shape"
+	"aergo/repo/store/backend"
 )
 
 // RemoteJSON is a remote.
@@ -43,6 +44,12 @@ func ConflictShapes(list []repo.TagConflict) []ConflictJSON {
 // RemoteAndBranch splits REPOSITORY:BRANCH. Either part may be missing, and a colon inside a path or an
 // address belongs to the repository. The two may also be separate arguments, as in git.
 func (a Commands) RemoteAndBranch(args []string) (remote string, branch ref.Name) {
+	if len(args) > 0 && backend.CheckNotGit(args[0], "") != nil { // its colon is git's
+		return args[0], ""
+	}
+	if here, err := a.Path("."); err == nil && len(args) > 0 {
+		args = append([]string{backend.Expand(args[0], here)}, args[1:]...)
+	}
 	return remoteAndBranch(args, func(path string) bool {
 		info, err := a.Stat(path)
 		return err == nil && info.IsDir()

@@ -22,6 +22,7 @@ import (
 	"aergo/repo/durable"
 	"aergo/repo/ref"
 	"aergo/repo/store/backend"
+	"aergo/repo/store/bucket"
 )
 
 const aboutShare = `Share the repository through a folder on a shared disk. The people whom you
@@ -31,7 +32,7 @@ and no private key is stored there.
 FOLDER receives all commits and the Directory, which holds the permissions. This
 repository then becomes a clone of FOLDER, with the remote name origin. If
 FOLDER is this repository's own folder, it is shared in place. FOLDER can also
-be s3://BUCKET/PATH; git+URL, for a ref of its own in any git remote; or
+be s3://BUCKET/PATH; git+URL, for a branch of its own in any git remote; or
 site://FOLDER, for plain files that a web server can publish.
 
 The files there belong to a Unix group, which can read and write them regardless
@@ -135,10 +136,16 @@ func (a Commands) share(ctx context.Context, typed string, name ref.Name, groupN
 // checkDestination rejects an argument that is unlikely to be a folder or an object store, and --group for an
 // object store.
 func (a Commands) checkDestination(typed, groupName string) error {
+	if _, err := a.Address(typed); errors.Is(err, bucket.ErrAddress) {
+		return err
+	}
 	_, missing := a.Stat(typed)
 	switch isStore := backend.IsStore(typed); {
 	case isStore && groupName != "":
 		return cli.Usagef("leave out --group", "share: files in an object store have no group")
+	case strings.HasPrefix(typed, "http") && strings.Contains(typed, "://") && !strings.Contains(typed, "@"):
+		return cli.Usagef("for a git host, run aergo share "+cli.ShellWord("git+"+typed)+"; for a host with aergo's daemon, aergo create ADDRESS",
+			"share: %q is not a folder", typed)
 	case !isStore && strings.Contains(typed, "://"):
 		return cli.Usagef("name a folder, git+URL or s3://BUCKET/PATH; to serve this repository: aergo daemon", "share: %q is not a folder", typed)
 	case typed == "" || !isStore && missing != nil && !strings.ContainsAny(typed, `/\`): // a bare word, such as "list" or a person's name

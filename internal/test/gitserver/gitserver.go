@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -57,6 +58,40 @@ type Server struct {
 	Received    atomic.Int64 // the bytes in the bodies of requests
 	// LostAnswer counts pushes down. The push that makes it 0 happens, but its answer is an error.
 	LostAnswer atomic.Int64
+	// Fetches and Offers count the runs of git fetch and git push, and Pushes those that send a commit.
+	Fetches, Offers, Pushes atomic.Int64
+
+	mu        sync.Mutex
+	intercept func(http.ResponseWriter, *http.Request) bool
+}
+
+// Intercept has fn see each request first, and answer it by returning true. nil ends that.
+func (s *Server) Intercept(fn func(w http.ResponseWriter, r *http.Request) (hasAnswered bool)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.intercept = fn
+}
+
+// SetHook installs a shell script as a hook of the repository.
+func (s *Server) SetHook(t testing.TB, name, script string) {
+	must.Do(t, os.MkdirAll(filepath.Join(s.Folder, "hooks"), 0o777))
+	must.Do(t, os.WriteFile(filepath.Join(s.Folder, "hooks", name), []byte("#!/bin/sh\n"+script+"\n"), 0o777))
+}
+
+// admit counts a request, and reports whether git is to answer it.
+func (s *Server) admit(w http.ResponseWriter, r *http.Request) bool {
+	switch service := r.URL.Query().Get("service"); {
+	case service == "git-upload-pack":
+		s.Fetches.Add(1)
+	case service == "git-receive-pack":
+		s.Offers.Add(1)
+	case strings.HasSuffix(r.URL.Path, "receive-pack") && r.ContentLength > int64(len("0000")): // not a probe for credentials
+		s.Pushes.Add(1)
+	}
+	s.mu.Lock()
+	intercept := s.intercept
+	s.mu.Unlock()
+	return intercept == nil || !intercept(w, r)
 }
 
 // New starts a server for the duration of a test.
@@ -69,12 +104,16 @@ func New(t testing.TB) *Server {
 	must.Do(t, err)
 	backend := &cgi.Handler{
 		Path: program, Args: []string{"http-backend"}, Env: []string{"GIT_PROJECT_ROOT=" + root, "GIT_HTTP_EXPORT_ALL=1", "REMOTE_USER=a"},
+		Stderr: io.Discard,
 	}
 
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body) // CGI takes no chunks
 		r.Body, r.ContentLength, r.TransferEncoding = io.NopCloser(bytes.NewReader(body)), int64(len(body)), nil
 		s.Received.Add(r.ContentLength)
+		if !s.admit(w, r) {
+			return
+		}
 		if strings.HasSuffix(r.URL.Path, "receive-pack") && s.LostAnswer.Add(-1) == 0 {
 			w.WriteHeader(http.StatusBadGateway)
 			w = httptest.NewRecorder()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -15,8 +16,9 @@ import (
 	"aergo/repo/store/bucket/site"
 )
 
-// gitPatience is how long a lock in a git remote outlives its last renewal. A push holds up renewals.
-const gitPatience = time.Minute
+// leasePatience is how long a lease of aergo 0.5 in a carrier outlives its last renewal. That release renews
+// it every 15 seconds.
+const leasePatience = 30 * time.Second
 
 // isCarrier reports whether a location is a [bucket.Carrier].
 func isCarrier(place string) bool {
@@ -64,18 +66,44 @@ func ParseStored(text string) (_ bucket.Address, err error) {
 }
 
 // openCarrier opens an address that ParseStored has accepted. Both kinds have all parts on this machine.
-func openCarrier(address, cache string) *bucket.FS {
-	opts := bucket.Options{Cache: cache, CacheBytes: -1}
+func openCarrier(address string, opts bucket.Options) *bucket.FS {
+	opts.CacheBytes, opts.Patience = -1, leasePatience
 	if path, ok := strings.CutPrefix(address, site.Scheme); ok {
 		folder := site.OpenFolder(path)
-		opts.Closed = folder.Close
+		opts.Closed, opts.Freshness = folder.Close, 0 // reading it again costs nothing
 		return bucket.New(context.Background(), folder, opts)
 	}
 
 	at, _ := gitref.ParseAddress(address) // git refuses the zero address
-	remote := gitref.Open(at, cache)
-	opts.Closed, opts.Patience = remote.Close, gitPatience
+	remote := gitref.Open(at, opts.Cache)
+	opts.Closed = remote.Close
 	return bucket.New(context.Background(), remote, opts)
+}
+
+// CheckNotGit fails for an address that git would take, but which lacks the prefix that makes aergo use git.
+// path is the folder that typed would name otherwise, or empty. An https:// address may also be a daemon or a site, so
+// only its server can tell.
+func CheckNotGit(typed, path string) error {
+	exists := func(name string) bool {
+		_, err := os.Stat(filepath.Join(path, name))
+		return path != "" && err == nil
+	}
+	isURL := strings.HasPrefix(typed, "ssh://") || strings.HasPrefix(typed, "git://")
+	isShort := regexp.MustCompile(`^(git@[\w.-]+:.|[\w.-]+@[\w.-]+:.*(\.git|/_git/.*)/?$)`).MatchString(typed) && !exists("")
+	isBare := !strings.Contains(typed, "://") && exists("HEAD") && exists("objects") && exists("refs") && !exists(".aergo")
+	if !isURL && !isShort && !isBare {
+		return nil
+	}
+	return SuggestGit(bucket.ErrAddress, typed)
+}
+
+// SuggestGit returns an error of the given kind for the address of a git remote that lacks its prefix.
+func SuggestGit(kind error, typed string) error {
+	if _, err := gitref.ParseAddress(Expand(gitref.Prefix+typed, "/")); err != nil {
+		return err // it may contain a secret
+	}
+	return bucket.Reword(kind, "this is the address of a git repository",
+		"to keep your tables there, or to get them from there, write "+hint.Quote(gitref.Prefix+typed))
 }
 
 // NameOf returns the last name in an address, which suits a folder for its repository.

@@ -30,7 +30,7 @@ func TestCarrierAddressesAreParsedAndUnsafeOnesRefused(t *testing.T) {
 	for _, typed := range []string{
 		"git+", "site://", "git+ext::sh -c x", "git+ext://host/a", "git+https::ext://a/b", "git+--upload-pack=x://a", "git+-oProxyCommand=x:a",
 		"git+ssh://-oProxyCommand=x/a", "git+ssh://-o@host/a", "git+ssh://%2Do@host/a", "git+host:-a", "git+host:22/a", "git+ssh://host/a%0Ab",
-		"git+https://host", "git+https:///a", "git+https://secret@host/a", "git+ssh://a:secret@host/a", "git+https://host/a?secret",
+		"git+https://host", "git+https:///a", "git+https://ghp_secret@host/a", "git+ssh://a:secret@host/a", "git+https://host/a?secret",
 		"git+https://host/a#x:refs/heads/main", "git+https://host/a#*", "git+https://host/a#../heads/main",
 	} {
 		if _, err := ParseStored(Expand(typed, "/")); !errors.Is(err, bucket.ErrAddress) || strings.Contains(err.Error(), "secret") {
@@ -58,7 +58,9 @@ func eachCarrier(t *testing.T, test func(open func() *bucket.FS, dump func() str
 				return gitserver.Git(t, folder, "cat-file", "--batch", "--batch-all-objects")
 			}
 		}
-		test(func() *bucket.FS { return openCarrier(Expand(prefix+folder, ""), t.TempDir()) }, dump)
+		test(func() *bucket.FS {
+			return OpenBucket(bucket.Address{Carrier: Expand(prefix+folder, "")}, t.TempDir(), nil)
+		}, dump)
 	}
 }
 
@@ -76,8 +78,7 @@ func TestPurgeDropsBytesThatShareAPart(t *testing.T) {
 		}
 
 		must.Do(t, files.Remove("7"))
-		_, err := files.Purge(t.Context())
-		must.Do(t, err)
+		must.Do(t, files.Purge(t.Context()))
 		if strings.Contains(dump(), "<value 7>") {
 			t.Error("the removed file is still there")
 		}

@@ -53,7 +53,7 @@ func OpenWithCache(path string, cacheBytes int64, detail func(line string)) (bil
 	if at == nil {
 		return durable.Disk(path), nil
 	}
-	return openBucket(*at, filepath.Join(path, cacheFolder), cacheBytes, detail), nil
+	return openBucket(*at, bucket.Options{Cache: filepath.Join(path, cacheFolder), CacheBytes: cacheBytes}, detail), nil
 }
 
 // StoreOf returns the address of the object store that holds a repository's files, or nil if they are in the
@@ -119,14 +119,21 @@ func Check(ctx context.Context, at bucket.Address, rounds int) (bucket.CheckResu
 	return done, client.Usage(), err
 }
 
-// OpenBucket returns the folder at a location in an object store, with a local cache.
+// OpenBucket returns the folder at a location in an object store or a carrier, with a local cache. In a
+// carrier, only one goroutine at a time may change it.
 func OpenBucket(at bucket.Address, cache string, detail func(line string)) *bucket.FS {
-	return openBucket(at, cache, 0, detail)
+	return OpenRemote(at, bucket.Options{Cache: cache}, detail)
 }
 
-func openBucket(at bucket.Address, cache string, cacheBytes int64, detail func(line string)) *bucket.FS {
+// OpenRemote is like OpenBucket, with further options.
+func OpenRemote(at bucket.Address, opts bucket.Options, detail func(line string)) *bucket.FS {
+	opts.HasOneWriter = true
+	return openBucket(at, opts, detail)
+}
+
+func openBucket(at bucket.Address, opts bucket.Options, detail func(line string)) *bucket.FS {
 	if at.Carrier != "" {
-		return openCarrier(at.Carrier, cache)
+		return openCarrier(at.Carrier, opts)
 	}
 
 	var mu sync.Mutex
@@ -157,7 +164,7 @@ func openBucket(at bucket.Address, cache string, cacheBytes int64, detail func(l
 		}
 		return reach(at), nil
 	}
-	opts := bucket.Options{Cache: cache, CacheBytes: cacheBytes, Closed: closed, Location: at.String(), Open: open}
+	opts.Closed, opts.Location, opts.Open = closed, at.String(), open
 	return bucket.New(context.Background(), reach(at), opts)
 }
 

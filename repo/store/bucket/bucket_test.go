@@ -485,3 +485,22 @@ func TestSweepDeletesUnreferencedPartsAfterGracePeriod(t *testing.T) {
 		t.Errorf("the file has %d bytes", len(got))
 	}
 }
+
+// TestPurgeStopsAWriterWhosePartsItHasDeleted covers a writer without a lock, which has uploaded a part.
+func TestPurgeStopsAWriterWhosePartsItHasDeleted(t *testing.T) {
+	s := startServer(t)
+	purger, writer := newMachine(t, s.URL, "purge"), newMachine(t, s.URL, "purge")
+	write(t, purger, "first", "text")
+	must.Do(t, syncFile(purger, "first"))
+	_, err := client(t, s.URL, "purge").Create(t.Context(), "parts/list.txt", []byte("somebody else's"))
+	must.Do(t, err)
+	write(t, writer, "large", strings.Repeat("x", 17<<20))
+
+	must.Do(t, purger.Purge(t.Context()))
+	if err := syncFile(writer, "large"); !errors.Is(err, bucket.ErrConflict) {
+		t.Errorf("the writer: %v", err)
+	}
+	if len(s.Content("purge/parts/list.txt")) == 0 {
+		t.Error("the purge has deleted another program's object")
+	}
+}

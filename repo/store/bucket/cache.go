@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"aergo/internal/atomicfile"
@@ -30,8 +31,9 @@ const (
 // folder. Each cache file appears atomically. It has a checksum, because it is not synced and a system crash
 // may corrupt it.
 type cache struct {
-	folder string // empty if caching is disabled
-	limit  int64  // in bytes
+	folder string      // empty if caching is disabled
+	limit  int64       // in bytes
+	isOff  atomic.Bool // nothing more is saved
 
 	mu    sync.Mutex
 	added int64 // bytes added since the folder was last measured
@@ -50,7 +52,11 @@ func newCache(folder string, limit int64) *cache {
 
 func blockName(object string, n int64) string { return object + "." + strconv.FormatInt(n, 10) }
 
-func castagnoli(data []byte) uint32 { return crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli)) }
+// checksum covers a block's name too. So it rejects the blocks of aergo 0.5, which may be error pages.
+func checksum(name string, data []byte) uint32 {
+	table := crc32.MakeTable(crc32.Castagnoli)
+	return crc32.Update(crc32.Checksum([]byte(name), table), table, data)
+}
 
 // load returns a block from the disk, or nil if it is missing or damaged.
 func (c *cache) load(name string) []byte {
@@ -59,7 +65,7 @@ func (c *cache) load(name string) []byte {
 	}
 	path := filepath.Join(c.folder, name)
 	data, err := os.ReadFile(path)
-	if err != nil || len(data) < 4 || binary.BigEndian.Uint32(data[len(data)-4:]) != castagnoli(data[:len(data)-4]) {
+	if err != nil || len(data) < 4 || binary.BigEndian.Uint32(data[len(data)-4:]) != checksum(name, data[:len(data)-4]) {
 		return nil
 	}
 	if info, err := os.Stat(path); err == nil && time.Since(info.ModTime()) > touchAge {
@@ -91,10 +97,10 @@ func (c *cache) saveAll(object string, n int64, data []byte) {
 // save writes a downloaded piece of an object to the cache on disk. Errors are ignored, since the piece can
 // be fetched again.
 func (c *cache) save(name string, data []byte) {
-	if c.folder == "" {
+	if c.folder == "" || c.isOff.Load() {
 		return
 	}
-	sum := binary.BigEndian.AppendUint32(nil, castagnoli(data))
+	sum := binary.BigEndian.AppendUint32(nil, checksum(name, data))
 	if writeFile(filepath.Join(c.folder, name), data, sum) != nil {
 		return
 	}

@@ -14,6 +14,24 @@ type Carrier interface {
 	Objects
 	// Commit replaces the root like Replace, or creates it if c.Tag is empty.
 	Commit(ctx context.Context, c Commit) (now string, err error)
+	// ForgetsAtomically reports whether a commit that forgets does so in the step that replaces the root.
+	ForgetsAtomically() bool
+}
+
+// carrierPartBytes bounds the size of a part in a carrier. GitHub recommends that no object exceed 1 MB, and
+// a part of a web site is checked by downloading it whole.
+const carrierPartBytes = 1_000_000 - saltBytes
+
+// carrier returns the folder's location if that is a Carrier.
+func (f *Folder) carrier() (Carrier, bool) {
+	c, ok := f.stores.withRoot().(Carrier)
+	return c, ok
+}
+
+// IsCarried reports whether the folder is in a [Carrier], where every change is a commit that others see.
+func (f *Folder) IsCarried() bool {
+	_, ok := f.carrier()
+	return ok
 }
 
 // Commit is a new version of a folder.
@@ -52,7 +70,7 @@ func ReadRange(path string, at, sizeBytes int64) ([]byte, error) {
 	return data, err
 }
 
-// Reword returns an error that wraps one of this package's, but does not speak of an object store.
+// Reword returns an error of the given kind that does not speak of an object store.
 func Reword(kind error, message, advice string) error {
 	return hint.With(rewordedError{kind, message}, advice)
 }

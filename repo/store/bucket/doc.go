@@ -47,12 +47,17 @@
 // depend on the lease: a holder that was suspended finds at its commit that it has lost the lease, and
 // changes nothing.
 //
+// A carrier has no leases, since each would be a commit (claim.go). There [Folder.Batch] joins all changes of
+// an operation into one commit, and runs the operation again if another writer was first.
+//
 // # Reading
 //
 // A process reads the root at its start, which is cheap if it is unchanged, and reads parts in blocks through
 // a bounded cache on the local disk (cache.go). Sequential reads use larger requests and read ahead
 // (reader.go). Parts are uploaded while the next ones are written (upload.go). Both directions recycle their
 // buffers, because faulting in fresh memory for each part takes longer than the transfer.
+//
+// All clients retry by one policy (retry.go).
 //
 // [Check] tests a server's conditional writes before any data is trusted to it. The filesystem has no
 // symbolic links, times or permissions.

@@ -63,11 +63,14 @@ func (h *handle) ReadAt(b []byte, offset int64) (int, error) {
 	}
 	n, err := h.fill(b, offset)
 	if errors.Is(err, ErrNotExist) {
-		// Sweep has deleted the object that held this data, which it does only long after the file was
-		// rewritten. Reload the root object, which says where the data is now, and retry.
+		// Another process has rewritten the file, and deleted the object that held this data. Reload the root
+		// object, which says where the data is now, and retry.
 		if err = h.folder.Refresh(h.folder.ctx); err == nil {
 			n, err = h.fill(b, offset)
 		}
+	}
+	if errors.Is(err, ErrNotExist) && h.isRemoved() {
+		err = ErrConflict
 	}
 	if err != nil {
 		return n, pathError("read", h.name, err)
@@ -76,6 +79,13 @@ func (h *handle) ReadAt(b []byte, offset int64) (int, error) {
 		return n, io.EOF
 	}
 	return n, nil
+}
+
+// isRemoved reports whether the open file has been removed or replaced.
+func (h *handle) isRemoved() bool {
+	h.folder.mu.Lock()
+	defer h.folder.mu.Unlock()
+	return h.node.path == ""
 }
 
 // fill fills b from offset, up to the end of the file.

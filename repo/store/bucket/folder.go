@@ -19,8 +19,9 @@ import (
 var (
 	// ErrLost means that another process has taken over a lock, because this process stopped renewing it.
 	ErrLost = problem.New("bucket.lost", "another machine took over the repository's lock; nothing was changed")
-	// ErrConflict means that another process has changed a file that this process was about to change.
-	ErrConflict = problem.New("bucket.conflict", "another machine changed the same file; nothing was changed")
+	// ErrConflict means that another process has changed a file that this process was about to change, or
+	// was relying on.
+	ErrConflict = problem.New("bucket.conflict", "another machine changed the repository at the same time; nothing was changed")
 	// ErrUnclear means that the store did not respond, so it is unknown whether a change was applied. The
 	// change was applied completely or not at all.
 	ErrUnclear = problem.New("bucket.unclear", "the object store did not respond; the change was either applied completely or not at all")
@@ -36,6 +37,13 @@ type Options struct {
 	// Patience is how long a lock may go without renewal before another process takes it over. The default is
 	// 20 seconds. Holders renew their locks four times per period.
 	Patience time.Duration
+	// Waiting, if not nil, is called with the holder of a lease for which a commit to a [Carrier] waits.
+	Waiting func(holder string)
+	// Freshness is how long the list of files is used before it is read again. If it is 0, that is a second,
+	// and taking a lock reads the list too.
+	Freshness time.Duration
+	// HasOneWriter promises that one goroutine at a time changes the folder, which [Folder.Batch] needs.
+	HasOneWriter bool
 	// Closed is called when the folder is closed; it may be nil.
 	Closed func()
 	// Location is the address of the folder. Open opens another location, for a folder whose data is spread
@@ -43,10 +51,6 @@ type Options struct {
 	Location string
 	Open     func(place string) (Objects, error)
 }
-
-// freshness is how long a reader may use its cached copy of the root object, which lists the files, before it
-// reads the root again. Refresh reads the root immediately.
-const freshness = time.Second
 
 // Folder is a folder in an object store; see the package's comment. It is safe for concurrent use.
 type Folder struct {
@@ -58,6 +62,8 @@ type Folder struct {
 
 	// publishing is held while the root is read or written. It is taken before mu.
 	publishing sync.Mutex
+	firstErr   error // see readFirst; guarded by publishing
+	firstErrAt time.Time
 
 	mu         sync.Mutex
 	view       *view // nil until the root has been read
@@ -68,7 +74,11 @@ type Folder struct {
 	wholeDepth int                        // the number of running calls of Whole
 	apart      string                     // see Apart; ends with a slash
 	streaming  string                     // see Passing
-	held       map[string]*lease          // locks of this process, by name
+	held       map[string]*lease          // locks of this process in an object store, by name
+
+	claims      int    // the number of this process's locks in a carrier; see claim.go
+	isOvertaken bool   // another machine has changed files under these locks
+	batch       *batch // nil outside Batch
 
 	apartLock string
 }
@@ -119,19 +129,36 @@ func New(ctx context.Context, objects Objects, opts Options) *FS {
 		blocks = filepath.Join(opts.Cache, "parts")
 	}
 	from, sender := &stores{open: opts.Open, home: opts.Location, root: objects, opened: map[string]Objects{}}, newUploader()
+	if _, ok := objects.(Carrier); ok {
+		sender.limitParts(carrierPartBytes)
+	}
 	return &FS{Folder: &Folder{
 		ctx: ctx, stores: from, opts: opts, uploader: sender, reader: newReader(from, sender, newCache(blocks, opts.CacheBytes)),
 		files: map[string]*inode{}, folders: map[string]map[string]bool{"": {}}, dirty: map[string]*file{}, held: map[string]*lease{},
 	}}
 }
 
-// Close closes the folder. Unsynced writes are lost, as on a disk that loses power.
+// Close releases the folder's connections and temporary files. Unsynced writes are lost, as on a disk that
+// loses power. The folder may be used and closed again.
 func (f *Folder) Close() error {
+	if f.currentBatch() != nil {
+		return nil // the batch has yet to commit; its caller closes the folder
+	}
+	f.abandon(everyFile)
 	if f.opts.Closed != nil {
 		f.opts.Closed()
 	}
+	if f.reader.cache.isOff.Load() {
+		return os.RemoveAll(f.opts.Cache)
+	}
 	return nil
 }
+
+// StopCaching keeps what is read from now on out of the cache, and makes Close remove the cache's folder.
+func (f *Folder) StopCaching() { f.reader.cache.isOff.Store(true) }
+
+// DiscardCache empties the cache of file data, for a caller that has found damage in a file.
+func (f *Folder) DiscardCache() { f.reader.retain(nil) }
 
 // Apart makes the files below path independent of the folder's other files. They are guarded by a separate
 // lock with the given name. During a call of [Folder.Whole], syncing such a file publishes the files below
@@ -171,19 +198,32 @@ func (f *Folder) isStreaming(path string) bool {
 func (f *Folder) ensureFresh() error {
 	f.mu.Lock()
 	first := f.view == nil
-	due := first || f.wholeDepth == 0 && len(f.held) == 0 && time.Since(f.checked) > freshness
+	due := first || f.wholeDepth == 0 && len(f.held)+f.claims == 0 && time.Since(f.checked) > cmp.Or(f.opts.Freshness, time.Second)
 	f.mu.Unlock()
 	if !due {
 		return nil
 	}
 	if first {
-		return f.Refresh(f.ctx)
+		return f.readFirst()
 	}
 	if f.publishing.TryLock() {
 		defer f.publishing.Unlock()
 		_ = f.refreshLocked(f.ctx) // on failure, keep using the old view
 	}
 	return nil
+}
+
+// readFirst reads the root for the first time. Callers try several files, and must not sit through the
+// retries for each, so a store that has not responded is left alone for a second.
+func (f *Folder) readFirst() error {
+	f.publishing.Lock()
+	defer f.publishing.Unlock()
+	if errors.Is(f.firstErr, ErrNoResponse) && time.Since(f.firstErrAt) < time.Second {
+		return f.firstErr
+	}
+	f.firstErr = f.refreshLocked(f.ctx)
+	f.firstErrAt = time.Now()
+	return f.firstErr
 }
 
 // Refresh rereads the object that lists the folder's content ([root]) if that object has changed, so that
@@ -196,6 +236,9 @@ func (f *Folder) Refresh(ctx context.Context) error {
 
 // refreshLocked is like Refresh for a caller that holds publishing.
 func (f *Folder) refreshLocked(ctx context.Context) error {
+	if f.currentBatch() != nil {
+		return nil // the batch's commit finds out whether its files are current
+	}
 	known := f.currentView()
 	if known == nil {
 		known = f.cachedRoot(ctx)
@@ -210,6 +253,29 @@ func (f *Folder) refreshLocked(ctx context.Context) error {
 	}
 	if err != nil {
 		return err
+	}
+	return f.follow(known, next)
+}
+
+// follow moves from the version known, which may be nil, to a version that another process may have written.
+func (f *Folder) follow(known, next *view) error {
+	if known == next {
+		return f.setView(next)
+	}
+	isPurged := known == nil || next.root.Purged != known.root.Purged && next.root.Purged != 0
+	f.mu.Lock()
+	if f.claims > 0 && !next.hasFilesOf(f.view) {
+		f.isOvertaken = true
+	}
+	if isPurged { // the purge may have deleted the parts of unpublished writes, which now conflict
+		for path := range f.dirty {
+			f.dirty[path] = &file{}
+		}
+	}
+	f.mu.Unlock()
+
+	if isPurged || next.dropsPartsOf(known) { // aergo 0.5 leaves no other sign of a purge
+		f.reader.cache.retain(next.objects())
 	}
 	return f.setView(next)
 }
@@ -362,7 +428,7 @@ func (f *Folder) set(path string, now *file) {
 // cachedRoot returns the folder's root object as it was last seen by a process that used the same local
 // cache, or nil.
 func (f *Folder) cachedRoot(ctx context.Context) *view {
-	if f.opts.Cache == "" {
+	if !f.cachesRoot() {
 		return nil
 	}
 	text, err := os.ReadFile(filepath.Join(f.opts.Cache, rootName))
@@ -380,8 +446,24 @@ func (f *Folder) cachedRoot(ctx context.Context) *view {
 	return v
 }
 
+// cachesRoot reports whether the root is kept in the cache. A carrier without cached parts has it on this
+// machine anyway.
+func (f *Folder) cachesRoot() bool {
+	return f.opts.Cache != "" && !f.reader.cache.isOff.Load() && (f.opts.CacheBytes > 0 || !f.IsCarried())
+}
+
+// HasCachedRoot reports whether a process has ever read a folder through the given cache.
+func HasCachedRoot(cache string) bool {
+	_, err := os.Stat(filepath.Join(cache, rootName))
+	return err == nil
+}
+
 func (f *Folder) cacheRoot(v *view) {
 	if f.opts.Cache == "" || v.tag == "" {
+		return
+	}
+	if !f.cachesRoot() {
+		_ = os.Remove(filepath.Join(f.opts.Cache, rootName)) // an earlier process may have left one
 		return
 	}
 	_ = writeFile(filepath.Join(f.opts.Cache, rootName), []byte(v.tag+"\n"), v.packed)

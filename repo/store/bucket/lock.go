@@ -17,7 +17,7 @@ import (
 // Lock returns a lock between all processes that use the folder, on any machine. local is a lock between the
 // processes on this machine that share the folder's cache. The returned lock acquires local first. Holding
 // local proves that any process of this machine that is still recorded as the holder of the folder's lock is
-// dead.
+// dead. In a [Carrier] the lock works differently; see claim.go.
 func (f *Folder) Lock(name string, local lock.Lock) lock.Lock {
 	if limited, ok := local.(interface {
 		Around(fn func(lock.Lock) lock.Lock) lock.Lock
@@ -72,15 +72,24 @@ func (l *storeLock) Acquire(ctx context.Context, wait func(holder string)) (func
 	if err != nil {
 		return nil, err
 	}
-	id, err := l.reserve(ctx, notify)
+	releaseShared, err := l.acquireShared(ctx, notify)
 	if err != nil {
 		release()
 		return nil, err
 	}
 	return sync.OnceFunc(func() {
-		l.release(id)
+		releaseShared()
 		release()
 	}), nil
+}
+
+// acquireShared takes the part of the lock that concerns other machines.
+func (l *storeLock) acquireShared(ctx context.Context, notify func(string)) (func(), error) {
+	if l.folder.IsCarried() {
+		return l.folder.claim(ctx, l.name)
+	}
+	id, err := l.reserve(ctx, notify)
+	return func() { l.release(id) }, err
 }
 
 // reserve waits until the lock is free or its holder has stopped renewing it, takes it, and returns the ID of
@@ -91,7 +100,7 @@ func (l *storeLock) reserve(ctx context.Context, notify func(string)) (string, e
 	var seen holder // the last holder seen; since is the time at which it last changed
 	var since time.Time
 	for retries := 0; ; retries++ {
-		err := f.publish(ctx, func(string) bool { return false }, func(next *root) error {
+		err := f.publish(ctx, noFile, func(next *root) error {
 			now, taken := next.Locks[l.name]
 			dead := now.Place == mine.Place || now == seen && time.Since(since) > f.opts.Patience
 			if taken && now.ID != mine.ID && !dead {
@@ -137,7 +146,7 @@ func (f *Folder) keepAlive(name, id string) {
 			case <-beat.C:
 			}
 			// Errors are ignored: a lost lease is detected by the next publication of files.
-			_ = f.publish(ctx, func(string) bool { return false }, func(next *root) error {
+			_ = f.publish(ctx, noFile, func(next *root) error {
 				now := next.Locks[name]
 				if now.ID != id || ctx.Err() != nil {
 					return errNoEdit
@@ -181,11 +190,7 @@ func (l *storeLock) release(id string) {
 	h.stop()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(f.ctx), f.opts.Patience/4)
 	defer cancel()
-	scope := f.isShared
-	if l.name == f.apartLock {
-		scope = f.isSeparate
-	}
-	_ = f.publish(ctx, scope, f.releaseEdit(l.name))
+	_ = f.publish(ctx, f.scopeOf(l.name), f.releaseEdit(l.name))
 	f.forgetLease(l.name)
 }
 

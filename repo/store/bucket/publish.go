@@ -10,9 +10,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
-
-	"aergo/internal/backoff"
 )
 
 const (
@@ -34,8 +31,6 @@ const (
 	// saltBytes is the number of random bytes at the start of each part, an object that holds file data. They
 	// make every part unique, so a part that Sweep is about to delete cannot come back into use.
 	saltBytes = 16
-	// attempts is the maximum number of attempts at a request that the store does not answer.
-	attempts = 5
 )
 
 // randomName returns a unique random name. Reading random bytes never fails.
@@ -72,6 +67,18 @@ func (f *Folder) Whole(ctx context.Context, releases string, fn func() error) er
 	return err
 }
 
+// everyFile and noFile are scopes for publish.
+func everyFile(string) bool { return true }
+func noFile(string) bool    { return false }
+
+// scopeOf returns the scope of the files that the named lock guards.
+func (f *Folder) scopeOf(lock string) func(path string) bool {
+	if lock == f.apartLock {
+		return f.isSeparate
+	}
+	return f.isShared
+}
+
 // isShared reports whether changes to a file are published together with the rest of the folder. That is so
 // unless the file lies below the path given to [Folder.Apart].
 func (f *Folder) isShared(path string) bool {
@@ -101,7 +108,7 @@ func (f *Folder) sync(n *inode) error {
 	f.mu.Lock()
 	path, within := n.path, f.wholeDepth > 0
 	f.mu.Unlock()
-	scope := func(string) bool { return true }
+	scope := everyFile
 	if within {
 		if f.isShared(path) {
 			return nil // Whole publishes the file at its end
@@ -148,7 +155,6 @@ func (f *Folder) publish(ctx context.Context, scope func(path string) bool, edit
 		return err
 	}
 	change := randomName()
-	unanswered := 0
 	for {
 		next, changed, err := f.prepare(change, scope)
 		if err != nil {
@@ -156,6 +162,9 @@ func (f *Folder) publish(ctx context.Context, scope func(path string) bool, edit
 		}
 		if len(changed) == 0 && edit == nil {
 			return nil
+		}
+		if err := f.checkClaims(); err != nil {
+			return err
 		}
 		if edit != nil {
 			if err := edit(next.root); err != nil && !(errors.Is(err, errNoEdit) && len(changed) > 0) {
@@ -168,32 +177,17 @@ func (f *Folder) publish(ctx context.Context, scope func(path string) bool, edit
 		if err := f.awaitUploads(ctx, changed); err != nil {
 			return err
 		}
-		if err = f.write(ctx, next); err == nil {
-			return f.adopt(next, changed)
-		}
-		if errors.Is(err, ErrRefused) {
-			return err
+		now, err := f.replaceRoot(ctx, next)
+		if err == nil {
+			return f.adopt(now, changed)
 		}
 		if !errors.Is(err, ErrRaced) {
-			unanswered++
-			if unanswered == attempts {
-				return fmt.Errorf("%w: %w", ErrUnclear, err)
-			}
-		}
-		now, err := f.load(ctx, "")
-		switch {
-		case err != nil && errors.Is(err, ErrDamaged), err != nil && ctx.Err() != nil:
 			return err
-		case err != nil: // the retry's condition reveals whether this attempt succeeded
-			_ = backoff.Sleep(ctx, time.Duration(unanswered)*100*time.Millisecond)
-			continue
-		case slices.Contains(now.root.Changes, change):
-			return f.adopt(now, changed) // the response was lost, or the request arrived twice
 		}
 		if len(changed) > 0 && !f.checkLeases(now) {
 			return ErrLost
 		}
-		if err := f.setView(now); err != nil {
+		if err := f.follow(f.currentView(), now); err != nil {
 			return err
 		}
 	}
@@ -249,29 +243,6 @@ func (f *Folder) prepare(change string, scope func(string) bool) (*view, map[str
 		}
 	}
 	return next, changed, nil
-}
-
-// write replaces the folder's root object in the object store with next.root, and records the object's new
-// version tag in next.tag.
-func (f *Folder) write(ctx context.Context, next *view) error {
-	var err error
-	if to, ok := f.stores.withRoot().(Carrier); ok {
-		if next.packed, err = next.root.pack(gzip.NoCompression); err != nil {
-			return err
-		}
-		next.tag, err = to.Commit(ctx, Commit{Tag: next.tag, Root: next.packed, Parts: next.objects(), Forgets: next.root.forgets})
-		return err
-	}
-
-	if next.packed, err = next.root.pack(gzip.BestSpeed); err != nil {
-		return err
-	}
-	if next.tag == "" {
-		next.tag, err = f.stores.withRoot().Create(ctx, rootName, next.packed)
-	} else {
-		next.tag, err = f.stores.withRoot().Replace(ctx, rootName, next.tag, next.packed)
-	}
-	return err
 }
 
 // adopt makes next the current version of the folder's content. The map changed holds the locally written
@@ -373,7 +344,7 @@ func (f *Folder) join(ctx context.Context, now *file) ([]part, []byte, error) {
 	parts, rest := slices.Clone(now.Parts), now.Tail
 	for len(parts) > 0 {
 		last := parts[len(parts)-1]
-		if last.Bytes > 2*int64(len(rest)) || last.Bytes+int64(len(rest)) > joinMaxBytes {
+		if last.Bytes > 2*int64(len(rest)) || last.Bytes+int64(len(rest)) > int64(min(joinMaxBytes, f.uploader.maxBytes)) {
 			break
 		}
 		joined := make([]byte, last.Bytes, last.Bytes+int64(len(rest)))
@@ -427,11 +398,20 @@ func (f *Folder) shrinkRoot(ctx context.Context, next *view) error {
 	return nil
 }
 
-// bundle takes the end of each file that is not in an uploaded object yet (its Tail), and uploads all these
-// ends together as one object.
+// bundle takes the end of each file that is not in an uploaded object yet (its Tail), and uploads these ends
+// together, in as few objects as the limit on a part's size allows.
 func (f *Folder) bundle(ctx context.Context, r *root) error {
 	var all []byte
-	var moved []string
+	var moved []*part // the pieces of all
+	upload := func() error {
+		at, err := f.put(ctx, all)
+		for _, p := range moved {
+			p.Object, p.ObjectBytes, p.At, p.In = at.Object, at.ObjectBytes, at.At+p.At, at.In
+		}
+		all, moved = nil, nil
+		return err
+	}
+
 	for _, path := range slices.Sorted(maps.Keys(r.Files)) {
 		now := r.Files[path]
 		if now == nil || len(now.Tail) == 0 {
@@ -441,18 +421,14 @@ func (f *Folder) bundle(ctx context.Context, r *root) error {
 		if err != nil {
 			return err
 		}
+		if len(all) > 0 && len(all)+len(rest) > f.uploader.maxBytes {
+			if err := upload(); err != nil {
+				return err
+			}
+		}
 		parts = append(parts, part{At: int64(len(all)), Bytes: int64(len(rest))})
-		all = append(all, rest...)
+		all, moved = append(all, rest...), append(moved, &parts[len(parts)-1])
 		r.Files[path] = &file{ID: now.ID, Rev: now.Rev, Parts: parts}
-		moved = append(moved, path)
 	}
-	at, err := f.put(ctx, all)
-	if err != nil {
-		return err
-	}
-	for _, path := range moved {
-		p := &r.Files[path].Parts[len(r.Files[path].Parts)-1]
-		p.Object, p.ObjectBytes, p.At, p.In = at.Object, at.ObjectBytes, at.At+p.At, at.In
-	}
-	return nil
+	return upload()
 }

@@ -2,24 +2,95 @@ package bucket
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
+
+	"aergo/internal/hint"
+	"aergo/repo/object"
 )
 
-// Purge publishes all writes, and stops using the parts that hold any bytes of removed files. A [Carrier]
-// drops these parts at once, which isDropped reports; in an object store that is left to Sweep. The caller
-// holds the lock under which files change.
-func (f *Folder) Purge(ctx context.Context) (isDropped bool, err error) {
+// ErrPurgeOwed is wrapped, together with the reason, if removed files are still in the folder's location.
+var ErrPurgeOwed = errors.New("the erased values are still stored there")
+
+// Purge publishes all writes, and deletes every byte of the files that have been removed. The caller holds
+// the locks under which files change. It keeps a file that records the purge until Purge has succeeded, so
+// that anybody can finish an interrupted or refused one.
+func (f *Folder) Purge(ctx context.Context) error {
 	if err := f.publish(ctx, f.isShared, nil); err != nil {
-		return false, err
+		return err
 	}
-	err = f.publish(ctx, func(string) bool { return false }, func(next *root) error {
-		next.forgets = true
+	if err := f.purge(ctx); err != nil {
+		return fmt.Errorf("%w: %w", ErrPurgeOwed, err)
+	}
+	return nil
+}
+
+// purge deletes all parts and earlier roots that the folder's files do not need.
+//
+// An object store is listed before the root is replaced. So a writer that has uploaded one of the listed
+// parts, and has not published it yet, meets the new root first, and gives up its writes (see follow).
+func (f *Folder) purge(ctx context.Context) error {
+	listed, listErr := f.listParts(ctx)
+	err := f.publish(ctx, noFile, func(next *root) error {
+		next.Purged = next.Number
 		return f.trimParts(ctx, &view{root: next, table: f.currentView().table})
 	})
-	f.reader.retain(f.currentView().objects())
-	_, isDropped = f.stores.withRoot().(Carrier)
-	return isDropped, err
+	used := f.currentView().objects()
+	f.reader.retain(used)
+	if err != nil {
+		return err
+	}
+
+	err = listErr
+	for _, p := range listed {
+		if err == nil && !used[p.hash] {
+			err = p.in.Delete(ctx, partsPrefix+p.hash)
+		}
+	}
+	if errors.Is(err, ErrRefused) {
+		return hint.With(err, "somebody who may list and delete objects there must run aergo sync; without a clone, aergo gc")
+	}
+	return err
+}
+
+// storedPart is an object that holds file data.
+type storedPart struct {
+	in   Objects
+	hash string
+}
+
+// listParts returns the parts in all locations of an object store, without other people's objects. It
+// returns none for a carrier, whose commits delete parts.
+func (f *Folder) listParts(ctx context.Context) (all []storedPart, _ error) {
+	if f.IsCarried() {
+		return nil, nil
+	}
+	for n := range 1 + len(f.currentView().root.Stores) {
+		objects, err := f.stores.at(n)
+		if err != nil {
+			return nil, err
+		}
+		err = objects.List(ctx, partsPrefix, func(name string) error {
+			if hash, ok := PartOf(name); ok {
+				all = append(all, storedPart{objects, hash})
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// PartOf returns the hash in the name of an object, and reports whether it is the name of a part.
+func PartOf(name string) (hash string, ok bool) {
+	hash, ok = strings.CutPrefix(name, partsPrefix)
+	_, err := object.ParseHash(hash)
+	return hash, ok && err == nil
 }
 
 // trimParts replaces each object of which v uses only some bytes by an object with just these. Several files
@@ -85,4 +156,15 @@ func (v *view) objects() map[string]bool {
 		}
 	}
 	return out
+}
+
+// dropsPartsOf reports whether v no longer refers to a part of an earlier version.
+func (v *view) dropsPartsOf(earlier *view) bool {
+	kept := v.objects()
+	for hash := range earlier.objects() {
+		if !kept[hash] {
+			return true
+		}
+	}
+	return false
 }

@@ -2,8 +2,10 @@ package bucket
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"aergo/repo/object"
@@ -32,6 +34,7 @@ type reader struct {
 	stores   *stores
 	uploader *uploader
 	cache    *cache
+	misses   atomic.Int64 // counts the requests for parts that do not exist
 
 	mu         sync.Mutex
 	memory     map[string]*blockRun     // by the name of each block
@@ -201,6 +204,9 @@ func (r *reader) fetch(ctx context.Context, p part, got *blockRun) {
 	if got.err == nil && (int64(len(got.data)) != size ||
 		size == p.ObjectBytes && !got.streaming && object.Sum(got.data).String() != got.object) {
 		got.err = fmt.Errorf("%s%s: %w: its content does not match its hash", partsPrefix, got.object, ErrDamaged)
+	}
+	if errors.Is(got.err, ErrNotExist) {
+		r.misses.Add(1)
 	}
 	if got.err != nil {
 		r.mu.Lock()

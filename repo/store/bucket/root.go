@@ -48,9 +48,14 @@ type root struct {
 	Files   map[string]*file  `json:"files"`            // by path; nil marks a file of Table as deleted
 	Stores  []string          `json:"stores,omitempty"` // other locations with parts; new parts go to the last
 	Home    string            `json:"home,omitempty"`   // set only in a redirect: the location of the real root
-
-	forgets bool // see Commit.Forgets
+	Purged  uint64            `json:"purged,omitempty"` // the Number of the last purge; aergo 0.5 drops it
 }
+
+// isPurge reports whether r is the version that a call of Purge has made.
+func (r *root) isPurge() bool { return r.Purged == r.Number }
+
+// lastChange returns the ID of the change that has made r.
+func (r *root) lastChange() string { return r.Changes[len(r.Changes)-1] }
 
 // holder identifies the process that holds a lock.
 type holder struct {
@@ -122,6 +127,7 @@ func (f *file) cut(n int64) []part {
 // and is appended to the list of recent change IDs.
 func (r *root) next(change string) *root {
 	out := &root{Number: r.Number + 1, Locks: maps.Clone(r.Locks), Table: r.Table, Files: maps.Clone(r.Files), Stores: r.Stores}
+	out.Purged = r.Purged
 	out.Changes = append(slices.Clone(r.Changes[max(0, len(r.Changes)-rootChanges+1):]), change)
 	if out.Locks == nil {
 		out.Locks = map[string]holder{}
@@ -170,6 +176,9 @@ func unpack(name string, data []byte, v any) error {
 	}
 	return nil
 }
+
+// IsRoot reports whether data begins like a root, and is not a page or another program's file of that name.
+func IsRoot(data []byte) bool { return bytes.HasPrefix(data, []byte("\x1f\x8b")) }
 
 // readRoot decodes a [root], the object that lists the folder's content. It refuses a root whose format
 // version is newer than this program supports.

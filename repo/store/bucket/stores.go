@@ -122,7 +122,7 @@ func (f *Folder) Extend(ctx context.Context, place string) ([]string, error) {
 	if err := writeRedirect(ctx, objects, home); err != nil {
 		return nil, fmt.Errorf("%s: %w", place, err)
 	}
-	err = f.publish(ctx, func(string) bool { return false }, func(next *root) error {
+	err = f.publish(ctx, noFile, func(next *root) error {
 		if slices.Contains(next.Stores, place) {
 			return errNoEdit
 		}
@@ -140,21 +140,15 @@ func writeRedirect(ctx context.Context, objects Objects, home string) error {
 	if err != nil {
 		return err
 	}
-	for range attempts {
-		if _, err = objects.Create(ctx, rootName, packed); err == nil || errors.Is(err, ErrRefused) || ctx.Err() != nil {
-			return err
-		}
-		if !errors.Is(err, ErrRaced) {
-			continue
-		}
-		data, _, err := objects.Load(ctx, rootName, "")
-		if err != nil {
-			return err
-		}
-		if there, err := readRoot(data); err != nil || there.Home != home {
-			return errors.Join(ErrOccupied, err)
-		}
-		return nil
+	if _, err := objects.Create(ctx, rootName, packed); !errors.Is(err, ErrRaced) {
+		return err
 	}
-	return err
+	data, _, err := objects.Load(ctx, rootName, "")
+	if err != nil {
+		return err
+	}
+	if there, err := readRoot(data); err != nil || there.Home != home {
+		return errors.Join(ErrOccupied, err)
+	}
+	return nil
 }

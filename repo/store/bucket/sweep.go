@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"strings"
 	"time"
 )
 
@@ -16,14 +15,16 @@ const Grace = 24 * time.Hour
 // Sweep deletes the uploaded pieces of files (parts) that no file has referred to for the duration Grace, and
 // returns their number. It also removes all unreferenced parts from the local cache. It needs permission to
 // list and to delete, and fails with fs.ErrPermission otherwise. The caller holds the lock under which files
-// change, and passes the current time. In a [Carrier] it is the same as Purge.
+// change, and passes the current time. A [Carrier] drops such parts at once, with its history.
 func (f *Folder) Sweep(ctx context.Context, now time.Time) (int, error) {
 	if err := f.Refresh(ctx); err != nil {
 		return 0, err
 	}
-	if _, ok := f.stores.withRoot().(Carrier); ok {
-		_, err := f.Purge(ctx)
-		return 0, err
+	if f.IsCarried() {
+		if err := f.publish(ctx, f.isShared, nil); err != nil || f.isPurged() {
+			return 0, err
+		}
+		return 0, asPermissionError(f.purge(ctx))
 	}
 	named := f.currentView().objects()
 	f.reader.retain(named)
@@ -36,32 +37,21 @@ func (f *Folder) Sweep(ctx context.Context, now time.Time) (int, error) {
 	if err = ignore(err, ErrNotExist); err != nil {
 		return 0, err
 	}
+	listed, err := f.listParts(ctx)
+	if err != nil {
+		return 0, asPermissionError(err)
+	}
+
 	left, deleted := map[string]int64{}, 0
-	for n := range 1 + len(f.currentView().root.Stores) {
-		objects, err := f.stores.at(n)
-		if err != nil {
-			return deleted, err
-		}
-		var old []string
-		err = objects.List(ctx, partsPrefix, func(name string) error {
-			name = strings.TrimPrefix(name, partsPrefix)
-			since, known := found[name]
-			switch {
-			case named[name]:
-			case known && now.Sub(time.Unix(since, 0)) >= Grace:
-				old = append(old, name)
-			case known:
-				left[name] = since
-			default:
-				left[name] = now.Unix()
-			}
-			return nil
-		})
-		if err != nil {
-			return deleted, asPermissionError(err)
-		}
-		for _, name := range old {
-			if err := objects.Delete(ctx, partsPrefix+name); err != nil {
+	for _, p := range listed {
+		switch since, known := found[p.hash]; {
+		case named[p.hash]:
+		case !known:
+			left[p.hash] = now.Unix()
+		case now.Sub(time.Unix(since, 0)) < Grace:
+			left[p.hash] = since
+		default:
+			if err := p.in.Delete(ctx, partsPrefix+p.hash); err != nil {
 				return deleted, asPermissionError(err)
 			}
 			deleted++

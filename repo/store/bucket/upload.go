@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
-	"errors"
 	"sync"
 	"time"
 
@@ -27,6 +26,7 @@ const (
 // written. A file is made visible to other processes only after its parts are stored.
 type uploader struct {
 	inFlight chan struct{} // semaphore with a token for each running upload
+	maxBytes int           // bounds the size of a part
 
 	mu        sync.Mutex
 	size      int                // size of the next parts, in bytes
@@ -59,9 +59,13 @@ const bufferBytes = saltBytes + partMaxBytes + 2<<20
 
 func newUploader() *uploader {
 	return &uploader{
-		inFlight: make(chan struct{}, uploadsMax), size: firstPartBytes, parts: map[string]*upload{}, freed: make(chan struct{}, 1),
+		inFlight: make(chan struct{}, uploadsMax), maxBytes: partMaxBytes, size: firstPartBytes,
+		parts: map[string]*upload{}, freed: make(chan struct{}, 1),
 	}
 }
+
+// limitParts lowers the bound on a part's size, before the first upload.
+func (s *uploader) limitParts(maxBytes int) { s.maxBytes, s.size = maxBytes, min(s.size, maxBytes) }
 
 // partBytes returns the size for the next piece of file data that is uploaded.
 func (s *uploader) partBytes() int {
@@ -80,7 +84,7 @@ func (s *uploader) recordDuration(sizeBytes int, took time.Duration) {
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.size = int(max(partMinBytes, min(carried, partMaxBytes)))
+	s.size = int(max(partMinBytes, min(carried, float64(s.maxBytes))))
 }
 
 // read fills b from the in-memory data of the named object if its upload is running or has failed, and
@@ -193,20 +197,10 @@ func (s *uploader) forget(name string) {
 	}
 }
 
-// create uploads one piece of a file as a new object with the given name, retrying unless the object store
-// refuses it.
+// create uploads one piece of a file as a new object with the given name.
 func (u *upload) create(ctx context.Context, name string) error {
-	var err error
-	for range attempts {
-		// Part names are unique, so ErrRaced means that this request arrived twice.
-		if _, err = u.to.Create(ctx, partsPrefix+name, u.data); err == nil || errors.Is(err, ErrRaced) {
-			return nil
-		}
-		if errors.Is(err, ErrRefused) || ctx.Err() != nil {
-			break
-		}
-	}
-	return err
+	_, err := u.to.Create(ctx, partsPrefix+name, u.data)
+	return ignore(err, ErrRaced) // names are unique, so the request has arrived twice
 }
 
 // retryFailed retries the uploads that have failed.

@@ -49,7 +49,7 @@ var _ bucket.Objects = (*Client)(nil)
 // Open returns the client for a location in an object store. It makes no request.
 func Open(at bucket.Address) *Client {
 	transport, err := newTransport(os.Getenv)
-	c := &Client{at: at, transport: transport, unusable: err, pause: firstPause}
+	c := &Client{at: at, transport: transport, unusable: err, pause: bucket.FirstPause}
 	c.keys = credentialSource{getenv: os.Getenv, transport: transport}
 	return c
 }

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -40,7 +41,7 @@ func newBusyClient(t *testing.T, busy func() bool) *Client {
 
 func TestBusyWritesAreSentAgainUntilTheServerDecides(t *testing.T) {
 	var writes atomic.Int32
-	c := newBusyClient(t, func() bool { return writes.Add(1)%busyTries != 0 })
+	c := newBusyClient(t, func() bool { return writes.Add(1)%bucket.Tries != 0 })
 	first, err := c.Create(t.Context(), "o", []byte("first"))
 	must.Do(t, err)
 	if _, err := c.Create(t.Context(), "o", []byte("again")); !errors.Is(err, bucket.ErrRaced) {
@@ -65,8 +66,8 @@ func TestAServerThatStaysBusyIsNotTakenForAnotherWriter(t *testing.T) {
 			t.Errorf("error is %v", err)
 		}
 	}
-	if n := c.Usage().Requests; n != 2*busyTries {
-		t.Errorf("%d requests, want %d", n, 2*busyTries)
+	if n := c.Usage().Requests; n != 2*bucket.Tries {
+		t.Errorf("%d requests, want %d", n, 2*bucket.Tries)
 	}
 }
 
@@ -301,6 +302,31 @@ func TestClientTrustsCABundle(t *testing.T) {
 		c := Open(bucket.Address{Bucket: "bin", Path: "p", Endpoint: server.URL})
 		if err := c.Delete(t.Context(), "o"); !errors.Is(err, want) {
 			t.Errorf("with %q: %v", bundle, err)
+		}
+	}
+}
+
+func TestFailuresHaveTheirKindsAndTheServersWords(t *testing.T) {
+	for _, c := range []struct {
+		status   int
+		body     string
+		kind     error
+		requests int64
+		text     string
+	}{
+		{http.StatusBadGateway, "<html>", bucket.ErrNoResponse, bucket.Tries, "502"},
+		{http.StatusOK, "<html>Please sign in", bucket.ErrNoResponse, bucket.Tries, "web page"},
+		{http.StatusInsufficientStorage, "<Error><Message>Drive full</Message></Error>", syscall.ENOSPC, 1, "Drive full"},
+		{http.StatusForbidden, "<Error><Code>QuotaExceeded</Code></Error>", syscall.ENOSPC, 1, "is full"},
+	} {
+		client := newClientFor(t, func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", "text/html")
+			w.WriteHeader(c.status)
+			fmt.Fprint(w, c.body)
+		})
+		_, err := client.Range(t.Context(), "o", 0, 4)
+		if !errors.Is(err, c.kind) || !strings.Contains(err.Error(), c.text) || client.Usage().Requests != c.requests {
+			t.Errorf("status %d: %v, after %d requests", c.status, err, client.Usage().Requests)
 		}
 	}
 }

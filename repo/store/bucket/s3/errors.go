@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"syscall"
 
 	"aergo/internal/hint"
 	"aergo/repo/store/bucket"
@@ -39,6 +40,11 @@ func (e *statusError) isNotUnderstood() bool {
 	return e.status == http.StatusBadRequest || e.status == http.StatusNotImplemented || e.status == http.StatusMethodNotAllowed
 }
 
+// isFull reports whether the server has no room for an object.
+func (e *statusError) isFull() bool {
+	return e.status == http.StatusInsufficientStorage || strings.Contains(e.Code, "QuotaExceeded") || strings.HasSuffix(e.Code, "StorageFull")
+}
+
 func (c *Client) addressOf(key string) string { return bucket.Scheme + c.at.Bucket + "/" + key }
 
 // translateError converts the error of a request to an error of package bucket.
@@ -51,6 +57,9 @@ func (c *Client) translateError(r request, keys accessKeys, err error) error {
 		return err
 	case statusErr.status == 0:
 		return fmt.Errorf("%s: %w: %w", at, bucket.ErrNoResponse, err)
+	case statusErr.isFull():
+		return bucket.Reword(syscall.ENOSPC, fmt.Sprintf("%s: the object store is full: %v", at, statusErr),
+			"ask its operator for more space, or run aergo store extend ADDRESS")
 	case statusErr.status == http.StatusNotModified:
 		return fmt.Errorf("%s: %w", at, bucket.ErrUnchanged)
 	case statusErr.status == http.StatusPreconditionFailed:
@@ -78,6 +87,6 @@ func (c *Client) translateError(r request, keys accessKeys, err error) error {
 	case isDenied, statusErr.isNotUnderstood():
 		return fmt.Errorf("%s: %w: %w", at, bucket.ErrRefused, statusErr)
 	}
-	return hint.With(fmt.Errorf("%s: the server returned status %d: %w", at, statusErr.status, statusErr),
+	return bucket.Reword(bucket.ErrNoResponse, fmt.Sprintf("%s: the server returned status %d: %v", at, statusErr.status, statusErr),
 		"try again later, or test the server with aergo store check ADDRESS")
 }

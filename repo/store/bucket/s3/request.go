@@ -12,21 +12,7 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
-	"aergo/internal/backoff"
 	"aergo/repo/store/bucket"
-)
-
-const (
-	// tries is the maximum number of attempts at a request that gets no response, or a server error. The
-	// caller retries too.
-	tries = 3
-	// busyTries is the maximum number of attempts at a request that the server is too busy for. The delays
-	// between attempts start at firstPause and double, adding up to about a second.
-	busyTries  = 8
-	firstPause = 10 * time.Millisecond
-	// throttledTries replaces busyTries under a rate limit, such as one write a second to an object. No delay
-	// exceeds a second.
-	throttledTries = 16
 )
 
 // request has the facts about a request that are needed outside the library.
@@ -50,38 +36,25 @@ func (c *Client) do(ctx context.Context, r request, fn call) error {
 		return cmp.Or(ctx.Err(), fmt.Errorf("%w: %w", bucket.ErrRefused, err))
 	}
 
-	for try := 1; ; try++ {
+	return bucket.Retry(ctx, c.pause, func() error {
 		err := c.send(ctx, r, keys, fn)
-		if err == nil {
+		switch {
+		case err == nil:
 			return nil
+		case mayPass(err):
+			return bucket.Transient(c.translateError(r, keys, err))
 		}
-		if try >= triesAfter(err) || ctx.Err() != nil {
-			return cmp.Or(ctx.Err(), c.translateError(r, keys, err))
-		}
-
-		pause := backoff.Delay(c.pause, time.Second, try-1)
-		if err := backoff.Sleep(ctx, backoff.Jitter(pause)); err != nil {
-			return err
-		}
-	}
+		return c.translateError(r, keys, err)
+	})
 }
 
-// triesAfter returns the maximum number of attempts at a request that fails with err.
-func triesAfter(err error) int {
-	statusErr := new(statusError)
-	switch {
-	case errors.Is(err, errStalled), errors.Is(err, bucket.ErrAddress):
-		return 1
-	case !errors.As(err, &statusErr):
-		return tries
-	case statusErr.status == http.StatusTooManyRequests:
-		return throttledTries
-	case statusErr.status == http.StatusConflict, statusErr.status == http.StatusServiceUnavailable:
-		return busyTries
-	case statusErr.status >= http.StatusInternalServerError && !statusErr.isNotUnderstood(), statusErr.Code == "RequestTimeout":
-		return tries
+// mayPass reports whether a request that has failed with err may succeed a moment later.
+func mayPass(err error) bool {
+	if statusErr, ok := errors.AsType[*statusError](err); ok {
+		return !statusErr.isFull() &&
+			(bucket.IsTransientStatus(statusErr.status) || statusErr.status == http.StatusConflict || statusErr.Code == "RequestTimeout")
 	}
-	return 1
+	return !errors.Is(err, bucket.ErrAddress) && bucket.IsTransientFault(err)
 }
 
 // send sends a request once. The error is a *statusError if the server responds with an unsuccessful status.

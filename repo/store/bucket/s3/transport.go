@@ -30,6 +30,9 @@ const (
 
 var errStalled = hint.With(errors.New("the connection has stalled"), "check your connection to the object store, and try again")
 
+// errPage stands for an error page with a status of success, as a proxy or a hotel's network sends it.
+var errPage = hint.With(errors.New("a web page came instead of the store's answer"), "check your connection and your proxy, and try again")
+
 // newTransport returns a transport that trusts the certificates in AWS_CA_BUNDLE and the system's. It
 // returns the transport even with an error.
 func newTransport(getenv func(string) string) (*http.Transport, error) {
@@ -105,6 +108,10 @@ func (a *attempt) adaptAnswer(method string, answer *http.Response) error {
 	}
 	if answer.StatusCode >= http.StatusMultipleChoices {
 		return newStatusError(answer)
+	}
+
+	if strings.HasPrefix(answer.Header.Get("Content-Type"), "text/html") && answer.Header.Get("ETag") == "" && answer.ContentLength != 0 {
+		return errPage
 	}
 
 	answer.Header.Set("ETag", strings.TrimPrefix(answer.Header.Get("ETag"), "W/")) // proxies mark tags as weak

@@ -50,6 +50,10 @@ func (f *Folder) Load(_ context.Context, name, tag string) ([]byte, string, erro
 	if err != nil {
 		return nil, "", err
 	}
+	if len(data) > 0 && !bucket.IsRoot(data) {
+		return nil, "", bucket.Reword(bucket.ErrOccupied, filepath.Join(f.path, name)+" is not aergo's",
+			"choose a folder of its own, as in aergo share site://FOLDER/data")
+	}
 	return withTag(data, tag)
 }
 
@@ -63,7 +67,11 @@ func withTag(data []byte, known string) ([]byte, string, error) {
 
 // Range implements bucket.Objects.
 func (f *Folder) Range(_ context.Context, name string, at, sizeBytes int64) ([]byte, error) {
-	return bucket.ReadRange(filepath.Join(f.path, name), at, sizeBytes)
+	data, err := bucket.ReadRange(filepath.Join(f.path, name), at, sizeBytes)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, bucket.Reword(bucket.ErrNotExist, err.Error(), "restore the site's files, or share the repository in a new folder")
+	}
+	return data, err
 }
 
 // Create implements bucket.Carrier.
@@ -79,11 +87,11 @@ func (f *Folder) Commit(ctx context.Context, c bucket.Commit) (string, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if err := os.MkdirAll(filepath.Join(f.path, "parts"), 0o777); err != nil {
-		return "", errors.Join(bucket.ErrRefused, err)
+		return "", refusal(err)
 	}
 	release, err := lock.NewFile(filepath.Join(f.path, ".lock"), "aergo").Acquire(ctx, nil)
 	if err != nil {
-		return "", errors.Join(bucket.ErrRefused, err)
+		return "", refusal(err)
 	}
 	defer release()
 
@@ -93,6 +101,12 @@ func (f *Folder) Commit(ctx context.Context, c bucket.Commit) (string, error) {
 		return "", bucket.ErrRaced
 	}
 	for hash := range c.Parts {
+		if !f.unused[hash] {
+			continue
+		}
+		if _, err := os.Stat(filepath.Join(f.path, "parts", hash)); err != nil { // another process's commit has forgotten it
+			return "", bucket.ErrConflict
+		}
 		delete(f.unused, hash)
 	}
 	err = durable.Replace(durable.Disk(f.path), "root", c.Root, 0o644)
@@ -102,16 +116,27 @@ func (f *Folder) Commit(ctx context.Context, c bucket.Commit) (string, error) {
 	return object.Sum(c.Root).String(), err
 }
 
+// ForgetsAtomically implements bucket.Carrier. Old parts are removed after the root is replaced.
+func (*Folder) ForgetsAtomically() bool { return false }
+
+// refusal returns the error for a write that the disk has not taken.
+func refusal(err error) error {
+	if errors.Is(err, fs.ErrPermission) {
+		return bucket.Reword(bucket.ErrRefused, err.Error(), "check with ls -l that you may write in the site's folder")
+	}
+	return err
+}
+
 // removeParts removes all parts but the kept ones. It leaves the site's other files alone.
 func (f *Folder) removeParts(kept map[string]bool) error {
 	entries, err := os.ReadDir(filepath.Join(f.path, "parts"))
 	for _, e := range entries {
-		if _, notHash := object.ParseHash(e.Name()); notHash == nil && !kept[e.Name()] {
+		if _, isPart := bucket.PartOf("parts/" + e.Name()); isPart && !kept[e.Name()] {
 			err = errors.Join(err, os.Remove(filepath.Join(f.path, "parts", e.Name())))
 		}
 	}
-	if err != nil {
-		return errors.Join(bucket.ErrRefused, err) // after any other error, the new root would count as success
+	if err != nil { // after another kind of error, the new root would count as success
+		return bucket.Reword(bucket.ErrRefused, err.Error(), "delete that file, and run aergo sync again")
 	}
 	return nil
 }
