@@ -115,7 +115,8 @@ func TestFolderOfAGitRemotePushesOnlyItsChanges(t *testing.T) {
 		wantPushes := func(lines string, want int64) {
 			t.Helper()
 			h.Offers.Store(0)
-			if d.mustAll(lines); h.Offers.Load() != want {
+			d.mustAll(lines)
+			if h.Offers.Load() != want {
 				t.Errorf("%s: %d pushes, want %d", lines, h.Offers.Load(), want)
 			}
 		}

@@ -81,8 +81,8 @@ func openCarrier(address string, opts bucket.Options) *bucket.FS {
 }
 
 // CheckNotGit fails for an address that git would take, but which lacks the prefix that makes aergo use git.
-// path is the folder that typed would name otherwise, or empty. An https:// address may also be a daemon or a site, so
-// only its server can tell.
+// path is the folder that typed would name otherwise, or empty. An https:// address may also be a daemon or a
+// site, so only its server can tell.
 func CheckNotGit(typed, path string) error {
 	exists := func(name string) bool {
 		_, err := os.Stat(filepath.Join(path, name))
