@@ -88,6 +88,7 @@ type Rewriter interface {
 	Stashes(ctx context.Context) ([]Stash, error)
 	StashPending(ctx context.Context) (Stash, error)
 	PopStash(ctx context.Context, n uint64) (Stash, error)
+	ApplyStash(ctx context.Context, n uint64) (Stash, error)
 	DropStash(ctx context.Context, n uint64) (Stash, error)
 	RenameBranch(ctx context.Context, old, name ref.Name) (ref.Branch, error)
 	ReplaceBranch(ctx context.Context, old, name ref.Name) (ref.Branch, error)
@@ -160,6 +161,8 @@ type Syncer interface {
 	Remotes(ctx context.Context) ([]RemoteInfo, error)
 	AddRemote(ctx context.Context, name ref.Name, url string) error
 	RemoveRemote(ctx context.Context, name ref.Name) (RemoteInfo, error)
+	SetRemoteURL(ctx context.Context, name ref.Name, url string) error
+	SetUpstream(ctx context.Context, branch ref.Name, upstream string) (ref.Branch, error)
 	Fetch(ctx context.Context, remote string, branch ref.Name) (FetchResult, error)
 	PruneRemote(ctx context.Context, remote string) ([]ref.RemoteBranch, error)
 	Deepen(ctx context.Context, req DeepenRequest) (FetchResult, error)

@@ -105,8 +105,8 @@ func (r *Repo) Log(ctx context.Context, rev string, limit int, fn func(Block) er
 	return query.Log(ctx, r.in, rev, limit, fn)
 }
 
-// Distances returns how far the checked-out branch is from each remote branch of the same name that differs
-// from it.
+// Distances returns how far the checked-out branch is from its upstream, and from the branches of its name on
+// other remotes, if they differ from it.
 func (r *Repo) Distances(ctx context.Context) ([]Distance, error) { return query.Distances(ctx, r.in) }
 
 // SearchLog calls fn for the blocks that match a request, newest first.
@@ -267,6 +267,11 @@ func (querySource) PostgresView(ctx context.Context, req sqlquery.ViewRequest) (
 // History implements sqlquery.Source.
 func (s querySource) History(ctx context.Context, tableName, key, at string, fn func(query.Change) error) error {
 	return query.History(ctx, s.in, tableName, key, at, fn)
+}
+
+// Changes implements sqlquery.Source.
+func (s querySource) Changes(ctx context.Context, req query.ChangesRequest, fn func(query.RowChange) error) error {
+	return query.Changes(ctx, s.in, req, fn)
 }
 
 // DistanceBlocks is the largest number of blocks that Distances counts.

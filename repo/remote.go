@@ -137,6 +137,18 @@ func (r *Repo) RemoveRemote(ctx context.Context, name ref.Name) (RemoteInfo, err
 	return remote.Remove(ctx, r.in, name)
 }
 
+// SetRemoteURL gives a remote another address, and keeps its branches.
+func (r *Repo) SetRemoteURL(ctx context.Context, name ref.Name, url string) error {
+	return remote.SetURL(ctx, r.in, name, url)
+}
+
+// SetUpstream makes a branch, or the checked-out one if branch is empty, track the fetched branch
+// REMOTE/BRANCH. An empty upstream takes that choice back. It returns the local branch. Remotes lists the
+// choices; Pull and Push do not read them.
+func (r *Repo) SetUpstream(ctx context.Context, branch ref.Name, upstream string) (ref.Branch, error) {
+	return remote.SetUpstream(ctx, r.in, branch, upstream)
+}
+
 // Home returns the lineage and newest Directory block, which identify this repository to other repositories.
 func (r *Repo) Home(ctx context.Context) (Home, error) {
 	return remote.Home(ctx, r.in)

@@ -390,7 +390,8 @@ func (s *savedWrite) guardCalls(d *bookDraft) (err error) {
 		}
 	}
 	data, err := format.GuardCalls(d.data(), d.tables[0].file.Rows, own)
-	if err != nil {
+	if err != nil || s.keepsCalls {
+		s.hasCalls = !bytes.Equal(data, d.data())
 		return err
 	}
 	return d.replace(data)

@@ -72,6 +72,9 @@ type Tree struct {
 	isRepairing   bool  // see OpenToRepair
 	isRecordLost  bool  // recordFile is damaged
 
+	keepsCalls bool // files are not for a spreadsheet, so guardCalls only sets hasCalls
+	hasCalls   bool
+
 	isOnEncryptedHost bool
 	tracksAny         bool // trackedFiles has seen a row, perhaps that of a plain file
 

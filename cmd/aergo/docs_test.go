@@ -67,6 +67,7 @@ func shapes() map[string]any {
 		"import-git":            &gitimport.Result{},
 		"restore":               &history.RestoredJSON{},
 		"reset":                 &history.ResetJSON{},
+		"show REV:FILE":         &history.ShownFileJSON{},
 		"stash":                 &history.StashJSON{},
 		"add":                   &tables.TakenJSON{},
 		"status":                &history.StatusJSON{},

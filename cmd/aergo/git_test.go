@@ -233,12 +233,17 @@ func (m *twin) compare() {
 	}
 	for _, file := range twinFiles {
 		same(file, []string{m.read("git", file)}, []string{m.read("aergo", file)})
+		same("show "+file, []string{m.git("show", "origin/master:"+file)}, []string{m.aergo("show", "origin/master:"+file)})
 		same("blame "+file, m.blameByGit(file), m.blameByAergo(file))
 	}
 
 	log := subjectsOf(m.aergo("log", "--oneline"))
 	same("log", subjectsOf(m.git("log", "--oneline")), log[:len(log)-1]) // aergo's root is an empty commit
 	same("log --author", subjectsOf(m.git("log", "--oneline", "--author=ben")), subjectsOf(m.aergo("log", "--oneline", "--author=ben")))
+
+	text := []string{fmt.Sprint("v", m.random.IntN(m.ticks)), ",v,n", "-side-"}[m.random.IntN(3)]
+	search := []string{"log", "-S", text, "--format=%an: %s"}
+	same("log -S "+text, []string{m.git(search...)}, []string{m.aergo(search...)})
 
 	var branches []string
 	for _, b := range decodeLines[struct{ Name string }](m.t, m.aergo("branch", "--json")) {

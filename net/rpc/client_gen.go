@@ -49,6 +49,12 @@ func (c *Client) ApplyLines(ctx context.Context, in io.Reader) (out repo.Pending
 	return out, err
 }
 
+// ApplyStash implements repo.API.
+func (c *Client) ApplyStash(ctx context.Context, n uint64) (out repo.Stash, err error) {
+	err = c.do(ctx, request{verb: "ApplyStash", args: []any{n}, out: []any{&out}})
+	return out, err
+}
+
 // Blame implements repo.API.
 func (c *Client) Blame(ctx context.Context, tableName string, key string, at string) (out []repo.FieldBlame, err error) {
 	err = c.do(ctx, request{verb: "Blame", args: []any{tableName, key, at}, out: []any{&out}})
@@ -599,9 +605,20 @@ func (c *Client) SetContractWith(ctx context.Context, name string, source []byte
 	return out, err
 }
 
+// SetRemoteURL implements repo.API.
+func (c *Client) SetRemoteURL(ctx context.Context, name ref.Name, url string) error {
+	return c.do(ctx, request{verb: "SetRemoteURL", args: []any{name, url}})
+}
+
 // SetRule implements repo.API.
 func (c *Client) SetRule(ctx context.Context, req proposal.RuleRequest) (out []directory.Protection, err error) {
 	err = c.do(ctx, request{verb: "SetRule", args: []any{req}, out: []any{&out}})
+	return out, err
+}
+
+// SetUpstream implements repo.API.
+func (c *Client) SetUpstream(ctx context.Context, branch ref.Name, upstream string) (out ref.Branch, err error) {
+	err = c.do(ctx, request{verb: "SetUpstream", args: []any{branch, upstream}, out: []any{&out}})
 	return out, err
 }
 

@@ -26,6 +26,18 @@ type schemaColumn struct {
 	counter  bool
 }
 
+// ColumnNames returns the old and the new name of the column that a field of a schema describes, or nil for
+// any other field.
+func ColumnNames(f query.FieldDifference) (names []string) {
+	first, isColumn := strings.CutPrefix(f.Name, columnPrefix)
+	for _, enc := range [...][]byte{f.Old, f.New} {
+		if c := parseColumn(first, enc); isColumn && c != nil {
+			names = append(names, c.name)
+		}
+	}
+	return names
+}
+
 // DescribeSchemaField puts the change of a column, or of another field of a schema, into words.
 func DescribeSchemaField(f query.FieldDifference) string {
 	first, isColumn := strings.CutPrefix(f.Name, columnPrefix)

@@ -50,6 +50,10 @@ type Config struct {
 	Partial   *Partial            `json:"partial,omitempty"` // nil unless this is a partial clone
 	Network   bool                `json:"network,omitempty"` // the repository is run by delegates
 
+	// Upstreams holds the chosen upstreams by the IDs of their branches. So a new branch never inherits the
+	// choice for a deleted one of its name, and undoing the deletion brings the choice back.
+	Upstreams map[string]Upstream `json:"upstreams,omitempty"`
+
 	// Shared is set if several people write to the repository's files directly, with no daemon to check their
 	// changes.
 	Shared bool `json:"shared,omitempty"`

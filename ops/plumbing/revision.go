@@ -177,10 +177,9 @@ func (r *Repository) resolveBase(ctx context.Context, l *branch.Ledger, base str
 	if dates.IsCalendar(base) {
 		return r.resolveTime(ctx, l, base, "HEAD", base)
 	}
-	if name, _, found := strings.Cut(base, ":"); found {
-		return object.Hash{}, hint.With(
-			fmt.Errorf("%q: %w: REV:FILE is not supported; to get a table at that commit, run aergo export TABLE --at %s",
-				base, ErrNoRevision, cmp.Or(name, "REV")), hintRevisions)
+	if strings.Contains(base, ":") {
+		return object.Hash{}, hint.With(fmt.Errorf("%q: %w: it names a file, not a commit", base, ErrNoRevision),
+			"give the revision and the file as two arguments; only aergo show takes REV:FILE")
 	} else if strings.HasPrefix(base, ".") {
 		return object.Hash{}, hint.With(fmt.Errorf("%q: %w: a range is written with two dots, as in master..side", base, ErrNoRevision),
 			hintRevisions)
@@ -401,10 +400,11 @@ func (r *Repository) resolveOperation(ctx context.Context, l *branch.Ledger, nam
 			rev, ErrNoRevision), hintRevisions)
 	}
 	n, err := strconv.ParseUint(operation, 10, 32)
-	if err != nil {
+	isUpstream := strings.EqualFold(operation, "u") || strings.EqualFold(operation, "upstream")
+	if err != nil && !isUpstream {
 		return r.resolveTime(ctx, l, rev, name, operation)
 	}
-	if n == 0 {
+	if n == 0 && !isUpstream {
 		return r.resolveBase(ctx, l, name)
 	}
 
@@ -416,6 +416,9 @@ func (r *Repository) resolveOperation(ctx context.Context, l *branch.Ledger, nam
 	}
 	if err != nil {
 		return object.Hash{}, err
+	}
+	if isUpstream {
+		return r.resolveUpstream(ctx, rev, b)
 	}
 
 	for entry, err := range r.Log.List(ctx) {

@@ -45,6 +45,8 @@ type Block struct {
 	StandsFor object.Hash `json:",omitzero"`
 	// LacksMerged is set for a merge whose second parent a shallow clone cannot describe.
 	LacksMerged bool `json:",omitzero"`
+	// FoundIn lists the tables in which the block has changed how often [LogRequest.Text] occurs.
+	FoundIn []string `json:",omitempty"`
 }
 
 // Order describes an order: a signed instruction by which a writer of a branch brings in other people's

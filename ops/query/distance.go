@@ -12,8 +12,7 @@ import (
 	"aergo/repo/state"
 )
 
-// Distance counts the commits by which the checked out branch differs from a remote-tracking branch of the
-// same name.
+// Distance counts the commits by which the checked out branch differs from a remote-tracking branch.
 type Distance struct {
 	Name   string `json:"name"`           // remote/branch
 	Ahead  uint64 `json:"ahead"`          // commits that the remote does not have
@@ -27,14 +26,17 @@ type Distance struct {
 // DistanceBlocks is the maximum number of commits that Distances counts in each direction.
 const DistanceBlocks = 100
 
-// Distances compares the checked out branch with each remote-tracking branch of the same name, and returns a
-// Distance for each that differs.
+// Distances compares the checked out branch with its upstream, and with the branch of the same name of each
+// other remote. It returns a Distance for each that differs.
 func Distances(ctx context.Context, r *plumbing.Repository) ([]Distance, error) {
 	current, err := r.CurrentBranch(ctx)
 	if err != nil {
 		return nil, plumbing.Ignore(err, plumbing.ErrDetached)
 	}
-	head := current.Head
+	if err := r.RefreshConfig(); err != nil {
+		return nil, err
+	}
+	head, upstream := current.Head, r.Config().UpstreamOf(current)
 	remotes, err := r.Refs.Remotes(ctx)
 	if err != nil {
 		return nil, err
@@ -44,7 +46,11 @@ func Distances(ctx context.Context, r *plumbing.Repository) ([]Distance, error) 
 		if remote == plumbing.NetworkRemote {
 			continue // these refs are the heads that delegates have accepted, not a real remote
 		}
-		b, err := r.Refs.RemoteBranch(ctx, remote, current.Name)
+		name := current.Name
+		if remote == upstream.Remote {
+			name = upstream.Branch
+		}
+		b, err := r.Refs.RemoteBranch(ctx, remote, name)
 		if errors.Is(err, ref.ErrNotFound) || err == nil && b.Head == head {
 			continue
 		}

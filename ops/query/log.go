@@ -32,6 +32,11 @@ type LogRequest struct {
 	Merged bool `json:",omitempty"`
 	// AllRefs starts at every branch, tag and remote branch too.
 	AllRefs bool `json:",omitempty"`
+
+	// Text selects the blocks that changed how often a table has this text, as git log -S does. With Merged,
+	// no merge matches.
+	Text        string `json:",omitempty"`
+	IgnoresCase bool   `json:",omitempty"` // applies to Text
 }
 
 // errStopWalk ends a walk early. It is not a failure.
@@ -93,6 +98,7 @@ type logSearch struct {
 	head    object.Hash
 	without object.Hash // zero for none
 	scope   *scope      // nil for all tables
+	pickaxe *pickaxe    // nil without a text
 }
 
 func newLogSearch(ctx context.Context, r *plumbing.Repository, req LogRequest) (*logSearch, error) {
@@ -103,6 +109,9 @@ func newLogSearch(ctx context.Context, r *plumbing.Repository, req LogRequest) (
 			return nil, err
 		}
 		s.scope = &filter
+	}
+	if req.Text != "" {
+		s.pickaxe, s.scope = newPickaxe(r, req, s.scope), nil
 	}
 	if req.Without != "" {
 		without, err := r.Resolve(ctx, req.Without)
@@ -192,11 +201,18 @@ func (s *logSearch) visit(ctx context.Context, a *ancestor) (b Block, matches bo
 		return b, false, nil
 	}
 
+	var foundIn []string
+	if s.pickaxe != nil {
+		if foundIn, err = s.pickaxe.findTables(ctx, a); err != nil || len(foundIn) == 0 {
+			return b, false, err
+		}
+	}
+
 	b, err = describeBlock(ctx, s.repo, a.Block)
 	if a.ID != s.head && plumbing.IsLacking(err) {
 		return b, false, nil // as in a filtered clone
 	}
-	b.Final = final
+	b.Final, b.FoundIn = final, foundIn
 	at := b.Authored()
 	return b, !at.Before(s.Since) && (s.Until.IsZero() || !at.After(s.Until)) && s.hasAuthor(b), err
 }

@@ -25,6 +25,18 @@ func tableScope(id string) scope {
 	return scope{spans: []state.Span{{From: prefix, To: rowkey.PrefixEnd(prefix)}}}
 }
 
+// rowsScope returns the scope of the rows of all tables that a clone has.
+func rowsScope(r *plumbing.Repository) scope {
+	if r.Partial().Rows() == nil {
+		return scope{spans: []state.Span{{From: []byte{byte(rowkey.KindRow)}, To: []byte{byte(rowkey.KindRow) + 1}}}}
+	}
+	var all scope
+	for _, id := range r.Partial().Tables {
+		all.spans = append(all.spans, tableScope(id).spans...)
+	}
+	return all
+}
+
 // diff calls fn for each row of s that differs between two states.
 func (s scope) diff(ctx context.Context, before, after state.Tree, fn func(key, old, new []byte) error) error {
 	if s.row == nil {

@@ -10,3 +10,9 @@ const (
 // TrackedLinesField takes the place of TrackedTableField for a plain file, whose table has its lines.
 // Releases up to 0.5 pass over such a file.
 const TrackedLinesField = "lines"
+
+// The key of a plain file's table, and the field that holds a line.
+const (
+	LinePlaceColumn = "aergo_place"
+	LineTextField   = "aergo_line"
+)

@@ -32,11 +32,14 @@ type Info struct {
 	Name     ref.Name
 	URL      string
 	Branches []ref.RemoteBranch // as last seen
+	// Trackers lists the local branches for which a branch of this remote was chosen as the upstream. Any
+	// other branch tracks the one of its own name on origin.
+	Trackers []Tracker `json:",omitempty"`
 }
 
 // DefaultName is the name that a clone gives to the repository it was made from. It is the default remote of
 // Fetch, Pull and Push.
-const DefaultName ref.Name = "origin"
+const DefaultName = plumbing.DefaultRemote
 
 // List returns the remotes, sorted by name.
 func List(ctx context.Context, r *plumbing.Repository) ([]Info, error) {
@@ -50,7 +53,11 @@ func List(ctx context.Context, r *plumbing.Repository) ([]Info, error) {
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, Info{Name: name, URL: c.Remotes[name], Branches: branches})
+		trackers, err := listTrackers(ctx, r, c, name)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, Info{Name: name, URL: c.Remotes[name], Branches: branches, Trackers: trackers})
 	}
 	return all, nil
 }
@@ -60,9 +67,8 @@ func Add(ctx context.Context, r *plumbing.Repository, name ref.Name, url string)
 	if err := name.CheckPart(); err != nil {
 		return err
 	}
-	if url == "" || !utf8.ValidString(url) || strings.ContainsFunc(url, unicode.IsControl) {
-		return hint.With(fmt.Errorf("remote %s: %w: %q is not a valid address", name, ref.ErrBadName, url),
-			"give a folder, aergo://HOST:PORT/NAME or https://HOST/NAME")
+	if err := checkAddress(name, url); err != nil {
+		return err
 	}
 	return r.Update(ctx, "remote", func(c *plumbing.Change) error {
 		next, err := r.FreshConfig()
@@ -80,6 +86,36 @@ func Add(ctx context.Context, r *plumbing.Repository, name ref.Name, url string)
 		}
 		next.Remotes[name] = url
 		c.Config = &next
+		return nil
+	})
+}
+
+func checkAddress(name ref.Name, url string) error {
+	if url == "" || !utf8.ValidString(url) || strings.ContainsFunc(url, unicode.IsControl) {
+		return hint.With(fmt.Errorf("remote %s: %w: %q is not a valid address", name, ref.ErrBadName, url),
+			"give a folder, aergo://HOST:PORT/NAME or https://HOST/NAME")
+	}
+	return nil
+}
+
+// SetURL gives a remote another address. It stays the same remote: it keeps its remote-tracking branches,
+// and the proof of finality behind which no fetch from it goes back.
+func SetURL(ctx context.Context, r *plumbing.Repository, name ref.Name, url string) error {
+	if err := checkAddress(name, url); err != nil {
+		return err
+	}
+	return r.Update(ctx, "remote", func(c *plumbing.Change) error {
+		next, err := r.FreshConfig()
+		if err != nil {
+			return err
+		}
+		old, known := next.Remotes[name]
+		if !known {
+			return fmt.Errorf("remote %q: %w", name, ErrNoRemote)
+		}
+		if old != url {
+			next.Remotes[name], c.Config = url, &next
+		}
 		return nil
 	})
 }
@@ -128,6 +164,8 @@ func Remove(ctx context.Context, r *plumbing.Repository, name ref.Name) (Info, e
 			c.SetRemote(b, ref.RemoteBranch{})
 		}
 		delete(next.Remotes, name)
+		next.Upstreams = maps.Clone(next.Upstreams)
+		maps.DeleteFunc(next.Upstreams, func(_ string, u plumbing.Upstream) bool { return u.Remote == name })
 		c.Config = &next
 		return nil
 	})

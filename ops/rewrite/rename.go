@@ -66,6 +66,7 @@ func (v Service) rename(ctx context.Context, old, name ref.Name, replaces bool) 
 		if err := movePool(ctx, c, was, replaced, name); err != nil {
 			return err
 		}
+		keepUpstream(c, was, out)
 		c.SetBranch(replaced, out)
 		c.SetBranch(was, ref.Branch{})
 		if h.Branch == old {
@@ -74,6 +75,15 @@ func (v Service) rename(ctx context.Context, old, name ref.Name, replaces bool) 
 		return nil
 	})
 	return out, err
+}
+
+// keepUpstream gives a renamed branch the upstream that was chosen for it.
+func keepUpstream(c *plumbing.Change, was, now ref.Branch) {
+	next := c.Repo.Config()
+	if u := next.UpstreamOf(was); u != plumbing.DefaultUpstream(was.Name) {
+		next.SetUpstream(now, u)
+		c.Config = &next
+	}
 }
 
 // checkRenamable fails if the branch old has merge logic or waiting submissions, which are tied to its name.

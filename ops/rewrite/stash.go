@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"aergo/branch"
+	"aergo/branch/journal"
 	"aergo/internal/problem"
 	"aergo/merge/hold"
 	"aergo/ops/edit"
@@ -28,6 +29,8 @@ type Stash struct {
 	Base         object.Hash // block on which they were pending
 	Left         uint64      // transactions that PopStash has left in the stash, since they do not apply
 	InTheWay     string      // the rows that block these transactions, each with the reason
+	// HasEvents is set by ApplyStash if the stash has additions or calls, which count whenever it is applied.
+	HasEvents bool `json:",omitempty"`
 }
 
 // stashPrefix begins the names of the pools that hold stashes. A stash never takes the name of an existing
@@ -114,9 +117,12 @@ func (v Service) nextStash(ctx context.Context) (Stash, error) {
 // changes and the error wraps branch.ErrStale.
 func (v Service) PopStash(ctx context.Context, n uint64) (Stash, error) {
 	var blockingRows string
-	out, err := v.consumeStash(ctx, n, func(c *plumbing.Change, stashed *branch.PendingBatch) (left *branch.PendingBatch, err error) {
+	out, err := v.consumeStash(ctx, n, func(c *plumbing.Change, s Stash, stashed *branch.PendingBatch) (left *branch.PendingBatch, err error) {
 		on, err := edit.ReadCurrent(ctx, c)
 		if err != nil {
+			return nil, err
+		}
+		if err := checkNotApplied(ctx, c, on, s, stashed); err != nil {
 			return nil, err
 		}
 		before := on.Pending
@@ -197,32 +203,20 @@ func checkPopped(ctx context.Context, c *plumbing.Change, on edit.Current, poppe
 
 // DropStash deletes stash n, or the newest stash if n is 0.
 func (v Service) DropStash(ctx context.Context, n uint64) (Stash, error) {
-	return v.consumeStash(ctx, n, func(*plumbing.Change, *branch.PendingBatch) (*branch.PendingBatch, error) { return nil, nil })
+	return v.consumeStash(ctx, n, func(*plumbing.Change, Stash, *branch.PendingBatch) (*branch.PendingBatch, error) { return nil, nil })
 }
 
 // consumeStash calls fn with a stash, and removes the stash except for the transactions that fn returns.
 func (v Service) consumeStash(
-	ctx context.Context, n uint64, fn func(*plumbing.Change, *branch.PendingBatch) (left *branch.PendingBatch, err error),
+	ctx context.Context, n uint64, fn func(*plumbing.Change, Stash, *branch.PendingBatch) (left *branch.PendingBatch, err error),
 ) (Stash, error) {
 	var out Stash
-	err := v.repo.Update(ctx, "stash", func(c *plumbing.Change) error {
-		all, err := v.Stashes(ctx)
-		if err != nil {
+	err := v.repo.Update(ctx, "stash", func(c *plumbing.Change) (err error) {
+		var contents journal.Contents
+		if out, contents, err = v.loadStash(ctx, n); err != nil {
 			return err
 		}
-		at := slices.IndexFunc(all, func(s Stash) bool { return n == 0 || s.N == n })
-		if at < 0 && n == 0 {
-			return fmt.Errorf("stash: %w", ErrNoStash)
-		}
-		if at < 0 {
-			return fmt.Errorf("stash %d: %w", n, ErrNoStash)
-		}
-		out = all[at]
-		contents, err := v.repo.PendingJournal(stashName(out.N)).Load()
-		if err != nil {
-			return err
-		}
-		left, err := fn(c, contents.Pending)
+		left, err := fn(c, out, contents.Pending)
 		if err != nil {
 			return err
 		}
@@ -234,4 +228,21 @@ func (v Service) consumeStash(
 		return nil
 	})
 	return out, err
+}
+
+// loadStash returns stash n, or the newest if n is 0, and its pool.
+func (v Service) loadStash(ctx context.Context, n uint64) (s Stash, contents journal.Contents, _ error) {
+	all, err := v.Stashes(ctx)
+	if err != nil {
+		return s, contents, err
+	}
+	at := slices.IndexFunc(all, func(s Stash) bool { return n == 0 || s.N == n })
+	if at < 0 && n == 0 {
+		return s, contents, fmt.Errorf("stash: %w", ErrNoStash)
+	}
+	if at < 0 {
+		return s, contents, fmt.Errorf("stash %d: %w", n, ErrNoStash)
+	}
+	contents, err = v.repo.PendingJournal(stashName(all[at].N)).Load()
+	return all[at], contents, err
 }

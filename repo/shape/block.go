@@ -46,6 +46,8 @@ type Name struct {
 	Current bool        `json:"current"`
 	Deleted bool        `json:"deleted,omitempty"`
 	Logic   *Logic      `json:"merge_logic,omitempty"`
+	// Upstream is the REMOTE/BRANCH that a branch tracks, unless that is the branch of its name on origin.
+	Upstream string `json:"upstream,omitempty"`
 }
 
 // Logic is the merge logic of a branch.

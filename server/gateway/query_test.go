@@ -95,6 +95,7 @@ func TestQueriesCannotReachUnreadableBranch(t *testing.T) {
 				"SELECT count(*) FROM aergo_log('REV')", "SELECT * FROM aergo_tables('REV')", "SELECT * FROM aergo_columns('REV')",
 				"SELECT * FROM aergo_diff('', 'REV')", "SELECT * FROM aergo_diff('', '', 'REV')",
 				"SELECT * FROM aergo_excluded('REV')", "SELECT * FROM aergo_history('t', 'a', 'REV')",
+				"SELECT * FROM aergo_changes('t', 'REV')", "SELECT * FROM aergo_changes('t', 'REV..open')",
 				"SELECT * FROM aergo_blame('t', 'a', 'REV')", "SELECT count(*) FROM (SELECT 'REV' AS x) r, t(r.x)",
 			} {
 				out := tryGet(t, g, "bob", queryURL("shared", strings.ReplaceAll(sql, "REV", rev), ""))

@@ -89,6 +89,10 @@ func (joinSource) PostgresView(context.Context, sqlquery.ViewRequest) (*sqlquery
 	return nil, nil
 }
 
+func (s joinSource) Changes(ctx context.Context, req query.ChangesRequest, fn func(query.RowChange) error) error {
+	return query.Changes(ctx, s.Inside(), req, fn)
+}
+
 func (s joinSource) History(ctx context.Context, tableName, key, at string, fn func(query.Change) error) error {
 	return query.History(ctx, s.Inside(), tableName, key, at, fn)
 }

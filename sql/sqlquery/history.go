@@ -94,7 +94,8 @@ func (c *historyCursor) Filter(_ int, plan string, args ...sqlite3.Value) error 
 		}
 	}
 	if given < h.required {
-		return h.session.fail(dialect.ErrorAt("", 0, "", "%s needs arguments: %s('%s')", h.name, h.name, strings.Join(h.arguments, "', '")))
+		return h.session.fail(dialect.ErrorAt("", 0, "aergo_changes('TABLE') has the history of all rows",
+			"%s needs arguments: %s('%s')", h.name, h.name, strings.Join(h.arguments, "', '")))
 	}
 	_ = c.Close()
 	c.n = 0
@@ -178,6 +179,11 @@ func (s *Session) historyTables() []*historyTable {
 		{
 			name: "aergo_history", columns: columnsOfKinds("block, height integer, time, author, message, field, before any, after any, commit_hash"),
 			arguments: []string{"TABLE", "KEY", "REVISION"}, required: 2, rows: s.historyRows,
+		},
+		{
+			name: "aergo_changes", arguments: []string{"TABLE", "REVISION"}, rows: s.changeRows,
+			columns: columnsOfKinds(
+				"commit_hash, block, height integer, time, author, message, table_name, key, kind, field, before any, after any"),
 		},
 		{
 			name: "aergo_blame", columns: columnsOfKinds("field, value any, block, height integer, time, author, message, commit_hash"),
@@ -288,6 +294,25 @@ func (s *Session) historyRows(arguments []string, yield func(...any) error) erro
 	name, _ := s.findTableArgument(arguments[0], rev)
 	return s.source.History(s.ctx, name, arguments[1], rev, func(c query.Change) error {
 		return yield(c.Block.String(), c.Height, c.Time, c.Author.Name, c.Note, c.Field, c.Before, c.Value, c.Commit.String())
+	})
+}
+
+func (s *Session) changeRows(arguments []string, yield func(...any) error) error {
+	req := query.ChangesRequest{Table: arguments[0], Rev: s.revision(arguments[1])}
+	if from, to, ok := cutRange(req.Rev); ok {
+		req.Without, req.Rev = from, to
+	}
+	if req.Table != "" {
+		req.Table, _ = s.findTableArgument(req.Table, req.Rev)
+	}
+	return s.source.Changes(s.ctx, req, func(c query.RowChange) error {
+		cells := []any{
+			c.Commit.String(), c.Block.String(), c.Height, c.Time, c.Author.Name, c.Note, c.Table, keytext.Format(c.Key), string(c.Kind),
+		}
+		if c.Field != "" {
+			cells = append(cells, c.Field, c.Before, c.Value)
+		}
+		return yield(cells...)
 	})
 }
 

@@ -23,6 +23,7 @@ type Source interface {
 	SearchLog(ctx context.Context, req query.LogRequest, fn func(query.Block) error) error
 	Diff(ctx context.Context, from, to, tableName string, fn func(query.Difference) error) error
 	History(ctx context.Context, tableName, key, at string, fn func(query.Change) error) error
+	Changes(ctx context.Context, req query.ChangesRequest, fn func(query.RowChange) error) error
 	Blame(ctx context.Context, tableName, key, at string) ([]query.FieldBlame, error)
 	Excluded(ctx context.Context, rev string, fn func(exchange.Exclusion) error) error
 	OpenCells(ctx context.Context, req explain.OpenCellsRequest, fn func(exchange.OpenCell) error) error

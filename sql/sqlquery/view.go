@@ -123,6 +123,18 @@ func (v resolvedSource) History(ctx context.Context, tableName, key, at string, 
 	return v.Source.History(ctx, tableName, key, at, fn)
 }
 
+// Changes implements Source.
+func (v resolvedSource) Changes(ctx context.Context, req query.ChangesRequest, fn func(query.RowChange) error) (err error) {
+	req.Rev, err = v.block(ctx, req.Rev)
+	if err == nil && req.Without != "" {
+		req.Without, err = v.block(ctx, req.Without)
+	}
+	if err != nil {
+		return err
+	}
+	return v.Source.Changes(ctx, req, fn)
+}
+
 // Blame implements Source.
 func (v resolvedSource) Blame(ctx context.Context, tableName, key, at string) ([]query.FieldBlame, error) {
 	at, err := v.block(ctx, at)

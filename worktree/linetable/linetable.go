@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"aergo/format/linemerge"
+	"aergo/ops/query"
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/value"
@@ -21,10 +22,10 @@ import (
 
 // The columns of a table of lines.
 const (
-	PlaceColumn  = "aergo_place"
-	TextField    = "aergo_line"    // without its line feed; bytes if it is not UTF-8
-	UnendedField = "aergo_unended" // true if no line feed follows
-	NextField    = "aergo_next"    // the place of the next line, when that last changed
+	PlaceColumn  = query.LinePlaceColumn
+	TextField    = query.LineTextField // without its line feed; bytes if it is not UTF-8
+	UnendedField = "aergo_unended"     // true if no line feed follows
+	NextField    = "aergo_next"        // the place of the next line, when that last changed
 )
 
 // The limits of one transaction. A longer run takes several, each of which builds on the one before.

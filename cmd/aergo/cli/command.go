@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -116,7 +117,8 @@ func FlagError(c *cobra.Command, err error) error {
 	if strings.HasPrefix(err.Error(), "unknown shorthand flag") {
 		hint = "put -- before arguments that begin with a dash; " + hint
 	}
-	if known := suggest.OfOption(c.Name(), unknownOption(err)); known != "" {
+	path, option := strings.TrimPrefix(c.CommandPath(), c.Root().Name()+" "), unknownOption(err)
+	if known := cmp.Or(suggest.OfOption(path, option), suggest.OfOption(c.Name(), option)); known != "" {
 		hint = known
 	}
 	return Usagef(hint, "%v", err)

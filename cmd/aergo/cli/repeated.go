@@ -19,7 +19,7 @@ func GuardRepeatedFlags(c *cobra.Command) {
 		case "message", "reason":
 			f.Value = &paragraphsValue{Value: f.Value}
 		case "author", "delete", "delete-anyway", "files", "filter", "grant", "group", "key", "null",
-			"readers", "remove", "rename", "sheet", "table":
+			"readers", "remove", "rename", "search", "sheet", "table":
 			f.Value = &singleValue{Value: f.Value}
 		}
 	})

@@ -18,10 +18,10 @@ excluded replay, fetch, file cp, file get, file put, file rm, gc, git setup, hoo
 hooks watch, import, import-git, incr, init, link add, link follow, link remove, link resume, link set, link witness,
 merge, network admit, network approve, network change, network init, network join, network known add, network known rm,
 network reject, network replace, people add, people invite, people join, people key, people leave, people mail,
-people restore, people revoke, people sign-out, proposals approve, proposals close, proposals comment, proposals merge,
-proposals reopen, proposals request-changes, propose, pull, push, put, quote, relay, remote add, remote rm, reset,
-resolve, restore, revert, share add, share remove, split, stash, stash drop, stash pop, stash push, store add, store check,
-store extend, store remove, store repair, store values, switch, sync, undo, upgrade, verify`
+people restore, people revoke, people sign-out, proposals approve, proposals checkout, proposals close, proposals comment,
+proposals merge, proposals reopen, proposals request-changes, propose, pull, push, put, quote, relay, remote add, remote rm,
+remote set-url, reset, resolve, restore, revert, share add, share remove, split, stash, stash apply, stash drop, stash pop,
+stash push, store add, store check, store extend, store remove, store repair, store values, switch, sync, undo, upgrade, verify`
 
 // onlyReports reports whether a command, with these arguments and options, prints only messages about the
 // work that it has done, and no requested data.
@@ -30,7 +30,8 @@ func onlyReports(c *cobra.Command, args []string) bool {
 
 	switch name := commandName(c); name {
 	case "branch", "tag", "share":
-		return len(args) > 0 && !has("list", "merged", "no-merged", "contains") || has("delete", "delete-anyway")
+		return len(args) > 0 && !has("list", "merged", "no-merged", "contains") ||
+			has("delete", "delete-anyway", "set-upstream-to", "unset-upstream")
 	case "export", "checkpoint", "prove":
 		return has("output") && c.Flag("output").Value.String() != "-"
 	case "diff":

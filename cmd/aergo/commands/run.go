@@ -63,6 +63,9 @@ func expandCountFlags(args []string) []string {
 		if arg == "--" {
 			break
 		}
+		if i > 0 && slices.Contains([]string{"-S", "--search", "--grep"}, out[slices.Index(out, "log")+i-1]) {
+			continue // a negative number to search for
+		}
 		if number, found := strings.CutPrefix(arg, "-"); found && number != "" && strings.Trim(number, "0123456789") == "" {
 			out[slices.Index(out, "log")+i] = "-n" + number
 		}

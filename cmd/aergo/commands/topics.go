@@ -11,6 +11,7 @@ import (
 func topics() []*cobra.Command {
 	return []*cobra.Command{
 		{Use: "revisions", Short: "How to name a commit", Long: aboutRevisions},
+		{Use: "log-formats", Short: "Formats and placeholders for log and show", Long: aboutLogFormats},
 		{Use: "object-stores", Short: "Repositories in object stores such as S3", Long: aboutObjectStores},
 		{Use: "ethereum", Short: "Solidity contracts and Ethereum tools", Long: aboutEthereum},
 		{Use: "environment", Short: "Environment variables", Long: aboutEnvironment},
@@ -39,6 +40,7 @@ const (
   2026-01-31          the same for HEAD, unless a branch or tag has this name
   master~3, master^   3 commits earlier, 1 commit earlier
   master...side       the newest commit that both have
+  @{u}, master@{u}    the remote's branch that a branch tracks, as last fetched
   HEAD@{2}            the head before the last 2 commands that moved the branch
 
 ~ and ^ count a whole push as one step. If the parents that aergo show prints
@@ -53,6 +55,27 @@ warning. A year, such as 2026, always means the branch or tag of that name.
 
 aergo log A..B lists the commits that B has and A lacks. aergo diff A..B
 compares A with B, and aergo diff A...B shows only the changes of B.`
+
+	aboutLogFormats = `aergo log and aergo show take git's --format or --pretty: oneline, short,
+medium, full, fuller, reference, or a text with placeholders. After format:, no
+newline follows the last commit.
+
+  %H %h           the commit's hash, whole and short
+  %P %p, %T %t    the hashes of its parents, and of its rows
+  %an             the author; %ae is empty, as commits have no mail addresses
+  %ad             the time, as --date says: default, short, iso, iso-strict,
+                  rfc, relative, unix or raw
+  %as %ai %aI %aD %ar %at
+                  the time as short, iso, iso-strict, rfc, relative and unix
+  %cn %cd ...     the same as %an, %ad and so on
+  %s %b %B %f     the subject, the body, both, and the subject as a file name
+  %d %D           the branches and tags, with and without parentheses
+  %n %% %x09      a newline, a per cent sign, any byte
+  %<(20,trunc)    pads or cuts the next placeholder; %>(20) aligns it right
+  %C(bold red)    a colour: black, red, green, yellow, blue, magenta, cyan or
+                  white, with bold, dim, italic, ul or reverse; %Creset ends it
+
+Times are in your zone. Programs should read --json, which ignores --format.`
 
 	aboutObjectStores = `A repository can be stored in an object store, without a daemon, database or
 lock service. The store must speak the Amazon S3 protocol and support

@@ -112,6 +112,21 @@ func (a Commands) getAll(ctx context.Context, r repo.API, o getOptions) error {
 	return a.writeAll(ctx, r, folder, all, o.force)
 }
 
+// CopyFile writes the stored file with exactly this path at a revision. It fetches a missing content.
+func (a Commands) CopyFile(ctx context.Context, r repo.API, rev, path string, to io.Writer) error {
+	all, err := listFetched(ctx, r, getOptions{req: filetable.ListRequest{At: rev, Path: path, Here: true}})
+	if err != nil {
+		return err
+	}
+	if all, err = a.skipWithheld(slices.DeleteFunc(all, func(t target) bool { return t.Path != path })); err != nil {
+		return err
+	}
+	if len(all) == 0 {
+		return fmt.Errorf("%s: %w", path, filetable.ErrNoFile)
+	}
+	return copyContent(ctx, r, &all[0].File, to)
+}
+
 // isMissing reports whether the content has to be fetched.
 func (t *target) isMissing() bool { return !t.Here && !t.Withheld }
 

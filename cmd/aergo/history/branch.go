@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/share"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/repo/ref"
@@ -19,6 +21,8 @@ type branchOptions struct {
 	block, logic, remove, removeAnyway    string
 	rename, replace, copies, showsCurrent bool
 	remotes, all                          bool
+	upstream                              string
+	unsetsUpstream                        bool
 	filter                                nameFilter
 }
 
@@ -32,13 +36,22 @@ func (a Commands) Branch() *cobra.Command {
 is not checked out; aergo checkout -b NAME does both. -a also lists the branches
 of remotes as last fetched, and -r lists only those.
 
+A branch tracks the branch of its name on origin, unless -u chooses another
+upstream. pull, push, sync, fetch and status use the upstream. As in git, you
+must name the remote's branch to push to an upstream of another name.
+
 With --merge-logic, conflicts in merges into the branch are resolved
 automatically: by a contract (see aergo contract), or by ours, theirs, newest,
 sum, union, min or max. The logic cannot be changed later, and everyone who
 verifies a merge runs it.`,
-		Example: "  aergo branch\n  aergo branch feature\n  aergo branch old 1f3a9c2e\n  aergo branch stock --merge-logic=sum\n  aergo branch -d feature\n  aergo branch -m feature prices",
+		Example: "  aergo branch\n  aergo branch feature\n  aergo branch old 1f3a9c2e\n  aergo branch stock --merge-logic=sum\n  aergo branch -d feature\n  aergo branch -m feature prices\n  aergo branch -u ada/prices",
 		Args:    cli.ExpectArgs(0, 2),
-		RunE:    func(c *cobra.Command, args []string) error { return a.branch(c.Context(), args, o) },
+		RunE: func(c *cobra.Command, args []string) error {
+			if c.Flags().Changed("set-upstream-to") && o.upstream == "" {
+				return cli.Usagef("usage: aergo branch -u REMOTE/BRANCH [NAME]", "branch: the upstream is missing")
+			}
+			return a.branch(c.Context(), args, o)
+		},
 	}
 	f := c.Flags()
 	f.StringVar(&o.block, "block", "", "start at the revision `HASH`")
@@ -48,6 +61,10 @@ verifies a merge runs it.`,
 	f.BoolVarP(&o.rename, "move", "m", false, "rename a branch: -m [OLD] NEW")
 	f.BoolVarP(&o.all, "all", "a", false, "also list the branches of remotes")
 	f.BoolVarP(&o.remotes, "remotes", "r", false, "list only the branches of remotes")
+	f.StringVarP(&o.upstream, "set-upstream-to", "u", "", "make the current branch, or NAME, track `REMOTE/BRANCH`")
+	f.BoolVar(&o.unsetsUpstream, "unset-upstream", false, "track the branch of the same name on origin again")
+	c.MarkFlagsMutuallyExclusive("set-upstream-to", "unset-upstream")
+	_ = c.RegisterFlagCompletionFunc("set-upstream-to", a.Complete(share.RemoteBranchNames))
 	f.BoolVarP(&o.replace, "move-anyway", "M", false, "")
 	f.BoolVarP(&o.copies, "copy", "c", false, "")
 	f.BoolVar(&o.showsCurrent, "show-current", false, "")
@@ -67,6 +84,11 @@ func (a Commands) branch(ctx context.Context, args []string, o branchOptions) er
 			return cli.Usagef("usage: aergo branch --show-current", "branch: --show-current takes no other arguments")
 		}
 		return a.showCurrentBranch(ctx)
+	case o.upstream != "" || o.unsetsUpstream:
+		if len(args) > 1 || o != (branchOptions{upstream: o.upstream, unsetsUpstream: o.unsetsUpstream}) {
+			return cli.Usagef("usage: aergo branch -u REMOTE/BRANCH [NAME]", "branch: the upstream is set for one branch, with no other option")
+		}
+		return a.setUpstream(ctx, ref.Name(cli.Arg(args, 0)), o.upstream)
 	case o == listing && (len(args) == 0 || o.filter.isSet()):
 		return a.listBranches(ctx, o, args)
 	case listing != branchOptions{}:
@@ -102,6 +124,31 @@ func (a Commands) showCurrentBranch(ctx context.Context) error {
 			return err
 		}
 		return a.UI.Result(shape.Name{Name: string(st.Branch), Block: st.Head, Current: true}, "%s\n", st.Branch)
+	})
+}
+
+// setUpstream chooses the upstream of a branch, or takes that choice back if upstream is empty.
+func (a Commands) setUpstream(ctx context.Context, name ref.Name, upstream string) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
+		b, err := r.SetUpstream(ctx, name, upstream)
+		if err != nil {
+			return cli.SuggestName(ctx, r, string(name), cli.BranchNames, err)
+		}
+		u, err := share.FindUpstream(ctx, r, b.Name)
+		if err != nil {
+			return err
+		}
+		_, current, err := r.Branches(ctx)
+		if err != nil {
+			return err
+		}
+
+		out := shape.Name{Name: string(b.Name), Block: b.Head, Current: b.Name == current}
+		if u.IsDefault() {
+			return a.UI.Result(out, "Branch %s tracks %s, the default\n", b.Name, u)
+		}
+		out.Upstream = u.String()
+		return a.UI.Result(out, "Branch %s tracks %s\n", b.Name, u)
 	})
 }
 
@@ -213,13 +260,21 @@ func ownBranches(ctx context.Context, r repo.API) ([]shape.Name, error) {
 	if err != nil {
 		return nil, err
 	}
+	remotes, err := r.Remotes(ctx)
+	if err != nil {
+		return nil, err
+	}
 	var list []shape.Name
 	for _, b := range all {
 		logic, err := shape.LogicOf(ctx, r, b)
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, shape.Name{Name: string(b.Name), Block: b.Head, Current: b.Name == current, Logic: logic})
+		n := shape.Name{Name: string(b.Name), Block: b.Head, Current: b.Name == current, Logic: logic}
+		if u := share.UpstreamAmong(remotes, b.Name); !u.IsDefault() {
+			n.Upstream = u.String()
+		}
+		list = append(list, n)
 	}
 	return list, nil
 }
@@ -228,14 +283,17 @@ func ownBranches(ctx context.Context, r repo.API) ([]shape.Name, error) {
 func (a Commands) printNames(ctx context.Context, r repo.API, list []shape.Name) {
 	t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{})
 	for _, n := range list {
-		mark, logic := "", ""
+		mark, notes := "", []string(nil)
 		if n.Current {
 			mark = "*"
 		}
 		if n.Logic != nil {
-			logic = "merge logic " + n.Logic.Name
+			notes = append(notes, "merge logic "+n.Logic.Name)
 		}
-		t.Item(n, mark, n.Name, cli.CommitName(ctx, r, n.Block), logic)
+		if n.Upstream != "" {
+			notes = append(notes, "tracks "+n.Upstream)
+		}
+		t.Item(n, mark, n.Name, cli.CommitName(ctx, r, n.Block), strings.Join(notes, ", "))
 	}
 	t.Close()
 }

@@ -1,13 +1,16 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/share"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
@@ -54,11 +57,7 @@ branch. If only one remote has a branch of that name, it is created from there.`
 			target := cli.Arg(args, 0)
 			switch {
 			case tracks:
-				_, name, _ := strings.Cut(target, "/")
-				if name == "" || create != "" && create != name {
-					return cli.Usagef("for example: aergo checkout --track origin/feature", "checkout: a branch tracks the remote branch of its own name")
-				}
-				return a.checkoutNew(c.Context(), name, target)
+				return a.checkoutTracking(c.Context(), create, target)
 			case create != "":
 				return a.checkoutNew(c.Context(), create, target)
 			case target == "":
@@ -107,7 +106,7 @@ func (a Commands) checkout(ctx context.Context, name string) error {
 			done, err = a.checkoutFromRemote(ctx, r, parsed, err)
 		}
 		if err == nil {
-			return a.printCheckout(ctx, r, done)
+			return a.PrintCheckout(ctx, r, done)
 		}
 		if errors.Is(err, repo.ErrNoRevision) || errors.Is(err, ref.ErrBadName) {
 			if _, resolveErr := r.Resolve(ctx, name); resolveErr == nil {
@@ -168,11 +167,37 @@ func (a Commands) checkoutNew(ctx context.Context, name, at string) error {
 		if err != nil {
 			return err
 		}
-		return a.printCheckout(ctx, r, done)
+		return a.PrintCheckout(ctx, r, done)
 	})
 }
 
-func (a Commands) printCheckout(ctx context.Context, r repo.API, done repo.Checkout) error {
+// checkoutTracking creates and checks out a branch that tracks REMOTE/BRANCH. Its name defaults to BRANCH.
+func (a Commands) checkoutTracking(ctx context.Context, name, upstream string) error {
+	return a.WithRepository(ctx, func(r repo.API) error {
+		remote, tracked, _ := strings.Cut(upstream, "/")
+		if _, err := r.Resolve(ctx, upstream); err != nil && tracked != "" {
+			return hintFetch(ctx, r, err)
+		}
+		if !slices.Contains(share.RemoteBranchNames(ctx, r), upstream) {
+			return cli.Usagef("for example: aergo checkout --track origin/feature", "checkout: --track takes a branch of a remote")
+		}
+		local, err := ref.ParseName(cmp.Or(name, tracked))
+		if err != nil {
+			return err
+		}
+		done, err := r.CheckoutNew(ctx, local, upstream)
+		if err != nil {
+			return err
+		}
+		if err := share.Track(ctx, r, share.Upstream{Local: local, Remote: ref.Name(remote), Branch: ref.Name(tracked)}); err != nil {
+			return err
+		}
+		return a.PrintCheckout(ctx, r, done)
+	})
+}
+
+// PrintCheckout reports a checkout.
+func (a Commands) PrintCheckout(ctx context.Context, r repo.API, done repo.Checkout) error {
 	if a.UI.JSON {
 		return a.UI.PrintJSON(CheckoutJSON{string(done.Branch), string(done.Tag), done.Block, done.Created, done.Left, done.Carried})
 	}

@@ -3,6 +3,7 @@ package history
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"aergo/cmd/aergo/share"
 	"aergo/cmd/aergo/ui"
@@ -26,6 +27,12 @@ func (a Commands) logGraph(ctx context.Context, r repo.API, o logOptions) error 
 		if o.oneline {
 			a.printLanes(before)
 			a.printOneline(own+" ", b, o)
+			a.printLanes(after)
+			return a.UI.Failed()
+		}
+		if o.pretty != nil {
+			a.printLanes(before)
+			a.printPretty(ctx, r, b, o, own+" ", strings.ReplaceAll(own, "*", "|")+" ")
 			a.printLanes(after)
 			return a.UI.Failed()
 		}

@@ -31,6 +31,7 @@ type logOptions struct {
 	merges, firstParent  bool
 	grep                 *regexp.Regexp // nil for any message
 	decorate             bool
+	pretty               *prettyFormat // nil without --format
 
 	skipsForwards bool                    // leave out the merges that stand for another commit
 	labels        map[object.Hash][]label // nil unless commits are decorated
@@ -40,13 +41,16 @@ type logOptions struct {
 func (a Commands) Log() *cobra.Command {
 	var o logOptions
 	var since, until, grep string
-	var ignoresCase bool
+	var format prettyFlags
 	c := &cobra.Command{
 		Use:   "log [REV|REV..REV] [TABLE [KEY]]",
 		Short: "Show the commit history",
 		Long: `List the commits that lead to a revision, newest first. A..B lists the commits
 that B has and A lacks. With a table or a row, list only the commits that
 changed it. See aergo help revisions for the ways to name a commit.
+
+-S lists the commits that changed how often a table has a text. It reads each
+row as its cells with commas between them. -i makes -S and --grep ignore case.
 
 A push or a pull may make a merge where git would fast-forward. Such a merge is
 listed only with --first-parent or --graph. --json lists the branch's own chain
@@ -59,6 +63,7 @@ accepted but that are not yet final are on network/BRANCH.`,
   aergo log -3 -p
   aergo log accounts ada
   aergo log master..feature --author ben --since "2 weeks ago"
+  aergo log -S Basel --format "%h %as %an: %s"
   aergo log --graph -n 20`,
 		Args:              cli.ExpectArgs(0, 3),
 		ValidArgsFunction: a.Complete(cli.RevisionNames, cli.TableNames),
@@ -73,7 +78,10 @@ accepted but that are not yet final are on network/BRANCH.`,
 			if o.search.Until, err = a.ParseTime(until); err != nil {
 				return err
 			}
-			if o.grep, err = compileGrep(grep, ignoresCase); err != nil {
+			if o.grep, err = compileGrep(grep, o.search.IgnoresCase); err != nil {
+				return err
+			}
+			if err := o.setFormat(c, format); err != nil {
 				return err
 			}
 			o.search.Merged = !o.firstParent && !o.excluded && (!a.UI.JSON || o.graph || o.noMerges || o.search.AllRefs)
@@ -84,33 +92,57 @@ accepted but that are not yet final are on network/BRANCH.`,
 			return a.log(c.Context(), args, o)
 		},
 	}
+	c.Flags().StringVar(&since, "since", "", "list only commits since `TIME`: 2026-01-31, 12h, 2 weeks ago")
+	c.Flags().StringVar(&until, "until", "", "list only commits until `TIME`; a date means its start")
+	c.Flags().StringVar(&grep, "grep", "", "list only commits whose message matches the regular expression `TEXT`")
+	format.add(c)
+	o.addFlags(c)
+	return c
+}
+
+// setFormat reads --format, and refuses the options that lack a value or cannot be combined with it.
+func (o *logOptions) setFormat(c *cobra.Command, format prettyFlags) (err error) {
+	switch {
+	case c.Flags().Changed("search") && o.search.Text == "":
+		return cli.Usagef("for example: aergo log -S Basel", "log: -S needs a text")
+	case format.format == "oneline" || o.oneline && !format.isSet:
+		o.oneline, format.format, format.isSet = true, "oneline", true
+		_, err = format.parse() // for --date
+	default:
+		o.oneline = false
+		o.pretty, err = format.parse()
+	}
+	if err == nil && o.excluded && (o.oneline || o.pretty != nil) {
+		return cli.Usagef("leave one of the options out", "log: --excluded has a format of its own")
+	}
+	return err
+}
+
+func (o *logOptions) addFlags(c *cobra.Command) {
 	f := c.Flags()
+	f.StringVarP(&o.search.Text, "search", "S", "", "list only commits that added or removed `TEXT`")
 	f.IntVarP(&o.search.Limit, "limit", "n", 0, "list at most `N` commits; -3 is short for -n 3")
 	f.BoolVarP(&o.patch, "patch", "p", false, "show the rows that each commit changed")
 	f.BoolVar(&o.stat, "stat", false, "count the rows that each commit changed, by table")
 	f.BoolVar(&o.oneline, "oneline", false, "print only the hash and message of each commit")
 	f.StringVar(&o.search.Author, "author", "", "list only commits whose author's name contains `NAME`")
-	f.StringVar(&since, "since", "", "list only commits since `TIME`: 2026-01-31, 12h, 2 weeks ago")
-	f.StringVar(&until, "until", "", "list only commits until `TIME`; a date means its start")
 	f.BoolVar(&o.graph, "graph", false, "draw the graph of branches and merges")
 	f.BoolVar(&o.excluded, "excluded", false, "list only commits that left out changes, with those changes")
 	f.BoolVar(&o.reverse, "reverse", false, "list the selected commits oldest first")
 	f.BoolVar(&o.noMerges, "no-merges", false, "list no merges")
 	f.BoolVar(&o.merges, "merges", false, "")
-	f.StringVar(&grep, "grep", "", "list only commits whose message matches the regular expression `TEXT`")
-	f.BoolVarP(&ignoresCase, "regexp-ignore-case", "i", false, "")
+	f.BoolVarP(&o.search.IgnoresCase, "regexp-ignore-case", "i", false, "")
 	cli.HideFlags(c, "merges", "regexp-ignore-case")
 	f.BoolVar(&o.firstParent, "first-parent", false, "list merges instead of the commits that they brought")
 	f.BoolVar(&o.search.AllRefs, "all", false, "list the commits of all branches and tags")
 	f.BoolVar(&o.decorate, "decorate", false, "name the branches and tags at each commit (default: on a terminal)")
 	c.MarkFlagsMutuallyExclusive("graph", "excluded", "patch", "stat")
-	for _, other := range []string{"oneline", "reverse", "no-merges", "merges", "grep", "all"} {
+	for _, other := range []string{"oneline", "reverse", "no-merges", "merges", "grep", "search", "all"} {
 		c.MarkFlagsMutuallyExclusive("excluded", other)
 	}
 	c.MarkFlagsMutuallyExclusive("graph", "reverse")
 	c.MarkFlagsMutuallyExclusive("graph", "no-merges")
 	c.MarkFlagsMutuallyExclusive("graph", "first-parent")
-	return c
 }
 
 func (a Commands) log(ctx context.Context, args []string, o logOptions) error {
@@ -121,9 +153,9 @@ func (a Commands) log(ctx context.Context, args []string, o logOptions) error {
 		if o.graph && (o.hasFilters() || o.search.Without != "") {
 			return cli.Usagef("leave out --graph", "log: --graph cannot be combined with a range or a filter")
 		}
-		if o.decorate && !a.UI.JSON {
+		if (o.decorate || o.pretty.usesLabels()) && !a.UI.JSON {
 			var err error
-			if o.labels, err = loadLabels(ctx, r); err != nil {
+			if o.labels, err = loadLabels(ctx, r, o.skipsForwards); err != nil {
 				return err
 			}
 		}
@@ -183,6 +215,9 @@ func (a Commands) logChain(ctx context.Context, r repo.API, o logOptions) error 
 		case o.oneline:
 			a.printOneline("", b, o)
 			return a.UI.Failed()
+		case o.pretty != nil:
+			a.printPretty(ctx, r, b, o, "", "")
+			return a.UI.Failed()
 		case t == nil:
 			t = a.UI.Table(a.logColumns(b)...)
 		}
@@ -205,16 +240,24 @@ func (a Commands) logChanges(ctx context.Context, r repo.API, o logOptions) erro
 	n := 0
 	return o.each(ctx, r, func(b repo.Block) error {
 		n++
-		if !a.UI.JSON {
+		switch {
+		case a.UI.JSON:
+			if err := a.UI.PrintJSON(shape.OfBlock(b)); err != nil {
+				return err
+			}
+		case o.pretty != nil:
+			a.printPretty(ctx, r, b, o, "", "")
+		default:
 			a.printHeadline(b, o, n > 1)
-		} else if err := a.UI.PrintJSON(shape.OfBlock(b)); err != nil {
-			return err
 		}
 		if err := a.UI.Failed(); err != nil || len(b.Parents) == 0 {
 			return err
 		}
 		if len(b.Parents) > 1 && o.skipsForwards && !b.LacksMerged { // as in git, its commits show these rows
 			return nil
+		}
+		if o.pretty != nil && o.pretty.isNamed && !a.UI.JSON {
+			a.UI.Printf("\n")
 		}
 		err := a.printChanges(ctx, r, b, o)
 		if errors.Is(err, repo.ErrBeyond) && o.search.Merged {
@@ -230,6 +273,9 @@ const noteNoRows = "this shallow clone lacks the rows before this commit; to see
 func (a Commands) printChanges(ctx context.Context, r repo.API, b repo.Block, o logOptions) error {
 	before, after := b.Parents[0].String(), b.ID.String()
 	r = tables.New(a.App).HideBookkeeping(r)
+	if o.search.Text != "" && o.search.Table == "" { // git too shows only the files that match
+		r = tables.OnlyTables(r, b.FoundIn)
+	}
 	if o.stat {
 		_, err := tables.New(a.App).DiffStat(ctx, r, before, after, o.search.Table)
 		return err

@@ -2,6 +2,7 @@ package history
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
@@ -19,8 +20,8 @@ type label struct {
 }
 
 // loadLabels returns the branches, tags and remote branches by the commits that they point to, in git's
-// colours.
-func loadLabels(ctx context.Context, r repo.API) (map[object.Hash][]label, error) {
+// colours. With skipsForwards, a merge passes its labels on to the commit that stands for it.
+func loadLabels(ctx context.Context, r repo.API, skipsForwards bool) (map[object.Hash][]label, error) {
 	branches, current, err := r.Branches(ctx)
 	if err != nil {
 		return nil, err
@@ -50,7 +51,24 @@ func loadLabels(ctx context.Context, r repo.API) (map[object.Hash][]label, error
 			labels[b.Head] = append(labels[b.Head], label{string(remote.Name + "/" + b.Name), ui.Red})
 		}
 	}
+	if skipsForwards {
+		passLabelsOn(ctx, r, labels)
+	}
 	return labels, nil
+}
+
+func passLabelsOn(ctx context.Context, r repo.API, labels map[object.Hash][]label) {
+	for _, id := range slices.SortedFunc(maps.Keys(labels), object.Hash.Compare) {
+		shown, err := r.FindCommit(ctx, id)
+		if err != nil || shown == id { // the tag of an erasure names no commit
+			continue
+		}
+		if strings.HasPrefix(labels[id][0].text, "HEAD -> ") {
+			labels[shown] = slices.Concat(labels[id], labels[shown])
+		} else {
+			labels[shown] = slices.Concat(labels[shown], labels[id])
+		}
+	}
 }
 
 // formatLabels formats labels as in "(master, tag: v1)". It returns "" if there are none.

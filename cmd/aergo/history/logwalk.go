@@ -38,11 +38,11 @@ func (o *logOptions) eachNewestFirst(ctx context.Context, r repo.API, fn func(re
 	search, listed := o.search, 0
 	search.Limit = 0 // skipped merges do not count
 	err := r.SearchLog(ctx, search, func(b repo.Block) error {
+		if search.Text != "" && len(b.FoundIn) == 0 {
+			return cli.Usagef("restart the daemon that serves this repository", "log: the daemon is too old for -S")
+		}
 		isAskedFor := len(b.Parents) == 1 && search.Table != "" // a network's bookkeeping in this table
 		if o.skipsForwards && !b.StandsFor.IsZero() && !isAskedFor {
-			if labels := o.labels[b.ID]; labels != nil {
-				o.labels[b.StandsFor] = append(labels, o.labels[b.StandsFor]...)
-			}
 			return nil
 		}
 		if o.noMerges && len(b.Parents) > 1 && (!b.LacksMerged || !b.IsRoutineMerge()) {
@@ -68,7 +68,8 @@ func (o *logOptions) eachNewestFirst(ctx context.Context, r repo.API, fn func(re
 }
 
 func (o *logOptions) hasFilters() bool {
-	return o.merges || o.grep != nil || o.search.Table != "" || o.search.Author != "" || !o.search.Since.IsZero() || !o.search.Until.IsZero()
+	s := &o.search
+	return o.merges || o.grep != nil || s.Table != "" || s.Author != "" || s.Text != "" || !s.Since.IsZero() || !s.Until.IsZero()
 }
 
 // compileGrep returns the pattern of --grep, or nil for none. As in git, ^ and $ match at each line.

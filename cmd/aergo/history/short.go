@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/cmd/aergo/share"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
@@ -64,8 +65,12 @@ func (a Commands) printShortBranch(ctx context.Context, r repo.API) error {
 	if err != nil {
 		return err
 	}
+	tracked, err := share.FindUpstream(ctx, r, st.Branch)
+	if err != nil {
+		return err
+	}
 
-	line, upstream := cmp.Or(string(st.Branch), "HEAD (no branch)"), string(repo.DefaultRemote+"/"+st.Branch)
+	line, upstream := cmp.Or(string(st.Branch), "HEAD (no branch)"), tracked.String()
 	if _, err := r.Resolve(ctx, upstream); err == nil {
 		line += "..." + upstream
 	}

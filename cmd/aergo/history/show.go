@@ -21,25 +21,41 @@ import (
 func (a Commands) Show() *cobra.Command {
 	var patch bool
 	var view tables.DiffView
+	var format prettyFlags
 	c := &cobra.Command{
-		Use:               "show [REV]",
-		Short:             "Show a commit, its authors, its conflicts and its changes",
-		Example:           "  aergo show\n  aergo show master~1 --stat",
+		Use:   "show [REV|REV:FILE]",
+		Short: "Show a commit and its changes, or a file at a commit",
+		Long: `Show a commit, its authors, its conflicts and its changes.
+
+REV:FILE prints a file as it was at that commit, a table as CSV, or the list of
+a folder's files. Paths begin at the top of the repository, or with ./ here.`,
+		Example:           "  aergo show\n  aergo show master~1 --stat\n  aergo show v1:prices.xlsx > old.xlsx",
 		Args:              cli.ExpectArgs(0, 1),
-		ValidArgsFunction: a.Complete(cli.RevisionNames),
+		ValidArgsFunction: a.completeShown,
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
-			if a.UI.JSON && !patch && view == (tables.DiffView{}) { // programs expect one line
+			pretty, err := format.parse()
+			if err != nil {
+				return err
+			}
+			if rev, name, ok := cutRevision(ctx, r, cli.Arg(args, 0)); ok {
+				if !view.ShowsCells() || len(view.Ignored) > 0 || pretty != nil {
+					return cli.Usagef("leave out the options, or :"+ui.Clean(name), "show: the options are for a commit, not a file")
+				}
+				return a.showFile(ctx, r, rev, name)
+			}
+			if a.UI.JSON && !patch && view.ShowsCells() { // programs expect one line
 				view.None = true
 			}
-			return a.show(ctx, r, cli.Arg(args, 0), view)
+			return a.show(ctx, r, cli.Arg(args, 0), view, pretty)
 		}),
 	}
 	c.Flags().BoolVarP(&patch, "patch", "p", false, "with --json, also print the rows that it changed")
-	view.AddFlags(c)
+	tables.New(a.App).AddViewFlags(c, &view)
+	format.add(c)
 	return c
 }
 
-func (a Commands) show(ctx context.Context, r repo.API, rev string, view tables.DiffView) error {
+func (a Commands) show(ctx context.Context, r repo.API, rev string, view tables.DiffView, pretty *prettyFormat) error {
 	b, err := r.Show(ctx, rev)
 	if err != nil {
 		return cli.SuggestName(ctx, r, rev, cli.RevisionNames, err)
@@ -49,16 +65,25 @@ func (a Commands) show(ctx context.Context, r repo.API, rev string, view tables.
 			return err
 		}
 	}
+	o := logOptions{pretty: pretty, patch: !view.None, skipsForwards: true}
+	if pretty.usesLabels() {
+		if o.labels, err = loadLabels(ctx, r, true); err != nil {
+			return err
+		}
+	}
 	return a.Paged(ctx, func() error {
-		if a.UI.JSON {
+		switch {
+		case a.UI.JSON:
 			err = a.UI.PrintJSON(shape.OfBlockDetails(b))
-		} else {
+		case pretty != nil:
+			a.printPretty(ctx, r, b, o, "", "")
+		default:
 			a.printBlock(ctx, r, b)
 		}
 		if err != nil || view.None || len(b.Parents) == 0 {
 			return err
 		}
-		if !a.UI.JSON {
+		if !a.UI.JSON && (pretty == nil || len(pretty.parts) > 0) {
 			a.UI.Printf("\n")
 		}
 		printer := tables.New(a.App)

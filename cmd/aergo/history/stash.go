@@ -35,6 +35,7 @@ func (a Commands) Stash() *cobra.Command {
 branch matches its last commit. aergo stash pop applies them again, to whichever
 branch is current. Stashes are never pushed.`,
 		a.stashCommand("pop [N]", "Apply and remove the newest stash, or stash N", "Applied", a.popStash),
+		a.stashCommand("apply [N]", "Apply the newest stash, or stash N, and keep it", "Applied", a.applyStash),
 		a.stashCommand("drop [N]", "Discard the newest stash, or stash N", "Dropped", repo.API.DropStash),
 		&cobra.Command{
 			Use:   "list",
@@ -81,6 +82,26 @@ func (a Commands) popStash(r repo.API, ctx context.Context, n uint64) (repo.Stas
 	return s, cli.WithHint(mergeStashHint(all[at]), fmt.Errorf("stash %d: %w", all[at].N, err))
 }
 
+// applyStash calls ApplyStash. Like popStash, it merges the texts of files if only these are in the way.
+func (a Commands) applyStash(r repo.API, ctx context.Context, n uint64) (repo.Stash, error) {
+	s, err := r.ApplyStash(ctx, n)
+	if errors.Is(err, repo.ErrStale) {
+		apply := func() (isWhole bool, err error) {
+			_, err = r.ApplyStash(ctx, s.N)
+			return true, err
+		}
+		if !tables.New(a.App).RetryBesideForms(ctx, r, worktree.Retry{Base: s.Base.String(), Apply: apply}) {
+			hint := fmt.Sprintf("nothing has changed; aergo stash pop %d applies any changes that fit, and says how to merge the others", s.N)
+			return s, cli.WithHint(hint, fmt.Errorf("stash %d: %w", s.N, err))
+		}
+		err = nil
+	}
+	if err == nil && s.HasEvents {
+		a.UI.Note("stash %d has additions or calls, which count again each time that you apply or pop it", s.N)
+	}
+	return s, err
+}
+
 // popForms applies the rest of a stash if only the forms of files are in its way, and reports whether it has.
 func (a Commands) popForms(ctx context.Context, r repo.API, s repo.Stash) bool {
 	apply := func() (isWhole bool, err error) {
@@ -101,6 +122,8 @@ func (a Commands) stashCommand(use, short, done string, call func(repo.API, cont
 		Use:   use,
 		Short: short,
 		Args:  cli.ExpectArgs(0, 1),
+
+		ValidArgsFunction: a.Complete(stashNumbers),
 		RunE: func(c *cobra.Command, args []string) error {
 			n := uint64(0)
 			if len(args) == 1 && args[0] != "stash@{0}" { // git's name for the newest
@@ -112,6 +135,14 @@ func (a Commands) stashCommand(use, short, done string, call func(repo.API, cont
 			return a.changeStash(c.Context(), done, func(ctx context.Context, r repo.API) (repo.Stash, error) { return call(r, ctx, n) })
 		},
 	}
+}
+
+func stashNumbers(ctx context.Context, r repo.API) (words []string) {
+	all, _ := r.Stashes(ctx) // completion cannot report errors
+	for _, s := range all {
+		words = append(words, strconv.FormatUint(s.N, 10))
+	}
+	return words
 }
 
 func (a Commands) changeStash(ctx context.Context, done string, call func(context.Context, repo.API) (repo.Stash, error)) error {

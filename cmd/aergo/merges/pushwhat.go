@@ -22,6 +22,16 @@ type pushOptions struct {
 	args              []string
 	sides             sideFlags
 	dryRun, all, tags bool
+	tracks            bool
+}
+
+// trackPushed makes a branch track the one that it was pushed to. The push is done, so an error is a warning.
+func (a Commands) trackPushed(ctx context.Context, r repo.API, local ref.Name, p repo.PushResult) {
+	if p.Remote == "" {
+		a.UI.Warn("only a remote can be tracked; to give this one a name, run aergo remote add NAME REPOSITORY")
+	} else if err := share.Track(ctx, r, share.Upstream{Local: local, Remote: p.Remote, Branch: p.Branch}); err != nil {
+		a.UI.Warn("could not set the upstream: %v", err)
+	}
 }
 
 // pushAsTyped sends the branches or tags that the arguments and options name.

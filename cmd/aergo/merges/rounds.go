@@ -44,7 +44,8 @@ type SyncedJSON struct {
 // syncer runs the rounds of aergo sync, and remembers which problems it has reported.
 type syncer struct {
 	Commands
-	args    []string
+	typed   []string
+	args    []string // of this round, with the upstream
 	message string
 
 	done     SyncedJSON // the result of this round
@@ -72,8 +73,8 @@ func (a Commands) Sync() *cobra.Command {
 		Short: "Commit your edits, pull and push",
 		Long: `Commit your saved edits to working files and all other uncommitted changes, then
 pull, push, and write other people's changes into the files. The remote is
-origin unless you name another. Without -m, the commit message says which rows
-changed.
+origin, unless you name another or have chosen one with aergo branch -u. Without
+-m, the commit message says which rows changed.
 
 If a file cannot be read or is open in a spreadsheet, or if the remote is
 unreachable, sync reports that and does the rest. Conflicts are reported and
@@ -84,7 +85,7 @@ you stop it, and retries the steps that it skipped.`,
 		ValidArgsFunction: a.Complete(share.RemoteNames),
 		Annotations:       cli.WritesFiles.Annotations(),
 		RunE: func(c *cobra.Command, args []string) error {
-			s.args = args
+			s.typed = args
 			if every <= 0 || c.Flags().Changed("every") && !watch {
 				return cli.Usagef("for example: aergo sync --watch --every 30s", "sync: --every needs --watch and a positive duration")
 			}
@@ -179,6 +180,9 @@ func (s *syncer) runRound(ctx context.Context) error {
 	}
 
 	return s.WithRepository(ctx, func(r repo.API) (err error) {
+		if s.args, err = share.New(s.App).PushArguments(ctx, r, s.typed); err != nil {
+			return err
+		}
 		s.describe = func(done repo.CommitResult) string { return tables.DescribeCommit(ctx, r, done) }
 		s.names = cli.NewChangeNames(ctx, r)
 		s.advise = func(m *repo.MergeResult) { s.tryChoices(ctx, r, m) }

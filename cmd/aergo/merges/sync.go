@@ -60,8 +60,8 @@ func (a Commands) Fetch() *cobra.Command {
 		Use:   "fetch [REPOSITORY[:BRANCH]]",
 		Short: "Download a remote's commits without merging them",
 		Long: `Download a remote's branches and tags. Your own branches do not move; name the
-fetched ones as REMOTE/BRANCH in log, diff and merge. The remote is origin
-unless you name another.
+fetched ones as REMOTE/BRANCH in log, diff and merge. The remote is origin,
+unless you name another or have chosen one with aergo branch -u.
 
 In a shallow clone, --depth and --unshallow also download older commits. If a
 remote has pruned commits that you never fetched, --depth skips them.`,
@@ -86,7 +86,11 @@ remote has pruned commits that you never fetched, --depth skips them.`,
 				req.Depth = repo.Unshallow
 			}
 			return a.WithRepository(c.Context(), func(r repo.API) error {
-				remotes := []string{remote}
+				tracked, err := share.New(a.App).DefaultRemote(c.Context(), r)
+				if err != nil {
+					return err
+				}
+				remotes := []string{cmp.Or(remote, tracked)}
 				if everyRemote {
 					remotes = share.RemoteNames(c.Context(), r)
 				}
@@ -210,12 +214,16 @@ func (a Commands) Pull() *cobra.Command {
 		Short: "Fetch a remote's branch and merge it",
 		Long: `Fetch a branch from another repository and merge it into the current branch.
 REPOSITORY is a remote, a path or an address, and defaults to origin. BRANCH
-defaults to the name of the current branch.`,
+defaults to the name of the current branch. aergo branch -u changes both.`,
 		Example:           "  aergo pull origin:master\n  aergo pull ../ada:feature\n  aergo pull",
 		Args:              cli.ExpectArgs(0, 2),
 		ValidArgsFunction: a.Complete(share.RemoteNames),
 		Annotations:       cli.RefreshesFiles.Annotations(),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
+			args, err := share.New(a.App).PullArguments(ctx, r, args)
+			if err != nil {
+				return err
+			}
 			remote, branch := share.New(a.App).RemoteAndBranch(args)
 			return a.pull(ctx, r, args, flags.sides, repo.PullRequest{
 				Remote: remote, Branch: branch, Mode: flags.sides.mode(), Strict: flags.strict, Message: flags.message, Forward: flags.forward,
@@ -337,6 +345,16 @@ use --delete-anyway on a branch that is not their own.`,
 		if edit != nil {
 			return a.editRemoteBranch(ctx, r, remote, *edit)
 		}
+		if o.all || o.tags {
+			if remote == "" {
+				remote, err = share.New(a.App).DefaultRemote(ctx, r)
+			}
+		} else if args, err = share.New(a.App).PushArguments(ctx, r, args); err == nil {
+			remote, branch = share.New(a.App).RemoteAndBranch(args)
+		}
+		if err != nil {
+			return err
+		}
 		o.args, o.sides = args, flags.sides
 		return a.pushAsTyped(ctx, r, o,
 			repo.PushRequest{Remote: remote, Branch: branch, Mode: flags.sides.sourceMode(), Strict: flags.strict, Message: flags.message})
@@ -344,6 +362,7 @@ use --delete-anyway on a branch that is not their own.`,
 	flags.add(c, "the remote")
 	edits.add(c)
 	c.Flags().BoolVarP(&o.dryRun, "dry-run", "n", false, "show what would happen, and send nothing")
+	c.Flags().BoolVarP(&o.tracks, "set-upstream", "u", false, "then track the remote's branch, as after aergo branch -u")
 	c.Flags().BoolVar(&o.all, "all", false, "")
 	c.Flags().BoolVar(&o.tags, "tags", false, "")
 	cli.HideFlags(c, "all", "tags")
@@ -365,6 +384,9 @@ func (a Commands) push(ctx context.Context, r repo.API, o pushOptions, req repo.
 	}
 	if err == nil {
 		err = a.pushMergedForms(ctx, r, req, &p)
+	}
+	if err == nil && o.tracks && !dryRun && p.Left == "" {
+		a.trackPushed(ctx, r, req.From, p)
 	}
 	if err == nil && hasChosen(p.Merged) {
 		defer a.noteKept(o.sides, "the remote's values and discarded yours, like --take-other", "your values, like --keep-local")

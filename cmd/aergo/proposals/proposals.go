@@ -92,9 +92,13 @@ clone, the commands act on the proposals of origin.
 
 An approval applies to one commit, so the next push makes it stale. Nobody can
 approve their own work. aergo proposals rule protects a branch, so that only
-approved proposals can change it.`
+approved proposals can change it.
+
+show, diff and checkout also take a proposal's branch for its number. Without
+either, show and diff take the proposal of the current branch.`
 	c.Example = `  aergo proposals
   aergo proposals show 3
+  aergo proposals checkout 3
   aergo proposals comment 3 prices bolt price -m 'Is that net?'
   aergo proposals approve 3
   aergo proposals merge 3
@@ -102,7 +106,7 @@ approved proposals can change it.`
 	c.Args = cli.ExpectSubcommand
 
 	c.AddCommand(
-		a.list("list"), a.show(), a.diff(),
+		a.list("list"), a.show(), a.diff(), a.checkout(),
 		a.actCommand(proposal.Comment, "Comment on a proposal, or on a table, row or cell of it"),
 		a.actCommand(proposal.Approve, "Approve the commit of a proposal that you reviewed"),
 		a.actCommand(proposal.RequestChanges, "Request changes, and withdraw your approval"),

@@ -17,27 +17,22 @@ import (
 	"aergo/table/keytext"
 )
 
-// proposalCommand returns a subcommand that loads the proposal whose number is the first argument, and calls
-// show with it and the remaining arguments.
+// proposalCommand returns a subcommand that loads the proposal which the first argument names, and calls show
+// with it and the remaining arguments.
 func (a Commands) proposalCommand(
 	use, short string, most int, show func(ctx context.Context, r repo.API, d *proposal.Details, more []string) error,
 ) *cobra.Command {
 	var w remoteFlags
 	c := &cobra.Command{
-		Use: use, Short: short, Args: cli.ExpectArgs(1, most),
+		Use: use, Short: short, Args: cli.ExpectArgs(0, most), ValidArgsFunction: a.Complete(proposalNumbers, cli.TableNames),
 		RunE: func(c *cobra.Command, args []string) error {
 			ctx := c.Context()
-			number, err := parseNumber(args[0])
-			if err != nil {
-				return err
-			}
-
 			return a.withProposals(ctx, w, func(r repo.API, remote string) error {
-				d, err := r.Proposal(ctx, remote, number)
+				d, err := a.findProposal(ctx, r, remote, cli.Arg(args, 0))
 				if err != nil {
 					return err
 				}
-				return a.Paged(ctx, func() error { return show(ctx, r, &d, args[1:]) })
+				return a.Paged(ctx, func() error { return show(ctx, r, &d, args[min(len(args), 1):]) })
 			})
 		},
 	}
@@ -46,17 +41,20 @@ func (a Commands) proposalCommand(
 }
 
 func (a Commands) diff() *cobra.Command {
+	var view tables.DiffView
 	c := a.proposalCommand("diff NUMBER [TABLE]", "Show a proposal's changes, cell by cell", 2,
 		func(ctx context.Context, r repo.API, d *proposal.Details, more []string) error {
-			each := repo.WholeDifferences(ctx, r, tables.New(a.App).PrinterBetween(ctx, r, d.Base.String(), d.Head.String()))
-			return r.Diff(ctx, d.Base.String(), d.Head.String(), cli.Arg(more, 0), each)
+			of := tables.Comparison{From: d.Base.String(), To: d.Head.String(), Table: cli.Arg(more, 0)}
+			_, err := tables.New(a.App).PrintChanges(ctx, r, of, view)
+			return err
 		})
+	tables.New(a.App).AddViewFlags(c, &view)
 	tables.New(a.App).AddFormatFlag(c)
 	return c
 }
 
 func (a Commands) show() *cobra.Command {
-	return a.proposalCommand("show NUMBER", "Show a proposal, its commits, and its discussion", 1,
+	c := a.proposalCommand("show [NUMBER]", "Show a proposal, its commits, and its discussion", 1,
 		func(ctx context.Context, r repo.API, d *proposal.Details, _ []string) error {
 			if a.UI.JSON {
 				return a.UI.PrintJSON(shape.OfProposalDetails(*d))
@@ -73,6 +71,10 @@ func (a Commands) show() *cobra.Command {
 			a.printParagraphs(head, changes, conflictLines(d), eventLines(d), nextLines(d))
 			return nil
 		})
+	c.Aliases = []string{"view"}
+	c.Flags().BoolP("comments", "c", false, "") // gh needs it for the discussion
+	cli.HideFlags(c, "comments")
+	return c
 }
 
 func (a Commands) printParagraphs(all ...[]string) {

@@ -114,8 +114,16 @@ func (a Commands) Remote() *cobra.Command {
 		Use: "get-url NAME", Short: "Print the address of a remote", Hidden: true,
 		Args: cli.ExpectArgs(1, 1), RunE: a.InRepository(a.printAddress),
 	}
-	c := cli.NewGroup("remote", "List, add or remove remotes", "List, add or remove remotes. Without a subcommand, list them.", list, add, rm, getURL)
-	c.Example = "  aergo remote\n  aergo remote add ada ../ada\n  aergo remote rm ada"
+	setURL := &cobra.Command{
+		Use:               "set-url NAME REPOSITORY",
+		Short:             "Give a remote another address",
+		Args:              cli.ExpectArgs(2, 2),
+		ValidArgsFunction: a.completeRemoteThenPath,
+		RunE:              a.InRepository(a.setAddress),
+	}
+	c := cli.NewGroup("remote", "List, add or remove remotes", "List, add or remove remotes. Without a subcommand, list them.",
+		list, add, rm, getURL, setURL)
+	c.Example = "  aergo remote\n  aergo remote add ada ../ada\n  aergo remote set-url ada /mnt/team/ada\n  aergo remote rm ada"
 	c.RunE = list.RunE
 	return c
 }
@@ -151,6 +159,33 @@ func (a Commands) printAddress(ctx context.Context, r repo.API, args []string) e
 		}
 	}
 	return cmp.Or(err, fmt.Errorf("remote %q: %w", args[0], repo.ErrNoRemote))
+}
+
+func (a Commands) completeRemoteThenPath(c *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
+	if len(args) > 0 {
+		return nil, cobra.ShellCompDirectiveDefault
+	}
+	return a.Complete(RemoteNames)(c, args, typed)
+}
+
+func (a Commands) setAddress(ctx context.Context, r repo.API, args []string) error {
+	if args[1] == "" { // as a path, it would be the current folder
+		return cli.Usagef("usage: aergo remote set-url NAME REPOSITORY", "remote set-url: the address is empty")
+	}
+	url, err := a.Address(args[1])
+	if err != nil {
+		return err
+	}
+	if err := r.SetRemoteURL(ctx, ref.Name(args[0]), url); err != nil {
+		return err
+	}
+	all, err := r.Remotes(ctx)
+	for _, x := range all {
+		if string(x.Name) == args[0] {
+			return a.UI.Result(remoteShape(x), "Remote %s is now at %s\n", x.Name, ui.Clean(x.URL))
+		}
+	}
+	return err
 }
 
 func remoteShape(x repo.RemoteInfo) RemoteJSON {

@@ -14,8 +14,8 @@ import (
 
 const about = `Run SQL statements, separated by semicolons. Without STATEMENT, read them from
 standard input, or show a prompt on a terminal. Arithmetic is exact. TABLE AS OF
-'REV' reads an earlier revision, and aergo_log, aergo_diff, aergo_history and
-aergo_blame hold the history.
+'REV' reads an earlier revision, and aergo_log, aergo_diff, aergo_changes,
+aergo_history and aergo_blame hold the history.
 
 --dialect postgres, or AERGO_SQL_DIALECT=postgres, gives the SQL and the answers
 of PostgreSQL. The default dialect, aergo, is based on SQLite's.

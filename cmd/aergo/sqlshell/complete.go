@@ -13,7 +13,7 @@ NULL OF OFFSET ON OR ORDER OVER PARTITION PRIMARY
 RECURSIVE RENAME ROLLBACK SELECT SET SUM TABLE THEN TO UNION UPDATE USING VALUES WHEN WHERE WITH`
 
 var ledgerTables = []string{
-	"aergo_blame", "aergo_branches", "aergo_columns", "aergo_conflicts", "aergo_diff", "aergo_excluded",
+	"aergo_blame", "aergo_branches", "aergo_changes", "aergo_columns", "aergo_conflicts", "aergo_diff", "aergo_excluded",
 	"aergo_history", "aergo_indexes", "aergo_log", "aergo_status", "aergo_tables", "aergo_tags",
 }
 

@@ -16,12 +16,11 @@ func inspectOptions() []Habit {
 		},
 		{"diff --data, diff --schema", "aergo diff shows the cells and the columns that differ"},
 		{"diff --from, diff --to, diff -r, diff -o", "aergo diff FROM TO compares two revisions; --json is for programs"},
+		{"diff -I, diff --ignore-matching-lines", "aergo diff --ignore-column COLUMN leaves a column out"},
 		{"diff --where", "aergo sql can filter the changes in the table aergo_diff"},
-		{"log --pretty, log --format, log --template, log -T, log -o", "aergo log --oneline is short; aergo log --json is for programs"},
-		{
-			"log -S, log -G, log -L",
-			"aergo log TABLE KEY lists the commits that changed a row; aergo sql can search the table aergo_history",
-		},
+		{"log --template, log -T, log -o", "aergo log --format FORMAT takes git's placeholders; aergo log --json is for programs"},
+		{"log -G, log --pickaxe-regex", "aergo log -S TEXT finds a plain text; aergo sql can search the table aergo_changes"},
+		{"log -L", "aergo log TABLE KEY lists the commits that changed a row"},
 		{"log -a", "aergo log --graph --all draws all branches and merges"},
 		{"log -r, log --revisions", "aergo log REV lists a revision's history, and aergo log A..B the commits that B has and A lacks"},
 		{"log --name-only, log --name-status", "aergo log --stat counts the rows by table"},
@@ -63,10 +62,7 @@ func branchOptions() []Habit {
 			"branch --force, branch -f",
 			"aergo reset --hard REV moves this branch back; aergo branch -D NAME deletes a branch so that you can recreate it",
 		},
-		{
-			"branch --set-upstream-to, branch -u, branch --track",
-			"a branch tracks the remote branch of the same name; aergo pull REMOTE:BRANCH pulls another",
-		},
+		{"branch --track, branch -t", "aergo checkout -b NAME --track REMOTE/BRANCH creates a branch that tracks another"},
 		{
 			"checkout --force, checkout -f, switch --force, switch -f, switch --discard-changes",
 			"uncommitted changes stay with their branch; to discard them, run aergo restore before aergo checkout BRANCH",
@@ -95,6 +91,10 @@ func branchOptions() []Habit {
 func remoteOptions() []Habit {
 	return []Habit{
 		{"clone --mirror, clone --no-checkout", "aergo clone REPOSITORY DIR --no-files creates a clone without working files"},
+		{
+			"remote set-url --push, remote set-url --add, remote set-url --delete",
+			"a remote has one address; aergo remote add NAME REPOSITORY adds another remote",
+		},
 		{"clone --single-branch", "aergo clone REPOSITORY --at REV fetches only the history of one revision"},
 		{"pull --rebase, pull -r", noRebase + "aergo pull"},
 		{"push --force, push -f, push --force-with-lease", "a remote's history is never replaced; aergo revert reverses a pushed commit"},

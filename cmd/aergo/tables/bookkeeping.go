@@ -26,6 +26,25 @@ func (f *bookkeepingFilter) Diff(ctx context.Context, from, to, tableName string
 	})
 }
 
+// tableFilter is a repository whose Diff leaves out all but some tables.
+type tableFilter struct {
+	repo.API
+	names []string
+}
+
+// Diff implements repo.API.
+func (f tableFilter) Diff(ctx context.Context, from, to, tableName string, fn func(repo.Difference) error) error {
+	return f.API.Diff(ctx, from, to, tableName, func(d repo.Difference) error {
+		if !slices.Contains(f.names, d.Table) {
+			return nil
+		}
+		return fn(d)
+	})
+}
+
+// OnlyTables returns r for printing the differences in some tables.
+func OnlyTables(r repo.API, names []string) repo.API { return tableFilter{r, names} }
+
 // HideBookkeeping returns r for printing differences to people. Programs get all differences.
 func (a Commands) HideBookkeeping(r repo.API) repo.API {
 	if a.UI.JSON {

@@ -19,6 +19,7 @@ import (
 	"aergo/table"
 	"aergo/table/value"
 	"aergo/worktree"
+	"aergo/worktree/linetable"
 )
 
 // A Comparison names two states of the tables.
@@ -26,25 +27,78 @@ type Comparison struct {
 	From, To  string // as in repo.API.Diff
 	Table     string // empty for all
 	WithEdits bool   // the edits in working files count too
+	OnlyRows  bool   // the order and spelling of a file's rows do not count
 }
 
 // A DiffView holds the options that say how to print differences. The zero value prints every cell.
-type DiffView struct{ Stat, Names, NamesAndStatus, None bool }
+type DiffView struct {
+	Stat, Names, NamesAndStatus, None bool
+	Ignored                           []string // columns, each as COLUMN or TABLE.COLUMN
+}
 
-// AddFlags adds the options to a command.
-func (v *DiffView) AddFlags(c *cobra.Command) {
+// ShowsCells reports whether the view prints the cells, and no summary.
+func (v DiffView) ShowsCells() bool { return !v.Stat && !v.Names && !v.NamesAndStatus && !v.None }
+
+// AddViewFlags adds the options of a view to a command.
+func (a Commands) AddViewFlags(c *cobra.Command, v *DiffView) {
 	f := c.Flags()
 	f.BoolVar(&v.Stat, "stat", false, "count the rows that differ, by table")
 	f.BoolVar(&v.Names, "name-only", false, "list only the files and tables that differ")
 	f.BoolVar(&v.NamesAndStatus, "name-status", false, "")
 	f.BoolVarP(&v.None, "no-patch", "s", false, "")
+	f.StringSliceVar(&v.Ignored, "ignore-column", nil, "leave out `COLUMN`, or TABLE.COLUMN, and the rows that differ only there; repeatable")
 	cli.HideFlags(c, "name-status", "no-patch")
 	c.MarkFlagsMutuallyExclusive("stat", "name-only", "name-status", "no-patch")
+	_ = c.RegisterFlagCompletionFunc("ignore-column", a.Complete(columnNames))
+}
+
+// columnNames completes the columns of all tables, except their keys.
+func columnNames(ctx context.Context, r repo.API) (names []string) {
+	_ = eachSchema(ctx, r, Comparison{}, func(_ string, schema *table.Schema) { // completion cannot report errors
+		for i := 0; schema != nil && i < len(schema.Columns); i++ {
+			if name := schema.Columns[i].Name; !slices.Contains(schema.Key, name) && !linetable.Is(schema) {
+				names = append(names, name)
+			}
+		}
+	})
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// listEdited returns the edited working files that a comparison includes.
+func (a Commands) listEdited(
+	ctx context.Context, r repo.API, of Comparison, ignored ignoredColumns,
+) (edited []worktree.FileStatus, _ error) {
+	if !of.WithEdits {
+		return nil, nil
+	}
+	err := a.withFiles(r, func(t *worktree.Tree) (err error) {
+		if edited, err = t.Status(ctx); err != nil {
+			return err
+		}
+		edited = slices.DeleteFunc(edited, func(e worktree.FileStatus) bool {
+			return !e.IsUsable() || of.Table != "" && e.Table != of.Table
+		})
+		edited, err = ignored.recount(ctx, t, edited)
+		return err
+	})
+	return edited, err
 }
 
 // PrintChanges prints the differences between two states, and reports whether there are any.
 func (a Commands) PrintChanges(ctx context.Context, r repo.API, of Comparison, v DiffView) (differ bool, err error) {
-	if v == (DiffView{}) {
+	ignored := ignoredColumns(v.Ignored)
+	if len(ignored) > 0 {
+		edited, err := a.listEdited(ctx, r, of, nil)
+		if err != nil {
+			return false, err
+		}
+		if err := ignored.check(ctx, r, of, edited); err != nil {
+			return false, err
+		}
+		r, of.OnlyRows = columnFilter{r, ignored}, true
+	}
+	if v.ShowsCells() {
 		show := a.PrinterBetween(ctx, r, of.From, of.To)
 		err := r.Diff(ctx, of.From, of.To, of.Table, repo.WholeDifferences(ctx, r, func(d repo.Difference) error {
 			differ = true
@@ -53,22 +107,13 @@ func (a Commands) PrintChanges(ctx context.Context, r repo.API, of Comparison, v
 		if err != nil || !of.WithEdits {
 			return differ, err
 		}
-		edited, err := a.diffFiles(ctx, r, of.Table)
+		edited, err := a.diffFiles(ctx, r, of.Table, ignored)
 		return differ || edited, err
 	}
 
-	var edited []worktree.FileStatus
-	if of.WithEdits {
-		err := a.withFiles(r, func(t *worktree.Tree) (err error) {
-			edited, err = t.Status(ctx)
-			return err
-		})
-		if err != nil {
-			return false, err
-		}
-		edited = slices.DeleteFunc(edited, func(e worktree.FileStatus) bool {
-			return !e.IsUsable() || of.Table != "" && e.Table != of.Table
-		})
+	edited, err := a.listEdited(ctx, r, of, ignored)
+	if err != nil {
+		return false, err
 	}
 	if v.Stat || a.UI.JSON && !v.None {
 		return a.DiffStat(ctx, r, of.From, of.To, of.Table, edited...)
@@ -117,8 +162,8 @@ func ChangedNames(ctx context.Context, r repo.API, of Comparison) (map[string]st
 		}
 		return nil
 	}
-	if err := r.Diff(ctx, of.From, of.To, "", note); err != nil {
-		return nil, err
+	if err := r.Diff(ctx, of.From, of.To, "", note); err != nil || of.OnlyRows {
+		return status, err
 	}
 	return status, ignoreLeftOut(r.Diff(ctx, of.From, of.To, query.LayoutTable, note))
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -36,10 +37,14 @@ func (a Commands) Diff() *cobra.Command {
 edits to working files. With one revision, compare it with the current data;
 with two, compare them with each other. A...B shows what B has changed since it
 parted from A. The time depends on the number of differences, not on the size of
-the tables.`,
+the tables.
+
+--format csv has a line for each cell, and is safe to open in a spreadsheet: an
+apostrophe guards texts that would run as formulas.`,
 		Example: `  aergo diff
   aergo diff master feature accounts
   aergo diff v1 v2 --stat
+  aergo diff v1 v2 --ignore-column updated --format csv > changes.csv
   aergo diff --no-index old.csv new.csv`,
 		Args:              cli.ExpectArgs(0, 3),
 		ValidArgsFunction: a.Complete(cli.RevisionNames, cli.RevisionNames, cli.TableNames),
@@ -50,7 +55,7 @@ the tables.`,
 	}
 	f := c.Flags()
 	f.StringVarP(&o.table, "table", "t", "", "show only the rows of `TABLE`")
-	o.view.AddFlags(c)
+	a.AddViewFlags(c, &o.view)
 	f.BoolVar(&o.cached, "cached", false, "leave out the edits to working files that you have not added")
 	f.BoolVar(&o.exitCode, "exit-code", false, "exit with 1 if anything differs; with -q, print nothing")
 	a.addNoIndex(c, &o)
@@ -257,6 +262,13 @@ func (a Commands) DiffStat(
 		m.Begin("", columns...)
 		for _, c := range counts {
 			m.Row(cli.TableTitle(c.Table), cli.Number(c.Added), cli.Number(c.Removed), cli.Number(c.Changed))
+		}
+		return len(counts) > 0, nil
+	}
+	if out := a.UI.CSV; out != nil {
+		out.Begin("table", "added", "removed", "changed")
+		for _, c := range counts {
+			out.Row(c.Table, fmt.Sprint(c.Added), fmt.Sprint(c.Removed), fmt.Sprint(c.Changed))
 		}
 		return len(counts) > 0, nil
 	}

@@ -3,6 +3,7 @@ package tables
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -19,7 +20,7 @@ import (
 // DiffPrinter returns a function that prints differences whose new side is the revision rev. On a terminal it
 // labels rows with their names at that revision, and lists fields in the order of the table's columns.
 func (a Commands) DiffPrinter(ctx context.Context, r repo.API, rev string) func(repo.Difference) error {
-	if !a.UI.IsTerminal && a.UI.Markdown == nil || a.UI.JSON {
+	if !a.UI.IsTerminal && a.showsLines() || a.UI.JSON {
 		return a.PrintDifference
 	}
 
@@ -28,9 +29,11 @@ func (a Commands) DiffPrinter(ctx context.Context, r repo.API, rev string) func(
 		if d.Schema {
 			return a.PrintDifference(d)
 		}
-		row := rowDiffOf(d)
+		row := a.rowDiffOf(d)
 		slices.SortStableFunc(row.Fields, func(x, y ui.FieldDiff) int { return order.Compare(ctx, d.Table, x.Name, y.Name) })
-		row.Name = display.DifferenceName(d, func(key string) (repo.Row, error) { return r.Get(ctx, d.Table, key, rev) })
+		if a.UI.CSV == nil {
+			row.Name = display.DifferenceName(d, func(key string) (repo.Row, error) { return r.Get(ctx, d.Table, key, rev) })
+		}
 		a.UI.PrintRowDiff(row)
 		return a.UI.Failed()
 	}
@@ -38,15 +41,24 @@ func (a Commands) DiffPrinter(ctx context.Context, r repo.API, rev string) func(
 
 // AddFormatFlag adds --format to a command that prints differences, and whose RunE is set.
 func (a Commands) AddFormatFlag(c *cobra.Command) {
-	format := c.Flags().String("format", "", "print as `FORMAT`: text or markdown (default: text)")
+	format := c.Flags().String("format", "", "print as `FORMAT`: text, csv or markdown (default: text)")
+	formats := []string{"text", "csv", "markdown"}
+	_ = c.RegisterFlagCompletionFunc("format", cobra.FixedCompletions(formats, cobra.ShellCompDirectiveNoFileComp))
 	run := c.RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
 		switch {
 		case *format == "" || *format == "text":
-		case *format != "markdown":
-			return cli.Usagef("use text or markdown; programs can read --json", "unknown format %q", *format)
+		case !slices.Contains(formats, *format):
+			return cli.Usagef("use text, csv or markdown; programs can read --json", "unknown format %q", *format)
 		case a.UI.JSON || c.Flags().Changed("name-only") || c.Flags().Changed("name-status"):
-			return cli.Usagef("leave one of the options out", "--format markdown goes with neither --json nor a list of names")
+			return cli.Usagef("leave one of the options out", "--format %s goes with neither --json nor a list of names", *format)
+		case *format == "csv":
+			a.UI.BeginCSV()
+			err := run(c, args)
+			if err == nil || errors.Is(err, cli.ErrNo) {
+				a.UI.EndCSV()
+			}
+			return err
 		default:
 			defer a.UI.BeginMarkdown()()
 		}
@@ -99,7 +111,7 @@ func (a Commands) PrintDifference(d repo.Difference) error {
 	switch {
 	case a.UI.JSON:
 		return a.UI.PrintJSON(shape.OfDifference(d))
-	case d.Schema && a.UI.Markdown != nil:
+	case d.Schema && !a.showsLines():
 		row := ui.RowDiff{Table: d.Table, Kind: "columns"}
 		for _, f := range d.Fields {
 			row.Fields = append(row.Fields, ui.FieldDiff{New: new(display.DescribeSchemaField(f))})
@@ -108,9 +120,21 @@ func (a Commands) PrintDifference(d repo.Difference) error {
 	case d.Schema:
 		a.printColumns(d)
 	default:
-		a.UI.PrintRowDiff(rowDiffOf(d))
+		a.UI.PrintRowDiff(a.rowDiffOf(d))
 	}
 	return a.UI.Failed()
+}
+
+// rowDiffOf describes a row for the output's format.
+func (a Commands) rowDiffOf(d repo.Difference) ui.RowDiff {
+	if a.UI.CSV == nil {
+		return rowDiffOf(d)
+	}
+	row := ui.RowDiff{Table: d.Table, Key: keytext.Format(d.Key), Kind: ui.ChangeKind(d.Kind)}
+	for _, f := range display.DescribeForms(d).Fields {
+		row.Fields = append(row.Fields, ui.FieldDiff{Name: f.Name, Old: new(cellText(f.Old)), New: new(cellText(f.New))})
+	}
+	return row
 }
 
 func rowDiffOf(d repo.Difference) ui.RowDiff {
@@ -130,6 +154,14 @@ func rowDiffOf(d repo.Difference) ui.RowDiff {
 		row.Fields = append(row.Fields, out)
 	}
 	return row
+}
+
+// cellText formats a value in full for a cell of CSV, where null is empty.
+func cellText(enc []byte) string {
+	if value.KindOf(enc) == value.KindNull {
+		return ""
+	}
+	return string(value.AppendPlain(nil, enc))
 }
 
 // plainTexts formats an old and a new value for a diff. The results share one string, to save allocations.

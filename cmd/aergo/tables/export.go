@@ -190,6 +190,12 @@ func openExisting(path string) (*os.File, error) {
 	return os.Open(path)
 }
 
+// ExportCSV writes a table at a revision as aergo export does.
+func (a Commands) ExportCSV(ctx context.Context, r repo.API, tableName, rev string, out io.Writer) error {
+	_, err := a.exportTo(ctx, r, out, nil, exportOptions{table: tableName, at: rev, format: "csv"})
+	return err
+}
+
 // exportTo writes the table to out. before is the file that is being replaced, or nil.
 func (a Commands) exportTo(ctx context.Context, r repo.API, out io.Writer, before *os.File, o exportOptions) (n uint64, err error) {
 	f, err := formats.ByName(o.format)

@@ -407,7 +407,7 @@ func describeFileChanges(renamedFrom string, isReordered, hasNewForm bool) (text
 }
 
 // diffFiles prints the edits in the working files, and reports whether there are any.
-func (a Commands) diffFiles(ctx context.Context, r repo.API, tableName string) (differ bool, err error) {
+func (a Commands) diffFiles(ctx context.Context, r repo.API, tableName string, ignored ignoredColumns) (differ bool, err error) {
 	err = a.withFiles(r, func(t *worktree.Tree) error {
 		edited, err := t.Status(ctx)
 		if err != nil {
@@ -425,13 +425,14 @@ func (a Commands) diffFiles(ctx context.Context, r repo.API, tableName string) (
 				}
 				continue
 			}
-			err := t.Changes(ctx, e.Path, func(c format.Change) error {
+			showLeft := ignored.filter(func(d repo.Difference) error {
 				differ = true
-				return show(differenceOf(e.Table, &c))
+				return show(d)
 			})
-			if err != nil {
+			if err := t.Changes(ctx, e.Path, func(c format.Change) error { return showLeft(differenceOf(e.Table, &c)) }); err != nil {
 				return err
 			}
+			e.DeletedColumns = ignored.without(e.Table, e.DeletedColumns)
 			for _, name := range e.DeletedColumns {
 				a.UI.Note("%s: column %s is deleted", ui.Clean(e.Path), ui.Clean(name))
 			}

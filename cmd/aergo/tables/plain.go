@@ -45,7 +45,7 @@ func (a Commands) PrinterBetween(ctx context.Context, r repo.API, from, to strin
 	}
 }
 
-func (a Commands) showsLines() bool { return !a.UI.JSON && a.UI.Markdown == nil }
+func (a Commands) showsLines() bool { return !a.UI.JSON && a.UI.Markdown == nil && a.UI.CSV == nil }
 
 // plainFilesByTable is filesByTable for the plain files alone.
 func plainFilesByTable(ctx context.Context, r repo.API, revs ...string) (map[string]string, error) {

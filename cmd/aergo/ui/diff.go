@@ -42,6 +42,10 @@ func (s *Streams) PrintRowDiff(d RowDiff) {
 		s.Markdown.RowDiff(d)
 		return
 	}
+	if s.CSV != nil {
+		s.CSV.RowDiff(d)
+		return
+	}
 	mark, style := "~ ", Yellow
 	switch d.Kind {
 	case Added:

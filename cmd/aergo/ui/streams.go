@@ -46,6 +46,7 @@ type Streams struct {
 	JSON    bool // results and errors as JSON
 
 	Markdown *Markdown // nil unless BeginMarkdown is in effect
+	CSV      *CSV      // nil unless BeginCSV is in effect
 
 	// Now is the clock of Progress; nil means time.Now.
 	Now func() time.Time

@@ -28,6 +28,10 @@ type source struct{ *repo.Repo }
 
 func (s source) Reader() *query.Reader { return query.NewReader(s.Inside()) }
 
+func (s source) Changes(ctx context.Context, req query.ChangesRequest, fn func(query.RowChange) error) error {
+	return query.Changes(ctx, s.Inside(), req, fn)
+}
+
 func (s source) History(ctx context.Context, tableName, key, at string, fn func(query.Change) error) error {
 	return query.History(ctx, s.Inside(), tableName, key, at, fn)
 }

@@ -9,6 +9,8 @@ func habitFamily() family {
 		{"restore-source", 3, (*actor).restoreSource},
 		{"replace-branch", 1, after((*actor).workOnNewBranch, (*actor).replaceBranch)},
 		{"fetch-prune", 1, (*actor).fetchAndPrune},
+		{"set-url", 1, (*actor).moveRemote},
+		{"set-upstream", 2, (*actor).trackMain},
 		{"push-tags", 1, (*actor).pushTags},
 		{"push-to-empty", 1, (*actor).pushToEmpty},
 	}}
@@ -73,6 +75,38 @@ func (a *actor) fetchAndPrune() bool {
 		a.report(violationf("stale branch", "", "%s still has %s/%s", a.name, a.remote, name))
 	}
 	return true
+}
+
+// moveRemote gives origin an address without a repository, and then its own again.
+func (a *actor) moveRemote() bool {
+	if !a.run("remote get-url origin") {
+		return false
+	}
+	a.setVariable("url", "aergo -C "+a.folder+" remote get-url origin", a.last.field("url"))
+	isMoved := a.run("remote set-url origin ../" + a.newWord("nowhere"))
+	defer a.suspendCrash()()
+	if isMoved && a.run("fetch origin") {
+		a.report(violationf("old address", "", "%s has fetched from a remote that has moved away", a.name))
+	}
+	if !isMoved || a.chance(2) || !a.undo(1) {
+		a.must("remote set-url origin $url")
+	}
+	a.undoLog = nil // an undo would leave the clone without its hub
+	return isMoved && a.fetch()
+}
+
+// trackMain makes a new branch track the hub's main branch, which a bare pull must merge, and to which a bare
+// push must send nothing.
+func (a *actor) trackMain() bool {
+	start := a.repo.current
+	if !a.checkOutNew() || !a.fetch() || !a.run("branch -u "+a.remote+"/"+a.main()) || !a.commitWrite() {
+		return false
+	}
+	a.run("pull", a.mergeFrom(a.hubMaster, false))
+	if a.run("push") {
+		a.report(violationf("wrong branch", "", "%s has pushed to an upstream of another name", a.name))
+	}
+	return a.run("branch --unset-upstream") && a.checkOutBranch(start)
 }
 
 // pushTags tags a commit that the hub has, and sends the tag alone.

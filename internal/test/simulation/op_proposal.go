@@ -20,6 +20,7 @@ func proposalFamily() family {
 		{"propose", 5, (*actor).propose},
 		{"propose-on-top", 3, (*actor).proposeOnTop},
 		{"discuss-proposal", 1, after((*actor).proposeWrite, (*actor).discussProposal)},
+		{"checkout-proposal", 1, after((*actor).proposeWrite, (*actor).checkOutProposal)},
 		{"merge-proposal", 5, after((*actor).proposeWrite, (*actor).mergeProposal)},
 		{"protect", 3, func(a *actor) bool { return a.hubOwner().toggleProtection() }},
 		{"grant", 1, func(a *actor) bool { return a.grant("") }},
@@ -74,6 +75,16 @@ func (a *actor) discussProposal() bool {
 	p := pick(a.random, a.proposals...)
 	return p.number != "" && a.run(fmt.Sprintf("proposals %s %s -m Why", a.oneOf("comment", "comment", "request-changes"), p.number)) &&
 		a.run("proposals close "+p.number) && a.run("proposals reopen "+p.number)
+}
+
+// checkOutProposal looks at a proposal on a new branch, and returns to the current one.
+func (a *actor) checkOutProposal() bool {
+	p, name, start := pick(a.random, a.proposals...), a.newWord("b"), a.repo.current
+	if p.number == "" || a.hub.repo.branches[p.branch] == nil {
+		return false
+	}
+	create := func() { a.repo.branches[name] = &branch{committed: a.hub.repo.branches[p.branch].committed} }
+	return a.run("proposals checkout "+p.number+" -b "+name, create, func() { a.repo.current = name }) && a.checkOutBranch(start)
 }
 
 // mergeProposal tries to approve a proposal, which fails for its author, and then merges it.

@@ -9,6 +9,7 @@ func stashFamily() family {
 			return found && a.collideBy((*actor).collideWithStash, c)
 		}},
 		{"stash-pop", 5, after((*actor).stash, (*actor).popStash)},
+		{"stash-apply", 2, after((*actor).stash, (*actor).applyStash)},
 		{"stash-drop", 1, after((*actor).stash, (*actor).dropStash)},
 		{"restore", 2, (*actor).restore},
 	}}
@@ -49,6 +50,28 @@ func (a *actor) popStash() bool {
 		a.checkMove(m, a.before.snapshot(), a.view.snapshot(), func(cell) bool { return false })
 	}
 	return isPopped
+}
+
+// applyStash applies the newest stash, and then drops it or takes that back. The model cannot express an edit
+// that is made twice, so no later undo may return to the state between.
+func (a *actor) applyStash() bool {
+	if len(a.repo.stashes) == 0 {
+		return false
+	}
+	edits, logged := a.repo.stashes[len(a.repo.stashes)-1], len(a.undoLog)
+	isApplied := a.run("stash apply", func() { a.model.stage(a.branch(), edits) })
+	if len(a.undoLog) == logged { // it was refused, or has changed nothing
+		return isApplied && a.dropStash()
+	}
+	if isApplied && !a.hasErased {
+		a.checkMove(a.stashed[edits], a.before.snapshot(), a.view.snapshot(), func(cell) bool { return false })
+	}
+	defer a.suspendCrash()()
+	if !a.chance(3) || !a.undo(1) {
+		a.dropStash()
+	}
+	a.undoLog = nil
+	return isApplied
 }
 
 // maxSplitEdits bounds the edits among which keepInStash searches.

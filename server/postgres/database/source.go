@@ -120,6 +120,11 @@ func (s source) History(ctx context.Context, tableName, key, at string, fn func(
 	return query.History(ctx, s.Inside(), tableName, key, at, fn)
 }
 
+// Changes implements sqlquery.Source.
+func (s source) Changes(ctx context.Context, req query.ChangesRequest, fn func(query.RowChange) error) error {
+	return query.Changes(ctx, s.Inside(), req, fn)
+}
+
 // Branches implements sqlquery.Source.
 func (s source) Branches(ctx context.Context) ([]ref.Branch, ref.Name, error) {
 	all, _, err := s.Repo.Branches(ctx)

@@ -1,0 +1,69 @@
+package proposals
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/share"
+	"aergo/ops/proposal"
+	"aergo/repo"
+	"aergo/repo/ref"
+)
+
+// findProposal returns the proposal that an argument names. As in gh, that is its number or its branch, and
+// no argument means the current branch.
+func (a Commands) findProposal(ctx context.Context, r repo.API, remote, arg string) (d proposal.Details, err error) {
+	var number uint64
+	if _, badName := ref.ParseName(arg); arg != "" && (badName != nil || strings.Trim(arg, "0123456789") == "") {
+		number, err = parseNumber(arg)
+	} else {
+		number, err = a.numberOfBranch(ctx, r, remote, ref.Name(arg))
+	}
+	if err != nil {
+		return d, err
+	}
+	return r.Proposal(ctx, remote, number)
+}
+
+// numberOfBranch returns the newest proposal from a branch, or from the current one if name is empty. It
+// prefers an open one.
+func (a Commands) numberOfBranch(ctx context.Context, r repo.API, remote string, name ref.Name) (uint64, error) {
+	u, err := share.FindUpstream(ctx, r, name)
+	if err != nil {
+		return 0, err
+	}
+	user, err := a.SilentUser()
+	if err != nil {
+		return 0, err
+	}
+	own := ref.Name(user.Identity+"+") + u.Local // where aergo propose pushes it
+	for _, all := range []bool{false, true} {
+		list, err := r.Proposals(ctx, proposal.Query{Remote: remote, All: all})
+		if err != nil {
+			return 0, err
+		}
+		for i := range list {
+			if from := list[i].From; from == u.Local || from == own || from == u.Branch && string(u.Remote) == remote {
+				return list[i].Number, nil
+			}
+		}
+	}
+	if name != "" {
+		return 0, cli.Usagef("aergo proposals lists them", "%q is not the number of a proposal, nor its branch", name)
+	}
+	return 0, cli.Usagef(fmt.Sprintf("give a number, as in aergo %s 3; aergo proposals lists them", a.CommandName),
+		"the current branch has no proposal")
+}
+
+// proposalNumbers completes the numbers of the open proposals, as of the last fetch.
+func proposalNumbers(ctx context.Context, r repo.API) (words []string) {
+	remote, _ := new(remoteFlags).resolve(ctx, r) // completion cannot report errors
+	all, _ := r.Proposals(ctx, proposal.Query{Remote: remote})
+	for i := range all {
+		words = append(words, strconv.FormatUint(all[i].Number, 10))
+	}
+	return words
+}
