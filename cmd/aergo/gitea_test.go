@@ -60,8 +60,8 @@ func startGitea(t *testing.T) gitea {
 		cmd.Env = append(os.Environ(), "GITEA_I_AM_BEING_UNSAFE_RUNNING_AS_ROOT=true")
 		return cmd
 	}
-	user := "admin user create --must-change-password=false --password " + giteaPassword
-	for _, line := range []string{"migrate", user + " --username ada --email ada@example.org", user + " --username ben --email ben@example.org"} {
+	user := "admin user create --must-change-password=false --password " + giteaPassword + " --username "
+	for _, line := range []string{"migrate", user + "ada --email ada@example.org", user + "ben --email ben@example.org"} {
 		if said, err := command(strings.Fields(line)...).CombinedOutput(); err != nil {
 			t.Fatalf("gitea %s: %v: %s", line, err, said)
 		}

@@ -435,7 +435,8 @@ func TestGitRemoteOfAnEarlierReleaseKeepsItsLayout(t *testing.T) {
 	if gitHolds(t, hub, "Zq8Kw3Vj5") {
 		t.Error("the owed purge has not happened")
 	}
-	refs, files := gitserver.Git(t, hub, "for-each-ref", "--format=%(refname)"), gitserver.Git(t, hub, "ls-tree", "--name-only", "refs/aergo/data")
+	refs := gitserver.Git(t, hub, "for-each-ref", "--format=%(refname)")
+	files := gitserver.Git(t, hub, "ls-tree", "--name-only", "refs/aergo/data")
 	if refs != "refs/aergo/data\n" || files != "parts\nroot\n" {
 		t.Errorf("0.5 cannot read the refs %q with the files %q", refs, files)
 	}

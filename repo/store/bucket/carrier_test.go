@@ -133,7 +133,8 @@ func TestBatchIsOneCommitOrNoneAndIsRepeatedAfterARace(t *testing.T) {
 		return errors.Join(writeWhole(t, f, "text", string(text)+"b"), writeWhole(t, f, "other", "c"))
 	}))
 	failure := errors.New("planted")
-	if err := f.Batch(t.Context(), func() error { return errors.Join(writeWhole(t, f, "text", "failed"), failure) }); !errors.Is(err, failure) {
+	err := f.Batch(t.Context(), func() error { return errors.Join(writeWhole(t, f, "text", "failed"), failure) })
+	if !errors.Is(err, failure) {
 		t.Errorf("error is %v", err)
 	}
 	must.Do(t, f.Batch(t.Context(), func() error { return nil }))

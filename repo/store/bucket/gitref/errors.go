@@ -108,7 +108,7 @@ func (r *Remote) explainTransfer(err error) error {
 }
 
 func fullHostError(words string) error {
-	return bucket.Reword(syscall.ENOSPC, "the disk of the git host is full: "+words, "ask the host's operator for space, and run aergo sync again")
+	return bucket.Reword(syscall.ENOSPC, "the disk of the git host is full: "+words, "ask its operator for space, and run aergo sync again")
 }
 
 // explainLocal converts the failure of a command that may concern only the mirror.
