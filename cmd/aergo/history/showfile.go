@@ -174,8 +174,9 @@ func (a Commands) showFolder(ctx context.Context, r repo.API, f fileAtCommit, pa
 }
 
 func noFileError(ctx context.Context, r repo.API, f fileAtCommit, paths []string) error {
-	if _, err := r.Schema(ctx, f.name, f.at.ID.String()); errors.Is(err, repo.ErrOtherTable) && !worktree.IsFileName(f.name) {
-		return err
+	if _, err := r.Schema(ctx, repo.TrackedFilesTable, f.at.ID.String()); errors.Is(err, repo.ErrOtherTable) {
+		return cli.WithHint("this clone has no working files; aergo ls lists its tables, which aergo show REV:TABLE prints",
+			fmt.Errorf("%q: %w", f.name, repo.ErrOtherTable))
 	}
 	hint := fmt.Sprintf("aergo show %s lists its files, and aergo ls --at %s its tables", cli.ShellWord(f.rev+":"), cli.ShellWord(f.rev))
 	if i := slices.IndexFunc(paths, func(name string) bool { return strings.HasSuffix(name, "/"+f.name) }); i >= 0 {

@@ -15,6 +15,7 @@ import (
 	"aergo/repo/shape"
 	"aergo/table/keytext"
 	"aergo/table/value"
+	"aergo/worktree/linetable"
 )
 
 // DiffPrinter returns a function that prints differences whose new side is the revision rev. On a terminal it
@@ -28,6 +29,9 @@ func (a Commands) DiffPrinter(ctx context.Context, r repo.API, rev string) func(
 	return func(d repo.Difference) error {
 		if d.Schema {
 			return a.PrintDifference(d)
+		}
+		if a.UI.CSV != nil && onlyLinksLines(d) {
+			return nil
 		}
 		row := a.rowDiffOf(d)
 		slices.SortStableFunc(row.Fields, func(x, y ui.FieldDiff) int { return order.Compare(ctx, d.Table, x.Name, y.Name) })
@@ -132,7 +136,9 @@ func (a Commands) rowDiffOf(d repo.Difference) ui.RowDiff {
 	}
 	row := ui.RowDiff{Table: d.Table, Key: keytext.Format(d.Key), Kind: ui.ChangeKind(d.Kind)}
 	for _, f := range display.DescribeForms(d).Fields {
-		row.Fields = append(row.Fields, ui.FieldDiff{Name: f.Name, Old: new(cellText(f.Old)), New: new(cellText(f.New))})
+		if f.Name != linetable.NextField {
+			row.Fields = append(row.Fields, ui.FieldDiff{Name: f.Name, Old: new(cellText(f.Old)), New: new(cellText(f.New))})
+		}
 	}
 	return row
 }

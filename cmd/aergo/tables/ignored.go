@@ -71,6 +71,10 @@ func (all ignoredColumns) recount(
 	}
 	for i := range edited {
 		e := &edited[i]
+		if e.IsPlain { // it has no columns
+			left = append(left, *e)
+			continue
+		}
 		var counter changeCounter
 		count := all.filter(func(d repo.Difference) error {
 			counter.add(d)
