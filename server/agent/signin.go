@@ -178,6 +178,9 @@ func (d signInHandler) issueToken(w http.ResponseWriter, r *http.Request, accoun
 
 	switch {
 	case err == nil:
+		if account.GroupsProblem != "" {
+			report.Hint = "the provider's groups were not understood: " + account.GroupsProblem
+		}
 		d.agent.report(report)
 		reply(w, http.StatusOK, "token", token, "name", account.Name, "block", report.Block)
 	case errors.Is(err, repo.ErrRefused):

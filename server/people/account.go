@@ -23,6 +23,7 @@ type Account struct {
 	MemberOf      []string // the DNs of all groups, if the provider is an LDAP server
 	Ambiguous     []string // group names that also belong to a group which the account is not in
 	GroupsUnknown bool     // the provider did not report groups, which differs from having none
+	GroupsProblem string   // for the operator: why groups that the provider has sent were not understood
 }
 
 // Source identifies the mechanism that has suspended a person. Each source lifts only its own suspension.

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -160,7 +161,7 @@ func formatReport(r agent.Report) string {
 	case agent.Failed:
 		return fmt.Sprintf("%s: failed at %s: %s", id, r.Source, r.Error)
 	case agent.Written:
-		return fmt.Sprintf("%s: %s was committed as %.8s", id, r.Call, r.Block)
+		return strings.TrimSuffix(fmt.Sprintf("%s: %s was committed as %.8s; %s", id, r.Call, r.Block, r.Hint), "; ")
 	case agent.Refused:
 		return fmt.Sprintf("%s: %s was not committed: %s", id, r.Call, r.Error)
 	}

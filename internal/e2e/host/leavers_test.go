@@ -72,6 +72,30 @@ func TestSignInHandlesMissingGroupsClaim(t *testing.T) {
 	ben.Wants(401, "", shopStatus, nil)
 }
 
+func TestSignInReadsNestedGroupsAndWarnsOfOtherForms(t *testing.T) {
+	t.Parallel()
+	provider := accounts.NewProvider(t)
+	s := withProvider(t, provider)
+	s.OIDC.GroupsClaim = "realm_access.roles"
+	h := hosttest.NewShop(t, s)
+	signIn := func(roles any, teams string) {
+		t.Helper()
+		provider.Say(accounts.Claims{"sub": "id of ben", "preferred_username": "ben", "realm_access": accounts.Claims{"roles": roles}}, nil)
+		v := h.Visitor()
+		v.Wants(200, "", "/signin-oidc", nil)
+		v.Wants(200, `"teams":`+teams, accountAPI, nil)
+	}
+	signIn([]string{"staff"}, `["staff"]`)
+	signIn(accounts.Claims{"finance": accounts.Claims{"17": "example.org"}}, `["finance"]`)
+	if strings.Contains(h.Logged(), "not understood") {
+		t.Error("groups that were read give a warning")
+	}
+	signIn([]int{7}, `["finance"]`)
+	if !strings.Contains(h.Logged(), "groups were not understood") {
+		t.Error("nothing warns of the groups that were not read")
+	}
+}
+
 func TestLDAPIsCheckedWithoutASignIn(t *testing.T) {
 	t.Parallel()
 	person := func(dn, name, id string) accounts.Entry {

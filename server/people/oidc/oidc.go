@@ -170,19 +170,19 @@ func equalSecrets(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a
 
 // claims returns the claims of the ID token. If the name or the groups are missing, it adds the claims from
 // the UserInfo endpoint.
-func (p *Provider) claims(ctx context.Context, found *openid.Provider, id *openid.IDToken, tokens *oauth2.Token) (map[string]any, error) {
-	var claims map[string]any
+func (p *Provider) claims(ctx context.Context, found *openid.Provider, id *openid.IDToken, tokens *oauth2.Token) (claimSet, error) {
+	var claims claimSet
 	if err := id.Claims(&claims); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrProvider, err)
 	}
 	if party, named := claims["azp"]; (named || len(id.Audience) > 1) && party != any(p.config.Client) {
 		return nil, fmt.Errorf("%w: the provider's token is for another client", ErrRefused)
 	}
-	if claims[p.config.NameClaim] != nil && claims[p.config.GroupsClaim] != nil || found.UserInfoEndpoint() == "" {
+	if findClaim(claims, p.config.NameClaim) != nil && findClaim(claims, p.config.GroupsClaim) != nil || found.UserInfoEndpoint() == "" {
 		return claims, nil
 	}
 
-	var more map[string]any
+	var more claimSet
 	info, err := found.UserInfo(ctx, oauth2.StaticTokenSource(tokens))
 	if err == nil {
 		err = info.Claims(&more)
@@ -194,43 +194,25 @@ func (p *Provider) claims(ctx context.Context, found *openid.Provider, id *openi
 		return nil, fmt.Errorf("%w: the provider returned a different user", ErrRefused)
 	}
 
-	for claim, v := range more {
-		if claims[claim] == nil {
-			claims[claim] = v
-		}
-	}
+	addClaims(claims, more)
 	return claims, nil
 }
 
 // account builds an account from a subject's claims.
-func (p *Provider) account(subject string, claims map[string]any) (people.Account, error) {
+func (p *Provider) account(subject string, claims claimSet) (people.Account, error) {
 	if verified := claims["email_verified"]; verified == any(false) || verified == any("false") {
 		delete(claims, "email") // an unverified address may be another person's
 	}
 
 	a := people.Account{ID: "oidc " + p.config.Issuer + " " + subject}
 	a.Email, _ = claims["email"].(string)
-	a.Name, _ = claims[p.config.NameClaim].(string)
+	a.Name, _ = findClaim(claims, p.config.NameClaim).(string)
 	if a.Name == "" {
 		return a, hint.With(
 			fmt.Errorf("%w: the provider did not send the claim %s, which oidc_name requires", ErrRefused, p.config.NameClaim),
 			"ask the operator to set oidc_name to a claim that the provider sends")
 	}
 
-	switch groups := claims[p.config.GroupsClaim].(type) {
-	case nil:
-		// Providers omit the claim for a user in no group. If it is only too long, they say so.
-		elsewhere, _ := claims["_claim_names"].(map[string]any)
-		hasGroups := claims["hasgroups"] == any(true) || claims["hasgroups"] == any("true")
-		a.GroupsUnknown = elsewhere[p.config.GroupsClaim] != nil || hasGroups && p.config.GroupsClaim == "groups"
-	case string:
-		a.Groups = []string{groups}
-	case []any:
-		for _, g := range groups {
-			if name, ok := g.(string); ok {
-				a.Groups = append(a.Groups, name)
-			}
-		}
-	}
+	readGroups(&a, claims, p.config.GroupsClaim)
 	return a, nil
 }

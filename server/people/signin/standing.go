@@ -55,7 +55,10 @@ func (s *Service) applyAccount(ctx context.Context, a people.Account) error {
 
 // warnOfGroups logs a warning if an account's groups are unknown or ambiguous.
 func (s *Service) warnOfGroups(a people.Account) {
-	if a.GroupsUnknown {
+	if a.GroupsProblem != "" {
+		s.host.Log().Warn("the provider's groups were not understood", "account", a.ID, "reason", a.GroupsProblem,
+			"hint", "set oidc_groups to the claim that has them")
+	} else if a.GroupsUnknown {
 		s.host.Log().Warn("the provider has sent no groups, so the teams stay as they were", "account", a.ID, "claim", s.OIDC.GroupsClaim)
 	}
 	if len(a.Ambiguous) > 0 {
