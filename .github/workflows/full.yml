@@ -16,6 +16,6 @@ jobs:
       options: --init --privileged # the tests of network faults make namespaces
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: git config --global --add safe.directory "$PWD"
       - run: .ci/full
