@@ -86,6 +86,7 @@ type importer struct {
 
 	done     uint64 // rows of the file processed so far
 	restyled autoconvert.Tally
+	misfits  []locatedRow // only in a strict import
 }
 
 // read reads the file to import. A column that the table's schema declares is read with its declared type.
@@ -146,6 +147,11 @@ func (im *importer) run(ctx context.Context, c *plumbing.Change, p *branch.Pendi
 	}
 	im.out.Rows, im.out.Columns, im.out.Grown = uint64(rows.Len()), rows.Columns(), g.grown
 	im.out.Notes = slices.Concat(im.out.Notes, rows.Notes(), formats.DateWarnings(rows))
+	if im.req.Strict {
+		if err := im.checkColumns(g); err != nil {
+			return err
+		}
+	}
 	if len(g.fresh) > 0 && !t.Schema.IsOpen() && !im.req.AddColumns {
 		return &UnknownColumnsError{Table: t.Name, Columns: g.fresh}
 	}
@@ -172,7 +178,7 @@ func (im *importer) run(ctx context.Context, c *plumbing.Change, p *branch.Pendi
 			return err
 		}
 	}
-	if err := im.compare(ctx); err != nil {
+	if err := cmp.Or(im.compare(ctx), im.misfitError()); err != nil {
 		return err
 	}
 
@@ -219,7 +225,7 @@ func (im *importer) compare(ctx context.Context) error {
 	if err := c.compareExisting(ctx, &im.before.Table, func() error { return im.checkKeys(ctx, c) }); err != nil {
 		return err
 	}
-	if im.ingest.canBulkInsert(im.file.Rows) {
+	if !im.req.Strict && im.ingest.canBulkInsert(im.file.Rows) {
 		im.out.Added = im.out.Rows
 		return im.ingest.bulkInsert(im.file.Rows, c.progress)
 	}
@@ -270,6 +276,9 @@ func (im *importer) addRow(c *format.Change) error {
 				im.out.Counters.Set(im.req.Table, f.Name)
 			}
 		}
+	}
+	if im.req.Strict {
+		im.noteMisfits(c)
 	}
 	if im.req.DryRun && len(im.out.Changes) < SampleRows {
 		im.out.Changes = append(im.out.Changes, cloneChange(c))

@@ -35,6 +35,7 @@ type Request struct {
 	AddColumns    bool                  // add columns that the schema does not have
 	DeleteMissing bool                  // delete rows that the file does not have
 	IfChanged     bool                  // fail with ErrUnchanged if nothing would change
+	Strict        bool                  `json:",omitempty"` // refuse a lacking column, a new type and a new exception
 	DryRun        bool                  // change nothing, and report the changes that would be made
 	Parts         []Part                // the files that the input is made of, if it is several
 	File          string                // path of the working file that tracks the table from now on; see TrackedFilesTable

@@ -1,6 +1,7 @@
 package tables
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"io"
@@ -58,6 +59,13 @@ func (a Commands) importSince(
 		data, err := os.ReadFile(path)
 		if err != nil {
 			return err
+		}
+		if o.Strict { // the whole file must fit, not only its edits
+			check := o.ImportRequest
+			check.DryRun, check.IfChanged = true, false
+			if _, err := r.Import(ctx, bytes.NewReader(data), check); err != nil {
+				return err
+			}
 		}
 		done, err = importer.RunSince(ctx, r, importer.Export{Name: file, Data: data, Revision: base}, o.ImportRequest)
 		return err

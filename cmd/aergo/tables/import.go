@@ -16,6 +16,7 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/format"
 	"aergo/format/formats"
+	"aergo/internal/problem"
 	"aergo/ops/importer"
 	"aergo/repo"
 	"aergo/repo/durable"
@@ -103,6 +104,7 @@ as by aergo add, unless you give --key.`,
 	f.StringVar(&o.base, "base", "",
 		"import only the edits made since the file was exported at `REV` (default: remembered by export)")
 	f.BoolVar(&o.DeleteMissing, "delete-missing", false, "delete rows that the file does not have")
+	f.BoolVar(&o.Strict, "strict", false, "fail if the file lacks a column, or a changed cell does not fit its column's type")
 	f.BoolVar(&o.IfChanged, "if-changed", false, "exit with 1 if nothing would change")
 	f.BoolVar(&o.DryRun, "dry-run", false, "show how the file is read and what would change, and change nothing")
 	_ = c.RegisterFlagCompletionFunc("table", a.Complete(cli.TableNames))
@@ -279,6 +281,8 @@ func explainImport(o importOptions, err error) error {
 	switch {
 	case errors.As(err, &unknown):
 		return cli.WithHint("add them with --add-columns, or declare them: aergo schema "+o.Table+" COLUMN=TYPE", err)
+	case o.Strict && errors.Is(err, repo.ErrColumns) && problem.HintOf(err) != "":
+		return err
 	case errors.Is(err, repo.ErrColumns) && len(o.Types) > 0:
 		var words []string
 		for _, name := range slices.Sorted(maps.Keys(o.Types)) {
