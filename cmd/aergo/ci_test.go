@@ -1,8 +1,13 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
+	"io"
+	"net/http"
+	"net/http/cgi"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -39,22 +44,94 @@ func cmdRecipe(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(os.WriteFile(ts.MkAbs(args[0]), found[1], 0o666))
 }
 
-// cmdSteps writes the commands that a workflow runs for an event to EVENT.sh: steps WORKFLOW EVENT
+// cmdSteps writes the job of a workflow as GitHub would run it to EVENT.sh: steps WORKFLOW EVENT. EVENT is
+// push, pull_request, or fork for a pull request without secrets, whose token only reads. The secret is in
+// SECRET, and the repository is that of git-host.
 func cmdSteps(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 2 {
 		ts.Fatalf("usage: steps WORKFLOW EVENT")
 	}
 	var workflow struct {
-		Jobs map[string]struct{ Steps []struct{ If, Run string } }
-	}
-	ts.Check(yaml.Unmarshal([]byte(ts.ReadFile(args[0])), &workflow))
-	var script []byte
-	for _, step := range workflow.Jobs["check"].Steps {
-		if step.If == "" || step.If == "github.event_name == '"+args[1]+"'" {
-			script = append(script, step.Run...)
+		Jobs map[string]struct {
+			Env   map[string]string
+			Steps []struct {
+				If, Run string
+				Env     map[string]string
+			}
 		}
 	}
-	ts.Check(os.WriteFile(ts.MkAbs(args[1]+".sh"), script, 0o666))
+	ts.Check(yaml.Unmarshal([]byte(ts.ReadFile(args[0])), &workflow))
+	event, job := args[1], workflow.Jobs["check"]
+	token, secret := writingToken, "$SECRET"
+	if event == "fork" {
+		token, secret = readingToken, ""
+	}
+	expand := strings.NewReplacer("${{ secrets.AERGO_KEY }}", secret, "${{ github.token }}", token, "${{ github.event.number }}", "7",
+		"${{ github.server_url }}", "$GITHUB_SERVER_URL", "${{ github.repository }}", "team/prices")
+	conditions := map[string]bool{
+		"": true, "github.event_name == 'push'": event == "push",
+		"github.event.pull_request.head.repo.full_name == github.repository": event == "pull_request",
+	}
+
+	script := `export RUNNER_TEMP=$(mktemp -d) GITHUB_WORKSPACE=$PWD GITHUB_SHA=1a2b GITHUB_STEP_SUMMARY=$PWD/summary.md
+export HOME=$RUNNER_TEMP GIT_CONFIG_GLOBAL=$RUNNER_TEMP/gitconfig AERGO_HOME=$RUNNER_TEMP/home AERGO_IDENTITY= GITHUB_PATH=$RUNNER_TEMP/path
+: > "$GITHUB_PATH"; : > "$GITHUB_STEP_SUMMARY"
+`
+	for _, step := range job.Steps {
+		runs, isKnown := conditions[step.If]
+		if !isKnown {
+			ts.Fatalf("unknown condition %s", step.If)
+		}
+		if !runs || step.Run == "" {
+			continue
+		}
+		script += "(\nPATH=$(tr '\\n' : < \"$GITHUB_PATH\")$PATH\n"
+		for _, env := range []map[string]string{job.Env, step.Env} {
+			for name, value := range env {
+				script += fmt.Sprintf("export %s=%q\n", name, expand.Replace(value))
+			}
+		}
+		script += step.Run + ")\n"
+	}
+	if strings.Contains(script, "${{") {
+		ts.Fatalf("unknown expression in\n%s", script)
+	}
+	ts.Check(os.WriteFile(ts.MkAbs(event+".sh"), []byte(script), 0o666))
+}
+
+// The passwords that git-host accepts.
+const (
+	readingToken = "may-read"
+	writingToken = "may-write"
+)
+
+// cmdGitHost serves the git repositories in a folder to those who have a token, and puts its address into
+// GITHUB_SERVER_URL: git-host DIR
+func cmdGitHost(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 1 {
+		ts.Fatalf("usage: git-host DIR")
+	}
+	git, err := exec.LookPath("git")
+	ts.Check(err)
+	backend := &cgi.Handler{
+		Path: git, Args: []string{"http-backend"},
+		Env: []string{"GIT_PROJECT_ROOT=" + ts.MkAbs(args[0]), "GIT_HTTP_EXPORT_ALL=1", "GIT_CONFIG_NOSYSTEM=1", "REMOTE_USER=job"},
+	}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch _, token, _ := r.BasicAuth(); {
+		case token == writingToken, token == readingToken && !strings.Contains(r.URL.String(), "git-receive-pack"):
+			body, _ := io.ReadAll(r.Body) // CGI takes no chunks
+			r.Body, r.ContentLength, r.TransferEncoding = io.NopCloser(bytes.NewReader(body)), int64(len(body)), nil
+			backend.ServeHTTP(w, r)
+		case token == readingToken:
+			w.WriteHeader(http.StatusForbidden)
+		default:
+			w.Header().Set("WWW-Authenticate", `Basic realm="git"`)
+			w.WriteHeader(http.StatusUnauthorized)
+		}
+	}))
+	ts.Defer(server.Close)
+	ts.Setenv("GITHUB_SERVER_URL", server.URL)
 }
 
 // storyEnviron returns the environment for a story's programs, with add appended.
