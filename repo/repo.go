@@ -22,6 +22,7 @@ import (
 	"aergo/ops/remote"
 	"aergo/ops/resolve"
 	"aergo/ops/rewrite"
+	"aergo/ops/sharing"
 	"aergo/repo/key"
 	"aergo/repo/lock"
 	"aergo/repo/store"
@@ -187,6 +188,15 @@ func Clone(ctx context.Context, fs billy.Filesystem, opts Options, req CloneRequ
 	in, out, err := remote.Clone(ctx, fs, opts.plumbingOptions(), req)
 	r, err := wrap(in, err)
 	return r, out, err
+}
+
+// Succession says what differs between a repository and the successor that Succeed makes.
+type Succession = sharing.Succession
+
+// Succeed copies another repository into an empty folder, to take its place. Unlike a clone, the copy has its
+// branches, proposals, people, grants and protections. The caller discards the folder if Succeed fails.
+func Succeed(ctx context.Context, fs billy.Filesystem, opts Options, from Remote, s Succession) (*Repo, error) {
+	return wrap(sharing.Succeed(ctx, fs, opts.plumbingOptions(), from, s))
 }
 
 // Replicate copies a repository that a network of delegates runs, for use by a new node of that network.

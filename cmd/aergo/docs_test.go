@@ -121,6 +121,7 @@ func shapes() map[string]any {
 		"daemon audit":                        &audit.Event{},
 		"daemon search":                       &search.Hit{},
 		"daemon backup":                       &hostbackup.Backup{},
+		"copy":                                &maintenancecmd.CopiedJSON{},
 		"daemon restore":                      &hostbackup.RestoreResult{},
 		"daemon schedules":                    &mirror.State{},
 		"remote":                              &share.RemoteJSON{},

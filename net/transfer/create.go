@@ -20,6 +20,16 @@ type create struct {
 	Empty      bool // create an empty repository, not a clone of the client's
 }
 
+// succeed is like create, but requests a successor of the client's repository; see [Origin].
+type succeed struct {
+	Version    uint64
+	Repository string
+}
+
+// Origin is a repository whose copy on a host is to take its place, with its proposals, people, grants and
+// protections. Create offers it as such, and the server passes it to its Creator.
+type Origin struct{ repo.Remote }
+
 // createReply reports whether the repository was created.
 type createReply struct{ Failed refusal } // Code is empty on success
 
@@ -35,6 +45,12 @@ func (m *create) append(b []byte) []byte {
 func (m *create) read(r *object.Reader) {
 	m.Version, m.Repository, m.Empty = r.Uint(), r.Text(maxPathBytes), readBool(r)
 }
+
+func (m *succeed) size() int { return 3 }
+func (m *succeed) append(b []byte) []byte {
+	return object.AppendText(object.AppendUint(appendHead(b, m, numberSucceed), m.Version), m.Repository)
+}
+func (m *succeed) read(r *object.Reader) { m.Version, m.Repository = r.Uint(), r.Text(maxPathBytes) }
 
 func (m *createReply) size() int { return 3 }
 func (m *createReply) append(b []byte) []byte {
@@ -68,7 +84,11 @@ func Create(ctx context.Context, s Stream, name string, from repo.Remote, opts C
 	defer w.guard(ctx)()
 
 	w.version = versionCreate // the server does not say which version it speaks
-	if err := w.send(&create{Version: Version, Repository: name, Empty: from == nil}); err != nil {
+	var request message = &create{Version: Version, Repository: name, Empty: from == nil}
+	if _, ok := from.(Origin); ok {
+		request = &succeed{Version: Version, Repository: name}
+	}
+	if err := w.send(request); err != nil {
 		return interrupted(ctx, err)
 	}
 
@@ -109,8 +129,8 @@ type noObjects struct{}
 func (noObjects) Get(context.Context, object.Hash) ([]byte, error)  { return nil, store.ErrNotFound }
 func (noObjects) Seal(context.Context, object.Hash) ([]byte, error) { return nil, store.ErrNotFound }
 
-// create handles a create request: it has the host create a repository from the client's objects.
-func (s *Server) create(ctx context.Context, w *wire, peer string, m *create) error {
+// create handles a create or succeed request: it has the host create a repository from the client's objects.
+func (s *Server) create(ctx context.Context, w *wire, peer string, m *create, isOrigin bool) error {
 	creator, ok := s.opts.Host.(Creator)
 	switch {
 	case m.Version < versionCreate:
@@ -127,8 +147,11 @@ func (s *Server) create(ctx context.Context, w *wire, peer string, m *create) er
 	var answer createReply
 	err := keepWaiting(ctx, w, func(ctx context.Context) (err error) {
 		answer.Failed, err = s.withClientObjects(ctx, w, peer, "", func(from *pushedSource) error {
-			if m.Empty {
+			switch {
+			case m.Empty:
 				return creator.Create(ctx, peer, m.Repository, nil)
+			case isOrigin:
+				return creator.Create(ctx, peer, m.Repository, Origin{&offeredRepository{source: from}})
 			}
 			return creator.Create(ctx, peer, m.Repository, &offeredRepository{source: from})
 		})

@@ -87,6 +87,7 @@ const (
 	numberDescribe    = 36
 	numberDescription = 37
 	numberDetails     = 38
+	numberSucceed     = 39
 )
 
 // message is implemented by a pointer to each message type of the protocol.
@@ -190,6 +191,7 @@ var kinds = [...]func() message{
 	numberDescribe:    func() message { return &describe{} },
 	numberDescription: func() message { return &description{} },
 	numberDetails:     func() message { return &Details{} },
+	numberSucceed:     func() message { return &succeed{} },
 }
 
 // decode decodes a message. It accepts only the canonical encoding.

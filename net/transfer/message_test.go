@@ -111,6 +111,7 @@ func samples() []message {
 		&invite{Token: joinToken{1}},
 		&inviteReply{Streams: 3},
 		&join{Token: joinToken{2}},
+		&succeed{Version: 11, Repository: "team/a"},
 		&describe{},
 		&description{refs{repo.RemoteRefs{
 			Head: ref.Head{Branch: "master"}, Boundary: []object.Hash{{1}}, Isolation: "serializable", MixedDialect: "aergo",
@@ -157,11 +158,13 @@ func TestMessagesRoundTrip(t *testing.T) {
 // TestFormatIsFixed fails if the encoding of a message changes, which would break compatibility with released
 // versions.
 func TestFormatIsFixed(t *testing.T) {
-	var earlier, creating, watching, version9, version10, version11 []byte
+	var earlier, creating, watching, version9, version10, version11, succeeding []byte
 	for _, m := range samples() {
 		switch m.(type) {
 		case *create, *createReply:
 			creating = m.append(creating)
+		case *succeed:
+			succeeding = m.append(succeeding)
 		case *watch, *ancestor:
 			watching = m.append(watching)
 		case *prunedRefs, *manage, *manageReply, *identify, *identity, *linkNote, *linkReply, *Warrant:
@@ -176,7 +179,7 @@ func TestFormatIsFixed(t *testing.T) {
 	}
 	for want, all := range map[string][]byte{
 		"91b1377c": earlier, "b1810121": creating, "aa2c7e15": watching, "2f648c49": version9, "d6eeee05": version10,
-		"8244ccbe": version11,
+		"8244ccbe": version11, "5d24b9e6": succeeding,
 	} {
 		if got := object.Sum(all).Short(); got != want {
 			t.Errorf("the samples have the hash %s, want %s", got, want)

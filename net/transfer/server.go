@@ -163,7 +163,9 @@ func (s *Server) converse(ctx context.Context, w *wire, peer string, report *Rep
 	}
 	switch m := opening.(type) {
 	case *create:
-		return s.create(ctx, w, peer, m)
+		return s.create(ctx, w, peer, m, false)
+	case *succeed:
+		return s.create(ctx, w, peer, &create{Version: m.Version, Repository: m.Repository}, true)
 	case *join:
 		s.join(w, peer, m)
 		return nil

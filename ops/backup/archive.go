@@ -59,6 +59,10 @@ type Manifest struct {
 	Files   []Entry   `json:"files"`
 	IsNode  bool      `json:"node,omitempty"`  // the archive is of a network node; unset by earlier releases
 	Origin  Origin    `json:"origin,omitzero"` // unset before version 0.5
+
+	// These fields are unset before version 0.6.
+	IsShared  bool `json:"shared,omitempty"`   // the repository is a shared folder
+	IsInStore bool `json:"in_store,omitempty"` // the repository is in an object store or a git remote
 }
 
 // Origin identifies the repository or host of which an archive is a backup.
@@ -171,9 +175,6 @@ func WriteSharedFile(fs billy.Filesystem, name string, from io.Reader, sizeBytes
 	return Entry{Beside: name, Bytes: sizeBytes, SHA256: hexSum(sum)}, nil
 }
 
-// MarkAsNode records that the archive is of a network's node, by setting Manifest.IsNode.
-func (w *ArchiveWriter) MarkAsNode() { w.manifest.IsNode = true }
-
 // SetOrigin sets Manifest.Origin.
 func (w *ArchiveWriter) SetOrigin(o Origin) { w.manifest.Origin = o }
 
@@ -276,9 +277,13 @@ func (f *ArchiveFolder) Copy(to io.Writer, e Entry) error {
 		return err
 	}
 	if n != e.Bytes || hexSum(sum) != e.SHA256 {
-		return fmt.Errorf("%s: %w: %s has changed", f.archive, ErrDamaged, e.Name)
+		return f.changedError(e)
 	}
 	return nil
+}
+
+func (f *ArchiveFolder) changedError(e Entry) error {
+	return fmt.Errorf("%s: %w: %s has changed", f.archive, ErrDamaged, e.Name)
 }
 
 // IsBroken reports whether an error means that an archive is damaged or incomplete, as opposed to a failure

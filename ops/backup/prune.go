@@ -20,10 +20,6 @@ import (
 // manifest is not encrypted.
 func OriginID(c plumbing.Config) string { return object.Sum(c.Directory[:]).String() }
 
-func (j *backupJob) origin() Origin {
-	return Origin{ID: OriginID(j.repo.Config()), Path: j.repo.FS.Root()}
-}
-
 // ReadOrigin returns the origin of a repository's backup, which is zero if it is unknown. keys are needed
 // only for encrypted backups from before version 0.5.
 func ReadOrigin(a *ArchiveFolder, keys *key.Keyring) Origin {
@@ -37,10 +33,11 @@ func ReadOrigin(a *ArchiveFolder, keys *key.Keyring) Origin {
 	return Origin{ID: OriginID(config)}
 }
 
-// prune retains the repository's newest intact backups, as many as keep says, and removes its older backups.
+// prune retains the repository's newest intact backups, t.keep of them, and removes its older backups.
 // A damaged backup does not count, so that it never takes the place of a backup that can be restored.
-func (j *backupJob) prune(keep int) (removed int, err error) {
-	numbers, err := SeriesNumbers(j.fs)
+func (t *seriesTarget) prune(of description) (removed int, err error) {
+	keep := t.keep
+	numbers, err := SeriesNumbers(t.fs)
 	if err != nil {
 		return 0, err
 	}
@@ -48,16 +45,16 @@ func (j *backupJob) prune(keep int) (removed int, err error) {
 	var obsolete, foreign []string
 	for _, n := range slices.Backward(numbers) {
 		name := SeriesName(n)
-		a, err := OpenArchive(j.fs, name)
+		a, err := OpenArchive(t.fs, name)
 		switch {
 		case err != nil && !IsBroken(err):
 			return 0, err
-		case errors.Is(err, ErrNoManifest), err == nil && !j.origin().Continues(ReadOrigin(a, j.repo.Opts.Keys)):
+		case errors.Is(err, ErrNoManifest), err == nil && !of.Origin.Continues(ReadOrigin(a, of.keys)):
 			foreign = append(foreign, name)
 		case keep == 0:
 			obsolete = append(obsolete, name)
 		case err == nil && len(numbers) > keep:
-			if err := j.verifier.Verify(a); err == nil {
+			if err := t.verifier.Verify(a); err == nil {
 				keep--
 			} else if !IsBroken(err) {
 				return 0, err
@@ -66,9 +63,9 @@ func (j *backupJob) prune(keep int) (removed int, err error) {
 	}
 
 	if len(foreign) > 0 {
-		j.repo.Opts.Note("kept the files that are not backups of this repository: " + strings.Join(foreign, ", "))
+		of.note("kept the files that are not backups of this repository: " + strings.Join(foreign, ", "))
 	}
-	return Remove(j.fs, func(name string) bool { return slices.Contains(obsolete, name) })
+	return Remove(t.fs, func(name string) bool { return slices.Contains(obsolete, name) })
 }
 
 // Remove removes the obsolete backups in a folder, and the packs that the remaining backups do not need.
@@ -102,7 +99,7 @@ func Remove(fs billy.Filesystem, isObsolete func(name string) bool) (removed int
 
 // removePacks removes the packs of a folder of backups that are not needed.
 func removePacks(fs billy.Filesystem, needed map[string]bool) error {
-	packName := regexp.MustCompile(`-[0-9a-f]{16}-[0-9]+(\.part)?$`) // see copyPack; other files are the user's
+	packName := regexp.MustCompile(`-[0-9a-f]{16}-[0-9]+(\.part)?$`) // see sharePack; other files are the user's
 	for _, folder := range [...]string{plumbing.PacksFolder, plumbing.ContentsFolder} {
 		infos, err := durable.List(fs, folder)
 		if err := plumbing.Ignore(err, os.ErrNotExist); err != nil {

@@ -76,7 +76,9 @@ func Verify(ctx context.Context, folder, name string, verifier *Verifier, follow
 // transactions. Checksums cannot reveal such a loss: the repository may have lost a whole pack before it was
 // copied.
 func checkComplete(ctx context.Context, backupFS billy.Filesystem, keys *key.Keyring) error {
-	r, err := plumbing.Open(backupFS, plumbing.Options{Actor: access.LocalUser(), Keys: keys, Objects: blobstore.OpenObjects})
+	opts := plumbing.Options{Actor: access.LocalUser(), Keys: keys, Objects: blobstore.OpenObjects}
+	opts.Packs.ReadOnly = true
+	r, err := plumbing.Open(backupFS, opts)
 	if err != nil {
 		return err
 	}

@@ -196,6 +196,20 @@ func (s *Volumes) isPrivate(ctx context.Context, h object.Hash) bool {
 	return err == nil && info.Kind == object.KindPrivate
 }
 
+// CountPrivate returns the number of private files in a set.
+func CountPrivate(ctx context.Context, r *plumbing.Repository, files Set) (count int, err error) {
+	volumes, err := Open(r)
+	if err != nil {
+		return 0, err
+	}
+	for ref := range files {
+		if volumes.isPrivate(ctx, ref.Hash) {
+			count++
+		}
+	}
+	return count, ctx.Err()
+}
+
 // FindLackingPrivate returns the private files in a set whose public part ([object.PrivateHead]) is stored
 // but whose contents are incomplete. It omits the files to which gate denies access.
 func FindLackingPrivate(ctx context.Context, r *plumbing.Repository, files Set, gate Gate) (map[object.FileRef]*object.PrivateHead, error) {

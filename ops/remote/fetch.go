@@ -299,7 +299,7 @@ func (f *fetchJob) record(ctx context.Context, c *plumbing.Change, rc *Receiver)
 	}
 
 	if f.followsDirectory {
-		if err := admin.Follow(ctx, c, f.refs.Directory); err != nil {
+		if err := f.followDirectory(ctx, c); err != nil {
 			return err
 		}
 	}

@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/go-git/go-billy/v5/memfs"
 
 	"aergo/consensus/directory"
 	"aergo/internal/hint"
+	"aergo/ops/access"
 	"aergo/ops/admin"
 	"aergo/ops/plumbing"
 	"aergo/ops/remote"
@@ -66,6 +68,11 @@ func Open(ctx context.Context, r *plumbing.Repository, name ref.Name) (*People, 
 	}, nil
 }
 
+// IsAdministrator reports whether the holder of a key administers the shared copy at a time.
+func (p *People) IsAdministrator(k key.Public, atMillis uint64) bool {
+	return access.Allows(p.directory, k, access.Administer, access.AllBranches, atMillis)
+}
+
 // Close closes the connection to the shared copy.
 func (p *People) Close() error { return p.close() }
 
@@ -109,4 +116,22 @@ func (p *People) applyChanges(ctx context.Context, message string, changes ...di
 		err = hint.With(err, "ask "+p.Owner.Name+" to run the same command")
 	}
 	return out, err
+}
+
+// GrantsOf returns the greatest permission that an identity has on each pattern of branches, by name or
+// through a role, as grants to its name.
+func (p *People) GrantsOf(who directory.Identity) (all []directory.Grant) {
+	for _, g := range p.Grants {
+		role, isRole := strings.CutPrefix(g.Subject, directory.RolePrefix)
+		if g.Subject != who.Name && (!isRole || !slices.Contains(who.Roles, role)) {
+			continue
+		}
+		g.Subject = who.Name
+		if i := slices.IndexFunc(all, func(old directory.Grant) bool { return old.Pattern == g.Pattern }); i >= 0 {
+			all[i].May = max(all[i].May, g.May)
+		} else {
+			all = append(all, g)
+		}
+	}
+	return all
 }

@@ -352,7 +352,7 @@ func (c *backupJob) copyRepository(ctx context.Context, name string) (entry Repo
 		if err := os.Remove(removalFile(c.Root, source{name, backup.OriginID(r.Inside().Config())})); ignoreBroken(err) != nil {
 			return err
 		}
-		made, err := backup.ToFolder(ctx, r.Inside(), durable.Disk(series), 0)
+		made, err := backup.Copy(ctx, backup.FromRepository(r.Inside()), backup.ToSeries(durable.Disk(series), 0))
 		entry.Archive = made.Archive
 		c.result.Bytes += made.Bytes
 		c.result.CopiedBytes += made.CopiedBytes

@@ -325,7 +325,7 @@ func restoreRepository(ctx context.Context, backups, root string, r Repository) 
 	if _, err := os.Stat(at); err != nil {
 		from, err := backup.OpenArchive(durable.Disk(seriesDir(backups, r.Name)), r.Archive)
 		if err == nil {
-			err = backup.RestoreInto(ctx, from, at)
+			_, err = backup.Copy(ctx, backup.FromArchive(from), backup.ToFolder(at, durable.KeepGroup))
 		}
 		if err != nil {
 			removeEmptyParents(root, at)

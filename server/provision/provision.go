@@ -15,7 +15,6 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
-	"aergo/consensus/directory"
 	"aergo/internal/hint"
 	"aergo/net/transfer"
 	"aergo/ops/blobstore"
@@ -38,6 +37,8 @@ type People interface {
 	Creator(ctx context.Context, k key.Public) (name string, may bool)
 	// HoldsKey reports whether the host stores the private key of k for a person.
 	HoldsKey(k key.Public) bool
+	// IsTeam reports whether the host decides who has a role.
+	IsTeam(role string) bool
 	// RecordRepository adds the deletion or renaming of a repository to the audit log.
 	RecordRepository(ctx context.Context, by, repository, verb, words string) error
 }
@@ -111,10 +112,15 @@ func (s *Service) holdsKey(k key.Public) bool {
 	return people != nil && people.HoldsKey(k)
 }
 
+func (s *Service) isTeam(role string) bool {
+	people := service.Find[People](s.host.Services())
+	return people != nil && people.IsTeam(role)
+}
+
 // Create creates a repository for the holder of a key. The repository is a clone of from, with all its
-// branches, tags and files, or empty if from is nil. If Create fails, it leaves nothing behind. The error
-// wraps transfer.ErrNoCreator or transfer.ErrTaken, among others. A clone replaces an unused repository of
-// the same person.
+// branches, tags and files, its successor if from is a transfer.Origin, or empty if from is nil. If Create
+// fails, it leaves nothing behind. The error wraps transfer.ErrNoCreator or transfer.ErrTaken, among others.
+// A copy replaces an unused repository of the same person.
 func (s *Service) Create(ctx context.Context, k key.Public, name string, from repo.Remote) error {
 	who, err := s.creator(ctx, k)
 	switch {
@@ -171,7 +177,7 @@ func (s *Service) createFor(ctx context.Context, who object.Identity, name strin
 // filler returns the function that makes a person's repository in a folder.
 func (s *Service) filler(ctx context.Context, who object.Identity, from repo.Remote) func(billy.Filesystem, repo.Options) error {
 	return func(folder billy.Filesystem, opts repo.Options) error {
-		if err := populate(ctx, folder, opts, who, s.holdsKey(who.Key), from); err != nil {
+		if err := s.populate(ctx, folder, opts, who, from); err != nil {
 			return err
 		}
 		return quota.RecordCreator(folder, who.Name)
@@ -179,10 +185,19 @@ func (s *Service) filler(ctx context.Context, who object.Identity, from repo.Rem
 }
 
 // populate makes the repository in a folder.
-func populate(
-	ctx context.Context, folder billy.Filesystem, opts repo.Options, who object.Identity, kept bool, from repo.Remote,
+func (s *Service) populate(
+	ctx context.Context, folder billy.Filesystem, opts repo.Options, who object.Identity, from repo.Remote,
 ) (err error) {
 	opts.Who, opts.Args = who.Name, []string{sharing.CreateCommand}
+	isKept := s.holdsKey(who.Key)
+	if _, ok := from.(transfer.Origin); ok {
+		r, err := repo.Succeed(ctx, folder, opts, from, repo.Succession{KeepsOwner: true, Administrator: who, IsKept: isKept, IsTeam: s.isTeam})
+		if err != nil {
+			return err
+		}
+		return r.Close()
+	}
+
 	var r *repo.Repo
 	var cloned repo.CloneResult
 	if from == nil {
@@ -201,7 +216,7 @@ func populate(
 			return err
 		}
 	}
-	return grantAdmin(ctx, r, who, kept)
+	return sharing.MakeAdministrator(ctx, r.Inside(), who, isKept)
 }
 
 // detach makes a clone independent of its source, which the host cannot reach.
@@ -223,24 +238,4 @@ func detach(ctx context.Context, r *repo.Repo, cloned repo.CloneResult) error {
 		}
 	}
 	return nil
-}
-
-// grantAdmin makes an identity an administrator of a repository, unless it is the owner. kept says that the
-// host stores the identity's key.
-func grantAdmin(ctx context.Context, r *repo.Repo, who object.Identity, kept bool) error {
-	info, err := r.Directory(ctx)
-	if err != nil || info.Owner.Key == who.Key {
-		return err
-	}
-
-	_, err = r.ChangeDirectory(ctx, repo.DirectoryChange{
-		Message: "Let " + who.Name + " administer the repository that they have made",
-		Changes: []directory.Change{
-			// In edition 1, which has no Limits, the Directory cannot record that the host stores an
-			// identity's key.
-			{Add: &directory.Identity{Name: who.Name, Kind: directory.Client, Key: who.Key}, Kept: kept && info.Limits != nil},
-			{Grant: &directory.Grant{Subject: who.Name, Pattern: "*", May: directory.Admin}},
-		},
-	})
-	return err
 }

@@ -135,7 +135,8 @@ func (a *App) Find() (string, error) {
 	return local.Find(start)
 }
 
-// Path makes a path that the user typed absolute. A relative path is resolved against -C.
+// Path makes a path that the user typed absolute. A relative path is resolved against -C. It refuses an
+// address, so that no command makes a folder such as s3: or git+https:.
 func (a *App) Path(typed string) (string, error) {
 	if filepath.IsAbs(typed) {
 		return filepath.Clean(typed), nil
@@ -146,9 +147,11 @@ func (a *App) Path(typed string) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		base = resolvePath(here, base)
+		if base, err = resolveTyped(here, base); err != nil {
+			return "", err
+		}
 	}
-	return resolvePath(base, typed), nil
+	return resolveTyped(base, typed)
 }
 
 // Options returns the options for a repository that the caller opens itself. The caller calls
@@ -286,7 +289,7 @@ func (a *App) Address(typed string) (string, error) {
 	}
 	path, err := a.Path(typed)
 	if err != nil {
-		return "", err
+		return "", cmp.Or(backend.CheckNotGit(typed, ""), err)
 	}
 	return path, backend.CheckNotGit(typed, path)
 }

@@ -7,9 +7,35 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"unicode"
 
 	"github.com/spf13/cobra"
 )
+
+// IsAddress reports whether a text has the form of an address, and not of a path: SCHEME://..., git+... or
+// USER@HOST:PATH. One slash is enough, since joining paths drops the second. C:/data is a path.
+func IsAddress(typed string) bool {
+	first, _, hasSlash := strings.Cut(filepath.ToSlash(typed), "/")
+	before, after, hasColon := strings.Cut(first, ":")
+	isScheme := hasColon && hasSlash && after == "" && len(before) > 1 && !strings.ContainsFunc(before, func(c rune) bool {
+		return !unicode.IsLetter(c) && !unicode.IsDigit(c) && c != '+'
+	})
+	return isScheme || hasColon && strings.Contains(before, "@") || strings.HasPrefix(typed, "git+")
+}
+
+// resolveTyped is resolvePath for a text that may be an address. A file such as git+notes.csv is a file if it
+// exists.
+func resolveTyped(base, typed string) (string, error) {
+	path := resolvePath(base, typed)
+	if !IsAddress(typed) {
+		return path, nil
+	}
+	if info, err := os.Stat(path); err == nil && !info.IsDir() {
+		return path, nil
+	}
+	return "", Usagef("to use an address, see aergo clone, aergo copy or aergo help object-stores; a local name can begin with ./",
+		"%q is an address, but a file or folder on this machine is needed", typed)
+}
 
 // resolvePath returns the absolute form of a path that is not absolute. On Windows, \team and S:stock.csv are
 // such paths, but do not lie below base.

@@ -236,6 +236,7 @@ func operatingFactories(a *cli.App) []commandFactory {
 		{"fsck", groupMaintenance, k.Fsck},
 		{"doctor", groupMaintenance, k.Doctor},
 		{"backup", groupMaintenance, k.Backup},
+		{"copy", groupMaintenance, k.Copy},
 		{"bundle", groupMaintenance, k.Bundle},
 		{"gc", groupMaintenance, k.GC},
 		{"store", groupMaintenance, k.Store},

@@ -155,11 +155,11 @@ func checkEncrypted(ctx context.Context, r repo.API) error {
 
 // makeBare turns off working files for the repository of a folder.
 func (a Commands) makeBare(r repo.API, dir string) error {
-	path, err := a.Path(filepath.Join(dir, cli.RepositoryFolder))
+	folder, err := a.Path(dir)
 	if err != nil {
 		return err
 	}
-	t, err := worktree.Open(r, path, "aergo init")
+	t, err := worktree.Open(r, filepath.Join(folder, cli.RepositoryFolder), "aergo init")
 	if err != nil {
 		return err
 	}
@@ -173,10 +173,11 @@ func (a Commands) printInitialised(ctx context.Context, r repo.API, dir string, 
 	if err != nil {
 		return err
 	}
-	path, err := a.Path(filepath.Join(dir, cli.RepositoryFolder))
+	folder, err := a.Path(dir)
 	if err != nil {
 		return err
 	}
+	path := filepath.Join(folder, cli.RepositoryFolder)
 	out := cli.InitialisedJSON{Path: path, Branch: string(st.Branch), Block: st.Head}
 	switch {
 	case file != nil:

@@ -7,18 +7,16 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/places"
 	"aergo/cmd/aergo/ui"
 	"aergo/ops/backup"
 	"aergo/repo"
-	"aergo/repo/local"
-	"aergo/repo/lock"
 	"aergo/repo/ref"
 	"aergo/server/hostbackup"
 )
@@ -35,6 +33,7 @@ type BackupJSON struct {
 // Backup returns the command aergo backup.
 func (a Commands) Backup() *cobra.Command {
 	var keep int
+	var of string
 	c := &cobra.Command{
 		Use:   "backup FILE|DIR",
 		Short: "Back up the repository, even while it is in use",
@@ -46,66 +45,66 @@ A backup into a folder copies only what the earlier backups there lack. Any
 other path names a single file with the whole backup. Write DIR/ to create a
 folder.
 
+A clone lacks its origin's people, proposals and protections. To back those up,
+add --of origin.
+
 Private keys are not included: back up AERGO_HOME/keys separately.`,
-		Example: "  aergo backup /media/usb/ledger.backup\n  aergo backup /srv/backups/ledger/ --keep 30",
+		Example: "  aergo backup /media/usb/ledger.backup\n  aergo backup /srv/backups/ledger/ --keep 30\n  aergo backup prices.backup --of origin",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if keep < 0 {
 				return cli.Usagef("aergo backup DIR/ --keep 30 keeps the newest 30", "backup: --keep must not be negative")
 			}
-			return a.backup(c.Context(), args[0], keep)
+			if a.Encrypt && of == "" {
+				return cli.Usagef("leave it out: the backup is encrypted if the repository is", "backup: --encrypt needs --of")
+			}
+			return a.backup(c.Context(), args[0], of, keep)
 		},
 	}
 	c.AddCommand(a.restoreCommand(), a.verifyBackupCommand())
 	c.Flags().IntVar(&keep, "keep", 0, "keep only the newest `N` backups in a folder (default: all)")
+	c.Flags().StringVar(&of, "of", "", "back up the remote or address `PLACE` instead of this repository")
+	c.Flags().BoolVar(&a.Encrypt, "encrypt", false, "with --of, encrypt the backup of a repository on a host")
 	return c
 }
 
-func (a Commands) backup(ctx context.Context, typed string, keep int) error {
+func (a Commands) backup(ctx context.Context, typed, of string, keep int) error {
+	if cli.IsAddress(typed) {
+		return cli.Usagef("name a file or a folder; to copy a repository there, run aergo copy FROM "+cli.ShellWord(typed),
+			"backup: %s is an address", typed)
+	}
 	path, err := a.Path(typed)
 	if err != nil {
 		return err
-	}
-	if slices.Contains(strings.Split(filepath.ToSlash(path), "/"), cli.RepositoryFolder) {
-		return cli.Usagef("choose a place outside it, as in aergo backup /media/usb/ledger.backup",
-			"backup: %s is inside the repository, and would be lost with it", typed)
 	}
 	info, err := os.Stat(path)
 	isFolder := err == nil && info.IsDir() || strings.HasSuffix(typed, "/")
 	if !isFolder && keep > 0 {
 		return cli.Usagef("for example: aergo backup "+typed+"/ --keep "+fmt.Sprint(keep), "backup: --keep needs a folder")
 	}
-	return a.WithFolder(ctx, func(r *repo.Repo) error {
-		var made backup.Result
-		folder := path
+
+	backUp := func(s places.Source) (err error) {
+		var made places.Result
 		if isFolder {
-			made, err = backUpToFolder(ctx, r, path, keep)
+			made, err = s.BackUpToSeries(ctx, path, keep)
 		} else {
-			folder = filepath.Dir(path)
-			made, err = backup.ToFile(ctx, r.Inside(), cli.OpenFolder(folder), filepath.Base(path))
+			made, err = s.BackUpToFile(ctx, path)
 		}
 		if err != nil {
 			return err
 		}
-		at := filepath.Join(folder, made.Archive)
-		return a.UI.Result(BackupJSON{at, made.Files, made.Bytes, made.CopiedBytes, made.Removed},
+		return a.UI.Result(BackupJSON{made.Place, made.Files, made.Bytes, made.CopiedBytes, made.Removed},
 			"Copied and checked %s in %s, %s of it new, into %s\n", ui.Bytes(made.Bytes),
-			cli.Count(made.Files, "file", ""), ui.Bytes(made.CopiedBytes), at)
-	})
-}
-
-// backUpToFolder holds the folder's lock, since two backups at once would take the same number and remove
-// each other's new packs.
-func backUpToFolder(ctx context.Context, r *repo.Repo, path string, keep int) (backup.Result, error) {
-	if err := os.MkdirAll(path, 0o700); err != nil {
-		return backup.Result{}, err
+			cli.Count(made.Files, "file", ""), ui.Bytes(made.CopiedBytes), made.Place)
 	}
-	unlock, err := lock.NewFile(filepath.Join(path, "lock"), "aergo backup").Acquire(ctx, nil)
+	if of == "" {
+		return a.WithFolder(ctx, func(r *repo.Repo) error { return backUp(places.Of(a.App, r)) })
+	}
+	address, err := places.Resolve(ctx, a.App, of)
 	if err != nil {
-		return backup.Result{}, err
+		return err
 	}
-	defer unlock()
-	return backup.ToFolder(ctx, r.Inside(), cli.OpenFolder(path), keep)
+	return places.With(ctx, a.App, address, backUp)
 }
 
 // RestoredJSON is a repository that was restored from a backup.
@@ -115,23 +114,31 @@ type RestoredJSON struct {
 }
 
 func (a Commands) restoreCommand() *cobra.Command {
-	return &cobra.Command{
-		Use:   "restore BACKUP [DIR]",
+	var groupName string
+	c := &cobra.Command{
+		Use:   "restore BACKUP [PLACE]",
 		Short: "Restore a repository from a backup",
-		Long: `Restore a repository from a backup into DIR or the current folder. BACKUP is a
-file, or a folder of backups, in which case the newest is used. Every file is
-checked. If the command is interrupted, run it again to continue.
+		Long: `Restore a repository from a backup into PLACE or the current folder. PLACE is a
+folder, git+URL, s3://BUCKET/PATH or an address on a host, as for aergo copy.
+BACKUP is a file, or a folder of backups, in which case the newest is used.
+Every file is checked. If the command is interrupted, run it again.
 
 Nothing is overwritten: move a damaged repository away first.`,
-		Example: "  aergo backup restore /media/usb/ledger.backup ledger\n  aergo backup restore /srv/backups/ledger\n  aergo backup restore /srv/backups/ledger/00000017.tar ledger",
+		Example: "  aergo backup restore /media/usb/ledger.backup ledger\n  aergo backup restore /srv/backups/ledger\n  aergo backup restore /srv/backups/ledger/00000017.tar ledger\n  aergo backup restore prices.backup git+https://example.org/team/prices.git",
 		Args:    cli.ExpectArgs(1, 2),
 		RunE: func(c *cobra.Command, args []string) error {
-			return a.restore(c.Context(), args[0], cmp.Or(cli.Arg(args, 1), "."))
+			group, err := cli.ParseGroup("restore", groupName)
+			if err != nil {
+				return err
+			}
+			return a.restore(c.Context(), args[0], cmp.Or(cli.Arg(args, 1), "."), group)
 		},
 	}
+	c.Flags().StringVar(&groupName, "group", "", "give a restored shared folder to the Unix `GROUP`")
+	return c
 }
 
-func (a Commands) restore(ctx context.Context, typed, dir string) error {
+func (a Commands) restore(ctx context.Context, typed, place string, group int) error {
 	from, err := a.openArchive(typed)
 	if err != nil {
 		return err
@@ -139,22 +146,22 @@ func (a Commands) restore(ctx context.Context, typed, dir string) error {
 	if from.Manifest.Kind != backup.Kind {
 		return cli.Usagef("to use it, run aergo clone "+typed, "restore: %s is a %s, not a backup", typed, from.Manifest.Kind)
 	}
-	path, err := a.Path(filepath.Join(dir, cli.RepositoryFolder))
+	path, err := a.Path(typed)
 	if err != nil {
 		return err
 	}
-	if _, err := os.Lstat(path); err == nil {
-		return cli.WithHint("move it away first, or repair it: aergo fsck --repair --from "+typed, fmt.Errorf("%s: %w", path, repo.ErrExists))
-	}
-	if backup.IsOfNode(from) {
-		a.UI.Note("this is a node of a network: %s", backup.DelegateWarning)
-	}
-	if err := backup.RestoreInto(ctx, from, path); err != nil {
+	to, err := a.Address(strings.TrimPrefix(place, "file://"))
+	if err != nil {
 		return err
 	}
-	local.HideFromGit(path)
-	return a.UI.Result(RestoredJSON{path, from.Manifest.Made},
-		"Restored %s as it was at %s\n", path, from.Manifest.Made.Format(time.RFC3339))
+	made, err := places.OfArchive(a.App, path, from).CopyTo(ctx, to, group)
+	if errors.Is(err, repo.ErrExists) {
+		return cli.WithDefaultHint("move it away first, or repair it: aergo fsck --repair --from "+typed, err)
+	}
+	if err != nil {
+		return err
+	}
+	return a.UI.Result(RestoredJSON{made.Place, made.Made}, "Restored %s as it was at %s\n", made.Place, made.Made.Format(time.RFC3339))
 }
 
 func (a Commands) verifyBackupCommand() *cobra.Command {

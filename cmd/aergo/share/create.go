@@ -9,9 +9,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/places"
 	"aergo/cmd/aergo/ui"
+	"aergo/consensus/directory"
+	"aergo/ops/plumbing"
+	"aergo/ops/remote"
 	"aergo/ops/sharing"
 	"aergo/repo"
+	"aergo/repo/durable"
 	"aergo/repo/local"
 	"aergo/repo/ref"
 )
@@ -30,8 +35,9 @@ one, and remember it as the remote origin. Uncommitted changes stay here. With
 
 The host's daemon owns the new repository and signs its commits. You are its
 administrator, and let others in with aergo invite. If you administer a shared
-folder that is this repository's origin, its people keep their access on the
-host. The host's operator decides who may create repositories.`
+folder that is this repository's origin, its people, permissions, proposals and
+protections move along, as by aergo copy. The host's operator decides who may
+create repositories.`
 
 // Create returns the command aergo create.
 func (a Commands) Create() *cobra.Command {
@@ -60,7 +66,7 @@ func (a Commands) Create() *cobra.Command {
 	}
 	c.Flags().StringVarP(&origin, "origin", "o", "origin", "name the remote `NAME`")
 	c.Flags().BoolVar(&empty, "empty", false, "create an empty repository; no local repository is needed")
-	c.Flags().BoolVar(&noPeople, "no-people", false, "give the people of your shared folder no access to the copy")
+	c.Flags().BoolVar(&noPeople, "no-people", false, "leave your shared folder's people, proposals and protections behind")
 	return c
 }
 
@@ -101,15 +107,22 @@ func (a Commands) createFromHere(ctx context.Context, address string, origin ref
 			return err
 		}
 
-		if err := a.createAt(ctx, address, repo.AsRemote(r)); err != nil {
+		isMoved := false
+		if carries {
+			carried, isMoved, err = a.moveSharedOrigin(ctx, r, address)
+		}
+		if err == nil && !isMoved {
+			err = a.createAt(ctx, address, repo.AsRemote(r))
+		}
+		if err != nil {
 			_, undoErr := r.RemoveRemote(context.WithoutCancel(ctx), origin)
 			return errors.Join(err, undoErr)
 		}
 		if _, err := r.Fetch(ctx, string(origin), ""); err != nil {
 			a.UI.Note("created the repository, but could not fetch its branches (%v); run aergo fetch", err)
 		}
-		if carries {
-			carried = a.carryPeople(ctx, r, origin)
+		if isMoved {
+			return a.pushOwnWork(ctx, r, origin)
 		}
 		return nil
 	})
@@ -125,18 +138,75 @@ func (a Commands) createFromHere(ctx context.Context, address string, origin ref
 	return a.UI.Result(CreatedJSON{Address: address, Remote: string(origin), People: carried}, "%s", text)
 }
 
-// carryPeople takes the people of the shared folder along to a new remote, and returns their names. The
-// remote exists by now, so a failure is only a warning.
-func (a Commands) carryPeople(ctx context.Context, r *repo.Repo, to ref.Name) []string {
-	if c := r.Inside().Config(); !c.Shared && isHostAddress(c.Remotes[repo.DefaultRemote]) {
-		return nil
+// moveSharedOrigin copies the shared folder that r is, or that is its origin, to a host, and returns the
+// names of its other people. isMoved is false if the caller administers no such folder, or the host is old.
+func (a Commands) moveSharedOrigin(ctx context.Context, r *repo.Repo, address string) (others []string, isMoved bool, _ error) {
+	in := r.Inside()
+	origin := in.Config().Remotes[repo.DefaultRemote]
+	if !in.Capabilities().ManyUsers && (origin == "" || places.IsHost(origin)) {
+		return nil, false, nil
 	}
-	carried, err := sharing.CarryPeople(ctx, r.Inside(), to)
+	caller, err := in.Signer(ctx, in.Opts.Identity)
 	if err != nil {
-		carried.Left = append(carried.Left, err)
+		return nil, false, err
 	}
-	for _, why := range carried.Left {
-		a.UI.Warn("not everyone from the shared folder has access to the copy: %v; run aergo invite NAME --remote %s", why, to)
+	p, err := sharing.Open(ctx, in, "")
+	if err != nil {
+		a.UI.Warn("the people, proposals and protections of origin stay behind: %v", err)
+		return nil, false, ctx.Err()
 	}
-	return carried.Names
+	isOwn := p.TakesRequests() && p.IsAdministrator(caller.Identity.Key, in.Now())
+	for _, who := range p.Identities {
+		if who.Key != (directory.Key{}) && who.Key != caller.Identity.Key && len(p.GrantsOf(who)) > 0 {
+			others = append(others, who.Name)
+		}
+	}
+	if err := p.Close(); err != nil || !isOwn {
+		return nil, false, err
+	}
+
+	move := func(s places.Source) error {
+		_, err := s.CopyTo(ctx, address, durable.KeepGroup)
+		return err
+	}
+	if p.Address == "" {
+		err = move(places.Of(a.App, r))
+	} else {
+		err = places.With(ctx, a.App, p.Address, move)
+	}
+	switch {
+	case errors.Is(err, places.ErrOldHost):
+		a.UI.Warn("the shared folder's people, proposals and protections stay behind, because the host's aergo is too old")
+		return nil, false, nil
+	case err != nil:
+		return nil, false, fmt.Errorf("create: %w", err)
+	}
+	return others, true, nil
+}
+
+// pushOwnWork sends a host the commits and tags that the shared folder lacked. The host has the repository by
+// now, so a failure is only a warning.
+func (a Commands) pushOwnWork(ctx context.Context, r *repo.Repo, to ref.Name) error {
+	in := r.Inside()
+	branches, err := in.Refs.Branches(ctx)
+	if err != nil || in.Capabilities().ManyUsers {
+		return err
+	}
+	for _, b := range branches {
+		if b.Name == plumbing.ProposalsBranch {
+			continue
+		}
+		if there, err := in.Refs.RemoteBranch(ctx, to, b.Name); err == nil {
+			if isThere, err := in.IsAncestor(ctx, b.Head, there.Head); err == nil && isThere {
+				continue
+			}
+		}
+		if _, err := r.Push(ctx, repo.PushRequest{Remote: string(to), From: b.Name, Strict: true}); err != nil {
+			a.UI.Warn("your newer commits on %s stay here: %v; aergo push %s says how to send them", b.Name, err, to)
+		}
+	}
+	if _, err := remote.PushTags(ctx, in, string(to), ""); err != nil {
+		a.UI.Warn("your newer tags stay here: %v", err)
+	}
+	return ctx.Err()
 }

@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 	"path"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/places"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo/local"
 )
@@ -76,10 +76,7 @@ stops working, so every clone needs the new address as its remote.`,
 	}
 }
 
-func isHostAddress(address string) bool {
-	scheme, _, _ := strings.Cut(address, "://")
-	return scheme == "aergo" || scheme == "https" || scheme == "http"
-}
+func isHostAddress(address string) bool { return places.IsHost(address) }
 
 func checkHostAddress(command, address string) error {
 	if isHostAddress(address) {

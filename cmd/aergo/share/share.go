@@ -88,7 +88,7 @@ func (a Commands) share(ctx context.Context, typed string, name ref.Name, groupN
 		return err
 	}
 
-	group, err := groupNumber(groupName)
+	group, err := cli.ParseGroup("share", groupName)
 	if err != nil {
 		return err
 	}
@@ -177,7 +177,7 @@ func shareInPlace(ctx context.Context, r *repo.Repo, own string, group int) (Loc
 	case at != nil:
 		return LocationJSON{Place: at.String()}, nil
 	}
-	return LocationJSON{Place: filepath.Dir(own)}, giveToGroup(own, group)
+	return LocationJSON{Place: filepath.Dir(own)}, sharing.GiveToGroup(own, group)
 }
 
 // moveToStore checks an object store, and moves the repository there.
@@ -223,7 +223,7 @@ func (a Commands) moveToFolder(ctx context.Context, r *repo.Repo, to sharing.Des
 	_, err := os.Stat(to.Address)
 	isNew := errors.Is(err, fs.ErrNotExist)
 	files, err := a.InNewRepository(ctx, to.Address, func(files string, opts repo.Options) error {
-		if err := restrictToGroup(files, isNew, group); err != nil {
+		if err := sharing.RestrictToGroup(files, isNew, group); err != nil {
 			return err
 		}
 		to.Files, to.Lock = cli.OpenFolder(files), opts.Lock
@@ -236,50 +236,7 @@ func (a Commands) moveToFolder(ctx context.Context, r *repo.Repo, to sharing.Des
 	if err := tables.New(a.App).CloneFiles(ctx, files, true); err != nil {
 		return err
 	}
-	return giveToGroup(files, group)
-}
-
-// restrictToGroup gives the empty folder of a repository to a group, and keeps others out. It does the same
-// with the parent folder if that is new. A folder that is not empty is left alone: the caller decides whether
-// it can be used.
-func restrictToGroup(files string, isNew bool, group int) error {
-	if entries, err := os.ReadDir(files); err != nil || len(entries) > 0 {
-		return err
-	}
-	if err := os.Chmod(files, 0o770); err != nil && hasPermissions(files) {
-		return err
-	}
-
-	if isNew {
-		return giveToGroup(filepath.Dir(files), group)
-	}
-	return giveToGroup(files, group)
-}
-
-func giveToGroup(folder string, group int) error {
-	err := durable.GiveToGroup(folder, group)
-	if err != nil && !hasPermissions(folder) {
-		if group == durable.KeepGroup {
-			return nil
-		}
-		return cli.WithHint("this disk has no Unix permissions; run aergo share without --group, and use the disk's own", err)
-	}
-	if errors.Is(err, fs.ErrPermission) {
-		return cli.WithHint("you must own the files and belong to the group; id lists your groups", err)
-	}
-	return err
-}
-
-// hasPermissions reports whether a folder's disk lets users change the mode of their own files. The error of
-// chmod does not tell: some mounts answer as if the file were somebody else's.
-func hasPermissions(folder string) bool {
-	f, err := os.CreateTemp(folder, ".probe-")
-	if err != nil {
-		return true
-	}
-	defer os.Remove(f.Name())
-	defer f.Close()
-	return os.Chmod(f.Name(), 0o660) == nil
+	return sharing.GiveToGroup(files, group)
 }
 
 func isSameFile(one, other string) bool {
@@ -289,24 +246,6 @@ func isSameFile(one, other string) bool {
 	}
 	b, err := os.Stat(other)
 	return err == nil && os.SameFile(a, b)
-}
-
-// groupNumber returns the number of a Unix group that was typed by name or by number.
-func groupNumber(typed string) (int, error) {
-	if typed == "" {
-		return durable.KeepGroup, nil
-	}
-
-	number := typed
-	if g, err := user.LookupGroup(typed); err == nil {
-		number = g.Gid
-	}
-	n, err := strconv.ParseUint(number, 10, 31)
-	if err != nil {
-		return 0, cli.Usagef("run id to list your groups; give a group from a directory service, such as LDAP, by its number",
-			"share: unknown group %q", typed)
-	}
-	return int(n), nil
 }
 
 // nameOfGroup returns the name of a Unix group, or its number if it has none.

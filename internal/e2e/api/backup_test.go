@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -15,9 +16,12 @@ import (
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/ops/access"
 	"aergo/ops/backup"
 	"aergo/ops/plumbing"
+	"aergo/ops/sharing"
 	"aergo/repo"
+	"aergo/repo/durable"
 	"aergo/repo/object"
 	"aergo/repo/store"
 )
@@ -26,7 +30,7 @@ import (
 func restoreAndCheck(t *testing.T, opts repo.Options, from *backup.ArchiveFolder) *repo.Repo {
 	t.Helper()
 	to := faultfs.New()
-	must.Do(t, backup.Restore(t.Context(), from, to))
+	must.Do(t, restoreInto(t, from, to))
 	r, err := repo.Open(to, opts)
 	must.Do(t, err)
 	f, err := r.Fsck(t.Context())
@@ -49,7 +53,7 @@ func TestRestoreKeepsGrantsAndUncommittedWork(t *testing.T) {
 	repotest.Apply(t, r, repotest.PutLine("pending", 2))
 	repotest.Submit(t, r, repotest.Draft(t, r, "master", repotest.PutLine("accepted", 3)))
 	to := faultfs.New()
-	made, err := backup.ToFile(t.Context(), r.Inside(), to, "a.backup")
+	made, err := backup.Copy(t.Context(), backup.FromRepository(r.Inside()), backup.ToFile(to, "a.backup"))
 	must.Do(t, err)
 	from, err := backup.OpenArchive(to, made.Archive)
 	must.Do(t, err)
@@ -92,11 +96,11 @@ func TestBackupsWhileInUse(t *testing.T) {
 	must.Do(t, err)
 	to := faultfs.New()
 	for range 12 {
-		_, err := backup.ToFolder(t.Context(), other.Inside(), to, 8)
+		_, err := backup.Copy(t.Context(), backup.FromRepository(other.Inside()), backup.ToSeries(to, 8))
 		must.Do(t, err)
 	}
 	working.Wait()
-	last, err := backup.ToFolder(t.Context(), other.Inside(), to, 8)
+	last, err := backup.Copy(t.Context(), backup.FromRepository(other.Inside()), backup.ToSeries(to, 8))
 	must.Do(t, err)
 	numbers, err := backup.SeriesNumbers(to)
 	must.Do(t, err)
@@ -112,7 +116,7 @@ func TestBackupsWhileInUse(t *testing.T) {
 		}
 		must.Do(t, again.Close())
 	}
-	next, err := backup.ToFolder(t.Context(), other.Inside(), to, 8)
+	next, err := backup.Copy(t.Context(), backup.FromRepository(other.Inside()), backup.ToSeries(to, 8))
 	must.Do(t, err)
 	from, err := backup.OpenArchive(to, next.Archive)
 	must.Do(t, err)
@@ -136,13 +140,13 @@ func TestCrashedBackupLeavesRestorableBackup(t *testing.T) {
 	r := w.Init("a", "ada")
 	repotest.Put(t, r, "first", "n", 1)
 	before := faultfs.New()
-	_, err := backup.ToFolder(t.Context(), r.Inside(), before, 0)
+	_, err := backup.Copy(t.Context(), backup.FromRepository(r.Inside()), backup.ToSeries(before, 0))
 	must.Do(t, err)
 	repotest.Put(t, r, "second", "n", 2)
 	for n, done := 0, false; !done; n++ {
 		to := before.Clone()
 		to.SetPlan(faultfs.CrashAt(n))
-		_, err := backup.ToFolder(t.Context(), r.Inside(), to, 1)
+		_, err := backup.Copy(t.Context(), backup.FromRepository(r.Inside()), backup.ToSeries(to, 1))
 		done = err == nil
 		after := to.SyncedClone()
 		newest, err := backup.OpenNewest(after)
@@ -150,7 +154,7 @@ func TestCrashedBackupLeavesRestorableBackup(t *testing.T) {
 		again := restoreAndCheck(t, w.Options("ada"), newest)
 		repotest.WantField(t, again, "first", "n", "1")
 		must.Do(t, again.Close())
-		_, err = backup.ToFolder(t.Context(), r.Inside(), after, 1)
+		_, err = backup.Copy(t.Context(), backup.FromRepository(r.Inside()), backup.ToSeries(after, 1))
 		must.Do(t, err)
 	}
 	must.Do(t, r.Close())
@@ -164,7 +168,7 @@ func TestDamagedBackupsNeverRestoreWrongContents(t *testing.T) {
 	r := w.Init("a", "ada")
 	repotest.Put(t, r, "first", "n", 1)
 	to := faultfs.New()
-	_, err := backup.ToFile(t.Context(), r.Inside(), to, "a.backup")
+	_, err := backup.Copy(t.Context(), backup.FromRepository(r.Inside()), backup.ToFile(to, "a.backup"))
 	must.Do(t, err)
 	whole := repotest.ReadFile(t, to, "a.backup")
 	opened, err := backup.OpenArchive(to, "a.backup")
@@ -180,7 +184,7 @@ func TestDamagedBackupsNeverRestoreWrongContents(t *testing.T) {
 			continue
 		}
 		folder := faultfs.New()
-		if err := backup.Restore(t.Context(), from, folder); err == nil && contents(t, folder) != want {
+		if err := restoreInto(t, from, folder); err == nil && contents(t, folder) != want {
 			t.Fatalf("byte %d: something wrong is restored", at)
 		}
 	}
@@ -247,7 +251,7 @@ func TestBackupByReader(t *testing.T) {
 	r, err := repo.Open(w.Paths["a"], opts)
 	must.Do(t, err)
 	to := faultfs.New()
-	_, err = backup.ToFile(t.Context(), r.Inside(), to, "a.backup")
+	_, err = backup.Copy(t.Context(), backup.FromRepository(r.Inside()), backup.ToFile(to, "a.backup"))
 	var h interface{ Hint() string }
 	if !errors.Is(err, os.ErrPermission) || !errors.As(err, &h) || !strings.Contains(h.Hint(), "aergo clone") {
 		t.Errorf("the backup gives %v", err)
@@ -267,7 +271,7 @@ func TestNamesMayLookLikeLeftovers(t *testing.T) {
 	repotest.Apply(t, r, repotest.PutLine("pending", 2))
 
 	to := faultfs.New()
-	_, err := backup.ToFile(t.Context(), r.Inside(), to, "a.backup")
+	_, err := backup.Copy(t.Context(), backup.FromRepository(r.Inside()), backup.ToFile(to, "a.backup"))
 	must.Do(t, err)
 	from, err := backup.OpenArchive(to, "a.backup")
 	must.Do(t, err)
@@ -301,11 +305,11 @@ func TestBackupRepairsTheSharedPacks(t *testing.T) {
 	r := w.Init("a", "ada")
 	repotest.Put(t, r, "first", "n", 1)
 	to := faultfs.New()
-	_, err := backup.ToFolder(t.Context(), r.Inside(), to, 0)
+	_, err := backup.Copy(t.Context(), backup.FromRepository(r.Inside()), backup.ToSeries(to, 0))
 	must.Do(t, err)
 	damagePack(t, to, 1)
 
-	_, err = backup.ToFolder(t.Context(), r.Inside(), to, 0)
+	_, err = backup.Copy(t.Context(), backup.FromRepository(r.Inside()), backup.ToSeries(to, 0))
 	must.Do(t, err)
 	for _, n := range []uint64{1, 2} {
 		from, err := backup.OpenArchive(to, backup.SeriesName(n))
@@ -321,7 +325,7 @@ func TestDamagedBackupsDoNotCountAsKept(t *testing.T) {
 	to := faultfs.New()
 	backUp := func(n int) {
 		repotest.Put(t, r, "row", "n", n)
-		_, err := backup.ToFolder(t.Context(), r.Inside(), to, 2)
+		_, err := backup.Copy(t.Context(), backup.FromRepository(r.Inside()), backup.ToSeries(to, 2))
 		must.Do(t, err)
 	}
 	backUp(1)
@@ -351,7 +355,7 @@ func TestNoBackupOfARepositoryThatLacksObjects(t *testing.T) {
 	r, err := repo.Open(w.Paths["a"], w.Options("ada"))
 	must.Do(t, err)
 	defer r.Close()
-	if _, err := backup.ToFolder(t.Context(), r.Inside(), faultfs.New(), 1); !errors.Is(err, store.ErrCorrupt) {
+	if _, err := backup.Copy(t.Context(), backup.FromRepository(r.Inside()), backup.ToSeries(faultfs.New(), 1)); !errors.Is(err, store.ErrCorrupt) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -364,14 +368,18 @@ func TestARestoredNodeIsMarkedOnce(t *testing.T) {
 	config.Network = true
 	must.Do(t, plumbing.WriteConfig(w.Paths["a"], config))
 	to := faultfs.New()
-	_, err := backup.ToFile(t.Context(), r.Inside(), to, "a.backup")
+	_, err := backup.Copy(t.Context(), backup.FromRepository(r.Inside()), backup.ToFile(to, "a.backup"))
 	must.Do(t, err)
 	from, err := backup.OpenArchive(to, "a.backup")
 	must.Do(t, err)
 
-	folder := faultfs.New()
-	must.Do(t, backup.Restore(t.Context(), from, folder))
-	again, err := repo.Open(folder, w.Options("ada"))
+	if err := restoreInto(t, from, faultfs.New()); !errors.Is(err, sharing.ErrUnfit) {
+		t.Errorf("restoring a node into a store: %v", err)
+	}
+	folder := filepath.Join(t.TempDir(), "node")
+	_, err = backup.Copy(t.Context(), backup.FromArchive(from), backup.ToFolder(folder, durable.KeepGroup))
+	must.Do(t, err)
+	again, err := repo.Open(durable.Disk(folder), w.Options("ada"))
 	must.Do(t, err)
 	defer again.Close()
 	first := backup.RestoreMark(again.Inside())
@@ -379,4 +387,10 @@ func TestARestoredNodeIsMarkedOnce(t *testing.T) {
 	if second := backup.RestoreMark(again.Inside()); first == "" || second != "" {
 		t.Errorf("the marks are %q and %q", first, second)
 	}
+}
+
+// restoreInto restores a backup into an empty file system, as into an object store.
+func restoreInto(t *testing.T, from *backup.ArchiveFolder, to billy.Filesystem) error {
+	_, err := backup.Copy(t.Context(), backup.FromArchive(from), backup.ToStore(to, plumbing.Options{Actor: access.LocalUser()}))
+	return err
 }

@@ -43,7 +43,7 @@ func (w *repairFixture) put(keys ...string) {
 
 func (w *repairFixture) backup() string {
 	folder := w.TempDir()
-	_, err := backup.ToFile(w.Context(), w.Inside(), osfs.New(folder), "b")
+	_, err := backup.Copy(w.Context(), backup.FromRepository(w.Inside()), backup.ToFile(osfs.New(folder), "b"))
 	must.Do(w.T, err)
 	return filepath.Join(folder, "b")
 }

@@ -40,7 +40,7 @@ func TestPruneLeavesPacksThatAreNearlyAllInUse(t *testing.T) {
 		repotest.Put(t, r, "night", "n", first)
 		_, err := r.Prune(ctx, repo.PruneRequest{Keep: repo.Retention{Commits: 1}})
 		must.Do(t, err)
-		made, err := backup.ToFolder(ctx, r.Inside(), backups, 0)
+		made, err := backup.Copy(ctx, backup.FromRepository(r.Inside()), backup.ToSeries(backups, 0))
 		must.Do(t, err)
 		return made
 	}

@@ -135,6 +135,9 @@ func (s *Service) HoldsKey(k key.Public) bool {
 	return p != nil && p.Kept && p.Key == k
 }
 
+// IsTeam implements provision.People.
+func (s *Service) IsTeam(role string) bool { return role == people.Everyone || s.registry.IsTeam(role) }
+
 // RecordRepository implements provision.People.
 func (s *Service) RecordRepository(ctx context.Context, by, repository, verb, words string) error {
 	return s.registry.RecordRepository(ctx, by, repository, verb, words)

@@ -1,0 +1,188 @@
+package places
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"aergo/cmd/aergo/cli"
+	"aergo/consensus/directory"
+	"aergo/net/transfer"
+	"aergo/ops/access"
+	"aergo/ops/backup"
+	"aergo/ops/blobstore"
+	"aergo/ops/plumbing"
+	"aergo/repo"
+	"aergo/repo/durable"
+	"aergo/repo/local"
+	"aergo/repo/lock"
+	"aergo/repo/store/backend"
+)
+
+// Result describes a copy. Of one on a host, only Place and Made are known.
+type Result struct {
+	backup.Result
+	Place string // the address of the copy; for a folder, the repository's own folder in it
+}
+
+// CopyTo copies the repository to a host, an object store, a git remote or a folder. group is the Unix group
+// for the copy of a shared folder.
+func (s Source) CopyTo(ctx context.Context, address string, group int) (Result, error) {
+	switch isStore := backend.IsStore(address); {
+	case group != durable.KeepGroup && (isStore || IsHost(address)):
+		return Result{}, cli.Usagef("leave out --group", "only the files in a folder have a group")
+	case isStore:
+		return s.copyToStore(ctx, address)
+	case IsHost(address):
+		return s.copyToHost(ctx, address)
+	}
+
+	folder, err := s.app.Path(address) // refuses any other address
+	if err != nil {
+		return Result{}, err
+	}
+	if err := checkOutside(folder); err != nil {
+		return Result{}, err
+	}
+	if numbers, _ := backup.SeriesNumbers(durable.Disk(folder)); len(numbers) > 0 && folder != s.address {
+		return Result{}, cli.WithHint("choose another folder; to add a backup there, run aergo backup DIR/",
+			fmt.Errorf("%s: %w: the folder holds backups", folder, repo.ErrExists))
+	}
+	own := filepath.Join(folder, cli.RepositoryFolder)
+	made, err := backup.Copy(ctx, s.files(), backup.ToFolder(own, group))
+	if err != nil {
+		return Result{}, err
+	}
+	local.HideFromGit(own)
+	if made.IsNode {
+		s.app.UI.Note("this is a node of a network: %s", backup.DelegateWarning)
+	}
+	return Result{made, own}, nil
+}
+
+func (s Source) files() backup.Source {
+	switch {
+	case s.archive != nil:
+		return backup.FromArchive(s.archive)
+	case s.succeeds != nil:
+		return backup.FromSuccessor(s.repo.Inside(), s.succeeds.Genesis, s.address)
+	}
+	return backup.FromRepository(s.repo.Inside())
+}
+
+func checkOutside(path string) error {
+	if !slices.Contains(strings.Split(filepath.ToSlash(path), "/"), cli.RepositoryFolder) {
+		return nil
+	}
+	return cli.Usagef("choose a place outside it, as in aergo backup /media/usb/ledger.backup",
+		"%s is inside the repository, and would be lost with it", path)
+}
+
+// BackUpToFile copies the repository to a backup file, which replaces an earlier one.
+func (s Source) BackUpToFile(ctx context.Context, path string) (Result, error) {
+	if err := checkOutside(path); err != nil {
+		return Result{}, err
+	}
+	made, err := backup.Copy(ctx, s.files(), backup.ToFile(cli.OpenFolder(filepath.Dir(path)), filepath.Base(path)))
+	return Result{made, path}, err
+}
+
+// BackUpToSeries adds a backup to a folder of backups, and keeps the newest keep of them, or all if that is
+// 0. It holds the folder's lock, since two backups at once would take the same number and remove each other's
+// new packs.
+func (s Source) BackUpToSeries(ctx context.Context, path string, keep int) (Result, error) {
+	if err := checkOutside(path); err != nil {
+		return Result{}, err
+	}
+	if err := os.MkdirAll(path, 0o700); err != nil {
+		return Result{}, err
+	}
+	unlock, err := lock.NewFile(filepath.Join(path, "lock"), "aergo backup").Acquire(ctx, nil)
+	if err != nil {
+		return Result{}, err
+	}
+	defer unlock()
+	made, err := backup.Copy(ctx, s.files(), backup.ToSeries(cli.OpenFolder(path), keep))
+	return Result{made, filepath.Join(path, made.Archive)}, err
+}
+
+func (s Source) copyToStore(ctx context.Context, address string) (Result, error) {
+	at, err := backend.ParseStored(address)
+	if err != nil {
+		return Result{}, err
+	}
+	if err := backend.CheckServer(ctx, at); err != nil {
+		return Result{}, err
+	}
+	user, done, err := s.app.User()
+	if err != nil {
+		return Result{}, err
+	}
+	defer done()
+
+	files := backend.OpenBucket(at, "", nil)
+	opts := plumbing.Options{Actor: access.LocalUser(), Keys: user.Keys(), Objects: blobstore.OpenObjects, Note: user.Note}
+	made, err := backup.Copy(ctx, s.files(), backup.ToStore(files, opts))
+	if errors.Is(err, repo.ErrExists) {
+		err = cli.WithHint("choose an empty place; aergo clone shows what this one holds", fmt.Errorf("%s: %w", address, err))
+	}
+	return Result{made, address}, errors.Join(err, files.Close())
+}
+
+// ErrOldHost is wrapped if a host's release cannot take a whole repository.
+var ErrOldHost = fmt.Errorf("%w: the host takes only branches and tags, and no people, proposals or protections", transfer.ErrVersion)
+
+func (s Source) copyToHost(ctx context.Context, address string) (out Result, err error) {
+	if s.archive != nil {
+		err := withRepository(ctx, s.app, s.address, func(r *repo.Repo) error {
+			out, err = Of(s.app, r).copyToHost(ctx, address)
+			return err
+		})
+		out.Made = s.archive.Manifest.Made
+		return out, err
+	}
+
+	user, done, err := s.app.User()
+	if err != nil {
+		return out, err
+	}
+	defer done()
+	r := s.repo.Inside()
+	out.Place, out.Made = address, r.Opts.Clock()
+	err = local.CreateFrom(ctx, address, user, transfer.Origin{Remote: repo.AsRemote(s.repo)})
+	if errors.Is(err, transfer.ErrProtocol) {
+		return out, cli.WithHint("ask its operator to install a newer version of aergo; aergo create publishes the branches alone", ErrOldHost)
+	}
+	if err != nil {
+		return out, err
+	}
+
+	if r.Cipher() != nil {
+		s.app.UI.Warn("the copy is encrypted only if the host is, by aergo daemon --encrypt")
+	}
+	d, err := r.CurrentDirectory(ctx)
+	if err != nil {
+		return out, err
+	}
+	if slices.ContainsFunc(d.Grants(), func(g directory.Grant) bool { return strings.HasPrefix(g.Subject, directory.RolePrefix) }) {
+		s.app.UI.Note("if the host has a team with the name of a role, the role's members have got its grants by name")
+	}
+	if s.succeeds != nil { // withSuccessor warns
+		return out, nil
+	}
+	return out, warnOfPrivateFiles(ctx, s.app, s.repo)
+}
+
+// IsClone reports whether the repository is a clone, which lacks its origin's people and proposals.
+func (s Source) IsClone() bool {
+	if s.repo == nil {
+		return false
+	}
+	r := s.repo.Inside()
+	can := r.Capabilities()
+	return !can.ManyUsers && can.DecidesAlone && r.Config().Remotes[repo.DefaultRemote] != ""
+}

@@ -1,0 +1,171 @@
+package remote
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/go-git/go-billy/v5"
+
+	"aergo/branch"
+	"aergo/consensus/directory"
+	"aergo/ops/admin"
+	"aergo/ops/blobstore"
+	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
+	"aergo/ops/walk"
+	"aergo/repo/key"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+	"aergo/repo/store"
+)
+
+// CloneAsOrigin clones a repository to an empty folder, and gives the clone no remote and all branches as its
+// own. They keep their IDs, to which proposals, approvals and protections refer. name returns the owner's
+// name in the clone, given the Directory that it forks.
+func CloneAsOrigin(
+	ctx context.Context, fs billy.Filesystem, opts plumbing.Options, from exchange.Remote, isShared bool,
+	name func(*directory.Directory, branch.Signer) (string, error),
+) (*plumbing.Repository, error) {
+	refs, err := from.Refs(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("remote: %w", err)
+	}
+	if err := prepareFolder(ctx, fs, opts); err != nil {
+		return nil, err
+	}
+	j := &originJob{cloneJob{peer: &peer{remote: from, refs: refs}, req: CloneRequest{Remote: DefaultName}}, isShared, name}
+	r, _, err := j.create(ctx, fs, opts, j)
+	if err == nil { // as in Duplicate
+		_ = r.Publish(ctx, func() ([]ref.Branch, error) { return r.Refs.Branches(ctx) })
+	}
+	return r, err
+}
+
+// originJob is the plumbing.Initializer of CloneAsOrigin.
+type originJob struct {
+	cloneJob
+	isShared bool
+	name     func(*directory.Directory, branch.Signer) (string, error)
+}
+
+// Genesis implements plumbing.Initializer.
+func (j *originJob) Genesis(ctx context.Context, r *plumbing.Repository, w store.Writer, owner branch.Signer) (branch.Block, error) {
+	upstream, err := j.fetchDirectory(ctx, r, w)
+	if err != nil {
+		return branch.Block{}, err
+	}
+	if owner.Identity.Name, err = j.name(upstream, owner); err != nil {
+		return branch.Block{}, err
+	}
+	nonce, err := r.Nonce()
+	if err != nil {
+		return branch.Block{}, err
+	}
+	return branch.PutGenesis(w, owner, nonce, r.Now(), upstream)
+}
+
+// Fill implements plumbing.Initializer.
+func (j *originJob) Fill(ctx context.Context, r *plumbing.Repository, w store.Writer, l *branch.Ledger, owner branch.Signer) error {
+	if err := j.cloneJob.Fill(ctx, r, w, l, owner); err != nil {
+		return err
+	}
+	c := r.Config()
+	c.Remotes, c.Shared = nil, j.isShared
+	r.SetConfig(c)
+
+	for _, b := range j.refs.Branches {
+		own, err := r.Refs.Branch(ctx, b.Name)
+		if err := plumbing.Ignore(err, ref.ErrNotFound); err != nil {
+			return err
+		}
+		if err := r.Refs.SetBranch(ctx, own, b); err != nil {
+			return err
+		}
+		tracking := ref.RemoteBranch{Remote: j.req.Remote, Name: b.Name, Head: b.Head, ID: b.ID, Root: b.Root}
+		if err := r.Refs.DeleteRemoteBranch(ctx, tracking); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// followDirectory lets a clone's Directory follow that of the remote from which it has fetched.
+//
+// If the remote has succeeded the clone's source, its blocks cite a Directory that is not upstream of the
+// clone's. The clone could take them only by merging, and a protected branch would refuse these merges. So
+// the clone forks the successor's Directory anew. Its branches stay valid: the old source is upstream of the
+// successor, and the blocks of its owner count in any of that owner's clones.
+func (f *fetchJob) followDirectory(ctx context.Context, c *plumbing.Change) error {
+	r, l := c.Repo, c.Ledger
+	theirs, err := r.Directories.At(ctx, c.Writer, f.refs.Directory)
+	if err != nil {
+		return err
+	}
+	if f.out.Remote == "" || !isSuccessor(theirs, l.Directory.Upstream, f.refs.Branches) || !hasPlainDirectory(r, l.Directory) {
+		return admin.Follow(ctx, c, f.refs.Directory)
+	}
+
+	owner, err := r.Delegate(ctx, l)
+	if errors.Is(err, key.ErrNoKey) || errors.Is(err, plumbing.ErrNotPermitted) {
+		return nil // the owner's next fetch does it
+	}
+	if err != nil {
+		return err
+	}
+	nonce, err := r.Nonce()
+	if err != nil {
+		return err
+	}
+	genesis, err := branch.PutGenesis(c.Writer, owner, nonce, r.Now(), theirs)
+	if err != nil {
+		return err
+	}
+	if c.Config == nil {
+		next, err := r.FreshConfig()
+		if err != nil {
+			return err
+		}
+		c.Config = &next
+	}
+	c.Config.Directory, c.Config.Head = genesis.ID, object.Hash{}
+	return nil
+}
+
+// isSuccessor reports whether the repository with the Directory d and the given branches has taken the place
+// of that with the Directory old. A mere clone descends from old too, but has made the IDs of its branches.
+func isSuccessor(d, old *directory.Directory, branches []ref.Branch) bool {
+	isInherited := func(b ref.Branch) bool {
+		for at := d.Upstream; at != nil; at = at.Upstream {
+			for _, root := range [...]object.Hash{b.Root, {}} { // the first branch was made without a root
+				if b.ID == object.BranchID(at.Genesis, root, string(b.Name), b.Nonce) {
+					return true
+				}
+			}
+		}
+		return false
+	}
+	return d.Network() == nil && d.Upstream.Answers(old.Genesis) != nil && slices.ContainsFunc(branches, isInherited)
+}
+
+// hasPlainDirectory reports whether r, whose Directory is d, is a clone that would lose nothing with d.
+func hasPlainDirectory(r *plumbing.Repository, d *directory.Directory) bool {
+	return len(d.Identities())+len(d.Grants())+len(d.Protections())+len(d.Volumes())+len(r.Config().Volumes) == 0 &&
+		d.Limits() == d.Source().Limits() && !r.IsFiltered() && !r.Capabilities().ManyUsers
+}
+
+// CountPrivateFiles returns the number of private files in a repository's history.
+func CountPrivateFiles(ctx context.Context, r *plumbing.Repository) (int, error) {
+	if !(localSource{repo: r}).HasFiles() {
+		return 0, nil
+	}
+	if _, err := r.Ledger(ctx); err != nil {
+		return 0, err
+	}
+	files, err := walk.Files(ctx, r)
+	if err != nil {
+		return 0, err
+	}
+	return blobstore.CountPrivate(ctx, r, files)
+}
