@@ -244,6 +244,7 @@ func newAuthor(ctx context.Context, c *plumbing.Change, on Base, tree state.Tree
 
 // addAll adds the transactions in order, after prefetching their rows in parallel.
 func (a *specAuthor) addAll(transactions [][]table.Spec, workers int) error {
+	a.writer.rows.usesOverlay = true
 	if err := a.writer.overlay.Prefetch(rowKeys(transactions), workers); err != nil {
 		return err
 	}
@@ -258,16 +259,16 @@ func (a *specAuthor) addAll(transactions [][]table.Spec, workers int) error {
 
 // add adds one transaction. i is its index in the request, for errors.
 func (a *specAuthor) add(i int, specs []table.Spec) error {
-	isNormalized, err := a.isNormalized(specs)
+	isAdded, err := a.addUntried(specs)
 	if err != nil {
 		return err
 	}
-	if isNormalized {
-		a.counter.last = nil
-		_, err := a.writer.write(i, specs)
-		return err
+	if isAdded {
+		return nil
 	}
 
+	a.writer.rows.flush()
+	defer a.writer.rows.flush() // this key may not be canonical
 	before, specs, err := a.normalizer.Normalize(specs)
 	if errors.Is(err, ErrColumns) || errors.Is(err, ErrComma) || errors.Is(err, ErrRefused) {
 		return &ApplyError{Index: i, Err: err}
@@ -304,6 +305,7 @@ type specWriter struct {
 	ledger      *branch.Ledger
 	pending     *branch.PendingBatch
 	overlay     *branch.Overlay
+	rows        *rowLoader
 	conflicts   *openConflicts
 	tie         *tie
 	changes     *changeLog
@@ -332,6 +334,7 @@ func newSpecWriter(ctx context.Context, c *plumbing.Change, on Base, tree state.
 		ledger:      l,
 		pending:     on.Pending,
 		overlay:     overlay,
+		rows:        newRowLoader(ctx, tree, overlay, &on.changes.loaded),
 		conflicts:   open,
 		changes:     on.changes,
 		tie:         on.tie,
@@ -357,6 +360,7 @@ func (w *specWriter) write(i int, specs []table.Spec) (changed bool, err error) 
 // writeTried is like write, and runs the transaction to learn its effects.
 func (w *specWriter) writeTried(i int, specs []table.Spec) (changed bool, err error) {
 	l, p := w.ledger, w.pending
+	w.rows.flush()
 	if isCall(specs) {
 		if _, err := w.addCall(specs[0].Call); err != nil {
 			return false, &ApplyError{Index: i, Err: err}
@@ -421,6 +425,7 @@ func (w *specWriter) writeTried(i int, specs []table.Spec) (changed bool, err er
 	case excluded != nil:
 		return false, &ApplyError{Index: i, Exclusion: excluded, Err: RefusedError{Exclusion: excluded}}
 	}
+	w.rows.noteEffects(w.overlay.Effects())
 	w.changes.isPartial = w.changes.isPartial || w.conflicts.watches(w.overlay.Effects())
 	if resolves, err := w.conflicts.resolve(&tx, w.dict, w.overlay.Effects()); err != nil || !resolves && !changed {
 		return false, err
@@ -448,7 +453,8 @@ func (w *specWriter) closeFullChunk() error {
 
 // addCall adds a call of a contract.
 func (w *specWriter) addCall(c *table.Call) (CallResult, error) {
-	w.changes.isPartial, w.run = true, bulkRun{}
+	w.rows.flush()
+	w.changes.isPartial, w.run, w.rows.usesOverlay = true, bulkRun{}, true
 	out, err := w.callWriter().Write(c)
 	if err == nil {
 		err = w.closeFullChunk()

@@ -17,10 +17,10 @@ import (
 	"aergo/table/value"
 )
 
-// Like an import, a long run of new or moved rows is encoded without a trial run, and executed only when it
-// joins the pool. The effect of such rows must be evident: they fit their columns and rules as they are, and
-// no rule relates them to other rows. Every other row is tried as usual, and so gets the usual error. Both
-// ways make the same transactions.
+// Like an import, a long run of new or moved rows is only encoded. It passes through neither a trial run nor
+// the overlay (see loadedRows), and is executed when it joins the pool. The effect of such rows must be
+// evident: they fit their columns and rules as they are, and no rule relates them to other rows. Every other
+// row is tried as usual, and so gets the usual error. Both ways make the same transactions.
 
 // bulkAfterRows is the number of rows for one table from which it pays to prepare a bulkTable.
 const bulkAfterRows = 32
@@ -40,6 +40,7 @@ type bulkTable struct {
 	columns     []table.Column // the others, sorted by their stored names
 	positions   map[string]int // in columns, by stored name
 
+	tuple   []byte
 	cells   [][]byte // by position
 	args    []table.Arg
 	builder *table.Builder
@@ -100,7 +101,19 @@ func (w *specWriter) newBulkTable(id string) (*bulkTable, error) {
 	return t, nil
 }
 
-// isNormalized reports whether a Normalizer would leave a transaction of the current run as it is.
+// addUntried adds a transaction of the current run if its effect is evident, and reports whether it is.
+func (a *specAuthor) addUntried(specs []table.Spec) (bool, error) {
+	isNormalized, err := a.isNormalized(specs)
+	if err != nil || !isNormalized {
+		return false, err
+	}
+	a.counter.last = nil
+	return a.writer.writeUntried(specs)
+}
+
+// isNormalized reports whether a Normalizer would leave a transaction of the current run as it is, provided
+// that its key is free. The key must be canonical: no other spelling of it can then be among the loaded rows,
+// which the Normalizer does not see.
 func (a *specAuthor) isNormalized(specs []table.Spec) (bool, error) {
 	t := a.writer.run.table
 	if t == nil || len(specs) != 1 || !isInsertOrMove(specs) || a.normalizer.fill != nil {
@@ -109,6 +122,10 @@ func (a *specAuthor) isNormalized(specs []table.Spec) (bool, error) {
 	spec := &specs[0]
 	isDate := func(c table.Column) bool { return c.Type.IsDate() }
 	if !spec.Whole || spec.Table != a.writer.run.tableID || !t.fitsKey(spec.Key) || slices.ContainsFunc(t.key, isDate) {
+		return false, nil
+	}
+	t.tuple = rowkey.Append(t.tuple[:0], spec.Key...)
+	if !normalize.IsCanonicalKey(t.tuple) {
 		return false, nil
 	}
 	for _, f := range spec.Fields {
@@ -121,7 +138,7 @@ func (a *specAuthor) isNormalized(specs []table.Spec) (bool, error) {
 			return false, nil
 		}
 	}
-	_, exists, err := a.normalizer.keys.Find(spec.Table, spec.Key)
+	_, exists, err := a.normalizer.keys.FindVariant(spec.Table, spec.Key)
 	return !exists, err
 }
 
@@ -188,9 +205,9 @@ func (w *specWriter) writeUntried(specs []table.Spec) (bool, error) {
 	}
 
 	if last > 0 {
-		w.overlay.Put(ops[0].Key, nil)
+		w.rows.put(ops[0].Key, nil)
 	}
-	w.overlay.Put(ops[last].Key, row)
+	w.rows.put(ops[last].Key, row)
 	w.payload = t.builder.AppendPayload(w.payload[:0])
 	w.pending.Open.Add(&object.Transaction{Payload: w.payload, Extensions: w.markTransaction(specs)})
 	return true, w.closeFullChunk()
@@ -203,7 +220,7 @@ func (w *specWriter) prepareOp(op *table.Op, spec *table.Spec) (bool, error) {
 	if err != nil {
 		return false, nil //nolint:nilerr // the trial reports it
 	}
-	old, exists, err := w.overlay.Row(k)
+	old, exists, err := w.rows.get(k, spec.Code)
 	if err != nil {
 		return false, err
 	}

@@ -43,6 +43,24 @@ func randomRowChange(rng *rand.Rand) []table.Spec {
 	return []table.Spec{insert}
 }
 
+// interrupt now and then reads a draft or moves between its savepoints, and returns what it has read.
+func interrupt(t *testing.T, d *edit.Draft, rng *rand.Rand) string {
+	key := []rowkey.Component{rowkey.Int(rng.Int64N(400))}
+	switch rng.IntN(150) {
+	case 0, 1, 2, 3, 4, 5, 6, 7:
+		return fmt.Sprint(d.Row("t", key))
+	case 8, 9, 10, 11, 12, 13, 14, 15:
+		return fmt.Sprint(d.Find("t", key))
+	case 16, 17:
+		now, err := d.State()
+		must.Do(t, err)
+		return now.Tree.Root().String()
+	case 18:
+		d.RollbackTo(max(1, d.Savepoint()-rng.IntN(2)))
+	}
+	return ""
+}
+
 func TestUntriedRowsGiveTheSameErrorsStateAndTransactionsAsTriedOnes(t *testing.T) {
 	for _, definition := range []string{
 		"(id INT PRIMARY KEY, n INT, s TEXT)",
@@ -64,11 +82,11 @@ func TestUntriedRowsGiveTheSameErrorsStateAndTransactionsAsTriedOnes(t *testing.
 			d, err := edit.NewDraft(t.Context(), r.Inside(), on)
 			must.Do(t, err)
 			rng := rand.New(rand.NewPCG(1, 2))
-			for range 500 {
+			for range 1500 {
 				if isTried { // another kind of write ends the run, even if it fails
 					_ = d.Write([]table.Spec{{Code: table.Del, Table: "t", Key: []rowkey.Component{rowkey.Int(-1)}}})
 				}
-				log = append(log, fmt.Sprint(d.Write(randomRowChange(rng))))
+				log = append(log, fmt.Sprint(d.Write(randomRowChange(rng))), interrupt(t, d, rng))
 			}
 			after, err := d.State()
 			must.Do(t, err)

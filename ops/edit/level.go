@@ -2,10 +2,12 @@ package edit
 
 import (
 	"context"
+	"slices"
 
 	"aergo/branch"
 	"aergo/branch/dirtyrows"
 	"aergo/ops/plumbing"
+	"aergo/repo/state"
 	"aergo/repo/store"
 	"aergo/table"
 )
@@ -35,14 +37,19 @@ type level struct {
 
 // A changeLog holds the rows that transactions have changed.
 type changeLog struct {
-	rows dirtyrows.Rows
+	rows   dirtyrows.Rows
+	loaded loadedRows // have other keys than rows
 	// isPartial is set if only an executor knows all effects, as for the records of conflicts.
 	isPartial bool
 }
 
+// edits returns the changes in key order.
+func (c *changeLog) edits() []state.Edit { return c.loaded.joinWith(c.rows.Edits()) }
+
 // nest returns a level that begins where t is now.
 func (t *level) nest() *level {
 	changes := &changeLog{rows: *t.changes.rows.Copy(), isPartial: t.changes.isPartial}
+	changes.loaded = loadedRows{slices.Clone(t.changes.loaded.deleted), slices.Clone(t.changes.loaded.inserted)}
 	return &level{pending: plumbing.ClonePending(t.pending), start: t.start, state: t.state, changes: changes, out: new(PendingSummary)}
 }
 
@@ -63,10 +70,10 @@ func (s *Script) updateState(t *level) error {
 	if err != nil {
 		return err
 	}
-	t.state, *t.changes = next, changeLog{}
-	if t.written > keptRows {
+	if t.written > keptRows || !t.changes.loaded.isEmpty() {
 		t.author = nil
 	}
+	t.state, *t.changes = next, changeLog{}
 	return nil
 }
 
@@ -82,7 +89,7 @@ func (s *Script) nextState(ctx context.Context, t *level) (memoryState, error) {
 		}
 		s.readOwnWrites()
 	case !t.changes.isPartial:
-		if edits := t.changes.rows.Edits(); len(edits) > 0 {
+		if edits := t.changes.edits(); len(edits) > 0 {
 			return t.state.apply(ctx, edits)
 		}
 		return t.state, nil

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sort"
 	"strings"
 
 	"aergo/format"
@@ -178,7 +179,6 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 	}
 	moves, ch.leaving = slices.Grow(moves, int(count)), make([][]byte, 0, count)
 	taken := make(map[string][]rowkey.Component, count)
-	oldKeys := make(map[string]bool, count)
 	spelling := query.SpellingOf(ch.next)
 	err = ch.eachRow(func(tuple, row []byte) error {
 		comps, err := rowkey.Decode(tuple)
@@ -207,8 +207,7 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 		if slices.Equal(old, ch.req.Key) && bytes.Equal(tuple, rowkey.Append(nil, key...)) {
 			return nil
 		}
-		oldKeys[string(tuple)] = true
-		ch.leaving = append(ch.leaving, slices.Concat(prefix, tuple))
+		ch.leaving = append(ch.leaving, bytes.Clone(tuple))
 		moves = append(moves, []table.Spec{
 			{Code: table.Del, Table: ch.req.Table, Key: comps},
 			{Code: table.Insert, Table: ch.req.Table, Key: key, Fields: fields, Whole: true},
@@ -224,10 +223,9 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 		return nil, hint.With(&refusal, "correct these rows with aergo put, or choose other columns with aergo schema TABLE --key COLUMN")
 	}
 
-	ch.moving = oldKeys
 	// Each row moves in one transaction. But if a new key is still another row's old key, all deletions must
 	// come before all insertions.
-	if !slices.ContainsFunc(moves, func(move []table.Spec) bool { return oldKeys[string(rowkey.Append(nil, move[1].Key...))] }) {
+	if !slices.ContainsFunc(moves, func(move []table.Spec) bool { return ch.isLeaving(move[1].Key) }) {
 		return moves, nil
 	}
 	out := make([][]table.Spec, 2*len(moves))
@@ -235,6 +233,14 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 		out[i], out[len(moves)+i] = move[:1:1], move[1:]
 	}
 	return out, nil
+}
+
+// isLeaving reports whether the row with a key moves to another.
+func (ch *schemaChanger) isLeaving(key []rowkey.Component) bool {
+	var memory [64]byte
+	tuple := rowkey.Append(memory[:0], key...)
+	at := sort.Search(len(ch.leaving), func(i int) bool { return bytes.Compare(ch.leaving[i], tuple) >= 0 })
+	return at < len(ch.leaving) && bytes.Equal(ch.leaving[at], tuple)
 }
 
 // rekeyRow returns the new key and fields of a row. ok is false if the row has no value for the new key.

@@ -16,7 +16,6 @@ import (
 	"aergo/ops/query"
 	"aergo/repo/editions"
 	"aergo/repo/state"
-	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/hiddenkey"
 	"aergo/table/keyguess"
@@ -149,7 +148,7 @@ func changeSchema(ctx context.Context, c *plumbing.Change, on Base, tree state.T
 	}
 	ch := &schemaChanger{
 		ctx: ctx, req: req, edition: on.Ledger.Edition, tree: tree, schemas: schemas, before: before, next: before.Copy(), out: out,
-		write: writer.write, overlay: overlay,
+		write: writer.write,
 	}
 	if err := ch.matchReferencedKeys(); err != nil {
 		return err
@@ -163,15 +162,13 @@ type schemaChanger struct {
 	req     schemaStep
 	edition uint64
 	tree    state.Tree
-	overlay *branch.Overlay // receives the writes
 	schemas *query.Schemas
 	before  *table.Schema // nil if the table has no schema yet
 	next    *table.Schema
 	unset   []string               // schema fields to remove; only in edition 0
 	retyped []string               // columns whose values must be checked
 	dates   map[string]*dateColumn // the retyped columns that become dates
-	moving  map[string]bool        // encoded keys of the rows that move to a new key
-	leaving [][]byte               // their state keys, ascending
+	leaving [][]byte               // encoded keys of the rows that move to a new key, ascending
 	later   []string               // old key columns to drop once the rows have moved
 	out     *SchemaChangeResult
 	write   func(i int, specs []table.Spec) (bool, error)
@@ -202,7 +199,7 @@ func (ch *schemaChanger) run() error {
 		return err
 	}
 	values = slices.DeleteFunc(values, func(specs []table.Spec) bool { // a row that moves is converted as it is inserted
-		return ch.moving[string(rowkey.Append(nil, specs[0].Key...))]
+		return ch.isLeaving(specs[0].Key)
 	})
 	if err := ch.checkResolvesNoConflicts(values, len(rows) > 0); err != nil {
 		return err
@@ -225,10 +222,6 @@ func (ch *schemaChanger) run() error {
 		if err != nil {
 			return err
 		}
-	}
-	ch.overlay.Grow(len(values) + 2*len(rows))
-	if err := ch.overlay.Prefetch(ch.leaving, 1); err != nil {
-		return err
 	}
 	for _, specs := range append(values, rows...) {
 		if err := ch.ctx.Err(); err != nil {

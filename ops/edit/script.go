@@ -180,6 +180,7 @@ func (s *Script) Find(tableName string, key []rowkey.Component) ([]rowkey.Compon
 	if err != nil {
 		return nil, false, err
 	}
+	a.writer.rows.flush()
 	return a.normalizer.keys.Find(tableName, key)
 }
 
@@ -193,7 +194,7 @@ func (s *Script) Row(tableName string, key []rowkey.Component) ([]value.Field, b
 	if err != nil {
 		return nil, false, err
 	}
-	row, exists, err := a.writer.overlay.Row(k)
+	row, exists, err := a.writer.rows.flush().Row(k)
 	if err != nil || !exists {
 		return nil, false, err
 	}

@@ -254,7 +254,7 @@ func (c *tipCache) advance(ctx context.Context, s *Script) error {
 	if s.change.Writer != nil || level.changes.isPartial {
 		t.state, err = executePending(ctx, t.base(l), level.state.cache)
 	} else {
-		t.state, err = level.state.apply(ctx, level.changes.rows.Edits())
+		t.state, err = level.state.apply(ctx, level.changes.edits())
 	}
 	if err == nil {
 		c.tips.Add(edit.Branch, t)

@@ -42,6 +42,11 @@ func (k *KeyFinder) Find(tableName string, comps []rowkey.Component) ([]rowkey.C
 	if exists, err := k.has(tableName, comps); err != nil || exists {
 		return comps, exists, err
 	}
+	return k.FindVariant(tableName, comps)
+}
+
+// FindVariant is like Find, but looks only for the other spellings of a key.
+func (k *KeyFinder) FindVariant(tableName string, comps []rowkey.Component) ([]rowkey.Component, bool, error) {
 	kinds, err := k.kindsOf(tableName)
 	if err != nil {
 		return nil, false, err
