@@ -165,12 +165,13 @@ func (p *planner) noteOverridden(row string, merged *cellmerge.RowResult, chosen
 }
 
 // Overridden returns, in no order, the writes that the signer's choices replace. It leaves out those that
-// are known to be neither a choice nor part of an atomic transaction.
+// are known to be neither a choice nor part of an atomic transaction, unless a whole row goes with them.
 func (o *Outcome) Overridden() []Claim {
 	p := o.p
 	return slices.DeleteFunc(slices.Clone(p.overridden), func(c Claim) bool {
 		isSingle := func(op *cellmerge.CellOp) bool {
-			return op.Tx == c.Tx && op.Whole.IsZero() && !op.Chooses && p.Open(p.Before(c.Tx), c.Row) == nil
+			keepsRow := c.Field == cellmerge.Existence && op.Value != nil
+			return op.Tx == c.Tx && op.Whole.IsZero() && !op.Chooses && !keepsRow && p.Open(p.Before(c.Tx), c.Row) == nil
 		}
 		return slices.ContainsFunc(p.Only(p.ours.ID, p.theirs.ID, c.Row), isSingle) ||
 			slices.ContainsFunc(p.Only(p.theirs.ID, p.ours.ID, c.Row), isSingle)

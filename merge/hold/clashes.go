@@ -103,7 +103,7 @@ const minSearched, rowsPerSearched = 64, 32
 func (r *round) findSharedRows() map[string]bool {
 	rows := map[string]bool{}
 	for row := range r.ContestedRows() {
-		if !isSchema(row) && (r.sides.IsReplay || mayClash(r.past.Only(r.source(), r.target(), row), r.past.Only(r.target(), r.source(), row))) {
+		if !isSchema(row) && (r.sides.IsReplay || r.mayClash(row)) {
 			rows[row] = true
 		}
 	}
@@ -120,7 +120,8 @@ func (r *round) findSharedRows() map[string]bool {
 }
 
 // mayClash is a quick test on the operations that the merge has read anyway.
-func mayClash(theirs, ours []*cellmerge.CellOp) bool {
+func (r *round) mayClash(row string) bool {
+	theirs, ours := r.past.Only(r.source(), r.target(), row), r.past.Only(r.target(), r.source(), row)
 	if len(theirs) == 0 || len(ours) == 0 {
 		return false
 	}
@@ -136,7 +137,7 @@ func mayClash(theirs, ours []*cellmerge.CellOp) bool {
 			isSet[op.Field] = true
 		}
 	}
-	return slices.ContainsFunc(theirs, resetsRow) || slices.ContainsFunc(ours, func(op *cellmerge.CellOp) bool {
+	return r.OpenCells(row) != nil || slices.ContainsFunc(theirs, resetsRow) || slices.ContainsFunc(ours, func(op *cellmerge.CellOp) bool {
 		return resetsRow(op) || op.Kind == cellmerge.Write && isSet[op.Field]
 	})
 }
@@ -287,7 +288,14 @@ func (f *clashFinder) findSetters(work rowWork, head cellmerge.Block) map[string
 	for i, s := range work {
 		row := string(s.op.Key)
 		switch {
-		case s.ByMerge || s.op.Code.IsDelta():
+		case s.ByMerge:
+			continue
+		case s.op.Code.IsDelta():
+			for _, arg := range s.op.Fields {
+				if s.IsAtomic && f.isTornCell(cell{row, arg.Name}) {
+					setters[arg.Name] = append(setters[arg.Name], s.change)
+				}
+			}
 			continue
 		case s.op.Code == operation.Del && i+1 < len(work) && f.isReload(s, head), s.op.Code == operation.Replace:
 			old = f.past.Row(f.past.Before(s.Tx), row).Fields
@@ -306,6 +314,22 @@ func (f *clashFinder) findSetters(work rowWork, head cellmerge.Block) map[string
 		}
 	}
 	return setters
+}
+
+// isTornCell reports whether the merge opens a cell between atomic transactions. Whichever value is chosen
+// there, one of them is halved. It happens if one adds, and the other sets a value that a call has written.
+func (f *clashFinder) isTornCell(at cell) bool {
+	open := f.OpenCells(at.row)[at.field]
+	if open == nil || f.past.Open(f.target(), at.row)[at.field] != nil || f.past.Open(f.source(), at.row)[at.field] != nil {
+		return false
+	}
+	return !slices.ContainsFunc(open, func(a cellmerge.Alternative) bool {
+		if a.By == (cellmerge.Tx{}) {
+			return true
+		}
+		c := f.Read(a.By)
+		return c == nil || !c.IsAtomic
+	})
 }
 
 // areSame reports whether two sides have made the same changes, which then count once.

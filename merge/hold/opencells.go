@@ -55,17 +55,21 @@ func (r *round) displace(c *change, at cell) {
 	}
 }
 
-// findWriters returns the transaction of a claim or, if that is a choice, those whose value it has chosen.
+// findWriters returns the transaction of a claim or, if that is a choice, those whose value it has chosen. A
+// claim on a whole row also stands for its earlier writers.
 func (r *round) findWriters(claim cellwise.Claim) (writers []*change) {
 	c := r.Read(claim.Tx)
 	if c == nil || isSchema(claim.Row) {
 		return nil
 	}
-	if !r.isChoice(c) {
-		return []*change{c}
-	}
 	at := cell{claim.Row, claim.Field}
 	chosen, _ := valueSetBy(c, at)
+	if at.field == cellmerge.Existence && chosen != nil {
+		writers = r.findEarlierWriters(c, at.row)
+	}
+	if !r.isChoice(c) {
+		return append(writers, c)
+	}
 	for _, rival := range r.OpenCells(at.row)[at.field] {
 		if rival.By == (cellmerge.Tx{}) || value.Equal(rival.Value, chosen) {
 			continue
@@ -77,6 +81,25 @@ func (r *round) findWriters(claim cellwise.Claim) (writers []*change) {
 		}
 	}
 	return inOrder(writers)
+}
+
+// findEarlierWriters returns the atomic transactions before c that have written a row, unseen by a choice to
+// delete it. Only the last writer is listed in the conflict.
+func (r *round) findEarlierWriters(c *change, row string) (writers []*change) {
+	for _, rival := range r.OpenCells(row)[cellmerge.Existence] {
+		if rival.Value != nil || rival.By == (cellmerge.Tx{}) {
+			continue
+		}
+		if deletion := r.Read(rival.By); deletion == nil || !r.isChoice(deletion) {
+			continue
+		}
+		for _, w := range r.ReadOnlyIn(c.Position.Block, r.past.Before(rival.By), map[string]bool{row: true}) {
+			if v, _ := valueSetBy(w, cell{row: row}); v != nil && w.IsAtomic && r.areConcurrent(w.Tx, rival.By) {
+				writers = append(writers, w)
+			}
+		}
+	}
+	return writers
 }
 
 // valueSetBy returns the value that c leaves in a cell, and whether it sets the cell.

@@ -94,6 +94,7 @@ var checks = [...]func(*round){
 	(*round).holdSourceDependents,
 	(*round).holdSecondDeletions,
 	(*round).auditSums,
+	(*round).mendRebuiltRows,
 }
 
 // Reconcile is like branch.Ledger.Reconcile, but chooses the holds. It returns a *cellwise.UndoError if a

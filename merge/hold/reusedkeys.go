@@ -39,12 +39,34 @@ func (f *clashFinder) findReusedKey(row string, theirs, ours rowWork) {
 	if !f.past.Options(row).MayHaveRivals || f.OpenCells(row) != nil && !f.mixesRows(row) {
 		problem = ""
 	}
-	if edits := f.editsOf(theirs); len(edits) > 0 {
-		f.pair(cell{row: row}, edits, f.findReplacement(ours, f.target(), edits[0]), problem)
+	theirEdits, ourEdits := f.editsOf(theirs), f.editsOf(ours)
+	if f.mixesRows(row) && f.createDifferentRows(theirs, ours) { // by its cells, a row that was made again is an edit too
+		theirEdits, ourEdits = theirs.changes(), ours.changes()
 	}
-	if edits := f.editsOf(ours); len(edits) > 0 {
-		f.pair(cell{row: row}, f.findReplacement(theirs, f.source(), edits[0]), edits, problem)
+	if len(theirEdits) > 0 {
+		f.pair(cell{row: row}, theirEdits, f.findReplacement(ours, f.target(), theirEdits[0]), problem)
 	}
+	if len(ourEdits) > 0 {
+		f.pair(cell{row: row}, f.findReplacement(theirs, f.source(), ourEdits[0]), ourEdits, problem)
+	}
+}
+
+// createDifferentRows reports whether both sides have created a row, and their last ones disagree in a cell.
+func (f *clashFinder) createDifferentRows(theirs, ours rowWork) bool {
+	a, b := f.findLastCreation(theirs), f.findLastCreation(ours)
+	return a != nil && b != nil && slices.ContainsFunc(a.Fields, func(arg operation.Arg) bool {
+		other := b.ValueOf(arg.Name)
+		return other != nil && !value.Equal(arg.Value, other)
+	})
+}
+
+func (f *clashFinder) findLastCreation(work rowWork) *operation.Op {
+	for _, s := range slices.Backward(work) {
+		if !s.ByMerge && f.createsRow(s.change, s.op) {
+			return s.op
+		}
+	}
+	return nil
 }
 
 // mixesRows reports whether the merge shows a row that neither side has. Before edition 3 that is no mixture,
@@ -126,8 +148,15 @@ func (f *clashFinder) findReplacement(work rowWork, head cellmerge.Block, edit *
 		} else if s.op.MakesRow() {
 			deletion = f.findSharedDeletion(s, edit)
 		}
-		if deletion != nil && !deletion.ByMerge && (outlivesRow || !s.writesAll(f.past.Row(f.past.Before(deletion.Tx), row).Fields)) &&
-			!f.isReload(step{deletion, s.op}, head) {
+		if deletion == nil {
+			continue
+		}
+		witness := deletion // its author has seen the old row
+		if deletion.ByMerge {
+			witness = edit
+		}
+		isOther := outlivesRow || !s.writesAll(f.past.Row(f.past.Before(witness.Tx), row).Fields)
+		if isOther && (deletion.ByMerge || !f.isReload(step{deletion, s.op}, head)) {
 			found = append(found, first)
 		}
 	}
@@ -153,8 +182,8 @@ func (f *clashFinder) findSharedDeletion(s step, edit *change) *change {
 	return nil
 }
 
-// isReload reports whether a deletion is part of loading its table again: the commit empties the table
-// and adds to no number, and most of the keys are back at head. Such keys keep their meaning.
+// isReload reports whether a deletion is part of loading its table again: the commit empties the table, by
+// transactions that edit no row, and most of the keys are back at head. Such keys keep their meaning.
 func (f *clashFinder) isReload(deletion step, head cellmerge.Block) bool {
 	id := tableAt{deletion.Position.Block, deletion.op.Table}
 	if is, ok := f.reloads[id]; ok {
@@ -163,7 +192,7 @@ func (f *clashFinder) isReload(deletion step, head cellmerge.Block) bool {
 	before := f.past.Before(deletion.Tx)
 	var deleted, back uint64
 	for _, c := range f.ReadOnlyIn(id.block, before, nil) {
-		if hasAdditions(c) {
+		if slices.ContainsFunc(c.Ops, isEdit) {
 			continue
 		}
 		for _, op := range c.Ops {
@@ -195,6 +224,10 @@ func isSimilar(old, row []byte) bool {
 		}
 	}
 	return 2*same >= rowcodec.Count(old)
+}
+
+func isEdit(op operation.Op) bool {
+	return op.Code.IsDelta() || op.Code == operation.Put && op.SawRow
 }
 
 func hasAdditions(c *change) bool {

@@ -30,8 +30,11 @@ import (
 // to write. A loser whose value was shown waits, and one that was only listed is discarded.
 func (d *decisionBuilder) displaceLosers(ctx context.Context, choices []choice) ([]choice, error) {
 	var claims []cellwise.Claim
-	isShown := map[cellmerge.Tx]bool{}
+	isShown, winners := map[cellmerge.Tx]bool{}, map[string]cellmerge.Tx{}
 	for _, c := range choices {
+		if c.cell.Field == cellmerge.Existence && c.Tx != (exchange.TxID{}) {
+			winners[c.cell.Row] = cellmerge.Tx(c.Tx)
+		}
 		for i, x := range append([]explain.Option{c.cell.Shown}, c.cell.Others...) {
 			if x.Waits || x.IsEarlier || x.Tx == (exchange.TxID{}) || x.Tx == c.Tx || c.cell.Same(x, c.Option) {
 				continue
@@ -43,7 +46,7 @@ func (d *decisionBuilder) displaceLosers(ctx context.Context, choices []choice) 
 		}
 	}
 	before := d.head
-	waiting, err := d.displace(ctx, claims)
+	waiting, err := d.displace(ctx, claims, winners)
 	if err != nil {
 		return nil, err
 	}
@@ -57,12 +60,14 @@ func (d *decisionBuilder) displaceLosers(ctx context.Context, choices []choice) 
 }
 
 // displace lets the policy take back the transactions whose writes are about to be replaced. It returns those
-// that then wait, without their dependents.
-func (d *decisionBuilder) displace(ctx context.Context, claims []cellwise.Claim) (waiting []exchange.TxID, err error) {
+// that then wait, without their dependents. winners has the chosen side of each conflict about a whole row.
+func (d *decisionBuilder) displace(
+	ctx context.Context, claims []cellwise.Claim, winners map[string]cellmerge.Tx,
+) (waiting []exchange.TxID, err error) {
 	if !editions.Of(d.ledger.Edition).CellMerge {
 		return nil, nil
 	}
-	if claims, err = d.withoutPlainWrites(ctx, claims); err != nil {
+	if claims, err = d.withoutPlainWrites(ctx, claims, winners); err != nil {
 		return nil, err
 	}
 	if len(claims) == 0 {
@@ -83,8 +88,11 @@ func (d *decisionBuilder) displace(ctx context.Context, claims []cellwise.Claim)
 }
 
 // withoutPlainWrites returns the claims of transactions that have several operations, or may have chosen the
-// value of such a transaction. So plain conflicts are decided without reading the history.
-func (d *decisionBuilder) withoutPlainWrites(ctx context.Context, claims []cellwise.Claim) (kept []cellwise.Claim, _ error) {
+// value of such a transaction, or lose their row to one of these. So plain conflicts are decided without
+// reading the history.
+func (d *decisionBuilder) withoutPlainWrites(
+	ctx context.Context, claims []cellwise.Claim, winners map[string]cellmerge.Tx,
+) (kept []cellwise.Claim, _ error) {
 	slices.SortStableFunc(claims, func(a, b cellwise.Claim) int { return a.Compare(b.Tx) })
 	reader, seen := d.newTxReader(), map[object.Hash]*conflicts.Set{} // by the block that an author saw
 	isPlain := func(c cellwise.Claim) (bool, error) {
@@ -112,7 +120,11 @@ func (d *decisionBuilder) withoutPlainWrites(ctx context.Context, claims []cellw
 		if len(kept) > 0 && kept[len(kept)-1].Tx == c.Tx && kept[len(kept)-1].Row != c.Row {
 			continue // one row is enough to take back a transaction of several
 		}
-		switch is, err := isPlain(c); {
+		is, err := isPlain(c)
+		if winner, ok := winners[c.Row]; ok && is && c.Field == cellmerge.Existence {
+			is, err = isPlain(cellwise.Claim{Tx: winner, Row: c.Row})
+		}
+		switch {
 		case plumbing.IsLacking(err), errors.Is(err, store.ErrNotFound): // a pick may have come without its mark
 		case err != nil:
 			return nil, err

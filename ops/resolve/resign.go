@@ -87,7 +87,7 @@ func (d *decisionBuilder) makeRoom(ctx context.Context, tx exchange.TxID, set []
 		}
 		claims = append(claims, cellwise.Claim{Tx: cellmerge.Tx(by), Row: stale[i].Row, Field: stale[i].Field})
 	}
-	_, err = d.displace(ctx, claims)
+	_, err = d.displace(ctx, claims, nil)
 	return err
 }
 

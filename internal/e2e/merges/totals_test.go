@@ -305,14 +305,15 @@ func TestTeamsKeepTheirTotals(t *testing.T) {
 func TestRareTeamsKeepTheirTotals(t *testing.T) {
 	t.Parallel()
 	seeds := map[string][]uint64{
-		"transfers": {23, 82}, "equal-transfers": {3, 14, 48, 64, 127, 1200013, 1200121, 560116205674600469},
-		"orders":                  {24, 700191, 990108, 1600032},
-		"orders-with-reused-keys": {104, 182, 880053, 880102, 1400145, 1600032, 1600054, 4832915203950021634},
-		"members":                 {2, 990146, 1600199, 4832915203950021542, 2711477160585274641, 11445302969727959196},
+		"transfers": {23, 82, 15637193648262802927}, "equal-transfers": {3, 14, 48, 64, 127, 1200013, 1200121, 560116205674600469},
+		"orders": {24, 700191, 990108, 1600032, 8933503874088561807},
+		"orders-with-reused-keys": {104, 182, 880053, 880102, 1400145, 1600032, 1600054, 4832915203950021634, 8933503874088561678,
+			14116626424399868676, 14116626424399868694},
+		"members": {2, 990146, 1600199, 4832915203950021542, 2711477160585274641, 11445302969727959196, 10865831811922428893},
 	}
 	for _, trade := range totals.Trades() {
 		for _, seed := range seeds[trade.Name] {
-			playTeam(t, trade, seed)
+			t.Run(fmt.Sprint(trade.Name, "/", seed), func(t *testing.T) { playTeam(t, trade, seed) })
 		}
 	}
 }

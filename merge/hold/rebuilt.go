@@ -1,0 +1,122 @@
+package hold
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+
+	"aergo/merge/cellwise"
+	"aergo/repo/state/key"
+	"aergo/table/cellmerge"
+	"aergo/table/execution"
+	"aergo/table/operation"
+	"aergo/table/rowcodec"
+	"aergo/table/roweffect"
+	"aergo/table/value"
+)
+
+// When a transaction is taken back, the rules rebuild its rows from their whole history. That can undo what
+// was settled long ago, such as the deletion of an older row with the same key. No hold helps, since nothing
+// that comes or goes is at fault. So the signer settles it again, by a choice in the merge's block.
+
+// mendRebuiltRows adds these choices. It must be the last check, as it relies on the others for all that a
+// hold can mend.
+func (r *round) mendRebuiltRows() {
+	if r.IsPartial() || r.onlyJudges || !r.IsForced() && !r.loses(r.target()) {
+		return
+	}
+	rows := map[string]bool{}
+	for row := range r.ContestedRows() {
+		rows[row] = !isSchema(row)
+	}
+	for _, e := range r.Carried {
+		delete(rows, string(e.Key))
+	}
+	work := workByRow(r.applied(inOrder(append(r.unseen(rows), r.incoming(rows)...))), rows)
+
+	for _, row := range slices.Sorted(maps.Keys(rows)) {
+		if !rows[row] {
+			continue
+		}
+		choice := execution.Effect{Key: []byte(row)}
+		r.closeHalvingCells(&choice)
+		if choice.Fields == nil && choice.Kind != execution.EffectDelete {
+			r.restoreCreatedValues(&choice, work[row])
+		}
+		if choice.Fields != nil || choice.Kind == execution.EffectDelete {
+			r.Carried = append(r.Carried, choice)
+		}
+	}
+}
+
+// closeHalvingCells chooses the value of a transaction that would be halved in a cell which the merge opens.
+func (r *round) closeHalvingCells(choice *execution.Effect) {
+	row := string(choice.Key)
+	open, inherited := r.OpenCells(row), r.past.Open(r.target(), row)
+	for _, field := range slices.Sorted(maps.Keys(open)) {
+		if inherited[field] != nil || open[field].HasRivals() {
+			continue
+		}
+		at := slices.IndexFunc(open[field], func(a cellmerge.Alternative) bool { return r.needsValue(a, cell{row, field}) })
+		switch {
+		case at < 0:
+		case field == cellmerge.Existence:
+			choice.Kind = execution.EffectDelete
+			return
+		case !r.MergedRow(row).IsHidden():
+			roweffect.AddField(choice, field, open[field][at].Value)
+		}
+	}
+}
+
+// needsValue reports whether a value of an open cell is a deletion or an edit on which the other parts of
+// its transaction depend.
+func (r *round) needsValue(a cellmerge.Alternative, at cell) bool {
+	if a.By == (cellmerge.Tx{}) || at.field == cellmerge.Existence && a.Value != nil {
+		return false
+	}
+	c := r.Read(a.By)
+	creates := func(op operation.Op) bool { return string(op.Key) == at.row && op.MakesRow() }
+	return c != nil && !slices.ContainsFunc(c.Ops, creates) && r.wouldHalve(c, cellwise.Claim{Row: at.row, Field: at.field})
+}
+
+// restoreCreatedValues chooses the values with which a row was last created, where the merge shows others
+// although nothing that is in effect has changed them since.
+func (r *round) restoreCreatedValues(choice *execution.Effect, work rowWork) {
+	row := string(choice.Key)
+	merged, last := r.MergedRow(row), -1
+	for i, s := range work {
+		if s.op.MakesRow() {
+			last = i
+		}
+	}
+	if last < 0 || merged.Shown() == nil || bytes.Equal(merged.Shown(), merged.Ours.Shown()) || r.OpenCells(row) != nil {
+		return
+	}
+	if r.MayBeCalled(row) || r.past.Options(row).HasLogic || !r.keepsSchema(work[last]) { // these change values too
+		return
+	}
+	creation := work[last]
+	unseen := r.past.Only(r.target(), r.past.Before(creation.Tx), row)
+	for _, f := range creation.op.Fields {
+		changes := func(s step) bool {
+			return (s.op.ValueOf(f.Name) != nil || s.op.Code.IsWholeRow()) && !r.past.Saw(creation.Tx, s.Tx) && s.op != creation.op
+		}
+		stays := func(op *cellmerge.CellOp) bool {
+			return op.Field == f.Name && op.Tx != creation.Tx && !r.Status(op.Tx).IsAbsent
+		}
+		shown, _ := rowcodec.Lookup(merged.Shown(), f.Name)
+		if !value.Equal(shown, f.Value) && !slices.ContainsFunc(work, changes) && !slices.ContainsFunc(unseen, stays) {
+			roweffect.AddField(choice, f.Name, f.Value)
+		}
+	}
+}
+
+// keepsSchema reports whether both sides have the schema that the author of a step had, so that the merge
+// converts none of its values.
+func (r *round) keepsSchema(s step) bool {
+	schema, err := key.Schema(s.op.Table)
+	at := func(b cellmerge.Block) []byte { return r.past.Row(b, string(schema)).Fields }
+	seen := at(r.past.Before(s.Tx))
+	return err == nil && bytes.Equal(seen, at(r.target())) && (r.sides.IsReplay || bytes.Equal(seen, at(r.source())))
+}
