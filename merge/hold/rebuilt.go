@@ -33,13 +33,18 @@ func (r *round) mendRebuiltRows() {
 		delete(rows, string(e.Key))
 	}
 	work := workByRow(r.applied(inOrder(append(r.unseen(rows), r.incoming(rows)...))), rows)
+	beforeCreation := r.findLostCreations()
 
 	for _, row := range slices.Sorted(maps.Keys(rows)) {
 		if !rows[row] {
 			continue
 		}
 		choice := execution.Effect{Key: []byte(row)}
-		r.closeHalvingCells(&choice)
+		if earlier, ok := beforeCreation[row]; ok && r.isRevived(row, earlier, work[row]) {
+			choice.Kind = execution.EffectDelete
+		} else {
+			r.closeHalvingCells(&choice)
+		}
 		if choice.Fields == nil && choice.Kind != execution.EffectDelete {
 			r.restoreCreatedValues(&choice, work[row])
 		}
@@ -47,6 +52,40 @@ func (r *round) mendRebuiltRows() {
 			r.Carried = append(r.Carried, choice)
 		}
 	}
+}
+
+// findLostCreations returns the rows that the target has created by a transaction which it now loses, each
+// with the block before that. It leaves out those whose earlier deletion is lost too.
+func (r *round) findLostCreations() map[string]cellmerge.Block {
+	lost := slices.Clone(r.list.order)
+	for _, d := range r.Decided() {
+		lost = append(lost, d.Tx)
+	}
+	lost = slices.DeleteFunc(lost, func(tx cellmerge.Tx) bool { return !r.Status(tx).IsAbsent || !r.past.Has(r.target(), tx) })
+
+	before, isKnown := map[string]cellmerge.Block{}, map[string]bool{}
+	for _, c := range r.readAll(lost) {
+		for i := range c.Ops {
+			row, n := string(c.Ops[i].Key), r.countNewRows(c, &c.Ops[i])
+			if n > 0 && !isKnown[row] {
+				before[row] = r.past.Before(c.Tx)
+			}
+			isKnown[row] = isKnown[row] || n != 0
+		}
+	}
+	return before
+}
+
+// isRevived reports whether the merge shows or lists a row that was gone for good at an earlier block,
+// although nothing in effect has created it since, and nothing incoming edits it.
+func (r *round) isRevived(row string, earlier cellmerge.Block, work rowWork) bool {
+	if r.MergedRow(row).Shown() == nil && r.OpenCells(row) == nil {
+		return false
+	}
+	comes := func(s step) bool { return s.op.Code != operation.Del && !r.past.Has(r.target(), s.Tx) }
+	creates := func(op *cellmerge.CellOp) bool { return op.Makes && !r.Status(op.Tx).IsAbsent }
+	return r.past.Row(earlier, row).Fields == nil && r.past.Open(earlier, row) == nil && !r.MayBeCalled(row) &&
+		!slices.ContainsFunc(work, comes) && !slices.ContainsFunc(r.past.Only(r.target(), earlier, row), creates)
 }
 
 // closeHalvingCells chooses the value of a transaction that would be halved in a cell which the merge opens.

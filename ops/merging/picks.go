@@ -23,20 +23,33 @@ func (v *Review) checkUnseenWork(ctx context.Context) error {
 	return err
 }
 
-// checkPickedRows refuses a cherry-pick that edits another row than its author saw.
+// checkPickedRows refuses a cherry-pick that edits another row than its author saw, or whose values are there
+// by chance.
 func (v *Review) checkPickedRows(ctx context.Context) error {
-	found, err := v.findMisdirected(ctx)
+	found, err := v.examinePick(ctx, hold.Move.FindMisdirected)
 	if err != nil && !plumbing.IsLacking(err) {
 		return err
 	}
-	if len(found) == 0 {
-		return nil
+	if len(found) > 0 {
+		return hint.With(fmt.Errorf("cherry-pick: %w: %s; %w", edit.ErrConflict, conflictsv1.DescribeRows(found), hold.ErrOtherRow),
+			"nothing was changed; aergo show COMMIT lists the changes: make them on the right rows with aergo put")
 	}
-	return hint.With(fmt.Errorf("cherry-pick: %w: %s; %w", edit.ErrConflict, conflictsv1.DescribeRows(found), hold.ErrOtherRow),
-		"nothing was changed; aergo show COMMIT lists the changes: make them on the right rows with aergo put")
+
+	found, err = v.examinePick(ctx, hold.Move.FindCoincidences)
+	if err != nil && !plumbing.IsLacking(err) {
+		return err
+	}
+	if len(found) > 0 {
+		return hint.With(fmt.Errorf("cherry-pick: %w: %s; a call has led to the same number", edit.ErrConflict, conflictsv1.DescribeRows(found)),
+			"nothing was changed; aergo show COMMIT lists the changes: make them again if they are still needed")
+	}
+	return nil
 }
 
-func (v *Review) findMisdirected(ctx context.Context) (_ []object.Exclusion, err error) {
+// pickSearch finds the transactions of a cherry-pick that have some fault.
+type pickSearch func(hold.Move, context.Context, *branch.Ledger) ([]object.Exclusion, error)
+
+func (v *Review) examinePick(ctx context.Context, find pickSearch) (_ []object.Exclusion, err error) {
 	l := v.Ledger
 	move := hold.Move{Head: v.Before, Before: l.State(v.Before), After: l.State(v.After)}
 	for _, e := range v.Made.Entries {
@@ -55,5 +68,5 @@ func (v *Review) findMisdirected(ctx context.Context) (_ []object.Exclusion, err
 	if err != nil {
 		return nil, err
 	}
-	return move.FindMisdirected(ctx, l)
+	return find(move, ctx, l)
 }
