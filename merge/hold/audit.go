@@ -46,7 +46,11 @@ type auditor struct {
 
 // auditSums undoes what it takes to make each number add up.
 func (r *round) auditSums() {
-	if r.IsPartial() || !r.IsForced() && !r.loses(r.target()) && (r.onlyJudges || !r.loses(r.source())) && !r.setsCalledRows() {
+	if r.IsPartial() {
+		return
+	}
+	isRebuilt := r.IsForced() || r.loses(r.target()) || !r.onlyJudges && (r.loses(r.source()) || r.showsDeletedRow())
+	if !isRebuilt && !r.setsCalledRows() {
 		return
 	}
 	a := r.newAuditor()
@@ -129,6 +133,21 @@ func (a *auditor) correct(wrong []cell) {
 		a.keep(kept...)
 		a.hasChanged = true
 	}
+}
+
+// showsDeletedRow reports whether the merge shows a contested row that an incoming atomic transaction deletes,
+// and that the source does not show.
+func (r *round) showsDeletedRow() bool {
+	deletes := func(op *cellmerge.CellOp) bool {
+		return op.Field == cellmerge.Existence && op.Value == nil && !op.Whole.IsZero()
+	}
+	for row := range r.ContestedRows() {
+		if slices.ContainsFunc(r.past.Only(r.source(), r.target(), row), deletes) && r.MergedRow(row).Shown() != nil &&
+			r.past.Row(r.source(), row).Shown() == nil {
+			return true
+		}
+	}
+	return false
 }
 
 // setsCalledRows reports whether an atomic transaction sets a cell of a contested row that calls change too.

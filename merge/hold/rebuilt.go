@@ -40,7 +40,8 @@ func (r *round) mendRebuiltRows() {
 			continue
 		}
 		choice := execution.Effect{Key: []byte(row)}
-		if earlier, ok := beforeCreation[row]; ok && r.isRevived(row, earlier, work[row]) {
+		earlier, isLost := beforeCreation[row]
+		if isLost && r.isRevived(row, earlier, work[row]) || r.listsOnlyLostRows(row) {
 			choice.Kind = execution.EffectDelete
 		} else {
 			r.closeHalvingCells(&choice)
@@ -86,6 +87,13 @@ func (r *round) isRevived(row string, earlier cellmerge.Block, work rowWork) boo
 	creates := func(op *cellmerge.CellOp) bool { return op.Makes && !r.Status(op.Tx).IsAbsent }
 	return r.past.Row(earlier, row).Fields == nil && r.past.Open(earlier, row) == nil && !r.MayBeCalled(row) &&
 		!slices.ContainsFunc(work, comes) && !slices.ContainsFunc(r.past.Only(r.target(), earlier, row), creates)
+}
+
+// listsOnlyLostRows reports whether a key shows no row, and lists only rows whose creators are left out.
+func (r *round) listsOnlyLostRows(row string) bool {
+	rows := r.OpenCells(row)[cellmerge.Existence]
+	isLive := func(a cellmerge.Alternative) bool { return a.By == (cellmerge.Tx{}) || !r.Status(a.By).IsAbsent }
+	return rows.HasRivals() && rows.Shown() == nil && !slices.ContainsFunc(rows[1:], isLive)
 }
 
 // closeHalvingCells chooses the value of a transaction that would be halved in a cell which the merge opens.
