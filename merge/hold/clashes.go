@@ -126,7 +126,8 @@ func (r *round) mayClash(row string) bool {
 		return false
 	}
 	if !slices.ContainsFunc(theirs, func(op *cellmerge.CellOp) bool { return !op.Whole.IsZero() }) {
-		return mayReuseKey(theirs, ours) || mayReuseKey(ours, theirs)
+		return mayReuseKey(theirs, ours) || mayReuseKey(ours, theirs) ||
+			slices.ContainsFunc(theirs, makesRow) && slices.ContainsFunc(ours, makesRow) && r.mergesByCell(row)
 	}
 	resetsRow := func(op *cellmerge.CellOp) bool {
 		return op.Field == cellmerge.Existence && op.Value == nil || op.Makes || op.Replaces

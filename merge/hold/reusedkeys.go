@@ -24,10 +24,11 @@ const editOfOtherRow = "an edit would reach another row, which has been given th
 // mayReuseKey is a quick test whether one side may have replaced a row that the other has edited.
 func mayReuseKey(replacing, editing []*cellmerge.CellOp) bool {
 	has := slices.ContainsFunc[[]*cellmerge.CellOp]
-	makes := func(op *cellmerge.CellOp) bool { return op.Makes }
 	deletes := func(op *cellmerge.CellOp) bool { return op.Field == cellmerge.Existence && op.Value == nil }
-	return has(replacing, makes) && (has(replacing, deletes) || has(editing, func(op *cellmerge.CellOp) bool { return !op.Makes }))
+	return has(replacing, makesRow) && (has(replacing, deletes) || has(editing, func(op *cellmerge.CellOp) bool { return !op.Makes }))
 }
+
+func makesRow(op *cellmerge.CellOp) bool { return op.Makes }
 
 // findReusedKey adds the clashes of one side's edits with the other side's replacement of their row.
 func (f *clashFinder) findReusedKey(row string, theirs, ours rowWork) {
@@ -40,7 +41,7 @@ func (f *clashFinder) findReusedKey(row string, theirs, ours rowWork) {
 		problem = ""
 	}
 	theirEdits, ourEdits := f.editsOf(theirs), f.editsOf(ours)
-	if f.mixesRows(row) && f.createDifferentRows(theirs, ours) { // by its cells, a row that was made again is an edit too
+	if f.mergesByCell(row) && f.createDifferentRows(theirs, ours) { // the rules take them for edits
 		theirEdits, ourEdits = theirs.changes(), ours.changes()
 	}
 	if len(theirEdits) > 0 {
@@ -49,6 +50,12 @@ func (f *clashFinder) findReusedKey(row string, theirs, ours rowWork) {
 	if len(ourEdits) > 0 {
 		f.pair(cell{row: row}, f.findReplacement(theirs, f.source(), ourEdits[0]), ourEdits, problem)
 	}
+}
+
+// mergesByCell reports whether the merge mixes the sides' rows, or lists conflicts in their single fields.
+func (r *round) mergesByCell(row string) bool {
+	open := r.OpenCells(row)
+	return open != nil && open[cellmerge.Existence] == nil && r.past.Options(row).MayHaveRivals || r.mixesRows(row)
 }
 
 // createDifferentRows reports whether both sides have created a row, and their last ones disagree in a cell.
