@@ -17,26 +17,18 @@ import (
 // best matches the columns known to opt; without such a line, it is inferred from the shape of the file.
 // names holds the header's cells, and is nil for formats without a header.
 func Options(formatName string, data []byte, opt format.Options) (_ format.Options, names []string) {
-	var lines []line
 	opt.Key, opt.AnyCase = []string{}, true
-	look := opt
-	look.Heads = func(separator byte, cells []string) bool {
-		lines = append(lines, line{separator, slices.Clone(cells)})
-		return false
-	}
-	if hasHeader(formatName, data) {
-		look.LastRow = max(opt.HeaderRow, 1) + topLines
-		if opt.LastRow > 0 {
-			look.LastRow = min(look.LastRow, opt.LastRow)
-		}
-		_, _ = formats.Read(formatName, bytes.NewReader(data), look) // the real read reports any error
-	}
-
-	isTabbed := func(l line) bool { return l.separator == '\t' && l.width() > 1 }
-	if formatName == "tsv" && slices.ContainsFunc(lines, isTabbed) { // rows of different lengths would hide the separator
-		lines = slices.DeleteFunc(lines, func(l line) bool { return l.separator != '\t' })
+	var lines []line
+	if formats.IsSeparated(formatName) && len(opt.Types)+len(opt.Found) > 2 { // usually the first line is the header
+		first := opt
+		first.HeaderRow = max(opt.HeaderRow, 1)
+		lines = readLines(formatName, data, first, 0)
 	}
 	header := findHeaderByNames(lines, opt.Types, opt.Found)
+	if header == nil || !header.namesAll(opt.Types, opt.Found) { // otherwise no later line can name more
+		lines = readLines(formatName, data, opt, topLines)
+		header = findHeaderByNames(lines, opt.Types, opt.Found)
+	}
 	if header == nil {
 		header = findHeaderByShape(lines)
 	}
@@ -50,6 +42,41 @@ func Options(formatName string, data []byte, opt format.Options) (_ format.Optio
 		return separator == header.separator && slices.EqualFunc(cells[:l.width()], names, strings.EqualFold)
 	}
 	return opt, names
+}
+
+// readLines returns the first line that may be the header, and some more, split at each candidate separator.
+func readLines(formatName string, data []byte, opt format.Options, more int) (lines []line) {
+	if !hasHeader(formatName, data) {
+		return nil
+	}
+	look := opt
+	look.Heads = func(separator byte, cells []string) bool {
+		lines = append(lines, line{separator, slices.Clone(cells)})
+		return false
+	}
+	look.LastRow = max(opt.HeaderRow, 1) + more
+	if opt.LastRow > 0 {
+		look.LastRow = min(look.LastRow, opt.LastRow)
+	}
+	_, _ = formats.Read(formatName, bytes.NewReader(data), look) // the real read reports any error
+
+	isTabbed := func(l line) bool { return l.separator == '\t' && l.width() > 1 }
+	if formatName == "tsv" && slices.ContainsFunc(lines, isTabbed) { // rows of different lengths would hide the separator
+		lines = slices.DeleteFunc(lines, func(l line) bool { return l.separator != '\t' })
+	}
+	return lines
+}
+
+// namesAll reports whether l names every known column that a file can show.
+func (l *line) namesAll(known ...map[string]value.Type) bool {
+	for _, types := range known {
+		for name := range types {
+			if name != hiddenkey.Column && !slices.Contains(l.cells, name) {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // topLines is the number of lines that are searched for the header.
