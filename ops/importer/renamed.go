@@ -35,11 +35,18 @@ const (
 // set, its values may be in other rows, since rows without a key cannot be matched after a thorough rewrite.
 func findRenamed(a, b File, schema *table.Schema, anyRow bool) (out []ColumnRename) {
 	gone, fresh := a.columnsMissingFrom(b), b.UnknownTo(schema)
+	missing := len(gone)
+	if len(fresh) > 0 {
+		gone = append(gone, a.columnsUnusedIn(b)...)
+	}
 	if len(gone) == 0 || len(fresh) == 0 || len(gone)*len(fresh) > maxPairs {
 		return nil
 	}
 	alike := compareColumns(a, b, gone, fresh)
 	for i, from := range gone {
+		if i >= missing && !slices.ContainsFunc(alike[i], func(s columnSimilarity) bool { return s.same > 0 }) && !anyRow {
+			continue // these may be other rows altogether
+		}
 		best := slices.IndexFunc(fresh, func(to string) bool { return strings.EqualFold(from, to) })
 		if best < 0 {
 			best = mostSimilarColumn(alike[i])
@@ -133,6 +140,29 @@ func (f File) columnsMissingFrom(other File) (names []string) {
 		}
 	}
 	return names
+}
+
+// columnsUnusedIn returns the columns for which rows of f have a member, and no row of other. A document is
+// read with all columns of its table, so it never lacks one.
+func (f File) columnsUnusedIn(other File) []string {
+	if _, hasHeader := other.Rows.FieldNames(); hasHeader || other.IsExcerpt() {
+		return nil
+	}
+	used, usedInOther := f.usedColumns(), other.usedColumns()
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(used)), func(name string) bool {
+		return usedInOther[name] || f.Names[name] == "" || other.Names[name] == ""
+	})
+}
+
+func (f File) usedColumns() map[string]bool {
+	used := map[string]bool{}
+	_ = f.Rows.Each(func(_ int, _, row []byte) error { // cannot fail: Sort has already read the rows
+		for name := range table.Fields(row) {
+			used[string(name)] = true
+		}
+		return nil
+	})
+	return used
 }
 
 // columnSimilarity compares two columns: all counts the rows with a value in either, and same the rows with
