@@ -30,6 +30,8 @@ type CommitRequest struct {
 	// Squashes leaves out the values that the pending transactions write and then replace. The commit may
 	// then have fewer transactions, with other numbers.
 	Squashes bool `json:",omitempty"`
+	// Imported is the git commit that this one repeats, if any.
+	Imported object.Imported `json:",omitzero"`
 }
 
 // TimeMillis returns Date in Unix milliseconds, or now if Date is zero.
@@ -172,7 +174,7 @@ func CommitPending(ctx context.Context, c *plumbing.Change, on Current, req Comm
 	l := c.Repo.WithProgress(c.Ledger, "committing", left)
 	return l.Commit(ctx, c.Writer, on.Pending, branch.CommitRequest{
 		Branch: on.Branch.ID, Head: on.Head, Author: author, Sealer: sealer, Message: req.Message, Authored: req.TimeMillis(now), Now: now,
-		Offer: req.Offer,
+		Offer: req.Offer, Imported: req.Imported,
 	})
 }
 

@@ -197,7 +197,8 @@ func (x *recommit) repeatMerge(ctx context.Context, head, source branch.Block, b
 		return head, err
 	}
 	if order.Mode != object.ModeResolve {
-		return x.merge(ctx, head, source, merging.FromRemote, merging.Request{Message: order.Message, Mode: order.Mode})
+		req := merging.Request{Message: order.Message, Mode: order.Mode, Imported: object.ImportedIn(order.Extensions)}
+		return x.merge(ctx, head, source, merging.FromRemote, req)
 	}
 	logic, err := x.ledger.MergeLogic(ctx, head, x.on.ID)
 	if err != nil {
@@ -328,6 +329,7 @@ func (x *recommit) commit(ctx context.Context, head branch.Block, batch branch.B
 		offer, _ := batch.Offer() // with another offer, the batch is not the same
 		made, signed, err := x.ledger.Commit(ctx, x.writer, p, branch.CommitRequest{
 			Branch: x.on.ID, Head: head, Author: author, Sealer: sealer, Message: batch.Message, Authored: batch.TimeMillis, Now: now, Offer: offer,
+			Imported: object.ImportedIn(batch.Extensions),
 		})
 		if err == nil && signed.ID == batch.ID {
 			return made, 0, nil

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"aergo/branch/approval"
 	"aergo/merge"
 	"aergo/merge/edition3"
 	"aergo/merge/hold"
@@ -81,7 +80,7 @@ func (m *job) replay(ctx context.Context) (*merge.Result, error) {
 	order := merge.Request{Branch: m.target.ID, Mode: m.Mode, Message: m.Message, Signer: signer, Now: m.repo.Now()}
 	order.Orderer = m.Orderer
 	order.KeepsEmpty = m.KeepsEmpty
-	order.Extensions = approval.Extensions(m.Approvals)
+	order.Extensions = m.extensions()
 	order.Settled = m.resolvedFields
 	order.IsProtected = m.isProtected
 	order.Policy = m.policy()

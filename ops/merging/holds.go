@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"aergo/branch"
-	"aergo/branch/approval"
 	"aergo/internal/hint"
 	"aergo/merge"
 	"aergo/merge/hold"
@@ -79,7 +78,7 @@ func (m *job) holdEverything(ctx context.Context, fault error, words string) err
 	}
 	order := merge.Request{
 		Branch: m.target.ID, Message: m.Message, Signer: signer, Orderer: m.Orderer, Now: m.repo.Now(), KeepsEmpty: true,
-		Extensions: approval.Extensions(m.Approvals),
+		Extensions: m.extensions(),
 		Policy:     hold.Policy{KeepsTarget: true, LastResort: "all changes of this merge wait, since one of them has a fault: " + words},
 	}
 	res, err := merge.Merge(ctx, m.ledger, m.writer, m.plan, order)

@@ -40,6 +40,13 @@ type Request struct {
 	// Approvals are the approvals of the source's head, which the merge block will carry. A protected branch
 	// requires them.
 	Approvals []approval.Approval `json:",omitempty"`
+	// Imported is the git commit that the merge repeats, if any.
+	Imported object.Imported `json:",omitzero"`
+}
+
+// extensions returns the extensions of the merge's order.
+func (req *Request) extensions() []object.Extension {
+	return req.Imported.AddTo(approval.Extensions(req.Approvals))
 }
 
 // route converts the fields by which programs say where the source comes from.

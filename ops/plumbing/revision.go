@@ -49,7 +49,7 @@ func RevisionOrHead(rev string) string { return cmp.Or(rev, "HEAD") }
 //	HEAD, @, ""                the checked-out block
 //	3f2a                       a unique prefix of a block's or batch's hash, 4 digits or more
 //	master@12                  the block at height 12
-//	master@2026-01-31          the newest block made up to that time, or to the end of that day
+//	master@2026-01-31          the newest block up to that time, or to the end of that day; see bydate.go
 //	2026-01-31                 the same for HEAD
 //	master@{2}, @{2}           the head before the last 2 operations that moved the branch
 //	master...side              the newest block that both have; a missing side is HEAD
@@ -225,34 +225,6 @@ func (r *Repository) resolveHeight(ctx context.Context, l *branch.Ledger, name, 
 	if errors.Is(err, store.ErrNotFound) {
 		return object.Hash{}, hint.With(fmt.Errorf("%q: %w: its last commit is #%d", name+"@"+height, ErrNoRevision, head.Height),
 			"the number after @ counts commits from the first; give a smaller one, or a hash from aergo log")
-	}
-	return b.ID, err
-}
-
-// resolveTime returns the newest block in rev's history that was made up to the time in text. asked is the
-// revision as the user wrote it, for error messages.
-func (r *Repository) resolveTime(ctx context.Context, l *branch.Ledger, asked, rev, text string) (object.Hash, error) {
-	at, ok := dates.Parse(text, r.Opts.Clock())
-	if !ok {
-		return object.Hash{}, hint.With(fmt.Errorf("%q: %w: @ must be followed by a commit's number or a time, as in master@12 or master@2026-01-31",
-			asked, ErrNoRevision), hintRevisions)
-	}
-	id, err := r.resolveBase(ctx, l, rev)
-	if err != nil {
-		return object.Hash{}, err
-	}
-	b, err := l.Block(ctx, id)
-	for err == nil && int64(b.TimeMillis) > at.Last.UnixMilli() {
-		if b.Parent.IsZero() {
-			began := time.UnixMilli(int64(b.TimeMillis)).Format("2006-01-02 15:04")
-			return object.Hash{}, hint.With(fmt.Errorf("%q: %w: the history begins at %s", asked, ErrNoRevision, began),
-				"give a later time; aergo log lists the commits with their times")
-		}
-		b, err = l.Back(ctx, b, 1)
-	}
-	if errors.Is(err, store.ErrNotFound) {
-		return object.Hash{}, hint.With(fmt.Errorf("%q: %w: this clone's history does not go back that far", asked, ErrNoRevision),
-			"run aergo fetch --unshallow to get the whole history, or give a later time")
 	}
 	return b.ID, err
 }

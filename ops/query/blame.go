@@ -242,21 +242,67 @@ func (t *tracer) blame(ctx context.Context, head branch.Block, tableID string, a
 			}
 		}
 
-		for _, p := range parents {
-			changed, err := t.takeChanged(ctx, p, a.Block, cells)
-			if err != nil {
+		if cells, err = t.handOn(ctx, a, parents, cells, waiting); err != nil {
+			return err
+		}
+		if len(cells) > 0 && len(parents) == 1 {
+			if parents, err = t.addSidesOfCompleted(ctx, a, parents[0]); err != nil {
 				return err
 			}
-			if len(cells) > 0 {
-				waiting[p.ID] = cells.join(waiting[p.ID])
+			if cells, err = t.handOn(ctx, a, parents, cells, waiting); err != nil {
+				return err
 			}
-			cells = changed
 		}
 		if err := t.attribute(ctx, a, cells); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// handOn lets each of the cells wait at the first of parents that has its value in a, and returns the others.
+func (t *tracer) handOn(
+	ctx context.Context, a *ancestor, parents []branch.Block, cells suspects, waiting map[object.Hash]suspects,
+) (suspects, error) {
+	for _, p := range parents {
+		changed, err := t.takeChanged(ctx, p, a.Block, cells)
+		if err != nil {
+			return nil, err
+		}
+		if len(cells) > 0 {
+			waiting[p.ID] = cells.join(waiting[p.ID])
+		}
+		cells = changed
+	}
+	return cells, nil
+}
+
+// addSidesOfCompleted queues and returns the parents of an imported merge, if a repeats the same git commit.
+// a then has the resolution that people made, which takes no blame for choosing a side.
+func (t *tracer) addSidesOfCompleted(ctx context.Context, a *ancestor, merge branch.Block) ([]branch.Block, error) {
+	if merge.Absorbed.IsZero() {
+		return nil, nil
+	}
+	var commits [2]string
+	for i, b := range [...]branch.Block{a.Block, merge} {
+		body, err := t.ledger.Body(ctx, b)
+		if err != nil {
+			return nil, ignoreLacking(err)
+		}
+		imported, err := plumbing.ImportedBy(ctx, t.chain, b, body)
+		if err != nil || imported.Commit == "" {
+			return nil, ignoreLacking(err)
+		}
+		commits[i] = imported.Commit
+	}
+	if commits[0] != commits[1] {
+		return nil, nil
+	}
+	via := a.via
+	if a.isOnChain() {
+		via = merge
+	}
+	return t.addParents(ctx, &ancestor{Block: merge, via: via})
 }
 
 // isFromSource reports whether a merge has taken the whole table from its source. git then ignores the first

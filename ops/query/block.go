@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -47,6 +48,8 @@ type Block struct {
 	LacksMerged bool `json:",omitzero"`
 	// FoundIn lists the tables in which the block has changed how often [LogRequest.Text] occurs.
 	FoundIn []string `json:",omitempty"`
+	// Imported is the git commit that the block repeats, or zero. Time is then that commit's.
+	Imported object.Imported `json:",omitzero"`
 }
 
 // Order describes an order: a signed instruction by which a writer of a branch brings in other people's
@@ -147,7 +150,22 @@ func describeBody(ctx context.Context, l *branch.Ledger, b branch.Block) (Block,
 			return Block{}, err
 		}
 	}
+	if out.Imported, err = plumbing.ImportedBy(ctx, l.Chain, b, body); err != nil {
+		return Block{}, err
+	}
+	out.creditImported()
 	return out, nil
+}
+
+// creditImported gives an imported block the author and time of its commit. A batch states these itself.
+func (b *Block) creditImported() {
+	if b.Imported.Author == "" && b.Imported.AuthoredMillis == 0 {
+		return
+	}
+	b.Time = exchange.TimeOf(b.Imported.AuthoredMillis)
+	if len(b.Parents) > 1 {
+		b.Orders[0].Signer.Name, b.Orders[0].Time = cmp.Or(b.Imported.Author, b.Orders[0].Signer.Name), b.Time
+	}
 }
 
 func describeEntry(ctx context.Context, l *branch.Ledger, out *Block, e *object.Entry, positions map[object.Hash]int) error {

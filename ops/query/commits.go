@@ -6,7 +6,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"aergo/branch"
@@ -71,13 +70,10 @@ func (b Block) Commits() []Commit {
 
 // IsRoutineMerge reports whether b only joins two copies of a branch, as sync does, and leaves no conflict.
 func (b Block) IsRoutineMerge() bool {
-	if len(b.Parents) < 2 || len(b.Orders) == 0 || len(b.Excluded) > 0 {
+	if len(b.Parents) < 2 || len(b.Orders) == 0 || len(b.Excluded) > 0 || b.Imported.Commit != "" {
 		return false
 	}
-	rest, isDefault := strings.CutPrefix(b.Orders[0].Message, "Merge ")
-	from, into, _ := strings.Cut(rest, " into ")
-	isSameName := from == into || strings.HasSuffix(from, "/"+into) || strings.HasSuffix(from, ":"+into)
-	return isDefault && into != "" && (isSameName || plumbing.IsPrintedHash(from))
+	return plumbing.IsRoutineMessage(b.Orders[0].Message)
 }
 
 // FindCommit returns the block that a history shows in place of b. That is b itself, unless b has only
