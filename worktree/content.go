@@ -79,6 +79,9 @@ type cutText struct {
 
 // storeContent saves a copy of a working file's bytes, and returns the hash that names the copy.
 func (t *Tree) storeContent(data []byte) (string, error) {
+	if t.memory != nil {
+		return t.memory.store(data), nil
+	}
 	if err := t.makeRecordFolder(); err != nil {
 		return "", err
 	}
@@ -153,6 +156,9 @@ func stripChecksum(name string, sealed []byte) ([]byte, error) {
 // loadContent returns the data, such as a copy of a working file, that is stored under name (see
 // [contentName]).
 func (t *Tree) loadContent(name string) ([]byte, error) {
+	if t.memory != nil {
+		return t.memory.load(name)
+	}
 	if data := t.newCopy.data; data != nil && name == t.newCopy.name {
 		t.newCopy.data = nil
 		return data, nil
@@ -235,7 +241,7 @@ func (t *Tree) loadPiece(p pieces.Piece) ([]byte, error) {
 // version. storeIndex needs no lock and ignores failures, since without an index the version is merely read
 // as a whole.
 func (t *Tree) storeIndex(name string, f importer.File) {
-	if !f.IsExcerpt() && !t.isLarge(f.Format, len(f.Data)) {
+	if t.memory != nil || !f.IsExcerpt() && !t.isLarge(f.Format, len(f.Data)) {
 		return
 	}
 	old := t.loadIndex(name)

@@ -131,7 +131,7 @@ func (t *Tree) writeFile(name string, data []byte) error {
 	if err := in.MkdirAll(path.Dir(base), 0o755); err != nil { // the user may have deleted the folder too
 		return err
 	}
-	err = replaceFile(in, base, data)
+	err = t.replaceFile(in, base, data)
 	if errors.Is(err, problem.ErrInUse) {
 		return &openError{}
 	}
@@ -154,8 +154,9 @@ func (t *Tree) recordCopy(name string, w *fileState, data []byte) error {
 }
 
 // replaceFile writes a file atomically. The caller holds the lock.
-func replaceFile(in *os.Root, name string, data []byte) error {
-	return atomicfile.Replace(in, name, atomicfile.Options{Temp: path.Base(siblingName(name, ".", ".new"))}, func(f *os.File) error {
+func (t *Tree) replaceFile(in *os.Root, name string, data []byte) error {
+	opts := atomicfile.Options{Temp: path.Base(siblingName(name, ".", ".new")), Unsynced: t.memory != nil}
+	return atomicfile.Replace(in, name, opts, func(f *os.File) error {
 		_, err := f.Write(data)
 		return err
 	})

@@ -110,15 +110,23 @@ func presentName(ctx context.Context, api repo.API, tableName string) string {
 
 // withScratch calls fn with the path of an empty repository folder, inside a temporary folder.
 func withScratch(fn func(repository string) error) error {
-	folder, err := os.MkdirTemp("", "aergo-files-")
+	folder, err := makeScratch()
 	if err != nil {
 		return err
 	}
-	repository := filepath.Join(folder, ".aergo")
-	if err = os.Mkdir(repository, 0o700); err == nil {
-		err = fn(repository)
+	return errors.Join(fn(filepath.Join(folder, ".aergo")), os.RemoveAll(folder))
+}
+
+// makeScratch makes a temporary folder that holds an empty repository folder.
+func makeScratch() (string, error) {
+	folder, err := os.MkdirTemp("", "aergo-files-")
+	if err != nil {
+		return "", err
 	}
-	return errors.Join(err, os.RemoveAll(folder))
+	if err := os.Mkdir(filepath.Join(folder, ".aergo"), 0o700); err != nil {
+		return "", errors.Join(err, os.RemoveAll(folder))
+	}
+	return folder, nil
 }
 
 func withTree(api repo.API, repository string, fn func(t *Tree) error) error {

@@ -121,6 +121,10 @@ func (t *Tree) readCopy(ctx context.Context, w *fileState, e *edits) (err error)
 	if err := t.loadRowKeys(w); err != nil {
 		return err
 	}
+	if staged, ok := t.takeStaged(w, e.Table); ok {
+		e.Copy = staged
+		return nil
+	}
 	data, err := t.loadContent(w.Copy)
 	if err == nil {
 		e.Copy, err = w.ReadCopy(ctx, e.Table, data)

@@ -19,7 +19,7 @@ import (
 // lacks others' changes need only keep to a style. In doubt the answer is no, which merely costs space.
 func (t *Tree) isRebuilt(ctx context.Context, name string, p *plan, hasVersions bool) bool {
 	w, e := t.record.Files[name], &edits{}
-	if !formats.HasStyle(formatOf(name)) {
+	if !formats.HasStyle(formatOf(name)) || t.memory != nil { // the proof would cost a replay more than all else
 		return false
 	}
 	if formats.IsJSON(formatOf(name)) && p.edits != nil && (hasVersions || len(p.edits.Fresh) > 0) {

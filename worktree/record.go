@@ -175,6 +175,9 @@ func (t *Tree) makeRecordFolder() error {
 // writeRecord writes the file that records the state of the working files. Unlike save, it does not update
 // the files' ownership markers, and removes no stored contents.
 func (t *Tree) writeRecord() error {
+	if t.memory != nil {
+		return nil
+	}
 	if err := t.makeRecordFolder(); err != nil {
 		return err
 	}
@@ -198,7 +201,7 @@ func (t *Tree) save() error {
 	if err := t.writeRecord(); err != nil {
 		return err
 	}
-	if err := t.refreshMarkers(); err != nil || t.keepsContents {
+	if err := t.refreshMarkers(); err != nil || t.keepsContents || t.memory != nil {
 		return err
 	}
 	used := map[string]bool{}

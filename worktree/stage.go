@@ -23,6 +23,8 @@ import (
 type Request struct {
 	Table string   // the table for an untracked file; empty to use the file's name
 	Key   []string // the key columns for a new table; empty to detect them
+	// IsKeyGuessed lets Key give way if the file later disproves it, like a detected key.
+	IsKeyGuessed bool
 	// Types states the types of columns for a new table. The other types are inferred.
 	Types map[string]value.Type
 	// Reading overrides how the file is read; nil keeps the last settings.
@@ -376,14 +378,23 @@ func (t *Tree) planTransactions(ctx context.Context, p *plan, req Request) error
 		*p, *p.state = before, oldState
 	}
 
-	e, err := t.edits(ctx, p.Path)
-	if req.AsIs && err == nil {
-		e, err = t.compare(ctx, p.Path, true, req.Drops)
-	}
+	e, err := t.editsFor(ctx, p.Path, req)
 	if err != nil {
 		return err
 	}
 	return t.planEdits(ctx, p, e, req)
+}
+
+// editsFor returns the edits of a whole file, as a request takes them.
+func (t *Tree) editsFor(ctx context.Context, name string, req Request) (*edits, error) {
+	if !req.AsIs {
+		return t.edits(ctx, name)
+	}
+	e, err := t.compare(ctx, name, true, req.Drops)
+	if err == nil && e.readErr != nil {
+		_, err = t.edits(ctx, name) // plan finds in the cache whether the file can be read without its key
+	}
+	return e, err
 }
 
 // editsToMerge returns the user's edits of the working file that p describes, as editsNear does. If only
@@ -551,6 +562,7 @@ func (t *Tree) recordStagedEdits(ctx context.Context, p *plan) error {
 	}
 	if err == nil {
 		t.storeIndex(w.Copy, e.File)
+		t.keepStaged(w, e)
 	}
 	return err
 }

@@ -75,6 +75,7 @@ type Tree struct {
 	keepsCalls bool // files are not for a spreadsheet, so guardCalls only sets hasCalls
 	hasCalls   bool
 
+	memory            *memory // nil unless the tree is that of a Replay
 	isOnEncryptedHost bool
 	tracksAny         bool // trackedFiles has seen a row, perhaps that of a plain file
 
@@ -142,6 +143,9 @@ func (t *Tree) HasFiles() bool { return len(t.record.Files)+len(t.record.Plain) 
 // record first, and saves it afterwards unless fn fails.
 func (t *Tree) update(ctx context.Context, fn func() error) error {
 	t.scale = pieces.ScaleIn(ctx)
+	if t.memory != nil {
+		return t.updateInMemory(fn)
+	}
 	if err := t.makeRecordFolder(); err != nil {
 		return err
 	}
@@ -253,9 +257,13 @@ func (t *Tree) isReplaced(ctx context.Context) bool {
 
 // trackedFiles returns the table of each working file, by path.
 func (t *Tree) trackedFiles(ctx context.Context) (map[string]string, error) {
+	return t.trackedAt(ctx, "")
+}
+
+func (t *Tree) trackedAt(ctx context.Context, rev string) (map[string]string, error) {
 	tracked := map[string]string{}
 	t.trackingRows = map[string][]byte{}
-	err := t.api.Rows(ctx, repo.TrackedFilesTable, "", func(row repo.Row) error {
+	err := t.api.Rows(ctx, repo.TrackedFilesTable, rev, func(row repo.Row) error {
 		t.tracksAny = true
 		shows, _ := table.Lookup(row.Data, repo.TrackedTableField)
 		path, err := key.Decode(row.Tuple)

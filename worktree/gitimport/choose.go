@@ -8,31 +8,46 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"aergo/format"
 	"aergo/format/findkey"
 	"aergo/format/formats"
 	"aergo/internal/hint"
+	"aergo/repo/object"
 	"aergo/worktree"
 )
 
 // dataFile is a file in git whose revisions are imported as one table.
 type dataFile struct {
-	location // the file's path and blob in the newest commit
-	table    string
-	key      []string
-	keyFound bool
-	isGuess  bool // see findkey.Result
-	sheet    string
-	wasRead  bool            // at least one revision was read as a table
-	skip     *Skip           // nil until a revision cannot be read
-	skipped  map[string]bool // blob IDs of the unreadable revisions
+	location   // the file's path and blob in the newest commit
+	table      string
+	key        []string
+	keyFound   bool
+	isGuess    bool // see findkey.Result
+	sheet      string
+	isPlain    bool // it is tracked by its lines
+	isFollowed bool // an earlier run has imported it
+	// newest returns the values of the revision that the key was chosen for. It is nil for a followed file.
+	newest  func() columnValues
+	wasRead bool            // at least one revision was read as a table
+	skip    *Skip           // nil until a revision cannot be read
+	skipped map[string]bool // blob IDs of the unreadable revisions
+}
+
+func (f *dataFile) newestColumns() columnValues {
+	if f.newest == nil {
+		return nil
+	}
+	return f.newest()
 }
 
 // selection holds the files and keys of a Request, with paths relative to the top of the git repository.
 type selection struct {
 	files []string
 	keys  map[string][]string
+	// hasOtherFormats is set if a plain file may be imported, whose earlier paths can be any.
+	hasOtherFormats bool
 }
 
 // resolveSelection resolves the paths of a request against the folder that it names.
@@ -40,7 +55,7 @@ func (s *source) resolveSelection(req Request) selection {
 	w := selection{keys: map[string][]string{}}
 	for _, name := range req.Files {
 		if p := path.Join(s.prefix, filepath.ToSlash(name)); !slices.Contains(w.files, p) {
-			w.files = append(w.files, p)
+			w.files, w.hasOtherFormats = append(w.files, p), w.hasOtherFormats || formatOf(p) == ""
 		}
 	}
 	for name, key := range req.Keys {
@@ -51,25 +66,31 @@ func (s *source) resolveSelection(req Request) selection {
 
 // isRelevant reports whether a path may be that of a data file, now or before a rename.
 func (w selection) isRelevant(file string) bool {
-	return formats.ByFileName(file) != nil || strings.EqualFold(path.Ext(file), ".txt") ||
+	return w.hasOtherFormats || formats.ByFileName(file) != nil || strings.EqualFold(path.Ext(file), ".txt") ||
 		w.keys[file] != nil || slices.Contains(w.files, file)
 }
 
-// chooseFiles decides which files become which tables, and records their locations in the newest commit.
-func (im *importer) chooseFiles(w selection, commits []*commit, newest *commit) error {
+// chooseFiles decides which new files become which tables, and records their locations in the newest commit.
+func (im *importer) chooseFiles(w selection, h *history, newest *commit) error {
 	all, err := im.candidates(w, newest)
 	if err != nil {
 		return err
 	}
-	var paths []string
-	for _, f := range all {
-		paths = append(paths, f.path)
+	for _, p := range slices.Sorted(maps.Keys(w.keys)) {
+		if !slices.ContainsFunc(slices.Concat(all, im.files), func(f *dataFile) bool { return f.path == p }) {
+			im.note("ignored the key for %s: no file with that path is imported", p)
+		}
 	}
-	tables := worktree.NameTables(paths, map[string]bool{})
+	if im.hasImported {
+		all = im.keepNew(w, all, h)
+	}
+	if err := im.nameTables(all, h); err != nil {
+		return err
+	}
+
 	var fault error
 	for _, f := range all {
-		f.table = tables[f.path]
-		last := f.blob
+		last, commits := f.blob, h.commits
 		for i := len(commits) - 1; last.id == "" && i >= 0; i-- {
 			last = commits[i].diffs[0].changes[f.path].after
 		}
@@ -92,7 +113,7 @@ func (im *importer) chooseFiles(w selection, commits []*commit, newest *commit) 
 			im.leaveOut(f.path, err.Error())
 		}
 	}
-	if len(im.files) == 0 {
+	if len(im.files) == 0 && !im.hasImported {
 		for _, l := range im.result.LeftOut {
 			if fault == nil {
 				fault = fmt.Errorf("%s: %s", l.File, l.Reason)
@@ -100,10 +121,60 @@ func (im *importer) chooseFiles(w selection, commits []*commit, newest *commit) 
 		}
 		return errors.Join(fmt.Errorf("%s: %w", im.from, ErrNoData), fault)
 	}
-	for _, p := range slices.Sorted(maps.Keys(w.keys)) {
-		if !slices.ContainsFunc(all, func(f *dataFile) bool { return f.path == p }) {
-			im.note("ignored the key for %s: no file with that path is imported", p)
+	return nil
+}
+
+// keepNew returns the candidates that a later run begins to import: those that the new commits change, unless
+// they are followed already. If the first run has named its files, a later one must too.
+func (im *importer) keepNew(w selection, all []*dataFile, h *history) []*dataFile {
+	changed := map[string]bool{}
+	for _, c := range h.commits {
+		for _, st := range c.diffs {
+			for p := range st.changes {
+				changed[p] = true
+			}
 		}
+	}
+	isUnasked := im.isSelection && len(w.files) == 0
+	im.result.LeftOut = slices.DeleteFunc(im.result.LeftOut, func(l SkippedFile) bool { return isUnasked || !changed[l.File] })
+	return slices.DeleteFunc(all, func(f *dataFile) bool {
+		isFollowed := slices.ContainsFunc(im.files, func(old *dataFile) bool { return old.path == f.path && old.exists() == f.exists() })
+		if !isFollowed && !changed[f.path] && len(w.files) > 0 && worktree.CanTrack(f.path) {
+			im.leaveOut(f.path, "no new commit changes it; to get its earlier history, import into a new repository")
+		}
+		return isFollowed || isUnasked || !changed[f.path]
+	})
+}
+
+// nameTables names the tables of new files. A file may continue an imported table that has no working file,
+// but avoids the tables that people have made here.
+func (im *importer) nameTables(all []*dataFile, h *history) error {
+	taken := map[string]bool{}
+	if im.hasImported && len(all) > 0 {
+		main := im.refs[h.refs[0].name]
+		for _, at := range [...]object.Hash{main.head, main.last.ID} {
+			if at.IsZero() {
+				continue
+			}
+			tables, err := im.api.Tables(im.ctx, at.String())
+			if err != nil {
+				return err
+			}
+			for _, t := range tables {
+				taken[t.Name] = at != main.last.ID
+			}
+		}
+	}
+	for _, f := range im.files {
+		taken[f.table] = true
+	}
+	var paths []string
+	for _, f := range all {
+		paths = append(paths, f.path)
+	}
+	tables := worktree.NameTables(paths, taken)
+	for _, f := range all {
+		f.table = tables[f.path]
 	}
 	return nil
 }
@@ -145,12 +216,25 @@ func (im *importer) candidates(w selection, newest *commit) ([]*dataFile, error)
 
 // findKey sets the key of f by inspecting one revision of the file. It does nothing if f already has a key.
 func (im *importer) findKey(f *dataFile, revision blob) error {
+	f.newest = sync.OnceValue(func() columnValues {
+		data, _ := im.git.content(revision) // without it, no renamed key is found
+		return f.readColumns(f.path, data)
+	})
 	if f.key != nil {
 		return nil
 	}
 	data, err := im.git.content(revision)
 	if err != nil {
 		return err
+	}
+	if !worktree.IsDataFile(f.path) {
+		if f.isPlain, err = im.replay.IsPlain(im.ctx, worktree.Version{Path: f.path, Data: data}); err != nil {
+			return err
+		}
+	}
+	if f.isPlain {
+		f.table = ""
+		return nil
 	}
 	found, err := findkey.Find(formatOf(f.path), data, format.Options{Lenient: true}, f.table)
 	if err != nil {

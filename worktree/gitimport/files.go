@@ -4,15 +4,15 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"io/fs"
+	"maps"
+	"slices"
 
 	"aergo/format"
-	"aergo/format/formats"
-	"aergo/format/keyless"
 	"aergo/repo"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/hiddenkey"
-	"aergo/table/value"
 	"aergo/worktree"
 )
 
@@ -21,80 +21,218 @@ func (f *dataFile) readingAt(path string) worktree.ReadSettings {
 	return worktree.ReadSettings{Format: cmp.Or(formatOf(path), formatOf(f.path)), Sheet: f.sheet}
 }
 
-// checkGuessedKeys gives hidden keys to each file of which a revision disproves the guessed key.
-func (im *importer) checkGuessedKeys(commits []*commit) error {
-	for i, f := range im.files {
-		seen := map[blob]bool{f.blob: true}
-		for _, c := range commits {
-			at := c.files[i]
-			if !f.isGuess || !at.exists() || seen[at.blob] {
-				continue
-			}
-			seen[at.blob] = true
-			data, err := im.git.content(at.blob)
-			if errors.Is(err, ErrGit) {
-				return err
-			}
-			if fault := f.keyFault(at.path, data); err == nil && fault != nil {
-				im.note("%s: %s is not the key, because of commit %.8s: %v", f.path, f.key[0], c.id, fault)
-				f.key, f.isGuess = []string{hiddenkey.Column}, false
-			}
-		}
-	}
-	return nil
-}
-
-// keyFault returns why a revision can be read only without f's key, or nil.
-func (f *dataFile) keyFault(path string, data []byte) error {
-	r := f.readingAt(path)
-	opt := format.Options{Key: f.key, Sheet: r.Sheet, Lenient: true, Types: map[string]value.Type{f.key[0]: value.TypeText}}
-	rows, fault := formats.Read(r.Format, bytes.NewReader(data), opt)
-	if fault == nil {
-		fault = rows.Sort()
-	}
-	if fault == nil {
-		return nil
-	}
-	if rows, _, err := keyless.Read(r.Format, data, opt); err == nil && rows.Len() > 0 {
-		return fault
-	}
-	return nil
-}
-
-// importRevision gives a table the rows of a revision, and tracks the file if it can be a working file.
-func (im *importer) importRevision(f *dataFile, path string, data []byte) (repo.ImportResult, worktree.ReadSettings, error) {
-	for r := f.readingAt(path); ; r.Sheet = "" {
-		req := r.Request()
-		req.Table, req.Key, req.IsKeyGuessed, req.AddColumns, req.DeleteMissing = f.table, f.key, f.isGuess, true, true
-		if worktree.CanTrack(path) {
-			req.File = path
-		}
-		done, err := im.api.Import(im.ctx, bytes.NewReader(data), req)
-		if r.Sheet == "" || !errors.Is(err, format.ErrSheet) { // otherwise the rows used to be elsewhere
-			return done, r, err
-		}
-	}
-}
-
-// untrackOthers stops tracking the files of a table, except the one at the path keep. It reports whether
-// there were any.
-func (im *importer) untrackOthers(tableName, keep string) (bool, error) {
-	var all [][]table.Spec
-	err := im.api.Rows(im.ctx, repo.TrackedFilesTable, "", func(row repo.Row) error {
-		enc, _ := table.Lookup(row.Data, repo.TrackedTableField)
-		name, _ := value.AsText(enc)
-		path, err := rowkey.Decode(bytes.Clone(row.Tuple))
-		if err == nil && string(name) == tableName && path[0].String() != keep {
-			all = append(all, []table.Spec{{Code: table.Del, Table: repo.TrackedFilesTable, Key: path}})
-		}
+// updateFile makes the table of file i match its revision in c. A revision that cannot be read is recorded
+// and skipped.
+func (im *importer) updateFile(i int, c *commit) error {
+	f, at := im.files[i], c.files[i]
+	tracked, err := im.trackedIn("")
+	if err != nil {
 		return err
-	})
-	if errors.Is(err, repo.ErrNoTable) || err == nil && len(all) == 0 {
-		return false, nil
+	}
+	own := c.trackedPaths(i, f, tracked)
+	if !at.exists() {
+		if f.isPlain && len(own) > 0 {
+			f.table = tracked[own[0]]
+		}
+		if err := im.untrack(own, ""); err != nil || f.isPlain && len(own) == 0 {
+			return err
+		}
+		return im.clearTable(f.table)
+	}
+
+	v := worktree.Version{Path: at.path}
+	if slices.Contains(own, at.path) {
+		v.Was = at.path
+	} else if len(own) > 0 {
+		v.Was = own[0]
+	}
+	if v.Data, err = im.git.content(at.blob); err == nil {
+		err = im.addVersion(f, v, tracked)
+	}
+	if im.isFatal(err) {
+		return err
+	}
+	if unfit, ok := errors.AsType[*worktree.ReadError](err); ok { // the report names the file already
+		err = unfit.Err
 	}
 	if err != nil {
-		return false, err
+		if f.skip == nil {
+			f.skip, f.skipped = &Skip{File: f.path, Commit: c.id, Reason: err.Error()}, map[string]bool{}
+		}
+		f.skipped[at.blob.id] = true
+		return nil
+	}
+	f.wasRead = true
+	if len(own) == 1 && own[0] == at.path {
+		return nil
+	}
+
+	if tracked, err = im.trackedIn(""); err != nil {
+		return err
+	}
+	if f.isPlain {
+		f.table = tracked[at.path]
+	}
+	return im.untrack(c.trackedPaths(i, f, tracked), at.path)
+}
+
+// isFatal reports whether an error has another cause than the content of a revision.
+func (im *importer) isFatal(err error) bool {
+	return errors.Is(err, ErrGit) || errors.As(err, new(*fs.PathError)) || err != nil && im.ctx.Err() != nil
+}
+
+// trackedPaths returns the paths by which the ledger tracks file i. A merge may leave several. aergo add
+// names the table of a plain file, so that is known by its paths in c and its parents.
+func (c *commit) trackedPaths(i int, f *dataFile, tracked map[string]string) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(tracked)), func(path string) bool {
+		hasIt := func(in *commit) bool { return in.files[i].path == path }
+		return tracked[path] != f.table && !(f.isPlain && (hasIt(c) || slices.ContainsFunc(c.parents, hasIt)))
+	})
+}
+
+// untrack stops tracking the paths other than keep.
+func (im *importer) untrack(paths []string, keep string) error {
+	for _, path := range paths {
+		if path == keep {
+			continue
+		}
+		if err := im.replay.Untrack(im.ctx, path); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addVersion gives a table the content of a version.
+func (im *importer) addVersion(f *dataFile, v worktree.Version, tracked map[string]string) error {
+	if tracked[v.Path] != "" && v.Was != v.Path { // the file takes the path of another
+		if err := im.replay.Untrack(im.ctx, v.Path); err != nil {
+			return err
+		}
+	}
+	if f.isPlain {
+		return im.replay.Add(im.ctx, v, worktree.Request{Plain: true})
+	}
+	schema, err := im.api.Schema(im.ctx, f.table, "")
+	if err != nil && !errors.Is(err, repo.ErrNoTable) {
+		return err
+	}
+	if schema == nil || len(schema.Key) == 0 {
+		return im.addFirst(f, v)
+	}
+
+	add := func(key []string) error { return im.addAs(f, v, worktree.Request{Key: key}) }
+	failure := add(schema.Key) // naming the key keeps add from giving it up
+	if failure == nil || im.isFatal(failure) {
+		return failure
+	}
+	if !hiddenkey.Is(schema.Key) {
+		if err := im.renameKey(f, schema, v.Path, v.Data); err != nil {
+			return err
+		}
+		if failure = add(nil); failure == nil || im.isFatal(failure) {
+			return cmp.Or(failure, im.noteLostKey(f, schema.Key))
+		}
+	}
+	return im.addAgain(f, v, failure)
+}
+
+// addFirst creates the table of a file, whose key may have had other headings then.
+func (im *importer) addFirst(f *dataFile, v worktree.Version) error {
+	req := worktree.Request{Key: f.key, IsKeyGuessed: f.isGuess}
+	failure := im.addAs(f, v, req)
+	if failure == nil || im.isFatal(failure) {
+		return failure
+	}
+	if req.Key = f.newestColumns().follow(f.key, f.readColumns(v.Path, v.Data)); req.Key == nil {
+		return failure
+	}
+	return im.addAs(f, v, req)
+}
+
+// addAgain adds a version like a new file, after it has failed to be read like the one before it. Its rows
+// may have moved to another sheet, for example.
+func (im *importer) addAgain(f *dataFile, v worktree.Version, failure error) error {
+	if v.Was == "" {
+		return failure
+	}
+	_, err := im.importRows(f, v, repo.ImportRequest{DryRun: true})
+	if err != nil {
+		return failure
+	}
+	if err := im.replay.Untrack(im.ctx, v.Was); err != nil {
+		return err
+	}
+	v.Was = ""
+	return im.addAs(f, v, worktree.Request{})
+}
+
+// addAs passes a version to aergo add. A file that cannot be a working file only has its rows imported.
+func (im *importer) addAs(f *dataFile, v worktree.Version, req worktree.Request) error {
+	if !worktree.CanTrack(v.Path) {
+		done, err := im.importRows(f, v, repo.ImportRequest{Key: req.Key, IsKeyGuessed: req.IsKeyGuessed})
+		if err != nil {
+			return err
+		}
+		return im.dropColumns(f.table, done.Columns)
+	}
+
+	req.Table = f.table
+	if v.Was != v.Path && formatOf(v.Was) != formatOf(v.Path) && f.sheet != "" {
+		withSheet := req
+		withSheet.Reading = &worktree.ReadSettings{Sheet: f.sheet}
+		if err := im.replay.Add(im.ctx, v, withSheet); !errors.Is(err, format.ErrSheet) { // otherwise the rows used to be elsewhere
+			return err
+		}
+	}
+	return im.replay.Add(im.ctx, v, req)
+}
+
+// importRows replaces the rows of a table, as aergo import does. with has the key, and may ask for a dry run.
+func (im *importer) importRows(f *dataFile, v worktree.Version, with repo.ImportRequest) (repo.ImportResult, error) {
+	for r := f.readingAt(v.Path); ; r.Sheet = "" {
+		req := r.Request()
+		req.Table, req.AddColumns, req.DeleteMissing = f.table, true, true
+		req.Key, req.IsKeyGuessed, req.DryRun = with.Key, with.IsKeyGuessed, with.DryRun
+		done, err := im.api.Import(im.ctx, bytes.NewReader(v.Data), req)
+		if r.Sheet == "" || !errors.Is(err, format.ErrSheet) {
+			return done, err
+		}
+	}
+}
+
+// dropColumns drops the columns of a table that its file no longer has.
+func (im *importer) dropColumns(name string, fileColumns []format.Column) error {
+	schema, err := im.api.Schema(im.ctx, name, "")
+	if err != nil || schema == nil {
+		return err
+	}
+	var gone []string
+	for _, c := range schema.Columns {
+		if !slices.ContainsFunc(fileColumns, func(h format.Column) bool { return h.Name == c.Name }) {
+			gone = append(gone, c.Name)
+		}
+	}
+	if len(gone) > 0 {
+		_, err = im.api.ChangeSchema(im.ctx, repo.SchemaChange{Table: name, Drop: gone})
+	}
+	return err
+}
+
+// clearTable deletes all rows of a table whose file was deleted.
+func (im *importer) clearTable(name string) error {
+	var all [][]table.Spec
+	err := im.api.Rows(im.ctx, name, "", func(row repo.Row) error {
+		key, err := rowkey.Decode(bytes.Clone(row.Tuple))
+		all = append(all, []table.Spec{{Code: table.Del, Table: name, Key: key}})
+		return err
+	})
+	if errors.Is(err, repo.ErrNoTable) {
+		return nil
+	}
+	if err != nil || len(all) == 0 {
+		return err
 	}
 	_, err = im.api.Apply(im.ctx, "import-git", all)
-	return true, err
+	return err
 }

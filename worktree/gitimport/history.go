@@ -3,6 +3,7 @@ package gitimport
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -12,13 +13,27 @@ import (
 
 // commit is a git commit.
 type commit struct {
-	id      string
-	parents []*commit
-	diffs   []*parentDiff // one per parent; a root commit has one, against the empty tree
-	author  string
-	date    time.Time
-	message string
-	files   []location // one per data file; shared between commits in which no data file changed
+	id        string
+	parents   []*commit
+	diffs     []*parentDiff // one per parent; a root commit has one, against the empty tree
+	author    string
+	date      time.Time // by its author
+	committed time.Time
+	message   string
+	files     []location // one per data file; shared between commits in which no data file changed
+	// outdated lists the files of an imported commit that its block may have otherwise.
+	outdated []int
+}
+
+// movedFirst sorts the indexes of files so that a file leaves its path before a new file takes it.
+func (c *commit) movedFirst(files []int) []int {
+	rank := func(i int) int {
+		if len(c.parents) > 0 && c.parents[0].files[i].exists() {
+			return 0
+		}
+		return 1
+	}
+	return slices.SortedStableFunc(slices.Values(files), func(a, b int) int { return rank(a) - rank(b) })
 }
 
 // blob is a revision of a file. The zero blob stands for no file.
@@ -38,39 +53,89 @@ type parentDiff struct {
 }
 
 // commitFields is the rev-list format for the NUL-separated fields that follow a commit's ID.
-const commitFields = "%x00%P%x00%an%x00%at%x00%B%x00"
+const commitFields = "%x00%P%x00%an%x00%at %ct%x00%B%x00"
 
-// commits returns all commits reachable from refs, parents first.
-func (s *source) commits(refs []gitRef) ([]*commit, error) {
+// readHistory returns the commits that refs reach and the commits in known do not.
+func (s *source) readHistory(refs []gitRef, known []string) (*history, error) {
 	var tips bytes.Buffer
 	for _, p := range refs {
 		fmt.Fprintln(&tips, p.commit)
+	}
+	for _, id := range known {
+		fmt.Fprintln(&tips, "^"+id)
 	}
 	out, err := s.run(&tips, "rev-list", "--topo-order", "--reverse", "--encoding=UTF-8", "--format="+commitFields, "--stdin", "--")
 	if err != nil {
 		return nil, err
 	}
 	const each = 5
-	var all []*commit
-	known := map[string]*commit{}
+	h := &history{byID: map[string]*commit{}}
 	for f := strings.Split(string(out), "\x00"); len(f) > each; f = f[each:] {
-		seconds, _ := strconv.ParseInt(f[3], 10, 64) // like git, treat an unreadable date as 1970
+		authored, committed, _ := strings.Cut(f[3], " ")
 		c := &commit{
 			id:     strings.TrimPrefix(strings.TrimSpace(f[0]), "commit "),
-			author: f[2], date: time.Unix(seconds, 0), message: strings.TrimSpace(f[4]),
+			author: f[2], date: parseSeconds(authored), committed: parseSeconds(committed), message: strings.TrimSpace(f[4]),
 		}
 		for _, id := range strings.Fields(f[1]) {
-			if known[id] == nil {
+			if h.byID[id] == nil && len(known) == 0 {
 				return nil, hint.With(fmt.Errorf("%w: rev-list printed %.8s without its parent %.8s", ErrGit, c.id, id), hintGitOutput)
 			}
-			c.parents, c.diffs = append(c.parents, known[id]), append(c.diffs, &parentDiff{from: id, to: c.id})
+			c.parents, c.diffs = append(c.parents, h.base(id)), append(c.diffs, &parentDiff{from: id, to: c.id})
 		}
 		if len(c.parents) == 0 {
 			c.diffs = []*parentDiff{{to: c.id}}
 		}
-		all, known[c.id] = append(all, c), c
+		h.commits, h.byID[c.id] = append(h.commits, c), c
 	}
-	return all, nil
+	return h, nil
+}
+
+// parseSeconds reads a time in Unix seconds. Like git, it treats an unreadable one as 1970.
+func parseSeconds(text string) time.Time {
+	seconds, _ := strconv.ParseInt(strings.TrimSpace(text), 10, 64)
+	return time.Unix(seconds, 0)
+}
+
+// has reports whether git has a commit. The ID comes from the ledger, and may be any text.
+func (s *source) has(id string) (bool, error) {
+	if len(id) != 40 && len(id) != 64 || strings.Trim(id, "0123456789abcdef") != "" {
+		return false, nil
+	}
+	found, _, err := s.object(id + "^{commit}")
+	return found == id, err
+}
+
+// committed returns the time at which a commit was committed.
+func (s *source) committed(id string) (time.Time, error) {
+	out, err := s.run(nil, "rev-list", "--timestamp", "--max-count=1", id, "--")
+	seconds, _, _ := strings.Cut(string(out), " ")
+	return parseSeconds(seconds), err
+}
+
+// firstParents returns a commit and its first parents, newest first.
+func (s *source) firstParents(id string) ([]string, error) {
+	out, err := s.run(nil, "rev-list", "--first-parent", id, "--")
+	return strings.Fields(string(out)), err
+}
+
+// reaches reports whether one of tips is a commit or descends from it.
+func (s *source) reaches(tips []string, id string) (bool, error) {
+	input := id + "\n^" + strings.Join(tips, "\n^") + "\n"
+	out, err := s.run(strings.NewReader(input), "rev-list", "--max-count=1", "--stdin", "--")
+	return len(out) == 0, err
+}
+
+// blobsOf returns the files of a commit by path. The empty ID has none.
+func (s *source) blobsOf(id string) (map[string]blob, error) {
+	if id == "" {
+		return nil, nil
+	}
+	files, _, err := s.list(id)
+	all := make(map[string]blob, len(files))
+	for _, p := range files {
+		all[p.path] = p.blob
+	}
+	return all, err
 }
 
 // loadChanges fills in the diffs of commits with the changes to relevant paths. It reads no file contents.
@@ -82,6 +147,9 @@ func (s *source) loadChanges(commits []*commit, isRelevant func(path string) boo
 			fmt.Fprintln(&input, strings.TrimSpace(st.to+" "+st.from))
 			diffs = append(diffs, st)
 		}
+	}
+	if len(diffs) == 0 {
+		return nil
 	}
 	out, err := s.run(&input, "diff-tree", "--stdin", "--always", "--root", "-r", "-z", "--raw", "--no-abbrev", "--no-renames")
 	if err != nil {

@@ -1,301 +1,285 @@
 package gitimport
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"unicode"
 
-	"aergo/format"
-	"aergo/internal/hint"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
-	rowkey "aergo/repo/state/key"
-	"aergo/table"
 	"aergo/worktree"
 )
 
-// importer holds the state of one import.
+// importer holds the state of one run.
 type importer struct {
-	ctx        context.Context
-	from       string // the git repository, as the user named it
-	git        *source
-	api        repo.API
-	files      []*dataFile
-	result     Result
-	branchOf   map[string]ref.Name    // maps a commit ID to the branch on which it is imported
-	blocks     map[string]object.Hash // maps a commit ID to its block, and "" to the root block
-	checkedOut ref.Name               // the ledger's current branch
-	created    map[ref.Name]bool
+	ctx    context.Context
+	from   string // the git repository, as the user named it
+	git    *source
+	api    repo.API
+	replay *worktree.Replay
+	files  []*dataFile
+	result Result
+
+	refs        map[ref.Name]ledgerRef // as they were before the run
+	hasImported bool                   // an earlier run has made blocks
+	isSelection bool                   // the first run has named its files
+
+	tips       []string                 // the commits of git's refs
+	branchOf   map[string]ref.Name      // maps a commit ID to the branch for which it is imported
+	blocks     map[string]block         // maps a commit ID to its block, and "" to the root block
+	work       map[object.Hash]ref.Name // the temporary branches, by their heads
+	lastWork   int                      // the number of the newest
+	checkedOut ref.Name
+	hasMade    bool // the run has made a block
 }
 
-// Import turns a git repository into the history of an empty ledger.
-func Import(ctx context.Context, api repo.API, req Request) (*Result, error) {
+// block is the block that has the data of a git commit.
+type block struct {
+	id     object.Hash
+	height uint64 // known only for the blocks of earlier runs
+	commit string // the commit that it repeats, which may be an older one with the same data
+}
+
+// Import turns a git repository into the history of an empty ledger, or adds the commits that are new since
+// the last import.
+func Import(ctx context.Context, api repo.API, req Request) (_ *Result, err error) {
 	st, err := api.Status(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if st.Height > 0 || st.Pending > 0 {
-		return nil, ErrNotEmpty
+	root, err := api.Resolve(ctx, "@0")
+	if err != nil {
+		return nil, err
 	}
 	git, err := open(ctx, req.Folder, req.Environment)
 	if err != nil {
 		return nil, err
 	}
 	defer git.close()
+	replay, err := worktree.OpenReplay(api)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, replay.Close()) }()
+
 	im := &importer{
-		ctx: ctx, from: req.Folder, api: api, git: git,
-		result: Result{Skipped: []Skip{}, LeftOut: []SkippedFile{}, Notes: []string{}, Shallow: git.shallow},
-		blocks: map[string]object.Hash{"": st.Head}, checkedOut: st.Branch, created: map[ref.Name]bool{st.Branch: true},
+		ctx: ctx, from: req.Folder, api: api, git: git, replay: replay, checkedOut: cmp.Or(st.Branch, st.Tag),
+		result: Result{Skipped: []Skip{}, LeftOut: []SkippedFile{}, Notes: []string{}, Moved: []string{}, Shallow: git.shallow},
+		refs:   map[ref.Name]ledgerRef{}, blocks: map[string]block{"": {id: root.ID}}, work: map[object.Hash]ref.Name{},
 	}
-
-	refs, err := im.listRefs(st.Branch)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", req.Folder, err)
-	}
-	commits, err := im.plan(git.resolveSelection(req), refs)
-	if err != nil {
+	if err := im.readLedger(); err != nil {
 		return nil, err
 	}
-
-	if err := im.renameInitialBranch(refs[0].name); err != nil {
+	if err := im.checkContinues(st); err != nil {
 		return nil, err
 	}
-	for i, c := range commits {
-		if err := im.importCommit(c); err != nil {
-			return nil, fmt.Errorf("git commit %.8s: %w", c.id, err)
-		}
-		if req.Progress != nil {
-			req.Progress(i+1, len(commits))
-		}
-	}
-	if err := im.finishRefs(refs); err != nil {
-		return nil, err
-	}
-	im.report(commits)
-	return &im.result, nil
+	return &im.result, im.run(req, im.homeOf(st))
 }
 
-// plan returns the commits, parents first, with the locations of the data files. It writes nothing.
-func (im *importer) plan(w selection, refs []gitRef) ([]*commit, error) {
-	commits, err := im.git.commits(refs)
+func (im *importer) run(req Request, home ref.Name) error {
+	im.isSelection = im.isSelection || !im.hasImported && len(req.Files) > 0
+	refs, err := im.listRefs(home)
 	if err != nil {
-		return nil, err
+		return fmt.Errorf("%s: %w", req.Folder, err)
 	}
-	at := slices.IndexFunc(commits, func(c *commit) bool { return c.id == refs[0].commit })
-	if at < 0 {
-		return nil, hint.With(fmt.Errorf("%w: rev-list omitted commit %.8s", ErrGit, refs[0].commit), hintGitOutput)
+	for _, p := range slices.Backward(refs) {
+		im.tips = append(im.tips, p.commit)
+		last := im.refs[p.name].last
+		if _, isInGit := im.blocks[last.Imported.Commit]; isInGit && !last.ID.IsZero() { // two clones may each have made a block
+			im.blocks[last.Imported.Commit] = block{last.ID, last.Height, last.Imported.Commit}
+		}
 	}
-	if err := im.git.loadChanges(commits, w.isRelevant); err != nil {
-		return nil, err
-	}
-	if err := im.chooseFiles(w, commits, commits[at]); err != nil {
-		return nil, err
-	}
-	if err := im.git.locateFiles(commits, commits[at]); err != nil {
-		return nil, err
-	}
-	if len(w.files) == 0 {
-		im.leaveOutDeleted(commits)
-	}
-	im.branchOf = assignBranches(commits, refs)
-	return commits, im.checkGuessedKeys(commits)
-}
-
-// renameInitialBranch gives the ledger's only branch the name of git's main branch. The old name must be
-// freed, because git may have another branch of that name, which does not begin at the root.
-func (im *importer) renameInitialBranch(main ref.Name) error {
-	first := im.checkedOut
-	if first == main {
-		return nil
-	}
-	if err := im.checkout(main, im.blocks[""]); err != nil {
+	h, err := im.plan(im.git.resolveSelection(req), refs)
+	if err != nil {
 		return err
 	}
-	delete(im.created, first)
-	_, err := im.api.DeleteBranch(im.ctx, first, true)
-	return err
+	if home, err = im.leaveEmptyBranch(home, refs[0].name); err != nil {
+		return err
+	}
+
+	if err = im.importCommits(h.commits, req.Progress); err == nil {
+		err = im.moveRefs(h, home)
+	}
+	if err != nil { // the temporary branches keep the work for the next run
+		_, _ = im.api.Checkout(context.WithoutCancel(im.ctx), home) // the first error is the useful one
+		return err
+	}
+	if err := im.recognizeFiles(h, home, req.Repository); err != nil {
+		return err
+	}
+	return im.report(h, refs)
+}
+
+// leaveEmptyBranch returns the branch to check out in the end. An empty branch gives way to git's main
+// branch, and its name is freed, because git may have another branch of that name.
+func (im *importer) leaveEmptyBranch(home, main ref.Name) (ref.Name, error) {
+	had, exists := im.refs[home]
+	if exists && (home == main || had.isTag || had.head != im.blocks[""].id) {
+		return home, nil
+	}
+	if other, isTaken := im.refs[main]; isTaken || !exists {
+		if other.isTag || other.isRemote {
+			return home, nil
+		}
+		return main, nil
+	}
+	if _, err := im.api.RenameBranch(im.ctx, home, main); err != nil {
+		return "", err
+	}
+	if im.checkedOut == home {
+		im.checkedOut = main
+	}
+	delete(im.refs, home)
+	im.refs[main] = had
+	return main, nil
+}
+
+func (im *importer) importCommits(commits []*commit, progress func(done, total int)) error {
+	for i, c := range commits {
+		if err := im.importCommit(c); err != nil {
+			return fmt.Errorf("git commit %.8s: %w", c.id, err)
+		}
+		if progress != nil {
+			progress(i+1, len(commits))
+		}
+	}
+	return nil
 }
 
 // importCommit imports a git commit's changes to data files. Depending on the commit, it makes an aergo
 // merge, a batch of transactions, both, or nothing.
 func (im *importer) importCommit(c *commit) error {
-	head := im.blocks[c.diffs[0].from]
+	head := im.blocks[c.diffs[0].from].id
 	var others []object.Hash
-	for _, st := range c.diffs[1:] {
-		if b := im.blocks[st.from]; b != head && b != im.blocks[""] {
-			others = append(others, b)
+	sides := c.parents[:min(len(c.parents), 1)]
+	for i, st := range c.diffs[1:] {
+		if b := im.blocks[st.from].id; b != head && b != im.blocks[""].id {
+			others, sides = append(others, b), append(slices.Clip(sides), c.parents[1+i])
 		}
 	}
 	var changed []int
 	for i, now := range c.files {
-		var before location
-		if len(c.parents) > 0 {
-			before = c.parents[0].files[i]
+		differs := func(parent *commit) bool {
+			before := parent.files[i]
+			return now.blob != before.blob || now.exists() && now.path != before.path || slices.Contains(parent.outdated, i)
 		}
-		isRenamed := now.exists() && now.path != before.path
-		if now.blob != before.blob || isRenamed || len(others) > 0 { // merging by cell may give a different result than git did
+		if len(sides) == 0 && now.exists() || slices.ContainsFunc(sides, differs) {
 			changed = append(changed, i)
 		}
 	}
-	im.blocks[c.id] = head
-	if len(changed) == 0 {
-		return nil
-	}
-
-	if err := im.checkout(im.branchOf[c.id], head); err != nil {
-		return err
-	}
-	for _, b := range others {
-		done, err := im.api.Merge(im.ctx, repo.MergeRequest{Source: b.String(), Mode: object.ModeOurs, Message: truncateMessage(c.message)})
-		if err != nil && !errors.Is(err, repo.ErrNothing) {
-			return err
-		}
-		if err == nil {
-			im.blocks[c.id] = done.Block
-		}
-	}
-	pending := false
-	for _, i := range changed {
-		some, err := im.updateTable(im.files[i], c.files[i], c.id)
-		if err != nil {
-			return err
-		}
-		pending = pending || some
-	}
-	if !pending {
-		return nil
-	}
-	done, err := im.api.Commit(im.ctx, repo.CommitRequest{Message: truncateMessage(c.message), Author: authorOf(c.author), Date: c.date})
-	im.blocks[c.id] = done.Block
+	made, err := im.repeat(c, head, others, changed)
+	im.blocks[c.id] = block{id: made, commit: c.id}
 	return err
 }
 
-// checkout switches to a branch, first creating it at the block from if it does not exist.
-func (im *importer) checkout(name ref.Name, from object.Hash) error {
-	if im.created[name] {
-		if im.checkedOut == name {
-			return nil
-		}
-		im.checkedOut = name
-		_, err := im.api.Checkout(im.ctx, name)
-		return err
+// repeat merges others into head, makes the changed files match c, and returns the resulting block.
+func (im *importer) repeat(c *commit, head object.Hash, others []object.Hash, changed []int) (made object.Hash, err error) {
+	if len(changed)+len(others) == 0 {
+		return head, nil
 	}
-	im.created[name], im.checkedOut = true, name
-	_, err := im.api.CheckoutNew(im.ctx, name, from.String())
-	return err
-}
+	if err := im.checkOutWork(head); err != nil {
+		return head, err
+	}
+	made = head
+	defer func() {
+		delete(im.work, head)
+		im.work[made], im.hasMade = im.checkedOut, im.hasMade || made != head
+	}()
 
-// updateTable makes a table match its file in a commit, and reports whether that left uncommitted
-// transactions. A revision that cannot be imported is recorded in f and skipped.
-func (im *importer) updateTable(f *dataFile, at location, commit string) (pending bool, err error) {
-	if !at.exists() {
-		n, err := im.clearTable(f.table)
+	req := repo.CommitRequest{Message: truncateMessage(c.message), Author: authorOf(c.author), Date: c.date}
+	req.Imported = object.Imported{
+		Commit: c.id, Branch: string(im.branchOf[c.id]), Author: req.Author, IsSelection: im.isSelection,
+		AuthoredMillis: req.TimeMillis(0), CommittedMillis: uint64(max(c.committed.UnixMilli(), 0)),
+	}
+	for _, other := range others {
+		merged, err := im.merge(other, req)
 		if err != nil {
-			return false, err
+			return made, err
 		}
-		wasTracked, err := im.untrackOthers(f.table, "")
-		return n > 0 || wasTracked, err
-	}
-	data, err := im.git.content(at.blob)
-	file := worktree.ImportedFile{Path: at.path, Table: f.table, Data: data}
-	var done repo.ImportResult
-	if err == nil {
-		done, file.Reading, err = im.importRevision(f, at.path, data)
-	}
-	if errors.Is(err, ErrGit) || err != nil && im.ctx.Err() != nil {
-		return false, err
-	}
-	if err != nil {
-		if f.skip == nil {
-			f.skip, f.skipped = &Skip{File: f.path, Commit: commit, Reason: err.Error()}, map[string]bool{}
+		if !merged.ID.IsZero() {
+			made, req.AllowEmpty = merged.ID, merged.Imported.Commit != c.id // a merge may end with a commit of its own
 		}
-		f.skipped[at.blob.id] = true
-		return false, nil
 	}
-	f.wasRead = true
-	gone, err := im.dropColumns(f.table, done.Columns)
-	if err != nil {
-		return false, err
+	if changed, err = im.withMerged(changed, head, made); err != nil {
+		return made, err
 	}
-	isRenamed, err := im.untrackOthers(f.table, at.path)
-	pending = done.Transactions > 0 || gone || isRenamed
-	if err != nil || !worktree.CanTrack(at.path) {
-		return pending, err
+	for _, i := range c.movedFirst(changed) {
+		if err := im.updateFile(i, c); err != nil {
+			return made, err
+		}
 	}
-	isSaved, err := file.Save(im.ctx, im.api)
-	return pending || isSaved, err
+	done, err := im.api.Commit(im.ctx, req)
+	if errors.Is(err, repo.ErrNothing) {
+		return made, nil
+	}
+	return cmp.Or(done.Block, made), err
 }
 
-// dropColumns drops the columns of a table that its file no longer has.
-func (im *importer) dropColumns(name string, fileColumns []format.Column) (bool, error) {
-	schema, err := im.api.Schema(im.ctx, name, "")
-	if err != nil || schema == nil {
-		return false, err
+// merge merges a block into the checked-out branch, and returns the new head, or zero if there is none.
+func (im *importer) merge(source object.Hash, as repo.CommitRequest) (repo.Block, error) {
+	req := repo.MergeRequest{Source: source.String(), Mode: object.ModeOurs, Message: as.Message, Imported: as.Imported}
+	done, err := im.api.Merge(im.ctx, req)
+	switch {
+	case errors.Is(err, repo.ErrNothing), err == nil && done.UpToDate:
+		return repo.Block{}, nil
+	case err != nil:
+		return repo.Block{}, err
 	}
-	var gone []string
-	for _, c := range schema.Columns {
-		if !slices.ContainsFunc(fileColumns, func(h format.Column) bool { return h.Name == c.Name }) {
-			gone = append(gone, c.Name)
-		}
-	}
-	if len(gone) == 0 {
-		return false, nil
-	}
-	_, err = im.api.ChangeSchema(im.ctx, repo.SchemaChange{Table: name, Drop: gone})
-	return err == nil, err
+	im.replay.Reset()
+	return im.api.Show(im.ctx, done.Block.String())
 }
 
-// clearTable deletes all rows of a table whose file was deleted, and returns their number.
-func (im *importer) clearTable(name string) (int, error) {
-	var all [][]table.Spec
-	err := im.api.Rows(im.ctx, name, "", func(row repo.Row) error {
-		key, err := rowkey.Decode(bytes.Clone(row.Tuple))
-		all = append(all, []table.Spec{{Code: table.Del, Table: name, Key: key}})
-		return err
+// withMerged adds to files those whose rows a merge has changed. git may have left such a file as it was, for
+// example if both sides have added the same row.
+func (im *importer) withMerged(files []int, before, after object.Hash) ([]int, error) {
+	if before == after {
+		return files, nil
+	}
+	tables := map[string]bool{}
+	err := im.api.Diff(im.ctx, before.String(), after.String(), "", func(d repo.Difference) error {
+		tables[d.Table] = true
+		return nil
 	})
-	if errors.Is(err, repo.ErrNoTable) {
-		return 0, nil
+	for i, f := range im.files {
+		if tables[f.table] && !slices.Contains(files, i) {
+			files = append(files, i)
+		}
 	}
-	if err != nil || len(all) == 0 {
-		return 0, err
-	}
-	_, err = im.api.Apply(im.ctx, "import-git", all)
-	return len(all), err
+	return files, err
 }
 
-// finishRefs creates the tags and the remaining branches, and deletes the temporary branches that only merges
-// needed.
-func (im *importer) finishRefs(refs []gitRef) error {
-	for _, p := range refs {
-		var err error
-		head := im.blocks[p.commit].String()
-		if p.tag {
-			im.result.Tags++
-			_, err = im.api.CreateTag(im.ctx, p.name, head, "")
-		} else if im.result.Branches++; !im.created[p.name] {
-			_, err = im.api.CreateBranch(im.ctx, p.name, head)
-		}
-		if err != nil {
-			return fmt.Errorf("%s: %w", p.name, err)
-		}
-		delete(im.created, p.name)
+// checkOutWork checks out a temporary branch whose head is a block.
+func (im *importer) checkOutWork(head object.Hash) error {
+	name := im.work[head]
+	if name == im.checkedOut {
+		return nil
 	}
-	if _, err := im.api.Checkout(im.ctx, refs[0].name); err != nil {
-		return err
-	}
-	for _, name := range slices.Sorted(maps.Keys(im.created)) {
-		if _, err := im.api.DeleteBranch(im.ctx, name, true); err != nil {
+	for name == "" {
+		im.lastWork++
+		next := ref.Name(fmt.Sprint(workPrefix, im.lastWork))
+		if _, isTaken := im.refs[next]; isTaken {
+			continue
+		}
+		if _, err := im.api.CreateBranch(im.ctx, next, head.String()); err != nil {
 			return err
 		}
+		name, im.work[head] = next, next
 	}
-	st, err := im.api.Status(im.ctx)
-	im.result.Branch, im.result.Blocks = string(st.Branch), st.Height
+	im.replay.Reset()
+	return im.checkOut(name)
+}
+
+func (im *importer) checkOut(name ref.Name) error {
+	if name == im.checkedOut {
+		return nil
+	}
+	im.checkedOut = name
+	_, err := im.api.Checkout(im.ctx, name)
 	return err
 }
 

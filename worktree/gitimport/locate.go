@@ -15,10 +15,9 @@ type location struct {
 
 func (p location) exists() bool { return p.blob.id != "" }
 
-// locateFiles finds the locations of the data files in all commits, starting from the newest commit. It goes
-// back through that commit's ancestors, and then forward into the branches that fork from these ancestors. No
-// two data files ever share a location.
-func (s *source) locateFiles(commits []*commit, newest *commit) error {
+// locateBack finds the locations of the data files in the ancestors of the commits in which they are known.
+// No two data files ever share a location.
+func (s *source) locateBack(commits []*commit) error {
 	for _, c := range slices.Backward(commits) {
 		if c.files == nil {
 			continue
@@ -31,9 +30,14 @@ func (s *source) locateFiles(commits []*commit, newest *commit) error {
 			parent.files = mergeLocations(parent.files, before)
 		}
 	}
-	expected := make([]location, len(newest.files))
-	for i, p := range newest.files {
-		expected[i].path = p.path
+	return nil
+}
+
+// locateForward finds the locations of the data files in the descendants of the commits in which they are
+// known. A commit without parents has them at the expected paths.
+func (s *source) locateForward(commits []*commit, expected []location) error {
+	if len(expected) == 0 {
+		return nil
 	}
 	for _, c := range commits {
 		for i, st := range c.diffs {

@@ -120,7 +120,7 @@ func uniqueRefName(name string, tag bool, taken map[ref.Name]bool) ref.Name {
 		return r
 	}, name)
 	next := ref.Name(clean)
-	for n := 1; taken[next] || next.Check() != nil; n++ {
+	for n := 1; taken[next] || next.Check() != nil || isWorkBranch(next); n++ {
 		next = ref.Name(kind + "-" + clean)
 		if n > 1 {
 			next = ref.Name(fmt.Sprint(kind, "-", n))
@@ -129,30 +129,16 @@ func uniqueRefName(name string, tag bool, taken map[ref.Name]bool) ref.Name {
 	return next
 }
 
-// assignBranches maps each commit ID to one branch: the first in refs whose first-parent chain contains the
-// commit. Commits on no such chain get temporary branches named merged-N.
+// assignBranches maps each commit ID to the first branch in refs whose first-parent chain contains it.
 func assignBranches(commits []*commit, refs []gitRef) map[string]ref.Name {
 	parent := map[string]string{}
 	for _, c := range commits {
 		parent[c.id] = c.diffs[0].from
 	}
-	branchOf, taken := map[string]ref.Name{}, map[ref.Name]bool{}
-	follow := func(id string, name ref.Name) {
-		for ; id != "" && branchOf[id] == ""; id = parent[id] {
-			branchOf[id] = name
-		}
-	}
+	branchOf := map[string]ref.Name{}
 	for _, p := range refs {
-		taken[p.name] = true
-		if !p.tag {
-			follow(p.commit, p.name)
-		}
-	}
-	for i, c := range slices.Backward(commits) {
-		if branchOf[c.id] == "" {
-			name := uniqueRefName(fmt.Sprint("merged-", i+1), false, taken)
-			taken[name] = true
-			follow(c.id, name)
+		for id := p.commit; !p.tag && id != "" && branchOf[id] == ""; id = parent[id] {
+			branchOf[id] = p.name
 		}
 	}
 	return branchOf

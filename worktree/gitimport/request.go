@@ -8,7 +8,8 @@ import (
 )
 
 var (
-	// ErrNotEmpty is returned when the ledger already has commits or uncommitted transactions.
+	// ErrNotEmpty is returned when the ledger has uncommitted transactions, or a history that did not come
+	// from this git repository.
 	ErrNotEmpty = problem.New("fromgit.not-empty", "the repository is not empty")
 	// ErrNoData is returned when the git repository has no file that can be imported as a table.
 	ErrNoData = problem.New("fromgit.no-data", "no data files were found")
@@ -19,6 +20,8 @@ type Request struct {
 	Folder string   // the git repository: a folder, a bundle, or any source of git clone
 	Files  []string // paths of the data files; empty means all in the newest commit
 	Keys   map[string][]string
+	// Repository is the folder of the ledger, if it has working files beside it.
+	Repository string
 	// Environment holds the user's environment variables, as NAME=VALUE. Variables that would affect git's
 	// choice of repository or its output are removed. If Environment is nil, git inherits the process's
 	// environment unchanged.
@@ -29,7 +32,7 @@ type Request struct {
 
 // Result describes the outcome of an import.
 type Result struct {
-	Commits  int           `json:"commits"` // number of git commits
+	Commits  int           `json:"commits"` // number of git commits; in a later run, of the new ones
 	Blocks   uint64        `json:"blocks"`  // height of the checked-out branch
 	Branches int           `json:"branches"`
 	Tags     int           `json:"tags"`
@@ -41,6 +44,10 @@ type Result struct {
 	Renamed  []RenamedFile `json:"renamed"`
 	Shallow  bool          `json:"shallow"` // git lacks the oldest commits
 	Notes    []string      `json:"notes"`   // messages about refs and keys that were skipped or renamed
+	// IsUpdate is set if an earlier run has imported from this history. Moved lists the branches and tags
+	// that this run has created or moved.
+	IsUpdate bool     `json:"update"`
+	Moved    []string `json:"moved"`
 }
 
 // Key lists the key columns of an imported table.
@@ -82,9 +89,25 @@ func (im *importer) leaveOut(file, reason string) {
 }
 
 // report records the outcome for each data file in the result.
-func (im *importer) report(commits []*commit) {
+func (im *importer) report(h *history, refs []gitRef) error {
+	st, err := im.api.Status(im.ctx)
+	if err != nil {
+		return err
+	}
 	out := &im.result
-	out.Commits, out.Tables, out.Keys, out.Renamed = len(commits), []string{}, []Key{}, []RenamedFile{}
+	out.Branch, out.Blocks, out.IsUpdate = string(st.Branch), st.Height, im.hasImported
+	for _, p := range refs {
+		if p.tag {
+			out.Tags++
+		} else {
+			out.Branches++
+		}
+	}
+	if im.hasMade || !im.hasImported { // commits without data that follow the last block are read by every run
+		out.Commits = len(h.commits)
+	}
+
+	out.Tables, out.Keys, out.Renamed = []string{}, []Key{}, []RenamedFile{}
 	for i, f := range im.files {
 		if f.skip != nil {
 			f.skip.Revisions, f.skip.Newest = len(f.skipped), f.skipped[f.blob.id]
@@ -97,7 +120,7 @@ func (im *importer) report(commits []*commit) {
 		out.Tables = append(out.Tables, f.table)
 		out.Keys = append(out.Keys, Key{f.path, f.table, f.key, f.keyFound})
 		var was []string
-		for _, c := range commits {
+		for _, c := range slices.Concat(h.bases, h.commits) {
 			if p := c.files[i]; p.exists() && p.path != f.path && !slices.Contains(was, p.path) {
 				was = append(was, p.path)
 			}
@@ -106,4 +129,5 @@ func (im *importer) report(commits []*commit) {
 			out.Renamed = append(out.Renamed, RenamedFile{f.path, was})
 		}
 	}
+	return nil
 }

@@ -22,9 +22,10 @@ func (a Commands) ImportGit() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "import-git PATH [FILE...]",
 		Short: "Import a git repository of data files, with its history",
-		Long: `Import the history of a git repository of data files into this repository, which
-must be empty. Each file becomes a table and a working file, with its commits,
-authors, dates, merges, branches and tags. You sign all of it.
+		Long: `Import the history of a git repository of data files into an empty repository.
+Each file becomes a table and a working file, with its commits, authors, dates,
+merges, branches and tags. You sign all of it. Run the command again, here or in
+a clone, to add git's new commits. They are merged with any that you made here.
 
 PATH is a folder, a bundle or anything that git clone accepts. Without FILE, all
 data files of the newest commit are imported. Renamed files keep their history,
@@ -56,6 +57,10 @@ the keys and the skipped files, and says if the git history is shallow.`,
 
 func (a Commands) importGit(ctx context.Context, req gitimport.Request) error {
 	return a.WithRepository(ctx, func(r repo.API) error {
+		var err error
+		if req.Repository, err = a.Find(); err != nil {
+			return err
+		}
 		bars := a.UI.Bars()
 		req.Progress = func(done, total int) { bars.Show("importing commits", uint64(done), uint64(total)) }
 		done, err := gitimport.Import(ctx, r, req)
@@ -67,11 +72,25 @@ func (a Commands) importGit(ctx context.Context, req gitimport.Request) error {
 			return a.UI.PrintJSON(done)
 		}
 		a.noteLeftOut(done)
+		if done.IsUpdate {
+			a.printUpdate(done)
+			return nil
+		}
 		a.UI.Printf("Imported %s from git: %s with %s on %s; %s, %s\n%s%s", cli.Count(done.Commits, "commit", ""),
 			ui.Clean(cmp.Or(strings.Join(done.Tables, ", "), "no table")), cli.Count(done.Blocks, "commit", ""), done.Branch,
 			cli.Count(done.Branches, "branch", "branches"), cli.Count(done.Tags, "tag", ""), renameLines(done), detectedKeyLines(done.Keys))
 		return nil
 	})
+}
+
+// printUpdate prints the outcome of a later run.
+func (a Commands) printUpdate(done *gitimport.Result) {
+	if done.Commits+len(done.Moved) == 0 {
+		a.UI.Printf("Already up to date with git\n")
+		return
+	}
+	a.UI.Printf("Imported %s from git; updated %s\n%s", cli.Count(done.Commits, "new commit", ""),
+		ui.Clean(cmp.Or(strings.Join(done.Moved, ", "), "no branch")), detectedKeyLines(done.Keys))
 }
 
 // leftOutLines is the maximum number of skipped files that the notes list.
@@ -96,7 +115,7 @@ func (a Commands) noteLeftOut(done *gitimport.Result) {
 	for _, note := range done.Notes {
 		a.UI.Note("%s", ui.Clean(note))
 	}
-	if done.Shallow {
+	if done.Shallow && !done.IsUpdate {
 		a.UI.Note("the git history is shallow, so its first commit gets the credit for older work; git fetch --unshallow fetches the rest")
 	}
 }

@@ -38,6 +38,7 @@ func (a *actor) importFromGit() {
 		return
 	}
 
+	a.runGit("init -q --bare -b "+a.main()+" source", nil)
 	var stream []string // in the format of git fast-import
 	for i, c := range []struct {
 		branch  string
@@ -53,11 +54,11 @@ func (a *actor) importFromGit() {
 			fmt.Sprintf("committer Gus <gus@example.com> %d +0000", 1_700_000_000+i), "data <<END", "Change", "END")
 		stream = append(stream, c.parents...)
 		stream = append(stream, "M 644 inline codes.csv", "data <<END", "id,name", c.rows[0], c.rows[1], "END")
+		if i%2 == 1 { // the second run continues the first
+			a.runGit("-C source fast-import --quiet", stream)
+			a.prepare("import-git ../source --key codes.csv=id")
+		}
 	}
-
-	a.runGit("init -q --bare -b "+a.main()+" source", nil)
-	a.runGit("-C source fast-import --quiet", stream)
-	a.prepare("import-git ../source --key codes.csv=id")
 }
 
 // runGit runs git in the world's root, without the user's settings, and gives it the lines of input.
