@@ -171,7 +171,7 @@ func (a Commands) checkoutNew(ctx context.Context, name, at string) error {
 	})
 }
 
-// checkoutTracking creates and checks out a branch that tracks REMOTE/BRANCH. Its name defaults to BRANCH.
+// checkoutTracking creates and checks out a branch at REMOTE/BRANCH. Its name defaults to BRANCH.
 func (a Commands) checkoutTracking(ctx context.Context, name, upstream string) error {
 	return a.WithRepository(ctx, func(r repo.API) error {
 		remote, tracked, _ := strings.Cut(upstream, "/")
@@ -189,9 +189,7 @@ func (a Commands) checkoutTracking(ctx context.Context, name, upstream string) e
 		if err != nil {
 			return err
 		}
-		if err := share.Track(ctx, r, share.Upstream{Local: local, Remote: ref.Name(remote), Branch: ref.Name(tracked)}); err != nil {
-			return err
-		}
+		share.SuggestTracking(ctx, a.UI, r, share.Upstream{Local: local, Remote: ref.Name(remote), Branch: ref.Name(tracked)})
 		return a.PrintCheckout(ctx, r, done)
 	})
 }

@@ -25,12 +25,10 @@ type pushOptions struct {
 	tracks            bool
 }
 
-// trackPushed makes a branch track the one that it was pushed to. The push is done, so an error is a warning.
-func (a Commands) trackPushed(ctx context.Context, r repo.API, local ref.Name, p repo.PushResult) {
-	if p.Remote == "" {
-		a.UI.Warn("only a remote can be tracked; to give this one a name, run aergo remote add NAME REPOSITORY")
-	} else if err := share.Track(ctx, r, share.Upstream{Local: local, Remote: p.Remote, Branch: p.Branch}); err != nil {
-		a.UI.Warn("could not set the upstream: %v", err)
+// suggestTracking says how to track the branch that local was pushed to.
+func (a Commands) suggestTracking(ctx context.Context, r repo.API, local ref.Name, p repo.PushResult) {
+	if p.Remote != "" {
+		share.SuggestTracking(ctx, a.UI, r, share.Upstream{Local: local, Remote: p.Remote, Branch: p.Branch})
 	}
 }
 

@@ -362,7 +362,8 @@ use --delete-anyway on a branch that is not their own.`,
 	flags.add(c, "the remote")
 	edits.add(c)
 	c.Flags().BoolVarP(&o.dryRun, "dry-run", "n", false, "show what would happen, and send nothing")
-	c.Flags().BoolVarP(&o.tracks, "set-upstream", "u", false, "then track the remote's branch, as after aergo branch -u")
+	c.Flags().BoolVarP(&o.tracks, "set-upstream", "u", false, "")
+	cli.HideFlags(c, "set-upstream")
 	c.Flags().BoolVar(&o.all, "all", false, "")
 	c.Flags().BoolVar(&o.tags, "tags", false, "")
 	cli.HideFlags(c, "all", "tags")
@@ -386,7 +387,7 @@ func (a Commands) push(ctx context.Context, r repo.API, o pushOptions, req repo.
 		err = a.pushMergedForms(ctx, r, req, &p)
 	}
 	if err == nil && o.tracks && !dryRun && p.Left == "" {
-		a.trackPushed(ctx, r, req.From, p)
+		a.suggestTracking(ctx, r, req.From, p)
 	}
 	if err == nil && hasChosen(p.Merged) {
 		defer a.noteKept(o.sides, "the remote's values and discarded yours, like --take-other", "your values, like --keep-local")

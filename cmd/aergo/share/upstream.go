@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/repo/ref"
 )
@@ -49,6 +50,16 @@ func Track(ctx context.Context, r repo.API, u Upstream) error {
 	}
 	_, err = r.SetUpstream(ctx, u.Local, u.String())
 	return err
+}
+
+// SuggestTracking says how to make u.Local track u, unless it does already. It is for git's options that
+// set an upstream in passing. Scripts have them from releases in which they chose none, and the next push of
+// such a script must not go elsewhere.
+func SuggestTracking(ctx context.Context, out *ui.Streams, r repo.API, u Upstream) {
+	now, err := FindUpstream(ctx, r, u.Local)
+	if err == nil && (now.Remote != u.Remote || now.Branch != u.Branch) {
+		out.Note("%s still tracks %s; to change that, run aergo branch -u %s %[1]s", u.Local, now.String(), u.String())
+	}
 }
 
 // RemoteBranchNames completes the names of fetched branches.
