@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"maps"
 
 	"aergo/branch/dirtyrows"
 	"aergo/consensus/directory"
@@ -208,13 +207,6 @@ func (d *Overlay) Edit(edits []state.Edit) {
 
 // Put records the effect of a transaction that the caller knows without running it. A nil row is deleted.
 func (d *Overlay) Put(k, row []byte) { d.set(string(k), dirtyrows.Row{Data: row, Exists: row != nil}) }
-
-// Grow makes room for n more rows.
-func (d *Overlay) Grow(n int) {
-	rows := make(map[string]dirtyrows.Row, len(d.rows)+n)
-	maps.Copy(rows, d.rows)
-	d.rows = rows
-}
 
 // Run runs tx, a transaction of the [Span] span, in the same way as it will run in a block. If keep is set,
 // the transaction's changes are applied to the overlay. The outcome is valid until the next call.
