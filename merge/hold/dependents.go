@@ -31,7 +31,7 @@ func (r *round) holdTargetDependents() {
 	shared := r.readAll(slices.DeleteFunc(slices.Clone(r.list.order), isOneSided))
 	g := newGraph(r)
 	own := inOrder(r.ReadOnlyIn(r.target(), r.source(), nil))
-	g.addAll(inOrder(slices.Concat(own, r.appliedSince(shared, nil), r.findRevertsOfLost(own))))
+	g.addAll(inOrder(slices.Concat(own, r.appliedSince(shared, nil), r.findSharedDependents(own))))
 	for _, group := range g.groups {
 		leader := group.members[0]
 		if slices.ContainsFunc(group.members, func(m *member) bool { return r.stays[m.Tx] }) && !r.stays[leader.Tx] {
@@ -43,10 +43,15 @@ func (r *round) holdTargetDependents() {
 	g.holdGroups()
 }
 
-// findRevertsOfLost returns the target's reverts of those changes that are left out. Unlike other dependents,
-// they make no sense alone, even if the source has them so.
-func (r *round) findRevertsOfLost(changes []*change) []*change {
-	lost := slices.DeleteFunc(slices.Clone(changes), func(c *change) bool { return !r.isLeftOut(c) || !hasAdditions(c) })
+// findSharedDependents returns transactions of both sides that may have lost their foundation, since one of
+// the target's changes is left out. One that the source has picked stands on the source's own work, unless
+// some of that is left out too. A revert never makes sense alone.
+func (r *round) findSharedDependents(changes []*change) []*change {
+	lost := slices.DeleteFunc(slices.Clone(changes), func(c *change) bool { return !r.isLeftOut(c) })
+	if r.loses(r.source()) && !r.onlyJudges {
+		return r.appliedSince(lost, nil)
+	}
+	lost = slices.DeleteFunc(lost, func(c *change) bool { return !hasAdditions(c) })
 	isLost := map[cellmerge.Tx]bool{}
 	for _, c := range lost {
 		isLost[c.Tx] = true
