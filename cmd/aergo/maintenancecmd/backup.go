@@ -77,6 +77,9 @@ func (a Commands) backup(ctx context.Context, typed, of string, keep int) error 
 	if err != nil {
 		return err
 	}
+	if err := places.CheckOutside(path); err != nil {
+		return err
+	}
 	info, err := os.Stat(path)
 	isFolder := err == nil && info.IsDir() || strings.HasSuffix(typed, "/")
 	if !isFolder && keep > 0 {

@@ -45,7 +45,7 @@ func (s Source) CopyTo(ctx context.Context, address string, group int) (Result, 
 	if err != nil {
 		return Result{}, err
 	}
-	if err := checkOutside(folder); err != nil {
+	if err := CheckOutside(folder); err != nil {
 		return Result{}, err
 	}
 	if numbers, _ := backup.SeriesNumbers(durable.Disk(folder)); len(numbers) > 0 && folder != s.address {
@@ -74,7 +74,8 @@ func (s Source) files() backup.Source {
 	return backup.FromRepository(s.repo.Inside())
 }
 
-func checkOutside(path string) error {
+// CheckOutside refuses a path for a backup that is inside a repository.
+func CheckOutside(path string) error {
 	if !slices.Contains(strings.Split(filepath.ToSlash(path), "/"), cli.RepositoryFolder) {
 		return nil
 	}
@@ -84,7 +85,7 @@ func checkOutside(path string) error {
 
 // BackUpToFile copies the repository to a backup file, which replaces an earlier one.
 func (s Source) BackUpToFile(ctx context.Context, path string) (Result, error) {
-	if err := checkOutside(path); err != nil {
+	if err := CheckOutside(path); err != nil {
 		return Result{}, err
 	}
 	made, err := backup.Copy(ctx, s.files(), backup.ToFile(cli.OpenFolder(filepath.Dir(path)), filepath.Base(path)))
@@ -95,7 +96,7 @@ func (s Source) BackUpToFile(ctx context.Context, path string) (Result, error) {
 // 0. It holds the folder's lock, since two backups at once would take the same number and remove each other's
 // new packs.
 func (s Source) BackUpToSeries(ctx context.Context, path string, keep int) (Result, error) {
-	if err := checkOutside(path); err != nil {
+	if err := CheckOutside(path); err != nil {
 		return Result{}, err
 	}
 	if err := os.MkdirAll(path, 0o700); err != nil {

@@ -33,6 +33,9 @@ with their branch.`,
 		ValidArgsFunction: a.Complete(proposalNumbers),
 		Annotations:       cli.RefreshesFiles.Annotations(),
 		RunE: func(c *cobra.Command, args []string) error {
+			if err := checkProposalName(args[0]); err != nil {
+				return err
+			}
 			ctx := c.Context()
 			return a.withProposals(ctx, w, func(r repo.API, remote string) error {
 				d, err := a.findProposal(ctx, r, remote, args[0])

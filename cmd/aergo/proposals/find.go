@@ -17,7 +17,7 @@ import (
 // no argument means the current branch.
 func (a Commands) findProposal(ctx context.Context, r repo.API, remote, arg string) (d proposal.Details, err error) {
 	var number uint64
-	if _, badName := ref.ParseName(arg); arg != "" && (badName != nil || strings.Trim(arg, "0123456789") == "") {
+	if isMeantAsNumber(arg) {
 		number, err = parseNumber(arg)
 	} else {
 		number, err = a.numberOfBranch(ctx, r, remote, ref.Name(arg))
@@ -26,6 +26,20 @@ func (a Commands) findProposal(ctx context.Context, r repo.API, remote, arg stri
 		return d, err
 	}
 	return r.Proposal(ctx, remote, number)
+}
+
+func isMeantAsNumber(arg string) bool {
+	_, err := ref.ParseName(arg)
+	return arg != "" && (err != nil || strings.Trim(arg, "0123456789") == "")
+}
+
+// checkProposalName refuses a bad number before a repository is opened, or anything is fetched.
+func checkProposalName(arg string) error {
+	if !isMeantAsNumber(arg) {
+		return nil
+	}
+	_, err := parseNumber(arg)
+	return err
 }
 
 // numberOfBranch returns the newest proposal from a branch, or from the current one if name is empty. It

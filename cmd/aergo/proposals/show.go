@@ -26,6 +26,9 @@ func (a Commands) proposalCommand(
 	c := &cobra.Command{
 		Use: use, Short: short, Args: cli.ExpectArgs(0, most), ValidArgsFunction: a.Complete(proposalNumbers, cli.TableNames),
 		RunE: func(c *cobra.Command, args []string) error {
+			if err := checkProposalName(cli.Arg(args, 0)); err != nil {
+				return err
+			}
 			ctx := c.Context()
 			return a.withProposals(ctx, w, func(r repo.API, remote string) error {
 				d, err := a.findProposal(ctx, r, remote, cli.Arg(args, 0))
