@@ -135,8 +135,8 @@ func (a *auditor) correct(wrong []cell) {
 	}
 }
 
-// showsDeletedRow reports whether the merge shows a contested row that an incoming atomic transaction deletes,
-// and that the source does not show.
+// showsDeletedRow reports whether the merge shows a contested row that an incoming atomic transaction
+// deletes, and that the source does not show.
 func (r *round) showsDeletedRow() bool {
 	deletes := func(op *cellmerge.CellOp) bool {
 		return op.Field == cellmerge.Existence && op.Value == nil && !op.Whole.IsZero()

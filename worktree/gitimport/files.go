@@ -130,7 +130,8 @@ func (im *importer) addVersion(f *dataFile, v worktree.Version, tracked map[stri
 		if err := im.renameKey(f, schema, v.Path, v.Data); err != nil {
 			return err
 		}
-		if failure = add(nil); failure == nil || im.isFatal(failure) {
+		failure = add(nil)
+		if failure == nil || im.isFatal(failure) {
 			return cmp.Or(failure, im.noteLostKey(f, schema.Key))
 		}
 	}
@@ -144,7 +145,8 @@ func (im *importer) addFirst(f *dataFile, v worktree.Version) error {
 	if failure == nil || im.isFatal(failure) {
 		return failure
 	}
-	if req.Key = f.newestColumns().follow(f.key, f.readColumns(v.Path, v.Data)); req.Key == nil {
+	req.Key = f.newestColumns().follow(f.key, f.readColumns(v.Path, v.Data))
+	if req.Key == nil {
 		return failure
 	}
 	return im.addAs(f, v, req)

@@ -115,7 +115,8 @@ func (im *importer) searchLog(req repo.LogRequest, visit func(repo.Block) (isDon
 	var isDone bool
 	var failure error
 	err := im.api.SearchLog(im.ctx, req, func(b repo.Block) error {
-		if isDone, failure = visit(b); isDone || failure != nil {
+		isDone, failure = visit(b)
+		if isDone || failure != nil {
 			return errEnough
 		}
 		return nil
