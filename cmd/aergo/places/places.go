@@ -85,7 +85,7 @@ func With(ctx context.Context, a *cli.App, address string, fn func(Source) error
 		return err
 	}
 	defer unlock()
-	defer os.RemoveAll(scratch)
+	defer func() { _ = os.RemoveAll(scratch) }()
 	if err := os.RemoveAll(scratch); err != nil {
 		return err
 	}

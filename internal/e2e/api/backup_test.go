@@ -355,7 +355,8 @@ func TestNoBackupOfARepositoryThatLacksObjects(t *testing.T) {
 	r, err := repo.Open(w.Paths["a"], w.Options("ada"))
 	must.Do(t, err)
 	defer r.Close()
-	if _, err := backup.Copy(t.Context(), backup.FromRepository(r.Inside()), backup.ToSeries(faultfs.New(), 1)); !errors.Is(err, store.ErrCorrupt) {
+	from := backup.FromRepository(r.Inside())
+	if _, err := backup.Copy(t.Context(), from, backup.ToSeries(faultfs.New(), 1)); !errors.Is(err, store.ErrCorrupt) {
 		t.Errorf("got %v", err)
 	}
 }
