@@ -156,6 +156,9 @@ func (f *clashFinder) findReplacement(work rowWork, head cellmerge.Block, edit *
 			deletion = f.findSharedDeletion(s, edit)
 		}
 		if deletion == nil {
+			if f.replacesKeptRow(s, edit) {
+				found = append(found, s.change)
+			}
 			continue
 		}
 		witness := deletion // its author has seen the old row
@@ -168,6 +171,14 @@ func (f *clashFinder) findReplacement(work rowWork, head cellmerge.Block, edit *
 		}
 	}
 	return found
+}
+
+// replacesKeptRow reports whether s creates another row where the author of edit had kept the old one against
+// its deletion. Both have then seen that deletion, and all that has created the old row.
+func (f *clashFinder) replacesKeptRow(s step, edit *change) bool {
+	row, seen := string(s.op.Key), f.past.Before(edit.Tx)
+	return f.createsRow(s.change, s.op) && !s.writesAll(f.past.Row(seen, row).Fields) &&
+		!slices.ContainsFunc(f.past.Only(seen, f.past.Before(s.Tx), row), makesRow)
 }
 
 func (f *clashFinder) findDeletionBefore(s step, deletions rowWork) *change {
