@@ -18,8 +18,8 @@ import (
 //
 // A call remembers every block that has included it, because an abandoned fork can still win. For example, a
 // call goes into block X, the head moves to a fork without X, and the call runs again in block Y. X and Y are
-// on different forks, so at most one of them becomes final, and the caller is answered as soon as either
-// does.
+// on different forks, so at most one of them becomes final, and the caller gets that block's result. So if
+// the second run is refused, the refusal too waits for Y: until then X may yet apply the change.
 type callQueue struct {
 	mu       sync.Mutex
 	waiting  []*call // waiting for a turn
@@ -29,18 +29,33 @@ type callQueue struct {
 
 // call is a request to change the repository through the network, as made by [Node.Do] or [Node.DoAlone].
 type call struct {
-	by     *repo.Repo
-	fn     func(*repo.Repo) error
-	alone  bool            // the call needs a block to itself
-	ctx    context.Context // the caller's context
-	blocks []object.Hash   // blocks of the delegates' chain that include the change, at most one per fork
-	result error           // nil, or a repo.ErrNothing to return once the block is final
-	done   chan error      // receives the answer; buffered
+	by       *repo.Repo // nil for [Node.Commit]
+	fn       func(*repo.Repo) error
+	alone    bool            // the call needs a block to itself
+	ctx      context.Context // the caller's context
+	attempts []attempt       // oldest first
+	result   error           // of the last run; once the call is final, of the run that counts
+	done     chan error      // receives the answer; buffered
 }
+
+// attempt is a run of a call, whose result holds if a block of the delegates' chain becomes final.
+type attempt struct {
+	block  object.Hash
+	height uint64
+	result error
+}
+
+// findAttempt returns the index of the call's first attempt in a block that matches, or -1.
+func (c *call) findAttempt(matches func(block object.Hash) bool) int {
+	return slices.IndexFunc(c.attempts, func(a attempt) bool { return matches(a.block) })
+}
+
+// hasRun reports whether the call has been in a block.
+func (c *call) hasRun() bool { return len(c.attempts) > 0 }
 
 // Do changes the repository as the identity of by. It calls fn in this node's next turn to build a block, and
 // returns when the change is final. fn may be called several times, each time with the current repository;
-// only the last call's effects count. The error is that of fn, wraps ErrNoSeat or ErrStopped, or is that of
+// only one call's effects count. The error is that of fn, wraps ErrNoSeat or ErrStopped, or is that of
 // ctx. The last two also wrap ErrUndecided if fn has been called, because the change may still become final.
 func (n *Node) Do(ctx context.Context, by *repo.Repo, fn func(r *repo.Repo) error) error {
 	return n.submitCall(ctx, &call{by: by, fn: fn})
@@ -118,19 +133,31 @@ func (q *callQueue) withdraw(c *call) bool {
 	defer q.mu.Unlock()
 	before := len(q.waiting)
 	q.waiting = slices.DeleteFunc(q.waiting, func(other *call) bool { return other == c })
-	return len(q.waiting) < before && len(c.blocks) == 0
+	return len(q.waiting) < before && !c.hasRun()
 }
 
-// dismiss fails the waiting calls that have never been in a block.
-func (q *callQueue) dismiss(why error) {
+// dismiss fails the waiting calls whose blocks, if they have any, can no longer become final. It must follow
+// reclassify.
+func (q *callQueue) dismiss(finalHeight uint64, why error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.waiting = slices.DeleteFunc(q.waiting, func(c *call) bool {
-		if len(c.blocks) == 0 {
-			c.done <- why
+		if slices.ContainsFunc(c.attempts, func(a attempt) bool { return a.height > finalHeight }) {
+			return false
 		}
-		return len(c.blocks) == 0
+		c.done <- why
+		return true
 	})
+}
+
+// isLive reports whether a block can still become final.
+func (n *Node) isLive(block object.Hash) bool { return n.states[block] != nil }
+
+// reclassifyCalls calls reclassify, and has the calls answered that have become final.
+func (n *Node) reclassifyCalls(isLive func(block object.Hash) bool) {
+	if n.calls.reclassify(n.isRecentFinal, isLive) {
+		n.queueRefUpdate()
+	}
 }
 
 // answerUnchanged answers requests (see [call]) that found nothing to change. The answer must wait until the
@@ -138,7 +165,7 @@ func (q *callQueue) dismiss(why error) {
 func (n *Node) answerUnchanged(calls []*call, on *blockState) {
 	on = n.newestWork(on) // an idle chain never finalizes its trailing idle blocks
 	if on.height > n.final.height {
-		n.calls.markInBlock(calls, on.id)
+		n.calls.markInBlock(calls, on)
 		return
 	}
 	if len(calls) > 0 {
@@ -164,11 +191,11 @@ func (q *callQueue) requeue(all []*call) {
 
 // markInBlock records that block contains the changes made by the given calls, which are invocations of
 // Node.Do or Node.DoAlone.
-func (q *callQueue) markInBlock(all []*call, block object.Hash) {
+func (q *callQueue) markInBlock(all []*call, block *blockState) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for _, c := range all {
-		c.blocks = append(c.blocks, block)
+		c.attempts = append(c.attempts, attempt{block.id, block.height, c.result})
 	}
 	q.inBlocks = append(q.inBlocks, all...)
 }
@@ -179,9 +206,9 @@ func (q *callQueue) requeueBlock(block object.Hash) {
 	defer q.mu.Unlock()
 	var again []*call
 	q.inBlocks = slices.DeleteFunc(q.inBlocks, func(c *call) bool {
-		refused := c.blocks[len(c.blocks)-1] == block
+		refused := c.attempts[len(c.attempts)-1].block == block
 		if refused {
-			c.blocks = c.blocks[:len(c.blocks)-1]
+			c.attempts = c.attempts[:len(c.attempts)-1]
 			again = append(again, c)
 		}
 		return refused
@@ -200,10 +227,11 @@ func (q *callQueue) reclassify(isFinal, isLive func(block object.Hash) bool) (an
 	q.inBlocks = nil
 	q.waiting = nil
 	for _, c := range all {
-		switch {
-		case slices.ContainsFunc(c.blocks, isFinal):
+		switch i := c.findAttempt(isFinal); {
+		case i >= 0:
+			c.result = c.attempts[i].result
 			q.final, anyFinal = append(q.final, c), true
-		case slices.ContainsFunc(c.blocks, isLive):
+		case c.findAttempt(isLive) >= 0:
 			q.inBlocks = append(q.inBlocks, c)
 		default:
 			q.waiting = append(q.waiting, c)
@@ -224,8 +252,8 @@ func (q *callQueue) takeFinal() []*call {
 
 // run executes requests (see [call]) in sandbox, and returns the requests that can be answered only once the
 // outcome of the resulting block is known. When the time limit has passed, it puts the remaining requests
-// back into the queue, but it always runs the first request. A request that fails is answered at once,
-// because it has changed nothing.
+// back into the queue, but it always runs the first request. A request that fails in its first run is
+// answered at once, because it has changed nothing.
 func (q *callQueue) run(
 	ctx context.Context, sandbox *statemachine.Sandbox, all []*call, limit time.Duration,
 ) (executed []*call, err error) {
@@ -236,8 +264,7 @@ func (q *callQueue) run(
 			return executed, nil
 		}
 		if c.ctx.Err() != nil {
-			c.done <- c.ctx.Err()
-			continue
+			continue // its caller has stopped waiting
 		}
 		if ctx.Err() != nil {
 			q.requeue(all[i:])
@@ -248,10 +275,9 @@ func (q *callQueue) run(
 			q.requeue(all[i:])
 			return executed, err
 		}
-		c.result = nil
-		if errors.Is(refusal, repo.ErrNothing) {
-			c.result = refusal // holds only once the state that the call saw is final
-		} else if refusal != nil {
+		c.result = refusal
+		// ErrNothing holds only once the state that the call saw is final.
+		if refusal != nil && !errors.Is(refusal, repo.ErrNothing) && !c.hasRun() {
 			c.done <- refusal
 			continue
 		}

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"errors"
 	"slices"
 	"testing"
 
@@ -16,7 +17,7 @@ func TestCallsFollowTheFork(t *testing.T) {
 	}
 	var q callQueue
 	x := &call{done: make(chan error, 1)}
-	q.markInBlock([]*call{x}, one)
+	q.markInBlock([]*call{x}, &blockState{id: one})
 	for _, step := range []struct {
 		name           string
 		final, counts  func(object.Hash) bool
@@ -35,14 +36,31 @@ func TestCallsFollowTheFork(t *testing.T) {
 		t.Errorf("%d calls are settled", len(all))
 	}
 
-	q.markInBlock([]*call{x}, one)
+	q.markInBlock([]*call{x}, &blockState{id: one})
 	q.reclassify(among(), among())
-	q.markInBlock(q.take(), other)
+	q.markInBlock(q.take(), &blockState{id: other})
 	q.requeueBlock(other) // the engine has refused the block
 	if !q.hasWaiting() {
 		t.Error("a call in a block that was refused does not wait")
 	}
 	if q.withdraw(x) {
 		t.Error("a call counts as never made, though a block of a fork has it")
+	}
+}
+
+// A call is refused when it runs again, but its first block may still win.
+func TestCallGetsTheResultOfTheBlockThatWins(t *testing.T) {
+	refusal := errors.New("refused")
+	for winner, want := range map[object.Hash]error{{1}: nil, {2}: refusal} {
+		var q callQueue
+		x, none := &call{done: make(chan error, 1)}, func(object.Hash) bool { return false }
+		q.markInBlock([]*call{x}, &blockState{id: object.Hash{1}, height: 5})
+		q.reclassify(none, none)
+		q.dismiss(4, ErrNoSeat)
+		x.result = refusal
+		q.markInBlock(q.take(), &blockState{id: object.Hash{2}, height: 5})
+		if !q.reclassify(func(h object.Hash) bool { return h == winner }, none) || !errors.Is(x.result, want) {
+			t.Errorf("block %d wins: %v", winner[0], x.result)
+		}
 	}
 }

@@ -159,7 +159,7 @@ func (n *Node) restart(ctx context.Context, to *startingPoint) {
 	}
 
 	isFinal := func(id object.Hash) bool { return n.isRecentFinal(id) || slices.Contains(to.blocks, id) }
-	n.calls.reclassify(isFinal, func(id object.Hash) bool { return n.states[id] != nil })
+	n.calls.reclassify(isFinal, n.isLive)
 	n.work.foundNothing = false
 	n.tick()
 	n.queueRefUpdate()

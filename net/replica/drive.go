@@ -140,7 +140,7 @@ func (n *Node) handleFinalised(out consensus.FinalityEvent) {
 	line := n.finalize(final)
 	n.recentFinal = append(n.recentFinal, line...)
 	n.recentFinal = n.recentFinal[max(len(n.recentFinal)-pastBlocks, 0):]
-	n.calls.reclassify(n.isRecentFinal, func(id object.Hash) bool { return n.states[id] != nil })
+	n.reclassifyCalls(n.isLive)
 	n.queueRefUpdate()
 	n.startTransitionIfClosed()
 }

@@ -13,9 +13,9 @@ import (
 // maxMempoolBytes bounds the size of the mempool.
 const maxMempoolBytes = 32 << 20
 
-// mempool holds signed Directory changes that wait for a block. Batches for branches wait in the repository's
-// own mempool instead.
-type mempool struct {
+// changePool holds signed Directory changes that wait for a block. Batches for branches wait in the
+// repository's mempool instead.
+type changePool struct {
 	mu    sync.Mutex
 	known map[object.Hash]bool
 	list  []repo.Submission
@@ -23,7 +23,7 @@ type mempool struct {
 }
 
 // add adds changes, skipping duplicates and changes that would exceed maxMempoolBytes.
-func (p *mempool) add(all []repo.Submission) {
+func (p *changePool) add(all []repo.Submission) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.known == nil {
@@ -40,9 +40,9 @@ func (p *mempool) add(all []repo.Submission) {
 	}
 }
 
-func (p *mempool) hasChanges() bool { return p.len() > 0 }
+func (p *changePool) hasChanges() bool { return p.len() > 0 }
 
-func (p *mempool) len() int {
+func (p *changePool) len() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return len(p.list)
@@ -50,7 +50,7 @@ func (p *mempool) len() int {
 
 // take removes and returns all submitted changes that wait in p. Their senders resend any change that does
 // not make it into a block.
-func (p *mempool) take() []repo.Submission {
+func (p *changePool) take() []repo.Submission {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	all := p.list

@@ -120,7 +120,7 @@ type Node struct {
 	// silentUntil is the last slot in which this node produces no block, after a start without a journal. The
 	// journal may have been lost, so the node first has to learn of its earlier blocks from peers.
 	silentUntil     uint64
-	changes         mempool
+	changes         changePool
 	calls           callQueue
 	work            workWatch
 	elections       electionWatch

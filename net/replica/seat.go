@@ -122,7 +122,8 @@ func (n *Node) updateSeats() {
 	isSeated := slices.ContainsFunc(own, func(s consensus.Signer) bool { return v.HasSeat(s.Public()) })
 	n.seated.Store(isSeated && n.head != nil && n.maySeal(n.head, own[0].Public()))
 	if !isSeated {
-		n.calls.dismiss(ErrNoSeat)
+		n.reclassifyCalls(n.isLive)
+		n.calls.dismiss(n.final.height, ErrNoSeat)
 	}
 
 	keys := slices.Concat(seatsOf(v), v.Next)

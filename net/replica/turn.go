@@ -53,15 +53,10 @@ func (n *Node) produce(p consensus.Produce) {
 		return
 	}
 
-	isOnThisFork := func(id object.Hash) bool {
-		s := n.states[id]
-		return s != nil && parent.descendsFrom(s)
-	}
 	// An idle chain finalizes no block that would rule out other forks. So requeue the calls whose blocks are
 	// on other forks, or they would wait forever.
-	if n.newestWork(parent).height <= n.final.height && n.calls.reclassify(n.isRecentFinal, isOnThisFork) {
-		n.queueRefUpdate()
-	}
+	isIdle := n.newestWork(parent).height <= n.final.height
+	n.reclassifyCalls(func(id object.Hash) bool { return n.isLive(id) && (!isIdle || parent.descendsFrom(n.states[id])) })
 	if !n.hasWork() && !parent.isUnproven {
 		n.buildBlock(t, turnResult{})
 		return
@@ -131,7 +126,8 @@ func (n *Node) runTurn(ctx context.Context, t *turn, deadline time.Time) (result
 	if err == nil {
 		_, err = n.openSubmissions(ctx)
 	}
-	if err == nil && (result.tree != parent.tree || t.needsContent) {
+	// Only a block with content is sure to become final, and so to rule out a call's earlier blocks.
+	if err == nil && (result.tree != parent.tree || t.needsContent || slices.ContainsFunc(result.calls, (*call).hasRun)) {
 		result.effect, err = n.effectOf(ctx, parent.tree, result.tree, t.roll)
 	}
 	if err != nil {
@@ -238,7 +234,7 @@ func (n *Node) buildBlock(t *turn, result turnResult) {
 	if idle {
 		n.answerUnchanged(result.calls, parent)
 	} else {
-		n.calls.markInBlock(result.calls, id)
+		n.calls.markInBlock(result.calls, s)
 	}
 
 	n.step(consensus.BuildResult{Raw: raw, Body: body})

@@ -13,7 +13,6 @@ import (
 	"aergo/consensus/directorytree"
 	"aergo/ops/governance"
 	"aergo/ops/mempool"
-	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -58,7 +57,7 @@ func (s *Sandbox) measureTurn(ctx context.Context, tariff *governance.Tariff, pa
 // chargeCaller has the caller of the latest operation sign any payments that the operation needs. It returns
 // an error if a payer cannot afford the fees that they owe so far in the delegate's current turn to make a
 // block.
-func (s *Sandbox) chargeCaller(ctx context.Context, caller *plumbing.Repository, after *directorytree.Tree) error {
+func (s *Sandbox) chargeCaller(ctx context.Context, caller *repo.Repo, after *directorytree.Tree) error {
 	tariff, err := governance.TariffAt(ctx, s.home, s.at)
 	if err != nil || tariff == nil {
 		return err
@@ -69,16 +68,25 @@ func (s *Sandbox) chargeCaller(ctx context.Context, caller *plumbing.Repository,
 
 	payments := s.payments
 	m, err := s.measureTurn(ctx, tariff, payments)
-	if err == nil && len(m.unsigned) > 0 {
-		var signed []payment
-		if signed, err = s.signPayments(ctx, caller, m); err != nil {
+	if err != nil {
+		return err
+	}
+	if caller == nil {
+		s.submitted = m.plain // those of earlier callers have their payments, and so are not plain
+	}
+	m.unsigned = slices.DeleteFunc(m.unsigned, func(id object.Hash) bool { return slices.Contains(s.submitted, id) })
+	if len(m.unsigned) > 0 {
+		if caller == nil {
+			return governance.ErrKnown // its author has paid once, so the delegate would pay
+		}
+		signed, err := s.signPayments(ctx, caller.Inside(), m)
+		if err != nil {
 			return err
 		}
 		payments = slices.Concat(payments, signed)
-		m, err = s.measureTurn(ctx, tariff, payments)
-	}
-	if err != nil {
-		return err
+		if m, err = s.measureTurn(ctx, tariff, payments); err != nil {
+			return err
+		}
 	}
 
 	a, err := m.newAccounts(ctx)

@@ -41,6 +41,7 @@ type meter struct {
 	overhead map[object.Hash]int    // by branch ID, the index in items of its first overhead
 	founding map[object.Hash]uint64 // by block ID, the size of a founding block that joins the merge on it
 	unsigned []object.Hash          // subjects without a payment, for which the delegate may have to pay
+	plain    []object.Hash          // those of them that are blocks whose authors pay for everything
 }
 
 // refBytes is the size that is charged for a branch or tag, in addition to its name.
@@ -199,7 +200,7 @@ func (m *meter) addBlock(ctx context.Context, b *newBlock) error {
 		return nil
 	}
 	if !hasOverhead {
-		m.unsigned = append(m.unsigned, b.ID)
+		m.unsigned, m.plain = append(m.unsigned, b.ID), append(m.plain, b.ID)
 		return nil
 	}
 	return m.addOverhead(ctx, b, overhead, first)

@@ -24,7 +24,8 @@ import (
 )
 
 // Execute runs the operation op in the sandbox, with the caller's keys, identity and checked-out branch. The
-// next PrepareProposal proposes the operation's changes.
+// next PrepareProposal proposes the operation's changes. caller is nil if op only seals batches that their
+// authors have signed, and pay for as for submissions.
 //
 // refusal is the operation's own error, governance.ErrGovernorInput or an error of package governance. It
 // wraps repo.ErrDelegated if other delegates would reject the change, and with it the whole proposal. After a
@@ -33,14 +34,18 @@ import (
 // ctx is the node's context, not the caller's: if a caller cancels, only the operation stops, and its change
 // is still rolled back.
 func (s *Sandbox) Execute(ctx context.Context, caller *repo.Repo, op func(r *repo.Repo) error) (refusal, err error) {
-	if err := s.checkout(ctx, caller.Inside()); err != nil {
+	by := s.home
+	if caller != nil {
+		by = caller.Inside()
+	}
+	if err := s.checkout(ctx, by); err != nil {
 		return nil, err
 	}
 	before, err := s.current(ctx)
 	if err != nil {
 		return nil, err
 	}
-	refusal = op(repo.Over(s.repo.WithOptions(caller.Inside().Opts, s.repo.Config())))
+	refusal = op(repo.Over(s.repo.WithOptions(by.Opts, s.repo.Config())))
 	after, err := s.current(ctx)
 	if err != nil {
 		return refusal, err
@@ -55,7 +60,7 @@ func (s *Sandbox) Execute(ctx context.Context, caller *repo.Repo, op func(r *rep
 		}
 	}
 	if refusal == nil {
-		refusal = s.chargeCaller(ctx, caller.Inside(), after)
+		refusal = s.chargeCaller(ctx, caller, after)
 	}
 	if refusal == nil {
 		walk.Retain(s.home, after)
@@ -64,10 +69,10 @@ func (s *Sandbox) Execute(ctx context.Context, caller *repo.Repo, op func(r *rep
 	if change := directorytree.Diff(before, after); change.IsEmpty() {
 		return refusal, nil
 	}
-	parent, due, payments := s.at, s.due, s.payments
+	parent, due, payments, submitted := s.at, s.due, s.payments, s.submitted
 	s.repo = nil // rebuild all files: op may have changed more than the trees show
 	err = s.MoveTo(ctx, before)
-	s.at, s.due, s.payments = parent, due, payments
+	s.at, s.due, s.payments, s.submitted = parent, due, payments, submitted
 	return refusal, err
 }
 

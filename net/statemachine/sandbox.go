@@ -34,10 +34,11 @@ type Sandbox struct {
 	at   *directorytree.Tree
 	uses int // calls of MoveTo since the files in memory were made
 
-	erasing  []ref.Tag               // tags of erasures that may not be final here; see IsErasing
-	due      []governance.SystemCall // see SetDue
-	seated   []key.Public            // see SetSeated
-	payments []payment               // for the operations of this turn
+	erasing   []ref.Tag               // tags of erasures that may not be final here; see IsErasing
+	due       []governance.SystemCall // see SetDue
+	seated    []key.Public            // see SetSeated
+	payments  []payment               // for the operations of this turn
+	submitted []object.Hash           // the blocks of this turn that have no caller, and need no payment
 
 	refs      *directorytree.Tree // the refs as current last read them
 	edited    []ref.Name          // refs that may have changed since then
@@ -64,7 +65,7 @@ func (s *Sandbox) MoveTo(ctx context.Context, to *directorytree.Tree) error {
 		}
 	}
 	s.uses++
-	s.due, s.payments = nil, nil
+	s.due, s.payments, s.submitted = nil, nil, nil
 	if s.at == to {
 		return nil
 	}

@@ -88,6 +88,7 @@ const (
 	numberDescription = 37
 	numberDetails     = 38
 	numberSucceed     = 39
+	numberCommit      = 40
 )
 
 // message is implemented by a pointer to each message type of the protocol.
@@ -192,6 +193,7 @@ var kinds = [...]func() message{
 	numberDescription: func() message { return &description{} },
 	numberDetails:     func() message { return &Details{} },
 	numberSucceed:     func() message { return &succeed{} },
+	numberCommit:      func() message { return &commit{} },
 }
 
 // decode decodes a message. It accepts only the canonical encoding.

@@ -15,6 +15,7 @@ import (
 	"aergo/consensus/lightclient"
 	"aergo/internal/test/must"
 	"aergo/ops/exchange"
+	"aergo/ops/mempool"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/lock"
@@ -112,6 +113,7 @@ func samples() []message {
 		&inviteReply{Streams: 3},
 		&join{Token: joinToken{2}},
 		&succeed{Version: 11, Repository: "team/a"},
+		&commit{mempool.WholeBatch{Submission: repo.Submission{Branch: "master", Batch: []byte{1}, Seal: []byte{2}}, LastHeight: 3}},
 		&describe{},
 		&description{refs{repo.RemoteRefs{
 			Head: ref.Head{Branch: "master"}, Boundary: []object.Hash{{1}}, Isolation: "serializable", MixedDialect: "aergo",
@@ -158,13 +160,15 @@ func TestMessagesRoundTrip(t *testing.T) {
 // TestFormatIsFixed fails if the encoding of a message changes, which would break compatibility with released
 // versions.
 func TestFormatIsFixed(t *testing.T) {
-	var earlier, creating, watching, version9, version10, version11, succeeding []byte
+	var earlier, creating, watching, version9, version10, version11, succeeding, committing []byte
 	for _, m := range samples() {
 		switch m.(type) {
 		case *create, *createReply:
 			creating = m.append(creating)
 		case *succeed:
 			succeeding = m.append(succeeding)
+		case *commit:
+			committing = m.append(committing)
 		case *watch, *ancestor:
 			watching = m.append(watching)
 		case *prunedRefs, *manage, *manageReply, *identify, *identity, *linkNote, *linkReply, *Warrant:
@@ -179,7 +183,7 @@ func TestFormatIsFixed(t *testing.T) {
 	}
 	for want, all := range map[string][]byte{
 		"91b1377c": earlier, "b1810121": creating, "aa2c7e15": watching, "2f648c49": version9, "d6eeee05": version10,
-		"8244ccbe": version11, "5d24b9e6": succeeding,
+		"8244ccbe": version11, "5d24b9e6": succeeding, "bb5a526f": committing,
 	} {
 		if got := object.Sum(all).Short(); got != want {
 			t.Errorf("the samples have the hash %s, want %s", got, want)

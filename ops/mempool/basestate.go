@@ -14,7 +14,7 @@ import (
 // BaseState is the state against which the transactions of a new submission are built: a block, plus the
 // changes of the accepted batches that wait for the next block.
 type BaseState struct {
-	Mark    branch.Block // the block that the batch marks; it is never rolled back
+	Mark    branch.Block // the block that the batch marks; without it, no branch takes the batch
 	Head    branch.Block
 	Changes *dirtyrows.Rows // nil if there are no changes
 	Origin  directory.Key   // key of the receiving node (see OriginAt); may be zero
@@ -65,6 +65,17 @@ func BaseStateOf(ctx context.Context, r *plumbing.Repository, name ref.Name) (Ba
 		return nil
 	})
 	return g, err
+}
+
+// HeadStateOf returns the state of a branch's head, without the batches that wait for a block.
+func HeadStateOf(ctx context.Context, r *plumbing.Repository, name ref.Name) (BaseState, error) {
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return BaseState{}, err
+	}
+	_, base, err := tipAndBase(ctx, r, l, name)
+	base.Head = base.Mark
+	return base, err
 }
 
 // loadTip returns a branch at its newest block. In a network that block is accepted, and need not be final.

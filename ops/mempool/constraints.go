@@ -46,6 +46,24 @@ func (w *lineWriter) watchConstraints(ctx context.Context, on BaseState) error {
 	return err
 }
 
+// checkConstraints fails if changing some rows of the head's state breaks a constraint.
+func (t tip) checkConstraints(ctx context.Context, r *plumbing.Repository, rows *dirtyrows.Rows) error {
+	before := t.ledger.State(t.head)
+	has, err := edit.HasConstraints(ctx, r, t.ledger, before)
+	if !has {
+		return err
+	}
+	scratch, err := store.NewScratch(ctx, t.ledger.Objects)
+	if err != nil {
+		return err
+	}
+	after, err := applyRows(ctx, scratch, before, rows)
+	if err != nil {
+		return err
+	}
+	return r.Opts.Constraints.Check(ctx, r, plumbing.Transition{Ledger: edit.WithWriter(t.ledger, scratch), Before: before, After: after})
+}
+
 // applyRows returns tree with some changed rows, and puts its new nodes into w.
 func applyRows(ctx context.Context, w store.Writer, tree state.Tree, rows *dirtyrows.Rows) (state.Tree, error) {
 	var edits []state.Edit

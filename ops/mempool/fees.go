@@ -141,16 +141,6 @@ func checkUnknown(ctx context.Context, tariff *governance.Tariff, to object.Hash
 	return err
 }
 
-// checkAlone is like checkFee, but first executes the batch a, without any other batch, on top of the block
-// on.head.
-func checkAlone(ctx context.Context, tariff *governance.Tariff, on tip, a *branch.AcceptedBatch, now uint64) error {
-	re, runs, err := on.runAlone(ctx, a, now)
-	if err != nil {
-		return err
-	}
-	return checkFee(ctx, tariff, re, a, runs)
-}
-
 func (t tip) runAlone(ctx context.Context, a *branch.AcceptedBatch, now uint64) (*branch.Rehearsal, []object.Run, error) {
 	re := t.ledger.Rehearse(ctx, t.branch.ID, t.head)
 	runs, _, err := re.Run(a.Batch, a.Chunks, []object.Run{{Count: a.Batch.Count}}, max(now, SignedAt(t.ledger, a)))

@@ -90,6 +90,17 @@ func (g *Gate) Regulate(window time.Duration, halt string) {
 	g.window, g.halt = window, halt
 }
 
+// CheckHalt returns a BusyError if nothing can become final.
+func (g *Gate) CheckHalt() error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	if g.halt == "" {
+		return nil
+	}
+	return &BusyError{Reason: g.halt, RetryAfter: haltRetryAfter}
+}
+
 // Flow returns the gate's current backlog and throughput.
 func (g *Gate) Flow() Flow {
 	g.mu.Lock()

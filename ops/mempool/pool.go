@@ -38,7 +38,7 @@ type Pool struct {
 	unsealed    int                    // batches accepted since the sealing loop's last pass
 	awaited     map[object.Hash]bool   // the batches for whose block a caller has begun to wait since that pass
 	unrelayed   []Submission           // batches that AwaitSubmissions has not returned yet
-	withdrawn   map[object.Hash]uint64 // when each batch was withdrawn (see reviewUnpaid); replaced, never modified
+	withdrawn   map[object.Hash]uint64 // when each batch was withdrawn (see reviewSkipped); replaced, never modified
 	relaying    bool                   // AwaitSubmissions was called
 	nextRelay   time.Time              // earliest time at which AwaitSubmissions returns again
 	lockWaiters int                    // number of callers waiting for the lock

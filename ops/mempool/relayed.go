@@ -468,15 +468,15 @@ func (p *Pool) RelayNow() {
 	}
 }
 
-// OpenSubmissions returns the batches that this node has accepted and that are in no final block. If a
-// batch's author can no longer pay, a Submission that withdraws the batch is returned in its place, until the
+// OpenSubmissions returns the batches that this node has accepted and that are in no final block. If no
+// block can hold a batch any more, a Submission that withdraws the batch is returned in its place, until the
 // batch is refused.
 func OpenSubmissions(ctx context.Context, r *plumbing.Repository) ([]Submission, error) {
 	open, err := Of(r).Open(ctx)
 	if err != nil {
 		return nil, err
 	}
-	withdrawn, hasRefused, err := Of(r).reviewUnpaid(ctx, open)
+	withdrawn, hasRefused, err := Of(r).reviewSkipped(ctx, open)
 	if err == nil && hasRefused {
 		open, err = Of(r).Open(ctx)
 	}

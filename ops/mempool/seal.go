@@ -374,7 +374,7 @@ func (t tip) admit(
 				order = needsOrder
 			}
 		}
-		if errors.Is(err, branch.ErrInvalid) || errors.Is(err, plumbing.ErrNotPermitted) || errors.Is(err, plumbing.ErrProtected) {
+		if isInadmissible(err) {
 			settled = append(settled, inbox.Outcome{Receipt: a.Receipt, Refusal: err.Error()})
 			continue
 		}
@@ -397,4 +397,9 @@ func (t tip) admit(
 		}
 	}
 	return spans, settled, nil
+}
+
+// isInadmissible reports whether err says that a batch or its author may not enter a block.
+func isInadmissible(err error) bool {
+	return errors.Is(err, branch.ErrInvalid) || errors.Is(err, plumbing.ErrNotPermitted) || errors.Is(err, plumbing.ErrProtected)
 }

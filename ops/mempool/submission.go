@@ -235,20 +235,25 @@ func readUnverified(ctx context.Context, r *plumbing.Repository, s Submission) (
 	if err := checkNoLongValues(a); err != nil {
 		return nil, nil, fmt.Errorf("changes %s: %w", a.Batch.ID.Short(), err)
 	}
-	if a.Batch.Count == 0 {
-		return nil, nil, hint.With(fmt.Errorf("changes %s: %w: %w: it is empty", a.Batch.ID.Short(), branch.ErrInvalid, plumbing.ErrNothing),
-			"the submission contains no changes; submit at least one line that changes a row")
-	}
 	l, err := r.Ledger(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	if home := l.Directory.Lineage; a.Batch.Lineage != home {
-		return nil, nil, hint.With(fmt.Errorf("changes %s: %w: %w: its lineage is %s, but this repository's is %s",
-			a.Batch.ID.Short(), branch.FaultBatchLineage, branch.ErrForeign, a.Batch.Lineage.Short(), home.Short()),
+	return a, l, checkRecord(l, a.Batch)
+}
+
+// checkRecord refuses a batch that is empty, or was signed for another repository.
+func checkRecord(l *branch.Ledger, b branch.Batch) error {
+	if b.Count == 0 {
+		return hint.With(fmt.Errorf("changes %s: %w: %w: it is empty", b.ID.Short(), branch.ErrInvalid, plumbing.ErrNothing),
+			"the submission contains no changes; submit at least one line that changes a row")
+	}
+	if home := l.Directory.Lineage; b.Lineage != home {
+		return hint.With(fmt.Errorf("changes %s: %w: %w: its lineage is %s, but this repository's is %s",
+			b.ID.Short(), branch.FaultBatchLineage, branch.ErrForeign, b.Lineage.Short(), home.Short()),
 			"nothing was submitted; submit from a clone of the repository that is to receive the change")
 	}
-	return a, l, nil
+	return nil
 }
 
 // checkNoLongValues refuses a batch that refers to long values, which are stored outside its chunks and so

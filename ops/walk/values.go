@@ -31,11 +31,7 @@ func (w *Walker) visitChunk(ctx context.Context, h object.Hash, hasValues bool) 
 		if err != nil {
 			return err
 		}
-		refs, err := object.NamedValues(data)
-		if err != nil {
-			return fmt.Errorf("object %s: %w", h.Short(), err)
-		}
-		if err := w.visitValues(ctx, refs); err != nil {
+		if err := w.ValuesOf(ctx, data); err != nil {
 			return err
 		}
 		if err := w.reportChunkFiles(data); err != nil {
@@ -66,6 +62,15 @@ func (w *Walker) reportFiles(refs []object.FileRef) error {
 		}
 	}
 	return nil
+}
+
+// ValuesOf visits the long values that an encoded chunk names.
+func (w *Walker) ValuesOf(ctx context.Context, chunk []byte) error {
+	refs, err := object.NamedValues(chunk)
+	if err != nil {
+		return fmt.Errorf("object %s: %w", object.Sum(chunk).Short(), err)
+	}
+	return w.visitValues(ctx, refs)
 }
 
 // visitValues visits the objects of long values, or of parts of long values.

@@ -11,8 +11,6 @@ import (
 
 	"aergo/internal/problem"
 	"aergo/net/transfer"
-	"aergo/ops/edit"
-	"aergo/ops/mempool"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -33,7 +31,7 @@ const (
 type pgDatabases struct {
 	d *Daemon
 	// writeLocks holds one channel per repository. It serializes writers, so that their transactions do not
-	// overlap.
+	// overlap. In a network the node's turn does that.
 	writeLocks sync.Map
 }
 
@@ -215,71 +213,4 @@ func (g *pgClient) Operate(ctx context.Context, r *repo.Repo, name ref.Name, fn 
 	}
 	out, err := runInTurn(ctx, member, r, fn)
 	return out, explainNodeError(err)
-}
-
-// Write implements database.Writer. It returns when a block holds the changes, and that block is final.
-func (g *pgClient) Write(
-	ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(*edit.Script) error,
-) (database.CommitResult, error) {
-	summary, submitted, err := g.submit(ctx, r, branch, message, fn)
-	out := database.CommitResult{PendingSummary: summary, Block: submitted.Block}
-	if err != nil || submitted.State == "" {
-		return out, err
-	}
-	if submitted.Settled() && !r.IsDelegated() {
-		return out, database.CheckApplied(submitted)
-	}
-
-	if !r.IsDelegated() { // the client is waiting, so seal without waiting for more batches
-		g.d.sealNow(ctx, g.repository, branch)
-	}
-	submitted, err = servedRepo{d: g.d, name: g.repository}.Submission(ctx, branch, submitted.Batch, repo.UntilFinal)
-	if err != nil {
-		err = fmt.Errorf("%w: %w", database.ErrUnknown, err)
-		return out, problem.WithHint("run SELECT * FROM aergo_log to see whether it was committed", err)
-	}
-	out.Block = submitted.Block
-	return out, database.CheckApplied(submitted)
-}
-
-// statementBusyTimeout is how long a statement waits for a busy network. Postgres clients cannot be told when
-// to retry.
-const statementBusyTimeout = 10 * time.Second
-
-// submit signs the transactions that fn writes, and submits them to the branch. Several transactions are
-// sealed into a block immediately, so that none is applied without the others. The result is zero if nothing
-// would change.
-func (g *pgClient) submit(
-	ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(*edit.Script) error,
-) (repo.PendingSummary, repo.SubmitResult, error) {
-	found, _ := g.writeLocks.LoadOrStore(g.repository, make(chan struct{}, 1))
-	writeLock, _ := found.(chan struct{})
-	select {
-	case writeLock <- struct{}{}:
-		defer func() { <-writeLock }()
-	case <-ctx.Done():
-		return repo.PendingSummary{}, repo.SubmitResult{}, ctx.Err()
-	}
-
-	s, out, err := database.Sign(ctx, r, branch, message, fn)
-	if err != nil || s.Batch == nil {
-		return out, repo.SubmitResult{}, err
-	}
-
-	var submitted repo.SubmitResult
-	switch {
-	case out.Transactions == 1 && s.PutValues == nil:
-		err = mempool.Retry(ctx, statementBusyTimeout, nil, func() (err error) {
-			submitted, err = servedRepo{d: g.d, name: g.repository}.Submit(ctx, s.Submission)
-			return err
-		})
-	case r.IsDelegated(): // a network decides each transaction separately, on a state that is not known yet
-		return out, submitted, database.NotAtomicError(out.Transactions)
-	default:
-		submitted, err = g.d.sealAtomically(ctx, g.repository, s)
-	}
-	if err != nil && ctx.Err() != nil {
-		err = fmt.Errorf("%w: %w", database.ErrUnknown, err)
-	}
-	return out, submitted, err
 }

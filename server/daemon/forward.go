@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,8 +9,10 @@ import (
 
 	"aergo/net/peer"
 	"aergo/net/replica"
+	"aergo/net/statemachine"
 	"aergo/net/transfer"
 	"aergo/ops/governance"
+	"aergo/ops/mempool"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -87,6 +90,46 @@ func (s servedRepo) forwardSubmission(
 		s.awaitBlock(ctx, r, out.Branch, out.Block)
 	}
 	return out, err
+}
+
+// forwardWhole passes a batch on to the first delegate that takes it, and returns refusal if none does. The
+// error wraps transfer.ErrVersion if a delegate was too old. Afterwards this node has the block of the answer.
+func (s servedRepo) forwardWhole(ctx context.Context, r *repo.Repo, b mempool.WholeBatch, refusal error) (repo.SubmitResult, error) {
+	objects, err := statemachine.Machine{Repo: r}.OfferWhole(ctx, b)
+	if err != nil {
+		return repo.SubmitResult{}, err
+	}
+	var tooOld error
+	out, err := askDelegates(ctx, s, refusal, func(to *transfer.Client) (repo.SubmitResult, error) {
+		out, err := to.Commit(ctx, objects, b)
+		if errors.Is(err, transfer.ErrVersion) {
+			tooOld = err
+		}
+		return out, err
+	})
+	if errors.Is(err, refusal) {
+		return out, cmp.Or(tooOld, refusal)
+	}
+	if !out.Block.IsZero() {
+		s.awaitBlock(ctx, r, b.Branch, out.Block)
+	}
+	return out, err
+}
+
+// Commit implements transfer.Committer. A batch is passed on only once.
+func (s servedRepo) Commit(ctx context.Context, from repo.Source, b mempool.WholeBatch) (repo.SubmitResult, error) {
+	m := s.d.networks.await(ctx, s.name)
+	if !m.isMember(s.peer) {
+		return repo.SubmitResult{}, fmt.Errorf("%w: only a node of the network can pass on a transaction", transfer.ErrDenied)
+	}
+	out, err := withRepo(ctx, s, func(r *repo.Repo) (repo.SubmitResult, error) {
+		whole, err := statemachine.Machine{Repo: r}.FetchWhole(ctx, from, b)
+		if err != nil {
+			return repo.SubmitResult{}, err
+		}
+		return m.node.Commit(ctx, b.Branch, func(mempool.BaseState) (mempool.WholeBatch, error) { return whole, nil })
+	})
+	return out, explainNodeError(err)
 }
 
 // isObserver reports whether the daemon runs a node of the repository's network that is not a candidate.

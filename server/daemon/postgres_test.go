@@ -23,6 +23,7 @@ import (
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/server/daemon/service"
+	"aergo/server/postgres/database"
 	"aergo/server/quota"
 	"aergo/sql/sqledit"
 	"aergo/table"
@@ -285,12 +286,7 @@ func TestPostgresInANetwork(t *testing.T) {
 		c = l.connectSQL(l.daemons["d1"], "bob", "stock")
 		return c.query("SHOW transaction_read_only") == "[off]"
 	})
-	const create, insert = "CREATE TABLE notes (id INT PRIMARY KEY, n INT);", "INSERT INTO notes VALUES (1, 1)"
-	c.check(t, create+insert, "54000") // refused: a block could apply only one of the two
-	c.check(t, create, "CREATE TABLE")
-	c.check(t, insert, "INSERT 0 1")
-	c.check(t, "CREATE TABLE texts (x text)", "CREATE TABLE")
-	c.check(t, "INSERT INTO texts VALUES (repeat('x', 70000))", "54000")
+	c.check(t, "CREATE TABLE notes (id INT PRIMARY KEY, n INT); INSERT INTO notes VALUES (1, 1)", "INSERT 0 1")
 	c.check(t, "UPDATE notes SET n = n * 2", "UPDATE 1")
 	c.check(t, "SELECT n, (SELECT author FROM aergo_log LIMIT 1) FROM notes", "[2 bob]")
 
@@ -340,14 +336,14 @@ func TestPostgresMeetsAnotherSubmitter(t *testing.T) {
 	overtaken := func(between string, ids ...int64) { // one transaction for each id
 		t.Helper()
 		err := d.repositories.Use(t.Context(), "shop", func(r *repo.Repo) error {
-			_, err := g.Write(t.Context(), r, "master", "", func(s *edit.Script) (err error) {
+			_, err := g.Write(t.Context(), r, database.Change{Branch: "master", Write: func(s *edit.Script) (err error) {
 				c.check(t, between, "UPDATE 1")
 				nine := []value.Field{{Name: "n", Enc: value.AppendInt(nil, 9)}}
 				for _, id := range ids {
 					err = errors.Join(err, s.Write([]table.Spec{{Code: table.Put, Table: "notes", Key: []rowkey.Component{rowkey.Int(id)}, Fields: nine}}))
 				}
 				return err
-			})
+			}})
 			return err
 		})
 		if !errors.Is(err, sqledit.ErrOvertaken) {

@@ -58,7 +58,7 @@ func (d *Daemon) sealNow(ctx context.Context, name string, branch ref.Name) {
 }
 
 // sealAtomically makes a block that applies all of a submission, or none.
-func (d *Daemon) sealAtomically(ctx context.Context, name string, s mempool.LocalBatch) (repo.SubmitResult, error) {
+func (d *Daemon) sealAtomically(ctx context.Context, name string, s mempool.WholeBatch) (repo.SubmitResult, error) {
 	out, err := withRepo(ctx, servedRepo{d: d, name: name}, func(r *repo.Repo) (repo.SubmitResult, error) {
 		return mempool.SealAtomically(ctx, r.Inside(), s)
 	})

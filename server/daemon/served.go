@@ -294,6 +294,8 @@ var (
 	_ repo.Governor  = servedRepo{}
 	_ repo.Attester  = servedRepo{}
 	_ repo.FileTaker = servedRepo{}
+
+	_ transfer.Committer = servedRepo{}
 )
 
 // objectSource implements repo.Source for a served repository.

@@ -153,7 +153,7 @@ func TestAProtectedBranchRefusesAnAtomicSubmissionForGood(t *testing.T) {
 	_, err := r.SetRule(t.Context(), proposal.RuleRequest{Branch: "master", Approvals: 1})
 	must.Do(t, err)
 
-	batch := mempool.LocalBatch{Submission: repotest.Draft(t, r, "master", repotest.PutLine("b", 2))}
+	batch := mempool.WholeBatch{Submission: repotest.Draft(t, r, "master", repotest.PutLine("b", 2))}
 	_, err = mempool.SealAtomically(t.Context(), r.Inside(), batch)
 	if !errors.Is(err, plumbing.ErrProtected) {
 		t.Errorf("got %v", err)

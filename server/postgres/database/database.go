@@ -119,12 +119,22 @@ func (db *Database) Close() {
 	db.endServing()
 }
 
+// A Change is a transaction that is ready to be written.
+type Change struct {
+	Branch  ref.Name
+	Message string // used if the Writer makes a block
+	// Write writes to a script on the current state of the branch. Only its last call counts.
+	Write func(s *edit.Script) error
+	// IsSerializable is set if the writes must not be applied to a later state than the script's.
+	IsSerializable bool
+}
+
 // Writer writes the changes of transactions to a repository. It is safe for concurrent use.
 type Writer interface {
 	// May returns nil if the branch can be written, and otherwise an error that wraps ErrReadOnly.
 	May(ctx context.Context, r *repo.Repo, branch ref.Name) error
-	// Write calls fn with a script on the current state of the branch, and applies fn's changes atomically.
-	Write(ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(s *edit.Script) error) (CommitResult, error)
+	// Write applies a change atomically.
+	Write(ctx context.Context, r *repo.Repo, c Change) (CommitResult, error)
 	// Operate calls fn with a repository that signs as the user, if the user may write the named branch or
 	// tag, which fn changes. name is empty if fn checks the rights itself. fn may run several times.
 	Operate(ctx context.Context, r *repo.Repo, name ref.Name, fn func(r *repo.Repo) (any, error)) (any, error)
@@ -351,12 +361,13 @@ func (t *Transaction) Commit(ctx context.Context, opts CommitOptions) (out Commi
 
 	writeOpts := opts.WriteOptions
 	writeOpts.AsOne = writeOpts.AsOne || !t.db.IsOwn
-	writeOpts.Guarded = !t.db.IsOwn && t.repo.IsDelegated() // other nodes accept transactions at the same time
+	writeOpts.Guarded = !t.db.IsOwn && t.repo.IsDelegated() // a delegate may apply it to a later state
 
 	log, commit, split := t.db.Log, new(loggedCommit), false
 	defer log.finish(commit)
 	attempts := 0
 	write := func(s *edit.Script) (err error) {
+		attempts++
 		if attempts == 1 {
 			writeOpts.Serializable = writeOpts.Serializable || !opts.ReadsCommitted && t.IsWrittenSince(t.WrittenKeys())
 			split, err = t.WriteTo(ctx, s, writeOpts)
@@ -371,9 +382,8 @@ func (t *Transaction) Commit(ctx context.Context, opts CommitOptions) (out Commi
 		return nil
 	}
 	for {
-		attempts++
-		out, err = t.db.Writer.Write(ctx, t.repo, t.branch, opts.Message, write)
-		if !errors.Is(err, errRejected) || opts.Redo == nil || attempts == maxAttempts {
+		out, err = t.db.Writer.Write(ctx, t.repo, Change{Branch: t.branch, Message: opts.Message, Write: write, IsSerializable: opts.Serializable})
+		if !errors.Is(err, errRejected) || attempts >= maxAttempts {
 			out.Split = split
 			return out, err
 		}
@@ -385,11 +395,18 @@ func (t *Transaction) Commit(ctx context.Context, opts CommitOptions) (out Commi
 const maxAttempts = 16
 
 // redo restarts the transaction on the state on which the script s is based, calls run to repeat the
-// transaction's statements, and writes the resulting changes to s.
+// transaction's statements, and writes the resulting changes to s. Without run, the statements are replayed,
+// and must give the results that the client has seen.
 func (t *Transaction) redo(ctx context.Context, s *edit.Script, writeOpts sqledit.WriteOptions, run func() error) (split bool, err error) {
 	now, err := s.Base()
 	if err != nil {
 		return false, err
+	}
+	if run == nil {
+		if err := t.Rebase(now, t.Position()); err != nil {
+			return false, err
+		}
+		return t.WriteTo(ctx, s, writeOpts)
 	}
 	if err := t.Rebase(now, sqledit.Savepoint{}); err != nil {
 		return false, err

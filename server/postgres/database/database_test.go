@@ -188,6 +188,12 @@ func TestChangesGoToTheBranchThatIsCheckedOut(t *testing.T) {
 	}
 }
 
+func (s *shop) sign(message string, write func(*edit.Script) error) (mempool.WholeBatch, repo.PendingSummary, error) {
+	base, err := mempool.BaseStateOf(s.t.Context(), s.repo.Inside(), "master")
+	must.Do(s.t, err)
+	return Sign(s.t.Context(), s.repo, base, Change{Branch: "master", Message: message, Write: write})
+}
+
 func TestSignMakesASubmissionAndChangesNothing(t *testing.T) {
 	s := newShop(t)
 	tx := s.begin(Name{Branch: "master"}, false)
@@ -197,14 +203,14 @@ func TestSignMakesASubmissionAndChangesNothing(t *testing.T) {
 		return err
 	}
 
-	signed, prepared, err := Sign(t.Context(), s.repo, "master", "two rows", write)
+	signed, prepared, err := s.sign("two rows", write)
 	if err != nil || signed.Batch == nil || signed.Branch != "master" || prepared.Transactions != 1 || s.pending() != 1 {
 		t.Errorf("%+v, %v, with %d pending", prepared, err, s.pending())
 	}
-	if signed, _, err := Sign(t.Context(), s.repo, "master", "", func(*edit.Script) error { return nil }); err != nil || signed.Batch != nil {
+	if signed, _, err := s.sign("", func(*edit.Script) error { return nil }); err != nil || signed.Batch != nil {
 		t.Errorf("no changes make a batch: %v", err)
 	}
-	if _, _, err := Sign(t.Context(), s.repo, "master", strings.Repeat("m", object.MaxMessageBytes+1),
+	if _, _, err := s.sign(strings.Repeat("m", object.MaxMessageBytes+1),
 		write); !errors.Is(err, repo.ErrTooLarge) {
 		t.Errorf("a message that is too long: %v", err)
 	}
@@ -228,12 +234,12 @@ func TestGuardsStopAMixOfTwoTransactions(t *testing.T) {
 		s.change("CREATE TABLE duty (id INT PRIMARY KEY, a INT, b INT, c INT, d INT); INSERT INTO duty (id, a, b) VALUES (1, 1, 1), (2, 1, 1)")
 		s.commit()
 
-		var signed [2]mempool.LocalBatch
+		var signed [2]mempool.WholeBatch
 		for i, sql := range c {
 			tx := s.begin(Name{Branch: "master"}, false)
 			s.want(tx, sql, "")
 			var err error
-			signed[i], _, err = Sign(t.Context(), s.repo, "master", sql, func(script *edit.Script) error {
+			signed[i], _, err = s.sign(sql, func(script *edit.Script) error {
 				_, err := tx.WriteTo(t.Context(), script, sqledit.WriteOptions{Guarded: true})
 				return err
 			})
@@ -252,5 +258,49 @@ func TestGuardsStopAMixOfTwoTransactions(t *testing.T) {
 		_, err = s.repo.SealSubmissions(t.Context(), "master")
 		must.Do(t, err)
 		s.want(s.begin(Name{Branch: "master"}, false), all, want)
+	}
+}
+
+// A node without a seat signs on a state that the delegate may have left behind.
+func TestStaleTransactionAppliesOnlyBesideOtherChanges(t *testing.T) {
+	for _, c := range []struct {
+		sql, meanwhile string
+		blocks         uint64
+		applies        bool
+	}{
+		{"UPDATE c SET n = n + 1 WHERE id = 1", "UPDATE c SET n = n + 1 WHERE id = 2", 2, true},
+		{"UPDATE c SET n = n + 1 WHERE id = 1", "UPDATE c SET n = n + 1 WHERE id = 2", 1, false},
+		{"UPDATE c SET n = n + 1 WHERE id = 1", "UPDATE c SET n = n + 1 WHERE id = 1", 2, false},
+		{"INSERT INTO c VALUES (3, 0)", "ALTER TABLE c ADD COLUMN m INT", 2, false},
+		{"", "INSERT INTO t VALUES (7)", 2, true},
+		{"", "INSERT INTO c VALUES (3, 0)", 2, false},
+	} {
+		s := newShop(t)
+		s.change("CREATE TABLE c (id INT PRIMARY KEY, n INT); INSERT INTO c VALUES (1, 0), (2, 0)")
+		s.commit()
+		tx := s.begin(Name{Branch: "master"}, false)
+		batch, _, err := s.sign("", func(script *edit.Script) error {
+			if c.sql == "" {
+				_, err := script.ChangeSchema(edit.SchemaChange{Table: "c", Counters: []string{"n"}})
+				return err
+			}
+			s.want(tx, c.sql, "")
+			_, err := tx.WriteTo(t.Context(), script, sqledit.WriteOptions{Guarded: true})
+			return err
+		})
+		must.Do(t, err)
+		record, err := batch.Verify(t.Context(), s.repo.Inside())
+		must.Do(t, err)
+		batch.LastHeight = record.Mark.Height + c.blocks
+
+		s.change(c.meanwhile)
+		s.commit()
+		if out, err := mempool.SealAtomically(t.Context(), s.repo.Inside(), batch); err != nil || out.Held() != c.applies {
+			t.Errorf("%+v: %s, %q, %v", c, out.State, out.Refusal, err)
+		}
+		batch.Seal[0]++
+		if _, err := batch.Verify(t.Context(), s.repo.Inside()); err == nil {
+			t.Error("a batch with a wrong seal is verified")
+		}
 	}
 }

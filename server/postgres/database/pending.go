@@ -16,10 +16,8 @@ type PendingWriter struct{}
 func (PendingWriter) May(context.Context, *repo.Repo, ref.Name) error { return nil }
 
 // Write implements Writer.
-func (PendingWriter) Write(
-	ctx context.Context, r *repo.Repo, branch ref.Name, _ string, fn func(s *edit.Script) error,
-) (CommitResult, error) {
-	out, err := edit.RunOnTip(ctx, r.Inside(), branch, "sql", fn)
+func (PendingWriter) Write(ctx context.Context, r *repo.Repo, c Change) (CommitResult, error) {
+	out, err := edit.RunOnTip(ctx, r.Inside(), c.Branch, "sql", c.Write)
 	return CommitResult{PendingSummary: out}, err
 }
 

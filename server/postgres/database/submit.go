@@ -13,26 +13,21 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/object"
-	"aergo/repo/ref"
 	"aergo/repo/state"
 	"aergo/sql/sqledit"
 )
 
-// Sign calls fn with an [edit.Script] for editing a branch, and signs fn's changes as the repository's user.
-// The script's state includes the submissions that the branch has accepted but not yet put in a block. The
-// returned submission has no batch if nothing changes.
-func Sign(
-	ctx context.Context, r *repo.Repo, name ref.Name, message string, fn func(s *edit.Script) error,
-) (mempool.LocalBatch, repo.PendingSummary, error) {
-	in, s := r.Inside(), mempool.LocalBatch{Submission: repo.Submission{Branch: name}}
-	if len(message) > object.MaxMessageBytes {
+// validBlocks is the number of blocks of its branch within which a network must apply a transaction.
+const validBlocks = 1 << 12
+
+// Sign writes a change on a state of its branch, and signs it as the repository's user. The result has no
+// batch if nothing changes.
+func Sign(ctx context.Context, r *repo.Repo, base mempool.BaseState, c Change) (mempool.WholeBatch, repo.PendingSummary, error) {
+	in, s := r.Inside(), mempool.WholeBatch{Submission: repo.Submission{Branch: c.Branch}}
+	if len(c.Message) > object.MaxMessageBytes {
 		return s, repo.PendingSummary{},
 			hint.With(fmt.Errorf("%w: a commit message can have at most %d bytes", repo.ErrTooLarge, object.MaxMessageBytes),
 				"shorten the commit message, and commit again")
-	}
-	base, err := mempool.BaseStateOf(ctx, in, name)
-	if err != nil {
-		return s, repo.PendingSummary{}, err
 	}
 	on, err := baseOf(ctx, in, base)
 	if err != nil {
@@ -41,7 +36,7 @@ func Sign(
 
 	draft, err := edit.NewDraft(ctx, in, on)
 	if err == nil {
-		err = fn(draft.Script)
+		err = c.Write(draft.Script)
 	}
 	if err != nil {
 		return s, repo.PendingSummary{}, err
@@ -53,9 +48,11 @@ func Sign(
 	if p.Values {
 		s.PutValues = draft.PutValues
 	}
-	if p.Values && r.IsDelegated() {
-		err := fmt.Errorf("%w: a row contains a file or a long value, which a network takes only by a push", repo.ErrTooLarge)
-		return s, out, problem.WithHint("make the change in a clone, then run aergo commit and aergo push", err)
+	switch {
+	case r.IsDelegated() && c.IsSerializable:
+		s.LastHeight = base.Head.Height + 1
+	case r.IsDelegated():
+		s.LastHeight = base.Head.Height + validBlocks
 	}
 
 	signer, err := in.Signer(ctx, in.Opts.Identity)
@@ -63,11 +60,11 @@ func Sign(
 		return s, out, err
 	}
 	_, record, seal, err := branch.SignBatch(&object.Batch{
-		Lineage: on.Ledger.Directory.Lineage, Message: message, TimeMillis: in.Now(), Count: p.Count(), Chunks: p.Closed,
+		Lineage: on.Ledger.Directory.Lineage, Message: c.Message, TimeMillis: in.Now(), Count: p.Count(), Chunks: p.Closed,
 		Mark: object.Mark{Block: base.Mark.ID, Height: base.Mark.Height}, Extensions: base.AppendOrigin(p.Extensions()),
 	}, signer)
 	s.Batch, s.Seal, s.Chunks = record, seal[:], chunks
-	out.Branch, out.Transactions = name, p.Count()
+	out.Branch, out.Transactions = c.Branch, p.Count()
 	return s, out, err
 }
 
@@ -85,21 +82,15 @@ func baseOf(ctx context.Context, r *plumbing.Repository, base mempool.BaseState)
 	return on.WithEdits(ctx, edits)
 }
 
-// NotAtomicError is the error for changes that need several transactions where only a single one is applied
-// atomically.
-func NotAtomicError(transactions uint64) error {
-	const hint = "commit each schema change separately, and up to 512 KiB of rows at a time; or make the changes in a clone, and push them"
-	return problem.WithHint(hint,
-		fmt.Errorf("%w: a network cannot commit these changes all at once: they would need %d separate transactions",
-			repo.ErrTooLarge, transactions))
-}
-
 // errRejected means that a submission was refused without any effect, so it can be retried.
 var errRejected = errors.New("the transaction was rejected")
 
 // CheckApplied returns nil if a block has applied a submission, and otherwise an error with the reason. The
 // submission must be a single transaction, or have been sealed as a whole.
 func CheckApplied(s repo.SubmitResult) error {
+	if !s.Settled() {
+		return problem.WithHint("run SELECT * FROM aergo_log to see whether it was committed", ErrUnknown)
+	}
 	if !s.Held() {
 		return fmt.Errorf("%w: %w: %s", sqledit.ErrOvertaken, errRejected, s.Refusal)
 	}

@@ -1,0 +1,87 @@
+package transfer
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"aergo/ops/mempool"
+	"aergo/repo"
+	"aergo/repo/object"
+)
+
+// versionCommit is the first protocol version in which a node can pass a transaction on to a delegate.
+const versionCommit = 11
+
+// Committer is a [Repository] that a delegate of a network serves.
+type Committer interface {
+	// Commit applies a batch as a whole, and takes its chunks and long values from a source. The result is
+	// final or refused, or accepted if the outcome is unknown. After an error, no block will hold the batch.
+	Commit(ctx context.Context, from repo.Source, b mempool.WholeBatch) (repo.SubmitResult, error)
+}
+
+// commit is the message for [Committer]. The server requests objects as in a merge, and answers with a
+// submitReply.
+type commit struct{ mempool.WholeBatch }
+
+func (m *commit) size() int { return 5 }
+func (m *commit) append(b []byte) []byte {
+	b = object.AppendText(appendHead(b, m, numberCommit), string(m.Branch))
+	return object.AppendUint(object.AppendBytes(object.AppendBytes(b, m.Batch), m.Seal), m.LastHeight)
+}
+
+func (m *commit) read(r *object.Reader) {
+	m.Branch = readName(r)
+	m.Batch, m.Seal = slices.Clone(r.Bytes(object.MaxSizeBytes)), slices.Clone(r.Bytes(object.SealSize))
+	m.LastHeight = r.Uint()
+}
+
+// Commit implements Committer. The error wraps ErrVersion if the server does not know the request.
+func (c *Client) Commit(ctx context.Context, from repo.Source, b mempool.WholeBatch) (repo.SubmitResult, error) {
+	var out *submitReply
+	unanswered := 0
+	err := c.withStream(ctx, func(w *wire) (err error) {
+		if w.version < versionCommit {
+			return fmt.Errorf("%w in which a transaction can be passed on", ErrVersion)
+		}
+		unanswered++
+		if err := w.send(&commit{b}); err != nil {
+			return err
+		}
+		if out, err = expect[*submitReply](c.serveObjects(ctx, w, from, from)); err != nil {
+			return err
+		}
+		unanswered--
+		return nil
+	})
+	switch {
+	case err == nil && out.Held():
+		return out.SubmitResult, nil
+	case unanswered > 0: // a refusal of the repeated request says nothing about the first
+		return repo.SubmitResult{Branch: b.Branch, State: repo.SubmissionAccepted}, nil
+	case err != nil:
+		return repo.SubmitResult{}, err
+	}
+	return out.SubmitResult, out.Failed.failure()
+}
+
+// commit handles a commit request. As with a submission, the rights of the batch's author count.
+func (s *Server) commit(ctx context.Context, w *wire, r Repository, peer, name string, m *commit) error {
+	to, ok := r.(Committer)
+	if !ok {
+		return unexpected(m)
+	}
+
+	var answer submitReply
+	err := keepWaiting(ctx, w, func(ctx context.Context) (err error) {
+		answer.Failed, err = s.withClientObjects(ctx, w, peer, name, func(from *pushedSource) (err error) {
+			answer.SubmitResult, err = to.Commit(ctx, from, m.WholeBatch)
+			return err
+		})
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return w.send(&answer)
+}
