@@ -161,11 +161,11 @@ func (f *clashFinder) findReplacement(work rowWork, head cellmerge.Block, edit *
 			}
 			continue
 		}
-		witness := deletion // its author has seen the old row
-		if deletion.ByMerge {
-			witness = edit
+		old := f.past.Row(f.past.Before(deletion.Tx), row).Fields
+		if deletion.ByMerge || old == nil { // a picked deletion may have found no row
+			old = f.past.Row(f.past.Before(edit.Tx), row).Fields
 		}
-		isOther := outlivesRow || !s.writesAll(f.past.Row(f.past.Before(witness.Tx), row).Fields)
+		isOther := outlivesRow || !s.writesAll(old)
 		if isOther && (deletion.ByMerge || !f.isReload(step{deletion, s.op}, head)) {
 			found = append(found, first)
 		}
@@ -209,16 +209,19 @@ func (f *clashFinder) isReload(deletion step, head cellmerge.Block) bool {
 	}
 	before := f.past.Before(deletion.Tx)
 	var deleted, back uint64
+	isCounted := map[string]bool{}
 	for _, c := range f.ReadOnlyIn(id.block, before, nil) {
 		if slices.ContainsFunc(c.Ops, isEdit) {
 			continue
 		}
 		for _, op := range c.Ops {
-			if op.Code != operation.Del || op.Table != id.table {
+			row := string(op.Key)
+			if op.Code != operation.Del || op.Table != id.table || isCounted[row] || f.past.Row(before, row).Fields == nil {
 				continue
 			}
+			isCounted[row] = true
 			deleted++
-			if f.past.Row(head, string(op.Key)).Fields != nil {
+			if f.past.Row(head, row).Fields != nil {
 				back++
 			}
 		}
