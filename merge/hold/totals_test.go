@@ -120,3 +120,29 @@ func TestRareHistoriesKeepTheirTotals(t *testing.T) {
 		}
 	}
 }
+
+// withLastResort is a world in which some merges hold everything, and must then leave the rows as they are.
+type withLastResort struct{ *world }
+
+func (w withLastResort) Actions() []totals.Action {
+	holdEverything := func(person, other int) (bool, error) {
+		before := w.Rows(person).String()
+		hasChanged, err := w.merge(person, other, object.ModeExclude, hold.Policy{KeepsTarget: true, LastResort: "a fault"})
+		if err == nil && w.Rows(person).String() != before {
+			err = errors.New("the rows have changed")
+		}
+		return hasChanged, err
+	}
+	return append(w.world.Actions(), totals.Action{Name: "holds all of", NeedsOther: true, Weight: 4, Do: holdEverything})
+}
+
+func TestLastResortChangesNoRow(t *testing.T) {
+	first, count := random.Seed(t), uint64(tier.Rounds(t, 70))
+	for _, trade := range totals.Trades() {
+		start := newWorld(t, editions.Latest, trade.Start)
+		fork := func() totals.World { return withLastResort{start.fork().(*world)} }
+		for n := range count {
+			must.Do(t, totals.PlayRandom(fork, trade, usualSteps, first+n))
+		}
+	}
+}

@@ -40,7 +40,7 @@ func (m *job) makeRightHead(ctx context.Context) error {
 		case !editions.Of(m.ledger.Edition).Holds:
 			return m.endWithoutHolds(ctx, err)
 		case errors.Is(err, execution.ErrResolver): // no hold of single writes has avoided it
-			return m.holdEverything(ctx, err, "the branch's merge logic has failed")
+			return m.holdEverything(ctx, "the branch's merge logic has failed")
 		case faults == nil:
 			return err
 		case wasForward && !m.Forward.Never:
@@ -48,7 +48,7 @@ func (m *job) makeRightHead(ctx context.Context) error {
 		case len(m.reports) == hold.MaxReports && m.choosesSide():
 			return m.mergeWithoutChoice(ctx, err)
 		case len(m.reports) == hold.MaxReports:
-			return m.holdEverything(ctx, err, faults[0].Words)
+			return m.holdEverything(ctx, faults[0].Words)
 		default:
 			m.reports = append(m.reports, faults)
 		}
@@ -56,22 +56,20 @@ func (m *job) makeRightHead(ctx context.Context) error {
 }
 
 // mergeWithoutChoice merges as if no side had been chosen, since the choice leads to a fault that no hold
-// avoids. It returns that fault if the choice was all that there was to do.
+// avoids.
 func (m *job) mergeWithoutChoice(ctx context.Context, fault error) error {
 	m.Mode, m.reports = object.ModeExclude, nil
 	if err := m.makeRightHead(ctx); err != nil {
 		return err
-	}
-	if m.out.UpToDate {
-		return fault
 	}
 	m.repo.Opts.Note("no side was chosen, and the conflicts are listed instead: " + fault.Error())
 	return nil
 }
 
 // holdEverything is the last resort: it makes a merge block in which all incoming transactions wait. That
-// needs no check but that the target's tables stay as they are. If they do not, it returns the last fault.
-func (m *job) holdEverything(ctx context.Context, fault error, words string) error {
+// needs no check if the target's tables stay as they are. But some changes belong to no transaction, such as
+// a resolver's answer on the source. If one of those has a fault, the merge has used up its attempts.
+func (m *job) holdEverything(ctx context.Context, words string) error {
 	signer, err := m.sealer(ctx, m.ledger)
 	if err != nil {
 		return err
@@ -90,15 +88,33 @@ func (m *job) holdEverything(ctx context.Context, fault error, words string) err
 		return err
 	}
 
+	if err := m.report(ctx, res); err != nil {
+		return err
+	}
+
+	err = m.checkIfTablesChange(ctx, res)
+	if hold.FaultsOf(err) == nil {
+		return err
+	}
+	return hint.With(fmt.Errorf("%w; no change could wait instead within the limit of %d attempts", err, hold.MaxReports),
+		"merge in the other direction, as aergo pull does, and resolve the conflicts there")
+}
+
+// checkIfTablesChange runs all checks of a merge, unless its block has the target's schemas and rows.
+func (m *job) checkIfTablesChange(ctx context.Context, res *merge.Result) error {
 	l := edit.WithWriter(m.ledger, m.writer)
 	for _, kind := range [...]key.Kind{key.KindSchema, key.KindRow} {
 		span := state.Span{From: []byte{byte(kind)}, To: []byte{byte(kind) + 1}}
-		err := state.DiffWithin(ctx, l.State(m.plan.Target), l.State(res.Block), span, func(_, _, _ []byte) error { return fault })
+		err := state.DiffWithin(ctx, l.State(m.plan.Target), l.State(res.Block), span, func(_, _, _ []byte) error { return errStop })
+		if errors.Is(err, errStop) {
+			m.moves = nil
+			return m.newReview(res.Block, res).Check(ctx, mergeBlock|mergedHead)
+		}
 		if err != nil {
 			return err
 		}
 	}
-	return m.report(ctx, res)
+	return nil
 }
 
 // attempt makes the new head, and checks it.

@@ -172,6 +172,8 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 // maxPreparedPushes bounds how often a push is prepared again because the network's branch has moved.
 const maxPreparedPushes = 8
 
+var errOvertaken = fmt.Errorf("%w during each of %d attempts to push", ref.ErrConflict, maxPreparedPushes)
+
 // requestMerge asks a remote to merge the head of b.
 //
 // A network does not make the blocks that move rows to a new key. If it would have to, the merge is made
@@ -180,9 +182,9 @@ func requestMerge(
 	ctx context.Context, r *plumbing.Repository, other exchange.Remote, b ref.Branch, req exchange.RemoteMerge,
 ) (answer exchange.RemoteMergeResult, pushed object.Hash, err error) {
 	answer, err = requestSignedMerge(ctx, r, other, b, req)
-	for range maxPreparedPushes {
-		if !errors.Is(err, merging.ErrMovesRows) {
-			break
+	for n := 0; errors.Is(err, merging.ErrMovesRows); n++ {
+		if n == maxPreparedPushes {
+			return answer, req.Head, fmt.Errorf("branch %s %w", req.Branch, errOvertaken)
 		}
 		prepared := b
 		prepared.Head, err = prepareMerge(ctx, r, other, b, req)
@@ -282,7 +284,7 @@ func isRefusal(err error) bool {
 		edit.ErrConflict, branch.ErrInvalid, branch.ErrUpgrade, branch.ErrStale, branch.ErrAhead, ref.ErrExists, ref.ErrBadName,
 		plumbing.ErrNotPermitted, plumbing.ErrProtected, plumbing.ErrDelegated, plumbing.ErrQuota, plumbing.ErrTooLarge,
 		fs.ErrPermission, merge.ErrSchemaConflict, merging.ErrKeyChanged, governance.ErrFunds, governance.ErrFeeLimit, governance.ErrUnsigned,
-		branch.ErrSteps, erase.ErrErased, erase.ErrNotYours, renumber.ErrOtherRow, bucket.ErrRefused, bucket.ErrConflict,
+		branch.ErrSteps, erase.ErrErased, erase.ErrNotYours, renumber.ErrOtherRow, bucket.ErrRefused, bucket.ErrConflict, errOvertaken,
 	}
 	return plumbing.IsLacking(err) || slices.ContainsFunc(refusals, func(refusal error) bool { return errors.Is(err, refusal) })
 }
