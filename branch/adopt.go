@@ -3,7 +3,6 @@ package branch
 import (
 	"context"
 
-	"aergo/dtt"
 	"aergo/repo/object"
 	"aergo/repo/state"
 )
@@ -31,18 +30,9 @@ func (x *Executor) Adopt(ctx context.Context, spans []Span, a *Adoption) (err er
 		e := x.entryFor(s.Batch.ID, s.Order)
 		e.Runs = append(e.Runs, object.Run{First: s.First, Count: s.Count, Verdict: object.VerdictApplied})
 	}
-	x.receipts, x.isOpaque, x.count = a.Receipts, a.HasDeltas, CountTransactions(spans)
-
-	for left := x.count; left > 0; left -= x.stageTransactions {
-		var builder dtt.ListBuilder // transactions on distinct rows have empty access lists
-		for range min(left, x.stageTransactions) {
-			builder.Begin()
-		}
-		lists, err := builder.Lists()
-		if err != nil {
-			return err
-		}
-		x.stageTrees = append(x.stageTrees, x.planner.Build(lists, nil, x.options))
+	x.receipts, x.isOpaque = a.Receipts, a.HasDeltas
+	if err := x.planUnexecuted(CountTransactions(spans), false); err != nil {
+		return err
 	}
 
 	x.tree, err = x.tree.Graft(ctx, x.writer, state.New(x.nodes, a.Base), state.New(x.nodes, a.Source), a.Span, x.pool.Workers())

@@ -134,7 +134,9 @@ func (p *PendingBatch) unsignedBatch() (Batch, []byte) {
 // p.Done, the stored result of an earlier run, which assumed that the author is an administrator. It starts
 // over if the author is not an administrator, if the head has moved, or if there are calls and the Directory
 // has changed.
-func (l *Ledger) runPending(ctx context.Context, p *PendingBatch, head Block, w store.Writer, author object.Identity) (*Executor, error) {
+func (l *Ledger) runPending(
+	ctx context.Context, p *PendingBatch, head Block, w store.Writer, author object.Identity, loads ...Load,
+) (*Executor, error) {
 	batch, open := p.unsignedBatch()
 	batch.Author = author
 	if open != nil {
@@ -146,16 +148,13 @@ func (l *Ledger) runPending(ctx context.Context, p *PendingBatch, head Block, w 
 	done := p.Done
 	if p.Base != head.ID || !(&txContext{directory: l.Directory, author: author.Key}).Administers() ||
 		p.Calls != nil && p.Calls.Directory != l.Directory.ID {
-		done = PendingResult{}
+		done, loads = PendingResult{}, nil
 	}
 	x := l.NewExecutor(w, p.Next(head))
 	x.resume(done, batch)
 	x.isTimed = p.IsTimed && done.Count > 0
-	left := batch.Count - done.Count
-	if left > 0 {
-		if err := x.Propose(ctx, []Span{{Batch: batch, First: done.Count, Count: left}}); err != nil {
-			return nil, err
-		}
+	if err := x.proposePending(ctx, batch, loads); err != nil {
+		return nil, err
 	}
 	if err := x.checkAllApplied(); err != nil {
 		return x, err
@@ -378,9 +377,9 @@ func (l *Ledger) WritePendingState(ctx context.Context, w store.Writer, p *Pendi
 }
 
 // Materialise executes the pending transactions on head and stores the result in w and p, so that reads need
-// not execute them again.
-func (l *Ledger) Materialise(ctx context.Context, w store.Writer, p *PendingBatch, head Block) error {
-	x, err := l.runPending(ctx, p, head, w, object.Identity{})
+// not execute them again. The loads must ascend, and follow the transactions of p.Done.
+func (l *Ledger) Materialise(ctx context.Context, w store.Writer, p *PendingBatch, head Block, loads ...Load) error {
+	x, err := l.runPending(ctx, p, head, w, object.Identity{}, loads...)
 	if err != nil {
 		return err
 	}

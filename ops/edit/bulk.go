@@ -18,9 +18,10 @@ import (
 )
 
 // Like an import, a long run of new or moved rows is only encoded. It passes through neither a trial run nor
-// the overlay (see loadedRows), and is executed when it joins the pool. The effect of such rows must be
-// evident: they fit their columns and rules as they are, and no rule relates them to other rows. Every other
-// row is tried as usual, and so gets the usual error. Both ways make the same transactions.
+// the overlay (see loadedRows), and a draft hands it to the pool with its effects (see branch.Load). So the
+// effect of such rows must be evident: they fit their columns and rules as they are, and no rule relates them
+// to other rows. Every other row is tried as usual, and so gets the usual error. Both ways make the same
+// transactions, receipts and state.
 
 // bulkAfterRows is the number of rows for one table from which it pays to prepare a bulkTable.
 const bulkAfterRows = 32
@@ -36,6 +37,7 @@ type bulkRun struct {
 type bulkTable struct {
 	rules       *rule.Set // may be nil
 	prefixBytes int       // of its state keys
+	schemaKey   []byte
 	key         []table.Column
 	columns     []table.Column // the others, sorted by their stored names
 	positions   map[string]int // in columns, by stored name
@@ -71,6 +73,22 @@ func (w *specWriter) followRun(specs []table.Spec) (err error) {
 	return err
 }
 
+// resumeRun continues the run of an earlier specWriter, if the pending transactions end with a load. Tried
+// rows between two loads would cost two more updates of the state.
+func (w *specWriter) resumeRun() error {
+	loads := w.changes.loaded.ended
+	if len(loads) == 0 || loads[len(loads)-1].End() != w.pending.Count() {
+		return nil
+	}
+	_, id, _, err := rowkey.Split(loads[len(loads)-1].SchemaKey)
+	if err != nil {
+		return err
+	}
+	w.run = bulkRun{tableID: id, rows: bulkAfterRows}
+	w.run.table, err = w.newBulkTable(id)
+	return err
+}
+
 // newBulkTable returns nil if the rows of a table have to be tried.
 func (w *specWriter) newBulkTable(id string) (*bulkTable, error) {
 	if !editions.Of(w.ledger.Edition).SchemaCells || id == vm.ContractTable || w.conflicts.edition1.HasConflicts() {
@@ -87,6 +105,9 @@ func (w *specWriter) newBulkTable(id string) (*bulkTable, error) {
 
 	t := &bulkTable{
 		rules: rules, positions: map[string]int{}, prefixBytes: len(rowkey.TablePrefix(id)), builder: table.NewBuilder(w.pending.Open),
+	}
+	if t.schemaKey, err = rowkey.Schema(id); err != nil {
+		return nil, err
 	}
 	for _, name := range schema.Key {
 		c, _ := schema.Column(name)
@@ -204,10 +225,7 @@ func (w *specWriter) writeUntried(specs []table.Spec) (bool, error) {
 		return false, nil
 	}
 
-	if last > 0 {
-		w.rows.put(ops[0].Key, nil)
-	}
-	w.rows.put(ops[last].Key, row)
+	w.rows.put(w.pending, t, ops[:len(specs)], row)
 	w.payload = t.builder.AppendPayload(w.payload[:0])
 	w.pending.Open.Add(&object.Transaction{Payload: w.payload, Extensions: w.markTransaction(specs)})
 	return true, w.closeFullChunk()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/branch"
 	"aergo/internal/hint"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
@@ -85,12 +86,25 @@ func (d *Draft) handOver(s *Script) error {
 			return err
 		}
 	}
+	loads := d.listLoads(t.pending.Count())
 	t.pending.Closed = append(t.pending.Closed, own.Closed...)
 	t.author, t.changes.isPartial = nil, true
 	if s.isDraft {
 		return nil
 	}
-	return s.ledger.Materialise(s.ctx, heldChunks{w, d.scratch}, t.pending, s.head)
+	return s.ledger.Materialise(s.ctx, heldChunks{w, d.scratch}, t.pending, s.head, loads...)
+}
+
+// listLoads returns the draft's loads for a pool in which offset transactions precede its own. The draft
+// stays readable.
+func (d *Draft) listLoads(offset uint64) []branch.Load {
+	rows := d.top().changes.loaded.clone()
+	rows.end()
+	loads := slices.Clone(rows.ended)
+	for i := range loads {
+		loads[i].First += offset
+	}
+	return loads
 }
 
 // heldChunks reads the chunks that were just written from memory, which spares unpacking and hashing them.

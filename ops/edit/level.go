@@ -2,7 +2,6 @@ package edit
 
 import (
 	"context"
-	"slices"
 
 	"aergo/branch"
 	"aergo/branch/dirtyrows"
@@ -44,18 +43,18 @@ type changeLog struct {
 }
 
 // edits returns the changes in key order.
-func (c *changeLog) edits() []state.Edit { return c.loaded.joinWith(c.rows.Edits()) }
+func (c *changeLog) edits() []state.Edit { return branch.MergeEdits(c.rows.Edits(), c.loaded.edits()) }
 
 // nest returns a level that begins where t is now.
 func (t *level) nest() *level {
-	changes := &changeLog{rows: *t.changes.rows.Copy(), isPartial: t.changes.isPartial}
-	changes.loaded = loadedRows{slices.Clone(t.changes.loaded.deleted), slices.Clone(t.changes.loaded.inserted)}
+	changes := &changeLog{rows: *t.changes.rows.Copy(), loaded: t.changes.loaded.clone(), isPartial: t.changes.isPartial}
 	return &level{pending: plumbing.ClonePending(t.pending), start: t.start, state: t.state, changes: changes, out: new(PendingSummary)}
 }
 
 // restart makes a draft's level continue from the state m, without the transactions that have led there.
 func (t *level) restart(head branch.Block, m memoryState) {
 	t.pending, t.start, t.state, t.changes, t.author = branch.NewPendingBatch(m.asStateOf(head)), m, m, new(changeLog), nil
+	t.changes.loaded.keepsEnded = true
 }
 
 func (t *level) hasWrites() bool { return len(t.rows)+len(t.schemas)+len(t.rewrites) > 0 }
@@ -73,7 +72,8 @@ func (s *Script) updateState(t *level) error {
 	if t.written > keptRows || !t.changes.loaded.isEmpty() {
 		t.author = nil
 	}
-	t.state, *t.changes = next, changeLog{}
+	t.changes.loaded.end()
+	t.state, *t.changes = next, changeLog{loaded: t.changes.loaded}
 	return nil
 }
 

@@ -7,44 +7,74 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/table"
 	"aergo/table/execution"
 )
 
-// loadedRows are the effects of untried transactions that no overlay has seen. They are plain lists, since
-// most loads are never read before they are committed. Each key occurs once.
-type loadedRows struct{ deleted, inserted []state.Edit }
-
-func (l *loadedRows) isEmpty() bool { return len(l.deleted)+len(l.inserted) == 0 }
-
-// joinWith returns the rows together with the sorted edits of other keys, all in key order.
-func (l *loadedRows) joinWith(edits []state.Edit) []state.Edit {
-	for _, own := range [...][]state.Edit{l.deleted, l.inserted} {
-		slices.SortFunc(own, compareEdits)
-		edits = mergeEdits(edits, own)
-	}
-	return edits
+// loadedRows are the effects of consecutive untried transactions that no overlay has seen. They are plain
+// lists, since most loads are never read before they are committed. Each key occurs once.
+type loadedRows struct {
+	load              branch.Load // without its Edits
+	deleted, inserted []state.Edit
+	// ended holds the earlier loads of a draft, for Draft.handOver.
+	ended      []branch.Load
+	keepsEnded bool
 }
 
-func compareEdits(a, b state.Edit) int { return bytes.Compare(a.Key, b.Key) }
+// minLoad is the length from which a load saves more than its own update of the state costs.
+const minLoad = 1000
 
-// mergeEdits merges two sorted lists. The result may be one of them.
-func mergeEdits(a, b []state.Edit) []state.Edit {
-	if len(a) == 0 {
-		return b
-	}
-	if len(b) == 0 {
-		return a
-	}
-	all := make([]state.Edit, 0, len(a)+len(b))
-	for len(a) > 0 && len(b) > 0 {
-		if compareEdits(a[0], b[0]) > 0 {
-			a, b = b, a
+func (l *loadedRows) isEmpty() bool { return l.load.Count == 0 }
+
+func (l *loadedRows) clone() loadedRows {
+	c := *l
+	c.deleted, c.inserted, c.ended = slices.Clone(l.deleted), slices.Clone(l.inserted), slices.Clip(l.ended)
+	c.load.Receipts.Runs = slices.Clone(l.load.Receipts.Runs)
+	return c
+}
+
+// add appends the transaction that joins p next. It may delete a row of t, and then inserts row.
+func (l *loadedRows) add(p *branch.PendingBatch, t *bulkTable, ops []table.Op, row []byte) {
+	if l.isEmpty() {
+		l.load = branch.Load{First: p.Count(), SchemaKey: t.schemaKey, DependsOn: execution.DependsOnRules}
+		if t.rules != nil {
+			l.load.DependsOn = execution.DependsOnAll
 		}
-		all, a = append(all, a[0]), a[1:]
 	}
-	return append(append(all, a...), b...)
+	l.load.Count++
+	l.load.Receipts.Add(1, object.Receipt{Verdict: object.VerdictApplied, Cost: table.Cost(ops)})
+	if len(ops) > 1 {
+		l.deleted, l.load.HasDeletes = appendEdit(l.deleted, state.Edit{Key: ops[0].Key, Delete: true}), true
+	}
+	l.inserted = appendEdit(l.inserted, state.Edit{Key: ops[len(ops)-1].Key, Value: row})
+}
+
+// appendEdit doubles a full list. append alone would copy a long one five times over.
+func appendEdit(list []state.Edit, e state.Edit) []state.Edit {
+	if len(list) == cap(list) {
+		list = slices.Grow(list, len(list))
+	}
+	return append(list, e)
+}
+
+// edits returns the rows in key order.
+func (l *loadedRows) edits() []state.Edit {
+	compare := func(a, b state.Edit) int { return bytes.Compare(a.Key, b.Key) }
+	slices.SortFunc(l.deleted, compare)
+	slices.SortFunc(l.inserted, compare)
+	l.deleted, l.inserted = nil, branch.MergeEdits(l.deleted, l.inserted) // spares the next call the merge
+	return l.inserted
+}
+
+// end empties the lists, once a state or an overlay has their rows.
+func (l *loadedRows) end() {
+	if l.keepsEnded && l.load.Count >= minLoad {
+		l.load.Edits = l.edits()
+		l.ended = append(l.ended, l.load)
+	}
+	l.load, l.deleted, l.inserted = branch.Load{}, nil, nil
 }
 
 // A rowLoader reads and writes the rows of untried transactions beside an overlay.
@@ -92,20 +122,22 @@ func (r *rowLoader) get(k []byte, code table.Code) ([]byte, bool, error) {
 	return cursor.Value(), true, nil
 }
 
-// put writes a row, or deletes it if row is nil. It retains both arguments.
-func (r *rowLoader) put(k, row []byte) {
+// put writes the rows of a transaction; see loadedRows.add. It retains row and the keys.
+func (r *rowLoader) put(p *branch.PendingBatch, t *bulkTable, ops []table.Op, row []byte) {
 	known := len(r.written)
-	if !r.usesOverlay {
-		r.written[maphash.Bytes(r.seed, k)] = struct{}{}
+	for i := 0; i < len(ops) && !r.usesOverlay; i++ {
+		r.written[maphash.Bytes(r.seed, ops[i].Key)] = struct{}{}
 	}
-	switch {
-	case len(r.written) == known:
-		r.flush().Put(k, row)
-	case row == nil:
-		r.loaded.deleted = append(r.loaded.deleted, state.Edit{Key: k, Delete: true})
-	default:
-		r.loaded.inserted = append(r.loaded.inserted, state.Edit{Key: k, Value: row})
+	if len(r.written) == known+len(ops) {
+		r.loaded.add(p, t, ops, row)
+		return
 	}
+
+	r.flush()
+	if len(ops) > 1 {
+		r.overlay.Put(ops[0].Key, nil)
+	}
+	r.overlay.Put(ops[len(ops)-1].Key, row)
 }
 
 // flush moves the loaded rows into the overlay, and returns it.
@@ -113,9 +145,9 @@ func (r *rowLoader) flush() *branch.Overlay {
 	if r.loaded.isEmpty() {
 		return r.overlay
 	}
-	for _, e := range slices.Concat(r.loaded.deleted, r.loaded.inserted) {
+	for _, e := range r.loaded.edits() {
 		r.overlay.Put(e.Key, e.Value)
 	}
-	*r.loaded = loadedRows{}
+	r.loaded.end()
 	return r.overlay
 }

@@ -120,8 +120,11 @@ func (s *Script) author() (*specAuthor, error) {
 		tree = tree.Cached(state.NewCache(s.ledger.Objects, authorCacheBytes))
 	}
 	t.author, err = newAuthor(s.ctx, s.change, on, tree, t.out)
+	if err != nil {
+		return nil, err
+	}
 	t.written = 0
-	return t.author, err
+	return t.author, t.author.writer.resumeRun()
 }
 
 const authorCacheBytes = 32 << 20
