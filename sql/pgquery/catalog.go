@@ -184,7 +184,7 @@ type ColumnRule struct {
 
 // Writer changes the rows of a table. Rows are laid out as in a Table.
 type Writer interface {
-	// Insert adds a row, and sets its ID.
+	// Insert adds a row, and sets its ID. It does not retain the slice.
 	Insert(row []pgtype.Value) error
 	// Claim is called for each row that an UPDATE or DELETE has found, and reports whether to go on with it.
 	Claim(row []pgtype.Value, deletes bool) (bool, error)

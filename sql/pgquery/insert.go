@@ -29,7 +29,7 @@ func (ch *change) insert(st *pgparse.Change, outer *scope) (loop, *scope) {
 	}
 
 	return func(yield func() bool) bool {
-		return source.run(func(values []value) bool { return !write(complete(values)) || yield() })
+		return source.run(func(values []value) bool { return !write(complete(nil, values)) || yield() })
 	}, sc
 }
 
@@ -104,16 +104,16 @@ func (ch *change) insertedRows(st *pgparse.Change, columns []int, outer *scope) 
 }
 
 // rowCompleter returns a function that builds a full row from values for the given columns, filling in
-// defaults and generated columns.
-func (ch *change) rowCompleter(columns []int) func(values []value) []value {
+// defaults and generated columns. It reuses the memory of row.
+func (ch *change) rowCompleter(columns []int) func(row, values []value) []value {
 	var defaults []assignment
 	for i, rule := range ch.target.Rules {
 		if rule.Default != "" && !slices.Contains(columns, i) {
 			defaults = append(defaults, assignment{Assigned{Column: i}, ch.defaultOf(i)})
 		}
 	}
-	return func(values []value) []value {
-		row := make([]value, 2*len(ch.target.Columns)+1)
+	return func(row, values []value) []value {
+		row = append(row[:0], make([]value, 2*len(ch.target.Columns)+1)...)
 		for i, at := range columns {
 			row[at] = values[i]
 		}
@@ -196,11 +196,12 @@ func Insert(ctx context.Context, table *pgparse.Source, names []string, rows [][
 	}
 
 	complete := ch.rowCompleter(columns)
-	var values []value
+	var values, row []value
 	for _, f.row = range rows {
 		c.tick()
 		values = evalAll(values, converted)
-		check(ch.target.Writer.Insert(complete(values)))
+		row = complete(row, values)
+		check(ch.target.Writer.Insert(row))
 	}
 	return nil
 }

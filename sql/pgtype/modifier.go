@@ -240,6 +240,9 @@ func (t Type) fitText(text string, mod Mod, c Context) string {
 
 // runeOffset returns the length in bytes of the first n characters of a text.
 func runeOffset(text string, n int64) int {
+	if n >= int64(len(text)) {
+		return len(text)
+	}
 	for at := range text {
 		n--
 		if n < 0 {

@@ -130,50 +130,52 @@ type limits struct {
 	bytes  int // maximum encoded size
 }
 
+var (
+	storedLimits  = limits{bits: StoredBits, bytes: MaxBytes}
+	elementLimits = limits{bits: OperandBits, depth: 1, bytes: MaxBytes}
+	operandLimits = limits{bits: OperandBits, absent: true, bytes: MaxBytes}
+	inputLimits   = limits{bits: OperandBits, absent: true, bytes: maxInputBytes} // input may be too long for a row
+)
+
 // ReadStored reads and validates a field's value as the state stores it, and returns its encoding as a slice
 // of the input. Errors are recorded in r.
 func ReadStored(r *object.Reader) []byte {
-	return read(r, limits{bits: StoredBits, bytes: MaxBytes})
+	return read(r, storedLimits)
 }
 
 // ReadOperand reads a value in the form that it has inside an operation: the value may be absent, and its
 // numbers are below 2^OperandBits.
 func ReadOperand(r *object.Reader) []byte {
-	return read(r, limits{bits: OperandBits, absent: true, bytes: MaxBytes})
+	return read(r, operandLimits)
 }
 
 // ReadElement reads a list element that is the argument of an operation. Unlike the values that ReadOperand
 // accepts, the element is never absent, and may be a non-empty record (a JSON object). Its limit on nesting
 // is one level lower.
 func ReadElement(r *object.Reader) []byte {
-	return read(r, limits{bits: OperandBits, depth: 1, bytes: MaxBytes})
-}
-
-// readInput is like ReadOperand for user input, which may still be too long to store in a row.
-func readInput(r *object.Reader) []byte {
-	return read(r, limits{bits: OperandBits, absent: true, bytes: maxInputBytes})
+	return read(r, elementLimits)
 }
 
 // Check returns an error unless enc is the encoding of exactly one value, in the form that rows store.
-func Check(enc []byte) error { return check(enc, ReadStored, MaxBytes) }
+func Check(enc []byte) error { return check(enc, storedLimits) }
 
 // CheckElement checks that enc is exactly one encoded list element, valid as the argument of an operation.
-func CheckElement(enc []byte) error { return check(enc, ReadElement, MaxBytes) }
+func CheckElement(enc []byte) error { return check(enc, elementLimits) }
 
 // CheckOperand checks that enc is exactly one encoded value that [ReadOperand] accepts as the argument of an
 // operation.
-func CheckOperand(enc []byte) error { return check(enc, ReadOperand, MaxBytes) }
+func CheckOperand(enc []byte) error { return check(enc, operandLimits) }
 
 // CheckGiven is like CheckOperand, but also accepts a value that is too long to be stored inside a row: see
 // AppendLong.
-func CheckGiven(enc []byte) error { return check(enc, readInput, maxInputBytes) }
+func CheckGiven(enc []byte) error { return check(enc, inputLimits) }
 
-func check(enc []byte, read func(*object.Reader) []byte, maxBytes int) error {
-	if len(enc) > maxBytes {
-		return fmt.Errorf("value of %d bytes: %w of %d", len(enc), ErrLimit, maxBytes)
+func check(enc []byte, lim limits) error {
+	if len(enc) > lim.bytes {
+		return fmt.Errorf("value of %d bytes: %w of %d", len(enc), ErrLimit, lim.bytes)
 	}
 	r := object.ReaderOf(enc)
-	read(&r)
+	read(&r, lim)
 	if err := r.End(); err != nil {
 		return fmt.Errorf("value: %w", err)
 	}

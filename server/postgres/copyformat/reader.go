@@ -28,7 +28,7 @@ type Reader struct {
 	isSpecial   [256]bool
 
 	row   []byte // holds the cells that split returns
-	width int    // the number of cells in the previous row
+	cells [][]byte
 }
 
 // NewReader returns a Reader for rows of at most maxRowBytes bytes each.
@@ -40,7 +40,7 @@ func NewReader(in io.Reader, f Format, maxRowBytes int) *Reader {
 	return r
 }
 
-// Read returns the next row, which the caller owns, or io.EOF after the last.
+// Read returns the next row, or io.EOF after the last. A row of text is valid until the next call.
 func (r *Reader) Read() ([][]byte, error) {
 	if r.ended {
 		return nil, io.EOF
@@ -58,7 +58,7 @@ func (r *Reader) Read() ([][]byte, error) {
 		return nil, io.EOF
 	}
 
-	r.width = len(written)
+	r.cells = written
 	for i, cell := range written {
 		switch {
 		case string(cell) == r.format.null:
@@ -76,7 +76,7 @@ func (r *Reader) Read() ([][]byte, error) {
 // the next call.
 func (r *Reader) split() ([][]byte, error) {
 	f := r.format
-	cells, start := make([][]byte, 0, r.width), 0
+	cells, start := r.cells[:0], 0
 	r.row = r.row[:0]
 	inQuotes, escaped := false, false
 	for size := 0; ; size++ {
@@ -142,10 +142,10 @@ func (r *Reader) endLine(c byte) error {
 }
 
 func (f Format) unquote(written []byte) []byte {
-	cell := make([]byte, 0, len(written))
-	if bytes.IndexByte(written, f.quote) < 0 {
-		return append(cell, written...)
+	if len(written) > 0 && bytes.IndexByte(written, f.quote) < 0 {
+		return written
 	}
+	cell := make([]byte, 0, len(written)) // never nil, which is NULL
 	inQuotes := false
 	for i := 0; i < len(written); i++ {
 		switch c := written[i]; {

@@ -66,6 +66,7 @@ type Manager struct {
 type lock struct {
 	holds   []hold    // one for each time that the lock was granted
 	waiters []*waiter // in the order of their arrival
+	first   [1]hold   // backs holds: a COPY takes a lock for each row
 }
 
 type hold struct {
@@ -146,6 +147,7 @@ func (m *Manager) enqueue(owner Owner, req Request, wait bool) (*waiter, error) 
 	l := m.locks[req.Name]
 	if l == nil {
 		l = new(lock)
+		l.holds = l.first[:0]
 		m.locks[req.Name] = l
 	}
 
