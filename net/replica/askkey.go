@@ -2,8 +2,10 @@ package replica
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	"aergo/consensus"
 	"aergo/net/peer"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -49,4 +51,37 @@ func (n *Node) answerKey(ctx context.Context, q *request) []byte {
 		return object.AppendUint(nil, 1)
 	}
 	return object.AppendUint(nil, 0)
+}
+
+// askAnchor asks the node that signs with the key old for the anchor of the first hash chain of the key next.
+// It returns zero if that node lacks the key, or does not answer.
+func (n *Node) askAnchor(ctx context.Context, old, next key.Public) object.Hash {
+	q := request{kind: reqAnchor, hashes: []object.Hash{object.Hash(next)}}
+	if n.hasSigner(old) {
+		return n.findAnchor(ctx, &q)
+	}
+	at, isKnown := n.opts.Where(old)
+	if !isKnown {
+		return object.Hash{}
+	}
+	ctx, cancel := context.WithTimeout(ctx, keyWait)
+	defer cancel()
+	answer, err := n.opts.Peers.Ask(ctx, at, q.encode())
+	if err != nil {
+		return object.Hash{}
+	}
+	return object.NewReader(answer).Hash()
+}
+
+// findAnchor answers the request of askAnchor.
+func (n *Node) findAnchor(ctx context.Context, q *request) object.Hash {
+	if len(q.hashes) != 1 || n.opts.AnchorOf == nil {
+		return object.Hash{}
+	}
+	return n.opts.AnchorOf(ctx, key.Public(q.hashes[0]))
+}
+
+// hasSigner reports whether k is one of this node's keys.
+func (n *Node) hasSigner(k key.Public) bool {
+	return slices.ContainsFunc(n.opts.Signers(), func(s consensus.Signer) bool { return s.Public() == k })
 }

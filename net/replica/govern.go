@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
+	"aergo/consensus/directory"
 	"aergo/ops/admin"
 	"aergo/ops/governance"
 	"aergo/repo"
@@ -39,7 +41,8 @@ func (n *Node) Govern(ctx context.Context, by *repo.Repo, req repo.DirectoryChan
 			// If the check fails for any other reason, this change has raced with another change, and the
 			// loop will sign it again.
 			err = n.checkChange(ctx, s)
-			if errors.Is(err, governance.ErrOpenGovernor) || errors.Is(err, governance.ErrNeedsVote) || governance.IsFeeRefusal(err) {
+			if errors.Is(err, governance.ErrOpenGovernor) || errors.Is(err, governance.ErrNeedsVote) || governance.IsFeeRefusal(err) ||
+				errors.Is(err, admin.ErrNoChain) {
 				return repo.DirectoryChangeResult{}, err
 			}
 			if err == nil {
@@ -90,14 +93,20 @@ func (n *Node) admit(ctx context.Context, s repo.Submission) error {
 	return n.opts.Admit(ctx, s)
 }
 
-// sign signs a change of the Directory. If the change proposes an amendment, and the delegates were elected
-// under a governor contract, these delegates become the amendment's voters.
+// sign signs a change of the Directory. A candidate's new key gets its hash chain, if the candidate's node
+// has that key. If the change proposes an amendment, and the delegates were elected under a governor
+// contract, these delegates become the amendment's voters.
 func (n *Node) sign(ctx context.Context, by *repo.Repo, req repo.DirectoryChange) (repo.Submission, error) {
-	if seated := n.headRoll.Load().Delegates(); seated != nil {
-		d, err := by.Inside().CurrentDirectory(ctx)
-		if err != nil {
-			return repo.Submission{}, err
+	d, err := by.Inside().CurrentDirectory(ctx)
+	if err != nil {
+		return repo.Submission{}, err
+	}
+	for _, k := range d.KeysWithoutChain(req.Changes) {
+		if anchor := n.askAnchor(ctx, d.Identity(k.Name).Key, k.Key); !anchor.IsZero() {
+			req.Changes = append(slices.Clip(req.Changes), directory.Change{Candidate: &directory.Candidate{Name: k.Name, Anchor: anchor}})
 		}
+	}
+	if seated := n.headRoll.Load().Delegates(); seated != nil {
 		req = admin.WithVoters(req, d, seated)
 	}
 	return by.SignDirectory(ctx, req)

@@ -31,6 +31,7 @@ const (
 	reqBlocks   = 3 // IDs of final blocks from a given height on
 	reqKey      = 4 // whether the node has a key and a hash chain: see Node.AskKey
 	reqOffer    = 5 // the state of a restored node that waits: see recovery.go
+	reqAnchor   = 6 // the anchor of a key's first hash chain
 )
 
 // Bounds of messages.
@@ -221,7 +222,7 @@ func readByteStrings(r *object.Reader, most, maxBytes int) [][]byte {
 // request is a request to another node.
 type request struct {
 	kind   uint64
-	hashes []object.Hash // for reqContents; for reqKey, the key and the anchor
+	hashes []object.Hash // for reqContents; for reqKey, the key and the anchor; for reqAnchor, the key
 	height uint64        // for reqBlocks
 }
 
@@ -241,7 +242,7 @@ func readRequest(data []byte) (*request, error) {
 	r := object.NewReader(data)
 	r.ArrayOf(4)
 	r.Version(wireVersion)
-	q := &request{kind: r.UintMax(reqOffer)}
+	q := &request{kind: r.UintMax(reqAnchor)}
 	for range r.Array(consensus.MaxRun) {
 		q.hashes = append(q.hashes, r.Hash())
 	}

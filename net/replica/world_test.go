@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -73,6 +74,9 @@ type member struct {
 	intake       *lock.Memory                             // the lock for accepting submissions
 	journalLost  bool                                     // whether the node must rejoin without its journal
 	lies         liar
+
+	nextKey   key.Private // a new key on the member's machine; may be zero
+	isRotated atomic.Bool // the node signs with nextKey
 
 	takesNoFiles bool          // simulates a version without stored files
 	skew         time.Duration // offset of the repository's clock
@@ -194,8 +198,8 @@ func (m *member) start() {
 	}
 	node, err := New(Options{
 		Repo: statemachine.Machine{Repo: r}, Folder: folder, Protocol: w.protocol, First: m.first(),
-		Signers: func() []consensus.Signer { return []consensus.Signer{m.key} },
-		Peers:   m, Where: w.where, Others: m.others, Remote: m.remote, Renew: m.renew, Governed: m.governed,
+		Signers: m.signers, AnchorOf: m.anchorOf,
+		Peers: m, Where: w.where, Others: m.others, Remote: m.remote, Renew: m.renew, Governed: m.governed,
 		Log: slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: level})).With("node", m.name),
 	})
 	must.Do(t, err)
@@ -251,7 +255,7 @@ func (w *world) where(k key.Public) (peer.ID, bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for id, m := range w.nodes {
-		if m.key.Public() == k {
+		if m.key.Public() == k || m.isRotated.Load() && m.nextKey.Public() == k {
 			return id, true
 		}
 	}

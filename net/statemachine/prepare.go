@@ -417,6 +417,7 @@ func (s *Sandbox) sealDirectory(ctx context.Context, changes []repo.Submission) 
 		return err
 	}
 	var open []*branch.AcceptedBatch
+	hasRetired := false
 	for _, c := range changes {
 		if c.Branch != "" || mayEnact(c) {
 			continue
@@ -426,9 +427,14 @@ func (s *Sandbox) sealDirectory(ctx context.Context, changes []repo.Submission) 
 			continue
 		}
 		a, err := mempool.ReadBatch(ctx, s.repo, c)
-		if err == nil && admin.CheckRules(ctx, s.repo, a) == nil && admin.CheckVoters(ctx, s.repo, a, s.seated) == nil {
-			open = append(open, a)
+		if err != nil || admin.CheckRules(ctx, s.repo, a) != nil || admin.CheckVoters(ctx, s.repo, a, s.seated) != nil {
+			continue
 		}
+		retires, err := admin.CheckCandidates(ctx, s.repo, a)
+		if err != nil || retires && hasRetired {
+			continue
+		}
+		open, hasRetired = append(open, a), hasRetired || retires
 	}
 	if len(open) == 0 {
 		return nil

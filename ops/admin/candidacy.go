@@ -2,17 +2,24 @@ package admin
 
 import (
 	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
 	"slices"
 
 	"aergo/branch"
 	"aergo/consensus/directory"
 	"aergo/consensus/hashchain"
+	"aergo/internal/hint"
 	"aergo/ops/access"
+	"aergo/ops/plumbing"
 	"aergo/repo/object"
 )
 
 // fillDefaults returns changes with the defaults filled in: the author's name, and the first value (the
-// anchor) of the author's hash chain; see package hashchain. It fails unless the author is an administrator
+// anchor) of the author's hash chain; see package hashchain. It suspends a candidate whose new key has no
+// chain. It fails unless the author is an administrator
 // at time atMillis, or has an identity in the Directory of a network.
 func fillDefaults(d *directory.Directory, author branch.Signer, atMillis uint64, changes []directory.Change) ([]directory.Change, error) {
 	if d.Network() == nil && !slices.ContainsFunc(changes, func(c directory.Change) bool { return c.Found != nil }) &&
@@ -64,6 +71,11 @@ func fillDefaults(d *directory.Directory, author branch.Signer, atMillis uint64,
 			c.Ballot = &b
 		}
 	}
+	if d.NeedsChains(atMillis) {
+		for _, k := range d.KeysWithoutChain(out) {
+			out = append(out, directory.Change{Candidate: new(directory.Suspension(k.Name))})
+		}
+	}
 	return out, nil
 }
 
@@ -73,7 +85,7 @@ func fillDefaults(d *directory.Directory, author branch.Signer, atMillis uint64,
 func currentAnchor(d *directory.Directory, author branch.Signer, name string) object.Hash {
 	first := hashchain.AnchorOf(author.Private, d.Lineage, 0)
 	for _, c := range d.Candidates() {
-		if c.Name != name || c.Anchor == first {
+		if c.Name != name || c.Anchor == first || c.IsSuspended() {
 			continue
 		}
 		if hashchain.IsOwn(author.Private, d.Lineage, c.Anchor) {
@@ -81,4 +93,52 @@ func currentAnchor(d *directory.Directory, author branch.Signer, name string) ob
 		}
 	}
 	return first
+}
+
+// ErrNoChain is wrapped, beside directory.ErrBadChange, if a key would be electable without its hash chain.
+var ErrNoChain = errors.New("a candidate's new key needs its own hash chain")
+
+// CheckCandidates fails if a signed change of the Directory could stop its network. It reports whether the
+// change retires a candidate's key. A delegate puts at most one such change into a block.
+//
+// Before a node passes such a change on, it checks that a quorum remains. Two that are harmless alone can
+// together take the quorum, so the second is a conflict, and is signed and checked again.
+func CheckCandidates(ctx context.Context, r *plumbing.Repository, a *branch.AcceptedBatch) (retires bool, _ error) {
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return false, err
+	}
+	d := l.Directory
+	if d.Network() == nil || !slices.ContainsFunc(a.Chunks, directory.MayChangeStanding) {
+		return false, nil
+	}
+	after, err := previewDirectory(ctx, r, l, a)
+	if err != nil {
+		return false, plumbing.Ignore(err, directory.ErrInvalid) // the ledger will refuse an invalid change
+	}
+
+	was, will := d.StandingKeys(), after.StandingKeys()
+	for name, k := range will {
+		old := d.Candidate(name)
+		keepsAnchor := old != nil && old.Anchor == after.Candidate(name).Anchor
+		if keepsAnchor && (old.IsSuspended() || d.Identity(name).Key != k) && d.NeedsChains(r.Now()) {
+			return false, hint.With(fmt.Errorf("%s: %w: %w", name, directory.ErrBadChange, ErrNoChain),
+				"run aergo network ticket with the new key, and then aergo network replace "+name+" --by TICKET")
+		}
+	}
+	for name, k := range was {
+		retires = retires || will[name] != k
+	}
+	if !retires {
+		return false, nil
+	}
+
+	seen, err := l.DirectoryAt(ctx, a.Batch.Mark.Block)
+	if err != nil {
+		return false, err
+	}
+	if !maps.Equal(seen.StandingKeys(), was) {
+		return false, fmt.Errorf("%w: the candidates have changed since it was signed", branch.FaultDirectoryConflict)
+	}
+	return true, nil
 }

@@ -102,6 +102,9 @@ func CheckSigned(ctx context.Context, r *plumbing.Repository, s mempool.Submissi
 	if err := a.Put(scratch); err != nil {
 		return err
 	}
+	if _, err := CheckCandidates(ctx, r, a); err != nil {
+		return err
+	}
 	if err := l.CheckDirectory(ctx, scratch, head, a.Batch, r.Now()); err != nil {
 		return permissionError(err, a.Batch.Author)
 	}

@@ -18,21 +18,24 @@ import (
 // the newest first. Other old keys in the keyring have voted on another machine, and must not vote here.
 const formerKeysFile = plumbing.NetworkFolder + "/keys"
 
+// maxFormerKeys is the number of former keys that a node keeps although they have no seat.
 const maxFormerKeys = 4
 
 // NodeKeys returns the keys with which a node signs, the newest first. It returns none if the keyring lacks
 // the node's key.
 //
 // If d has given the node's delegate a new key that is in the keyring, and isOwn accepts the delegate's
-// entry, that key becomes the node's key.
+// entry, that key becomes the node's key. A former key stays as long as it is among voters, which is nil if
+// they are not known.
 func NodeKeys(
-	ctx context.Context, r *plumbing.Repository, d *directory.Directory, isOwn func(*directory.Identity) bool,
+	ctx context.Context, r *plumbing.Repository, d *directory.Directory, voters []key.Public, isOwn func(*directory.Identity) bool,
 ) (keys []key.Private, err error) {
 	text, err := plumbing.ReadFile(r.FS, formerKeysFile, 4<<10)
 	if err := plumbing.Ignore(err, os.ErrNotExist); err != nil {
 		return nil, err
 	}
 	names := slices.Compact(append([]string{Sealer(r)}, strings.Fields(string(text))...))
+	var kept []string
 	for _, name := range names {
 		s, err := r.Signer(ctx, name)
 		if errors.Is(err, key.ErrNoKey) && len(keys) > 0 {
@@ -42,6 +45,9 @@ func NodeKeys(
 			return nil, plumbing.Ignore(err, key.ErrNoKey)
 		}
 		keys = append(keys, s.Private)
+		if len(kept) < maxFormerKeys || voters == nil || slices.Contains(voters, s.Private.Public()) {
+			kept = append(kept, name)
+		}
 	}
 
 	record, isKnown := d.Record(keys[0].Public())
@@ -52,7 +58,7 @@ func NodeKeys(
 	if err != nil {
 		return keys, plumbing.Ignore(err, key.ErrNoKey)
 	}
-	former := strings.Join(names[:min(len(names), maxFormerKeys)], "\n")
+	former := strings.Join(kept, "\n")
 	if err := durable.Replace(r.FS, formerKeysFile, []byte(former), 0o600); err != nil {
 		return nil, err
 	}

@@ -27,13 +27,14 @@ func (m *membership) loadMembers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := m.loadKeys(ctx, d); err != nil {
+	var voting []key.Public
+	if m.node != nil {
+		voting = m.node.Voters()
+	}
+	if err := m.loadKeys(ctx, d, voting); err != nil {
 		return err
 	}
-	var voters []string
-	if m.node != nil {
-		voters = d.NamesOf(m.node.Voters())
-	}
+	voters := d.NamesOf(voting)
 
 	members, owners := map[peer.ID]peerLocation{}, map[key.Public]peer.ID{}
 	for _, s := range d.Identities() {

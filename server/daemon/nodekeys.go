@@ -17,8 +17,8 @@ import (
 
 // loadKeys finds the keys with which the node signs. It takes a new key of its delegate only if the Directory
 // still names this daemon: after aergo network replace, that key belongs to another machine.
-func (m *membership) loadKeys(ctx context.Context, d *directory.Directory) error {
-	own, err := admin.NodeKeys(ctx, m.repo.Inside(), d, func(who *directory.Identity) bool {
+func (m *membership) loadKeys(ctx context.Context, d *directory.Directory, voters []key.Public) error {
+	own, err := admin.NodeKeys(ctx, m.repo.Inside(), d, voters, func(who *directory.Identity) bool {
 		at := peersOf(who)
 		return len(at) == 0 || slices.Contains(at, m.d.peers.ID())
 	})
@@ -43,24 +43,39 @@ func (m *membership) currentSigners() []consensus.Signer {
 	return m.signers
 }
 
-// hasKey implements replica.Options.HasKey. A key that the Directory does not know yet counts if the keyring
-// has it.
-func (m *membership) hasKey(ctx context.Context, k key.Public, anchor object.Hash) bool {
+// findSigner returns the private key of k and the repository's lineage, or nil if the node could not sign
+// with k. A key that the Directory does not know yet counts if the keyring has it.
+func (m *membership) findSigner(ctx context.Context, k key.Public) (consensus.Signer, object.Hash) {
 	d, err := m.repo.Inside().CurrentDirectory(ctx)
 	if err != nil {
-		return false
+		return nil, object.Hash{}
 	}
 
 	own := m.currentSigners()
-	var signer consensus.Signer
 	if i := slices.IndexFunc(own, func(s consensus.Signer) bool { return s.Public() == k }); i >= 0 {
-		signer = own[i]
-	} else if len(own) > 0 && d.KeyState(k) == directory.Unknown {
+		return own[i], d.Lineage
+	}
+	if len(own) > 0 && d.KeyState(k) == directory.Unknown {
 		if _, private, err := admin.FindKey(ctx, m.repo.Inside(), k); err == nil {
-			signer = private
+			return private, d.Lineage
 		}
 	}
-	return signer != nil && (anchor.IsZero() || hashchain.IsFirst(signer, d.Lineage, anchor))
+	return nil, d.Lineage
+}
+
+// hasKey implements replica.Options.HasKey.
+func (m *membership) hasKey(ctx context.Context, k key.Public, anchor object.Hash) bool {
+	signer, lineage := m.findSigner(ctx, k)
+	return signer != nil && (anchor.IsZero() || hashchain.IsFirst(signer, lineage, anchor))
+}
+
+// anchorOf implements replica.Options.AnchorOf.
+func (m *membership) anchorOf(ctx context.Context, k key.Public) object.Hash {
+	signer, lineage := m.findSigner(ctx, k)
+	if signer == nil {
+		return object.Hash{}
+	}
+	return hashchain.AnchorOf(signer, lineage, 0)
 }
 
 // askKey asks the nodes of an identity, which may include this one, whether they have a key. It returns the
@@ -89,11 +104,11 @@ func (m *membership) renewHashChain(ctx context.Context, anchor object.Hash) err
 }
 
 // matchHashChain registers a hash chain of the delegate's new key, if an administrator has rotated the key
-// without one. Without it the key could not make blocks under dpos.
+// without one. That ends the candidacy's suspension, and prepares it for a change to dpos.
 func (m *membership) matchHashChain(ctx context.Context) error {
 	d, err := m.repo.Inside().CurrentDirectory(ctx)
 	own := m.currentSigners()
-	if err != nil || len(own) < 2 || m.matched == own[0].Public() {
+	if err != nil || len(own) == 0 || m.matched == own[0].Public() {
 		return err
 	}
 	who := d.Holder(own[0].Public(), m.repo.Inside().Now())
@@ -101,7 +116,8 @@ func (m *membership) matchHashChain(ctx context.Context) error {
 		return nil
 	}
 
-	if c := d.Candidate(who.Name); c != nil && !c.Resigned && hashchain.FindOwner(own, d.Lineage, c.Anchor) != 0 {
+	c := d.Candidate(who.Name)
+	if c != nil && (c.IsSuspended() || !c.Resigned && len(own) > 1 && hashchain.FindOwner(own, d.Lineage, c.Anchor) != 0) {
 		if err := m.renewHashChain(ctx, hashchain.AnchorOf(own[0], d.Lineage, 0)); err != nil && !errors.Is(err, repo.ErrNothing) {
 			return err
 		}

@@ -316,6 +316,7 @@ func (a Commands) rotate(ctx context.Context, name, publicKey, to string, grace 
 		req := repo.DirectoryChange{Changes: []directory.Change{{Rotate: &r}}, Message: message}
 		if i := slices.IndexFunc(d.Candidates, func(c directory.Candidate) bool { return c.Name == name }); i >= 0 && to != "" {
 			candidate := d.Candidates[i] // its hash chain derives from its key
+			candidate.Resigned = candidate.Resigned && !candidate.IsSuspended()
 			candidate.Anchor = hashchain.AnchorOf(private, d.Lineage, 0)
 			req.Changes = append(req.Changes, directory.Change{Candidate: &candidate})
 		}
@@ -326,7 +327,13 @@ func (a Commands) rotate(ctx context.Context, name, publicKey, to string, grace 
 			}
 			req.Owner = to
 		}
-		return a.changeDirectoryOf(ctx, api, req, name+" has the key "+hex.EncodeToString(r.Key[:4]))
+		if err := a.changeDirectoryOf(ctx, api, req, name+" has the key "+hex.EncodeToString(r.Key[:4])); err != nil {
+			return err
+		}
+		if d, err := api.Directory(ctx); err == nil && slices.Contains(d.Candidates, directory.Suspension(name)) {
+			a.UI.Note("%s cannot be elected until its daemon runs with the new key", ui.Clean(name))
+		}
+		return nil
 	})
 }
 

@@ -218,7 +218,7 @@ func (a Commands) replace(ctx context.Context, r directoryAPI, name, ticket, mes
 	}
 	return a.admitMachine(ctx, r, repo.DirectoryChange{Message: message, Changes: []directory.Change{
 		{Replace: &directory.Identity{Name: name, Key: t.Key, Addresses: t.Addresses()}},
-		{Candidate: &directory.Candidate{Name: name, Anchor: t.Anchor, Resigned: d.Candidates[i].Resigned}},
+		{Candidate: &directory.Candidate{Name: name, Anchor: t.Anchor, Resigned: d.Candidates[i].Resigned && !d.Candidates[i].IsSuspended()}},
 	}}, fmt.Sprintf("%s has the key %s", name, t.Key.Short()), from)
 }
 
