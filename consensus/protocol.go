@@ -98,6 +98,7 @@ type View struct {
 	FinalHeight uint64
 	Quorum      int          // number of delegates needed to finalize a block
 	Prevoted    uint64       // slot of the highest block with a quorum of prevotes
+	Promised    uint64       // this node can make no block up to this slot, whatever its clock says
 	Seats       []Seat       // by ascending key
 	Extra       key.Public   // delegate with a second slot in this round
 	Next        []key.Public // delegates after the next handover, ascending; nil if none is under way or due

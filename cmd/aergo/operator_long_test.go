@@ -27,7 +27,9 @@ type operator struct {
 	name     string
 	identity string // the key that they use now
 	home     string
+	outside  string // a folder that outlasts the machine
 	address  string
+	postgres string // the address of the Postgres port
 	peer     string // the ID of their daemon, once it has run
 	daemon   *exec.Cmd
 }
@@ -39,7 +41,8 @@ const (
 )
 
 func newOperator(t *testing.T, name string) *operator {
-	o := &operator{t: t, name: name, identity: name, home: t.TempDir(), address: loopback.FreePort(t)}
+	o := &operator{t: t, name: name, identity: name, home: t.TempDir(), outside: t.TempDir()}
+	o.address, o.postgres = loopback.FreePort(t), loopback.FreePort(t)
 	t.Cleanup(func() {
 		o.stop(syscall.SIGKILL)
 		if log, _ := os.ReadFile(o.logFile()); t.Failed() {
@@ -49,7 +52,7 @@ func newOperator(t *testing.T, name string) *operator {
 	return o
 }
 
-func (o *operator) logFile() string { return filepath.Join(o.home, "daemon.log") }
+func (o *operator) logFile() string { return filepath.Join(o.outside, "daemon.log") }
 
 func (o *operator) url() string { return "aergo://" + o.address + "/books" }
 
@@ -116,7 +119,9 @@ func (o *operator) start(args ...string) {
 	log, err := os.OpenFile(o.logFile(), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	must.Do(o.t, err)
 	defer log.Close()
-	o.daemon = o.command(o.t.Context(), append([]string{"daemon", "--root", filepath.Dir(nodeFolder), "--listen", o.address}, args...)...)
+	own := []string{"daemon", "--root", filepath.Dir(nodeFolder), "--listen", o.address, "--postgres", o.postgres}
+	o.daemon = o.command(o.t.Context(), append(own, args...)...)
+	o.daemon.Env = append(o.daemon.Env, "STORY_SKEW="+filepath.Join(o.outside, "skew"))
 	o.daemon.Stdout, o.daemon.Stderr = log, log
 	must.Do(o.t, o.daemon.Start())
 }
@@ -154,9 +159,19 @@ func (o *operator) seated() (delegates []string) {
 	return delegates
 }
 
-func (o *operator) backUp() { o.atNode("backup", filepath.Join(o.home, "backups")+"/") }
+// setClock makes the daemon's clock wrong by skew.
+func (o *operator) setClock(skew time.Duration) {
+	must.Do(o.t, os.WriteFile(filepath.Join(o.outside, "skew"), []byte(skew.String()), 0o600))
+}
 
+func (o *operator) backUp() {
+	o.run("daemon", "backup", "--root", filepath.Dir(nodeFolder), filepath.Join(o.outside, "backups"))
+}
+
+// restore loses the machine with all its keys, and restores it from its last backup.
 func (o *operator) restore() {
-	must.Do(o.t, os.RemoveAll(filepath.Join(o.home, nodeFolder)))
-	o.run("backup", "restore", "backups", nodeFolder)
+	for _, folder := range []string{filepath.Dir(nodeFolder), ".config"} {
+		must.Do(o.t, os.RemoveAll(filepath.Join(o.home, folder)))
+	}
+	o.run("daemon", "restore", "--root", filepath.Dir(nodeFolder), filepath.Join(o.outside, "backups"))
 }

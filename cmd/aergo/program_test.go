@@ -33,7 +33,7 @@ import (
 // commands of stories run in this process; see cmdAergo.
 func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) == "aergo" {
-		if os.Getenv("STORY_CLOCK") == "" {
+		if os.Getenv("STORY_CLOCK") == "" && os.Getenv("STORY_SKEW") == "" {
 			main()
 		}
 		ctx, stop := interruptContext(context.Background())
@@ -72,7 +72,7 @@ func runWithProgram(m *testing.M) int {
 
 // storyEnvironment returns an environment with a deterministic clock and randomness: the n-th command of a
 // story runs n minutes after the story's start, with seed n. Networks need the real time, and get it with
-// STORY_TIME=real; their keys are still seeded.
+// STORY_TIME=real; their keys are still seeded. STORY_SKEW names a file with the real clock's error.
 func storyEnvironment(getenv func(string) string) cli.Environment {
 	env := systemEnvironment()
 	env.Getenv = getenv
@@ -81,6 +81,13 @@ func storyEnvironment(getenv func(string) string) cli.Environment {
 		env.Random = storyRandom(n)
 		if getenv("STORY_TIME") != "real" {
 			env.Clock = func() time.Time { return storyTime(max(n, commandCount(path)-1)) }
+		}
+	}
+	if path := getenv("STORY_SKEW"); path != "" {
+		env.Clock = func() time.Time {
+			text, _ := os.ReadFile(path)                // without the file,
+			skew, _ := time.ParseDuration(string(text)) // the clock is right
+			return time.Now().Add(skew)
 		}
 	}
 	env.Edition = storyEdition(getenv)

@@ -279,7 +279,8 @@ func normalize(text string) string {
 	changing := regexp.MustCompile(`\b([0-9a-f]{8}|[0-9a-f]{64}|20\d\d-\d\d-\d\d[ T]\d\d:\d\d(:\d\dZ)?|12D3KooW\w+)\b` +
 		`|Directory commit \w+, #\d+` +
 		// the status of a network
-		`|at height \d+ on\b|At (rest|work): .*|Slot .*, term .*|Next slots: .*| +[\d,]+ +(under 1 ms|\d+ ms|online|this node)\b`)
+		`|at height \d+ on\b|At (rest|work): .*|Slot .*, term .*|Next slots: .*|LAST VOTE +CLOCK` +
+		`| +[\d,]+( +(none yet|\S+ ago) +\S+)? +(under 1 ms|\d+ ms|online|this node)\b`)
 	waited := regexp.MustCompile(`(?m)^waiting for aergo daemon .*\n`) // the daemon may briefly hold the lock
 	return changing.ReplaceAllString(waited.ReplaceAllString(text, ""), "\x00")
 }

@@ -12,8 +12,10 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"aergo/cmd/aergo/network"
 	"aergo/internal/test/loopback"
@@ -22,8 +24,8 @@ import (
 )
 
 // TestLongOperatorEventsKeepFinalityWritesAndTokens gives whole nodes every kind of event that their
-// operators meet, in a random order. After each, the network must make a write final, and every node must
-// have all earlier writes and tokens.
+// operators meet, in a random order, beside other faults and an application's transactions. After each, the
+// network must make a write final, and every node must have all earlier writes and tokens.
 func TestLongOperatorEventsKeepFinalityWritesAndTokens(t *testing.T) {
 	t.Parallel()
 	playYears(t, 1, "dpos", "instant-staked", "raft")
@@ -55,6 +57,8 @@ type year struct {
 	isStaked bool       // stakes elect the delegates, changes cost fees, and the administrator is under the vote
 	engine   string
 	members  []*operator
+	troubled *operator // the member with the fault that overlaps the present event; may be nil
+	app      *application
 	joined   int // members so far
 	rows     int
 	coins    map[string]int
@@ -65,18 +69,26 @@ const coinSupply = 1_000_000
 
 func (y *year) admin() *operator { return y.members[0] }
 
-func (y *year) anyone() *operator { return y.members[y.rand.IntN(len(y.members))] }
+func (y *year) anyone() *operator { return y.anyoneBut(nil) }
 
-func (y *year) anyoneElse() *operator { return y.members[1+y.rand.IntN(len(y.members)-1)] }
+func (y *year) anyoneElse() *operator { return y.anyoneBut(y.admin()) }
+
+func (y *year) anyoneBut(other *operator) *operator {
+	free := slices.DeleteFunc(slices.Clone(y.members), func(o *operator) bool { return o == other || o == y.troubled })
+	return free[y.rand.IntN(len(free))]
+}
 
 func (y *year) add() *operator {
 	y.joined++
 	o := newOperator(y.t, fmt.Sprint("m", y.joined))
+	y.app.install(o)
 	y.members = append(y.members, o)
 	return o
 }
 
 func (y *year) found() {
+	y.app = &application{keys: newOperator(y.t, "app"), tokens: map[string]string{}}
+	appKey := y.app.keys.key()
 	admin, founding := y.add(), ""
 	if y.isStaked { // terms are short, so that a newcomer need not wait for hours
 		founding = regexp.MustCompile(`term_rounds = \d+`).ReplaceAllString(admin.run("init", "--settings", "consortium", "--print"), "term_rounds = 2")
@@ -87,6 +99,8 @@ func (y *year) found() {
 	must.Do(y.t, os.WriteFile(filepath.Join(admin.home, "founding.toml"), []byte(founding), 0o600))
 	admin.run("init", "--settings", "founding.toml", nodeFolder)
 	y.coins = map[string]int{admin.name: coinSupply}
+	admin.atNode("directory", "add", "app", "--key", appKey)
+	admin.atNode("directory", "grant", "app", "write")
 
 	args := []string{"network", "init", "--engine", y.engine, "--slot", "100ms", "--address", admin.address}
 	for range 3 {
@@ -100,33 +114,112 @@ func (y *year) found() {
 	admin.run("clone", admin.url(), "desk")
 	if y.isStaked {
 		y.supply = admin.atNode("call", "treasury.totalSupply")
+		admin.atNode("call", "treasury.transfer", "app", "10000000")
+		admin.atNode("commit", "-m", "Tokens")
 	}
+	_, err := execute(y.t.Context(), y.app.urlAt(admin), applicationSchema)
+	must.Do(y.t, err)
 }
 
+// event is something that happens to a network.
+type event struct {
+	name string
+	play func()
+	// beside lists the faults of another node that may overlap it. Each returns the function that ends it.
+	beside []func(*operator) func()
+}
+
+// repeatedEvents is the number of events that happen a second time in a year.
+const repeatedEvents = 4
+
 func (y *year) play() {
-	events := map[string]func(){
-		"join": y.join, "leave": y.leave, "new key": y.rotate, "role": y.giveRole, "new address": y.move, "all move": y.moveAll,
-		"crash": y.crash, "blackout": y.blackOut, "restore": y.restore, "disaster": y.restoreAll, "prune": y.prune,
-		"lose the quorum": y.refuseToLoseQuorum,
+	anyFault := []func(*operator) func(){y.beginWrongClock, y.beginOutage}
+	clock := anyFault[:1]
+	events := []event{
+		{"join", y.join, anyFault}, {"leave", y.leave, anyFault}, {"new key", y.rotateOne, anyFault}, {"two new keys", y.rotateTwo, anyFault},
+		{"role", y.giveRole, anyFault}, {"new address", y.move, anyFault}, {"all move", y.moveAll, clock}, {"crash", y.crash, anyFault},
+		{"blackout", y.blackOut, clock}, {"restore", y.restore, clock}, {"disaster", y.restoreAll, clock}, {"prune", y.prune, nil},
+		{"lose the quorum", y.refuseToLoseQuorum, nil}, {"wrong clock", y.missetClock, nil},
 	}
-	names := slices.Sorted(maps.Keys(events))
-	y.rand.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
+	for range repeatedEvents {
+		events = append(events, events[y.rand.IntN(len(events))])
+	}
+	y.rand.Shuffle(len(events), func(i, j int) { events[i], events[j] = events[j], events[i] })
 	for _, o := range y.members {
 		o.backUp()
 	}
-	for _, name := range names {
-		y.t.Log(name)
+	for _, e := range events {
 		y.writes = rand.New(rand.NewPCG(y.rand.Uint64(), 0))
-		events[name]()
+		y.playEvent(e)
 		y.writes = rand.New(rand.NewPCG(y.rand.Uint64(), 0))
 		y.write()
 		y.check()
+		for _, o := range y.members {
+			y.app.check(o)
+		}
 		y.anyone().backUp()
+	}
+
+	counts := y.app.countAnswers()
+	y.t.Logf("transactions: %d final, %d refused, %d unknown", counts[isFinal], counts[isRefused], counts[isUnknown])
+	if counts[isFinal] == 0 {
+		y.t.Error("the application has committed nothing")
 	}
 	for _, o := range y.members {
 		o.stop(syscall.SIGTERM)
 		o.atNode("fsck")
 	}
+}
+
+// playEvent plays an event while the application runs, and perhaps during the first seconds another fault.
+func (y *year) playEvent(e event) {
+	y.t.Log(e.name)
+	y.app.start(y.admin(), y.anyoneElse())
+	defer y.app.stop()
+
+	if i := y.rand.IntN(len(e.beside) + 1); i < len(e.beside) {
+		y.troubled = y.anyoneElse()
+		end := sync.OnceFunc(e.beside[i](y.troubled))
+		time.AfterFunc(time.Duration(1+y.rand.IntN(6))*time.Second, end)
+		defer func() {
+			end()
+			y.troubled.awaitReady()
+			y.troubled = nil
+		}()
+	}
+	e.play()
+}
+
+func (y *year) beginOutage(o *operator) (end func()) {
+	y.t.Log("  while", o.name, "is down")
+	o.stop(syscall.SIGKILL)
+	return func() { o.start() }
+}
+
+func (y *year) beginWrongClock(o *operator) (end func()) {
+	skew := []time.Duration{time.Hour, -time.Hour, time.Minute}[y.rand.IntN(3)]
+	y.t.Log("  while the clock of", o.name, "is wrong by", skew)
+	o.setClock(skew)
+	return func() { o.setClock(0) }
+}
+
+// missetClock has a wrong clock noticed and corrected. Afterwards its delegate must vote at once.
+func (y *year) missetClock() {
+	o := y.anyoneElse()
+	end := y.beginWrongClock(o)
+	y.admin().await("a warning", func() bool { return strings.Contains(y.admin().atNode("network", "status"), "the clock of "+o.name) })
+	o.await("a bad diagnosis", func() bool {
+		_, err := o.try("-C", nodeFolder, "doctor")
+		return err != nil && strings.HasPrefix(o.atNode("network", "status"), "Paused")
+	})
+	if y.canLoseOne() {
+		y.write()
+	}
+	end()
+
+	y.troubled = o
+	y.crash()
+	y.troubled = nil
 }
 
 // write makes a row and a payment final, at the administrator's node or through her clone.
@@ -234,6 +327,9 @@ func (y *year) nodeOptions() (args []string) {
 }
 
 func (y *year) join() {
+	if len(y.members) == 5 {
+		y.leave()
+	}
 	admin, o := y.admin(), y.add()
 	y.govern(admin, "network", "admit", o.ticket())
 	o.run("network", "join", admin.url(), nodeFolder, "--snapshot")
@@ -260,6 +356,9 @@ func (y *year) join() {
 }
 
 func (y *year) leave() {
+	if len(y.members) == 3 {
+		y.join()
+	}
 	o := y.anyoneElse()
 	y.govern(y.admin(), "directory", "revoke", o.name)
 	y.members = slices.DeleteFunc(y.members, func(m *operator) bool { return m == o })
@@ -267,17 +366,23 @@ func (y *year) leave() {
 	o.stop(syscall.SIGTERM)
 }
 
-func (y *year) rotate() {
-	o := y.anyone()
-	next := *o
-	next.identity += "-new"
-	if y.engine == "dpos" && !y.canLoseOne() {
-		// The others cannot go on while the new key lacks a hash chain, so its ticket must bring one.
-		y.govern(y.admin(), "network", "replace", o.name, "--by", next.ticket())
-	} else {
-		y.govern(y.admin(), "directory", "rotate", o.name, "--key", next.key())
+func (y *year) rotateOne() { y.rotate(y.anyone()) }
+
+func (y *year) rotateTwo() {
+	o := y.anyoneElse()
+	y.rotate(o, y.anyoneBut(o))
+}
+
+// rotate gives members new keys, one right after the other, without waiting for an election.
+func (y *year) rotate(members ...*operator) {
+	for _, o := range members {
+		next := *o
+		next.identity += "-new"
+		key := next.key()
+		o.backUp()
+		y.govern(y.admin(), "directory", "rotate", o.name, "--key", key)
+		o.identity = next.identity
 	}
-	o.identity = next.identity
 	y.admin().run("-C", "desk", "pull")
 	y.awaitSeats()
 }
@@ -338,6 +443,7 @@ func (y *year) restore() {
 
 // restoreAll loses every node. Only one backup is new.
 func (y *year) restoreAll() {
+	y.app.stop() // commits after the newest backup would be lost
 	y.write()
 	y.check()
 	y.anyone().backUp()
@@ -350,6 +456,7 @@ func (y *year) restoreAll() {
 
 // prune has all nodes prune, and one of them miss what the others prune.
 func (y *year) prune() {
+	y.app.stop() // the clone must keep up
 	away := y.anyoneElse()
 	away.atNode("gc", "--keep", "1")
 	if !y.canLoseOne() {

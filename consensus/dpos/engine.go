@@ -216,6 +216,7 @@ func (e *Engine) tick(nowMillis uint64) {
 	g := e.Genesis
 	before := e.slot
 	e.slot = g.SlotAt(nowMillis)
+	e.attemptedSlot = min(e.attemptedSlot, e.slot) // after the clock was set back, only a signed block binds
 	if e.voteStateLost {
 		e.voteState.Slot = max(e.voteState.Slot, e.slot)
 		e.voteStateLost = false

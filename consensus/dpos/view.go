@@ -17,7 +17,7 @@ func (e *Engine) View() consensus.View {
 	}
 	v := consensus.View{
 		Now: e.slot, Slot: s.slot, Round: s.schedule.round, Term: s.term, Era: s.votes.rank.era % (1 << eraBits),
-		Rests: s.isIdle(), Waits: e.timedOut(s),
+		Rests: s.isIdle(), Waits: e.timedOut(s), Promised: max(e.voteState.Slot, s.slot),
 		Handover: s.votes.inHandover(), FinalHeight: s.votes.final, Prevoted: s.votes.rank.prevoted,
 		Extra:      s.schedule.seats[s.schedule.extra].key,
 		Candidates: s.candidates(), Quorum: consensus.Quorum(len(s.schedule.seats)),

@@ -146,6 +146,7 @@ func (e *Engine) Producers(_ uint64, n int) []key.Public {
 func (e *Engine) View() consensus.View {
 	v := consensus.View{
 		Now: e.slot, Slot: e.head.slot, FinalHeight: e.head.height, Rests: true, Quorum: 1, Seats: []consensus.Seat{{Key: e.head.leader}},
+		Promised: e.head.slot,
 	}
 	if e.head.next != e.head.leader {
 		v.Rests, v.Handover, v.Next = false, true, []key.Public{e.head.next}
@@ -179,6 +180,7 @@ func recordOf(b *consensus.Block) consensus.Record {
 func (e *Engine) tick(nowMillis uint64) {
 	before := e.slot
 	e.slot = e.Genesis.SlotAt(nowMillis)
+	e.requestedSlot = min(e.requestedSlot, e.slot) // the clock may have been set back
 	if e.slot != before {
 		s := consensus.PeerStatus{Head: e.head.id, Final: e.head.height}
 		if n := uint64(len(e.votes)); n > 0 {

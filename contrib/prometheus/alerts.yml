@@ -28,7 +28,21 @@ groups:
         expr: max by (repository, delegate) (increase(aergo_network_missed_turns_total[10m])) > 10
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.delegate }} misses turns in {{ $labels.repository }}; look at its clock and its load."
+          summary: "{{ $labels.delegate }} misses turns in {{ $labels.repository }}; look at its load and its connections."
+
+      - alert: AergoDelegateSilent
+        expr: max by (repository, delegate) (aergo_network_delegate_present - aergo_network_delegate_voting) == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Blocks of {{ $labels.repository }} become final without {{ $labels.delegate }}, whose node runs."
+
+      - alert: AergoClockOff
+        expr: max by (repository, node) (abs(aergo_network_clock_offset_seconds)) > 0.5
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of {{ $labels.node }} differs from the others in {{ $labels.repository }}."
 
       - alert: AergoOverloaded
         expr: rate(aergo_network_busy_total[2m]) > 0 and aergo_network_healthy == 1

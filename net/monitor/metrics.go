@@ -59,6 +59,15 @@ func (e emitter) chain(s Sample) {
 			emitted[name] = true
 			e.gauge("delegate_present", "1 if this node can reach the delegate, else 0.", boolToFloat(n.Reaches(d)), "delegate", name)
 			e.counter("missed_turns_total", "Turns that a delegate has missed since all delegates were first online.", float64(d.Lost), "delegate", name)
+			votes := n.Reaches(d) && admin.NodeOf(n, d.Name).Silence == ""
+			e.gauge("delegate_voting", "1 if the delegate is present and takes part in blocks, else 0.", boolToFloat(votes), "delegate", name)
+		}
+	}
+
+	for _, p := range admin.ReportingNodes(n) {
+		e.gauge("clock_offset_seconds", "How far a node's clock is ahead of the median of all.", p.ClockOffset.Seconds(), "node", p.Name)
+		if !p.LastVote.IsZero() {
+			e.gauge("last_vote_timestamp_seconds", "When a node last voted, by this node's clock.", float64(p.LastVote.Unix()), "node", p.Name)
 		}
 	}
 }

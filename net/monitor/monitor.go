@@ -31,6 +31,8 @@ type Node struct {
 	// be nil.
 	AskKey  func(ctx context.Context, who *directory.Identity, k key.Public, anchor object.Hash) replica.KeyAnswer
 	Awaited func() []key.Public
+	// Unlisted returns the ListedName and UnlistedAddress of repo.NetworkInfo. It may be nil.
+	Unlisted func() (name, address string)
 }
 
 // Monitor watches the nodes that a daemon runs for one repository, one after the other. It is safe for
@@ -125,6 +127,8 @@ func (m *Monitor) WhyBehind() string {
 	switch {
 	case n.IsBehind():
 		return "this node is behind: it lacks " + words.Count(int64(n.Behind), "block", "") + " that other nodes have made final"
+	case n.Own.Silence == admin.SilenceWrongClock:
+		return "this node may be behind: it has paused, since the other delegates disagree with its clock"
 	case len(n.Awaited) > 0:
 		return "this node may be behind: it was restored from a backup, and waits for the other delegates"
 	}
@@ -158,7 +162,8 @@ func withNode(n, node repo.NetworkInfo) repo.NetworkInfo {
 	n.Rests, n.Waits, n.Handover = node.Rests, node.Waits, node.Handover
 	n.Quorum, n.Delegates, n.Peers = node.Quorum, node.Delegates, node.Peers
 	n.Behind, n.BehindFor, n.Producers = node.Behind, node.BehindFor, node.Producers
-	n.Election = node.Election
+	n.Election, n.Own, n.Time = node.Election, node.Own, node.Time
+	n.ListedName, n.UnlistedAddress = node.ListedName, node.UnlistedAddress
 	n.ForeignSigners, n.Writers = node.ForeignSigners, node.Writers
 	return n
 }
@@ -205,6 +210,8 @@ func haltReason(v admin.Health) string {
 	switch {
 	case v.Green():
 		return ""
+	case v.State == admin.WrongClock:
+		return "this node signs nothing, since the other delegates disagree with its clock"
 	case v.State == admin.Forked:
 		return "this node may be on a fork, and has paused submissions"
 	}

@@ -170,6 +170,7 @@ func TestFailedNodeReportsStopped(t *testing.T) {
 func TestMetricsAreThoseOfManualAndAlerts(t *testing.T) {
 	registry := prometheus.NewRegistry()
 	sample := Sample{Info: network("b"), Stages: new(mempool.Meter).Read()}
+	sample.Info.Own = repo.NetworkPeer{HasReported: true, LastVote: time.Now()}
 	registry.MustRegister(Collector(func() map[string]Sample { return map[string]Sample{"one": sample, "other": sample} }))
 	families, err := registry.Gather()
 	must.Do(t, err)

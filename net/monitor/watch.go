@@ -83,6 +83,9 @@ func (w *watcher) sample(ctx context.Context, status replica.Status, answered bo
 
 	out := Sample{Flow: w.gate.Flow(), Stages: mempool.MeterOf(w.node.Repo.Inside()).Read(), Inputs: w.status.Inputs, Tasks: w.status.Tasks}
 	n, s := &out.Info, &w.status
+	if w.node.Unlisted != nil {
+		n.ListedName, n.UnlistedAddress = w.node.Unlisted()
+	}
 	if !w.running {
 		n.Joining = true
 		if w.node.Awaited != nil {
@@ -110,6 +113,7 @@ func (w *watcher) sample(ctx context.Context, status replica.Status, answered bo
 	}
 
 	n.Delegates, n.Peers = listDelegates(s, w.names), w.node.Peers()
+	addReports(n, s)
 	w.markKeys(n)
 	n.IsDismissed = n.Election != nil && n.Election.IsRanked && slices.ContainsFunc(n.Delegates, func(d repo.NetworkDelegate) bool {
 		return key.Public(d.Key) == s.Self && d.Rank == 0 && !d.Resigned && w.seen.hasSat(d)

@@ -35,6 +35,9 @@ func (n *Node) handleOutputs(all []consensus.Output) {
 		switch out := out.(type) {
 		case consensus.Write:
 			entries, last = append(entries, n.newEntry(out.Record)), out.Number
+			if n.genesis.Prompt && out.Record.Kind == consensus.RecordVoteState {
+				n.voting.noteVote()
+			}
 		case consensus.Send:
 			n.send(out)
 		case consensus.Produce:
@@ -108,9 +111,15 @@ func (n *Node) findState(id object.Hash) *blockState {
 	return nil
 }
 
-// tick gives the engine the time, unless the pacemaker has paused its clock.
+// tick gives the engine the time, unless that time is in doubt, or the pacemaker has paused its clock.
 func (n *Node) tick() {
 	now := n.opts.Clock()
+	if !n.trustsClock(now) {
+		return
+	}
+	if n.silentUntil == silentFromFirstTick {
+		n.silentUntil = n.genesis.SlotAt(uint64(now.UnixMilli())) + max(2*n.genesis.RoundSlots, minSilentSlots)
+	}
 	n.switchSigner()
 	n.startTransitionIfClosed()
 	n.voteForOpening(now)
@@ -138,6 +147,7 @@ func (n *Node) handleFinalised(out consensus.FinalityEvent) {
 		return
 	}
 	line := n.finalize(final)
+	n.countVotes(line)
 	n.recentFinal = append(n.recentFinal, line...)
 	n.recentFinal = n.recentFinal[max(len(n.recentFinal)-pastBlocks, 0):]
 	n.reclassifyCalls(n.isLive)
@@ -223,7 +233,9 @@ func (n *Node) receiveConsensus(from peer.ID, m *peerMessage) {
 		n.peerFinals[from] = s.Final
 		n.catchUpIfBehind(from, s)
 	}
-	n.step(consensus.Delivery{From: n.peerNumber(from), Message: m.consensus})
+	if !n.voting.isPaused() {
+		n.step(consensus.Delivery{From: n.peerNumber(from), Message: m.consensus})
+	}
 }
 
 // pastBlocks is the number of final blocks whose states stay in memory. It is large enough to cover the

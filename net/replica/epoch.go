@@ -188,7 +188,7 @@ func openingTerms(c *governance.Charter, roll *term.Roll, convicted []key.Public
 // vote once per slot or second, whichever is shorter, because messages may be lost.
 func (n *Node) voteForOpening(now time.Time) {
 	c := n.transition
-	if c == nil || now.Sub(c.voted).Abs() < min(n.slotDuration(), time.Second) {
+	if c == nil || n.voting.isPaused() || now.Sub(c.voted).Abs() < min(n.slotDuration(), time.Second) {
 		return
 	}
 	c.voted = now

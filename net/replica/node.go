@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"slices"
 	"strconv"
 	"sync"
@@ -154,7 +155,12 @@ type Node struct {
 	fetchers     sync.WaitGroup
 	inBackground func(task) // runs a task that waits for other nodes in its own goroutine
 
+	began    time.Time // when the engine was ready, with the monotonic clock
+	readings readings
+	voting   voteWatch
+
 	directoryChanged   notifier
+	hasTurns           atomic.Bool
 	seated             atomic.Bool
 	voters             atomic.Pointer[[]key.Public]
 	offer              atomic.Pointer[[]byte]       // the encoded offer of a restored node that waits
@@ -252,11 +258,11 @@ func (n *Node) Run(ctx context.Context) error {
 	}
 	n.worker.start(ctx, n.runInLoop, n.yield)
 	n.hasOpenSubmissions.Store(true)
-	if n.silentUntil > 0 { // count the silent slots from here, since messages could not arrive earlier
-		n.silentUntil = n.slotNow() + max(2*n.genesis.RoundSlots, minSilentSlots)
-	}
+	n.began = time.Now()
+	n.voting.forgetMissed(n.opts.Clock())
 
 	close(n.ready)
+	n.fetchers.Go(func() { n.pollReports(ctx) })
 	n.fetchers.Go(func() { n.relayAccepted(ctx) })
 	n.fetchers.Go(func() { n.repeatSubmissions(ctx) })
 	n.fetchers.Go(func() { n.backfillFiles(ctx) })
@@ -290,6 +296,9 @@ func (n *Node) Run(ctx context.Context) error {
 // minSilentSlots is the minimum number of slots in which a node that started without a journal makes no
 // block.
 const minSilentSlots = 8
+
+// silentFromFirstTick is the value of Node.silentUntil until the engine gets its first input.
+const silentFromFirstTick = math.MaxUint64
 
 // tickInterval returns the time between ticks of the engine.
 func (n *Node) tickInterval() time.Duration {
@@ -355,7 +364,7 @@ func (n *Node) start(ctx context.Context) error {
 				return err
 			}
 			base, entries = &s.journalBase, s.entries()
-			n.silentUntil = 1
+			n.silentUntil = silentFromFirstTick
 		}
 		if err := j.replace(base, entries); err != nil {
 			return err

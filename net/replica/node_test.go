@@ -51,7 +51,13 @@ func (w *world) startAll() {
 	}
 	for _, name := range w.names {
 		m := w.member(name)
-		must.Become(w.t, name+" takes part", func() bool { return m.node.Seated() })
+		must.Become(w.t, name+" takes part", func() bool {
+			if m.node.awaitReady(w.t.Context()) != nil {
+				return false
+			}
+			_, isClockKnown := m.node.judgeClock(m.now())
+			return isClockKnown && m.node.Seated()
+		})
 	}
 }
 

@@ -120,6 +120,12 @@ func (n *Node) maySeal(after *blockState, k key.Public) bool {
 func (n *Node) updateSeats() {
 	v, own := n.engine.View(), n.opts.Signers()
 	isSeated := slices.ContainsFunc(own, func(s consensus.Signer) bool { return v.HasSeat(s.Public()) })
+	seat := slices.IndexFunc(v.Seats, func(s consensus.Seat) bool { return s.Key == publicOf(n.signer) })
+	silence := n.findSilence(&v, seat >= 0)
+	n.voting.silence.Store(uint32(silence))
+	n.hasTurns.Store(seat >= 0 && v.Seats[seat].Place >= 0 && silence == NotSilent && n.head != nil && n.maySeal(n.head, publicOf(n.signer)))
+
+	isSeated = isSeated && silence != WrongClock && silence != SignedAhead
 	n.seated.Store(isSeated && n.head != nil && n.maySeal(n.head, own[0].Public()))
 	if !isSeated {
 		n.reclassifyCalls(n.isLive)
@@ -145,8 +151,13 @@ func (n *Node) updateSeats() {
 	}
 }
 
-// Seated reports whether this node's delegate is elected, or will be after the next change of delegates.
+// Seated reports whether this node's delegate is elected, or will be after the next change of delegates. It is
+// false while the node must not sign because of its clock.
 func (n *Node) Seated() bool { return n.seated.Load() }
+
+// HasTurns reports whether this node can make a block with changes in this round. A node that is Seated may
+// have to wait for a handover, or for the end of its exclusion.
+func (n *Node) HasTurns() bool { return n.hasTurns.Load() }
 
 // Voters returns the keys whose signatures the network needs, ascending. Their nodes must stay peers, even if
 // the Directory has revoked the keys.

@@ -354,6 +354,8 @@ func (n *Node) Answer(ctx context.Context, _ peer.ID, data []byte) ([]byte, erro
 		return n.answerKey(ctx, q), nil
 	case reqAnchor:
 		return object.AppendHash(nil, n.findAnchor(ctx, q)), nil
+	case reqReport:
+		return n.answerReport(), nil
 	case reqOffer:
 		if offer := n.offer.Load(); offer != nil {
 			return *offer, nil

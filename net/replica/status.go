@@ -27,6 +27,10 @@ type Status struct {
 	Inputs, Tasks   int         // lengths of the queues of the loop and of the worker
 	Reorganisations uint64      // head changes that abandoned an accepted block with content, since Run began
 
+	Time    time.Time         // by this node's clock
+	Report  Report            // this node's
+	Reports map[string]Report // by peer ID
+
 	FinalWork      uint64            // height of the newest final block with content; 0 if it is not recent
 	Finals         map[string]uint64 // final height that each peer last reported, by peer ID
 	FinalElsewhere uint64            // highest height that at least one honest delegate reports as final
@@ -61,7 +65,11 @@ func (n *Node) Status(ctx context.Context) (Status, error) {
 // status implements Status. It must be called in the node's event loop.
 func (n *Node) status() Status {
 	s := Status{Status: n.engine.Status(), View: n.engine.View(), Self: publicOf(n.signer), Reorganisations: n.reorganisations}
-	s.IsSeated = n.Seated()
+	s.IsSeated, s.Time = n.Seated(), n.opts.Clock()
+	s.Report, s.Reports = n.reports()
+	if !n.voting.isClockKnown { // the engine has had no tick
+		s.Now = n.slotNow()
+	}
 	if own := n.opts.Signers(); n.signer == nil && len(own) > 0 { // it signs once it has caught up
 		s.Self = own[0].Public()
 	}

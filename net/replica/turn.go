@@ -199,8 +199,8 @@ func (n *Node) buildBlock(t *turn, result turnResult) {
 	}
 
 	state, known := n.engine.State(parent.id)
-	if !known {
-		n.calls.requeue(result.calls) // the parent's fork has been abandoned in the meantime
+	if !known || !n.trustsClock(n.opts.Clock()) {
+		n.calls.requeue(result.calls) // the parent's fork has been abandoned, or the clock has jumped, in the meantime
 		n.decline()
 		return
 	}

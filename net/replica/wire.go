@@ -32,6 +32,7 @@ const (
 	reqKey      = 4 // whether the node has a key and a hash chain: see Node.AskKey
 	reqOffer    = 5 // the state of a restored node that waits: see recovery.go
 	reqAnchor   = 6 // the anchor of a key's first hash chain
+	reqReport   = 7 // the node's time and last vote: see clock.go
 )
 
 // Bounds of messages.
@@ -242,7 +243,7 @@ func readRequest(data []byte) (*request, error) {
 	r := object.NewReader(data)
 	r.ArrayOf(4)
 	r.Version(wireVersion)
-	q := &request{kind: r.UintMax(reqAnchor)}
+	q := &request{kind: r.UintMax(reqReport)}
 	for range r.Array(consensus.MaxRun) {
 		q.hashes = append(q.hashes, r.Hash())
 	}

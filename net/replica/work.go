@@ -67,8 +67,12 @@ func (n *Node) reportWork() {
 	if n.engine == nil || !n.genesis.Prompt || n.work.foundNothing || !n.pacemaker.turnBegan.IsZero() {
 		return
 	}
+	now := n.opts.Clock()
+	if !n.trustsClock(now) {
+		return
+	}
 	n.work.isReported = n.hasWork()
-	n.step(consensus.Work{NowMillis: n.nowMillis(), Waits: n.work.isReported, Own: n.calls.hasWaiting()})
+	n.step(consensus.Work{NowMillis: uint64(now.UnixMilli()), Waits: n.work.isReported, Own: n.calls.hasWaiting()})
 }
 
 // sweep queues a sweepTask if one is due. That task drops the submissions that final blocks have decided.

@@ -79,7 +79,8 @@ type member struct {
 	isRotated atomic.Bool // the node signs with nextKey
 
 	takesNoFiles bool          // simulates a version without stored files
-	skew         time.Duration // offset of the repository's clock
+	skew         time.Duration // offset of the repository's clock alone
+	clockError   atomic.Int64  // offset of the machine's clock, as a time.Duration
 }
 
 const (
@@ -198,7 +199,7 @@ func (m *member) start() {
 	}
 	node, err := New(Options{
 		Repo: statemachine.Machine{Repo: r}, Folder: folder, Protocol: w.protocol, First: m.first(),
-		Signers: m.signers, AnchorOf: m.anchorOf,
+		Signers: m.signers, AnchorOf: m.anchorOf, Clock: m.now,
 		Peers: m, Where: w.where, Others: m.others, Remote: m.remote, Renew: m.renew, Governed: m.governed,
 		Log: slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: level})).With("node", m.name),
 	})
@@ -223,7 +224,7 @@ func (m *member) start() {
 func (m *member) options() repo.Options {
 	o := m.w.options(m.name)
 	o.Lock, o.Intake = m.lock, pausingLock{m.intake, m}
-	o.Clock = func() time.Time { return time.Now().Add(m.skew) }
+	o.Clock = func() time.Time { return m.now().Add(m.skew) }
 	return o
 }
 

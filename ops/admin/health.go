@@ -14,21 +14,22 @@ type HealthState string
 
 // The states. AtRest, AtWork and Handover are green (healthy); the others are red.
 const (
-	AtRest     HealthState = "at-rest"   // no changes are waiting
-	AtWork     HealthState = "at-work"   // waiting changes are expected to become final
-	InHandover HealthState = "handover"  // other delegates are taking over
-	NoDaemon   HealthState = "no-daemon" // no node runs here
-	Stopped    HealthState = "stopped"   // the node has failed
-	Joining    HealthState = "joining"   // the node does not have the state of the network yet
-	Behind     HealthState = "behind"    // the node lacks blocks that are final on other nodes
-	NoQuorum   HealthState = "no-quorum" // too few delegates are online or voting
-	Stalled    HealthState = "stalled"   // there is a quorum, but no block becomes final
-	Forked     HealthState = "forked"    // most writers sign on commits that the node lacks
+	AtRest     HealthState = "at-rest"     // no changes are waiting
+	AtWork     HealthState = "at-work"     // waiting changes are expected to become final
+	InHandover HealthState = "handover"    // other delegates are taking over
+	NoDaemon   HealthState = "no-daemon"   // no node runs here
+	Stopped    HealthState = "stopped"     // the node has failed
+	Joining    HealthState = "joining"     // the node does not have the state of the network yet
+	Behind     HealthState = "behind"      // the node lacks blocks that are final on other nodes
+	NoQuorum   HealthState = "no-quorum"   // too few delegates are online or voting
+	Stalled    HealthState = "stalled"     // there is a quorum, but no block becomes final
+	Forked     HealthState = "forked"      // most writers sign on commits that the node lacks
+	WrongClock HealthState = "wrong-clock" // the node signs nothing, since most delegates disagree about the time
 )
 
 // HealthStates returns all states.
 func HealthStates() []HealthState {
-	return []HealthState{AtRest, AtWork, InHandover, NoDaemon, Stopped, Joining, Behind, NoQuorum, Stalled, Forked}
+	return []HealthState{AtRest, AtWork, InHandover, NoDaemon, Stopped, Joining, Behind, NoQuorum, Stalled, Forked, WrongClock}
 }
 
 // Health is the health of a network. Its texts are sentences without a full stop, and safe for a terminal.
@@ -57,12 +58,14 @@ func (v Health) Green() bool { return v.State == AtRest || v.State == AtWork || 
 const (
 	warnNoKey     = "no-key"
 	warnDismissed = "dismissed"
+	warnNotVoting = "not-voting"
+	warnDaemonKey = "daemon-key"
 )
 
 // OwnFault returns the warning that the node of self does not do its work as a delegate, or "".
 func (v Health) OwnFault(self string) string {
 	for _, w := range v.Warnings {
-		if w.Delegate == self && (w.Code == warnNoKey || w.Code == warnDismissed) {
+		if w.Delegate == self && slices.Contains([]string{warnNoKey, warnDismissed, warnNotVoting, warnDaemonKey}, w.Code) {
 			return w.Text
 		}
 	}
@@ -82,7 +85,10 @@ func (v Health) Details() string {
 func HealthOf(n NetworkInfo) Health {
 	v := stateOf(n)
 	if n.Running {
-		v.Warnings = slices.Concat(delegateWarnings(n), peerWarnings(n), workWarnings(n, v), producerWarnings(n), markWarnings(n))
+		v.Warnings = slices.Concat(delegateWarnings(n), peerWarnings(n), clockWarnings(n), workWarnings(n, v), producerWarnings(n), markWarnings(n))
+	}
+	if n.UnlistedAddress != "" {
+		v = blameDaemonKey(n, v)
 	}
 	for _, notice := range n.Notices {
 		v.Warnings = append(v.Warnings, Warning{Code: DescribeGovernance, Text: words.Clean(notice)})
@@ -138,6 +144,10 @@ func stateOf(n NetworkInfo) Health {
 		}
 	case !n.Running:
 		return Health{State: NoDaemon, Summary: "The daemon is not running; this is the last saved state", Hint: "start it with aergo daemon"}
+	case n.Own.Silence == SilenceWrongClock:
+		return Health{
+			State: WrongClock, Summary: "Paused: this node signs nothing, because most other delegates disagree about the time", Hint: hintClocks,
+		}
 	case !n.Ready():
 		return noQuorumVerdict(n)
 	case n.IsBehind():
@@ -149,12 +159,12 @@ func stateOf(n NetworkInfo) Health {
 	case n.Waits:
 		return Health{
 			State: NoQuorum, Summary: "Waiting: too few delegates are voting to make blocks final, although enough are connected",
-			Hint: "compare their clocks with date -u, and check their logs",
+			Hint: adviseOnVotes(n),
 		}
 	case hasStalled(n) && (n.Queue.Unsettled || n.Queue.Changes > 0):
 		return Health{
 			State: Stalled, Summary: fmt.Sprintf("Stalled: changes are waiting, but no block has become final for %s", n.Queue.Stalled.Truncate(time.Second)),
-			Hint: "compare the delegates' clocks with date -u, and check their logs",
+			Hint: adviseOnVotes(n),
 		}
 	case isForked(n):
 		return Health{
@@ -174,6 +184,18 @@ func stateOf(n NetworkInfo) Health {
 
 func noQuorumVerdict(n NetworkInfo) Health {
 	online, seats, needed := n.Presence()
+	silent := 0
+	for _, d := range n.Delegates {
+		if d.Sits && !n.Reaches(d) && NodeOf(n, d.Name).Silence != "" {
+			silent++
+		}
+	}
+	if online+silent >= needed {
+		return Health{
+			State: NoQuorum, Summary: fmt.Sprintf("Waiting: too few delegates can vote: %d of %d, and %d are needed", online, seats, needed),
+			Hint: adviseOnVotes(n),
+		}
+	}
 	if seats == 1 {
 		return Health{
 			State: NoQuorum, Summary: "Waiting: the only delegate that makes blocks is offline",
@@ -185,6 +207,22 @@ func noQuorumVerdict(n NetworkInfo) Health {
 			online, seats, needed),
 		Hint: "start the other delegates' daemons, or restore the connections to them; final blocks are safe; " +
 			"if they are gone for good, see aergo network recover --help",
+	}
+}
+
+// blameDaemonKey returns the health v of a node whose daemon is not the Directory's. The other nodes turn it
+// away, so it cannot tell whether they run.
+func blameDaemonKey(n NetworkInfo, v Health) Health {
+	name := words.Clean(n.ListedName)
+	own := Warning{Code: warnDaemonKey, Delegate: name, Text: "the key of this daemon, in .daemon/identity, is not the one that the Directory has for " + name}
+	if v.State != Joining && v.State != NoQuorum {
+		v.Warnings = append(v.Warnings, own)
+		return v
+	}
+	return Health{
+		State: v.State, Summary: "Cut off: the other nodes do not know this daemon's key", Warnings: []Warning{own},
+		Hint: "restore the whole machine with aergo daemon restore, or have an administrator run this at another node: " +
+			"aergo directory add " + name + " --address " + words.Clean(n.UnlistedAddress),
 	}
 }
 
@@ -212,6 +250,8 @@ func delegateWarnings(n NetworkInfo) []Warning {
 		case !d.Sits:
 		case d.Jailed:
 			all = append(all, Warning{Code: "convicted", Delegate: name, Text: name + " signed contradictory statements, and loses its seat"})
+		case NodeOf(n, d.Name).Silence != "":
+			all = append(all, Warning{Code: warnNotVoting, Delegate: name, Text: name + " does not vote: " + describeSilence(NodeOf(n, d.Name))})
 		case n.Reaches(d):
 		case d.LacksKey:
 			text := fmt.Sprintf("the node of %s lacks the key %x, which has the seat; run aergo network replace", name, d.Key[:4])

@@ -78,6 +78,11 @@ func TestHealthOfGivesStateAndDetailsOfEachCondition(t *testing.T) {
 		{signers(3, "ann", "bob"), Forked, false, "does not have; ann, bob signed changes on commits that this node does not have"},
 		{signers(7, strings.Split("abcdefg", "")...), Forked, false, "d, e and 2 others signed changes on commits that this node does not have"},
 		{func(n *info) { signers(2, "ann", "bob")(n); n.Behind = behindBlocks }, Behind, false, "that this node does not have"},
+		{func(n *info) { n.Own.Silence = SilenceWrongClock }, WrongClock, false, "ada does not vote: most other delegates disagree with its clock"},
+		{func(n *info) { n.Peers, n.Own.Silence = n.Peers[:2], SilenceSignedAhead }, NoQuorum, false, "that block's time; dee is offline"},
+		{func(n *info) { n.Peers, n.Own.Silence = n.Peers[:2], SilenceUnexplained }, AtRest, true, "check its log; dee is offline"},
+		{func(n *info) { n.UnlistedAddress, n.ListedName = "x", "ada" }, AtRest, true, "the Directory has for ada"},
+		{func(n *info) { n.Peers, n.UnlistedAddress, n.ListedName = nil, "x", "ada" }, NoQuorum, false, "the Directory has for ada"},
 		{func(n *info) { *n = info{} }, NoDaemon, false, "the last saved state"},
 		{func(n *info) { *n = info{Joining: true} }, Joining, false, "waiting for other nodes to send the state of the network"},
 		{func(n *info) { *n = info{Joining: true, Failure: "the disk is full"} }, Stopped, false, "the disk is full"},
@@ -89,5 +94,25 @@ func TestHealthOfGivesStateAndDetailsOfEachCondition(t *testing.T) {
 		if v.State != c.state || v.Green() != c.green || !strings.HasSuffix(v.Details(), c.ends) || (v.Hint == "") != c.green {
 			t.Errorf("want %s and %q, got %+v", c.state, c.ends, v)
 		}
+	}
+}
+
+func TestHealthBlamesClocksOnlyIfTheyDiffer(t *testing.T) {
+	n := healthyNetwork()
+	n.Waits = true
+	if v := HealthOf(n); strings.Contains(v.Hint+v.Details(), "clock") {
+		t.Errorf("with equal clocks: %+v", v)
+	}
+	n.Peers[0].HasReported, n.Peers[0].IsClockOff, n.Peers[0].ClockOffset = true, true, -1500*time.Millisecond
+	if v := HealthOf(n); v.Hint != hintClocks || !strings.HasSuffix(v.Details(), "the clock of ben is 1.5s behind") {
+		t.Errorf("with a slow clock: %+v", v)
+	}
+}
+
+func TestDelegateThatDoesNotVoteIsAtFault(t *testing.T) {
+	n := healthyNetwork()
+	n.Own.Silence = SilenceUnexplained
+	if v := HealthOf(n); v.OwnFault("ada") == "" || v.OwnFault("ben") != "" {
+		t.Errorf("%+v", v)
 	}
 }

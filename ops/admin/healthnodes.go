@@ -12,11 +12,12 @@ import (
 
 // Node describes a delegate, a candidate or another node, formatted for display in a table.
 type Node struct {
-	Name, Seat    string
-	Votes, Missed string // empty for a node that only follows
-	There         bool
-	Reached       string // the round-trip time, or a status such as "offline"
-	At            string // host and port
+	Name, Seat      string
+	Votes, Missed   string // empty for a node that only follows
+	There           bool
+	Reached         string // the round-trip time, or a status such as "offline"
+	Clock, LastVote string // empty unless the node has reported
+	At              string // host and port
 }
 
 // Nodes lists delegates and candidates, and then the other nodes.
@@ -53,13 +54,16 @@ func Nodes(n NetworkInfo) []Node {
 			node.Reached = "not seen yet"
 		}
 
+		node.Clock, node.LastVote = describeReport(NodeOf(n, d.Name), n.Time)
 		all = append(all, node)
 		delete(peers, d.Name)
 	}
 
 	for _, p := range n.Peers {
 		if _, left := peers[p.Name]; left && p.Name != n.Self {
-			all = append(all, describeNode(p))
+			node := describeNode(p)
+			node.Clock, _ = describeReport(p, n.Time)
+			all = append(all, node)
 		}
 	}
 	return all

@@ -27,6 +27,9 @@ type NetworkInfo struct {
 	// Awaited names the delegates without whom a restored node cannot start, if no other node runs.
 	Awaited []string `json:",omitempty"`
 	Failure string   // the error that recently stopped the local node, if any
+	// UnlistedAddress is set if the Directory names another daemon than the one that runs the local node. It is
+	// the Directory's address with this daemon's key, and ListedName the identity that has that address.
+	UnlistedAddress, ListedName string `json:",omitempty"`
 
 	// Only a running node knows the fields below.
 
@@ -45,6 +48,8 @@ type NetworkInfo struct {
 	Delegates []NetworkDelegate
 	Coming    []string // producers of the next slots, beginning with the present one
 	Peers     []NetworkPeer
+	Own       NetworkPeer `json:",omitzero"` // this node's report
+	Time      time.Time   `json:",omitzero"` // by this node's clock
 
 	Quorum          int    // delegates needed to finalize a block; 0 for more than two thirds
 	Reorganisations uint64 // switches to another fork that abandoned changes, since the node started
@@ -124,6 +129,13 @@ func (d NetworkDelegate) Label() string {
 	return cmp.Or(d.Name, hex.EncodeToString(d.Key[:4]))
 }
 
+// The reasons why a running delegate does not vote.
+const (
+	SilenceWrongClock  = "wrong-clock"  // most other delegates disagree with its clock
+	SilenceSignedAhead = "signed-ahead" // it has signed a block for a future slot
+	SilenceUnexplained = "unexplained"  // blocks become final without it
+)
+
 // NetworkPeer is another node.
 type NetworkPeer struct {
 	Name      string // identity of the node's owner
@@ -132,6 +144,14 @@ type NetworkPeer struct {
 	RoundTrip time.Duration // 0 if unknown
 	ID        string        // ID of its daemon
 	Lags      bool          // connected, but has long lacked changes that are final locally
+
+	// The fields below come from the node's own report, which releases before 0.6 do not give.
+
+	HasReported bool          `json:",omitempty"`
+	ClockOffset time.Duration `json:",omitempty"` // how far its clock is ahead of the median of all nodes' clocks
+	IsClockOff  bool          `json:",omitempty"` // that is surely enough to cost it turns
+	LastVote    time.Time     `json:",omitzero"`  // zero if it has not voted since it started
+	Silence     string        `json:",omitempty"` // why it does not vote: one of the Silence constants, or empty
 }
 
 // Ready reports whether the node is connected to enough delegates to make blocks final.
@@ -154,10 +174,36 @@ func (n NetworkInfo) Presence() (reachable, seats, needed int) {
 	return reachable, seats, cmp.Or(n.Quorum, 2*seats/3+1)
 }
 
-// Reaches reports whether the node is, or is connected to, a node that can sign for delegate d.
+// Reaches reports whether the node is, or is connected to, a node that can sign for delegate d. One that is
+// silent for no known reason counts: only the next block can show whether it votes again.
 func (n NetworkInfo) Reaches(d NetworkDelegate) bool {
-	connected := func(p NetworkPeer) bool { return p.Connected && p.Name == d.Name }
-	return d.Name != "" && !d.Replaced && !d.LacksKey && (d.Name == n.Self || slices.ContainsFunc(n.Peers, connected))
+	p := NodeOf(n, d.Name)
+	return p.Connected && !d.Replaced && !d.LacksKey && p.Silence != SilenceWrongClock && p.Silence != SilenceSignedAhead
+}
+
+// NodeOf returns the connected node of an identity, which may be the local one, or the zero value.
+func NodeOf(n NetworkInfo, name string) NetworkPeer {
+	if name == "" {
+		return NetworkPeer{}
+	}
+	if name == n.Self {
+		n.Own.Name, n.Own.Connected = name, true
+		return n.Own
+	}
+	if i := slices.IndexFunc(n.Peers, func(p NetworkPeer) bool { return p.Connected && p.Name == name }); i >= 0 {
+		return n.Peers[i]
+	}
+	return NetworkPeer{}
+}
+
+// ReportingNodes returns, for each identity, its connected node if that has reported, the local one first.
+func ReportingNodes(n NetworkInfo) (nodes []NetworkPeer) {
+	for _, p := range append([]NetworkPeer{NodeOf(n, n.Self)}, n.Peers...) {
+		if p.Connected && p.HasReported && !slices.ContainsFunc(nodes, func(q NetworkPeer) bool { return q.Name == p.Name }) {
+			nodes = append(nodes, p)
+		}
+	}
+	return nodes
 }
 
 // Network returns the state of the repository's network that is recorded in the repository's files. A daemon

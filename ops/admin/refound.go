@@ -6,6 +6,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/go-git/go-billy/v5/util"
 
@@ -23,11 +26,12 @@ import (
 type RefoundRequest struct {
 	Gone      []string // the people who are gone for good
 	PastTerms uint64   // see directory.Network
+	Force     bool     // go on although their daemons answer
 }
 
 // Refound replaces the network of a node that is not running by a new one, which has the same branches, tags,
 // people, rights and settings, and only the surviving delegates. This node's delegate owns it. Refound
-// returns the survivors, and refuses if they still have a quorum.
+// returns the survivors, and refuses if they still have a quorum, or if one of the others answers.
 func Refound(ctx context.Context, r *plumbing.Repository, req RefoundRequest) (survivors []string, _ error) {
 	err := r.Update(ctx, "network", func(c *plumbing.Change) error {
 		l, w, err := c.Begin(ctx)
@@ -44,6 +48,9 @@ func Refound(ctx context.Context, r *plumbing.Repository, req RefoundRequest) (s
 		}
 		owner.Identity.Name = old.PersonOf(owner.Identity.Key)
 		if survivors, err = findSurvivors(ctx, r, old, owner.Identity.Name, req.Gone); err != nil {
+			return err
+		}
+		if err := checkGone(ctx, r, old, req); err != nil {
 			return err
 		}
 		changes, err := succession(ctx, r, l, survivors, req)
@@ -121,6 +128,53 @@ func findSurvivors(ctx context.Context, r *plumbing.Repository, d *directory.Dir
 				"if they are restored and wait, name one more, who joins again later")
 	}
 	return append([]string{self}, slices.DeleteFunc(survivors, func(name string) bool { return name == self })...), nil
+}
+
+// probeWait limits the wait for a daemon that is said to be gone.
+const probeWait = 10 * time.Second
+
+// checkGone fails if the daemon of a delegate who is said to be gone answers. The others may then be making
+// blocks final, and only this node be cut off.
+func checkGone(ctx context.Context, r *plumbing.Repository, d *directory.Directory, req RefoundRequest) error {
+	if req.Force || r.Opts.Dial == nil {
+		return nil
+	}
+	probing, cancel := context.WithTimeout(ctx, probeWait)
+	defer cancel()
+
+	var probes sync.WaitGroup
+	answers := make([]atomic.Bool, len(req.Gone))
+	for i, name := range req.Gone {
+		for _, address := range d.Identity(name).Addresses {
+			probes.Go(func() { answers[i].CompareAndSwap(false, isAnswering(probing, r, address)) })
+		}
+	}
+	probes.Wait()
+
+	var running []string
+	for i, name := range req.Gone {
+		if answers[i].Load() {
+			running = append(running, name)
+		}
+	}
+	if running == nil {
+		return ctx.Err()
+	}
+	return hint.With(fmt.Errorf("%w: it would split the network, since these daemons still answer: %s", directory.ErrBadChange, strings.Join(running, ", ")),
+		"nothing was changed; start your daemon, and see what aergo network status advises; or have theirs stopped first")
+}
+
+// isAnswering reports whether the daemon at an address runs. A refusal is an answer too.
+func isAnswering(ctx context.Context, r *plumbing.Repository, address string) bool {
+	if !strings.HasPrefix(address, "aergo://") {
+		return false
+	}
+	other, err := r.Opts.Dial(ctx, address)
+	if err != nil {
+		return errors.As(err, new(interface{ IsRemote() }))
+	}
+	_ = other.Close() // nothing was sent
+	return true
 }
 
 // succession returns the first changes of the Directory that succeeds that of l.

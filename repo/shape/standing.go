@@ -58,6 +58,8 @@ type NetworkStatus struct {
 
 	// ForeignSigners are the writers whose latest submission was signed on a commit that this node lacks.
 	ForeignSigners []string `json:"foreign_signers,omitempty"`
+	// ClockOffsetMicros is as in NetworkPeer, for this node.
+	ClockOffsetMicros *int64 `json:"clock_offset_micros,omitempty"`
 }
 
 // NetworkElection describes the current term, the period between two elections of delegates. It applies to
@@ -126,6 +128,9 @@ type NetworkDelegate struct {
 	Resigned      bool   `json:"resigned"`
 	Jailed        bool   `json:"jailed"`
 	Rank          int    `json:"rank"` // the governor's ranking, from 1; 0 for none
+
+	LastVote time.Time `json:"last_vote,omitzero"`
+	Silence  string    `json:"silence,omitempty"` // why it does not vote, although its node runs
 }
 
 // NetworkPeer is another node.
@@ -134,6 +139,8 @@ type NetworkPeer struct {
 	Address         string `json:"address"`
 	Connected       bool   `json:"connected"`
 	RoundTripMicros uint64 `json:"round_trip_micros"` // 0 if it is not known
+	// ClockOffsetMicros is how far its clock is ahead of the median of all nodes' clocks, if that is known.
+	ClockOffsetMicros *int64 `json:"clock_offset_micros,omitempty"`
 }
 
 // OfNetworkStatus returns the JSON form of a network's state.
@@ -153,7 +160,7 @@ func OfNetworkStatus(n repo.NetworkInfo) NetworkStatus {
 	for _, a := range n.Changes {
 		out.Changes = append(out.Changes, OfAmendment(a, time.UnixMilli(0))) // n.Changes has no expired amendments
 	}
-	out.ForeignSigners = n.ForeignSigners
+	out.ForeignSigners, out.ClockOffsetMicros = n.ForeignSigners, clockOffsetOf(n.Own)
 	out.Election = (*NetworkElection)(n.Election)
 	if n.Running {
 		_, _, out.Quorum = n.Presence()
@@ -165,13 +172,22 @@ func OfNetworkStatus(n repo.NetworkInfo) NetworkStatus {
 		out.Branches = append(out.Branches, NetworkBranch{string(b.Name), b.Final, b.FinalHeight, b.Accepted, b.AcceptedHeight})
 	}
 	for _, d := range n.Delegates {
+		node := admin.NodeOf(n, d.Name)
 		out.Delegates = append(out.Delegates, NetworkDelegate{
 			Name: d.Name, Key: hex.EncodeToString(d.Key[:]), Sits: d.Sits, Comes: d.Comes, Votes: d.Weight, Lost: d.Lost, Missed: d.Missed,
 			ExcludedUntil: d.Excluded, Resigned: d.Resigned, Jailed: d.Jailed, Rank: d.Rank,
+			LastVote: node.LastVote.UTC().Truncate(time.Millisecond), Silence: node.Silence,
 		})
 	}
 	for _, p := range n.Peers {
-		out.Peers = append(out.Peers, NetworkPeer{p.Name, p.Address, p.Connected, uint64(p.RoundTrip.Microseconds())})
+		out.Peers = append(out.Peers, NetworkPeer{p.Name, p.Address, p.Connected, uint64(p.RoundTrip.Microseconds()), clockOffsetOf(p)})
 	}
 	return out
+}
+
+func clockOffsetOf(p repo.NetworkPeer) *int64 {
+	if !p.HasReported {
+		return nil
+	}
+	return new(p.ClockOffset.Microseconds())
 }

@@ -92,23 +92,23 @@ func (s servedRepo) forwardSubmission(
 	return out, err
 }
 
-// forwardWhole passes a batch on to the first delegate that takes it, and returns refusal if none does. The
-// error wraps transfer.ErrVersion if a delegate was too old. Afterwards this node has the block of the answer.
-func (s servedRepo) forwardWhole(ctx context.Context, r *repo.Repo, b mempool.WholeBatch, refusal error) (repo.SubmitResult, error) {
+// forwardWhole passes a batch on to the first delegate that takes it, and waits until this node has the block
+// of the answer. If none does, the error is replica.ErrNoSeat, or wraps transfer.ErrVersion if one was too old.
+func (s servedRepo) forwardWhole(ctx context.Context, r *repo.Repo, b mempool.WholeBatch) (repo.SubmitResult, error) {
 	objects, err := statemachine.Machine{Repo: r}.OfferWhole(ctx, b)
 	if err != nil {
 		return repo.SubmitResult{}, err
 	}
 	var tooOld error
-	out, err := askDelegates(ctx, s, refusal, func(to *transfer.Client) (repo.SubmitResult, error) {
+	out, err := askDelegates(ctx, s, replica.ErrNoSeat, func(to *transfer.Client) (repo.SubmitResult, error) {
 		out, err := to.Commit(ctx, objects, b)
 		if errors.Is(err, transfer.ErrVersion) {
 			tooOld = err
 		}
 		return out, err
 	})
-	if errors.Is(err, refusal) {
-		return out, cmp.Or(tooOld, refusal)
+	if errors.Is(err, replica.ErrNoSeat) {
+		return out, cmp.Or(tooOld, err)
 	}
 	if !out.Block.IsZero() {
 		s.awaitBlock(ctx, r, b.Branch, out.Block)
@@ -119,6 +119,9 @@ func (s servedRepo) forwardWhole(ctx context.Context, r *repo.Repo, b mempool.Wh
 // Commit implements transfer.Committer. A batch is passed on only once.
 func (s servedRepo) Commit(ctx context.Context, from repo.Source, b mempool.WholeBatch) (repo.SubmitResult, error) {
 	m := s.d.networks.await(ctx, s.name)
+	if m == nil || !m.node.HasTurns() {
+		return repo.SubmitResult{}, explainNodeError(replica.ErrNoSeat)
+	}
 	if !m.isMember(s.peer) {
 		return repo.SubmitResult{}, fmt.Errorf("%w: only a node of the network can pass on a transaction", transfer.ErrDenied)
 	}

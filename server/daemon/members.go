@@ -131,3 +131,19 @@ func peersOf(who *directory.Identity) (ids []peer.ID) {
 	}
 	return ids
 }
+
+// findUnlisted checks that the Directory names this daemon for the node's identity. If it names another, it
+// returns the identity's name, and the address that it would need.
+func (m *membership) findUnlisted() (name, address string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if _, isListed := m.members[m.d.peers.ID()]; isListed || len(m.signers) == 0 {
+		return "", ""
+	}
+	listed, exists := m.members[m.peerByKey[m.signers[0].Public()]]
+	if !exists || listed.key != m.signers[0].Public() { // a machine that was replaced must not claim the address
+		return "", ""
+	}
+	listed.address.Peer = m.d.peers.ID()
+	return listed.identity, listed.address.String()
+}

@@ -153,7 +153,7 @@ func (n *networkSet) run(name string, r *repo.Repo, watcher *monitor.Monitor) er
 	defer func() { _ = m.net.Close() }()
 	defer statemachine.Machine{Repo: r}.SuspendSealing()() // callers can submit as soon as the node is visible, before it runs
 	stopWatching, err := watcher.Watch(n.ctx, monitor.Node{
-		Repo: r, Status: m.node.Status, Peers: m.peers, AskKey: m.askKey, Awaited: m.node.Awaited,
+		Repo: r, Status: m.node.Status, Peers: m.peers, AskKey: m.askKey, Awaited: m.node.Awaited, Unlisted: m.findUnlisted,
 	})
 	if err != nil {
 		return err
@@ -287,7 +287,8 @@ func (m *membership) options(ctx context.Context) (replica.Options, error) {
 	o = replica.Options{
 		Repo: statemachine.Machine{Repo: m.repo}, Folder: folder, Protocol: protocol, Peers: m,
 		Where: m.peerIDOf, Others: m.otherPeers, Remote: m.openRemote, Governed: m.loadMembers,
-		Signers: m.currentSigners, HasKey: m.hasKey, AnchorOf: m.anchorOf, Renew: m.renewHashChain, Admit: m.admitChange, Log: m.log,
+		Signers: m.currentSigners, HasKey: m.hasKey, AnchorOf: m.anchorOf, Renew: m.renewHashChain, Admit: m.admitChange,
+		Clock: m.repo.Inside().Opts.Clock, Log: m.log,
 	}
 	if made := backup.RestoreMark(m.repo.Inside()); made != "" {
 		m.log.Warn("starting a node from a backup", "made", made, "risk", backup.DelegateWarning)

@@ -125,12 +125,22 @@ func (t *transaction) commitInNetwork(ctx context.Context) (none repo.SubmitResu
 	defer cancel(nil)
 	go func() { cancel(awaitLongHalt(ctx, gate)) }()
 
-	out, err := m.node.Commit(ctx, t.change.Branch, func(on mempool.BaseState) (mempool.WholeBatch, error) {
-		err := t.sign(ctx, on)
-		return t.batch, err
-	})
+	inOwnTurn := func(ctx context.Context) (repo.SubmitResult, error) {
+		return m.node.Commit(ctx, t.change.Branch, func(on mempool.BaseState) (mempool.WholeBatch, error) {
+			err := t.sign(ctx, on)
+			return t.batch, err
+		})
+	}
+	first, second := inOwnTurn, t.forward
+	if !m.node.HasTurns() {
+		first, second = second, first
+	}
+	out, err := first(ctx)
 	if needsOtherDelegate(err) {
-		out, err = t.forward(ctx, explainNodeError(err))
+		out, err = second(ctx)
+	}
+	if needsOtherDelegate(err) {
+		return none, &mempool.BusyError{Reason: "no delegate takes the transaction: " + err.Error(), RetryAfter: time.Second}
 	}
 	if errors.Is(err, context.Canceled) && ctx.Err() != nil {
 		return none, context.Cause(ctx)
@@ -150,9 +160,9 @@ func awaitLongHalt(ctx context.Context, gate *mempool.Gate) error {
 	}
 }
 
-// forward signs the change on the final head, which every delegate has, and passes it on. It returns refusal
-// if no delegate takes it.
-func (t *transaction) forward(ctx context.Context, refusal error) (none repo.SubmitResult, _ error) {
+// forward signs the change on the final head, which every delegate has, and passes it on. It returns
+// replica.ErrNoSeat if no delegate takes it.
+func (t *transaction) forward(ctx context.Context) (none repo.SubmitResult, _ error) {
 	base, err := mempool.HeadStateOf(ctx, t.repo.Inside(), t.change.Branch)
 	if err != nil {
 		return none, err
@@ -164,7 +174,7 @@ func (t *transaction) forward(ctx context.Context, refusal error) (none repo.Sub
 		return repo.SubmitResult{State: repo.SubmissionFinal}, nil
 	}
 
-	out, err := t.served().forwardWhole(ctx, t.repo, t.batch, refusal)
+	out, err := t.served().forwardWhole(ctx, t.repo, t.batch)
 	if !errors.Is(err, transfer.ErrVersion) || !t.fitsSubmission() {
 		return out, err
 	}

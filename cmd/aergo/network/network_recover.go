@@ -25,6 +25,7 @@ type RecoveredJSON struct {
 
 func newNetworkRecover(a Commands) *cobra.Command {
 	var gone []string
+	var force bool
 	c := &cobra.Command{
 		Use:   "recover",
 		Short: "Go on after a node has lost its votes, or a network its quorum",
@@ -39,16 +40,18 @@ With --without, found a new network in place of one that has lost too many
 delegates for good. It has the same branches, people, rights and settings, and
 you own it. Run it at one survivor only, the one with the newest commits, and
 only if the others can never return: nothing joins two networks again. The other
-survivors join anew, and clones and proofs must trust the new network.`,
+survivors join anew, and clones and proofs must trust the new network. The
+command refuses while the daemon of one of the named delegates answers.`,
 		Example: "  aergo network recover\n  aergo network recover --without cyd,dee",
 		Args:    cli.ExpectArgs(0, 0),
-		RunE:    func(c *cobra.Command, _ []string) error { return a.recoverNetwork(c.Context(), gone) },
+		RunE:    func(c *cobra.Command, _ []string) error { return a.recoverNetwork(c.Context(), gone, force) },
 	}
 	c.Flags().StringSliceVar(&gone, "without", nil, "found a new network without the delegates in `NAMES`, and revoke their keys")
+	c.Flags().BoolVar(&force, "force", false, "with --without, split from delegates whose daemons still run")
 	return c
 }
 
-func (a Commands) recoverNetwork(ctx context.Context, gone []string) error {
+func (a Commands) recoverNetwork(ctx context.Context, gone []string, force bool) error {
 	n, err := a.fetchNetworkStatus(ctx)
 	if err != nil {
 		return err
@@ -58,7 +61,7 @@ func (a Commands) recoverNetwork(ctx context.Context, gone []string) error {
 			fmt.Errorf("network recover: %w: the node is running", repo.ErrDelegated))
 	}
 	if len(gone) > 0 {
-		return a.refound(ctx, gone)
+		return a.refound(ctx, gone, force)
 	}
 
 	err = a.WithFolder(ctx, func(r *repo.Repo) error {
@@ -77,7 +80,7 @@ func (a Commands) recoverNetwork(ctx context.Context, gone []string) error {
 	return a.UI.Result(RecoveredJSON{Trust: n.Trust}, "Discarded this node's record of its votes; start the daemon again\n")
 }
 
-func (a Commands) refound(ctx context.Context, gone []string) error {
+func (a Commands) refound(ctx context.Context, gone []string, force bool) error {
 	var out RecoveredJSON
 	err := a.WithFolder(ctx, func(r *repo.Repo) error {
 		folder, err := r.NetworkFolder()
@@ -88,7 +91,7 @@ func (a Commands) refound(ctx context.Context, gone []string) error {
 		if err != nil && !errors.Is(err, replica.ErrDamaged) {
 			return err
 		}
-		out.Delegates, err = admin.Refound(ctx, r.Inside(), admin.RefoundRequest{Gone: gone, PastTerms: terms})
+		out.Delegates, err = admin.Refound(ctx, r.Inside(), admin.RefoundRequest{Gone: gone, PastTerms: terms, Force: force})
 		return err
 	})
 	if err != nil {

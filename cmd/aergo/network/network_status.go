@@ -182,6 +182,8 @@ func describeLocalNode(n repo.NetworkInfo) string {
 	switch {
 	case n.Self == "":
 		return "This node only follows the delegates: its key is not in the Directory"
+	case n.Own.Silence != "":
+		return "This node has the seat of " + ui.Clean(n.Self) + ", but does not vote"
 	case n.Seated:
 		return "This node produces blocks as " + ui.Clean(n.Self)
 	}
@@ -207,9 +209,10 @@ func printNodes(s *ui.Streams, n repo.NetworkInfo) {
 	s.Printf("\n")
 
 	t := s.Table(ui.Column{Title: "NAME"}, ui.Column{Title: "SEAT"}, ui.Column{Title: "VOTES", Right: true},
-		ui.Column{Title: "MISSED", Right: true}, ui.Column{Title: "ROUND TRIP", Right: true}, ui.Column{Title: "AT"})
+		ui.Column{Title: "MISSED", Right: true}, ui.Column{Title: "LAST VOTE", Right: true}, ui.Column{Title: "CLOCK", Right: true},
+		ui.Column{Title: "ROUND TRIP", Right: true}, ui.Column{Title: "AT"})
 	for _, one := range admin.Nodes(n) {
-		t.Row(one.Name, one.Seat, one.Votes, one.Missed, one.Reached, one.At)
+		t.Row(one.Name, one.Seat, one.Votes, one.Missed, one.LastVote, one.Clock, one.Reached, one.At)
 	}
 	t.Close()
 

@@ -89,7 +89,15 @@ func (s Source) BackUpToFile(ctx context.Context, path string) (Result, error) {
 		return Result{}, err
 	}
 	made, err := backup.Copy(ctx, s.files(), backup.ToFile(cli.OpenFolder(filepath.Dir(path)), filepath.Base(path)))
+	s.noteNodeKeys(made, err)
 	return Result{made, path}, err
+}
+
+// noteNodeKeys warns that the backup of a node's repository does not bring its machine back.
+func (s Source) noteNodeKeys(made backup.Result, err error) {
+	if err == nil && made.IsNode {
+		s.app.UI.Note("this backup lacks the keys of the delegate and of its daemon; aergo daemon backup saves a whole node")
+	}
 }
 
 // BackUpToSeries adds a backup to a folder of backups, and keeps the newest keep of them, or all if that is
@@ -108,6 +116,7 @@ func (s Source) BackUpToSeries(ctx context.Context, path string, keep int) (Resu
 	}
 	defer unlock()
 	made, err := backup.Copy(ctx, s.files(), backup.ToSeries(cli.OpenFolder(path), keep))
+	s.noteNodeKeys(made, err)
 	return Result{made, filepath.Join(path, made.Archive)}, err
 }
 
