@@ -42,8 +42,8 @@ func (m *member) signLines(as string, lines ...string) SignFunc {
 	}
 }
 
-// TestCommitsKeepTheirAnswersThroughPartitions has clients at all nodes commit pairs of rows while the network
-// splits and heals. Every answer must be true in the end.
+// TestCommitsKeepTheirAnswersThroughPartitions has clients at all nodes commit pairs of rows while the
+// network splits and heals. Every answer must be true in the end.
 func TestCommitsKeepTheirAnswersThroughPartitions(t *testing.T) {
 	onEachEngine(t, func(t *testing.T, engine string) {
 		w, rng := newWorldWithEngine(t, engine, 4), random.New(t)
@@ -81,7 +81,8 @@ func TestCommitsKeepTheirAnswersThroughPartitions(t *testing.T) {
 			}
 			seen[answer.State]++
 		}
-		if t.Log(seen); seen[repo.SubmissionFinal] == 0 {
+		t.Log(seen)
+		if seen[repo.SubmissionFinal] == 0 {
 			t.Error("no commit is final")
 		}
 		w.checkIntact()

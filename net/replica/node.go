@@ -59,8 +59,8 @@ type Options struct {
 	Signers func() []consensus.Signer
 	// HasKey answers AskKey of other nodes. It may be nil.
 	HasKey func(ctx context.Context, k key.Public, anchor object.Hash) bool
-	// AnchorOf returns the anchor of the first hash chain of a key, or zero if this node lacks the key. It may
-	// be nil.
+	// AnchorOf returns the anchor of the first hash chain of a key, or zero if this node lacks the key. It
+	// may be nil.
 	AnchorOf func(ctx context.Context, k key.Public) object.Hash
 	// Admit may refuse a signed change of the Directory before this node passes it on. It may be nil.
 	Admit func(ctx context.Context, s repo.Submission) error

@@ -151,8 +151,8 @@ func (n *Node) updateSeats() {
 	}
 }
 
-// Seated reports whether this node's delegate is elected, or will be after the next change of delegates. It is
-// false while the node must not sign because of its clock.
+// Seated reports whether this node's delegate is elected, or will be after the next change of delegates. It
+// is false while the node must not sign because of its clock.
 func (n *Node) Seated() bool { return n.seated.Load() }
 
 // HasTurns reports whether this node can make a block with changes in this round. A node that is Seated may

@@ -27,8 +27,8 @@ type NetworkInfo struct {
 	// Awaited names the delegates without whom a restored node cannot start, if no other node runs.
 	Awaited []string `json:",omitempty"`
 	Failure string   // the error that recently stopped the local node, if any
-	// UnlistedAddress is set if the Directory names another daemon than the one that runs the local node. It is
-	// the Directory's address with this daemon's key, and ListedName the identity that has that address.
+	// UnlistedAddress is set if the Directory names another daemon than the one that runs the local node. It
+	// is the Directory's address with this daemon's key, and ListedName the identity that has that address.
 	UnlistedAddress, ListedName string `json:",omitempty"`
 
 	// Only a running node knows the fields below.

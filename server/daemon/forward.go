@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"aergo/internal/problem"
 	"aergo/net/peer"
 	"aergo/net/replica"
 	"aergo/net/statemachine"
@@ -93,7 +94,8 @@ func (s servedRepo) forwardSubmission(
 }
 
 // forwardWhole passes a batch on to the first delegate that takes it, and waits until this node has the block
-// of the answer. If none does, the error is replica.ErrNoSeat, or wraps transfer.ErrVersion if one was too old.
+// of the answer. If none does, the error is replica.ErrNoSeat, or wraps transfer.ErrVersion if one was too
+// old.
 func (s servedRepo) forwardWhole(ctx context.Context, r *repo.Repo, b mempool.WholeBatch) (repo.SubmitResult, error) {
 	objects, err := statemachine.Machine{Repo: r}.OfferWhole(ctx, b)
 	if err != nil {
@@ -123,7 +125,8 @@ func (s servedRepo) Commit(ctx context.Context, from repo.Source, b mempool.Whol
 		return repo.SubmitResult{}, explainNodeError(replica.ErrNoSeat)
 	}
 	if !m.isMember(s.peer) {
-		return repo.SubmitResult{}, fmt.Errorf("%w: only a node of the network can pass on a transaction", transfer.ErrDenied)
+		err := fmt.Errorf("%w: only a node of the network can pass on a transaction", transfer.ErrDenied)
+		return repo.SubmitResult{}, problem.Mark(err, transfer.ErrNoSeat) // another delegate may know a new node already
 	}
 	out, err := withRepo(ctx, s, func(r *repo.Repo) (repo.SubmitResult, error) {
 		whole, err := statemachine.Machine{Repo: r}.FetchWhole(ctx, from, b)

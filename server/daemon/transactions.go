@@ -111,20 +111,32 @@ func (t *transaction) await(ctx context.Context, s repo.SubmitResult) repo.Submi
 	return out
 }
 
-// commitInNetwork commits in this node's turn, or else in that of a delegate.
-func (t *transaction) commitInNetwork(ctx context.Context) (none repo.SubmitResult, _ error) {
+// commitInNetwork commits in a network, and waits a while if that is unhealthy.
+func (t *transaction) commitInNetwork(ctx context.Context) (out repo.SubmitResult, err error) {
 	gate := mempool.Of(t.repo.Inside()).Gate()
-	if err := mempool.Retry(ctx, healthWait, nil, gate.CheckHalt); err != nil {
-		return none, err
-	}
-	m := t.d.networks.await(ctx, t.repository)
-	if m == nil {
-		return none, explainNodeError(replica.ErrStopped)
-	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() { cancel(awaitLongHalt(ctx, gate)) }()
 
+	err = mempool.Retry(ctx, healthWait, nil, func() (err error) {
+		if err := gate.CheckHalt(); err != nil {
+			return err
+		}
+		out, err = t.commitAtDelegate(ctx)
+		return err
+	})
+	if errors.Is(err, context.Canceled) && ctx.Err() != nil {
+		return out, context.Cause(ctx)
+	}
+	return out, err
+}
+
+// commitAtDelegate commits in this node's turn or in that of another, whichever has turns now.
+func (t *transaction) commitAtDelegate(ctx context.Context) (none repo.SubmitResult, _ error) {
+	m := t.d.networks.await(ctx, t.repository)
+	if m == nil {
+		return none, explainNodeError(replica.ErrStopped)
+	}
 	inOwnTurn := func(ctx context.Context) (repo.SubmitResult, error) {
 		return m.node.Commit(ctx, t.change.Branch, func(on mempool.BaseState) (mempool.WholeBatch, error) {
 			err := t.sign(ctx, on)
@@ -141,9 +153,6 @@ func (t *transaction) commitInNetwork(ctx context.Context) (none repo.SubmitResu
 	}
 	if needsOtherDelegate(err) {
 		return none, &mempool.BusyError{Reason: "no delegate takes the transaction: " + err.Error(), RetryAfter: time.Second}
-	}
-	if errors.Is(err, context.Canceled) && ctx.Err() != nil {
-		return none, context.Cause(ctx)
 	}
 	return out, err
 }

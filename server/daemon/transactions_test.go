@@ -73,6 +73,15 @@ func TestCommitsAtAnyNodeAreFinalOrLeaveNothing(t *testing.T) {
 	}
 	everywhere("SELECT count(*), (SELECT count(*) FROM aergo_excluded) FROM bookings", "[1 0]")
 
+	t.Log("a lock that other nodes cannot see still guards what was read under it")
+	for i, c := range clients {
+		c.check(t, "BEGIN ISOLATION LEVEL READ COMMITTED; SELECT FROM seats WHERE id = 3 FOR UPDATE; SELECT count(*) FROM bookings WHERE seat = 3", "[0]")
+		c.check(t, fmt.Sprintf("INSERT INTO bookings VALUES (3%d, 3, NULL, true)", i), "INSERT 0 1")
+	}
+	if got := race(clients, func(int) string { return "COMMIT" }); got != "[40001 40001 COMMIT]" {
+		t.Error(got)
+	}
+
 	t.Log("no two clients are shown the same value of a counter")
 	side.check(t, "CREATE TABLE hits (id int PRIMARY KEY, n int); INSERT INTO hits VALUES (1, 0)", "INSERT 0 1")
 	everywhere("SELECT n FROM hits", "[0]")

@@ -38,9 +38,10 @@ type txBlock struct {
 	checksReads  bool            // COMMIT validates the rows read, as SERIALIZABLE does
 
 	// The state of READ COMMITTED; see readcommitted.go.
-	writeLocks []locks.Request
-	isCurrent  bool // the transaction has read the newest state for the current statement
-	isStranded bool // the changes cannot move to the newest state
+	writeLocks    []locks.Request
+	isCurrent     bool // the transaction has read the newest state for the current statement
+	hasLockedRows bool // by FOR UPDATE or its like
+	isStranded    bool // the changes cannot move to the newest state
 }
 
 type savepoint struct {
@@ -173,7 +174,7 @@ func (s *session) writeChanges(ctx context.Context, message string) (done databa
 	if b.tx == nil {
 		return done, nil
 	}
-	opts := database.CommitOptions{Message: message, Redo: s.redo(), Claims: s.claims()}
+	opts := database.CommitOptions{Message: message, Redo: s.redo(), Claims: s.claims(), HoldsLocks: len(b.locks) > 0 || b.hasLockedRows}
 	if s.settings.readsCommitted() {
 		opts.ReadsCommitted = true
 	} else if err := s.lockForCommit(ctx); err != nil {

@@ -156,6 +156,7 @@ func (l *statementLocker) lockTogether(row pgtable.SelectedRow, wait bool) error
 		}
 		return l.lock(parentLock, row.Parents[i-1], locks.Update, wait)
 	}
+	l.session.block.hasLockedRows = true
 	held := &l.session.block.writeLocks
 	for i, before := 0, len(*held); i <= len(row.Parents); i++ {
 		err := take(i, false)

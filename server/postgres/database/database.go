@@ -14,7 +14,6 @@ import (
 	"aergo/internal/problem"
 	"aergo/ops/edit"
 	"aergo/repo"
-	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/sql/sqledit"
 	"aergo/sql/sqlquery"
@@ -143,16 +142,17 @@ type Writer interface {
 // Transaction is a transaction on a database. It keeps the repository open until Close.
 type Transaction struct {
 	*sqledit.Transaction
-	db        *Database
-	opened    *repo.Repo // as Open has returned it
-	repo      *repo.Repo // on the branch
-	revisions *revisionResolver
-	release   func()
-	retained  int      // number of extra Close calls that Retain requires
-	branch    ref.Name // empty for a revision
-	scope     string
-	hasPool   bool   // the transaction sees the branch's uncommitted changes, and adds to them
-	began     uint64 // the WriteLog's clock when the state was read
+	db          *Database
+	opened      *repo.Repo // as Open has returned it
+	repo        *repo.Repo // on the branch
+	revisions   *revisionResolver
+	release     func()
+	retained    int      // number of extra Close calls that Retain requires
+	branch      ref.Name // empty for a revision
+	scope       string
+	hasPool     bool   // the transaction sees the branch's uncommitted changes, and adds to them
+	began       uint64 // the WriteLog's clock when the state was read
+	firstHeight uint64 // of the branch's head when the transaction began
 }
 
 // Begin begins a transaction on the current state of the database. ctx governs the whole transaction.
@@ -201,6 +201,7 @@ func (t *Transaction) begin(ctx context.Context) (err error) {
 		return err
 	}
 	t.markServed()
+	t.firstHeight = now.Head.Height
 	t.moveTo(now)
 	t.Transaction, err = sqledit.Begin(ctx, sqledit.Options{
 		Repo: t.repo.Inside(), Base: now.Base, Source: sqlquery.WithResolver(source{t.repo, t.branch}, at.resolve, at.state),
@@ -330,91 +331,6 @@ func (t *Transaction) Schema(ctx context.Context, name string) (*table.Schema, e
 		return nil, err
 	}
 	return t.repo.Schema(ctx, name, "")
-}
-
-// CommitResult is the outcome of a commit.
-type CommitResult struct {
-	repo.PendingSummary
-	Block object.Hash // the block with the changes; zero if they are pending
-	Split bool        // the changes were split into several ledger transactions
-}
-
-// CommitOptions say how a transaction is committed.
-type CommitOptions struct {
-	sqledit.WriteOptions
-	Message string // used if the Writer makes a block
-	// Claims are logged with the keys of the written rows, for IsWrittenSince.
-	Claims [][]byte
-	// Redo, if not nil, is called when the transaction conflicts with a concurrent commit. It runs the
-	// statements again, after the transaction has restarted on a state that no other writer can change.
-	Redo func() error
-}
-
-// Commit writes the changes, if there are any.
-func (t *Transaction) Commit(ctx context.Context, opts CommitOptions) (out CommitResult, err error) {
-	if !t.HasChanges() {
-		return out, nil
-	}
-	if err := t.MayWrite(ctx); err != nil {
-		return out, err
-	}
-
-	writeOpts := opts.WriteOptions
-	writeOpts.AsOne = writeOpts.AsOne || !t.db.IsOwn
-	writeOpts.Guarded = !t.db.IsOwn && t.repo.IsDelegated() // a delegate may apply it to a later state
-
-	log, commit, split := t.db.Log, new(loggedCommit), false
-	defer log.finish(commit)
-	attempts := 0
-	write := func(s *edit.Script) (err error) {
-		attempts++
-		if attempts == 1 {
-			writeOpts.Serializable = writeOpts.Serializable || !opts.ReadsCommitted && t.IsWrittenSince(t.WrittenKeys())
-			split, err = t.WriteTo(ctx, s, writeOpts)
-		}
-		if attempts > 1 || errors.Is(err, sqledit.ErrOvertaken) && opts.Redo != nil {
-			split, err = t.redo(ctx, s, writeOpts, opts.Redo)
-		}
-		if err != nil {
-			return err
-		}
-		log.add(commit, t.Scope(), append(t.WrittenKeys(), opts.Claims...))
-		return nil
-	}
-	for {
-		out, err = t.db.Writer.Write(ctx, t.repo, Change{Branch: t.branch, Message: opts.Message, Write: write, IsSerializable: opts.Serializable})
-		if !errors.Is(err, errRejected) || attempts >= maxAttempts {
-			out.Split = split
-			return out, err
-		}
-	}
-}
-
-// maxAttempts limits how often a transaction is submitted when concurrent submissions keep conflicting with
-// it.
-const maxAttempts = 16
-
-// redo restarts the transaction on the state on which the script s is based, calls run to repeat the
-// transaction's statements, and writes the resulting changes to s. Without run, the statements are replayed,
-// and must give the results that the client has seen.
-func (t *Transaction) redo(ctx context.Context, s *edit.Script, writeOpts sqledit.WriteOptions, run func() error) (split bool, err error) {
-	now, err := s.Base()
-	if err != nil {
-		return false, err
-	}
-	if run == nil {
-		if err := t.Rebase(now, t.Position()); err != nil {
-			return false, err
-		}
-		return t.WriteTo(ctx, s, writeOpts)
-	}
-	if err := t.Rebase(now, sqledit.Savepoint{}); err != nil {
-		return false, err
-	}
-	if err := run(); err != nil || !t.HasChanges() {
-		return false, err
-	}
-	return t.WriteTo(ctx, s, writeOpts)
 }
 
 // Retain increments the transaction's reference count: its state stays readable until Close has been called
