@@ -30,6 +30,7 @@ func Nodes(n NetworkInfo) []Node {
 	}
 
 	var all []Node
+	isListed := map[string]bool{n.Self: true} // an identity has two rows while its key is replaced
 	for _, d := range n.Delegates {
 		if d.Replaced {
 			if d.Sits {
@@ -56,11 +57,11 @@ func Nodes(n NetworkInfo) []Node {
 
 		node.Clock, node.LastVote = describeReport(NodeOf(n, d.Name), n.Time)
 		all = append(all, node)
-		delete(peers, d.Name)
+		isListed[d.Name] = true
 	}
 
 	for _, p := range n.Peers {
-		if _, left := peers[p.Name]; left && p.Name != n.Self {
+		if !isListed[p.Name] {
 			node := describeNode(p)
 			node.Clock, _ = describeReport(p, n.Time)
 			all = append(all, node)
