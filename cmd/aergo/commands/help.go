@@ -29,9 +29,9 @@ func everydayCommands() []helpSection {
 	return []helpSection{
 		{"Start:", []string{"init", "clone"}},
 		{"Change data:", []string{"add", "sql", "commit", "undo"}},
-		{"Look:", []string{"status", "diff", "log", "ls", "web"}},
+		{"Look:", []string{"status", "diff", "log", "web"}},
 		{"Branch and merge:", []string{"branch", "checkout", "merge", "conflicts", "resolve"}},
-		{"Work with others:", []string{"invite", "pull", "push", "sync"}},
+		{"Work with others:", []string{"share", "invite", "pull", "push", "sync"}},
 	}
 }
 
@@ -112,7 +112,7 @@ func printUsage(c *cobra.Command) error {
 		fmt.Fprintf(w, "\nExamples:\n%s\n", cli.Requote(runtime.GOOS, c.Example))
 	}
 	printSections(c, []helpSection{{"Commands:", commandNames(c, (*cobra.Command).IsAvailableCommand)}})
-	printOptions(w, "Options:", c.LocalFlags())
+	printOwnOptions(w, "Options:", c)
 	printOptions(w, "Global options:", c.InheritedFlags())
 	return nil
 }
@@ -162,6 +162,15 @@ func printSections(parent *cobra.Command, sections []helpSection) {
 		for _, name := range section.names {
 			fmt.Fprintln(w, ui.Hang("  "+ui.Pad(name, width+2), summaries[name], helpColumns))
 		}
+	}
+}
+
+// printOwnOptions prints a command's ordinary options under title, and then the others by their purpose.
+func printOwnOptions(w io.Writer, title string, c *cobra.Command) {
+	ordinary, groups := groupOptions(c)
+	printOptions(w, title, ordinary)
+	for _, g := range groups {
+		printOptions(w, g.title, g.flags)
 	}
 }
 

@@ -82,7 +82,7 @@ func describe(c *cobra.Command) string {
 	var text strings.Builder
 	text.WriteString(cmp.Or(c.Long, c.Short+".") + "\n")
 	if !c.IsAdditionalHelpTopicCommand() {
-		printOptions(&text, "# OPTIONS", c.LocalFlags())
+		printOwnOptions(&text, "# OPTIONS", c)
 		printOptions(&text, "# GLOBAL OPTIONS", c.InheritedFlags())
 	}
 	return text.String()

@@ -40,7 +40,12 @@ const welcome = `aergo is version control for tables that several people change.
   aergo merge feature                      merge the branch, cell by cell
   aergo undo                               undo the last command
 
-  aergo demo                               see all of this in a second
+  aergo share /mnt/team/prices             share it through a folder, or git+URL
+  aergo invite --accept CODE               let in a colleague, who has cloned it
+                                           and run aergo invite --request
+  aergo sync                               exchange your changes
+
+  aergo demo                               see aergo at work
   aergo help                               list the everyday commands
   aergo help from-git                      compare them with git's
 `

@@ -1,8 +1,12 @@
 package commands
 
 import (
+	"path"
 	"strings"
 	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
@@ -33,4 +37,42 @@ func TestListsNameCommands(t *testing.T) {
 			t.Errorf("no command %q", name)
 		}
 	}
+}
+
+func TestHelpListsAtMostTwelveOptionsTogether(t *testing.T) {
+	unused := optionGroups()
+	var check func(c *cobra.Command)
+	check = func(c *cobra.Command) {
+		c.InitDefaultHelpFlag()
+		ordinary, groups := groupOptions(c)
+		for _, list := range append(groups, optionList{"Options:", ordinary}) {
+			if n := countOptions(list.flags, "*"); n > 12 {
+				t.Errorf("%s: %d under %q; group them in optionGroups", c.CommandPath(), n, list.title)
+			}
+		}
+		for _, g := range unused[commandName(c)] {
+			for pattern := range strings.FieldsSeq(g.patterns) {
+				if countOptions(c.LocalFlags(), pattern) == 0 {
+					t.Errorf("%s has no option %s", c.CommandPath(), pattern)
+				}
+			}
+		}
+		delete(unused, commandName(c))
+		for _, child := range c.Commands() {
+			check(child)
+		}
+	}
+	check(NewRoot(&cli.App{UI: &ui.Streams{}}))
+	if len(unused) > 0 {
+		t.Errorf("groups of no command: %v", unused)
+	}
+}
+
+func countOptions(flags *pflag.FlagSet, pattern string) (n int) {
+	flags.VisitAll(func(f *pflag.Flag) {
+		if ok, _ := path.Match(pattern, f.Name); ok && !f.Hidden {
+			n++
+		}
+	})
+	return n
 }
