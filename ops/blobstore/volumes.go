@@ -361,6 +361,9 @@ func (s *Volumes) put(ctx context.Context, objects iter.Seq[piece]) error {
 			continue
 		}
 		written++
+		if v.location == OwnLocation && s.repo.JoinsAtOnce() && v.disk.IsJoinDue() { // others may share another volume
+			_ = v.disk.JoinSmall(ctx) // the objects are durable, and a failed join loses nothing
+		}
 	}
 	if written == 0 || ctx.Err() != nil {
 		return failed

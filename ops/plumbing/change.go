@@ -117,13 +117,17 @@ func (c *Change) run(ctx context.Context, op string, fn func(c *Change) error) (
 	return nil
 }
 
-// joinPacks joins small packs, so that a long series of small changes does not leave ever more of them. It
-// does nothing in a daemon, which joins packs in the background, or in an object store, where it would have
-// to download and upload them.
+// joinPacks keeps a long series of small changes from leaving ever more small, unsorted packs.
 func (c *Change) joinPacks(ctx context.Context) {
-	if r := c.Repo; c.committed && r.Capabilities().Persists && r.Capabilities().Attended && r.IsDurableWhenSynced() {
+	if r := c.Repo; c.committed && r.JoinsAtOnce() && r.Store.IsJoinDue() {
 		_ = r.Store.JoinSmall(ctx) // the change is durable, and a failed join loses nothing
 	}
+}
+
+// JoinsAtOnce reports whether a writer joins small packs itself. A daemon does that in the background, and in
+// an object store they would have to be downloaded and uploaded.
+func (r *Repository) JoinsAtOnce() bool {
+	return r.Capabilities().Persists && r.Capabilities().Attended && r.IsDurableWhenSynced()
 }
 
 // Begin returns the ledger and an object writer that is committed with the change. Repeated calls return the

@@ -32,6 +32,7 @@ type Store interface {
 	Compact(ctx context.Context, keep func(object.Hash) bool) error
 	Evacuate() (*store.Evacuation, error)
 	Join(ctx context.Context) error
+	IsJoinDue() bool
 	JoinSmall(ctx context.Context) error
 	Fsck(ctx context.Context, fn func(*store.CorruptError) error) (store.Stats, error)
 	Repair(ctx context.Context) (store.RepairResult, error)

@@ -12,103 +12,41 @@ import (
 )
 
 // Compact removes the objects for which keep returns false, and frees their space. A pack is rewritten if it
-// holds garbage, was compressed fast or lightly, is still open to appends, or is small. The objects of these
-// packs are copied into new sealed packs, and the old packs are removed once the new ones are durable. A
-// crash loses nothing: at worst some objects are stored twice until the next Compact. It does nothing if
-// there is nothing to gain.
+// holds garbage or unsorted small commits, was compressed fast or lightly, is still open to appends, or is
+// small. The objects of these packs are sorted into new sealed packs, and the old packs are removed once the
+// new ones are durable. A crash loses nothing: at worst some objects are stored twice until the next Compact.
+// It does nothing if there is nothing to gain.
 //
 // The caller must hold the repository's lock, and keep must be deterministic. Every copied object is
 // verified; on the first damage Compact returns a *CorruptError and removes nothing.
 func (d *Disk) Compact(ctx context.Context, keep func(object.Hash) bool) error {
-	return d.compact(ctx, keep, false, anyPack, d.planCompaction)
+	return d.compact(ctx, compaction{
+		keep: keep, isWanted: anyPack, isVerbatim: func(*pack) bool { return false },
+		plan: func(packs []*pack, keep func(object.Hash) bool) (_, _ []*pack) {
+			return d.planCompaction(packs, keep, d.wouldShrink)
+		},
+	})
 }
 
-// Join is like a Compact that keeps every object, but it copies frames (compressed groups of objects) without
-// decompressing them, once their checksums match. It verifies and repacks only frames that are small, used
-// fast compression or hold a duplicate object. It does not read the indexes of large, well compressed packs.
-func (d *Disk) Join(ctx context.Context) error {
-	if err := d.refresh(); err != nil {
-		return err
-	}
-	d.mu.RLock()
-	older := slices.Clone(d.packs[:max(len(d.packs)-1, 0)])
-	d.mu.RUnlock()
-
-	stays := map[*packHandle]bool{}
-	for _, p := range older {
-		stays[p.packHandle] = !d.isSmall(p) && !d.wasCompressedFast(p)
-	}
-	return d.compact(ctx, keepAll, true, func(p *pack) bool { return !stays[p.packHandle] }, d.planCompaction)
+// compaction says which packs to replace by new ones, and how.
+type compaction struct {
+	keep       func(object.Hash) bool
+	isWanted   func(*pack) bool // the packs that plan gets, which must include an unsealed one
+	plan       func(packs []*pack, keep func(object.Hash) bool) (kept, rewritten []*pack)
+	isVerbatim func(*pack) bool // its frames are copied without recompression where possible
 }
 
-func keepAll(object.Hash) bool { return true }
-
-const (
-	// manySmallPacks is the minimum number of small packs that makes JoinSmall join them.
-	manySmallPacks = 16
-	// joinedPacks bounds the work of JoinSmall, which fills at most about this many packs.
-	joinedPacks = 4
-)
-
-// JoinSmall is a Join that is cheap enough to run after every commit. It does nothing unless the commit has
-// sealed (closed to appends) a small pack and there are many small packs. It then rewrites only the newest
-// small packs. The resulting packs are large, so an object is usually copied only once.
-func (d *Disk) JoinSmall(ctx context.Context) error {
-	d.mu.RLock()
-	n := len(d.packs)
-	isDue := n >= manySmallPacks && d.packs[n-1].sealed && d.isSmall(d.packs[n-1]) && d.countSmall() >= manySmallPacks
-	d.mu.RUnlock()
-	if !isDue {
-		return nil
-	}
-	return d.compact(ctx, keepAll, true, d.isSmall, d.planSmallJoin)
-}
-
-// countSmall returns the number of small packs. The caller holds the lock.
-func (d *Disk) countSmall() (n int) {
-	for _, p := range d.packs {
-		if d.isSmall(p) {
-			n++
-		}
-	}
-	return n
-}
-
-// planSmallJoin chooses the packs that JoinSmall combines: the newest small packs, up to a limit on their
-// total size. It is a compactionPlanner.
-func (d *Disk) planSmallJoin(packs []*pack, _ func(object.Hash) bool, _ bool) (kept, rewritten []*pack) {
-	budget := joinedPacks * d.opt.SealPackBytes
-	for _, p := range slices.Backward(packs) {
-		if budget > 0 {
-			rewritten = append(rewritten, p)
-			budget -= p.size
-		} else {
-			kept = append(kept, p)
-		}
-	}
-	slices.Reverse(rewritten)
-	return kept, rewritten
-}
-
-// A compactionPlanner divides packs into the packs to keep and the packs to rewrite. It returns the packs to
-// rewrite in the order of rewriting. asTheyLie is set if the packs' frames will be copied without being
-// compressed again.
-type compactionPlanner func(packs []*pack, keep func(object.Hash) bool, asTheyLie bool) (kept, rewritten []*pack)
-
-// compact rewrites the packs that plan chooses among the wanted ones, which must include the last pack.
-func (d *Disk) compact(
-	ctx context.Context, keep func(object.Hash) bool, verbatim bool, isWanted func(*pack) bool, plan compactionPlanner,
-) error {
+func (d *Disk) compact(ctx context.Context, c compaction) error {
 	w, err := d.begin(ctx, true)
 	if err != nil {
 		return err
 	}
-	packs, err := d.wholePacks(isWanted)
+	packs, err := d.wholePacks(c.isWanted)
 	if err != nil {
 		return errors.Join(fmt.Errorf("compact: %w", err), w.Rollback())
 	}
-	keep = d.withReplacements(keep)
-	kept, rewritten := plan(packs, keep, verbatim)
+	keep := d.withReplacements(c.keep)
+	kept, rewritten := c.plan(packs, keep)
 	// Always rewrite the last pack too. Processes of earlier releases check only the last pack for changes,
 	// and would otherwise believe that removed objects are still stored.
 	if last := len(packs) - 1; len(rewritten) > 0 && slices.Contains(kept, packs[last]) {
@@ -116,15 +54,8 @@ func (d *Disk) compact(
 		rewritten = append(rewritten, packs[last])
 	}
 	w.replaced = rewritten
-	progress := newMeter(ctx)
-	for _, p := range rewritten {
-		progress.total += p.size
-	}
-	for _, p := range rewritten {
-		if err := w.copyLive(ctx, p, func(h object.Hash) bool { return keep(h) && !holds(kept, h) }, verbatim, progress); err != nil {
-			return errors.Join(fmt.Errorf("compact: %w", err), w.Rollback())
-		}
-		progress.before += p.size
+	if err := w.copyReplaced(ctx, func(h object.Hash) bool { return keep(h) && !holds(kept, h) }, c.isVerbatim); err != nil {
+		return errors.Join(fmt.Errorf("compact: %w", err), w.Rollback())
 	}
 	if err := w.Commit(ctx); err != nil {
 		return errors.Join(fmt.Errorf("compact: %w", err), w.Rollback())
@@ -145,10 +76,10 @@ func (d *Disk) compact(
 // planCompaction chooses which pack files Compact and Join keep, and which they rewrite. A pack is kept if it
 // is closed to appends and well compressed, and all its objects are still needed and in no other kept pack. A
 // small pack is kept only if it is the only small pack and nothing else is rewritten.
-func (d *Disk) planCompaction(packs []*pack, keep func(object.Hash) bool, verbatim bool) (kept, rewritten []*pack) {
+func (d *Disk) planCompaction(packs []*pack, keep func(object.Hash) bool, shrinks func(*pack) bool) (kept, rewritten []*pack) {
 	small := 0
 	for _, p := range packs {
-		if !p.sealed || !allLive(p, kept, keep) || d.wasCompressedFast(p) || !verbatim && d.wasCompressedLightly(p) {
+		if !p.sealed || !allLive(p, kept, keep) || shrinks(p) {
 			rewritten = append(rewritten, p)
 			continue
 		}
@@ -184,93 +115,34 @@ func allLive(p *pack, others []*pack, keep func(object.Hash) bool) bool {
 	return live
 }
 
-// copyLive copies the objects of p for which live returns true to the writer, in their stored order. If
-// verbatim is set, whole frames are copied without recompression where possible.
-func (w *diskWriter) copyLive(ctx context.Context, p *pack, live func(object.Hash) bool, verbatim bool, progress *meter) error {
-	for i, positions := range livePositions(p, live) {
-		if err := w.copyPositions(ctx, p, i, positions, verbatim); err != nil {
+// wouldShrink reports whether a pack is worth rewriting even if it has no garbage.
+func (d *Disk) wouldShrink(p *pack) bool {
+	return d.wasCompressedFast(p) || d.wasCompressedLightly(p) || p.unsortedBytes() > 0
+}
+
+// copyReplaced copies the objects of w.replaced for which live returns true.
+func (w *diskWriter) copyReplaced(ctx context.Context, live func(object.Hash) bool, isVerbatim func(*pack) bool) error {
+	c, progress := &copier{d: w.d}, newMeter(ctx)
+	for _, p := range w.replaced {
+		progress.total += p.size
+	}
+	for _, p := range w.replaced {
+		var whole *diskWriter
+		if isVerbatim(p) {
+			whole = w
+		}
+		if err := c.add(ctx, p, live, whole); err != nil {
 			return err
 		}
-		if len(positions) > 0 {
-			progress.reach(p.slots.at(i).offset)
+		progress.before += p.size / 4 // the share of the first reading in the work
+		progress.reach(0)
+	}
+
+	for !c.isDone() {
+		if err := c.copyPortion(ctx, w, func(*item) bool { return false }); err != nil {
+			return err
 		}
+		progress.reach(int64(float64(c.copiedBytes) / float64(c.totalBytes) * float64(progress.total-progress.before)))
 	}
 	return nil
-}
-
-// livePositions returns the positions of the live objects in each frame of p.
-func livePositions(p *pack, live func(object.Hash) bool) [][]uint16 {
-	frames := make([][]uint16, p.slots.len())
-	p.each(func(h object.Hash, e packfile.Entry) bool {
-		if int(e.Frame) < len(frames) && live(h) {
-			frames[e.Frame] = append(frames[e.Frame], e.Pos)
-		}
-		return true
-	})
-	return frames
-}
-
-// copyPositions copies the objects at the given positions of one frame of p to the writer.
-func (w *diskWriter) copyPositions(ctx context.Context, p *pack, frame int, positions []uint16, verbatim bool) error {
-	if err := ctx.Err(); err != nil || len(positions) == 0 {
-		return err
-	}
-	at := p.slots.at(frame)
-	if at == nil {
-		return p.noFrame(frame)
-	}
-	if verbatim {
-		if copied, err := w.copyFrame(p, at, len(positions)); err != nil || copied {
-			return err
-		}
-	}
-
-	f, err := w.d.readFrame(p, at)
-	if err != nil {
-		return err
-	}
-	slices.Sort(positions)
-	for _, pos := range positions {
-		if err := w.copyObject(p, at, f, int(pos)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// copyFrame copies a frame to the writer without recompressing it, provided that all its objects are to be
-// kept and repacking them would gain little. live is the number of its objects that are to be kept.
-func (w *diskWriter) copyFrame(p *pack, s *slot, live int) (copied bool, err error) {
-	b, err := w.d.readRawFrame(p, s)
-	if err != nil {
-		return false, err
-	}
-	head, entries, err := checkFrame(b)
-	if err != nil {
-		return false, p.corrupt(s.offset, err.Error())
-	}
-
-	fast := head.Codec == packfile.CodecS2 && !w.d.opt.Quick
-	if len(entries) != live || fast || head.PlainBytes < w.d.opt.FrameBytes/4 {
-		return false, nil
-	}
-
-	out, err := w.addWhole(&pendingFrame{entries: entries, codec: head.Codec, stored: payloadOf(head, b), packedBytes: head.PlainBytes})
-	if out == nil {
-		return false, err
-	}
-	defer w.sending.Done()
-	w.jobs <- out
-	return true, nil
-}
-
-func (w *diskWriter) copyObject(p *pack, s *slot, f *packfile.Frame, pos int) error {
-	if pos >= len(f.Objects) {
-		return p.corrupt(s.offset, "frame does not match its index")
-	}
-	o := &f.Objects[pos]
-	if actual, ok := f.Verify(pos); !ok {
-		return p.badObject(s.offset, o.Hash, actual)
-	}
-	return w.PutSealed(o.Kind, o.Hash, f.Data(pos), f.Seal(pos))
 }

@@ -6,6 +6,6 @@
 // readers and one [Writer] at a time.
 //
 // Every object is verified before it is returned. The torn tail of an interrupted commit is cut off silently;
-// any other damage is a *CorruptError with the file and offset. The store does not interpret objects or
-// follow their references, and relies on the repository's lock to exclude other writing processes.
+// any other damage is a *CorruptError with the file and offset. The store looks into objects only to sort
+// them, follows no references, and relies on the repository's lock to exclude other writing processes.
 package store

@@ -28,11 +28,9 @@ type Evacuation struct {
 type evacuation struct {
 	d      *Disk
 	sealed []*pack
-	// packs lists the pack files that were closed to new objects when the Evacuation began, and have not been
-	// fully copied yet. The first pack is being copied if frames is not nil.
+	// packs lists the packs that were sealed when the Evacuation began, and that copier has not read yet.
 	packs  []*pack
-	frames [][]uint16 // the positions of the live objects in packs[0], by frame
-	next   int        // the first frame that is not copied yet
+	copier copier
 }
 
 // Evacuate starts an [Evacuation], which copies the live objects of the current packs to new packs, one step
@@ -46,7 +44,7 @@ func (d *Disk) Evacuate() (*Evacuation, error) {
 
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	e := &evacuation{d: d}
+	e := &evacuation{d: d, copier: copier{d: d}}
 	total := int64(0)
 	for _, p := range packs {
 		if p.sealed {
@@ -64,8 +62,8 @@ func (d *Disk) Evacuate() (*Evacuation, error) {
 // IsDone reports whether no pack is left from which live objects have to be copied.
 func (e *Evacuation) IsDone() bool { return e.steps == nil || e.steps.isDone() }
 
-// Step fills one new pack with objects for which keep returns true. The caller must hold the repository's
-// lock.
+// Step reads one old pack or, once all are read, fills one new pack with objects for which keep returns true.
+// The caller must hold the repository's lock.
 func (e *Evacuation) Step(ctx context.Context, keep func(object.Hash) bool) error {
 	return e.steps.step(ctx, keep)
 }
@@ -89,7 +87,7 @@ func (e *Evacuation) NearlyLive(keep func(object.Hash) bool) []Garbage {
 func (e *evacuation) nearlyLive(keep func(object.Hash) bool) (all []Garbage) {
 	keep = e.d.withReplacements(keep)
 	for _, p := range e.sealed {
-		if !e.d.hasPack(p) || e.d.isSmall(p) || e.d.wasCompressedFast(p) || e.d.wasCompressedLightly(p) {
+		if !e.d.hasPack(p) || e.d.isSmall(p) || e.d.wouldShrink(p) {
 			continue
 		}
 		var dead []Info
@@ -109,7 +107,7 @@ func (e *evacuation) nearlyLive(keep func(object.Hash) bool) (all []Garbage) {
 	return all
 }
 
-func (e *evacuation) isDone() bool { return len(e.packs) == 0 }
+func (e *evacuation) isDone() bool { return len(e.packs) == 0 && e.copier.isDone() }
 
 func (e *evacuation) step(ctx context.Context, keep func(object.Hash) bool) error {
 	w, err := e.d.begin(ctx, true)
@@ -128,38 +126,41 @@ func (e *evacuation) step(ctx context.Context, keep func(object.Hash) bool) erro
 	return nil
 }
 
-// fill copies the objects to keep from the old pack files into the new pack, until that pack has half the
-// maximum size. Compact would copy a smaller pack again.
+// fill does the work of a step. A new pack gets at least half the maximum size, since Compact would copy a
+// smaller pack again.
 func (e *evacuation) fill(ctx context.Context, w *diskWriter, keep func(object.Hash) bool) error {
-	for ; len(e.packs) > 0; e.packs, e.frames, e.next = e.packs[1:], nil, 0 {
+	isStored := map[*pack]bool{} // another compaction may have replaced a pack
+	for _, p := range e.sealed {
+		isStored[p] = e.d.hasPack(p)
+	}
+	for len(e.packs) > 0 {
 		p := e.packs[0]
-		if !e.d.hasPack(p) { // another compaction has replaced the pack
-			continue
+		e.packs = e.packs[1:]
+		if isStored[p] && (!allLive(p, nil, keep) || e.d.wouldShrink(p)) {
+			return e.copier.add(ctx, p, keep, nil)
 		}
-		if e.frames == nil {
-			if allLive(p, nil, keep) && !e.d.wasCompressedFast(p) && !e.d.wasCompressedLightly(p) {
-				continue
-			}
-			e.frames = livePositions(p, keep)
-		}
+	}
 
-		for ; e.next < len(e.frames); e.next++ {
-			if w.appendedBytes() >= e.d.opt.SealPackBytes/2 {
-				return nil
-			}
-			if err := w.copyPositions(ctx, p, e.next, e.frames[e.next], false); err != nil {
-				return err
-			}
+	isGone := func(it *item) bool { return !isStored[it.from] || !keep(it.Hash) }
+	for !e.copier.isDone() && w.appendedBytes() < e.d.opt.SealPackBytes/2 {
+		if err := e.copier.copyPortion(ctx, w, isGone); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-// appendedBytes returns the length of the pack that the writer appends to.
+// appendedBytes returns how much the writer has appended to new packs.
 func (w *diskWriter) appendedBytes() int64 {
 	w.outMu.Lock()
 	defer w.outMu.Unlock()
-	return w.out.offset
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	sum := w.out.offset
+	for _, g := range w.appends {
+		sum += g.end // 0 until the pack is complete
+	}
+	return sum
 }
 
 // sealLast closes the last pack to appends, so that a new pack may follow it. The caller must have opened the

@@ -2,6 +2,7 @@ package store
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -52,37 +53,71 @@ func (d *Disk) StoredBytes() (int64, error) {
 	return sum, nil
 }
 
-// Frames implements FrameReader.
+// Frames implements FrameReader. If a compaction replaces a pack meanwhile, it goes on in the new packs.
 func (d *Disk) Frames(ctx context.Context, wanted func(object.Hash) bool, fn func(frame []byte) error) error {
 	packs, err := d.wholePacks(anyPack)
 	if err != nil {
 		return err
 	}
-	for i, p := range packs {
-		places, frames := d.wantedFrames(p, packs[:i], wanted)
-		for n, found := range frames {
-			if err := ctx.Err(); err != nil {
-				return err
-			}
-			var frame []byte
-			var err error
-			s := places.at(n)
-			switch {
-			case len(found.wanted) == 0:
-				continue
-			case s == nil:
-				err = p.noFrame(n)
-			case found.others:
-				frame, err = d.extractFrame(p, s, found.wanted)
-			default:
-				frame, err = d.readRawFrame(p, s)
-			}
-			if err == nil {
-				err = fn(frame)
-			}
-			if err != nil {
-				return err
-			}
+	var sent []sentFrames
+	isDue := func(h object.Hash) bool {
+		return wanted(h) && !slices.ContainsFunc(sent, func(s sentFrames) bool { return s.has(h) })
+	}
+	for len(packs) > 0 {
+		s := sentFrames{pack: packs[0]}
+		err := d.sendFrames(ctx, &s, isDue, fn)
+		sent, packs = append(sent, s), packs[1:]
+		if errors.Is(err, errPackReplaced) {
+			packs, err = d.wholePacks(anyPack)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+var errPackReplaced = errors.New("the pack has been replaced")
+
+// sentFrames stands for the first frames of a pack.
+type sentFrames struct {
+	pack  *pack
+	count int
+}
+
+func (s sentFrames) has(h object.Hash) bool {
+	e, ok := s.pack.index.Find(h)
+	return ok && int(e.Frame) < s.count
+}
+
+// sendFrames is Frames for one pack. It records its progress in sent.
+func (d *Disk) sendFrames(ctx context.Context, sent *sentFrames, wanted func(object.Hash) bool, fn func([]byte) error) error {
+	p := sent.pack
+	places, frames := d.wantedFrames(p, wanted)
+	for ; sent.count < len(frames); sent.count++ {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		var frame []byte
+		var err error
+		switch s, found := places.at(sent.count), frames[sent.count]; {
+		case len(found.wanted) == 0:
+			continue
+		case s == nil:
+			err = p.noFrame(sent.count)
+		case found.others:
+			frame, err = d.extractFrame(p, s, found.wanted)
+		default:
+			frame, err = d.readRawFrame(p, s)
+		}
+		if err != nil && !d.dir.Exists(p.name) && d.refresh() == nil && !d.hasPack(p) {
+			return errPackReplaced
+		}
+		if err != nil {
+			return err
+		}
+		if err := fn(frame); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -95,15 +130,15 @@ type wantedFrame struct {
 }
 
 // wantedFrames returns the positions of the frames of pack p ([slots]) and, for each frame, the wanted
-// objects in it. It leaves out objects that also occur in one of the packs listed in before.
-func (d *Disk) wantedFrames(p *pack, before []*pack, wanted func(object.Hash) bool) (slots, []wantedFrame) {
+// objects in it.
+func (d *Disk) wantedFrames(p *pack, wanted func(object.Hash) bool) (slots, []wantedFrame) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	found := make([]wantedFrame, p.slots.len())
 	p.each(func(h object.Hash, e packfile.Entry) bool {
 		switch {
 		case int(e.Frame) >= len(found):
-		case wanted(h) && !holds(before, h):
+		case wanted(h):
 			found[e.Frame].wanted = append(found[e.Frame].wanted, e.Pos)
 		default:
 			found[e.Frame].others = true

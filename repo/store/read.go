@@ -29,12 +29,9 @@ func (d *Disk) GetOnce(ctx context.Context, h object.Hash, memory *Passage) ([]b
 		if at.slot.cached() != nil || int(at.Size) < d.opt.FrameBytes {
 			return d.verifiedFrame(at, h)
 		}
-		if err := d.readStoredInto(at.pack, at.slot, &memory.stored); err != nil {
-			return nil, err
-		}
-		f, err := d.codec.decodeFrameOver(memory.stored, &memory.plain)
+		f, err := d.readFrameOver(at, memory)
 		if err != nil {
-			return nil, at.pack.corrupt(at.slot.offset, err.Error())
+			return nil, err
 		}
 		return f, at.check(f, h)
 	})
@@ -42,6 +39,18 @@ func (d *Disk) GetOnce(ctx context.Context, h object.Hash, memory *Passage) ([]b
 		return nil, err
 	}
 	return f.Data(i), nil
+}
+
+// readFrameOver is like readFrame, but the frame is valid only until memory is used again.
+func (d *Disk) readFrameOver(at location, memory *Passage) (*packfile.Frame, error) {
+	if err := d.readStoredInto(at.pack, at.slot, &memory.stored); err != nil {
+		return nil, err
+	}
+	f, err := d.codec.decodeFrameOver(memory.stored, &memory.plain)
+	if err != nil {
+		return nil, at.pack.corrupt(at.slot.offset, err.Error())
+	}
+	return f, nil
 }
 
 // Seal implements Reader.

@@ -54,7 +54,8 @@ var (
 
 // Share implements Sharer.
 func (d *Disk) Share() (*SharedPacks, error) {
-	if err := d.refresh(); err != nil {
+	isCopied := func(p *pack) bool { return !p.sealed || p.size < d.opt.tailBytes() }
+	if _, err := d.wholePacks(isCopied); err != nil {
 		return nil, err
 	}
 	d.mu.RLock()
@@ -64,11 +65,14 @@ func (d *Disk) Share() (*SharedPacks, error) {
 		if p.damage != nil {
 			return nil, p.damage
 		}
-		if p.sealed && p.size >= d.opt.tailBytes() {
+		if !isCopied(p) {
 			s.packs = append(s.packs, p)
-		} else {
-			s.rest = append(s.rest, copiedPack{p, p.slots})
+			continue
 		}
+		if _, err := p.open(&d.dir); err != nil { // a join may remove the file before it is read
+			return nil, err
+		}
+		s.rest = append(s.rest, copiedPack{p, p.slots})
 	}
 	return s, nil
 }

@@ -70,6 +70,7 @@ type pendingFrame struct {
 	// packedBytes is the uncompressed size of a frame that is copied without being decompressed. No object is
 	// ever read back from a writer that has such frames.
 	packedBytes int
+	hasVersions bool // its objects resemble each other
 }
 
 // entry returns the index entry of object i in f, a group of objects that must already have been appended to
@@ -319,6 +320,8 @@ func (w *diskWriter) store(f *pendingFrame, scratch []byte, turn <-chan struct{}
 		switch {
 		case fast:
 			how, stored = w.d.codec.CompressFast(f.plain, scratch)
+		case f.hasVersions:
+			how, stored, err = w.d.codec.CompressVersions(f.plain, scratch)
 		case f.isLight:
 			how, stored, err = w.d.codec.CompressLightly(f.plain, scratch)
 		default:
@@ -351,14 +354,17 @@ func (w *diskWriter) fail(err error) {
 }
 
 func (w *diskWriter) newFrame() *pendingFrame {
-	f := &pendingFrame{id: uint32(len(w.frames))}
-	if buffer, ok := w.d.buffers.Get().(*[]byte); ok {
-		f.plain = (*buffer)[:0]
-	} else {
-		f.plain = make([]byte, 0, w.d.opt.FrameBytes)
-	}
+	f := &pendingFrame{id: uint32(len(w.frames)), plain: w.d.newBuffer()}
 	w.frames = append(w.frames, f)
 	return f
+}
+
+// newBuffer returns empty memory for a frame.
+func (d *Disk) newBuffer() []byte {
+	if buffer, ok := d.buffers.Get().(*[]byte); ok {
+		return (*buffer)[:0]
+	}
+	return make([]byte, 0, d.opt.FrameBytes)
 }
 
 // drain stops the workers after they have stored every object that was put. Later calls of Put fail.

@@ -158,7 +158,17 @@ func (c Codec) compress(large *encoders, plain, scratch []byte) (byte, []byte, e
 			}
 		}
 	}
-	stored, err := with.encode(plain, scratch[:0])
+	return with.encodeIfSmaller(plain, scratch)
+}
+
+// CompressVersions is like Compress, for a payload of objects that resemble each other. It searches far back
+// for repetitions, even if the codec is quick.
+func (c Codec) CompressVersions(plain, scratch []byte) (byte, []byte, error) {
+	return c.thorough.encodeIfSmaller(plain, scratch)
+}
+
+func (all *encoders) encodeIfSmaller(plain, scratch []byte) (byte, []byte, error) {
+	stored, err := all.encode(plain, scratch[:0])
 	if err != nil {
 		return 0, nil, err
 	}
