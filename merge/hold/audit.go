@@ -55,8 +55,9 @@ func (r *round) auditSums() {
 	}
 	a := r.newAuditor()
 	r.auditWrites(a.work)
-	wrong := slices.DeleteFunc(a.cells, a.addsUp)
+	wrong := slices.DeleteFunc(slices.Clone(a.cells), a.addsUp)
 	if len(wrong) == 0 {
+		a.closeRightCells()
 		return
 	}
 	r.condemn(wrong[0].row, halved)
@@ -121,9 +122,7 @@ func (a *auditor) correct(wrong []cell) {
 			kept = append(kept, sum.undone[i].Tx, a.list.leaderOf(sum.undone[i].Tx))
 		}
 		if sum.added == nil && sum.undone == nil && sum.expected != nil {
-			choice := execution.Effect{Key: []byte(at.row)}
-			roweffect.AddField(&choice, at.field, sum.expected)
-			a.Carried = append(a.Carried, choice)
+			a.chooseExpected(at)
 		}
 	}
 	switch {
@@ -133,6 +132,37 @@ func (a *auditor) correct(wrong []cell) {
 		a.keep(kept...)
 		a.hasChanged = true
 	}
+}
+
+// closeRightCells audits the values that are listed too, since anybody may choose them. If two sides have run
+// the same calls at different points, the rules list the source's outdated number beside the right one.
+func (a *auditor) closeRightCells() {
+	chosen := a.findChosenValues()
+	for _, at := range a.cells {
+		if !a.isBound(at) || a.accounts[at].expected == nil || !a.MayBeCalled(at.row) {
+			continue
+		}
+		writes := func(op *cellmerge.CellOp) bool {
+			return op.Field == at.field && op.Kind == cellmerge.Write && !a.Status(op.Tx).IsAbsent
+		}
+		isNew := a.OpenCells(at.row)[at.field] != nil && a.MergedRow(at.row).Theirs.Open[at.field] == nil
+		if !isNew || slices.ContainsFunc(a.past.Only(a.source(), a.target(), at.row), writes) || a.sides.IsReplay {
+			continue
+		}
+		switch v, isChosen := chosen[at]; {
+		case value.Equal(v, a.accounts[at].expected):
+		case !a.onlyJudges:
+			a.chooseExpected(at)
+		case isChosen:
+			a.condemn(at.row, halved)
+		}
+	}
+}
+
+func (a *auditor) chooseExpected(at cell) {
+	choice := execution.Effect{Key: []byte(at.row)}
+	roweffect.AddField(&choice, at.field, a.accounts[at].expected)
+	a.Carried = append(a.Carried, choice)
 }
 
 // showsDeletedRow reports whether the merge shows a contested row that an incoming atomic transaction
@@ -268,9 +298,16 @@ func (sum *account) book(c *change, amount []byte, isAdded bool) {
 	sum.expected = plus(sum.expected, amount)
 }
 
+// isBound reports whether a total may depend on a number.
+func (a *auditor) isBound(at cell) bool {
+	sum := a.accounts[at]
+	return !sum.isFree && !a.isReset[at.row] && len(atomic(slices.Concat(sum.added, sum.undone, sum.setters))) > 0 &&
+		!a.IsJoined(at.row, at.field)
+}
+
 func (a *auditor) addsUp(at cell) bool {
 	sum := a.accounts[at]
-	if sum.isFree || a.isReset[at.row] || len(atomic(slices.Concat(sum.added, sum.undone, sum.setters))) == 0 || a.IsJoined(at.row, at.field) {
+	if !a.isBound(at) {
 		return true
 	}
 	if sum.expected == nil { // a call in the same commit is the only reason for doubt

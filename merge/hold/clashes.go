@@ -207,7 +207,7 @@ func (f *clashFinder) compareRow(row string, theirs, ours rowWork) {
 		if len(incoming) == 0 || len(rivals) == 0 || f.IsJoined(row, field) {
 			continue
 		}
-		if f.areSame(incoming, atomic(rivals)) {
+		if f.areSame(incoming, atomic(rivals)) && !f.runsAgain(cell{row, field}) {
 			for _, c := range incoming {
 				f.countsOnce[c] = true
 			}
@@ -223,6 +223,13 @@ func (f *clashFinder) compareRow(row string, theirs, ours rowWork) {
 	}
 	f.pair(cell{row: row}, atomic(f.findDeletions(theirs, f.source())), allOurs, halved)
 	f.pair(cell{row: row}, allTheirs, atomic(f.findDeletions(ours, f.target())), halved)
+}
+
+// runsAgain reports whether changes that both sides have made would count twice in a cell: the target has set
+// its value back, so the row is plain. A merge in the other direction would count them once.
+func (f *clashFinder) runsAgain(at cell) bool {
+	valueAt := func(b cellmerge.Block) []byte { return f.past.Row(b, at.row).Cell(at.field).Shown() }
+	return f.MergedRow(at.row) == nil && !value.Equal(valueAt(f.target()), valueAt(f.source()))
 }
 
 func (w rowWork) changes() (changes []*change) {
