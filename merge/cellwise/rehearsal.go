@@ -7,6 +7,8 @@ import (
 	"aergo/branch"
 	"aergo/repo/object"
 	"aergo/table/cellmerge"
+	"aergo/table/execution"
+	"aergo/table/operation"
 )
 
 // Rehearse returns a function that runs incoming transactions on top of the target, one after another and as
@@ -21,6 +23,27 @@ func (o *Outcome) Rehearse() func(*Change) *object.Exclusion {
 		}
 		out, err := overlay.WithAuthor(in.span.Batch.Actor(), p.Directory).Run(in.span, in.Index, in.tx, in.dict, true)
 		if p.fail(err) {
+			return nil
+		}
+		return out.Exclusion
+	}
+}
+
+// NewRowCheck returns a function that tells why a row's own check would refuse an incoming transaction, if
+// that had the given effect on the target and no other.
+func (o *Outcome) NewRowCheck() func(*Change, execution.Effect) *object.Exclusion {
+	p := o.p
+	overlay := branch.NewOverlay(p.ctx, p.ledger.Runtime, p.ours.state).WithBlock(p.Next)
+	return func(c *Change, effect execution.Effect) *object.Exclusion {
+		in := o.findIncoming(c.Tx)
+		if in == nil {
+			return nil
+		}
+		effect.Op = uint64(slices.IndexFunc(c.Ops, func(op operation.Op) bool { return bytes.Equal(op.Key, effect.Key) }))
+		span, ruling := *in.span, &execution.Ruling{Wide: true, Effects: []execution.Effect{effect}}
+		span.Reconciled = &branch.Reconciliation{Rulings: map[branch.TxID]*execution.Ruling{in.Tx: ruling}}
+		out, err := overlay.Run(&span, in.Index, in.tx, in.dict, false)
+		if p.fail(err) || checkedRow(out.Exclusion) != string(effect.Key) {
 			return nil
 		}
 		return out.Exclusion

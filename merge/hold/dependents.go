@@ -86,10 +86,8 @@ const minRoundsForForecast = 3
 // rows whose rule is refusing something now.
 func (r *round) newForecast() func(*change) *object.Exclusion {
 	isRefusing := map[string]bool{}
-	for tx, ruling := range r.Rulings {
-		if _, isHeld := r.list.entries[tx]; !isHeld && ruling.Exclusion != nil && ruling.Exclusion.Reason == object.ReasonRule {
-			isRefusing[string(ruling.Exclusion.Key)] = true
-		}
+	for _, x := range r.refusedByRules() {
+		isRefusing[string(x.Key)] = true
 	}
 	if len(isRefusing) == 0 || r.loses(r.target()) {
 		return nil
@@ -101,6 +99,21 @@ func (r *round) newForecast() func(*change) *object.Exclusion {
 		}
 		return nil
 	}
+}
+
+// refusedByRules returns the transactions that a rule refuses, and that are not held yet.
+func (r *round) refusedByRules() map[cellmerge.Tx]*object.Exclusion {
+	refused := map[cellmerge.Tx]*object.Exclusion{}
+	for tx, ruling := range r.Rulings {
+		if _, isHeld := r.list.entries[tx]; !isHeld && ruling.Exclusion != nil && ruling.Exclusion.Reason == object.ReasonRule {
+			refused[tx] = ruling.Exclusion
+		}
+	}
+	return refused
+}
+
+func causeOfRefusal(x *object.Exclusion) object.HoldCause {
+	return object.HoldCause{Reason: x.Reason, Row: string(x.Key), Field: x.Field, Words: string(x.Found)}
 }
 
 // holdUnfounded holds the preferred transactions that were built on one that stays left out. They must not
@@ -218,8 +231,8 @@ func (g *graph) causeOf(leader *member) object.HoldCause {
 	if e, ok := g.list.entries[tx]; ok {
 		return e.HoldCause
 	}
-	if x := leader.refusal; x != nil {
-		return object.HoldCause{Reason: x.Reason, Row: string(x.Key), Field: x.Field, Words: string(x.Found)}
+	if leader.refusal != nil {
+		return causeOfRefusal(leader.refusal)
 	}
 	s := g.Status(tx)
 	cause := object.HoldCause{Reason: object.ReasonHeld, Row: s.Row, Field: s.Field}

@@ -39,6 +39,10 @@ func chains() map[string]chain {
 		"sales that save the stock": {transfer("a", 70, "d", 130), func(i int64) []table.Spec {
 			return append(sale(fmt.Sprint("k", i), 1, i)[:1], put("account/a", "n", 1000+i)...)
 		}, true},
+		"puts that a check refuses": {soldOut, func(i int64) []table.Spec { return put("account/a", "n", i%90) }, false},
+		"sales that save too little stock": {soldOut, func(i int64) []table.Spec {
+			return append(sale(fmt.Sprint("s", i), 1, i)[:1], put("account/a", "n", i%90)...)
+		}, false},
 		"edits of a refused sale": {soldOut, func(i int64) []table.Spec {
 			if i == 0 {
 				return sale("k1", 60, 2)

@@ -92,6 +92,7 @@ var checks = [...]func(*round){
 	(*round).holdChallengers,
 	(*round).holdAroundRevived,
 	(*round).holdSourceDependents,
+	(*round).holdOverdrawn,
 	(*round).holdSecondDeletions,
 	(*round).auditSums,
 	(*round).mendRebuiltRows,

@@ -167,3 +167,19 @@ func TestHoldsWithTooManyCausesStillFitAnOrder(t *testing.T) {
 		t.Errorf("%d groups wait, want %d", got, len(ours))
 	}
 }
+
+// The rules alone decide the short run of writes, and a forecast the long one.
+func TestSavedBalancesApplyUpToTheLastThatIsCovered(t *testing.T) {
+	for _, refused := range []int64{5, 100} {
+		w := newWorld(t, editions.Latest, accounts())
+		w.commit(0, move("a", "c", 60))
+		w.commit(1, transfer("a", 10, "b", 190), transfer("a", 70, "b", 130), transfer("a", 60, "b", 140))
+		var waiting []cellmerge.Tx
+		for i := range refused {
+			waiting = append(waiting, w.commit(1, transfer("a", 59-i%50, "b", 141+i%50)))
+		}
+		w.mustMerge(0, 1, push)
+		w.wantBalances(0, 0, 140, 160, 100)
+		w.wantWaiting(0, waiting)
+	}
+}
