@@ -138,3 +138,31 @@ func TestLongProposalsGuideMatchesProgramOutput(t *testing.T) {
 func TestLongDatasetExamplesMatchProgramOutput(t *testing.T) {
 	runTour(t, "docs/guides/spreadsheets.md", 12)
 }
+
+func TestLongTeamGuideMatchesProgramOutput(t *testing.T) {
+	runTour(t, "docs/guides/sharing.md", 16)
+}
+
+func TestLongRulesGuideMatchesProgramOutput(t *testing.T) {
+	runTour(t, "docs/guides/rules.md", 8)
+}
+
+func TestLongBackupGuideMatchesProgramOutput(t *testing.T) {
+	runTour(t, "docs/guides/backup.md", 15)
+}
+
+func TestLongPublishingGuideMatchesProgramOutput(t *testing.T) {
+	runTour(t, "docs/guides/publishing.md", 8)
+}
+
+func TestLongImportGuideMatchesProgramOutput(t *testing.T) {
+	runTour(t, "docs/guides/import-export.md", 6)
+}
+
+func TestLongFilesGuideMatchesProgramOutput(t *testing.T) {
+	runTour(t, "docs/guides/files.md", 3)
+}
+
+func TestLongSQLReferenceMatchesProgramOutput(t *testing.T) {
+	runTour(t, "docs/reference/sql.md", 2)
+}
