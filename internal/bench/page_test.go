@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"regexp"
 	"runtime"
 	"strings"
 	"testing"
@@ -82,14 +83,20 @@ func BenchmarkPage(b *testing.B) {
 	}
 	must.Do(b, os.WriteFile(pageFile, page, 0o644))
 	parts := splitReadme(b)
-	parts[1] = fmt.Sprintf("Milliseconds on a table of %s rows, with processor time in parentheses, on %d cores:\n\n%s\n",
-		formatCount(*tableRows), runtime.NumCPU(), measured[0].markdown(headlineJobs(*tableRows)))
+	parts[1] = fmt.Sprintf("Milliseconds on a table of %s rows, on %d cores. The fastest is bold; an empty cell was not measured.\n\n%s\n",
+		formatCount(*tableRows), runtime.NumCPU(), keepElapsedTimes(measured[0].markdown(headlineJobs(*tableRows))))
 	must.Do(b, os.WriteFile(readmeFile, []byte(strings.Join(parts, readmeMark)), 0o644))
 }
 
 // headlineJobs returns the commands that the README shows.
 func headlineJobs(rows int) []string {
 	return []string{opImport, "status", changeName(rows / 1000), mergeName(scattered, rows/1000), mergeName(conflictingSides, rows/10)}
+}
+
+// keepElapsedTimes removes the processor times from a table of commands, and its third column, the memory.
+func keepElapsedTimes(table string) string {
+	table = regexp.MustCompile(` \([\d,.]+\)`).ReplaceAllString(table, "")
+	return regexp.MustCompile(`(?m)^((?:\|[^|\n]*){2})\|[^|\n]*`).ReplaceAllString(table, "$1")
 }
 
 // splitReadme returns the README's text before its table, the table, and the rest.
@@ -111,7 +118,7 @@ func TestReadmeFiguresMatchBenchmarkPage(t *testing.T) {
 		t.Fatal("README.md has no figures")
 	}
 	for line := range strings.Lines(table) {
-		if !strings.Contains(string(page), line) {
+		if !strings.Contains(keepElapsedTimes(string(page)), line) {
 			t.Errorf("docs/benchmarks.md lacks the README's line %q", line)
 		}
 	}
