@@ -10,6 +10,7 @@ import (
 	"aergo/internal/hint"
 	"aergo/ops/mempool"
 	"aergo/repo"
+	"aergo/repo/object"
 	"aergo/repo/ref"
 )
 
@@ -29,22 +30,26 @@ var errSignedLate = hint.With(
 	fmt.Errorf("%w: a network waits at most %v for a transaction to be written", repo.ErrTooLarge, signWait),
 	"nothing was changed; make the changes in several transactions, or in a clone, and run aergo push")
 
+// These errors make Commit try again.
+var (
+	errPostponed   = errors.New("the group had no room for the transaction")
+	errGroupFailed = errors.New("some transaction of the group was refused")
+)
+
 // SignFunc makes a transaction on a state. Its result has no batch if nothing would change.
 type SignFunc func(on mempool.BaseState) (mempool.WholeBatch, error)
 
-// commit is a transaction on its way through this node's turns.
+// commit is a transaction that waits in a commitGroup. Its channels are unbuffered, so the caller always
+// knows whether the turn has got its batch.
 type commit struct {
-	branch ref.Name
-	lent   chan mempool.BaseState // receives the state of the first turn; buffered
-	signed chan struct{}          // closed once batch is set
-	batch  mempool.WholeBatch
-
-	// The turns own these fields until the call has been decided.
-	isLent  bool
-	refusal string
+	gone   <-chan struct{} // closed when the caller stops waiting
+	lent   chan mempool.BaseState
+	signed chan mempool.WholeBatch
+	passed chan struct{} // closed if the turn goes on without the batch
 }
 
-// Commit calls sign in this node's next turn, and applies the batch to a branch as a whole. The result is
+// Commit calls sign in this node's next turn, and applies the batch to a branch as a whole. Only the last
+// call of sign counts. The result is
 //
 //   - SubmissionFinal;
 //   - SubmissionRefused, if others came first. Its Block is a final head that has their changes;
@@ -53,66 +58,96 @@ type commit struct {
 // After a refusal or an error, no block will ever hold the batch. An error of sign is returned once the state
 // that caused it is decided, so that the caller can read that state.
 func (n *Node) Commit(ctx context.Context, name ref.Name, sign SignFunc) (repo.SubmitResult, error) {
+	for isAlone := false; ; {
+		out, err := n.tryCommit(ctx, name, sign, isAlone)
+		switch {
+		case errors.Is(err, errGroupFailed):
+			isAlone = true
+		case !errors.Is(err, errPostponed):
+			return out, err
+		}
+	}
+}
+
+// CommitSigned is like Commit, for a batch that another node has signed on an earlier state.
+func (n *Node) CommitSigned(ctx context.Context, b mempool.WholeBatch) (repo.SubmitResult, error) {
+	return n.tryCommit(ctx, b.Branch, func(mempool.BaseState) (mempool.WholeBatch, error) { return b, nil }, true)
+}
+
+func (n *Node) tryCommit(ctx context.Context, name ref.Name, sign SignFunc, isAlone bool) (none repo.SubmitResult, _ error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // releases the turn if sign panics
-
-	c := &commit{branch: name, lent: make(chan mempool.BaseState, 1), signed: make(chan struct{})}
-	ended := make(chan error, 1)
-	go func() { ended <- n.submitCall(ctx, &call{fn: func(r *repo.Repo) error { return c.run(ctx, r) }}) }()
+	c := &commit{gone: ctx.Done(), lent: make(chan mempool.BaseState), signed: make(chan mempool.WholeBatch), passed: make(chan struct{})}
+	g := n.joinGroup(name, c, isAlone)
+	defer n.groups.leave(g)
 
 	var base mempool.BaseState
 	select {
-	case err := <-ended:
-		return repo.SubmitResult{}, err
 	case base = <-c.lent:
+	case <-c.passed:
+		return none, errPostponed
+	case <-g.done:
+		return none, cmp.Or(g.err, errPostponed)
+	case <-ctx.Done():
+		return none, ctx.Err()
 	}
+
 	batch, signErr := sign(base)
-	if signErr == nil {
-		c.batch = batch
-	}
-	close(c.signed)
-
-	err := cmp.Or(signErr, <-ended)
-	unknown := repo.SubmitResult{Branch: name, State: repo.SubmissionAccepted}
-	if errors.Is(err, ErrUndecided) && c.batch.Batch != nil {
-		return unknown, nil
-	}
-	if err != nil {
-		return repo.SubmitResult{}, err
-	}
-	out, err := n.opts.Repo.FindOutcome(context.WithoutCancel(ctx), name, c.batch.Batch, base.Head.ID)
-	if err != nil {
-		n.log.Error("cannot read the outcome of a transaction", "error", err)
-		return unknown, nil
-	}
-	if !out.Held() {
-		out.Refusal = cmp.Or(c.refusal, "the delegates have abandoned the commit that it was made on")
-	}
-	return out, nil
-}
-
-// run is the commit's part of a turn. A refusal is no error, so it is answered only once its cause is final.
-func (c *commit) run(ctx context.Context, sandbox *repo.Repo) error {
-	if !c.isLent {
-		base, err := mempool.HeadStateOf(ctx, sandbox.Inside(), c.branch)
-		if err != nil {
-			return err
-		}
-		c.isLent = true
-		c.lent <- base
+	if signErr != nil {
+		batch = mempool.WholeBatch{}
 	}
 	select {
-	case <-c.signed:
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(signWait):
-		return errSignedLate
-	}
-	if c.batch.Batch == nil {
-		return nil
+	case c.signed <- batch:
+	case <-c.passed:
+		return none, cmp.Or(signErr, ctx.Err(), errSignedLate)
 	}
 
-	out, err := mempool.SealAtomically(ctx, sandbox.Inside(), c.batch)
-	c.refusal = out.Refusal
-	return err
+	out, err := c.await(g)
+	switch {
+	case signErr != nil:
+		return none, signErr
+	case batch.Batch == nil && out.Held():
+		out.Block = object.Hash{}
+	}
+	return out, err
+}
+
+// await returns the outcome of a commit whose batch the turn has got.
+func (c *commit) await(g *commitGroup) (repo.SubmitResult, error) {
+	unknown := repo.SubmitResult{Branch: g.branch, State: repo.SubmissionAccepted}
+	select {
+	case <-g.done:
+	case <-c.gone:
+		return unknown, nil
+	}
+	select {
+	case <-c.passed:
+		return repo.SubmitResult{}, errPostponed
+	default:
+	}
+	if errors.Is(g.err, ErrUndecided) {
+		return unknown, nil
+	}
+	return g.outcome, g.err
+}
+
+// signIn lends the state of a series to the commit's caller, and adds the batch. It reports whether the
+// caller's answer now depends on the series.
+func (c *commit) signIn(s *mempool.Series) (bool, error) {
+	base, err := s.State()
+	if err != nil {
+		return false, err
+	}
+	select {
+	case c.lent <- base:
+	case <-c.gone:
+		return false, nil
+	}
+	select {
+	case b := <-c.signed:
+		return b.Batch == nil || s.Add(b), nil
+	case <-c.gone:
+	case <-time.After(signWait):
+	}
+	return false, nil
 }

@@ -17,6 +17,7 @@ import (
 	"aergo/internal/test/tier"
 	"aergo/ops/mempool"
 	"aergo/repo"
+	"aergo/repo/object"
 )
 
 // onEachEngine runs a test in simulated time with each engine that has several delegates.
@@ -86,6 +87,44 @@ func TestCommitsKeepTheirAnswersThroughPartitions(t *testing.T) {
 			t.Error("no commit is final")
 		}
 		w.checkIntact()
+	})
+}
+
+// In simulated time, the clients also sign equal batches in the same millisecond.
+func TestConcurrentCommitsShareABlockAndAllCount(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
+		w := newWorld(t, 2)
+		w.startAll()
+		m := w.member("d0")
+		commitAll := func(count int, sign func(i int) SignFunc) (blocks map[object.Hash]int) {
+			answers := make(chan repo.SubmitResult)
+			for i := range count {
+				go func() {
+					out, _ := m.node.Commit(t.Context(), "master", sign(i))
+					answers <- out
+				}()
+			}
+			blocks = map[object.Hash]int{}
+			for range count {
+				if out := <-answers; out.Held() {
+					blocks[out.Block]++
+				}
+			}
+			return blocks
+		}
+
+		if got := commitAll(20, func(i int) SignFunc { return m.signLines("d0", repotest.PutLine("first", 2+i)) }); len(got) > 2 {
+			t.Errorf("20 commits are in %d blocks", len(got))
+		}
+		m.submitFinal("d0", repotest.PutLine("first", 0))
+		commitAll(5, func(int) SignFunc {
+			return m.signLines("d0", `{"op":"incr","table":"t","key":"first","fields":{"n":1}}`)
+		})
+		repotest.WantField(t, m.repo, "first", "n", "5")
+
+		t.Log("d1 may not write, and spoils nothing for the others")
+		commitAll(6, func(i int) SignFunc { return m.signLines(w.names[i%2], repotest.PutLine(fmt.Sprint(i), 1)) })
+		w.awaitAgreement(4)
 	})
 }
 

@@ -26,6 +26,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
+	"aergo/repo/ref"
 )
 
 // Peers sends messages to other nodes. *gossip.Net implements it.
@@ -159,6 +160,7 @@ type Node struct {
 	readings readings
 	voting   voteWatch
 
+	groups             commitGroups
 	directoryChanged   notifier
 	hasTurns           atomic.Bool
 	seated             atomic.Bool
@@ -216,6 +218,7 @@ func New(o Options) (*Node, error) {
 		peerNumbers: map[peer.ID]consensus.Peer{}, peerFinals: map[peer.ID]uint64{},
 		farBehind: farBehind, compactBytes: compactBytes, pacemaker: pacemaker{limit: pauseLimit}, yield: func(string) {},
 	}
+	n.groups.open = map[ref.Name]*commitGroup{}
 	n.rules.Store(newEpochRules(o.Protocol))
 	return n, nil
 }

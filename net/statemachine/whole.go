@@ -2,7 +2,6 @@ package statemachine
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"aergo/ops/exchange"
@@ -95,26 +94,21 @@ func (m Machine) newScratch(ctx context.Context) (*store.Scratch, error) {
 	return store.NewScratch(ctx, l.Objects)
 }
 
-// FindOutcome returns SubmissionFinal if a branch has the batch with the given record, and otherwise
-// SubmissionRefused with the branch's head. A transaction that changes nothing has no record. It is final if
-// the branch has the block base, on which it was made.
-func (m Machine) FindOutcome(ctx context.Context, name ref.Name, record []byte, base object.Hash) (repo.SubmitResult, error) {
+// FindOutcome returns SubmissionFinal with the one of the blocks that a branch has, and otherwise
+// SubmissionRefused with the branch's head.
+func (m Machine) FindOutcome(ctx context.Context, name ref.Name, blocks []object.Hash) (repo.SubmitResult, error) {
 	b, err := m.Inside().Refs.Branch(ctx, name)
 	if err != nil {
 		return repo.SubmitResult{}, err
 	}
-	refused := repo.SubmitResult{Branch: name, State: repo.SubmissionRefused, Block: b.Head}
-
-	if record == nil {
-		has, err := m.Inside().IsAncestor(ctx, base, b.Head)
-		if !has {
-			return refused, err
+	for _, id := range blocks {
+		has, err := m.Inside().IsAncestor(ctx, id, b.Head)
+		if err != nil {
+			return repo.SubmitResult{}, err
 		}
-		return repo.SubmitResult{Branch: name, State: repo.SubmissionFinal}, nil
+		if has {
+			return repo.SubmitResult{Branch: name, State: repo.SubmissionFinal, Block: id}, nil
+		}
 	}
-	out, err := m.Submission(ctx, name, object.Sum(record), repo.UntilNow)
-	if errors.Is(err, repo.ErrNoSubmission) {
-		return refused, nil
-	}
-	return out, err
+	return repo.SubmitResult{Branch: name, State: repo.SubmissionRefused, Block: b.Head}, nil
 }

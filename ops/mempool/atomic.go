@@ -17,9 +17,8 @@ import (
 	"aergo/repo/store"
 )
 
-// errPartlyApplied is returned to roll back a block in which not every transaction of the submitted batch was
-// applied.
-var errPartlyApplied = errors.New("not all of the batch applies")
+// errNotWhole is wrapped by the reasons for which SealAtomically refuses a batch.
+var errNotWhole = errors.New("it does not apply as a whole")
 
 // A WholeBatch is a signed batch that a block applies in full or does not hold at all. Unlike a submission it
 // never waits in a mempool, may have any size, and may refer to long values.
@@ -81,95 +80,111 @@ func (c *sizeCounter) PutSealed(_ object.Kind, _ object.Hash, data, _ []byte) er
 }
 
 // SealAtomically first puts the already accepted batches into a block. It then makes a block of the new
-// batch alone, provided that all of its transactions apply. Otherwise the status is SubmissionRefused, and
-// nothing of the batch is kept. The batch gets no receipt and never waits in the inbox, so a crash cannot
-// cause it to run on a later state. In a network, r must be a delegate's sandbox.
-func SealAtomically(ctx context.Context, r *plumbing.Repository, batch WholeBatch) (SubmitResult, error) {
-	s := batch.Submission
-	a, err := branch.ReadAcceptedBatch(s.Batch, s.Seal, s.Chunks)
-	if err == nil {
-		err = checkFiles(ctx, r, a)
+// batches alone, provided that all of their transactions apply. Otherwise the status is SubmissionRefused,
+// and nothing of them is kept. They get no receipt and never wait in the inbox, so a crash cannot cause them
+// to run on a later state. In a network, r must be a delegate's sandbox.
+//
+// The batches in more continue the first, as a [Series] makes them, and so apply only on the block they mark.
+func SealAtomically(ctx context.Context, r *plumbing.Repository, first WholeBatch, more ...WholeBatch) (SubmitResult, error) {
+	batches := append([]WholeBatch{first}, more...)
+	decoded := make([]*branch.AcceptedBatch, len(batches))
+	for i, b := range batches {
+		var err error
+		if decoded[i], err = b.read(ctx, r); err != nil {
+			return SubmitResult{}, fmt.Errorf("submit: %w", err)
+		}
 	}
-	if err == nil {
-		err = checkQuota(ctx, r, s, a)
-	}
-	if err == nil { // seal the accepted batches first, since the author has seen their effects
-		_, err = SealSubmissions(ctx, r, s.Branch)
-	}
-	if err != nil {
+	if _, err := SealSubmissions(ctx, r, first.Branch); err != nil { // the author has seen their effects
 		return SubmitResult{}, fmt.Errorf("submit: %w", err)
 	}
 
-	var out SubmitResult
-	err = r.Update(ctx, "seal", func(c *plumbing.Change) (err error) {
-		if out, err = sealAlone(ctx, r, c, batch, a); err == nil && !out.Held() {
-			err = errPartlyApplied
-		}
+	out := SubmitResult{Branch: first.Branch, Batch: decoded[0].Batch.ID, State: SubmissionSealed}
+	err := r.Update(ctx, "seal", func(c *plumbing.Change) error {
+		made, err := sealWhole(ctx, c, batches, decoded)
+		out.Block, out.Height = made.Block, made.Height
 		return err
 	})
-	return out, plumbing.Ignore(err, errPartlyApplied)
-}
-
-// sealAlone adds a block of one batch to a change. The status is SubmissionRefused if the block excludes any
-// transaction of the batch.
-func sealAlone(
-	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, s WholeBatch, a *branch.AcceptedBatch,
-) (SubmitResult, error) {
-	out := SubmitResult{Branch: s.Branch, Batch: a.Batch.ID, State: SubmissionRefused}
-	b, err := r.Refs.Branch(ctx, s.Branch)
-	if err != nil {
-		return out, err
-	}
-
-	l, w, err := c.Begin(ctx)
-	if err != nil {
-		return out, err
-	}
-	// Report a protected branch as an error and not as a refusal of the batch, since a refusal would invite a
-	// retry that can never succeed.
-	if err := plumbing.CheckUnprotected(l.Directory, b); err != nil {
-		return out, err
-	}
-
-	if err := s.storeValues(r, w); err != nil {
-		return out, err
-	}
-
-	// Only verdicts that differ from the receipt are reported, so give the batch a receipt without any.
-	a.Receipt = branch.PoolReceipt{PoolReceipt: &object.PoolReceipt{Branch: b.ID, Batch: a.Batch.ID}}
-	made, settled, err := sealAllOf(ctx, c, s.Branch, []*branch.AcceptedBatch{a}, nil)
-	isStale := a.Batch.Mark.Block != b.Head
-	if err == nil && isStale && s.LastHeight != 0 && !made.Block.IsZero() {
-		err = s.checkStale(ctx, edit.WithWriter(l, w), a, made.Block)
-	}
-	if isStale && (edit.IsViolation(err) || errors.Is(err, edit.ErrConflict)) {
-		out.Refusal = err.Error()
-		return out, nil
+	if errors.Is(err, errNotWhole) {
+		return SubmitResult{Branch: out.Branch, Batch: out.Batch, State: SubmissionRefused, Refusal: err.Error()}, nil
 	}
 	if err != nil {
-		return out, err
-	}
-
-	switch became := settled[0]; {
-	case became.Refusal != "":
-		out.Refusal = became.Refusal
-	case len(became.Excluded) > 0:
-		out.Refusal = "part of it cannot be applied: " + became.Excluded[0].Reason.String()
-	default:
-		out.State, out.Block, out.Height, out.Runs = SubmissionSealed, became.Block, became.Height, became.Runs
+		return SubmitResult{}, err
 	}
 	return out, nil
 }
 
+// read decodes the batch, and checks that r has its files and room for it.
+func (b WholeBatch) read(ctx context.Context, r *plumbing.Repository) (*branch.AcceptedBatch, error) {
+	a, err := branch.ReadAcceptedBatch(b.Batch, b.Seal, b.Chunks)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkFiles(ctx, r, a); err != nil {
+		return nil, err
+	}
+	return a, checkQuota(ctx, r, b.Submission, a)
+}
+
+// sealWhole adds a block of batches to a change, which must be rolled back after an error.
+func sealWhole(ctx context.Context, c *plumbing.Change, batches []WholeBatch, decoded []*branch.AcceptedBatch) (none SealedSubmissions, _ error) {
+	b, err := c.Repo.Refs.Branch(ctx, batches[0].Branch)
+	if err != nil {
+		return none, err
+	}
+	l, w, err := c.Begin(ctx)
+	if err != nil {
+		return none, err
+	}
+	// Report a protected branch as an error and not as a refusal of the batch, since a refusal would invite a
+	// retry that can never succeed.
+	if err := plumbing.CheckUnprotected(l.Directory, b); err != nil {
+		return none, err
+	}
+	isStale := decoded[0].Batch.Mark.Block != b.Head
+	if isStale && len(batches) > 1 {
+		return none, fmt.Errorf("%w: the branch has moved", errNotWhole)
+	}
+
+	for i, a := range decoded {
+		if err := batches[i].storeValues(c.Repo, w); err != nil {
+			return none, err
+		}
+		// Only verdicts that differ from the receipt are reported, so give the batch a receipt without any.
+		a.Receipt = branch.PoolReceipt{PoolReceipt: &object.PoolReceipt{Branch: b.ID, Batch: a.Batch.ID}}
+	}
+	made, settled, err := sealAllOf(ctx, c, b.Name, decoded, nil)
+	if isStale && edit.IsViolation(err) {
+		return none, fmt.Errorf("%w: %w", errNotWhole, err)
+	}
+	if err != nil {
+		return none, err
+	}
+
+	for _, became := range settled {
+		switch {
+		case became.Refusal != "":
+			return none, fmt.Errorf("%w: %s", errNotWhole, became.Refusal)
+		case became.Block != made.Block: // two clients of one user have signed the same change in one millisecond
+			return none, fmt.Errorf("%w: the branch has an equal batch", errNotWhole)
+		case len(became.Excluded) > 0:
+			return none, fmt.Errorf("%w: %s", errNotWhole, became.Excluded[0].Reason)
+		}
+	}
+	if isStale && batches[0].LastHeight != 0 {
+		return made, batches[0].checkStale(ctx, edit.WithWriter(l, w), decoded[0], made.Block)
+	}
+	return made, nil
+}
+
 // checkStale looks for the conflicts that preconditions miss, if the block sealed has applied the batch to a
-// later state than its author saw. The error then wraps edit.ErrConflict.
+// later state than its author saw. The error then wraps errNotWhole.
 func (b WholeBatch) checkStale(ctx context.Context, l *branch.Ledger, a *branch.AcceptedBatch, sealed object.Hash) error {
 	after, err := l.Block(ctx, sealed)
 	if err != nil {
 		return err
 	}
 	if after.Height > b.LastHeight {
-		return fmt.Errorf("%w: it was valid up to commit #%d", edit.ErrConflict, b.LastHeight)
+		return fmt.Errorf("%w: it was valid up to commit #%d", errNotWhole, b.LastHeight)
 	}
 	before, err := l.Block(ctx, after.Parent)
 	if err != nil {
@@ -186,7 +201,7 @@ func (b WholeBatch) checkStale(ctx context.Context, l *branch.Ledger, a *branch.
 // changed a schema, one of its rows, or any row of a table that it defines. Preconditions would let two
 // increments pass, although each client has been shown the same sum.
 func checkDisjoint(ctx context.Context, seen, before, after state.Tree) error {
-	overlap := fmt.Errorf("%w: others have changed the same rows or a schema", edit.ErrConflict)
+	overlap := fmt.Errorf("%w: others have changed the same rows or a schema", errNotWhole)
 	checkSame := func(prefix []byte) error {
 		span := state.Span{From: prefix, To: rowkey.PrefixEnd(prefix)}
 		return state.DiffWithin(ctx, seen, before, span, func(_, _, _ []byte) error { return overlap })

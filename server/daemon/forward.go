@@ -133,7 +133,7 @@ func (s servedRepo) Commit(ctx context.Context, from repo.Source, b mempool.Whol
 		if err != nil {
 			return repo.SubmitResult{}, err
 		}
-		return m.node.Commit(ctx, b.Branch, func(mempool.BaseState) (mempool.WholeBatch, error) { return whole, nil })
+		return m.node.CommitSigned(ctx, whole)
 	})
 	return out, explainNodeError(err)
 }
