@@ -11,7 +11,7 @@ import (
 // Commands that answer a question, such as log or directory key, print their answer even with --quiet.
 const reportingCommands = `
 add, apply, backup, backup restore, bundle create, bundle verify, checkout, cherry-pick, clone, commit, contract close,
-contract new, contract open, contract set, create, daemon backup, daemon restore, del, directory add, directory adopt,
+contract new, contract open, contract set, copy, create, daemon backup, daemon restore, del, directory add, directory adopt,
 directory allot, directory candidate, directory grant, directory limit, directory name, directory resign,
 directory revoke, directory rotate, directory stake, directory vote, drafts commit, drafts drop, erase, excluded drop,
 excluded replay, fetch, file cp, file get, file put, file rm, gc, git setup, hooks redeliver, hooks remove, hooks test,
