@@ -89,6 +89,7 @@ func storyEnvironment(getenv func(string) string) cli.Environment {
 			skew, _ := time.ParseDuration(string(text)) // the clock is right
 			return time.Now().Add(skew)
 		}
+		env.NodeClock = env.Clock
 	}
 	env.Edition = storyEdition(getenv)
 	if control := getenv("STORY_SERVER"); control != "" {

@@ -288,7 +288,7 @@ func (m *membership) options(ctx context.Context) (replica.Options, error) {
 		Repo: statemachine.Machine{Repo: m.repo}, Folder: folder, Protocol: protocol, Peers: m,
 		Where: m.peerIDOf, Others: m.otherPeers, Remote: m.openRemote, Governed: m.loadMembers,
 		Signers: m.currentSigners, HasKey: m.hasKey, AnchorOf: m.anchorOf, Renew: m.renewHashChain, Admit: m.admitChange,
-		Clock: m.repo.Inside().Opts.Clock, Log: m.log,
+		Clock: m.d.opts.NodeClock, Log: m.log,
 	}
 	if made := backup.RestoreMark(m.repo.Inside()); made != "" {
 		m.log.Warn("starting a node from a backup", "made", made, "risk", backup.DelegateWarning)

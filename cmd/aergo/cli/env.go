@@ -264,6 +264,7 @@ type Environment struct {
 	ConfigHome func() (string, error) // returns the user's configuration folder
 	UserName   func() (string, error)
 	Clock      func() time.Time // nil means the system clock
+	NodeClock  func() time.Time // likewise, for the slots of networks, which must pass even if Clock stands still
 	Random     io.Reader        // nil means the system's randomness
 	Memory     *Memory          // nil disables memory tuning
 	Edition    *uint64          // for new repositories; nil means repo.NewEdition

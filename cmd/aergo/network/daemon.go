@@ -265,7 +265,7 @@ func (a Commands) serve(ctx context.Context, settings daemon.Settings, config st
 	}
 	d, err := daemon.Start(ctx, daemon.Options{
 		Settings: settings, Repository: a.servedOptions(settings), Caller: a.Env.Options, Program: "aergo " + cli.Version(), Log: a.UI.Err,
-		NotifySocket: a.Env.Getenv("NOTIFY_SOCKET"),
+		NotifySocket: a.Env.Getenv("NOTIFY_SOCKET"), NodeClock: a.Env.NodeClock,
 	})
 	if err != nil {
 		return err
