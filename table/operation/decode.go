@@ -3,6 +3,7 @@ package operation
 import (
 	"bytes"
 	"fmt"
+	"unicode/utf8"
 
 	"aergo/repo/object"
 	"aergo/repo/state/key"
@@ -143,34 +144,29 @@ func (d *Decoder) setStateKey(r *object.Reader, op *Op, table *entry) {
 	op.Key = d.keys[from:len(d.keys):len(d.keys)]
 }
 
-// checkTuple returns an error unless tuple is a valid row key. Most keys are a single text or a small
+// checkTuple returns an error unless tuple is a valid row key. Most keys are texts, or end in a small
 // integer, which it recognizes by the tags of package key without decoding them.
 func checkTuple(tuple []byte) error {
 	const tagText, tagZero, maxInt = 0x02, 0x14, 8
 	if len(tuple) == 0 {
 		return fmt.Errorf("row key has no components")
 	}
-	if tuple[0] == tagText && isTerminatedASCII(tuple[1:]) {
+	rest := tuple
+	for len(rest) > 0 && rest[0] == tagText {
+		end := bytes.IndexByte(rest, 0)
+		if end < 0 || !utf8.Valid(rest[1:end]) {
+			break
+		}
+		rest = rest[end+1:] // after an escaped NUL this begins with 0xff, which is no tag
+	}
+	if len(rest) == 0 {
 		return nil
 	}
-	if n := int(tuple[0]) - tagZero; n >= 0 && n <= maxInt && len(tuple) == 1+n && (n == 0 || tuple[1] != 0) {
+	if n := int(rest[0]) - tagZero; n >= 0 && n <= maxInt && len(rest) == 1+n && (n == 0 || rest[1] != 0) {
 		return nil
 	}
 	_, err := key.Decode(tuple)
 	return err
-}
-
-// isTerminatedASCII reports whether b consists of non-NUL ASCII characters followed by one NUL.
-func isTerminatedASCII(b []byte) bool {
-	if len(b) == 0 || b[len(b)-1] != 0 {
-		return false
-	}
-	for _, c := range b[:len(b)-1] {
-		if c-1 >= 0x7f {
-			return false
-		}
-	}
-	return true
 }
 
 func (d *Decoder) readFields(r *object.Reader, op *Op) {

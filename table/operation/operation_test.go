@@ -91,6 +91,7 @@ func TestTupleFastWayAgrees(t *testing.T) {
 		for c := range 256 {
 			for _, tuple := range [][]byte{
 				{byte(a)}, {byte(a), byte(c)}, {byte(a), byte(c), 0}, {byte(a), byte(c), 'x', 0}, {byte(a), byte(c), 1, 2, 3, 4, 5, 6, 7},
+				{2, 'x', 0, byte(a), byte(c)}, {2, 'x', 0, byte(a), byte(c), 0}, {2, byte(a), byte(c), 0, 2, 0},
 			} {
 				_, want := key.Decode(tuple)
 				if got := checkTuple(tuple); (got == nil) != (want == nil) {
