@@ -39,8 +39,8 @@ func (c *collector) collectAll(ctx context.Context) error {
 			return c.flush(ctx)
 		}
 
-		if c.x.resumed != nil && (len(p.txs) >= minParallelTransactions || len(c.in.ahead) > 0) {
-			c.checksUnseen = true // a single small portion runs serially anyway
+		if c.x.resumed != nil && (p.cost() >= minParallelTransactions || len(c.in.ahead) > 0) {
+			c.checksUnseen = true // a single cheap portion runs serially anyway
 		}
 		taken, err := c.addPlain(ctx, p)
 		if err == nil && taken < len(p.txs) {

@@ -23,8 +23,8 @@ import (
 // instead (package accesslist). It then publishes in the block the rows that each call touched. Validators
 // use these lists in place of the declarations, and so can run the calls in parallel.
 
-// minParallelTransactions is the smallest number of transactions that a transaction tree spreads over several
-// workers. It is twice the size of the smallest leaf that package dtt makes.
+// minParallelTransactions is the smallest number of single changes that a transaction tree spreads over
+// several workers. It is twice the size of the smallest leaf that package dtt makes.
 const minParallelTransactions = 128
 
 // discoveryCalls is the number of calls in a [stage] that must run alone, because they cannot declare their
@@ -34,7 +34,7 @@ const discoveryCalls = minParallelTransactions
 
 // discoverySteps is the work, in steps, for which [Executor.discover] pays off with fewer calls: that of
 // discoveryCalls token transfers. The prediction of a long call stops early, so two such calls reach it.
-const discoverySteps = discoveryCalls * stepsPerCost
+const discoverySteps = discoveryCalls * transferSteps
 
 // Access returns the access lists discovered so far, or nil if there are none.
 func (x *Executor) Access() *object.Access { return x.discovered.Record() }
@@ -87,17 +87,17 @@ func (x *Executor) hasDisputes() bool { return x.disputes != nil && x.disputes.C
 // finds their accesses as it goes.
 func (x *Executor) isWorthDiscovery() bool {
 	s := x.stage
-	if !editions.Of(x.edition).AccessLists || s.alone < min(2, x.discoveryCalls) || x.hasDisputes() {
+	if !editions.Of(x.edition).AccessLists || s.alone < min(2, x.discoveryCalls) && s.reserved == nil || x.hasDisputes() {
 		return false
 	}
 	calls, steps := 0, 0
 	for i := range s.txs {
-		if it := &s.txs[i]; it.alone && it.tx.Kind == object.TransactionCall {
+		if it := &s.txs[i]; (it.alone || it.reserved != nil) && it.tx.Kind == object.TransactionCall {
 			calls, steps = calls+1, steps+int(it.steps)
 		}
 	}
 	areMany := calls >= x.discoveryCalls && calls*minParallelTransactions >= len(s.txs)
-	areLong := calls >= 2 && steps >= discoverySteps && steps/stepsPerCost*minParallelTransactions >= len(s.txs)
+	areLong := calls >= 2 && steps >= discoverySteps && steps/transferSteps*minParallelTransactions >= len(s.txs)
 	return areMany || areLong
 }
 
@@ -148,7 +148,7 @@ func (x *Executor) relistStage(spans []Span) (*stage, func(i int, t *accesslist.
 	listed.txs = make([]stageTx, 0, len(s.txs))
 	listed.starts = make([]uint32, 1, len(s.starts))
 	listed.accesses = make([]slotAccess, 0, 2*usualAccesses*len(s.txs))
-	listed.alone = 0
+	listed.alone, listed.reserved = 0, nil
 
 	var declared []execution.Access
 	return &listed, func(i int, t *accesslist.Accesses) error {
@@ -164,7 +164,7 @@ func (x *Executor) relistStage(spans []Span) (*stage, func(i int, t *accesslist.
 			listed.accesses = append(listed.accesses, s.accesses[s.starts[i]:s.starts[i+1]]...)
 		} else {
 			it.alone = false
-			it.prefixes = nil
+			it.prefixes, it.reserved = nil, nil
 			x.discovered.Declare(it.list, func(a execution.Access) { declared = append(declared, a) })
 		}
 		listed.add(it, declared)
@@ -192,7 +192,7 @@ func (s *stage) checkTouched(i int, t *accesslist.Accesses) error {
 		}
 	}
 	for _, k := range t.Written {
-		if !declares(k, execution.Delta) {
+		if !declares(k, execution.Delta) && !isBelowAny(s.txs[i].reserved, []byte(k)) {
 			return undeclared([]byte(k), "row")
 		}
 	}

@@ -22,7 +22,7 @@ func (v *exclusiveView) slotOf(k []byte) (uint32, error) {
 	if id, ok := s.table.find(k); ok {
 		return id, nil
 	}
-	row, exists, err := s.base.Get(v.ctx, k)
+	row, exists, err := s.base.current().Get(v.ctx, k)
 	if err != nil {
 		return 0, err
 	}

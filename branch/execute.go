@@ -12,6 +12,7 @@ import (
 	"aergo/branch/erasure"
 	"aergo/consensus/directory"
 	"aergo/dtt"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/store"
@@ -200,9 +201,13 @@ func (x *Executor) Tree() dtt.Tree {
 	// The block's transactions run in groups (stages), and joining the transaction trees of all groups gave
 	// too many nodes. Fall back to a tree with one serial leaf per group. That tree is always valid, and
 	// still separates any two groups.
+	return serialStages(t.Len(), x.stageTransactions)
+}
+
+func serialStages(count, stageTransactions int) dtt.Tree {
 	var leaves []dtt.Tree
-	for n := t.Len(); n > 0; n -= x.stageTransactions {
-		leaves = append(leaves, dtt.Serial(min(n, x.stageTransactions)))
+	for n := count; n > 0; n -= stageTransactions {
+		leaves = append(leaves, dtt.Serial(min(n, stageTransactions)))
 	}
 	return dtt.Seq(leaves...)
 }
@@ -271,10 +276,13 @@ func (x *Executor) run(
 	}
 
 	s.declarer = x.declarer
+	s.cutsWholeRows = editions.Of(x.edition).WholeRowCuts
 	s.directory = x.directory
 	s.conflicts = x.conflicts
 	s.block = x.next.runtimeBlock()
 	in := newFeed(x.chain, x.runtime, x.declarer, spans, x.pool.Workers())
+	in.free = s.portions
+	defer func() { s.portions = in.free }()
 	in.lists = &x.published
 	in.assigned = x.count
 	s.published = &x.published
@@ -304,6 +312,7 @@ func (x *Executor) runStage(ctx context.Context, spans []Span, given *dtt.Tree) 
 	if err := s.load(ctx, x.tree, x.pool.Workers()); err != nil {
 		return err
 	}
+	s.base.writer = x.writer
 	lists, err := s.accessLists(given == nil)
 	if err != nil {
 		return err
@@ -319,6 +328,7 @@ func (x *Executor) runStage(ctx context.Context, spans []Span, given *dtt.Tree) 
 	if err != nil {
 		return err
 	}
+	x.tree = s.base.current()
 	return x.finishStage(ctx, spans, tree, s.edits())
 }
 
@@ -335,7 +345,7 @@ func (x *Executor) finishStage(ctx context.Context, spans []Span, tree dtt.Tree,
 	return err
 }
 
-// cutTransactions is the length of the shortest chain of dependent transactions that is worth splitting, so
+// cutTransactions is the cost of the shortest chain of dependent transactions that is worth splitting, so
 // that validators can run the parts in parallel; see spaces.go.
 const cutTransactions = 128
 
@@ -351,9 +361,13 @@ func (x *Executor) planAndRun(ctx context.Context, spans []Span, lists *dtt.List
 	s := x.stage
 	costs := s.costs()
 	tree := x.planner.Build(lists, costs, x.options)
-	path := tree.CriticalPath(nil)
+	weights := costs
+	if !editions.Of(x.edition).ErasableCuts { // the copies of rows stay for ever, so cut only long chains
+		weights = nil
+	}
+	path := tree.CriticalPath(weights)
 	// Releases up to 0.4 wrongly refuse most cuts beside a row that may overflow.
-	if int(path) < x.cutTransactions || int(path) < len(s.txs)/4 || s.anyMayOverflow() {
+	if path < uint64(x.cutTransactions) || path < tree.Work(weights)/4 || s.anyMayOverflow() {
 		return tree, x.runTree(ctx, spans, tree, 0)
 	}
 

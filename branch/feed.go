@@ -195,6 +195,7 @@ func (f *feed) newPortion() (*portion, error) {
 		}
 	}
 	if len(p.ranges) == 0 {
+		f.free = append(f.free, p)
 		return nil, nil
 	}
 	return p, nil
@@ -295,6 +296,7 @@ func (p *portion) declare(f *feed) error {
 			return err
 		}
 		p.ends = append(p.ends, uint32(len(p.accesses)))
+		p.txs[i].isCompound = p.txs[i].tx.Kind == object.TransactionCall || changesSeveralRows(p.declared(i))
 	}
 	return nil
 }

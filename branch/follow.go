@@ -4,12 +4,25 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"aergo/branch/accesslist"
 	"aergo/dtt"
 	"aergo/repo/object"
 )
+
+// TreeToRun loads the transaction tree of b. If an erasure has removed it, the block runs in sequence.
+func (l *Ledger) TreeToRun(ctx context.Context, b Block) (dtt.Tree, error) {
+	if l.Erased.Now().Resolve(b.Header.Tree) == b.Header.Tree {
+		return l.Tree(ctx, b)
+	}
+	body, err := l.Body(ctx, b)
+	if err != nil {
+		return dtt.Tree{}, err
+	}
+	return serialStages(int(min(body.Transactions(), math.MaxInt32)), StageTransactions), nil
+}
 
 // SetAccessLists sets the block's published access lists, which may be nil. It must be called before Follow.
 func (x *Executor) SetAccessLists(lists *object.Access) { x.published = accesslist.ListsOf(lists) }

@@ -100,6 +100,9 @@ func (s *stage) runOne(ctx context.Context, span *Span, i int, at dtt.Space, h *
 	case it.alone:
 		h.exclusive = &exclusiveView{ctx: ctx, stage: s, txContext: by}
 		txView = h.exclusive
+	case it.reserved != nil:
+		h.view.reserved = it.reserved
+		apply = (*stage).applyReserved
 	}
 
 	if err := s.runtime.Run(it.tx, it.dict, txView, span.mergeContext(it.index, &h.mergeContext), &h.out); err != nil {

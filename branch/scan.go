@@ -83,7 +83,7 @@ func (s *stage) eachRow(ctx context.Context, at dtt.Space, isAlone bool, prefix 
 	if len(s.spaces) == 0 { // with cuts, a row has several values at once
 		own.Indexes = s.indexes
 	}
-	return dirtyrows.ScanLazy(ctx, own, s.base, prefix, fn)
+	return dirtyrows.ScanLazy(ctx, own, s.base.current(), prefix, fn)
 }
 
 // txContext implements the methods of execution.View that describe the signer and the block. author is zero

@@ -57,6 +57,8 @@ type Ledger struct {
 	// path for single operations on tables without rules (see plain.go), so that tests can compare the two
 	// paths.
 	DeclaresAll bool
+
+	spareStages chan *stage // see ForConcurrentChecks; may be nil
 	// IsScratch recognizes the blocks of a preview, which are never stored. They can be executed again
 	// without valid signatures or approvals. It is nil outside a preview.
 	IsScratch func(ctx context.Context, id object.Hash) bool

@@ -122,20 +122,28 @@ func (s *stage) accessNamed(name dtt.Unit) (slotAccess, bool) {
 // second half of the cut can start before the first half is done (see package dtt). classifyChanges must have
 // been called.
 func (s *stage) claimable(u dtt.Unit) bool {
-	slot := s.unitInfo[u].slot
-	return slot != noSlot && !s.changes[slot].shared
+	info := s.unitInfo[u]
+	if info.slot == noSlot {
+		return false
+	}
+	c := &s.changes[info.slot]
+	return !c.shared || s.cutsWholeRows && !c.isPartial && info.part != execution.PartField
 }
 
 // rowChanges summarizes how transactions change one row.
 type rowChanges struct {
-	field  string
-	shared bool // two transactions may change the row in parallel
+	field     string
+	shared    bool // two transactions may change the row in parallel, as far as its fields show
+	isPartial bool // a transaction changes the row without writing it as a whole
 }
 
 // classifyChanges finds the rows that a cut may not claim within the transactions [first, first+count). A cut
 // runs two ordered halves concurrently, by stating in advance (claiming) the value that a row has between
 // them. A claim covers a whole row, so the row's changes must be totally ordered: only one field is written,
 // and neither a field nor the row's existence changes by deltas.
+//
+// They are also ordered if each writes the whole row and its existence, as under a rule. The claim must then
+// name one of these two units, so that it conflicts with every change beside the cut.
 func (s *stage) classifyChanges(first, count int) {
 	s.changes = append(s.changes[:0], make([]rowChanges, s.table.count)...)
 	for _, r := range s.accesses[s.starts[first]:s.starts[first+count]] {
@@ -147,6 +155,21 @@ func (s *stage) classifyChanges(first, count int) {
 		case r.part == execution.PartField:
 			c.shared = c.shared || c.field != "" && c.field != r.field
 			c.field = r.field
+		}
+	}
+
+	reserved := s.reservedWithin(first, count)
+	for id, sl := range s.table.all() {
+		if isBelowAny(reserved, sl.key) { // a call may change the row without declaring it
+			s.changes[id] = rowChanges{shared: true, isPartial: true}
+		}
+	}
+	for i := first; i < first+count; i++ {
+		v := view{declared: s.accesses[s.starts[i]:s.starts[i+1]]}
+		for _, r := range v.declared {
+			if c := &s.changes[r.slot]; r.mode != execution.Read && c.shared && !c.isPartial {
+				c.isPartial = !v.writesWhole(r.slot)
+			}
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"aergo/dtt"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
+	"aergo/repo/editions"
 	"aergo/repo/store"
 	"aergo/table"
 )
@@ -125,4 +126,53 @@ func TestRowsThatAreSharedAreNotClaimed(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
+}
+
+// transfersFrom returns transfers from row 0 of a table to each of the next n rows.
+func transfersFrom(name string, n int) (txs [][]table.Spec) {
+	for id := range n {
+		txs = append(txs, []table.Spec{rowOp(table.Incr, name, 0, num("a", 1)), rowOp(table.Incr, name, 1+id, num("a", 1))})
+	}
+	return txs
+}
+
+func TestAdditionsUnderARuleAreCutFromEdition4On(t *testing.T) {
+	ledger := func(edition uint64, name string) (*pathComparer, []Span) {
+		w := newPathComparer(t, edition)
+		w.advance(w.batchOf(insertRows(name, 0, 101)))
+		return w, w.batchOf(transfersFrom(name, 100))
+	}
+	w, spans := ledger(editions.Edition4, "parent")
+	x := w.newExecutor(true)
+	must.Do(t, x.Propose(t.Context(), spans))
+	tree := x.Tree()
+	if tree.Cuts() == 0 || tree.CriticalPath(nil) > 33 {
+		t.Fatalf("the tree is %v", tree)
+	}
+	w.compare(spans, dtt.Serial(100))
+
+	refuses := func(what string, w *pathComparer, spans []Span, tree dtt.Tree) {
+		if err := w.newExecutor(true).Follow(t.Context(), spans, tree); !strings.Contains(fmt.Sprint(err), "may not be claimed") {
+			t.Errorf("%s: %v", what, err)
+		}
+	}
+	claiming := func(access dtt.Unit) dtt.Tree {
+		return dtt.Halves(dtt.Serial(50), dtt.Serial(50), []dtt.Claim{{Unit: access}})
+	}
+	refuses("a claim by a field", w, spans, claiming(8)) // after four accesses each to the schema and the row
+	w, spans = ledger(editions.Edition3, "parent")
+	refuses("edition 3", w, spans, tree)
+	w, spans = ledger(editions.Edition4, "typed")
+	refuses("additions that commute", w, spans, claiming(3))
+}
+
+// Few transfers are enough for a parallel tree, so their producer must know of a new rule in a stored result.
+func TestFewTransfersSeeTheRulesOfAStoredResult(t *testing.T) {
+	w := newPathComparer(t, editions.Latest)
+	w.advance(w.batchOf(insertRows("parent", 0, 65)))
+	to, p := w.scratch(), NewPendingBatch(w.head)
+	w.ingest(to, p, [][]table.Spec{{{Code: table.Define, Table: "parent", Unset: []string{table.RuleField("referenced")}}}}, 1)
+	p.Done.dependencies = nil // as in another process
+	w.ingest(to, p, transfersFrom("parent", 64), 64)
+	w.checkPending(to, p)
 }

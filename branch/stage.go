@@ -18,13 +18,15 @@ import (
 
 // stageTx is one of the transactions that a [stage] holds in memory for execution.
 type stageTx struct {
-	tx       *object.Transaction
-	dict     any
-	span     int
-	index    uint64   // index in its batch
-	steps    uint32   // steps of a call: predicted, or counted once it has run; see costs.go
-	alone    bool     // must not run in parallel with any other transaction
-	prefixes []string // key prefixes that the transaction may scan
+	tx         *object.Transaction
+	dict       any
+	span       int
+	index      uint64   // index in its batch
+	steps      uint32   // steps of a call: predicted, or counted once it has run; see costs.go
+	isCompound bool     // is a call, or changes several rows; see costs.go
+	alone      bool     // must not run in parallel with any other transaction
+	prefixes   []string // key prefixes that the transaction may scan
+	reserved   []string // prefixes of tables; see reserve.go
 	// changesDependency is set if the transaction may change a row from which the declared accesses of
 	// transactions are derived, such as a table's rules or a contract's source.
 	changesDependency bool
@@ -87,11 +89,14 @@ type stage struct {
 	lastSlot      uint32
 	builder       dtt.ListBuilder
 	workers       []workerState
-	base          state.Tree      // state before the stage
+	portions      []*portion // left by the last feed, for reuse
+	base          *baseState
+	reserved      []string        // the tables that transactions reserve
 	alone         int             // number of transactions that run alone
 	prefixes      map[string]bool // key prefixes that transactions scan
 	prefixLengths []int           // distinct lengths of the prefixes
 	rowBytes      int             // maximum size of a row
+	cutsWholeRows bool            // see editions.Rules.WholeRowCuts
 	tail          plainTail       // undeclared transactions that follow txs; not cleared by reset
 }
 
@@ -122,6 +127,7 @@ func (s *stage) reset() {
 	s.table.reset()
 	s.lastKey = nil
 	s.alone = 0
+	s.reserved = nil
 	clear(s.prefixes)
 	s.prefixLengths = s.prefixLengths[:0]
 }
@@ -145,7 +151,11 @@ func (s *stage) add(it stageTx, declared []execution.Access) {
 	for i := range declared {
 		switch declared[i].Part {
 		case execution.PartAll:
-			it.alone = true
+			if declared[i].IsReserved {
+				it.reserved = append(it.reserved, string(declared[i].Key))
+			} else {
+				it.alone = true
+			}
 		case execution.PartBelow:
 			it.prefixes = append(it.prefixes, string(declared[i].Key))
 			s.addPrefix(string(declared[i].Key))
@@ -156,6 +166,7 @@ func (s *stage) add(it stageTx, declared []execution.Access) {
 	if it.alone {
 		s.alone++
 	}
+	s.reserved = addDistinct(s.reserved, it.reserved)
 	sortAccesses(s.accesses[s.starts[len(s.txs)]:])
 	s.txs = append(s.txs, it)
 	s.starts = append(s.starts, uint32(len(s.accesses)))
@@ -193,7 +204,7 @@ func sortAccesses(run []slotAccess) {
 // load reads from tree every row that the transactions in s touch, and stores each row in its in-memory entry
 // ([slot]).
 func (s *stage) load(ctx context.Context, tree state.Tree, workers int) error {
-	s.base, s.indexes = tree, new(dirtyrows.Indexes)
+	s.base, s.indexes = &baseState{tree: tree}, new(dirtyrows.Indexes)
 	keys := s.sortSlots(workers)
 	slots := s.table.all()
 	return tree.GetMany(ctx, keys, workers, func(i int, value []byte, ok bool) error {
@@ -238,6 +249,7 @@ func (s *stage) accessLists(orderOverflows bool) (*dtt.Lists, error) {
 		s.builder.Begin()
 		s.addGlobalAccess(i)
 		s.addPrefixAccesses(i)
+		s.addReservedAccesses(i)
 		for _, r := range s.accesses[s.starts[i]:s.starts[i+1]] {
 			sl := s.slot(r.slot)
 			if !sl.contended() {
@@ -276,9 +288,9 @@ const noSlot = 1<<32 - 1
 func (s *stage) anyMayOverflow() bool { return slices.ContainsFunc(s.table.all(), s.mayOverflow) }
 
 // mayOverflow reports whether transactions that change a row in parallel might make it exceed the size limit.
-// A transaction that runs alone may have grown any row by an unknown amount.
+// A transaction that runs alone, or has reserved the table, may have grown the row by an unknown amount.
 func (s *stage) mayOverflow(sl *slot) bool {
-	return sl.shared && sl.contended() && (s.alone > 0 || len(sl.before)+sl.growth.Bytes() > s.rowBytes)
+	return sl.shared && sl.contended() && (s.alone > 0 || isBelowAny(s.reserved, sl.key) || len(sl.before)+sl.growth.Bytes() > s.rowBytes)
 }
 
 // declare calls add for the accesses of transaction i, taken from its access list if there is such a list.
@@ -316,12 +328,17 @@ func (s *stage) overflowLists(first, count int) (*dtt.Lists, error) {
 		}
 	}
 
+	reserved := s.reservedWithin(first, count)
+	mayOverflow := func(id uint32) bool {
+		sl := s.slot(id)
+		return growth[id] != nil && (len(sl.row)+growth[id].Bytes() > s.rowBytes || isBelowAny(reserved, sl.key))
+	}
 	s.builder.Reset()
 	for i := first; i < first+count; i++ {
 		s.builder.Begin()
 		s.addGlobalAccess(i)
 		for _, r := range s.accesses[s.starts[i]:s.starts[i+1]] {
-			if r.part != execution.PartRow || growth[r.slot] == nil || len(s.slot(r.slot).row)+growth[r.slot].Bytes() <= s.rowBytes {
+			if r.part != execution.PartRow || !mayOverflow(r.slot) {
 				continue
 			}
 			mode := dtt.Write
@@ -340,6 +357,7 @@ func (s *stage) overflowLists(first, count int) (*dtt.Lists, error) {
 // unit records where a [dtt.Unit] is found in the [stage].
 type unit struct {
 	slot uint32
+	part execution.Part
 	tx   uint32 // first transaction that declares the unit
 }
 
@@ -353,7 +371,7 @@ func (s *stage) unitOf(r slotAccess, i int) dtt.Unit {
 	if !ok {
 		u = dtt.Unit(len(s.units))
 		s.units[k] = u
-		s.unitInfo = append(s.unitInfo, unit{slot: r.slot, tx: uint32(i)})
+		s.unitInfo = append(s.unitInfo, unit{slot: r.slot, part: r.part, tx: uint32(i)})
 	}
 	return u
 }

@@ -34,7 +34,9 @@ func MarkTooOld(mark, height uint64) bool { return height > mark+markWindow }
 func (l *Ledger) Validate(ctx context.Context, b Block) error {
 	p, err := l.prepare(ctx, b)
 	if err == nil {
-		err = l.validate(ctx, p, newStage(l.Runtime, l.Workers.Workers()))
+		scratch := l.takeStage()
+		defer l.releaseStage(scratch)
+		err = l.validate(ctx, p, scratch)
 	}
 	return atBlock(b, err)
 }
@@ -48,7 +50,8 @@ func (l *Ledger) IsVouchedFor(_ context.Context, b Block) bool {
 // because it verifies their signatures as one batch, and executes them in the same memory.
 func (l *Ledger) AreValid(ctx context.Context, blocks []Block) bool {
 	signatures := l.newSignatureBatch()
-	scratch := newStage(l.Runtime, l.Workers.Workers())
+	scratch := l.takeStage()
+	defer l.releaseStage(scratch)
 	prepared := make([]*preparedBlock, len(blocks))
 	for i, b := range blocks {
 		var err error
@@ -223,7 +226,7 @@ func (l *Ledger) loadParts(ctx context.Context, b Block, signatures *signatureBa
 	} else if err = l.ProtectionChecker().CheckBlock(ctx, b, p.cited); err != nil {
 		return nil, err
 	}
-	if p.tree, err = l.Tree(ctx, b); err != nil {
+	if p.tree, err = l.TreeToRun(ctx, b); err != nil {
 		return nil, err
 	}
 	if p.lists, err = l.Access(ctx, b); err != nil {

@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"aergo/dtt"
 	"aergo/table/execution"
@@ -20,6 +19,7 @@ type view struct {
 	declared []slotAccess // sorted by compareAccess
 	ctx      context.Context
 	prefixes []string // key prefixes that the transaction may scan
+	reserved []string
 	txContext
 }
 
@@ -92,11 +92,11 @@ func (v *view) scannedRow(k []byte, access string) (row []byte, exists bool, err
 		row, exists = v.stage.cell(v.space, id).read()
 		return row, exists, nil
 	}
-	return v.stage.base.Get(v.ctx, k)
+	return v.stage.base.current().Get(v.ctx, k)
 }
 
 func (v *view) mayScan(k []byte) bool {
-	return slices.ContainsFunc(v.prefixes, func(p string) bool { return strings.HasPrefix(string(k), p) })
+	return isBelowAny(v.prefixes, k)
 }
 
 // declares reports whether the transaction has declared an access to the given part or field of the row id,
@@ -105,6 +105,11 @@ func (v *view) declares(id uint32, part execution.Part, field string, atLeast ex
 	want := slotAccess{slot: id, part: part, field: field, mode: atLeast}
 	at := v.find(want)
 	return at < len(v.declared) && sameUnit(v.declared[at], want)
+}
+
+// writesWhole reports whether the transaction may replace or delete the row id.
+func (v *view) writesWhole(id uint32) bool {
+	return v.declares(id, execution.PartRow, "", execution.Write) && v.declares(id, execution.PartExistence, "", execution.Write)
 }
 
 // mayRead reports whether the transaction's access list has the part of a row that want names, in a mode
@@ -165,7 +170,7 @@ func (v *view) writableSlot(e *execution.Effect) (uint32, error) {
 		return 0, undeclared(e.Key, "row")
 	}
 	if e.Kind != execution.EffectFields {
-		if !v.declares(id, execution.PartRow, "", execution.Write) || !v.declares(id, execution.PartExistence, "", execution.Write) {
+		if !v.writesWhole(id) {
 			return 0, undeclared(e.Key, "row")
 		}
 		return id, nil

@@ -1,6 +1,7 @@
 package dtt
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,7 +36,8 @@ type Pool struct {
 	running chan struct{}   // semaphore, held for the duration of a run
 	current atomic.Value    // a *run; an atomic.Pointer would be compiled again in every importer
 	stopped sync.WaitGroup
-	closed  bool // guarded by running
+	closed  bool  // guarded by running
+	lender  *Pool // see Borrow; if it is set, no other field is used
 }
 
 // NewPool starts a pool with the given number of workers, at least one. The caller of Run counts as a worker,
@@ -51,10 +53,18 @@ func NewPool(workers int) *Pool {
 }
 
 // Workers returns the number of workers.
-func (p *Pool) Workers() int { return len(p.wake) + 1 }
+func (p *Pool) Workers() int { return len(cmp.Or(p.lender, p).wake) + 1 }
+
+// Borrow returns a pool whose runs never wait for each other. A run uses the workers of p if they are idle,
+// and otherwise only its caller. So concurrent runs may use the same worker numbers, and must not share
+// scratch memory. Closing the result does nothing.
+func (p *Pool) Borrow() *Pool { return &Pool{lender: cmp.Or(p.lender, p)} }
 
 // Close waits for the current run and stops the workers. Later runs fail with ErrClosed.
 func (p *Pool) Close() {
+	if p.lender != nil {
+		return
+	}
 	p.running <- struct{}{}
 	defer func() { <-p.running }()
 	if p.closed {
@@ -103,16 +113,29 @@ func (p *Pool) start(ctx context.Context, j job) error {
 	if ctx.Err() != nil {
 		return canceledError(ctx, t)
 	}
+	if p.lender != nil {
+		select {
+		case p.lender.running <- struct{}{}:
+			return p.lender.runAndRelease(ctx, j)
+		default:
+			return j.runInline(ctx)
+		}
+	}
 	select {
 	case p.running <- struct{}{}:
-		defer func() { <-p.running }()
+		return p.runAndRelease(ctx, j)
 	case <-ctx.Done():
 		return canceledError(ctx, t)
 	}
+}
+
+// runAndRelease runs a job for a caller that holds p.running.
+func (p *Pool) runAndRelease(ctx context.Context, j job) error {
+	defer func() { <-p.running }()
 	if p.closed {
 		return ErrClosed
 	}
-	leaves := t.Leaves()
+	leaves := j.tree.Leaves()
 	if len(p.wake) == 0 || leaves == 1 {
 		return j.runInline(ctx)
 	}

@@ -380,3 +380,30 @@ func TestSharedPoolRunsOneTreeAtATime(t *testing.T) {
 		t.Errorf("%d leaves were run", leaves.Load())
 	}
 }
+
+func TestBorrowedPoolDoesNotWaitForItsLender(t *testing.T) {
+	p := NewPool(2)
+	defer p.Close()
+	borrowed, ran := p.Borrow(), 0
+	borrowed.Close()
+	err := borrowed.Run(t.Context(), Serial(1), func(ctx context.Context, _, _, _ int) error {
+		return borrowed.Run(ctx, Par(Serial(1), Serial(2)), func(_ context.Context, _, _, count int) error {
+			ran += count
+			return nil
+		})
+	})
+	if err != nil || ran != 3 || borrowed.Workers() != 2 {
+		t.Errorf("%d transactions ran on %d workers: %v", ran, borrowed.Workers(), err)
+	}
+
+	var both sync.WaitGroup // an idle lender gives its workers
+	both.Add(2)
+	err = borrowed.Run(t.Context(), Par(Serial(1), Serial(1)), func(context.Context, int, int, int) error {
+		both.Done()
+		both.Wait()
+		return nil
+	})
+	if err != nil {
+		t.Error(err)
+	}
+}

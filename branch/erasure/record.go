@@ -8,8 +8,8 @@
 //	[1, [[table, key, field, hash, empty], ...], [[hash, hash], ...], [[hash, hash], ...], [hash, ...]]
 //
 // After the version come the erased values (see Value; empty is 0 or 1), the replaced states, the replaced
-// chunks and access lists, and the blocks. The bytes are cut into pieces of at most 64 KiB, which become the
-// extensions 1, 2 and so on.
+// chunks, access lists and trees, and the blocks. The bytes are cut into pieces of at most 64 KiB, which
+// become the extensions 1, 2 and so on.
 //
 // Package ops/erase decides who may erase, and computes the replacements.
 package erasure
@@ -19,6 +19,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/dtt"
 	"aergo/repo/object"
 )
 
@@ -47,7 +48,7 @@ type Replacement struct{ Object, By object.Hash }
 type Record struct {
 	Values []Value
 	States []Replacement // state roots
-	Chunks []Replacement // chunks, and access lists (replaced by NoLists)
+	Chunks []Replacement // chunks, access lists (replaced by NoLists) and transaction trees (by NoTree)
 	Blocks []object.Hash // blocks that were made with the values
 }
 
@@ -57,6 +58,12 @@ func (r *Record) Replacements() []Replacement { return slices.Concat(r.States, r
 // NoLists returns the hash and the encoding of the record that replaces erased access lists.
 func NoLists() (object.Hash, []byte) {
 	data := (&object.Access{}).Encode()
+	return object.Sum(data), data
+}
+
+// NoTree returns the hash and the encoding of the record that replaces an erased transaction tree.
+func NoTree() (object.Hash, []byte) {
+	data := dtt.Serial(0).Append(nil)
 	return object.Sum(data), data
 }
 

@@ -25,6 +25,7 @@ func linkFunctions(tree *syntax.Program) ([]*lang.Function, error) {
 	for i, f := range tree.Functions {
 		l := &own[i]
 		l.Function, l.text = f.Head, f.Text
+		l.HasUses = f.Uses != nil
 		l.isAssigned = make([]bool, len(l.Parameters))
 		syntax.EachStatement(f.Body, func(s syntax.Statement) {
 			if let, ok := s.(*syntax.Let); ok && let.Slot < len(l.isAssigned) {

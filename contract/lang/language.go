@@ -143,6 +143,8 @@ type Function struct {
 	// program's functions. CallsAny is set if it may also call a contract that is known only at run time.
 	Calls    []ExternalFunction
 	CallsAny bool
+	// HasUses is set if the function declares what it accesses, and the compiler has checked that.
+	HasUses bool
 	// AsksPermission is set if the function, or one of the program's functions that it calls, asks what the
 	// Directory permits somebody.
 	AsksPermission bool

@@ -198,9 +198,20 @@ func (d *declarer) DeclareCall(tx *object.Transaction, dict any, add func(execut
 	if _, ok := errors.AsType[*lang.Refusal](err); ok {
 		err = nil
 	} else if errors.Is(err, errUnpredictable) {
-		err = d.declareWholeTables(c, add)
+		err = d.declareUnpredictable(f, c)
 	}
 	return uint32(limit - f.steps), err
+}
+
+func (d *declarer) declareUnpredictable(f *accessRecorder, c *Call) error {
+	isReserved, err := f.reserveTables(c)
+	if err != nil {
+		return err
+	}
+	if isReserved {
+		return nil
+	}
+	return d.declareWholeTables(c, f.add)
 }
 
 // declareWholeTables declares all rows of the tables that a call may change.

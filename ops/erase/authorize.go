@@ -106,9 +106,9 @@ func authorize(
 	return nil
 }
 
-// addObjects adds the state of a block, its access lists and the chunks of its batches to a set.
+// addObjects adds the state of a block, its access lists, its tree and the chunks of its batches to a set.
 func addObjects(ctx context.Context, c branch.Chain, b branch.Block, to map[object.Hash]bool) error {
-	to[b.Header.State], to[b.Header.Access] = true, true
+	to[b.Header.State], to[b.Header.Access], to[b.Header.Tree] = true, true, true
 	batches, _, err := readBatches(ctx, c, b)
 	for _, batch := range batches {
 		for _, chunk := range batch.Chunks {

@@ -93,7 +93,13 @@ func (d *redaction) rewriteListed(ctx context.Context, listed *erasure.Record) e
 		if err != nil {
 			return err
 		}
-		switch kind, _ := object.KindOf(data); kind {
+		kind, _ := object.KindOf(data)
+		if none, _ := erasure.NoTree(); p.By == none { // a large tree is stored as a list of pieces
+			kind = object.KindTree
+		}
+		switch kind {
+		case object.KindTree:
+			err = d.dropCuts(ctx, p.Object)
 		case object.KindChunk:
 			_, err = d.rewriteChunk(ctx, p.Object)
 		case object.KindAccess:

@@ -357,6 +357,9 @@ func (d *redaction) rewriteTransactions(ctx context.Context, b branch.Block) err
 		return nil
 	}
 	d.out.Record.Blocks = append(d.out.Record.Blocks, b.ID)
+	if err := d.dropCutsOf(ctx, b); err != nil {
+		return err
+	}
 	return d.dropAccessLists(b.Header.Access)
 }
 

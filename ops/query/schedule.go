@@ -75,7 +75,7 @@ func ReadSchedule(ctx context.Context, r *plumbing.Repository, rev string) (Sche
 	if err != nil {
 		return Schedule{}, err
 	}
-	tree, err := r.Loaded().Tree(ctx, b)
+	tree, err := r.Loaded().TreeToRun(ctx, b)
 	if err != nil {
 		return Schedule{}, err
 	}

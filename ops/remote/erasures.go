@@ -153,6 +153,9 @@ func (e *incomingErasures) download(ctx context.Context, rc *Receiver) error {
 		if none, _ := erasure.NoLists(); by == none {
 			kind = object.KindAccess
 		}
+		if none, _ := erasure.NoTree(); by == none {
+			kind = object.KindTree
+		}
 		if err := rc.walker().Leaf(ctx, kind, by); err != nil {
 			return err
 		}

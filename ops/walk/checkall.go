@@ -11,12 +11,14 @@ const (
 	// validatedTransactions limits the total number of transactions in the blocks that are executed
 	// concurrently. A block with more transactions keeps all workers busy by itself.
 	validatedTransactions = 1 << 16
-	// groupBlocks and groupTransactions bound a blockGroup of several blocks.
-	groupBlocks       = 256
-	groupTransactions = 1 << 10
-	// groupsPerWorker is the minimum number of groups of blocks ([blockGroup]) per worker, so that a short
-	// history of costly blocks is also spread over the workers.
-	groupsPerWorker = 4
+	// groupBlocks bounds a blockGroup. Long groups are cheaper, since a block finds the nodes that its parent
+	// has written in the cache, while the first block of a group reads them from the store.
+	groupBlocks = 256
+	// A group gets at most one in groupsPerWorker of a worker's share of validatedTransactions and of the
+	// remaining blocks. So groups shrink towards the end, and the workers finish together.
+	groupsPerWorker = 2
+	// unreportedPerWorker limits the groups that run or wait behind a slow one.
+	unreportedPerWorker = 8
 )
 
 // CheckAll checks the blocks ids, which must be ordered with ancestors first, and calls fn for each in that
@@ -25,7 +27,9 @@ const (
 // worker. It returns the error of the first invalid block.
 func (v *Validator) CheckAll(ctx context.Context, ids []object.Hash, fn func(ClassifiedBlock) error) error {
 	ctx, cancel := context.WithCancel(ctx)
-	q := groupQueue{validator: v, report: fn}
+	concurrent := *v
+	concurrent.Ledger = v.Ledger.ForConcurrentChecks()
+	q := groupQueue{validator: &concurrent, report: fn, busy: make(chan struct{}, v.Ledger.Workers.Workers())}
 	defer func() {
 		cancel()
 		for _, g := range q.running {
@@ -33,17 +37,18 @@ func (v *Validator) CheckAll(ctx context.Context, ids []object.Hash, fn func(Cla
 		}
 	}()
 
-	maxBlocks := min(groupBlocks, max(1, len(ids)/(groupsPerWorker*v.Ledger.Workers.Workers())))
+	shares := groupsPerWorker * v.Ledger.Workers.Workers()
 	next := &blockGroup{}
 	var unreadable error // reported last, since the error of an earlier block comes first
-	for _, id := range ids {
+	for i, id := range ids {
 		var b ClassifiedBlock
 		b, unreadable = v.Classify(ctx, id)
 		if unreadable != nil {
 			break
 		}
 		n := b.Body.Transactions()
-		if len(next.blocks) == maxBlocks || len(next.blocks) > 0 && next.transactions+n > groupTransactions {
+		isFull := len(next.blocks) >= min(groupBlocks, (len(ids)-i)/shares) || next.transactions+n > uint64(validatedTransactions/shares)
+		if isFull && len(next.blocks) > 0 {
 			if err := q.start(ctx, next); err != nil {
 				return err
 			}
@@ -77,25 +82,27 @@ type blockGroup struct {
 type groupQueue struct {
 	validator    *Validator
 	report       func(ClassifiedBlock) error
-	running      []*blockGroup // oldest first
+	busy         chan struct{} // semaphore, held while a group is checked
+	running      []*blockGroup // not reported yet, oldest first
 	transactions uint64        // total transactions in the running groups
 }
 
-// start begins to check g. It first finishes older groups until g fits within the limits on workers and
-// transactions.
+// start begins to check g. It first finishes older groups until g fits within the limits on groups and
+// transactions, and then waits for any worker: the oldest group may be the slowest.
 func (q *groupQueue) start(ctx context.Context, g *blockGroup) error {
-	workers := q.validator.Ledger.Workers.Workers()
-	for len(q.running) >= workers || len(q.running) > 0 && q.transactions+g.transactions > validatedTransactions {
+	for len(q.running) >= unreportedPerWorker*cap(q.busy) || len(q.running) > 0 && q.transactions+g.transactions > validatedTransactions {
 		if err := q.finishOldest(); err != nil {
 			return err
 		}
 	}
 
+	q.busy <- struct{}{}
 	g.done = make(chan struct{})
 	q.running = append(q.running, g)
 	q.transactions += g.transactions
 	go func() {
 		defer close(g.done)
+		defer func() { <-q.busy }()
 		g.valid, g.err = q.validator.checkGroup(ctx, g.blocks)
 	}()
 	return nil

@@ -139,6 +139,14 @@ type Rules struct {
 	Holds bool
 	// NotedFills makes a merge give rows the value that a new column began with, and not its present default.
 	NotedFills bool
+	// WholeRowCuts lets a cut of the transaction tree claim a row that every change writes as a whole, such
+	// as a balance under a CHECK.
+	WholeRowCuts bool
+	// ErasableCuts lets an erasure remove a transaction tree whose cuts hold copies of rows.
+	ErasableCuts bool
+	// ReservedTables lets a call with a USES clause run beside the transactions of other tables, even if its
+	// rows cannot be predicted.
+	ReservedTables bool
 	// Proposals enables proposals to merge a branch, with their reviews.
 	Proposals bool
 
@@ -452,8 +460,11 @@ var table = [Latest + 1]Rules{
 		LinksTrustWriters:     true,
 		WitnessedChains:       true,
 
-		Holds:      true,
-		NotedFills: true,
+		Holds:          true,
+		NotedFills:     true,
+		WholeRowCuts:   true,
+		ErasableCuts:   true,
+		ReservedTables: true,
 	},
 }
 

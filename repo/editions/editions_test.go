@@ -32,7 +32,7 @@ var introduced = [Latest + 1][]string{
 		"GuardedReferences", "GuardedRoutes", "GuardedSplits", "LinksTrustWriters", "WitnessedChains", "SystemCalls", "FoundingFiles",
 		"LargeNetworks",
 	},
-	Edition4: {"Holds", "NotedFills"},
+	Edition4: {"Holds", "NotedFills", "WholeRowCuts", "ErasableCuts", "ReservedTables"},
 }
 
 func TestEachEditionHasItsBehaviours(t *testing.T) {

@@ -61,6 +61,9 @@ type Access struct {
 	// never read through the View.
 	Field string
 	Mode  Mode
+	// IsReserved narrows PartAll to the table with the prefix Key. The transaction changes no rows outside
+	// such tables, declares all its reads, and runs in parallel with those that keep out of the table.
+	IsReserved bool
 	// Premise tracks which state an access list was computed from. On a Read, it marks the parts of the row,
 	// as of the start of the block, from which the transaction's other accesses were derived. On a Delta or
 	// Write, it marks the parts that change. If an earlier transaction changes a part that a later

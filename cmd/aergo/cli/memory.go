@@ -39,8 +39,8 @@ func (a *App) SetGCPercent(percent int) {
 // of it.
 const steadyBytes = 32 << 20
 
-// CollectSteadily makes a server collect garbage when its heap reaches steadyBytes, unless the user has set
-// GOGC. The default target is proportional to the live heap, which is small at first, so the server would
+// CollectSteadily makes a process collect garbage when its heap reaches steadyBytes, unless the user has set
+// GOGC. The default target is proportional to the live heap, which is small at first, so the process would
 // collect constantly, and its memory would keep growing while caches fill.
 func (a *App) CollectSteadily() {
 	if a.Env.Memory == nil || a.Env.Getenv("GOGC") != "" {

@@ -60,6 +60,7 @@ and the rows are checked by proofs.`,
 }
 
 func (a Commands) verify(ctx context.Context, req repo.VerifyRequest) error {
+	a.CollectSteadily() // little outlives a block
 	return a.WithRepository(ctx, func(r repo.API) error { return a.verifyIn(ctx, r, req) })
 }
 
