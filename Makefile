@@ -46,7 +46,7 @@ stress: ## run one SUITE of fresh seeds, simulators, fuzzing or faults; without 
 interop: ## run one SUITE against other people's programs; without SUITE, list them
 	@.ci/suites interop $(SUITE)
 
-bench: ## measure, and rewrite docs/benchmarks.md; SUITE=list names the benchmarks that only print
+bench: ## measure, and rewrite docs/benchmarks.md; SUITE=list names further benchmarks
 	@.ci/suites bench $(or $(SUITE),page)
 
 lint: $(LINTER) ## run gofmt, go vet and golangci-lint

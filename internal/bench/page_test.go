@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -16,6 +17,7 @@ import (
 
 var (
 	tableRows = flag.Int("rows", 1_000_000, "the size of the measured tables, a multiple of 10,000")
+	suiteName = flag.String("suite", "", "the suite that -write names below a single section")
 	writePage = flag.Bool("write", false, "let BenchmarkPage rewrite docs/benchmarks.md and the table in README.md")
 )
 
@@ -27,7 +29,7 @@ const (
 
 const pageHead = `# Benchmarks
 
-All figures are from one run of this command, which also wrote the page:
+Unless a section says otherwise, its figures are from one run of this command, which also wrote the page:
 
     make bench ROWS=%d LOAD=%s
 
@@ -62,20 +64,27 @@ func BenchmarkPage(b *testing.B) {
 		{"Queries", (*tableBench).measureQueries},
 		{"Transfers", (*tableBench).measureTransfers},
 		{"Postgres clients", (*tableBench).measurePostgres},
+		{"Transaction tree", (*tableBench).measureTree},
 		{"Networks", (*tableBench).measureNetworks},
 	}
 	var measured []*results
+	var last string
 	for _, s := range sections {
 		b.Run(s.title, func(b *testing.B) {
 			t, began := w.newTable(b, *tableRows), time.Now()
 			method := s.measure(t)
 			text := fmt.Sprintf("\n## %s\n\n%s\n\n%s", s.title, method, t.markdown(t.jobs))
 			fmt.Printf("%s\nmeasured in %.0f s\n", text, time.Since(began).Seconds())
-			page, measured = append(page, text...), append(measured, t.results)
+			page, measured, last = append(page, text...), append(measured, t.results), text
 		})
 	}
 
 	if !*writePage {
+		return
+	}
+	if !b.Failed() && len(measured) == 1 && len(measured[0].jobs) > 0 {
+		replaceSection(b, last+fmt.Sprintf("\nMeasured by `make bench SUITE=%s` at commit %s, on %s, at a load average of %s.\n",
+			*suiteName, strings.TrimSpace(string(commit)), describeMachine(), load))
 		return
 	}
 	if b.Failed() || len(measured) != len(sections) {
@@ -86,6 +95,22 @@ func BenchmarkPage(b *testing.B) {
 	parts[1] = fmt.Sprintf("Milliseconds on a table of %s rows, on %d cores. The fastest is bold; an empty cell was not measured.\n\n%s\n",
 		formatCount(*tableRows), runtime.NumCPU(), keepElapsedTimes(measured[0].markdown(headlineJobs(*tableRows))))
 	must.Do(b, os.WriteFile(readmeFile, []byte(strings.Join(parts, readmeMark)), 0o644))
+}
+
+// replaceSection replaces the section of the page that has the same heading as text.
+func replaceSection(b *testing.B, text string) {
+	page, err := os.ReadFile(pageFile)
+	must.Do(b, err)
+	const mark = "\n## "
+	text = strings.TrimPrefix(text, mark)
+	title, _, _ := strings.Cut(text, "\n")
+	sections := strings.Split(string(page), mark)
+	at := slices.IndexFunc(sections, func(s string) bool { return strings.HasPrefix(s, title+"\n") })
+	if at < 0 {
+		b.Fatalf("the page has no section %q", title)
+	}
+	sections[at] = text
+	must.Do(b, os.WriteFile(pageFile, []byte(strings.Join(sections, mark)), 0o644))
 }
 
 // headlineJobs returns the commands that the README shows.
