@@ -168,7 +168,7 @@ func (v *Validator) IsOwn(ctx context.Context, b branch.Block) (bool, error) {
 // [Validator]). Also, none of the blocks that this would add to the local branches may be sealed by a writer
 // who has since lost the right to seal. Such a block could have been made after the right was revoked, so its
 // transactions must enter through a merge. The same holds for a clone's block that applies the transactions
-// of a revoked key or of a demoted administrator.
+// of a revoked key or of a demoted administrator, and for a block that cites a lost part of the Directory.
 func (v *Validator) CanBeHead(ctx context.Context, b branch.Block, now func() uint64) (bool, error) {
 	if own, err := v.IsOwn(ctx, b); err != nil || !own {
 		return false, err
@@ -183,6 +183,13 @@ func (v *Validator) CanBeHead(ctx context.Context, b branch.Block, now func() ui
 		if err != nil || v.Ledger.Directory.Outlived(cited, b.Header, now) {
 			return false, err
 		}
+		isLost, err := v.isLost(ctx, cited)
+		if err != nil {
+			return false, err
+		}
+		if isLost {
+			return false, nil
+		}
 		if bypasses, err := v.bypassesRevocation(ctx, b, cited); err != nil || bypasses {
 			return false, err
 		}
@@ -193,6 +200,18 @@ func (v *Validator) CanBeHead(ctx context.Context, b branch.Block, now func() ui
 			return false, err
 		}
 	}
+}
+
+// isLost reports whether cited is a version of this repository's Directory that the present one does not
+// follow, as after a restore from a backup. No valid block could be made on top of one that cites it. A
+// network's node is exempt, since its Directory is the final one, and accepted blocks cite later ones.
+func (v *Validator) isLost(ctx context.Context, cited *directory.Directory) (bool, error) {
+	own := v.Ledger.Directory
+	if cited.Genesis != own.Genesis || own.Network() != nil {
+		return false, nil
+	}
+	follows, err := own.Follows(ctx, v.Ledger.Objects, cited)
+	return !follows, err
 }
 
 // ClassifiedBlock is a block together with a Validator's finding: the block is either own (it may be in a
