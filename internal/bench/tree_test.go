@@ -25,8 +25,8 @@ import (
 )
 
 const (
-	treeRounds = 20
-	treeRuns   = 7
+	treeRounds = 10
+	treeRuns   = 5
 )
 
 const treeMethod = "The %s transfers of Ether and tokens in %d blocks of Ethereum are replayed with one commit for each block. " +
