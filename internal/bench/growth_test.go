@@ -26,6 +26,9 @@ var usualSize = map[string]int{"rows": 5000, "columns": 10, "tables": 20, "commi
 // wideSize has enough columns to show a cost that grows with their square.
 var wideSize = map[string]int{"rows": 200, "columns": 200, "tables": 2, "commits": 1, "branches": 1, "conflicts": 10}
 
+// A life is measured in merged branches, which stay. Each comes with commitsPerMerge commits of three cells.
+const shortLife, commitsPerMerge = 30, 10
+
 // A growthStep is a front command in a day's work.
 type growthStep struct {
 	line  string
@@ -36,25 +39,28 @@ type growthStep struct {
 // A command that reads or rewrites the working file needs its rows and columns.
 var growthSteps = []growthStep{
 	{line: "init ../empty"},
-	{line: "clone ../hub ../copy", needs: "rows columns tables commits branches conflicts"},
+	{line: "clone ../hub ../copy", needs: "rows columns tables commits branches conflicts life"},
 	{line: "status"},
 	{line: "log -n 20"},
 	{line: "ls", needs: "tables"},
-	{line: "branch", needs: "branches"},
-	{line: "web --no-browser", needs: "tables branches"},
+	{line: "branch", needs: "branches life"},
+	{line: "web --no-browser", needs: "tables branches life"},
 	{line: "put t0 1 n=-1"},
 	{line: "undo"},
 	{line: "sql SELECT(n)FROM(t0)"},
 	{line: "diff", needs: "rows columns", edits: true},
 	{line: "add items.csv", needs: "rows columns"},
 	{line: "commit -m Edit"},
-	{line: "pull", needs: "branches"},
+	{line: "pull", needs: "branches life"},
 	{line: "push"},
-	{line: "sync -m Edit", needs: "rows columns branches", edits: true},
+	{line: "sync -m Edit", needs: "rows columns branches life", edits: true},
 	{line: "checkout left", needs: "rows columns conflicts"},
 	{line: "merge right", needs: "rows columns conflicts"},
 	{line: "conflicts", needs: "conflicts"},
 	{line: "resolve items 1 c0 --take-other", needs: "rows columns"},
+	{line: "blame items 1", needs: "rows columns commits conflicts life"},
+	{line: "verify --all", needs: "rows columns tables commits branches conflicts life"},
+	{line: "gc", needs: "rows columns tables commits branches conflicts life"},
 }
 
 // BenchmarkGrowth runs the front commands at the usual size, and with each size multiplied by ten. It fails
@@ -67,6 +73,10 @@ func BenchmarkGrowth(b *testing.B) {
 		checkGrowth(b, name, usual, measureDay(b, program, tenfold(usualSize, name)))
 	}
 	checkGrowth(b, "wide", measureDay(b, program, wideSize), measureDay(b, program, tenfold(wideSize, "columns")))
+
+	young := maps.Clone(usualSize)
+	young["life"] = shortLife
+	checkGrowth(b, "life", measureDay(b, program, young), measureDay(b, program, tenfold(young, "life")))
 }
 
 func tenfold(size map[string]int, name string) map[string]int {
@@ -125,6 +135,7 @@ func (r growthRepo) create(size map[string]int) {
 	r.run("add items.csv --key id", "")
 	r.run("sql", repeat("tables", "CREATE TABLE t%[1]d (id INTEGER PRIMARY KEY, n INTEGER); INSERT INTO t%[1]d VALUES (1, -1);"))
 	r.run("sql", repeat("commits", "UPDATE t0 SET n = %d; SELECT aergo_commit('Count');")+repeat("branches", "SELECT aergo_branch('b%d');"))
+	r.live(size["life"], size["rows"])
 	for _, side := range []string{"left", "right"} {
 		r.run("checkout -b "+side, "")
 		r.run("sql", fmt.Sprintf("UPDATE items SET c0 = '%s' WHERE id < %d; SELECT aergo_commit('Edit')", side, size["conflicts"]))
@@ -134,6 +145,44 @@ func (r growthRepo) create(size map[string]int) {
 	r.run("clone --no-files ../hub ../other", "")
 	r.run("-C ../other put t1 1 n=5", "")
 	r.run("-C ../other sync -m Other", "")
+}
+
+// live works on branches and merges them. It fails unless the history stays small without gc.
+func (r growthRepo) live(merges, rows int) {
+	commits := 0
+	work := func(n int) (script string) {
+		for range n {
+			commits++
+			script += fmt.Sprintf("UPDATE items SET c1 = 'w%d' WHERE id IN (%d, %d, %d); SELECT aergo_commit('Work');",
+				commits, commits*3*997%rows, (commits*3+1)*997%rows, (commits*3+2)*997%rows)
+		}
+		return script
+	}
+	for i := range merges {
+		name := fmt.Sprint("topic", i)
+		r.run("checkout -b "+name, "")
+		r.run("sql", work(commitsPerMerge/2))
+		r.run("checkout master", "")
+		r.run("sql", work(commitsPerMerge/2))
+		r.run("merge --strict "+name, "")
+	}
+	if merges == 0 {
+		return
+	}
+
+	const unsortedBytes, bytesPerCommit = 5 << 20, 4 << 10
+	packs, err := os.ReadDir(filepath.Join(r.folder, ".aergo", "packs"))
+	must.Do(r.b, err)
+	total := 0
+	for _, p := range packs {
+		info, err := p.Info()
+		must.Do(r.b, err)
+		total += int(info.Size())
+	}
+	fmt.Printf("life       %d commits and %d merges leave %d kB of packs\n", commits, merges, total/1000)
+	if total > unsortedBytes+commits*bytesPerCommit {
+		r.b.Error("the history has not shrunk")
+	}
 }
 
 // run returns the processor time of a command.
