@@ -3,7 +3,6 @@ package hold
 import (
 	"slices"
 
-	"aergo/merge/cellwise"
 	"aergo/repo/object"
 	"aergo/table/cellmerge"
 	"aergo/table/execution"
@@ -36,6 +35,8 @@ type account struct {
 
 type auditor struct {
 	*round
+	rows     map[string]bool // the contested rows, except schemas
+	changes  []*change       // on these rows, those that only one side has or that are taken back
 	accounts map[cell]*account
 	cells    []cell
 	work     map[string]rowWork        // what is in effect after the merge
@@ -87,8 +88,8 @@ func (a *auditor) provesAll() bool {
 	return len(a.cells) > 0 && len(a.isReset) == 0 && len(a.Carried) == 0
 }
 
-// newAuditor books all changes of the contested rows.
-func (r *round) newAuditor() *auditor {
+// readAudit returns an auditor that has booked nothing yet.
+func (r *round) readAudit() *auditor {
 	a := &auditor{round: r, accounts: map[cell]*account{}, isReset: map[string]bool{}, stable: map[object.Hash][]*change{}}
 	takenBack := slices.DeleteFunc(slices.Clone(r.list.order), func(tx cellmerge.Tx) bool { return !r.past.Has(r.target(), tx) })
 	rows := map[string]bool{}
@@ -101,10 +102,22 @@ func (r *round) newAuditor() *auditor {
 			a.stable[fingerprint(c)] = append(a.stable[fingerprint(c)], c)
 		}
 	}
-	for _, c := range changes {
+	a.rows, a.changes = rows, changes
+	return a
+}
+
+// hasStableTwin reports whether the same change as c stays in effect, so that c counts for nothing.
+func (a *auditor) hasStableTwin(c *change) bool {
+	return a.hasTwin(c, a.stable[fingerprint(c)])
+}
+
+// newAuditor books all changes of the contested rows.
+func (r *round) newAuditor() *auditor {
+	a := r.readAudit()
+	for _, c := range a.changes {
 		a.enter(c)
 	}
-	a.work, a.merged = workByRow(r.applied(changes), rows), a.bookCalls()
+	a.work, a.merged = workByRow(r.applied(a.changes), a.rows), a.bookCalls()
 	return a
 }
 
@@ -125,13 +138,7 @@ func (a *auditor) correct(wrong []cell) {
 			a.chooseExpected(at)
 		}
 	}
-	switch {
-	case kept != nil && a.sides.IsReplay:
-		a.refusal = &cellwise.UndoError{Tx: kept[0]}
-	case kept != nil:
-		a.keep(kept...)
-		a.hasChanged = true
-	}
+	a.insistOn(kept)
 }
 
 // closeRightCells audits the values that are listed too, since anybody may choose them. If two sides have run
@@ -221,7 +228,7 @@ func (a *auditor) enter(c *change) {
 		return
 	}
 	id := fingerprint(c)
-	hasTwin := was != is && slices.ContainsFunc(a.stable[id], func(x *change) bool { return a.areConcurrent(x.Tx, c.Tx) })
+	hasTwin := was != is && a.hasStableTwin(c)
 	for i := range c.Ops {
 		op, row := &c.Ops[i], string(c.Ops[i].Key)
 		if op.Code != operation.Incr && (op.Code != operation.Put || !op.SawRow) {

@@ -208,7 +208,7 @@ func (f *clashFinder) findNewRow(work rowWork, head cellmerge.Block) (created []
 			deletion = &work[i]
 			continue
 		case s.op.Code.IsDelta() || f.unhides(s):
-		case deletion != nil && (deletion.ByMerge || s.writesAll(f.past.Row(f.past.Before(deletion.Tx), row).Fields)):
+		case deletion != nil && (deletion.ByMerge && s.ByMerge || s.writesAll(f.past.Row(f.past.Before(deletion.Tx), row).Fields)):
 		case deletion != nil && f.isReload(*deletion, head):
 		case deletion != nil || f.createsRow(s.change, s.op) || f.findShift(s) != nil:
 			created = after.Fields

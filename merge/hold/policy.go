@@ -93,9 +93,9 @@ var checks = [...]func(*round){
 	(*round).holdAroundRevived,
 	(*round).holdSourceDependents,
 	(*round).holdOverdrawn,
-	(*round).holdSecondDeletions,
 	(*round).auditSums,
 	(*round).mendRebuiltRows,
+	(*round).auditRows,
 }
 
 // Reconcile is like branch.Ledger.Reconcile, but chooses the holds. It returns a *cellwise.UndoError if a

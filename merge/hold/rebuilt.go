@@ -19,8 +19,7 @@ import (
 // was settled long ago, such as the deletion of an older row with the same key. No hold helps, since nothing
 // that comes or goes is at fault. So the signer settles it again, by a choice in the merge's block.
 
-// mendRebuiltRows adds these choices. It must be the last check, as it relies on the others for all that a
-// hold can mend.
+// mendRebuiltRows adds these choices. It relies on the earlier checks for all that a hold can mend.
 func (r *round) mendRebuiltRows() {
 	if r.IsPartial() || r.onlyJudges || !r.IsForced() && !r.loses(r.target()) {
 		return

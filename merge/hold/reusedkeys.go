@@ -117,14 +117,14 @@ func (f *clashFinder) replacesHidden(s step) bool {
 	return row.IsHidden() && (s.op.Code == operation.Insert || s.op.MakesRow() && len(s.op.Fields) >= rowcodec.Count(row.Fields))
 }
 
-// writesAll reports whether a step writes all the values of a row.
+// writesAll reports whether a step writes all the values of a row. It is false if there is no row.
 func (s step) writesAll(row []byte) bool {
 	for name, v := range rowcodec.Fields(row) {
 		if !value.Equal(s.op.ValueOf(string(name)), v) {
 			return false
 		}
 	}
-	return true
+	return row != nil
 }
 
 // findReplacement returns the transactions with which work, done on head, replaces the row of an edit by a
@@ -177,7 +177,8 @@ func (f *clashFinder) findReplacement(work rowWork, head cellmerge.Block, edit *
 // its deletion. Both have then seen that deletion, and all that has created the old row.
 func (f *clashFinder) replacesKeptRow(s step, edit *change) bool {
 	row, seen := string(s.op.Key), f.past.Before(edit.Tx)
-	return f.createsRow(s.change, s.op) && !s.writesAll(f.past.Row(seen, row).Fields) &&
+	kept := f.past.Row(seen, row).Fields
+	return f.createsRow(s.change, s.op) && kept != nil && !s.writesAll(kept) &&
 		!slices.ContainsFunc(f.past.Only(seen, f.past.Before(s.Tx), row), makesRow)
 }
 

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"aergo/branch"
-	"aergo/repo/object"
 	"aergo/table/cellmerge"
 	"aergo/table/operation"
 )
@@ -43,35 +42,6 @@ func FindSurvivor(ctx context.Context, l *branch.Ledger, before, after branch.Bl
 		}
 	}
 	return cellmerge.Tx{}, r.Err()
-}
-
-// holdSecondDeletions holds an incoming transaction that deletes a row which the target has deleted too, if
-// the change that had brought the row back in between is left out. A pick can hide the target's deletion from
-// the search for clashes, since both sides then have it.
-func (r *round) holdSecondDeletions() {
-	if r.IsPartial() || r.onlyJudges || r.sides.IsReplay || !r.loses(r.source()) {
-		return
-	}
-	deleters := map[string]*change{}
-	for _, c := range r.incoming(nil) {
-		isUnlike := c.IsAtomic && hasUnlikeParts(c.Ops)
-		for i := 0; i < len(c.Ops) && isUnlike; i++ {
-			row := string(c.Ops[i].Key)
-			switch n := r.countNewRows(c, &c.Ops[i]); {
-			case n < 0 && r.isApplied(c):
-				deleters[row] = c
-			case n > 0 && deleters[row] != nil && !r.isApplied(c) && r.isDeletedByPick(row, deleters[row]):
-				r.hold(deleters[row], cell{row: row}.conflict(object.FateWaits))
-			}
-		}
-	}
-}
-
-// isDeletedByPick reports whether both sides have a deletion of a row that the author of c had not seen.
-func (r *round) isDeletedByPick(row string, c *change) bool {
-	return slices.ContainsFunc(r.past.Only(r.target(), r.past.Before(c.Tx), row), func(op *cellmerge.CellOp) bool {
-		return op.Field == cellmerge.Existence && op.Value == nil && r.past.Has(r.source(), op.Tx) && !r.Status(op.Tx).IsAbsent
-	})
 }
 
 // countNewRows returns 1 if an operation creates its row, and -1 if it deletes it. A choice does neither.

@@ -1,0 +1,169 @@
+package hold
+
+import (
+	"maps"
+	"slices"
+
+	"aergo/merge/cellwise"
+	"aergo/repo/object"
+	"aergo/table/cellmerge"
+	"aergo/table/execution"
+	"aergo/table/rowcodec"
+	"aergo/table/value"
+)
+
+// A row is identified by the transaction that created it, and a key has one row at a time. So rows can be
+// audited like numbers, without asking who has seen what, which picks and replays obscure:
+//
+//	rows after = rows before + creations - deletions
+//
+// where a transaction that is taken back counts negatively. And a row that comes is its creator's, and not an
+// older one with the same key. This binds only transactions whose other parts depend on the row.
+
+// rowLife is the account of one key.
+type rowLife struct {
+	gained        int
+	added, undone []*change
+	work          rowWork // what is in effect after the merge
+	creation      int     // the index in work of the incoming creation that should be shown, or -1
+	isFree        bool
+}
+
+// auditRows holds what comes to a key whose rows do not add up. Failing that, it keeps what leaves the key.
+// It is the last check, and judges the signer's choices too.
+func (r *round) auditRows() {
+	if r.IsPartial() || r.onlyJudges || r.KeepsBothRows || !r.IsForced() && !r.loses(r.target()) && !r.loses(r.source()) {
+		return
+	}
+	lives, choices := r.bookRows(), map[string][]execution.Effect{}
+	for _, e := range r.Carried {
+		choices[string(e.Key)] = append(choices[string(e.Key)], e)
+	}
+
+	var kept []cellmerge.Tx
+	for _, row := range slices.Sorted(maps.Keys(lives)) {
+		life := lives[row]
+		if life.isFree || life.added == nil && life.undone == nil || r.rowsAddUp(row, life, choices[row]) {
+			continue
+		}
+		for _, c := range life.added {
+			r.hold(c, cell{row: row}.conflict(object.FateWaits))
+		}
+		for i := 0; i < len(life.undone) && life.added == nil; i++ {
+			kept = append(kept, life.undone[i].Tx, r.list.leaderOf(life.undone[i].Tx))
+		}
+	}
+	if !r.hasChanged {
+		r.insistOn(kept)
+	}
+}
+
+// insistOn keeps transactions of the target that cannot be taken back rightly. A replay is refused instead.
+func (r *round) insistOn(kept []cellmerge.Tx) {
+	switch {
+	case kept != nil && r.sides.IsReplay:
+		r.refusal = &cellwise.UndoError{Tx: kept[0]}
+	case kept != nil:
+		r.keep(kept...)
+		r.hasChanged = true
+	}
+}
+
+// bookRows returns the accounts of the contested keys.
+func (r *round) bookRows() map[string]*rowLife {
+	lives, moved, a := map[string]*rowLife{}, map[object.Hash]*change{}, r.readAudit()
+	for _, c := range a.changes {
+		was, is := r.past.Has(r.target(), c.Tx), r.isApplied(c)
+		if c.ByMerge || !was && !is {
+			continue
+		}
+		isBound := c.IsAtomic && hasUnlikeParts(c.Ops)
+		if isBound && was != is { // equal changes count once
+			id := fingerprint(c)
+			isBound = !a.hasStableTwin(c) && (moved[id] == nil || !r.areConcurrent(moved[id].Tx, c.Tx))
+			moved[id] = c
+		}
+		for i := range c.Ops {
+			row := string(c.Ops[i].Key)
+			if !a.rows[row] {
+				continue
+			}
+			if lives[row] == nil {
+				lives[row] = &rowLife{creation: -1}
+			}
+			life, n := lives[row], r.countNewRows(c, &c.Ops[i])
+			life.isFree = life.isFree || !isBound && (n != 0 || c.Ops[i].Code.IsWholeRow())
+			life.book(step{c, &c.Ops[i]}, n, was, is)
+		}
+	}
+	return lives
+}
+
+// book enters a step that adds n rows, and that was or is in effect.
+func (l *rowLife) book(s step, n int, was, is bool) {
+	if is {
+		l.work = append(l.work, s)
+	}
+	switch {
+	case n == 0 || was == is:
+	case was:
+		l.gained, l.undone = l.gained-n, append(l.undone, s.change)
+	default:
+		l.gained, l.added, l.creation = l.gained+n, append(l.added, s.change), -1
+		if n > 0 {
+			l.creation = len(l.work) - 1
+		}
+	}
+}
+
+func (r *round) rowsAddUp(row string, life *rowLife, choices []execution.Effect) bool {
+	merged := r.MergedRow(row)
+	if merged.Ours.Open != nil || r.MayBeCalled(row) || r.past.Options(row).HasLogic {
+		return true // a person, a call or a resolver decides
+	}
+	if r.OpenCells(row)[cellmerge.Existence].HasRivals() && merged.Theirs.Open == nil && choices == nil {
+		return false // anybody could choose the second row
+	}
+	expected, values := life.gained, valuesAfter(merged, choices)
+	if merged.Ours.Shown() != nil {
+		expected++
+	}
+	if values == nil || expected != 1 {
+		return values == nil && expected == 0
+	}
+	if life.creation < 0 || !r.keepsSchema(life.work[life.creation]) {
+		return true
+	}
+
+	creation := life.work[life.creation]
+	for _, f := range creation.op.Fields {
+		edits := func(s step) bool {
+			return s.op != creation.op && (s.op.ValueOf(f.Name) != nil || s.op.Code.IsWholeRow()) && !r.past.Saw(creation.Tx, s.Tx)
+		}
+		if !value.Equal(values[f.Name], f.Value) && !slices.ContainsFunc(life.work, edits) {
+			return false
+		}
+	}
+	return true
+}
+
+// valuesAfter returns the values that a row shows after the signer's choices, or nil if there is no row.
+func valuesAfter(merged *cellmerge.RowResult, choices []execution.Effect) map[string][]byte {
+	values, isShown := map[string][]byte{}, merged.Shown() != nil
+	for name, v := range rowcodec.Fields(merged.Fields) {
+		values[string(name)] = v
+	}
+	for _, e := range choices {
+		isShown = e.Kind != execution.EffectDelete
+		for name, v := range rowcodec.Fields(e.Row) {
+			values[string(name)] = v
+		}
+		for _, f := range e.Fields {
+			values[f.Name] = f.Value
+		}
+	}
+	if !isShown {
+		return nil
+	}
+	return values
+}
