@@ -109,7 +109,8 @@ func (a *application) book(ctx context.Context, url string, payer int) error {
 	a.mu.Unlock()
 
 	got, err := execute(ctx, url, fmt.Sprintf(`BEGIN; INSERT INTO bookings VALUES (%d, %d, %d);
-		UPDATE accounts SET balance = balance - 1 WHERE id = %[3]d; UPDATE accounts SET balance = balance + 1 WHERE id = 2; COMMIT`, id, id/2, payer))
+		UPDATE accounts SET balance = balance - 1 WHERE id = %[3]d;
+		UPDATE accounts SET balance = balance + 1 WHERE id = 2; COMMIT`, id, id/2, payer))
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.answers[id] = got

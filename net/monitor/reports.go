@@ -17,7 +17,9 @@ func addReports(n *repo.NetworkInfo, s *replica.Status) {
 		p.HasReported, p.ClockOffset, p.LastVote = true, r.Offset, r.LastVote
 		p.IsClockOff = r.Offset.Abs()-r.Margin > max(s.SlotLength/2, minClockWarning)
 		p.Silence = [...]string{
-			replica.WrongClock: admin.SilenceWrongClock, replica.SignedAhead: admin.SilenceSignedAhead, replica.MissesVotes: admin.SilenceUnexplained,
+			replica.WrongClock:  admin.SilenceWrongClock,
+			replica.SignedAhead: admin.SilenceSignedAhead,
+			replica.MissesVotes: admin.SilenceUnexplained,
 		}[r.Silence]
 	}
 	n.Time = s.Time

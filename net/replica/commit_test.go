@@ -56,8 +56,9 @@ func TestCommitsKeepTheirAnswersThroughPartitions(t *testing.T) {
 			clients.Go(func() {
 				ctx, cancel := context.WithTimeout(t.Context(), patience)
 				defer cancel()
+				sign := m.signLines("d0", repotest.PutLine(fmt.Sprint("a", i), 1), repotest.PutLine(fmt.Sprint("b", i), 1))
 				var err error
-				answers[i], err = m.node.Commit(ctx, "master", m.signLines("d0", repotest.PutLine(fmt.Sprint("a", i), 1), repotest.PutLine(fmt.Sprint("b", i), 1)))
+				answers[i], err = m.node.Commit(ctx, "master", sign)
 				if patience == time.Hour && (err != nil || !answers[i].Settled()) {
 					t.Errorf("a patient client gets %q, %v", answers[i].State, err)
 				}

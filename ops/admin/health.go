@@ -85,7 +85,9 @@ func (v Health) Details() string {
 func HealthOf(n NetworkInfo) Health {
 	v := stateOf(n)
 	if n.Running {
-		v.Warnings = slices.Concat(delegateWarnings(n), peerWarnings(n), clockWarnings(n), workWarnings(n, v), producerWarnings(n), markWarnings(n))
+		v.Warnings = slices.Concat(
+			delegateWarnings(n), peerWarnings(n), clockWarnings(n), workWarnings(n, v), producerWarnings(n), markWarnings(n),
+		)
 	}
 	if n.UnlistedAddress != "" {
 		v = blameDaemonKey(n, v)

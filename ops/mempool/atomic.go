@@ -126,7 +126,9 @@ func (b WholeBatch) read(ctx context.Context, r *plumbing.Repository) (*branch.A
 }
 
 // sealWhole adds a block of batches to a change, which must be rolled back after an error.
-func sealWhole(ctx context.Context, c *plumbing.Change, batches []WholeBatch, decoded []*branch.AcceptedBatch) (none SealedSubmissions, _ error) {
+func sealWhole(
+	ctx context.Context, c *plumbing.Change, batches []WholeBatch, decoded []*branch.AcceptedBatch,
+) (none SealedSubmissions, _ error) {
 	b, err := c.Repo.Refs.Branch(ctx, batches[0].Branch)
 	if err != nil {
 		return none, err
