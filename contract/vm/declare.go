@@ -169,7 +169,10 @@ func (d *declarer) declareRules(ops []table.Op, resolver execution.Resolver, add
 		if repairs { // a repaired value may be longer than the original
 			add(execution.Access{Key: ops[i].Key, Part: execution.PartRow, Mode: execution.Write, GrowBytes: table.MaxRowBytes})
 		}
-		isGuarded, err := d.rt.refersToGuarded(dependencyReader{d.base, &accessRecorder{add: add}}, s)
+		isGuarded := false
+		if s.AffectsEntries(nil) { // otherwise it has no references
+			isGuarded, err = d.rt.refersToGuarded(dependencyReader{d.base, &accessRecorder{add: add}}, s)
+		}
 		if err != nil {
 			return err
 		}

@@ -14,9 +14,6 @@ const (
 	// groupBlocks bounds a blockGroup. Long groups are cheaper, since a block finds the nodes that its parent
 	// has written in the cache, while the first block of a group reads them from the store.
 	groupBlocks = 256
-	// A group gets at most one in groupsPerWorker of a worker's share of validatedTransactions and of the
-	// remaining blocks. So groups shrink towards the end, and the workers finish together.
-	groupsPerWorker = 2
 	// unreportedPerWorker limits the groups that run or wait behind a slow one.
 	unreportedPerWorker = 8
 )
@@ -37,7 +34,7 @@ func (v *Validator) CheckAll(ctx context.Context, ids []object.Hash, fn func(Cla
 		}
 	}()
 
-	shares := groupsPerWorker * v.Ledger.Workers.Workers()
+	workers := v.Ledger.Workers.Workers()
 	next := &blockGroup{}
 	var unreadable error // reported last, since the error of an earlier block comes first
 	for i, id := range ids {
@@ -47,7 +44,8 @@ func (v *Validator) CheckAll(ctx context.Context, ids []object.Hash, fn func(Cla
 			break
 		}
 		n := b.Body.Transactions()
-		isFull := len(next.blocks) >= min(groupBlocks, (len(ids)-i)/shares) || next.transactions+n > uint64(validatedTransactions/shares)
+		// Groups shrink towards the end, so that the workers finish together.
+		isFull := len(next.blocks) >= min(groupBlocks, (len(ids)-i)/workers) || next.transactions+n > uint64(validatedTransactions/(2*workers))
 		if isFull && len(next.blocks) > 0 {
 			if err := q.start(ctx, next); err != nil {
 				return err
