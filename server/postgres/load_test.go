@@ -27,8 +27,12 @@ func TestLoadedRowsGiveTheBlockThatExecutionGives(t *testing.T) {
 		"pending rules":      {[]string{ruled, rows(0)}, "1200"},
 		"new column":         {[]string{ruled, commit, "ALTER TABLE t ADD n int;" + rows(0)}, "1200"},
 		"new key":            {[]string{"CREATE TABLE t (id int, s text);" + rows(0) + "ALTER TABLE t ADD PRIMARY KEY (id)"}, "1200"},
-		"loaded twice":       {[]string{plain, rows(0) + "DELETE FROM t WHERE id >= 50;" + rows(50) + "UPDATE t SET s = 'y' WHERE id = 70"}, "1250"},
-		"savepoint":          {[]string{plain, "BEGIN", rows(0), "SAVEPOINT a", rows(2000), rows(4000), "ROLLBACK TO a", rows(6000), "COMMIT"}, "2400"},
+		"loaded twice": {
+			[]string{plain, rows(0) + "DELETE FROM t WHERE id >= 50;" + rows(50) + "UPDATE t SET s = 'y' WHERE id = 70"}, "1250",
+		},
+		"savepoint": {
+			[]string{plain, "BEGIN", rows(0), "SAVEPOINT a", rows(2000), rows(4000), "ROLLBACK TO a", rows(6000), "COMMIT"}, "2400",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
