@@ -131,7 +131,8 @@ func TestJoinSmallKeepsPacksFew(t *testing.T) {
 
 	d = addPacks(40)
 	must.Do(t, d.JoinSmall(bg))
-	if left := len(slices.DeleteFunc(slices.Clone(d.packs), func(p *pack) bool { return !d.isSmall(p) })); left < 10 || left > 20 || d.packs[0].name != large {
+	left := len(slices.DeleteFunc(slices.Clone(d.packs), func(p *pack) bool { return !d.isSmall(p) }))
+	if left < 10 || left > 20 || d.packs[0].name != large {
 		t.Errorf("%d small packs are left of 41, and the first pack is %s, want %s", left, d.packs[0].name, large)
 	}
 	all.check(t, d)
