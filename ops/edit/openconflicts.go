@@ -78,11 +78,21 @@ func (u *openConflicts) restoreHiddenRows(ctx context.Context, specs []table.Spe
 				s.Flags = table.Force
 			}
 			s.Fields = append(hidden, s.Fields...)
+		case s.Code == table.Insert && len(row.Open) > 1 && !hasValues(s.Fields, hidden):
+			// The conflicts in the hidden row's fields would pass to the key's next row.
+			before = append(before, table.Spec{Code: table.Del, Table: s.Table, Key: s.Key})
 		case s.Code.IsDelta():
 			before = append(before, table.Spec{Code: table.Put, Table: s.Table, Key: s.Key})
 		}
 	}
 	return before, ready
+}
+
+// hasValues reports whether fields includes all of wanted.
+func hasValues(fields, wanted []value.Field) bool {
+	return !slices.ContainsFunc(wanted, func(w value.Field) bool {
+		return !slices.ContainsFunc(fields, func(f value.Field) bool { return f.Name == w.Name && value.Equal(f.Enc, w.Enc) })
+	})
 }
 
 // HasMisfits reports whether the schema, which may be nil, refuses one of the stored fields of a row, for
