@@ -132,23 +132,31 @@ func (r *round) holdHidden() {
 		}
 		for _, op := range r.past.Only(r.source(), r.target(), row) {
 			values := open[op.Field]
-			if values == nil || op.Whole.IsZero() || op.Kind != cellmerge.Write || value.Equal(values.Shown(), op.Value) || values.HasRivals() {
+			if values == nil || op.Whole.IsZero() || op.Kind != cellmerge.Write || value.Equal(values.Shown(), op.Value) {
 				continue
 			}
-			if by := values[0].By; by != op.Tx && !r.past.Saw(by, op.Tx) {
+			if by := values[0].By; by != op.Tx && !r.past.Saw(by, op.Tx) && !listsRivals(open, op.Field) {
 				found = append(found, cellwise.Claim{Tx: op.Tx, Row: row, Field: op.Field})
 			}
 		}
 	}
 	for claim, c := range r.eachHalved(found) {
-		r.condemn(claim.Row, halved)
+		if claim.Field == cellmerge.Existence || hasAdditions(c) { // otherwise no total shows the loss
+			r.condemn(claim.Row, halved)
+		}
 		r.hold(c, cell{claim.Row, claim.Field}.conflict(object.FateWaits))
 	}
 }
 
-// holdChallengers holds the incoming edits that would open a cell of such a transaction of the target.
+// listsRivals reports whether an open cell lists whole rows. Any value of a field would pass for one.
+func listsRivals(open map[string]cellmerge.Cell, field string) bool {
+	return field == cellmerge.Existence && open[field].HasRivals()
+}
+
+// holdChallengers holds the incoming edits that would open a cell of such a transaction of the target. If the
+// source is preferred, that transaction gives way: the signer chooses no value in a row that a side lacks.
 func (r *round) holdChallengers() {
-	if r.IsPartial() || r.prefersSource() || r.sides.Mode == object.ModeOurs || r.onlyJudges {
+	if r.IsPartial() || r.sides.IsReplay || r.sides.Mode == object.ModeOurs || r.onlyJudges {
 		return
 	}
 	var defended []cellwise.Claim
@@ -164,13 +172,17 @@ func (r *round) holdChallengers() {
 			}
 		}
 	}
-	for claim := range r.eachHalved(defended) {
+	for claim, defender := range r.eachHalved(defended) {
 		for _, op := range r.past.Only(r.source(), r.target(), claim.Row) {
 			if op.Field != claim.Field || op.Kind != cellmerge.Write || !r.areConcurrent(op.Tx, claim.Tx) {
 				continue
 			}
-			if c := r.Read(op.Tx); c != nil && r.isApplied(c) && !c.Body.IsTied() { // a migration converts the value, or waits
-				r.hold(c, cell{claim.Row, claim.Field}.conflict(object.FateWaits))
+			switch c, at := r.Read(op.Tx), (cell{claim.Row, claim.Field}); {
+			case c == nil || !r.isApplied(c) || c.Body.IsTied(): // a migration converts the value, or waits
+			case !r.prefersSource():
+				r.hold(c, at.conflict(object.FateWaits))
+			case at.field != cellmerge.Existence && r.MergedRow(at.row).Ours.Shown() == nil:
+				r.displace(defender, at)
 			}
 		}
 	}

@@ -100,7 +100,7 @@ func (r *round) closeHalvingCells(choice *execution.Effect) {
 	row := string(choice.Key)
 	open, inherited := r.OpenCells(row), r.past.Open(r.target(), row)
 	for _, field := range slices.Sorted(maps.Keys(open)) {
-		if inherited[field] != nil || open[field].HasRivals() {
+		if inherited[field] != nil || listsRivals(open, field) {
 			continue
 		}
 		at := slices.IndexFunc(open[field], func(a cellmerge.Alternative) bool { return r.needsValue(a, cell{row, field}) })

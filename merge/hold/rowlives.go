@@ -1,6 +1,7 @@
 package hold
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -55,6 +56,27 @@ func (r *round) auditRows() {
 	}
 	if !r.hasChanged {
 		r.insistOn(kept)
+	}
+	for _, row := range slices.Sorted(r.ContestedRows()) {
+		if !isSchema(row) && choices[row] == nil {
+			r.keepExistence(row, cmp.Or(lives[row], &rowLife{}))
+		}
+	}
+}
+
+// keepExistence chooses what the target shows under a key, if no row comes or goes there. Old choices can
+// still contradict each other, and the rules may then show either.
+func (r *round) keepExistence(row string, life *rowLife) {
+	open, merged := r.OpenCells(row)[cellmerge.Existence], r.MergedRow(row)
+	if open == nil || open.HasRivals() || merged.Ours.Open != nil || life.added != nil || life.undone != nil {
+		return
+	}
+	comes := func(s step) bool { return !r.past.Has(r.target(), s.Tx) }
+	switch {
+	case merged.IsHidden() && merged.Ours.Shown() != nil:
+		r.Carried = append(r.Carried, execution.Effect{Key: []byte(row), Kind: execution.EffectPut, Row: merged.Fields})
+	case !merged.IsHidden() && merged.Ours.Shown() == nil && !slices.ContainsFunc(life.work, comes):
+		r.Carried = append(r.Carried, execution.Effect{Key: []byte(row), Kind: execution.EffectDelete})
 	}
 }
 

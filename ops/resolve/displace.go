@@ -56,7 +56,11 @@ func (d *decisionBuilder) displaceLosers(ctx context.Context, choices []choice) 
 	if err := d.discard(ctx, slices.DeleteFunc(waiting, func(tx exchange.TxID) bool { return isShown[cellmerge.Tx(tx)] })); err != nil {
 		return nil, err
 	}
-	return d.renewChoices(ctx, choices)
+	choices, err = d.renewChoices(ctx, choices)
+	if err != nil {
+		return nil, err
+	}
+	return d.displaceLosers(ctx, choices) // a loser may have covered the value of an earlier one
 }
 
 // displace lets the policy take back the transactions whose writes are about to be replaced. It returns those

@@ -308,7 +308,7 @@ func TestRareTeamsKeepTheirTotals(t *testing.T) {
 		"transfers": {23, 82, 15637193648262802927},
 		"equal-transfers": {3, 14, 48, 64, 127, 1200013, 1200121, 560116205674600469, 11557190644757254401,
 			9258237442911688890, 9258237442911689270},
-		"orders": {24, 700191, 990108, 1600032, 8933503874088561807},
+		"orders": {24, 700191, 990108, 1600032, 8933503874088561807, 2680335611556122874, 2944388897105859419},
 		"orders-with-reused-keys": {104, 182, 880053, 880102, 1400145, 1600032, 1600054, 4832915203950021634, 8933503874088561678,
 			14116626424399868676, 14116626424399868694, 7516074680339334643, 7410924537916520823, 7410924537916520993,
 			7410924537916521773},
@@ -319,6 +319,22 @@ func TestRareTeamsKeepTheirTotals(t *testing.T) {
 		for _, seed := range seeds[trade.Name] {
 			t.Run(fmt.Sprint(trade.Name, "/", seed), func(t *testing.T) { playTeam(t, trade, seed) })
 		}
+	}
+}
+
+func TestChoicesHalveNoEarlierChange(t *testing.T) {
+	t.Parallel()
+	orders := totals.Trades()[2]
+	for name, steps := range map[string][]string{
+		"a side is chosen for a deleted row": {
+			"2 cancels", "2 reverts 0", "2 deletes a sale", "1 pays", "2 merges --theirs 1", "2 replays all",
+		},
+		"old choices disagree about a restored row": {
+			"1 pays", "2 deletes a sale", "1 reverts 2", "0 deletes a sale", "2 merges --ours 1", "2 merges --theirs 0",
+			"1 merges --ours 2", "1 takes other", "1 takes other", "0 reverts 1", "2 merges --theirs 0", "2 cancels", "2 merges 1",
+		},
+	} {
+		t.Run(name, func(t *testing.T) { must.Do(t, totals.PlayScript(newOffice(t, orders, false), orders, steps...)) })
 	}
 }
 

@@ -97,6 +97,26 @@ func PlayRandom(newWorld func() World, trade Trade, steps int, seed uint64) erro
 	return fmt.Errorf("seed %d: %w", seed, err)
 }
 
+// PlayScript plays steps in the form in which an error lists them, such as "2 merges --theirs 0".
+func PlayScript(w World, trade Trade, steps ...string) error {
+	g := &game{World: w, trade: trade}
+	actions := slices.Concat(w.Actions(), g.moves())
+	for _, step := range steps {
+		person, name, other := int(step[0]-'0'), step[2:], 0
+		if last := name[len(name)-1]; last >= '0' && last < '0'+People {
+			name, other = name[:len(name)-2], int(last-'0')
+		}
+		at := slices.IndexFunc(actions, func(a Action) bool { return a.Name == name })
+		if at < 0 {
+			return fmt.Errorf("%s has no step %q", trade.Name, step)
+		}
+		if _, err := g.play(actions[at], person, other); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func playDraws(w World, trade Trade, draws []draw) error {
 	g := &game{World: w, trade: trade}
 	moves := g.moves()
