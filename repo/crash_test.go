@@ -34,6 +34,8 @@ type faultHarness struct {
 	now  time.Time
 	here *faultfs.FS // the disk of the local repository
 	far  *faultfs.FS // the disk of the remote repository "far"
+
+	answer string // see ask
 }
 
 // command is one operation, run as a separate process would run it: it opens the repository and closes it

@@ -2,36 +2,54 @@ package explain
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/branch/conflictsv1"
+	"aergo/internal/hint"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/editions"
+	"aergo/repo/store"
 )
 
 // CountOpen sets m.Open to the number of undecided transactions after a merge, and m.StandsFor. It does
-// nothing if failed is not nil, or after a dry run. The merge is already done, so an error leaves them zero.
-func CountOpen(ctx context.Context, r *plumbing.Repository, m *exchange.MergeResult, failed error) {
-	if failed != nil || m.DryRun || m.Block.IsZero() {
-		return
+// nothing after a dry run. The merge is done even if it fails, and its error says so.
+func CountOpen(ctx context.Context, r *plumbing.Repository, m *exchange.MergeResult) error {
+	if m.DryRun || m.Block.IsZero() {
+		return nil
 	}
+	if err := ignoreLacking(countOpen(context.WithoutCancel(ctx), r, m)); err != nil {
+		return hint.With(fmt.Errorf("the commit is stored, but its conflicts could not be counted: %w", err), "aergo status counts them")
+	}
+	return nil
+}
+
+func countOpen(ctx context.Context, r *plumbing.Repository, m *exchange.MergeResult) error {
 	chain, err := r.Chain()
 	if err != nil {
-		return
+		return err
 	}
 	b, err := chain.Block(ctx, m.Block)
 	if err != nil {
-		return
+		return plumbing.Ignore(err, store.ErrNotFound) // a push has made it elsewhere
 	}
-	m.Open, _ = CountUndecided(ctx, chain, b)
-	if shown, err := query.FindCommit(ctx, r, b); err == nil && shown.ID != b.ID {
+	if m.Open, err = CountUndecided(ctx, chain, b); err != nil {
+		return err
+	}
+
+	shown, err := query.FindCommit(ctx, r, b)
+	if err != nil {
+		return err
+	}
+	if shown.ID != b.ID {
 		m.StandsFor = shown.ID
 	}
+	return nil
 }
 
 // CountUndecided counts the transactions that await a decision at a block. It ignores blocks that the clone

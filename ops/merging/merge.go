@@ -45,7 +45,10 @@ func Merge(ctx context.Context, r *plumbing.Repository, req Request) (exchange.M
 		}
 		return walk.CheckNotBefore(ctx, r, source)
 	})
-	explain.CountOpen(ctx, r, &out, err)
+	if err != nil {
+		return out, err
+	}
+	err = explain.CountOpen(ctx, r, &out)
 	return out, err
 }
 

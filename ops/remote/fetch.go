@@ -487,8 +487,13 @@ func Pull(ctx context.Context, r *plumbing.Repository, req PullRequest) (PullRes
 	if fetch.isPrunedAway(req, target.Name, err) {
 		out.Merged, err = fetch.recommit(ctx, target.Name, err)
 	}
-	explain.CountOpen(ctx, r, &out.Merged, err)
-	if err == nil && (route == merging.FromOrigin || route == merging.FromPeer && out.Open == 0) {
+	if err != nil {
+		return out, err
+	}
+	if err := explain.CountOpen(ctx, r, &out.Merged); err != nil {
+		return out, err
+	}
+	if route == merging.FromOrigin || route == merging.FromPeer && out.Open == 0 {
 		out.IsApart, err = query.StaysApart(ctx, r, out.Block, out.Source)
 	}
 	return out, err

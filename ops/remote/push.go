@@ -160,7 +160,9 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 	out.LocalMoved, out.Behind = fetchPushResult(ctx, r, other, name, b, &answer)
 	if out.Behind == nil {
 		explain.MarkPartial(ctx, r, &out.Merged)
-		explain.CountOpen(ctx, r, &out.Merged, nil)
+		if err := explain.CountOpen(ctx, r, &out.Merged); err != nil {
+			return out, err
+		}
 		if out.Open > 0 && !out.LocalMoved && b.Name == req.Branch {
 			out.Behind = takeConflicts(ctx, r, home, b, &out)
 		}

@@ -64,7 +64,10 @@ func (v Service) runOrder(
 		out.Block, out.Height = d.head.ID, d.head.Height
 		return nil
 	})
-	explain.CountOpen(ctx, v.repo, &out, err)
+	if err != nil {
+		return out, err
+	}
+	err = explain.CountOpen(ctx, v.repo, &out)
 	return out, err
 }
 

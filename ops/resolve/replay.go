@@ -63,7 +63,10 @@ func (v Service) Replay(ctx context.Context, req ReplayRequest) (ReplayResult, e
 		}
 		return nil
 	})
-	explain.CountOpen(ctx, v.repo, &out.Merged, err)
+	if err != nil {
+		return out, err
+	}
+	err = explain.CountOpen(ctx, v.repo, &out.Merged)
 	return out, err
 }
 

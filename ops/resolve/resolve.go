@@ -145,9 +145,12 @@ func (v Service) Decide(ctx context.Context, req Request) (Decision, error) {
 		}
 		return err
 	})
+	if err != nil {
+		return out, err
+	}
 
 	left := exchange.MergeResult{Block: out.Block}
-	explain.CountOpen(ctx, v.repo, &left, err)
+	err = explain.CountOpen(ctx, v.repo, &left)
 	out.Open = left.Open
 	return out, err
 }

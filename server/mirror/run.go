@@ -157,7 +157,7 @@ func mergeBranch(ctx context.Context, r *repo.Repo, j job, from repo.FetchedBran
 			result.Block = head
 		}
 	}
-	explain.CountOpen(ctx, in, &result, nil)
+	err = cmp.Or(err, explain.CountOpen(ctx, in, &result))
 	return Branch{Name: into, Block: result.Block, Open: result.Open}, err
 }
 

@@ -105,16 +105,12 @@ func (m *branchMove) read(ctx context.Context, r *repo.Repo) error {
 	// The number of conflicts that was counted in the new blocks can be too high, because a conflict that one
 	// side has won needs no decision. It can also be too low, because a conflict inherited from the merged
 	// branch appears in none of the new blocks. So correct it by the number of open conflicts.
-	openBefore, openAfter := countOpen(ctx, r, m.Before), countOpen(ctx, r, m.After)
-	m.conflicts.Count = min(openAfter, max(m.conflicts.Count, openAfter-min(openAfter, openBefore+m.broken.Count)))
+	before, after := repo.MergeResult{Block: m.Before}, repo.MergeResult{Block: m.After}
+	if err := errors.Join(explain.CountOpen(ctx, r.Inside(), &before), explain.CountOpen(ctx, r.Inside(), &after)); err != nil {
+		return err
+	}
+	m.conflicts.Count = min(after.Open, max(m.conflicts.Count, after.Open-min(after.Open, before.Open+m.broken.Count)))
 	return nil
-}
-
-// countOpen returns the number of transactions with unresolved conflicts at a block.
-func countOpen(ctx context.Context, r *repo.Repo, at object.Hash) uint64 {
-	counted := repo.MergeResult{Block: at}
-	explain.CountOpen(ctx, r.Inside(), &counted, nil)
-	return counted.Open
 }
 
 func (m *branchMove) add(b repo.Block) {

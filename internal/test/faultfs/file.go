@@ -58,6 +58,9 @@ func (f *file) readAt(b []byte, offset int64) (int, error) {
 	if err := f.checkUsable(false); err != nil {
 		return 0, err
 	}
+	if err := f.beginRead(f.name); err != nil {
+		return 0, err
+	}
 	if offset < 0 || offset >= int64(len(f.node.data)) {
 		return 0, io.EOF
 	}

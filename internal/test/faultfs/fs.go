@@ -128,6 +128,8 @@ type disk struct {
 	crashed  bool
 	capacity int64 // limit on the total size of all files, in bytes; 0 for none
 	temps    int
+
+	readsLeft int // the read that brings it to 0 fails
 }
 
 // FS is the filesystem. It is safe for concurrent use.
@@ -144,6 +146,35 @@ func (f *FS) SetPlan(p Plan) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.plan = p
+}
+
+// FailRead makes the n-th read from now fail with syscall.EIO, counted from 0. OpenFile, Stat and ReadDir
+// count as reads.
+func (f *FS) FailRead(n int) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.readsLeft = n + 1
+}
+
+// EndReadFault withdraws the fault of FailRead, and reports whether it has happened.
+func (f *FS) EndReadFault() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	hasHappened := f.readsLeft <= 0
+	f.readsLeft = 0
+	return hasHappened
+}
+
+// beginRead counts a read, and returns its error. The caller must hold the lock.
+func (d *disk) beginRead(name string) error {
+	if d.crashed {
+		return ErrCrashed
+	}
+	d.readsLeft--
+	if d.readsLeft == 0 {
+		return &fs.PathError{Op: "read", Path: name, Err: syscall.EIO}
+	}
+	return nil
 }
 
 // SetCapacity limits the total size of all files. A write beyond the limit is cut short and fails with
@@ -234,8 +265,8 @@ func (f *FS) OpenFile(name string, flag int, perm os.FileMode) (billy.File, erro
 	p := f.path(name)
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.crashed {
-		return nil, ErrCrashed
+	if err := f.beginRead(name); err != nil {
+		return nil, err
 	}
 	n := f.lookup(p)
 	switch {
@@ -349,8 +380,8 @@ func (f *FS) MkdirAll(name string, _ os.FileMode) error {
 func (f *FS) ReadDir(name string) ([]os.FileInfo, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.crashed {
-		return nil, ErrCrashed
+	if err := f.beginRead(name); err != nil {
+		return nil, err
 	}
 	n := f.lookup(f.path(name))
 	if n == nil || !n.dir {
@@ -368,8 +399,8 @@ func (f *FS) ReadDir(name string) ([]os.FileInfo, error) {
 func (f *FS) Stat(name string) (os.FileInfo, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.crashed {
-		return nil, ErrCrashed
+	if err := f.beginRead(name); err != nil {
+		return nil, err
 	}
 	n := f.lookup(f.path(name))
 	if n == nil {
