@@ -18,10 +18,10 @@ FASTER = $(shell .ci/faster)
 BUILD_FLAGS = -trimpath -vet=off -ldflags=-w
 
 # make test keeps Go's defaults, and so shares its packages with a plain go run or go install.
-build quick test-all long: export CGO_ENABLED = 0
-build quick test-all long: export GOFLAGS := $(BUILD_FLAGS) $(filter-out $(BUILD_FLAGS),$(shell $(GO) env GOFLAGS))
+build quick test-all cover long: export CGO_ENABLED = 0
+build quick test-all cover long: export GOFLAGS := $(BUILD_FLAGS) $(filter-out $(BUILD_FLAGS),$(shell $(GO) env GOFLAGS))
 
-.PHONY: build quick test test-all long stress interop bench lint dist pictures clean help
+.PHONY: build quick test test-all cover long stress interop bench lint dist pictures clean help
 
 build: ## build aergo and its helper programs into bin/
 	$(GO) build -o bin/ ./cmd/aergo ./cmd/aergo-evm ./cmd/aergo-fabric
@@ -36,6 +36,9 @@ test: ## run all stories, the stored releases, and the short tests of the core
 # Tests of networks and locks often wait, so more packages run at once than there are cores.
 test-all: ## test every package
 	$(FASTER) $(GO) test -timeout 30m -p $$(($$(getconf _NPROCESSORS_ONLN) + 2)) $(PACKAGES)
+
+cover: ## run test-all, and list the functions in COVERED (./...) that never ran
+	$(FASTER) .ci/cover $(or $(COVERED),./...) -timeout 60m $(PACKAGES)
 
 long: ## run all random rounds, faults at every write, whole networks, large tables
 	@.ci/suites stress long
