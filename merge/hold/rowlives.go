@@ -1,7 +1,6 @@
 package hold
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -33,7 +32,11 @@ type rowLife struct {
 // auditRows holds what comes to a key whose rows do not add up. Failing that, it keeps what leaves the key.
 // It is the last check, and judges the signer's choices too.
 func (r *round) auditRows() {
-	if r.IsPartial() || r.onlyJudges || r.KeepsBothRows || !r.IsForced() && !r.loses(r.target()) && !r.loses(r.source()) {
+	if r.IsPartial() || r.KeepsBothRows {
+		return
+	}
+	isRebuilt := !r.onlyJudges && (r.IsForced() || r.loses(r.target()) || r.loses(r.source()))
+	if !isRebuilt && !r.hasUnexplainedRow() {
 		return
 	}
 	lives, choices := r.bookRows(), map[string][]execution.Effect{}
@@ -43,41 +46,77 @@ func (r *round) auditRows() {
 
 	var kept []cellmerge.Tx
 	for _, row := range slices.Sorted(maps.Keys(lives)) {
-		life := lives[row]
-		if life.isFree || life.added == nil && life.undone == nil || r.rowsAddUp(row, life, choices[row]) {
-			continue
-		}
-		for _, c := range life.added {
-			r.hold(c, cell{row: row}.conflict(object.FateWaits))
-		}
-		for i := 0; i < len(life.undone) && life.added == nil; i++ {
-			kept = append(kept, life.undone[i].Tx, r.list.leaderOf(life.undone[i].Tx))
+		switch life := lives[row]; {
+		case life.added == nil && life.undone == nil:
+			if choices[row] == nil {
+				r.keepExistence(row, life.work)
+			}
+		case r.onlyJudges || life.isFree || r.rowsAddUp(row, life, choices[row]):
+		case life.added != nil:
+			for _, c := range life.added {
+				r.hold(c, cell{row: row}.conflict(object.FateWaits))
+			}
+		default:
+			for _, c := range life.undone {
+				kept = append(kept, c.Tx, r.list.leaderOf(c.Tx))
+			}
 		}
 	}
 	if !r.hasChanged {
 		r.insistOn(kept)
 	}
-	for _, row := range slices.Sorted(r.ContestedRows()) {
-		if !isSchema(row) && choices[row] == nil {
-			r.keepExistence(row, cmp.Or(lives[row], &rowLife{}))
-		}
-	}
 }
 
-// keepExistence chooses what the target shows under a key, if no row comes or goes there. Old choices can
-// still contradict each other, and the rules may then show either.
-func (r *round) keepExistence(row string, life *rowLife) {
+// hasUnexplainedRow is a quick test whether a row is there or gone after the merge, although no side has
+// made it so. The rules can err like that long after a creation or a deletion was discarded.
+func (r *round) hasUnexplainedRow() bool {
+	changesExistence := func(op *cellmerge.CellOp) bool { return op.Makes || op.Field == cellmerge.Existence && op.Value == nil }
+	for row := range r.ContestedRows() {
+		merged := r.MergedRow(row)
+		isShown := merged.Shown() != nil
+		isOurs, isTheirs := isShown == (merged.Ours.Shown() != nil), isShown == (merged.Theirs.Shown() != nil)
+		switch {
+		case isOurs && (isTheirs || merged.Open != nil):
+		case isOurs && slices.ContainsFunc(r.past.Only(r.target(), r.source(), row), changesExistence):
+		case isTheirs && slices.ContainsFunc(r.past.Only(r.source(), r.target(), row), changesExistence):
+		default:
+			return true
+		}
+	}
+	return false
+}
+
+// keepExistence concerns a key at which no row comes or goes. It must show a row if the target does, unless
+// the source has settled an old conflict about that.
+func (r *round) keepExistence(row string, work rowWork) {
 	open, merged := r.OpenCells(row)[cellmerge.Existence], r.MergedRow(row)
-	if open == nil || open.HasRivals() || merged.Ours.Open != nil || life.added != nil || life.undone != nil {
+	isShown := merged.Shown() != nil
+	if isShown == (merged.Ours.Shown() != nil) || open == nil && isShown == (merged.Theirs.Shown() != nil) {
 		return
 	}
-	comes := func(s step) bool { return !r.past.Has(r.target(), s.Tx) }
-	switch {
-	case merged.IsHidden() && merged.Ours.Shown() != nil:
-		r.Carried = append(r.Carried, execution.Effect{Key: []byte(row), Kind: execution.EffectPut, Row: merged.Fields})
-	case !merged.IsHidden() && merged.Ours.Shown() == nil && !slices.ContainsFunc(life.work, comes):
-		r.Carried = append(r.Carried, execution.Effect{Key: []byte(row), Kind: execution.EffectDelete})
+	if open.HasRivals() || merged.Ours.Open != nil || r.MayBeCalled(row) {
+		return
 	}
+	if r.onlyJudges {
+		if open == nil {
+			r.condemn(row, "a row would come or go, although neither side has made that change")
+		}
+		return
+	}
+
+	choice := execution.Effect{Key: []byte(row), Kind: execution.EffectPut, Row: merged.Fields}
+	if !merged.IsHidden() { // the result has no place for incoming edits
+		for _, s := range work {
+			if !r.past.Has(r.target(), s.Tx) {
+				r.hold(s.change, cell{row: row}.conflict(object.FateWaits))
+			}
+		}
+		choice.Row = merged.Ours.Fields
+	}
+	if isShown {
+		choice.Kind = execution.EffectDelete
+	}
+	r.Carried = append(r.Carried, choice)
 }
 
 // insistOn keeps transactions of the target that cannot be taken back rightly. A replay is refused instead.
@@ -94,6 +133,11 @@ func (r *round) insistOn(kept []cellmerge.Tx) {
 // bookRows returns the accounts of the contested keys.
 func (r *round) bookRows() map[string]*rowLife {
 	lives, moved, a := map[string]*rowLife{}, map[object.Hash]*change{}, r.readAudit()
+	for row, isAudited := range a.rows {
+		if isAudited {
+			lives[row] = &rowLife{creation: -1}
+		}
+	}
 	for _, c := range a.changes {
 		was, is := r.past.Has(r.target(), c.Tx), r.isApplied(c)
 		if c.ByMerge || !was && !is {
@@ -109,9 +153,6 @@ func (r *round) bookRows() map[string]*rowLife {
 			row := string(c.Ops[i].Key)
 			if !a.rows[row] {
 				continue
-			}
-			if lives[row] == nil {
-				lives[row] = &rowLife{creation: -1}
 			}
 			life, n := lives[row], r.countNewRows(c, &c.Ops[i])
 			life.isFree = life.isFree || !isBound && (n != 0 || c.Ops[i].Code.IsWholeRow())

@@ -338,6 +338,14 @@ func TestChoicesHalveNoEarlierChange(t *testing.T) {
 	}
 }
 
+func TestRowOutlivesItsDiscardedRestoration(t *testing.T) {
+	t.Parallel()
+	orders := totals.Trades()[2]
+	must.Do(t, totals.PlayScript(newOffice(t, orders, true), orders,
+		"2 deletes a sale", "2 reverts 0", "1 pays", "0 merges --ours 2", "1 merges 0", "1 syncs", "0 pays", "0 syncs",
+		"1 deletes a sale", "1 reverts 0", "1 merges 0", "1 replays all", "1 syncs", "0 syncs"))
+}
+
 func playTeam(t *testing.T, trade totals.Trade, seed uint64) {
 	var o *office
 	must.Do(t, totals.PlayRandom(func() totals.World {
