@@ -437,7 +437,14 @@ func eachInbox(r *plumbing.Repository, fn func(box *inbox.Inbox, contents *inbox
 	}
 	for _, info := range infos {
 		folder := path.Join(plumbing.InboxesFolder, info.Name())
-		if files, err := durable.List(r.FS, folder); err != nil || len(files) == 0 {
+		if !info.IsDir() {
+			continue
+		}
+		files, err := durable.List(r.FS, folder)
+		if plumbing.Ignore(err, fs.ErrNotExist) != nil {
+			return err
+		}
+		if len(files) == 0 {
 			continue
 		}
 		box := inbox.New(r.FS, folder)

@@ -2,9 +2,11 @@ package plumbing
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path"
+	"slices"
 	"strings"
 
 	"aergo/branch/erasure"
@@ -12,6 +14,7 @@ import (
 	"aergo/repo/durable"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/repo/store"
 )
 
 // ErrErasure is returned for an attempt to delete an erasure tag. The history does not verify without it.
@@ -56,7 +59,7 @@ func (r *Repository) LoadErasures(ctx context.Context) error {
 	return nil
 }
 
-// erasureTags returns the tag objects of all tags whose names have the erasure prefix. It skips unreadable
+// erasureTags returns the tag objects of all tags whose names have the erasure prefix. It skips damaged
 // refs.
 func (r *Repository) erasureTags(ctx context.Context) (records []object.Hash, err error) {
 	names, err := durable.Names(r.FS, path.Join(RefsFolder, "tags"))
@@ -67,14 +70,25 @@ func (r *Repository) erasureTags(ctx context.Context) (records []object.Hash, er
 		if !strings.HasPrefix(name, erasure.Prefix) {
 			continue
 		}
-		if t, err := r.Refs.Tag(ctx, ref.Name(name)); err == nil && !t.Object.IsZero() {
+		t, err := r.Refs.Tag(ctx, ref.Name(name))
+		if err != nil && !isBrokenForGood(err) {
+			return nil, err
+		}
+		if !t.Object.IsZero() {
 			records = append(records, t.Object)
 		}
 	}
 	return records, ctx.Err()
 }
 
-// ReadErasures returns the erasures of r in the order in which they apply. It skips unreadable erasures,
+// isBrokenForGood reports whether a tag will fail in the same way whenever it is read. Any other error must
+// stop the command: without an erasure, gc would discard the objects that replace the erased ones.
+func isBrokenForGood(err error) bool {
+	kinds := []error{ref.ErrNotFound, ref.ErrBadName, ref.ErrDamaged, object.ErrLater, store.ErrNotFound, store.ErrCorrupt}
+	return IsLacking(err) || slices.ContainsFunc(kinds, func(kind error) bool { return errors.Is(err, kind) })
+}
+
+// ReadErasures returns the erasures of r in the order in which they apply. It skips damaged erasures,
 // which fsck reports.
 func ReadErasures(ctx context.Context, r *Repository) ([]erasure.SignedRecord, error) {
 	records, err := r.erasureTags(ctx)
@@ -84,7 +98,11 @@ func ReadErasures(ctx context.Context, r *Repository) ([]erasure.SignedRecord, e
 
 	var all []erasure.SignedRecord
 	for _, id := range records {
-		if e, err := ReadErasure(ctx, r.Store, id); err == nil && e.Record != nil {
+		data, err := r.Store.Get(ctx, id)
+		if err != nil && !isBrokenForGood(err) {
+			return nil, err
+		}
+		if e, err := decodeErasure(id, data); err == nil && e.Record != nil {
 			all = append(all, e)
 		}
 	}
@@ -118,6 +136,10 @@ func ReadErasure(ctx context.Context, objects object.Getter, id object.Hash) (er
 	if err != nil {
 		return erasure.SignedRecord{}, err
 	}
+	return decodeErasure(id, data)
+}
+
+func decodeErasure(id object.Hash, data []byte) (erasure.SignedRecord, error) {
 	t, err := object.DecodeTag(data)
 	if err != nil {
 		return erasure.SignedRecord{}, err

@@ -56,8 +56,10 @@ func (v Service) Stashes(ctx context.Context) ([]Stash, error) {
 		if !found || err != nil || stashName(n) != name {
 			continue
 		}
-		if _, err := v.repo.Refs.Branch(ctx, name); !errors.Is(err, ref.ErrNotFound) {
+		if _, err := v.repo.Refs.Branch(ctx, name); err == nil {
 			continue
+		} else if !errors.Is(err, ref.ErrNotFound) {
+			return nil, err
 		}
 		contents, err := v.repo.PendingJournal(name).Load()
 		if err != nil {
