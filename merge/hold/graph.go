@@ -24,8 +24,7 @@ import (
 type group struct {
 	members []*member
 	net     net
-	// closer is the member with which the group cancels out, if it does. Whoever has seen that one has seen
-	// no effect of the group.
+	// closer is the member with which the group cancels out, if it does.
 	closer *member
 }
 
@@ -124,7 +123,7 @@ func (g *graph) add(c *change, l link) *member {
 	m.group.net.add(c)
 	if n := len(m.group.members); n > 1 && m.group.net.isZero() || n <= 2 && l.kind == reverts && l.on == l.on.group.members[0] {
 		m.group.closer = m
-		g.closers = append(slices.DeleteFunc(g.closers, func(x *member) bool { return g.past.Saw(c.Tx, x.Tx) }), m)
+		g.closers = append(slices.DeleteFunc(g.closers, func(x *member) bool { return g.sawNoEffect(c, x.group) }), m)
 	}
 
 	g.families[originalOf(c)] = g.families[originalOf(c)].with(m)
@@ -147,18 +146,24 @@ func (g *graph) add(c *change, l link) *member {
 	return m
 }
 
+// sawNoEffect reports whether the author of c had all of a group that cancels out. Having its closer is not
+// enough, since that may have been picked by itself.
+func (g *graph) sawNoEffect(c *change, of *group) bool {
+	return of.closer != nil && g.past.Saw(c.Tx, of.closer.Tx) && g.past.Saw(c.Tx, of.members[0].Tx)
+}
+
 // findLink returns the strongest way in which c depends on a member.
 func (g *graph) findLink(c *change) (best link) {
 	if g.groups == nil {
 		return best
 	}
-	sawClosers := !slices.ContainsFunc(g.closers, func(m *member) bool { return !g.past.Saw(c.Tx, m.Tx) })
+	sawClosers := !slices.ContainsFunc(g.closers, func(m *member) bool { return !g.sawNoEffect(c, m.group) })
 	try := func(kind linkKind, row string, list *members) {
 		if list == nil || best.on != nil && best.kind >= kind {
 			return
 		}
 		for _, m := range slices.Backward(list.candidates(sawClosers)) {
-			if closer := m.group.closer; g.past.Saw(c.Tx, m.Tx) && (closer == nil || !g.past.Saw(c.Tx, closer.Tx)) {
+			if g.past.Saw(c.Tx, m.Tx) && !g.sawNoEffect(c, m.group) {
 				best = link{m, kind, row}
 				return
 			}
