@@ -13,8 +13,6 @@ import (
 	"aergo/repo/state/key"
 	"aergo/table/cellmerge"
 	"aergo/table/operation"
-	"aergo/table/rowcodec"
-	"aergo/table/value"
 )
 
 // A cherry-pick, a revert, a stash and uncommitted changes run on another block than they were made for.
@@ -61,55 +59,6 @@ func (m Move) FindMisdirected(ctx context.Context, l *branch.Ledger) (found []ob
 		return nil, err
 	}
 	return slices.DeleteFunc(edits, func(x object.Exclusion) bool { return !isReplaced[string(x.Key)] }), nil
-}
-
-// FindCoincidences returns the transactions of several operations that find a number which they would set,
-// because a call has led to it. They then change nothing, while they would count in a merge that runs them
-// before the call. The two branches would differ by an amount that no transaction accounts for.
-func (m Move) FindCoincidences(ctx context.Context, l *branch.Ledger) (found []object.Exclusion, _ error) {
-	if m.Seen.ID == m.Head.ID || !editions.Of(l.Edition).Holds {
-		return nil, nil
-	}
-	var sets []object.Exclusion
-	var numbers [][]byte
-	note := branch.WithNames(l.Runtime, func(index uint64, tx *object.Transaction, dict any) error {
-		l.Runtime.Operations(tx, dict, func(ops []operation.Op) {
-			for i := 0; i < len(ops) && len(ops) > 1; i++ {
-				for _, f := range ops[i].Fields {
-					if ops[i].Code == operation.Put && value.IsNumber(f.Value) && !operation.SeenMatches(f.Seen, f.Value) {
-						x := object.Exclusion{Index: index, Reason: object.ReasonFieldChanged, Key: bytes.Clone(ops[i].Key), Field: f.Name}
-						sets, numbers = append(sets, x), append(numbers, bytes.Clone(f.Value))
-					}
-				}
-			}
-		})
-		return nil
-	})
-	for _, s := range m.Spans {
-		if err := l.Transactions(ctx, s.Batch, s.First, s.Count, note); err != nil {
-			return nil, err
-		}
-	}
-	for i, x := range sets {
-		row, _, err := m.Before.Get(ctx, x.Key)
-		if err != nil {
-			return nil, err
-		}
-		if was, _ := rowcodec.Lookup(row, x.Field); value.Equal(was, numbers[i]) {
-			found = append(found, x)
-		}
-	}
-	if found == nil {
-		return nil, nil
-	}
-	r, err := Policy{}.compare(ctx, l, m.Head, m.Seen)
-	if err != nil {
-		return nil, err
-	}
-	found = slices.DeleteFunc(found, func(x object.Exclusion) bool {
-		return r.past.Call(r.target(), r.source(), string(x.Key)) == cellmerge.Tx{}
-	})
-	return found, r.Err()
 }
 
 // EditsSeenRow reports whether op changes some fields of a row that its author saw.

@@ -2,6 +2,7 @@ package merging
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"aergo/branch"
@@ -23,25 +24,27 @@ func (v *Review) checkUnseenWork(ctx context.Context) error {
 	return err
 }
 
-// checkPickedRows refuses a cherry-pick that edits another row than its author saw, or whose values are there
-// by chance.
+// checkPickedRows refuses a cherry-pick that edits another row than its author saw, or that would change a
+// number differently than a merge.
 func (v *Review) checkPickedRows(ctx context.Context) error {
-	found, err := v.examinePick(ctx, hold.Move.FindMisdirected)
-	if err != nil && !plumbing.IsLacking(err) {
-		return err
-	}
-	if len(found) > 0 {
-		return hint.With(fmt.Errorf("cherry-pick: %w: %s; %w", edit.ErrConflict, conflictsv1.DescribeRows(found), hold.ErrOtherRow),
-			"nothing was changed; aergo show COMMIT lists the changes: make them on the right rows with aergo put")
-	}
-
-	found, err = v.examinePick(ctx, hold.Move.FindCoincidences)
-	if err != nil && !plumbing.IsLacking(err) {
-		return err
-	}
-	if len(found) > 0 {
-		return hint.With(fmt.Errorf("cherry-pick: %w: %s; a call has led to the same number", edit.ErrConflict, conflictsv1.DescribeRows(found)),
-			"nothing was changed; aergo show COMMIT lists the changes: make them again if they are still needed")
+	const again = "make them again if they are still needed"
+	for _, fault := range []struct {
+		find   pickSearch
+		cause  error
+		advice string
+	}{
+		{hold.Move.FindMisdirected, hold.ErrOtherRow, "make them on the right rows with aergo put"},
+		{hold.Move.FindCoincidences, errors.New("a call has led to the same number"), again},
+		{hold.Move.FindRepeats, errors.New("this branch has made the same change before"), again},
+	} {
+		found, err := v.examinePick(ctx, fault.find)
+		if err != nil && !plumbing.IsLacking(err) {
+			return err
+		}
+		if len(found) > 0 {
+			return hint.With(fmt.Errorf("cherry-pick: %w: %s; %w", edit.ErrConflict, conflictsv1.DescribeRows(found), fault.cause),
+				"nothing was changed; aergo show COMMIT lists the changes: "+fault.advice)
+		}
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 
 	"aergo/branch"
@@ -322,28 +323,40 @@ func TestRareTeamsKeepTheirTotals(t *testing.T) {
 	}
 }
 
-func TestChoicesHalveNoEarlierChange(t *testing.T) {
+func TestKnownHistoriesKeepTheirTotals(t *testing.T) {
 	t.Parallel()
-	orders := totals.Trades()[2]
-	for name, steps := range map[string][]string{
-		"a side is chosen for a deleted row": {
-			"2 cancels", "2 reverts 0", "2 deletes a sale", "1 pays", "2 merges --theirs 1", "2 replays all",
-		},
-		"old choices disagree about a restored row": {
-			"1 pays", "2 deletes a sale", "1 reverts 2", "0 deletes a sale", "2 merges --ours 1", "2 merges --theirs 0",
-			"1 merges --ours 2", "1 takes other", "1 takes other", "0 reverts 1", "2 merges --theirs 0", "2 cancels", "2 merges 1",
-		},
+	transfers, orders := totals.Trades()[1], totals.Trades()[2]
+	transfers.Moves = append(transfers.Moves, totals.Move{Name: "adds ba", Make: func(totals.Rows, int64) []table.Spec {
+		return []table.Spec{
+			totals.Op(table.Incr, "account/b", totals.Fields{"n": -40}), totals.Op(table.Incr, "account/a", totals.Fields{"n": 40}),
+		}
+	}})
+	for _, c := range []struct {
+		name      string
+		trade     totals.Trade
+		hasClones bool
+		steps     string
+	}{
+		{"a side is chosen for a deleted row", orders, false,
+			"2 cancels, 2 reverts 0, 2 deletes a sale, 1 pays, 2 merges --theirs 1, 2 replays all"},
+		{"old choices disagree about a restored row", orders, false,
+			"1 pays, 2 deletes a sale, 1 reverts 2, 0 deletes a sale, 2 merges --ours 1, 2 merges --theirs 0, 1 merges --ours 2, " +
+				"1 takes other, 1 takes other, 0 reverts 1, 2 merges --theirs 0, 2 cancels, 2 merges 1"},
+		{"a row outlives its discarded restoration", orders, true,
+			"2 deletes a sale, 2 reverts 0, 1 pays, 0 merges --ours 2, 1 merges 0, 1 syncs, 0 pays, 0 syncs, 1 deletes a sale, " +
+				"1 reverts 0, 1 merges 0, 1 replays all, 1 syncs, 0 syncs"},
+		{"a revert is picked without its original", orders, false,
+			"1 cancels, 1 reverts 2, 0 cancels, 0 picks from 1, 0 deletes a sale, 1 merges 0, 1 takes other"},
+		{"a transfer is picked after a call", transfers, false,
+			"2 saves bc, 1 saves ab, 1 saves da, 0 saves ab, 1 adds ad, 1 calls 0, 0 merges 1, 0 merges --ours 2, 1 picks from 0, " +
+				"1 merges --theirs 0"},
+		{"a transfer is picked after an addition", transfers, false,
+			"1 saves ab, 0 saves ab, 1 adds ba, 0 merges 1, 1 picks from 0, 1 adds ad, 0 adds ad, 1 merges 0, 0 merges 1"},
 	} {
-		t.Run(name, func(t *testing.T) { must.Do(t, totals.PlayScript(newOffice(t, orders, false), orders, steps...)) })
+		t.Run(c.name, func(t *testing.T) {
+			must.Do(t, totals.PlayScript(newOffice(t, c.trade, c.hasClones), c.trade, strings.Split(c.steps, ", ")...))
+		})
 	}
-}
-
-func TestRowOutlivesItsDiscardedRestoration(t *testing.T) {
-	t.Parallel()
-	orders := totals.Trades()[2]
-	must.Do(t, totals.PlayScript(newOffice(t, orders, true), orders,
-		"2 deletes a sale", "2 reverts 0", "1 pays", "0 merges --ours 2", "1 merges 0", "1 syncs", "0 pays", "0 syncs",
-		"1 deletes a sale", "1 reverts 0", "1 merges 0", "1 replays all", "1 syncs", "0 syncs"))
 }
 
 func playTeam(t *testing.T, trade totals.Trade, seed uint64) {
