@@ -12,6 +12,7 @@ import (
 // the last named column to the next row: extra separators, the line end and blank lines.
 type csvDocument struct {
 	csvEditor
+	file     []byte
 	names    spelling.Names
 	columns  []Column
 	fields   []string // field name of each column
@@ -26,7 +27,7 @@ type csvDocument struct {
 
 // NewCSVDocument parses a file into a document. t must be the sorted result of ReadCSV for that file.
 func NewCSVDocument(file []byte, t *Table, names spelling.Names) (spelling.Document, error) {
-	d := &csvDocument{csvEditor: csvEditor{t: t}, names: names, columns: t.Columns(), order: t.InputOrder()}
+	d := &csvDocument{csvEditor: csvEditor{t: t}, file: file, names: names, columns: t.Columns(), order: t.InputOrder()}
 	err := d.decode(file)
 	if err == nil {
 		d.sample, err = t.Sample()
@@ -53,11 +54,8 @@ func (d *csvDocument) findRecords() {
 		d.header.from += bytes.IndexByte(d.text, d.lineEnd) + 1
 	}
 	d.rows = make([]span, len(d.order))
-	last, line, at := &d.header, 1, 0
-	for _, row := range d.order {
-		for wanted := d.t.Line(row); line < wanted; line++ {
-			at += bytes.IndexByte(d.text[at:], d.lineEnd) + 1
-		}
+	last := &d.header
+	for row, at := range d.t.RowStarts(d.text, d.lineEnd) {
 		last.to, last = at, &d.rows[row]
 		last.from = at
 	}
@@ -125,15 +123,14 @@ func ReorderCSV(file []byte, t *Table, order []int) ([]byte, error) {
 		return nil, err
 	}
 	d := doc.(*csvDocument)
-	out := slices.Clone(d.text[:d.header.to])
+	out := append(d.beginText(len(d.text)), d.text[:d.header.to]...)
 	for _, row := range order {
 		out = append(out, d.Row(row)...)
 	}
 	if d.unended {
 		out = trimLineEnd(out)
 	}
-	d.text = append(out, d.text[d.tail:]...)
-	return d.encode()
+	return d.endText(append(out, d.text[d.tail:]...))
 }
 
 func trimLineEnd(text []byte) []byte {

@@ -115,7 +115,7 @@ func (e *csvEditor) decode(file []byte) error {
 
 func (e *csvEditor) encode() ([]byte, error) {
 	slices.SortStableFunc(e.edits, func(a, b edit) int { return a.at.from - b.at.from })
-	out, at := make([]byte, 0, len(e.text)+len(e.edits)*16), 0
+	out, at := e.beginText(len(e.text)+len(e.edits)*16), 0
 	staysWestern := isWestern(e.text) && e.bom == nil
 	for _, x := range e.edits {
 		if staysWestern {
@@ -123,15 +123,27 @@ func (e *csvEditor) encode() ([]byte, error) {
 		}
 		out, at = append(append(out, e.text[at:x.at.from]...), x.with...), x.at.to
 	}
-	out = append(out, e.text[at:]...)
-	if e.enc != nil {
-		coded, err := e.enc.NewEncoder().Bytes(out)
-		if err != nil {
-			return nil, NewError(ErrEncoding, "some characters cannot be encoded in %s", e.t.dialect.Encoding)
-		}
-		out = coded
+	return e.endText(append(out, e.text[at:]...))
+}
+
+// beginText returns a buffer for a new version of the text, which endText turns into a file.
+func (e *csvEditor) beginText(capacity int) []byte {
+	out := make([]byte, 0, len(e.bom)+capacity)
+	if e.enc == nil {
+		out = append(out, e.bom...)
 	}
-	return append(bytes.Clone(e.bom), out...), nil
+	return out
+}
+
+func (e *csvEditor) endText(text []byte) ([]byte, error) {
+	if e.enc == nil {
+		return text, nil
+	}
+	coded, err := e.enc.NewEncoder().Bytes(text)
+	if err != nil {
+		return nil, NewError(ErrEncoding, "some characters cannot be encoded in %s", e.t.dialect.Encoding)
+	}
+	return slices.Concat(e.bom, coded), nil
 }
 
 // indexLines fills in the offsets in lineStarts, locates the header and the end of the last row, and finds

@@ -295,63 +295,66 @@ func (d *csvDocument) Render(s *spelling.Spelling, to spelling.Target) (spelling
 	if to.Frame == nil {
 		to.Frame = d.Frame()
 	}
-	var lines []byte
-	spelled := make([]span, len(d.rows))
-	err := d.t.EachRow(to.Rows, func(row int, values [][]byte) error {
-		from := len(lines)
-		lines = w.appendRecord(lines, s, row, places, values)
-		spelled[row] = span{from, len(lines)}
-		return nil
-	})
+	rows, err := d.t.newRowReader()
 	if err != nil {
 		return spelling.Text{}, err
 	}
 
-	title := w.endLine(w.renderLines(s, frame.Title, to.Frame.Lines(frame.Title)))
-	out := append(make([]byte, 0, len(d.text)), title...)
-	if to.KeepsText && !reordered { // it may have fewer cells than some rows
-		out = append(out, d.header.of(d.text)...)
-	} else {
-		out = w.appendRecord(out, s, 0, places, nil)
+	out := rewrite{old: d.file}
+	if w.Mark {
+		out.add(byteOrderMark)
 	}
-	texts := make([][]byte, len(d.rows))
+	title := w.endLine(w.renderLines(s, frame.Title, to.Frame.Lines(frame.Title)))
+	out.add(title)
+	record := d.header.of(d.text)
+	if !to.KeepsText || reordered { // the file's own header may have fewer cells than some rows
+		record = w.appendRecord(nil, s, 0, places, nil)
+	}
+	var spelled []byte
 	for _, row := range to.Order {
+		out.add(record)
 		switch {
 		case to.Rows.Has(row):
-			texts[row] = spelled[row].of(lines)
+			values, err := rows.read(row)
+			if err != nil {
+				return spelling.Text{}, err
+			}
+			spelled = w.appendRecord(spelled[:0], s, row, places, values)
+			record = spelled
 		case to.Texts[row] != nil:
-			texts[row] = to.Texts[row]
+			record = to.Texts[row]
 		default:
-			texts[row] = d.Row(row)
+			record = d.Row(row)
 		}
-		out = append(out, texts[row]...)
+		to.Report(row, record)
 	}
 	footerLines := to.Frame.Lines(frame.Footer)
 	footer := w.renderLines(s, frame.Footer, footerLines)
 	if w.Unended && len(footer) == 0 {
-		out = trimLineEnd(out)
+		record = trimLineEnd(record)
 	}
+	out.add(record)
+	out.add(footer)
 
-	text := spelling.Text{Data: w.encodeText(append(out, footer...)), Rows: texts, Above: w.countLines(title)}
+	text := spelling.Text{Data: w.encodeText(out.data), Above: w.countLines(title)}
 	if len(footerLines) > 0 {
 		text.Below = w.countLines(bytes.TrimRight(footer, " \t\r\n")) + 1
 	}
 	return text, nil
 }
 
-// encodeText returns text in the style's encoding. If that encoding lacks a character, it returns UTF-8 with
-// a byte order mark, so that spreadsheets detect it.
+// encodeText returns text, which has the style's byte order mark, in the style's encoding. If that encoding
+// lacks a character, it returns UTF-8 with a byte order mark, so that spreadsheets detect it.
 func (style *csvStyle) encodeText(text []byte) []byte {
 	enc, _, _ := encodingOf(style.Encoding)
-	marked := text
-	if style.Mark {
-		marked = slices.Concat(byteOrderMark, text)
-	}
 	if enc == nil {
-		return marked
+		return text
 	}
-	if coded, err := enc.NewEncoder().Bytes(marked); err == nil {
+	if coded, err := enc.NewEncoder().Bytes(text); err == nil {
 		return coded
+	}
+	if style.Mark {
+		return text
 	}
 	return slices.Concat(byteOrderMark, text)
 }

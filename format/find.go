@@ -3,6 +3,7 @@ package format
 import (
 	"bytes"
 	"cmp"
+	"iter"
 	"slices"
 	"sort"
 
@@ -27,11 +28,28 @@ func (t *Table) Find(tuple []byte) (i int, ok bool) {
 // must be sorted.
 func (t *Table) Keys(yield func(tuple []byte) bool) {
 	var buf []byte
-	for _, start := range t.rows.Starts {
+	for i, start := range t.rows.Starts {
 		line, rest := arena.TakeLine(t.rows.At(start))
 		buf, _, _ = t.appendTuple(buf[:0], line, rest)
 		if !yield(buf) { // cannot fail: Sort has encoded every key
 			return
+		}
+		t.rows.ReleaseBehind(i)
+	}
+}
+
+// RowStarts yields the number and the offset of each row, from the top of the text that t was read from.
+func (t *Table) RowStarts(text []byte, lineEnd byte) iter.Seq2[int, int] {
+	return func(yield func(row, at int) bool) {
+		line, at := 1, 0
+		for i, row := range t.InputOrder() {
+			for wanted := t.Line(row); line < wanted; line++ {
+				at += bytes.IndexByte(text[at:], lineEnd) + 1
+			}
+			if !yield(row, at) {
+				return
+			}
+			t.rows.ReleaseBehind(i)
 		}
 	}
 }

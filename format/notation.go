@@ -84,24 +84,46 @@ const NeverFits = math.MaxInt
 // EachRow calls fn for each selected row with its values, in the order of Columns. The values are valid until
 // fn returns.
 func (t *Table) EachRow(rows spelling.RowSet, fn func(row int, values [][]byte) error) error {
-	v, err := NewValues(t.Columns())
-	decode := func(i int, tuple, row []byte) error {
-		values, err := v.Of(tuple, row)
+	r, err := t.newRowReader()
+	if err != nil {
+		return err
+	}
+	for row := range t.Len() {
+		if !rows.Has(row) {
+			continue
+		}
+		values, err := r.read(row)
 		if err != nil {
 			return err
 		}
-		return fn(i, values)
-	}
-	for from := 0; err == nil && from < t.Len(); from++ {
-		to := from
-		for to < t.Len() && rows.Has(to) {
-			to++
-		}
-		if to > from {
-			err, from = t.EachIn(from, to, decode), to
+		if err := fn(row, values); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
+}
+
+// rowReader reads the values of a table's rows in any order.
+type rowReader struct {
+	rowEncoder
+	values *Values
+	count  int
+}
+
+func (t *Table) newRowReader() (*rowReader, error) {
+	values, err := NewValues(t.Columns())
+	return &rowReader{rowEncoder: rowEncoder{t: t}, values: values}, err
+}
+
+// read returns a row's values, which are valid until the next call.
+func (r *rowReader) read(row int) ([][]byte, error) {
+	r.t.rows.ReleaseBehind(r.count)
+	r.count++
+	tuple, fields, err := r.encode(r.t.rows.Starts[row])
+	if err != nil {
+		return nil, err
+	}
+	return r.values.Of(tuple, fields)
 }
 
 // Sample returns the values of the first spelling.SampleRows rows, from which a file's style is inferred.

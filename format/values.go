@@ -17,6 +17,7 @@ type Values struct {
 	columns    []Column
 	fieldIndex map[string]int // column index of each field
 	out        [][]byte
+	comps      []key.Component
 }
 
 // NewValues validates the columns, which are as for NewCSVWriter, and returns a Values for them.
@@ -33,10 +34,11 @@ func NewValues(columns []Column) (*Values, error) {
 // Of returns the encoded values of a row by column, nil where a field is missing. They are valid until the
 // next call.
 func (v *Values) Of(tuple, row []byte) ([][]byte, error) {
-	comps, err := key.Decode(tuple)
+	comps, err := key.AppendDecoded(v.comps[:0], tuple)
 	if err != nil {
 		return nil, err
 	}
+	v.comps = comps
 	clear(v.out)
 	next := 0
 	for i, c := range v.columns {

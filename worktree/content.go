@@ -71,10 +71,17 @@ func damagedError(name string) error {
 		"your edits cannot be found without it; run aergo fsck --repair")
 }
 
-// cutText is a text with its pieces, which need not be hashed again when the text is stored.
-type cutText struct {
-	data   []byte
-	pieces []pieces.Piece
+// heldText is the large text that a tree has last stored, loaded or compared. The next one is mostly another
+// version of it, whose common pieces need not be hashed again.
+type heldText struct {
+	pieces.Text
+	name string // empty unless the text is known to be stored
+}
+
+// cut returns the pieces of a large text, and holds it.
+func (t *Tree) cut(scale pieces.Scale, data []byte) pieces.Text {
+	t.held = heldText{Text: scale.Cut(slices.Clip(data), t.held.Text)}
+	return t.held.Text
 }
 
 // storeContent saves a copy of a working file's bytes, and returns the hash that names the copy.
@@ -98,14 +105,15 @@ func (t *Tree) storeContent(data []byte) (string, error) {
 		return name, t.writeOwn(name, t.codec.pack(nil, data))
 	}
 
-	all := t.lastCut.pieces
-	if !bytes.Equal(data, t.lastCut.data) {
-		all = t.scale.Cut(data)
-	}
+	all := t.cut(t.scale, data).Pieces
 	if err := t.storePieces(data, all); err != nil {
 		return "", err
 	}
-	return name, t.writeOwn(name, appendChecksum(name, pieces.Append([]byte(listMagic), all)))
+	if err := t.writeOwn(name, appendChecksum(name, pieces.Append([]byte(listMagic), all))); err != nil {
+		return "", err
+	}
+	t.held.name = name
+	return name, nil
 }
 
 // storePieces stores the pieces of data that are not stored yet. Each is written atomically, and all are
@@ -154,14 +162,18 @@ func stripChecksum(name string, sealed []byte) ([]byte, error) {
 }
 
 // loadContent returns the data, such as a copy of a working file, that is stored under name (see
-// [contentName]).
+// [contentName]). The caller must not change it.
 func (t *Tree) loadContent(name string) ([]byte, error) {
+	if name != "" && name == t.held.name {
+		return t.held.Data, nil
+	}
+	return t.readContent(name)
+}
+
+// readContent is like loadContent, but always reads the stored bytes, and so finds any damage.
+func (t *Tree) readContent(name string) ([]byte, error) {
 	if t.memory != nil {
 		return t.memory.load(name)
-	}
-	if data := t.newCopy.data; data != nil && name == t.newCopy.name {
-		t.newCopy.data = nil
-		return data, nil
 	}
 	all, err := t.loadPieceList(name)
 	if err != nil {
@@ -176,10 +188,16 @@ func (t *Tree) loadContent(name string) ([]byte, error) {
 	for i := 0; err == nil && i < len(all); i++ {
 		data, err = t.appendUnpacked(data, pathOfPiece(all[i]))
 	}
-	if err == nil && contentName(data) != name {
-		err = damagedError(name)
+	if err != nil {
+		return nil, err
 	}
-	return data, err
+	if contentName(data) != name {
+		return nil, damagedError(name)
+	}
+	if all != nil && all[len(all)-1].To == len(data) {
+		t.held = heldText{pieces.Text{Data: data, Pieces: all}, name}
+	}
+	return data, nil
 }
 
 func (t *Tree) appendUnpacked(dst []byte, file string) ([]byte, error) {

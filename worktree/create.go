@@ -69,11 +69,7 @@ func (t *Tree) writeFromTable(ctx context.Context, out *WriteResult, w *fileStat
 	t.forget(out.Path)
 	out.isBare = t.isLarge(w.Reading.Format, len(data)) && w.Reading.IsText() && !mayHaveGuards(data)
 	if draft == nil {
-		err := t.recordNew(out.Path, w, data)
-		if err == nil && out.isBare {
-			t.newCopy.name, t.newCopy.data = w.Copy, data
-		}
-		return err
+		return t.recordNew(out.Path, w, data)
 	}
 	shared, err := t.sharedDetails(ctx, out.Path)
 	draft.share(t.sharedForm(out.Path), shared)

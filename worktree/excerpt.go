@@ -81,12 +81,7 @@ func (t *Tree) cutExcerpts(name string, index *importer.Index, rows change.List)
 	if err != nil || all == nil {
 		return nil, importer.ErrExcerpt
 	}
-	x, err := index.CutText(importer.StoredText{Pieces: all, Load: t.loadPiece}, data, rows)
-	if err != nil {
-		return nil, err
-	}
-	t.lastCut = cutText{data, x.Pieces}
-	return x, nil
+	return index.CutText(importer.StoredText{Pieces: all, Load: t.loadPiece}, t.cut(index.Scale, data), rows)
 }
 
 // expand takes data, an edited version of the file f, and returns the whole edited file. If f is an excerpt,

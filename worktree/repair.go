@@ -55,7 +55,7 @@ func (t *Tree) findDamaged(ctx context.Context, w *fileState) (damaged []string,
 	w.markUsed(used)
 	delete(used, "")
 	for _, content := range sortedPaths(used) {
-		if _, err := t.loadContent(content); errors.Is(err, errDamaged) {
+		if _, err := t.readContent(content); errors.Is(err, errDamaged) {
 			damaged = append(damaged, content)
 		} else if err != nil {
 			return nil, err
@@ -174,13 +174,13 @@ func (t *Tree) repairFile(ctx context.Context, name string) (CopyRepair, error) 
 func (t *Tree) restoreFrom(data []byte) error {
 	files := []string{contentName(data)}
 	if t.record.Version >= versionWithPieces {
-		for _, p := range t.scale.Cut(data) {
+		for _, p := range t.cut(t.scale, data).Pieces {
 			if _, err := t.loadPiece(p); errors.Is(err, errDamaged) {
 				files = append(files, pathOfPiece(p))
 			}
 		}
 	}
-	if _, err := t.loadContent(files[0]); !errors.Is(err, errDamaged) {
+	if _, err := t.readContent(files[0]); !errors.Is(err, errDamaged) {
 		return err
 	}
 

@@ -127,7 +127,7 @@ func (t *Tree) importFile(ctx context.Context, out *StageResult, req Request, dr
 		}
 	}
 	maps.Copy(importReq.Types, req.Types)
-	done, err := t.api.Import(ctx, bytes.NewReader(file.data), importReq)
+	done, err := t.api.Import(ctx, bytes.NewBuffer(file.data), importReq)
 	if errors.Is(err, repo.ErrColumns) && out.Made && len(req.Key) == 0 { // existing rows already have keys
 		return file, fmt.Errorf("%s: %w", out.Path, ErrKey)
 	} else if err != nil {

@@ -55,13 +55,8 @@ type Tree struct {
 	recordText []byte // the record as it was last read or written
 	parsed     format.ParseCache
 	codec      codec
-	lastCut    cutText
-	// newCopy is the copy of a large file that has just been created, until it is first read.
-	newCopy struct {
-		name string
-		data []byte
-	}
-	scale pieces.Scale // the piece sizes, from the context of the last command
+	held       heldText
+	scale      pieces.Scale // the piece sizes, from the context of the last command
 	// Unattended is set by sync, which may run unwatched while an editor has a file open.
 	Unattended bool
 	// InGit is set if the files are versions from git, whose user has no aergo repository.

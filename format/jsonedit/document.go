@@ -323,7 +323,7 @@ func (d *document) Render(s *spelling.Spelling, to spelling.Target) (spelling.Te
 		default:
 			out = append(append(out, texts[row]...), s.Text(w.placeOf(row, gapNote, w.Gap))...)
 		}
-		texts[row] = out[from:]
+		to.Report(row, out[from:])
 	}
-	return spelling.Text{Data: append(out, tail...), Rows: texts}, err
+	return spelling.Text{Data: append(out, tail...)}, err
 }

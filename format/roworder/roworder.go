@@ -10,6 +10,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
+	"slices"
 
 	"aergo/internal/hint"
 	"aergo/repo/state/key"
@@ -65,11 +66,17 @@ func (p Patch) Encode() []byte {
 	out := []byte{byte(p.Base)}
 	for _, m := range p.Moves {
 		out = binary.AppendUvarint(out, uint64(len(m.Rows)))
-		for _, mark := range append([]Mark{m.After, m.Before}, m.Rows...) {
-			out = binary.BigEndian.AppendUint64(out, uint64(mark))
-		}
+		out = slices.Grow(out, (2+len(m.Rows))*markBytes)
+		out = appendMarks(appendMarks(out, m.After, m.Before), m.Rows...)
 	}
 	return out
+}
+
+func appendMarks(dst []byte, marks ...Mark) []byte {
+	for _, mark := range marks {
+		dst = binary.BigEndian.AppendUint64(dst, uint64(mark))
+	}
+	return dst
 }
 
 // ErrDamaged is returned for bytes that are not a valid patch.

@@ -50,12 +50,21 @@ type Target struct {
 	// KeepsDecimals says that the numbers in columns without a stored notation have the decimals that they
 	// have in the table. A new clone writes them so, whatever the other rows have.
 	KeepsDecimals bool
+	// Written, if not nil, gets each row as Row would return it for the result. The text is valid until
+	// Written returns.
+	Written func(row int, text []byte)
+}
+
+// Report passes a row to Written, if that is set.
+func (to *Target) Report(row int, text []byte) {
+	if to.Written != nil {
+		to.Written(row, text)
+	}
 }
 
 // Text is the content of a file as [Document.Render] has written it.
 type Text struct {
-	Data []byte
-	Rows [][]byte // the parts of Data that Row would return, before encoding
+	Data []byte // may share memory with the file
 	// Above counts the lines before the header, and Below the lines after the rows, up to the last with
 	// content.
 	Above, Below int

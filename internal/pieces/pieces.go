@@ -47,15 +47,44 @@ type Piece struct {
 	From, To int
 }
 
-// Cut divides text into consecutive pieces, and returns the hash and the range of each.
-func (s Scale) Cut(text []byte) (all []Piece) {
+// Text is a text with its pieces.
+type Text struct {
+	Data   []byte
+	Pieces []Piece
+}
+
+// Cut divides a text into consecutive pieces. known is another version, or zero: comparing a piece with one
+// of known is much cheaper than hashing it, and gives the same result.
+func (s Scale) Cut(text []byte, known Text) Text {
 	table := crc32.MakeTable(crc32.Castagnoli)
+	similar := make(map[outline]Piece, len(known.Pieces))
+	for _, p := range known.Pieces {
+		similar[outlineOf(known.Data[p.From:p.To])] = p
+	}
+
+	out := Text{Data: text}
 	for from := 0; from < len(text); {
 		to := from + s.firstLength(text[from:], table)
-		all = append(all, Piece{sha256.Sum256(text[from:to]), from, to})
+		p := similar[outlineOf(text[from:to])]
+		if !bytes.Equal(known.Data[p.From:p.To], text[from:to]) {
+			p.Sum = sha256.Sum256(text[from:to])
+		}
+		out.Pieces = append(out.Pieces, Piece{p.Sum, from, to})
 		from = to
 	}
-	return all
+	return out
+}
+
+// outline tells most pieces apart.
+type outline struct {
+	length int
+	start  [32]byte
+}
+
+func outlineOf(piece []byte) outline {
+	o := outline{length: len(piece)}
+	copy(o.start[:], piece)
+	return o
 }
 
 // firstLength returns the length of the first piece of text. After the first Size/2 bytes, each line ends the

@@ -19,7 +19,7 @@ func TestVersionsShareAllButTheEditedPieces(t *testing.T) {
 		old = fmt.Appendf(old, "%d,%d\n", i, r.Uint32())
 	}
 	old = append(old, bytes.Repeat([]byte("no line end "), 500)...)
-	before := scale.Cut(old)
+	before := scale.Cut(old, pieces.Text{}).Pieces
 	if all, err := pieces.Decode(pieces.Append(nil, before)); err != nil || !slices.Equal(all, before) {
 		t.Fatalf("the list does not come back: %v", err)
 	}
@@ -28,7 +28,7 @@ func TestVersionsShareAllButTheEditedPieces(t *testing.T) {
 		at := r.IntN(len(old) / 2)
 		now := slices.Concat(old[:at], bytes.Repeat([]byte("x\n"), r.IntN(400)), old[at+r.IntN(300):])
 		shared, oldEnd, newEnd := 0, 0, 0
-		for _, run := range pieces.Common(before, scale.Cut(now)) {
+		for _, run := range pieces.Common(before, scale.Cut(now, pieces.Text{}).Pieces) {
 			if run.From < oldEnd || run.From+run.Shift < newEnd || !bytes.Equal(old[run.From:run.To], now[run.From+run.Shift:run.To+run.Shift]) {
 				t.Fatalf("%+v is no common run", run)
 			}
@@ -37,6 +37,28 @@ func TestVersionsShareAllButTheEditedPieces(t *testing.T) {
 		if len(old)-shared > 16*scale.Size {
 			t.Errorf("an edit at %d leaves %d of %d bytes shared", at, shared, len(old))
 		}
+	}
+}
+
+func TestAKnownVersionChangesNoPiece(t *testing.T) {
+	scale, r := pieces.Scale{Size: 256}, random.New(t)
+	known := scale.Cut(bytes.Repeat([]byte("1,a line like all others\n"), 400), pieces.Text{})
+	for range 200 {
+		now := bytes.Clone(known.Data)
+		now[r.IntN(len(now))] = "x\n"[r.IntN(2)] // mostly leaves the length and the start of its piece
+		got := scale.Cut(now, known)
+		if !slices.Equal(got.Pieces, scale.Cut(now, pieces.Text{}).Pieces) {
+			t.Fatalf("the pieces of %q depend on the known version", now)
+		}
+		known = got
+	}
+}
+
+func TestPiecesOfAKnownVersionAreNotHashedAgain(t *testing.T) {
+	scale, text := pieces.Scale{Size: 256}, []byte("id\n1\n")
+	known := pieces.Text{Data: text, Pieces: []pieces.Piece{{Sum: [32]byte{1}, To: len(text)}}}
+	if got := scale.Cut(bytes.Clone(text), known); !slices.Equal(got.Pieces, known.Pieces) {
+		t.Errorf("got %+v", got.Pieces)
 	}
 }
 

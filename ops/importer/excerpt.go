@@ -9,7 +9,6 @@ import (
 
 	"aergo/format/autoconvert"
 	"aergo/format/roworder"
-	"aergo/internal/pieces"
 	"aergo/ops/importer/change"
 	"aergo/table/normalize"
 )
@@ -57,8 +56,7 @@ type gap struct {
 // of the stored copy from which the edits started.
 type Excerpts struct {
 	Copy, File []byte
-	IsEdited   bool           // the file differs from the copy
-	Pieces     []pieces.Piece // of the whole file, if it is a text
+	IsEdited   bool // the file differs from the copy
 
 	index          *Index
 	ofCopy, ofFile excerpt

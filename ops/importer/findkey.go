@@ -20,7 +20,7 @@ func (im *importer) findKey(in io.Reader) (io.Reader, error) {
 		return nil, err
 	}
 	opt.Cache = im.before.Cache
-	data, err := io.ReadAll(in)
+	data, err := readAll(in)
 	if err != nil {
 		return nil, err
 	}
@@ -50,5 +50,5 @@ func (im *importer) findKey(in io.Reader) (io.Reader, error) {
 	if found.Note != "" {
 		out.Notes = append(out.Notes, found.Note)
 	}
-	return bytes.NewReader(data), nil
+	return bytes.NewBuffer(data), nil
 }

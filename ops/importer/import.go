@@ -111,10 +111,10 @@ func (im *importer) read(ctx context.Context, in io.Reader) (err error) {
 	im.repo.Opts.Progress(plumbing.Progress{Phase: "reading"})
 	var data []byte
 	if req.File != "" && formats.CanEdit(cmp.Or(req.Format, csvName)) {
-		if data, err = io.ReadAll(in); err != nil {
+		if data, err = readAll(in); err != nil {
 			return err
 		}
-		in = bytes.NewReader(data)
+		in = bytes.NewBuffer(data)
 	}
 	var rows *format.Table
 	if len(req.Parts) > 0 {

@@ -102,17 +102,7 @@ func (x *Index) CanFind(rows change.List) bool {
 }
 
 // rowStarts yields the number and the offset of each row of a text, from the top.
-func (f File) rowStarts(yield func(row, at int) bool) {
-	line, at := 1, 0
-	for _, row := range f.Rows.InputOrder() {
-		for wanted := f.Rows.Line(row); line < wanted; line++ {
-			at += bytes.IndexByte(f.Data[at:], '\n') + 1
-		}
-		if !yield(row, at) {
-			return
-		}
-	}
-}
+func (f File) rowStarts(yield func(row, at int) bool) { f.Rows.RowStarts(f.Data, '\n')(yield) }
 
 // StoredText is aergo's stored copy of a text file, split into pieces that can be loaded separately.
 type StoredText struct {
@@ -123,9 +113,9 @@ type StoredText struct {
 // CutText returns excerpts, versions with some rows left out, of a text file and of its stored earlier
 // version (the argument copied). The excerpts contain the rows in which the two versions differ. Most likely
 // they also contain the rows that the changes in the last argument affect.
-func (x *Index) CutText(copied StoredText, file []byte, rows change.List) (*Excerpts, error) {
-	now := x.Cut(file)
-	out := &Excerpts{IsEdited: !slices.Equal(copied.Pieces, now), Pieces: now, index: x}
+func (x *Index) CutText(copied StoredText, text pieces.Text, rows change.List) (*Excerpts, error) {
+	file, now := text.Data, text.Pieces
+	out := &Excerpts{IsEdited: !slices.Equal(copied.Pieces, now), index: x}
 	out.ofCopy = excerpt{isSorted: x.IsSorted, leadRows: x.LeadRows}
 	out.ofFile = excerpt{whole: file}
 	if !out.IsEdited {

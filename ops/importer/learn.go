@@ -229,10 +229,12 @@ func (f File) marksFrom(later []roworder.Mark, old []int) []roworder.Mark {
 			marks[was] = later[row]
 		}
 	}
-	for row, tuple := range f.tuples() {
+	row := 0
+	for tuple := range f.Rows.Keys {
 		if marks[row] == 0 {
 			marks[row] = roworder.MarkOf(tuple)
 		}
+		row++
 	}
 	return marks
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"slices"
 	"sync"
 	"unicode/utf8"
 
@@ -175,7 +176,7 @@ func (r ReadSettings) readBytes(data []byte, opt format.Options) (f File, err er
 	if r.Format == linesName && isBlank(data) && !isKeyless(opt) { // an empty JSONL file is a table without rows
 		rows, err = format.ReadJSON(bytes.NewReader(data), opt)
 	} else {
-		rows, opt, err = readRows(r.Format, bytes.NewReader(data), opt)
+		rows, opt, err = readRows(r.Format, bytes.NewBuffer(data), opt)
 	}
 	if err != nil {
 		return f, err
@@ -213,11 +214,19 @@ func readRows(formatName string, in io.Reader, opt format.Options) (*format.Tabl
 		rows, err := formats.Read(formatName, in, opt)
 		return rows, opt, err
 	}
-	data, err := io.ReadAll(in)
+	data, err := readAll(in)
 	if err != nil {
 		return nil, opt, err
 	}
 	return keyless.Read(formatName, data, opt)
+}
+
+// readAll is io.ReadAll, but does not copy a file that is in a buffer already. The result is only read.
+func readAll(in io.Reader) ([]byte, error) {
+	if buffer, ok := in.(*bytes.Buffer); ok && buffer.Len() > 0 {
+		return slices.Clip(buffer.Next(buffer.Len())), nil
+	}
+	return io.ReadAll(in)
 }
 
 // readParts reads several files as one table. The column types inferred from the first file apply to the

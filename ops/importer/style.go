@@ -86,18 +86,17 @@ func (p Patched) rankRows(schema *table.Schema) *rankedRows {
 	}
 	r := &rankedRows{d, spelling.New(), make([]int, p.Rows.Len())}
 	d.LearnStyle(r.style)
-	usual, err := d.Render(r.style, spelling.Target{Order: p.Rows.InputOrder()})
-	if err != nil {
-		return nil
-	}
 	patched := p.rowsIn(p.Changes)
-	for row, text := range usual.Rows {
+	rank := func(row int, usual []byte) {
 		if !patched.Has(row) {
 			r.ranks[row] += 2
 		}
-		if !bytes.Equal(d.Row(row), text) {
+		if !bytes.Equal(d.Row(row), usual) {
 			r.ranks[row]++
 		}
+	}
+	if _, err := d.Render(r.style, spelling.Target{Order: p.Rows.InputOrder(), Written: rank}); err != nil {
+		return nil
 	}
 	return r
 }

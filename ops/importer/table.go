@@ -129,7 +129,7 @@ func (t *Table) Show(ctx context.Context, as string, f form.Form) (data []byte, 
 			return fn(row.Tuple, complete(row.Data))
 		}))
 	}
-	var out bytes.Buffer
+	var out chunks
 	w, err := f.NewWriter(written, &out,
 		format.Output{Table: t.Name, Rows: each, Exact: true, Columns: func() ([]format.Column, error) { return columns, nil }}, t.Schema)
 	if err != nil {
@@ -137,12 +137,20 @@ func (t *Table) Show(ctx context.Context, as string, f form.Form) (data []byte, 
 	}
 	err = errors.Join(each(w.WriteRow), w.Close())
 
-	data = out.Bytes()
+	data = bytes.Join(out, nil)
 	if as == linesName {
 		data = bytes.ReplaceAll(bytes.TrimSuffix(bytes.TrimPrefix(data, []byte("[\n")), []byte("]\n")), []byte(",\n"), []byte("\n"))
 		data = bytes.TrimPrefix(data, []byte("[")) // left over if there are no rows
 	}
 	return data, rows, err
+}
+
+// chunks collects a file of unknown length. A growing buffer would take up to three times its memory.
+type chunks [][]byte
+
+func (c *chunks) Write(p []byte) (int, error) {
+	*c = append(*c, bytes.Clone(p))
+	return len(p), nil
 }
 
 // fillNulls returns a function that adds null for the fields that a row lacks, since a file shows all
