@@ -80,9 +80,9 @@ func (s *stage) eachRow(ctx context.Context, at dtt.Space, isAlone bool, prefix 
 		}
 		return dirtyrows.Row{}, false
 	}
-	if len(s.spaces) == 0 { // with cuts, a row has several values at once
-		own.Indexes = s.indexes
-	}
+	// Cuts give a row several values at once. But no cut may claim a prefix, so a scan and the changes below
+	// its prefix never run on the two sides of one, and the index sees them in the block's order.
+	own.Indexes = s.indexes
 	return dirtyrows.ScanLazy(ctx, own, s.base.current(), prefix, fn)
 }
 

@@ -2,21 +2,20 @@ package dirtyrows
 
 import (
 	"bytes"
-	"hash/maphash"
 	"iter"
 	"slices"
-	"strconv"
 	"sync"
 	"sync/atomic"
 
 	"aergo/table/execution"
 )
 
-// Indexes finds changed rows by their terms (see [execution.Filter]). The indexes of tables cover only the
-// stored state, so each search would otherwise read all rows that its block has changed so far.
+// Indexes finds rows by their terms and ranks (see [execution.Filter]). The indexes of tables cover only the
+// stored state, so each search would otherwise read all rows that its block has changed so far. Where no
+// index of a table answers, it indexes the stored rows too (stored.go).
 //
-// The invariant is that an index lists each changed row under its current term. A row also stays listed under
-// its earlier terms, which is harmless because the search tests the rows that it gets.
+// The invariant is that an index lists each changed row under its current term and rank. A row also stays
+// listed under the earlier ones, which is harmless because the search tests the rows that it gets.
 //
 // The zero value is ready to use. It is safe for concurrent use, as long as no row changes while a scan of
 // its prefix runs.
@@ -25,15 +24,15 @@ type Indexes struct {
 	built    []*index
 	isInUse  atomic.Bool // built is not empty
 	searches map[indexName]int
+	stored   map[indexName]*storedIndex
 }
 
 type indexName struct{ prefix, filter string }
 
 type index struct {
 	indexName
-	termOf   func(k, row []byte) ([]byte, error)
-	seed     maphash.Seed
-	keys     Rows // the tag of a term, followed by the key of a row
+	listing
+	entries  Rows // only the keys count
 	isBroken bool // a row has no term; a scan has to reach it and report the error
 }
 
@@ -42,6 +41,8 @@ const (
 	searchesBeforeIndex = 4
 	maxIndexes          = 32
 	maxCountedSearches  = 1024
+	// An index is used for a range only if that has at most one in indexShare of its entries, or fewEntries.
+	indexShare, fewEntries = 16, 64
 )
 
 // Add must be called with each new value of a row.
@@ -52,21 +53,16 @@ func (x *Indexes) Add(k []byte, r Row) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	for _, in := range x.built {
-		in.add(Entry{bytes.Clone(k), r})
+		in.add(Entry{k, r})
 	}
 }
 
 func (in *index) add(e Entry) {
 	if e.Exists && bytes.HasPrefix(e.Key, []byte(in.prefix)) {
-		term, err := in.termOf(e.Key, e.Data)
+		entry, err := in.entryOf(e.Key, e.Data)
 		in.isBroken = in.isBroken || err != nil
-		in.keys.Set(string(append(in.tag(term), e.Key...)), Row{})
+		in.entries.Set(entry, Row{})
 	}
-}
-
-// tag returns a short stand-in for a term. No tag begins with another.
-func (in *index) tag(term []byte) []byte {
-	return append(strconv.AppendUint(nil, maphash.Bytes(in.seed, term), 32), ' ')
 }
 
 // find returns a snapshot of the named index, or else nil and whether it is time to build the index.
@@ -75,7 +71,7 @@ func (x *Indexes) find(name indexName) (snapshot *index, isDue bool) {
 	defer x.mu.Unlock()
 	for _, in := range x.built {
 		if in.indexName == name {
-			return &index{seed: in.seed, keys: *in.keys.Copy(), isBroken: in.isBroken}, false
+			return &index{listing: in.listing, entries: *in.entries.Copy(), isBroken: in.isBroken}, false
 		}
 	}
 
@@ -106,22 +102,58 @@ func (l *Layer) candidates(prefix []byte, f *execution.Filter) Changes {
 	name := indexName{string(prefix), f.Name}
 	in, isDue := l.Indexes.find(name)
 	if isDue {
-		l.Indexes.build(&index{indexName: name, termOf: f.TermOf, seed: maphash.MakeSeed()}, l.Each)
+		l.Indexes.build(&index{indexName: name, listing: listingOf(f)}, l.Each)
 	}
 	if in == nil || in.isBroken {
 		return nil
 	}
 
-	tag, get := in.tag(f.Term), l.Get
+	keys := in.keysFor(f)
+	if keys == nil {
+		return nil
+	}
+	get := l.Get
 	return func(at execution.Seek) iter.Seq[Entry] {
-		at.Key = slices.Concat(tag, at.Key)
 		return func(yield func(Entry) bool) {
-			for e := range in.keys.Each(tag, nil)(at) {
-				k := e.Key[len(tag):]
-				if r, ok := get(k); ok && !yield(Entry{k, r}) {
+			for e := range keys(at) {
+				if r, ok := get(e.Key); ok && !yield(Entry{e.Key, r}) {
 					return
 				}
 			}
 		}
+	}
+}
+
+// keysFor returns the keys that the index lists for a filter, without their rows, or nil if a scan is as
+// fast. The entries of one rank are in key order already, so a scan that stops early need not read them all.
+func (in *index) keysFor(f *execution.Filter) Changes {
+	from, to := in.boundsOf(f)
+	if bytes.Equal(f.From, f.To) {
+		return func(at execution.Seek) iter.Seq[Entry] {
+			at.Key = slices.Concat([]byte(from), at.Key)
+			return func(yield func(Entry) bool) {
+				for e := range in.entries.Each([]byte(from), nil)(at) {
+					if !yield(Entry{Key: e.Key[len(from):]}) {
+						return
+					}
+				}
+			}
+		}
+	}
+
+	var found []string
+	most := max(fewEntries, treeOf(&in.entries).Len()/indexShare)
+	treeOf(&in.entries).Ascend(from, func(entry string, _ Row) bool {
+		if entry < to {
+			found = append(found, entry)
+		}
+		return entry < to && len(found) <= most
+	})
+	if len(found) > most {
+		return nil
+	}
+	keys := keysOf(found)
+	return func(at execution.Seek) iter.Seq[Entry] {
+		return From(at, keys, func(k []byte) []byte { return k }, func([]byte) Row { return Row{} })
 	}
 }

@@ -121,6 +121,11 @@ func ScanLazy(ctx context.Context, own Layer, tree state.Tree, prefix []byte, fn
 	if seek.Narrow != nil {
 		w.keys, w.isNarrowed = seek.Narrow(ctx, tree)
 	}
+	if in := own.Indexes.storedIndex(tree, prefix, seek.Filter); in != nil && !w.isNarrowed {
+		own.Indexes.fillIfDue(ctx, in, tree, prefix)
+		w.keys, w.isNarrowed = in.find(seek.Filter)
+		fn = in.counting(fn)
+	}
 	if candidates := own.candidates(prefix, seek.Filter); candidates != nil {
 		own.Each, w.getChanged = candidates, own.Get
 	}

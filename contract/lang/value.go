@@ -1,7 +1,10 @@
 package lang
 
 import (
+	"encoding/binary"
+	"math"
 	"math/big"
+	"strconv"
 	"strings"
 
 	"aergo/table/decimal"
@@ -258,6 +261,21 @@ func CompareAll(a, b []Value) int {
 		}
 	}
 	return len(a) - len(b)
+}
+
+// Rank returns a short stand-in for v that sorts by bytes: if [Compare] puts a before b, the rank of a is not
+// greater than that of b. It begins with the kind. Values that are close may have the same rank.
+func (v Value) Rank() []byte {
+	const maxBytes, sign = 64, 1 << 63
+	rank := []byte{byte(v.kind)}
+	if v.kind > Number {
+		return append(rank, v.text[:min(len(v.text), maxBytes)]...)
+	}
+	size, _ := strconv.ParseFloat(string(v.number.Abs().Append(nil)), 64) // rounds, at worst to infinity
+	if v.number.Sign() < 0 {
+		return binary.BigEndian.AppendUint64(rank, sign-math.Float64bits(size))
+	}
+	return binary.BigEndian.AppendUint64(rank, sign+math.Float64bits(size))
 }
 
 // Identity appends to dst an encoding that is equal exactly for equal values, for use as a map key. For

@@ -129,7 +129,7 @@ type keyRange struct {
 	// narrow, if not nil, returns the only stored keys that the search needs, so that other rows can be
 	// skipped. It is passed on as execution.Seek.Narrow.
 	narrow func(context.Context, state.Tree) ([][]byte, bool)
-	filter *execution.Filter // does the same for changed rows; may be nil
+	filter *execution.Filter // is passed on as execution.Seek.Filter; may be nil
 }
 
 func (s keyRange) has(k []byte) bool {

@@ -34,10 +34,8 @@ type searcher struct {
 
 	read, matched, passed int // counts of rows: tested, meeting the conditions, and passed to fn
 
-	lookup      IndexLookup // nil if no index of the table helps
-	isPlanned   bool        // lookup is set
-	entries     int         // the number of keys that lookup returned
-	indexedRows int         // the rows that a scan would have read instead; 0 if no index was used
+	entries     int // the number of keys that an index has returned
+	indexedRows int // the rows that a scan would have read instead; 0 if no index was used
 }
 
 // Rows implements lang.Ledger.
@@ -78,7 +76,7 @@ func (q *searcher) run(x *index) (err error) {
 		err = q.searchKeys()
 	case len(q.Order) == 0:
 		err = q.eachMatch(all, q.pass)
-	case q.hasLookup():
+	case q.maySkipRows():
 		err = q.sortMatches(all)
 	default:
 		x.scans++

@@ -1,6 +1,7 @@
 package vm
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 
@@ -17,7 +18,8 @@ import (
 //   - The scan covers the same prefix as without an index, and the view counts all of it as read. So access
 //     lists are the same, and a search still waits for each transaction that adds a row below the prefix.
 //   - An index is asked only about the tree at the bottom of the view. The rows that the block or the call
-//     has changed since then are all read, unless the view can filter them by the search's equalities.
+//     has changed since then are all read, unless the view can filter them by the search's conditions. It
+//     may also filter the tree's rows if no index answers.
 //   - The conditions are tested on every row that is read, so an index may return too many rows. Steps are
 //     charged for the rows that meet them.
 //
@@ -47,23 +49,17 @@ const (
 	indexShare = 16
 )
 
-// hasLookup reports whether an index of the table can serve the search. The table of contracts never uses an
-// index, because an upgrade function sees its contract's row in that table without a key, so the position of
-// that row depends on how the rows are sorted.
-func (q *searcher) hasLookup() bool {
-	if !q.isPlanned && q.w.rt.indexes != nil && q.t.Name != ContractTable {
-		q.lookup = q.w.rt.indexes.Plan(q.t.Table, q.prefix, q.Where)
-		q.isPlanned = true
-	}
-	return q.lookup != nil
-}
+// maySkipRows reports whether an index may serve the search. The table of contracts never uses an index,
+// because an upgrade function sees its contract's row in that table without a key, so the position of that
+// row depends on how the rows are sorted.
+func (q *searcher) maySkipRows() bool { return len(q.Where) > 0 && q.t.Name != ContractTable }
 
 // eachStored calls visit for the rows of the execution.View whose keys are in span. It may skip rows that
 // fail the search's conditions.
 func (q *searcher) eachStored(span keyRange, visit visitFunc) error {
 	var rest *keyRange
 	err := span.eachBelow(q.w.view, q.below, func(k, row []byte) (bool, error) {
-		if q.read >= max(wastedRows, indexShare*q.matched) && q.hasLookup() {
+		if q.read >= max(wastedRows, indexShare*q.matched) && q.maySkipRows() {
 			rest = new(span.remainder(k))
 			return false, nil
 		}
@@ -74,49 +70,86 @@ func (q *searcher) eachStored(span keyRange, visit visitFunc) error {
 	}
 
 	rest.narrow = func(ctx context.Context, base state.Tree) ([][]byte, bool) { return q.findKeys(ctx, base, *rest) }
-	rest.filter = q.equalityFilter()
+	rest.filter = q.filter()
 	return rest.eachBelow(q.w.view, q.below, visit)
 }
 
-// equalityFilter returns a filter for the search's conditions of equality, or nil if it has none.
-func (q *searcher) equalityFilter() *execution.Filter {
+// filter returns a filter for the search's conditions of equality, and for its bounds of one column.
+func (q *searcher) filter() *execution.Filter {
+	f, ranked := &execution.Filter{}, q.rankedColumn()
 	var columns []int
-	var wanted []byte
 	for _, c := range q.Where {
-		if c.Relation == lang.Equal {
-			columns, wanted = append(columns, c.Column), c.Value.Identity(wanted)
+		switch {
+		case c.Relation == lang.Equal:
+			columns, f.Term = append(columns, c.Column), c.Value.Identity(f.Term)
+		case c.Column == ranked:
+			bound(f, c)
 		}
-	}
-	if columns == nil {
-		return nil
 	}
 
 	blank, tableBytes := *q.w.row(q.t, nil, nil), len(key.TablePrefix(q.t.Name))
-	termOf := func(k, data []byte) (term []byte, err error) {
+	f.TermOf = func(k, data []byte) (term, rank []byte, err error) {
 		row := blank
 		row.Tuple, row.Data = k[tableBytes:], data
 		for _, column := range columns {
 			v, err := indexableValue(&row, column)
 			if err != nil {
-				return nil, err
+				return nil, nil, err
 			}
 			term = v.Identity(term)
 		}
-		return term, nil
+		if ranked < 0 {
+			return term, nil, nil
+		}
+		v, err := indexableValue(&row, ranked)
+		return term, v.Rank(), err
 	}
-	// Each version of the schema has a Table of its own, whose address is not reused while termOf is kept.
-	return &execution.Filter{Term: wanted, TermOf: termOf, Name: fmt.Sprintf("%p %t %d", blank.Table, blank.HasFiles, columns)}
+	// Each version of the schema has a Table of its own, whose address is not reused while TermOf is kept.
+	f.Name = fmt.Sprintf("%p %t %d %d", blank.Table, blank.HasFiles, columns, ranked)
+	return f
+}
+
+// rankedColumn returns the first column that the search bounds, or -1. The order of keys serves their column.
+func (q *searcher) rankedColumn() int {
+	for _, c := range q.Where {
+		if isRange(c) && c.Column != q.t.OrderedKeyColumn(len(q.Key)) {
+			return c.Column
+		}
+	}
+	return -1
+}
+
+// bound narrows the ranks of f to those of the values that may meet c, which are all of one kind.
+func bound(f *execution.Filter, c lang.Condition) {
+	kind := byte(c.Value.Kind())
+	from, to := c.Value.Rank(), []byte{kind + 1}
+	if c.Relation == lang.Less || c.Relation == lang.AtMost {
+		from, to = []byte{kind}, from
+	}
+	if bytes.Compare(from, f.From) > 0 {
+		f.From = from
+	}
+	if f.To == nil || bytes.Compare(to, f.To) < 0 {
+		f.To = to
+	}
 }
 
 // findKeys returns the state keys of the rows in a range of a tree that may meet the conditions, or false if
 // the range should be scanned instead. If the tree cannot be read, it returns false, and the scan reports the
 // error.
 func (q *searcher) findKeys(ctx context.Context, tree state.Tree, span keyRange) (keys [][]byte, ok bool) {
+	if q.w.rt.indexes == nil {
+		return nil, false
+	}
+	lookup := q.w.rt.indexes.Plan(q.t.Table, q.prefix, q.Where)
+	if lookup == nil {
+		return nil, false
+	}
 	rows, err := tree.CountRange(ctx, span.from, span.to)
 	if err != nil || rows < minIndexedRows {
 		return nil, false
 	}
-	tuples, ok := q.lookup(ctx, tree, int(rows/indexShare))
+	tuples, ok := lookup(ctx, tree, int(rows/indexShare))
 	if !ok {
 		return nil, false
 	}

@@ -1,11 +1,13 @@
 package vm
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"math/rand/v2"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"aergo/branch/dirtyrows"
@@ -17,6 +19,7 @@ import (
 	"aergo/repo/state"
 	"aergo/repo/state/key"
 	"aergo/table/execution"
+	"aergo/table/value"
 )
 
 // layeredWorld is a view like the one in a running block: a stored tree, overlaid with the rows that have
@@ -26,6 +29,7 @@ type layeredWorld struct {
 	tree    state.Tree
 	changed dirtyrows.Rows
 	indexes dirtyrows.Indexes
+	isPlain bool     // the view filters nothing
 	scanned []string // prefixes, in the order of their first use
 }
 
@@ -58,6 +62,9 @@ func (l *layeredWorld) Rows(prefix []byte, fn func(k, row []byte) (bool, error))
 	}
 	get := func(k []byte) (dirtyrows.Row, bool) { return l.changed.Get(string(k)) }
 	own := dirtyrows.Layer{Each: l.changed.Each(prefix, nil), Get: get, Indexes: &l.indexes}
+	if l.isPlain {
+		own.Indexes = nil
+	}
 	return dirtyrows.ScanLazy(l.t.Context(), own, l.tree, prefix, func(k, row []byte) (bool, error) {
 		l.visited++
 		return fn(k, row)
@@ -75,6 +82,13 @@ func (l *layeredWorld) try(indexes Indexes, name string, args ...lang.Value) *ex
 		l.t.Fatalf("%s is refused: %s", name, out.Exclusion.Found)
 	}
 	return out
+}
+
+// scan is like try, but skips no row.
+func (l *layeredWorld) scan(name string) *execution.Outcome {
+	l.isPlain = true
+	defer func() { l.isPlain = false }()
+	return l.try(nil, name)
 }
 
 // testIndexes has an index for all conditions, and finds rows by reading them all.
@@ -153,9 +167,11 @@ func TestIndexesChangeNoOutcome(t *testing.T) {
 		}
 		w.set("c", 2, source+"RETURN out; END;")
 
-		want, wantScanned := l.try(nil, "c.run"), l.scanned
-		if got := l.try(indexes, "c.run"); !reflect.DeepEqual(got, want) || !slices.Equal(l.scanned, wantScanned) {
-			t.Fatalf("%s\nwith indexes:    %v, reading %q\nwithout indexes: %v, reading %q", source, got, l.scanned, want, wantScanned)
+		want, wantScanned := l.scan("c.run"), l.scanned
+		for _, x := range []Indexes{indexes, nil} {
+			if got := l.try(x, "c.run"); !reflect.DeepEqual(got, want) || !slices.Equal(l.scanned, wantScanned) {
+				t.Fatalf("%s\nwith indexes:    %v, reading %q\nwithout indexes: %v, reading %q", source, got, l.scanned, want, wantScanned)
+			}
 		}
 	}
 	if indexes.lookups == 0 {
@@ -197,20 +213,49 @@ func TestSearchesByIndexReadFewRows(t *testing.T) {
 	}
 }
 
-func TestSearchesByIndexSkipRowsThatTheBlockHasChanged(t *testing.T) {
-	w := newWorld(t)
-	w.set("tables", 2, indexedTable)
-	l := storeRows(w)
-	l.change("tables.fill", lang.OfInt(2000))
-	w.set("c", 2, "CREATE FUNCTION run() AS RETURN [SELECT n FROM t WHERE v = 5.0]; END;")
-	want := l.try(nil, "c.run")
-	for range 6 {
-		if got := l.try(&testIndexes{}, "c.run"); !reflect.DeepEqual(got, want) {
-			t.Fatalf("the search gives %v, want %v", got, want)
+func TestRepeatedSearchesSkipRowsWithoutAnIndexOfTheTable(t *testing.T) {
+	for _, isStored := range []bool{false, true} {
+		w := newWorld(t)
+		w.set("tables", 2, indexedTable)
+		if isStored {
+			w.answers("null", "tables.fill", lang.OfInt(2000))
+		}
+		l := storeRows(w)
+		if !isStored {
+			l.change("tables.fill", lang.OfInt(2000))
+		}
+		for _, where := range []string{"v = 5.0", "v > 4.5 AND v < 5.5", "v >= 96", "w = 1 AND v <= 1", "v = 5 ORDER BY w"} {
+			w.set("c", 2, "CREATE FUNCTION run() AS RETURN [SELECT n FROM t WHERE "+where+"]; END;")
+			want := l.scan("c.run")
+			for range 7 {
+				if got := l.try(nil, "c.run"); !reflect.DeepEqual(got, want) {
+					t.Fatalf("%s gives %v, want %v", where, got, want)
+				}
+			}
+			if l.visited > wastedRows+2000/97+10 {
+				t.Errorf("stored: %t; %s reads %d rows", isStored, where, l.visited)
+			}
 		}
 	}
-	if l.visited > wastedRows+2000/97+10 {
-		t.Errorf("the search reads %d rows", l.visited)
+}
+
+func TestRanksSortLikeTheirValues(t *testing.T) {
+	long := strings.Repeat("9", 70)
+	values := []lang.Value{{}, lang.OfBool(false), lang.OfBool(true)}
+	for _, text := range strings.Fields(`0 0.0 -0.01 0.01 1 1.0 1.5 -1.5 -1 9 10 9007199254740992 9007199254740993 "" "a" "ab" "b" [1] ` +
+		fmt.Sprintf(`%s -%[1]s "%[1]sa" "%[1]sb"`, long)) {
+		enc, err := value.ParseJSON([]byte(text))
+		must.Do(t, err)
+		v, err := lang.Of(enc)
+		must.Do(t, err)
+		values = append(values, v)
+	}
+	for _, a := range values {
+		for _, b := range values {
+			if lang.Compare(a, b) <= 0 && bytes.Compare(a.Rank(), b.Rank()) > 0 {
+				t.Errorf("%v ranks above %v", a, b)
+			}
+		}
 	}
 }
 
@@ -220,7 +265,7 @@ func TestContractsAreNeverSearchedByIndex(t *testing.T) {
 	for name, want := range map[string]bool{"t": true, ContractTable: false} {
 		of := &openTable{Table: &relation.Table{Table: &lang.Table{Name: name}}}
 		q := searcher{Search: lang.Search{Where: []lang.Condition{{}}}, w: newCallState(w.rt, w, nil), t: of}
-		if q.hasLookup() != want {
+		if q.maySkipRows() != want {
 			t.Errorf("an index serves %s: %v", name, !want)
 		}
 	}

@@ -16,16 +16,18 @@ type Seek struct {
 	// top may call Narrow with that tree. If ok is set, the scan needs only the tree's rows whose keys are in
 	// keys, which ascend. The View still counts the whole key prefix as read.
 	Narrow func(ctx context.Context, base state.Tree) (keys [][]byte, ok bool)
-	// Filter, if not nil, lets a View skip changed rows too.
+	// Filter, if not nil, lets a View skip rows by an index of its own, which may cover changed rows too.
 	Filter *Filter
 }
 
-// A Filter says that a scan needs only the rows with a certain term, which is a function of the row, such as
-// the value of a column.
+// A Filter says that a scan needs only the rows with a certain term, and with a rank in a certain range. Both
+// are functions of the row, such as the values of two columns.
 type Filter struct {
 	Term []byte
+	// From and To are the least and the greatest rank, by bytes. If both are empty, so are all ranks.
+	From, To []byte
 	// TermOf depends only on its arguments. A View may keep it, and call it on any goroutine.
-	TermOf func(k, row []byte) ([]byte, error)
+	TermOf func(k, row []byte) (term, rank []byte, err error)
 	// Name is the same for two filters only if their TermOf is the same function.
 	Name string
 }

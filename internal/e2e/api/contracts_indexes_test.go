@@ -188,6 +188,59 @@ func TestIndexedCallsSeeRowsOfTheirBlock(t *testing.T) {
 	must.Do(t, err)
 }
 
+func TestSearchesBesideCutsSeeRowsOfTheirBlock(t *testing.T) {
+	t.Parallel()
+	const members = 200
+	r := repotest.New(t)
+	_, err := r.SetContract(t.Context(), "club", []byte(`CREATE TABLE members (id INTEGER PRIMARY KEY, team INTEGER);
+		CREATE TABLE pot (id INTEGER PRIMARY KEY, n INTEGER);
+		CREATE FUNCTION found(size INTEGER) AS
+			INSERT INTO pot (id, n) VALUES (1, 0); FOR i IN 1..size LOOP INSERT INTO members (id, team) VALUES (i, 0); END LOOP;
+		END;
+		CREATE FUNCTION move(who INTEGER, squad INTEGER) AS UPDATE members SET team = squad WHERE id = who; END;
+		CREATE FUNCTION mix(x INTEGER) AS UPDATE pot SET n = (n * 7 + x) % 1000003 WHERE id = 1; END;
+		CREATE FUNCTION draw(low INTEGER) AS
+			UPDATE pot SET n = (n * 7 + (SELECT count(*) FROM members WHERE team BETWEEN low AND low + 1)) % 1000003 WHERE id = 1;
+		END;
+		CREATE FUNCTION find(unused TEXT) AS RETURN (SELECT n FROM pot WHERE id = 1); END;`))
+	must.Do(t, err)
+	repotest.Commit(t, r, "Club")
+	repotest.Apply(t, r, fmt.Sprintf(`{"call":"club.found","args":[%d]}`, members))
+	repotest.Commit(t, r, "Members")
+
+	rng, teamOf, pot := random.New(t), map[int]int{}, 0
+	var calls []string
+	for range 3 {
+		for range 100 {
+			who := 1 + rng.IntN(members)
+			teamOf[who] = 1 + rng.IntN(40)
+			calls = append(calls, fmt.Sprintf(`{"call":"club.move","args":[%d,%d]}`, who, teamOf[who]))
+		}
+		for i := range 300 {
+			function, x, added := "mix", i, i
+			if i < 10 {
+				function, x, added = "draw", 1+rng.IntN(40), 0
+				for _, team := range teamOf {
+					if team == x || team == x+1 {
+						added++
+					}
+				}
+			}
+			calls = append(calls, fmt.Sprintf(`{"call":"club.%s","args":[%d]}`, function, x))
+			pot = (pot*7 + added) % 1000003
+		}
+	}
+	repotest.Apply(t, r, calls...)
+	repotest.Commit(t, r, "Draws")
+
+	s, err := r.Schedule(t.Context(), "")
+	must.Do(t, err)
+	if got := findMember(t, r, "", ""); got != fmt.Sprint(pot) || s.Cuts == 0 {
+		t.Errorf("with %d cuts the pot has %s, want %d", s.Cuts, got, pot)
+	}
+	repotest.Verify(t, r)
+}
+
 // A clone executes blocks whose states are not stored yet, and some of them under an erasure that it has not
 // stored either.
 func TestIndexesFollowTransfersAndErasures(t *testing.T) {
