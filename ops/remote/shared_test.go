@@ -13,6 +13,8 @@ import (
 	"aergo/internal/test/repotest"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/repo/state"
+	"aergo/repo/state/key"
 	"aergo/repo/store"
 )
 
@@ -99,6 +101,45 @@ func TestCloneGetsNoUnpublishedValueWithSharedPacks(t *testing.T) {
 			}
 			return err
 		}))
+	}
+}
+
+// Several goroutines look through a state of four levels. They must miss no leaf, and excuse none.
+func TestPacksOfATallStateAreSharedUntilALeafIsUnpublished(t *testing.T) {
+	w := repotest.NewWorldOnDisk(t)
+	up := w.Init("up", "ada")
+	fill(t, up)
+	for _, letter := range []string{"x", "y"} { // the leaves of the first round stay only in the history
+		var lines []string
+		for i := range 3000 {
+			lines = append(lines, fmt.Sprintf(`{"op":"put","table":"t","key":"w%d","fields":{"text":%q}}`, i, strings.Repeat(letter, 3200)))
+		}
+		repotest.Apply(t, up, lines...)
+		repotest.Commit(t, up, "a leaf for each row")
+	}
+	head, err := up.Resolve(t.Context(), "HEAD")
+	must.Do(t, err)
+	objects, err := up.Inside().OpenStore()
+	must.Do(t, err)
+	root, err := objects.Get(t.Context(), head.Header.State)
+	must.Do(t, err)
+	if level, _, err := state.ChildrenWithin(root, nil); err != nil || level < 3 {
+		t.Fatalf("the root has level %d: %v", level, err)
+	}
+	w.CloneOf("first", "bob", repo.CloneRequest{From: "up", CopyFromBytes: 1})
+	if !sharesPacks(t, w, "up", "first") {
+		t.Error("the packs are copied, although all is published")
+	}
+
+	repotest.Forge(t, w.Paths["up"], func(to store.Writer) {
+		row, err := key.Row("t", key.Text("w7"))
+		must.Do(t, err)
+		_, err = state.New(objects, head.Header.State).Update(t.Context(), to, []state.Edit{{Key: row, Value: []byte("hunter2")}}, 1)
+		must.Do(t, err)
+	})
+	w.CloneOf("second", "bob", repo.CloneRequest{From: "up", CopyFromBytes: 1})
+	if sharesPacks(t, w, "up", "second") {
+		t.Error("the packs are shared, although a leaf is unpublished")
 	}
 }
 

@@ -290,6 +290,23 @@ func extentsOf(slots []*slot) []packfile.Extent {
 	return extents
 }
 
+// table returns the objects that the pack has now, or nil if its index file is bad. The caller holds the lock
+// of the Disk.
+func (p *pack) table() *packfile.Table {
+	switch index := p.index.(type) {
+	case *packfile.Table:
+		return index
+	case *sparseIndex:
+		return index.all()
+	}
+	objects := make([]packfile.IndexedObject, 0, p.index.Count())
+	p.each(func(h object.Hash, e packfile.Entry) bool {
+		objects = append(objects, packfile.IndexedObject{Hash: h, Entry: e})
+		return true
+	})
+	return packfile.NewTable(p.number, p.salt, p.end, extentsOf(p.slots.made), objects)
+}
+
 // each calls fn for the objects of the pack, in no defined order, until it returns false.
 func (p *pack) each(fn func(object.Hash, packfile.Entry) bool) {
 	low, high, _ := packfile.PrefixRange("")

@@ -16,14 +16,21 @@ import (
 // to the shared file.
 type SharedPacks struct {
 	from  *Disk
-	packs []*pack
+	packs []sharedPack
 	rest  []copiedPack
+}
+
+// sharedPack is a pack whose file is hard-linked.
+type sharedPack struct {
+	*pack
+	table *packfile.Table // its verified index
 }
 
 // copiedPack is a pack whose frames are copied instead of shared.
 type copiedPack struct {
 	*pack
-	slots slots // as of the snapshot
+	slots slots           // as of the snapshot
+	table *packfile.Table // likewise
 }
 
 // Sharer is a Reader that can share its packs.
@@ -54,8 +61,7 @@ var (
 
 // Share implements Sharer.
 func (d *Disk) Share() (*SharedPacks, error) {
-	isCopied := func(p *pack) bool { return !p.sealed || p.size < d.opt.tailBytes() }
-	if _, err := d.wholePacks(isCopied); err != nil {
+	if _, err := d.wholePacks(anyPack); err != nil {
 		return nil, err
 	}
 	d.mu.RLock()
@@ -65,14 +71,18 @@ func (d *Disk) Share() (*SharedPacks, error) {
 		if p.damage != nil {
 			return nil, p.damage
 		}
-		if !isCopied(p) {
-			s.packs = append(s.packs, p)
+		table := p.table()
+		if table == nil {
+			return nil, p.corrupt(0, "index is unreadable")
+		}
+		if p.sealed && p.size >= d.opt.tailBytes() {
+			s.packs = append(s.packs, sharedPack{p, table})
 			continue
 		}
 		if _, err := p.open(&d.dir); err != nil { // a join may remove the file before it is read
 			return nil, err
 		}
-		s.rest = append(s.rest, copiedPack{p, p.slots})
+		s.rest = append(s.rest, copiedPack{p, p.slots, table})
 	}
 	return s, nil
 }
@@ -119,21 +129,27 @@ func (w *diskWriter) Link(s *SharedPacks) error {
 
 // link hard-links a pack and its index, and opens them. The pack must be so large that neither store would
 // append to it any more.
-func (w *diskWriter) link(s *SharedPacks, from, to *pack) error {
+func (w *diskWriter) link(s *SharedPacks, from sharedPack, to *pack) error {
 	if from.size < w.d.opt.tailBytes() {
 		return errors.ErrUnsupported
 	}
-	err := w.d.dir.Link(&s.from.dir, from.name)
-	if err == nil {
-		err = w.d.dir.Link(&s.from.dir, indexName(from.number))
+	for _, name := range [...]string{from.name, indexName(from.number)} {
+		if err := w.d.dir.Link(&s.from.dir, name); err != nil {
+			return err
+		}
 	}
-	if err == nil {
-		err = to.load(&w.d.dir, from.size, true, false)
+	if err := to.load(&w.d.dir, from.size, true, false); err != nil {
+		return err
 	}
-	if _, ok := to.index.(*sparseIndex); err == nil && !ok { // the index is unusable, and would have to be rewritten
-		err = errors.ErrUnsupported
+
+	// An unusable index would have to be rewritten. Another salt means that the pack of the snapshot has been
+	// replaced.
+	index, ok := to.index.(*sparseIndex)
+	if !ok || index.Salt != from.table.Salt {
+		return errors.ErrUnsupported
 	}
-	return err
+	index.once.Do(func() { index.whole.Store(from.table) })
+	return nil
 }
 
 // unlink removes the packs that Link has hard-linked but PutShared has not added to the store. The caller

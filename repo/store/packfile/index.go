@@ -271,6 +271,9 @@ func (t *Table) hashBytes(i int) []byte {
 	return t.hashes[i*object.HashSize : (i+1)*object.HashSize]
 }
 
+// Hash returns hash i.
+func (t *Table) Hash(i int) object.Hash { return object.Hash(t.hashBytes(i)) }
+
 // Entry returns the entry of hash i.
 func (t *Table) Entry(i int) Entry {
 	return DecodeEntry(t.entries[i*EntryBytes : (i+1)*EntryBytes])
@@ -313,15 +316,24 @@ func (t *Table) lowerBound(h object.Hash) int {
 
 // Find returns the entry of an object.
 func (t *Table) Find(h object.Hash) (Entry, bool) {
-	if t.filter.excludes(t, h) {
+	i, ok := t.Position(h)
+	if !ok {
 		return Entry{}, false
+	}
+	return t.Entry(i), true
+}
+
+// Position returns the rank of an object's hash among those of the table.
+func (t *Table) Position(h object.Hash) (int, bool) {
+	if t.filter.excludes(t, h) {
+		return 0, false
 	}
 	i := t.lowerBound(h)
 	if i >= t.N || !bytes.Equal(t.hashBytes(i), h[:]) {
 		t.filter.recordMiss()
-		return Entry{}, false
+		return 0, false
 	}
-	return t.Entry(i), true
+	return i, true
 }
 
 // Scan calls fn for the objects with hashes from low to high, until fn returns false.
