@@ -2,12 +2,16 @@ package cellwise
 
 import (
 	"bytes"
+	"cmp"
 	"maps"
 	"slices"
+
+	"golang.org/x/sync/errgroup"
 
 	"aergo/branch"
 	"aergo/branch/ancestry"
 	"aergo/branch/conflicts"
+	"aergo/internal/parallel"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
@@ -38,7 +42,13 @@ type clash struct {
 	in     *incomingTx
 	ours   cellmerge.Tx
 	fields []value.Field // of the target's put; nil if the target did anything else
+
+	base, theirs []byte            // the row in the merge base, and on the source if that has merged
+	ruling       *execution.Ruling // nil until the clash is confirmed
 }
+
+// clashShare is the number of rows that a goroutine confirms at a time.
+const clashShare = 1024
 
 // findClashes moves rows from p.contested to p.clashes if their conflict is simple enough to need no
 // cell-by-cell merge: each side has made a single put on the row (see [clash]).
@@ -46,38 +56,78 @@ func (p *planner) findClashes() {
 	if len(p.contested) == 0 || !p.mayHaveClashes() {
 		return
 	}
-	if !p.findSinglePuts() || !p.readTargetPuts() {
+	p.findSinglePuts()
+	rows := slices.DeleteFunc(slices.Clone(p.sortedRows), func(row *touchedRow) bool { return row.clash == nil })
+	if len(rows) == 0 || !p.readPutsAndBase(rows) {
+		return
+	}
+	rows = slices.DeleteFunc(rows, func(row *touchedRow) bool { return row.clash.fields == nil })
+	hasMerged := p.hasSourceMerged() // without merges, the source's rows follow from its transactions
+	if hasMerged {
+		for i, theirs := range p.rowsAt(p.theirs.state.WithoutFilling(), rows) {
+			rows[i].clash.theirs = theirs
+		}
+	}
+	if p.err != nil {
 		return
 	}
 
-	var rows []*touchedRow
-	for _, row := range p.sortedRows {
-		// Both paths give the same result, but only the long one lets the producer settle a row of aergo's
-		// own tables.
-		if row.clash != nil && row.clash.fields != nil && (p.Settle == nil || !p.rules.RivalRows || p.mayHaveRivals(row.key)) {
-			rows = append(rows, row)
-		}
+	shares := slices.Collect(slices.Chunk(rows, clashShare))
+	p.clashRecords = make([][]state.Edit, len(shares))
+	workers := p.ledger.Workers.Workers()
+	results := make([][2]*derived.Records, max(workers, 1))
+	for i := range results {
+		results[i] = [...]*derived.Records{derived.NewRecords(p.ctx, p.ours.state), derived.NewRecords(p.ctx, p.theirs.state)}
 	}
-	base := p.rowsAt(p.view(p.common[0].ID).state.WithoutFilling(), rows) // the executor will need the target's nodes again
-	var theirs [][]byte                                                   // without merges, the source's rows follow from its transactions
-	if p.hasSourceMerged() {
-		theirs = p.rowsAt(p.theirs.state.WithoutFilling(), rows)
-	}
+	p.fail(parallel.For(p.ctx, workers, len(shares), func(worker, i int) error {
+		p.clashRecords[i] = p.confirmClashes(shares[i], results[worker], hasMerged)
+		return cmp.Or(results[worker][0].Err(), results[worker][1].Err())
+	}))
 
 	p.clashes = make(map[branch.TxID]*execution.Ruling, len(rows))
-	p.clashRecords = make([]state.Edit, 0, 2*len(rows))
-	results := [...]*derived.Records{derived.NewRecords(p.ctx, p.ours.state), derived.NewRecords(p.ctx, p.theirs.state)}
-	for i := 0; i < len(rows) && p.err == nil; i++ {
-		c := rows[i].clash
+	for _, row := range rows {
+		if row.clash.ruling != nil {
+			p.clashes[row.clash.in.Tx] = row.clash.ruling
+			delete(p.contested, row.key)
+		}
+	}
+	p.Bases(p.ours.ID, p.theirs.ID) // extends the horizon as cellmerge would
+}
+
+// readPutsAndBase calls readTargetPuts, and meanwhile reads rows from the merge base into their clashes.
+func (p *planner) readPutsAndBase(rows []*touchedRow) bool {
+	base := p.view(p.common[0].ID).state.WithoutFilling() // the executor will need the target's nodes again
+	var reading errgroup.Group
+	reading.Go(func() error {
+		return base.GetMany(p.ctx, keysOf(rows), p.ledger.Workers.Workers(), func(i int, row []byte, _ bool) error {
+			rows[i].clash.base = row
+			return nil
+		})
+	})
+	ok := p.readTargetPuts()
+	return !p.fail(reading.Wait()) && ok
+}
+
+// confirmClashes gives a ruling to the clashes of rows that really are simple conflicts, and returns their
+// conflict records. It changes nothing else, so that it can run for other rows at the same time.
+func (p *planner) confirmClashes(rows []*touchedRow, results [2]*derived.Records, hasMerged bool) []state.Edit {
+	records := make([]state.Edit, 0, 2*len(rows))
+	for _, row := range rows {
+		// Both paths give the same result, but only the long one lets the producer settle a row of aergo's
+		// own tables.
+		if p.Settle != nil && p.rules.RivalRows && !p.mayHaveRivals(row.key) {
+			continue
+		}
+		c := row.clash
 		p.withOperations(c.in.tx, c.in.dict, func(ops []operation.Op) {
-			if c.isConfirmed(&ops[0], base[i], results) && (theirs == nil || leadsTo(&ops[0], base[i], theirs[i])) {
-				p.addClash(c, &ops[0])
+			put := &ops[0]
+			if c.isConfirmed(put, results) && (!hasMerged || leadsTo(put, c.base, c.theirs)) {
+				records = c.appendRecords(records, put)
+				c.ruling = &execution.Ruling{Wide: true, AllowsMisfits: p.allowsMisfits(), Exclusion: c.exclusion(put)}
 			}
 		})
 	}
-	p.fail(results[0].Err())
-	p.fail(results[1].Err())
-	p.Bases(p.ours.ID, p.theirs.ID) // extends the horizon as cellmerge would
+	return records
 }
 
 // hasSourceMerged reports whether a block that only the source has is a merge.
@@ -101,8 +151,8 @@ func (p *planner) mayHaveClashes() bool {
 }
 
 // findSinglePuts gives a clash to each row in p.contested on which the source's only operation is one put,
-// made by an author who had seen the merge base. It reports whether there is such a row.
-func (p *planner) findSinglePuts() (found bool) {
+// made by an author who had seen the merge base.
+func (p *planner) findSinglePuts() {
 	var slab []clash
 	for i := range p.txs {
 		in := &p.txs[i]
@@ -114,10 +164,8 @@ func (p *planner) findSinglePuts() (found bool) {
 		if p.contested[row.key] && !row.needsBase && !isOpen && key.Kind(row.key[0]) == key.KindRow && p.isEdit(in.Tx, row.key) {
 			c := &allocate(&slab, 1)[0]
 			c.row, c.in, row.clash = row, in, c
-			found = true
 		}
 	}
-	return found
 }
 
 // isEdit reports whether tx was applied as an ordinary edit by its author, and not to resolve a conflict in
@@ -182,13 +230,13 @@ func isPlainPut(op *operation.Op) bool {
 // merge base, the target's put and the source's put have three different values, which no merge could
 // combine. The argument results tells which values were computed by formulas, on the target and on the
 // source.
-func (c *clash) isConfirmed(put *operation.Op, base []byte, results [2]*derived.Records) bool {
-	if base == nil || !isPlainPut(put) {
+func (c *clash) isConfirmed(put *operation.Op, results [2]*derived.Records) bool {
+	if c.base == nil || !isPlainPut(put) {
 		return false
 	}
 	isScalar := func(v []byte) bool { return !value.Absent(v) && value.KindOf(v) != value.KindList && !value.IsLong(v) }
 	return !slices.ContainsFunc(put.Fields, func(f operation.Arg) bool {
-		was, _ := rowcodec.Lookup(base, f.Name)
+		was, _ := rowcodec.Lookup(c.base, f.Name)
 		ours, _ := rowcodec.Lookup(c.row.onTarget, f.Name)
 		return !bytes.Equal(ours, c.valueOf(f.Name)) || !isScalar(ours) || !isScalar(f.Value) ||
 			value.Equal(ours, f.Value) || value.Equal(ours, was) || value.Equal(f.Value, was) ||
@@ -202,20 +250,21 @@ func leadsTo(put *operation.Op, before, after []byte) bool {
 	return err == nil && bytes.Equal(row, after)
 }
 
-// addClash records a [clash], a conflict between a put of the source and a put of the target on one row. It
-// marks each field that the source's put sets as an unresolved conflict, and records that this put is
-// excluded.
-func (p *planner) addClash(c *clash, put *operation.Op) {
-	first := len(p.clashRecords)
+// appendRecords appends the records that mark each field of put, the source's operation, as an unresolved
+// conflict.
+func (c *clash) appendRecords(records []state.Edit, put *operation.Op) []state.Edit {
+	first := len(records)
 	for _, f := range put.Fields { // their names ascend
 		cell := cellmerge.Cell{{Value: c.valueOf(f.Name), By: c.ours}, {Value: f.Value, By: c.in.Tx}}
-		p.clashRecords = conflicts.AppendCell(p.clashRecords, len(p.clashRecords)-first, c.row.key, f.Name, cell)
+		records = conflicts.AppendCell(records, len(records)-first, c.row.key, f.Name, cell)
 	}
-	delete(p.contested, c.row.key)
+	return records
+}
 
+// exclusion returns the reason for which put, the source's operation, is excluded.
+func (c *clash) exclusion(put *operation.Op) *object.Exclusion {
 	field := put.Fields[0].Name
-	x := &object.Exclusion{
+	return &object.Exclusion{
 		Reason: object.ReasonFieldChanged, Key: []byte(c.row.key), Field: field, Found: operation.SeenHash(c.valueOf(field)),
 	}
-	p.clashes[c.in.Tx] = &execution.Ruling{Wide: true, AllowsMisfits: p.allowsMisfits(), Exclusion: x}
 }

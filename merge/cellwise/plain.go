@@ -154,15 +154,22 @@ func (p *planner) opaqueBatches(rows []string) []branch.Batch {
 
 // rowsAt reads the given ascending rows of a state in one pass.
 func (p *planner) rowsAt(tree state.Tree, rows []*touchedRow) [][]byte {
-	keys := make([][]byte, len(rows))
-	var memory []byte
+	values, err := tree.GetAll(p.ctx, keysOf(rows), p.ledger.Workers.Workers())
+	p.fail(err)
+	return values
+}
+
+func keysOf(rows []*touchedRow) [][]byte {
+	size := 0
+	for _, row := range rows {
+		size += len(row.key)
+	}
+	keys, memory := make([][]byte, len(rows)), make([]byte, 0, size)
 	for i, row := range rows {
 		memory = append(memory, row.key...)
 		keys[i] = memory[len(memory)-len(row.key):]
 	}
-	values, err := tree.GetAll(p.ctx, keys, p.ledger.Workers.Workers())
-	p.fail(err)
-	return values
+	return keys
 }
 
 // contestOutdated examines the rows that incoming transactions delete, or that have transactions older than

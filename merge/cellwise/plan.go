@@ -80,7 +80,7 @@ type planner struct {
 	sortedRows     []*touchedRow
 	contested      map[string]bool
 	clashes        map[branch.TxID]*execution.Ruling
-	clashRecords   []state.Edit // not in conflicts, which has no records of these rows
+	clashRecords   [][]state.Edit // not in conflicts, which has no records of these rows
 	hasNoShortPath bool
 
 	decided   []cellmerge.DecidedTx

@@ -10,6 +10,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/branch/conflictsv1"
+	"aergo/internal/parallel"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
@@ -44,32 +45,41 @@ func (p *planner) buildResult(t *trial) {
 	earlier, err := conflictsv1.Removal(p.ctx, p.ours.state)
 	p.fail(err)
 	edits := slices.Concat(p.conflicts.Edits(), earlier, slices.Collect(maps.Values(t.rest)))
-	p.found.Edits = sortedEdits(append(p.clashRecords, edits...))
+	p.found.Edits = sortedEdits(append(p.clashRecords, edits), p.ledger.Workers.Workers())
 }
 
-// sortedEdits returns edits in key order, or nil if there are none. The keys of conflict records differ early
-// and lie all over the heap, so it sorts copies of their first bytes.
-func sortedEdits(edits []state.Edit) []state.Edit {
+// sortedEdits returns the edits of all lists in key order, or nil if there are none. The keys of conflict
+// records differ early and lie all over the heap, so it sorts copies of their first bytes.
+func sortedEdits(lists [][]state.Edit, workers int) []state.Edit {
 	type entry struct {
-		head uint64
-		at   int
+		first, second uint64
+		edit          *state.Edit
 	}
-	order := make([]entry, len(edits))
-	for i := range edits {
-		var head [8]byte
-		copy(head[:], edits[i].Key)
-		order[i] = entry{binary.BigEndian.Uint64(head[:]), i}
+	count := 0
+	for _, edits := range lists {
+		count += len(edits)
 	}
-	slices.SortFunc(order, func(a, b entry) int {
-		if a.head != b.head {
-			return cmp.Compare(a.head, b.head)
+	order := make([]entry, 0, count)
+	for _, edits := range lists {
+		for i := range edits {
+			var head [16]byte
+			copy(head[:], edits[i].Key)
+			order = append(order, entry{binary.BigEndian.Uint64(head[:]), binary.BigEndian.Uint64(head[8:]), &edits[i]})
 		}
-		return bytes.Compare(edits[a.at].Key, edits[b.at].Key)
+	}
+	parallel.Sort(workers, order, func(a, b entry) int {
+		switch {
+		case a.first != b.first:
+			return cmp.Compare(a.first, b.first)
+		case a.second != b.second:
+			return cmp.Compare(a.second, b.second)
+		}
+		return bytes.Compare(a.edit.Key, b.edit.Key)
 	})
 
-	sorted := slices.Grow([]state.Edit(nil), len(edits))
+	sorted := slices.Grow([]state.Edit(nil), count)
 	for _, e := range order {
-		sorted = append(sorted, edits[e.at])
+		sorted = append(sorted, *e.edit)
 	}
 	return sorted
 }

@@ -36,7 +36,12 @@ func (p *planner) allowsMisfits() bool { return p.rules.SchemaCells && !p.IsRepl
 // fit the merged schema. The trial run of the merge ([trial]) then finds the transaction and adds its rows to
 // p.contested, so that the merge computes the transaction's changes instead of running it.
 func (p *planner) mayNeedMisfits() bool {
-	return p.allowsMisfits() && slices.ContainsFunc(slices.Collect(maps.Keys(p.contested)), isSchemaKey)
+	for row := range p.contested {
+		if isSchemaKey(row) {
+			return p.allowsMisfits()
+		}
+	}
+	return false
 }
 
 // amendRow implements cellmerge.Merge.Amend. It adjusts a merged row for the schema changes and schema

@@ -107,3 +107,34 @@ func TestTheShortPathForConflictsAgreesWithCellmerge(t *testing.T) {
 		t.Error("the short path was not tested")
 	}
 }
+
+// The short path confirms its rows on several goroutines, a thousand at a time.
+func TestTheShortPathAgreesWithCellmergeOnThousandsOfRows(t *testing.T) {
+	const rows = 2400
+	p, ctx := newRepoSubjectOf(t, editions.Latest), t.Context()
+	commit := func(valueOf func(row int) string) branch.Block {
+		var lines []string
+		for row := range rows {
+			lines = append(lines, fmt.Sprintf(`{"table":"t","key":"k%d","op":"put","fields":{"a":%s}}`, row, valueOf(row)))
+		}
+		repotest.Apply(t, p.r, lines...)
+		repotest.Commit(t, p.r, "work")
+		head, err := p.r.Resolve(ctx, "HEAD")
+		p.must(err)
+		return head
+	}
+	start := commit(func(int) string { return "1.5" })
+	target := commit(func(row int) string { return fmt.Sprintf("%d.25", row) })
+	_, err := p.r.CheckoutNew(ctx, "other", start.ID.String())
+	p.must(err)
+	source := commit(func(row int) string { // a quarter of the rows agree
+		return fmt.Sprintf("%d.%d", row, 25+row%4)
+	})
+
+	p.comparePaths(target, source)
+	count, err := cellwise.CountClashes(ctx, p.ledger, p.sides(target, source))
+	p.must(err)
+	if count != rows*3/4 {
+		t.Errorf("%d rows took the short path, want %d", count, rows*3/4)
+	}
+}
