@@ -11,8 +11,9 @@ import (
 // values.
 func OpenRows(ctx context.Context, tree state.Tree) ([]string, error) {
 	var rows []string
-	err := each(ctx, tree, cellPrefix, func(_, record []byte) error {
-		a, err := decodeAlternative(record)
+	var a alternative
+	err := each(ctx, tree, cellPrefix, func(_, record []byte) (err error) {
+		a, err = decodeAfter(&a, record)
 		if len(rows) == 0 || rows[len(rows)-1] != a.row {
 			rows = append(rows, a.row)
 		}

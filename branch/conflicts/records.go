@@ -105,7 +105,13 @@ func appendEntries(b []byte, c rowcodec.Cursor) []byte {
 	return b
 }
 
-func decodeAlternative(record []byte) (a alternative, err error) {
+func decodeAlternative(record []byte) (alternative, error) {
+	return decodeAfter(&alternative{}, record)
+}
+
+// decodeAfter decodes a record. Neighbouring records mostly have the same row or field, so it takes these
+// strings from the record before if it can.
+func decodeAfter(last *alternative, record []byte) (a alternative, err error) {
 	var enc []byte
 	if c := rowcodec.CursorOf(record); c.Next() && string(c.Name) == rivalField {
 		enc, a.Value = c.Value, appendEntries(object.AppendArray(nil, 2*rowcodec.Count(record)-2), c)
@@ -116,7 +122,7 @@ func decodeAlternative(record []byte) (a alternative, err error) {
 	about, _ := value.AsBytes(enc)
 	r := object.NewReader(about)
 	r.ArrayOf(4)
-	a.row, a.field = string(r.Bytes(object.MaxStateKeyBytes)), r.Text(object.MaxNameBytes)
+	a.row, a.field = reuse(last.row, r.Bytes(object.MaxStateKeyBytes)), reuse(last.field, r.TextBytes(object.MaxNameBytes))
 	a.By = cellmerge.Tx{Batch: r.Hash(), Index: r.UintMax(object.MaxBatchItems)}
 	var buf [usualRecordBytes]byte
 	if !bytes.Equal(a.appendRecord(buf[:0]), record) { // otherwise a truncated value would read as absent
@@ -126,6 +132,14 @@ func decodeAlternative(record []byte) (a alternative, err error) {
 		return a, fmt.Errorf("record of a conflict: %w", err)
 	}
 	return a, nil
+}
+
+// reuse returns b as a string, without allocating if it equals s.
+func reuse(s string, b []byte) string {
+	if s == string(b) {
+		return s
+	}
+	return string(b)
 }
 
 // Records returns the records for the open cells of a row, in key order.
@@ -167,7 +181,7 @@ func EachCell(ctx context.Context, tree state.Tree, fn func(row, field string, c
 	var last alternative
 	var cell cellmerge.Cell
 	err := each(ctx, tree, cellPrefix, func(_, record []byte) error {
-		a, err := decodeAlternative(record)
+		a, err := decodeAfter(&last, record)
 		if len(cell) > 0 && (a.row != last.row || a.field != last.field) {
 			fn(last.row, last.field, cell)
 			cell = cell[:0]

@@ -25,7 +25,7 @@ type firstConflicts struct {
 // findFirstConflicts summarizes the cells that the merge has left in conflict. It returns nil unless neither
 // branch had conflicts before the merge, no transaction waits, and no schema is in conflict; see
 // [firstConflicts].
-func (g MergeBlocks) findFirstConflicts(ctx context.Context, l *branch.Ledger) (*firstConflicts, error) {
+func (g MergeBlocks) findFirstConflicts(ctx context.Context, l *branch.Ledger, m *exchange.MergeResult) (*firstConflicts, error) {
 	for i, b := range [...]branch.Block{g.Before, g.Source, g.After} {
 		tree := l.State(b)
 		anyOpen, errOpen := conflicts.AnyOpen(ctx, tree)
@@ -38,7 +38,7 @@ func (g MergeBlocks) findFirstConflicts(ctx context.Context, l *branch.Ledger) (
 		}
 	}
 
-	c, hasSchema := &firstConflicts{listed: map[exchange.TxID]bool{}}, false
+	c, hasSchema := &firstConflicts{listed: make(map[exchange.TxID]bool, len(m.Excluded))}, false
 	err := conflicts.EachCell(ctx, l.State(g.After), func(row, field string, cell cellmerge.Cell) {
 		hasSchema = hasSchema || row == "" || rowkey.Kind(row[0]) != rowkey.KindRow
 		c.add(row, field, cell.Listed())
@@ -58,6 +58,9 @@ func (c *firstConflicts) add(row, field string, listed []cellmerge.Alternative) 
 	}
 	c.count++
 
+	if len(c.leading) == maxMergedCells && row > c.leading[maxMergedCells-1].Row {
+		return
+	}
 	at, _ := slices.BinarySearchFunc(c.leading, row, func(o *OpenRecord, row string) int {
 		return cmp.Or(cmp.Compare(o.Row, row), cmp.Compare(o.Field, field))
 	})

@@ -47,7 +47,7 @@ func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.M
 	if err := g.reportBackfills(ctx, l, m); err != nil && !plumbing.IsLacking(err) {
 		return UndecidedCounts{}, err
 	}
-	first, err := g.findFirstConflicts(ctx, l)
+	first, err := g.findFirstConflicts(ctx, l, m)
 	if err != nil {
 		return UndecidedCounts{}, err
 	}

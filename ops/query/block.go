@@ -117,15 +117,30 @@ func describeBlock(ctx context.Context, r *plumbing.Repository, b branch.Block) 
 
 // describeBody is like describeBlock, but does not set StandsFor.
 func describeBody(ctx context.Context, l *branch.Ledger, b branch.Block) (Block, error) {
+	body, err := l.Body(ctx, b)
+	if err != nil {
+		return Block{}, err
+	}
+	out, err := outlineBody(ctx, l, b, body)
+	if err != nil {
+		return Block{}, err
+	}
+	for _, e := range body.Entries {
+		out.Excluded = slices.Grow(out.Excluded, len(e.Excluded))
+		for _, x := range e.Excluded {
+			out.Excluded = append(out.Excluded, exchange.ExclusionOf(e.Batch, x))
+		}
+	}
+	return out, nil
+}
+
+// outlineBody is like describeBody, but does not list the exclusions, of which a merge may have very many.
+func outlineBody(ctx context.Context, l *branch.Ledger, b branch.Block, body *object.Body) (_ Block, err error) {
 	out := Block{ID: b.ID, Height: b.Height, Time: exchange.TimeOf(b.TimeMillis), Producer: b.Producer, State: b.Header.State}
 	for _, p := range [...]object.Hash{b.Parent, b.Absorbed} {
 		if !p.IsZero() {
 			out.Parents = append(out.Parents, p)
 		}
-	}
-	body, err := l.Body(ctx, b)
-	if err != nil {
-		return Block{}, err
 	}
 	if !b.Absorbed.IsZero() {
 		if out.LacksMerged, err = lacksBody(ctx, l, b.Absorbed); err != nil {
@@ -190,10 +205,6 @@ func describeEntry(ctx context.Context, l *branch.Ledger, out *Block, e *object.
 		}
 	}
 	out.Batches[at].Excluded += uint64(len(e.Excluded))
-	out.Excluded = slices.Grow(out.Excluded, len(e.Excluded))
-	for _, x := range e.Excluded {
-		out.Excluded = append(out.Excluded, exchange.ExclusionOf(e.Batch, x))
-	}
 	return nil
 }
 

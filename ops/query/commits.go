@@ -223,9 +223,11 @@ func FindCommits(
 			return nil, err
 		}
 		if slices.ContainsFunc(body.Entries, func(e object.Entry) bool { return open[e.Batch].Batch != nil }) {
-			if err := takeCommits(ctx, l, a.Block, open, found); err != nil {
+			described, err := outlineBody(ctx, l, a.Block, body)
+			if err != nil {
 				return nil, err
 			}
+			takeCommits(described, open, found)
 		}
 		for _, id := range [...]object.Hash{a.Parent, a.Absorbed} {
 			if id.IsZero() {
@@ -241,22 +243,16 @@ func FindCommits(
 
 // takeCommits adds to found the commits of b for the batches in open, and removes these batches. It skips the
 // batches that b has only merged, replayed or dropped.
-func takeCommits(
-	ctx context.Context, l *branch.Ledger, b branch.Block, open map[object.Hash]branch.Batch, found map[object.Hash]object.Hash,
-) error {
-	described, err := describeBody(ctx, l, b)
-	if err != nil {
-		return err
-	}
-	isPick := !slices.ContainsFunc(described.Orders, func(o Order) bool { return o.Kind != object.OrderPick })
+func takeCommits(b Block, open map[object.Hash]branch.Batch, found map[object.Hash]object.Hash) {
+	isPick := !slices.ContainsFunc(b.Orders, func(o Order) bool { return o.Kind != object.OrderPick })
 
 	commits := map[object.Hash]object.Hash{}
-	for _, x := range described.Batches {
+	for _, x := range b.Batches {
 		if isPick || x.IsAutomatic {
 			commits[x.ID] = b.ID
 		}
 	}
-	for _, c := range described.Commits() {
+	for _, c := range b.Commits() {
 		commits[c.Batch] = c.ID
 	}
 	for batch, commit := range commits {
@@ -265,7 +261,6 @@ func takeCommits(
 			delete(open, batch)
 		}
 	}
-	return nil
 }
 
 func ignoreLacking(err error) error {

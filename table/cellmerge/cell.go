@@ -55,9 +55,18 @@ func (c Cell) Has(v []byte) bool {
 	return slices.ContainsFunc(c, func(a Alternative) bool { return value.Equal(a.Value, v) })
 }
 
-// Listed returns the cell's conflicting values that differ from the value that the branch shows.
+// Listed returns the cell's conflicting values that differ from the value that the branch shows. The caller
+// must not modify them.
 func (c Cell) Listed() []Alternative {
-	return slices.DeleteFunc(slices.Clone(c), func(a Alternative) bool { return value.Equal(a.Value, c[0].Value) })
+	if len(c) == 0 {
+		return c
+	}
+	isShown := func(a Alternative) bool { return value.Equal(a.Value, c[0].Value) }
+	others := slices.Clip(c[1:])
+	if slices.ContainsFunc(others, isShown) {
+		return slices.DeleteFunc(slices.Clone(others), isShown)
+	}
+	return others
 }
 
 // sameValues reports whether two cells have the same set of values, regardless of which is shown.

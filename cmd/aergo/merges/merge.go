@@ -283,9 +283,13 @@ func withoutShownCells(list []repo.Exclusion, m repo.MergeResult) []repo.Exclusi
 			}
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(list), func(x repo.Exclusion) bool {
-		return x.Reason.Conflict() || x.Reason == object.ReasonDependent || isShown[x.Transaction] && !isRevoked(x)
-	})
+	var rest []repo.Exclusion
+	for _, x := range list {
+		if !x.Reason.Conflict() && x.Reason != object.ReasonDependent && (!isShown[x.Transaction] || isRevoked(x)) {
+			rest = append(rest, x)
+		}
+	}
+	return rest
 }
 
 // printDecidedAndOpen prints the end of a merge's report: the values that were discarded or reverted, and the
