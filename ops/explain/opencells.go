@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"aergo/branch/conflicts"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
@@ -20,8 +21,9 @@ type OpenCellsRequest struct {
 	TriesChoices bool `json:",omitempty"`
 }
 
-// pageRows is the number of rows that OpenCells reads and describes at a time.
-const pageRows = 512
+// pageRows is the number of rows that OpenCells reads and describes at a time. The first page is
+// short, since a caller may need only the first cells.
+const pageRows, firstPageRows = 512, 8
 
 // OpenCells calls fn for every cell with an unresolved conflict at a revision, ordered by row and field, with
 // schemas first. A transaction that waits for a reason that concerns no particular row, or that was excluded
@@ -39,7 +41,7 @@ func OpenCells(ctx context.Context, r *plumbing.Repository, req OpenCellsRequest
 	if err != nil {
 		return err
 	}
-	reader, rows, err := newListReader(ctx, l, head, knownValues)
+	reader, err := newRecordReader(ctx, l, head, knownValues, false)
 	if err != nil {
 		return err
 	}
@@ -48,24 +50,16 @@ func OpenCells(ctx context.Context, r *plumbing.Repository, req OpenCellsRequest
 	if err != nil {
 		return err
 	}
-	rows = slices.DeleteFunc(rows, func(row string) bool {
-		if req.Table == "" {
-			return row == ""
-		}
-		name, _ := splitStateKey(row)
-		return name != req.Table
-	})
-	if req.Rows != nil {
-		if rows, err = stateKeysOf(ctx, query.Snapshot{Ledger: l, Tree: reader.tree}, req.Rows.Keys); err != nil {
-			return err
-		}
+	rows, err := requestedRows(ctx, reader, req)
+	if err != nil {
+		return err
 	}
 	groups, err := GroupsAt(ctx, l, head)
 	if err != nil {
 		return err
 	}
-	for page := range slices.Chunk(rows, pageRows) {
-		records, err := reader.read(ctx, page)
+	for from, size := 0, firstPageRows; from < len(rows); from, size = from+size, pageRows {
+		records, err := reader.read(ctx, rows[from:min(from+size, len(rows))])
 		if err != nil {
 			return err
 		}
@@ -82,6 +76,21 @@ func OpenCells(ctx context.Context, r *plumbing.Repository, req OpenCellsRequest
 		return query.CheckTable(ctx, reader.tree, req.Table)
 	}
 	return nil
+}
+
+// requestedRows returns the state keys of the rows whose cells req asks for. req.Table is a table's ID.
+func requestedRows(ctx context.Context, reader *recordReader, req OpenCellsRequest) ([]string, error) {
+	if req.Rows != nil {
+		return stateKeysOf(ctx, query.Snapshot{Ledger: reader.ledger, Tree: reader.tree}, req.Rows.Keys)
+	}
+	rows, err := conflicts.OpenRows(ctx, reader.tree)
+	return slices.DeleteFunc(reader.withBlockingRows(rows), func(row string) bool {
+		if req.Table == "" {
+			return row == ""
+		}
+		name, _ := splitStateKey(row)
+		return name != req.Table
+	}), err
 }
 
 // stateKeysOf returns the sorted, distinct state keys of rows.
