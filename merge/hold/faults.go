@@ -1,9 +1,12 @@
 package hold
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
+	"reflect"
 	"slices"
 	"sync"
 
@@ -116,6 +119,18 @@ func (r *round) holdEverything() {
 	for _, c := range r.incoming(nil) {
 		r.hold(c, entry{HoldCause: object.HoldCause{Reason: object.ReasonHeld, Words: shorten(r.LastResort)}})
 	}
+}
+
+// isHarmless reports whether a flaw is in a row that stays as the target has it, and on which no transaction
+// comes or goes. No hold could do better, so the last resort always succeeds there.
+func (r *round) isHarmless(flaw cellmerge.Flaw) bool {
+	merged := r.MergedRow(flaw.Row)
+	isAbsent := func(op *cellmerge.CellOp) bool { return r.Status(op.Tx).IsAbsent }
+	isApplied := func(op *cellmerge.CellOp) bool { return !isAbsent(op) }
+	return !r.sides.IsReplay && bytes.Equal(merged.Fields, merged.Ours.Fields) &&
+		maps.EqualFunc(merged.Open, merged.Ours.Open, func(a, b cellmerge.Cell) bool { return reflect.DeepEqual(a, b) }) &&
+		!slices.ContainsFunc(r.past.Only(r.source(), r.target(), flaw.Row), isApplied) &&
+		!slices.ContainsFunc(r.past.Only(r.target(), r.source(), flaw.Row), isAbsent)
 }
 
 // holdFlaws treats each flaw as a fault of its row. A replay is refused instead.

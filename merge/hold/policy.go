@@ -128,7 +128,7 @@ func (p Policy) Reconcile(ctx context.Context, l *branch.Ledger, sides branch.Si
 		r.holdFaults()
 		var flaws []cellmerge.Flaw
 		if !r.hasChanged {
-			flaws = r.Flaws()
+			flaws = slices.DeleteFunc(r.Flaws(), r.isHarmless)
 			r.holdFlaws(flaws)
 		}
 		if err := cmp.Or(r.Err(), r.refusal, ctx.Err()); err != nil {
