@@ -270,11 +270,10 @@ func (n *Node) compactJournal() {
 
 // announceBusy notifies the peers, once per slot, that this node is still building its block.
 func (n *Node) announceBusy(now time.Time) {
-	slot := n.slotDuration()
-	if n.pacemaker.turnBegan.IsZero() || now.Sub(n.pacemaker.turnBegan) < slot/2 || now.Sub(n.busySentAt) < slot {
+	if n.pacemaker.turnBegan.IsZero() || now.Before(n.busyDue) {
 		return
 	}
-	n.busySentAt = now
+	n.busyDue = now.Add(n.slotDuration())
 	for _, id := range n.opts.Others() {
 		n.sendTo(id, busyMessage(n.turnSlot))
 	}

@@ -121,7 +121,7 @@ type Node struct {
 	pending      []consensus.Input // inputs queued while the engine's outputs are handled
 	pacemaker    pacemaker
 	turnSlot     uint64    // slot of the last Produce with work
-	busySentAt   time.Time // time of the last busy message
+	busyDue      time.Time // when the peers must next be told that this node's turn goes on
 	// silentUntil is the last slot in which this node produces no block, after a start without a journal. The
 	// journal may have been lost, so the node first has to learn of its earlier blocks from peers.
 	silentUntil     uint64

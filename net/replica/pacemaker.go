@@ -107,9 +107,10 @@ func (ps pauseSet[K]) extend(from K, now time.Time, slot time.Duration) {
 }
 
 // endBusyPause ends the pause that pauseForBusy began while a producer was building its block. It is called
-// once that block has arrived.
+// once that block has arrived. The period without pauses is only as long as the pause has really lasted, or
+// it would cover the producer's next turn.
 func (p *pacemaker) endBusyPause(from peer.ID, now time.Time) {
 	if w := p.busy[from]; w != nil && now.Before(w.until) {
-		w.until = now
+		w.until, w.next = now, now.Add(now.Sub(w.began))
 	}
 }

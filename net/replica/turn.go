@@ -68,8 +68,7 @@ func (n *Node) produce(p consensus.Produce) {
 	if n.genesis.Prompt {
 		deadline = n.opts.Clock().Add(pauseLimit)
 	}
-	n.turnSlot = p.Header.Slot
-	n.pacemaker.turnBegan = n.opts.Clock()
+	n.beginTurn(p.Header.Slot, deadline)
 	n.work.foundNothing = true
 	n.worker.enqueue(func(ctx context.Context) func() {
 		result, err := n.runTurn(ctx, t, deadline)
@@ -83,6 +82,21 @@ func (n *Node) produce(p consensus.Produce) {
 			n.reportWork()
 		}
 	})
+}
+
+// beginTurn pauses the engine's clock for a turn, and decides when peers are told that it takes long.
+//
+// A turn begins late if the block before it was slow to execute. Even a short turn may then outlast its slot,
+// so the notice is due before the deadline too. Otherwise the next delegate would build on the same parent:
+// one block would be wasted, and finality would wait for the votes that were lost with it.
+func (n *Node) beginTurn(slot uint64, deadline time.Time) {
+	now := n.opts.Clock()
+	n.turnSlot, n.pacemaker.turnBegan = slot, now
+	n.busyDue = now.Add(n.slotDuration() / 2)
+	if last := deadline.Add(-2 * n.tickInterval()); last.Before(n.busyDue) {
+		n.busyDue = last
+	}
+	n.announceBusy(now)
 }
 
 // newestWork returns the newest block that is not idle. An idle block has no content, and so changes no

@@ -80,6 +80,7 @@ type member struct {
 
 	takesNoFiles bool          // simulates a version without stored files
 	skew         time.Duration // offset of the repository's clock alone
+	taskTime     time.Duration // average time that the worker needs for a task, such as executing a block
 	clockError   atomic.Int64  // offset of the machine's clock, as a time.Duration
 }
 
@@ -206,7 +207,12 @@ func (m *member) start() {
 	must.Do(t, err)
 	node.farBehind, node.compactBytes = cmp.Or(m.farBehind, node.farBehind), cmp.Or(m.compactBytes, node.compactBytes)
 	node.tune = shortenChains
-	node.yield = func(task string) { w.pause(m.name + " runs " + task) }
+	node.yield = func(task string) {
+		w.pause(m.name + " runs " + task)
+		if task == "worker" && m.taskTime > 0 {
+			<-time.After(m.taskTime/2 + w.delay(m.name+" works", m.taskTime))
+		}
+	}
 	ctx, cancel := context.WithCancel(context.Background())
 	w.mu.Lock()
 	m.repo, m.node, m.cancel, m.ended = r, node, cancel, make(chan error, 1)
