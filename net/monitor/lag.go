@@ -52,3 +52,11 @@ func (l *finalityTimer) window(s *replica.Status) time.Duration {
 	}
 	return max(minQueueTime, round) + l.average
 }
+
+// slotWait returns how long a submission may wait until a block is begun, even in an idle network.
+func slotWait(s *replica.Status) time.Duration {
+	if s.IsPrompt {
+		return 0
+	}
+	return s.SlotLength
+}

@@ -202,7 +202,7 @@ func (m *Monitor) takeSample(ctx context.Context, w *watcher) {
 		halt = haltReason(v)
 	}
 
-	w.gate.Regulate(w.lag.window(&w.status), halt)
+	w.gate.Regulate(w.lag.window(&w.status), slotWait(&w.status), halt)
 }
 
 // haltReason tells clients why the node takes no submissions. It is empty if the node takes them.

@@ -19,6 +19,7 @@ type Status struct {
 	Coming   []key.Public // producers of the slots of one round, from View.Now on
 
 	SlotLength time.Duration
+	IsPrompt   bool      // blocks are made on demand, and wait for no slot
 	SlotBegan  time.Time // start of slot View.Now; zero before the first slot
 
 	Unsettled       bool        // an accepted block with content is not final
@@ -74,7 +75,7 @@ func (n *Node) status() Status {
 		s.Self = own[0].Public()
 	}
 	s.Coming = n.engine.Producers(s.Now, int(n.genesis.RoundSlots))
-	s.SlotLength = n.slotDuration()
+	s.SlotLength, s.IsPrompt = n.slotDuration(), n.genesis.Prompt
 	if s.Now > 0 {
 		s.SlotBegan = time.UnixMilli(int64(n.genesis.StartOf(s.Now))).UTC()
 	}

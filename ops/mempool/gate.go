@@ -27,6 +27,7 @@ type Gate struct {
 
 	mu       sync.Mutex
 	window   time.Duration
+	slot     time.Duration
 	halt     string // why nothing can become final; empty if something can
 	backlogs map[ref.Name]backlog
 	total    backlog
@@ -60,8 +61,8 @@ const (
 	// not block new submissions forever.
 	staleWindows = 10
 	// Blocks count as keeping up with the load if they include each batch within 1/promptShare of the window
-	// given to Regulate. The batches that one node can execute and accept in that time take the network at
-	// most a few times as long.
+	// given to Regulate, after its wait for a slot. The batches that one node can execute and accept in that
+	// time take the network at most a few times as long.
 	promptShare = 8
 
 	minRetryAfter  = 250 * time.Millisecond
@@ -80,14 +81,14 @@ type backlog struct {
 }
 
 // Regulate sets window, the time within which accepted batches should become final. It must be longer than
-// finality takes without load. If halt is not empty, it is the reason why nothing can become final, and all
-// submissions are rejected.
-func (g *Gate) Regulate(window time.Duration, halt string) {
+// finality takes without load. slot is how long a batch may have to wait until a block is begun, whatever the
+// load. If halt is not empty, it says why nothing can become final, and all submissions are rejected.
+func (g *Gate) Regulate(window, slot time.Duration, halt string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
 	g.advance()
-	g.window, g.halt = window, halt
+	g.window, g.slot, g.halt = window, slot, halt
 }
 
 // CheckHalt returns a BusyError if nothing can become final.
@@ -134,13 +135,13 @@ func (g *Gate) advance() {
 // once.
 func (g *Gate) keepsUp(open []*branch.AcceptedBatch, nowMillis uint64, isInBlock func(*branch.AcceptedBatch) bool) bool {
 	g.mu.Lock()
-	window := g.window
+	window, slot := g.window, g.slot
 	g.mu.Unlock()
 
 	olderThan := func(age time.Duration) int {
 		return sort.Search(len(open), func(i int) bool { return open[i].Receipt.TimeMillis+uint64(age.Milliseconds()) >= nowMillis })
 	}
-	stale, late, due := olderThan(staleWindows*window), olderThan(window), olderThan(window/promptShare)
+	stale, late, due := olderThan(staleWindows*window), olderThan(window), olderThan(slot+window/promptShare)
 	return late == stale && (due == stale || isInBlock(open[due-1]))
 }
 

@@ -18,11 +18,11 @@ import (
 const testWindow = 4 * time.Second
 
 // simulatedNetwork is a Gate in front of a model of a network. In each slot a block takes as many of the
-// oldest batches as the network's capacity allows, and becomes final after lag.
+// oldest batches as the network's capacity allows. It is accepted after execution, and final after lag.
 type simulatedNetwork struct {
 	Gate
-	slot, lag time.Duration
-	obedient  bool // refused clients wait for the whole RetryAfter
+	slot, execution, lag time.Duration
+	obedient             bool // refused clients wait for the whole RetryAfter
 
 	now, away time.Time
 	open      []*branch.AcceptedBatch
@@ -39,7 +39,10 @@ const (
 func (l *simulatedNetwork) millis() uint64 { return uint64(l.now.UnixMilli()) }
 
 func (l *simulatedNetwork) offer(transactions uint64) error {
-	keepsUp := l.keepsUp(l.open, l.millis(), func(a *branch.AcceptedBatch) bool { return slices.Index(l.open, a) < len(l.finalAt) })
+	keepsUp := l.keepsUp(l.open, l.millis(), func(a *branch.AcceptedBatch) bool {
+		i := slices.Index(l.open, a)
+		return i < len(l.finalAt) && !l.finalAt[i].Add(l.execution-l.lag).After(l.now)
+	})
 	if err := l.admit(0, keepsUp); err != nil {
 		return err
 	}
@@ -84,7 +87,7 @@ func (l *simulatedNetwork) run(d time.Duration, offered, capacity int) {
 func newSimulatedNetwork() *simulatedNetwork {
 	l := &simulatedNetwork{now: time.UnixMilli(1e12), slot: 100 * time.Millisecond, lag: time.Second}
 	l.clock = func() time.Time { return l.now }
-	l.Regulate(testWindow, "")
+	l.Regulate(testWindow, l.slot, "")
 	return l
 }
 
@@ -118,7 +121,7 @@ func TestGateLetsASlowlyFinalNetworkWorkAtOnce(t *testing.T) {
 	} {
 		l := newSimulatedNetwork()
 		l.slot, l.lag, l.obedient = 250*time.Millisecond, lag, true
-		l.Regulate(window, "")
+		l.Regulate(window, l.slot, "")
 		l.run(10*time.Second, c.before, c.capacity)
 
 		l.run(measured/5, c.offered, c.capacity)
@@ -128,6 +131,18 @@ func TestGateLetsASlowlyFinalNetworkWorkAtOnce(t *testing.T) {
 		if share := float64(l.final) / measured.Seconds() / float64(c.capacity); share < 0.95 || l.longest > window*5/4 {
 			t.Errorf("%s: it carries %.2f of its capacity, and the longest wait is %s", name, share, l.longest)
 		}
+	}
+}
+
+// The wait for a slot is no backlog. With it, busy delegates need more than an eighth of the window to get a
+// batch into an accepted block.
+func TestGateAdmitsASuddenLoadThatSlotsCarry(t *testing.T) {
+	l := newSimulatedNetwork()
+	l.slot, l.execution, l.lag, l.obedient = 250*time.Millisecond, 400*time.Millisecond, 2*time.Second, true
+	l.Regulate(testWindow, l.slot, "")
+	l.run(12*time.Second, 800, 1000)
+	if f := l.Flow(); f.Busy > 0 {
+		t.Errorf("only %d became final: %+v", l.final, f)
 	}
 }
 
@@ -160,12 +175,12 @@ func TestGateWhileNothingBecomesFinal(t *testing.T) {
 	}
 
 	l = newSimulatedNetwork()
-	l.Regulate(testWindow, "two are away")
+	l.Regulate(testWindow, l.slot, "two are away")
 	if err := l.offer(1); RetryAfter(err) != haltRetryAfter || err.Error() != "the network is busy: two are away; try again in 2s" {
 		t.Errorf("halted: %v", err)
 	}
 
-	l.Regulate(testWindow, "")
+	l.Regulate(testWindow, l.slot, "")
 	if err := l.offer(1); err != nil {
 		t.Errorf("afterwards: %v", err)
 	}
