@@ -116,6 +116,9 @@ func startCluster(b *testing.B, program string, delegates int, settings aergoSet
 	if err := l.awaitReady(b.Context()); err != nil {
 		b.Fatalf("start a network of aergo: %v", err)
 	}
+	if err := l.awaitFirstBlock(b.Context()); err != nil {
+		b.Fatalf("the first block of a network of aergo: %v", err)
+	}
 	return l
 }
 
@@ -243,6 +246,19 @@ func (l *cluster) awaitReady(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// awaitFirstBlock makes a row final, as CometBFT's nodes make a block before they are measured. A delegate of
+// dpos is ready as soon as it has joined, but makes no block for two more rounds.
+func (l *cluster) awaitFirstBlock(ctx context.Context) error {
+	ctx, stop := context.WithTimeout(ctx, clusterStartTimeout)
+	defer stop()
+	client, err := l.Dial(ctx, 0)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	return l.submitUntilFinal(ctx, client, networkRow{key: "first", value: "v"})
 }
 
 func (l *cluster) Name() string {
