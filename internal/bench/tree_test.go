@@ -34,7 +34,9 @@ const treeMethod = "The %s transfers of Ether and tokens in %d blocks of Ethereu
 	"[pevm](https://github.com/risechain/pevm) (MIT), in the folder `eth-transfers` of AERGO_REPLAY_DATA. " +
 	"A long history repeats them %d times.\n" +
 	"*Shape* is the speedup that the [trees](spec/transaction-tree.md) allow with 8 workers, as `aergo dtt` computes it.\n" +
-	"`aergo verify` is confined by `taskset`, and each time is the best of %d.\n\n" +
+	"`aergo verify` is confined by `taskset`, and each time is the best of %d.\n" +
+	"The machine's *limit* is what a second core gains if each core runs a `verify` of its own. " +
+	"Virtual cores that share a physical one gain far less than 2.\n\n" +
 	"The last columns give the tree's own part, within one process on two cores: the time if each tree runs in sequence, " +
 	"over the usual time.\n" +
 	"`verify` also checks several blocks at once, which needs no tree. A delegate gets one block at a time."
@@ -81,16 +83,17 @@ func (t *tableBench) measureTree() (method string) {
 		folder := t.newFolder()
 		r, shape := t.replayTransfers(folder, data, ledger)
 		ratio := func(column string, v float64) { t.set(column, ledger.name, cell{text: fmt.Sprintf("%.2f", v)}) }
-		verify := func(cores string) func() {
-			return func() {
-				t.run(tool{name: "taskset", binary: "taskset", env: t.aergo.env}, folder, "-c", cores, t.aergo.binary, "verify")
-			}
+		shell := func(script string) func() {
+			return func() { t.run(tool{name: "sh", binary: "sh", env: t.aergo.env}, folder, "-ec", script, t.aergo.binary) }
 		}
-		one, two := bestInTurn(verify("0"), verify("0,1"))
+		took := bestInTurn(shell(`taskset -c 0 "$0" verify`), shell(`taskset -c 0,1 "$0" verify`),
+			shell(`taskset -c 0 "$0" verify & taskset -c 1 "$0" verify; wait $!`))
+		one, two, both := took[0], took[1], took[2]
 		ratio("shape", shape)
 		t.addFigure("verify, one core", ledger.name, one)
 		t.addFigure("two cores", ledger.name, two)
 		ratio("gain", one/two)
+		ratio("limit", 2*one/both)
 		ratio("the tree's part in verify", t.measureTreeGain(r, math.MaxInt32))
 		ratio("block by block", t.measureTreeGain(r, 1))
 		must.Do(t.b, r.Close())
@@ -157,22 +160,22 @@ func (t *tableBench) measureTreeGain(r *repo.Repo, atOnce int) float64 {
 		}
 		return nil
 	}
-	serial, parallel := bestInTurn(
+	took := bestInTurn(
 		func() { must.Do(t.b, l.Workers.Run(ctx, dtt.Serial(1), validate)) }, // a busy pool lends no workers
 		func() { must.Do(t.b, validate(ctx, 0, 0, 0)) })
-	return serial / parallel
+	return took[0] / took[1]
 }
 
-// bestInTurn returns the shortest times of two jobs, in milliseconds.
-func bestInTurn(first, second func()) (float64, float64) {
-	var took [2][]float64
+// bestInTurn returns the shortest time of each job, in milliseconds.
+func bestInTurn(jobs ...func()) []float64 {
+	best := slices.Repeat([]float64{math.Inf(1)}, len(jobs))
 	for range treeRuns {
-		for i, job := range []func(){first, second} {
+		for i, job := range jobs {
 			runtime.GC()
 			began := time.Now()
 			job()
-			took[i] = append(took[i], millis(time.Since(began)))
+			best[i] = min(best[i], millis(time.Since(began)))
 		}
 	}
-	return slices.Min(took[0]), slices.Min(took[1])
+	return best
 }
