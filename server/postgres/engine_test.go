@@ -6,32 +6,14 @@ import (
 	"testing"
 
 	"aergo/internal/test/must"
+	"aergo/internal/test/pgscript"
 	"aergo/repo"
 )
 
 // replay runs the statements of a file. In the file, each statement is followed by the answer of PostgreSQL
 // 15, which the server must also give.
 func (c *client) replay(path string) {
-	text, err := os.ReadFile(path)
-	must.Do(c.t, err)
-	for _, block := range strings.Split(strings.TrimSpace(string(text)), "\n\n")[1:] {
-		lines := strings.Split(block, "\n> ")
-		got := c.query(lines[0])
-		switch {
-		case len(lines) == 1:
-			if len(got) == len(codeDone) && got != "BEGIN" {
-				c.t.Errorf("%s: %q", lines[0], c.notices[len(c.notices)-1])
-			}
-			continue
-		case strings.HasPrefix(lines[1], "ERROR "):
-			lines = append(lines, strings.TrimPrefix(lines[1], "ERROR "))
-		case len(lines) == 2 && strings.HasSuffix(got, " 0"): // a command tag means no rows
-			got = ""
-		}
-		if want := strings.Join(lines[2:], "; "); got != want {
-			c.t.Errorf("%s\n got %s\nwant %s\nlast heard: %q", lines[0], got, want, c.notices[max(len(c.notices)-1, 0):])
-		}
-	}
+	pgscript.Replay(c.t, path, c.PgConn)
 }
 
 func TestStoredTablesGiveTheAnswersOfPostgres(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
+	"aergo/internal/test/pgscript"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
 )
@@ -156,25 +157,8 @@ func (c *client) query(script string) string {
 	results, err := c.PgConn().Exec(c.t.Context(), script).ReadAll()
 	if err != nil {
 		c.notices = append(c.notices, err.Error())
-		return code(err)
 	}
-	var lines []string
-	for _, r := range results {
-		if len(r.Rows) == 0 {
-			lines = append(lines, r.CommandTag.String())
-		}
-		for _, row := range r.Rows {
-			cells := make([]string, len(row))
-			for i, cell := range row {
-				cells[i] = string(cell)
-				if cell == nil {
-					cells[i] = "NULL"
-				}
-			}
-			lines = append(lines, strings.Join(cells, "|"))
-		}
-	}
-	return strings.Join(lines, "; ")
+	return pgscript.Format(results, err)
 }
 
 // check takes pairs of a script and its expected result in the format of query, and runs them in order.
