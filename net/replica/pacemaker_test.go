@@ -12,12 +12,12 @@ import (
 // blocks, and not build beside them.
 func TestSlowDelegatesSeldomFork(t *testing.T) {
 	const slots = 100
-	for _, percent := range []time.Duration{35, 50, 80} {
+	for _, percent := range []int{35, 50, 80} {
 		t.Run(fmt.Sprintf("tasks take %d%% of a slot", percent), func(t *testing.T) {
 			withSimulatedTime(t, func(t *testing.T) {
 				w := newWorldWithEngine(t, directory.DPoS, 4)
 				for _, name := range w.names {
-					w.member(name).taskTime = slot * percent / 100
+					w.member(name).taskTime = time.Duration(percent) * slot / 100
 				}
 				w.startAll()
 				for i := range slots {
@@ -40,8 +40,8 @@ func TestSlowDelegatesSeldomFork(t *testing.T) {
 
 func TestDelegateCanPauseTheClockHalfOfTheTime(t *testing.T) {
 	began := time.Now()
-	at := func(slots time.Duration) time.Time { return began.Add(slots * slot) }
-	for slots, want := range map[time.Duration]bool{3: false, 4: true} {
+	at := func(slots int) time.Time { return began.Add(time.Duration(slots) * slot) }
+	for slots, want := range map[int]bool{3: false, 4: true} {
 		p := pacemaker{limit: pauseLimit}
 		p.pauseForBusy("d1", at(0), slot)
 		p.endBusyPause("d1", at(2))
