@@ -25,9 +25,13 @@ import (
 // errNeedsUser means that the conflicts of a merge are not all of that kind.
 var errNeedsUser = errors.New("the conflicts need a decision")
 
+func needsUser(c repo.OpenCell) bool {
+	return len(c.Key) == 0 || slices.ContainsFunc(c.Others, func(x repo.Claim) bool { return !isAboutRows(&c, x) })
+}
+
 // mergeByContents resolves all conflicts of the merge m, or none.
 func (t *Tree) mergeByContents(ctx context.Context, m *repo.MergeResult) error {
-	if m.Open == 0 || m.Inherited > 0 || len(m.Bases) != 1 {
+	if m.Open == 0 || m.Inherited > 0 || len(m.Bases) != 1 || slices.ContainsFunc(m.Cells, needsUser) {
 		return nil
 	}
 	at, err := importer.ReadPosition(ctx, t.api)
@@ -50,7 +54,7 @@ func (t *Tree) mergeByContents(ctx context.Context, m *repo.MergeResult) error {
 func (t *Tree) mergeWaitingFiles(ctx context.Context, m *repo.MergeResult) (uploads []Upload, _ error) {
 	var tables []string
 	err := t.api.OpenCells(ctx, repo.OpenCellsRequest{}, func(c repo.OpenCell) error {
-		if len(c.Key) == 0 || slices.ContainsFunc(c.Others, func(x repo.Claim) bool { return !isAboutRows(&c, x) }) {
+		if needsUser(c) {
 			return errNeedsUser
 		}
 		if !slices.Contains(tables, c.Table) {

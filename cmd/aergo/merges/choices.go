@@ -139,8 +139,9 @@ func authorChoices(c repo.OpenCell) string {
 	return commandWith(c, optionsByAuthor(c))
 }
 
-// triedMax is the number of unresolved changes up to which the report of a merge tries its choices.
-const triedMax = 1000
+// triedMax is the number of unresolved changes up to which the report of a merge tries its choices. With
+// more, people turn to aergo conflicts, which tries them too.
+const triedMax = 100
 
 // tryChoices finds out which choices the printed report of a merge can offer. The merge is done, so an error
 // is only a warning.

@@ -1,11 +1,12 @@
 package merges
 
 import (
+	"context"
+
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/repo/object"
-	"context"
 )
 
 // isRevoked reports whether a transaction is still excluded because its author's key is revoked.
