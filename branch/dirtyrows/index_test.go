@@ -55,18 +55,19 @@ func (x *indexedRows) search(indexes *Indexes, seek execution.Seek, term string)
 	seek.Filter = &execution.Filter{Term: []byte(term)}
 	if isRange {
 		seek.Filter = &execution.Filter{From: []byte(from), To: []byte(to), Name: "range"}
+		seek.Filter.RankOf = func(_, row []byte) ([]byte, error) { return row, nil }
 	} else {
 		to = from
 	}
-	seek.Filter.TermOf = func(_, row []byte) (term, rank []byte, err error) {
+	seek.Filter.TermOf = func(_, row []byte) ([]byte, error) {
 		x.work++
 		switch {
 		case string(row) == "damaged":
-			return nil, nil, errors.New("damaged")
+			return nil, errors.New("damaged")
 		case isRange:
-			return nil, row, nil
+			return nil, nil
 		}
-		return row, nil, nil
+		return row, nil
 	}
 	get := func(k []byte) (Row, bool) { return x.rows.Get(string(k)) }
 	own, hasSought := Layer{Each: x.rows.Each([]byte("b"), nil), Get: get, Indexes: indexes, Recent: x.recent}, false

@@ -14,16 +14,23 @@ import (
 // A listing makes the entries of an index. An entry is a hash of a row's term, its rank in hex, a space, and
 // its key. A space sorts before all digits, so the rows that pass a filter have adjacent entries.
 type listing struct {
-	termOf func(k, row []byte) (term, rank []byte, err error)
-	seed   maphash.Seed
+	termOf, rankOf func(k, row []byte) ([]byte, error)
+	seed           maphash.Seed
 }
 
 const termBytes = 8
 
-func listingOf(f *execution.Filter) listing { return listing{f.TermOf, maphash.MakeSeed()} }
+func listingOf(f *execution.Filter) listing { return listing{f.TermOf, f.RankOf, maphash.MakeSeed()} }
 
 func (l listing) entryOf(k, row []byte) (string, error) {
-	term, rank, err := l.termOf(k, row)
+	term, err := l.termOf(k, row)
+	if err != nil {
+		return "", err
+	}
+	var rank []byte
+	if l.rankOf != nil {
+		rank, err = l.rankOf(k, row)
+	}
 	return l.startOf(term, rank) + " " + string(k), err
 }
 

@@ -88,21 +88,27 @@ func (q *searcher) filter() *execution.Filter {
 	}
 
 	blank, tableBytes := *q.w.row(q.t, nil, nil), len(key.TablePrefix(q.t.Name))
-	f.TermOf = func(k, data []byte) (term, rank []byte, err error) {
+	rowOf := func(k, data []byte) *relation.Row {
 		row := blank
 		row.Tuple, row.Data = k[tableBytes:], data
+		return &row
+	}
+	f.TermOf = func(k, data []byte) (term []byte, _ error) {
+		row := rowOf(k, data)
 		for _, column := range columns {
-			v, err := indexableValue(&row, column)
+			v, err := indexableValue(row, column)
 			if err != nil {
-				return nil, nil, err
+				return nil, err
 			}
 			term = v.Identity(term)
 		}
-		if ranked < 0 {
-			return term, nil, nil
+		return term, nil
+	}
+	if ranked >= 0 {
+		f.RankOf = func(k, data []byte) ([]byte, error) {
+			v, err := indexableValue(rowOf(k, data), ranked)
+			return v.Rank(), err
 		}
-		v, err := indexableValue(&row, ranked)
-		return term, v.Rank(), err
 	}
 	// Each version of the schema has a Table of its own, whose address is not reused while TermOf is kept.
 	f.Name = fmt.Sprintf("%p %t %d %d", blank.Table, blank.HasFiles, columns, ranked)

@@ -24,11 +24,11 @@ type Seek struct {
 // are functions of the row, such as the values of two columns.
 type Filter struct {
 	Term []byte
-	// From and To are the least and the greatest rank, by bytes. If both are empty, so are all ranks.
+	// From and To are the least and the greatest rank, by bytes. Both are empty if RankOf is nil.
 	From, To []byte
-	// TermOf depends only on its arguments. A View may keep it, and call it on any goroutine.
-	TermOf func(k, row []byte) (term, rank []byte, err error)
-	// Name is the same for two filters only if their TermOf is the same function.
+	// TermOf and RankOf depend only on their arguments. A View may keep them, and call them on any goroutine.
+	TermOf, RankOf func(k, row []byte) ([]byte, error)
+	// Name is the same for two filters only if they have the same two functions.
 	Name string
 }
 
