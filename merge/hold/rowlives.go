@@ -150,11 +150,11 @@ func (r *round) bookRows() map[string]*rowLife {
 			moved[id] = c
 		}
 		for i := range c.Ops {
-			row := string(c.Ops[i].Key)
-			if !a.rows[row] {
+			life := lives[string(c.Ops[i].Key)]
+			if life == nil {
 				continue
 			}
-			life, n := lives[row], r.countNewRows(c, &c.Ops[i])
+			n := r.countNewRows(c, &c.Ops[i])
 			life.isFree = life.isFree || !isBound && (n != 0 || c.Ops[i].Code.IsWholeRow())
 			life.book(step{c, &c.Ops[i]}, n, was, is)
 		}
