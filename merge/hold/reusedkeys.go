@@ -217,7 +217,7 @@ func (f *clashFinder) isReload(deletion step, head cellmerge.Block) bool {
 		}
 		for _, op := range c.Ops {
 			row := string(op.Key)
-			if op.Code != operation.Del || op.Table != id.table || isCounted[row] || f.past.Row(before, row).Fields == nil {
+			if op.Code != operation.Del || op.Table != id.table || isCounted[row] || f.past.Row(before, row).Shown() == nil {
 				continue
 			}
 			isCounted[row] = true

@@ -314,7 +314,7 @@ func TestRareTeamsKeepTheirTotals(t *testing.T) {
 			14116626424399868676, 14116626424399868694, 7516074680339334643, 7410924537916520823, 7410924537916520993,
 			7410924537916521773, 17105689989146756416},
 		"members": {2, 990146, 1600199, 4832915203950021542, 2711477160585274641, 11445302969727959196, 10865831811922428893,
-			15908360147523913499, 9258237442911689415, 9258237442911689473, 2944388897105859754},
+			15908360147523913499, 9258237442911689415, 9258237442911689473, 2944388897105859754, 13078530508443201205},
 	}
 	for _, trade := range totals.Trades() {
 		for _, seed := range seeds[trade.Name] {
@@ -347,6 +347,8 @@ func TestKnownHistoriesKeepTheirTotals(t *testing.T) {
 				"1 reverts 0, 1 merges 0, 1 replays all, 1 syncs, 0 syncs"},
 		{"a revert is picked without its original", orders, false,
 			"1 cancels, 1 reverts 2, 0 cancels, 0 picks from 1, 0 deletes a sale, 1 merges 0, 1 takes other"},
+		{"confirming a deletion is no reload", totals.Trades()[4], false,
+			"0 leaves, 1 leaves, 0 joins, 1 merges 0, 1 joins, 0 reverts 1, 0 merges 1, 0 keeps local, 1 pays, 0 joins, 1 merges 0"},
 		{"a transfer is picked after a call", transfers, false,
 			"2 saves bc, 1 saves ab, 1 saves da, 0 saves ab, 1 adds ad, 1 calls 0, 0 merges 1, 0 merges --ours 2, 1 picks from 0, " +
 				"1 merges --theirs 0"},
