@@ -161,7 +161,7 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 	if out.Behind == nil {
 		explain.MarkPartial(ctx, r, &out.Merged)
 		if err := explain.CountOpen(ctx, r, &out.Merged); err != nil {
-			return out, err
+			return out, cmp.Or(owed, err) // erased values that remain matter more
 		}
 		if out.Open > 0 && !out.LocalMoved && b.Name == req.Branch {
 			out.Behind = takeConflicts(ctx, r, home, b, &out)
