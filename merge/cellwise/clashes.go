@@ -100,7 +100,7 @@ func (p *planner) readPutsAndBase(rows []*touchedRow) bool {
 	var reading errgroup.Group
 	reading.Go(func() error {
 		return base.GetMany(p.ctx, keysOf(rows), p.ledger.Workers.Workers(), func(i int, row []byte, _ bool) error {
-			rows[i].clash.base = row
+			rows[i].clash.base = bytes.Clone(row) // or it would keep its whole leaf in memory
 			return nil
 		})
 	})
