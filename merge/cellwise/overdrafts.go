@@ -21,6 +21,8 @@ import (
 //
 // An order may also put other cells of the row, such as the date of the last sale. Cells merge independently,
 // so the same then holds for a check of a single cell that nobody has put.
+//
+// In a replay, the waiting transactions take the place of the source.
 
 // An overdraft describes a row whose check has refused a full retry.
 type overdraft struct {
@@ -86,8 +88,8 @@ func (t *trial) findPutCells(row string) map[string]bool {
 
 // allowsOverdrafts reports whether nothing but the incoming operations changes the target's rows.
 func (t *trial) allowsOverdrafts() bool {
-	return !t.hasNoShortPath && !t.hasCalls && !t.IsReplay && t.Resolving == nil &&
-		len(t.undone)+len(t.kept)+len(t.frozen)+len(t.merge.Forced) == 0
+	return !t.hasNoShortPath && !t.hasCalls && t.Resolving == nil && len(t.undone)+len(t.kept)+len(t.frozen) == 0 &&
+		(t.IsReplay || len(t.merge.Forced) == 0)
 }
 
 // maySum implements cellmerge.Merge.MaySum.
@@ -111,11 +113,13 @@ func (t *trial) maySkipMerges(row string) bool {
 		_, ok := in.tx.Revert()
 		return ok
 	}
-	return err == nil && !t.contested[string(schema)] && t.allowsOverdrafts() && !slices.ContainsFunc(t.byRow[row], isRevert)
+	return err == nil && !t.IsReplay && !t.contested[string(schema)] && t.allowsOverdrafts() &&
+		!slices.ContainsFunc(t.byRow[row], isRevert)
 }
 
 func (t *trial) isSumRow(row string, put map[string]bool) bool {
-	return len(t.merge.Row(row).Open) == 0 && t.hasPlainEdits(row, put)
+	merged := t.merge.Row(row)
+	return len(merged.Open) == 0 && t.hasPlainEdits(row, put) && (!t.IsReplay || merged.MissesOnlyIncrements())
 }
 
 // hasPlainEdits reports whether the source has only incremented a row, apart from puts of the cells in put.
@@ -135,9 +139,18 @@ func (t *trial) hasPlainEdits(row string, put map[string]bool) bool {
 		return !isModest(f.Value) || !isModest(merged.Ours.Cell(f.Name).Shown())
 	}
 	return !slices.ContainsFunc(t.byRow[row], func(in *incomingTx) bool {
-		return t.Lacks(t.ours.ID, in.Tx) || merged.IsOnRival(in.Tx) ||
+		return !t.isMergedPlainly(in) || merged.IsOnRival(in.Tx) ||
 			slices.ContainsFunc(in.ops, isOther) || slices.ContainsFunc(in.fieldsOn(row), mayMisfit)
 	})
+}
+
+// isMergedPlainly is false for a transaction that a merge finds waiting on the target, and for one that a
+// replay runs as it was written.
+func (t *trial) isMergedPlainly(in *incomingTx) bool {
+	if t.IsReplay {
+		return t.merge.Forced[in.Tx] || t.held[in.Tx] != nil
+	}
+	return !t.Lacks(t.ours.ID, in.Tx)
 }
 
 // isModest reports whether a value is a number so short that no sum of such numbers is out of range.

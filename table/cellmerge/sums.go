@@ -59,6 +59,26 @@ func (r *RowResult) isSum() bool {
 	return r.isSettled() && !slices.ContainsFunc(r.merge.ownOps(1).all, isOther) && r.hasSettledSides()
 }
 
+// MissesOnlyIncrements reports whether the target has neither replaced the row nor written a cell that the
+// incoming transactions increment, unseen by one of their authors. Such a write might include an increment
+// that waits.
+func (r *RowResult) MissesOnlyIncrements() bool {
+	m := r.merge
+	isIncremented, seen := map[string]bool{}, map[Block]bool{}
+	for _, a := range m.ownOps(1).all {
+		isIncremented[a.Field] = isIncremented[a.Field] || a.Kind == Add
+		seen[m.Before(a.Tx)] = true
+	}
+
+	overwrites := func(a *CellOp) bool { return a.resetsRow() || a.Kind != Add && isIncremented[a.Field] }
+	for b := range seen {
+		if slices.ContainsFunc(m.Only(m.Ours, b, m.key), overwrites) {
+			return false
+		}
+	}
+	return r.rivals == nil
+}
+
 func (r Row) isSettled() bool { return r.Fields != nil && len(r.Open) == 0 }
 
 // hasSettledSides reports whether both sides have the same row, without conflicts or calls, and the merge

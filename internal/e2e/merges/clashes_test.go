@@ -22,10 +22,15 @@ func (p *repoSubject) sides(target, source branch.Block) branch.Sides {
 // comparePaths checks that a merge has the same result with and without the short paths.
 func (p *repoSubject) comparePaths(target, source branch.Block) {
 	p.t.Helper()
+	p.comparePathsOf(p.sides(target, source))
+}
+
+func (p *repoSubject) comparePathsOf(sides branch.Sides) {
+	p.t.Helper()
 	rules := editions.Of(p.ledger.Edition)
 	var found []branch.Reconciliation
 	for _, merger := range []cellwise.Merger{{Rules: rules}, cellwise.WithoutShortPath(rules)} {
-		r, err := merger.Reconcile(p.t.Context(), p.ledger, p.sides(target, source))
+		r, err := merger.Reconcile(p.t.Context(), p.ledger, sides)
 		p.must(err)
 		for i := range r.Spans {
 			r.Spans[i].Reconciled = nil

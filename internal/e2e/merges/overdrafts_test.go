@@ -86,7 +86,7 @@ func TestWaitingOrdersCostLinearWork(t *testing.T) {
 			script = append(script, order(-1-side, 0, fmt.Sprint("n = n + ", side*delivered))...)
 			p.must(p.execute(string(script)))
 		})
-		return p.countAllocations(heads)
+		return p.countAllocations(p.sides(heads[0], heads[1]))
 	}
 	for _, delivered := range []int{0, 30, 60} { // no retry succeeds, most, or all
 		if few, many := allocations(60, delivered), allocations(300, 5*delivered); many > 7*few {
@@ -95,9 +95,9 @@ func TestWaitingOrdersCostLinearWork(t *testing.T) {
 	}
 }
 
-func (p *repoSubject) countAllocations(heads [2]branch.Block) float64 {
+func (p *repoSubject) countAllocations(sides branch.Sides) float64 {
 	return testing.AllocsPerRun(1, func() {
-		_, err := cellwise.Merger{Rules: editions.Of(p.ledger.Edition)}.Reconcile(p.t.Context(), p.ledger, p.sides(heads[0], heads[1]))
+		_, err := cellwise.Merger{Rules: editions.Of(p.ledger.Edition)}.Reconcile(p.t.Context(), p.ledger, sides)
 		p.must(err)
 	})
 }
@@ -148,10 +148,105 @@ func TestWaitingPutsCostLinearWork(t *testing.T) {
 			for i := range orders {
 				scripts[1] = fmt.Appendf(scripts[1], "UPDATE bins SET n = n - 1, day = %d WHERE id = 0;", i+1)
 			}
-			return p.countAllocations(p.forkShop(orders, func(side int) { p.must(p.execute(string(scripts[side]))) }))
+			heads := p.forkShop(orders, func(side int) { p.must(p.execute(string(scripts[side]))) })
+			return p.countAllocations(p.sides(heads[0], heads[1]))
 		}
 		if few, many := allocations(60), allocations(300); many > 7*few {
 			t.Errorf("after %s, five times the orders take %.0f allocations instead of %.0f", ours, many, few)
+		}
+	}
+}
+
+// replayWaiting merges side1 into side0 and runs more statements. It returns a replay of all that waits then.
+func (p *repoSubject) replayWaiting(statements ...string) branch.Sides {
+	merged := p.mergeInto("side0", "side1")
+	for _, sql := range statements {
+		_ = p.execute(sql) // the checks refuse some
+	}
+	p.must(p.execute("INSERT INTO orders VALUES (-9)"))
+	repotest.Commit(p.t, p.r, "later")
+	head, err := p.r.Resolve(p.t.Context(), "HEAD")
+	p.must(err)
+
+	sides := p.sides(head, head)
+	sides.IsReplay = true
+	for _, x := range merged.Excluded {
+		batch, err := p.ledger.Batch(p.t.Context(), x.Transaction.Batch)
+		p.must(err)
+		sides.Spans = append(sides.Spans, branch.Span{Batch: batch, First: x.Transaction.Index, Count: 1, Replayed: true})
+	}
+	return sides
+}
+
+func TestReplayedOrdersAgreeWithCellmerge(t *testing.T) {
+	changes := []string{"n = n - ?", "n = n - ?", "n = n - ?, day = ?", "n = n - ?, clerk = ?", "n = n + ?", "n = n - ?, day = day + 1"}
+	later := []string{
+		"UPDATE bins SET n = n + 3 * ?", "UPDATE bins SET n = n + ?", "UPDATE bins SET n = 2 * ?", "UPDATE bins SET day = ?",
+		"DELETE FROM bins WHERE id = 1", "INSERT INTO bins VALUES (1, ?, ?, 9)",
+	}
+	first := random.Seed(t)
+	for seed := first; seed < first+uint64(max(histories.For(t)/2, 24)); seed++ {
+		p, draw := newRepoSubjectOf(t, editions.Edition3+min(seed%4, 1)), rand.New(rand.NewPCG(seed, 0))
+		pick := func(statements []string) string {
+			sql := statements[draw.IntN(len(statements))]
+			for strings.Contains(sql, "?") {
+				sql = strings.Replace(sql, "?", strconv.Itoa(1+draw.IntN(6)), 1)
+			}
+			return sql
+		}
+		p.forkShop(40, func(side int) {
+			if side == 0 {
+				p.must(p.execute("UPDATE bins SET n = n - 35"))
+				return
+			}
+			habits := changes[:2]
+			if editions.Of(p.ledger.Edition).Holds { // or the merge might be refused
+				habits = changes[:2+draw.IntN(len(changes)-1)]
+			}
+			for i := range 25 {
+				_ = p.execute(fmt.Sprintf("BEGIN; UPDATE bins SET %s WHERE id = %d; INSERT INTO orders VALUES (%d); COMMIT", pick(habits), i%3, i))
+				if i < 24 && draw.IntN(8) == 0 {
+					_, _ = p.r.Commit(t.Context(), repo.CommitRequest{Message: "some"})
+				}
+			}
+			p.must(p.execute("INSERT INTO orders VALUES (-1)"))
+		})
+		p.comparePathsOf(p.replayWaiting(pick(later), pick(later)))
+	}
+}
+
+// A colleague has counted the stock with the orders in it, so that a replay must not subtract them again.
+func TestReplayedOrdersThatAValueIncludesAgreeWithCellmerge(t *testing.T) {
+	p := newRepoSubjectOf(t, editions.Edition3)
+	p.forkShop(10, func(side int) {
+		script := [2]string{"UPDATE stock SET n = n - 10", order(1, 0, "n = n - 4") + order(2, 0, "n = n - 3")}
+		p.must(p.execute(script[side]))
+	})
+	sides := p.replayWaiting()
+	repotest.Checkout(t, p.r, "side1")
+	p.must(p.execute("UPDATE stock SET n = 12 WHERE id = 0"))
+	repotest.Commit(t, p.r, "count")
+	p.mergeInto("side0", "side1")
+	head, err := p.r.Resolve(t.Context(), "HEAD")
+	p.must(err)
+	sides.Target, sides.Source = head, head
+	p.comparePathsOf(sides)
+}
+
+func TestReplayedOrdersCostLinearWork(t *testing.T) {
+	for _, change := range []string{"n = n - 1", "n = n - 1, day = ?"} {
+		allocations := func(orders int) float64 {
+			p := newRepoSubjectOf(t, editions.Edition3)
+			scripts := [2][]byte{fmt.Appendf(nil, "UPDATE bins SET n = n - %d", orders*3/4)}
+			for i := range orders {
+				set := strings.Replace(change, "?", strconv.Itoa(i+1), 1)
+				scripts[1] = fmt.Appendf(scripts[1], "BEGIN; UPDATE bins SET %s WHERE id = 0; INSERT INTO orders VALUES (%d); COMMIT;", set, i)
+			}
+			p.forkShop(orders, func(side int) { p.must(p.execute(string(scripts[side]))) })
+			return p.countAllocations(p.replayWaiting(fmt.Sprint("UPDATE bins SET n = n + ", orders/4)))
+		}
+		if few, many := allocations(60), allocations(300); many > 7*few {
+			t.Errorf("with %s, five times the orders take %.0f allocations instead of %.0f", change, many, few)
 		}
 	}
 }
