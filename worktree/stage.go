@@ -58,6 +58,8 @@ type Request struct {
 	// moreSheets become tables along with a further sheet of a tracked workbook. That updates the workbook's
 	// form only once.
 	moreSheets []Request
+	// forgetsRows goes with Drops. The edits of rows become no transactions, and the next write removes them.
+	forgetsRows bool
 }
 
 // readingOf returns the request's read settings for a file, with the format that its name implies.
@@ -105,6 +107,7 @@ type StageResult struct {
 	Counters       table.Tallies           `json:"-"`                      // the outcome of the edits of counters
 	IsUrgent       bool                    `json:"-"`                      // as in WriteResult
 	Dropped        int                     `json:"-"`                      // the number of disputed edits that the file loses
+	Forgotten      int                     `json:"-"`                      // the number of rows whose refused edits the file loses
 }
 
 // WidenedColumn is a column whose type was widened to fit a value of the file.
@@ -145,6 +148,7 @@ type plan struct {
 	renewsForm   bool       // the form is stored again, without a change; see renewForm
 	formSide     Side       // whose form the file gets; empty if the form is unchanged
 	transactions [][]table.Spec
+	rows         change.List // the changes that the transactions make
 
 	lag func() (lag, error) // computes the table's lag once, and caches it
 }
@@ -161,6 +165,31 @@ func (t *Tree) Stage(ctx context.Context, names []string, req Request) (out []St
 		})
 	})
 	return out, err
+}
+
+// StageToDrop is Stage for edits that are about to be discarded, so that an undo can bring them back. Edits
+// that a rule refuses cannot become transactions, so their file just loses them.
+func (t *Tree) StageToDrop(ctx context.Context, names []string) ([]StageResult, error) {
+	req := Request{AsIs: true, Drops: true}
+	out, err := t.Stage(ctx, names, req)
+	if !errors.Is(err, repo.ErrRefused) {
+		return out, err
+	}
+
+	out = nil
+	for _, name := range names {
+		req.forgetsRows = false
+		done, err := t.Stage(ctx, []string{name}, req)
+		if errors.Is(err, repo.ErrRefused) {
+			req.forgetsRows = true
+			done, err = t.Stage(ctx, []string{name}, req)
+		}
+		if err != nil {
+			return out, err
+		}
+		out = append(out, done...)
+	}
+	return out, nil
 }
 
 // stage is Stage for a caller that holds the lock. Each name refers to exactly one table.
@@ -261,10 +290,14 @@ const addOperation = "add"
 
 // apply adds the transactions in plans to the branch's uncommitted transactions.
 func (t *Tree) apply(ctx context.Context, plans []plan) error {
-	var transactions [][]table.Spec
+	tables := make([]importer.TableEdits, len(plans))
 	for i := range plans {
-		transactions = append(transactions, plans[i].transactions...)
+		tables[i].Transactions = plans[i].transactions
+		if e := plans[i].edits; e != nil {
+			tables[i].Table, tables[i].Changes = e.Table, plans[i].rows
+		}
 	}
+	transactions := importer.OrderByReferences(tables)
 	if len(transactions) == 0 {
 		return nil
 	}
@@ -448,9 +481,12 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 	if err := p.recordDisputes(e, m.Disputed); err != nil {
 		return err
 	}
-	if req.Drops {
+	switch {
+	case req.forgetsRows:
+		p.Forgotten, m.ForTable = len(m.ForTable), nil
+	case req.Drops:
 		p.Dropped, m.ForTable = len(w.Disputed), m.ForTable.Without(w.Disputed)
-	} else if unreported || req.Unasked && len(w.Disputed) > 0 {
+	case unreported || req.Unasked && len(w.Disputed) > 0:
 		return w.Disputed.ConflictError(p.Path)
 	}
 
@@ -489,13 +525,13 @@ func (t *Tree) planRows(ctx context.Context, p *plan, e *edits, m change.MergeRe
 		return err
 	}
 
-	p.transactions = append(all, results.Record...)
+	p.transactions, p.rows = append(all, results.Record...), m.ForTable
 	p.addSummary(repo.PendingSummary{Grown: grown})
 	p.isRekeyed = p.isRekeyed || len(grown) > 0
 	p.Added, p.Changed, p.Removed = e.count(m.ForTable.Then(results.Changes))
 	p.Notes = slices.Concat(p.Notes, e.noteOnVersion(), e.Notes(), results.Notes)
 	p.Renamed, p.DeletedColumns, p.Transactions = e.Renamed, e.Lacking, uint64(len(p.transactions))
-	p.edits, p.isBehind = e, len(m.ForFile)+len(e.unseen)+len(e.Damage())+p.Dropped > 0 || results.IsBehind
+	p.edits, p.isBehind = e, len(m.ForFile)+len(e.unseen)+len(e.Damage())+p.Dropped+p.Forgotten > 0 || results.IsBehind
 	p.isBehind = p.isBehind || p.Added+p.Changed > 0 && pgschema.FillsCells(e.Table.Schema, p.Added > 0)
 	return nil
 }

@@ -129,33 +129,50 @@ func (s *SyncRound) withTree(fn func(t *Tree) error) error {
 	return errors.Join(fn(t), t.Close())
 }
 
-// stageEach turns the edits of each working file into uncommitted transactions, one file at a time. It
-// returns the results for the files that yielded any transactions.
-func (s *SyncRound) stageEach(ctx context.Context, t *Tree) (staged []StageResult, err error) {
-	edited, err := t.Status(ctx)
+// stageEach turns the edits of each working file into uncommitted transactions, so that a fault in one does not
+// hold up the others. It returns the results for the files that yielded any transactions.
+func (s *SyncRound) stageEach(ctx context.Context, t *Tree) (staged []StageResult, _ error) {
+	stage := func(names ...string) error {
+		done, err := t.Stage(ctx, names, Request{Unasked: true, Unattended: true})
+		if err != nil {
+			return err
+		}
+		for i := range done {
+			if done[i].Transactions > 0 {
+				staged = append(staged, done[i])
+			}
+			s.report(s.Listener.Staged(&done[i]))
+		}
+		return nil
+	}
+
+	edited, statusErr := t.Status(ctx)
+	var refused []string
 	for i := range edited {
 		e := &edited[i]
 		if !e.IsUsable() { // writeEach reports files without a table, or owned elsewhere
 			continue
 		}
-		var done []StageResult
 		err := t.CheckWhole(e)
 		if err == nil {
-			done, err = t.Stage(ctx, []string{e.Path}, Request{Unasked: true, Unattended: true})
+			err = stage(e.Path)
 		}
-		if err != nil {
-			if !errors.Is(err, ErrOwned) {
-				s.report(err)
-			}
-			continue
+		switch {
+		case errors.Is(err, repo.ErrRefused) && len(edited) > 1:
+			refused = append(refused, e.Path)
+		case !errors.Is(err, ErrOwned):
+			s.report(err)
 		}
-
-		if done[0].Transactions > 0 {
-			staged = append(staged, done[0])
-		}
-		s.report(s.Listener.Staged(&done[0]))
 	}
-	return staged, err
+
+	// A reference may have been refused for want of another file's edits.
+	if len(refused) > 1 && stage(refused...) == nil {
+		return staged, statusErr
+	}
+	for _, name := range refused {
+		s.report(stage(name))
+	}
+	return staged, statusErr
 }
 
 func (s *SyncRound) commit(ctx context.Context, staged []StageResult) error {

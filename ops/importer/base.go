@@ -71,6 +71,7 @@ func RunSince(ctx context.Context, api API, file Export, req Request) (out Resul
 	if err != nil {
 		return out, err
 	}
+	transactions = OrderByReferences([]TableEdits{{e.Table, m.ForTable, transactions}})
 
 	out.Added, out.Changed, out.Removed = m.ForTable.Count()
 	out.Notes, out.Columns, out.Rows = e.File.Rows.Notes(), e.File.Rows.Columns(), uint64(e.File.Rows.Len())

@@ -74,16 +74,20 @@ func (a Commands) StageToDrop(ctx context.Context, r repo.API, tableName string)
 				names = append(names, e.Path)
 			}
 		}
-		taken, err := t.Stage(ctx, names, worktree.Request{AsIs: true, Drops: true})
+		taken, err := t.StageToDrop(ctx, names)
 		for i := range taken {
 			if n := taken[i].Dropped; n > 0 { // undoing these would revert others' changes
 				a.UI.Note("%s now has the table's value in %s that others also changed; aergo undo will not restore your edits there",
 					taken[i].Path, cli.Count(n, "cell", ""))
 			}
+			if n := taken[i].Forgotten; n > 0 {
+				a.UI.Note("%s breaks a rule, so aergo undo will not restore your edits to %s there", taken[i].Path, cli.Count(n, "row", ""))
+			}
 			if taken[i].FormDropped {
 				a.UI.Note("%s has the committed titles and formatting again; aergo undo will not restore yours", taken[i].Path)
 			}
-			found.Taken, found.Anew = found.Taken || taken[i].Transactions > 0, found.Anew || taken[i].Dropped > 0 || taken[i].FormDropped
+			found.Taken = found.Taken || taken[i].Transactions > 0
+			found.Anew = found.Anew || taken[i].Dropped+taken[i].Forgotten > 0 || taken[i].FormDropped
 		}
 		return err
 	})
