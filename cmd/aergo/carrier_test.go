@@ -179,6 +179,9 @@ func TestSitePublishesReadOnlyRepositoryOverHTTP(t *testing.T) {
 		wantShown(t, d.must("-C", "b", "get", "t", "x", "n"), "1")
 		d.mustAll("-C b put t x n=2; -C b commit -m two")
 		d.wantFailure(problem.ExitNotPermitted, "read-only", "-C b push")
+		stranger := newRunner(t)
+		stranger.mustAll("clone " + server.URL + "/www/ s; -C s put t x n=3; -C s commit -m three")
+		stranger.wantFailure(problem.ExitNotPermitted, "this web site is read-only", "-C s push")
 		d.wantFailure(problem.ExitNetwork, "did not reach", "clone "+server.URL+"/app")
 
 		must.Do(t, os.RemoveAll(filepath.Join(d.folder, "www", "parts")))

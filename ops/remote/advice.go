@@ -1,7 +1,9 @@
 package remote
 
 import (
+	"cmp"
 	"errors"
+	"strings"
 
 	"aergo/branch"
 	"aergo/internal/hint"
@@ -14,8 +16,11 @@ import (
 
 // advisePusher gives a remote's refusal a hint for the person who has pushed. The error's own hint is for
 // someone who merges in the remote.
-func advisePusher(r *plumbing.Repository, err error) error {
+func advisePusher(r *plumbing.Repository, remote string, err error) error {
+	_, address, _ := lookUp(r, cmp.Or(remote, string(DefaultName))) // it has been dialled
 	switch {
+	case errors.Is(err, ErrStranger) && strings.HasPrefix(address, "http"): // a daemon would refuse in other words
+		return hint.With(err, "this web site is read-only; to send your commits to its publisher, run aergo bundle create FILE")
 	case errors.Is(err, hold.ErrNeedsHolds):
 		return hint.With(err, "the remote's owner, or every delegate, must run aergo upgrade there with this version or a newer one; "+
 			"then run aergo upgrade here, and aergo sync")

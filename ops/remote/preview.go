@@ -52,7 +52,7 @@ func PreviewPush(ctx context.Context, r *plumbing.Repository, req PushRequest) (
 	}
 	merge := merging.Request{Mode: req.Mode, Strict: req.Strict, Message: req.Message}
 	out.Merged, err = tryMerge(ctx, r, other.Objects(), b.Head, theirs, merge)
-	return out, advisePusher(r, err)
+	return out, advisePusher(r, req.Remote, err)
 }
 
 // previewTags returns the local tags that a push of head would create on a remote, and the tags that name a

@@ -149,7 +149,7 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 		describeRefusal(ctx, r, other.Objects(), b.Head, answer.Branch, &out.Merged)
 	}
 	if err != nil {
-		return out, fmt.Errorf("remote: %w", advisePusher(r, err))
+		return out, fmt.Errorf("remote: %w", advisePusher(r, req.Remote, err))
 	}
 
 	noteUnsentFiles(ctx, r, other.Objects(), b.Head)

@@ -476,7 +476,7 @@ func mergedCounts(m repo.MergeResult) (parts []string) {
 		word string
 	}{
 		{m.Resolved, "resolved by merge logic"}, {m.Forced, "forced"}, {m.Already, "already merged"},
-		{m.Inherited, "in conflict from an earlier merge"}, {m.Dropped, "dropped by the other side"},
+		{m.Inherited, "in conflict from an earlier merge"}, {m.Dropped, "that the other side has discarded or replaced"},
 	} {
 		if part.n > 0 {
 			parts = append(parts, cli.Number(part.n)+" "+part.word)

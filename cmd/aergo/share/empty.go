@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"aergo/branch"
 	"aergo/cmd/aergo/cli"
@@ -20,6 +21,7 @@ import (
 	"aergo/repo/durable"
 	"aergo/repo/ref"
 	"aergo/repo/store/backend"
+	"aergo/repo/store/bucket/site"
 )
 
 // PushToEmpty makes the first push to an empty folder or object store, or to a repository that the owner of
@@ -56,8 +58,8 @@ func hintMoved(name ref.Name, failure error) error {
 	if !errors.Is(failure, repo.ErrNoRepository) {
 		return failure
 	}
-	return cli.WithDefaultHint(fmt.Sprintf("if it has moved, run aergo remote set-url %s REPOSITORY; to start anew at this address, "+
-		"run aergo remote rm %[1]s, add it again, and push", name), failure)
+	return cli.WithDefaultHint(fmt.Sprintf("if it has moved, run aergo remote set-url %s REPOSITORY; if it is lost, "+
+		"run aergo backup restore BACKUP ADDRESS; to start anew at this address, run aergo remote rm %[1]s, add it again, and push", name), failure)
 }
 
 // fill copies a branch to an empty remote, or returns failure if that is not empty.
@@ -89,7 +91,11 @@ func (a Commands) fill(ctx context.Context, r *repo.Repo, to sharing.Destination
 	if to.Remote != repo.DefaultRemote {
 		option = " --remote " + string(to.Remote)
 	}
-	a.UI.Note("%s is now a shared folder; to let others push there, run aergo invite NAME%s", ui.Clean(to.Address), option)
+	if strings.HasPrefix(to.Address, site.Scheme) {
+		a.UI.Note("once a web server publishes that folder, anybody can clone its URL")
+	} else {
+		a.UI.Note("%s is now a shared folder; to let others push there, run aergo invite NAME%s", ui.Clean(to.Address), option)
+	}
 	if to.IsFork {
 		return track(ctx, r, to)
 	}

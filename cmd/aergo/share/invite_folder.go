@@ -11,6 +11,7 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/ops/sharing"
 	"aergo/repo/key"
+	"aergo/repo/local"
 	"aergo/repo/ref"
 )
 
@@ -44,6 +45,10 @@ func (a Commands) inviteToFolder(ctx context.Context, o *inviteOptions) error {
 			req, err := p.Ask(ctx, cmp.Or(o.name, user.Identity), private)
 			if err != nil {
 				return err
+			}
+			if !strings.EqualFold(req.Name, user.Identity) {
+				a.UI.Note("your commits will show the author %s; to sign as %s, write that name into %s, and ask again",
+					ui.Clean(user.Identity), req.Name, ui.Clean(filepath.Join(user.Home, local.IdentityFile)))
 			}
 			return a.UI.Result(req, "Asked %s to let this computer in as %s. Tell them this code, in person or by phone:\n\n  %s\n",
 				ui.Clean(p.Owner.Name), req.Name, req.Code)
