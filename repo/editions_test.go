@@ -15,6 +15,7 @@ import (
 	"aergo/internal/test/tier"
 	"aergo/repo"
 	"aergo/repo/editions"
+	"aergo/repo/object"
 	"aergo/table"
 )
 
@@ -160,6 +161,47 @@ func TestEdition3BlocksUseEveryRule(t *testing.T) {
 		if got, want := slices.Contains(shown, rule), !slices.Contains(rulesWithoutBlocks, rule); got != want {
 			t.Errorf("stored blocks show %s: %t, want %t", rule, got, want)
 		}
+	}
+}
+
+// TestEdition4BlocksExecuteToTheSameResult is like TestEditions. A kind such as "merge holds applied, fate 0"
+// has the verdict from before the block, so that one takes a transaction back.
+func TestEdition4BlocksExecuteToTheSameResult(t *testing.T) {
+	all := stored.Open(t, "../testdata/editions/4.tar.gz")
+	census := stored.Execute(t, all)
+
+	census.Require(t, "edition 4", "reason dependent", "reason held", "displaced transaction", "cuts", "erased tree")
+	census.Require(t, slices.Concat(kindsSince[:editions.Edition2]...)...)
+	for fate := range object.FateStays {
+		for _, held := range []string{"merge holds new", "merge holds applied", "replay holds applied"} {
+			census.Require(t, fmt.Sprintf("%s, fate %d", held, fate))
+		}
+	}
+	census.Require(t, "merge holds applied, fate 3", "merge holds excluded, fate 1", "merge holds dropped, fate 1",
+		"replay holds excluded, fate 1", "replay that only holds")
+
+	stored.RequireRows(t, all["Holds+transfers"], `accounts WHERE id = 'd' AND n = 100`)
+	stored.RequireRows(t, all["Holds+reverts"], `accounts WHERE id = 'a' AND n = 95`)
+	stored.RequireRows(t, all["NotedFills"], `stock WHERE id = 'ink' AND unit = 'box' AND size = 1 AND colour IS NULL AND shelf = 7`)
+}
+
+// TestEdition4BlocksUseEveryRule is like TestEdition3BlocksUseEveryRule.
+func TestEdition4BlocksUseEveryRule(t *testing.T) {
+	shown := slices.Concat(
+		stored.RequireInvalidWithout(t, "../testdata/editions/4.tar.gz", &rulesByEdition[editions.Edition4]),
+		stored.RequireInvalidWith(t, "../testdata/editions/4-invalid.tar.gz", &rulesByEdition[editions.Edition4]),
+	)
+	for _, rule := range stored.NewRules(editions.Edition4) {
+		// Only the person who erases asks for ErasableCuts. The census above requires its result.
+		if got, want := slices.Contains(shown, rule), rule != "ErasableCuts"; got != want {
+			t.Errorf("stored blocks show %s: %t, want %t", rule, got, want)
+		}
+	}
+}
+
+func TestEdition4RefusesItsInvalidBlocks(t *testing.T) {
+	if checked := stored.RequireFaults(t, "../testdata/editions/4-invalid.tar.gz"); checked != 15 {
+		t.Errorf("%d invalid blocks were checked, want 15", checked)
 	}
 }
 

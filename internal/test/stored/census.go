@@ -14,6 +14,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/state"
+	"aergo/table/cellmerge"
 )
 
 // Census counts the features that occur in blocks, by kind: "verdict applied", "reason rule", "call
@@ -73,6 +74,7 @@ func (c Census) addRepository(t testing.TB, r *repo.Repo) {
 		next = append(next, b.Parent, b.Absorbed)
 
 		c.addHeader(t, l, b)
+		c.addTree(t, l, r.Inside().ReplacementOf(b.Header.Tree), b)
 		c.addBody(t, l, b)
 	}
 }
@@ -109,7 +111,49 @@ func (c Census) addHeader(t testing.TB, l *branch.Ledger, b branch.Block) {
 	must.Do(t, err)
 	for _, s := range standings {
 		c.addIf("waiting transaction", s.Waits())
+		c.addIf("displaced transaction", s.Said == cellmerge.Displaced)
 	}
+}
+
+// addTree counts the transaction tree of b. current is its hash after the repository's erasures.
+func (c Census) addTree(t testing.TB, l *branch.Ledger, current object.Hash, b branch.Block) {
+	if current != b.Header.Tree {
+		c["erased tree"]++
+		return
+	}
+	tree, err := l.Tree(t.Context(), b)
+	must.Do(t, err)
+	c.addIf("cuts", tree.Cuts() > 0)
+}
+
+// addHolds counts kinds such as "replay holds applied, fate 1", by the verdict that the held transaction has
+// before the block b.
+func (c Census) addHolds(t testing.TB, l *branch.Ledger, b branch.Block, order *object.Order) {
+	if order.Holds == nil {
+		return
+	}
+	c.addIf("replay that only holds", order.Kind == object.OrderReplay && order.Items == nil)
+	parent, err := l.Block(t.Context(), b.Parent)
+	must.Do(t, err)
+	for _, h := range order.Holds {
+		for _, item := range h.Items {
+			c[fmt.Sprintf("%v holds %s, fate %d", order.Kind, verdictIn(t, l, parent, item), h.Fate)]++
+		}
+	}
+}
+
+// verdictIn returns the verdict of b on the first transaction of item, or "new" if it has none.
+func verdictIn(t testing.TB, l *branch.Ledger, b branch.Block, item object.Selection) string {
+	batch, err := l.Batch(t.Context(), item.Batch)
+	must.Do(t, err)
+	runs, err := l.Verdicts(b).Runs(t.Context(), batch.Mark.Height, batch.ID)
+	must.Do(t, err)
+	for _, run := range runs {
+		if item.First >= run.First && item.First < run.First+run.Count {
+			return run.Verdict.String()
+		}
+	}
+	return "new"
 }
 
 func (c Census) addBody(t testing.TB, l *branch.Ledger, b branch.Block) {
@@ -120,6 +164,7 @@ func (c Census) addBody(t testing.TB, l *branch.Ledger, b branch.Block) {
 		must.Do(t, err)
 		c[fmt.Sprint("order ", order.Kind)]++
 		c.addIf("approvals", has(order.Extensions, object.ExtensionApprovals))
+		c.addHolds(t, l, b, order)
 	}
 
 	chunks, runtime := branch.ChunkReader{Chain: l.Chain}, vm.New()

@@ -55,6 +55,23 @@ func RequireInvalidWith(t *testing.T, archive string, rules *editions.Rules) []s
 	})
 }
 
+// RequireFaults checks the repositories of an archive that are named after a fault and a case, as in
+// "order-hold+twice". Each must have a block with that fault. It returns the number of these repositories.
+func RequireFaults(t *testing.T, archive string) (checked int) {
+	folders := unpack(t, archive)
+	for _, name := range slices.Sorted(maps.Keys(folders)) {
+		fault, _, hasCase := strings.Cut(name, "+")
+		if !hasCase {
+			continue
+		}
+		if err := verify(t, folders[name]); branch.FaultOf(err) != branch.Fault(fault) {
+			t.Errorf("%s: %v, want the fault %s", name, err, fault)
+		}
+		checked++
+	}
+	return checked
+}
+
 // forEachRule runs check for each rule in the name of a folder, and returns these rules.
 func forEachRule(t *testing.T, archive string, check func(t *testing.T, rule string, folder billy.Filesystem)) (checked []string) {
 	folders := unpack(t, archive)
