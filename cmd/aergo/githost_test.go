@@ -414,16 +414,33 @@ func TestGitsAddressesGetThePrefixSuggested(t *testing.T) {
 	})
 }
 
+func TestGitRemoteOfTheSixthReleaseTakesPushes(t *testing.T) {
+	if !gitserver.HasGit(t) {
+		return
+	}
+	d := newRunner(t)
+	hub := unpackGitRemote(t, d.folder, "sixth")
+
+	d.env.Clock = nil
+	d.mustAll("clone git+" + hub + " b; -C b incr stock pen left=1; -C b sync; clone git+" + hub + " c; -C c verify --all")
+	wantShown(t, d.must("-C", "c", "get", "stock", "pen", "left"), "21")
+}
+
+// unpackGitRemote unpacks an archive of testdata/releases into folder, and returns the path of its hub.git.
+func unpackGitRemote(t *testing.T, folder, release string) string {
+	archive, err := filepath.Abs("../../testdata/releases/" + release + ".tar.gz")
+	must.Do(t, err)
+	must.Do(t, exec.CommandContext(t.Context(), "tar", "-C", folder, "--no-same-owner", "-xzf", archive).Run())
+	return filepath.Join(folder, "hub.git")
+}
+
 // The archive has a remote in the layout of 0.5, whose last sync was refused the purge of an erasure.
 func TestGitRemoteOfAnEarlierReleaseKeepsItsLayout(t *testing.T) {
 	if !gitserver.HasGit(t) {
 		return
 	}
 	d := newRunner(t)
-	archive, err := filepath.Abs("../../testdata/releases/gitremote.tar.gz")
-	must.Do(t, err)
-	must.Do(t, exec.CommandContext(t.Context(), "tar", "-C", d.folder, "--no-same-owner", "-xzf", archive).Run())
-	hub := filepath.Join(d.folder, "hub.git")
+	hub := unpackGitRemote(t, d.folder, "gitremote")
 	if !gitHolds(t, hub, "Zq8Kw3Vj5") {
 		t.Fatal("the test cannot see values")
 	}
