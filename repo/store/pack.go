@@ -14,6 +14,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/repo/crypt"
 	"aergo/repo/object"
 	"aergo/repo/store/packfile"
 )
@@ -97,8 +98,12 @@ func (p *pack) open(dir *packDir) (billy.File, error) {
 	}
 	if !p.checked {
 		head := make([]byte, packfile.PackHeaderBytes)
-		if err := dir.ReadAt(p.file, head, 0); err != nil {
+		err := dir.ReadAt(p.file, head, 0)
+		if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, crypt.ErrSegment) {
 			return nil, p.corrupt(0, "pack is truncated or unreadable in its header")
+		}
+		if err != nil { // callers pass over damage, but must not pass over a read that may succeed later
+			return nil, fmt.Errorf("read %s: %w", p.name, err)
 		}
 		h, err := packfile.DecodePackHeader(head, p.number)
 		if errors.Is(err, object.ErrLater) {

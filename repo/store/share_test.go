@@ -1,10 +1,13 @@
 package store
 
 import (
+	"errors"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/go-git/go-billy/v5"
 
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
@@ -222,4 +225,33 @@ func TestLinkedPacksThatAreNotPut(t *testing.T) {
 		t.Errorf("%+v", stats)
 	}
 	must.Do(t, to.Close())
+}
+
+// vanishingFS misses each of the files in gone once, in that order.
+type vanishingFS struct {
+	billy.Filesystem
+	gone []string
+}
+
+func (v *vanishingFS) Open(name string) (billy.File, error) {
+	if len(v.gone) > 0 && v.gone[0] == name {
+		v.gone = v.gone[1:]
+		return nil, os.ErrNotExist
+	}
+	return v.Filesystem.Open(name)
+}
+
+// A pack that vanishes makes the store list its packs again, and leaves an unreadable index in place. Without
+// its index, a pack cannot be searched for unpublished values.
+func TestNoPackIsSharedWithoutItsIndex(t *testing.T) {
+	_, _, folder := newSharingSource(t)
+	disk := &vanishingFS{Filesystem: durable.Disk(folder)}
+	from := mustOpen(t, disk, smallOptions())
+	defer from.Close()
+	must.Do(t, from.refresh())
+
+	disk.gone = []string{indexName(1), packName(1)}
+	if _, err := from.Share(); !errors.Is(err, ErrCorrupt) {
+		t.Errorf("got %v", err)
+	}
 }
