@@ -251,6 +251,7 @@ func (r *tour) run(line string) string {
 	cmd.Env = []string{
 		"PATH=" + r.programs() + string(os.PathListSeparator) + os.Getenv("PATH"),
 		"HOME=" + r.home, "XDG_CONFIG_HOME=" + filepath.Join(r.home, ".config"), "AERGO_IDENTITY=ada", "TZ=UTC", "LC_ALL=C",
+		"GOCOVERDIR=" + os.Getenv("GOCOVERDIR"), // without it, the program of make cover prints a warning
 	}
 	if setting, ok := strings.CutPrefix(line, "export "); ok && !strings.ContainsAny(setting, " $") {
 		r.exported = append(r.exported, setting)
