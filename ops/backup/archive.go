@@ -44,6 +44,7 @@ var (
 const (
 	manifestFile = "manifest.json"
 	version      = 1
+	entryMode    = 0o600
 	// maxManifestBytes limits the size of an archive's manifest. It is enough for a million files.
 	maxManifestBytes = 256 << 20
 )
@@ -121,7 +122,9 @@ func CreateArchive(fs billy.Filesystem, name, kind string, made time.Time) (*Arc
 	}, nil
 }
 
-// checkReplaceable fails with ErrTaken if name exists and is neither an archive nor an empty file.
+// checkReplaceable fails with ErrTaken if name exists and is neither an archive nor an empty file. A
+// damaged archive is told from another program's tar file by its first entry, which has entryMode and no
+// owner.
 func checkReplaceable(fs billy.Filesystem, name string) error {
 	info, err := fs.Stat(name)
 	if errors.Is(err, os.ErrNotExist) {
@@ -141,15 +144,24 @@ func checkReplaceable(fs billy.Filesystem, name string) error {
 		return err
 	}
 	defer f.Close()
-	if _, err := tar.NewReader(f).Next(); err != nil {
+	first, err := tar.NewReader(f).Next()
+	if err != nil || first.Mode != entryMode || first.Uname != "" {
 		return fmt.Errorf("%s: %w", name, ErrTaken)
 	}
-	return nil
+
+	_, err = OpenArchive(fs, name)
+	switch {
+	case errors.Is(err, ErrNoManifest):
+		return fmt.Errorf("%s: %w", name, ErrTaken)
+	case IsBroken(err), errors.Is(err, object.ErrLater):
+		return nil
+	}
+	return err
 }
 
 // Add copies a file of a known size into the archive.
 func (w *ArchiveWriter) Add(name string, from io.Reader, sizeBytes int64) error {
-	head := tar.Header{Typeflag: tar.TypeReg, Name: name, Size: sizeBytes, Mode: 0o600, ModTime: w.manifest.Made}
+	head := tar.Header{Typeflag: tar.TypeReg, Name: name, Size: sizeBytes, Mode: entryMode, ModTime: w.manifest.Made}
 	if err := w.tar.WriteHeader(&head); err != nil {
 		return err
 	}
@@ -191,7 +203,7 @@ func (w *ArchiveWriter) CloseChecked(check func(name string) error) error {
 	if err != nil {
 		return err
 	}
-	head := tar.Header{Typeflag: tar.TypeReg, Name: manifestFile, Size: int64(len(data)), Mode: 0o600, ModTime: w.manifest.Made}
+	head := tar.Header{Typeflag: tar.TypeReg, Name: manifestFile, Size: int64(len(data)), Mode: entryMode, ModTime: w.manifest.Made}
 	if err = w.tar.WriteHeader(&head); err == nil {
 		_, err = w.tar.Write(data)
 	}
@@ -227,7 +239,7 @@ func OpenArchive(fs billy.Filesystem, name string) (*ArchiveFolder, error) {
 			break
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w: %w", name, ErrIncomplete, err)
+			return nil, tarError(name, err)
 		}
 		offset, err := f.Seek(0, io.SeekCurrent)
 		if err != nil {
@@ -236,7 +248,7 @@ func OpenArchive(fs billy.Filesystem, name string) (*ArchiveFolder, error) {
 		inside[head.Name] = fileLocation{file: name, offset: offset, bytes: head.Size}
 		if head.Name == manifestFile {
 			if manifest, err = io.ReadAll(io.LimitReader(r, maxManifestBytes)); err != nil {
-				return nil, fmt.Errorf("%s: %w: %w", name, ErrIncomplete, err)
+				return nil, tarError(name, err)
 			}
 		}
 	}
@@ -263,12 +275,30 @@ func OpenArchive(fs billy.Filesystem, name string) (*ArchiveFolder, error) {
 	return out, nil
 }
 
+// tarError returns the error for an archive whose entries cannot be read. It wraps ErrIncomplete only if the
+// bytes are at fault: a broken backup loses its packs, so a failed read must not count as damage.
+func tarError(name string, err error) error {
+	if errors.Is(err, tar.ErrHeader) || errors.Is(err, tar.ErrFieldTooLong) || errors.Is(err, io.ErrUnexpectedEOF) {
+		return fmt.Errorf("%s: %w: %w", name, ErrIncomplete, err)
+	}
+	return fmt.Errorf("%s: %w", name, err)
+}
+
+// openEntry opens a file that the manifest lists. It fails with ErrDamaged if the file is missing.
+func (f *ArchiveFolder) openEntry(e Entry) (billy.File, error) {
+	file, err := f.Open(e.Name)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
+	}
+	return file, err
+}
+
 // Copy writes a file of the archive to a writer. It fails with ErrDamaged if the file does not match the
 // manifest.
 func (f *ArchiveFolder) Copy(to io.Writer, e Entry) error {
-	from, err := f.Open(e.Name)
+	from, err := f.openEntry(e)
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrDamaged, err)
+		return err
 	}
 	defer from.Close()
 	sum := sha256.New()

@@ -3,7 +3,6 @@ package backup
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 
@@ -17,12 +16,19 @@ func FromArchive(a *ArchiveFolder) Source { return archiveSource{a} }
 
 type archiveSource struct{ archive *ArchiveFolder }
 
-func (s archiveSource) describe() description {
+func (s archiveSource) describe() (description, error) {
 	d := description{Manifest: s.archive.Manifest, note: func(string) {}}
+	d.Files = nil
 	c, err := plumbing.ReadConfig(s.archive) // earlier releases wrote less into the manifest
-	d.Files, d.isEncrypted = nil, errors.Is(err, plumbing.ErrEncrypted)
+	switch {
+	case errors.Is(err, plumbing.ErrEncrypted):
+		d.isEncrypted = true
+	case errors.Is(err, plumbing.ErrFormat), errors.Is(err, plumbing.ErrNoRepository): // each reports any damage
+	case err != nil:
+		return d, err
+	}
 	d.IsNode, d.IsShared = d.IsNode || c.Network, d.IsShared || c.Shared
-	return d
+	return d, nil
 }
 
 func (s archiveSource) each(_ context.Context, put putFunc) error {
@@ -39,9 +45,9 @@ func (s archiveSource) each(_ context.Context, put putFunc) error {
 }
 
 func (s archiveSource) copyFile(e Entry, put putFunc) error {
-	f, err := s.archive.Open(e.Name)
+	f, err := s.archive.openEntry(e)
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrDamaged, err)
+		return err
 	}
 	defer f.Close()
 
@@ -54,6 +60,3 @@ func (s archiveSource) copyFile(e Entry, put putFunc) error {
 
 // check has nothing to do: the backup was checked when it was made, and each has compared its checksums.
 func (archiveSource) check(context.Context, billy.Filesystem, []string) error { return nil }
-
-// IsOfNode reports whether a backup holds a node of a network.
-func IsOfNode(from *ArchiveFolder) bool { return FromArchive(from).describe().IsNode }

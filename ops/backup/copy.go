@@ -23,7 +23,7 @@ import (
 
 // Source is a repository to copy; see [FromRepository] and [FromArchive].
 type Source interface {
-	describe() description
+	describe() (description, error)
 	// each calls put for every file of one state of the repository.
 	each(ctx context.Context, put putFunc) error
 	// check reads a copy back. written names the packs that the destination did not have before.
@@ -75,9 +75,13 @@ type Result struct {
 // Copy copies a repository. If it fails or is killed, the destination has no repository or backup that it did
 // not have before.
 func Copy(ctx context.Context, from Source, to Destination) (Result, error) {
-	j := &copyJob{from: from, description: from.describe()}
+	d, err := from.describe()
+	if err != nil {
+		return Result{}, err
+	}
+	j := &copyJob{from: from, description: d}
 	j.out.Made, j.out.IsNode = j.Made, j.IsNode
-	err := to.receive(ctx, j)
+	err = to.receive(ctx, j)
 	return j.out, err
 }
 

@@ -42,7 +42,7 @@ type repositorySource struct {
 	progress plumbing.Progress // of copying the packs
 }
 
-func (s *repositorySource) describe() description {
+func (s *repositorySource) describe() (description, error) {
 	r := s.repo
 	can := r.Capabilities()
 	return description{
@@ -51,7 +51,7 @@ func (s *repositorySource) describe() description {
 			Origin: s.origin,
 		},
 		isEncrypted: r.Cipher() != nil, keys: r.Opts.Keys, note: r.Opts.Note,
-	}
+	}, nil
 }
 
 // openPack is a pack that is to be copied. Because the file is open, its contents stay readable even if it is

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path"
 	"strings"
+	"syscall"
 
 	"github.com/go-git/go-billy/v5"
 
@@ -122,8 +123,10 @@ func (t *seriesTarget) receive(ctx context.Context, j *copyJob) error {
 		return err
 	}
 	var err error
-	j.out.Removed, err = t.prune(j.description)
-	return err
+	if j.out.Removed, err = t.prune(j.description); err != nil {
+		return fmt.Errorf("wrote %s, but could not remove the older backups: %w", t.name, err)
+	}
+	return nil
 }
 
 // readEarlier names the next backup, and finds the packs of the earlier ones.
@@ -136,7 +139,7 @@ func (t *seriesTarget) readEarlier() error {
 	for _, n := range numbers {
 		t.name = SeriesName(n + 1)
 		before, err := OpenArchive(t.fs, SeriesName(n))
-		if IsBroken(err) {
+		if IsBroken(err) || errors.Is(err, syscall.EIO) { // a bad sector must not stop all later backups
 			continue
 		}
 		if err != nil {

@@ -290,7 +290,11 @@ func (m *membership) options(ctx context.Context) (replica.Options, error) {
 		Signers: m.currentSigners, HasKey: m.hasKey, AnchorOf: m.anchorOf, Renew: m.renewHashChain, Admit: m.admitChange,
 		Clock: m.d.opts.NodeClock, Log: m.log,
 	}
-	if made := backup.RestoreMark(m.repo.Inside()); made != "" {
+	made, err := backup.RestoreMark(m.repo.Inside())
+	if err != nil {
+		return o, err
+	}
+	if made != "" {
 		m.log.Warn("starting a node from a backup", "made", made, "risk", backup.DelegateWarning)
 		o.IsRestored = true // even the founder's backup may predate blocks that others have
 		return o, nil

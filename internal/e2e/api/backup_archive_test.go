@@ -1,6 +1,7 @@
 package api_test
 
 import (
+	"archive/tar"
 	"bytes"
 	"errors"
 	"io"
@@ -119,4 +120,20 @@ func TestASeriesEndsWithItsHighestNumber(t *testing.T) {
 	newest, err := backup.OpenNewest(disk)
 	must.Do(t, err)
 	wantFile(t, newest, "refs/head", backup.SeriesName(10))
+}
+
+func TestNoArchiveReplacesTheTarFileOfAnotherProgram(t *testing.T) {
+	disk := memfs.New()
+	for _, head := range []tar.Header{{Name: "photo.jpg", Mode: 0o600}, {Name: "manifest.json", Mode: 0o644}} {
+		var data bytes.Buffer
+		w := tar.NewWriter(&data)
+		must.Do(t, errors.Join(w.WriteHeader(&head), w.Close(), util.WriteFile(disk, "mine.tar", data.Bytes(), 0o600)))
+		if _, err := backup.CreateArchive(disk, "mine.tar", backup.Archive, time.Time{}); !errors.Is(err, backup.ErrTaken) {
+			t.Errorf("in place of a tar file with %s: %v", head.Name, err)
+		}
+	}
+
+	cutOff := write(t, disk, "a.tar", "first")[:1550]
+	must.Do(t, util.WriteFile(disk, "a.tar", cutOff, 0o600))
+	write(t, disk, "a.tar", "second")
 }

@@ -383,9 +383,12 @@ func TestARestoredNodeIsMarkedOnce(t *testing.T) {
 	again, err := repo.Open(durable.Disk(folder), w.Options("ada"))
 	must.Do(t, err)
 	defer again.Close()
-	first := backup.RestoreMark(again.Inside())
+	first, err := backup.RestoreMark(again.Inside())
+	must.Do(t, err)
 	must.Do(t, backup.RemoveRestoreMark(again.Inside()))
-	if second := backup.RestoreMark(again.Inside()); first == "" || second != "" {
+	second, err := backup.RestoreMark(again.Inside())
+	must.Do(t, err)
+	if first == "" || second != "" {
 		t.Errorf("the marks are %q and %q", first, second)
 	}
 }
