@@ -1,6 +1,7 @@
 package erase
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -13,6 +14,7 @@ import (
 	"aergo/internal/hint"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/ops/walk"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
@@ -75,17 +77,27 @@ func (e *Result) eraseFromForms(ctx context.Context, r *plumbing.Repository) err
 	if err := json.Unmarshal(data, &job); err != nil {
 		return fmt.Errorf("%s: %w: %w", FormsFile, object.ErrMalformed, err)
 	}
-	targets, err := formTargets(ctx, r, job)
+
+	// A Target passes over a value that it cannot read. The job then stays, so that a retry finds the value.
+	var readErr error
+	readValue := func(enc []byte) ([]byte, error) {
+		whole, err := query.ReadValue(ctx, r, enc)
+		readErr = cmp.Or(readErr, walk.IgnoreAbsent(err))
+		return whole, err
+	}
+	targets, err := formTargets(ctx, r, job, readValue)
 	if err != nil {
 		return err
 	}
 	for _, want := range targets {
 		done, err := eraseRow(ctx, r, job.Reason, func(context.Context, *plumbing.Repository) (Target, error) { return want, nil })
 		if err != nil && !errors.Is(err, errNoValues) {
-			return hint.With(fmt.Errorf("erased the row, but not the copy that keeps its formatting in the imported file: %w", err),
-				"run the same aergo erase again to finish")
+			return unerasedFormError(err)
 		}
 		e.Tags, e.Values, e.Blocks = append(e.Tags, done.Tags...), e.Values+done.Values, max(e.Blocks, done.Blocks)
+	}
+	if readErr != nil {
+		return unerasedFormError(readErr)
 	}
 
 	unlock, err := r.Acquire(ctx)
@@ -96,9 +108,15 @@ func (e *Result) eraseFromForms(ctx context.Context, r *plumbing.Repository) err
 	return r.Atomically(ctx, func() error { return removeFormsJob(r) })
 }
 
-func formTargets(ctx context.Context, r *plumbing.Repository, erased formsJob) (targets []Target, err error) {
+func unerasedFormError(cause error) error {
+	return hint.With(fmt.Errorf("erased the row, but not the copy that keeps its formatting in the imported file: %w", cause),
+		"run the same aergo erase again to finish")
+}
+
+func formTargets(
+	ctx context.Context, r *plumbing.Repository, erased formsJob, readValue func(enc []byte) ([]byte, error),
+) (targets []Target, err error) {
 	reason, words := erased.Reason, wordPattern(erased.Words)
-	readValue := func(enc []byte) ([]byte, error) { return query.ReadValue(ctx, r, enc) }
 	err = query.Rows(ctx, r, query.TrackedFilesTable, "HEAD", func(row query.Row) error {
 		enc, _ := table.Lookup(row.Data, query.TrackedTableField)
 		main, _ := value.AsText(enc)

@@ -107,17 +107,20 @@ func (h *retainedTrees) deletedBranches() (names []ref.Name) {
 }
 
 // walkRetained visits the objects of the recent snapshots of the network's refs that [Retain] protects, and
-// skips objects that are not stored. w must already have visited all objects that are reachable from the
-// repository's own refs.
+// skips objects that are not stored, since other nodes have them. w must already have visited all objects
+// that are reachable from the repository's own refs.
 func walkRetained(ctx context.Context, r *plumbing.Repository, w *Walker) error {
 	done := map[object.Hash]bool{{}: true}
 	for t := range retainedRefs(r) {
-		// Ignore errors: they mean that an object is not stored here, and then other nodes have it.
 		if !done[t.Block] {
-			_ = w.visitUnknownBlocks(ctx, t.Block)
+			if err := IgnoreAbsent(w.visitUnknownBlocks(ctx, t.Block)); err != nil {
+				return err
+			}
 		}
 		if !done[t.Object] {
-			_ = w.Leaf(ctx, object.KindTag, t.Object)
+			if err := IgnoreAbsent(w.Leaf(ctx, object.KindTag, t.Object)); err != nil {
+				return err
+			}
 		}
 		done[t.Block], done[t.Object] = true, true
 	}

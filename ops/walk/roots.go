@@ -254,7 +254,7 @@ func (s HashSet) addStored(objects store.Store) func(context.Context, object.Kin
 	return func(ctx context.Context, kind object.Kind, h object.Hash) error {
 		s[h] = struct{}{}
 		info, err := objects.Stat(ctx, h)
-		if errors.Is(err, store.ErrNotFound) && !errors.Is(err, blobstore.ErrVolume) {
+		if isAbsent(err) {
 			return &MissingError{kind, h}
 		}
 		if err == nil && info.Kind != kind {
@@ -274,6 +274,20 @@ func (e *MissingError) Error() string { return fmt.Sprintf("%s %s is missing", e
 
 // Is makes errors.Is(err, store.ErrCorrupt) true.
 func (e *MissingError) Is(target error) bool { return target == store.ErrCorrupt }
+
+// IgnoreAbsent returns nil if err means that the repository does not have an object, and otherwise err. An
+// object that cannot be read, or whose volume is offline, is not absent.
+func IgnoreAbsent(err error) error {
+	var missing *MissingError
+	if errors.As(err, &missing) || isAbsent(err) {
+		return nil
+	}
+	return err
+}
+
+func isAbsent(err error) bool {
+	return errors.Is(err, store.ErrNotFound) && !errors.Is(err, blobstore.ErrVolume)
+}
 
 // isErasure reports whether an operation has made or received an erasure. No undo goes back past it, and the
 // blocks that only earlier operations name may hold the erased values.
