@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"math"
 	"slices"
 
@@ -175,6 +176,9 @@ func (x *recommit) remakeMerge(ctx context.Context, head, b branch.Block, body *
 		return head, err
 	}
 	merged, err := x.repeatMerge(ctx, head, source, body)
+	if errors.As(err, new(*fs.PathError)) { // the disk has failed, which is no refusal
+		return head, err
+	}
 	if err != nil {
 		name := source.ID.Short()
 		if !x.shared[source.ID] {

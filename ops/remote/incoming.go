@@ -7,6 +7,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/ops/erase"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
@@ -39,6 +40,9 @@ func UpdateReceived(ctx context.Context, r *plumbing.Repository, op string, fn f
 	var rollbackErr *plumbing.RollbackError
 	if errors.As(err, &rollbackErr) {
 		return err // objects may be left, so keep plumbing.IncomingFile
+	}
+	if err != nil && erase.IsInterrupted(r) {
+		return err // likewise: without their erasure, the received blocks lack the objects that it replaces
 	}
 	if marked, markErr := isReceiving(r.FS); marked && markErr == nil {
 		_ = r.FS.Remove(plumbing.IncomingFile) // if this fails, the next transfer merely collects garbage

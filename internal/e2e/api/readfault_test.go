@@ -17,6 +17,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/repo/store"
 	"aergo/repo/store/bucket"
 )
 
@@ -118,6 +119,53 @@ func TestFailedReadLeavesNoErasedValueInAForm(t *testing.T) {
 			return nil
 		}
 		return sameOrFailed(nil, repotest.Holders(t, disk, secret), nil)
+	})
+}
+
+// A fetch of an erasure commits the unpushed work again. If it fails, the next fetch must succeed.
+func TestFailedReadCostsNoWorkWhenAnErasureArrives(t *testing.T) {
+	t.Parallel()
+	ctx, w := t.Context(), repotest.NewWorld(t)
+	w.Opts.Packs = store.Options{FrameBytes: 512, SealPackBytes: 6 << 10} // so that even new objects are read from the disk
+	origin := w.Init("a", "ada")
+	repotest.Apply(t, origin, noteLine("x", secret))
+	repotest.Commit(t, origin, "c")
+	clone := w.Clone("a", "b", "bob")
+	repotest.CheckoutNew(t, clone, "side")
+	repotest.Put(t, clone, "merged", "n", 1)
+	repotest.Checkout(t, clone, "master")
+	repotest.Put(t, clone, "committed", "n", 2)
+	_, err := clone.Merge(ctx, repo.MergeRequest{Source: "side"})
+	must.Do(t, err)
+	repotest.Apply(t, clone, repotest.PutLine("pending", 3))
+	repotest.Apply(t, origin, noteLine("x", "call back"))
+	repotest.Commit(t, origin, "c")
+	eraseSecret(t, origin)
+
+	opts := w.Options("bob")
+	run := func(disk *faultfs.FS) error {
+		return withRepository(disk, opts, func(r *repo.Repo) error {
+			_, err := r.Fetch(ctx, "", "")
+			return err
+		})
+	}
+	failEachRead(t, w.Paths["b"].(*faultfs.FS), run, func(disk *faultfs.FS, failure error) error {
+		if failure != nil {
+			if err := run(disk); err != nil {
+				return fmt.Errorf("the next fetch: %w", err)
+			}
+		}
+		if in := repotest.Holders(t, disk, secret); len(in) > 0 {
+			return fmt.Errorf("the secret is in %v", in)
+		}
+		return withRepository(disk, opts, func(r *repo.Repo) error {
+			for _, key := range [...]string{"merged", "committed", "pending"} {
+				if _, err := r.Get(ctx, "t", key, ""); err != nil {
+					return err
+				}
+			}
+			return walk.CheckComplete(ctx, r.Inside())
+		})
 	})
 }
 
