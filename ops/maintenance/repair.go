@@ -362,7 +362,11 @@ func (rj *repairJob) rewindLostHeads(ctx context.Context) error {
 				if err != nil {
 					return err
 				}
-				if has, err := r.Store.Has(ctx, named.Head); err != nil || !has {
+				has, err := r.Store.Has(ctx, named.Head)
+				if err != nil {
+					return err
+				}
+				if !has {
 					continue
 				}
 				if err := r.RestoreRef(ctx, oplog.Change{Name: ch.Name, Before: state}); err != nil {
