@@ -1,7 +1,6 @@
 package api_test
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"reflect"
@@ -63,7 +62,7 @@ func newBusyDisk(t *testing.T, opts repo.Options) *faultfs.FS {
 	return disk.Clone()
 }
 
-func toStore(disk *faultfs.FS) backup.Destination {
+func toStore(disk billy.Filesystem) backup.Destination {
 	return backup.ToStore(disk, plumbing.Options{Actor: access.LocalUser()})
 }
 
@@ -213,10 +212,7 @@ func TestFailedReadRestoresNoNodeAsAPlainRepository(t *testing.T) {
 	config := repotest.New(t).Inside().Config()
 	config.Network = true
 	must.Do(t, plumbing.WriteConfig(folder, config))
-	data := repotest.ReadFile(t, folder, plumbing.ConfigFile)
-	w, err := backup.CreateArchive(series, backup.SeriesName(1), backup.Kind, time.Unix(0, 0))
-	must.Do(t, err)
-	must.Do(t, errors.Join(w.Add(plumbing.ConfigFile, bytes.NewReader(data), int64(len(data))), w.Close()))
+	writeOldBackup(t, series, 1, repotest.ReadFile(t, folder, plumbing.ConfigFile))
 
 	var to *faultfs.FS
 	run := func(from *faultfs.FS) error {

@@ -1,6 +1,7 @@
 package api_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -10,13 +11,13 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
-	"aergo/ops/access"
 	"aergo/ops/backup"
 	"aergo/ops/plumbing"
 	"aergo/ops/sharing"
@@ -395,6 +396,44 @@ func TestARestoredNodeIsMarkedOnce(t *testing.T) {
 
 // restoreInto restores a backup into an empty file system, as into an object store.
 func restoreInto(t *testing.T, from *backup.ArchiveFolder, to billy.Filesystem) error {
-	_, err := backup.Copy(t.Context(), backup.FromArchive(from), backup.ToStore(to, plumbing.Options{Actor: access.LocalUser()}))
+	_, err := backup.Copy(t.Context(), backup.FromArchive(from), toStore(to))
 	return err
+}
+
+// Before version 0.5, only the configuration inside a backup said whose it is.
+func TestOldBackupsAreRemovedOnlyByTheirOwnRepository(t *testing.T) {
+	t.Parallel()
+	w, series := repotest.NewWorld(t), faultfs.New()
+	r := w.Init("a", "ada")
+	w.Init("b", "bob")
+	own, other := repotest.ReadFile(t, w.Paths["a"], plumbing.ConfigFile), repotest.ReadFile(t, w.Paths["b"], plumbing.ConfigFile)
+	for i, config := range [...][]byte{other, []byte("unreadable"), own} {
+		writeOldBackup(t, series, uint64(i+1), config)
+	}
+
+	_, err := backup.Copy(t.Context(), backup.FromRepository(r.Inside()), backup.ToSeries(series, 1))
+	must.Do(t, err)
+	if numbers, _ := backup.SeriesNumbers(series); !slices.Equal(numbers, []uint64{1, 2, 4}) {
+		t.Errorf("backups %v are left, want 1, 2 and 4", numbers)
+	}
+}
+
+// writeOldBackup adds a backup to a series that has only a configuration, and a manifest like those of early
+// releases.
+func writeOldBackup(t *testing.T, series billy.Filesystem, number uint64, config []byte) {
+	t.Helper()
+	w, err := backup.CreateArchive(series, backup.SeriesName(number), backup.Kind, time.Unix(0, 0))
+	must.Do(t, err)
+	must.Do(t, errors.Join(w.Add(plumbing.ConfigFile, bytes.NewReader(config), int64(len(config))), w.Close()))
+}
+
+func TestNoCopyOverwritesTheRemainsOfARepository(t *testing.T) {
+	t.Parallel()
+	to := faultfs.New()
+	repotest.WriteFile(t, to, "pools/master/00000001", []byte("the only copy"))
+	want := contents(t, to)
+	_, err := backup.Copy(t.Context(), backup.FromRepository(repotest.New(t).Inside()), toStore(to))
+	if !errors.Is(err, repo.ErrExists) || contents(t, to) != want {
+		t.Errorf("the copy ends with %v", err)
+	}
 }

@@ -187,6 +187,7 @@ func (o owingRemote) Merge(ctx context.Context, from exchange.Source, req repo.R
 func TestFailedReadHidesNoOwedPurge(t *testing.T) {
 	t.Parallel()
 	ctx, w := t.Context(), repotest.NewWorld(t)
+	w.Opts.Packs = store.Options{FrameBytes: 512, CacheBytes: 1} // so that the count of conflicts reads from the disk
 	origin := w.Init("a", "ada")
 	repotest.Put(t, origin, "a", "n", 1)
 	clone := w.Clone("a", "b", "ada")

@@ -3,6 +3,7 @@ package api_test
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/go-git/go-billy/v5"
@@ -11,6 +12,7 @@ import (
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/ops/filetable"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/store"
@@ -131,5 +133,52 @@ func TestGCRefusesWhereSomethingIsMissing(t *testing.T) {
 	}
 	if repotest.Snapshot(t, fs) != before {
 		t.Error("the refused collection changed something")
+	}
+}
+
+// The receipts of these calls are larger than any object may be.
+func TestGCKeepsThePiecesOfALargeRecord(t *testing.T) {
+	t.Parallel()
+	ctx, r := t.Context(), repotest.New(t)
+	_, err := r.SetContract(ctx, "log", []byte("CREATE FUNCTION say(what TEXT) AS EMIT said(what); END;"))
+	must.Do(t, err)
+	repotest.Apply(t, r, numberedLines(`{"call":"log.say","args":["#"]}`, 0, 30_000)...)
+	b, err := r.Resolve(ctx, repotest.Commit(t, r, "large").Block.String())
+	must.Do(t, err)
+	objects := repotest.Chain(r).Objects
+	list, err := objects.Get(ctx, b.Header.Receipts)
+	must.Do(t, err)
+	pieces, err := object.BlobLeaves(list)
+	if err != nil || len(pieces) == 0 {
+		t.Fatalf("the receipts are in %d pieces: %v", len(pieces), err)
+	}
+
+	collect(t, r)
+	for _, h := range pieces {
+		_, err := objects.Get(ctx, h)
+		must.Do(t, err)
+	}
+}
+
+func TestAcceptedSubmissionKeepsItsFileAndItsBranch(t *testing.T) {
+	t.Parallel()
+	ctx, r := t.Context(), repotest.New(t)
+	repotest.Put(t, r, "a", "n", 1)
+	file := filetable.Placement{File: filetable.File{Path: "invoice.txt"}}
+	must.Do(t, file.Store(ctx, r.Inside(), "master", "", strings.NewReader("paid")))
+	transactions, err := file.Transactions(ctx, r.Inside(), "master")
+	must.Do(t, err)
+	held, err := r.SubmitLines(ctx, strings.NewReader(""), repo.SubmitRequest{Transactions: transactions, Hold: true})
+	must.Do(t, err)
+	repotest.Submit(t, r, *held.Signed)
+
+	collect(t, r)
+	if _, err := r.RenameBranch(ctx, "master", "main"); !errors.Is(err, repo.ErrShared) {
+		t.Fatalf("renaming the branch: %v", err)
+	}
+	_, err = r.SealSubmissions(ctx, "master")
+	must.Do(t, err)
+	if got := contentsOf(t, r, "HEAD"); got["invoice.txt"] != "paid" {
+		t.Errorf("the files are %v", got)
 	}
 }
