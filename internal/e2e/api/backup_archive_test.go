@@ -57,7 +57,15 @@ func TestAnArchiveIsAFolderThatCanOnlyBeRead(t *testing.T) {
 	if err != nil || len(all) != 2 || all[0].Name() != "packs" || !all[1].IsDir() {
 		t.Errorf("it lists %v, %v", all, err)
 	}
-	for _, err := range []error{util.WriteFile(folder, "refs/head", nil, 0o600), folder.Remove("packs/1")} {
+	file, err := folder.Open("refs/head")
+	must.Do(t, err)
+	_, writeErr := file.Write([]byte("other"))
+	_, createErr := folder.Create("new")
+	_, tempErr := folder.TempFile("", "new")
+	for _, err := range []error{
+		writeErr, createErr, tempErr, file.Truncate(0), util.WriteFile(folder, "refs/head", nil, 0o600),
+		folder.Remove("packs/1"), folder.Rename("packs/1", "packs/2"), folder.MkdirAll("pools", 0o700), folder.Symlink("packs", "link"),
+	} {
 		if !errors.Is(err, fs.ErrPermission) {
 			t.Errorf("a change: %v", err)
 		}

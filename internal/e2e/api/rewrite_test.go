@@ -2,6 +2,7 @@ package api_test
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"aergo/internal/test/must"
@@ -69,4 +70,18 @@ func TestResetOfPushedCommitNeedsForce(t *testing.T) {
 	back.Force = true
 	must.Do(t, failure(r.Reset(ctx, back)))
 	repotest.WantField(t, r, "a", "n", "1")
+}
+
+func TestRevertOverwritesNoLaterChange(t *testing.T) {
+	t.Parallel()
+	r := repotest.New(t)
+	for n := range 3 {
+		repotest.Put(t, r, "a", "n", n)
+	}
+	_, err := r.Revert(t.Context(), "HEAD~1", "")
+	var advised interface{ Hint() string }
+	if !errors.Is(err, repo.ErrConflict) || !errors.As(err, &advised) || !strings.Contains(advised.Hint(), "--keep-changed") {
+		t.Errorf("the revert ends with %v", err)
+	}
+	repotest.WantField(t, r, "a", "n", "2")
 }
