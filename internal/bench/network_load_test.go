@@ -22,8 +22,9 @@ var (
 	onlyLoad    = flag.String("network-load", "", "the one load that BenchmarkNetwork measures; empty for all")
 )
 
-// networkWarmUp returns how long a load runs before it is measured.
-func networkWarmUp() time.Duration { return *networkTime / 5 }
+// networkWarmUp returns how long a load runs before it is measured. It should outlast the wait for the first
+// final rows, which would otherwise count as time without any.
+func networkWarmUp() time.Duration { return *networkTime / 2 }
 
 const (
 	networkValidators = 4

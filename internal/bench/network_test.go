@@ -58,11 +58,11 @@ func (t *tableBench) measureNetworks() (method string) {
 		l.Stop()
 	}
 	t.measureComet(t.b, loads)
-	return fmt.Sprintf(`%d validators and their clients share the machine. Each load submits new rows of %d bytes for %s.
+	return fmt.Sprintf(`%d validators and their clients share the machine. Each load submits new rows of %d bytes for %s, after a warm-up of %s.
 Each row is a request, which aergo's clients sign and CometBFT's do not. Gathered rows go through
 [a client that batches them](reference/go.md#single-rows). CometBFT runs its key-value application, with
 [two settings](../internal/bench/comet_test.go). Processor time and memory are sums over the validators.`,
-		networkValidators, networkRowBytes, *networkTime)
+		networkValidators, networkRowBytes, *networkTime, networkWarmUp())
 }
 
 // BenchmarkNetwork prints every load on every engine, the time for a node to join, and the stall after the
