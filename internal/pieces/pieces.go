@@ -10,6 +10,9 @@ import (
 	"encoding/binary"
 	"errors"
 	"hash/crc32"
+	"runtime"
+
+	"aergo/internal/parallel"
 )
 
 // Scale holds the settings that determine the size of the pieces into which files are divided.
@@ -65,13 +68,19 @@ func (s Scale) Cut(text []byte, known Text) Text {
 	out := Text{Data: text}
 	for from := 0; from < len(text); {
 		to := from + s.firstLength(text[from:], table)
-		p := similar[outlineOf(text[from:to])]
-		if !bytes.Equal(known.Data[p.From:p.To], text[from:to]) {
-			p.Sum = sha256.Sum256(text[from:to])
-		}
-		out.Pieces = append(out.Pieces, Piece{p.Sum, from, to})
+		out.Pieces = append(out.Pieces, Piece{From: from, To: to})
 		from = to
 	}
+	_ = parallel.For(context.Background(), runtime.GOMAXPROCS(0), len(out.Pieces), func(_, i int) error { // no call fails
+		p := &out.Pieces[i]
+		twin := similar[outlineOf(text[p.From:p.To])]
+		if bytes.Equal(known.Data[twin.From:twin.To], text[p.From:p.To]) {
+			p.Sum = twin.Sum
+		} else {
+			p.Sum = sha256.Sum256(text[p.From:p.To])
+		}
+		return nil
+	})
 	return out
 }
 
