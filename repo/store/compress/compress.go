@@ -43,6 +43,7 @@ func HowPacked(stored []byte) byte {
 type Codec struct {
 	encoder        *encoders // for small frames
 	thorough       *encoders // for large frames
+	deep           *encoders // for the largest frames in CompressVersions
 	light          *encoders // for large frames in CompressLightly
 	decoder        func() (*zstd.Decoder, error)
 	quick          bool         // always use S2
@@ -69,6 +70,7 @@ func New(quick, columns bool, maxBytes uint64) Codec {
 		quick: quick, columns: columns, incompressible: new(atomic.Bool),
 		encoder:  newEncoders(zstd.SpeedFastest, false),
 		thorough: newEncoders(zstd.SpeedBetterCompression, false),
+		deep:     newEncoders(zstd.SpeedBestCompression, false),
 		light:    newEncoders(zstd.SpeedFastest, true),
 		decoder: sync.OnceValues(func() (*zstd.Decoder, error) {
 			return zstd.NewReader(nil, zstd.WithDecoderConcurrency(0), zstd.WithDecoderMaxMemory(maxBytes),
@@ -164,8 +166,16 @@ func (c Codec) compress(large *encoders, plain, scratch []byte) (byte, []byte, e
 // CompressVersions is like Compress, for a payload of objects that resemble each other. It searches far back
 // for repetitions, even if the codec is quick.
 func (c Codec) CompressVersions(plain, scratch []byte) (byte, []byte, error) {
-	return c.thorough.encodeIfSmaller(plain, scratch)
+	how, stored, err := c.thorough.encodeIfSmaller(plain, scratch)
+	if err != nil || len(plain) < deepBytes || len(stored) > len(plain)/deepRatio {
+		return how, stored, err
+	}
+	return c.deep.encodeIfSmaller(plain, scratch)
 }
+
+// The better level misses some repetitions that are hundreds of kilobytes apart. The best level finds them,
+// but is slow on all else. So it is for payloads of deepBytes that have proved to shrink deepRatio times.
+const deepBytes, deepRatio = 1 << 20, 8
 
 func (all *encoders) encodeIfSmaller(plain, scratch []byte) (byte, []byte, error) {
 	stored, err := all.encode(plain, scratch[:0])
