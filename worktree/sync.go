@@ -129,8 +129,8 @@ func (s *SyncRound) withTree(fn func(t *Tree) error) error {
 	return errors.Join(fn(t), t.Close())
 }
 
-// stageEach turns the edits of each working file into uncommitted transactions, so that a fault in one does not
-// hold up the others. It returns the results for the files that yielded any transactions.
+// stageEach turns the edits of each working file into uncommitted transactions, so that a fault in one does
+// not hold up the others. It returns the results for the files that yielded any transactions.
 func (s *SyncRound) stageEach(ctx context.Context, t *Tree) (staged []StageResult, _ error) {
 	stage := func(names ...string) error {
 		done, err := t.Stage(ctx, names, Request{Unasked: true, Unattended: true})
