@@ -172,11 +172,14 @@ func (r *record) stateOf(name string) *fileState { return cmp.Or(r.Files[name], 
 
 // allTracked is like trackedFiles, but includes the plain files.
 func (t *Tree) allTracked(ctx context.Context) (map[string]string, error) {
+	tracked, err := t.trackedFiles(ctx)
+	if err != nil || !t.tracksAny {
+		return tracked, err
+	}
 	all, err := PlainFiles(ctx, t.api, "")
 	if err != nil {
 		return nil, err
 	}
-	tracked, err := t.trackedFiles(ctx)
 	maps.Copy(all, tracked)
-	return all, err
+	return all, nil
 }

@@ -3,6 +3,7 @@ package worktree
 import (
 	"context"
 	"errors"
+	"math"
 	"slices"
 
 	"aergo/repo"
@@ -56,6 +57,12 @@ func (t *Tree) ReadCause(ctx context.Context, current ref.Name, own []oplog.Entr
 	for _, w := range t.record.allFiles() {
 		followed = max(followed, w.Shows.Operation)
 	}
+	if followed == 0 { // no file has been written, so only the command's own entries count
+		followed = math.MaxUint64
+		if len(own) > 0 {
+			followed = own[len(own)-1].N - 1
+		}
+	}
 	all := slices.Clone(own)
 	for entry, err := range t.api.Operations(ctx) {
 		if err != nil {
@@ -69,8 +76,7 @@ func (t *Tree) ReadCause(ctx context.Context, current ref.Name, own []oplog.Entr
 
 	cause := Cause{OnlyRecords: len(own) > 0}
 	cause.HeadMoved = slices.ContainsFunc(all, func(e oplog.Entry) bool {
-		isNew := followed > 0 || len(own) > 0 && e.N >= own[len(own)-1].N
-		return isNew && !slices.Contains([]string{"commit", "undo", "erase"}, e.Verb) && EffectOf(current, e) == ChangesHead
+		return !slices.Contains([]string{"commit", "undo", "erase"}, e.Verb) && EffectOf(current, e) == ChangesHead
 	})
 	for i := range own {
 		verb := own[i].Verb
