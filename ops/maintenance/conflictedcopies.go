@@ -29,7 +29,8 @@ import (
 // of the operation log names, unless a branch contains it. The user merges these branches.
 
 func (f *fsck) checkConflictedCopies(ctx context.Context) {
-	for _, c := range synced.Copies(ctx, f.repo) {
+	copies, _ := synced.Copies(ctx, f.repo) // the other checks report what cannot be read
+	for _, c := range copies {
 		if !c.IsRedundant {
 			f.report(c.File, errors.New("a sync client's conflicted copy, which may hold another machine's work"))
 		}
@@ -39,7 +40,8 @@ func (f *fsck) checkConflictedCopies(ctx context.Context) {
 // absorbPackCopies stores the objects in the conflicted copies of packs. It also reads the copies that an
 // earlier repair has set aside, since a ref may arrive long after its pack.
 func (rj *repairJob) absorbPackCopies(ctx context.Context) error {
-	if len(synced.Copies(ctx, rj.repo)) == 0 {
+	copies, _ := synced.Copies(ctx, rj.repo) // a repair goes on; what it misses stays, and stops gc
+	if len(copies) == 0 {
 		return nil
 	}
 	for _, folder := range []string{plumbing.PacksFolder, plumbing.ContentsFolder} {
@@ -102,7 +104,7 @@ var errNotArrived = errors.New("its data has not arrived; repair again once the 
 // them stay while one is incomplete.
 func (rj *repairJob) recoverFromCopies(ctx context.Context) error {
 	r := rj.repo
-	copies := synced.Copies(ctx, r)
+	copies, _ := synced.Copies(ctx, r) // as in absorbPackCopies
 	if len(copies) == 0 {
 		return nil
 	}

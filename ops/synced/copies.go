@@ -1,10 +1,11 @@
 package synced
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"io/fs"
 	"path"
-	"slices"
 	"strings"
 
 	"aergo/internal/problem"
@@ -66,71 +67,94 @@ func stemOf(name string) string {
 }
 
 // Glance returns the conflicted copies in the few folders where every conflict leaves one. Its cost does not
-// grow with the number of tags or pools.
+// grow with the number of tags or pools. It serves a warning, and so passes over folders that it cannot read.
 func Glance(ctx context.Context, r *plumbing.Repository) []Copy {
-	if !r.IsDurableWhenSynced() { // an object store
-		return nil
+	s := search{repo: r}
+	if r.IsDurableWhenSynced() { // not an object store
+		s.glance(ctx)
 	}
-	return slices.Concat(findIn(r, ".", plumbing.PacksFolder, plumbing.RefsFolder), findRefs(ctx, r, "branches"))
+	return s.found
 }
 
 // Copies returns all conflicted copies in a repository.
-func Copies(ctx context.Context, r *plumbing.Repository) []Copy {
+func Copies(ctx context.Context, r *plumbing.Repository) ([]Copy, error) {
 	if !r.IsDurableWhenSynced() {
-		return nil
+		return nil, nil
 	}
-	folders := []string{plumbing.ContentsFolder, "files"}
+	s := search{repo: r}
+	s.glance(ctx)
+	s.findRefs(ctx, "tags")
+	s.findIn(plumbing.ContentsFolder, "files")
 	for _, top := range []string{plumbing.PoolsFolder, plumbing.InboxesFolder} {
-		for _, name := range namesIn(r, top) {
-			folders = append(folders, path.Join(top, name))
+		infos, err := durable.List(crypt.Stored(r.FS), top)
+		s.fail(err)
+		for _, info := range infos {
+			if info.IsDir() {
+				s.findIn(path.Join(top, info.Name()))
+			}
 		}
 	}
-	return slices.Concat(Glance(ctx, r), findRefs(ctx, r, "tags"), findIn(r, folders...))
+	return s.found, s.err
 }
 
 // CheckNone fails with ErrCopies if a repository has conflicted copies that may hold work.
 func CheckNone(ctx context.Context, r *plumbing.Repository) error {
-	for _, c := range Copies(ctx, r) {
+	copies, err := Copies(ctx, r)
+	for _, c := range copies {
 		if !c.IsRedundant {
 			return fmt.Errorf("%w, such as %s", ErrCopies, c.File)
 		}
 	}
-	return nil
+	return err
 }
 
-func findIn(r *plumbing.Repository, folders ...string) (found []Copy) {
+// A search collects conflicted copies. It goes on after an error, and keeps the first.
+type search struct {
+	repo  *plumbing.Repository
+	found []Copy
+	err   error
+}
+
+func (s *search) glance(ctx context.Context) {
+	s.findIn(".", plumbing.PacksFolder, plumbing.RefsFolder)
+	s.findRefs(ctx, "branches")
+}
+
+func (s *search) findIn(folders ...string) {
 	for _, folder := range folders {
-		for _, name := range namesIn(r, folder) {
+		for _, name := range s.namesIn(folder) {
 			file := path.Join(folder, name)
 			if original := OriginalOf(file); original != "" {
-				found = append(found, Copy{File: file, Original: original})
+				s.found = append(s.found, Copy{File: file, Original: original})
 			}
 		}
 	}
-	return found
 }
 
-func findRefs(ctx context.Context, r *plumbing.Repository, kind string) (found []Copy) {
-	for _, file := range namesIn(r, path.Join(plumbing.RefsFolder, kind)) {
+func (s *search) findRefs(ctx context.Context, kind string) {
+	for _, file := range s.namesIn(path.Join(plumbing.RefsFolder, kind)) {
 		if strings.IndexAny(file, ".-_ ([") < 1 { // no mark, or a temporary file
 			continue
 		}
-		name, block, ok := r.Refs.ReadCopy(path.Join(kind, file))
-		if !ok {
+		name, block, err := s.repo.Refs.FindOriginal(path.Join(kind, file))
+		s.fail(err)
+		if name == "" {
 			continue
 		}
-		b, _ := r.Refs.Branch(ctx, name) // one of the two is missing
-		t, _ := r.Refs.Tag(ctx, name)
-		found = append(found, Copy{
+		b, _ := s.repo.Refs.Branch(ctx, name) // one of the two is missing
+		t, _ := s.repo.Refs.Tag(ctx, name)
+		s.found = append(s.found, Copy{
 			File: path.Join(plumbing.RefsFolder, kind, file), Original: path.Join(plumbing.RefsFolder, kind, name.File()),
 			Ref: name, Block: block, IsRedundant: block == b.Head || block == t.Block,
 		})
 	}
-	return found
 }
 
-// namesIn ignores errors: most of these folders are optional, and their owners report the other failures.
-func namesIn(r *plumbing.Repository, folder string) []string {
-	names, _ := durable.Names(crypt.Stored(r.FS), folder)
+func (s *search) namesIn(folder string) []string {
+	names, err := durable.Names(crypt.Stored(s.repo.FS), folder)
+	s.fail(err)
 	return names
 }
+
+// fail records an error, unless it is for a missing folder: most are optional.
+func (s *search) fail(err error) { s.err = cmp.Or(s.err, plumbing.Ignore(err, fs.ErrNotExist)) }

@@ -2,6 +2,7 @@ package ref
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"path"
 	"slices"
@@ -63,19 +64,30 @@ func isDocument(file string, text []byte) bool {
 	return !bytes.HasPrefix(text, []byte("aergo")) && !strings.HasPrefix(fileHeader, string(text)) && !bytes.Contains(text, []byte("\ncrc "))
 }
 
-// ReadCopy reads a file such as branches/master-LAPTOP. If it is another program's copy of a branch or tag,
-// ReadCopy returns that ref's name, and the block that the copy names.
+// ReadCopy is like FindOriginal, but takes a file that it cannot read for no copy.
 func (s *Store) ReadCopy(file string) (name Name, block object.Hash, ok bool) {
+	name, block, _ = s.FindOriginal(file)
+	return name, block, name != ""
+}
+
+// FindOriginal reads a file such as branches/master-LAPTOP. If it is another program's copy of a branch or
+// tag, FindOriginal returns that ref's name, and the block that the copy names. Otherwise the name is empty.
+func (s *Store) FindOriginal(file string) (name Name, block object.Hash, _ error) {
 	text, err := s.read(file)
+	if errors.Is(err, os.ErrNotExist) || errors.Is(err, ErrDamaged) {
+		return "", block, nil
+	}
 	if err != nil {
-		return "", block, false
+		return "", block, err
 	}
 	if _, err := OfFile(path.Base(file)); err == nil && !isCopy(folderOf(file), path.Base(file), text) {
-		return "", block, false
+		return "", block, nil
 	}
 	if b, err := decode(text, parseBranch); err == nil {
-		return b.Name, b.Head, true
+		return b.Name, b.Head, nil
 	}
-	t, err := decode(text, parseTag)
-	return t.Name, t.Block, err == nil
+	if t, err := decode(text, parseTag); err == nil {
+		return t.Name, t.Block, nil
+	}
+	return "", block, nil
 }

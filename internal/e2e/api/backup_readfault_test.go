@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/go-git/go-billy/v5"
+	"github.com/go-git/go-billy/v5/util"
 
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
@@ -16,6 +17,7 @@ import (
 	"aergo/ops/access"
 	"aergo/ops/backup"
 	"aergo/ops/plumbing"
+	"aergo/ops/synced"
 	"aergo/repo"
 )
 
@@ -248,4 +250,35 @@ func (d unreadable) Open(name string) (billy.File, error) {
 		d.FailRead(0)
 	}
 	return f, err
+}
+
+// Only the copy may name a colleague's commits.
+func TestFailedReadHidesNoConflictedCopyFromGC(t *testing.T) {
+	t.Parallel()
+	opts := repotest.Options(t)
+	before := newBusyDisk(t, opts)
+	text, err := util.ReadFile(before, "refs/branches/master")
+	must.Do(t, err)
+	must.Do(t, withRepository(before, opts, func(r *repo.Repo) error {
+		repotest.Checkout(t, r, "master")
+		repotest.Put(t, r, "later", "n", 6)
+		return nil
+	}))
+	must.Do(t, util.WriteFile(before, "refs/branches/master-LAPTOP", text, 0o666))
+
+	collect := func(disk *faultfs.FS) error {
+		return withRepository(disk, opts, func(r *repo.Repo) error {
+			_, err := r.GC(t.Context())
+			return err
+		})
+	}
+	if err := collect(before.Clone()); !errors.Is(err, synced.ErrCopies) {
+		t.Fatalf("gc says %v, want %v", err, synced.ErrCopies)
+	}
+	failEachRead(t, before, collect, func(_ *faultfs.FS, err error) error {
+		if err == nil {
+			return errors.New("gc has overlooked the copy")
+		}
+		return nil
+	})
 }
