@@ -152,6 +152,20 @@ func (g *graph) sawNoEffect(c *change, of *group) bool {
 	return of.closer != nil && g.past.Saw(c.Tx, of.closer.Tx) && g.past.Saw(c.Tx, of.members[0].Tx)
 }
 
+// isCounted reports whether the merge rules keep c right without m, a revert of the same addition. They count
+// such reverts and restorations, and give up or revive some, so that the addition is in effect once or not at
+// all. That count knows the sides' decisions, but no hold, which could only upset it.
+func (g *graph) isCounted(c *change, m *member) bool {
+	_, isMarked := c.Body.Revert()
+	_, isRevert := m.Body.Revert()
+	_, isHeld := g.list.entries[m.Tx]
+	if !isMarked || !isRevert || isHeld || g.sides.IsReplay || m.link.on != nil || m.refusal != nil {
+		return false
+	}
+	isWrite := func(op operation.Op) bool { return !op.Code.IsDelta() }
+	return !g.Status(m.Tx).Waits() && !slices.ContainsFunc(c.Ops, isWrite)
+}
+
 // findLink returns the strongest way in which c depends on a member.
 func (g *graph) findLink(c *change) (best link) {
 	if g.groups == nil {
@@ -163,7 +177,7 @@ func (g *graph) findLink(c *change) (best link) {
 			return
 		}
 		for _, m := range slices.Backward(list.candidates(sawClosers)) {
-			if g.past.Saw(c.Tx, m.Tx) && !g.sawNoEffect(c, m.group) {
+			if g.past.Saw(c.Tx, m.Tx) && !g.sawNoEffect(c, m.group) && !(kind == reverts && g.isCounted(c, m)) {
 				best = link{m, kind, row}
 				return
 			}

@@ -38,32 +38,41 @@ func (b revertBranch) isInEffect(t *testing.T) bool {
 // TestHistoriesOfReverts lets three people revert one transfer, revert their own and each other's reverts,
 // add to the same number, and merge. The transfer must always count once or not at all.
 func TestHistoriesOfReverts(t *testing.T) {
-	eachSeed(t, histories.For(t), func(t *testing.T, seed uint64) {
-		r, p := rand.New(rand.NewPCG(seed, 0)), newRepoSubject(t)
-		start := p.startReverts()
-		heads := []revertBranch{start, start, start}
+	eachSeed(t, histories.For(t), playReverts)
+}
 
-		for step := range 24 {
-			b := &heads[r.IntN(len(heads))]
-			switch what := r.IntN(10); {
-			case what < 4:
-				*b = p.mergeReverts(*b, heads[r.IntN(len(heads))])
-			case what < 5:
-				b.View, b.others = p.Do(b.View, 2+step, []historycheck.Act{addition(0, 2<<step)}), b.others|2<<step
-			default:
-				*b = p.revertOne(*b, r.IntN(len(b.reverts)))
-			}
-		}
+// In these histories a merge gives up or revives a revert, on which later reverts and restorations were built.
+func TestCountedRevertsHoldNothingBack(t *testing.T) {
+	for _, seed := range []uint64{12548788666308755300, 14766213652648663903, 14766213652648663906, 14766213652648664096} {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { playReverts(t, seed) })
+	}
+}
 
-		all := p.mergeReverts(p.mergeReverts(heads[0], heads[1]), heads[2])
-		for _, b := range heads {
-			if p.mergeReverts(b, all).isInEffect(t) != all.isInEffect(t) {
-				t.Fatal("branches with the same transactions differ")
-			}
+func playReverts(t *testing.T, seed uint64) {
+	r, p := rand.New(rand.NewPCG(seed, 0)), newRepoSubject(t)
+	start := p.startReverts()
+	heads := []revertBranch{start, start, start}
+
+	for step := range 24 {
+		b := &heads[r.IntN(len(heads))]
+		switch what := r.IntN(10); {
+		case what < 4:
+			*b = p.mergeReverts(*b, heads[r.IntN(len(heads))])
+		case what < 5:
+			b.View, b.others = p.Do(b.View, 2+step, []historycheck.Act{addition(0, 2<<step)}), b.others|2<<step
+		default:
+			*b = p.revertOne(*b, r.IntN(len(b.reverts)))
 		}
-		_, err := p.r.Verify(t.Context(), repo.VerifyRequest{All: true})
-		p.must(err)
-	})
+	}
+
+	all := p.mergeReverts(p.mergeReverts(heads[0], heads[1]), heads[2])
+	for _, b := range heads {
+		if p.mergeReverts(b, all).isInEffect(t) != all.isInEffect(t) {
+			t.Fatal("branches with the same transactions differ")
+		}
+	}
+	_, err := p.r.Verify(t.Context(), repo.VerifyRequest{All: true})
+	p.must(err)
 }
 
 // The last merge finds the transfer restored twice. The source brings no restoring revert, so the merge gives
