@@ -53,7 +53,7 @@ func (a *actor) requestAccess() {
 		a.report(violationf("refusal", "", "%s cannot ask for access: %s", a.name, out.notes))
 		return
 	}
-	a.setVariable("code", "(cd "+a.folder+" && "+spare.assignments(a.identity)+" aergo invite --request | tail -1)", req.Code)
+	a.setVariable("code", spare.assignments(a.identity)+" aergo -C "+a.folder+" invite --request | tail -1", req.Code)
 
 	grant := "write"
 	if a.isAdministrator() {

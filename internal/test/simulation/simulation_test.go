@@ -42,7 +42,7 @@ func TestMain(m *testing.M) {
 }
 
 func runProgram() int {
-	env := cli.Environment{Getenv: os.Getenv, WorkFolder: os.Getwd}
+	env := cli.Environment{Getenv: os.Getenv, WorkFolder: os.Getwd, UserName: func() (string, error) { return "ann", nil }}
 	if plant := plantedFaults[os.Getenv("PLANTED_FAULT")].wrap; plant != nil {
 		env.Open = func(ctx context.Context, path string, by local.User) (repo.API, error) {
 			api, err := local.Open(ctx, path, by)
