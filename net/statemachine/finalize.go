@@ -41,7 +41,11 @@ func (m Machine) FinalizeBlock(ctx context.Context, accepted, final *directorytr
 			return err
 		}
 	}
-	if redact.IsInterrupted(r) { // the node stopped in the middle of an erasure
+	isErasing, err := redact.IsInterrupted(r)
+	if err != nil {
+		return err
+	}
+	if isErasing { // the node stopped in the middle of an erasure
 		if err := redact.Finish(ctx, r); err != nil {
 			return err
 		}

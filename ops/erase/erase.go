@@ -91,16 +91,11 @@ func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Result, er
 	case r.Boundary() != nil && !r.IsPruned():
 		return out, fmt.Errorf("erase: some of the history is %w", plumbing.ErrBeyond)
 	}
-	isResumed := r.Capabilities().Persists && (IsInterrupted(r) || HasUnerasedForms(r))
-	if isResumed {
-		if err := Finish(ctx, r); err != nil {
-			return out, err
-		}
-		if err := FinishForms(ctx, r); err != nil {
-			return out, err
-		}
+	isResumed, err := resume(ctx, r)
+	if err != nil {
+		return out, err
 	}
-	out, err := eraseRow(ctx, r, req.Reason, func(ctx context.Context, r *plumbing.Repository) (Target, error) {
+	out, err = eraseRow(ctx, r, req.Reason, func(ctx context.Context, r *plumbing.Repository) (Target, error) {
 		return resolveTarget(ctx, r, req)
 	})
 	if errors.Is(err, errNoValues) && isResumed {
@@ -114,6 +109,24 @@ func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Result, er
 		err = out.eraseFromForms(ctx, r)
 	}
 	return out, err
+}
+
+// resume completes an unfinished erasure, and reports whether there was one.
+func resume(ctx context.Context, r *plumbing.Repository) (bool, error) {
+	if !r.Capabilities().Persists {
+		return false, nil
+	}
+	isUnfinished, err := IsUnfinished(r)
+	if err != nil {
+		return false, err
+	}
+	if !isUnfinished {
+		return false, nil
+	}
+	if err := Finish(ctx, r); err != nil {
+		return false, err
+	}
+	return true, FinishForms(ctx, r)
 }
 
 // errNoValues is returned if no block contains any of the values that are to be erased.
@@ -140,7 +153,11 @@ func eraseRow(ctx context.Context, r *plumbing.Repository, reason string, resolv
 	}
 	defer unlock()
 
-	wasInterrupted, reachesForms := IsInterrupted(r), false
+	wasInterrupted, err := IsInterrupted(r)
+	if err != nil {
+		return out, err
+	}
+	reachesForms := false
 	err = r.UpdateLocked(ctx, "erase", func(c *plumbing.Change) error {
 		if err := CheckNonePending(r); err != nil {
 			return err
@@ -335,9 +352,23 @@ func unmarkErasing(r *plumbing.Repository) error {
 
 // IsInterrupted reports whether an erasure has not yet removed all the objects that it replaces. Purge
 // completes it.
-func IsInterrupted(r *plumbing.Repository) bool {
-	_, err := r.FS.Stat(erasingFile)
-	return err == nil
+func IsInterrupted(r *plumbing.Repository) (bool, error) { return hasFile(r, erasingFile) }
+
+// IsUnfinished reports whether an erasure is interrupted, or has not yet reached the forms of files.
+func IsUnfinished(r *plumbing.Repository) (bool, error) {
+	isInterrupted, err := IsInterrupted(r)
+	if err != nil {
+		return false, err
+	}
+	if isInterrupted {
+		return true, nil
+	}
+	return hasFile(r, FormsFile)
+}
+
+func hasFile(r *plumbing.Repository, name string) (bool, error) {
+	_, err := r.FS.Stat(name)
+	return err == nil, plumbing.Ignore(err, fs.ErrNotExist)
 }
 
 // resolveTarget returns the [Target] that says which values a request erases: every value of the requested

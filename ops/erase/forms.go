@@ -54,13 +54,8 @@ func removeFormsJob(r *plumbing.Repository) error {
 	return durable.Folder(r.FS, ".")
 }
 
-// HasUnerasedForms reports whether an erasure was interrupted before it had reached the forms of files.
-func HasUnerasedForms(r *plumbing.Repository) bool {
-	_, err := r.FS.Stat(FormsFile)
-	return err == nil
-}
-
-// FinishForms completes such an erasure. The caller must hold no lock.
+// FinishForms completes an erasure that was interrupted before it had reached the forms of files. The caller
+// must hold no lock.
 func FinishForms(ctx context.Context, r *plumbing.Repository) error {
 	return new(Result).eraseFromForms(ctx, r)
 }

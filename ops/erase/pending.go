@@ -7,6 +7,7 @@ import (
 	"aergo/branch"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
+	"aergo/table/saved"
 )
 
 // An erasure that arrives from another repository affects the pending transactions in three ways. They may
@@ -41,8 +42,8 @@ func (x *recommit) rewritePending(ctx context.Context, p *branch.PendingBatch) e
 	if err := x.tryPending(ctx, p, base, open); err != nil {
 		return err
 	}
-	for _, d := range x.redactions {
-		d.pendingSchemas = d.schemasAt(ctx, base)
+	if err := x.findPendingSaved(ctx, p, base, open); err != nil {
+		return err
 	}
 
 	p.Done = branch.PendingResult{}
@@ -67,6 +68,37 @@ func (x *recommit) rewritePending(ctx context.Context, p *branch.PendingBatch) e
 		p.Open.Add(&chunk.Transactions[i])
 	}
 	return nil
+}
+
+// findPendingSaved adds the saved versions of files among the pending transactions to the erasures. open is
+// the chunk of p that is not stored.
+func (x *recommit) findPendingSaved(ctx context.Context, p *branch.PendingBatch, base branch.Block, open []byte) error {
+	find := func(data []byte) error {
+		c, err := object.DecodeChunk(data)
+		if err != nil || !slices.ContainsFunc(c.Names, saved.IsTable) {
+			return err
+		}
+		for _, d := range x.redactions {
+			if err := d.findPendingSaved(ctx, base, c); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+
+	for _, closed := range p.Closed {
+		data, err := x.writer.Get(ctx, closed.Hash)
+		if err != nil {
+			return err
+		}
+		if err := find(data); err != nil {
+			return err
+		}
+	}
+	if p.Open.Count() == 0 {
+		return nil
+	}
+	return find(open)
 }
 
 // tryPending decides about the arguments of pending calls. open is the chunk of p that is not stored.

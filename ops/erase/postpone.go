@@ -2,6 +2,7 @@ package erase
 
 import (
 	"context"
+	"errors"
 	"reflect"
 	"slices"
 
@@ -19,31 +20,37 @@ type postponed struct {
 	entry      object.Entry
 }
 
-// postpone postpones p, a commit of the stale block id, if fewer than the given number of its transactions
-// then wait. It reports whether it has.
-func (x *recommit) postpone(ctx context.Context, id object.Hash, head branch.Block, p postponed, waiting int) bool {
-	newer, ok := x.mergeOrigin(ctx, head)
-	if !ok {
-		return false
+// errNoGain means that postponing a commit would not let more of it apply.
+var errNoGain = errors.New("the commit applies no better after the merge")
+
+// postpone postpones p, a commit of the stale block id. It fails, and changes nothing, unless fewer than the
+// given number of its transactions then wait.
+func (x *recommit) postpone(ctx context.Context, id object.Hash, head branch.Block, p postponed, waiting int) error {
+	newer, err := x.mergeOrigin(ctx, head)
+	if err != nil {
+		return err
 	}
-	var err error
 	for _, earlier := range x.postponed[id] {
 		if newer, _, err = x.commit(ctx, newer, earlier.batch, earlier.entry.Runs); err != nil {
-			return false
+			return err
 		}
 	}
-	if _, left, err := x.commit(ctx, newer, p.batch, p.entry.Runs); err != nil || left >= waiting {
-		return false
+	_, left, err := x.commit(ctx, newer, p.batch, p.entry.Runs)
+	if err != nil {
+		return err
+	}
+	if left >= waiting {
+		return errNoGain
 	}
 
 	if len(x.postponed[id]) > 0 && p.batch.ID != p.old.ID && !x.isUsed[p.batch.ID] { // its author had seen the earlier ones
 		if p.batch, err = x.signAgain(ctx, p.old, newer); err != nil {
-			return false
+			return err
 		}
 		x.batches[p.old.ID], x.authors[p.batch.ID] = p.batch, x.authors[p.old.ID]
 	}
 	x.postponed[id], x.isUsed[p.batch.ID] = append(slices.Clone(x.postponed[id]), p), true
-	return true
+	return nil
 }
 
 // inheritPostponed gives the stale block id the postponed commits of its parent or source.
@@ -64,7 +71,11 @@ func (x *recommit) remakeHead(ctx context.Context, id object.Hash) (branch.Block
 	if made, ok := x.finished[id]; ok {
 		return made, nil
 	}
-	if newer, ok := x.mergeOrigin(ctx, head); ok {
+	newer, err := x.mergeOrigin(ctx, head)
+	if isDiskFailure(err) {
+		return head, err
+	}
+	if err == nil {
 		head, x.isOnOrigin = newer, true
 		x.notef("merged the origin's %s before the commit %q, which does not apply to the erased row", x.on.Name, x.postponed[id][0].old.Message)
 	}
@@ -82,12 +93,11 @@ func (x *recommit) remakeHead(ctx context.Context, id object.Hash) (branch.Block
 	return head, nil
 }
 
-// mergeOrigin merges the origin's head of the branch into head, and reports whether that was possible.
-func (x *recommit) mergeOrigin(ctx context.Context, head branch.Block) (branch.Block, bool) {
+// mergeOrigin merges the origin's head of the branch into head.
+func (x *recommit) mergeOrigin(ctx context.Context, head branch.Block) (branch.Block, error) {
 	at := slices.IndexFunc(x.heads, func(b branch.Block) bool { return b.ID == x.from.Branches[x.on.Name] })
 	if at < 0 {
-		return head, false
+		return head, errors.New("the origin has no such branch")
 	}
-	merged, err := x.merge(ctx, head, x.heads[at], merging.FromOrigin, merging.Request{Message: "Merge the origin's " + string(x.on.Name)})
-	return merged, err == nil
+	return x.merge(ctx, head, x.heads[at], merging.FromOrigin, merging.Request{Message: "Merge the origin's " + string(x.on.Name)})
 }

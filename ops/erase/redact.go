@@ -10,6 +10,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 
 	"aergo/branch"
@@ -384,6 +385,10 @@ func ignoreLacking(err error) error {
 	}
 	return err
 }
+
+// isDiskFailure tells a failed read or write from a refusal, or from data that is not there. The next try may
+// succeed, so an erasure must stop, and conclude nothing from it.
+func isDiskFailure(err error) bool { return errors.As(err, new(*fs.PathError)) }
 
 // rewriteChunk rewrites a chunk if it holds one of the values, and returns the hash of its replacement, or
 // zero if there is none.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"math"
 	"slices"
 
@@ -176,7 +175,7 @@ func (x *recommit) remakeMerge(ctx context.Context, head, b branch.Block, body *
 		return head, err
 	}
 	merged, err := x.repeatMerge(ctx, head, source, body)
-	if errors.As(err, new(*fs.PathError)) { // the disk has failed, which is no refusal
+	if isDiskFailure(err) {
 		return head, err
 	}
 	if err != nil {
@@ -251,11 +250,16 @@ func (x *recommit) remakeEntry(
 
 	p := postponed{old, batch, entry}
 	made, waiting, err := x.commit(ctx, head, batch, entry.Runs)
+	if isDiskFailure(err) {
+		return head, err
+	}
 	if err != nil {
 		waiting = math.MaxInt
 	}
-	if waiting > len(entry.Excluded) && x.postpone(ctx, id, head, p, waiting) {
-		return head, nil
+	if waiting > len(entry.Excluded) {
+		if err := x.postpone(ctx, id, head, p, waiting); err == nil || isDiskFailure(err) {
+			return head, err
+		}
 	}
 	if err != nil {
 		return head, err

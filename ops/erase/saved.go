@@ -23,10 +23,9 @@ import (
 
 // savedErasure is the part of a redaction that concerns saved versions.
 type savedErasure struct {
-	emptied        map[string]bool      // the state keys of the versions
-	savedTables    map[string]bool      // their tables
-	isAfterValue   map[object.Hash]bool // the blocks that have an erased value in their history
-	pendingSchemas *query.Schemas       // set for pending transactions, all of whose versions are emptied
+	emptied      map[string]bool      // the state keys of the versions
+	savedTables  map[string]bool      // their tables
+	isAfterValue map[object.Hash]bool // the blocks that have an erased value in their history
 }
 
 func newSavedErasure(declared []erasure.Value) savedErasure {
@@ -46,38 +45,61 @@ func (d *redaction) findSaved(ctx context.Context, b branch.Block) error {
 		return nil
 	}
 	hasSaved := false
-	err := eachChunk(ctx, d.ledger, b, func(c *object.Chunk) { hasSaved = hasSaved || slices.ContainsFunc(c.Names, saved.IsTable) })
+	err := eachChunk(ctx, d.ledger, b, func(c *object.Chunk) error {
+		hasSaved = hasSaved || slices.ContainsFunc(c.Names, saved.IsTable)
+		return nil
+	})
 	if err != nil || !hasSaved {
 		return ignoreLacking(err)
 	}
 
 	var earlier [][]byte // the versions that b has written so far
 	schemas := d.schemasAt(ctx, b)
-	visit := func(op *table.Op) {
+	visit := func(op *table.Op) error {
+		if op == nil { // a call may replace the value
+			d.emptySaved(earlier...)
+			return nil
+		}
 		if bytes.Equal(op.Key, d.key) && d.redactOperation(op) { // it writes or replaces an erased value
 			d.isAfterValue[b.ID] = true
 			d.emptySaved(earlier...)
 		}
-		if !d.isAfterValue[b.ID] || !d.writesSaved(op, schemas) {
-			return
+		if !d.isAfterValue[b.ID] {
+			return nil
+		}
+		isSaved, err := d.writesSaved(op, schemas)
+		if err != nil {
+			return err
+		}
+		if !isSaved {
+			return nil
 		}
 		earlier = append(earlier, bytes.Clone(op.Key))
-		if base, _ := value.AsText(argumentIn(op, saved.BaseField)); holds || string(base) != b.Parent.String() || d.hasRemains(ctx, op) {
+		base, _ := value.AsText(argumentIn(op, saved.BaseField))
+		mayHold := holds || string(base) != b.Parent.String()
+		if !mayHold {
+			mayHold, err = d.hasRemains(ctx, op)
+		}
+		if mayHold {
 			d.emptySaved(op.Key)
 		}
+		return err
 	}
-	return eachChunk(ctx, d.ledger, b, func(c *object.Chunk) {
-		decoder := table.NewDecoder(table.NewDict(c.Names))
-		for _, tx := range c.Transactions {
-			if tx.Kind == object.TransactionCall { // it may replace the value
-				d.emptySaved(earlier...)
-				continue
-			}
-			ops, _ := decoder.Decode(tx.Payload) // an undecodable transaction writes nothing
-			for i := range ops {
-				visit(&ops[i])
-			}
+	return eachChunk(ctx, d.ledger, b, func(c *object.Chunk) error { return eachOperation(c, visit) })
+}
+
+// findPendingSaved notes all versions that a chunk of pending transactions on the block base writes.
+func (d *redaction) findPendingSaved(ctx context.Context, base branch.Block, c *object.Chunk) error {
+	schemas := d.schemasAt(ctx, base)
+	return eachOperation(c, func(op *table.Op) error {
+		if op == nil {
+			return nil
 		}
+		is, err := d.writesSaved(op, schemas)
+		if is {
+			d.emptySaved(op.Key)
+		}
+		return err
 	})
 }
 
@@ -85,7 +107,7 @@ func (d *redaction) schemasAt(ctx context.Context, b branch.Block) *query.Schema
 	return query.NewSchemas(ctx, branch.NewOverlay(ctx, d.ledger.Runtime, d.ledger.State(b)))
 }
 
-func eachChunk(ctx context.Context, l *branch.Ledger, b branch.Block, fn func(*object.Chunk)) error {
+func eachChunk(ctx context.Context, l *branch.Ledger, b branch.Block, fn func(*object.Chunk) error) error {
 	batches, _, err := readBatches(ctx, l.Chain, b)
 	for _, batch := range batches {
 		for i := range batch.Chunks {
@@ -93,10 +115,32 @@ func eachChunk(ctx context.Context, l *branch.Ledger, b branch.Block, fn func(*o
 			if err != nil {
 				return err
 			}
-			fn(chunk)
+			if err := fn(chunk); err != nil {
+				return err
+			}
 		}
 	}
 	return err
+}
+
+// eachOperation calls fn with each operation of a chunk, and with nil for each call.
+func eachOperation(c *object.Chunk, fn func(*table.Op) error) error {
+	decoder := table.NewDecoder(table.NewDict(c.Names))
+	for _, tx := range c.Transactions {
+		if tx.Kind == object.TransactionCall {
+			if err := fn(nil); err != nil {
+				return err
+			}
+			continue
+		}
+		ops, _ := decoder.Decode(tx.Payload) // an undecodable transaction writes nothing
+		for i := range ops {
+			if err := fn(&ops[i]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 func argumentIn(op *table.Op, field string) []byte {
@@ -106,39 +150,46 @@ func argumentIn(op *table.Op, field string) []byte {
 	return value.AppendNull(nil)
 }
 
-// writesSaved reports whether op writes a version of a file that shows the erased row.
-func (d *redaction) writesSaved(op *table.Op, schemas *query.Schemas) bool {
+// writesSaved reports whether op writes a version of a file that may show the erased row.
+func (d *redaction) writesSaved(op *table.Op, schemas *query.Schemas) (bool, error) {
 	if !saved.IsTable(op.Table) {
-		return false
+		return false, nil
 	}
 	if path, ok := value.AsText(argumentIn(op, saved.PathField)); ok && d.Table == query.TrackedFilesTable {
-		return bytes.Equal(d.Tuple, rowkey.AppendText(nil, path))
+		return bytes.Equal(d.Tuple, rowkey.AppendText(nil, path)), nil
 	}
 	for enc := range value.Elements(argumentIn(op, saved.TablesField)) {
 		name, _ := value.AsText(enc)
-		if id, err := schemas.TableID(string(name)); err != nil || id == d.Table {
-			return true
+		id, err := schemas.TableID(string(name))
+		if isDiskFailure(err) {
+			return false, err
+		}
+		if err != nil || id == d.Table {
+			return true, nil
 		}
 	}
-	return false
+	return false, nil
 }
 
-// hasRemains reports whether op writes a workbook that has an erased text. Some programs keep the texts that
-// no cell shows any more.
-func (d *redaction) hasRemains(ctx context.Context, op *table.Op) bool {
+// hasRemains reports whether op writes a workbook that may have an erased text. Some programs keep the texts
+// that no cell shows any more.
+func (d *redaction) hasRemains(ctx context.Context, op *table.Op) (bool, error) {
 	for i := 0; len(d.texts) > 0; i++ {
 		enc, err := value.Whole(ctx, d.ledger.Objects, argumentIn(op, saved.PartField(i)))
+		if isDiskFailure(err) {
+			return false, err
+		}
 		part, ok := value.AsBytes(enc)
 		if err != nil || !ok || i == 0 && !bytes.HasPrefix(part, []byte("PK")) {
-			return err != nil
+			return err != nil, nil
 		}
 		for _, text := range d.texts {
 			if bytes.Contains(part, []byte(strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace(string(text)))) {
-				return true
+				return true, nil
 			}
 		}
 	}
-	return false
+	return false, nil
 }
 
 // emptySaved adds the versions with the given state keys to the erasure.
@@ -178,9 +229,6 @@ func (d *redaction) savedEdits(ctx context.Context, tree state.Tree) (edits []st
 
 // redactSaved is redactOperation for an operation on a version.
 func (d *redaction) redactSaved(op *table.Op) bool {
-	if d.pendingSchemas != nil && d.writesSaved(op, d.pendingSchemas) {
-		d.emptySaved(op.Key)
-	}
 	if !d.emptied[string(op.Key)] {
 		return false
 	}

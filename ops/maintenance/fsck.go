@@ -123,7 +123,11 @@ func fsckOnce(ctx context.Context, r *plumbing.Repository) (FsckReport, error) {
 	if f.out.Foreign, err = checkSmallFiles(r, f.report); err != nil {
 		return f.out, err
 	}
-	if erase.IsInterrupted(r) || erase.HasUnerasedForms(r) {
+	isErasing, err := erase.IsUnfinished(r)
+	if err != nil {
+		return f.out, err
+	}
+	if isErasing {
 		f.report("erasing", errors.New("an erasure was interrupted; run aergo gc to complete it"))
 	}
 	if err := f.checkOperations(ctx); err != nil {

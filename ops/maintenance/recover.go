@@ -42,7 +42,11 @@ func Pull(ctx context.Context, r *plumbing.Repository, req remote.PullRequest) (
 
 // finishErasing completes an interrupted erasure, if there is one.
 func finishErasing(ctx context.Context, r *plumbing.Repository) error {
-	if !erase.IsInterrupted(r) {
+	isErasing, err := erase.IsInterrupted(r)
+	if err != nil {
+		return err
+	}
+	if !isErasing {
 		return nil
 	}
 	return erase.Finish(ctx, r)

@@ -131,8 +131,15 @@ func (rj *repairJob) run(ctx context.Context) error {
 	if err := rj.recoverFromCopies(ctx); err != nil {
 		return err
 	}
-	if err := rj.recordVanished(ctx); err != nil || !erase.IsInterrupted(r) {
+	if err := rj.recordVanished(ctx); err != nil {
 		return err
+	}
+	isErasing, err := erase.IsInterrupted(r)
+	if err != nil {
+		return err
+	}
+	if !isErasing {
+		return nil
 	}
 	if err := erase.Purge(ctx, r); err != nil {
 		rj.reportf("erasing: %v", err) // objects are still missing, and Fsck will report them

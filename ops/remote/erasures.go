@@ -207,7 +207,10 @@ func (e *incomingErasures) admit(ctx context.Context, c *plumbing.Change, rc *Re
 // nil. On success, finish puts the erasures into effect and removes the replaced objects, retaining the
 // received blocks even if no ref points to them yet. On failure it restores the repository's own erasures.
 func (e *incomingErasures) finish(ctx context.Context, failure error, received ...object.Hash) error {
-	isUnfinished := failure == nil && e.repo.Capabilities().DecidesAlone && erase.IsInterrupted(e.repo)
+	isUnfinished := false
+	if failure == nil && e.repo.Capabilities().DecidesAlone {
+		isUnfinished, failure = erase.IsInterrupted(e.repo)
+	}
 	if len(e.Fresh)+len(e.notes) == 0 && !isUnfinished {
 		return failure
 	}

@@ -116,7 +116,7 @@ func (f *fetchJob) run(ctx context.Context, remote string) (FetchResult, error) 
 	}
 	if err == nil {
 		f.rememberTags(ctx)
-		f.noteOwedPurge(other)
+		err = f.noteOwedPurge(other)
 	}
 	if err == nil && name == DefaultName {
 		erase.NoteSent(ctx, f.repo, func(tag ref.Name) bool {
@@ -139,12 +139,14 @@ func (f *fetchJob) run(ctx context.Context, remote string) (FetchResult, error) 
 }
 
 // noteOwedPurge reports a remote without a daemon whose last erasure was interrupted or refused.
-func (f *fetchJob) noteOwedPurge(other exchange.Remote) {
-	folder := FolderOf(other)
-	f.out.OwesPurge = folder != nil && folder.Capabilities().DecidesAlone && erase.IsInterrupted(folder)
+func (f *fetchJob) noteOwedPurge(other exchange.Remote) (err error) {
+	if folder := FolderOf(other); folder != nil && folder.Capabilities().DecidesAlone {
+		f.out.OwesPurge, err = erase.IsInterrupted(folder)
+	}
 	if f.out.OwesPurge {
 		f.repo.Opts.Note("the remote still stores erased values; a sync or a push by somebody who may write there removes them")
 	}
+	return err
 }
 
 const hintArchive = "name a clone or a backup that has them: aergo fetch --unshallow PATH"

@@ -41,8 +41,11 @@ func UpdateReceived(ctx context.Context, r *plumbing.Repository, op string, fn f
 	if errors.As(err, &rollbackErr) {
 		return err // objects may be left, so keep plumbing.IncomingFile
 	}
-	if err != nil && erase.IsInterrupted(r) {
-		return err // likewise: without their erasure, the received blocks lack the objects that it replaces
+	if err != nil {
+		isErasing, statErr := erase.IsInterrupted(r)
+		if isErasing || statErr != nil {
+			return err // likewise: without their erasure, the received blocks lack the objects that it replaces
+		}
 	}
 	if marked, markErr := isReceiving(r.FS); marked && markErr == nil {
 		_ = r.FS.Remove(plumbing.IncomingFile) // if this fails, the next transfer merely collects garbage

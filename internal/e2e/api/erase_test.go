@@ -55,6 +55,13 @@ func eraseSecret(t *testing.T, r *repo.Repo) repo.EraseResult {
 	return out
 }
 
+func isErasing(t *testing.T, r *repo.Repo) bool {
+	t.Helper()
+	is, err := redact.IsInterrupted(r.Inside())
+	must.Do(t, err)
+	return is
+}
+
 func wantNote(t *testing.T, r repo.API, at, want string) {
 	t.Helper()
 	row, err := r.Get(t.Context(), "t", "x", at)
@@ -444,7 +451,7 @@ func TestEraseFinishesAnInterruptedErasure(t *testing.T) {
 	defer r.Close()
 	_, err = r.Erase(t.Context(), req)
 	must.Do(t, err)
-	if in := repotest.Holders(t, after, secret); len(in) > 0 || redact.IsInterrupted(r.Inside()) {
+	if in := repotest.Holders(t, after, secret); len(in) > 0 || isErasing(t, r) {
 		t.Errorf("the erasure is unfinished, and the secret is in %v", in)
 	}
 	checkErased(t, r, after)
@@ -522,7 +529,7 @@ func TestEraseFailsIfTheValueStaysOnTheDisk(t *testing.T) {
 		repotest.Commit(t, r, "c")
 	}
 	_, err := r.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "x", Reason: "pasted"})
-	if !errors.Is(err, syscall.EIO) || !redact.IsInterrupted(r.Inside()) {
+	if !errors.Is(err, syscall.EIO) || !isErasing(t, r) {
 		t.Errorf("the erasure ends with %v", err)
 	}
 }

@@ -2,6 +2,7 @@ package api_test
 
 import (
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"strings"
@@ -19,6 +20,7 @@ import (
 	"aergo/repo/ref"
 	"aergo/repo/store"
 	"aergo/repo/store/bucket"
+	"aergo/table/saved"
 )
 
 // The delegates may still agree on a block that no ref names, and that only this node has.
@@ -119,6 +121,85 @@ func TestFailedReadLeavesNoErasedValueInAForm(t *testing.T) {
 			return nil
 		}
 		return sameOrFailed(nil, repotest.Holders(t, disk, secret), nil)
+	})
+}
+
+func TestFailedReadHidesNoInterruptedErasure(t *testing.T) {
+	t.Parallel()
+	opts := repotest.Options(t)
+	before := newLeakyDisk(t, opts)
+	before.SetPlan(func(_ int, op faultfs.Op, name string) faultfs.Fault {
+		return faultfs.Fault{Crash: op == faultfs.OpRemove && strings.HasSuffix(name, "erasing")}
+	})
+	if err := tryToErase(t, before, opts); !errors.Is(err, faultfs.ErrCrashed) {
+		t.Fatal(err)
+	}
+
+	var report repo.FsckReport
+	run := func(disk *faultfs.FS) error {
+		return withRepository(disk, opts, func(r *repo.Repo) (err error) {
+			report, err = r.Fsck(t.Context())
+			return err
+		})
+	}
+	failEachRead(t, before.SyncedClone(), run, func(_ *faultfs.FS, err error) error {
+		return sameOrFailed(err, len(report.Problems) > 0, true)
+	})
+}
+
+// The workbook was saved after the correction, and only its bytes can show that it is free of the value.
+func TestFailedReadEmptiesNoSavedFile(t *testing.T) {
+	t.Parallel()
+	ctx, opts := t.Context(), repotest.Options(t)
+	opts.Packs = store.Options{FrameBytes: 512, CacheBytes: 1}
+	before := newLeakyDisk(t, opts)
+	workbook := base64.StdEncoding.EncodeToString([]byte("PK" + strings.Repeat("harmless ", 8000)))
+	must.Do(t, withRepository(before, opts, func(r *repo.Repo) error {
+		fields := fmt.Sprintf(`{"path":"t.xlsx","tables":["t"],"base":"%s","part0":{"$bytes":"%s"}}`, repotest.Head(t, r), workbook)
+		repotest.Apply(t, r, `{"op":"put","table":"`+saved.Table+`","key":"v","fields":`+fields+`}`)
+		repotest.Commit(t, r, "c")
+		return nil
+	}))
+
+	run := func(disk *faultfs.FS) error { return tryToErase(t, disk, opts) }
+	failEachRead(t, before, run, func(disk *faultfs.FS, _ error) error {
+		return withRepository(disk, opts, func(r *repo.Repo) error {
+			row, err := r.Get(ctx, saved.Table, "v", "")
+			if err != nil {
+				return err
+			}
+			return sameOrFailed(nil, len(row.Fields), 4)
+		})
+	})
+}
+
+// The rule refuses any edit of the erased row, so the commit has to follow the origin's correction.
+func TestFailedReadLeavesNoCommitWaitingAfterAnErasure(t *testing.T) {
+	t.Parallel()
+	ctx, w := t.Context(), repotest.NewWorld(t)
+	w.Opts.Packs = store.Options{FrameBytes: 512, SealPackBytes: 6 << 10, CacheBytes: 1}
+	origin := w.Init("a", "ada")
+	_, err := origin.SetContract(ctx, "club", []byte("CREATE TABLE t (id TEXT PRIMARY KEY, note TEXT CHECK (note LIKE '%!'), n INTEGER);"))
+	must.Do(t, err)
+	repotest.Apply(t, origin, noteLine("x", secret+"!"))
+	repotest.Commit(t, origin, "c")
+	repotest.Put(t, w.Clone("a", "b", "bob"), "x", "n", 1)
+	repotest.Apply(t, origin, noteLine("x", "call back!"))
+	repotest.Commit(t, origin, "c")
+	eraseSecret(t, origin)
+
+	opts := w.Options("bob")
+	run := func(disk *faultfs.FS) error {
+		return withRepository(disk, opts, func(r *repo.Repo) error {
+			_, err := r.Fetch(ctx, "", "")
+			return err
+		})
+	}
+	failEachRead(t, w.Paths["b"].(*faultfs.FS), run, func(disk *faultfs.FS, failure error) error {
+		if failure != nil {
+			return nil
+		}
+		return withRepository(disk, opts, func(r *repo.Repo) error { return sameOrFailed(nil, repotest.Field(t, r, "t", "x", "n"), "1") })
 	})
 }
 
