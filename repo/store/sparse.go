@@ -39,8 +39,11 @@ type sparseIndex struct {
 const (
 	// sparseHeadBytes is how much of an index file is read at first.
 	sparseHeadBytes = 5 << 8
-	// sparseReads is the number of lookups in an index file after which the whole file is read.
+	// sparseReads is the number of lookups in a small index file after which the whole file is read.
 	sparseReads = 48
+	// entriesPerLookup is how many entries can be read and verified in the time of one lookup in the file. A
+	// large file is read whole once its lookups have cost as much as that would.
+	entriesPerLookup = 64
 )
 
 // openSparse reads the head of the index file of the pack with the given number. It fails if the head is
@@ -130,7 +133,7 @@ func (s *sparseIndex) Find(h object.Hash) (packfile.Entry, bool) {
 		return packfile.Entry{}, false
 	}
 	t := s.whole.Load()
-	if t == nil && s.reads.Add(1) > sparseReads {
+	if t == nil && int(s.reads.Add(1)) > max(sparseReads, s.N/entriesPerLookup) {
 		t = s.all()
 	}
 	if t != nil {

@@ -98,7 +98,7 @@ func TestEachHashIsFoundInPartsOfAnIndex(t *testing.T) {
 	dir := packDir{FS: fs}
 	var s *sparseIndex
 	for i, o := range objects {
-		if i%(sparseReads/2) == 0 { // reopen before the index is read in full
+		if i%200 == 0 { // reopen before the index is read in full
 			if s != nil {
 				must.Do(t, s.close())
 			}
@@ -112,6 +112,9 @@ func TestEachHashIsFoundInPartsOfAnIndex(t *testing.T) {
 		o.Hash[31] ^= 1
 		if e, ok := s.Find(o.Hash); ok {
 			t.Fatalf("object %d: what is not there is at %+v", i, e)
+		}
+		if s.whole.Load() != nil {
+			t.Fatalf("%d look-ups have read all %d entries", s.reads.Load(), s.N)
 		}
 	}
 	must.Do(t, s.close())
