@@ -28,36 +28,48 @@ import (
 // chosen.
 func TestRandomSchemaMergesLeaveTablesSound(t *testing.T) {
 	refusals := 0
-	random.Each(t, tier.Rounds(t, 40), func(t *testing.T, seed uint64) {
-		rng := rand.New(rand.NewPCG(seed, 5))
-		r := newDeclaredTable(t)
-		names := []ref.Name{"x", "y", "z"}
-		for _, name := range names {
-			repotest.CheckoutNew(t, r, name)
-		}
-		for range 8 {
-			at := rng.IntN(len(names))
-			repotest.Checkout(t, r, names[at])
-			for range 2 {
-				changeAtRandom(t, r, rng)
-			}
-			if rng.IntN(3) > 0 && mergeOrChoose(t, r, rng, names[(at+1+rng.IntN(2))%len(names)]) {
-				refusals++
-			}
-			must.Do(t, r.Rows(t.Context(), "t", "", func(repo.Row) error { return nil }))
-			s, err := r.Schema(t.Context(), "t", "")
-			must.Do(t, err)
-			row, err := table.AppendRow(nil, s.Fields())
-			must.Do(t, err)
-			if defects := table.FindSchemaDefects(row); len(defects) > 0 {
-				t.Fatalf("the schema has defects: %+v", defects)
-			}
-		}
-		repotest.Verify(t, r)
-	})
+	random.Each(t, tier.Rounds(t, 40), func(t *testing.T, seed uint64) { refusals += playSchemaMerges(t, seed) })
 	if refusals == 0 {
 		t.Error("no merge was refused, so the test proves nothing")
 	}
+}
+
+// The report of a merge with a chosen side repeats the merge without the choice, which here damages a column.
+func TestChoosingASideMergesARenameWithADrop(t *testing.T) {
+	if playSchemaMerges(t, 14618397599768417274) == 0 {
+		t.Error("no side was chosen")
+	}
+}
+
+// playSchemaMerges plays one history, and returns how many of its merges needed a chosen side.
+func playSchemaMerges(t *testing.T, seed uint64) (refusals int) {
+	t.Helper()
+	rng := rand.New(rand.NewPCG(seed, 5))
+	r := newDeclaredTable(t)
+	names := []ref.Name{"x", "y", "z"}
+	for _, name := range names {
+		repotest.CheckoutNew(t, r, name)
+	}
+	for range 8 {
+		at := rng.IntN(len(names))
+		repotest.Checkout(t, r, names[at])
+		for range 2 {
+			changeAtRandom(t, r, rng)
+		}
+		if rng.IntN(3) > 0 && mergeOrChoose(t, r, rng, names[(at+1+rng.IntN(2))%len(names)]) {
+			refusals++
+		}
+		must.Do(t, r.Rows(t.Context(), "t", "", func(repo.Row) error { return nil }))
+		s, err := r.Schema(t.Context(), "t", "")
+		must.Do(t, err)
+		row, err := table.AppendRow(nil, s.Fields())
+		must.Do(t, err)
+		if defects := table.FindSchemaDefects(row); len(defects) > 0 {
+			t.Fatalf("the schema has defects: %+v", defects)
+		}
+	}
+	repotest.Verify(t, r)
+	return refusals
 }
 
 // newDeclaredTable returns a repository of edition 2 with a table t that has declared types and an index.

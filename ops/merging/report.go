@@ -14,6 +14,7 @@ import (
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
 	"aergo/repo/store"
+	"aergo/table"
 )
 
 // report records the merge block in the report.
@@ -140,7 +141,8 @@ func WithoutChoice(ctx context.Context, l *branch.Ledger, w store.Writer, g expl
 	}
 	signer := scratchSigner(g.After.Producer)
 	made, err := merge.Merge(ctx, l, w, plan, merge.Request{Branch: g.After.Branch, Now: g.After.TimeMillis, Signer: signer, IsUnjudged: true})
-	if errors.Is(err, merge.ErrNothing) || errors.Is(err, merge.ErrSchemaConflict) {
+	_, isUnreadable := errors.AsType[*table.SchemaError](err) // how edition 2 joins two changes of a column
+	if errors.Is(err, merge.ErrNothing) || errors.Is(err, merge.ErrSchemaConflict) || isUnreadable {
 		return g.Before, nil
 	}
 	if err != nil {
