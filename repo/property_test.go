@@ -1,6 +1,7 @@
 package repo_test
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -110,17 +111,18 @@ func (h *history) decide() {
 		}
 		_, err = decide(ctx, waiting, "")
 	}
-	if err != nil && !isFlawedMerge(err) {
+	if err != nil && !isRefusedChoice(err) {
 		h.t.Fatal(err)
 	}
 }
 
 // merge merges from into into, and checks that the transactions reported as applied, excluded or dropped add
-// up to the number that the source had and the target lacked.
+// up to the number that the source had and the target lacked. Of those that the source had excluded, the
+// report counts only the ones that are still in conflict.
 func (h *history) merge(into, from ref.Name) {
 	ctx := h.t.Context()
 	source, target := h.block(string(from)), h.block(string(into))
-	had := h.missing(target, source)
+	had, excluded := h.missing(target, source)
 	mode := object.Mode(h.rng.IntN(3))
 	m, err := h.r.Merge(ctx, repo.MergeRequest{Source: string(from), Mode: mode})
 	if err != nil {
@@ -141,10 +143,11 @@ func (h *history) merge(into, from ref.Name) {
 			got--
 		}
 	}
-	if got != had {
+	if got > had || m.Inherited > excluded || had-got > excluded-m.Inherited {
 		h.t.Fatalf("merge accounts for %d of %d transactions: %+v", got, had, m)
 	}
-	if left := h.missing(h.block(string(into)), source); left != 0 {
+	left, _ := h.missing(h.block(string(into)), source)
+	if left != 0 {
 		h.t.Fatalf("%d transactions are missing after the merge", left)
 	}
 	again, err := h.r.Merge(ctx, repo.MergeRequest{Source: string(from)})
@@ -159,6 +162,13 @@ func isFlawedMerge(err error) bool {
 	return err != nil && slices.ContainsFunc(endings, func(ending string) bool { return strings.HasSuffix(err.Error(), ending) })
 }
 
+// isRefusedChoice reports whether err refuses to apply a waiting transaction, since it no longer applies, or
+// the result would be wrong. Unlike a merge, a choice may be refused.
+func isRefusedChoice(err error) bool {
+	return errors.Is(err, repo.ErrConflict) || isFlawedMerge(err) || errors.Is(err, repo.ErrRefused) &&
+		(strings.Contains(err.Error(), "would take back the whole of change") || strings.HasSuffix(err.Error(), "would be left half applied"))
+}
+
 func (h *history) block(rev string) branch.Block {
 	b, err := h.r.Resolve(h.t.Context(), rev)
 	if err != nil {
@@ -167,19 +177,22 @@ func (h *history) block(rev string) branch.Block {
 	return b
 }
 
-func (h *history) missing(target, source branch.Block) uint64 {
-	var n uint64
+// missing counts the transactions that only source has, and those of them that it has excluded.
+func (h *history) missing(target, source branch.Block) (n, excluded uint64) {
 	l := repotest.Chain(h.r)
 	err := branch.EachMissing(h.t.Context(), l.Verdicts(target), l.Verdicts(source), func(e branch.BatchVerdicts) error {
 		for _, run := range e.Runs {
 			n += run.Count
+			if run.Verdict == object.VerdictExcluded {
+				excluded += run.Count
+			}
 		}
 		return nil
 	})
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	return n
+	return n, excluded
 }
 
 func runHistory(t *testing.T, seed uint64, steps, workers int) *history {
@@ -209,4 +222,11 @@ func TestRandomHistoriesVerifyAndIgnoreWorkerCount(t *testing.T) {
 			t.Error("seven workers make other blocks than one")
 		}
 	})
+}
+
+// In these histories a merge leaves dependents waiting, and is repeated at once.
+func TestRepeatedMergeChangesNothing(t *testing.T) {
+	for _, seed := range []uint64{14806422762275018670, 11263150912803565121} {
+		runHistory(t, seed, 60, 1)
+	}
 }

@@ -95,6 +95,8 @@ func (s *shallowTeam) step() {
 	switch isShallow := r.Lacking() != nil; {
 	case errors.Is(err, repo.ErrBeyond) && isShallow, errors.Is(err, repo.ErrRemotePartial) && what == "cross":
 		s.counts[what+" lacks"]++
+		fallthrough
+	case what == "replay" && isRefusedChoice(err):
 		if repotest.Head(s.T, r) != before {
 			s.T.Fatalf("%s: %s has moved the branch, and failed: %v", s.paths[who], what, err)
 		}
