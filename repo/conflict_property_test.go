@@ -12,7 +12,9 @@ import (
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 	"aergo/internal/test/tier"
+	"aergo/merge/hold"
 	"aergo/repo"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/table"
 )
@@ -62,6 +64,9 @@ func compareRandomConflicts(t *testing.T, edition uint64) {
 		repotest.Checkout(t, r, "master")
 		change()
 		m, err := r.Merge(t.Context(), repo.MergeRequest{Source: "feature"})
+		if errors.Is(err, hold.ErrNeedsHolds) && !editions.Of(edition).Holds {
+			continue
+		}
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -106,6 +111,12 @@ func compareConflicts(t *testing.T, r *repo.Repo, edition uint64, block object.H
 				t.Fatalf("%s.%d: no cell: %+v", e.Batch.Short(), x.Index, c)
 			}
 			first := c.Cells[0]
+			if editions.Of(edition).CellMerge && c.IsListed && uint64(first.Op) != x.Op {
+				continue // an open cell of another row lists it too, and the report has that cell
+			}
+			if editions.Of(edition).Holds && !c.IsListed && hasRow(t, r, b.Parent, first) != hasRow(t, r, block, first) {
+				continue // the report has the row from before the merge, and the block the one after it
+			}
 			if first.Reason != x.Reason || uint64(first.Op) != x.Op || x.Field != "" && first.Field != x.Field {
 				t.Errorf("%s.%d: the first cell is %+v, the block says %+v", e.Batch.Short(), x.Index, first, x)
 			}
@@ -114,7 +125,7 @@ func compareConflicts(t *testing.T, r *repo.Repo, edition uint64, block object.H
 			own := slices.ContainsFunc(c.Operations[:first.Op], func(o repo.Operation) bool {
 				return o.Table == first.Table && slices.Equal(o.Key, first.Key)
 			})
-			if v := first.Ours; x.Field != "" && !own {
+			if v := first.Ours; x.Field != "" && !own && !x.Reason.HasWords() {
 				if edition > 1 && !c.IsListed {
 					// A waiting transaction is reported against the target's value before the merge, whereas
 					// the block records the value after it.
@@ -136,6 +147,16 @@ func compareConflicts(t *testing.T, r *repo.Repo, edition uint64, block object.H
 		}
 	}
 	return n
+}
+
+// hasRow reports whether the row of cell x exists at the given block.
+func hasRow(t *testing.T, r *repo.Repo, block object.Hash, x repo.Cell) bool {
+	t.Helper()
+	_, err := r.Get(t.Context(), x.Table, x.Key[0].String(), block.String())
+	if err != nil && !errors.Is(err, repo.ErrNoRow) {
+		t.Fatal(err)
+	}
+	return err == nil
 }
 
 // versionAt returns the value of cell x at the given block.

@@ -4,8 +4,11 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"maps"
+	"slices"
 	"testing"
 
+	"aergo/branch/conflicts"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/tier"
@@ -13,6 +16,7 @@ import (
 	"aergo/merge/hold"
 	"aergo/repo/editions"
 	"aergo/repo/object"
+	"aergo/table/cellmerge"
 )
 
 const usualSteps = 36
@@ -122,18 +126,34 @@ func TestRareHistoriesKeepTheirTotals(t *testing.T) {
 }
 
 // withLastResort is a world in which some merges hold everything, and must then leave the rows as they are.
+// Only a key at which the target lists a rival of a deleted row may come to show that rival, as in any merge.
 type withLastResort struct{ *world }
 
 func (w withLastResort) Actions() []totals.Action {
 	holdEverything := func(person, other int) (bool, error) {
-		before := w.Rows(person).String()
+		before, rivals := w.Rows(person).String(), w.listedRivals(person)
 		hasChanged, err := w.merge(person, other, object.ModeExclude, hold.Policy{KeepsTarget: true, LastResort: "a fault"})
-		if err == nil && w.Rows(person).String() != before {
+		after := w.Rows(person)
+		for _, name := range rivals {
+			delete(after, name)
+		}
+		if err == nil && after.String() != before {
 			err = errors.New("the rows have changed")
 		}
 		return hasChanged, err
 	}
 	return append(w.world.Actions(), totals.Action{Name: "holds all of", NeedsOther: true, Weight: 4, Do: holdEverything})
+}
+
+// listedRivals returns the keys at which a branch shows no row, and lists a rival.
+func (w withLastResort) listedRivals(person int) []string {
+	rows := totals.Rows{}
+	must.Do(w.t, conflicts.EachCell(w.t.Context(), w.State(w.heads[person]), func(row, field string, cell cellmerge.Cell) {
+		if field == cellmerge.Existence && cell.HasRivals() && cell.Shown() == nil {
+			w.addRow(rows, []byte(row), nil)
+		}
+	}))
+	return slices.Collect(maps.Keys(rows))
 }
 
 func TestLastResortChangesNoRow(t *testing.T) {

@@ -105,13 +105,18 @@ func (w *world) fork() totals.World {
 func (w *world) Rows(person int) totals.Rows {
 	rows, prefix := totals.Rows{}, []byte{byte(rowkey.KindRow)}
 	must.Do(w.t, w.State(w.heads[person]).Range(w.t.Context(), prefix, rowkey.PrefixEnd(prefix), func(k, row []byte) error {
-		_, name, tuple, err := rowkey.Split(k)
-		must.Do(w.t, err)
-		components, err := rowkey.Decode(tuple)
-		rows.Add(name, components, table.FieldList(row))
-		return err
+		w.addRow(rows, k, row)
+		return nil
 	}))
 	return rows
+}
+
+func (w *world) addRow(rows totals.Rows, k, row []byte) {
+	_, name, tuple, err := rowkey.Split(k)
+	must.Do(w.t, err)
+	components, err := rowkey.Decode(tuple)
+	must.Do(w.t, err)
+	rows.Add(name, components, table.FieldList(row))
 }
 
 func (w *world) Commit(person int, tx []table.Spec) error {
