@@ -162,11 +162,13 @@ func isFlawedMerge(err error) bool {
 	return err != nil && slices.ContainsFunc(endings, func(ending string) bool { return strings.HasSuffix(err.Error(), ending) })
 }
 
-// isRefusedChoice reports whether err refuses to apply a waiting transaction, since it no longer applies, or
-// the result would be wrong. Unlike a merge, a choice may be refused.
+// isRefusedChoice reports whether err refuses a decision about a transaction, since that no longer applies,
+// or the result would be wrong. Unlike a merge, a choice may be refused.
 func isRefusedChoice(err error) bool {
-	return errors.Is(err, repo.ErrConflict) || isFlawedMerge(err) || errors.Is(err, repo.ErrRefused) &&
-		(strings.Contains(err.Error(), "would take back the whole of change") || strings.HasSuffix(err.Error(), "would be left half applied"))
+	if errors.Is(err, repo.ErrRefused) {
+		return strings.Contains(err.Error(), "would take back the whole") || strings.HasSuffix(err.Error(), "left half applied")
+	}
+	return errors.Is(err, repo.ErrConflict) || isFlawedMerge(err)
 }
 
 func (h *history) block(rev string) branch.Block {

@@ -27,13 +27,10 @@ func (h *history) randomSteps(from, steps int) {
 			if _, err = h.r.ReplayExcluded(ctx, "", ""); errors.Is(err, repo.ErrSeveral) { // the exclusions conflict with each other
 				_, err = h.r.ReplayExcluded(ctx, openExclusions(h.t, h.r)[0].Transaction.String(), "")
 			}
-			if isRefusedChoice(err) {
-				continue
-			}
 		case 2:
 			_, err = h.r.CherryPick(ctx, string(h.branches[h.rng.IntN(len(h.branches))]), "")
 		}
-		if err != nil && !errors.Is(err, repo.ErrNothing) && !errors.Is(err, repo.ErrConflict) {
+		if err != nil && !errors.Is(err, repo.ErrNothing) && !isRefusedChoice(err) {
 			h.t.Fatal(err)
 		}
 	}

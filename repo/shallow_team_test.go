@@ -96,7 +96,7 @@ func (s *shallowTeam) step() {
 	case errors.Is(err, repo.ErrBeyond) && isShallow, errors.Is(err, repo.ErrRemotePartial) && what == "cross":
 		s.counts[what+" lacks"]++
 		fallthrough
-	case what == "replay" && isRefusedChoice(err):
+	case (what == "replay" || what == "drop") && isRefusedChoice(err):
 		if repotest.Head(s.T, r) != before {
 			s.T.Fatalf("%s: %s has moved the branch, and failed: %v", s.paths[who], what, err)
 		}

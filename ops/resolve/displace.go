@@ -183,7 +183,7 @@ func (d *decisionBuilder) runSelection(
 	if stuck, ok := errors.AsType[*cellwise.UndoError](err); ok {
 		name := d.nameOf(ctx, exchange.TxID(stuck.Tx))
 		return nil, hint.With(
-			fmt.Errorf("%w: this choice would take back the whole of change %s, and a rule or a later change needs it", edit.ErrRefused, name),
+			fmt.Errorf("%w: this choice would take back the whole of change %s, which a rule or later change needs", edit.ErrRefused, name),
 			"choose the other side, or first reverse what relies on that change; aergo why "+name+" shows it")
 	}
 	return res, err
