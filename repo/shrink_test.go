@@ -121,11 +121,15 @@ func TestHistoryShrinksByItself(t *testing.T) {
 		served.Daemon = true
 		r := open(t, fs, served)
 		repotest.Commit(t, r, "edit")
-		for _, wantsLess := range []bool{false, true} {
+		for n, wantsLess := range []bool{false, false, false, true} {
+			if !wantsLess {
+				editWideTable(t, r, 100+n)
+				repotest.Commit(t, r, "edit")
+			}
 			_, err := maintenance.JoinPacks(ctx, r.Inside(), maintenance.ManyPacks)
 			must.Do(t, err)
-			if n := folderBytes(t, fs, plumbing.PacksFolder); n < 2<<20 != wantsLess {
-				t.Errorf("the packs have %d bytes", n)
+			if size := folderBytes(t, fs, plumbing.PacksFolder); size < 2<<20 != wantsLess {
+				t.Errorf("after %d calls the packs have %d bytes", n+1, size)
 			}
 		}
 	})

@@ -15,6 +15,8 @@ const (
 	smallPackBytes = 8 << 20
 	// ManyPacks is the number of small packs from which JoinPacks should join them.
 	ManyPacks = 32
+	// calmBytes is how much the packs may grow between two calls of JoinPacks for writes to count as rare.
+	calmBytes = 32 << 10
 )
 
 // JoinPacks merges the small packs into a few large packs, and reports whether it did. The parameter many is
@@ -22,21 +24,22 @@ const (
 // reading all objects has to open each of them. Frames that were stored with fast compression are
 // recompressed more tightly, and the rest are copied as they are. No object is removed.
 //
-// With fewer packs, it sorts those of small commits, but only once no pack has been added between two calls.
-// So a burst of writes does not wait for that.
+// With fewer packs, it sorts those of small commits, but only once little has been written between two calls.
+// Sorting holds the lock, and would stall a steady stream of writes.
 func JoinPacks(ctx context.Context, r *plumbing.Repository, many int) (bool, error) {
 	infos, err := durable.List(r.FS, plumbing.PacksFolder)
 	if err != nil {
 		return false, err
 	}
-	newest := ""
+	newest, total := "", int64(0)
 	for _, info := range infos {
+		total += info.Size()
 		if path.Ext(info.Name()) == ".aergo" && info.Size() < smallPackBytes {
 			many, newest = many-1, max(newest, info.Name())
 		}
 	}
 	watch := plumbing.Shared(r, func(*plumbing.Repository) *packWatch { return &packWatch{} })
-	maySort := watch.hasSettled(newest) && len(infos) > 2 && r.IsDurableWhenSynced()
+	maySort := watch.hasSettled(newest, total) && len(infos) > 2 && r.IsDurableWhenSynced()
 	if many > 0 && !maySort {
 		return false, nil
 	}
@@ -55,20 +58,23 @@ func JoinPacks(ctx context.Context, r *plumbing.Repository, many int) (bool, err
 	return true, r.Store.Join(ctx)
 }
 
-// packWatch remembers the newest small pack between calls of JoinPacks.
+// packWatch remembers the packs between calls of JoinPacks.
 type packWatch struct {
-	mu     sync.Mutex
-	newest string
-	looks  int
+	mu      sync.Mutex
+	total   int64
+	settled string // the newest small pack when hasSettled was last true
 }
 
-// hasSettled reports whether a pack is the newest for the second time.
-func (w *packWatch) hasSettled(newest string) bool {
+// hasSettled reports whether the total size of the packs has hardly grown since the last call. It is true
+// only once for each newest small pack.
+func (w *packWatch) hasSettled(newest string, total int64) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if newest != w.newest {
-		w.newest, w.looks = newest, 0
+	isCalm := total-w.total <= calmBytes
+	w.total = total
+	if !isCalm || newest == w.settled {
+		return false
 	}
-	w.looks++
-	return w.looks == 2
+	w.settled = newest
+	return true
 }
