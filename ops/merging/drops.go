@@ -3,6 +3,7 @@ package merging
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,6 +14,8 @@ import (
 	"aergo/internal/hint"
 	"aergo/merge/hold"
 	"aergo/ops/edit"
+	"aergo/ops/explain"
+	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -31,6 +34,7 @@ func (v *Review) checkDrops(ctx context.Context) error {
 	sides := [...]branch.Block{m.plan.Target, m.plan.Source}
 	for i, side := range sides {
 		d := dropChecker{own: l.State(side), other: l.State(sides[1-i]), merged: l.State(v.After), mode: m.Mode}
+		d.ledger, d.ownVerdicts, d.otherVerdicts = l, l.Verdicts(side), l.Verdicts(sides[1-i])
 		for _, b := range m.plan.Bases {
 			d.bases = append(d.bases, l.State(b))
 		}
@@ -46,12 +50,26 @@ type dropChecker struct {
 	own, other, merged state.Tree
 	bases              []state.Tree
 	mode               object.Mode
+
+	ledger                     *branch.Ledger
+	ownVerdicts, otherVerdicts branch.VerdictTree
 }
 
-// A mergedTable is the schema of a table on that side, on the other side, and after the merge.
+// A mergedTable is the schema of a table on that side, on the other side, after the merge, and in its bases.
 type mergedTable struct {
 	id              string
 	old, other, now openSchema
+	bases           []openSchema
+}
+
+// lagsBehind reports whether that side lacks a column or its drop although a base has it, as it does while
+// the change waits there.
+func (t mergedTable) lagsBehind(field string) bool {
+	_, isDefined := t.old.Column(field)
+	return slices.ContainsFunc(t.bases, func(base openSchema) bool {
+		_, wasDefined := base.Column(field)
+		return wasDefined && (!isDefined || base.hasLost(field))
+	})
 }
 
 // An openSchema is a schema with its open cells.
@@ -96,7 +114,14 @@ func (d dropChecker) check(ctx context.Context) error {
 			return err
 		}
 		_, id, _, _ := rowkey.Split(k)
-		t := mergedTable{id, old, other, now}
+		t := mergedTable{id: id, old: old, other: other, now: now}
+		for _, tree := range d.bases {
+			base, err := readOpenSchema(ctx, tree, k)
+			if err != nil {
+				return err
+			}
+			t.bases = append(t.bases, base)
+		}
 		return cmp.Or(d.checkRows(ctx, t), d.checkColumns(ctx, t), d.checkReferences(ctx, t))
 	})
 }
@@ -115,15 +140,22 @@ func (d dropChecker) checkRows(ctx context.Context, t mergedTable) error {
 }
 
 func (d dropChecker) checkColumns(ctx context.Context, t mergedTable) error {
-	for _, field := range t.old.ColumnIDs() {
+	for _, field := range t.now.ColumnIDs() {
 		if t.old.hasLost(field) || !t.now.hasLost(field) || d.mayDiscard(t, field) {
 			continue
 		}
-		was, _ := t.old.Column(field)
-		if !t.other.hasLost(field) { // the drop of its table waits, and so does what has kept the column
+		was, isDefined := t.old.Column(field)
+		if isDefined && !t.other.hasLost(field) { // the drop of its table waits, and so does what has kept the column
 			return t.refuse("would lose column "+was.Name+", which neither side has given up", table.DroppedPart.Field(field))
 		}
-		hasValue, err := d.hasUnseenValue(ctx, t.id, field, t.old.open[table.DroppedPart.Field(field)] != nil)
+		var hasValue bool
+		var err error
+		if isDefined {
+			hasValue, err = d.hasUnseenValue(ctx, t.id, field, t.old.open[table.DroppedPart.Field(field)] != nil)
+		}
+		if err == nil && !hasValue && t.lagsBehind(field) {
+			hasValue, err = d.hasUnseenWrite(ctx, t.id, field)
+		}
 		if err != nil {
 			return err
 		}
@@ -209,6 +241,47 @@ func (d dropChecker) hasUnseenValue(ctx context.Context, tableID, field string, 
 		}
 	}
 	return false, nil
+}
+
+// hasUnseenWrite reports whether a field has a value from a transaction that the other side does not know.
+// The edition looks for these only if the drop is newer than the bases.
+func (d dropChecker) hasUnseenWrite(ctx context.Context, tableID, field string) (bool, error) {
+	check := func(op *table.Op) error {
+		v := op.ValueOf(field)
+		if op.Table != tableID || op.Code == table.Define || value.Absent(v) || value.KindOf(v) == value.KindNull {
+			return nil
+		}
+		row, err := conflicts.Row(ctx, d.merged, string(op.Key))
+		if err == nil && (op.Code.IsDelta() || row.Cell(field).Has(v)) {
+			return errStop
+		}
+		return err
+	}
+	err := branch.EachMissing(ctx, d.otherVerdicts, d.ownVerdicts, func(e branch.BatchVerdicts) error {
+		return eachAppliedOperation(ctx, d.ledger, e, check)
+	})
+	return errors.Is(err, errStop), plumbing.Ignore(err, errStop)
+}
+
+// eachAppliedOperation calls fn for the operations of the applied transactions in e.
+func eachAppliedOperation(ctx context.Context, l *branch.Ledger, e branch.BatchVerdicts, fn func(*table.Op) error) error {
+	batch, err := l.Batch(ctx, e.Batch)
+	if err != nil {
+		return err
+	}
+	reader := explain.NewOperationReader(l)
+	for _, run := range e.Runs {
+		for i := run.First; run.Verdict.Applied() && i < run.First+run.Count; i++ {
+			ops, _, err := reader.Read(ctx, batch, i)
+			for j := 0; err == nil && j < len(ops); j++ {
+				err = fn(&ops[j])
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // checkReplayedDrops fails if a waiting drop has left rows in its table, which its author has not seen.
