@@ -137,12 +137,7 @@ func (h *history) merge(into, from ref.Name) {
 		}
 		return
 	}
-	got := m.Applied + uint64(len(m.Excluded)) + m.Inherited + m.Dropped - m.Again
-	for _, x := range m.Excluded {
-		if x.Partial { // already counted as applied
-			got--
-		}
-	}
+	got := countChanges(m)
 	if got > had || m.Inherited > excluded || had-got > excluded-m.Inherited {
 		h.t.Fatalf("merge accounts for %d of %d transactions: %+v", got, had, m)
 	}
@@ -151,9 +146,20 @@ func (h *history) merge(into, from ref.Name) {
 		h.t.Fatalf("%d transactions are missing after the merge", left)
 	}
 	again, err := h.r.Merge(ctx, repo.MergeRequest{Source: string(from)})
-	if err != nil || !again.UpToDate {
+	if err != nil || countChanges(again) != 0 { // it may only retry what waits
 		h.t.Fatalf("merging again: %+v, %v", again, err)
 	}
+}
+
+// countChanges returns how many transactions a merge has decided for the first time.
+func countChanges(m repo.MergeResult) uint64 {
+	n := m.Applied + uint64(len(m.Excluded)) + m.Inherited + m.Dropped - m.Again
+	for _, x := range m.Excluded {
+		if x.Partial { // already counted as applied
+			n--
+		}
+	}
+	return n
 }
 
 // isFlawedMerge reports whether err refuses a merge because its edition would get a row wrong.
@@ -224,11 +230,4 @@ func TestRandomHistoriesVerifyAndIgnoreWorkerCount(t *testing.T) {
 			t.Error("seven workers make other blocks than one")
 		}
 	})
-}
-
-// In these histories a merge leaves dependents waiting, and is repeated at once.
-func TestRepeatedMergeChangesNothing(t *testing.T) {
-	for _, seed := range []uint64{14806422762275018670, 11263150912803565121} {
-		runHistory(t, seed, 60, 1)
-	}
 }

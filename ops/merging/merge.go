@@ -181,7 +181,7 @@ func (m *job) repeatsLastMerge() bool {
 	if m.choosesSide() || head.Absorbed != m.plan.Source.ID || head.Branch != m.target.ID {
 		return false
 	}
-	lasting := []object.Reason{object.ReasonOurs, object.ReasonSuperseded, object.ReasonInherited, object.ReasonDependent}
+	lasting := []object.Reason{object.ReasonOurs, object.ReasonSuperseded, object.ReasonInherited}
 	mayPass := func(x exchange.Exclusion) bool { return !x.Reason.Conflict() && !slices.Contains(lasting, x.Reason) }
 	edition, err := branch.EditionOf(head)
 	return err == nil && edition == m.ledger.Edition && !slices.ContainsFunc(m.out.Overruled, mayPass)
