@@ -49,7 +49,7 @@ func TestDropsBesideEarlierConflicts(t *testing.T) {
 		1261760610569560457, 1261760610569560559, 13601281415440342720, 13601281415440342772, 13601281415440342896, 13601281415440342960,
 		13601281415440343027, 13601281415440343145, 13601281415440343167, 13601281415440343199, 13601281415440343202, 13452832504198955114,
 		1226111452809481199, 8801261, 8801492, 8801994, 8802295, 14433724150802898502,
-		14284162478056032147, 14356308974183207000,
+		14284162478056032147, 14356308974183207000, 7141724192576840801, 7141724192576841200,
 	} {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { playSchemaHistory(t, seed, map[string]bool{}) })
 	}
@@ -336,7 +336,11 @@ func (h *schemaHistory) listValues() (out, dropped map[string]bool) {
 	}
 
 	for _, c := range h.openCells() {
+		claims := c.Others
 		for _, claim := range c.Others {
+			claims = slices.Concat(claims, claim.Dependents)
+		}
+		for _, claim := range claims {
 			for _, op := range claim.Operations {
 				for _, f := range op.Fields {
 					add(f.Enc)

@@ -3,7 +3,6 @@ package merging
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -15,7 +14,6 @@ import (
 	"aergo/merge/hold"
 	"aergo/ops/edit"
 	"aergo/ops/explain"
-	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -153,8 +151,8 @@ func (d dropChecker) checkColumns(ctx context.Context, t mergedTable) error {
 		if isDefined {
 			hasValue, err = d.hasUnseenValue(ctx, t.id, field, t.old.open[table.DroppedPart.Field(field)] != nil)
 		}
-		if err == nil && !hasValue && t.lagsBehind(field) {
-			hasValue, err = d.hasUnseenWrite(ctx, t.id, field)
+		if err == nil && !hasValue {
+			hasValue, err = d.hasUnseenWrite(ctx, t, field)
 		}
 		if err != nil {
 			return err
@@ -243,45 +241,67 @@ func (d dropChecker) hasUnseenValue(ctx context.Context, tableID, field string, 
 	return false, nil
 }
 
-// hasUnseenWrite reports whether a field has a value from a transaction that the other side does not know.
-// The edition looks for these only if the drop is newer than the bases.
-func (d dropChecker) hasUnseenWrite(ctx context.Context, tableID, field string) (bool, error) {
-	check := func(op *table.Op) error {
-		v := op.ValueOf(field)
-		if op.Table != tableID || op.Code == table.Define || value.Absent(v) || value.KindOf(v) == value.KindNull {
-			return nil
-		}
-		row, err := conflicts.Row(ctx, d.merged, string(op.Key))
-		if err == nil && (op.Code.IsDelta() || row.Cell(field).Has(v)) {
-			return errStop
-		}
-		return err
+// hasUnseenWrite reports whether a field has a value from a transaction that the other side has not applied.
+// The edition looks for these only if both they and the drop are newer than the bases, and a change that has
+// waited is older.
+func (d dropChecker) hasUnseenWrite(ctx context.Context, t mergedTable, field string) (bool, error) {
+	txs, err := d.listUnseen(ctx, t.lagsBehind(field))
+	if err != nil {
+		return false, err
 	}
-	err := branch.EachMissing(ctx, d.otherVerdicts, d.ownVerdicts, func(e branch.BatchVerdicts) error {
-		return eachAppliedOperation(ctx, d.ledger, e, check)
-	})
-	return errors.Is(err, errStop), plumbing.Ignore(err, errStop)
+	reader := explain.NewOperationReader(d.ledger)
+	for _, tx := range txs {
+		batch, err := d.ledger.Batch(ctx, tx.Batch)
+		if err != nil {
+			return false, err
+		}
+		ops, _, err := reader.Read(ctx, batch, tx.Index)
+		if err != nil {
+			return false, err
+		}
+		for _, op := range ops {
+			v := op.ValueOf(field)
+			if op.Table != t.id || op.Code == table.Define || value.Absent(v) || value.KindOf(v) == value.KindNull {
+				continue
+			}
+			row, err := conflicts.Row(ctx, d.merged, string(op.Key))
+			if err != nil {
+				return false, err
+			}
+			if row.Cell(field).Has(v) || op.Code.IsDelta() && row.Cell(field).Shown() != nil {
+				return true, nil
+			}
+		}
+	}
+	return false, nil
 }
 
-// eachAppliedOperation calls fn for the operations of the applied transactions in e.
-func eachAppliedOperation(ctx context.Context, l *branch.Ledger, e branch.BatchVerdicts, fn func(*table.Op) error) error {
-	batch, err := l.Batch(ctx, e.Batch)
-	if err != nil {
-		return err
+// listUnseen returns the transactions that wait on the other side and not after the merge. If withNew is set,
+// it adds those that only this side knows.
+func (d dropChecker) listUnseen(ctx context.Context, withNew bool) ([]cellmerge.Tx, error) {
+	before, errOther := conflicts.Statuses(ctx, d.other)
+	after, errMerged := conflicts.Statuses(ctx, d.merged)
+	if err := cmp.Or(errOther, errMerged); err != nil {
+		return nil, err
 	}
-	reader := explain.NewOperationReader(l)
-	for _, run := range e.Runs {
-		for i := run.First; run.Verdict.Applied() && i < run.First+run.Count; i++ {
-			ops, _, err := reader.Read(ctx, batch, i)
-			for j := 0; err == nil && j < len(ops); j++ {
-				err = fn(&ops[j])
-			}
-			if err != nil {
-				return err
+	txs := slices.SortedFunc(maps.Keys(before), cellmerge.Tx.Compare)
+	txs = slices.DeleteFunc(txs, func(tx cellmerge.Tx) bool { return !before[tx].Waits() || after[tx].IsAbsent })
+	if !withNew {
+		return txs, nil
+	}
+
+	err := branch.EachMissing(ctx, d.otherVerdicts, d.ownVerdicts, func(e branch.BatchVerdicts) error {
+		for _, run := range e.Runs {
+			for i := range run.Count {
+				tx := cellmerge.Tx{Batch: e.Batch, Index: run.First + i}
+				if run.Verdict != object.VerdictDropped && !after[tx].IsAbsent {
+					txs = append(txs, tx)
+				}
 			}
 		}
-	}
-	return nil
+		return nil
+	})
+	return txs, err
 }
 
 // checkReplayedDrops fails if a waiting drop has left rows in its table, which its author has not seen.
