@@ -60,14 +60,11 @@ type mergedTable struct {
 	bases           []openSchema
 }
 
-// lagsBehind reports whether that side lacks a column or its drop although a base has it, as it does while
-// the change waits there.
+// lagsBehind reports whether that side lacks a column, or its drop although a base has that. It does while
+// such a change waits there, or after it was discarded.
 func (t mergedTable) lagsBehind(field string) bool {
 	_, isDefined := t.old.Column(field)
-	return slices.ContainsFunc(t.bases, func(base openSchema) bool {
-		_, wasDefined := base.Column(field)
-		return wasDefined && (!isDefined || base.hasLost(field))
-	})
+	return !isDefined || slices.ContainsFunc(t.bases, func(base openSchema) bool { return base.hasLost(field) })
 }
 
 // An openSchema is a schema with its open cells.
@@ -85,6 +82,20 @@ func readOpenSchema(ctx context.Context, tree state.Tree, k []byte) (openSchema,
 func (s openSchema) hasLost(field string) bool {
 	c, _ := s.Column(field)
 	return c.Dropped && s.open[table.DroppedPart.Field(field)] == nil
+}
+
+// lostColumns returns the columns for which hasLost is true. Some may lack a definition, if that waits or was
+// discarded.
+func (s openSchema) lostColumns() []string {
+	ids := s.ColumnIDs()
+	for field := range s.StoredSchema {
+		part, id, ok := table.SplitPartField(field)
+		if ok && part == table.DroppedPart {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	return slices.DeleteFunc(slices.Compact(ids), func(id string) bool { return !s.hasLost(id) })
 }
 
 // isSettled reports whether a column and its table exist, and no conflict can drop them.
@@ -138,19 +149,15 @@ func (d dropChecker) checkRows(ctx context.Context, t mergedTable) error {
 }
 
 func (d dropChecker) checkColumns(ctx context.Context, t mergedTable) error {
-	for _, field := range t.now.ColumnIDs() {
-		if t.old.hasLost(field) || !t.now.hasLost(field) || d.mayDiscard(t, field) {
+	for _, field := range t.now.lostColumns() {
+		if t.old.hasLost(field) || d.mayDiscard(t, field) {
 			continue
 		}
 		was, isDefined := t.old.Column(field)
 		if isDefined && !t.other.hasLost(field) { // the drop of its table waits, and so does what has kept the column
 			return t.refuse("would lose column "+was.Name+", which neither side has given up", table.DroppedPart.Field(field))
 		}
-		var hasValue bool
-		var err error
-		if isDefined {
-			hasValue, err = d.hasUnseenValue(ctx, t.id, field, t.old.open[table.DroppedPart.Field(field)] != nil)
-		}
+		hasValue, err := d.hasUnseenValue(ctx, t.id, field, t.old.open[table.DroppedPart.Field(field)] != nil)
 		if err == nil && !hasValue {
 			hasValue, err = d.hasUnseenWrite(ctx, t, field)
 		}
