@@ -113,26 +113,48 @@ func (t mergedTable) refuse(reason, field string, rows ...string) error {
 	return hold.Blame(fmt.Errorf("merge: %w: %s", edit.ErrConflict, words), fault)
 }
 
+// check checks the tables whose schemas differ between the sides. If this side has conflicts, it also checks
+// the dropped columns of the others: both sides may show a drop that only this one still disputes.
 func (d dropChecker) check(ctx context.Context) error {
 	schemas := state.Span{From: []byte{byte(rowkey.KindSchema)}, To: []byte{byte(rowkey.KindSchema) + 1}}
-	return state.DiffWithin(ctx, d.own, d.other, schemas, func(k, _, _ []byte) error {
-		old, errOld := readOpenSchema(ctx, d.own, k)
-		other, errOther := readOpenSchema(ctx, d.other, k)
-		now, errNow := readOpenSchema(ctx, d.merged, k)
-		if err := cmp.Or(errOld, errOther, errNow); err != nil {
+	hasConflicts, err := conflicts.AnyOpen(ctx, d.own)
+	if err != nil {
+		return err
+	}
+	err = state.DiffWithin(ctx, d.own, d.other, schemas, func(k, _, _ []byte) error {
+		t, err := d.readTable(ctx, k)
+		if err != nil {
 			return err
-		}
-		_, id, _, _ := rowkey.Split(k)
-		t := mergedTable{id: id, old: old, other: other, now: now}
-		for _, tree := range d.bases {
-			base, err := readOpenSchema(ctx, tree, k)
-			if err != nil {
-				return err
-			}
-			t.bases = append(t.bases, base)
 		}
 		return cmp.Or(d.checkRows(ctx, t), d.checkColumns(ctx, t), d.checkReferences(ctx, t))
 	})
+	if err != nil || !hasConflicts {
+		return err
+	}
+	return d.own.Range(ctx, schemas.From, schemas.To, func(k, row []byte) error {
+		shown := openSchema{StoredSchema: table.ReadStoredSchema(row)}
+		if len(shown.lostColumns()) == 0 {
+			return nil
+		}
+		t, err := d.readTable(ctx, k)
+		if err != nil {
+			return err
+		}
+		return d.checkColumns(ctx, t)
+	})
+}
+
+func (d dropChecker) readTable(ctx context.Context, k []byte) (mergedTable, error) {
+	var all []openSchema
+	for _, tree := range append([]state.Tree{d.own, d.other, d.merged}, d.bases...) {
+		s, err := readOpenSchema(ctx, tree, k)
+		if err != nil {
+			return mergedTable{}, err
+		}
+		all = append(all, s)
+	}
+	_, id, _, _ := rowkey.Split(k)
+	return mergedTable{id: id, old: all[0], other: all[1], now: all[2], bases: all[3:]}, nil
 }
 
 func (d dropChecker) checkRows(ctx context.Context, t mergedTable) error {
