@@ -2,6 +2,7 @@ package cli
 
 import (
 	"os"
+	"regexp"
 	"runtime/debug"
 	"strings"
 	"testing"
@@ -32,7 +33,8 @@ func TestVersionsAreNumbers(t *testing.T) {
 
 func TestTheNextVersionIsDocumented(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/operating/upgrading.md")
-	if row := "| " + strings.TrimSuffix(nextVersion, ".0") + " | in development |"; err != nil || !strings.Contains(string(page), row) {
+	row := regexp.MustCompile(`\| ` + strings.TrimSuffix(nextVersion, ".0") + ` \| (in development|this release) \|`)
+	if err != nil || !row.Match(page) {
 		t.Errorf("docs/operating/upgrading.md has no row %s: %v", row, err)
 	}
 }
