@@ -41,7 +41,8 @@ func TestHistoriesOfReverts(t *testing.T) {
 	eachSeed(t, histories.For(t), playReverts)
 }
 
-// In these histories a merge gives up or revives a revert, on which later reverts and restorations were built.
+// In these histories a merge gives up or revives a revert, on which later reverts and restorations were
+// built.
 func TestCountedRevertsHoldNothingBack(t *testing.T) {
 	for _, seed := range []uint64{12548788666308755300, 14766213652648663903, 14766213652648663906, 14766213652648664096} {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { playReverts(t, seed) })
