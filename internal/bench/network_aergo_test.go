@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -325,6 +326,8 @@ func (c *clusterClient) Submit(ctx context.Context, rows []networkRow) error {
 	switch {
 	case errors.Is(err, repo.ErrFull), errors.Is(err, transfer.ErrBusy):
 		return errors.Join(errBusy, err)
+	case err != nil && strings.Contains(err.Error(), "the commit that it was signed on"):
+		return errors.Join(errBusy, err) // this validator is a block behind the one whose head the client knows
 	case err != nil:
 		return err
 	case len(out.Exclusions()) > 0:
