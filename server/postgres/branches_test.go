@@ -3,7 +3,6 @@ package postgres
 import (
 	"testing"
 
-	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 )
 
@@ -27,8 +26,7 @@ func TestNewBranchLeavesRowsToTheirClients(t *testing.T) {
 		client := w.connect(c.database)
 		client.run("INSERT INTO accounts VALUES (3, 'Cy', 1)")
 		if c.leaves {
-			must.Do(t, client.Close(t.Context()))
-			must.Become(t, "the client has left", func() bool { return w.server.Connections() == 0 })
+			client.leave()
 		}
 		repotest.CheckoutNew(t, w.repo, "trial")
 		w.connect("shop:master").check("SELECT count(*) FROM accounts", c.want)

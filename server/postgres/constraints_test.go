@@ -25,20 +25,20 @@ import (
 func (w *world) sql(scripts ...string) {
 	w.t.Helper()
 	c := w.connect("shop")
-	defer c.Close(w.t.Context())
+	defer c.leave()
 	c.do(scripts...)
 }
 
 func (w *world) query(script string) string {
 	c := w.connect("shop")
-	defer c.Close(w.t.Context())
+	defer c.leave()
 	return c.query(script)
 }
 
 func (w *world) want(pairs ...string) {
 	w.t.Helper()
 	c := w.connect("shop")
-	defer c.Close(w.t.Context())
+	defer c.leave()
 	c.check(pairs...)
 }
 

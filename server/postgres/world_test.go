@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"strings"
 	"sync"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgproto3"
 
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
@@ -137,6 +139,18 @@ func (w *world) connect(database string) *client {
 	c, err := w.dial(func(c *pgx.ConnConfig) { c.Database = database })
 	must.Do(w.t, err)
 	return c
+}
+
+// leave disconnects, and waits until the server has ended the session. Close does not wait, so the session
+// might still hold its locks, or keep the uncommitted changes on its branch.
+func (c *client) leave() {
+	c.t.Helper()
+	conn := c.PgConn()
+	conn.Frontend().Send(&pgproto3.Terminate{})
+	must.Do(c.t, conn.Frontend().Flush())
+	_, err := io.Copy(io.Discard, conn.Conn()) // the server closes the socket last
+	must.Do(c.t, err)
+	_ = c.Close(c.t.Context())
 }
 
 // code returns the SQLSTATE of err, its message if it has no SQLSTATE, or "" if err is nil.
