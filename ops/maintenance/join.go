@@ -66,11 +66,11 @@ type packWatch struct {
 }
 
 // hasSettled reports whether the total size of the packs has hardly grown since the last call. It is true
-// only once for each newest small pack.
+// only once for each newest small pack. If a join has shrunk the packs, their size tells nothing about writes.
 func (w *packWatch) hasSettled(newest string, total int64) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	isCalm := total-w.total <= calmBytes
+	isCalm := w.total <= total && total <= w.total+calmBytes
 	w.total = total
 	if !isCalm || newest == w.settled {
 		return false
