@@ -74,6 +74,22 @@ func admitToSharedFolder(ctx context.Context, r *plumbing.Repository, to ref.Nam
 	return r, nil
 }
 
+// CheckKeyIsCurrent fails if the Directory of a remote has revoked or replaced k. A key that it has never
+// known passes.
+func CheckKeyIsCurrent(d *directory.Directory, k directory.Key) error {
+	record, isKnown := d.Record(k)
+	if !isKnown || record.State == directory.Current {
+		return nil
+	}
+	err := fmt.Errorf("%w: your key is %s on the remote", plumbing.ErrNotPermitted, record.State)
+	if record.Identity == d.Owner.Name {
+		return hint.With(err,
+			"choose the identity that has the new key with AERGO_IDENTITY; aergo directory show --of origin lists the current keys")
+	}
+	return hint.With(err,
+		fmt.Sprintf("%s can register a new key for you: aergo directory rotate %s --key KEY --of origin", d.Owner.Name, record.Identity))
+}
+
 // pushDeniedError explains why d refuses a push, with a hint for the command that its owner can run.
 func pushDeniedError(d *directory.Directory, k directory.Key, cause error) error {
 	owner := d.Owner.Name
@@ -84,16 +100,8 @@ func pushDeniedError(d *directory.Directory, k directory.Key, cause error) error
 			problem.Mark(fmt.Errorf("%w: %s has not given this computer access", plumbing.ErrNotPermitted, owner), ErrStranger),
 			"ask for it with aergo invite --request, and tell "+owner+" the code that it prints",
 		)
-	case record.State != directory.Current && record.Identity == owner:
-		return hint.With(
-			fmt.Errorf("%w: your key is %s on the remote", plumbing.ErrNotPermitted, record.State),
-			"choose the identity that has the new key with AERGO_IDENTITY; aergo directory show --of origin lists the current keys",
-		)
 	case record.State != directory.Current:
-		return hint.With(
-			fmt.Errorf("%w: your key is %s on the remote", plumbing.ErrNotPermitted, record.State),
-			fmt.Sprintf("%s can register a new key for you: aergo directory rotate %s --key KEY --of origin", owner, record.Identity),
-		)
+		return CheckKeyIsCurrent(d, k)
 	case errors.Is(cause, plumbing.ErrNoRepository): // a user who can read the folder already knows that it exists
 		cause = fmt.Errorf("%w: %s no longer has access", plumbing.ErrNotPermitted, record.Identity)
 	}

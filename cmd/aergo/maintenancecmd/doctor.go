@@ -13,10 +13,13 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ledgers"
+	"aergo/cmd/aergo/places"
 	"aergo/cmd/aergo/ui"
 	"aergo/ops/admin"
 	"aergo/ops/blobstore"
 	"aergo/ops/plumbing"
+	"aergo/ops/remote"
+	"aergo/ops/sharing"
 	"aergo/repo"
 	"aergo/repo/durable"
 )
@@ -28,7 +31,7 @@ type FindingJSON struct {
 	What  string `json:"what,omitempty"` // the problem
 	Hint  string `json:"hint,omitempty"` // how to fix the problem
 
-	Warnings []string `json:"warnings,omitempty"` // warnings about a network or a link
+	Warnings []string `json:"warnings,omitempty"` // warnings about the origin, a network or a link
 }
 
 // Doctor returns the command aergo doctor.
@@ -37,9 +40,9 @@ func (a Commands) Doctor() *cobra.Command {
 		Use:   "doctor",
 		Short: "Diagnose problems and suggest fixes",
 		Long: `Check for problems that keep commands from working: your key, the repository's
-folder and its permissions, the stored data, the links to other ledgers and, on
-a node, the network. Nothing is changed. Exit with 1 if there is a problem. A
-stuck link is only a warning.`,
+folder and its permissions, the stored data, the origin, the links to other
+ledgers and, on a node, the network. Nothing is changed. Exit with 1 if there is
+a problem. A problem at the origin and a stuck link are only warnings.`,
 		Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error { return a.doctor(c.Context()) },
 	}
@@ -71,9 +74,11 @@ func (a Commands) doctor(ctx context.Context) error {
 			return err
 		}
 	}
-	if f, isNode := a.checkNetwork(ctx); isNode {
-		if err := report(f); err != nil {
-			return err
+	for _, check := range [...]func(context.Context) (FindingJSON, bool){a.checkOrigin, a.checkNetwork} {
+		if f, applies := check(ctx); applies {
+			if err := report(f); err != nil {
+				return err
+			}
 		}
 	}
 	for _, f := range a.checkLinks(ctx) {
@@ -110,6 +115,33 @@ func (a Commands) printFinding(f FindingJSON) error {
 		lines = append(lines, f.Hint)
 	}
 	return a.UI.Result(f, "%s\n", strings.Join(lines, "\n       "))
+}
+
+// checkOrigin warns if the origin cannot be reached, or no longer accepts the user's key. Neither keeps a
+// clone from working.
+func (a Commands) checkOrigin(ctx context.Context) (f FindingJSON, hasOrigin bool) {
+	const name = "the origin"
+
+	err := a.WithFolder(ctx, func(r *repo.Repo) error {
+		in := r.Inside()
+		_, hasOrigin = in.Config().Remotes[remote.DefaultName]
+		if !hasOrigin {
+			return nil
+		}
+		people, err := sharing.Open(ctx, in, remote.DefaultName)
+		if err != nil {
+			return places.HintMoved(remote.DefaultName, err)
+		}
+		if user, err := in.Signer(ctx, in.Opts.Identity); err == nil { // checkKey reports the error
+			return errors.Join(people.CheckKeyIsCurrent(user.Identity.Key), people.Close())
+		}
+		return people.Close()
+	})
+	f = findingOf(ctx, name, err)
+	if !f.Sound {
+		f = FindingJSON{Check: name, Sound: true, Hint: ui.Clean(f.Hint), Warnings: []string{ui.Clean(f.What)}}
+	}
+	return f, hasOrigin
 }
 
 // checkNetwork reports on the health of the network, if the repository belongs to a network's node.

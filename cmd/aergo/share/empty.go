@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"aergo/branch"
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/places"
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
 	"aergo/net/rpc"
@@ -39,7 +39,7 @@ func (a Commands) PushToEmpty(ctx context.Context, req repo.PushRequest, failure
 		}
 		// A remote that had branches is not new, but perhaps on a disk that is not mounted.
 		if known, err := r.Inside().Refs.RemoteBranches(ctx, to.Remote); err != nil || len(known) > 0 {
-			return cmp.Or(err, hintMoved(to.Remote, failure))
+			return cmp.Or(err, places.HintMoved(to.Remote, failure))
 		}
 		to.Branches = []ref.Name{b.Name}
 		if err := a.fill(ctx, r, to, failure); err != nil {
@@ -51,15 +51,6 @@ func (a Commands) PushToEmpty(ctx context.Context, req repo.PushRequest, failure
 		return nil
 	})
 	return out, err
-}
-
-// hintMoved explains a push to a remote that had a repository, and has none at its address.
-func hintMoved(name ref.Name, failure error) error {
-	if !errors.Is(failure, repo.ErrNoRepository) {
-		return failure
-	}
-	return cli.WithDefaultHint(fmt.Sprintf("if it has moved, run aergo remote set-url %s REPOSITORY; if it is lost, "+
-		"run aergo backup restore BACKUP ADDRESS; to start anew at this address, run aergo remote rm %[1]s, add it again, and push", name), failure)
 }
 
 // fill copies a branch to an empty remote, or returns failure if that is not empty.

@@ -68,8 +68,8 @@ func (a Commands) removePerson(remote *string) *cobra.Command {
 		Aliases: []string{"rm"},
 		Short:   "Revoke a person's key",
 		Long: `Revoke a person's key. Their earlier pushes stay, but nothing new that the key
-signs is accepted. They can still read or damage the folder as long as they are
-in its Unix group.`,
+signs is accepted: each branch gets an empty commit that marks the point. They
+can still read or damage the folder as long as they are in its Unix group.`,
 		Args: cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			done := "Revoked the key of " + args[0] + ", who can read the folder until they leave its Unix group"
