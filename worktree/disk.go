@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path"
@@ -12,6 +13,7 @@ import (
 
 	"aergo/internal/atomicfile"
 	"aergo/internal/hint"
+	"aergo/internal/parallel"
 	"aergo/internal/problem"
 )
 
@@ -105,25 +107,52 @@ func (t *Tree) read(name string) ([]byte, error) {
 	}
 	var data []byte
 	err = atomicfile.Retry(name, func() error {
-		data, err = in.ReadFile(base)
+		f, err := in.Open(base)
+		if err != nil {
+			return err
+		}
+		defer f.Close()
+		data, err = parallel.ReadFile(f)
 		return err
 	})
 	return data, err
 }
 
+// hasBytes reports whether a file can be read and equals data. It allocates no copy of the file.
+func (t *Tree) hasBytes(name string, data []byte) bool {
+	in, base, err := t.folder(name)
+	if err != nil {
+		return false
+	}
+	f, err := in.Open(base)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+
+	buf := make([]byte, 256<<10)
+	for {
+		n, err := f.Read(buf)
+		rest, isSame := bytes.CutPrefix(data, buf[:n])
+		if err != nil || !isSame {
+			return errors.Is(err, io.EOF) && len(data) == 0
+		}
+		data = rest
+	}
+}
+
 // writeFile writes a working file atomically. It fails with ErrOpen if a spreadsheet has the file open, and
 // also fails if the file has changed since it was read.
 func (t *Tree) writeFile(name string, data []byte) error {
+	return t.writeFileAfter(name, data, func() error { return nil })
+}
+
+// writeFileAfter is like writeFile, but the new bytes appear only once first has succeeded. They go to the
+// disk while it runs.
+func (t *Tree) writeFileAfter(name string, data []byte, first func() error) error {
 	if err := t.checkClosed(name); err != nil {
 		return err
 	}
-	if then, wasRead := t.readStamps[pathOf(name)]; wasRead {
-		if now, _ := t.stamp(name); now != then {
-			return hint.With(errors.New("another program is saving the file"),
-				"wait until it is saved, and run the command again")
-		}
-	}
-	delete(t.readStamps, pathOf(name))
 	in, base, err := t.folder(name)
 	if err != nil {
 		return err
@@ -131,11 +160,28 @@ func (t *Tree) writeFile(name string, data []byte) error {
 	if err := in.MkdirAll(path.Dir(base), 0o755); err != nil { // the user may have deleted the folder too
 		return err
 	}
-	err = t.replaceFile(in, base, data)
+	err = t.replaceFile(in, base, data, func() error {
+		if err := first(); err != nil {
+			return err
+		}
+		return t.checkUnchanged(name)
+	})
 	if errors.Is(err, problem.ErrInUse) {
 		return &openError{}
 	}
 	return err
+}
+
+// checkUnchanged fails if a file that is about to be replaced has changed since it was read.
+func (t *Tree) checkUnchanged(name string) error {
+	if then, wasRead := t.readStamps[pathOf(name)]; wasRead {
+		if now, _ := t.stamp(name); now != then {
+			return hint.With(errors.New("another program is saving the file"),
+				"wait until it is saved, and run the command again")
+		}
+	}
+	delete(t.readStamps, pathOf(name))
+	return nil
 }
 
 // recordCopy stores data, which was just read from or written to a working file, as the copy against which
@@ -153,9 +199,9 @@ func (t *Tree) recordCopy(name string, w *fileState, data []byte) error {
 	return err
 }
 
-// replaceFile writes a file atomically. The caller holds the lock.
-func (t *Tree) replaceFile(in *os.Root, name string, data []byte) error {
-	opts := atomicfile.Options{Temp: path.Base(siblingName(name, ".", ".new")), Unsynced: t.memory != nil}
+// replaceFile writes a file atomically. The caller holds the lock. For meanwhile, see [atomicfile.Options].
+func (t *Tree) replaceFile(in *os.Root, name string, data []byte, meanwhile func() error) error {
+	opts := atomicfile.Options{Temp: path.Base(siblingName(name, ".", ".new")), Unsynced: t.memory != nil, Meanwhile: meanwhile}
 	return atomicfile.Replace(in, name, opts, func(f *os.File) error {
 		_, err := f.Write(data)
 		return err

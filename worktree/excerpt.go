@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"aergo/format/formats"
+	"aergo/internal/pieces"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
 )
@@ -65,11 +66,11 @@ func (t *Tree) compareExcerpts(ctx context.Context, name string, rows change.Lis
 
 func (t *Tree) cutExcerpts(name string, index *importer.Index, rows change.List) (*importer.Excerpts, error) {
 	w := t.record.Files[name]
-	data, err := t.read(name)
-	if err != nil {
-		return nil, err
-	}
 	if index.Book != nil {
+		data, err := t.read(name)
+		if err != nil {
+			return nil, err
+		}
 		copied, err := t.loadContent(w.Copy)
 		if err != nil {
 			return nil, err
@@ -81,7 +82,24 @@ func (t *Tree) cutExcerpts(name string, index *importer.Index, rows change.List)
 	if err != nil || all == nil {
 		return nil, importer.ErrExcerpt
 	}
-	return index.CutText(importer.StoredText{Pieces: all, Load: t.loadPiece}, t.cut(index.Scale, data), rows)
+	text, err := t.readText(name, index.Scale)
+	if err != nil {
+		return nil, err
+	}
+	return index.CutText(importer.StoredText{Pieces: all, Load: t.loadPiece}, text, rows)
+}
+
+// readText returns a large working file with its pieces. One that has just been written equals the held
+// text, which is much cheaper to confirm than to load and cut again.
+func (t *Tree) readText(name string, scale pieces.Scale) (pieces.Text, error) {
+	if t.held.Data != nil && t.hasBytes(name, t.held.Data) {
+		return t.held.Text, nil
+	}
+	data, err := t.read(name)
+	if err != nil {
+		return pieces.Text{}, err
+	}
+	return t.cut(scale, data), nil
 }
 
 // expand takes data, an edited version of the file f, and returns the whole edited file. If f is an excerpt,

@@ -143,7 +143,7 @@ func (t *Tree) writeMarker(name string, exclusive bool) error {
 	if exclusive {
 		err = createBeside(in, base, data)
 	} else {
-		err = t.replaceFile(in, markerName(base), data)
+		err = t.replaceFile(in, markerName(base), data, nil)
 	}
 	if err != nil {
 		return err

@@ -20,7 +20,7 @@ func (t *Tree) writeOwn(name string, data []byte) error {
 	if err != nil {
 		return err
 	}
-	return t.replaceFile(t.own, name, cipher.Encrypt(data))
+	return t.replaceFile(t.own, name, cipher.Encrypt(data), nil)
 }
 
 func (t *Tree) readOwn(name string) ([]byte, error) {

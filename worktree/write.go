@@ -390,12 +390,13 @@ func (w *fileState) recordPast() {
 // would count as edited.
 func (t *Tree) writeWithCopy(name string, w *fileState, base, file []byte) error {
 	delete(t.editsCache, name)
-	id, err := t.storeContent(base)
-	if err != nil {
-		return err
-	}
 	old, versions := *w, t.renewedVersions(name, w, base, file)
-	if err := t.writeFile(name, file); err != nil {
+	var id string
+	err := t.writeFileAfter(name, file, func() (err error) {
+		id, err = t.storeContent(base)
+		return err
+	})
+	if err != nil {
 		return err
 	}
 	w.Copy = id

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"sync"
 )
 
 // Folder is an *os.Root or [OS].
@@ -24,6 +25,28 @@ type Options struct {
 	Temp string
 	// Unsynced saves the wait for the disk, for a file that can be written again.
 	Unsynced bool
+	// Meanwhile, if not nil, runs while the content goes to the disk. If it fails, the file stays as it is.
+	Meanwhile func() error
+}
+
+// fill writes and syncs the new file f.
+func (o Options) fill(f *os.File, write func(*os.File) error) (err error) {
+	save := func() {
+		err = write(f)
+		if err == nil && !o.Unsynced {
+			err = f.Sync()
+		}
+	}
+	if o.Meanwhile == nil {
+		save()
+		return err
+	}
+
+	var saving sync.WaitGroup
+	saving.Go(save)
+	errMeanwhile := o.Meanwhile()
+	saving.Wait()
+	return cmp.Or(errMeanwhile, err)
 }
 
 // Replace creates or replaces a file with the content that write produces. The file keeps its owner, group,
@@ -51,10 +74,7 @@ func Replace(in Folder, name string, opts Options, write func(*os.File) error) e
 		Inherit(f, at, old)
 	}
 
-	err = write(f)
-	if err == nil && !opts.Unsynced {
-		err = f.Sync()
-	}
+	err = opts.fill(f, write)
 	if exists && isWindows && old.Mode()&0o200 == 0 { // Windows replaces no read-only file
 		_ = os.Chmod(at, perm)
 		defer func() { _ = os.Chmod(at, old.Mode()) }()

@@ -9,6 +9,7 @@ import (
 
 	"aergo/format/autoconvert"
 	"aergo/format/roworder"
+	"aergo/internal/parallel"
 	"aergo/ops/importer/change"
 	"aergo/table/normalize"
 )
@@ -204,7 +205,7 @@ func (f File) Whole() (data []byte, err error) {
 			parts = append(parts, f.Data[from:g.at], g.text)
 			from = g.at
 		}
-		x.whole = bytes.Join(append(parts, f.Data[from:]), nil)
+		x.whole = parallel.Join(append(parts, f.Data[from:]))
 	}
 	return x.whole, err
 }
