@@ -288,6 +288,15 @@ func (p *parser) refuseConstraint(at token, table, word string) {
 		"ALTER TABLE cannot add %s", word)
 }
 
+// refuseTableConstraint refuses a constraint after ADD, which would otherwise be read as a faulty column.
+func (p *parser) refuseTableConstraint(table string) {
+	isNamed := p.Is("constraint") && slices.Contains([]string{"primary", "foreign", "unique", "check"}, p.Peek(2).Word)
+	if isNamed || p.Has("primary", "key") || p.Has("foreign", "key") || p.Has("unique", "(") || p.Has("check", "(") {
+		p.refuse("repeat it with --dialect postgres; aergo schema "+table+" changes the key and the rules too",
+			"ALTER TABLE cannot add a constraint in this dialect")
+	}
+}
+
 // parseAlterTable reads an ALTER TABLE.
 func (p *parser) parseAlterTable() *Definition {
 	p.expect("table")
@@ -296,6 +305,7 @@ func (p *parser) parseAlterTable() *Definition {
 	for more := true; more; more = p.Accept(",") {
 		switch {
 		case p.Accept("add"):
+			p.refuseTableConstraint(d.Table)
 			p.Accept("column")
 			p.parseAddedColumn(d)
 		case p.Accept("drop"):

@@ -55,6 +55,7 @@ func TestErrorsPointAtTheirCause(t *testing.T) {
 		"SELECT 'ä', ^'open", "SELECT 1 ^/* /* open", "SELECT a^::int", "SELECT a.^", "SELECT 1 ^2", "SELECT (1 ^FROM shop",
 		"EXPLAIN ^DROP TABLE shop", "WITH a AS (SELECT 1) ^DROP TABLE shop", "DELETE FROM shop ^LIMIT 1",
 		"DELETE FROM shop RETURNING id, ^sum(id)", "CREATE TABLE t (a ^blobby PRIMARY KEY)", "ALTER TABLE t ADD a INT ^NOT NULL",
+		"ALTER TABLE t ADD ^FOREIGN KEY (a) REFERENCES u", "ALTER TABLE t ADD ^CONSTRAINT c UNIQUE (a)", "ALTER TABLE t ADD ^CHECK (a > 0)",
 		"CREATE VIEW v AS SELECT ^:a", "SELECT * FROM shop, ^missing", "SELECT id FROM shop WHERE day < ^'01.03.2024'",
 	} {
 		before, after, _ := strings.Cut(marked, "^")
