@@ -12,13 +12,16 @@ import (
 	"testing"
 
 	"aergo/branch/conflicts"
+	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 	"aergo/internal/test/tier"
+	"aergo/merge"
 	"aergo/ops/edit"
 	"aergo/ops/query"
 	"aergo/repo"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
@@ -34,13 +37,28 @@ var schemaHistories = tier.Flag("schema-histories", 150, "histories of TestRando
 func TestRandomSchemaConflicts(t *testing.T) {
 	seen := map[string]bool{}
 	random.Each(t, schemaHistories.For(t), func(t *testing.T, seed uint64) {
-		playSchemaHistory(t, seed, seen)
+		newSchemaHistory(t, seed, repotest.New(t), seen).play()
 	})
 	for _, kind := range []string{"name", "type", "dropped", "dropped table"} {
 		if !seen[kind] && schemaHistories.For(t) >= 100 { // fewer histories may miss a kind by chance
 			t.Errorf("no history had a conflict of the kind %q", kind)
 		}
 	}
+}
+
+// Edition 3 cannot make a change wait, so it may refuse a merge instead. It must lose no value either.
+func TestRandomSchemaConflictsInEdition3(t *testing.T) {
+	random.Each(t, max(schemaHistories.For(t)/3, 1), func(t *testing.T, seed uint64) { playInEdition3(t, seed) })
+}
+
+// playInEdition3 plays a history, and returns the errors of the merges that were refused.
+func playInEdition3(t *testing.T, seed uint64) []error {
+	opts := repotest.Options(t)
+	opts.Edition = new(uint64(editions.Edition3))
+	h := newSchemaHistory(t, seed, repotest.Init(t, faultfs.New(), opts), map[string]bool{})
+	h.mayRefuse = true
+	h.play()
+	return h.refusals
 }
 
 // In these histories the edition alone loses a value, leaves rows in a dropped table, or breaks a reference.
@@ -52,19 +70,31 @@ func TestDropsBesideEarlierConflicts(t *testing.T) {
 		14284162478056032147, 14356308974183207000, 7141724192576840801, 7141724192576841200, 2513745488172833288,
 		3741451537701824946, 1306389329046113692, 19415065276002284,
 	} {
-		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { playSchemaHistory(t, seed, map[string]bool{}) })
+		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { playSchemaHistory(t, seed) })
+	}
+}
+
+func TestEdition3RefusesDropsBesideEarlierConflicts(t *testing.T) {
+	for seed, want := range map[uint64]string{280: "would lose column a", 53: "would refer to deleted rows", 631: "and still have rows"} {
+		if refusals := playInEdition3(t, seed); !strings.Contains(fmt.Sprint(refusals), want) {
+			t.Errorf("seed %d: no refusal says %q: %v", seed, want, refusals)
+		}
 	}
 }
 
 // In these histories a row with a value in a dropped column returns to a table with a unique key column.
 func TestResolveRestoresRowUnderRuleOnItsKey(t *testing.T) {
 	for _, seed := range []uint64{5988504438914501124, 5988504438914501217} {
-		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { playSchemaHistory(t, seed, map[string]bool{}) })
+		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { playSchemaHistory(t, seed) })
 	}
 }
 
-func playSchemaHistory(t *testing.T, seed uint64, seen map[string]bool) {
-	h := newSchemaHistory(t, seed, seen)
+func playSchemaHistory(t *testing.T, seed uint64) {
+	newSchemaHistory(t, seed, repotest.New(t), map[string]bool{}).play()
+}
+
+func (h *schemaHistory) play() {
+	t := h.t
 	defer func() {
 		if t.Failed() {
 			t.Log("\n" + strings.Join(h.steps, "\n"))
@@ -100,11 +130,14 @@ type schemaHistory struct {
 	values   int
 	steps    []string
 	seen     map[string]bool // kinds of conflict seen so far
+
+	mayRefuse bool // a merge may fail with a conflict
+	refusals  []error
 }
 
-func newSchemaHistory(t *testing.T, seed uint64, seen map[string]bool) *schemaHistory {
+func newSchemaHistory(t *testing.T, seed uint64, r *repo.Repo, seen map[string]bool) *schemaHistory {
 	h := &schemaHistory{
-		t: t, r: repotest.New(t), rng: rand.New(rand.NewPCG(seed, 47)), branches: []ref.Name{"x", "y", "z"}, rows: 2, values: 1000,
+		t: t, r: r, rng: rand.New(rand.NewPCG(seed, 47)), branches: []ref.Name{"x", "y", "z"}, rows: 2, values: 1000,
 		written: map[ref.Name]map[string]bool{}, removed: map[ref.Name]map[string]bool{}, seen: seen,
 	}
 	must.Do(t, h.execute(`CREATE TABLE t (id INTEGER PRIMARY KEY, a INTEGER, b TEXT); INSERT INTO t VALUES (1, 901, '902'), (2, 903, '904');
@@ -217,6 +250,12 @@ func (h *schemaHistory) makeChange(s *table.Schema, fresh string) (description s
 func (h *schemaHistory) merge(source ref.Name, mode object.Mode) {
 	h.log("merge %s %v", source, mode)
 	_, err := h.r.Merge(h.t.Context(), repo.MergeRequest{Source: string(source), Mode: mode})
+	if h.mayRefuse && (errors.Is(err, edit.ErrConflict) || errors.Is(err, edit.ErrRefused) || errors.Is(err, merge.ErrWrongResult)) {
+		h.log("refused: %v", err)
+		h.refusals = append(h.refusals, err)
+		h.check()
+		return
+	}
 	must.Do(h.t, err)
 	maps.Copy(h.written[h.on], h.written[source])
 	for v, isRemoved := range h.removed[source] {
@@ -417,12 +456,15 @@ func (h *schemaHistory) converge() {
 		h.merge("y", object.ModeExclude)
 		h.merge("z", object.ModeExclude)
 		h.decideAll()
+		if h.refusals != nil { // the branches need not converge
+			return
+		}
 
 		want, isDone := h.dump(), true
 		for _, name := range h.branches[1:] {
 			h.checkout(name)
 			h.merge("x", object.ModeExclude)
-			if len(h.openCells()) > 0 {
+			if len(h.openCells()) > 0 || h.refusals != nil {
 				isDone = false
 			} else if got := h.dump(); got != want {
 				h.t.Fatalf("%s has\n%s\nand x has\n%s", name, got, want)

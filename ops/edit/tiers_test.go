@@ -7,6 +7,8 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	tier.NotShort(TestSchemasMergeInEitherOrder, TestRandomSchemaMergesLeaveTablesSound, TestRandomSchemaConflicts)
+	tier.NotShort(
+		TestSchemasMergeInEitherOrder, TestRandomSchemaMergesLeaveTablesSound, TestRandomSchemaConflicts, TestRandomSchemaConflictsInEdition3,
+	)
 	m.Run()
 }
