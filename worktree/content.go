@@ -2,6 +2,7 @@ package worktree
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -17,6 +18,7 @@ import (
 
 	"aergo/internal/atomicfile"
 	"aergo/internal/hint"
+	"aergo/internal/parallel"
 	"aergo/internal/pieces"
 	"aergo/ops/importer"
 	"aergo/repo/crypt"
@@ -40,11 +42,11 @@ type codec struct {
 	decoder *zstd.Decoder
 }
 
-func (c *codec) pack(dst, data []byte) []byte {
+func (c *codec) pack(data []byte) []byte {
 	if c.encoder == nil {
 		c.encoder, _ = zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1)) // valid options
 	}
-	return c.encoder.EncodeAll(data, dst)
+	return c.encoder.EncodeAll(data, nil)
 }
 
 func (c *codec) unpack(dst, packed []byte) ([]byte, error) {
@@ -102,7 +104,7 @@ func (t *Tree) storeContent(data []byte) (string, error) {
 		return name, nil
 	}
 	if !usesPieces {
-		return name, t.writeOwn(name, t.codec.pack(nil, data))
+		return name, t.writeOwn(name, t.codec.pack(data))
 	}
 
 	all := t.cut(t.scale, data).Pieces
@@ -116,6 +118,10 @@ func (t *Tree) storeContent(data []byte) (string, error) {
 	return name, nil
 }
 
+// pieceWriters is the number of pieces that are stored at a time, so that some are compressed while others
+// wait for the disk.
+const pieceWriters = 4
+
 // storePieces stores the pieces of data that are not stored yet. Each is written atomically, and all are
 // durable before a list names them. So a crash leaves only unreferenced pieces, which removeUnused removes.
 func (t *Tree) storePieces(data []byte, all []pieces.Piece) error {
@@ -126,15 +132,21 @@ func (t *Tree) storePieces(data []byte, all []pieces.Piece) error {
 	if err != nil {
 		return err
 	}
-	var packed []byte
+	missing := map[string]pieces.Piece{} // by path, since a text may repeat a piece
 	for _, p := range all {
-		if _, isStored := slices.BinarySearch(stored, hex.EncodeToString(p.Sum[:])); isStored {
-			continue
+		if _, isStored := slices.BinarySearch(stored, hex.EncodeToString(p.Sum[:])); !isStored {
+			missing[pathOfPiece(p)] = p
 		}
-		packed = t.codec.pack(packed[:0], data[p.From:p.To])
-		if err := t.writeOwn(pathOfPiece(p), packed); err != nil {
-			return err
-		}
+	}
+
+	var codecs [pieceWriters]codec
+	paths := slices.Collect(maps.Keys(missing))
+	err = parallel.For(context.Background(), pieceWriters, len(paths), func(writer, i int) error {
+		p := missing[paths[i]]
+		return t.writeOwn(paths[i], codecs[writer].pack(data[p.From:p.To]))
+	})
+	if err != nil {
+		return err
 	}
 
 	folder, err := t.own.Open(piecesFolder)
@@ -271,7 +283,7 @@ func (t *Tree) storeIndex(name string, f importer.File) {
 		return
 	}
 	text, _ := json.Marshal(index) // cannot fail for plain data
-	_ = t.writeOwn(name+indexSuffix, appendChecksum(name, t.codec.pack(nil, text)))
+	_ = t.writeOwn(name+indexSuffix, appendChecksum(name, t.codec.pack(text)))
 }
 
 // loadIndex returns the [importer.Index] that is stored for the named copy of a file, or nil if the index is
