@@ -87,7 +87,8 @@ func (w *world) foundNetwork() {
 
 	w.startDaemon()
 	owner.prepare("network status --until ready --wait 1m")
-	owner.prepare("put notes first n=1") // so that the fee of the daemon's own first change falls into no step
+	// A new delegate of dpos registers its hash chain, and pays for that. The fee must fall into no step.
+	owner.prepare("put notes first n=1")
 	owner.prepare("commit -m started")
 	for _, s := range w.team {
 		w.actor(s, 0).prepare("clone $address .")
