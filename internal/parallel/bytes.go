@@ -13,8 +13,8 @@ import (
 // Filling a slice of many megabytes takes longer to touch its new memory than to copy the bytes, and that
 // work can be shared.
 
-// byteShare is the number of bytes that a goroutine fills at a time. A copy cannot be interrupted, so a longer
-// one would keep the garbage collector spinning.
+// byteShare is the number of bytes that a goroutine fills at a time. A copy cannot be interrupted, so a
+// longer one would keep the garbage collector spinning.
 const byteShare = 1 << 20
 
 // Join concatenates parts.

@@ -66,7 +66,7 @@ type packWatch struct {
 }
 
 // hasSettled reports whether the total size of the packs has hardly grown since the last call. It is true
-// only once for each newest small pack. If a join has shrunk the packs, their size tells nothing about writes.
+// only once for each newest small pack. After a join, the size of the packs tells nothing about writes.
 func (w *packWatch) hasSettled(newest string, total int64) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

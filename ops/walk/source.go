@@ -4,7 +4,9 @@ import (
 	"context"
 
 	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
 	"aergo/repo/object"
+	"aergo/repo/store"
 )
 
 // sourceReader adapts a Source to store.Reader.
@@ -13,5 +15,5 @@ type sourceReader struct{ exchange.Source }
 // Has implements store.Reader by fetching the object.
 func (s sourceReader) Has(ctx context.Context, h object.Hash) (bool, error) {
 	_, err := s.Get(ctx, h)
-	return err == nil, err
+	return err == nil, plumbing.Ignore(err, store.ErrNotFound)
 }

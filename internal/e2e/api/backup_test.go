@@ -192,6 +192,33 @@ func TestDamagedBackupsNeverRestoreWrongContents(t *testing.T) {
 	must.Do(t, r.Close())
 }
 
+// An archive serves as the folder of a repository, so it must behave as a billy.Filesystem does.
+func TestArchiveIsAReadOnlyFolder(t *testing.T) {
+	t.Parallel()
+	to := faultfs.New()
+	_, err := backup.Copy(t.Context(), backup.FromRepository(repotest.New(t).Inside()), backup.ToFile(to, "a.backup"))
+	must.Do(t, err)
+	archive, err := backup.OpenArchive(to, "a.backup")
+	must.Do(t, err)
+
+	name := archive.Join(".", plumbing.ConfigFile)
+	f, err := archive.Open(name)
+	must.Do(t, err)
+	must.Do(t, errors.Join(f.Lock(), f.Unlock()))
+	if f.Name() != plumbing.ConfigFile {
+		t.Errorf("the file is called %q", f.Name())
+	}
+	if _, err := archive.Readlink(name); err == nil {
+		t.Error("a plain file was read as a link")
+	}
+	for _, err := range []error{f.Truncate(0), archive.Remove(name), archive.Rename(name, "other")} {
+		if !errors.Is(err, os.ErrPermission) {
+			t.Errorf("a change gives %v", err)
+		}
+	}
+	must.Do(t, f.Close())
+}
+
 func contents(t *testing.T, fs billy.Filesystem) string { return repotest.Snapshot(t, fs) }
 
 // TestBundlesCanBeClonedAndPulledFrom writes one branch and its tag to a bundle file, then clones and pulls
