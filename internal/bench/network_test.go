@@ -61,7 +61,8 @@ func (t *tableBench) measureNetworks() (method string) {
 	return fmt.Sprintf(`%d validators and their clients share the machine. Each load submits new rows of %d bytes for %s, after a warm-up of %s.
 Each row is a request, which aergo's clients sign and CometBFT's do not. Gathered rows go through
 [a client that batches them](reference/go.md#single-rows). CometBFT runs its key-value application, with
-[two settings](../internal/bench/comet_test.go). Processor time and memory are sums over the validators.`,
+[two settings](../internal/bench/comet_test.go). Processor time and memory are sums over the validators.
+A daemon holds writes back while it joins 32 small packs, for up to 2 s here. A high p99 shows that this fell into the load.`,
 		networkValidators, networkRowBytes, *networkTime, networkWarmUp())
 }
 
