@@ -27,38 +27,62 @@ type Merge struct {
 
 // Complete returns the writes that convert what m.Old has contributed. The rules have added the fills.
 func (s Site) Complete(ctx context.Context, m Merge) (effects []execution.Effect, _ error) {
-	schemas := state.Span{From: []byte{byte(key.KindSchema)}, To: []byte{byte(key.KindSchema) + 1}}
-	err := state.DiffWithin(ctx, m.Old, m.Merged, schemas, func(k, was, is []byte) error {
-		if was == nil || is == nil {
-			return nil
-		}
-		old, merged := table.ReadStoredSchema(was), table.ReadStoredSchema(bytes.Clone(is))
-		p, err := s.newPlan(k, merged, old)
+	twins, err := s.findAbsentTwins(ctx, m)
+	if err != nil {
+		return nil, err
+	}
+	due := slices.Collect(maps.Keys(twins))
+	err = state.DiffWithin(ctx, m.Old, m.Merged, schemaSpan(), func(k, _, _ []byte) error {
+		due = append(due, string(k))
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	slices.Sort(due)
+	for _, k := range slices.Compact(due) {
+		found, err := s.completeTable(ctx, m, []byte(k), twins[k])
 		if err != nil {
-			return err
+			return nil, err
 		}
-		lost := migration.NewConversions(old, merged)
-		if len(p.conversions)+len(lost) == 0 || m.HoldsTable(p.table) {
-			return nil
+		effects = append(effects, found...)
+	}
+	return effects, nil
+}
+
+func schemaSpan() state.Span {
+	return state.Span{From: []byte{byte(key.KindSchema)}, To: []byte{byte(key.KindSchema) + 1}}
+}
+
+// completeTable is Complete for the table whose schema has the key k.
+func (s Site) completeTable(ctx context.Context, m Merge, k []byte, twins []migration.Conversion) (effects []execution.Effect, _ error) {
+	old, errOld := readSchema(ctx, m.Old, k)
+	merged, errMerged := readSchema(ctx, m.Merged, k)
+	base, errBase := readSchema(ctx, m.Base, k)
+	if err := cmp.Or(errOld, errMerged, errBase); err != nil || len(old) == 0 || len(merged) == 0 {
+		return nil, err
+	}
+	p, err := s.newPlan(k, merged, old)
+	if err != nil {
+		return nil, err
+	}
+	t := &tableMerge{plan: p, Merge: m, twins: twins, hasOldBase: len(migration.NewConversions(merged, base)) >= len(p.conversions)}
+	lost := migration.NewConversions(old, merged)
+	if len(p.conversions)+len(lost)+len(t.twins) == 0 || m.HoldsTable(p.table) {
+		return nil, nil
+	}
+
+	for i := range lost {
+		if base[lost[i].Field] == nil || lost[i].IsFill {
+			continue
 		}
-		base, err := readSchema(ctx, m.Base, k)
-		if err != nil {
-			return err
+		if err := t.checkReverted(ctx, &lost[i]); err != nil {
+			return nil, err
 		}
-		t := &tableMerge{plan: p, Merge: m, hasOldBase: len(migration.NewConversions(merged, base)) >= len(p.conversions)}
-		for i := range lost {
-			if base[lost[i].Field] == nil || lost[i].IsFill {
-				continue
-			}
-			if err := t.checkReverted(ctx, &lost[i]); err != nil {
-				return err
-			}
-		}
-		return p.withConverter(ctx, m.Merged, func() error {
-			found, err := t.complete(ctx)
-			effects = append(effects, found...)
-			return err
-		})
+	}
+	err = p.withConverter(ctx, m.Merged, func() error {
+		effects, err = t.complete(ctx)
+		return err
 	})
 	return effects, err
 }
@@ -66,7 +90,8 @@ func (s Site) Complete(ctx context.Context, m Merge) (effects []execution.Effect
 type tableMerge struct {
 	*plan
 	Merge
-	hasOldBase bool // the base lacks the conversions too
+	hasOldBase bool                   // the base lacks the conversions too
+	twins      []migration.Conversion // see findAbsentTwins
 }
 
 // checkReverted fails if the old side has written in the units of a conversion that the other side has
@@ -81,7 +106,7 @@ func (t *tableMerge) checkReverted(ctx context.Context, c *migration.Conversion)
 }
 
 func (t *tableMerge) complete(ctx context.Context) (effects []execution.Effect, _ error) {
-	if len(t.conversions) == 0 {
+	if len(t.conversions)+len(t.twins) == 0 {
 		return nil, nil
 	}
 	rows := map[string]bool{}
@@ -176,6 +201,10 @@ func (t *tableMerge) completeRow(r versions) ([]execution.Effect, error) {
 	switch {
 	case ofKey >= 0:
 		return nil, t.refuse(r.key, &t.conversions[ofKey], "was changed under its old key")
+	case r.other == nil && r.lacksAny(t.twins):
+		return t.completeAfterTwins(r)
+	case len(t.conversions) == 0:
+		return nil, nil
 	case r.open[cellmerge.Existence] != nil:
 		return t.completeDeletion(r)
 	case r.merged == nil:
