@@ -27,11 +27,11 @@ type Merge struct {
 
 // Complete returns the writes that convert what m.Old has contributed. The rules have added the fills.
 func (s Site) Complete(ctx context.Context, m Merge) (effects []execution.Effect, _ error) {
-	twins, err := s.findAbsentTwins(ctx, m)
+	relapses, err := s.findRelapses(ctx, m)
 	if err != nil {
 		return nil, err
 	}
-	due := slices.Collect(maps.Keys(twins))
+	due := slices.Collect(maps.Keys(relapses))
 	err = state.DiffWithin(ctx, m.Old, m.Merged, schemaSpan(), func(k, _, _ []byte) error {
 		due = append(due, string(k))
 		return nil
@@ -41,7 +41,7 @@ func (s Site) Complete(ctx context.Context, m Merge) (effects []execution.Effect
 	}
 	slices.Sort(due)
 	for _, k := range slices.Compact(due) {
-		found, err := s.completeTable(ctx, m, []byte(k), twins[k])
+		found, err := s.completeTable(ctx, m, []byte(k), relapses[k])
 		if err != nil {
 			return nil, err
 		}
@@ -55,7 +55,7 @@ func schemaSpan() state.Span {
 }
 
 // completeTable is Complete for the table whose schema has the key k.
-func (s Site) completeTable(ctx context.Context, m Merge, k []byte, twins []migration.Conversion) (effects []execution.Effect, _ error) {
+func (s Site) completeTable(ctx context.Context, m Merge, k []byte, x *relapse) (effects []execution.Effect, _ error) {
 	old, errOld := readSchema(ctx, m.Old, k)
 	merged, errMerged := readSchema(ctx, m.Merged, k)
 	base, errBase := readSchema(ctx, m.Base, k)
@@ -66,9 +66,9 @@ func (s Site) completeTable(ctx context.Context, m Merge, k []byte, twins []migr
 	if err != nil {
 		return nil, err
 	}
-	t := &tableMerge{plan: p, Merge: m, twins: twins, hasOldBase: len(migration.NewConversions(merged, base)) >= len(p.conversions)}
+	t := &tableMerge{plan: p, Merge: m, relapse: x, hasOldBase: len(migration.NewConversions(merged, base)) >= len(p.conversions)}
 	lost := migration.NewConversions(old, merged)
-	if len(p.conversions)+len(lost)+len(t.twins) == 0 || m.HoldsTable(p.table) {
+	if len(p.conversions)+len(lost) == 0 && x == nil || m.HoldsTable(p.table) {
 		return nil, nil
 	}
 
@@ -90,8 +90,8 @@ func (s Site) completeTable(ctx context.Context, m Merge, k []byte, twins []migr
 type tableMerge struct {
 	*plan
 	Merge
-	hasOldBase bool                   // the base lacks the conversions too
-	twins      []migration.Conversion // see findAbsentTwins
+	hasOldBase bool     // the base lacks the conversions too
+	relapse    *relapse // nil if there is none
 }
 
 // checkReverted fails if the old side has written in the units of a conversion that the other side has
@@ -106,7 +106,7 @@ func (t *tableMerge) checkReverted(ctx context.Context, c *migration.Conversion)
 }
 
 func (t *tableMerge) complete(ctx context.Context) (effects []execution.Effect, _ error) {
-	if len(t.conversions)+len(t.twins) == 0 {
+	if len(t.conversions) == 0 && t.relapse == nil {
 		return nil, nil
 	}
 	rows := map[string]bool{}
@@ -201,8 +201,8 @@ func (t *tableMerge) completeRow(r versions) ([]execution.Effect, error) {
 	switch {
 	case ofKey >= 0:
 		return nil, t.refuse(r.key, &t.conversions[ofKey], "was changed under its old key")
-	case r.other == nil && r.lacksAny(t.twins):
-		return t.completeAfterTwins(r)
+	case r.other == nil && t.relapse.affects(r):
+		return t.completeRelapsed(r)
 	case len(t.conversions) == 0:
 		return nil, nil
 	case r.open[cellmerge.Existence] != nil:
