@@ -1,0 +1,123 @@
+package migrating_test
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"aergo/internal/test/faultfs"
+	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+	"aergo/internal/test/repotest"
+	"aergo/internal/test/tier"
+	"aergo/ops/edit"
+	"aergo/repo"
+	"aergo/repo/editions"
+	"aergo/repo/object"
+	"aergo/repo/ref"
+)
+
+var histories = tier.Flag("migration-histories", 300, "histories of TestEveryRowHasEachMigrationOnce")
+
+// Three branches add and delete equal fares, run the same numbered migrations, each of which doubles them, merge each
+// other, and resolve conflicts. So every fare follows from the number of migrations that a branch records.
+func TestEveryRowHasEachMigrationOnce(t *testing.T) {
+	random.Each(t, histories.For(t), func(t *testing.T, seed uint64) {
+		t.Parallel()
+		rng, branches := rand.New(rand.NewPCG(seed, 0)), []ref.Name{"x", "y", "z"}
+		h, opts := &history{t: t, mayRefuse: seed%4 == 0}, repotest.Options(t)
+		if h.mayRefuse {
+			opts.Edition = new(uint64(editions.Edition3))
+		}
+		h.r = repotest.Init(t, faultfs.New(), opts)
+		h.commit("CREATE TABLE migrations (n int PRIMARY KEY); CREATE TABLE fares (id int PRIMARY KEY, amount bigint);" +
+			"CREATE TABLE notes (id int PRIMARY KEY); INSERT INTO fares VALUES (0, 7)")
+		for _, name := range branches {
+			repotest.CheckoutNew(t, h.r, name)
+		}
+
+		for step := 1; step <= 18; step++ {
+			on := branches[rng.IntN(len(branches))]
+			repotest.Checkout(t, h.r, on)
+			h.steps = append(h.steps, fmt.Sprintf("\n%s:", on))
+			switch n := rng.IntN(15); {
+			case n < 3:
+				h.commit(fmt.Sprintf("INSERT INTO fares VALUES (%d, %d)", step, 7<<h.countMigrations()))
+			case n < 6:
+				h.commit(fmt.Sprintf("BEGIN; ALTER TABLE fares ALTER amount TYPE bigint USING amount * 2; INSERT INTO migrations VALUES (%d); COMMIT",
+					h.countMigrations()+1))
+			case n < 12:
+				h.merge(branches[rng.IntN(len(branches))], []object.Mode{object.ModeOurs, object.ModeTheirs, 9: 0}[rng.IntN(10)])
+			case n < 13:
+				h.commit(fmt.Sprintf("INSERT INTO notes VALUES (%[1]d); DELETE FROM fares WHERE id > 0 AND id %% 2 = %[1]d %% 2", step))
+			default:
+				h.resolve([]object.Mode{object.ModeOurs, object.ModeTheirs}[n%2])
+			}
+			h.checkFares(step)
+		}
+	})
+}
+
+type history struct {
+	t         *testing.T
+	r         *repo.Repo
+	steps     []string
+	mayRefuse bool // edition 3 refuses a merge in which a change would have to wait
+}
+
+func (h *history) commit(sql string) {
+	h.steps = append(h.steps, sql)
+	_, err := h.r.Execute(h.t.Context(), repo.ExecuteRequest{SQL: sql, Dialect: "postgres"}, func(repo.QueryRow) error { return nil })
+	must.Do(h.t, err)
+	repotest.Commit(h.t, h.r, "change")
+}
+
+func (h *history) merge(source ref.Name, mode object.Mode) {
+	h.steps = append(h.steps, fmt.Sprint("merge ", source, " ", mode))
+	_, err := h.r.Merge(h.t.Context(), repo.MergeRequest{Source: string(source), Mode: mode})
+	if err != nil && (!h.mayRefuse || !errors.Is(err, edit.ErrConflict)) {
+		h.t.Fatalf("%v%s", err, strings.Join(h.steps, " "))
+	}
+}
+
+// resolve chooses a side in the first conflict. The choice may be refused.
+func (h *history) resolve(side object.Mode) {
+	var req repo.ResolveRequest
+	must.Do(h.t, h.r.OpenCells(h.t.Context(), repo.OpenCellsRequest{}, func(c repo.OpenCell) error {
+		if req.Table != "" {
+			return nil
+		}
+		req = repo.ResolveRequest{Table: c.Table, Schema: len(c.Key) == 0, Field: c.Field, Side: side}
+		if !req.Schema {
+			req.Key = c.Key[0].String()
+		}
+		return nil
+	}))
+	if req.Table == "" {
+		return
+	}
+	_, err := h.r.Decide(h.t.Context(), req)
+	h.steps = append(h.steps, fmt.Sprintf("resolve %s %s %s %v: %v", req.Table, req.Key, req.Field, side, err))
+	if err != nil && !errors.Is(err, edit.ErrRefused) && !errors.Is(err, edit.ErrConflict) {
+		h.t.Fatal(strings.Join(h.steps, " "))
+	}
+}
+
+func (h *history) countMigrations() (n int) {
+	must.Do(h.t, h.r.Rows(h.t.Context(), "migrations", "", func(repo.Row) error {
+		n++
+		return nil
+	}))
+	return n
+}
+
+func (h *history) checkFares(lastID int) {
+	want := fmt.Sprint(7 << h.countMigrations())
+	for id := range lastID + 1 {
+		if got := repotest.Field(h.t, h.r, "fares", fmt.Sprint(id), "amount"); got != want && (got != "" || id == 0) {
+			h.t.Fatalf("fare %d is %q, want %s%s", id, got, want, strings.Join(h.steps, " "))
+		}
+	}
+}
