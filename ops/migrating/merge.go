@@ -1,7 +1,6 @@
 package migrating
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"maps"
@@ -214,8 +213,7 @@ func (t *tableMerge) completeRow(r versions) ([]execution.Effect, error) {
 	case slices.ContainsFunc(t.listColumns(), func(field string) bool { return r.open[field] != nil }):
 		return nil, t.refuse(r.key, &t.conversions[0], "is in conflict")
 	}
-	now, err := t.migrate(r.key, r.merged, nil)
-	return write(r.key, now, slices.DeleteFunc(t.listColumns(), func(f string) bool { return bytes.Equal(now[f], r.merged[f]) })), err
+	return t.convertRow(r.key, r.merged)
 }
 
 // completeDeletion lets the old side's deletion win over a side that has only migrated the row.

@@ -26,6 +26,15 @@ type Order struct {
 	first map[[2]string]operation.Arg
 	// removed has the rows that the order deletes without having added them.
 	removed []string
+	// added has the rows that one batch adds and no other writes, and defined the fields of schemas that each
+	// batch sets.
+	added   map[string]object.Hash
+	defined map[definition]bool
+}
+
+type definition struct {
+	batch         object.Hash
+	schema, field string
 }
 
 // ReadOrder examines the transactions that are about to run on head.
@@ -62,7 +71,13 @@ func (s Site) ReadOrder(ctx context.Context, head state.Tree, items []object.Sel
 	if o.plans == nil {
 		return o, nil
 	}
-	return o, s.eachOperation(ctx, items, o.noteWrites)
+	o.added, o.defined = map[string]object.Hash{}, map[definition]bool{}
+	for i, item := range items {
+		if err := s.eachOperation(ctx, items[i:i+1], func(op *operation.Op) { o.noteWrites(item.Batch, op) }); err != nil {
+			return nil, err
+		}
+	}
+	return o, nil
 }
 
 // ChangesKey reports whether some transactions give a key to a table that head has.
@@ -107,7 +122,17 @@ func (s Site) eachOperation(ctx context.Context, items []object.Selection, fn fu
 	return nil
 }
 
-func (o *Order) noteWrites(op *operation.Op) {
+func (o *Order) noteWrites(batch object.Hash, op *operation.Op) {
+	switch row := string(op.Key); {
+	case op.Code == operation.Define:
+		for _, f := range op.Fields {
+			o.defined[definition{batch, row, f.Name}] = true
+		}
+	case op.Code == operation.Insert:
+		o.added[row] = batch
+	case o.added[row] != batch:
+		delete(o.added, row)
+	}
 	if op.Code == operation.Del && !o.writes(string(op.Key), "") {
 		o.removed = append(o.removed, string(op.Key))
 	}
@@ -166,6 +191,11 @@ func (o *Order) Complete(ctx context.Context, after state.Tree) (effects []execu
 			return nil, err
 		}
 		err = p.withConverter(ctx, after, func() error {
+			found, err := o.completeAdded(ctx, p, after)
+			if err != nil {
+				return err
+			}
+			effects = append(effects, found...)
 			return o.head.Range(ctx, p.span().From, p.span().To, func(k, row []byte) error {
 				found, err := o.completeRow(p, string(k), readCells(row))
 				effects = append(effects, found...)
@@ -177,6 +207,61 @@ func (o *Order) Complete(ctx context.Context, after state.Tree) (effects []execu
 		}
 	}
 	return effects, nil
+}
+
+// completeAdded converts the rows that the order adds, if their authors have not seen its migrations. They
+// then come from different branches.
+func (o *Order) completeAdded(ctx context.Context, p *plan, after state.Tree) (effects []execution.Effect, _ error) {
+	plans := map[object.Hash]*plan{}
+	for _, row := range slices.Sorted(maps.Keys(o.added)) {
+		if !strings.HasPrefix(row, string(p.prefix)) {
+			continue
+		}
+		batch := o.added[row]
+		if plans[batch] == nil {
+			missed, err := o.planUnseen(ctx, p, batch)
+			if err != nil {
+				return nil, err
+			}
+			plans[batch] = missed
+		}
+		if len(plans[batch].conversions) == 0 {
+			continue
+		}
+
+		stored, exists, err := after.Get(ctx, []byte(row))
+		if err != nil {
+			return nil, err
+		}
+		if !exists {
+			continue
+		}
+		found, err := plans[batch].convertRow(row, readCells(stored))
+		if err != nil {
+			return nil, err
+		}
+		effects = append(effects, found...)
+	}
+	return effects, nil
+}
+
+// planUnseen returns p with only the conversions of values that a batch neither has seen nor makes.
+func (o *Order) planUnseen(ctx context.Context, p *plan, id object.Hash) (*plan, error) {
+	batch, err := p.Ledger.Batch(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	parent, err := p.Ledger.Block(ctx, batch.Mark.Block)
+	if err != nil {
+		return nil, err
+	}
+	seen, err := readSchema(ctx, p.Ledger.State(parent), []byte(p.key))
+	unseen := *p
+	unseen.fills = nil
+	unseen.conversions = slices.DeleteFunc(slices.Clone(p.conversions), func(c migration.Conversion) bool {
+		return c.IsFill || seen[c.Field] != nil || o.defined[definition{id, p.key, c.Field}]
+	})
+	return &unseen, err
 }
 
 // checkRowsExist fails if the order converts a row that the branch has deleted, which would bring it back.

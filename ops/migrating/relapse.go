@@ -1,7 +1,6 @@
 package migrating
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"maps"
@@ -127,8 +126,7 @@ func (t *tableMerge) completeRelapsed(r versions) ([]execution.Effect, error) {
 
 		staying := slices.DeleteFunc(missed.conversions, func(c migration.Conversion) bool { return t.schema[c.Field] == nil })
 		missed.conversions = append(staying, t.conversions...)
-		now, err := missed.migrate(r.key, r.merged, nil)
-		return write(r.key, now, slices.DeleteFunc(missed.listColumns(), func(f string) bool { return bytes.Equal(now[f], r.merged[f]) })), err
+		return missed.convertRow(r.key, r.merged)
 	}
 	return nil, t.refuse(r.key, &all[len(all)-1], "has missed a migration that waits")
 }

@@ -140,6 +140,12 @@ func (p *plan) migrate(row string, old, known cells) (cells, error) {
 	return now, nil
 }
 
+// convertRow returns the write that migrates a row of which the migration knows nothing, or none.
+func (p *plan) convertRow(row string, old cells) ([]execution.Effect, error) {
+	now, err := p.migrate(row, old, nil)
+	return write(row, now, slices.DeleteFunc(p.listColumns(), func(f string) bool { return bytes.Equal(now[f], old[f]) })), err
+}
+
 func convertsKey(c migration.Conversion) bool { return c.To.KeyPart > 0 }
 
 func (p *plan) isDrawn(field string) bool {
