@@ -212,8 +212,22 @@ func (t *tableMerge) completeRow(r versions) ([]execution.Effect, error) {
 		return t.completeEdit(r)
 	case slices.ContainsFunc(t.listColumns(), func(field string) bool { return r.open[field] != nil }):
 		return nil, t.refuse(r.key, &t.conversions[0], "is in conflict")
+	case r.base != nil && differ(t.conversions, r.merged, r.old):
+		return nil, t.checkUndeleted(r)
 	}
 	return t.convertRow(r.key, r.merged)
+}
+
+// checkUndeleted checks a row that stays although the other side has deleted it, and that has a value from
+// that side. The value must be the converted one of the old side, or else its units are unknown.
+func (t *tableMerge) checkUndeleted(r versions) error {
+	if r.old != nil {
+		expected, err := t.migrate(r.key, r.old, r.merged)
+		if err != nil || !differ(t.conversions, expected, r.merged) {
+			return err
+		}
+	}
+	return t.refuse(r.key, &t.conversions[0], changedTwice)
 }
 
 // completeDeletion lets the old side's deletion win over a side that has only migrated the row.

@@ -13,6 +13,7 @@ import (
 	"aergo/internal/test/repotest"
 	"aergo/internal/test/tier"
 	"aergo/ops/edit"
+	"aergo/ops/resolve"
 	"aergo/repo"
 	"aergo/repo/editions"
 	"aergo/repo/object"
@@ -42,7 +43,7 @@ func TestEveryRowHasEachMigrationOnce(t *testing.T) {
 			on := branches[rng.IntN(len(branches))]
 			repotest.Checkout(t, h.r, on)
 			h.steps = append(h.steps, fmt.Sprintf("\n%s:", on))
-			switch n := rng.IntN(15); {
+			switch n := rng.IntN(17); {
 			case n < 3:
 				h.commit(fmt.Sprintf("INSERT INTO fares VALUES (%d, %d)", step, 7<<h.countMigrations()))
 			case n < 6:
@@ -50,7 +51,7 @@ func TestEveryRowHasEachMigrationOnce(t *testing.T) {
 					h.countMigrations()+1))
 			case n < 12:
 				h.merge(branches[rng.IntN(len(branches))], []object.Mode{object.ModeOurs, object.ModeTheirs, 9: 0}[rng.IntN(10)])
-			case n < 13:
+			case n < 14:
 				h.commit(fmt.Sprintf("INSERT INTO notes VALUES (%[1]d); DELETE FROM fares WHERE id > 0 AND id %% 2 = %[1]d %% 2", step))
 			default:
 				h.resolve([]object.Mode{object.ModeOurs, object.ModeTheirs}[n%2])
@@ -78,7 +79,7 @@ func (h *history) merge(source ref.Name, mode object.Mode) {
 	h.steps = append(h.steps, fmt.Sprint("merge ", source, " ", mode))
 	_, err := h.r.Merge(h.t.Context(), repo.MergeRequest{Source: string(source), Mode: mode})
 	if err != nil && (!h.mayRefuse || !errors.Is(err, edit.ErrConflict)) {
-		h.t.Fatalf("%v%s", err, strings.Join(h.steps, " "))
+		h.t.Fatalf("%v\n%s", err, strings.Join(h.steps, " "))
 	}
 }
 
@@ -100,7 +101,7 @@ func (h *history) resolve(side object.Mode) {
 	}
 	_, err := h.r.Decide(h.t.Context(), req)
 	h.steps = append(h.steps, fmt.Sprintf("resolve %s %s %s %v: %v", req.Table, req.Key, req.Field, side, err))
-	if err != nil && !errors.Is(err, edit.ErrRefused) && !errors.Is(err, edit.ErrConflict) {
+	if err != nil && !errors.Is(err, edit.ErrRefused) && !errors.Is(err, edit.ErrConflict) && !errors.Is(err, resolve.ErrSeveral) {
 		h.t.Fatal(strings.Join(h.steps, " "))
 	}
 }
@@ -117,7 +118,7 @@ func (h *history) checkFares(lastID int) {
 	want := fmt.Sprint(7 << h.countMigrations())
 	for id := range lastID + 1 {
 		if got := repotest.Field(h.t, h.r, "fares", fmt.Sprint(id), "amount"); got != want && (got != "" || id == 0) {
-			h.t.Fatalf("fare %d is %q, want %s%s", id, got, want, strings.Join(h.steps, " "))
+			h.t.Fatalf("fare %d is %q, want %s\n%s", id, got, want, strings.Join(h.steps, " "))
 		}
 	}
 }

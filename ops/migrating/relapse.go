@@ -13,7 +13,6 @@ import (
 	"aergo/table/execution"
 	"aergo/table/migration"
 	"aergo/table/operation"
-	"aergo/table/value"
 )
 
 // The notes of a schema say which conversions its rows have had. That fails if a merge takes back the
@@ -33,11 +32,7 @@ type relapse struct {
 
 // affects reports whether r may have relapsed. x may be nil.
 func (x *relapse) affects(r versions) bool {
-	return x != nil && (x.isWhole || x.rows[r.key]) && r.merged != nil && x.differ(r.merged, r.old)
-}
-
-func (x *relapse) differ(a, b cells) bool {
-	return slices.ContainsFunc(x.conversions, func(c migration.Conversion) bool { return !value.Equal(a[c.To.ID], b[c.To.ID]) })
+	return x != nil && (x.isWhole || x.rows[r.key]) && r.merged != nil && differ(x.conversions, r.merged, r.old)
 }
 
 // findRelapses returns the relapses of the old side's rows, by the key of their schema.
@@ -120,7 +115,7 @@ func (t *tableMerge) completeRelapsed(r versions) ([]execution.Effect, error) {
 	for first := len(all) - 1; first >= 0 && r.open == nil; first-- {
 		missed.conversions = slices.Clone(all[first:])
 		repeated, err := missed.migrate(r.key, r.merged, nil)
-		if err != nil || t.relapse.differ(repeated, r.old) {
+		if err != nil || differ(all, repeated, r.old) {
 			continue
 		}
 

@@ -146,6 +146,11 @@ func (p *plan) convertRow(row string, old cells) ([]execution.Effect, error) {
 	return write(row, now, slices.DeleteFunc(p.listColumns(), func(f string) bool { return bytes.Equal(now[f], old[f]) })), err
 }
 
+// differ reports whether two rows differ in a column that one of the conversions writes.
+func differ(conversions []migration.Conversion, a, b cells) bool {
+	return slices.ContainsFunc(conversions, func(c migration.Conversion) bool { return !value.Equal(a[c.To.ID], b[c.To.ID]) })
+}
+
 func convertsKey(c migration.Conversion) bool { return c.To.KeyPart > 0 }
 
 func (p *plan) isDrawn(field string) bool {
