@@ -22,8 +22,8 @@ import (
 
 var histories = tier.Flag("migration-histories", 300, "histories of TestEveryRowHasEachMigrationOnce")
 
-// Three branches add and delete equal fares, run the same numbered migrations, each of which doubles them, merge each
-// other, and resolve conflicts. So every fare follows from the number of migrations that a branch records.
+// Three branches add and delete equal fares, run the same numbered migrations, each of which doubles them,
+// merge each other, and resolve conflicts. Every fare must follow from the number of recorded migrations.
 func TestEveryRowHasEachMigrationOnce(t *testing.T) {
 	random.Each(t, histories.For(t), func(t *testing.T, seed uint64) {
 		t.Parallel()
