@@ -69,7 +69,9 @@ func Open(ctx context.Context, r *plumbing.Repository, name ref.Name) (*People, 
 }
 
 // CheckKeyIsCurrent fails if the shared copy has revoked or replaced a key.
-func (p *People) CheckKeyIsCurrent(k key.Public) error { return remote.CheckKeyIsCurrent(p.directory, k) }
+func (p *People) CheckKeyIsCurrent(k key.Public) error {
+	return remote.CheckKeyIsCurrent(p.directory, k)
+}
 
 // IsAdministrator reports whether the holder of a key administers the shared copy at a time.
 func (p *People) IsAdministrator(k key.Public, atMillis uint64) bool {
