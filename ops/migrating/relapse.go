@@ -44,7 +44,8 @@ func (s Site) findRelapses(ctx context.Context, m Merge) (map[string]*relapse, e
 	all, schemas := map[string]*relapse{}, schemaSpan()
 	staying := map[[2]string]bool{} // the notes that the merged schemas have too
 	err = m.Old.Range(ctx, schemas.From, schemas.To, func(k, row []byte) error {
-		own := slices.DeleteFunc(migration.NewConversions(table.ReadStoredSchema(row), nil), func(c migration.Conversion) bool { return c.IsFill })
+		own := migration.NewConversions(table.ReadStoredSchema(row), nil)
+		own = slices.DeleteFunc(own, func(c migration.Conversion) bool { return c.IsFill })
 		if len(own) == 0 {
 			return nil
 		}
