@@ -26,14 +26,14 @@ type Order struct {
 	first map[[2]string]operation.Arg
 	// removed has the rows that the order deletes without having added them.
 	removed []string
-	// added has the rows that one batch adds and no other writes, and defined the fields of schemas that each
-	// batch sets.
+	// added has the rows that one commit adds and no other writes, and defined the fields of schemas that each
+	// commit sets. A commit is known by the head that it was signed on, since an amended one has two batches.
 	added   map[string]object.Hash
 	defined map[definition]bool
 }
 
 type definition struct {
-	batch         object.Hash
+	signedOn      object.Hash
 	schema, field string
 }
 
@@ -73,7 +73,11 @@ func (s Site) ReadOrder(ctx context.Context, head state.Tree, items []object.Sel
 	}
 	o.added, o.defined = map[string]object.Hash{}, map[definition]bool{}
 	for i, item := range items {
-		if err := s.eachOperation(ctx, items[i:i+1], func(op *operation.Op) { o.noteWrites(item.Batch, op) }); err != nil {
+		batch, err := s.Ledger.Batch(ctx, item.Batch)
+		if err != nil {
+			return nil, err
+		}
+		if err := s.eachOperation(ctx, items[i:i+1], func(op *operation.Op) { o.noteWrites(batch.Mark.Block, op) }); err != nil {
 			return nil, err
 		}
 	}
@@ -122,15 +126,15 @@ func (s Site) eachOperation(ctx context.Context, items []object.Selection, fn fu
 	return nil
 }
 
-func (o *Order) noteWrites(batch object.Hash, op *operation.Op) {
+func (o *Order) noteWrites(signedOn object.Hash, op *operation.Op) {
 	switch row := string(op.Key); {
 	case op.Code == operation.Define:
 		for _, f := range op.Fields {
-			o.defined[definition{batch, row, f.Name}] = true
+			o.defined[definition{signedOn, row, f.Name}] = true
 		}
 	case op.Code == operation.Insert:
-		o.added[row] = batch
-	case o.added[row] != batch:
+		o.added[row] = signedOn
+	case o.added[row] != signedOn:
 		delete(o.added, row)
 	}
 	if op.Code == operation.Del && !o.writes(string(op.Key), "") {
@@ -217,15 +221,15 @@ func (o *Order) completeAdded(ctx context.Context, p *plan, after state.Tree) (e
 		if !strings.HasPrefix(row, string(p.prefix)) {
 			continue
 		}
-		batch := o.added[row]
-		if plans[batch] == nil {
-			missed, err := o.planUnseen(ctx, p, batch)
+		signedOn := o.added[row]
+		if plans[signedOn] == nil {
+			missed, err := o.planUnseen(ctx, p, signedOn)
 			if err != nil {
 				return nil, err
 			}
-			plans[batch] = missed
+			plans[signedOn] = missed
 		}
-		if len(plans[batch].conversions) == 0 {
+		if len(plans[signedOn].conversions) == 0 {
 			continue
 		}
 
@@ -236,7 +240,7 @@ func (o *Order) completeAdded(ctx context.Context, p *plan, after state.Tree) (e
 		if !exists {
 			continue
 		}
-		found, err := plans[batch].convertRow(row, readCells(stored))
+		found, err := plans[signedOn].convertRow(row, readCells(stored))
 		if err != nil {
 			return nil, err
 		}
@@ -245,13 +249,9 @@ func (o *Order) completeAdded(ctx context.Context, p *plan, after state.Tree) (e
 	return effects, nil
 }
 
-// planUnseen returns p with only the conversions of values that a batch neither has seen nor makes.
-func (o *Order) planUnseen(ctx context.Context, p *plan, id object.Hash) (*plan, error) {
-	batch, err := p.Ledger.Batch(ctx, id)
-	if err != nil {
-		return nil, err
-	}
-	parent, err := p.Ledger.Block(ctx, batch.Mark.Block)
+// planUnseen returns p with only the conversions of values that a commit neither has seen nor makes.
+func (o *Order) planUnseen(ctx context.Context, p *plan, signedOn object.Hash) (*plan, error) {
+	parent, err := p.Ledger.Block(ctx, signedOn)
 	if err != nil {
 		return nil, err
 	}
@@ -259,7 +259,7 @@ func (o *Order) planUnseen(ctx context.Context, p *plan, id object.Hash) (*plan,
 	unseen := *p
 	unseen.fills = nil
 	unseen.conversions = slices.DeleteFunc(slices.Clone(p.conversions), func(c migration.Conversion) bool {
-		return c.IsFill || seen[c.Field] != nil || o.defined[definition{id, p.key, c.Field}]
+		return c.IsFill || seen[c.Field] != nil || o.defined[definition{signedOn, p.key, c.Field}]
 	})
 	return &unseen, err
 }
