@@ -26,8 +26,9 @@ type Order struct {
 	first map[[2]string]operation.Arg
 	// removed has the rows that the order deletes without having added them.
 	removed []string
-	// added has the rows that one commit adds and no other writes, and defined the fields of schemas that each
-	// commit sets. A commit is known by the head that it was signed on, since an amended one has two batches.
+	// added has the rows that one commit adds and no other writes, and defined the fields of schemas that
+	// each commit sets. The head that it was signed on stands for a commit, since an amended one may have
+	// several batches.
 	added   map[string]object.Hash
 	defined map[definition]bool
 }
