@@ -203,6 +203,31 @@ func TestRequestsDoNotWaitForTheSweep(t *testing.T) {
 	ben.Wants(404, "", shopAPI+"status", nil)
 }
 
+// A repository may know a person by name, and grant nothing to their teams. It gets their new key without a
+// request, since other clones check signatures by the Directory alone.
+func TestTheSweepReachesPeopleKnownByName(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"bob", "ada"} { // a member, and the owner
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := newCompany(t, nil)
+			c.changeDirectory("shop", repotest.Added("bob"))
+			c.do(people.Request{Verb: people.Add, Person: name, ByOperator: true})
+			must.Do(t, c.d.Stop(t.Context())) // so that only the sweep is left to notice the key
+			c.do(people.Request{Verb: people.Add, Person: "cyd"})
+			c.open(nil)
+			c.awaitDirectorySync()
+
+			laptop := repotest.Key("laptop")
+			c.do(people.Request{Verb: people.AddKey, Person: name, Key: people.NewKeyProof(name, laptop), ByOperator: true})
+			troubles := c.awaitDirectorySync()
+			if _, isListed := c.directory("shop").Record(laptop.Public()); !isListed || len(troubles) > 0 {
+				t.Errorf("the Directory lists the new key: %t; the troubles are %v", isListed, troubles)
+			}
+		})
+	}
+}
+
 // A right that the host has taken away is refused even if the repository's Directory cannot be changed.
 func TestADirectoryThatCannotFollow(t *testing.T) {
 	t.Parallel()

@@ -58,7 +58,7 @@ type repoState struct {
 type syncResult struct {
 	entry    uint64      // number of the last registry entry applied
 	block    object.Hash // the Directory's head
-	granted  []string
+	subjects []string    // see planner.subjects
 	problems []string
 	failed   time.Time // time of the last retryable failure; zero if there was none
 }
@@ -265,7 +265,7 @@ func (f *Follower) catchUp(ctx context.Context, name string, r *repo.Repo, snaps
 			continue
 		}
 
-		o := syncResult{entry: snapshot.Last, block: d.ID, granted: d.granted, problems: troubles}
+		o := syncResult{entry: snapshot.Last, block: d.ID, subjects: d.subjects(), problems: troubles}
 		if len(steps) > 0 {
 			o.failed = time.Now()
 			o.problems = append(o.problems, fmt.Sprintf("its users and permissions cannot be changed now: %v", refused[""]))

@@ -46,6 +46,19 @@ func grantedTeams(d *directory.Directory) []string {
 	return teams
 }
 
+// subjects returns whose changes concern the Directory, spelled as in a grant: its owner, its identities, and
+// the teams that it grants a right.
+func (d *planner) subjects() []string {
+	all := []string{d.Owner.Name}
+	for _, who := range d.Identities() {
+		all = append(all, who.Name)
+	}
+	for _, team := range d.granted {
+		all = append(all, directory.RolePrefix+team)
+	}
+	return all
+}
+
 // next returns the next step for a person. The step has no changes if the Directory is as up to date about
 // the person as it can be.
 func (d *planner) next(p *people.Person) step {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"aergo/consensus/directory"
 	"aergo/repo"
 	"aergo/server/jobs"
 	"aergo/server/people"
@@ -110,15 +111,15 @@ func (s *sweeper) due() (names []string) {
 }
 
 // affected returns the repositories to synchronize. First come the repositories that the sweeper does not
-// know yet, or that grant a right to a team of a person whose entry has changed. If a person's key has
-// stopped being valid, all other repositories follow, since their Directories may list that key independently
-// of any team.
+// know yet, or that name a person whose entry has changed, or grant a right to one of their teams. If a
+// person's key has stopped being valid, all other repositories follow, since their Directories may list that
+// key under another name.
 func (s *sweeper) affected(current people.Snapshot) ([]string, error) {
 	names, err := s.host.Names()
 	if err != nil {
 		return nil, err
 	}
-	teams, ended := changedTeams(s.snapshot, current)
+	changed, ended := changedSubjects(s.snapshot, current)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -131,7 +132,7 @@ func (s *sweeper) affected(current people.Snapshot) ([]string, error) {
 	for _, name := range names {
 		known := s.repos[name]
 		switch {
-		case known == nil, known.entry == 0, slices.ContainsFunc(known.granted, func(team string) bool { return teams[team] }):
+		case known == nil, known.entry == 0, slices.ContainsFunc(known.subjects, func(subject string) bool { return changed[subject] }):
 			first = append(first, name)
 		case known.entry > s.snapshot.Last && known.entry < current.Last: // a request synced it to a change that may since be undone
 			first = append(first, name)
@@ -142,17 +143,16 @@ func (s *sweeper) affected(current people.Snapshot) ([]string, error) {
 	return append(first, others...), nil
 }
 
-// changedTeams returns the old and new teams of all people whose teams or keys have changed. ended reports
-// whether a key was revoked or removed, or whether a person's Holders (the others who could sign as the
-// person) or Suspensions have changed. These changes also affect repositories that grant rights to the person
-// directly, without a team.
-func changedTeams(before, after people.Snapshot) (teams map[string]bool, ended bool) {
+// changedSubjects returns the people whose entries differ in what a Directory records, with their old and new
+// teams, spelled as in a grant. ended reports whether a key was revoked or removed, or whether a person's
+// Holders (the others who could sign as the person) or Suspensions have changed.
+func changedSubjects(before, after people.Snapshot) (changed map[string]bool, ended bool) {
 	earlier := map[string]*people.Person{}
 	for _, p := range before.People {
 		earlier[p.Name] = p
 	}
 
-	teams = map[string]bool{}
+	changed = map[string]bool{}
 	for _, p := range after.People {
 		was := earlier[p.Name]
 		if was == nil {
@@ -164,9 +164,10 @@ func changedTeams(before, after people.Snapshot) (teams map[string]bool, ended b
 		}
 
 		ended = ended || len(was.Former) != len(p.Former) || len(was.Holders) != len(p.Holders) || len(was.Suspensions) != len(p.Suspensions)
+		changed[p.Name] = true
 		for _, team := range slices.Concat(was.Teams(), p.Teams(), []string{people.Everyone}) {
-			teams[team] = true
+			changed[directory.RolePrefix+team] = true
 		}
 	}
-	return teams, ended
+	return changed, ended
 }
