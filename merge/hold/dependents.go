@@ -29,9 +29,16 @@ func (r *round) holdTargetDependents() {
 	}
 	isOneSided := func(tx cellmerge.Tx) bool { return !r.past.Has(r.target(), tx) || !r.past.Has(r.source(), tx) }
 	shared := r.readAll(slices.DeleteFunc(slices.Clone(r.list.order), isOneSided))
-	g := newGraph(r)
 	own := inOrder(r.ReadOnlyIn(r.target(), r.source(), nil))
-	g.addAll(inOrder(slices.Concat(own, r.appliedSince(shared, nil), r.findSharedDependents(own))))
+	changes := inOrder(slices.Concat(own, r.appliedSince(shared, nil), r.findSharedDependents(own)))
+	if rest := r.findLostParts(changes); rest != nil {
+		r.keep(rest...)
+		r.hasChanged = true
+		return
+	}
+
+	g := newGraph(r)
+	g.addAll(changes)
 	for _, group := range g.groups {
 		leader := group.members[0]
 		if slices.ContainsFunc(group.members, func(m *member) bool { return r.stays[m.Tx] }) && !r.stays[leader.Tx] {

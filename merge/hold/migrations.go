@@ -75,6 +75,33 @@ func (g *graph) addUnit(unit []*change, l link) (first *member) {
 	return first
 }
 
+// findLostParts returns those of the target's ordered changes that are left out, although another part of
+// their migration must stay.
+func (r *round) findLostParts(changes []*change) (lost []cellmerge.Tx) {
+	stays := func(c *change) bool { return r.stays[c.Tx] }
+	var unrecorded *change // a definition that stays, until the row that records its version
+	for unit := range splitUnits(changes) {
+		isRecord := slices.ContainsFunc(unit, recordsVersion)
+		switch {
+		case slices.ContainsFunc(unit, stays):
+			if slices.ContainsFunc(unit, func(c *change) bool { return slices.ContainsFunc(c.Ops, isDefinition) }) {
+				unrecorded = unit[0]
+			}
+		case !isRecord || unrecorded == nil || !r.past.Saw(unit[0].Tx, unrecorded.Tx):
+			continue
+		}
+		if isRecord {
+			unrecorded = nil
+		}
+		for _, c := range unit {
+			if !stays(c) && r.isLeftOut(c) {
+				lost = append(lost, c.Tx)
+			}
+		}
+	}
+	return lost
+}
+
 // FindIndivisible returns those of some incoming transactions that must not be applied in part, since they
 // belong to a migration.
 func FindIndivisible(

@@ -47,8 +47,7 @@ func TestEveryRowHasEachMigrationOnce(t *testing.T) {
 			case n < 3:
 				h.commit(fmt.Sprintf("INSERT INTO fares VALUES (%d, %d)", step, 7<<h.countMigrations()))
 			case n < 6:
-				h.commit(fmt.Sprintf("BEGIN; ALTER TABLE fares ALTER amount TYPE bigint USING amount * 2; INSERT INTO migrations VALUES (%d); COMMIT",
-					h.countMigrations()+1))
+				h.migrate(seed%3 == 0)
 			case n < 12:
 				h.merge(branches[rng.IntN(len(branches))], []object.Mode{object.ModeOurs, object.ModeTheirs, 9: 0}[rng.IntN(10)])
 			case n < 14:
@@ -73,6 +72,18 @@ func (h *history) commit(sql string) {
 	_, err := h.r.Execute(h.t.Context(), repo.ExecuteRequest{SQL: sql, Dialect: "postgres"}, func(repo.QueryRow) error { return nil })
 	must.Do(h.t, err)
 	repotest.Commit(h.t, h.r, "change")
+}
+
+// migrate runs the next migration. Some tools record its version in a later transaction.
+func (h *history) migrate(recordsLater bool) {
+	const double = "ALTER TABLE fares ALTER amount TYPE bigint USING amount * 2"
+	record := fmt.Sprintf("INSERT INTO migrations VALUES (%d)", h.countMigrations()+1)
+	if recordsLater {
+		h.commit(double)
+		h.commit(record)
+		return
+	}
+	h.commit("BEGIN; " + double + "; " + record + "; COMMIT")
 }
 
 func (h *history) merge(source ref.Name, mode object.Mode) {
