@@ -18,6 +18,9 @@ import (
 // schema.
 func ReviewPending(ctx context.Context, runtime branch.Runtime, m cellwise.Move) error {
 	err := m.Review(ctx, runtime)
+	if err == nil {
+		err = m.ReviewUnits(ctx)
+	}
 	if found := new(cellwise.MoveError); errors.As(err, &found) {
 		return &branch.ExcludedError{Exclusions: []object.Exclusion{found.Exclusion}}
 	}
@@ -46,11 +49,19 @@ func ReviewPendingEdits(ctx context.Context, l *branch.Ledger, was branch.Batch,
 }
 
 // ReviewPick fails with ErrSchemaConflict if a cherry-pick on target has made a block in which a merge would
-// have found a conflict about a schema.
+// have found a conflict about a schema, or that has values without the conversion that their author saw.
+func ReviewPick(ctx context.Context, l *branch.Ledger, target branch.Block, picked *Result) error {
+	if err := checkUnseenWork(ctx, l, target, picked); err != nil {
+		return err
+	}
+	return checkUnits(ctx, l, target, picked)
+}
+
+// checkUnseenWork fails if the picked changes do not fit the target's work, or the reverse.
 //
 // Work on the target is unknown to the picked author if it is neither in the block that they saw, nor in that
 // block's merge bases. Compared with their block alone, their own unpicked changes would look like such work.
-func ReviewPick(ctx context.Context, l *branch.Ledger, target branch.Block, picked *Result) error {
+func checkUnseenWork(ctx context.Context, l *branch.Ledger, target branch.Block, picked *Result) error {
 	first, err := l.Batch(ctx, picked.Entries[0].Batch)
 	if err != nil {
 		return err
@@ -101,4 +112,28 @@ func checkTablesExist(ctx context.Context, m cellwise.Move) error {
 		return hint.With(fmt.Errorf("cherry-pick: %w: this branch has no table %s", ErrSchemaConflict, name),
 			"nothing was changed; first pick the commit that creates the table, which aergo log BRANCH "+name+" lists last")
 	})
+}
+
+// checkUnits asks cellwise.Move.ReviewUnits for each picked author. A merge commit has several, and its own
+// signer has converted the rows of the others.
+func checkUnits(ctx context.Context, l *branch.Ledger, target branch.Block, picked *Result) error {
+	for _, e := range picked.Entries {
+		batch, err := l.Batch(ctx, e.Batch)
+		if err != nil {
+			return err
+		}
+		seen, err := l.Block(ctx, batch.Mark.Block)
+		if err != nil {
+			return err
+		}
+		err = cellwise.Move{From: l.State(seen), To: l.State(target), Result: l.State(picked.Block)}.ReviewUnits(ctx)
+		if errors.As(err, new(*cellwise.MoveError)) {
+			return hint.With(fmt.Errorf("cherry-pick: %w: %w", ErrSchemaConflict, err),
+				"nothing was changed; first pick the migration that converts the column, which aergo log "+seen.ID.Short()+" lists")
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }

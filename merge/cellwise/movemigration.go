@@ -49,7 +49,23 @@ func (m Move) ReviewMigration(ctx context.Context, k []byte) error {
 	return brought.review(ctx, m.From, m.To, m.Result)
 }
 
-// missed is a migration of a table that some changes of rows know nothing of.
+// ReviewUnits returns a *MoveError if the changes write a value in the units of a conversion that their
+// author had, and that the result lacks. A plain cast keeps the units, and the column's type judges its values.
+func (m Move) ReviewUnits(ctx context.Context) error {
+	schemas := state.Span{From: []byte{byte(key.KindSchema)}, To: []byte{byte(key.KindSchema) + 1}}
+	return state.DiffWithin(ctx, m.From, m.Result, schemas, func(k, seen, now []byte) error {
+		_, name, _, err := key.Split(k)
+		if err != nil {
+			return err
+		}
+		lacked := missed{name: name, schema: table.ReadStoredSchema(seen)}
+		lacked.conversions = migration.NewConversions(lacked.schema, table.ReadStoredSchema(now))
+		lacked.conversions = slices.DeleteFunc(lacked.conversions, func(c migration.Conversion) bool { return c.IsCast() })
+		return lacked.review(ctx, m.To, m.Result, m.Result)
+	})
+}
+
+// missed is a migration of a table that some changes of rows know nothing of, or that only they know.
 type missed struct {
 	name        string
 	schema      table.StoredSchema

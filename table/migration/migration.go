@@ -115,6 +115,11 @@ func (c Conversion) Note(s *table.Schema) (name, text string) {
 // IsDrawn reports whether c gives a new column values that do not follow from the row, such as random IDs.
 func (c *Conversion) IsDrawn() bool { return c.IsFill && len(c.Inputs) == 0 }
 
+// IsCast reports whether c only changes its column's type, as ALTER does without USING.
+func (c *Conversion) IsCast() bool {
+	return strings.HasPrefix(c.Using, `("`+strings.ReplaceAll(c.To.Name, `"`, `""`)+`")::`)
+}
+
 // Fields returns the fields that c writes and reads.
 func (c *Conversion) Fields() []string {
 	fields := []string{c.To.ID}
