@@ -24,6 +24,7 @@ type TxTrace struct {
 	Revert  *object.Revert        // set if the transaction is marked as a revert
 	// IsOfContract is set for a contract call, and for a transaction that is marked as the revert of a call.
 	IsOfContract bool
+	IsTied       bool // see object.ExtensionTied
 }
 
 // ErrErased is returned for a merge that an erasure lists, and that cannot be executed again without the
@@ -109,7 +110,7 @@ func (l *Ledger) traceSpan(ctx context.Context, overlay *Overlay, span *Span, fn
 		if len(out.Effects)+len(out.Events)+len(out.Result) == 0 {
 			return nil
 		}
-		t := TxTrace{Batch: span.Batch, Index: index, Effects: out.Effects, Read: read, Output: out.Output()}
+		t := TxTrace{Batch: span.Batch, Index: index, Effects: out.Effects, Read: read, Output: out.Output(), IsTied: tx.IsTied()}
 		t.IsOfContract = tx.Kind == object.TransactionCall || tx.RevertsCall()
 		if mark, ok := tx.Revert(); ok {
 			t.Revert = &mark

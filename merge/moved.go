@@ -49,7 +49,7 @@ func ReviewPendingEdits(ctx context.Context, l *branch.Ledger, was branch.Batch,
 }
 
 // ReviewPick fails with ErrSchemaConflict if a cherry-pick on target has made a block in which a merge would
-// have found a conflict about a schema, or that has values without the conversion that their author saw.
+// have found a conflict about a schema, or that has values in other units than their column.
 func ReviewPick(ctx context.Context, l *branch.Ledger, target branch.Block, picked *Result) error {
 	if err := checkUnseenWork(ctx, l, target, picked); err != nil {
 		return err
@@ -129,7 +129,7 @@ func checkUnits(ctx context.Context, l *branch.Ledger, target branch.Block, pick
 		err = cellwise.Move{From: l.State(seen), To: l.State(target), Result: l.State(picked.Block)}.ReviewUnits(ctx)
 		if errors.As(err, new(*cellwise.MoveError)) {
 			return hint.With(fmt.Errorf("cherry-pick: %w: %w", ErrSchemaConflict, err),
-				"nothing was changed; first pick the migration that converts the column, which aergo log "+seen.ID.Short()+" lists")
+				"nothing was changed; aergo diff "+seen.ID.Short()+" HEAD shows how the column differs; pick or revert its migration first")
 		}
 		if err != nil {
 			return err

@@ -49,19 +49,36 @@ func (m Move) ReviewMigration(ctx context.Context, k []byte) error {
 	return brought.review(ctx, m.From, m.To, m.Result)
 }
 
-// ReviewUnits returns a *MoveError if the changes write a value in the units of a conversion that their
-// author had, and that the result lacks. A plain cast keeps the units, and the column's type judges its values.
+// ReviewUnits returns a *MoveError if a value would be in other units than its column: the changes write it,
+// and only one of From and To has a conversion, or they revert a conversion and leave it. Plain casts keep
+// the units, and are left to the column's type.
 func (m Move) ReviewUnits(ctx context.Context) error {
 	schemas := state.Span{From: []byte{byte(key.KindSchema)}, To: []byte{byte(key.KindSchema) + 1}}
-	return state.DiffWithin(ctx, m.From, m.Result, schemas, func(k, seen, now []byte) error {
+	return state.DiffWithin(ctx, m.From, m.Result, schemas, func(k, _, _ []byte) error {
+		versions, err := m.readVersions(ctx, k)
+		if err != nil {
+			return err
+		}
 		_, name, _, err := key.Split(k)
 		if err != nil {
 			return err
 		}
-		lacked := missed{name: name, schema: table.ReadStoredSchema(seen)}
-		lacked.conversions = migration.NewConversions(lacked.schema, table.ReadStoredSchema(now))
-		lacked.conversions = slices.DeleteFunc(lacked.conversions, func(c migration.Conversion) bool { return c.IsCast() })
-		return lacked.review(ctx, m.To, m.Result, m.Result)
+		from, to, result := versions[0], versions[1], versions[2]
+
+		unshared, reverted := missed{name: name, schema: from}, missed{name: name, schema: from}
+		for _, c := range slices.Concat(migration.NewConversions(from, result), migration.NewConversions(result, from)) {
+			switch {
+			case c.IsCast() || len(from) == 0:
+			case (to[c.Field] == nil) == (result[c.Field] == nil):
+				unshared.conversions = append(unshared.conversions, c)
+			case to[c.Field] != nil:
+				reverted.conversions = append(reverted.conversions, c)
+			}
+		}
+		if err := unshared.review(ctx, m.To, m.Result, m.Result); err != nil {
+			return err
+		}
+		return reverted.review(ctx, m.From, m.To, m.Result)
 	})
 }
 

@@ -72,10 +72,10 @@ func (s Site) completeTable(ctx context.Context, m Merge, k []byte, x *relapse) 
 	}
 
 	for i := range lost {
-		if base[lost[i].Field] == nil || lost[i].IsFill {
+		if lost[i].IsFill {
 			continue
 		}
-		if err := t.checkReverted(ctx, &lost[i]); err != nil {
+		if err := t.checkReverted(ctx, &lost[i], base); err != nil {
 			return nil, err
 		}
 	}
@@ -95,7 +95,13 @@ type tableMerge struct {
 
 // checkReverted fails if the old side has written in the units of a conversion that the other side has
 // undone.
-func (t *tableMerge) checkReverted(ctx context.Context, c *migration.Conversion) error {
+func (t *tableMerge) checkReverted(ctx context.Context, c *migration.Conversion, base table.StoredSchema) error {
+	// A conversion that the base lacks has been taken back, unless the other side has picked and reverted it.
+	if base[c.Field] == nil {
+		if isTakenBack, err := t.isTakenBack(ctx, c); err != nil || isTakenBack {
+			return err
+		}
+	}
 	return state.DiffWithin(ctx, t.Other, t.Merged, t.span(), func(k, was, is []byte) error {
 		if v := readCells(is)[c.To.ID]; v != nil && !value.Equal(v, readCells(was)[c.To.ID]) {
 			return t.refuse(string(k), c, "cannot be converted back")

@@ -33,6 +33,9 @@ type Order struct {
 	defined map[definition]bool
 }
 
+// CompletionMessage is the message of the commit that has the writes of [Order.Complete].
+const CompletionMessage = "Convert this branch's rows"
+
 type definition struct {
 	signedOn      object.Hash
 	schema, field string

@@ -23,18 +23,21 @@ import (
 var histories = tier.Flag("migration-histories", 300, "histories of TestEveryRowHasEachMigrationOnce")
 
 // Three branches add and delete equal fares, run the same numbered migrations, each of which doubles them,
-// merge each other, and resolve conflicts. Every fare must follow from the number of recorded migrations.
+// merge each other, resolve conflicts, and pick, revert and amend commits. Every fare must follow from the
+// number of recorded migrations.
 func TestEveryRowHasEachMigrationOnce(t *testing.T) {
 	random.Each(t, histories.For(t), func(t *testing.T, seed uint64) {
 		t.Parallel()
 		rng, branches := rand.New(rand.NewPCG(seed, 0)), []ref.Name{"x", "y", "z"}
-		h, opts := &history{t: t, mayRefuse: seed%4 == 0}, repotest.Options(t)
+		h, opts := &history{t: t, mayRefuse: seed%4 == 0, recordsLater: seed%3 == 0}, repotest.Options(t)
 		if h.mayRefuse {
 			opts.Edition = new(uint64(editions.Edition3))
 		}
 		h.r = repotest.Init(t, faultfs.New(), opts)
 		h.commit("CREATE TABLE migrations (n int PRIMARY KEY); CREATE TABLE fares (id int PRIMARY KEY, amount bigint);" +
 			"CREATE TABLE notes (id int PRIMARY KEY); INSERT INTO fares VALUES (0, 7)")
+		h.commit("INSERT INTO notes VALUES (-1)") // so that no revert reaches the tables' creation
+		h.commit("INSERT INTO notes VALUES (-2)")
 		for _, name := range branches {
 			repotest.CheckoutNew(t, h.r, name)
 		}
@@ -43,17 +46,23 @@ func TestEveryRowHasEachMigrationOnce(t *testing.T) {
 			on := branches[rng.IntN(len(branches))]
 			repotest.Checkout(t, h.r, on)
 			h.steps = append(h.steps, fmt.Sprintf("\n%s:", on))
-			switch n := rng.IntN(17); {
+			switch n := rng.IntN(22); {
 			case n < 3:
 				h.commit(fmt.Sprintf("INSERT INTO fares VALUES (%d, %d)", step, 7<<h.countMigrations()))
 			case n < 6:
-				h.migrate(seed%3 == 0)
+				h.migrate()
 			case n < 12:
 				h.merge(branches[rng.IntN(len(branches))], []object.Mode{object.ModeOurs, object.ModeTheirs, 9: 0}[rng.IntN(10)])
 			case n < 14:
 				h.commit(fmt.Sprintf("INSERT INTO notes VALUES (%[1]d); DELETE FROM fares WHERE id > 0 AND id %% 2 = %[1]d %% 2", step))
-			default:
+			case n < 17 || h.recordsLater: // moving single commits would part a migration from its record
 				h.resolve([]object.Mode{object.ModeOurs, object.ModeTheirs}[n%2])
+			case n < 20:
+				h.pick(fmt.Sprint(branches[rng.IntN(len(branches))], "~", rng.IntN(2)))
+			case n < 21:
+				h.revert(fmt.Sprint(on, "~", rng.IntN(2)))
+			default:
+				h.amend(fmt.Sprintf("INSERT INTO fares VALUES (%d, %d)", step, 7<<h.countMigrations()))
 			}
 			h.checkFares(step)
 		}
@@ -65,20 +74,35 @@ type history struct {
 	r         *repo.Repo
 	steps     []string
 	mayRefuse bool // edition 3 refuses a merge in which a change would have to wait
+
+	recordsLater bool // a migration's version is recorded in a later transaction, as by some tools
 }
 
-func (h *history) commit(sql string) {
+func (h *history) execute(sql string) {
 	h.steps = append(h.steps, sql)
 	_, err := h.r.Execute(h.t.Context(), repo.ExecuteRequest{SQL: sql, Dialect: "postgres"}, func(repo.QueryRow) error { return nil })
 	must.Do(h.t, err)
+}
+
+func (h *history) commit(sql string) {
+	h.execute(sql)
 	repotest.Commit(h.t, h.r, "change")
 }
 
-// migrate runs the next migration. Some tools record its version in a later transaction.
-func (h *history) migrate(recordsLater bool) {
+// amend adds a change to the last commit, or commits it if that is refused.
+func (h *history) amend(sql string) {
+	h.execute(sql)
+	_, err := h.r.Amend(h.t.Context(), repo.CommitRequest{}, false)
+	h.steps = append(h.steps, fmt.Sprintf("amend: %v", err))
+	if err != nil {
+		repotest.Commit(h.t, h.r, "change")
+	}
+}
+
+func (h *history) migrate() {
 	const double = "ALTER TABLE fares ALTER amount TYPE bigint USING amount * 2"
 	record := fmt.Sprintf("INSERT INTO migrations VALUES (%d)", h.countMigrations()+1)
-	if recordsLater {
+	if h.recordsLater {
 		h.commit(double)
 		h.commit(record)
 		return
@@ -92,6 +116,18 @@ func (h *history) merge(source ref.Name, mode object.Mode) {
 	if err != nil && (!h.mayRefuse || !errors.Is(err, edit.ErrConflict)) {
 		h.t.Fatalf("%v\n%s", err, strings.Join(h.steps, " "))
 	}
+}
+
+// pick applies one commit. It may be refused.
+func (h *history) pick(commit string) {
+	_, err := h.r.CherryPick(h.t.Context(), commit, "")
+	h.steps = append(h.steps, fmt.Sprintf("pick %s: %v", commit, err))
+}
+
+// revert undoes one commit. It may be refused.
+func (h *history) revert(commit string) {
+	_, err := h.r.Revert(h.t.Context(), commit, "")
+	h.steps = append(h.steps, fmt.Sprintf("revert %s: %v", commit, err))
 }
 
 // resolve chooses a side in the first conflict. The choice may be refused.

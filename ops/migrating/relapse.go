@@ -109,6 +109,16 @@ func listTakenBack(ctx context.Context, m Merge) (items []object.Selection, _ er
 	return items, nil
 }
 
+// isTakenBack reports whether the merge takes back a transaction that has noted c.
+func (t *tableMerge) isTakenBack(ctx context.Context, c *migration.Conversion) (found bool, _ error) {
+	items, err := listTakenBack(ctx, t.Merge)
+	if err != nil {
+		return false, err
+	}
+	err = t.eachOperation(ctx, items, func(op *operation.Op) { found = found || string(op.Key) == t.key && op.Writes(c.Field) })
+	return found, err
+}
+
 // completeRelapsed converts a row that only the old side has added. Repeating the conversions that it has
 // missed must give the old side's row, or else its units are unknown.
 func (t *tableMerge) completeRelapsed(r versions) ([]execution.Effect, error) {

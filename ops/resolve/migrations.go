@@ -42,7 +42,7 @@ func (o orderStep) completeMigrations(ctx context.Context, order *migrating.Orde
 	if err != nil {
 		return err
 	}
-	return o.commitEffects(ctx, effects, "Convert this branch's rows")
+	return o.commitEffects(ctx, effects, migrating.CompletionMessage)
 }
 
 const hintMigrateAgain = "nothing was changed; run the migration on this branch instead, as with aergo sql --serve"

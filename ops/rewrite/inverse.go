@@ -48,6 +48,7 @@ type reverter struct {
 	references merge.References
 	// savedCount is how many of the pending transactions only bring back saved versions of files.
 	savedCount uint64
+	migration  *migration // nil unless the transaction being reverted is part of one
 
 	overwritten func() (map[cell]bool, error) // caches findOverwritten, which is slow and rarely needed
 	signedOn    branch.Block                  // caches the block that the last batch was signed on
@@ -98,7 +99,7 @@ func (u *reverter) begin(head branch.Block, applied []branch.TxTrace, kept keptT
 	l := u.ledger
 	u.head = l.State(head)
 	u.overlay, u.pending = branch.NewOverlay(u.ctx, l.Runtime, u.head), branch.NewPendingBatch(head)
-	u.kept, u.drops, u.savedCount = kept, drops, 0
+	u.kept, u.drops, u.savedCount, u.migration = kept, drops, 0, nil
 	u.log, err = readLogFor(u.ctx, l, head, applied)
 	return err
 }
@@ -110,6 +111,7 @@ func (u *reverter) revertAll(applied []branch.TxTrace, w store.Writer, skipChang
 	allLookUndone, hasRows := true, false
 	for i := len(applied) - 1; i >= 0; i-- {
 		t := &applied[i]
+		u.enterMigration(applied, i)
 		if n := countSaved(applied[:i+1]); n > 0 {
 			i -= n - 1
 			if err := u.revertSaved(applied[i : i+n]); err != nil {
@@ -166,6 +168,9 @@ func isRefusal(err error) bool {
 // revert adds the inverse of t to the pending batch. looksUndone reports that the inverse is empty; the error
 // then says whether that may be a coincidence.
 func (u *reverter) revert(t *branch.TxTrace) (looksUndone bool, err error) {
+	if u.migration != nil && u.migration.refusal != nil {
+		return false, u.migration.refusal
+	}
 	if err := u.kept.check(t); err != nil {
 		return false, err
 	}
@@ -241,6 +246,9 @@ func (u *reverter) addInverse(t *branch.TxTrace, ops []table.Op) error {
 
 // add runs tx, and adds it to the pending batch.
 func (u *reverter) add(tx *object.Transaction) error {
+	if u.migration != nil && u.pending.Count() > u.migration.start {
+		tx.Extensions = append(tx.Extensions, object.Extension{ID: object.ExtensionTied})
+	}
 	_, excluded, err := u.overlay.Try(tx, u.ledger.Runtime.Prepare(u.pending.Open.Names()))
 	if err != nil {
 		return err

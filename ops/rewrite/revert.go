@@ -84,6 +84,9 @@ func revert(ctx context.Context, r *plumbing.Repository, name, message string, k
 		if err != nil {
 			return err
 		}
+		if err := checkNotCompletion(applied, name); err != nil {
+			return err
+		}
 		var block branch.Block
 		var batch branch.Batch
 		commit := func(drops map[string]*drop) (err error) {

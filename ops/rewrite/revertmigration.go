@@ -1,0 +1,49 @@
+package rewrite
+
+import (
+	"cmp"
+	"fmt"
+
+	"aergo/branch"
+	"aergo/internal/hint"
+	"aergo/ops/edit"
+	"aergo/ops/migrating"
+)
+
+// migration is a run of tied transactions that is being reverted. It is reverted whole or not at all, and the
+// inverses are tied too, so that a merge treats them likewise.
+type migration struct {
+	start   uint64 // where the inverses begin in the pending batch
+	refusal error  // set if one of its tables is to be left alone
+}
+
+// enterMigration updates u.migration before applied[last] is reverted. The later ones have had their turn.
+func (u *reverter) enterMigration(applied []branch.TxTrace, last int) {
+	follows := func(i int) bool {
+		return i > 0 && i < len(applied) && applied[i].IsTied && applied[i].Batch.ID == applied[i-1].Batch.ID
+	}
+	switch {
+	case follows(last + 1):
+	case follows(last):
+		u.migration = &migration{start: u.pending.Count()}
+		for i := last; i == last || follows(i+1); i-- {
+			u.migration.refusal = cmp.Or(u.migration.refusal, u.kept.check(&applied[i]))
+		}
+	default:
+		u.migration = nil
+	}
+}
+
+// checkNotCompletion refuses to revert only the commit that completes a picked migration. The rows that it
+// has converted would be back in the old units, beside the others.
+func checkNotCompletion(applied []branch.TxTrace, name string) error {
+	if len(applied) == 0 {
+		return nil
+	}
+	batch := applied[0].Batch
+	if batch.Message != migrating.CompletionMessage || applied[len(applied)-1].Batch.ID != batch.ID {
+		return nil
+	}
+	return hint.With(fmt.Errorf("revert: %w: this commit completes the migration before it", edit.ErrRefused),
+		"revert both with aergo revert "+hint.Quote(batch.Mark.Block.Short()+"~1.."+name))
+}
