@@ -3,11 +3,14 @@ package rewrite
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"aergo/branch"
 	"aergo/internal/hint"
 	"aergo/ops/edit"
 	"aergo/ops/migrating"
+	rowkey "aergo/repo/state/key"
+	"aergo/table/execution"
 )
 
 // migration is a run of tied transactions that is being reverted. It is reverted whole or not at all, and the
@@ -46,4 +49,29 @@ func checkNotCompletion(applied []branch.TxTrace, name string) error {
 	}
 	return hint.With(fmt.Errorf("revert: %w: this commit completes the migration before it", edit.ErrRefused),
 		"revert both with aergo revert "+hint.Quote(batch.Mark.Block.Short()+"~1.."+name))
+}
+
+// foldConversions takes the changes of a merge block, and lets a row that the merge adds and then converts
+// begin with its converted values. Its revert then only deletes it. If it wrote the old units first, they
+// would come back in a conflict about that deletion.
+func foldConversions(traces []branch.TxTrace) []branch.TxTrace {
+	created := map[string]*[]byte{} // the rows that nothing has changed since, as their creations leave them
+	var folded []branch.TxTrace
+	for _, t := range traces {
+		if t.Batch.ByMerge() && len(t.Effects) == 1 && t.Effects[0].Kind == execution.EffectFields {
+			if row := created[string(t.Effects[0].Key)]; row != nil {
+				*row = t.After[0]
+				continue
+			}
+		}
+		t.After = slices.Clone(t.After)
+		for i, e := range t.Effects {
+			delete(created, string(e.Key))
+			if t.Before[i] == nil && t.After[i] != nil && rowkey.Kind(e.Key[0]) == rowkey.KindRow {
+				created[string(e.Key)] = &t.After[i]
+			}
+		}
+		folded = append(folded, t)
+	}
+	return folded
 }

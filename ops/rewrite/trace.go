@@ -104,6 +104,7 @@ func traceChosen(ctx context.Context, l *branch.Ledger, b branch.Block, chosen, 
 		if traced, err = retraceReverts(ctx, l, traced, chosen); err != nil {
 			return nil, err
 		}
+		traced = foldConversions(traced)
 	}
 	split, err := splitReplacements(ctx, l, b, traced, whole)
 	if plumbing.IsLacking(err) {
