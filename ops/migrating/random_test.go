@@ -34,7 +34,7 @@ func TestEveryRowHasEachMigrationOnce(t *testing.T) {
 			opts.Edition = new(uint64(editions.Edition3))
 		}
 		h.r = repotest.Init(t, faultfs.New(), opts)
-		h.commit("CREATE TABLE migrations (n int PRIMARY KEY); CREATE TABLE fares (id int PRIMARY KEY, amount bigint);" +
+		h.commit("CREATE TABLE migrations (n int PRIMARY KEY); CREATE TABLE fares (id int PRIMARY KEY, amount bigint, tag int);" +
 			"CREATE TABLE notes (id int PRIMARY KEY); INSERT INTO fares VALUES (0, 7)")
 		h.commit("INSERT INTO notes VALUES (-1)") // so that no revert reaches the tables' creation
 		h.commit("INSERT INTO notes VALUES (-2)")
@@ -47,6 +47,8 @@ func TestEveryRowHasEachMigrationOnce(t *testing.T) {
 			repotest.Checkout(t, h.r, on)
 			h.steps = append(h.steps, fmt.Sprintf("\n%s:", on))
 			switch n := rng.IntN(22); {
+			case n < 1: // conflicts with deletions, and with other rows of this key
+				h.commit(fmt.Sprintf("INSERT INTO fares VALUES (1, %d, %d) ON CONFLICT (id) DO UPDATE SET tag = %[2]d", 7<<h.countMigrations(), step))
 			case n < 3:
 				h.commit(fmt.Sprintf("INSERT INTO fares VALUES (%d, %d)", step, 7<<h.countMigrations()))
 			case n < 6:

@@ -31,6 +31,7 @@ func (s *rowResolver) setValues(ctx context.Context) error {
 	if _, err := s.displaceLosers(ctx, s.findTypedChoices()); err != nil {
 		return err
 	}
+	s.typed = s.Set
 	p, err := s.writeChoices(ctx, s.choices)
 	if err != nil {
 		return err

@@ -13,6 +13,7 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
+	"aergo/ops/migrating"
 	"aergo/ops/query"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
@@ -191,6 +192,14 @@ func (s *rowResolver) separateNext(ctx context.Context, rows []string) (rest []s
 // separate makes a block that gives distinct keys to rivals, different rows that were created under the same
 // key. One row keeps the key, and the others get new keys.
 func (s *rowResolver) separate(ctx context.Context, m *rowMover, row string, rivals []rival) error {
+	var unshown []migrating.Listed
+	for _, x := range rivals[1:] {
+		values := table.FieldList(x.fields)
+		unshown = append(unshown, migrating.Listed{Row: row, Cell: cellmerge.Existence, By: cellmerge.Tx(x.origin), Values: values})
+	}
+	if err := s.checkUnits(ctx, unshown); err != nil {
+		return err
+	}
 	stays, err := s.findKeeper(ctx, rivals)
 	if err != nil {
 		return err

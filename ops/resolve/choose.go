@@ -127,6 +127,9 @@ func newPut(key []byte) (table.Spec, error) {
 // conflicts. Unlike in an ordinary edit, the values are written exactly as recorded, even if they change
 // nothing. It may first make blocks that take back the losers, and the batch may then be empty.
 func (d *decisionBuilder) writeChoices(ctx context.Context, choices []choice) (*branch.PendingBatch, error) {
+	if err := d.checkUnits(ctx, listUnshown(choices)); err != nil {
+		return nil, err
+	}
 	choices, err := d.displaceLosers(ctx, choices)
 	if err != nil {
 		return nil, err

@@ -18,6 +18,7 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/table"
+	"aergo/table/value"
 )
 
 // decisionBuilder builds a decision: the blocks that one operation adds to the checked out branch. Each step
@@ -30,9 +31,10 @@ type decisionBuilder struct {
 	message  string
 	isDryRun bool // set by a step to run all checks but discard the result
 
-	keepsBothRows bool   // see hold.Policy
-	hasDisplaced  bool   // a replay may have taken back a transaction of the branch
-	trial         *trial // nil unless the blocks are made in memory, without keys
+	keepsBothRows bool          // see hold.Policy
+	hasDisplaced  bool          // a replay may have taken back a transaction of the branch
+	typed         []value.Field // the values that the user has given, by their columns' names
+	trial         *trial        // nil unless the blocks are made in memory, without keys
 }
 
 // errDryRun rolls back the writes of a dry run.

@@ -10,10 +10,18 @@ import (
 	"aergo/internal/hint"
 	"aergo/ops/edit"
 	"aergo/ops/migrating"
+	"aergo/ops/plumbing"
 	"aergo/repo/editions"
 	"aergo/repo/object"
+	"aergo/table"
+	"aergo/table/cellmerge"
 	"aergo/table/execution"
+	"aergo/table/value"
 )
+
+func (d *decisionBuilder) site() migrating.Site {
+	return migrating.Site{Repo: d.change.Repo, Ledger: d.ledger, Writer: d.change.Writer, Branch: d.branch.Name}
+}
 
 // prepareMigrations reads the migrations among the transactions of a pick or a replay, and commits what the
 // branch's rows need before them.
@@ -21,8 +29,7 @@ func (o orderStep) prepareMigrations(ctx context.Context, items []object.Selecti
 	if o.kind == object.OrderDrop || !editions.Of(o.ledger.Edition).SchemaCells {
 		return new(migrating.Order), nil
 	}
-	site := migrating.Site{Repo: o.change.Repo, Ledger: o.ledger, Writer: o.change.Writer, Branch: o.branch.Name}
-	order, err := site.ReadOrder(ctx, o.ledger.State(o.head), items)
+	order, err := o.site().ReadOrder(ctx, o.ledger.State(o.head), items)
 	if err != nil {
 		return nil, err
 	}
@@ -68,5 +75,37 @@ func (o orderStep) commitEffects(ctx context.Context, effects []execution.Effect
 		return err
 	}
 	_, err = o.commit(ctx, p, message, nil)
+	return err
+}
+
+// listUnshown returns the values that choices would newly show.
+func listUnshown(choices []choice) (all []migrating.Listed) {
+	for _, c := range choices {
+		x := migrating.Listed{Row: c.cell.Row, Cell: c.cell.Field, By: cellmerge.Tx(c.Tx)}
+		switch {
+		case c.Value == nil || !c.cell.IsHidden && c.cell.Same(c.Option, c.cell.Shown):
+			continue
+		case c.cell.Field != cellmerge.Existence:
+			x.Values = []value.Field{{Name: c.cell.Field, Enc: c.Value}}
+		case c.cell.IsHidden:
+			x.Values = table.FieldList(c.cell.Fields)
+		default:
+			x.Values = table.FieldList(c.Value)
+		}
+		all = append(all, x)
+	}
+	return all
+}
+
+// checkUnits refuses to show values that a conflict has kept from a migration, unless the user replaces them.
+func (d *decisionBuilder) checkUnits(ctx context.Context, all []migrating.Listed) error {
+	err := d.site().CheckListed(ctx, d.head, all, d.typed)
+	if errors.As(err, new(*migrating.RowError)) {
+		return hint.With(fmt.Errorf("resolve: %w: %w", edit.ErrRefused, err),
+			"give the converted value with aergo resolve TABLE KEY COLUMN=VALUE, or use --keep-local")
+	}
+	if plumbing.IsLacking(err) {
+		return nil
+	}
 	return err
 }
