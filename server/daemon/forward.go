@@ -133,6 +133,9 @@ func (s servedRepo) Commit(ctx context.Context, from repo.Source, b mempool.Whol
 		if err != nil {
 			return repo.SubmitResult{}, err
 		}
+		if port := s.d.postgres.Load(); port != nil {
+			port.server.WriteLog().AddForeign(object.Sum(whole.Batch))
+		}
 		return m.node.CommitSigned(ctx, whole)
 	})
 	return out, explainNodeError(err)

@@ -31,6 +31,24 @@ func race(clients []*sqlClient, script func(i int) string) string {
 	return fmt.Sprint(answers)
 }
 
+// A delegate makes the block of a transaction that another node passes on. Its own clients' locks have not
+// kept that transaction out.
+func TestLockedReadsAreGuardedAgainstPassedOnTransactions(t *testing.T) {
+	t.Parallel()
+	l := newCluster(t, 1)
+	l.addReadOnlyNode("side")
+	delegate, side := l.connectAt("d0"), l.connectAt("side")
+	side.check(t, `CREATE TABLE seats (id int PRIMARY KEY); CREATE TABLE bookings (id int PRIMARY KEY, seat int);
+		INSERT INTO seats VALUES (3)`, "INSERT 0 1")
+
+	for i, c := range []*sqlClient{delegate, side} {
+		c.check(t, "BEGIN ISOLATION LEVEL READ COMMITTED; SELECT FROM seats WHERE id = 3 FOR UPDATE; SELECT count(*) FROM bookings", "[0]")
+		c.check(t, fmt.Sprintf("INSERT INTO bookings VALUES (%d, 3)", i), "INSERT 0 1")
+	}
+	side.check(t, "COMMIT", "COMMIT")
+	delegate.check(t, "COMMIT", "40001")
+}
+
 func TestCommitsAtAnyNodeAreFinalOrLeaveNothing(t *testing.T) {
 	t.Parallel()
 	l := newCluster(t, 2)

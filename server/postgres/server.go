@@ -194,3 +194,6 @@ func (v *Server) cancel(id uint32, secret []byte) {
 		s.interrupt()
 	}
 }
+
+// WriteLog returns the log that all connections share.
+func (v *Server) WriteLog() *database.WriteLog { return &v.writes }

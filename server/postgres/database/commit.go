@@ -79,7 +79,8 @@ func (t *Transaction) Commit(ctx context.Context, opts CommitOptions) (out Commi
 }
 
 // hasOtherNodeWritten reports whether the state of s has a block that another node of the network has made
-// since the transaction began. The clients of that node have not seen this one's locks.
+// since the transaction began, or a batch that it has passed on to this one. The clients of that node have
+// not seen this one's locks.
 func (t *Transaction) hasOtherNodeWritten(ctx context.Context, s *edit.Script) (bool, error) {
 	now, err := s.Base()
 	if err != nil {
@@ -95,6 +96,13 @@ func (t *Transaction) hasOtherNodeWritten(ctx context.Context, s *edit.Script) (
 	}
 	for b := now.Head; b.Height > t.firstHeight; {
 		if b.Producer.Key != own.Identity.Key {
+			return true, nil
+		}
+		body, err := now.Ledger.Body(ctx, b)
+		if err != nil {
+			return false, err
+		}
+		if t.db.Log.hasForeign(body.Entries) {
 			return true, nil
 		}
 		if b, err = now.Ledger.Block(ctx, b.Parent); err != nil {

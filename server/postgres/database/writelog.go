@@ -2,7 +2,10 @@ package database
 
 import (
 	"hash/maphash"
+	"slices"
 	"sync"
+
+	"aergo/repo/object"
 )
 
 // WriteLog remembers which rows the recent transactions of a server have written. The zero WriteLog is ready
@@ -19,6 +22,8 @@ type WriteLog struct {
 	// Both maps give the last commit that wrote each row, by the hash of the row. When the map recent is
 	// full, it replaces the map older.
 	recent, older map[uint64]*loggedCommit
+	// These sets have the batches of other servers' clients, and take turns likewise.
+	recentForeign, olderForeign map[object.Hash]bool
 }
 
 // writeLogRows is the minimum number of rows that a WriteLog remembers.
@@ -77,6 +82,23 @@ func (l *WriteLog) finish(c *loggedCommit) {
 	defer l.mu.Unlock()
 	l.clock++
 	c.end = l.clock
+}
+
+// AddForeign records a batch that another server has passed on. Call it before a block can hold the batch.
+func (l *WriteLog) AddForeign(batch object.Hash) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.recentForeign == nil || len(l.recentForeign) == writeLogRows {
+		l.olderForeign, l.recentForeign = l.recentForeign, map[object.Hash]bool{}
+	}
+	l.recentForeign[batch] = true
+}
+
+// hasForeign reports whether a block's entries list a batch that was given to AddForeign.
+func (l *WriteLog) hasForeign(entries []object.Entry) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.ContainsFunc(entries, func(e object.Entry) bool { return l.recentForeign[e.Batch] || l.olderForeign[e.Batch] })
 }
 
 func (l *WriteLog) hash(branch string, key []byte) uint64 {
