@@ -84,7 +84,7 @@ func revert(ctx context.Context, r *plumbing.Repository, name, message string, k
 		if err != nil {
 			return err
 		}
-		if err := checkNotCompletion(applied, name); err != nil {
+		if err := checkNotCompletion(ctx, r, applied, name); err != nil {
 			return err
 		}
 		var block branch.Block

@@ -2,13 +2,18 @@ package rewrite
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"aergo/branch"
 	"aergo/internal/hint"
 	"aergo/ops/edit"
 	"aergo/ops/migrating"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table/execution"
 )
@@ -37,18 +42,26 @@ func (u *reverter) enterMigration(applied []branch.TxTrace, last int) {
 	}
 }
 
-// checkNotCompletion refuses to revert only the commit that completes a picked migration. The rows that it
-// has converted would be back in the old units, beside the others.
-func checkNotCompletion(applied []branch.TxTrace, name string) error {
-	if len(applied) == 0 {
+// checkNotCompletion refuses to revert the commit that completes a picked migration without that migration.
+// The rows that it has converted would be back in the old units, beside the others.
+func checkNotCompletion(ctx context.Context, r *plumbing.Repository, applied []branch.TxTrace, name string) error {
+	if len(applied) == 0 || applied[0].Batch.Message != migrating.CompletionMessage {
 		return nil
 	}
 	batch := applied[0].Batch
-	if batch.Message != migrating.CompletionMessage || applied[len(applied)-1].Batch.ID != batch.ID {
-		return nil
+	_, end, isRange := strings.Cut(name, "..")
+	if !isRange {
+		if applied[len(applied)-1].Batch.ID != batch.ID { // a merge has brought it with other work
+			return nil
+		}
+		commits, err := query.CommitsOf(ctx, r, []object.Hash{batch.ID})
+		if err != nil {
+			return err
+		}
+		end = commits[0].Short()
 	}
-	return hint.With(fmt.Errorf("revert: %w: this commit completes the migration before it", edit.ErrRefused),
-		"revert both with aergo revert "+hint.Quote(batch.Mark.Block.Short()+"~1.."+name))
+	return hint.With(fmt.Errorf("revert: %w: the commit %q completes the migration before it", edit.ErrRefused, batch.Message),
+		"revert both with aergo revert "+hint.Quote(batch.Mark.Block.Short()+"~1.."+end))
 }
 
 // foldConversions takes the changes of a merge block, and lets a row that the merge adds and then converts
