@@ -113,15 +113,12 @@ func judgeEdition3(t *testing.T, length int, withRightTotal map[string]int) {
 
 // Each of these histories needs a check that few others need.
 func TestRareHistoriesKeepTheirTotals(t *testing.T) {
-	seeds := map[string][]uint64{
-		"orders":                  {12, 65, 1867, 11453394804224202724},
-		"orders-with-reused-keys": {117, 148, 579, 631, 1970, 15781867943059035319, 17341527662948155949},
-		"members":                 {44, 65, 95, 114, 463, 700616, 6438732065878333949, 11453394804224202760, 10637991492375768607},
-	}
-	for _, trade := range totals.Trades() {
-		for _, seed := range seeds[trade.Name] {
-			must.Do(t, totals.PlayRandom(newWorld(t, editions.Latest, trade.Start).fork, trade, usualSteps, seed))
-		}
+	scripts, err := totals.ReadScripts("testdata/rare.txt")
+	must.Do(t, err)
+	for _, s := range scripts {
+		t.Run(s.Name, func(t *testing.T) {
+			must.Do(t, totals.PlayScript(newWorld(t, editions.Latest, s.Trade.Start).fork(), s.Trade, s.Steps...))
+		})
 	}
 }
 
