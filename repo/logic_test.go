@@ -161,7 +161,10 @@ func TestMergeByRules(t *testing.T) {
 func TestMergeHoldsWhatItsRulesFailOn(t *testing.T) {
 	r := repotest.New(t)
 	setUpConflictingBranches(t, r, "on *:\n  fail('ask');")
-	m, err := r.Merge(t.Context(), repo.MergeRequest{Source: "field"})
+	if _, err := r.Merge(t.Context(), repo.MergeRequest{Source: "field"}); !errors.Is(err, resolver.ErrFailed) {
+		t.Fatalf("a merge that does not ask for holds gives %v", err)
+	}
+	m, err := r.Merge(t.Context(), repo.MergeRequest{Source: "field", HoldsFailed: true})
 	if err != nil || m.Applied != 1 || len(m.Excluded) != 1 {
 		t.Errorf("%+v, %v", m, err)
 	}

@@ -31,6 +31,8 @@ type SyncRound struct {
 	IsOffline bool
 	// SkipsPush leaves out the push, for a branch whose commits go into a proposal.
 	SkipsPush bool
+	// HoldsFailed makes a transaction wait if merge logic calls fail on it, instead of stopping the sync.
+	HoldsFailed bool
 
 	problems []error
 }
@@ -244,7 +246,9 @@ func (s *SyncRound) exchange(ctx context.Context) error {
 
 // pull pulls, and tells the listener if that has changed anything.
 func (s *SyncRound) pull(ctx context.Context, extendsErasures bool) (repo.PullResult, error) {
-	pulled, err := s.API.Pull(ctx, repo.PullRequest{Remote: s.Remote, Branch: s.Branch, IsSync: true, ExtendsErasures: extendsErasures})
+	pulled, err := s.API.Pull(ctx, repo.PullRequest{
+		Remote: s.Remote, Branch: s.Branch, IsSync: true, ExtendsErasures: extendsErasures, HoldsFailed: s.HoldsFailed,
+	})
 	if err != nil || pulled.UpToDate && len(pulled.Fetched.Tags)+len(pulled.Fetched.Removed) == 0 {
 		return pulled, err
 	}
@@ -271,7 +275,7 @@ func (s *SyncRound) pullCrossed(ctx context.Context) (repo.PullResult, error) {
 // push sends the commits and tags that the remote lacked at the pull. It fails if the remote keeps values
 // that were erased here. isLevel reports that another pull would have nothing to bring or to compare.
 func (s *SyncRound) push(ctx context.Context, pulled *repo.PullResult, hasCommits bool) (isLevel bool, _ error) {
-	pushed, err := s.API.Push(ctx, repo.PushRequest{Remote: s.Remote, Branch: s.Branch})
+	pushed, err := s.API.Push(ctx, repo.PushRequest{Remote: s.Remote, Branch: s.Branch, HoldsFailed: s.HoldsFailed})
 	switch {
 	case !hasCommits && errors.Is(err, repo.ErrNotPermitted): // a reader may have tags of their own
 		for _, t := range pulled.UnsentTags {

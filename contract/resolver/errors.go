@@ -6,12 +6,13 @@ import (
 	"unicode/utf8"
 
 	"aergo/internal/problem"
+	"aergo/table/execution"
 )
 
 // The kinds of failure of a resolver. An Error wraps one of them.
 var (
 	ErrProgram = problem.New("sql.program", "invalid resolver") // found by Compile
-	ErrFailed  = errors.New("the rule reported a failure")      // the rule called fail
+	ErrFailed  = execution.ErrResolverStops                     // the rule called fail
 	ErrSteps   = errors.New("too many steps")                   // the rule loops, or does too much work
 	ErrSize    = errors.New("too large")                        // a value, a reason or memory
 	ErrAnswer  = errors.New("invalid result")                   // the result's kind does not fit the field

@@ -2,16 +2,19 @@ package hold
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"slices"
 
+	"aergo/internal/hint"
 	"aergo/merge/cellwise"
 	"aergo/repo/object"
+	"aergo/table/execution"
 )
 
 // holdLogicFailures holds the writes on which the target's merge logic has failed, so that it is not asked
 // about them. For a cell these are all incoming writes: holding the last would only put the one before it to
-// the logic.
+// the logic. If the logic has asked to stop, the merge is refused instead.
 func (r *round) holdLogicFailures() {
 	failures := r.LogicFailures()
 	if len(failures) == 0 {
@@ -20,6 +23,11 @@ func (r *round) holdLogicFailures() {
 	claims := slices.SortedFunc(maps.Keys(failures), func(a, b cellwise.Claim) int {
 		return cmp.Or(a.Tx.Compare(b.Tx), cmp.Compare(a.Row, b.Row), cmp.Compare(a.Field, b.Field))
 	})
+	r.refusal = r.findStop(claims)
+	if r.refusal != nil {
+		return
+	}
+
 	theirs := newSuspects(r.incoming(nil), r.mayHold)
 	for _, at := range claims {
 		writes := theirs.byTx[at.Tx]
@@ -34,4 +42,45 @@ func (r *round) holdLogicFailures() {
 	if !r.hasChanged {
 		r.refusal = failures[claims[0]]
 	}
+}
+
+// StopHint is the advice for a merge that merge logic has stopped.
+const StopHint = "nothing was merged; correct the rows that the merge logic rejects, or let their changes wait and merge the rest: " +
+	"add --hold-failed to aergo merge, pull, push or sync"
+
+// findStop returns the first failure by which merge logic stops the merge, or nil.
+//
+// A conflict that is listed already stops nothing. Otherwise one merge that let it wait would block every
+// later merge of the same branches, and every pull from the origin that lists it.
+func (r *round) findStop(claims []cellwise.Claim) error {
+	if r.HoldsFailed {
+		return nil
+	}
+	isListed, err := r.sourceHasJudged()
+	if err != nil {
+		return err
+	}
+
+	for _, at := range claims {
+		failure := r.LogicFailures()[at]
+		isNew := !r.past.Lacks(r.target(), at.Tx) && (at.Row != "" || !isListed)
+		if isNew && errors.Is(failure, execution.ErrResolverStops) {
+			return hint.With(failure, StopHint)
+		}
+	}
+	return nil
+}
+
+// sourceHasJudged reports whether the source has left out transactions of the target. The logic is not asked
+// about their cells again, but about the rules that they break. A local branch without merge logic does not
+// count, since it would be a way around the logic.
+func (r *round) sourceHasJudged() (bool, error) {
+	if r.sides.IsReplay || len(r.LackedBy(r.source(), r.target())) == 0 {
+		return false, nil
+	}
+	if r.Retry != RetrySameBranch {
+		return true, nil
+	}
+	logic, err := r.ledger.MergeLogic(r.ctx, r.sides.Source, r.sides.Source.Branch)
+	return logic != nil, err
 }

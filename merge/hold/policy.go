@@ -29,6 +29,8 @@ type Policy struct {
 	// KeepsBothRows is set for a replay after which one of two new rows gets another key. Rows that both
 	// sides have created then do not clash.
 	KeepsBothRows bool
+	// HoldsFailed makes a transaction wait if merge logic calls fail on it. That would stop the merge.
+	HoldsFailed bool
 	// Reports holds the faults of each earlier attempt at this merge, in order.
 	Reports [][]Fault
 	// LastResort, if not empty, says why everything incoming must wait, and the target stay as it is.
@@ -54,14 +56,15 @@ type job struct {
 	mayInterrupt bool
 
 	ctx     context.Context
+	ledger  *branch.Ledger
 	guesses map[tableAt]*guess            // cache of findGuess
 	shifts  map[tableAt]map[string]*shift // cache of findShift
 }
 
-func (p Policy) newJob(ctx context.Context, sides branch.Sides) *job {
+func (p Policy) newJob(ctx context.Context, l *branch.Ledger, sides branch.Sides) *job {
 	return &job{
 		Policy: p, sides: sides, list: newList(), stays: map[cellmerge.Tx]bool{},
-		ctx: ctx, guesses: map[tableAt]*guess{}, shifts: map[tableAt]map[string]*shift{},
+		ctx: ctx, ledger: l, guesses: map[tableAt]*guess{}, shifts: map[tableAt]map[string]*shift{},
 	}
 }
 
@@ -71,7 +74,7 @@ func (p Policy) compare(ctx context.Context, l *branch.Ledger, target, source br
 	if err != nil {
 		return nil, err
 	}
-	return &round{job: p.newJob(ctx, branch.Sides{Target: target, Source: source}), Outcome: outcome, past: outcome.History()}, nil
+	return &round{job: p.newJob(ctx, l, branch.Sides{Target: target, Source: source}), Outcome: outcome, past: outcome.History()}, nil
 }
 
 // checks lists what a round asks, in order. The target comes first, so that nothing waits for a transaction
@@ -99,9 +102,10 @@ var checks = [...]func(*round){
 }
 
 // Reconcile is like branch.Ledger.Reconcile, but chooses the holds. It returns a *cellwise.UndoError if a
-// replay must take back a transaction and cannot, and a *WrongError if the edition lacks the holds it needs.
+// replay must take back a transaction and cannot, a *WrongError if the edition lacks the holds it needs, and
+// the error of merge logic that stops the merge.
 func (p Policy) Reconcile(ctx context.Context, l *branch.Ledger, sides branch.Sides) (Result, error) {
-	j := p.newJob(ctx, sides)
+	j := p.newJob(ctx, l, sides)
 	if !editions.Of(l.Edition).Holds {
 		return j.reconcileWithoutHolds(ctx, l)
 	}

@@ -24,7 +24,7 @@ type round struct {
 	onlyJudges        bool // the edition has no holds
 	isBalanced        bool // caches doubt
 	wrong             *WrongError
-	refusal           error // why a replay cannot be made
+	refusal           error // why the merge or replay cannot be made
 }
 
 func (r *round) target() cellmerge.Block { return r.sides.Target.ID }

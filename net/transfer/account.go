@@ -28,7 +28,11 @@ type mergeReply struct {
 func (m *merge) size() int { return 8 }
 
 func (m *merge) append(b []byte) []byte {
-	b = object.AppendBytes(appendHead(b, m, numberMerge), m.Nonce[:])
+	number := uint64(numberMerge)
+	if m.HoldsFailed {
+		number = numberHoldingMerge
+	}
+	b = object.AppendBytes(appendHead(b, m, number), m.Nonce[:])
 	b = object.AppendText(b, string(m.Branch))
 	b = object.AppendHash(b, m.Head)
 	b = appendTags(b, m.Tags)

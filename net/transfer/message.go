@@ -89,6 +89,8 @@ const (
 	numberDetails     = 38
 	numberSucceed     = 39
 	numberCommit      = 40
+
+	numberHoldingMerge = 41
 )
 
 // message is implemented by a pointer to each message type of the protocol.
@@ -194,6 +196,8 @@ var kinds = [...]func() message{
 	numberDetails:     func() message { return &Details{} },
 	numberSucceed:     func() message { return &succeed{} },
 	numberCommit:      func() message { return &commit{} },
+
+	numberHoldingMerge: func() message { return &merge{RemoteMerge: repo.RemoteMerge{HoldsFailed: true}} },
 }
 
 // decode decodes a message. It accepts only the canonical encoding.

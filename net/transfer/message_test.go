@@ -66,6 +66,7 @@ func samples() []message {
 			Nonce:       [nonceBytes]byte{1},
 			RemoteMerge: repo.RemoteMerge{Branch: "x", Head: h("head"), Tags: tags, Mode: object.ModeTheirs, Strict: true, Message: "m"},
 		},
+		&merge{RemoteMerge: repo.RemoteMerge{Branch: "x", Head: h("head"), Tags: tags, HoldsFailed: true}},
 		&keepAlive{},
 		&mergeReply{RemoteMergeResult: repo.RemoteMergeResult{Merged: account, Branch: b, Created: true,
 			Tags: tags, Refused: []repo.TagConflict{{Name: "v1", Ours: h("a"), Theirs: h("b")}},

@@ -210,7 +210,7 @@ func (x *recommit) repeatMerge(ctx context.Context, head, source branch.Block, b
 	if logic == nil {
 		return head, errors.New("it needs the merge logic of its branch")
 	}
-	return x.merge(ctx, head, source, merging.FromRemote, merging.Request{Message: order.Message})
+	return x.merge(ctx, head, source, merging.FromRemote, merging.Request{Message: order.Message, HoldsFailed: order.Holds != nil})
 }
 
 // merge merges source into head, and moves no ref.

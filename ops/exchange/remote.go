@@ -186,6 +186,9 @@ type RemoteMerge struct {
 	Mode    object.Mode
 	Strict  bool
 	Message string
+	// HoldsFailed makes a transaction wait if merge logic calls fail on it. It may be set only for a remote
+	// that has answered execution.ErrResolverStops, since others may not know it.
+	HoldsFailed bool `json:",omitempty"`
 }
 
 // RemoteMergeResult is the answer to a RemoteMerge.

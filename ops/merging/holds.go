@@ -39,6 +39,8 @@ func (m *job) makeRightHead(ctx context.Context) error {
 			return m.followInstead(ctx, err)
 		case !editions.Of(m.ledger.Edition).Holds:
 			return m.endWithoutHolds(ctx, err)
+		case errors.Is(err, execution.ErrResolverStops) && !m.HoldsFailed:
+			return err
 		case errors.Is(err, execution.ErrResolver): // no hold of single writes has avoided it
 			return m.holdEverything(ctx, "the branch's merge logic has failed")
 		case faults == nil:
@@ -77,7 +79,9 @@ func (m *job) holdEverything(ctx context.Context, words string) error {
 	order := merge.Request{
 		Branch: m.target.ID, Message: m.Message, Signer: signer, Orderer: m.Orderer, Now: m.repo.Now(), KeepsEmpty: true,
 		Extensions: m.extensions(),
-		Policy:     hold.Policy{KeepsTarget: true, LastResort: "all changes of this merge wait, since one of them has a fault: " + words},
+		Policy: hold.Policy{
+			KeepsTarget: true, HoldsFailed: true, LastResort: "all changes of this merge wait, since one of them has a fault: " + words,
+		},
 	}
 	res, err := merge.Merge(ctx, m.ledger, m.writer, m.plan, order)
 	if errors.Is(err, merge.ErrNothing) {
@@ -132,7 +136,9 @@ func (m *job) attempt(ctx context.Context) error {
 
 // policy says how the merge holds transactions.
 func (m *job) policy() hold.Policy {
-	p := hold.Policy{Retry: hold.RetryNone, KeepsTarget: m.from == FromPush || !m.decidesAlone, Reports: m.reports}
+	p := hold.Policy{
+		Retry: hold.RetryNone, KeepsTarget: m.from == FromPush || !m.decidesAlone, HoldsFailed: m.HoldsFailed, Reports: m.reports,
+	}
 	switch m.from {
 	case FromBranch:
 		p.Retry = hold.RetrySameBranch

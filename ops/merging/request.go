@@ -26,6 +26,8 @@ type Request struct {
 	Message string
 	DryRun  bool // return the result without changing the branch
 	Strict  bool // fail with edit.ErrConflict if a transaction that the merge brings stays unresolved
+	// HoldsFailed makes a transaction wait if merge logic calls fail on it, instead of stopping the merge.
+	HoldsFailed bool `json:",omitempty"`
 	// List asks for the incoming transactions, in MergeResult.Incoming.
 	List bool `json:",omitempty"`
 	// Forward restricts fast-forwarding.

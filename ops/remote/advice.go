@@ -3,6 +3,7 @@ package remote
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"strings"
 
 	"aergo/branch"
@@ -12,6 +13,7 @@ import (
 	"aergo/ops/merging"
 	"aergo/ops/plumbing"
 	"aergo/repo/editions"
+	"aergo/table/execution"
 )
 
 // advisePusher gives a remote's refusal a hint for the person who has pushed. The error's own hint is for
@@ -24,6 +26,11 @@ func advisePusher(r *plumbing.Repository, remote string, err error) error {
 	case errors.Is(err, hold.ErrNeedsHolds):
 		return hint.With(err, "the remote's owner, or every delegate, must run aergo upgrade there with this version or a newer one; "+
 			"then run aergo upgrade here, and aergo sync")
+	case errors.Is(err, execution.ErrResolverStops) && editions.Of(r.Config().Edition).Holds:
+		if errors.Is(err, merging.ErrKeyChanged) { // a daemon has one code for all merges that it cannot make
+			err = fmt.Errorf("%s%.0w%.0w", err.Error(), execution.ErrResolver, execution.ErrResolverStops)
+		}
+		return hint.With(err, hold.StopHint)
 	case errors.Is(err, merge.ErrWrongResult), errors.Is(err, merging.ErrKeyChanged):
 		return hint.With(err, "run aergo pull to merge here first, resolve the conflicts that aergo conflicts lists, then push again")
 	case errors.Is(err, branch.ErrUpgrade), editions.Of(r.Config().Edition).NeedsUpgrade && branch.FaultOf(err) == branch.FaultLater:

@@ -54,6 +54,8 @@ type PullRequest struct {
 	Strict  bool
 	Message string
 	Forward merging.Forwarding `json:",omitzero"`
+	// HoldsFailed makes a transaction wait if merge logic calls fail on it, instead of stopping the merge.
+	HoldsFailed bool `json:",omitempty"`
 	// ExtendsErasures lets a clone sign the further tags that an arriving erasure needs. Otherwise such a
 	// pull fails.
 	ExtendsErasures bool `json:",omitempty"`
@@ -461,7 +463,7 @@ func Pull(ctx context.Context, r *plumbing.Repository, req PullRequest) (PullRes
 		from := cmp.Or(string(out.Fetched.Remote), req.Remote)
 		req.Message = fmt.Sprintf("Merge %s:%s into %s", from, req.Branch, target.Name)
 	}
-	mergeReq := merging.Request{Mode: req.Mode, Strict: req.Strict, Message: req.Message, Forward: req.Forward}
+	mergeReq := merging.Request{Mode: req.Mode, Strict: req.Strict, Message: req.Message, Forward: req.Forward, HoldsFailed: req.HoldsFailed}
 	route := merging.FromRemote
 	err = r.Update(ctx, "pull", func(c *plumbing.Change) error {
 		l, _, err := c.Begin(ctx)

@@ -50,7 +50,7 @@ func PreviewPush(ctx context.Context, r *plumbing.Repository, req PushRequest) (
 		out.Merged = exchange.MergeResult{Target: req.Branch, Source: b.Head, Block: b.Head, DryRun: true}
 		return out, nil
 	}
-	merge := merging.Request{Mode: req.Mode, Strict: req.Strict, Message: req.Message}
+	merge := merging.Request{Mode: req.Mode, Strict: req.Strict, Message: req.Message, HoldsFailed: req.HoldsFailed}
 	out.Merged, err = tryMerge(ctx, r, other.Objects(), b.Head, theirs, merge)
 	return out, advisePusher(r, req.Remote, err)
 }

@@ -26,6 +26,7 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/store/bucket"
+	"aergo/table/execution"
 )
 
 // lackingPushError returns the error for a push that needs objects which a partial clone lacks. It blames
@@ -49,6 +50,8 @@ type PushRequest struct {
 	Strict  bool
 	Message string
 	From    ref.Name // the local branch to send; empty for the checked-out branch
+	// HoldsFailed makes a transaction wait if merge logic calls fail on it, instead of stopping the merge.
+	HoldsFailed bool `json:",omitempty"`
 }
 
 // localBranch returns the branch that the push sends.
@@ -123,9 +126,7 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 		return out, err
 	}
 	// Do not hold the local lock here: two repositories may push to each other.
-	answer, pushed, err := requestMerge(ctx, r, other, b, exchange.RemoteMerge{
-		Branch: req.Branch, Head: b.Head, Tags: tags, Mode: req.Mode, Strict: req.Strict, Message: req.Message,
-	})
+	answer, pushed, err := req.send(ctx, r, other, b, tags)
 	var owed error
 	if errors.Is(err, bucket.ErrPurgeOwed) {
 		owed, err = fmt.Errorf("the remote has your commits and erasures, but %w", err), nil
@@ -169,6 +170,20 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 		explain.ReportPush(ctx, r, pushed, out.LocalMoved, &out.Merged, merging.WithoutChoice)
 	}
 	return out, owed
+}
+
+// send asks the remote to merge b. Only a remote whose merge logic has stopped the merge is told of
+// HoldsFailed, since releases that do not know the option need none.
+func (req *PushRequest) send(
+	ctx context.Context, r *plumbing.Repository, other exchange.Remote, b ref.Branch, tags []ref.Tag,
+) (answer exchange.RemoteMergeResult, pushed object.Hash, err error) {
+	asked := exchange.RemoteMerge{Branch: req.Branch, Head: b.Head, Tags: tags, Mode: req.Mode, Strict: req.Strict, Message: req.Message}
+	answer, pushed, err = requestMerge(ctx, r, other, b, asked)
+	if req.HoldsFailed && errors.Is(err, execution.ErrResolverStops) {
+		asked.HoldsFailed = true
+		return requestMerge(ctx, r, other, b, asked)
+	}
+	return answer, pushed, err
 }
 
 // maxPreparedPushes bounds how often a push is prepared again because the network's branch has moved.
@@ -222,6 +237,7 @@ func prepareMerge(
 	opposite := map[object.Mode]object.Mode{object.ModeOurs: object.ModeTheirs, object.ModeTheirs: object.ModeOurs}
 	backwards := merging.Request{
 		Mode: cmp.Or(opposite[req.Mode], req.Mode), Strict: req.Strict, Message: fmt.Sprintf("Merge %s into %s", req.Branch, b.Name),
+		HoldsFailed: req.HoldsFailed,
 	}
 	err = receiveFrom(ctx, r, other.Objects(), "push", func(c *plumbing.Change, rc *Receiver) error {
 		if err := Admit(ctx, r, c, rc, theirs.Head); err != nil {
@@ -287,6 +303,7 @@ func isRefusal(err error) bool {
 		plumbing.ErrNotPermitted, plumbing.ErrProtected, plumbing.ErrDelegated, plumbing.ErrQuota, plumbing.ErrTooLarge,
 		fs.ErrPermission, merge.ErrSchemaConflict, merging.ErrKeyChanged, governance.ErrFunds, governance.ErrFeeLimit, governance.ErrUnsigned,
 		branch.ErrSteps, erase.ErrErased, erase.ErrNotYours, renumber.ErrOtherRow, bucket.ErrRefused, bucket.ErrConflict, errOvertaken,
+		execution.ErrResolver,
 	}
 	return plumbing.IsLacking(err) || slices.ContainsFunc(refusals, func(refusal error) bool { return errors.Is(err, refusal) })
 }
@@ -299,7 +316,7 @@ func describeRefusal(
 	if theirs.Head.IsZero() {
 		return
 	}
-	tried, _ := tryMerge(ctx, r, from, pushed, theirs, merging.Request{Strict: true})
+	tried, _ := tryMerge(ctx, r, from, pushed, theirs, merging.Request{Strict: true, HoldsFailed: true})
 	m.Cells, m.CellCount, m.Rows = tried.Cells, tried.CellCount, tried.Rows
 }
 

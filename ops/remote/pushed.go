@@ -239,7 +239,7 @@ func mergeReceived(
 	}
 	target := out.Branch
 	var err error
-	mergeReq := merging.Request{Mode: req.Mode, Strict: req.Strict, Message: req.Message}
+	mergeReq := merging.Request{Mode: req.Mode, Strict: req.Strict, Message: req.Message, HoldsFailed: req.HoldsFailed}
 	mergeReq.KeepsEmpty = out.Created && !r.Capabilities().DecidesAlone // an empty commit may pay for the branch; see requestMerge
 	out.Merged, err = merging.MergeBlock(ctx, c, target, merging.Source{Block: head, From: merging.FromPush}, mergeReq)
 	if errors.Is(err, key.ErrNoKey) || errors.Is(err, plumbing.ErrNotPermitted) {

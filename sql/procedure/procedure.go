@@ -140,12 +140,14 @@ func merge(ctx context.Context, r Repository, args arguments) ([]any, error) {
 	case "":
 	case "strict":
 		req.Strict = true
+	case "hold-failed":
+		req.HoldsFailed = true
 	case "local", "ours":
 		req.Mode = object.ModeOurs
 	case "other", "theirs":
 		req.Mode = object.ModeTheirs
 	default:
-		return nil, invalid("write 'strict', 'local' or 'other'", "%.40q is not a mode of a merge", mode)
+		return nil, invalid("write 'strict', 'hold-failed', 'local' or 'other'", "%.40q is not a mode of a merge", mode)
 	}
 	done, err := r.Merge(ctx, req)
 	return []any{done.Block.String(), done.Applied, max(done.CellCount, done.Open), done.FastForward}, err

@@ -8,8 +8,12 @@ import (
 )
 
 // ErrResolver is wrapped when a branch's resolver fails: it gives up, runs out of steps, or returns a value
-// that the field cannot hold. The merge then stops, and the transaction gets no verdict.
+// that the field cannot hold. No block can contain such a failure.
 var ErrResolver = problem.New("contract.resolver", "merge logic")
+
+// ErrResolverStops is wrapped beside ErrResolver if the resolver has called fail, by which its author asks
+// that the merge stop. All other failures are accidents.
+var ErrResolverStops = problem.NewSubkind("contract.resolver-stops", "the rule reported a failure")
 
 // MergeContext holds the information that a merge passes along with a transaction that it runs on the target.
 // It is nil for a transaction that does not come from a merge.

@@ -91,6 +91,13 @@ type mergeFlags struct {
 	strict  bool
 	message string
 	forward repo.Forwarding
+
+	holdsFailed bool
+}
+
+// addHoldFailed adds the option that keeps merge logic from stopping a merge.
+func addHoldFailed(c *cobra.Command, value *bool) {
+	c.Flags().BoolVar(value, "hold-failed", false, "if merge logic calls fail() on a change, let it wait and merge the rest")
 }
 
 // add adds the options. other names the side that is not local.
@@ -98,6 +105,7 @@ func (m *mergeFlags) add(c *cobra.Command, other string) {
 	f := c.Flags()
 	f.StringVarP(&m.message, "message", "m", "", "use `MESSAGE` as the commit message")
 	f.BoolVar(&m.strict, "strict", false, "change nothing and exit with 1 if the merge would conflict")
+	addHoldFailed(c, &m.holdsFailed)
 	m.sides.add(c, "in every conflict, keep the value of your current branch", "in every conflict, take the value of "+other, "strict")
 }
 
@@ -133,6 +141,7 @@ with the outcome of each. Add --dry-run to see that before you merge.`,
 		Annotations:       cli.RefreshesFiles.Annotations(),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			req.Source, req.Strict, req.Message, req.Forward = args[0], flags.strict, flags.message, flags.forward
+			req.HoldsFailed = flags.holdsFailed
 			return a.merge(ctx, r, req, into, flags.sides)
 		}),
 	}

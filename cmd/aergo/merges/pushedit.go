@@ -45,7 +45,7 @@ func (f *branchEditFlags) parse(c *cobra.Command, branch ref.Name) (*repo.Branch
 	switch edits := count("delete", "delete-anyway", "rename"); {
 	case !f.deletes && !f.force && !c.Flags().Changed("rename"):
 		return nil, nil
-	case edits > 1 || count("dry-run", "message", keepLocal, takeOther, "ours", "theirs", "strict", "all", "tags") > 0:
+	case edits > 1 || count("dry-run", "message", keepLocal, takeOther, "ours", "theirs", "strict", "hold-failed", "all", "tags") > 0:
 		return nil, cli.Usagef(example, "push: --delete, --delete-anyway and --rename take no other option")
 	case branch == "":
 		return nil, cli.Usagef(example, "push: name the remote's branch")

@@ -48,6 +48,8 @@ type syncer struct {
 	args    []string // of this round, with the upstream
 	message string
 
+	holdsFailed bool
+
 	done     SyncedJSON // the result of this round
 	busy     bool       // this round has done something
 	problems []error    // the non-fatal errors of this round
@@ -99,6 +101,7 @@ you stop it, and retries the steps that it skipped.`,
 	f.StringVarP(&s.message, "message", "m", "", "use `MESSAGE` as the commit message (default: a summary)")
 	f.BoolVarP(&watch, "watch", "w", false, "repeat until you stop it")
 	f.DurationVar(&every, "every", 5*time.Second, "with --watch, wait `DURATION` between rounds")
+	addHoldFailed(c, &s.holdsFailed)
 	return c
 }
 
@@ -188,6 +191,7 @@ func (s *syncer) runRound(ctx context.Context) error {
 		s.advise = func(m *repo.MergeResult) { s.tryChoices(ctx, r, m) }
 		round := worktree.SyncRound{API: r, Repository: folder, Message: s.message, Describe: tables.DescribeUncommitted, Listener: s}
 		round.Remote, round.Branch = share.New(s.App).RemoteAndBranch(s.args)
+		round.HoldsFailed = s.holdsFailed
 		defer s.printReports()
 		if s.problems, err = round.Run(ctx); err != nil {
 			return err

@@ -227,6 +227,7 @@ defaults to the name of the current branch. aergo branch -u changes both.`,
 			remote, branch := share.New(a.App).RemoteAndBranch(args)
 			return a.pull(ctx, r, args, flags.sides, repo.PullRequest{
 				Remote: remote, Branch: branch, Mode: flags.sides.mode(), Strict: flags.strict, Message: flags.message, Forward: flags.forward,
+				HoldsFailed: flags.holdsFailed,
 			})
 		}),
 	}
@@ -356,8 +357,10 @@ use --delete-anyway on a branch that is not their own.`,
 			return err
 		}
 		o.args, o.sides = args, flags.sides
-		return a.pushAsTyped(ctx, r, o,
-			repo.PushRequest{Remote: remote, Branch: branch, Mode: flags.sides.sourceMode(), Strict: flags.strict, Message: flags.message})
+		return a.pushAsTyped(ctx, r, o, repo.PushRequest{
+			Remote: remote, Branch: branch, Mode: flags.sides.sourceMode(), Strict: flags.strict, Message: flags.message,
+			HoldsFailed: flags.holdsFailed,
+		})
 	})
 	flags.add(c, "the remote")
 	edits.add(c)
