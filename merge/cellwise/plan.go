@@ -148,7 +148,7 @@ func (merger Merger) plan(ctx context.Context, l *branch.Ledger, m branch.Sides)
 	}
 
 	t := &trial{planner: p, includesPlain: p.mayBeRefused() || p.mayNeedMisfits(), frozen: map[string]bool{}, mustRestart: true}
-	for t.mustRestart && p.err == nil {
+	for guard := new(LoopGuard); t.mustRestart && !p.fail(guard.Check(t.countMarks())); {
 		p.mergeContested(t)
 	}
 	if p.isInterrupted {

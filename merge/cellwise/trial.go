@@ -73,6 +73,17 @@ func (t *trial) All() (refused []cellmerge.Tx) {
 	return refused
 }
 
+// countMarks returns the size of the sets that a restart adds to.
+func (t *trial) countMarks() int {
+	n := len(t.contested) + len(t.frozen)
+	for _, isKept := range t.kept {
+		if isKept {
+			n++
+		}
+	}
+	return n
+}
+
 // makeRulings computes in advance, as an [execution.Ruling], the changes that each transaction makes to the
 // rows that are merged cell by cell (p.contested). It returns the remaining changes to these rows, which
 // belong to no transaction.

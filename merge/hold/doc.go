@@ -27,7 +27,8 @@
 //
 // [Policy.Reconcile] merges, asks the checks for transactions to hold, and merges again until they add none.
 // The list only grows, so this ends. There is one exception: if something cannot be taken back, it is marked
-// to stay, and the list starts over. Those marks only grow too.
+// to stay, and the list starts over. Those marks only grow too. If neither grows, the merge fails with
+// [cellwise.ErrEndless], and its caller holds everything.
 //
 // An edition without holds runs the same checks once, and is refused with [ErrNeedsHolds] if its result is
 // wrong.

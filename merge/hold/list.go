@@ -35,6 +35,17 @@ func (l *list) set(tx cellmerge.Tx, e entry) bool {
 	return true
 }
 
+// countEntries returns a number that grows whenever set changes the list.
+func (l *list) countEntries() int {
+	n := len(l.entries)
+	for _, e := range l.entries {
+		if e.Fate == object.FateDiscarded {
+			n++
+		}
+	}
+	return n
+}
+
 func (l *list) leaderOf(tx cellmerge.Tx) cellmerge.Tx { return cmp.Or(l.entries[tx].leader, tx) }
 
 // maxListBytes leaves room for the rest of an order.

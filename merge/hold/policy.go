@@ -54,6 +54,7 @@ type job struct {
 	rounds       int
 	reportsDone  int
 	mayInterrupt bool
+	guard        cellwise.LoopGuard // watches the list since the last addition to stays
 
 	ctx     context.Context
 	ledger  *branch.Ledger
@@ -111,6 +112,9 @@ func (p Policy) Reconcile(ctx context.Context, l *branch.Ledger, sides branch.Si
 	}
 	j.mayInterrupt = true
 	for {
+		if err := j.guard.Check(j.list.countEntries() + j.reportsDone); err != nil {
+			return Result{}, err
+		}
 		r, err := j.merge(ctx, l)
 		if stuck, ok := errors.AsType[*cellwise.UndoError](err); ok && !sides.IsReplay {
 			j.keep(j.list.leaderOf(stuck.Tx), stuck.Tx)
@@ -160,7 +164,9 @@ func (j *job) merge(ctx context.Context, l *branch.Ledger) (*round, error) {
 // their sake.
 func (j *job) keep(txs ...cellmerge.Tx) {
 	for _, tx := range txs {
-		j.stays[tx] = true
+		if !j.stays[tx] {
+			j.stays[tx], j.guard = true, cellwise.LoopGuard{}
+		}
 	}
 	j.list, j.reportsDone = newList(), 0
 	for _, tx := range slices.SortedFunc(maps.Keys(j.stays), cellmerge.Tx.Compare) {

@@ -14,6 +14,10 @@ import (
 
 // makeBlocks makes the merge block, unless it would be empty. Changed keys, schema conflicts, stray reverts
 // and edits of rows that calls create need extra blocks.
+//
+// Each of these prepares the sides, and calls makeBlocks again. That ends because none may repeat itself: a
+// table moves once, a schema's field is set once, an edit gets maxSteps steps, and stray reverts get
+// maxStrayRounds. Beyond its bound each blames its cause, which then waits.
 func (m *job) makeBlocks(ctx context.Context) error {
 	l, out := m.ledger, m.out
 	if err := m.checkCopies(ctx); err != nil {

@@ -9,6 +9,7 @@ import (
 	"aergo/branch"
 	"aergo/internal/hint"
 	"aergo/merge"
+	"aergo/merge/cellwise"
 	"aergo/merge/hold"
 	"aergo/ops/edit"
 	"aergo/repo/editions"
@@ -43,6 +44,8 @@ func (m *job) makeRightHead(ctx context.Context) error {
 			return err
 		case errors.Is(err, execution.ErrResolver): // no hold of single writes has avoided it
 			return m.holdEverything(ctx, "the branch's merge logic has failed")
+		case errors.Is(err, cellwise.ErrEndless):
+			return m.holdEverything(ctx, cellwise.ErrEndless.Error())
 		case faults == nil:
 			return err
 		case wasForward && !m.Forward.Never:

@@ -29,7 +29,7 @@ import (
 // findDoubleReturns returns the tables that have their key, but whose rows both sides have moved in merges.
 func (m *job) findDoubleReturns(ctx context.Context) (found []keyChange, _ error) {
 	l, p := m.ledger, m.plan
-	if m.hasMovedRows || !editions.Of(l.Edition).Holds || p.FastForward || !m.bringsMergeWork() {
+	if m.movedTables != nil || !editions.Of(l.Edition).Holds || p.FastForward || !m.bringsMergeWork() {
 		return nil, nil
 	}
 	past, err := cellwise.TryForward(ctx, l, p.Target, p.Source)

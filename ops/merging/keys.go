@@ -261,8 +261,15 @@ func (m job) mergeByBaseKeys(ctx context.Context, tables []keyChange) error {
 		return m.refuseToMove(&tables[0])
 	}
 
+	for _, t := range tables {
+		if slices.Contains(m.movedTables, t.table) {
+			return t.blameTable(fmt.Errorf("table %s: %w, and its rows cannot get the old key again", t.name(), ErrKeyChanged))
+		}
+		m.movedTables = append(slices.Clip(m.movedTables), t.table)
+	}
+
 	l := edit.WithWriter(m.ledger, m.writer) // l also reads the intermediate blocks
-	m.ledger, m.hasMovedRows = l, true
+	m.ledger = l
 	k := keySetter{job: m, ctx: ctx, tables: tables, writtenMillis: m.repo.Now()}
 	head, err := k.setKeys(m.target.ID, m.plan.Target, false)
 	if err != nil {

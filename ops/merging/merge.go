@@ -82,9 +82,12 @@ type job struct {
 	unresolved explain.UndecidedCounts // the conflicts that fail a strict merge
 	// resolvedFields are the schema fields that a commit after the merge sets; see mergeSchemaConflicts.
 	resolvedFields map[merge.SchemaField]bool
-	strayRounds    int                   // see maxStrayRounds
-	hasMovedRows   bool                  // this is the inner merge of mergeByBaseKeys
 	moves          map[string]movedTable // of this attempt, by table
+
+	// These bound the recursion of makeBlocks. They describe the merges that enclose this one.
+	strayRounds int                 // see maxStrayRounds
+	movedTables []string            // the tables that have their old keys again
+	steps       map[branch.TxID]int // by lost edit
 }
 
 // choosesSide reports whether the merge resolves conflicts with --ours or --theirs, including the conflicts

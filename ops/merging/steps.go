@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"aergo/branch"
@@ -29,6 +30,10 @@ import (
 
 // ErrNeedsSteps is wrapped if such a merge must be made in one block.
 var ErrNeedsSteps = errors.New("the merge needs several commits")
+
+// maxSteps bounds the steps for one edit. Two are enough: one for what its author had seen, and one for its
+// own commit.
+const maxSteps = 4
 
 // findLostEdit returns the first edit that a merge has discarded for want of a row that its calls have
 // created, or nil.
@@ -69,15 +74,23 @@ func (m job) mergeInSteps(ctx context.Context, lost *merge.Exclusion) error {
 		return hint.With(fmt.Errorf("%w%.0w", refusal, ErrNeedsSteps), "propose the commit with the call first, and then the rest")
 	}
 
+	tx := branch.TxID(id)
+	refusal = hold.Blame(refusal, hold.Fault{
+		Txs: []branch.TxID{tx}, Rows: []string{string(lost.Key)}, Words: "it changes a row that a call of the same merge creates",
+	})
+	m.steps = maps.Collect(maps.All(m.steps))
+	m.steps[tx]++
+	if m.steps[tx] > maxSteps {
+		return refusal
+	}
+
 	m.ledger = edit.WithWriter(m.ledger, m.writer)
 	first := exchange.MergeResult{Block: m.plan.Target.ID}
 	if err := m.makeFirstStep(ctx, lost, &first); err != nil {
 		return err
 	}
 	if first.Block == m.plan.Target.ID {
-		return hold.Blame(refusal, hold.Fault{
-			Txs: []branch.TxID{branch.TxID(id)}, Rows: []string{string(lost.Key)}, Words: "it changes a row that a call of the same merge creates",
-		})
+		return refusal
 	}
 
 	head, err := m.ledger.Block(ctx, first.Block)
