@@ -44,6 +44,8 @@ type Catalogue interface {
 	Table(name, revision string, each bool) (*Table, error)
 	// Function returns the table function with the given name, or nil if there is none.
 	Function(name string) (*Table, error)
+	// IsHidden reports whether the table function of that name gives way to a table that exists at revision.
+	IsHidden(name, revision string) (bool, error)
 	// Count returns how many rows of a table satisfy all conditions, if that is known without reading them.
 	Count(t *Table, all []Condition) (n uint64, known bool, err error)
 	// Narrow returns a version of t that serves only the rows or groups that want describes, or nil if it
@@ -310,7 +312,7 @@ func (r *resolver) resolveTable(s *source, sc *scope) {
 
 	var err error
 	name, revision := s.name.Unquoted(), r.revision
-	switch s.table, err = r.catalogue.Function(strings.ToLower(name)); {
+	switch s.table, err = r.findFunction(s); {
 	case err != nil:
 	case s.table != nil && s.revision != nil:
 		r.refuse(s.revision.token, "write "+name+"('REVISION')", "AS OF only applies to tables")
@@ -332,6 +334,24 @@ func (r *resolver) resolveTable(s *source, sc *scope) {
 		s.table, err = r.catalogue.Narrow(s.table, ScanRequest{Keys: s.keys})
 		check(err)
 	}
+}
+
+// findFunction returns the table function that s names, or nil if s names a table. Several arguments can only
+// be meant for a function.
+func (r *resolver) findFunction(s *source) (*Table, error) {
+	name, revision := s.name.Unquoted(), r.revision
+	function, err := r.catalogue.Function(strings.ToLower(name))
+	if function == nil || len(s.arguments) > 1 {
+		return function, err
+	}
+	if s.revision != nil && s.revision.isString() {
+		revision = cmp.Or(s.revision.token.Unquoted(), revision)
+	}
+	isHidden, err := r.catalogue.IsHidden(name, revision)
+	if isHidden {
+		return nil, err
+	}
+	return function, err
 }
 
 // checkAt fails the statement if err, an error from looking up a name in the catalogue, is not nil. An error

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -307,4 +308,13 @@ func FuzzStatements(f *testing.F) {
 		defer cancel()
 		c.query(ctx, sql, "1", "1")
 	})
+}
+
+func TestNewTablesOfTheCatalogYield(t *testing.T) {
+	text, err := os.ReadFile("relations.txt")
+	must.Do(t, err)
+	shadowing := regexp.MustCompile(`(?m)^pg_catalog\.\w+ \d+ [rv]$`).FindAll(text, -1)
+	if len(shadowing) != 67 {
+		t.Errorf("%d tables hide a user's table, and not the 67 of the first catalog; mark a new one with ?", len(shadowing))
+	}
 }

@@ -32,6 +32,8 @@ type relation struct {
 
 	query string // of a view
 
+	yields bool // a table of the catalog, which a user's relation of the same name hides
+
 	definition  *pgschema.Table // of a table
 	constraints []*constraint
 	indexes     []*relation

@@ -194,7 +194,7 @@ func (d *Database) lookUp(t pgtype.Type, text string) int64 {
 }
 
 func (d *Database) findRelationOID(schema, name string) int64 {
-	if r := d.systemRelation(schema, name); r != nil {
+	if r := d.findSystemRelation(schema, name); r != nil {
 		return r.oid
 	}
 	stored := pgschema.StoredName(schema, name)

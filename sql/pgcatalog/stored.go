@@ -60,7 +60,7 @@ func (d *Database) contractFunctions() []function {
 		return d.contractFuncs
 	}
 	d.contractFuncs = []function{}
-	const sql = "SELECT contract || '.' || name, comment, returns, parameters FROM aergo_functions"
+	const sql = "SELECT contract || '.' || name, comment, returns, parameters FROM aergo.aergo_functions"
 	d.fail(d.workspace.Query(d.ctx, sql, func(found sqlquery.Row) error {
 		if found.Values == nil {
 			return nil

@@ -42,7 +42,8 @@ func (c *Catalog) systemRelations() []*relation {
 	for _, paragraph := range strings.Split(systemText, "\n\n")[1:] {
 		words := strings.Fields(paragraph)
 		schema, name, _ := strings.Cut(words[0], ".")
-		r := &relation{schema: system, name: name, kind: words[2]}
+		r := &relation{schema: system, name: name}
+		r.kind, r.yields = strings.CutSuffix(words[2], "?")
 		r.oid, _ = strconv.ParseInt(words[1], 10, 64)
 		if schema == information.name {
 			r.schema = information
@@ -60,12 +61,30 @@ func (c *Catalog) systemRelations() []*relation {
 	return c.system
 }
 
-// systemRelation returns a table of the catalog, or nil. As in Postgres, the tables of pg_catalog shadow user
-// tables of the same name.
-func (c *Catalog) systemRelation(schema, name string) *relation {
-	if schema == "" && strings.HasPrefix(name, "pg_") {
-		schema = system.name
+// findSystemRelation returns the table of the catalog that a statement names, or nil. As in Postgres, the
+// tables of pg_catalog shadow a user's relations, except those that aergo got later than its catalog: a
+// user's relation may be older.
+func (d *Database) findSystemRelation(schema, name string) *relation {
+	if schema != "" || !strings.HasPrefix(name, "pg_") {
+		return d.systemRelation(schema, name)
 	}
+	r := d.systemRelation(system.name, name)
+	if r != nil && r.yields && d.hasTableOrView(name) {
+		return nil
+	}
+	return r
+}
+
+func (d *Database) hasTableOrView(name string) bool {
+	t, err := d.definitions.Table(name)
+	d.fail(err)
+	views, err := d.definitions.Views()
+	d.fail(err)
+	return t != nil || slices.ContainsFunc(views, func(v pgschema.View) bool { return v.Name == name })
+}
+
+// systemRelation returns a table of the catalog, or nil.
+func (c *Catalog) systemRelation(schema, name string) *relation {
 	if schema != system.name && schema != information.name {
 		return nil
 	}
@@ -82,7 +101,7 @@ type row map[string]any
 
 // Relation implements pgquery.Catalog.
 func (d *Database) Relation(schema, name string) (*pgquery.Relation, error) {
-	if r := d.systemRelation(schema, name); r != nil {
+	if r := d.findSystemRelation(schema, name); r != nil {
 		columns := append(queryColumns(r.columns), pgquery.Column{Name: "tableoid", Type: pgtype.OID, Mod: pgtype.NoMod, IsHidden: true})
 		columns = append(columns, pgquery.Column{Name: "xmin", Type: pgtype.XID, Mod: pgtype.NoMod, IsHidden: true})
 		return &pgquery.Relation{Columns: columns, Each: func(yield func([]any) bool) error {

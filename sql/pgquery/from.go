@@ -134,7 +134,7 @@ func (c *compiler) findRelation(s *pgparse.Source, revision string) *Relation {
 // builtinTable returns the rows of a built-in table such as aergo_log, which the [Store] supplies as a
 // set-returning function.
 func (c *compiler) builtinTable(s *pgparse.Source, revision string) *relation {
-	if c.Store != nil && (s.Schema == "" || s.Schema == "public") {
+	if c.Store != nil && (s.Schema == "" || s.Schema == "public" || s.Schema == "aergo") {
 		for _, f := range must(c.Store.Functions("", s.Name, revision)) {
 			if f.Rows != nil {
 				return c.callRows(must(pgtype.FindFunction(s.Name, nil, f)), nil)

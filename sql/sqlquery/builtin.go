@@ -8,6 +8,10 @@ import (
 // This file lets an engine other than SQLite use a Session's built-in tables, views and inferred columns.
 // Nothing here starts SQLite.
 
+// BuiltinSchema qualifies a built-in table in both dialects, as in aergo.aergo_changes. No user's table hides
+// that name.
+const BuiltinSchema = "aergo"
+
 // Builtin is one of aergo's own tables, such as aergo_log.
 type Builtin struct {
 	Columns   []Column

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -233,6 +234,7 @@ func (s *Session) Function(name string) (*dialect.Table, error) {
 	if name == "json_each" || name == "json_tree" {
 		return jsonTable(name), nil
 	}
+	name = strings.TrimPrefix(name, BuiltinSchema+".")
 	if t := s.histories[name]; t != nil {
 		return t, nil
 	}
@@ -243,6 +245,18 @@ func (s *Session) Function(name string) (*dialect.Table, error) {
 		}
 	}
 	return nil, nil
+}
+
+// IsHidden implements dialect.Catalogue. A user's table may be older than a built-in name, and then must keep
+// answering. Only the names that came with SQL itself have never meant anything else. Never add to them.
+func (s *Session) IsHidden(name, revision string) (bool, error) {
+	switch strings.ToLower(name) {
+	case "aergo_blame", "aergo_branches", "aergo_columns", "aergo_diff", "aergo_excluded", "aergo_history", "aergo_log", "aergo_tables",
+		"aergo_tags", "json_each", "json_tree":
+		return false, nil
+	}
+	tables, err := s.reader.Tables(s.ctx, s.revision(revision))
+	return slices.ContainsFunc(tables, func(t query.ListedTable) bool { return strings.EqualFold(t.Name, name) }), err
 }
 
 // declareHistory registers the virtual table h with SQLite, and records it so that [Session.Function] finds
