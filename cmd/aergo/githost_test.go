@@ -122,7 +122,7 @@ func TestFolderOfAGitRemotePushesOnlyItsChanges(t *testing.T) {
 		}
 		wantPushes("status; log; fsck; backup saved", 0)
 		wantPushes("put t y n=1; commit -m more", 2)
-		d.wantFailure(problem.ExitNo, "published", "undo")
+		wantPushes("undo; commit -m again", 2)
 		h.git("config receive.denyNonFastForwards true")
 		d.mustAll("gc")
 		wantShown(t, d.err.String(), "force-push")
@@ -131,6 +131,43 @@ func TestFolderOfAGitRemotePushesOnlyItsChanges(t *testing.T) {
 		wantPushes("gc", 0)
 		wantPushes("encryption on", 5)
 		d.mustAll("verify; fsck")
+	})
+}
+
+func TestFirstReaderOfAGitRemoteMarksTheCommitOfAFolder(t *testing.T) {
+	withGitHost(t, "", nil, func(h gitHost) {
+		d := h.otherMachine()
+		d.mustAll("init --store " + h.address + "; incr t x n=1; commit -m one")
+		h.wantTraffic(h.runner, "pull", 1, 1)
+		h.wantTraffic(h.runner, "pull", 1, 0)
+		d.wantFailure(problem.ExitNo, "published", "undo")
+
+		// A reader whose mark loses against an undo takes the head that remains.
+		d.mustAll("incr t x n=10; commit -m ten")
+		h.Intercept(func(_ http.ResponseWriter, r *http.Request) bool {
+			if r.URL.Query().Get("service") == "git-receive-pack" {
+				h.Intercept(nil)
+				if d.run(t.Context(), "reset", "--hard", "HEAD^") != 0 {
+					t.Error(d.err.String())
+				}
+			}
+			return false
+		})
+		h.mustAll("pull")
+		h.wantValues(map[string]string{"t x": "1"})
+
+		// A reader who may not push still reads.
+		d.mustAll("incr t x n=100; commit -m hundred")
+		h.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+			isPush := r.URL.Query().Get("service") == "git-receive-pack"
+			if isPush {
+				w.WriteHeader(http.StatusForbidden)
+			}
+			return isPush
+		})
+		h.mustAll("pull")
+		h.wantValues(map[string]string{"t x": "101"})
+		h.clone().wantValues(map[string]string{"t x": "101"})
 	})
 }
 

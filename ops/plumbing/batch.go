@@ -3,10 +3,12 @@ package plumbing
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/repo/crypt"
+	"aergo/repo/ref"
 )
 
 // carriedFS is a transactionalFS that may be in a git remote or a site, where each published change is a push
@@ -35,7 +37,7 @@ func Batch(ctx context.Context, fs billy.Filesystem, fn func() error) error {
 
 // Batch is like the function [Batch] for an open repository. fn must use only the handle that it is given.
 // Each call of fn gets one that shares no memory with r, which thus never sees a change that has lost its
-// race. To r the result is like the change of another process.
+// race. To r the result is like the change of another process. The heads that fn makes count as published.
 func (r *Repository) Batch(ctx context.Context, fn func(*Repository) error) error {
 	folder, ok := crypt.Stored(r.FS).(carriedFS)
 	if !ok || !folder.IsBatching() {
@@ -55,7 +57,7 @@ func (r *Repository) Batch(ctx context.Context, fn func(*Repository) error) erro
 		if err != nil {
 			return err
 		}
-		return errors.Join(fn(own), own.Release())
+		return errors.Join(own.publishMoves(ctx, fn), own.Release())
 	})
 
 	r.forgetObjects()
@@ -68,6 +70,22 @@ func (r *Repository) Batch(ctx context.Context, fn func(*Repository) error) erro
 		r.Opts.Note(line)
 	}
 	return refreshErr
+}
+
+// publishMoves calls fn, and records the heads that it has moved as published. Otherwise the next reader
+// would push that record.
+func (r *Repository) publishMoves(ctx context.Context, fn func(*Repository) error) error {
+	before, err := r.Refs.Branches(ctx)
+	if err != nil {
+		return err
+	}
+	if err := fn(r); err != nil {
+		return err
+	}
+	return r.Publish(ctx, func() ([]ref.Branch, error) {
+		after, err := r.Refs.Branches(ctx)
+		return slices.DeleteFunc(after, func(b ref.Branch) bool { return slices.Contains(before, b) }), err
+	})
 }
 
 // forgetObjects makes the store list and read its files anew, if it is open.

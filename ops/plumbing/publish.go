@@ -2,6 +2,7 @@ package plumbing
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"aergo/repo/durable"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/repo/store/bucket"
 )
 
 // Remote-tracking branches show only the blocks that this repository has exchanged with a named remote. Other
@@ -22,7 +24,9 @@ import (
 // intent) and then lists the files. At least one of the two sees the other: either the rewind is refused, or
 // the reader starts again and hands out the new head.
 //
-// In a git remote or a site, readers cannot or should not write. There every head counts as published.
+// In a git remote or a site each record costs a push. So a change that another repository makes there records
+// its heads in its own push (see Repository.Batch), and a reader writes only after a commit in a folder of
+// init --store.
 
 // publication records that a branch head has been sent to another repository.
 type publication struct {
@@ -54,17 +58,7 @@ func (p publication) file() string {
 
 // publications returns the branch heads that are recorded as sent to other repositories. Each is recorded in
 // the name of a file in PublishedFolder; files with other names are ignored.
-func (r *Repository) publications(ctx context.Context) (all []publication, _ error) {
-	if r.isCarried() {
-		branches, err := r.Refs.Branches(ctx)
-		if err != nil {
-			return nil, err
-		}
-		for _, b := range branches {
-			all = append(all, publication{branch: publicationKey(b), head: b.Head})
-		}
-	}
-
+func (r *Repository) publications() (all []publication, _ error) {
 	names, err := durable.Names(r.FS, PublishedFolder)
 	for _, name := range names {
 		name, pushing := strings.CutSuffix(name, pushingSuffix)
@@ -103,6 +97,9 @@ func (r *Repository) Publish(ctx context.Context, read func() ([]ref.Branch, err
 			if !recorded[publicationKey(b)] {
 				edit.add = append(edit.add, current[publicationKey(b)])
 			}
+		}
+		if edit.add == nil && r.isCarried() { // an outdated record is not worth a push
+			edit.remove = nil
 		}
 		return edit, err
 	})
@@ -181,11 +178,8 @@ func (r *Repository) editPublications(ctx context.Context, plan func(known []pub
 	isObjectStore := !r.IsDurableWhenSynced()
 	needsLock := false
 	run := func(store bool) error {
-		known, _ := r.publications(ctx)
+		known, _ := r.publications()
 		edit, err := plan(known)
-		if r.isCarried() {
-			edit = publicationEdit{add: slices.DeleteFunc(edit.add, func(p publication) bool { return !p.linked })}
-		}
 		if err != nil || len(edit.add)+len(edit.remove) == 0 || !r.Capabilities().DecidesAlone {
 			return err // delegates never drop a block
 		}
@@ -203,16 +197,22 @@ func (r *Repository) editPublications(ctx context.Context, plan func(known []pub
 	// write outside the lock would commit the unfinished change of another goroutine. So take the lock.
 	limited, cancel := context.WithTimeout(ctx, r.Opts.Limits.Patience)
 	defer cancel()
-	unlock, err := r.Opts.Lock.Acquire(limited, nil)
-	if err != nil {
-		return ctx.Err()
+	for {
+		unlock, err := r.Opts.Lock.Acquire(limited, nil)
+		if err != nil {
+			return ctx.Err()
+		}
+		storeErr := r.Atomically(ctx, func() error {
+			err = run(true)
+			return err
+		})
+		unlock()
+
+		// In a git remote or a site the lock keeps no writer out, and the winner may have dropped the head.
+		if !errors.Is(storeErr, bucket.ErrConflict) || limited.Err() != nil {
+			return err
+		}
 	}
-	defer unlock()
-	_ = r.Atomically(ctx, func() error {
-		err = run(true)
-		return err
-	})
-	return err
 }
 
 // storePublications adds and removes the files in PublishedFolder that edit lists. It removes files only

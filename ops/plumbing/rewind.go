@@ -154,7 +154,7 @@ func (g *rewindGuard) findDropped(ctx context.Context, w rewind) ([]branch.Block
 // if the deleted branch, or the branch that made the block, has been published. A tag does not count as
 // keeping a block, since the tag can be deleted without this check.
 func (g *rewindGuard) findLost(ctx context.Context, deleted ref.Branch) ([]branch.Block, error) {
-	known, err := g.repo.publications(ctx)
+	known, err := g.repo.publications()
 	if err != nil || len(known) == 0 {
 		return nil, err
 	}
@@ -442,7 +442,7 @@ func (g *rewindGuard) holders(ctx context.Context) ([]holder, error) {
 	}
 	r := g.repo
 	remotes, remotesErr := r.Refs.AllRemoteBranches(ctx)
-	published, publishedErr := r.publications(ctx)
+	published, publishedErr := r.publications()
 	branches, branchesErr := r.Refs.Branches(ctx)
 	tags, tagsErr := r.Refs.Tags(ctx)
 	err := cmp.Or(remotesErr, publishedErr, branchesErr, tagsErr)
