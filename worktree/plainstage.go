@@ -11,6 +11,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"aergo/format"
 	"aergo/format/findkey"
@@ -86,7 +87,7 @@ func (t *Tree) planPlainFiles(ctx context.Context, names []string, req Request) 
 		return nil, nil, err
 	}
 	for _, name := range names {
-		if plain[name] == "" && (tracked[name] != "" || !t.isNewPlain(ctx, name, req)) {
+		if plain[name] == "" && (tracked[name] != "" || !t.isNewPlain(ctx, name, plain, req)) {
 			if req.Plain {
 				return nil, nil, hint.With(fmt.Errorf("%s: %w as a plain file: it has a table, or is outside the folder", name, ErrPath),
 					"move it into the repository's folder, or first run aergo add --untrack --everywhere FILE")
@@ -118,8 +119,9 @@ func (req *Request) asksForRows() bool {
 }
 
 // isNewPlain reports whether an untracked file has no rows to read. Formats that aergo can only import, or
-// that a spreadsheet must convert, do have rows.
-func (t *Tree) isNewPlain(ctx context.Context, name string, req Request) bool {
+// that a spreadsheet must convert, do have rows. So does a .txt file that can be read as a table, even if it
+// looks like prose, unless it continues one of the plain files.
+func (t *Tree) isNewPlain(ctx context.Context, name string, plain map[string]string, req Request) bool {
 	switch {
 	case !hasTrackingRow(name) || req.asksForRows():
 		return false
@@ -129,7 +131,7 @@ func (t *Tree) isNewPlain(ctx context.Context, name string, req Request) bool {
 		return formats.ByFileName(name) == nil && !strings.EqualFold(path.Ext(name), ".xls")
 	}
 	const maxBlankBytes = 1 << 10
-	isText := strings.EqualFold(path.Ext(name), ".txt")
+	isText := isTextFile(name)
 	if now, err := t.stamp(name); err != nil || now.Bytes > maxBlankBytes && !isText || t.checkPlace(name) != nil {
 		return false
 	}
@@ -137,14 +139,30 @@ func (t *Tree) isNewPlain(ctx context.Context, name string, req Request) bool {
 	if err != nil {
 		return false // the import reports it
 	}
+	if hasNoText(data) {
+		return true
+	}
 	schema, _ := t.api.Schema(ctx, tableNameOf(name), "") // most new files have no table
-	return hasNoText(data) || isText && !importer.HasKey(schema) && isProse(data)
+	if !isText || importer.HasKey(schema) || !isProse(data) {
+		return false
+	}
+	old, _ := findRenamedPlain(t, plain, data)
+	return plain[name] != "" || old != "" || !readsAsTable(data)
+}
+
+func isTextFile(name string) bool { return strings.EqualFold(path.Ext(name), ".txt") }
+
+// readsAsTable reports whether a text has a header and rows, in an encoding that needs no guess.
+func readsAsTable(data []byte) bool {
+	_, err := findkey.Find("csv", data, format.Options{Lenient: true}, "")
+	isUTF16 := bytes.IndexByte(data, 0) >= 0
+	return err == nil && (isUTF16 || utf8.Valid(data))
 }
 
 func hasNoText(data []byte) bool { return isBlank(bytes.TrimPrefix(data, []byte("\ufeff"))) }
 
-// isProse reports whether a .txt file is no table. In a table all lines have equally many separators, or most
-// have that no space follows. A single column is named like a key, or is a list of words.
+// isProse reports whether a text looks like no table. In a table all lines have equally many separators, or
+// most have that no space follows. A single column is named like a key, or is a list of words.
 func isProse(data []byte) bool {
 	const sampleBytes = 64 << 10
 	sample := bytes.ReplaceAll(data[:min(len(data), sampleBytes)], []byte{0}, nil) // it may be UTF-16
@@ -198,7 +216,7 @@ func (t *Tree) planPlain(ctx context.Context, p *plainPlan, plain map[string]str
 	}
 	v.Theirs, p.data = lines.Bytes(), v.Ours
 	mayGetRows := !p.NewlyTracked && !req.Drops && hasNoText(v.Theirs) && formatOf(p.Path) != ""
-	if mayGetRows && !t.isNewPlain(ctx, p.Path, req) {
+	if mayGetRows && !t.isNewPlain(ctx, p.Path, plain, req) {
 		return t.planDrop(ctx, p, lines)
 	}
 	if req.asksForRows() {
@@ -254,16 +272,11 @@ func (t *Tree) planTracking(ctx context.Context, p *plainPlan, plain map[string]
 		put.Fields = []value.Field{{Name: query.TrackedLinesField, Enc: value.AppendText(nil, p.Table)}}
 		p.transactions = append(p.transactions, append(more, put))
 	}
-	for _, old := range sortedPaths(t.record.Plain) {
-		if plain[old] == "" || !t.isMissing(old) {
-			continue
-		}
-		copied, _ := t.loadContent(t.record.Plain[old].Copy) // without it, the file counts as new
-		if _, changed, removed := changedLines(copied, data).Count(); 2*(changed+removed) < uint64(len(linetable.Split(copied))) {
-			p.Table, p.RenamedFrom = plain[old], old
-			track(table.Spec{Code: table.Del, Table: repo.TrackedFilesTable, Key: importer.TrackingPut(old).Key})
-			return copied, nil
-		}
+	old, copied := findRenamedPlain(t, plain, data)
+	if old != "" {
+		p.Table, p.RenamedFrom = plain[old], old
+		track(table.Spec{Code: table.Del, Table: repo.TrackedFilesTable, Key: importer.TrackingPut(old).Key})
+		return copied, nil
 	}
 
 	const maxStemBytes = 100
@@ -292,6 +305,22 @@ func (t *Tree) planTracking(ctx context.Context, p *plainPlan, plain map[string]
 	}
 	track()
 	return nil, nil
+}
+
+// findRenamedPlain returns the path and the last content of a missing plain file, most of whose lines are in
+// data. The path is empty if there is none.
+func findRenamedPlain(t *Tree, plain map[string]string, data []byte) (string, []byte) {
+	for _, old := range sortedPaths(t.record.Plain) {
+		if plain[old] == "" || !t.isMissing(old) {
+			continue
+		}
+		copied, _ := t.loadContent(t.record.Plain[old].Copy) // without it, the file counts as new
+		_, changed, removed := changedLines(copied, data).Count()
+		if 2*(changed+removed) < uint64(len(linetable.Split(copied))) {
+			return old, copied
+		}
+	}
+	return "", nil
 }
 
 // planDrop drops the table of an empty file that has got rows.

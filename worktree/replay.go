@@ -82,7 +82,7 @@ func (r *Replay) IsPlain(ctx context.Context, v Version) (bool, error) {
 		return false, err
 	}
 	defer r.tree.remove(v.Path)
-	return r.tree.isNewPlain(ctx, v.Path, Request{}), nil
+	return r.tree.isNewPlain(ctx, v.Path, nil, Request{}), nil
 }
 
 // Add makes a file's table match a version. If it fails, the table stays as it was.

@@ -139,6 +139,9 @@ func (t *Tree) importFile(ctx context.Context, out *StageResult, req Request, dr
 		out.Key, out.KeyFound, file.reading.Sheet = []string{done.FoundKey}, !document.IsWhole(done.Sheet), done.Sheet
 	}
 	out.Added, out.Changed, out.Removed, out.Transactions, out.Notes = done.Added, done.Changed, done.Removed, done.Transactions, done.Notes
+	if out.Made && importReq.File != "" && isTextFile(out.Path) && !req.asksForRows() && isProse(file.data) {
+		out.Notes = append(out.Notes, "it was read as a table; to track it by lines instead, run aergo undo, and then aergo add --plain")
+	}
 	out.addSummary(done.Prepared)
 	return file, nil
 }
