@@ -184,7 +184,10 @@ func (a *actor) resolveAsAdvised(mayApply bool) bool {
 		}
 		refusal := a.last
 		defer func() { a.last = refusal }() // its hint is the one to follow
-		return try(apply)
+		if try(apply) {
+			return true
+		}
+		return refusal.problem.Code == "ambiguous" && slices.ContainsFunc(a.advisedAuthors(), try)
 	}
 	isResolved := a.insistOnMaster(resolve)
 	a.reachIf(isResolved, pathResolvedByHint)
@@ -227,4 +230,14 @@ func (a *actor) advisedChoices(open conflict) (keep, apply string) {
 		lines[i] = command + option
 	}
 	return lines[0], lines[1]
+}
+
+// advisedAuthors returns the commands that aergo conflicts offers to choose by author in the first conflict.
+func (a *actor) advisedAuthors() []string {
+	byAuthor := regexp.MustCompile(`to choose by author, run aergo (.+?)( --of \w+) or( --of \w+)`)
+	advice := byAuthor.FindStringSubmatch(a.execute("conflicts").notes)
+	if advice == nil {
+		return nil
+	}
+	return []string{advice[1] + advice[2], advice[1] + advice[3]}
 }
