@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/internal/test/exempt"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 	"aergo/internal/test/tier"
@@ -43,13 +44,13 @@ func TestConflictsAgreeWithTheBlock(t *testing.T) { sinceEdition(t, 0, compareRa
 
 func compareRandomConflicts(t *testing.T, edition uint64) {
 	random := random.New(t)
-	compared := 0
+	compared, exemptions := 0, exempt.NewCounter(t)
 	for range tier.Rounds(t, 25) {
 		r := initEdition(t, edition)
 		change := func() {
 			for range 1 + random.IntN(8) {
 				_, err := r.ApplyLines(t.Context(), strings.NewReader(randomChange(random)))
-				if err != nil && !errors.Is(err, repo.ErrRefused) {
+				if !exemptions.Allows("a refused operation", 35, errors.Is(err, repo.ErrRefused)) && err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -64,7 +65,7 @@ func compareRandomConflicts(t *testing.T, edition uint64) {
 		repotest.Checkout(t, r, "master")
 		change()
 		m, err := r.Merge(t.Context(), repo.MergeRequest{Source: "feature"})
-		if errors.Is(err, hold.ErrNeedsHolds) && !editions.Of(edition).Holds {
+		if !editions.Of(edition).Holds && exemptions.Allows("a merge that needs holds", 40, errors.Is(err, hold.ErrNeedsHolds)) {
 			continue
 		}
 		if err != nil {
@@ -75,7 +76,7 @@ func compareRandomConflicts(t *testing.T, edition uint64) {
 			t.Fatalf("%d conflicts, %d excluded: %+v", len(reported), len(m.Excluded), reported)
 		}
 		if !m.UpToDate {
-			compared += compareConflicts(t, r, edition, m.Block, reported)
+			compared += compareConflicts(t, r, edition, m.Block, reported, exemptions)
 		}
 	}
 	t.Logf("%d conflicts", compared)
@@ -86,7 +87,9 @@ func compareRandomConflicts(t *testing.T, edition uint64) {
 
 // compareConflicts compares the reported conflicts with the exclusions recorded in block, and returns the
 // number of exclusions.
-func compareConflicts(t *testing.T, r *repo.Repo, edition uint64, block object.Hash, reported map[repo.TxID]repo.Conflict) int {
+func compareConflicts(
+	t *testing.T, r *repo.Repo, edition uint64, block object.Hash, reported map[repo.TxID]repo.Conflict, exemptions *exempt.Counter,
+) int {
 	t.Helper()
 	b, err := repotest.Chain(r).Block(t.Context(), block)
 	if err != nil {
@@ -101,7 +104,8 @@ func compareConflicts(t *testing.T, r *repo.Repo, edition uint64, block object.H
 		e := &body.Entries[i]
 		for _, x := range e.Excluded {
 			c := reported[repo.TxID{Batch: e.Batch, Index: x.Index}]
-			if x.Reason == object.ReasonDependent { // the block names the leader's cell, and the report its own
+			// The block names the leader's cell, and the report its own.
+			if exemptions.Allows("a dependent", 65, x.Reason == object.ReasonDependent) {
 				if c.Reason != x.Reason || slices.ContainsFunc(c.Cells, func(cell repo.Cell) bool { return !cell.Reason.Conflict() }) {
 					t.Errorf("%s.%d: a dependent is reported as %+v", e.Batch.Short(), x.Index, c)
 				}
@@ -111,10 +115,11 @@ func compareConflicts(t *testing.T, r *repo.Repo, edition uint64, block object.H
 				t.Fatalf("%s.%d: no cell: %+v", e.Batch.Short(), x.Index, c)
 			}
 			first := c.Cells[0]
-			if editions.Of(edition).CellMerge && c.IsListed && uint64(first.Op) != x.Op {
+			if editions.Of(edition).CellMerge && exemptions.Allows("a cell of another row", 5, c.IsListed && uint64(first.Op) != x.Op) {
 				continue // an open cell of another row lists it too, and the report has that cell
 			}
-			if editions.Of(edition).Holds && !c.IsListed && hasRow(t, r, b.Parent, first) != hasRow(t, r, block, first) {
+			hasComeOrGone := !c.IsListed && hasRow(t, r, b.Parent, first) != hasRow(t, r, block, first)
+			if editions.Of(edition).Holds && exemptions.Allows("a row that the merge adds or deletes", 8, hasComeOrGone) {
 				continue // the report has the row from before the merge, and the block the one after it
 			}
 			if first.Reason != x.Reason || uint64(first.Op) != x.Op || x.Field != "" && first.Field != x.Field {
@@ -125,7 +130,7 @@ func compareConflicts(t *testing.T, r *repo.Repo, edition uint64, block object.H
 			own := slices.ContainsFunc(c.Operations[:first.Op], func(o repo.Operation) bool {
 				return o.Table == first.Table && slices.Equal(o.Key, first.Key)
 			})
-			if v := first.Ours; x.Field != "" && !own && !x.Reason.HasWords() {
+			if v := first.Ours; x.Field != "" && !exemptions.Allows("a value that is not compared", 10, own || x.Reason.HasWords()) {
 				if edition > 1 && !c.IsListed {
 					// A waiting transaction is reported against the target's value before the merge, whereas
 					// the block records the value after it.

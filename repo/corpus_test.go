@@ -13,6 +13,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 	"github.com/go-git/go-billy/v5/util"
 
+	"aergo/internal/test/exempt"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/merge/hold"
@@ -29,6 +30,7 @@ type corpus struct {
 	r, mine  *repo.Repo
 	rng      *rand.Rand
 	branches []ref.Name
+	exempt   *exempt.Counter
 }
 
 // jars is a contract whose rules can be broken by merging branches that each obey them.
@@ -42,8 +44,9 @@ CREATE FUNCTION take(which TEXT, n INTEGER) AS
 END;`
 
 // makeCorpus makes the repository of a corpus, and returns its folder.
-func makeCorpus(w *repotest.World, seed uint64) billy.Filesystem {
+func makeCorpus(w *repotest.World, seed uint64, exemptions *exempt.Counter) billy.Filesystem {
 	c := &corpus{w: w, r: w.Init("up", "ada"), rng: rand.New(rand.NewPCG(seed, 1)), branches: []ref.Name{repo.DefaultBranch}}
+	c.exempt = exemptions
 	setContract(w.T, c.r, "jars", jars)
 	repotest.Commit(w.T, c.r, "jars")
 	c.work(c.r)
@@ -158,6 +161,7 @@ func (c *corpus) step(i int) {
 	default:
 		c.work(c.r)
 	}
+	c.exempt.Allows("a refused step", 10, err != nil && !errors.Is(err, repo.ErrNothing))
 	if !errors.Is(err, hold.ErrNeedsHolds) { // the one refusal of editions 2 and 3
 		c.must(err)
 	}

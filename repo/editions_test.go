@@ -8,6 +8,7 @@ import (
 	_ "unsafe" // for go:linkname
 
 	"aergo/branch"
+	"aergo/internal/test/exempt"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
@@ -75,7 +76,7 @@ func TestEditions(t *testing.T) {
 	if *writeEdition != "" {
 		w := repotest.NewWorld(t)
 		w.Opts.Edition = new(uint64(branch.Edition))
-		packCorpus(t, makeCorpus(w, *editionSeed), *writeEdition)
+		packCorpus(t, makeCorpus(w, *editionSeed, nil), *writeEdition)
 	}
 
 	for edition := range kindsSince {
@@ -210,12 +211,13 @@ func TestEdition4RefusesItsInvalidBlocks(t *testing.T) {
 func TestRandomWorkLeavesAValidRepository(t *testing.T) { randomWork(t, corpora.For(t)) }
 
 func randomWork(t *testing.T, histories int) {
+	exemptions := exempt.NewCounter(t)
 	random.Each(t, histories, func(t *testing.T, seed uint64) {
 		t.Parallel()
 		sinceEdition(t, 1, func(t *testing.T, edition uint64) {
 			w := repotest.NewWorld(t)
 			w.Opts.Edition = &edition
-			r, err := repo.Open(makeCorpus(w, seed), repotest.Options(t))
+			r, err := repo.Open(makeCorpus(w, seed, exemptions), repotest.Options(t))
 			must.Do(t, err)
 			defer r.Close()
 			repotest.Sound(t, r)

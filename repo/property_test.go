@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"aergo/branch"
+	"aergo/internal/test/exempt"
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
@@ -25,6 +26,7 @@ type history struct {
 	rng      *rand.Rand
 	branches []ref.Name
 	heads    []object.Hash // every block that was ever a head
+	exempt   *exempt.Counter
 }
 
 // countTwice increments two counters, which stay equal as long as transactions are atomic.
@@ -58,7 +60,7 @@ func (h *history) work() {
 	for range 1 + h.rng.IntN(6) {
 		// An operation that does not apply to the current rows, such as deleting a missing row, is refused.
 		_, err := h.r.ApplyLines(h.t.Context(), repotest.Lines(h.randomLine()))
-		if err != nil && !isRefusal(err) {
+		if !h.exempt.Allows("a refused operation", 8, isRefusal(err)) && err != nil {
 			h.t.Fatal(err)
 		}
 	}
@@ -110,8 +112,11 @@ func (h *history) decide() {
 			decide = h.r.DropExcluded
 		}
 		_, err = decide(ctx, waiting, "")
+		if h.exempt.Allows("a refused choice", 25, isRefusedChoice(err)) {
+			return
+		}
 	}
-	if err != nil && !isRefusedChoice(err) {
+	if err != nil {
 		h.t.Fatal(err)
 	}
 }
@@ -125,11 +130,11 @@ func (h *history) merge(into, from ref.Name) {
 	had, excluded := h.missing(target, source)
 	mode := object.Mode(h.rng.IntN(3))
 	m, err := h.r.Merge(ctx, repo.MergeRequest{Source: string(from), Mode: mode})
-	if err != nil {
-		if !isFlawedMerge(err) || h.block(string(into)).ID != target.ID {
-			h.t.Fatal(err)
-		}
+	if h.exempt.Allows("a refused merge", 2, isFlawedMerge(err) && h.block(string(into)).ID == target.ID) {
 		return
+	}
+	if err != nil {
+		h.t.Fatal(err)
 	}
 	if m.UpToDate {
 		if had != 0 {
@@ -141,6 +146,7 @@ func (h *history) merge(into, from ref.Name) {
 	if got > had || m.Inherited > excluded || had-got > excluded-m.Inherited {
 		h.t.Fatalf("merge accounts for %d of %d transactions: %+v", got, had, m)
 	}
+	h.exempt.Allows("a report without the source's resolved conflicts", 45, got < had)
 	left, _ := h.missing(h.block(string(into)), source)
 	if left != 0 {
 		h.t.Fatalf("%d transactions are missing after the merge", left)
@@ -149,6 +155,7 @@ func (h *history) merge(into, from ref.Name) {
 	if err != nil || countChanges(again) != 0 { // it may only retry what waits
 		h.t.Fatalf("merging again: %+v, %v", again, err)
 	}
+	h.exempt.Allows("a second merge that retries", 10, !again.UpToDate)
 }
 
 // countChanges returns how many transactions a merge has decided for the first time.
@@ -203,7 +210,7 @@ func (h *history) missing(target, source branch.Block) (n, excluded uint64) {
 	return n, excluded
 }
 
-func runHistory(t *testing.T, seed uint64, steps, workers int) *history {
+func runHistory(t *testing.T, seed uint64, steps, workers int, exemptions *exempt.Counter) *history {
 	opts := repotest.Options(t)
 	opts.Workers = workers
 	r, err := repo.Init(t.Context(), faultfs.New(), opts)
@@ -211,7 +218,7 @@ func runHistory(t *testing.T, seed uint64, steps, workers int) *history {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = r.Close() })
-	h := &history{t: t, r: r, rng: rand.New(rand.NewPCG(seed, 1)), branches: []ref.Name{repo.DefaultBranch}}
+	h := &history{t: t, r: r, rng: rand.New(rand.NewPCG(seed, 1)), branches: []ref.Name{repo.DefaultBranch}, exempt: exemptions}
 	for i := range steps {
 		h.step(i)
 	}
@@ -221,12 +228,13 @@ func runHistory(t *testing.T, seed uint64, steps, workers int) *history {
 // In random histories, every merge accounts for every transaction and applies none in part, every block
 // verifies when executed again, and the blocks do not depend on the number of workers that made them.
 func TestRandomHistoriesVerifyAndIgnoreWorkerCount(t *testing.T) {
+	exemptions := exempt.NewCounter(t)
 	random.Each(t, tier.Rounds(t, 3), func(t *testing.T, seed uint64) {
-		h := runHistory(t, seed, 60, 1)
+		h := runHistory(t, seed, 60, 1, exemptions)
 		if _, err := h.r.Verify(t.Context(), repo.VerifyRequest{All: true}); err != nil {
 			t.Fatal(err)
 		}
-		if other := runHistory(t, seed, 60, 7); !slices.Equal(h.heads, other.heads) {
+		if other := runHistory(t, seed, 60, 7, nil); !slices.Equal(h.heads, other.heads) {
 			t.Error("seven workers make other blocks than one")
 		}
 	})

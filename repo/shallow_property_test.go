@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"aergo/internal/test/exempt"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
@@ -29,8 +30,10 @@ func (h *history) randomSteps(from, steps int) {
 			}
 		case 2:
 			_, err = h.r.CherryPick(ctx, string(h.branches[h.rng.IntN(len(h.branches))]), "")
+		default:
+			continue
 		}
-		if err != nil && !errors.Is(err, repo.ErrNothing) && !isRefusedChoice(err) {
+		if !h.exempt.Allows("a refused pick, drop or replay", 55, isRefusedChoice(err)) && err != nil && !errors.Is(err, repo.ErrNothing) {
 			h.t.Fatal(err)
 		}
 	}
@@ -60,11 +63,11 @@ func checkSameBranches(t *testing.T, up, r *repo.Repo) {
 }
 
 func checkPartialCloneHistories(t *testing.T, histories uint64) {
-	seed := random.Seed(t)
+	seed, exemptions := random.Seed(t), exempt.NewCounter(t)
 	for n := range histories {
 		w := repotest.NewWorld(t)
 		up := w.Init("up", "ada")
-		h := &history{t: t, r: up, rng: rand.New(rand.NewPCG(seed, n)), branches: []ref.Name{repo.DefaultBranch}}
+		h := &history{t: t, r: up, rng: rand.New(rand.NewPCG(seed, n)), branches: []ref.Name{repo.DefaultBranch}, exempt: exemptions}
 		repotest.Apply(t, up, `{"op":"put","table":"t","key":"k0","fields":{"a":1}}`)
 		repotest.Commit(t, up, "first")
 		_, err := up.FoundBranch(t.Context(), "ruled", "", "sum")

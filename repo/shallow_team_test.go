@@ -9,6 +9,7 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directory"
+	"aergo/internal/test/exempt"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
@@ -23,6 +24,7 @@ type shallowTeam struct {
 	repos   []*repo.Repo
 	written int
 	counts  map[string]int
+	exempt  *exempt.Counter
 }
 
 func (s *shallowTeam) join(depth uint64) *repo.Repo {
@@ -93,14 +95,16 @@ func (s *shallowTeam) step() {
 		}
 	}
 	switch isShallow := r.Lacking() != nil; {
-	case errors.Is(err, repo.ErrBeyond) && isShallow, errors.Is(err, repo.ErrRemotePartial) && what == "cross":
+	case isShallow && s.exempt.Allows("a step that lacks history", 5, errors.Is(err, repo.ErrBeyond)),
+		what == "cross" && s.exempt.Allows("a pull from a clone that lacks history", 5, errors.Is(err, repo.ErrRemotePartial)):
 		s.counts[what+" lacks"]++
 		fallthrough
-	case (what == "replay" || what == "drop") && isRefusedChoice(err):
+	case (what == "replay" || what == "drop") && s.exempt.Allows("a refused choice", 15, isRefusedChoice(err)):
 		if repotest.Head(s.T, r) != before {
 			s.T.Fatalf("%s: %s has moved the branch, and failed: %v", s.paths[who], what, err)
 		}
-	case err != nil && !errors.Is(err, repo.ErrNothing) && !errors.Is(err, repo.ErrConflict):
+	case !s.exempt.Allows("a step that a conflict stops", 1, errors.Is(err, repo.ErrConflict)) &&
+		err != nil && !errors.Is(err, repo.ErrNothing):
 		s.T.Fatalf("%s: %s: %v", s.paths[who], what, err)
 	case isShallow && repotest.Head(s.T, r) != before:
 		s.counts[what]++
@@ -127,10 +131,11 @@ func (s *shallowTeam) checkAfterGC(r *repo.Repo) {
 }
 
 func checkShallowTeams(t *testing.T, histories uint64) {
-	seed, counts := random.Seed(t), map[string]int{}
+	seed, counts, exemptions := random.Seed(t), map[string]int{}, exempt.NewCounter(t)
 	for n := range histories {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			s := &shallowTeam{World: repotest.NewWorld(t), rng: rand.New(rand.NewPCG(seed, n)), paths: []string{"hub"}, counts: counts}
+			s.exempt = exemptions
 			hub := s.Init("hub", "ada")
 			s.repos = []*repo.Repo{hub}
 			for _, name := range []string{"bob", "carol"} {
@@ -151,7 +156,8 @@ func checkShallowTeams(t *testing.T, histories uint64) {
 			}
 			for _, r := range s.repos[4:] {
 				_, err := r.Push(t.Context(), repo.PushRequest{})
-				if !errors.Is(err, repo.ErrBeyond) { // it may have pulled from other clones blocks that the hub lacks
+				// It may have pulled from other clones blocks that the hub lacks.
+				if !exemptions.Allows("a last push that lacks history", 10, errors.Is(err, repo.ErrBeyond)) {
 					must.Do(t, err)
 				}
 				_, err = r.Fetch(t.Context(), "", "")

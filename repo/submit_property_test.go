@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"aergo/consensus/directory"
+	"aergo/internal/test/exempt"
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
@@ -20,6 +21,7 @@ import (
 
 // submitSimulation simulates many authors who submit to one branch, each from a stale view of it.
 type submitSimulation struct {
+	exempt  *exempt.Counter
 	t       *testing.T
 	rng     *rand.Rand
 	fs      *faultfs.FS
@@ -78,7 +80,7 @@ func (m *submitSimulation) step(others bool) {
 		if err == nil {
 			_, err = m.r.Commit(ctx, repo.CommitRequest{Message: "other"})
 		}
-		if !isRefusal(err) && !errors.Is(err, repo.ErrNothing) {
+		if !m.exempt.Allows("a refused commit beside the submissions", 10, isRefusal(err)) && !errors.Is(err, repo.ErrNothing) {
 			must.Do(m.t, err)
 		}
 	}
@@ -144,13 +146,13 @@ func (m *submitSimulation) sealAndCheck() (changed int) {
 // TestReceiptsAreKept checks that blocks match the receipts when only submissions change the branch, and that
 // the final outcome of every batch can be looked up in any case.
 func TestReceiptsAreKept(t *testing.T) {
-	seed := random.Seed(t)
+	seed, exemptions := random.Seed(t), exempt.NewCounter(t)
 	for _, others := range []bool{false, true} {
 		answered, changed := 0, 0
 		for round := range uint64(6) {
 			m := &submitSimulation{
 				t: t, rng: rand.New(rand.NewPCG(seed, round)), fs: faultfs.New(),
-				opts: repotest.Options(t), answers: map[object.Hash]repo.SubmitResult{},
+				opts: repotest.Options(t), answers: map[object.Hash]repo.SubmitResult{}, exempt: exemptions,
 			}
 			r, err := repo.Init(t.Context(), m.fs, m.opts)
 			must.Do(t, err)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"aergo/branch/conflicts"
+	"aergo/internal/test/exempt"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/tier"
@@ -62,6 +63,7 @@ func TestRandomHistoriesKeepTheirTotals(t *testing.T) {
 		t.Run(trade.Name, func(t *testing.T) {
 			t.Parallel()
 			start := newWorld(t, editions.Latest, trade.Start)
+			start.exempt = exempt.NewCounter(t)
 			for n, faults := uint64(0), 0; n < uint64(count) && faults < 3; n++ {
 				if err := totals.PlayRandom(start.fork, trade, *steps, first+n); err != nil {
 					t.Error(err)
@@ -131,10 +133,11 @@ func (w withLastResort) Actions() []totals.Action {
 		before, rivals := w.Rows(person).String(), w.listedRivals(person)
 		hasChanged, err := w.merge(person, other, object.ModeExclude, hold.Policy{KeepsTarget: true, LastResort: "a fault"})
 		after := w.Rows(person)
+		isSame := after.String() == before
 		for _, name := range rivals {
 			delete(after, name)
 		}
-		if err == nil && after.String() != before {
+		if err == nil && !w.exempt.Allows("a listed rival that is now shown", 1, !isSame && after.String() == before) && !isSame {
 			err = errors.New("the rows have changed")
 		}
 		return hasChanged, err
@@ -154,9 +157,10 @@ func (w withLastResort) listedRivals(person int) []string {
 }
 
 func TestLastResortChangesNoRow(t *testing.T) {
-	first, count := random.Seed(t), uint64(tier.Rounds(t, 70))
+	first, count, exemptions := random.Seed(t), uint64(tier.Rounds(t, 70)), exempt.NewCounter(t)
 	for _, trade := range totals.Trades() {
 		start := newWorld(t, editions.Latest, trade.Start)
+		start.exempt = exemptions
 		fork := func() totals.World { return withLastResort{start.fork().(*world)} }
 		for n := range count {
 			must.Do(t, totals.PlayRandom(fork, trade, usualSteps, first+n))

@@ -15,6 +15,7 @@ import (
 	"aergo/contract/rule"
 	"aergo/contract/vm"
 	"aergo/dtt"
+	"aergo/internal/test/exempt"
 	"aergo/internal/test/must"
 	"aergo/internal/test/totals"
 	"aergo/internal/test/unchecked"
@@ -39,6 +40,7 @@ type world struct {
 	now    uint64
 	heads  [3]branch.Block
 	last   *merge.Result
+	exempt *exempt.Counter
 }
 
 func newWorld(t testing.TB, edition uint64, start totals.Rows) *world {
@@ -215,7 +217,7 @@ func (w *world) decide(person int, kind object.OrderKind) (bool, error) {
 		return false, nil
 	}
 	hasChanged, err := w.order(person, kind, groups[int(w.heads[person].Height)%len(groups)]...)
-	if errors.As(err, new(*cellwise.UndoError)) || errors.Is(err, merge.ErrFlaw) {
+	if w.exempt.Allows("a refused choice", 8, errors.As(err, new(*cellwise.UndoError)) || errors.Is(err, merge.ErrFlaw)) {
 		return false, nil
 	}
 	return hasChanged, err

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/internal/test/exempt"
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
@@ -27,8 +28,8 @@ import (
 // either leave a valid table or be refused without any change. A refused merge must succeed once a side is
 // chosen.
 func TestRandomSchemaMergesLeaveTablesSound(t *testing.T) {
-	refusals := 0
-	random.Each(t, tier.Rounds(t, 40), func(t *testing.T, seed uint64) { refusals += playSchemaMerges(t, seed) })
+	refusals, exemptions := 0, exempt.NewCounter(t)
+	random.Each(t, tier.Rounds(t, 40), func(t *testing.T, seed uint64) { refusals += playSchemaMerges(t, seed, exemptions) })
 	if refusals == 0 {
 		t.Error("no merge was refused, so the test proves nothing")
 	}
@@ -36,13 +37,13 @@ func TestRandomSchemaMergesLeaveTablesSound(t *testing.T) {
 
 // The report of a merge with a chosen side repeats the merge without the choice, which here damages a column.
 func TestChoosingASideMergesARenameWithADrop(t *testing.T) {
-	if playSchemaMerges(t, 14618397599768417274) == 0 {
+	if playSchemaMerges(t, 14618397599768417274, nil) == 0 {
 		t.Error("no side was chosen")
 	}
 }
 
 // playSchemaMerges plays one history, and returns how many of its merges needed a chosen side.
-func playSchemaMerges(t *testing.T, seed uint64) (refusals int) {
+func playSchemaMerges(t *testing.T, seed uint64, exemptions *exempt.Counter) (refusals int) {
 	t.Helper()
 	rng := rand.New(rand.NewPCG(seed, 5))
 	r := newDeclaredTable(t)
@@ -56,7 +57,7 @@ func playSchemaMerges(t *testing.T, seed uint64) (refusals int) {
 		for range 2 {
 			changeAtRandom(t, r, rng)
 		}
-		if rng.IntN(3) > 0 && mergeOrChoose(t, r, rng, names[(at+1+rng.IntN(2))%len(names)]) {
+		if rng.IntN(3) > 0 && mergeOrChoose(t, r, rng, names[(at+1+rng.IntN(2))%len(names)], exemptions) {
 			refusals++
 		}
 		must.Do(t, r.Rows(t.Context(), "t", "", func(repo.Row) error { return nil }))
@@ -138,13 +139,13 @@ func changeAtRandom(t *testing.T, r *repo.Repo, rng *rand.Rand) {
 
 // mergeOrChoose merges source, and retries with a randomly chosen side if a schema conflict refuses the
 // merge. It reports whether that happened, not counting conflicts about the key.
-func mergeOrChoose(t *testing.T, r *repo.Repo, rng *rand.Rand, source ref.Name) bool {
+func mergeOrChoose(t *testing.T, r *repo.Repo, rng *rand.Rand, source ref.Name, exemptions *exempt.Counter) bool {
 	t.Helper()
 	head := repotest.Head(t, r)
 	_, err := r.Merge(t.Context(), repo.MergeRequest{Source: string(source)})
 	t.Logf("merge %s: %v", source, err)
 	isRefused := errors.Is(err, merge.ErrSchemaConflict)
-	if isRefused {
+	if exemptions.Allows("a merge that needs a side", 25, isRefused) {
 		if repotest.Head(t, r) != head {
 			t.Fatal("a refused merge moved the branch")
 		}
@@ -154,7 +155,8 @@ func mergeOrChoose(t *testing.T, r *repo.Repo, rng *rand.Rand, source ref.Name) 
 	}
 
 	var refused *merge.SchemaConflictError
-	if errors.As(err, &refused) && refused.Conflicts[0].Field == table.KeyField || errors.Is(err, merging.ErrKeyChanged) {
+	isOfKey := errors.As(err, &refused) && refused.Conflicts[0].Field == table.KeyField || errors.Is(err, merging.ErrKeyChanged)
+	if exemptions.Allows("a merge of different keys", 5, isOfKey) {
 		return false // the sides have to agree on a key first
 	}
 	must.Do(t, err)

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"aergo/branch/conflicts"
+	"aergo/internal/test/exempt"
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
@@ -35,9 +36,11 @@ var schemaHistories = tier.Flag("schema-histories", 150, "histories of TestRando
 // Every table must stay readable, no value may be lost unless a user removed it, and the branches must
 // converge. No merge may be refused.
 func TestRandomSchemaConflicts(t *testing.T) {
-	seen := map[string]bool{}
+	seen, exemptions := map[string]bool{}, exempt.NewCounter(t)
 	random.Each(t, schemaHistories.For(t), func(t *testing.T, seed uint64) {
-		newSchemaHistory(t, seed, repotest.New(t), seen).play()
+		h := newSchemaHistory(t, seed, repotest.New(t), seen)
+		h.exempt = exemptions
+		h.play()
 	})
 	for _, kind := range []string{"name", "type", "dropped", "dropped table"} {
 		if !seen[kind] && schemaHistories.For(t) >= 100 { // fewer histories may miss a kind by chance
@@ -48,15 +51,16 @@ func TestRandomSchemaConflicts(t *testing.T) {
 
 // Edition 3 cannot make a change wait, so it may refuse a merge instead. It must lose no value either.
 func TestRandomSchemaConflictsInEdition3(t *testing.T) {
-	random.Each(t, max(schemaHistories.For(t)/3, 1), func(t *testing.T, seed uint64) { playInEdition3(t, seed) })
+	exemptions := exempt.NewCounter(t)
+	random.Each(t, max(schemaHistories.For(t)/3, 1), func(t *testing.T, seed uint64) { playInEdition3(t, seed, exemptions) })
 }
 
 // playInEdition3 plays a history, and returns the errors of the merges that were refused.
-func playInEdition3(t *testing.T, seed uint64) []error {
+func playInEdition3(t *testing.T, seed uint64, exemptions *exempt.Counter) []error {
 	opts := repotest.Options(t)
 	opts.Edition = new(uint64(editions.Edition3))
 	h := newSchemaHistory(t, seed, repotest.Init(t, faultfs.New(), opts), map[string]bool{})
-	h.mayRefuse = true
+	h.mayRefuse, h.exempt = true, exemptions
 	h.play()
 	return h.refusals
 }
@@ -76,7 +80,7 @@ func TestDropsBesideEarlierConflicts(t *testing.T) {
 
 func TestEdition3RefusesDropsBesideEarlierConflicts(t *testing.T) {
 	for seed, want := range map[uint64]string{280: "would lose column a", 53: "would refer to deleted rows", 631: "and still have rows"} {
-		if refusals := playInEdition3(t, seed); !strings.Contains(fmt.Sprint(refusals), want) {
+		if refusals := playInEdition3(t, seed, nil); !strings.Contains(fmt.Sprint(refusals), want) {
 			t.Errorf("seed %d: no refusal says %q: %v", seed, want, refusals)
 		}
 	}
@@ -133,6 +137,7 @@ type schemaHistory struct {
 
 	mayRefuse bool // a merge may fail with a conflict
 	refusals  []error
+	exempt    *exempt.Counter
 }
 
 func newSchemaHistory(t *testing.T, seed uint64, r *repo.Repo, seen map[string]bool) *schemaHistory {
@@ -188,6 +193,7 @@ func (h *schemaHistory) change() {
 		if errors.Is(err, object.ErrMalformed) {
 			h.t.Fatalf("%s: %v", description, err)
 		}
+		h.exempt.Allows("a refused change", 25, err != nil)
 		st, statusErr := h.r.Status(h.t.Context())
 		must.Do(h.t, statusErr)
 		if err == nil && st.Pending > 0 {
@@ -250,7 +256,8 @@ func (h *schemaHistory) makeChange(s *table.Schema, fresh string) (description s
 func (h *schemaHistory) merge(source ref.Name, mode object.Mode) {
 	h.log("merge %s %v", source, mode)
 	_, err := h.r.Merge(h.t.Context(), repo.MergeRequest{Source: string(source), Mode: mode})
-	if h.mayRefuse && (errors.Is(err, edit.ErrConflict) || errors.Is(err, edit.ErrRefused) || errors.Is(err, merge.ErrWrongResult)) {
+	isRefused := errors.Is(err, edit.ErrConflict) || errors.Is(err, edit.ErrRefused) || errors.Is(err, merge.ErrWrongResult)
+	if h.mayRefuse && h.exempt.Allows("a merge that edition 3 refuses", 3, isRefused) {
 		h.log("refused: %v", err)
 		h.refusals = append(h.refusals, err)
 		h.check()
@@ -306,11 +313,11 @@ func (h *schemaHistory) decideOne() bool {
 	decide := func() {
 		h.log("resolve %+v: %s", req, c.Summary)
 		_, err := h.r.Decide(h.t.Context(), req)
-		if err != nil && strings.Contains(err.Error(), "wrote both the current value and") {
+		if h.exempt.Allows("an ambiguous choice", 2, err != nil && strings.Contains(err.Error(), "wrote both the current value and")) {
 			req.Side, req.Of = object.ModeTheirs, ""
 			_, err = h.r.Decide(h.t.Context(), req)
 		}
-		if errors.Is(err, edit.ErrRefused) && req.Side != object.ModeOurs { // the value breaks a rule
+		if h.exempt.Allows("a choice that breaks a rule", 3, errors.Is(err, edit.ErrRefused) && req.Side != object.ModeOurs) {
 			h.log("refused: %v", err)
 			req.Side, req.Of = object.ModeOurs, ""
 			h.trackRemovals(func() { _, err = h.r.Decide(h.t.Context(), req) })
@@ -456,7 +463,7 @@ func (h *schemaHistory) converge() {
 		h.merge("y", object.ModeExclude)
 		h.merge("z", object.ModeExclude)
 		h.decideAll()
-		if h.refusals != nil { // the branches need not converge
+		if h.mayRefuse && h.exempt.Allows("no convergence after a refusal", 15, h.refusals != nil) {
 			return
 		}
 
@@ -470,7 +477,7 @@ func (h *schemaHistory) converge() {
 				h.t.Fatalf("%s has\n%s\nand x has\n%s", name, got, want)
 			}
 		}
-		if isDone {
+		if !h.exempt.Allows("a further round of resolving", 3, !isDone) {
 			return
 		}
 		if round == 1 {

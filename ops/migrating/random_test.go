@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/internal/test/exempt"
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
@@ -26,10 +27,11 @@ var histories = tier.Flag("migration-histories", 300, "histories of TestEveryRow
 // merge each other, resolve conflicts, and pick, revert and amend commits. Every fare must follow from the
 // number of recorded migrations.
 func TestEveryRowHasEachMigrationOnce(t *testing.T) {
+	exemptions := exempt.NewCounter(t)
 	random.Each(t, histories.For(t), func(t *testing.T, seed uint64) {
 		t.Parallel()
 		rng, branches := rand.New(rand.NewPCG(seed, 0)), []ref.Name{"x", "y", "z"}
-		h, opts := &history{t: t, mayRefuse: seed%4 == 0, recordsLater: seed%3 == 0}, repotest.Options(t)
+		h, opts := &history{t: t, exempt: exemptions, mayRefuse: seed%4 == 0, recordsLater: seed%3 == 0}, repotest.Options(t)
 		if h.mayRefuse {
 			opts.Edition = new(uint64(editions.Edition3))
 		}
@@ -57,7 +59,8 @@ func TestEveryRowHasEachMigrationOnce(t *testing.T) {
 				h.merge(branches[rng.IntN(len(branches))], []object.Mode{object.ModeOurs, object.ModeTheirs, 9: 0}[rng.IntN(10)])
 			case n < 14:
 				h.commit(fmt.Sprintf("INSERT INTO notes VALUES (%[1]d); DELETE FROM fares WHERE id > 0 AND id %% 2 = %[1]d %% 2", step))
-			case n < 17 || h.recordsLater: // moving single commits would part a migration from its record
+			// Moving single commits would part a migration from its record.
+			case n < 17 || exemptions.Allows("a pick, revert or amendment that is left out", 55, h.recordsLater):
 				h.resolve([]object.Mode{object.ModeOurs, object.ModeTheirs}[n%2])
 			case n < 20:
 				h.pick(fmt.Sprint(branches[rng.IntN(len(branches))], "~", rng.IntN(2)))
@@ -75,6 +78,7 @@ type history struct {
 	t         *testing.T
 	r         *repo.Repo
 	steps     []string
+	exempt    *exempt.Counter
 	mayRefuse bool // edition 3 refuses a merge in which a change would have to wait
 
 	recordsLater bool // a migration's version is recorded in a later transaction, as by some tools
@@ -96,7 +100,7 @@ func (h *history) amend(sql string) {
 	h.execute(sql)
 	_, err := h.r.Amend(h.t.Context(), repo.CommitRequest{}, false)
 	h.steps = append(h.steps, fmt.Sprintf("amend: %v", err))
-	if err != nil {
+	if h.exempt.Allows("a refused amendment", 20, err != nil) {
 		repotest.Commit(h.t, h.r, "change")
 	}
 }
@@ -115,7 +119,10 @@ func (h *history) migrate() {
 func (h *history) merge(source ref.Name, mode object.Mode) {
 	h.steps = append(h.steps, fmt.Sprint("merge ", source, " ", mode))
 	_, err := h.r.Merge(h.t.Context(), repo.MergeRequest{Source: string(source), Mode: mode})
-	if err != nil && (!h.mayRefuse || !errors.Is(err, edit.ErrConflict)) {
+	if h.mayRefuse && h.exempt.Allows("a merge that edition 3 refuses", 10, errors.Is(err, edit.ErrConflict)) {
+		return
+	}
+	if err != nil {
 		h.t.Fatalf("%v\n%s", err, strings.Join(h.steps, " "))
 	}
 }
@@ -124,12 +131,14 @@ func (h *history) merge(source ref.Name, mode object.Mode) {
 func (h *history) pick(commit string) {
 	_, err := h.r.CherryPick(h.t.Context(), commit, "")
 	h.steps = append(h.steps, fmt.Sprintf("pick %s: %v", commit, err))
+	h.exempt.Allows("a refused pick", 20, err != nil && !errors.Is(err, repo.ErrNothing))
 }
 
 // revert undoes one commit. It may be refused.
 func (h *history) revert(commit string) {
 	_, err := h.r.Revert(h.t.Context(), commit, "")
 	h.steps = append(h.steps, fmt.Sprintf("revert %s: %v", commit, err))
+	h.exempt.Allows("a refused revert", 30, err != nil && !errors.Is(err, repo.ErrNothing))
 }
 
 // resolve chooses a side in the first conflict. The choice may be refused.
@@ -150,7 +159,8 @@ func (h *history) resolve(side object.Mode) {
 	}
 	_, err := h.r.Decide(h.t.Context(), req)
 	h.steps = append(h.steps, fmt.Sprintf("resolve %s %s %s %v: %v", req.Table, req.Key, req.Field, side, err))
-	if err != nil && !errors.Is(err, edit.ErrRefused) && !errors.Is(err, edit.ErrConflict) && !errors.Is(err, resolve.ErrSeveral) {
+	isRefused := errors.Is(err, edit.ErrRefused) || errors.Is(err, edit.ErrConflict) || errors.Is(err, resolve.ErrSeveral)
+	if !h.exempt.Allows("a refused choice", 30, isRefused) && err != nil {
 		h.t.Fatal(strings.Join(h.steps, " "))
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
+	"aergo/internal/test/exempt"
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/historycheck"
 	"aergo/internal/test/must"
@@ -39,12 +40,14 @@ var histories = tier.Flag("histories", 67, "how many random histories of each ki
 func TestRandomHistoriesMatchReferenceModel(t *testing.T) {
 	for name, opts := range map[string]historycheck.Options{"plain": {}, "back": {Back: true}, "groups": {Groups: true}} {
 		t.Run(name, func(t *testing.T) {
+			exemptions := exempt.NewCounter(t)
 			eachSeed(t, histories.For(t), func(t *testing.T, seed uint64) {
 				opts, edition := opts, editions.Edition2+seed%2
 				opts.NoRivals = editions.Of(edition).RivalRows
-				checkHistory(t, edition, func(subject func() historycheck.Subject) (historycheck.Result, error) {
+				result := checkHistory(t, edition, func(subject func() historycheck.Subject) (historycheck.Result, error) {
 					return historycheck.Play(subject, seed, opts)
 				})
+				countExemptions(exemptions, result)
 			})
 		})
 	}
@@ -53,11 +56,18 @@ func TestRandomHistoriesMatchReferenceModel(t *testing.T) {
 // TestHistoriesOfRivals is like TestRandomHistoriesMatchReferenceModel, for people who create different rows
 // with the same key.
 func TestHistoriesOfRivals(t *testing.T) {
+	exemptions := exempt.NewCounter(t)
 	eachSeed(t, histories.For(t), func(t *testing.T, seed uint64) {
-		checkHistory(t, editions.Edition3, func(subject func() historycheck.Subject) (historycheck.Result, error) {
+		result := checkHistory(t, editions.Edition3, func(subject func() historycheck.Subject) (historycheck.Result, error) {
 			return historycheck.PlayRivals(subject, seed, historycheck.Options{Back: seed%3 == 1, Groups: seed%3 == 2})
 		})
+		countExemptions(exemptions, result)
 	})
+}
+
+func countExemptions(exemptions *exempt.Counter, of historycheck.Result) {
+	exemptions.Allows("a superfluous value in a conflict", 3, of.AsksTooMuch)
+	exemptions.Allows("a merge that the edition refuses", 2, of.Refusals > 0)
 }
 
 func TestMergesThatMixRivalsAreRefused(t *testing.T) {
@@ -121,15 +131,18 @@ func eachSeed(t *testing.T, count int, test func(t *testing.T, seed uint64)) {
 }
 
 // checkHistory runs a history in a repository of the given edition, and then executes all its blocks again.
-func checkHistory(t *testing.T, edition uint64, history func(func() historycheck.Subject) (historycheck.Result, error)) {
+func checkHistory(
+	t *testing.T, edition uint64, history func(func() historycheck.Subject) (historycheck.Result, error),
+) historycheck.Result {
 	var p *repoSubject
-	_, err := history(func() historycheck.Subject {
+	result, err := history(func() historycheck.Subject {
 		p = newRepoSubjectOf(t, edition)
 		return p
 	})
 	must.Do(t, err)
 	_, err = p.r.Verify(t.Context(), repo.VerifyRequest{All: true})
 	must.Do(t, err)
+	return result
 }
 
 // repoSubject adapts a real repository to historycheck.Subject. Each view is a branch of its own.

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"aergo/branch"
+	"aergo/internal/test/exempt"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
@@ -42,6 +43,7 @@ type office struct {
 	commits [totals.People][]object.Hash // each person's commits
 	stashes [totals.People]bool          // the person's next transaction goes to the stash
 	choices int                          // how many conflicts have been chosen
+	exempt  *exempt.Counter
 }
 
 func nameOf(person int) string { return fmt.Sprint("p", person) }
@@ -140,38 +142,40 @@ func (o *office) action(name string, weight int, needsOther bool, do deed) total
 	}}
 }
 
-// mayBeRefused is for all deeds but merges.
-func mayBeRefused(do deed) deed {
-	return func(r *repo.Repo, person, other int) error {
-		err := do(r, person, other)
+// refusable is like action, for all deeds but merges. So many percent of them may be refused.
+func (o *office) refusable(name string, weight int, needsOther bool, percent float64, do deed) totals.Action {
+	return o.action(name, weight, needsOther, func(r *repo.Repo, person, other int) error {
+		err := plumbing.Ignore(do(r, person, other), repo.ErrNothing)
+		hasFailed := err != nil
 		for _, refusal := range []error{
-			repo.ErrConflict, repo.ErrRefused, repo.ErrNothing, repo.ErrSeveral, repo.ErrPublished, branch.ErrStale, merge.ErrFlaw,
+			repo.ErrConflict, repo.ErrRefused, repo.ErrSeveral, repo.ErrPublished, branch.ErrStale, merge.ErrFlaw,
 		} {
 			err = plumbing.Ignore(err, refusal)
 		}
+		o.exempt.Allows("a refusal when somebody "+name, percent, hasFailed && err == nil)
 		return err
-	}
+	})
 }
 
 func (o *office) Actions() []totals.Action {
 	actions := []totals.Action{
 		o.action("merges", 5, true, o.merge(object.ModeExclude)),
-		o.action("keeps local", 3, false, mayBeRefused(o.resolve(object.ModeOurs))),
-		o.action("takes other", 4, false, mayBeRefused(o.resolve(object.ModeTheirs))),
+		o.refusable("keeps local", 3, false, 5, o.resolve(object.ModeOurs)),
+		o.refusable("takes other", 4, false, 25, o.resolve(object.ModeTheirs)),
 		o.action("merges --ours", 1, true, o.merge(object.ModeOurs)),
 		o.action("merges --theirs", 1, true, o.merge(object.ModeTheirs)),
-		o.action("replays all", 1, false, mayBeRefused(func(r *repo.Repo, _, _ int) error {
+		o.refusable("replays all", 1, false, 20, func(r *repo.Repo, _, _ int) error {
 			_, err := r.ReplayExcluded(o.t.Context(), "", "")
 			return err
-		})),
-		o.action("reverts", 2, true, mayBeRefused(o.revert)),
-		o.action("pops the stash", 1, false, mayBeRefused(o.stashOrPop)),
-		o.action("calls", 1, true, mayBeRefused(o.call)),
+		}),
+		o.refusable("reverts", 2, true, 30, o.revert),
+		o.refusable("pops the stash", 1, false, 20, o.stashOrPop),
+		o.refusable("calls", 1, true, 15, o.call),
 	}
 	if o.clones != nil {
 		return append(actions, o.action("syncs", 6, false, o.sync), o.action("pushes", 2, false, o.push))
 	}
-	return append(actions, o.action("picks from", 2, true, mayBeRefused(o.pick)), o.action("proposes", 2, false, o.propose))
+	return append(actions, o.refusable("picks from", 2, true, 85, o.pick), o.action("proposes", 2, false, o.propose))
 }
 
 func (o *office) merge(mode object.Mode) deed {
@@ -289,12 +293,12 @@ func TestAllHistoriesOfFourStepsKeepTheirTotals(t *testing.T) {
 }
 
 func TestTeamsKeepTheirTotals(t *testing.T) {
-	first, count := random.Seed(t), uint64(teamHistories.For(t))
+	first, count, exemptions := random.Seed(t), uint64(teamHistories.For(t)), exempt.NewCounter(t)
 	for _, trade := range totals.Trades() {
 		t.Run(trade.Name, func(t *testing.T) {
 			t.Parallel()
 			for seed, faults := first, 0; seed < first+count && faults < 3; seed++ {
-				if !t.Run(fmt.Sprint(seed), func(t *testing.T) { playTeam(t, trade, seed) }) {
+				if !t.Run(fmt.Sprint(seed), func(t *testing.T) { playTeam(t, trade, seed, exemptions) }) {
 					faults++
 				}
 			}
@@ -318,7 +322,7 @@ func TestRareTeamsKeepTheirTotals(t *testing.T) {
 	}
 	for _, trade := range totals.Trades() {
 		for _, seed := range seeds[trade.Name] {
-			t.Run(fmt.Sprint(trade.Name, "/", seed), func(t *testing.T) { playTeam(t, trade, seed) })
+			t.Run(fmt.Sprint(trade.Name, "/", seed), func(t *testing.T) { playTeam(t, trade, seed, nil) })
 		}
 	}
 }
@@ -361,10 +365,11 @@ func TestKnownHistoriesKeepTheirTotals(t *testing.T) {
 	}
 }
 
-func playTeam(t *testing.T, trade totals.Trade, seed uint64) {
+func playTeam(t *testing.T, trade totals.Trade, seed uint64, exemptions *exempt.Counter) {
 	var o *office
 	must.Do(t, totals.PlayRandom(func() totals.World {
 		o = newOffice(t, trade, seed%2 == 0)
+		o.exempt, exemptions = exemptions, nil // further offices only shrink a failure
 		return o
 	}, trade, 40, seed))
 	repotest.Sound(t, o.hub)

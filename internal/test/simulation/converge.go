@@ -46,7 +46,8 @@ func (w *world) converge() {
 	ofSchema := func(c conflict) bool { return c.isOfSchema }
 	for _, a := range team {
 		isListSplit := !wasListOpen && a.view.isOpen(keyList)
-		if slices.ContainsFunc(a.view.conflicts, ofSchema) || isListSplit {
+		hasSchemaCell := slices.ContainsFunc(a.view.conflicts, ofSchema)
+		if w.model.exempts("a conflict that outlives the decisions", 3, hasSchemaCell || isListSplit) {
 			a.decideForAll(team)
 		}
 	}
@@ -64,7 +65,7 @@ func (a *actor) returnToMaster() {
 	if a.repo.current != a.main() {
 		a.must("checkout "+a.main(), func() { a.repo.current = a.main() })
 	}
-	if !a.commit() && a.view.pending > 0 {
+	if a.model.exempts("uncommitted work that is given up", 3, !a.commit() && a.view.pending > 0) {
 		a.must("restore", a.dropPending) // the pending work no longer applies
 	}
 }
@@ -82,7 +83,7 @@ func (a *actor) decideForAll(team []*actor) {
 			}
 		}
 		a.syncAsAdvised()
-		if len(a.view.conflicts) == 0 {
+		if !a.model.exempts("a conflict after the decider's sync", 3, len(a.view.conflicts) > 0) {
 			break
 		}
 	}

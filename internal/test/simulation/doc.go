@@ -89,6 +89,7 @@
 //	workers.go               the workers of a history
 //	store.go                 a hub in an object store
 //	known.go                 the combinations that are known to fail, and are not generated
+//	exemptions.go            counts what a history leaves out
 //
 // # Limits
 //

@@ -93,11 +93,16 @@ func checkValues(a audit) *violation {
 			continue
 		}
 		export := a.exportCommand(e.table)
-		switch fate, count := a.edits.fateOf(e), a.shown[e.word]; {
-		case fate == due && count == 0 && !a.listed[e.word] && !a.isHidden(e.cell):
+		fate, count := a.edits.fateOf(e), a.shown[e.word]
+		isMissing, isBack := count == 0 && !a.listed[e.word], fate == void && count > 0
+		a.model.exempts("a missing value whose fate is open", 85, fate == optional && isMissing)
+		isHidden := a.model.exempts("a value that a conflict hides", 20, fate == due && isMissing && a.isHidden(e.cell))
+		isOpen := a.model.exempts("a replaced value that a conflict shows", 3, isBack && a.isOpen(e.cell))
+		switch {
+		case fate == due && isMissing && !isHidden:
 			probe := fmt.Sprintf("{ %s || :; %s conflicts; } | grep -w %s", export, a.site.name, e.word)
 			return violationf("value lost", probe, "%v is neither shown nor listed", e)
-		case fate == void && count > 0 && !a.isOpen(e.cell):
+		case isBack && !isOpen:
 			return violationf("value back", fmt.Sprintf("! %s | grep -w %s", export, e.word), "%v was replaced, and is shown", e)
 		case e.kind == element && count > 1:
 			probe := fmt.Sprintf(`[ "$(%s | grep -ow %s | wc -l)" -eq 1 ]`, export, e.word)
@@ -126,7 +131,8 @@ func checkRemovals(a audit) *violation {
 		if e.kind != removal || e.row == "" || !a.exists(e.cell) || a.isOpen(e.cell) {
 			continue
 		}
-		if a.edits.fateOf(e) == due && !a.edits.isOverruled(e.cell) && !a.edits.wasMadeTwice(e.cell) {
+		isBack := a.edits.fateOf(e) == due && !a.edits.isOverruled(e.cell)
+		if !a.model.exempts("a deleted row that was made twice", 40, isBack && a.edits.wasMadeTwice(e.cell)) && isBack {
 			probe := fmt.Sprintf("! %s get %s %s", a.site.name, a.table(e.table).name, e.row)
 			return violationf("row back", probe, "%v has no effect, and is not listed", e)
 		}

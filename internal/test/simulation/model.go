@@ -141,6 +141,8 @@ type model struct {
 	edits    []*edit
 	versions map[string]set     // by block ID, which is opaque to the model
 	signedAt map[*origin]uint64 // when each unpushed edit was signed
+
+	exemptions map[exemption]bool // whether each was used
 }
 
 // record numbers e, adds it to the model, and returns the stored edit.
@@ -162,9 +164,10 @@ func (m *model) list(s set) []*edit {
 // differOnlyInDecisions reports whether two sets have the same edits, apart from conflict resolutions. The
 // model records a resolution for each merge that was allowed to resolve conflicts. If that merge found no
 // conflict, no block holds the resolution. Nor does one hold a row that its own commit has deleted again,
-// or a write or transfer that was reversed before it was committed.
+// or a write, an element or a transfer that was reversed before it was committed.
 func (m *model) differOnlyInDecisions(a, b set) bool {
 	differences := branchEdits(m.list(a.minus(b).union(b.minus(a))))
+	isValue := func(e *edit) bool { return e.kind == write || e.kind == element }
 	var moved [4]int64
 	for _, e := range differences {
 		for till, amount := range e.moves {
@@ -175,10 +178,10 @@ func (m *model) differOnlyInDecisions(a, b set) bool {
 		ofRow := differences.filter(func(other *edit) bool { return other.wholeRow() == e.wholeRow() })
 		isSquashed := e.row != "" && ofRow[0].kind == insertion && ofRow[len(ofRow)-1].kind == removal
 		isUndone := ofRow.any(func(other *edit) bool {
-			return e.commit.has(other) && (e.kind == write && other.cancels.has(e) || other.kind == write && e.cancels.has(other))
+			return e.commit.has(other) && (isValue(e) && other.cancels.has(e) || isValue(other) && e.cancels.has(other))
 		})
 		isOffset := e.moves != [4]int64{} && moved == [4]int64{}
-		return e.kind != decision && !isSquashed && !isUndone && !isOffset
+		return e.kind != decision && !m.exempts("edits that no commit holds", 20, isSquashed || isUndone || isOffset)
 	})
 }
 

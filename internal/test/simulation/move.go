@@ -64,7 +64,7 @@ func (a *actor) moveBetween(from, to string) (m move) {
 // checkMove checks that the last command has turned before into after by making the move m. If mayOmit
 // returns true for a cell, that may also have stayed as it was.
 func (a *actor) checkMove(m move, before, after snapshot, mayOmit func(cell) bool) {
-	if m.from == nil {
+	if a.model.exempts("a move beyond a shallow history", 5, m.from == nil) {
 		return
 	}
 	all := maps.Clone(before)
@@ -73,8 +73,8 @@ func (a *actor) checkMove(m move, before, after snapshot, mayOmit func(cell) boo
 	maps.Copy(all, m.to)
 	for _, c := range slices.SortedFunc(maps.Keys(all), func(x, y cell) int { return strings.Compare(fmt.Sprint(x), fmt.Sprint(y)) }) {
 		want, fits := m.result(c, before[c])
-		isOmitted := after[c] == before[c] && mayOmit(c)
-		if !isOmitted && (!fits || after[c] != want) {
+		isMade := fits && after[c] == want
+		if !a.model.exempts("a cell that a move omits", 25, !isMade && after[c] == before[c] && mayOmit(c)) && !isMade {
 			a.report(violationf("moved change", "", "%s: a change of %v from %q to %q has turned %q into %q",
 				a.name, c, m.from[c], m.to[c], before[c], after[c]))
 		}

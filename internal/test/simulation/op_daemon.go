@@ -23,7 +23,7 @@ func daemonFamily() family {
 
 func (a *actor) useDaemon() bool {
 	// A daemon sees other writers of an object store up to a second late, which the model cannot express.
-	if a.remote == "daemon" || a.isInStore(a.hub) {
+	if a.remote == "daemon" || a.model.exempts("no daemon for an object store", 35, a.isInStore(a.hub)) {
 		return false
 	}
 	a.startDaemon()

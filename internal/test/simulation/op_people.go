@@ -25,7 +25,10 @@ func peopleFamily() family {
 func (a *actor) leaveAndReturn() bool {
 	defer a.suspendCrash()()
 	owner := a.hubOwner()
-	if a.site == owner.site || a.hasWorkInTransit() || !a.commitWrite() || !owner.must("share remove "+a.identity) {
+	if a.site == owner.site || a.model.exempts("no removal with work in transit", 45, a.hasWorkInTransit()) {
+		return false
+	}
+	if !a.commitWrite() || !owner.must("share remove "+a.identity) {
 		return false
 	}
 

@@ -123,7 +123,8 @@ func (a *actor) revertCommits(skip, count int, keepChanged bool) bool {
 	})
 	if isReverted {
 		after := a.committedView(a.site).snapshot()
-		if hasUndoneAmount { // only the model knows how much is left to take back
+		// Only the model knows how much is left to take back.
+		if a.model.exempts("a revert of an amount that was undone", 15, hasUndoneAmount) {
 			for _, s := range []snapshot{m.from, m.to, before, after} {
 				maps.DeleteFunc(s, func(c cell, _ string) bool { return isNumber(c) })
 			}

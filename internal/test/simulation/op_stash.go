@@ -46,10 +46,15 @@ func (a *actor) popStash() bool {
 			a.keepInStash(a.model.list(edits))
 		}
 	})
-	if isPopped && !a.hasErased { // an erasure rewrites stashes
+	if isPopped && !a.mayHaveErasedInStash() {
 		a.checkMove(m, a.before.snapshot(), a.view.snapshot(), func(cell) bool { return false })
 	}
 	return isPopped
+}
+
+// mayHaveErasedInStash reports whether a stash may differ from its move, since an erasure rewrites stashes.
+func (a *actor) mayHaveErasedInStash() bool {
+	return a.model.exempts("a stash after an erasure", 10, a.hasErased)
 }
 
 // applyStash applies the newest stash, and then drops it or takes that back. The model cannot express an edit
@@ -63,7 +68,7 @@ func (a *actor) applyStash() bool {
 	if len(a.undoLog) == logged { // it was refused, or has changed nothing
 		return isApplied && a.dropStash()
 	}
-	if isApplied && !a.hasErased {
+	if isApplied && !a.mayHaveErasedInStash() {
 		a.checkMove(a.stashed[edits], a.before.snapshot(), a.view.snapshot(), func(cell) bool { return false })
 	}
 	defer a.suspendCrash()()

@@ -155,7 +155,7 @@ func (a *actor) changeNetwork(line string, isFree bool, refusals []string) bool 
 	a.network = a.readNetwork()
 	paidBy := func(name string) int { return before.tokens[name] - a.network.tokens[name] }
 	hasChanged := a.network.others != before.others
-	if a.network.term == before.term {
+	if !a.model.exempts("a term that ends during a command", 50, a.network.term != before.term) {
 		hasChanged = hasChanged || a.network.master != before.master
 	} else { // any request can wake the network, which then ends a term with a block on master
 		hasChanged = hasChanged || succeeded && paidBy(a.name) > 0

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"aergo/internal/test/exempt"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/tier"
@@ -15,8 +16,9 @@ var paidHistories = tier.Flag("paid", 7, "how many histories of a network with f
 func TestPaidHistories(t *testing.T) {
 	t.Parallel()
 	played := map[string]int{}
+	exemptions := exempt.NewCounter(t)
 	random.Each(t, paidHistories.For(t), func(t *testing.T, seed uint64) {
-		result, err := Play(t.Context(), NewPaidPlan(seed), Options{})
+		result, err := Play(t.Context(), NewPaidPlan(seed), Options{Exemptions: exemptions})
 		must.Do(t, err)
 		if result.Promise != "" {
 			result, err = Shrink(t.Context(), result, Options{})

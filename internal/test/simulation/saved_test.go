@@ -3,6 +3,7 @@ package simulation
 import (
 	"testing"
 
+	"aergo/internal/test/exempt"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/tier"
@@ -13,6 +14,7 @@ var savedHistories = tier.Flag("saved", 7, "how many histories with saved files 
 // TestHistoriesWithSavedFiles lets the saved versions of a file meet erasures or one other feature. They
 // rarely do in TestHistories.
 func TestHistoriesWithSavedFiles(t *testing.T) {
+	exemptions := exempt.NewCounter(t)
 	random.Each(t, savedHistories.For(t), func(t *testing.T, seed uint64) {
 		t.Parallel()
 		var common []operation
@@ -24,7 +26,7 @@ func TestHistoriesWithSavedFiles(t *testing.T) {
 		}
 		other := []family{eraseFamily(), all[seed/2%uint64(len(all))]}[seed%2]
 		plan := drawPlan(seed, common, layoutFamily().operations, workingFileFamily().operations, other.operations)
-		result, err := Play(t.Context(), plan, Options{})
+		result, err := Play(t.Context(), plan, Options{Exemptions: exemptions})
 		must.Do(t, err)
 		if result.Promise != "" && *shrinks {
 			result, err = Shrink(t.Context(), result, Options{})

@@ -12,6 +12,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/commands"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/test/exempt"
 	"aergo/internal/test/must"
 	"aergo/internal/test/objectstore"
 	"aergo/internal/test/random"
@@ -67,9 +68,10 @@ func TestHistories(t *testing.T) {
 		}
 	})
 
+	exemptions := exempt.NewCounter(t)
 	random.Each(t, count, func(t *testing.T, seed uint64) {
 		t.Parallel()
-		result, err := Play(t.Context(), NewPlan(seed), Options{})
+		result, err := Play(t.Context(), NewPlan(seed), Options{Exemptions: exemptions})
 		must.Do(t, err)
 		mu.Lock()
 		for path, n := range result.Played {

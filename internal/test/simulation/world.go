@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 
 	"aergo/internal/pieces"
+	"aergo/internal/test/exempt"
 	"aergo/internal/test/objectstore"
 	"aergo/internal/test/workertest"
 	"aergo/repo"
@@ -29,6 +30,8 @@ type Options struct {
 	Wrap func(repo.API) repo.API
 	// TryKnownFaults also generates the combinations that are known to fail.
 	TryKnownFaults bool
+	// Exemptions, if not nil, counts the steps and checks that the history leaves out.
+	Exemptions *exempt.Counter
 	// Stage, if not nil, caches the initial setup for simulations that involve linked ledgers.
 	Stage *Stage
 }
@@ -177,6 +180,7 @@ func (w *world) finish() Result {
 		w.store.Close()
 	}
 
+	w.countExemptions()
 	result := Result{Plan: w.plan, Script: w.script.render(w), Commands: int(w.commands.Load()), Played: w.played}
 	result.Jobs = w.stopWorkers()
 	if w.hub.view != nil {
