@@ -112,7 +112,7 @@ func (h *history) decide() {
 			decide = h.r.DropExcluded
 		}
 		_, err = decide(ctx, waiting, "")
-		if h.exempt.Allows("a refused choice", 25, isRefusedChoice(err)) {
+		if h.exempt.Allows("a refused choice", 60, isRefusedChoice(err)) {
 			return
 		}
 	}
