@@ -9,7 +9,10 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/branch"
+	records "aergo/branch/conflicts"
 	"aergo/internal/test/exempt"
+	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 	"aergo/internal/test/tier"
@@ -17,6 +20,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/editions"
 	"aergo/repo/object"
+	rowkey "aergo/repo/state/key"
 	"aergo/table"
 )
 
@@ -133,11 +137,11 @@ func compareConflicts(
 			if v := first.Ours; x.Field != "" && !exemptions.Allows("a value that is not compared", 10, own || x.Reason.HasWords()) {
 				if edition > 1 && !c.IsListed {
 					// A waiting transaction is reported against the target's value before the merge, whereas
-					// the block records the value after it.
+					// the block records the value after it, also in a row that a conflict hides.
 					if was := versionAt(t, r, b.Parent, first); !bytes.Equal(foundHash(v), foundHash(was)) {
 						t.Errorf("%s.%d: ours is %s, the target had %s", e.Batch.Short(), x.Index, formatSide(v), formatSide(was))
 					}
-					v = versionAt(t, r, block, first)
+					v = storedVersion(t, r, b, first)
 				}
 				if got := foundHash(v); !v.Known || !bytes.Equal(got, x.Found) {
 					t.Errorf("%s.%d: ours hashes to %x, the block found %x", e.Batch.Short(), x.Index, got, x.Found)
@@ -158,7 +162,7 @@ func compareConflicts(
 func hasRow(t *testing.T, r *repo.Repo, block object.Hash, x repo.Cell) bool {
 	t.Helper()
 	_, err := r.Get(t.Context(), x.Table, x.Key[0].String(), block.String())
-	if err != nil && !errors.Is(err, repo.ErrNoRow) {
+	if err != nil && !errors.Is(err, repo.ErrNoRow) && !errors.Is(err, repo.ErrNoTable) {
 		t.Fatal(err)
 	}
 	return err == nil
@@ -168,7 +172,7 @@ func hasRow(t *testing.T, r *repo.Repo, block object.Hash, x repo.Cell) bool {
 func versionAt(t *testing.T, r *repo.Repo, block object.Hash, x repo.Cell) repo.Version {
 	t.Helper()
 	row, err := r.Get(t.Context(), x.Table, x.Key[0].String(), block.String())
-	if err != nil && !errors.Is(err, repo.ErrNoRow) {
+	if err != nil && !errors.Is(err, repo.ErrNoRow) && !errors.Is(err, repo.ErrNoTable) {
 		t.Fatal(err)
 	}
 	for _, f := range row.Fields {
@@ -177,6 +181,17 @@ func versionAt(t *testing.T, r *repo.Repo, block object.Hash, x repo.Cell) repo.
 		}
 	}
 	return repo.Version{Known: true}
+}
+
+// storedVersion is like versionAt, but also reads a deleted row whose fields are kept for a conflict.
+func storedVersion(t *testing.T, r *repo.Repo, b branch.Block, x repo.Cell) repo.Version {
+	t.Helper()
+	k, err := rowkey.Row(x.Table, x.Key...)
+	must.Do(t, err)
+	row, err := records.Row(t.Context(), repotest.Chain(r).State(b), string(k))
+	must.Do(t, err)
+	enc, exists := table.Lookup(row.Fields, x.Field)
+	return repo.Version{Known: true, Exists: exists, Value: enc}
 }
 
 // foundHash returns the hash that an exclusion records for the field value v, or nil if the field does not
