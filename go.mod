@@ -3,8 +3,6 @@ module aergo
 go 1.26.0
 
 require (
-	// What rules answer, and in how many steps, is in blocks that everybody executes again, and
-	// differs between versions of SQLite: v0.38.1 changes it. See docs/dependencies.md.
 	charm.land/bubbletea/v2 v2.0.10
 	filippo.io/age v1.4.0
 	github.com/BurntSushi/toml v1.6.0
@@ -39,6 +37,8 @@ require (
 	github.com/muesli/termenv v0.16.0
 	github.com/multiformats/go-multiaddr v0.16.1
 	github.com/multiformats/go-multistream v0.6.1
+	// What rules answer, and in how many steps, is in blocks that everybody executes again, and
+	// differs between versions of SQLite: v0.38.1 changes it. See docs/dependencies.md.
 	github.com/ncruces/go-sqlite3 v0.35.6 // pinned
 	github.com/oasisprotocol/curve25519-voi v0.0.0-20230904125328-1f23a7beb09a
 	github.com/parquet-go/parquet-go v0.33.0

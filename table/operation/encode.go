@@ -173,10 +173,12 @@ func checkArg(c Code, arg *Arg) error {
 	case value.Absent(arg.Value) && c.IsFieldwise():
 		return nil
 	}
-	if err := value.CheckOperand(arg.Value); err != nil {
-		return err
-	}
+	err := value.CheckOperand(arg.Value)
 	switch {
+	case err != nil && value.Check(arg.Value) == nil: // a result, which the state could hold
+		return hint.With(fmt.Errorf("a number of more than 77 digits: %w", value.ErrRange), "round the number, or store it as text")
+	case err != nil:
+		return err
 	case value.Absent(arg.Value):
 		return fmt.Errorf("it is absent: %w", value.ErrType)
 	case c == Incr && !value.IsNumber(arg.Value):
