@@ -4,7 +4,7 @@ version: "2"
 run:
   allow-parallel-runners: true
   timeout: 40m # on a busy machine; it takes two minutes
-  build-tags: [planted, browser, long, netns, node, office, clients, proxies, signin, disk, idle, manual, ethereum, official, kubernetes, platforms, bitcoin, gitea, goshim]
+  build-tags: [planted, browser, long, netns, node, office, clients, proxies, signin, disk, idle, manual, ethereum, official, kubernetes, platforms, bitcoin, gitea, goshim, releases]
 
 linters:
   default: standard # errcheck, govet, ineffassign, staticcheck, unused

@@ -8,7 +8,7 @@ LINTER = $(filter bin/golangci-lint,$(GOLANGCI_LINT))
 # Every build tag that guards a file, so that go vet sees them all.
 TAGS = $(shell sed -n '/build-tags:/{s/.*\[//;s/[] ]//g;p;}' .golangci.yml)
 # The slowest packages start first, so that none is left to run alone at the end.
-PACKAGES = ./cmd/aergo ./repo ./net/transfer ./net/replica ./... ./.ci/long
+PACKAGES = ./cmd/aergo ./repo ./net/transfer ./net/replica ./... ./.ci/long ./.ci/releasediff
 # The packages that docs/architecture.md calls the core. repo tests ops, and executes the stored blocks of every edition.
 CORE = ./repo ./repo/object ./repo/state ./table ./table/cellmerge ./dtt ./branch ./merge ./consensus/dpos
 # Variables that save time, and do not affect the build cache.
@@ -54,8 +54,8 @@ bench: ## measure, and rewrite docs/benchmarks.md; SUITE=list names further benc
 
 lint: $(LINTER) ## run gofmt, go vet and golangci-lint
 	@bad=$$(gofmt -l .); if [ -n "$$bad" ]; then echo "not gofmt'd: $$bad"; exit 1; fi
-	$(GO) vet -tags $(TAGS) ./... ./.ci/long ./.ci/guards
-	$(GOLANGCI_LINT) run ./... ./.ci/long ./.ci/guards
+	$(GO) vet -tags $(TAGS) ./... ./.ci/long ./.ci/guards ./.ci/releasediff
+	$(GOLANGCI_LINT) run ./... ./.ci/long ./.ci/guards ./.ci/releasediff
 
 dist: ## build programs, packages and checksums for all systems into dist/ (see docs/start/install.md)
 	contrib/package/build dist
