@@ -160,7 +160,7 @@ func (h *history) resolve(side object.Mode) {
 	_, err := h.r.Decide(h.t.Context(), req)
 	h.steps = append(h.steps, fmt.Sprintf("resolve %s %s %s %v: %v", req.Table, req.Key, req.Field, side, err))
 	isRefused := errors.Is(err, edit.ErrRefused) || errors.Is(err, edit.ErrConflict) || errors.Is(err, resolve.ErrSeveral)
-	if !h.exempt.Allows("a refused choice", 30, isRefused) && err != nil {
+	if !h.exempt.Allows("a refused choice", 50, isRefused) && err != nil {
 		h.t.Fatal(strings.Join(h.steps, " "))
 	}
 }

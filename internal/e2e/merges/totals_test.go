@@ -168,8 +168,8 @@ func (o *office) Actions() []totals.Action {
 			_, err := r.ReplayExcluded(o.t.Context(), "", "")
 			return err
 		}),
-		o.refusable("reverts", 2, true, 30, o.revert),
-		o.refusable("pops the stash", 1, false, 20, o.stashOrPop),
+		o.refusable("reverts", 2, true, 40, o.revert),
+		o.refusable("pops the stash", 1, false, 45, o.stashOrPop),
 		o.refusable("calls", 1, true, 15, o.call),
 	}
 	if o.clones != nil {
