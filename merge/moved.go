@@ -9,6 +9,7 @@ import (
 	"aergo/internal/hint"
 	"aergo/merge/cellwise"
 	"aergo/merge/hold"
+	"aergo/merge/lineage"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
@@ -27,25 +28,50 @@ func ReviewPending(ctx context.Context, runtime branch.Runtime, m cellwise.Move)
 	return err
 }
 
-// ReviewPendingEdits returns a *branch.ExcludedError, which wraps hold.ErrOtherRow, if the pending
-// transactions in was have moved to other rows than their author saw.
+// A PickFault lists transactions that must not run on another block than they were made for.
+type PickFault struct {
+	Exclusions []object.Exclusion
+	Cause      error
+}
+
+var errMiscounted = errors.New("other changes on this branch have set the same numbers")
+
+// FindPickFault returns the transactions that edit another row than their author saw, or else those that
+// change a number differently than a merge would. It returns nil if there are none.
+func FindPickFault(ctx context.Context, l *branch.Ledger, p lineage.Pick) (*PickFault, error) {
+	found, err := p.FindMisdirected(ctx, l)
+	if err != nil {
+		return nil, err
+	}
+	if len(found) > 0 {
+		return &PickFault{found, lineage.ErrOtherRow}, nil
+	}
+	found, err = hold.FindMiscounted(ctx, l, p)
+	if len(found) == 0 {
+		return nil, err
+	}
+	return &PickFault{found, errMiscounted}, err
+}
+
+// ReviewPendingEdits returns a *branch.ExcludedError, which wraps the cause of a PickFault, if the pending
+// transactions in was have one.
 func ReviewPendingEdits(ctx context.Context, l *branch.Ledger, was branch.Batch, m branch.PendingMove) error {
 	seen, err := l.Block(ctx, was.Mark.Block)
 	if err != nil {
 		return err
 	}
-	move := hold.Move{Seen: seen, Head: m.Head, Spans: []branch.Span{{Batch: was, Count: was.Count}}, Before: m.Before, After: m.After}
-	found, err := move.FindMisdirected(ctx, l)
+	pick := lineage.Pick{Seen: seen, Head: m.Head, Spans: []branch.Span{{Batch: was, Count: was.Count}}, Before: m.Before, After: m.After}
+	fault, err := FindPickFault(ctx, l, pick)
 	if err != nil {
 		return err
 	}
-	if len(found) == 0 {
+	if fault == nil {
 		return nil
 	}
-	for i := range found {
-		found[i].Index += m.All.Count() - was.Count
+	for i := range fault.Exclusions {
+		fault.Exclusions[i].Index += m.All.Count() - was.Count
 	}
-	return fmt.Errorf("%w; %w", &branch.ExcludedError{Exclusions: found}, hold.ErrOtherRow)
+	return fmt.Errorf("%w; %w", &branch.ExcludedError{Exclusions: fault.Exclusions}, fault.Cause)
 }
 
 // ReviewPick fails with ErrSchemaConflict if a cherry-pick on target has made a block in which a merge would

@@ -61,6 +61,12 @@ func (o *Outcome) Err() error { return cmp.Or(o.p.err, o.p.conflicts.Err()) }
 // History returns the past of both sides. Its Only knows the contested rows alone.
 func (o *Outcome) History() cellmerge.History { return o.p }
 
+// Target returns the block that is merged into.
+func (o *Outcome) Target() cellmerge.Block { return o.p.ours.ID }
+
+// Source returns the block that is merged. In a replay that is the target.
+func (o *Outcome) Source() cellmerge.Block { return o.p.theirs.ID }
+
 // Header returns a block of that past.
 func (o *Outcome) Header(id cellmerge.Block) branch.Block { return o.p.header(id) }
 
@@ -186,6 +192,12 @@ type Change struct {
 	Position cellmerge.Position // where it was first applied
 	IsAtomic bool
 	ByMerge  bool // a merge has made it
+}
+
+// InOrder sorts changes so that each follows those that its author had seen, and removes duplicates.
+func InOrder(changes []*Change) []*Change {
+	slices.SortFunc(changes, func(a, b *Change) int { return a.Position.Compare(b.Position) })
+	return slices.CompactFunc(changes, func(a, b *Change) bool { return a.Tx == b.Tx })
 }
 
 // Read returns a transaction, or nil if no block has applied it.

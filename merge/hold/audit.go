@@ -3,6 +3,8 @@ package hold
 import (
 	"slices"
 
+	"aergo/merge/cellwise"
+	"aergo/merge/lineage"
 	"aergo/repo/object"
 	"aergo/table/cellmerge"
 	"aergo/table/execution"
@@ -50,7 +52,7 @@ func (r *round) auditSums() {
 	if r.IsPartial() {
 		return
 	}
-	isRebuilt := r.IsForced() || r.loses(r.target()) || !r.onlyJudges && (r.loses(r.source()) || r.showsDeletedRow())
+	isRebuilt := r.IsForced() || r.loses(r.Target()) || !r.onlyJudges && (r.loses(r.Source()) || r.showsDeletedRow())
 	if !isRebuilt && !r.setsCalledRows() {
 		return
 	}
@@ -91,14 +93,14 @@ func (a *auditor) provesAll() bool {
 // readAudit returns an auditor that has booked nothing yet.
 func (r *round) readAudit() *auditor {
 	a := &auditor{round: r, accounts: map[cell]*account{}, isReset: map[string]bool{}, stable: map[object.Hash][]*change{}}
-	takenBack := slices.DeleteFunc(slices.Clone(r.list.order), func(tx cellmerge.Tx) bool { return !r.past.Has(r.target(), tx) })
+	takenBack := slices.DeleteFunc(slices.Clone(r.list.order), func(tx cellmerge.Tx) bool { return !r.past.Has(r.Target(), tx) })
 	rows := map[string]bool{}
 	for row := range r.ContestedRows() {
 		rows[row] = !isSchema(row)
 	}
-	changes := inOrder(slices.Concat(r.unseen(rows), r.incoming(rows), r.readAll(takenBack)))
+	changes := cellwise.InOrder(slices.Concat(r.unseen(rows), r.incoming(rows), r.readAll(takenBack)))
 	for _, c := range atomic(r.applied(changes)) {
-		if r.past.Has(r.target(), c.Tx) {
+		if r.past.Has(r.Target(), c.Tx) {
 			a.stable[fingerprint(c)] = append(a.stable[fingerprint(c)], c)
 		}
 	}
@@ -117,7 +119,7 @@ func (r *round) newAuditor() *auditor {
 	for _, c := range a.changes {
 		a.enter(c)
 	}
-	a.work, a.merged = workByRow(r.applied(a.changes), a.rows), a.bookCalls()
+	a.work, a.merged = lineage.GroupByKey(r.applied(a.changes), a.rows), a.bookCalls()
 	return a
 }
 
@@ -153,7 +155,7 @@ func (a *auditor) closeRightCells() {
 			return op.Field == at.field && op.Kind == cellmerge.Write && !a.Status(op.Tx).IsAbsent
 		}
 		isNew := a.OpenCells(at.row)[at.field] != nil && a.MergedRow(at.row).Theirs.Open[at.field] == nil
-		if !isNew || slices.ContainsFunc(a.past.Only(a.source(), a.target(), at.row), writes) || a.sides.IsReplay {
+		if !isNew || slices.ContainsFunc(a.past.Only(a.Source(), a.Target(), at.row), writes) || a.sides.IsReplay {
 			continue
 		}
 		switch v, isChosen := chosen[at]; {
@@ -179,8 +181,8 @@ func (r *round) showsDeletedRow() bool {
 		return op.Field == cellmerge.Existence && op.Value == nil && !op.Whole.IsZero()
 	}
 	for row := range r.ContestedRows() {
-		if slices.ContainsFunc(r.past.Only(r.source(), r.target(), row), deletes) && r.MergedRow(row).Shown() != nil &&
-			r.past.Row(r.source(), row).Shown() == nil {
+		if slices.ContainsFunc(r.past.Only(r.Source(), r.Target(), row), deletes) && r.MergedRow(row).Shown() != nil &&
+			r.past.Row(r.Source(), row).Shown() == nil {
 			return true
 		}
 	}
@@ -193,8 +195,8 @@ func (r *round) setsCalledRows() bool {
 		return op.Kind == cellmerge.Write && !op.Whole.IsZero() && value.IsNumber(op.Value)
 	}
 	for row := range r.ContestedRows() {
-		if r.MayBeCalled(row) && (slices.ContainsFunc(r.past.Only(r.source(), r.target(), row), isSet) ||
-			slices.ContainsFunc(r.past.Only(r.target(), r.source(), row), isSet)) {
+		if r.MayBeCalled(row) && (slices.ContainsFunc(r.past.Only(r.Source(), r.Target(), row), isSet) ||
+			slices.ContainsFunc(r.past.Only(r.Target(), r.Source(), row), isSet)) {
 			return true
 		}
 	}
@@ -223,8 +225,8 @@ func (a *auditor) bookCalls() map[string][]byte {
 
 // enter books the operations of a transaction.
 func (a *auditor) enter(c *change) {
-	was, is := a.past.Has(a.target(), c.Tx), a.isApplied(c)
-	if a.isChoice(c) {
+	was, is := a.past.Has(a.Target(), c.Tx), a.isApplied(c)
+	if a.lives.IsChoice(c) {
 		return
 	}
 	id := fingerprint(c)

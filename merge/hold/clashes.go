@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"aergo/merge/lineage"
 	"aergo/repo/object"
 	"aergo/table/cellmerge"
 	"aergo/table/operation"
@@ -14,14 +15,6 @@ import (
 
 // The rules for cells compare values, and values can agree by chance: two transfers of 40 from one account
 // both write 60. So atomic transactions clash by the cells that they set, whatever the values.
-
-// rowWork lists, in order, the operations on one row that only one side has.
-type rowWork []step
-
-type step struct {
-	*change
-	op *operation.Op
-}
 
 // clash is a pair of transactions of which only one can be in effect.
 type clash struct {
@@ -36,12 +29,12 @@ func (r *round) holdClashes() {
 	if len(rows) == 0 {
 		return
 	}
-	ours := workByRow(r.applied(r.unseen(rows)), rows)
+	ours := lineage.GroupByKey(r.applied(r.unseen(rows)), rows)
 	if len(ours) == 0 {
 		return
 	}
 	incoming := slices.DeleteFunc(r.incoming(rows), func(c *change) bool { return !r.isApplied(c) && !r.mayYetApply(c) })
-	theirs := workByRow(incoming, rows)
+	theirs := lineage.GroupByKey(incoming, rows)
 	f := newClashFinder(r, r.prefersSource())
 	for _, row := range slices.Sorted(maps.Keys(ours)) {
 		if theirs[row] != nil {
@@ -80,7 +73,7 @@ func (r *round) holdRivalRequests() {
 	}
 	f, rows, earlier := newClashFinder(r, false), r.findSharedRows(), map[string]rowWork{}
 	for _, line := range r.splitLines(r.applied(r.incoming(nil))) {
-		work := workByRow(line, rows)
+		work := lineage.GroupByKey(line, rows)
 		f.found = nil
 		for _, row := range slices.Sorted(maps.Keys(work)) {
 			if earlier[row] != nil {
@@ -121,7 +114,7 @@ func (r *round) findSharedRows() map[string]bool {
 
 // mayClash is a quick test on the operations that the merge has read anyway.
 func (r *round) mayClash(row string) bool {
-	theirs, ours := r.past.Only(r.source(), r.target(), row), r.past.Only(r.target(), r.source(), row)
+	theirs, ours := r.past.Only(r.Source(), r.Target(), row), r.past.Only(r.Target(), r.Source(), row)
 	if len(theirs) == 0 || len(ours) == 0 {
 		return false
 	}
@@ -130,7 +123,7 @@ func (r *round) mayClash(row string) bool {
 			slices.ContainsFunc(theirs, makesRow) && slices.ContainsFunc(ours, makesRow) && r.mergesByCell(row)
 	}
 	resetsRow := func(op *cellmerge.CellOp) bool {
-		return op.Field == cellmerge.Existence && op.Value == nil || op.Makes || op.Replaces
+		return removesRow(op) || op.Makes || op.Replaces
 	}
 	isSet := map[string]bool{}
 	for _, op := range theirs {
@@ -141,18 +134,6 @@ func (r *round) mayClash(row string) bool {
 	return r.OpenCells(row) != nil || slices.ContainsFunc(theirs, resetsRow) || slices.ContainsFunc(ours, func(op *cellmerge.CellOp) bool {
 		return resetsRow(op) || op.Kind == cellmerge.Write && isSet[op.Field]
 	})
-}
-
-func workByRow(changes []*change, rows map[string]bool) map[string]rowWork {
-	byRow := map[string]rowWork{}
-	for _, c := range changes {
-		for i := range c.Ops {
-			if row := string(c.Ops[i].Key); rows[row] {
-				byRow[row] = append(byRow[row], step{c, &c.Ops[i]})
-			}
-		}
-	}
-	return byRow
 }
 
 func cellsSetBy(changes []*change) map[cell]bool {
@@ -183,22 +164,23 @@ type clashFinder struct {
 	oursLose   bool
 	found      []clash
 	countsOnce map[*change]bool        // in some cell, the target has made the same change
-	reloads    map[tableAt]bool        // cache of isReload
 	prints     map[*change]object.Hash // cache of fingerprint
 }
 
 func newClashFinder(r *round, oursLose bool) *clashFinder {
-	return &clashFinder{
-		round: r, oursLose: oursLose, countsOnce: map[*change]bool{}, reloads: map[tableAt]bool{}, prints: map[*change]object.Hash{},
-	}
+	return &clashFinder{round: r, oursLose: oursLose, countsOnce: map[*change]bool{}, prints: map[*change]object.Hash{}}
 }
 
-func (f *clashFinder) compareRow(row string, theirs, ours rowWork) {
-	if f.KeepsBothRows && theirs[0].op.MakesRow() && ours[0].op.MakesRow() {
+func (f *clashFinder) compareRow(row string, theirWork, ourWork rowWork) {
+	if f.KeepsBothRows && theirWork[0].Op.MakesRow() && ourWork[0].Op.MakesRow() {
+		return
+	}
+	theirs, ours := f.lives.Trace(theirWork, f.Source()), f.lives.Trace(ourWork, f.Target())
+	if theirs.IsVoid() || ours.IsVoid() {
 		return
 	}
 	f.findReusedKey(row, theirs, ours)
-	theirSets, ourSets := f.findSetters(theirs, f.source()), f.findSetters(ours, f.target())
+	theirSets, ourSets := f.findSetters(theirs), f.findSetters(ours)
 	for _, field := range slices.Sorted(maps.Keys(theirSets)) {
 		incoming, rivals := atomic(theirSets[field]), ourSets[field]
 		if f.oursLose { // a single value is overwritten by a choice
@@ -217,35 +199,19 @@ func (f *clashFinder) compareRow(row string, theirs, ours rowWork) {
 	}
 
 	// A deletion sets every cell of its row.
-	allTheirs, allOurs := atomic(theirs.changes()), atomic(ours.changes())
+	allTheirs, allOurs := atomic(theirs.Changes()), atomic(ours.Changes())
 	if f.onlyJudges && !f.oursLose || f.areSame(allTheirs, allOurs) {
 		return
 	}
-	f.pair(cell{row: row}, atomic(f.findDeletions(theirs, f.source())), allOurs, halved)
-	f.pair(cell{row: row}, allTheirs, atomic(f.findDeletions(ours, f.target())), halved)
+	f.pair(cell{row: row}, atomic(theirs.Removals().Changes()), allOurs, halved)
+	f.pair(cell{row: row}, allTheirs, atomic(ours.Removals().Changes()), halved)
 }
 
 // runsAgain reports whether changes that both sides have made would count twice in a cell: the target has set
 // its value back, so the row is plain. A merge in the other direction would count them once.
 func (f *clashFinder) runsAgain(at cell) bool {
 	valueAt := func(b cellmerge.Block) []byte { return f.past.Row(b, at.row).Cell(at.field).Shown() }
-	return f.MergedRow(at.row) == nil && !value.Equal(valueAt(f.target()), valueAt(f.source()))
-}
-
-func (w rowWork) changes() (changes []*change) {
-	for _, s := range w {
-		changes = append(changes, s.change)
-	}
-	return changes
-}
-
-func (f *clashFinder) findDeletions(work rowWork, head cellmerge.Block) (found []*change) {
-	for i, s := range work {
-		if s.op.Code == operation.Del && (i+1 == len(work) || !f.isReload(s, head)) {
-			found = append(found, s.change)
-		}
-	}
-	return found
+	return f.MergedRow(at.row) == nil && !value.Equal(valueAt(f.Target()), valueAt(f.Source()))
 }
 
 // pair adds a clash for each transaction of the losing side that has an unseen rival.
@@ -270,13 +236,13 @@ func (f *clashFinder) pair(at cell, incoming, ours []*change, problem string) {
 
 // describeClash returns the problem of applying both sides' transactions, or "" if a side has set the value
 // back, a conflict is listed, or no total can depend on it.
-func (f *clashFinder) describeClash(at cell, theirs rowWork, rivals []*change) string {
-	if !f.onlyJudges || theirs[0].op.Code == operation.Del && !theirs[0].IsAtomic {
+func (f *clashFinder) describeClash(at cell, theirs lineage.Line, rivals []*change) string {
+	if !f.onlyJudges || theirs[0].Op.Code == operation.Del && !theirs[0].IsAtomic {
 		return ""
 	}
 	valueAt := func(b cellmerge.Block) []byte { return f.past.Row(b, at.row).Cell(at.field).Shown() }
 	was := valueAt(f.past.Before(rivals[0].Tx))
-	isSetBack := value.Equal(was, valueAt(f.target())) || value.Equal(was, valueAt(f.source()))
+	isSetBack := value.Equal(was, valueAt(f.Target())) || value.Equal(was, valueAt(f.Source()))
 	mayCount := func(c *change) bool { return c.IsAtomic && (value.IsNumber(was) || hasUnlikeParts(c.Ops)) }
 	if isSetBack || was == nil || f.OpenCells(at.row) != nil || !slices.ContainsFunc(rivals, mayCount) {
 		return ""
@@ -289,35 +255,35 @@ func atomic(changes []*change) []*change {
 }
 
 // findSetters returns, by field, the transactions that set a row's cells. Writing a whole row sets only the
-// fields that change, and lists are left to be merged by element. head is the side that has done the work.
-func (f *clashFinder) findSetters(work rowWork, head cellmerge.Block) map[string][]*change {
+// fields that change, and lists are left to be merged by element.
+func (f *clashFinder) findSetters(line lineage.Line) map[string][]*change {
 	setters := map[string][]*change{}
 	var old []byte // the row before it was reloaded
-	for i, s := range work {
-		row := string(s.op.Key)
+	for _, s := range line {
+		row := string(s.Op.Key)
 		switch {
 		case s.ByMerge:
 			continue
-		case s.op.Code.IsDelta():
-			for _, arg := range s.op.Fields {
+		case s.Op.Code.IsDelta():
+			for _, arg := range s.Op.Fields {
 				if s.IsAtomic && f.isTornCell(cell{row, arg.Name}) {
-					setters[arg.Name] = append(setters[arg.Name], s.change)
+					setters[arg.Name] = append(setters[arg.Name], s.Change)
 				}
 			}
 			continue
-		case s.op.Code == operation.Del && i+1 < len(work) && f.isReload(s, head), s.op.Code == operation.Replace:
+		case s.Event == lineage.Reloads, s.Op.Code == operation.Replace:
 			old = f.past.Row(f.past.Before(s.Tx), row).Fields
-		case s.op.Code == operation.Del, s.op.MakesRow() && old == nil:
-			setters[cellmerge.Existence] = append(setters[cellmerge.Existence], s.change)
+		case s.Op.Code == operation.Del, s.Op.MakesRow() && old == nil:
+			setters[cellmerge.Existence] = append(setters[cellmerge.Existence], s.Change)
 		}
-		for _, arg := range s.op.Fields {
+		for _, arg := range s.Op.Fields {
 			was, _ := rowcodec.Lookup(old, arg.Name)
-			isKept := value.Equal(was, arg.Value) && old != nil || s.op.SawRow && operation.SeenMatches(arg.Seen, arg.Value)
+			isKept := value.Equal(was, arg.Value) && old != nil || s.Op.SawRow && operation.SeenMatches(arg.Seen, arg.Value)
 			if !isKept && value.KindOf(arg.Value) != value.KindList {
-				setters[arg.Name] = append(setters[arg.Name], s.change)
+				setters[arg.Name] = append(setters[arg.Name], s.Change)
 			}
 		}
-		if s.op.Code != operation.Del {
+		if s.Op.Code != operation.Del {
 			old = nil
 		}
 	}
@@ -328,7 +294,7 @@ func (f *clashFinder) findSetters(work rowWork, head cellmerge.Block) map[string
 // there, one of them is halved. It happens if one adds, and the other sets a value that a call has written.
 func (f *clashFinder) isTornCell(at cell) bool {
 	open := f.OpenCells(at.row)[at.field]
-	if open == nil || f.past.Open(f.target(), at.row)[at.field] != nil || f.past.Open(f.source(), at.row)[at.field] != nil {
+	if open == nil || f.past.Open(f.Target(), at.row)[at.field] != nil || f.past.Open(f.Source(), at.row)[at.field] != nil {
 		return false
 	}
 	return !slices.ContainsFunc(open, func(a cellmerge.Alternative) bool {

@@ -26,12 +26,12 @@ const (
 // does not know that yet.
 func (r *round) followDisplacements() {
 	for _, d := range r.Decided() {
-		decider, other := r.source(), r.target()
+		decider, other := r.Source(), r.Target()
 		if d.Ours.Round > d.Theirs.Round {
 			decider, other = other, decider
 		}
 		s := r.StatusAt(decider, d.Tx)
-		isOverruled := other == r.source() && r.prefersSource() || other == r.target() && r.sides.Mode == object.ModeOurs
+		isOverruled := other == r.Source() && r.prefersSource() || other == r.Target() && r.sides.Mode == object.ModeOurs
 		if d.Ours.Join(d.Theirs).Said != cellmerge.Displaced || !s.IsAbsent || !r.past.Has(other, d.Tx) || isOverruled {
 			continue
 		}
@@ -45,7 +45,7 @@ func (r *round) followDisplacements() {
 // cannot be undone, or the other side has decided for it. The first side may have reverted it, written its
 // cells again, and discarded it together with the revert. Of it and these writes, the incoming ones wait.
 func (r *round) holdAroundRevived() {
-	for _, side := range [...]cellmerge.Block{r.source(), r.target()} {
+	for _, side := range [...]cellmerge.Block{r.Source(), r.Target()} {
 		g := newGraph(r)
 		for _, d := range r.Decided() {
 			if !r.past.Lacks(side, d.Tx) || r.Status(d.Tx).IsAbsent {
@@ -63,7 +63,7 @@ func (r *round) holdAroundRevived() {
 			if l.on == nil || !r.past.Has(side, c.Tx) {
 				continue
 			}
-			if side == r.target() {
+			if side == r.Target() {
 				c = l.on.change
 			}
 			r.hold(c, cell{row: l.row}.conflict(object.FateWaits))
@@ -79,7 +79,7 @@ func (r *round) holdUnasked() {
 	}
 	for _, c := range r.readAll(unasked) { // all of them, since holding one may make room for the next
 		if r.isApplied(c) && r.KeepsTarget && c.IsAtomic {
-			r.condemn(r.StatusAt(r.target(), c.Tx).Row, "a change that was refused earlier would be applied unasked")
+			r.condemn(r.StatusAt(r.Target(), c.Tx).Row, "a change that was refused earlier would be applied unasked")
 		}
 		r.hold(c, entry{HoldCause: object.HoldCause{Reason: object.ReasonHeld, Words: "it waits for a decision"}})
 	}
@@ -92,9 +92,9 @@ func (r *round) findUnasked() []cellmerge.Tx {
 		return nil
 	}
 	decidedRows := sync.OnceValue(r.findDecidedRows)
-	return slices.DeleteFunc(r.LackedBy(r.target(), r.source()), func(tx cellmerge.Tx) bool {
-		s := r.StatusAt(r.target(), tx)
-		isDecided := r.StatusAt(r.source(), tx).Round > s.Round || r.Status(tx).Said == cellmerge.GivenUp
+	return slices.DeleteFunc(r.LackedBy(r.Target(), r.Source()), func(tx cellmerge.Tx) bool {
+		s := r.StatusAt(r.Target(), tx)
+		isDecided := r.StatusAt(r.Source(), tx).Round > s.Round || r.Status(tx).Said == cellmerge.GivenUp
 		return !s.Waits() || isDecided || r.Retry == RetrySameBranch && r.cameFromSource(tx) || decidedRows()[s.Row]
 	})
 }
@@ -102,7 +102,7 @@ func (r *round) findUnasked() []cellmerge.Tx {
 // cameFromSource reports whether tx was made on the source's branch, or came with a merge of that branch.
 func (r *round) cameFromSource(tx cellmerge.Tx) bool {
 	isOfSource := func(b cellmerge.Block) bool { return r.Header(b).Branch == r.sides.Source.Branch && r.past.Has(b, tx) }
-	if slices.ContainsFunc(r.past.Bases(r.target(), r.source()), isOfSource) {
+	if slices.ContainsFunc(r.past.Bases(r.Target(), r.Source()), isOfSource) {
 		return true
 	}
 	c := r.Read(tx)
@@ -114,14 +114,14 @@ func (r *round) cameFromSource(tx cellmerge.Tx) bool {
 func (r *round) findDecidedRows() map[string]bool {
 	rows := map[string]bool{}
 	for _, d := range r.Decided() {
-		if r.past.Has(r.target(), d.Tx) && r.Status(d.Tx).IsAbsent {
+		if r.past.Has(r.Target(), d.Tx) && r.Status(d.Tx).IsAbsent {
 			for _, row := range d.Rows {
 				rows[row] = true
 			}
 		}
 	}
 	for _, c := range r.incoming(nil) {
-		if r.past.Lacks(r.target(), c.Tx) {
+		if r.past.Lacks(r.Target(), c.Tx) {
 			continue
 		}
 		for _, op := range c.Ops {

@@ -5,8 +5,10 @@ import (
 	"slices"
 	"sync"
 
+	"aergo/merge/cellwise"
 	"aergo/repo/object"
 	"aergo/table/cellmerge"
+	"aergo/table/operation"
 )
 
 // Each side is examined by itself, and only for what this merge leaves out. If a side already has a
@@ -24,13 +26,13 @@ func (r *round) holdNewDependents() {
 
 // holdTargetDependents takes back what was built on the transactions that the target loses.
 func (r *round) holdTargetDependents() {
-	if !r.loses(r.target()) {
+	if !r.loses(r.Target()) {
 		return
 	}
-	isOneSided := func(tx cellmerge.Tx) bool { return !r.past.Has(r.target(), tx) || !r.past.Has(r.source(), tx) }
+	isOneSided := func(tx cellmerge.Tx) bool { return !r.past.Has(r.Target(), tx) || !r.past.Has(r.Source(), tx) }
 	shared := r.readAll(slices.DeleteFunc(slices.Clone(r.list.order), isOneSided))
-	own := inOrder(r.ReadOnlyIn(r.target(), r.source(), nil))
-	changes := inOrder(slices.Concat(own, r.appliedSince(shared, nil), r.findSharedDependents(own)))
+	own := cellwise.InOrder(r.ReadOnlyIn(r.Target(), r.Source(), nil))
+	changes := cellwise.InOrder(slices.Concat(own, r.appliedSince(shared, nil), r.findSharedDependents(own)))
 	if rest := r.findLostParts(changes); rest != nil {
 		r.keep(rest...)
 		r.hasChanged = true
@@ -55,7 +57,7 @@ func (r *round) holdTargetDependents() {
 // some of that is left out too. A revert never makes sense alone.
 func (r *round) findSharedDependents(changes []*change) []*change {
 	lost := slices.DeleteFunc(slices.Clone(changes), func(c *change) bool { return !r.isLeftOut(c) })
-	if r.loses(r.source()) && !r.onlyJudges {
+	if r.loses(r.Source()) && !r.onlyJudges {
 		return r.appliedSince(lost, nil)
 	}
 	lost = slices.DeleteFunc(lost, func(c *change) bool { return !hasAdditions(c) })
@@ -72,7 +74,7 @@ func (r *round) holdSourceDependents() {
 		r.holdReplayedDependents(false)
 		return
 	}
-	if r.hasSearchedSource || !r.loses(r.source()) {
+	if r.hasSearchedSource || !r.loses(r.Source()) {
 		return
 	}
 	r.hasSearchedSource = true
@@ -96,7 +98,7 @@ func (r *round) newForecast() func(*change) *object.Exclusion {
 	for _, x := range r.refusedByRules() {
 		isRefusing[string(x.Key)] = true
 	}
-	if len(isRefusing) == 0 || r.loses(r.target()) {
+	if len(isRefusing) == 0 || r.loses(r.Target()) {
 		return nil
 	}
 	run := r.Rehearse()
@@ -140,11 +142,11 @@ func (r *round) holdReplayedDependents(isHopeful bool) {
 	asked := r.incoming(nil)
 	var missing []cellmerge.Tx
 	for _, c := range r.ends(asked) {
-		missing = append(missing, r.LackedBy(r.target(), c.Position.Block)...)
+		missing = append(missing, r.LackedBy(r.Target(), c.Position.Block)...)
 	}
 	g := newGraph(r)
 	g.isAskedFor, g.isHopeful = true, isHopeful
-	g.addAll(inOrder(append(asked, r.readAll(slices.Concat(missing, r.list.order))...)))
+	g.addAll(cellwise.InOrder(append(asked, r.readAll(slices.Concat(missing, r.list.order))...)))
 	g.holdGroups()
 }
 
@@ -176,7 +178,7 @@ func (g *graph) addAll(changes []*change) {
 // standsAlone reports whether c is a single value, which a person may well want without the one that it has
 // replaced.
 func (g *graph) standsAlone(c *change, l link) bool {
-	return !c.IsAtomic && l.kind < editsNewRow && !g.isChoice(c)
+	return !c.IsAtomic && l.kind < editsNewRow && !g.lives.IsChoice(c)
 }
 
 // findAppliedReverts returns the reverts that one side has, and that are in effect after the merge.
@@ -209,7 +211,7 @@ func (g *graph) holdGroups() {
 			dependent.Fate = cause.Fate
 		}
 		// A clone does not discard what its origin has applied, and a replay what a person has asked for.
-		if group.closer != nil && g.Retry != RetryAll && (!g.sides.IsReplay || g.past.Has(g.target(), leader.Tx)) {
+		if group.closer != nil && g.Retry != RetryAll && (!g.sides.IsReplay || g.past.Has(g.Target(), leader.Tx)) {
 			cause.Fate, cause.Words, dependent.Fate = object.FateDiscarded, "", object.FateDiscarded
 		}
 		for _, m := range group.members {
@@ -223,7 +225,7 @@ func (g *graph) holdGroups() {
 				}
 			case m.link.on == nil:
 				g.hold(m.change, entry{HoldCause: cause})
-			case cause.Fate == object.FateDiscarded && !g.sides.IsReplay && g.isChoice(m.change): // nothing is left to choose
+			case cause.Fate == object.FateDiscarded && !g.sides.IsReplay && g.lives.IsChoice(m.change): // nothing is left to choose
 				g.hold(m.change, entry{object.HoldCause{Fate: cause.Fate, Reason: object.ReasonDependent}, leader.Tx})
 			default:
 				g.hold(m.change, dependent)
@@ -270,4 +272,8 @@ func (g *graph) doesHarm(m *member) bool {
 		return true
 	}
 	return m.IsAtomic && (m.link.kind != overwritesValue || hasAdditions(m.change))
+}
+
+func hasAdditions(c *change) bool {
+	return slices.ContainsFunc(c.Ops, func(op operation.Op) bool { return op.Code.IsDelta() })
 }

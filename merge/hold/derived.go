@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"aergo/merge/lineage"
 	"aergo/repo/object"
 	"aergo/table/operation"
 )
@@ -19,25 +20,25 @@ func (r *round) holdDerived() {
 		return
 	}
 	derived := func(changes []*change) map[string]rowWork {
-		return workByRow(slices.DeleteFunc(r.applied(changes), func(c *change) bool { return !isDerived(c) }), rows)
+		return lineage.GroupByKey(slices.DeleteFunc(r.applied(changes), func(c *change) bool { return !isDerived(c) }), rows)
 	}
 	ours, theirs := derived(r.unseen(rows)), derived(r.incoming(rows))
 	for _, row := range slices.Sorted(maps.Keys(ours)) {
 		written := map[[2]string]*change{} // by field and value
 		for _, s := range ours[row] {
-			for i := 0; i < len(s.op.Fields) && s.op.Code == operation.Put; i++ {
-				written[[2]string{s.op.Fields[i].Name, string(s.op.Fields[i].Value)}] = s.change
+			for i := 0; i < len(s.Op.Fields) && s.Op.Code == operation.Put; i++ {
+				written[[2]string{s.Op.Fields[i].Name, string(s.Op.Fields[i].Value)}] = s.Change
 			}
 		}
 		for _, s := range theirs[row] {
-			for _, f := range s.op.Fields {
+			for _, f := range s.Op.Fields {
 				twin := written[[2]string{f.Name, string(f.Value)}]
-				if twin == nil || s.op.Code != operation.Put || r.OpenCells(row)[f.Name] != nil || !r.areConcurrent(s.Tx, twin.Tx) {
+				if twin == nil || s.Op.Code != operation.Put || r.OpenCells(row)[f.Name] != nil || !r.areConcurrent(s.Tx, twin.Tx) {
 					continue
 				}
 				const words = "both sides have computed this value from the old one, so one change would be lost"
 				r.condemn(row, words)
-				r.hold(s.change, entry{HoldCause: object.HoldCause{Reason: object.ReasonHeld, Row: row, Field: f.Name, Words: words}})
+				r.hold(s.Change, entry{HoldCause: object.HoldCause{Reason: object.ReasonHeld, Row: row, Field: f.Name, Words: words}})
 			}
 		}
 	}

@@ -129,8 +129,8 @@ func (r *round) isHarmless(flaw cellmerge.Flaw) bool {
 	isApplied := func(op *cellmerge.CellOp) bool { return !isAbsent(op) }
 	return !r.sides.IsReplay && bytes.Equal(merged.Fields, merged.Ours.Fields) &&
 		maps.EqualFunc(merged.Open, merged.Ours.Open, func(a, b cellmerge.Cell) bool { return reflect.DeepEqual(a, b) }) &&
-		!slices.ContainsFunc(r.past.Only(r.source(), r.target(), flaw.Row), isApplied) &&
-		!slices.ContainsFunc(r.past.Only(r.target(), r.source(), flaw.Row), isAbsent)
+		!slices.ContainsFunc(r.past.Only(r.Source(), r.Target(), flaw.Row), isApplied) &&
+		!slices.ContainsFunc(r.past.Only(r.Target(), r.Source(), flaw.Row), isAbsent)
 }
 
 // holdFlaws treats each flaw as a fault of its row. A replay is refused instead.
@@ -165,7 +165,7 @@ func newSuspects(changes []*change, isSuspect func(*change) bool) *suspects {
 			s.calls = append(s.calls, c)
 		}
 		for i, op := range c.Ops {
-			s.byRow[string(op.Key)] = append(s.byRow[string(op.Key)], step{c, &c.Ops[i]})
+			s.byRow[string(op.Key)] = append(s.byRow[string(op.Key)], step{Change: c, Op: &c.Ops[i]})
 			s.byTable[op.Table] = append(s.byTable[op.Table], c)
 		}
 	}
@@ -186,8 +186,8 @@ func (s *suspects) inCells(f *Fault) (found []*change, _ string) {
 	isNamed := func(name string) bool { return slices.Contains(f.Fields, name) }
 	for _, row := range f.Rows {
 		for _, step := range s.byRow[row] {
-			if op := step.op; f.Fields == nil || op.Code.IsWholeRow() || op.MakesRow() || slices.ContainsFunc(op.Names(), isNamed) {
-				found = append(found, step.change)
+			if op := step.Op; f.Fields == nil || op.Code.IsWholeRow() || op.MakesRow() || slices.ContainsFunc(op.Names(), isNamed) {
+				found = append(found, step.Change)
 			}
 		}
 		if found != nil {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"aergo/merge/lineage"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
 	"aergo/table/cellmerge"
@@ -73,7 +74,7 @@ const (
 	reverts
 )
 
-// graph sorts transactions that are left out into groups. It takes them in the order of inOrder, so one pass
+// graph sorts transactions that are left out into groups. It takes them in the order of cellwise.InOrder, so one pass
 // finds all dependents.
 type graph struct {
 	*round
@@ -87,7 +88,7 @@ type graph struct {
 	creators   map[string]*members       // by row
 	resetters  map[string]*members       // by row, those that deleted or replaced it
 	families   map[cellmerge.Tx]*members // a transaction and its reverts
-	shifters   map[*shift]*members
+	shifters   map[*lineage.Shift]*members
 	definers   map[string]*members // by table, the migrations that change its schema
 	migrations *members            // all that change a schema or record a version
 }
@@ -95,7 +96,7 @@ type graph struct {
 func newGraph(r *round) *graph {
 	return &graph{
 		round: r, writers: map[cell]*members{}, creators: map[string]*members{}, resetters: map[string]*members{},
-		families: map[cellmerge.Tx]*members{}, shifters: map[*shift]*members{}, definers: map[string]*members{},
+		families: map[cellmerge.Tx]*members{}, shifters: map[*lineage.Shift]*members{}, definers: map[string]*members{},
 	}
 }
 
@@ -129,11 +130,12 @@ func (g *graph) add(c *change, l link) *member {
 	g.families[originalOf(c)] = g.families[originalOf(c)].with(m)
 	for i := range c.Ops {
 		op, row := &c.Ops[i], string(c.Ops[i].Key)
-		part := g.findShift(step{c, op})
+		o := step{Change: c, Op: op}
+		part, event := g.lives.FindShift(o), g.lives.EventOf(o)
 		if part != nil {
 			g.shifters[part] = g.shifters[part].with(m)
 		}
-		if part != nil || g.createsRow(c, op) {
+		if part != nil || event == lineage.Creates || event == lineage.Restores {
 			g.creators[row] = g.creators[row].with(m)
 		} else if op.Code.IsWholeRow() {
 			g.resetters[row] = g.resetters[row].with(m)
@@ -190,7 +192,7 @@ func (g *graph) findLink(c *change) (best link) {
 	for i := range c.Ops {
 		op, row := &c.Ops[i], string(c.Ops[i].Key)
 		try(followsMigration, row, g.definers[op.Table])
-		try(editsNewRow, row, g.shifters[g.shifts[tableAt{c.Position.Block, op.Table}][row]])
+		try(editsNewRow, row, g.shifters[g.lives.KnownShift(step{Change: c, Op: op})])
 		switch {
 		case op.Code.IsWholeRow() || op.MakesRow():
 			try(overwritesNumber, row, g.writers[cell{row: row}])
@@ -215,5 +217,5 @@ func (g *graph) findLink(c *change) (best link) {
 
 // isNew reports whether a row is missing on a side.
 func (g *graph) isNew(row string) bool {
-	return g.past.Row(g.target(), row).Fields == nil || g.past.Row(g.source(), row).Fields == nil
+	return g.past.Row(g.Target(), row).Fields == nil || g.past.Row(g.Source(), row).Fields == nil
 }

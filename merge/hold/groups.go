@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/repo/editions"
 	"aergo/table/cellmerge"
 )
 
@@ -53,4 +54,23 @@ func Groups(ctx context.Context, l *branch.Ledger, head branch.Block, waiting []
 		}
 	}
 	return groups, r.Err()
+}
+
+// FindTakenBackRows returns the rows of the atomic transactions that are in effect in one block, and not in a
+// later one.
+func FindTakenBackRows(ctx context.Context, l *branch.Ledger, before, after branch.Block) (map[string]bool, error) {
+	rows := map[string]bool{}
+	if !editions.Of(l.Edition).CellMerge {
+		return rows, nil
+	}
+	r, err := Policy{}.compare(ctx, l, before, after)
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range atomic(r.readAll(r.LackedBy(after.ID, before.ID))) {
+		for _, op := range c.Ops {
+			rows[string(op.Key)] = true
+		}
+	}
+	return rows, r.Err()
 }

@@ -63,7 +63,7 @@ func (r *round) findStop(claims []cellwise.Claim) error {
 
 	for _, at := range claims {
 		failure := r.LogicFailures()[at]
-		isNew := !r.past.Lacks(r.target(), at.Tx) && (at.Row != "" || !isListed)
+		isNew := !r.past.Lacks(r.Target(), at.Tx) && (at.Row != "" || !isListed)
 		if isNew && errors.Is(failure, execution.ErrResolverStops) {
 			return hint.With(failure, StopHint)
 		}
@@ -75,7 +75,7 @@ func (r *round) findStop(claims []cellwise.Claim) error {
 // about their cells again, but about the rules that they break. A local branch without merge logic does not
 // count, since it would be a way around the logic.
 func (r *round) sourceHasJudged() (bool, error) {
-	if r.sides.IsReplay || len(r.LackedBy(r.source(), r.target())) == 0 {
+	if r.sides.IsReplay || len(r.LackedBy(r.Source(), r.Target())) == 0 {
 		return false, nil
 	}
 	if r.Retry != RetrySameBranch {

@@ -67,7 +67,7 @@ func (r *round) findWriters(claim cellwise.Claim) (writers []*change) {
 	if at.field == cellmerge.Existence && chosen != nil {
 		writers = r.findEarlierWriters(c, at.row)
 	}
-	if !r.isChoice(c) {
+	if !r.lives.IsChoice(c) {
 		return append(writers, c)
 	}
 	for _, rival := range r.OpenCells(at.row)[at.field] {
@@ -80,7 +80,7 @@ func (r *round) findWriters(claim cellwise.Claim) (writers []*change) {
 			}
 		}
 	}
-	return inOrder(writers)
+	return cellwise.InOrder(writers)
 }
 
 // findEarlierWriters returns the atomic transactions before c that have written a row, unseen by a choice to
@@ -90,7 +90,7 @@ func (r *round) findEarlierWriters(c *change, row string) (writers []*change) {
 		if rival.Value != nil || rival.By == (cellmerge.Tx{}) {
 			continue
 		}
-		if deletion := r.Read(rival.By); deletion == nil || !r.isChoice(deletion) {
+		if deletion := r.Read(rival.By); deletion == nil || !r.lives.IsChoice(deletion) {
 			continue
 		}
 		for _, w := range r.ReadOnlyIn(c.Position.Block, r.past.Before(rival.By), map[string]bool{row: true}) {
@@ -130,7 +130,7 @@ func (r *round) holdHidden() {
 		if open == nil || isSchema(row) {
 			continue
 		}
-		for _, op := range r.past.Only(r.source(), r.target(), row) {
+		for _, op := range r.past.Only(r.Source(), r.Target(), row) {
 			values := open[op.Field]
 			if values == nil || op.Whole.IsZero() || op.Kind != cellmerge.Write || value.Equal(values.Shown(), op.Value) {
 				continue
@@ -165,7 +165,7 @@ func (r *round) holdChallengers() {
 		if open == nil || isSchema(row) {
 			continue
 		}
-		for _, op := range r.past.Only(r.target(), r.source(), row) {
+		for _, op := range r.past.Only(r.Target(), r.Source(), row) {
 			isSet := op.Kind == cellmerge.Write && !op.Makes && (op.Field != cellmerge.Existence || op.Value == nil)
 			if isSet && !op.Whole.IsZero() && open[op.Field].Has(op.Value) {
 				defended = append(defended, cellwise.Claim{Tx: op.Tx, Row: row, Field: op.Field})
@@ -173,7 +173,7 @@ func (r *round) holdChallengers() {
 		}
 	}
 	for claim, defender := range r.eachHalved(defended) {
-		for _, op := range r.past.Only(r.source(), r.target(), claim.Row) {
+		for _, op := range r.past.Only(r.Source(), r.Target(), claim.Row) {
 			if op.Field != claim.Field || op.Kind != cellmerge.Write || !r.areConcurrent(op.Tx, claim.Tx) {
 				continue
 			}

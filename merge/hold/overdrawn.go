@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"aergo/merge/lineage"
 	"aergo/table/cellmerge"
 	"aergo/table/execution"
 	"aergo/table/operation"
@@ -29,20 +30,20 @@ func (r *round) holdOverdrawn() {
 		rows[string(x.Key)], isRefused[tx] = true, true
 	}
 	tried := slices.DeleteFunc(r.incoming(rows), func(c *change) bool { return !r.isApplied(c) && !isRefused[c.Tx] })
-	byRow, check := workByRow(tried, rows), r.NewRowCheck()
+	byRow, check := lineage.GroupByKey(tried, rows), r.NewRowCheck()
 
 	for _, row := range slices.Sorted(maps.Keys(byRow)) {
 		work := byRow[row]
 		var refused []member // newest first
 		for i, effect := range slices.Backward(r.forecastRows(work)) {
-			if work[i].op.Code != operation.Put || i+1 < len(work) && work[i+1].Tx == work[i].Tx {
+			if work[i].Op.Code != operation.Put || i+1 < len(work) && work[i+1].Tx == work[i].Tx {
 				continue
 			}
-			x := check(work[i].change, effect)
+			x := check(work[i].Change, effect)
 			if x == nil {
 				break
 			}
-			refused = append(refused, member{change: work[i].change, refusal: x})
+			refused = append(refused, member{change: work[i].Change, refusal: x})
 		}
 		if len(refused) < 2 {
 			continue
@@ -60,24 +61,24 @@ func (r *round) holdOverdrawn() {
 // forecastRows returns, for each step, the values that a row would get if the merge ended with that step. It
 // returns nil unless the steps only put and add, and each has seen the one before.
 func (r *round) forecastRows(work rowWork) []execution.Effect {
-	row := string(work[0].op.Key)
+	row := string(work[0].Op.Key)
 	merged := r.MergedRow(row)
-	isOther := func(s step) bool { return s.op.Code != operation.Incr && (s.op.Code != operation.Put || !s.op.SawRow) }
+	isOther := func(s step) bool { return s.Op.Code != operation.Incr && (s.Op.Code != operation.Put || !s.Op.SawRow) }
 	if merged == nil || merged.Ours.Shown() == nil || !r.keepsSchema(work[0]) || slices.ContainsFunc(work, isOther) ||
-		len(r.splitLines(slices.Compact(work.changes()))) > 1 {
+		len(r.splitLines(slices.Compact(work.Changes()))) > 1 {
 		return nil
 	}
 
 	start, values := r.past.Row(r.past.Before(work[0].Tx), row), map[string][]byte{}
 	for _, s := range work {
-		for _, f := range s.op.Fields {
+		for _, f := range s.Op.Fields {
 			values[f.Name] = start.Cell(f.Name).Shown()
 		}
 	}
 	seen := make([]map[string][]byte, len(work))
 	for i, s := range work {
-		for _, f := range s.op.Fields {
-			if s.op.Code == operation.Incr {
+		for _, f := range s.Op.Fields {
+			if s.Op.Code == operation.Incr {
 				f.Value = plus(values[f.Name], f.Value)
 			}
 			values[f.Name] = f.Value
@@ -85,7 +86,7 @@ func (r *round) forecastRows(work rowWork) []execution.Effect {
 		seen[i] = maps.Clone(values)
 	}
 
-	effects := slices.Repeat([]execution.Effect{{Key: work[0].op.Key}}, len(work))
+	effects := slices.Repeat([]execution.Effect{{Key: work[0].Op.Key}}, len(work))
 	for _, field := range slices.Sorted(maps.Keys(values)) {
 		added := plus(merged.Cell(field).Shown(), negated(values[field]))
 		for i := range effects {

@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"aergo/branch"
+	"aergo/merge/lineage"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/table/cellmerge"
@@ -23,39 +24,23 @@ type setNumber struct {
 	fingerprint object.Hash // of the transaction
 }
 
-// FindCoincidences returns the transactions that find a number which they would set, because a call has led
-// to it. They then change nothing, while they would count in a merge that runs them before the call.
-func (m Move) FindCoincidences(ctx context.Context, l *branch.Ledger) (found []object.Exclusion, _ error) {
-	sets, err := m.readSetNumbers(ctx, l, true)
-	if err != nil {
+// FindMiscounted returns the picked transactions that do not count as they would in a merge, where equal
+// transactions count once, and others each:
+//
+//   - One finds a number that it would set, because a call or a different transaction has led to it.
+//   - One changes a number, although an equal transaction has done so before, and others have set it back.
+func FindMiscounted(ctx context.Context, l *branch.Ledger, p lineage.Pick) (found []object.Exclusion, _ error) {
+	if p.Seen.ID == p.Head.ID || !editions.Of(l.Edition).Holds {
+		return nil, nil
+	}
+	var sets []setNumber
+	if err := p.Each(ctx, l, func(c *change) { sets = appendSetNumbers(sets, c) }); err != nil {
 		return nil, err
 	}
 	if len(sets) == 0 {
 		return nil, nil
 	}
-	r, err := Policy{}.compare(ctx, l, m.Head, m.Seen)
-	if err != nil {
-		return nil, err
-	}
-	for _, s := range sets {
-		if r.past.Call(r.target(), r.source(), string(s.Key)) != (cellmerge.Tx{}) {
-			found = append(found, s.Exclusion)
-		}
-	}
-	return found, r.Err()
-}
-
-// FindRepeats returns the transactions that change a number, although an equal one has done so before, and
-// others have set it back. A merge counts equal transactions once.
-func (m Move) FindRepeats(ctx context.Context, l *branch.Ledger) (found []object.Exclusion, _ error) {
-	sets, err := m.readSetNumbers(ctx, l, false)
-	if err != nil {
-		return nil, err
-	}
-	if len(sets) == 0 {
-		return nil, nil
-	}
-	r, err := Policy{}.compare(ctx, l, m.Head, m.Seen)
+	r, err := Policy{}.compare(ctx, l, p.Head, p.Seen)
 	if err != nil {
 		return nil, err
 	}
@@ -63,45 +48,28 @@ func (m Move) FindRepeats(ctx context.Context, l *branch.Ledger) (found []object
 	for _, s := range sets {
 		rows[string(s.Key)] = true
 	}
-	for _, c := range r.unseen(rows) {
+	unseen := atomic(r.unseen(rows))
+	for _, c := range unseen {
 		isMade[fingerprint(c)] = true
 	}
+
+	isSet := cellsSetBy(unseen)
 	for _, s := range sets {
-		if isMade[s.fingerprint] {
+		row, _, err := p.Before.Get(ctx, s.Key)
+		if err != nil {
+			return nil, err
+		}
+		was, _ := rowcodec.Lookup(row, s.Field)
+		isMiscounted := isMade[s.fingerprint]
+		if value.Equal(was, s.number) {
+			isCalled := r.past.Call(r.Target(), r.Source(), string(s.Key)) != cellmerge.Tx{}
+			isMiscounted = isCalled || isSet[cell{string(s.Key), s.Field}] && !isMade[s.fingerprint]
+		}
+		if isMiscounted {
 			found = append(found, s.Exclusion)
 		}
 	}
 	return found, r.Err()
-}
-
-// readSetNumbers returns either the numbers that were there already, or the others.
-func (m Move) readSetNumbers(ctx context.Context, l *branch.Ledger, wereThere bool) (sets []setNumber, _ error) {
-	if m.Seen.ID == m.Head.ID || !editions.Of(l.Edition).Holds {
-		return nil, nil
-	}
-	for _, s := range m.Spans {
-		note := branch.WithNames(l.Runtime, func(index uint64, tx *object.Transaction, dict any) error {
-			l.Runtime.Operations(tx, dict, func(ops []operation.Op) {
-				sets = appendSetNumbers(sets, &change{Tx: cellmerge.Tx{Batch: s.Batch.ID, Index: index}, Body: tx, Ops: ops})
-			})
-			return nil
-		})
-		if err := l.Transactions(ctx, s.Batch, s.First, s.Count, note); err != nil {
-			return nil, err
-		}
-	}
-
-	wanted := sets[:0]
-	for _, s := range sets {
-		row, _, err := m.Before.Get(ctx, s.Key)
-		if err != nil {
-			return nil, err
-		}
-		if was, _ := rowcodec.Lookup(row, s.Field); value.Equal(was, s.number) == wereThere {
-			wanted = append(wanted, s)
-		}
-	}
-	return wanted, nil
 }
 
 func appendSetNumbers(sets []setNumber, c *change) []setNumber {

@@ -10,6 +10,7 @@ import (
 	"aergo/branch"
 	"aergo/internal/problem"
 	"aergo/merge/cellwise"
+	"aergo/merge/lineage"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/table/cellmerge"
@@ -31,6 +32,8 @@ type Policy struct {
 	KeepsBothRows bool
 	// HoldsFailed makes a transaction wait if merge logic calls fail on it. That would stop the merge.
 	HoldsFailed bool
+	// HasFile lists the tables that have a working file, in which a row may have been typed over.
+	HasFile map[string]bool
 	// Reports holds the faults of each earlier attempt at this merge, in order.
 	Reports [][]Fault
 	// LastResort, if not empty, says why everything incoming must wait, and the target stay as it is.
@@ -55,18 +58,22 @@ type job struct {
 	reportsDone  int
 	mayInterrupt bool
 	guard        cellwise.LoopGuard // watches the list since the last addition to stays
+	tracer       *lineage.Tracer    // keeps what the rounds have found out
 
-	ctx     context.Context
-	ledger  *branch.Ledger
-	guesses map[tableAt]*guess            // cache of findGuess
-	shifts  map[tableAt]map[string]*shift // cache of findShift
+	ctx    context.Context
+	ledger *branch.Ledger
 }
 
 func (p Policy) newJob(ctx context.Context, l *branch.Ledger, sides branch.Sides) *job {
-	return &job{
-		Policy: p, sides: sides, list: newList(), stays: map[cellmerge.Tx]bool{},
-		ctx: ctx, ledger: l, guesses: map[tableAt]*guess{}, shifts: map[tableAt]map[string]*shift{},
+	return &job{Policy: p, sides: sides, list: newList(), stays: map[cellmerge.Tx]bool{}, ctx: ctx, ledger: l}
+}
+
+// newRound returns the round that examines an outcome.
+func (j *job) newRound(outcome *cellwise.Outcome) *round {
+	if j.tracer == nil {
+		j.tracer = lineage.NewTracer(j.ctx, outcome)
 	}
+	return &round{job: j, Outcome: outcome, past: outcome.History(), lives: j.tracer.With(outcome)}
 }
 
 // compare returns a round that merges nothing, and only reads the history of two blocks.
@@ -75,7 +82,7 @@ func (p Policy) compare(ctx context.Context, l *branch.Ledger, target, source br
 	if err != nil {
 		return nil, err
 	}
-	return &round{job: p.newJob(ctx, l, branch.Sides{Target: target, Source: source}), Outcome: outcome, past: outcome.History()}, nil
+	return p.newJob(ctx, l, branch.Sides{Target: target, Source: source}).newRound(outcome), nil
 }
 
 // checks lists what a round asks, in order. The target comes first, so that nothing waits for a transaction
@@ -157,7 +164,7 @@ func (j *job) merge(ctx context.Context, l *branch.Ledger) (*round, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &round{job: j, Outcome: outcome, past: outcome.History()}, nil
+	return j.newRound(outcome), nil
 }
 
 // keep makes transactions of the target stay applied. It empties the list, since some holds may have been for

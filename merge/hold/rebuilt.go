@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/merge/cellwise"
+	"aergo/merge/lineage"
 	"aergo/repo/state/key"
 	"aergo/table/cellmerge"
 	"aergo/table/execution"
@@ -21,7 +22,7 @@ import (
 
 // mendRebuiltRows adds these choices. It relies on the earlier checks for all that a hold can mend.
 func (r *round) mendRebuiltRows() {
-	if r.IsPartial() || r.onlyJudges || !r.IsForced() && !r.loses(r.target()) {
+	if r.IsPartial() || r.onlyJudges || !r.IsForced() && !r.loses(r.Target()) {
 		return
 	}
 	rows := map[string]bool{}
@@ -31,7 +32,7 @@ func (r *round) mendRebuiltRows() {
 	for _, e := range r.Carried {
 		delete(rows, string(e.Key))
 	}
-	work := workByRow(r.applied(inOrder(append(r.unseen(rows), r.incoming(rows)...))), rows)
+	work := lineage.GroupByKey(r.applied(cellwise.InOrder(append(r.unseen(rows), r.incoming(rows)...))), rows)
 	beforeCreation := r.findLostCreations()
 
 	for _, row := range slices.Sorted(maps.Keys(rows)) {
@@ -61,12 +62,12 @@ func (r *round) findLostCreations() map[string]cellmerge.Block {
 	for _, d := range r.Decided() {
 		lost = append(lost, d.Tx)
 	}
-	lost = slices.DeleteFunc(lost, func(tx cellmerge.Tx) bool { return !r.Status(tx).IsAbsent || !r.past.Has(r.target(), tx) })
+	lost = slices.DeleteFunc(lost, func(tx cellmerge.Tx) bool { return !r.Status(tx).IsAbsent || !r.past.Has(r.Target(), tx) })
 
 	before, isKnown := map[string]cellmerge.Block{}, map[string]bool{}
 	for _, c := range r.readAll(lost) {
 		for i := range c.Ops {
-			row, n := string(c.Ops[i].Key), r.countNewRows(c, &c.Ops[i])
+			row, n := string(c.Ops[i].Key), r.lives.EventOf(step{Change: c, Op: &c.Ops[i]}).Gain()
 			if n > 0 && !isKnown[row] {
 				before[row] = r.past.Before(c.Tx)
 			}
@@ -82,10 +83,10 @@ func (r *round) isRevived(row string, earlier cellmerge.Block, work rowWork) boo
 	if r.MergedRow(row).Shown() == nil && r.OpenCells(row) == nil {
 		return false
 	}
-	comes := func(s step) bool { return s.op.Code != operation.Del && !r.past.Has(r.target(), s.Tx) }
+	comes := func(s step) bool { return s.Op.Code != operation.Del && !r.past.Has(r.Target(), s.Tx) }
 	creates := func(op *cellmerge.CellOp) bool { return op.Makes && !r.Status(op.Tx).IsAbsent }
 	return r.past.Row(earlier, row).Fields == nil && r.past.Open(earlier, row) == nil && !r.MayBeCalled(row) &&
-		!slices.ContainsFunc(work, comes) && !slices.ContainsFunc(r.past.Only(r.target(), earlier, row), creates)
+		!slices.ContainsFunc(work, comes) && !slices.ContainsFunc(r.past.Only(r.Target(), earlier, row), creates)
 }
 
 // listsOnlyLostRows reports whether a key shows no row, and lists only rows whose creators are left out.
@@ -98,7 +99,7 @@ func (r *round) listsOnlyLostRows(row string) bool {
 // closeHalvingCells chooses the value of a transaction that would be halved in a cell which the merge opens.
 func (r *round) closeHalvingCells(choice *execution.Effect) {
 	row := string(choice.Key)
-	open, inherited := r.OpenCells(row), r.past.Open(r.target(), row)
+	open, inherited := r.OpenCells(row), r.past.Open(r.Target(), row)
 	for _, field := range slices.Sorted(maps.Keys(open)) {
 		if inherited[field] != nil || listsRivals(open, field) {
 			continue
@@ -132,7 +133,7 @@ func (r *round) restoreCreatedValues(choice *execution.Effect, work rowWork) {
 	row := string(choice.Key)
 	merged, last := r.MergedRow(row), -1
 	for i, s := range work {
-		if s.op.MakesRow() {
+		if s.Op.MakesRow() {
 			last = i
 		}
 	}
@@ -143,10 +144,10 @@ func (r *round) restoreCreatedValues(choice *execution.Effect, work rowWork) {
 		return
 	}
 	creation := work[last]
-	unseen := r.past.Only(r.target(), r.past.Before(creation.Tx), row)
-	for _, f := range creation.op.Fields {
+	unseen := r.past.Only(r.Target(), r.past.Before(creation.Tx), row)
+	for _, f := range creation.Op.Fields {
 		changes := func(s step) bool {
-			return (s.op.ValueOf(f.Name) != nil || s.op.Code.IsWholeRow()) && !r.past.Saw(creation.Tx, s.Tx) && s.op != creation.op
+			return (s.Op.ValueOf(f.Name) != nil || s.Op.Code.IsWholeRow()) && !r.past.Saw(creation.Tx, s.Tx) && s.Op != creation.Op
 		}
 		stays := func(op *cellmerge.CellOp) bool {
 			return op.Field == f.Name && op.Tx != creation.Tx && !r.Status(op.Tx).IsAbsent
@@ -161,8 +162,8 @@ func (r *round) restoreCreatedValues(choice *execution.Effect, work rowWork) {
 // keepsSchema reports whether both sides have the schema that the author of a step had, so that the merge
 // converts none of its values.
 func (r *round) keepsSchema(s step) bool {
-	schema, err := key.Schema(s.op.Table)
+	schema, err := key.Schema(s.Op.Table)
 	at := func(b cellmerge.Block) []byte { return r.past.Row(b, string(schema)).Fields }
 	seen := at(r.past.Before(s.Tx))
-	return err == nil && bytes.Equal(seen, at(r.target())) && (r.sides.IsReplay || bytes.Equal(seen, at(r.source())))
+	return err == nil && bytes.Equal(seen, at(r.Target())) && (r.sides.IsReplay || bytes.Equal(seen, at(r.Source())))
 }

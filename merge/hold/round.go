@@ -4,19 +4,24 @@ import (
 	"slices"
 
 	"aergo/merge/cellwise"
+	"aergo/merge/lineage"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
 	"aergo/table/cellmerge"
-	"aergo/table/operation"
 )
 
-type change = cellwise.Change
+type (
+	change  = cellwise.Change
+	step    = lineage.Operation
+	rowWork = lineage.Work
+)
 
 // round examines one tentative merge.
 type round struct {
 	*job
 	*cellwise.Outcome
-	past cellmerge.History
+	past  cellmerge.History
+	lives *lineage.Tracer
 
 	hasChanged        bool // the list has changed, so the merge is out of date
 	hasSearchedSource bool
@@ -26,9 +31,6 @@ type round struct {
 	wrong             *WrongError
 	refusal           error // why the merge or replay cannot be made
 }
-
-func (r *round) target() cellmerge.Block { return r.sides.Target.ID }
-func (r *round) source() cellmerge.Block { return r.sides.Source.ID }
 
 // isApplied reports whether a transaction of either side is in effect after the merge.
 func (r *round) isApplied(c *change) bool { return !r.Status(c.Tx).IsAbsent }
@@ -64,7 +66,7 @@ func (r *round) mayHold(c *change) bool { return !r.stays[c.Tx] && r.MayHold(c) 
 func (r *round) hold(c *change, e entry) {
 	if !r.onlyJudges && r.mayHold(c) && r.list.set(c.Tx, e) {
 		r.hasChanged = true
-		r.hasTakenBack = r.hasTakenBack || r.past.Has(r.target(), c.Tx)
+		r.hasTakenBack = r.hasTakenBack || r.past.Has(r.Target(), c.Tx)
 	}
 }
 
@@ -80,26 +82,20 @@ func (r *round) areConcurrent(a, b cellmerge.Tx) bool {
 	return a != b && !r.past.Saw(a, b) && !r.past.Saw(b, a)
 }
 
-// inOrder sorts changes so that each follows those that its author had seen, and removes duplicates.
-func inOrder(changes []*change) []*change {
-	slices.SortFunc(changes, func(a, b *change) int { return a.Position.Compare(b.Position) })
-	return slices.CompactFunc(changes, func(a, b *change) bool { return a.Tx == b.Tx })
-}
-
 func (r *round) readAll(txs []cellmerge.Tx) (changes []*change) {
 	for _, tx := range slices.SortedFunc(slices.Values(txs), cellmerge.Tx.Compare) { // so that each chunk is read once
 		if c := r.Read(tx); c != nil {
 			changes = append(changes, c)
 		}
 	}
-	return inOrder(changes)
+	return cellwise.InOrder(changes)
 }
 
 // incoming returns, in order, the transactions that the merge or replay brings. If rows is not nil, it may
 // leave out those on other rows.
 func (r *round) incoming(rows map[string]bool) []*change {
 	if !r.sides.IsReplay {
-		return inOrder(r.ReadOnlyIn(r.source(), r.target(), rows))
+		return cellwise.InOrder(r.ReadOnlyIn(r.Source(), r.Target(), rows))
 	}
 	var txs []cellmerge.Tx
 	for _, s := range r.sides.Spans {
@@ -113,7 +109,7 @@ func (r *round) incoming(rows map[string]bool) []*change {
 // unseen is like incoming, for the target's transactions that the incoming authors may not have seen.
 func (r *round) unseen(rows map[string]bool) []*change {
 	if !r.sides.IsReplay {
-		return inOrder(r.ReadOnlyIn(r.target(), r.source(), rows))
+		return cellwise.InOrder(r.ReadOnlyIn(r.Target(), r.Source(), rows))
 	}
 	asked := r.incoming(nil)
 	ends := r.ends(asked)
@@ -125,9 +121,9 @@ func (r *round) unseen(rows map[string]bool) []*change {
 // appliedSince returns, in order, the target's transactions that the author of one of changes did not have.
 func (r *round) appliedSince(changes []*change, rows map[string]bool) (found []*change) {
 	for _, c := range r.ends(changes) {
-		found = append(found, r.ReadOnlyIn(r.target(), r.past.Before(c.Tx), rows)...)
+		found = append(found, r.ReadOnlyIn(r.Target(), r.past.Before(c.Tx), rows)...)
 	}
-	return inOrder(found)
+	return cellwise.InOrder(found)
 }
 
 // splitLines divides ordered changes into lines of work, in which each has seen the one before.
@@ -148,7 +144,7 @@ func (r *round) ends(changes []*change) (found []*change) {
 	for _, line := range r.splitLines(changes) {
 		found = append(found, line[0], line[len(line)-1])
 	}
-	return inOrder(found)
+	return cellwise.InOrder(found)
 }
 
 // cell is a field of a row, or with cellmerge.Existence the row as a whole.
@@ -160,24 +156,3 @@ func (c cell) conflict(fate object.Fate) entry {
 }
 
 func isSchema(row string) bool { return key.Kind(row[0]) == key.KindSchema }
-
-// createsRow reports whether op, of the transaction c, found no row.
-func (r *round) createsRow(c *change, op *operation.Op) bool {
-	if op.Code != operation.Del && op.Flags&(operation.Create|operation.Force) != 0 {
-		return r.past.Row(r.past.Before(c.Tx), string(op.Key)).Fields == nil
-	}
-	return op.Code == operation.Insert || op.Code.IsFieldwise() && !op.SawRow
-}
-
-// isChoice reports whether c does nothing but choose among values that others have written.
-func (r *round) isChoice(c *change) bool {
-	if c.ByMerge || len(c.Ops) != 1 {
-		return c.ByMerge
-	}
-	op := &c.Ops[0]
-	open := r.past.Open(r.past.Before(c.Tx), string(op.Key))
-	if op.Code == operation.Del || op.Code == operation.Replace || len(op.Fields) == 0 {
-		return open[cellmerge.Existence] != nil
-	}
-	return op.Code == operation.Put && !slices.ContainsFunc(op.Fields, func(f operation.Arg) bool { return !open[f.Name].Has(f.Value) })
-}

@@ -35,7 +35,7 @@ func (r *round) auditRows() {
 	if r.IsPartial() || r.KeepsBothRows {
 		return
 	}
-	isRebuilt := !r.onlyJudges && (r.IsForced() || r.loses(r.target()) || r.loses(r.source()))
+	isRebuilt := !r.onlyJudges && (r.IsForced() || r.loses(r.Target()) || r.loses(r.Source()))
 	if !isRebuilt && !r.hasUnexplainedRow() {
 		return
 	}
@@ -77,8 +77,8 @@ func (r *round) hasUnexplainedRow() bool {
 		isOurs, isTheirs := isShown == (merged.Ours.Shown() != nil), isShown == (merged.Theirs.Shown() != nil)
 		switch {
 		case isOurs && (isTheirs || merged.Open != nil):
-		case isOurs && slices.ContainsFunc(r.past.Only(r.target(), r.source(), row), changesExistence):
-		case isTheirs && slices.ContainsFunc(r.past.Only(r.source(), r.target(), row), changesExistence):
+		case isOurs && slices.ContainsFunc(r.past.Only(r.Target(), r.Source(), row), changesExistence):
+		case isTheirs && slices.ContainsFunc(r.past.Only(r.Source(), r.Target(), row), changesExistence):
 		default:
 			return true
 		}
@@ -107,8 +107,8 @@ func (r *round) keepExistence(row string, work rowWork) {
 	choice := execution.Effect{Key: []byte(row), Kind: execution.EffectPut, Row: merged.Fields}
 	if !merged.IsHidden() { // the result has no place for incoming edits
 		for _, s := range work {
-			if !r.past.Has(r.target(), s.Tx) {
-				r.hold(s.change, cell{row: row}.conflict(object.FateWaits))
+			if !r.past.Has(r.Target(), s.Tx) {
+				r.hold(s.Change, cell{row: row}.conflict(object.FateWaits))
 			}
 		}
 		choice.Row = merged.Ours.Fields
@@ -139,7 +139,7 @@ func (r *round) bookRows() map[string]*rowLife {
 		}
 	}
 	for _, c := range a.changes {
-		was, is := r.past.Has(r.target(), c.Tx), r.isApplied(c)
+		was, is := r.past.Has(r.Target(), c.Tx), r.isApplied(c)
 		if c.ByMerge || !was && !is {
 			continue
 		}
@@ -154,9 +154,9 @@ func (r *round) bookRows() map[string]*rowLife {
 			if life == nil {
 				continue
 			}
-			n := r.countNewRows(c, &c.Ops[i])
+			n := r.lives.EventOf(step{Change: c, Op: &c.Ops[i]}).Gain()
 			life.isFree = life.isFree || !isBound && (n != 0 || c.Ops[i].Code.IsWholeRow())
-			life.book(step{c, &c.Ops[i]}, n, was, is)
+			life.book(step{Change: c, Op: &c.Ops[i]}, n, was, is)
 		}
 	}
 	return lives
@@ -170,9 +170,9 @@ func (l *rowLife) book(s step, n int, was, is bool) {
 	switch {
 	case n == 0 || was == is:
 	case was:
-		l.gained, l.undone = l.gained-n, append(l.undone, s.change)
+		l.gained, l.undone = l.gained-n, append(l.undone, s.Change)
 	default:
-		l.gained, l.added, l.creation = l.gained+n, append(l.added, s.change), -1
+		l.gained, l.added, l.creation = l.gained+n, append(l.added, s.Change), -1
 		if n > 0 {
 			l.creation = len(l.work) - 1
 		}
@@ -199,9 +199,9 @@ func (r *round) rowsAddUp(row string, life *rowLife, choices []execution.Effect)
 	}
 
 	creation := life.work[life.creation]
-	for _, f := range creation.op.Fields {
+	for _, f := range creation.Op.Fields {
 		edits := func(s step) bool {
-			return s.op != creation.op && (s.op.ValueOf(f.Name) != nil || s.op.Code.IsWholeRow()) && !r.past.Saw(creation.Tx, s.Tx)
+			return s.Op != creation.Op && (s.Op.ValueOf(f.Name) != nil || s.Op.Code.IsWholeRow()) && !r.past.Saw(creation.Tx, s.Tx)
 		}
 		if !value.Equal(values[f.Name], f.Value) && !slices.ContainsFunc(life.work, edits) {
 			return false

@@ -7,7 +7,6 @@ import (
 
 	"aergo/branch"
 	"aergo/table/cellmerge"
-	"aergo/table/operation"
 )
 
 // A decision may take several blocks, and the choice of a row in one can outweigh what another applies or
@@ -26,7 +25,7 @@ func FindSurvivor(ctx context.Context, l *branch.Ledger, before, after branch.Bl
 		for _, c := range changes {
 			isUnlike := c.IsAtomic && hasUnlikeParts(c.Ops)
 			for i := range c.Ops {
-				row, n := string(c.Ops[i].Key), sign*r.countNewRows(c, &c.Ops[i])
+				row, n := string(c.Ops[i].Key), sign*r.lives.EventOf(step{Change: c, Op: &c.Ops[i]}).Gain()
 				gained[row] += n
 				if n < 0 && isUnlike {
 					removers[row] = c.Tx
@@ -42,15 +41,4 @@ func FindSurvivor(ctx context.Context, l *branch.Ledger, before, after branch.Bl
 		}
 	}
 	return cellmerge.Tx{}, r.Err()
-}
-
-// countNewRows returns 1 if an operation creates its row, and -1 if it deletes it. A choice does neither.
-func (r *round) countNewRows(c *change, op *operation.Op) int {
-	switch {
-	case op.Code == operation.Del && !r.isChoice(c):
-		return -1
-	case r.createsRow(c, op) && !r.isChoice(c):
-		return 1
-	}
-	return 0
 }

@@ -313,7 +313,7 @@ func (s *squasher) rewrite(ctx context.Context, writes map[opID]*squash.Write) (
 			kept = append(kept, *tx)
 			kept[len(kept)-1].Payload = builder.AppendPayload(nil)
 			if tx.IsOrdinary() && !tx.IsDerived() && slices.ContainsFunc(ops, func(op table.Op) bool { return s.derived[string(op.Key)] }) {
-				kept[len(kept)-1].Extensions = append(slices.Clip(tx.Extensions), object.Extension{ID: object.ExtensionDerived})
+				kept[len(kept)-1].Extensions = object.WithExtension(tx.Extensions, object.Extension{ID: object.ExtensionDerived})
 			}
 		}
 		if tx != &in.Transactions[len(in.Transactions)-1] {

@@ -32,17 +32,18 @@ func (s *Script) tieWrites(isWanted bool, fn func() error) error {
 
 // markTransaction returns the extensions of the next transaction.
 func (w *specWriter) markTransaction(specs []table.Spec) (marks []object.Extension) {
-	if !editions.Of(w.ledger.Edition).SchemaNotes {
-		return nil
-	}
-	if w.tie != nil && *w.tie == tieContinues {
+	rules := editions.Of(w.ledger.Edition)
+	if rules.SchemaNotes && w.tie != nil && *w.tie == tieContinues {
 		marks = append(marks, object.Extension{ID: object.ExtensionTied})
 	}
 	if w.tie != nil && *w.tie == tieBegins {
 		*w.tie = tieContinues
 	}
-	if slices.ContainsFunc(specs, func(s table.Spec) bool { return s.IsDerived && s.Code == table.Put }) {
+	if rules.SchemaNotes && slices.ContainsFunc(specs, func(s table.Spec) bool { return s.IsDerived && s.Code == table.Put }) {
 		marks = append(marks, object.Extension{ID: object.ExtensionDerived})
+	}
+	if rules.RivalRows && slices.ContainsFunc(specs, func(s table.Spec) bool { return s.IsSaved }) {
+		marks = append(marks, object.Extension{ID: object.ExtensionSaved})
 	}
 	return marks
 }

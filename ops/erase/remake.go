@@ -415,6 +415,9 @@ func (x *recommit) rewriteChunk(h object.Hash, data []byte) (*object.Chunk, erro
 			if id, index, ok := tx.RevertedCall(); ok && e.ID == object.ExtensionCallRevert && x.batches[id].Batch != nil {
 				tx.Extensions[i] = object.CallRevertExtension(x.batches[id].ID, index)
 			}
+			if id, index, ok := tx.MovedRow(); ok && e.ID == object.ExtensionMoved && x.batches[id].Batch != nil {
+				tx.Extensions[i] = object.MovedExtension(x.batches[id].ID, index)
+			}
 			if r, ok := tx.Revert(); ok && e.ID == object.ExtensionRevert && x.batches[r.Original.Batch].Batch != nil {
 				now := x.batches[r.Original.Batch]
 				r.Original.Batch, r.Original.MarkHeight = now.ID, now.Mark.Height

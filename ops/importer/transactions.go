@@ -121,6 +121,7 @@ func (e *Edits) Transactions(rows change.List, add change.Counters) (all [][]tab
 		if err != nil {
 			return nil, nil, err
 		}
+		spec.IsSaved = true
 		partner, hasPartner := partners[string(c.Tuple)]
 		if i, ok := at[partner]; ok {
 			all[i] = append(all[i], spec)

@@ -9,7 +9,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/conflictsv1"
 	"aergo/internal/hint"
-	"aergo/merge/hold"
+	"aergo/merge/lineage"
 	"aergo/ops/edit"
 	"aergo/repo/editions"
 	"aergo/repo/object"
@@ -50,7 +50,7 @@ func (q *queue) checkSameRows(ctx context.Context, head branch.Block, a *branch.
 		earlier, err := l.Batch(ctx, tx.Batch)
 		return err == nil && earlier.Author.Key == a.Batch.Author.Key
 	}
-	isReplaced, err := hold.FindReplaced(ctx, l, seen, head, rows, isOwn)
+	isReplaced, err := lineage.FindReplaced(ctx, l, seen, head, rows, isOwn)
 	if err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func (q *queue) checkSameRows(ctx context.Context, head branch.Block, a *branch.
 	if found == nil {
 		return nil
 	}
-	return hint.With(fmt.Errorf("%w: %s; %w", edit.ErrConflict, conflictsv1.DescribeRows(found), hold.ErrOtherRow), HintOtherRow)
+	return hint.With(fmt.Errorf("%w: %s; %w", edit.ErrConflict, conflictsv1.DescribeRows(found), lineage.ErrOtherRow), HintOtherRow)
 }
 
 // listEditedFields returns the fields that a batch changes in rows which its author saw, by state key.
@@ -74,7 +74,7 @@ func listEditedFields(l *branch.Ledger, a *branch.AcceptedBatch) map[string][]st
 		for i := range chunk.Transactions {
 			l.Runtime.Operations(&chunk.Transactions[i], names, func(ops []operation.Op) {
 				for j := range ops {
-					if op := &ops[j]; hold.EditsSeenRow(op) {
+					if op := &ops[j]; lineage.EditsSeenRow(op) {
 						fields[string(op.Key)] = append(fields[string(op.Key)], op.Names()...)
 					}
 				}

@@ -9,10 +9,9 @@ import (
 	"aergo/branch/conflictsv1"
 	"aergo/internal/hint"
 	"aergo/merge"
-	"aergo/merge/hold"
+	"aergo/merge/lineage"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
-	"aergo/repo/object"
 )
 
 // checkUnseenWork refuses a cherry-pick whose schemas clash with work that its author had not seen.
@@ -27,49 +26,39 @@ func (v *Review) checkUnseenWork(ctx context.Context) error {
 // checkPickedRows refuses a cherry-pick that edits another row than its author saw, or that would change a
 // number differently than a merge.
 func (v *Review) checkPickedRows(ctx context.Context) error {
-	const again = "make them again if they are still needed"
-	for _, fault := range []struct {
-		find   pickSearch
-		cause  error
-		advice string
-	}{
-		{hold.Move.FindMisdirected, hold.ErrOtherRow, "make them on the right rows with aergo put"},
-		{hold.Move.FindCoincidences, errors.New("a call has led to the same number"), again},
-		{hold.Move.FindRepeats, errors.New("this branch has made the same change before"), again},
-	} {
-		found, err := v.examinePick(ctx, fault.find)
-		if err != nil && !plumbing.IsLacking(err) {
-			return err
-		}
-		if len(found) > 0 {
-			return hint.With(fmt.Errorf("cherry-pick: %w: %s; %w", edit.ErrConflict, conflictsv1.DescribeRows(found), fault.cause),
-				"nothing was changed; aergo show COMMIT lists the changes: "+fault.advice)
-		}
+	pick, err := v.readPick(ctx)
+	if err != nil {
+		return plumbing.IgnoreLacking(err)
 	}
-	return nil
+	fault, err := merge.FindPickFault(ctx, v.Ledger, pick)
+	if err != nil {
+		return plumbing.IgnoreLacking(err)
+	}
+	if fault == nil {
+		return nil
+	}
+	advice := "make them again if they are still needed"
+	if errors.Is(fault.Cause, lineage.ErrOtherRow) {
+		advice = "make them on the right rows with aergo put"
+	}
+	return hint.With(fmt.Errorf("cherry-pick: %w: %s; %w", edit.ErrConflict, conflictsv1.DescribeRows(fault.Exclusions), fault.Cause),
+		"nothing was changed; aergo show COMMIT lists the changes: "+advice)
 }
 
-// pickSearch finds the transactions of a cherry-pick that have some fault.
-type pickSearch func(hold.Move, context.Context, *branch.Ledger) ([]object.Exclusion, error)
-
-func (v *Review) examinePick(ctx context.Context, find pickSearch) (_ []object.Exclusion, err error) {
+func (v *Review) readPick(ctx context.Context) (_ lineage.Pick, err error) {
 	l := v.Ledger
-	move := hold.Move{Head: v.Before, Before: l.State(v.Before), After: l.State(v.After)}
+	pick := lineage.Pick{Seen: v.Before, Head: v.Before, Before: l.State(v.Before), After: l.State(v.After)}
 	for _, e := range v.Made.Entries {
 		batch, err := l.Batch(ctx, e.Batch)
 		if err != nil {
-			return nil, err
+			return pick, err
 		}
 		for _, run := range e.Runs {
-			move.Spans = append(move.Spans, branch.Span{Batch: batch, First: run.First, Count: run.Count})
+			pick.Spans = append(pick.Spans, branch.Span{Batch: batch, First: run.First, Count: run.Count})
 		}
 	}
-	if move.Spans == nil {
-		return nil, nil
+	if pick.Spans != nil {
+		pick.Seen, err = l.Block(ctx, pick.Spans[0].Batch.Mark.Block)
 	}
-	move.Seen, err = l.Block(ctx, move.Spans[0].Batch.Mark.Block)
-	if err != nil {
-		return nil, err
-	}
-	return find(move, ctx, l)
+	return pick, err
 }

@@ -266,6 +266,14 @@ func IsLacking(err error) bool {
 	return errors.Is(err, ErrBeyond) || errors.Is(err, ErrLeftOut) || errors.Is(err, ErrOtherTable)
 }
 
+// IgnoreLacking returns nil if IsLacking is true for err, and otherwise err.
+func IgnoreLacking(err error) error {
+	if IsLacking(err) {
+		return nil
+	}
+	return err
+}
+
 // prunedError is ErrBeyond with a message for a pruned repository.
 type prunedError struct{}
 

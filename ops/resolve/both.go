@@ -214,7 +214,7 @@ func (s *rowResolver) separate(ctx context.Context, m *rowMover, row string, riv
 		return err
 	}
 
-	p, err := s.writeSpecs(ctx, m.specs)
+	p, err := s.writeSpecs(ctx, m.specs, m.marks)
 	if err != nil {
 		return hint.With(err, "if the new key is the cause, choose another: aergo resolve TABLE KEY --both --new-key KEY")
 	}

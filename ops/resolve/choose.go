@@ -138,12 +138,13 @@ func (d *decisionBuilder) writeChoices(ctx context.Context, choices []choice) (*
 	if err != nil {
 		return nil, err
 	}
-	return d.writeSpecs(ctx, specs)
+	return d.writeSpecs(ctx, specs, nil)
 }
 
 // writeSpecs returns a pending batch with one transaction for each operation in specs. The operations must
 // name fields as they are stored, not as users see them.
-func (d *decisionBuilder) writeSpecs(ctx context.Context, specs []table.Spec) (*branch.PendingBatch, error) {
+// marks has extensions for some of the transactions, by index.
+func (d *decisionBuilder) writeSpecs(ctx context.Context, specs []table.Spec, marks map[int][]object.Extension) (*branch.PendingBatch, error) {
 	l, p, overlay := d.ledger, branch.NewPendingBatch(d.head), d.view(ctx)
 	if err := omitDroppedFields(query.NewSchemas(ctx, overlay), specs); err != nil {
 		return nil, err
@@ -159,7 +160,7 @@ func (d *decisionBuilder) writeSpecs(ctx context.Context, specs []table.Spec) (*
 		if author == nil {
 			author = table.NewAuthor(p.Open).Follow(l.Edition)
 		}
-		var tx object.Transaction
+		tx := object.Transaction{Extensions: marks[i]}
 		if tx.Payload, err = author.AppendUntried(nil, overlay, edit.DeclareForcedRows(overlay, specs[i:i+1])); err != nil {
 			return nil, edit.WrapRefusal(err)
 		}

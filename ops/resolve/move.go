@@ -20,6 +20,7 @@ import (
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -43,12 +44,16 @@ type rowMover struct {
 	rules map[string]*rule.Set // by table; only tables that have rules
 
 	specs []table.Spec
+	marks map[int][]object.Extension // by index in specs
 	moves []RowMove
 	done  map[string]bool // rows that specs create, move or decide
 }
 
 func (d *decisionBuilder) newRowMover(ctx context.Context) (*rowMover, error) {
-	m := &rowMover{decisionBuilder: d, tree: d.ledger.State(d.head), rules: map[string]*rule.Set{}, done: map[string]bool{}}
+	m := &rowMover{
+		decisionBuilder: d, tree: d.ledger.State(d.head), rules: map[string]*rule.Set{},
+		marks: map[int][]object.Extension{}, done: map[string]bool{},
+	}
 	prefix := []byte{byte(rowkey.KindSchema)}
 	return m, m.tree.Range(ctx, prefix, rowkey.PrefixEnd(prefix), func(k, row []byte) error {
 		_, name, _, err := rowkey.Split(k)
@@ -146,6 +151,9 @@ func (m *rowMover) copyRow(ctx context.Context, change keyChange, fields []byte)
 	}
 	if _, fields, err = m.redirect(change.row, fields, references, change); err != nil {
 		return 0, err
+	}
+	if change.rivals != nil { // so that an edit under the old key can follow the row
+		m.marks[len(m.specs)] = []object.Extension{object.MovedExtension(change.mover.Batch, change.mover.Index)}
 	}
 	m.specs = append(m.specs, table.Spec{Code: table.Insert, Table: name, Key: change.to, Fields: table.FieldList(fields)})
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"aergo/branch"
-	"aergo/merge/hold"
+	"aergo/merge/lineage"
 	"aergo/repo/object"
 	"aergo/table"
 	"aergo/table/execution"
@@ -73,7 +73,7 @@ func findReplacedRows(
 	if err != nil {
 		return nil, err
 	}
-	return hold.FindReplaced(ctx, l, parent, b, rows, func(branch.TxID) bool { return false })
+	return lineage.FindReplaced(ctx, l, parent, b, rows, func(branch.TxID) bool { return false })
 }
 
 // findRows returns the rows of those operations of the chosen transactions that match.

@@ -8,14 +8,15 @@ import (
 	"aergo/branch"
 	"aergo/branch/runset"
 	"aergo/merge/hold"
+	"aergo/merge/lineage"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/table"
 	"aergo/table/execution"
 	"aergo/table/value"
-)
 
-import rowkey "aergo/repo/state/key"
+	rowkey "aergo/repo/state/key"
+)
 
 // A merge divides the change of a row among its transactions, and the last writer of a cell makes up the
 // difference. So a transfer's share may include a part of an earlier transfer, or the undoing of its rival.
@@ -91,7 +92,7 @@ func findForeignRows(
 			}
 		}
 	}
-	replaced, err := hold.FindReplaced(ctx, l, parent, b, rows, func(branch.TxID) bool { return false })
+	replaced, err := lineage.FindReplaced(ctx, l, parent, b, rows, func(branch.TxID) bool { return false })
 	for row, is := range replaced {
 		found[row] = found[row] || is
 	}

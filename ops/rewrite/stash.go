@@ -12,7 +12,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/journal"
 	"aergo/internal/problem"
-	"aergo/merge/hold"
+	"aergo/merge/lineage"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
@@ -135,7 +135,7 @@ func (v Service) PopStash(ctx context.Context, n uint64) (Stash, error) {
 		err = setPending(ctx, c, on, p, on.Head)
 		if err == nil {
 			err = checkPopped(ctx, c, on, stashed)
-			if !errors.Is(err, hold.ErrOtherRow) {
+			if !errors.Is(err, lineage.ErrOtherRow) {
 				return nil, err
 			}
 			c.Pools = nil

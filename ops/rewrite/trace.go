@@ -8,7 +8,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/runset"
 	"aergo/internal/hint"
-	"aergo/merge/hold"
+	"aergo/merge/lineage"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/table/execution"
@@ -172,7 +172,7 @@ func (u *reverter) isReplaced(t *branch.TxTrace, row []byte) (bool, error) {
 		return false, err
 	}
 	isOwn := func(tx branch.TxID) bool { return u.rowsByBatch[tx.Batch] != nil }
-	found, err := hold.FindReplaced(u.ctx, u.ledger, seen, u.tip, u.rowsByBatch[t.Batch.ID], isOwn)
+	found, err := lineage.FindReplaced(u.ctx, u.ledger, seen, u.tip, u.rowsByBatch[t.Batch.ID], isOwn)
 	u.replaced[t.Batch.ID] = found
 	return found[string(row)], err
 }

@@ -18,20 +18,13 @@ func (t *Transaction) RevertsCall() bool {
 
 // CallRevertExtension returns the extension that marks a transaction as the revert of a call.
 func CallRevertExtension(batch Hash, index uint64) Extension {
-	return Extension{ID: ExtensionCallRevert, Data: AppendUint(AppendHash(AppendArray(nil, 2), batch), index)}
+	return Extension{ID: ExtensionCallRevert, Data: appendTxID(batch, index)}
 }
 
 // RevertedCall returns the transaction that the ExtensionCallRevert of t names. ok is false if t has no such
 // extension, or a malformed one.
 func (t *Transaction) RevertedCall() (batch Hash, index uint64, ok bool) {
-	data, found := FindExtension(t.Extensions, ExtensionCallRevert)
-	if !found || t.Kind != TransactionOperations {
-		return Hash{}, 0, false
-	}
-	r := NewReader(data)
-	r.ArrayOf(2)
-	batch, index = r.Hash(), r.UintMax(MaxBatchItems)
-	return batch, index, r.End() == nil
+	return t.readTxID(ExtensionCallRevert)
 }
 
 // Revert identifies the transaction that a revert undoes. A revert of a revert names the same original as the

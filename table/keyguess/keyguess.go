@@ -80,12 +80,22 @@ func (c Columns) FindShifts(edits []Edit) (shifts []Shift) {
 		switch isUpdate := e.Old != nil && e.New != nil; {
 		case moved[i], moved != nil && isUpdate && countEqual(c.names, e.Old, e.New) == 0:
 			renumbered = append(renumbered, e.Key)
-		case isUpdate && !isWord(e.Tuple) && c.isTypedOver(e):
+		case c.isTypedOver(e):
 			shifts = append(shifts, Shift{e.Key})
 		}
 	}
 	if renumbered != nil {
 		shifts = append(shifts, renumbered)
+	}
+	return shifts
+}
+
+// FindTypedOver is like FindShifts for a key that somebody has stated, under which no row moves.
+func (c Columns) FindTypedOver(edits []Edit) (shifts []Shift) {
+	for _, e := range edits {
+		if c.isTypedOver(e) {
+			shifts = append(shifts, Shift{e.Key})
+		}
 	}
 	return shifts
 }
@@ -158,11 +168,16 @@ func (c Columns) findDestination(e Edit, edits []Edit, arrivals map[string][]int
 	return to, gain
 }
 
-// isTypedOver reports whether an edit replaces most values of a row, and leaves nothing of its names.
+// isTypedOver reports whether an edit leaves nothing of a row's names, and replaces most of its values or all
+// that tell it from other rows.
 func (c Columns) isTypedOver(e Edit) bool {
+	if e.Old == nil || e.New == nil || c.names == nil || isWord(e.Tuple) {
+		return false
+	}
 	fields := listFields(e.Old)
-	kept := countEqual(fields, e.Old, e.New)
-	return c.names != nil && len(fields) > 1 && 2*kept < len(fields) && !slices.ContainsFunc(c.names, func(field string) bool {
+	isMostlyNew := len(fields) > 1 && 2*countEqual(fields, e.Old, e.New) < len(fields)
+	hasNewTraits := len(c.names)+len(c.others) > 1 && countEqual(c.others, e.Old, e.New) == 0
+	return (isMostlyNew || hasNewTraits) && !slices.ContainsFunc(c.names, func(field string) bool {
 		was, is := foldText(e.Old, field), foldText(e.New, field)
 		return bytes.Contains(was, is) || bytes.Contains(is, was)
 	})

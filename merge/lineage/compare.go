@@ -1,0 +1,114 @@
+package lineage
+
+import (
+	"bytes"
+	"slices"
+
+	"aergo/merge/cellwise"
+	"aergo/table/cellmerge"
+	"aergo/table/operation"
+	"aergo/table/value"
+)
+
+// EditsOfOldRow returns the steps that edit a row which the line has not created itself. Deleting the row
+// afterwards makes no difference: a merge would take its last values to the key's next row.
+func (l Line) EditsOfOldRow() (edits Line) {
+	isOwn := map[Row]bool{}
+	for _, s := range l {
+		if s.Event == Creates {
+			isOwn[s.Row] = true
+		} else if s.Event == Edits && !isOwn[s.Row] {
+			edits = append(edits, s)
+		}
+	}
+	return edits
+}
+
+// FindReplacements returns the transactions with which a line puts another row in the place of the one that
+// seen, a step of the other side, meant. Where that takes a deletion, it returns the deletion. It returns nil
+// if the row stays, stays deleted, or is back at the end.
+func (t *Tracer) FindReplacements(l Line, seen Step) (found []*cellwise.Change) {
+	standing, isThere := l.Standing()
+	for _, s := range l {
+		isUndone := isThere && standing == Row{} && t.follows(l[len(l)-1].Operation, s.Operation)
+		switch {
+		case isUndone || s.ByMerge:
+			continue
+		case s.Event == Chooses && t.FindMove(s, seen) != nil:
+			found = append(found, s.Change)
+		case s.Event != Creates || writesAll(s.Op, t.before(seen.Operation).Fields):
+			continue
+		case s.previous >= 0 && l[s.previous].isGone && !l[s.previous].ByMerge:
+			found = append(found, l[s.previous].Change)
+		case t.knewRow(s, seen):
+			found = append(found, s.Change)
+		}
+	}
+	return found
+}
+
+// knewRow reports whether the author of a creation had the row that seen meant, and so has replaced it. The
+// two rows are rivals otherwise. Both sides may have its deletion, although the author of seen had not, or had
+// kept the row against it.
+func (t *Tracer) knewRow(creation, seen Step) bool {
+	key, here, there := creation.key(), t.past.Before(creation.Tx), t.past.Before(seen.Tx)
+	deletes := func(op *cellmerge.CellOp) bool { return op.Field == cellmerge.Existence && op.Value == nil }
+	creates := func(op *cellmerge.CellOp) bool { return op.Makes }
+	return t.before(creation.Operation).Fields != nil || slices.ContainsFunc(t.past.Only(here, there, key), deletes) ||
+		t.before(seen.Operation).Fields != nil && !slices.ContainsFunc(t.past.Only(there, here, key), creates)
+}
+
+// BeginDifferentRows reports whether each of two lines puts a row under the key, and the last ones disagree in
+// a cell.
+func BeginDifferentRows(a, b Line) bool {
+	last := func(l Line) *operation.Op {
+		for _, s := range slices.Backward(l) {
+			if !s.ByMerge && s.Event != Edits && s.Event != Chooses && !s.isGone {
+				return s.Op
+			}
+		}
+		return nil
+	}
+	x, y := last(a), last(b)
+	return x != nil && y != nil && slices.ContainsFunc(x.Fields, func(f operation.Arg) bool {
+		other := y.ValueOf(f.Name)
+		return other != nil && !value.Equal(f.Value, other)
+	})
+}
+
+// A Side is a block, with the work on a key that another block lacks.
+type Side struct {
+	Head cellmerge.Block
+	Work Work
+}
+
+// ShowSameRow reports whether two blocks, which both have a row under a key, have the same one there. Two rows
+// that began with equal values count as one.
+func (t *Tracer) ShowSameRow(key string, a, b Side) bool {
+	here, there := t.past.Row(a.Head, key), t.past.Row(b.Head, key)
+	if here.HasRivals() && there.HasRivals() {
+		return here.Open[cellmerge.Existence][0].By == there.Open[cellmerge.Existence][0].By
+	}
+	x, y := t.findFirstValues(a), t.findFirstValues(b)
+	switch {
+	case x == nil && y == nil:
+		return true
+	case x == nil:
+		x = here.Fields
+	case y == nil:
+		y = there.Fields
+	}
+	return bytes.Equal(x, y)
+}
+
+// findFirstValues returns a side's row as the commit left it that has put it under its key. It returns nil if
+// the side has the row that stood there before.
+func (t *Tracer) findFirstValues(side Side) []byte {
+	line := t.Trace(side.Work, side.Head)
+	standing, _ := line.Standing()
+	if standing == (Row{}) {
+		return nil
+	}
+	first := line[slices.IndexFunc(line, func(s Step) bool { return s.Row == standing })]
+	return t.after(first.Operation).Fields
+}

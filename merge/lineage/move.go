@@ -1,0 +1,69 @@
+package lineage
+
+import (
+	"bytes"
+	"slices"
+
+	"aergo/merge/cellwise"
+	"aergo/table/cellmerge"
+	"aergo/table/operation"
+)
+
+// isCorrection reports whether c gives a row of a saved file another key. Adding a file joins a deleted and a
+// new row in one transaction for no other reason, unless rows refer to the key.
+func isCorrection(c *cellwise.Change) bool {
+	if len(c.Ops) != 2 || !c.Body.IsSaved() || c.Ops[0].Table != c.Ops[1].Table {
+		return false
+	}
+	a, b := &c.Ops[0], &c.Ops[1]
+	return a.Code == operation.Del && b.MakesRow() || a.MakesRow() && b.Code == operation.Del
+}
+
+// FindMove concerns a step that has chosen between the rivals under a key. If it has kept them all, and given
+// the one that seen meant another key, FindMove returns the operation that creates it there. Otherwise it
+// returns nil.
+func (t *Tracer) FindMove(choice, seen Step) *Operation {
+	rivals := t.before(choice.Operation).Open[cellmerge.Existence]
+	if choice.Event != Chooses || !rivals.HasRivals() {
+		return nil
+	}
+	var found *Operation
+	for _, c := range t.sides.ReadOnlyIn(choice.Position.Block, t.past.Before(choice.Tx), nil) {
+		batch, index, isMove := c.Body.MovedRow()
+		creator := cellmerge.Tx{Batch: batch, Index: index}
+		isRival := slices.ContainsFunc(rivals, func(a cellmerge.Alternative) bool { return a.By == creator })
+		if !isMove || !isRival || len(c.Ops) != 1 || c.Ops[0].Table != choice.Op.Table || !t.meant(seen, creator) {
+			continue
+		}
+		if c.Index > choice.Index && (found == nil || c.Index < found.Index) { // one transaction may have created several rows
+			found = &Operation{c, &c.Ops[0]}
+		}
+	}
+	return found
+}
+
+// meant reports whether a step meant the row that a transaction has created under its key.
+func (t *Tracer) meant(s Step, creator cellmerge.Tx) bool {
+	if s.Row != (Row{}) {
+		return s.Row == Row(creator)
+	}
+	if row := t.before(s.Operation); row.HasRivals() {
+		return row.Open[cellmerge.Existence][0].By == creator
+	}
+	return t.past.Has(t.past.Before(s.Tx), creator)
+}
+
+// correction holds the state keys between which a transaction moves a row.
+type correction struct {
+	index    uint64
+	from, to []byte
+}
+
+// readCorrection needs a transaction for which isCorrection is true.
+func readCorrection(c *cellwise.Change) correction {
+	from, to := bytes.Clone(c.Ops[0].Key), bytes.Clone(c.Ops[1].Key)
+	if c.Ops[1].Code == operation.Del {
+		from, to = to, from
+	}
+	return correction{c.Index, from, to}
+}

@@ -1,0 +1,142 @@
+package lineage
+
+import (
+	"bytes"
+	"slices"
+
+	"aergo/repo/state"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/cellmerge"
+	"aergo/table/hiddenkey"
+	"aergo/table/keyguess"
+	"aergo/table/rowcodec"
+	"aergo/table/value"
+)
+
+// Ordinary edits can give a key to another row; see package keyguess. Under a guessed key any commit may do
+// that. A stated key is an identity, except in a saved file, which shows only how a row has ended: one that
+// was typed over looks like an edit, and is a new row.
+
+// Key describes how a table's rows are told apart.
+type Key struct {
+	keyguess.Columns
+	Name      string // of its first column
+	IsGuessed bool
+}
+
+// A Shift is a set of keys that one commit has given to other rows.
+type Shift struct {
+	*Key
+	Keys  keyguess.Shift
+	Block cellmerge.Block
+}
+
+// IsTypedOver reports whether the shift replaces a single row, and moves none.
+func (s *Shift) IsTypedOver() bool { return len(s.Keys) == 1 }
+
+// IsGuessed reports whether a table has a key that nobody has stated at a block.
+func (t *Tracer) IsGuessed(at cellmerge.Block, tableID string) bool {
+	return isGuessed(t.readSchema(at, tableID))
+}
+
+func isGuessed(schema []byte) bool {
+	note, ok := rowcodec.Lookup(schema, table.NoteField(keyguess.Note))
+	if !ok {
+		return false
+	}
+	field, _ := value.AsText(note)
+	return slices.Equal(table.ReadStoredSchema(schema).Key(), []string{string(field)})
+}
+
+func (t *Tracer) readSchema(at cellmerge.Block, tableID string) []byte {
+	k, err := key.Schema(tableID)
+	if t.sides.Fail(err) {
+		return nil
+	}
+	return t.past.Row(at, string(k)).Fields
+}
+
+// FindKey returns the key of a table at a block. It returns nil if no file could show that key.
+func (t *Tracer) FindKey(at cellmerge.Block, tableID string) *Key {
+	id := tableAt{at, tableID}
+	if k, ok := t.keys[id]; ok {
+		return k
+	}
+	t.keys[id] = nil
+	row := t.readSchema(at, tableID)
+	schema := table.ReadStoredSchema(row)
+	fields := schema.Key()
+	if len(fields) == 0 || hiddenkey.Is(fields) {
+		return nil
+	}
+
+	var sample [][]byte
+	rows := spanOf(tableID)
+	for row, err := range t.sides.State(at).Rows(t.ctx, rows.From, rows.To) {
+		if t.sides.Fail(err) || len(sample) == keyguess.SampleRows {
+			break
+		}
+		sample = append(sample, bytes.Clone(row.Value))
+	}
+	column, _ := schema.Column(fields[0])
+	t.keys[id] = &Key{keyguess.Survey(sample), column.Name, isGuessed(row)}
+	return t.keys[id]
+}
+
+func spanOf(tableID string) state.Span {
+	prefix := key.TablePrefix(tableID)
+	return state.Span{From: prefix, To: key.PrefixEnd(prefix)}
+}
+
+// FindShift returns the shift that an operation is part of, or nil.
+func (t *Tracer) FindShift(o Operation) *Shift {
+	at := tableAt{o.Position.Block, o.Op.Table}
+	if o.ByMerge || !o.Body.IsSaved() && !t.IsGuessed(t.sides.Target(), at.table) {
+		return nil
+	}
+	if t.shifts[at] == nil {
+		before := t.past.Before(o.Tx)
+		t.shifts[at] = t.FindShifts(t.FindKey(before, at.table), at.table, t.sides.State(before), t.sides.State(at.block))
+		for _, s := range t.shifts[at] {
+			s.Block = at.block
+		}
+	}
+	if s := t.shifts[at][o.key()]; s != nil && (s.IsGuessed || o.Body.IsSaved()) {
+		return s
+	}
+	return nil
+}
+
+// KnownShift is like FindShift, but reads nothing: it knows only the commits that FindShift was asked about.
+func (t *Tracer) KnownShift(o Operation) *Shift {
+	return t.shifts[tableAt{o.Position.Block, o.Op.Table}][o.key()]
+}
+
+// FindShifts returns, by state key, the shifts of a table between two states. k may be nil.
+func (t *Tracer) FindShifts(k *Key, tableID string, before, after state.Tree) map[string]*Shift {
+	byKey := map[string]*Shift{}
+	if k == nil {
+		return byKey
+	}
+	var edits []keyguess.Edit
+	t.sides.Fail(state.DiffWithin(t.ctx, before, after, spanOf(tableID), func(at, was, is []byte) error {
+		if !k.AreAlike(was, is) {
+			tuple := bytes.Clone(at[len(key.TablePrefix(tableID)):])
+			edits = append(edits, keyguess.Edit{Key: string(at), Tuple: tuple, Old: bytes.Clone(was), New: bytes.Clone(is)})
+		}
+		return nil
+	}))
+
+	find := k.FindTypedOver
+	if k.IsGuessed {
+		find = k.Columns.FindShifts
+	}
+	for _, keys := range find(edits) {
+		found := &Shift{Key: k, Keys: keys}
+		for _, at := range keys {
+			byKey[at] = found
+		}
+	}
+	return byKey
+}
