@@ -134,6 +134,7 @@ func matchColumns(sheets [3]*sheet) *plan {
 	var pairs [3]*pairing
 	for s := ours; s <= theirs; s++ {
 		pairs[s] = pairByName(p.items[base], p.items[s])
+		followExchangedNames(pairs[s], sheets[base], sheets[s])
 		gone, added := pairs[s].rest()
 		if len(gone) == 0 || len(added) == 0 {
 			continue
@@ -154,6 +155,29 @@ func matchColumns(sheets [3]*sheet) *plan {
 	}
 	p.fill(pairs, pairByName)
 	return p
+}
+
+// followExchangedNames pairs columns by their places, if a side has exchanged their names and left the values
+// where they were. The other side's values then stay in place too, under the corrected names.
+func followExchangedNames(p *pairing, before, after *sheet) {
+	var moved []int
+	for i, j := range p.to {
+		if j >= 0 && j != i {
+			moved = append(moved, i)
+		}
+	}
+	if moved == nil || slices.ContainsFunc(moved, func(i int) bool { return !slices.Contains(moved, p.to[i]) }) {
+		return
+	}
+	old, now := before.values(), after.values()
+	for _, i := range moved {
+		if inPlace := overlap(old[i], now[i]); inPlace < 0.5 || inPlace <= overlap(old[i], now[p.to[i]]) {
+			return
+		}
+	}
+	for _, i := range moved {
+		p.to[i], p.from[i] = i, i
+	}
 }
 
 // values counts the values of each column in the first rows.
@@ -184,9 +208,13 @@ func overlap(a, b map[string]int) float64 {
 	return float64(common) / float64(all)
 }
 
-// editsDropped reports whether a side has changed a row in a column that the other side has removed.
+// editsDropped reports whether a side has written a value in a column that the other side has removed.
 func editsDropped(v trio) bool {
-	if v[base] == nil || v[base].dropped == "" {
+	if v[base] == nil { // a new row, unless the side that lacks the column has it too
+		isFilled := func(cell string) bool { return len(cell) > len("=") }
+		return (v[ours] == nil || v[theirs] == nil) && slices.ContainsFunc(strings.Split(cmp.Or(v[ours], v[theirs]).dropped, "\x00"), isFilled)
+	}
+	if v[base].dropped == "" {
 		return false
 	}
 	old := strings.Split(v[base].dropped, "\x00")

@@ -62,7 +62,7 @@ func (m *merger) mergeSlot(p *plan, x *slot, place string) *node {
 	}
 	place += p.label(x)
 	if editsDropped(v) {
-		m.failure = fmt.Errorf("%w: %s is edited in a column that the other side has removed", ErrUnsure, strings.TrimPrefix(place, "/"))
+		m.failure = fmt.Errorf("%w: %s has a new value in a column that the other side has removed", ErrUnsure, strings.TrimPrefix(place, "/"))
 	}
 	kept := cmp.Or(v[ours], v[theirs])
 	switch {

@@ -44,6 +44,14 @@ const (
 // examples are a title, options, base, ours, theirs and the result.
 func examples() [][6]string {
 	return [][6]string{
+		{"new value in a removed column", "csv", "id,name,town|1,Ann Lind,Ulm|", "id,first,last,town|1,Ann,Lind,Ulm|",
+			"id,name,town|1,Ann Lind,Ulm|2,Di Roth,Nice|", unsure},
+		{"exchanged headings", "csv", "id,first,last|1,Lind,Ann|2,Berg,Bob|", "id,last,first|1,Lind,Ann|2,Berg,Bob|",
+			"id,first,last|0,Roth,Di|1,Lind,Ann|2,Berg,Rob|", "id,last,first|0,Roth,Di|1,Lind,Ann|2,Berg,Rob|"},
+		{"exchanged columns", "csv", "id,first,last|1,Ann,Lind|2,Bob,Berg|", "id,last,first|1,Lind,Ann|2,Berg,Bob|",
+			"id,first,last|0,Di,Roth|1,Ann,Lind|2,Bob,Berg|", "id,last,first|0,Roth,Di|1,Lind,Ann|2,Berg,Bob|"},
+		{"an item split in two ways", "yaml", "- a|- red inkblue pens|- z|", "- a|- red ink|- blue pens|- z|", "- a|- red ink|- blue pen|- z|",
+			conflict},
 		{"renumbered", "csv", fees, noAnn, bobPaid, "No,name,town,paid|1,Bob,Rome,yes|2,Cy,Oslo,no|"},
 		{"stated number", "csv key=no", fees, noAnn, bobPaid, "No,name,town,paid|1,Bob,Rome,no|2,Cy,Oslo,yes|"},
 		{"renumbered and edited", "csv", fees, "No,name,town,paid|1,Bob,Pisa,no|2,Cy,Bern,no|", bobPaid, conflict},
@@ -69,7 +77,7 @@ func examples() [][6]string {
 		{"zeros of a price", "csv", "id,price|a,4.50|", "id,price|a,4.5|", "id,price|a,4.80|", "id,price|a,4.80|"},
 		{"zeros of a version", "csv", "id,v|a,1.1|", "id,v|a,1.10|", "id,v|a,1.2|", conflict},
 		{"two columns", "csv", "id|a|", "id,p|a,1|", "id,n|a,2|", "id,p,n|a,1,2|"},
-		{"removed column", "csv", stock, "id,n|a,10|b,5|", stock + "c,7,8|", "id,n|a,10|b,5|c,8|"},
+		{"removed column", "csv", stock, "id,n|a,10|b,5|", stock + "c,,8|", "id,n|a,10|b,5|c,8|"},
 		{"removed and edited", "csv", stock, "id,n|a,10|b,5|", "id,p,n|a,2,10|b,2,5|", unsure},
 		{"renamed twice", "csv", stock, "id,q,n|a,1,10|b,2,5|", "id,r,n|a,1,10|b,2,5|", unsure},
 		{"no header", "csv", "a,x,1|b,x,2|", "z,x,1|a,x,1|b,x,2|", "a,x,5|b,x,2|", "z,x,1|a,x,5|b,x,2|"},

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // plan says which items of three versions of a list or mapping belong together.
@@ -169,9 +170,18 @@ func (p *plan) disputeReplacements() {
 			isAlike := func(old *node) bool { return old.sum == n.sum || n.kind != scalar && sharesHalf(old, n) }
 			mayBeEdit := p.rows != nil && !p.rows.isStated && (len(n.items) <= 2 || count[other(s)] > 0) ||
 				slices.ContainsFunc(gone[:min(len(gone), maxRivals)], isAlike)
-			if goneSums[n.sum] || len(gone) > count[base] && mayBeEdit {
+			isPiece := n.kind == scalar && count[other(s)] > 0 && slices.ContainsFunc(gone[:min(len(gone), maxRivals)], n.isPieceOf)
+			if goneSums[n.sum] || len(gone) > count[base] && mayBeEdit || isPiece {
 				x.dispute = "it replaces something that the other side has replaced or deleted"
 			}
 		}
 	}
+}
+
+// isPieceOf reports whether most words of a scalar occur in another one. Two sides may have split that
+// differently.
+func (n *node) isPieceOf(old *node) bool {
+	words := strings.Fields(n.value)
+	found := slices.DeleteFunc(slices.Clone(words), func(word string) bool { return !strings.Contains(old.value, word) })
+	return 2*len(found) >= len(words) && len(words) > 1
 }
