@@ -24,6 +24,9 @@ type Options struct {
 	// Lenient takes a file as people keep it, since the file itself is versioned too. Rows of CSV may be
 	// short or long, a totals row is a row, and of several lists in a document the likeliest is the table.
 	Lenient bool
+	// MovesText makes a document without keys move the text of its rows when it is reordered, and not only
+	// their values.
+	MovesText bool
 	// Key names the key columns in order. It may be empty only if Heads is set.
 	Key []string
 	// Heads reports whether a line is the table's header. It is used if Key is empty; the rows then have no

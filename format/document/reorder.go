@@ -22,6 +22,11 @@ func Reorder(syntax Syntax, text []byte, rows *format.Table, order []int, opt fo
 	if len(f.key) > 0 {
 		return f.reorder(sources)
 	}
+	if opt.MovesText {
+		if moved, err := f.reorder(sources); err == nil { // its values can move in any case
+			return moved, nil
+		}
+	}
 
 	// The stored template of a document identifies rows without keys by their position. So leave the rows in
 	// place, and move only their values.

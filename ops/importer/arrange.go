@@ -108,7 +108,9 @@ func (l *Layout) Arrange(ctx context.Context, f File, req ArrangeRequest) (Arran
 		}
 	}
 	if !slices.Equal(out.Order, order) {
-		out.Data, err = formats.Reorder(f.Format, f.Data, f.Rows, out.Order, f.Options)
+		opt := f.Options
+		opt.MovesText = req.KeepsSpelling
+		out.Data, err = formats.Reorder(f.Format, f.Data, f.Rows, out.Order, opt)
 	}
 	return out, err
 }
