@@ -78,8 +78,10 @@ func (m *orderBuilder) mergeCells(ctx context.Context, p *Plan) error {
 	if err := m.completeDrops(ctx, p); err != nil {
 		return err
 	}
-	if err := m.complete(ctx); err != nil {
-		return err
+	if m.Complete != nil {
+		if err := m.Complete(ctx, &Draft{m.sides, m}); err != nil {
+			return err
+		}
 	}
 	if err := m.checkRevertsKept(ctx, p.Source); err != nil {
 		return err
@@ -120,7 +122,7 @@ func (m *orderBuilder) reconcile(ctx context.Context, sides branch.Sides) (*bran
 		return nil, err
 	}
 
-	m.holds = found.Holds
+	m.holds, m.sides = found.Holds, found.Sides
 	m.draft.Extensions = append(m.draft.Extensions, found.Extensions()...)
 	return found.Reconciliation, nil
 }
@@ -151,7 +153,7 @@ func (m *orderBuilder) runReconciled(ctx context.Context, found *branch.Reconcil
 	} else if m.Mode != object.ModeExclude {
 		message = "Choose " + m.Mode.String() + " where both sides have changed a cell"
 	}
-	err := m.runEffects(ctx, found.Carried, message)
+	err := m.runEffects(ctx, OneByOne(found.Carried), message)
 	if m.Mode != object.ModeTheirs {
 		m.result.Forced = 0 // these choices keep the shown values
 	}

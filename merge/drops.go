@@ -49,7 +49,7 @@ func (m *orderBuilder) completeDrops(ctx context.Context, p *Plan) error {
 	if err != nil || len(deletions) == 0 {
 		return err
 	}
-	return m.runEffects(ctx, deletions, "Delete the rows of the tables that the chosen side has dropped")
+	return m.runEffects(ctx, OneByOne(deletions), "Delete the rows of the tables that the chosen side has dropped")
 }
 
 // checkTablesRestored fails if --ours or --theirs should restore a dropped table, but a rule has refused the

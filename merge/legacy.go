@@ -47,7 +47,7 @@ func (m *orderBuilder) mergeLegacy(ctx context.Context, p *Plan) error {
 	}
 	m.result.Again = retriedIn(spans)
 	if found != nil && len(found.Carried) > 0 {
-		if err := m.runEffects(ctx, found.Carried, "Take over what the source has come to"); err != nil {
+		if err := m.runEffects(ctx, OneByOne(found.Carried), "Take over what the source has come to"); err != nil {
 			return err
 		}
 	}

@@ -138,5 +138,5 @@ func (m *orderBuilder) keepReferences(ctx context.Context) error {
 		roweffect.AddField(&effects[i], mark.Field.Name, mark.Field.Enc)
 	}
 	defer func(n uint64) { m.result.Forced = n }(m.result.Forced) // users see no change
-	return m.runEffects(ctx, effects, "Keep the references to tables in force")
+	return m.runEffects(ctx, OneByOne(effects), "Keep the references to tables in force")
 }

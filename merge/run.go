@@ -10,10 +10,10 @@ import (
 	"aergo/branch"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
+	"aergo/merge/cellwise"
 	"aergo/merge/hold"
 	"aergo/repo/editions"
 	"aergo/repo/object"
-	"aergo/repo/state"
 	"aergo/repo/store"
 	"aergo/table/cellmerge"
 	"aergo/table/execution"
@@ -52,9 +52,8 @@ type Request struct {
 	// Join, if not nil, may resolve the open cells of a row, unless a side is chosen or the target is
 	// protected. It returns the values that Signer then writes.
 	Join func(ctx context.Context, row string, merged *cellmerge.RowResult) (map[string][]byte, error)
-	// Complete, if not nil, gets the merged state, and may have Signer change it by calling write. That
-	// returns the first change that was refused, if any.
-	Complete func(ctx context.Context, merged state.Tree, write func(effects []execution.Effect, message string) (*Exclusion, error)) error
+	// Complete, if not nil, gets the merged block before it is sealed, and may have Signer change it.
+	Complete func(context.Context, *Draft) error
 	// Policy chooses the transactions that a merge or replay holds.
 	Policy hold.Policy
 	// IsUnjudged lets an edition without holds give its result although that is wrong. Such a block is only
@@ -99,6 +98,7 @@ type orderBuilder struct {
 	draft  branch.Draft
 	result *Result // nil until the order's transactions have run
 
+	sides      *cellwise.Outcome // nil unless Policy has chosen the holds
 	holds      []object.Hold
 	settlement string // the message for the choices of a settler
 }
@@ -170,12 +170,12 @@ func (m *orderBuilder) run(ctx context.Context, found *branch.Reconciliation, sp
 	return nil
 }
 
-// runEffects signs and runs a batch with one transaction for each change to a row in effects; see
+// runEffects signs and runs a batch of transactions that have the given effects; see
 // branch.Reconciliation.Carried.
-func (m *orderBuilder) runEffects(ctx context.Context, effects []execution.Effect, message string) error {
+func (m *orderBuilder) runEffects(ctx context.Context, txs [][]execution.Effect, message string) error {
 	p := branch.NewPendingBatch(m.target)
-	for i := range effects {
-		if err := m.ledger.Runtime.ForceEffects(effects[i:i+1], p.Open); err != nil {
+	for _, effects := range txs {
+		if err := m.ledger.Runtime.ForceEffects(effects, p.Open); err != nil {
 			return err
 		}
 		if err := p.CloseChunk(m.writer, false); err != nil {

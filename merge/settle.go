@@ -5,9 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"aergo/branch/conflicts"
 	"aergo/table/cellmerge"
-	"aergo/table/execution"
 )
 
 // settler resolves the conflicts that need no person, by values that the merge's author signs.
@@ -46,37 +44,4 @@ func (s *settler) countAsApplied(res *Result) {
 	before := len(res.Excluded)
 	res.Excluded = slices.DeleteFunc(res.Excluded, func(x Exclusion) bool { return s.writers[cellmerge.Tx{Batch: x.Batch, Index: x.Index}] })
 	res.Applied += uint64(before - len(res.Excluded))
-}
-
-// complete calls Request.Complete. A conflict in a cell that it writes no longer counts.
-func (m *orderBuilder) complete(ctx context.Context) error {
-	if m.Complete == nil {
-		return nil
-	}
-	res := m.result
-	return m.Complete(ctx, m.draft.Run.State(), func(effects []execution.Effect, message string) (*Exclusion, error) {
-		count, forced := len(res.Excluded), res.Forced
-		if err := m.runEffects(ctx, effects, message); err != nil {
-			return nil, err
-		}
-		if len(res.Excluded) > count {
-			return &res.Excluded[count], nil
-		}
-		isWritten := map[[2]string]bool{}
-		for _, e := range effects {
-			isWritten[[2]string{string(e.Key)}] = e.Kind == execution.EffectDelete
-			for _, f := range e.Fields {
-				isWritten[[2]string{string(e.Key), f.Name}] = true
-			}
-		}
-		records, err := conflicts.Open(ctx, m.draft.Run.State())
-		if err != nil {
-			return nil, err
-		}
-		res.Excluded = slices.DeleteFunc(res.Excluded, func(x Exclusion) bool {
-			return isWritten[[2]string{string(x.Key), x.Field}] && !records.Status(cellmerge.Tx{Batch: x.Batch, Index: x.Index}).IsAbsent
-		})
-		res.Applied, res.Forced = res.Applied+uint64(count-len(res.Excluded)), forced
-		return nil, records.Err()
-	})
 }

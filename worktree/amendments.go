@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"aergo/format/form"
 	"aergo/format/formats"
+	"aergo/ops/filetext"
 	"aergo/ops/importer"
 	"aergo/repo"
 	"aergo/table"
@@ -16,28 +16,6 @@ import (
 
 // maxAmendments is the number of [form.Amendments] beyond which the whole form is stored again.
 const maxAmendments = 500
-
-// amendedMark separates the hash of a stored form from that of its amendments; see sharedForm.
-const amendedMark = "+"
-
-func withoutAmendments(shared string) string {
-	stored, _, _ := strings.Cut(shared, amendedMark)
-	return stored
-}
-
-// amendmentsDigest returns the suffix of sharedForm for a file's amendments.
-func (t *Tree) amendmentsDigest(name string) string {
-	var all []byte
-	for field, enc := range table.Fields(t.trackingRows[name]) {
-		if form.IsAmendment(string(field)) {
-			all = append(append(all, field...), enc...)
-		}
-	}
-	if all == nil {
-		return ""
-	}
-	return amendedMark + contentName(all)
-}
 
 // amendments returns the change of a text file's form as old and new amendments, or nil if it is more than
 // that.
@@ -52,7 +30,7 @@ func (e *edits) amendments() (before, after form.Amendments) {
 	if form.Compare(e.Copy.File, e.File.File, e.Copy.Names, old).Changed {
 		return nil, nil
 	}
-	return nil, form.InsertedColumns(e.File.File, columnsIn(e.File, e.Table.Schema))
+	return nil, form.InsertedColumns(e.File.File, filetext.ColumnsIn(e.File, e.Table.Schema))
 }
 
 // planTextForm is like planWholeForm, but stores only amendments if they describe the user's change.
@@ -78,7 +56,7 @@ func (t *Tree) planTextForm(ctx context.Context, p *plan, e *edits, req Request)
 		}
 	}
 	if isBehind || isStale {
-		next.Shared = withoutAmendments(p.state.Form.Shared) + amendedMark + outdatedForm
+		next.Shared = filetext.WithoutAmendments(p.state.Form.Shared) + filetext.AmendedMark + outdatedForm
 	}
 	return put, next, nil
 }
@@ -92,20 +70,4 @@ func (t *Tree) hasPendingTemplate(ctx context.Context, name string) (is bool) {
 		return nil
 	})
 	return is || err != nil
-}
-
-// withSharedComments returns a version of a file with the comments that amend its stored form.
-func (t *Tree) withSharedComments(ctx context.Context, name string, file importer.File) (importer.File, error) {
-	if t.amendmentsDigest(name) == "" || !formats.IsDocumentFormat(file.Format) {
-		return file, nil
-	}
-	f, err := t.formOf(ctx, name)
-	if err != nil {
-		return file, err
-	}
-	data, err := f.Amendments.WithComments(file.File)
-	if err != nil {
-		return file, err
-	}
-	return file.Reread(data)
 }

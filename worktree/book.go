@@ -16,6 +16,7 @@ import (
 	"aergo/format/formats"
 	"aergo/format/workbook"
 	"aergo/internal/hint"
+	"aergo/ops/filetext"
 	"aergo/ops/importer"
 	"aergo/table"
 )
@@ -356,9 +357,9 @@ func (t *Tree) makeBookForm(name string, e *edits, m workbook.Manifest, details 
 	if len(m.Changes) == 0 {
 		m.Changes = []string{"the workbook as one clone has it"}
 	}
-	schemas := []*table.Schema{columnsIn(e.latestFile(), e.Table.Schema)}
+	schemas := []*table.Schema{filetext.ColumnsIn(e.latestFile(), e.Table.Schema)}
 	for _, other := range e.book.others {
-		schemas = append(schemas, columnsIn(other.edits.latestFile(), other.edits.Table.Schema))
+		schemas = append(schemas, filetext.ColumnsIn(other.edits.latestFile(), other.edits.Table.Schema))
 		m.Tables = append(m.Tables, workbook.TableSheet{Table: other.state.Table})
 	}
 	book, err := e.latestBook(e.book.others).WithoutLinks(m.Outline, details)

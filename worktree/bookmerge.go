@@ -16,11 +16,9 @@ import (
 	"aergo/format/formats"
 	"aergo/format/workbook"
 	"aergo/internal/atomicfile"
+	"aergo/ops/filetext"
 	"aergo/repo"
 	"aergo/repo/state/key"
-	"aergo/table"
-	"aergo/table/saved"
-	"aergo/table/value"
 )
 
 // mergeState records the check of a merged workbook against the saved version of each side (see
@@ -102,7 +100,7 @@ func (s *savedWrite) checkMerge(ctx context.Context, out *WriteResult) error {
 	if err != nil {
 		return err
 	}
-	if len(s.versions) > 1 && !slices.ContainsFunc(s.versions, savedVersion.isEmpty) {
+	if len(s.versions) > 1 && !slices.ContainsFunc(s.versions, filetext.Version.IsEmpty) {
 		old, err := s.uneditedFile()
 		if old == nil {
 			return err
@@ -134,14 +132,14 @@ func (s *savedWrite) checkMerge(ctx context.Context, out *WriteResult) error {
 }
 
 // carriedConflicts returns the view of the newest version that lists conflicts, and the sides of that merge.
-func (s *savedWrite) carriedConflicts(ctx context.Context) (view savedView, sides []savedVersion, err error) {
+func (s *savedWrite) carriedConflicts(ctx context.Context) (view filetext.View, sides []filetext.Version, err error) {
 	for _, v := range s.versions {
-		if v.isEmpty() {
+		if v.IsEmpty() {
 			continue
 		}
-		if view, err = s.readView(ctx, v); err != nil || len(view.Conflicts) > 0 {
+		if view, err = v.ReadView(ctx); err != nil || len(view.Conflicts) > 0 {
 			sides, _ = s.savedVersions(ctx, s.name, s.table, view.Merged) // a shallow clone lacks them
-			return view, slices.DeleteFunc(sides, savedVersion.isEmpty), err
+			return view, slices.DeleteFunc(sides, filetext.Version.IsEmpty), err
 		}
 	}
 	return view, nil, nil
@@ -154,7 +152,7 @@ func (s *savedWrite) mergeFormulas(ctx context.Context, w *fileState, old []byte
 	if err != nil || m.Base == nil {
 		return nil, err
 	}
-	view := savedView{Outline: w.Form.Outline}
+	view := filetext.View{Outline: w.Form.Outline}
 	for _, name := range s.withOtherTables(s.name) {
 		state, e := s.record.Files[name], &edits{}
 		if err := s.readCopy(ctx, state, e); err != nil {
@@ -165,7 +163,7 @@ func (s *savedWrite) mergeFormulas(ctx context.Context, w *fileState, old []byte
 			return nil, err
 		}
 		m.Keys[sheet] = format.KeyNames(e.Copy.Rows.Columns())
-		view.Tables = append(view.Tables, savedTable{Table: state.Table, View: state.View})
+		view.Tables = append(view.Tables, filetext.TableView{Table: state.Table, View: state.View})
 	}
 	done, err := kind.MergeFormulas(old, m)
 	if err != nil || bytes.Equal(done.Data, old) {
@@ -184,11 +182,11 @@ func (s *savedWrite) mergeFormulas(ctx context.Context, w *fileState, old []byte
 func (s *savedWrite) readMerge(ctx context.Context, kind workbook.Format, w *fileState) (m workbook.Merge, err error) {
 	m.Keys = map[string][]string{}
 	for _, v := range slices.Backward(s.versions) {
-		data, err := s.readSaved(ctx, s.name, v)
+		data, err := v.Read(ctx)
 		if err != nil {
 			return m, err
 		}
-		earlier, _ := s.savedVersions(ctx, s.name, s.table, v.revision()) // findBase reports the error
+		earlier, _ := s.savedVersions(ctx, s.name, s.table, v.Revision()) // findBase reports the error
 		m.Sides = append(m.Sides, workbook.Side{Data: data, IsPatched: slices.ContainsFunc(earlier, s.isSide)})
 	}
 	hasFormulas := slices.ContainsFunc(m.Sides, func(side workbook.Side) bool { return kind.HasFormulas(side.Data) })
@@ -203,41 +201,34 @@ func (s *savedWrite) readMerge(ctx context.Context, kind workbook.Format, w *fil
 	if err != nil {
 		return m, cmp.Or(ctx.Err(), errNoBase)
 	}
-	if m.Base, err = s.readSaved(ctx, s.name, base); err != nil {
+	if m.Base, err = base.Read(ctx); err != nil {
 		return m, err
 	}
 	m.Edited, err = s.detailsEditedSince(ctx, w, rev)
 	return m, err
 }
 
-func (s *savedWrite) isSide(v savedVersion) bool {
-	return slices.ContainsFunc(s.versions, func(side savedVersion) bool { return side.id() == v.id() })
-}
-
-// revision returns the commit on top of which v was saved.
-func (v savedVersion) revision() string {
-	enc, _ := table.Lookup(v.row, saved.BaseField)
-	text, _ := value.AsText(enc)
-	return string(text)
+func (s *savedWrite) isSide(v filetext.Version) bool {
+	return slices.ContainsFunc(s.versions, func(side filetext.Version) bool { return side.ID() == v.ID() })
 }
 
 var errNoBase = errors.New("it was merged, and this clone lacks the version from which both sides started")
 
 // findBase returns the newest version from which all sides descend, and a commit that has it. It replaces the
 // newest version by those before it until one is left.
-func (s *savedWrite) findBase(ctx context.Context) (base savedVersion, rev string, err error) {
+func (s *savedWrite) findBase(ctx context.Context) (base filetext.Version, rev string, err error) {
 	open := slices.Clone(s.versions)
 	for len(open) > 1 || s.isSide(open[0]) {
-		rev = open[0].revision()
+		rev = open[0].Revision()
 		earlier, err := s.savedVersions(ctx, s.name, s.table, rev)
-		if err != nil || len(earlier) == 0 || earlier[0].clock >= open[0].clock {
+		if err != nil || len(earlier) == 0 || earlier[0].Clock >= open[0].Clock {
 			return base, "", errNoBase
 		}
 		open = append(open[1:], earlier...)
-		slices.SortFunc(open, newestFirst)
-		open = slices.CompactFunc(open, func(a, b savedVersion) bool { return a.id() == b.id() })
+		slices.SortFunc(open, filetext.NewestFirst)
+		open = slices.CompactFunc(open, func(a, b filetext.Version) bool { return a.ID() == b.ID() })
 	}
-	if open[0].isEmpty() {
+	if open[0].IsEmpty() {
 		return base, "", errNoBase
 	}
 	return open[0], rev, nil
@@ -262,7 +253,7 @@ func (s *savedWrite) detailsEditedSince(ctx context.Context, w *fileState, rev s
 
 // recordConflicts replaces w.Merge by the conflicts that view lists. It writes each side's version as a
 // conflicted copy, which status lists and add refuses, and removes the unchanged copies of earlier conflicts.
-func (s *savedWrite) recordConflicts(ctx context.Context, w *fileState, view savedView, sides []savedVersion) error {
+func (s *savedWrite) recordConflicts(ctx context.Context, w *fileState, view filetext.View, sides []filetext.Version) error {
 	m := mergeState{Versions: stateOf(s.versions, "", "").Digest, Copy: w.Copy, Commit: view.Merged}
 	if len(view.Conflicts) > 0 {
 		data, err := s.loadContent(w.Copy)
@@ -275,7 +266,7 @@ func (s *savedWrite) recordConflicts(ctx context.Context, w *fileState, view sav
 		}
 	}
 	for _, v := range sides {
-		data, err := s.readSaved(ctx, s.name, v)
+		data, err := v.Read(ctx)
 		if err != nil {
 			return err
 		}

@@ -23,7 +23,7 @@ type bookDraft struct {
 	outline          workbook.Outline
 	notes            []string
 	isMerged         bool        // see buildMerged
-	overridesAliases bool        // see aliases.go
+	overridesAliases bool        // see filetext.OverridesAlias
 	patched          change.List // the rows in which it differs from the saved version that it was made from
 }
 

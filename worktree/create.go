@@ -12,6 +12,7 @@ import (
 	"aergo/format/form"
 	"aergo/format/formats"
 	"aergo/internal/hint"
+	"aergo/ops/filetext"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
 )
@@ -151,7 +152,7 @@ func (t *Tree) matchesTable(ctx context.Context, w *fileState, shown *importer.T
 // formOf returns the layout of a file ([form.Form]) that is stored in the repository and shared by all
 // clones.
 func (t *Tree) formOf(ctx context.Context, name string) (form.Form, error) {
-	return form.FromRow(t.trackingRows[name], func(enc []byte) ([]byte, error) { return t.api.ReadValue(ctx, enc) })
+	return filetext.ReadForm(ctx, t.api, t.trackingRows[name])
 }
 
 // firstFile returns the content of a table's working file as a new clone gets it, and records in w how to
@@ -188,32 +189,13 @@ func (t *Tree) plainFile(ctx context.Context, w *fileState, shown *importer.Tabl
 }
 
 // fill renders a table as a file with the given layout ([form.Form]), records in w how to read the file, and
-// checks that the file reads back as the table. It falls back to UTF-8 if the encoding lacks a character.
+// checks that the file reads back as the table.
 func (t *Tree) fill(ctx context.Context, w *fileState, shown *importer.Table, f form.Form) (c importer.File, err error) {
-	var data []byte
-	for range 2 {
-		if f.Template != nil && formats.MayBeDocument(w.Reading.Format) {
-			data, err = t.fillTemplate(ctx, shown, w.Reading.Format, f)
-		} else {
-			data, _, err = shown.Show(ctx, w.Reading.Format, f)
-		}
-		if err == nil || f.Encoding == "" {
-			break
-		}
-		f.Encoding, f.Mark = "", true
-	}
+	data, view, err := filetext.Fill(ctx, shown, w.Reading.Format, f)
 	if err != nil {
 		return c, err
 	}
-
-	w.Reading = ReadSettings{
-		Format: w.Reading.Format, Encoding: f.Encoding, Decimal: f.Decimal, Sheet: f.Sheet, HeaderRow: f.HeaderRow, Below: f.Below,
-	}
-	w.Reading.Layouts = f.LayoutsIn(shown.Schema)
-	if !isDetectedDelimiter(f.Delimiter) {
-		w.Reading.Delimiter = f.Delimiter
-	}
-	w.Columns = change.NamesIn(shown.Schema)
+	w.Columns, w.Reading = view.Columns, view.Reading
 	if err := t.storeTableKeys(ctx, w, shown, data); err != nil {
 		return c, err
 	}
@@ -245,14 +227,9 @@ func (t *Tree) fillShared(ctx context.Context, name string, w *fileState, shown 
 	}
 	file, err := t.fill(ctx, w, shown, f)
 	if err == nil {
-		file, err = t.withSharedComments(ctx, name, file)
+		file, err = filetext.WithComments(ctx, t.api, t.trackingRows[name], file)
 	}
 	return file, nil, err
-}
-
-// isDetectedDelimiter reports whether a delimiter is detected automatically, and so need not be recorded.
-func isDetectedDelimiter(delimiter string) bool {
-	return slices.Contains([]string{"", ",", ";", "\t", "|"}, delimiter)
 }
 
 // Messages that tell the user whether a working file has been given the form that all clones share.

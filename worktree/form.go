@@ -3,14 +3,13 @@ package worktree
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"slices"
 
 	"aergo/format/form"
 	"aergo/format/formats"
 	"aergo/internal/problem"
+	"aergo/ops/filetext"
 	"aergo/ops/importer"
 	"aergo/repo/editions"
 	"aergo/table"
@@ -58,11 +57,7 @@ const outdatedForm = "outdated"
 
 // sharedForm returns a hash of a file's shared form, as of the last call of trackedFiles.
 func (t *Tree) sharedForm(name string) string {
-	layout, _ := table.Lookup(t.trackingRows[name], form.LayoutField)
-	workbook, _ := table.Lookup(t.trackingRows[name], form.WorkbookField)
-	template, _ := table.Lookup(t.trackingRows[name], form.TemplateField)
-	sum := sha256.Sum256(slices.Concat(layout, workbook, template))
-	return hex.EncodeToString(sum[:16]) + t.amendmentsDigest(name)
+	return filetext.DigestForm(t.trackingRows[name])
 }
 
 // hasNewerForm reports whether other clones have shared a form that the file does not have yet.
@@ -151,19 +146,8 @@ func (t *Tree) planWholeForm(_ context.Context, p *plan, e *edits, req Request) 
 		return put, after, fmt.Errorf("%s: %w", p.Path, ErrForm)
 	}
 	file := e.latestFile()
-	put, err = importer.FormPut(p.Path, t.trackingRows[p.Path], file.File, columnsIn(file, e.Table.Schema))
+	put, err = importer.FormPut(p.Path, t.trackingRows[p.Path], file.File, filetext.ColumnsIn(file, e.Table.Schema))
 	return put, after, err
-}
-
-// columnsIn returns a schema whose columns have the names that they have in the file.
-func columnsIn(file importer.File, schema *table.Schema) *table.Schema {
-	out, inFile := schema.Copy(), file.Names.Reversed()
-	for i := range out.Columns {
-		if name := inFile[out.Columns[i].Name]; name != "" {
-			out.Columns[i].Rename(name)
-		}
-	}
-	return out
 }
 
 // recordStagedForm updates the working file's record according to which version of the file's form planForm

@@ -3,11 +3,14 @@ package worktree
 import (
 	"bytes"
 	"context"
+	"errors"
+	"path"
 	"slices"
 
 	"aergo/format/datamerge"
 	"aergo/format/form"
 	"aergo/format/linemerge"
+	"aergo/ops/filetext"
 	"aergo/ops/importer"
 	"aergo/repo"
 	"aergo/table"
@@ -17,6 +20,9 @@ import (
 // A cherry-pick or a stash replaces the template of a document, and is refused if the branch has changed the
 // same lines of it. Unlike a merge, it leaves no conflict that could be resolved afterwards. So the template
 // is first set back to the one that the incoming changes expect, and then replaced by the merged text's.
+
+// errNeedsUser means that the texts conflict, or that more than their forms is in the way.
+var errNeedsUser = errors.New("the conflicts need a decision")
 
 // A Retry applies changes again that were refused, or have partly stayed in a stash.
 type Retry struct {
@@ -89,12 +95,12 @@ type changedDocument struct {
 	name, table string
 	base, ours  []byte
 	merged      []byte
-	versions    []savedVersion // at the branch's head
-	setBack     table.Spec     // gives it the template of the base
+	versions    []filetext.Version // at the branch's head
+	setBack     table.Spec         // gives it the template of the base
 }
 
 func (d *changedDocument) merge(theirs []byte) error {
-	merged, _, err := mergeData(d.name, linemerge.Versions{Base: d.base, Ours: d.ours, Theirs: theirs}, datamerge.Options{})
+	merged, _, err := datamerge.MergeLinesFirst("file."+formatOf(d.name), linemerge.Versions{Base: d.base, Ours: d.ours, Theirs: theirs}, datamerge.Options{})
 	if err != nil {
 		return err
 	}
@@ -170,12 +176,12 @@ func (t *Tree) mergeTemplate(ctx context.Context, d *changedDocument) (put table
 	if _, _, err := t.firstFile(ctx, &WriteResult{Path: d.name}, w, shown); err != nil { // to learn how it is read
 		return put, err
 	}
-	draft, err := t.patchRows(ctx, d.name, savedView{Tables: []savedTable{{Table: d.table, View: w.View}}}, d.merged)
+	draft, err := t.patchRows(ctx, d.name, filetext.View{Tables: []filetext.TableView{{Table: d.table, View: w.View}}}, d.merged)
 	if err != nil {
 		return put, err
 	}
 	file := draft.tables[0].file
-	return importer.FormPut(d.name, t.trackingRows[d.name], file.File, columnsIn(file, shown.Schema))
+	return importer.FormPut(d.name, t.trackingRows[d.name], file.File, filetext.ColumnsIn(file, shown.Schema))
 }
 
 // readPoppedText returns the version that a popped stash has saved, or else the file in its present form.
@@ -189,7 +195,7 @@ func (t *Tree) readPoppedText(ctx context.Context, d *changedDocument) ([]byte, 
 	case len(versions) > 1:
 		return nil, errNeedsUser
 	case len(versions) == 1:
-		return t.readSaved(ctx, d.name, versions[0])
+		return versions[0].Read(ctx)
 	}
 	if now, _ := table.Lookup(t.trackingRows[d.name], form.TemplateField); t.hasValue(ctx, now, d.setBack.Fields[0].Enc) {
 		return d.base, nil // they have left its text alone
@@ -204,4 +210,28 @@ func (t *Tree) readPoppedText(ctx context.Context, d *changedDocument) ([]byte, 
 func (t *Tree) hasValue(ctx context.Context, stored, want []byte) bool {
 	enc, err := t.api.ReadValue(ctx, stored)
 	return err == nil && bytes.Equal(enc, want)
+}
+
+// downloadAt returns a working file as a new clone of a revision gets it. It fails if its name differs there.
+func (t *Tree) downloadAt(ctx context.Context, name, tableName, rev string) ([]byte, error) {
+	at, err := t.api.Resolve(ctx, rev)
+	if err != nil {
+		return nil, err
+	}
+	file, err := Download(ctx, t.api, presentName(ctx, snapshot{t.api, at}, tableName), at, "")
+	if err == nil && file.Name != path.Base(name) {
+		return nil, errNeedsUser
+	}
+	return file.Data, err
+}
+
+// treeAt returns a tree that knows only the tracked files of a commit.
+func (t *Tree) treeAt(ctx context.Context, rev string) (*Tree, error) {
+	at, err := t.api.Resolve(ctx, rev)
+	if err != nil {
+		return nil, err
+	}
+	then := &Tree{api: snapshot{t.api, at}}
+	_, err = then.trackedFiles(ctx)
+	return then, err
 }

@@ -9,6 +9,7 @@ import (
 
 	"aergo/format/form"
 	"aergo/format/frame"
+	"aergo/ops/filetext"
 	"aergo/ops/importer"
 	"aergo/table"
 )
@@ -69,11 +70,7 @@ func (s *layoutState) recordFrame(before, after frame.Frame) {
 // sharedFrame returns the text around a file's rows (see package frame) as the repository stores it for all
 // clones, as of the last call of trackedFiles.
 func (t *Tree) sharedFrame(ctx context.Context, name string) (frame.Frame, error) {
-	var title []string
-	if f, err := t.formOf(ctx, name); err == nil { // writing the file reports a damaged form
-		title = f.Title(formatOf(name))
-	}
-	return frame.FromRow(t.trackingRows[name], title, func(enc []byte) ([]byte, error) { return t.api.ReadValue(ctx, enc) })
+	return filetext.ReadFrame(ctx, t.api, t.trackingRows[name], formatOf(name))
 }
 
 // frameDigest returns a text that changes whenever the named file's shared frame changes. The frame is the
@@ -189,7 +186,7 @@ func (t *Tree) storeTitleInForm(ctx context.Context, put *table.Spec, p *plan, e
 	var f form.Form
 	switch file := e.latestFile(); {
 	case p.Form:
-		f, err = form.FromFile(file.File, columnsIn(file, e.Table.Schema))
+		f, err = form.FromFile(file.File, filetext.ColumnsIn(file, e.Table.Schema))
 	case slices.Equal(title, shared.Lines(frame.Title)):
 		return nil
 	default:

@@ -7,13 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
-	"aergo/format"
 	"aergo/format/form"
 	"aergo/format/formats"
 	"aergo/format/frame"
 	"aergo/format/keyless"
+	"aergo/ops/filetext"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
 	"aergo/table"
@@ -313,7 +312,7 @@ func (t *Tree) arrange(
 		return nil, false, damage
 	}
 	if damage == nil && (req.IsNewForm || w.Form.Shared == t.sharedForm(name)) {
-		req.Columns = sharedColumns(f, e.Table.Schema)
+		req.Columns = filetext.SharedColumns(f, e.Table.Schema)
 	}
 	_, hasTitle := table.Lookup(t.trackingRows[name], frame.Title)
 	req.KeepTitle = !hasTitle && (damage != nil || w.Form.Shared == "" && !req.IsNewForm)
@@ -390,30 +389,3 @@ func (w *fileState) readArranged(e *edits, a importer.Arrangement) (arranged imp
 	}
 	return arranged, err
 }
-
-// sharedColumns returns the fields in the order that a new clone's file has, or nil if a file should retain
-// its own order. Without this common order, columns that two people have added concurrently would stay in a
-// different order in each person's file.
-func sharedColumns(f form.Form, schema *table.Schema) (fields []string) {
-	for _, column := range f.OrderedColumns(schema) {
-		field := cmp.Or(f.Fields[column], column)
-		if now, exists := schema.Column(column); exists && isReadded(now) {
-			field = now.Field() // the form was made before the column had its new field
-		}
-		fields = append(fields, field)
-	}
-	for _, c := range format.SchemaColumns(schema) {
-		column, _ := schema.Column(c.Name)
-		switch field := column.Field(); {
-		case slices.Contains(fields, field):
-		case isReadded(column): // a re-added column keeps its position
-			return nil
-		default:
-			fields = append(fields, field)
-		}
-	}
-	return fields
-}
-
-// isReadded reports whether a column has taken the name of a dropped column.
-func isReadded(c table.Column) bool { return strings.HasPrefix(c.Field(), c.Name+"~") }

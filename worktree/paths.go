@@ -13,8 +13,8 @@ import (
 	"strings"
 	"syscall"
 
-	"aergo/format/formats"
 	"aergo/internal/hint"
+	"aergo/ops/filetext"
 	"aergo/repo"
 	"aergo/repo/durable"
 )
@@ -123,14 +123,7 @@ func siblingName(name, prefix, suffix string) string {
 
 // formatOf returns the format of a working file from its name, or "" if the format is not supported.
 func formatOf(name string) string {
-	name = pathOf(name)
-	if strings.EqualFold(path.Ext(name), ".txt") {
-		return "csv"
-	}
-	if f := formats.ByFileName(name); f != nil && formats.CanEdit(f.Name()) {
-		return f.Name()
-	}
-	return ""
+	return filetext.FormatOf(pathOf(name))
 }
 
 // Path turns an absolute path into a working file's name. The path of a file outside the folder stays

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"aergo/format/formats"
+	"aergo/ops/filetext"
 	"aergo/ops/importer"
 	"aergo/repo"
 	"aergo/repo/state/key"
@@ -58,20 +59,12 @@ func (p *plan) isCurrent() bool {
 
 // rebuild returns a text file as a new clone writes it if it has no saved version.
 func (t *Tree) rebuild(ctx context.Context, name, tableName string, l *importer.Layout) ([]byte, error) {
-	shown, w, err := t.newFileState(ctx, name, tableName)
+	shown, err := t.table(ctx, tableName)
 	if err != nil {
 		return nil, err
 	}
-	data, _, err := t.firstFile(ctx, &WriteResult{Path: name}, w, shown)
-	if err != nil {
-		return nil, err
-	}
-	e := &edits{Edits: importer.Edits{Table: shown}}
-	if e.Copy, err = w.ReadCopy(ctx, shown, data); err != nil {
-		return nil, err
-	}
-	data, _, err = t.arrange(ctx, name, w, l, e, importer.ArrangeRequest{})
-	return data, err
+	text, err := filetext.File{Name: t.nameOf(name, tableName), Row: t.trackingRows[name]}.Rebuild(ctx, t.api, shown, l)
+	return text.Data, err
 }
 
 // maxProvenRows is the most rows that areEditsRebuilt looks up.

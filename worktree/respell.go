@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/format/document"
+	"aergo/ops/filetext"
 	"aergo/ops/importer"
 )
 
@@ -22,7 +23,7 @@ func (t *Tree) readSpellings(ctx context.Context, name, tableName string) (texts
 		return nil, err
 	}
 	for _, v := range versions {
-		data, err := t.readSaved(ctx, name, v)
+		data, err := v.Read(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -68,9 +69,9 @@ func (s *savedWrite) buildRespelled(ctx context.Context) (*bookDraft, string, er
 		if d, err = s.buildFromForm(ctx); err != nil { // the file is written from its table
 			return nil, "", ctx.Err()
 		}
-		from = s.versions[0].id()
+		from = s.versions[0].ID()
 	}
-	if slices.ContainsFunc(texts, hasAliases) {
+	if slices.ContainsFunc(texts, filetext.HasAliases) {
 		_, d.overridesAliases = document.RespellYAML(d.data(), texts...)
 	}
 	return d, from, d.replace(respell(d.tables[0].file, d.data(), texts))
@@ -78,7 +79,7 @@ func (s *savedWrite) buildRespelled(ctx context.Context) (*bookDraft, string, er
 
 // buildFromForm returns a draft of the shared form, filled with the table's rows.
 func (s *savedWrite) buildFromForm(ctx context.Context) (*bookDraft, error) {
-	views, err := s.readAlikeViews(ctx)
+	view, err := s.versions[0].ReadView(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +87,7 @@ func (s *savedWrite) buildFromForm(ctx context.Context) (*bookDraft, error) {
 	if err != nil {
 		return nil, err
 	}
-	d, err := s.patchRows(ctx, s.name, views[0], data)
+	d, err := s.patchRows(ctx, s.name, view, data)
 	if err != nil {
 		return nil, err
 	}

@@ -5,49 +5,18 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 
 	"aergo/format/form"
-	"aergo/format/workbook"
 	"aergo/format/zipedit"
+	"aergo/ops/filetext"
 	"aergo/ops/importer"
-	"aergo/repo"
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/saved"
 	"aergo/table/value"
 )
-
-// A savedVersion is a working file as its author saved it, in a row of package saved. Adding a file stores
-// one, unless the table and the shared layout give the same bytes (savedstage.go). Every clone then writes
-// that version, patched where the tables have changed since (savedwrite.go).
-type savedVersion struct {
-	table string
-	key   []key.Component
-	clock uint64
-	row   []byte
-}
-
-// savedView says how to read a [savedVersion], and which shared state it has.
-type savedView struct {
-	Sum     string           `json:"sum"`  // the file's contentName
-	Form    string           `json:"form"` // see formDigest
-	Outline workbook.Outline `json:"outline,omitempty"`
-	Tables  []savedTable     `json:"tables"` // the main table first
-	// Conflicts are the formulas that the author has left in conflict, and Merged is the commit that has the
-	// versions of the sides. See mergeState.
-	Conflicts []workbook.Address `json:"conflicts,omitempty"`
-	Merged    string             `json:"merged,omitempty"`
-}
-
-type savedTable struct {
-	Table string `json:"table"`
-	importer.View
-	Layout string `json:"layout,omitempty"` // the digest of the layout whose order the rows have
-}
 
 // savedState records how a file's copy relates to its saved versions.
 type savedState struct {
@@ -61,58 +30,34 @@ type savedState struct {
 	// IsDue is set if no version has the copy's bytes, as after a crash or an erasure. The file then counts
 	// as changed.
 	IsDue bool `json:"due,omitempty"`
-	// IsMerged is set if the copy was merged from the bytes of several commits; see savedmerge.go.
+	// IsMerged is set if the copy was merged from the bytes of several commits; see mergedwrite.go.
 	IsMerged bool `json:"merged,omitempty"`
 }
 
-func (v savedVersion) id() string { return v.key[2].String() }
-
-// isEmpty reports whether an erasure has taken the version's content.
-func (v savedVersion) isEmpty() bool {
-	_, ok := table.Lookup(v.row, saved.ViewField)
-	return !ok
+// nameOf returns what identifies a working file in the repository.
+func (t *Tree) nameOf(name, tableName string) filetext.Name {
+	return filetext.Name{First: t.firstName(name, cmp.Or(t.record.Files[name], &fileState{})), Table: tableName, Format: formatOf(name)}
 }
 
-// savedVersions returns the versions of a file at a revision, the newest first.
-func (t *Tree) savedVersions(ctx context.Context, name, tableName, rev string) (all []savedVersion, err error) {
+// savedVersions returns the versions of a file at a revision, the newest first. Staging stores them
+// (savedstage.go), and every clone writes them, patched where the tables have changed since (savedwrite.go).
+func (t *Tree) savedVersions(ctx context.Context, name, tableName, rev string) ([]filetext.Version, error) {
 	if !hasTrackingRow(name) {
 		return nil, nil
 	}
-	first := t.firstName(name, cmp.Or(t.record.Files[name], &fileState{}))
-	tables := []string{saved.TableOf(tableName)}
-	if isWorkbook(name) {
-		tables = append(tables, saved.Table)
-	}
-	for _, in := range tables {
-		err := t.api.Rows(ctx, in, rev, func(row repo.Row) error {
-			if comps, err := key.Decode(row.Tuple); err == nil && len(comps) == 3 && comps[0].String() == first {
-				clock, _ := strconv.ParseUint(comps[1].String(), 10, 62)
-				all = append(all, savedVersion{in, comps, clock, slices.Clone(row.Data)})
-			}
-			return nil
-		})
-		if err != nil && !errors.Is(err, repo.ErrNoTable) && !errors.Is(err, repo.ErrOtherTable) {
-			return nil, err
-		}
-	}
-	slices.SortFunc(all, newestFirst)
-	return all, nil
-}
-
-func newestFirst(a, b savedVersion) int {
-	return cmp.Or(cmp.Compare(b.clock, a.clock), cmp.Compare(b.id(), a.id()))
+	return filetext.ReadVersions(ctx, t.api, t.nameOf(name, tableName), rev)
 }
 
 // stateOf returns the savedState of a copy that follows from the given versions.
-func stateOf(versions []savedVersion, copyName, from string) savedState {
+func stateOf(versions []filetext.Version, copyName, from string) savedState {
 	if len(versions) == 0 {
 		return savedState{}
 	}
 	var ids []byte
 	for _, v := range versions {
-		ids = fmt.Appendln(ids, v.id(), v.isEmpty())
+		ids = fmt.Appendln(ids, v.ID(), v.IsEmpty())
 	}
-	return savedState{Digest: contentName(ids), Copy: copyName, From: from, Clock: versions[0].clock}
+	return savedState{Digest: contentName(ids), Copy: copyName, From: from, Clock: versions[0].Clock}
 }
 
 // formDigest identifies a stored form together with the changes of its details.
@@ -124,45 +69,9 @@ func formDigest(shared string, details form.Details) string {
 	return contentName(append(text, shared...))
 }
 
-// readField returns the bytes in a field of v, or nil if it has none.
-func (t *Tree) readField(ctx context.Context, v savedVersion, field string) ([]byte, error) {
-	enc, ok := table.Lookup(v.row, field)
-	if !ok {
-		return nil, nil
-	}
-	enc, err := t.api.ReadValue(ctx, enc)
-	if err != nil {
-		return nil, err
-	}
-	data, _ := value.AsBytes(enc)
-	return data, nil
-}
-
-func (t *Tree) readView(ctx context.Context, v savedVersion) (view savedView, err error) {
-	text, err := t.readField(ctx, v, saved.ViewField)
-	if err != nil {
-		return view, err
-	}
-	return view, json.Unmarshal(text, &view)
-}
-
-func (t *Tree) readSaved(ctx context.Context, name string, v savedVersion) (data []byte, err error) {
-	for i := 0; len(data) == i*saved.PartBytes; i++ {
-		part, err := t.readField(ctx, v, saved.PartField(i))
-		if err != nil {
-			return nil, err
-		}
-		data = append(data, part...)
-	}
-	if isWorkbook(name) {
-		return zipedit.Deflate(data)
-	}
-	return data, nil
-}
-
 // savedPut returns the operation that stores a version of a file. A workbook is inflated first, so that its
 // versions share their unchanged pieces.
-func (t *Tree) savedPut(ctx context.Context, name string, clock uint64, view savedView, data []byte) (put table.Spec, err error) {
+func (t *Tree) savedPut(ctx context.Context, name string, clock uint64, view filetext.View, data []byte) (put table.Spec, err error) {
 	status, err := importer.ReadPosition(ctx, t.api)
 	if err != nil {
 		return put, err

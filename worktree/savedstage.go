@@ -9,6 +9,7 @@ import (
 
 	"aergo/format/form"
 	"aergo/format/formats"
+	"aergo/ops/filetext"
 	"aergo/ops/importer"
 	"aergo/repo"
 	"aergo/repo/state/key"
@@ -76,8 +77,8 @@ func (t *Tree) storeSaved(ctx context.Context, name string, p *plan) (bool, erro
 
 	var ops []table.Spec
 	for _, v := range versions {
-		if v.clock <= w.Saved.Clock || p.NewlyTracked || v.isEmpty() {
-			ops = append(ops, table.Spec{Code: table.Del, Table: v.table, Key: v.key})
+		if v.Clock <= w.Saved.Clock || p.NewlyTracked || v.IsEmpty() {
+			ops = append(ops, table.Spec{Code: table.Del, Table: v.Table, Key: v.Key})
 		}
 	}
 	next, clock := savedState{}, stateOf(versions, "", "").Clock+1
@@ -135,9 +136,9 @@ func (t *Tree) applyBesideRows(ctx context.Context, before position, ops []table
 
 // currentVersion returns a file's copy with the present rows of its tables. A version must hold no value that
 // was replaced before it was stored, since an erasure would not look for it there.
-func (t *Tree) currentVersion(ctx context.Context, name string, p *plan) (view savedView, data []byte, err error) {
+func (t *Tree) currentVersion(ctx context.Context, name string, p *plan) (view filetext.View, data []byte, err error) {
 	main := t.record.Files[name]
-	view = savedView{Sum: main.Copy, Form: formDigest(main.Form.Shared, main.Form.Details), Outline: main.Form.Outline}
+	view = filetext.View{Sum: main.Copy, Form: formDigest(main.Form.Shared, main.Form.Details), Outline: main.Form.Outline}
 	if p.edits != nil {
 		data, err = p.edits.File.Whole()
 	} else {
@@ -148,7 +149,7 @@ func (t *Tree) currentVersion(ctx context.Context, name string, p *plan) (view s
 	}
 	for _, other := range t.withOtherTables(name) {
 		w := t.record.Files[other]
-		view.Tables = append(view.Tables, savedTable{Table: w.Table, View: importer.View{Columns: w.Columns, Reading: w.Reading}})
+		view.Tables = append(view.Tables, filetext.TableView{Table: w.Table, View: importer.View{Columns: w.Columns, Reading: w.Reading}})
 		if w.Layout.Copy == main.Copy {
 			view.Tables[len(view.Tables)-1].Layout = w.Layout.Shared
 		}
@@ -172,7 +173,7 @@ func (t *Tree) currentVersion(ctx context.Context, name string, p *plan) (view s
 	}
 	view.Sum, view.Tables = contentName(patched), nil
 	for _, part := range d.tables {
-		view.Tables = append(view.Tables, savedTable{Table: part.state.Table, View: part.state.View})
+		view.Tables = append(view.Tables, filetext.TableView{Table: part.state.Table, View: part.state.View})
 	}
 	return view, patched, nil
 }
@@ -235,7 +236,7 @@ func (t *Tree) renew(ctx context.Context, name, parent string) error {
 	if isDropped {
 		var ops []table.Spec
 		for _, v := range versions {
-			ops = append(ops, table.Spec{Code: table.Del, Table: v.table, Key: v.key})
+			ops = append(ops, table.Spec{Code: table.Del, Table: v.Table, Key: v.Key})
 		}
 		return t.applyBesideRows(ctx, before, ops)
 	}
@@ -256,7 +257,7 @@ func (t *Tree) renew(ctx context.Context, name, parent string) error {
 // comments or cells, since the form may have the texts that these replace. It reports whether it has.
 func (t *Tree) renewForm(ctx context.Context, name, parent string) (bool, error) {
 	w := t.record.Files[name]
-	if w.Form.Shared != t.sharedForm(name) || len(w.Form.Details) == 0 && t.amendmentsDigest(name) == "" {
+	if w.Form.Shared != t.sharedForm(name) || len(w.Form.Details) == 0 && !filetext.HasAmendments(t.trackingRows[name]) {
 		return false, nil
 	}
 	var committed []byte
@@ -316,26 +317,26 @@ func (t *Tree) uneditedCopy(ctx context.Context, name string) (*edits, error) {
 }
 
 // uncommittedVersions returns the versions of a file that parent lacks.
-func (t *Tree) uncommittedVersions(ctx context.Context, name, parent string) ([]savedVersion, error) {
+func (t *Tree) uncommittedVersions(ctx context.Context, name, parent string) ([]filetext.Version, error) {
 	tableName := t.record.Files[name].Table
 	versions, err := t.savedVersions(ctx, name, tableName, "")
 	if err != nil || len(versions) == 0 {
 		return nil, err
 	}
 	committed, err := t.savedVersions(ctx, name, tableName, parent)
-	return slices.DeleteFunc(versions, func(v savedVersion) bool {
-		return v.isEmpty() || slices.ContainsFunc(committed, func(c savedVersion) bool { return c.id() == v.id() })
+	return slices.DeleteFunc(versions, func(v filetext.Version) bool {
+		return v.IsEmpty() || slices.ContainsFunc(committed, func(c filetext.Version) bool { return c.ID() == v.ID() })
 	}), err
 }
 
 // isOutdated reports whether a version of a file differs from its tables at the position now.
-func (t *Tree) isOutdated(ctx context.Context, name string, v savedVersion, now position) (bool, error) {
+func (t *Tree) isOutdated(ctx context.Context, name string, v filetext.Version, now position) (bool, error) {
 	w := t.record.Files[name]
-	view, err := t.readView(ctx, v)
+	view, err := v.ReadView(ctx)
 	if err != nil || view.Sum == w.Copy && w.Shows.Operation == now.Operation && len(view.Tables) == 1 {
 		return false, err
 	}
-	data, err := t.readSaved(ctx, name, v)
+	data, err := v.Read(ctx)
 	if err != nil {
 		return false, err
 	}

@@ -11,6 +11,7 @@ import (
 	"aergo/format"
 	"aergo/format/docversion"
 	"aergo/format/formats"
+	"aergo/ops/filetext"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
 	"aergo/repo"
@@ -23,13 +24,15 @@ import (
 type savedWrite struct {
 	*Tree
 	name, table string
-	versions    []savedVersion
+	versions    []filetext.Version
 	layouts     *importer.Layouts
 	wasCurrent  bool         // before this write, the copy followed from the same versions
 	columns     change.Names // and had these columns
 	isUnmerged  bool         // no merge has changed the file since it was saved
 	isRestyled  bool         // the layout of a text file has changed since the copy got it
 }
+
+const overridesAliases = "the merge may have written out old values of aliases; compare the file with both sides"
 
 // beginSavedWrite reads a file's versions, and records what has become of those that the file had.
 func (t *Tree) beginSavedWrite(ctx context.Context, name, tableName string, layouts *importer.Layouts) (*savedWrite, error) {
@@ -54,7 +57,7 @@ func (t *Tree) beginSavedWrite(ctx context.Context, name, tableName string, layo
 }
 
 func (s *savedWrite) hasContent() bool {
-	return slices.ContainsFunc(s.versions, func(v savedVersion) bool { return !v.isEmpty() })
+	return slices.ContainsFunc(s.versions, func(v filetext.Version) bool { return !v.IsEmpty() })
 }
 
 // keepsSpelling reports whether the file's text is an author's, and not one that the shared style gives.
@@ -138,18 +141,18 @@ func (s *savedWrite) keepsPatches(w *fileState, changes change.List) bool {
 
 // keepsCopy reports whether the copy is its version already, or must not be replaced by one.
 func (s *savedWrite) keepsCopy(ctx context.Context, w *fileState) bool {
-	isOwn := slices.ContainsFunc(s.versions, func(v savedVersion) bool { return v.id() == w.Saved.From })
+	isOwn := slices.ContainsFunc(s.versions, func(v filetext.Version) bool { return v.ID() == w.Saved.From })
 	switch {
 	case isWorkbook(s.name) && (w.Form.Shared == "" || isOwn && len(s.versions) > 1): // it may have what no other file has
 		return true
-	case len(s.versions) > 1, s.isRestyled && s.lacksLayout(ctx, "", s.versions[0]):
+	case len(s.versions) > 1, s.isRestyled && s.lacksLayout(ctx, s.versions[0]):
 		return false
 	}
-	view, err := s.readView(ctx, s.versions[0])
+	view, err := s.versions[0].ReadView(ctx)
 	if err != nil || view.Sum != w.Copy {
 		return false
 	}
-	w.Saved.From = s.versions[0].id()
+	w.Saved.From = s.versions[0].ID()
 	return true
 }
 
@@ -187,12 +190,12 @@ func (s *savedWrite) layoutOf(part draftTable) *importer.Layout {
 func (s *savedWrite) build(ctx context.Context) (d *bookDraft, from string, err error) {
 	if len(s.versions) == 1 {
 		d, from, err = s.buildPatched(ctx)
-		if err != nil || s.isUnmerged || d != nil && len(d.patched) == 0 && !s.lacksLayout(ctx, "", s.versions[0]) {
+		if err != nil || s.isUnmerged || d != nil && len(d.patched) == 0 && !s.lacksLayout(ctx, s.versions[0]) {
 			return d, from, err
 		}
 	}
-	if merged, _, failure := s.buildMerged(ctx); failure == nil { // patching needs no history, and gives the same values
-		return merged, s.versions[0].id(), s.guardCalls(merged)
+	if merged, failure := s.buildMerged(ctx); failure == nil { // patching needs no history, and gives the same values
+		return merged, s.versions[0].ID(), s.guardCalls(merged)
 	}
 	if len(s.versions) == 1 {
 		return d, from, nil
@@ -204,7 +207,7 @@ func (s *savedWrite) build(ctx context.Context) (d *bookDraft, from string, err 
 // that version's id. The draft is nil if there is none, because both sides of a merge have changed the form.
 func (s *savedWrite) buildPatched(ctx context.Context) (d *bookDraft, from string, err error) {
 	for _, v := range s.versions {
-		if v.isEmpty() || d != nil && !formats.HasStyle(formatOf(s.name)) {
+		if v.IsEmpty() || d != nil && !formats.HasStyle(formatOf(s.name)) {
 			continue
 		}
 		next, err := s.patch(ctx, v)
@@ -212,7 +215,7 @@ func (s *savedWrite) buildPatched(ctx context.Context) (d *bookDraft, from strin
 		case d == nil && err != nil:
 			return nil, "", err
 		case d == nil:
-			d, from = next, v.id()
+			d, from = next, v.ID()
 		case next != nil && err == nil:
 			main := &d.tables[0]
 			ours, theirs := importer.Patched{File: main.file, Changes: d.patched}, importer.Patched{File: next.tables[0].file, Changes: next.patched}
@@ -227,19 +230,19 @@ func (s *savedWrite) buildPatched(ctx context.Context) (d *bookDraft, from strin
 
 // patch returns a version with the rows, the order and the frame that the repository has now, or nil if it
 // has another form.
-func (s *savedWrite) patch(ctx context.Context, v savedVersion) (*bookDraft, error) {
-	view, err := s.readView(ctx, v)
+func (s *savedWrite) patch(ctx context.Context, v filetext.Version) (*bookDraft, error) {
+	view, err := v.ReadView(ctx)
 	if err != nil {
 		return nil, err
 	}
 	details, err := s.sharedDetails(ctx, s.name)
 	isNewForm := view.Form != formDigest(s.sharedForm(s.name), details)
 	canAmend := formats.IsSeparated(formatOf(s.name)) ||
-		!isWorkbook(s.name) && withoutAmendments(view.Form) == withoutAmendments(s.sharedForm(s.name))
+		!isWorkbook(s.name) && filetext.WithoutAmendments(view.Form) == filetext.WithoutAmendments(s.sharedForm(s.name))
 	if err != nil || isNewForm && !canAmend || len(view.Tables) == 0 || view.Tables[0].Table != s.table {
 		return nil, err
 	}
-	data, err := s.readSaved(ctx, s.name, v)
+	data, err := v.Read(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -274,14 +277,14 @@ func (s *savedWrite) arrangeDraft(ctx context.Context, d *bookDraft, isNewForm b
 		}
 	}
 	if isNewForm {
-		d.tables[0].file, err = s.withSharedComments(ctx, s.name, d.tables[0].file)
+		d.tables[0].file, err = filetext.WithComments(ctx, s.api, s.trackingRows[s.name], d.tables[0].file)
 	}
 	return err
 }
 
 // patchRows returns a version of a file with the columns and rows that its tables have now. Every row is
 // compared, so a version cannot show a value that its table lacks.
-func (t *Tree) patchRows(ctx context.Context, name string, view savedView, data []byte) (*bookDraft, error) {
+func (t *Tree) patchRows(ctx context.Context, name string, view filetext.View, data []byte) (*bookDraft, error) {
 	d := &bookDraft{outline: view.Outline}
 	for i, s := range view.Tables {
 		part := draftTable{name: name}
@@ -300,7 +303,7 @@ func (t *Tree) patchRows(ctx context.Context, name string, view savedView, data 
 	return d, d.replace(data)
 }
 
-func (t *Tree) patchTable(ctx context.Context, part *draftTable, s savedTable, data []byte) (change.List, error) {
+func (t *Tree) patchTable(ctx context.Context, part *draftTable, s filetext.TableView, data []byte) (change.List, error) {
 	shown, w, err := t.newFileState(ctx, part.name, s.Table)
 	if err != nil {
 		return nil, err

@@ -252,7 +252,6 @@ func (s *SyncRound) pull(ctx context.Context, extendsErasures bool) (repo.PullRe
 	if err != nil || pulled.UpToDate && len(pulled.Fetched.Tags)+len(pulled.Fetched.Removed) == 0 {
 		return pulled, err
 	}
-	s.report(s.withTree(func(t *Tree) error { return t.MergeForms(ctx, &pulled.Merged) }))
 	shape.NameFields(ctx, s.API, pulled.Excluded)
 	return pulled, s.Listener.Pulled(pulled)
 }

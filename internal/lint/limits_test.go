@@ -14,16 +14,16 @@ import (
 // number that the test names when your change has lowered the count, and never raise it.
 const (
 	// New work on files gets a type of its own.
-	treeMethods = 362
+	treeMethods = 351
 
 	// Commands go through the API.
 	insideLines = 31
 
 	// Return at the first error, in an if of its own.
-	errorsOrElse = 1736
+	errorsOrElse = 1734
 
 	// Say why nothing happens.
-	silentCases = 393
+	silentCases = 390
 )
 
 // A limit bounds the number of places in the program, without its tests, that find returns.

@@ -37,7 +37,7 @@ func (r *round) holdClashes() {
 	theirs := lineage.GroupByKey(incoming, rows)
 	f := newClashFinder(r, r.prefersSource())
 	for _, row := range slices.Sorted(maps.Keys(ours)) {
-		if theirs[row] != nil {
+		if theirs[row] != nil && !r.Corrected[row] {
 			f.compareRow(row, theirs[row], ours[row])
 		}
 	}

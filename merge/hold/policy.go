@@ -34,6 +34,8 @@ type Policy struct {
 	HoldsFailed bool
 	// HasFile lists the tables that have a working file, in which a row may have been typed over.
 	HasFile map[string]bool
+	// Corrected lists the keys whose rows the signer will write after the merge, so that nothing clashes there.
+	Corrected map[string]bool
 	// Reports holds the faults of each earlier attempt at this merge, in order.
 	Reports [][]Fault
 	// LastResort, if not empty, says why everything incoming must wait, and the target stay as it is.
@@ -43,6 +45,7 @@ type Policy struct {
 // Result is a merge or replay with the holds that its order must list.
 type Result struct {
 	*branch.Reconciliation
+	Sides *cellwise.Outcome
 	Holds []object.Hold
 	// Flaws are those that no hold mends. The block must not be made if there are any.
 	Flaws []cellmerge.Flaw
@@ -150,7 +153,7 @@ func (p Policy) Reconcile(ctx context.Context, l *branch.Ledger, sides branch.Si
 			return Result{}, err
 		}
 		if !r.hasChanged {
-			return Result{r.Reconciliation, j.sides.Holds, flaws}, nil
+			return Result{r.Reconciliation, r.Outcome, j.sides.Holds, flaws}, nil
 		}
 	}
 }
@@ -208,5 +211,5 @@ func (j *job) reconcileWithoutHolds(ctx context.Context, l *branch.Ledger) (Resu
 	if r.wrong != nil {
 		return Result{}, r.wrong
 	}
-	return Result{Reconciliation: r.Reconciliation, Flaws: flaws}, nil
+	return Result{Reconciliation: r.Reconciliation, Sides: r.Outcome, Flaws: flaws}, nil
 }

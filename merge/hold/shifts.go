@@ -19,7 +19,7 @@ func (r *round) findDoubtfulRows() map[string]bool {
 		return (r.HasFile[name] || r.sides.IsReplay || r.lives.IsGuessed(r.Target(), name)) && r.lives.FindKey(r.Target(), name) != nil
 	}
 	r.EachCommonRow(mayShift, func(name, row string, ours, theirs []byte) {
-		if r.sides.IsReplay || !r.lives.FindKey(r.Target(), name).AreAlike(ours, theirs) {
+		if r.sides.IsReplay || !r.Corrected[row] && !r.lives.FindKey(r.Target(), name).AreAlike(ours, theirs) {
 			rows[row] = true
 		}
 	})

@@ -112,3 +112,24 @@ func (t *Tracer) findFirstValues(side Side) []byte {
 	first := line[slices.IndexFunc(line, func(s Step) bool { return s.Row == standing })]
 	return t.after(first.Operation).Fields
 }
+
+// TraceSides returns, by key, the target's and the source's line for the keys that isWanted accepts.
+func (t *Tracer) TraceSides(isWanted func(*operation.Op) bool) map[string][2]Line {
+	lines, heads := map[string][2]Line{}, [...]cellmerge.Block{t.sides.Target(), t.sides.Source()}
+	for i, head := range heads {
+		changes, wanted := t.sides.ReadOnlyIn(head, heads[1-i], nil), map[string]bool{}
+		for _, c := range changes {
+			for at := range c.Ops {
+				if op := &c.Ops[at]; isWanted(op) {
+					wanted[string(op.Key)] = true
+				}
+			}
+		}
+		for key, work := range GroupByKey(cellwise.InOrder(changes), wanted) {
+			both := lines[key]
+			both[i] = t.Trace(work, head)
+			lines[key] = both
+		}
+	}
+	return lines
+}

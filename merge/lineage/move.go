@@ -67,3 +67,11 @@ func readCorrection(c *cellwise.Change) correction {
 	}
 	return correction{c.Index, from, to}
 }
+
+// Destination returns the state key to which a step takes its row by correcting the key, or "".
+func (s Step) Destination() string {
+	if s.Event != Moves || !s.isGone {
+		return ""
+	}
+	return string(readCorrection(s.Change).to)
+}

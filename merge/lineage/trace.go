@@ -212,3 +212,8 @@ func (l Line) Changes() (changes []*cellwise.Change) {
 	}
 	return changes
 }
+
+// Has reports whether a step has the event e.
+func (l Line) Has(e Event) bool {
+	return slices.ContainsFunc(l, func(s Step) bool { return s.Event == e })
+}

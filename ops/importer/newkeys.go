@@ -7,19 +7,21 @@ import (
 	"aergo/format"
 	"aergo/ops/importer/change"
 	"aergo/repo/editions"
+	"aergo/table/value"
 )
 
-// Editing a guessed key removes one row and adds another. The two are one transaction, so that a merge does
-// not keep both rows if one person turns web:1 into web:2, and another into web:3.
+// Editing a guessed key removes one row and adds another. So does editing most cells of a row without a key,
+// which in a document may be one line of a long section. The two are one transaction, so that a merge does not
+// keep both rows if one person turns web:1 into web:2, and another into web:3.
 
 // maxNeighbours is the number of removed rows with which an added one is compared.
 const maxNeighbours = 16
 
-// findNewKeys pairs the keys of removed and added rows that have the same place, and half of their values.
+// findNewKeys pairs the keys of removed and added rows that have the same place, and half of their contents.
 // Each key maps to the other.
 func (e *Edits) findNewKeys(rows change.List) map[string]string {
 	added, _, removed := rows.Count()
-	if added == 0 || removed == 0 || e.Copy.Rows == nil || !e.Table.hasGuessedKey() || !editions.Of(e.Table.Edition).Holds {
+	if added == 0 || removed == 0 || e.Copy.Rows == nil || e.Table.HasStatedKey() || !editions.Of(e.Table.Edition).Holds {
 		return nil
 	}
 	byKey := map[string]*format.Change{}
@@ -63,5 +65,37 @@ func isEditOf(c, old *format.Change) bool {
 			same++
 		}
 	}
-	return c.Added && old.Removed && 2*same >= len(old.Fields)
+	return c.Added && old.Removed && (2*same >= len(old.Fields) || keepsMostParts(c, old))
+}
+
+// keepsMostParts reports whether a row has half of the values that are nested in the cells of an old one.
+func keepsMostParts(c, old *format.Change) bool {
+	left, count, same := map[string]int{}, 0, 0
+	for _, f := range old.Fields {
+		eachPart(f.Before, func(part []byte) { left[string(part)], count = left[string(part)]+1, count+1 })
+	}
+	for _, f := range c.Fields {
+		eachPart(f.After, func(part []byte) {
+			if left[string(part)] > 0 {
+				left[string(part)], same = left[string(part)]-1, same+1
+			}
+		})
+	}
+	return count > len(old.Fields) && 2*same >= count
+}
+
+// eachPart calls fn with each single value that an encoded one consists of.
+func eachPart(enc []byte, fn func([]byte)) {
+	switch value.KindOf(enc) {
+	case value.KindList:
+		for element := range value.Elements(enc) {
+			eachPart(element, fn)
+		}
+	case value.KindRecord:
+		for _, member := range value.Members(enc) {
+			eachPart(member, fn)
+		}
+	default:
+		fn(enc)
+	}
 }

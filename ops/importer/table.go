@@ -41,6 +41,12 @@ type rowReader interface {
 	Rows(ctx context.Context, tableName, at string, fn func(query.Row) error) error
 }
 
+// A Reader reads tables at any revision.
+type Reader interface {
+	rowReader
+	Schema(ctx context.Context, tableName, at string) (*table.Schema, error)
+}
+
 type conflictReader interface {
 	Schema(ctx context.Context, tableName, at string) (*table.Schema, error)
 	OpenCells(ctx context.Context, req explain.OpenCellsRequest, fn func(exchange.OpenCell) error) error
@@ -61,15 +67,34 @@ type Table struct {
 // Open returns a table at a revision, or with pending changes if rev is "". It fails with ErrKey if the table
 // has no key, since no file can show it then.
 func Open(ctx context.Context, api API, name, rev string) (*Table, error) {
-	schema, err := api.Schema(ctx, name, rev)
+	t, err := open(ctx, api, name, rev)
+	if err != nil {
+		return nil, err
+	}
+	at, err := ReadPosition(ctx, api)
+	t.Edition, t.conflicts = at.Edition, api
+	return t, err
+}
+
+// OpenToRead is like Open, for a table that is only shown and compared with files.
+func OpenToRead(ctx context.Context, r Reader, name string, edition uint64) (*Table, error) {
+	t, err := open(ctx, r, name, "")
+	if err != nil {
+		return nil, err
+	}
+	t.Edition = edition
+	return t, nil
+}
+
+func open(ctx context.Context, r Reader, name, rev string) (*Table, error) {
+	schema, err := r.Schema(ctx, name, rev)
 	if err != nil {
 		return nil, err
 	}
 	if !HasKey(schema) || len(schema.Columns) == 0 {
 		return nil, fmt.Errorf("table %s: %w", name, ErrKey)
 	}
-	at, err := ReadPosition(ctx, api)
-	return &Table{Name: name, Schema: schema, Edition: at.Edition, from: api, conflicts: api, rev: rev}, err
+	return &Table{Name: name, Schema: schema, from: r, rev: rev}, nil
 }
 
 // ReadPosition is api.Position, also for a daemon of release 0.5 or earlier, which knows only Status.
@@ -143,6 +168,19 @@ func (t *Table) Show(ctx context.Context, as string, f form.Form) (data []byte, 
 		data = bytes.TrimPrefix(data, []byte("[")) // left over if there are no rows
 	}
 	return data, rows, err
+}
+
+// FillTemplate returns the document that results from filling the template in f with the table's rows.
+func (t *Table) FillTemplate(ctx context.Context, formatName string, f form.Form) ([]byte, error) {
+	var out bytes.Buffer
+	columns := func() ([]format.Column, error) { return format.SchemaColumns(t.Schema), nil }
+	w, err := f.NewTemplateWriter(formatName, &out, format.Output{Table: t.Name, Columns: columns}, t.Schema)
+	if err != nil {
+		return nil, err
+	}
+	err = t.from.Rows(ctx, t.Name, t.rev, query.ExpandRows(ctx, t.from, func(row query.Row) error { return w.WriteRow(row.Tuple, row.Data) }))
+	err = errors.Join(err, w.Close())
+	return out.Bytes(), err
 }
 
 // chunks collects a file of unknown length. A growing buffer would take up to three times its memory.

@@ -16,8 +16,8 @@ import (
 // and edits of rows that calls create need extra blocks.
 //
 // Each of these prepares the sides, and calls makeBlocks again. That ends because none may repeat itself: a
-// table moves once, a schema's field is set once, an edit gets maxSteps steps, and stray reverts get
-// maxStrayRounds. Beyond its bound each blames its cause, which then waits.
+// table moves once, a schema's field is set once, corrections get one more try, an edit gets maxSteps steps,
+// and stray reverts get maxStrayRounds. Beyond its bound each blames its cause, which then waits.
 func (m *job) makeBlocks(ctx context.Context) error {
 	l, out := m.ledger, m.out
 	if err := m.checkCopies(ctx); err != nil {
@@ -35,6 +35,9 @@ func (m *job) makeBlocks(ctx context.Context) error {
 	if errors.Is(err, merge.ErrNothing) {
 		out.UpToDate = true
 		return nil
+	}
+	if blocked, ok := errors.AsType[*blockedError](err); ok {
+		return m.mergeWithCorrections(ctx, blocked.corrections)
 	}
 	var refused *merge.SchemaConflictError
 	if errors.As(err, &refused) && hold.FaultsOf(err) == nil {
@@ -81,6 +84,10 @@ func (m *job) replay(ctx context.Context) (*merge.Result, error) {
 		return nil, err
 	}
 
+	if m.files, err = m.listFiles(ctx); err != nil {
+		return nil, err
+	}
+
 	order := merge.Request{Branch: m.target.ID, Mode: m.Mode, Message: m.Message, Signer: signer, Now: m.repo.Now()}
 	order.Orderer = m.Orderer
 	order.KeepsEmpty = m.KeepsEmpty
@@ -88,6 +95,13 @@ func (m *job) replay(ctx context.Context) (*merge.Result, error) {
 	order.Settled = m.resolvedFields
 	order.IsProtected = m.isProtected
 	order.Policy = m.policy()
+	order.Policy.Corrected, order.Policy.HasFile = map[string]bool{}, map[string]bool{}
+	for row := range listShared(m.corrections...) {
+		order.Policy.Corrected[row] = true
+	}
+	for _, f := range m.files {
+		order.Policy.HasFile[f.Table] = true
+	}
 	order.Join, order.Complete = m.joinForms, m.complete
 	if order.Mode == object.ModeExclude {
 		order.Logic, err = m.ledger.MergeLogicOf(ctx, m.plan.Target, m.target)
@@ -95,7 +109,7 @@ func (m *job) replay(ctx context.Context) (*merge.Result, error) {
 			return nil, err
 		}
 		if order.Logic != nil {
-			order.Mode = object.ModeResolve
+			order.Mode, m.hasLogic = object.ModeResolve, true
 		}
 	}
 	return merge.Merge(ctx, m.repo.WithProgress(m.ledger, "merging", m.plan.Replayed), m.writer, m.plan, order)

@@ -36,6 +36,8 @@ func (m *job) makeRightHead(ctx context.Context) error {
 		*m.out = blank
 
 		switch {
+		case errors.Is(err, errUncorrectable):
+			continue // m.failures has grown, which bounds this
 		case errors.Is(err, branch.ErrSteps) && m.from.isPull(): // the remote has run the calls in several blocks
 			return m.followInstead(ctx, err)
 		case !editions.Of(m.ledger.Edition).Holds:

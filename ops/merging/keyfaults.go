@@ -224,8 +224,12 @@ func (k *keySetter) checkKeysApply(merged branch.Block) error {
 // editsAtomically reports whether c is an atomic transaction on the table's rows, other than a row's move.
 func (t *keyChange) editsAtomically(c *cellwise.Change) bool {
 	isInTable := func(op operation.Op) bool { return op.Table == t.table && op.Code != operation.Define }
-	isMove := len(c.Ops) == 2 && c.Ops[0].Code == operation.Del && c.Ops[1].Code == operation.Insert && c.Ops[0].Table == c.Ops[1].Table
-	return c.IsAtomic && !isMove && slices.ContainsFunc(c.Ops, isInTable)
+	return c.IsAtomic && !isMove(c) && slices.ContainsFunc(c.Ops, isInTable)
+}
+
+// isMove reports whether c moves a row as a change of its table's key does.
+func isMove(c *cellwise.Change) bool {
+	return len(c.Ops) == 2 && c.Ops[0].Code == operation.Del && c.Ops[1].Code == operation.Insert && c.Ops[0].Table == c.Ops[1].Table
 }
 
 // findClash returns a row in which c, if it is atomic, sets what the other side has changed since base. It

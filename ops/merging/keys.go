@@ -321,6 +321,11 @@ func (m job) mergeByBaseKeys(ctx context.Context, tables []keyChange) error {
 	if err != nil {
 		return err
 	}
+	k.hasLogic = m.hasLogic
+	head, err = k.correctFiles(head)
+	if err != nil {
+		return err
+	}
 	m.out.Block, m.out.Height = head.ID, head.Height
 	return nil
 }

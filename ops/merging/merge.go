@@ -12,6 +12,7 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
+	"aergo/ops/filetext"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/ops/walk"
@@ -83,10 +84,14 @@ type job struct {
 	// resolvedFields are the schema fields that a commit after the merge sets; see mergeSchemaConflicts.
 	resolvedFields map[merge.SchemaField]bool
 	moves          map[string]movedTable // of this attempt, by table
+	files          []filetext.File       // of the target
+	hasLogic       bool                  // a resolver decides its conflicts
+	failures       map[string]int        // of corrections, by name
 
 	// These bound the recursion of makeBlocks. They describe the merges that enclose this one.
 	strayRounds int                 // see maxStrayRounds
 	movedTables []string            // the tables that have their old keys again
+	corrections []correction        // those that the first try has found
 	steps       map[branch.TxID]int // by lost edit
 }
 
@@ -211,6 +216,7 @@ func (m *job) run(ctx context.Context) error {
 			return err
 		}
 	}
+	m.failures = map[string]int{}
 	if err := m.makeRightHead(ctx); err != nil {
 		return err
 	}

@@ -4,22 +4,24 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 
 	"aergo/merge"
+	"aergo/merge/cellwise"
 	"aergo/merge/hold"
+	"aergo/merge/lineage"
 	"aergo/ops/edit"
+	"aergo/ops/filetext"
 	"aergo/ops/plumbing"
-	"aergo/ops/query"
 	"aergo/repo/editions"
+	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/execution"
 	"aergo/table/hiddenkey"
+	"aergo/table/operation"
 	"aergo/table/twins"
-	"aergo/table/value"
 )
 
 // dropTwins deletes one copy of each row that both sides have added to a file without a key; see package
@@ -59,12 +61,18 @@ func (m *job) dropTwins(ctx context.Context, merged state.Tree, write func([]exe
 	return hold.Blame(fmt.Errorf("merge: %w: both sides have added the same rows", edit.ErrConflict), faults...)
 }
 
-func (m *job) findTwins(ctx context.Context, merged state.Tree) (all []twins.Pair, _ error) {
+func (m *job) findTwins(ctx context.Context, merged state.Tree) (all []twins.Pair, err error) {
 	l := edit.WithWriter(m.ledger, m.writer)
 	base, ours, theirs := l.State(m.plan.Bases[0]), l.State(m.plan.Target), l.State(m.plan.Source)
-	tables, err := findKeylessFiles(ctx, base)
-	if err != nil {
-		return nil, err
+	var tables []string
+	for _, f := range m.files {
+		schema, _, err := base.Get(ctx, []byte(schemaRow(f.Table)))
+		if err != nil {
+			return nil, err
+		}
+		if hiddenkey.Is(table.ReadStoredSchema(schema).Key()) && !slices.Contains(tables, f.Table) {
+			tables = append(tables, f.Table)
+		}
 	}
 	for _, id := range tables {
 		prefix := key.TablePrefix(id)
@@ -85,32 +93,46 @@ func (m *job) findTwins(ctx context.Context, merged state.Tree) (all []twins.Pai
 			}
 			finder.AddOld(row.Key, row.Value)
 		}
-		all = append(all, finder.Pairs()...)
+		pairs, err := m.confirmTwins(ctx, id, merged, finder.Pairs())
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, pairs...)
 	}
 	return all, nil
 }
 
-// findKeylessFiles returns the tables that have a working file and generated keys.
-func findKeylessFiles(ctx context.Context, in state.Tree) ([]string, error) {
-	prefix, tables := key.TablePrefix(query.TrackedFilesTable), map[string]bool{}
-	for row, err := range in.Rows(ctx, prefix, key.PrefixEnd(prefix)) {
-		if err != nil {
+// confirmTwins returns the pairs of a table that came from saving its file, and for which the merged file has
+// one line. If git merges it with both, their authors have put them in different places.
+func (m *job) confirmTwins(ctx context.Context, tableID string, merged state.Tree, pairs []twins.Pair) ([]twins.Pair, error) {
+	if len(pairs) == 0 {
+		return nil, nil
+	}
+	sides, err := cellwise.TryForward(ctx, m.ledger, m.plan.Target, m.plan.Source)
+	if err != nil {
+		return nil, err
+	}
+	lines := lineage.NewTracer(ctx, sides).TraceSides(func(op *operation.Op) bool { return op.Table == tableID })
+	isByCommand := func(s lineage.Step) bool { return !s.Body.IsSaved() && !s.ByMerge }
+	pairs = slices.DeleteFunc(pairs, func(p twins.Pair) bool {
+		return m.Imported == (object.Imported{}) && slices.ContainsFunc(slices.Concat(lines[p.Ours][0], lines[p.Theirs][1]), isByCommand)
+	})
+
+	for _, file := range m.selectTextFiles(m.files, func(id string) bool { return id == tableID && len(pairs) > 0 }) {
+		f := &fileMerge{job: m, file: file, sides: sides}
+		if err := f.mergeTexts(ctx); err != nil {
 			return nil, err
 		}
-		enc, ok := table.Lookup(row.Value, query.TrackedTableField)
-		if !ok {
+		if !f.texts[0].IsByLine {
 			continue
 		}
-		id, _ := value.AsText(enc)
-		schema, _, err := in.Get(ctx, []byte(schemaRow(string(id))))
+		both, err := f.findDifferences(ctx, merged)
 		if err != nil {
-			return nil, err
+			return pairs, filetext.IgnoreNoText(err)
 		}
-		if hiddenkey.Is(table.ReadStoredSchema(schema).Key()) {
-			tables[string(id)] = true
-		}
+		pairs = slices.DeleteFunc(pairs, func(p twins.Pair) bool { return both[0][p.Ours].Key == nil && both[0][p.Theirs].Key == nil })
 	}
-	return slices.Sorted(maps.Keys(tables)), nil
+	return pairs, sides.Err()
 }
 
 // findOwnRows returns the merged rows that the other side lacks.

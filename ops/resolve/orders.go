@@ -137,6 +137,9 @@ func (o orderStep) pick(ctx context.Context, items []object.Selection) error {
 	if o.head.ID == head.ID {
 		return nil
 	}
+	if err := o.followAliases(ctx, head); err != nil {
+		return err
+	}
 	err = explain.ReportPickedBackfills(ctx, o.ledger, head, o.head, items[0].Batch, o.out)
 	if plumbing.IsLacking(err) {
 		return nil

@@ -106,7 +106,6 @@ func isOfLine(f value.Field) bool {
 // finishFiles completes a merge for the working files. After --take-other, the lines that have given way are
 // discarded as in resolveLines.
 func (a Commands) finishFiles(ctx context.Context, r repo.API, m *repo.MergeResult, mode object.Mode) error {
-	tables.Commands(a).MergeForms(ctx, r, m)
 	lost := slices.DeleteFunc(slices.Clone(m.Suspended), func(x repo.Claim) bool { return !writesLines(x) })
 	if len(lost) == 0 || mode != object.ModeTheirs || m.DryRun {
 		return nil

@@ -37,12 +37,7 @@ is applied.
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.runOrder(c.Context(), mergeReport{source: args[0], action: pickWords()},
 				func(ctx context.Context, r repo.API) (repo.MergeResult, error) {
-					m, err := a.pick(ctx, r, args[0], message)
-					if err != nil {
-						return m, err
-					}
-					tables.Commands(a).MergeForms(ctx, r, &m)
-					return m, nil
+					return a.pick(ctx, r, args[0], message)
 				})
 		},
 	}

@@ -490,7 +490,6 @@ func (a Commands) pushMergedForms(ctx context.Context, r repo.API, req repo.Push
 	if err != nil {
 		return err
 	}
-	tables.Commands(a).MergeForms(ctx, r, &p.Merged)
 	after, err := r.Resolve(ctx, "HEAD")
 	if err != nil {
 		return err

@@ -127,13 +127,3 @@ func (a Commands) RetryBesideForms(ctx context.Context, r repo.API, retry worktr
 	}
 	return isDone
 }
-
-// MergeForms completes a merge; see [worktree.Tree.MergeForms]. The merge is done, so an error is a warning.
-func (a Commands) MergeForms(ctx context.Context, r repo.API, m *repo.MergeResult) {
-	if m.UpToDate || m.FastForward {
-		return
-	}
-	if err := a.withFiles(r, func(t *worktree.Tree) error { return t.MergeForms(ctx, m) }); err != nil {
-		a.UI.Warn("cannot merge the texts of files: %v", err)
-	}
-}

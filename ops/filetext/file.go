@@ -1,0 +1,152 @@
+package filetext
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"path"
+	"slices"
+	"strings"
+
+	"aergo/format/form"
+	"aergo/format/formats"
+	"aergo/format/frame"
+	"aergo/ops/importer"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/value"
+)
+
+// FormatOf returns the format of a working file from its path, or "" if the format is not supported.
+func FormatOf(name string) string {
+	if strings.EqualFold(path.Ext(name), ".txt") {
+		return "csv"
+	}
+	if f := formats.ByFileName(name); f != nil && formats.CanEdit(f.Name()) {
+		return f.Name()
+	}
+	return ""
+}
+
+// A Name identifies a working file through renames.
+type Name struct {
+	First  string // its first path
+	Table  string // the ID of its table
+	Format string
+}
+
+func (n Name) isWorkbook() bool { return formats.HasForm(n.Format) }
+
+// A File is a working file as the repository describes it.
+type File struct {
+	Name
+	Path string
+	Row  []byte // in the table of tracked files
+}
+
+// ListFiles returns the working files that show a table at a revision.
+func ListFiles(ctx context.Context, r importer.Reader, rev string) (files []File, _ error) {
+	err := r.Rows(ctx, query.TrackedFilesTable, rev, func(row query.Row) error {
+		text := func(field string) string {
+			enc, _ := table.Lookup(row.Data, field)
+			s, _ := value.AsText(enc)
+			return string(s)
+		}
+		comps, err := key.Decode(row.Tuple)
+		if id := text(query.TrackedTableField); err == nil && len(comps) == 1 && id != "" {
+			at := comps[0].String()
+			files = append(files, File{Name{cmp.Or(text(importer.FirstNameField), at), id, FormatOf(at)}, at, slices.Clone(row.Data)})
+		}
+		return err
+	})
+	if errors.Is(err, query.ErrNoTable) || errors.Is(err, plumbing.ErrOtherTable) {
+		return nil, nil
+	}
+	return files, err
+}
+
+// ReadForm returns the form in a row of the table of tracked files.
+func ReadForm(ctx context.Context, r query.ValueReader, row []byte) (form.Form, error) {
+	return form.FromRow(row, func(enc []byte) ([]byte, error) { return r.ReadValue(ctx, enc) })
+}
+
+// ReadFrame returns the content around a file's rows, which such a row has too.
+func ReadFrame(ctx context.Context, r query.ValueReader, row []byte, formatName string) (frame.Frame, error) {
+	var title []string
+	if f, err := ReadForm(ctx, r, row); err == nil { // writing the file reports a damaged form
+		title = f.Title(formatName)
+	}
+	return frame.FromRow(row, title, func(enc []byte) ([]byte, error) { return r.ReadValue(ctx, enc) })
+}
+
+// AmendedMark separates the hash of a stored form from that of its amendments; see DigestForm.
+const AmendedMark = "+"
+
+// DigestForm returns a hash of the form in a row of the table of tracked files.
+func DigestForm(row []byte) string {
+	layout, _ := table.Lookup(row, form.LayoutField)
+	workbook, _ := table.Lookup(row, form.WorkbookField)
+	template, _ := table.Lookup(row, form.TemplateField)
+	sum := sha256.Sum256(slices.Concat(layout, workbook, template))
+	digest := hex.EncodeToString(sum[:16])
+
+	var amendments []byte
+	for field, enc := range table.Fields(row) {
+		if form.IsAmendment(string(field)) {
+			amendments = append(append(amendments, field...), enc...)
+		}
+	}
+	if amendments == nil {
+		return digest
+	}
+	sum = sha256.Sum256(amendments)
+	return digest + AmendedMark + hex.EncodeToString(sum[:])
+}
+
+// WithoutAmendments returns the digest that a form has without its amendments.
+func WithoutAmendments(digest string) string {
+	stored, _, _ := strings.Cut(digest, AmendedMark)
+	return stored
+}
+
+// HasAmendments reports whether a row of the table of tracked files has amendments of its form.
+func HasAmendments(row []byte) bool {
+	for field := range table.Fields(row) {
+		if form.IsAmendment(string(field)) {
+			return true
+		}
+	}
+	return false
+}
+
+// ColumnsIn returns a schema whose columns have the names that they have in the file.
+func ColumnsIn(file importer.File, schema *table.Schema) *table.Schema {
+	out, inFile := schema.Copy(), file.Names.Reversed()
+	for i := range out.Columns {
+		if name := inFile[out.Columns[i].Name]; name != "" {
+			out.Columns[i].Rename(name)
+		}
+	}
+	return out
+}
+
+// ListHeadings returns the stored fields of a file's columns, in the order of the form that row has at a
+// revision.
+func ListHeadings(ctx context.Context, r importer.Reader, name Name, row []byte, rev string) ([]string, error) {
+	schema, err := r.Schema(ctx, name.Table, rev)
+	if err != nil {
+		return nil, err
+	}
+	f, err := ReadForm(ctx, r, row)
+	if err != nil {
+		return nil, cmp.Or(ctx.Err(), ErrNoText)
+	}
+	if schema == nil {
+		return nil, ErrNoText
+	}
+	return SharedColumns(f, schema), nil
+}

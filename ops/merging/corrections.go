@@ -1,0 +1,205 @@
+package merging
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"aergo/branch"
+	"aergo/merge"
+	"aergo/merge/cellwise"
+	"aergo/merge/lineage"
+	"aergo/ops/edit"
+	"aergo/repo/editions"
+	"aergo/repo/state"
+	"aergo/table"
+	"aergo/table/execution"
+	"aergo/table/operation"
+)
+
+// The rules merge by key and by cell. That is not what the authors meant if a row has gone to another key
+// (movedrows.go), or if their files merge otherwise (files.go). The merge's signer then corrects the rows, in
+// the merge's own block.
+//
+// The invariant is that a correction leaves every transaction on its rows in effect: it takes back nothing and
+// discards nothing, and only moves or joins values. If one of them would wait, the merge is made once more,
+// with these rows exempt from clashes. If it still waits, the ledger's conflicts stay.
+
+// A correction makes the merged rows of some keys what their authors meant.
+type correction struct {
+	name    string // the same in each attempt
+	message string
+	lines   map[string][2]lineage.Line // the target's and the source's work that it accounts for, by key
+	// find returns the transactions to write on a merged state.
+	find func(context.Context, state.Tree) ([][]execution.Effect, error)
+}
+
+// errUncorrectable means that a correction cannot be made after all. The merge then tries again.
+var errUncorrectable = errors.New("the merged rows cannot be corrected")
+
+// blockedError holds the corrections of a merge, if one of them accounts for a transaction that is left out.
+type blockedError struct{ corrections []correction }
+
+func (*blockedError) Error() string { return errUncorrectable.Error() }
+
+// A correction that has failed once may only join values, and after maxFailures it writes nothing.
+const maxFailures = 2
+
+// mayLift reports whether the named correction may take the place of a conflict.
+func (m *job) mayLift(name string) bool {
+	return m.failures[name] == 0 && !m.takesOneBlock() && len(m.plan.Bases) == 1
+}
+
+// mayWrite reports whether the named correction may write anything.
+func (m *job) mayWrite(name string) bool { return m.failures[name] < maxFailures && !m.takesOneBlock() }
+
+// correctRows finds and writes the corrections of a merge.
+func (m *job) correctRows(ctx context.Context, d *merge.Draft) (err error) {
+	all := m.corrections
+	if all == nil {
+		if all, err = m.findCorrections(ctx, d); err != nil {
+			return err
+		}
+	}
+	if m.corrections == nil && slices.ContainsFunc(all, func(c correction) bool { return c.isBlocked(d.Sides) }) {
+		return &blockedError{all}
+	}
+	for _, c := range all {
+		err := c.write(ctx, d)
+		if errors.Is(err, errUncorrectable) {
+			m.failures[c.name]++
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return d.Sides.Err()
+}
+
+func (c *correction) write(ctx context.Context, d *merge.Draft) error {
+	if c.isBlocked(d.Sides) {
+		return errUncorrectable
+	}
+	txs, err := c.find(ctx, d.State())
+	if err != nil {
+		return err
+	}
+	if len(txs) == 0 {
+		return nil
+	}
+	refused, err := d.Write(ctx, txs, c.message)
+	if err == nil && refused != nil {
+		return errUncorrectable
+	}
+	return err
+}
+
+func (m *job) findCorrections(ctx context.Context, d *merge.Draft) ([]correction, error) {
+	if !editions.Of(m.ledger.Edition).RivalRows || m.plan.FastForward || len(m.plan.Bases) == 0 || d.Sides.Adoption != nil {
+		return nil, nil
+	}
+	tracer := lineage.NewTracer(ctx, d.Sides)
+	ofFiles, err := m.compareFiles(ctx, d, tracer)
+	if err != nil {
+		return nil, err
+	}
+	return append(m.followMovedRows(d.Sides, tracer), ofFiles...), d.Sides.Err()
+}
+
+func (c *correction) isBlocked(sides *cellwise.Outcome) bool {
+	for _, lines := range c.lines {
+		if slices.ContainsFunc(slices.Concat(lines[:]...), func(s lineage.Step) bool { return sides.Status(s.Tx).IsAbsent }) {
+			return true
+		}
+	}
+	return false
+}
+
+// listShared returns the lines of the keys on which both sides have worked, and that corrections account for.
+func listShared(all ...correction) map[string][2]lineage.Line {
+	shared := map[string][2]lineage.Line{}
+	for _, c := range all {
+		for key, lines := range c.lines {
+			if lines[0] != nil && lines[1] != nil {
+				shared[key] = lines
+			}
+		}
+	}
+	return shared
+}
+
+// mergeWithCorrections implements makeBlocks for a merge whose corrections are blocked. The receiver is a copy,
+// because its plan and ledger are replaced.
+func (m job) mergeWithCorrections(ctx context.Context, all []correction) error {
+	m.ledger, m.corrections = edit.WithWriter(m.ledger, m.writer), all
+	head, err := m.makeRoom(ctx)
+	if errors.Is(err, edit.ErrRefused) { // a rule needs the rows as they are
+		for _, c := range all {
+			m.failures[c.name] = max(m.failures[c.name], 1)
+		}
+		return errUncorrectable
+	}
+	if err != nil {
+		return err
+	}
+	if m.plan, err = merge.NewPlan(ctx, m.ledger.Chain, m.ledger.Edition, head, m.plan.Source); err != nil {
+		return err
+	}
+	return m.makeBlocks(ctx)
+}
+
+// makeRoom returns the target, with its rows set back to the merge base wherever an atomic transaction meets
+// another change. The rules never open a cell of such a transaction, and a change that is set back is none.
+func (m *job) makeRoom(ctx context.Context) (branch.Block, error) {
+	l, target := m.ledger, m.plan.Target
+	isAtomic := func(s lineage.Step) bool { return s.IsAtomic }
+	isBound := func(s lineage.Step) bool { return s.IsAtomic && !s.Body.IsSaved() }
+	var ops []table.Spec
+	lines := listShared(m.corrections...)
+	for _, row := range slices.Sorted(maps.Keys(lines)) {
+		ours, theirs := lines[row][0], lines[row][1]
+		if !slices.ContainsFunc(theirs, isAtomic) && !slices.ContainsFunc(ours, isBound) {
+			continue
+		}
+		op, err := copyRow(ctx, l.State(m.plan.Bases[0]), l.State(target), ours[0].Op)
+		if err != nil {
+			return target, err
+		}
+		if op != nil {
+			ops = append(ops, *op)
+		}
+	}
+	k := keySetter{job: *m, ctx: ctx, writtenMillis: m.repo.Now()}
+	return k.write(m.target.ID, target, ops, "Make room for rows that have moved")
+}
+
+// copyRow returns the operation that gives one state the row which another has under the key of op. It returns
+// nil if they agree.
+func copyRow(ctx context.Context, from, to state.Tree, op *operation.Op) (*table.Spec, error) {
+	wanted, _, err := from.Get(ctx, op.Key)
+	if err != nil {
+		return nil, err
+	}
+	old, _, err := to.Get(ctx, op.Key)
+	if err != nil {
+		return nil, err
+	}
+	if bytes.Equal(old, wanted) {
+		return nil, nil
+	}
+	code := table.Replace
+	if wanted == nil {
+		code = table.Del
+	}
+	return new((&keyChange{table: op.Table}).newSpec(code, op.Tuple, table.FieldList(wanted))), nil
+}
+
+// replaceRow returns the effect that gives a key a row, or none.
+func replaceRow(key string, row []byte) execution.Effect {
+	if row == nil {
+		return execution.Effect{Key: []byte(key), Kind: execution.EffectDelete}
+	}
+	return execution.Effect{Key: []byte(key), Kind: execution.EffectPut, Row: row}
+}

@@ -1,0 +1,184 @@
+package merging
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"reflect"
+	"slices"
+	"strings"
+
+	"aergo/branch"
+	"aergo/branch/conflicts"
+	"aergo/merge/cellwise"
+	"aergo/merge/lineage"
+	"aergo/ops/exchange"
+	"aergo/ops/filetext"
+	"aergo/ops/plumbing"
+	"aergo/repo/editions"
+	"aergo/repo/state"
+	"aergo/repo/state/key"
+	"aergo/table/cellmerge"
+	"aergo/table/execution"
+	"aergo/table/operation"
+)
+
+// A file that repeats its guessed key gets hidden keys. Its table is then merged under the old key (keys.go),
+// which the file does not fit. So the two are compared afterwards, and corrected in a block of its own. The
+// sides know no row by the same key, so the file decides only if all changes of the table came from saving it.
+
+// correctFiles compares the files of the moved tables with head, in which these have their new keys.
+func (k *keySetter) correctFiles(head branch.Block) (branch.Block, error) {
+	if len(k.plan.Bases) != 1 || k.takesOneBlock() || !editions.Of(k.ledger.Edition).RivalRows {
+		return head, nil
+	}
+	files, err := filetext.ListFiles(k.ctx, filetext.Ledger{Ledger: k.ledger, Present: k.ledger.State(head)}, "")
+	if err != nil {
+		return head, err
+	}
+	isMoved := func(id string) bool {
+		return slices.ContainsFunc(k.tables, func(t keyChange) bool { return t.table == id })
+	}
+	p := branch.NewPendingBatch(head)
+	for _, file := range k.selectTextFiles(files, isMoved) {
+		txs, err := k.compareFile(file, k.ledger.State(head))
+		if err != nil {
+			return head, err
+		}
+		for _, effects := range txs {
+			if err := k.ledger.Runtime.ForceEffects(effects, p.Open); err != nil {
+				return head, err
+			}
+			if err := p.CloseChunk(k.writer, false); err != nil {
+				return head, err
+			}
+		}
+	}
+	if p.Count() == 0 {
+		return head, nil
+	}
+
+	corrected, err := k.seal(k.target.ID, head, p, "Merge the rows of files as their texts merge")
+	if errors.As(err, new(*branch.ExcludedError)) { // a rule refuses them, and so the ledger's result stands
+		return head, nil
+	}
+	if err != nil {
+		return head, err
+	}
+	return corrected, k.forgetResolved(k.ledger.State(corrected))
+}
+
+func (k *keySetter) compareFile(file filetext.File, merged state.Tree) ([][]execution.Effect, error) {
+	sides, err := cellwise.TryForward(k.ctx, k.ledger, k.plan.Target, k.plan.Source)
+	if err != nil {
+		return nil, err
+	}
+	f := &fileMerge{job: &k.job, file: file, sides: sides}
+	if err := f.findFormConflict(k.ctx, merged); err != nil {
+		return nil, err
+	}
+	records, err := conflicts.Open(k.ctx, merged)
+	if err != nil {
+		return nil, err
+	}
+	f.mayDecide = f.hasSay(lineage.NewTracer(k.ctx, sides)) && f.hasOnlySavedWork(records)
+	if err := cmp.Or(sides.Err(), records.Err()); err != nil {
+		return nil, plumbing.IgnoreLacking(err)
+	}
+	if !f.mayDecide && !f.hasFormConflict {
+		return nil, nil
+	}
+
+	if err := f.mergeTexts(k.ctx); err != nil {
+		return nil, err
+	}
+	form, err := f.correctForm(k.ctx, merged)
+	if err != nil {
+		return nil, err
+	}
+	if !f.mayDecide || !f.hasText() {
+		return form, nil
+	}
+	rows, err := f.correctMovedRows(k.ctx, merged)
+	return append(rows, form...), filetext.IgnoreNoText(err)
+}
+
+// hasOnlySavedWork reports whether all changes of the table's rows came from saving the file or from changing
+// its key, and are in effect after the merge.
+func (f *fileMerge) hasOnlySavedWork(merged *conflicts.Set) bool {
+	past, heads := f.sides.History(), [...]cellmerge.Block{f.sides.Target(), f.sides.Source()}
+	for i, head := range heads {
+		for _, c := range f.sides.ReadOnlyIn(head, heads[1-i], nil) {
+			isInTable := func(op operation.Op) bool { return op.Table == f.file.Table && op.Code != operation.Define }
+			if !slices.ContainsFunc(c.Ops, isInTable) {
+				continue
+			}
+			isOfFile := c.Body.IsSaved() && !slices.ContainsFunc(c.Ops, func(op operation.Op) bool { return op.Code.IsDelta() })
+			if !isOfFile && !c.ByMerge && !isMove(c) || merged.Status(c.Tx).IsAbsent || past.Lacks(heads[1-i], c.Tx) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// correctMovedRows corrects the cells in which the file is sure. If git merges it, the file also decides which
+// rows there are, and resolves their conflicts.
+func (f *fileMerge) correctMovedRows(ctx context.Context, merged state.Tree) ([][]execution.Effect, error) {
+	both, err := f.findDifferences(ctx, merged)
+	if err != nil {
+		return nil, err
+	}
+	open, err := conflicts.OpenRows(ctx, merged)
+	if err != nil {
+		return nil, err
+	}
+	isSure, effects := f.texts[0].IsByLine, differences{}
+	for _, side := range [...]cellmerge.Block{f.sides.Target(), f.sides.Source()} { // an earlier conflict is in no file
+		hadConflicts, err := conflicts.AnyOpen(ctx, f.sides.State(side))
+		if err != nil {
+			return nil, err
+		}
+		isSure = isSure && !hadConflicts
+	}
+	for row, e := range both[0] {
+		if isSure || e.Fields != nil && reflect.DeepEqual(e, both[1][row]) && !slices.Contains(open, row) {
+			effects[row] = e
+		}
+	}
+
+	for _, row := range open {
+		if !strings.HasPrefix(row, string(key.TablePrefix(f.file.Table))) {
+			continue
+		}
+		r, err := conflicts.Row(ctx, merged, row)
+		if err != nil {
+			return nil, err
+		}
+		if isSure && !r.HasRivals() {
+			effects[row] = closeCells(row, r, effects[row])
+		} else {
+			delete(effects, row)
+		}
+	}
+	return f.listTransactions(ctx, merged, effects)
+}
+
+// forgetResolved takes the conflicts out of the report that a merged state no longer has.
+func (k *keySetter) forgetResolved(merged state.Tree) error {
+	records, err := conflicts.Open(k.ctx, merged)
+	if err != nil {
+		return err
+	}
+	isListed := map[cellmerge.Tx]bool{}
+	err = conflicts.EachCell(k.ctx, merged, func(_, _ string, cell cellmerge.Cell) {
+		for _, a := range cell {
+			isListed[a.By] = true
+		}
+	})
+	k.out.Excluded = slices.DeleteFunc(k.out.Excluded, func(x exchange.Exclusion) bool {
+		tx := cellmerge.Tx(x.Transaction)
+		return x.Reason.Conflict() && !isListed[tx] && !records.Status(tx).IsAbsent
+	})
+	return cmp.Or(err, records.Err())
+}

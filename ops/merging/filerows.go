@@ -1,0 +1,285 @@
+package merging
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+
+	"aergo/branch/conflicts"
+	"aergo/format/form"
+	"aergo/merge"
+	"aergo/merge/hold"
+	"aergo/merge/lineage"
+	"aergo/ops/edit"
+	"aergo/ops/filetext"
+	"aergo/ops/importer"
+	"aergo/ops/query"
+	"aergo/repo/state"
+	"aergo/repo/state/key"
+	"aergo/table/cellmerge"
+	"aergo/table/execution"
+	"aergo/table/roweffect"
+)
+
+// This file turns the outcome of files.go into changes of the merged rows, and into conflicts.
+
+// differences holds, by key, the effects that would give a merged table the rows of a text.
+type differences map[string]execution.Effect
+
+// findDifferences compares the merged table with each of f.texts. It leaves out the rows that go by the
+// ledger.
+func (f *fileMerge) findDifferences(ctx context.Context, merged state.Tree) (both [2]differences, _ error) {
+	shown, err := f.openTable(ctx, merged)
+	if err != nil {
+		return both, err
+	}
+	isTwin := f.findEqualNewRows()
+	for i, text := range f.texts {
+		if i > 0 && slices.Equal(text.Data, f.texts[0].Data) {
+			both[i] = both[0]
+			break
+		}
+		effects, err := text.FindEffects(ctx, f.file.Format, shown)
+		if err != nil {
+			return both, err
+		}
+		both[i] = differences{}
+		for _, e := range effects {
+			row := string(e.Key)
+			if (f.isOfFile(row) || f.stepsOn(row) == nil) && (e.Kind != execution.EffectDelete || !isTwin[row]) {
+				both[i][row] = e
+			}
+		}
+	}
+	return both, nil
+}
+
+// findEqualNewRows returns the keys of the rows that each side has added under a key of its own, with the
+// same values. A file has one line for two of them, but in a log they are two events: dropTwins decides.
+func (f *fileMerge) findEqualNewRows() map[string]bool {
+	past, heads := f.sides.History(), [...]cellmerge.Block{f.sides.Target(), f.sides.Source()}
+	byValues := map[string][2][]string{}
+	for row, lines := range f.lines {
+		for i, line := range lines {
+			if lines[1-i] == nil && line.Has(lineage.Creates) {
+				values := string(past.Row(heads[i], row).Fields)
+				keys := byValues[values]
+				keys[i] = append(keys[i], row)
+				byValues[values] = keys
+			}
+		}
+	}
+	isEqual := map[string]bool{}
+	for _, keys := range byValues {
+		for _, row := range slices.Concat(keys[:]...) {
+			isEqual[row] = keys[0] != nil && keys[1] != nil
+		}
+	}
+	return isEqual
+}
+
+func (f *fileMerge) openTable(ctx context.Context, merged state.Tree) (*importer.Table, error) {
+	r := f.repository()
+	r.Present = merged
+	return filetext.OpenTable(ctx, r, f.file.Name, "", f.ledger.Edition)
+}
+
+// correctRows gives the table all rows of the merged file, and so resolves their conflicts.
+func (f *fileMerge) correctRows(ctx context.Context, merged state.Tree) ([][]execution.Effect, error) {
+	both, err := f.findDifferences(ctx, merged)
+	if err != nil {
+		return nil, cmp.Or(filetext.IgnoreNoText(err), errUncorrectable)
+	}
+	if !reflect.DeepEqual(both[0], both[1]) {
+		return nil, errUncorrectable
+	}
+	effects := both[0]
+	for row := range effects {
+		if !f.isOfFile(row) { // the file would undo what neither side has touched
+			return nil, errUncorrectable
+		}
+	}
+
+	for row := range listShared(correction{lines: f.lines}) {
+		r, err := conflicts.Row(ctx, merged, row)
+		if err != nil {
+			return nil, err
+		}
+		if r.Open != nil {
+			effects[row] = closeCells(row, r, effects[row])
+		}
+	}
+	return f.listTransactions(ctx, merged, effects)
+}
+
+// closeCells extends the effect on a row, which may be the zero Effect, so that it writes all open cells.
+func closeCells(key string, row cellmerge.Row, e execution.Effect) execution.Effect {
+	switch {
+	case e.Kind == execution.EffectDelete || e.Kind == execution.EffectPut:
+		return e
+	case row.Shown() == nil:
+		return replaceRow(key, nil)
+	}
+	e.Key = []byte(key)
+	for _, field := range slices.Sorted(maps.Keys(row.Open)) {
+		if field != cellmerge.Existence && !slices.ContainsFunc(e.Fields, func(f execution.FieldEffect) bool { return f.Name == field }) {
+			roweffect.AddField(&e, field, row.Open[field].Shown())
+		}
+	}
+	return e
+}
+
+// correctCells is for a merge in which the ledger's conflicts stay. It corrects the cells that the ledger has
+// joined in another way than the file. Wherever else the two disagree in silence, the incoming change waits.
+func (f *fileMerge) correctCells(ctx context.Context, merged state.Tree) ([][]execution.Effect, error) {
+	var both [2]differences
+	isCompared := f.hasText()
+	if isCompared {
+		var err error
+		both, err = f.findDifferences(ctx, merged)
+		if filetext.IgnoreNoText(err) != nil {
+			return nil, err
+		}
+		isCompared = err == nil
+	}
+
+	effects, waiting := differences{}, map[string]bool{}
+	for _, row := range f.doubtful {
+		lines := f.lines[row]
+		isRemoved := len(lines[0].Removals()) > 0 && len(lines[1].Removals()) > 0
+		isMovedApart := isRemoved && lines[0][len(lines[0])-1].Destination() != lines[1][len(lines[1])-1].Destination()
+		waiting[row] = f.isOfFile(row) && !f.isInConflict(row) && (isMovedApart || !isCompared && !isRemoved)
+	}
+	for _, row := range slices.Concat(slices.Collect(maps.Keys(both[0])), slices.Collect(maps.Keys(both[1]))) {
+		open, err := conflicts.Cells(ctx, merged, row)
+		if err != nil {
+			return nil, err
+		}
+		ours, theirs := withoutCells(both[0][row], open), withoutCells(both[1][row], open)
+		switch {
+		case !f.isApplied(row) || open[cellmerge.Existence] != nil || ours.Key == nil && theirs.Key == nil:
+			continue
+		case reflect.DeepEqual(ours, theirs) && ours.Fields != nil && f.isOnlyEdited(row) && f.mayWrite(f.file.Path):
+			effects[row] = ours
+		case f.mayDecide:
+			waiting[row] = true
+		}
+	}
+	if err := f.blameRows(waiting); err != nil {
+		return nil, err
+	}
+	return f.listTransactions(ctx, merged, effects)
+}
+
+// withoutCells returns an effect without its changes of some cells, or the zero Effect if it has no others.
+func withoutCells(e execution.Effect, cells map[string]cellmerge.Cell) execution.Effect {
+	if e.Fields == nil {
+		return e
+	}
+	e.Fields = slices.DeleteFunc(slices.Clone(e.Fields), func(f execution.FieldEffect) bool { return cells[f.Name] != nil })
+	if len(e.Fields) == 0 {
+		return execution.Effect{}
+	}
+	return e
+}
+
+// isApplied reports whether a row has changes, and the merge leaves none of them out.
+func (f *fileMerge) isApplied(row string) bool {
+	steps := f.stepsOn(row)
+	return steps != nil && !slices.ContainsFunc(steps, func(s lineage.Step) bool { return f.sides.Status(s.Tx).IsAbsent })
+}
+
+// isOnlyEdited reports whether a key has one and the same row on both sides.
+func (f *fileMerge) isOnlyEdited(row string) bool {
+	isOther := func(s lineage.Step) bool { return s.Event != lineage.Edits && s.Event != lineage.Chooses }
+	return (f.lines[row][0] == nil || f.lines[row][1] == nil) && !f.mayDecide || !slices.ContainsFunc(f.stepsOn(row), isOther)
+}
+
+// blameRows makes the incoming changes of some rows wait. It returns nil if they have none.
+func (f *fileMerge) blameRows(rows map[string]bool) error {
+	words := "both sides have changed the same part of " + f.file.Path
+	var faults []hold.Fault
+	for _, row := range slices.Sorted(maps.Keys(rows)) {
+		fault := hold.Fault{Rows: []string{row}, Words: words}
+		for _, s := range f.lines[row][1] {
+			fault.Txs = append(fault.Txs, s.Tx)
+		}
+		if rows[row] && fault.Txs != nil {
+			faults = append(faults, fault)
+		}
+	}
+	if faults == nil {
+		return nil
+	}
+	return hold.Blame(fmt.Errorf("merge: %w: %s", edit.ErrConflict, words), faults...)
+}
+
+// listTransactions returns a transaction for each effect. Deletions come first, since they may free a unique
+// value.
+func (f *fileMerge) listTransactions(ctx context.Context, merged state.Tree, effects differences) ([][]execution.Effect, error) {
+	var deletions, others []execution.Effect
+	for _, row := range slices.Sorted(maps.Keys(effects)) {
+		old, _, err := merged.Get(ctx, []byte(row))
+		if err != nil {
+			return nil, err
+		}
+		e, err := filetext.StoreLongValues(effects[row], old, f.writer)
+		if err != nil {
+			return nil, err
+		}
+		if e.Kind == execution.EffectDelete {
+			deletions = append(deletions, e)
+		} else {
+			others = append(others, e)
+		}
+	}
+	return merge.OneByOne(append(deletions, others...)), nil
+}
+
+func (f *fileMerge) trackingKey() string {
+	return string(key.RowFromEncoded(query.TrackedFilesTable, key.Append(nil, key.Text(f.file.Path))))
+}
+
+// correctForm resolves the conflicts in the form of a document by the form of its merged text. The ledger
+// joins two forms only by line, and they lack the lines of the rows.
+func (f *fileMerge) correctForm(ctx context.Context, merged state.Tree) ([][]execution.Effect, error) {
+	if !f.hasFormConflict || !f.hasText() || f.texts[0].HasConflicts || !f.mayWrite(f.trackingKey()) {
+		return nil, nil
+	}
+	row, err := conflicts.Row(ctx, merged, f.trackingKey())
+	if err != nil {
+		return nil, err
+	}
+	shown, err := f.openTable(ctx, merged)
+	if err != nil {
+		return nil, filetext.IgnoreNoText(err)
+	}
+	file, _, err := f.texts[0].Compare(ctx, f.file.Format, shown)
+	if err != nil {
+		return nil, filetext.IgnoreNoText(err)
+	}
+	put, err := importer.FormPut(f.file.Path, row.Fields, file.File, filetext.ColumnsIn(file, shown.Schema))
+	if err != nil {
+		return nil, nil //nolint:nilerr // a form that cannot be stored stays in conflict
+	}
+
+	e := execution.Effect{}
+	for _, field := range put.Fields {
+		roweffect.AddField(&e, field.Name, field.Enc)
+	}
+	for _, name := range put.Unset {
+		roweffect.AddField(&e, name, nil)
+	}
+	isForm := func(field string) bool {
+		return field == form.TemplateField || field == form.LayoutField || form.IsAmendment(field)
+	}
+	row.Open = maps.Clone(row.Open)
+	maps.DeleteFunc(row.Open, func(field string, _ cellmerge.Cell) bool { return !isForm(field) })
+	if len(row.Open) == 0 || row.Shown() == nil {
+		return nil, nil
+	}
+	return f.listTransactions(ctx, merged, differences{f.trackingKey(): closeCells(f.trackingKey(), row, e)})
+}

@@ -1,0 +1,74 @@
+package worktree
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"aergo/branch"
+	"aergo/format/formats"
+	"aergo/ops/filetext"
+	"aergo/ops/importer"
+	"aergo/repo"
+	"aergo/repo/object"
+)
+
+// buildMerged is build for a text file that a merge or a cherry-pick has changed since it was last saved. The
+// merge has given the table the rows of that text. So only changes by put or SQL, and the cells in conflict,
+// are patched into it.
+func (s *savedWrite) buildMerged(ctx context.Context) (*bookDraft, error) {
+	at, err := importer.ReadPosition(ctx, s.api)
+	if err != nil {
+		return nil, err
+	}
+	head, err := s.api.Resolve(ctx, at.Head.String())
+	if err != nil {
+		return nil, err
+	}
+	file := filetext.File{Name: s.nameOf(s.name, s.table), Row: s.trackingRows[s.name]}
+	text, err := (&filetext.History{Repository: commits{s.api}, File: file, Edition: at.Edition}).Merged(ctx, head, s.versions)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, view := range text.Views {
+		d, err := s.patchRows(ctx, s.name, filetext.View{Tables: []filetext.TableView{{Table: s.table, View: view}}}, text.Data)
+		if err != nil {
+			continue
+		}
+		d.isMerged, d.overridesAliases = true, len(d.patched) > 0 && filetext.OverridesAlias(file.Format, text.Data, d.data())
+		added, _, _ := d.patched.Count()
+		keepsOrder := func(int) bool { return text.IsByLine && added == 0 }
+		d.share(s.sharedForm(s.name), nil)
+		return d, s.arrangeDraft(ctx, d, text.HasConflicts || !text.IsByLine && formats.IsSeparated(formatOf(s.name)), keepsOrder)
+	}
+	return nil, filetext.ErrNoText
+}
+
+// lacksLayout reports whether the layout of a text file may have changed since a version was saved.
+func (s *savedWrite) lacksLayout(ctx context.Context, v filetext.Version) bool {
+	if !formats.HasStyle(formatOf(s.name)) {
+		return false
+	}
+	view, err := v.ReadView(ctx)
+	first := s.firstName(s.name, cmp.Or(s.record.Files[s.name], &fileState{}))
+	return err == nil && len(view.Tables) == 1 && view.Tables[0].Layout != s.layouts.Of(s.table, first).Digest()
+}
+
+// commits implements filetext.Repository.
+type commits struct{ repo.API }
+
+func (c commits) IsPick(ctx context.Context, b branch.Block) (bool, error) {
+	shown, err := c.Show(ctx, b.ID.String())
+	return slices.ContainsFunc(shown.Orders, func(o repo.Order) bool { return o.Kind == object.OrderPick }), err
+}
+
+func (c commits) Differ(ctx context.Context, a, b object.Hash, tableID string) (bool, error) {
+	errDiffer := errors.New("the rows differ")
+	err := c.Diff(ctx, a.String(), b.String(), tableID, func(repo.Difference) error { return errDiffer })
+	if errors.Is(err, errDiffer) {
+		return true, nil
+	}
+	return false, err
+}
