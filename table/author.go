@@ -43,8 +43,8 @@ type Spec struct {
 	// IsDerived says that a value was computed from the one that it replaces, as in n = n * 2. A merge then
 	// does not take an equal value of the other side for the same change.
 	IsDerived bool `json:",omitempty"`
-	// IsSaved says that the operation comes from comparing a saved file with its earlier version. A merge then
-	// also looks at the files.
+	// IsSaved says that the operation comes from comparing a saved file with its earlier version. A merge
+	// then also looks at the files.
 	IsSaved bool `json:",omitempty"`
 	// Call, if set, makes this a contract call, and the other fields are ignored. A call must be the only
 	// Spec of its transaction.

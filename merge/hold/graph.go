@@ -74,8 +74,8 @@ const (
 	reverts
 )
 
-// graph sorts transactions that are left out into groups. It takes them in the order of cellwise.InOrder, so one pass
-// finds all dependents.
+// graph sorts transactions that are left out into groups. It takes them in the order of cellwise.InOrder, so
+// one pass finds all dependents.
 type graph struct {
 	*round
 	groups     []*group

@@ -34,7 +34,8 @@ type Policy struct {
 	HoldsFailed bool
 	// HasFile lists the tables that have a working file, in which a row may have been typed over.
 	HasFile map[string]bool
-	// Corrected lists the keys whose rows the signer will write after the merge, so that nothing clashes there.
+	// Corrected lists the keys whose rows the signer will write after the merge, so that nothing clashes
+	// there.
 	Corrected map[string]bool
 	// Reports holds the faults of each earlier attempt at this merge, in order.
 	Reports [][]Fault

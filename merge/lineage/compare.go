@@ -48,8 +48,8 @@ func (t *Tracer) FindReplacements(l Line, seen Step) (found []*cellwise.Change) 
 }
 
 // knewRow reports whether the author of a creation had the row that seen meant, and so has replaced it. The
-// two rows are rivals otherwise. Both sides may have its deletion, although the author of seen had not, or had
-// kept the row against it.
+// two rows are rivals otherwise. Both sides may have its deletion, although the author of seen had not, or
+// had kept the row against it.
 func (t *Tracer) knewRow(creation, seen Step) bool {
 	key, here, there := creation.key(), t.past.Before(creation.Tx), t.past.Before(seen.Tx)
 	deletes := func(op *cellmerge.CellOp) bool { return op.Field == cellmerge.Existence && op.Value == nil }
@@ -58,8 +58,8 @@ func (t *Tracer) knewRow(creation, seen Step) bool {
 		t.before(seen.Operation).Fields != nil && !slices.ContainsFunc(t.past.Only(there, here, key), creates)
 }
 
-// BeginDifferentRows reports whether each of two lines puts a row under the key, and the last ones disagree in
-// a cell.
+// BeginDifferentRows reports whether each of two lines puts a row under the key, and the last ones disagree
+// in a cell.
 func BeginDifferentRows(a, b Line) bool {
 	last := func(l Line) *operation.Op {
 		for _, s := range slices.Backward(l) {
@@ -82,8 +82,8 @@ type Side struct {
 	Work Work
 }
 
-// ShowSameRow reports whether two blocks, which both have a row under a key, have the same one there. Two rows
-// that began with equal values count as one.
+// ShowSameRow reports whether two blocks, which both have a row under a key, have the same one there. Two
+// rows that began with equal values count as one.
 func (t *Tracer) ShowSameRow(key string, a, b Side) bool {
 	here, there := t.past.Row(a.Head, key), t.past.Row(b.Head, key)
 	if here.HasRivals() && there.HasRivals() {

@@ -84,8 +84,8 @@ func (t Tracer) With(sides *cellwise.Outcome) *Tracer {
 	return &t
 }
 
-// EventOf returns the event that an operation has by itself. It is never Reloads or Moves, and takes a row that
-// returns for a new one: only Trace knows better.
+// EventOf returns the event that an operation has by itself. It is never Reloads or Moves, and takes a row
+// that returns for a new one: only Trace knows better.
 func (t *Tracer) EventOf(o Operation) Event {
 	switch isChoice, isNew := t.IsChoice(o.Change), t.findsNoRow(o); {
 	case isChoice && isNew:

@@ -17,8 +17,8 @@ import (
 )
 
 // A cherry-pick, a revert, a stash, a submission and uncommitted changes run on another block than they were
-// made for. Their preconditions compare only the cells that they set, and the next owner of a key may have the
-// same values there. They cannot wait, so their callers refuse them.
+// made for. Their preconditions compare only the cells that they set, and the next owner of a key may have
+// the same values there. They cannot wait, so their callers refuse them.
 
 // ErrOtherRow is wrapped if a picked edit would reach another row than its author saw.
 var ErrOtherRow = errors.New("the key now belongs to another row")

@@ -14,8 +14,8 @@ import (
 // parted.
 type Row cellmerge.Tx
 
-// A Step is an operation with the row that its author meant. If it creates, restores or chooses a row, that is
-// the row which it leaves under the key.
+// A Step is an operation with the row that its author meant. If it creates, restores or chooses a row, that
+// is the row which it leaves under the key.
 type Step struct {
 	Operation
 	Event Event
@@ -37,7 +37,8 @@ type grave struct {
 // Trace returns the line of some work that the block head has.
 //
 // Each step starts from the last one that its author had, so a side may have merged other people's work. The
-// invariant is that two steps have the same Row only if nothing between them has put another row in its place.
+// invariant is that two steps have the same Row only if nothing between them has put another row in its
+// place.
 func (t *Tracer) Trace(work Work, head cellmerge.Block) Line {
 	line := make(Line, len(work))
 	var graves []grave
@@ -119,8 +120,8 @@ func (t *Tracer) traceArrival(s, previous *Step, graves []grave, head cellmerge.
 	}
 }
 
-// traceChoice concerns a step that resolves a conflict, or that a merge has made. Only one that writes a whole
-// row can put another row under the key.
+// traceChoice concerns a step that resolves a conflict, or that a merge has made. Only one that writes a
+// whole row can put another row under the key.
 func (t *Tracer) traceChoice(s *Step, graves []grave) {
 	if s.Op.Code != operation.Replace {
 		return

@@ -47,8 +47,8 @@ func OverridesAlias(formatName string, text, patched []byte) bool {
 }
 
 // FindPickedAliases returns the effects that give a table the values for which its file's aliases stand after
-// a cherry-pick. head is that commit, and the empty revision its state. It changes only rows that a saved version
-// has just as the table, so it takes back no change by put or SQL.
+// a cherry-pick. head is that commit, and the empty revision its state. It changes only rows that a saved
+// version has just as the table, so it takes back no change by put or SQL.
 func (h *History) FindPickedAliases(ctx context.Context, head branch.Block) ([]execution.Effect, error) {
 	versions, err := ReadVersions(ctx, h, h.File.Name, "")
 	if err != nil {

@@ -70,8 +70,8 @@ func listTextValues(c format.Change, schema *table.Schema) (fields []value.Field
 	return fields
 }
 
-// StoreLongValues writes the values of an effect that would make its row too long, and returns the effect with
-// references to them. row is the one that it changes, or nil.
+// StoreLongValues writes the values of an effect that would make its row too long, and returns the effect
+// with references to them. row is the one that it changes, or nil.
 func StoreLongValues(e execution.Effect, row []byte, w store.Writer) (_ execution.Effect, err error) {
 	put := func(h object.Hash, data []byte) error { return w.Put(object.KindBlob, h, data) }
 	if e.Kind == execution.EffectPut {

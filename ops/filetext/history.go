@@ -16,8 +16,8 @@ import (
 	"aergo/table/hiddenkey"
 )
 
-// A merge leaves a text file with one saved version of each side. Patching one of them would spell the other's
-// rows anew, so their bytes are merged instead.
+// A merge leaves a text file with one saved version of each side. Patching one of them would spell the
+// other's rows anew, so their bytes are merged instead.
 
 // A Repository reads commits. A revision is a hash, or A...B for the merge base of two.
 type Repository interface {
@@ -238,7 +238,8 @@ func (h *History) readVersion(ctx context.Context, v Version) (Text, error) {
 	return Text{Data: data, IsByLine: true, Views: []importer.View{view.Tables[0].View}}, err
 }
 
-// FileAt returns the file as a revision describes it. It fails with ErrNoText if the file is not tracked there.
+// FileAt returns the file as a revision describes it. It fails with ErrNoText if the file is not tracked
+// there.
 func (h *History) FileAt(ctx context.Context, rev string) (File, error) {
 	files, err := ListFiles(ctx, h, rev)
 	if err != nil {
@@ -254,9 +255,9 @@ func (h *History) FileAt(ctx context.Context, rev string) (File, error) {
 // maxPreparations bounds the commits with which a merge prepares a side that has given up its key.
 const maxPreparations = 4
 
-// rebuild returns the text of a commit without versions. If a merge has prepared that commit, the table has its
-// old key again, and shows its hidden keys as a column that no author had. The text is then that of the commit
-// before.
+// rebuild returns the text of a commit without versions. If a merge has prepared that commit, the table has
+// its old key again, and shows its hidden keys as a column that no author had. The text is then that of the
+// commit before.
 func (h *History) rebuild(ctx context.Context, at branch.Block) (Text, error) {
 	for range maxPreparations {
 		then := pinned{h, at.ID.String()}

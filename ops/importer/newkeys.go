@@ -11,8 +11,8 @@ import (
 )
 
 // Editing a guessed key removes one row and adds another. So does editing most cells of a row without a key,
-// which in a document may be one line of a long section. The two are one transaction, so that a merge does not
-// keep both rows if one person turns web:1 into web:2, and another into web:3.
+// which in a document may be one line of a long section. The two are one transaction, so that a merge does
+// not keep both rows if one person turns web:1 into web:2, and another into web:3.
 
 // maxNeighbours is the number of removed rows with which an added one is compared.
 const maxNeighbours = 16

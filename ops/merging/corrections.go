@@ -23,9 +23,9 @@ import (
 // (movedrows.go), or if their files merge otherwise (files.go). The merge's signer then corrects the rows, in
 // the merge's own block.
 //
-// The invariant is that a correction leaves every transaction on its rows in effect: it takes back nothing and
-// discards nothing, and only moves or joins values. If one of them would wait, the merge is made once more,
-// with these rows exempt from clashes. If it still waits, the ledger's conflicts stay.
+// The invariant is that a correction leaves every transaction on its rows in effect: it takes back nothing
+// and discards nothing, and only moves or joins values. If one of them would wait, the merge is made once
+// more, with these rows exempt from clashes. If it still waits, the ledger's conflicts stay.
 
 // A correction makes the merged rows of some keys what their authors meant.
 type correction struct {
@@ -130,8 +130,8 @@ func listShared(all ...correction) map[string][2]lineage.Line {
 	return shared
 }
 
-// mergeWithCorrections implements makeBlocks for a merge whose corrections are blocked. The receiver is a copy,
-// because its plan and ledger are replaced.
+// mergeWithCorrections implements makeBlocks for a merge whose corrections are blocked. The receiver is a
+// copy, because its plan and ledger are replaced.
 func (m job) mergeWithCorrections(ctx context.Context, all []correction) error {
 	m.ledger, m.corrections = edit.WithWriter(m.ledger, m.writer), all
 	head, err := m.makeRoom(ctx)
@@ -175,8 +175,8 @@ func (m *job) makeRoom(ctx context.Context) (branch.Block, error) {
 	return k.write(m.target.ID, target, ops, "Make room for rows that have moved")
 }
 
-// copyRow returns the operation that gives one state the row which another has under the key of op. It returns
-// nil if they agree.
+// copyRow returns the operation that gives one state the row which another has under the key of op. It
+// returns nil if they agree.
 func copyRow(ctx context.Context, from, to state.Tree, op *operation.Op) (*table.Spec, error) {
 	wanted, _, err := from.Get(ctx, op.Key)
 	if err != nil {

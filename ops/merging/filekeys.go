@@ -25,7 +25,8 @@ import (
 
 // A file that repeats its guessed key gets hidden keys. Its table is then merged under the old key (keys.go),
 // which the file does not fit. So the two are compared afterwards, and corrected in a block of its own. The
-// sides know no row by the same key, so the file decides only if all changes of the table came from saving it.
+// sides know no row by the same key, so the file decides only if all changes of the table came from saving
+// it.
 
 // correctFiles compares the files of the moved tables with head, in which these have their new keys.
 func (k *keySetter) correctFiles(head branch.Block) (branch.Block, error) {
@@ -122,8 +123,8 @@ func (f *fileMerge) hasOnlySavedWork(merged *conflicts.Set) bool {
 	return true
 }
 
-// correctMovedRows corrects the cells in which the file is sure. If git merges it, the file also decides which
-// rows there are, and resolves their conflicts.
+// correctMovedRows corrects the cells in which the file is sure. If git merges it, the file also decides
+// which rows there are, and resolves their conflicts.
 func (f *fileMerge) correctMovedRows(ctx context.Context, merged state.Tree) ([][]execution.Effect, error) {
 	both, err := f.findDifferences(ctx, merged)
 	if err != nil {

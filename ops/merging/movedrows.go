@@ -26,7 +26,8 @@ import (
 // movedRowsName names the correction. No file has such a path.
 const movedRowsName = ""
 
-// followMovedRows returns the correction, if any, that takes edits to the rows which the other side has moved.
+// followMovedRows returns the correction, if any, that takes edits to the rows which the other side has
+// moved.
 func (m *job) followMovedRows(sides *cellwise.Outcome, tracer *lineage.Tracer) []correction {
 	past, heads, keys := sides.History(), [...]cellmerge.Block{sides.Target(), sides.Source()}, map[string]bool{}
 	if !m.mayLift(movedRowsName) {

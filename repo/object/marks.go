@@ -50,8 +50,8 @@ func MovedExtension(batch Hash, index uint64) Extension {
 	return Extension{ID: ExtensionMoved, Data: appendTxID(batch, index)}
 }
 
-// MovedRow returns the transaction that the ExtensionMoved of t names. ok is false if t has no such extension,
-// or a malformed one.
+// MovedRow returns the transaction that the ExtensionMoved of t names. ok is false if t has no such
+// extension, or a malformed one.
 func (t *Transaction) MovedRow() (batch Hash, index uint64, ok bool) {
 	return t.readTxID(ExtensionMoved)
 }
