@@ -25,7 +25,8 @@ type difference struct {
 }
 
 func (d difference) String() string {
-	return fmt.Sprintf("%s %s %s: line %d, aergo %.80s: was %.100s, is %.100s", d.story, d.command, d.subject, d.line, d.typed, d.before, d.after)
+	return fmt.Sprintf("%s %s %s: line %d, aergo %.80s: was %.100s, is %.100s",
+		d.story, d.command, d.subject, d.line, d.typed, d.before, d.after)
 }
 
 // compareStory returns the differences between two plays of a story, one per command and subject.
