@@ -161,8 +161,13 @@ func TestMessagesRoundTrip(t *testing.T) {
 // TestFormatIsFixed fails if the encoding of a message changes, which would break compatibility with released
 // versions.
 func TestFormatIsFixed(t *testing.T) {
-	var earlier, creating, watching, version9, version10, version11, succeeding, committing []byte
+	var earlier, creating, watching, version9, version10, version11, succeeding, committing, holding []byte
 	for _, m := range samples() {
+		request, isMerge := m.(*merge)
+		if isMerge && request.HoldsFailed {
+			holding = m.append(holding)
+			continue
+		}
 		switch m.(type) {
 		case *create, *createReply:
 			creating = m.append(creating)
@@ -184,7 +189,7 @@ func TestFormatIsFixed(t *testing.T) {
 	}
 	for want, all := range map[string][]byte{
 		"91b1377c": earlier, "b1810121": creating, "aa2c7e15": watching, "2f648c49": version9, "d6eeee05": version10,
-		"8244ccbe": version11, "5d24b9e6": succeeding, "bb5a526f": committing,
+		"8244ccbe": version11, "5d24b9e6": succeeding, "bb5a526f": committing, "692a095b": holding,
 	} {
 		if got := object.Sum(all).Short(); got != want {
 			t.Errorf("the samples have the hash %s, want %s", got, want)
