@@ -30,7 +30,7 @@ func (e *edits) findAmbiguousEdits(steps []step, own, unseen change.List, isUnat
 		var replaced change.List
 		isSeen := false
 		for _, wrote := range e.WithoutResults(e.File.Within(s.Changes)) {
-			over, shows := compareWithWrite(&wrote, edited[string(wrote.Tuple)])
+			over, shows := compareWithWrite(&wrote, edited[string(wrote.Tuple)], e.File.HidesKey())
 			isSeen = isSeen || shows
 			if change.HasEffect(&over) {
 				replaced = append(replaced, over)
@@ -53,6 +53,8 @@ func (e *edits) findAmbiguousEdits(steps []step, own, unseen change.List, isUnat
 			} else {
 				e.replaced = editedCells(replaced).With(e.replaced)
 			}
+		} else if !isProven && e.File.HidesKey() && addsRows(s.Changes) { // the user's own row may be taken for a similar one
+			e.replaced = editedCells(replaced).With(e.replaced)
 		} else if back := cellsGoingBack(s.Changes, replaced); len(back) > 0 {
 			e.returned = back[0]
 		}
@@ -60,6 +62,10 @@ func (e *edits) findAmbiguousEdits(steps []step, own, unseen change.List, isUnat
 			return
 		}
 	}
+}
+
+func addsRows(all change.List) bool {
+	return slices.ContainsFunc(all, func(c format.Change) bool { return c.Added })
 }
 
 // firstVersionStep applies to a workbook that the user has saved without a version identifier. Among steps,
@@ -81,7 +87,7 @@ func (e *edits) lacksVersion() bool {
 // compareWithWrite compares aergo's write to a row of a file with the user's edit of that row. It returns the
 // part of the edit that replaces values written by aergo. It also reports whether enough of the written
 // values remain to show that the user has seen the write. edit is nil if the user has not edited the row.
-func compareWithWrite(wrote, edit *format.Change) (over format.Change, shows bool) {
+func compareWithWrite(wrote, edit *format.Change, hidesKey bool) (over format.Change, shows bool) {
 	if edit == nil {
 		return over, true
 	}
@@ -95,6 +101,9 @@ func compareWithWrite(wrote, edit *format.Change) (over format.Change, shows boo
 		}
 	}
 	kept := len(wrote.Fields) - len(over.Fields)
+	if wrote.Added && hidesKey { // only their equal cells have paired the two rows
+		return over, len(over.Fields) == 0
+	}
 	if wrote.Added { // two new rows with one key may well agree in a cell or two
 		return over, kept > len(over.Fields) || len(over.Fields) == 0
 	}

@@ -501,7 +501,7 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 		return err
 	}
 
-	p.IsUrgent = (e.isStale() || len(e.WasCalled) > 0) && req.Form == "" && !req.Drops
+	p.IsUrgent = (e.isStale() || len(e.WasCalled)+len(e.replaced) > 0) && req.Form == "" && !req.Drops
 	p.nextState, p.after, p.sharesBytes = *w, at.Operation, p.hasNewBytes(e, req)
 	p.nextState.Saved.IsDue = p.sharesBytes && hasTrackingRow(p.Path) // for the intent
 	p.nextState.Reading, p.nextState.Ahead = e.File.Reading, ""

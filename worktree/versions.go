@@ -76,6 +76,14 @@ func (t *Tree) findAncestor(w *fileState, e *edits) error {
 	if err != nil {
 		return err
 	}
+	var doubted change.List
+	if named < 0 {
+		doubted = e.doubtedRows(found, last)
+	}
+	isOpen := w.Open && found.missed == len(steps)
+	if len(doubted) > 0 {
+		found = ancestor{descent: last}
+	}
 
 	e.File, e.Changes = found.File, found.Changes
 	own := e.File.Within(found.unseen.Then(found.saved))
@@ -88,6 +96,7 @@ func (t *Tree) findAncestor(w *fileState, e *edits) error {
 	}
 	if named < 0 {
 		e.findAmbiguousEdits(steps[found.missed:], own, found.unseen, t.Unattended)
+		e.weighDeletions(doubted, isOpen)
 	}
 	return nil
 }
@@ -239,6 +248,7 @@ type descent struct {
 	byKey       map[string]*format.Change
 	undone      change.List // the inverse of aergo's writes that the row matching leaves out
 	similarRows int         // rows added by aergo for which the file has only similar rows
+	looseRows   int         // those of them that differ in more than a quarter of their cells
 }
 
 func descentOf(e edits, ahead change.List) descent {
@@ -254,7 +264,7 @@ func (d descent) before(written, ahead change.List, later descent) (descent, err
 	if !d.File.HidesKey() {
 		return d, nil
 	}
-	similarRows := 0
+	similarRows, looseRows := 0, 0
 	undone := slices.DeleteFunc(slices.Clone(written), func(c format.Change) bool {
 		now := d.byKey[string(c.Tuple)]
 		// If a row in the file still has every value that aergo wrote, it counts as the row that aergo wrote,
@@ -262,6 +272,9 @@ func (d descent) before(written, ahead change.List, later descent) (descent, err
 		isThere := now == nil || !slices.ContainsFunc(now.Fields, func(f format.FieldChange) bool { return f.Before != nil })
 		if c.Added && !isThere && !now.Removed {
 			similarRows++
+			if 4*len(now.Fields) > len(c.Fields) {
+				looseRows++
+			}
 		}
 		return isThere && !c.Removed
 	}).Inverse()
@@ -272,18 +285,17 @@ func (d descent) before(written, ahead change.List, later descent) (descent, err
 	e := d.edits
 	err := e.MatchWith(ahead.Then(undone))
 	out := descentOf(e, ahead)
-	out.undone, out.similarRows = undone, similarRows
+	out.undone, out.similarRows, out.looseRows = undone, similarRows, looseRows
 	return out, err
 }
 
 // scoreUnseen returns a positive score if the file was more likely saved without the changes in written than
-// with them. It takes the score from the package-level function of the same name, and adjusts it for rows
-// that only resemble rows added by aergo. Such a row may be an edit of aergo's row, or the user's own new
-// row. It counts as the user's own row only if no other evidence contradicts that.
+// with them. A row that only resembles a row added by aergo may be an edit of it, or the user's own new row.
+// It counts as the user's own only if the resemblance is loose, and no other evidence contradicts that.
 func (d descent) scoreUnseen(written change.List, counters change.Counters) int {
 	score := scoreUnseen(written, d.byKey, counters) - d.similarRows*unseenWeight
 	if score >= 0 {
-		score += d.similarRows
+		score += d.looseRows
 	}
 	return score
 }

@@ -180,7 +180,12 @@ func TestBaseVersionOfSavedFileIsInferred(t *testing.T) {
 			with(item{"A", "x", 100}, first[2]), with(first[1], item{"B", "y", 100}), with(item{"A", "x", 100}, item{"B", "y", 100}),
 		},
 		{"no edit in the old version", with(item{"A", "X", 100}, first[2]), first, with(item{"A", "X", 100}, first[2])},
-		{"a new row is not deleted", items{1: first[1], 2: first[2], 3: {"c", "z", 1}}, first, items{1: first[1], 2: first[2], 3: {"c", "z", 1}}},
+		{"a new row is deleted", items{1: first[1], 2: first[2], 3: {"c", "z", 1}}, first, nil},
+		{
+			"an edit in the version without a new row",
+			items{1: first[1], 2: first[2], 3: {"c", "z", 1}}, with(first[1], item{"B", "y", 100}),
+			items{1: first[1], 2: {"B", "y", 100}, 3: {"c", "z", 1}},
+		},
 		{"a deleted row does not come back", items{1: first[1]}, first, items{1: first[1]}},
 		{"both sell five", with(item{"A", "x", 95}, first[2]), with(item{"a", "x", 95}, first[2]), with(item{"A", "x", 90}, first[2])},
 	} {
@@ -381,7 +386,11 @@ func savedFiles(t *testing.T, r *rand.Rand, steps int) {
 	for i := range steps {
 		step, saves, writes := fmt.Sprint("step ", i), r.IntN(2) == 0, r.IntN(4) > 0
 		if saves {
+			before := maps.Clone(m.window)
 			for range 1 + r.IntN(2) {
+				m.change(m.window, true)
+			}
+			if maps.Equal(before, m.window) { // an old version without edits may be a deletion of the new rows
 				m.change(m.window, true)
 			}
 			s.save(m.window)

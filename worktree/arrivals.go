@@ -1,0 +1,78 @@
+package worktree
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"aergo/format"
+	"aergo/ops/importer/change"
+)
+
+// A file that lacks a row which aergo has just written has the same bytes in two cases: an editor has saved
+// an older version, or the user has deleted the row. People save because they have edited something, so an
+// older version is assumed only if it explains the save, and nothing in the file contradicts it:
+//
+//	aergo wrote   the file has          reading
+//	+5            no 5, an edit of 2    an older version, and row 5 is written again with a warning
+//	+5            no 5, nothing else    in doubt: the older version was saved without any edit
+//	+5 +6 +7      only 7                in doubt: the older version lacks 7, so the user would have typed it
+//
+// In doubt the rows count as deleted, but never in silence.
+
+// doubtedRows returns the deletions of newly written rows that are the only sign of the older version found,
+// if the file also speaks against that version. last has the edits since the newest version.
+func (e *edits) doubtedRows(found ancestor, last descent) (deleted change.List) {
+	hasOldColumns := len(e.LackingColumns())+len(e.Fresh)+len(e.WasCalled) > 0
+	if hasOldColumns || e.lacksVersion() {
+		return nil
+	}
+
+	counters, showsWrite := change.CountersOf(e.Table.Schema), false
+	isPlain := func(f format.FieldChange) bool { return !counters.Columns[f.Name] }
+	for _, wrote := range e.File.Within(found.unseen) {
+		switch now := last.byKey[string(wrote.Tuple)]; {
+		case now == nil: // two people often delete the same row, or count the same amount
+			showsWrite = showsWrite || wrote.Added || !wrote.Removed && slices.ContainsFunc(wrote.Fields, isPlain)
+		case wrote.Added && now.Removed:
+			deleted = append(deleted, *now)
+		default:
+			return nil
+		}
+	}
+	if !showsWrite && len(e.File.Within(found.unseen.Then(found.saved))) > 0 {
+		return nil
+	}
+	return deleted
+}
+
+// weighDeletions decides how the user is told of deletions that are in doubt. A single row is treated like a
+// single cell (findAmbiguousEdits). Several rows are always a conflict, since one idle save would delete all
+// that a pull has brought. So is a row that an editor with saved edits has missed (isOpen), since that editor
+// may be saving the same edits again.
+func (e *edits) weighDeletions(deleted change.List, isOpen bool) {
+	if len(deleted) > 1 || isOpen {
+		e.disputed = editedCells(deleted).With(e.disputed)
+		e.replaced = cellsWithout(e.replaced, e.disputed)
+		return
+	}
+	for i := range deleted {
+		row := change.Cells{change.RowOf(deleted[i].Tuple, true, "new"+quoteValues(&deleted[i]))}
+		e.replaced = e.replaced.With(cellsWithout(row, e.disputed))
+	}
+}
+
+// quoteValues returns the first values of a deleted row in parentheses, since its key may be hidden.
+func quoteValues(deleted *format.Change) string {
+	const most = 5
+	var values []string
+	for _, f := range deleted.Fields {
+		if text := change.PlainText(f.Before); text != "" && len(values) < most {
+			values = append(values, fmt.Sprintf("%.40q", text))
+		}
+	}
+	if values == nil {
+		return ""
+	}
+	return " (" + strings.Join(values, ", ") + ")"
+}
