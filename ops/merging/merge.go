@@ -89,6 +89,7 @@ type job struct {
 	failures       map[string]int        // of corrections, by name
 
 	// These bound the recursion of makeBlocks. They describe the merges that enclose this one.
+	isRerun     bool                // the merge brings the target's own work back; see takeOverOrder
 	strayRounds int                 // see maxStrayRounds
 	movedTables []string            // the tables that have their old keys again
 	corrections []correction        // those that the first try has found
@@ -239,6 +240,8 @@ func (m *job) makeHead(ctx context.Context) error {
 		return m.forward(ctx)
 	case (m.from == FromOrigin || m.from == FromPeer) && m.isCatchingUp():
 		return m.mergeOrFollow(ctx)
+	case m.from == FromPeer:
+		return m.mergePeer(ctx)
 	}
 	return m.makeBlocks(ctx)
 }

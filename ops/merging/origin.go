@@ -28,6 +28,10 @@ import (
 // Between peers, the one who has merged first decides, unless the other lists a conflict for a person to
 // resolve. A peer's blocks are judged by the peer's own Directory, so they are not taken as they are. Their
 // transactions run again instead, in the peer's order.
+//
+// No resolution can end a difference in the numbers that calls have given to rows. It names a row by its own
+// side's number, so the next peer would hold it, and resolve that in turn, for ever. A peer that has numbered
+// the target's rows anew is therefore followed, whatever a merge would list.
 
 // isCatchingUp reports whether the source contains the target, in a merge that chooses no side.
 func (m *job) isCatchingUp() bool {
@@ -56,7 +60,7 @@ func (m *job) mergeOrFollow(ctx context.Context) error {
 	if apart, err := query.AreApart(ctx, l.State(merged), l.State(plan.Source)); err != nil || !apart {
 		return err
 	}
-	if open, err := explain.CountUndecided(ctx, l.Chain, merged); err != nil || open > 0 && m.from != FromOrigin {
+	if stands, err := m.mergeStands(ctx, l, merged); err != nil || stands {
 		return err
 	}
 
@@ -71,25 +75,31 @@ func (m *job) mergeOrFollow(ctx context.Context) error {
 	return m.follow(ctx)
 }
 
+// mergeStands reports whether a merge from a peer is kept for the sake of its conflicts.
+func (m *job) mergeStands(ctx context.Context, l *branch.Ledger, merged branch.Block) (bool, error) {
+	if m.from == FromOrigin {
+		return false, nil
+	}
+	open, err := explain.CountUndecided(ctx, l.Chain, merged)
+	if err != nil {
+		return false, err
+	}
+	if open == 0 {
+		return false, nil
+	}
+	isRenumbered, err := plumbing.NewRenumberChecker(l).ChangesKeys(ctx, m.plan.Target, m.plan.Source)
+	return !isRenumbered, err
+}
+
 // followByMerge merges the source into the last block that is on both chains, instead of into the target. The
 // target's transactions then come with the source's, and in its order. report is m.out before any merge. If
 // that does not give the source's rows, the merge that m.out describes stands.
 func (m *job) followByMerge(ctx context.Context, report exchange.MergeResult) error {
-	l, head, source := edit.WithWriter(m.ledger, m.writer), m.plan.Target, m.plan.Source
-	if leaves, err := m.leavesItsChain(ctx, head, source); err != nil || leaves || !m.decidesAlone {
+	again, err := m.rerun(ctx, m.plan.Source, report)
+	if again == nil {
 		return err
 	}
-	fork, err := findFork(ctx, l, head, source)
-	if err != nil {
-		return err
-	}
-	again, inOrder := *m, report
-	again.out, again.reports, inOrder.Overruled = &inOrder, nil, nil
-	again.plan, err = merge.NewPlan(ctx, l.Chain, l.Edition, fork, source)
-	if err != nil || again.makeBlocks(ctx) != nil || inOrder.UpToDate {
-		return ctx.Err() // the history may be missing, or too long for one block
-	}
-
+	l, source, inOrder := edit.WithWriter(m.ledger, m.writer), m.plan.Source, again.out
 	made, err := l.Block(ctx, inOrder.Block)
 	if err != nil {
 		return err
@@ -99,14 +109,40 @@ func (m *job) followByMerge(ctx context.Context, report exchange.MergeResult) er
 	if apart, err := query.AreApart(ctx, l.State(made), l.State(source)); err != nil || apart && !undoesKept {
 		return err
 	}
-	if keeps, err := l.KeepsMergeLogic(ctx, m.target, head, made); err != nil || !keeps {
-		return err
-	}
 	*m.out = report
 	err = m.follow(ctx)
 	m.out.FastForward, m.out.Block, m.out.Height = false, made.ID, made.Height
-	m.repo.Opts.Note("your changes have run again in the remote's order, so that both sides get the same rows")
+	m.repo.Opts.Note(noteRerun)
 	return err
+}
+
+const noteRerun = "your changes have run again in the remote's order, so that both sides get the same rows"
+
+// rerun merges a block into the last one that is on the chains of both sides, and returns that merge, or nil
+// if it cannot be made. report is m.out before any merge.
+func (m *job) rerun(ctx context.Context, b branch.Block, report exchange.MergeResult) (*job, error) {
+	l, head, source := edit.WithWriter(m.ledger, m.writer), m.plan.Target, m.plan.Source
+	if leaves, err := m.leavesItsChain(ctx, head, source); err != nil || leaves || !m.decidesAlone {
+		return nil, err
+	}
+	fork, err := findFork(ctx, l, head, source)
+	if err != nil {
+		return nil, err
+	}
+	again := *m
+	again.ledger, again.out, again.reports, report.Overruled = l, &report, nil, nil
+	again.plan, err = merge.NewPlan(ctx, l.Chain, l.Edition, fork, b)
+	if err != nil || again.makeBlocks(ctx) != nil || report.UpToDate {
+		return nil, ctx.Err() // the history may be missing, or too long for one block
+	}
+	made, err := l.Block(ctx, report.Block)
+	if err != nil {
+		return nil, err
+	}
+	if keeps, err := l.KeepsMergeLogic(ctx, m.target, head, made); err != nil || !keeps {
+		return nil, err
+	}
+	return &again, nil
 }
 
 // findFork returns the last block that is on the chains of both a and b.

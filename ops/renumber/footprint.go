@@ -186,7 +186,7 @@ func (j *job) compare(u use, creator, user footprint) (now string, isAstray bool
 		// A transaction that finds the row by other means than its key follows it to the new one.
 		how := u.user.rows[u.row]
 		follows := here[at] == u.row || user.rows[here[at]] >= how && user.rows[here[at]] != created
-		return here[at], !follows && (user.rows[u.row] != untouched || u.user.isCall && how == changed), nil
+		return here[at], !follows && (user.rows[u.row] != untouched || how == changed), nil
 	case user.rows[u.row] == untouched || user.rows[u.row] == created:
 		return "", false, nil
 	}

@@ -9,9 +9,12 @@ import (
 	"strings"
 
 	"aergo/branch"
+	"aergo/branch/conflicts"
 	"aergo/branch/runset"
+	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/store"
+	"aergo/table/cellmerge"
 )
 
 // job compares two chains since their fork: theirs, on which the incoming transactions ran before, and ours.
@@ -100,7 +103,8 @@ func (c Checker) newBatchJob(ctx context.Context, batch branch.Batch, ours branc
 	return j, nil
 }
 
-// readIncoming records the transactions that a block applies. Those that wait are listed, and reach no row.
+// readIncoming records the transactions that a block applies, or whose values it lists in a cell. Those that
+// wait reach no row.
 func (j *job) readIncoming(made branch.Block) error {
 	body, err := j.Ledger.Body(j.ctx, made)
 	if err != nil {
@@ -110,6 +114,18 @@ func (j *job) readIncoming(made branch.Block) error {
 		for _, run := range e.Runs {
 			if run.Verdict != object.VerdictExcluded && run.Verdict != object.VerdictDropped {
 				j.incoming[e.Batch] = append(j.incoming[e.Batch], run)
+			}
+		}
+		for _, x := range e.Excluded {
+			if !x.Reason.Conflict() && x.Reason != object.ReasonInherited {
+				continue
+			}
+			status, err := conflicts.StatusOf(j.ctx, j.Ledger.State(made), cellmerge.Tx{Batch: e.Batch, Index: x.Index})
+			if err != nil {
+				return err
+			}
+			if !status.IsAbsent && editions.Of(j.Ledger.Edition).Holds {
+				j.incoming[e.Batch] = append(j.incoming[e.Batch], object.Run{First: x.Index, Count: 1})
 			}
 		}
 	}
@@ -140,16 +156,25 @@ func (j *job) listBatches(s *stretch) (batches []branch.Batch, _ error) {
 
 // check returns an *Error for the uses that reach another row on ours.
 func (j *job) check() error {
-	if has, err := j.hasCalls(); err != nil || !has {
+	astray, err := j.findAstray()
+	if err != nil {
 		return err
+	}
+	return joinErrors(astray)
+}
+
+// findAstray returns the uses that reach another row on ours, oldest first.
+func (j *job) findAstray() ([]*Error, error) {
+	if has, err := j.hasCalls(); err != nil || !has {
+		return nil, err
 	}
 	uses, err := j.findUses()
 	if err != nil || len(uses) == 0 {
-		return err
+		return nil, err
 	}
 	here, err := j.traceOurs(uses)
 	if err != nil {
-		return err
+		return nil, err
 	}
 
 	slices.SortFunc(uses, func(a, b use) int { return cmp.Or(b.user.age-a.user.age, strings.Compare(a.row, b.row)) })
@@ -164,17 +189,56 @@ func (j *job) check() error {
 			found.now, isAstray, err = j.compare(u, here[u.creator.tx], here[u.user.tx])
 		}
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if isAstray {
 			all = append(all, found)
 		}
 	}
-	if all == nil {
-		return nil
+	return all, nil
+}
+
+// findAstrayAtMarks checks the incoming transactions that theirs has not simply applied, such as the loser of
+// a conflict. They may have left no trace there, and yet take effect on ours. So their rows are those that
+// their authors saw.
+func (j *job) findAstrayAtMarks() (all []*Error, _ error) {
+	for i := range j.theirs {
+		body, err := j.Ledger.Body(j.ctx, j.theirs[i].block)
+		if err != nil {
+			return all, j.noteGap(err)
+		}
+		for _, e := range body.Entries {
+			var untraced []object.Run
+			for _, run := range e.Runs {
+				if run.Verdict != object.VerdictApplied {
+					untraced = append(untraced, run)
+				}
+			}
+			untraced = runset.Subtract(untraced, runset.Subtract(untraced, j.incoming[e.Batch]))
+			if len(untraced) == 0 {
+				continue
+			}
+			astray, err := j.findAstrayAtMark(e.Batch, untraced)
+			if j.noteGap(err) != nil {
+				return nil, err
+			}
+			all = append(all, astray...)
+		}
 	}
-	all[0].Later = all[1:]
-	return all[0]
+	return all, nil
+}
+
+func (j *job) findAstrayAtMark(id object.Hash, runs []object.Run) ([]*Error, error) {
+	batch, err := j.Ledger.Batch(j.ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	atMark, err := j.newBatchJob(j.ctx, batch, j.head)
+	if err != nil {
+		return nil, err
+	}
+	atMark.incoming[id] = runs
+	return atMark.findAstray()
 }
 
 // hasCalls reports whether theirs has a call. That is much faster to find out than to execute its blocks.

@@ -100,7 +100,24 @@ func (c Checker) CheckMerge(ctx context.Context, target, source, made branch.Blo
 	if err := j.readIncoming(made); err != nil {
 		return err
 	}
-	return j.check()
+	astray, err := j.findAstray()
+	if err != nil {
+		return err
+	}
+	more, err := j.findAstrayAtMarks()
+	if err != nil {
+		return err
+	}
+	return joinErrors(append(astray, more...))
+}
+
+// joinErrors returns the first of all, with the others attached, or nil.
+func joinErrors(all []*Error) error {
+	if len(all) == 0 {
+		return nil
+	}
+	all[0].Later = all[1:]
+	return all[0]
 }
 
 // CheckPick is like CheckMerge for a cherry-pick or a replay, where the source of a batch is the block that
@@ -175,8 +192,25 @@ func (c Checker) KeepsKeys(ctx context.Context, head, next branch.Block) (bool, 
 	if err != nil {
 		return false, err
 	}
+	differ, err := j.keysDiffer(head)
+	return err == nil && !differ && !j.hasGaps, err
+}
+
+// ChangesKeys reports whether a row that a call of head has created is known to have another key in next,
+// which contains head.
+func (c Checker) ChangesKeys(ctx context.Context, head, next branch.Block) (bool, error) {
+	j, err := c.newJob(ctx, head, next)
+	if err != nil {
+		return false, err
+	}
+	differ, err := j.keysDiffer(head)
+	return differ && !j.hasGaps, err
+}
+
+// keysDiffer reports whether a call on theirs, which ends with head, creates other rows on ours.
+func (j *job) keysDiffer(head branch.Block) (bool, error) {
 	if creates, err := j.hasNewRow(j.fork, head, anyRow); err != nil || !creates {
-		return err == nil && !j.hasGaps, err
+		return false, err
 	}
 
 	var uses []use
@@ -193,7 +227,7 @@ func (c Checker) KeepsKeys(ctx context.Context, head, next branch.Block) (bool, 
 	}
 	here, err := j.traceOurs(uses)
 	differs := func(u use) bool { return !slices.Equal(u.creator.created, here[u.creator.tx].created) }
-	return !slices.ContainsFunc(uses, differs) && !j.hasGaps, err
+	return slices.ContainsFunc(uses, differs), err
 }
 
 // errFound ends a search.
