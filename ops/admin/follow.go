@@ -38,9 +38,21 @@ func mustFollowAgain(l *branch.Ledger) bool {
 // validated. Follow adds a block to the clone's Directory that records shown as the source's newest known
 // Directory block. It does nothing if shown is not from the clone's source, if shown changes nothing that
 // contracts can see and lists no erasure (except once after an upgrade), or if the caller cannot seal blocks
-// in this repository.
-func Follow(ctx context.Context, c *plumbing.Change, shown object.Hash) error {
+// in this repository. fetched are the remote's branches; see regain.go.
+func Follow(ctx context.Context, c *plumbing.Change, shown object.Hash, fetched ...Advance) error {
+	regained, err := findRegained(ctx, c, fetched)
+	if err != nil {
+		return err
+	}
 	r, l := c.Repo, c.Ledger
+	if regained.ID != l.Directory.ID {
+		later := *edit.WithWriter(l, c.Writer)
+		later.Directory, l = regained, &later
+		if err := setDirectoryHead(c, regained.ID); err != nil {
+			return err
+		}
+	}
+
 	source, err := r.Directories.At(ctx, c.Writer, shown)
 	if err != nil || !CanFollow(l, shown) || r.IsFiltered() || !l.Directory.MayFollow(source) {
 		return err
@@ -73,14 +85,17 @@ func Follow(ctx context.Context, c *plumbing.Change, shown object.Hash) error {
 	if err != nil {
 		return err
 	}
+	return setDirectoryHead(c, block.ID)
+}
 
+func setDirectoryHead(c *plumbing.Change, id object.Hash) error {
 	if c.Config == nil {
-		next, err := r.FreshConfig()
+		next, err := c.Repo.FreshConfig()
 		if err != nil {
 			return err
 		}
 		c.Config = &next
 	}
-	c.Config.Head = block.ID
+	c.Config.Head = id
 	return nil
 }

@@ -42,7 +42,7 @@ func (v *Review) checkErased(ctx context.Context) error {
 	// Without holds, the way out is to merge in the other direction, which runs no such call, and to
 	// fast-forward. Where the target never does that, the value is listed as a conflict.
 	neverForwards := m.from == FromPush && m.plan.FastForward || m.isApproved || !m.decidesAlone
-	if len(res.Excluded) == 0 || neverForwards && !editions.Of(l.Edition).Holds {
+	if !editions.Of(l.Edition).Holds && (len(res.Excluded) == 0 || neverForwards) {
 		return nil
 	}
 	faults, err := findRevivals(ctx, l, res.Block, m.plan.Target, m.plan.Source)

@@ -104,7 +104,13 @@ func (f *fetchJob) followDirectory(ctx context.Context, c *plumbing.Change) erro
 		return err
 	}
 	if f.out.Remote == "" || !isSuccessor(theirs, l.Directory.Upstream, f.refs.Branches) || !hasPlainDirectory(r, l.Directory) {
-		return admin.Follow(ctx, c, f.refs.Directory)
+		var fetched []admin.Advance
+		if f.isTrusted() && !r.IsFiltered() {
+			for _, b := range f.out.Branches {
+				fetched = append(fetched, admin.Advance{From: b.Before, To: b.Head})
+			}
+		}
+		return admin.Follow(ctx, c, f.refs.Directory, fetched...)
 	}
 
 	owner, err := r.Delegate(ctx, l)
