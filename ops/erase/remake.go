@@ -364,6 +364,16 @@ func (x *recommit) sealOrder(
 	if err != nil {
 		return nil, err
 	}
+	if kind == object.OrderPick { // a merge that was made again may have brought the batch already
+		decided, err := x.ledger.Verdicts(head).Runs(ctx, batch.Mark.Height, batch.ID)
+		if err != nil {
+			return nil, err
+		}
+		runs = runset.Subtract(runset.Union(runs), decided)
+		if len(runs) == 0 {
+			return nil, merge.ErrNothing
+		}
+	}
 	s := merge.Selection{Target: head, Kind: kind}
 	for _, run := range runs {
 		s.Items = append(s.Items, object.Selection{Batch: batch.ID, First: run.First, Count: run.Count})
