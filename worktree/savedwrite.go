@@ -135,6 +135,9 @@ func (s *savedWrite) finish(ctx context.Context, out *WriteResult) error {
 // keepsPatches reports whether a large file stays as its latest changes have left it, so that the cost
 // follows the change. If so, it has recorded them.
 func (s *savedWrite) keepsPatches(w *fileState, changes change.List) bool {
+	if w.Saved.IsMerged && s.cause.HeadMoved { // a further merge may give another text
+		return false
+	}
 	return s.wasCurrent && w.Saved.Copy != "" && len(s.versions) == 1 && maps.Equal(s.columns, w.Columns) &&
 		s.isLarge(formatOf(s.name), int(w.Bytes)) && (isWorkbook(s.name) || s.recordReplaced(&w.Saved, changes))
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"aergo/internal/pieces"
 	"aergo/internal/test/must"
 )
 
@@ -36,14 +35,5 @@ func TestKnownFailures(t *testing.T) {
 	})
 	params := storyParams(t, false)
 	params.Dir = knownFolder
-	params.Cmds["small-pieces"] = cmdSmallPieces
 	testscript.Run(t, params)
-}
-
-// cmdSmallPieces lets the later commands read small files in pieces, as they read large files: small-pieces
-func cmdSmallPieces(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) != 0 {
-		ts.Fatalf("usage: small-pieces")
-	}
-	storyOf(ts).ctx = pieces.WithScale(storyOf(ts).ctx, pieces.Scale{Size: 8, LeadRows: 1})
 }

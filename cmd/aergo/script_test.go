@@ -19,6 +19,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"aergo/internal/pieces"
 	"aergo/internal/test/chains"
 	"aergo/net/rpc"
 	"aergo/repo/lock"
@@ -79,7 +80,8 @@ func storyParams(t *testing.T, served bool) testscript.Params {
 			return served, nil
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"aergo": cmdAergo, "exits": cmdExits, "keep": cmdKeep, "remember": cmdRemember,
+			"small-pieces": cmdSmallPieces,
+			"aergo":        cmdAergo, "exits": cmdExits, "keep": cmdKeep, "remember": cmdRemember,
 			"unchanged": cmdUnchanged, "hold": cmdHold, "release": cmdRelease,
 			"noise": cmdNoise, "serve": cmdServe, "local": cmdLocal, "port": cmdPort, "unserve": cmdUnserve, "throttle": cmdThrottle,
 			"has-content": cmdHasContent, "sign-text": cmdSignText,
@@ -248,4 +250,12 @@ func cmdRelease(ts *testscript.TestScript, neg bool, args []string) {
 		release()
 	}
 	delete(storyOf(ts).locks, ts.MkAbs(args[0]))
+}
+
+// cmdSmallPieces lets the later commands read small files in pieces, as they read large files: small-pieces
+func cmdSmallPieces(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 0 {
+		ts.Fatalf("usage: small-pieces")
+	}
+	storyOf(ts).ctx = pieces.WithScale(storyOf(ts).ctx, pieces.Scale{Size: 8, LeadRows: 1})
 }
