@@ -2,6 +2,7 @@
 //
 //	api        operations, through the Go API
 //	bridge     ledgers that are linked to other ledgers, chains and databases
+//	filetables tables that come from files, through the commands, against the judge of totals
 //	host       the services of a running daemon
 //	merges     merges of whole repositories, against a model of the rules
 //	processes  the built program, under load and on networks and disks that fail; all behind build tags

@@ -50,6 +50,9 @@ func (g *game) moves() (actions []Action) {
 			if tx == nil {
 				return false, nil
 			}
+			if files, ok := g.World.(FileWorld); ok && strings.HasSuffix(m.Name, inFile) {
+				return true, files.Save(person, tx)
+			}
 			return true, g.Commit(person, tx)
 		}})
 	}

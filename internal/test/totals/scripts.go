@@ -28,7 +28,7 @@ func ReadScripts(file string) ([]Script, error) {
 	}
 
 	var scripts []Script
-	trades := Trades()
+	trades := slices.Concat(Trades(), FileTrades())
 	for _, part := range parts[1:] {
 		name, steps, _ := strings.Cut(part, "\n")
 		tradeName, _, _ := strings.Cut(name, " ")
