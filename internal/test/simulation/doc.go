@@ -19,6 +19,7 @@
 //     no replaced or dropped value is back;
 //   - each addition counts exactly once on top of the number that was set, and payments count whole;
 //   - a total that every transaction keeps is kept, and no row exists without its creator;
+//   - in a table whose key aergo has guessed or hidden, an edit is on the row that its author meant;
 //   - a revert, a pick or a stash has changed exactly its own cells, to exactly its own values (see move);
 //   - a call is on the row that its author meant, and the hub runs none that it has refused, unless asked;
 //   - a contract's search by an index agrees with the rows, and no transaction of chaincode is applied after

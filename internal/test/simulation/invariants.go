@@ -29,7 +29,7 @@ type audit struct {
 func invariants() []func(audit) *violation {
 	return []func(audit) *violation{
 		checkBranches, checkValues, checkNothingElse, checkRemovals, checkRivalRows,
-		checkCounters, checkAccounts, checkShop, checkFares,
+		checkCounters, checkAccounts, checkShop, checkFares, checkAddedTables,
 		checkReferences, checkReplies, checkChaincode, checkInvoices, checkSchemas, checkStatus,
 	}
 }

@@ -19,10 +19,10 @@ type move struct{ from, to snapshot }
 // A snapshot has the text of each cell, and a name for each table, column and row. Empty cells are left out.
 type snapshot map[cell]string
 
-// isMovable reports whether the cells of a table move one by one. Lists merge by element, and the program
-// and calls compute the cells of the other tables.
+// isMovable reports whether the cells of a table move one by one. Lists merge by element, a change follows a
+// row whose guessed key was corrected, and the program and calls compute the cells of the other tables.
 func isMovable(table string) bool {
-	computed := []string{keyList.table, items, rounds, invoices, chaincodeState, chaincodeTransactions}
+	computed := []string{keyList.table, players, seats, items, rounds, invoices, chaincodeState, chaincodeTransactions}
 	return !slices.Contains(computed, table) && !strings.HasPrefix(table, "aergo")
 }
 
