@@ -156,6 +156,18 @@ func (s sheet) hasSameRows(other sheet) bool {
 	return slices.Equal(slices.Sorted(slices.Values(s.lines())), slices.Sorted(slices.Values(other.lines())))
 }
 
+// differingIDs returns the ids of the rows that only one of two sheets has.
+func (s sheet) differingIDs(other sheet) (ids []int64) {
+	for _, pair := range [][2]sheet{{s, other}, {other, s}} {
+		for _, row := range pair[0].rows {
+			if !slices.Contains(pair[1].lines(), s.formatRow(row)) {
+				ids = append(ids, row["id"])
+			}
+		}
+	}
+	return ids
+}
+
 // decode returns the row and the numbers of one of the judge's operations.
 func decode(op table.Spec) (name string, fields totals.Fields) {
 	k, _ := op.Key[0].Text()

@@ -18,6 +18,7 @@ import (
 	"aergo/cmd/aergo/commands"
 	"aergo/cmd/aergo/ui"
 	"aergo/internal/problem"
+	"aergo/internal/test/exempt"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/internal/test/totals"
@@ -40,6 +41,9 @@ type site struct {
 	sheet          sheet  // the working file; in the hub, the table
 	conflicts      string // as JSON
 	isEdited       bool   // the file has edits that are not committed
+
+	rewritten       map[int64]bool // the ids of the rows that aergo has changed in the file since its last save
+	mayLookOutdated bool           // the edits concern such a row
 }
 
 func (s *site) sight() totals.Sight {
@@ -52,6 +56,11 @@ type team struct {
 	trade  totals.Trade
 	root   string
 	layout layout
+	exempt *exempt.Counter
+	// An editor that has missed what aergo wrote saves the same bytes as a person who takes that back. If
+	// addsAsIs is set, a person who edits such rows says with --as-is that they have seen them.
+	addsAsIs bool
+
 	hub    *site
 	people [totals.People]*site
 
@@ -65,7 +74,7 @@ func newTeam(t *testing.T, root string, trade totals.Trade, key keying) *team {
 	w.hub = &site{name: "hub", identity: "ann", witness: totals.NewWitness(trade.Start), sheet: start}
 	must.Do(t, os.RemoveAll(root))
 	for i, name := range []string{"ann", "ben", "cyd"} {
-		w.people[i] = &site{name: name, identity: name, witness: totals.NewWitness(trade.Start), sheet: start}
+		w.people[i] = &site{name: name, identity: name, witness: totals.NewWitness(trade.Start), sheet: start, rewritten: map[int64]bool{}}
 		must.Do(t, os.MkdirAll(filepath.Join(root, name), 0o777))
 	}
 
@@ -150,7 +159,11 @@ func (w *team) write(s *site, to sheet) {
 
 // look reads a site that has no uncommitted edits. Its file must have the rows of its table.
 func (w *team) look(s *site) (err error) {
-	s.conflicts, s.isEdited = w.read(s, "conflicts", "--json"), false
+	before := s.sheet
+	if s.isEdited {
+		clear(s.rewritten)
+	}
+	s.conflicts, s.isEdited, s.mayLookOutdated = w.read(s, "conflicts", "--json"), false, false
 	if s.sheet, err = w.layout.parse(w.read(s, "export", tableName, "--format", "csv")); err != nil {
 		return err
 	}
@@ -168,6 +181,9 @@ func (w *team) look(s *site) (err error) {
 		return fmt.Errorf("the file differs from its table: %s has the file %s, and the rows %s", s.name, file.lines(), s.sheet.lines())
 	}
 	s.sheet = file
+	for _, id := range before.differingIDs(file) {
+		s.rewritten[id] = true
+	}
 	return nil
 }
 
@@ -189,13 +205,11 @@ func (w *team) judgeMerge(target, source *site) error {
 
 // commit commits whatever is uncommitted, and checks that the result is the sheet that its author meant.
 func (w *team) commit(s *site, meant sheet) error {
-	if strings.Contains(w.read(s, "status", "--json"), `"pending":0`) { // the edits cancel each other
-		s.isEdited = false
-		return nil
-	}
 	before := s.sight()
-	if err := w.run(s, "commit", "-m", "work"); err != nil {
-		return err
+	if !strings.Contains(w.read(s, "status", "--json"), `"pending":0`) { // edits may cancel each other
+		if err := w.run(s, "commit", "-m", "work"); err != nil {
+			return err
+		}
 	}
 	if err := w.look(s); err != nil {
 		return err
@@ -203,7 +217,11 @@ func (w *team) commit(s *site, meant sheet) error {
 	if !s.sheet.hasSameRows(meant) {
 		return fmt.Errorf("an edit is not committed as made: %s has %s, and not %s", s.name, s.sheet.lines(), meant.lines())
 	}
-	s.witness.RecordEdit(before, s.sight())
+	if before.HasConflicts { // a write resolves the conflict of its row
+		s.witness.RecordChoice(before, s.sight())
+	} else {
+		s.witness.RecordEdit(before, s.sight())
+	}
 	return w.judge(s)
 }
 
@@ -212,7 +230,11 @@ func (w *team) commitFile(s *site) error {
 	if !s.isEdited {
 		return nil
 	}
-	if err := w.run(s, "add", fileName); err != nil {
+	add := []string{"add", fileName}
+	if w.exempt.Allows("a save that is added as it is", 70, s.mayLookOutdated) {
+		add = append(add, "--as-is")
+	}
+	if err := w.run(s, add...); err != nil {
 		return err
 	}
 	return w.commit(s, s.sheet)
@@ -223,7 +245,11 @@ func (w *team) Rows(person int) totals.Rows { return w.people[person].sheet.rows
 func (w *team) Save(person int, changes []table.Spec) error {
 	s := w.people[person]
 	before := s.sight()
-	s.sheet, s.isEdited = s.sheet.apply(changes), true
+	saved := s.sheet.apply(changes)
+	if w.addsAsIs && slices.ContainsFunc(s.sheet.differingIDs(saved), func(id int64) bool { return s.rewritten[id] }) {
+		s.mayLookOutdated = true
+	}
+	s.sheet, s.isEdited = saved, true
 	w.write(s, s.sheet)
 	s.witness.RecordEdit(before, s.sight())
 	return nil
@@ -252,20 +278,27 @@ func (w *team) Actions() []totals.Action {
 		action("pulls", 1, func(s, _ *site) (bool, error) { return true, w.pull(s, w.hub) }),
 		action("pulls from", 2, func(s, other *site) (bool, error) { return true, w.pull(s, other, "../"+other.name+":master") }),
 		action("commits", 1, func(s, _ *site) (bool, error) { return s.isEdited, w.commitFile(s) }),
-		action("keeps local", 2, func(s, _ *site) (bool, error) { return w.resolve(s, "--keep-local") }),
-		action("takes other", 2, func(s, _ *site) (bool, error) { return w.resolve(s, "--take-other") }),
-		action("keeps both", 1, func(s, _ *site) (bool, error) { return w.resolve(s, "--both") }),
+		action("keeps local", 2, func(s, _ *site) (bool, error) { return w.resolve(s, "--keep-local", 35) }),
+		action("takes other", 2, func(s, _ *site) (bool, error) { return w.resolve(s, "--take-other", 50) }),
+		action("keeps both", 1, func(s, _ *site) (bool, error) { return w.resolve(s, "--both", 95) }),
 	}
 }
 
 // sync commits the file's edits itself, unless they may resolve a conflict, which the witness has to see.
 func (w *team) sync(s *site) error {
-	if s.conflicts != "" {
+	if s.conflicts != "" || s.mayLookOutdated {
 		if err := w.commitFile(s); err != nil {
 			return err
 		}
 	}
-	if err := w.run(s, "sync"); err != nil {
+	err := w.run(s, "sync")
+	if s.isEdited && w.exempt.Allows("a save that sync leaves to add", 10, errors.Is(err, errRefused)) {
+		if err := w.commitFile(s); err != nil {
+			return err
+		}
+		err = w.run(s, "sync")
+	}
+	if err != nil {
 		return err
 	}
 	if err := w.judgeMerge(s, w.hub); err != nil {
@@ -284,8 +317,9 @@ func (w *team) pull(s, source *site, remote ...string) error {
 	return w.judgeMerge(s, source)
 }
 
-// resolve makes a choice for the row of the first conflict. Unlike a merge, a choice may be refused.
-func (w *team) resolve(s *site, choice string) (bool, error) {
+// resolve makes a choice for the row of the first conflict. Unlike a merge, it may be refused, in so many
+// percent.
+func (w *team) resolve(s *site, choice string, percent float64) (bool, error) {
 	if s.conflicts == "" {
 		return false, nil
 	}
@@ -307,7 +341,7 @@ func (w *team) resolve(s *site, choice string) (bool, error) {
 
 	before := s.sight()
 	err := w.run(s, "resolve", first.Table, target, choice)
-	if errors.Is(err, errRefused) {
+	if w.exempt.Allows("a refused "+choice, percent, errors.Is(err, errRefused)) {
 		w.script[len(w.script)-1] += " # is refused"
 		return true, nil
 	}

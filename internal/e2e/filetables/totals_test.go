@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/internal/test/exempt"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/tier"
@@ -14,8 +15,9 @@ import (
 )
 
 var (
-	histories = tier.Flag("histories", 7, "how many random histories to play of each trade and kind of key")
-	steps     = flag.Int("steps", 24, "the length of a random history")
+	histories = tier.Flag("histories", 21, "how many random histories to play of each trade and kind of key")
+	steps     = flag.Int("steps", 32, "the length of a random history")
+	asIs      = flag.Bool("as-is", true, "in random histories, add with --as-is a save that may look like an outdated copy")
 )
 
 // eachKeying runs a test for each kind of key that suits a trade. newWorld replaces the world that it last
@@ -74,13 +76,20 @@ func pairStride(t *testing.T, moves int) int {
 }
 
 func TestRandomHistories(t *testing.T) {
-	first, count := random.Seed(t), uint64(histories.For(t))
+	first, count, exemptions := random.Seed(t), uint64(histories.For(t)), exempt.NewCounter(t)
 	for _, trade := range totals.FileTrades() {
 		t.Run(trade.Name, func(t *testing.T) {
 			t.Parallel()
 			eachKeying(t, trade, func(t *testing.T, newWorld func() totals.World) {
 				for seed, faults := first, 0; seed < first+count && faults < 3; seed++ {
-					if err := totals.PlayRandom(newWorld, trade, *steps, seed); err != nil {
+					counter := exemptions
+					counted := func() totals.World {
+						w := newWorld().(*team)
+						w.addsAsIs = *asIs
+						w.exempt, counter = counter, nil // further worlds only shrink a failure
+						return w
+					}
+					if err := totals.PlayRandom(counted, trade, *steps, seed); err != nil {
 						t.Error(err)
 						faults++
 					}
