@@ -3,6 +3,7 @@ package simulation
 import (
 	"testing"
 
+	"aergo/internal/test/exempt"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/tier"
@@ -12,10 +13,12 @@ var addedHistories = tier.Flag("added", 14, "how many histories with tables from
 
 // TestHistoriesWithAddedTables spends half of its steps on tables whose key is guessed or hidden.
 func TestHistoriesWithAddedTables(t *testing.T) {
+	exemptions := exempt.NewCounter(t)
 	random.Each(t, addedHistories.For(t), func(t *testing.T, seed uint64) {
 		t.Parallel()
 		edits := addedTableFamily().operations
-		result, err := Play(t.Context(), drawPlan(seed, edits, edits, exchangeFamily().operations, decisionFamily().operations), Options{})
+		plan := drawPlan(seed, edits, edits, exchangeFamily().operations, decisionFamily().operations)
+		result, err := Play(t.Context(), plan, Options{Exemptions: exemptions})
 		must.Do(t, err)
 		if result.Promise != "" && *shrinks {
 			result, err = Shrink(t.Context(), result, Options{})
