@@ -278,9 +278,9 @@ func (w *team) Actions() []totals.Action {
 		action("pulls", 1, func(s, _ *site) (bool, error) { return true, w.pull(s, w.hub) }),
 		action("pulls from", 2, func(s, other *site) (bool, error) { return true, w.pull(s, other, "../"+other.name+":master") }),
 		action("commits", 1, func(s, _ *site) (bool, error) { return s.isEdited, w.commitFile(s) }),
-		action("keeps local", 2, func(s, _ *site) (bool, error) { return w.resolve(s, "--keep-local", 35) }),
-		action("takes other", 2, func(s, _ *site) (bool, error) { return w.resolve(s, "--take-other", 50) }),
-		action("keeps both", 1, func(s, _ *site) (bool, error) { return w.resolve(s, "--both", 95) }),
+		action("keeps local", 2, func(s, _ *site) (bool, error) { return w.resolve(s, "--keep-local", 45) }),
+		action("takes other", 2, func(s, _ *site) (bool, error) { return w.resolve(s, "--take-other", 30) }),
+		action("keeps both", 1, func(s, _ *site) (bool, error) { return w.resolve(s, "--both", 50) }),
 	}
 }
 
@@ -330,10 +330,15 @@ func (w *team) resolve(s *site, choice string, percent float64) (bool, error) {
 		return true, nil
 	}
 	var first struct {
-		Table string
-		Key   json.RawMessage
+		Table  string
+		Key    json.RawMessage
+		Ours   struct{ Is string }
+		Others []struct{ Is string }
 	}
 	must.Do(w.t, json.NewDecoder(strings.NewReader(s.conflicts)).Decode(&first))
+	if choice == "--both" && (first.Ours.Is != "row" || first.Others[0].Is != "row") {
+		return true, nil
+	}
 	target := strings.Trim(string(first.Key), `"`)
 	if target == "" || target == "null" {
 		target = "--schema"
