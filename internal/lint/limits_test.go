@@ -20,7 +20,7 @@ const (
 	insideLines = 31
 
 	// Return at the first error, in an if of its own.
-	errorsOrElse = 1734
+	errorsOrElse = 1732
 
 	// Say why nothing happens.
 	silentCases = 390

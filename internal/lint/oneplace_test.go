@@ -77,3 +77,18 @@ func TestOnlyMergingRunsAMerge(t *testing.T) {
 		}
 	}
 }
+
+// Whether an operation creates or deletes a row depends on what its author saw, and only merge/lineage knows.
+func TestOnlyLineageSaysWhichRowWasMeant(t *testing.T) {
+	for _, s := range sources(t) {
+		if s.isTest() || s.folder() != "merge/hold" {
+			continue
+		}
+		for n := range ast.Preorder(s.file) {
+			method, ok := n.(*ast.SelectorExpr)
+			if ok && (method.Sel.Name == "MakesRow" || selector(n) == "operation.Insert") {
+				t.Errorf("%s tests %s; use the event that merge/lineage gives the operation", s.at(n.Pos()), types.ExprString(method))
+			}
+		}
+	}
+}

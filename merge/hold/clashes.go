@@ -119,7 +119,7 @@ func (r *round) mayClash(row string) bool {
 		return false
 	}
 	if !slices.ContainsFunc(theirs, func(op *cellmerge.CellOp) bool { return !op.Whole.IsZero() }) {
-		return mayReuseKey(theirs, ours) || mayReuseKey(ours, theirs) ||
+		return mayReuseKey(theirs, ours) || mayReuseKey(ours, theirs) || mayDeleteMoved(theirs, ours) ||
 			slices.ContainsFunc(theirs, makesRow) && slices.ContainsFunc(ours, makesRow) && r.mergesByCell(row)
 	}
 	resetsRow := func(op *cellmerge.CellOp) bool {
@@ -140,7 +140,7 @@ func cellsSetBy(changes []*change) map[cell]bool {
 	cells := map[cell]bool{}
 	for _, c := range changes {
 		for _, op := range c.Ops {
-			if op.Code.IsWholeRow() || op.MakesRow() {
+			if lineage.SetsWholeRow(&op) {
 				cells[cell{row: string(op.Key)}] = true
 			}
 			for i := 0; i < len(op.Fields) && !op.Code.IsDelta(); i++ {
@@ -172,14 +172,16 @@ func newClashFinder(r *round, oursLose bool) *clashFinder {
 }
 
 func (f *clashFinder) compareRow(row string, theirWork, ourWork rowWork) {
-	if f.KeepsBothRows && theirWork[0].Op.MakesRow() && ourWork[0].Op.MakesRow() {
+	if f.KeepsBothRows && theirWork[0].AddsRow() && ourWork[0].AddsRow() {
 		return
 	}
 	theirs, ours := f.lives.Trace(theirWork, f.Source()), f.lives.Trace(ourWork, f.Target())
-	if theirs.IsVoid() || ours.IsVoid() {
+	theirs, ours = theirs.WithoutDetours(ours), ours.WithoutDetours(theirs)
+	if len(theirs) == 0 || len(ours) == 0 {
 		return
 	}
 	f.findReusedKey(row, theirs, ours)
+	f.findMovedRow(row, theirs, ours)
 	theirSets, ourSets := f.findSetters(theirs), f.findSetters(ours)
 	for _, field := range slices.Sorted(maps.Keys(theirSets)) {
 		incoming, rivals := atomic(theirSets[field]), ourSets[field]
@@ -273,7 +275,7 @@ func (f *clashFinder) findSetters(line lineage.Line) map[string][]*change {
 			continue
 		case s.Event == lineage.Reloads, s.Op.Code == operation.Replace:
 			old = f.past.Row(f.past.Before(s.Tx), row).Fields
-		case s.Op.Code == operation.Del, s.Op.MakesRow() && old == nil:
+		case s.Op.Code == operation.Del, s.AddsRow() && old == nil:
 			setters[cellmerge.Existence] = append(setters[cellmerge.Existence], s.Change)
 		}
 		for _, arg := range s.Op.Fields {

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"aergo/internal/hint"
+	"aergo/merge/lineage"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -186,7 +187,7 @@ func (s *suspects) inCells(f *Fault) (found []*change, _ string) {
 	isNamed := func(name string) bool { return slices.Contains(f.Fields, name) }
 	for _, row := range f.Rows {
 		for _, step := range s.byRow[row] {
-			if op := step.Op; f.Fields == nil || op.Code.IsWholeRow() || op.MakesRow() || slices.ContainsFunc(op.Names(), isNamed) {
+			if op := step.Op; f.Fields == nil || lineage.SetsWholeRow(op) || slices.ContainsFunc(op.Names(), isNamed) {
 				found = append(found, step.Change)
 			}
 		}

@@ -24,7 +24,7 @@ import (
 // group is a transaction that is left out, its leader, and those that depend on it.
 type group struct {
 	members []*member
-	net     net
+	net     lineage.Net
 	// closer is the member with which the group cancels out, if it does.
 	closer *member
 }
@@ -121,8 +121,8 @@ func (g *graph) add(c *change, l link) *member {
 		g.groups = append(g.groups, m.group)
 	}
 	m.group.members = append(m.group.members, m)
-	m.group.net.add(c)
-	if n := len(m.group.members); n > 1 && m.group.net.isZero() || n <= 2 && l.kind == reverts && l.on == l.on.group.members[0] {
+	m.group.net.Add(c)
+	if n := len(m.group.members); n > 1 && m.group.net.IsZero() || n <= 2 && l.kind == reverts && l.on == l.on.group.members[0] {
 		m.group.closer = m
 		g.closers = append(slices.DeleteFunc(g.closers, func(x *member) bool { return g.sawNoEffect(c, x.group) }), m)
 	}
@@ -194,7 +194,7 @@ func (g *graph) findLink(c *change) (best link) {
 		try(followsMigration, row, g.definers[op.Table])
 		try(editsNewRow, row, g.shifters[g.lives.KnownShift(step{Change: c, Op: op})])
 		switch {
-		case op.Code.IsWholeRow() || op.MakesRow():
+		case lineage.SetsWholeRow(op):
 			try(overwritesNumber, row, g.writers[cell{row: row}])
 		case op.Flags&operation.Create == 0: // a counter needs nobody to create it
 			try(editsNewRow, row, g.creators[row])

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/merge/cellwise"
+	"aergo/merge/lineage"
 	"aergo/repo/object"
 	"aergo/table/cellmerge"
 	"aergo/table/operation"
@@ -23,8 +24,7 @@ func (r *round) holdOverridden() {
 	slices.SortFunc(claims, compareClaims)
 	for _, claim := range slices.CompactFunc(claims, func(a, b cellwise.Claim) bool { return a.Tx == b.Tx }) {
 		for _, c := range r.findWriters(claim) {
-			createsRow := func(op operation.Op) bool { return string(op.Key) == claim.Row && op.MakesRow() }
-			if claim.Field != cellmerge.Existence && slices.ContainsFunc(c.Ops, createsRow) { // the choice is an edit of that row
+			if claim.Field != cellmerge.Existence && lineage.AddsRowAt(c, claim.Row) { // the choice is an edit of that row
 				continue
 			}
 			if r.wouldHalve(c, claim) {

@@ -123,8 +123,7 @@ func (r *round) needsValue(a cellmerge.Alternative, at cell) bool {
 		return false
 	}
 	c := r.Read(a.By)
-	creates := func(op operation.Op) bool { return string(op.Key) == at.row && op.MakesRow() }
-	return c != nil && !slices.ContainsFunc(c.Ops, creates) && r.wouldHalve(c, cellwise.Claim{Row: at.row, Field: at.field})
+	return c != nil && !lineage.AddsRowAt(c, at.row) && r.wouldHalve(c, cellwise.Claim{Row: at.row, Field: at.field})
 }
 
 // restoreCreatedValues chooses the values with which a row was last created, where the merge shows others
@@ -133,7 +132,7 @@ func (r *round) restoreCreatedValues(choice *execution.Effect, work rowWork) {
 	row := string(choice.Key)
 	merged, last := r.MergedRow(row), -1
 	for i, s := range work {
-		if s.Op.MakesRow() {
+		if s.AddsRow() {
 			last = i
 		}
 	}

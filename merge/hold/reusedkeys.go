@@ -20,6 +20,12 @@ func mayReuseKey(replacing, editing []*cellmerge.CellOp) bool {
 	return has(replacing, begins) && (has(replacing, removesRow) || has(editing, func(op *cellmerge.CellOp) bool { return !op.Makes }))
 }
 
+// mayDeleteMoved is a quick test whether one side may have deleted a row that the other has moved.
+func mayDeleteMoved(deleting, moving []*cellmerge.CellOp) bool {
+	return slices.ContainsFunc(deleting, removesRow) &&
+		slices.ContainsFunc(moving, func(op *cellmerge.CellOp) bool { return removesRow(op) && !op.Whole.IsZero() })
+}
+
 func makesRow(op *cellmerge.CellOp) bool { return op.Makes }
 
 func removesRow(op *cellmerge.CellOp) bool { return op.Field == cellmerge.Existence && op.Value == nil }
@@ -44,6 +50,13 @@ func (f *clashFinder) findReusedKey(row string, theirs, ours lineage.Line) {
 	if len(ourEdits) > 0 {
 		f.pair(cell{row: row}, f.lives.FindReplacements(theirs, ourEdits[0]), ourEdits.Changes(), problem)
 	}
+}
+
+// findMovedRow adds the clashes of one side's deletion with the other side's move of that row, after which it
+// would live on.
+func (f *clashFinder) findMovedRow(row string, theirs, ours lineage.Line) {
+	f.pair(cell{row: row}, theirs.Find(lineage.Deletes).Changes(), ours.Removals().Find(lineage.Moves).Changes(), "")
+	f.pair(cell{row: row}, theirs.Removals().Find(lineage.Moves).Changes(), ours.Find(lineage.Deletes).Changes(), "")
 }
 
 // mergesByCell reports whether the merge mixes the sides' rows, or lists conflicts in their single fields.

@@ -94,7 +94,7 @@ func (r *round) keepExistence(row string, work rowWork) {
 	if isShown == (merged.Ours.Shown() != nil) || open == nil && isShown == (merged.Theirs.Shown() != nil) {
 		return
 	}
-	if open.HasRivals() || merged.Ours.Open != nil || r.MayBeCalled(row) {
+	if open.HasRivals() || merged.Ours.Open[cellmerge.Existence] != nil || r.MayBeCalled(row) {
 		return
 	}
 	if r.onlyJudges {

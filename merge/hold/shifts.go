@@ -19,7 +19,8 @@ func (r *round) findDoubtfulRows() map[string]bool {
 		return (r.HasFile[name] || r.sides.IsReplay || r.lives.IsGuessed(r.Target(), name)) && r.lives.FindKey(r.Target(), name) != nil
 	}
 	r.EachCommonRow(mayShift, func(name, row string, ours, theirs []byte) {
-		if r.sides.IsReplay || !r.Corrected[row] && !r.lives.FindKey(r.Target(), name).AreAlike(ours, theirs) {
+		isAlike := ours != nil && r.lives.FindKey(r.Target(), name).AreAlike(ours, theirs) // a row that is gone may have moved
+		if r.sides.IsReplay || !r.Corrected[row] && !isAlike {
 			rows[row] = true
 		}
 	})
@@ -81,9 +82,11 @@ func (r *round) findShiftInTheWay(s step, rivals rowWork) *lineage.Shift {
 			if found == nil || other.ByMerge || !r.areConcurrent(s.Tx, rival.Tx) {
 				continue
 			}
-			// A row that was typed over needs no hold if its cells show the whole conflict.
+			// A row that was typed over needs no hold if its cells show the whole conflict, with both names.
+			isName := func(f operation.Arg) bool { return found.IsName(f.Name) }
 			goesUnnoticed := func(f operation.Arg) bool { return other.Op.Code.IsDelta() || pair[0].Op.ValueOf(f.Name) == nil }
-			if !found.IsTypedOver() || slices.ContainsFunc(other.Op.Fields, goesUnnoticed) {
+			if !found.IsTypedOver() || slices.ContainsFunc(other.Op.Fields, goesUnnoticed) ||
+				other.Op.Fields != nil && !slices.ContainsFunc(other.Op.Fields, isName) {
 				return found
 			}
 		}

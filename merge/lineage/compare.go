@@ -109,8 +109,15 @@ func (t *Tracer) findFirstValues(side Side) []byte {
 	if standing == (Row{}) {
 		return nil
 	}
-	first := line[slices.IndexFunc(line, func(s Step) bool { return s.Row == standing })]
-	return t.after(first.Operation).Fields
+	for _, s := range line {
+		if s.Row != standing || s.isGone {
+			continue
+		}
+		if fields := t.after(s.Operation).Fields; fields != nil {
+			return fields
+		}
+	}
+	return t.past.Row(side.Head, line[0].key()).Fields
 }
 
 // TraceSides returns, by key, the target's and the source's line for the keys that isWanted accepts.

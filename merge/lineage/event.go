@@ -31,6 +31,18 @@ type Operation struct {
 
 func (o Operation) key() string { return string(o.Op.Key) }
 
+// AddsRow reports whether the operation gives all the values of a row for a key that its author saw empty.
+// The row may be a new one, or one that returns.
+func (o Operation) AddsRow() bool { return o.Op.MakesRow() }
+
+// AddsRowAt reports whether an operation of c adds a row under key.
+func AddsRowAt(c *cellwise.Change, key string) bool {
+	return slices.ContainsFunc(c.Ops, func(op operation.Op) bool { return string(op.Key) == key && op.MakesRow() })
+}
+
+// SetsWholeRow reports whether op leaves nothing of a row that stood under its key.
+func SetsWholeRow(op *operation.Op) bool { return op.Code.IsWholeRow() || op.MakesRow() }
+
 // Work lists, in order, the operations on one key that only one side has.
 type Work []Operation
 

@@ -45,7 +45,7 @@ func (t *Tracer) FindMove(choice, seen Step) *Operation {
 // meant reports whether a step meant the row that a transaction has created under its key.
 func (t *Tracer) meant(s Step, creator cellmerge.Tx) bool {
 	if s.Row != (Row{}) {
-		return s.Row == Row(creator)
+		return s.Row.Tx == creator
 	}
 	if row := t.before(s.Operation); row.HasRivals() {
 		return row.Open[cellmerge.Existence][0].By == creator
@@ -70,7 +70,7 @@ func readCorrection(c *cellwise.Change) correction {
 
 // Destination returns the state key to which a step takes its row by correcting the key, or "".
 func (s Step) Destination() string {
-	if s.Event != Moves || !s.isGone {
+	if !s.isGone || !isCorrection(s.Change) {
 		return ""
 	}
 	return string(readCorrection(s.Change).to)

@@ -30,6 +30,8 @@ type Shift struct {
 	*Key
 	Keys  keyguess.Shift
 	Block cellmerge.Block
+
+	arrivals map[string]string // by names; built on demand
 }
 
 // IsTypedOver reports whether the shift replaces a single row, and moves none.
@@ -139,4 +141,34 @@ func (t *Tracer) FindShifts(k *Key, tableID string, before, after state.Tree) ma
 		}
 	}
 	return byKey
+}
+
+// FollowShifts follows a row from the key of a line through one side's shifts. lineOf returns that side's
+// line of a key. It returns the row's last key, or "" if its names are nowhere, and whether it was shifted at
+// all.
+func (t *Tracer) FollowShifts(l Line, row []byte, lineOf func(key string) Line) (key string, isShifted bool) {
+	var last *Step
+	for {
+		at := slices.IndexFunc(l, func(s Step) bool {
+			isLater := last == nil || s.Position.Block != last.Position.Block && t.follows(s.Operation, last.Operation)
+			return isLater && t.FindShift(s.Operation) != nil
+		})
+		if at < 0 {
+			return key, last != nil
+		}
+		last = &l[at]
+		key = t.findArrival(t.FindShift(last.Operation), row)
+		l = lineOf(key)
+	}
+}
+
+func (t *Tracer) findArrival(s *Shift, row []byte) string {
+	if s.arrivals == nil {
+		s.arrivals = map[string]string{}
+		for _, key := range s.Keys {
+			s.arrivals[s.JoinNames(t.past.Row(s.Block, key).Fields)] = key
+		}
+		delete(s.arrivals, "")
+	}
+	return s.arrivals[s.JoinNames(row)]
 }

@@ -3,35 +3,25 @@ package lineage
 import (
 	"slices"
 
-	"aergo/merge/cellwise"
 	"aergo/table/cellmerge"
 	"aergo/table/operation"
 	"aergo/table/rowcodec"
 	"aergo/table/value"
 )
 
-// A Row is one life of a key, named by the transaction that began it. The zero Row stood there when the sides
-// parted.
-type Row cellmerge.Tx
-
-// A Step is an operation with the row that its author meant. If it creates, restores or chooses a row, that
-// is the row which it leaves under the key.
-type Step struct {
-	Operation
-	Event Event
-	Row   Row
-
-	isGone   bool // the key has no row afterwards
-	previous int  // the index of the last earlier step that its author had, or -1
-}
-
-// A Line is the story of one key on one side.
-type Line []Step
-
-// grave is a deleted row, with the values that it had.
+// grave is a row that a step has deleted or displaced, with the values that it had.
 type grave struct {
+	by     Operation
 	row    Row
 	fields []byte
+}
+
+// walk is the state of one call of Trace.
+type walk struct {
+	*Tracer
+	work   Work
+	head   cellmerge.Block
+	graves []grave
 }
 
 // Trace returns the line of some work that the block head has.
@@ -40,8 +30,7 @@ type grave struct {
 // invariant is that two steps have the same Row only if nothing between them has put another row in its
 // place.
 func (t *Tracer) Trace(work Work, head cellmerge.Block) Line {
-	line := make(Line, len(work))
-	var graves []grave
+	w, line := walk{Tracer: t, work: work, head: head}, make(Line, len(work))
 	for i, o := range work {
 		s := Step{Operation: o, Event: t.EventOf(o), isGone: o.Op.Code == operation.Del, previous: i - 1}
 		for s.previous >= 0 && !t.follows(o, work[s.previous]) {
@@ -55,85 +44,117 @@ func (t *Tracer) Trace(work Work, head cellmerge.Block) Line {
 
 		switch s.Event {
 		case Edits:
-			t.traceEdit(&s)
+			w.traceEdit(&s)
 		case Creates, Restores:
-			t.traceArrival(&s, previous, graves, head)
+			w.traceArrival(&s, previous)
 		case Chooses:
-			t.traceChoice(&s, graves)
+			w.traceChoice(&s)
 		case Deletes:
-			if isCorrection(o.Change) {
+			if isCorrection(o.Change) || t.FindShift(o) != nil {
 				s.Event = Moves
 			}
 		}
 		if s.isGone {
-			graves = append(graves, t.bury(s, line[:i]))
+			w.bury(&s, line[:i])
 		}
 		line[i] = s
 	}
 	return line
 }
 
-// bury returns the grave of the row that a step deletes. If its block has put that row there too, the state
+// bury notes that a step takes its row from the key. If its block has put that row there too, the state
 // before the block has another one.
-func (t *Tracer) bury(s Step, earlier Line) grave {
+func (w *walk) bury(s *Step, earlier Line) {
+	g := grave{s.Operation, s.Row, w.before(s.Operation).Fields}
 	for _, e := range slices.Backward(earlier) {
 		if e.Position.Block != s.Position.Block {
 			break
 		}
-		if e.begins() {
-			return grave{s.Row, encodeFields(e.Op)}
+		if e.Op.MakesRow() {
+			g.fields = encodeFields(e.Op)
+			break
 		}
 	}
-	return grave{s.Row, t.before(s.Operation).Fields}
+	w.graves = append(w.graves, g)
 }
 
-func (t *Tracer) traceEdit(s *Step) {
-	switch shift := t.FindShift(s.Operation); {
-	case shift == nil:
-		return
-	case shift.IsTypedOver():
-		s.Event = Creates
-	default:
-		s.Event = Moves
+// findBuried returns the last row that has left the key and matches.
+func (w *walk) findBuried(matches func(grave) bool) (Row, bool) {
+	const maxCompared = 16 // keeps the search linear
+	for _, g := range slices.Backward(w.graves[max(len(w.graves)-maxCompared, 0):]) {
+		if matches(g) {
+			return g.row, g.row != Row{} || !w.isOutdated(g.by)
+		}
 	}
-	s.Row = Row(s.Tx)
+	return Row{}, false
+}
+
+// isOutdated reports whether the author of an operation lacked a creation that both sides have. The row that
+// the author saw is then older than the zero Row.
+func (w *walk) isOutdated(o Operation) bool {
+	return slices.ContainsFunc(w.past.Only(w.head, w.past.Before(o.Tx), o.key()), func(op *cellmerge.CellOp) bool {
+		return op.Makes && !slices.ContainsFunc(w.work, func(x Operation) bool { return x.Tx == op.Tx })
+	})
+}
+
+// traceEdit concerns a step that changes cells. It may do so until another row stands there.
+func (w *walk) traceEdit(s *Step) {
+	if len(w.graves) > 0 && !s.Op.Code.IsDelta() {
+		now := w.after(s.Operation).Fields
+		row, isBack := w.findBuried(func(g grave) bool {
+			return g.row != s.Row && cellmerge.SameFields(g.fields, now) && writesOnly(s.Op, g.fields)
+		})
+		if isBack {
+			w.bury(s, nil)
+			s.Event, s.Row = Restores, row
+			return
+		}
+	}
+	if shift := w.FindShift(s.Operation); shift != nil {
+		w.bury(s, nil)
+		s.Event, s.Row = Moves, s.begin()
+		if shift.IsTypedOver() {
+			s.Event = Creates
+		}
+	}
 }
 
 // traceArrival concerns a step that finds no row.
-func (t *Tracer) traceArrival(s, previous *Step, graves []grave, head cellmerge.Block) {
-	old := t.before(s.Operation)
+func (w *walk) traceArrival(s, previous *Step) {
+	old := w.before(s.Operation)
 	isWhole := s.Op.Code == operation.Insert || len(s.Op.Fields) >= rowcodec.Count(old.Fields)
-	at := findGrave(graves, s.Op)
+	row, isBack := w.findBuried(s.restores)
+	s.endsConflict = old.Open != nil
 	switch {
-	case previous != nil && previous.Event == Deletes && t.isReload(previous.Operation, head):
+	case previous != nil && previous.Event == Deletes && w.isReload(previous.Operation, w.head):
 		s.Event, previous.Event = Restores, Reloads
-	case at >= 0:
-		s.Event, s.Row = Restores, graves[at].row
+	case isBack:
+		s.Event, s.Row = Restores, row
 	case s.ByMerge, old.IsHidden() && writesAll(s.Op, old.Fields):
 		s.Event = Restores
 	case old.IsHidden() && !isWhole: // any edit keeps a row whose deletion is in conflict
 		s.Event = Edits
-	case isCorrection(s.Change) || t.FindShift(s.Operation) != nil:
-		s.Event, s.Row = Moves, Row(s.Tx)
+	case isCorrection(s.Change) || w.FindShift(s.Operation) != nil:
+		s.Event, s.Row = Moves, s.begin()
 	default:
-		s.Event, s.Row = Creates, Row(s.Tx)
+		s.Event, s.Row = Creates, s.begin()
 	}
 }
 
 // traceChoice concerns a step that resolves a conflict, or that a merge has made. Only one that writes a
 // whole row can put another row under the key.
-func (t *Tracer) traceChoice(s *Step, graves []grave) {
+func (w *walk) traceChoice(s *Step) {
 	if s.Op.Code != operation.Replace {
 		return
 	}
-	old := t.before(s.Operation)
-	switch at := findGrave(graves, s.Op); {
-	case at >= 0:
-		s.Row = graves[at].row
+	old := w.before(s.Operation)
+	switch row, isBack := w.findBuried(s.restores); {
+	case isBack:
+		s.Row = row
 	case old.HasRivals():
-		s.Row = Row(findRival(old, s.Op, s.Tx))
+		s.Row = Row{Tx: findRival(old, s.Op, s.Tx)}
 	case !writesAll(s.Op, old.Fields) && !old.IsHidden():
-		s.Row = Row(s.Tx)
+		s.Row = s.begin()
 	}
 }
 
@@ -147,16 +168,8 @@ func findRival(row cellmerge.Row, op *operation.Op, other cellmerge.Tx) cellmerg
 	return other
 }
 
-// findGrave returns the index of the last deleted row that op brings back as it was, or -1.
-func findGrave(graves []grave, op *operation.Op) int {
-	const maxCompared = 16 // keeps the search linear
-	for i := len(graves) - 1; i >= max(len(graves)-maxCompared, 0); i-- {
-		if writesAll(op, graves[i].fields) {
-			return i
-		}
-	}
-	return -1
-}
+// restores reports whether the step brings a deleted row back as it was.
+func (s *Step) restores(g grave) bool { return writesAll(s.Op, g.fields) }
 
 // writesAll reports whether op writes all the values of a row. It is false if there is no row.
 func writesAll(op *operation.Op, row []byte) bool {
@@ -168,6 +181,14 @@ func writesAll(op *operation.Op, row []byte) bool {
 	return row != nil
 }
 
+// writesOnly reports whether op writes no other values than a row has. It is false if there is no row.
+func writesOnly(op *operation.Op, row []byte) bool {
+	return row != nil && !slices.ContainsFunc(op.Fields, func(f operation.Arg) bool {
+		v, has := rowcodec.Lookup(row, f.Name)
+		return has && !value.Equal(f.Value, v) || !has && !value.Absent(f.Value)
+	})
+}
+
 // encodeFields returns the row that op creates, or nil if that is too large.
 func encodeFields(op *operation.Op) []byte {
 	fields := make([]value.Field, len(op.Fields))
@@ -176,45 +197,4 @@ func encodeFields(op *operation.Op) []byte {
 	}
 	row, _ := rowcodec.Append(nil, fields)
 	return row
-}
-
-// begins reports whether the step's row is new under its key.
-func (s Step) begins() bool { return s.Row == Row(s.Tx) && !s.isGone && s.Event != Edits }
-
-// Standing returns the row that the line leaves under its key, and whether there is one. For an empty line
-// that is the zero Row.
-func (l Line) Standing() (Row, bool) {
-	if len(l) == 0 {
-		return Row{}, true
-	}
-	return l[len(l)-1].Row, !l[len(l)-1].isGone
-}
-
-// IsVoid reports whether the line only creates rows and deletes them again, which is no change.
-func (l Line) IsVoid() bool {
-	for i, s := range l {
-		isEmpty := i == 0 || l[i-1].isGone
-		if s.previous != i-1 || s.Event == Chooses || s.Row == (Row{}) || isEmpty && !s.Op.MakesRow() {
-			return false
-		}
-	}
-	return len(l) > 0 && l[len(l)-1].isGone
-}
-
-// Removals returns the steps that take a row from the key, other than to load it again.
-func (l Line) Removals() Line {
-	return slices.DeleteFunc(slices.Clone(l), func(s Step) bool { return !s.isGone || s.Event == Reloads })
-}
-
-// Changes returns the transaction of each step.
-func (l Line) Changes() (changes []*cellwise.Change) {
-	for _, s := range l {
-		changes = append(changes, s.Change)
-	}
-	return changes
-}
-
-// Has reports whether a step has the event e.
-func (l Line) Has(e Event) bool {
-	return slices.ContainsFunc(l, func(s Step) bool { return s.Event == e })
 }

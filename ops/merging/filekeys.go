@@ -74,7 +74,7 @@ func (k *keySetter) compareFile(file filetext.File, merged state.Tree) ([][]exec
 	if err != nil {
 		return nil, err
 	}
-	f := &fileMerge{job: &k.job, file: file, sides: sides}
+	f := &fileMerge{job: &k.job, file: file, sides: sides, tracer: lineage.NewTracer(k.ctx, sides)}
 	if err := f.findFormConflict(k.ctx, merged); err != nil {
 		return nil, err
 	}
@@ -82,7 +82,7 @@ func (k *keySetter) compareFile(file filetext.File, merged state.Tree) ([][]exec
 	if err != nil {
 		return nil, err
 	}
-	f.mayDecide = f.hasSay(lineage.NewTracer(k.ctx, sides)) && f.hasOnlySavedWork(records)
+	f.mayDecide = f.hasSay() && f.hasOnlySavedWork(records)
 	if err := cmp.Or(sides.Err(), records.Err()); err != nil {
 		return nil, plumbing.IgnoreLacking(err)
 	}

@@ -19,9 +19,11 @@ import (
 	"aergo/ops/query"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
+	"aergo/table"
 	"aergo/table/cellmerge"
 	"aergo/table/execution"
 	"aergo/table/roweffect"
+	"aergo/table/value"
 )
 
 // This file turns the outcome of files.go into changes of the merged rows, and into conflicts.
@@ -104,6 +106,9 @@ func (f *fileMerge) correctRows(ctx context.Context, merged state.Tree) ([][]exe
 	}
 
 	for row := range listShared(correction{lines: f.lines}) {
+		if err := f.checkEditFollows(ctx, merged, effects, row); err != nil {
+			return nil, err
+		}
 		r, err := conflicts.Row(ctx, merged, row)
 		if err != nil {
 			return nil, err
@@ -113,6 +118,41 @@ func (f *fileMerge) correctRows(ctx context.Context, merged state.Tree) ([][]exe
 		}
 	}
 	return f.listTransactions(ctx, merged, effects)
+}
+
+// checkEditFollows fails unless the file takes one side's edits of a row to where the other side has shifted
+// it. The file and package lineage each guess where that is, and must agree.
+func (f *fileMerge) checkEditFollows(ctx context.Context, merged state.Tree, effects differences, row string) error {
+	past, heads := f.sides.History(), [...]cellmerge.Block{f.sides.Target(), f.sides.Source()}
+	for mover, line := range f.lines[row] {
+		if f.texts[0].IsByLine || !onlyEdits(f.lines[row][1-mover]) {
+			continue
+		}
+		seen, edited := past.Row(f.plan.Bases[0].ID, row).Fields, past.Row(heads[1-mover], row).Fields
+		to, isShifted := f.tracer.FollowShifts(line, seen, func(key string) lineage.Line { return f.lines[key][mover] })
+		if !isShifted {
+			continue
+		}
+		if to == "" {
+			return errUncorrectable
+		}
+		result, _, err := merged.Get(ctx, []byte(to))
+		if err != nil {
+			return err
+		}
+		for _, name := range listEditedFields(seen, edited) {
+			got, _ := table.Lookup(result, name)
+			if at := slices.IndexFunc(effects[to].Fields, func(e execution.FieldEffect) bool { return e.Name == name }); at >= 0 {
+				got = effects[to].Fields[at].Value
+			} else if effects[to].Kind != execution.EffectFields {
+				got, _ = table.Lookup(effects[to].Row, name)
+			}
+			if wanted, _ := table.Lookup(edited, name); !value.Equal(got, wanted) {
+				return errUncorrectable
+			}
+		}
+	}
+	return nil
 }
 
 // closeCells extends the effect on a row, which may be the zero Effect, so that it writes all open cells.
@@ -148,10 +188,7 @@ func (f *fileMerge) correctCells(ctx context.Context, merged state.Tree) ([][]ex
 
 	effects, waiting := differences{}, map[string]bool{}
 	for _, row := range f.doubtful {
-		lines := f.lines[row]
-		isRemoved := len(lines[0].Removals()) > 0 && len(lines[1].Removals()) > 0
-		isMovedApart := isRemoved && lines[0][len(lines[0])-1].Destination() != lines[1][len(lines[1])-1].Destination()
-		waiting[row] = f.isOfFile(row) && !f.isInConflict(row) && (isMovedApart || !isCompared && !isRemoved)
+		waiting[row] = !isCompared && f.isOfFile(row) && f.isOnlyEdited(row) && !f.isInConflict(row)
 	}
 	for _, row := range slices.Concat(slices.Collect(maps.Keys(both[0])), slices.Collect(maps.Keys(both[1]))) {
 		open, err := conflicts.Cells(ctx, merged, row)

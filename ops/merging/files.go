@@ -39,8 +39,9 @@ import (
 // fileMerge compares the two merges of one file.
 type fileMerge struct {
 	*job
-	file  filetext.File
-	sides *cellwise.Outcome
+	file   filetext.File
+	sides  *cellwise.Outcome
+	tracer *lineage.Tracer
 
 	lines map[string][2]lineage.Line // the work of the target and the source on the table, by key
 	// doubtful lists the keys that both sides have changed in a way which the file may merge differently.
@@ -73,8 +74,8 @@ func (m *job) compareFiles(ctx context.Context, d *merge.Draft, tracer *lineage.
 	}
 	met := listMetKeys(d)
 	for _, file := range files {
-		f := &fileMerge{job: m, file: file, sides: d.Sides}
-		c, err := f.compare(ctx, d, tracer, met[file.Table])
+		f := &fileMerge{job: m, file: file, sides: d.Sides, tracer: tracer}
+		c, err := f.compare(ctx, d, met[file.Table])
 		if err != nil {
 			return nil, err
 		}
@@ -104,7 +105,7 @@ func listMetKeys(d *merge.Draft) map[string]map[string]bool {
 }
 
 // compare returns the corrections of the file's table and form. met has the table's entry of listMetKeys.
-func (f *fileMerge) compare(ctx context.Context, d *merge.Draft, tracer *lineage.Tracer, met map[string]bool) ([]correction, error) {
+func (f *fileMerge) compare(ctx context.Context, d *merge.Draft, met map[string]bool) ([]correction, error) {
 	if err := f.findFormConflict(ctx, d.State()); err != nil {
 		return nil, err
 	}
@@ -112,7 +113,7 @@ func (f *fileMerge) compare(ctx context.Context, d *merge.Draft, tracer *lineage
 	if err != nil {
 		return nil, err
 	}
-	f.mayDecide = f.hasSay(tracer)
+	f.mayDecide = f.hasSay()
 	if f.mayDecide {
 		f.doubtful = slices.DeleteFunc(slices.Sorted(maps.Keys(met)), func(row string) bool { return !f.mayDiffer(row, met[row]) })
 	}
@@ -120,7 +121,7 @@ func (f *fileMerge) compare(ctx context.Context, d *merge.Draft, tracer *lineage
 		return nil, nil
 	}
 
-	f.lines = tracer.TraceSides(func(op *operation.Op) bool { return op.Table == f.file.Table && op.Code != operation.Define })
+	f.lines = f.tracer.TraceSides(func(op *operation.Op) bool { return op.Table == f.file.Table && op.Code != operation.Define })
 	f.doubtful = slices.DeleteFunc(f.doubtful, func(row string) bool {
 		return f.lines[row][0] == nil || f.lines[row][1] == nil || !slices.ContainsFunc(f.stepsOn(row), isSaved)
 	})
@@ -153,10 +154,10 @@ func (f *fileMerge) findFormConflict(ctx context.Context, merged state.Tree) err
 
 // hasSay reports whether the file may decide about the table's rows: nobody has stated their key, and no
 // resolver decides.
-func (f *fileMerge) hasSay(tracer *lineage.Tracer) bool {
+func (f *fileMerge) hasSay() bool {
 	schema, past := schemaRow(f.file.Table), f.sides.History()
 	for _, side := range [...]cellmerge.Block{f.sides.Target(), f.sides.Source()} {
-		if !tracer.IsGuessed(side, f.file.Table) && !hiddenkey.Is(table.ReadStoredSchema(past.Row(side, schema).Fields).Key()) {
+		if !f.tracer.IsGuessed(side, f.file.Table) && !hiddenkey.Is(table.ReadStoredSchema(past.Row(side, schema).Fields).Key()) {
 			return false
 		}
 	}
@@ -236,17 +237,21 @@ func (f *fileMerge) mayFollowRow(row string) bool {
 		return false
 	case ours.Has(lineage.Creates) || theirs.Has(lineage.Creates): // rivals, or a key that is used again
 		return cellmerge.SameFields(past.Row(f.sides.Target(), row).Fields, past.Row(f.sides.Source(), row).Fields)
-	case ours.Has(lineage.Moves) && theirs.Has(lineage.Moves):
-		return f.isOfFile(row) && (isSure || ours[len(ours)-1].Destination() == theirs[len(theirs)-1].Destination() && !isShift(ours, theirs))
 	case ours.Has(lineage.Moves) || theirs.Has(lineage.Moves):
-		return f.isOfFile(row)
+		return f.isOfFile(row) && (isSure || onlyEdits(ours) || onlyEdits(theirs) || moveAlike(ours, theirs))
 	}
 	return !f.isInConflict(row) || isSure && f.isOfFile(row)
 }
 
-// isShift reports whether one of some lines moves rows by editing them.
-func isShift(lines ...lineage.Line) bool {
-	return slices.ContainsFunc(slices.Concat(lines...), func(s lineage.Step) bool { return s.Event == lineage.Moves && !s.IsAtomic })
+// onlyEdits reports whether a line leaves its row under its key.
+func onlyEdits(l lineage.Line) bool {
+	return !slices.ContainsFunc(l, func(s lineage.Step) bool { return s.Event != lineage.Edits && !s.ByMerge })
+}
+
+// moveAlike reports whether two lines end by making the same correction of a key.
+func moveAlike(a, b lineage.Line) bool {
+	x, y := a[len(a)-1], b[len(b)-1]
+	return x.Event == lineage.Moves && y.Event == lineage.Moves && x.IsAtomic && y.IsAtomic && x.Destination() == y.Destination()
 }
 
 // isInConflict reports whether the ledger's merge opens a cell of a row, or leaves out one of its changes.

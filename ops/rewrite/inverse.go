@@ -274,7 +274,7 @@ func (u *reverter) invertEffect(inv *inverse, t *branch.TxTrace, i int) error {
 	if err != nil {
 		return err
 	}
-	if !exists {
+	if !exists || i+1 < len(t.Effects) && bytes.Equal(t.Effects[i+1].Key, e.Key) { // see splitReplacements
 		current = nil
 	}
 

@@ -11,31 +11,40 @@ import (
 	"aergo/table/execution"
 )
 
-// If a merge brings a deletion and a new row under the same key, their shares only edit the cells that
-// differ. The inverse of that would be an edit too, so a colleague's payment for the new row would merge
-// into the old one. Such a share is therefore split into a deletion and a creation.
+// If a transaction deletes a row and adds another under the same key, its effect only edits the cells that
+// differ. So do the shares of two such transactions in a merge. The inverse of that would be an edit too, and
+// a colleague's payment for the new row would merge into the old one. Such an effect is therefore split into
+// a deletion and a creation.
 
-// splitReplacements returns traces, the shares of some transactions in b, with that split. whole lists the
-// transactions that an order has brought.
+// splitReplacements returns traces, the effects of the chosen transactions in b, with that split. If they are
+// shares, the deletion becomes a transaction of its own, as it probably was.
 func splitReplacements(
-	ctx context.Context, l *branch.Ledger, b branch.Block, traces []branch.TxTrace, whole []object.Selection,
+	ctx context.Context, l *branch.Ledger, b branch.Block, traces []branch.TxTrace, chosen []object.Selection, areShares bool,
 ) ([]branch.TxTrace, error) {
-	isReplaced, err := findReplacedRows(ctx, l, b, traces, whole)
-	if err != nil || len(isReplaced) == 0 {
-		return traces, err
+	isReplaced, err := findReplacedRows(ctx, l, b, traces, chosen)
+	if err != nil {
+		return nil, err
+	}
+	if len(isReplaced) == 0 {
+		return traces, nil
 	}
 	var all []branch.TxTrace
 	for _, t := range traces {
 		deletion := branch.TxTrace{Batch: t.Batch, Index: t.Index, IsOfContract: t.IsOfContract}
-		t.Effects, t.Before = slices.Clone(t.Effects), slices.Clone(t.Before)
-		for i, e := range t.Effects {
+		effects, before, after := t.Effects, t.Before, t.After
+		t.Effects, t.Before, t.After = nil, nil, nil
+		for i, e := range effects {
 			if !isReplaced[string(e.Key)] {
+				addEffect(&t, e, before[i], after[i])
 				continue
 			}
 			delete(isReplaced, string(e.Key)) // later shares edit the new row
-			deletion.Effects = append(deletion.Effects, execution.Effect{Key: e.Key, Kind: execution.EffectDelete})
-			deletion.Before, deletion.After = append(deletion.Before, t.Before[i]), append(deletion.After, nil)
-			t.Effects[i], t.Before[i] = execution.Effect{Key: e.Key, Kind: execution.EffectPut, Row: t.After[i]}, nil
+			deleter := &t
+			if areShares {
+				deleter = &deletion
+			}
+			addEffect(deleter, execution.Effect{Key: e.Key, Kind: execution.EffectDelete}, before[i], nil)
+			addEffect(&t, execution.Effect{Key: e.Key, Kind: execution.EffectPut, Row: after[i]}, nil, after[i])
 		}
 		if deletion.Effects != nil {
 			all = append(all, deletion)
@@ -45,11 +54,18 @@ func splitReplacements(
 	return all, nil
 }
 
+func addEffect(t *branch.TxTrace, e execution.Effect, before, after []byte) {
+	t.Effects, t.Before, t.After = append(t.Effects, e), append(t.Before, before), append(t.After, after)
+}
+
 // findReplacedRows returns the rows that the transactions delete, while their shares only edit them. It
 // leaves out the rows that keep their meaning, as in a table that is loaded again.
 func findReplacedRows(
 	ctx context.Context, l *branch.Ledger, b branch.Block, traces []branch.TxTrace, whole []object.Selection,
 ) (map[string]bool, error) {
+	if len(whole) == 0 {
+		return nil, nil
+	}
 	isDeleted, err := findRows(ctx, l, whole, func(op table.Op) bool { return op.Code == table.Del })
 	if err != nil {
 		return nil, err
@@ -88,4 +104,14 @@ func findRows(ctx context.Context, l *branch.Ledger, chosen []object.Selection, 
 		return false
 	})
 	return rows, err
+}
+
+// replacesRow reports whether a transaction writes a whole row in the place of another.
+func replacesRow(t branch.TxTrace) bool {
+	for i, e := range t.Effects {
+		if e.Kind == execution.EffectPut && t.Before[i] != nil && !t.IsTied {
+			return true
+		}
+	}
+	return false
 }

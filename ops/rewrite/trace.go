@@ -106,7 +106,11 @@ func traceChosen(ctx context.Context, l *branch.Ledger, b branch.Block, chosen, 
 		}
 		traced = foldConversions(traced)
 	}
-	split, err := splitReplacements(ctx, l, b, traced, whole)
+	replacing := whole
+	if whole == nil && slices.ContainsFunc(traced, replacesRow) {
+		replacing = chosen
+	}
+	split, err := splitReplacements(ctx, l, b, traced, replacing, whole != nil)
 	if plumbing.IsLacking(err) {
 		return traced, nil
 	}

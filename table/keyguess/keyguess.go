@@ -60,6 +60,19 @@ func (c Columns) AreAlike(a, b []byte) bool {
 	return bytes.Equal(a, b) || c.names != nil && countEqual(c.names, a, b) == len(c.names)
 }
 
+// JoinNames returns a text that is equal for rows with the same names, and empty if a row has none.
+func (c Columns) JoinNames(row []byte) string {
+	var names []byte
+	for _, field := range c.names {
+		v, _ := rowcodec.Lookup(row, field)
+		names = append(names, v...)
+	}
+	return string(names)
+}
+
+// IsName reports whether a field holds names.
+func (c Columns) IsName(field string) bool { return slices.Contains(c.names, field) }
+
 // Edit is the change of the row under a key. An absent row is nil.
 type Edit struct {
 	Key      string

@@ -1,16 +1,17 @@
-package hold
+package lineage
 
 import (
 	"bytes"
 	"slices"
 
+	"aergo/merge/cellwise"
 	"aergo/table/operation"
 	"aergo/table/rowcodec"
 	"aergo/table/value"
 )
 
-// net adds up the effects of transactions, to find out whether they cancel out. In doubt they do not.
-type net struct {
+// A Net adds up the effects of transactions, to find out whether they cancel out. In doubt they do not.
+type Net struct {
 	rows      map[string]*netRow // only rows that differ from how they were found
 	isUnknown bool
 }
@@ -25,9 +26,11 @@ type netRow struct {
 // netWrite holds the hashes of the first value that was seen in a field, and of the last that was written.
 type netWrite struct{ seen, written []byte }
 
-func (n *net) isZero() bool { return !n.isUnknown && len(n.rows) == 0 }
+// IsZero reports whether the transactions so far leave every row as they found it.
+func (n *Net) IsZero() bool { return !n.isUnknown && len(n.rows) == 0 }
 
-func (n *net) add(c *change) {
+// Add adds the next transaction.
+func (n *Net) Add(c *cellwise.Change) {
 	n.isUnknown = n.isUnknown || c.Ops == nil
 	if n.rows == nil {
 		n.rows = map[string]*netRow{}
@@ -59,7 +62,8 @@ func (r *netRow) add(op *operation.Op) bool {
 	case op.Flags&(operation.Create|operation.Force) != 0:
 		return false
 	case r.deleted != nil:
-		return r.restore(op)
+		r.isCreated = !r.restore(op)
+		return !r.isCreated || op.MakesRow()
 	case op.MakesRow():
 		r.isCreated = true
 		return true
@@ -75,12 +79,7 @@ func (r *netRow) add(op *operation.Op) bool {
 }
 
 func (r *netRow) restore(op *operation.Op) bool {
-	fields := make([]value.Field, len(op.Fields))
-	for i, f := range op.Fields {
-		fields[i] = value.Field{Name: f.Name, Enc: f.Value}
-	}
-	row, err := rowcodec.Append(nil, fields)
-	if err != nil || !bytes.Equal(rowcodec.VersionOf(row), r.deleted) {
+	if row := encodeFields(op); row == nil || !bytes.Equal(rowcodec.VersionOf(row), r.deleted) {
 		return false
 	}
 	r.deleted = nil
