@@ -16,6 +16,7 @@
 //
 //   - a row that returns with its old values is the old row (trace.go);
 //   - so are the rows of a table that is loaded again (reload.go);
+//   - a transaction that deletes a row and adds its values under another key moves it (move.go);
 //   - a row that was typed over is new, and under a guessed key rows may shift to other keys (shift.go).
 //
 // Two kinds of move are recorded, and so are no guess here: a key that was corrected in a file, and a row

@@ -76,6 +76,7 @@ type Tracer struct {
 	reloads map[reload]bool
 	keys    map[tableAt]*Key
 	shifts  map[tableAt]map[string]*Shift
+	added   map[cellmerge.Tx]map[tableRow]string // the keys of the rows that a transaction adds
 }
 
 // tableAt names a table at a block, or the block's changes to it.
@@ -86,7 +87,10 @@ type tableAt struct {
 
 // NewTracer returns a Tracer for the history of sides.
 func NewTracer(ctx context.Context, sides *cellwise.Outcome) *Tracer {
-	t := Tracer{ctx: ctx, reloads: map[reload]bool{}, keys: map[tableAt]*Key{}, shifts: map[tableAt]map[string]*Shift{}}
+	t := Tracer{
+		ctx: ctx, reloads: map[reload]bool{}, keys: map[tableAt]*Key{}, shifts: map[tableAt]map[string]*Shift{},
+		added: map[cellmerge.Tx]map[tableRow]string{},
+	}
 	return t.With(sides)
 }
 

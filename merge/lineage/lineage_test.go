@@ -187,7 +187,8 @@ func TestTraceGivesEachOperationItsEventAndRow(t *testing.T) {
 		{"it is typed back", "save: type 3 Dove | save: type 3 Cedar", false, "creates b, restores a", "creates b, restores a"},
 		{"a name is corrected", "save: type 3 Cedars", false, "edits a", "edits a"},
 		{"a key is corrected", "save: delete 3 + add 33 Cedar", true, "moves a", "moves a"},
-		{"a statement changes the key", "delete 3 + add 33 Cedar", false, "deletes a", "deletes a"},
+		{"a statement changes the key", "delete 3 + add 33 Cedar", false, "moves a", "moves a"},
+		{"it adds another row", "delete 3 + add 33 Dove", false, "deletes a", "deletes a"},
 		{"a list is numbered again", renumber, true, "moves a", "moves a"},
 		{"a stated key is not", renumber, false, "deletes a", "deletes a"},
 	} {

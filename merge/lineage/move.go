@@ -19,6 +19,29 @@ func isCorrection(c *cellwise.Change) bool {
 	return a.Code == operation.Del && b.MakesRow() || a.MakesRow() && b.Code == operation.Del
 }
 
+// changesKey reports whether the transaction of a deletion adds the same values under another key, as a
+// statement does that sets the key.
+func (t *Tracer) changesKey(deletion Operation) bool {
+	if len(deletion.Ops) < 2 {
+		return false
+	}
+	added, isKnown := t.added[deletion.Tx]
+	if !isKnown {
+		added = map[tableRow]string{}
+		for i := range deletion.Ops {
+			if op := &deletion.Ops[i]; op.MakesRow() && len(op.Fields) > 0 {
+				added[tableRow{op.Table, string(encodeFields(op))}] = string(op.Key)
+			}
+		}
+		t.added[deletion.Tx] = added
+	}
+	key, isAdded := added[tableRow{deletion.Op.Table, string(t.before(deletion).Fields)}]
+	return isAdded && key != deletion.key()
+}
+
+// tableRow holds the encoded values of a row, without its key.
+type tableRow struct{ table, fields string }
+
 // FindMove concerns a step that has chosen between the rivals under a key. If it has kept them all, and given
 // the one that seen meant another key, FindMove returns the operation that creates it there. Otherwise it
 // returns nil.

@@ -50,7 +50,7 @@ func (t *Tracer) Trace(work Work, head cellmerge.Block) Line {
 		case Chooses:
 			w.traceChoice(&s)
 		case Deletes:
-			if isCorrection(o.Change) || t.FindShift(o) != nil {
+			if isCorrection(o.Change) || t.changesKey(o) || t.FindShift(o) != nil {
 				s.Event = Moves
 			}
 		}
