@@ -27,7 +27,7 @@ var ErrOtherRow = errors.New("the key now belongs to another row")
 type Pick struct {
 	Seen, Head    branch.Block
 	Spans         []branch.Span
-	Before, After state.Tree // the states around them
+	Before, After state.Tree // the states around them; Before may have uncommitted changes
 }
 
 // Each calls fn for each transaction that has operations. These are valid until fn returns.
@@ -112,7 +112,7 @@ func FindReplaced(
 func (p Pick) findReplaced(
 	ctx context.Context, l *branch.Ledger, keys [][]byte, isSaved map[string]bool, isOwn func(cellmerge.Tx) bool,
 ) (map[string]bool, error) {
-	found, err := findEdited(ctx, l.State(p.Seen), l.State(p.Head), keys)
+	found, err := findEdited(ctx, l.State(p.Seen), p.Before, keys)
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +129,7 @@ func (p Pick) findReplaced(
 	}
 
 	t, ours, theirs := NewTracer(ctx, sides), readWork(p.Head, p.Seen), readWork(p.Seen, p.Head)
-	shifts := map[string]map[string]*Shift{} // by table
+	shifts, pending := map[string]map[string]*Shift{}, map[string]map[string]*Shift{} // by table
 	for k := range found {
 		_, name, _, err := key.Split([]byte(k))
 		if err != nil {
@@ -138,7 +138,11 @@ func (p Pick) findReplaced(
 		if shifts[name] == nil && (isSaved[k] || t.IsGuessed(p.Head.ID, name)) {
 			shifts[name] = t.FindShifts(t.FindKey(p.Head.ID, name), name, p.Before, p.After)
 		}
-		found[k] = shifts[name][k] != nil ||
+		if pending[name] == nil && p.Before.Root() != l.State(p.Head).Root() {
+			pending[name] = t.FindShifts(t.FindKey(p.Head.ID, name), name, l.State(p.Head), p.Before)
+		}
+		isUncommitted := t.past.Row(p.Head.ID, k).Shown() == nil || pending[name][k] != nil
+		found[k] = isUncommitted || shifts[name][k] != nil ||
 			t.past.Options(k).MayHaveRivals && !t.ShowSameRow(k, Side{p.Head.ID, ours[k]}, Side{p.Seen.ID, theirs[k]})
 	}
 	return found, sides.Err()
