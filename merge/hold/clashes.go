@@ -120,6 +120,7 @@ func (r *round) mayClash(row string) bool {
 	}
 	if !slices.ContainsFunc(theirs, func(op *cellmerge.CellOp) bool { return !op.Whole.IsZero() }) {
 		return mayReuseKey(theirs, ours) || mayReuseKey(ours, theirs) || mayDeleteMoved(theirs, ours) ||
+			slices.ContainsFunc(theirs, setsNumber) && slices.ContainsFunc(ours, setsNumberAtomically) ||
 			slices.ContainsFunc(theirs, makesRow) && slices.ContainsFunc(ours, makesRow) && r.mergesByCell(row)
 	}
 	resetsRow := func(op *cellmerge.CellOp) bool {
@@ -135,6 +136,12 @@ func (r *round) mayClash(row string) bool {
 		return resetsRow(op) || op.Kind == cellmerge.Write && isSet[op.Field]
 	})
 }
+
+func setsNumber(op *cellmerge.CellOp) bool {
+	return op.Kind == cellmerge.Write && value.IsNumber(op.Value)
+}
+
+func setsNumberAtomically(op *cellmerge.CellOp) bool { return setsNumber(op) && !op.Whole.IsZero() }
 
 func cellsSetBy(changes []*change) map[cell]bool {
 	cells := map[cell]bool{}
@@ -165,10 +172,14 @@ type clashFinder struct {
 	found      []clash
 	countsOnce map[*change]bool        // in some cell, the target has made the same change
 	prints     map[*change]object.Hash // cache of fingerprint
+
+	isTransferRead map[savedColumn]bool
 }
 
 func newClashFinder(r *round, oursLose bool) *clashFinder {
-	return &clashFinder{round: r, oursLose: oursLose, countsOnce: map[*change]bool{}, prints: map[*change]object.Hash{}}
+	return &clashFinder{
+		round: r, oursLose: oursLose, countsOnce: map[*change]bool{}, prints: map[*change]object.Hash{}, isTransferRead: map[savedColumn]bool{},
+	}
 }
 
 func (f *clashFinder) compareRow(row string, theirWork, ourWork rowWork) {
@@ -187,6 +198,12 @@ func (f *clashFinder) compareRow(row string, theirWork, ourWork rowWork) {
 		incoming, rivals := atomic(theirSets[field]), ourSets[field]
 		if f.oursLose { // a single value is overwritten by a choice
 			rivals = atomic(rivals)
+		}
+		switch {
+		case len(incoming) == 0 && len(atomic(rivals)) > 0:
+			incoming = f.findTransfers(theirSets[field], field)
+		case len(incoming) > 0 && len(rivals) == 0:
+			rivals = f.findTransfers(ourSets[field], field)
 		}
 		if len(incoming) == 0 || len(rivals) == 0 || f.IsJoined(row, field) {
 			continue
