@@ -55,8 +55,12 @@ func (f *clashFinder) findReusedKey(row string, theirs, ours lineage.Line) {
 // findMovedRow adds the clashes of one side's deletion with the other side's move of that row, after which it
 // would live on.
 func (f *clashFinder) findMovedRow(row string, theirs, ours lineage.Line) {
-	f.pair(cell{row: row}, theirs.Find(lineage.Deletes).Changes(), ours.Removals().Find(lineage.Moves).Changes(), "")
-	f.pair(cell{row: row}, theirs.Removals().Find(lineage.Moves).Changes(), ours.Find(lineage.Deletes).Changes(), "")
+	if deletions := theirs.Find(lineage.Deletes); len(deletions) > 0 {
+		f.pair(cell{row: row}, deletions.Changes(), f.lives.FindDepartures(ours, deletions[0]), "")
+	}
+	if deletions := ours.Find(lineage.Deletes); len(deletions) > 0 {
+		f.pair(cell{row: row}, f.lives.FindDepartures(theirs, deletions[0]), deletions.Changes(), "")
+	}
 }
 
 // mergesByCell reports whether the merge mixes the sides' rows, or lists conflicts in their single fields.

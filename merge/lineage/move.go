@@ -65,6 +65,17 @@ func (t *Tracer) FindMove(choice, seen Step) *Operation {
 	return found
 }
 
+// FindDepartures returns the transactions with which a line takes a row to another key. Among rivals, that is
+// the row which seen meant.
+func (t *Tracer) FindDepartures(l Line, seen Step) (found []*cellwise.Change) {
+	for _, s := range l {
+		if s.isGone && s.Event == Moves || !s.ByMerge && s.Event == Chooses && t.FindMove(s, seen) != nil {
+			found = append(found, s.Change)
+		}
+	}
+	return found
+}
+
 // meant reports whether a step meant the row that a transaction has created under its key.
 func (t *Tracer) meant(s Step, creator cellmerge.Tx) bool {
 	if s.Row != (Row{}) {

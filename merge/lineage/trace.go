@@ -144,10 +144,13 @@ func (w *walk) traceArrival(s, previous *Step) {
 // traceChoice concerns a step that resolves a conflict, or that a merge has made. Only one that writes a
 // whole row can put another row under the key.
 func (w *walk) traceChoice(s *Step) {
+	old := w.before(s.Operation)
+	if s.isGone && !s.ByMerge && old.HasRivals() { // it removes the row that is shown, and leaves the others
+		s.Event = Deletes
+	}
 	if s.Op.Code != operation.Replace {
 		return
 	}
-	old := w.before(s.Operation)
 	switch row, isBack := w.findBuried(s.restores); {
 	case isBack:
 		s.Row = row
