@@ -16,6 +16,7 @@ import (
 //	aergo wrote   the file has          reading
 //	+5            no 5, an edit of 2    an older version, and row 5 is written again with a warning
 //	+5            no 5, nothing else    in doubt: the older version was saved without any edit
+//	+5            5 as 56               in doubt: the user would have typed the same values
 //	+5 +6 +7      only 7                in doubt: the older version lacks 7, so the user would have typed it
 //
 // In doubt the rows count as deleted, but never in silence.
@@ -30,12 +31,19 @@ func (e *edits) doubtedRows(found ancestor, last descent) (deleted change.List) 
 
 	counters, showsWrite := change.CountersOf(e.Table.Schema), false
 	isPlain := func(f format.FieldChange) bool { return !counters.Columns[f.Name] }
+	isTyped := map[string]bool{} // a row with the same values has had its key corrected
+	for _, c := range last.byKey {
+		if c.Added {
+			isTyped[quoteValues(c)] = len(c.Fields) > 0
+		}
+	}
 	for _, wrote := range e.File.Within(found.unseen) {
 		switch now := last.byKey[string(wrote.Tuple)]; {
 		case now == nil: // two people often delete the same row, or count the same amount
 			showsWrite = showsWrite || wrote.Added || !wrote.Removed && slices.ContainsFunc(wrote.Fields, isPlain)
 		case wrote.Added && now.Removed:
 			deleted = append(deleted, *now)
+			showsWrite = showsWrite || isTyped[quoteValues(now)]
 		default:
 			return nil
 		}
@@ -62,12 +70,16 @@ func (e *edits) weighDeletions(deleted change.List, isOpen bool) {
 	}
 }
 
-// quoteValues returns the first values of a deleted row in parentheses, since its key may be hidden.
-func quoteValues(deleted *format.Change) string {
+// quoteValues returns the first values of a deleted or added row in parentheses, since its key may be hidden.
+func quoteValues(row *format.Change) string {
 	const most = 5
 	var values []string
-	for _, f := range deleted.Fields {
-		if text := change.PlainText(f.Before); text != "" && len(values) < most {
+	for _, f := range row.Fields {
+		v := f.Before
+		if row.Added {
+			v = f.After
+		}
+		if text := change.PlainText(v); text != "" && len(values) < most {
 			values = append(values, fmt.Sprintf("%.40q", text))
 		}
 	}

@@ -100,7 +100,8 @@ type changedDocument struct {
 }
 
 func (d *changedDocument) merge(theirs []byte) error {
-	merged, _, err := datamerge.MergeLinesFirst("file."+formatOf(d.name), linemerge.Versions{Base: d.base, Ours: d.ours, Theirs: theirs}, datamerge.Options{})
+	versions := linemerge.Versions{Base: d.base, Ours: d.ours, Theirs: theirs}
+	merged, _, err := datamerge.MergeLinesFirst("file."+formatOf(d.name), versions, datamerge.Options{})
 	if err != nil {
 		return err
 	}

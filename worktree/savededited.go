@@ -50,7 +50,8 @@ func (s *savedWrite) respellEdited(ctx context.Context, out *WriteResult) error 
 // the rows of file.
 func (d *bookDraft) withEdits(copied, file []byte) []byte {
 	main := d.tables[0]
-	merged, _, err := datamerge.MergeLinesFirst("file."+formatOf(main.name), linemerge.Versions{Base: copied, Ours: file, Theirs: d.data()}, datamerge.Options{})
+	versions := linemerge.Versions{Base: copied, Ours: file, Theirs: d.data()}
+	merged, _, err := datamerge.MergeLinesFirst("file."+formatOf(main.name), versions, datamerge.Options{})
 	if err != nil || merged.Conflicts() > 0 {
 		return nil
 	}
