@@ -70,6 +70,13 @@ func (r *round) findWriters(claim cellwise.Claim) (writers []*change) {
 	if !r.lives.IsChoice(c) {
 		return append(writers, c)
 	}
+	if c.ByMerge { // it may confirm what its own block has brought
+		for _, w := range r.ReadOnlyIn(c.Position.Block, r.past.Before(c.Tx), map[string]bool{at.row: true}) {
+			if v, ok := valueSetBy(w, at); ok && !w.ByMerge && value.Equal(v, chosen) {
+				writers = append(writers, w)
+			}
+		}
+	}
 	for _, rival := range r.OpenCells(at.row)[at.field] {
 		if rival.By == (cellmerge.Tx{}) || value.Equal(rival.Value, chosen) {
 			continue

@@ -350,6 +350,9 @@ func TestKnownHistoriesKeepTheirTotals(t *testing.T) {
 			"1 pays, 1 sells by incr, 2 deletes a sale, 1 reverts 2, 2 sells by incr, 0 deletes a sale, 2 reverts 0, 2 merges --ours 1, " +
 				"2 merges --theirs 0, 1 merges --ours 2, 1 takes other, 1 takes other, 0 reverts 1, 0 pays, 2 merges --theirs 0, " +
 				"2 cancels, 2 merges 1"},
+		{"a cancellation is taken after a deletion", orders, false,
+			"1 pays, 0 pays, 0 merges 1, 2 deletes a sale, 1 reverts 2, 0 cancels, 0 merges 1, 0 takes other, 0 merges 2, " +
+				"0 replays all, 0 takes other"},
 		{"a row outlives its discarded restoration", orders, true,
 			"2 deletes a sale, 2 reverts 0, 1 pays, 0 merges --ours 2, 1 merges 0, 1 syncs, 0 pays, 0 syncs, 1 deletes a sale, " +
 				"1 reverts 0, 1 merges 0, 1 replays all, 1 syncs, 0 syncs"},
