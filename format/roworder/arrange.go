@@ -1,5 +1,7 @@
 package roworder
 
+import "sync"
+
 // Arrange applies patches to rows and returns the resulting order, as indexes into rows. The rows must be
 // sorted by key, and the patches from oldest to newest.
 //
@@ -8,12 +10,7 @@ package roworder
 // concurrent with it or later. For example, if Ann sorts while Bo inserts x after p, then x follows p in
 // Ann's order. Rows that no patch names stay in key order among themselves.
 func Arrange(rows []Mark, patches []Patch) []int {
-	var sort Patch
-	for _, p := range patches {
-		if p.IsSort() {
-			sort = p
-		}
-	}
+	sort := chooseSort(rows, patches)
 	l := newList(rows, sort.Base, namedBy(patches, len(rows)))
 	l.apply(sort)
 	for _, p := range patches {
@@ -29,6 +26,42 @@ func Arrange(rows []Mark, patches []Patch) []int {
 		}
 	}
 	return order
+}
+
+// chooseSort returns the last sort. It passes over one whose rows are mostly gone, if an earlier one names
+// twice as many that are there: two sides may each have given the rows new keys, and a merge keeps one set.
+func chooseSort(rows []Mark, patches []Patch) (chosen Patch) {
+	isThere := sync.OnceValue(func() map[Mark]bool {
+		set := make(map[Mark]bool, len(rows))
+		for _, row := range rows {
+			set[row] = true
+		}
+		return set
+	})
+	count := func(p Patch) (there, named int) {
+		for _, m := range p.Moves {
+			for _, row := range m.Rows {
+				named++
+				if isThere()[row] {
+					there++
+				}
+			}
+		}
+		return there, named
+	}
+	for _, p := range patches {
+		if !p.IsSort() {
+			continue
+		}
+		if chosen.Moves != nil {
+			there, named := count(p)
+			if rival, _ := count(chosen); 2*there < min(named, rival) {
+				continue
+			}
+		}
+		chosen = p
+	}
+	return chosen
 }
 
 // list is a circular doubly linked list. Node 0 is the sentinel, and node i+1 is row i. Further nodes are

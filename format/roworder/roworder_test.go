@@ -77,3 +77,13 @@ func TestDecodeRefusesDamage(t *testing.T) {
 		}
 	}
 }
+
+func TestSortOfRowsThatAreGoneGivesWay(t *testing.T) {
+	kept := Patch{Base: Ascending, Moves: []Move{{Rows: []Mark{5, 1, 3}}}}
+	gone := Patch{Base: Ascending, Moves: []Move{{Rows: []Mark{15, 11, 13}}}}
+	for _, patches := range [][]Patch{{kept, gone}, {gone, kept}} {
+		if got := Arrange([]Mark{1, 3, 5}, patches); !slices.Equal(got, []int{2, 0, 1}) {
+			t.Errorf("got the order %v, want [2 0 1]", got)
+		}
+	}
+}
