@@ -35,6 +35,13 @@ func Template(syntax Syntax, text []byte, opt format.Options) (template []byte, 
 	return f.template(), f.sheet(), nil
 }
 
+// TemplateHasIDs reports whether a template holds the rows of a sheet in a mapping.
+func TemplateHasIDs(syntax Syntax, template []byte, sheet string) bool {
+	text, _, _ := bytes.Cut(template, []byte(notesMark))
+	at, _ := Locate(syntax, text, format.Options{Sheet: sheet}) // writing the file reports a damaged template
+	return at.IDColumn != ""
+}
+
 func (f *file) template() []byte {
 	var splices []splice
 	f.eachValue(func(n, parent *node, _ string) bool {

@@ -38,16 +38,27 @@ func (f *Form) loadTemplate(file File) (err error) {
 	return err
 }
 
+func templateSyntax(formatName string) document.Syntax {
+	if formats.IsDocumentFormat(formatName) {
+		return formats.SyntaxOf(formatName, nil, format.Options{})
+	}
+	return document.JSON
+}
+
+// HasIDs reports whether the form is a template that holds its rows in a mapping.
+func (f *Form) HasIDs(formatName string) bool {
+	if f.Template == nil {
+		return false
+	}
+	return document.TemplateHasIDs(templateSyntax(formatName), f.Template, f.Sheet)
+}
+
 // NewTemplateWriter is like NewWriter, for a form that is stored as a template: a copy of the file with
 // placeholders instead of the table's values.
 func (f *Form) NewTemplateWriter(formatName string, out io.Writer, t format.Output, schema *table.Schema) (format.RowWriter, error) {
-	syntax := document.JSON
-	if formats.IsDocumentFormat(formatName) {
-		syntax = formats.SyntaxOf(formatName, nil, format.Options{})
-	}
 	t.Sheet = f.Sheet
 	return keyless.Hide(t, func(t format.Output) (format.RowWriter, error) {
-		return document.NewWriter(syntax, out, f.Template, t, f.renamedColumns(schema))
+		return document.NewWriter(templateSyntax(formatName), out, f.Template, t, f.renamedColumns(schema))
 	})
 }
 

@@ -74,6 +74,15 @@ func ReadForm(ctx context.Context, r query.ValueReader, row []byte) (form.Form, 
 	return form.FromRow(row, func(enc []byte) ([]byte, error) { return r.ReadValue(ctx, enc) })
 }
 
+// HasIDs reports whether a file holds its rows in a mapping, whose names are their keys.
+func (f File) HasIDs(ctx context.Context, r query.ValueReader) (bool, error) {
+	shared, err := ReadForm(ctx, r, f.Row)
+	if err != nil {
+		return false, cmp.Or(ctx.Err(), ErrNoText)
+	}
+	return shared.HasIDs(f.Format), nil
+}
+
 // ReadFrame returns the content around a file's rows, which such a row has too.
 func ReadFrame(ctx context.Context, r query.ValueReader, row []byte, formatName string) (frame.Frame, error) {
 	var title []string

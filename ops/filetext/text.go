@@ -14,6 +14,8 @@ import (
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
 	"aergo/ops/plumbing"
+	"aergo/table"
+	"aergo/table/value"
 )
 
 // ErrNoText means that the versions of a file are not all at hand, or do not fit together.
@@ -99,6 +101,31 @@ func (t Text) Compare(ctx context.Context, formatName string, shown *importer.Ta
 		return file, changes, err
 	}
 	return importer.File{}, nil, fmt.Errorf("%w: %w", ErrNoText, failure)
+}
+
+// ListMembers returns the types of the members that a document's rows have, by their names in a table.
+func (t Text) ListMembers(ctx context.Context, formatName string, shown *importer.Table) (map[string]value.Type, error) {
+	known, err := shown.Known(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	view := t.Views[0]
+	view.Reading.Format, view.Reading.Known = formatName, known
+	file, err := view.ReadCopy(ctx, shown, t.Data)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrNoText, err)
+	}
+	types, members := map[string]value.Type{}, map[string]value.Type{}
+	for _, c := range file.Rows.Columns() {
+		types[c.Name] = c.Type
+	}
+	err = file.Rows.Each(func(_ int, _, row []byte) error {
+		for name := range table.Fields(row) {
+			members[cmp.Or(file.Names[string(name)], string(name))] = types[string(name)]
+		}
+		return nil
+	})
+	return members, err
 }
 
 // Patch returns the text with the rows of a table.

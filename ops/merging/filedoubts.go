@@ -47,10 +47,13 @@ func hasParts(v []byte) bool {
 }
 
 // mayChangeMeaning reports whether one side may have changed what the other's lines mean: by exchanging two
-// headings, or by changing the value for which an alias stands.
+// headings, by renaming a section, or by changing the value for which an alias stands.
 func (f *fileMerge) mayChangeMeaning(ctx context.Context) (bool, error) {
 	if formats.IsSeparated(f.file.Format) {
 		return f.reordersHeadings(ctx)
+	}
+	if f.dropsMembers(0) || f.dropsMembers(1) {
+		return true, nil
 	}
 	if f.file.Format != "yaml" {
 		return false, nil

@@ -82,7 +82,10 @@ func (k *keySetter) compareFile(file filetext.File, merged state.Tree) ([][]exec
 	if err != nil {
 		return nil, err
 	}
-	f.mayDecide = f.hasSay() && f.hasOnlySavedWork(records)
+	if f.mayDecide, err = f.hasSay(k.ctx); err != nil {
+		return nil, err
+	}
+	f.mayDecide = f.mayDecide && f.hasOnlySavedWork(records)
 	if err := cmp.Or(sides.Err(), records.Err()); err != nil {
 		return nil, plumbing.IgnoreLacking(err)
 	}

@@ -1,7 +1,6 @@
 package merging
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -43,6 +42,9 @@ func (f *fileMerge) findDifferences(ctx context.Context, merged state.Tree) (bot
 		if i > 0 && slices.Equal(text.Data, f.texts[0].Data) {
 			both[i] = both[0]
 			break
+		}
+		if err := f.checkNoLostMembers(ctx, merged, text, shown); err != nil {
+			return both, err
 		}
 		effects, err := text.FindEffects(ctx, f.file.Format, shown)
 		if err != nil {
@@ -93,7 +95,7 @@ func (f *fileMerge) openTable(ctx context.Context, merged state.Tree) (*importer
 func (f *fileMerge) correctRows(ctx context.Context, merged state.Tree) ([][]execution.Effect, error) {
 	both, err := f.findDifferences(ctx, merged)
 	if err != nil {
-		return nil, cmp.Or(filetext.IgnoreNoText(err), errUncorrectable)
+		return nil, asUncorrectable(err)
 	}
 	if !reflect.DeepEqual(both[0], both[1]) {
 		return nil, errUncorrectable
@@ -186,16 +188,20 @@ func (f *fileMerge) correctCells(ctx context.Context, merged state.Tree) ([][]ex
 		isCompared = err == nil
 	}
 
+	disputed, err := f.listDisputedDrops(ctx, merged)
+	if err != nil {
+		return nil, err
+	}
 	effects, waiting := differences{}, map[string]bool{}
 	for _, row := range f.doubtful {
-		waiting[row] = !isCompared && f.isOfFile(row) && f.isOnlyEdited(row) && !f.isInConflict(row)
+		waiting[row] = !isCompared && len(disputed) == 0 && f.isOfFile(row) && f.isOnlyEdited(row) && !f.isInConflict(row)
 	}
 	for _, row := range slices.Concat(slices.Collect(maps.Keys(both[0])), slices.Collect(maps.Keys(both[1]))) {
 		open, err := conflicts.Cells(ctx, merged, row)
 		if err != nil {
 			return nil, err
 		}
-		ours, theirs := withoutCells(both[0][row], open), withoutCells(both[1][row], open)
+		ours, theirs := withoutCells(both[0][row], open, disputed), withoutCells(both[1][row], open, disputed)
 		switch {
 		case !f.isApplied(row) || open[cellmerge.Existence] != nil || ours.Key == nil && theirs.Key == nil:
 			continue
@@ -212,11 +218,11 @@ func (f *fileMerge) correctCells(ctx context.Context, merged state.Tree) ([][]ex
 }
 
 // withoutCells returns an effect without its changes of some cells, or the zero Effect if it has no others.
-func withoutCells(e execution.Effect, cells map[string]cellmerge.Cell) execution.Effect {
+func withoutCells(e execution.Effect, open, dropped map[string]cellmerge.Cell) execution.Effect {
 	if e.Fields == nil {
 		return e
 	}
-	e.Fields = slices.DeleteFunc(slices.Clone(e.Fields), func(f execution.FieldEffect) bool { return cells[f.Name] != nil })
+	e.Fields = slices.DeleteFunc(slices.Clone(e.Fields), func(f execution.FieldEffect) bool { return open[f.Name] != nil || dropped[f.Name] != nil })
 	if len(e.Fields) == 0 {
 		return execution.Effect{}
 	}
@@ -244,6 +250,7 @@ func (f *fileMerge) blameRows(rows map[string]bool) error {
 		for _, s := range f.lines[row][1] {
 			fault.Txs = append(fault.Txs, s.Tx)
 		}
+		fault.Txs = append(fault.Txs, f.listIncomingDrops(row)...)
 		if rows[row] && fault.Txs != nil {
 			faults = append(faults, fault)
 		}

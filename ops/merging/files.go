@@ -113,7 +113,12 @@ func (f *fileMerge) compare(ctx context.Context, d *merge.Draft, met map[string]
 	if err != nil {
 		return nil, err
 	}
-	f.mayDecide = f.hasSay()
+	if len(met) == 0 && !mayMeanMore && !f.hasFormConflict {
+		return nil, nil
+	}
+	if f.mayDecide, err = f.hasSay(ctx); err != nil {
+		return nil, err
+	}
 	if f.mayDecide {
 		f.doubtful = slices.DeleteFunc(slices.Sorted(maps.Keys(met)), func(row string) bool { return !f.mayDiffer(row, met[row]) })
 	}
@@ -125,6 +130,9 @@ func (f *fileMerge) compare(ctx context.Context, d *merge.Draft, met map[string]
 	f.doubtful = slices.DeleteFunc(f.doubtful, func(row string) bool {
 		return f.lines[row][0] == nil || f.lines[row][1] == nil || !slices.ContainsFunc(f.stepsOn(row), isSaved)
 	})
+	if f.mayDecide {
+		f.doubtful = append(f.doubtful, f.listRowsOfDrops()...)
+	}
 	mayMeanMore = mayMeanMore && f.hasWorkOf(0) && f.hasWorkOf(1)
 	if len(f.doubtful) == 0 && !mayMeanMore && !f.hasFormConflict || f.isDecidedBefore() {
 		return nil, nil
@@ -138,10 +146,13 @@ func (f *fileMerge) compare(ctx context.Context, d *merge.Draft, met map[string]
 	}
 
 	rows := correction{name: f.file.Path, message: "Merge the rows of " + f.file.Path + " as its text merges", find: f.correctCells}
-	if f.mayFollowText() {
-		rows.lines, rows.find = f.lines, f.correctRows
+	text := correction{name: f.trackingKey(), message: "Merge the text of " + f.file.Path, find: f.correctForm}
+	if !f.mayFollowText() {
+		return []correction{rows, text}, nil
 	}
-	return []correction{rows, {name: f.trackingKey(), message: "Merge the text of " + f.file.Path, find: f.correctForm}}, nil
+	rows.lines, rows.find = f.lines, f.correctRows
+	columns := correction{name: rows.name, message: "Merge the columns of " + f.file.Path + " as its text merges", find: f.correctColumns}
+	return []correction{columns, rows, text}, nil
 }
 
 // findFormConflict sets f.hasFormConflict.
@@ -153,25 +164,29 @@ func (f *fileMerge) findFormConflict(ctx context.Context, merged state.Tree) err
 }
 
 // hasSay reports whether the file may decide about the table's rows: nobody has stated their key, and no
-// resolver decides.
-func (f *fileMerge) hasSay() bool {
+// resolver decides. The names of a mapping's members are no guess, but they are the file's own.
+func (f *fileMerge) hasSay(ctx context.Context) (bool, error) {
+	if f.hasLogic {
+		return false, nil
+	}
 	schema, past := schemaRow(f.file.Table), f.sides.History()
 	for _, side := range [...]cellmerge.Block{f.sides.Target(), f.sides.Source()} {
 		if !f.tracer.IsGuessed(side, f.file.Table) && !hiddenkey.Is(table.ReadStoredSchema(past.Row(side, schema).Fields).Key()) {
-			return false
+			has, err := f.file.HasIDs(ctx, f.repository())
+			return has, filetext.IgnoreNoText(err)
 		}
 	}
-	return !f.hasLogic
+	return true, nil
 }
 
-// hasWorkOf reports whether the target (0) or the source (1) has saved a change of a row.
+// hasWorkOf reports whether the target (0) or the source (1) has saved a change, or dropped a member.
 func (f *fileMerge) hasWorkOf(side int) bool {
 	for _, lines := range f.lines {
 		if slices.ContainsFunc(lines[side], isSaved) {
 			return true
 		}
 	}
-	return false
+	return f.dropsMembers(side)
 }
 
 // isDecidedBefore reports whether a side has left out some of the other's work in an earlier merge. The file
