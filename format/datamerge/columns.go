@@ -127,9 +127,7 @@ func lacksHeader(sheets [3]*sheet) bool {
 func matchColumns(sheets [3]*sheet) *plan {
 	p := &plan{}
 	for s, sh := range sheets {
-		for _, cell := range sh.names {
-			p.items[s] = append(p.items[s], &node{name: unquote(cell), text: cell})
-		}
+		p.items[s] = sh.headings()
 	}
 	var pairs [3]*pairing
 	for s := ours; s <= theirs; s++ {
@@ -158,8 +156,9 @@ func matchColumns(sheets [3]*sheet) *plan {
 }
 
 // followExchangedNames pairs columns by their places, if a side has exchanged their names and left the values
-// where they were. The other side's values then stay in place too, under the corrected names.
-func followExchangedNames(p *pairing, before, after *sheet) {
+// where they were. The other side's values then stay in place too, under the corrected names. It
+// reports whether it has done so.
+func followExchangedNames(p *pairing, before, after *sheet) bool {
 	var moved []int
 	for i, j := range p.to {
 		if j >= 0 && j != i {
@@ -167,17 +166,41 @@ func followExchangedNames(p *pairing, before, after *sheet) {
 		}
 	}
 	if moved == nil || slices.ContainsFunc(moved, func(i int) bool { return !slices.Contains(moved, p.to[i]) }) {
-		return
+		return false
 	}
 	old, now := before.values(), after.values()
 	for _, i := range moved {
 		if inPlace := overlap(old[i], now[i]); inPlace < 0.5 || inPlace <= overlap(old[i], now[p.to[i]]) {
-			return
+			return false
 		}
 	}
 	for _, i := range moved {
 		p.to[i], p.from[i] = i, i
 	}
+	return true
+}
+
+// ExchangesHeadings reports whether a version of a CSV file has exchanged the names of some columns, and left
+// their values in place.
+func ExchangesHeadings(name string, before, after []byte, opts Options) (bool, error) {
+	m, err := newMerger(name, linemerge.Versions{Base: before, Ours: after}, opts)
+	if err != nil {
+		return false, err
+	}
+	var sheets [2]*sheet
+	for s := range sheets {
+		if sheets[s], err = m.readSheet(m.texts[s]); err != nil {
+			return false, err
+		}
+	}
+	return followExchangedNames(pairByName(sheets[base].headings(), sheets[ours].headings()), sheets[base], sheets[ours]), nil
+}
+
+func (s *sheet) headings() (all []*node) {
+	for _, cell := range s.names {
+		all = append(all, &node{name: unquote(cell), text: cell})
+	}
+	return all
 }
 
 // values counts the values of each column in the first rows.

@@ -142,20 +142,3 @@ func ColumnsIn(file importer.File, schema *table.Schema) *table.Schema {
 	}
 	return out
 }
-
-// ListHeadings returns the stored fields of a file's columns, in the order of the form that row has at a
-// revision.
-func ListHeadings(ctx context.Context, r importer.Reader, name Name, row []byte, rev string) ([]string, error) {
-	schema, err := r.Schema(ctx, name.Table, rev)
-	if err != nil {
-		return nil, err
-	}
-	f, err := ReadForm(ctx, r, row)
-	if err != nil {
-		return nil, cmp.Or(ctx.Err(), ErrNoText)
-	}
-	if schema == nil {
-		return nil, ErrNoText
-	}
-	return SharedColumns(f, schema), nil
-}

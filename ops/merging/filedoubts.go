@@ -85,17 +85,11 @@ func (f *fileMerge) reordersHeadings(ctx context.Context) (bool, error) {
 		if !differIn(base, row, form.LayoutField) {
 			continue
 		}
-		before, err := filetext.ListHeadings(ctx, r, f.file.Name, base, f.plan.Bases[0].ID.String())
+		is, err := filetext.ReordersHeadings(ctx, r, f.file.Name, f.plan.Bases[0].ID, side)
 		if err != nil {
 			return false, filetext.IgnoreNoText(err)
 		}
-		after, err := filetext.ListHeadings(ctx, r, f.file.Name, row, side.String())
-		if err != nil {
-			return false, filetext.IgnoreNoText(err)
-		}
-		before = slices.DeleteFunc(before, func(field string) bool { return !slices.Contains(after, field) })
-		after = slices.DeleteFunc(after, func(field string) bool { return !slices.Contains(before, field) })
-		if !slices.Equal(before, after) {
+		if is {
 			return true, nil
 		}
 	}

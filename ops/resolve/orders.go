@@ -137,6 +137,13 @@ func (o orderStep) pick(ctx context.Context, items []object.Selection) error {
 	if o.head.ID == head.ID {
 		return nil
 	}
+	isDone, err := o.repickBesideHeadings(ctx, items, head, blank)
+	if err != nil {
+		return err
+	}
+	if isDone {
+		return nil
+	}
 	if err := o.followAliases(ctx, head); err != nil {
 		return err
 	}

@@ -29,10 +29,14 @@ func (o orderStep) pickByMerge(ctx context.Context, items []object.Selection, bl
 	if !ok {
 		return refusal
 	}
+	return o.pickOnBase(ctx, items, base, blank, refusal)
+}
 
+// pickOnBase picks items on base and merges the result, or returns refusal.
+func (o orderStep) pickOnBase(ctx context.Context, items []object.Selection, base branch.Block, blank exchange.MergeResult, refusal error) error {
 	aside, report := *o.decisionBuilder, blank
 	aside.head = base
-	err = orderStep{&aside, o.kind, &report}.decide(ctx, items)
+	err := orderStep{&aside, o.kind, &report}.decide(ctx, items)
 	if err == nil && aside.head.ID != base.ID {
 		target := o.branch
 		target.Head = o.head.ID
@@ -62,15 +66,25 @@ func (o orderStep) findBaseOfKeyChange(ctx context.Context, items []object.Selec
 	if err != nil || !changesKey {
 		return base, false, err
 	}
-	batch, err := l.Batch(ctx, items[0].Batch)
+	seen, err := o.readSeen(ctx, items)
 	if err != nil {
 		return base, false, err
 	}
-	seen, err := l.Block(ctx, batch.Mark.Block)
+	return o.findSharedBase(ctx, seen)
+}
+
+// readSeen returns the block on which items were made.
+func (o orderStep) readSeen(ctx context.Context, items []object.Selection) (branch.Block, error) {
+	batch, err := o.ledger.Batch(ctx, items[0].Batch)
 	if err != nil {
-		return base, false, err
+		return branch.Block{}, err
 	}
-	bases, err := merge.Base(ctx, l.Chain, o.head, seen)
+	return o.ledger.Block(ctx, batch.Mark.Block)
+}
+
+// findSharedBase returns the only merge base of seen and the branch, unless the branch is still there.
+func (o orderStep) findSharedBase(ctx context.Context, seen branch.Block) (base branch.Block, ok bool, _ error) {
+	bases, err := merge.Base(ctx, o.ledger.Chain, o.head, seen)
 	if err != nil {
 		return base, false, err
 	}
