@@ -49,7 +49,8 @@ func (t Text) FindEffects(ctx context.Context, formatName string, shown *importe
 			continue
 		}
 		fields := slices.DeleteFunc(listTextValues(c, shown.Schema), func(f value.Field) bool { return f.Enc == nil })
-		e := execution.Effect{Key: key.RowFromEncoded(shown.Name, c.Tuple), Kind: execution.EffectPut, Row: largevalue.AppendInputRow(nil, fields)}
+		row := largevalue.AppendInputRow(nil, fields)
+		e := execution.Effect{Key: key.RowFromEncoded(shown.Name, c.Tuple), Kind: execution.EffectPut, Row: row}
 		if len(spare) == 0 || !hiddenkey.Is(shown.Schema.Key) {
 			effects = append(effects, e)
 			continue

@@ -99,7 +99,8 @@ func (h *History) readJoined(ctx context.Context, at branch.Block, versions []Ve
 		case err != nil:
 			return Text{}, false, err
 		case isJoin:
-			text, err := h.join(ctx, at, slices.DeleteFunc(slices.Clone(versions), func(v Version) bool { return slices.ContainsFunc(before, v.Is) }))
+			brought := slices.DeleteFunc(slices.Clone(versions), func(v Version) bool { return slices.ContainsFunc(before, v.Is) })
+			text, err := h.join(ctx, at, brought)
 			return text, true, err
 		case !isSame:
 			return Text{}, false, nil

@@ -144,7 +144,9 @@ func (d *decisionBuilder) writeChoices(ctx context.Context, choices []choice) (*
 // writeSpecs returns a pending batch with one transaction for each operation in specs. The operations must
 // name fields as they are stored, not as users see them.
 // marks has extensions for some of the transactions, by index.
-func (d *decisionBuilder) writeSpecs(ctx context.Context, specs []table.Spec, marks map[int][]object.Extension) (*branch.PendingBatch, error) {
+func (d *decisionBuilder) writeSpecs(
+	ctx context.Context, specs []table.Spec, marks map[int][]object.Extension,
+) (*branch.PendingBatch, error) {
 	l, p, overlay := d.ledger, branch.NewPendingBatch(d.head), d.view(ctx)
 	if err := omitDroppedFields(query.NewSchemas(ctx, overlay), specs); err != nil {
 		return nil, err
