@@ -65,16 +65,18 @@ func (h *History) At(ctx context.Context, rev string) (Text, error) {
 	return h.readVersion(ctx, versions[0]) // patching needs no history, and gives the same values
 }
 
-// Merged is like At for a file that has the given versions, but fails with ErrNoText unless a merge or a
-// cherry-pick has changed it since it was last saved.
+// Merged is like At for a file that has the given versions, but fails with ErrNoText unless a merge, a
+// cherry-pick or a popped stash has changed it since it was last saved.
 func (h *History) Merged(ctx context.Context, at branch.Block, versions []Version) (Text, error) {
 	committed, err := ReadVersions(ctx, h, h.File.Name, at.ID.String())
 	if err != nil {
 		return Text{}, err
 	}
-	if h.File.isWorkbook() || len(versions) == 0 || !slices.EqualFunc(versions, committed, Version.Is) ||
-		slices.ContainsFunc(versions, Version.IsEmpty) {
+	if h.File.isWorkbook() || len(versions) == 0 || slices.ContainsFunc(versions, Version.IsEmpty) {
 		return Text{}, ErrNoText
+	}
+	if !slices.EqualFunc(versions, committed, Version.Is) {
+		return h.joinPopped(ctx, at.ID, committed, versions)
 	}
 	text, isJoined, err := h.readJoined(ctx, at, versions)
 	if !isJoined {
@@ -101,6 +103,9 @@ func (h *History) readJoined(ctx context.Context, at branch.Block, versions []Ve
 		case isJoin:
 			brought := slices.DeleteFunc(slices.Clone(versions), func(v Version) bool { return slices.ContainsFunc(before, v.Is) })
 			text, err := h.join(ctx, at, brought)
+			return text, true, err
+		case !isSame && len(versions) > 1:
+			text, err := h.joinPopped(ctx, at.Parent, before, versions)
 			return text, true, err
 		case !isSame:
 			return Text{}, false, nil
@@ -171,6 +176,43 @@ func (h *History) join(ctx context.Context, b branch.Block, brought []Version) (
 	}
 	h.merged[b.ID] = texts[winner]
 	return texts[winner], nil
+}
+
+// joinPopped returns the text after a stash has put its version beside those of a commit.
+func (h *History) joinPopped(ctx context.Context, on object.Hash, before, after []Version) (Text, error) {
+	brought := slices.DeleteFunc(slices.Clone(after), func(v Version) bool { return slices.ContainsFunc(before, v.Is) })
+	if len(brought) != 1 || len(after) == 1 {
+		return Text{}, ErrNoText
+	}
+	start, err := h.Resolve(ctx, brought[0].Revision())
+	if err != nil {
+		return Text{}, err
+	}
+	seen, err := ReadVersions(ctx, h, h.File.Name, start.ID.String())
+	if err != nil {
+		return Text{}, err
+	}
+	if slices.ContainsFunc(seen, func(v Version) bool { return slices.ContainsFunc(after, v.Is) }) { // its author's file lacked that text
+		return Text{}, ErrNoText
+	}
+
+	base, err := h.At(ctx, start.ID.String())
+	if err != nil {
+		return Text{}, err
+	}
+	ours, err := h.At(ctx, on.String())
+	if err != nil {
+		return Text{}, err
+	}
+	theirs, err := h.readVersion(ctx, brought[0])
+	if err != nil {
+		return Text{}, err
+	}
+	texts, err := Merge(h.File.Format, base, ours, theirs)
+	if err == nil && texts[0].HasConflicts {
+		return Text{}, ErrNoText
+	}
+	return texts[0], err
 }
 
 // findWinner returns the side of a join whose text stands in the conflicts: 0 for the target. That is the one
