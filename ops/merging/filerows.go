@@ -222,7 +222,8 @@ func withoutCells(e execution.Effect, open, dropped map[string]cellmerge.Cell) e
 	if e.Fields == nil {
 		return e
 	}
-	e.Fields = slices.DeleteFunc(slices.Clone(e.Fields), func(f execution.FieldEffect) bool { return open[f.Name] != nil || dropped[f.Name] != nil })
+	isDisputed := func(f execution.FieldEffect) bool { return open[f.Name] != nil || dropped[f.Name] != nil }
+	e.Fields = slices.DeleteFunc(slices.Clone(e.Fields), isDisputed)
 	if len(e.Fields) == 0 {
 		return execution.Effect{}
 	}

@@ -21,7 +21,9 @@ import (
 
 // repickBesideHeadings takes back the pick of items on before, and picks them by a merge, if it has met
 // exchanged headings. blank is the report before the pick.
-func (o orderStep) repickBesideHeadings(ctx context.Context, items []object.Selection, before branch.Block, blank exchange.MergeResult) (isDone bool, _ error) {
+func (o orderStep) repickBesideHeadings(
+	ctx context.Context, items []object.Selection, before branch.Block, blank exchange.MergeResult,
+) (isDone bool, _ error) {
 	if !editions.Of(o.ledger.Edition).RivalRows {
 		return false, nil
 	}

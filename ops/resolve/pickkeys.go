@@ -33,7 +33,9 @@ func (o orderStep) pickByMerge(ctx context.Context, items []object.Selection, bl
 }
 
 // pickOnBase picks items on base and merges the result, or returns refusal.
-func (o orderStep) pickOnBase(ctx context.Context, items []object.Selection, base branch.Block, blank exchange.MergeResult, refusal error) error {
+func (o orderStep) pickOnBase(
+	ctx context.Context, items []object.Selection, base branch.Block, blank exchange.MergeResult, refusal error,
+) error {
 	aside, report := *o.decisionBuilder, blank
 	aside.head = base
 	err := orderStep{&aside, o.kind, &report}.decide(ctx, items)
