@@ -1,18 +1,21 @@
 package importer
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
 	"aergo/format"
 	"aergo/ops/importer/change"
+	"aergo/table/hiddenkey"
 	"aergo/table/keyguess"
 	"aergo/table/rowcodec"
 	"aergo/table/value"
 )
 
 // MergeChanges is like change.Merge, for changes that start from e.Copy. If one side has moved rows to other
-// guessed keys, and the other has changed one of them, all these rows are disputed and stay as they are.
+// guessed keys, or typed over a row under any key, and the other has changed one of them, all these rows are
+// disputed and stay as they are.
 func (e *Edits) MergeChanges(mine, theirs change.List, add change.Counters) change.MergeResult {
 	isShifted := e.findShiftedRows(mine, theirs)
 	if len(isShifted) == 0 {
@@ -36,7 +39,7 @@ func (e *Edits) MergeChanges(mine, theirs change.List, add change.Counters) chan
 
 // findShiftedRows returns the keys of each shift that meets a change of another row under one of its keys.
 func (e *Edits) findShiftedRows(mine, theirs change.List) map[string]bool {
-	if !e.Table.hasGuessedKey() || len(mine) == 0 || len(theirs) == 0 || e.Copy.Rows == nil {
+	if hiddenkey.Is(e.Table.Schema.Key) || len(mine) == 0 || len(theirs) == 0 || e.Copy.Rows == nil {
 		return nil
 	}
 	var sample [][]byte
@@ -54,6 +57,13 @@ func (e *Edits) findShiftedRows(mine, theirs change.List) map[string]bool {
 		isDoubtful[x.Key] = isEdited && !columns.AreAlike(row, x.New)
 	}
 	isPlain := findPlainDisputes(mine, theirs)
+	if !e.Table.hasGuessedKey() { // a stated key is an identity, unless its row was typed over
+		isTypedOver := map[string]bool{}
+		for _, shift := range slices.Concat(columns.FindTypedOver(edits[0]), columns.FindTypedOver(edits[1])) {
+			isTypedOver[shift[0]] = true
+		}
+		maps.DeleteFunc(isDoubtful, func(k string, _ bool) bool { return !isTypedOver[k] })
+	}
 	for _, shift := range slices.Concat(columns.FindShifts(edits[0]), columns.FindShifts(edits[1])) {
 		if len(shift) == 1 && isPlain[shift[0]] {
 			continue
