@@ -97,7 +97,7 @@ func (c *correction) write(ctx context.Context, d *merge.Draft) error {
 }
 
 func (m *job) findCorrections(ctx context.Context, d *merge.Draft) ([]correction, error) {
-	if !editions.Of(m.ledger.Edition).RivalRows || m.plan.FastForward || len(m.plan.Bases) == 0 || d.Sides.Adoption != nil {
+	if !editions.Of(m.ledger.Edition).RivalRows || m.plan.FastForward || len(m.plan.Bases) == 0 {
 		return nil, nil
 	}
 	tracer := lineage.NewTracer(ctx, d.Sides)
