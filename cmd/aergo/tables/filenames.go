@@ -17,7 +17,7 @@ import (
 // and rewrites in place the option --table and the arguments that the usage line calls TABLE. An existing
 // table of that name takes precedence.
 func (a Commands) ReplaceFileNames(c *cobra.Command, args []string) error {
-	if c.Flags().Changed("no-index") {
+	if meansFile, _ := c.Flags().GetBool("file"); meansFile || c.Flags().Changed("no-index") {
 		return nil
 	}
 	first, last, isList := findTableArgument(c.Use)
