@@ -115,3 +115,55 @@ func replacesRow(t branch.TxTrace) bool {
 	}
 	return false
 }
+
+// traceMovedEdits returns the effects, for their authors, of the chosen edits that have no share in the merge
+// b because their rows have got other keys there. They would otherwise look undone, although they stand.
+func traceMovedEdits(
+	ctx context.Context, l *branch.Ledger, b branch.Block, shares []branch.TxTrace, chosen []object.Selection,
+) (moved []branch.TxTrace, _ error) {
+	hasShare := map[branch.TxID]bool{}
+	for _, t := range shares {
+		hasShare[branch.TxID{Batch: t.Batch.ID, Index: t.Index}] = true
+	}
+	for _, s := range chosen {
+		var idle []object.Selection
+		for i := s.First; i < s.First+s.Count; i++ {
+			if !hasShare[branch.TxID{Batch: s.Batch, Index: i}] {
+				idle = append(idle, object.Selection{Batch: s.Batch, First: i, Count: 1})
+			}
+		}
+		authored, err := traceAuthors(ctx, l, idle, func(ops []table.Op) bool { return len(ops) == 1 && lineage.EditsSeenRow(&ops[0]) })
+		if err != nil {
+			return nil, err
+		}
+		var edits []branch.TxTrace
+		var rows [][]byte
+		for _, one := range idle {
+			t := authored[branch.TxID{Batch: one.Batch, Index: one.First}]
+			if len(t.Effects) == 0 {
+				continue
+			}
+			now, _, err := l.State(b).Get(ctx, t.Effects[0].Key)
+			if err != nil {
+				return nil, err
+			}
+			if !isSameRow(now, t.After[0]) { // otherwise the other side has made the same change
+				edits, rows = append(edits, t), append(rows, t.Effects[0].Key)
+			}
+		}
+		if edits == nil {
+			continue
+		}
+
+		seen, err := l.Block(ctx, edits[0].Batch.Mark.Block)
+		if err != nil {
+			return nil, err
+		}
+		isReplaced, err := lineage.FindReplaced(ctx, l, seen, b, rows, func(tx branch.TxID) bool { return tx.Batch == s.Batch })
+		if err != nil {
+			return nil, err
+		}
+		moved = append(moved, slices.DeleteFunc(edits, func(t branch.TxTrace) bool { return !isReplaced[string(t.Effects[0].Key)] })...)
+	}
+	return moved, nil
+}

@@ -101,6 +101,11 @@ func traceChosen(ctx context.Context, l *branch.Ledger, b branch.Block, chosen, 
 		}
 	}
 	if !b.Absorbed.IsZero() {
+		moved, err := traceMovedEdits(ctx, l, b, traced, chosen)
+		if plumbing.IgnoreLacking(err) != nil {
+			return nil, err
+		}
+		traced = append(moved, traced...)
 		if traced, err = retraceReverts(ctx, l, traced, chosen); err != nil {
 			return nil, err
 		}
