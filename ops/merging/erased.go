@@ -70,7 +70,8 @@ func findRevivals(ctx context.Context, l *branch.Ledger, merged, target, source 
 				return nil, err
 			}
 			enc, exists := table.Lookup(row, v.Field)
-			has[i] = exists && object.Sum(enc) == v.Hash && !value.IsNumber(enc) // a sum can equal one by chance
+			mayBeChance := exists && (value.IsNumber(enc) || value.KindOf(enc) == value.KindBool) // a sum or a flag
+			has[i] = exists && !mayBeChance && object.Sum(enc) == v.Hash
 		}
 		if has == [...]bool{true, false, false} {
 			faults = append(faults, describeRevival(k, v.Field))
