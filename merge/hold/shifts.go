@@ -82,11 +82,12 @@ func (r *round) findShiftInTheWay(s step, rivals rowWork) *lineage.Shift {
 			if found == nil || other.ByMerge || !r.areConcurrent(s.Tx, rival.Tx) {
 				continue
 			}
-			// A row that was typed over needs no hold if its cells show the whole conflict, with both names.
+			// A row that was typed over needs no hold if its cells show the whole conflict: with both names,
+			// or with the only value that has changed beside a name.
 			isName := func(f operation.Arg) bool { return found.IsName(f.Name) }
 			goesUnnoticed := func(f operation.Arg) bool { return other.Op.Code.IsDelta() || pair[0].Op.ValueOf(f.Name) == nil }
-			if !found.IsTypedOver() || slices.ContainsFunc(other.Op.Fields, goesUnnoticed) ||
-				other.Op.Fields != nil && !slices.ContainsFunc(other.Op.Fields, isName) {
+			hidesName := len(pair[0].Op.Fields) > 2 && other.Op.Fields != nil && !slices.ContainsFunc(other.Op.Fields, isName)
+			if !found.IsTypedOver() || hidesName || slices.ContainsFunc(other.Op.Fields, goesUnnoticed) {
 				return found
 			}
 		}
