@@ -28,10 +28,17 @@ func traceItems(
 			return nil, nil, err
 		}
 		var inOrder, whole []object.Selection
+		var others uint64
 		for i := range body.Entries {
 			e := &body.Entries[i]
 			for _, run := range e.Runs {
 				applied := runset.Intersect(open[e.Batch], run)
+				if e.Order != 0 && run.Verdict.Applied() {
+					others += run.Count
+					for _, part := range applied {
+						others -= part.Count
+					}
+				}
 				for _, part := range applied {
 					inOrder = append(inOrder, object.Selection{Batch: e.Batch, First: part.First, Count: part.Count})
 					if e.Order != 0 && (run.Verdict == object.VerdictApplied || run.Verdict == object.VerdictNoop) {
@@ -46,7 +53,7 @@ func traceItems(
 		}
 		var traced []branch.TxTrace
 		if inOrder != nil {
-			traced, err = traceChosen(ctx, l, b, inOrder, whole)
+			traced, err = traceChosen(ctx, l, b, inOrder, whole, others > 0)
 			if err != nil {
 				return nil, nil, err
 			}
@@ -69,10 +76,13 @@ func traceItems(
 }
 
 // traceChosen returns the changes of some transactions of a block. whole lists those of them that an order
-// has brought, and no resolver has altered.
-func traceChosen(ctx context.Context, l *branch.Ledger, b branch.Block, chosen, whole []object.Selection) ([]branch.TxTrace, error) {
+// has brought, and no resolver has altered. isPart says that the order has brought others too, which may
+// have no share: a deletion has none if a new row takes its key.
+func traceChosen(
+	ctx context.Context, l *branch.Ledger, b branch.Block, chosen, whole []object.Selection, isPart bool,
+) ([]branch.TxTrace, error) {
 	var traced []branch.TxTrace
-	runs, isPart := runset.ByBatch(chosen), false
+	runs := runset.ByBatch(chosen)
 	err := l.Trace(ctx, b, func(t branch.TxTrace) error {
 		if runset.Has(runs[t.Batch.ID], t.Index) && !t.Batch.IsSystem() {
 			traced = append(traced, t)
