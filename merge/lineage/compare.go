@@ -105,7 +105,12 @@ func (t *Tracer) ShowSameRow(key string, a, b Side) bool {
 // the side has the row that stood there before.
 func (t *Tracer) findFirstValues(side Side) []byte {
 	line := t.Trace(side.Work, side.Head)
-	standing, _ := line.Standing()
+	standing, isThere := line.Standing()
+	for i := len(line) - 2; i >= 0 && (!isThere || standing == Row{}); i-- { // the last author may have missed a new row
+		if s := line[i]; !s.isGone && s.Row != (Row{}) && !t.follows(line[len(line)-1].Operation, s.Operation) {
+			standing, isThere = s.Row, true
+		}
+	}
 	if standing == (Row{}) {
 		return nil
 	}

@@ -317,7 +317,7 @@ func TestRareTeamsKeepTheirTotals(t *testing.T) {
 		"orders-with-reused-keys": {104, 182, 880053, 880102, 1400145, 1600032, 1600054, 4832915203950021634, 8933503874088561678,
 			14116626424399868676, 14116626424399868694, 7516074680339334643, 7410924537916520823, 7410924537916520993,
 			7410924537916521773, 17105689989146756416},
-		"members": {2, 990146, 1600199, 4832915203950021542, 2711477160585274641, 11445302969727959196, 10865831811922428893,
+		"members": {2, 83, 990146, 1600199, 4832915203950021542, 2711477160585274641, 11445302969727959196, 10865831811922428893,
 			15908360147523913499, 9258237442911689415, 9258237442911689473, 2944388897105859754, 13078530508443201205},
 	}
 	for _, trade := range totals.Trades() {
@@ -353,6 +353,10 @@ func TestKnownHistoriesKeepTheirTotals(t *testing.T) {
 		{"a cancellation is taken after a deletion", orders, false,
 			"1 pays, 0 pays, 0 merges 1, 2 deletes a sale, 1 reverts 2, 0 cancels, 0 merges 1, 0 takes other, 0 merges 2, " +
 				"0 replays all, 0 takes other"},
+		{"two cancellations are replayed together", orders, false,
+			"2 cancels, 0 cancels, 1 deletes a sale, 1 merges 0, 1 merges 2, 1 replays all"},
+		{"a member who has paid is reverted after a push", totals.Trades()[4], true,
+			"1 joins, 1 leaves, 0 leaves, 0 joins, 1 syncs, 0 pushes, 0 pays, 0 reverts 2"},
 		{"a row outlives its discarded restoration", orders, true,
 			"2 deletes a sale, 2 reverts 0, 1 pays, 0 merges --ours 2, 1 merges 0, 1 syncs, 0 pays, 0 syncs, 1 deletes a sale, " +
 				"1 reverts 0, 1 merges 0, 1 replays all, 1 syncs, 0 syncs"},
