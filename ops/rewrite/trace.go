@@ -28,17 +28,12 @@ func traceItems(
 			return nil, nil, err
 		}
 		var inOrder, whole []object.Selection
-		var others uint64
+		isPart := false
 		for i := range body.Entries {
 			e := &body.Entries[i]
 			for _, run := range e.Runs {
 				applied := runset.Intersect(open[e.Batch], run)
-				if e.Order != 0 && run.Verdict.Applied() {
-					others += run.Count
-					for _, part := range applied {
-						others -= part.Count
-					}
-				}
+				isPart = isPart || e.Order != 0 && run.Verdict.Applied() && (len(applied) != 1 || applied[0].Count < run.Count)
 				for _, part := range applied {
 					inOrder = append(inOrder, object.Selection{Batch: e.Batch, First: part.First, Count: part.Count})
 					if e.Order != 0 && (run.Verdict == object.VerdictApplied || run.Verdict == object.VerdictNoop) {
@@ -53,7 +48,7 @@ func traceItems(
 		}
 		var traced []branch.TxTrace
 		if inOrder != nil {
-			traced, err = traceChosen(ctx, l, b, inOrder, whole, others > 0)
+			traced, err = traceChosen(ctx, l, b, inOrder, whole, isPart)
 			if err != nil {
 				return nil, nil, err
 			}
