@@ -181,8 +181,8 @@ func (l *rowLife) book(s step, n int, was, is bool) {
 
 func (r *round) rowsAddUp(row string, life *rowLife, choices []execution.Effect) bool {
 	merged := r.MergedRow(row)
-	if merged.Ours.Open != nil || r.MayBeCalled(row) || r.past.Options(row).HasLogic {
-		return true // a person, a call or a resolver decides
+	if merged.Ours.Open != nil && life.undone == nil || r.MayBeCalled(row) || r.past.Options(row).HasLogic {
+		return true // a person, a call or a resolver decides; but nobody is asked about what is taken back
 	}
 	if r.OpenCells(row)[cellmerge.Existence].HasRivals() && merged.Theirs.Open == nil && choices == nil {
 		return false // anybody could choose the second row
