@@ -117,7 +117,8 @@ func (r *round) newAuditor() *auditor {
 	}
 
 	takenBack := slices.DeleteFunc(slices.Clone(r.list.order), func(tx cellmerge.Tx) bool { return !r.past.Has(r.Target(), tx) })
-	changes := cellwise.InOrder(slices.Concat(r.unseen(rows), r.incoming(rows), r.readAll(takenBack)))
+	incoming := r.incoming(rows)
+	changes := cellwise.InOrder(slices.Concat(r.unseen(rows), r.findOverruledValues(incoming, rows), incoming, r.readAll(takenBack)))
 	for _, c := range atomic(r.applied(changes)) {
 		if r.past.Has(r.Target(), c.Tx) {
 			a.stable[fingerprint(c)] = append(a.stable[fingerprint(c)], c)
@@ -128,6 +129,13 @@ func (r *round) newAuditor() *auditor {
 	}
 	a.bookCalls()
 	return a
+}
+
+// findOverruledValues returns the single values that both sides have, although the author of an incoming
+// transaction had not. That transaction has waited on the target, and the source has chosen it since.
+func (r *round) findOverruledValues(incoming []*change, rows map[string]bool) []*change {
+	revived := slices.DeleteFunc(slices.Clone(incoming), func(c *change) bool { return !r.past.Lacks(r.Target(), c.Tx) })
+	return slices.DeleteFunc(r.appliedSince(revived, rows), func(c *change) bool { return c.IsAtomic || !r.past.Has(r.Source(), c.Tx) })
 }
 
 func (a *auditor) book(c *change) {
