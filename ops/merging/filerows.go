@@ -101,9 +101,12 @@ func (f *fileMerge) correctRows(ctx context.Context, merged state.Tree) ([][]exe
 		return nil, errUncorrectable
 	}
 	effects := both[0]
-	for row := range effects {
+	for row, e := range effects {
 		if !f.isOfFile(row) { // the file would undo what neither side has touched
 			return nil, errUncorrectable
+		}
+		if effects[row], err = turnIntoEdit(ctx, merged, e); err != nil {
+			return nil, err
 		}
 	}
 
@@ -120,6 +123,26 @@ func (f *fileMerge) correctRows(ctx context.Context, merged state.Tree) ([][]exe
 		}
 	}
 	return f.listTransactions(ctx, merged, effects)
+}
+
+// turnIntoEdit rewrites an effect that replaces a row without conflicts as one that sets its cells. If a later
+// deletion of a replaced row waits, the rules show the values from before the replacement.
+func turnIntoEdit(ctx context.Context, merged state.Tree, e execution.Effect) (execution.Effect, error) {
+	if e.Kind != execution.EffectPut {
+		return e, nil
+	}
+	old, err := conflicts.Row(ctx, merged, string(e.Key))
+	if err != nil {
+		return e, err
+	}
+	if old.Shown() == nil || old.Open != nil {
+		return e, nil
+	}
+	cells := execution.Effect{Key: e.Key}
+	for _, field := range roweffect.FieldNames(old.Shown(), e.Row) {
+		roweffect.AddField(&cells, field, roweffect.Value(e.Row, field))
+	}
+	return cells, nil
 }
 
 // checkEditFollows fails unless the file takes one side's edits of a row to where the other side has shifted
