@@ -92,6 +92,7 @@ func (d *redaction) redactStatements(c *object.Chunk) (changed bool) {
 		if r := migration.ReadRecord(tx.Extensions); r != nil && slices.ContainsFunc(d.out.Words, r.Mentions) {
 			at := slices.IndexFunc(tx.Extensions, func(e object.Extension) bool { return e.ID == object.ExtensionStatements })
 			tx.Extensions[at], changed = migration.Record{Tables: r.Tables, Earlier: r.Earlier}.Extension(), true
+			d.hasErasedStatements = true
 		}
 	}
 	return changed

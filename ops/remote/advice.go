@@ -12,6 +12,7 @@ import (
 	"aergo/internal/hint"
 	"aergo/merge"
 	"aergo/merge/hold"
+	"aergo/ops/erase"
 	"aergo/ops/merging"
 	"aergo/ops/plumbing"
 	"aergo/repo/editions"
@@ -43,6 +44,9 @@ func advisePusher(ctx context.Context, r *plumbing.Repository, remote string, er
 		return hint.With(err, adviseUpgrade(ctx, r, name, address)+"; then push again")
 	case errors.Is(err, branch.ErrUnknownExtension):
 		return hint.With(err, "the commit is valid, but the remote runs an older version of aergo; ask its operator to install a newer one")
+	case branch.FaultOf(err) == branch.FaultTag && !errors.Is(err, erase.ErrOther): // this program's own check has a hint
+		return hint.With(err, "run aergo verify --all here; if it passes, ask the remote's operator to install a newer version, "+
+			"since 0.6 refuses an erasure that removes the statements of a migration")
 	}
 	return err
 }
