@@ -27,6 +27,25 @@ func folderBytes(t *testing.T, fs *faultfs.FS, folder string) (sum int64) {
 	return sum
 }
 
+// Each operation that can be undone names a version of the pool's journal. Reading the journal for each of
+// them would take quadratic time, during which nobody can write.
+func TestGCReadsAJournalOnceForAllItsVersions(t *testing.T) {
+	t.Parallel()
+	const transactions = 300
+	fs := faultfs.New()
+	r := repotest.Init(t, fs, repotest.Options(t))
+	for n := range transactions {
+		repotest.Apply(t, r, repotest.PutLine(fmt.Sprint("k", n), n))
+	}
+
+	fs.FailRead(transactions)
+	_, err := r.GC(t.Context())
+	if fs.EndReadFault() {
+		t.Fatalf("gc after %d uncommitted transactions opens as many files", transactions)
+	}
+	must.Do(t, err)
+}
+
 // wideRows is how many rows of 1 kB newWideTable makes. A commit that edits all of them is still small.
 const wideRows = 150
 
