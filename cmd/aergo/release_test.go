@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/rogpeppe/go-internal/testscript"
 )
@@ -37,7 +36,7 @@ func cmdUnpack(ts *testscript.TestScript, neg bool, args []string) {
 		}
 		data, err := io.ReadAll(in)
 		ts.Check(err)
-		if strings.HasSuffix(path, "/config.json") { // adjust the absolute paths of remotes
+		if name := filepath.Base(path); name == "config.json" || name == "files.json" { // paths of remotes and exports
 			data = bytes.ReplaceAll(data, []byte(`"/srv/`), []byte(`"`+ts.MkAbs(".")+"/"))
 		}
 		ts.Check(os.MkdirAll(filepath.Dir(path), 0o755))

@@ -14,7 +14,8 @@ import (
 )
 
 // cmdVisit requests an address with the story's HTTP client, which keeps cookies, and prints the response.
-// With fields or JSON it sends a same-origin POST request: visit ADDRESS [FIELD=VALUE... | JSON]
+// With fields, JSON or a file it sends a same-origin POST request:
+// visit ADDRESS [FIELD=VALUE... | JSON | @FILE]
 func cmdVisit(ts *testscript.TestScript, neg bool, args []string) {
 	if len(args) == 0 {
 		ts.Fatalf("usage: visit ADDRESS [FIELD=VALUE...]")
@@ -29,13 +30,16 @@ func cmdVisit(ts *testscript.TestScript, neg bool, args []string) {
 		method = http.MethodPost
 		form.Add(name, value)
 	}
-	body := form.Encode()
+	body, kind := form.Encode(), "application/x-www-form-urlencoded"
 	if len(args) == 2 && strings.HasPrefix(args[1], "{") {
 		body = args[1]
 	}
+	if len(args) == 2 && strings.HasPrefix(args[1], "@") {
+		body, kind = ts.ReadFile(args[1][1:]), "application/octet-stream"
+	}
 	r, err := http.NewRequestWithContext(storyOf(ts).ctx, method, args[0], strings.NewReader(body))
 	ts.Check(err)
-	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	r.Header.Set("Content-Type", kind)
 	r.Header.Set("Sec-Fetch-Site", "same-origin")
 	answer, err := browser.Do(r)
 	ts.Check(err)
