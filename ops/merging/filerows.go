@@ -125,8 +125,8 @@ func (f *fileMerge) correctRows(ctx context.Context, merged state.Tree) ([][]exe
 	return f.listTransactions(ctx, merged, effects)
 }
 
-// turnIntoEdit rewrites an effect that replaces a row without conflicts as one that sets its cells. If a later
-// deletion of a replaced row waits, the rules show the values from before the replacement.
+// turnIntoEdit rewrites an effect that replaces a row without conflicts as one that sets its cells. If a
+// later deletion of a replaced row waits, the rules show the values from before the replacement.
 func turnIntoEdit(ctx context.Context, merged state.Tree, e execution.Effect) (execution.Effect, error) {
 	if e.Kind != execution.EffectPut {
 		return e, nil
