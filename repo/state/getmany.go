@@ -26,7 +26,7 @@ func (t Tree) GetMany(ctx context.Context, keys [][]byte, workers int, fn func(i
 		return err
 	}
 	m := multiGet{tree: t, keys: keys, fn: fn}
-	tasks := []lookup{{root, 0, len(keys)}}
+	tasks := []lookup{{n: root, hi: len(keys)}}
 	// Descend level by level until there are enough subtrees to occupy the workers.
 	for workers > 1 && len(tasks) < 8*workers && tasks[0].n.level > 0 {
 		var below []lookup
@@ -66,13 +66,20 @@ type multiGet struct {
 type lookup struct {
 	n      *node
 	lo, hi int
+	// isSparse is set if the keys are few among the rows of n's parent. A leaf may share its memory with its
+	// neighbours, so values are then copied even from a leaf that has many of the keys.
+	isSparse bool
 }
+
+// hasFewKeys reports whether the values would keep much more than themselves in memory, if they were not
+// copied.
+func (l lookup) hasFewKeys() bool { return uint64(l.hi-l.lo)*4 < l.n.rows }
 
 func (m *multiGet) run(ctx context.Context, l lookup) error {
 	if l.n.level > 0 {
 		return m.split(ctx, l, func(l lookup) error { return m.run(ctx, l) })
 	}
-	few := (l.hi-l.lo)*4 < l.n.len() // if so, copy the values, so that they do not pin the whole leaf
+	few := l.isSparse || l.hasFewKeys()
 	for k := l.lo; k < l.hi; k++ {
 		i, found := l.n.find(m.keys[k])
 		value := []byte(nil)
@@ -123,7 +130,7 @@ func (m *multiGet) split(ctx context.Context, l lookup, fn func(lookup) error) e
 		if err != nil {
 			return err
 		}
-		if err := fn(lookup{c, k, end}); err != nil {
+		if err := fn(lookup{n: c, lo: k, hi: end, isSparse: l.hasFewKeys()}); err != nil {
 			return err
 		}
 		k = end
