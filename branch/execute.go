@@ -80,6 +80,7 @@ type Executor struct {
 	directory         *directory.Directory            // identifies authors
 	stageTransactions int                             // StageTransactions, except in tests
 	cutTransactions   int                             // cutTransactions, except in tests
+	sweepRows         int                             // sweepRows, except in tests; 0 if the tail is one sweep
 	discoveryCalls    int                             // discoveryCalls, except in tests
 	declaresAll       bool                            // see Ledger.DeclaresAll
 	isSorted          bool                            // the transactions are expected in key order; see NewIngest
@@ -137,6 +138,9 @@ func (l *Ledger) newExecutor(chain Chain, w store.Writer, next NextBlock, scratc
 		declaresAll:       l.DeclaresAll,
 	}
 
+	if len(l.Erased.Now().Replaced()) == 0 { // the root between two sweeps must not be one that an erasure has replaced
+		x.sweepRows = sweepRows
+	}
 	x.useEdition(l, l.Edition)
 	if l.Nodes == nil {
 		x.nodes = state.NewBriefCache(w, executorCacheBytes)

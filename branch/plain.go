@@ -121,8 +121,8 @@ func (t *plainTail) add(it *stageTx, k []byte, schema *schemaRow) bool {
 	return true
 }
 
-// load reads the schemas and the rows from tree.
-func (t *plainTail) load(ctx context.Context, tree state.Tree, workers int) (err error) {
+// prepare reads the schemas from tree, and sorts the keys.
+func (t *plainTail) prepare(ctx context.Context, tree state.Tree, workers int) (err error) {
 	for _, schema := range t.schemas {
 		if schema.data, schema.exists, err = tree.Get(ctx, schema.key); err != nil {
 			return err
@@ -140,22 +140,53 @@ func (t *plainTail) load(ctx context.Context, tree state.Tree, workers int) (err
 	for _, i := range t.order {
 		t.sorted = append(t.sorted, t.rows[i].key)
 	}
-	return tree.GetMany(ctx, t.sorted, workers, func(i int, value []byte, ok bool) error {
+	return nil
+}
+
+// sweepRows is about how many stored rows one sweep passes over. A sweep reads the rows of some transactions
+// of the tail, runs these, and writes the rows. If it passed over more leaves than even a small cache holds,
+// it would read each of them twice.
+const sweepRows = 1 << 16
+
+// minSweepTransactions keeps sweeps from being so short that their copies of the upper nodes would count.
+const minSweepTransactions = 512
+
+// sweepLength returns the number of transactions in each sweep of the tail.
+func (x *Executor) sweepLength(ctx context.Context) (int, error) {
+	keys := x.stage.tail.sorted
+	least := min(minSweepTransactions, x.sweepRows)
+	if x.sweepRows == 0 || len(keys) < 2*least {
+		return len(keys), nil
+	}
+	stored, err := x.tree.CountRange(ctx, keys[0], keys[len(keys)-1])
+	if err != nil {
+		return 0, err
+	}
+	sweeps := int(stored/uint64(x.sweepRows)) + 1
+	return max((len(keys)+sweeps-1)/sweeps, least), nil
+}
+
+// load reads from tree the rows of t.order[from:to].
+func (t *plainTail) load(ctx context.Context, tree state.Tree, from, to, workers int) error {
+	return tree.GetMany(ctx, t.sorted[from:to], workers, func(i int, value []byte, ok bool) error {
 		if ok {
-			row := &t.rows[t.order[i]]
+			row := &t.rows[t.order[from+i]]
 			row.data, row.exists = value, true
 		}
 		return nil
 	})
 }
 
-// changes returns the rows that have changed, in key order.
-func (t *plainTail) changes() []state.Edit {
-	t.edits = slices.Grow(t.edits[:0], len(t.rows))
-	for _, i := range t.order {
-		if row := &t.rows[i]; row.isChanged {
+// takeChanges returns those rows of t.order[from:to] that have changed, in key order. The tail lets go of
+// their values, which may keep whole leaves in memory.
+func (t *plainTail) takeChanges(from, to int) []state.Edit {
+	t.edits = slices.Grow(t.edits[:0], to-from)
+	for _, i := range t.order[from:to] {
+		row := &t.rows[i]
+		if row.isChanged {
 			t.edits = append(t.edits, state.Edit{Key: row.key, Value: row.data, Delete: !row.exists})
 		}
+		row.data = nil
 	}
 	return t.edits
 }
@@ -230,26 +261,60 @@ func (x *Executor) runTail(ctx context.Context, spans []Span, given *dtt.Tree) e
 		}
 	}
 
-	if err := s.tail.load(ctx, x.tree, x.pool.Workers()); err != nil {
+	if err := s.tail.prepare(ctx, x.tree, x.pool.Workers()); err != nil {
 		return err
+	}
+	length, err := x.sweepLength(ctx)
+	if err != nil {
+		return err
+	}
+	for from := 0; ; from += length {
+		to := min(from+length, len(s.txs))
+		edits, err := x.sweep(ctx, spans, tree, from, to)
+		if err != nil {
+			return err
+		}
+		if to == len(s.txs) {
+			return x.finishStage(ctx, spans, tree, edits)
+		}
+		if x.tree, err = x.tree.Update(ctx, x.writer, edits, x.pool.Workers()); err != nil {
+			return err
+		}
+	}
+}
+
+// sweep runs the transactions tail.order[from:to], and returns their changes. tree is that of the whole tail.
+// Since any tree is valid for plain transactions, a part of the tail runs by an even one.
+func (x *Executor) sweep(ctx context.Context, spans []Span, tree dtt.Tree, from, to int) ([]state.Edit, error) {
+	s := x.stage
+	if err := s.tail.load(ctx, x.tree, from, to, x.pool.Workers()); err != nil {
+		return nil, err
 	}
 	for i := range s.workers {
 		s.workers[i].rows.reset()
 	}
-	err = x.pool.Run(ctx, tree, func(ctx context.Context, worker, first, count int) error {
-		return s.runPlainLeaf(ctx, spans, &s.workers[worker], first, count)
+	txs := s.tail.order[from:to]
+	if !s.tail.isAscending() {
+		txs = slices.Sorted(slices.Values(txs))
+	}
+	if len(txs) < tree.Len() {
+		tree = dtt.Even(len(txs), x.pool.Workers())
+	}
+	err := x.pool.Run(ctx, tree, func(ctx context.Context, worker, first, count int) error {
+		return s.runPlainLeaf(ctx, spans, &s.workers[worker], txs[first:first+count])
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return x.finishStage(ctx, spans, tree, s.tail.changes())
+	return s.tail.takeChanges(from, to), nil
 }
 
-// runPlainLeaf runs the transactions [first, first+count) of s by the fast path. They must be in its tail.
-func (s *stage) runPlainLeaf(ctx context.Context, spans []Span, h *workerState, first, count int) error {
+// runPlainLeaf runs some transactions of the tail by the fast path.
+func (s *stage) runPlainLeaf(ctx context.Context, spans []Span, h *workerState, txs []int32) error {
 	h.plain = plainView{runtime: s.runtime, txContext: txContext{directory: s.directory, block: s.block}}
-	for i := first; i < first+count; i++ {
-		if i&0x3ff == 0 && ctx.Err() != nil {
+	for n, index := range txs {
+		i := int(index)
+		if n&0x3ff == 0 && ctx.Err() != nil {
 			return ctx.Err()
 		}
 		if err := s.runPlain(&spans[s.txs[i].span], i, h); err != nil {

@@ -43,9 +43,10 @@ func (c *pathCounter) Run(tx *object.Transaction, dict any, v execution.View, m 
 // "free" is plain without one. Table "child" has a unique column, and refers to table "parent".
 type pathComparer struct {
 	*testLedger
-	counter *pathCounter
-	head    Block
-	stage   int
+	counter   *pathCounter
+	head      Block
+	stage     int
+	sweepRows int
 }
 
 func newPathComparer(t *testing.T, edition uint64) *pathComparer {
@@ -127,7 +128,7 @@ func (w *pathComparer) newExecutor(declaresAll bool) *Executor {
 	l := *w.Ledger
 	l.DeclaresAll = declaresAll
 	x := l.NewExecutor(w.scratch(), After(w.head, 0))
-	x.stageTransactions = w.stage
+	x.stageTransactions, x.sweepRows = w.stage, w.sweepRows
 	return x
 }
 
@@ -292,6 +293,7 @@ func TestShortPathEqualsTheGeneralPath(t *testing.T) {
 			}
 			n := CountTransactions(spans)
 			w.stage = []int{StageTransactions, StageTransactions, 200 + rng.IntN(500)}[rng.IntN(3)]
+			w.sweepRows = []int{sweepRows, 3, 40}[round%3]
 			switch w.compare(spans, arbitraryTree(rng, n, w.stage)) {
 			case n:
 				whole++
