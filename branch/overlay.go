@@ -29,7 +29,9 @@ type Overlay struct {
 	changed *dirtyrows.Rows  // receives all changes; may be nil
 	trace   *dirtyrows.Trace // receives all reads and changes; may be nil
 	read    *[]string        // receives the keys of the existing rows that are looked up; may be nil
-	next    NextBlock
+	// onRead and onScan are nil, or as given to Watch.
+	onRead, onScan func([]byte)
+	next           NextBlock
 	txContext
 }
 
@@ -90,6 +92,27 @@ func (d *Overlay) Prefetch(keys [][]byte, workers int) error {
 	return nil
 }
 
+// Load is like Prefetch, for one row that the caller has read from the stored state. A nil row is absent.
+func (d *Overlay) Load(k string, row []byte) {
+	if _, known := d.rows[k]; !known {
+		d.rows[k] = dirtyrows.Row{Data: row, Exists: row != nil}
+	}
+}
+
+// Forget drops rows from memory, together with the overlay's changes to them.
+func (d *Overlay) Forget(keys ...string) {
+	for _, k := range keys {
+		delete(d.rows, k)
+	}
+	if len(keys) > 0 && d.sorted != nil {
+		d.sorted, d.indexes = nil, dirtyrows.Indexes{}
+	}
+}
+
+// Watch makes the overlay call onRead with the key of each row that it has to look up in the stored state,
+// and onScan with the prefix of each scan.
+func (d *Overlay) Watch(onRead, onScan func([]byte)) { d.onRead, d.onScan = onRead, onScan }
+
 func (d *Overlay) get(k []byte) (dirtyrows.Row, error) {
 	r, err := d.find(k)
 	d.trace.Read(k, r)
@@ -106,6 +129,9 @@ func (d *Overlay) find(k []byte) (dirtyrows.Row, error) {
 	if r, ok := d.under.Get(string(k)); ok {
 		d.rows[string(k)] = r
 		return r, nil
+	}
+	if d.onRead != nil {
+		d.onRead(k)
 	}
 	value, ok, err := d.tree.Get(d.ctx, k)
 	if err != nil {
@@ -139,6 +165,9 @@ func (d *Overlay) Row(k []byte) ([]byte, bool, error) {
 
 // Rows implements execution.View.
 func (d *Overlay) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
+	if d.onScan != nil {
+		d.onScan(prefix)
+	}
 	d.trace.Invalidate()
 	d.sort()
 	own := dirtyrows.Layer{Each: d.sorted.Each(prefix, nil), Get: d.findInMemory, Indexes: &d.indexes}

@@ -8,6 +8,7 @@ import (
 	"aergo/branch/runset"
 	"aergo/consensus/directory"
 	"aergo/repo/object"
+	"aergo/repo/state"
 	"aergo/table/cellmerge"
 	"aergo/table/operation"
 )
@@ -41,6 +42,11 @@ func (t *incomingTx) rowKeys() []string {
 		}
 	}
 	return keys
+}
+
+// overwritesInGroup reports whether t has several operations, and may overwrite row, which is one of its own.
+func (t *incomingTx) overwritesInGroup(row *touchedRow) bool {
+	return len(t.rows) > 1 && row.isWritten && row.onTarget != nil && !isSchemaKey(row.key)
 }
 
 // touchedRow is a row that incoming transactions operate on.
@@ -145,7 +151,7 @@ func (p *planner) readIncoming(spans []branch.Span) {
 	} else {
 		p.reserve(0)
 		for i := range p.sieve.pieces {
-			if c := &p.sieve.pieces[i]; slices.Contains(c.hasPassed, false) {
+			if c := &p.sieve.pieces[i]; c.hasKept() {
 				p.readPiece(chunks, c)
 			}
 		}
@@ -161,10 +167,10 @@ func (p *planner) reserve(count int) {
 }
 
 func (p *planner) readPiece(chunks *branch.ChunkReader, c *piece) {
-	s, isSifted := c.span, slices.Contains(c.hasPassed, true)
+	s, isSifted := c.span, slices.ContainsFunc(c.marks, mark.hasPassed)
 	isRevoked := p.Directory.KeyState(s.Batch.Actor()) == directory.Revoked
 	p.eachTransaction(chunks, s.Batch, c.first, c.count, func(id cellmerge.Tx, tx *object.Transaction, dict any) {
-		if isSifted && c.hasPassed[id.Index-c.first] {
+		if isSifted && c.markOf(id).hasPassed() {
 			return
 		}
 		if isSifted {
@@ -177,14 +183,17 @@ func (p *planner) readPiece(chunks *branch.ChunkReader, c *piece) {
 		if p.revertsCall(tx) {
 			p.recordRevert(&t)
 		}
-		p.withOperations(tx, dict, func(ops []operation.Op) { p.addIncoming(&t, ops) })
+		p.withOperations(tx, dict, func(ops []operation.Op) { p.addIncoming(&t, ops, state.Span{}) })
 	})
 }
 
-// addIncoming appends a copy of t to p.txs, with the rows of its operations.
-func (p *planner) addIncoming(t *incomingTx, ops []operation.Op) {
+// addIncoming appends a copy of t to p.txs, with the rows of its operations that are among keys.
+func (p *planner) addIncoming(t *incomingTx, ops []operation.Op, keys state.Span) {
 	t.rows = allocate(&p.listSlab, len(ops))
 	for j := range ops {
+		if !isWithin(ops[j].Key, keys) {
+			continue
+		}
 		row := p.touch(ops[j].Key)
 		row.opsLeft++
 		row.opCount++

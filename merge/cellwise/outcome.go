@@ -104,7 +104,7 @@ func (o *Outcome) MayHold(c *Change) bool {
 	if in := o.findIncoming(c.Tx); in != nil {
 		return o.p.mayHold(in)
 	}
-	if o.p.sieve.passes(c.Tx) {
+	if o.p.sieve.findPassed(c.Tx) != nil {
 		return !o.p.batch(c.Batch).IsSystem() && !o.p.Has(o.p.ours.ID, c.Tx)
 	}
 	if o.Reconciliation != nil && o.Adoption != nil && !o.p.Has(o.p.ours.ID, c.Tx) { // an adoption lists no incoming ones
@@ -118,6 +118,18 @@ func (o *Outcome) findIncoming(tx cellmerge.Tx) *incomingTx {
 		o.incoming = o.p.indexIncoming()
 	}
 	return o.incoming[tx]
+}
+
+// readIncoming is like findIncoming, but also returns a transaction that has passed the sieve, without rows.
+func (o *Outcome) readIncoming(tx cellmerge.Tx) (in *incomingTx) {
+	c := o.p.sieve.findPassed(tx)
+	if c == nil {
+		return o.findIncoming(tx)
+	}
+	o.p.eachTransaction(&o.p.chunks, c.batch, tx.Index, 1, func(_ cellmerge.Tx, body *object.Transaction, dict any) {
+		in = &incomingTx{Tx: tx, span: c.span, tx: body, dict: dict}
+	})
+	return in
 }
 
 // IsJoined reports whether merge logic, a formula or a column's rule decides between the sides' values of a
@@ -311,17 +323,62 @@ func (o *Outcome) TargetHasMore(limit uint64) bool {
 // ContestedRows returns the rows that were merged by cell.
 func (o *Outcome) ContestedRows() iter.Seq[string] { return maps.Keys(o.p.contested) }
 
-// PlainRowsOfGroups returns the other rows that an incoming transaction of several operations may overwrite.
-func (o *Outcome) PlainRowsOfGroups() (rows []string) {
-	for i := range o.p.txs {
-		in := &o.p.txs[i]
-		for _, row := range in.rows {
-			if len(in.rows) > 1 && in.ops == nil && row.isWritten && row.onTarget != nil {
-				rows = append(rows, row.key)
+// CountOverwrites returns the number of operations by which incoming transactions of several operations may
+// overwrite the other rows.
+func (o *Outcome) CountOverwrites() (count uint64) {
+	o.p.eachOverwrite(func(*touchedRow) { count++ })
+	for i := 0; o.p.sieve != nil && i < len(o.p.sieve.pieces); i++ {
+		c := &o.p.sieve.pieces[i]
+		for j, n := range c.overwrites {
+			if c.marks[j].hasPassed() {
+				count += uint64(n)
 			}
 		}
 	}
+	return count
+}
+
+// OverwrittenRows returns the rows of these operations that the target has operated on too. It reads all of
+// the target's new transactions.
+func (o *Outcome) OverwrittenRows() map[string]bool {
+	p, rows := o.p, map[string]bool{}
+	ours := p.surveyOnlyOnTarget(nil)
+	findShared := func(in *planner, keys state.Span) map[*touchedRow]bool {
+		isShared := map[*touchedRow]bool{}
+		p.eachWithin(ours, keys, func(_ *piece, _ *incomingTx, ops []operation.Op) {
+			for i := range ops {
+				isShared[in.touched[string(ops[i].Key)]] = true
+			}
+		})
+		return isShared
+	}
+	add := func(in *planner, isShared map[*touchedRow]bool) {
+		in.eachOverwrite(func(row *touchedRow) {
+			if isShared[row] {
+				rows[row.key] = true
+			}
+		})
+	}
+
+	add(p, findShared(p, state.Span{}))
+	p.eachPassedWindow(func(w *window) {
+		isShared := findShared(w.planner, w.keys)
+		w.keepIf(func(row *touchedRow) bool { return !isShared[row] })
+		w.load()
+		add(w.planner, isShared)
+	})
 	return rows
+}
+
+func (p *planner) eachOverwrite(fn func(*touchedRow)) {
+	for i := range p.txs {
+		in := &p.txs[i]
+		for _, row := range in.rows {
+			if row != nil && in.ops == nil && in.overwritesInGroup(row) {
+				fn(row)
+			}
+		}
+	}
 }
 
 // RowsOfDerivedWrites returns the contested rows of the incoming transactions that have
@@ -349,7 +406,10 @@ func (o *Outcome) Fail(err error) bool { return o.p.fail(err) }
 func (o *Outcome) EachCommonRow(isWanted func(table string) bool, fn func(table, row string, ours, theirs []byte)) {
 	o.p.eachCommonRow(isWanted, fn)
 	if s := o.p.sieve; s != nil && slices.ContainsFunc(slices.Sorted(maps.Keys(s.tables)), isWanted) {
-		o.p.eachPassedWindow(func(w *planner) { w.eachCommonRow(isWanted, fn) })
+		o.p.eachPassedWindow(func(w *window) {
+			w.load()
+			w.eachCommonRow(isWanted, fn)
+		})
 	}
 }
 

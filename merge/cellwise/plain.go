@@ -66,6 +66,9 @@ func (p *planner) applyPlain() {
 		p.withOperations(t.tx, t.dict, func(ops []operation.Op) {
 			for j := range ops {
 				row := t.rows[j]
+				if row == nil { // it is in another window
+					continue
+				}
 				row.needsBase = row.needsBase || !sawBase[t.span.Batch.Mark.Block]
 				if !p.contested[row.key] && !(isPlain && (row.applyIfPlain(&ops[j]) || p.deleteIfPlain(row, &ops[j]))) {
 					p.contested[row.key] = true
@@ -116,10 +119,9 @@ func (p *planner) contestLackedBySource() {
 // resolution. An addition must be applied on top of any write whose author did not see the addition, whatever
 // happened afterwards.
 func (p *planner) contestHiddenChanges() {
-	isCandidate := func(row *touchedRow) bool { return row != nil && row.isWritten && !p.contested[row.key] }
 	var candidates []string
 	for _, row := range p.sortedRows {
-		if isCandidate(row) {
+		if p.mayHideChange(row) {
 			candidates = append(candidates, row.key)
 		}
 	}
@@ -138,15 +140,24 @@ func (p *planner) contestHiddenChanges() {
 	}
 	for _, batch := range p.batchesOf(blocks) {
 		p.eachTransaction(&p.chunks, batch, 0, batch.Count, func(id cellmerge.Tx, tx *object.Transaction, dict any) {
-			p.withOperations(tx, dict, func(ops []operation.Op) {
-				for i := range ops {
-					op, row := &ops[i], p.touched[string(ops[i].Key)]
-					if isCandidate(row) && (op.Code.IsDelta() || op.Code == operation.Del || batch.ByMerge() || p.Open(p.Before(id), row.key) != nil) {
-						p.contested[row.key] = true
-					}
-				}
-			})
+			p.withOperations(tx, dict, func(ops []operation.Op) { p.contestHiddenBy(&batch, id, ops) })
 		})
+	}
+}
+
+// mayHideChange reports whether row, which may be nil, is plain so far and written by the source.
+func (p *planner) mayHideChange(row *touchedRow) bool {
+	return row != nil && row.isWritten && !p.contested[row.key]
+}
+
+// contestHiddenBy is contestHiddenChanges for one transaction of the target.
+func (p *planner) contestHiddenBy(batch *branch.Batch, id cellmerge.Tx, ops []operation.Op) {
+	for i := range ops {
+		op, row := &ops[i], p.touched[string(ops[i].Key)]
+		isHidden := op.Code.IsDelta() || op.Code == operation.Del || batch.ByMerge()
+		if p.mayHideChange(row) && (isHidden || p.Open(p.Before(id), row.key) != nil) {
+			p.contested[row.key] = true
+		}
 	}
 }
 
@@ -173,7 +184,11 @@ func (p *planner) batchesOf(blocks []ancestry.Block) []branch.Batch {
 
 // rowsAt reads the given ascending rows of a state in one pass.
 func (p *planner) rowsAt(tree state.Tree, rows []*touchedRow) [][]byte {
-	values, err := tree.GetAll(p.ctx, keysOf(rows), p.ledger.Workers.Workers())
+	return p.valuesAt(tree, keysOf(rows))
+}
+
+func (p *planner) valuesAt(tree state.Tree, keys [][]byte) [][]byte {
+	values, err := tree.GetAll(p.ctx, keys, p.ledger.Workers.Workers())
 	p.fail(err)
 	return values
 }
@@ -199,7 +214,8 @@ func (p *planner) contestOutdated() {
 	if len(older) == 0 {
 		return
 	}
-	base, theirs := p.rowsAt(p.view(p.common[0].ID).state, older), p.rowsAt(p.theirs.state, older)
+	// The cache is left to the target's nodes, which the executor will need again.
+	base, theirs := p.rowsAt(p.view(p.common[0].ID).state.WithoutFilling(), older), p.rowsAt(p.theirs.state.WithoutFilling(), older)
 	for i := 0; i < len(older) && p.err == nil; i++ {
 		if row := older[i]; !bytes.Equal(row.onTarget, base[i]) || !bytes.Equal(row.current, theirs[i]) {
 			p.contested[row.key] = true
@@ -342,7 +358,7 @@ func (p *planner) rowsWithDifferingRecords() []string {
 func (p *planner) contestUnaccounted() {
 	var rows []string
 	if p.sieve != nil { // p.touched lacks the rows that have passed
-		rows = p.sieve.unaccounted
+		rows = slices.DeleteFunc(p.sieve.unaccounted, func(row string) bool { return p.hasCalls && p.mayBeCalled(row) })
 	} else {
 		rows = p.findUnaccounted(state.Span{})
 	}
@@ -434,6 +450,9 @@ func (p *planner) mayBeRefused() bool {
 	if p.hasCalls || p.IsReplay {
 		return true
 	}
+	if s := p.sieve; s != nil && (s.hasPlainDeletion || slices.ContainsFunc(slices.Sorted(maps.Keys(s.tables)), p.mayRefuseRowsOf)) {
+		return true
+	}
 	last := ""
 	for _, row := range p.sortedRows {
 		if row.isDeleted { // a rule of any table may refer to the deleted row
@@ -456,9 +475,12 @@ func (p *planner) mayBeRefused() bool {
 
 // mayRefuseRowsOf reports whether a table has rules on the target, or another schema than in the merge base.
 func (p *planner) mayRefuseRowsOf(name string) bool {
+	return p.hasRules(name) || len(p.common) == 1 && !bytes.Equal(p.schemaRow(p.ours, name), p.schemaRow(p.view(p.common[0].ID), name))
+}
+
+// hasRules reports whether a table has rules on the target, or a schema that cannot be read.
+func (p *planner) hasRules(name string) bool {
 	ours := p.schemaRow(p.ours, name)
-	if schema, err := table.ParseSchema(ours); ours != nil && (err != nil || schema.HasRules()) {
-		return true
-	}
-	return len(p.common) == 1 && !bytes.Equal(ours, p.schemaRow(p.view(p.common[0].ID), name))
+	schema, err := table.ParseSchema(ours)
+	return ours != nil && (err != nil || schema.HasRules())
 }

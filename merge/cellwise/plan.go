@@ -120,7 +120,7 @@ func (merger Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.S
 
 // plan takes the steps of a planner.
 func (merger Merger) plan(ctx context.Context, l *branch.Ledger, m branch.Sides) (*planner, error) {
-	sifting := &mesh{window: cmp.Or(merger.window, windowOperations), kept: map[string]bool{}}
+	sifting := &mesh{window: cmp.Or(merger.window, windowOperations), kept: map[string]bool{}, shared: map[string]bool{}}
 	if merger.hasNoShortPath {
 		sifting = &mesh{}
 	}
@@ -133,9 +133,18 @@ func (merger Merger) plan(ctx context.Context, l *branch.Ledger, m branch.Sides)
 			p.found.HorizonMillis = p.horizonMillis
 			return p, p.err
 		}
-		if !sifting.refine(p) {
+		if p.sieve == nil {
 			return p.complete()
 		}
+		if p.err == nil && p.contestsPassedRow() {
+			p.sieve.isTooCoarse = true
+		}
+		if p.err == nil && !p.sieve.isVoid() {
+			if done, err := p.complete(); !p.sieve.isVoid() {
+				return done, err
+			}
+		}
+		sifting.refine(p)
 	}
 }
 
@@ -176,11 +185,14 @@ func (merger Merger) classify(ctx context.Context, l *branch.Ledger, m branch.Si
 	return p, nil
 }
 
-// complete takes the other steps.
+// complete takes the other steps. It stops early if they need something that has passed the sieve.
 func (p *planner) complete() (*planner, error) {
 	t := &trial{planner: p, includesPlain: p.mayBeRefused() || p.mayNeedMisfits(), frozen: map[string]bool{}, mustRestart: true}
-	for guard := new(LoopGuard); t.mustRestart && !p.fail(guard.Check(t.countMarks())); {
+	for guard := new(LoopGuard); t.mustRestart && !p.sieve.isVoid() && !p.fail(guard.Check(t.countMarks())); {
 		p.mergeContested(t)
+	}
+	if p.sieve.isVoid() {
+		return nil, p.err
 	}
 	if p.isInterrupted {
 		p.recordWaiting(t)
@@ -289,7 +301,7 @@ func (p *planner) mergeContested(t *trial) {
 			}
 		}
 	}
-	if len(all)+len(p.contested) == 0 {
+	if len(all)+len(p.contested) == 0 && (p.sieve == nil || !t.includesPlain) {
 		return
 	}
 

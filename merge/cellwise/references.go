@@ -169,12 +169,16 @@ func (p *planner) findReplacedRows() map[string]map[string]bool {
 // addReferences adds the foreign-key references in one side's version of a row to v.candidates. It adds a
 // reference only if keep returns true for the referenced row.
 func (p *planner) addReferences(v *referenceReview, side int, row string, keep func(to string) bool) {
-	kind, name, tuple, err := key.Split([]byte(row))
-	if p.fail(err) || kind != key.KindRow || v.rules[name] == nil {
-		return
+	kind, name, _, err := key.Split([]byte(row))
+	if !p.fail(err) && kind == key.KindRow && v.rules[name] != nil {
+		p.addReferencesIn(v, side, row, p.shownRow(p.side(side), row), keep)
 	}
-	fields := p.shownRow(p.side(side), row)
-	if fields == nil {
+}
+
+// addReferencesIn is addReferences for a row whose fields have been read.
+func (p *planner) addReferencesIn(v *referenceReview, side int, row string, fields []byte, keep func(to string) bool) {
+	_, name, tuple, err := key.Split([]byte(row))
+	if p.fail(err) || fields == nil {
 		return
 	}
 	for _, rule := range v.rules[name] {

@@ -17,7 +17,7 @@ func (o *Outcome) Rehearse() func(*Change) *object.Exclusion {
 	p := o.p
 	overlay := branch.NewOverlay(p.ctx, p.ledger.Runtime, p.ours.state).WithBlock(p.Next)
 	return func(c *Change) *object.Exclusion {
-		in := o.findIncoming(c.Tx)
+		in := o.readIncoming(c.Tx)
 		if in == nil {
 			return nil
 		}
@@ -35,7 +35,7 @@ func (o *Outcome) NewRowCheck() func(*Change, execution.Effect) *object.Exclusio
 	p := o.p
 	overlay := branch.NewOverlay(p.ctx, p.ledger.Runtime, p.ours.state).WithBlock(p.Next)
 	return func(c *Change, effect execution.Effect) *object.Exclusion {
-		in := o.findIncoming(c.Tx)
+		in := o.readIncoming(c.Tx)
 		if in == nil {
 			return nil
 		}

@@ -256,8 +256,8 @@ func (p *planner) orderSpans(t *trial) {
 	}
 	for i := 0; p.sieve != nil && i < len(p.sieve.pieces); i++ {
 		c := &p.sieve.pieces[i]
-		for j, hasPassed := range c.hasPassed {
-			if hasPassed {
+		for j, m := range c.marks {
+			if m.hasPassed() {
 				p.addSpan(branch.Span{Batch: c.batch, First: c.first + uint64(j), Count: 1, Merged: true})
 			} else {
 				addNext()

@@ -61,6 +61,7 @@ func (p *planner) findRepeatedReverts() {
 				d.Rows = append(d.Rows, string(op.Key))
 				p.contested[string(op.Key)] = true
 			}
+			p.sieve.demandKept(d.Rows)
 			p.decided = append(p.decided, d)
 		}
 	}

@@ -244,14 +244,21 @@ func (p *planner) examineRows(r *tableReview, side int, wanted map[string]bool) 
 		return
 	}
 
-	for _, row := range p.changedRows(r.name, side) {
-		own, other := p.shownRow(p.side(side), row), p.shownRow(p.side(1-side), row)
-		if own != nil && len(defaults) > 0 && (other == nil || p.contested[row]) { // the other side's row may be a rival
-			p.contested[row], p.contested[r.key] = true, true
+	for rows := range slices.Chunk(p.changedRows(r.name, side), windowOperations) {
+		keys := make([][]byte, len(rows))
+		for i, row := range rows {
+			keys[i] = []byte(row)
 		}
-		for _, o := range r.objections {
-			if o.side == side && o.isWork(r, own, other) {
-				o.rows, wanted[row] = append(o.rows, row), true
+		own, other := p.valuesAt(p.side(side).state, keys), p.valuesAt(p.side(1-side).state, keys)
+		for i := 0; i < len(rows) && p.err == nil; i++ {
+			row := rows[i]
+			if own[i] != nil && len(defaults) > 0 && (other[i] == nil || p.contested[row]) { // the other side's row may be a rival
+				p.contested[row], p.contested[r.key] = true, true
+			}
+			for _, o := range r.objections {
+				if o.side == side && o.isWork(r, own[i], other[i]) {
+					o.rows, wanted[row] = append(o.rows, row), true
+				}
 			}
 		}
 	}

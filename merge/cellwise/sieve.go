@@ -20,15 +20,16 @@ import (
 // The planner holds its transactions and their rows in memory, although it does nothing about most of those
 // of a large merge: they are plain, and run as they are. So a merge of more transactions than fit one window
 // is first sifted. The sieve divides the keys into windows, classifies the rows of one window at a time by
-// the steps of plain.go, and remembers only which transactions have passed. The planner reads the others.
+// the steps of plain.go (window.go), and remembers only which transactions have passed. The planner reads the
+// others. A trial that needs plain transactions too reads them as it goes (stream.go).
 //
-// A transaction passes if it has one operation and has never waited, its row is plain, and all other incoming
-// transactions on that row pass too.
+// A transaction passes if it has never waited, its rows are plain, and all other incoming transactions on
+// these rows pass too.
 //
 // The invariant is that the planner gives the same Reconciliation as if it had read everything; the tests
-// compare the two. A later step may contest a row that has passed, as a hold or a new default does. The merge
-// is then planned again with a sieve that keeps this row. If a trial must run the plain transactions too,
-// nothing can pass.
+// compare the two. So the sieve may keep too much, but must ask history nothing that the planner would not:
+// the block records how far back a merge has read. A later step may contest a row that has passed, as a hold,
+// a new default or a rule does. The merge is then planned again with a sieve that keeps this row.
 
 const (
 	// windowOperations is the usual number of incoming operations in a window.
@@ -39,15 +40,27 @@ const (
 	// order of their keys are read for each window, and so get larger windows.
 	maxRereads = 8
 	// maxSiftings is the number of attempts after which a merge is planned without a sieve.
-	maxSiftings = 3
+	maxSiftings = 4
 )
 
 // A mesh says how to sift a merge. The zero mesh lets nothing pass.
 type mesh struct {
 	window   int             // the number of operations in a window
 	kept     map[string]bool // rows that must not pass
+	shared   map[string]bool // tables whose changed rows other transactions read; see stream.go
 	attempts int
 }
+
+// A mark is what the sieve knows of an incoming transaction. Each window may add to it.
+type mark uint8
+
+const (
+	markKept     mark = 1 << iota // it has not passed
+	markUntried                   // no window has run it, so a trial has to
+	markFollowed                  // a later transaction has one of its rows
+)
+
+func (m mark) hasPassed() bool { return m&markKept == 0 }
 
 // A piece is a run of transactions within one chunk.
 type piece struct {
@@ -55,7 +68,19 @@ type piece struct {
 	batch           branch.Batch
 	first, count    uint64
 	least, greatest []byte // the keys of its operations; nil if it has none
-	hasPassed       []bool // for each incoming transaction
+	operations      int
+	hasGroups       bool // it has a transaction of several operations
+
+	marks []mark // for each incoming transaction
+	// overwrites has the number of operations for which overwritesInGroup holds, for each transaction that
+	// has passed. It is nil without groups.
+	overwrites []int32
+}
+
+func (c *piece) markOf(tx cellmerge.Tx) *mark { return &c.marks[tx.Index-c.first] }
+
+func (c *piece) hasKept() bool {
+	return slices.ContainsFunc(c.marks, func(m mark) bool { return !m.hasPassed() })
 }
 
 func (c *piece) overlaps(keys state.Span) bool {
@@ -68,66 +93,104 @@ func isWithin(k []byte, keys state.Span) bool {
 
 // sieve records which incoming transactions have passed.
 type sieve struct {
+	*mesh
 	pieces  []piece                  // the incoming transactions, in order
 	byBatch map[object.Hash][]*piece // the same
 	opaque  []piece                  // the target's batches that may hide a change; see planner.opaqueBlocks
 	windows []state.Span             // they cover all keys
-	tables  map[string]bool          // the tables of the incoming operations
 	isHeld  map[cellmerge.Tx]bool
 
-	// These are what contestHiddenChanges and contestUnaccounted need to know of the rows that have passed.
-	opaqueBlocks map[object.Hash]ancestry.Block
-	unaccounted  []string
+	// These describe all incoming transactions.
+	tables       map[string]bool // the tables of their operations
+	defined      map[string]bool // the tables whose schemas they change
+	hasDeletions bool
+	hasCalls     bool
+	mayCallAll   bool // they change a contract or revert a call, so that mayBeCalled may hold for any table
+
+	replaced     map[string]bool // the rows of referenced tables that the target has replaced
+	hasReference bool            // a row is kept for its reference
+	callable     map[string]bool
+	foreignKeys  map[string][]*foreignKey
+	tried        map[string]bool // the tables whose single operations the windows run
+
+	// These are what the planner needs to know of the rows that have passed.
+	opaqueBlocks     map[object.Hash]ancestry.Block
+	unaccounted      []string
+	hasPlainDeletion bool
+
+	// isTooCoarse is set once the planner has needed something that has passed. Its result is then void.
+	isTooCoarse bool
 }
 
 // sift returns the sieve for the incoming transactions, or nil if the planner must read them all.
 func (p *planner) sift(spans []branch.Span, m *mesh) *sieve {
-	if m.window == 0 || branch.CountTransactions(spans) <= m.window || len(p.common) != 1 {
+	count := branch.CountTransactions(spans)
+	if m.window == 0 || len(p.common) != 1 || count <= m.window && !mayHaveLargeGroups(spans, m.window) {
 		return nil
 	}
-	s := &sieve{tables: map[string]bool{}, opaqueBlocks: map[object.Hash]ancestry.Block{}}
-	samples, canPass := s.surveySource(p, spans, max(m.window/samplesPerWindow, 1))
+	s := &sieve{mesh: m, tables: map[string]bool{}, defined: map[string]bool{}, opaqueBlocks: map[object.Hash]ancestry.Block{}}
+	if !s.noteHolds(p.Holds, count) {
+		return nil
+	}
+	samples, operations := s.surveySource(p, spans, max(m.window/samplesPerWindow, 1))
 	if p.err != nil {
 		return s // so that mesh.refine tries without it
 	}
-	if !canPass || !s.noteHolds(p.Holds, branch.CountTransactions(spans)) {
+	if operations <= m.window {
 		return nil
 	}
 	s.surveyTarget(p)
+	s.surveyTables(p)
 	s.chooseWindows(samples, min(m.window, samplesPerWindow))
 
 	for i := 0; i < len(s.windows) && p.err == nil; i++ {
-		s.siftWindow(p, s.windows[i], m.kept)
+		s.siftWindow(p, s.windows[i])
 	}
+	s.spreadKept(p)
 	return s
 }
 
-// survey appends the pieces of some transactions, and calls visit for each transaction until it returns
-// false. It reports whether it has visited all.
-func (p *planner) survey(pieces *[]piece, all piece, visit func(*object.Transaction, []operation.Op) bool) bool {
+// mayHaveLargeGroups reports whether spans have so many chunks that even a few transactions may fill a
+// window. It assumes operations of 32 bytes.
+func mayHaveLargeGroups(spans []branch.Span, window int) bool {
+	chunks := map[object.Hash]int{}
+	for i := range spans {
+		chunks[spans[i].Batch.ID] = len(spans[i].Batch.Chunks) - 1 // the last may be almost empty
+	}
+	count := 0
+	for _, n := range chunks {
+		count += n
+	}
+	return count*(object.ChunkTargetBytes/32) > window
+}
+
+// A visitor is called with a transaction, its operations, and the piece that ends with it so far.
+type visitor func(*piece, cellmerge.Tx, *object.Transaction, []operation.Op)
+
+// survey appends the pieces of some transactions, and calls visit, if not nil, for each transaction.
+func (p *planner) survey(pieces *[]piece, all piece, visit visitor) {
 	var last *object.Chunk
 	var dict any
-	err := p.chunks.Transactions(p.ctx, all.batch, all.first, all.count, func(
-		index uint64, tx *object.Transaction, chunk *object.Chunk,
-	) error {
+	add := func(index uint64, tx *object.Transaction, chunk *object.Chunk) error {
 		if chunk != last {
 			last, dict = chunk, p.ledger.Runtime.Prepare(chunk.Names)
 			*pieces = append(*pieces, piece{span: all.span, batch: all.batch, first: index})
 		}
-		c, goesOn := &(*pieces)[len(*pieces)-1], true
+		c := &(*pieces)[len(*pieces)-1]
 		c.count++
 		p.withOperations(tx, dict, func(ops []operation.Op) {
 			for i := range ops {
 				c.cover(ops[i].Key)
 			}
-			goesOn = visit(tx, ops)
+			c.operations += len(ops)
+			c.hasGroups = c.hasGroups || len(ops) > 1
+			if visit != nil {
+				visit(c, cellmerge.Tx{Batch: all.batch.ID, Index: index}, tx, ops)
+			}
 		})
-		if !goesOn {
-			return errEnough
-		}
-		return nil
-	})
-	return !errors.Is(err, errEnough) && !p.fail(err)
+		return p.err
+	}
+	p.fail(p.chunks.Transactions(p.ctx, all.batch, all.first, all.count, add))
 }
 
 func (c *piece) cover(k []byte) {
@@ -139,47 +202,57 @@ func (c *piece) cover(k []byte) {
 	}
 }
 
-// surveySource finds the pieces of the incoming transactions, and returns the key of every stride-th
-// operation. It stops at the first sign that the trial will need the plain transactions; see mayBeRefused.
-func (s *sieve) surveySource(p *planner, spans []branch.Span, stride int) (samples [][]byte, canPass bool) {
-	count := 0
-	visit := func(tx *object.Transaction, ops []operation.Op) bool {
-		for i := range ops {
-			op := &ops[i]
-			if op.Code == operation.Del && p.rules.PlainDeletions && p.mayHaveRivals(string(op.Key)) || !s.admitTable(p, op.Table) {
-				return false
-			}
-			count++
-			if count%stride == 0 {
-				samples = append(samples, bytes.Clone(op.Key))
-			}
-		}
-		return !p.runsAgain(tx)
+// surveySource finds the pieces of the incoming transactions, and keeps those that cannot pass whatever their
+// rows. It returns the key of every stride-th operation, and the number of operations.
+func (s *sieve) surveySource(p *planner, spans []branch.Span, stride int) (samples [][]byte, count int) {
+	hasWaited := func(b *blockView, tx cellmerge.Tx) bool {
+		status := p.status(b, tx)
+		return status.Round > 0 || status.IsAbsent
 	}
 	for i := range spans {
-		if span := &spans[i]; !p.survey(&s.pieces, piece{span: span, batch: span.Batch, first: span.First, count: span.Count}, visit) {
-			return nil, false
+		span := &spans[i]
+		isApplied := span.Verdict == object.VerdictApplied && p.Directory.KeyState(span.Batch.Actor()) != directory.Revoked
+		visit := func(c *piece, id cellmerge.Tx, tx *object.Transaction, ops []operation.Op) {
+			s.hasCalls, s.mayCallAll = s.hasCalls || p.runsAgain(tx), s.mayCallAll || p.revertsCall(tx)
+			mayPass := isApplied && len(ops) > 0 && tx.IsOrdinary() && !s.isHeld[id] && !hasWaited(p.ours, id) && !hasWaited(p.theirs, id)
+			for j := range ops {
+				mayPass = s.admit(&ops[j]) && mayPass
+				count++
+				if count%stride == 0 {
+					samples = append(samples, bytes.Clone(ops[j].Key))
+				}
+			}
+			c.marks = append(c.marks, 0)
+			if !mayPass {
+				*c.markOf(id) = markKept
+			}
 		}
+		p.survey(&s.pieces, piece{span: span, batch: span.Batch, first: span.First, count: span.Count}, visit)
 	}
 
 	s.byBatch = map[object.Hash][]*piece{}
 	for i := range s.pieces {
 		c := &s.pieces[i]
-		c.hasPassed, s.byBatch[c.batch.ID] = make([]bool, c.count), append(s.byBatch[c.batch.ID], c)
+		s.byBatch[c.batch.ID] = append(s.byBatch[c.batch.ID], c)
+		if c.hasGroups {
+			c.overwrites = make([]int32, c.count)
+		}
 	}
-	return samples, true
+	return samples, count
 }
 
-// admitTable reports whether no rule, reference or contract makes the planner look at a table's plain rows.
-func (s *sieve) admitTable(p *planner, name string) bool {
-	if s.tables[name] {
-		return true
+// admit takes note of an incoming operation. It returns false for a change of a schema or a contract.
+func (s *sieve) admit(op *operation.Op) bool {
+	if !s.tables[op.Table] {
+		s.tables[op.Table] = true
 	}
-	if name == table.ContractTable || p.mayRefuseRowsOf(name) || foreignKeysOf(p.schemaRow(p.theirs, name)) != nil {
+	s.hasDeletions = s.hasDeletions || op.Code == operation.Del
+	if key.Kind(op.Key[0]) != key.KindRow {
+		s.defined[op.Table] = true
 		return false
 	}
-	s.tables[name] = true
-	return !p.findCallable().tables[name]
+	s.mayCallAll = s.mayCallAll || op.Table == table.ContractTable
+	return op.Table != table.ContractTable
 }
 
 // noteHolds fills s.isHeld. The counts of holds are not verified yet, so it reports whether there are at most
@@ -200,11 +273,59 @@ func (s *sieve) noteHolds(holds []object.Hold, limit int) bool {
 	return true
 }
 
-// surveyTarget finds the pieces of all batches that contestHiddenChanges may read.
+// surveyTarget finds the pieces of all batches that contestHiddenChanges may read, in its order.
 func (s *sieve) surveyTarget(p *planner) {
 	for _, batch := range p.batchesOf(p.opaqueBlocks(nil)) {
-		p.survey(&s.opaque, piece{batch: batch, count: batch.Count}, func(*object.Transaction, []operation.Op) bool { return true })
+		p.survey(&s.opaque, piece{batch: batch, count: batch.Count}, nil)
 	}
+}
+
+// surveyTables finds out what contracts and rules have to do with the tables.
+func (s *sieve) surveyTables(p *planner) {
+	s.callable, s.foreignKeys, s.tried = p.findCallable().tables, p.readForeignKeys(), map[string]bool{}
+	if s.hasCalls {
+		maps.Copy(s.shared, s.callable)
+	}
+	mayNeedTrial := s.hasDeletions || len(s.defined) > 0 || s.mayCallAll
+	parents := map[string]bool{}
+	for name := range s.tables {
+		mayNeedTrial = mayNeedTrial || p.mayRefuseRowsOf(name)
+		for _, rule := range s.foreignKeys[name] {
+			s.shared[rule.parent], parents[rule.parent] = true, true
+		}
+	}
+	if len(parents) > 0 {
+		s.replaced = p.findReplacedOnTarget(parents)
+	}
+	if !mayNeedTrial || s.hasCalls || p.Resolving != nil {
+		return
+	}
+	for name := range s.tables {
+		if !s.defined[name] && !s.shared[name] && !p.hasRules(name) {
+			s.tried[name] = true
+		}
+	}
+}
+
+// findReplacedOnTarget returns the rows of some tables that the target's new transactions replace as a whole.
+func (p *planner) findReplacedOnTarget(tables map[string]bool) map[string]bool {
+	rows := map[string]bool{}
+	p.surveyOnlyOnTarget(func(_ *piece, _ cellmerge.Tx, _ *object.Transaction, ops []operation.Op) {
+		for i := range ops {
+			if ops[i].Code == operation.Replace && tables[ops[i].Table] {
+				rows[string(ops[i].Key)] = true
+			}
+		}
+	})
+	return rows
+}
+
+// surveyOnlyOnTarget is survey for the transactions that the target has and the source lacks.
+func (p *planner) surveyOnlyOnTarget(visit visitor) (pieces []piece) {
+	p.eachRunOnlyIn(p.ours, p.theirs, func(batch object.Hash, run object.Run) {
+		p.survey(&pieces, piece{batch: p.batch(batch), first: run.First, count: run.Count}, visit)
+	})
+	return pieces
 }
 
 // chooseWindows ends a window at every step-th sample, or at fewer if the pieces would be read too often.
@@ -249,38 +370,6 @@ func (p *planner) eachWithin(pieces []piece, keys state.Span, fn func(*piece, *i
 	}
 }
 
-// readWindow returns a planner that has the transactions of one operation on one of keys, if mayPass accepts
-// them. The rows of all other operations are contested in it.
-func (s *sieve) readWindow(p *planner, keys state.Span, mayPass func(*piece, *incomingTx) bool) (w *planner, from []*piece) {
-	w = &planner{
-		history: p.history, Sides: p.Sides, ours: p.ours, theirs: p.theirs, common: p.common, sourceOnly: p.sourceOnly,
-		conflicts: p.conflicts, undecidedCount: p.undecidedCount, contested: map[string]bool{},
-	}
-	count := 0
-	for i := range s.pieces {
-		if s.pieces[i].overlaps(keys) {
-			count += int(s.pieces[i].count)
-		}
-	}
-	w.reserve(min(count, windowOperations+windowOperations/samplesPerWindow))
-	p.eachWithin(s.pieces, keys, func(c *piece, in *incomingTx, ops []operation.Op) {
-		if len(ops) == 1 && isWithin(ops[0].Key, keys) && key.Kind(ops[0].Key[0]) == key.KindRow && mayPass(c, in) {
-			if !isWithin(c.least, keys) || !isWithin(c.greatest, keys) {
-				in.tx = detach(in.tx)
-			}
-			w.addIncoming(in, ops)
-			from = append(from, c)
-			return
-		}
-		for i := range ops {
-			if isWithin(ops[i].Key, keys) {
-				w.contested[w.touch(ops[i].Key).key] = true
-			}
-		}
-	})
-	return w, from
-}
-
 // detach returns a copy of tx that does not keep its whole chunk in memory.
 func detach(tx *object.Transaction) *object.Transaction {
 	own := *tx
@@ -291,83 +380,82 @@ func detach(tx *object.Transaction) *object.Transaction {
 	return &own
 }
 
-// siftWindow finds the transactions on one of keys that pass.
-func (s *sieve) siftWindow(p *planner, keys state.Span, kept map[string]bool) {
-	hasWaited := func(b *blockView, tx cellmerge.Tx) bool {
-		status := p.status(b, tx)
-		return status.Round > 0 || status.IsAbsent
-	}
-	var last *piece
-	isRevoked := false
-	w, from := s.readWindow(p, keys, func(c *piece, in *incomingTx) bool {
-		if c != last {
-			last, isRevoked = c, p.Directory.KeyState(c.batch.Actor()) == directory.Revoked
-		}
-		return c.span.Verdict == object.VerdictApplied && !isRevoked && in.tx.IsOrdinary() && !s.isHeld[in.Tx] &&
-			!hasWaited(p.ours, in.Tx) && !hasWaited(p.theirs, in.Tx)
-	})
-	w.contestReplacedRows()
-	w.applyPlain()
-	w.contestOutdated()
-	s.unaccounted = append(s.unaccounted, w.findUnaccounted(keys)...)
-	// contestHiddenChanges decides about these rows, once it is known which batches it must read.
-	p.eachWithin(s.opaque, keys, func(_ *piece, _ *incomingTx, ops []operation.Op) {
-		for i := range ops {
-			if row := w.touched[string(ops[i].Key)]; row != nil && row.isWritten {
-				w.contested[row.key] = true
+// errEntangled ends a sifting that has cost too much.
+var errEntangled = errors.New("the transactions are entangled")
+
+// spreadKept is spreadContested for the sieve, whose windows see only a part of a transaction. It keeps all
+// transactions that share a row with a kept group.
+func (s *sieve) spreadKept(p *planner) {
+	rows := map[string]bool{}
+	var fresh piece // covers the rows that have been added since the last round began
+	add := func(ops []operation.Op) {
+		for i := 0; i < len(ops) && len(ops) > 1; i++ {
+			if !rows[string(ops[i].Key)] {
+				rows[string(ops[i].Key)] = true
+				fresh.cover(ops[i].Key)
 			}
 		}
+	}
+	groups := slices.DeleteFunc(slices.Clone(s.pieces), func(c piece) bool { return !c.hasGroups || !c.hasKept() })
+	p.eachWithin(groups, state.Span{}, func(c *piece, in *incomingTx, ops []operation.Op) {
+		if !c.markOf(in.Tx).hasPassed() {
+			add(ops)
+		}
 	})
 
-	var written []string
-	for i := range w.txs {
-		row := w.txs[i].rows[0]
-		if w.contested[row.key] || kept[row.key] || row.isDeleted {
-			continue
+	isKept := func(op operation.Op) bool { return rows[string(op.Key)] }
+	for round := 0; fresh.least != nil && p.err == nil; round++ {
+		if round == maxRereads {
+			p.fail(errEntangled)
+			return
 		}
-		from[i].hasPassed[w.txs[i].Index-from[i].first] = true
-		if row.isWritten && len(s.opaque) > 0 {
-			written = append(written, row.key)
-		}
-	}
-	if len(written) > 0 {
-		for _, b := range p.opaqueBlocks(written) {
-			s.opaqueBlocks[b.ID] = b
-		}
+		keys := fresh.keys()
+		fresh = piece{}
+		p.eachWithin(s.pieces, keys, func(c *piece, in *incomingTx, ops []operation.Op) {
+			if m := c.markOf(in.Tx); m.hasPassed() && slices.ContainsFunc(ops, isKept) {
+				*m |= markKept
+				add(ops)
+			}
+		})
 	}
 }
 
-// passes reports whether tx is incoming and has passed. s may be nil.
-func (s *sieve) passes(tx cellmerge.Tx) bool {
-	return s != nil && slices.ContainsFunc(s.byBatch[tx.Batch], func(c *piece) bool {
-		return tx.Index >= c.first && tx.Index-c.first < c.count && c.hasPassed[tx.Index-c.first]
-	})
+// keys returns the span from the least to the greatest key.
+func (c *piece) keys() state.Span {
+	return state.Span{From: c.least, To: append(slices.Clip(c.greatest), 0)}
 }
 
-// refine reports whether the planner lacks transactions that have passed. If so, it changes m for the next
-// attempt.
-func (m *mesh) refine(p *planner) bool {
-	if p.sieve == nil {
-		return false
+// findPassed returns the piece of tx if that is incoming and has passed, and otherwise nil. s may be nil.
+func (s *sieve) findPassed(tx cellmerge.Tx) *piece {
+	if s == nil {
+		return nil
 	}
-	if p.err != nil {
-		*m = mesh{} // the error may concern data that only the sieve reads
-		return true
+	for _, c := range s.byBatch[tx.Batch] {
+		if tx.Index >= c.first && tx.Index-c.first < c.count && c.markOf(tx).hasPassed() {
+			return c
+		}
 	}
-	if p.mayBeRefused() || p.mayNeedMisfits() {
-		*m = mesh{}
-		return true
+	return nil
+}
+
+// demandKept notes that rows were contested from the start, which the windows had to know. s may be nil.
+func (s *sieve) demandKept(rows []string) {
+	if s != nil && slices.ContainsFunc(rows, func(row string) bool { return !s.kept[row] }) {
+		s.isTooCoarse = true
 	}
-	if !p.contestsPassedRow() {
-		return false
-	}
+}
+
+// isVoid reports whether the merge has to be planned again. s may be nil.
+func (s *sieve) isVoid() bool { return s != nil && s.isTooCoarse }
+
+// refine changes m for the next attempt, after the one of p has lacked something.
+func (m *mesh) refine(p *planner) {
 	m.attempts++
-	if m.attempts == maxSiftings {
+	if m.attempts == maxSiftings || !p.sieve.isTooCoarse { // an error may concern data that only the sieve reads
 		*m = mesh{}
-		return true
+		return
 	}
 	maps.Copy(m.kept, p.contested)
-	return true
 }
 
 // contestsPassedRow reports whether p.contested has the row of a transaction that has passed.
@@ -381,19 +469,9 @@ func (p *planner) contestsPassedRow() (isFound bool) {
 	if unread.least == nil {
 		return false
 	}
-	within := state.Span{From: unread.least, To: append(unread.greatest, 0)}
-	p.eachWithin(p.sieve.pieces, within, func(c *piece, in *incomingTx, ops []operation.Op) {
-		isFound = isFound || c.hasPassed[in.Index-c.first] && p.contested[string(ops[0].Key)]
+	isContested := func(op operation.Op) bool { return p.contested[string(op.Key)] }
+	p.eachWithin(p.sieve.pieces, unread.keys(), func(c *piece, in *incomingTx, ops []operation.Op) {
+		isFound = isFound || c.markOf(in.Tx).hasPassed() && slices.ContainsFunc(ops, isContested)
 	})
 	return isFound
-}
-
-// eachPassedWindow calls fn with planners that together have the rows that have passed.
-func (p *planner) eachPassedWindow(fn func(w *planner)) {
-	for i := 0; i < len(p.sieve.windows) && p.err == nil; i++ {
-		w, _ := p.sieve.readWindow(p, p.sieve.windows[i], func(c *piece, in *incomingTx) bool { return c.hasPassed[in.Index-c.first] })
-		w.sortedRows = slices.DeleteFunc(w.sortedRows, func(row *touchedRow) bool { return w.contested[row.key] })
-		w.applyPlain()
-		fn(w)
-	}
 }

@@ -57,10 +57,10 @@ func (t *trial) All() (refused []cellmerge.Tx) {
 		return nil
 	}
 	ahead := t.ledger.NewLookahead(t.overlay)
-	for i := range t.txs {
+	t.eachInOrder(func(i int) {
 		in := &t.txs[i]
 		if !t.takesPart(in) {
-			continue
+			return
 		}
 		t.outcome = nil
 		applies := t.run(in, true)
@@ -68,7 +68,7 @@ func (t *trial) All() (refused []cellmerge.Tx) {
 			ahead.After(t.outcome, func(n int) []branch.UpcomingCall { return t.firstCalls(t.txs[i+1:], n) })
 		}
 		if applies {
-			continue
+			return
 		}
 		refused = append(refused, in.Tx)
 		for _, row := range in.rows { // later transactions on these rows would lack the refused changes
@@ -76,7 +76,7 @@ func (t *trial) All() (refused []cellmerge.Tx) {
 				t.mustRestart, t.contested[row.key] = true, true
 			}
 		}
-	}
+	})
 	if t.mustRestart {
 		return nil
 	}

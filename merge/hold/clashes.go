@@ -127,11 +127,8 @@ func (r *round) findSharedRows() map[string]bool {
 	if r.sides.IsReplay || r.onlyJudges {
 		return rows
 	}
-	plain := slices.DeleteFunc(r.PlainRowsOfGroups(), isSchema)
-	if len(plain) > 0 && !r.TargetHasMore(minSearched+uint64(len(plain))/rowsPerSearched) {
-		for _, row := range plain {
-			rows[row] = true
-		}
+	if n := r.CountOverwrites(); n > 0 && !r.TargetHasMore(minSearched+n/rowsPerSearched) {
+		maps.Copy(rows, r.OverwrittenRows())
 	}
 	return rows
 }

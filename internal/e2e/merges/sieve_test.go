@@ -5,7 +5,6 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 
 	"aergo/branch"
@@ -51,13 +50,14 @@ func (p *repoSubject) compareWindows(sides branch.Sides, window int) (read, pass
 		answers[i] = map[string]string{
 			"horizon":   fmt.Sprint(o.HorizonMillis),
 			"contested": fmt.Sprint(slices.Sorted(o.ContestedRows())),
-			"groups":    fmt.Sprint(o.PlainRowsOfGroups()),
+			"groups":    fmt.Sprint(o.CountOverwrites(), o.OverwrittenRows()),
 		}
 		o.EachCommonRow(func(string) bool { return true }, func(_, row string, ours, theirs []byte) {
 			answers[i][row] += fmt.Sprint(ours, theirs)
 		})
-		for _, c := range o.ReadOnlyIn(o.Source(), o.Target(), nil) {
-			answers[i][fmt.Sprint(c.Tx)] = fmt.Sprint(o.MayHold(c))
+		rehearse := o.Rehearse()
+		for _, c := range cellwise.InOrder(o.ReadOnlyIn(o.Source(), o.Target(), nil)) {
+			answers[i][fmt.Sprint(c.Tx)] = fmt.Sprint(o.MayHold(c), rehearse(c))
 		}
 		p.must(o.Err())
 		read, passed = o.CountSifted()
@@ -84,8 +84,11 @@ func TestAMergeReadsOnlyTheContestedRows(t *testing.T) {
 		{"a conflict", []string{edit(150, put)}, [][]string{reload}, 1},
 		{"two reloads", []string{edit(150, put)}, [][]string{reload, putLines(0, rows, `"a":3`)}, 2},
 		{"additions that cancel out", []string{edit(9, incr), edit(9, `"incr","fields":{"a":-2}`)}, [][]string{reload}, 1},
-		{"a transaction of two rows", []string{edit(150, put)}, [][]string{reload, {pair}}, 4},
-		{"a deletion, which needs a trial", []string{edit(150, put)}, [][]string{reload, {edit(5, `"del"`)}}, rows + 1},
+		{"a transaction of two rows", []string{edit(150, put)}, [][]string{reload, {pair}}, 1},
+		{"a conflict in one of its rows", []string{edit(290, put)}, [][]string{reload, {pair}}, 3},
+		{"a deletion", []string{edit(150, put)}, [][]string{reload, {edit(5, `"del"`)}}, 1},
+		{"a deletion of an edited row", []string{edit(5, `"put","fields":{"b":2}`)}, [][]string{reload, {edit(5, `"del"`)}}, 2},
+		{"other cells, and a deletion", append(putLines(1, rows, `"b":2`), edit(0, `"del"`)), [][]string{reload}, 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p := newRepoSubjectOf(t, editions.Latest)
@@ -130,27 +133,25 @@ func TestWindowsDoNotChangeAMerge(t *testing.T) {
 			repotest.Apply(t, p.r, fmt.Sprintf(`{"table":"t","key":"types","op":"put","fields":{"a":%[1]s,"b":%[1]s}}`, v))
 		}
 		start := repotest.Commit(t, p.r, "start").Block
-		edits := func(count int, mayDelete bool) (lines []string) {
+		edits := func(count int) (lines []string) {
 			lines = []string{fmt.Sprintf(`{"table":"t","key":"new%d","op":"put","fields":{"a":%d}}`, draw.IntN(4), draw.IntN(1000))}
 			for len(lines) < count {
-				if line := randomEdit(draw, draw.IntN(rows+2)); mayDelete || !strings.Contains(line, `"del"`) {
-					lines = append(lines, line)
-				}
+				lines = append(lines, randomEdit(draw, draw.IntN(rows+2)))
 			}
 			return lines
 		}
 
 		// The source may have merged the target's first commit, or a third branch, with conflicts.
-		shared := p.commitFrom("shared", start, edits(5, true))
-		p.commitFrom("third", start, edits(5, false))
-		target := p.commitFrom("ours", shared.ID, edits(6, true))
-		source := p.commitFrom("theirs", start, edits(12, false), edits(12, false))
+		shared := p.commitFrom("shared", start, edits(5))
+		p.commitFrom("third", start, edits(5))
+		target := p.commitFrom("ours", shared.ID, edits(6))
+		source := p.commitFrom("theirs", start, edits(12), edits(12))
 		if other := []string{"", "shared", "third"}[draw.IntN(3)]; other != "" {
 			_, err := p.r.Merge(t.Context(), repo.MergeRequest{Source: other})
 			p.must(err)
 			merged, err := p.r.Resolve(t.Context(), "HEAD")
 			p.must(err)
-			source = p.commitFrom("later", merged.ID, edits(6, false))
+			source = p.commitFrom("later", merged.ID, edits(6))
 		}
 
 		sides := p.sides(target, source)
