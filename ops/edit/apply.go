@@ -428,6 +428,7 @@ func (w *specWriter) writeTried(i int, specs []table.Spec) (changed bool, err er
 	}
 	w.rows.noteEffects(w.overlay.Effects())
 	w.changes.isPartial = w.changes.isPartial || w.conflicts.watches(w.overlay.Effects())
+	changed = changed || w.tie != nil && w.tie.keepsIdle
 	if resolves, err := w.conflicts.resolve(&tx, w.dict, w.overlay.Effects()); err != nil || !resolves && !changed {
 		return false, err
 	}

@@ -24,6 +24,7 @@ type Draft struct {
 
 	defersReferences bool
 	record           *migration.Record
+	recordedTables   []string
 }
 
 // NewDraft returns a draft on top of the given Base, which it does not modify. ctx applies to all of the

@@ -37,7 +37,10 @@ func (d *Draft) WriteTo(s *Script, asOne bool) (split bool, err error) {
 			}
 			r.queue.join(&t.rows)
 		}
-		return r.flush()
+		if err := r.flush(); err != nil {
+			return err
+		}
+		return s.keepRecord(d.recordedTables)
 	})
 	return r.isSplit, err
 }

@@ -20,9 +20,10 @@ import (
 
 // tie is the state of a script's run of tied transactions.
 type tie struct {
-	isOpen   bool
-	hasBegun bool              // the first transaction is written
-	record   *migration.Record // for the first transaction; may be nil
+	isOpen    bool
+	hasBegun  bool              // the first transaction is written
+	record    *migration.Record // for the first transaction; may be nil
+	keepsIdle bool              // a transaction is written even if it changes nothing
 }
 
 // tieWrites ties the transactions that fn writes, if isWanted or if they have a record.
@@ -35,7 +36,38 @@ func (s *Script) tieWrites(isWanted bool, record *migration.Record, fn func() er
 }
 
 // SetRecord makes WriteTo sign the statements of a migration with its first transaction. record may be nil.
-func (d *Draft) SetRecord(record *migration.Record) { d.record = record }
+// written names the tables to which the statements write.
+func (d *Draft) SetRecord(record *migration.Record, written []string) {
+	d.record, d.recordedTables = record, written
+}
+
+// idleNote is a note that no schema has.
+const idleNote = "step-without-rows"
+
+// keepRecord gives a data step that has changed nothing a transaction to carry its record, since a merge must
+// run its statements on the other side's rows. That transaction removes idleNote from one of the tables.
+func (s *Script) keepRecord(tables []string) error {
+	if s.tie.hasBegun || !s.tie.record.HasDataStep() || len(tables) == 0 || !editions.Of(s.ledger.Edition).Holds {
+		return nil
+	}
+	schemas, err := s.Schemas()
+	if err != nil {
+		return err
+	}
+	schema, err := schemas.Named(tables[0])
+	if err != nil {
+		return err
+	}
+	if schema == nil { // it is a view or a temporary table
+		return nil
+	}
+	id, err := schemas.TableID(tables[0])
+	if err != nil {
+		return err
+	}
+	s.tie.keepsIdle = true
+	return s.Write([]table.Spec{{Code: table.Define, Table: id, Unset: []string{table.NoteField(idleNote)}}})
+}
 
 // Measure adds the draft's operations on rows to e.
 func (d *Draft) Measure(e *migration.Extent) {

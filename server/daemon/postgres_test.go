@@ -123,6 +123,41 @@ func TestPostgresAsksForNoRetryOnAProtectedBranch(t *testing.T) {
 	w.connectSQL(d, "bob", "shop").check(t, "BEGIN; CREATE TABLE more (id INT PRIMARY KEY); INSERT INTO more VALUES (1); COMMIT", "42501")
 }
 
+// Each statement is a commit here, so the definitions that an UPDATE continues are no longer uncommitted.
+func TestPostgresRecordsAMigrationWithoutBegin(t *testing.T) {
+	t.Parallel()
+	const add, fill = "ALTER TABLE items ADD n int DEFAULT 0", "UPDATE items SET n = cents"
+	w := newWorld(t)
+	cases := map[string]struct {
+		statements []string
+		want       string
+	}{
+		"filled":  {[]string{add, fill}, "[2100]"},
+		"twice":   {[]string{add, fill, "UPDATE items SET n = n * 2 WHERE n > 0"}, "[4200]"},
+		"no-row":  {[]string{add, fill + " WHERE cents > 500"}, "[2000]"},
+		"by-key":  {[]string{add, "UPDATE items SET n = 7 WHERE id = 2"}, "[0]"},
+		"stopped": {[]string{add, "INSERT INTO items VALUES (3, 5, 0)", fill}, "[105]"},
+	}
+	for name := range cases {
+		w.init(name)
+	}
+	d := w.startWithPostgres()
+	for name, c := range cases {
+		master := w.connectSQL(d, "ada", name)
+		master.check(t, "CREATE TABLE items (id int PRIMARY KEY, cents int); INSERT INTO items VALUES (1, 100)", "INSERT 0 1")
+		master.query("SELECT aergo_branch('side')")
+		for _, statement := range c.statements {
+			side := w.connectSQL(d, "ada", name+":side")
+			if side.query(statement); side.failure != nil {
+				t.Fatalf("%s: %v", statement, side.failure)
+			}
+		}
+		master.check(t, "INSERT INTO items VALUES (2, 2000)", "INSERT 0 1")
+		master.query("SELECT aergo_merge('side')")
+		master.check(t, "SELECT sum(n) AS \""+name+"\" FROM items", c.want)
+	}
+}
+
 func TestPostgresChecksCurrentRightsOnEveryStatement(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

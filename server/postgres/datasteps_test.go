@@ -98,6 +98,14 @@ func TestDataStepsMergeBothWays(t *testing.T) {
 		"counter":              {[]string{addNote}, []string{migrate("2", countNotes)}, "1|100|2; 2|200|0"},
 		"not null":             {[]string{addPost}, []string{migrate("2", fillSlugs)}, "1|100|p1; 2|200|p2; 3|2000|p3"},
 		"script without BEGIN": {[]string{addPost}, strings.Split(fillSlugs, "; "), "1|100|p1; 2|200|p2; 3|2000|p3"},
+		"no row without BEGIN": {
+			[]string{addPost}, []string{"ALTER TABLE posts ADD n int DEFAULT 0", "UPDATE posts SET n = 1 WHERE cents > 500"},
+			"1|100|0; 2|200|0; 3|2000|1",
+		},
+		"no change without BEGIN": {
+			[]string{addPost}, []string{"ALTER TABLE posts ADD n int DEFAULT 0", "UPDATE posts SET n = cents / 1000"},
+			"1|100|0; 2|200|0; 3|2000|2",
+		},
 		"type without BEGIN": {
 			[]string{addPost}, []string{"ALTER TABLE posts ALTER cents TYPE numeric(10,2)", "UPDATE posts SET cents = cents / 100"},
 			"1|1.00; 2|2.00; 3|20.00",

@@ -44,7 +44,7 @@ func (t *Transaction) WriteTo(ctx context.Context, s *edit.Script, how WriteOpti
 	if err != nil {
 		return false, err
 	}
-	t.draft.SetRecord(record)
+	t.draft.SetRecord(record, listData(t.history.footprint.Writes))
 	if how.Guarded && !record.HasDataStep() {
 		split, err = t.draft.WriteGuarded(s)
 	} else {

@@ -1,26 +1,21 @@
 package sqledit
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"math/rand/v2"
 	"slices"
 	"strings"
 
 	"aergo/ops/edit"
-	"aergo/ops/query"
 	"aergo/repo/store"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgschema"
 	"aergo/sql/pgtype"
-	"aergo/table"
 	"aergo/table/migration"
-	"aergo/table/value"
 )
 
 // A transaction is a migration if it changes a definition, or lists a version. So is one that continues such
-// a transaction of the same commit, as the statements of a script without BEGIN do: see continuesMigration.
+// a transaction, as the statements of a script without BEGIN do: see continuesMigration.
 // A transaction that only lists a version records those before it: see Trail.
 
 // A Footprint says what a statement does to tables.
@@ -141,7 +136,7 @@ func (t *Transaction) record(ctx context.Context) (*migration.Record, error) {
 		return t.opts.Trail.recordWith(&t.history), nil
 	}
 	if isMigration := t.draft.Defines() || len(writes) < len(all.Writes) && writes != nil; !isMigration {
-		continues, err := t.continuesMigration(ctx, reads)
+		continues, err := t.continuesMigration(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -178,69 +173,6 @@ func (s *Step) describe() migration.Statement {
 	statement := s.Describe()
 	statement.Drawn, statement.KeyMark, statement.Role = migration.PackDraws(s.drawn), s.keyMark, s.role()
 	return statement
-}
-
-// continuesMigration reports whether the transaction reads committed tables, and only fills what uncommitted
-// definitions have made: new tables, new columns, all rows of a table that they have changed, or a column
-// with a new type in rows that it does not name by key. No other branch can have written the first two, and
-// the others are no edits of single rows.
-func (t *Transaction) continuesMigration(ctx context.Context, reads []string) (bool, error) {
-	if reads == nil || len(t.history.steps) == 0 {
-		return false, nil
-	}
-	now, err := t.draft.Base()
-	if err != nil {
-		return false, err
-	}
-	committed := query.Snapshot{Ledger: now.Ledger, Tree: now.Ledger.State(now.Head)}.Schemas(ctx).SharedIn(t.opts.Repo)
-	current, err := t.draft.Schemas()
-	if err != nil {
-		return false, err
-	}
-	for _, entry := range t.history.steps {
-		if entry.changes && entry.step.Writes == nil {
-			return false, nil
-		}
-		for _, name := range entry.step.Writes {
-			was, errWas := committed.Named(name)
-			is, errIs := current.Named(name)
-			if err := cmp.Or(errWas, errIs); err != nil {
-				return false, err
-			}
-			if !entry.step.fills(was, is) {
-				return false, nil
-			}
-		}
-	}
-	for _, name := range reads {
-		was, err := committed.Named(name)
-		if err != nil {
-			return false, err
-		}
-		if was != nil {
-			return true, nil
-		}
-	}
-	return false, nil
-}
-
-// fills reports whether a statement only fills what is new in a table's schema. was may be nil.
-func (f Footprint) fills(was, is *table.Schema) bool {
-	if was == nil || is == nil {
-		return is != nil
-	}
-	isOld := func(name string) bool {
-		now, _ := is.Called(name)
-		return slices.ContainsFunc(was.Columns, func(c table.Column) bool { return c.Field() == now.Field() })
-	}
-	isSame := func(a, b value.Field) bool { return a.Name == b.Name && bytes.Equal(a.Enc, b.Enc) }
-	isRetyped := func(name string) bool {
-		now, _ := is.Called(name)
-		return isOld(name) && was.Note("type."+now.Field()) != is.Note("type."+now.Field())
-	}
-	isFree := func(name string) bool { return !slices.Contains(f.Pins, name) }
-	return f.Sets != nil && !slices.ContainsFunc(f.Sets, isOld) || f.IsAll && !slices.EqualFunc(was.Fields(), is.Fields(), isSame) ||
-		slices.ContainsFunc(f.Sets, isRetyped) && slices.ContainsFunc(is.Key, isFree)
 }
 
 // Repeating returns s as the step that runs a recorded statement again, with the same values of sequences.

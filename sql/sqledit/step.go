@@ -77,6 +77,9 @@ func (t *Transaction) runStep(ctx context.Context, s Step, isReplay bool) error 
 	w.step = &s
 	err = s.Run(ctx, w)
 	record.isComplete = err == nil
+	if err == nil && changes && !s.isRepeated {
+		return t.noteIdleStep(ctx)
+	}
 	return err
 }
 

@@ -29,6 +29,8 @@ type Options struct {
 	Base   edit.Base
 	Spare  *sqlquery.SessionCache // shared by one client's successive transactions
 	Trail  *Trail                 // likewise; may be nil
+	// IsCommit is set if the transaction will be a commit of its own, as on a daemon.
+	IsCommit bool
 	// MayWrite is called before the first change, and can refuse it.
 	MayWrite func(ctx context.Context) error
 	// MemoryBytes bounds each query, and WriteBytes the changes of all statements.
@@ -62,6 +64,8 @@ type Transaction struct {
 	checksRules bool  // see Workspace.DependOnRules
 	checksAll   bool  // any constraint may depend on other writers' rows; see Workspace.checkSince
 	hasFollowed bool  // Follow has moved the changes to another state
+
+	isIdleStep bool // it is a data step that has matched no row
 
 	isWritten bool              // set by WriteTo
 	written   *migration.Record // the record that it has written, if any
@@ -151,8 +155,10 @@ func (t *Transaction) Release(after Savepoint) {
 }
 
 // HasChanges reports whether the transaction has anything to write. Setting a row to its current values
-// counts, because another writer may have changed the row since.
-func (t *Transaction) HasChanges() bool { return t.draft != nil && !t.draft.IsEmpty() }
+// counts, because another writer may have changed the row since. So does the record of a data step.
+func (t *Transaction) HasChanges() bool {
+	return t.draft != nil && (!t.draft.IsEmpty() || t.isIdleStep)
+}
 
 // HasTriedToWrite reports whether a statement that may write has run, whatever it has matched.
 func (t *Transaction) HasTriedToWrite() bool { return t.draft != nil }

@@ -230,7 +230,7 @@ func (t *Transaction) begin(ctx context.Context) (err error) {
 		Repo: t.repo.Inside(), Base: now.Base, Source: sqlquery.WithResolver(source{t.repo, t.branch, db.IsOwn}, at.resolve, at.state),
 		Spare: &db.spare, MayWrite: t.MayWrite, MemoryBytes: db.MemoryBytes, WriteBytes: db.WriteBytes, Reserve: db.Reserve,
 		Spill: t.spill,
-		Trail: &db.trail,
+		Trail: &db.trail, IsCommit: !t.hasPool,
 	})
 	return err
 }
