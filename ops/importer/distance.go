@@ -1,5 +1,11 @@
 package importer
 
+import (
+	"slices"
+
+	"aergo/format"
+)
+
 // Distance says how far a file is from the version that its edits are taken to start from.
 type Distance struct {
 	Cells, ChangedCells int // in the rows that both have, without their keys
@@ -7,6 +13,9 @@ type Distance struct {
 	Added, Removed      int // rows
 	LackingColumns      int
 	Others              int // new and renamed columns, and changes besides the rows
+	// Lookalikes counts the rows without a key that have lost a value. Only their other cells say that they
+	// are edits, so each may as well be a new row.
+	Lookalikes int
 }
 
 // Distance returns the size of the edits.
@@ -20,6 +29,9 @@ func (e *Edits) Distance() Distance {
 			d.Removed++
 		default:
 			d.ChangedCells += len(c.Fields)
+			if e.File.HidesKey() && slices.ContainsFunc(c.Fields, func(f format.FieldChange) bool { return f.Before != nil }) {
+				d.Lookalikes++
+			}
 		}
 	}
 	d.Cells = (d.Rows - d.Removed) * len(e.Copy.Names)

@@ -340,6 +340,18 @@ func TestAFilledInRowIsNoSignOfAnOlderCopy(t *testing.T) {
 	ann.mustUpload("base=detect&name=friday.xlsx", mine.data)
 }
 
+func TestASimilarNewRowInASecondCopyIsAskedAbout(t *testing.T) {
+	t.Parallel()
+	ann, _ := newTeam(t)
+	ann.signIn(ann.server.URL())
+	const sales = "day,item,qty,price,who\nmon,tea,1,4,ann\nmon,tea,1,4,ann\ntue,rye,2,3,bo\n"
+	ann.mustUpload("table=sales&name=first.csv", sales)
+	ann.mustUpload("base=detect&table=sales&name=first.csv", sales+"wed,fig,1,2,ann\n")
+	ann.wantPreview("base=detect&table=sales&name=second.csv", sales+"thu,nut,1,2,ann\n", `"unsure":true`)
+	ann.wantPreview("base=detect&table=sales&name=second.csv", sales+"wed,nut,1,2,ann\n", `"unsure":true`)
+	ann.mustUpload("base=detect&table=sales&name=first.csv", sales+"wed,nut,1,2,ann\n")
+}
+
 func TestARenamedFileIsFoundDespiteIrregularHeadings(t *testing.T) {
 	t.Parallel()
 	for _, headings := range []string{"id|day|day|day|day", "id|in↵May|in↵June|in↵July|in↵August"} {

@@ -182,6 +182,9 @@ func (s *baseSearch) descend(downloads []version) {
 // Say Ann sells 5 in her download, and uploads it. Then she edits a copy from before the sale, or a colleague
 // does. Compared with her upload, that file takes the sale back. She may mean that, so only she can tell. But
 // her own file, under the name of its last upload, goes on like a working file.
+//
+// In a file without a key, each of the two copies may have a new row, and these may resemble each other. The
+// second then looks like a small correction of the first, which it would overwrite.
 func (s *baseSearch) findOlderCopy(replaced []version) (older *version) {
 	if s.best == nil || s.continuesUpload() {
 		return nil
@@ -192,8 +195,10 @@ func (s *baseSearch) findOlderCopy(replaced []version) (older *version) {
 		if fewest == 0 {
 			break
 		}
-		if f := s.measure(x); f.isNear && f.cells < fewest {
-			older, fewest = &x, f.cells
+		f := s.measure(x)
+		isAsClose := f.edits < s.bestFit.edits || f.edits == s.bestFit.edits && s.best.Upload != ""
+		if f.isNear && (f.cells < fewest || older == nil && isAsClose && f.lookalikes < s.bestFit.lookalikes) {
+			older, fewest = &x, min(f.cells, fewest)
 		}
 	}
 	return older
@@ -255,6 +260,7 @@ type fit struct {
 	removes    bool // some rows
 	edits      int
 	cells      int         // like edits, but a new row counts by its cells: filling it in later is no sign of another base
+	lookalikes int         // see importer.Distance
 	effect     object.Hash // of the changes to existing rows, and the conflicts
 	counted    int         // the edits that change a counter of the table
 	sums       object.Hash // of these changes; zero if there are none
@@ -282,6 +288,7 @@ func (j *uploadJob) tryBase(api repo.API, trial *worktree.UploadPlan) fit {
 		f.removes = f.removes || t.Removed > 0
 		f.edits += preview.Distance.Size()
 		f.cells += preview.Distance.Size() + preview.Distance.Added*preview.Distance.Cells/max(preview.Distance.Rows, 1)
+		f.lookalikes += preview.Distance.Lookalikes
 		f.isNear = f.isNear && preview.Distance.IsNear()
 		for _, c := range preview.Changes {
 			for _, cell := range c.Fields {
