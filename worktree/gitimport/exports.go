@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"aergo/internal/hint"
 	rowchange "aergo/ops/importer/change"
@@ -28,6 +29,9 @@ import (
 // Only the clone that has exported knows of it. Any other sees equal changes on both sides, which may as well
 // be two events. It does not guess, and refuses the merge. So does the exporting clone if an export has come
 // back changed: git's new row may be the exported one, edited in the file, or a colleague's.
+//
+// An export has all rows that the branch has added. If one of them comes back as it was, that gives it away. So
+// another clone must only suspect an edited export if each of these rows resembles a new row of git's.
 
 // export is a block whose table aergo has written into git's file.
 type export struct {
@@ -126,6 +130,9 @@ func (im *importer) forgetDoubted(repository string) error {
 // maxSuspects is how many of a table's last commits may be taken for the source of another clone's export.
 const maxSuspects = 20
 
+const hintTwice = "if they are separate changes, run aergo import-git with --keep-both; if not, take them back here, commit, and import again. " +
+	"A clone that has exported them does that by itself"
+
 // checkNoExport fails if git brings changes of a file that may have been exported from the branch.
 func (im *importer) checkNoExport(m move, f worktree.GitFile) error {
 	try := func(block string) (isContested bool, _ error) {
@@ -136,7 +143,11 @@ func (im *importer) checkNoExport(m move, f worktree.GitFile) error {
 		}
 		if len(back) > 0 {
 			return false, hint.With(fmt.Errorf("git brings changes that were made here too, and they would count twice%.0w", repo.ErrConflict),
-				"if they were exported, run aergo import-git and aergo sync in the clone that did that; if they are separate, add --keep-both")
+				hintTwice)
+		}
+		if trip.edited != "" {
+			return false, hint.With(fmt.Errorf("git brings a new row that may be the row %s with edits, so it may count twice%.0w",
+				trip.edited, repo.ErrConflict), hintTwice)
 		}
 		return trip.isContested, nil
 	}
@@ -145,7 +156,7 @@ func (im *importer) checkNoExport(m move, f worktree.GitFile) error {
 		return err
 	}
 
-	var suspects []string // a counter may have moved on since the export
+	var suspects []string // the branch may have moved on since the export
 	req := repo.LogRequest{Rev: string(m.name), Without: im.refs[m.name].last.ID.String(), Table: f.Table, Merged: true}
 	err = im.searchLog(req, func(b repo.Block) (bool, error) {
 		suspects = append(suspects, b.ID.String())
@@ -167,8 +178,12 @@ type roundTrip struct {
 	*importer
 	export
 	move
-	isContested bool   // git has given another value to a counter that the block has changed
+	// isContested is set if git has given another value to a counter that the block has changed, or brings a
+	// row that resembles one of the block's.
+	isContested bool
 	doubt       string // names an exported change that git may have brought in another form
+	edited      string // names one of the block's new rows, if git may have brought them all with edits
+	isRecent    bool   // the block has all of git's commits that were imported
 
 	own map[string]repo.Difference // the changes of the branch against git's old commits, by tuple
 	// brought are the changes of git's new commits, and earlier those that were imported since the export.
@@ -178,6 +193,7 @@ type roundTrip struct {
 // gitChanges are the changes that a series of git's commits makes to a table.
 type gitChanges struct {
 	added   map[string]int               // how often they add a row, by its cells
+	rows    []repo.Difference            // the rows that they add
 	changed map[string][]repo.Difference // their changes of other rows, by tuple
 }
 
@@ -229,8 +245,40 @@ func (r *roundTrip) findReturned() (back []table.Spec, _ error) {
 	if missing != nil && slices.ContainsFunc(slices.Collect(maps.Values(r.brought.added)), func(n int) bool { return n > 0 }) {
 		r.doubt = fmt.Sprintf("git brings a new row that may be the exported row %s with edits", rowchange.KeyText([]byte(tupleOf(missing[0]))))
 	}
+	r.findEdited(missing)
 	return back, nil
 }
+
+// findEdited sets r.edited if each of the exported rows has a row of git's that resembles it.
+func (r *roundTrip) findEdited(exported []repo.Difference) {
+	having := map[string][]int{} // git's rows, by each of their cells
+	for i, d := range r.brought.rows {
+		for _, cell := range listCells(d) {
+			having[cell] = append(having[cell], i)
+		}
+	}
+	found, candidates := 0, map[int]bool{}
+	for _, d := range exported {
+		cells, equal, isFound := listCells(d), map[int]int{}, false
+		for _, cell := range cells {
+			for _, i := range having[cell][:min(len(having[cell]), maxLookalikes)] {
+				if equal[i]++; 2*equal[i] >= len(cells) {
+					candidates[i], isFound = true, true
+				}
+			}
+		}
+		if isFound {
+			found++
+		}
+	}
+	r.isContested = r.isContested || found > 0
+	if r.isRecent && found > 0 && found == len(exported) && len(candidates) >= found {
+		r.edited = rowchange.KeyText([]byte(tupleOf(exported[0])))
+	}
+}
+
+// maxLookalikes is how many of git's new rows with one value are compared with an exported row.
+const maxLookalikes = 1000
 
 // readChanges fills in the changes of r, and returns the ledger's own changes that the export has.
 func (r *roundTrip) readChanges(hasCounters bool) (exported []repo.Difference, _ error) {
@@ -242,6 +290,7 @@ func (r *roundTrip) readChanges(hasCounters bool) (exported []repo.Difference, _
 	if err != nil {
 		return nil, err
 	}
+	r.isRecent = base.ID == last
 	if exported, err = r.diff(base.ID, r.block); err != nil {
 		return nil, err
 	}
@@ -265,7 +314,7 @@ func (r *roundTrip) readChanges(hasCounters bool) (exported []repo.Difference, _
 
 // readGit returns the changes of the imported blocks that follow from, up to to.
 func (r *roundTrip) readGit(from, to object.Hash) (gitChanges, error) {
-	all := gitChanges{map[string]int{}, map[string][]repo.Difference{}}
+	all := gitChanges{added: map[string]int{}, changed: map[string][]repo.Difference{}}
 	var blocks []repo.Block
 	req := repo.LogRequest{Rev: to.String(), Without: from.String(), Table: r.Table, Merged: true}
 	err := r.searchLog(req, func(b repo.Block) (bool, error) {
@@ -286,6 +335,7 @@ func (r *roundTrip) readGit(from, to object.Hash) (gitChanges, error) {
 		for _, d := range changes {
 			if d.Kind == repo.Added {
 				all.added[cellsOf(d)]++
+				all.rows = append(all.rows, d)
 			} else {
 				all.changed[tupleOf(d)] = append(all.changed[tupleOf(d)], d)
 			}
@@ -345,15 +395,17 @@ func fieldOf(d repo.Difference, name string) repo.FieldDifference {
 }
 
 // cellsOf returns the cells of a new row as a file has them, where they have no types.
-func cellsOf(d repo.Difference) string {
-	var cells []byte
+func cellsOf(d repo.Difference) string { return strings.Join(listCells(d), "") }
+
+// listCells returns each of those cells with its column's name, unless it is empty.
+func listCells(d repo.Difference) (cells []string) {
 	for _, f := range d.Fields {
 		if f.New == nil || value.KindOf(f.New) == value.KindNull {
 			continue
 		}
 		if text := value.AppendPlain(nil, f.New); len(text) > 0 {
-			cells = fmt.Appendf(cells, "%q=%q", f.Name, text)
+			cells = append(cells, fmt.Sprintf("%q=%q", f.Name, text))
 		}
 	}
-	return string(cells)
+	return cells
 }

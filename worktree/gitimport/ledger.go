@@ -228,7 +228,7 @@ func (im *importer) findBlocks(ids []string) error {
 func (im *importer) checkContinues(st repo.Status) error {
 	switch {
 	case st.Pending > 0 && im.hasImported && !isWorkBranch(st.Branch):
-		return hint.With(fmt.Errorf("%w: it has uncommitted changes", ErrNotEmpty), "commit them, or set them aside with aergo stash")
+		return hint.With(fmt.Errorf("the repository has uncommitted changes%.0w", ErrNotEmpty), "commit them, or set them aside with aergo stash")
 	case st.Pending > 0 && !isWorkBranch(st.Branch):
 		return ErrNotEmpty
 	case st.Height > 0 && !im.hasImported:
