@@ -5,8 +5,11 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"slices"
+	"strings"
 
+	"aergo/format"
 	"aergo/format/docversion"
 	"aergo/ops/importer/change"
 	"aergo/table"
@@ -180,4 +183,55 @@ func (t *Tree) storeChanges(all change.List, schema *table.Schema) (string, erro
 func (t *Tree) loadChanges(name string, e *edits) (change.List, error) {
 	s, err := t.loadStep(name, e)
 	return s.Changes, err
+}
+
+// followReplacedKeys adjusts steps, newest first, for the rows without a key that aergo has replaced by equal
+// rows, as when an exported row comes back through git. The file has not changed there, so such a pair is no
+// evidence of a version. It is removed, and older steps get the row's new key.
+func followReplacedKeys(steps []step) {
+	newKeys := map[string][]byte{}
+	for i := range steps {
+		changes := slices.Clone(steps[i].Changes)
+		for j := range changes {
+			if tuple, ok := newKeys[string(changes[j].Tuple)]; ok {
+				changes[j].Tuple = tuple
+			}
+		}
+
+		added, isPaired := map[string][][]byte{}, map[string]bool{}
+		for _, c := range changes {
+			if c.Added && !steps[i].IsBlind {
+				added[cellsOfRow(c)] = append(added[cellsOfRow(c)], c.Tuple)
+			}
+		}
+		for _, c := range changes {
+			if !c.Removed || len(added) == 0 {
+				continue
+			}
+			if cells := cellsOfRow(c); len(added[cells]) > 0 {
+				tuple := added[cells][0]
+				added[cells], newKeys[string(c.Tuple)] = added[cells][1:], tuple
+				isPaired[string(c.Tuple)], isPaired[string(tuple)] = true, true
+			}
+		}
+		if len(newKeys) > 0 {
+			changes = slices.DeleteFunc(changes, func(c format.Change) bool { return isPaired[string(c.Tuple)] })
+			slices.SortStableFunc(changes, func(a, b format.Change) int { return bytes.Compare(a.Tuple, b.Tuple) })
+			steps[i].Changes = changes
+		}
+	}
+}
+
+// cellsOfRow returns a text that is equal for added and removed rows with equal cells.
+func cellsOfRow(c format.Change) string {
+	cells := make([]string, len(c.Fields))
+	for i, f := range c.Fields {
+		enc := f.After
+		if c.Removed {
+			enc = f.Before
+		}
+		cells[i] = fmt.Sprintf("%q=%q", f.Name, change.PlainText(enc))
+	}
+	slices.Sort(cells)
+	return strings.Join(cells, "")
 }

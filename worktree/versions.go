@@ -54,6 +54,9 @@ func (t *Tree) findAncestor(w *fileState, e *edits) error {
 			return err
 		}
 	}
+	if e.File.HidesKey() {
+		followReplacedKeys(steps)
+	}
 	e.forgetReusedKeys(steps, last.saved)
 
 	version := w.firstVersion(e.version())
