@@ -148,7 +148,8 @@ func TestPostgresRecordsAMigrationWithoutBegin(t *testing.T) {
 		master.query("SELECT aergo_branch('side')")
 		for _, statement := range c.statements {
 			side := w.connectSQL(d, "ada", name+":side")
-			if side.query(statement); side.failure != nil {
+			side.query(statement)
+			if side.failure != nil {
 				t.Fatalf("%s: %v", statement, side.failure)
 			}
 		}

@@ -30,8 +30,8 @@ import (
 // be two events. It does not guess, and refuses the merge. So does the exporting clone if an export has come
 // back changed: git's new row may be the exported one, edited in the file, or a colleague's.
 //
-// An export has all rows that the branch has added. If one of them comes back as it was, that gives it away. So
-// another clone must only suspect an edited export if each of these rows resembles a new row of git's.
+// An export has all rows that the branch has added. If one of them comes back as it was, that gives it away.
+// So another clone suspects an edited export only if each of these rows resembles a new row of git's.
 
 // export is a block whose table aergo has written into git's file.
 type export struct {
@@ -262,7 +262,8 @@ func (r *roundTrip) findEdited(exported []repo.Difference) {
 		cells, equal, isFound := listCells(d), map[int]int{}, false
 		for _, cell := range cells {
 			for _, i := range having[cell][:min(len(having[cell]), maxLookalikes)] {
-				if equal[i]++; 2*equal[i] >= len(cells) {
+				equal[i]++
+				if 2*equal[i] >= len(cells) {
 					candidates[i], isFound = true, true
 				}
 			}
