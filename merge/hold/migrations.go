@@ -23,9 +23,15 @@ import (
 // SplitUnits divides ordered changes into those that belong together: runs of tied ones, and a version with
 // the transactions that it records as earlier. Most units have one change.
 func SplitUnits(changes []*change) iter.Seq[[]*change] {
+	return SplitUnitsWithGaps(changes, func(*change) uint64 { return 0 })
+}
+
+// SplitUnitsWithGaps is SplitUnits for a list that leaves out some tied changes. gap returns how many of them
+// come directly after a change.
+func SplitUnitsWithGaps(changes []*change, gap func(*change) uint64) iter.Seq[[]*change] {
 	starts := make([]int, 0, len(changes)+1)
 	for i, c := range changes {
-		if i > 0 && c.Body.IsTied() && c.Batch == changes[i-1].Batch && c.Index == changes[i-1].Index+1 {
+		if i > 0 && c.Body.IsTied() && c.Batch == changes[i-1].Batch && c.Index == changes[i-1].Index+1+gap(changes[i-1]) {
 			continue
 		}
 		start := i

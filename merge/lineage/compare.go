@@ -140,9 +140,21 @@ func (t *Tracer) findFirstValues(side Side) []byte {
 
 // TraceSides returns, by key, the target's and the source's line for the keys that isWanted accepts.
 func (t *Tracer) TraceSides(isWanted func(*operation.Op) bool) map[string][2]Line {
+	return t.traceSides(nil, isWanted)
+}
+
+// TraceKeys is like TraceSides, but keeps only the transactions on the given keys in memory.
+func (t *Tracer) TraceKeys(keys map[string]bool) map[string][2]Line {
+	if len(keys) == 0 {
+		return nil
+	}
+	return t.traceSides(keys, func(op *operation.Op) bool { return keys[string(op.Key)] })
+}
+
+func (t *Tracer) traceSides(keys map[string]bool, isWanted func(*operation.Op) bool) map[string][2]Line {
 	lines, heads := map[string][2]Line{}, [...]cellmerge.Block{t.sides.Target(), t.sides.Source()}
 	for i, head := range heads {
-		changes, wanted := t.sides.ReadOnlyIn(head, heads[1-i], nil), map[string]bool{}
+		changes, wanted := t.sides.ReadOnlyIn(head, heads[1-i], keys), map[string]bool{}
 		for _, c := range changes {
 			for at := range c.Ops {
 				if op := &c.Ops[at]; isWanted(op) {

@@ -124,3 +124,23 @@ func TestHashFindsRows(t *testing.T) {
 		}
 	}
 }
+
+func TestScanCachesOnlyTheBeginningOfTooManyRows(t *testing.T) {
+	const rows, limit = 100, 80_000
+	part := &Batch{Keys: Vector{data: make([]byte, 6*rows), ends: make([]uint32, rows)}}
+	for parts, want := range map[int]int{70: 70, 90: limit / 8 / part.SizeBytes()} {
+		s := &scan{table: &Table{}, cache: &cache{shared: &sharedCache{maxBytes: limit}}}
+		s.countRows = func() (uint64, error) { return uint64(parts * rows), nil }
+		cached := 0
+		for range parts {
+			may, err := s.mayCache(part)
+			must.Do(t, err)
+			if may {
+				cached++
+			}
+		}
+		if cached != want {
+			t.Errorf("%d of %d parts are cached, want %d", cached, parts, want)
+		}
+	}
+}

@@ -6,6 +6,8 @@ import (
 	"runtime"
 	"slices"
 	"sort"
+	"sync"
+	"sync/atomic"
 
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -38,6 +40,9 @@ type scan struct {
 	started   int
 	partBytes int     // size of the last batch
 	tasks     []*task // oldest first
+
+	countRows           func() (uint64, error) // of the whole range
+	readRows, readBytes atomic.Int64           // those that the cache lacked
 }
 
 // task is a sequence of consecutive subtrees of a table's rows ([state.Part]) that one goroutine reads.
@@ -58,11 +63,13 @@ func newScan(r *Reader, from, to []byte) *scan {
 	}
 	s.ctx, s.cancel = context.WithCancel(r.ctx)
 
-	_, all := rows.State()
+	tree, all := rows.State()
 	s.rest = state.Span{From: slices.Concat(all.From, from), To: all.To}
 	if to != nil {
 		s.rest.To = slices.Concat(all.From, to)
 	}
+	whole := s.rest
+	s.countRows = sync.OnceValues(func() (uint64, error) { return tree.CountRange(s.ctx, whole.From, whole.To) })
 	return s
 }
 
@@ -188,6 +195,21 @@ func (s *scan) cachedRows(part state.Part) (*Batch, bool) {
 	return b, ok
 }
 
+// mayCache counts some rows that the scan has read, and reports whether to cache them. Of a range that is too
+// large for the cache it keeps only the beginning, for scans that end early. Each further part would be
+// evicted before the next scan arrives there, and would take all other columns with it.
+func (s *scan) mayCache(read *Batch) (bool, error) {
+	if s.table.shown {
+		return false, nil
+	}
+	rows, size, limit := s.readRows.Add(int64(read.Len())), s.readBytes.Add(int64(read.SizeBytes())), int64(s.cache.shared.maxBytes)
+	if size <= limit/8 {
+		return true, nil
+	}
+	count, err := s.countRows()
+	return size*int64(count) <= limit*rows, err
+}
+
 // readPart reads the table's rows in a part, and caches their columns.
 func (s *scan) readPart(part state.Part, scratch *Batch) (*Batch, error) {
 	_, all := s.table.rows.State()
@@ -200,9 +222,13 @@ func (s *scan) readPart(part state.Part, scratch *Batch) (*Batch, error) {
 		return nil, err
 	}
 
+	mayCache, err := s.mayCache(scratch)
+	if err != nil {
+		return nil, err
+	}
 	keep := func(field Field, read *Vector) Vector {
 		v := read.Clone()
-		if !s.table.shown {
+		if mayCache {
 			s.cache.put(cacheKey{part: part.Hash, table: s.table.rows.ID(), field: field}, v, s.version)
 		}
 		return v

@@ -43,6 +43,27 @@ func (b Base) State() query.Snapshot { return b.state.snapshot(b.Ledger, branch.
 // Root returns the root of State.
 func (b Base) Root() object.Hash { return b.state.root }
 
+// PutNodes writes the nodes of a loaded Base's state to w, except for the subtrees that known has.
+func (b Base) PutNodes(ctx context.Context, w store.Writer, known store.Reader) error {
+	if b.state.root == state.EmptyRoot() {
+		return nil
+	}
+	return b.state.tree().Walk(ctx, func(h object.Hash, _ int) (bool, error) {
+		isKnown, err := known.Has(ctx, h)
+		if err != nil {
+			return false, err
+		}
+		if isKnown {
+			return false, nil
+		}
+		data, err := b.state.nodes.Get(ctx, h)
+		if err != nil {
+			return false, err
+		}
+		return true, w.Put(object.KindStateNode, h, data)
+	})
+}
+
 // WithEdits returns a copy of a loaded Base, with sorted edits applied to its state in memory.
 func (b Base) WithEdits(ctx context.Context, edits []state.Edit) (_ Base, err error) {
 	b.state, err = b.state.apply(ctx, edits)

@@ -7,7 +7,7 @@ import (
 	"aergo/branch"
 	"aergo/contract/vm"
 	"aergo/ops/plumbing"
-	"aergo/repo/object"
+	"aergo/ops/spill"
 	"aergo/repo/store"
 	"aergo/table"
 	"aergo/table/migration"
@@ -42,16 +42,20 @@ func NewSpillingDraft(ctx context.Context, r *plumbing.Repository, on Base, how 
 	if err != nil {
 		return nil, err
 	}
-	scratch, err := store.NewScratch(ctx, on.state.nodes)
+	var below store.Reader = on.state.nodes
+	var spilled *overflow
+	if how.File != nil {
+		spilled = &overflow{Spilling: how}
+		if spilled.objects, err = spill.NewStore(ctx, below, how.File, 0); err != nil {
+			return nil, err
+		}
+		below = spilled.objects
+	}
+	scratch, err := store.NewScratch(ctx, below)
 	if err != nil {
 		return nil, err
 	}
-	var spilled *spill
-	if how.File != nil {
-		spilled = &spill{Spilling: how, Scratch: scratch, objects: map[object.Hash]extent{}}
-		if scratch, err = store.NewScratch(ctx, spilled); err != nil {
-			return nil, err
-		}
+	if spilled != nil {
 		spilled.chunks = scratch
 	}
 	nodes, err := store.NewScratch(ctx, scratch)

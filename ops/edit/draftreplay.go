@@ -1,6 +1,7 @@
 package edit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,8 +23,18 @@ func (d *Draft) WriteTo(s *Script, asOne bool) (split bool, err error) {
 	if err := s.updateState(s.top()); err != nil {
 		return false, err
 	}
-	if !d.record.HasDataStep() && d.canHandOver(s) && (!asOne || d.exceedsOneTransaction()) {
-		return asOne, d.handOver(s)
+	if d.HasSpilled() { // the executor's own cache is large, and a check of all rows would fill it in vain
+		l := *s.ledger
+		l.Nodes, s.ledger = cmp.Or(l.Nodes, s.top().state.cache), &l
+	}
+	if d.canHandOver(s) && (!asOne || d.exceedsOneTransaction()) {
+		chunks, err := d.closeChunks()
+		if err != nil {
+			return false, err
+		}
+		if chunks != nil {
+			return asOne, d.handOver(s, chunks)
+		}
 	}
 
 	r := &draftReplay{script: s, asOne: asOne || d.defersReferences, defersReferences: d.defersReferences}
@@ -63,24 +74,54 @@ func (d *Draft) exceedsOneTransaction() bool {
 	return ops > table.MaxOps || sizeBytes > object.MaxPayloadBytes
 }
 
+// closeChunks returns the chunks of all the draft's transactions. Only now is the record of a migration
+// known, so it replaces the empty one of the first transaction. If that has none, rows were written before
+// the first definition, and are not tied to it. For a data step the result is then nil.
+func (d *Draft) closeChunks() ([]object.ChunkRef, error) {
+	t := d.top()
+	t.author = nil // frees its rows
+	if err := t.pending.CloseChunk(d.scratch, true); err != nil {
+		return nil, err
+	}
+	chunks := slices.Clone(t.pending.Closed)
+	if d.record == nil {
+		return chunks, nil
+	}
+
+	data, err := d.scratch.Get(d.ctx, chunks[0].Hash)
+	if err != nil {
+		return nil, err
+	}
+	first, err := object.DecodeChunk(data)
+	if err != nil {
+		return nil, err
+	}
+	marks := first.Transactions[0].Extensions
+	at := slices.IndexFunc(marks, func(e object.Extension) bool { return e.ID == object.ExtensionStatements })
+	if at < 0 && d.record.HasDataStep() {
+		return nil, nil
+	}
+	if at < 0 {
+		return chunks, nil
+	}
+	marks[at] = d.record.Extension()
+	data = first.Encode()
+	chunks[0].Hash = object.Sum(data)
+	return chunks, d.scratch.Put(object.KindChunk, chunks[0].Hash, data)
+}
+
 // handOver appends the draft's chunks to the pending transactions of s, as an import does.
-func (d *Draft) handOver(s *Script) error {
+func (d *Draft) handOver(s *Script, chunks []object.ChunkRef) error {
 	_, w, err := s.change.Begin(s.ctx)
 	if err != nil {
 		return err
 	}
-	d.top().author = nil // frees its rows
-	own := d.top().pending
-	if err := own.CloseChunk(d.scratch, true); err != nil {
-		return err
-	}
-
 	t := s.top()
 	if err := t.pending.CloseChunk(w, true); err != nil {
 		return err
 	}
 	store.UseFastCompression(w)
-	for _, chunk := range own.Closed {
+	for _, chunk := range chunks {
 		data, err := d.scratch.Get(s.ctx, chunk.Hash)
 		if err != nil {
 			return err
@@ -90,7 +131,7 @@ func (d *Draft) handOver(s *Script) error {
 		}
 	}
 	loads := d.listLoads(t.pending.Count())
-	t.pending.Closed = append(t.pending.Closed, own.Closed...)
+	t.pending.Closed = append(t.pending.Closed, chunks...)
 	t.author, t.changes.isPartial = nil, true
 	if s.isDraft {
 		return nil

@@ -30,6 +30,10 @@ const minLoad = 1000
 // maxEndedBytes bounds the memory of a draft's earlier loads. The transactions of further ones are executed.
 const maxEndedBytes, editBytes = 64 << 20, 64
 
+// maxEndedShare is the factor by which a draft may outgrow these loads. Beyond that it frees them, since
+// they would save little.
+const maxEndedShare = 4
+
 func (l *loadedRows) isEmpty() bool { return l.load.Count == 0 }
 
 func (l *loadedRows) clone() loadedRows {
@@ -80,6 +84,9 @@ func (l *loadedRows) end() {
 			l.endedBytes += editBytes + len(e.Key) + len(e.Value)
 		}
 		l.ended = append(l.ended, l.load)
+	}
+	if n := len(l.ended); l.endedBytes >= maxEndedBytes && n > 0 && l.load.End() > maxEndedShare*l.ended[n-1].End() {
+		l.ended = nil
 	}
 	l.load, l.deleted, l.inserted = branch.Load{}, nil, nil
 }

@@ -32,8 +32,8 @@ type Script struct {
 	isDraft        bool
 	isAcknowledged bool
 	tie            tie
-	spill          *spill // nil unless it is a draft that may leave memory
-	inherited      uint64 // the number of pending transactions whose state the script was given
+	spill          *overflow // nil unless it is a draft that may leave memory
+	inherited      uint64    // the number of pending transactions whose state the script was given
 }
 
 // authorRows is the number of rows that a [specAuthor] may hold in memory. Beyond that, the script replaces
@@ -159,7 +159,9 @@ func (s *Script) Write(specs []table.Spec) error {
 		return nil
 	}
 	requested := slices.Clone(specs) // shared by rows and counted, and never modified
-	if !s.spill.isActive() {
+	if s.spill.isActive() {
+		t.counted = nil
+	} else {
 		t.counted = append(t.counted, a.counter.lastWritten(requested)...)
 	}
 	return t.rows.add(requested, s.spill)

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"aergo/ops/spill"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -11,7 +12,7 @@ import (
 	"aergo/table/value"
 )
 
-// A spool is a list of requested transactions, whose earlier parts may be in a SpillFile. It only grows at
+// A spool is a list of requested transactions, whose earlier parts may be in a file. It only grows at
 // its end, so a copy of the struct remembers the list as it was.
 type spool struct {
 	parts     []spoolPart
@@ -27,8 +28,8 @@ type spool struct {
 
 // A spoolPart is some transactions in a file, or else in memory.
 type spoolPart struct {
-	file     *SpillFile
-	at       extent
+	file     *spill.File
+	at       spill.Extent
 	measured migration.Extent // of the transactions in the file, for Draft.Measure
 	held     [][]table.Spec
 }
@@ -58,7 +59,7 @@ func WriteBytes(specs []table.Spec) (n int64) {
 }
 
 // add appends a transaction, which it retains, and counts it in to. to may be nil.
-func (s *spool) add(specs []table.Spec, to *spill) error {
+func (s *spool) add(specs []table.Spec, to *overflow) error {
 	if n := len(s.tables); n == 0 || s.tables[n-1].table != specs[0].Table {
 		s.tables = append(s.tables, tableRun{specs[0].Table, s.count})
 	}
@@ -80,10 +81,10 @@ func (s *spool) add(specs []table.Spec, to *spill) error {
 }
 
 // moveTail turns the tail into a part. Calls are rare, and keep their part in memory.
-func (s *spool) moveTail(file *SpillFile) error {
+func (s *spool) moveTail(file *spill.File) error {
 	part := spoolPart{held: s.tail}
 	if !slices.ContainsFunc(s.tail, isCall) {
-		at, err := file.write(encodeTransactions(s.tail))
+		at, err := file.Write(encodeTransactions(s.tail))
 		if err != nil {
 			return err
 		}
@@ -151,7 +152,7 @@ func (p spoolPart) read() ([][]table.Spec, error) {
 	if p.file == nil {
 		return p.held, nil
 	}
-	data, err := p.file.read(p.at)
+	data, err := p.file.Read(p.at)
 	if err != nil {
 		return nil, err
 	}

@@ -25,17 +25,18 @@ import (
 )
 
 // A squasher rewrites pending transactions without the values that they replace themselves; see package
-// squash. It holds in memory only the operations on rows that are written more than once.
+// squash. It reads only the rows of which a cell is written more than once, some at a time, and keeps only
+// the operations that change.
 type squasher struct {
 	ledger  *branch.Ledger
 	writer  store.Writer
 	head    branch.Block
 	pending *branch.PendingBatch
 
-	seed     maphash.Seed
-	repeated map[uint64]bool     // the hashes of those rows' keys
-	dropped  map[string][]string // by table, the fields that the transactions write and then drop
-	derived  map[string]bool     // the repeated rows with a value that was computed from the one before
+	seed       maphash.Seed
+	repeated   []uint64            // the hashes of those rows' keys, ascending
+	dropped    map[string][]string // by table, the fields that the transactions write and then drop
+	isComputed []bool              // for each of them: it has a value that was computed from the one before
 }
 
 // Squash returns the transactions p, which run on head, without their replaced values. If that would change
@@ -43,7 +44,7 @@ type squasher struct {
 func Squash(
 	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, head branch.Block, p *branch.PendingBatch,
 ) (*branch.PendingBatch, error) {
-	s := squasher{ledger: WithWriter(l, w), writer: w, head: head, pending: p, seed: maphash.MakeSeed(), derived: map[string]bool{}}
+	s := squasher{ledger: WithWriter(l, w), writer: w, head: head, pending: p, seed: maphash.MakeSeed()}
 	found, err := s.survey(ctx)
 	if err != nil || len(s.repeated)+len(found.defined) == 0 && !found.hasUnusedNames {
 		return p, err
@@ -64,7 +65,7 @@ func Squash(
 	}
 	if next == nil && err == nil {
 		isComplete = false
-		next, err = s.rewrite(ctx, nil)
+		next, err = s.rewrite(ctx, squashed{})
 	}
 	if !isComplete {
 		r.Opts.Note("the commit also holds values that you replaced before it, since its other changes need them")
@@ -76,7 +77,7 @@ func Squash(
 func (s *squasher) squash(ctx context.Context, want state.Tree, hasUnusedNames bool) (*branch.PendingBatch, error) {
 	for _, at := range [...]squash.Place{squash.Natural, squash.Last, squash.First} {
 		writes, err := s.squashRows(ctx, at)
-		if err != nil || len(writes)+len(s.dropped) == 0 && !hasUnusedNames {
+		if err != nil || writes.isEmpty() && len(s.dropped) == 0 && !hasUnusedNames {
 			return s.pending, err
 		}
 		p, err := s.rewrite(ctx, writes)
@@ -205,10 +206,19 @@ type survey struct {
 	hasUnusedNames bool
 }
 
+// A footprint describes an operation in eight bytes: the hash of its row's key, and in the low fieldBits the
+// set of its fields. Rows that share a hash, and fields that share a bit, only cost time.
+const (
+	fieldBits = 16
+	allFields = 1<<fieldBits - 1
+)
+
+func (s *squasher) hashOf(key []byte) uint64 { return maphash.Bytes(s.seed, key) &^ allFields }
+
 // survey also sets s.repeated.
 func (s *squasher) survey(ctx context.Context) (found survey, err error) {
-	found.defined, found.names, s.repeated = map[string][]byte{}, map[string]bool{}, map[uint64]bool{}
-	var keys []uint64
+	found.defined, found.names = map[string][]byte{}, map[string]bool{}
+	footprints, bits := make([]uint64, 0, s.pending.Count()), map[string]uint64{}
 	err = s.eachOperations(ctx, func(_ uint64, tx *object.Transaction, in *object.Chunk, ops []table.Op) error {
 		if tx == &in.Transactions[0] {
 			for _, name := range in.Names {
@@ -220,17 +230,43 @@ func (s *squasher) survey(ctx context.Context) (found survey, err error) {
 				found.defined[op.Table] = bytes.Clone(op.Key)
 				continue
 			}
-			keys = append(keys, maphash.Bytes(s.seed, op.Key))
+			footprints = append(footprints, s.hashOf(op.Key)|fieldsOf(&op, bits))
 		}
 		return nil
 	})
-	slices.Sort(keys)
-	for i := 1; i < len(keys); i++ {
-		if keys[i] == keys[i-1] {
-			s.repeated[keys[i]] = true
+
+	slices.Sort(footprints)
+	var row, written uint64
+	for _, f := range footprints {
+		if f&^allFields != row {
+			row, written = f&^allFields, 0
 		}
+		if n := len(s.repeated); written&f != 0 && (n == 0 || s.repeated[n-1] != row) {
+			s.repeated = append(s.repeated, row)
+		}
+		written |= f & allFields
 	}
+	s.isComputed = make([]bool, len(s.repeated))
 	return found, err
+}
+
+// fieldsOf returns the fields of a footprint. bits has the bit of each field so far.
+func fieldsOf(op *table.Op, bits map[string]uint64) (set uint64) {
+	if op.Code == table.Del || op.Code == table.Replace || len(op.Fields) == 0 {
+		return allFields
+	}
+	for _, f := range op.Fields {
+		if bits[f.Name] == 0 {
+			bits[f.Name] = 1 << (len(bits) % fieldBits)
+		}
+		set |= bits[f.Name]
+	}
+	return set
+}
+
+func (s *squasher) isDerived(key []byte) bool {
+	at, ok := slices.BinarySearch(s.repeated, s.hashOf(key))
+	return ok && s.isComputed[at]
 }
 
 // opID names an operation by its transaction and its index there.
@@ -239,49 +275,101 @@ type opID struct {
 	op int
 }
 
-// squashRows returns the operations of the rows that squashing changes.
-func (s *squasher) squashRows(ctx context.Context, at squash.Place) (map[opID]*squash.Write, error) {
-	if len(s.repeated) == 0 {
-		return nil, nil
-	}
-	rows, all := map[string][]*squash.Write{}, map[opID]*squash.Write{}
-	err := s.eachOperations(ctx, func(n uint64, tx *object.Transaction, _ *object.Chunk, ops []table.Op) error {
-		bookings := squash.FindBookings(ops)
-		for i, op := range ops {
-			if op.Code == table.Define || !s.repeated[maphash.Bytes(s.seed, op.Key)] {
+func (a opID) compare(b opID) int { return cmp.Or(cmp.Compare(a.tx, b.tx), cmp.Compare(a.op, b.op)) }
+
+// squashed holds the operations that squashing changes.
+type squashed struct {
+	dropped []opID // ascending
+	changed map[opID]*squash.Write
+}
+
+func (s squashed) isEmpty() bool { return len(s.dropped)+len(s.changed) == 0 }
+
+func (s squashed) isDropped(id opID) bool {
+	_, ok := slices.BinarySearchFunc(s.dropped, id, opID.compare)
+	return ok
+}
+
+// Squashing reads all transactions for each squashedRows repeated rows, but at most maxReadings times.
+const squashedRows, maxReadings = 1 << 17, 24
+
+// squashRows returns the operations that squashing changes.
+func (s *squasher) squashRows(ctx context.Context, at squash.Place) (squashed, error) {
+	out, step := squashed{changed: map[opID]*squash.Write{}}, max(squashedRows, len(s.repeated)/maxReadings+1)
+	for first := 0; first < len(s.repeated); first += step {
+		rows, err := s.readRows(ctx, first, min(first+step, len(s.repeated)))
+		if err != nil {
+			return out, err
+		}
+		var keys [][]byte
+		for _, k := range slices.Sorted(maps.Keys(rows)) {
+			keys = append(keys, []byte(k))
+		}
+		before, err := s.ledger.State(s.head).GetAll(ctx, keys, 1)
+		if err != nil {
+			return out, err
+		}
+
+		for i, k := range keys {
+			row := rows[string(k)]
+			if !squash.Row(before[i], row.writes, at) {
 				continue
 			}
-			op.Key, op.Fields = bytes.Clone(op.Key), slices.Clone(op.Fields)
-			w := &squash.Write{Op: op, IsAtomic: len(ops) > 1, IsFixed: !tx.IsOrdinary()}
-			if tx.IsDerived() {
-				s.derived[string(op.Key)] = true
+			for j, w := range row.writes {
+				if w.IsVoid() {
+					out.dropped = append(out.dropped, row.ids[j])
+				} else {
+					out.changed[row.ids[j]] = w
+				}
 			}
+		}
+	}
+	slices.SortFunc(out.dropped, opID.compare)
+	return out, nil
+}
+
+// rowWrites are the operations on one row, in order.
+type rowWrites struct {
+	ids    []opID
+	writes []*squash.Write
+}
+
+// readRows returns, by key, the operations on the rows of s.repeated[first:end]. They keep no chunk in
+// memory.
+func (s *squasher) readRows(ctx context.Context, first, end int) (map[string]rowWrites, error) {
+	rows, wanted := map[string]rowWrites{}, s.repeated[first:end]
+	return rows, s.eachOperations(ctx, func(n uint64, tx *object.Transaction, _ *object.Chunk, ops []table.Op) error {
+		var bookings []string
+		if len(ops) > 1 {
+			bookings = squash.FindBookings(ops)
+		}
+		for i, op := range ops {
+			h := s.hashOf(op.Key)
+			if op.Code == table.Define || h < wanted[0] || h > wanted[len(wanted)-1] {
+				continue
+			}
+			at, ok := slices.BinarySearch(wanted, h)
+			if !ok {
+				continue
+			}
+			s.isComputed[first+at] = s.isComputed[first+at] || tx.IsDerived()
+
+			op.Key, op.Tuple, op.RowSeen, op.Fields = bytes.Clone(op.Key), bytes.Clone(op.Tuple), bytes.Clone(op.RowSeen), slices.Clone(op.Fields)
+			for j, f := range op.Fields {
+				op.Fields[j].Value, op.Fields[j].Seen = bytes.Clone(f.Value), bytes.Clone(f.Seen)
+			}
+			w := &squash.Write{Op: op, IsAtomic: len(ops) > 1, IsFixed: !tx.IsOrdinary()}
 			w.IsBooked = slices.ContainsFunc(bookings, func(name string) bool { return name != op.Table })
-			rows[string(op.Key)], all[opID{n, i}] = append(rows[string(op.Key)], w), w
+			row := rows[string(op.Key)]
+			rows[string(op.Key)] = rowWrites{append(row.ids, opID{n, i}), append(row.writes, w)}
 		}
 		return nil
 	})
-	if err != nil {
-		return nil, err
-	}
-
-	var keys [][]byte
-	for _, k := range slices.Sorted(maps.Keys(rows)) {
-		keys = append(keys, []byte(k))
-	}
-	before, err := s.ledger.State(s.head).GetAll(ctx, keys, 1)
-	for i := range before {
-		if !squash.Row(before[i], rows[string(keys[i])], at) {
-			delete(rows, string(keys[i]))
-		}
-	}
-	maps.DeleteFunc(all, func(_ opID, w *squash.Write) bool { return rows[string(w.Key)] == nil })
-	return all, err
 }
 
 // rewrite returns the pending transactions with some operations replaced. Each chunk keeps the places of its
 // names, to which calls refer.
-func (s *squasher) rewrite(ctx context.Context, writes map[opID]*squash.Write) (*branch.PendingBatch, error) {
+func (s *squasher) rewrite(ctx context.Context, writes squashed) (*branch.PendingBatch, error) {
 	old := s.pending
 	p := &branch.PendingBatch{Base: old.Base, Open: object.NewChunkBuilder(), Calls: old.Calls, TimeMillis: old.TimeMillis}
 	var kept []object.Transaction
@@ -299,8 +387,8 @@ func (s *squasher) rewrite(ctx context.Context, writes map[opID]*squash.Write) (
 		builder.Reset()
 		left := len(ops)
 		for i, op := range ops {
-			w := cmp.Or(writes[opID{n, i}], &squash.Write{Op: op})
-			if w.IsVoid() {
+			w := cmp.Or(writes.changed[opID{n, i}], &squash.Write{Op: op})
+			if writes.isDropped(opID{n, i}) || w.IsVoid() {
 				left--
 			} else if err := builder.Add(&w.Op); err != nil {
 				return err
@@ -312,7 +400,7 @@ func (s *squasher) rewrite(ctx context.Context, writes map[opID]*squash.Write) (
 		case left > 0:
 			kept = append(kept, *tx)
 			kept[len(kept)-1].Payload = builder.AppendPayload(nil)
-			if tx.IsOrdinary() && !tx.IsDerived() && slices.ContainsFunc(ops, func(op table.Op) bool { return s.derived[string(op.Key)] }) {
+			if tx.IsOrdinary() && !tx.IsDerived() && slices.ContainsFunc(ops, func(op table.Op) bool { return s.isDerived(op.Key) }) {
 				kept[len(kept)-1].Extensions = object.WithExtension(tx.Extensions, object.Extension{ID: object.ExtensionDerived})
 			}
 		}

@@ -115,7 +115,7 @@ func (w *specWriter) markTransaction(specs []table.Spec) (marks []object.Extensi
 // A Conversion collects the values that a definition gives to existing rows.
 type Conversion struct {
 	puts  spool
-	spill *spill
+	spill *overflow
 }
 
 // NewConversion returns an empty Conversion for Convert.

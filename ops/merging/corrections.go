@@ -34,6 +34,7 @@ type correction struct {
 	name    string // the same in each attempt
 	message string
 	lines   map[string][2]lineage.Line // the target's and the source's work that it accounts for, by key
+	others  []object.Selection         // further transactions that it accounts for
 	// find returns the transactions to write on a merged state.
 	find func(context.Context, state.Tree) ([][]execution.Effect, error)
 
@@ -131,6 +132,13 @@ func (c *correction) isBlocked(sides *cellwise.Outcome) bool {
 	for _, lines := range c.lines {
 		if slices.ContainsFunc(slices.Concat(lines[:]...), func(s lineage.Step) bool { return sides.Status(s.Tx).IsAbsent }) {
 			return true
+		}
+	}
+	for _, run := range c.others {
+		for i := range run.Count {
+			if sides.Status(branch.TxID{Batch: run.Batch, Index: run.First + i}).IsAbsent {
+				return true
+			}
 		}
 	}
 	return false

@@ -15,6 +15,7 @@ import (
 	"aergo/ops/filetext"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/ops/spill"
 	"aergo/ops/walk"
 	"aergo/repo/editions"
 	"aergo/repo/object"
@@ -94,6 +95,7 @@ type job struct {
 	// unrepeated has the holds of incoming migrations that cannot run again; see waitsUnexplained. A hold is
 	// empty if a fault names the transaction instead.
 	unrepeated map[branch.TxID]object.Hold
+	spill      *spill.File // for migrations that run again
 
 	// These bound the recursion of makeBlocks. They describe the merges that enclose this one.
 	isRerun      bool         // the merge brings the target's own work back; see takeOverOrder
@@ -229,6 +231,8 @@ func (m *job) run(ctx context.Context) error {
 		}
 	}
 	m.failures, m.unrepeated = map[string]int{}, map[branch.TxID]object.Hold{}
+	m.spill = spill.NewFile(m.repo.Cipher())
+	defer m.spill.Close()
 	if err := m.makeRightHead(ctx); err != nil {
 		return err
 	}

@@ -11,7 +11,6 @@ import (
 	"aergo/table"
 	"aergo/table/cellmerge"
 	"aergo/table/execution"
-	"aergo/table/operation"
 	"aergo/table/roweffect"
 	"aergo/table/value"
 )
@@ -47,7 +46,7 @@ func (m *job) followMovedRows(sides *cellwise.Outcome, tracer *lineage.Tracer) [
 		return nil
 	}
 
-	lines := tracer.TraceSides(func(op *operation.Op) bool { return keys[string(op.Key)] })
+	lines := tracer.TraceKeys(keys)
 	var txs [][]execution.Effect
 	for _, key := range slices.Sorted(maps.Keys(lines)) {
 		count := len(txs)

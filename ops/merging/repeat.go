@@ -43,7 +43,8 @@ type repetition struct {
 	migrating.Repetition
 	misses []migrating.Miss
 	sides  *cellwise.Outcome
-	lines  map[string][2]lineage.Line
+	writes *migrating.Writes
+	lines  map[string][2]lineage.Line // of writes.Shared
 
 	subtracted migrating.Additions // by the room
 }
@@ -74,12 +75,16 @@ func (m *job) repeatMigrations(ctx context.Context, sides *cellwise.Outcome, tra
 		return nil, err
 	}
 
-	r.lines = tracer.TraceSides(func(op *operation.Op) bool { return r.Tables[op.Table] })
+	if r.writes, err = m.site().ReadWrites(ctx, work); err != nil {
+		return nil, err
+	}
+	r.lines = tracer.TraceKeys(r.writes.Shared)
 	for row, lines := range r.lines {
 		isGivenUp := func(s lineage.Step) bool { return r.IsGivenUp(s.Tx) }
 		r.lines[row] = [...]lineage.Line{slices.DeleteFunc(lines[0], isGivenUp), slices.DeleteFunc(lines[1], isGivenUp)}
 	}
 	c := correction{name: repeatName, message: "Run the migrations on the rows of the other side", lines: r.lines, find: r.findWrites}
+	c.others = r.writes.Transactions
 	if m.mayLift(repeatName) {
 		c.findRoom = r.findRoom
 		c.needsRoom, err = r.dropsColumn(ctx)
@@ -90,7 +95,7 @@ func (m *job) repeatMigrations(ctx context.Context, sides *cellwise.Outcome, tra
 func (c correction) isRepetition() bool { return c.findRoom != nil }
 
 func (m *job) site() migrating.Site {
-	return migrating.Site{Repo: m.repo, Ledger: edit.WithWriter(m.ledger, m.writer), Writer: m.writer, Branch: m.target.Name}
+	return migrating.Site{Repo: m.repo, Ledger: edit.WithWriter(m.ledger, m.writer), Writer: m.writer, Branch: m.target.Name, Spill: m.spill}
 }
 
 // readWork returns the work of both sides if it may have a data step, and otherwise nil.
@@ -276,7 +281,7 @@ func (r *repetition) noteAddedKeys(ctx context.Context, merged state.Tree, effec
 		if err != nil {
 			return nil, err
 		}
-		if _, isKnown := r.lines[string(e.Key)]; isKnown || isDone[id] || e.Kind != execution.EffectPut {
+		if r.writes.Has(e.Key) || isDone[id] || e.Kind != execution.EffectPut {
 			continue
 		}
 		isDone[id] = true

@@ -12,6 +12,8 @@ import (
 	"aergo/branch"
 	"aergo/ops/display"
 	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/ops/spill"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
@@ -26,7 +28,7 @@ import (
 )
 
 // The transactions of a data step have only what it made of its author's rows. So its recorded statements
-// run again, in memory, on the other side's rows:
+// run again, apart from the repository, on the other side's rows:
 //
 //	base:      1: active
 //	other:     1: not active, 2: active
@@ -50,6 +52,9 @@ type Repetition struct {
 	Common state.Tree // the state without the work of both sides
 }
 
+// heldStateBytes is how much memory the states of a rehearsal may take. Further nodes go to Site.Spill.
+const heldStateBytes = 16 << 20
+
 // outcome is what a migration has met in a run.
 type outcome struct {
 	before  state.Tree
@@ -59,7 +64,7 @@ type outcome struct {
 // Repeat works out the rows that the migrations make of both sides' work. It adds the tables to w.Tables
 // that they turn out to write. bases are the merge bases.
 func (s Site) Repeat(ctx context.Context, w *Work, bases []branch.Block) (out Repetition, _ error) {
-	scratch, err := store.NewScratch(ctx, s.Ledger.Objects)
+	scratch, err := spill.NewStore(ctx, s.Ledger.Objects, s.Spill, heldStateBytes)
 	if err != nil {
 		return out, err
 	}
@@ -111,7 +116,7 @@ func (w *Work) migrates(x *step) bool {
 	return x.tables != nil || x.hasOp(func(op *operation.Op) bool { return isDefinition(op) && w.Tables[op.Table] })
 }
 
-// rehearsal runs work in memory.
+// rehearsal runs work, and stores nothing in the repository but long values.
 type rehearsal struct {
 	Site
 	*Work
@@ -244,22 +249,18 @@ func (r *rehearsal) run(ctx context.Context, on branch.Block, steps []*step) (tr
 	}
 	tree = r.Ledger.State(on)
 	for len(steps) > 0 {
-		var edits []state.Edit
 		count := slices.IndexFunc(steps, r.migrates)
 		switch count {
 		case 0:
 			count = 1
-			edits, err = r.runMigration(ctx, on, tree, steps[0])
+			tree, err = r.runMigration(ctx, on, tree, steps[0])
 		case -1:
 			count = len(steps)
 			fallthrough
 		default:
-			edits, err = r.runTransactions(ctx, tree, steps[:count])
+			tree, err = r.runTransactions(ctx, tree, steps[:count])
 		}
 		if err != nil {
-			return tree, err
-		}
-		if tree, err = tree.Update(ctx, r.Writer, edits, 1); err != nil {
 			return tree, err
 		}
 		steps = steps[count:]
@@ -272,43 +273,45 @@ func (w *Work) IsGivenUp(tx cellmerge.Tx) bool {
 	return slices.ContainsFunc(w.heads[:], func(b branch.Block) bool { return w.past.StatusAt(b.ID, tx).Said == cellmerge.GivenUp })
 }
 
-func (r *rehearsal) runMigration(ctx context.Context, on branch.Block, tree state.Tree, x *step) ([]state.Edit, error) {
+func (r *rehearsal) runMigration(ctx context.Context, on branch.Block, tree state.Tree, x *step) (state.Tree, error) {
 	if r.isProof {
 		x.proven.before = tree
 	}
 	if x.record == nil || x.record.Statements == nil || r.Repo.Opts.Repeater == nil {
 		if err := r.checkSameRows(ctx, x, tree); err != nil {
-			return nil, err
+			return tree, err
 		}
 		return r.runTransactions(ctx, tree, []*step{x})
 	}
 
 	header := *on.Header
 	header.State = tree.Root()
-	done, err := r.Repo.Opts.Repeater.Repeat(ctx, r.Repo, r.Ledger, branch.Block{ID: on.ID, Header: &header}, x.record.Statements)
+	req := plumbing.RepeatRequest{
+		Ledger: r.Ledger, Head: branch.Block{ID: on.ID, Header: &header}, Statements: x.record.Statements, FirstBytes: x.sizeBytes(),
+		Nodes: r.Writer, Values: r.values,
+	}
+	if r.isProof {
+		req.Values = r.Writer
+	}
+	done, err := r.Repo.Opts.Repeater.Repeat(ctx, r.Repo, req)
 	if err != nil {
-		return nil, cmp.Or(ctx.Err(), cannotRepeat(err.Error()))
+		return tree, cmp.Or(ctx.Err(), cannotRepeat(err.Error()))
 	}
 	if r.isProof {
 		x.proven.answers = done.Answers
 	}
 	if done.Answers != x.proven.answers {
-		return nil, cannotRepeat("one of its queries has another answer now")
+		return tree, cannotRepeat("one of its queries has another answer now")
 	}
-	for _, e := range done.Edits { // as by a trigger or a cascade
-		kind, id, _, err := key.Split(e.Key)
-		if err == nil && kind == key.KindRow && !migration.RecordsVersions(id) && !display.IsInternal(id) {
+
+	after := state.New(r.Writer, done.Root)
+	return after, state.Diff(ctx, tree, after, func(k, _, _ []byte) error { // a trigger or a cascade may write any table
+		kind, id, _, err := key.Split(k)
+		if err == nil && kind == key.KindRow && !r.Tables[id] && !migration.RecordsVersions(id) && !display.IsInternal(id) {
 			r.Tables[id] = true
 		}
-	}
-	if !r.isProof && slices.ContainsFunc(done.Edits, hasLongValue) {
-		return done.Edits, done.PutValues(r.values)
-	}
-	return done.Edits, nil
-}
-
-func hasLongValue(e state.Edit) bool {
-	return slices.ContainsFunc(table.FieldList(e.Value), func(f value.Field) bool { return value.IsLong(f.Enc) })
+		return nil
+	})
 }
 
 // checkSameRows fails unless a migration without statements meets the rows that its author had.
@@ -334,8 +337,18 @@ func (r *rehearsal) checkSameRows(ctx context.Context, x *step, tree state.Tree)
 
 // runTransactions runs steps as they were signed. A transaction that does not apply is the merge's own
 // business, unless it is on one of r.Tables.
-func (r *rehearsal) runTransactions(ctx context.Context, tree state.Tree, steps []*step) ([]state.Edit, error) {
+func (r *rehearsal) runTransactions(ctx context.Context, tree state.Tree, steps []*step) (state.Tree, error) {
 	overlay, rows := branch.NewOverlay(ctx, r.Ledger.Runtime, tree), map[string][]byte{}
+	flush := func() (err error) {
+		var edits []state.Edit
+		for _, k := range slices.Sorted(maps.Keys(rows)) {
+			edits = append(edits, state.Edit{Key: []byte(k), Value: rows[k], Delete: rows[k] == nil})
+		}
+		tree, err = tree.Update(ctx, r.Writer, edits, 1)
+		overlay, rows = branch.NewOverlay(ctx, r.Ledger.Runtime, tree), map[string][]byte{}
+		return err
+	}
+
 	chunks, batch := branch.ChunkReader{Chain: r.Ledger.Chain}, branch.Batch{}
 	for _, x := range steps {
 		if x.first().Ops == nil { // a call; the proof fails if it matters
@@ -352,26 +365,25 @@ func (r *rehearsal) runTransactions(ctx context.Context, tree state.Tree, steps 
 			for i := 0; refused == nil && i < len(overlay.Effects()); i++ {
 				rows[string(overlay.Effects()[i].Key)] = bytes.Clone(overlay.RowAfter(i))
 			}
-			return nil
+			if len(rows) < branch.StageTransactions {
+				return nil
+			}
+			return flush()
 		})
 		for _, c := range x.changes {
 			if batch.ID != c.Batch {
 				var err error
 				if batch, err = r.Ledger.Batch(ctx, c.Batch); err != nil {
-					return nil, err
+					return tree, err
 				}
 			}
-			if err := chunks.Transactions(ctx, batch, c.Index, 1, try); err != nil {
-				return nil, err
+			if err := chunks.Transactions(ctx, batch, c.Index, 1+x.followers[c.Tx].count, try); err != nil {
+				return tree, err
 			}
 		}
 	}
-
-	var edits []state.Edit
-	for _, k := range slices.Sorted(maps.Keys(rows)) {
-		edits = append(edits, state.Edit{Key: []byte(k), Value: rows[k], Delete: rows[k] == nil})
-	}
-	return edits, nil
+	err := flush()
+	return tree, err
 }
 
 // FindEffects returns the writes that give some tables the rows of wanted, in a state that has others. It

@@ -21,6 +21,7 @@ import (
 
 	"aergo/branch"
 	"aergo/ops/plumbing"
+	"aergo/ops/spill"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/state"
@@ -40,6 +41,7 @@ type Site struct {
 	Ledger *branch.Ledger // reads the new objects too
 	Writer store.Writer
 	Branch ref.Name
+	Spill  *spill.File // takes the large states of Repeat, which are readable until it is closed
 }
 
 // RowError is a row that cannot be migrated.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"iter"
 	"maps"
 	"slices"
 
@@ -33,7 +34,9 @@ type Work struct {
 
 // A step is a transaction, or several that belong together.
 type step struct {
-	changes []*cellwise.Change
+	changes   []*cellwise.Change         // without their followers
+	followers map[cellmerge.Tx]followers // by change; the steps of a side share it
+
 	record  *migration.Record // may be nil
 	tables  map[string]bool   // those of its data step; nil if it has none
 	version string            // the one that it lists, or that the next step lists for it
@@ -84,7 +87,10 @@ func (s Site) ReadWork(ctx context.Context, past *cellwise.Outcome, heads [2]bra
 // seen is the block on which the second head's first own change was made.
 func (s Site) ReadWorkAround(ctx context.Context, past *cellwise.Outcome, heads [2]branch.Block, seen object.Hash) (*Work, error) {
 	history := past.History()
-	shared := splitSteps(past.ReadOnlyIn(heads[1].ID, seen, nil))
+	shared, err := s.readSteps(ctx, past, heads[1].ID, seen)
+	if err != nil {
+		return nil, err
+	}
 	at := slices.IndexFunc(shared, func(x *step) bool { return x.record.HasDataStep() && history.Has(heads[0].ID, x.first().Tx) })
 	if at < 0 {
 		return nil, past.Err()
@@ -115,7 +121,9 @@ func (s Site) readWorkSince(ctx context.Context, past *cellwise.Outcome, heads [
 		if err != nil {
 			return nil, err
 		}
-		w.steps[i] = splitSteps(past.ReadOnlyIn(head.ID, since[i], nil))
+		if w.steps[i], err = s.readSteps(ctx, past, head.ID, since[i]); err != nil {
+			return nil, err
+		}
 		w.links.add(schemas)
 		markDataSteps(w.steps[i], schemas)
 		w.sortSteps(w.steps[i])
@@ -130,12 +138,12 @@ func (s Site) readWorkSince(ctx context.Context, past *cellwise.Outcome, heads [
 }
 
 // splitSteps leaves out what merges have written: running the migrations makes that again.
-func splitSteps(changes []*cellwise.Change) (steps []*step) {
-	for unit := range hold.SplitUnits(cellwise.InOrder(changes)) {
+func splitSteps(changes []*cellwise.Change, skipped map[cellmerge.Tx]followers) (steps []*step) {
+	for unit := range hold.SplitUnitsWithGaps(cellwise.InOrder(changes), func(c *cellwise.Change) uint64 { return skipped[c.Tx].count }) {
 		if unit[0].ByMerge {
 			continue
 		}
-		x := &step{changes: unit, record: migration.ReadRecord(unit[0].Body.Extensions)}
+		x := &step{changes: unit, followers: skipped, record: migration.ReadRecord(unit[0].Body.Extensions)}
 		last := len(unit) - 1
 		if r := migration.ReadRecord(unit[last].Body.Extensions); r.CoversEarlier() {
 			x.record, x.isMixed = r, hold.Measure(unit[:last]) != r.Earlier
@@ -204,6 +212,9 @@ func (x *step) writesMoreThanConversions(writesRow func(*operation.Op) bool) boo
 		}
 	}
 	for _, c := range x.changes {
+		if x.followers[c.Tx].count > 0 { // they may write anything
+			return true
+		}
 		for i := range c.Ops {
 			op := &c.Ops[i]
 			if !writesRow(op) {
@@ -305,19 +316,32 @@ func (w *Work) areTwins(ours, theirs *step) bool {
 		return !hasOthers && past.Lacks(past.Before(during.first().Tx), x.first().Tx)
 	}
 	if hasWaited(theirs, ours) || hasWaited(ours, theirs) {
-		return (ours.version != "" || ours.hasOp(isDefinition)) && haveSameOps(ours, theirs, isDefinition)
+		return (ours.version != "" || ours.hasOp(isDefinition)) && haveSameOps(ours.ops, theirs.ops, isDefinition)
 	}
-	return haveSameOps(ours, theirs, func(op *operation.Op) bool { return !isVersion(op) })
+	return haveSameOps(w.readOps(ours), w.readOps(theirs), func(op *operation.Op) bool { return !isVersion(op) })
 }
 
-func haveSameOps(a, b *step, isWanted func(*operation.Op) bool) bool {
-	list := func(x *step) []*operation.Op {
-		return slices.DeleteFunc(slices.Collect(x.ops), func(op *operation.Op) bool { return !isWanted(op) })
+func haveSameOps(a, b iter.Seq[*operation.Op], isWanted func(*operation.Op) bool) bool {
+	pull, stop := iter.Pull(b)
+	defer stop()
+	next := func() *operation.Op {
+		for {
+			if op, ok := pull(); !ok || isWanted(op) {
+				return op
+			}
+		}
 	}
 	isSameField := func(a, b operation.Arg) bool { return a.Name == b.Name && bytes.Equal(a.Value, b.Value) }
-	return slices.EqualFunc(list(a), list(b), func(a, b *operation.Op) bool {
-		return a.Code == b.Code && bytes.Equal(a.Key, b.Key) && slices.EqualFunc(a.Fields, b.Fields, isSameField)
-	})
+	for op := range a {
+		if !isWanted(op) {
+			continue
+		}
+		other := next()
+		if other == nil || op.Code != other.Code || !bytes.Equal(op.Key, other.Key) || !slices.EqualFunc(op.Fields, other.Fields, isSameField) {
+			return false
+		}
+	}
+	return next() == nil
 }
 
 // A Miss is a change to the tables of a data step, by the side that does not have that step.
@@ -370,9 +394,7 @@ func (w *Work) findTouched(x *step, tables map[string]bool) (row string, touches
 func (w *Work) ListDone() (done []cellmerge.Tx) {
 	for _, x := range w.steps[1] {
 		if x.twin != nil && !x.isMixed && w.past.StatusAt(w.heads[0].ID, x.first().Tx).Waits() {
-			for _, c := range x.changes {
-				done = append(done, c.Tx)
-			}
+			done = slices.AppendSeq(done, x.transactions)
 		}
 	}
 	return done

@@ -58,15 +58,23 @@ type Converter interface {
 	Close()
 }
 
-// A Repeater runs the statements of a migration as one transaction on the state at head, and stores nothing.
+// A Repeater runs the statements of a migration again, as one transaction.
 type Repeater interface {
-	Repeat(ctx context.Context, r *Repository, l *branch.Ledger, head branch.Block, statements []migration.Statement) (Repetition, error)
+	Repeat(ctx context.Context, r *Repository, req RepeatRequest) (Repetition, error)
+}
+
+// A RepeatRequest names such statements, and the block on whose state they run.
+type RepeatRequest struct {
+	Ledger     *branch.Ledger
+	Head       branch.Block
+	Statements []migration.Statement
+	FirstBytes int64 // the size of their writes in the first run, from which the limit of this one follows
+	// Nodes takes the nodes of the new state that Ledger lacks, and Values its long values.
+	Nodes, Values store.Writer
 }
 
 // A Repetition is the outcome of such statements.
 type Repetition struct {
-	Edits   []state.Edit // ascending
-	Answers object.Hash  // of the rows that they have returned
-	// PutValues stores the long values that the edits name.
-	PutValues func(store.Writer) error
+	Root    object.Hash // of the new state
+	Answers object.Hash // of the rows that they have returned
 }

@@ -144,3 +144,46 @@ func TestFailureOfTheTemporaryFileEndsOnlyTheTransaction(t *testing.T) {
 		t.Errorf("%d changes are left", n)
 	}
 }
+
+// The long values are so many that the merge spills too, and the first row's value with them.
+func TestLargeDataStepMergesWithItsLongValues(t *testing.T) {
+	const fill = `ALTER TABLE items ADD short text; ALTER TABLE items ADD long text;
+		UPDATE items SET short = repeat(md5(cents::text), 150), long = repeat(md5(cents::text), 2500)`
+	for _, before := range []string{"", "UPDATE items SET note = 'seen' WHERE id = 1;"} {
+		w := newWorld(t, spillEarly)
+		c := w.connect("shop")
+		c.run(largeTable, "DELETE FROM items WHERE id > 300", "SELECT aergo_commit('items')", "SELECT aergo_branch('texts')",
+			"SELECT aergo_switch('texts')", "BEGIN; "+before+fill+"; COMMIT", "SELECT aergo_commit('texts')", "SELECT aergo_switch('master')",
+			"INSERT INTO items VALUES (0, 250, 'late'); UPDATE items SET cents = 1 WHERE id = 200; DELETE FROM items WHERE id = 100",
+			"SELECT aergo_commit('late')", "SELECT aergo_merge('texts')")
+		c.check(`SELECT count(*), count(*) FILTER (WHERE short = repeat(md5(cents::text), 150) AND long = repeat(md5(cents::text), 2500))
+			FROM items`, "300|300")
+		repotest.Verify(t, w.repo)
+	}
+}
+
+// The conversion fills several chunks. Its statement is needed only because a data step follows.
+func TestLargeConversionRunsAgainBeforeADataStep(t *testing.T) {
+	w := newWorld(t, spillEarly)
+	c := w.connect("shop")
+	c.run(largeTable, "SELECT aergo_commit('items')", "SELECT aergo_branch('texts')", "SELECT aergo_switch('texts')",
+		"ALTER TABLE items ALTER cents TYPE text USING repeat(md5(cents::text), 50)",
+		"BEGIN; ALTER TABLE items ADD copy text; UPDATE items SET copy = cents; COMMIT", "SELECT aergo_commit('texts')",
+		"SELECT aergo_switch('master')", "INSERT INTO items VALUES (0, 0, 'late')", "SELECT aergo_commit('late')", "SELECT aergo_merge('texts')")
+	c.check("SELECT count(*) FROM items WHERE copy = repeat(md5((id * 3)::text), 50)", "1501")
+	repotest.Verify(t, w.repo)
+}
+
+func TestMigrationWaitsIfItWouldWriteFarMoreThanAtFirst(t *testing.T) {
+	w := newWorld(t)
+	c := w.connect("shop")
+	c.run("CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t VALUES (0, 1)", "SELECT aergo_commit('t')",
+		"SELECT aergo_branch('side')", "SELECT aergo_switch('side')",
+		"BEGIN; ALTER TABLE t ADD s text; UPDATE t SET s = repeat('x', n); COMMIT", "SELECT aergo_commit('s')", "SELECT aergo_switch('master')",
+		"INSERT INTO t SELECT generate_series(1, 280), 1000000", "SELECT aergo_commit('late')")
+	c.query("SELECT aergo_merge('side')")
+	c.check("SELECT * FROM t WHERE id = 0", "0|1")
+	if got := c.query("SELECT * FROM aergo_conflicts"); !strings.Contains(got, "limited to 256 MiB") {
+		t.Error(got)
+	}
+}

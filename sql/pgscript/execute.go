@@ -6,6 +6,7 @@ import (
 
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
+	"aergo/ops/spill"
 	"aergo/sql/sqledit"
 	"aergo/sql/sqlquery"
 )
@@ -93,7 +94,7 @@ func (r *runner) runGroup(ctx context.Context, s *edit.Script, opts sqledit.Opti
 	if opts.Base, err = s.Base(); err != nil {
 		return err
 	}
-	opts.Spill = edit.NewSpillFile(opts.Repo)
+	opts.Spill = spill.NewFile(opts.Repo.Cipher())
 	defer opts.Spill.Close()
 	tx, err := sqledit.Begin(ctx, opts)
 	if err != nil {

@@ -1,17 +1,15 @@
 package pgscript
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"errors"
 	"time"
 
-	"aergo/branch"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
+	"aergo/ops/spill"
 	"aergo/repo/object"
-	"aergo/repo/state"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
 	"aergo/sql/sqledit"
@@ -27,13 +25,14 @@ type Repeater struct {
 // maxRepeatTime keeps another person's statements from stopping a merge for good.
 const maxRepeatTime = 15 * time.Minute
 
+// maxGrowth is how many times as much as in their first run the statements may write, beyond writeBytes.
+const maxGrowth = 4
+
 var errNotRecorded = errors.New("a migration that runs again can use only its own branch's tables")
 
 // Repeat implements [plumbing.Repeater]. The statements are another person's, so they see only the state at
-// head, and write only to memory.
-func (x Repeater) Repeat(
-	ctx context.Context, in *plumbing.Repository, l *branch.Ledger, head branch.Block, statements []migration.Statement,
-) (out plumbing.Repetition, _ error) {
+// req.Head, and write only to a draft of bounded size.
+func (x Repeater) Repeat(ctx context.Context, in *plumbing.Repository, req plumbing.RepeatRequest) (out plumbing.Repetition, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, maxRepeatTime)
 	defer cancel()
 
@@ -45,9 +44,11 @@ func (x Repeater) Repeat(
 	}
 	none := func(context.Context, string) (string, error) { return "", errNotRecorded }
 	source := sqlquery.WithResolver(sqlquery.Confine(x.Source(in), sqlquery.View{Resolve: present}), none, present)
+	file := spill.NewFile(in.Cipher())
+	defer file.Close()
 	tx, err := sqledit.Begin(ctx, sqledit.Options{
-		Repo: in, Source: source, Base: edit.Base{Ledger: l, Head: head}, MayWrite: func(context.Context) error { return nil },
-		MemoryBytes: memoryBytes, WriteBytes: writeBytes,
+		Repo: in, Source: source, Base: edit.Base{Ledger: req.Ledger, Head: req.Head}, MayWrite: func(context.Context) error { return nil },
+		MemoryBytes: memoryBytes, WriteBytes: scriptWriteBytes, Spill: file, MaxSpilledBytes: writeBytes + maxGrowth*req.FirstBytes,
 	})
 	if err != nil {
 		return out, err
@@ -63,7 +64,7 @@ func (x Repeater) Repeat(
 		return nil
 	}
 	r.openCatalog("aergo", false)
-	for _, recorded := range statements {
+	for _, recorded := range req.Statements {
 		if err := r.repeat(ctx, tx, recorded); err != nil {
 			return out, err
 		}
@@ -75,11 +76,11 @@ func (x Repeater) Repeat(
 	if err != nil {
 		return out, err
 	}
-	out.PutValues = tx.PutValues
-	return out, state.Diff(ctx, l.State(head), after.State().Tree, func(k, _, row []byte) error {
-		out.Edits = append(out.Edits, state.Edit{Key: bytes.Clone(k), Value: bytes.Clone(row), Delete: row == nil})
-		return nil
-	})
+	if err := tx.PutValues(req.Values); err != nil {
+		return out, err
+	}
+	out.Root = after.Root()
+	return out, after.PutNodes(ctx, req.Nodes, req.Ledger.Objects)
 }
 
 func (r *runner) repeat(ctx context.Context, tx *sqledit.Transaction, recorded migration.Statement) error {

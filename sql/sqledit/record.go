@@ -201,7 +201,7 @@ func (t *Transaction) PutValues(w store.Writer) error {
 	if t.draft == nil {
 		return nil
 	}
-	return t.draft.PutValues(w)
+	return t.draft.PutLongValues(w)
 }
 
 // DescribeParams returns the values of a statement's parameters for its record.

@@ -1,6 +1,7 @@
 package sqledit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/ops/spill"
 	"aergo/repo/state"
 	"aergo/sql/sqlquery"
 	"aergo/table"
@@ -36,7 +38,9 @@ type Options struct {
 	// MemoryBytes bounds each query, and WriteBytes the changes of all statements.
 	MemoryBytes, WriteBytes int64
 	// Spill, if not nil, lifts the bound on changes: from a quarter of WriteBytes on, they go to this file.
-	Spill *edit.SpillFile
+	Spill *spill.File
+	// MaxSpilledBytes, if not 0, is the bound on changes that remains with Spill.
+	MaxSpilledBytes int64
 	// Reserve, if not nil, is called before the transaction uses more memory for its statements and changes.
 	// Close calls it with a negative amount to release the memory.
 	Reserve func(moreBytes int64) error
@@ -120,7 +124,7 @@ func (t *Transaction) openDraft(ctx context.Context) error {
 	t.x.draft = draft
 	t.x.maxBytes, t.share.maxChangeBytes = t.opts.WriteBytes, t.opts.WriteBytes
 	if spilling.File != nil {
-		t.x.maxBytes, t.share.maxChangeBytes = math.MaxInt64, spilling.AfterBytes
+		t.x.maxBytes, t.share.maxChangeBytes = cmp.Or(t.opts.MaxSpilledBytes, math.MaxInt64), spilling.AfterBytes
 	}
 	t.x.share = t.share
 	return nil

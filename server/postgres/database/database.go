@@ -13,6 +13,7 @@ import (
 
 	"aergo/internal/problem"
 	"aergo/ops/edit"
+	"aergo/ops/spill"
 	"aergo/repo"
 	"aergo/repo/ref"
 	"aergo/sql/sqledit"
@@ -152,9 +153,9 @@ type Transaction struct {
 	repo        *repo.Repo // on the branch
 	revisions   *revisionResolver
 	release     func()
-	spill       *edit.SpillFile // may be nil
-	retained    int             // number of extra Close calls that Retain requires
-	branch      ref.Name        // empty for a revision
+	spill       *spill.File // may be nil
+	retained    int         // number of extra Close calls that Retain requires
+	branch      ref.Name    // empty for a revision
 	scope       string
 	hasPool     bool // the transaction sees the branch's uncommitted changes, and adds to them
 	seen        viewpoint
@@ -224,7 +225,7 @@ func (t *Transaction) begin(ctx context.Context) (err error) {
 	t.firstHeight = now.Head.Height
 	t.moveTo(now)
 	if db.Spills {
-		t.spill = edit.NewSpillFile(t.repo.Inside())
+		t.spill = spill.NewFile(t.repo.Inside().Cipher())
 	}
 	t.Transaction, err = sqledit.Begin(ctx, sqledit.Options{
 		Repo: t.repo.Inside(), Base: now.Base, Source: sqlquery.WithResolver(source{t.repo, t.branch, db.IsOwn}, at.resolve, at.state),
