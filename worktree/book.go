@@ -257,7 +257,7 @@ func (t *Tree) planBook(ctx context.Context, p *plan, e *edits, req Request) (pu
 			err = e.compareBooks(p.state, e.Copy)
 		}
 		if err != nil {
-			return put, after, &ReadError{p.Path, p.Table, err}
+			return put, after, &ReadError{Path: p.Path, Table: p.Table, Err: err}
 		}
 	}
 	shared, err := t.sharedDetails(ctx, p.Path)

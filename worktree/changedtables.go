@@ -9,7 +9,12 @@ import (
 
 // changedTables finds out, by one diff, which of many files need no update. Its zero value is ready for use.
 type changedTables struct {
-	at position // the repository's position when the diffs were made
+	at position // the repository's position when the maps were filled
+	// isKept is set while the tree makes no operations. A file that was current at at may then stay as it is:
+	// whoever has moved the repository since then will update it, or status will say so.
+	isKept bool
+	// onlyCommitted says whether nothing but commits has led from a position to at.
+	onlyCommitted map[position]bool
 	// byBlock has the tables that differ between a block and at. An entry is nil if they are unknown.
 	byBlock map[string]map[string]bool
 }
@@ -20,16 +25,44 @@ const maxListedChanges = 256
 // errUnlisted ends a diff that cannot name the changed tables.
 var errUnlisted = errors.New("the changed tables are not listed")
 
-// spares reports whether the table of a file is known to be the same at the position now as when it last
-// matched the file's copy.
+// isCurrent reports whether the table of a file is known to be the same as when it last matched the file's
+// copy. The answer is for the position c.at.
+func (c *changedTables) isCurrent(ctx context.Context, t *Tree, w *fileState) (bool, error) {
+	if _, isKnown := c.onlyCommitted[w.Shows]; !isKnown || !c.isKept {
+		now, err := t.position(ctx)
+		if err != nil {
+			return false, err
+		}
+		isCurrent, err := t.isCurrent(ctx, w.Shows, now)
+		if err != nil {
+			return false, err
+		}
+		c.moveTo(now)
+		c.onlyCommitted[w.Shows] = isCurrent
+	}
+	return c.onlyCommitted[w.Shows] || c.spares(ctx, t.api, w, c.at), nil
+}
+
+// keep sets isKept. The first answer after that reads the position.
+func (c *changedTables) keep(isKept bool) {
+	c.isKept = isKept
+	clear(c.onlyCommitted)
+}
+
+func (c *changedTables) moveTo(now position) {
+	if c.byBlock == nil || c.at != now {
+		c.at, c.onlyCommitted, c.byBlock = now, map[position]bool{}, map[string]map[string]bool{}
+	}
+}
+
+// spares reports whether a diff shows that the table of a file is the same at the position now as when it
+// last matched the file's copy.
 func (c *changedTables) spares(ctx context.Context, api repo.API, w *fileState, now position) bool {
 	block := w.Shows.Block
 	if block == "" {
 		return false
 	}
-	if c.byBlock == nil || c.at != now {
-		c.at, c.byBlock = now, map[string]map[string]bool{}
-	}
+	c.moveTo(now)
 	changed, isKnown := c.byBlock[block]
 	if !isKnown {
 		changed = listChangedTables(ctx, api, block)

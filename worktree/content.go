@@ -179,6 +179,9 @@ func (t *Tree) loadContent(name string) ([]byte, error) {
 	if name != "" && name == t.held.name {
 		return t.held.Data, nil
 	}
+	if data, isNew := t.newTexts.byCopy[name]; isNew {
+		return data, nil
+	}
 	return t.readContent(name)
 }
 

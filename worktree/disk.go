@@ -3,6 +3,8 @@ package worktree
 import (
 	"bytes"
 	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -97,7 +99,22 @@ func (t *Tree) stat(name string) (fs.FileInfo, error) {
 	if err != nil {
 		return nil, err
 	}
+	if in != t.root {
+		return in.Stat(base)
+	}
+	if info, err := t.survey.lstat(in, base); err == nil && info.Mode()&fs.ModeSymlink == 0 {
+		return info, nil
+	}
 	return in.Stat(base)
+}
+
+// openFile opens a working file for reading.
+func openFile(t *Tree, name string) (*os.File, error) {
+	in, base, err := t.folder(name)
+	if err != nil {
+		return nil, err
+	}
+	return in.Open(base)
 }
 
 func (t *Tree) read(name string) ([]byte, error) {
@@ -120,11 +137,7 @@ func (t *Tree) read(name string) ([]byte, error) {
 
 // hasBytes reports whether a file can be read and equals data. It allocates no copy of the file.
 func (t *Tree) hasBytes(name string, data []byte) bool {
-	in, base, err := t.folder(name)
-	if err != nil {
-		return false
-	}
-	f, err := in.Open(base)
+	f, err := openFile(t, name)
 	if err != nil {
 		return false
 	}
@@ -141,6 +154,20 @@ func (t *Tree) hasBytes(name string, data []byte) bool {
 	}
 }
 
+// hasContent reports whether a file can be read, and its bytes have the given [contentName]. It allocates no
+// copy of the file.
+func hasContent(t *Tree, name, content string) bool {
+	f, err := openFile(t, name)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+
+	hash := sha256.New()
+	_, err = io.Copy(hash, f)
+	return err == nil && hex.EncodeToString(hash.Sum(nil)) == content
+}
+
 // writeFile writes a working file atomically. It fails with ErrOpen if a spreadsheet has the file open, and
 // also fails if the file has changed since it was read.
 func (t *Tree) writeFile(name string, data []byte) error {
@@ -150,6 +177,7 @@ func (t *Tree) writeFile(name string, data []byte) error {
 // writeFileAfter is like writeFile, but the new bytes appear only once first has succeeded. They go to the
 // disk while it runs.
 func (t *Tree) writeFileAfter(name string, data []byte, first func() error) error {
+	defer t.survey.forget()
 	if err := t.checkClosed(name); err != nil {
 		return err
 	}

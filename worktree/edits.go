@@ -57,7 +57,7 @@ func (t *Tree) compare(ctx context.Context, name string, asIs, mayBeOld bool) (*
 	w, e := t.record.Files[name], &edits{}
 	data, edited, err := t.readIfTouched(name, w)
 	if err != nil {
-		if _, err := t.stat(name); err != nil {
+		if _, err := t.stamp(name); err != nil {
 			e.missing = true
 			return e, nil
 		}

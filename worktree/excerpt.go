@@ -28,6 +28,9 @@ func (t *Tree) editsNear(ctx context.Context, name string, rows change.List) (*e
 // copy (see importer.Excerpts). It handles only edits of rows. It fails if the file has new columns or a
 // changed form, or if the user has saved an older version over newer rows. The caller must then use compare.
 func (t *Tree) compareExcerpts(ctx context.Context, name string, rows change.List) (*edits, error) {
+	if info, err := t.stat(name); err == nil && !t.isLarge(formatOf(name), int(info.Size())) {
+		return nil, importer.ErrExcerpt
+	}
 	w, e := t.record.Files[name], &edits{}
 	now, err := t.stamp(name)
 	isTouched := now != Stamp{w.Bytes, w.Time}

@@ -10,3 +10,9 @@ func (t *Tree) PassTick(name string) { t.record.Files[name].FirstSeen = 1 }
 
 // ReplacedList returns the name of the content that lists a file's replaced cells.
 func (t *Tree) ReplacedList(name string) string { return t.record.Files[name].Saved.Replaced }
+
+// RecordOf returns a value that stays the same until the record is parsed again.
+func (t *Tree) RecordOf(name string) *fileState { return t.record.Files[name] }
+
+// CountNewTexts returns the number of files whose bytes are in temporary files.
+func (t *Tree) CountNewTexts() int { return len(t.newTexts.byPath) }

@@ -164,7 +164,7 @@ func (t *Tree) recordStagedForm(ctx context.Context, p *plan) (err error) {
 			p.state.Form.Outline, p.state.Form.Earlier = next.Outline, nil
 		}
 	case p.formSide == Mine:
-		_, err = t.trackedFiles(ctx)
+		err = rereadTrackingRow(ctx, t, p.Path)
 		p.state.Form = *cmp.Or(p.state.Form.next, &formState{})
 		p.state.Form.Shared = cmp.Or(p.state.Form.Shared, t.sharedForm(p.Path))
 		if isWorkbook(p.Path) {

@@ -39,7 +39,7 @@ func (t *Tree) giveUpKey(ctx context.Context, p *plan, req Request) error {
 		return fmt.Errorf("%s: %w", p.Path, err)
 	}
 	if _, err := t.api.ChangeSchema(ctx, repo.SchemaChange{Table: p.Table, Key: []string{hiddenkey.Column}}); err != nil {
-		return &ReadError{p.Path, p.Table, fmt.Errorf("%w, and the table needs its key: %s", e.readErr, err.Error())}
+		return &ReadError{Path: p.Path, Table: p.Table, Err: fmt.Errorf("%w, and the table needs its key: %s", e.readErr, err.Error())}
 	}
 	p.isRekeyed = true
 	p.Notes = append(p.Notes, noteLostKey(e.Table.Schema.Key[0], e.readErr))

@@ -23,28 +23,28 @@ type intent struct {
 	Others map[string]*fileState `json:"others,omitzero"`
 }
 
-// logIntent saves, ahead of a change, the [fileState] and the stored copy that a working file will have after
-// the change. So a crash during the change cannot make an edit count twice (see [intent]). It does nothing
-// unless the file's table has counters.
-func (t *Tree) logIntent(w *fileState, e *edits, next fileState, copied []byte, entry intent) (err error) {
-	if !needsIntent(e) {
-		return nil
-	}
+// logIntent records, ahead of a change, the [fileState] and the stored copy that a working file will have
+// after the change. So a crash during the change cannot make an edit count twice (see [intent]). The caller
+// saves the record before it makes the change.
+func (t *Tree) logIntent(w *fileState, next fileState, copied []byte, entry intent) (err error) {
 	next.Shows, next.sighting, entry.Then = position{}, sighting{}, &next
 	if next.Copy, err = t.storeContent(copied); err != nil {
 		return err
 	}
 	w.Intent = &entry
-	return t.save()
+	return nil
 }
 
-// logWrite calls logIntent, which writes a write-ahead entry ([intent]), for a working file that is about to
-// be overwritten with the bytes in file.
+// logWrite saves an [intent] for a working file that is about to be overwritten with the bytes in file. It
+// does nothing unless the file's table has counters.
 func (t *Tree) logWrite(w *fileState, e *edits, next fileState, copied, file []byte) error {
-	if !needsIntent(e) { // checked first, to avoid hashing the file
+	if !needsIntent(e) {
 		return nil
 	}
-	return t.logIntent(w, e, next, copied, intent{File: contentName(file)})
+	if err := t.logIntent(w, next, copied, intent{File: contentName(file)}); err != nil {
+		return err
+	}
+	return t.save()
 }
 
 func needsIntent(e *edits) bool { return len(change.CountersOf(e.Table.Schema).Columns) > 0 }
@@ -54,8 +54,11 @@ func needsIntent(e *edits) bool { return len(change.CountersOf(e.Table.Schema).C
 func (t *Tree) resolveIntents(ctx context.Context) error {
 	for name, w := range t.record.Files {
 		entry := w.Intent
-		w.Intent = nil
-		if entry == nil || entry.Then == nil {
+		if entry == nil {
+			continue
+		}
+		w.Intent, t.isAsLoaded = nil, false
+		if entry.Then == nil {
 			continue
 		}
 		done, err := t.hasHappened(ctx, name, entry)

@@ -165,7 +165,7 @@ func (t *Tree) recordStagedLayout(ctx context.Context, p *plan) error {
 		}
 		w.Layout.Adoption = importer.Adoption{Order: true, Spelling: true, Frame: true}
 	}
-	if _, err := t.trackedFiles(ctx); err != nil {
+	if err := rereadTrackingRow(ctx, t, p.Path); err != nil {
 		return err
 	}
 	l, err := t.layoutOf(ctx, p.Path, w)

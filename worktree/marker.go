@@ -73,7 +73,7 @@ func (t *Tree) readMarker(name string) (*marker, error) {
 	in, base, err := t.folder(name)
 	var info fs.FileInfo
 	if err == nil {
-		info, err = in.Lstat(markerName(base))
+		info, err = os.Lstat(filepath.Join(in.Name(), markerName(base))) // most files have none
 	}
 	switch {
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR), errors.Is(err, syscall.ENAMETOOLONG):

@@ -238,12 +238,12 @@ func (t *Tree) absolute(name string) string {
 func (t *Tree) enclosingOwner(name string, above bool) *marker {
 	file := t.absolute(name)
 	for folder := filepath.Dir(file); ; folder = filepath.Dir(folder) {
-		isHere := folder == t.root.Name() || isSameFile(folder, t.root.Name())
-		if isHere && !above {
+		c := t.survey.cloneIn(t.root, folder)
+		if c.isThis && !above {
 			return nil
 		}
-		if rel, err := filepath.Rel(folder, file); err == nil && !isHere {
-			other, rel := recordIn(folder), filepath.ToSlash(rel)
+		if rel, err := filepath.Rel(folder, file); err == nil {
+			other, rel := c.record, filepath.ToSlash(rel)
 			if w := other.Files[rel]; w != nil && !other.Claims[rel].Lost {
 				m := newMarker(folder, w)
 				return &m
@@ -286,24 +286,43 @@ func isSameFile(a, b string) bool {
 	return err == nil && os.SameFile(first, second)
 }
 
-// fileIdentities remembers, by name, which file on the disk each name leads to. It has nil for a missing one.
-type fileIdentities map[string]fs.FileInfo
+// fileIdentities finds out which file on the disk each name leads to, once and only if anybody asks.
+type fileIdentities struct {
+	waiting []string                    // the names that are not looked up yet
+	byInode map[uint64][]identifiedFile // one list on systems without inodes
+}
 
-// otherName returns a different path to the same file as name, among the files that this clone tracks and the
-// paths in names. It returns "" if there is none.
-func (t *Tree) otherName(name string, names []string, known fileIdentities) string {
-	identify := func(name string) fs.FileInfo {
-		info, isKnown := known[name]
-		if !isKnown {
-			info, _ = os.Stat(t.absolute(name)) // a file that cannot be reached is no other file
-			known[name] = info
+type identifiedFile struct {
+	name string
+	info fs.FileInfo
+}
+
+// newFileIdentities begins with the files that a clone tracks.
+func newFileIdentities(t *Tree) *fileIdentities {
+	return &fileIdentities{sortedPaths(t.record.Files), map[uint64][]identifiedFile{}}
+}
+
+func (f *fileIdentities) add(name string) { f.waiting = append(f.waiting, name) }
+
+// otherName returns a different path to the same file as name, among the known ones. It returns "" if there
+// is none. A file that cannot be reached is no other file.
+func (t *Tree) otherName(name string, known *fileIdentities) string {
+	for _, other := range known.waiting {
+		if info, err := os.Stat(t.absolute(other)); err == nil {
+			inode, _ := inodeOf(info)
+			known.byInode[inode] = append(known.byInode[inode], identifiedFile{other, info})
 		}
-		return info
 	}
-	own := identify(name)
-	for _, other := range slices.Concat(sortedPaths(t.record.Files), names) {
-		if other != name && own != nil && os.SameFile(own, identify(other)) {
-			return other
+	known.waiting = nil
+
+	own, err := os.Stat(t.absolute(name))
+	if err != nil {
+		return ""
+	}
+	inode, _ := inodeOf(own)
+	for _, other := range known.byInode[inode] {
+		if other.name != name && os.SameFile(own, other.info) {
+			return other.name
 		}
 	}
 	return ""

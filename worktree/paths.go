@@ -74,7 +74,10 @@ func (t *Tree) checkPlace(name string) error {
 		if part != name && isShortName(path.Base(part)) {
 			return refuse("on Windows, " + part + " may stand for a hidden folder")
 		}
-		info, err := t.root.Lstat(part)
+		if part != name && t.survey.isFolder(t.root, part) {
+			continue
+		}
+		info, err := t.survey.lstat(t.root, part)
 		if err == nil && info.Mode()&fs.ModeSymlink != 0 {
 			return refuse(part + " is a symbolic link")
 		}

@@ -136,8 +136,9 @@ func (t *Tree) load() error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	r := record{Files: map[string]*fileState{}}
-	if err == nil {
+	r := t.record
+	if isKnown := t.isAsLoaded && bytes.Equal(data, t.recordText); err == nil && !isKnown {
+		r = record{Files: map[string]*fileState{}}
 		err = json.Unmarshal(data, &r)
 	}
 	t.isRecordLost = errors.Is(err, crypt.ErrSegment) || errors.As(err, new(*json.SyntaxError))
@@ -153,6 +154,7 @@ func (t *Tree) load() error {
 	}
 	if err == nil {
 		t.record, t.recordText, t.editsCache = r, data, map[string]*edits{}
+		t.isAsLoaded = true
 		clear(t.readStamps)
 	}
 	return err
@@ -184,7 +186,7 @@ func (t *Tree) writeRecord() error {
 	if err := t.makeRecordFolder(); err != nil {
 		return err
 	}
-	data, err := json.Marshal(t.record) // most commands read it several times, so it has no indentation
+	data, err := json.Marshal(t.record) // most commands read it, so it has no indentation
 	if err != nil {
 		return err
 	}

@@ -139,7 +139,7 @@ func (t *Tree) useLocalNames(tracked map[string]string) {
 			continue
 		}
 		if tracked[name] != "" || tracked[old] != w.Table {
-			w.RenamedFrom = ""
+			w.RenamedFrom, t.isAsLoaded = "", false
 			continue
 		}
 		tracked[name], t.trackingRows[name] = w.Table, t.trackingRows[old]

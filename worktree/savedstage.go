@@ -59,7 +59,7 @@ func (t *Tree) stageSaved(ctx context.Context, plans []plan, looks Side) error {
 // reports whether that took a transaction.
 func (t *Tree) storeSaved(ctx context.Context, name string, p *plan, looks Side) (bool, error) {
 	w := t.record.Files[name]
-	if _, err := t.trackedFiles(ctx); err != nil {
+	if err := rereadTrackingRow(ctx, t, name); err != nil {
 		return false, err
 	}
 	shown, err := t.table(ctx, w.Table)

@@ -81,6 +81,7 @@ func (t *Tree) tablesOf(names []string) (tables []string) {
 
 // forget removes the record of a working file, and the records of its other tables.
 func (t *Tree) forget(name string) {
+	t.isAsLoaded = false
 	for _, name := range t.withOtherTables(name) {
 		delete(t.record.Files, name)
 		delete(t.record.Plain, name)

@@ -3,6 +3,7 @@ package worktree
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -128,6 +129,7 @@ type WidenedColumn struct {
 type ReadError struct {
 	Path, Table string
 	Err         error
+	IsNewTable  bool // the table has no key yet, so the request may name one
 }
 
 func (e *ReadError) Error() string { return e.Path + ": " + e.Err.Error() }
@@ -156,7 +158,8 @@ type plan struct {
 	transactions [][]table.Spec
 	rows         change.List // the changes that the transactions make
 
-	lag func() (lag, error) // computes the table's lag once, and caches it
+	lag     func() (lag, error) // computes the table's lag once, and caches it
+	tracked map[string]string   // the table of each working file before the staging
 }
 
 // Stage turns the edits in files into pending transactions: for all files, or for none if any is rejected. An
@@ -200,6 +203,7 @@ func (t *Tree) StageToDrop(ctx context.Context, names []string) ([]StageResult, 
 
 // stage is Stage for a caller that holds the lock. Each name refers to exactly one table.
 func (t *Tree) stage(ctx context.Context, names []string, req Request) (out []StageResult, err error) {
+	defer t.newTexts.open(t)()
 	plans, err := t.planAll(ctx, names, req)
 	if err == nil {
 		err = t.apply(ctx, plans)
@@ -233,17 +237,21 @@ func withoutRepeats(names []string) []string {
 func (t *Tree) planAll(ctx context.Context, names []string, req Request) ([]plan, error) {
 	tracked, err := t.trackedFiles(ctx)
 	plans, newTables := make([]plan, len(names)), t.nameNewTables(names, tracked, req)
-	known := fileIdentities{}
+	known, saver := newFileIdentities(t), planSaver{tree: t}
 	for i := 0; err == nil && i < len(names); i++ {
 		p := &plans[i]
 		p.Path, p.Table = names[i], tracked[names[i]]
-		p.newTable = newTables[p.Path]
-		if err := t.checkNoCopy(p.Path); err != nil && p.Table+req.Table == "" {
+		p.newTable, p.tracked = newTables[p.Path], tracked
+		if p.Table+req.Table == "" {
+			if err := t.checkNoCopy(p.Path); err != nil {
+				return nil, fmt.Errorf("%s: %w", p.Path, err)
+			}
+		}
+		before := saver.stateOf(p.Path)
+		if err := t.admit(ctx, p, req, known); err != nil {
 			return nil, fmt.Errorf("%s: %w", p.Path, err)
 		}
-		if err := t.admit(ctx, p, req, names[:i], known); err != nil {
-			return nil, fmt.Errorf("%s: %w", p.Path, err)
-		}
+		known.add(p.Path)
 		p.NewlyTracked = p.Table == ""
 		if !p.NewlyTracked {
 			p.NewlyTracked, err = t.isDropped(ctx, p.Table) // the file recreates a dropped table
@@ -260,12 +268,38 @@ func (t *Tree) planAll(ctx context.Context, names []string, req Request) ([]plan
 		switch {
 		case err != nil:
 		case !p.NewlyTracked:
-			err = t.plan(ctx, p, req)
+			err = t.plan(ctx, p, req, func() error { return saver.save(p.Path, before) })
 		case len(names) > 1: // check the import before any file is staged
 			_, err = t.importFile(ctx, &StageResult{Path: p.Path, Table: p.newTable}, req, true)
 		}
 	}
 	return plans, err
+}
+
+// planSaver saves the record while files are planned. The first save gives a failed staging the record to
+// which it goes back. Later ones are needed only if a plan has changed its file's state, which few do.
+type planSaver struct {
+	tree    *Tree
+	isSaved bool
+}
+
+// stateOf returns all that the record says about a file.
+func (s *planSaver) stateOf(name string) string {
+	var states []*fileState
+	for _, other := range s.tree.withOtherTables(pathOf(name)) {
+		states = append(states, s.tree.record.Files[other])
+	}
+	text, _ := json.Marshal(states) // cannot fail for plain data
+	return fmt.Sprint(string(text), s.tree.record.Claims[pathOf(name)])
+}
+
+// save is called after a file is planned, with the earlier result of stateOf.
+func (s *planSaver) save(name, before string) error {
+	if s.isSaved && s.stateOf(name) == before {
+		return nil
+	}
+	s.isSaved = true
+	return s.tree.save()
 }
 
 // finish runs after apply. It records the staged edits of a working file, or starts tracking a new file.
@@ -308,18 +342,24 @@ func (t *Tree) apply(ctx context.Context, plans []plan) error {
 	if len(transactions) == 0 {
 		return nil
 	}
+	hasIntents := false
 	for i := range plans {
 		if p := &plans[i]; p.edits != nil {
 			data, err := p.edits.File.Whole()
 			if err == nil {
 				err = t.storeRowKeys(&p.nextState, p.edits.File)
 			}
-			if err == nil {
-				err = t.logIntent(p.state, p.edits, p.nextState, data, intent{After: p.after})
+			if err == nil && needsIntent(p.edits) {
+				hasIntents, err = true, t.logIntent(p.state, p.nextState, data, intent{After: p.after})
 			}
 			if err != nil {
 				return err
 			}
+		}
+	}
+	if hasIntents {
+		if err := t.save(); err != nil {
+			return err
 		}
 	}
 	done, err := t.api.Apply(ctx, addOperation, transactions)
@@ -345,8 +385,8 @@ func (out *StageResult) addSummary(done repo.PendingSummary) {
 }
 
 // plan fills in p, which describes how the edits of a working file will become transactions. It changes no
-// existing file.
-func (t *Tree) plan(ctx context.Context, p *plan, req Request) error {
+// existing file. It calls save once the file's record is worth keeping.
+func (t *Tree) plan(ctx context.Context, p *plan, req Request, save func() error) error {
 	if req.Table != "" && req.Table != p.Table {
 		return hint.With(fmt.Errorf("%s: %w: it already holds table %s", p.Path, ErrPath, p.Table),
 			"to use it for another table, first run aergo add --untrack FILE")
@@ -396,7 +436,7 @@ func (t *Tree) plan(ctx context.Context, p *plan, req Request) error {
 	if err == nil && !req.Drops {
 		err = t.planRename(ctx, p)
 	}
-	if saveErr := t.save(); saveErr != nil { // save even after an error, to remember the reported disputes
+	if saveErr := save(); saveErr != nil { // save even after an error, to remember the reported disputes
 		return saveErr
 	}
 	return err
@@ -457,7 +497,7 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 	w := p.state
 	switch {
 	case e.readErr != nil:
-		return &ReadError{p.Path, p.Table, e.readErr}
+		return &ReadError{Path: p.Path, Table: p.Table, Err: e.readErr}
 	case len(e.Changes)+len(e.Fresh)+len(e.Renamed)+len(e.unseen)+len(e.dropped) == 0 && !e.hasNewForm && !e.hasOldForm &&
 		len(e.Lacking)+len(e.WasCalled)+len(e.Damage()) == 0 && !e.hasNewLayout(p.Path) && !e.hasNewResults():
 		w.clearDisputes()

@@ -39,6 +39,7 @@ func (t *Tree) Touched() map[string]Stamp {
 
 // stamp returns the size and the modification time of a file.
 func (t *Tree) stamp(name string) (Stamp, error) {
+	t.survey.forget() // a stamp tells whether the file was saved meanwhile
 	info, err := t.stat(name)
 	if err != nil {
 		return Stamp{}, err
@@ -60,13 +61,15 @@ func (t *Tree) readIfTouched(name string, w *fileState) (data []byte, edited boo
 	}
 
 	isTickOver := time.Since(time.Unix(0, max(w.Time, w.FirstSeen))) > clockTick
-	data, err = t.read(name)
-	if err != nil {
-		return nil, false, err
-	}
-	edited = contentName(data) != w.Copy
-	if isTouched || edited {
-		return data, edited, nil
+	if isTouched || !t.scale.IsWorthCutting(int(now.Bytes)) || !hasContent(t, name, w.Copy) {
+		data, err = t.read(name)
+		if err != nil {
+			return nil, false, err
+		}
+		edited = contentName(data) != w.Copy
+		if isTouched || edited {
+			return data, edited, nil
+		}
 	}
 	if isTickOver {
 		w.IsSettled = true

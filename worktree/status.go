@@ -65,7 +65,7 @@ func (e *FileStatus) IsUsable() bool { return !e.Missing && !e.TableDropped && e
 
 // Status returns the working files that have been edited or are missing, sorted by path.
 func (t *Tree) Status(ctx context.Context) (out []FileStatus, err error) {
-	if len(t.editsCache) == 0 && len(t.Touched()) > 0 { // so that Stage need not compare the files again
+	if len(t.editsCache) == 0 && len(t.record.Files) > 0 { // so that Stage need not compare the files again
 		at, err := t.position(ctx)
 		if err != nil {
 			return nil, err
@@ -89,39 +89,55 @@ func (t *Tree) status(ctx context.Context) ([]FileStatus, error) {
 		}
 	}
 	out := t.plainStatus()
-	for _, name := range sortedPaths(t.record.Files) {
-		if dropped, err := t.isDropped(ctx, t.record.Files[name].Table); err != nil || dropped {
-			if err != nil {
-				return nil, err
-			}
+	for i, name := range sortedPaths(t.record.Files) {
+		s, err := statusOf(ctx, t, name)
+		// A file with nothing to report needs no schema. The first still asks, in case no table can be read.
+		if s == nil && err == nil && i > 0 {
+			continue
+		}
+		isDropped, schemaErr := t.isDropped(ctx, t.record.Files[name].Table)
+		if schemaErr != nil {
+			return nil, schemaErr
+		}
+		switch {
+		case isDropped:
 			if conflict := t.droppedTable(name); conflict != nil {
 				out = append(out, FileStatus{Path: name, Table: conflict.Table, TableDropped: true})
 			}
-			continue
-		}
-		if err := t.checkOwner(name); errors.Is(err, ErrOwned) {
-			out = append(out, FileStatus{Path: name, Table: t.record.Files[name].Table, NotOwned: err.Error()})
-			continue
-		}
-		e, err := t.editsNear(ctx, name, nil)
-		if err != nil {
+		case err != nil:
 			return nil, err
-		}
-		w := t.record.Files[name]
-		s := e.summary(name, w)
-		if e.lacksSheet && t.lostSheet(ctx, name) != nil && t.mayStartAgain(name) && t.whyTableStays(ctx, e) == "" {
-			if s.NewTable, err = t.successorOf(ctx, w.Table); err != nil {
-				return nil, err
-			}
-		}
-		isChanged := s.IsEdited() || s.Missing || s.Back > 0 || len(s.Disputed) > 0
-		s.Respelled = !isChanged && (e.hasNewLayout(name) || e.hasNewResults() || w.Saved.IsDue || t.acceptsFormulas(w))
-		if isChanged || s.Respelled {
-			out = append(out, s)
+		case s != nil:
+			out = append(out, *s)
 		}
 	}
 	slices.SortFunc(out, func(a, b FileStatus) int { return cmp.Compare(a.Path, b.Path) })
 	return out, nil
+}
+
+// statusOf returns the status of a file with rows, or nil if there is nothing to report. It fails for an
+// edited file whose table has been dropped.
+func statusOf(ctx context.Context, t *Tree, name string) (*FileStatus, error) {
+	defer t.survey.examine(name)()
+	w := t.record.Files[name]
+	if err := t.checkOwner(name); errors.Is(err, ErrOwned) {
+		return &FileStatus{Path: name, Table: w.Table, NotOwned: err.Error()}, nil
+	}
+	e, err := t.editsNear(ctx, name, nil)
+	if err != nil {
+		return nil, err
+	}
+	s := e.summary(name, w)
+	if e.lacksSheet && t.lostSheet(ctx, name) != nil && t.mayStartAgain(name) && t.whyTableStays(ctx, e) == "" {
+		if s.NewTable, err = t.successorOf(ctx, w.Table); err != nil {
+			return nil, err
+		}
+	}
+	isChanged := s.IsEdited() || s.Missing || s.Back > 0 || len(s.Disputed) > 0
+	s.Respelled = !isChanged && (e.hasNewLayout(name) || e.hasNewResults() || w.Saved.IsDue || t.acceptsFormulas(w))
+	if !isChanged && !s.Respelled {
+		return nil, nil
+	}
+	return &s, nil
 }
 
 // WithoutRepeatedFiles leaves out the unchanged tables of workbooks that all lists for another table too.
@@ -217,7 +233,7 @@ func (t *Tree) Changes(ctx context.Context, name string, fn func(format.Change) 
 		}
 	}
 	if e.readErr != nil {
-		return &ReadError{name, t.record.Files[name].Table, e.readErr}
+		return &ReadError{Path: name, Table: t.record.Files[name].Table, Err: e.readErr}
 	}
 	return nil
 }

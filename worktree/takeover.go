@@ -23,7 +23,7 @@ import (
 // admit checks that this clone may stage the file p.Path, and makes this clone the file's owner. earlier
 // lists the files that the same command has named before. If the file is taken over from another clone
 // (req.TakeOver), admit sets p.Table to the file's table.
-func (t *Tree) admit(ctx context.Context, p *plan, req Request, earlier []string, known fileIdentities) error {
+func (t *Tree) admit(ctx context.Context, p *plan, req Request, known *fileIdentities) error {
 	if req.TakeOver {
 		return t.takeOver(ctx, p, req)
 	}
@@ -31,7 +31,7 @@ func (t *Tree) admit(ctx context.Context, p *plan, req Request, earlier []string
 		return t.acquire(ctx, p.Path, !req.Unasked && !req.Drops)
 	}
 
-	if other := t.otherName(p.Path, earlier, known); other != "" {
+	if other := t.otherName(p.Path, known); other != "" {
 		return sameFileError(other)
 	}
 	err := t.checkUnlinked(ctx, p.Path, cmp.Or(req.Table, tableNameOf(p.Path)))
@@ -55,7 +55,7 @@ func sameFileError(other string) error {
 // imported yet.
 func (t *Tree) takeOver(ctx context.Context, p *plan, req Request) error {
 	name, old := p.Path, t.record.Files[p.Path]
-	other := t.otherName(name, nil, fileIdentities{})
+	other := t.otherName(name, newFileIdentities(t))
 	if other != "" && !isExternal(other) {
 		return sameFileError(other)
 	}

@@ -74,10 +74,14 @@ func (t *Tree) trackNew(ctx context.Context, p *plan, req Request) error {
 	if err := t.recordStaged(ctx, p.Path, w, file.data, p.Made); err != nil {
 		return err
 	}
+	t.newTexts.noteCopy(p.Path, w.Copy)
 	if isOtherTable(p.Path) {
 		if err := t.stageFirstLayout(ctx, p); err != nil {
 			return err
 		}
+	}
+	if err := rereadTrackingRow(ctx, t, p.Path); err != nil {
+		return err
 	}
 	if err := t.untrackMoved(ctx, p); err != nil {
 		return err
@@ -98,7 +102,7 @@ type importedFile struct {
 // succeed.
 func (t *Tree) importFile(ctx context.Context, out *StageResult, req Request, dryRun bool) (file importedFile, err error) {
 	out.Table, file.reading = cmp.Or(req.Table, out.Table, tableNameOf(out.Path)), req.readingOf(out.Path)
-	if file.data, err = t.read(out.Path); errors.Is(err, fs.ErrNotExist) {
+	if file.data, err = t.newTexts.read(t, out.Path); errors.Is(err, fs.ErrNotExist) {
 		return file, fmt.Errorf("%s: %w", out.Path, fs.ErrNotExist)
 	} else if err != nil {
 		return file, err
@@ -131,7 +135,7 @@ func (t *Tree) importFile(ctx context.Context, out *StageResult, req Request, dr
 	if errors.Is(err, repo.ErrColumns) && out.Made && len(req.Key) == 0 { // existing rows already have keys
 		return file, fmt.Errorf("%s: %w", out.Path, ErrKey)
 	} else if err != nil {
-		return file, &ReadError{out.Path, out.Table, err}
+		return file, &ReadError{Path: out.Path, Table: out.Table, Err: err, IsNewTable: out.Made}
 	}
 
 	file.result = done
@@ -192,12 +196,14 @@ func (out *StageResult) noteSheets(file importedFile, namedSheet string) {
 // untrackMoved stops tracking a missing working file if the file out.Path now holds the same table, which
 // means that the file was moved.
 func (t *Tree) untrackMoved(ctx context.Context, out *plan) error {
-	tracked, err := t.trackedFiles(ctx)
-	if err != nil {
-		return err
+	var sharers []string
+	for name, tableName := range out.tracked {
+		if tableName == out.Table {
+			sharers = append(sharers, name)
+		}
 	}
-	maps.DeleteFunc(tracked, func(_, tableName string) bool { return tableName != out.Table })
-	for _, name := range sortedPaths(tracked) {
+	slices.Sort(sharers)
+	for _, name := range sharers {
 		if name == out.Path || isOtherTable(name) || t.record.Files[name] == nil || !t.isMissing(name) {
 			continue
 		}

@@ -22,6 +22,7 @@ import (
 	"aergo/repo/lock"
 	"aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/keytext"
 	"aergo/table/normalize"
 	"aergo/table/value"
 )
@@ -53,10 +54,14 @@ type Tree struct {
 	lock       lock.Lock
 	record     record
 	recordText []byte // the record as it was last read or written
+	// isAsLoaded is set while record follows from recordText alone, so that it need not be parsed again.
+	isAsLoaded bool
 	parsed     format.ParseCache
 	codec      codec
 	held       heldText
+	newTexts   newTexts
 	changed    changedTables
+	survey     survey
 	scale      pieces.Scale // the piece sizes, from the context of the last command
 	// Unattended is set by sync, which may run unwatched while an editor has a file open.
 	Unattended bool
@@ -157,10 +162,12 @@ func (t *Tree) update(ctx context.Context, fn func() error) error {
 		return err
 	}
 	defer release()
+	defer t.survey.begin()()
 
 	if err := t.reload(ctx); err != nil {
 		return err
 	}
+	t.isAsLoaded = false
 	if err := GitFilesOf(t).refresh(ctx); err != nil {
 		return err
 	}
@@ -218,6 +225,7 @@ func (t *Tree) releaseAfterFailure() error {
 	if err := t.load(); err != nil {
 		return err
 	}
+	t.isAsLoaded = false
 	if err := t.releaseUnused(); err != nil {
 		return err
 	}
@@ -238,6 +246,7 @@ const (
 func (t *Tree) readConsistent(ctx context.Context, read func() (same bool, err error)) error {
 	t.scale = pieces.ScaleIn(ctx)
 	defer keepReads(t.api)()
+	defer t.survey.begin()()
 	for tries := 1; ; tries++ {
 		if err := t.resolveIntents(ctx); err != nil {
 			return err
@@ -308,6 +317,20 @@ func (t *Tree) trackedAt(ctx context.Context, rev string) (map[string]string, er
 		}
 	}
 	return tracked, err
+}
+
+// rereadTrackingRow updates t.trackingRows for one file, whose row staging may have changed. Reading all rows
+// for each of many files would take quadratic time.
+func rereadTrackingRow(ctx context.Context, t *Tree, name string) error {
+	if w := t.record.Files[name]; w != nil && w.RenamedFrom == "" && hasTrackingRow(name) {
+		row, err := t.api.Get(ctx, repo.TrackedFilesTable, keytext.Format([]key.Component{key.Text(name)}), "")
+		if err == nil && len(row.Key) == 1 && row.Key[0].String() == name { // Get also finds other spellings
+			t.trackingRows[name] = row.Data
+			return nil
+		}
+	}
+	_, err := t.trackedFiles(ctx) // the row may be under another name, or absent
+	return err
 }
 
 // sortedPaths returns the paths of the tracked files in order.

@@ -103,11 +103,14 @@ func (t *Tree) describeUntracked(ctx context.Context, name string) UntrackedFile
 // checkNoCopy fails with ErrConflictedCopy if name is certainly a sync client's conflicted copy of a working
 // file.
 func (t *Tree) checkNoCopy(name string) error {
-	for _, original := range sortedPaths(t.record.Files) {
-		former := t.record.Files[original].RenamedFrom
-		if classifyCopy(name, original) == certainCopy || former != "" && classifyCopy(name, former) == certainCopy {
-			return fmt.Errorf("%w of %s", ErrConflictedCopy, original)
+	var originals []string
+	for original, w := range t.record.Files {
+		if classifyCopy(name, original) == certainCopy || w.RenamedFrom != "" && classifyCopy(name, w.RenamedFrom) == certainCopy {
+			originals = append(originals, original)
 		}
+	}
+	if len(originals) > 0 {
+		return fmt.Errorf("%w of %s", ErrConflictedCopy, slices.Min(originals))
 	}
 	return nil
 }

@@ -73,6 +73,8 @@ func (t *Tree) Write(ctx context.Context) (out []WriteResult, err error) {
 		}
 		out = append(out, written...)
 
+		t.changed.keep(true)
+		defer t.changed.keep(false)
 		for _, name := range sortedPaths(tracked) {
 			if t.record.Claims[name].Untracked || isOtherTable(name) && t.record.Files[pathOf(name)] != nil {
 				continue
@@ -92,6 +94,7 @@ func (t *Tree) Write(ctx context.Context) (out []WriteResult, err error) {
 
 // writeTables updates one working file, and returns a result for each of its tables.
 func (t *Tree) writeTables(ctx context.Context, name, tableName string, layouts *importer.Layouts) []WriteResult {
+	defer t.survey.examine(name)()
 	main := WriteResult{Path: name, Table: tableName}
 	s, err := t.beginSavedWrite(ctx, name, tableName, layouts)
 	if err := cmp.Or(t.checkPath(name), err); err != nil {
@@ -227,28 +230,27 @@ func (t *Tree) writeInEncoding(ctx context.Context, name, tableName string) (out
 		return t.writeInEncoding(ctx, pathOf(name), main.Table)
 	}
 	w := t.record.Files[name]
-	if w != nil && t.isMissing(name) && len(t.otherTables(name)) > 0 { // its tables' copies may have different rows
+	if w != nil && len(t.otherTables(name)) > 0 && t.isMissing(name) { // its tables' copies may have different rows
 		t.forget(name)
 		w = nil
 	}
 	if w == nil {
 		return t.create(ctx, out)
 	}
+	out.Created = t.isMissing(name)
+	if !out.Created {
+		isCurrent, err := t.changed.isCurrent(ctx, t, w)
+		if err != nil {
+			return out, err
+		}
+		if isCurrent {
+			w.setShows(t.changed.at)
+			return out, nil
+		}
+	}
 	at, err := t.position(ctx)
 	if err != nil {
 		return out, err
-	}
-	_, missing := t.stat(name)
-	out.Created = errors.Is(missing, fs.ErrNotExist)
-	if !out.Created {
-		current, err := t.isCurrent(ctx, w.Shows, at)
-		current = current || err == nil && t.changed.spares(ctx, t.api, w, at)
-		if current {
-			w.setShows(at)
-		}
-		if err != nil || current {
-			return out, err
-		}
 	}
 	if err := t.followHiddenKeys(ctx, name); err != nil {
 		return out, err

@@ -70,4 +70,5 @@ func (f *file) close() {
 		_ = unix.Munmap(b) // the regions are no longer referenced
 	}
 	_ = f.fd.Close()
+	f.fd, f.regions = nil, nil // a Text closes its file before the collector does
 }

@@ -11,3 +11,5 @@ func newFile(*spill) *file { return &file{} }
 func (*file) grow(int) []byte { return nil }
 
 func (*file) releasePages() {}
+
+func (*file) close() {}

@@ -18,18 +18,18 @@ import (
 
 // All returns the formats. The default format comes first, and formats with a more specific signature precede
 // the others.
-func All() []format.Format {
-	return []format.Format{
-		delimitedEditor{format.CSV{}}, delimitedEditor{format.TSV{}}, jsonEditor{format.JSON{}}, jsonEditor{format.JSONLines{}},
-		workbook.Format{Kind: ods.Kind{}}, workbook.Format{Kind: xlsx.Kind{}}, parquet.Format{}, sqlite.Format{},
-		documentEditor{document.Format{Syntax: document.YAML}}, documentEditor{document.Format{Syntax: document.TOML}},
-	}
+func All() []format.Format { return slices.Clone(all) }
+
+var all = []format.Format{
+	delimitedEditor{format.CSV{}}, delimitedEditor{format.TSV{}}, jsonEditor{format.JSON{}}, jsonEditor{format.JSONLines{}},
+	workbook.Format{Kind: ods.Kind{}}, workbook.Format{Kind: xlsx.Kind{}}, parquet.Format{}, sqlite.Format{},
+	documentEditor{document.Format{Syntax: document.YAML}}, documentEditor{document.Format{Syntax: document.TOML}},
 }
 
 // Names returns the names of all formats.
 func Names() []string {
 	var names []string
-	for _, f := range All() {
+	for _, f := range all {
 		names = append(names, f.Name())
 	}
 	return names
@@ -37,7 +37,7 @@ func Names() []string {
 
 // ByName returns the named format.
 func ByName(name string) (format.Format, error) {
-	for _, f := range All() {
+	for _, f := range all {
 		if f.Name() == name {
 			return f, nil
 		}
@@ -48,7 +48,7 @@ func ByName(name string) (format.Format, error) {
 // ByFileName returns the format for a file name's suffix, or nil if the suffix is unknown.
 func ByFileName(name string) format.Format {
 	name = strings.ToLower(name)
-	for _, f := range All() {
+	for _, f := range all {
 		if slices.ContainsFunc(f.Suffixes(), func(s string) bool { return strings.HasSuffix(name, s) }) {
 			return f
 		}
@@ -119,7 +119,7 @@ func detectUnsupported(head string) string {
 
 // detectFormat returns the format that a file's first bytes indicate, or nil.
 func detectFormat(head []byte) format.Format {
-	for _, f := range All() {
+	for _, f := range all {
 		if f.Begins(head) {
 			return f
 		}

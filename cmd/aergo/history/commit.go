@@ -117,7 +117,7 @@ func (a Commands) commit(ctx context.Context, r repo.API, args []string, o commi
 	}
 	hasEdits := o.all || len(o.Tables) > 0
 	if hasEdits {
-		if err := files.StageAll(ctx, r, o.Tables...); err != nil {
+		if err := files.StageAndRenew(ctx, r, o.Amends, o.Tables); err != nil {
 			return err
 		}
 		now, err := files.TablesNamed(ctx, r, args) // a file may have got a new table
@@ -125,8 +125,7 @@ func (a Commands) commit(ctx context.Context, r repo.API, args []string, o commi
 			return err
 		}
 		o.Tables = slices.Compact(slices.Sorted(slices.Values(append(o.Tables, now...))))
-	}
-	if err := files.RenewSaved(ctx, r, o.Amends); err != nil {
+	} else if err := files.RenewSaved(ctx, r, o.Amends); err != nil {
 		return err
 	}
 

@@ -14,6 +14,11 @@ func explainFile(err error) error {
 	if advice := fileAdvice(err); advice != "" {
 		return cli.WithHint(advice, err)
 	}
+	var unread *worktree.ReadError
+	if errors.As(err, &unread) && !unread.IsNewTable && errors.Is(err, format.ErrDuplicate) { // add --key is for new tables
+		newKey := "aergo schema " + ui.Clean(cli.ShellWord(unread.Table)) + " --key COLUMN,..."
+		return cli.WithDefaultHint("remove the duplicate rows, or choose other key columns with "+newKey, err)
+	}
 	return explainRead(err)
 }
 
@@ -26,12 +31,10 @@ func referToAdd(err error) error {
 	}
 
 	add := "aergo add " + ui.Clean(cli.ShellWord(unread.Path))
-	newKey := "aergo schema " + ui.Clean(cli.ShellWord(unread.Table)) + " --key COLUMN,..."
 	for _, remedy := range []struct {
 		cause  error
 		advice string
 	}{
-		{format.ErrDuplicate, "remove the duplicate rows, or choose other key columns with " + newKey},
 		{format.ErrEncoding, "save the file as UTF-8, or name its encoding, as in " + add + " --encoding windows-1252"},
 		{format.ErrHeader, "put the key column back; if the names have moved or the separator has changed, run " + add +
 			" with --header-row N or --delimiter CHARACTER"},

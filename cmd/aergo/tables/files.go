@@ -235,45 +235,65 @@ func (a Commands) addAll(c *cobra.Command, args []string, onlyTracked bool) erro
 // StageAll turns the edits in usable working files into pending transactions: in the files of the named
 // tables, or in all if none is named.
 func (a Commands) StageAll(ctx context.Context, r repo.API, only ...string) error {
-	return a.withFiles(r, func(t *worktree.Tree) error {
-		edited, err := t.Status(ctx)
-		if err != nil {
+	return a.withFiles(r, func(t *worktree.Tree) error { return a.stageAll(ctx, t, only) })
+}
+
+func (a Commands) stageAll(ctx context.Context, t *worktree.Tree, only []string) error {
+	edited, err := t.Status(ctx)
+	if err != nil {
+		return err
+	}
+	var names []string
+	for i := range edited {
+		if edited[i].IsUsable() && (len(only) == 0 || slices.Contains(only, edited[i].Table)) {
+			names = append(names, edited[i].Path)
+		}
+	}
+	taken, err := t.Stage(ctx, names, worktree.Request{Unasked: true})
+	for i := range taken {
+		a.PrintNotes(ui.Clean(taken[i].Path)+": ", taken[i].Notes, taken[i].IsUrgent)
+		a.noteColumns(&taken[i])
+		for line := range strings.Lines(cli.CounterLines(taken[i].Counters)) {
+			a.UI.Note("%s", strings.TrimSpace(line))
+		}
+	}
+	return err
+}
+
+// StageAndRenew is StageAll and then RenewSaved, with one reading of the list of working files.
+func (a Commands) StageAndRenew(ctx context.Context, r repo.API, amends bool, only []string) error {
+	var renewErr error
+	err := a.withFiles(r, func(t *worktree.Tree) error {
+		if err := a.stageAll(ctx, t, only); err != nil {
 			return err
 		}
-		var names []string
-		for i := range edited {
-			if edited[i].IsUsable() && (len(only) == 0 || slices.Contains(only, edited[i].Table)) {
-				names = append(names, edited[i].Path)
-			}
-		}
-		taken, err := t.Stage(ctx, names, worktree.Request{Unasked: true})
-		for i := range taken {
-			a.PrintNotes(ui.Clean(taken[i].Path)+": ", taken[i].Notes, taken[i].IsUrgent)
-			a.noteColumns(&taken[i])
-			for line := range strings.Lines(cli.CounterLines(taken[i].Counters)) {
-				a.UI.Note("%s", strings.TrimSpace(line))
-			}
-		}
-		return err
+		renewErr = renewSaved(ctx, r, t, amends)
+		return nil
 	})
+	return cmp.Or(err, renewErr)
 }
 
 // RenewSaved prepares a commit; see [worktree.Tree.RenewSaved].
 func (a Commands) RenewSaved(ctx context.Context, r repo.API, amends bool) (err error) {
-	parent := "HEAD"
-	if amends {
-		// Without changes no value is replaced, and a refused amend must not leave one behind.
-		status, err := r.Status(ctx)
-		if err != nil || status.Pending == 0 {
-			return err
-		}
-		parent = "HEAD~1"
-	}
 	_ = a.withFiles(r, func(t *worktree.Tree) error { // a commit needs no list of working files
-		err = t.RenewSaved(ctx, parent)
+		err = renewSaved(ctx, r, t, amends)
 		return nil
 	})
 	return err
+}
+
+func renewSaved(ctx context.Context, r repo.API, t *worktree.Tree, amends bool) error {
+	if !amends {
+		return t.RenewSaved(ctx, "HEAD")
+	}
+	status, err := r.Status(ctx)
+	if err != nil {
+		return err
+	}
+	if status.Pending == 0 { // no value is replaced, and a refused amend must not leave one behind
+		return nil
+	}
+	return t.RenewSaved(ctx, "HEAD~1")
 }
 
 // noteColumns prints a note for each column that was widened, dropped or renamed to match its file.
