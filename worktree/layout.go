@@ -56,8 +56,7 @@ func (t *Tree) firstName(name string, w *fileState) string {
 
 // layoutOf reads the row order and spelling that the repository stores for a file, which all clones share.
 func (t *Tree) layoutOf(ctx context.Context, name string, w *fileState) (*importer.Layout, error) {
-	all, err := importer.ReadLayouts(ctx, t.api)
-	return all.Of(w.Table, t.firstName(name, w)), err
+	return importer.ReadLayout(ctx, t.api, w.Table, t.firstName(name, w))
 }
 
 // hasLayout reports whether the stored version of the working file is known to have the layout l.

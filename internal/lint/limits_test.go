@@ -20,7 +20,7 @@ const (
 	insideLines = 27
 
 	// Return at the first error, in an if of its own.
-	errorsOrElse = 1718
+	errorsOrElse = 1715
 
 	// Say why nothing happens.
 	silentCases = 377

@@ -55,13 +55,12 @@ func (im *importer) withLayout(ctx context.Context, put table.Spec, schema *tabl
 	}
 	own.Store(&put, old)
 
-	layouts, err := ReadLayouts(ctx, im.before)
+	enc, _ := table.Lookup(row, FirstNameField)
+	firstName, _ := value.AsText(enc)
+	layout, err := ReadLayout(ctx, im.before, im.req.Table, cmp.Or(string(firstName), im.req.File))
 	if err != nil {
 		return nil, err
 	}
-	enc, _ := table.Lookup(row, FirstNameField)
-	firstName, _ := value.AsText(enc)
-	layout := layouts.Of(im.req.Table, cmp.Or(string(firstName), im.req.File))
 	entries, err := layout.Transactions(ctx, LayoutEdit{Schema: schema, File: im.file})
 	return append([]table.Spec{put}, slices.Concat(entries...)...), err
 }

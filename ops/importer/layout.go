@@ -58,8 +58,22 @@ type Layouts struct {
 
 // ReadLayouts reads the layouts of all files, including pending changes.
 func ReadLayouts(ctx context.Context, api rowReader) (*Layouts, error) {
+	return readLayouts(ctx, api, nil)
+}
+
+// ReadLayout is ReadLayouts and then [Layouts.Of], but decodes no entries of other files.
+func ReadLayout(ctx context.Context, api rowReader, tableName, path string) (*Layout, error) {
+	all, err := readLayouts(ctx, api, key.Append(nil, key.Text(tableName), key.Text(path)))
+	return all.Of(tableName, path), err
+}
+
+// readLayouts reads the entries whose keys begin with prefix.
+func readLayouts(ctx context.Context, api rowReader, prefix []byte) (*Layouts, error) {
 	all := &Layouts{values: api, byFile: map[[2]string]*Layout{}}
 	err := api.Rows(ctx, query.LayoutTable, "", func(row query.Row) error {
+		if !bytes.HasPrefix(row.Tuple, prefix) {
+			return nil
+		}
 		if comps, err := key.Decode(row.Tuple); err == nil && len(comps) == 4 {
 			all.Of(comps[0].String(), comps[1].String()).add(comps, row.Data)
 		}
