@@ -11,14 +11,16 @@ import (
 
 // aergoImports measures import and export, and returns a repository with the table.
 func (t *tableBench) aergoImports() string {
-	base := t.measureImports(t.aergo, func(folder string) cost {
-		return t.run(t.aergo, folder, "import", t.csv, "--table", "t", "--key", "id")
-	})
+	base := t.measureImports(t.aergo, t.aergoImport)
 	shuffled := t.file("shuffled.csv", func(f *os.File) error { return rows.WriteShuffled(f, t.n) })
 	load := []string{"import", shuffled, "--table", "t", "--key", "id"}
 	t.add("aergo", "import of shuffled rows", t.inFreshFolders(t.aergo, []string{"init"}, load))
 	t.aergoExports(base)
 	return base
+}
+
+func (t *tableBench) aergoImport(folder string) cost {
+	return t.run(t.aergo, folder, "import", t.csv, "--table", "t", "--key", "id")
 }
 
 // aergoExports measures export, and checks that the output equals the imported file byte for byte.

@@ -49,15 +49,17 @@ func doltVerbs() verbs {
 
 // doltImports measures import and export, and returns a repository with the table.
 func (t *tableBench) doltImports() string {
-	base := t.measureImports(t.dolt, func(folder string) cost {
-		took := t.run(t.dolt, folder, "table", "import", "-c", "-s", t.doltSchema(narrowColumns), "t", t.csv)
-		t.run(t.dolt, folder, "add", ".")
-		return took
-	})
+	base := t.measureImports(t.dolt, t.doltImport)
 	out := filepath.Join(t.folder, "exported.csv")
 	t.add(t.dolt.name, "export", t.repeat(t.dolt, base, fixedArgs("table", "export", "-f", "t", out)))
 	t.remove(out)
 	return base
+}
+
+func (t *tableBench) doltImport(folder string) cost {
+	took := t.run(t.dolt, folder, "table", "import", "-c", "-s", t.doltSchema(narrowColumns), "t", t.csv)
+	t.run(t.dolt, folder, "add", ".")
+	return took
 }
 
 // doltSchema writes a schema file with the given columns and returns its path. Without a schema, Dolt would

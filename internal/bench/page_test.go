@@ -63,6 +63,7 @@ func BenchmarkPage(b *testing.B) {
 		measure func(t *tableBench) (method string)
 	}{
 		{"Commands", (*tableBench).measureCommands},
+		{"A large table", (*tableBench).measureLarge},
 		{"Queries", (*tableBench).measureQueries},
 		{"Transfers", (*tableBench).measureTransfers},
 		{"Postgres clients", (*tableBench).measurePostgres},

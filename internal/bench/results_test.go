@@ -13,6 +13,8 @@ import (
 type results struct {
 	jobs, columns []string
 	cells         map[[2]string]cell // by job and column
+
+	hasPeersMemory bool // otherwise only aergo's is shown
 }
 
 type cell struct {
@@ -42,6 +44,8 @@ func (r *results) add(program, job string, took []cost) {
 	r.addTimes(program, job, c)
 	if program == "aergo" {
 		r.addFigure("MiB", job, mebi(c.rssBytes))
+	} else if r.hasPeersMemory {
+		r.addFigure(program+"'s MiB", job, mebi(c.rssBytes))
 	}
 }
 

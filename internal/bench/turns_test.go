@@ -73,14 +73,15 @@ func (t *tableBench) measureChanges(with tool, base string, count int) {
 	t.remove(folder)
 }
 
-// measureMerges measures the merge of two branches that each change count rows.
-func (t *tableBench) measureMerges(with tool, base string, kind mergeKind, count int) {
+// measureMerges measures the merge of two branches that each change count rows. It returns the costs of these
+// changes.
+func (t *tableBench) measureMerges(with tool, base string, kind mergeKind, count int) (changed []cost) {
 	folder := t.copyOf(with, base)
 	for i, side := range kind.sides(t.n, count) {
 		t.run(with, folder, "checkout", "master")
 		t.run(with, folder, "checkout", "-b", fmt.Sprint("side", i))
-		t.run(with, folder, with.change(t, folder, side)...)
-		t.run(with, folder, with.commit...)
+		applied := t.run(with, folder, with.change(t, folder, side)...)
+		changed = append(changed, applied.plus(t.run(with, folder, with.commit...)))
 	}
 	args, worst := with.merge(kind)
 	var merged []cost
@@ -91,4 +92,5 @@ func (t *tableBench) measureMerges(with tool, base string, kind mergeKind, count
 	}
 	t.add(with.name, mergeName(kind, count), merged)
 	t.remove(folder)
+	return changed
 }
