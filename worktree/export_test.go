@@ -16,3 +16,11 @@ func (t *Tree) RecordOf(name string) *fileState { return t.record.Files[name] }
 
 // CountNewTexts returns the number of files whose bytes are in temporary files.
 func (t *Tree) CountNewTexts() int { return len(t.newTexts.byPath) }
+
+// HasNewChangeTime reports whether a file's change time differs from the recorded one.
+func (t *Tree) HasNewChangeTime(name string) bool {
+	return t.record.Files[name].Changed != readChangeTime(t, name)
+}
+
+// HideChangeTime records a file's change time, as if the disk had kept the earlier one.
+func (t *Tree) HideChangeTime(name string) { t.record.Files[name].Changed = readChangeTime(t, name) }

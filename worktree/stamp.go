@@ -16,10 +16,12 @@ const clockTick = 3 * time.Second
 //
 // A second save within one tick of the disk's clock may have the same stamp. So a stamp stands for the
 // content only once the content has been compared after that tick. The disk's clock may be far from ours, but
-// the tick had begun when we first saw the stamp.
+// the tick had begun when we first saw the stamp. A program such as cp -p can also give other content the
+// same stamp. That moves the file's change time, and the content is then compared again.
 type sighting struct {
 	Bytes     int64 `json:"bytes"`
 	Time      int64 `json:"time"`
+	Changed   int64 `json:"changed,omitempty"`    // see changeTimeOf
 	FirstSeen int64 `json:"first_seen,omitempty"` // by our clock
 	IsSettled bool  `json:"settled,omitempty"`    // the content was compared after the tick
 }
@@ -47,6 +49,15 @@ func (t *Tree) stamp(name string) (Stamp, error) {
 	return Stamp{info.Size(), info.ModTime().UnixNano()}, nil
 }
 
+// readChangeTime returns a file's change time, or 0 if that is unknown.
+func readChangeTime(t *Tree, name string) int64 {
+	info, err := t.stat(name)
+	if err != nil {
+		return 0
+	}
+	return changeTimeOf(info)
+}
+
 // readIfTouched reads a working file, and reports whether it differs from aergo's stored copy. It returns no
 // data if the file has not been saved since w's [sighting].
 func (t *Tree) readIfTouched(name string, w *fileState) (data []byte, edited bool, err error) {
@@ -56,11 +67,14 @@ func (t *Tree) readIfTouched(name string, w *fileState) (data []byte, edited boo
 	}
 	t.readStamps[pathOf(name)] = now
 	isTouched := now != Stamp{w.Bytes, w.Time}
-	if !isTouched && w.IsSettled {
+	tickBegan, changed := max(w.Time, w.FirstSeen), readChangeTime(t, name)
+	if changed != w.Changed {
+		tickBegan = max(tickBegan, changed)
+	} else if !isTouched && w.IsSettled {
 		return nil, false, nil
 	}
 
-	isTickOver := time.Since(time.Unix(0, max(w.Time, w.FirstSeen))) > clockTick
+	isTickOver := time.Since(time.Unix(0, tickBegan)) > clockTick
 	if isTouched || !t.scale.IsWorthCutting(int(now.Bytes)) || !hasContent(t, name, w.Copy) {
 		data, err = t.read(name)
 		if err != nil {
@@ -72,7 +86,7 @@ func (t *Tree) readIfTouched(name string, w *fileState) (data []byte, edited boo
 		}
 	}
 	if isTickOver {
-		w.IsSettled = true
+		w.IsSettled, w.Changed = true, changed
 		t.settledBytes += now.Bytes
 	}
 	return nil, false, nil
@@ -85,7 +99,7 @@ func (t *Tree) recordStamp(name string, w *fileState) (err error) {
 	if !wasRead {
 		now, err = t.stamp(name)
 	}
-	w.sighting = sighting{Bytes: now.Bytes, Time: now.Time, FirstSeen: time.Now().UnixNano()}
+	w.sighting = sighting{Bytes: now.Bytes, Time: now.Time, Changed: readChangeTime(t, name), FirstSeen: time.Now().UnixNano()}
 	return err
 }
 

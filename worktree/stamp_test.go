@@ -1,3 +1,5 @@
+//go:build linux || darwin
+
 package worktree_test
 
 import (
@@ -17,12 +19,14 @@ func TestStatusTrustsAStampOnlyAfterItsTick(t *testing.T) {
 	tests := map[string]struct {
 		diskClock  time.Duration // ahead of ours
 		isTickOver bool          // by our clock
+		isCopied   bool          // as by cp -p, so that only the change time moves
 		wantEdited bool
 	}{
 		"the disk's clock is right":  {wantEdited: true},
 		"the disk's clock is behind": {diskClock: -time.Hour, wantEdited: true},
 		"the disk's clock is ahead":  {diskClock: time.Hour, isTickOver: true, wantEdited: true},
 		"the tick is over":           {diskClock: -time.Hour, isTickOver: true},
+		"a copy keeps the stamp":     {diskClock: -time.Hour, isTickOver: true, isCopied: true, wantEdited: true},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -47,6 +51,9 @@ func TestStatusTrustsAStampOnlyAfterItsTick(t *testing.T) {
 					if isTickOver {
 						w.PassTick(file)
 					}
+					if !test.isCopied {
+						w.HideChangeTime(file)
+					}
 					edited, err = w.Status(t.Context())
 					return err
 				}))
@@ -58,7 +65,14 @@ func TestStatusTrustsAStampOnlyAfterItsTick(t *testing.T) {
 			if test.isTickOver && isEdited(true) {
 				t.Fatal("the staged file counts as edited")
 			}
-			save("93")
+			must.Become(t, "the change time moves", func() (hasMoved bool) {
+				save("93")
+				must.Do(t, c.tree(func(w *worktree.Tree) error {
+					hasMoved = w.HasNewChangeTime(file)
+					return nil
+				}))
+				return hasMoved
+			})
 			if got := isEdited(false); got != test.wantEdited {
 				t.Errorf("a second save with the same stamp is seen: %t, want %t", got, test.wantEdited)
 			}
