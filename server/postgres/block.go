@@ -212,7 +212,8 @@ func (s *session) reportCommit(done database.CommitResult) {
 	}
 	if done.Split {
 		s.notice(levelNotice, errorf(codeDone, "",
-			"the changes are too large for one ledger transaction: all were written, but merges treat each row separately"))
+			"the changes are too large for one ledger transaction: all were written, but merges treat each row separately, "+
+				"unless they are part of a migration"))
 	}
 }
 
