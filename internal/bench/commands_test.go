@@ -149,13 +149,14 @@ type mergeKind string
 
 const (
 	scattered        mergeKind = "scattered"
+	ascending        mergeKind = "scattered, made in key order"
 	contiguous       mergeKind = "contiguous"
 	conflictingSides mergeKind = "all in conflict"
 )
 
 // sides returns the changes of both sides.
 func (k mergeKind) sides(n, count int) [2]rows.Changes {
-	left := rows.Changes{Rows: n, Count: count, Contiguous: k == contiguous}
+	left := rows.Changes{Rows: n, Count: count, Contiguous: k == contiguous, InOrder: k == ascending}
 	right := left
 	right.Side, right.Conflict = rows.Right, k == conflictingSides
 	return [2]rows.Changes{left, right}

@@ -19,12 +19,14 @@ func (t *tableBench) measureLarge() (method string) {
 	}
 	for _, c := range all {
 		large.measureChanges(c.tool, c.base, 1000)
-		changed := large.measureMerges(c.tool, c.base, scattered, large.n/10)
-		large.add(c.name, changeName(large.n/10), changed)
+		changed := large.measureMerges(c.tool, c.base, ascending, large.n/10)
+		large.add(c.name, "make and commit one such side", changed)
 		large.remove(c.base)
 	}
 	large.measureAdd()
-	return "The table has " + formatCount(large.n) + ` of the same rows. [The Postgres port](reference/postgres.md#large-transactions) and
+	return "The table has " + formatCount(large.n) + ` of the same rows.
+Changes [in no order of their keys](reference/merges.md#the-memory-of-a-large-merge) cost more.
+[The Postgres port](reference/postgres.md#large-transactions) and
 [Parquet folders](reference/file-formats.md#reading-a-folder) have figures of their own.`
 }
 

@@ -24,7 +24,9 @@ type Changes struct {
 	Count int // the number of rows that change
 	// Contiguous changes one run of adjacent rows. Otherwise the changed rows are spread over the table.
 	Contiguous bool
-	Side       Side
+	// InOrder makes WriteOps write the operations in the order of their keys.
+	InOrder bool
+	Side    Side
 	// Conflict makes both sides change the same rows, each to a value of its own.
 	Conflict bool
 	// Round varies the new amounts, so that each round changes the same rows to different values.
@@ -74,10 +76,13 @@ func (c Changes) WriteUpdates(f *os.File) error {
 	return out.Flush()
 }
 
-// WriteOps writes the changes as operations on a table, one transaction per line, not in key order.
+// WriteOps writes the changes as operations on a table, one transaction per line.
 func (c Changes) WriteOps(w io.Writer, table string) error {
 	out := bufio.NewWriterSize(w, 1<<16)
 	step := coprime(c.Count)
+	if c.InOrder {
+		step = 1
+	}
 	var amount []byte
 	for i := range c.Count {
 		row := c.row(i * step % c.Count)
