@@ -1,11 +1,8 @@
 package cellwise
 
 import (
-	"strings"
-
 	"aergo/branch"
 	"aergo/repo/state/key"
-	"aergo/table"
 	"aergo/table/cellmerge"
 )
 
@@ -64,7 +61,7 @@ func (p *planner) mayBeCalled(row string) bool {
 // findCallable returns the tables that a contract may write. It considers the contracts on both sides of the
 // merge and in the merge bases.
 func (p *planner) findCallable() *callableTables {
-	if p.changesContractTwice() {
+	if p.changesContractTwice { // calls may run a version that neither side has
 		return &callableTables{isAll: true}
 	}
 
@@ -80,22 +77,4 @@ func (p *planner) findCallable() *callableTables {
 		}
 	}
 	return found
-}
-
-// changesContractTwice reports whether the merge changes a contract more than once. Calls may then run an
-// intermediate version that neither side has.
-func (p *planner) changesContractTwice() bool {
-	contracts, isChanged := string(key.TablePrefix(table.ContractTable)), map[*touchedRow]bool{}
-	for i := range p.txs {
-		for _, row := range p.txs[i].rows {
-			if !strings.HasPrefix(row.key, contracts) {
-				continue
-			}
-			if isChanged[row] {
-				return true
-			}
-			isChanged[row] = true
-		}
-	}
-	return false
 }

@@ -45,11 +45,11 @@ func InWindowsOf(rules editions.Rules, operations int) Merger {
 
 // CountSifted returns the number of incoming transactions that the planner has held in memory, and the number
 // of those that have passed its sieve.
-func (o *Outcome) CountSifted() (read, passed int) {
-	for i := 0; o.p.sieve != nil && i < len(o.p.sieve.pieces); i++ {
-		passed += int(o.p.sieve.pieces[i].count)
+func (a *Attempt) CountSifted() (read, passed int) {
+	for i := 0; a.p.sieve != nil && i < len(a.p.sieve.pieces); i++ {
+		passed += int(a.p.sieve.pieces[i].count)
 	}
-	return len(o.p.txs), max(passed-len(o.p.txs), 0)
+	return len(a.p.txs), max(passed-len(a.p.txs), 0)
 }
 
 // WithoutShortPath returns a Merger that reads all transactions, and leaves all contested rows to cellmerge.

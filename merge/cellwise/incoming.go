@@ -9,6 +9,8 @@ import (
 	"aergo/consensus/directory"
 	"aergo/repo/object"
 	"aergo/repo/state"
+	"aergo/repo/state/key"
+	"aergo/table"
 	"aergo/table/cellmerge"
 	"aergo/table/operation"
 )
@@ -199,6 +201,9 @@ func (p *planner) addIncoming(t *incomingTx, ops []operation.Op, keys state.Span
 		row.opCount++
 		row.noteAdditions(&ops[j])
 		t.rows[j] = row
+		if row.opCount > 1 && ops[j].Table == table.ContractTable && key.Kind(row.key[0]) == key.KindRow {
+			p.changesContractTwice = true
+		}
 	}
 	p.txs = append(p.txs, *t)
 }

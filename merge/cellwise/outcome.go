@@ -1,14 +1,12 @@
 package cellwise
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"iter"
 	"maps"
 	"slices"
-	"strings"
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
@@ -28,17 +26,7 @@ import (
 // questions, so the answers are no part of an edition. The methods keep their first error for Err.
 type Outcome struct {
 	*branch.Reconciliation
-	p        *planner
-	incoming map[cellmerge.Tx]*incomingTx // built on demand
-}
-
-// Try is like Reconcile, but returns an Outcome.
-func (merger Merger) Try(ctx context.Context, l *branch.Ledger, m branch.Sides) (*Outcome, error) {
-	p, err := merger.plan(ctx, l, m)
-	if err != nil {
-		return nil, err
-	}
-	return &Outcome{Reconciliation: p.found, p: p}, nil
+	p *planner
 }
 
 // TryForward returns the Outcome of moving target to its descendant source. It has no Reconciliation, and
@@ -99,39 +87,6 @@ func (o *Outcome) Loses(side cellmerge.Block) bool {
 	return false
 }
 
-// MayHold reports whether the edition lets the order hold c.
-func (o *Outcome) MayHold(c *Change) bool {
-	if in := o.findIncoming(c.Tx); in != nil {
-		return o.p.mayHold(in)
-	}
-	if o.p.sieve.findPassed(c.Tx) != nil {
-		return !o.p.batch(c.Batch).IsSystem() && !o.p.Has(o.p.ours.ID, c.Tx)
-	}
-	if o.Reconciliation != nil && o.Adoption != nil && !o.p.Has(o.p.ours.ID, c.Tx) { // an adoption lists no incoming ones
-		return !o.p.batch(c.Batch).IsSystem()
-	}
-	return c.Ops != nil && o.p.isInEffect(o.p.ours, c.Tx)
-}
-
-func (o *Outcome) findIncoming(tx cellmerge.Tx) *incomingTx {
-	if o.incoming == nil {
-		o.incoming = o.p.indexIncoming()
-	}
-	return o.incoming[tx]
-}
-
-// readIncoming is like findIncoming, but also returns a transaction that has passed the sieve, without rows.
-func (o *Outcome) readIncoming(tx cellmerge.Tx) (in *incomingTx) {
-	c := o.p.sieve.findPassed(tx)
-	if c == nil {
-		return o.findIncoming(tx)
-	}
-	o.p.eachTransaction(&o.p.chunks, c.batch, tx.Index, 1, func(_ cellmerge.Tx, body *object.Transaction, dict any) {
-		in = &incomingTx{Tx: tx, span: c.span, tx: body, dict: dict}
-	})
-	return in
-}
-
 // IsJoined reports whether merge logic, a formula or a column's rule decides between the sides' values of a
 // cell.
 func (o *Outcome) IsJoined(row, field string) bool {
@@ -161,6 +116,9 @@ func (o *Outcome) MergedRow(row string) *cellmerge.RowResult {
 
 // IsForced reports whether the merge applies a transaction in spite of its conflict.
 func (o *Outcome) IsForced() bool { return o.Adoption == nil && len(o.p.merge.Forced) > 0 }
+
+// MayBeCalled reports whether a contract writes the table of a row.
+func (o *Outcome) MayBeCalled(row string) bool { return o.p.mayBeCalled(row) }
 
 // CountRows returns the number of rows that a table has at a block.
 func (o *Outcome) CountRows(b cellmerge.Block, name string) uint64 {
@@ -323,118 +281,11 @@ func (o *Outcome) TargetHasMore(limit uint64) bool {
 // ContestedRows returns the rows that were merged by cell.
 func (o *Outcome) ContestedRows() iter.Seq[string] { return maps.Keys(o.p.contested) }
 
-// CountOverwrites returns the number of operations by which incoming transactions of several operations may
-// overwrite the other rows.
-func (o *Outcome) CountOverwrites() (count uint64) {
-	o.p.eachOverwrite(func(*touchedRow) { count++ })
-	for i := 0; o.p.sieve != nil && i < len(o.p.sieve.pieces); i++ {
-		c := &o.p.sieve.pieces[i]
-		for j, n := range c.overwrites {
-			if c.marks[j].hasPassed() {
-				count += uint64(n)
-			}
-		}
-	}
-	return count
-}
-
-// OverwrittenRows returns the rows of these operations that the target has operated on too. It reads all of
-// the target's new transactions.
-func (o *Outcome) OverwrittenRows() map[string]bool {
-	p, rows := o.p, map[string]bool{}
-	ours := p.surveyOnlyOnTarget(nil)
-	findShared := func(in *planner, keys state.Span) map[*touchedRow]bool {
-		isShared := map[*touchedRow]bool{}
-		p.eachWithin(ours, keys, func(_ *piece, _ *incomingTx, ops []operation.Op) {
-			for i := range ops {
-				isShared[in.touched[string(ops[i].Key)]] = true
-			}
-		})
-		return isShared
-	}
-	add := func(in *planner, isShared map[*touchedRow]bool) {
-		in.eachOverwrite(func(row *touchedRow) {
-			if isShared[row] {
-				rows[row.key] = true
-			}
-		})
-	}
-
-	add(p, findShared(p, state.Span{}))
-	p.eachPassedWindow(func(w *window) {
-		isShared := findShared(w.planner, w.keys)
-		w.keepIf(func(row *touchedRow) bool { return !isShared[row] })
-		w.load()
-		add(w.planner, isShared)
-	})
-	return rows
-}
-
-func (p *planner) eachOverwrite(fn func(*touchedRow)) {
-	for i := range p.txs {
-		in := &p.txs[i]
-		for _, row := range in.rows {
-			if row != nil && in.ops == nil && in.overwritesInGroup(row) {
-				fn(row)
-			}
-		}
-	}
-}
-
-// RowsOfDerivedWrites returns the contested rows of the incoming transactions that have
-// object.ExtensionDerived.
-func (o *Outcome) RowsOfDerivedWrites() map[string]bool {
-	rows := map[string]bool{}
-	for i := range o.p.txs {
-		for _, row := range o.p.txs[i].rows {
-			if o.p.txs[i].tx.IsDerived() && o.p.contested[row.key] {
-				rows[row.key] = true
-			}
-		}
-	}
-	return rows
-}
-
 // State returns the state at a block.
 func (o *Outcome) State(b cellmerge.Block) state.Tree { return o.p.view(b).state }
 
 // Fail keeps err for Err, and reports whether there is an error.
 func (o *Outcome) Fail(err error) bool { return o.p.fail(err) }
-
-// EachCommonRow calls fn for the rows that both sides may have changed, in the tables that isWanted accepts.
-// ours and theirs are their versions, which a replay leaves nil.
-func (o *Outcome) EachCommonRow(isWanted func(table string) bool, fn func(table, row string, ours, theirs []byte)) {
-	o.p.eachCommonRow(isWanted, fn)
-	if s := o.p.sieve; s != nil && slices.ContainsFunc(slices.Sorted(maps.Keys(s.tables)), isWanted) {
-		o.p.eachPassedWindow(func(w *window) {
-			w.load()
-			w.eachCommonRow(isWanted, fn)
-		})
-	}
-}
-
-func (p *planner) eachCommonRow(isWanted func(table string) bool, fn func(table, row string, ours, theirs []byte)) {
-	for rest := p.sortedRows; len(rest) > 0; {
-		kind, name, _, err := key.Split([]byte(rest[0].key))
-		if p.fail(err) {
-			return
-		}
-		prefix, n := string(key.TablePrefix(name)), 1
-		for kind == key.KindRow && n < len(rest) && strings.HasPrefix(rest[n].key, prefix) {
-			n++
-		}
-		rows := rest[:n]
-		rest = rest[n:]
-		if kind != key.KindRow || !isWanted(name) {
-			continue
-		}
-		for i, theirs := range p.rowsOnSource(rows) {
-			if row := rows[i]; p.contested[row.key] || row.clash != nil || !bytes.Equal(row.current, theirs) {
-				fn(name, row.key, row.onTarget, theirs)
-			}
-		}
-	}
-}
 
 func (p *planner) rowsOnSource(rows []*touchedRow) [][]byte {
 	if p.IsReplay {

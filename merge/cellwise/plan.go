@@ -88,6 +88,8 @@ type planner struct {
 	clashRecords   [][]state.Edit // not in conflicts, which has no records of these rows
 	hasNoShortPath bool
 
+	changesContractTwice bool // txs have several operations on one contract
+
 	decided   []cellmerge.DecidedTx
 	decisions map[cellmerge.Tx]cellmerge.Decision
 	undone    map[cellmerge.Tx][]string // given-up transactions that are in effect on the target, with their rows

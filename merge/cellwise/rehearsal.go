@@ -13,11 +13,11 @@ import (
 
 // Rehearse returns a function that runs incoming transactions on top of the target, one after another and as
 // they were written. It returns the reason if one does not apply.
-func (o *Outcome) Rehearse() func(*Change) *object.Exclusion {
-	p := o.p
+func (a *Attempt) Rehearse() func(*Change) *object.Exclusion {
+	p := a.p
 	overlay := branch.NewOverlay(p.ctx, p.ledger.Runtime, p.ours.state).WithBlock(p.Next)
 	return func(c *Change) *object.Exclusion {
-		in := o.readIncoming(c.Tx)
+		in := a.readIncoming(c.Tx)
 		if in == nil {
 			return nil
 		}
@@ -31,11 +31,11 @@ func (o *Outcome) Rehearse() func(*Change) *object.Exclusion {
 
 // NewRowCheck returns a function that tells why a row's own check would refuse an incoming transaction, if
 // that had the given effect on the target and no other.
-func (o *Outcome) NewRowCheck() func(*Change, execution.Effect) *object.Exclusion {
-	p := o.p
+func (a *Attempt) NewRowCheck() func(*Change, execution.Effect) *object.Exclusion {
+	p := a.p
 	overlay := branch.NewOverlay(p.ctx, p.ledger.Runtime, p.ours.state).WithBlock(p.Next)
 	return func(c *Change, effect execution.Effect) *object.Exclusion {
-		in := o.readIncoming(c.Tx)
+		in := a.readIncoming(c.Tx)
 		if in == nil {
 			return nil
 		}
@@ -50,13 +50,10 @@ func (o *Outcome) NewRowCheck() func(*Change, execution.Effect) *object.Exclusio
 	}
 }
 
-// MayBeCalled reports whether a contract writes the table of a row.
-func (o *Outcome) MayBeCalled(row string) bool { return o.p.mayBeCalled(row) }
-
 // RunCalls runs the merge, and calls fn whenever a call has changed one of the given contested rows. It
 // returns these rows as they are before the signer's choices.
-func (o *Outcome) RunCalls(rows []string, fn func(row string, before, after []byte)) map[string][]byte {
-	p, current := o.p, map[string][]byte{}
+func (a *Attempt) RunCalls(rows []string, fn func(row string, before, after []byte)) map[string][]byte {
+	p, current := a.p, map[string][]byte{}
 	if !p.hasCalls {
 		for _, row := range rows {
 			current[row] = p.merge.Row(row).Shown()
@@ -65,7 +62,7 @@ func (o *Outcome) RunCalls(rows []string, fn func(row string, before, after []by
 	}
 
 	overlay := branch.NewOverlay(p.ctx, p.ledger.Runtime, p.ours.state).WithBlock(p.Next)
-	overlay.Edit(o.Edits)
+	overlay.Edit(a.Edits)
 	read := func(row string) {
 		data, _, err := overlay.Row([]byte(row))
 		p.fail(err)
@@ -74,7 +71,7 @@ func (o *Outcome) RunCalls(rows []string, fn func(row string, before, after []by
 	for _, row := range rows {
 		read(row)
 	}
-	for _, s := range slices.DeleteFunc(slices.Clone(o.Spans), func(s branch.Span) bool { return s.Decided }) {
+	for _, s := range slices.DeleteFunc(slices.Clone(a.Spans), func(s branch.Span) bool { return s.Decided }) {
 		overlay.WithAuthor(s.Batch.Actor(), p.Directory)
 		p.eachTransaction(&p.chunks, s.Batch, s.First, s.Count, func(id cellmerge.Tx, tx *object.Transaction, dict any) {
 			out, err := overlay.Run(&s, id.Index, tx, dict, true)

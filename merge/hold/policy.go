@@ -79,12 +79,12 @@ func (p Policy) newJob(ctx context.Context, l *branch.Ledger, sides branch.Sides
 	return &job{Policy: p, sides: sides, list: newList(), stays: map[cellmerge.Tx]bool{}, ctx: ctx, ledger: l}
 }
 
-// newRound returns the round that examines an outcome.
-func (j *job) newRound(outcome *cellwise.Outcome) *round {
+// newRound returns the round that examines an attempt.
+func (j *job) newRound(a *cellwise.Attempt) *round {
 	if j.tracer == nil {
-		j.tracer = lineage.NewTracer(j.ctx, outcome)
+		j.tracer = lineage.NewTracer(j.ctx, a.Outcome)
 	}
-	return &round{job: j, Outcome: outcome, past: outcome.History(), lives: j.tracer.With(outcome)}
+	return &round{job: j, Attempt: a, past: a.History(), lives: j.tracer.With(a.Outcome)}
 }
 
 // compare returns a round that merges nothing, and only reads the history of two blocks.
@@ -93,7 +93,7 @@ func (p Policy) compare(ctx context.Context, l *branch.Ledger, target, source br
 	if err != nil {
 		return nil, err
 	}
-	return p.newJob(ctx, l, branch.Sides{Target: target, Source: source}).newRound(outcome), nil
+	return p.newJob(ctx, l, branch.Sides{Target: target, Source: source}).newRound(&cellwise.Attempt{Outcome: outcome}), nil
 }
 
 // checks lists what a round asks, in order. The target comes first, so that nothing waits for a transaction
@@ -159,7 +159,7 @@ func (p Policy) Reconcile(ctx context.Context, l *branch.Ledger, sides branch.Si
 			return Result{}, err
 		}
 		if !r.hasChanged {
-			return Result{r.Reconciliation, r.Outcome, j.sides.Holds, flaws}, nil
+			return Result{r.Reconciliation, r.Finish(), j.sides.Holds, flaws}, nil
 		}
 	}
 }
@@ -169,11 +169,11 @@ func (j *job) merge(ctx context.Context, l *branch.Ledger) (*round, error) {
 	j.rounds++
 	j.sides.Holds = j.list.holds()
 	rules := editions.Of(l.Edition)
-	outcome, err := cellwise.Merger{Rules: rules, MayInterrupt: j.mayInterrupt, ListsFailures: rules.Holds}.Try(ctx, l, j.sides)
+	attempt, err := cellwise.Merger{Rules: rules, MayInterrupt: j.mayInterrupt, ListsFailures: rules.Holds}.Try(ctx, l, j.sides)
 	if err != nil {
 		return nil, err
 	}
-	return j.newRound(outcome), nil
+	return j.newRound(attempt), nil
 }
 
 // keep makes transactions of the target stay applied. It empties the list, since some holds may have been for
@@ -217,5 +217,5 @@ func (j *job) reconcileWithoutHolds(ctx context.Context, l *branch.Ledger) (Resu
 	if r.wrong != nil {
 		return Result{}, r.wrong
 	}
-	return Result{Reconciliation: r.Reconciliation, Sides: r.Outcome, Flaws: flaws}, nil
+	return Result{Reconciliation: r.Reconciliation, Sides: r.Finish(), Flaws: flaws}, nil
 }

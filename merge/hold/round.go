@@ -20,7 +20,7 @@ type (
 // round examines one tentative merge.
 type round struct {
 	*job
-	*cellwise.Outcome
+	*cellwise.Attempt
 	past  cellmerge.History
 	lives *lineage.Tracer
 

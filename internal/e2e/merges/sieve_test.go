@@ -11,6 +11,7 @@ import (
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 	"aergo/merge/cellwise"
+	"aergo/merge/hold"
 	"aergo/repo"
 	"aergo/repo/editions"
 	"aergo/repo/object"
@@ -99,6 +100,18 @@ func TestAMergeReadsOnlyTheContestedRows(t *testing.T) {
 				t.Errorf("the planner has read %d transactions, want %d", read, c.read)
 			}
 		})
+	}
+}
+
+func TestAPlannedMergeKeepsNoTransactions(t *testing.T) {
+	p := newRepoSubjectOf(t, editions.Latest)
+	repotest.Apply(t, p.r, putLines(0, 40, `"a":1`)...)
+	start := repotest.Commit(t, p.r, "start").Block
+	source, target := p.commitFrom("theirs", start, putLines(0, 40, `"a":2`)), p.commitFrom("ours", start, putLines(0, 40, `"a":3`))
+	planned, err := hold.Policy{}.Reconcile(t.Context(), p.ledger, p.sides(target, source))
+	p.must(err)
+	if kept, _ := (&cellwise.Attempt{Outcome: planned.Sides}).CountSifted(); kept != 0 || len(planned.Rulings) != 40 {
+		t.Errorf("the plan keeps %d transactions and has %d rulings, want 0 and 40", kept, len(planned.Rulings))
 	}
 }
 
