@@ -55,7 +55,7 @@ func readChangeTime(t *Tree, name string) int64 {
 	if err != nil {
 		return 0
 	}
-	return changeTimeOf(info)
+	return changeTimeOf(t.absolute(name), info)
 }
 
 // readIfTouched reads a working file, and reports whether it differs from aergo's stored copy. It returns no
