@@ -113,7 +113,7 @@ func (g GitFiles) shownBlocks(ctx context.Context) (ids []object.Hash) {
 func (g GitFiles) release(name string) {
 	t := g.tree
 	if w := t.record.Files[name]; w != nil {
-		t.record.addExport(t.absolute(name), export{w.Table, w.Shows.Block})
+		t.record.addExport(t.absolute(name), export{Table: w.Table, Block: w.Shows.Block})
 	}
 	t.forget(name)
 }
@@ -288,6 +288,13 @@ func (g GitFiles) HandOver(ctx context.Context, files []GitFile, head object.Has
 			for at, x := range t.record.Exports {
 				if x.Table != f.Table || !f.isAt(at) {
 					continue
+				}
+				if x.isDiscarded(ctx, at) {
+					delete(t.record.Exports, at)
+					if x.Before == nil {
+						continue
+					}
+					x = *x.Before
 				}
 				if x.Block == "" { // its changes have been committed since
 					x.Block = head.String()

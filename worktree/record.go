@@ -8,11 +8,9 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
-	"aergo/internal/gitcmd"
 	"aergo/internal/hint"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
@@ -124,6 +122,12 @@ type widerCopy struct {
 type export struct {
 	Table string `json:"table"`
 	Block string `json:"block"` // empty if the file has changes that were not committed
+	// Own are the IDs that git gives to the last two exports, if the file is followed through git.
+	Own []string `json:"own,omitempty"`
+	// Over is the ID of the file in git's HEAD if the export has replaced commits that were not imported. The
+	// user is told to discard such an export, and Before, the one before it, then counts again.
+	Over   string  `json:"over,omitempty"`
+	Before *export `json:"before,omitempty"`
 }
 
 // maxExports limits the number of exported files that a clone remembers in record.Exports.
@@ -226,7 +230,7 @@ func isOwnName(name string) bool {
 
 // markUsed sets used[name] for each stored content, such as a copy of the working file, that w refers to.
 func (w *fileState) markUsed(used map[string]bool) {
-	for _, name := range append([]string{w.Copy, w.Ahead, w.Deleted, w.Withheld, w.Rows, w.Saved.Replaced}, w.Since...) {
+	for _, name := range slices.Concat([]string{w.Copy, w.Ahead, w.Deleted, w.Withheld, w.Rows, w.Saved.Replaced}, w.Since) {
 		used[name] = true
 	}
 	for _, p := range w.Past {
@@ -283,19 +287,6 @@ func (t *Tree) NoticeErasures(tags []string) error {
 		for name, f := range t.record.allFiles() {
 			f.Shows, f.MayHoldErased = position{}, isWorkbook(name) && !isOtherTable(name)
 		}
-		return nil
-	})
-}
-
-// RecordExport records the table and the block from which the file at an absolute path was exported. block is
-// empty if the table has uncommitted changes. That is no base for an import, and matters only if git may
-// bring these changes back (see [Handover]).
-func (t *Tree) RecordExport(absolute, tableName, block string) error {
-	if block == "" && gitcmd.TopOf(filepath.Dir(absolute)) == "" {
-		return nil
-	}
-	return t.update(context.Background(), func() error {
-		t.record.addExport(absolute, export{tableName, block})
 		return nil
 	})
 }

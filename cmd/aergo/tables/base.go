@@ -25,8 +25,16 @@ func (a Commands) recordExport(ctx context.Context, r repo.API, path string, o e
 	if o.at == "" && st.Pending > 0 {
 		block = ""
 	}
+	lacksCommits := false
 	if err == nil {
-		err = a.withFiles(r, func(t *worktree.Tree) error { return t.RecordExport(path, o.table, block) })
+		err = a.withFiles(r, func(t *worktree.Tree) (err error) {
+			lacksCommits, err = t.RecordExport(ctx, path, o.table, block)
+			return err
+		})
+	}
+	if lacksCommits {
+		a.UI.Warn("git has commits to %s that are not imported, so committing this export would undo them; "+
+			"run git restore on the file, then aergo import-git, and export again", o.output)
 	}
 	if err != nil {
 		a.UI.Detail("%v", err)
