@@ -70,6 +70,85 @@ func (e *edits) weighDeletions(deleted change.List, isOpen bool) {
 	}
 }
 
+// Without a key, the lines that speak for an older version may also be the user's own work on the newest:
+//
+//	aergo wrote   the file has   from an older version, that is   from the newest
+//	-oat,3        oat,3          no edit                          another sale of the same kind
+//	+jam,1        jam,3          a new row                        a correction
+//
+// The first reading would drop the user's change. So if such lines are all the evidence, they are a conflict.
+
+// doubtedLines returns the edits since the newest version that the older version found explains by such lines
+// alone. missed are the writes since that version.
+func (e *edits) doubtedLines(missed []step, found ancestor, last descent) (doubted change.List) {
+	hasOldColumns := len(e.LackingColumns())+len(e.Fresh)+len(e.WasCalled) > 0
+	if !e.File.HidesKey() || hasOldColumns || e.lacksVersion() {
+		return nil
+	}
+
+	own := e.File.Within(found.unseen.Then(found.saved))
+	edited, counters := own.ByKey(), change.CountersOf(e.Table.Schema)
+	isIncoming := slices.ContainsFunc(missed, func(s step) bool { return !s.Local })
+	hasLine := false
+	for _, wrote := range e.File.Within(found.unseen) {
+		switch key := string(wrote.Tuple); {
+		case scoreUnseen(change.List{wrote}, found.byKey, counters) <= 0: // no evidence for the older version
+		case wrote.Removed: // a row that differs from the removed one is a conflict in either reading
+			hasLine = hasLine || edited[key] == nil
+		case wrote.Added && isIncoming && replacesOneCell(last.byKey[key]):
+			hasLine = true
+		default:
+			return nil
+		}
+	}
+	if !hasLine {
+		return nil
+	}
+
+	agreed := map[string]int{}
+	for _, c := range own {
+		agreed[describeEdit(c)]++
+	}
+	for _, c := range e.File.Within(last.saved) {
+		text := describeEdit(c)
+		agreed[text]--
+		if agreed[text] < 0 {
+			doubted = append(doubted, c)
+		}
+	}
+	return doubted
+}
+
+// replacesOneCell reports whether an edit, which may be nil, replaces a single value of its row. It may also
+// fill empty cells.
+func replacesOneCell(edit *format.Change) bool {
+	if edit == nil || edit.Added || edit.Removed {
+		return false
+	}
+	return len(slices.DeleteFunc(slices.Clone(edit.Fields), func(f format.FieldChange) bool { return f.Before == nil })) == 1
+}
+
+// describeEdit returns a text that is equal for one edit in two readings of a file, each of which gives a new
+// row another key.
+func describeEdit(c format.Change) string {
+	if c.Added {
+		return cellsOfRow(c)
+	}
+	return fmt.Sprintf("%x %t %s", c.Tuple, c.Removed, cellsOfRow(c))
+}
+
+// disputeEdits makes conflicts of some edits in a file without a key.
+func (e *edits) disputeEdits(doubted change.List) {
+	var rows change.Cells
+	for i := range doubted {
+		if doubted[i].Added {
+			rows = append(rows, change.RowOf(doubted[i].Tuple, false, "new"+quoteValues(&doubted[i])))
+		}
+	}
+	e.retyped, e.disputed = e.retyped.With(rows), editedCells(doubted).With(rows).With(e.disputed)
+	e.replaced = cellsWithout(e.replaced, e.disputed)
+}
+
 // quoteValues returns the first values of a deleted or added row in parentheses, since its key may be hidden.
 func quoteValues(row *format.Change) string {
 	const most = 5

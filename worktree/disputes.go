@@ -83,6 +83,9 @@ func (p *plan) recordDisputes(e *edits, found change.Cells) error {
 		w.Provisional = w.Provisional.With(cellsWithout(found, w.Disputed.With(e.disputed)))
 	}
 	w.Disputed = w.Disputed.With(found)
+	if len(e.retyped) > 0 {
+		w.Reported = e.retyped
+	}
 	return nil
 }
 

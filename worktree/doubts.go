@@ -12,7 +12,7 @@ import (
 // findAmbiguousEdits finds the edits that replace values which the user may never have seen. steps are the
 // writes by aergo that the saved file is assumed to include, newest first. own are the user's edits under
 // that assumption, and unseen are the changes of aergo's later writes. A write is proven to have been seen if
-// the file still shows one of its changes, or a change of a newer write.
+// the file still shows one of its changes, or a change of a newer write. The result reports whether any is.
 //
 // Edits that replace the values of an unproven write become conflicts if sync made that write and sync now
 // reads the file. If the user ran the writing or the reading command by hand, these edits are accepted, as
@@ -23,15 +23,21 @@ import (
 // spreadsheet program merely drops document properties. In such a workbook every edit that replaces a value
 // of an unproven write is a conflict. So is every edit that restores a value which any write replaced,
 // whatever else the file shows.
-func (e *edits) findAmbiguousEdits(steps []step, own, unseen change.List, isUnattended bool) {
+func (e *edits) findAmbiguousEdits(steps []step, own, unseen change.List, isUnattended bool) bool {
 	edited, later := own.ByKey(), unseen.ByKey()
 	mayPredate, isProven := e.firstVersionStep(steps) >= 0, false
+	isDeleted := map[string]bool{} // without a key, the user may have meant an equal row that a write has removed
+	for _, c := range own {
+		if c.Removed && e.File.HidesKey() && len(steps) > 0 {
+			isDeleted[cellsOfRow(c)] = true
+		}
+	}
 	for _, s := range steps {
 		var replaced change.List
 		isSeen := false
 		for _, wrote := range e.WithoutResults(e.File.Within(s.Changes)) {
 			over, shows := compareWithWrite(&wrote, edited[string(wrote.Tuple)], e.File.HidesKey())
-			isSeen = isSeen || shows
+			isSeen = isSeen || shows && !(wrote.Removed && len(isDeleted) > 0 && isDeleted[cellsOfRow(wrote)])
 			if change.HasEffect(&over) {
 				replaced = append(replaced, over)
 			}
@@ -59,9 +65,10 @@ func (e *edits) findAmbiguousEdits(steps []step, own, unseen change.List, isUnat
 			e.returned = back[0]
 		}
 		if isProven && !mayPredate {
-			return
+			break
 		}
 	}
+	return isProven
 }
 
 func addsRows(all change.List) bool {

@@ -28,11 +28,13 @@ type edits struct {
 	frame frameEdit
 
 	saved       bool         // the file's rows differ from aergo's last write
+	typed       change.List  // the user's own changes in that save
 	unseen      change.List  // writes by aergo that a later save has overwritten
 	dropped     change.Names // dropped columns that a later save brought back, by field
 	gained      []string     // columns that aergo added, and that a later save has overwritten
 	keptColumns []string     // dropped columns that stay in the file because they have edits
 	disputed    change.Cells // cells that aergo wrote and the user edited in an older version
+	retyped     change.Cells // those of them that are new rows, equal to rows that aergo has removed
 	withheld    change.List  // the writes by aergo to these cells
 	replaced    change.Cells // others' changes that the user edited with no sign of seeing them
 	returned    change.Cell  // a cell that the user has set back to its value before aergo's write
@@ -95,7 +97,7 @@ func (t *Tree) compareWithCopy(ctx context.Context, name string, e *edits, data 
 	for _, column := range droppedIn(e.Copy) {
 		e.keepEdited(column)
 	}
-	e.saved = true
+	e.saved, e.typed = true, e.Changes
 	if !mayBeOld {
 		e.findDeletedColumns(w)
 		return e, nil

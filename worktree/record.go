@@ -48,13 +48,16 @@ type fileState struct {
 	Table string   `json:"table"`
 	Copy  string   `json:"copy"`            // name of the content that was written or staged last
 	Since []string `json:"since,omitempty"` // names of the steps since the user's last save, newest first
+	// Before names the user's last save, and the saves and steps before it, newest first. Only a file without
+	// a key has these (oldcopies.go).
+	Before []string `json:"before,omitempty"`
 	sighting
 	importer.View
 	Disputed change.Cells `json:"disputed,omitempty"`
 	// Provisional are the cells of Disputed that aergo add found in changes of the table which the copy does
 	// not have yet. The next write finds them again, unless the changes have been undone.
 	Provisional change.Cells `json:"provisional,omitempty"`
-	// Reported are the disputes of an aergo add that was taken back.
+	// Reported are the disputes of an aergo add that was taken back, or those about new rows without a key.
 	Reported change.Cells `json:"reported,omitempty"`
 	// Withheld names the stored list of the table's changes that the file lacks because they are disputed.
 	Withheld string   `json:"withheld,omitempty"`
@@ -230,7 +233,7 @@ func isOwnName(name string) bool {
 
 // markUsed sets used[name] for each stored content, such as a copy of the working file, that w refers to.
 func (w *fileState) markUsed(used map[string]bool) {
-	for _, name := range slices.Concat([]string{w.Copy, w.Ahead, w.Deleted, w.Withheld, w.Rows, w.Saved.Replaced}, w.Since) {
+	for _, name := range slices.Concat([]string{w.Copy, w.Ahead, w.Deleted, w.Withheld, w.Rows, w.Saved.Replaced}, w.Since, w.Before) {
 		used[name] = true
 	}
 	for _, p := range w.Past {
@@ -266,7 +269,7 @@ func (t *Tree) PurgeErased(tags []string) error {
 	}
 	return t.update(context.Background(), func() error {
 		for _, f := range t.record.Files {
-			f.Past, f.Wider, f.Ahead, f.Withheld, f.Form.Earlier = nil, nil, "", "", nil
+			f.Past, f.Wider, f.Before, f.Ahead, f.Withheld, f.Form.Earlier = nil, nil, nil, "", "", nil
 			if err := t.blindSteps(f); err != nil {
 				return err
 			}

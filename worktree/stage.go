@@ -560,11 +560,11 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 	p.nextState.Reading, p.nextState.Ahead = e.File.Reading, ""
 	p.nextState.Reading.Dates = e.Copy.Reading.Dates // damaged cells then differ from the table, and are written again
 	p.nextState.clearDisputes()
-	if e.saved {
-		p.nextState.Gained = nil
-		p.nextState.Since, p.nextState.Was, p.nextState.Wider, p.nextState.Open = nil, nil, nil, p.isBehind
+	if !e.saved {
+		return nil
 	}
-	return nil
+	p.nextState.Gained, p.nextState.Was, p.nextState.Wider, p.nextState.Open = nil, nil, nil, p.isBehind
+	return recordSave(t, &p.nextState, e)
 }
 
 // planRows adds the transactions that change the table's columns and rows.

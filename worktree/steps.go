@@ -5,11 +5,8 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"fmt"
 	"slices"
-	"strings"
 
-	"aergo/format"
 	"aergo/format/docversion"
 	"aergo/ops/importer/change"
 	"aergo/table"
@@ -34,6 +31,8 @@ type step struct {
 	Unattended bool `json:"unattended,omitempty"`
 	// IsBlind is set if the changes name their cells but lack their values, because of an erasure.
 	IsBlind bool `json:"blind,omitempty"`
+	// Kept lists the lines of a file without a key that have only passed to another row (keptlines.go).
+	Kept []keptLine `json:"kept,omitempty"`
 }
 
 // version returns the version stamp that the workbook on disk holds in its document properties, or "" if the
@@ -49,7 +48,10 @@ func (e *edits) version() string {
 // records the argument ahead: the edits in the file that its table does not have yet.
 func (t *Tree) recordStep(ctx context.Context, w *fileState, e *edits, wrote, ahead change.List) (err error) {
 	if e.saved { // after a save, no editor has an older version open
-		w.Since, w.Was, w.Gained, w.Open = nil, nil, nil, len(e.Changes)+len(e.unseen) > 0
+		if err := recordSave(t, w, e); err != nil {
+			return err
+		}
+		w.Was, w.Gained, w.Open = nil, nil, len(e.Changes)+len(e.unseen) > 0
 	}
 	if e.saved && len(e.dropped)+len(e.keptColumns) == 0 {
 		w.Wider = nil
@@ -118,6 +120,7 @@ func (t *Tree) mergeSteps(w *fileState, e *edits, i int) error {
 		return err
 	}
 	both.Changes = both.Changes.Then(later.Changes)
+	both.Kept = append(both.Kept, later.Kept...)
 	both.Local = both.Local && later.Local
 	both.Unattended = both.Unattended || later.Unattended
 	name, err := t.storeStep(both, e.Table.Schema)
@@ -154,6 +157,17 @@ func (t *Tree) loadStep(name string, e *edits) (step, error) {
 	return s, nil
 }
 
+// loadSteps returns the named steps, as loadStep does.
+func loadSteps(t *Tree, names []string, e *edits) (steps []step, err error) {
+	steps = make([]step, len(names))
+	for i, name := range names {
+		if steps[i], err = t.loadStep(name, e); err != nil {
+			return nil, err
+		}
+	}
+	return steps, nil
+}
+
 // loadStoredStep loads the named [step], the record of one write by aergo to a working file. It returns the
 // step as stored, with its changes keyed by field name rather than by the columns' current names.
 func (t *Tree) loadStoredStep(name string) (s step, err error) {
@@ -183,55 +197,4 @@ func (t *Tree) storeChanges(all change.List, schema *table.Schema) (string, erro
 func (t *Tree) loadChanges(name string, e *edits) (change.List, error) {
 	s, err := t.loadStep(name, e)
 	return s.Changes, err
-}
-
-// followReplacedKeys adjusts steps, newest first, for the rows without a key that aergo has replaced by equal
-// rows, as when an exported row comes back through git. The file has not changed there, so such a pair is no
-// evidence of a version. It is removed, and older steps get the row's new key.
-func followReplacedKeys(steps []step) {
-	newKeys := map[string][]byte{}
-	for i := range steps {
-		changes := slices.Clone(steps[i].Changes)
-		for j := range changes {
-			if tuple, ok := newKeys[string(changes[j].Tuple)]; ok {
-				changes[j].Tuple = tuple
-			}
-		}
-
-		added, isPaired := map[string][][]byte{}, map[string]bool{}
-		for _, c := range changes {
-			if c.Added && !steps[i].IsBlind {
-				added[cellsOfRow(c)] = append(added[cellsOfRow(c)], c.Tuple)
-			}
-		}
-		for _, c := range changes {
-			if !c.Removed || len(added) == 0 {
-				continue
-			}
-			if cells := cellsOfRow(c); len(added[cells]) > 0 {
-				tuple := added[cells][0]
-				added[cells], newKeys[string(c.Tuple)] = added[cells][1:], tuple
-				isPaired[string(c.Tuple)], isPaired[string(tuple)] = true, true
-			}
-		}
-		if len(newKeys) > 0 {
-			changes = slices.DeleteFunc(changes, func(c format.Change) bool { return isPaired[string(c.Tuple)] })
-			slices.SortStableFunc(changes, func(a, b format.Change) int { return bytes.Compare(a.Tuple, b.Tuple) })
-			steps[i].Changes = changes
-		}
-	}
-}
-
-// cellsOfRow returns a text that is equal for added and removed rows with equal cells.
-func cellsOfRow(c format.Change) string {
-	cells := make([]string, len(c.Fields))
-	for i, f := range c.Fields {
-		enc := f.After
-		if c.Removed {
-			enc = f.Before
-		}
-		cells[i] = fmt.Sprintf("%q=%q", f.Name, change.PlainText(enc))
-	}
-	slices.Sort(cells)
-	return strings.Join(cells, "")
 }

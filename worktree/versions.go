@@ -44,19 +44,16 @@ func (t *Tree) findAncestor(w *fileState, e *edits) error {
 		return err
 	}
 	last := descentOf(*e, ahead)
-	e.saved = len(last.saved) > 0
+	e.saved, e.typed = len(last.saved) > 0, last.saved
 	if !e.saved && !e.lacksVersion() {
 		return nil
 	}
-	steps := make([]step, len(w.Since))
-	for i, name := range w.Since {
-		if steps[i], err = t.loadStep(name, e); err != nil {
-			return err
-		}
+	steps, err := loadSteps(t, w.Since, e)
+	if err != nil {
+		return err
 	}
-	if e.File.HidesKey() {
-		followReplacedKeys(steps)
-	}
+	keys := lineKeys{}
+	keys.follow(steps)
 	e.forgetReusedKeys(steps, last.saved)
 
 	version := w.firstVersion(e.version())
@@ -80,29 +77,49 @@ func (t *Tree) findAncestor(w *fileState, e *edits) error {
 	if err != nil {
 		return err
 	}
-	var doubted change.List
+	var doubted, lookalikes change.List
 	if named < 0 {
-		doubted = e.doubtedRows(found, last)
+		doubted, lookalikes = e.doubtedRows(found, last), e.doubtedLines(steps[:found.missed], found, last)
 	}
 	isOpen := w.Open && found.missed == len(steps)
-	if len(doubted) > 0 {
+	if len(doubted)+len(lookalikes) > 0 {
 		found = ancestor{descent: last}
 	}
 
-	e.File, e.Changes = found.File, found.Changes
-	own := e.File.Within(found.unseen.Then(found.saved))
-	if found.missed > 0 {
-		m := change.Merge(own, found.unseen, change.CountersOf(e.Table.Schema))
-		e.unseen, e.disputed = m.ForFile, equal.With(m.Disputed)
-		e.withheld = changesAt(found.unseen, m.Disputed)
-		e.Changes = e.File.Within(e.Changes.Then(m.ForFile))
-		e.Deleted = e.KeptRows(found.unseen)
-	}
+	e.descendFrom(found, equal)
+	isProven := found.missed < len(steps) // by the stamp
 	if named < 0 {
-		e.findAmbiguousEdits(steps[found.missed:], own, found.unseen, t.Unattended)
+		isProven = e.findAmbiguousEdits(steps[found.missed:], e.typed, found.unseen, t.Unattended)
 		e.weighDeletions(doubted, isOpen)
+		e.disputeEdits(lookalikes)
 	}
+	hasOtherStamp := e.lacksVersion() || version != "" && !isNewest
+	if isProven || !hasOtherStamp && !slices.ContainsFunc(steps, func(s step) bool { return len(s.Changes) > 0 }) {
+		return nil
+	}
+
+	before, err := loadSteps(t, w.Before, e)
+	if err != nil {
+		return err
+	}
+	keys.follow(before)
+	e.findUndoneSaves(before, found.unseen, found.missed > 0 || e.lacksVersion() || hasOtherStamp && slices.ContainsFunc(before, isFrom))
 	return nil
+}
+
+// descendFrom makes e the edits of a file that started from the version found. equal is the result of
+// findEqualCount.
+func (e *edits) descendFrom(found ancestor, equal change.Cells) {
+	e.File, e.Changes = found.File, found.Changes
+	e.typed = e.File.Within(found.unseen.Then(found.saved))
+	if found.missed == 0 {
+		return
+	}
+	m := change.Merge(e.typed, found.unseen, change.CountersOf(e.Table.Schema))
+	e.unseen, e.disputed = m.ForFile, equal.With(m.Disputed)
+	e.withheld = changesAt(found.unseen, m.Disputed)
+	e.Changes = e.File.Within(e.Changes.Then(m.ForFile))
+	e.Deleted = e.KeptRows(found.unseen)
 }
 
 // forgetReusedKeys removes from steps the keys that aergo has freed, and that the user has given to another

@@ -34,6 +34,7 @@ type WriteResult struct {
 	isBare  bool        // it is a new large CSV file without guards, so the default style cannot change it
 	patch   rowPatch    // lets applyLayout skip the unchanged rows
 	changes change.List // what was written into the file's copy
+	lines   *oldLines   // nil unless a row without a key was replaced by an equal one
 	// LeftOut has those of Notes that say what a merged workbook may lack of one side.
 	LeftOut []string
 }
@@ -114,6 +115,11 @@ func (t *Tree) writeTables(ctx context.Context, name, tableName string, layouts 
 	}
 	if all[0].Left == nil {
 		all[0].Left = s.checkMerge(ctx, &all[0])
+	}
+	for i := range all {
+		if all[i].Left == nil {
+			all[i].Left = recordKeptLines(ctx, t, &all[i])
+		}
 	}
 	return all
 }
@@ -311,6 +317,7 @@ func (t *Tree) writeChanges(ctx context.Context, out *WriteResult, e *edits, blo
 	}
 
 	out.Rows, out.Disputed, out.Notes = uint64(len(d.wrote)), e.NameRows(d.merged.Disputed), append(e.noteOnVersion(), d.notes...)
+	out.lines = findOldLines(e, in.state.Copy, d.wrote)
 	out.IsUrgent = len(e.unseen)+len(e.dropped)+len(e.WasCalled) > 0
 	if since.IsAll && d.isRowPatch {
 		out.patch = rowPatch{in.state.Copy, in.changes}
