@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -113,27 +114,63 @@ func checkWhole(parts []Part) error {
 		return problem.Usagef("name a folder of Parquet parts, or a file: aergo import FILE --table TABLE", "the folder has no parts")
 	}
 
+	var names []string
 	isListed := map[string]bool{}
 	for _, p := range parts {
-		isListed[p.Name] = true
+		names, isListed[p.Name] = append(names, p.Name), true
 		if !slices.EqualFunc(p.Folders, parts[0].Folders, func(a, b parquet.FolderValue) bool { return a.Column == b.Column }) {
 			return strayError(p.Name, "has other columns in the names of its folders than "+parts[0].Name)
 		}
 	}
 
-	// A set is whole if each of its parts has its successor, and the last one the first.
-	exported := regexp.MustCompile(`^part-(\d{5,9})-of-(\d{5,9})-([0-9a-f]{12})\.parquet$`)
-	for _, p := range parts {
-		folder, file := path.Split(p.Name)
+	if missing := findMissing(names, func(name string) bool { return isListed[name] }); missing != "" {
+		return problem.Usagef("copy the whole folder, or run aergo export again", "the export is not whole: %s is missing", missing)
+	}
+	return nil
+}
+
+// findMissing returns an absent part of the exports to which some files belong, or "".
+func findMissing(names []string, has func(name string) bool) string {
+	exported := regexp.MustCompile(`^part-\d{5,9}-of-(\d{5,9})-([0-9a-f]{12})\.parquet$`)
+	isWhole := map[string]bool{} // by the first part
+	for _, name := range names {
+		folder, file := path.Split(name)
 		found := exported.FindStringSubmatch(file)
 		if found == nil {
 			continue
 		}
-		n, _ := strconv.Atoi(found[1]) // the pattern admits only small numbers
-		total, _ := strconv.Atoi(found[2])
-		if next := folder + partName((n+1)%max(total, 1), total, found[3]); !isListed[next] {
-			return problem.Usagef("copy the whole folder, or run aergo export again", "the export is not whole: %s is missing", next)
+		total, _ := strconv.Atoi(found[1]) // the pattern admits only small numbers
+		first := folder + partName(0, total, found[2])
+		for n := 0; n < total && !isWhole[first]; n++ {
+			if part := folder + partName(n, total, found[2]); !has(part) {
+				return part
+			}
 		}
+		isWhole[first] = true
+	}
+	return ""
+}
+
+// CheckFiles refuses files that were named one by one, as by a shell's pattern, if they are from an export
+// that is not whole. With isAll they stand for the whole table, and so must include all of its parts.
+func CheckFiles(paths []string, isAll bool, exists func(path string) bool) error {
+	var names []string
+	isNamed := map[string]bool{}
+	for _, p := range paths {
+		name := filepath.ToSlash(filepath.Clean(p))
+		if path.Base(name) == guardName {
+			return fmt.Errorf("%s: %w", path.Dir(name), checkMarker(guardName))
+		}
+		names, isNamed[name] = append(names, name), true
+	}
+
+	if missing := findMissing(names, exists); missing != "" {
+		return problem.Usagef("copy the whole folder, or run aergo export again; to import a part by itself, give it another name",
+			"the export is not whole: %s is missing", missing)
+	}
+	if missing := findMissing(names, func(name string) bool { return isNamed[name] }); missing != "" && isAll {
+		return problem.Usagef("name the whole folder: aergo import FOLDER --table TABLE --delete-missing",
+			"%s is not among the files, so --delete-missing would delete its rows", missing)
 	}
 	return nil
 }

@@ -152,6 +152,9 @@ func (a Commands) importFile(ctx context.Context, o importOptions) error {
 	if o.Delimiter == "tab" || o.Delimiter == `\t` {
 		o.Delimiter = "\t"
 	}
+	if err := a.checkExportIsWhole(o); err != nil {
+		return err
+	}
 	if err := a.checkFitsMemory(o.files); err != nil {
 		return err
 	}

@@ -140,6 +140,14 @@ func (a Commands) isPartFolder(typed string) bool {
 	return typed != "-" && err == nil && info.IsDir()
 }
 
+// checkExportIsWhole checks the parts of an export that are named as files.
+func (a Commands) checkExportIsWhole(o importOptions) error {
+	return partfolder.CheckFiles(slices.DeleteFunc(slices.Clone(o.files), a.isPartFolder), o.DeleteMissing, func(name string) bool {
+		_, err := a.Stat(name)
+		return err == nil
+	})
+}
+
 // partsInput gathers the files and folders of an import into one stream.
 type partsInput struct {
 	Commands
