@@ -128,6 +128,7 @@ type TypedRows struct {
 	j     *jsonReader
 	names []string
 	notes []string
+	types map[string]value.Type // see Suggest
 
 	earlier, last int // the rows in the earlier parts, and up to the latest row
 }
@@ -140,7 +141,7 @@ func NewTypedRows(names []string, opt Options) (*TypedRows, error) {
 	if err := checkTypedNames(names, opt.Key); err != nil {
 		return nil, err
 	}
-	return &TypedRows{j: newJSONReader(opt), names: slices.Clone(names)}, nil
+	return &TypedRows{j: newJSONReader(opt), names: slices.Clone(names), types: map[string]value.Type{}}, nil
 }
 
 func checkTypedNames(names, key []string) error {
@@ -178,6 +179,15 @@ func (t *TypedRows) Declare(name string, typ value.Type) {
 		found := map[string]value.Type{name: typ}
 		maps.Copy(found, opt.Found)
 		opt.Found = found
+	}
+}
+
+// Suggest records the type that the file gives a column. It counts only if the file has no rows, and neither
+// Options.Types nor Options.Found has the column.
+func (t *TypedRows) Suggest(name string, typ value.Type) {
+	_, isStated := t.j.opt.Types[name]
+	if _, isFound := t.j.opt.Found[name]; !isStated && !isFound {
+		t.types[name] = typ
 	}
 }
 
@@ -220,6 +230,12 @@ func (t *TypedRows) Table() (*Table, error) {
 	for i := range table.columns {
 		if at, ok := positions[table.columns[i].Name]; ok {
 			table.columns[i].Position = at
+		}
+		c := &table.columns[i]
+		typ := t.types[c.Name]
+		fitsKey := typ == value.TypeInteger || typ == value.TypeText || typ == value.TypeBytes
+		if table.Len() == 0 && c.Type == value.TypeAny && (!c.Key || fitsKey) {
+			c.Type = typ
 		}
 	}
 	return table, nil

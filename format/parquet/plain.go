@@ -105,6 +105,36 @@ func dateType(t parquet.Type) value.Type {
 	return value.TypeAny
 }
 
+// valueType returns the type of the values that a column can have, or TypeAny if only they can tell.
+func (c *column) valueType() value.Type {
+	if c.role == elements {
+		return value.TypeList
+	}
+	if dateType(c.typ).IsDate() {
+		return value.TypeAny // TypedRows.Declare has it
+	}
+	if l := c.typ.LogicalType(); l != nil {
+		switch l.Value.(type) {
+		case *layout.DecimalType:
+			return value.TypeDecimal
+		case *layout.IntType:
+			return value.TypeInteger
+		case *layout.StringType, *layout.EnumType, *layout.UUIDType:
+			return value.TypeText
+		}
+		return value.TypeAny
+	}
+	switch c.typ.Kind() {
+	case parquet.Boolean:
+		return value.TypeBool
+	case parquet.Int32, parquet.Int64:
+		return value.TypeInteger
+	case parquet.Float, parquet.Double:
+		return value.TypeDecimal
+	}
+	return value.TypeBytes
+}
+
 // physicalValue is like plainOf for a column without a logical type.
 func physicalValue(t parquet.Type, v parquet.Value) (string, value.Type, error) {
 	switch v.Kind() {

@@ -116,6 +116,7 @@ func (r *reader) begin(part Part) (err error) {
 	}
 	for i, c := range named {
 		c.name = names[i]
+		r.rows.Suggest(c.name, c.valueType())
 		if c.role == single && dateType(c.typ).IsDate() {
 			r.rows.Declare(c.name, dateType(c.typ))
 			known, isKnown := knownType(c.name, r.opt)

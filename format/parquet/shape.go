@@ -131,9 +131,9 @@ func (s *columnStats) node() parquet.Node {
 			return parquet.Decimal(s.scale, longDigits, parquet.Int64Type)
 		}
 		return parquet.Decimal(s.scale, maxDigits, parquet.FixedLenByteArrayType(decimalSize))
-	case s.kind == value.KindBytes:
+	case s.kind == value.KindBytes || s.kind == 0 && s.stated == value.TypeBytes:
 		return parquet.Leaf(parquet.ByteArrayType)
-	case s.kind == value.KindList:
+	case s.kind == value.KindList || s.kind == 0 && s.stated == value.TypeList:
 		return parquet.JSON()
 	}
 	return parquet.String()
