@@ -213,8 +213,14 @@ func sampleOf(rows *format.Table) (sample []format.Change, err error) {
 
 // compare adds a transaction for each row in which the file and the table differ.
 func (im *importer) compare(ctx context.Context) error {
+	removesFirst := im.req.DeleteMissing && im.before.removesFirst()
+	if removesFirst {
+		if err := im.removeMissing(ctx); err != nil {
+			return err
+		}
+	}
 	c := newComparison(im.file, im.addRow)
-	c.isPart, c.progress = !im.req.DeleteMissing, func() error {
+	c.isPart, c.progress = !im.req.DeleteMissing || removesFirst, func() error {
 		im.done++
 		if im.done&0x3fff != 1 {
 			return nil
@@ -230,6 +236,18 @@ func (im *importer) compare(ctx context.Context) error {
 		return im.ingest.bulkInsert(im.file.Rows, c.progress)
 	}
 	return c.addNewRows()
+}
+
+// removeMissing is compare for only the rows that the file lacks.
+func (im *importer) removeMissing(ctx context.Context) error {
+	c := newComparison(im.file, func(c *format.Change) error {
+		if !c.Removed {
+			return nil
+		}
+		return im.addRow(c)
+	})
+	c.progress = ctx.Err
+	return c.compareExisting(ctx, &im.before.Table, nil)
 }
 
 // checkKeys rejects keys that would create a duplicate of a row, because they have lost leading zeros or are

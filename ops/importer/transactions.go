@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"slices"
 
+	"aergo/contract/lang"
+	"aergo/contract/rule"
 	"aergo/format"
 	"aergo/ops/edit"
 	"aergo/ops/importer/change"
@@ -92,6 +94,15 @@ func (t *Table) specOf(c *format.Change, add change.Counters) (spec table.Spec, 
 	return spec, err
 }
 
+// removesFirst reports whether rows are removed before others change, since these may take their unique
+// values. If the table refers to itself, a change may instead have to release the row that is removed.
+func (t *Table) removesFirst() bool {
+	set := rule.Of(t.Name, t.Schema)
+	isUnique := func(r *rule.Rule) bool { return r.Kind == lang.RuleUnique }
+	refersToItself := func(r *rule.Rule) bool { return r.Kind == lang.RuleReferences && r.Table == t.Name }
+	return set != nil && slices.ContainsFunc(set.Rules, isUnique) && !slices.ContainsFunc(set.Rules, refersToItself)
+}
+
 // Transactions returns the transactions that rename and add columns to match the file, change rows, and drop
 // columns.
 // grown lists the key columns whose type is widened; other columns are widened when they get their values.
@@ -115,7 +126,7 @@ func (e *Edits) Transactions(rows change.List, add change.Counters) (all [][]tab
 	g := t.extendSchema(columns, nil)
 	all = append(all, t.schemaTransaction(g.schema)...)
 
-	partners, at := e.findNewKeys(rows), map[string]int{}
+	partners, at, firstRow := e.findNewKeys(rows), map[string]int{}, len(all)
 	for _, c := range e.UnderNewNames(rows) {
 		spec, err := t.specOf(&c, add)
 		if err != nil {
@@ -131,6 +142,11 @@ func (e *Edits) Transactions(rows change.List, add change.Counters) (all [][]tab
 			at[string(c.Tuple)] = len(all)
 		}
 		all = append(all, []table.Spec{spec})
+	}
+	if t.removesFirst() {
+		onlyRemoves := func(tx []table.Spec) bool { return len(tx) == 1 && tx[0].Code == table.Del }
+		removals := slices.DeleteFunc(slices.Clone(all[firstRow:]), func(tx []table.Spec) bool { return !onlyRemoves(tx) })
+		all = slices.Concat(all[:firstRow], removals, slices.DeleteFunc(all[firstRow:], onlyRemoves))
 	}
 	if len(e.Lacking) == 0 {
 		return all, g.grown, nil
