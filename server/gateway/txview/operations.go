@@ -9,6 +9,7 @@ import (
 	rowkey "aergo/repo/state/key"
 	"aergo/server/gateway/cells"
 	"aergo/table"
+	"aergo/table/migration"
 	"aergo/table/value"
 )
 
@@ -54,12 +55,20 @@ func describeOperation(formats *display.Table, o repo.Operation) string {
 	var clauses []string
 	for _, f := range o.Fields {
 		if o.Code == table.Define {
-			clauses = append(clauses, "set "+table.DescribeSchemaField(f.Name)+" to "+cells.Of(f.Enc).Text)
+			clauses = append(clauses, describeDefinition(f))
 		} else {
 			clauses = append(clauses, describeField(o.Code, formats.Column(f.Name).Format(tuple), f))
 		}
 	}
 	return strings.Join(clauses, ", ")
+}
+
+// describeDefinition says what an operation does to one field of a schema.
+func describeDefinition(f value.Field) string {
+	if words := migration.Describe(f.Name, f.Enc); words != "" && !value.Absent(f.Enc) {
+		return cells.Line(words)
+	}
+	return "set " + table.DescribeSchemaField(f.Name) + " to " + cells.Of(f.Enc).Text
 }
 
 // describeField says what an operation does to one field.
