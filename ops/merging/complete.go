@@ -27,7 +27,7 @@ func (m *job) complete(ctx context.Context, d *merge.Draft) error {
 	if err != nil {
 		return err
 	}
-	err = m.migrateRows(ctx, d.State(), with("Migrate the rows of the other side"))
+	err = m.migrateRows(ctx, d, with("Migrate the rows of the other side"))
 	if hold.FaultsOf(err) != nil && slices.ContainsFunc(corrections, correction.isRepetition) {
 		if m.corrections == nil { // the statements may succeed where the notes of the schema do not
 			return &blockedError{corrections}

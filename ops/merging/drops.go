@@ -36,6 +36,9 @@ func (v *Review) checkDrops(ctx context.Context) error {
 		for _, b := range m.plan.Bases {
 			d.bases = append(d.bases, l.State(b))
 		}
+		for _, c := range m.corrections {
+			d.migrated = append(d.migrated, c.drops...)
+		}
 		if err := d.check(ctx); err != nil {
 			return err
 		}
@@ -48,6 +51,7 @@ type dropChecker struct {
 	own, other, merged state.Tree
 	bases              []state.Tree
 	mode               object.Mode
+	migrated           []tableField // see correction.drops
 
 	ledger                     *branch.Ledger
 	ownVerdicts, otherVerdicts branch.VerdictTree
@@ -272,9 +276,9 @@ func (d dropChecker) hasUnseenValue(ctx context.Context, tableID, field string, 
 
 // hasUnseenWrite reports whether a field has a value from a transaction that the other side has not applied.
 // The edition looks for these only if both they and the drop are newer than the bases, and a change that has
-// waited is older.
+// waited is older. A migration that has run again has seen the values of the side that lacks it.
 func (d dropChecker) hasUnseenWrite(ctx context.Context, t mergedTable, field string) (bool, error) {
-	txs, err := d.listUnseen(ctx, t.lagsBehind(field))
+	txs, err := d.listUnseen(ctx, t.lagsBehind(field) && !slices.Contains(d.migrated, tableField{t.id, field}))
 	if err != nil {
 		return false, err
 	}

@@ -11,6 +11,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/merge"
+	"aergo/merge/cellwise"
 	"aergo/merge/hold"
 	"aergo/ops/edit"
 	"aergo/ops/migrating"
@@ -21,19 +22,24 @@ import (
 	"aergo/table"
 	"aergo/table/execution"
 	"aergo/table/migration"
+	"aergo/table/operation"
 )
 
 // migrateRows converts the other side's rows. If a row cannot be migrated, the incoming side waits.
-func (m *job) migrateRows(ctx context.Context, merged state.Tree, write func([]execution.Effect) (*merge.Exclusion, error)) error {
+func (m *job) migrateRows(ctx context.Context, d *merge.Draft, write func([]execution.Effect) (*merge.Exclusion, error)) error {
 	l := edit.WithWriter(m.ledger, m.writer)
 	if len(m.plan.Bases) == 0 || !editions.Of(l.Edition).SchemaNotes {
 		return nil
 	}
-	site := m.site()
-	sides := [...]state.Tree{l.State(m.plan.Target), l.State(m.plan.Source)}
+	site, base, merged := m.site(), m.plan.Bases[0], d.State()
+	sides := [...]branch.Block{m.plan.Target, m.plan.Source}
 	for old := range sides {
 		effects, err := site.Complete(ctx, migrating.Merge{
-			Base: l.State(m.plan.Bases[0]), Old: sides[old], Other: sides[1-old], Merged: merged, HoldsTable: m.holdsTable,
+			Base: l.State(base), Old: l.State(sides[old]), Other: l.State(sides[1-old]), Merged: merged, HoldsTable: m.holdsTable,
+			FindShared: func(id string) (state.Tree, error) {
+				shared := findShared(d.Sides, base.ID, sides[old].ID, id)
+				return l.State(d.Sides.Header(shared)), d.Sides.Err()
+			},
 		})
 		if bad, ok := errors.AsType[*migrating.RowError](err); ok {
 			if bad.Conversion.To.KeyPart > 0 && old == 1 { // no state shows whether a deletion under an old key waits
@@ -60,6 +66,32 @@ func (m *job) migrateRows(ctx context.Context, merged state.Tree, write func([]e
 		}
 	}
 	return nil
+}
+
+// findShared returns the block before the first of a merge base's changes to a table that wait at head. It
+// returns the base itself if there is none, or if that change was picked from another history.
+func findShared(sides *cellwise.Outcome, base, head object.Hash, tableID string) object.Hash {
+	var first *cellwise.Change
+	isFound := map[object.Hash]bool{} // by batch
+	isOfTable := func(op operation.Op) bool { return op.Table == tableID }
+	for _, tx := range slices.SortedFunc(slices.Values(sides.LackedBy(head, base)), branch.TxID.Compare) {
+		if isFound[tx.Batch] || !sides.StatusAt(head, tx).Waits() {
+			continue
+		}
+		c := sides.Read(tx)
+		isFound[tx.Batch] = c != nil && slices.ContainsFunc(c.Ops, isOfTable)
+		if isFound[tx.Batch] && (first == nil || c.Position.Compare(first.Position) < 0) {
+			first = c
+		}
+	}
+	if first == nil {
+		return base
+	}
+	before := sides.History().Before(first.Tx)
+	if !slices.Contains(sides.History().Bases(before, base), before) {
+		return base
+	}
+	return before
 }
 
 // blameMigration blames a row, or the migration of its table if that is incoming. c may be nil.

@@ -87,7 +87,8 @@ func (m *job) repeatMigrations(ctx context.Context, sides *cellwise.Outcome, tra
 	c.others = r.writes.Transactions
 	if m.mayLift(repeatName) {
 		c.findRoom = r.findRoom
-		c.needsRoom, err = r.dropsColumn(ctx)
+		c.drops, err = r.listDrops(ctx)
+		c.needsRoom = len(c.drops) > 0
 	}
 	return []correction{c}, err
 }
@@ -198,29 +199,33 @@ func (r *repetition) blame(cause error) error {
 	return hold.Blame(fmt.Errorf("merge: %w: %w", edit.ErrConflict, cause), slices.Concat(migrations, changes)...)
 }
 
-// dropsColumn reports whether a migration drops a column or a table. The rules would keep it for the other
+// listDrops returns the columns and tables that the migrations drop. The rules would keep them for the other
 // side's values, although the data step may have moved these.
-func (r *repetition) dropsColumn(ctx context.Context) (bool, error) {
+func (r *repetition) listDrops(ctx context.Context) (drops []tableField, _ error) {
 	for id := range r.Tables {
 		var schemas [2]table.StoredSchema
 		for i, tree := range [...]state.Tree{r.Common, r.Wanted} {
 			row, _, err := tree.Get(ctx, []byte(schemaRow(id)))
 			if err != nil {
-				return false, err
+				return nil, err
 			}
 			schemas[i] = table.ReadStoredSchema(row)
 		}
-		isDropped := func(field string) bool {
-			was, _ := schemas[0].Column(field)
-			is, _ := schemas[1].Column(field)
-			return is.Dropped && !was.Dropped
+		if schemas[1].IsDropped() && !schemas[0].IsDropped() {
+			drops = append(drops, tableField{id, table.DroppedField})
 		}
-		if schemas[1].IsDropped() && !schemas[0].IsDropped() || slices.ContainsFunc(schemas[1].ColumnIDs(), isDropped) {
-			return true, nil
+		for _, field := range schemas[1].ColumnIDs() {
+			was, _ := schemas[0].Column(field)
+			if is, _ := schemas[1].Column(field); is.Dropped && !was.Dropped {
+				drops = append(drops, tableField{id, field})
+			}
 		}
 	}
-	return false, nil
+	return drops, nil
 }
+
+// A tableField is a column by the IDs of its table and itself, or with table.DroppedField the whole table.
+type tableField struct{ table, field string }
 
 // findRoom returns, for each side, the writes after which all transactions on the tables merge. The side
 // without the migration takes its rows back. If both have it, the target takes back its definitions too.

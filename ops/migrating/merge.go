@@ -21,6 +21,9 @@ type Merge struct {
 	Base, Old, Other, Merged state.Tree
 	// HoldsTable reports whether the merge leaves out all incoming changes of a table.
 	HoldsTable func(id string) bool
+	// FindShared returns the state from which both sides have changed a table. That is older than Base if an
+	// earlier merge has left changes of the table waiting on the old side.
+	FindShared func(id string) (state.Tree, error)
 }
 
 // Complete returns the writes that convert what m.Old has contributed. The rules have added the fills.
@@ -60,7 +63,7 @@ func (s Site) completeTable(ctx context.Context, m Merge, k []byte, x *relapse) 
 	if err != nil {
 		return nil, err
 	}
-	t := &tableMerge{plan: p, Merge: m, relapse: x, hasOldBase: len(migration.NewConversions(merged, base)) >= len(p.conversions)}
+	t := &tableMerge{plan: p, Merge: m, relapse: x}
 	lost := migration.NewConversions(old, merged)
 	if len(p.conversions)+len(lost) == 0 && x == nil || m.HoldsTable(p.table) {
 		return nil, nil
@@ -74,6 +77,9 @@ func (s Site) completeTable(ctx context.Context, m Merge, k []byte, x *relapse) 
 			return nil, err
 		}
 	}
+	if err := t.findOldBase(ctx, base); err != nil {
+		return nil, err
+	}
 	err = p.withConverter(ctx, m.Merged, func() error {
 		effects, err = t.complete(ctx)
 		return err
@@ -86,6 +92,26 @@ type tableMerge struct {
 	Merge
 	hasOldBase bool     // the base lacks the conversions too
 	relapse    *relapse // nil if there is none
+}
+
+// findOldBase sets t.hasOldBase. If the conversions have waited in an earlier merge, the merge base has them
+// and the old side does not. t.Base then becomes the state before them, which shows who has edited a row.
+func (t *tableMerge) findOldBase(ctx context.Context, base table.StoredSchema) error {
+	due := len(t.conversions)
+	isOld := func(s table.StoredSchema) bool { return len(migration.NewConversions(t.schema, s)) >= due }
+	t.hasOldBase = isOld(base)
+	if t.hasOldBase {
+		return nil
+	}
+	shared, err := t.FindShared(t.table)
+	if err != nil {
+		return err
+	}
+	schema, err := readSchema(ctx, shared, []byte(t.key))
+	if isOld(schema) {
+		t.Base, t.hasOldBase = shared, true
+	}
+	return err
 }
 
 // checkReverted fails if the old side has written in the units of a conversion that the other side has
