@@ -153,7 +153,7 @@ func (r *round) holdReplayedDependents(isHopeful bool) {
 func (g *graph) addAll(changes []*change) {
 	twins := sync.OnceValue(g.findAppliedReverts)
 	isOut := func(c *change) bool { return g.isLeftOut(c) && !(g.isHopeful && g.mayYetApply(c)) }
-	for unit := range SplitUnits(changes) {
+	for unit := range g.split(changes) {
 		c := unit[0]
 		if mark, ok := c.Body.Revert(); ok && g.Status(c.Tx).Said == cellmerge.GivenUp && g.hasTwin(c, twins()[mark]) {
 			continue
@@ -162,9 +162,9 @@ func (g *graph) addAll(changes []*change) {
 			continue
 		}
 		l := g.findUnitLink(unit)
-		switch at := slices.IndexFunc(unit, isOut); {
-		case at >= 0:
-			g.addUnit(unit, l).culprit = unit[at]
+		switch culprit := g.scripts[c.Tx].findInWhole(unit, isOut); {
+		case culprit != nil:
+			g.addUnit(unit, l).culprit = culprit
 		case l.on != nil && !(g.isAskedFor && len(unit) == 1 && g.standsAlone(c, l)):
 			g.addUnit(unit, l)
 		case len(unit) > 1:

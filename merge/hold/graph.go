@@ -91,6 +91,7 @@ type graph struct {
 	shifters   map[*lineage.Shift]*members
 	definers   map[string]*members // by table, the migrations that change its schema
 	migrations *members            // all that change a schema or record a version
+	scripts    map[cellmerge.Tx]*script
 }
 
 func newGraph(r *round) *graph {

@@ -22,7 +22,7 @@ func Dependents(ctx context.Context, l *branch.Ledger, head branch.Block, leader
 	}
 	g := newGraph(r)
 	var found []cellmerge.Tx
-	for unit := range SplitUnits(r.readAll(slices.Concat(leaders, waiting))) {
+	for unit := range g.split(r.readAll(slices.Concat(leaders, waiting))) {
 		if !slices.ContainsFunc(unit, func(c *change) bool { return isLeader[c.Tx] }) && g.findUnitLink(unit).on == nil {
 			continue
 		}
@@ -44,7 +44,7 @@ func Groups(ctx context.Context, l *branch.Ledger, head branch.Block, waiting []
 		return nil, err
 	}
 	g := newGraph(r)
-	for unit := range SplitUnits(r.readAll(waiting)) {
+	for unit := range g.split(r.readAll(waiting)) {
 		g.addUnit(unit, g.findUnitLink(unit))
 	}
 	groups := make([][]cellmerge.Tx, len(g.groups))

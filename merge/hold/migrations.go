@@ -16,9 +16,9 @@ import (
 )
 
 // A migration is a run of tied transactions (object.ExtensionTied), a single definition with notes, or a data
-// step. It is in effect whole or not at all. What its author then writes to its tables depends on it, since
-// those rows have its columns and units. So does a row that records a version, which some tools write in a
-// later transaction.
+// step, or a script of these (scripts.go). It is in effect whole or not at all. What its author then writes
+// to its tables depends on it, since those rows have its columns and units. So does a row that records a
+// version, which some tools write in a later transaction.
 
 // SplitUnits divides ordered changes into those that belong together: runs of tied ones, and a version with
 // the transactions that it records as earlier. Most units have one change.
@@ -107,6 +107,9 @@ func (g *graph) findUnitLink(unit []*change) (l link) {
 	for i := 0; i < len(unit) && l.on == nil; i++ {
 		l = g.findLink(unit[i])
 	}
+	if s := g.scripts[unit[0].Tx]; s != nil && s.first != nil {
+		return link{on: s.first, kind: followsMigration, row: l.row}
+	}
 	return l
 }
 
@@ -128,6 +131,9 @@ func (g *graph) addUnit(unit []*change, l link) (first *member) {
 			}
 		}
 	}
+	if s := g.scripts[unit[0].Tx]; s != nil {
+		s.first = cmp.Or(s.first, first)
+	}
 	return first
 }
 
@@ -136,10 +142,12 @@ func (g *graph) addUnit(unit []*change, l link) (first *member) {
 func (r *round) findLostParts(changes []*change) (lost []cellmerge.Tx) {
 	stays := func(c *change) bool { return r.stays[c.Tx] }
 	var unrecorded *change // a definition that stays, until the row that records its version
-	for unit := range SplitUnits(changes) {
+	units := SplitUnits(changes)
+	scripts := r.indexScripts(units)
+	for unit := range units {
 		isRecord := slices.ContainsFunc(unit, recordsVersion)
 		switch {
-		case slices.ContainsFunc(unit, stays):
+		case scripts[unit[0].Tx].findInWhole(unit, stays) != nil:
 			if slices.ContainsFunc(unit, func(c *change) bool { return slices.ContainsFunc(c.Ops, isDefinition) }) {
 				unrecorded = unit[0]
 			}
@@ -170,7 +178,9 @@ func FindIndivisible(
 	incoming := r.incoming(nil)
 	versions := slices.DeleteFunc(slices.Clone(incoming), func(c *change) bool { return !recordsVersion(c) })
 	var found []cellmerge.Tx
-	for unit := range SplitUnits(incoming) {
+	units := SplitUnits(incoming)
+	scripts := r.indexScripts(units)
+	for unit := range units {
 		at := slices.IndexFunc(unit, func(c *change) bool { return txs[c.Tx] })
 		if at < 0 {
 			continue
@@ -178,7 +188,8 @@ func FindIndivisible(
 		c := unit[at]
 		isRecorded := slices.ContainsFunc(versions, func(v *change) bool { return r.past.Saw(v.Tx, c.Tx) })
 		hasOtherParts := slices.ContainsFunc(c.Ops, func(op operation.Op) bool { return op.Table != c.Ops[0].Table })
-		if len(unit) > 1 || setsType(c) || slices.ContainsFunc(c.Ops, isDefinition) && (isRecorded || hasOtherParts) {
+		isPart := len(unit) > 1 || scripts[unit[0].Tx] != nil
+		if isPart || setsType(c) || slices.ContainsFunc(c.Ops, isDefinition) && (isRecorded || hasOtherParts) {
 			found = append(found, c.Tx)
 		}
 	}

@@ -91,7 +91,8 @@ func (d *redaction) redactStatements(c *object.Chunk) (changed bool) {
 		tx := &c.Transactions[i]
 		if r := migration.ReadRecord(tx.Extensions); r != nil && slices.ContainsFunc(d.out.Words, r.Mentions) {
 			at := slices.IndexFunc(tx.Extensions, func(e object.Extension) bool { return e.ID == object.ExtensionStatements })
-			tx.Extensions[at], changed = migration.Record{Tables: r.Tables, Earlier: r.Earlier}.Extension(), true
+			r.Statements = nil
+			tx.Extensions[at], changed = r.Extension(), true
 			d.hasErasedStatements = true
 		}
 	}

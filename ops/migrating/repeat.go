@@ -231,6 +231,9 @@ func (w *Work) interleave(side int) (all []*step, _ error) {
 		if dropped.isMixed && dropped.twin.first().Tx != dropped.first().Tx {
 			return nil, cannotRepeat("both sides have run it, and other clients have written meanwhile")
 		}
+		if dropped.hasStrays || dropped.twin.hasStrays {
+			return nil, cannotRepeat("both sides have run it, and the changes between its statements would count twice")
+		}
 		mayUseDrawn := func(x *step) bool {
 			_, touches := w.findTouched(x, dropped.tables)
 			return touches && x.twin == nil

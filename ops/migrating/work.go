@@ -42,6 +42,10 @@ type step struct {
 	version string            // the one that it lists, or that the next step lists for it
 	twin    *step             // the same migration, run by the other side
 	isMixed bool              // it may include other connections' transactions, which no twin replaces
+	isPart  bool              // of a script
+	// hasStrays is set if an ordinary change between the parts of its script waits on the other side. That
+	// may be a statement of the script, which a twin has run too.
+	hasStrays bool
 
 	proven outcome
 }
@@ -126,6 +130,7 @@ func (s Site) readWorkSince(ctx context.Context, past *cellwise.Outcome, heads [
 		}
 		w.links.add(schemas)
 		markDataSteps(w.steps[i], schemas)
+		w.markScripts(w.steps[i], heads[1-i].ID)
 		w.sortSteps(w.steps[i])
 		for _, x := range w.steps[i] {
 			maps.Copy(w.Tables, x.tables)
@@ -185,6 +190,24 @@ func markDataSteps(steps []*step, schemas migration.Schemas) {
 			unlisted = nil
 		case x.hasOp(isDefinition) || x.record != nil:
 			unlisted = x
+		}
+	}
+}
+
+// markScripts marks the parts of a side's scripts. other is the head of the other side.
+func (w *Work) markScripts(steps []*step, other object.Hash) {
+	units := func(yield func([]*cellwise.Change) bool) {
+		for _, x := range steps {
+			if !yield(x.changes) {
+				return
+			}
+		}
+	}
+	waits := func(x *step) bool { return x.record == nil && w.past.StatusAt(other, x.first().Tx).Waits() }
+	for _, parts := range hold.FindScripts(w.past.History(), units) {
+		hasStrays := slices.ContainsFunc(steps[parts[0].Index:parts[len(parts)-1].Index], waits)
+		for _, p := range parts {
+			steps[p.Index].isPart, steps[p.Index].hasStrays = true, hasStrays
 		}
 	}
 }
@@ -301,6 +324,9 @@ func (w *Work) pairTwins() {
 
 func (x *step) isMigration() bool { return x.tables != nil || x.version != "" || x.hasOp(isDefinition) }
 
+// isIdle reports whether a step is a statement of a script, and has matched no row.
+func (x *step) isIdle() bool { return x.record != nil && x.record.Continues && !x.hasOp(isData) }
+
 // areTwins reports whether a step of each side is the same migration. An equal version does not prove that,
 // since two branches may each have a "2". It does if one was run while the other waited on its branch.
 func (w *Work) areTwins(ours, theirs *step) bool {
@@ -310,10 +336,14 @@ func (w *Work) areTwins(ours, theirs *step) bool {
 	if ours.record != nil && theirs.record != nil && ours.record.HasSameStatements(theirs.record, ours.version != "") {
 		return true
 	}
+	if ours.isIdle() || theirs.isIdle() { // only its statements say what it does
+		return false
+	}
 	past := w.past.History()
-	hasWaited := func(x, during *step) bool { // a connection's other statements may be no part of the migration
-		hasOthers := x.record.CoversEarlier() && x.record.Statements != nil
-		return !hasOthers && past.Lacks(past.Before(during.first().Tx), x.first().Tx)
+	hasWaited := func(x, during *step) bool {
+		hasOthers := x.record.CoversEarlier() && x.record.Statements != nil // they may be no part of the migration
+		doesLess := x.isPart && x.tables == nil && during.tables != nil     // the script's data steps would run twice
+		return !hasOthers && !doesLess && past.Lacks(past.Before(during.first().Tx), x.first().Tx)
 	}
 	if hasWaited(theirs, ours) || hasWaited(ours, theirs) {
 		return (ours.version != "" || ours.hasOp(isDefinition)) && haveSameOps(ours.ops, theirs.ops, isDefinition)
@@ -393,7 +423,7 @@ func (w *Work) findTouched(x *step, tables map[string]bool) (row string, touches
 // these migrations itself.
 func (w *Work) ListDone() (done []cellmerge.Tx) {
 	for _, x := range w.steps[1] {
-		if x.twin != nil && !x.isMixed && w.past.StatusAt(w.heads[0].ID, x.first().Tx).Waits() {
+		if x.twin != nil && !x.isMixed && !x.hasStrays && w.past.StatusAt(w.heads[0].ID, x.first().Tx).Waits() {
 			done = slices.AppendSeq(done, x.transactions)
 		}
 	}

@@ -159,6 +159,32 @@ func TestPostgresRecordsAMigrationWithoutBegin(t *testing.T) {
 	}
 }
 
+func TestPostgresHoldsAllCommitsOfAScript(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.init("shop")
+	d := w.startWithPostgres()
+	master := w.connectSQL(d, "ada", "shop")
+	master.check(t, "CREATE TABLE items (id int PRIMARY KEY, cents int); INSERT INTO items VALUES (1, 100)", "INSERT 0 1")
+	master.query("SELECT aergo_branch('side')")
+	side := w.connectSQL(d, "ada", "shop:side")
+	side.check(t, "CREATE TABLE notes (id int PRIMARY KEY)", "CREATE TABLE")
+	side.check(t, "INSERT INTO notes VALUES (1)", "INSERT 0 1") // the script begins after it
+	side.check(t, "ALTER TABLE items ADD n int", "ALTER TABLE")
+	side.check(t, "UPDATE items SET n = 1000 / cents", "UPDATE 1")
+	master.check(t, "INSERT INTO items VALUES (2, 0)", "INSERT 0 1")
+	master.query("SELECT aergo_merge('side')")
+	master.check(t, "SELECT count(*) FROM aergo_conflicts", "[1]")
+	master.check(t, "SELECT count(*) FROM notes", "[1]")
+
+	master.check(t, "UPDATE items SET cents = 5 WHERE id = 2", "UPDATE 1")
+	master.check(t, "ALTER TABLE items ADD n int", "ALTER TABLE")
+	master.check(t, "UPDATE items SET n = 1000 / cents", "UPDATE 2")
+	master.query("SELECT aergo_merge('side')")
+	master.check(t, "SELECT count(*) FROM aergo_conflicts", "[0]")
+	master.check(t, "SELECT sum(n) FROM items", "[210]")
+}
+
 func TestPostgresChecksCurrentRightsOnEveryStatement(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -326,6 +326,94 @@ func TestStepsOutsideATransactionWaitTogether(t *testing.T) {
 	b.merge("master", "side", "0", "1|100|p; 2|200|p; 3|1|p")
 }
 
+// The statements have no version after them.
+func TestScriptWaitsWhole(t *testing.T) {
+	t.Parallel()
+	const add, fill = "ALTER TABLE posts ADD n int", "UPDATE posts SET n = 1000 / cents"
+	for name, c := range map[string]struct {
+		script []string
+		want   string
+	}{
+		"fill": {[]string{add, fill}, "1|100|10; 3|5|200"},
+		"last statement fails": {
+			[]string{add, "UPDATE posts SET n = nullif(cents, 0)", "ALTER TABLE posts ALTER n SET NOT NULL"}, "1|100|100; 3|5|5",
+		},
+		"replaced column": {[]string{add, fill, "ALTER TABLE posts DROP cents"}, "1|10; 3|200"},
+		"other table":     {[]string{"CREATE TABLE tags (id int PRIMARY KEY)", add, fill}, "1|100|10; 3|5|200"},
+	} {
+		for _, way := range []string{"merged again", "run on master"} {
+			t.Run(name+", "+way, func(t *testing.T) {
+				b := newBlog(t)
+				b.on("side", c.script...)
+				b.on("master", "INSERT INTO posts VALUES (3, 0)", "DELETE FROM posts WHERE id = 2")
+				b.merge("master", "side", "1", "1|100; 3|0")
+				b.on("master", "UPDATE posts SET cents = 5 WHERE id = 3")
+				if way == "run on master" {
+					b.on("master", c.script...)
+					b.merge("master", "side", "0", c.want)
+					b.merge("side", "master", "0", c.want)
+					return
+				}
+				b.mergeBothWays(c.want)
+			})
+		}
+	}
+}
+
+func TestWaitingScriptNeverCountsTwice(t *testing.T) {
+	t.Parallel()
+	const add, double = "ALTER TABLE posts ADD n int", "UPDATE posts SET cents = cents * 2 + 0 * (1 / cents)"
+	seeded := []string{"CREATE TABLE tags (id serial PRIMARY KEY, n int)", "INSERT INTO tags (n) VALUES (1)", add, double}
+	for name, c := range map[string]struct {
+		script, again    []string
+		conflicts, posts string
+	}{
+		"run in part":           {[]string{add, double}, []string{add}, "0", "1|200|NULL; 2|400|NULL; 3|10|NULL"},
+		"run with BEGIN":        {[]string{add, double}, []string{"BEGIN", add, double, "COMMIT"}, "1", "1|200|NULL; 2|400|NULL; 3|10|NULL"},
+		"with an ordinary step": {seeded, seeded, "1", "1|200|NULL; 2|400|NULL; 3|10|NULL"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBlog(t)
+			b.on("side", c.script...)
+			b.on("master", "INSERT INTO posts VALUES (3, 0)")
+			b.merge("master", "side", "1", "1|100; 2|200; 3|0")
+			b.on("master", "UPDATE posts SET cents = 5 WHERE id = 3")
+			b.on("master", c.again...)
+			b.merge("master", "side", c.conflicts, c.posts)
+		})
+	}
+}
+
+func TestStepsWithoutRowsAreNoTwins(t *testing.T) {
+	b := newBlog(t)
+	b.on("side", "ALTER TABLE posts ADD n int", "UPDATE posts SET n = 1 WHERE cents > 500")
+	b.on("master", "INSERT INTO posts VALUES (3, 600)")
+	b.on("master", "ALTER TABLE posts ADD n int", "UPDATE posts SET n = 2 WHERE cents < 0")
+	b.merge("master", "side", "0", "1|100|NULL; 2|200|NULL; 3|600|1")
+}
+
+func TestCorrectedRowFreesAMigration(t *testing.T) {
+	t.Parallel()
+	const double = "ALTER TABLE posts ALTER cents TYPE bigint USING cents * 2 + 0 * (1 / cents)"
+	for kind, migration := range map[string]string{"conversion": double, "data step": migrate("2", double+"; UPDATE notes SET post = post")} {
+		for name, c := range map[string]struct{ edit, want string }{
+			"deletion":            {"DELETE FROM posts WHERE id = 2", "1|200; 3|10"},
+			"edit":                {"UPDATE posts SET cents = 7 WHERE id = 2", "1|200; 2|14; 3|10"},
+			"the converted value": {"UPDATE posts SET cents = 400 WHERE id = 2", "1|200; 2|800; 3|10"},
+			"addition":            {"UPDATE posts SET cents = cents + 1 WHERE id = 2", "1|200; 2|402; 3|10"},
+		} {
+			t.Run(kind+", "+name, func(t *testing.T) {
+				b := newBlog(t)
+				b.on("side", migration)
+				b.on("master", "INSERT INTO posts VALUES (3, 0)", c.edit)
+				b.merge("master", "side", "1", b.query(blogRows))
+				b.on("master", "UPDATE posts SET cents = 5 WHERE id = 3")
+				b.mergeBothWays(c.want)
+			})
+		}
+	}
+}
+
 func TestTwoMergesOfAnAdditionAndAMigrationMeet(t *testing.T) {
 	b := newBlog(t)
 	b.on("side", migrate("2", "ALTER TABLE posts ALTER cents TYPE numeric(10,2); UPDATE posts SET cents = cents / 100"))

@@ -135,7 +135,8 @@ func (t *Transaction) record(ctx context.Context) (*migration.Record, error) {
 	if all.role() == migration.Version && !t.draft.Defines() {
 		return t.opts.Trail.recordWith(&t.history), nil
 	}
-	if isMigration := t.draft.Defines() || len(writes) < len(all.Writes) && writes != nil; !isMigration {
+	isMigration := t.draft.Defines() || len(writes) < len(all.Writes) && writes != nil
+	if !isMigration {
 		continues, err := t.continuesMigration(ctx)
 		if err != nil {
 			return nil, err
@@ -145,7 +146,7 @@ func (t *Transaction) record(ctx context.Context) (*migration.Record, error) {
 		}
 	}
 
-	r := &migration.Record{}
+	r := &migration.Record{Continues: !isMigration}
 	if writes != nil {
 		r.Tables = slices.Sorted(slices.Values(reads))
 	}

@@ -23,6 +23,8 @@ type Record struct {
 	Statements []Statement `json:"statements,omitempty"`
 	// Completes is set if the transaction only gives rows the conversions of the commit before it.
 	Completes bool `json:"completes,omitempty"`
+	// Continues is set if the transaction fills what earlier ones have defined, as in a script without BEGIN.
+	Continues bool `json:"continues,omitempty"`
 	// Earlier is set if the transaction only lists the version of a migration that its connection has run in
 	// earlier ones. Tables and Statements then cover these too.
 	Earlier Extent `json:"earlier,omitzero"`
@@ -126,9 +128,11 @@ func (r Record) Extension() object.Extension {
 	case len(data) <= object.MaxExtensionBytes:
 		return object.Extension{ID: object.ExtensionStatements, Data: data}
 	case r.Statements != nil:
-		return Record{Tables: r.Tables, Earlier: r.Earlier}.Extension()
+		r.Statements = nil
+	default:
+		r.Tables = []string{AnyTable}
 	}
-	return Record{Tables: []string{AnyTable}, Earlier: r.Earlier}.Extension()
+	return r.Extension()
 }
 
 // ReadRecord returns the record among the extensions of a transaction, or nil. A malformed one may have any
