@@ -25,7 +25,7 @@ const maxSavedRows = 1000
 func recordSave(t *Tree, w *fileState, e *edits) error {
 	before := slices.Concat(w.Since, w.Before)
 	w.Since, w.Before = nil, nil
-	if !e.File.HidesKey() || t.memory != nil {
+	if t.memory != nil {
 		return nil
 	}
 
@@ -46,7 +46,7 @@ func recordSave(t *Tree, w *fileState, e *edits) error {
 func (e *edits) findUndoneSaves(before []step, unseen change.List, isOutdated bool) {
 	edited, later, added := e.typed.ByKey(), unseen.ByKey(), map[string]*format.Change{}
 	for _, c := range edited {
-		if c.Added {
+		if c.Added && e.File.HidesKey() {
 			added[cellsOfRow(*c)] = c
 		}
 	}
@@ -55,7 +55,7 @@ func (e *edits) findUndoneSaves(before []step, unseen change.List, isOutdated bo
 	}
 
 	for _, s := range before {
-		edits, isSeen := editsUndoing(e.WithoutResults(e.File.Within(s.Changes)), edited, added)
+		edits, isSeen := e.editsUndoing(s.Changes, edited, added)
 		if isSeen || s.IsBlind {
 			return
 		}
@@ -68,19 +68,19 @@ func (e *edits) findUndoneSaves(before []step, unseen change.List, isOutdated bo
 	}
 }
 
-// editsUndoing returns the edits that take back some changes to a file without a key, or change a row that
-// these have added. It also reports whether the file still shows one of the changes. edited has the edits by
-// key. added has the new rows by their cells, since a line that returns gets a new key.
-func editsUndoing(changes change.List, edited, added map[string]*format.Change) (edits change.List, isSeen bool) {
+// editsUndoing returns the edits that take back some changes, or change a row without a key that these have
+// added. It also reports whether the file still shows one of the changes. edited has the edits by key. added
+// has the new rows without a key by their cells, since a line that returns gets a new key.
+func (e *edits) editsUndoing(changes change.List, edited, added map[string]*format.Change) (edits change.List, isSeen bool) {
 	isListed := map[string]bool{}
-	for _, c := range changes {
-		over, shows := compareWithWrite(&c, edited[string(c.Tuple)], true)
+	for _, c := range e.WithoutResults(e.File.Within(changes)) {
+		over, shows := compareWithWrite(&c, edited[string(c.Tuple)], e.File.HidesKey())
 		switch cells := cellsOfRow(c); {
 		case c.Removed && added[cells] != nil:
 			if !isListed[cells] {
 				edits, isListed[cells] = append(edits, *added[cells]), true
 			}
-		case shows:
+		case shows, c.Added && !over.Removed && !e.File.HidesKey(): // the file has the new key
 			return nil, true
 		case c.Added:
 			edits = append(edits, over)

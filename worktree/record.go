@@ -48,8 +48,7 @@ type fileState struct {
 	Table string   `json:"table"`
 	Copy  string   `json:"copy"`            // name of the content that was written or staged last
 	Since []string `json:"since,omitempty"` // names of the steps since the user's last save, newest first
-	// Before names the user's last save, and the saves and steps before it, newest first. Only a file without
-	// a key has these (oldcopies.go).
+	// Before names the user's last save, and the saves and steps before it, newest first (oldcopies.go).
 	Before []string `json:"before,omitempty"`
 	sighting
 	importer.View
