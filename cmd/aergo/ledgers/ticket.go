@@ -112,6 +112,6 @@ func (a Commands) acceptTicket(ctx context.Context, c *links.Client, l *link.Lin
 	if l.ID.IsZero() {
 		a.UI.Note("the link starts once %s has added this ledger's ticket; aergo link shows what it waits for", l.Name)
 	}
-	a.UI.Note("a daemon relays for it if it runs with --links for this repository")
+	a.UI.Note("to relay for it, run aergo daemon with --links for this repository")
 	return a.printLink(ctx, c, l, "Linked %s%s", l.Name, formatPosition(l))
 }
