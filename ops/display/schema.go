@@ -42,10 +42,7 @@ func ColumnNames(f query.FieldDifference) (names []string) {
 func DescribeSchemaField(f query.FieldDifference) string {
 	first, isColumn := strings.CutPrefix(f.Name, columnPrefix)
 	was, now := parseColumn(first, f.Old), parseColumn(first, f.New)
-	if text := migration.Describe(f.Name, f.New); text != "" && len(f.New) > 0 {
-		return text
-	}
-	if text := describeRule(f); text != "" {
+	if text := cmp.Or(describeMigrationNote(f), describeRule(f)); text != "" {
 		return text
 	}
 	ruled, isRuled := strings.CutPrefix(f.Name, table.NoteField(table.ConflictRuleNote("")))
@@ -141,3 +138,23 @@ func formatList(enc []byte) string {
 }
 
 func plainText(enc []byte) string { return string(value.AppendPlain(nil, enc)) }
+
+// describeMigrationNote puts the change of a note that SQL keeps about a column into words. It returns ""
+// for any other field.
+func describeMigrationNote(f query.FieldDifference) string {
+	id, isType := strings.CutPrefix(f.Name, table.NoteField("type."))
+	switch {
+	case isType && len(f.New) == 0:
+		return id + ": no longer declared as " + plainText(f.Old)
+	case isType && len(f.Old) == 0:
+		return id + ": declared as " + plainText(f.New)
+	case isType:
+		return id + ": declared as " + plainText(f.New) + " instead of " + plainText(f.Old)
+	case len(f.New) > 0:
+		return migration.Describe(f.Name, f.New)
+	}
+	if text := migration.Describe(f.Name, f.Old); text != "" {
+		return text + " (taken back)"
+	}
+	return ""
+}
