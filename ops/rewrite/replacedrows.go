@@ -17,11 +17,12 @@ import (
 // a deletion and a creation.
 
 // splitReplacements returns traces, the effects of the chosen transactions in b, with that split. If they are
-// shares, the deletion becomes a transaction of its own, as it probably was.
+// shares, the deletion becomes a transaction of its own, as it probably was. Only a row's first share has
+// the deletion, while a transaction's own effect shows whether it has one.
 func splitReplacements(
 	ctx context.Context, l *branch.Ledger, b branch.Block, traces []branch.TxTrace, chosen []object.Selection, areShares bool,
 ) ([]branch.TxTrace, error) {
-	isReplaced, err := findReplacedRows(ctx, l, b, traces, chosen)
+	isReplaced, err := findReplacedRows(ctx, l, b, traces, chosen, areShares)
 	if err != nil {
 		return nil, err
 	}
@@ -34,13 +35,13 @@ func splitReplacements(
 		effects, before, after := t.Effects, t.Before, t.After
 		t.Effects, t.Before, t.After = nil, nil, nil
 		for i, e := range effects {
-			if !isReplaced[string(e.Key)] {
+			if !isReplaced[string(e.Key)] || !areShares && (e.Kind != execution.EffectPut || before[i] == nil) {
 				addEffect(&t, e, before[i], after[i])
 				continue
 			}
-			delete(isReplaced, string(e.Key)) // later shares edit the new row
 			deleter := &t
 			if areShares {
+				delete(isReplaced, string(e.Key)) // later shares edit the new row
 				deleter = &deletion
 			}
 			addEffect(deleter, execution.Effect{Key: e.Key, Kind: execution.EffectDelete}, before[i], nil)
@@ -58,10 +59,10 @@ func addEffect(t *branch.TxTrace, e execution.Effect, before, after []byte) {
 	t.Effects, t.Before, t.After = append(t.Effects, e), append(t.Before, before), append(t.After, after)
 }
 
-// findReplacedRows returns the rows that the transactions delete, while their shares only edit them. It
+// findReplacedRows returns the rows that the transactions delete, while their effects only edit them. It
 // leaves out the rows that keep their meaning, as in a table that is loaded again.
 func findReplacedRows(
-	ctx context.Context, l *branch.Ledger, b branch.Block, traces []branch.TxTrace, whole []object.Selection,
+	ctx context.Context, l *branch.Ledger, b branch.Block, traces []branch.TxTrace, whole []object.Selection, areShares bool,
 ) (map[string]bool, error) {
 	if len(whole) == 0 {
 		return nil, nil
@@ -71,12 +72,19 @@ func findReplacedRows(
 		return nil, err
 	}
 	var rows [][]byte
+	wholeWrites := map[string]int{}
 	for _, t := range traces {
 		for i, e := range t.Effects {
-			if t.Before[i] == nil || t.After[i] == nil {
-				delete(isDeleted, string(e.Key))
-			} else if isDeleted[string(e.Key)] {
+			if !isDeleted[string(e.Key)] {
+				continue
+			}
+			if e.Kind != execution.EffectFields || t.Before[i] == nil {
+				wholeWrites[string(e.Key)]++
+			}
+			if t.Before[i] != nil && t.After[i] != nil {
 				rows = append(rows, e.Key)
+			} else if areShares {
+				delete(isDeleted, string(e.Key))
 			}
 		}
 	}
@@ -89,7 +97,16 @@ func findReplacedRows(
 	if err != nil {
 		return nil, err
 	}
-	return lineage.FindReplaced(ctx, l, parent, b, rows, func(branch.TxID) bool { return false })
+	isReplaced, err := lineage.FindReplaced(ctx, l, parent, b, rows, func(branch.TxID) bool { return false })
+	if err != nil {
+		return nil, err
+	}
+	for _, row := range rows {
+		if !areShares && wholeWrites[string(row)] > 1 { // the block's ends do not show the rows between them
+			isReplaced[string(row)] = true
+		}
+	}
+	return isReplaced, nil
 }
 
 // findRows returns the rows of those operations of the chosen transactions that match.
