@@ -29,8 +29,9 @@ func (l Line) EditsOfOldRow() (edits Line) {
 // if the row stays, stays deleted, or is back at the end.
 func (t *Tracer) FindReplacements(l Line, seen Step) (found []*cellwise.Change) {
 	standing, isThere := l.Standing()
+	isBack := standing == Row{} || standing.Op != nil && writesAll(standing.Op, t.before(seen.Operation).Fields)
 	for _, s := range l {
-		isUndone := isThere && standing == Row{} && t.follows(l[len(l)-1].Operation, s.Operation)
+		isUndone := isThere && isBack && t.follows(l[len(l)-1].Operation, s.Operation)
 		switch {
 		case isUndone || s.ByMerge:
 			continue
@@ -127,8 +128,9 @@ func (t *Tracer) findFirstValues(side Side) []byte {
 	if standing == (Row{}) {
 		return nil
 	}
-	for _, s := range line {
-		if s.Row != standing || s.isGone {
+	for i, s := range line {
+		endsBlock := i == len(line)-1 || line[i+1].Position.Block != s.Position.Block
+		if s.Row != standing || s.isGone || !endsBlock {
 			continue
 		}
 		if fields := t.after(s.Operation).Fields; fields != nil {

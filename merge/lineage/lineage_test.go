@@ -205,6 +205,16 @@ func TestTraceGivesEachOperationItsEventAndRow(t *testing.T) {
 	}
 }
 
+func TestARowThatCameAndWentInOneCommitIsAnotherWhenItReturns(t *testing.T) {
+	c := newClub(t, false)
+	for _, script := range []string{"delete 3", "add 3 Fir; delete 3; add 3 Cedar", "delete 3; add 3 Fir"} {
+		c.commit(script)
+	}
+	if !c.isReplaced() {
+		t.Error("Fir is taken for Cedar")
+	}
+}
+
 // The model gives each row a serial number, which the product never sees: the index of its name.
 func TestRowsAgreeWithTheirSerialNumbers(t *testing.T) {
 	names, first := []string{"Cedar", "Dove", "Elm", "Fir"}, random.Seed(t)
