@@ -174,7 +174,8 @@ func (f *fetchJob) fetchChecked(ctx context.Context, other exchange.Remote) erro
 	if err := rights.listFetchedWrites(ctx, f.out.Branches); err != nil {
 		return err
 	}
-	return rights.remember(ctx)
+	noteUnremembered(f.repo, rights.remember(ctx))
+	return nil
 }
 
 // noteOwedPurge reports a remote without a daemon whose last erasure was interrupted or refused.

@@ -420,9 +420,9 @@ func rememberRights(ctx context.Context, r *plumbing.Repository, name ref.Name, 
 	return c.remember(ctx)
 }
 
-// noteUnremembered does not fail the command, since the remote has made the change.
+// noteUnremembered does not fail the command, since that has taken effect.
 func noteUnremembered(r *plumbing.Repository, err error) {
 	if err != nil {
-		r.Opts.Note(fmt.Sprintf("this clone learns of the change only at its next fetch: %v", err))
+		r.Opts.Note(fmt.Sprintf("this clone learns the remote's permissions only at its next fetch: %v", err))
 	}
 }
