@@ -37,7 +37,8 @@ func (a *actor) resolveTable() bool {
 
 // changeMeters commits one transaction.
 func (a *actor) changeMeters(format string, args ...any) bool {
-	return a.change(`sql "BEGIN; `+fmt.Sprintf(format, args...)+`; COMMIT"`, edit{kind: remark, cell: cell{table: meters}}) && a.commit()
+	line := `sql "BEGIN; ` + fmt.Sprintf(format, args...) + `; COMMIT"`
+	return a.run(line, a.stage(edit{kind: remark, cell: cell{table: meters}})) && a.commit()
 }
 
 // shareMeters adds two rows, and brings them to a colleague. It returns the first key.
