@@ -100,7 +100,11 @@ func spanOf(tableID string) state.Span {
 // FindShift returns the shift that an operation is part of, or nil.
 func (t *Tracer) FindShift(o Operation) *Shift {
 	at := tableAt{o.Position.Block, o.Op.Table}
-	if o.ByMerge || !o.Body.IsSaved() && !t.IsGuessed(t.sides.Target(), at.table) {
+	if o.ByMerge {
+		return nil
+	}
+	isSaved := o.Body.IsSaved() || t.choosesSaved(o)
+	if !isSaved && !t.IsGuessed(t.sides.Target(), at.table) {
 		return nil
 	}
 	if t.shifts[at] == nil {
@@ -110,10 +114,27 @@ func (t *Tracer) FindShift(o Operation) *Shift {
 			s.Block = at.block
 		}
 	}
-	if s := t.shifts[at][o.key()]; s != nil && (s.IsGuessed || o.Body.IsSaved()) {
+	if s := t.shifts[at][o.key()]; s != nil && (s.IsGuessed || isSaved) {
 		return s
 	}
 	return nil
+}
+
+// choosesSaved reports whether an operation ends a conflict with a value from a saved file. If two people
+// have typed over a row, the choice between their values is one between rows.
+func (t *Tracer) choosesSaved(o Operation) bool {
+	open := t.past.Open(t.past.Before(o.Tx), o.key())
+	for _, f := range o.Op.Fields {
+		for _, a := range open[f.Name] {
+			if a.By == (cellmerge.Tx{}) || !value.Equal(a.Value, f.Value) {
+				continue
+			}
+			if c := t.sides.Read(a.By); c != nil && c.Body.IsSaved() {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // KnownShift is like FindShift, but reads nothing: it knows only the commits that FindShift was asked about.
