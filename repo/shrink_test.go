@@ -119,18 +119,21 @@ func TestHistoryShrinksByItself(t *testing.T) {
 		for n, isDone := 0, false; !isDone; n += tier.Stride(t) {
 			for _, plan := range []faultfs.Plan{faultfs.CrashAt(n), faultfs.FailAt(n, faultfs.ErrNoSpace, 100)} {
 				fs := start.Clone()
-				r := open(t, fs, opts)
+				failing, err := repo.Open(fs, opts) // open would keep all of them until the end
+				must.Do(t, err)
 				fs.SetPlan(plan)
-				made, err := r.Commit(ctx, repo.CommitRequest{Message: "edit"})
+				made, err := failing.Commit(ctx, repo.CommitRequest{Message: "edit"})
 				isDone = n > fs.Ops()
 
-				r = open(t, fs.CrashClone(rng), opts)
+				r, openErr := repo.Open(fs.CrashClone(rng), opts)
+				must.Do(t, openErr)
 				if err == nil && repotest.Head(t, r) != made.Block {
 					t.Fatalf("a fault at operation %d has lost the commit", n)
 				}
 				repotest.Put(t, r, "later", "n", 1)
 				repotest.WantField(t, r, "k0", "n", fmt.Sprint(commits))
 				repotest.Sound(t, r)
+				_, _ = failing.Close(), r.Close()
 			}
 		}
 	})
