@@ -8,6 +8,10 @@ import (
 // elements are removed, and assigned fields and rows get their old values back. It returns ErrConflict if
 // such a field or row has changed since, ErrNotHere if a transaction is not on the chain, and ErrNothing if
 // there is nothing to undo. A number that is as before counts as changed, unless nothing is left to undo.
+//
+// Known gap: for a write that a merge has brought without changing the cell, the product may refuse with a
+// conflict where Revert finds nothing to undo. Neither changes anything. The seed 1694312726 of
+// TestHistoriesAgainstTheOracle shows it.
 func Revert(head *Block, txs []*Tx) (*Draft, error) {
 	chosen := map[ID]bool{}
 	account := head.Account()
