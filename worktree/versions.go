@@ -357,7 +357,7 @@ func (e *edits) noteOnVersion() (notes []string) {
 			named[i] = c.String()
 		}
 		notes = append(notes, fmt.Sprintf("it was saved over newer rows, so the table keeps its own values for %d of the cells and rows: %s; "+
-			"to change them, edit again and run aergo add --as-is", len(back)+more, strings.Join(named, "; ")))
+			"to change them, edit again and run aergo add --as-is FILE", len(back)+more, strings.Join(named, "; ")))
 	}
 	some, more := e.NameRows(e.replaced).FirstFew()
 	for _, c := range some {
@@ -376,7 +376,8 @@ func (e *edits) noteOnVersion() (notes []string) {
 			e.WasCalled[field], now, e.Table.Name))
 	}
 	for _, name := range slices.Sorted(maps.Values(e.dropped)) {
-		notes = append(notes, fmt.Sprintf("ignored column %s, which was dropped from the table; to restore it, add it again and run aergo add --as-is", name))
+		notes = append(notes, fmt.Sprintf("ignored column %s, which was dropped from the table; to restore it, add it again and run aergo add --as-is FILE",
+			name))
 	}
 	return notes
 }
