@@ -91,11 +91,11 @@ func (e *edits) doubtedLines(missed []step, found ancestor, last descent) (doubt
 	isIncoming := slices.ContainsFunc(missed, func(s step) bool { return !s.Local })
 	hasLine := false
 	for _, wrote := range e.File.Within(found.unseen) {
-		switch key := string(wrote.Tuple); {
+		switch {
 		case scoreUnseen(change.List{wrote}, found.byKey, counters) <= 0: // no evidence for the older version
 		case wrote.Removed: // a row that differs from the removed one is a conflict in either reading
-			hasLine = hasLine || edited[key] == nil
-		case wrote.Added && isIncoming && replacesOneCell(last.byKey[key]):
+			hasLine = hasLine || edited[string(wrote.Tuple)] == nil
+		case wrote.Added && isIncoming && replacesOneCell(last.byKey[string(wrote.Tuple)]):
 			hasLine = true
 		default:
 			return nil
