@@ -26,7 +26,9 @@ func printSizes(s *ui.Streams, c *choices.Conflict) {
 const triedMax = 100
 
 // countedMax is the number of conflicts up to which the report of a merge counts them by table and column.
-const countedMax = 20_000
+// Counting reads them all again, which would add half to the time of a large merge, so the report then leaves
+// it to aergo conflicts.
+const countedMax = 500
 
 // tryChoices finds out which choices the printed report of a merge can offer. The merge is done, so an error
 // is only a warning.
