@@ -164,7 +164,7 @@ func (t *Tree) FormulaConflicts() (all []book.FormulaConflict) {
 	for _, name := range t.record.Names() {
 		if m := t.record.Files[name].Merge; len(m.Formulas)+len(m.Parts) > 0 {
 			files := slices.DeleteFunc(slices.Clone(m.Files), t.disk.IsMissing)
-			all = append(all, book.FormulaConflict{Path: name, Formulas: m.Formulas, Parts: m.Parts, Files: files})
+			all = append(all, book.FormulaConflict{Path: name, Formulas: m.Formulas, Parts: m.Parts, Files: files, People: m.People})
 		}
 	}
 	return all

@@ -57,6 +57,9 @@ func (e *edits) hasEdits(w *record.File) bool {
 // planForm adds to the plan p the transaction that stores a file's form for all clones, if the form has
 // changed or the request asks for that.
 func (fp *formPlanner) planForm(ctx context.Context, p *plan, e *edits, req Request) error {
+	if e.book != nil {
+		p.Notes = append(p.Notes, e.book.DescribeLoss()...)
+	}
 	isRetabled := !slices.Equal(p.state.Form.Tables, fp.record.TablesOf(fp.record.OtherTables(p.Path)))
 	switch {
 	case !filename.HasTrackingRow(p.Path) || !form.Has(filename.Format(p.Path)):

@@ -2,6 +2,8 @@ package form
 
 import (
 	"bytes"
+	"encoding/json"
+	"reflect"
 
 	"aergo/format/datamerge"
 	"aergo/format/formats"
@@ -23,6 +25,11 @@ func JoinWorkbooks(path string, base, a, b Form) map[string][]byte {
 		return nil
 	}
 	fields := map[string][]byte{WorkbookField: value.AppendBytes(nil, joined.Form)}
+	if !reflect.DeepEqual(a.Layout, base.Layout) && !reflect.DeepEqual(b.Layout, base.Layout) {
+		if layout, ok := joinLayouts(base.Layout, a.Layout, b.Layout); ok {
+			fields[LayoutField] = value.AppendText(nil, layout)
+		}
+	}
 	for _, at := range joined.Gone {
 		fields[fieldOf(at)] = nil
 	}
@@ -30,6 +37,15 @@ func JoinWorkbooks(path string, base, a, b Form) map[string][]byte {
 		fields[fieldOf(at)] = value.AppendText(nil, text)
 	}
 	return fields
+}
+
+// joinLayouts returns the text of the layout with the columns that both sides have renamed. It fails if they
+// differ in anything else.
+func joinLayouts(base, a, b Layout) (text string, ok bool) {
+	a.Fields, ok = workbook.JoinFields(base.Fields, a.Fields, b.Fields)
+	b.Fields = a.Fields
+	data, err := json.Marshal(a)
+	return string(data), ok && err == nil && reflect.DeepEqual(a, b)
 }
 
 // JoinTemplates is like JoinWorkbooks for the templates of a document, which it merges by line.

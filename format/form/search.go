@@ -2,6 +2,7 @@ package form
 
 import (
 	"slices"
+	"strings"
 
 	"aergo/format/formats"
 	"aergo/format/workbook"
@@ -66,7 +67,8 @@ func (s *Search) Matches(field string, enc []byte) bool {
 func (s *Search) RemainsElsewhere() bool {
 	texts := slices.DeleteFunc(slices.Clone(s.values), func(v string) bool { return workbook.KindOfInput(v) != workbook.TextInput })
 	for a, text := range s.current.Details {
-		if a.Aspect == workbook.Content && slices.Contains(texts, text) {
+		isInNote := func(v string) bool { return strings.Contains(workbook.NoteText(text), v) }
+		if a.Aspect == workbook.Content && slices.Contains(texts, text) || a.Aspect == workbook.Note && slices.ContainsFunc(texts, isInNote) {
 			return true
 		}
 	}

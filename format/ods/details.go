@@ -55,6 +55,8 @@ func (d *digester) setDetail(a workbook.Address, text string) (ok bool) {
 			text, ok = workbook.UnmaskLink(text, d.tableIn(sheet).valuesIn(a.Row))
 		}
 		return ok && d.setLink(cellOn(sheet, a.Column, a.Row), text)
+	case workbook.Note:
+		return d.setNote(cellOn(sheet, a.Column, a.Row), text)
 	case workbook.Visibility:
 		return d.setProperties(sheet, "table", "table:display", strconv.FormatBool(text == ""))
 	case workbook.MergedCells:
@@ -277,12 +279,13 @@ func (d *digester) addSize(at workbook.Address, line *xmledit.Node, usual string
 	if millimeters(size) == millimeters(usual) {
 		size = ""
 	}
-	gist := strconv.Itoa(millimeters(size))
+	gist, portable := strconv.Itoa(millimeters(size)), workbook.PortableSize(float64(millimeters(size)), line.Get("visibility") == "collapse")
 	if line.Get("visibility") == "collapse" {
 		size, gist = strings.TrimSpace(size+" "+workbook.Hidden), gist+workbook.Hidden
 	}
 	if size != "" {
 		d.AddDetail(at, size, gist)
+		d.SetPortable(at, portable)
 	}
 }
 

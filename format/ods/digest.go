@@ -18,12 +18,15 @@ type digester struct {
 	*workbook.Digester
 	tables     []*placedTable
 	styles     map[string]*xmledit.Node // automatic styles, by name
+	fonts      map[string]string        // families, by the names of their faces
+	validated  map[string]formula.Ref   // the first cell of each validation, by its name
 	ignored    workbook.Ignored
-	looks      map[string]string // cache of look
-	lineStyles map[string]string // cache of describeLine
-	formats    map[string]string // the results of formatText
-	touched    formula.CellSet   // cells that SetDetails has changed
-	budget     int               // how many repeated cells may still become details
+	looks      map[string]string          // cache of look
+	portable   map[string]*workbook.Shape // cache of portableFormat
+	lineStyles map[string]string          // cache of describeLine
+	formats    map[string]string          // the results of formatText
+	touched    formula.CellSet            // cells that SetDetails has changed
+	budget     int                        // how many repeated cells may still become details
 }
 
 // placedTable is one of the tables in the spreadsheet that a [digester] reads, with its location.
@@ -40,7 +43,7 @@ func (b *document) newDigester(tables []workbook.Placement) (*digester, error) {
 	}
 	d := &digester{
 		contents: c, Digester: workbook.NewDigester(b.sheets), ignored: workbook.NewIgnored(changedBySaving + defaults), budget: maxRepeatedCells,
-		looks: map[string]string{"": "", "Default": ""}, lineStyles: map[string]string{},
+		looks: map[string]string{"": "", "Default": ""}, lineStyles: map[string]string{}, portable: map[string]*workbook.Shape{},
 		styles: map[string]*xmledit.Node{}, formats: map[string]string{}, touched: formula.CellSet{},
 	}
 	for _, e := range b.Peek(stylesPart).Find("styles").Elements() {
@@ -50,6 +53,10 @@ func (b *document) newDigester(tables []workbook.Placement) (*digester, error) {
 	}
 	for _, e := range c.root.Find("automatic-styles").Elements() {
 		d.styles[e.Get("name")] = e
+	}
+	d.fonts, d.validated = map[string]string{}, map[string]formula.Ref{}
+	for _, e := range c.root.Find("font-face-decls").Elements() {
+		d.fonts[e.Get("name")] = e.Get("font-family")
 	}
 	for _, t := range tables {
 		p, err := b.newPatch(t.Edits)
@@ -109,6 +116,9 @@ func (d *digester) digest() workbook.Form {
 // Program implements workbook.Book.
 func (b *document) Program() string { return b.Tree(metaPart).Find("generator").Text() }
 
+// Foreign implements workbook.Book.
+func (b *document) Foreign() []string { return nil }
+
 // look returns the description of a cell style, or "" for the default. Its maps repeat the conditional
 // formats.
 func (d *digester) look(style string) string {
@@ -149,8 +159,11 @@ func (d *digester) addTableBody(t *placedTable) {
 		usual.Add(column, most, "")
 		for row, style := range styles {
 			at, ok := d.AddressOf(name, column, row, workbook.CellFormat)
-			if look := d.look(style); ok && look != most {
+			if look := d.look(style); look == most {
+				d.SetUsual(workbook.Address{Sheet: name, Column: column, Aspect: workbook.CellFormat}, d.portableFormat(style))
+			} else if ok {
 				d.AddDetail(at, d.formatText(cmp.Or(style, "Default")), cmp.Or(look, workbook.Plain))
+				d.SetPortable(at, d.portableFormat(style))
 			}
 			if link := t.gap.Traits[row][column].Link; ok && link != "" {
 				at.Aspect = workbook.Link
@@ -173,6 +186,8 @@ func (d *digester) addSheet(sheet *xmledit.Node) {
 	if millimeters(usual) != millimeters(defaultWidth) {
 		d.AddDetail(workbook.Address{Sheet: name, Aspect: workbook.ColumnSize}, usual, strconv.Itoa(millimeters(usual)))
 	}
+	d.SetUsual(workbook.Address{Sheet: name, Aspect: workbook.CellFormat}, d.portableFormat(""))
+	d.SetUsual(workbook.Address{Sheet: name, Aspect: workbook.ColumnSize}, workbook.PortableSize(float64(millimeters(usual)), false))
 	var inherited []string // default cell style of each column, from 0
 	for e := range sheet.All("table-column") {
 		for range min(repeats(e, columnsRepeated), workbook.SizedColumns-len(inherited)) {
@@ -198,21 +213,29 @@ func (d *digester) addSheet(sheet *xmledit.Node) {
 				d.addSize(workbook.Address{Sheet: name, Row: row, Aspect: workbook.RowSize}, r, "")
 			}
 			d.AddRowLook(name, row, groups[r]+d.describeRow(r, d.IsFixed(name, row)))
+			d.findValidated(name, row, r)
 			d.eachCell(r, row > first, func(column int, c *xmledit.Node) {
 				at, style := workbook.Address{Sheet: name, Column: column, Row: row}, c.Get("style-name")
 				if style == "" && column <= len(inherited) && !isBlank(c) {
 					style = inherited[column-1]
 				}
-				for note := range c.All("annotation") {
-					d.AddLook(name, workbook.Notes, d.Position(name, column, row), d.describe(note))
-					for p := range note.All("p") {
-						d.AddNote(name, allText(p))
-					}
-				}
+				d.addNote(at, c.Child("annotation"))
 				if (t == nil || row <= t.Header || row > t.Last || !t.Within(column)) && !d.IsInPivot(name, column, row) {
 					d.addCell(at, c, style, inArray(arrays, column, row))
 				}
 			})
+		}
+	}
+}
+
+// findValidated records the cells of a row that are the first with their validations.
+func (d *digester) findValidated(sheet string, row int, r *xmledit.Node) {
+	for column, c := range cellsIn(r) {
+		name := c.Get("content-validation-name")
+		if _, isKnown := d.validated[name]; name != "" && !isKnown {
+			cell := formula.Cell(column, row)
+			cell.Sheet = sheet
+			d.validated[name] = cell
 		}
 	}
 }

@@ -84,6 +84,7 @@ func (d *digester) addDrawings(sheet *xmledit.Node) {
 		at, cell := d.PlaceDrawing(name, column, row)
 		o := workbook.Object{Formulas: []string{cell}}
 		if d.describeDrawing(e, parent.Name == "shapes", &o) {
+			measureToEnd(e, column, row, &o)
 			all.Add(at, o)
 			return
 		}
@@ -93,6 +94,17 @@ func (d *digester) addDrawings(sheet *xmledit.Node) {
 		d.AddPart(workbook.Pictures, p)
 	})
 	d.AddObjects(all)
+}
+
+// measureToEnd measures a drawing that is resized with its cells by the cell in which it ends. Its height
+// follows from those of the rows, which LibreOffice works out anew.
+func measureToEnd(e *xmledit.Node, column, row int, o *workbook.Object) {
+	const line = 2 // saving may change a measure by one
+	formula.RewriteAddresses(e.Get("end-cell-address"), func(end formula.Ref) string {
+		o.Across = []int{millimeters(e.Get("svg:x")), line * (end.Left.N - column), millimeters(e.Get("end-x"))}
+		o.Down = []int{millimeters(e.Get("svg:y")), line * (end.Top.N - row), millimeters(e.Get("end-y"))}
+		return ""
+	})
 }
 
 // describeDrawing fills in o with a description of the chart, picture or shape in the XML element e. It

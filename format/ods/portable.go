@@ -27,6 +27,7 @@ func namespaceOf(prefix string) string {
 	return map[string]string{
 		"number": office + "datastyle:1.0", "draw": office + "drawing:1.0", "of": office + "of:1.2",
 		"fo": office + "xsl-fo-compatible:1.0", "svg": office + "svg-compatible:1.0", "xlink": "http://www.w3.org/1999/xlink",
+		"dc": "http://purl.org/dc/elements/1.1/", "meta": office + "meta:1.0",
 		"css3t": "http://www.w3.org/TR/css3-text/", "tableooo": "http://openoffice.org/2009/table", "drawooo": "http://openoffice.org/2010/draw",
 	}[prefix]
 }
@@ -133,7 +134,27 @@ func (d *digester) addFormat(at workbook.Address, style string) {
 	if look := d.look(style); look != "" {
 		at.Aspect = workbook.CellFormat
 		d.AddDetail(at, d.formatText(style), look)
+		d.SetPortable(at, d.portableFormat(style))
 	}
+}
+
+// portableFormat describes a cell style in the same way for all programs; see [workbook.PortableLook].
+func (d *digester) portableFormat(name string) *workbook.Shape {
+	if d.portable[name] != nil {
+		return d.portable[name]
+	}
+	var words []string
+	for _, property := range strings.Fields("background-color color font-weight font-style text-underline-style text-align wrap-option") {
+		text := ""
+		for _, e := range d.styles[name].Elements() {
+			text += strings.ToLower(e.Get(property))
+		}
+		if !slices.Contains([]string{"", "none", "normal", "transparent", "no-wrap"}, text) && property+text != "color#000000" {
+			words = append(words, property+text)
+		}
+	}
+	d.portable[name] = workbook.PortableLook(strings.Join(words, " "))
+	return d.portable[name]
 }
 
 func (d *digester) setFormat(sheet *xmledit.Node, a workbook.Address, text string) bool {

@@ -20,7 +20,7 @@ import (
 // changedBySaving lists what a program changes when it merely saves a spreadsheet; see [workbook.Ignored].
 const changedBySaving = `
 	generator creation-date date date-string time print-date printed-by editing-cycles editing-duration document-statistic
-	font-face-decls filter sort soft-page-break @version @base-cell-address @notify-on-update-of-ranges @z-index
+	font-face-decls marker filter sort soft-page-break @version @base-cell-address @notify-on-update-of-ranges @z-index
 	@end-cell-address @end-x @end-y @caption-point-x @caption-point-y annotation@x annotation@y annotation@id
 	@use-optimal-row-height @use-optimal-column-width data-pilot-table@buttons
 	coordinate-region data-point@repeated data-point?`
@@ -44,9 +44,9 @@ func topicOf(name string) string {
 		return workbook.Attachments
 	}
 	return cmp.Or(map[string]string{
-		"content-validations": "validations", "conditional-formats": "conditional formats", "database-ranges": "filters",
-		"data-pilot-tables": workbook.PivotTables, stylesPart: "styles or page setup", metaPart: "document properties",
-		"calculation-settings": "calculation options", "forms": "controls",
+		"content-validations": "validations", "conditional-formats": "conditional formats", "database-ranges": workbook.Filters,
+		"data-pilot-tables": workbook.PivotTables, stylesPart: workbook.PageStyles, metaPart: workbook.DocumentProperties,
+		"calculation-settings": workbook.CalculationOptions, "forms": "controls",
 	}[name], name+" settings")
 }
 
@@ -79,7 +79,8 @@ func (s *syntax) Ignored() workbook.Ignored { return s.ignored }
 func (s *syntax) Enter(_ *workbook.Part, e *xmledit.Node) bool {
 	isStamp := e.Name == "user-defined" && docversion.IsStamp(e.Get("name"))
 	isUnused := s.depth == s.top && s.styles[e.Get("name")] == e && s.top > 0 // a file's styles are described where they are used
-	return !isStamp && !isUnused && !slices.Contains(s.skipped, e.Name)
+	isSorted := e.Name == "database-range" && strings.HasPrefix(e.Get("name"), "__Anonymous") && e.Get("display-filter-buttons") != "true"
+	return !isStamp && !isUnused && !isSorted && !slices.Contains(s.skipped, e.Name)
 }
 
 // maxDepth bounds the work for styles and files that refer to each other.
@@ -90,11 +91,18 @@ func (s *syntax) Resolve(p *workbook.Part, e *xmledit.Node, name, value string) 
 	switch {
 	case name == "":
 		return value
+	case e.Name == "content-validation" && name == "name": // cells refer to it by that name
+		if cell, ok := s.validated[value]; ok {
+			p.AddPlace(cell)
+		}
+		return value
 	case slices.Contains(s.skipped, "@"+name), name == "name" && s.styles[value] == e: // described elsewhere, or renamed by saving
 	case (strings.HasSuffix(name, "style-name") || name == "page-layout-name") && s.styles[value] != nil && s.depth < maxDepth:
 		s.depth++
 		p.AddXML(s.styles[value])
 		s.depth--
+	case strings.HasPrefix(name, "font-name"): // saving numbers the variants of a font anew
+		return cmp.Or(s.fonts[value], value)
 	case e.Name == "data-pilot-table" && name == "target-range-address": // it grows with its values
 		corner, _, _ := strings.Cut(value, ":")
 		return addAddresses(p, corner)
@@ -179,7 +187,7 @@ func (d *digester) addRestOfSheet(sheet *xmledit.Node) {
 	name := sheet.Get("name")
 	p := d.NewPart(name, d.newSyntax())
 	p.AddXML(&xmledit.Node{Name: "style", Raw: xmledit.Without(sheet.Raw, "table:name")})
-	d.AddPart("properties", p)
+	d.AddPart(workbook.Properties, p)
 	d.addElements(name, sheet)
 }
 
@@ -188,7 +196,7 @@ func (d *digester) addRestOfBook() {
 	d.addElements("", d.root.Find("document-content"))
 	d.addElements("", d.body)
 	if others := d.ignored.Attributes(d.body.Name, d.body.Raw); len(others) > 0 {
-		d.AddLook("", "properties", others)
+		d.AddLook("", workbook.Properties, others)
 	}
 	d.addSettings()
 
@@ -228,7 +236,7 @@ func (d *digester) addSettings() {
 // addUnshared records the filters' criteria and the fonts within the tables' texts, before Strip removes
 // them.
 func (d *digester) addUnshared() {
-	for e := range d.root.Find("database-ranges").All("filter-condition", "sort-by") {
+	for e := range d.root.Find("database-ranges").All("filter-condition") {
 		d.AddUnshared(workbook.Criteria, d.describe(e))
 	}
 	for _, t := range d.tables {

@@ -15,6 +15,8 @@ func (a Address) Describe(text string) string {
 	switch {
 	case text == "":
 		return ""
+	case a.Aspect == Note:
+		return "the note " + ParseObject(text).Words
 	case a.Aspect.IsObject():
 		o := ParseObject(text)
 		if a.Aspect == Drawing { // the address already gives the anchor cell

@@ -22,6 +22,8 @@ import (
 //	Orders!2 height   30
 //	Orders!C2 link    https://example.org, or #Stock!A1
 //	Stock!C[tea] link the same for a cell of the table, whose row is named by its key
+//	Stock![tea] format the format of a whole row of the table
+//	Orders!C2 note    the note on a cell, as an Object
 //	Orders!E2 drawing the charts and pictures that begin in the cell, as an Object
 //	[vat] named range the formula that a name stands for; Orders![vat] if only that sheet knows it
 //	Orders! view      a setting of the sheet, as an Object
@@ -44,6 +46,7 @@ const (
 
 	// Objects that are anchored at a cell.
 	Drawing            Aspect = "drawing"
+	Note               Aspect = "note"
 	MergedCells        Aspect = "merged cells"
 	ConditionalFormats Aspect = "conditional formats"
 	Validations        Aspect = "validations"
@@ -145,8 +148,8 @@ func ParseAddress(name string) (a Address, ok bool) {
 	case Content, Drawing, MergedCells, ConditionalFormats, Validations:
 		ok = hasColumn && hasRow && key == ""
 	case CellFormat:
-		ok = hasColumn && !hasRow || hasRow && key == ""
-	case Link:
+		ok = !hasRow && (hasColumn || key != "") || hasRow && key == ""
+	case Link, Note:
 		ok = hasColumn && hasRow == (key == "")
 	case ColumnSize: // without a column, it is the default width
 		ok = !hasRow && key == ""
@@ -170,6 +173,8 @@ type Detail struct {
 	// spreadsheet program spells them, or in the row at which the table ends.
 	Gist  string
 	Shape *Shape `json:",omitempty"` // of an object
+	// Portable describes a format, a size or a setting in the same way for all programs; see portable.go.
+	Portable *Shape `json:",omitempty"`
 }
 
 // Changes maps the [Address] of each changed [Detail], such as a cell's content or a column's width, to its
@@ -204,6 +209,9 @@ func (d *Digester) RowOf(a Address) (row int, ok bool) {
 	t := d.TableOn(a.Sheet)
 	if !a.IsInTable() || t == nil {
 		return a.Row, !a.IsInTable() && (t == nil || a.Row <= t.Header || a.Aspect == Drawing)
+	}
+	if n := a.rowsBelow(); n > 0 {
+		return t.Last + n, n <= MaxRows-t.Last
 	}
 	if t.rows == nil {
 		t.rows = map[string]int{}

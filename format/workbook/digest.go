@@ -24,6 +24,10 @@ type Digester struct {
 	exact    map[sheetTopic]uint64 // these are as in Digests
 	loose    map[sheetTopic]map[string]uint64
 	unshared map[string]uint64 // by topic
+
+	usual     map[Address]*Shape // see SetUsual
+	places    map[sheetTopic]map[uint64]place
+	positions map[Formula]place // the latest cell for each result of Position
 }
 
 type sheetTopic struct{ sheet, topic string }
@@ -72,13 +76,30 @@ const (
 	Criteria       = "criteria of filters"
 	Views          = "zoom or view options"
 	Attachments    = "macros or embedded files"
+	Windows        = "options of windows"
+	PageStyles     = "styles or page setup"
+	LooseFiles     = "attached files"
+	Filters        = "filters"
+	PageBreaks     = "page breaks"
+	Styles         = "named styles"
+	Theme          = "theme colors or fonts"
+	Properties     = "properties"
+	Extensions     = "sparklines, slicers or newer rules"
+
+	DocumentProperties = "document properties"
+	CalculationOptions = "calculation options"
 )
+
+// PivotStyles begins the names of the styles that LibreOffice adds when it shows a pivot table.
+const PivotStyles = "Pivot Table "
 
 // NewDigester returns a digester for a workbook with these sheets.
 func NewDigester(sheets []Sheet) *Digester {
 	d := &Digester{facts: map[fact]bool{}, details: map[Address]Detail{}}
 	d.exact, d.loose, d.unshared = map[sheetTopic]uint64{}, map[sheetTopic]map[string]uint64{}, map[string]uint64{}
-	d.ranges.Details, d.ranges.Cells = map[Address][]RowSpan{}, map[string][]RowSpan{}
+	d.usual = map[Address]*Shape{}
+	d.places, d.positions = map[sheetTopic]map[uint64]place{}, map[Formula]place{}
+	d.ranges.Details, d.ranges.Cells, d.ranges.cells = map[Address][]RowSpan{}, map[string][]RowSpan{}, map[string]string{}
 	for _, s := range sheets {
 		d.sheets = append(d.sheets, s.Name)
 		if s.Hidden {
@@ -132,7 +153,9 @@ func (d *Digester) IsFixed(sheet string, row int) bool {
 
 // Position returns a name for a cell. The name stays the same when table rows are added or deleted.
 func (d *Digester) Position(sheet string, column, row int) Formula {
-	return Formula(d.Ref(formula.Cell(column, row), sheet, 0))
+	name := Formula(d.Ref(formula.Cell(column, row), sheet, 0))
+	d.positions[name] = place{column: column, row: row}
+	return name
 }
 
 // Ref is like Position, but for the reference r. The parameter on names the sheet whose formula contains r.
@@ -192,12 +215,19 @@ func (d *Digester) AddLook(sheet, topic string, parts ...any) {
 
 func (d *Digester) addFact(f fact, parts []any) {
 	var text []byte
+	var at place
 	for _, part := range parts {
+		if name, ok := part.(Named); ok {
+			at.name = string(name)
+		}
 		if formula, ok := part.(Formula); ok {
-			f.formulas += string(formula) + ","
+			f.formulas, at = f.formulas+string(formula)+",", cmp.Or(at, d.positions[formula])
 		} else {
 			text = fmt.Appendln(text, part)
 		}
+	}
+	if at != (place{}) {
+		d.addPlace(sheetTopic{f.sheet, f.topic}, hashOf(string(text)+f.formulas), at)
 	}
 	f.sum = sha256.Sum256(text)
 	d.facts[f] = true
@@ -212,13 +242,14 @@ func (d *Digester) AddDetail(a Address, text, gist string) {
 // Form returns a Form with the workbook's mergeable parts ([Detail]) and the hashes of its other properties,
 // as far as d has collected them. The caller must set the Form's Data.
 func (d *Digester) Form(program string) Form {
-	f := Form{Sheets: d.sheets, Details: d.details, Program: program, facts: d.facts, keys: map[Address]bool{}, headers: map[string]Header{}}
+	f := Form{Sheets: d.sheets, Details: d.details, Program: program, facts: d.facts, keys: map[Address]int{}, headers: map[string]Header{}}
 	f.ranges, f.exact, f.loose, f.unshared = d.ranges, d.exact, d.loose, d.unshared
+	f.usual, f.places = d.usual, d.places
 	for _, t := range d.tables {
 		f.TableSheets = append(f.TableSheets, t.SheetName)
 		f.headers[t.SheetName] = Header{t.Header, t.Names}
-		for _, key := range t.gap.keys {
-			f.keys[Address{Sheet: t.SheetName, Key: key}] = true
+		for row, key := range t.gap.keys {
+			f.keys[Address{Sheet: t.SheetName, Key: key}] = row
 		}
 	}
 	return f
@@ -273,14 +304,24 @@ func (u ColumnTraits) each(fn func(column int, trait, mark string)) {
 // collects. It does not record that a cell lacks a formula or formatting: a row that a user types below the
 // others is often unformatted, and a value may be typed over a formula.
 func (d *Digester) Columns(sheet string, formulas, looks ColumnTraits) {
+	t := d.TableOn(sheet)
+	rows := map[string]int{"": t.Header + 1} // the first cell stands for its column
+	for row, mark := range t.Marks {
+		rows[mark] = row
+	}
+	addPlace := func(topic string, column int, trait, mark string) {
+		d.addPlace(sheetTopic{sheet, topic}, hashOf([]any{t.ColumnName(column), trait, mark}), place{column: column, row: rows[mark]})
+	}
 	formulas.each(func(column int, trait, mark string) {
 		if trait != "" {
 			d.AddGist(sheet, ColumnFormulas, column, Formula(trait), mark)
+			addPlace(ColumnFormulas, column, trait, mark)
 		}
 	})
 	looks.each(func(column int, trait, mark string) {
 		if trait != "" {
 			d.AddLook(sheet, ColumnFormats, column, trait, mark)
+			addPlace(ColumnFormats, column, trait, mark)
 		}
 	})
 }

@@ -29,17 +29,20 @@ type Form struct {
 	// Program is the application that last saved the workbook. Different programs describe the same
 	// formatting differently.
 	Program string
+	Foreign []string // see [Book.Foreign]
 
 	// facts describe the parts of the workbook that are not in Details, and so cannot be merged separately.
 	// They do not depend on the tables' values and rows, or on data that a program regenerates on every save.
 	facts   map[fact]bool
-	keys    map[Address]bool  // the sheets and keys of the tables' rows
+	keys    map[Address]int   // the numbers of the tables' rows, by sheet and key
 	headers map[string]Header // by sheet
 	ranges  Ranges
 
 	exact    map[sheetTopic]uint64 // as in Digester
 	loose    map[sheetTopic]map[string]uint64
 	unshared map[string]uint64
+	usual    map[Address]*Shape
+	places   map[sheetTopic]map[uint64]place
 }
 
 // GapPart is the name of a JSON file inside a stored form. The file holds the form's [Manifest], and records

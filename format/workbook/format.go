@@ -56,6 +56,8 @@ type Book interface {
 	Strip(tables []Placement) (Form, error)
 	// Program returns the application that last saved the workbook.
 	Program() string
+	// Foreign names the kinds of parts in the workbook that not all programs know, such as slicers.
+	Foreign() []string
 	// Graft replaces the XML of a topic by that of another workbook of the same kind. The sheets are empty
 	// for a topic of the whole workbook. The caller must check the result.
 	Graft(from Book, fromSheet, toSheet, topic string) (ok bool)

@@ -1,12 +1,11 @@
 package workbook
 
 import (
+	"cmp"
 	"maps"
 	"reflect"
 	"slices"
 	"strings"
-
-	"aergo/format"
 )
 
 // A topic, such as the pivot tables of a sheet, is part of the stored form. If only the donor of a join has
@@ -39,29 +38,34 @@ func (s *storedForm) partsSince(base *storedForm) (names []string, ok bool) {
 	return names, true
 }
 
-// graftParts gives the keeper the topics that the donor has changed, and reports whether it could. want and
-// donor describe the two forms.
-func (j *joiner) graftParts(given []string, want, donor *Snapshot) bool {
-	kept, ok := j.keeper.partsSince(j.base)
-	from, err := j.OpenBytes(j.donor.data)
+// graftParts gives the keeper the topics that the donor has changed, and reports whether it could. kept has
+// those that the keeper has changed.
+func (j *joiner) graftParts(given, kept []string) bool {
+	// A new column moves the references of topics, which is no change of them.
+	aligned, was := j.withColumns(j.donor, j.base, j.keeper), j.describeForm(j.withColumns(j.base, j.base, j.keeper))
+	if aligned == nil && !j.donor.hasColumnsOf(j.base) {
+		return false
+	}
+	aligned = cmp.Or(aligned, j.donor)
+	want, donor := j.describeForm(j.keeper), j.describeForm(aligned)
+	from, err := j.OpenBytes(aligned.data)
 	if err != nil {
 		return false
 	}
-	if !ok || want == nil || donor == nil {
+	if want == nil || donor == nil {
 		return false
 	}
 
 	hasSameRows := want.hasRowsOf(donor)
-	differing := slices.Concat(donor.changedTopics(want, hasSameRows), want.changedTopics(donor, hasSameRows))
 	graft := func(b Book) bool {
 		for _, name := range given {
 			id, topic, _ := strings.Cut(name, "/")
-			own, other := want.Topics[id][topic], donor.Topics[id][topic]
-			isSame := own.Exact == other.Exact && own.Looks == other.Looks && !slices.Contains(differing, sheetTopic{id, topic})
+			at, other := sheetTopic{id, topic}, donor.Topics[id][topic]
+			isMoved := was != nil && was.Topics[id][topic].Looks == other.Looks && want.Topics[id][topic].Exact != other.Exact
 			switch {
-			case isSame: // both have made the same change, as saving sometimes does
+			case donor.hasTopicOf(was, at), want.hasTopicOf(donor, at) && !isMoved: // a new column, or saving, has changed it
 				continue
-			case slices.Contains(kept, name), other.Exact != 0 && !hasSameRows:
+			case slices.Contains(kept, name) && !want.hasTopicOf(was, at), (other.Exact != 0 || topic == Notes) && !hasSameRows:
 				return false
 			case id != "" && (j.keeper.lines.byID[id] == nil || j.donor.lines.byID[id] == nil):
 				return false
@@ -78,11 +82,25 @@ func (j *joiner) graftParts(given []string, want, donor *Snapshot) bool {
 	for _, name := range given {
 		j.keeper.Parts[name] = Checksum(j.keeper.Parts[name] + j.donor.Parts[name])
 	}
-	if !j.edit(graft) {
-		return false
-	}
+	j.keeper = j.edited(j.keeper, graft)
 	got := j.describeForm(j.keeper)
 	return got != nil && hasTopics(got, want) && hasTopics(want, got)
+}
+
+// hasTopicOf reports whether a topic is the same in two forms, apart from the rows of their tables. other may
+// be nil.
+func (s *Snapshot) hasTopicOf(other *Snapshot, at sheetTopic) bool {
+	if other == nil {
+		return false
+	}
+	a, b := s.Topics[at.sheet][at.topic], other.Topics[at.sheet][at.topic]
+	return a.Gist == b.Gist && a.Looks == b.Looks && (a.Exact == b.Exact || !s.hasRowsOf(other)) &&
+		!s.changesLoose(other, at) && !other.changesLoose(s, at)
+}
+
+// hasColumnsOf reports whether the tables of two forms have the same headings.
+func (s *storedForm) hasColumnsOf(other *storedForm) bool {
+	return maps.EqualFunc(s.tables, other.tables, func(a, b *formTable) bool { return slices.Equal(a.headings(), b.headings()) })
 }
 
 // isAlike reports whether two forms from one program differ in nothing but their tables' rows and details.
@@ -101,23 +119,22 @@ func hasTopics(s, other *Snapshot) bool {
 	return true
 }
 
-// describeForm returns the snapshot of a stored form, or nil if that is damaged.
+// describeForm returns the snapshot of a stored form, or nil if that is nil or damaged.
 func (f Format) describeForm(s *storedForm) *Snapshot {
+	if s == nil {
+		return nil
+	}
 	b, err := f.OpenBytes(s.data)
 	if err != nil {
 		return nil
 	}
 	var placed []Placement
 	for _, g := range append([]*Gap{s.Gap}, s.Gaps...) {
-		p, err := g.locate(b.Sheets())
+		e, err := s.tables[s.lines.idOf(g.Sheet)].emptyEdits(b)
 		if err != nil {
 			return nil
 		}
-		e, own := newEdits(p), *g // Strip replaces the gap's traits
-		e.Last = s.tables[s.lines.idOf(g.Sheet)].last()
-		for name, at := range g.Columns {
-			e.Columns[at] = format.Column{Name: name}
-		}
+		own := *g // Strip replaces the gap's traits
 		placed = append(placed, Placement{e, &own})
 	}
 	form, err := b.Strip(placed)

@@ -13,8 +13,8 @@ import (
 
 // The columns of a table and their formulas are part of the stored form, which is one value. Two forms can
 // still be joined if one of them, the donor, has changed nothing else besides some topics (graft.go). The
-// other, the keeper, gets the donor's topics, its new columns, and then each cell that only the donor has
-// changed.
+// other, the keeper, gets the donor's new headings and columns, its topics, and then each cell that only the
+// donor has changed.
 //
 // Two people who append a column both call it F. The donor's is inserted before the keeper's, so it gets a
 // new permanent name, and the details that mention it must follow.
@@ -35,13 +35,22 @@ type Join struct {
 // JoinForms merges two stored forms. It returns nil if they conflict, or one cannot be read. The order of a
 // and b does not matter.
 func (f Format) JoinForms(base, a, b Stored) *Join {
-	if bytes.Compare(a.Form, b.Form) > 0 {
+	// Of two forms that could be the keeper, take the one that has kept more, such as slicers.
+	if cmp.Or(f.countForeign(b.Form)-f.countForeign(a.Form), bytes.Compare(a.Form, b.Form)) > 0 {
 		a, b = b, a
 	}
 	if joined := f.joinInto(a, base, b); joined != nil {
 		return joined
 	}
 	return f.joinInto(b, base, a)
+}
+
+func (f Format) countForeign(form []byte) int {
+	b, err := f.OpenBytes(form)
+	if err != nil {
+		return 0
+	}
+	return len(b.Foreign())
 }
 
 type joiner struct {
@@ -63,19 +72,15 @@ func (f Format) joinInto(keeper, base, donor Stored) *Join {
 	if !ok {
 		return nil
 	}
-	own, other := j.describeForm(j.keeper), j.describeForm(j.donor)
-	isAlike := own.isAlike(other) // as when a program has tidied both files in the same way
-	if len(given) > 0 && !j.graftParts(given, own, other) {
+	if !j.joinWorkbooks(given) {
 		return nil
-	}
-	for _, id := range slices.Sorted(maps.Keys(j.donor.tables)) {
-		if !isAlike && (!j.keepsColumns(id) || !j.addColumns(id) || !j.copyCells(id)) {
-			return nil
-		}
 	}
 	m := j.keeper.Manifest
 	m.Origin, m.Changes = originOf(forms[0].Manifest, keeper.Form), slices.Concat(m.Changes, j.donor.Manifest.Changes)
 	m.Lineage = lineageOf(forms[0].Manifest, keeper.Form)
+	if m.Tables, ok = joinTables(m.Tables, j.base.Tables, j.donor.Tables); !ok {
+		return nil
+	}
 	if len(given) > 0 {
 		m.Origin = ""
 	}
@@ -88,111 +93,55 @@ func (f Format) joinInto(keeper, base, donor Stored) *Join {
 	return joined
 }
 
-// keepsColumns reports whether the donor has a table's old columns in their order.
-func (j *joiner) keepsColumns(id string) bool {
-	base, donor := j.base.tables[id], j.donor.tables[id]
-	if base == nil || j.keeper.tables[id] == nil || base.native != donor.native {
+// joinWorkbooks gives the keeper the donor's changes, among them the topics in given.
+func (j *joiner) joinWorkbooks(given []string) bool {
+	kept, isJoinable := j.keeper.partsSince(j.base)
+	if len(given) > 0 && !isJoinable {
 		return false
 	}
-	return slices.Equal(base.headings(), slices.DeleteFunc(donor.headings(), func(name string) bool { return base.columns[name] == 0 }))
-}
-
-// addColumns inserts the donor's new columns into the keeper, each after its left neighbor.
-func (j *joiner) addColumns(id string) bool {
-	donor, left := j.donor.tables[id], 0
-	for _, name := range donor.headings() {
-		t, columns := j.keeper.tables[id], &j.keeper.lines.byID[id].columns
-		if t.columns[name] == 0 && j.base.tables[id].columns[name] == 0 {
-			if t.native > 0 && (left == 0 || t.names[left+1] == "") { // a native table grows only in its middle
-				return false
-			}
-			line := j.donor.lines.byID[id].columns.line(donor.columns[name])
-			if _, isTaken := columns.number(line); isTaken || line.Fraction == "" {
-				line = linesBetween(columns.rank(columns.line(left)), columns.rank(columns.line(left+1)), 1, "")[0]
-			}
-			if !j.insertColumn(id, name, line) {
-				return false
-			}
-		}
-		left = cmp.Or(j.keeper.tables[id].columns[name], left)
+	isAlike := j.describeForm(j.keeper).isAlike(j.describeForm(j.donor)) // as when a program has tidied both in the same way
+	tables := slices.Sorted(maps.Keys(j.donor.tables))
+	if isAlike {
+		tables = nil
 	}
-	return true
-}
-
-func (j *joiner) insertColumn(id, name string, line Line) bool {
-	k, state := j.keeper, Address{Sheet: id, Aspect: ColumnState}
-	state.setColumn(line)
-	k.Outline[state] = inserted
-	r := newRearrangement(k.lines, k.Outline.compile())
-	at, ok := k.Outline.Locate(state)
-	if r == nil || !ok {
+	for _, id := range tables {
+		if !j.renameColumns(id) || !j.keepsColumns(id) {
+			return false
+		}
+	}
+	if !isAlike {
+		j.keeper = j.withColumns(j.keeper, j.base, j.donor)
+	}
+	if j.keeper == nil || len(given) > 0 && !j.graftParts(given, kept) {
 		return false
 	}
-	donor := j.donor.tables[id]
-	k.tables[id].insertColumn(at.Column, donor.Gap, donor.columns[name])
-	heading := j.donor.Details[Address{Sheet: donor.Sheet, Column: donor.columns[name], Row: donor.Header}].Text
-	return j.edit(func(b Book) bool { return b.Rearrange(r) == nil }) &&
-		j.setCells(Changes{{Sheet: at.Sheet, Column: at.Column, Row: k.tables[id].Header}: heading})
+	return !slices.ContainsFunc(tables, func(id string) bool { return !j.copyCells(id) })
 }
 
-// insertColumn records that a column of another gap has been inserted at the given number.
-func (t *formTable) insertColumn(at int, from *Gap, column int) {
-	for name, n := range t.Columns {
-		if n >= at {
-			t.Columns[name]++
-		}
-	}
-	for name, n := range from.Columns {
-		if n == column {
-			t.Columns[name] = at
-		}
-	}
-	t.TextDates, t.Numbers = insertAt(t.TextDates, at, from.TextDates, column), insertAt(t.Numbers, at, from.Numbers, column)
-	for row, traits := range t.Traits {
-		t.Traits[row] = insertAt(traits, at, nil, 0)
-	}
-	for i, row := range from.Rows {
-		if trait, ok := from.Traits[row][column]; ok && t.Traits != nil && t.rows[from.Marks[i]] > 0 {
-			t.Traits.Set(at, t.rows[from.Marks[i]], trait)
-		}
-	}
-}
-
-func insertAt[V any](byColumn map[int]V, at int, from map[int]V, column int) map[int]V {
-	out := map[int]V{}
-	for n, v := range byColumn {
-		if n >= at {
-			n++
-		}
-		out[n] = v
-	}
-	if v, ok := from[column]; ok {
-		out[at] = v
-	}
-	return out
-}
-
-// edit changes the keeper's workbook, and reads it again.
-func (j *joiner) edit(change func(Book) bool) bool {
-	b, err := j.OpenBytes(j.keeper.data)
+// edited returns s after a change to its workbook and its index, or nil if that fails.
+func (f Format) edited(s *storedForm, change func(Book) bool) *storedForm {
+	b, err := f.OpenBytes(s.data)
 	if err != nil || !change(b) {
-		return false
+		return nil
 	}
-	index, err := json.Marshal(j.keeper.gapIndex)
+	index, err := json.Marshal(s.gapIndex)
 	if err != nil {
-		return false
+		return nil
 	}
 	b.Put(GapPart, index)
 	var data bytes.Buffer
 	if b.Write(&data) != nil {
-		return false
+		return nil
 	}
-	j.keeper, err = j.readStoredForm(data.Bytes())
-	return err == nil
+	s, _ = f.readStoredForm(data.Bytes()) // nil on an error
+	return s
 }
 
-func (j *joiner) setCells(changes Changes) bool {
-	return len(changes) == 0 || j.edit(func(b Book) bool { return len(b.SetDetails(nil, changes)) == 0 })
+func (f Format) withCells(s *storedForm, changes Changes) *storedForm {
+	if len(changes) == 0 {
+		return s
+	}
+	return f.edited(s, func(b Book) bool { return len(b.SetDetails(nil, changes)) == 0 })
 }
 
 // copyCells gives the keeper the contents and formats that the donor has changed, from a table's header down.
@@ -208,15 +157,19 @@ func (j *joiner) copyCells(id string) bool {
 		has := j.keeper.Details[at].Text
 		isSame := func(a, b string) bool { return normalizeGist(at, a) == normalizeGist(at, b) }
 		_, isOld := j.keeper.findIn(j.base, Address{Sheet: at.Sheet, Column: at.Column})
+		isResaved := func(s *storedForm) bool { // another program has only spelt the format differently
+			return s.Program != j.base.Program && !s.portableFor(j.keeper, at).differsFrom(j.base.portableFor(j.keeper, at))
+		}
 		switch isFormat := at.Aspect == CellFormat; {
-		case isSame(given, was), isSame(given, has), isFormat && isOld && j.donor.Program != j.base.Program:
-		case fits && (isSame(has, was) || isFormat && (!isOld || j.keeper.Program != j.base.Program)):
+		case isSame(given, was), isSame(given, has), isFormat && isOld && isResaved(j.donor):
+		case fits && (isSame(has, was) || isFormat && (!isOld || isResaved(j.keeper))):
 			changes[at] = given
 		default:
 			return false
 		}
 	}
-	return j.setCells(changes)
+	j.keeper = j.withCells(j.keeper, changes)
+	return j.keeper != nil
 }
 
 // listCells returns the keeper's cells that copyCells compares. It fails if the donor has changed a cell that

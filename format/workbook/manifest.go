@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -113,15 +112,13 @@ func sheetNames(all []Sheet) (names []string) {
 	return names
 }
 
-// DescribeForm says in words how a stored form differs from the previous form. It appends a checksum to
-// distinguish forms with the same description.
+// DescribeForm says in words how a stored form differs from the previous form.
 func DescribeForm(form []byte) (string, error) {
 	_, index, err := openIndex(form)
 	if err != nil {
 		return "", err
 	}
-	words := cmp.Or(strings.Join(index.Changes, ", "), "the workbook as it was added")
-	return fmt.Sprintf("%s (version %s)", words, Checksum(string(form))), nil
+	return cmp.Or(strings.Join(index.Changes, ", "), "the workbook as it was added"), nil
 }
 
 // SkipGap returns the form without the record of its first table's position (its first [Gap]). That table

@@ -124,7 +124,9 @@ func (o *Object) TakeFormula() (text string) {
 // IsObject reports whether the values of the property a, such as a drawing or a filter, are stored as text in
 // the format of an [Object].
 func (a Aspect) IsObject() bool {
-	return slices.Contains([]Aspect{Drawing, MergedCells, ConditionalFormats, Validations, Filter, View, PageSetup, TabColor, Protection}, a)
+	return slices.Contains([]Aspect{
+		Drawing, Note, MergedCells, ConditionalFormats, Validations, Filter, View, PageSetup, TabColor, Protection,
+	}, a)
 }
 
 // Join appends to o another object that has the same address.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"hash/fnv"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -27,7 +28,9 @@ type Part struct {
 	syntax   Syntax
 	text     []byte
 	formulas []string
-	rows     []int // the row numbers that formulas omits
+	rows     []int            // the row numbers that formulas omits
+	cells    []place          // the first cell of each reference on its sheet
+	places   map[uint64]place // as in Digester
 }
 
 // Syntax holds what a [Part] must know about the XML of a file format.
@@ -100,7 +103,7 @@ func normalizeValue(text string) string {
 
 // NewPart returns an empty description of something on a sheet, or in the workbook if sheet is empty.
 func (d *Digester) NewPart(sheet string, s Syntax) *Part {
-	return &Part{Sheet: sheet, digester: d, syntax: s}
+	return &Part{Sheet: sheet, digester: d, syntax: s, places: map[uint64]place{}}
 }
 
 // IsEmpty reports whether p has nothing but ignored properties.
@@ -115,6 +118,8 @@ func (p *Part) AddText(text string) { p.text = strconv.AppendQuote(p.text, text)
 // Add adds another description.
 func (p *Part) Add(other *Part) {
 	p.text, p.formulas, p.rows = append(p.text, other.text...), append(p.formulas, other.formulas...), append(p.rows, other.rows...)
+	p.cells = append(p.cells, other.cells...)
+	maps.Copy(p.places, other.places)
 }
 
 // AddRow adds the number of a row, which counts only as long as the tables keep their rows.
@@ -123,6 +128,16 @@ func (p *Part) AddRow(row int) { p.rows = append(p.rows, row) }
 // AddFormula adds a text with references.
 func (p *Part) AddFormula(text string) {
 	p.formulas = append(p.formulas, formula.Rewrite(text, func(r formula.Ref) string { return p.describeRef(r, p.Top) }))
+}
+
+// AddPlace says where an element applies, for messages only.
+func (p *Part) AddPlace(r formula.Ref) {
+	if at := (place{column: max(r.Left.N, 1), row: max(r.Top.N, 1)}); p.Sheet == "" {
+		at.sheet = r.Sheet
+		p.cells = append(p.cells, at)
+	} else if r.Sheet == "" || r.Sheet == p.Sheet {
+		p.cells = append(p.cells, at)
+	}
 }
 
 // AddAreas adds the cells to which something applies. It does not matter how they are split in a table.
@@ -140,6 +155,7 @@ func (p *Part) describeRef(r formula.Ref, top int) string {
 	if p.digester.TableOn(cmp.Or(r.Sheet, p.Sheet)) != nil && (r.IsRange || top > 0) {
 		p.rows = append(p.rows, r.Top.N, r.Bottom.N)
 	}
+	p.AddPlace(r)
 	return p.digester.Ref(r, p.Sheet, top)
 }
 
@@ -149,7 +165,7 @@ func (p *Part) AddXML(e *xmledit.Node) {
 	if e == nil || ignored[e.Name] || !p.syntax.Enter(p, e) {
 		return
 	}
-	start, formulas := len(p.text), len(p.formulas)
+	start, formulas, cells := len(p.text), len(p.formulas), len(p.cells)
 	p.text = append(append(p.text, '<'), e.Name...)
 	empty := len(p.text)
 	for _, a := range ignored.Attributes(e.Name, e.Raw) {
@@ -158,7 +174,11 @@ func (p *Part) AddXML(e *xmledit.Node) {
 			p.text = append(append(p.text, ' '), a.String()...)
 		}
 	}
+	hasOwnCell := len(p.cells) > cells
 	p.addChildren(e)
+	if hasOwnCell || len(p.cells) == cells+1 { // an element with several cells leaves that to its children
+		p.places[hashOf([]any{string(p.text[start:]), p.formulas[formulas:]})] = p.cells[cells]
+	}
 	p.Top = top
 	if ignored[e.Name+"?"] && len(p.text) == empty && len(p.formulas) == formulas {
 		p.text = p.text[:start]
@@ -198,6 +218,9 @@ func (d *Digester) AddPart(topic string, p *Part) {
 		return
 	}
 	d.AddLook(p.Sheet, topic, p.String(), Formula(strings.Join(p.formulas, ",")))
+	for sum, at := range p.places {
+		d.addPlace(sheetTopic{p.Sheet, topic}, sum, at)
+	}
 	for _, row := range p.rows {
 		d.exact[sheetTopic{p.Sheet, topic}] += hashOf(row)
 	}
@@ -207,6 +230,9 @@ func (d *Digester) AddPart(topic string, p *Part) {
 // nothing. A table's row is compared with the same row of the other version, wherever that is.
 func (d *Digester) AddRowLook(sheet string, row int, look string) {
 	t := d.TableOn(sheet)
+	if look != "" {
+		d.addPlace(sheetTopic{sheet, RowLooks}, hashOf([]any{d.Position(sheet, 1, row), look}), place{column: 1, row: row})
+	}
 	switch {
 	case look == "": // the usual case, which a missing entry stands for
 	case d.IsFixed(sheet, row):
@@ -225,6 +251,7 @@ func (d *Digester) AddLooseLook(sheet, topic string, column, row int, look strin
 	if look != "" {
 		sum := hashOf(look)
 		d.exact[sheetTopic{sheet, topic}] += hashOf([3]uint64{uint64(column), uint64(row), sum})
+		d.addPlace(sheetTopic{sheet, topic}, hashOf([]any{column, row, sum}), place{column: max(column, 1), row: row})
 		d.addLoose(sheet, topic, noMark+strconv.FormatUint(sum, 36), sum)
 	}
 }
@@ -235,13 +262,6 @@ func (d *Digester) addLoose(sheet, topic, name string, sum uint64) {
 		d.loose[at] = map[string]uint64{}
 	}
 	d.loose[at][name] = sum
-}
-
-// AddNote records the words of a note on a cell, which stay the same when another program saves it.
-func (d *Digester) AddNote(sheet, text string) {
-	if words := strings.Join(strings.Fields(text), ""); words != "" {
-		d.AddGist(sheet, Notes, words)
-	}
 }
 
 // AddUnshared records something that a form does not share, such as a filter's criteria. Only the saved file

@@ -18,6 +18,8 @@ type Ranges struct {
 	Tables  []TableRows
 	Details map[Address][]RowSpan
 	Cells   map[string][]RowSpan // the formulas that are no details, by sheet and [Digester.Position]
+
+	cells map[string]string // the address for each key of Cells
 }
 
 // TableRows says where the rows of a table are. The fields are as in [Gap].
@@ -48,6 +50,7 @@ func (d *Digester) AddRanges(sheet string, column, row int, text string) {
 	if spans := d.spansOf(text, sheet, tableRow); spans != nil {
 		at := sheet + "[" + string(d.Position(sheet, column, row))
 		d.ranges.Cells[at] = append(d.ranges.Cells[at], spans...)
+		d.ranges.cells[at] = Address{Sheet: sheet, Column: column, Row: row}.String()
 	}
 }
 
@@ -128,13 +131,12 @@ func (s *Snapshot) rangeChanges(before *Snapshot) (words []string) {
 	rows := s.Ranges.compare(&before.Ranges)
 	for at, spans := range s.Ranges.Cells {
 		if rows.isEdited(before.Ranges.Cells[at], spans) {
-			sheet, _, _ := strings.Cut(at, "[")
-			words = append(words, "other ranges in formulas on sheet "+sheet)
+			words = append(words, "changed ranges in the formula at "+s.form.ranges.cells[at])
 		}
 	}
 	for i := range rows {
 		if !s.Ranges.Tables[i].hasSpacingOf(&before.Ranges.Tables[i], &rows[i]) {
-			words = append(words, "other gaps between the rows on sheet "+s.form.TableSheets[i])
+			words = append(words, "changed gaps between the rows on sheet "+s.form.TableSheets[i])
 		}
 	}
 	return words

@@ -1,7 +1,6 @@
 package workbook
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"maps"
@@ -9,8 +8,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"aergo/format/formula"
 )
 
 // Snapshot is a [Form] in which each separately mergeable part of the workbook ([Detail]) has a permanent
@@ -26,6 +23,8 @@ type Snapshot struct {
 	// Unshared has a hash for each topic of [Digester.AddUnshared]. It is nil if aergo 0.6 has stored the
 	// snapshot, which describes looks in another way.
 	Unshared map[string]uint64
+	Usual    map[string]*Shape `json:",omitempty"` // by the text of an address; see [Digester.SetUsual]
+	Foreign  []string          `json:",omitempty"` // see [Book.Foreign]
 
 	form   *Form       // nil in a stored snapshot
 	toFile *translator // built on first use by InFile
@@ -62,6 +61,10 @@ func (f *Form) Snapshot(o Outline) *Snapshot {
 	s.Ranges.Details = map[Address][]RowSpan{}
 	for a, spans := range f.ranges.Details {
 		s.Ranges.Details[t.identify(a)] = spans
+	}
+	s.Usual, s.Foreign = map[string]*Shape{}, f.Foreign
+	for a, look := range f.usual {
+		s.Usual[t.identify(a).String()] = look
 	}
 	s.sumFacts(t)
 	return s
@@ -116,16 +119,16 @@ func (s *Snapshot) hasRowsOf(other *Snapshot) bool {
 	}) && maps.EqualFunc(s.Headers, other.Headers, func(a, b Header) bool { return slices.Equal(a.Names, b.Names) })
 }
 
-// marksOn returns the marks of the rows of the table on a sheet.
-func (s *Snapshot) marksOn(id string) map[string]bool {
-	marks := map[string]bool{}
+// rowsOn returns the numbers of the rows of the table on a sheet, by mark.
+func (s *Snapshot) rowsOn(id string) map[string]int {
+	rows := map[string]int{}
 	name := s.Outline.compile().nameOf(id)
 	if i := slices.IndexFunc(s.Ranges.Tables, func(t TableRows) bool { return t.Sheet == name }); i >= 0 {
-		for _, mark := range s.Ranges.Tables[i].Marks {
-			marks[mark] = true
+		for n, mark := range s.Ranges.Tables[i].Marks {
+			rows[mark] = s.Ranges.Tables[i].Rows[n]
 		}
 	}
-	return marks
+	return rows
 }
 
 // Text returns the text of the [Detail] at the address a, such as a cell's content or a column's width.
@@ -151,7 +154,8 @@ func (s *Snapshot) InFile(a Address) (at Address, text string, ok bool) {
 // an earlier snapshot. It omits details in removed sheets, rows and columns.
 //
 // Each spreadsheet program describes formats, sizes and drawings differently. If a different program saved
-// the earlier version, such details count as changed only if they are certainly new.
+// the earlier version, such details count as changed only if their portable looks differ, or if they are
+// certainly new.
 func (s *Snapshot) ChangesSince(before *Snapshot) Changes {
 	changes := Changes{}
 	for a, text := range s.Outline {
@@ -163,13 +167,15 @@ func (s *Snapshot) ChangesSince(before *Snapshot) Changes {
 		return slices.ContainsFunc(a.containers(), func(c Address) bool { return changes[c] == added || changes[c] == inserted })
 	}
 
-	m, earlier, drawings := s.Outline.compile(), before.Outline.compile(), map[string]int{} // net drawings added, by sheet
-	for sign, details := range map[int]map[Address]Detail{1: s.Details, -1: before.Details} {
-		for a := range details {
-			if a.Aspect == Drawing {
-				drawings[a.Sheet] += sign
-			}
+	m, earlier := s.Outline.compile(), before.Outline.compile()
+	has, had := s.countDetails(), before.countDetails()
+	isAdded := func(a Address) bool {
+		kind := Address{Sheet: a.Sheet, Aspect: a.Aspect}
+		_, hadTopic := before.Topics[a.Sheet][string(a.Aspect)]
+		if _, hadOthers := before.Topics[a.Sheet][Pictures]; hadOthers && strings.HasPrefix(s.Details[a].Text, "shape") {
+			return false // it may stand for a drawing that the program does not know, such as a slicer
 		}
+		return a.Aspect == Drawing && has[kind] > had[kind] || isAddedByPeople(string(a.Aspect)) && had[kind] == 0 && !hadTopic
 	}
 	rows, isComparable, hasSameRows := s.Ranges.compare(&before.Ranges), s.IsComparable(before), s.hasRowsOf(before)
 	for _, details := range []map[Address]Detail{s.Details, before.Details} {
@@ -178,7 +184,8 @@ func (s *Snapshot) ChangesSince(before *Snapshot) Changes {
 			if now.Text == old.Text || !m.has(a) {
 				continue
 			}
-			looksSame := !isComparable || now.looksLike(old, a, hasSameRows)
+			isRestyled := !isComparable && s.portableAt(a).differsFrom(before.portableAt(a))
+			looksSame := !isComparable && !isRestyled || isComparable && now.looksLike(old, a, hasSameRows)
 			if looksSame && normalizeGist(a, now.Gist) == normalizeGist(a, old.Gist) &&
 				!rows.isEdited(before.Ranges.Details[a], s.Ranges.Details[a]) {
 				continue
@@ -190,12 +197,21 @@ func (s *Snapshot) ChangesSince(before *Snapshot) Changes {
 			if a.IsInTable() && (isTypedPlain || !s.hasRow(m, a)) {
 				continue
 			}
-			if isComparable || hasPortableGist(a) || isNew(a) || a.Aspect == Drawing && old.Text == "" && drawings[a.Sheet] > 0 {
+			if isComparable || isRestyled || hasPortableGist(a) || isNew(a) || old.Text == "" && isAdded(a) {
 				changes[a] = now.Text
 			}
 		}
 	}
 	return changes
+}
+
+// countDetails returns the number of details by sheet and aspect.
+func (s *Snapshot) countDetails() map[Address]int {
+	counts := map[Address]int{}
+	for a := range s.Details {
+		counts[Address{Sheet: a.Sheet, Aspect: a.Aspect}]++
+	}
+	return counts
 }
 
 // looksLike reports whether two details at a, from one program, agree in what their gists leave out.
@@ -213,7 +229,7 @@ func (d Detail) looksLike(other Detail, a Address, hasSameRows bool) bool {
 
 // hasRow reports whether a table has the row of a. A stored snapshot does not know.
 func (s *Snapshot) hasRow(m *sheetMap, a Address) bool {
-	return s.form != nil && s.form.keys[Address{Sheet: m.nameOf(a.Sheet), Key: a.Key}]
+	return a.rowsBelow() > 0 || s.form != nil && s.form.keys[Address{Sheet: m.nameOf(a.Sheet), Key: a.Key}] > 0
 }
 
 // isBeyondSizes reports whether a addresses a property of a whole column, such as its width, and that
@@ -230,27 +246,34 @@ func (s *Snapshot) movesTable(a Address) bool {
 	return isTable && (a.Aspect == RowState || a.Aspect == ColumnState)
 }
 
+// builtInName begins the names that spreadsheets define themselves, such as the print area.
+const builtInName = "_xlnm"
+
 // hasPortableGist reports whether the workbook property at the address a, such as a cell's content or link,
 // has the same [Detail.Gist] whichever spreadsheet program saved the file.
 func hasPortableGist(a Address) bool {
-	isOwnName := a.Aspect == NamedRange && !strings.HasPrefix(a.Key, "_xlnm") // unlike built-in names, such as the print area
-	return isOwnName || slices.Contains([]Aspect{Content, Link, Visibility, MergedCells}, a.Aspect)
+	isOwnName := a.Aspect == NamedRange && !strings.HasPrefix(a.Key, builtInName)
+	return isOwnName || slices.Contains([]Aspect{Content, Link, Note, Visibility, MergedCells}, a.Aspect)
 }
 
 func normalizeGist(a Address, gist string) string { return rewriteFormulas(a, gist, NormalizeFormula) }
 
 // OtherChanges describes the changes to the workbook since an earlier snapshot that cannot be stored as a
-// [Detail] with an address of its own, such as "other notes on sheet Plan".
+// [Detail] with an address of its own, such as "changed validations at Plan!C2".
 func (s *Snapshot) OtherChanges(before *Snapshot) (words []string) {
 	m := s.Outline.compile()
 	for _, at := range s.changedTopics(before, s.hasRowsOf(before)) {
-		words = append(words, s.describeTopic(before, m, at))
+		if at.topic == Columns {
+			words = append(words, describeColumns(m.nameOf(at.sheet), before.Headers[at.sheet], s.Headers[at.sheet]))
+		} else {
+			words = append(words, "changed "+s.describeTopic(before, m, at))
+		}
 	}
 	for a, text := range s.Outline {
 		if text != before.Outline[a] && s.movesTable(a) && a.Aspect == RowState {
 			words = append(words, "moved rows on sheet "+m.nameOf(a.Sheet))
 		} else if text != before.Outline[a] && s.movesTable(a) {
-			words = append(words, describeColumns(before.Headers[a.Sheet], s.Headers[a.Sheet])+" on sheet "+m.nameOf(a.Sheet))
+			words = append(words, describeColumns(m.nameOf(a.Sheet), before.Headers[a.Sheet], s.Headers[a.Sheet]))
 		}
 	}
 	words = append(words, s.rangeChanges(before)...)
@@ -300,6 +323,10 @@ func (s *Snapshot) changedTopics(before *Snapshot, hasSameRows bool) (changed []
 		isNew := at.sheet != "" && before.Outline[Address{Sheet: at.sheet, Aspect: SheetPlace}] == ""
 		hasNewLooks := (isNew || s.IsComparable(before)) &&
 			(now.Looks != old.Looks || hasSameRows && now.Exact != old.Exact || s.changesLoose(before, at))
+		if !s.IsComparable(before) {
+			_, isOld := before.Topics[at.sheet][at.topic]
+			hasNewLooks = hasNewLooks || !isOld && isAddedByPeople(at.topic) || at.topic == ColumnFormats && s.changesUsualFormat(before, at.sheet)
+		}
 		if isThere && (now.Gist != old.Gist || hasNewLooks) {
 			changed = append(changed, at)
 		}
@@ -307,18 +334,23 @@ func (s *Snapshot) changedTopics(before *Snapshot, hasSameRows bool) (changed []
 	return changed
 }
 
-// changesLoose reports whether a row of both versions has another look, or anything has a new one.
+// changesLoose reports whether a row of both versions has another look, or anything has a new one. A sort
+// moves a row's cells and leaves its height in place, which changes nothing.
 func (s *Snapshot) changesLoose(before *Snapshot, at sheetTopic) bool {
 	now, old := s.Topics[at.sheet][at.topic].Loose, before.Topics[at.sheet][at.topic].Loose
 	if maps.Equal(now, old) {
 		return false
 	}
-	known, marks := map[uint64]bool{}, s.marksOn(at.sheet)
+	known, rows, inPlace := map[uint64]bool{}, s.rowsOn(at.sheet), map[int]uint64{}
 	for _, look := range old {
 		known[look] = true
 	}
-	for mark := range before.marksOn(at.sheet) {
-		if marks[mark] && now[mark] != old[mark] {
+	earlier := before.rowsOn(at.sheet)
+	for mark, row := range earlier {
+		inPlace[row] = old[mark]
+	}
+	for mark := range earlier {
+		if row := rows[mark]; row > 0 && now[mark] != old[mark] && now[mark] != inPlace[row] {
 			return true
 		}
 	}
@@ -343,7 +375,7 @@ func (s *Snapshot) Differences(other *Snapshot, shared Changes, patched [][]byte
 		case at.topic == ColumnFormats && len(patched) > 0 && s.hasMixedFormats(at.sheet) && other.hasMixedFormats(at.sheet):
 			isUnsure[at.sheet] = true
 		default:
-			words = append(words, strings.TrimPrefix(s.describeTopic(other, m, at), "other "))
+			words = append(words, s.describeTopic(other, m, at))
 		}
 	}
 	for a := range s.ChangesSince(other) {
@@ -353,7 +385,8 @@ func (s *Snapshot) Differences(other *Snapshot, shared Changes, patched [][]byte
 		case !a.IsInTable():
 			words = append(words, at.String())
 		case !isPatched[a.Key] && !isUnsure[a.Sheet]:
-			words = append(words, "formats in column "+formula.ColumnName(at.Column)+" of sheet "+at.Sheet)
+			at.Row, at.Key = s.form.keys[Address{Sheet: at.Sheet, Key: at.Key}], ""
+			words = append(words, at.String())
 		}
 	}
 	slices.Sort(words)
@@ -373,31 +406,4 @@ func (s *Snapshot) hasMixedFormats(id string) bool {
 // UnsharedDifferences names the topics of [Digester.AddUnshared] that differ between two versions.
 func (s *Snapshot) UnsharedDifferences(other *Snapshot) []string {
 	return slices.DeleteFunc([]string{Criteria, Views, Fonts}, func(topic string) bool { return s.Unshared[topic] == other.Unshared[topic] })
-}
-
-// describeTopic returns the words for a topic that has changed since the snapshot before.
-func (s *Snapshot) describeTopic(before *Snapshot, m *sheetMap, at sheetTopic) string {
-	switch {
-	case at.sheet == "":
-		return "other " + at.topic
-	case at.topic == Columns:
-		return describeColumns(before.Headers[at.sheet], s.Headers[at.sheet]) + " on sheet " + m.nameOf(at.sheet)
-	}
-	return "other " + at.topic + " on sheet " + m.nameOf(at.sheet)
-}
-
-// describeColumns says how the header of a table has changed.
-func describeColumns(was, now Header) string {
-	var words []string
-	for _, side := range []struct {
-		verb      string
-		has, lack []string
-	}{{"new", now.Names, was.Names}, {"no", was.Names, now.Names}} {
-		for _, name := range side.has {
-			if name != "" && !slices.Contains(side.lack, name) {
-				words = append(words, side.verb+" column "+name)
-			}
-		}
-	}
-	return cmp.Or(strings.Join(words, ", "), "moved columns")
 }

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"sort"
@@ -153,14 +152,30 @@ func (s *storedForm) describeCell(column Address, row int) string {
 	return formula.Copy(text, 0, MaxRows/2-row)
 }
 
-// textFor returns what s has for a cell of other, with the references of other. For a row that s lacks, that
-// is what its column usually has. It returns false if other lacks something that the text refers to.
-func (s *storedForm) textFor(other *storedForm, at Address) (text string, fits bool) {
-	own, ok := other.findIn(s, at)
+// findCell returns the cell of s that stands for a cell of other. For a row that s lacks, that is a usual
+// cell of its column.
+func (s *storedForm) findCell(other *storedForm, at Address) (own Address, ok bool) {
+	own, ok = other.findIn(s, at)
 	if !ok && own.Column > 0 && own.Row == 0 && s.tables[s.lines.idOf(own.Sheet)] != nil {
 		own.Row = s.findUsualRow(own)
 		ok = own.Row > 0
 	}
+	return own, ok
+}
+
+// portableFor returns the portable look that s has for a cell of other, or nil.
+func (s *storedForm) portableFor(other *storedForm, at Address) *Shape {
+	own, ok := s.findCell(other, at)
+	if !ok {
+		return nil
+	}
+	return s.portableAt(own)
+}
+
+// textFor returns what s has for a cell of other, with the references of other. It returns false if other
+// lacks something that the text refers to.
+func (s *storedForm) textFor(other *storedForm, at Address) (text string, fits bool) {
+	own, ok := s.findCell(other, at)
 	if !ok {
 		return "", true
 	}
@@ -202,8 +217,8 @@ func (s *storedForm) followRef(other *storedForm, r formula.Ref, own Address, ro
 	return r, fits
 }
 
-// LinkForm records in the stored form next how it follows from old. Its list of changes gets the cells whose
-// formulas differ. step is the result of [Snapshot.StepSince].
+// LinkForm records in the stored form next how it follows from old. step is the result of
+// [Snapshot.StepSince].
 func (f Format) LinkForm(old, next []byte, step Step) ([]byte, error) {
 	_, index, err := openIndex(next)
 	if err != nil {
@@ -219,38 +234,5 @@ func (f Format) LinkForm(old, next []byte, step Step) ([]byte, error) {
 			index.Parts[name] = Checksum(before.Parts[name] + string(next))
 		}
 	}
-	for i, words := range index.Changes {
-		if sheet, ok := strings.CutPrefix(words, "other "+ColumnFormulas+" on sheet "); ok {
-			index.Changes[i] = cmp.Or(f.describeFormulas(old, next, sheet), words)
-		}
-	}
 	return WithManifest(next, index.Manifest)
-}
-
-// describeFormulas names the first cells of a table whose formulas differ between two stored forms. It
-// returns "" if it finds none.
-func (f Format) describeFormulas(old, next []byte, sheet string) string {
-	const maxCells = 3
-	before, errBefore := f.readStoredForm(old)
-	now, errNow := f.readStoredForm(next)
-	if errBefore != nil || errNow != nil || now.tables[now.lines.idOf(sheet)] == nil || before.tables[now.lines.idOf(sheet)] == nil {
-		return ""
-	}
-	var cells []string
-	t := now.tables[now.lines.idOf(sheet)]
-	for _, name := range t.headings() {
-		for _, row := range t.Rows {
-			at := Address{Sheet: sheet, Column: t.columns[name], Row: row}
-			if was, _ := before.textFor(now, at); !isSameFormula(was, now.Details[at].Text) {
-				cells = append(cells, at.String())
-			}
-		}
-	}
-	if len(cells) > maxCells {
-		cells = append(cells[:maxCells], fmt.Sprintf("%d more", len(cells)-maxCells))
-	}
-	if cells == nil {
-		return ""
-	}
-	return "other formulas in " + strings.Join(cells, ", ")
 }

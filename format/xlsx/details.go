@@ -56,6 +56,7 @@ func (d *digester) addFormat(at workbook.Address, c *cell) {
 	if look := d.look(c); look != "" {
 		at.Aspect = workbook.CellFormat
 		d.AddDetail(at, d.formatText(c.style()), look)
+		d.SetPortable(at, d.portableFormat(look))
 	}
 }
 
@@ -65,7 +66,9 @@ func (d *digester) addRowDetails(g *grid, r *row, isFiltered bool) {
 	if isTrue(xmledit.Get(r.open, "customHeight")) {
 		height = xmledit.Get(r.open, "ht")
 	}
-	d.addSize(at, height, isTrue(xmledit.Get(r.open, "hidden")) && !isFiltered)
+	isHidden := isTrue(xmledit.Get(r.open, "hidden")) && !isFiltered
+	d.addSize(at, height, isHidden)
+	d.SetPortable(at, workbook.PortableSize(portableHeight(r), isHidden))
 	if isTrue(xmledit.Get(r.open, "customFormat")) {
 		d.addFormat(at, &cell{open: r.open})
 	}
@@ -89,6 +92,7 @@ func (d *digester) addFormatExceptions(t *placedTable, looks workbook.ColumnTrai
 	for column := range looks {
 		most[column] = looks.MostCommon(column)
 		rest.Add(column, most[column], "")
+		d.SetUsual(workbook.Address{Sheet: t.SheetName, Column: column, Aspect: workbook.CellFormat}, d.portableFormat(most[column]))
 	}
 	if !slices.ContainsFunc(slices.Collect(maps.Values(looks)), func(all map[string][]string) bool { return len(all) > 1 }) {
 		return rest
@@ -117,6 +121,7 @@ func (d *digester) addFormatExceptions(t *placedTable, looks workbook.ColumnTrai
 			default:
 				d.AddDetail(at, d.formatText(c.style()), look)
 			}
+			d.SetPortable(at, d.portableFormat(d.look(&c)))
 		}
 	}
 	return rest
@@ -149,6 +154,7 @@ func (d *digester) addColumns(g *grid, col *xmledit.Node) {
 	for column := max(col.Int("min"), 1); column <= min(col.Int("max"), workbook.SizedColumns); column++ {
 		at := workbook.Address{Sheet: g.name, Column: column, Aspect: workbook.ColumnSize}
 		d.addSize(at, col.Get("width"), isTrue(col.Get("hidden")))
+		d.SetPortable(at, portableSize(col.Get("width"), isTrue(col.Get("hidden"))))
 		d.addFormat(at, &styled)
 		name := workbook.Formula(formula.ColumnName(column) + ":" + formula.ColumnName(column))
 		d.addOtherAttributes(g.name, workbook.ColumnLooks, name, col.Name, col.Raw, "min", "max", "width", "customWidth", "style", "hidden")
@@ -200,6 +206,8 @@ func (d *digester) setDetail(a workbook.Address, text string) (ok bool) {
 		return g.setHeight(a.Row, text)
 	case workbook.Link:
 		return d.setLink(g, a, text)
+	case workbook.Note:
+		return d.setNote(g, a, text)
 	case workbook.Visibility:
 		return d.book.setVisibility(g.name, text)
 	case workbook.Drawing:

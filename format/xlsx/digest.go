@@ -26,6 +26,7 @@ type digester struct {
 	codes    map[string]string          // the custom number formats, by ID
 	lists    map[string][]*xmledit.Node // the fonts, fills, borders and named styles
 	looks    []string                   // by style
+	portable map[string]*workbook.Shape // cache of portableFormat, by look
 	formats  map[int]string             // cache of formatText
 	styles   map[string]int             // cache of styleFor
 	touched  formula.CellSet            // the cells that SetDetails has changed
@@ -43,7 +44,7 @@ func (b *document) newDigester(tables []workbook.Placement) *digester {
 	d := &digester{
 		gridSet: b.readGrids(), Digester: workbook.NewDigester(b.Sheets()), ignored: workbook.NewIgnored(changedBySaving + defaults),
 		claimed: map[*xmledit.Node]bool{}, linkMaps: map[string]map[string]link{},
-		formats: map[int]string{}, styles: map[string]int{}, touched: formula.CellSet{},
+		portable: map[string]*workbook.Shape{}, formats: map[int]string{}, styles: map[string]int{}, touched: formula.CellSet{},
 	}
 	d.readLooks()
 	for _, t := range tables {
@@ -86,10 +87,12 @@ func (d *digester) digest() workbook.Form {
 				d.AddPivot(area)
 			}
 		}
+		d.addUsualLooks(g)
 		d.addOtherCells(g)
 		d.addSettings(g)
 		d.addDrawings(g)
 		d.addLinks(g)
+		d.addNotes(g)
 		d.addRestOfSheet(g)
 	}
 	for _, t := range d.tables {
@@ -97,7 +100,9 @@ func (d *digester) digest() workbook.Form {
 	}
 	d.addNames()
 	d.addRestOfBook()
-	return d.Form(d.book.Program())
+	form := d.Form(d.book.Program())
+	form.Foreign = d.book.Foreign()
+	return form
 }
 
 // Program implements workbook.Book.
@@ -164,7 +169,15 @@ func (d *digester) addOtherCells(g *grid) {
 			d.addRowDetails(g, r, isFiltered)
 		}
 		cells := g.peek(r)
-		d.AddRowLook(g.name, r.number, d.describeRow(r, cells, isFixed, isFiltered))
+		look := d.describeRow(r, cells, isFixed, isFiltered)
+		if !isFixed && isTrue(xmledit.Get(r.open, "customFormat")) {
+			if at, _ := d.AddressOf(g.name, 0, r.number, workbook.CellFormat); at.Key != "" {
+				d.addFormat(at, &cell{open: r.open})
+			} else {
+				look += d.look(&cell{open: r.open})
+			}
+		}
+		d.AddRowLook(g.name, r.number, look)
 		for _, c := range cells {
 			if !isFixed && r.number <= t.Last && t.Within(c.column) || d.IsInPivot(g.name, c.column, r.number) {
 				continue
@@ -195,9 +208,6 @@ func (d *digester) describeRow(r *row, cells []cell, isFixed, isFiltered bool) (
 	}
 	if !isFixed && isTrue(xmledit.Get(r.open, "customHeight")) {
 		text += fmt.Sprint(" height ", rounded(xmledit.Get(r.open, "ht")))
-	}
-	if !isFixed && isTrue(xmledit.Get(r.open, "customFormat")) {
-		text += d.look(&cell{open: r.open})
 	}
 	for _, c := range cells {
 		others := d.ignored.Attributes("c", c.open, "r", "s", "t", "vm")

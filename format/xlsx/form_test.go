@@ -84,7 +84,7 @@ func TestDigestFollowsTheFormAlone(t *testing.T) {
 		"formula":       {func(s *sample) { replace(&s.rows, "*2>", "*3>") }, true},
 		"note below":    {func(s *sample) { replace(&s.rows, "Ada", "Bo") }, true},
 		"name":          {func(s *sample) { replace(&s.top, "$B$", "$C$") }, true},
-		"column format": {func(s *sample) { replace(&s.rows, "@2", "@3") }, false},
+		"column format": {func(s *sample) { replace(&s.rows, "@2", "@3") }, true},
 		"rule":          {func(s *sample) { replace(&s.around, "AVERAGE", "MEDIAN") }, false},
 		"picture":       {func(s *sample) { s.drawing += s.drawing }, false},
 	} {

@@ -236,7 +236,7 @@ func (g *grid) shiftDrawings(s *workbook.SheetChange) {
 			column, row := intText(e.Find("Column"))+1, intText(e.Find("Row"))+1
 			e.Find("Column").SetText(strconv.Itoa(s.Columns.Nearest(column) - 1))
 			e.Find("Row").SetText(strconv.Itoa(s.Rows.Nearest(row) - 1))
-			shiftNoteBox(e, s.Rows.Nearest(row)-row)
+			shiftNoteBox(e, s.Columns.Nearest(column)-column, s.Rows.Nearest(row)-row)
 			return s.Deletes(column, row)
 		})
 	}

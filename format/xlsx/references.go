@@ -230,7 +230,7 @@ func (p *patch) moveNotes() {
 			}
 			old := intText(row) + 1
 			row.SetText(strconv.Itoa(m.Row(old) - 1))
-			shiftNoteBox(e, m.Row(old)-old)
+			shiftNoteBox(e, 0, m.Row(old)-old)
 			return m.IsGone(old)
 		})
 	}

@@ -106,7 +106,7 @@ func (p *patch) reorderAttachments(to map[int]int) {
 			if row := shape.Find("Row"); row != nil {
 				by := shift(shape.Find("Column"), row)
 				row.SetText(strconv.Itoa(intText(row) + by))
-				shiftNoteBox(shape, by)
+				shiftNoteBox(shape, 0, by)
 			}
 		}
 	}
@@ -122,16 +122,16 @@ func (p *patch) reorderAttachments(to map[int]int) {
 	}
 }
 
-// shiftNoteBox moves the box of a note down by the given number of rows. The box's anchor has eight numbers,
-// of which the third and seventh are rows.
-func shiftNoteBox(shape *xmledit.Node, by int) {
+// shiftNoteBox moves the box of a note by some columns and rows. Its anchor has a column and a row for each
+// of two corners, and an offset after each of these.
+func shiftNoteBox(shape *xmledit.Node, columns, rows int) {
 	box := strings.Split(shape.Find("Anchor").Text(), ",")
-	if len(box) != 8 || by == 0 {
+	if len(box) != 8 || columns == 0 && rows == 0 {
 		return
 	}
-	for _, i := range []int{2, 6} {
-		n, _ := strconv.Atoi(strings.TrimSpace(box[i]))
-		box[i] = " " + strconv.Itoa(max(n+by, 0))
+	for i, by := range []int{columns, rows, columns, rows} {
+		n, _ := strconv.Atoi(strings.TrimSpace(box[2*i]))
+		box[2*i] = " " + strconv.Itoa(max(n+by, 0))
 	}
-	shape.Find("Anchor").SetText(strings.Join(box, ","))
+	shape.Find("Anchor").SetText(strings.TrimSpace(strings.Join(box, ",")))
 }

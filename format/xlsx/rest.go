@@ -22,7 +22,7 @@ import (
 const changedBySaving = `
 	selection pivotSelection @tabSelected @topLeftCell @activePane @workbookViewId @zoomScale @zoomScaleNormal
 	@zoomScalePageLayoutView @zoomScaleSheetLayoutView @activeTab @firstSheet @tabRatio @xWindow @yWindow @windowWidth @windowHeight
-	@filterMode filterColumn sortState mruColors
+	@filterMode filterColumn sortState mruColors indexedColors
 
 	fileVersion revisionPtr absPath @calcId @fullCalcOnLoad @calcCompleted @concurrentCalc @defaultThemeVersion @appName
 	created modified lastModifiedBy lastPrinted revision TotalTime Application AppVersion HeadingPairs TitlesOfParts HLinks
@@ -31,8 +31,8 @@ const changedBySaving = `
 	@updatedVersion @recordCount sharedItems rowItems colItems @ca @aca @bestFit @thickBot @thickTop
 	hyperlink@display @dyDescent @knownFonts @dirty @err @smtClean
 
-	@count @uid @Ignorable @Requires @space @spans @pid @shapeId @spid shape@id shapelayout cNvPr@id table@id tableColumn@id
-	axId crossAx uniqueId creationId pageSetup@id cfRule@id
+	@count @uid @Ignorable @Requires @space @spans @pid @shapeId @spid shape@id shapelayout shapetype cNvPr@id table@id tableColumn@id
+	axId crossAx uniqueId creationId pageSetup@id cfRule@id cacheField@name fill@color2 fill@type
 	@applyNumberFormat @applyFont @applyFill @applyBorder @applyAlignment @applyProtection`
 
 // defaults lists what some programs write out, and others omit.
@@ -42,7 +42,7 @@ const defaults = `
 	@locked=1 @date1904=0 sheet@state=visible
 	sheetPr? pageSetUpPr? outlinePr? sheetViews? sheetView? mergeCells? dataValidations? hyperlinks? tableParts? extLst? colors?
 	AlternateContent? Choice? Fallback? bookViews? workbookView? workbookPr? workbookProtection? calcPr? definedNames?
-	protection? alignment? tableStyles? Properties? coreProperties? authors? commentList? comments?`
+	protection? alignment? tableStyles? Properties? coreProperties? authors? commentList? comments? legacyDrawing? xml?`
 
 // isRegenerated reports whether the target of a link is a cache, or is described elsewhere.
 func isRegenerated(l link) bool {
@@ -67,14 +67,16 @@ func topicOf(name string) string {
 	case "connections", "customXml":
 		return "queries or custom data"
 	case "core-properties", "extended-properties", "custom-properties":
-		return "document properties"
+		return workbook.DocumentProperties
+	case "bookViews":
+		return workbook.Windows
 	case "rowBreaks", "colBreaks":
-		return "page breaks"
+		return workbook.PageBreaks
 	}
 	return cmp.Or(map[string]string{
 		"mergeCells": "merged cells", "conditionalFormatting": "conditional formats", "dataValidations": "validations",
-		"autoFilter": "filters", "sheetPr": "properties", "workbookPr": "properties", "theme": "theme colors or fonts",
-		"calcPr": "calculation options", "externalReferences": "links to workbooks", "extLst": "sparklines, slicers or newer rules",
+		"autoFilter": workbook.Filters, "sheetPr": workbook.Properties, "workbookPr": workbook.Properties, "theme": workbook.Theme,
+		"calcPr": workbook.CalculationOptions, "externalReferences": "links to workbooks", "extLst": workbook.Extensions,
 	}[name], name+" settings")
 }
 
@@ -153,6 +155,7 @@ func (s *syntax) Resolve(p *workbook.Part, e *xmledit.Node, name, value string) 
 	case e.Name == "brk" && name == "id" && e.Int("max") < workbook.MaxColumns: // a row's break, which Enter has added
 	case e.Name == "shape" && name == "style":
 		return withoutPosition(value)
+	case name == "defaultRowHeight" && !isTrue(e.Get("customHeight")): // it follows from the fonts
 	case name == "authorId":
 		return at(s.authors, value).Text()
 	case strings.HasSuffix(strings.ToLower(name), "dxfid"):
@@ -182,11 +185,12 @@ func (s *syntax) resolveText(p *workbook.Part, e *xmledit.Node, text string) str
 	return ""
 }
 
-// withoutPosition returns the style of a note's box without the properties that follow from its cell.
+// withoutPosition returns the style of a note's box without its size, and what follows from its cell.
 func withoutPosition(style string) string {
 	properties := strings.Split(strings.Join(strings.Fields(style), ""), ";")
 	return strings.Join(slices.DeleteFunc(properties, func(text string) bool {
-		return text == "" || strings.HasPrefix(text, "margin-") || strings.HasPrefix(text, "z-index")
+		name, _, _ := strings.Cut(text, ":")
+		return slices.Contains([]string{"", "margin-left", "margin-top", "z-index", "width", "height"}, name)
 	}), ";")
 }
 
@@ -256,7 +260,7 @@ func (s *syntax) unusedLinks() []link {
 // addElements adds the attributes of top, each of its children, and the links that none of these refers to.
 func (s *syntax) addElements(sheet string, top *xmledit.Node, skipped ...string) {
 	if top != nil {
-		s.addOtherAttributes(sheet, "properties", "", top.Name, top.Raw)
+		s.addOtherAttributes(sheet, workbook.Properties, "", top.Name, top.Raw)
 	}
 	for _, e := range top.Elements() {
 		if !slices.Contains(skipped, e.Name) {
@@ -290,11 +294,6 @@ func (d *digester) addRestOfSheet(g *grid) {
 	for _, table := range d.book.nativeTables(g.sheet) {
 		d.addTableOptions(g, table)
 	}
-	for _, list := range d.book.linked(g.file, "comments") {
-		for note := range list.All("comment") {
-			d.AddNote(g.name, richText(note.Append(nil)))
-		}
-	}
 	s.addElements(g.name, top, "sheetData", "cols", "drawing")
 }
 
@@ -305,7 +304,7 @@ func (d *digester) addTableOptions(g *grid, table *xmledit.Node) {
 	d.AddLook(g.name, workbook.TableOptions, d.describe(options, "tableColumns", "autoFilter"), table.Child("autoFilter") == nil)
 	for e := range table.All("tableColumn") {
 		if e.Get("totalsRowFunction")+e.Get("totalsRowLabel") != "" {
-			d.AddLook(g.name, workbook.TableOptions, e.Get("name"), e.Get("totalsRowFunction"), e.Get("totalsRowLabel"))
+			d.AddLook(g.name, workbook.TableOptions, e.Get("totalsRowFunction"), e.Get("totalsRowLabel"))
 		}
 	}
 }
@@ -335,7 +334,7 @@ func (d *digester) addRestOfBook() {
 		if !reached[name] && !strings.HasPrefix(name, "xl/") && !strings.HasPrefix(name, "[trash]") && d.book.Part(name) != nil {
 			p := d.NewPart("", s)
 			s.addFile(p, link{file: name})
-			d.AddPart("attached files", p)
+			d.AddPart(workbook.LooseFiles, p)
 		}
 	}
 }
@@ -343,14 +342,23 @@ func (d *digester) addRestOfBook() {
 // addStyles adds the default and the named styles, and the other lists of the style sheet. The formats of
 // cells and rules are described where they are used, since saving drops the unused ones.
 func (d *digester) addStyles() {
-	const topic = "styles"
+	const topic = workbook.Styles
 	sheet := d.book.Tree(stylesPart).Find("styleSheet")
 	if len(d.looks) > 0 {
-		d.AddLook("", topic, d.looks[0])
+		d.AddLook("", topic, workbook.Named("Normal"), d.looks[0])
 	}
 	named := sheet.Child("cellStyleXfs").Elements()
 	for _, e := range sheet.Child("cellStyles").Elements() {
-		d.AddLook("", topic, d.ignored.Attributes(e.Name, e.Raw, "xfId"), d.describeStyle(at(named, e.Get("xfId"))))
+		if strings.HasPrefix(e.Get("name"), workbook.PivotStyles) {
+			continue
+		}
+		look := d.describeStyle(at(named, e.Get("xfId")))
+		d.AddLook("", topic, workbook.Named(e.Get("name")), d.ignored.Attributes(e.Name, e.Raw, "xfId"), look)
+	}
+	for e := range sheet.All() { // LibreOffice also lists in the palette each color that a cell gets
+		if color := at(sheet.Find("indexedColors").Elements(), e.Get("indexed")); color != nil {
+			d.AddLook("", topic, workbook.Named("color "+e.Get("indexed")), color.Get("rgb"))
+		}
 	}
 	used := strings.Fields("numFmts fonts fills borders cellStyleXfs cellXfs cellStyles dxfs")
 	for _, e := range sheet.Elements() {
@@ -364,7 +372,7 @@ func (d *digester) addStyles() {
 func (d *digester) addUnshared() {
 	for _, g := range d.grids {
 		for _, root := range append(d.book.nativeTables(g.sheet), g.root) {
-			for e := range root.All("filterColumn", "sortCondition") {
+			for e := range root.All("filterColumn") {
 				criteria := xmledit.Node{Name: "criteria", Raw: xmledit.Without(e.Raw, "ref"), Children: e.Children}
 				d.AddUnshared(workbook.Criteria, d.describe(&criteria))
 			}

@@ -120,6 +120,7 @@ func (d *digester) addSettings(g *grid) {
 		}
 	}
 	d.AddObjects(all)
+	d.addPortableSettings(g)
 }
 
 // ruleFormat returns the dxf element with the formatting that a conditional format applies, or nil.
@@ -154,6 +155,7 @@ func (d *digester) describeSetting(k *settingKind, e *xmledit.Node) workbook.Obj
 	}
 	for part := range e.All() {
 		part.Raw = xmledit.Without(part.Raw, "tabSelected")
+		resetScrolling(part)
 		if slices.Contains(ruleTexts(), part.Name) {
 			o.Formulas, part.Children = append(o.Formulas, part.Text()), nil
 		}
@@ -163,6 +165,16 @@ func (d *digester) describeSetting(k *settingKind, e *xmledit.Node) workbook.Obj
 	}
 	o.Data, o.Look = portableXML(e), d.describe(e)
 	return o
+}
+
+// resetScrolling scrolls a view to the top, so that two people who make the same change have the same text.
+func resetScrolling(e *xmledit.Node) {
+	switch {
+	case e.Name == "sheetView":
+		e.Raw = xmledit.Without(e.Raw, "topLeftCell")
+	case e.Name == "pane" && strings.HasPrefix(e.Get("state"), "frozen"):
+		e.Set("topLeftCell", formula.Cell(e.Int("xSplit")+1, e.Int("ySplit")+1).String())
+	}
 }
 
 // setSetting replaces the sheet's settings at address a, such as a data validation or the page setup, with

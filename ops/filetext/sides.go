@@ -13,19 +13,23 @@ import (
 )
 
 // After a merge a workbook has a saved version from each side. The merged form has every change that staging
-// could see, and any version can be patched to it. But staging cannot tell a change from a resave if another
-// program has saved the file, and it shares no filter criteria. Only that side's bytes have such changes:
+// could see, and any version can be patched to it. But if another program has saved the file, staging cannot
+// tell a change of a chart or a rule from a resave, and it shares no filter criteria. Only that side's bytes
+// have such changes:
 //
 //	one side has them                      the others are patched into its bytes
 //	several, and one program saved them    they are compared with each other, and a difference is a conflict
-//	several, or those bytes do not fit     a note says which side was used
+//	several, or those bytes do not fit     a note says what may be missing
 //	none                                   a side that has changed only values is patched into the other
+//
+// The bytes of a side whose program has dropped a part, such as a slicer, are used only if no others fit.
 
 // savedSide is a saved version of a merged workbook.
 type savedSide struct {
 	Version
 	view     View
 	program  string
+	foreign  []string // see [workbook.Book.Foreign]
 	data     []byte
 	snapshot *workbook.Snapshot // with the present rows; nil if it is not needed, or the version does not fit them
 
@@ -38,6 +42,8 @@ type savedSide struct {
 	canBeUsed  bool     // it lacks only details of that form
 	isResaved  bool     // it may have changes that the form lacks
 	unshared   []string // the topics outside the form that it has changed
+	unseen     []string // if it is resaved, the things in which it may have such changes
+	lost       []string // the parts that its program has dropped
 }
 
 // Choice says which side's bytes a merged workbook gets.
@@ -66,7 +72,8 @@ func (b *Book) ChooseSide(ctx context.Context) (*Choice, error) {
 
 	rank := func(side *savedSide) (n int) {
 		for _, is := range []bool{
-			side.canBeUsed, side.isResaved, !side.isOverruled(sides), len(side.unshared) > 0, !side.onlyValues, side.hasForm, side.ID() == b.Own,
+			side.canBeUsed, len(side.lost) == 0, side.isResaved, !side.isOverruled(sides),
+			len(side.unshared) > 0, !side.onlyValues, side.hasForm, side.ID() == b.Own,
 		} {
 			n *= 2
 			if is {
@@ -75,9 +82,9 @@ func (b *Book) ChooseSide(ctx context.Context) (*Choice, error) {
 		}
 		return n
 	}
-	hasOnlyValues := func(side *savedSide) bool { return side.onlyValues }
+	isLesser := func(side *savedSide) bool { return side.onlyValues || len(side.lost) > 0 }
 	best := slices.MaxFunc(sides, func(x, y *savedSide) int { return rank(x) - rank(y) })
-	if best.hasForm || best.canBeUsed && (best.isResaved || len(best.unshared) > 0 || slices.ContainsFunc(sides, hasOnlyValues)) {
+	if best.hasForm || best.canBeUsed && (best.isResaved || len(best.unshared) > 0 || slices.ContainsFunc(sides, isLesser)) {
 		b.choice.used = best
 	}
 	b.choice.sides = sides
@@ -132,13 +139,14 @@ func (c *Choice) compare(side, used *savedSide) {
 		c.Settled = append(c.Settled, differences...)
 	case isKnown:
 		c.Conflicts = append(c.Conflicts, differences...)
-	case side.isResaved && side.program == used.program:
-		c.Notes = append(c.Notes, "it has the formatting of one side; a change of the other's formatting may be missing")
-		return
-	case side.isResaved:
-		c.Notes = append(c.Notes, fmt.Sprintf("it has the formatting %s; one side has saved it with %s, where a change of formatting "+
-			"cannot be told from saving, and may be missing", c.describeUsed(), nameProgram(side.program)))
-		return
+	case side.isResaved && len(side.unseen) > 0:
+		c.Notes = append(c.Notes, fmt.Sprintf("it has the formatting %s; one side has saved it with %s, where a change "+
+			"cannot be told from saving, and may be missing in: %s",
+			c.describeUsed(), workbook.NameProgram(side.program), strings.Join(side.unseen, "; ")))
+	}
+	if gone := workbook.Lost(used.lost, side.lost); c.used != nil && len(gone) > 0 {
+		c.Notes = append(c.Notes, fmt.Sprintf("it lacks the %s, which %s has left out",
+			strings.Join(gone, " and "), workbook.NameProgram(used.program)))
 	}
 
 	lost := side.unshared
@@ -155,13 +163,7 @@ func (c *Choice) describeUsed() string {
 	if c.used == nil {
 		return "that was last stored as a whole"
 	}
-	return "of the version that " + nameProgram(c.used.program) + " has saved"
-}
-
-// nameProgram returns the name of a program without the details of its build.
-func nameProgram(program string) string {
-	name, _, _ := strings.Cut(program, "$")
-	return cmp.Or(name, "another program")
+	return "of the version that " + workbook.NameProgram(c.used.program) + " has saved"
 }
 
 // compareSides reads the sides, and compares each with the version from which they have parted. If the clone
@@ -196,6 +198,10 @@ func (b *Book) compareSides(ctx context.Context) (sides []*savedSide, _ error) {
 		side.view.Stored = cmp.Or(side.view.Stored, storedBefore) // aergo 0.6 did not record it
 		side.canBeUsed = side.hasForm || side.view.Stored == stored && len(gone) == 0
 		side.isResaved = base == nil || side.program != base.program
+		side.unseen = []string{"formatting"}
+		if base != nil && side.isResaved {
+			side.lost = workbook.Lost(base.foreign, side.foreign)
+		}
 		sides = append(sides, side)
 	}
 	if err := b.takeSnapshots(ctx, base, sides); err != nil {
@@ -203,7 +209,11 @@ func (b *Book) compareSides(ctx context.Context) (sides []*savedSide, _ error) {
 	}
 
 	for _, side := range sides {
-		if !side.isResaved && side.snapshot != nil && base.snapshot != nil {
+		switch {
+		case base == nil || base.snapshot == nil || side.snapshot == nil: // nothing more is known
+		case side.isResaved:
+			side.unseen = side.snapshot.UnseenSince(base.snapshot)
+		default:
 			side.onlyValues = maps.Equal(side.files, base.files)
 			side.unshared = side.snapshot.UnsharedDifferences(base.snapshot)
 			// Another program may have saved it in between.
@@ -243,7 +253,7 @@ func (b *Book) readSide(ctx context.Context, v Version) (side *savedSide, err er
 	if err != nil {
 		return nil, err
 	}
-	side.program = opened.Program()
+	side.program, side.foreign = opened.Program(), opened.Foreign()
 	return side, nil
 }
 

@@ -135,9 +135,9 @@ func TestAnUploadWarnsOfFormattingThatItMayLeaveOut(t *testing.T) {
 	if answer := s.preview(s.fromDownload(), edited.data); answer.Unsettled+len(answer.Warnings) > 0 {
 		t.Errorf("the preview of a cell is %+v", answer)
 	}
-	answer := s.preview(s.fromDownload(), s.base.with("monthly", "yearly").data)
+	answer := s.preview(s.fromDownload(), s.base.with(`<brk id="3"`, `<brk id="2"`).data)
 	if len(answer.Warnings) != 1 || !strings.Contains(answer.Warnings[0], "LibreOffice") {
-		t.Errorf("the preview of a note is %+v", answer)
+		t.Errorf("the preview of a page break is %+v", answer)
 	}
 
 	s.wantPreview(s.fromDownload(), s.base.with("<v>2001</v>", "<v>2002</v>").data, "changes outside the rows: Plan!B1")

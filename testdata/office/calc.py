@@ -3,6 +3,7 @@
 Usage: calc.py FOLDER. It starts soffice with its profile in FOLDER, and ends it at the end of its input. Each line of
 the input is a JSON array, a method of Calc and its arguments; each line of the output is what that has returned.
 """
+import contextlib
 import json
 import os
 import struct
@@ -207,7 +208,8 @@ class Calc:
         }
 
 
-def main(folder):
+@contextlib.contextmanager
+def start(folder):
     pipe = f"pipe,name=aergo-test-{os.getpid()};urp;"
     profile = "-env:UserInstallation=" + uno.systemPathToFileUrl(os.path.join(folder, "profile"))
     office = subprocess.Popen(["soffice", profile, "--headless", "--norestore", "--accept=" + pipe], stdout=sys.stderr)
@@ -222,12 +224,14 @@ def main(folder):
         except NoConnectException:
             time.sleep(0.05)
     try:
-        for line in sys.stdin:
-            method, *arguments = json.loads(line)
-            print(json.dumps(getattr(calc, method)(*arguments)), flush=True)
+        yield calc
     finally:
         calc.desktop.terminate()
         office.wait()
 
 
-main(sys.argv[1])
+if __name__ == "__main__":
+    with start(sys.argv[1]) as office:
+        for line in sys.stdin:
+            method, *arguments = json.loads(line)
+            print(json.dumps(getattr(office, method)(*arguments)), flush=True)

@@ -14,6 +14,7 @@ package book
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -169,6 +170,16 @@ func (b *Edits) findEarlierForm(w *record.File, now *workbook.Form, version stri
 		}
 	}
 	return nil
+}
+
+// DescribeLoss returns a note if the program that has saved the file has left out parts that it cannot know.
+func (b *Edits) DescribeLoss() []string {
+	c := &b.SinceCopy
+	if c.Now == nil || len(c.Now.LostSince(c.before)) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("%s has left out its %s, which earlier commits still have",
+		workbook.NameProgram(c.Now.Program), strings.Join(c.Now.LostSince(c.before), " and "))}
 }
 
 // FormChange is a change of a workbook besides the rows of its tables.

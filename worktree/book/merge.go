@@ -13,6 +13,7 @@ import (
 	"aergo/format/workbook"
 	"aergo/internal/atomicfile"
 	"aergo/ops/filetext"
+	"aergo/repo"
 	"aergo/worktree/contents"
 	"aergo/worktree/disk"
 	"aergo/worktree/draft"
@@ -48,6 +49,7 @@ type FormulaConflict struct {
 	Formulas workbook.Changes // as the workbook has them
 	Parts    []string         // in words
 	Files    []string         // the workbook as each side saved it
+	People   []string         // who has saved these
 }
 
 // Subject names what is in conflict.
@@ -58,6 +60,9 @@ func (c FormulaConflict) Subject() string {
 // String describes the conflict, and how to resolve it.
 func (c FormulaConflict) String() string {
 	text := "conflict in " + c.Subject()
+	if len(c.People) > 0 {
+		text += ", between " + strings.Join(c.People, " and ")
+	}
 	switch files := strings.Join(c.Files, " and "); {
 	case files == "":
 		return text + "; correct and commit the workbook"
@@ -129,7 +134,7 @@ func (m *Merge) Check(ctx context.Context, out *Report) error {
 	if err := m.recordConflicts(ctx, w, next, sides); err != nil {
 		return err
 	}
-	now := FormulaConflict{m.file.Name, w.Merge.Formulas, w.Merge.Parts, w.Merge.Files}
+	now := FormulaConflict{m.file.Name, w.Merge.Formulas, w.Merge.Parts, w.Merge.Files, w.Merge.People}
 	if now.Subject() != "" && now.Subject() != (FormulaConflict{Formulas: before.Formulas, Parts: before.Parts}).Subject() {
 		out.Notes = append(out.Notes, now.String())
 	}
@@ -200,6 +205,8 @@ func (m *Merge) recordConflicts(ctx context.Context, w *record.File, view filete
 		}
 	}
 
+	next.People = m.findAuthors(ctx, sides, view.Merged)
+
 	for _, name := range w.Merge.Files {
 		if data, err := m.disk.Read(name); err == nil && name == m.sideName(data) && !slices.Contains(next.Files, name) {
 			_ = atomicfile.Remove(m.disk.Root, name) // status lists a copy that stays
@@ -207,6 +214,27 @@ func (m *Merge) recordConflicts(ctx context.Context, w *record.File, view filete
 	}
 	w.Merge = next
 	return nil
+}
+
+// findAuthors returns the names of those who have saved the versions, or nil if this clone cannot tell.
+func (m *Merge) findAuthors(ctx context.Context, versions []filetext.Version, rev string) []string {
+	if len(versions) == 0 {
+		return nil
+	}
+	names := make([]string, len(versions))
+	err := m.api.BlameTable(ctx, versions[0].Table, rev, func(row repo.RowBlame) error {
+		if i := slices.IndexFunc(versions, func(v filetext.Version) bool { return slices.Equal(v.Key, row.Key) }); i >= 0 {
+			names[i] = row.Author.Name
+		}
+		return nil
+	})
+	if err != nil { // a shallow clone lacks their commits
+		return nil
+	}
+	if slices.Contains(names, "") {
+		return nil
+	}
+	return names
 }
 
 func (m *Merge) sideName(data []byte) string {

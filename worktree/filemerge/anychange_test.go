@@ -151,7 +151,8 @@ var meansNothing = regexp.MustCompile(strings.Join(strings.Fields(`
 	/selection\b @(topLeftCell|activePane|tabSelected|workbookViewId|activeTab|firstSheet|tabRatio|.Window|window[A-Z].*|filterMode)$
 	  @zoomScale[NP] ^settings.xml
 	/(axId|crossAx|shapelayout)\b @(sheetId|.*:uid|draw:z-index)$ /(cNvPr|table|tableColumn|shape)@id$ automatic-styles/[a-z-]*@style:name$
-	/(xfrm|Anchor|style/map)\b @(apply[A-Z].*|display|table:end-.*|.*:base-cell-address|draw:caption-point-.)$ /annotation@svg:[xy]$
+	/(xfrm|Anchor|style/map|shapetype|indexedColors|marker)\b /cacheField@name$ /fill@(color2|type)$ @defaultRowHeight$
+	  @(apply[A-Z].*|display|table:end-.*|.*:base-cell-address|draw:caption-point-.)$ /annotation@svg:[xy]$
 	/(v|table-cell/p)#text$ /c@[rst]$ /table-cell@(office:.*|calcext:.*|table:formula|table:number-.*)$ /dxfs\b
 	@(hidden|custom[A-Z].*|ht|min|xfId|r:id|table:display|style:family|style:row-height|table:number-.*-repeated|xlink:type)$
 	  /named-range@table:cell /col@style$ /table-(row|column)@table:style-name$ /frame@svg:[xy]$ /(from|to)/...Off#text$
@@ -276,11 +277,16 @@ func TestMergeAfterAnotherProgram(t *testing.T) {
 		t.Errorf("two resaved versions with different charts: conflicts in %q", got.Parts)
 	}
 	got := merge(typed(t, name, resaved, 1001), replaced(t, resaved, `formatCode="0.000"`, `formatCode="0.0"`))
-	if !slices.Contains(got.Parts, "formats of columns on sheet Stock") {
+	if got.Theirs != nil || !has(t, got.Ours, `formatCode="0.0"`) || !has(t, got.Ours, "1002") {
 		t.Errorf("two resaved versions with different formats of a column: conflicts in %q", got.Parts)
 	}
-	if got := merge(replaced(t, base, "monthly", "yearly"), changed); !has(t, got.Ours, "yearly") || len(got.LeftOut) != 1 {
+	got = merge(replaced(t, base, "monthly", "yearly"), changed)
+	if !has(t, got.Ours, "yearly") || !has(t, got.Ours, marker) || got.LeftOut != nil {
 		t.Errorf("a note beside a resaved chart: notes %q", got.LeftOut)
+	}
+	got = merge(replaced(t, base, `<brk id="3"`, `<brk id="2"`), changed)
+	if len(got.LeftOut) != 1 || !strings.Contains(got.LeftOut[0], "drawings") {
+		t.Errorf("a page break beside a resaved chart: notes %q", got.LeftOut)
 	}
 }
 

@@ -147,4 +147,5 @@ type Merge struct {
 	Parts    []string         `json:"parts,omitempty"`    // the other things in conflict; see filetext.Choice
 	Commit   string           `json:"commit,omitempty"`   // a commit that has the sides' versions
 	Files    []string         `json:"files,omitempty"`    // these versions, as written beside the workbook
+	People   []string         `json:"people,omitempty"`   // who has saved them
 }
