@@ -8,6 +8,7 @@ import (
 
 	"aergo/branch"
 	"aergo/merge/cellwise"
+	"aergo/merge/hold"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/table/migration"
@@ -15,29 +16,43 @@ import (
 )
 
 // Only a merge runs the data step of a migration again. So pending transactions must not move past one on
-// their tables, and one among them must not move to other rows.
+// their tables, and one among them must not move to other rows. Likewise only a merge asks about the new rows
+// that a computed UPDATE has missed.
 
-var errMissedStep = errors.New("a migration has computed these rows from others")
+var (
+	errMissedStep   = errors.New("a migration has computed these rows from others")
+	errMissedUpdate = errors.New("an UPDATE has computed values of this table, and would miss its new rows")
+)
 
-// pendingWork is what pending transactions do to the tables of Postgres.
+// pendingWork is what pending transactions do to tables.
 type pendingWork struct {
 	written map[string]object.Exclusion // a write of each table
 	read    []string                    // the tables of their data steps, by name
 	first   object.Exclusion            // a write of such a step
+	added   map[string]object.Exclusion // a new row of each table
+	updated map[string]object.Exclusion // a write of a computed UPDATE of each table
 }
 
 // findMissedStep returns such a transaction of was, which was made on seen, or nil.
 func findMissedStep(ctx context.Context, l *branch.Ledger, was branch.Batch, seen branch.Block, m branch.PendingMove) (*PickFault, error) {
+	work, err := readPendingWork(ctx, l, was)
+	if err != nil {
+		return nil, err
+	}
+	fault, err := findMissedUpdate(ctx, l, work, seen, m)
+	if err != nil {
+		return nil, err
+	}
+	if fault != nil {
+		return fault, nil
+	}
+
 	schemas, err := migration.ReadSchemas(ctx, m.After)
 	if err != nil {
 		return nil, err
 	}
 	if len(schemas) == 0 {
 		return nil, nil
-	}
-	work, err := readPendingWork(ctx, l, was)
-	if err != nil {
-		return nil, err
 	}
 	differs, err := anyRowsDiffer(ctx, schemas.Find(work.read), l.State(seen), m.Before)
 	if err != nil {
@@ -59,8 +74,54 @@ func findMissedStep(ctx context.Context, l *branch.Ledger, was branch.Batch, see
 	return nil, nil
 }
 
+var errNewRow = errors.New("a row is new")
+
+// findMissedUpdate is findMissedStep for computed UPDATE statements.
+func findMissedUpdate(ctx context.Context, l *branch.Ledger, work pendingWork, seen branch.Block, m branch.PendingMove) (*PickFault, error) {
+	for _, id := range slices.Sorted(maps.Keys(work.updated)) {
+		err := state.DiffWithin(ctx, l.State(seen), l.State(m.Head), migration.RowSpan(id), func(_, was, _ []byte) error {
+			if was == nil {
+				return errNewRow
+			}
+			return nil
+		})
+		if errors.Is(err, errNewRow) {
+			return &PickFault{[]object.Exclusion{work.updated[id]}, errMissedUpdate}, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+
+	grown := map[string]bool{}
+	for id := range work.added {
+		grown[id] = true
+	}
+	differs, err := anyRowsDiffer(ctx, grown, l.State(seen), l.State(m.Head))
+	if err != nil {
+		return nil, err
+	}
+	if !differs {
+		return nil, nil
+	}
+	past, err := cellwise.TryForward(ctx, l, seen, m.Head)
+	if err != nil {
+		return nil, err
+	}
+	isUpdated, err := hold.FindUpdatedTables(ctx, l, past, m.Head.ID, seen.ID)
+	if err != nil {
+		return nil, err
+	}
+	for _, id := range slices.Sorted(maps.Keys(work.added)) {
+		if isUpdated[id] {
+			return &PickFault{[]object.Exclusion{work.added[id]}, errMissedUpdate}, nil
+		}
+	}
+	return nil, nil
+}
+
 func readPendingWork(ctx context.Context, l *branch.Ledger, was branch.Batch) (pendingWork, error) {
-	work := pendingWork{written: map[string]object.Exclusion{}}
+	work := pendingWork{written: map[string]object.Exclusion{}, added: map[string]object.Exclusion{}, updated: map[string]object.Exclusion{}}
 	chunks := branch.ChunkReader{Chain: l.Chain}
 	err := chunks.Transactions(ctx, was, 0, was.Count, branch.WithNames(l.Runtime, func(n uint64, tx *object.Transaction, dict any) error {
 		l.Runtime.Operations(tx, dict, func(ops []operation.Op) {
@@ -71,7 +132,16 @@ func readPendingWork(ctx context.Context, l *branch.Ledger, was branch.Batch) (p
 				if _, has := work.written[op.Table]; !has && op.Code != operation.Define {
 					work.written[op.Table] = write()
 				}
-				if r := migration.ReadRecord(tx.Extensions); i == 0 && r.HasDataStep() {
+				if _, has := work.added[op.Table]; !has && op.MakesRow() {
+					work.added[op.Table] = write()
+				}
+				if i > 0 {
+					continue
+				}
+				for _, u := range migration.ReadUpdates(tx.Extensions) {
+					work.updated[u.Table] = write()
+				}
+				if r := migration.ReadRecord(tx.Extensions); r.HasDataStep() {
 					work.read, work.first = append(work.read, r.Tables...), write()
 				}
 			}

@@ -48,6 +48,8 @@ type Spec struct {
 	IsSaved bool `json:",omitempty"`
 	// IsCopied says that an import sets a number of an existing row. A merge counts two equal imports once.
 	IsCopied bool `json:",omitempty"`
+	// Update is an encoded migration.Update if the operation is on the first row of a computed UPDATE.
+	Update string `json:"-"`
 	// Call, if set, makes this a contract call, and the other fields are ignored. A call must be the only
 	// Spec of its transaction.
 	Call *Call `json:",omitempty"`

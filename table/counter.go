@@ -70,6 +70,9 @@ func (c *CounterRewriter) Count(specs []Spec) ([]Spec, error) {
 		if err != nil {
 			return nil, err
 		}
+		if len(split) > 0 {
+			split[0].Update = s.Update
+		}
 		for j := range split {
 			updateCounters(rows[string(k)], &split[j])
 		}

@@ -46,6 +46,7 @@ const (
 	AnySide    Scope = iota
 	TargetSide       // in the target's changes to the named cells
 	WholeTable       // in all of the source's changes to the table of the first row
+	OneUpdate        // in Txs, a computed UPDATE, whose first transaction leads the others
 )
 
 // faultID is equal for the reports of one fault.
@@ -277,8 +278,12 @@ func (r *round) mend(faults []Fault, isRepeated func(*Fault) bool) {
 				kept = append(kept, c.Tx)
 				continue
 			}
+			e := entry{HoldCause: cause}
+			if f.Scope == OneUpdate && c != found[0] && beginsUpdate(found[0]) {
+				e = entry{object.HoldCause{Reason: object.ReasonDependent, Row: cause.Row, Field: cause.Field}, found[0].Tx}
+			}
 			for _, each := range append(theirs.companionsOf(c), c) {
-				r.hold(each, entry{HoldCause: cause})
+				r.hold(each, e)
 			}
 		}
 	}

@@ -16,7 +16,7 @@ import (
 //   - overwrites or deletes something that A changed,
 //   - touches a row that A created or deleted,
 //   - continues a shift of guessed keys that A has begun,
-//   - follows A as a migration, or
+//   - follows A as a migration, or waits with a computed UPDATE that A begins, or
 //   - reverts A.
 //
 // Additions to one value do not depend on each other.
@@ -92,12 +92,14 @@ type graph struct {
 	definers   map[string]*members // by table, the migrations that change its schema
 	migrations *members            // all that change a schema or record a version
 	scripts    map[cellmerge.Tx]*script
+	updates    map[cell]*member // the computed UPDATE that waits under each cell
 }
 
 func newGraph(r *round) *graph {
 	return &graph{
 		round: r, writers: map[cell]*members{}, creators: map[string]*members{}, resetters: map[string]*members{},
 		families: map[cellmerge.Tx]*members{}, shifters: map[*lineage.Shift]*members{}, definers: map[string]*members{},
+		updates: map[cell]*member{},
 	}
 }
 
@@ -128,6 +130,7 @@ func (g *graph) add(c *change, l link) *member {
 		g.closers = append(slices.DeleteFunc(g.closers, func(x *member) bool { return g.sawNoEffect(c, x.group) }), m)
 	}
 
+	g.noteUpdate(m)
 	g.families[originalOf(c)] = g.families[originalOf(c)].with(m)
 	for i := range c.Ops {
 		op, row := &c.Ops[i], string(c.Ops[i].Key)

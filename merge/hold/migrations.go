@@ -103,7 +103,8 @@ func (r *round) isReplacedMigration(unit []*change) bool {
 }
 
 // findUnitLink is findLink for a run of tied changes.
-func (g *graph) findUnitLink(unit []*change) (l link) {
+func (g *graph) findUnitLink(unit []*change) link {
+	l := g.findUpdateLink(unit[0])
 	for i := 0; i < len(unit) && l.on == nil; i++ {
 		l = g.findLink(unit[i])
 	}

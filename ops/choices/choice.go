@@ -23,6 +23,7 @@ const (
 	KeepBoth  Action = "both"   // keep all new rows, under different keys
 	SetValue  Action = "value"  // set a value that the user types
 	Answer    Action = "answer" // say whether two changes that look alike count once or both
+	RunAgain  Action = "run"    // apply what waits, and run a computed UPDATE on the rows that it has missed
 )
 
 // Choice is one way to resolve a conflict.
@@ -45,6 +46,7 @@ const (
 	TakeID     = "theirs"
 	KeepBothID = "both"
 	SetValueID = "typed"
+	RunAgainID = "run"
 	restPrefix = "rest:"
 )
 
@@ -58,6 +60,8 @@ func Select(req *resolve.Request, id string) {
 		req.Side = object.ModeTheirs
 	case KeepBothID:
 		req.Both = true
+	case RunAgainID:
+		req.RunsAgain = true
 	case SetValueID: // only the caller can read what was typed
 	default:
 		req.Of, req.Rest = strings.CutPrefix(id, restPrefix)
@@ -109,6 +113,12 @@ func (c *Conflict) addChoices() {
 		if c.Kind != InLines && c.MaySplit(&side.Claim) && !side.RefusesRest {
 			c.Choices = append(c.Choices, c.applyRest(side, isClear))
 		}
+	}
+	if at := slices.IndexFunc(others, func(side *Side) bool { return side.MayRunAgain }); at >= 0 {
+		c.Choices = append(c.Choices, Choice{
+			Action: RunAgain, Side: others[at], ID: RunAgainID, Words: "Run the UPDATE on such rows too", Option: "--run-again",
+			Size: sentence([2]string{"applies", c.describeSides(isWaiting)}, [2]string{"changes", "the rows that it has missed"}),
+		})
 	}
 
 	switch {

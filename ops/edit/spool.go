@@ -180,6 +180,7 @@ func encodeTransactions(all [][]table.Spec) []byte {
 			}
 			tuple = rowkey.Append(tuple[:0], s.Key...)
 			b = object.AppendBytes(object.AppendText(object.AppendUint(b, bits), s.Table), tuple)
+			b = object.AppendText(b, s.Update)
 			b = object.AppendArray(appendFields(appendFields(b, s.Fields), s.Saw), len(s.Unset))
 			for _, name := range s.Unset {
 				b = object.AppendText(b, name)
@@ -213,6 +214,7 @@ func decodeTransactions(data []byte) (all [][]table.Spec, err error) {
 			if s.Key, err = rowkey.Decode(r.Bytes(unlimited)); err != nil {
 				return nil, err
 			}
+			s.Update = r.Text(unlimited)
 			s.Fields = readFields(r)
 			s.Saw = readFields(r)
 			for range r.Array(len(data)) {

@@ -107,10 +107,26 @@ func (w *specWriter) markTransaction(specs []table.Spec) (marks []object.Extensi
 			marks = append(marks, w.tie.record.Extension())
 		}
 	}
+	if updates := listUpdates(specs); updates != nil && (!isTied || w.tie.record == nil) { // a record has its own
+		marks = append(marks, migration.UpdatesExtension(updates))
+	}
 	if slices.ContainsFunc(specs, func(s table.Spec) bool { return s.IsCopied }) {
 		marks = append(marks, object.Extension{ID: object.ExtensionCopied})
 	}
 	return marks
+}
+
+// listUpdates returns the computed UPDATE statements that begin among some operations.
+func listUpdates(specs []table.Spec) (all []migration.Update) {
+	for i := range specs {
+		if specs[i].Update == "" {
+			continue
+		}
+		if u, ok := migration.DecodeUpdate(specs[i].Update); ok {
+			all = append(all, u)
+		}
+	}
+	return all
 }
 
 // A Conversion collects the values that a definition gives to existing rows.

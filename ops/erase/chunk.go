@@ -84,8 +84,8 @@ func (d *redaction) redactChunk(h object.Hash, data []byte) ([]byte, error) {
 	return c.Encode(), nil
 }
 
-// redactStatements removes the statements of each migration that mentions an erased value. It reports whether
-// there is any. Such a migration can no longer run again.
+// redactStatements removes the statements of each migration or computed UPDATE that mentions an erased value.
+// It reports whether there is any. These can no longer run again.
 func (d *redaction) redactStatements(c *object.Chunk) (changed bool) {
 	for i := range c.Transactions {
 		tx := &c.Transactions[i]
@@ -93,6 +93,14 @@ func (d *redaction) redactStatements(c *object.Chunk) (changed bool) {
 			at := slices.IndexFunc(tx.Extensions, func(e object.Extension) bool { return e.ID == object.ExtensionStatements })
 			r.Statements = nil
 			tx.Extensions[at], changed = r.Extension(), true
+		}
+		updates := migration.ReadUpdates(tx.Extensions)
+		for j, u := range updates {
+			if slices.ContainsFunc(d.out.Words, u.Mentions) {
+				at := slices.IndexFunc(tx.Extensions, func(e object.Extension) bool { return e.ID == object.ExtensionUpdates })
+				updates[j].Statement = nil
+				tx.Extensions[at], changed = migration.UpdatesExtension(updates), true
+			}
 		}
 	}
 	return changed

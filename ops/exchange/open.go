@@ -142,6 +142,8 @@ type Claim struct {
 	// Rest says what applying it without its rows in conflict would do, and RefusesRest that this would fail.
 	Rest        *Split `json:",omitempty"`
 	RefusesRest bool   `json:",omitempty"`
+	// MayRunAgain says that it waits for a computed UPDATE, which can run on the rows that it has missed.
+	MayRunAgain bool `json:",omitempty"`
 }
 
 // Content returns the claim without its origin, so that equal alternatives compare equal.

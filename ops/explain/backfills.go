@@ -18,7 +18,8 @@ import (
 )
 
 // reportBackfills lists the columns that one side has added and then filled outside a recorded migration, if
-// the other side has added rows. Those rows have no value of that kind.
+// the other side has added rows. Those rows have no value of that kind. It leaves out the columns of a
+// computed UPDATE, about which the merge asks.
 func (g MergeBlocks) reportBackfills(ctx context.Context, l *branch.Ledger, m *exchange.MergeResult) error {
 	m.Backfills = nil
 	if m.UpToDate || m.FastForward || len(m.Bases) == 0 {
@@ -81,9 +82,14 @@ func findOutgrown(ctx context.Context, base, own, other, merged state.Tree) (map
 }
 
 func listBackfills(tables map[string]*outgrownTable, changes []*cellwise.Change) (all []exchange.Backfill) {
-	found, isRecorded := map[[2]string]bool{}, false
+	found, isComputed, isRecorded := map[[2]string]bool{}, map[[2]string]bool{}, false
 	for _, c := range cellwise.InOrder(changes) {
 		isRecorded = migration.ReadRecord(c.Body.Extensions) != nil || isRecorded && c.Body.IsTied()
+		for _, u := range migration.ReadUpdates(c.Body.Extensions) {
+			for _, field := range u.Sets {
+				isComputed[[2]string{u.Table, field}] = true
+			}
+		}
 		for _, op := range c.Ops {
 			t := tables[op.Table]
 			if t == nil || isRecorded || c.ByMerge || op.Code != operation.Put || !op.SawRow || !c.Body.IsTied() && !migration.IsDeclared(t.now) {
@@ -98,7 +104,7 @@ func listBackfills(tables map[string]*outgrownTable, changes []*cellwise.Change)
 	}
 	for _, at := range slices.SortedFunc(maps.Keys(found), func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }) {
 		t := tables[at[0]]
-		if c, ok := t.now.Column(at[1]); ok && !c.Dropped {
+		if c, ok := t.now.Column(at[1]); ok && !c.Dropped && !isComputed[at] {
 			all = append(all, exchange.Backfill{Table: cmp.Or(t.now.Name(), at[0]), Column: c.Name, Rows: t.added})
 		}
 	}

@@ -40,11 +40,11 @@ func (m *job) complete(ctx context.Context, d *merge.Draft) (none obstacle, _ er
 	}
 
 	err = m.migrateRows(ctx, d, with("Migrate the rows of the other side"))
-	if hold.FaultsOf(err) != nil && slices.ContainsFunc(corrections, correction.isRepetition) {
+	if c := findRepetition(corrections, hold.FaultsOf(err)); c != nil {
 		if isFirstTry { // the statements may succeed where the notes of the schema do not
 			return obstacle{blocked: corrections}, nil
 		}
-		m.failures[repeatName]++
+		m.failures[c.name]++
 		return none, errUncorrectable
 	}
 	if err != nil {

@@ -46,8 +46,9 @@ type correction struct {
 
 	// findRoom, if not nil, returns each side's transactions that take the place of makeRoom's own.
 	findRoom  func(context.Context) ([2][][]execution.Effect, error)
-	needsRoom bool         // even if no transaction waits
-	drops     []tableField // those that migrations drop after running on both sides' values
+	tables    map[string]bool // of the migrations that it runs
+	needsRoom bool            // even if no transaction waits
+	drops     []tableField    // those that migrations drop after running on both sides' values
 }
 
 // errUncorrectable means that a correction cannot be made after all. The merge then tries again.

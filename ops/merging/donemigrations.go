@@ -90,14 +90,11 @@ func (r *round) retryMigrations(ctx context.Context) (outcome, error) {
 	if all != nil && err == nil {
 		return r.mergeWithCorrections(ctx, all)
 	}
-	if hold.FaultsOf(err) != nil || errors.Is(err, errUncorrectable) {
-		err = nil // it keeps waiting
-	}
 	r.out.UpToDate = true
 	return finished, plumbing.IgnoreLacking(err)
 }
 
-func (m *job) findRetries(ctx context.Context) ([]correction, error) {
+func (m *job) findRetries(ctx context.Context) (all []correction, _ error) {
 	if len(m.plan.Overruled) == 0 || m.corrections != nil || !m.mayLift(repeatName) {
 		return nil, nil
 	}
@@ -112,10 +109,23 @@ func (m *job) findRetries(ctx context.Context) ([]correction, error) {
 	waits := func(x migrating.Miss) bool {
 		return x.Side == 1 && sides.StatusAt(m.plan.Target.ID, x.Migration).Waits()
 	}
-	if work == nil || !slices.ContainsFunc(work.FindMisses(), waits) {
+	if work == nil {
 		return nil, sides.Err()
 	}
-	return m.repeatMigrations(ctx, sides, lineage.NewTracer(ctx, sides))
+	for _, part := range work.Split() {
+		if !m.mayLift(repeatName+part.Name) || !slices.ContainsFunc(part.FindMisses(), waits) {
+			continue
+		}
+		found, err := m.repeatPart(ctx, part, sides, lineage.NewTracer(ctx, sides))
+		if hold.FaultsOf(err) != nil || errors.Is(err, errUncorrectable) { // it keeps waiting
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, found...)
+	}
+	return all, sides.Err()
 }
 
 // newReplacedTest returns the function for hold.Policy.IsReplaced.

@@ -1,6 +1,7 @@
 package merging
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,14 +33,15 @@ import (
 // A migration with a data step is in effect beside the other side's rows only if it has run on them too
 // (package migrating). Otherwise the incoming one of the two waits, and a pick or a replay is refused.
 
-// repeatName names the correction. No file has such a path.
-const repeatName = "/migrations"
+// repeatName begins the names of the corrections. No file has such a path.
+const repeatName = "/migrations/"
 
 // repetition is the correction that gives tables the rows which migrations make of both sides' work.
 type repetition struct {
 	*job
 	*migrating.Work
 	migrating.Repetition
+	name   string
 	misses []migrating.Miss
 	sides  *cellwise.Outcome
 	writes *migrating.Writes
@@ -48,8 +50,8 @@ type repetition struct {
 	subtracted migrating.Additions // by the room
 }
 
-// repeatMigrations returns that correction, if any.
-func (m *job) repeatMigrations(ctx context.Context, sides *cellwise.Outcome, tracer *lineage.Tracer) ([]correction, error) {
+// repeatMigrations returns those corrections, one for each group of migrations that share tables.
+func (m *job) repeatMigrations(ctx context.Context, sides *cellwise.Outcome, tracer *lineage.Tracer) (all []correction, _ error) {
 	work, err := m.readWork(ctx, sides)
 	if err != nil {
 		return nil, err
@@ -57,15 +59,28 @@ func (m *job) repeatMigrations(ctx context.Context, sides *cellwise.Outcome, tra
 	if work == nil {
 		return nil, nil
 	}
-	r := &repetition{job: m, Work: work, misses: work.FindMisses(), sides: sides}
+	for _, part := range work.Split() {
+		found, err := m.repeatPart(ctx, part, sides, tracer)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, found...)
+	}
+	return all, nil
+}
+
+// repeatPart returns the correction for one group, if it needs one.
+func (m *job) repeatPart(ctx context.Context, work *migrating.Work, sides *cellwise.Outcome, tracer *lineage.Tracer) ([]correction, error) {
+	r := &repetition{job: m, Work: work, name: repeatName + work.Name, misses: work.FindMisses(), sides: sides}
 	isOpen := func(x migrating.Miss) bool { return r.isInEffect(x) || r.waitsUnexplained(x) }
-	if r.misses == nil || !m.mayLift(repeatName) && !slices.ContainsFunc(r.misses, isOpen) {
+	if r.misses == nil || !m.mayLift(r.name) && !slices.ContainsFunc(r.misses, isOpen) {
 		return nil, nil
 	}
 
-	if m.failures[repeatName] > 0 {
+	if m.failures[r.name] > 0 {
 		return nil, r.blame(fmt.Errorf("%w: its rows are in conflict, or break a rule", migrating.ErrCannotRepeat))
 	}
+	var err error
 	r.Repetition, err = m.site().Repeat(ctx, work, m.plan.Bases)
 	if errors.Is(err, migrating.ErrCannotRepeat) || plumbing.IsLacking(err) {
 		return nil, r.blame(err)
@@ -82,9 +97,9 @@ func (m *job) repeatMigrations(ctx context.Context, sides *cellwise.Outcome, tra
 		isGivenUp := func(s lineage.Step) bool { return r.IsGivenUp(s.Tx) }
 		r.lines[row] = [...]lineage.Line{slices.DeleteFunc(lines[0], isGivenUp), slices.DeleteFunc(lines[1], isGivenUp)}
 	}
-	c := correction{name: repeatName, message: "Run the migrations on the rows of the other side", lines: r.lines, find: r.findWrites}
-	c.others = r.writes.Transactions
-	if m.mayLift(repeatName) {
+	c := correction{name: r.name, message: "Run the migrations on the rows of the other side", lines: r.lines, find: r.findWrites}
+	c.others, c.tables = r.writes.Transactions, work.Tables
+	if m.mayLift(r.name) {
 		c.findRoom = r.findRoom
 		c.drops, err = r.listDrops(ctx)
 		c.needsRoom = len(c.drops) > 0
@@ -93,6 +108,19 @@ func (m *job) repeatMigrations(ctx context.Context, sides *cellwise.Outcome, tra
 }
 
 func (c correction) isRepetition() bool { return c.findRoom != nil }
+
+// findRepetition returns the correction that runs migrations on the table of a fault, or nil.
+func findRepetition(all []correction, faults []hold.Fault) *correction {
+	if faults == nil {
+		return nil
+	}
+	_, id, _, _ := key.Split([]byte(faults[0].Rows[0])) // a malformed key is of no table
+	at := slices.IndexFunc(all, func(c correction) bool { return c.isRepetition() && c.tables[id] })
+	if at < 0 {
+		return nil
+	}
+	return &all[at]
+}
 
 func (m *job) site() migrating.Site {
 	return migrating.Site{Repo: m.repo, Ledger: edit.WithWriter(m.ledger, m.writer), Writer: m.writer, Branch: m.target.Name, Spill: m.spill}
@@ -155,7 +183,7 @@ func (r *repetition) isInEffect(x migrating.Miss) bool {
 // cause, such as a cell that it sets. Its conflict would then offer choices that apply a part of it.
 func (r *repetition) waitsUnexplained(x migrating.Miss) bool {
 	_, isExplained := r.unrepeated[x.Migration]
-	return x.Side == 1 && !isExplained && r.failures[repeatName] > 0 && r.Mode == object.ModeExclude && r.sides.Status(x.Migration).Waits() &&
+	return x.Side == 1 && !isExplained && r.failures[r.name] > 0 && r.Mode == object.ModeExclude && r.sides.Status(x.Migration).Waits() &&
 		!r.sides.Status(x.Change).IsAbsent && !r.sides.StatusAt(r.plan.Target.ID, x.Migration).IsAbsent &&
 		!r.sides.History().Has(r.plan.Target.ID, x.Migration)
 }
@@ -163,11 +191,18 @@ func (r *repetition) waitsUnexplained(x migrating.Miss) bool {
 // blame makes the incoming one of each migration and missed change wait. Later attempts only look whether
 // that has been enough.
 func (r *repetition) blame(cause error) error {
-	r.failures[repeatName] = maxFailures
+	r.failures[r.name] = maxFailures
 	var migrations, changes []hold.Fault
 	isBlamed := map[cellmerge.Tx]bool{}
+	advice, failingRow := "; run it on ", ""
+	if failure, ok := errors.AsType[*migrating.StatementError](cause); ok && failure.Row != "" {
+		advice, failingRow = "; correct this row and merge again, or run it on ", failure.Row
+	}
 	for _, x := range r.misses {
-		fault := hold.Fault{Txs: []branch.TxID{x.Migration}, Words: cause.Error() + "; run it on " + string(r.target.Name)}
+		if x.Side == 1 {
+			x.Row = cmp.Or(failingRow, x.Row)
+		}
+		fault := hold.Fault{Txs: []branch.TxID{x.Migration}, Words: cause.Error() + advice + string(r.target.Name)}
 		if r.waitsUnexplained(x) {
 			r.unrepeated[x.Migration] = hold.Explain(x.Migration, x.Row, fault.Words)
 		}

@@ -61,8 +61,8 @@ type outcome struct {
 	answers object.Hash
 }
 
-// Repeat works out the rows that the migrations make of both sides' work. It adds the tables to w.Tables
-// that they turn out to write. bases are the merge bases.
+// Repeat works out the rows that the migrations make of both sides' work, for one part of [Work.Split]. It
+// adds the tables to w.Tables that they turn out to write. bases are the merge bases.
 func (s Site) Repeat(ctx context.Context, w *Work, bases []branch.Block) (out Repetition, _ error) {
 	scratch, err := spill.NewStore(ctx, s.Ledger.Objects, s.Spill, heldStateBytes)
 	if err != nil {
@@ -87,6 +87,10 @@ func (s Site) Repeat(ctx context.Context, w *Work, bases []branch.Block) (out Re
 	var results []state.Tree
 	for _, side := range sides {
 		wanted, err := r.run(ctx, w.heads[1-side], w.steps[side])
+		if failure, ok := errors.AsType[*StatementError](err); ok {
+			failure.Row, err = r.findFailingRow(ctx, side, out.Common)
+			return out, cmp.Or[error](err, failure)
+		}
 		if err != nil {
 			return out, err
 		}
@@ -287,10 +291,8 @@ func (r *rehearsal) runMigration(ctx context.Context, on branch.Block, tree stat
 		return r.runTransactions(ctx, tree, []*step{x})
 	}
 
-	header := *on.Header
-	header.State = tree.Root()
 	req := plumbing.RepeatRequest{
-		Ledger: r.Ledger, Head: branch.Block{ID: on.ID, Header: &header}, Statements: x.record.Statements, FirstBytes: x.sizeBytes(),
+		Ledger: r.Ledger, Head: withState(on, tree), Statements: x.record.Statements, FirstBytes: x.sizeBytes(),
 		Nodes: r.Writer, Values: r.values,
 	}
 	if r.isProof {
@@ -298,7 +300,7 @@ func (r *rehearsal) runMigration(ctx context.Context, on branch.Block, tree stat
 	}
 	done, err := r.Repo.Opts.Repeater.Repeat(ctx, r.Repo, req)
 	if err != nil {
-		return tree, cmp.Or(ctx.Err(), cannotRepeat(err.Error()))
+		return tree, cmp.Or[error](ctx.Err(), &StatementError{error: cannotRepeat(err.Error())})
 	}
 	if r.isProof {
 		x.proven.answers = done.Answers
@@ -310,11 +312,19 @@ func (r *rehearsal) runMigration(ctx context.Context, on branch.Block, tree stat
 	after := state.New(r.Writer, done.Root)
 	return after, state.Diff(ctx, tree, after, func(k, _, _ []byte) error { // a trigger or a cascade may write any table
 		kind, id, _, err := key.Split(k)
-		if err == nil && kind == key.KindRow && !r.Tables[id] && !migration.RecordsVersions(id) && !display.IsInternal(id) {
-			r.Tables[id] = true
+		isData := err == nil && kind == key.KindRow && !x.constants[id] && !migration.RecordsVersions(id) && !display.IsInternal(id)
+		if isData && !r.claim(id) {
+			return cannotRepeat("it changes the table of another migration too")
 		}
 		return nil
 	})
+}
+
+// withState returns a block as if it had another state.
+func withState(b branch.Block, tree state.Tree) branch.Block {
+	header := *b.Header
+	header.State = tree.Root()
+	return branch.Block{ID: b.ID, Header: &header}
 }
 
 // checkSameRows fails unless a migration without statements meets the rows that its author had.

@@ -54,7 +54,7 @@ func (w *Work) addLinkedTables() {
 			for _, parent := range parents {
 				for _, id := range [...]string{child, parent} {
 					if w.Tables[child] != w.Tables[parent] && !w.Tables[id] && edited[0][id] != edited[1][id] && !dropped[id] {
-						w.Tables[id], hasGrown = true, true
+						hasGrown = w.claim(id) || hasGrown
 					}
 				}
 			}
@@ -166,14 +166,33 @@ func (a Additions) AddAgain(ctx context.Context, effects []execution.Effect, wan
 		if !exists {
 			continue
 		}
+		schema, err := readSchemaOfRow(ctx, wanted, row)
+		if err != nil {
+			return nil, err
+		}
 		e, values := byRow[row], readCells(now)
 		for field, sum := range sums {
+			if column, _ := schema.Column(field); column.Dropped { // it takes no writes, and no longer counts
+				continue
+			}
 			addFirst(&e, row, field, sum)
 			roweffect.AddField(&e, field, values[field])
+			byRow[row] = e
 		}
-		byRow[row] = e
 	}
 	return listByRow(byRow), nil
+}
+
+func readSchemaOfRow(ctx context.Context, tree state.Tree, row string) (table.StoredSchema, error) {
+	_, id, _, err := key.Split([]byte(row))
+	if err != nil {
+		return nil, err
+	}
+	k, err := key.Schema(id)
+	if err != nil {
+		return nil, err
+	}
+	return readSchema(ctx, tree, k)
 }
 
 // addFirst makes an addition the only change of a field so far.

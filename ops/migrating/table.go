@@ -52,9 +52,14 @@ type RowError struct {
 }
 
 func (e *RowError) Error() string {
-	_, name, tuple, _ := key.Split([]byte(e.Row)) // the key is from a state
+	return fmt.Sprintf("column %s is converted, but %s %s", e.Conversion.To.Name, NameRow(e.Row), e.Problem)
+}
+
+// NameRow returns the table and the key of a row of a state, for a message.
+func NameRow(row string) string {
+	_, name, tuple, _ := key.Split([]byte(row)) // the key is from a state
 	components, _ := key.Decode(tuple)
-	return fmt.Sprintf("column %s is converted, but %s/%s %s", e.Conversion.To.Name, name, keytext.Format(components), e.Problem)
+	return name + "/" + keytext.Format(components)
 }
 
 const (

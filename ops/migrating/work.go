@@ -23,6 +23,9 @@ import (
 type Work struct {
 	// Tables has the IDs of the tables that the data steps read or write.
 	Tables map[string]bool
+	// Name tells the parts of Split apart, and owners has the part of each table.
+	Name   string
+	owners map[string]*Work
 
 	past  *cellwise.Outcome
 	heads [2]branch.Block
@@ -43,6 +46,8 @@ type step struct {
 	twin    *step             // the same migration, run by the other side
 	isMixed bool              // it may include other connections' transactions, which no twin replaces
 	isPart  bool              // of a script
+	// constants has the other tables to which its data step adds rows. These merge like anybody's.
+	constants map[string]bool
 	// hasStrays is set if an ordinary change between the parts of its script waits on the other side. That
 	// may be a statement of the script, which a twin has run too.
 	hasStrays bool
@@ -142,12 +147,19 @@ func (s Site) readWorkSince(ctx context.Context, past *cellwise.Outcome, heads [
 		}
 	}
 	// A migration without a data step may wait too, and be run on the target for that reason: if it changes a
-	// key, or if it has no record and 0.7 has merged it.
+	// key or converts a column, or if it has no record and 0.7 has merged it.
 	mayWait := func(x *step) bool {
-		return writesRows(x) || x.hasOp(changesKey) && past.StatusAt(heads[0].ID, x.first().Tx).Waits()
+		isDue := x.hasOp(changesKey) || len(x.listConversions()) > 0
+		return writesRows(x) || isDue && past.StatusAt(heads[0].ID, x.first().Tx).Waits()
 	}
 	if len(w.Tables) > 0 || slices.ContainsFunc(w.steps[1], mayWait) || slices.ContainsFunc(w.steps[0], writesRows) {
 		w.pairTwins()
+	}
+	for _, x := range slices.Concat(w.steps[:]...) {
+		if x.twin != nil && x.tables != nil { // its rows of constants must count once too
+			maps.Copy(x.tables, x.constants)
+			maps.Copy(w.Tables, x.constants)
+		}
 	}
 	return w, past.Err()
 }
@@ -176,7 +188,7 @@ func (s Site) markDataSteps(ctx context.Context, past *cellwise.Outcome, steps [
 		x.version = x.readVersion()
 		switch {
 		case x.record.HasDataStep():
-			x.findTables(x.record.Tables, schemas)
+			x.findTables(schemas)
 		case x.record == nil && (len(x.changes) > 1 || x.version != ""):
 			if err := s.guessTables(ctx, past, x, schemas); err != nil {
 				return err
@@ -264,11 +276,17 @@ func (x *step) readVersion() (version string) {
 	return cmp.Or(version, string(op.Key))
 }
 
-// findTables sets x.tables to those that it writes, and to the named ones.
-func (x *step) findTables(names []string, schemas migration.Schemas) {
-	x.tables = schemas.Find(names)
+// findTables sets the tables of a recorded data step: those that it reads, defines or writes.
+func (x *step) findTables(schemas migration.Schemas) {
+	x.tables, x.constants = schemas.Find(x.record.Tables), map[string]bool{}
 	for op := range x.ops {
-		if schemas[op.Table] != nil {
+		schema := schemas[op.Table]
+		if schema == nil {
+			continue
+		}
+		if op.MakesRow() && slices.Contains(x.record.Constants, cmp.Or(schema.Name(), op.Table)) {
+			x.constants[op.Table] = true
+		} else {
 			x.tables[op.Table] = true
 		}
 	}

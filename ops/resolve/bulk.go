@@ -20,8 +20,8 @@ import (
 )
 
 // BulkRequest selects any number of conflicts, and makes one choice for all. Exactly one of Side, Of, Once,
-// Both, Rest and ByRule must be given, but Once and Both may have a Side. They mean what they do in a
-// [Request].
+// Both, Rest, RunsAgain and ByRule must be given, but Once and Both may have a Side. They mean what they do
+// in a [Request].
 type BulkRequest struct {
 	Table  string // empty for all tables
 	Column string // empty for all columns, and for whole rows
@@ -32,6 +32,7 @@ type BulkRequest struct {
 	Both, Rest bool
 	Once       bool `json:",omitempty"`
 	Always     bool `json:",omitempty"`
+	RunsAgain  bool `json:",omitempty"`
 	ByRule     bool // choose what the rule of the column says
 
 	Message   string
@@ -76,7 +77,7 @@ func (d *BulkDecision) Count() (n uint64) {
 // HasOneChoice reports whether the request says what to choose, in one way.
 func (req *BulkRequest) HasOneChoice() bool {
 	isAnswer, hasSide := req.Once || req.Both, req.Side == object.ModeOurs || req.Side == object.ModeTheirs
-	ways := []bool{hasSide && !isAnswer, req.Of != "", req.Once, req.Both, req.Rest, req.ByRule}
+	ways := []bool{hasSide && !isAnswer, req.Of != "", req.Once, req.Both, req.Rest, req.RunsAgain, req.ByRule}
 	return len(slices.DeleteFunc(ways, func(is bool) bool { return !is })) == 1 && (isAnswer || !req.Always)
 }
 
@@ -85,7 +86,7 @@ func (req *BulkRequest) check() error {
 		return nil
 	}
 	return hint.With(
-		fmt.Errorf("resolve: %w: give exactly one of --keep-local, --take-other, --of NAME, --once, --both, --apply-rest or --by-rule", ErrSeveral),
+		fmt.Errorf("resolve: %w: give exactly one of the choices, such as --keep-local, --take-other or --of NAME", ErrSeveral),
 		"for example: aergo resolve TABLE --keep-local --dry-run")
 }
 
@@ -317,6 +318,9 @@ func (b *bulkResolver) attempt(ctx context.Context) error {
 		return nil
 	case b.req.Rest:
 		return b.splitAll(ctx, all)
+	case b.req.RunsAgain:
+		b.measure(all)
+		return all.runAgain(ctx)
 	case b.req.Both:
 		return b.keepAllRows(ctx, all)
 	}

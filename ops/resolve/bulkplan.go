@@ -55,6 +55,8 @@ func (b *bulkResolver) plan(ctx context.Context, row *selectedRow, all *bulkPlan
 		err = s.planBoth(row)
 	case b.req.Rest:
 		err = s.planRest(row)
+	case b.req.RunsAgain:
+		err = s.chooseWaiting(ctx)
 	case b.req.ByRule:
 		err = s.planByRule(ctx, row, all.rules)
 	case first.Table == "":

@@ -154,9 +154,14 @@ func (s *rowResolver) replayGroups(ctx context.Context, leaders ...exchange.TxID
 	if err != nil {
 		return nil, err
 	}
+	return s.replayItems(ctx, items)
+}
+
+// replayItems is like replayGroups, for the given transactions.
+func (s *rowResolver) replayItems(ctx context.Context, items []object.Selection) (*exchange.Exclusion, error) {
 	head := s.head
 	var tried exchange.MergeResult
-	err = orderStep{s.decisionBuilder, object.OrderReplay, &tried}.decide(ctx, items)
+	err := orderStep{s.decisionBuilder, object.OrderReplay, &tried}.decide(ctx, items)
 	if err != nil && (!errors.Is(err, edit.ErrConflict) || len(tried.Excluded) == 0) {
 		return nil, err
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"aergo/branch"
 	"aergo/internal/hint"
@@ -84,17 +83,18 @@ func (o orderStep) commitEffects(ctx context.Context, effects []execution.Effect
 		return nil
 	}
 	p := branch.NewPendingBatch(o.head)
-	for one := range slices.Chunk(effects, 1) {
-		if err := o.ledger.Runtime.ForceEffects(one, p.Open); err != nil {
+	for i := range effects {
+		if err := o.ledger.Runtime.ForceEffects(effects[i:i+1], p.Open); err != nil {
 			return err
 		}
-		if marks != nil {
-			if err := markOnly(p.Open, marks); err != nil {
-				return err
-			}
-			marks = nil
+		if i+1 < len(effects) && p.Open.SizeBytes() < object.ChunkTargetBytes {
+			continue
 		}
-		if err := p.CloseChunk(o.change.Writer, false); err != nil {
+		if err := markChunk(p.Open, marks); err != nil {
+			return err
+		}
+		marks = nil
+		if err := p.CloseChunk(o.change.Writer, true); err != nil {
 			return err
 		}
 	}
@@ -109,8 +109,9 @@ func (o orderStep) commitEffects(ctx context.Context, effects []execution.Effect
 	return err
 }
 
-// markOnly gives extensions to the only transaction of a chunk.
-func markOnly(b *object.ChunkBuilder, marks []object.Extension) error {
+// markChunk gives extensions to the first transaction of a chunk. It marks all as copied, so that they count
+// once if somebody else commits the same effects.
+func markChunk(b *object.ChunkBuilder, marks []object.Extension) error {
 	chunk, err := object.DecodeChunk(b.Encode())
 	if err != nil {
 		return err
@@ -119,8 +120,10 @@ func markOnly(b *object.ChunkBuilder, marks []object.Extension) error {
 	for _, name := range chunk.Names {
 		b.Name(name)
 	}
-	chunk.Transactions[0].Extensions = marks
-	b.Add(&chunk.Transactions[0])
+	for _, tx := range chunk.Transactions {
+		tx.Extensions, marks = object.WithExtension(marks, object.Extension{ID: object.ExtensionCopied}), nil
+		b.Add(&tx)
+	}
 	return nil
 }
 

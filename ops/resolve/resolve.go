@@ -27,7 +27,7 @@ import (
 )
 
 // Request names conflicting cells of a row, and the values to choose for them. Exactly one of the fields
-// Side, Of and Set must be given, unless Once, Both or Rest is set.
+// Side, Of and Set must be given, unless Once, Both, Rest or RunsAgain is set.
 type Request struct {
 	Table  string
 	Key    string // in text form
@@ -52,6 +52,9 @@ type Request struct {
 	Always bool `json:",omitempty"`
 	// Rest applies a waiting transaction without the row, in the user's name. Of may say whose.
 	Rest bool `json:",omitempty"`
+	// RunsAgain applies what waits because a computed UPDATE has missed the row, and runs that statement on
+	// the rows that it has missed.
+	RunsAgain bool `json:",omitempty"`
 
 	// Seen, if it is not empty, is the Fingerprint of the conflict as the user saw it. A prompt may stay on a
 	// screen for hours while merges change the cell, and "theirs" would then choose a value that the user has
@@ -78,7 +81,10 @@ func (req *Request) check() error {
 	case req.Rest && (isAnswer || req.Schema || req.Side != object.ModeExclude || len(req.Set) > 0):
 		return hint.With(fmt.Errorf("resolve: %w: --apply-rest works only for rows, and with no other choice", ErrSeveral),
 			"for example: aergo resolve TABLE KEY --apply-rest")
-	case !isAnswer && (count > 1 || count == 0 && !req.Rest):
+	case req.RunsAgain && (isAnswer || req.Rest || req.Schema || count > 0):
+		return hint.With(fmt.Errorf("resolve: %w: --run-again works only for rows, and with no other choice", ErrSeveral),
+			"for example: aergo resolve TABLE KEY --run-again")
+	case !isAnswer && (count > 1 || count == 0 && !req.Rest && !req.RunsAgain):
 		return hint.With(fmt.Errorf("resolve: %w: give exactly one of --keep-local, --take-other, --of NAME or FIELD=VALUE", ErrSeveral),
 			"for example: aergo resolve TABLE KEY --keep-local; aergo resolve --help lists the choices")
 	}
@@ -139,6 +145,8 @@ func (v Service) Decide(ctx context.Context, req Request) (Decision, error) {
 			steps = []func(context.Context) error{s.findRow, s.answerOrKeepBoth}
 		case req.Rest:
 			steps = []func(context.Context) error{s.findRow, s.applyRest}
+		case req.RunsAgain:
+			steps = []func(context.Context) error{s.findRow, s.chooseWaiting, s.runAgain}
 		case len(req.Set) > 0:
 			steps = []func(context.Context) error{s.findRow, s.choose, s.setValues}
 		}

@@ -37,7 +37,9 @@ const maxTriedDependents = 500
 type Adviser struct {
 	at         decisionBuilder // each trial starts from a copy
 	trialsLeft uint64
-	groups     *explain.Groups // read on demand
+	groups     *explain.Groups    // read on demand
+	runsAgain  map[[2]string]bool // see adviseOnUpdate
+	chunks     branch.ChunkReader
 }
 
 // NewAdviser returns the Adviser for a revision. It takes no lock and needs no key.
@@ -62,7 +64,10 @@ func NewAdviser(ctx context.Context, r *plumbing.Repository, rev string) (*Advis
 		b = ref.Branch{Head: head.ID}
 	}
 	at := decisionBuilder{change: &plumbing.Change{Repo: r}, ledger: plumbing.AsUpgraded(l), branch: b, head: head}
-	return &Adviser{at: at, trialsLeft: min(maxTrials, maxTrialReads/max(open, 1))}, nil
+	return &Adviser{
+		at: at, trialsLeft: min(maxTrials, maxTrialReads/max(open, 1)),
+		runsAgain: map[[2]string]bool{}, chunks: branch.ChunkReader{Chain: l.Chain},
+	}, nil
 }
 
 // OpenCells is like [explain.OpenCells], but also implements req.TriesChoices.
@@ -88,6 +93,9 @@ func (a *Adviser) Advise(ctx context.Context, cell *exchange.OpenCell) error {
 	isKeepingTried := false
 	for i := range cell.Others {
 		c := &cell.Others[i]
+		if err := a.adviseOnUpdate(ctx, cell, c); err != nil {
+			return err
+		}
 		if a.trialsLeft == 0 || c.By == nil || c.DependentCount > maxTriedDependents {
 			continue
 		}

@@ -132,7 +132,8 @@ func cellOptions(cell exchange.OpenCell, c *Column, tuple []byte) (out []Option)
 		switch {
 		case choice.Refusal != "", choice.Action == choices.SetValue:
 			continue
-		case choice.Action == choices.KeepBoth, choice.Action == choices.ApplyRest, choice.Action == choices.Answer: // their words tell
+		case slices.Contains([]choices.Action{choices.KeepBoth, choices.ApplyRest, choices.Answer, choices.RunAgain}, choice.Action):
+			// Their words tell.
 		case side.Content == choices.Change:
 			o.Text = describeWaiting(side.Claim, cell, c)
 		case c != nil:

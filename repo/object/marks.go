@@ -20,6 +20,9 @@ const (
 	// ExtensionStatements holds the statements of the migration that a transaction begins; see
 	// migration.Record.
 	ExtensionStatements = 7
+	// ExtensionUpdates describes the computed UPDATE statements whose first rows a transaction writes; see
+	// migration.Update.
+	ExtensionUpdates = 8
 	// ExtensionCopied marks a transaction that replaces a number by one which its author has not worked out:
 	// an import has it from a file, and a revert from the history.
 	ExtensionCopied = 9

@@ -8,6 +8,7 @@ import (
 
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/ops/resolve"
 )
 
 const (
@@ -380,6 +381,32 @@ func TestWaitingScriptNeverCountsTwice(t *testing.T) {
 			b.on("master", "UPDATE posts SET cents = 5 WHERE id = 3")
 			b.on("master", c.again...)
 			b.merge("master", "side", c.conflicts, c.posts)
+		})
+	}
+}
+
+func TestUpdateOverThePortAsksAboutMissedRows(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ update, conflicts, want string }{
+		"all rows":      {"UPDATE posts SET cents = cents / $1", "1", "1|1|a; 2|2|b; 3|30|c"},
+		"other table":   {"UPDATE posts SET cents = n.id * $1 FROM notes n WHERE n.post = posts.id", "1", "1|100|a; 2|700|b; 3|300|c"},
+		"unique column": {"UPDATE posts SET cents = cents / $1 WHERE slug IN ('a', 'c')", "0", "1|1|a; 2|200|b; 3|3000|c"},
+		"addition":      {"UPDATE posts SET cents = cents + $1", "0", "1|200|a; 2|300|b; 3|3000|c"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBlog(t)
+			b.on("master", "ALTER TABLE posts ADD slug text UNIQUE; UPDATE posts SET slug = chr(96 + id); INSERT INTO notes VALUES (7, 2)")
+			b.run("SELECT aergo_branch('next')", "SELECT aergo_switch('next')")
+			_, err := b.Exec(t.Context(), c.update, 100)
+			must.Do(t, err)
+			b.run("SELECT aergo_commit('work')")
+			b.on("master", "INSERT INTO posts VALUES (3, 3000, 'c')", "INSERT INTO notes VALUES (3, 3)")
+			b.run("SELECT aergo_merge('next')")
+			b.check("SELECT count(*) FROM aergo_conflicts", c.conflicts)
+			if c.conflicts != "0" {
+				must.Do(t, errorOf(b.world.repo.Decide(t.Context(), resolve.Request{Table: "posts", Key: "3", RunsAgain: true})))
+			}
+			b.check(blogRows, c.want)
 		})
 	}
 }

@@ -27,8 +27,8 @@ type conflict struct {
 	Sides             []side // the branch's own side comes first
 	Tx                string // ID of the waiting transaction, if Table is empty
 	Kind              choices.Kind
-	// Further has the choices that split a waiting transaction, or answer a question. Both and Typed are nil
-	// unless they are offered.
+	// Further has the choices that apply a waiting transaction in another way, or answer a question. Both and
+	// Typed are nil unless they are offered.
 	Further     []choices.Choice
 	Both, Typed *choices.Choice
 }
@@ -89,7 +89,7 @@ func describeConflict(v gateway.Visit, formats *display.Revision, at object.Hash
 		switch choice.Action {
 		case choices.Keep, choices.Take:
 			item.Sides = append(item.Sides, d.describe(choice))
-		case choices.ApplyRest, choices.Answer:
+		case choices.ApplyRest, choices.Answer, choices.RunAgain:
 			item.Further = append(item.Further, choice)
 		case choices.KeepBoth:
 			item.Both = &choice

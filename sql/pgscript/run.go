@@ -33,9 +33,9 @@ type runner struct {
 	effects []sqledit.Effect
 
 	// These are of the current step, and zero outside a transaction.
-	at     time.Time
-	random *rand.ChaCha8
-	bound  []migration.Param
+	at        time.Time
+	random    *rand.ChaCha8
+	described *migration.Statement
 
 	isDryRun bool
 	// willRepeat is set in an open transaction of the prompt, whose statements run again with each later one.
@@ -77,9 +77,9 @@ func (r *runner) newStep(st *statement) sqledit.Step {
 
 	step := sqledit.Step{Changes: st.kind == changes, Defines: st.kind == defines, Footprint: st.footprint}
 	step.Run = func(ctx context.Context, w *sqledit.Workspace) error {
-		r.at, r.random, r.bound = at, rand.NewChaCha8(seed), nil
+		r.at, r.random, r.described, described.Zone = at, rand.NewChaCha8(seed), &described, r.zone.String()
 		err := r.run(ctx, w, st)
-		described.Zone, described.Seed, described.Params = r.zone.String(), sqledit.FindSeed(seed, r.random), r.bound
+		described.Seed = sqledit.FindSeed(seed, r.random)
 		return err
 	}
 	if st.kind <= defines {
@@ -155,7 +155,9 @@ func (r *runner) runRows(
 			if types, opts.Values, err = r.arguments(ctx, w, st, tree); err != nil {
 				return effect, err
 			}
-			r.bound = sqledit.DescribeParams(opts.Env, types, opts.Values)
+			if r.described != nil {
+				r.described.Params = sqledit.DescribeParams(opts.Env, types, opts.Values)
+			}
 			if tree.Explains {
 				opts.Explain = pgtable.ExplainOperations(out.add)
 			} else if c := tree.Change; c != nil {

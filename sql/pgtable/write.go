@@ -8,6 +8,7 @@ import (
 
 	"aergo/ops/edit"
 	"aergo/sql/pgquery"
+	"aergo/sql/pgschema"
 	"aergo/sql/pgtype"
 	"aergo/sql/sqledit"
 	"aergo/table"
@@ -136,7 +137,30 @@ func (t *target) Update(old, next []pgtype.Value, assigned []pgquery.Assigned) e
 	if specs == nil {
 		return nil
 	}
+	w := t.db.workspace
+	computes := func(a pgquery.Assigned) bool { return !a.IsAddition && (a.ReadsRow || w.SetsFromOtherTables()) }
+	if slices.ContainsFunc(assigned, computes) {
+		specs[0].Update = w.DescribeUpdate(t.Table.Name, tableID, t.Table.Schema, t.listKeys)
+	}
 	return t.write(old, next, specs...)
+}
+
+// listKeys returns the names of the columns of the key, and of each unique constraint.
+func (t *target) listKeys() (keys [][]string) {
+	add := func(columns []int) {
+		names := make([]string, len(columns))
+		for i, at := range columns {
+			names[i] = t.columns[at].Name
+		}
+		keys = append(keys, names)
+	}
+	add(t.Table.Key)
+	for _, c := range t.Table.Constraints {
+		if c.Kind == pgschema.Unique {
+			add(c.Columns)
+		}
+	}
+	return keys
 }
 
 // compareColumn adds the change of one column to an update.

@@ -25,7 +25,11 @@ type Footprint struct {
 	Sets   []string // the columns of an UPDATE
 	Pins   []string // the columns that its WHERE requires to equal something
 	IsAll  bool     // it is an UPDATE without WHERE
-	Alters bool     // it is an ALTER TABLE
+	Alters bool     // it is an ALTER TABLE or a DROP TABLE, whose writes depend on the rows
+
+	Named          []string // like Pins, with the columns that must equal one of several values
+	SetsFromOthers bool     // an UPDATE may take its values from other tables
+	Derives        []string // those of Writes that get more than rows of constants
 }
 
 // FootprintOf returns the footprint of a query or a change. It leaves out the catalogs.
@@ -41,10 +45,14 @@ func FootprintOf(tree *pgparse.Statement) (f Footprint) {
 		f.Writes = append(f.Writes, pgschema.StoredName(t.Schema, t.Name))
 	}
 	if c != nil && c.Verb == "update" && len(f.Writes) == 1 {
-		f.IsAll, f.Pins = c.Where == nil, listPinned(c.Where)
+		f.IsAll, f.Pins, f.Named = c.Where == nil, listPinned(c.Where), listNamed(c.Where)
 		for _, a := range c.Set {
 			f.Sets = append(f.Sets, a.Columns...)
+			f.SetsFromOthers = f.SetsFromOthers || len(f.Reads) > 1 && hasColumns(a.Value)
 		}
+	}
+	if f.Reads != nil {
+		f.Derives = f.Writes
 	}
 	return f
 }
@@ -67,7 +75,7 @@ func listPinned(e *pgparse.Expr) (columns []string) {
 
 // FootprintOfDefinition returns the footprint of a definition.
 func FootprintOfDefinition(d *pgparse.Definition) Footprint {
-	f := Footprint{Alters: d.Tag == "ALTER TABLE"}
+	f := Footprint{Alters: d.Tag == "ALTER TABLE" || d.Tag == "DROP TABLE"}
 	if d.Tag == "CREATE TABLE AS" {
 		f.Writes = []string{migration.AnyTable}
 		for _, t := range d.Tables {
@@ -83,12 +91,14 @@ func FootprintOfDefinition(d *pgparse.Definition) Footprint {
 			f.Reads = []string{migration.AnyTable}
 		}
 	}
+	f.Derives = f.Writes
 	return f
 }
 
 // add extends f by the tables of another statement.
 func (f *Footprint) add(other Footprint) {
 	f.Reads, f.Writes, f.Alters = union(f.Reads, other.Reads), union(f.Writes, other.Writes), f.Alters || other.Alters
+	f.Derives = union(f.Derives, other.Derives)
 }
 
 func union(names, more []string) []string {
@@ -149,6 +159,11 @@ func (t *Transaction) record(ctx context.Context) (*migration.Record, error) {
 	r := &migration.Record{Continues: !isMigration}
 	if writes != nil {
 		r.Tables = slices.Sorted(slices.Values(reads))
+	}
+	if r.HasDataStep() {
+		r.Constants = slices.DeleteFunc(slices.Clone(writes), func(name string) bool {
+			return slices.Contains(reads, name) || slices.Contains(all.Derives, name)
+		})
 	}
 	if isNeeded := r.HasDataStep() || all.Alters && writes == nil; !isNeeded || !t.history.isDescribed() {
 		return r, nil

@@ -193,6 +193,7 @@ func (x *executor) update(st *dialect.Statement, effect *Effect) error {
 		if t.generated, err = x.computedColumnsOf(st, t, sets, false); err != nil {
 			return err
 		}
+		t.update = new(describeOwnUpdate(st, t, sets))
 	}
 	var scanned uint64
 	var seen map[string]bool // the rows found so far, if a join can find a row twice
@@ -236,6 +237,8 @@ func (x *executor) setColumns(st *dialect.Statement, t target, sets []string, fo
 	}
 	if len(specs) == 0 {
 		effect.Unchanged++
+	} else if t.update != nil {
+		specs[0].Update, *t.update = *t.update, ""
 	}
 	return x.writeRow(st, t, key, specs...)
 }

@@ -18,8 +18,8 @@ type Step struct {
 	SizeBytes int  // the approximate memory that Run retains
 	Run       func(ctx context.Context, w *Workspace) error
 
-	// These serve the record of a migration. Describe is called after Run. It is nil if Run needs more than
-	// the text of a statement.
+	// These serve the record of a migration. Describe is called during or after Run. It is nil if Run needs
+	// more than the text of a statement.
 	Footprint
 	Describe func() migration.Statement
 
@@ -44,6 +44,8 @@ type Workspace struct {
 	answer *maphash.Hash // nil if the work is not recorded
 	step   *Step         // nil if the work is not recorded
 	draws  map[string]int
+
+	isUpdateDescribed bool
 }
 
 // RunStep runs the statement s, and records it so that the transaction can replay it on a later state.

@@ -25,6 +25,7 @@ type target struct {
 
 	computed  *computedColumns // for the rows that the statement inserts
 	generated *computedColumns // for the rows that the statement updates
+	update    *string          // for table.Spec.Update, until a row has taken it; may be nil
 }
 
 // findTarget returns the table that a statement names. Case is ignored, unless two tables differ by it alone.

@@ -19,6 +19,8 @@ import (
 type Record struct {
 	// Tables names the tables and views on whose rows the data step depends. It is empty if there is none.
 	Tables []string `json:"tables,omitempty"`
+	// Constants names the other tables that it writes, if they only get rows of constants.
+	Constants []string `json:"constants,omitempty"`
 	// Statements is nil if they are not needed, were too long, or needed their connection.
 	Statements []Statement `json:"statements,omitempty"`
 	// Completes is set if the transaction only gives rows the conversions of the commit before it.
@@ -46,9 +48,12 @@ func (e *Extent) AddOp(key []byte) {
 // AnyTable stands in [Record.Tables] for tables that are not known.
 const AnyTable = "*"
 
-// A Statement is one in Postgres' dialect, with all that it depends on besides the tables.
+// A Statement is one of SQL, with all that it depends on besides the tables.
 type Statement struct {
-	SQL    string  `json:"sql"`
+	SQL string `json:"sql"`
+	// IsAergo is set if it is in aergo's dialect, and not in Postgres'. Only that of an Update can be.
+	IsAergo bool `json:"aergo,omitempty"`
+
 	Params []Param `json:"params,omitempty"`
 	Role   Role    `json:"role,omitempty"`
 	Zone   string  `json:"zone,omitempty"`
@@ -130,7 +135,7 @@ func (r Record) Extension() object.Extension {
 	case r.Statements != nil:
 		r.Statements = nil
 	default:
-		r.Tables = []string{AnyTable}
+		r.Tables, r.Constants = []string{AnyTable}, nil
 	}
 	return r.Extension()
 }
@@ -151,11 +156,13 @@ func ReadRecord(extensions []object.Extension) *Record {
 
 // Mentions reports whether a text occurs in a statement or a parameter.
 func (r *Record) Mentions(text string) bool {
+	return slices.ContainsFunc(r.Statements, func(s Statement) bool { return s.mentions(text) })
+}
+
+func (s Statement) mentions(text string) bool {
 	isInParam := func(p Param) bool { return p.Text != nil && strings.Contains(*p.Text, text) }
-	return text != "" && slices.ContainsFunc(r.Statements, func(s Statement) bool {
-		return strings.Contains(s.SQL, text) || strings.Contains(s.SQL, strings.ReplaceAll(text, "'", "''")) ||
-			slices.ContainsFunc(s.Params, isInParam)
-	})
+	return text != "" && (strings.Contains(s.SQL, text) || strings.Contains(s.SQL, strings.ReplaceAll(text, "'", "''")) ||
+		slices.ContainsFunc(s.Params, isInParam))
 }
 
 // HasSameStatements reports whether two records have the same statements, except for those that list a

@@ -2,6 +2,7 @@ package migration
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 
@@ -66,6 +67,22 @@ func RowsDiffer(ctx context.Context, tableID string, a, b state.Tree) (bool, err
 		return true, nil
 	}
 	return false, err
+}
+
+// ListChangedTables returns the IDs of the tables that have other rows in two states.
+func ListChangedTables(ctx context.Context, a, b state.Tree) (ids []string, _ error) {
+	rest := state.Span{From: []byte{byte(key.KindRow)}, To: []byte{byte(key.KindRow) + 1}}
+	for {
+		err := state.DiffWithin(ctx, a, b, rest, func(k, _, _ []byte) error {
+			_, id, _, err := key.Split(k)
+			ids = append(ids, id)
+			return cmp.Or(err, errDiffers)
+		})
+		if !errors.Is(err, errDiffers) {
+			return ids, err
+		}
+		rest.From = RowSpan(ids[len(ids)-1]).To
+	}
 }
 
 // MayLieBetween is a quick test for a migration between two states: a table of Postgres has another schema,

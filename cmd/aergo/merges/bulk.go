@@ -39,7 +39,7 @@ func (*bulkFlags) isGiven(c *cobra.Command) bool {
 func (b *bulkFlags) request(c *cobra.Command, args []string, one repo.ResolveRequest) (repo.BulkRequest, error) {
 	req := repo.BulkRequest{
 		Table: cli.Arg(args, 0), Column: b.column, Author: b.author, ByRule: b.byRule, DryRun: b.dryRun,
-		Side: one.Side, Of: one.Of, Once: one.Once, Both: one.Both, Always: one.Always, Rest: one.Rest,
+		Side: one.Side, Of: one.Of, Once: one.Once, Both: one.Both, Always: one.Always, Rest: one.Rest, RunsAgain: one.RunsAgain,
 		Message: one.Message, SparesOwn: one.SparesOwn,
 	}
 	isEmpty := func(name string) bool { return c.Flags().Changed(name) && c.Flags().Lookup(name).Value.String() == "" }
@@ -52,7 +52,7 @@ func (b *bulkFlags) request(c *cobra.Command, args []string, one repo.ResolveReq
 	case req.Table == "" && req.Column == "" && req.Author == "" && !b.all:
 		problem = "name a table and a key, only a table, or --all"
 	case !req.HasOneChoice():
-		problem = "name a table and a key; or give exactly one of --keep-local, --take-other, --of NAME, --once, --both, --apply-rest or --by-rule"
+		problem = "name a table and a key; or give exactly one of the choices, such as --keep-local, --take-other or --of NAME"
 	default:
 		return req, nil
 	}

@@ -106,7 +106,8 @@ KEY, as aergo conflicts prints it.
 
 If a change of many rows waits for one of them, --apply-rest splits it: the rows
 in conflict stay as they are, and the others are applied in your name. The
-table's rules still hold.
+table's rules still hold. If an UPDATE has missed rows of the other side,
+--run-again runs it on them too, and --take-other leaves them.
 
 If two people added different rows with the same key, you choose between whole
 rows. --both keeps both. The row that reached the origin first keeps its key, or
@@ -152,7 +153,8 @@ func (a Commands) Resolve() *cobra.Command {
 			if sides.isSet() && c.Flags().Changed("of") && !req.Once && !req.Both {
 				return cli.Usagef("usage: "+c.UseLine(), "%s: give only one of --keep-local, --take-other and --of NAME", c.CommandPath())
 			}
-			hasOption := slices.ContainsFunc([]string{"of", "once", "both", "always", "apply-rest", "new-key", "schema", "file"}, c.Flags().Changed)
+			options := []string{"of", "once", "both", "always", "apply-rest", "run-again", "new-key", "schema", "file"}
+			hasOption := slices.ContainsFunc(options, c.Flags().Changed)
 			if len(args) == 0 && !sides.isSet() && !bulk.isGiven(c) && !hasOption {
 				return a.walkConflicts(c.Context(), req.Message)
 			}
@@ -187,6 +189,7 @@ func (a Commands) Resolve() *cobra.Command {
 	f.BoolVar(&req.Once, "once", false, "count two equal changes once")
 	f.BoolVar(&req.Always, "always", false, "with --once or --both, answer so for the whole column or table from now on")
 	f.BoolVar(&req.Rest, "apply-rest", false, "apply a waiting change without its rows in conflict")
+	f.BoolVar(&req.RunsAgain, "run-again", false, "run an UPDATE on the rows that it has missed")
 	f.StringVar(&req.NewKey, "new-key", "", "with --both, give the moved row this `KEY`")
 	f.BoolVar(&req.RowOnly, "row", false, "resolve the row as a whole, and leave the conflicts in its fields")
 	f.BoolVar(&req.Schema, "schema", false, "resolve a conflict in the table's columns or rules")
@@ -203,7 +206,7 @@ func (a Commands) Resolve() *cobra.Command {
 
 // namesChange reports whether the arguments are a change, with either a side or new values.
 func namesChange(args []string, req repo.ResolveRequest) bool {
-	if len(args) == 0 || req.Schema || req.Once || req.Both || req.Always || req.Rest || req.Of != "" || req.NewKey != "" {
+	if len(args) == 0 || req.Schema || req.Once || req.Both || req.Always || req.Rest || req.RunsAgain || req.Of != "" || req.NewKey != "" {
 		return false
 	}
 	commit, number, _ := strings.Cut(args[0], ".")
@@ -255,7 +258,9 @@ func parseResolveArgs(c *cobra.Command, args []string, req *repo.ResolveRequest)
 		return nil, usage("--new-key takes a key, and goes with --both")
 	case req.Rest && (isAnswer || req.Schema || req.Side != object.ModeExclude || len(set) > 0):
 		return nil, usage("--apply-rest is for rows, and goes with no other choice")
-	case !isAnswer && !req.Rest && isChosen == (len(set) > 0):
+	case req.RunsAgain && (isAnswer || req.Rest || req.Schema || isChosen || len(set) > 0):
+		return nil, usage("--run-again is for rows, and goes with no other choice")
+	case !isAnswer && !req.Rest && !req.RunsAgain && isChosen == (len(set) > 0):
 		return nil, usage("give exactly one of --keep-local, --take-other, --of NAME, --both or FIELD=VALUE")
 	case len(set) > 0 && req.Field != "" && !strings.HasPrefix(set[0], req.Field+"=") && !strings.HasPrefix(set[0], req.Field+":="):
 		return nil, usage("FIELD=VALUE names a different field than FIELD")

@@ -209,6 +209,8 @@ func (w *conflictWalk) options(c *choices.Conflict) (options []prompt.Option) {
 				option.Key = "r"
 			}
 			option.Label, option.Text = "rest", strings.ToLower(choice.Words)
+		case choices.RunAgain:
+			option.Key, option.Label, option.Text = "a", "again", "run the UPDATE on such rows too"
 		case choices.KeepBoth:
 			option.Key, option.Label, option.Text = "b", "both", "keep both rows, and give the newer a new key"
 		case choices.Answer:
