@@ -141,7 +141,8 @@ func explainNoAnswer(err error, to Address, proxy *url.URL) error {
 func badCertificate(e *tls.CertificateVerificationError) error {
 	if unknown := new(x509.UnknownAuthorityError); errors.As(e.Err, unknown) && len(e.UnverifiedCertificates) > 0 {
 		issuer := e.UnverifiedCertificates[len(e.UnverifiedCertificates)-1].Issuer.String()
-		return withHint("if your organization runs that authority, add its certificate to AERGO_HOME/authorities.pem, or set AERGO_AUTHORITIES to its file",
+		return withHint("add your organization's certificate, or the host's own .daemon/http.crt, to AERGO_HOME/authorities.pem, "+
+			"or set AERGO_AUTHORITIES to its file",
 			fmt.Errorf("%w: it is signed by the unknown authority %q", ErrCertificate, issuer))
 	}
 	return fmt.Errorf("%w: %w", ErrCertificate, e.Err)

@@ -82,11 +82,11 @@ func TestForkAlarmPausesNodeWhileMostWritersAreOnAFork(t *testing.T) {
 	submitForeign("eve", "bob")
 	submitForeign("ann", "ann")
 	l.wantHealth(d, http.StatusOK, admin.AtRest, 0)
-	l.wantLines(d.StatusURL()+"/metrics", `aergo_network_foreign_signers{repository="stock"} 1`)
+	l.wantLines(namedStatusURL(d)+"/metrics", `aergo_network_foreign_signers{repository="stock"} 1`)
 
 	submitForeign("bob", "bob")
 	l.wantHealth(d, http.StatusServiceUnavailable, admin.Forked, 0)
-	l.wantLines(d.StatusURL()+"/readyz", "Possible fork: 2 of 3 writers", "ann, bob signed changes")
+	l.wantLines(namedStatusURL(d)+"/readyz", "Possible fork: 2 of 3 writers", "ann, bob signed changes")
 	if err := submit("d0", "d0", false); mempool.RetryAfter(err) == 0 || !strings.Contains(err.Error(), "may be on a fork") {
 		t.Errorf("a submission during the alarm: %v", err)
 	}

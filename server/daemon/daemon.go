@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"net"
 	"os"
 	"path/filepath"
 	"runtime/debug"
@@ -55,6 +56,8 @@ type Options struct {
 
 	recheckEvery time.Duration // replaces recheckInterval in tests; zero otherwise
 	commitWait   time.Duration // likewise for outcomeWait
+	// listenTCP likewise replaces net.Listen, so that a port on loopback can pass for a public one.
+	listenTCP func(at string) (net.Listener, error)
 	// NodeClock is the clock by which the nodes of networks count slots; nil for the system's.
 	NodeClock func() time.Time
 }
@@ -96,6 +99,7 @@ type Daemon struct {
 	conns        connTracker
 	loggedReads  readLog
 	cipher       *crypt.Cipher // encrypts the daemon's own files; nil unless the host is encrypted
+	fingerprint  string        // see Fingerprint
 	unlock       func()
 
 	ready               atomic.Bool
@@ -218,7 +222,7 @@ func (d *Daemon) start(ctx context.Context) error {
 	if err := d.startEthereum(); err != nil || d.opts.Settings.Postgres == "" {
 		return err
 	}
-	port, err := d.startPostgres(d.opts.Settings.Postgres, own)
+	port, err := d.startPostgres(d.opts.Settings.Postgres)
 	d.postgres.Store(port)
 	return err
 }

@@ -52,7 +52,7 @@ func TestCloneAndPush(t *testing.T) {
 	for path, want := range map[string]string{
 		"/healthz": "ok", "/readyz": "ready", "/metrics": `aergo_branch_height{branch="master",repository="team/ledger"} 2`,
 	} {
-		if code, body := get(t, d.StatusURL()+path); code != http.StatusOK || !strings.Contains(body, want) {
+		if code, body := get(t, namedStatusURL(d)+path); code != http.StatusOK || !strings.Contains(body, want) {
 			t.Errorf("%s: %d %s", path, code, body)
 		}
 	}

@@ -35,12 +35,18 @@ func TestHealthReportsLossAndReturnOfQuorum(t *testing.T) {
 	clone := l.clone("d0", "d0")
 	must.Do(t, errors.Join(l.daemons["d2"].Stop(t.Context()), l.daemons["d3"].Stop(t.Context())))
 	l.wantHealth(d, http.StatusServiceUnavailable, admin.NoQuorum, 2)
-	l.wantLines(d.StatusURL()+"/readyz", "not ready\nstock: Waiting: too few delegates", "d2 is offline; d3 is offline")
-	l.wantLines(d.StatusURL()+"/metrics", `aergo_network_healthy{repository="stock"} 0`,
+	l.wantLines(namedStatusURL(d)+"/readyz", "not ready\nstock: Waiting: too few delegates", "d2 is offline; d3 is offline")
+	l.wantLines(namedStatusURL(d)+"/metrics", `aergo_network_healthy{repository="stock"} 0`,
 		`aergo_network_delegate_present{delegate="d3",repository="stock"} 0`)
 	l.wantLines(d.GatewayURL()+"/r/stock/-/network", `class="health red"><strong>✗ Not healthy.`,
 		"d2 is offline", `aria-current="page">Network<`, "2 of 4 delegates are online, and 3 are needed")
-	if code, _ := get(t, d.StatusURL()+"/readyz?repository=other"); code != http.StatusNotFound {
+	if code, body := get(t, d.StatusURL()+"/readyz"); code != http.StatusServiceUnavailable || body != "not ready\n" {
+		t.Errorf("without the token: %d %s", code, body)
+	}
+	if _, body := get(t, d.StatusURL()+"/metrics"); strings.Contains(body, "stock") || strings.Contains(body, `"d3"`) {
+		t.Errorf("without the token, the metrics have names:\n%s", body)
+	}
+	if code, _ := get(t, namedStatusURL(d)+"/readyz?repository=other"); code != http.StatusNotFound {
 		t.Errorf("a network that is not there: %d", code)
 	}
 
@@ -69,7 +75,7 @@ func TestHealthReportsLossAndReturnOfQuorum(t *testing.T) {
 	}
 	l.wantHealth(d, http.StatusOK, admin.AtRest, 1)
 	l.wantLines(d.GatewayURL()+"/r/stock/-/network", `class="health green"><strong>✓ Healthy.`)
-	l.wantLines(d.StatusURL()+"/metrics", `aergo_network_receipts_total{outcome="kept",repository="stock"} 2`,
+	l.wantLines(namedStatusURL(d)+"/metrics", `aergo_network_receipts_total{outcome="kept",repository="stock"} 2`,
 		`aergo_network_stage_runs_total{repository="stock",stage="store"} 2`, `aergo_network_queue_transactions{repository="stock"} 0`)
 	for _, want := range []string{
 		`level=WARN msg="network is not healthy" repository=stock state=no-quorum`, `msg="network is healthy again"`,
@@ -124,7 +130,7 @@ func (l *cluster) wantHealth(d *Daemon, status int, state admin.HealthState, awa
 				missing++
 			}
 		}
-		code, _ := get(t, d.StatusURL()+"/readyz?repository=stock")
+		code, _ := get(t, namedStatusURL(d)+"/readyz?repository=stock")
 		return n.Health.State == string(state) && missing == away && code == status && !n.Trust.IsZero()
 	})
 }

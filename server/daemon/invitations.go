@@ -42,14 +42,14 @@ func (d *Daemon) pagesOrigin() string {
 	case len(settings.GatewayNames) > 0 && len(settings.Proxies) > 0:
 		return "https://" + settings.GatewayNames[0]
 	case len(settings.GatewayNames) > 0:
-		return "http://" + net.JoinHostPort(settings.GatewayNames[0], port)
+		return d.gateway.scheme + net.JoinHostPort(settings.GatewayNames[0], port)
 	case !at.Addr().IsUnspecified():
 		return d.gateway.url()
 	}
 	if ip, ok := ownaddress.Find(); ok {
-		return "http://" + net.JoinHostPort(ip.String(), port)
+		return d.gateway.scheme + net.JoinHostPort(ip.String(), port)
 	}
-	return "http://" + net.JoinHostPort("localhost", port)
+	return d.gateway.scheme + net.JoinHostPort("localhost", port)
 }
 
 // NeedsAdministrator reports whether the daemon serves pages to which nobody can sign in yet.

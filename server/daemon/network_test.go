@@ -16,6 +16,7 @@ import (
 
 	"aergo/consensus/directory"
 	"aergo/internal/test/faultfs"
+	"aergo/internal/test/hosttest"
 	"aergo/internal/test/loopback"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
@@ -139,6 +140,7 @@ func (l *cluster) startNode(name string, changes ...func(*Options)) {
 	s := Defaults()
 	s.Root, s.Listen, s.LogLevel, s.Postgres = l.roots[name], []string{l.ports[name]}, "debug", "127.0.0.1:0"
 	s.Status, s.Gateway, s.Readable = "127.0.0.1:0", "127.0.0.1:0", []string{"stock"}
+	s.StatusTokenFile = hosttest.SecretFile(t, statusToken)
 	opts := Options{Settings: s, Repository: l.opts(name), Log: l.log, Caller: func(c rpc.Caller, folder string, n rpc.Notes) repo.Options {
 		opts, err := l.opts(c.Identity)(folder)
 		must.Do(t, err)

@@ -131,7 +131,7 @@ func TestQuotasRefuseExcessWritesButAllowRevoking(t *testing.T) {
 	ben.Wants(413, "repositories per person", "/api/v1/repositories", map[string]string{"name": "second"})
 	putFile("own", 200_000, 200, "")
 	putFile("own", 300_000, 413, "400 kB in total")
-	c.visitor().Wants(200, `aergo_quota_used_ratio{repository="shop"} 0.`, c.d.StatusURL()+"/metrics", nil)
+	c.visitor().Wants(200, `aergo_quota_used_ratio{repository="shop"} 0.`, namedStatusURL(c.d)+"/metrics", nil)
 
 	// A repository above its quota accepts no data, but people can still be revoked from it.
 	must.Do(t, c.d.Stop(t.Context()))

@@ -2,28 +2,15 @@ package daemon
 
 import (
 	"context"
-	"crypto/tls"
-	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"net"
-	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
 
-	"aergo/internal/problem"
-	"aergo/repo/crypt"
-	"aergo/repo/durable"
+	"aergo/server/certificate"
 	"aergo/server/postgres"
-)
-
-// The files, in the daemon's own folder, of its self-signed certificate and key.
-const (
-	certificateFile    = "postgres.crt"
-	certificateKeyFile = "postgres.key"
 )
 
 // postgresListener serves Postgres clients.
@@ -33,10 +20,10 @@ type postgresListener struct {
 	stop    func() // returns when all connections have ended
 }
 
-// startPostgres starts serving Postgres clients at the address at. own is the daemon's own folder.
-func (d *Daemon) startPostgres(at, own string) (*postgresListener, error) {
+// startPostgres starts serving Postgres clients at the address at.
+func (d *Daemon) startPostgres(at string) (*postgresListener, error) {
 	settings := d.opts.Settings
-	config, err := postgresTLS(settings, own, d.cipher)
+	pair, err := d.loadCertificate(settings.PostgresCertificate, settings.PostgresKey, "postgres", nil)
 	if err != nil {
 		return nil, err
 	}
@@ -46,8 +33,8 @@ func (d *Daemon) startPostgres(at, own string) (*postgresListener, error) {
 	}
 
 	server := postgres.NewServer(postgres.Options{
-		Connect: (&pgDatabases{d: d}).connect, TLS: config, Clear: settings.PostgresClear, Connections: settings.Conversations, Shared: true,
-		Report: d.reportStatement,
+		Connect: (&pgDatabases{d: d}).connect, TLS: certificate.Config(pair, postgres.Protocol), Clear: settings.PostgresClear,
+		Connections: settings.Conversations, Shared: true, Report: d.reportStatement,
 	})
 	ctx, cancel := context.WithCancel(context.Background())
 	var serving sync.WaitGroup
@@ -56,51 +43,6 @@ func (d *Daemon) startPostgres(at, own string) (*postgresListener, error) {
 		cancel()
 		serving.Wait()
 	}}, nil
-}
-
-// postgresTLS loads the operator's certificate or, if none is configured, the daemon's own, which it creates
-// on first use.
-func postgresTLS(settings Settings, own string, cipher *crypt.Cipher) (*tls.Config, error) {
-	certificatePath, keyPath := settings.PostgresCertificate, settings.PostgresKey
-	if certificatePath == "" {
-		certificatePath, keyPath = filepath.Join(own, certificateFile), filepath.Join(own, certificateKeyFile)
-		if err := ensureCertificate(own, cipher); err != nil {
-			return nil, err
-		}
-	}
-
-	certificate, err := os.ReadFile(certificatePath)
-	if err != nil {
-		return nil, err
-	}
-	key, err := os.ReadFile(keyPath)
-	if err == nil {
-		key, err = cipher.Decrypt(key)
-	}
-	if err != nil {
-		return nil, err
-	}
-	config, err := postgres.TLSConfig(certificate, key)
-	if err != nil {
-		return nil, problem.Usagef("give a certificate and its key, both as PEM files", "%s and %s: %v", certificatePath, keyPath, err)
-	}
-	return config, nil
-}
-
-func ensureCertificate(own string, cipher *crypt.Cipher) error {
-	if _, err := os.Stat(filepath.Join(own, certificateFile)); !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-
-	certificate, key, err := postgres.NewCertificate()
-	if err != nil {
-		return err
-	}
-	if err := durable.Replace(durable.Disk(own), certificateKeyFile, cipher.Encrypt(key), 0o600); err != nil {
-		return err
-	}
-	// The certificate comes last, so that it never exists without its key.
-	return durable.Replace(durable.Disk(own), certificateFile, certificate, 0o644)
 }
 
 func (d *Daemon) reportStatement(r postgres.Report) {

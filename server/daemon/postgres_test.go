@@ -45,7 +45,7 @@ func (w *world) connectSQL(d *Daemon, who, database string) *sqlClient {
 	at, err := url.Parse(d.PostgresURL())
 	must.Do(w.t, err)
 	at.Path, at.User = database, url.User(who)
-	at.RawQuery = url.Values{"sslmode": {"verify-full"}, "sslrootcert": {filepath.Join(w.root, ownFolder, certificateFile)}}.Encode()
+	at.RawQuery = url.Values{"sslmode": {"verify-full"}, "sslrootcert": {filepath.Join(w.root, ownFolder, "postgres.crt")}}.Encode()
 	config, err := pgconn.ParseConfig(at.String())
 	must.Do(w.t, err)
 	if who != "anybody" {

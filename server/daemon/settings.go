@@ -22,6 +22,7 @@ type Settings struct {
 	Public           bool
 	Readable         []string
 	Status           string
+	StatusTokenFile  string
 	Gateway          string
 	GatewayNames     []string
 	Proxies          []string
@@ -33,6 +34,9 @@ type Settings struct {
 	Conversations    int
 	PushBytes        int64
 	StopWait         time.Duration
+
+	HTTPCertificate, HTTPKey string
+	HTTPClear                bool
 
 	Postgres, PostgresCertificate, PostgresKey string
 	PostgresClear                              bool
@@ -74,6 +78,7 @@ func (s *Settings) settings() []setting.Setting {
 			Into: &s.Readable,
 		},
 		{Name: "status", Help: "serve health, readiness and metrics over HTTP at `IP:PORT` (default: off)", Into: &s.Status},
+		{Name: "status_token", Help: "show names in metrics to clients with the token in `FILE`", Into: &s.StatusTokenFile, IsPath: true},
 		{Name: "gateway", Help: "serve web pages and the JSON API at `IP:PORT` (default: off)", Into: &s.Gateway},
 		{
 			Name: "gateway_names", Help: "accept HTTP requests for the host `NAME`, as sent by a reverse proxy; may be repeated (default: this machine's names)", Into: &s.GatewayNames,
@@ -85,6 +90,12 @@ func (s *Settings) settings() []setting.Setting {
 			Name: "origins", Help: "let pages of the site `URL`, such as https://app.example.org, use the gateway's API; may be repeated",
 			Into: &s.Origins,
 		},
+		{
+			Name: "http_certificate", Help: "use the TLS certificate in `FILE` for HTTP beyond this machine (default: self-signed)",
+			Into: &s.HTTPCertificate, IsPath: true,
+		},
+		{Name: "http_key", Help: "read the key of the HTTP certificate from `FILE`", Into: &s.HTTPKey, IsPath: true},
+		{Name: "http_clear", Help: "serve HTTP to other machines without TLS, for a proxy that adds it", Into: &s.HTTPClear},
 		{Name: "postgres", Help: "serve Postgres clients at `IP:PORT` (default: off)", Into: &s.Postgres},
 		{
 			Name: "postgres_certificate", Help: "use the TLS certificate in `FILE` for Postgres (default: self-signed)",
@@ -161,6 +172,10 @@ func (s Settings) check() error {
 		return fmt.Errorf("%w: open_repositories, conversations and push_bytes must be at least 1", ErrBadSetting)
 	case (s.PostgresCertificate == "") != (s.PostgresKey == ""):
 		return fmt.Errorf("%w: postgres_certificate and postgres_key must be set together", ErrBadSetting)
+	case (s.HTTPCertificate == "") != (s.HTTPKey == ""):
+		return fmt.Errorf("%w: http_certificate and http_key must be set together", ErrBadSetting)
+	case s.HTTPClear && s.HTTPCertificate != "":
+		return fmt.Errorf("http_clear: %w: it cannot be combined with http_certificate", ErrBadSetting)
 	case s.EthereumDev != "" && s.Ethereum == "":
 		return fmt.Errorf("ethereum_dev: %w: it needs an address, as in --ethereum 127.0.0.1:8545", ErrBadSetting)
 	case s.EthereumDev != "" && (s.Public || len(s.GatewayNames)+len(s.Proxies) > 0):

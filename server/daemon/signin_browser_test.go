@@ -28,7 +28,7 @@ func TestRealBrowserSignsInWithOpenIDAndLDAP(t *testing.T) {
 	c := newCompany(t, func(c *signin.Config) {
 		withProvider(t, provider)(c)
 		withLDAP(t, server, certificate)(c)
-		c.Groups, c.Require = nil, ""
+		c.Groups, c.Require = nil, signin.Anyone
 	})
 	c.grant("shop", "role:"+people.Admins, directory.Admin)
 	host := strings.Replace(c.d.GatewayURL(), "127.0.0.1", "localhost", 1) // makes the provider another site

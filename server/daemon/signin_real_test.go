@@ -30,6 +30,7 @@ func TestRealOpenIDSignsPeopleInUntilTheyAreRevoked(t *testing.T) {
 	at := loopback.FreePort(t)
 	c := newCompany(t, func(c *signin.Config) {
 		c.OIDC.Issuer, c.OIDC.Client, c.OIDCSecretFile = "http://"+at, accounts.Client, hosttest.SecretFile(t, accounts.Secret)
+		c.Require = signin.Anyone
 	})
 	c.visitor().Wants(502, "the request to the sign-in server failed", "/signin-oidc", nil)
 

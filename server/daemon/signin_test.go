@@ -15,6 +15,7 @@ import (
 func withProvider(t *testing.T, p *accounts.Provider) func(*signin.Config) {
 	return func(c *signin.Config) {
 		c.OIDC.Issuer, c.OIDC.Client, c.OIDCSecretFile = p.URL, accounts.Client, hosttest.SecretFile(t, accounts.Secret)
+		c.Require = signin.Anyone
 	}
 }
 

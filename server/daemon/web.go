@@ -18,11 +18,13 @@ import (
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/server/certificate"
 	"aergo/server/gateway"
 )
 
 // webServer is an HTTP server of a daemon.
 type webServer struct {
+	scheme   string // http:// or https://
 	listener net.Listener
 	server   *http.Server
 	done     chan error
@@ -37,17 +39,33 @@ func (d *Daemon) listen(setting, at string) (net.Listener, error) {
 	if !addr.Addr().Unmap().IsLoopback() && !d.opts.Settings.Public {
 		return nil, fmt.Errorf("%s at %s: %w", setting, at, peer.ErrNotLoopback)
 	}
+	if d.opts.listenTCP != nil {
+		return d.opts.listenTCP(at)
+	}
 	return net.Listen("tcp", at)
 }
 
-// startWeb starts a server at IP:PORT.
+// startWeb starts a server at IP:PORT. If other machines can reach it, it speaks TLS.
 func (d *Daemon) startWeb(setting, at string, server *http.Server) (*webServer, error) {
 	l, err := d.listen(setting, at)
 	if err != nil {
 		return nil, err
 	}
+
+	scheme := "http://"
+	if s := d.opts.Settings; certificate.IsNeeded(l) && !s.HTTPClear {
+		pair, err := d.loadCertificate(s.HTTPCertificate, s.HTTPKey, "http", s.certifiedHosts())
+		if err != nil {
+			return nil, errors.Join(err, l.Close())
+		}
+		if s.HTTPCertificate == "" {
+			d.fingerprint = certificate.Fingerprint(pair)
+		}
+		scheme, l = "https://", certificate.HTTPS(l, pair)
+	}
+
 	server.ErrorLog = slog.NewLogLogger(d.log.Handler(), slog.LevelDebug)
-	w := &webServer{listener: l, server: server, done: make(chan error, 1)}
+	w := &webServer{scheme: scheme, listener: l, server: server, done: make(chan error, 1)}
 	go func() { w.done <- server.Serve(l) }()
 	return w, nil
 }
@@ -56,7 +74,7 @@ func (w *webServer) url() string {
 	if w == nil {
 		return ""
 	}
-	return "http://" + w.listener.Addr().String()
+	return w.scheme + w.listener.Addr().String()
 }
 
 func (w *webServer) stop(ctx context.Context) error {

@@ -11,6 +11,7 @@ import (
 	"github.com/go-git/go-billy/v5/osfs"
 
 	"aergo/internal/test/faultfs"
+	"aergo/internal/test/hosttest"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/net/peer"
@@ -81,6 +82,7 @@ func (w *world) init(name string) string {
 func (w *world) settings() Settings {
 	s := Defaults()
 	s.Root, s.Listen, s.Status, s.LogLevel = w.root, []string{"127.0.0.1:0"}, "127.0.0.1:0", "debug"
+	s.StatusTokenFile = hosttest.SecretFile(w.t, statusToken)
 	return s
 }
 

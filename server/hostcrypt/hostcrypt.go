@@ -249,7 +249,7 @@ func (h Host) rewriteDaemonFiles(ctx context.Context, c *crypt.Cipher, state cry
 	}
 
 	w := crypt.Rewriter{Cipher: c, Skip: func(name string) bool { return path.Base(name) == "lock" }}
-	for _, name := range [...]string{"news", "people/keys", "people/sessions.key", "identity", "postgres.key"} {
+	for _, name := range [...]string{"news", "people/keys", "people/sessions.key", "identity", "postgres.key", "http.key"} {
 		if err := w.Rewrite(ctx, own, name); err != nil {
 			return err
 		}

@@ -14,6 +14,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
+	"aergo/server/certificate"
 )
 
 // ErrGuests is wrapped if a guest's name, or the address for guests, is invalid.
@@ -135,19 +136,47 @@ func listenForGuests(at string) (net.Listener, error) {
 	return l, nil
 }
 
+// secureGuests makes the guests' listener speak TLS if other machines can reach it. The certificate lasts as
+// long as the guests' addresses.
+func (s *Server) secureGuests() error {
+	if !certificate.IsNeeded(s.guestListener) || s.opts.GuestsClear {
+		return nil
+	}
+	ip, _, _ := net.SplitHostPort(s.guestListener.Addr().String()) // a listener's address has a port
+	pair, err := certificate.New(ip)
+	if err != nil {
+		return err
+	}
+	s.guestListener, s.fingerprint = certificate.HTTPS(s.guestListener, pair), certificate.Fingerprint(pair)
+	return nil
+}
+
+// Fingerprint returns the fingerprint of the certificate that guests see, or "" if they connect without TLS.
+func (s *Server) Fingerprint() string { return s.fingerprint }
+
+// guestScheme returns how the guests' URLs begin, and the port that browsers leave out then.
+func (s *Server) guestScheme() (scheme, port string) {
+	if s.fingerprint != "" {
+		return "https://", ":443"
+	}
+	return "http://", ":80"
+}
+
 // guestHost returns the Host header that guests' browsers send, or "" if there are no guests.
 func (s *Server) guestHost() string {
 	if s.guestListener == nil {
 		return ""
 	}
-	return strings.TrimSuffix(s.guestListener.Addr().String(), ":80")
+	_, port := s.guestScheme()
+	return strings.TrimSuffix(s.guestListener.Addr().String(), port)
 }
 
 // Guests returns each guest's name and sign-in URL, for the owner to pass on.
 func (s *Server) Guests() []Guest {
 	var out []Guest
+	scheme, _ := s.guestScheme()
 	for _, g := range s.guests {
-		out = append(out, Guest{g.user.Name, "http://" + s.guestHost() + openPath + g.secret})
+		out = append(out, Guest{g.user.Name, scheme + s.guestHost() + openPath + g.secret})
 	}
 	return out
 }

@@ -59,6 +59,8 @@ type Options struct {
 	// IP or IP:PORT.
 	Guests   []string
 	GuestsAt string
+	// GuestsClear serves guests on other machines without TLS.
+	GuestsClear bool
 	// Port is the owner's port at 127.0.0.1. If it is 0, any free port of a loopback address will do.
 	Port uint16
 }
@@ -68,6 +70,7 @@ type Server struct {
 	opts          Options
 	listener      net.Listener
 	guestListener net.Listener // nil if there are no guests
+	fingerprint   string       // see Fingerprint
 	guests        []guest
 	pages         *gateway.Gateway
 	cookieName    string // includes the port, since browsers share cookies among a host's ports
@@ -110,7 +113,10 @@ func Listen(ctx context.Context, opts Options) (*Server, error) {
 		if s.guestListener, err = listenForGuests(opts.GuestsAt); err != nil {
 			return nil, errors.Join(err, s.listener.Close())
 		}
-		if err := s.admitGuests(ctx); err != nil {
+		if err = s.secureGuests(); err == nil {
+			err = s.admitGuests(ctx)
+		}
+		if err != nil {
 			return nil, errors.Join(err, s.listener.Close(), s.guestListener.Close())
 		}
 	}
@@ -207,14 +213,14 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 	switch {
 	case isOwner && opens:
-		s.signInOwner(w, token)
+		s.signInOwner(w, r, token)
 	case isOwner && !equalSecrets(token, s.session):
 		writeRefusal(w, http.StatusUnauthorized,
 			"Open the address that aergo web has printed. It works once: to open another browser, run aergo web again.")
 	case !isOwner && !isGuest:
 		writeRefusal(w, http.StatusUnauthorized, "Ask the owner of this table for your address. It changes each time aergo web starts.")
 	case opens:
-		s.signIn(w, token, http.SameSiteLaxMode, gateway.Link(s.opts.Name, "sheet")) // a guest follows a link in a mail
+		s.signIn(w, r, token, http.SameSiteLaxMode, gateway.Link(s.opts.Name, "sheet")) // a guest follows a link in a mail
 	case (r.URL.Path == "/" || strings.HasPrefix(r.URL.Path, gateway.Link(s.opts.Name, ""))) && s.lacksRepository():
 		http.Redirect(w, r, workspace.StartPath, http.StatusSeeOther)
 	case r.URL.Path == workspace.StartPath && !s.lacksRepository():
@@ -237,7 +243,7 @@ func (s *Server) lacksRepository() bool {
 func equalSecrets(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
 
 // signInOwner signs in the first browser that presents the one-time token, and refuses all later ones.
-func (s *Server) signInOwner(w http.ResponseWriter, token string) {
+func (s *Server) signInOwner(w http.ResponseWriter, r *http.Request, token string) {
 	s.mu.Lock()
 	first := s.signInToken != "" && equalSecrets(token, s.signInToken)
 	if first {
@@ -249,12 +255,12 @@ func (s *Server) signInOwner(w http.ResponseWriter, token string) {
 			"This address was already used, or is not valid. Run aergo web again. If someone else used it, stop the running aergo web first.")
 		return
 	}
-	s.signIn(w, s.session, http.SameSiteStrictMode, gateway.Link(s.opts.Name, ""))
+	s.signIn(w, r, s.session, http.SameSiteStrictMode, gateway.Link(s.opts.Name, ""))
 }
 
 // signIn gives a browser its cookie, and redirects it.
-func (s *Server) signIn(w http.ResponseWriter, session string, sameSite http.SameSite, to string) {
-	http.SetCookie(w, &http.Cookie{Name: s.cookieName, Value: session, Path: "/", HttpOnly: true, SameSite: sameSite})
+func (s *Server) signIn(w http.ResponseWriter, r *http.Request, session string, sameSite http.SameSite, to string) {
+	http.SetCookie(w, &http.Cookie{Name: s.cookieName, Value: session, Path: "/", HttpOnly: true, Secure: r.TLS != nil, SameSite: sameSite})
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("Referrer-Policy", "no-referrer")
 	w.Header().Set("Location", to)

@@ -362,6 +362,12 @@ func (r *Registry) newToken(e *Entry, p *Person, days int) (string, error) {
 	return token, nil
 }
 
+// EndSession records that a person has signed out of the session with an ID.
+func (r *Registry) EndSession(ctx context.Context, p *Person, id string) error {
+	_, err := r.write(ctx, p.Name, func() (Entry, error) { return Entry{Verb: EndSession, Person: p.Name, Session: id}, nil })
+	return err
+}
+
 // Record logs a change of permissions that was made outside the registry. words completes a sentence that
 // begins with name.
 func (r *Registry) Record(ctx context.Context, by, name, words string) error {

@@ -35,6 +35,8 @@ const (
 	SignIn ChangeKind = "sign-in" // a sign-in added a person or account, or changed the email or groups
 	Note   ChangeKind = "note"    // records a change outside the registry
 
+	EndSession ChangeKind = "end-session" // one browser has signed out
+
 	// Changes of links. Entry.Person is the invited person, who may not exist yet.
 	AddLink    ChangeKind = "add-link"
 	RemoveLink ChangeKind = "remove-link"
@@ -72,6 +74,7 @@ type Entry struct {
 	Until   time.Time  `json:"until,omitzero"`
 	Label   string     `json:"label,omitempty"` // label of a key or token; otherwise the reason
 
+	Session    string   `json:"session,omitempty"` // the ID of the session that has ended
 	Link       *Link    `json:"link,omitempty"`
 	Parent     Parent   `json:"parent,omitzero"`      // of a key or token
 	Source     Source   `json:"source,omitempty"`     // of a suspension
@@ -125,6 +128,8 @@ func (e Entry) Words() string {
 		text = "has the new mail address " + e.Email
 	case SignOut:
 		text = "was signed out"
+	case EndSession:
+		text = "signed out in one browser"
 	case Revoke:
 		text = "was revoked"
 	case Restore:
@@ -287,7 +292,9 @@ func (p *Person) apply(e Entry) bool {
 	case RemoveToken:
 		p.Tokens = without(p.Tokens, func(t Token) bool { return t.ID == e.Token })
 	case SignOut:
-		p.Sessions = e.N
+		p.Sessions, p.Ended = e.N, nil
+	case EndSession:
+		p.Ended = with(p.Ended, e.Session)
 	case Revoke:
 		*p = Person{
 			Name: p.Name, Login: p.Login, Email: p.Email, Accounts: p.Accounts, Holders: p.Holders, UsesLinks: p.UsesLinks,

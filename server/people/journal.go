@@ -159,7 +159,7 @@ func (r *Registry) WithLock(ctx context.Context, fn func() error) error {
 const reserveBytes = 256 << 10
 
 func (e Entry) removesAccess() bool {
-	return slices.Contains([]ChangeKind{Revoke, Suspend, SignOut, Leave, LeaveGroup, SetGroups, RemoveKey, RemoveToken}, e.Verb)
+	return slices.Contains([]ChangeKind{Revoke, Suspend, SignOut, EndSession, Leave, LeaveGroup, SetGroups, RemoveKey, RemoveToken}, e.Verb)
 }
 
 // append writes entries at end, the end of the last complete entry, and returns when they are durable.

@@ -60,6 +60,8 @@ type Person struct {
 
 	// Sessions is a value that changes whenever the person is signed out of all sessions.
 	Sessions uint64
+	// Ended has the IDs of the sessions that the person has signed out of one by one.
+	Ended []string
 }
 
 // Machine describes a signing key that a person stores on their own computer.

@@ -10,6 +10,7 @@ import (
 
 	"aergo/internal/problem"
 	"aergo/repo"
+	"aergo/server/certificate"
 	"aergo/server/postgres/database"
 )
 
@@ -31,17 +32,17 @@ type LocalRepository struct {
 	Writer database.Writer
 }
 
+// Protocol is the name by which a TLS client asks for Postgres' protocol.
+const Protocol = "postgresql"
+
 // NewLocalServer returns a server of one repository for a local listener, and the URL for clients, which
 // contains a new random password. The clients' changes become uncommitted transactions of the repository.
 func NewLocalServer(own LocalRepository, at net.Addr) (*Server, string, error) {
-	certificate, key, err := NewCertificate() // some drivers insist on TLS
+	pair, err := certificate.New() // some drivers insist on TLS
 	if err != nil {
 		return nil, "", err
 	}
-	config, err := TLSConfig(certificate, key)
-	if err != nil {
-		return nil, "", err
-	}
+	config := certificate.Config(pair, Protocol)
 
 	password := rand.Text()
 	scratch := &scratchDatabases{own: own, all: map[string]*scratchDatabase{}}

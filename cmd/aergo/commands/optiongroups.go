@@ -26,7 +26,7 @@ func optionGroups() map[string][]optionGroup {
 		"commit": {fees},
 		"daemon": {
 			{"Access:", "readable creators token-days encrypt"},
-			{"Web pages and the JSON API:", "gateway gateway-* origins proxies"},
+			{"Web pages and the JSON API:", "gateway gateway-* origins proxies http-certificate http-key http-*"},
 			{"Signing in:", "signin-url signin-*"},
 			{"Signing in with OpenID Connect:", "oidc-issuer oidc-client oidc-secret oidc-*"},
 			{"Signing in with LDAP:", "ldap-url ldap-base ldap-bind ldap-password ldap-*"},
@@ -34,7 +34,7 @@ func optionGroups() map[string][]optionGroup {
 			{"Postgres and Ethereum clients:", "postgres postgres-certificate postgres-key postgres-* ethereum*"},
 			{"Storage and pruning:", "store* gc-keep gc-*"},
 			{"Limits:", "quota-* push-bytes conversations open-repositories"},
-			{"Logs and monitoring:", "status log-* ready-file stop-wait"},
+			{"Logs and monitoring:", "status status-* log-* ready-file stop-wait"},
 			{"Mirrors and linked ledgers:", "mirror merge links* neighbours"},
 			{"Reaching other daemons:", "node mdns relay* hole-punching"},
 			{"Workers:", "workers worker-secret worker-*"},

@@ -372,6 +372,9 @@ func (a Commands) announce(d *daemon.Daemon, settings daemon.Settings) error {
 	if out.Gateway != "" {
 		a.UI.Note("serving web pages and JSON at %s", out.Gateway)
 	}
+	if sum := d.Fingerprint(); sum != "" {
+		a.UI.Note("browsers ask whether to trust the self-signed certificate in .daemon/http.crt, whose SHA-256 is %s", sum)
+	}
 	if out.Postgres != "" {
 		a.UI.Note("serving Postgres at %s/NAME, with a token as the password", out.Postgres)
 	}

@@ -54,7 +54,8 @@ Only this machine can reach it. Ctrl-C stops the server.
 With --guest and --listen, others can edit with you. Each guest gets a personal
 address, and can read the whole repository and edit its tables. Each signs with
 a key that is kept among yours, and is added to the Directory as guest.NAME. The
-connection is not encrypted, so use a trusted network or a VPN.`,
+connection uses TLS with a self-signed certificate, which a guest's browser asks
+them to accept.`,
 		Example:     "  aergo web\n  aergo web --no-browser --port 8080\n  aergo web --listen 192.168.1.20 --guest Bo --guest Cy",
 		Args:        cli.ExpectArgs(0, 0),
 		Annotations: cli.RefreshesFiles.Annotations(),
@@ -64,6 +65,7 @@ connection is not encrypted, so use a trusted network or a VPN.`,
 	c.Flags().Uint16VarP(&o.port, "port", "p", 0, "serve at 127.0.0.1:`PORT` (default: a free port)")
 	c.Flags().StringArrayVar(&o.guests, "guest", nil, "let `NAME` edit from another machine (repeatable)")
 	c.Flags().StringVar(&o.listen, "listen", "", "accept guests at `IP[:PORT]`, an address of this machine")
+	c.Flags().BoolVar(&o.isClear, "clear", false, "serve guests without TLS, for a proxy that adds it")
 	return c
 }
 
@@ -72,6 +74,7 @@ type webOptions struct {
 	port      uint16
 	guests    []string
 	listen    string
+	isClear   bool
 }
 
 // guestsHint returns an example command line for inviting guests, with a private IP address of this machine
@@ -123,7 +126,7 @@ func (a Commands) web(ctx context.Context, o webOptions) error {
 			}
 			return repo.OpenDamaged(files, opts)
 		},
-		Edit: a.edit, Create: create, Committed: a.writeFiles, Guests: o.guests, GuestsAt: o.listen, Port: o.port,
+		Edit: a.edit, Create: create, Committed: a.writeFiles, Guests: o.guests, GuestsAt: o.listen, GuestsClear: o.isClear, Port: o.port,
 		Clone: workspace.Clone{
 			Folder: path, Describe: tables.DescribeUncommitted, Publish: share.New(a.App).Publish, AskHost: share.New(a.App).AskHost,
 		},
@@ -144,6 +147,9 @@ func (a Commands) web(ctx context.Context, o webOptions) error {
 	}
 	if len(out.Guests) > 0 {
 		a.UI.Note("the first address is yours; give each guest their own, which works until aergo web ends")
+	}
+	if sum := server.Fingerprint(); sum != "" {
+		a.UI.Note("guests' browsers ask whether to trust a self-signed certificate, whose SHA-256 is %s", sum)
 	}
 	if !o.noBrowser {
 		if err := a.browse(out.URL); err != nil {

@@ -46,7 +46,7 @@ env: {}
 stopSeconds: 15
 startSeconds: 600
 
-# Web pages, the HTTP API and HTTPS remotes, as plain HTTP at port 7848.
+# Web pages, the HTTP API and HTTPS remotes, at port 7848. It and the status port use TLS, unless an Ingress adds it.
 gateway:
   enabled: false
   host: "" # the name that people use; needed for an Ingress

@@ -22,6 +22,7 @@ const accountAPI = "/api/v1/account"
 func withProvider(t *testing.T, p *accounts.Provider) *signin.Service {
 	s := signin.New()
 	s.OIDC.Issuer, s.OIDC.Client, s.OIDCSecretFile = p.URL, accounts.Client, hosttest.SecretFile(t, accounts.Secret)
+	s.Require = signin.Anyone
 	return s
 }
 
@@ -141,6 +142,7 @@ func TestInvalidSignInSettingsAreRefused(t *testing.T) {
 		"signin_groups = ['a=b c']", "oidc_issuer = 'https://a'", "oidc_client = 'a'\noidc_issuer = 'http://id.example.org'",
 		"ldap_url = 'ldaps://a'", "ldap_base = 'dc=a'\nldap_url = 'ldapi:///'", ldap + "ldap_bind = 'cn=a'",
 		ldap + "ldap_filter = '(uid=ben)'", ldap + "ldap_groups = '(member={dn}'",
+		ldap + "signin_require = ''", "oidc_client = 'a'\noidc_issuer = 'https://a'\nsignin_require = ''",
 	} {
 		lines := strings.Split(file, "\n")
 		name := strings.Fields(lines[len(lines)-1])[0]

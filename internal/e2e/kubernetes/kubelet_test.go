@@ -4,6 +4,7 @@ package kubernetes
 
 import (
 	"cmp"
+	"crypto/tls"
 	"fmt"
 	"io"
 	"net/http"
@@ -54,7 +55,7 @@ type container struct {
 }
 
 type probe struct {
-	HTTPGet        struct{ Path, Port string }
+	HTTPGet        struct{ Scheme, Path, Port string }
 	TimeoutSeconds int
 }
 
@@ -238,8 +239,9 @@ func (p *pod) restartEmpty(t *testing.T) {
 func (p *pod) probe(what probe) error {
 	for _, port := range p.Spec.Containers[0].Ports {
 		if port.Name == what.HTTPGet.Port {
-			client := http.Client{Timeout: time.Duration(what.TimeoutSeconds) * time.Second}
-			answer, err := client.Get(fmt.Sprintf("http://%s:%d%s", p.ip, port.ContainerPort, what.HTTPGet.Path))
+			unverified := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true} // as a kubelet
+			client := http.Client{Transport: unverified, Timeout: time.Duration(what.TimeoutSeconds) * time.Second}
+			answer, err := client.Get(fmt.Sprintf("%s://%s:%d%s", what.HTTPGet.Scheme, p.ip, port.ContainerPort, what.HTTPGet.Path))
 			if err != nil {
 				return err
 			}

@@ -21,6 +21,8 @@ import (
 // faultStatus is the address of each daemon's metrics, on the loopback of its own machine.
 const faultStatus = "127.0.0.1:7847"
 
+const faultStatusToken = "watching"
+
 // dial connects from within the machine's network namespace.
 func (m *site) dial(ctx context.Context, network, address string) (conn net.Conn, err error) {
 	done := make(chan struct{})
@@ -44,7 +46,7 @@ func (m *site) dial(ctx context.Context, network, address string) (conn net.Conn
 // series. Network metrics are named without the prefix aergo_network_.
 func (d *delegate) metric(name, label string) (float64, error) {
 	client := http.Client{Transport: &http.Transport{DialContext: d.dial, DisableKeepAlives: true}, Timeout: commandTimeout}
-	answer, err := client.Get("http://" + faultStatus + "/metrics")
+	answer, err := client.Get("http://any:" + faultStatusToken + "@" + faultStatus + "/metrics")
 	if err != nil {
 		return 0, err
 	}

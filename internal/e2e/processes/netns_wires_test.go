@@ -231,8 +231,12 @@ func (d *delegate) start() {
 	if err := os.RemoveAll(ready); err != nil {
 		d.t.Fatal(err)
 	}
+	token := filepath.Join(d.folder, "status.token")
+	if err := os.WriteFile(token, []byte(faultStatusToken), 0o600); err != nil {
+		d.t.Fatal(err)
+	}
 	d.daemon = d.command(d.t.Context(), "daemon", "--root", d.root(), "--listen",
-		d.listen(), "--status", faultStatus, "--public", "--ready-file", ready)
+		d.listen(), "--status", faultStatus, "--status-token", token, "--public", "--ready-file", ready)
 	d.daemon.Args = append(d.daemon.Args, d.options...)
 	d.daemon.Stdout, d.daemon.Stderr = log, log
 	if err := d.daemon.Start(); err != nil {

@@ -26,8 +26,8 @@ const (
 	attemptCookie = "aergo-signin"
 )
 
-// cookieCodec makes and reads the host's cookies. They are signed, so the host stores no sessions, and they
-// survive a restart.
+// cookieCodec makes and reads the host's cookies. They are signed, so the host stores no open sessions, and
+// they survive a restart.
 type cookieCodec struct {
 	secret []byte
 	secure bool // browsers connect by HTTPS

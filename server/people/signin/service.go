@@ -2,8 +2,8 @@
 // routes and pages that manage people, invitations, teams and grants, and keeps the repositories in step with
 // the registry of people.
 //
-// It stores no passwords, and for sessions only the key that signs their cookies. Each repository's Directory
-// decides what a person may do there.
+// It stores no passwords, and for sessions only the key that signs their cookies, and which have ended. Each
+// repository's Directory decides what a person may do there.
 package signin
 
 import (
@@ -96,7 +96,7 @@ func (s *Service) startSignIn() (err error) {
 }
 
 // hasProvider reports whether people can sign in with OpenID Connect or LDAP.
-func (s *Service) hasProvider() bool { return s.OIDC.Issuer != "" || s.LDAP.URL != "" }
+func (c *Config) hasProvider() bool { return c.OIDC.Issuer != "" || c.LDAP.URL != "" }
 
 func (s *Service) tabs() []gateway.Tab {
 	is := func(team string) func(v gateway.Visit) bool {

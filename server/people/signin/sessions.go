@@ -1,7 +1,9 @@
 package signin
 
 import (
+	"crypto/rand"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,6 +19,9 @@ const (
 
 // session is the content of a session cookie. It identifies the signed-in person.
 type session struct {
+	// ID stays the same when the cookie is renewed, so that signing out ends its earlier copies too. Cookies
+	// from before 0.8 have none, and end together.
+	ID       string `json:",omitempty"`
 	Key      string // the person's Key at sign-in
 	Name     string
 	Sessions uint64 // Person.Sessions at sign-in
@@ -47,12 +52,15 @@ func (s *Service) readSession(r *http.Request, kind string) (*people.Person, ses
 	if err != nil || p == nil || !p.IsActive() || p.Sessions != claimed.Sessions || p.Key.String() != claimed.Key {
 		return nil, claimed, err
 	}
+	if slices.Contains(p.Ended, claimed.ID) {
+		return nil, claimed, nil
+	}
 	return p, claimed, nil
 }
 
 // providerCookie returns the header that starts the session of a person whom a provider has vouched for.
 func (s *Service) providerCookie(p *people.Person) [2]string {
-	return s.cookies.set(sessionCookie, session{Key: p.Key.String(), Name: p.Name, Sessions: p.Sessions}, s.Lasts)
+	return s.cookies.set(sessionCookie, session{ID: rand.Text(), Key: p.Key.String(), Name: p.Name, Sessions: p.Sessions}, s.Lasts)
 }
 
 // linkCookie returns the header that signs in a browser that has accepted a link. The sign-in lasts, unless
@@ -61,7 +69,11 @@ func (s *Service) linkCookie(p *people.Person, isSecure bool) [2]string {
 	if len(p.Accounts) > 0 {
 		return s.providerCookie(p)
 	}
-	claim := session{p.Key.String(), p.Name, p.Sessions, s.cookies.now().Unix(), isSecure}
+	return s.lastingCookie(p, rand.Text(), isSecure)
+}
+
+func (s *Service) lastingCookie(p *people.Person, id string, isSecure bool) [2]string {
+	claim := session{id, p.Key.String(), p.Name, p.Sessions, s.cookies.now().Unix(), isSecure}
 	return s.cookies.setFor(isSecure, s.cookies.linkKind(), claim, linkSessionLifetime)
 }
 
@@ -93,14 +105,31 @@ func (s *Service) Renew(w http.ResponseWriter, r *http.Request) {
 	isSecure := old.IsSecure || usesHTTPS(r)
 	isDue := s.cookies.now().Sub(time.Unix(old.Renewed, 0)) > renewAfter || isSecure != old.IsSecure
 	if p != nil && len(p.Accounts) == 0 && isDue {
-		header := s.linkCookie(p, isSecure)
+		header := s.lastingCookie(p, old.ID, isSecure)
 		w.Header().Add(header[0], header[1])
 	}
+}
+
+// endSessions ends the sessions of the browser that sent a request, so that no copy of their cookies works.
+func (s *Service) endSessions(r *http.Request) error {
+	for _, kind := range []string{sessionCookie, s.cookies.linkKind()} {
+		p, claimed, err := s.readSession(r, kind)
+		if p != nil {
+			err = s.registry.EndSession(r.Context(), p, claimed.ID)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // signOut ends the sign-in of the caller's browser, or with the field "others" that of all their other ones.
 func (s *Service) signOut(v gateway.Visit) (gateway.Answer, error) {
 	if !v.Request().PostForm.Has("others") {
+		if err := s.endSessions(v.Request()); err != nil {
+			return gateway.Answer{}, err
+		}
 		a := gateway.SeeOther("/")
 		a.Header = append(a.Header, s.cookies.set(sessionCookie, "", -time.Second), s.cookies.set(s.cookies.linkKind(), "", -time.Second))
 		return a, nil

@@ -71,3 +71,38 @@ func TestTheLastingCookieStaysSecureBehindAProxy(t *testing.T) {
 		}
 	}
 }
+
+func TestSigningOutEndsTheCookiesFromBeforeARenewal(t *testing.T) {
+	t.Parallel()
+	now, root := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), t.TempDir()
+	s := &Service{registry: people.Open(root, people.Options{})}
+	s.cookies = &cookieCodec{secret: make([]byte, secretBytes), now: func() time.Time { return now }}
+	_, err := s.registry.Do(t.Context(), "ada", people.Request{Verb: people.Add, Person: "ben"})
+	must.Do(t, err)
+	ben, err := s.registry.ByName("ben")
+	must.Do(t, err)
+	request := func(header string) *http.Request {
+		cookie, err := http.ParseSetCookie(header)
+		must.Do(t, err)
+		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil)
+		r.AddCookie(cookie)
+		return r
+	}
+
+	phone := request(s.linkCookie(ben, false)[1])
+	withoutID := request(s.lastingCookie(ben, "", false)[1]) // as 0.7 has set it
+	for _, first := range []*http.Request{request(s.linkCookie(ben, false)[1]), withoutID} {
+		now = now.AddDate(0, 0, 2)
+		w := httptest.NewRecorder()
+		s.Renew(w, first)
+		must.Do(t, s.endSessions(request(w.Header().Get("Set-Cookie"))))
+
+		s.registry = people.Open(root, people.Options{})
+		if p, err := s.Session(first); p != nil || err != nil {
+			t.Errorf("the first cookie still works (%v)", err)
+		}
+		if p, err := s.Session(phone); p == nil {
+			t.Errorf("another browser is signed out (%v)", err)
+		}
+	}
+}

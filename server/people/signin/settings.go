@@ -4,16 +4,19 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"net/url"
-	"os"
 	"path"
 	"strings"
 	"time"
 
+	"aergo/internal/hint"
 	"aergo/server/daemon/setting"
 	"aergo/server/people"
 	"aergo/server/people/ldap"
 	"aergo/server/people/oidc"
 )
+
+// Anyone is the value of Config.Require that admits every account at the provider.
+const Anyone = "anyone"
 
 // Config says how people sign in. Settings describes each field.
 type Config struct {
@@ -52,7 +55,7 @@ func (c *Config) Settings() []setting.Setting {
 		{
 			Name: "signin_groups", Help: "turn the groups that match `PATTERN` into teams, or map one as GROUP=TEAM; may be repeated (default: all groups)", Into: &c.Groups,
 		},
-		{Name: "signin_require", Help: "let only members of `GROUP` sign in", Into: &c.Require},
+		{Name: "signin_require", Help: "let only members of `GROUP` sign in at a provider; anyone admits all its accounts", Into: &c.Require},
 		{
 			Name: "signin_inviters", Help: "let members of `TEAM` invite new people to their repositories (default: everyone, or with a provider aergo-admins)", Into: &c.Inviters,
 		},
@@ -112,7 +115,14 @@ func (c *Config) Check() error {
 			return setting.Invalidf("signin_groups", "%q is not a valid pattern", rule)
 		}
 	}
-	return c.checkLDAP()
+	if err := c.checkLDAP(); err != nil {
+		return err
+	}
+	if c.hasProvider() && c.Require == "" {
+		return hint.With(setting.Invalidf("signin_require", "it must be set together with oidc_issuer or ldap_url"),
+			"name the group that may sign in, or write anyone to admit every account at the provider")
+	}
+	return nil
 }
 
 func (c *Config) checkLDAP() error {
@@ -138,14 +148,14 @@ func safeURL(typed string) (*url.URL, bool) {
 
 // readFiles reads the secrets and certificates that the settings name.
 func (c *Config) readFiles() (err error) {
-	if c.OIDC.Secret, err = readSecret("oidc_secret", c.OIDCSecretFile); err != nil {
+	if c.OIDC.Secret, err = setting.ReadSecret("oidc_secret", c.OIDCSecretFile); err != nil {
 		return err
 	}
-	if c.LDAP.Password, err = readSecret("ldap_password", c.LDAPPasswordFile); err != nil {
+	if c.LDAP.Password, err = setting.ReadSecret("ldap_password", c.LDAPPasswordFile); err != nil {
 		return err
 	}
 
-	certificates, err := readSecret("signin_ca", c.CA)
+	certificates, err := setting.ReadSecret("signin_ca", c.CA)
 	if err != nil || certificates == "" {
 		return err
 	}
@@ -156,24 +166,6 @@ func (c *Config) readFiles() (err error) {
 	c.OIDC.TLS = &tls.Config{RootCAs: trusted, MinVersion: tls.VersionTLS12}
 	c.LDAP.TLS = c.OIDC.TLS
 	return nil
-}
-
-// readSecret returns the content of file without trailing newlines, or "" if file is empty. name is the
-// setting to blame in errors.
-func readSecret(name, file string) (string, error) {
-	if file == "" {
-		return "", nil
-	}
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return "", setting.Invalidf(name, "%v", err)
-	}
-
-	secret := strings.TrimRight(string(text), "\r\n")
-	if secret == "" {
-		return "", setting.Invalidf(name, "%s is empty", file)
-	}
-	return secret, nil
 }
 
 // cutRule splits a rule of the form GROUP=TEAM at the last "=", since only group names may contain one. maps

@@ -80,6 +80,9 @@ func (s *Service) origin(v gateway.Visit) (string, error) {
 	if !oidc.IsSafe(at) || r.Header.Get("X-Forwarded-For") != "" {
 		return "", forbidden("signing in from other machines is not set up", "ask the operator to set signin_url")
 	}
+	if r.TLS != nil {
+		at.Scheme = "https"
+	}
 	return at.String(), nil
 }
 

@@ -29,7 +29,7 @@ func (c *Config) isRequired(group string) bool {
 // checkRequired reports whether an account is in the group that c.Require names, and whether the identity
 // provider has said enough about the account's groups to be sure.
 func (c *Config) checkRequired(a people.Account) (isIn, isKnown bool) {
-	if c.Require == "" || slices.ContainsFunc(a.Groups, c.isRequired) || ldap.HasDN(a.MemberOf, c.Require) {
+	if c.Require == Anyone || slices.ContainsFunc(a.Groups, c.isRequired) || ldap.HasDN(a.MemberOf, c.Require) {
 		return true, true
 	}
 	return false, !a.GroupsUnknown && !slices.ContainsFunc(a.Ambiguous, c.isRequired)

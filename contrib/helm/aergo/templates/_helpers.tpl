@@ -44,10 +44,18 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 {{- end }}
 
+{{/* aergo.scheme is that of the daemon's HTTP ports. An Ingress adds TLS itself. */}}
+{{- define "aergo.scheme" -}}
+{{- $clear := and .Values.gateway.ingress.enabled (not .Values.settings.http_certificate) }}
+{{- if hasKey .Values.settings "http_clear" }}{{ $clear = .Values.settings.http_clear }}{{ end }}
+{{- if $clear }}HTTP{{ else }}HTTPS{{ end }}
+{{- end }}
+
 {{/* aergo.settings is daemon.toml. A JSON text, number or list of texts is valid TOML. */}}
 {{- define "aergo.settings" -}}
 {{- $all := dict "root" "/srv/root" "listen" (list "0.0.0.0:7846" "[::]:7846") "public" true "status" "0.0.0.0:7847" "log_format" "json" }}
 {{- $_ := set $all "stop_wait" (printf "%ds" (int .Values.stopSeconds)) }}
+{{- if eq (include "aergo.scheme" .) "HTTP" }}{{ $_ = set $all "http_clear" true }}{{ end }}
 {{- with .Values.store.addresses }}{{ $_ = set $all "store" . }}{{ end }}
 {{- if .Values.postgres.enabled }}{{ $_ = set $all "postgres" "0.0.0.0:5432" }}{{ end }}
 {{- range $name, $value := .Values.settings }}{{ $_ = set $all $name $value }}{{ end }}
@@ -111,6 +119,7 @@ volumeMounts:
 {{/* aergo.pod is the pod template of all three modes. */}}
 {{- define "aergo.pod" -}}
 {{- $stateless := eq .Values.mode "stateless" -}}
+{{- $scheme := include "aergo.scheme" . -}}
 metadata:
   labels: {{- include "aergo.labels" . | nindent 4 }}
   annotations:
@@ -159,15 +168,15 @@ spec:
         {{- end }}
       # Restarts follow /healthz: /readyz also fails while other delegates are down, which no restart helps.
       startupProbe:
-        httpGet: {path: /healthz, port: status}
+        httpGet: {path: /healthz, port: status, scheme: {{ $scheme }}}
         periodSeconds: 2
         failureThreshold: {{ div .Values.startSeconds 2 }}
       livenessProbe:
-        httpGet: {path: /healthz, port: status}
+        httpGet: {path: /healthz, port: status, scheme: {{ $scheme }}}
         timeoutSeconds: 5
         failureThreshold: 6
       readinessProbe:
-        httpGet: {path: /readyz, port: status}
+        httpGet: {path: /readyz, port: status, scheme: {{ $scheme }}}
         periodSeconds: 5
         timeoutSeconds: 5
       {{- include "aergo.container" . | nindent 6 }}
