@@ -9,13 +9,13 @@ import (
 	"github.com/decred/dcrd/dcrec/secp256k1/v4"
 	"github.com/decred/dcrd/dcrec/secp256k1/v4/ecdsa"
 
-	"aergo/cmd/aergo-evm/evmtest"
 	"aergo/contract/aergosql/crypt"
 	"aergo/contract/builtin"
 	"aergo/contract/evm/abi"
 	"aergo/contract/evm/ipc"
 	"aergo/contract/lang"
 	"aergo/internal/test/contracttest"
+	"aergo/internal/test/evmtest"
 	"aergo/internal/test/must"
 )
 

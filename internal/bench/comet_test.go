@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"aergo/internal/test/benchrun"
 	"aergo/internal/test/loopback"
 )
 
@@ -179,7 +180,7 @@ func (n cometNode) awaitFirstBlock(ctx context.Context) error {
 		if err == nil && height > 0 {
 			return nil
 		}
-		if WaitUntil(ctx, time.Now().Add(50*time.Millisecond)) != nil {
+		if benchrun.WaitUntil(ctx, time.Now().Add(50*time.Millisecond)) != nil {
 			return fmt.Errorf("no block after %s: %w", cometStartTimeout, errors.Join(err, ctx.Err()))
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/internal/test/benchrun"
 	"aergo/internal/test/gitea"
 	"aergo/internal/test/must"
 	"aergo/internal/test/pgcluster"
@@ -34,7 +35,7 @@ func newBenchEnv(b *testing.B) *benchEnv {
 	binary := os.Getenv("AERGO_PROGRAM")
 	if binary == "" {
 		var err error
-		binary, err = Build(w.folder)
+		binary, err = benchrun.Build(w.folder)
 		must.Do(b, err)
 	}
 	w.aergo = tool{

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"aergo/internal/test/benchrun"
 	"aergo/internal/test/must"
 )
 
@@ -66,7 +67,7 @@ var growthSteps = []growthStep{
 // BenchmarkGrowth runs the front commands at the usual size, and with each size multiplied by ten. It fails
 // if a command's processor time triples with a size that it does not need, or grows fifteenfold with another.
 func BenchmarkGrowth(b *testing.B) {
-	program, err := Build(b.TempDir())
+	program, err := benchrun.Build(b.TempDir())
 	must.Do(b, err)
 	usual := measureDay(b, program, usualSize)
 	for _, name := range slices.Sorted(maps.Keys(usualSize)) {

@@ -17,6 +17,7 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directory"
+	"aergo/internal/test/benchrun"
 	"aergo/internal/test/loopback"
 	"aergo/internal/test/must"
 	"aergo/net/peer"
@@ -242,7 +243,7 @@ func (l *cluster) awaitReady(ctx context.Context) error {
 					break
 				}
 			}
-			if WaitUntil(ctx, time.Now().Add(50*time.Millisecond)) != nil {
+			if benchrun.WaitUntil(ctx, time.Now().Add(50*time.Millisecond)) != nil {
 				log, _ := os.ReadFile(filepath.Join(l.nodes[i].home, "log"))
 				return fmt.Errorf("%s is not ready: %w\n%s", l.nodes[i].name, errors.Join(err, ctx.Err()), log)
 			}
@@ -347,7 +348,7 @@ func buildAergo(b *testing.B) string {
 		return program
 	}
 
-	program, err := Build(b.TempDir())
+	program, err := benchrun.Build(b.TempDir())
 	must.Do(b, err)
 	return program
 }

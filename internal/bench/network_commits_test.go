@@ -11,6 +11,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"aergo/internal/test/benchrun"
 	"aergo/internal/test/must"
 	"aergo/server/daemon"
 )
@@ -33,7 +34,7 @@ func commitLoads() []commitLoad {
 
 func (t *tableBench) measureCommits() (method string) {
 	duration := 3 * *networkTime
-	for _, engine := range NetworkEngines() {
+	for _, engine := range benchrun.NetworkEngines() {
 		l := startCluster(t.b, t.aergo.binary, networkValidators, settingsOf(engine))
 		first := &l.nodes[0]
 		token, err := daemon.TokensOf(first.root).Add(l.signer.Identity)
@@ -91,7 +92,7 @@ func (c commitLoad) runClient(ctx context.Context, url string, client int, end t
 	}
 	random := rand.New(rand.NewPCG(uint64(client), 1))
 	for ; len(took) == 0 || time.Now().Before(end); number += c.clients {
-		if err := WaitUntil(ctx, time.Now().Add(time.Duration(random.Int64N(int64(c.pause)+1)))); err != nil {
+		if err := benchrun.WaitUntil(ctx, time.Now().Add(time.Duration(random.Int64N(int64(c.pause)+1)))); err != nil {
 			return nil, err
 		}
 		began := time.Now()

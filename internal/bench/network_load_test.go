@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"aergo/internal/test/benchrun"
 	"aergo/ops/mempool"
 )
 
@@ -153,7 +154,7 @@ func (r *networkRun) client(ctx context.Context, client int) error {
 		due := r.started
 		if r.perSecond > 0 { // stagger the clients
 			due = due.Add(time.Duration(float64(n*r.clients+client*r.batchRows) / r.perSecond * float64(time.Second)))
-			if err := WaitUntil(ctx, due); err != nil {
+			if err := benchrun.WaitUntil(ctx, due); err != nil {
 				return err
 			}
 		}
@@ -207,7 +208,7 @@ func submit(ctx context.Context, s submitter, rows []networkRow) error {
 		if !errors.Is(err, errBusy) {
 			return err
 		}
-		if err := WaitUntil(ctx, time.Now().Add(max(busyWait, mempool.RetryAfter(err)))); err != nil {
+		if err := benchrun.WaitUntil(ctx, time.Now().Add(max(busyWait, mempool.RetryAfter(err)))); err != nil {
 			return err
 		}
 	}

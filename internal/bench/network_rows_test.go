@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"aergo/branch"
+	"aergo/internal/test/benchrun"
 	"aergo/repo"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
@@ -54,7 +55,7 @@ func (l *cluster) sign(rows []networkRow) (repo.Submission, []string, error) {
 func (l *cluster) Final(ctx context.Context, above uint64) ([]finalBlock, error) {
 	for {
 		if !l.hasMoved() {
-			if err := WaitUntil(ctx, time.Now().Add(pollInterval)); err != nil {
+			if err := benchrun.WaitUntil(ctx, time.Now().Add(pollInterval)); err != nil {
 				return nil, err
 			}
 			continue

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"aergo/consensus/directory"
+	"aergo/internal/test/benchrun"
 )
 
 // contestant is a network under measurement. Its validators are processes on this machine, and they agree on
@@ -48,7 +49,7 @@ type finalBlock struct {
 
 func (t *tableBench) measureNetworks() (method string) {
 	loads := networkLoads()[:2]
-	for _, engine := range NetworkEngines() {
+	for _, engine := range benchrun.NetworkEngines() {
 		l := startCluster(t.b, t.aergo.binary, networkValidators, settingsOf(engine))
 		if engine == directory.Instant {
 			t.measureLoads(t.b, l, slices.Concat(loads, []networkLoad{batchedLoad(), gatheringLoad()}))
@@ -70,7 +71,7 @@ A daemon sorts its small packs meanwhile, and holds writes back while it stores 
 // leader's death. -engine and -network-load narrow it.
 func BenchmarkNetwork(b *testing.B) {
 	program, r := buildAergo(b), newResults()
-	for _, engine := range NetworkEngines() {
+	for _, engine := range benchrun.NetworkEngines() {
 		l := startCluster(b, program, networkValidators, settingsOf(engine))
 		r.measureLoads(b, l, append(networkLoads(), batchedLoad(), gatheringLoad()))
 		if *onlyLoad == "" {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"aergo/internal/test/benchrun"
 	"aergo/internal/test/must"
 )
 
@@ -17,7 +18,7 @@ const maxStart = 25 * time.Millisecond
 // the program, because the test binary also initializes the packages that only tests import.
 func BenchmarkStart(b *testing.B) {
 	folder := b.TempDir()
-	program, err := Build(b.TempDir())
+	program, err := benchrun.Build(b.TempDir())
 	must.Do(b, err)
 	env := append(os.Environ(), "AERGO_HOME="+b.TempDir(), "AERGO_IDENTITY=ada")
 	aergo := func(args ...string) {

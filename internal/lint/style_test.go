@@ -160,8 +160,8 @@ func TestNothingRunsBeforeMain(t *testing.T) {
 	tables := map[string]map[string]bool{} // folder -> package variables
 	var all []*source
 	for _, s := range sources(t) {
-		// Only tests import internal/bench, and sentinel.go registers all packages' errors.
-		if s.isTest() || s.folder() == "internal/bench" || s.path == "internal/problem/sentinel.go" {
+		// Only tests import benchrun, and sentinel.go registers all packages' errors.
+		if s.isTest() || s.folder() == "internal/test/benchrun" || s.path == "internal/problem/sentinel.go" {
 			continue
 		}
 		all = append(all, s)
@@ -291,7 +291,7 @@ func TestOnlyTheCommandSeesTheTerminal(t *testing.T) {
 		"fmt.Print", "fmt.Printf", "fmt.Println",
 	}
 	for _, s := range sources(t) {
-		if s.isTest() || strings.HasPrefix(s.path, "cmd/") || isIn(s.folder(), "internal/test/random", "internal/test/tier") {
+		if s.isTest() || isIn(s.folder(), "cmd", "internal/test/evmtest", "internal/test/random", "internal/test/tier") {
 			continue
 		}
 		ast.Inspect(s.file, func(n ast.Node) bool {

@@ -3,8 +3,8 @@ package daemon
 import (
 	"testing"
 
-	"aergo/cmd/aergo-evm/evmtest"
 	"aergo/cmd/aergo-evm/machine"
+	"aergo/internal/test/evmtest"
 	"aergo/internal/test/tier"
 )
 

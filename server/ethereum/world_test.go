@@ -13,9 +13,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"aergo/cmd/aergo-evm/evmtest"
 	"aergo/cmd/aergo-evm/machine"
 	"aergo/contract/evm/wire"
+	"aergo/internal/test/evmtest"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"

@@ -9,12 +9,12 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"aergo/internal/bench"
+	"aergo/internal/test/benchrun"
 	"aergo/internal/test/must"
 )
 
 func TestBrowserNewcomersAskAtASharedFolder(t *testing.T) {
-	program, err := bench.Build(t.TempDir())
+	program, err := benchrun.Build(t.TempDir())
 	must.Do(t, err)
 	for _, width := range []int64{desktop, phone} {
 		t.Run(fmt.Sprint(width), func(t *testing.T) {

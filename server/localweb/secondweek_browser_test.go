@@ -11,7 +11,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"aergo/internal/bench"
+	"aergo/internal/test/benchrun"
 	"aergo/internal/test/chromium"
 	"aergo/internal/test/must"
 	"aergo/internal/test/office"
@@ -32,7 +32,7 @@ type secondWeek struct {
 }
 
 func TestBrowserAWorkbookWithoutAKeyHasASecondWeek(t *testing.T) {
-	program, err := bench.Build(t.TempDir())
+	program, err := benchrun.Build(t.TempDir())
 	must.Do(t, err)
 	for _, width := range []int64{desktop, phone} {
 		t.Run(fmt.Sprint(width), func(t *testing.T) {

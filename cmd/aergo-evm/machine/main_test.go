@@ -15,12 +15,12 @@ import (
 	"github.com/ethereum/go-ethereum/core/types"
 	"github.com/ethereum/go-ethereum/crypto"
 
-	"aergo/cmd/aergo-evm/evmtest"
 	"aergo/cmd/aergo-evm/machine"
 	"aergo/contract/evm"
 	"aergo/contract/evm/abi"
 	"aergo/contract/lang"
 	"aergo/contract/languages"
+	"aergo/internal/test/evmtest"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"

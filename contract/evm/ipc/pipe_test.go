@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"aergo/cmd/aergo-evm/evmtest"
+	"aergo/internal/test/evmtest"
 	"aergo/internal/test/must"
 )
 

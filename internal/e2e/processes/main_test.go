@@ -7,7 +7,7 @@ import (
 	"os"
 	"testing"
 
-	"aergo/internal/bench"
+	"aergo/internal/test/benchrun"
 )
 
 // builtVariable is set once aergo is on the PATH, for tests that start this program again.
@@ -20,7 +20,7 @@ func TestMain(m *testing.M) {
 			log.Fatal(err)
 		}
 		defer os.RemoveAll(folder)
-		if _, err := bench.Build(folder); err != nil {
+		if _, err := benchrun.Build(folder); err != nil {
 			log.Panic(err)
 		}
 		os.Setenv("PATH", folder+string(os.PathListSeparator)+os.Getenv("PATH"))

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"aergo/internal/bench"
+	"aergo/internal/test/benchrun"
 	"aergo/internal/test/must"
 )
 
@@ -82,7 +82,7 @@ func newDelegate(m *site) (*delegate, string) {
 // others are reached, and go to aergo network init and aergo network ticket respectively.
 func foundNetworkWith(first *delegate, own []string, others []*delegate, theirs ...string) {
 	first.must("init", first.repository())
-	founding := append([]string{"-C", first.repository(), "network", "init", "--engine", *bench.OnlyEngine}, own...)
+	founding := append([]string{"-C", first.repository(), "network", "init", "--engine", *benchrun.OnlyEngine}, own...)
 	for _, d := range others {
 		ticket := d.jsonMember("ticket", append([]string{"network", "ticket", "--root", d.root()}, theirs...)...)
 		founding = append(founding, "--delegate", ticket)

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"aergo/internal/bench"
+	"aergo/internal/test/benchrun"
 )
 
 // faultReport collects the results of TestNetworkFaultsLoseNoAcknowledgedTransaction.
@@ -80,7 +80,7 @@ often, how often the answer was a success, and how often it is there in the end.
 		}
 		out.WriteString("\n")
 	}
-	fmt.Printf("\nEngine %s\n%s\n", *bench.OnlyEngine, out)
+	fmt.Printf("\nEngine %s\n%s\n", *benchrun.OnlyEngine, out)
 }
 
 // add adds the figures of another phase with the same faults.

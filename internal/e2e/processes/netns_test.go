@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"aergo/internal/bench"
+	"aergo/internal/test/benchrun"
 )
 
 var faultRounds = flag.Int("rounds", 1, "how often TestNetworkFaultsLoseNoAcknowledgedTransaction has each fault")
@@ -50,7 +50,7 @@ func TestNetworkFaultsLoseNoAcknowledgedTransaction(t *testing.T) {
 		return
 	}
 	test := t.Name()
-	for _, engine := range bench.NetworkEngines() {
+	for _, engine := range benchrun.NetworkEngines() {
 		t.Run(engine, func(t *testing.T) { runInNamespaces(t, test, engine) })
 	}
 }
@@ -200,7 +200,7 @@ func runFaults(t *failureRecorder, folder string) {
 
 // sleepFor waits for d. It fails the test if the test's context ends first.
 func sleepFor(t *failureRecorder, d time.Duration) {
-	if err := bench.WaitUntil(t.Context(), time.Now().Add(d)); err != nil {
+	if err := benchrun.WaitUntil(t.Context(), time.Now().Add(d)); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"aergo/internal/bench"
+	"aergo/internal/test/benchrun"
 	"aergo/net/rpc"
 	"aergo/repo"
 )
@@ -44,7 +44,7 @@ func watchFinality(t *failureRecorder, delegates []*delegate) *finalityWatcher {
 	var all sync.WaitGroup
 	for _, d := range delegates {
 		all.Go(func() {
-			for bench.WaitUntil(ctx, time.Now().Add(watchEvery)) == nil {
+			for benchrun.WaitUntil(ctx, time.Now().Add(watchEvery)) == nil {
 				w.watch(ctx, d)
 			}
 		})
@@ -65,7 +65,7 @@ func (w *finalityWatcher) watch(ctx context.Context, d *delegate) {
 		return
 	}
 	defer api.Close()
-	for bench.WaitUntil(ctx, time.Now().Add(watchEvery)) == nil {
+	for benchrun.WaitUntil(ctx, time.Now().Add(watchEvery)) == nil {
 		askedAt := time.Now()
 		n, err := api.Network(ctx)
 		if err != nil {

@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"aergo/internal/bench"
+	"aergo/internal/test/benchrun"
 )
 
 const (
@@ -202,7 +202,7 @@ func (w *virtualLAN) foundNetwork(names ...string) []*delegate {
 	first.start()
 
 	founding := []string{
-		"-C", first.repository(), "network", "init", "--engine", *bench.OnlyEngine, "--seats", faultSeats, "--address", first.address,
+		"-C", first.repository(), "network", "init", "--engine", *benchrun.OnlyEngine, "--seats", faultSeats, "--address", first.address,
 	}
 	for _, d := range others {
 		d.must("clone", first.address, "work")

@@ -1,4 +1,5 @@
-package bench
+// Package benchrun has what the benchmarks share with the tests that start the built program.
+package benchrun
 
 import (
 	"fmt"
