@@ -188,7 +188,7 @@ func TestFoundingsThatBreakARuleAreRefused(t *testing.T) {
 		{"nothing in it", "founding", first, func(d *blockParts) { d.header.Extensions[0].Data = nil }},
 		{"not critical", "not critical", first, func(d *blockParts) { d.header.Extensions[0].Critical = false }},
 		{"grounds", "lists inputs for merge logic", first,
-			func(d *blockParts) { d.header.Extensions = append(d.header.Extensions, EncodeResolverBases(nil)) }},
+			func(d *blockParts) { d.header.Extensions = append(d.header.Extensions, encodeResolverBases(nil)) }},
 		{"another logic in the state", "state root", first, but(func(f *FoundingRecord) { f.Logic = mergeLogicOf("theirs") })},
 		{"no logic in the state", "state root", first, func(d *blockParts) { d.header.State = base.Header.State }},
 		{"a logic in the state alone", "state root", first, func(d *blockParts) { d.header.Extensions = nil }},

@@ -41,8 +41,6 @@ type Sides struct {
 	// field. They only add to Reconciliation.Carried, which the merge's author signs. Validators leave
 	// Settle nil.
 	Settle func(row string, merged *cellmerge.RowResult) map[string][]byte
-	// StaysDeleted is like Settle, but only chooses the deletion of a row whose existence is in conflict.
-	StaysDeleted func(row string, merged *cellmerge.RowResult) bool
 }
 
 // Reconcile compares the sides of a merge by the given edition. Edition 0 has no Merger; see SettleSpans.

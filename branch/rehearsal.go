@@ -1,6 +1,7 @@
 package branch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -103,10 +104,7 @@ func (r *Rehearsal) Admit(ctx context.Context, batch Batch) ([]object.Run, error
 	if len(open) == 0 {
 		return nil, nil
 	}
-	scope := r.branch
-	if scope.IsZero() {
-		scope = l.Directory.Genesis
-	}
+	scope := cmp.Or(r.branch, l.Directory.Genesis)
 
 	if err := CheckBatchScope(batch, scope, r.head.Height+1); err != nil {
 		return nil, err

@@ -40,24 +40,6 @@ type ResolverInput struct {
 	ResolverBases  []Block // blocks on the target's chain; see the function ResolverBases
 }
 
-// EncodeResolverBases returns the header extension that lists bases: the blocks whose states a merge with a
-// resolver reads to learn which values its source branch had.
-func EncodeResolverBases(bases []Block) object.Extension {
-	ids := make([]object.Hash, len(bases))
-	for i := range bases {
-		ids[i] = bases[i].ID
-	}
-	return object.Extension{ID: object.ExtensionResolverBases, Critical: true, Data: encodeHashes(ids)}
-}
-
-func encodeHashes(ids []object.Hash) []byte {
-	b := object.AppendArray(nil, len(ids))
-	for _, id := range ids {
-		b = object.AppendHash(b, id)
-	}
-	return b
-}
-
 func decodeHashes(data []byte, most int) ([]object.Hash, error) {
 	r := object.NewReader(data)
 	n := r.Array(most)

@@ -61,7 +61,7 @@ func (m *twoBranches) resolve(target, source Block, bases ...Block) (block Block
 		}
 		block, err = m.Seal(m.t.Context(), w, Draft{
 			Branch: m.base.Branch, Mode: object.ModeResolve, Orders: []object.Hash{order}, Run: x,
-			Resolver: m.logic.Hash(), Extensions: []object.Extension{EncodeResolverBases(bases)},
+			Resolver: m.logic.Hash(), Extensions: []object.Extension{encodeResolverBases(bases)},
 		}, m.ada)
 	})
 	return block, err
@@ -146,7 +146,7 @@ func TestHeadersOfResolvedBlocks(t *testing.T) {
 		{"no grounds", "execution gives a different verdict", block, func(d *blockParts) { d.header.Extensions = nil }},
 		{"grounds that are not critical", "not critical", block, func(d *blockParts) { d.header.Extensions[0].Critical = false }},
 		{"grounds of a plain merge", "lists inputs for merge logic", plain, func(d *blockParts) {
-			d.header.Extensions = []object.Extension{EncodeResolverBases([]Block{m.base})}
+			d.header.Extensions = []object.Extension{encodeResolverBases([]Block{m.base})}
 		}},
 		{"another answer", "state root", block, func(d *blockParts) { d.header.State = plain.Header.State }},
 		{"plain verdicts", "execution gives a different verdict", block, func(d *blockParts) {
@@ -375,4 +375,22 @@ type resolveCounter struct {
 func (c *resolveCounter) Resolve(conflict *execution.Conflict) (execution.Resolution, error) {
 	c.calls.Add(1)
 	return c.Logic.Resolve(conflict)
+}
+
+// encodeResolverBases returns the header extension that lists bases: the blocks whose states a merge with a
+// resolver reads to learn which values its source branch had.
+func encodeResolverBases(bases []Block) object.Extension {
+	ids := make([]object.Hash, len(bases))
+	for i := range bases {
+		ids[i] = bases[i].ID
+	}
+	return object.Extension{ID: object.ExtensionResolverBases, Critical: true, Data: encodeHashes(ids)}
+}
+
+func encodeHashes(ids []object.Hash) []byte {
+	b := object.AppendArray(nil, len(ids))
+	for _, id := range ids {
+		b = object.AppendHash(b, id)
+	}
+	return b
 }

@@ -177,10 +177,7 @@ func (l *Ledger) Seal(ctx context.Context, w store.Writer, d Draft, producer Sig
 func putBlock(w store.Writer, h *object.Header, producer Signer) (Block, error) {
 	data := h.Encode()
 	id := object.Sum(data)
-	lineage := h.Lineage
-	if lineage.IsZero() {
-		lineage = id
-	}
+	lineage := cmp.Or(h.Lineage, id)
 	sig := producer.Private.Sign(key.DomainBlock, lineage, id)
 	if err := w.PutSealed(object.KindHeader, id, data, sig[:]); err != nil {
 		return Block{}, err

@@ -37,10 +37,7 @@ func EncodeMessage(m Message) []byte {
 		return object.AppendBytes(object.AppendBytes(b, m.Signer[:]), m.Signature[:])
 	case Want:
 		b := object.AppendHash(begin(2, numberWant), m.ID)
-		b = object.AppendArray(b, len(m.Have))
-		for _, id := range m.Have {
-			b = object.AppendHash(b, id)
-		}
+		b = object.AppendList(b, m.Have, object.AppendHash)
 		return b
 	case PeerStatus:
 		b := object.AppendHash(begin(3, numberPeerStatus), m.Head)

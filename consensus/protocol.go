@@ -88,7 +88,6 @@ type Change struct {
 // that do not apply to an engine are zero.
 type View struct {
 	Now         uint64 // slot of the engine's clock; 0 before the first tick
-	Slot        uint64 // slot of the newest block
 	Round       uint64 // round of Now, or of the newest block if that is later
 	Term        uint64 // last term whose election is in a block
 	Era         uint64 // completed handovers between sets of delegates
@@ -100,7 +99,6 @@ type View struct {
 	Prevoted    uint64       // slot of the highest block with a quorum of prevotes
 	Promised    uint64       // this node can make no block up to this slot, whatever its clock says
 	Seats       []Seat       // by ascending key
-	Extra       key.Public   // delegate with a second slot in this round
 	Next        []key.Public // delegates after the next handover, ascending; nil if none is under way or due
 	Candidates  []Candidate  // by descending weight, then by ascending key
 }
@@ -109,11 +107,9 @@ type View struct {
 type Seat struct {
 	Key       key.Public
 	Place     int         // position in this round's order, from 0; -1 if the delegate has no turn
-	Revealed  bool        // the delegate has revealed its in-value in this round
 	In        object.Hash // last in-value (hash chain preimage) revealed; the anchor before the first
 	Lost      uint64      // slots missed since the delegate was elected
 	Missed    uint64      // slots missed in a row; two lead to exclusion
-	Failures  uint64      // times excluded in this term
 	ExcludeTo uint64      // first round after the exclusion; 0 if never excluded
 	Jailed    bool
 }

@@ -81,9 +81,6 @@ func (l *Lists) Len() int {
 	return len(l.starts) - 1
 }
 
-// Accesses returns the number of accesses of all transactions together.
-func (l *Lists) Accesses() int { return len(l.accesses) }
-
 // Units returns one more than the largest [Unit] number in the lists, or 0 if they hold no access.
 func (l *Lists) Units() int { return l.units }
 

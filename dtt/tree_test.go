@@ -318,3 +318,6 @@ func TestModesConflictUnlessBothReadOrBothDelta(t *testing.T) {
 		}
 	}
 }
+
+// Accesses returns the number of accesses of all transactions together.
+func (l *Lists) Accesses() int { return len(l.accesses) }

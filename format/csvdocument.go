@@ -2,6 +2,7 @@ package format
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"aergo/format/spelling"
@@ -66,10 +67,7 @@ func (d *csvDocument) findRecords() {
 }
 
 func (d *csvDocument) usualEnding() string {
-	if d.t.dialect.LineEnd == "" {
-		return "\n"
-	}
-	return d.t.dialect.LineEnd
+	return cmp.Or(d.t.dialect.LineEnd, "\n")
 }
 
 // cellsOf returns a record's cells, which are valid until the next call, and the text that follows the last

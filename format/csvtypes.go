@@ -7,7 +7,6 @@ import (
 	"aergo/format/arena"
 	"aergo/format/infer"
 	"aergo/format/locale"
-	"aergo/table"
 	"aergo/table/inputerr"
 	"aergo/table/keytext"
 	"aergo/table/value"
@@ -17,7 +16,7 @@ import (
 // gets a columnGuess for a second pass.
 type csvColumn struct {
 	declared    bool
-	guess       table.ColumnGuess
+	guess       value.ColumnGuess
 	needsSurvey bool // a cell is not in the plain form of the declared type
 	hasPoint    bool // a cell of a declared integer column contains a point
 	exact       bool // a sheet has a numeric cell with decimals in this column

@@ -17,7 +17,7 @@
 // the results. The encoding is that of a byte order mark, or the one that the caller names, or UTF-8.
 //
 // A column's type is either declared or inferred from all its cells, starting from its previous type (see
-// table.ColumnGuess). Cells are values in plain form (see value.ParsePlain), and 7.00 also counts as an
+// value.ColumnGuess). Cells are values in plain form (see value.ParsePlain), and 7.00 also counts as an
 // integer. A column with other cells, such as 1.234,50, WAHR, 13.01.2024 or n/a, gets a second pass, in which
 // package infer decides how to read it.
 //

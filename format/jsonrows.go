@@ -13,7 +13,6 @@ import (
 	"aergo/format/jsonscan"
 	"aergo/format/locale"
 	"aergo/repo/state/key"
-	"aergo/table"
 	"aergo/table/inputerr"
 	"aergo/table/keytext"
 	"aergo/table/largevalue"
@@ -86,7 +85,7 @@ type jsonReader struct {
 	hasRepeated bool         // a note says that an object repeats a member
 	keyTypes    []value.Type // TypeAny where no type is declared
 	keyKinds    []value.KindSet
-	guesses     []table.ColumnGuess    // types suggested by the text components of keys
+	guesses     []value.ColumnGuess    // types suggested by the text components of keys
 	columns     map[string]*jsonColumn // the non-key columns, by name
 	tiny        locale.Tally           // rows in which tiny numbers were rounded
 	reader      value.JSONReader
@@ -100,7 +99,7 @@ func newJSONReader(opt Options) *jsonReader {
 	n := len(opt.Key)
 	j := &jsonReader{
 		opt: opt, t: &Table{keys: n, encoded: true}, keyTypes: make([]value.Type, n),
-		keyKinds: make([]value.KindSet, n), guesses: make([]table.ColumnGuess, n), columns: map[string]*jsonColumn{},
+		keyKinds: make([]value.KindSet, n), guesses: make([]value.ColumnGuess, n), columns: map[string]*jsonColumn{},
 	}
 	for i, name := range opt.Key {
 		j.keyTypes[i] = opt.Types[name]

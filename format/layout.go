@@ -156,12 +156,7 @@ func (s *csvScanner) cellTexts() []string {
 
 // hasKeyColumns reports whether all columns of the key are among the names.
 func hasKeyColumns(names, key []string) bool {
-	for _, k := range key {
-		if !slices.Contains(names, strings.TrimSpace(k)) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(key, func(k string) bool { return !slices.Contains(names, strings.TrimSpace(k)) })
 }
 
 // canonicalNames returns the column names for header cells, in the spelling of the known columns that they

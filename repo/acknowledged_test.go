@@ -9,6 +9,7 @@ import (
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 	"aergo/ops/edit"
+	"aergo/ops/plumbing"
 	"aergo/ops/refedit"
 	"aergo/repo"
 	"aergo/repo/ref"
@@ -105,5 +106,5 @@ func TestUndoLeavesUnmarkedTransactionsOfAnEarlierServer(t *testing.T) {
 	_, err := r.Execute(t.Context(), repo.ExecuteRequest{SQL: "CREATE TABLE t (id INT PRIMARY KEY)"}, nil)
 	must.Do(t, err)
 	_, err = r.Undo(t.Context())
-	wantError(t, "undo", err, repo.ErrCannotUndo)
+	wantError(t, "undo", err, plumbing.ErrCannotUndo)
 }

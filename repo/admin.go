@@ -5,7 +5,6 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
-	"aergo/branch"
 	"aergo/consensus"
 	"aergo/consensus/directory"
 	"aergo/ops/admin"
@@ -151,26 +150,8 @@ func (r *Repo) Protocol(ctx context.Context) (consensus.Protocol, error) {
 	return admin.Protocol(ctx, r.in)
 }
 
-// SealAs makes another identity of the keyring the sealer of new blocks.
-func (r *Repo) SealAs(ctx context.Context, name string) error {
-	return admin.SealAs(ctx, r.in, name)
-}
-
 // CheckUpgraded fails if the repository has an edition that is no longer written; see [Repo.Upgrade].
 func (r *Repo) CheckUpgraded(ctx context.Context) error { return r.in.CheckUpgraded(ctx) }
-
-// Sealer returns the name of the identity that seals new blocks.
-func (r *Repo) Sealer() string { return admin.Sealer(r.in) }
-
-// Delegate returns the identity with which this node makes blocks if it is elected as a delegate.
-func (r *Repo) Delegate(ctx context.Context) (branch.Signer, error) {
-	return admin.ThisDelegate(ctx, r.in)
-}
-
-// Servers returns the servers in the Directory.
-func (r *Repo) Servers(ctx context.Context) ([]directory.Identity, error) {
-	return admin.Servers(ctx, r.in)
-}
 
 // Network returns the state of the repository's network as recorded in the repository's files.
 func (r *Repo) Network(ctx context.Context) (NetworkInfo, error) {

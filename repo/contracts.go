@@ -1,11 +1,6 @@
 package repo
 
-import (
-	"context"
-
-	"aergo/contract/resolver"
-	"aergo/ops/contracts"
-)
+import "aergo/ops/contracts"
 
 type (
 	contractService = contracts.Service
@@ -27,8 +22,3 @@ const MaxContractBytes = contracts.MaxBytes
 
 // ErrNoContract says that no contract or built-in merge logic has the given name.
 var ErrNoContract = contracts.ErrNoContract
-
-// CompileContract compiles a contract, and returns the results of the test cases in its comments.
-func CompileContract(ctx context.Context, source []byte) ([]resolver.CaseResult, error) {
-	return contracts.Compile(ctx, source)
-}

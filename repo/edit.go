@@ -51,8 +51,6 @@ type (
 	SchemaChangeResult = edit.SchemaChangeResult
 	// WidenedColumn is a column whose inferred type was widened because a value did not fit.
 	WidenedColumn = edit.WidenedColumn
-	// ColumnTypeError says that an import asks for a type that differs from the column's.
-	ColumnTypeError = importer.ColumnTypeError
 	// ApplyError says which of the transactions passed to a method cannot be applied, and why.
 	ApplyError = edit.ApplyError
 )

@@ -24,9 +24,6 @@ const (
 	FormatVersion = plumbing.FormatVersion
 	// NewEdition is the edition that new repositories begin with, and to which Upgrade moves older ones.
 	NewEdition = plumbing.NewEdition
-	// NetworkRemote is the name of a special remote. Its branches point to the newest blocks that the
-	// network's delegates have accepted, whether or not these blocks are final.
-	NetworkRemote = plumbing.NetworkRemote
 	// InboxesFolder is the folder that holds accepted batches that are in no block yet.
 	InboxesFolder = plumbing.InboxesFolder
 	// DefaultBranch is the branch that a new repository begins with.
@@ -54,10 +51,6 @@ var (
 	ErrOtherTable = plumbing.ErrOtherTable
 	// ErrLeftOut says that a filtered clone lacks an input of a block, such as a transaction.
 	ErrLeftOut = plumbing.ErrLeftOut
-	// ErrFiltered says that a filtered clone cannot make blocks, since that needs all tables.
-	ErrFiltered = plumbing.ErrFiltered
-	// ErrDepth means that a clone depth of 0 was requested.
-	ErrDepth = plumbing.ErrDepth
 	// ErrRemotePartial says that the remote is a partial clone and lacks objects that are needed.
 	ErrRemotePartial = plumbing.ErrRemotePartial
 	// ErrUnexecuted says that blocks which a clone took without executing them are not valid.
@@ -74,11 +67,6 @@ var (
 	ErrAmbiguous = plumbing.ErrAmbiguous
 	// ErrDetached says that no change can be made because a tag is checked out instead of a branch.
 	ErrDetached = plumbing.ErrDetached
-	// ErrAcknowledged means that a change would take away transactions that Postgres clients have committed.
-	ErrAcknowledged = plumbing.ErrAcknowledged
-	// ErrCannotUndo means that an earlier state cannot be restored, or that restoring it would undo other
-	// people's work.
-	ErrCannotUndo = plumbing.ErrCannotUndo
 )
 
 // Lacking describes which part of the history this partial clone holds. It returns nil if the clone is

@@ -32,10 +32,6 @@ var (
 	ErrPublished = rewrite.ErrPublished
 	// ErrShared means that a block or transaction also holds work that the caller did not ask to undo.
 	ErrShared = rewrite.ErrShared
-	// ErrNotBehind means that a block is not one of the earlier blocks of the branch itself.
-	ErrNotBehind = rewrite.ErrNotBehind
-	// ErrNoStash means that there are no stashes, or that no stash has the given number.
-	ErrNoStash = rewrite.ErrNoStash
 	// ErrStale says that pending transactions do not apply to the branch as it is now.
 	ErrStale = branch.ErrStale
 	// ErrAhead says that a block, or a call, is more than ten seconds ahead of the clock.

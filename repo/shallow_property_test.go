@@ -10,6 +10,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/ref"
 )
@@ -101,7 +102,7 @@ func checkPartialCloneHistories(t *testing.T, histories uint64) {
 		whole, err := up.Verify(t.Context(), repo.VerifyRequest{All: true})
 		must.Do(t, err)
 		for i, r := range clones[:4] {
-			if _, err := r.Deepen(t.Context(), repo.DeepenRequest{Depth: uint64(6 * i)}); !errors.Is(err, repo.ErrDepth) {
+			if _, err := r.Deepen(t.Context(), repo.DeepenRequest{Depth: uint64(6 * i)}); !errors.Is(err, plumbing.ErrDepth) {
 				must.Do(t, err)
 			}
 			repotest.Sound(t, r)

@@ -12,6 +12,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/table/value"
@@ -160,10 +161,10 @@ func TestFilteredCloneHoldsOnlyChosenTablesAndIsReadOnly(t *testing.T) {
 			t.Errorf("a row of another table: %v", err)
 		}
 		if _, err := r.ApplyLines(ctx, strings.NewReader(`{"op":"put","table":"b","key":"x","fields":{"n":1}}`)); !errors.Is(err,
-			repo.ErrFiltered) {
+			plumbing.ErrFiltered) {
 			t.Errorf("a change: %v", err)
 		}
-		if _, err := r.Commit(ctx, repo.CommitRequest{Message: "empty", AllowEmpty: true}); !errors.Is(err, repo.ErrFiltered) {
+		if _, err := r.Commit(ctx, repo.CommitRequest{Message: "empty", AllowEmpty: true}); !errors.Is(err, plumbing.ErrFiltered) {
 			t.Errorf("a commit: %v", err)
 		}
 		if v := repotest.Sound(t, r); v.Blocks != 0 || v.Proved != 6 || v.Signatures == 0 {
@@ -411,7 +412,7 @@ func TestShallowCloneSaysWhatItCannotDo(t *testing.T) {
 			t.Errorf("tags %+v: %v", tags, err)
 		}
 		repotest.Sound(t, r)
-		if _, err := r.Deepen(ctx, repo.DeepenRequest{}); !errors.Is(err, repo.ErrDepth) {
+		if _, err := r.Deepen(ctx, repo.DeepenRequest{}); !errors.Is(err, plumbing.ErrDepth) {
 			t.Errorf("depth 0: %v", err)
 		}
 	})

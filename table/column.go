@@ -78,10 +78,7 @@ func (c *Column) CanCount() bool { return c.Type.IsNumber() || c.Type == value.T
 
 // Field returns the name under which rows store the column's values.
 func (c *Column) Field() string {
-	if c.ID != "" {
-		return c.ID
-	}
-	return c.Name
+	return cmp.Or(c.ID, c.Name)
 }
 
 // Cell returns the field of the schema row that defines the column.
@@ -94,9 +91,7 @@ func (c *Column) Cell() value.Field {
 		}
 	}
 	name, yes := c.Name, value.AppendBool(nil, true)
-	if c.Wants != "" {
-		name = c.Wants
-	}
+	name = cmp.Or(c.Wants, name)
 	addMember("counter", c.Counter, yes)
 	addMember("declared", c.Declared, yes)
 	addMember("digits", c.Digits > 0, value.AppendUint(nil, c.Digits))
@@ -260,10 +255,10 @@ func (s *Schema) NewID(name string) string {
 	return id
 }
 
-// mergeColumnCells merges three versions of a column's definition, attribute by attribute. It returns false
+// MergeColumn merges three versions of a column's definition, attribute by attribute. It returns false
 // if the sides conflict: they changed the name or type differently, or one dropped a column that the other
 // renamed or retyped.
-func mergeColumnCells(field string, base, ours, theirs []byte) ([]byte, bool) {
+func MergeColumn(field string, base, ours, theirs []byte) ([]byte, bool) {
 	o, isOurs := parseCell(field, ours)
 	t, isTheirs := parseCell(field, theirs)
 	b, hasBase := parseCell(field, base)

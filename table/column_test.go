@@ -22,8 +22,8 @@ func TestColumnsMergeInEitherOrder(t *testing.T) {
 		if r.IntN(5) == 0 {
 			before = nil // both sides added the column
 		}
-		ab, ok := mergeColumnCells("col.c", before, a.Cell().Enc, b.Cell().Enc)
-		ba, other := mergeColumnCells("col.c", before, b.Cell().Enc, a.Cell().Enc)
+		ab, ok := MergeColumn("col.c", before, a.Cell().Enc, b.Cell().Enc)
+		ba, other := MergeColumn("col.c", before, b.Cell().Enc, a.Cell().Enc)
 		if ok != other || !bytes.Equal(ab, ba) {
 			t.Fatalf("%+v and %+v of %+v are %s, %v, the other way %s, %v",
 				a, b, base, value.AppendJSON(nil, ab), ok, value.AppendJSON(nil, ba), other)
@@ -167,7 +167,7 @@ func TestCounterMergesWithOtherChanges(t *testing.T) {
 	counter.Counter = true
 	for typ, want := range map[value.Type]bool{value.TypeDecimal: true, value.TypeText: false} {
 		other := Column{Name: "c", Type: typ}
-		cell, ok := mergeColumnCells("col.c", base.Cell().Enc, counter.Cell().Enc, other.Cell().Enc)
+		cell, ok := MergeColumn("col.c", base.Cell().Enc, counter.Cell().Enc, other.Cell().Enc)
 		if got, _ := parseCell("col.c", cell); !ok || got.Type != typ || got.Counter != want {
 			t.Errorf("a counter and the type %v merge to %+v, %v", typ, got, ok)
 		}

@@ -227,7 +227,7 @@ func TestInferChoosesTypeThatPreservesEveryCell(t *testing.T) {
 	}
 	for _, test := range tests {
 		cells := bytes.Split([]byte(test.cells), []byte("|"))
-		got := Infer(cells...)
+		got := value.Infer(cells...)
 		if got != test.want {
 			t.Errorf("%s is %v, want %v", test.cells, got, test.want)
 		}
@@ -241,7 +241,7 @@ func TestInferChoosesTypeThatPreservesEveryCell(t *testing.T) {
 			}
 		}
 	}
-	g := NewColumnGuess("NULL", true)
+	g := value.NewColumnGuess("NULL", true)
 	for _, cell := range []string{"NULL", "5", "NULL"} {
 		g.Observe([]byte(cell))
 	}

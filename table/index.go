@@ -5,16 +5,12 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/repo/editions"
 	"aergo/table/value"
 )
 
 // The field "index." + NAME of a schema row declares an index, and lists the IDs of its columns. Declarations
 // are thus cloned with the table and merged individually. Blocks store no index entries; readers build them.
 const indexPrefix = "index."
-
-// IndexEdition is the first edition whose schemas declare indexes.
-const IndexEdition = editions.Edition2
 
 // MaxIndexColumns bounds the columns of an index.
 const MaxIndexColumns = 32

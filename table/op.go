@@ -48,9 +48,8 @@ const (
 
 // Limits of a transaction.
 const (
-	MaxOps        = operation.MaxOps
-	MaxTupleBytes = operation.MaxTupleBytes
-	MaxFields     = operation.MaxFields
+	MaxOps    = operation.MaxOps
+	MaxFields = operation.MaxFields
 )
 
 var (

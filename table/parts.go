@@ -347,7 +347,7 @@ func MergeSchemaField(field string, base, ours, theirs []byte) ([]byte, bool) {
 	b, o, t := ReadStoredSchema(base), ReadStoredSchema(ours), ReadStoredSchema(theirs)
 	p, id, isPart := SplitPartField(field)
 	if !isPart {
-		return mergeColumnCells(field, b[field], o[field], t[field])
+		return MergeColumn(field, b[field], o[field], t[field])
 	}
 
 	baseColumn, hasBase := b.Column(id)

@@ -300,37 +300,6 @@ func (rt *Runtime) ForceEffects(effects []execution.Effect, to *object.ChunkBuil
 // that produces it.
 var deltaCodes = map[execution.FieldEffectKind]Code{execution.FieldIncr: Incr, execution.FieldAdd: Append, execution.FieldRemove: Remove}
 
-// Force adds to a chunk a copy of tx without preconditions. It leaves out the cells that, according to
-// settled, need no change (see [Settler]).
-func (rt *Runtime) Force(tx *object.Transaction, dict any, settled *execution.Settlement, to *object.ChunkBuilder) error {
-	buf := rt.scratch.Get().(*scratch)
-	defer rt.scratch.Put(buf)
-	ops := buf.decode(tx, dict)
-	if ops == nil {
-		return fmt.Errorf("transaction: %w", object.ErrMalformed)
-	}
-	if settled != nil {
-		ops = buf.dropSettled(ops, settled)
-	}
-	b := NewBuilder(to)
-	for i := range ops {
-		op := ops[i]
-		switch {
-		case op.Code.IsDelta():
-			op.Flags |= Create
-		case op.Code == Insert:
-			op.Code, op.Flags = Replace, Force
-		default:
-			op.Flags = Force
-		}
-		if err := b.Add(&op); err != nil {
-			return err
-		}
-	}
-	to.Add(&object.Transaction{Payload: b.AppendPayload(nil)})
-	return nil
-}
-
 // RuleColumns implements branch.Runtime. This runtime has no rules.
 func (*Runtime) RuleColumns(value.Field) []string {
 	return nil

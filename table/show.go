@@ -207,3 +207,16 @@ func (s *Schema) Copy() *Schema {
 	out.buildLookups()
 	return out
 }
+
+// KeyFields returns the fields of the key's columns, which stay the same when a column is renamed. A part of
+// the key without a column has the empty field. A nil schema has none.
+func (s *Schema) KeyFields() (fields []string) {
+	if s == nil {
+		return nil
+	}
+	for _, name := range s.Key {
+		c, _ := s.Column(name)
+		fields = append(fields, c.Field())
+	}
+	return fields
+}

@@ -16,6 +16,7 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"slices"
 
 	"aergo/repo/object"
@@ -150,9 +151,7 @@ func appendRecords(out []state.Edit, row string, r cellmerge.Row) []state.Edit {
 		return out
 	}
 	fields := make([]string, 0, 8)
-	for field := range r.Open {
-		fields = append(fields, field)
-	}
+	fields = slices.AppendSeq(fields, maps.Keys(r.Open))
 	slices.Sort(fields)
 
 	first := len(out)

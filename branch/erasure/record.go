@@ -92,10 +92,7 @@ func (r *Record) Extensions() []object.Extension {
 			b = object.AppendHash(object.AppendHash(object.AppendArray(b, 2), p.Object), p.By)
 		}
 	}
-	b = object.AppendArray(b, len(r.Blocks))
-	for _, h := range r.Blocks {
-		b = object.AppendHash(b, h)
-	}
+	b = object.AppendList(b, r.Blocks, object.AppendHash)
 	var out []object.Extension
 	for id := uint64(1); len(b) > 0; id++ {
 		n := min(len(b), object.MaxExtensionBytes)

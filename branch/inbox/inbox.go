@@ -279,10 +279,7 @@ func acceptedRecord(a *branch.AcceptedBatch) []byte {
 	f = object.AppendUint(object.AppendArray(f, 6), recordAccepted)
 	f = object.AppendBytes(f, a.Record)
 	f = object.AppendBytes(f, a.Seal[:])
-	f = object.AppendArray(f, len(a.Data))
-	for _, d := range a.Data {
-		f = object.AppendBytes(f, d)
-	}
+	f = object.AppendList(f, a.Data, object.AppendBytes)
 	f = object.AppendBytes(f, a.Receipt.Record)
 	return object.AppendBytes(f, a.Receipt.Seal[:])
 }

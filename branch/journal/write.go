@@ -149,10 +149,7 @@ func addRecord(names []string, txs [][]byte) []byte {
 	for _, n := range names {
 		f = object.AppendText(f, n)
 	}
-	f = object.AppendArray(f, len(txs))
-	for _, tx := range txs {
-		f = object.AppendBytes(f, tx)
-	}
+	f = object.AppendList(f, txs, object.AppendBytes)
 	return f
 }
 

@@ -10,6 +10,7 @@ import (
 	"aergo/contract/link/bitcoin/block"
 	"aergo/contract/link/witness"
 	"aergo/internal/problem"
+	"aergo/repo/words"
 )
 
 // ErrOnlyHeaders is returned when a Bitcoin witness is asked for messages, or for a table other than unspent.
@@ -79,7 +80,7 @@ func (*bitcoinChain) describe(body []byte) string {
 	if o, err := witness.DecodeObservation(body); err == nil && o.Rows != nil {
 		return describeRows(o.Rows)
 	}
-	return plural(len(body)/block.HeaderBytes, "header")
+	return words.Count(int64(len(body)/block.HeaderBytes), "header", "")
 }
 
 // finish makes the link confirm the Bitcoin headers that have become old enough, and returns an error if
@@ -99,10 +100,3 @@ func (c *bitcoinChain) finish(ctx context.Context, req Request) error {
 }
 
 func (c *bitcoinChain) Close() error { return c.node.Close() }
-
-func plural(n int, thing string) string {
-	if n == 1 {
-		return "1 " + thing
-	}
-	return fmt.Sprintf("%d %ss", n, thing)
-}

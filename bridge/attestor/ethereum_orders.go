@@ -16,6 +16,7 @@ import (
 	"aergo/contract/link/message"
 	"aergo/repo/key"
 	"aergo/repo/object"
+	"aergo/repo/words"
 )
 
 // accountDomain is the domain of the signature from which a witness's Ethereum key is derived. The signature
@@ -106,7 +107,7 @@ func (e *ethereumChain) serveGateway(ctx context.Context, relays bool) error {
 		supported = digests
 	}
 	if added := sigs.setVotes(account, supported); added > 0 {
-		e.note("voted for %s of the gateway", plural(added, "order"))
+		e.note("voted for %s of the gateway", words.Count(int64(added), "order", ""))
 	}
 	if err := sigs.save(ctx); err != nil || !relays {
 		return err
@@ -227,7 +228,7 @@ func (e *ethereumChain) refunds(ctx context.Context) (orders []ethereumnode.Orde
 func (e *ethereumChain) sendOrders(ctx context.Context, sigs *signatureSet, orders []ethereumnode.Order, digests []wire.Hash) (err error) {
 	var sender *ethereumnode.Sender
 	for i, o := range orders {
-		about := plural(len(o.Releases), "release")
+		about := words.Count(int64(len(o.Releases)), "release", "")
 		if o.Releases == nil {
 			about = "the new witnesses"
 		}

@@ -10,6 +10,7 @@ import (
 	"aergo/contract/link"
 	"aergo/contract/link/message"
 	"aergo/contract/link/witness"
+	"aergo/repo/words"
 )
 
 // observeRows returns the bodies of the witness statements that report rows as of block b. It returns one
@@ -49,7 +50,7 @@ func describeRows(rows *witness.Rows) string {
 	case message.Inbox:
 		return "the outcome of a message"
 	}
-	return plural(len(rows.Rows), "row") + " of " + rows.Table.Name
+	return words.Count(int64(len(rows.Rows)), "row", "") + " of " + rows.Table.Name
 }
 
 // callsForRows returns the contract calls that apply the rows of a statement that has received enough

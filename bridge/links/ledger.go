@@ -136,9 +136,7 @@ func (s *Ledger) loadCertifiedHead(ctx context.Context, l *link.Link, a repo.Att
 			"the node at the link's address sent an incomplete answer; try again, or use another node: aergo link set NAME "+
 				"--address ADDRESS")
 	}
-	if l.Branch == "" {
-		l.Branch = string(tree.Default)
-	}
+	l.Branch = cmp.Or(l.Branch, string(tree.Default))
 	b, ok := tree.Branch(ref.Name(l.Branch))
 	if !ok {
 		return noBranch(l)
@@ -161,9 +159,7 @@ func (s *Ledger) loadSealedHead(ctx context.Context, l *link.Link) error {
 	if err != nil {
 		return err
 	}
-	if l.Branch == "" {
-		l.Branch = string(refs.Head.Branch)
-	}
+	l.Branch = cmp.Or(l.Branch, string(refs.Head.Branch))
 	at := slices.IndexFunc(refs.Branches, func(b ref.Branch) bool { return string(b.Name) == l.Branch })
 	if at < 0 {
 		return noBranch(l)

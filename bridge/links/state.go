@@ -106,14 +106,8 @@ func (s State) recordsIn(ctx context.Context, t *relation.Table, keys link.Range
 	})
 }
 
-// Row returns the row with the key keyText, in the syntax of Keys, or nil if there is none. The row is read
-// without a proof.
-func (s State) Row(ctx context.Context, name, keyText string) (link.Record, error) {
-	_, row, err := s.keyAndRow(ctx, name, keyText)
-	return row, err
-}
-
-// keyAndRow is like Row, and returns the key too.
+// keyAndRow returns the key keyText, in the syntax of Keys, and its row, or nil if there is none. The row is
+// read without a proof.
 func (s State) keyAndRow(ctx context.Context, name, keyText string) (key []lang.Value, row link.Record, err error) {
 	t, err := s.Table(ctx, name)
 	if err != nil {

@@ -1,6 +1,7 @@
 package links
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -126,9 +127,7 @@ func (s *Ledger) trustOwner(ctx context.Context, l *link.Link, t link.Trust) (li
 	if err != nil {
 		return t, err
 	}
-	if t.Key.IsZero() {
-		t.Key = owner
-	}
+	t.Key = cmp.Or(t.Key, owner)
 
 	hasWriters := s.repoInfo.role == exchange.RoleShared || isNative && s.head.Producer.Key != owner
 	switch {

@@ -2,6 +2,7 @@ package split
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -131,10 +132,7 @@ func (f *follower) findEdits(ctx context.Context) ([]*Edit, error) {
 		}
 	}
 	slices.SortFunc(all, func(a, b *Edit) int {
-		if byTime := a.story.Batch.Time.Compare(b.story.Batch.Time); byTime != 0 {
-			return byTime
-		}
-		return a.Transaction.Compare(b.Transaction)
+		return cmp.Or(a.story.Batch.Time.Compare(b.story.Batch.Time), a.Transaction.Compare(b.Transaction))
 	})
 
 	for _, e := range all {

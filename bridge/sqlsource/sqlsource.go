@@ -5,6 +5,7 @@
 package sqlsource
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"encoding/json"
@@ -56,9 +57,7 @@ func Open(address, password string) (*Database, error) {
 	if err != nil {
 		return nil, err
 	}
-	if password != "" {
-		config.Password = password
-	}
+	config.Password = cmp.Or(password, config.Password)
 
 	connector, err := pq.NewConnectorConfig(config)
 	if err != nil {

@@ -344,10 +344,5 @@ func textValue(name, s string) value.Field {
 
 // encodeTexts encodes a list of texts without duplicates.
 func encodeTexts(list []string) []byte {
-	list = slices.Compact(slices.Sorted(slices.Values(list)))
-	elements := make([][]byte, len(list))
-	for i, s := range list {
-		elements[i] = value.AppendText(nil, s)
-	}
-	return value.AppendList(nil, elements...)
+	return value.AppendTexts(nil, slices.Compact(slices.Sorted(slices.Values(list))))
 }

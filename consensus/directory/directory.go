@@ -12,6 +12,7 @@
 package directory
 
 import (
+	"maps"
 	"math"
 	"slices"
 	"sync"
@@ -147,9 +148,7 @@ func (d *Directory) NameOf(k Key) string {
 			return ""
 		}
 		names = append(names, at.Owner.Name)
-		for other := range at.identities {
-			names = append(names, other)
-		}
+		names = slices.AppendSeq(names, maps.Keys(at.identities))
 	}
 	return ""
 }

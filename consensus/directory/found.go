@@ -1,6 +1,7 @@
 package directory
 
 import (
+	"cmp"
 	"fmt"
 
 	"aergo/internal/hint"
@@ -24,9 +25,7 @@ func (a *specBuilder) foundNetwork(f NetworkSpec) ([]table.Spec, error) {
 	if f.Engine == DPoS {
 		f.Engine = ""
 	}
-	if f.Stake == 0 {
-		f.Stake = f.Tokens
-	}
+	f.Stake = cmp.Or(f.Stake, f.Tokens)
 	rule := f.brokenRule()
 	switch {
 	case a.network != nil || a.founded:

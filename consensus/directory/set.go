@@ -167,9 +167,7 @@ func (s *Set) loadGenesis(ctx context.Context, objects store.Reader, id object.H
 		return nil, fmt.Errorf("%w: its list of delegates does not match its producer", ErrInvalid)
 	}
 	d := &Directory{ID: id, Genesis: id, Lineage: h.Lineage, Founder: h.Producer, Owner: h.Producer}
-	if d.Lineage.IsZero() {
-		d.Lineage = id
-	}
+	d.Lineage = cmp.Or(d.Lineage, id)
 	seal, err := objects.Seal(ctx, id)
 	if err != nil {
 		return nil, err

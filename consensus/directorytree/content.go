@@ -1,6 +1,7 @@
 package directorytree
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -69,9 +70,7 @@ func (t *Tree) With(c Change) *Tree {
 	if !c.Service.IsZero() {
 		next.Service = c.Service
 	}
-	if c.Default != "" {
-		next.Default = c.Default
-	}
+	next.Default = cmp.Or(c.Default, next.Default)
 	for _, name := range c.Removed {
 		next.branches, next.tags = next.branches.without(name), next.tags.without(name)
 	}

@@ -47,10 +47,7 @@ func (h History) Encode() []byte {
 	b := object.AppendArray(nil, 3)
 	b = object.AppendUint(b, version)
 	b = object.AppendUint(b, h.size)
-	b = object.AppendArray(b, len(h.peaks))
-	for _, p := range h.peaks {
-		b = object.AppendHash(b, p)
-	}
+	b = object.AppendList(b, h.peaks, object.AppendHash)
 	return b
 }
 

@@ -282,7 +282,7 @@ func (l *Ledger) encode() []byte {
 		b = object.AppendArray(b, 3)
 		b = object.AppendBytes(b, k[:])
 		b = object.AppendUint(b, a.stake)
-		b = appendOptional(b, object.Hash(a.candidate))
+		b = object.AppendOptionalHash(b, object.Hash(a.candidate))
 	}
 	if l.appointed != nil {
 		b = l.appointed.append(b, &Set{})
@@ -322,7 +322,7 @@ func readLedger(outer *object.Reader, last *Ledger) *Ledger {
 	}
 	for i := range r.Array(maxAccounts) {
 		r.ArrayOf(3)
-		k, stake, to := consensus.ReadKey(r), r.Uint(), readOptional(r)
+		k, stake, to := consensus.ReadKey(r), r.Uint(), r.OptionalHash()
 		ordered(i, k)
 		if r.Err() != nil {
 			break

@@ -26,8 +26,8 @@ func (x *Extra) Encode() []byte {
 	b := object.AppendArray(make([]byte, 0, 100), extraItems)
 	b = object.AppendUint(b, consensus.Version)
 	b = object.AppendUint(b, x.Round)
-	b = appendOptional(b, x.In)
-	b = appendOptional(b, x.Signature)
+	b = object.AppendOptionalHash(b, x.In)
+	b = object.AppendOptionalHash(b, x.Signature)
 	b = object.AppendUint(b, x.MaxProduced)
 	b = object.AppendUint(b, x.Era)
 	return object.AppendUint(b, x.MaxPrevoted)
@@ -39,27 +39,7 @@ func DecodeExtra(data []byte) (Extra, error) {
 	r.ArrayOf(extraItems)
 	consensus.ReadVersion(r)
 	x := Extra{
-		Round: r.Uint(), In: readOptional(r), Signature: readOptional(r), MaxProduced: r.Uint(), Era: r.Uint(), MaxPrevoted: r.Uint(),
+		Round: r.Uint(), In: r.OptionalHash(), Signature: r.OptionalHash(), MaxProduced: r.Uint(), Era: r.Uint(), MaxPrevoted: r.Uint(),
 	}
 	return x, r.End()
-}
-
-// appendOptional writes a hash, or an empty byte string if it is zero.
-func appendOptional(b []byte, h object.Hash) []byte {
-	if h.IsZero() {
-		return object.AppendBytes(b, nil)
-	}
-	return object.AppendHash(b, h)
-}
-
-func readOptional(r *object.Reader) object.Hash {
-	b := r.Bytes(object.HashSize)
-	if r.Err() != nil || len(b) == 0 {
-		return object.Hash{}
-	}
-	if len(b) != object.HashSize || object.Hash(b).IsZero() {
-		r.Fail("optional hash is neither empty nor a hash")
-		return object.Hash{}
-	}
-	return object.Hash(b)
 }

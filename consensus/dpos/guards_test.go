@@ -142,7 +142,7 @@ func TestDecodeOperationsRejectsMalformedOperations(t *testing.T) {
 func TestOptionalHashHasOneEncoding(t *testing.T) {
 	for name, hash := range map[string][]byte{"short": {1}, "zero": make([]byte, object.HashSize)} {
 		r := object.NewReader(object.AppendBytes(nil, hash))
-		readOptional(r)
+		r.OptionalHash()
 		wantRefusal(t, name, r.End(), object.ErrMalformed, "neither empty nor a hash")
 	}
 }

@@ -49,12 +49,6 @@ func newLedger(first []Registration) (*Ledger, error) {
 	return l, nil
 }
 
-// Stake returns the stake of an account and the candidate it votes for.
-func (l *Ledger) Stake(of key.Public) (amount uint64, votesFor key.Public) {
-	a := l.accounts[of]
-	return a.stake, a.candidate
-}
-
 // Jailed reports whether a delegate was convicted of signing contradicting headers.
 func (l *Ledger) Jailed(k key.Public) bool { return l.candidates[k].jailed }
 

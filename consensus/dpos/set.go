@@ -43,9 +43,6 @@ func (s *Set) Len() int { return len(s.members) }
 // Hash returns the hash by which headers name the set.
 func (s *Set) Hash() object.Hash { return s.hash }
 
-// Members returns the delegates in ascending order of their keys. The caller must not modify the result.
-func (s *Set) Members() []Delegate { return s.members }
-
 // Quorum returns the number of votes needed for a decision: more than two thirds.
 func (s *Set) Quorum() int { return consensus.Quorum(len(s.members)) }
 

@@ -16,17 +16,16 @@ func (e *Engine) View() consensus.View {
 		s = s.advanceTo(e.slot)
 	}
 	v := consensus.View{
-		Now: e.slot, Slot: s.slot, Round: s.schedule.round, Term: s.term, Era: s.votes.rank.era % (1 << eraBits),
+		Now: e.slot, Round: s.schedule.round, Term: s.term, Era: s.votes.rank.era % (1 << eraBits),
 		Rests: s.isIdle(), Waits: e.timedOut(s), Promised: max(e.voteState.Slot, s.slot),
 		Handover: s.votes.inHandover(), FinalHeight: s.votes.final, Prevoted: s.votes.rank.prevoted,
-		Extra:      s.schedule.seats[s.schedule.extra].key,
 		Candidates: s.candidates(), Quorum: consensus.Quorum(len(s.schedule.seats)),
 	}
 	for i, seat := range s.schedule.seats {
 		v.Seats = append(v.Seats, consensus.Seat{
-			Key: seat.key, Place: slices.Index(s.schedule.order, i), Revealed: seat.revealed, In: seat.in,
+			Key: seat.key, Place: slices.Index(s.schedule.order, i), In: seat.in,
 			Lost: seat.lost, Missed: seat.missed,
-			Failures: seat.failures, ExcludeTo: seat.excludedUntil, Jailed: s.ledger.Jailed(seat.key),
+			ExcludeTo: seat.excludedUntil, Jailed: s.ledger.Jailed(seat.key),
 		})
 	}
 	next := s.successors

@@ -215,7 +215,7 @@ func (n *Node[S]) Turn(h *consensus.Header) (consensus.Turn, bool) {
 // are set.
 func (n *Node[S]) BaseView() consensus.View {
 	s := n.Head.tip()
-	v := consensus.View{Now: n.Genesis.SlotAt(n.NowMillis), Slot: s.Slot, FinalHeight: s.Height, Quorum: s.Quorum()}
+	v := consensus.View{Now: n.Genesis.SlotAt(n.NowMillis), FinalHeight: s.Height, Quorum: s.Quorum()}
 	if s.HandsOver() {
 		v.Handover, v.Next = true, s.Next
 	}

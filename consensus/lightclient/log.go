@@ -154,10 +154,7 @@ func (c Consistency) Append(b []byte) []byte {
 	b = object.AppendArray(b, 3)
 	b = object.AppendUint(b, c.Then.Size)
 	b = object.AppendHash(b, c.Then.Root)
-	b = object.AppendArray(b, len(c.Path))
-	for _, h := range c.Path {
-		b = object.AppendHash(b, h)
-	}
+	b = object.AppendList(b, c.Path, object.AppendHash)
 	return b
 }
 

@@ -358,10 +358,7 @@ func (p *Proof) Encode() []byte {
 	}
 
 	b := p.Selection.Append(p.appendElements(object.AppendArray(nil, allElements)))
-	b = object.AppendArray(b, len(p.Trail))
-	for _, raw := range p.Trail {
-		b = object.AppendBytes(b, raw)
-	}
+	b = object.AppendList(b, p.Trail, object.AppendBytes)
 	return b
 }
 
@@ -391,10 +388,7 @@ func (p *Proof) appendElements(b []byte) []byte {
 	} else {
 		b = object.AppendBytes(b, nil)
 	}
-	b = object.AppendArray(b, len(p.Headers))
-	for _, raw := range p.Headers {
-		b = object.AppendBytes(b, raw)
-	}
+	b = object.AppendList(b, p.Headers, object.AppendBytes)
 	b = object.AppendText(b, p.Table)
 	b = object.AppendBytes(b, p.Key)
 	if p.Call != nil {

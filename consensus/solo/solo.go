@@ -145,7 +145,7 @@ func (e *Engine) Producers(_ uint64, n int) []key.Public {
 // consensus.Engine.
 func (e *Engine) View() consensus.View {
 	v := consensus.View{
-		Now: e.slot, Slot: e.head.slot, FinalHeight: e.head.height, Rests: true, Quorum: 1, Seats: []consensus.Seat{{Key: e.head.leader}},
+		Now: e.slot, FinalHeight: e.head.height, Rests: true, Quorum: 1, Seats: []consensus.Seat{{Key: e.head.leader}},
 		Promised: e.head.slot,
 	}
 	if e.head.next != e.head.leader {

@@ -27,10 +27,7 @@ func (r *Roll) Encode() []byte {
 	b = object.AppendHash(object.AppendUint(b, r.Ended.Term), r.Ended.Seed)
 	b = appendRecords(b, r.Ended.Records)
 
-	b = object.AppendArray(b, len(r.Ranking))
-	for _, name := range r.Ranking {
-		b = object.AppendText(b, name)
-	}
+	b = object.AppendList(b, r.Ranking, object.AppendText)
 	b = object.AppendUint(object.AppendUint(b, uint64(r.Seats)), flag(r.Elected))
 	return consensus.AppendKeys(consensus.AppendKeys(consensus.AppendKeys(b, r.Seated), r.Convicted), r.Unreported)
 }

@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
@@ -163,9 +164,7 @@ func equalValues(a, b lang.Value) bool { return string(a.Identity(nil)) == strin
 // call runs the contract call c, and applies its changes to the test ledger. Unless c itself calls an upgrade
 // function, call first runs the upgrade functions that have not run yet.
 func (w *testLedger) call(c call, caller string) (*execution.Outcome, error) {
-	if c.contract == "" {
-		c.contract = w.tested
-	}
+	c.contract = cmp.Or(c.contract, w.tested)
 	found, err := w.runtime.Find(w, c.contract)
 	if err != nil {
 		return nil, err

@@ -50,12 +50,7 @@ func callbackCall(c call) (call, error) {
 	return call{syntax.Links, callBack, []lang.Value{lang.OfText(c.contract), lang.OfText(c.name), args}}, err
 }
 
-func elementsOf(list lang.Value) (all []lang.Value) {
-	if list.HasElements() {
-		_ = list.Elements(0, func(v lang.Value) (bool, error) { // stops at the first record
-			all = append(all, v)
-			return true, nil
-		})
-	}
+func elementsOf(list lang.Value) []lang.Value {
+	all, _ := list.AllElements() // stops at the first record
 	return all
 }

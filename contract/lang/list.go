@@ -79,3 +79,16 @@ func (v Value) AsFile() (hash string, size int64, ok bool) {
 	ref, ok := value.AsFile([]byte(v.text))
 	return string(ref.Hash[:]), int64(ref.SizeBytes), ok
 }
+
+// AllElements returns the elements of a list, and nil for any other value, including a record. It stops at an
+// element that Elements refuses.
+func (v Value) AllElements() (all []Value, err error) {
+	if !v.HasElements() {
+		return nil, nil
+	}
+	err = v.Elements(0, func(element Value) (bool, error) {
+		all = append(all, element)
+		return true, nil
+	})
+	return all, err
+}

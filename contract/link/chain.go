@@ -258,7 +258,7 @@ func approach(c *builtin.Call) error {
 
 // EncodeTrail combines encoded headers into one value, to be passed as the argument "trail" to the function
 // "approach" of the links contract.
-func EncodeTrail(headers [][]byte) []byte { return appendHeaders(nil, headers) }
+func EncodeTrail(headers [][]byte) []byte { return object.AppendList(nil, headers, object.AppendBytes) }
 
 // rememberChain records in HeadsTable the IDs of the other ledger's blocks, from the block that the link has
 // accepted so far up to the block that the link accepts now.

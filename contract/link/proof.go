@@ -45,19 +45,11 @@ func (p *Proof) Encode() []byte {
 		b = p.Then.Append(object.AppendBytes(b, p.Inclusion.Encode()))
 	}
 
-	b = p.Contents.Append(appendHeaders(b, p.Headers))
+	b = p.Contents.Append(object.AppendList(b, p.Headers, object.AppendBytes))
 	if len(p.Trail) == 0 {
 		return b
 	}
-	return appendHeaders(b, p.Trail)
-}
-
-func appendHeaders(b []byte, headers [][]byte) []byte {
-	b = object.AppendArray(b, len(headers))
-	for _, raw := range headers {
-		b = object.AppendBytes(b, raw)
-	}
-	return b
+	return object.AppendList(b, p.Trail, object.AppendBytes)
 }
 
 func readHeaders(r *object.Reader) (headers [][]byte) {

@@ -35,16 +35,6 @@ type ruleTarget struct {
 
 func (r *Rule) scope() ruleTarget { return ruleTarget{r.table, r.field, r.broken} }
 
-// Target returns the rule's target as written in the source, such as stock.count or users.*.
-func (r *Rule) Target() string { return r.target }
-
-// Line returns the line of the source on which the rule's body begins, from 1.
-func (r *Rule) Line() int { return r.line }
-
-// Columns returns the sorted names of the row's fields that the rule refers to by name. The field whose
-// conflict the rule resolves is included only if the rule names it too.
-func (r *Rule) Columns() []string { return append([]string(nil), r.columns...) }
-
 // parser reads a source into rules.
 type parser struct {
 	lexer

@@ -80,9 +80,6 @@ func (s *Session) check(rule *Rule) (err error) {
 	return err
 }
 
-// Rules returns the rules in the order of the source.
-func (r *Resolver) Rules() []*Rule { return append([]*Rule(nil), r.rules...) }
-
 // Rule returns the most specific rule for a field of a table. It tries TABLE.FIELD, then TABLE.*, then
 // *.FIELD, and then the rule for all cells. It returns false if no rule applies.
 func (r *Resolver) Rule(table, field string) (*Rule, bool) {

@@ -283,3 +283,16 @@ func TestRuleTellsWhatItLooksAt(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+// Target returns the rule's target as written in the source, such as stock.count or users.*.
+func (r *Rule) Target() string { return r.target }
+
+// Line returns the line of the source on which the rule's body begins, from 1.
+func (r *Rule) Line() int { return r.line }
+
+// Columns returns the sorted names of the row's fields that the rule refers to by name. The field whose
+// conflict the rule resolves is included only if the rule names it too.
+func (r *Rule) Columns() []string { return append([]string(nil), r.columns...) }
+
+// Rules returns the rules in the order of the source.
+func (r *Resolver) Rules() []*Rule { return append([]*Rule(nil), r.rules...) }

@@ -64,7 +64,7 @@ func schemasOf(tables []*lang.Table, by string) (all []tableDefinition, err erro
 			d.schema, err = schemaOf(&closed, by)
 		}
 		if err != nil {
-			return nil, refuse("table %s cannot be made: %s", t.Name, err)
+			return nil, lang.Refuse("table %s cannot be made: %s", t.Name, err)
 		}
 		all = append(all, d)
 	}
@@ -119,7 +119,7 @@ func (w *callState) createTables(c *Contract, f *lang.Function, args []lang.Valu
 
 		t, set, err := w.rt.enforcer.Table(d.Name, d.schema)
 		if err != nil || t == nil { // the definition comes from the arguments, so refuse only the call
-			return nil, refuse("table %s cannot be made with such a key and columns", d.Name)
+			return nil, lang.Refuse("table %s cannot be made with such a key and columns", d.Name)
 		}
 		w.cacheTable(&openTable{Table: t, set: set})
 	}
@@ -134,7 +134,7 @@ func (w *callState) dropTables(toDrop []*stagedRow) error {
 	}
 	broken, err := w.firstViolation(w.changes.order)
 	if broken != nil {
-		return refuse("%s", broken.Words)
+		return lang.Refuse("%s", broken.Words)
 	}
 	for _, schema := range toDrop {
 		w.changes.set(schema, nil)
@@ -156,13 +156,13 @@ func (w *callState) checkDefine(c *Contract, d tableDefinition, before []byte) e
 	case set == nil || set.By != c.Name:
 		return errTableTaken(d.Name, c)
 	case d.schema != nil && !slices.Equal(t.Key, d.Key):
-		return refuse("table %s has the key %q, and cannot get %q", d.Name, t.Key, d.Key)
+		return lang.Refuse("table %s has the key %q, and cannot get %q", d.Name, t.Key, d.Key)
 	}
 	return nil
 }
 
 func errTableTaken(table string, c *Contract) error {
-	return refuse("there is a table %s already, and contract %s has not made it", table, c.Name)
+	return lang.Refuse("there is a table %s already, and contract %s has not made it", table, c.Name)
 }
 
 // isForged reports whether t has the name of a table of the built-in contract c, but was not created by c.
@@ -215,7 +215,7 @@ func (w *callState) Rules() editions.Rules { return editions.Of(w.rt.Edition()) 
 func (w *callState) Tuple(of *lang.Table, k []lang.Value) ([]byte, error) {
 	tuple, ok, err := w.tables[of].Tuple(k)
 	if err == nil && !ok {
-		err = refuse("%v is no key of table %s", k, of.Name)
+		err = lang.Refuse("%v is no key of table %s", k, of.Name)
 	}
 	return tuple, err
 }

@@ -114,7 +114,7 @@ func (c *Call) values(to *Contract) ([]lang.Value, error) {
 	if to.isFirstLanguage() {
 		read = lang.Of
 	} else if c.hasStrayFile {
-		return nil, refuse("an argument is a file that the dictionary of the chunk does not name")
+		return nil, lang.Refuse("an argument is a file that the dictionary of the chunk does not name")
 	}
 	out := make([]lang.Value, len(c.Args))
 	for i, a := range c.Args {

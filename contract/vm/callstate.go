@@ -96,7 +96,7 @@ func newCallState(rt *Runtime, view execution.View, t *tracer) *callState {
 func (rt *Runtime) open(view execution.Reader, name string) (*openTable, error) {
 	k, err := key.Schema(name)
 	if err != nil {
-		return nil, refuse("%s", err)
+		return nil, lang.Refuse("%s", err)
 	}
 	row, ok, err := view.Row(k)
 	if err != nil || !ok {
@@ -107,7 +107,7 @@ func (rt *Runtime) open(view execution.Reader, name string) (*openTable, error) 
 		return nil, err
 	}
 	if t == nil {
-		return nil, refuse("table %s states no key, so that a program cannot tell its rows apart", name)
+		return nil, lang.Refuse("table %s states no key, so that a program cannot tell its rows apart", name)
 	}
 	return &openTable{Table: t, set: set}, nil
 }
@@ -177,10 +177,10 @@ func (w *callState) stagedRowOf(t *openTable, tuple []byte) (*stagedRow, error) 
 // nil, it deletes r. It refuses if the running contract may not change the table.
 func (w *callState) change(t *openTable, r *stagedRow, now []byte) error {
 	if t.Name == ContractTable && editions.Of(w.rt.Edition()).GuardedContracts {
-		return refuse("no function changes contracts")
+		return lang.Refuse("no function changes contracts")
 	}
 	if t.set != nil && t.set.By != "" && t.set.By != w.top().Name {
-		return refuse("%s: only functions of contract %s change its rows", t.Name, t.set.By)
+		return lang.Refuse("%s: only functions of contract %s change its rows", t.Name, t.set.By)
 	}
 	w.tracer.traceChange(&w.callStack, t, r, now)
 	w.changes.set(r, now)
@@ -194,7 +194,7 @@ func (t *openTable) newRow(columns []string, values []lang.Value) (tuple, data [
 	for i, name := range columns {
 		at := slices.IndexFunc(t.Columns, func(c lang.Column) bool { return c.Name == name })
 		if at < 0 {
-			return nil, nil, refuse("table %s has no column %s", t.Name, name)
+			return nil, nil, lang.Refuse("table %s has no column %s", t.Name, name)
 		}
 		if pos := slices.Index(t.Table.Key, name); pos >= 0 {
 			k[pos] = values[i]
@@ -213,7 +213,7 @@ func (t *openTable) newRow(columns []string, values []lang.Value) (tuple, data [
 	}
 	for i, v := range k {
 		if v.Kind() == lang.Null {
-			return nil, nil, refuse("a row of %s needs a value for %s, which is in the key", t.Name, t.Table.Key[i])
+			return nil, nil, lang.Refuse("a row of %s needs a value for %s, which is in the key", t.Name, t.Table.Key[i])
 		}
 	}
 	if t.set != nil {
@@ -225,14 +225,14 @@ func (t *openTable) newRow(columns []string, values []lang.Value) (tuple, data [
 	}
 	tuple, ok, err := t.Tuple(k)
 	if err == nil && !ok {
-		err = refuse("%v is no key of table %s", k, t.Name)
+		err = lang.Refuse("%v is no key of table %s", k, t.Name)
 	}
 	if err != nil {
 		return nil, nil, err
 	}
 	data, err = table.AppendRow(make([]byte, 0, 32), fields)
 	if err != nil {
-		return nil, nil, refuse("a row of %s: %s", t.Name, err)
+		return nil, nil, lang.Refuse("a row of %s: %s", t.Name, err)
 	}
 	return tuple, data, nil
 }
@@ -249,7 +249,7 @@ func (w *callState) Insert(of *lang.Table, columns []string, values []lang.Value
 		return err
 	}
 	if r.exists {
-		return refuse("there is a row with this key in %s already", t.Name)
+		return lang.Refuse("there is a row with this key in %s already", t.Name)
 	}
 	return w.change(t, r, data)
 }
@@ -280,7 +280,7 @@ func (w *callState) Update(of *lang.Table, row lang.Row, columns []string, value
 	}
 	data, err := table.AppendRow(make([]byte, 0, len(r.now)+8), fields)
 	if err != nil {
-		return refuse("a row of %s: %s", t.Name, err)
+		return lang.Refuse("a row of %s: %s", t.Name, err)
 	}
 	return w.change(t, r, data)
 }
@@ -314,7 +314,7 @@ func (w *callState) Emit(name string, args []lang.Value) error {
 	}
 	w.events = append(w.events, e)
 	if len(w.events) > MaxEvents || w.eventBytes > most {
-		return refuse("a call emits at most %d events of %d bytes together", MaxEvents, most)
+		return lang.Refuse("a call emits at most %d events of %d bytes together", MaxEvents, most)
 	}
 	w.tracer.traceEvent(&w.callStack, name, args)
 	return nil
@@ -360,7 +360,7 @@ func (w *callState) run(f *lang.Function, args []lang.Value, limit int) (lang.Va
 // checkFileSupport refuses to pass a file to a contract whose language does not support files.
 func checkFileSupport(c *Contract, values ...lang.Value) error {
 	if c.isFirstLanguage() && slices.ContainsFunc(values, func(v lang.Value) bool { return v.Kind() == lang.File }) {
-		return refuse(lang.NoFiles)
+		return lang.Refuse(lang.NoFiles)
 	}
 	return nil
 }
@@ -380,18 +380,9 @@ func (w *callState) Member(name string) lang.Member {
 		return lang.Member{}
 	}
 
-	roles, _ := lang.Of(encodeTextList(m.Roles)) // Of never refuses a list
+	roles, _ := lang.Of(value.AppendTexts(nil, m.Roles)) // Of never refuses a list
 	return lang.Member{Key: lang.OfBytes(string(m.Key[:])), Roles: roles, Permission: lang.OfText(m.Permission)}
 }
 
 // Reach implements lang.Ledger.
 func (w *callState) Reach(line, steps int) { w.tracer.traceLine(&w.callStack, line, steps) }
-
-// encodeTextList encodes texts as a list value.
-func encodeTextList(texts []string) []byte {
-	elements := make([][]byte, len(texts))
-	for i, text := range texts {
-		elements[i] = value.AppendText(nil, text)
-	}
-	return value.AppendList(nil, elements...)
-}

@@ -62,7 +62,7 @@ func (w *callState) checkRead(t *openTable, tuple []byte, exists bool) error {
 func (w *callState) checkRow(by *Contract, t *openTable, tuple []byte, exists bool) error {
 	k, err := t.KeyOf(tuple)
 	if err != nil {
-		return refuse("that is no key of table %s", t.Name)
+		return lang.Refuse("that is no key of table %s", t.Name)
 	}
 	return w.askGuard(by, builtin.Read{Table: t.Table.Table, Key: k, From: tuple, Exists: exists})
 }

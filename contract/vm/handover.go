@@ -34,11 +34,11 @@ func (w *callState) HandOver(of *lang.Table, ledger, condition string, visit fun
 		before = t.set.Handovers
 	}
 	if t.Name == ContractTable || t.set != nil && w.rt.IsBuiltin(t.set.By) {
-		return refuse("table %s %s, and stays where it is", t.Name, BuiltIn)
+		return lang.Refuse("table %s %s, and stays where it is", t.Name, BuiltIn)
 	}
 	to, err := rule.NewHandover(t.Table, ledger, condition)
 	if err != nil {
-		return refuse("that is no condition on the rows of %s", t.Name)
+		return lang.Refuse("that is no condition on the rows of %s", t.Name)
 	}
 
 	err = w.scan(t, key.TablePrefix(t.Name), func(row *relation.Row) (bool, error) {
@@ -74,7 +74,7 @@ func (w *callState) setRule(name string, r *rule.Rule) error {
 	at, _ := slices.BinarySearchFunc(fields, f, func(a, b value.Field) int { return strings.Compare(a.Name, b.Name) })
 	now, err := table.AppendRow(nil, slices.Insert(fields, at, f))
 	if err != nil {
-		return refuse("table %s has too many rules", name)
+		return lang.Refuse("table %s has too many rules", name)
 	}
 	w.changes.set(&stagedRow{key: k, before: before, now: before, existed: true, exists: true}, now)
 	return nil

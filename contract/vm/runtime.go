@@ -201,10 +201,10 @@ func (w *callState) call(call *Call, limit int, out *execution.Outcome) error {
 		return err
 	}
 	if f.Digest != call.Digest {
-		return refuse(Changed)
+		return lang.Refuse(Changed)
 	}
 	if w.rt.isSignedLater(call, peekBlock(w.view)) {
-		return refuse(SignedLater)
+		return lang.Refuse(SignedLater)
 	}
 	caller, isTimed, err := w.rt.callerName(w.view, call)
 	out.Timed, w.isKeyReplaced = isTimed, isTimed
@@ -258,8 +258,6 @@ func (w *callState) finish(answer lang.Value, out *execution.Outcome) (err error
 	return err
 }
 
-func refuse(format string, args ...any) error { return lang.Refuse(format, args...) }
-
 // callerName returns the name of the call's caller, and refuses a call that the caller's key has not signed.
 // isTimed is set if that key has been replaced, so that it is valid only in blocks up to a certain time.
 func (rt *Runtime) callerName(view execution.View, c *Call) (name string, isTimed bool, err error) {
@@ -271,7 +269,7 @@ func (rt *Runtime) callerName(view execution.View, c *Call) (name string, isTime
 	case err != nil:
 		return "", false, err
 	case !signed:
-		return "", false, refuse("the call names another key than the one that has signed it")
+		return "", false, lang.Refuse("the call names another key than the one that has signed it")
 	}
 
 	if editions.Of(rt.Edition()).PermanentNames {
@@ -279,7 +277,7 @@ func (rt *Runtime) callerName(view execution.View, c *Call) (name string, isTime
 		name, until = view.Bearer(c.Caller)
 		isTimed = until != math.MaxUint64
 		if isTimed && view.Block().TimeMillis > until {
-			return "", true, refuse(KeyReplaced)
+			return "", true, lang.Refuse(KeyReplaced)
 		}
 	}
 	if name == "" {

@@ -80,7 +80,7 @@ func (w *callState) upgrade(c *Contract, f *lang.Function) error {
 	}
 
 	note := execution.Effect{Kind: execution.EffectFields}
-	roweffect.AddField(&note, upgradesField, encodeTextList(c.upgradesAfter(f)))
+	roweffect.AddField(&note, upgradesField, value.AppendTexts(nil, c.upgradesAfter(f)))
 	row, _, err := roweffect.Apply(nil, c.row, true, &note)
 	if err != nil {
 		return lang.Refuse("the row of contract %s has no room for another upgrade", c.Name)

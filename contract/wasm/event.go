@@ -81,13 +81,8 @@ func eventsOf(emitted []execution.Event) []event {
 	return all
 }
 
-// elementsOf returns the elements of a list, or nil for any other value, including a record.
-func elementsOf(v lang.Value) (all []lang.Value) {
-	if v.HasElements() {
-		_ = v.Elements(0, func(element lang.Value) (bool, error) {
-			all = append(all, element)
-			return true, nil
-		})
-	}
+// elementsOf returns the elements of a list up to its first record, or nil for any other value.
+func elementsOf(v lang.Value) []lang.Value {
+	all, _ := v.AllElements()
 	return all
 }

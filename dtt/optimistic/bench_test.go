@@ -32,11 +32,7 @@ func BenchmarkRun(b *testing.B) {
 						err := e.Run(context.Background(), pool, n, func(_ context.Context, tx int, v *View[uint64]) error { return m.RunOn(tx, v) })
 						must.Do(b, err)
 					}
-					stats := e.Stats()
 					b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*n), "ns/tx")
-					b.ReportMetric(float64(stats.Executions)/n, "executions/tx")
-					b.ReportMetric(float64(stats.Blocked)/n, "blocked/tx")
-					b.ReportMetric(float64(stats.Validations)/n, "validations/tx")
 				})
 			}
 		}

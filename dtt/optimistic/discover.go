@@ -130,9 +130,6 @@ func (d *Discoverer[K, V]) Run(
 	return d.result()
 }
 
-// Stats returns the statistics of the last run.
-func (d *Discoverer[K, V]) Stats() Stats { return d.engine.Stats() }
-
 // unnumbered marks a [dtt.Unit] that has no number in the [Discovery] yet, because no final execution of a
 // transaction has touched it so far.
 const unnumbered = dtt.Unit(dtt.MaxUnits)

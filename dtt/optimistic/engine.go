@@ -48,20 +48,11 @@ type worker[V any] struct {
 	reads   arena[read[V]]
 	changes arena[change[V]]
 	records arena[record[V]]
-	stats   Stats
 	_       [64]byte
 }
 
 // New returns an engine for blocks on a ledger.
 func New[V any](ledger Ledger[V]) *Engine[V] { return &Engine[V]{ledger: ledger} }
-
-// Stats counts the work of a run. All counts but Transactions vary with scheduling.
-type Stats struct {
-	Transactions int
-	Executions   int // executions that ran to the end
-	Blocked      int // executions that met an estimate
-	Validations  int
-}
 
 // Run runs a block of n transactions on the workers of a pool. If transactions fail, it returns the error of
 // the first in block order, as a serial run would; a panic becomes a *dtt.PanicError. Once ctx is done no
@@ -106,7 +97,6 @@ func (e *Engine[V]) clear() {
 		w.reads.reset()
 		w.changes.reset()
 		w.records.reset()
-		w.stats = Stats{}
 		clear(w.view.deltas)
 	}
 	e.ran, e.complete = 0, false
@@ -160,13 +150,11 @@ func (e *Engine[V]) execute(ctx context.Context, w *worker[V], t task, execute E
 		v.begin(t.tx)
 		err := call(ctx, execute, v)
 		if v.blocking == noTx {
-			w.stats.Executions++
 			if v.err == nil {
 				v.err = err
 			}
 			return e.scheduler.finishExecution(t, e.publish(w, t))
 		}
-		w.stats.Blocked++
 		if e.scheduler.addDependency(t, v.blocking) {
 			return task{}
 		}
@@ -213,7 +201,6 @@ func (e *Engine[V]) publish(w *worker[V], t task) (wroteNew bool) {
 // validate aborts one execution of a transaction (an incarnation) if its reads would now return other values.
 // It returns the worker's next task, which may be the idle task.
 func (e *Engine[V]) validate(w *worker[V], t task) task {
-	w.stats.Validations++
 	r := e.records[t.tx].Load()
 	valid := true
 	for i := 0; i < len(r.reads) && valid; i++ {

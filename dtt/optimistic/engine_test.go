@@ -83,9 +83,8 @@ func checkNoResult(t *testing.T, e *Engine[uint64]) {
 	t.Helper()
 	var b dtt.ListBuilder
 	_, err := e.Lists(&b)
-	_, _, err2 := e.Renumbered(&b)
-	err3 := e.Changes(func(dtt.Unit, uint64) error { return nil })
-	for _, err := range []error{err, err2, err3} {
+	err2 := e.Changes(func(dtt.Unit, uint64) error { return nil })
+	for _, err := range []error{err, err2} {
 		if !errors.Is(err, ErrNoResult) {
 			t.Errorf("there is a result: %v", err)
 		}
@@ -124,7 +123,9 @@ func TestOutcomesAreThoseOfTheLastExecution(t *testing.T) {
 func TestDeltasAloneNeverCauseReexecution(t *testing.T) {
 	const n = 2000
 	pool, e := newPool(t, 4), New[uint64](sumLedger{})
+	var executions atomic.Int64
 	err := e.Run(t.Context(), pool, n, func(_ context.Context, tx int, v *View[uint64]) error {
+		executions.Add(1)
 		v.Delta(5, 1)
 		if tx == n-1 {
 			return nil
@@ -133,8 +134,8 @@ func TestDeltasAloneNeverCauseReexecution(t *testing.T) {
 		return nil
 	})
 	must.Do(t, err)
-	if got := e.Stats(); got.Executions != n || got.Blocked != 0 || got.Transactions != n {
-		t.Errorf("%+v", got)
+	if got := executions.Load(); got != n {
+		t.Errorf("%d executions", got)
 	}
 	err = e.Changes(func(u dtt.Unit, value uint64) error {
 		if before, _ := (sumLedger{}).Load(5); u != 5 || value != before+3*n-2 {
@@ -305,53 +306,6 @@ func TestCancelStopsRunAndLeavesEngineUsable(t *testing.T) {
 	}
 }
 
-// When keys are numbered as they are discovered, the renumbered lists are the same for any number of workers,
-// whichever numbers the keys got first.
-func TestRenumberedKeysAreTheSameForAnyWorkerCount(t *testing.T) {
-	rng := random.New(t)
-	pools := []*dtt.Pool{newPool(t, 1), newPool(t, 2), newPool(t, 7)}
-	for range 200 {
-		b := randomBlock(rng)
-		var want string
-		for _, pool := range pools {
-			keys := NewKeys[string]()
-			e := New[uint64](numberLedger{keys})
-			err := e.Run(t.Context(), pool, len(b), func(_ context.Context, tx int, v *View[uint64]) error {
-				return b[tx].run(unitNamer{v, keys})
-			})
-			must.Do(t, err)
-			var builder dtt.ListBuilder
-			lists, units, err := e.Renumbered(&builder)
-			must.Do(t, err)
-			var names []string
-			for _, u := range units {
-				name, ok := keys.Key(u)
-				if again, err := keys.Unit(name); !ok || err != nil || again != u {
-					t.Fatalf("unit %d is %q is unit %d, %v", u, name, again, err)
-				}
-				names = append(names, name)
-			}
-			var values []string
-			err = e.Changes(func(u dtt.Unit, value uint64) error {
-				name, _ := keys.Key(u)
-				values = append(values, fmt.Sprint(name, value))
-				return nil
-			})
-			must.Do(t, err)
-			got := fmt.Sprint(rows(lists), names, values)
-			if pool.Workers() == 1 {
-				want = got
-			}
-			if got != want || lists.Units() > len(units) || len(units) > keys.Len() {
-				t.Fatalf("%d workers: got %s, want %s", pool.Workers(), got, want)
-			}
-		}
-	}
-	if _, ok := NewKeys[string]().Key(0); ok {
-		t.Error("a key of nothing")
-	}
-}
-
 // A Discoverer that is reused for many blocks gives the same result with several workers as with one.
 func TestDiscovererGivesSameResultForAnyWorkerCount(t *testing.T) {
 	rng := random.New(t)
@@ -368,7 +322,7 @@ func TestDiscovererGivesSameResultForAnyWorkerCount(t *testing.T) {
 				return b[tx].run(keyViewAdapter{v})
 			})
 			must.Do(t, err)
-			if len(found.Keys) != found.Lists.Units() || d.Stats().Transactions != len(b) {
+			if len(found.Keys) != found.Lists.Units() {
 				t.Fatalf("%d keys for %d units", len(found.Keys), found.Lists.Units())
 			}
 			got := fmt.Sprint(rows(found.Lists), found.Keys, found.Changes)

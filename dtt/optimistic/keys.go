@@ -12,7 +12,7 @@ const keyShards = 64
 
 // Keys assigns a number ([dtt.Unit]) to each key on first use, counting from 0. It is safe for concurrent
 // use. The numbering depends on scheduling, and may include keys that only aborted executions touched.
-// Engine.Renumbered gives a numbering that has neither problem.
+// A Discoverer gives a numbering that has neither problem.
 type Keys[K comparable] struct {
 	seed   maphash.Seed
 	shards [keyShards]keyShard[K]

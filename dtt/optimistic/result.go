@@ -7,24 +7,6 @@ func (e *Engine[V]) Lists(b *dtt.ListBuilder) (*dtt.Lists, error) {
 	return e.lists(b, func(u dtt.Unit) dtt.Unit { return u })
 }
 
-// Renumbered is like Lists, but gives new numbers to the accessed pieces of state ([dtt.Unit]). It numbers
-// them densely from 0 in the order in which the block first touches them, which is independent of the
-// numbering by Keys. It also returns the original Unit of each new number.
-func (e *Engine[V]) Renumbered(b *dtt.ListBuilder) (*dtt.Lists, []dtt.Unit, error) {
-	var units []dtt.Unit
-	numbers := map[dtt.Unit]dtt.Unit{}
-	lists, err := e.lists(b, func(u dtt.Unit) dtt.Unit {
-		number, ok := numbers[u]
-		if !ok {
-			number = dtt.Unit(len(units))
-			numbers[u] = number
-			units = append(units, u)
-		}
-		return number
-	})
-	return lists, units, err
-}
-
 func (e *Engine[V]) lists(b *dtt.ListBuilder, number func(dtt.Unit) dtt.Unit) (*dtt.Lists, error) {
 	b.Reset()
 	if !e.complete {
@@ -74,16 +56,4 @@ func (e *Engine[V]) Changes(fn func(u dtt.Unit, value V) error) error {
 		}
 	}
 	return nil
-}
-
-// Stats returns the statistics of the last run.
-func (e *Engine[V]) Stats() Stats {
-	sum := Stats{Transactions: e.ran}
-	for i := range e.workers {
-		w := &e.workers[i].stats
-		sum.Executions += w.Executions
-		sum.Blocked += w.Blocked
-		sum.Validations += w.Validations
-	}
-	return sum
 }

@@ -1,6 +1,7 @@
 package formats
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
@@ -64,9 +65,7 @@ func hasOnlyDays(t *format.Table, name string) (first int, ok bool) {
 			if err != nil || n < firstDay || n > lastDay {
 				return errNotSerialDay
 			}
-			if first == 0 {
-				first = n
-			}
+			first = cmp.Or(first, n)
 		}
 		return nil
 	})

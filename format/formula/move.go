@@ -1,6 +1,7 @@
 package formula
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -78,9 +79,7 @@ func (m *Move) Moves(column int) bool { return m.Left == 0 || column >= m.Left &
 // Concerns reports whether the move affects the reference r. The parameter on names the sheet whose formula
 // contains r.
 func (m *Move) Concerns(r Ref, on string) bool {
-	if r.Sheet != "" {
-		on = r.Sheet
-	}
+	on = cmp.Or(r.Sheet, on)
 	return strings.EqualFold(on, m.Sheet) && r.Top.N > 0 && m.Moves(r.Left.N) && m.Moves(r.Right.N)
 }
 

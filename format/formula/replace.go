@@ -1,6 +1,7 @@
 package formula
 
 import (
+	"cmp"
 	"regexp"
 	"strings"
 )
@@ -38,9 +39,7 @@ func Replace(text string, pattern *regexp.Regexp, sheet func(name string) string
 				}
 			}
 		}
-		if piece == "" {
-			piece = text[at:end]
-		}
+		piece = cmp.Or(piece, text[at:end])
 		out.WriteString(piece)
 		at, on, isForeign = end, prefix, strings.ContainsAny(prefix, "[:")
 	}

@@ -1,6 +1,7 @@
 package formula
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -60,9 +61,7 @@ type Dependent struct {
 
 // Read records a reference of the formula. It can be passed to Rewrite.
 func (d *Dependent) Read(r Ref) string {
-	if r.Sheet == "" {
-		r.Sheet = d.Area.Sheet
-	}
+	r.Sheet = cmp.Or(r.Sheet, d.Area.Sheet)
 	d.reads = append(d.reads, r)
 	return ""
 }

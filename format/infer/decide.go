@@ -1,6 +1,7 @@
 package infer
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -273,10 +274,7 @@ func (s *Survey) decideDates(d *Decision, e Evidence) *Question {
 	if values == 0 {
 		d.Written.Date = s.Layout
 	}
-	example := s.dates.Only[locale.NoOrder].First.Text
-	if example == "" {
-		example = s.dates.First.Text
-	}
+	example := cmp.Or(s.dates.Only[locale.NoOrder].First.Text, s.dates.First.Text)
 	iso, ok := d.AppendPlain(nil, []byte(example))
 	if ok && d.Written.Date != s.Layout && string(iso) != strings.Replace(example, " ", "T", 1) {
 		d.addNote("%s: %s is read as %s", s.Name, quoteCell(example), iso)

@@ -6,6 +6,7 @@ import (
 
 	"aergo/format/locale"
 	"aergo/internal/hint"
+	"aergo/repo/words"
 	"aergo/table/value"
 )
 
@@ -89,10 +90,7 @@ func (l *CellList) String() string {
 	if l.n > len(names) {
 		names = append(names, fmt.Sprintf("%d more", l.n-len(names)))
 	}
-	if last := len(names) - 1; last > 0 {
-		return strings.Join(names[:last], ", ") + " and " + names[last]
-	}
-	return strings.Join(names, "")
+	return words.Join(names, "and")
 }
 
 // AsExceptions returns a note that the cells are exceptions in a column of type t.

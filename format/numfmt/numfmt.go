@@ -7,6 +7,7 @@
 package numfmt
 
 import (
+	"slices"
 	"strings"
 	"unicode/utf8"
 )
@@ -134,10 +135,5 @@ func (t token) symbol() byte {
 }
 
 func hasSymbol(tokens []token, symbols string) bool {
-	for _, t := range tokens {
-		if strings.IndexByte(symbols, t.symbol()) >= 0 {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(tokens, func(t token) bool { return strings.IndexByte(symbols, t.symbol()) >= 0 })
 }

@@ -126,7 +126,7 @@ func TestEditionComparisonsAreRecognized(t *testing.T) {
 		"rt.Edition() >= 2":               true,
 		"theirs >= editions.Edition2":     true,
 		"d.MadeBy > editions.Edition1":    true,
-		"ch.edition < table.IndexEdition": true,
+		"ch.edition < table.TypesEdition": true,
 		"switch l.Edition {}":             true,
 		"edition > l.Edition":             false,
 		"edition > branch.Edition":        false,

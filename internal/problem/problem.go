@@ -1,11 +1,14 @@
 package problem
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"runtime"
 	"slices"
+
+	"aergo/internal/hint"
 )
 
 // Exit is a process exit code. The codes are part of the public interface (docs/reference/json.md).
@@ -69,9 +72,7 @@ func Of(ctx context.Context, err error) Kind {
 	}
 
 	k = explain(k, err)
-	if hint != "" {
-		k.Hint = hint
-	}
+	k.Hint = cmp.Or(hint, k.Hint)
 	return k
 }
 
@@ -160,23 +161,8 @@ func Usagef(hint, format string, args ...any) error {
 	return WithHint(hint, &usageError{fmt.Sprintf(format, args...)})
 }
 
-// hintedError is an error with a more specific hint than that of its kind.
-type hintedError struct {
-	hint string
-	err  error
-}
-
-func (e *hintedError) Error() string { return e.err.Error() }
-func (e *hintedError) Unwrap() error { return e.err }
-func (e *hintedError) Hint() string  { return e.hint }
-
 // WithHint wraps err with a hint. It returns nil if err is nil.
-func WithHint(hint string, err error) error {
-	if err == nil {
-		return nil
-	}
-	return &hintedError{hint, err}
-}
+func WithHint(advice string, err error) error { return hint.With(err, advice) }
 
 // HintOf returns the outermost non-empty hint in err's chain, or "" if there is none.
 func HintOf(err error) string {

@@ -150,9 +150,6 @@ func (p *planner) addChoices(row string, merged *cellmerge.RowResult) {
 		return
 	}
 	chosen := map[string][]byte{}
-	if p.StaysDeleted != nil && merged.Open[cellmerge.Existence] != nil && p.StaysDeleted(row, merged) {
-		chosen[cellmerge.Existence] = nil
-	}
 	if p.Settle != nil && len(merged.Open) > 0 {
 		maps.Copy(chosen, p.Settle(row, merged))
 	}

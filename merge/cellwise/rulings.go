@@ -68,14 +68,6 @@ func setEffect(field string, v []byte) execution.FieldEffect {
 	return e.Fields[0]
 }
 
-func valuesOf(row []byte) map[string][]byte {
-	out := map[string][]byte{}
-	for name, v := range rowcodec.Fields(row) {
-		out[string(name)] = v
-	}
-	return out
-}
-
 // divide splits the merge's change to the row into one part for each transaction (s.shares) and a remainder
 // that belongs to no transaction (s.rest). Each part is an [execution.Effect]. If mayCreate is set, an
 // operation that expects the row to exist may create the row.
@@ -85,7 +77,7 @@ func (s *rowSplit) divide(mayCreate bool) {
 		s.shareDeletion()
 		return
 	}
-	from, to := valuesOf(s.from), valuesOf(s.to)
+	from, to := rowcodec.ByName(s.from), rowcodec.ByName(s.to)
 	names := maps.Clone(from)
 	maps.Copy(names, to)
 	steps := s.steps(names)

@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"cmp"
 	"time"
 
 	"aergo/net/replica"
@@ -32,9 +33,7 @@ func (l *finalityTimer) update(s *replica.Status, quorum bool, now time.Time) {
 
 	if !l.since.IsZero() && (s.Status.FinalHeight >= l.height || !s.Unsettled) {
 		took := min(now.Sub(l.since), maxLag)
-		if l.average == 0 {
-			l.average = took
-		}
+		l.average = cmp.Or(l.average, took)
 		l.average, l.since = (l.average+took)/2, time.Time{}
 	}
 

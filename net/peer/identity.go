@@ -120,8 +120,12 @@ func ReadIdentity(fs billy.Filesystem, name string) (Identity, error) {
 		return Identity{}, fmt.Errorf("open identity file: %w", err)
 	}
 	defer f.Close()
-	if err := checkMode(fs, f, name); err != nil {
-		return Identity{}, err
+	info, err := durable.StatOpen(fs, f, name)
+	if err != nil {
+		return Identity{}, fmt.Errorf("identity file %s: %w", name, err)
+	}
+	if mode := info.Mode().Perm(); mode&0o077 != 0 && runtime.GOOS != "windows" {
+		return Identity{}, fmt.Errorf("%s: %w: mode is %04o, want %04o", name, ErrBadIdentity, mode, identityMode)
 	}
 	text, err := io.ReadAll(io.LimitReader(f, identityMaxBytes+1))
 	if err != nil {
@@ -129,26 +133,10 @@ func ReadIdentity(fs billy.Filesystem, name string) (Identity, error) {
 	}
 	i, err := decodeIdentity(string(text))
 	if err != nil {
-		return Identity{}, fmt.Errorf("%s: %w", name, err)
+		return Identity{}, hint.With(fmt.Errorf("%s: %w", name, err), "restore that file from a backup; "+
+			"without one, move it away and start aergo daemon, which then gets a new peer ID to tell the others")
 	}
 	return i, nil
-}
-
-// checkMode returns an error if anyone but the owner can access f. It stats the open file if possible, so
-// that the file cannot be swapped between the check and the read.
-func checkMode(fs billy.Filesystem, f billy.File, name string) error {
-	stat := func() (os.FileInfo, error) { return fs.Stat(name) }
-	if s, ok := f.(interface{ Stat() (os.FileInfo, error) }); ok {
-		stat = s.Stat
-	}
-	info, err := stat()
-	if err != nil {
-		return fmt.Errorf("identity file %s: %w", name, err)
-	}
-	if mode := info.Mode().Perm(); mode&0o077 != 0 && runtime.GOOS != "windows" {
-		return fmt.Errorf("%s: %w: mode is %04o, want %04o", name, ErrBadIdentity, mode, identityMode)
-	}
-	return nil
 }
 
 // decodeIdentity parses an identity file. It accepts only the text that encodeIdentity writes, and its errors
@@ -156,31 +144,23 @@ func checkMode(fs billy.Filesystem, f billy.File, name string) error {
 func decodeIdentity(text string) (Identity, error) {
 	lines := strings.Split(text, "\n")
 	if len(text) > identityMaxBytes || len(lines) != 4 || lines[0] != identityHeader || lines[3] != "" {
-		return Identity{}, hint.With(fmt.Errorf("%w: expected three lines, starting with %q", ErrBadIdentity, identityHeader),
-			"restore that file from a backup; "+
-				"without one, move it away and start aergo daemon, which then gets a new peer ID to tell the others")
+		return Identity{}, fmt.Errorf("%w: expected three lines, starting with %q", ErrBadIdentity, identityHeader)
 	}
 	id, named := strings.CutPrefix(lines[1], "id ")
 	digits, seeded := strings.CutPrefix(lines[2], "seed ")
 	var seed [ed25519.SeedSize]byte
 	if !named || !seeded || len(digits) != 2*len(seed) || strings.ToLower(digits) != digits {
-		return Identity{}, hint.With(fmt.Errorf("%w: expected an ID and a seed of %d hex digits", ErrBadIdentity, 2*len(seed)),
-			"restore that file from a backup; "+
-				"without one, move it away and start aergo daemon, which then gets a new peer ID to tell the others")
+		return Identity{}, fmt.Errorf("%w: expected an ID and a seed of %d hex digits", ErrBadIdentity, 2*len(seed))
 	}
 	if _, err := hex.Decode(seed[:], []byte(digits)); err != nil {
-		return Identity{}, hint.With(fmt.Errorf("%w: the seed is not hex", ErrBadIdentity),
-			"restore that file from a backup; "+
-				"without one, move it away and start aergo daemon, which then gets a new peer ID to tell the others")
+		return Identity{}, fmt.Errorf("%w: the seed is not hex", ErrBadIdentity)
 	}
 	i, err := identityFromSeed(seed)
 	if err != nil {
 		return Identity{}, err
 	}
 	if string(i.id) != id {
-		return Identity{}, hint.With(fmt.Errorf("%w: the seed does not match the ID", ErrBadIdentity),
-			"restore that file from a backup; "+
-				"without one, move it away and start aergo daemon, which then gets a new peer ID to tell the others")
+		return Identity{}, fmt.Errorf("%w: the seed does not match the ID", ErrBadIdentity)
 	}
 	return i, nil
 }

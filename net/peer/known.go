@@ -138,12 +138,6 @@ func (k *KnownPeers) lookup(hostPort string) (knownEntry, error) {
 	return knownEntry{}, nil
 }
 
-// Peer returns the ID of the peer that is recorded for a HOST:PORT, or an empty ID if there is none.
-func (k *KnownPeers) Peer(hostPort string) (ID, error) {
-	e, err := k.lookup(hostPort)
-	return e.id, err
-}
-
 // Addresses returns the endpoints at which a peer was met, most recent first.
 func (k *KnownPeers) Addresses(id ID) ([]string, error) {
 	k.mu.Lock()

@@ -126,3 +126,9 @@ func FuzzKnown(f *testing.F) {
 		}
 	})
 }
+
+// Peer returns the ID of the peer that is recorded for a HOST:PORT, or an empty ID if there is none.
+func (k *KnownPeers) Peer(hostPort string) (ID, error) {
+	e, err := k.lookup(hostPort)
+	return e.id, err
+}

@@ -69,7 +69,7 @@ func (o *offer) encode() []byte {
 		parts[3] = o.vote.Encode()
 	}
 	b := object.AppendUint(object.AppendArray(nil, 3), wireVersion)
-	return appendByteStrings(object.AppendHash(b, o.opening), parts)
+	return object.AppendList(object.AppendHash(b, o.opening), parts, object.AppendBytes)
 }
 
 // readOffer decodes an offer without verifying it.

@@ -97,7 +97,7 @@ func consensusMessage(m consensus.Message, contents [][]byte) []byte {
 	b = object.AppendUint(b, wireVersion)
 	b = object.AppendUint(b, msgConsensus)
 	b = object.AppendBytes(b, consensus.EncodeMessage(m))
-	return appendByteStrings(b, contents)
+	return object.AppendList(b, contents, object.AppendBytes)
 }
 
 // submissionsMessage encodes submissions.
@@ -117,15 +117,7 @@ func submissionsMessage(all []repo.Submission) []byte {
 		b = object.AppendText(b, string(s.Branch))
 		b = object.AppendBytes(b, s.Batch)
 		b = object.AppendBytes(b, s.Seal)
-		b = appendByteStrings(b, s.Chunks)
-	}
-	return b
-}
-
-func appendByteStrings(b []byte, list [][]byte) []byte {
-	b = object.AppendArray(b, len(list))
-	for _, x := range list {
-		b = object.AppendBytes(b, x)
+		b = object.AppendList(b, s.Chunks, object.AppendBytes)
 	}
 	return b
 }
@@ -232,10 +224,7 @@ func (q *request) encode() []byte {
 	b := object.AppendArray(nil, 4)
 	b = object.AppendUint(b, wireVersion)
 	b = object.AppendUint(b, q.kind)
-	b = object.AppendArray(b, len(q.hashes))
-	for _, h := range q.hashes {
-		b = object.AppendHash(b, h)
-	}
+	b = object.AppendList(b, q.hashes, object.AppendHash)
 	return object.AppendUint(b, q.height)
 }
 
@@ -271,7 +260,9 @@ func readBlocksAnswer(data []byte) ([]object.Hash, error) {
 }
 
 // contentsAnswer encodes the answer to a peer's request for block contents. The contents may be in any order.
-func contentsAnswer(contents [][]byte) []byte { return appendByteStrings(nil, contents) }
+func contentsAnswer(contents [][]byte) []byte {
+	return object.AppendList(nil, contents, object.AppendBytes)
+}
 
 func readContentsAnswer(data []byte) ([][]byte, error) {
 	r := object.NewReader(data)

@@ -194,7 +194,7 @@ func (m *member) start() {
 	m.lock, m.intake = lock.NewMemory(m.name), lock.NewMemory(m.name)
 	r, err := repo.Open(m.disk, m.options())
 	must.Do(t, err)
-	must.Do(t, r.SealAs(t.Context(), m.name))
+	must.Do(t, admin.SealAs(t.Context(), r.Inside(), m.name))
 	folder, err := r.NetworkFolder()
 	must.Do(t, err)
 	level := slog.LevelWarn

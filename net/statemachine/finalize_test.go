@@ -17,6 +17,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/net/statemachine"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -140,7 +141,7 @@ func TestFollowingRefsThatWereMoved(t *testing.T) {
 			must.Do(t, refs.DeleteBranch(t.Context(), master))
 		},
 		"accepted one deleted": func(t *testing.T, refs *ref.Store, master ref.Branch) {
-			seen, err := refs.RemoteBranch(t.Context(), repo.NetworkRemote, master.Name)
+			seen, err := refs.RemoteBranch(t.Context(), plumbing.NetworkRemote, master.Name)
 			must.Do(t, err)
 			must.Do(t, refs.DeleteRemoteBranch(t.Context(), seen))
 		},
@@ -159,7 +160,7 @@ func TestFollowingRefsThatWereMoved(t *testing.T) {
 			if c := directorytree.Diff(now, f.at); !c.IsEmpty() {
 				t.Errorf("the refs are not there, but for %+v", c)
 			}
-			seen, err := refs.RemoteBranch(t.Context(), repo.NetworkRemote, "master")
+			seen, err := refs.RemoteBranch(t.Context(), plumbing.NetworkRemote, "master")
 			must.Do(t, err)
 			if b, _ := f.at.Branch("master"); seen.Head != b.Head {
 				t.Errorf("accepted is %s, not %s", seen.Head.Short(), b.Head.Short())

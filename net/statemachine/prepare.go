@@ -476,9 +476,7 @@ type blockSizer struct {
 // number of transactions for that turn.
 func (p *blockSizer) startTurn(within time.Duration) uint64 {
 	p.within = within
-	if p.capacity == 0 {
-		p.capacity = firstTurnTransactions
-	}
+	p.capacity = cmp.Or(p.capacity, firstTurnTransactions)
 	return p.capacity
 }
 

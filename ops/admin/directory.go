@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -235,9 +236,7 @@ func changeDirectory(ctx context.Context, r *plumbing.Repository, op string, req
 		}
 		next.Head = block.ID
 		next.Network = next.Network || slices.ContainsFunc(req.Changes, func(c directory.Change) bool { return c.Found != nil })
-		if req.Owner != "" {
-			next.Owner = req.Owner
-		}
+		next.Owner = cmp.Or(req.Owner, next.Owner)
 		c.Config = &next
 		out = DirectoryChangeResult{Block: block.ID, Height: block.Height, Batch: batch.ID}
 		return fenceRevokedSealers(ctx, c, sealer)

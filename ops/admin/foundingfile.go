@@ -1,8 +1,6 @@
 package admin
 
 import (
-	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -16,6 +14,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/contract/languages"
 	"aergo/internal/hint"
+	"aergo/internal/plainjson"
 	"aergo/internal/problem"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -290,11 +289,8 @@ func wordOf(arg any) (string, error) {
 			`write a decimal number or a date in quotes, as in "1.50"`)
 	}
 
-	var out bytes.Buffer
-	encoder := json.NewEncoder(&out)
-	encoder.SetEscapeHTML(false)
-	err := encoder.Encode(arg)
-	return strings.TrimSpace(out.String()), err
+	text, err := plainjson.Marshal(arg)
+	return string(text), err
 }
 
 // isExact reports whether the TOML value v converts to JSON without loss, and contains no placeholder.

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,9 +36,7 @@ func InitFromFile(ctx context.Context, fs billy.Filesystem, opts plumbing.Option
 		return nil, err
 	}
 	author := opts.Identity
-	if req.Owner != "" {
-		opts.Identity = req.Owner
-	}
+	opts.Identity = cmp.Or(req.Owner, opts.Identity)
 
 	draft, err := plumbing.InitWith(ctx, memfs.New(), inMemory(opts), req.File.genesisSettings())
 	if err != nil {

@@ -87,18 +87,3 @@ func Sealer(r *plumbing.Repository) string { return r.Config().Owner }
 func ThisDelegate(ctx context.Context, r *plumbing.Repository) (branch.Signer, error) {
 	return r.Signer(ctx, r.Config().Owner)
 }
-
-// Servers returns the servers in the Directory. Their nodes may take part in the repository's network.
-func Servers(ctx context.Context, r *plumbing.Repository) ([]directory.Identity, error) {
-	d, err := r.CurrentDirectory(ctx)
-	if err != nil {
-		return nil, err
-	}
-	var all []directory.Identity
-	for _, i := range d.Identities() {
-		if i.Kind == directory.Server && d.Holder(i.Key, r.Now()) != nil {
-			all = append(all, *i)
-		}
-	}
-	return all, nil
-}

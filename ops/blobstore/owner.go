@@ -1,6 +1,7 @@
 package blobstore
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -82,12 +83,8 @@ func identityOf(r *plumbing.Repository, file string) (fileIdentity, error) {
 			id.Inode = fmt.Sprint(f)
 		}
 	}
-	if id.Changed == "" {
-		id.Changed = id.Path
-	}
-	if id.Inode == "" {
-		id.Inode = id.Changed
-	}
+	id.Changed = cmp.Or(id.Changed, id.Path)
+	id.Inode = cmp.Or(id.Inode, id.Changed)
 	return id, nil
 }
 

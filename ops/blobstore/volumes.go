@@ -295,16 +295,6 @@ func (s *Volumes) anyVolume(test func(*store.Disk) (bool, error)) (bool, error) 
 	return false, failed
 }
 
-// Each calls fn for the objects of every volume, so an object is visited once per volume that has it.
-func (s *Volumes) Each(ctx context.Context, fn func(store.Info) error) error {
-	for _, v := range s.all {
-		if err := v.disk.Each(ctx, fn); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // EachStore calls fn with the display name and the store of each volume.
 func (s *Volumes) EachStore(fn func(name string, disk *store.Disk) error) error {
 	for _, v := range s.all {

@@ -94,11 +94,7 @@ func (c *Conflict) HintByAuthor() string {
 
 func (c *Conflict) hintWith(options []string) string {
 	options[0] = Command(&c.OpenCell, options[0])
-	last := len(options) - 1
-	if last == 0 {
-		return options[0]
-	}
-	return strings.Join(options[:last], ", ") + " or " + options[last]
+	return words.Join(options, "or")
 }
 
 // optionByAuthor returns the option --of for a side, or "" if its writer is unknown. It names the change if

@@ -254,10 +254,7 @@ func (v Service) Contracts(ctx context.Context, at string, fn func(Contract) err
 		}
 		return fn(c)
 	})
-	if errors.Is(err, query.ErrNoTable) {
-		return nil
-	}
-	return err
+	return plumbing.Ignore(err, query.ErrNoTable)
 }
 
 // FoundBranch creates a branch with merge logic: either built-in logic, or a contract as of the branch's

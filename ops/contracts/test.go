@@ -81,17 +81,6 @@ func Test(ctx context.Context, in Surroundings, req TestRequest) (TestResult, er
 	return out, programError(err)
 }
 
-// Compile compiles the source of a contract by itself, and returns the results of the test cases in its
-// comments.
-func Compile(ctx context.Context, source []byte) ([]sql.CaseResult, error) {
-	tested, err := Test(ctx, nil, TestRequest{Name: "contract", Source: source})
-	var out []sql.CaseResult
-	for _, t := range tested.Tried {
-		out = append(out, Plain(t))
-	}
-	return out, err
-}
-
 // Plain converts the result of a contract's test case to a [sql.CaseResult], the type used for the tests of
 // resolvers. In that type, a case has passed if its fields Want and Got are equal.
 func Plain(t cases.LineResult) sql.CaseResult {

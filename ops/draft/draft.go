@@ -101,12 +101,12 @@ const version = 1
 func (d *Draft) encode() []byte {
 	b := object.AppendUint(object.AppendArray(make([]byte, 0, 128*d.Size()), 6), version)
 	b = object.AppendHash(object.AppendText(b, d.Who.Name), object.Hash(d.Who.Key))
-	b = object.AppendText(appendOptional(b, d.Sent), string(d.SentTo))
+	b = object.AppendText(object.AppendOptionalHash(b, d.Sent), string(d.SentTo))
 
 	b = object.AppendArray(b, len(d.Rows))
 	for _, r := range d.Rows {
 		b = object.AppendText(object.AppendText(object.AppendArray(b, 6), r.Table), r.ID)
-		b = appendOptional(object.AppendBytes(b, r.Key), r.Deleted)
+		b = object.AppendOptionalHash(object.AppendBytes(b, r.Key), r.Deleted)
 		unsent := uint64(0)
 		if r.Unsent {
 			unsent = 1
@@ -119,13 +119,6 @@ func (d *Draft) encode() []byte {
 		}
 	}
 	return object.AppendUint(b, uint64(crc32.ChecksumIEEE(b)))
-}
-
-func appendOptional(b []byte, h object.Hash) []byte {
-	if h.IsZero() {
-		return object.AppendBytes(b, nil)
-	}
-	return object.AppendHash(b, h)
 }
 
 // decode returns a draft whose values share memory with data.

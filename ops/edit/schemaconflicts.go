@@ -10,6 +10,7 @@ import (
 	"aergo/internal/hint"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
+	"aergo/repo/words"
 	"aergo/table"
 	"aergo/table/keytext"
 )
@@ -64,8 +65,5 @@ func DescribeConflicts(
 		cells = append(cells, strings.TrimSpace(keytext.Format(key)+" "+schema.NameOf(d.Field)))
 	}
 
-	if len(cells) > maxNamedMisfits {
-		return fmt.Sprintf("%s and %d more", strings.Join(cells[:maxNamedMisfits], ", "), len(cells)-maxNamedMisfits), nil
-	}
-	return strings.Join(cells, ", "), nil
+	return words.Some(cells, maxNamedMisfits), nil
 }

@@ -1,9 +1,9 @@
 package exchange
 
 import (
-	"fmt"
 	"slices"
-	"strings"
+
+	"aergo/repo/words"
 )
 
 // WorkbookConflict lists what a merged workbook has that does not agree with all sides. No change waits for
@@ -17,11 +17,7 @@ type WorkbookConflict struct {
 // Subject names what is in conflict. It is empty if nothing is.
 func (c WorkbookConflict) Subject() string {
 	const maxNames = 10
-	names := slices.Concat(c.Formulas, c.Parts)
-	text := strings.Join(names[:min(len(names), maxNames)], ", ")
-	if len(names) > maxNames {
-		text += fmt.Sprintf(" and %d more", len(names)-maxNames)
-	}
+	text := words.Some(slices.Concat(c.Formulas, c.Parts), maxNames)
 	if len(c.Formulas) > 0 {
 		return "the formulas of " + text
 	}

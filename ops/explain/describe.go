@@ -374,7 +374,7 @@ func (r *lazyRecords) cellsListing(ctx context.Context, l *branch.Ledger, tx exc
 		r.records = &Records{}
 		records, err := readAllRecords(ctx, l, r.block, knownValues)
 		if err != nil {
-			return nil, ignoreLacking(err)
+			return nil, plumbing.IgnoreLacking(err)
 		}
 		r.records = records
 	}

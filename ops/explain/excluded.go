@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -58,7 +59,7 @@ func decideByRecords(ctx context.Context, l *branch.Ledger, head branch.Block, x
 	}
 	first, err := l.Block(ctx, x.Block)
 	if err != nil {
-		return ignoreLacking(err)
+		return plumbing.IgnoreLacking(err)
 	}
 	if edition, err := branch.EditionOf(first); err != nil || !editions.Of(edition).CellMerge {
 		return err
@@ -119,14 +120,6 @@ func LeftOutAt(ctx context.Context, l *branch.Ledger, b branch.Block) (map[excha
 		all[tx] = true
 	}
 	return all, records, nil
-}
-
-// ignoreLacking returns nil if err means that a partial clone lacks an object, and err otherwise.
-func ignoreLacking(err error) error {
-	if plumbing.IsLacking(err) {
-		return nil
-	}
-	return err
 }
 
 // MarkPartial sets Partial on each exclusion in a remote's merge result whose transaction was applied except
@@ -259,9 +252,7 @@ func describeExclusion(
 			e.Op, e.Table, e.Key, e.Field, e.Words = was.Op, was.Table, was.Key, was.Field, was.Words
 		}
 	}
-	if e.Block.IsZero() {
-		e.Block = b.ID
-	}
+	e.Block = cmp.Or(e.Block, b.ID)
 	e.Decided = editions.Of(edition).RevisitsExclusions && e.Table != ""
 	return e, nil
 }

@@ -149,7 +149,7 @@ func countDependents(ctx context.Context, r *plumbing.Repository, head branch.Bl
 	}
 	g, err := GroupsAt(ctx, l, head)
 	if err != nil {
-		return 0, ignoreLacking(err)
+		return 0, plumbing.IgnoreLacking(err)
 	}
 	for tx, members := range g.members {
 		if tx != members[0] {

@@ -23,7 +23,7 @@ func CountOpen(ctx context.Context, r *plumbing.Repository, m *exchange.MergeRes
 	if m.DryRun || m.Block.IsZero() {
 		return nil
 	}
-	if err := ignoreLacking(countOpen(context.WithoutCancel(ctx), r, m)); err != nil {
+	if err := plumbing.IgnoreLacking(countOpen(context.WithoutCancel(ctx), r, m)); err != nil {
 		return hint.With(fmt.Errorf("the commit is stored, but its conflicts could not be counted: %w", err), "aergo status counts them")
 	}
 	return nil
@@ -58,11 +58,11 @@ func CountUndecided(ctx context.Context, chain branch.Chain, b branch.Block) (ui
 	l := &branch.Ledger{Chain: chain}
 	n, err := countDisputed(ctx, l, b)
 	if err != nil {
-		return 0, ignoreLacking(err)
+		return 0, plumbing.IgnoreLacking(err)
 	}
 	if isNear, err := followsEdition1(ctx, l, b); err == nil && !isNear {
 		_, withoutRow, err := conflicts.CountWaiting(ctx, l.State(b))
-		return n + withoutRow, ignoreLacking(err)
+		return n + withoutRow, plumbing.IgnoreLacking(err)
 	}
 	others, err := undecidedWithoutCell(ctx, l, b)
 	return n + uint64(len(others)), err
@@ -116,7 +116,7 @@ func undecidedWithoutCell(ctx context.Context, l *branch.Ledger, b branch.Block)
 			found[exchange.TxID(tx)] = true
 		}
 	}
-	return slices.SortedFunc(maps.Keys(found), exchange.TxID.Compare), ignoreLacking(err)
+	return slices.SortedFunc(maps.Keys(found), exchange.TxID.Compare), plumbing.IgnoreLacking(err)
 }
 
 // maxOpenBlocks bounds the blocks in which unrecordedExclusions searches.
@@ -132,7 +132,7 @@ func unrecordedExclusions(ctx context.Context, l *branch.Ledger, b branch.Block)
 	}
 	open, records, err := LeftOutAt(ctx, l, b)
 	if err != nil {
-		return found, ignoreLacking(err)
+		return found, plumbing.IgnoreLacking(err)
 	}
 	for tx := range records.byTx {
 		delete(open, tx)
@@ -144,7 +144,7 @@ func unrecordedExclusions(ctx context.Context, l *branch.Ledger, b branch.Block)
 		}
 		list, err := takeExclusions(ctx, l, b, open)
 		if err != nil {
-			return found, ignoreLacking(err)
+			return found, plumbing.IgnoreLacking(err)
 		}
 		for i := range list {
 			if !list[i].Decided {

@@ -401,7 +401,7 @@ func verdictOn(
 		if blocks == nil || blocks[at.ID] {
 			body, err := l.Body(ctx, at)
 			if err != nil {
-				return f, true, ignoreLacking(err) // the block may be beyond the boundary of a shallow clone
+				return f, true, plumbing.IgnoreLacking(err) // the block may be beyond the boundary of a shallow clone
 			}
 			if f.fillFromBlock(at, body, tx) {
 				return f, true, nil

@@ -1,6 +1,7 @@
 package filetable
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -29,9 +30,7 @@ type ListRequest struct {
 // List calls fn for files in the order of their paths. It fails with ErrNoFile if req.Path is set and matches
 // none.
 func List(ctx context.Context, r *plumbing.Repository, req ListRequest, fn func(File) error) error {
-	if req.Table == "" {
-		req.Table = DefaultTable
-	}
+	req.Table = cmp.Or(req.Table, DefaultTable)
 	if !req.Here {
 		return eachNamed(ctx, r, req, fn)
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -107,9 +108,7 @@ func (m *matcher) readList(data []byte, req Request) (err error) {
 				"choose another column, or give it the same heading in the file")
 		}
 	}
-	for name := range inFile {
-		m.columns = append(m.columns, name)
-	}
+	m.columns = slices.AppendSeq(m.columns, maps.Keys(inFile))
 	slices.Sort(m.columns)
 
 	return m.file.Rows.Each(func(_ int, _, row []byte) error {

@@ -39,12 +39,6 @@ type VerifyResult struct {
 // them.
 const UnexecutedFile = plumbing.UnexecutedFile
 
-// EnsureExecuted executes the blocks that a clone accepted without executing them, unless that has been done.
-// The error wraps plumbing.ErrUnexecuted if such a block is not valid.
-func EnsureExecuted(ctx context.Context, r *plumbing.Repository) error {
-	return walk.EnsureExecuted(ctx, r)
-}
-
 // Verify executes every block again, once each and ancestors first, and checks signatures, rights, orders,
 // verdicts and roots. Foreign blocks that were merged in are executed by the rules of their own Directory
 // where possible. Verify stops at the first fault: the error names the block and wraps branch.ErrInvalid or

@@ -179,19 +179,7 @@ func (f *rowFollower) mergeValues(base []byte, sides [2]cellmerge.Row, work line
 
 // addChanges returns a number with the changes of both sides, or nil if the values are no numbers.
 func addChanges(old, ours, theirs []byte) []byte {
-	if !value.IsNumber(old) || !value.IsNumber(ours) || !value.IsNumber(theirs) {
-		return nil
-	}
-	sum, err := value.AppendNegated(nil, old)
-	for _, n := range [...][]byte{ours, theirs} {
-		if err == nil {
-			sum, err = value.Add(sum, n)
-		}
-	}
-	if err != nil {
-		return nil
-	}
-	return sum
+	return value.Plus(value.Plus(value.Negated(old), ours), theirs)
 }
 
 // splitKey returns the new key of a whole row, and its other fields. The key is nil if the row has no value

@@ -1,6 +1,7 @@
 package merging
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,9 +39,7 @@ func Merge(ctx context.Context, r *plumbing.Repository, req Request) (exchange.M
 		if err != nil {
 			return err
 		}
-		if req.Message == "" {
-			req.Message = fmt.Sprintf("Merge %s into %s", req.Source, target.Name)
-		}
+		req.Message = cmp.Or(req.Message, fmt.Sprintf("Merge %s into %s", req.Source, target.Name))
 		out, err = mergeCommitted(ctx, c, target, source, req)
 		if err != nil {
 			return err

@@ -107,21 +107,15 @@ func (o Options) withDefaults() Options {
 	if o.Random == nil {
 		o.Random = rand.Reader
 	}
-	if o.Workers == 0 {
-		o.Workers = runtime.GOMAXPROCS(0)
-	}
+	o.Workers = cmp.Or(o.Workers, runtime.GOMAXPROCS(0))
 	if o.Lock == nil {
 		o.Lock = lock.NewMemory(o.Who)
 	}
 	if o.MempoolLock == nil {
 		o.MempoolLock = lock.NewMemory(o.Who)
 	}
-	if o.Packs.CacheBytes == 0 {
-		o.Packs.CacheBytes = packsCacheBytes
-	}
-	if o.Packs.FrameBytes == 0 {
-		o.Packs.FrameBytes = packsFrameBytes
-	}
+	o.Packs.CacheBytes = cmp.Or(o.Packs.CacheBytes, packsCacheBytes)
+	o.Packs.FrameBytes = cmp.Or(o.Packs.FrameBytes, packsFrameBytes)
 	if o.Objects == nil {
 		o.Objects = func(_ *Repository, packs billy.Filesystem, opts store.Options) (Store, error) {
 			return store.Open(packs, opts)

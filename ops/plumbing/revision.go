@@ -114,10 +114,7 @@ func SplitAncestor(rev string) (base string, back uint64, err error) {
 	}
 	for rest := rev[at:]; rest != ""; {
 		sign := rest[0]
-		end := strings.IndexAny(rest[1:], "~^") + 1
-		if end == 0 {
-			end = len(rest)
-		}
+		end := cmp.Or(strings.IndexAny(rest[1:], "~^")+1, len(rest))
 		n := uint64(1)
 		if number := rest[1:end]; number != "" {
 			n, err = strconv.ParseUint(number, 10, 32)

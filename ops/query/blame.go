@@ -234,7 +234,7 @@ func (t *tracer) blame(ctx context.Context, head branch.Block, tableID string, a
 		}
 		if len(parents) == 2 {
 			is, err := t.isFromSource(ctx, tableID, a.Block, parents[0], parents[1])
-			if ignoreLacking(err) != nil {
+			if plumbing.IgnoreLacking(err) != nil {
 				return err
 			}
 			if is {
@@ -287,11 +287,11 @@ func (t *tracer) addSidesOfCompleted(ctx context.Context, a *ancestor, merge bra
 	for i, b := range [...]branch.Block{a.Block, merge} {
 		body, err := t.ledger.Body(ctx, b)
 		if err != nil {
-			return nil, ignoreLacking(err)
+			return nil, plumbing.IgnoreLacking(err)
 		}
 		imported, err := plumbing.ImportedBy(ctx, t.chain, b, body)
 		if err != nil || imported.Commit == "" {
-			return nil, ignoreLacking(err)
+			return nil, plumbing.IgnoreLacking(err)
 		}
 		commits[i] = imported.Commit
 	}

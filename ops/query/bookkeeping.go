@@ -36,11 +36,11 @@ func isBookkeeping(ctx context.Context, l *branch.Ledger, b branch.Block) (bool,
 	}
 	body, err := l.Body(ctx, b)
 	if err != nil || len(body.Orders) > 0 {
-		return false, ignoreLacking(err)
+		return false, plumbing.IgnoreLacking(err)
 	}
 	for i := range body.Entries {
 		if batch, err := l.Batch(ctx, body.Entries[i].Batch); err != nil || !batch.IsSystem() {
-			return false, ignoreLacking(err)
+			return false, plumbing.IgnoreLacking(err)
 		}
 	}
 	return len(body.Entries) > 0, nil
@@ -65,7 +65,7 @@ func findAuthoredTables(ctx context.Context, l *branch.Ledger, a, b branch.Block
 		}
 		body, err := l.Body(ctx, b)
 		if err != nil {
-			return nil, ignoreLacking(err)
+			return nil, plumbing.IgnoreLacking(err)
 		}
 		transactions += body.Transactions()
 		if transactions > bookkeepingTransactions || blocks == bookkeepingBlocks || b.Parent.IsZero() {

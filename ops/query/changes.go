@@ -162,7 +162,7 @@ func (h *history) walk(ctx context.Context, fn func(RowChange) error) error {
 			return stopped
 		})
 		if err != nil {
-			return cmp.Or(stopped, ignoreLacking(err)) // the history of a filtered clone ends here
+			return cmp.Or(stopped, plumbing.IgnoreLacking(err)) // the history of a filtered clone ends here
 		}
 	}
 	return nil

@@ -87,7 +87,7 @@ func FindCommit(ctx context.Context, r *plumbing.Repository, b branch.Block) (br
 		}
 		parent, err := r.Loaded().Block(ctx, b.Parent)
 		if err != nil {
-			return b, ignoreLacking(err)
+			return b, plumbing.IgnoreLacking(err)
 		}
 		if lacks, err := lacksBody(ctx, r.Loaded(), parent.ID); err != nil || lacks {
 			return b, err
@@ -104,7 +104,7 @@ func FindCommit(ctx context.Context, r *plumbing.Repository, b branch.Block) (br
 		}
 		is, err := isForward(ctx, r, b, ids[0], ids[1])
 		if err != nil {
-			return b, ignoreLacking(err)
+			return b, plumbing.IgnoreLacking(err)
 		}
 		if is {
 			return FindCommit(ctx, r, parent)
@@ -261,11 +261,4 @@ func takeCommits(b Block, open map[object.Hash]branch.Batch, found map[object.Ha
 			delete(open, batch)
 		}
 	}
-}
-
-func ignoreLacking(err error) error {
-	if plumbing.IsLacking(err) {
-		return nil
-	}
-	return err
 }

@@ -235,7 +235,7 @@ func (s *logSearch) endsAt(ctx context.Context, a *ancestor) (bool, error) {
 func (s *logSearch) differsFrom(ctx context.Context, a *ancestor, parent branch.Block) (bool, error) {
 	l := s.repo.Loaded()
 	differs, err := s.scope.differs(ctx, l.State(parent), l.State(a.Block))
-	return differs || err != nil, ignoreLacking(err)
+	return differs || err != nil, plumbing.IgnoreLacking(err)
 }
 
 // hasAuthor reports whether the name of one of b's authors contains the requested text, ignoring case.

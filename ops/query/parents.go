@@ -101,7 +101,7 @@ func findShownAncestor(ctx context.Context, r *plumbing.Repository, rev string, 
 func quoteTitle(ctx context.Context, r *plumbing.Repository, b branch.Block) (string, error) {
 	described, err := describeBody(ctx, r.Loaded(), b)
 	if err != nil {
-		return "", ignoreLacking(err)
+		return "", plumbing.IgnoreLacking(err)
 	}
 	c := described.Commits()[0]
 	subject, _, _ := strings.Cut(c.Message, "\n")

@@ -59,7 +59,7 @@ func (p *pickaxe) findTables(ctx context.Context, a *ancestor) ([]string, error)
 	if plumbing.IsLacking(err) && !a.isOnChain() {
 		names, err = p.compare(ctx, a.via)
 	}
-	return names, ignoreLacking(err)
+	return names, plumbing.IgnoreLacking(err)
 }
 
 // A side is the state before or after a block.

@@ -3,12 +3,10 @@ package remote
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"maps"
 	"os"
 	"slices"
-	"strings"
 
 	"aergo/ops/blobstore"
 	"aergo/ops/exchange"
@@ -18,6 +16,7 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/repo/key"
 	"aergo/repo/object"
+	"aergo/repo/words"
 )
 
 // A transfer can succeed without the content of a private file. The receiver requests the content if the
@@ -137,10 +136,7 @@ func noteUnsentFiles(ctx context.Context, r *plumbing.Repository, remote exchang
 // NameFiles lists the first few paths for a message, and counts the rest.
 func NameFiles(paths []string) string {
 	const maxNamed = 5
-	if len(paths) > maxNamed {
-		return fmt.Sprintf("%s and %d more", strings.Join(paths[:maxNamed], ", "), len(paths)-maxNamed)
-	}
-	return strings.Join(paths, ", ")
+	return words.Some(paths, maxNamed)
 }
 
 // PutFiles is filetable's PutFiles, which asks the origin for the readers of files that were not downloaded.

@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -318,9 +319,7 @@ func (rc *Receiver) expectedSigner(
 		}
 		rc.Blocks++
 		lineage = b.Lineage
-		if lineage.IsZero() {
-			lineage = h
-		}
+		lineage = cmp.Or(lineage, h)
 		if !b.Branch.IsZero() || !b.Parent.IsZero() {
 			rc.blocks = append(rc.blocks, h)
 		}

@@ -1,6 +1,7 @@
 package rewrite
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -33,9 +34,7 @@ func (v Service) rename(ctx context.Context, old, name ref.Name, replaces bool) 
 		if err != nil {
 			return err
 		}
-		if old == "" {
-			old = h.Branch
-		}
+		old = cmp.Or(old, h.Branch)
 		was, err := r.Refs.Branch(ctx, old)
 		if err != nil {
 			return err

@@ -1,6 +1,7 @@
 package sharing
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,9 +48,7 @@ func Open(ctx context.Context, r *plumbing.Repository, name ref.Name) (*People, 
 		return &People{DirectoryInfo: info, directory: d, folder: r, change: change, close: func() error { return nil }}, err
 	}
 
-	if name == "" {
-		name = remote.DefaultName
-	}
+	name = cmp.Or(name, remote.DefaultName)
 	address, isKnown := c.Remotes[name]
 	if !isKnown {
 		return nil, hint.With(fmt.Errorf("remote %q: %w", name, remote.ErrNoRemote),
@@ -82,11 +81,6 @@ func (p *People) NoteLostRights(ctx context.Context) {
 	if p.remember != nil {
 		p.remember(ctx)
 	}
-}
-
-// CheckKeyIsCurrent fails if the shared copy has revoked or replaced a key.
-func (p *People) CheckKeyIsCurrent(k key.Public) error {
-	return remote.CheckKeyIsCurrent(p.directory, k)
 }
 
 // IsAdministrator reports whether the holder of a key administers the shared copy at a time.

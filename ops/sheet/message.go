@@ -37,7 +37,7 @@ func SuggestMessage(changes []*Change) string {
 	if len(columns) > maxNamed {
 		clauses = append(clauses, "change "+count(Changed))
 	} else if len(columns) > 0 {
-		clauses = append(clauses, fmt.Sprintf("change %s of %s", enumerate(columns), count(Changed)))
+		clauses = append(clauses, fmt.Sprintf("change %s of %s", words.Join(columns, "and"), count(Changed)))
 	}
 	if rows[Added] > 0 {
 		clauses = append(clauses, "add "+count(Added))
@@ -46,7 +46,7 @@ func SuggestMessage(changes []*Change) string {
 		clauses = append(clauses, "delete "+count(Deleted))
 	}
 
-	where := enumerate(tables)
+	where := words.Join(tables, "and")
 	if len(tables) > maxNamed {
 		where = fmt.Sprintf("%d tables", len(tables))
 	}
@@ -60,13 +60,4 @@ func appendNew(list []string, name string) []string {
 		return list
 	}
 	return append(list, name)
-}
-
-// enumerate joins names as in "a, b and c".
-func enumerate(names []string) string {
-	last := len(names) - 1
-	if last == 0 {
-		return names[0]
-	}
-	return strings.Join(names[:last], ", ") + " and " + names[last]
 }

@@ -96,7 +96,7 @@ func (d *Session) findKeyChange(ctx context.Context, tableName string, at object
 		if err != nil {
 			return nil, err
 		}
-		keys[i] = keyFields(t.Schema)
+		keys[i] = t.Schema.KeyFields()
 	}
 	if len(keys[0]) == 0 || slices.Equal(keys[0], keys[1]) {
 		return nil, nil
@@ -116,14 +116,6 @@ func (d *Session) findKeyChange(ctx context.Context, tableName string, at object
 		k.newKeys[text] = tuple
 	}
 	return k, c.Err()
-}
-
-func keyFields(schema *table.Schema) (fields []string) {
-	for _, name := range schema.Copy().Key {
-		c, _ := schema.Column(name)
-		fields = append(fields, c.Field())
-	}
-	return fields
 }
 
 // cellOf returns a field of a stored row, whose key consists of the fields key.
@@ -167,7 +159,7 @@ func (k *keyChange) moveRow(ctx context.Context, r *draft.Row) error {
 	follow := func(at *object.Hash, fields ...string) error {
 		then, err := k.storedRow(ctx, *at, old)
 		isChanged := func(field string) bool {
-			return !sameValue(cellOf(field, k.oldKey, old, then), cellOf(field, keyFields(k.Schema), tuple, now))
+			return !sameValue(cellOf(field, k.oldKey, old, then), cellOf(field, k.Schema.KeyFields(), tuple, now))
 		}
 		*at = unknownBlock
 		if then != nil && !slices.ContainsFunc(fields, isChanged) {

@@ -1,6 +1,7 @@
 package sheet
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"fmt"
@@ -49,9 +50,7 @@ func (d *Session) Replace(ctx context.Context, req Request, r Replacement) (out 
 	}
 
 	req.From, req.Count, req.Held = 0, maxSearchedRows+1, nil
-	if req.Search == "" {
-		req.Search = r.Find
-	}
+	req.Search = cmp.Or(req.Search, r.Find)
 	var ids []string
 	if s.windowBuilder, ids, err = d.selectAll(ctx, req); err != nil {
 		return out, err

@@ -1,37 +1,12 @@
 package diagram
 
 import (
-	"container/heap"
 	"slices"
 	"strings"
 
 	"aergo/repo"
 	"aergo/repo/object"
 )
-
-// Ordered sorts blocks topologically, starting at first: each block precedes its parents, and otherwise later
-// blocks come first (Kahn's algorithm with a heap).
-func Ordered(blocks map[object.Hash]repo.Block, first object.Hash) []repo.Block {
-	children := map[object.Hash]int{}
-	for _, b := range blocks {
-		for _, p := range b.Parents {
-			children[p]++
-		}
-	}
-	out := make([]repo.Block, 0, len(blocks))
-	ready := &LatestFirst{blocks[first]}
-	for ready.Len() > 0 {
-		b := heap.Pop(ready).(repo.Block)
-		out = append(out, b)
-		for _, p := range b.Parents {
-			children[p]--
-			if children[p] == 0 && blocks[p].ID == p { // a shallow clone may lack the parent
-				heap.Push(ready, blocks[p])
-			}
-		}
-	}
-	return out
-}
 
 // Lanes holds, for each vertical line of a history graph, the block that the line leads down to.
 type Lanes []object.Hash

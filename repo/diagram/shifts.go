@@ -10,7 +10,6 @@ import (
 // units since the start of the block.
 type Shift struct {
 	Leaf       *repo.ScheduleNode
-	Claimed    bool // the leaf starts from the row contents that a cut claims
 	Worker     int
 	Start, End uint64
 }
@@ -22,7 +21,7 @@ type Shift struct {
 func Shifts(root *repo.ScheduleNode, workers int) []Shift {
 	var shifts []Shift
 	var ready taskHeap
-	ready.schedule(root, false, func() {})
+	ready.schedule(root, func() {})
 	running := make([]*task, max(workers, 1))
 	ends := make([]uint64, len(running))
 	for now := uint64(0); ; {
@@ -31,7 +30,7 @@ func Shifts(root *repo.ScheduleNode, workers int) []Shift {
 			if running[w] == nil && len(ready) > 0 {
 				t := heap.Pop(&ready).(task)
 				running[w], ends[w] = &t, now+t.leaf.Cost
-				shifts = append(shifts, Shift{t.leaf, t.claimed, w, now, ends[w]})
+				shifts = append(shifts, Shift{t.leaf, w, now, ends[w]})
 			}
 			if running[w] != nil && (next < 0 || ends[w] < ends[next] || ends[w] == ends[next] && running[w].leaf.First < running[next].leaf.First) {
 				next = w
@@ -48,9 +47,8 @@ func Shifts(root *repo.ScheduleNode, workers int) []Shift {
 
 // task is a leaf of a transaction tree that is ready to run.
 type task struct {
-	leaf    *repo.ScheduleNode
-	claimed bool
-	done    func()
+	leaf *repo.ScheduleNode
+	done func()
 }
 
 // taskHeap is a heap of tasks: the first in block order comes out first.
@@ -68,10 +66,10 @@ func (q *taskHeap) Pop() any {
 
 // schedule queues the leaves of n that can run first, and arranges for done to be called when all leaves of n
 // have run.
-func (q *taskHeap) schedule(n *repo.ScheduleNode, claimed bool, done func()) {
+func (q *taskHeap) schedule(n *repo.ScheduleNode, done func()) {
 	switch {
 	case len(n.Children) == 0:
-		heap.Push(q, task{n, claimed, done})
+		heap.Push(q, task{n, done})
 	case n.Kind == "series":
 		var next func(i int)
 		next = func(i int) {
@@ -79,13 +77,13 @@ func (q *taskHeap) schedule(n *repo.ScheduleNode, claimed bool, done func()) {
 				done()
 				return
 			}
-			q.schedule(&n.Children[i], claimed && i == 0, func() { next(i + 1) })
+			q.schedule(&n.Children[i], func() { next(i + 1) })
 		}
 		next(0)
 	default:
 		left := len(n.Children)
 		for i := range n.Children {
-			q.schedule(&n.Children[i], claimed && (i == 0 || n.Kind == "parallel") || i > 0 && n.Kind == "cut", func() {
+			q.schedule(&n.Children[i], func() {
 				left--
 				if left == 0 {
 					done()

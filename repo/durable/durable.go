@@ -86,3 +86,12 @@ func Touch(fs billy.Filesystem, name string) error {
 	}
 	return Folder(fs, path.Dir(name))
 }
+
+// StatOpen describes f, which was opened as name. It asks the open file if it can, so that the file cannot be
+// swapped between opening and checking.
+func StatOpen(fs billy.Filesystem, f billy.File, name string) (os.FileInfo, error) {
+	if s, ok := f.(interface{ Stat() (os.FileInfo, error) }); ok {
+		return s.Stat()
+	}
+	return fs.Stat(name)
+}

@@ -54,17 +54,7 @@ const (
 	openToOthers = 0o077
 )
 
-// WriteFile writes priv to a new file at path, readable by its owner only, and returns when it is durable. An
-// existing file is never modified: the error wraps ErrExists.
-//
-// The file appears atomically. It is first written as path + ".new", and creating that temporary file claims
-// path, so two processes cannot both consider path free. A process that dies in between leaves the temporary
-// file behind, and later calls name it in an ErrExists.
-func WriteFile(fs billy.Filesystem, path, name string, priv Private) error {
-	return writeFileFor(fs, path, name, priv, nil)
-}
-
-// writeFileFor is like WriteFile, but encrypts the key to the recipients if there are any.
+// writeFileFor writes priv to a new key file at path, encrypted to the recipients if there are any.
 func writeFileFor(fs billy.Filesystem, path, name string, priv Private, recipients []string) error {
 	if err := CheckName(name); err != nil {
 		return err
@@ -79,8 +69,12 @@ func writeFileFor(fs billy.Filesystem, path, name string, priv Private, recipien
 	return createPrivate(fs, path, text)
 }
 
-// createPrivate atomically creates a key file that holds text, in the way that the documentation of
-// [WriteFile] describes.
+// createPrivate writes text to a new file at path, readable by its owner only, and returns when it is
+// durable. An existing file is never modified: the error wraps ErrExists.
+//
+// The file appears atomically. It is first written as path + ".new", and creating that temporary file claims
+// path, so two processes cannot both consider path free. A process that dies in between leaves the temporary
+// file behind, and later calls name it in an ErrExists.
 func createPrivate(fs billy.Filesystem, path string, text []byte) error {
 	temp := path + ".new"
 	f, err := fs.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
@@ -152,14 +146,9 @@ func readPrivate(fs billy.Filesystem, path string, maxBytes int64) ([]byte, erro
 	return text, nil
 }
 
-// checkMode returns an error unless f is a regular file that only its owner can access. It stats the open
-// file if possible, so that the file cannot be swapped between opening and checking.
+// checkMode returns an error unless f is a regular file that only its owner can access.
 func checkMode(fs billy.Filesystem, f billy.File, path string) error {
-	stat := func() (os.FileInfo, error) { return fs.Stat(path) }
-	if s, ok := f.(interface{ Stat() (os.FileInfo, error) }); ok {
-		stat = s.Stat
-	}
-	info, err := stat()
+	info, err := durable.StatOpen(fs, f, path)
 	if err != nil {
 		return fmt.Errorf("key file %s: %w", path, err)
 	}

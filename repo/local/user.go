@@ -116,9 +116,7 @@ func (u User) withDefaults() (User, error) {
 		}
 		u.Program = filepath.Base(program)
 	}
-	if u.Process == 0 {
-		u.Process = os.Getpid()
-	}
+	u.Process = cmp.Or(u.Process, os.Getpid())
 	return u, key.CheckName(u.Identity)
 }
 

@@ -9,6 +9,7 @@
 package lock
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -85,10 +86,7 @@ func (m *Memory) setHolder(s string) {
 }
 
 func holderOr(s string) string {
-	if s == "" {
-		return unknownHolder
-	}
-	return s
+	return cmp.Or(s, unknownHolder)
 }
 
 func busyError(err error) error { return fmt.Errorf("repository: %w: %w", ErrBusy, err) }

@@ -38,7 +38,7 @@ func (b *Batch) Encode() []byte {
 	out = AppendUint(out, b.TimeMillis)
 	out = appendMark(out, b.Mark)
 	out = AppendUint(out, b.Expiry)
-	out = appendOptionalHash(out, b.Scope)
+	out = AppendOptionalHash(out, b.Scope)
 	out = AppendUint(out, b.Count)
 	out = AppendArray(out, len(b.Chunks))
 	for _, c := range b.Chunks {
@@ -61,7 +61,7 @@ func DecodeBatch(data []byte) (*Batch, error) {
 	}
 	b.Mark = r.mark()
 	b.Expiry = r.Uint()
-	b.Scope = r.optionalHash()
+	b.Scope = r.OptionalHash()
 	b.Count = r.UintMax(MaxBatchItems)
 	var sum uint64
 	n := r.sizedArray(MaxChunks, 3+HashSize+1)

@@ -55,10 +55,7 @@ type BlobList struct {
 func (l *BlobList) Encode() []byte {
 	out := appendRecord(make([]byte, 0, 16+(2+HashSize)*len(l.Pieces)), KindBlob, blobListFields)
 	out = AppendUint(out, l.SizeBytes)
-	out = AppendArray(out, len(l.Pieces))
-	for _, h := range l.Pieces {
-		out = AppendHash(out, h)
-	}
+	out = AppendList(out, l.Pieces, AppendHash)
 	return out
 }
 

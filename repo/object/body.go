@@ -42,10 +42,7 @@ func (b *Body) Transactions() uint64 {
 // Encode returns the canonical encoding of b. It may be larger than an object: see Split.
 func (b *Body) Encode() []byte {
 	out := appendRecord(nil, KindBody, 2)
-	out = AppendArray(out, len(b.Orders))
-	for _, o := range b.Orders {
-		out = AppendHash(out, o)
-	}
+	out = AppendList(out, b.Orders, AppendHash)
 	out = AppendArray(out, len(b.Entries))
 	for i := range b.Entries {
 		e := &b.Entries[i]
@@ -87,7 +84,7 @@ func appendExclusion(out []byte, x *Exclusion) []byte {
 	out = AppendBytes(out, x.Key)
 	out = AppendText(out, x.Field)
 	out = AppendBytes(out, x.Found)
-	return appendOptionalHash(out, x.Block)
+	return AppendOptionalHash(out, x.Block)
 }
 
 // DecodeBody decodes the body of a block.
@@ -222,7 +219,7 @@ func (r *Reader) exclusion() Exclusion {
 		Key:    r.Bytes(MaxStateKeyBytes),
 		Field:  r.Text(MaxNameBytes),
 		Found:  r.Bytes(MaxReasonBytes),
-		Block:  r.optionalHash(),
+		Block:  r.OptionalHash(),
 	}
 	if r.err == nil && !x.Reason.Valid() {
 		r.Fail("exclusion without a reason")

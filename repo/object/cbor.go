@@ -378,3 +378,20 @@ func (r *Reader) skip(depth int) {
 		}
 	}
 }
+
+// AppendList appends an array of items, each of which appendItem encodes.
+func AppendList[T any](b []byte, items []T, appendItem func([]byte, T) []byte) []byte {
+	b = AppendArray(b, len(items))
+	for _, item := range items {
+		b = appendItem(b, item)
+	}
+	return b
+}
+
+// AppendBool appends 1 for true, and 0 for false.
+func AppendBool(b []byte, v bool) []byte {
+	if v {
+		return AppendUint(b, 1)
+	}
+	return AppendUint(b, 0)
+}

@@ -126,10 +126,7 @@ func (b *ChunkBuilder) SizeBytes() int { return b.nameBytes + len(b.body) }
 func (b *ChunkBuilder) Encode() []byte {
 	out := make([]byte, 0, len(b.body)+64*len(b.names)+16)
 	out = appendRecord(out, KindChunk, 2)
-	out = AppendArray(out, len(b.names))
-	for _, n := range b.names {
-		out = AppendText(out, n)
-	}
+	out = AppendList(out, b.names, AppendText)
 	out = AppendArray(out, len(b.ends))
 	return append(out, b.body...)
 }

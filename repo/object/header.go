@@ -40,23 +40,23 @@ func (h *Header) Records() []Hash {
 // Encode returns the canonical encoding of h.
 func (h *Header) Encode() []byte {
 	out := appendRecord(make([]byte, 0, 640), KindHeader, 21)
-	out = appendOptionalHash(out, h.Lineage)
-	out = appendOptionalHash(out, h.Branch)
+	out = AppendOptionalHash(out, h.Lineage)
+	out = AppendOptionalHash(out, h.Branch)
 	out = AppendUint(out, h.Height)
 	out = AppendUint(out, h.Slot)
 	out = AppendUint(out, h.TimeMillis)
-	out = appendOptionalHash(out, h.Parent)
-	out = appendOptionalHash(out, h.Absorbed)
-	out = appendOptionalHash(out, h.Directory)
+	out = AppendOptionalHash(out, h.Parent)
+	out = AppendOptionalHash(out, h.Absorbed)
+	out = AppendOptionalHash(out, h.Directory)
 	for _, root := range [...]Hash{h.State, h.Account, h.Entries, h.Tree} {
 		out = AppendHash(out, root)
 	}
-	out = appendOptionalHash(out, h.Access)
+	out = AppendOptionalHash(out, h.Access)
 	out = AppendHash(out, h.Receipts)
 	out = AppendHash(out, h.Delegates)
 	out = AppendHash(out, h.NextDelegates)
 	out = AppendUint(out, uint64(h.MergeMode))
-	out = appendOptionalHash(out, h.Resolver)
+	out = AppendOptionalHash(out, h.Resolver)
 	out = appendIdentity(out, h.Producer)
 	out = AppendBytes(out, h.Consensus)
 	return appendExtensions(out, h.Extensions)
@@ -67,24 +67,24 @@ func DecodeHeader(data []byte) (*Header, error) {
 	r := NewReader(data)
 	r.recordHeader(KindHeader, 21)
 	h := &Header{
-		Lineage:       r.optionalHash(),
-		Branch:        r.optionalHash(),
+		Lineage:       r.OptionalHash(),
+		Branch:        r.OptionalHash(),
 		Height:        r.Uint(),
 		Slot:          r.Uint(),
 		TimeMillis:    r.Uint(),
-		Parent:        r.optionalHash(),
-		Absorbed:      r.optionalHash(),
-		Directory:     r.optionalHash(),
+		Parent:        r.OptionalHash(),
+		Absorbed:      r.OptionalHash(),
+		Directory:     r.OptionalHash(),
 		State:         r.Hash(),
 		Account:       r.Hash(),
 		Entries:       r.Hash(),
 		Tree:          r.Hash(),
-		Access:        r.optionalHash(),
+		Access:        r.OptionalHash(),
 		Receipts:      r.Hash(),
 		Delegates:     r.Hash(),
 		NextDelegates: r.Hash(),
 		MergeMode:     Mode(r.UintMax(modeCount - 1)),
-		Resolver:      r.optionalHash(),
+		Resolver:      r.OptionalHash(),
 		Producer:      r.identity(),
 		Consensus:     r.Bytes(MaxConsensusBytes),
 		Extensions:    r.extensions(),

@@ -74,7 +74,7 @@ func (o *Order) Encode() []byte {
 	out = appendIdentity(out, o.Signer)
 	out = AppendUint(out, uint64(o.Kind))
 	out = AppendHash(out, o.Branch)
-	out = appendOptionalHash(out, o.Source)
+	out = AppendOptionalHash(out, o.Source)
 	out = appendSelections(AppendArray(out, len(o.Items)+len(o.Holds)), o.Items)
 	for i := range o.Holds {
 		out = AppendHold(out, &o.Holds[i])
@@ -100,7 +100,7 @@ func DecodeOrder(data []byte) (*Order, error) {
 		Signer:  r.identity(),
 		Kind:    OrderKind(r.UintMax(orderKinds - 1)),
 		Branch:  r.Hash(),
-		Source:  r.optionalHash(),
+		Source:  r.OptionalHash(),
 	}
 	r.orderItems(o)
 	o.Mode = Mode(r.UintMax(modeCount - 1))

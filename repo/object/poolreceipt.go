@@ -24,7 +24,7 @@ func (p *PoolReceipt) Encode() []byte {
 	out = AppendHash(out, p.Branch)
 	out = appendMark(out, p.Base)
 	out = AppendUint(out, p.Position)
-	out = appendOptionalHash(out, p.Previous)
+	out = AppendOptionalHash(out, p.Previous)
 	out = AppendHash(out, p.Batch)
 	out = AppendRuns(out, p.Runs)
 	out = AppendExclusions(out, p.Excluded)
@@ -42,7 +42,7 @@ func DecodePoolReceipt(data []byte) (*PoolReceipt, error) {
 		Branch:   r.Hash(),
 		Base:     r.mark(),
 		Position: r.Uint(),
-		Previous: r.optionalHash(),
+		Previous: r.OptionalHash(),
 		Batch:    r.Hash(),
 		Runs:     r.Runs(),
 	}

@@ -44,8 +44,8 @@ func (rs *Receipts) Encode() []byte {
 		out = AppendUint(out, run.Count)
 		out = AppendUint(out, uint64(run.Receipt.Verdict))
 		out = AppendUint(out, run.Receipt.Cost)
-		out = appendOptionalHash(out, run.Receipt.Events)
-		out = appendOptionalHash(out, run.Receipt.Result)
+		out = AppendOptionalHash(out, run.Receipt.Events)
+		out = AppendOptionalHash(out, run.Receipt.Result)
 		if run.Receipt.Written > 0 {
 			out = AppendUint(out, run.Receipt.Written)
 		}
@@ -72,7 +72,7 @@ func DecodeReceipts(data []byte) (*Receipts, error) {
 			r.Fail("run %d has %d elements", i, fields)
 		}
 		run := ReceiptRun{Count: r.UintMax(MaxBatchItems), Receipt: Receipt{
-			Verdict: Verdict(r.UintMax(verdictCount - 1)), Cost: r.Uint(), Events: r.optionalHash(), Result: r.optionalHash(),
+			Verdict: Verdict(r.UintMax(verdictCount - 1)), Cost: r.Uint(), Events: r.OptionalHash(), Result: r.OptionalHash(),
 		}}
 		if fields == 6 {
 			run.Receipt.Written = r.Uint()

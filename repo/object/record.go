@@ -103,7 +103,7 @@ func appendExtensions(b []byte, exts []Extension) []byte {
 	for _, e := range exts {
 		b = AppendArray(b, 3)
 		b = AppendUint(b, e.ID)
-		b = appendBool(b, e.Critical)
+		b = AppendBool(b, e.Critical)
 		b = AppendBytes(b, e.Data)
 	}
 	return b
@@ -198,24 +198,18 @@ func UnknownCritical(exts []Extension, known ...uint64) (id uint64, found bool) 
 	return 0, false
 }
 
-func appendBool(b []byte, v bool) []byte {
-	if v {
-		return AppendUint(b, 1)
-	}
-	return AppendUint(b, 0)
-}
-
 func (r *Reader) bool() bool { return r.UintMax(1) == 1 }
 
-// appendOptionalHash writes an optional hash: an empty byte string stands for the zero hash.
-func appendOptionalHash(b []byte, h Hash) []byte {
+// AppendOptionalHash appends a hash, or an empty byte string if it is zero.
+func AppendOptionalHash(b []byte, h Hash) []byte {
 	if h.IsZero() {
 		return AppendBytes(b, nil)
 	}
 	return AppendHash(b, h)
 }
 
-func (r *Reader) optionalHash() Hash {
+// OptionalHash reads a hash that is not zero, or an empty byte string, for which it returns zero.
+func (r *Reader) OptionalHash() Hash {
 	b := r.Bytes(HashSize)
 	if r.err != nil || len(b) == 0 {
 		return Hash{}

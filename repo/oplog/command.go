@@ -2,6 +2,7 @@ package oplog
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"iter"
 	"slices"
@@ -57,10 +58,7 @@ func (e Entry) unpackTags() Entry {
 
 // Start returns the number of the first entry that the same command wrote. It identifies the command.
 func (e Entry) Start() uint64 {
-	if e.First != 0 {
-		return e.First
-	}
-	return e.N
+	return cmp.Or(e.First, e.N)
 }
 
 // Combine returns the net effect of entries, which are given newest first. The result has the number, time

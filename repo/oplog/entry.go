@@ -29,6 +29,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/internal/plainjson"
 	"aergo/internal/problem"
 	"aergo/repo/object"
 )
@@ -123,13 +124,10 @@ func (e Entry) clone() Entry {
 
 // encode returns the entry's line, or an error that wraps ErrBadEntry.
 func encode(e Entry) ([]byte, error) {
-	var object bytes.Buffer
-	enc := json.NewEncoder(&object)
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(e.packTags()); err != nil {
+	text, err := plainjson.Marshal(e.packTags())
+	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrBadEntry, err)
 	}
-	text := bytes.TrimSuffix(object.Bytes(), []byte("\n"))
 	if len(text)+crcDigits+2 > LineMaxBytes {
 		return nil, fmt.Errorf("%w: %d bytes are above the limit of %d", ErrBadEntry, len(text), LineMaxBytes)
 	}

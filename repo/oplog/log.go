@@ -104,20 +104,6 @@ func (l *Log) Last(ctx context.Context) (Entry, error) {
 		"no command has changed this repository yet, so there is nothing to show or undo")
 }
 
-// At returns entry n. If there is no such entry, the error wraps ErrNotFound. The cost grows with the number
-// of later entries.
-func (l *Log) At(ctx context.Context, n uint64) (Entry, error) {
-	for e, err := range l.List(ctx) {
-		if err != nil || e.N == n {
-			return e, err
-		}
-		if e.N < n {
-			break
-		}
-	}
-	return Entry{}, fmt.Errorf("operation %d: %w", n, ErrNotFound)
-}
-
 // List returns an iterator over the entries, newest first, as of the start of the iteration. An error ends
 // the sequence. Damage in older entries does not hide the newer ones.
 func (l *Log) List(ctx context.Context) iter.Seq2[Entry, error] {

@@ -381,3 +381,17 @@ func BenchmarkAppend(b *testing.B) {
 		})
 	}
 }
+
+// At returns entry n. If there is no such entry, the error wraps ErrNotFound. The cost grows with the number
+// of later entries.
+func (l *Log) At(ctx context.Context, n uint64) (Entry, error) {
+	for e, err := range l.List(ctx) {
+		if err != nil || e.N == n {
+			return e, err
+		}
+		if e.N < n {
+			break
+		}
+	}
+	return Entry{}, fmt.Errorf("operation %d: %w", n, ErrNotFound)
+}

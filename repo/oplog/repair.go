@@ -2,6 +2,7 @@ package oplog
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/hex"
@@ -109,10 +110,7 @@ func isTorn(line []byte) bool {
 // read returns the entries of a damaged log that can be read.
 func (m *RepairResult) read(data []byte) (entries []Entry) {
 	for len(data) > 0 {
-		end := bytes.IndexByte(data, '\n') + 1
-		if end == 0 {
-			end = len(data)
-		}
+		end := cmp.Or(bytes.IndexByte(data, '\n')+1, len(data))
 		if whole := validPrefixLen(data[:end]); whole > 0 { // the entry's line feed is damaged
 			end = whole
 		}

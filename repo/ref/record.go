@@ -2,6 +2,7 @@ package ref
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -119,9 +120,7 @@ const version = 1
 type writer struct{ text []byte }
 
 func (w *writer) line(key, value string) {
-	if value == "" {
-		value = "-"
-	}
+	value = cmp.Or(value, "-")
 	w.text = fmt.Appendf(w.text, "%s %s\n", key, value)
 }
 

@@ -64,12 +64,6 @@ func isDocument(file string, text []byte) bool {
 	return !bytes.HasPrefix(text, []byte("aergo")) && !strings.HasPrefix(fileHeader, string(text)) && !bytes.Contains(text, []byte("\ncrc "))
 }
 
-// ReadCopy is like FindOriginal, but takes a file that it cannot read for no copy.
-func (s *Store) ReadCopy(file string) (name Name, block object.Hash, ok bool) {
-	name, block, _ = s.FindOriginal(file)
-	return name, block, name != ""
-}
-
 // FindOriginal reads a file such as branches/master-LAPTOP. If it is another program's copy of a branch or
 // tag, FindOriginal returns that ref's name, and the block that the copy names. Otherwise the name is empty.
 func (s *Store) FindOriginal(file string) (name Name, block object.Hash, _ error) {

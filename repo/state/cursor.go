@@ -29,25 +29,17 @@ type frame struct {
 func (t Tree) Cursor(ctx context.Context) *Cursor { return &Cursor{ctx: ctx, tree: t} }
 
 // Seek moves to the first row at or after key, and reports whether such a row exists. It can move backwards.
+//
+// It climbs to the lowest node on the path that covers key, and descends from there. The key of an inner item
+// is the last key of its subtree, so the same search works on every level.
 func (c *Cursor) Seek(key []byte) bool {
-	return c.seek(key, func(n *node) int { i, _ := n.find(key); return i })
-}
-
-// SeekAfter moves to the first row after key, and reports whether such a row exists. It can move backwards.
-func (c *Cursor) SeekAfter(key []byte) bool {
-	return c.seek(key, func(n *node) int { return n.findAfter(key) })
-}
-
-// seek climbs to the lowest node on the path that covers key, and descends from there. The key of an inner
-// item is the last key of its subtree, so the same find function works on every level.
-func (c *Cursor) seek(key []byte, find func(*node) int) bool {
 	if c.err != nil {
 		return false
 	}
 	for len(c.path) > 0 {
 		top := c.path[len(c.path)-1]
-		inside := find(top.n) < top.n.len()
-		if inside && (len(c.path) == 1 || c.isAfterPrevious(key)) {
+		i, _ := top.n.find(key)
+		if i < top.n.len() && (len(c.path) == 1 || c.isAfterPrevious(key)) {
 			break
 		}
 		c.path = c.path[:len(c.path)-1]
@@ -59,7 +51,7 @@ func (c *Cursor) seek(key []byte, find func(*node) int) bool {
 	c.leaves = 0
 	for c.err == nil {
 		top := &c.path[len(c.path)-1]
-		top.i = find(top.n)
+		top.i, _ = top.n.find(key)
 		if top.i == top.n.len() {
 			return c.moveToEnd()
 		}

@@ -136,15 +136,6 @@ func (n *node) find(key []byte) (int, bool) {
 	return i, false
 }
 
-// findAfter returns the index of the first item after key, or n.len().
-func (n *node) findAfter(key []byte) int {
-	i, found := n.find(key)
-	if found {
-		i++
-	}
-	return i
-}
-
 // decode parses a node. It accepts only the canonical encoding; errors wrap ErrCorrupt.
 func decode(data []byte) (*node, error) {
 	if len(data) > MaxNodeBytes {

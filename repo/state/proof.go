@@ -113,10 +113,7 @@ func (c *proofBuilder) add(ctx context.Context, n *node) error {
 func (p Proof) Append(dst []byte) []byte {
 	dst = object.AppendArray(dst, 2)
 	dst = object.AppendUint(dst, proofVersion)
-	dst = object.AppendArray(dst, len(p.nodes))
-	for _, n := range p.nodes {
-		dst = object.AppendBytes(dst, n)
-	}
+	dst = object.AppendList(dst, p.nodes, object.AppendBytes)
 	return dst
 }
 
@@ -194,25 +191,6 @@ func (p Proof) Open(root object.Hash) (Tree, error) {
 			"do not rely on what this proof claims; ask its sender for a new one")
 	}
 	return t, nil
-}
-
-// Verify checks p against root, and returns the value of key and whether it is present.
-func (p Proof) Verify(root object.Hash, key []byte) (value []byte, ok bool, err error) {
-	t, err := p.Open(root)
-	if err != nil {
-		return nil, false, err
-	}
-	return t.Get(context.Background(), key)
-}
-
-// VerifyRange checks p against root, and calls fn for the rows with from <= key < to. It may fail after some
-// calls.
-func (p Proof) VerifyRange(root object.Hash, from, to []byte, fn func(key, value []byte) error) error {
-	t, err := p.Open(root)
-	if err != nil {
-		return err
-	}
-	return t.Range(context.Background(), from, to, fn)
 }
 
 type proofNodes map[object.Hash][]byte

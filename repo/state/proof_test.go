@@ -186,3 +186,22 @@ func FuzzProof(f *testing.F) {
 		}
 	})
 }
+
+// Verify checks p against root, and returns the value of key and whether it is present.
+func (p Proof) Verify(root object.Hash, key []byte) (value []byte, ok bool, err error) {
+	t, err := p.Open(root)
+	if err != nil {
+		return nil, false, err
+	}
+	return t.Get(context.Background(), key)
+}
+
+// VerifyRange checks p against root, and calls fn for the rows with from <= key < to. It may fail after some
+// calls.
+func (p Proof) VerifyRange(root object.Hash, from, to []byte, fn func(key, value []byte) error) error {
+	t, err := p.Open(root)
+	if err != nil {
+		return err
+	}
+	return t.Range(context.Background(), from, to, fn)
+}

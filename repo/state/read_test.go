@@ -78,7 +78,7 @@ func TestReadsMatchModel(t *testing.T) {
 					to = nil
 				}
 				checkRange(t, tree, rows, from, to)
-				checkCursor(t, cursor, rows, from, r.IntN(2) == 0)
+				checkCursor(t, cursor, rows, from)
 			}
 		})
 	}
@@ -111,18 +111,10 @@ func checkRange(t *testing.T, tree Tree, rows []Edit, from, to []byte) {
 	}
 }
 
-func checkCursor(t *testing.T, c *Cursor, rows []Edit, key []byte, after bool) {
+func checkCursor(t *testing.T, c *Cursor, rows []Edit, key []byte) {
 	t.Helper()
-	i, found := slices.BinarySearchFunc(rows, key, func(e Edit, k []byte) int { return bytes.Compare(e.Key, k) })
-	var ok bool
-	if after {
-		if found {
-			i++
-		}
-		ok = c.SeekAfter(key)
-	} else {
-		ok = c.Seek(key)
-	}
+	i, _ := slices.BinarySearchFunc(rows, key, func(e Edit, k []byte) int { return bytes.Compare(e.Key, k) })
+	ok := c.Seek(key)
 	check := func() bool {
 		if ok != (i >= 0 && i < len(rows)) || c.Err() != nil {
 			t.Fatalf("cursor at %x: %v, %v", key, ok, c.Err())

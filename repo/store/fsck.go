@@ -15,11 +15,10 @@ import (
 
 // Stats counts the data that Fsck has read.
 type Stats struct {
-	Packs, Indexes  int
-	Frames, Objects int
-	PlainBytes      int64 // size of objects and seals, before compression
-	PackBytes       int64
-	IndexBytes      int64
+	Packs, Indexes int
+	Objects        int
+	PackBytes      int64
+	IndexBytes     int64
 	// TornBytes counts the bytes after the last commit. Either they belong to a running writer, or they are
 	// left over from a crash and the next Begin cuts them off.
 	TornBytes int64
@@ -186,8 +185,6 @@ func (c *checker) checkFrame(p *pack, s *slot) error {
 	if err != nil {
 		return err
 	}
-	c.Frames++
-	c.PlainBytes += int64(len(f.Plain))
 	for i := range f.Objects {
 		c.Objects++
 		if actual, ok := f.Verify(i); !ok {

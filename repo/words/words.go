@@ -3,6 +3,7 @@
 package words
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 	"unicode"
@@ -58,9 +59,7 @@ func Number(n int64) string {
 // Count returns n followed by a noun in the singular or plural: Count(2, "batch", "batches") is "2 batches".
 // If plural is empty, it is formed by adding an s to singular.
 func Count(n int64, singular, plural string) string {
-	if plural == "" {
-		plural = singular + "s"
-	}
+	plural = cmp.Or(plural, singular+"s")
 	if n == 1 || n == -1 {
 		plural = singular
 	}
@@ -71,4 +70,29 @@ func Count(n int64, singular, plural string) string {
 func FirstLine(message string) string {
 	line, _, _ := strings.Cut(strings.TrimLeft(message, "\n"), "\n")
 	return line
+}
+
+// Join lists names as in "a, b and c", with a conjunction such as "and" before the last.
+func Join(names []string, conjunction string) string {
+	last := len(names) - 1
+	if last < 1 {
+		return strings.Join(names, "")
+	}
+	return strings.Join(names[:last], ", ") + " " + conjunction + " " + names[last]
+}
+
+// Some lists the first few names, and counts the rest: "a, b and 3 more".
+func Some(names []string, most int) string {
+	if len(names) <= most {
+		return strings.Join(names, ", ")
+	}
+	return strings.Join(names[:most], ", ") + " and " + strconv.Itoa(len(names)-most) + " more"
+}
+
+// Cut shortens a text that has more than maxBytes, and marks the cut with "...".
+func Cut(text string, maxBytes int) string {
+	if len(text) <= maxBytes {
+		return text
+	}
+	return strings.ToValidUTF8(text[:maxBytes], "") + "..."
 }

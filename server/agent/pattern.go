@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"aergo/internal/plainjson"
 	"aergo/table/value"
 )
 
@@ -80,11 +81,8 @@ func decodeJSON(text []byte) (v any, ok bool) {
 }
 
 func jsonOf(v any) string {
-	var text strings.Builder
-	e := json.NewEncoder(&text)
-	e.SetEscapeHTML(false)
-	_ = e.Encode(v) // v holds only JSON types
-	return strings.TrimSuffix(text.String(), "\n")
+	text, _ := plainjson.Marshal(v) // v holds only JSON types
+	return string(text)
 }
 
 // textOf returns a string unchanged, "" for null, and JSON for any other value.

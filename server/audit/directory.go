@@ -10,6 +10,7 @@ import (
 	"aergo/branch/approval"
 	"aergo/consensus/directory"
 	"aergo/ops/admin"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/state"
@@ -61,7 +62,7 @@ func (l repoCollector) collectDirectory(ctx context.Context) error {
 		later, after = &e, before
 		return nil
 	})
-	return ignoreReached(err)
+	return plumbing.Ignore(err, errReached)
 }
 
 // emitDifferences emits the differences between two consecutive states of a Directory. A change that affects

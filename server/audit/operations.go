@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"strings"
 
+	"aergo/ops/plumbing"
 	"aergo/ops/proposal"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -110,13 +111,6 @@ func describeCommit(e Event, block object.Hash, batch repo.Batch) Event {
 // errReached ends a walk back through blocks.
 var errReached = errors.New("reached the earlier head")
 
-func ignoreReached(err error) error {
-	if errors.Is(err, errReached) {
-		return nil
-	}
-	return err
-}
-
 // collectBranch emits an event for the move of a branch, and one for each signed batch that the move brought
 // to it.
 func (l repoCollector) collectBranch(ctx context.Context, e Event, from, to object.Hash) error {
@@ -150,7 +144,7 @@ func (l repoCollector) collectBranch(ctx context.Context, e Event, from, to obje
 		}
 		return nil
 	}
-	return ignoreReached(err)
+	return plumbing.Ignore(err, errReached)
 }
 
 // collectReviews emits an event for each action on a proposal, attributed to its signer.

@@ -258,7 +258,7 @@ func TestGatewayAndTokens(t *testing.T) {
 		t.Errorf("a token that was revoked: %d", code)
 	}
 	must.Do(t, os.WriteFile(tokens.path, []byte("nonsense\n"), 0o600))
-	if _, _, err := tokens.Find(token); !errors.Is(err, ErrBadTokens) {
+	if _, _, err := tokens.find(token); !errors.Is(err, ErrBadTokens) {
 		t.Errorf("a damaged file: %v", err)
 	}
 }
@@ -308,7 +308,7 @@ func TestTokensHaveALimit(t *testing.T) {
 		}
 	}
 	for name, token := range made {
-		if who, found, err := tokens.Find(token); err != nil || !found || who.Name != name {
+		if who, found, err := tokens.find(token); err != nil || !found || who.identity.Name != name {
 			t.Errorf("%s's token is %+v's: %v, %v", name, who, found, err)
 		}
 	}

@@ -194,7 +194,7 @@ func TestTheOperatorsTokensAgeAndCanBeRevokedInPlace(t *testing.T) {
 	must.Do(t, err)
 
 	must.Do(t, tokens.commentOut(func(who object.Identity) bool { return who.Name == "ben" }))
-	if _, known, err := tokens.Find(bens); known || err != nil {
+	if _, known, err := tokens.find(bens); known || err != nil {
 		t.Errorf("ben's token stays: %v", err)
 	}
 	if line, known, err := tokens.find(cyds); !known || line.added.IsZero() {

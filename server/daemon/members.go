@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -52,10 +53,7 @@ func (m *membership) loadMembers(ctx context.Context) error {
 			if err != nil || at.Peer == "" {
 				continue // not a peer address; it is meant for other readers
 			}
-			name := at.Repository
-			if name == "" {
-				name = m.name
-			}
+			name := cmp.Or(at.Repository, m.name)
 			places := members[at.Peer].endpoints
 			if places == nil {
 				places = m.d.topology.placesOf(at.Peer)

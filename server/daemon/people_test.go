@@ -169,7 +169,7 @@ func TestLeaverLosesAllAccess(t *testing.T) {
 
 	// Ben is restored under the same name, without the earlier keys and tokens.
 	must.Become(t, "the operator's token is gone", func() bool {
-		_, known, err := TokensOf(c.root).Find(earlier.Token)
+		_, known, err := TokensOf(c.root).find(earlier.Token)
 		return err == nil && !known
 	})
 	c.do(people.Request{Verb: people.Restore, Person: "ben"})

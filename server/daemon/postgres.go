@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -47,9 +48,7 @@ func (d *Daemon) startPostgres(at string) (*postgresListener, error) {
 
 func (d *Daemon) reportStatement(r postgres.Report) {
 	result, level := "ok", slog.LevelDebug
-	if r.Code != "" {
-		result = r.Code
-	}
+	result = cmp.Or(r.Code, result)
 	switch {
 	case postgres.IsServerError(r.Code):
 		level = slog.LevelError

@@ -17,7 +17,7 @@ import (
 	"aergo/internal/hint"
 	"aergo/net/transfer"
 	"aergo/ops/access"
-	"aergo/ops/maintenance"
+	"aergo/ops/walk"
 	"aergo/repo"
 	"aergo/repo/store/backend"
 	"aergo/server/hostcrypt"
@@ -168,7 +168,7 @@ func (r *Repositories) hold(ctx context.Context, name string, allow func(*repo.R
 	}
 
 	if err = allow(o.repo); err == nil {
-		err = maintenance.EnsureExecuted(ctx, o.repo.Inside())
+		err = walk.EnsureExecuted(ctx, o.repo.Inside())
 	}
 	if err != nil {
 		r.release(name, o)

@@ -9,6 +9,7 @@ import (
 
 	"aergo/ops/maintenance"
 	"aergo/ops/mempool"
+	"aergo/ops/walk"
 	"aergo/repo"
 	"aergo/repo/ref"
 	"aergo/repo/store/backend"
@@ -25,7 +26,7 @@ func (d *Daemon) runSealer(ctx context.Context, name string, r *repo.Repo) {
 	if r.IsDelegated() {
 		return // the delegates make the blocks
 	}
-	if err := maintenance.EnsureExecuted(ctx, r.Inside()); err != nil { // a clone must be executed before peers read or build on it
+	if err := walk.EnsureExecuted(ctx, r.Inside()); err != nil { // a clone must be executed before peers read or build on it
 		d.log.Log(ctx, logLevel(ctx, err), "execute", "repository", name, "error", err)
 		return
 	}

@@ -47,12 +47,6 @@ func TokensOf(root string) Tokens {
 	return Tokens{path: filepath.Join(root, ownFolder, tokensFile), maxBytes: 1 << 20}
 }
 
-// Find returns the identity that a token belongs to, and reports whether the token is known.
-func (t Tokens) Find(token string) (object.Identity, bool, error) {
-	line, known, err := t.find(token)
-	return line.identity, known, err
-}
-
 func (t Tokens) find(token string) (tokenLine, bool, error) {
 	want := people.HashToken(token)
 	all, err := t.read()

@@ -309,3 +309,10 @@ func TestInternalErrorsAreHiddenFromClients(t *testing.T) {
 		}
 	}
 }
+
+// Clients returns the number of clients that have a request running or waiting to be admitted.
+func (g *Throttle) Clients() int {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return len(g.clients)
+}

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"aergo/ops/fulltext"
+	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/shape"
@@ -236,8 +237,5 @@ func (v *visit) searchTable(ctx context.Context, m *searchView, tableName, key, 
 		m.add(v.rowHit(tableName, text, at, value.Field{}))
 		return nil
 	})
-	if errors.Is(err, errFull) {
-		return nil
-	}
-	return err
+	return plumbing.Ignore(err, errFull)
 }

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"embed"
 	"encoding/hex"
 	"fmt"
@@ -160,9 +161,7 @@ func (v *visit) serveStatic() (answer, error) {
 		return answer{}, errNoPage
 	}
 	a := answer{contentType: mime.TypeByExtension(path.Ext(name)), body: data, etag: `"` + digest + `"`, immutable: true}
-	if a.contentType == "" {
-		a.contentType = bytesType
-	}
+	a.contentType = cmp.Or(a.contentType, bytesType)
 	return a, v.checkETag(a.etag)
 }
 

@@ -77,13 +77,6 @@ func takeSlot(ctx context.Context, slots chan<- struct{}) bool {
 	}
 }
 
-// Clients returns the number of clients that have a request running or waiting to be admitted.
-func (g *Throttle) Clients() int {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return len(g.clients)
-}
-
 // addRequest returns nil if the client's queue is full.
 func (g *Throttle) addRequest(client string) *clientQueue {
 	g.mu.Lock()

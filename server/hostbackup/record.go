@@ -13,6 +13,7 @@ import (
 	"aergo/internal/hint"
 	"aergo/repo/durable"
 	"aergo/repo/key"
+	"aergo/worktree/disk"
 )
 
 // recordFile is the file in the daemon's folder that holds the daemonRecord.
@@ -75,10 +76,5 @@ func readRecord(root string) (record daemonRecord, err error) {
 
 // hasHome reports whether a folder is the daemon's home.
 func (r daemonRecord) hasHome(folder string) bool {
-	recorded, err := os.Stat(r.Home)
-	if err != nil {
-		return false
-	}
-	other, err := os.Stat(folder)
-	return err == nil && os.SameFile(recorded, other)
+	return disk.IsSameFile(r.Home, folder)
 }

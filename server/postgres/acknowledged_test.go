@@ -12,6 +12,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/ops/edit"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 )
 
@@ -130,9 +131,9 @@ func TestFastForwardLeavesNoRowInOldUnits(t *testing.T) {
 
 func TestUndoLeavesWhatClientsHaveCommitted(t *testing.T) {
 	s, ctx := newLiveShop(t), t.Context()
-	s.wantRefusal(errorOf(s.repo.Undo(ctx)), repo.ErrCannotUndo)
+	s.wantRefusal(errorOf(s.repo.Undo(ctx)), plumbing.ErrCannotUndo)
 	s.commit()
-	s.wantRefusal(errorOf(s.repo.UndoMany(ctx, repo.UndoRequest{Count: 3})), repo.ErrCannotUndo)
+	s.wantRefusal(errorOf(s.repo.UndoMany(ctx, repo.UndoRequest{Count: 3})), plumbing.ErrCannotUndo)
 	must.Do(t, errorOf(s.repo.Undo(ctx)))
 	s.execute("INSERT INTO items VALUES (3, 1)")
 	must.Do(t, errorOf(s.repo.Undo(ctx)))
@@ -141,14 +142,14 @@ func TestUndoLeavesWhatClientsHaveCommitted(t *testing.T) {
 	must.Do(t, errorOf(s.repo.Restore(ctx, repo.RestoreRequest{})))
 	s.wantNote("master no longer has 1 change that Postgres clients had committed", true)
 	must.Do(t, errorOf(s.repo.Undo(ctx)))
-	s.wantRefusal(errorOf(s.repo.Undo(ctx)), repo.ErrCannotUndo)
+	s.wantRefusal(errorOf(s.repo.Undo(ctx)), plumbing.ErrCannotUndo)
 	s.master.check(itemRows, "1=1250 2=2000")
 }
 
 func TestCommandsTellDraftsFromWhatClientsHaveCommitted(t *testing.T) {
 	s, ctx := newLiveShop(t), t.Context()
 	s.execute("INSERT INTO accounts VALUES (3, 'Cy', 1); INSERT INTO items VALUES (3, 1)")
-	s.wantRefusal(errorOf(s.repo.StashPending(ctx)), repo.ErrAcknowledged)
+	s.wantRefusal(errorOf(s.repo.StashPending(ctx)), plumbing.ErrAcknowledged)
 	s.wantRefusal(errorOf(s.repo.DeleteBranch(ctx, "next", false)), repo.ErrUnmerged)
 	must.Do(t, errorOf(s.repo.Restore(ctx, repo.RestoreRequest{Table: "accounts"})))
 	must.Do(t, errorOf(s.repo.Restore(ctx, repo.RestoreRequest{Table: "items", OnlyDrafts: true})))
@@ -158,7 +159,7 @@ func TestCommandsTellDraftsFromWhatClientsHaveCommitted(t *testing.T) {
 
 	s.commit()
 	must.Do(t, errorOf(s.repo.Reset(ctx, repo.ResetRequest{To: "HEAD~1"})))
-	s.wantRefusal(errorOf(s.repo.StashPending(ctx)), repo.ErrAcknowledged)
+	s.wantRefusal(errorOf(s.repo.StashPending(ctx)), plumbing.ErrAcknowledged)
 	must.Do(t, errorOf(s.repo.Reset(ctx, repo.ResetRequest{To: "HEAD", Hard: true})))
 	s.wantNote("master no longer has", true)
 	must.Do(t, errorOf(s.repo.DeleteBranch(ctx, "next", true)))

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"crypto/subtle"
 	"crypto/tls"
@@ -80,9 +81,7 @@ type Server struct {
 
 // NewServer returns a server. Call Serve to start it.
 func NewServer(opts Options) *Server {
-	if opts.Patience == 0 {
-		opts.Patience = 10 * time.Minute
-	}
+	opts.Patience = cmp.Or(opts.Patience, 10*time.Minute)
 	if opts.Report == nil {
 		opts.Report = func(Report) {}
 	}

@@ -14,6 +14,7 @@ import (
 	"aergo/bridge/links"
 	"aergo/contract/link"
 	"aergo/net/transfer"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/durable"
 	"aergo/repo/object"
@@ -228,8 +229,5 @@ func (w *linkWitness) attest(ctx context.Context, c *links.Client, l *link.Link)
 	for _, v := range votes {
 		w.log.Debug("vote", "message", v.Message, "target", v.Target, "refusal", v.Refusal)
 	}
-	if errors.Is(err, links.ErrTooEarly) {
-		return nil
-	}
-	return err
+	return plumbing.Ignore(err, links.ErrTooEarly)
 }

@@ -3,13 +3,12 @@ package workspace
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
-	"strings"
 
 	"aergo/ops/sheet"
 	"aergo/repo"
 	"aergo/repo/ref"
+	"aergo/repo/words"
 	"aergo/server/gateway"
 	"aergo/worktree"
 )
@@ -54,13 +53,10 @@ func (m *commitView) suggestMessage() string {
 		names = append(names, f.Path)
 	}
 	names = append(names, m.Tables...)
-	switch {
-	case len(names) == 0:
+	if len(names) == 0 {
 		return ""
-	case len(names) > maxNamed:
-		return fmt.Sprintf("Update %s and %d more", strings.Join(names[:maxNamed], ", "), len(names)-maxNamed)
 	}
-	return "Update " + strings.Join(names, ", ")
+	return "Update " + words.Some(names, maxNamed)
 }
 
 var errEnough = errors.New("enough")

@@ -46,7 +46,7 @@ func (t restoreTarget) plan(ctx context.Context, history rowHistory, then, now o
 	if err != nil && !errors.Is(err, repo.ErrNoTable) {
 		return nil, err
 	}
-	if old == nil || !slices.Equal(keyFields(old), keyFields(present)) {
+	if old == nil || !slices.Equal(old.KeyFields(), present.KeyFields()) {
 		return nil, gateway.NewError(http.StatusConflict, "changed", t.Table+" had another key or name in that version, or did not exist",
 			"choose a later version, or revert the commit that changed the table on the History tab")
 	}
@@ -83,15 +83,6 @@ func findDropped(old, present *table.Schema) (dropped []repo.ColumnRename) {
 		dropped = append(dropped, repo.ColumnRename{From: c.Field(), To: name})
 	}
 	return dropped
-}
-
-// keyFields returns the fields of a table's key, which stay the same when a column is renamed.
-func keyFields(schema *table.Schema) (fields []string) {
-	for _, name := range schema.Key {
-		c, _ := schema.Column(name) // a key without a column is compared by its length alone
-		fields = append(fields, c.Field())
-	}
-	return fields
 }
 
 // each calls fn with the change of each row.

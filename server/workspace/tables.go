@@ -144,7 +144,7 @@ func stageNoKey(v gateway.Visit, api repo.API, name string) (string, error) {
 		return "", err
 	}
 	req := repo.SchemaChange{Table: name, Key: []string{hiddenkey.Column}}
-	if fields := keyFields(schema.Copy()); len(fields) == 1 && !hiddenkey.Is(schema.Key) {
+	if fields := schema.KeyFields(); len(fields) == 1 && !hiddenkey.Is(schema.Key) {
 		req.Notes = map[string]string{keyguess.Note: fields[0]} // working files then follow, as when a guess gives way
 	}
 	_, err = worktree.ChangeSchema(v.Context(), api, req)

@@ -80,7 +80,7 @@ func (x Syntax) Scan(source string, at int) Token {
 	}
 	t := Token{Kind: kind, At: at, Text: rest[:n]}
 	if kind == Word || kind == Sign {
-		t.Word = strings.Map(lowerASCII, t.Text)
+		t.Word = strings.Map(LowerASCII, t.Text)
 	}
 	return t
 }
@@ -226,7 +226,8 @@ func isWordStart(c byte) bool {
 
 func isWordPart(c byte) bool { return isWordStart(c) || isDigit(c) || c == '$' }
 
-func lowerASCII(r rune) rune {
+// LowerASCII folds the case of a letter as SQL does, which is only within ASCII.
+func LowerASCII(r rune) rune {
 	if r >= 'A' && r <= 'Z' {
 		return r + 'a' - 'A'
 	}

@@ -1,6 +1,7 @@
 package pgcatalog
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -27,9 +28,7 @@ func (d *Database) inferColumns(name string) (columns []column, err error) {
 		return nil, err
 	}
 	for _, c := range plan.Columns {
-		if c.Mod == 0 {
-			c.Mod = pgtype.NoMod
-		}
+		c.Mod = cmp.Or(c.Mod, pgtype.NoMod)
 		columns = append(columns, column{name: c.Name, typ: c.Type, mod: c.Mod})
 	}
 	return columns, nil

@@ -57,7 +57,7 @@ func SplitName(text string) (names []string, err error) {
 	for more := true; more; {
 		rest = strings.TrimLeft(rest, spaces)
 		end := strings.IndexAny(rest+".", "."+spaces)
-		name := strings.Map(lowerASCII, rest[:end])
+		name := strings.Map(lexer.LowerASCII, rest[:end])
 		if strings.HasPrefix(rest, `"`) {
 			t := lexer.Postgres.Scan(rest, 0)
 			if t.Kind != lexer.Name {
@@ -75,13 +75,6 @@ func SplitName(text string) (names []string, err error) {
 		}
 	}
 	return nil, Errorf("42602", "invalid name syntax: %.80q", text)
-}
-
-func lowerASCII(r rune) rune {
-	if r >= 'A' && r <= 'Z' {
-		return r + 'a' - 'A'
-	}
-	return r
 }
 
 // ParseType reads the name of a type, such as timestamp(3) with time zone.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/plainjson"
 	"aergo/repo/state/key"
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
@@ -48,11 +49,8 @@ func NoteName(topic, subject string) string { return topic + "." + subject }
 
 // Encode returns a record as JSON text, for storing in a note.
 func Encode(record any) string {
-	var text strings.Builder
-	encoder := json.NewEncoder(&text)
-	encoder.SetEscapeHTML(false)
-	_ = encoder.Encode(record) // cannot fail: records hold only plain JSON values
-	return strings.TrimSpace(text.String())
+	text, _ := plainjson.Marshal(record) // cannot fail: records hold only plain JSON values
+	return string(text)
 }
 
 func decode(text string, record any) bool {

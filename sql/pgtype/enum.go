@@ -1,6 +1,7 @@
 package pgtype
 
 import (
+	"cmp"
 	"hash/fnv"
 
 	"aergo/sql/pgparse"
@@ -26,10 +27,7 @@ func (t Type) IsEnum() bool { return t >= firstEnum && t < firstEnum+2*enumCount
 
 // Scalar returns the type of the elements of an array type, and any other type unchanged.
 func (t Type) Scalar() Type {
-	if element := t.Element(); element != 0 {
-		return element
-	}
-	return t
+	return cmp.Or(t.Element(), t)
 }
 
 // entry returns the description of a type. Only a Catalog knows the name of an enum type.

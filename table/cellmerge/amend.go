@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"aergo/repo/object"
+	"aergo/table/rowcodec"
 	"aergo/table/value"
 )
 
@@ -104,7 +105,7 @@ func (r *RowResult) FillListedRivals(keep func(origin Tx) bool, fields []value.F
 		if !keep(rivals[i].By) {
 			continue
 		}
-		values := valuesByName(rivals[i].Value)
+		values := rowcodec.ByName(rivals[i].Value)
 		for _, f := range fields {
 			if values[f.Name] == nil {
 				values[f.Name] = f.Enc

@@ -436,9 +436,7 @@ func (r *rowMerge) fieldNames(own [2]*opList) []string {
 		for _, f := range r.rowAt(b).values {
 			names = append(names, f.Name)
 		}
-		for name := range r.rowAt(b).Open {
-			names = append(names, name)
-		}
+		names = slices.AppendSeq(names, maps.Keys(r.rowAt(b).Open))
 	}
 	if r.rowAt(r.Ours).Fields == nil && r.rowAt(r.Theirs).Fields == nil {
 		for _, b := range r.olderBlocks(own) {

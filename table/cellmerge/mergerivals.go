@@ -68,7 +68,7 @@ func (w *rivalView) addVersion(at Block, row Row, version Alternative) map[strin
 
 	open := map[string]Cell{}
 	maps.Copy(open, row.Open)
-	names, other := valuesByName(row.Fields), valuesByName(version.Value)
+	names, other := rowcodec.ByName(row.Fields), rowcodec.ByName(version.Value)
 	maps.Copy(names, other)
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		cell := row.Cell(name)
@@ -134,7 +134,7 @@ func (w *rivalView) translateChoice(o *rowOp) []*CellOp {
 	v := w.rivalry
 	before := w.Row(w.Before(o.Tx), v.key)
 	wasListed := !w.includes(o.rivals[0].By)
-	names, after := valuesByName(before.Fields), map[string][]byte{}
+	names, after := rowcodec.ByName(before.Fields), map[string][]byte{}
 	for _, f := range o.written() {
 		names[f.Name], after[f.Name] = nil, f.Enc
 	}

@@ -3,6 +3,8 @@ package cellmerge
 import (
 	"maps"
 	"slices"
+
+	"aergo/table/rowcodec"
 )
 
 // mixesRivals reports whether the merged row is wrong because the merge has overlooked a rival.
@@ -107,7 +109,7 @@ func (r Row) sameValues(other Row) bool {
 
 func (r Row) allValues() map[string]Cell {
 	cells := map[string]Cell{}
-	for name, v := range valuesByName(r.Fields) {
+	for name, v := range rowcodec.ByName(r.Fields) {
 		cells[name] = Cell{{Value: v}}
 	}
 	maps.Copy(cells, r.Open)

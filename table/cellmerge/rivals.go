@@ -98,7 +98,7 @@ func withRivals(fields map[string]Cell, rivals Cell, shown []byte) map[string]Ce
 func listVersions(row Row, origin Tx) Cell {
 	versions := Cell{{row.Fields, origin}}
 	for n := 0; ; n++ {
-		fields, differs := valuesByName(row.Fields), false
+		fields, differs := rowcodec.ByName(row.Fields), false
 		for name, cell := range row.Open {
 			if listed := cell.Listed(); name != Existence && n < len(listed) {
 				fields[name], differs = listed[n].Value, true
@@ -111,14 +111,6 @@ func listVersions(row Row, origin Tx) Cell {
 			versions = append(versions, Alternative{version, origin})
 		}
 	}
-}
-
-func valuesByName(row []byte) map[string][]byte {
-	fields := map[string][]byte{}
-	for name, v := range rowcodec.Fields(row) {
-		fields[string(name)] = v
-	}
-	return fields
 }
 
 // encodeFields encodes fields as a row, leaving out the nil values.

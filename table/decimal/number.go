@@ -37,7 +37,8 @@ var powers = [...]int64{
 	1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18,
 }
 
-func powerOfTen(n int) *big.Int {
+// PowerOfTen returns a new integer with the value 10^n.
+func PowerOfTen(n int) *big.Int {
 	if n < len(powers) {
 		return big.NewInt(powers[n])
 	}
@@ -124,7 +125,7 @@ func ParseLenient(s []byte) (Number, bool) {
 	}
 	scale := len(fraction) - exponent
 	if scale < 0 {
-		coefficient.Mul(coefficient, powerOfTen(-scale))
+		coefficient.Mul(coefficient, PowerOfTen(-scale))
 		scale = 0
 	}
 	return newNumber(coefficient, scale), true
@@ -194,7 +195,7 @@ func align(a, b Number) (Number, Number) {
 	case a.large == nil && d < smallDigits && max(a.small, -a.small) < powers[smallDigits-d]:
 		a = Number{small: a.small * powers[d], scale: b.scale}
 	default:
-		a = Number{large: new(big.Int).Mul(a.Coefficient(), powerOfTen(d)), scale: b.scale}
+		a = Number{large: new(big.Int).Mul(a.Coefficient(), PowerOfTen(d)), scale: b.scale}
 	}
 	return a, b
 }

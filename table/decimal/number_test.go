@@ -139,7 +139,7 @@ func TestAgreesWithRationals(t *testing.T) {
 		}
 		q := x.Quo(y)
 		off := new(big.Rat).Sub(rational(string(q.Append(nil))), new(big.Rat).Quo(r, s))
-		bound := new(big.Rat).SetFrac(big.NewInt(1), new(big.Int).Mul(big.NewInt(2), powerOfTen(max(x.scale, y.scale)+quotientDigits)))
+		bound := new(big.Rat).SetFrac(big.NewInt(1), new(big.Int).Mul(big.NewInt(2), PowerOfTen(max(x.scale, y.scale)+quotientDigits)))
 		if off.Abs(off).Cmp(bound) > 0 {
 			t.Fatalf("%s / %s is %s", a, b, q.Append(nil))
 		}

@@ -21,7 +21,7 @@ func (a Number) Quo(b Number) Number {
 		}
 	}
 
-	x := new(big.Int).Mul(a.Coefficient(), powerOfTen(shift))
+	x := new(big.Int).Mul(a.Coefficient(), PowerOfTen(shift))
 	q := Number{large: roundedQuotient(x, b.Coefficient()), scale: scale}
 	ten := big.NewInt(10)
 	for rest := new(big.Int); q.scale > least; q.scale-- { // remove trailing zeros
@@ -77,9 +77,9 @@ func (a Number) Round(digits int) Number {
 	}
 
 	digits = max(digits, -MaxDigits)
-	q := roundedQuotient(a.Coefficient(), powerOfTen(a.scale-digits))
+	q := roundedQuotient(a.Coefficient(), PowerOfTen(a.scale-digits))
 	if digits < 0 {
-		return newNumber(q.Mul(q, powerOfTen(-digits)), 0)
+		return newNumber(q.Mul(q, PowerOfTen(-digits)), 0)
 	}
 	return newNumber(q, digits)
 }
@@ -92,7 +92,7 @@ func (a Number) Truncate() Number {
 	if a.large == nil && a.scale <= smallDigits {
 		return Number{small: a.small / powers[a.scale]}
 	}
-	return newNumber(new(big.Int).Quo(a.Coefficient(), powerOfTen(a.scale)), 0)
+	return newNumber(new(big.Int).Quo(a.Coefficient(), PowerOfTen(a.scale)), 0)
 }
 
 // Floor returns the largest integer that is not above a.

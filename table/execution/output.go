@@ -25,10 +25,7 @@ func (t *CallOutput) Encode() []byte {
 	b = object.AppendArray(b, len(t.Events))
 	for _, e := range t.Events {
 		b = object.AppendText(object.AppendText(object.AppendArray(b, 3), e.Contract), e.Name)
-		b = object.AppendArray(b, len(e.Values))
-		for _, v := range e.Values {
-			b = object.AppendBytes(b, v)
-		}
+		b = object.AppendList(b, e.Values, object.AppendBytes)
 	}
 	return b
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"aergo/internal/problem"
-	"aergo/table"
 	"aergo/table/value"
 )
 
@@ -72,7 +71,7 @@ func Misfit(t value.Type, c []byte) error {
 		hint = ": expected HASH/SIZE"
 	}
 	err := New(ErrType, "%s is not %s%s", Abbreviate(fmt.Sprintf("%q", c)), describeType(t), hint)
-	return &MisfitError{error: err, Wider: t.Join(table.Infer(c))}
+	return &MisfitError{error: err, Wider: t.Join(value.Infer(c))}
 }
 
 // MisfitError reports a value that does not fit its column's type. Wider is a type that would fit both the

@@ -1,6 +1,7 @@
 package normalize
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 	"strings"
@@ -22,9 +23,7 @@ func StripZeros(text string) (string, bool) {
 		return text, false
 	}
 	text = strings.TrimLeft(text, "0")
-	if text == "" {
-		text = "0"
-	}
+	text = cmp.Or(text, "0")
 	return text, true
 }
 

@@ -185,3 +185,12 @@ func VersionOf(row []byte) []byte {
 	h := Version(row)
 	return h[:]
 }
+
+// ByName returns the encoded values of a row by the names of their fields, as slices of row.
+func ByName(row []byte) map[string][]byte {
+	fields := map[string][]byte{}
+	for name, v := range Fields(row) {
+		fields[string(name)] = v
+	}
+	return fields
+}

@@ -151,3 +151,12 @@ func AsUint(enc []byte) (uint64, bool) {
 	n := r.Uint()
 	return n, r.Err() == nil
 }
+
+// AppendTexts appends a list of texts, in the order given.
+func AppendTexts(dst []byte, texts []string) []byte {
+	dst = append(object.AppendArray(dst, 1+len(texts)), tagList)
+	for _, text := range texts {
+		dst = AppendText(dst, text)
+	}
+	return dst
+}

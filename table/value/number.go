@@ -181,3 +181,24 @@ func Equal(a, b []byte) bool {
 func haveSameScale(a, b []byte) bool {
 	return len(a) >= 4 && len(b) >= 4 && [4]byte(a) == [4]byte(b)
 }
+
+// Plus returns the sum of two numbers. It returns nil if either is no number, or the sum is too large.
+func Plus(a, b []byte) []byte {
+	if !IsNumber(a) || !IsNumber(b) {
+		return nil
+	}
+	sum, err := Add(a, b)
+	if err != nil {
+		return nil
+	}
+	return sum
+}
+
+// Negated returns the negation of a number, and nil for any other value.
+func Negated(v []byte) []byte {
+	negated, err := AppendNegated(nil, v)
+	if err != nil {
+		return nil
+	}
+	return negated
+}

@@ -2,6 +2,7 @@ package disk
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"io"
 	"io/fs"
@@ -61,10 +62,7 @@ func parseLibreOfficeLock(data []byte) string {
 	if len(parts) < 3 {
 		return ""
 	}
-	who := strings.TrimSpace(parts[0])
-	if who == "" {
-		who = parts[1]
-	}
+	who := cmp.Or(strings.TrimSpace(parts[0]), parts[1])
 	if who == "" || parts[2] == "" {
 		return who
 	}

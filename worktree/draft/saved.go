@@ -32,11 +32,6 @@ func (s *Saved) HasContent() bool {
 	return slices.ContainsFunc(s.Versions, func(v filetext.Version) bool { return !v.IsEmpty() })
 }
 
-// Has reports whether v is one of the versions.
-func (s *Saved) Has(v filetext.Version) bool {
-	return slices.ContainsFunc(s.Versions, func(side filetext.Version) bool { return side.ID() == v.ID() })
-}
-
 // Describe records in the states of d that it has the shared layout, and was made from the version from.
 func (s *Saved) Describe(d *Draft, from string) {
 	id := contents.Name(d.Data())

@@ -10,6 +10,7 @@ import (
 	"aergo/internal/hint"
 	"aergo/repo/ref"
 	"aergo/repo/store/bucket"
+	"aergo/repo/words"
 )
 
 // gitRef is a git branch or tag.
@@ -237,10 +238,7 @@ func (im *importer) giveValidNames(all []gitRef) {
 // listFirst lists the first few names.
 func listFirst(names []string) string {
 	const most = 5
-	if len(names) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
-	}
-	return strings.Join(names, ", ")
+	return words.Some(names, most)
 }
 
 // uniqueRefName converts the name of a git branch or tag to a valid ref name that is not in taken.

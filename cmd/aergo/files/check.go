@@ -1,6 +1,7 @@
 package files
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"fmt"
@@ -60,9 +61,7 @@ func (a Commands) checkCopy(ctx context.Context, r repo.API, req filetable.ListR
 		return fmt.Errorf("%s: %w", req.Path, filetable.ErrNoFile)
 	}
 	f := all[0].File
-	if salt != "" {
-		f.Salt = salt
-	}
+	f.Salt = cmp.Or(salt, f.Salt)
 	if f.Readers != "" && f.Salt == "" {
 		return hint.With(fmt.Errorf("%s: %w, and its salt is not here", f.Path, blobstore.ErrPrivate),
 			"ask one of its readers for the salt that aergo file check prints, and give it with --salt")

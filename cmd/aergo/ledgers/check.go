@@ -1,6 +1,7 @@
 package ledgers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -52,9 +53,7 @@ func (a Commands) fillCheckAddress(ctx context.Context, c *links.Client, typed s
 	switch {
 	case err == nil:
 		req.Address = c.Address(l)
-		if req.Branch == "" {
-			req.Branch = l.Branch
-		}
+		req.Branch = cmp.Or(req.Branch, l.Branch)
 	case !errors.Is(err, links.ErrNoLink):
 		return err
 	case attestor.HasPassword(typed): // allowed, since a check stores nothing

@@ -16,6 +16,7 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/contract/lang"
 	"aergo/contract/link/message"
+	"aergo/repo/words"
 	"aergo/table/value"
 )
 
@@ -74,15 +75,8 @@ func jsonOf(v lang.Value) json.RawMessage {
 // shownBytes is the length at which a message's arguments and answer are truncated in a list.
 const shownBytes = 40
 
-func truncate(text string) string {
-	if len(text) <= shownBytes {
-		return text
-	}
-	return strings.ToValidUTF8(text[:shownBytes], "") + "..."
-}
-
 func (m *MessageJSON) call() string {
-	return fmt.Sprintf("%s.%s(%s)", m.To, m.Function, truncate(string(m.Arguments[1:len(m.Arguments)-1])))
+	return fmt.Sprintf("%s.%s(%s)", m.To, m.Function, words.Cut(string(m.Arguments[1:len(m.Arguments)-1]), shownBytes))
 }
 
 func (m *MessageJSON) title() string { return fmt.Sprintf("%.8s %s -> %s", m.ID, m.From, m.call()) }
@@ -91,7 +85,7 @@ func (m *MessageJSON) title() string { return fmt.Sprintf("%.8s %s -> %s", m.ID,
 // message was decided.
 func (m *MessageJSON) outcome() string {
 	if m.State == message.Answered {
-		return strings.TrimSuffix(m.State+" "+truncate(string(m.Answer)), " null")
+		return strings.TrimSuffix(m.State+" "+words.Cut(string(m.Answer), shownBytes), " null")
 	}
 
 	text := m.State

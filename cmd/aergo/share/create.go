@@ -52,7 +52,7 @@ func (a Commands) Create() *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) error {
 			address := args[0]
 			switch {
-			case !isHostAddress(address):
+			case !places.IsHost(address):
 				return cli.Usagef("write https://HOST/NAME or aergo://HOST:PORT/NAME; aergo init creates a local repository",
 					"create: %q is not the address of a repository on a host", address)
 			case empty && c.Flags().Changed("origin"):

@@ -67,7 +67,7 @@ func (a Commands) fill(ctx context.Context, r *repo.Repo, to sharing.Destination
 		if !isNamed || !errors.Is(failure, repo.ErrNoRepository) {
 			return failure
 		}
-	case isHostAddress(to.Address):
+	case places.IsHost(to.Address):
 		return a.fillHost(ctx, r, to, failure)
 	default:
 		if err := a.vacate(ctx, r, to, d.Owner.Key, failure); err != nil {

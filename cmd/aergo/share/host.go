@@ -76,10 +76,8 @@ stops working, so every clone needs the new address as its remote.`,
 	}
 }
 
-func isHostAddress(address string) bool { return places.IsHost(address) }
-
 func checkHostAddress(command, address string) error {
-	if isHostAddress(address) {
+	if places.IsHost(address) {
 		return nil
 	}
 	return cli.Usagef("write https://HOST/NAME or aergo://HOST:PORT/NAME; aergo remote lists the addresses of remotes",

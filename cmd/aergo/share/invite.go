@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/places"
 	"aergo/consensus/directory"
 	"aergo/net/invite"
 	"aergo/repo"
@@ -112,7 +113,7 @@ func (a Commands) invite(ctx context.Context, o *inviteOptions) error {
 	switch {
 	case err != nil:
 		return err
-	case isHostAddress(address):
+	case places.IsHost(address):
 		return a.inviteToHost(ctx, o, address)
 	case address != "" || isShared:
 		return a.inviteToFolder(ctx, o)

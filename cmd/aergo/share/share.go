@@ -23,6 +23,7 @@ import (
 	"aergo/repo/ref"
 	"aergo/repo/store/backend"
 	"aergo/repo/store/bucket"
+	"aergo/worktree/disk"
 )
 
 const aboutShare = `Share the repository through a folder on a shared disk. The people whom you
@@ -103,7 +104,7 @@ func (a Commands) share(ctx context.Context, typed string, name ref.Name, groupN
 
 	made, to := LocationJSON{Place: address, Remote: string(name)}, sharing.Destination{Address: address, Remote: name}
 	err = a.WithFolder(ctx, func(r *repo.Repo) (err error) {
-		if isSameFile(own, filepath.Join(address, cli.RepositoryFolder)) {
+		if disk.IsSameFile(own, filepath.Join(address, cli.RepositoryFolder)) {
 			made, err = shareInPlace(ctx, r, own, group)
 		} else {
 			err = a.move(ctx, r, to, group)
@@ -241,15 +242,6 @@ func (a Commands) moveToFolder(ctx context.Context, r *repo.Repo, to sharing.Des
 		return err
 	}
 	return sharing.GiveToGroup(files, group)
-}
-
-func isSameFile(one, other string) bool {
-	a, err := os.Stat(one)
-	if err != nil {
-		return false
-	}
-	b, err := os.Stat(other)
-	return err == nil && os.SameFile(a, b)
 }
 
 // nameOfGroup returns the name of a Unix group, or its number if it has none.

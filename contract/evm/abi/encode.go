@@ -135,16 +135,12 @@ func Integer(v lang.Value) (*big.Int, bool) {
 }
 
 // Elements returns the elements of a list. NULL counts as an empty list.
-func Elements(list lang.Value) (all []lang.Value, err error) {
+func Elements(list lang.Value) ([]lang.Value, error) {
 	if list.Kind() == lang.Null {
 		return nil, nil
 	}
 	if !list.HasElements() {
 		return nil, lang.Refuse("%.80s is not a list", list)
 	}
-	err = list.Elements(0, func(v lang.Value) (bool, error) {
-		all = append(all, v)
-		return true, nil
-	})
-	return all, err
+	return list.AllElements()
 }

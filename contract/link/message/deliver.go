@@ -1,6 +1,7 @@
 package message
 
 import (
+	"cmp"
 	"errors"
 	"strings"
 
@@ -138,7 +139,7 @@ func (c call) accept(e *Envelope, row Row) (string, error) {
 
 // invoke calls the function of a message, and refuses a result that cannot be sent back.
 func (c call) invoke(e *Envelope, caller string) (lang.Value, error) {
-	args, err := elements(e.Arguments)
+	args, err := e.Arguments.AllElements()
 	if err != nil {
 		return lang.Value{}, err
 	}
@@ -176,10 +177,7 @@ func (c call) attempt(do func() error) (words string, err error) {
 // empty.
 func truncateReason(words string) string {
 	words = strings.ToValidUTF8(words[:min(len(words), maxReasonBytes)], "")
-	if words == "" {
-		return "no reason was given"
-	}
-	return words
+	return cmp.Or(words, "no reason was given")
 }
 
 // storeOutcome stores a message's row in the inbox together with the fields of outcome, and returns the

@@ -110,7 +110,7 @@ func (e *Envelope) Encode() (lang.Value, error) {
 
 // decode decodes the output of Envelope.Encode, and refuses any other input.
 func decode(list lang.Value) (Envelope, error) {
-	values, err := elements(list)
+	values, err := list.AllElements()
 	if err != nil {
 		return Envelope{}, err
 	}
@@ -162,16 +162,4 @@ func Path(first, rest string) string {
 func cutPath(path string) (first, rest string) {
 	first, rest, _ = strings.Cut(path, "/")
 	return first, rest
-}
-
-// elements returns the elements of a list, and nil for any other value.
-func elements(list lang.Value) (all []lang.Value, err error) {
-	if !list.HasElements() {
-		return nil, nil
-	}
-	err = list.Elements(0, func(v lang.Value) (bool, error) {
-		all = append(all, v)
-		return true, nil
-	})
-	return all, err
 }

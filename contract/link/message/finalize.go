@@ -131,7 +131,7 @@ func (c call) callHandler(row, outcome Row) error {
 	case state == Refused && row["on_refusal"].Kind() != lang.Null:
 		handler = row["on_refusal"]
 	}
-	parts, err := elements(handler)
+	parts, err := handler.AllElements()
 	if err != nil || len(parts) == 0 {
 		return err
 	}

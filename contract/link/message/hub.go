@@ -48,7 +48,7 @@ func (c call) forward(args Row) (string, error) {
 		return "", err
 	}
 
-	passed, err := elements(e.Passed)
+	passed, err := e.Passed.AllElements()
 	if err != nil {
 		return "", err
 	}

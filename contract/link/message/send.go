@@ -50,7 +50,7 @@ func checkSendArguments(args Row) error {
 	}
 
 	for _, what := range [...]string{"arguments", "on_answer", "on_refusal", "on_timeout"} {
-		values, err := elements(args[what])
+		values, err := args[what].AllElements()
 		switch {
 		case err != nil:
 			return err
@@ -97,7 +97,7 @@ func (c call) post(e Envelope, more Row) (string, error) {
 		return "", err
 	}
 	target := to.Lineage.String()
-	passed, err := elements(e.Passed)
+	passed, err := e.Passed.AllElements()
 	switch {
 	case err != nil:
 		return "", err

@@ -20,10 +20,7 @@ type Proof struct {
 // Encode returns the encoding of p.
 func (p *Proof) Encode() []byte {
 	b := object.AppendText(object.AppendText(object.AppendArray(nil, 3), proofMark), p.Route)
-	b = object.AppendArray(b, len(p.Hops))
-	for _, hop := range p.Hops {
-		b = object.AppendBytes(b, hop)
-	}
+	b = object.AppendList(b, p.Hops, object.AppendBytes)
 	return b
 }
 

@@ -117,10 +117,7 @@ func (r *Rows) Encode() ([]byte, error) {
 	for _, c := range t.Columns {
 		b = object.AppendText(object.AppendText(b, c.Name), c.Type)
 	}
-	b = object.AppendArray(b, len(t.Key))
-	for _, name := range t.Key {
-		b = object.AppendText(b, name)
-	}
+	b = object.AppendList(b, t.Key, object.AppendText)
 
 	b = object.AppendArray(b, len(r.Rows))
 	for _, row := range r.Rows {

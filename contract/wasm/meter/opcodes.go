@@ -46,7 +46,6 @@ const (
 	opMemoryGrow   = 0x40
 	opI32Const     = 0x41
 	opI64Const     = 0x42
-	opF32Const     = 0x43
 	opF64Const     = 0x44
 	opI32LeU       = 0x4d
 	opI64LtS       = 0x53

@@ -53,24 +53,16 @@ func TestLanesDrawBranchesAndMergesAsGraph(t *testing.T) {
 			"* a",
 		}},
 	} {
-		blocks, names := map[object.Hash]repo.Block{}, map[object.Hash]string{}
-		var first object.Hash
+		var got []string
+		var l diagram.Lanes
 		for _, text := range strings.Split(c.blocks, ", ") {
 			words := strings.Fields(text)
 			b := repo.Block{ID: object.Sum([]byte(words[0])), Time: time.Unix(int64(words[1][0]), 0)}
 			for _, p := range words[2:] {
 				b.Parents = append(b.Parents, object.Sum([]byte(p)))
 			}
-			if first.IsZero() {
-				first = b.ID
-			}
-			blocks[b.ID], names[b.ID] = b, words[0]
-		}
-		var got []string
-		var l diagram.Lanes
-		for _, b := range diagram.Ordered(blocks, first) {
 			before, own, after := l.Step(b)
-			got = append(append(append(got, before...), own+" "+names[b.ID]), after...)
+			got = append(append(append(got, before...), own+" "+words[0]), after...)
 		}
 		if strings.Join(got, "\n") != strings.Join(c.want, "\n") {
 			t.Errorf("%s:\n%s\nwant\n%s", c.blocks, strings.Join(got, "\n"), strings.Join(c.want, "\n"))

@@ -1,11 +1,12 @@
 package key
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"math/big"
 	"unicode/utf8"
+
+	"aergo/internal/plainjson"
 )
 
 // stringJSON is the JSON form of a component that a JSON string cannot hold.
@@ -23,11 +24,7 @@ func (c Component) MarshalJSON() ([]byte, error) {
 		if !utf8.ValidString(c.str) {
 			return json.Marshal(stringJSON{Text: &raw})
 		}
-		var b bytes.Buffer
-		e := json.NewEncoder(&b)
-		e.SetEscapeHTML(false)
-		err := e.Encode(c.str)
-		return bytes.TrimSuffix(b.Bytes(), []byte{'\n'}), err
+		return plainjson.Marshal(c.str)
 	case TypeBytes:
 		return json.Marshal(stringJSON{Bytes: &raw})
 	case TypeInt:

@@ -64,12 +64,9 @@ func options() *opt.Options {
 	}
 }
 
-// Open opens the index in the folder at path, creating it if necessary. A damaged index is replaced by an
+// OpenEncrypted opens the index in the folder at path, creating it if necessary, and encrypts its files if
+// cipher is not nil. An index that is damaged, or not encrypted with the cipher's keys, is replaced by an
 // empty index.
-func Open(path string) (*Index, error) { return OpenEncrypted(path, nil) }
-
-// OpenEncrypted is like Open, but encrypts the files if cipher is not nil. An existing index that was not
-// encrypted with the cipher's keys counts as damaged.
 func OpenEncrypted(path string, cipher *crypt.Cipher) (*Index, error) {
 	x := &Index{path: path, cipher: cipher}
 	err := x.open()
@@ -202,9 +199,6 @@ func (b *Batch) Put(key, value []byte) { b.batch.Put(entryKey(key), value) }
 
 // Delete removes key.
 func (b *Batch) Delete(key []byte) { b.batch.Delete(entryKey(key)) }
-
-// SizeBytes returns the approximate memory that the batch takes.
-func (b *Batch) SizeBytes() int { return len(b.batch.Dump()) }
 
 // Write atomically applies the writes in b and stores watermark, the caller's record of how far the index is
 // built. watermark must not be empty. b is empty afterwards.

@@ -22,7 +22,7 @@ var bg = context.Background()
 
 func open(t testing.TB, path string) *Index {
 	t.Helper()
-	x, err := Open(path)
+	x, err := OpenEncrypted(path, nil)
 	must.Do(t, err)
 	return x
 }
@@ -143,7 +143,7 @@ func TestRangeVisitsKeysWithPrefixInOrderFromStartKey(t *testing.T) {
 func TestOpenRefusesIndexThatIsInUse(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "index")
 	x := open(t, path)
-	if _, err := Open(path); !errors.Is(err, ErrInUse) {
+	if _, err := OpenEncrypted(path, nil); !errors.Is(err, ErrInUse) {
 		t.Fatalf("second Open: %v, want ErrInUse", err)
 	}
 	must.Do(t, x.Close())

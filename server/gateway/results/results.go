@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/csv"
-	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
@@ -14,6 +13,7 @@ import (
 	"aergo/format"
 	"aergo/format/formulaguard"
 	"aergo/internal/hint"
+	"aergo/internal/plainjson"
 	"aergo/repo"
 	"aergo/repo/shape"
 	"aergo/table/value"
@@ -250,9 +250,6 @@ func writeCSV(w io.Writer, q *Answer, escape func(text []byte) []byte) error {
 
 // encodeLine encodes v as JSON, without a trailing newline and without escaping <, > and &.
 func encodeLine(v any) []byte {
-	var out bytes.Buffer
-	enc := json.NewEncoder(&out)
-	enc.SetEscapeHTML(false)
-	_ = enc.Encode(v) // cannot fail on strings and numbers
-	return bytes.TrimSuffix(out.Bytes(), []byte("\n"))
+	line, _ := plainjson.Marshal(v) // cannot fail on strings and numbers
+	return line
 }

@@ -1,6 +1,7 @@
 package txview
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -74,9 +75,7 @@ func describeDefinition(f value.Field) string {
 // describeField says what an operation does to one field.
 func describeField(code table.Code, format display.Format, f value.Field) string {
 	cell, name := cells.InFormat(format, f.Enc), cells.Line(f.Name)
-	if cell.Exact != "" {
-		cell.Text = cell.Exact
-	}
+	cell.Text = cmp.Or(cell.Exact, cell.Text)
 	plain := cells.Of(f.Enc).Text
 	switch {
 	case code == table.Incr && strings.HasPrefix(plain, "-"):

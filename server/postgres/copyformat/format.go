@@ -5,6 +5,7 @@ package copyformat
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -64,9 +65,7 @@ func FormatOf(options map[string]string) (Format, error) {
 			return f, fmt.Errorf("%w: %s %.40q is not supported", ErrOption, strings.ToUpper(name), given)
 		}
 	}
-	if f.escape == 0 {
-		f.escape = f.quote
-	}
+	f.escape = cmp.Or(f.escape, f.quote)
 
 	const escapes = `\.abcdefghijklmnopqrstuvwxyz0123456789`
 	if f.delimiter == f.quote || strings.IndexByte(f.null, f.delimiter) >= 0 || !f.isCSV && strings.IndexByte(escapes, f.delimiter) >= 0 {

@@ -363,15 +363,6 @@ func (t *Transaction) MayWrite(ctx context.Context) error {
 	return t.db.Writer.May(ctx, t.repo, t.branch)
 }
 
-// Tables returns the tables as the transaction sees them.
-func (t *Transaction) Tables(ctx context.Context) ([]repo.Table, error) {
-	ctx, err := t.Context(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return t.repo.Tables(ctx, "")
-}
-
 // Schema returns the schema of a table as the transaction sees it, nil if there is none.
 func (t *Transaction) Schema(ctx context.Context, name string) (*table.Schema, error) {
 	ctx, err := t.Context(ctx)

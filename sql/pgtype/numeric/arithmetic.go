@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"aergo/sql/pgparse"
+	"aergo/table/decimal"
 )
 
 // Neg returns -a.
@@ -106,9 +107,9 @@ func (a Number) divide(b Number, scale int, rounds bool) Number {
 	dividend, divisor := a.Coefficient(), b.Coefficient()
 	shift := scale + b.Scale() - a.Scale()
 	if shift > 0 {
-		dividend = new(big.Int).Mul(dividend, powerOfTen(shift))
+		dividend = new(big.Int).Mul(dividend, decimal.PowerOfTen(shift))
 	} else if shift < 0 {
-		divisor = new(big.Int).Mul(divisor, powerOfTen(-shift))
+		divisor = new(big.Int).Mul(divisor, decimal.PowerOfTen(-shift))
 	}
 
 	quotient, rest := new(big.Int).QuoRem(dividend, divisor, new(big.Int))

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math/big"
+
+	"aergo/table/decimal"
 )
 
 // The binary format is a list of 16-bit numbers: the number of digits, the weight of the first digit as a
@@ -72,7 +74,7 @@ func ParseBinary(data []byte) (Number, bool) {
 	coefficient, _ := new(big.Int).SetString(string(digits), 10)
 	shift := 4*(weight+1-count) + word(3)
 	if shift < 0 { // drop the digits beyond the scale
-		return NewFromBig(coefficient.Quo(coefficient, powerOfTen(-shift)), word(3)), true
+		return NewFromBig(coefficient.Quo(coefficient, decimal.PowerOfTen(-shift)), word(3)), true
 	}
-	return NewFromBig(coefficient.Mul(coefficient, powerOfTen(shift)), word(3)), true
+	return NewFromBig(coefficient.Mul(coefficient, decimal.PowerOfTen(shift)), word(3)), true
 }

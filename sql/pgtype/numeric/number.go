@@ -6,7 +6,6 @@ package numeric
 
 import (
 	"cmp"
-	"math"
 	"math/big"
 	"strconv"
 	"strings"
@@ -55,7 +54,7 @@ func New(coefficient int64, scale int) Number { return Number{digits: decimal.Ne
 // NewFromBig returns coefficient / 10^scale. It takes ownership of coefficient. The scale may be negative.
 func NewFromBig(coefficient *big.Int, scale int) Number {
 	if scale < 0 {
-		coefficient, scale = new(big.Int).Mul(coefficient, powerOfTen(-scale)), 0
+		coefficient, scale = new(big.Int).Mul(coefficient, decimal.PowerOfTen(-scale)), 0
 	}
 	return checkSize(decimal.NewFromBig(coefficient, scale))
 }
@@ -70,13 +69,6 @@ func checkSize(d decimal.Number) Number {
 		panic(overflow())
 	}
 	return n
-}
-
-func powerOfTen(n int) *big.Int {
-	if n <= 18 {
-		return big.NewInt(int64(math.Pow10(n)))
-	}
-	return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n)), nil)
 }
 
 // Parse reads a number, and reports whether the text is one.

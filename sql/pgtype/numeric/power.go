@@ -5,6 +5,7 @@ import (
 	"math/big"
 
 	"aergo/sql/pgparse"
+	"aergo/table/decimal"
 )
 
 // Logarithms and powers are computed in binary floating point with guardDigits extra digits, and then
@@ -38,7 +39,7 @@ func (a Number) SqrtAt(scale int) Number {
 		return a
 	}
 	exact := max(scale, a.Scale()) + 1
-	square := new(big.Int).Mul(a.Coefficient(), powerOfTen(2*exact-a.Scale()))
+	square := new(big.Int).Mul(a.Coefficient(), decimal.PowerOfTen(2*exact-a.Scale()))
 	return NewFromBig(square.Sqrt(square), exact).Round(scale)
 }
 
@@ -137,7 +138,7 @@ func (a Number) Pow(b Number) Number {
 	if isSmall && int64(a.Coefficient().BitLen()+4*a.Scale())*max(n, -n) <= maxExactBits {
 		exponent := big.NewInt(max(n, -n))
 		top := NewFromBig(new(big.Int).Exp(a.Coefficient(), exponent, nil), 0)
-		bottom := NewFromBig(powerOfTen(a.Scale()*int(exponent.Int64())), 0)
+		bottom := NewFromBig(decimal.PowerOfTen(a.Scale()*int(exponent.Int64())), 0)
 		if n < 0 {
 			top, bottom = bottom, top
 		}
@@ -188,12 +189,12 @@ func (a Number) bigFloat(digits int) *big.Float {
 		panic(pgparse.Unsupported("logarithms and powers with more than %d digits", maxInexactDigits))
 	}
 	x := new(big.Float).SetPrec(uint(digits+guardDigits) * 4).SetInt(a.Coefficient())
-	return x.Quo(x, new(big.Float).SetInt(powerOfTen(a.Scale())))
+	return x.Quo(x, new(big.Float).SetInt(decimal.PowerOfTen(a.Scale())))
 }
 
 func roundFloat(x *big.Float, scale int) Number {
 	const more = 10 // round to extra digits first, so that a near miss of a tie counts as a tie
-	x.Mul(x, new(big.Float).SetInt(powerOfTen(scale+more)))
+	x.Mul(x, new(big.Float).SetInt(decimal.PowerOfTen(scale+more)))
 	whole, _ := x.Add(x, big.NewFloat(float64(x.Sign())/2)).Int(nil)
 	return NewFromBig(whole, scale+more).Round(scale)
 }
