@@ -55,6 +55,7 @@ type Reader interface {
 	FindCommit(ctx context.Context, block object.Hash) (object.Hash, error)
 	CommitsOf(ctx context.Context, batches []object.Hash) ([]object.Hash, error)
 	Diff(ctx context.Context, from, to, tableName string, fn func(Difference) error) error
+	Statements(ctx context.Context, from, to string) ([]RecordedStatement, error)
 	Blame(ctx context.Context, tableName, key, at string) ([]FieldBlame, error)
 	BlameTable(ctx context.Context, tableName, at string, fn func(RowBlame) error) error
 	Schedule(ctx context.Context, rev string) (Schedule, error)

@@ -30,6 +30,8 @@ type (
 	Order = query.Order
 	// Difference is a row that differs between two states.
 	Difference = query.Difference
+	// RecordedStatement is SQL that a transaction carries, so that a merge can run it again.
+	RecordedStatement = query.RecordedStatement
 	// FieldDifference has the old and the new value of a field.
 	FieldDifference = query.FieldDifference
 	// DifferenceKind says whether a row was added, removed or changed.
@@ -142,6 +144,11 @@ func (r *Repo) Diff(ctx context.Context, from, to, tableName string, fn func(Dif
 		}
 		return fn(d)
 	})
+}
+
+// Statements returns the recorded statements that the revision to has and from lacks, oldest first.
+func (r *Repo) Statements(ctx context.Context, from, to string) ([]RecordedStatement, error) {
+	return query.Statements(ctx, r.in, from, to)
 }
 
 // BlameTable calls fn for every row of a table at a revision, with the commit that last changed it.

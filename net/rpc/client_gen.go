@@ -563,6 +563,11 @@ func (c *Client) Stashes(ctx context.Context) ([]repo.Stash, error) {
 	return c.ask[[]repo.Stash](ctx, request{verb: "Stashes"})
 }
 
+// Statements implements repo.API.
+func (c *Client) Statements(ctx context.Context, from string, to string) ([]repo.RecordedStatement, error) {
+	return c.ask[[]repo.RecordedStatement](ctx, request{verb: "Statements", args: []any{from, to}})
+}
+
 // Status implements repo.API.
 func (c *Client) Status(ctx context.Context) (repo.Status, error) {
 	return c.ask[repo.Status](ctx, request{verb: "Status"})

@@ -64,6 +64,7 @@ func NameRow(row string) string {
 
 const (
 	doesNotFit   = "has a value that cannot be converted"
+	notRecorded  = "needs an expression that is not recorded"
 	changedTwice = "was changed on both sides"
 )
 
@@ -171,6 +172,9 @@ func (p *plan) isDrawn(field string) bool {
 }
 
 func (p *plan) convert(c *migration.Conversion, row string, now cells) ([]byte, error) {
+	if c.Using == "" {
+		return nil, p.refuse(row, c, notRecorded)
+	}
 	if p.converter == nil || slices.Contains(p.schema.Key(), c.To.ID) {
 		return nil, p.refuse(row, c, doesNotFit)
 	}

@@ -3,6 +3,7 @@ package proposal
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -22,6 +23,8 @@ type Details struct {
 	Events []Event
 	// Settled lists the conflicts that the rules of columns have ended in its merge, or would end.
 	Settled []exchange.Settlement `json:",omitempty"`
+	// Statements are those that its commits have recorded.
+	Statements []query.RecordedStatement `json:",omitempty"`
 
 	// The remaining fields are set while the proposal is open.
 
@@ -110,6 +113,10 @@ func (v Service) Proposal(ctx context.Context, remote string, number uint64) (De
 	for i := range out.Events {
 		e := &out.Events[i]
 		e.Signed = e.signed().verify(at.ledger.Keys, at.ledger.Directory.Lineage) == nil
+	}
+	out.Statements, err = query.Statements(ctx, v.in, p.Base.String(), p.Head.String())
+	if err != nil && !errors.Is(err, plumbing.ErrNoRevision) && !plumbing.IsLacking(err) { // its commits may be gone
+		return Details{}, err
 	}
 	if !p.Block.IsZero() {
 		out.Settled, err = explain.ListSettled(ctx, at.ledger, p.Block)

@@ -150,6 +150,8 @@ type BlockDetails struct {
 	Applied  uint64      `json:"applied"`
 	Excluded []Exclusion `json:"excluded"`
 	Steps    uint64      `json:"steps,omitempty"` // total steps of the block's calls
+
+	Statements []repo.RecordedStatement `json:"statements,omitempty"`
 }
 
 // OfStatus returns the JSON form of a status.
@@ -195,9 +197,13 @@ func OfPartialClone(p *repo.Partial) *PartialClone {
 	return &PartialClone{Boundary: cloneNonNil(p.Boundary), Tables: cloneNonNil(p.Tables), Pruned: p.Pruned}
 }
 
-// OfBlockDetails returns the detailed JSON form of a block.
-func OfBlockDetails(b repo.Block) BlockDetails {
-	return BlockDetails{OfBlock(b), PublicKey(b.Producer), b.State, b.Applied, OfExclusions(b.Excluded), b.Steps}
+// ReadBlockDetails returns the detailed JSON form of a block.
+func ReadBlockDetails(ctx context.Context, r repo.API, b repo.Block) (out BlockDetails, err error) {
+	out = BlockDetails{OfBlock(b), PublicKey(b.Producer), b.State, b.Applied, OfExclusions(b.Excluded), b.Steps, nil}
+	if len(b.Parents) > 0 {
+		out.Statements, err = r.Statements(ctx, b.Parents[0].String(), b.ID.String())
+	}
+	return out, err
 }
 
 // OfBlockExclusions returns the JSON form of a block with its excluded transactions.

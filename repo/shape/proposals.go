@@ -7,6 +7,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/ops/exchange"
 	"aergo/ops/proposal"
+	"aergo/ops/query"
 	"aergo/ops/remote"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -54,6 +55,8 @@ type ProposalDetails struct {
 	Settled   []exchange.Settlement       `json:"settled,omitempty"`
 	Discards  []ProposalDiscard           `json:"discards,omitempty"`
 	Untried   string                      `json:"untried,omitempty"`
+
+	Statements []query.RecordedStatement `json:"statements,omitempty"`
 }
 
 // ProposalDiscard is a commit of the target, of which the merge of a proposal would discard some
@@ -109,7 +112,7 @@ func OfProposalDetails(d proposal.Details) ProposalDetails {
 	out := ProposalDetails{
 		Proposal: OfProposal(d.Proposal), Commits: []ProposalCommit{}, Conflicts: d.Conflicts, Backfills: d.Backfills, Settled: d.Settled,
 		Workbooks: d.Workbooks,
-		Untried:   d.Untried,
+		Untried:   d.Untried, Statements: d.Statements,
 	}
 	for i := range d.Events {
 		e := &d.Events[i]

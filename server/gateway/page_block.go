@@ -35,6 +35,8 @@ type blockView struct {
 	Truncated bool
 	Tree      *icicle // nil if the block has no transactions
 	Schedule  *repo.Schedule
+
+	Statements []repo.RecordedStatement
 }
 
 type exclusionItem struct {
@@ -67,6 +69,9 @@ func (v *visit) blockPage() (answer, error) {
 	if !b.Parent.IsZero() {
 		m.Parent = b.Parent
 		m.Changes, m.Truncated, err = v.changes(b.Parent.String(), at, "", 0, blockRows)
+		if err == nil {
+			m.Statements, err = v.repo.Statements(v.ctx, b.Parent.String(), at)
+		}
 		if err != nil && !isMissingFromClone(err) {
 			return answer{}, err
 		}

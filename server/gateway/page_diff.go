@@ -76,6 +76,7 @@ type diffView struct {
 	Tables       []string
 	Counts       []shape.DiffStat
 	Changes      []cells.TableDiff
+	Statements   []repo.RecordedStatement
 	Next         string
 	First        int
 }
@@ -134,6 +135,12 @@ func (v *visit) readDiff(m *diffView, skip int) error {
 	b, err := v.repo.Show(v.ctx, to)
 	if err == nil && len(b.Parents) > 0 && b.Parents[0] == m.FromID {
 		m.Commit = &b
+	}
+
+	if skip == 0 && m.Table == "" {
+		if m.Statements, err = v.repo.Statements(v.ctx, from, to); err != nil {
+			return err
+		}
 	}
 
 	tables, _ := v.repo.Tables(v.ctx, to) // a partial clone just offers fewer choices

@@ -188,7 +188,10 @@ func (v *visit) listLog() (answer, error) {
 func (v *visit) showBlock() (answer, error) {
 	return answerAt(v, "rev", func(at string) (shape.BlockDetails, error) {
 		b, err := v.repo.Show(v.ctx, at)
-		return shape.OfBlockDetails(b), err
+		if err != nil {
+			return shape.BlockDetails{}, err
+		}
+		return shape.ReadBlockDetails(v.ctx, v.repo, b)
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
 	"aergo/sql/pgschema"
+	"aergo/sql/sqledit"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -201,6 +202,9 @@ func (e *tableEdit) setType(at int, a *pgparse.Action) {
 
 	next.ID = old.ID
 	conversion := e.describeConversion(next, using.Source)
+	if sqledit.HashesLiteral(using.Source) {
+		conversion.Using = ""
+	}
 	changes := e.changesValues(old, next, using.Source)
 	switch key := e.t.Constraints; {
 	case !changes && old.Storage == next.Storage && classOf(old.Type) == classOf(next.Type):

@@ -173,6 +173,7 @@ func (t *Transaction) record(ctx context.Context) (*migration.Record, error) {
 			r.Statements = append(r.Statements, entry.step.describe())
 		}
 	}
+	r.Statements = withoutSecrets(r.Statements)
 	return r, nil
 }
 

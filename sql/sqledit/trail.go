@@ -56,6 +56,7 @@ func (t *Trail) recordWith(h *history) *migration.Record {
 	for i := range all.steps {
 		r.Statements = append(r.Statements, all.steps[i].describe())
 	}
+	r.Statements = withoutSecrets(r.Statements)
 	return r
 }
 

@@ -17,11 +17,8 @@ import (
 // A computed UPDATE is described on the operation for its first row: see migration.Update. Its statement
 // reaches every clone, so it is kept only if a merge can use it, and it cannot hold a secret.
 
-// unrecordedWords are those that keep a statement out of a record.
-var unrecordedWords = []string{
-	"md5", "sha224", "sha256", "sha384", "sha512", // their arguments may be passwords
-	"random", "randomblob", "gen_random_uuid", "uuid_generate_v4", "nextval", "setval", "default", // they give other values each time
-}
+// unrecordedWords keep a statement out of a record, since they give other values each time.
+var unrecordedWords = []string{"random", "randomblob", "gen_random_uuid", "uuid_generate_v4", "nextval", "setval", "default"}
 
 // describeUpdate returns the encoded migration.Update for a statement that sets the named columns of t.
 func describeUpdate(t target, sets []string, st migration.Statement, canRepeat bool) string {
@@ -59,7 +56,8 @@ func describeUpdate(t target, sets []string, st migration.Statement, canRepeat b
 	if readsAny || mentions > 1 {
 		u.Reads = nil
 	}
-	if canRepeat && mentions <= 1 { // a rank or a share of the total is right for neither side's rows alone
+	// A rank or a share of the total is right for neither side's rows alone.
+	if canRepeat && mentions <= 1 && !HashesLiteral(st.SQL) {
 		u.Statement = &st
 	}
 	return u.Encode()

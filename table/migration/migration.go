@@ -41,7 +41,7 @@ func Describe(field string, enc []byte) string {
 	if !ok {
 		return ""
 	}
-	return c.To.Name + ": older rows get " + c.Using
+	return c.To.Name + ": older rows get " + cmp.Or(c.Using, "a value whose expression is not recorded")
 }
 
 // ChangesRows reports whether a field of a definition may give existing rows a value.
@@ -94,7 +94,7 @@ func NewFills(own, other table.StoredSchema) (fills []value.Field) {
 type Conversion struct {
 	Order  int      `json:"order"` // among those of its table
 	To     Column   `json:"to"`
-	Using  string   `json:"using"` // an expression of Postgres
+	Using  string   `json:"using"` // an expression of Postgres; empty if it may hold a secret
 	Inputs []Column `json:"inputs,omitempty"`
 	Zone   string   `json:"zone,omitempty"` // the session's time zone
 	IsFill bool     `json:"fill,omitempty"` // the column was new

@@ -21,7 +21,7 @@ type Record struct {
 	Tables []string `json:"tables,omitempty"`
 	// Constants names the other tables that it writes, if they only get rows of constants.
 	Constants []string `json:"constants,omitempty"`
-	// Statements is nil if they are not needed, were too long, or needed their connection.
+	// Statements is nil if they are not needed, were too long, needed their connection, or may hold a secret.
 	Statements []Statement `json:"statements,omitempty"`
 	// Completes is set if the transaction only gives rows the conversions of the commit before it.
 	Completes bool `json:"completes,omitempty"`

@@ -74,7 +74,7 @@ func (a Commands) show(ctx context.Context, r repo.API, rev string, view tables.
 	return a.Paged(ctx, func() error {
 		switch {
 		case a.UI.JSON:
-			err = a.UI.PrintJSON(shape.OfBlockDetails(b))
+			err = a.printBlockJSON(ctx, r, b)
 		case pretty != nil:
 			a.printPretty(ctx, r, b, o, "", "")
 		default:
@@ -97,6 +97,14 @@ func (a Commands) show(ctx context.Context, r repo.API, rev string, view tables.
 		}
 		return err
 	})
+}
+
+func (a Commands) printBlockJSON(ctx context.Context, r repo.API, b repo.Block) error {
+	details, err := shape.ReadBlockDetails(ctx, r, b)
+	if err != nil {
+		return err
+	}
+	return a.UI.PrintJSON(details)
 }
 
 // printBlock prints the head of a commit. Only -v adds what a validator checks.

@@ -119,6 +119,10 @@ func changeLines(ctx context.Context, r repo.API, d *proposal.Details) (lines []
 			commits[i].Short(), c.By(), cli.FirstLine(c.Message), cli.Transactions(c.Transactions)))
 	}
 
+	for _, s := range d.Statements {
+		lines = append(lines, strings.Split("  recorded: "+s.String(), "\n")...)
+	}
+
 	counts, err := tables.CountChanges(ctx, r, d.Base.String(), d.Head.String(), "")
 	for _, c := range counts {
 		lines = append(lines, "  "+c.Table+": "+tables.RowsChanged(c))

@@ -33,22 +33,26 @@ type Comparison struct {
 // A DiffView holds the options that say how to print differences. The zero value prints every cell.
 type DiffView struct {
 	Stat, Names, NamesAndStatus, None bool
+	Statements                        bool     // only the recorded statements
 	Ignored                           []string // columns, each as COLUMN or TABLE.COLUMN
 }
 
 // ShowsCells reports whether the view prints the cells, and no summary.
-func (v DiffView) ShowsCells() bool { return !v.Stat && !v.Names && !v.NamesAndStatus && !v.None }
+func (v DiffView) ShowsCells() bool {
+	return !v.Stat && !v.Names && !v.NamesAndStatus && !v.None && !v.Statements
+}
 
 // AddViewFlags adds the options of a view to a command.
 func (a Commands) AddViewFlags(c *cobra.Command, v *DiffView) {
 	f := c.Flags()
 	f.BoolVar(&v.Stat, "stat", false, "count the rows that differ, by table")
 	f.BoolVar(&v.Names, "name-only", false, "list only the files and tables that differ")
+	f.BoolVar(&v.Statements, "statements", false, "list only the SQL that was recorded for merges")
 	f.BoolVar(&v.NamesAndStatus, "name-status", false, "")
 	f.BoolVarP(&v.None, "no-patch", "s", false, "")
 	f.StringSliceVar(&v.Ignored, "ignore-column", nil, "leave out `COLUMN`, or TABLE.COLUMN, and the rows that differ only there; repeatable")
 	cli.HideFlags(c, "name-status", "no-patch")
-	c.MarkFlagsMutuallyExclusive("stat", "name-only", "name-status", "no-patch")
+	c.MarkFlagsMutuallyExclusive("stat", "statements", "name-only", "name-status", "no-patch")
 	_ = c.RegisterFlagCompletionFunc("ignore-column", a.Complete(columnNames))
 }
 
@@ -87,6 +91,15 @@ func (a Commands) listEdited(
 
 // PrintChanges prints the differences between two states, and reports whether there are any.
 func (a Commands) PrintChanges(ctx context.Context, r repo.API, of Comparison, v DiffView) (differ bool, err error) {
+	if v.Statements {
+		return a.PrintStatements(ctx, r, of.From, of.To)
+	}
+	if v.ShowsCells() && a.showsLines() && of.Table == "" {
+		if _, err := a.PrintStatements(ctx, r, of.From, of.To); err != nil {
+			return false, err
+		}
+	}
+
 	ignored := ignoredColumns(v.Ignored)
 	if len(ignored) > 0 {
 		edited, err := a.listEdited(ctx, r, of, nil)

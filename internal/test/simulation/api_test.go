@@ -19,7 +19,7 @@ var readOnlyMethods = []string{
 	"Network", "OpenCells", "Operations", "ParseKey",
 	"MakeProof", "SignProof", "Query", "ReadFile", "ReadValue", "Remotes", "Resolve", "Rows",
 	"Schedule", "Schema", "SearchLog", "Show", "StaleResults", "Stashes", "Status", "Submission", "Tables", "Tags", "Transaction", "Verify",
-	"CheckApply", "CommitsOf", "DataKeys", "FindCommit", "Position", "PreviewPush", "Price", "Volumes", "Why",
+	"CheckApply", "CommitsOf", "DataKeys", "FindCommit", "Position", "PreviewPush", "Price", "Statements", "Volumes", "Why",
 }
 
 func TestEveryChangingMethodIsCalled(t *testing.T) {
