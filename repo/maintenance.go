@@ -31,6 +31,8 @@ type (
 	StorageRepairReport = maintenance.RepairReport
 	// EraseRequest selects the values that Erase removes.
 	EraseRequest = erase.Request
+	// Place is where a repository has a text.
+	Place = erase.Place
 	// EraseResult describes the outcome of Erase.
 	EraseResult = erase.Result
 )
@@ -66,7 +68,11 @@ func (r *Repo) MoveValues(ctx context.Context, toVolumes bool) (GCReport, error)
 	return maintenance.MoveValues(ctx, r.in, toVolumes)
 }
 
+// ErrRemains is returned by Erase, beside a result whose Places say where.
+var ErrRemains = erase.ErrRemains
+
 // Erase removes the earlier values of a row's fields from the whole history. Their current values stay.
+// It fails with ErrRemains if a copy is left that it cannot remove.
 func (r *Repo) Erase(ctx context.Context, req EraseRequest) (EraseResult, error) {
 	return erase.Erase(ctx, r.in, req)
 }

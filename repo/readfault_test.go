@@ -44,7 +44,7 @@ func riskyCommands() []command {
 		ask("resolve", func(c ctx, r *repo.Repo) (repo.Decision, error) {
 			return r.Decide(c, repo.ResolveRequest{Table: "t", Key: "a", Side: object.ModeTheirs})
 		}),
-		doApply(`{"op":"put","table":"t","key":"secret","fields":{"n":1234}}`), doCommit("secret"),
+		doApply(`{"op":"put","table":"t","key":"s1","fields":{"n":1234}}`), doCommit("secret"),
 		ask("revert", func(c ctx, r *repo.Repo) (repo.CommitResult, error) { return r.Revert(c, "HEAD", "") }),
 		doApply(`{"op":"put","table":"t","key":"b","fields":{"n":5}}`),
 		ask("stash", func(c ctx, r *repo.Repo) (repo.Stash, error) { return r.StashPending(c) }),
@@ -58,7 +58,7 @@ func riskyCommands() []command {
 			return r.Amend(c, repo.CommitRequest{Message: "amended"}, false)
 		}),
 		ask("erase", func(c ctx, r *repo.Repo) (repo.EraseResult, error) {
-			return r.Erase(c, repo.EraseRequest{Table: "t", Key: "secret", Reason: "a mistake"})
+			return r.Erase(c, repo.EraseRequest{Table: "t", Key: "s1", Reason: "a mistake"})
 		}),
 		ask("prune", func(c ctx, r *repo.Repo) (repo.PruneReport, error) {
 			report, err := r.Prune(c, repo.PruneRequest{Keep: repo.Retention{Commits: 1}})

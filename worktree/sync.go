@@ -254,8 +254,8 @@ func (s *SyncRound) push(ctx context.Context, pulled *repo.PullResult, hasCommit
 		for _, t := range pulled.UnsentTags {
 			pushed.Conflicts = append(pushed.Conflicts, repo.TagConflict{Name: t.Name, Theirs: t.Block})
 		}
-	case pulled.HasAllWork && len(pulled.UnsentErasures) == 0 && errors.Is(err, plumbing.ErrProtected): // there is nothing to propose
-		return true, nil
+	case pulled.HasAllWork && errors.Is(err, plumbing.ErrProtected): // there is nothing to propose
+		return true, checkErasuresTaken(pulled, &pushed)
 	case err != nil:
 		return false, err
 	case pushed.Created || !pushed.UpToDate || pushed.LocalMoved || len(pushed.Tags)+len(pushed.Proposals) > 0:
@@ -271,14 +271,21 @@ func (s *SyncRound) push(ctx context.Context, pulled *repo.PullResult, hasCommit
 			isLevel = false
 		}
 	}
+	if err := checkErasuresTaken(pulled, &pushed); err != nil {
+		return false, err
+	}
+	return isLevel, pushed.Behind
+}
+
+func checkErasuresTaken(pulled *repo.PullResult, pushed *repo.PushResult) error {
 	for _, t := range pulled.UnsentErasures {
 		if !slices.Contains(pushed.Tags, t) {
 			err := fmt.Errorf("%w: the remote has refused the erasure %s, and keeps its values", repo.ErrNotPermitted, t.Name)
-			return false, hint.With(err,
+			return hint.With(err,
 				"ask an administrator to run aergo sync, if their clone has it; or else to run aergo erase there, and then run aergo clone again")
 		}
 	}
-	return isLevel, pushed.Behind
+	return nil
 }
 
 func (s *SyncRound) writeEach(ctx context.Context, t *Tree) error {

@@ -55,7 +55,7 @@ func TestPushToAStoreRefusesMadeUpAndWritersErasures(t *testing.T) {
 		ada.must("init", "prices")
 		for _, note := range []string{"second", "third"} {
 			ada.must("-C", "prices", "put", "t", "x", "note="+note)
-			ada.must("-C", "prices", "commit", "-m", note)
+			ada.must("-C", "prices", "commit", "-m", "Note")
 		}
 		ada.must("-C", "prices", "share", store)
 

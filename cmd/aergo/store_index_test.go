@@ -37,7 +37,7 @@ func TestIndexesInStore(t *testing.T) {
 		}
 
 		d.must("-C", "one", "put", "t", "1", "word=other")
-		d.must("-C", "one", "commit", "-m", "No secret")
+		d.must("-C", "one", "commit", "-m", "Corrected")
 		d.must("-C", "one", "erase", "t", "1", "word", "--reason", "asked")
 		if keeps("other") {
 			t.Error("it has the value still")

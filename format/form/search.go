@@ -2,7 +2,6 @@ package form
 
 import (
 	"slices"
-	"strings"
 
 	"aergo/format/formats"
 	"aergo/format/workbook"
@@ -60,17 +59,4 @@ func (s *Search) Matches(field string, enc []byte) bool {
 		return a.Aspect == workbook.Content &&
 			slices.ContainsFunc(s.values, func(v string) bool { return string(text) == v || string(text) == workbook.QuoteInput(v) })
 	}
-}
-
-// RemainsElsewhere reports whether one of the searched texts still appears in the workbook outside its
-// tables' values, in a place where a user has typed it, such as a note or another sheet.
-func (s *Search) RemainsElsewhere() bool {
-	texts := slices.DeleteFunc(slices.Clone(s.values), func(v string) bool { return workbook.KindOfInput(v) != workbook.TextInput })
-	for a, text := range s.current.Details {
-		isInNote := func(v string) bool { return strings.Contains(workbook.NoteText(text), v) }
-		if a.Aspect == workbook.Content && slices.Contains(texts, text) || a.Aspect == workbook.Note && slices.ContainsFunc(texts, isInNote) {
-			return true
-		}
-	}
-	return workbook.HasText(s.current.Workbook, texts)
 }

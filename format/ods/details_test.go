@@ -65,9 +65,7 @@ func TestLinksHoldNoValues(t *testing.T) {
 	data := file(t, "", sheetXML("people", tableRows, ""), "")
 	form, err := workbooks.Form(data, sourceOf(t, data))
 	must.Do(t, err)
-	if workbook.HasText(form.Data, []string{"ada@example.org"}) {
-		t.Error("the form has the value")
-	}
+	expectXML(t, form.Data, "!ada@example.org")
 	for csv, want := range map[string]string{"id,mail\n1,ada@example.org\n": "mailto:ada@example.org", "id,mail\n1,erased\n": "!mailto"} {
 		filled, _ := writeRows(t, csv, func(out io.Writer, o format.Output) (format.RowWriter, error) {
 			return workbooks.Fill(out, form.Data, o, nil)

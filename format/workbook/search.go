@@ -1,11 +1,8 @@
 package workbook
 
 import (
-	"bytes"
 	"slices"
 	"strings"
-
-	"aergo/format/xmledit"
 )
 
 // KeyName converts an encoded key to the text that Address.Key uses.
@@ -44,13 +41,4 @@ func (f Format) HasPlainCell(form []byte, sheetID string, values []string) (foun
 		})
 	}
 	return found || err != nil
-}
-
-// HasText reports whether any XML element in a stored form has one of texts as its content.
-func HasText(form []byte, texts []string) bool {
-	a, _, err := openIndex(form)
-	return err == nil && slices.ContainsFunc(a.Names(""), func(name string) bool {
-		part := a.Part(name)
-		return slices.ContainsFunc(texts, func(text string) bool { return bytes.Contains(part, append(xmledit.Escape([]byte(">"), text), '<')) })
-	})
 }

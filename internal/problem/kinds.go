@@ -183,6 +183,7 @@ func declinedKinds() []Kind {
 		{ID: "repo.not-erased-there", Exit: ExitNo, Code: "erased", Hint: "run aergo fetch in the other repository, then try again"},
 		{ID: "branch.erased", Exit: ExitNo, Code: "erased", Hint: "aergo show COMMIT lists its rows; to take them back, edit them and commit"},
 		{ID: "repo.erasure", Exit: ExitNo, Code: "erased", Hint: "aergo tag lists the erasures; erased values cannot be restored"},
+		{ID: "repo.erase-remains", Exit: ExitNo, Code: "remains", Hint: "aergo erase --matching TEXT --dry-run lists the places"},
 		{ID: "repo.erase-pending", Exit: ExitNo, Code: "pending", Hint: "commit or discard the changes first; aergo status and aergo stash list show them, and aergo commit keeps them"},
 		{ID: "repo.published", Exit: ExitNo, Code: "published", Hint: "to reverse the change in a new commit, run aergo revert COMMIT"},
 		{ID: "repo.acknowledged", Exit: ExitNo, Code: "acknowledged", Hint: "keep them with aergo commit -m MESSAGE"},

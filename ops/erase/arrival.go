@@ -1,6 +1,7 @@
 package erase
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -297,12 +298,17 @@ func (a *Arrival) addDifferences(
 	return differs, nil
 }
 
-// Describe says who has erased which cells, and why.
+// Describe says who has erased from which columns, and why. It names no row, whose key may be private too.
 func Describe(e erasure.SignedRecord) string {
 	var cells []string
 	for _, v := range cellsOf(e.Record) {
-		cells = append(cells, strings.TrimPrefix(describeRow(v.Table, []byte(v.Key)), query.TrackedFilesTable+" ")+" "+v.Field)
+		owner := v.Table
+		if v.Table == query.TrackedFilesTable {
+			owner = strings.TrimPrefix(describeRow(v.Table, []byte(v.Key)), v.Table+" ")
+		}
+		cells = append(cells, owner+" "+v.Field)
 	}
 	slices.Sort(cells)
-	return fmt.Sprintf("%s has erased earlier values of %s: %q", e.Tagger.Name, strings.Join(slices.Compact(cells), ", "), e.Message)
+	what := cmp.Or(strings.Join(slices.Compact(cells), ", "), "saved files")
+	return fmt.Sprintf("%s has erased earlier values of %s: %q", e.Tagger.Name, what, e.Message)
 }

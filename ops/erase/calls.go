@@ -112,7 +112,7 @@ func (d *redaction) eachTransaction(
 
 // tryCalls runs b again if one of its calls may have an erased value, and tries each without it.
 func (d *redaction) tryCalls(ctx context.Context, b branch.Block) error {
-	if d.Table == query.TrackedFilesTable { // no call writes it, and each file has an erasure of its own
+	if d.Table == query.TrackedFilesTable || d.Table == recordsTable { // no call writes these
 		return nil
 	}
 	isCovered := d.declared != nil && (d.covered == nil || d.covered.Of(b.ID) != nil)

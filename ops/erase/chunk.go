@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/ops/query"
 	"aergo/repo/object"
 	"aergo/table"
 	"aergo/table/migration"
@@ -27,7 +28,7 @@ func (d *redaction) redactChunk(h object.Hash, data []byte) ([]byte, error) {
 		return nil, err
 	}
 	isCall := func(tx object.Transaction) bool { return tx.Kind == object.TransactionCall }
-	changed := !d.keepsStatements && d.redactStatements(c)
+	changed := !d.keepsStatements && d.redactStatements(h, c)
 	mayHave := bytes.Contains(data, d.Tuple) || slices.ContainsFunc(c.Transactions, isCall) || slices.ContainsFunc(c.Names, saved.IsTable)
 	if !changed && !mayHave {
 		return nil, nil
@@ -84,19 +85,20 @@ func (d *redaction) redactChunk(h object.Hash, data []byte) ([]byte, error) {
 	return c.Encode(), nil
 }
 
-// redactStatements removes the statements of each migration or computed UPDATE that mentions an erased value.
-// It reports whether there is any. These can no longer run again.
-func (d *redaction) redactStatements(c *object.Chunk) (changed bool) {
+// redactStatements removes the statements of each migration or computed UPDATE that has an erased value as it
+// is, or that the erasure names. It reports whether there is any. These can no longer run again.
+func (d *redaction) redactStatements(h object.Hash, c *object.Chunk) (changed bool) {
 	for i := range c.Transactions {
 		tx := &c.Transactions[i]
-		if r := migration.ReadRecord(tx.Extensions); r != nil && slices.ContainsFunc(d.out.Words, r.Mentions) {
+		isNamed := d.Table == recordsTable && d.takesStatements(statementMark(h, i), tx)
+		if r := migration.ReadRecord(tx.Extensions); r != nil && (isNamed || slices.ContainsFunc(d.out.Words, r.Mentions)) {
 			at := slices.IndexFunc(tx.Extensions, func(e object.Extension) bool { return e.ID == object.ExtensionStatements })
 			r.Statements = nil
 			tx.Extensions[at], changed = r.Extension(), true
 		}
 		updates := migration.ReadUpdates(tx.Extensions)
 		for j, u := range updates {
-			if slices.ContainsFunc(d.out.Words, u.Mentions) {
+			if isNamed || slices.ContainsFunc(d.out.Words, u.Mentions) {
 				at := slices.IndexFunc(tx.Extensions, func(e object.Extension) bool { return e.ID == object.ExtensionUpdates })
 				updates[j].Statement = nil
 				tx.Extensions[at], changed = migration.UpdatesExtension(updates), true
@@ -104,6 +106,19 @@ func (d *redaction) redactStatements(c *object.Chunk) (changed bool) {
 		}
 	}
 	return changed
+}
+
+// takesStatements reports whether the erasure names the statements of tx, and then adds them to its record.
+func (d *redaction) takesStatements(mark []byte, tx *object.Transaction) bool {
+	all := query.StatementsOf(tx)
+	if all == nil || !d.Is(statementField, mark) {
+		return false
+	}
+	d.addValue(statementField, object.Sum(mark))
+	for _, s := range all {
+		d.statements = append(d.statements, s.SQL)
+	}
+	return true
 }
 
 // redactOperation removes the erased values from an operation, and reports whether it changed anything.

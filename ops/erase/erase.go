@@ -57,6 +57,10 @@ type Request struct {
 	Reason     string
 	// KeepsCalls leaves a value in the arguments of calls that need it, instead of refusing the erasure.
 	KeepsCalls bool `json:",omitempty"`
+	// Matching, in place of a row, selects all earlier values that contain a text, whatever its case.
+	Matching string `json:",omitempty"`
+	// DryRun only lists the places that have Matching.
+	DryRun bool `json:",omitempty"`
 }
 
 // Result describes a completed erasure.
@@ -67,6 +71,8 @@ type Result struct {
 	Here   bool   // erased only locally: the repository's network still has the values
 	// Calls are the contract calls, as BATCH.INDEX, whose arguments still hold an erased value.
 	Calls []string `json:",omitempty"`
+	// Places lists where a value remains, with ErrRemains, or what a dry run has found.
+	Places []Place `json:",omitempty"`
 }
 
 const maxReasonBytes = 200
@@ -74,59 +80,147 @@ const maxReasonBytes = 200
 // Erase removes the earlier values of a row's fields from the whole history. The current values on the
 // checked-out branch are kept. A signed record retains the hash of each erased value, and the reason.
 //
-// It then erases the same values from the stored workbooks that keep the formatting of the table's files (see
-// package form). When a delegate calls Erase to prepare a block, it only makes the row's record: every node
-// erases the values itself once the record is final.
+// It then erases the copies that it can (see followUp), searches the repository, and fails with ErrRemains if
+// it finds a value. In a delegate's sandbox it only makes the row's record; see [EraseInTurns].
 func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Result, error) {
-	var out Result
-	if n := len(req.Reason); n == 0 || n > maxReasonBytes || !utf8.ValidString(req.Reason) ||
-		strings.ContainsFunc(req.Reason, unicode.IsControl) {
-		return out, ErrReason
+	if !req.DryRun {
+		if err := checkCanErase(r); err != nil {
+			return Result{}, err
+		}
 	}
-	switch {
-	case !r.Capabilities().MovesRefs:
-		return out, fmt.Errorf("erase: %w", plumbing.ErrDelegated)
-	case r.CheckCanExecute() != nil:
-		return out, r.CheckCanExecute()
-	case r.Boundary() != nil && !r.IsPruned():
-		return out, fmt.Errorf("erase: some of the history is %w", plumbing.ErrBeyond)
-	}
-	isResumed, err := resume(ctx, r)
-	if err != nil {
-		return out, err
-	}
-	out, err = eraseRow(ctx, r, req.Reason, func(ctx context.Context, r *plumbing.Repository) (Target, error) {
-		return resolveTarget(ctx, r, req)
-	})
-	if errors.Is(err, errNoValues) && isResumed {
-		return out, nil
-	}
-	if errors.Is(err, errNoValues) {
-		err = hint.With(fmt.Errorf("erase: %w: row %s of table %s has no earlier value", plumbing.ErrNothing, req.Key, req.Table),
-			"only earlier values can be erased: change or delete the row, run aergo commit, and then erase")
-	}
-	if err == nil && r.Capabilities().Persists {
-		err = out.eraseFromForms(ctx, r)
-	}
-	return out, err
+	return newJob(r).run(ctx, req)
 }
 
-// resume completes an unfinished erasure, and reports whether there was one.
-func resume(ctx context.Context, r *plumbing.Repository) (bool, error) {
-	if !r.Capabilities().Persists {
+// A Turn calls fn with a repository in which it may make one erasure, and returns once that is in effect.
+type Turn func(fn func(*plumbing.Repository) error) error
+
+// EraseInTurns is Erase for a node of a network, whose delegates must agree on each record.
+func EraseInTurns(ctx context.Context, r *plumbing.Repository, req Request, turn Turn) (Result, error) {
+	j := &job{repo: r, hintRetry: hintAgain}
+	j.turn = func(fn func(*plumbing.Repository) error) error {
+		err := turn(func(sandbox *plumbing.Repository) error {
+			if err := checkCanErase(sandbox); err != nil {
+				return err
+			}
+			return fn(sandbox)
+		})
+		r.RefreshErasures(ctx)
+		return err
+	}
+	return j.run(ctx, req)
+}
+
+func checkCanErase(r *plumbing.Repository) error {
+	switch {
+	case !r.Capabilities().MovesRefs:
+		return fmt.Errorf("erase: %w", plumbing.ErrDelegated)
+	case r.Boundary() != nil && !r.IsPruned() && r.CheckCanExecute() == nil:
+		return fmt.Errorf("erase: some of the history is %w", plumbing.ErrBeyond)
+	}
+	return r.CheckCanExecute()
+}
+
+// A job carries out a Request, which may take several erasures.
+type job struct {
+	repo      *plumbing.Repository
+	turn      Turn
+	hintRetry string
+	erasures  int // how many it has made
+	out       Result
+}
+
+func newJob(r *plumbing.Repository) *job {
+	turn := func(fn func(*plumbing.Repository) error) error { return fn(r) }
+	return &job{repo: r, turn: turn, hintRetry: "run the same aergo erase again to finish"}
+}
+
+func (j *job) run(ctx context.Context, req Request) (Result, error) {
+	if req.DryRun {
+		err := j.eraseMatching(ctx, req)
+		return j.out, err
+	}
+	if n := len(req.Reason); n == 0 || n > maxReasonBytes || !utf8.ValidString(req.Reason) ||
+		strings.ContainsFunc(req.Reason, unicode.IsControl) {
+		return j.out, ErrReason
+	}
+	isResumed, err := j.resume(ctx)
+	if err != nil {
+		return j.out, err
+	}
+	if req.Matching != "" {
+		err = j.eraseMatching(ctx, req)
+	} else {
+		err = j.eraseNamed(ctx, req)
+	}
+	if err == nil || isResumed && errors.Is(err, plumbing.ErrNothing) {
+		err = remainsError(j.out.Places)
+	}
+	return j.out, err
+}
+
+// eraseNamed carries out a request that names a row.
+func (j *job) eraseNamed(ctx context.Context, req Request) error {
+	u := &followUp{Reason: req.Reason, KeepsCalls: req.KeepsCalls}
+	err := j.erase(ctx, req.Reason, func(ctx context.Context, r *plumbing.Repository) (Target, error) {
+		now, err := query.StateAt(ctx, r, "HEAD")
+		if err != nil {
+			return Target{}, err
+		}
+		k, _, err := query.ParseKeyAt(ctx, r, now, req.Table, req.Key)
+		if err != nil {
+			return Target{}, err
+		}
+		want, err := targetOfRow(ctx, r, req, k)
+		want.request, want.followUp = req, u
+		return want, err
+	})
+	if errors.Is(err, errNoValues) {
+		return hint.With(fmt.Errorf("erase: %w: row %s of table %s has no earlier value", plumbing.ErrNothing, req.Key, req.Table),
+			"only earlier values can be erased: change or delete the row, run aergo commit, and then erase")
+	}
+	if err != nil {
+		return err
+	}
+	if !j.repo.Capabilities().Persists {
+		return nil
+	}
+	return j.followUp(ctx, *u)
+}
+
+// erase makes one erasure, and adds it to the result.
+func (j *job) erase(ctx context.Context, reason string, resolve targetResolver) error {
+	var done Result
+	err := j.turn(func(r *plumbing.Repository) (err error) {
+		done, err = eraseRow(ctx, r, reason, resolve)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	j.erasures++
+	out := &j.out
+	out.Tags, out.Calls = append(out.Tags, done.Tags...), append(out.Calls, done.Calls...)
+	out.Values, out.Blocks, out.Here = out.Values+done.Values, max(out.Blocks, done.Blocks), out.Here || done.Here
+	return nil
+}
+
+// resume completes an unfinished erasure, and reports whether there was one. A network's nodes do that
+// themselves.
+func (j *job) resume(ctx context.Context) (bool, error) {
+	if can := j.repo.Capabilities(); !can.Persists || !can.MovesRefs {
 		return false, nil
 	}
-	isUnfinished, err := IsUnfinished(r)
+	isUnfinished, err := IsUnfinished(j.repo)
 	if err != nil {
 		return false, err
 	}
 	if !isUnfinished {
 		return false, nil
 	}
-	if err := Finish(ctx, r); err != nil {
+	if err := Finish(ctx, j.repo); err != nil {
 		return false, err
 	}
-	return true, FinishForms(ctx, r)
+	return true, j.resumeFollowUp(ctx)
 }
 
 // errNoValues is returned if no block contains any of the values that are to be erased.
@@ -157,7 +251,7 @@ func eraseRow(ctx context.Context, r *plumbing.Repository, reason string, resolv
 	if err != nil {
 		return out, err
 	}
-	reachesForms := false
+	isFollowed := false
 	err = r.UpdateLocked(ctx, "erase", func(c *plumbing.Change) error {
 		if err := CheckNonePending(r); err != nil {
 			return err
@@ -182,16 +276,16 @@ func eraseRow(ctx context.Context, r *plumbing.Repository, reason string, resolv
 		if err := d.eraseTypedValues(ctx, r); err != nil {
 			return err
 		}
-		reachesForms = d.reachesForms
-		if reachesForms {
-			if err := saveFormsJob(ctx, r, reason, d.out); err != nil {
+		isFollowed = d.followUp != nil
+		if isFollowed {
+			if err := d.followUp.save(r); err != nil {
 				return err
 			}
 		}
 		return markErasing(r)
 	})
-	if err != nil && reachesForms {
-		_ = removeFormsJob(r) // err says more
+	if err != nil && isFollowed {
+		_ = removeFollowUp(r) // err says more
 	}
 	switch {
 	case err == nil:
@@ -217,7 +311,7 @@ func (d *redaction) eraseTypedValues(ctx context.Context, r *plumbing.Repository
 		return err
 	}
 
-	words := d.out.Words
+	words := slices.Concat(d.out.Words, d.statements)
 	for entry, err := range r.Log.List(ctx) { // of a pruned value, only the tag's hash is left
 		if err != nil {
 			return err
@@ -231,7 +325,12 @@ func (d *redaction) eraseTypedValues(ctx context.Context, r *plumbing.Repository
 			}
 		}
 	}
-	return r.Log.Forget(ctx, words)
+	// A short word is in too many arguments, so it counts only as a whole one.
+	long := newMatcher(slices.DeleteFunc(slices.Clone(words), func(word string) bool { return len(word) < minWordBytes }), false)
+	return r.Log.Forget(ctx, func(arg string) bool {
+		isWord := func(word string) bool { return word != "" && (arg == word || strings.HasSuffix(arg, "="+word)) }
+		return slices.ContainsFunc(words, isWord) || long.inString(arg)
+	})
 }
 
 // hasNetwork reports whether delegates run a repository, or one that it was cloned from.
@@ -280,6 +379,12 @@ func (e *Result) findAndRewrite(ctx context.Context, c *plumbing.Change, resolve
 	}
 	if len(found.Values) == 0 {
 		return nil, errNoValues
+	}
+	if u := want.followUp; u != nil {
+		u.Table, u.Key, u.Words = d.Table, d.Tuple, d.out.Words
+		if u.Texts, err = d.listTexts(ctx, c.Repo, want.request); err != nil {
+			return nil, err
+		}
 	}
 	if c.Repo.IsPruned() {
 		err = checkAfterBoundary(ctx, c.Repo, l, found)
@@ -354,7 +459,7 @@ func unmarkErasing(r *plumbing.Repository) error {
 // completes it.
 func IsInterrupted(r *plumbing.Repository) (bool, error) { return hasFile(r, erasingFile) }
 
-// IsUnfinished reports whether an erasure is interrupted, or has not yet reached the forms of files.
+// IsUnfinished reports whether an erasure is interrupted, or has not yet reached the copies of its values.
 func IsUnfinished(r *plumbing.Repository) (bool, error) {
 	isInterrupted, err := IsInterrupted(r)
 	if err != nil {
@@ -371,15 +476,11 @@ func hasFile(r *plumbing.Repository, name string) (bool, error) {
 	return err == nil, plumbing.Ignore(err, fs.ErrNotExist)
 }
 
-// resolveTarget returns the [Target] that says which values a request erases: every value of the requested
-// fields except their current values.
-func resolveTarget(ctx context.Context, r *plumbing.Repository, req Request) (Target, error) {
-	out := Target{Table: req.Table, Reason: req.Reason, KeepsCalls: req.KeepsCalls, Nulls: map[string]bool{}, reachesForms: true}
+// targetOfRow returns the [Target] that says which values a request erases from the row with the state key k:
+// every value of the requested fields except their current values.
+func targetOfRow(ctx context.Context, r *plumbing.Repository, req Request, k []byte) (Target, error) {
+	out := Target{Reason: req.Reason, KeepsCalls: req.KeepsCalls, Nulls: map[string]bool{}}
 	now, err := query.StateAt(ctx, r, "HEAD")
-	if err != nil {
-		return out, err
-	}
-	k, _, err := query.ParseKeyAt(ctx, r, now, req.Table, req.Key)
 	if err != nil {
 		return out, err
 	}

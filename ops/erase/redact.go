@@ -53,7 +53,9 @@ type Target struct {
 	listed   *erasure.Set    // the tag's replacements
 	covered  *erasure.Set    // lists the blocks about whose calls a tag has decided; nil for all blocks
 
-	reachesForms bool // eraseFromForms follows
+	// If a user has named the row, followUp gets the values that are found for their request.
+	request  Request
+	followUp *followUp
 }
 
 // Findings describes the values to be erased, and the objects that were rewritten without them.
@@ -81,9 +83,11 @@ type redaction struct {
 	newHashes map[string][]byte // maps precondition hashes of values and rows to their erased versions
 	useNulls  bool              // replace all values with null, to keep a chunk small enough
 
-	fields    map[object.Hash]string    // the field of each value that was found, by its hash
-	texts     [][]byte                  // those of the values that are too long to occur by chance
-	arguments map[object.Hash]*argument // by erasure.ArgumentHash
+	fields     map[object.Hash]string    // the field of each value that was found, by its hash
+	texts      [][]byte                  // those of the values that are too long to occur by chance
+	found      []value.Field             // the values themselves
+	arguments  map[object.Hash]*argument // by erasure.ArgumentHash
+	statements []string                  // the SQL that was removed
 
 	keepsAmounts    bool // leave increments alone; see redactAsListed
 	keepsStatements bool // likewise for those of migrations
@@ -272,6 +276,7 @@ func (d *redaction) redactValue(field string, enc []byte) []byte {
 	if h := object.Sum(enc); d.addValue(field, h) {
 		word := value.AppendPlain(nil, enc)
 		d.fields[h], d.out.Words = field, append(d.out.Words, string(word))
+		d.found = append(d.found, value.Field{Name: field, Enc: bytes.Clone(enc)})
 		if len(word) >= minWordBytes && !isNumberOrBool(enc) {
 			d.texts = append(d.texts, word)
 		}

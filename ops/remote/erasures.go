@@ -16,6 +16,7 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/store"
+	"aergo/repo/store/bucket"
 )
 
 // errNotErased means that this repository needs the erased version of an object, but the repository from
@@ -287,5 +288,37 @@ func (p *PushResult) settleErasures(ctx context.Context, r *plumbing.Repository,
 		erase.NoteSent(ctx, r, func(tag ref.Name) bool {
 			return slices.ContainsFunc(p.Conflicts, func(c exchange.TagConflict) bool { return c.Name == tag })
 		})
+	}
+}
+
+// pushErasures sends the erasures among tags without a commit, after a protected branch has refused a
+// push. The values must not wait for a review. Its caller fails anyway, and p.Tags shows the outcome.
+func (p *PushResult) pushErasures(ctx context.Context, r *plumbing.Repository, other exchange.Remote, req PushRequest, tags []ref.Tag) {
+	if !slices.ContainsFunc(tags, isErasure) {
+		return
+	}
+	refs, err := remoteRefs(ctx, r, other)
+	if err != nil {
+		return
+	}
+	b, err := branchNamed(refs, req.Branch)
+	if err != nil {
+		return
+	}
+	tags = slices.DeleteFunc(slices.Clone(tags), func(t ref.Tag) bool { return !isErasure(t) })
+	if !slices.ContainsFunc(tags, func(t ref.Tag) bool { return !slices.Contains(refs.Tags, t) }) {
+		return
+	}
+
+	// Tags travel with a merge, so ask for one that has nothing to do.
+	answer, err := other.Merge(ctx, localSource{repo: r}, exchange.RemoteMerge{Branch: b.Name, Head: b.Head, Tags: tags})
+	if err != nil && !errors.Is(err, bucket.ErrPurgeOwed) {
+		r.Opts.Note(fmt.Sprintf("the remote has not taken the erasures either: %v", err))
+		return
+	}
+	p.Tags, p.Conflicts = answer.Tags, answer.Refused
+	p.settleErasures(ctx, r, req.Remote)
+	if len(p.Tags) > 0 {
+		r.Opts.Note("the remote has taken the erasures, without the commits")
 	}
 }

@@ -25,7 +25,7 @@ func (f *fetchJob) isTrusted() bool {
 func (f *fetchJob) readErasures(ctx context.Context, l *branch.Ledger, from exchange.Source) (err error) {
 	if !f.isTrusted() {
 		var refused []exchange.TagConflict
-		f.refs.Tags, refused, err = withoutUnauthorized(ctx, f.repo, from, f.refs.Tags, true, f.heads...)
+		f.refs.Tags, refused, err = withoutUnauthorized(ctx, f.repo, from, f.refs.Tags, f.heads...)
 		if errors.Is(err, erase.ErrNotYours) {
 			return hint.With(err, "run aergo fetch in both clones, then try again")
 		}

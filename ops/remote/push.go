@@ -171,6 +171,9 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 	if plumbing.IsLacking(err) {
 		return out, lackingPushError(r, err)
 	}
+	if errors.Is(err, plumbing.ErrProtected) {
+		out.pushErasures(ctx, r, other, req, tags)
+	}
 	if errors.Is(err, edit.ErrConflict) && len(out.Cells) == 0 {
 		describeRefusal(ctx, r, other.Objects(), b.Head, answer.Branch, &out.MergeResult)
 	}

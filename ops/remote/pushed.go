@@ -47,7 +47,7 @@ func Receive(
 
 	var left []exchange.TagConflict
 	if r.Capabilities().Persists {
-		req.Tags, left, err = withoutUnauthorized(ctx, r, from, req.Tags, mayPushErasures(ctx, r), req.Head)
+		req.Tags, left, err = withoutUnauthorized(ctx, r, from, req.Tags, req.Head)
 	} else { // a network erases only by agreement, on a delegate's proposal
 		req.Tags, left = withoutErasures(r, req.Tags)
 	}
@@ -58,7 +58,7 @@ func Receive(
 	if err != nil {
 		return out, err
 	}
-	defer func() { err = erased.finish(ctx, err) }()
+	defer func() { err = explainRefusedErasure(erased.finish(ctx, err), left) }()
 
 	if err := PrefetchChecked(ctx, r, from, req.Head); err != nil {
 		return out, err

@@ -8,7 +8,6 @@ import (
 	"aergo/branch"
 	"aergo/branch/erasure"
 	"aergo/internal/hint"
-	"aergo/ops/access"
 	"aergo/ops/erase"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
@@ -18,10 +17,11 @@ import (
 )
 
 // withoutUnauthorized separates another repository's tags from the new erasures that do not count here (see
-// [erase.Counts]), or from all new erasures if mayErase is false. It fails if the history of heads needs such
-// an erasure, because the sender no longer has the original objects.
+// [erase.Counts]). Their signer matters, and not their sender: a host that was restored from a backup must
+// get them back from whoever comes first. It fails if the history of heads needs such an erasure, because the
+// sender no longer has the original objects.
 func withoutUnauthorized(
-	ctx context.Context, r *plumbing.Repository, from exchange.Source, tags []ref.Tag, mayErase bool, heads ...object.Hash,
+	ctx context.Context, r *plumbing.Repository, from exchange.Source, tags []ref.Tag, heads ...object.Hash,
 ) (others []ref.Tag, refused []exchange.TagConflict, err error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -31,7 +31,7 @@ func withoutUnauthorized(
 	if err != nil {
 		return nil, nil, err
 	}
-	fresh = slices.DeleteFunc(fresh, func(e erasure.SignedRecord) bool { return mayErase && erase.Counts(ctx, r, l, e) })
+	fresh = slices.DeleteFunc(fresh, func(e erasure.SignedRecord) bool { return erase.Counts(ctx, r, l, e) })
 	if len(fresh) == 0 {
 		return tags, nil, nil
 	}
@@ -69,12 +69,12 @@ func checkNoneErased(ctx context.Context, l *branch.Ledger, from exchange.Source
 	return w.Headers(ctx, heads...)
 }
 
-// mayPushErasures reports whether r's actor is an administrator. In a shared folder their key may have to
-// extend the erasures.
-func mayPushErasures(ctx context.Context, r *plumbing.Repository) bool {
-	var err error
-	if r.Capabilities().ManyUsers && r.Opts.Actor == access.LocalUser() {
-		r, err = r.Identified(ctx)
+// explainRefusedErasure explains a push whose objects do not match their hashes, if the pusher has replaced
+// them under an erasure that is refused here.
+func explainRefusedErasure(err error, refused []exchange.TagConflict) error {
+	if len(refused) == 0 || branch.FaultOf(err) != branch.FaultHash {
+		return err
 	}
-	return err == nil && r.Authorize(ctx, access.Administer, access.AllBranches) == nil
+	err = fmt.Errorf("the commits need the erasure %s, which is not published here: %w", refused[0].Name, erase.ErrNotYours)
+	return hint.With(err, erase.HintAdministrator)
 }

@@ -602,7 +602,9 @@ func TestAnErasureTakesItsValuesOutOfDrafts(t *testing.T) {
 	s.edit("Cy", s.set("new-1", "name", "Glue"), s.set("new-1", "sku", "a1"))
 
 	_, err := s.r.Erase(t.Context(), repo.EraseRequest{Table: "prices", Key: "a1", Reason: "a secret"})
-	must.Do(t, err)
+	if !errors.Is(err, repo.ErrRemains) {
+		t.Errorf("the erasure passes over the draft of another row: %v", err)
+	}
 	const paste = "a1|Paste|9,35|10|13.01.2024"
 	s.shows("Cy", Request{}, paste, eclair, bond, "a1||||")
 	must.Do(t, s.commit("Bo"))

@@ -3,7 +3,6 @@ package oplog
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"aergo/repo/durable"
 )
@@ -11,13 +10,9 @@ import (
 // erasedArg is the text that replaces a logged command's argument if the argument held an erased value.
 const erasedArg = "(erased)"
 
-// minSubstring is the minimum length of a word that is searched for as a substring of arguments. Shorter
-// words would match too many.
-const minSubstring = 4
-
-// Forget replaces every logged argument that contains any of words, such as a typed password, with
+// Forget replaces every logged argument that holds an erased value, such as a typed password, with
 // "(erased)". Nothing else changes. The caller holds the repository's lock.
-func (l *Log) Forget(ctx context.Context, words []string) error {
+func (l *Log) Forget(ctx context.Context, holdsValue func(arg string) bool) error {
 	var entries []Entry
 	changed := false
 	for e, err := range l.List(ctx) {
@@ -25,7 +20,7 @@ func (l *Log) Forget(ctx context.Context, words []string) error {
 			return err
 		}
 		for i, arg := range e.Args {
-			if slices.ContainsFunc(words, func(word string) bool { return holdsWord(arg, word) }) {
+			if arg != erasedArg && holdsValue(arg) {
 				e.Args[i], changed = erasedArg, true
 			}
 		}
@@ -45,11 +40,4 @@ func (l *Log) Forget(ctx context.Context, words []string) error {
 		text = append(text, line...)
 	}
 	return durable.Replace(l.fs, l.path, text, 0o666)
-}
-
-func holdsWord(arg, word string) bool {
-	if word == "" {
-		return false
-	}
-	return arg == word || strings.HasSuffix(arg, "="+word) || len(word) >= minSubstring && strings.Contains(arg, word)
 }

@@ -11,7 +11,9 @@ import (
 	"aergo/net/replica"
 	"aergo/net/statemachine"
 	"aergo/ops/admin"
+	"aergo/ops/erase"
 	"aergo/ops/mempool"
+	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/ops/resolve"
 	"aergo/repo"
@@ -211,18 +213,12 @@ func (d *delegatedRepo) Repair(ctx context.Context, req repo.RepairRequest) (rep
 
 // Erase implements repo.API. Every node erases the values once the delegates have agreed on it.
 func (d *delegatedRepo) Erase(ctx context.Context, req repo.EraseRequest) (repo.EraseResult, error) {
-	if err := (statemachine.Machine{Repo: d.Repo}).CheckNonePending(); err != nil {
-		return repo.EraseResult{}, err
-	}
-	var out repo.EraseResult
-	err := d.member.node.DoAlone(ctx, d.Repo, func(r *repo.Repo) (err error) {
-		out, err = r.Erase(ctx, req)
-		return err
+	return erase.EraseInTurns(ctx, d.Inside(), req, func(fn func(*plumbing.Repository) error) error {
+		if err := (statemachine.Machine{Repo: d.Repo}).CheckNonePending(); err != nil {
+			return err
+		}
+		return withUndecidedHint(d.member.node.DoAlone(ctx, d.Repo, func(r *repo.Repo) error { return fn(r.Inside()) }))
 	})
-	if err != nil {
-		return repo.EraseResult{}, withUndecidedHint(err)
-	}
-	return out, nil
 }
 
 // CreateBranch implements repo.API.

@@ -1,6 +1,7 @@
 package maintenancecmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/ui"
 	"aergo/contract/link"
 	"aergo/repo"
 	"aergo/repo/ref"
@@ -21,6 +23,8 @@ type ErasedJSON struct {
 	Values uint64   `json:"values"`
 	Blocks uint64   `json:"blocks"`               // blocks that can no longer be executed
 	Here   bool     `json:"here_alone,omitempty"` // erased only locally; the network still has the values
+
+	Places []repo.Place `json:"places,omitempty"` // where a value remains, or what a dry run has found
 }
 
 // Erase returns the command aergo erase.
@@ -28,7 +32,7 @@ func (a Commands) Erase() *cobra.Command {
 	var req repo.EraseRequest
 	var extends bool
 	c := &cobra.Command{
-		Use:               "erase TABLE KEY [FIELD...]",
+		Use:               "erase {TABLE KEY [FIELD...]|--matching TEXT}",
 		ValidArgsFunction: a.CompleteRow(-1, ""),
 		Short:             "Erase a row's earlier values from the whole history",
 		Long: `Erase the earlier values of a row's fields, or of all its fields, from every
@@ -40,12 +44,20 @@ why, and each value is replaced by "erased: " and the reason. The value's hash
 stays, and a short value can be guessed from it, so change a leaked password
 anyway.
 
-The values are also replaced in the arguments of calls. If a call that changes
-the row would then do something else, nothing is erased.`,
-		Example: "  aergo put accounts ada note='call back' && aergo commit -m 'No password here'\n  aergo erase accounts ada note --reason 'a password was pasted'",
+Copies go too, in calls, recorded statements, proposals and earlier workbooks.
+Then aergo searches the repository, ignoring case. If a value remains, as in a
+key, a commit message or another row, it lists the places and exits with 1.`,
+		Example: `  aergo put accounts ada note='call back' && aergo commit -m 'No password here'
+  aergo erase accounts ada note --reason 'a password was pasted'
+  aergo erase --matching ada@example.org --dry-run`,
 		Args: func(c *cobra.Command, args []string) error {
-			if extends {
-				c.Flags().Lookup("reason").Changed = true // the extended erasures have their reasons
+			if extends || req.DryRun {
+				c.Flags().Lookup("reason").Changed = true // they need none
+			}
+			if req.DryRun && req.Matching == "" {
+				return cli.Usagef("name a text, as in aergo erase --matching TEXT --dry-run", "erase: --dry-run needs --matching")
+			}
+			if extends || req.Matching != "" {
 				return cli.ExpectArgs(0, 0)(c, args)
 			}
 			return cli.ExpectArgs(2, -1)(c, args)
@@ -55,13 +67,21 @@ the row would then do something else, nothing is erased.`,
 			if extends {
 				return a.extendErasures(ctx, r)
 			}
-			req.Table, req.Key, req.Fields = args[0], args[1], args[2:]
+			if req.DryRun {
+				return a.listMatches(ctx, r, req)
+			}
+			if req.Matching == "" {
+				req.Table, req.Key, req.Fields = args[0], args[1], args[2:]
+			}
 			return a.erase(ctx, r, req)
 		}),
 	}
 	c.Flags().StringVar(&req.Reason, "reason", "", "replace the values with the reason `TEXT`")
+	c.Flags().StringVar(&req.Matching, "matching", "", "erase the earlier values of any row that contain `TEXT`")
+	c.Flags().BoolVar(&req.DryRun, "dry-run", false, "with --matching, only list the places")
 	c.Flags().BoolVar(&req.KeepsCalls, "keep-calls", false, "leave the values in calls that need them, and erase the rest")
 	c.Flags().BoolVar(&extends, "extend", false, "only pull, and sign the tags that the origin's erasures need here")
+	c.MarkFlagsMutuallyExclusive("extend", "matching")
 	_ = c.MarkFlagRequired("reason")
 	return c
 }
@@ -70,9 +90,9 @@ func (a Commands) erase(ctx context.Context, r repo.API, req repo.EraseRequest) 
 	if err := a.pullBeforeErasing(ctx, r); err != nil {
 		return err
 	}
-	e, err := r.Erase(ctx, req)
-	if err != nil {
-		return err
+	e, remains := r.Erase(ctx, req)
+	if remains != nil && !errors.Is(remains, repo.ErrRemains) {
+		return remains
 	}
 	if name, _, hasDot := strings.Cut(req.Table, "."); hasDot {
 		if _, err := r.Get(ctx, link.Table, name, ""); err == nil {
@@ -83,7 +103,42 @@ func (a Commands) erase(ctx context.Context, r repo.API, req repo.EraseRequest) 
 		a.UI.Note("an erased value stays in the arguments of %s: %s; see aergo why %s",
 			cli.Count(uint64(len(e.Calls)), "call", ""), strings.Join(e.Calls[:min(len(e.Calls), maxNamedCalls)], ", "), e.Calls[0])
 	}
-	return a.printErased(e)
+	if err := a.printErased(e, req); err != nil {
+		return err
+	}
+	if remains == nil {
+		return nil
+	}
+	return cmp.Or(a.After(ctx, a.App, r), remains) // the working files must lose the values all the same
+}
+
+func (a Commands) listMatches(ctx context.Context, r repo.API, req repo.EraseRequest) error {
+	found, err := r.Erase(ctx, req)
+	switch {
+	case err != nil:
+		return err
+	case a.UI.JSON:
+		return a.UI.PrintJSON(ErasedJSON{Tags: []string{}, Places: found.Places})
+	case len(found.Places) == 0:
+		a.UI.Printf("No place has the text\n")
+	}
+	a.printPlaces(found.Places)
+	return nil
+}
+
+func (a Commands) printPlaces(places []repo.Place) {
+	if len(places) == 0 {
+		return
+	}
+	t := a.UI.Table(ui.Column{Title: "IN"}, ui.Column{Title: "SINCE"}, ui.Column{Title: "WHERE"})
+	for _, p := range places {
+		since := ""
+		if !p.Commit.IsZero() {
+			since = p.Commit.Short()
+		}
+		t.Row(string(p.Kind), since, p.Address())
+	}
+	t.Close()
 }
 
 const maxNamedCalls = 10
@@ -139,11 +194,15 @@ func (a Commands) pullBeforeErasing(ctx context.Context, r repo.API) error {
 				fmt.Errorf("nothing was erased, because the pull has left conflicts%.0w", repo.ErrConflict))
 		}
 	}
+	if err == nil { // the other branches and the proposals may have copies
+		_, err = r.Fetch(ctx, "origin", "")
+		return err
+	}
 	return nil
 }
 
-func (a Commands) printErased(e repo.EraseResult) error {
-	out := ErasedJSON{[]string{}, e.Values, e.Blocks, e.Here}
+func (a Commands) printErased(e repo.EraseResult, req repo.EraseRequest) error {
+	out := ErasedJSON{[]string{}, e.Values, e.Blocks, e.Here, e.Places}
 	for _, name := range e.Tags {
 		out.Tags = append(out.Tags, string(name))
 	}
@@ -151,6 +210,8 @@ func (a Commands) printErased(e repo.EraseResult) error {
 	switch {
 	case a.UI.JSON:
 		return a.UI.PrintJSON(out)
+	case e.Values == 0 && req.Matching != "":
+		a.UI.Printf("No earlier value has the text now\n")
 	case e.Values == 0:
 		a.UI.Printf("Finished an interrupted erasure\n")
 	case len(e.Tags) == 0:
@@ -161,5 +222,6 @@ func (a Commands) printErased(e repo.EraseResult) error {
 	if e.Here {
 		a.UI.Printf("Only this clone is affected: to erase them in its network, run the command in the folder of a delegate\n")
 	}
+	a.printPlaces(e.Places)
 	return nil
 }

@@ -36,7 +36,9 @@ func TestErasuresThatComeTogether(t *testing.T) {
 	repotest.Commit(t, b, "mine")
 	repotest.Apply(t, a, noteLine("y", "nothing"))
 	repotest.Commit(t, a, "taken back")
-	eraseRow(t, a, "x")
+	if _, err := a.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "x", Reason: "asked"}); !errors.Is(err, repo.ErrRemains) {
+		t.Errorf("the erasure passes over the other row: %v", err)
+	}
 	eraseRow(t, a, "y")
 	checkErased(t, a, w.Paths["a"])
 
@@ -57,7 +59,7 @@ func TestErasuresThatCross(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
 	a := newRepoWithLeak(t, w)
-	repotest.Apply(t, a, noteLine("y", secret+"-y"))
+	repotest.Apply(t, a, noteLine("y", secret+"y"))
 	repotest.Commit(t, a, "another")
 	repotest.Apply(t, a, noteLine("y", "nothing"))
 	repotest.Commit(t, a, "taken back")
@@ -113,7 +115,7 @@ func TestErasureFromAPrunedRepository(t *testing.T) {
 	t.Parallel()
 	ctx, w := t.Context(), repotest.NewWorld(t)
 	a := newRepoWithLeak(t, w)
-	lines := []string{noteLine("x", secret), noteLine("y", secret+"-y")}
+	lines := []string{noteLine("x", secret), noteLine("y", secret+"y")}
 	for i := range 600 { // enough rows for a state of several nodes
 		lines = append(lines, noteLine(fmt.Sprint("row", i), "filler"))
 	}

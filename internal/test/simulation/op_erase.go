@@ -69,10 +69,17 @@ func (a *actor) asEraser(erase func(*actor) bool) bool {
 // runErase runs aergo erase for a field or a row. After a crash it runs the command again, to finish it.
 func (a *actor) runErase(target, reason string, effects ...effect) bool {
 	line := "erase " + target + " --reason " + reason
-	if a.run(line, effects...) || !a.last.hasCrashed {
-		return a.last.exit == 0 && a.violation == nil
+	hasCrashed := !a.run(line, effects...) && a.last.hasCrashed
+	if hasCrashed {
+		a.run(line, effects...)
 	}
-	return a.run(line, effects...) || a.last.problem.Code == "nothing"
+	if a.last.problem.Code == "remains" { // the row is erased, and a word of it is also elsewhere
+		for _, apply := range effects {
+			apply()
+		}
+		return a.violation == nil
+	}
+	return a.violation == nil && (a.last.exit == 0 || hasCrashed && a.last.problem.Code == "nothing")
 }
 
 func (a *actor) eraseCell() bool {
