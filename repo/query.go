@@ -231,7 +231,7 @@ func (r *Repo) Schedule(ctx context.Context, rev string) (Schedule, error) {
 
 // Query answers SELECT statements about tables at any revision, and about their history.
 func (r *Repo) Query(ctx context.Context, req QueryRequest, fn func(QueryRow) error) error {
-	if req.Dialect == sqlquery.PostgresDialect {
+	if isPostgres(req.Dialect) {
 		return pgscript.Query(ctx, querySource{r}, req, fn)
 	}
 	return sqlquery.Query(ctx, querySource{r}, req, fn)
@@ -239,23 +239,26 @@ func (r *Repo) Query(ctx context.Context, req QueryRequest, fn func(QueryRow) er
 
 // QueryWithin answers one SELECT statement about a part of the repository.
 func (r *Repo) QueryWithin(ctx context.Context, view QueryView, req QueryRequest, fn func(QueryRow) error) error {
-	if req.Dialect == sqlquery.PostgresDialect {
+	if isPostgres(req.Dialect) {
 		return pgscript.QueryView(ctx, querySource{r}, view, req, fn)
 	}
 	return sqlquery.QueryView(ctx, querySource{r}, view, req, fn)
 }
 
-// IsQuery reports whether a script in aergo's dialect is read-only or invalid. Such a script can be passed to
-// Query, which waits for no lock.
-func IsQuery(sql string) bool { return sqledit.IsQuery(sql) }
+func isPostgres(dialect string) bool { return dialect == "" || dialect == sqlquery.PostgresDialect }
+
+// IsQuery reports whether a script is read-only or invalid. Such a script can be passed to Query, which waits
+// for no lock.
+func IsQuery(sql string) bool { return pgscript.IsQuery(sql) }
 
 // Execute runs SQL statements. It answers the queries, and records the changes as uncommitted transactions.
 // Either all changes are recorded or none.
 func (r *Repo) Execute(ctx context.Context, req ExecuteRequest, fn func(QueryRow) error) (ExecuteResult, error) {
-	if req.Dialect == sqlquery.PostgresDialect {
+	if isPostgres(req.Dialect) {
 		return pgscript.Execute(ctx, r.in, querySource{r}, req, fn)
 	}
-	return sqledit.Execute(ctx, r.in, querySource{r}, req, fn)
+	read := QueryRequest{SQL: req.SQL, At: req.At, Dialect: req.Dialect, Params: req.Params, LeftOut: req.LeftOut, Stale: req.Stale}
+	return ExecuteResult{}, r.Query(ctx, read, fn)
 }
 
 // querySource adapts a Repo to sqlquery.Source.

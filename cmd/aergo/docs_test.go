@@ -134,7 +134,6 @@ func shapes() map[string]any {
 		"fetch":                               &merges.FetchedJSON{},
 		"pull":                                &merges.PulledJSON{},
 		"push":                                &merges.PushedJSON{},
-		"sql --default-dialect":               &sqlcommand.DialectJSON{},
 		"sql --serve":                         &sqlcommand.ServeJSON{},
 		"web":                                 &web.ReadyJSON{},
 		"worker":                              &hostcmd.WorkerReadyJSON{},

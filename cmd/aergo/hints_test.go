@@ -121,7 +121,7 @@ func findStrayOptions(args []string, output string) (faults []string) {
 		owners := append(findNamedCommands(root, words), implied...)
 		for _, word := range words {
 			m := optionWord.FindStringSubmatch(word)
-			if m == nil || m[1] == "help" || strings.Contains(typed, "--"+m[1]) {
+			if m == nil || m[1] == "help" || strings.HasSuffix(word, m[1]+"...") || strings.Contains(typed, "--"+m[1]) { // dots end a text that was cut
 				continue
 			}
 			if !slices.ContainsFunc(owners, func(c *cobra.Command) bool { return c.Flag(m[1]) != nil }) {

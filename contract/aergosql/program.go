@@ -101,10 +101,6 @@ func (p *Program) InspectWith(keyOf func(table string) []string) []lang.Warning 
 	return inspect.Warnings(p.tree, keyOf)
 }
 
-// ParseTable parses the text that follows CREATE TABLE, by the rules of the first edition. The error is a
-// *lang.Error.
-func ParseTable(text string) (*lang.Table, error) { return syntax.ParseTable(text) }
-
 // ParseCall parses NAME(LITERAL, ...) at the start of text, and returns the arbitrary text that follows as
 // rest. The error is a *lang.Error.
 func ParseCall(text string) (name string, args []lang.Value, rest string, err error) {

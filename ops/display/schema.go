@@ -30,6 +30,9 @@ type schemaColumn struct {
 // ColumnNames returns the old and the new name of the column that a field of a schema describes, or nil for
 // any other field.
 func ColumnNames(f query.FieldDifference) (names []string) {
+	if id, isType := strings.CutPrefix(f.Name, table.NoteField("type.")); isType {
+		return []string{id}
+	}
 	first, isColumn := strings.CutPrefix(f.Name, columnPrefix)
 	for _, enc := range [...][]byte{f.Old, f.New} {
 		if c := parseColumn(first, enc); isColumn && c != nil {

@@ -127,7 +127,6 @@ func (a *specAuthor) addUntried(specs []table.Spec) (bool, error) {
 	if err != nil || !isNormalized {
 		return false, err
 	}
-	a.counter.last = nil
 	return a.writer.writeUntried(specs)
 }
 

@@ -3,7 +3,6 @@ package edit
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"aergo/branch/conflicts"
 	"aergo/repo/state"
@@ -14,7 +13,6 @@ import (
 // For example, changing a stock of 20 to 18 is written as "add -2".
 type CounterWriter struct {
 	rewriter table.CounterRewriter
-	last     [][]table.Spec // the rewritten last transaction; nil if it gained no additions
 }
 
 // NewCounterWriter returns a CounterWriter for the transactions that s has normalized. tree is the stored
@@ -42,49 +40,17 @@ func NewCounterWriter(ctx context.Context, s *Normalizer, tree state.Tree) *Coun
 // rule needs both at once.
 func (c *CounterWriter) Write(specs []table.Spec, write func([]table.Spec) (changed bool, err error)) (bool, error) {
 	counted, err := c.rewriter.Count(specs)
-	c.last = nil
 	if err != nil || len(counted) == 0 && len(specs) > 0 {
 		return false, err
 	}
-	if countAdditions(counted) > countAdditions(specs) {
-		c.last = [][]table.Spec{counted}
-	}
 	if len(specs) == 1 && len(counted) == 2 {
 		if _, err := write(counted[:1]); err == nil {
-			c.last = [][]table.Spec{counted[:1], counted[1:]}
 			counted = counted[1:]
 		} else if !errors.Is(err, ErrRefused) {
 			return false, err
 		}
 	}
 	return write(counted)
-}
-
-func countAdditions(specs []table.Spec) (n int) {
-	for i := range specs {
-		if specs[i].Code == table.Incr {
-			n++
-		}
-	}
-	return n
-}
-
-// lastWritten returns the last transaction as it was rewritten, with column names in place of stored field
-// names. If it was not rewritten, it returns requested.
-func (c *CounterWriter) lastWritten(requested []table.Spec) [][]table.Spec {
-	if c.last == nil {
-		return [][]table.Spec{requested}
-	}
-	for _, specs := range c.last {
-		for i := range specs {
-			schema, _ := c.rewriter.Schema(specs[i].Table) // cached since Write
-			specs[i].Fields = slices.Clone(specs[i].Fields)
-			for j, f := range specs[i].Fields {
-				specs[i].Fields[j].Name = schema.NameOf(f.Name)
-			}
-		}
-	}
-	return c.last
 }
 
 // MarkLiteral makes the transactions set counters instead of adding to them, as conflict resolutions must. It

@@ -82,8 +82,8 @@ func (d *Draft) Savepoint() int {
 		if d.HasSpilled() {
 			_ = d.updateState(t) // only frees memory; the next read meets any error again
 		}
-		d.Begin()
-		t.author, t.counted = nil, nil // only the top level is written to
+		d.begin()
+		t.author = nil // only the top level is written to
 	}
 	return len(d.levels) - 1
 }
@@ -91,7 +91,7 @@ func (d *Draft) Savepoint() int {
 // RollbackTo discards all writes after a savepoint. The savepoint remains valid.
 func (d *Draft) RollbackTo(savepoint int) {
 	d.levels = d.levels[:savepoint]
-	d.Begin()
+	d.begin()
 }
 
 // ReleaseAfter releases the savepoints after the given savepoint, and keeps their writes. It stops at a

@@ -179,7 +179,7 @@ func (d *Draft) repeatWrites(on Base) error {
 		next.DeferReferences()
 	}
 	for _, t := range d.levels[1:] {
-		next.Begin()
+		next.begin()
 		for _, step := range t.schemas {
 			if _, err := next.applySchemaStep(step); err != nil {
 				return err

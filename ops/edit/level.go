@@ -8,7 +8,6 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/repo/state"
 	"aergo/repo/store"
-	"aergo/table"
 )
 
 // A level is one nesting level of a script: a list of pending transactions, and the writes requested at this
@@ -27,8 +26,7 @@ type level struct {
 	written int         // the weight of the operations since author was created
 
 	schemas []schemaStep
-	rows    spool          // the transactions as requested
-	counted [][]table.Spec // like rows, with counter edits rewritten as additions
+	rows    spool // the transactions as requested
 
 	rewrites   []Rewrite // only in a Draft
 	hasReports bool      // a write has widened a column or stored an exception

@@ -6,8 +6,6 @@ import (
 	"slices"
 
 	"aergo/branch"
-	"aergo/contract/lang"
-	"aergo/contract/rule"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/state"
@@ -26,7 +24,7 @@ type Script struct {
 	ledger *branch.Ledger
 	head   branch.Block
 	now    uint64   // the time of all its calls; 0 until the first call
-	levels []*level // the pending transactions, then one copy per open Begin
+	levels []*level // the pending transactions, then one copy for each savepoint of a draft
 
 	isDraft        bool
 	isAcknowledged bool
@@ -69,9 +67,6 @@ func newScript(ctx context.Context, c *plumbing.Change, on Base, out *PendingSum
 	first := &level{pending: on.Pending, state: on.state, changes: &changeLog{isPartial: on.state.nodes == nil}, out: out}
 	return &Script{ctx: ctx, repo: c.Repo, change: c, ledger: on.Ledger, head: on.Head, levels: []*level{first}}
 }
-
-// ReportProgress reports the script's progress to the repository's progress callback.
-func (s *Script) ReportProgress(p plumbing.Progress) { s.repo.Opts.Progress(p) }
 
 func (s *Script) top() *level { return s.levels[len(s.levels)-1] }
 
@@ -154,13 +149,7 @@ func (s *Script) Write(specs []table.Spec) error {
 	if !s.IsOpen() {
 		return nil
 	}
-	requested := slices.Clone(specs) // shared by rows and counted, and never modified
-	if s.spill.isActive() {
-		t.counted = nil
-	} else {
-		t.counted = append(t.counted, a.counter.lastWritten(requested)...)
-	}
-	return t.rows.add(requested, s.spill)
+	return t.rows.add(slices.Clone(specs), s.spill)
 }
 
 // Schema returns the current schema of a table, or nil if it has none.
@@ -173,7 +162,7 @@ func (s *Script) Schema(tableName string) (*table.Schema, error) {
 }
 
 // Schemas returns the current schemas, which also map between the tables' names and IDs. Find, Row and
-// DropTable expect a table's ID rather than its name, and so does Refers for the referenced table.
+// DropTable expect a table's ID rather than its name.
 func (s *Script) Schemas() (*query.Schemas, error) {
 	a, err := s.author()
 	if err != nil {
@@ -221,7 +210,7 @@ func (s *Script) ChangeSchema(req SchemaChange) (lost []string, err error) {
 
 func (s *Script) applySchemaStep(req schemaStep) (lost []string, err error) {
 	t := s.top()
-	if t.rows.count > 0 { // Commit changes schemas before rows, which is equivalent only for a new table
+	if t.rows.count > 0 { // a level changes schemas before rows, which is equivalent only for a new table
 		known, err := s.Schema(req.Table)
 		if err != nil {
 			return nil, err
@@ -252,18 +241,6 @@ func (s *Script) applySchemaStep(req schemaStep) (lost []string, err error) {
 	return out.Lost, err
 }
 
-// Refers reports whether a table has a reference rule that points to other.
-func (s *Script) Refers(tableName, other string) (bool, error) {
-	schema, err := s.Schema(tableName)
-	if err != nil || schema == nil {
-		return false, err
-	}
-	return slices.ContainsFunc(schema.Rules, func(f value.Field) bool {
-		r, err := rule.Parse(f)
-		return err == nil && r.Kind == lang.RuleReferences && r.Table == other && !schema.Suspends(r.Columns)
-	}), nil
-}
-
 // DropTable drops a table that no other table refers to. deleteRows has to delete all its rows.
 func (s *Script) DropTable(tableName string, deleteRows func() error) error {
 	// Mark the table as dropped before deleting its rows. Merges recognize the deletions that belong to a
@@ -275,41 +252,8 @@ func (s *Script) DropTable(tableName string, deleteRows func() error) error {
 	return deleteRows()
 }
 
-// Begin starts a transaction. The following writes take effect together at Commit, or not at all.
-func (s *Script) Begin() { s.levels = append(s.levels, s.top().nest()) }
+// begin starts a level, whose writes a draft can roll back.
+func (s *Script) begin() { s.levels = append(s.levels, s.top().nest()) }
 
-// IsOpen reports whether a transaction has begun and not ended.
+// IsOpen reports whether a level has begun.
 func (s *Script) IsOpen() bool { return len(s.levels) > 1 }
-
-// Rollback discards the open transaction, and returns the writes that it contained.
-func (s *Script) Rollback() [][]table.Spec {
-	t := s.top()
-	s.levels = s.levels[:len(s.levels)-1]
-	return t.counted
-}
-
-// Commit ends the open transaction. It applies the schema changes first, and then all row changes as one
-// transaction.
-func (s *Script) Commit() error {
-	t := s.top()
-	s.levels = s.levels[:len(s.levels)-1]
-	return s.tieWrites(len(t.schemas) > 0, nil, func() error {
-		for _, req := range t.schemas {
-			if _, err := s.applySchemaStep(req); err != nil {
-				return err
-			}
-		}
-		if t.rows.count == 0 {
-			return nil
-		}
-		all := make([]table.Spec, 0, t.rows.ops)
-		err := t.rows.each(func(specs []table.Spec) error {
-			all = append(all, specs...)
-			return nil
-		})
-		if err != nil {
-			return err
-		}
-		return s.Write(all)
-	})
-}

@@ -37,7 +37,7 @@ func (v *Review) checkUnrecorded(ctx context.Context) error {
 	}
 	refusal := fmt.Errorf("%w: %s", edit.ErrConflict, faults[0].Words)
 	if v.merge == nil {
-		return hint.With(refusal, "nothing was changed; make the change again on this branch, as with aergo sql --dialect postgres")
+		return hint.With(refusal, "nothing was changed; make the change again on this branch, as with aergo sql")
 	}
 	return hold.Blame(fmt.Errorf("merge: %w", refusal), faults...)
 }

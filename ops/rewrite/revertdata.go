@@ -28,7 +28,7 @@ import (
 // ErrMigration marks the refusal to revert a migration, whose hint is to migrate back.
 var ErrMigration = problem.NewSubkind("revert.migration", "a migration is reverted whole")
 
-const hintMigrateBack = "nothing was changed; undo it by a new migration that keeps the later rows, with aergo sql --dialect postgres or your framework"
+const hintMigrateBack = "nothing was changed; undo it by a new migration that keeps the later rows, with aergo sql or your framework"
 
 // listRewritten returns the IDs of the tables in which a data step has changed what was there before.
 func listRewritten(ctx context.Context, before state.Tree, applied []branch.TxTrace) ([]string, error) {

@@ -402,7 +402,7 @@ func TestABrokenRuleNamesItsRowAndKeepsTheDraft(t *testing.T) {
 		[]Edit{s.set("new-1", "sku", "ink"), s.set("new-2", "sku", "pen"), s.set("new-2", "n", "-1")})
 	must.Do(t, err)
 	if err := s.commit("Bo"); !errors.Is(err, repo.ErrRefused) || !strings.Contains(err.Error(), "pen") ||
-		!strings.Contains(err.Error(), "n >= 0") {
+		!strings.Contains(err.Error(), "stock_n_check") {
 		t.Errorf("the commit: %v", err)
 	}
 	s.shows("Bo", Request{Table: "stock"}, "ink|", "pen|-1")

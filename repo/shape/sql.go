@@ -15,14 +15,13 @@ type Effect struct {
 	Table     string `json:"table"`
 	Rows      uint64 `json:"rows"`
 	Unchanged uint64 `json:"unchanged"`
-	Index     string `json:"index,omitempty"` // the index that was created or dropped
 }
 
 // OfExecuteResult returns the JSON form of the changes that a script made.
 func OfExecuteResult(e repo.ExecuteResult) ExecuteResult {
 	out := ExecuteResult{PendingSummary: OfPendingSummary(e.PendingSummary), Statements: []Effect{}}
 	for _, s := range e.Effects {
-		out.Statements = append(out.Statements, Effect{s.Statement, s.Table, s.Rows, s.Unchanged, s.Index})
+		out.Statements = append(out.Statements, Effect{s.Statement, s.Table, s.Rows, s.Unchanged})
 	}
 	return out
 }

@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -12,13 +11,10 @@ import (
 	"strconv"
 	"strings"
 
-	"aergo/internal/hint"
 	"aergo/ops/filetable"
 	"aergo/repo"
 	"aergo/repo/shape"
 	"aergo/server/gateway/cells"
-	"aergo/sql/param"
-	"aergo/sql/sqlquery"
 	"aergo/table"
 	"aergo/table/hiddenkey"
 	"aergo/table/value"
@@ -88,15 +84,8 @@ func (v *visit) queryPage() (answer, error) {
 	m.Tables = listedTables(m.Tables)
 	m.Tables = m.Tables[:min(len(m.Tables), v.g.opts.limits.overview)]
 
-	if m.Dialect == "" {
-		if m.Dialect, err = v.chosenDialect(); err != nil {
-			return answer{}, err
-		}
-	}
-
 	switch {
 	case m.SQL == "":
-		m.Dialect = cmp.Or(m.Dialect, sqlquery.PostgresDialect) // a saved link without a dialect keeps its answer
 		m.Examples = v.queryExamples(m.Tables, at)
 	case m.OverHistory:
 		err = v.answerOverHistory(&m, at)
@@ -106,46 +95,13 @@ func (v *visit) queryPage() (answer, error) {
 
 	a := answer{transient: true}
 	if err != nil {
-		p := v.explainError(v.adviseDialect(&m, err))
+		p := v.explainError(err)
 		if p.Status >= http.StatusInternalServerError && !errors.Is(err, context.DeadlineExceeded) {
 			return answer{}, err
 		}
 		m.Problem, a.status = &p, p.Status
 	}
 	return v.render(a, "query", pageFrame{Title: "Query", At: m.At, Main: m})
-}
-
-// chosenDialect returns the dialect that the repository has chosen on the branch that the caller starts on.
-func (v *visit) chosenDialect() (string, error) {
-	head, err := v.resolveBlock("")
-	if errors.Is(err, repo.ErrNoRevision) { // the caller may read only other branches
-		return "", nil
-	}
-	if err != nil {
-		return "", err
-	}
-	return repo.ChosenDialect(v.ctx, v.repo, head.ID.String())
-}
-
-// adviseDialect adds to the hint of a query's error that the other dialect accepts the query, if it does. The
-// failed query still holds its place among those that may run at a time.
-func (v *visit) adviseDialect(m *queryView, failure error) error {
-	try := func(ctx context.Context, dialect string, fn func(repo.QueryRow) error) error {
-		params, err := param.ParseJSON(v.query["params"])
-		if err != nil {
-			return err
-		}
-		return v.repo.QueryWithin(ctx, v.readableView(m.At), repo.QueryRequest{SQL: m.SQL, Dialect: dialect, Params: params}, fn)
-	}
-	ctx, cancel := context.WithTimeout(v.ctx, v.g.opts.limits.queryTime)
-	defer cancel()
-	switch sqlquery.FindAcceptingDialect(ctx, m.Dialect, failure, len(m.Chart.Rows), try) {
-	case sqlquery.PostgresDialect:
-		return hint.Also(failure, "choose Postgres SQL, which accepts this")
-	case sqlquery.AergoDialect:
-		return hint.Also(failure, "choose aergo SQL, which accepts this")
-	}
-	return failure
 }
 
 // answerQuery runs the query in m, and fills in the page's result table and chart. The chart has a higher row

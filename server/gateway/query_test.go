@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"aergo/internal/test/must"
-	"aergo/internal/test/repotest"
 	"aergo/repo"
 )
 
@@ -41,33 +40,33 @@ func TestQueriesAnswerInEachFormatAndExplainErrors(t *testing.T) {
 		},
 		{"SELECT 1 AS a, NULL AS a, 0.10 AS b", "&format=jsonl", 200, `{"a":1,"a:2":null,"b":0.10}`},
 		{"SELECT 1 AS a, NULL AS b, 'x, y' AS c", "&format=csv", 200, "a,b,c\n1,,\"x, y\""},
-		{"SELECT 1 WHERE false", "", 200, `{"columns":[{"name":"1","type":"integer"}],"rows":[],"more":false}`},
-		{"SELECT nme FROM codecs", "", 400, "no such column: nme"},
-		{"SELECT name + 1 FROM codecs", "", 400, "is not a number"},
+		{"SELECT 1 WHERE false", "", 200, `{"columns":[{"name":"?column?","type":"integer"}],"rows":[],"more":false}`},
+		{"SELECT nme FROM codecs", "", 400, "the columns of codecs are"},
+		{"SELECT name + 1 FROM codecs", "", 400, "operator does not exist"},
 		{"SELECT '=A1' AS a", "&format=csv", 400, "row 1, column a: in CSV, a spreadsheet would run"},
 		{"SELECT 'x' AS a UNION ALL SELECT '=A1'", "&format=csv", 400, "format=csv-as-is"},
 		{"SELECT 'x' AS a UNION ALL SELECT '=A1'", "&format=csv&limit=1", 200, "a\nx"},
 		{`SELECT 1 AS "=A1"`, "&format=csv", 400, "the header"},
 		{"SELECT '=A1' AS a", "&format=csv-as-is", 200, "a\n=A1"},
 		{"SELECT '=A1' AS a", "&format=spreadsheet", 200, "a\n'=A1"},
-		{"SELECT sum(name) FROM codecs", "&format=csv", 400, "is not a number"},
-		{"SELECT code, median(2.5) AS left FROM codecs WHERE codecs MATCH 'IDENT*'", "&format=csv", 200, "code,left\n0x00,2.5"},
-		{"CREATE VIEW v AS SELECT 1", "", 400, "CREATE VIEW is not allowed here"},
+		{"SELECT sum(name) FROM codecs", "&format=csv", 400, "sum(text) does not exist"},
+		{"SELECT code, median(2.5) AS left FROM codecs WHERE codecs MATCH 'IDENT*' GROUP BY 1", "&format=csv", 200, "code,left\n0x00,2.5"},
+		{"CREATE VIEW v AS SELECT 1", "", 400, "CREATE is not allowed here"},
 		{"DELETE FROM codecs", "", 400, "DELETE is not allowed here"},
 		{
 			"SELECT name, 7 / 2 AS n, now() > $1::date AS later FROM codecs WHERE name ILIKE 'IDENT%'",
-			`&dialect=postgres&format=jsonl&params=["2000-01-01"]`, 200, `{"name":"identity","n":3,"later":true}`,
+			`&format=jsonl&params=["2000-01-01"]`, 200, `{"name":"identity","n":3,"later":true}`,
 		},
-		{"WITH d AS (DELETE FROM codecs) SELECT 1", "&dialect=postgres", 400, "only queries can be run"},
-		{"SELECT 1; SELECT 2", "&dialect=postgres", 400, "there are 2 statements"},
-		{"SELECT * FROM nothing", "&dialect=postgres", 404, "does not exist"},
-		{"SELECT * FROM codecs AS OF 'HEAD@{1}'", "&dialect=postgres", 404, "no-revision"},
-		{"SELECT", "&dialect=postgres", 400, "without columns"},
+		{"WITH d AS (DELETE FROM codecs) SELECT 1", "", 400, "only queries can be run"},
+		{"SELECT 1; SELECT 2", "", 400, "there are 2 statements"},
+		{"SELECT * FROM nothing", "", 404, "does not exist"},
+		{"SELECT * FROM codecs AS OF 'HEAD@{1}'", "", 404, "no-revision"},
+		{"SELECT", "", 400, "without columns"},
 		{"SELECT 1", "&dialect=mysql", 400, "there is no SQL dialect"},
 		{"SELECT 1; SELECT 2", "", 400, "there are 2 statements"},
 		{"SELECT 1", "&format=xml", 400, "format must be json, jsonl, csv, spreadsheet or csv-as-is"},
 		{"SELECT 1", "&limit=0", 400, "limit must be a number"},
-		{"SELECT * FROM nothing", "", 404, "table not found"},
+		{"SELECT * FROM nothing", "&dialect=aergo", 404, "table not found"},
 		{"SELECT * FROM codecs AS OF 'nothing'", "", 404, "no-revision"},
 	} {
 		out := tryGet(t, g, "", queryURL("codecs", c.sql, c.more))
@@ -128,14 +127,14 @@ func TestQueriesAreBounded(t *testing.T) {
 		want int
 	}{
 		{short, endless + "count(*) FROM c", http.StatusServiceUnavailable},
-		{small, endless + "count(DISTINCT hex(zeroblob(100000)) || x) FROM c", http.StatusBadRequest},
-		{small, "SELECT length(hex(zeroblob(100000000)))", http.StatusBadRequest},
+		{small, endless + "count(DISTINCT repeat('x', 200000) || x) FROM c", http.StatusBadRequest},
+		{small, "SELECT length(repeat('x', 200000000))", http.StatusBadRequest},
 	} {
 		if out := tryGet(t, c.g, "", queryURL("codecs", c.sql, "")); out.Code != c.want {
 			t.Errorf("%s: %d %s, want %d", c.sql, out.Code, out.Body, c.want)
 		}
 	}
-	const failsLate = endless + "CASE WHEN x < 9 THEN hex(zeroblob(50000)) ELSE length(hex(zeroblob(100000000 + x))) END FROM c"
+	const failsLate = endless + "CASE WHEN x < 9 THEN repeat('x', 100000) ELSE repeat('x', 200000000 + x) END FROM c"
 	for _, format := range []string{"json", "jsonl", "csv"} {
 		if status := statusUnlessBroken(t, small, queryURL("codecs", failsLate, "&format="+format)); status != 0 {
 			t.Errorf("%s: an answer that fails ends with %d, as if it were whole", format, status)
@@ -181,7 +180,7 @@ func TestQueryPageShowsResultsWithValuesEscaped(t *testing.T) {
 	}
 }
 
-func TestQueryPageUsesTheRepositorysDialect(t *testing.T) {
+func TestQueriesAreInPostgresDialect(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway()
@@ -193,16 +192,9 @@ func TestQueryPageUsesTheRepositorysDialect(t *testing.T) {
 	}
 	const half = "SELECT 'is ' || (7 / 2) || '.' AS n"
 	page := func(sql string) string { return "/r/codecs/-/query?sql=" + url.QueryEscape(sql) }
-	want(page(half), "is 3.5.")
-	want(page("SELECT 1::text"), "choose Postgres SQL, which accepts this")
-
-	_, err := repo.ChooseDialect(t.Context(), w.repos["codecs"], "postgres")
-	must.Do(t, err)
-	repotest.Commit(t, w.repos["codecs"], "Postgres")
 	want(page(half), "is 3.<")
 	want(page(half)+"&dialect=aergo", "is 3.5.")
-	want(page("SELECT 1 / 0"), "choose aergo SQL, which accepts this")
-	want(queryURL("codecs", half, ""), "is 3.5.") // programs keep their answers
+	want(queryURL("codecs", half, ""), `is 3."`)
 }
 
 func TestQueriesReportSkippedValues(t *testing.T) {
@@ -234,7 +226,7 @@ func TestQueryDownloadsAreWholeOrFail(t *testing.T) {
 	t.Parallel()
 	g := newWorld(t).gateway(func(o *Options) { o.limits.queryRows = 2000 })
 	numbers := func(last, value, more string) string {
-		return queryURL("codecs", "WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < "+last+") SELECT "+value+" FROM n", more)
+		return queryURL("codecs", "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < "+last+") SELECT "+value+" FROM n", more)
 	}
 	for more, want := range map[string]int{"&format=csv": 2001, "&format=spreadsheet": 2001, "&format=jsonl": 2000, "&format=csv&limit=5": 6} {
 		if got := strings.Count(get(t, g, "", numbers("2000", "i", more)).Body.String(), "\n"); got != want {
@@ -242,8 +234,8 @@ func TestQueryDownloadsAreWholeOrFail(t *testing.T) {
 		}
 	}
 	for path, want := range map[string]int{
-		numbers("2001", "i", "&format=csv"):                   413,
-		numbers("9", "iif(i < 9, i, 'x') + 1", "&format=csv"): 400,
+		numbers("2001", "i", "&format=csv"):        413,
+		numbers("9", "1 / (9 - i)", "&format=csv"): 400,
 	} {
 		if got := tryGet(t, g, "", path).Code; got != want {
 			t.Errorf("%s: status %d, want %d", path, got, want)

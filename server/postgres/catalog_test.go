@@ -1,10 +1,11 @@
 package postgres
 
 import (
+	"errors"
+	"strings"
 	"testing"
 
 	"aergo/internal/test/repotest"
-	"aergo/ops/edit"
 	"aergo/repo"
 )
 
@@ -78,7 +79,7 @@ func TestUnchangedTableKeepsWhatItNeedsOfOthers(t *testing.T) {
 		w := newWorld(t)
 		w.connect("shop").run("CREATE TABLE a (id serial PRIMARY KEY, code int UNIQUE); CREATE TABLE b (" + column + ")")
 		_, err := w.repo.Execute(t.Context(), repo.ExecuteRequest{SQL: "DROP TABLE a"}, nil)
-		if !edit.IsViolation(err) {
+		if !errors.Is(err, repo.ErrStatement) || !strings.Contains(err.Error(), "cannot drop table a") {
 			t.Errorf("%s: dropping a gives %v", column, err)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"aergo/internal/test/must"
-	"aergo/repo"
+	"aergo/internal/test/repotest"
 )
 
 var update = flag.Bool("update", false, "write what the clients print to testdata/clients")
@@ -60,8 +60,7 @@ func serveShop(t *testing.T) *url.URL {
 	w := newWorld(t)
 	script, err := os.ReadFile("../../sql/pgcatalog/testdata/shop.sql")
 	must.Do(t, err)
-	_, err = w.repo.Execute(t.Context(), repo.ExecuteRequest{SQL: "DROP TABLE accounts;" + string(script)}, nil)
-	must.Do(t, err)
+	repotest.Script(t, w.repo, "DROP TABLE accounts;"+string(script))
 
 	at, err := url.Parse(w.address)
 	must.Do(t, err)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -176,8 +175,6 @@ func TestEditsRefuseToBreakConstraints(t *testing.T) {
 		wantViolation(t, k[0], errorOf(w.repo.ApplyLines(ctx, repotest.Lines(line))))
 		wantViolation(t, k[0], errorOf(w.repo.SubmitLines(ctx, repotest.Lines(line), repo.SubmitRequest{})))
 		wantViolation(t, k[0], errorOf(w.repo.Import(ctx, repotest.Lines("id,"+k[1], "2,"+k[2]), repo.ImportRequest{Table: "t"})))
-		insert := fmt.Sprintf("INSERT INTO t (id, %s) VALUES (2, %s)", k[1], strings.ReplaceAll(k[2], `"`, "'"))
-		wantViolation(t, k[0], errorOf(w.repo.Execute(ctx, repo.ExecuteRequest{SQL: insert}, nil)))
 	}
 	wantViolation(t, "22021", errorOf(w.repo.ApplyLines(ctx, repotest.Lines(putLine(2, `"s":"a\u0000"`)))))
 

@@ -73,7 +73,7 @@ func TestViewWithoutDialectFollowsItsReader(t *testing.T) {
 		repotest.Apply(t, w.repo, fmt.Sprintf(`{"op":"put","table":"aergo.views","key":%q,"fields":{"definition":%q}}`, name, text))
 	}
 	w.connect("shop").check("SELECT * FROM half, theirs, ours", "3|1|2.5")
-	w.checkNative("SELECT * FROM half, theirs, ours", "3.5|1|2.5")
+	w.checkNative("SELECT * FROM half, theirs, ours", "3.5|1|2.5", "(SELECT * FROM half, theirs, ours)", "3.5|1|2.5")
 }
 
 func TestCycleOfViewsThroughBothDialectsFails(t *testing.T) {
@@ -88,13 +88,13 @@ func TestCycleOfViewsThroughBothDialectsFails(t *testing.T) {
 func TestViewInOtherDialectReportsExceptions(t *testing.T) {
 	w := newWorld(t)
 	c := w.connect("shop")
-	w.checkNative(`CREATE TABLE t (id INT PRIMARY KEY, day DATE); INSERT INTO t VALUES (1, '2026-01-01'), (2, '2026-01-02'), (3, 'n/a');
+	w.checkNative(`CREATE TABLE t (id INT PRIMARY KEY, day DATE); PUT t (id, day) VALUES (1, '2026-01-01'), (2, '2026-01-02'), (3, 'n/a');
 		CREATE VIEW ours AS SELECT max(day) AS day FROM t; CREATE VIEW plain AS SELECT day FROM t`, "")
 	c.check("CREATE VIEW theirs AS SELECT max(day) FROM t; SET aergo.exceptions = error", "CREATE VIEW; SET",
 		"SELECT * FROM ours", "22P02", "SELECT * FROM plain", "22P02")
 
 	leftOut := 0
-	must.Do(t, w.repo.Query(t.Context(), repo.QueryRequest{SQL: "SELECT * FROM theirs", LeftOut: true}, func(row repo.QueryRow) error {
+	must.Do(t, w.repo.Query(t.Context(), repo.QueryRequest{SQL: "SELECT * FROM theirs", Dialect: "aergo", LeftOut: true}, func(row repo.QueryRow) error {
 		leftOut += len(row.LeftOut)
 		return nil
 	}))

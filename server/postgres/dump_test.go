@@ -12,7 +12,7 @@ import (
 
 	"aergo/internal/test/must"
 	"aergo/internal/test/pgcluster"
-	"aergo/repo"
+	"aergo/internal/test/repotest"
 )
 
 // TestDumpsRoundTripBetweenPostgresAndRepository moves databases between Debian's PostgreSQL 15 and
@@ -79,8 +79,7 @@ func TestDumpsRoundTripBetweenPostgresAndRepository(t *testing.T) {
 		must.Do(t, err)
 		const more = `CREATE TABLE Stock (Item TEXT PRIMARY KEY, Price INT CHECK (Price > 0)); INSERT INTO Stock VALUES ('nut', 2);
 			CREATE VIEW doubled AS SELECT price * 2 AS twice FROM stock`
-		_, err = w.repo.Execute(t.Context(), repo.ExecuteRequest{SQL: string(script) + more}, nil)
-		must.Do(t, err)
+		repotest.Script(t, w.repo, string(script)+more)
 
 		shop := w.address
 		loadScript(t, dumpScript(t, shop), copied)

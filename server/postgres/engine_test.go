@@ -7,7 +7,7 @@ import (
 
 	"aergo/internal/test/must"
 	"aergo/internal/test/pgscript"
-	"aergo/repo"
+	"aergo/internal/test/repotest"
 )
 
 // replay runs the statements of a file. In the file, each statement is followed by the answer of PostgreSQL
@@ -85,9 +85,8 @@ func TestSummariesGiveTheAnswersOfSingleRows(t *testing.T) {
 
 func TestHugeIntegersFailOnlyWhereTheyAreNamed(t *testing.T) {
 	w := newWorld(t)
-	_, err := w.repo.Execute(t.Context(), repo.ExecuteRequest{SQL: `CREATE TABLE t (id INT PRIMARY KEY, wei INT NOT NULL, note TEXT);
-		INSERT INTO t VALUES (1, 100000000000000000000, ''), (2, 100000000000000000000, ''), (3, 100000000000000000000, '')`}, nil)
-	must.Do(t, err)
+	repotest.Script(t, w.repo, `CREATE TABLE t (id INT PRIMARY KEY, wei INT NOT NULL, note TEXT);
+		INSERT INTO t VALUES (1, 100000000000000000000, ''), (2, 100000000000000000000, ''), (3, 100000000000000000000, '')`)
 	w.connect("shop").check(
 		"SELECT wei FROM t", "22003",
 		"UPDATE t SET wei = wei + 1", "22003",

@@ -75,11 +75,7 @@ func (s *session) call(ctx context.Context, p *portal, c *procedure.Call) (tag s
 	if err != nil {
 		return "", err
 	}
-	values, err := pgtable.ValuesOf(p.columns, row)
-	if err != nil {
-		return "", err
-	}
-	return verbSelect + " 1", s.newRowEncoder(p).send(values)
+	return verbSelect + " 1", s.newRowEncoder(p).send(pgtable.ValuesOf(p.columns, row))
 }
 
 // updateReadOnly checks whether the session's database can be changed, and records that in the settings. If

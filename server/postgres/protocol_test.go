@@ -18,6 +18,7 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
 	"aergo/repo"
 	"aergo/server/postgres/database"
 )
@@ -258,8 +259,7 @@ func TestExceptionsAreNull(t *testing.T) {
 	_, err := w.repo.Import(t.Context(), strings.NewReader("id,price\n1,2.50\n2,1.25\n"),
 		repo.ImportRequest{Table: "t", Format: "csv", Key: []string{"id"}})
 	must.Do(t, err)
-	_, err = w.repo.Execute(t.Context(), repo.ExecuteRequest{SQL: "UPDATE t SET price = 'n/a' WHERE id = 2"}, nil)
-	must.Do(t, err)
+	repotest.Script(t, w.repo, "PUT t (id, price) VALUES (2, 'n/a')")
 	c := w.connect("shop")
 	c.check("SELECT price, CAST(price AS TEXT) FROM t; SELECT sum(price) FROM t", "2.50|2.50; NULL|n/a; 2.50")
 	c.wantNotice("left out exceptions in column price of t")

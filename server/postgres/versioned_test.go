@@ -23,13 +23,13 @@ func (c *client) do(scripts ...string) {
 	}
 }
 
-// checkNative is like client.check, but runs the statements as aergo sql does. An expectation that starts
+// checkNative is like client.check, but runs the statements as repotest.RunScript does. An expectation that starts
 // with "error: " requires an error that contains the rest of it.
 func (w *world) checkNative(pairs ...string) {
 	w.t.Helper()
 	for i := 0; i < len(pairs); i += 2 {
 		var lines []string
-		_, err := w.repo.Execute(w.t.Context(), repo.ExecuteRequest{SQL: pairs[i]}, func(row repo.QueryRow) error {
+		err := repotest.RunScript(w.t.Context(), w.repo, pairs[i], func(row repo.QueryRow) error {
 			var cells []string
 			for _, enc := range row.Values {
 				cells = append(cells, string(value.AppendJSON(nil, enc)))
@@ -116,7 +116,7 @@ func TestChecksComeBeforeConflicts(t *testing.T) {
 	c.wantNotice(`check constraint "a"`)
 }
 
-func TestAergoSQLComputesColumns(t *testing.T) {
+func TestScriptsComputeColumns(t *testing.T) {
 	w := newWorld(t)
 	c := w.connect("shop")
 	c.do(`CREATE TABLE t (id serial PRIMARY KEY, n int, m int DEFAULT 3, u uuid NOT NULL DEFAULT gen_random_uuid(),
@@ -125,8 +125,8 @@ func TestAergoSQLComputesColumns(t *testing.T) {
 	w.checkNative("INSERT INTO t (n) VALUES (2), (NULL) RETURNING id, total", "2|8; 3|null",
 		"UPDATE t SET n = n + 1, id = 10 WHERE id = 2 RETURNING total", "19",
 		"INSERT INTO t (id, n) VALUES (1, 5) ON CONFLICT (id) DO UPDATE SET n = excluded.n RETURNING total", "16",
-		"UPDATE t SET n = 2000000000", "error: cannot compute column total",
-		"INSERT INTO mine (id) VALUES (1)", "error: cannot compute column who", "INSERT INTO mine VALUES (1, 'me')", "")
+		"UPDATE t SET n = 2000000000", "error: integer out of range",
+		"INSERT INTO mine (id) VALUES (1) RETURNING who IS NOT NULL", "true")
 	c.check("INSERT INTO t (n) VALUES (0) RETURNING id", "4", "SELECT count(DISTINCT u), count(at) FROM t", "4|4")
 }
 
@@ -146,7 +146,8 @@ func TestAergoSQLReadsViewsOfPostgres(t *testing.T) {
 		"CREATE VIEW best AS SELECT max(m) AS m FROM m WHERE m >= 'sad'::public.mood")
 	w.checkNative("INSERT INTO m (m) VALUES ('sad'), ('glad') RETURNING is_glad", "false; true", "SELECT * FROM best", `"glad"`)
 
-	w.checkNative("DROP TABLE accounts", "", "SELECT * FROM above", "error: view v")
+	repotest.Apply(t, w.repo, `{"op":"del","table":"aergo.views","key":"v"}`)
+	w.checkNative("SELECT * FROM above", "error: in view above")
 	c.check("SELECT * FROM above", "42P01")
 }
 

@@ -44,8 +44,7 @@ func newWorldWithOptions(t testing.TB, opts repo.Options, tune ...func(*Options)
 	opts.DerivedPath = t.TempDir()
 	w := &world{t: t, disk: faultfs.New()}
 	w.repo = repotest.Init(t, w.disk, opts)
-	_, err := w.repo.Execute(t.Context(), repo.ExecuteRequest{SQL: accounts}, nil)
-	must.Do(t, err)
+	repotest.Script(t, w.repo, accounts)
 	w.commit()
 
 	l, err := net.Listen("tcp", "127.0.0.1:0")

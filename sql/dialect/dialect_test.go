@@ -53,32 +53,13 @@ func TestValuesOfParametersStayOutOfTheText(t *testing.T) {
 func TestErrorsPointAtTheirCause(t *testing.T) {
 	for _, marked := range []string{
 		"SELECT 'ä', ^'open", "SELECT 1 ^/* /* open", "SELECT a^::int", "SELECT a.^", "SELECT 1 ^2", "SELECT (1 ^FROM shop",
-		"EXPLAIN ^DROP TABLE shop", "WITH a AS (SELECT 1) ^DROP TABLE shop", "DELETE FROM shop ^LIMIT 1",
-		"DELETE FROM shop RETURNING id, ^sum(id)", "CREATE TABLE t (a ^blobby PRIMARY KEY)", "ALTER TABLE t ADD a INT ^NOT NULL",
-		"ALTER TABLE t ADD ^FOREIGN KEY (a) REFERENCES u", "ALTER TABLE t ADD ^CONSTRAINT c UNIQUE (a)", "ALTER TABLE t ADD ^CHECK (a > 0)",
-		"CREATE VIEW v AS SELECT ^:a", "SELECT * FROM shop, ^missing", "SELECT id FROM shop WHERE day < ^'01.03.2024'",
+		"EXPLAIN ^DROP TABLE shop", "WITH a AS (SELECT 1) ^DELETE FROM shop", "SELECT 1; ^BEGIN",
+		"SELECT * FROM shop, ^missing", "SELECT id FROM shop WHERE day < ^'01.03.2024'",
 	} {
 		before, after, _ := strings.Cut(marked, "^")
 		_, err := translate(before + after)
 		if e := new(Error); !errors.As(err, &e) || e.Line != 1 || e.Column != 1+len([]rune(before)) {
 			t.Errorf("%s: %v", marked, err)
-		}
-	}
-}
-
-func TestOnlyWholeChecksAreComparedWithTrue(t *testing.T) {
-	for check, want := range map[string]string{
-		"CAST(a AS BOOL)":                "CAST(a AS BOOL) = TRUE",
-		"(cast((a + 1) AS boolean))":     "(cast((a + 1) AS boolean) = TRUE)",
-		"NOT (CAST(a AS BOOL))":          "NOT (CAST(a AS BOOL))",
-		"(CAST(a AS BOOL)) OR a IS NULL": "(CAST(a AS BOOL)) OR a IS NULL",
-		"CAST(a AS TEXT)":                "CAST(a AS TEXT)",
-	} {
-		const table = "t (a INT PRIMARY KEY CHECK ("
-		script, _, err := Parse("CREATE TABLE " + table + check + "))")
-		must.Do(t, err)
-		if got := script[0].Definition().Ruled; got != table+want+"))" {
-			t.Errorf("%s: got %s", check, got)
 		}
 	}
 }

@@ -26,10 +26,7 @@ const (
 	NoColumn
 	AmbiguousColumn
 	NoFunction
-	NoView
-	NameTaken // by a table or a view
-	NoKey     // a new row lacks a value for a key column
-	BadValue  // a text is no value of the type that is needed
+	BadValue // a text is no value of the type that is needed
 	BadDate
 	TooComplex
 )

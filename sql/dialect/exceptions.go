@@ -42,9 +42,6 @@ func (e *expr) guardOperands() {
 			a.guardBy(guardValue)
 		}
 	}
-	if e.op == opKept && e.args[0].ignoresExceptions(e.args[1]) {
-		e.as = "or_exception"
-	}
 }
 
 // guardBy wraps e in the SQL function g if the value of e may not fit its column's type. It preserves e's
@@ -63,8 +60,6 @@ func (e *expr) guardBy(g guard) {
 func (e *expr) passesThrough(operand int) bool {
 	last := len(e.args) - 1
 	switch e.op {
-	case opKept:
-		return true
 	case opList:
 		return last == 0
 	case opCase:
@@ -125,27 +120,6 @@ func (e *expr) comparesWithText(operand *expr) bool {
 		_, _, isDate := value.ParseDate(text)
 		return operand.kind.isDate() && !isDate || !operand.kind.isDate() && !isNumber
 	})
-}
-
-// ignoresExceptions reports whether an expression treats the exceptions of a column as NULL.
-func (e *expr) ignoresExceptions(column *expr) bool {
-	if e == nil {
-		return false
-	}
-	if e.guard == guardValue && e.mentions(column) {
-		return true
-	}
-	return slices.ContainsFunc(e.args, func(a *expr) bool { return a.ignoresExceptions(column) })
-}
-
-func (e *expr) mentions(column *expr) bool {
-	if e == nil {
-		return false
-	}
-	if e.op == opColumn {
-		return e.source == column.source && e.as == column.as
-	}
-	return slices.ContainsFunc(e.args, func(a *expr) bool { return a.mentions(column) })
 }
 
 // sortLast gives a term of ORDER BY the collation that sorts exceptions, the values that do not fit their

@@ -43,7 +43,7 @@ func (fakeCatalogue) Routine(_, _, _ string) (Routine, error) {
 	return Routine{Parameters: []Kind{Text}, Result: Number}, nil
 }
 
-// FuzzScripts parses and rewrites a script as sqlquery and sqledit do. Any input must either fail with an
+// FuzzScripts parses and rewrites a script as sqlquery does. Any input must either fail with an
 // error that has a position, or yield exactly one SQLite statement for each of its statements.
 func FuzzScripts(f *testing.F) {
 	for _, script := range []string{
@@ -58,15 +58,7 @@ func FuzzScripts(f *testing.F) {
 		"SELECT CASE id WHEN 1 THEN x'0a' ELSE CAST(price AS decimal(9, 2)) END, tags ->> 0, `name` || [id] /* why */ FROM shop -- end",
 		`SELECT round(price, 1), coalesce(price, id), json_array(price), iif(paid, 1e3, NULL), min(id, price), abs(id) FROM shop`,
 		`SELECT 1 WHERE (1, 2) IN (SELECT id, price FROM shop) OR 3 NOT IN shop AND 'a' LIKE 'b' ESCAPE 'c' IS NOT DISTINCT FROM 4 BETWEEN 5 AND 6`,
-		`INSERT INTO shop AS s (id, home.city) SELECT 1, 'Ulm' WHERE true ON CONFLICT (id) DO UPDATE SET price = s.price + excluded.price WHERE paid`,
-		`BEGIN; REPLACE INTO shop VALUES (1, 2.5); INSERT OR IGNORE INTO shop VALUES (2); ROLLBACK`,
-		`UPDATE shop SET price = (price - 1) + o.id, (name, paid) = (SELECT 'a', 1), (id, tags) = (1, 2) FROM other o WHERE EXISTS (SELECT 1)`,
-		`WITH gone AS (SELECT 1) DELETE FROM shop WHERE id IN gone AND name COLLATE nocase NOTNULL`,
-		`PRAGMA foreign_keys=OFF; CREATE TABLE IF NOT EXISTS shop (id integer NOT NULL, price numeric(9, 2) DEFAULT 0, PRIMARY KEY (id))`,
 		`SELECT token.balance(name), median(price), match_rank(shop, 'a') FROM shop WHERE shop MATCH 'a*' AND left NOT MATCH :b`,
-		`CREATE OR REPLACE VIEW v (a) AS SELECT id FROM shop; DROP VIEW IF EXISTS v; DELETE FROM shop RETURNING *, id + 1 AS next`,
-		`CREATE TABLE copy AS SELECT * FROM shop; DROP TABLE IF EXISTS shop`,
-		`ALTER TABLE shop ADD COLUMN note text; ALTER TABLE shop RENAME note TO remark; ALTER TABLE shop DROP COLUMN remark`,
 	} {
 		f.Add(script)
 	}
@@ -74,16 +66,6 @@ func FuzzScripts(f *testing.F) {
 		statements, _, err := Parse(script)
 		wantPosition(t, script, err)
 		for _, s := range statements {
-			_, _ = s.Target(), s.Verb().String()
-			switch s.Verb() {
-			case Select:
-			case Insert:
-				s = s.InsertedRowsQuery(append(s.Columns(), "id"), []string{"id"})
-			case Update, Delete:
-				s = s.TargetRowsQuery()
-			default:
-				continue
-			}
 			for _, wide := range []bool{false, true} {
 				q, err := s.Write(fakeCatalogue{}, wide)
 				wantPosition(t, script, err)

@@ -156,7 +156,7 @@ func (r *resolver) resolveOperation(e *expr, sc *scope) {
 		e.setKindOfChoice(results)
 	case opCast:
 		r.resolveCast(e)
-	case opCollate, opKept:
+	case opCollate:
 		e.kind = e.args[0].kind
 	case opQuery:
 		if len(e.query.columns) == 1 {
@@ -166,8 +166,6 @@ func (r *resolver) resolveOperation(e *expr, sc *scope) {
 		if len(e.args) == 1 {
 			e.kind = e.args[0].kind
 		}
-	case opKey:
-		e.kind = Bytes
 	}
 }
 

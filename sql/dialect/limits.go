@@ -13,10 +13,9 @@ const MaxScriptBytes = 16 << 20
 
 // Limits of the parser, in addition to lexer.MaxTokens.
 const (
-	maxStatements = 1 << 20 // statements in a script
-	maxDepth      = 200     // nesting of brackets and queries
-	maxChain      = 900     // chained operators, as in a OR b OR c
-	maxHeight     = 5000    // height of an expression, including its queries and views; SQLite allows 1,000
+	maxDepth  = 200  // nesting of brackets and queries
+	maxChain  = 900  // chained operators, as in a OR b OR c
+	maxHeight = 5000 // height of an expression, including its queries and views; SQLite allows 1,000
 )
 
 // A short statement can expand to a long one: each level of SELECT *, * doubles the columns, and each use of
@@ -35,7 +34,7 @@ const (
 )
 
 const (
-	helpSplitScript    = "split the script, or put the rows in a file and use aergo import"
+	helpSplitScript    = "split the script"
 	helpSplitStatement = "write several statements, or pass a long list as one parameter"
 )
 

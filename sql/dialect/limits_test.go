@@ -25,10 +25,10 @@ func TestStatementsThatGrowAreRefused(t *testing.T) {
 		strings.Repeat("SELECT *, * FROM (", 22) + "SELECT 1" + strings.Repeat(")", 22),
 		"SELECT 1 FROM v" + strings.Repeat(", v", 20),
 		strings.Repeat("SELECT (", 50) + "'" + strings.Repeat("x", 1<<20) + "'" + strings.Repeat(")", 50), // the text names each column
-		"UPDATE t SET (a" + strings.Repeat(", a", 1000) + ") = (SELECT 1)",
+		strings.Repeat("SELECT 1;", lexer.MaxTokens/2),
 	} {
 		script, _, err := Parse(sql)
-		if err == nil && script[0].Verb() == Select {
+		if err == nil {
 			_, err = script[0].Write(longView{}, false)
 		}
 		if !errors.Is(err, ErrLimit) {
@@ -44,51 +44,6 @@ func TestChainsInSubqueriesAreBounded(t *testing.T) {
 	}
 	if _, err := script[0].Write(longView{}, false); err == nil || !strings.Contains(err.Error(), "chained") {
 		t.Errorf("got %v", err)
-	}
-}
-
-func TestLongScriptIsLoadedByStatement(t *testing.T) {
-	script, _, err := Parse("SELECT ?;" + strings.Repeat("SELECT 1;", keptTokens) + "SELECT ?, :a")
-	if err != nil {
-		t.Fatal(err)
-	}
-	last := script[len(script)-1]
-	if last.query != nil {
-		t.Error("the last statement keeps its tree")
-	}
-
-	one, two := value.AppendInt(nil, 1), value.AppendInt(nil, 2)
-	if err := Bind(script, []param.Param{{Name: "1", Value: one}, {Name: "2", Value: two}, {Name: "a", Value: one}}); err != nil {
-		t.Fatal(err)
-	}
-	if last, err = last.Load(); err != nil {
-		t.Fatal(err)
-	}
-	q, err := last.Write(longView{}, false)
-	if err != nil || len(q.Values) != 2 || q.Values[0] != int64(2) || q.Values[1] != int64(1) {
-		t.Errorf("the last statement is %+v: %v", q, err)
-	}
-}
-
-func TestLongInsertIsParsedInBatches(t *testing.T) {
-	const rows = lexer.MaxTokens / 3
-	sql := "INSERT INTO t VALUES (0)" + strings.Repeat(",(1)", rows-1)
-	script, _, err := Parse(sql)
-	if err != nil {
-		t.Fatal(err)
-	}
-	count := 0
-	for batch, err := range script[0].Batches() {
-		if err != nil {
-			t.Fatal(err)
-		}
-		count += len(batch.change.rows.parts[0].values)
-	}
-	if count != rows {
-		t.Errorf("the batches have %d rows", count)
-	}
-	if _, _, err := Parse(sql + ",(1 1)"); !errors.Is(err, ErrStatement) {
-		t.Errorf("a mistake in the last row: %v", err)
 	}
 }
 

@@ -114,21 +114,6 @@ func (s *Statement) Parameters() []string {
 	return slices.SortedFunc(maps.Keys(s.parameters), func(a, b string) int { return s.parameters[a].first.At - s.parameters[b].first.At })
 }
 
-// SetTargetKinds sets the kinds of the columns that an INSERT fills, so that the parameters among its values
-// get these kinds.
-func (s *Statement) SetTargetKinds(kinds []Kind) {
-	for _, p := range s.change.rows.parts {
-		p.into = kinds
-	}
-}
-
-// expectColumnKinds makes a parameter among the values of a row expect the kind of the column that it fills.
-func (p *selectCore) expectColumnKinds(column int, e *expr) {
-	if column < len(p.into) {
-		e.expect(p.into[column])
-	}
-}
-
 // expect tells e, if it is a parameter, which kind of value its position needs, and converts the parameter's
 // value to a literal of that kind.
 func (e *expr) expect(kind Kind) {
@@ -231,7 +216,7 @@ func (e *expr) expectOperands() {
 	switch e.op {
 	case opPrefix, opInfix:
 		e.expectOfOperator()
-	case opBetween, opKept:
+	case opBetween:
 		expectAlike(e.args...)
 	case opIn:
 		expectAlike(e.args...)

@@ -7,41 +7,53 @@ import (
 	"aergo/sql/lexer"
 )
 
-// Statement is a statement of a script.
+// Statement is a query of a script.
 type Statement struct {
 	source  string
-	at      int // offset in the source
-	verb    Verb
 	explain string // EXPLAIN or EXPLAIN QUERY PLAN, if present
-
-	query      *query      // for a SELECT or CREATE VIEW
-	change     *change     // for an INSERT, UPDATE or DELETE
-	definition *Definition // for a CREATE, ALTER or DROP
-	view       string      // the name of the view that query defines
+	query   *query
 
 	parameters map[string]*parameter // by name
 	tokens     int                   // number of tokens that were parsed
-	batches    []lexer.Span          // the rows of a long INSERT after the first batch
-
-	isUnloaded    bool // the tree was dropped; see Load
-	numberedAfter int  // if unloaded: the highest parameter number in earlier statements
 }
 
-// skipForeignKeysPragma skips PRAGMA foreign_keys=OFF, with which SQLite begins its dumps. References are
-// enforced regardless.
-func (p *parser) skipForeignKeysPragma() bool {
-	if !p.Accept("pragma", "foreign_keys", "=") {
-		return false
+// Parse parses a script of queries separated by semicolons. It also returns all names that occur in the
+// script, in lower case. Errors are of type *Error.
+func Parse(source string) (script []*Statement, names map[string]bool, err error) {
+	defer catch(&err)
+	if len(source) > MaxScriptBytes {
+		return nil, nil, ErrorAt(source, 0, helpSplitScript, "the script has more than %d MiB", MaxScriptBytes>>20).Because(TooComplex)
 	}
-	for !p.atEnd() {
-		p.Pos++
+
+	names = map[string]bool{}
+	tokens, highest := 0, 0
+	for at := 0; at < len(source); {
+		o := lexer.SQLite.Outline(source, at)
+		at = o.Next
+		if o.Tokens == 0 {
+			continue
+		}
+
+		p := newParser(source, lexer.Span{From: o.From, To: o.Next})
+		tokens += len(p.Tokens)
+		if tokens > lexer.MaxTokens {
+			refuseSize(source, o.From, helpSplitScript, "the script has more than %d tokens", lexer.MaxTokens)
+		}
+		highest = nameParameters(p.Tokens, highest)
+		for _, t := range p.Tokens {
+			if t.Kind == lexer.Word || t.Kind == lexer.Name {
+				names[strings.ToLower(t.Unquoted())] = true
+			}
+		}
+		script = append(script, p.parseStatement())
+		p.checkParameters(p.Tokens)
 	}
-	return true
+	return script, names, nil
 }
 
 // parseStatement reads a statement up to its semicolon.
 func (p *parser) parseStatement() *Statement {
-	s := &Statement{source: p.Source, at: p.Next().At, parameters: p.parameters, tokens: len(p.Tokens), batches: p.batches}
+	s := &Statement{source: p.Source, parameters: p.parameters, tokens: len(p.Tokens)}
 	if p.Accept("explain") {
 		s.explain = "EXPLAIN"
 		if p.Accept("query") {
@@ -51,81 +63,30 @@ func (p *parser) parseStatement() *Statement {
 	}
 
 	common := p.parseWith()
-	first := p.Next()
-	switch {
-	case p.Is("select", "values", "with"):
-		s.query = p.parseQuery()
-		s.query.common = append(common, s.query.common...)
-	case p.Is("insert", "replace"):
-		s.verb, s.change = Insert, p.parseInsert()
-	case p.Accept("update"):
-		s.verb, s.change = Update, p.parseUpdate()
-	case p.Accept("delete"):
-		s.verb, s.change = Delete, p.parseDelete()
-	case common != nil:
-		p.refuseStatement()
-	default:
-		p.parseDefinitionOrControl(s)
+	if !p.Is("select", "values", "with") {
+		p.refuse("run it in Postgres' dialect: leave out --dialect aergo, and unset AERGO_SQL_DIALECT",
+			"aergo's dialect has only queries, and %s begins none", p.describeNext())
 	}
-	if s.verb.ChangesRows() {
-		s.change.common, s.change.returning = common, p.parseReturning()
-	}
-
-	switch {
-	case s.explain != "" && s.verb != Select && !s.verb.ChangesRows(), s.explain == "EXPLAIN QUERY PLAN" && s.verb != Select:
-		p.refuseAt(first, "", "%s does not work with %s", s.explain, s.verb)
-	case s.verb != Select && p.Is("order", "limit"):
-		p.refuse(AdviceForLimit, "%s is not expected here", p.describeNext())
-	case !p.atEnd():
+	s.query = p.parseQuery()
+	s.query.common = append(common, s.query.common...)
+	if !p.atEnd() {
 		p.fail("%s is not expected here", p.describeNext())
 	}
 	return s
 }
 
-// parseDefinitionOrControl reads a statement that defines something, or that begins or ends a transaction.
-func (p *parser) parseDefinitionOrControl(s *Statement) {
-	switch {
-	case p.Has("create", "index"), p.Has("create", "unique"):
-		s.verb, s.definition = CreateIndex, p.parseCreateIndex()
-	case p.Has("create", "view"), p.Has("create", "or") && p.Peek(3).Word == "view":
-		s.verb = CreateView
-		s.definition, s.query = p.parseCreateView()
-	case p.Accept("create"):
-		s.verb, s.definition = Create, p.parseCreateTable()
-	case p.Accept("alter"):
-		s.verb, s.definition = Alter, p.parseAlterTable()
-	case p.Accept("drop", "index"):
-		s.verb, s.definition = DropIndex, p.parseDropIndex()
-	case p.Accept("drop", "view"):
-		s.verb, s.definition = DropView, &Definition{Tolerant: p.parseIfExists(), Table: p.parseIdentifier().Unquoted()}
-	case p.Accept("drop"):
-		s.verb = Drop
-		s.definition, s.change = p.parseDropTable()
-	case p.Is("begin", "start"):
-		s.verb = p.parseTransactionControl(Begin)
-	case p.Is("commit", "end"):
-		s.verb = p.parseTransactionControl(Commit)
-	case p.Is("rollback"):
-		s.verb = p.parseTransactionControl(Rollback)
-	default:
-		p.refuseStatement()
+// parseTableName reads the name of a table, which may contain dots. The last part becomes the default alias,
+// so acme.orders can be referred to as orders.
+func (p *parser) parseTableName(s *source) {
+	s.name = p.parseIdentifier()
+	for p.Accept(".") {
+		s.alias = new(p.parseIdentifier())
+		s.name = nameToken(s.name.Unquoted()+"."+s.alias.Unquoted(), s.name.At)
 	}
 }
 
-// refuseStatement fails at an unsupported statement, and suggests an alternative.
-func (p *parser) refuseStatement() {
-	var help string
-	switch p.Next().Word {
-	case "savepoint", "release":
-		help = "use BEGIN, COMMIT and ROLLBACK; aergo undo reverses a whole command"
-	case "truncate":
-		help = "DELETE FROM, without WHERE, deletes all rows"
-	case "pragma", "attach", "detach", "vacuum", "analyze", "reindex", "show", "describe", "use":
-		help = "SELECT * FROM aergo_tables and aergo_columns list the tables and columns"
-	default:
-		p.fail("a statement must begin with SELECT, INSERT, UPDATE or DELETE, not %s", p.describeNext())
-	}
-	p.refuse(help, "aergo sql does not support %s", strings.ToUpper(p.Next().Word))
+func nameToken(name string, at int) token {
+	return token{Kind: lexer.Name, At: at, Text: lexer.Quote(name)}
 }
 
 // parseQuery reads a complete SELECT, including WITH, compound operators, ORDER BY and LIMIT.

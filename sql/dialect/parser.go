@@ -11,20 +11,17 @@ type token = lexer.Token
 // parser reads tokens. At the first error it panics with a bailout.
 type parser struct {
 	lexer.Cursor
-	depth   int
-	batches []lexer.Span // further batches of rows, which are not in Tokens
-
-	repeatedTokens int // number of tokens that were parsed more than once
+	depth int
 
 	parameters map[string]*parameter // the statement's parameters, by name
 	values     map[int]bool          // offsets in the source at which parameters were read
 }
 
-// newParser scans parts of a source, and fails on any invalid token.
-func newParser(source string, parts ...lexer.Span) *parser {
-	cursor, ok := lexer.SQLite.Cursor(source, parts...)
+// newParser scans a part of a source, and fails on any invalid token.
+func newParser(source string, part lexer.Span) *parser {
+	cursor, ok := lexer.SQLite.Cursor(source, part)
 	if !ok {
-		refuseSize(source, parts[0].From, helpSplitStatement, "the statement has more than %d tokens", lexer.MaxTokens)
+		refuseSize(source, part.From, helpSplitStatement, "the statement has more than %d tokens", lexer.MaxTokens)
 	}
 
 	p := &parser{Cursor: cursor, parameters: map[string]*parameter{}, values: map[int]bool{}}
@@ -59,14 +56,12 @@ func (p *parser) failExpected(expected string) {
 	p.fail("%s is missing before %s", expected, p.describeNext())
 }
 
-// fail fails at the next token, with any advice that there is for that word.
-func (p *parser) fail(format string, args ...any) {
-	p.refuse(AdviceForWord(p.Next().Word), format, args...)
-}
+// fail fails at the next token.
+func (p *parser) fail(format string, args ...any) { p.refuse("", format, args...) }
 
 // refuseComplexity is like fail, for a statement that exceeds a limit of the parser.
 func (p *parser) refuseComplexity(format string, limit int) {
-	check(ErrorAt(p.Source, p.Next().At, AdviceForWord(p.Next().Word), format, limit).Because(TooComplex))
+	check(ErrorAt(p.Source, p.Next().At, "", format, limit).Because(TooComplex))
 }
 
 // refuse fails at the next token, with a hint.

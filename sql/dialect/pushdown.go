@@ -19,8 +19,6 @@ type ScanRequest struct {
 	// Measures, if not empty, lists aggregates for the table to compute, so that it returns groups instead of
 	// rows; see summary.go. The first aggregate is the number of rows.
 	Measures []Measure
-	// Keys holds the encoded keys of the only rows that are needed, in ascending order, or nil for all rows.
-	Keys [][]byte
 	// Words, if not nil, is a full-text search that every row needed by the statement matches. The statement
 	// itself checks the returned rows against the search again.
 	Words *WordSearch

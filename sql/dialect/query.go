@@ -17,8 +17,6 @@ type Query struct {
 	// tables that are missing from the plan, because their rows are counted without being read.
 	Explains bool
 	Counted  []string
-	// Join is nil unless the statement is a simple join on equal columns, as [Join] defines it.
-	Join *Join
 
 	names  map[string]bool // lower-case column names in Text; nil if it may use any column
 	source string
@@ -73,9 +71,6 @@ func (s *Statement) Write(c Catalogue, wide bool) (_ *Query, err error) {
 	defer catch(&err)
 
 	r := &resolver{sourceText: sourceText{source: s.source}, catalogue: c, wide: wide, hasParameters: len(s.parameters) > 0}
-	if s.view != "" {
-		r.views = []string{s.view}
-	}
 	if err := r.resolve(s.query); err != nil {
 		return nil, err
 	}
@@ -94,8 +89,6 @@ func (s *Statement) Write(c Catalogue, wide bool) (_ *Query, err error) {
 	}
 	if s.explain != "" {
 		q.Columns = nil
-	} else {
-		q.Join = s.query.asJoin()
 	}
 	return q, nil
 }

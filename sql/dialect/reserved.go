@@ -26,7 +26,7 @@ func (p *parser) isJoin() bool {
 func (p *parser) failExpectedName(what string) {
 	after := p.Peek(1)
 	begins := after.Word == "by" || p.Is("from", "where") && isPlainName(after)
-	if _, isType := kindOfType(after.Word); isReserved(p.Next().Word) && (!begins || isType) {
+	if isReserved(p.Next().Word) && !begins {
 		p.refuseKeyword()
 	}
 	p.failExpected(what)

@@ -222,7 +222,6 @@ func (r *resolver) resolveCore(p *selectCore, outer *scope) ([]Column, *scope) {
 	for i, row := range p.values {
 		r.resolveAll(row, sc)
 		for j, e := range row {
-			p.expectColumnKinds(j, e)
 			if i == 0 {
 				columns = append(columns, Column{Kind: e.kind, Odd: e.odd})
 			} else if j < len(columns) {
@@ -247,7 +246,6 @@ func (r *resolver) resolveCore(p *selectCore, outer *scope) ([]Column, *scope) {
 			continue
 		}
 		r.resolveExpr(i.value, sc)
-		p.expectColumnKinds(len(columns), i.value)
 		columns = append(columns, Column{Name: i.name(), Kind: i.value.kind, Odd: i.value.odd})
 	}
 	sc.items = p.items
@@ -294,7 +292,7 @@ func (r *resolver) resolveSource(s *source, sc *scope) {
 	case s.query != nil:
 		r.resolveQuery(s.query, sc.outer, nil)
 		s.columns = s.query.columns
-	case c != nil && !s.called && s.revision == nil && s.keys == nil:
+	case c != nil && !s.called && s.revision == nil:
 		s.columns = c.result
 	default:
 		r.resolveTable(s, sc)
@@ -331,12 +329,9 @@ func (r *resolver) resolveTable(s *source, sc *scope) {
 	}
 	r.checkAt(s.name, err)
 
-	switch s.columns = s.table.Columns; {
-	case s.table.View != "":
+	s.columns = s.table.Columns
+	if s.table.View != "" {
 		r.resolveView(s, revision)
-	case s.keys != nil:
-		s.table, err = r.catalogue.Narrow(s.table, ScanRequest{Keys: s.keys})
-		check(err)
 	}
 }
 
@@ -444,8 +439,6 @@ func (sc *scope) resolveColumn(e *expr) {
 			name := whole
 			if len(parts) > 1 && strings.EqualFold(parts[0], s.visibleName()) {
 				name = strings.Join(parts[1:], ".")
-			} else if s.isQualifiedOnly {
-				continue
 			}
 			if i := slices.IndexFunc(s.columns, func(c Column) bool { return strings.EqualFold(c.Name, name) }); i >= 0 {
 				e.kind, e.odd, e.source, e.as = s.columns[i].Kind, s.columns[i].Odd, s, s.columns[i].Name

@@ -70,7 +70,6 @@ type selectCore struct {
 	having   *expr
 	windows  []*window
 	count    string // the precomputed value of count(*), or "" if rows must be read
-	into     []Kind // kinds of the columns that an INSERT fills with these rows
 }
 
 // item is a result column of a SELECT, or a star.
@@ -95,14 +94,11 @@ type source struct {
 	inner     []*source
 	on        *expr
 	using     []token
-	keys      [][]byte // encoded keys of the only rows that are needed; nil for all
 
-	isQualifiedOnly bool   // only qualified names resolve to its columns
-	isMain          bool   // its columns are always written qualified, beside an isQualifiedOnly source
-	isCorrelated    bool   // a subquery refers to one of its columns
-	table           *Table // nil unless it is a table or a table function
-	view            *query // the view's query, if it is a view
-	columns         []Column
+	isCorrelated bool   // a subquery refers to one of its columns
+	table        *Table // nil unless it is a table or a table function
+	view         *query // the view's query, if it is a view
+	columns      []Column
 }
 
 // term is an expression to sort by.
@@ -143,8 +139,6 @@ const (
 	opExists
 	opQuery // a subquery in brackets
 	opList  // expressions in brackets
-	opKey   // the encoded key of a row, which no statement can name
-	opKept  // a new value and its column; keeps the column's exception if that made the value NULL
 )
 
 // expr is a node of an expression.
@@ -157,7 +151,6 @@ type expr struct {
 	query *query
 	call  *call
 	depth int
-	keyOf *source
 
 	parameter *parameter // set if the literal is a parameter
 	bound     any        // the parameter's value for SQLite

@@ -13,47 +13,6 @@ const (
 	maxViewUses  = 1000 // uses of views in one statement, including nested uses
 )
 
-// parseCreateView reads a CREATE VIEW, and returns its query too.
-func (p *parser) parseCreateView() (*Definition, *query) {
-	p.expect("create")
-	d := &Definition{Replaces: p.Accept("or")}
-	if d.Replaces {
-		p.expect("replace")
-	}
-	p.expect("view")
-	d.Tolerant, d.Table = p.parseIfExists("not"), p.parseIdentifier().Unquoted()
-
-	named := &commonTable{name: nameToken("the view", p.Next().At)}
-	from := p.Pos
-	if p.Is("(") {
-		named.columns = p.parseNames()
-	}
-	columns := p.Since(from)
-	p.expect("as")
-	from = p.Pos
-	q := p.parseQuery()
-
-	d.Query = p.Since(from)
-	if named.columns != nil {
-		named.query, d.Query = q, "WITH "+named.name.Text+" "+columns+" AS ("+d.Query+") SELECT * FROM "+named.name.Text
-		q = &query{
-			at: q.at, common: []*commonTable{named}, parts: []*selectCore{{items: []*item{{star: true}}, from: []*source{{name: named.name}}}},
-		}
-	}
-	if len(d.Query) > maxViewBytes {
-		p.fail("a view can have at most %d KiB", maxViewBytes>>10)
-	}
-	clear(p.values) // makes checkParameters refuse parameters in the view
-	return d, q
-}
-
-// ViewQuery returns the query of a CREATE VIEW, which must not refer to the view itself.
-func (s *Statement) ViewQuery() *Statement {
-	q := s.withQuery(s.query)
-	q.view = s.Target()
-	return q
-}
-
 // resolveView resolves a source that is a view. The view's query is parsed again for each use, and cannot see
 // names of the enclosing statement. Its tables without AS OF are read at the view's revision.
 func (r *resolver) resolveView(s *source, revision string) {
@@ -119,7 +78,7 @@ func (r *resolver) findTable(name, revision string, each bool) (*Table, error) {
 }
 
 func (s *Statement) canBeView() bool {
-	return s.verb == Select && s.query != nil && s.explain == "" && len(s.parameters) == 0
+	return s.explain == "" && len(s.parameters) == 0
 }
 
 // writeView writes the query of a view. SQLite's errors in any part of it are reported at the view's name.

@@ -3,6 +3,8 @@ package dialect
 import (
 	"slices"
 	"strings"
+
+	"aergo/sql/lexer"
 )
 
 // WordSearch selects the rows that contain the words of Pattern in Columns.
@@ -30,7 +32,8 @@ func (e *expr) expandSearchColumns(sc *scope) {
 		return
 	}
 
-	texts := []*expr{literal("NULL", first.token.At)} // used only if the table has no text column
+	null := token{Kind: lexer.Word, At: first.token.At, Text: "NULL", Word: "null"}
+	texts := []*expr{{op: opLiteral, word: "null", token: null}} // used only if the table has no text column
 	for _, c := range sc.sources[at].columns {
 		if c.Kind.HasWords() {
 			texts = append(texts, columnOf(sc.sources[at], c.Name, first.token.At))
@@ -60,4 +63,8 @@ func (p *selectCore) wordsOn(s *source) *WordSearch {
 		}
 	}
 	return nil
+}
+
+func columnOf(s *source, name string, at int) *expr {
+	return &expr{op: opColumn, token: nameToken(name, at), names: []token{nameToken(s.visibleName(), at), nameToken(name, at)}}
 }

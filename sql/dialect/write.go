@@ -283,8 +283,6 @@ func (w *writer) writeBare(e *expr) {
 		w.writeToken(e.token, "COLLATE "+lexer.Quote(e.word))
 	case opCase:
 		w.writeCase(e)
-	case opKey:
-		w.writeToken(e.token, lexer.Quote(e.keyOf.visibleName())+"."+lexer.Quote(KeyColumn))
 	default:
 		w.writeOperation(e)
 	}
@@ -304,7 +302,7 @@ func (w *writer) writeColumn(e *expr) {
 	}
 	w.named[strings.ToLower(e.as)] = true
 	name := lexer.Quote(e.as)
-	if len(e.names) > 1 || e.source.isMain {
+	if len(e.names) > 1 {
 		name = lexer.Quote(e.source.visibleName()) + "." + name
 	}
 	w.writeToken(e.names[0], name)
@@ -317,8 +315,6 @@ func (w *writer) writeOperation(e *expr) {
 		w.writeToken(e.token, e.as+" (")
 		w.writeList(e.args)
 		w.put(")")
-	case e.op == opKept:
-		w.writeExpr(e.args[0])
 	case e.op == opCast:
 		w.writeToken(e.token, "CAST (")
 		w.writeExpr(e.args[0])

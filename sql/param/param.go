@@ -22,7 +22,7 @@ var ErrValue = errors.New("bad parameter")
 
 // Param is the value of a parameter.
 type Param struct {
-	Name  string // id for :id, and 1 for $1 or the first ?
+	Name  string // id for :id, and 1 for $1
 	Value []byte // encoded: see table/value
 	// Untyped is true if Value is a text whose type comes from its use in the statement. The text is parsed
 	// as the type of the value or column with which it is compared, or of the column in which it is stored.

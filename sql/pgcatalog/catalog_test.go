@@ -35,8 +35,7 @@ func newShopClient(t testing.TB) *client {
 	r := repotest.New(t)
 	script, err := os.ReadFile("testdata/shop.sql")
 	must.Do(t, err)
-	_, err = r.Execute(t.Context(), repo.ExecuteRequest{SQL: string(script)}, func(repo.QueryRow) error { return nil })
-	must.Do(t, err)
+	repotest.Script(t, r, string(script))
 
 	settings := map[string]string{"server_version": "15.0", "server_version_num": "150000", "search_path": `"$user", public`}
 	return &client{repo: r, Session: pgcatalog.Session{
@@ -106,10 +105,9 @@ func run(plan *pgtable.Plan, env *pgtype.Env, params []string) (lines []string, 
 	return lines, err
 }
 
-// define runs a statement in aergo's own SQL.
+// define runs statements as repotest.RunScript does.
 func (c *client) define(t *testing.T, sql string) {
-	_, err := c.repo.Execute(t.Context(), repo.ExecuteRequest{SQL: sql}, nil)
-	must.Do(t, err)
+	repotest.Script(t, c.repo, sql)
 }
 
 // want runs sql and checks that its rows, joined by "; ", equal want.

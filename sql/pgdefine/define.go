@@ -54,7 +54,7 @@ type runner struct {
 	*Statement
 	ctx   context.Context
 	w     *sqledit.Workspace
-	count uint64 // number of rows inserted by CREATE TABLE AS
+	count uint64 // number of rows inserted by CREATE TABLE AS, or dropped
 
 	known     *pgschema.Database // the last result of definitions
 	knownRoot object.Hash        // its state

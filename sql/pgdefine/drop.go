@@ -57,7 +57,7 @@ func (r *runner) dropRelations(kind string, names []string, cascades bool) {
 }
 
 func (r *runner) dropTable(t *pgschema.Table) {
-	check(r.w.DropTable(must(r.w.Latest(r.ctx)), t.Name, t.ID))
+	r.count += must(r.w.DropTable(must(r.w.Latest(r.ctx)), t.Name, t.ID))
 }
 
 func (r *runner) dropIndex(stored string, cascades bool) {

@@ -1,6 +1,7 @@
 package pgparse
 
 import (
+	"fmt"
 	"iter"
 	"strconv"
 	"strings"
@@ -99,10 +100,18 @@ func (p *parser) expect(words ...string) {
 // fail panics with a syntax error. The argument missing describes the text that was expected before the next
 // token.
 func (p *parser) fail(missing string) {
-	if t := p.Next(); t.Kind != lexer.End {
-		panic(p.errorHere("%s is missing before %.40s", missing, t.Text))
+	t := p.Next()
+	if t.Kind == lexer.End {
+		panic(p.errorHere("%s is missing at the end", missing))
 	}
-	panic(p.errorHere("%s is missing at the end", missing))
+	err := p.errorHere("%s is missing before %.40s", missing, t.Text)
+	switch {
+	case t.Word == "?":
+		err.Help = "write a parameter as $1"
+	case t.Kind == lexer.Word && !p.isName() && (missing == "a name" || missing == "an expression"):
+		err.Help = fmt.Sprintf("%s is a keyword; to use it as a name, put it in double quotes: %q", strings.ToUpper(t.Word), t.Text)
+	}
+	panic(err)
 }
 
 // errorHere returns a syntax error at the next token.

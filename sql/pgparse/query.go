@@ -424,8 +424,8 @@ func (p *parser) tableOrCall(s *Source) {
 		s.Name = s.Call.Text
 		return
 	}
-	for s.Name = p.name(); p.Accept("."); { // a database name before the schema is ignored
-		s.Schema, s.Name = s.Name, p.label()
+	for s.Name = p.name(); p.Accept("."); {
+		s.Database, s.Schema, s.Name = s.Schema, s.Name, p.label()
 	}
 
 	if p.Is("(") {

@@ -137,6 +137,7 @@ type Term struct {
 
 // Source is an element of a FROM clause: a table, a call, a query or a join.
 type Source struct {
+	Database     string // the name before Schema, if any
 	Schema, Name string
 	IsTemporary  bool         // the name means a temporary table; not set by the parser
 	At           int          // position in the statement, like Error.At

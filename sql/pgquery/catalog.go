@@ -88,7 +88,7 @@ type History struct {
 //
 // A table with n columns has rows of 2n+1 values. The first n are the values of the columns. The next n hold
 // each column's exception: if a stored value does not fit the column's type, the column is NULL and the
-// exception is the value's text. The last value is the row's ID, a string.
+// exception is the value's text; but see [Exception]. The last value is the row's ID, a string.
 type Table interface {
 	// Count returns the number of rows.
 	Count() (uint64, error)

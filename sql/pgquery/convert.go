@@ -148,13 +148,16 @@ func (c *compiler) castWithException(converted *expr, f *frame, column int) *exp
 	exception := slot(f, f.width/2+column, Column{Type: pgtype.Text})
 	cast := must(pgtype.FindCast(pgtype.Unknown, converted.typ, converted.mod, pgtype.Explicit))
 	x := derive(converted.typ, func() value {
-		if v := converted.eval(); v != nil {
+		text := exception.eval()
+		if e, ok := f.row[column].(*Exception); ok {
+			text = e.Text
+		} else if v := converted.eval(); v != nil {
 			return v
 		}
 		if cast == nil {
-			return exception.eval()
+			return text
 		}
-		if v, err := cast(c.Env, exception.eval()); err == nil {
+		if v, err := cast(c.Env, text); err == nil {
 			return v
 		}
 		return nil

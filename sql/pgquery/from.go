@@ -129,6 +129,11 @@ func (c *compiler) findRelation(s *pgparse.Source, revision string) *Relation {
 	if c.Store == nil {
 		return nil
 	}
+	if s.Database != "" { // a table of a linked ledger may have three names; a database's name is ignored
+		if found := must(c.Store.Relation(s.Database+"."+s.Schema, s.Name, revision)); found != nil {
+			return found
+		}
+	}
 	found := must(c.Store.Relation(s.Schema, s.Name, revision))
 	if store, ok := c.Store.(Renamer); ok && found == nil && len(c.views) > 0 { // the view may be older than a rename
 		if name := store.NewName(s.Schema, s.Name, revision); name != "" {
@@ -330,6 +335,7 @@ func (c *compiler) addRows(j *join, r *relation, s *pgparse.Source, at fromConte
 	}
 	inner := r.simple
 	if inner == nil || r.isVolatile || at.isNullable && !inner.canBeNulled() || slices.ContainsFunc(r.outputs, isCostly) {
+		r.keepExceptions()
 		f := newFrame(len(columns))
 		j.steps = append(j.steps, &step{name: name, frame: f, frames: frames{f}, rows: r, uses: r.uses})
 		return c.rangeOver(name, f, columns)

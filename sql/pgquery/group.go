@@ -421,7 +421,7 @@ func (g *grouping) buildGroups(c *compiler, from *join, isCounted bool, kept *ac
 
 	keys, widest := make([]*expr, len(g.keys)), 0
 	for i, k := range g.keys {
-		keys[i] = k.value
+		keys[i] = c.withExceptions(k.value)
 	}
 	for _, a := range g.aggregates {
 		widest = max(widest, len(a.args))

@@ -2,6 +2,7 @@ package pgquery
 
 import (
 	"cmp"
+	"encoding/binary"
 
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
@@ -159,7 +160,12 @@ func (s *rowSet) find(row []value) (int, bool) {
 		return n, ok
 	}
 	for i, t := range s.types {
-		s.key = pgtype.AppendKey(s.key, t, row[i])
+		s.key = pgtype.AppendKey(s.key, t, withoutException(row[i]))
+	}
+	for i := range s.types {
+		if e, ok := row[i].(*Exception); ok {
+			s.key = append(binary.AppendUvarint(s.key, uint64(i)), e.Stored...)
+		}
 	}
 	n, ok := s.numbers[string(s.key)]
 	return n, ok

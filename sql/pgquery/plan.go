@@ -44,6 +44,8 @@ type Options struct {
 	// Reserve, if not nil, is called before the statement uses more memory, and with a negative amount when
 	// the statement releases memory.
 	Reserve func(moreBytes int64) error
+	// ShowsExceptions lets the result of a query have an [Exception] in a column of any type.
+	ShowsExceptions bool
 }
 
 // Plan is a statement that is ready to run once.
@@ -141,6 +143,7 @@ func Compile(ctx context.Context, st *pgparse.Statement, opts Options) (p *Plan,
 		p.result = p.change.relation
 	} else {
 		p.result = c.resolveUnknownColumns(c.queryAt(st.Query, &scope{}, true))
+		p.result.keepExceptions()
 	}
 	if p.change == nil || p.result.columns != nil {
 		p.Columns = append([]Column{}, p.result.columns...)

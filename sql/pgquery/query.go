@@ -24,6 +24,8 @@ type relation struct {
 
 	outputs []*expr    // a SELECT's outputs, possibly still untyped; see resolveUnknownColumns
 	simple  *selection // set if the query only joins and filters
+
+	passExceptions func() // see keepExceptions; may be nil
 }
 
 // loop iterates over the combinations of rows of some tables. For each combination it sets the tables'
@@ -81,6 +83,13 @@ func (c *compiler) convertColumns(r *relation, convert func(i int, x *expr) *exp
 			converted[i] = convert(i, slot(f, i, col))
 		}
 		out.columns = append(out.columns, converted[i].column(col.Name))
+	}
+
+	out.passExceptions = func() {
+		r.keepExceptions()
+		for i, x := range converted {
+			converted[i] = c.withExceptions(x)
+		}
 	}
 
 	var values []value
@@ -194,7 +203,10 @@ func checkEquality(types ...pgtype.Type) {
 
 func (c *compiler) setOperation(q *pgparse.Query, left, right *relation) *relation {
 	left, right = c.matchColumns(q.Set, left, right)
-	out := &relation{columns: left.columns}
+	out := &relation{columns: left.columns, passExceptions: func() {
+		left.keepExceptions()
+		right.keepExceptions()
+	}}
 	if q.Set == "union" {
 		out.run = func(yield func([]value) bool) bool { return left.run(yield) && right.run(yield) }
 		if !q.All {

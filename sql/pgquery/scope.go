@@ -94,7 +94,13 @@ func slot(f *frame, at int, col Column) *expr {
 	f.markRead(at)
 	return &expr{
 		typ: col.Type, mod: modOf(col), fields: col.fields, ignoresCase: col.IgnoresCase, isLoose: col.isLoose || col.IsAny, isAny: col.IsAny,
-		uses: frames{f}, frame: f, at: at, eval: func() value { return f.row[at] },
+		uses: frames{f}, frame: f, at: at,
+		eval: func() value {
+			if e, ok := f.row[at].(*Exception); ok {
+				return e.readAsNull()
+			}
+			return f.row[at]
+		},
 	}
 }
 

@@ -76,6 +76,11 @@ func (c *compiler) project(s *selection, q *pgparse.Query, outer *scope) *relati
 		r.columns = append(r.columns, s.outputs[i].column(item.Name()))
 	}
 	r.outputs = s.outputs
+	r.passExceptions = func() {
+		for i := range s.items {
+			s.outputs[i] = c.withExceptions(s.outputs[i])
+		}
+	}
 	if s.grouping.aggregates != nil {
 		for _, step := range s.from.steps {
 			if step.rows != nil && step.rows.isWorkingTable {

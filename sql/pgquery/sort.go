@@ -31,6 +31,7 @@ func newSortKey(at int, of Column, term pgparse.Term) sortKey {
 }
 
 func (k *sortKey) order(a, b value) int {
+	a, b = withoutException(a), withoutException(b)
 	switch {
 	case a == nil && b == nil:
 		return 0
@@ -52,7 +53,7 @@ const signBit = 1 << 63
 func (k *sortKey) abbreviate(v value) uint64 {
 	var n uint64
 	switch v := v.(type) {
-	case nil:
+	case nil, *Exception:
 		if k.nullsFirst {
 			return 0
 		}

@@ -113,6 +113,7 @@ func (c *compiler) commonRows(named *pgparse.CommonTable) *relation {
 	if t.rows.isVolatile && named.Change == nil && len(t.rows.uses) == 0 && c.isStatement {
 		return c.lazyRows(t)
 	}
+	t.rows.keepExceptions()
 	return &relation{columns: t.rows.columns, uses: t.rows.uses, run: func(yield func([]value) bool) bool {
 		if !t.isCached {
 			t.cached = collect(t.rows, t.account)

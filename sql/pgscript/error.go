@@ -18,7 +18,7 @@ func (st *statement) refuse(help, message string) error {
 	return dialect.ErrorAt(st.script, st.at, help, "%s", message)
 }
 
-// explain gives an error of Postgres its position in the script, and the kind that it has in aergo's dialect.
+// explain gives an error of Postgres its position in the script, and the kind that decides the exit code.
 func (st *statement) explain(err error) error {
 	var coded interface{ SQLState() string }
 	if !errors.As(err, &coded) {

@@ -15,10 +15,14 @@ import (
 // continues in a temporary file.
 const writeBytes, scriptWriteBytes = 256 << 20, 64 << 20
 
-// Execute is like sqledit.Execute.
+// Execute runs the statements of a script. It calls fn with the results of queries, and leaves all changes
+// uncommitted. If a statement fails, nothing changes. A script with only queries takes no lock.
 func Execute(
 	ctx context.Context, in *plumbing.Repository, source sqlquery.Source, req sqledit.Request, fn func(sqlquery.Row) error,
 ) (out sqledit.Result, err error) {
+	if req.SQL, req.Params, err = NumberParameters(req.SQL, req.Params); err != nil {
+		return out, err
+	}
 	before, err := parse(req.Before)
 	if err != nil {
 		return out, err
@@ -52,7 +56,10 @@ func Execute(
 
 	opts := sqledit.Options{
 		Repo: in, Source: source, MayWrite: func(context.Context) error { return nil }, MemoryBytes: memoryBytes, WriteBytes: scriptWriteBytes,
-		Trail: &sqledit.Trail{},
+		ReportsProgress: true,
+	}
+	if len(groups) > 1 {
+		opts.Trail = &sqledit.Trail{}
 	}
 	out.PendingSummary, err = edit.RunScript(ctx, in, "sql", req.DryRun, func(s *edit.Script) error {
 		for _, group := range groups {

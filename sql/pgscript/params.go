@@ -22,9 +22,11 @@ func bind(script []*statement, given []param.Param) (map[int]param.Param, error)
 	all := map[int]param.Param{}
 	for _, p := range given {
 		n, err := strconv.Atoi(p.Name)
-		if _, isTwice := all[n]; err != nil || isTwice {
-			return nil, dialect.ErrorAt("", 0, "write $1 and $2, and pass each once, as in aergo sql --param 1=VALUE",
-				"parameter %.40s has two values, or a name instead of a number", p.Name)
+		if err != nil {
+			return nil, dialect.ErrorAt("", 0, "write :"+p.Name+" in the statement", "no statement uses the parameter %.40s", p.Name)
+		}
+		if _, isTwice := all[n]; isTwice {
+			return nil, dialect.ErrorAt("", 0, "pass it once", "parameter $%d has two values", n)
 		}
 		if err := value.CheckGiven(p.Value); err != nil {
 			return nil, fmt.Errorf("%w %d: %w", param.ErrValue, n, err)

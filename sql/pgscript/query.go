@@ -12,9 +12,9 @@ import (
 // memoryBytes bounds a statement, unless a view has a limit of its own.
 const memoryBytes = 512 << 20
 
-// Query is like sqlquery.Query.
+// Query answers the statements of a script in order. It refuses a script that may write.
 func Query(ctx context.Context, source sqlquery.Source, req sqlquery.Request, fn func(sqlquery.Row) error) error {
-	script, err := parse(req.SQL)
+	script, err := parseRequest(&req)
 	if err != nil {
 		return err
 	}
@@ -22,9 +22,9 @@ func Query(ctx context.Context, source sqlquery.Source, req sqlquery.Request, fn
 	return answer(ctx, &sqledit.Workspace{Source: source, MemoryBytes: memoryBytes}, user, script, req, fn)
 }
 
-// QueryView is like sqlquery.QueryView.
+// QueryView answers one statement about a part of the repository.
 func QueryView(ctx context.Context, source sqlquery.Source, view sqlquery.View, req sqlquery.Request, fn func(sqlquery.Row) error) error {
-	script, err := parse(req.SQL)
+	script, err := parseRequest(&req)
 	if err != nil {
 		return err
 	}
@@ -32,6 +32,14 @@ func QueryView(ctx context.Context, source sqlquery.Source, view sqlquery.View, 
 		return dialect.ErrorAt(req.SQL, 0, "send a single SELECT", "there are %d statements, and one query is needed", len(script))
 	}
 	return answer(ctx, &sqledit.Workspace{Source: sqlquery.Confine(source, view), MemoryBytes: view.MemoryBytes}, "reader", script, req, fn)
+}
+
+// parseRequest parses the script of req, whose named parameters become numbered ones.
+func parseRequest(req *sqlquery.Request) (_ []*statement, err error) {
+	if req.SQL, req.Params, err = NumberParameters(req.SQL, req.Params); err != nil {
+		return nil, err
+	}
+	return parse(req.SQL)
 }
 
 func answer(

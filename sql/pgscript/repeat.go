@@ -84,9 +84,6 @@ func (x Repeater) Repeat(ctx context.Context, in *plumbing.Repository, req plumb
 }
 
 func (r *runner) repeat(ctx context.Context, tx *sqledit.Transaction, recorded migration.Statement) error {
-	if recorded.IsAergo {
-		return tx.RepeatUpdate(ctx, recorded.SQL)
-	}
 	script, err := parse(recorded.SQL)
 	if err != nil {
 		return err

@@ -139,12 +139,32 @@ func (r *runner) define(ctx context.Context, w *sqledit.Workspace, st *statement
 	return effect, err
 }
 
-// runRows runs a query or a change.
+// runRows runs a query or a change. A query starts again if it finds an integer beyond bigint before it has
+// sent a row: see [pgtable.Options.Wide].
 func (r *runner) runRows(
 	ctx context.Context, w *sqledit.Workspace, st *statement, fn func(sqlquery.Row) error,
+) (sqledit.Effect, error) {
+	var wide map[pgtable.WideColumn]bool
+	if st.kind == reads {
+		wide = map[pgtable.WideColumn]bool{}
+	}
+	for {
+		opts, out, known := r.options(ctx, w), &result{fn: fn}, len(wide)
+		opts.Wide, opts.ShowsExceptions, opts.PrefersAergoViews = wide, st.kind == reads, st.recorded == nil
+		effect, err := r.tryRows(ctx, w, st, opts, out)
+		switch {
+		case err != nil && len(wide) > known && !out.hasBegun:
+			continue
+		case err != nil && out.held != nil:
+			return effect, cmp.Or(out.flush(), err)
+		}
+		return effect, err
+	}
+}
+
+func (r *runner) tryRows(
+	ctx context.Context, w *sqledit.Workspace, st *statement, opts pgtable.Options, out *result,
 ) (effect sqledit.Effect, err error) {
-	opts := r.options(ctx, w)
-	out := &result{env: opts.Env, fn: fn}
 	var db *pgtable.Database
 	var types []pgtype.Type
 	for tree, err := range pgparse.ParseBatches(st.sql, st.batches) {
@@ -159,7 +179,7 @@ func (r *runner) runRows(
 				r.described.Params = sqledit.DescribeParams(opts.Env, types, opts.Values)
 			}
 			if tree.Explains {
-				opts.Explain = pgtable.ExplainOperations(out.add)
+				opts.Explain = pgtable.ExplainOperations(out.addExplained)
 			} else if c := tree.Change; c != nil {
 				effect.Statement, effect.Table = strings.ToUpper(c.Verb), pgschema.StoredName(c.Table.Schema, c.Table.Name)
 			}
@@ -176,16 +196,17 @@ func (r *runner) runRows(
 		}
 		effect.Rows += count
 	}
-	if err := out.begin(); err != nil {
+	if err := out.flush(); err != nil {
 		return effect, err
 	}
-	return effect, r.warn(db, fn)
+	effect.Unchanged = db.Unchanged()
+	return effect, r.warn(db, out.fn)
 }
 
 func (r *runner) runPlan(plan *pgtable.Plan, tree *pgparse.Statement, values []pgtype.Value, out *result) (uint64, error) {
 	if tree.Explains {
 		out.columns = pgtable.ExplainColumns(tree)
-		return 0, plan.RunExplain(values, out.add)
+		return 0, plan.RunExplain(values, out.addExplained)
 	}
 	r.hasDrawn = r.hasDrawn || tree.Writes && plan.IsVolatile()
 	if r.hasDrawn && r.willRepeat && plan.Columns != nil {
@@ -193,7 +214,7 @@ func (r *runner) runPlan(plan *pgtable.Plan, tree *pgparse.Statement, values []p
 			WithHint("run COMMIT first, or " + serveHint)
 	}
 	out.columns = plan.Columns
-	return plan.Run(values, out.add)
+	return plan.RunEncoded(values, out.addCells)
 }
 
 // warn sends the row of warnings, if the request asks for it.
@@ -210,44 +231,4 @@ func (r *runner) warn(db *pgtable.Database, fn func(sqlquery.Row) error) error {
 		return err
 	}
 	return fn(row)
-}
-
-// result encodes the rows of a statement. It sends the columns with the first row, so that a statement that
-// fails before it has sent nothing.
-type result struct {
-	env     *pgtype.Env
-	fn      func(sqlquery.Row) error
-	columns []pgquery.Column // nil if the statement returns no rows
-	cells   [][]byte         // nil until the columns are sent
-}
-
-func (out *result) begin() error {
-	if out.cells != nil || out.columns == nil {
-		return nil
-	}
-	if len(out.columns) == 0 {
-		return pgparse.Unsupported("a result without columns here").WithHint("write SELECT 1")
-	}
-	out.cells = make([][]byte, len(out.columns))
-	var first sqlquery.Row
-	for _, c := range out.columns {
-		first.Columns = append(first.Columns, sqlquery.Column{Name: c.Name, Type: c.Type.Storage()})
-	}
-	return out.fn(first)
-}
-
-// maxRowBytes bounds a row of a result, which can repeat one long value in each of its columns.
-const maxRowBytes = 80 << 20
-
-func (out *result) add(row []pgtype.Value) error {
-	if pgtype.Size(pgtype.Array{Elements: row}) > maxRowBytes {
-		return pgparse.Errorf(pgparse.CodeLimit, "a row of the result has more than %d MiB", maxRowBytes>>20)
-	}
-	if err := out.begin(); err != nil {
-		return err
-	}
-	for i, v := range row {
-		out.cells[i] = pgtable.EncodeResult(nil, out.env, out.columns[i].Type, v)
-	}
-	return out.fn(sqlquery.Row{Values: out.cells})
 }

@@ -1,6 +1,5 @@
-// Package pgscript runs scripts in Postgres' dialect for aergo sql, HTTP and Go programs. It takes the
-// requests and gives the rows, effects and errors of aergo's own dialect, and uses the engine of the Postgres
-// port.
+// Package pgscript runs scripts in Postgres' dialect for aergo sql, HTTP and Go programs. It uses the
+// engine of the Postgres port.
 //
 // A script has no connection, so it has no cursors, locks, savepoints or temporary tables.
 package pgscript
@@ -53,6 +52,7 @@ func (st *statement) verb() string { return strings.ToUpper(lexer.Postgres.Scan(
 
 // IsQuery reports whether a script consists of queries only, or is invalid.
 func IsQuery(sql string) bool {
+	sql, _ = numberNames(sql)
 	script, err := parse(sql)
 	return err != nil || !slices.ContainsFunc(script, (*statement).isWrite)
 }

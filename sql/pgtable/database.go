@@ -2,8 +2,8 @@
 // views, aergo's own tables and the functions of contracts.
 //
 // It reads through the key or an index where it can. It turns each changed row into the table operations that
-// aergo sql would make, so merges treat both alike. A stored value that does not fit its column's type is
-// NULL, with a notice.
+// put, incr and del make, so merges treat them alike. A stored value that does not fit its column's type is
+// NULL, with a notice, unless the query only shows it.
 package pgtable
 
 import (
@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"aergo/ops/index"
+	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
@@ -41,6 +42,14 @@ type Options struct {
 	Locks Locker
 	// Explain, if not nil, receives the operations for each changed row, and nothing is written.
 	Explain func(specs []table.Spec) error
+	// ShowsExceptions lets a query return the values that do not fit their columns; see [pgquery.Exception].
+	// It must not be set for a statement that writes.
+	ShowsExceptions bool
+	// Wide, if not nil, has the columns of integers that are read as numeric. A statement that fails at an
+	// integer beyond bigint adds its column, and can then be run again.
+	Wide map[WideColumn]bool
+	// PrefersAergoViews reads a view that records no dialect in aergo's, unless only Postgres' accepts it.
+	PrefersAergoViews bool
 }
 
 // Database is a repository as one statement sees it. It is not safe for concurrent use.
@@ -53,6 +62,7 @@ type Database struct {
 	session   *sqlquery.Session // nil until it is needed
 	indexes   index.Finder
 	pending   *pendingWork
+	unchanged uint64 // the rows that an UPDATE has found and left as they were
 
 	tables         []*storedTable // the tables that the statement has referred to
 	relations      int            // the number of times that the statement names a table or view
@@ -112,7 +122,7 @@ func (db *Database) builtins() *sqlquery.Session {
 func (db *Database) queryOptions(params []pgtype.Type) pgquery.Options {
 	return pgquery.Options{
 		Env: db.opts.Env, Catalogs: db.opts.Catalogs, Store: store{db}, Params: params, Values: db.opts.Values,
-		MemoryBytes: db.workspace.MemoryBytes, Reserve: db.reserve,
+		MemoryBytes: db.workspace.MemoryBytes, Reserve: db.reserve, ShowsExceptions: db.opts.ShowsExceptions,
 	}
 }
 
@@ -191,6 +201,9 @@ func (db *Database) LeftOut() (exceptions []table.Exceptions, stale []derived.St
 	return exceptions, stale, nil
 }
 
+// Unchanged returns the number of rows that the statement has set to the values that they had.
+func (db *Database) Unchanged() uint64 { return db.unchanged }
+
 // Quotes returns a log of the statement's unproven reads. Such a read is of a table quoted from another
 // ledger, and its result is not proven to match that ledger. See [query.UnprovenRead].
 func (db *Database) Quotes() *query.QuoteLog { return db.quotes }
@@ -204,6 +217,8 @@ func (s store) Relation(schema, name, revision string) (*pgquery.Relation, error
 	name = pgschema.StoredName(schema, name)
 	t, err := s.findTable(name, revision)
 	switch {
+	case errors.Is(err, plumbing.ErrOtherTable) && strings.HasPrefix(name, "aergo_"):
+		return nil, nil // a partial clone has the built-in tables too
 	case err != nil:
 		return nil, err
 	case t != nil:

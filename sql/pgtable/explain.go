@@ -12,8 +12,7 @@ import (
 	"aergo/table/value"
 )
 
-// EXPLAIN answers as it does in aergo sql: with the tables that a query reads, or with the operations that a
-// change would make.
+// EXPLAIN answers with the tables that a query reads, or with the operations that a change would make.
 
 // TextColumns returns columns of the type text.
 func TextColumns(names ...string) (columns []pgquery.Column) {

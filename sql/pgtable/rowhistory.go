@@ -91,6 +91,9 @@ func (db *Database) historyValue(h *sqlquery.RowHistory, origin sqlquery.Origin,
 	case origin.Table == nil:
 		return nil, errMisfit(queryColumn(*c), enc)
 	}
-	h.Skip(origin, c.Storage, enc)
-	return nil, nil
+	skip := h.Skip(origin, c.Storage)
+	return db.exception(enc, func(enc []byte) error {
+		skip(enc)
+		return nil
+	})
 }

@@ -84,7 +84,7 @@ func (t *storedTable) Summarize(r pgquery.Summary, values []pgtype.Value, yield 
 			enc := b.Columns[len(s.fields)+m].At(i)
 			var ok bool
 			if results[m], ok = decode(typ, enc); !ok {
-				return false, errMisfit(t.columns[r.Measures[m].Of.Column], enc)
+				return false, t.misfit(r.Measures[m].Of.Column, enc)
 			}
 		}
 		yield(s.row, results)

@@ -52,6 +52,7 @@ func (db *Database) newTable(name, revision string, rows *query.TableReader) (*s
 		t.Table, t.hasInferredColumns = pgschema.OfColumns(name, rows.Schema, found), true
 	}
 
+	t.widen()
 	if err := t.LinkEnums(db.findEnum); err != nil {
 		return nil, err
 	}
@@ -232,15 +233,51 @@ func (t *storedTable) decodeSlow(row []pgtype.Value, column int, enc, tuple []by
 			return nil
 		}
 	}
-	switch {
-	case showsException:
+	if showsException && !t.db.opts.ShowsExceptions {
 		row[len(t.columns)+column] = text
-	case value.KindOf(enc) != value.KindText:
-		return errMisfit(t.columns[column], enc)
-	default:
-		t.noteException(column, enc, tuple)
+		return nil
 	}
-	return nil
+	tuple = slices.Clone(tuple)
+	row[column], err = t.db.exception(enc, func(enc []byte) error {
+		if value.KindOf(enc) != value.KindText {
+			return t.misfit(column, enc)
+		}
+		t.noteException(column, enc, tuple)
+		return nil
+	})
+	return err
+}
+
+// exception returns the value of a cell that does not fit its column. leaveOut is called if it counts as NULL.
+func (db *Database) exception(enc []byte, leaveOut func(enc []byte) error) (pgtype.Value, error) {
+	if !db.opts.ShowsExceptions {
+		return nil, leaveOut(enc)
+	}
+	stored := slices.Clone(enc)
+	return &pgquery.Exception{Stored: stored, Text: string(value.AppendPlain(nil, enc)), LeaveOut: func() error { return leaveOut(stored) }}, nil
+}
+
+// A WideColumn is a column of aergo's integers, which have up to 77 digits, in which one exceeds a bigint.
+type WideColumn struct{ Table, Column string }
+
+// misfit returns the error for a stored value that is no text and does not fit its column.
+func (t *storedTable) misfit(column int, enc []byte) error {
+	c := &t.Columns[column]
+	if wide := t.db.opts.Wide; wide != nil && !c.IsDeclared && c.Type == pgtype.Int8 {
+		wide[WideColumn{t.Name, c.Name}] = true
+	}
+	return errMisfit(t.columns[column], enc)
+}
+
+// widen gives the columns of Options.Wide the type numeric.
+func (t *storedTable) widen() {
+	for i, c := range t.Columns {
+		if t.db.opts.Wide[WideColumn{t.Name, c.Name}] {
+			copied := *t.Table
+			copied.Columns = slices.Clone(t.Columns)
+			copied.Columns[i].Type, t.Table = pgtype.Numeric, &copied
+		}
+	}
 }
 
 // maxNotedCells limits the number of cells that are remembered so that an exception is counted only once,

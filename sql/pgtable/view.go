@@ -40,7 +40,7 @@ func (db *Database) findView(name, revision string) (*pgquery.Relation, error) {
 	if stored.Name == "" {
 		return nil, err
 	}
-	if stored.Dialect == sqlquery.AergoDialect {
+	if stored.Dialect == sqlquery.AergoDialect || stored.Dialect == "" && db.opts.PrefersAergoViews {
 		return db.nativeView(stored.Name, revision)
 	}
 	view := &pgquery.View{Name: stored.Name, Query: stored.Query, Revision: revision}
@@ -137,6 +137,9 @@ func cellsOf(env *pgtype.Env, columns []pgquery.Column, row []pgtype.Value) []an
 // EncodeResult appends v as a value of aergo's type t.Storage(). A value that aergo cannot store becomes
 // text.
 func EncodeResult(dst []byte, env *pgtype.Env, t pgtype.Type, v pgtype.Value) []byte {
+	if e, ok := v.(*pgquery.Exception); ok {
+		return append(dst, e.Stored...)
+	}
 	if v == nil || t.Storage() != value.TypeText {
 		if enc, err := pgtype.Encode(dst, t, v); err == nil {
 			return enc
@@ -175,22 +178,14 @@ func (db *Database) nativeView(name, revision string) (*pgquery.Relation, error)
 			return err
 		}
 		defer func() { _ = db.reserve(-nativeQueryBytes) }() // releasing memory cannot fail
-		var shown []table.Exceptions                         // exceptions that the view returns, and that become NULL here
-		defer func() { db.inViews.AddWarnings(sqlquery.Row{LeftOut: shown}) }()
 		number := int64(0)
 		return ignoreStop(w.Query(db.ctx, sql, func(row sqlquery.Row) error {
 			if row.Values == nil {
 				db.inViews.AddWarnings(row)
 				return nil
 			}
-			values, err := ValuesOf(r.Columns, row.Values)
 			number++
-			for i, c := range r.Columns[:len(values)] {
-				if values[i] == nil && value.KindOf(row.Values[i]) == value.KindText {
-					column := &table.Column{Name: c.Name, Type: c.Type.Storage()}
-					shown = table.AddException(shown, name, column, rowkey.Append(nil, rowkey.Int(number)), row.Values[i])
-				}
-			}
+			values, err := db.decodeViewRow(name, r.Columns, number, row.Values)
 			if err == nil && !yield(values) {
 				return errStop
 			}
@@ -198,6 +193,29 @@ func (db *Database) nativeView(name, revision string) (*pgquery.Relation, error)
 		}))
 	}
 	return r, err
+}
+
+// decodeViewRow decodes the row with the given number of a view in aergo's own SQL.
+func (db *Database) decodeViewRow(view string, columns []pgquery.Column, number int64, row [][]byte) (_ []pgtype.Value, err error) {
+	values := make([]pgtype.Value, len(columns))
+	for i, c := range columns[:min(len(columns), len(row))] {
+		var ok bool
+		if values[i], ok = decode(c.Type, row[i]); ok {
+			continue
+		}
+		values[i], err = db.exception(row[i], func(enc []byte) error {
+			if value.KindOf(enc) != value.KindText {
+				return errMisfit(c, enc)
+			}
+			column, key := &table.Column{Name: c.Name, Type: c.Type.Storage()}, rowkey.Append(nil, rowkey.Int(number))
+			db.inViews.LeftOut = table.AddException(db.inViews.LeftOut, view, column, key, enc)
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return values, nil
 }
 
 // ColumnsOf converts the result columns of a query in aergo's own SQL to the columns that Postgres clients
@@ -211,15 +229,11 @@ func ColumnsOf(all []sqlquery.Column) (columns []pgquery.Column) {
 	return columns
 }
 
-// ValuesOf decodes a result row of a query in aergo's own SQL. An exception becomes NULL.
-func ValuesOf(columns []pgquery.Column, row [][]byte) ([]pgtype.Value, error) {
+// ValuesOf decodes the result of a procedure, whose values have the types of their columns.
+func ValuesOf(columns []pgquery.Column, row [][]byte) []pgtype.Value {
 	values := make([]pgtype.Value, len(columns))
-	for i := range min(len(columns), len(row)) {
-		var ok bool
-		values[i], ok = decode(columns[i].Type, row[i])
-		if !ok && value.KindOf(row[i]) != value.KindText {
-			return nil, errMisfit(columns[i], row[i])
-		}
+	for i, c := range columns {
+		values[i], _ = decode(c.Type, row[i])
 	}
-	return values, nil
+	return values
 }

@@ -135,6 +135,7 @@ func (t *target) Update(old, next []pgtype.Value, assigned []pgquery.Assigned) e
 		t.db.workspace.NoteRewrite(edit.Rewrite{Table: tableID, Key: parts, Columns: u.same})
 	}
 	if specs == nil {
+		t.db.unchanged++
 		return nil
 	}
 	w := t.db.workspace
@@ -185,7 +186,11 @@ func (t *target) compareColumn(u *rowUpdate, a pgquery.Assigned, old, next []pgt
 	case value.IsNumber(after) && value.Equal(before, after):
 		u.Respelled = append(u.Respelled, value.Field{Name: name, Enc: after})
 	default:
-		if added := difference(before, after); a.IsAddition && added != nil {
+		var added []byte
+		if a.IsAddition {
+			added = difference(before, after)
+		}
+		if added != nil {
 			u.Incr = append(u.Incr, value.Field{Name: name, Enc: added})
 		} else {
 			u.Put = append(u.Put, value.Field{Name: name, Enc: after})
@@ -198,6 +203,12 @@ func (t *target) compareColumn(u *rowUpdate, a pgquery.Assigned, old, next []pgt
 // difference returns the shortest number that, added to before, gives exactly after, including its scale. It
 // returns nil if there is none or the values are equal.
 func difference(before, after []byte) []byte {
+	from, fromScale, isSmall := value.AsSmall(before)
+	to, toScale, isAlsoSmall := value.AsSmall(after)
+	if isSmall && isAlsoSmall && fromScale == 0 && toScale == 0 && from != to && from < 0 == (to < 0) { // it cannot overflow
+		return value.AppendInt(nil, to-from)
+	}
+
 	a, isNumber := value.AsNumber(before)
 	b, isAlsoNumber := value.AsNumber(after)
 	if !isNumber || !isAlsoNumber || b.Scale < a.Scale {

@@ -51,7 +51,11 @@ func checkEncoding(text string) string {
 }
 
 func (t Type) invalidText(text string) error {
-	return pgparse.Errorf(pgparse.CodeInvalidText, "invalid input syntax for type %s: %.80q", t, text)
+	err := pgparse.Errorf(pgparse.CodeInvalidText, "invalid input syntax for type %s: %.80q", t, text)
+	if t.Storage().IsNumber() && strings.Contains(text, ",") {
+		return err.WithHint("use a decimal point and no thousands separator, as in 8.70 or 1234.50")
+	}
+	return err
 }
 
 func (t Type) textOutOfRange(text string) error {

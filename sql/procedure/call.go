@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"aergo/internal/hint"
@@ -101,14 +100,14 @@ func invalid(help, format string, args ...any) error {
 // Parse parses one statement of source as a procedure call. It returns nil if the statement mentions no
 // procedure, and a *dialect.Error if the statement mentions a procedure but does not have one of the forms of
 // Call.
-func Parse(syntax lexer.Syntax, source string, statement lexer.Span) (*Call, error) {
+func Parse(source string, statement lexer.Span) (*Call, error) {
 	source = source[:statement.To]
-	mention, found := findMention(syntax, source, statement.From)
+	mention, found := findMention(source, statement.From)
 	if !found {
 		return nil, nil
 	}
 
-	p := &parser{syntax: syntax, source: source, next: syntax.Scan(source, statement.From)}
+	p := &parser{source: source, next: lexer.Postgres.Scan(source, statement.From)}
 	c := &Call{definition: lookup(mention.Word), constants: arguments{}, bound: map[string]string{}}
 	c.Columns = c.definition.columns
 	isCall := p.accept("call")
@@ -139,12 +138,12 @@ func Parse(syntax lexer.Syntax, source string, statement lexer.Span) (*Call, err
 }
 
 // findMention returns the first procedure name that is followed by an opening parenthesis.
-func findMention(syntax lexer.Syntax, source string, from int) (lexer.Token, bool) {
+func findMention(source string, from int) (lexer.Token, bool) {
 	if !mayMention(source[from:]) {
 		return lexer.Token{}, false
 	}
-	for t := syntax.Scan(source, from); t.Kind != lexer.End; t = syntax.Scan(source, t.After()) {
-		if t.Kind == lexer.Word && lookup(t.Word) != nil && syntax.Scan(source, t.After()).Word == "(" {
+	for t := lexer.Postgres.Scan(source, from); t.Kind != lexer.End; t = lexer.Postgres.Scan(source, t.After()) {
+		if t.Kind == lexer.Word && lookup(t.Word) != nil && lexer.Postgres.Scan(source, t.After()).Word == "(" {
 			return t, true
 		}
 	}
@@ -169,14 +168,13 @@ func mayMention(text string) bool {
 
 // parser reads one token at a time, so that its memory does not grow with the statement.
 type parser struct {
-	syntax lexer.Syntax
 	source string
 	next   lexer.Token
 }
 
 func (p *parser) take() lexer.Token {
 	t := p.next
-	p.next = p.syntax.Scan(p.source, t.After())
+	p.next = lexer.Postgres.Scan(p.source, t.After())
 	return t
 }
 
@@ -184,16 +182,6 @@ func (p *parser) accept(word string) bool {
 	ok := p.next.Word == word
 	if ok {
 		p.take()
-	}
-	return ok
-}
-
-// acceptOperator consumes a two-character operator if it is next, and reports whether it did. Such an
-// operator is one token in Postgres' syntax and two in SQLite's.
-func (p *parser) acceptOperator(operator string) bool {
-	ok := strings.HasPrefix(p.source[p.next.At:], operator)
-	if ok {
-		p.next = p.syntax.Scan(p.source, p.next.At+len(operator))
 	}
 	return ok
 }
@@ -230,7 +218,7 @@ func (p *parser) readArguments(c *Call) error {
 		}
 
 		start, name := *p, ""
-		if word := p.takeName(); start.next.Kind == lexer.Word && p.acceptOperator("=>") {
+		if word := p.takeName(); start.next.Kind == lexer.Word && p.accept("=>") {
 			name, hasNamed = word, true
 		} else {
 			*p = start
@@ -251,7 +239,7 @@ func (p *parser) readArguments(c *Call) error {
 
 func (p *parser) readValue(c *Call, name string) error {
 	sign := ""
-	if p.next.Word == "-" && p.syntax.Scan(p.source, p.next.After()).Kind == lexer.Number {
+	if p.next.Word == "-" && lexer.Postgres.Scan(p.source, p.next.After()).Kind == lexer.Number {
 		sign = p.take().Text
 	}
 	switch t := p.next; {
@@ -261,7 +249,7 @@ func (p *parser) readValue(c *Call, name string) error {
 		c.constants[name] = strings.Clone(sign + t.Text)
 	case t.Word == "true" || t.Word == "false":
 		c.constants[name] = strings.Clone(t.Word)
-	case t.Kind == lexer.Parameter && len(t.Text) > 1:
+	case t.Kind == lexer.Parameter:
 		c.bound[name] = parameterName(t)
 		c.Parameters = append(c.Parameters, c.bound[name])
 	case t.Word != "null":
@@ -271,17 +259,11 @@ func (p *parser) readValue(c *Call, name string) error {
 
 	// Accept an optional cast to text or varchar, since some database drivers add such a cast to every string
 	// that they send.
-	if p.acceptOperator("::") && !p.accept("text") && !p.accept("varchar") {
+	if p.accept("::") && !p.accept("text") && !p.accept("varchar") {
 		return p.unexpected()
 	}
 	return nil
 }
 
-// parameterName returns the name of a named or numbered parameter, in the form that package param uses.
-func parameterName(t lexer.Token) string {
-	n, err := strconv.ParseInt(t.Text[1:], 10, 32)
-	if err == nil {
-		return strconv.Itoa(int(n))
-	}
-	return strings.Clone(t.Text[1:])
-}
+// parameterName returns the number of a parameter, in the form that package param uses.
+func parameterName(t lexer.Token) string { return strings.Clone(strings.TrimLeft(t.Text, "$0")) }

@@ -11,9 +11,7 @@ import (
 	"aergo/sql/param"
 )
 
-func parse(syntax lexer.Syntax, sql string) (*Call, error) {
-	return Parse(syntax, sql, lexer.Span{To: len(sql)})
-}
+func parse(sql string) (*Call, error) { return Parse(sql, lexer.Span{To: len(sql)}) }
 
 func TestParse(t *testing.T) {
 	for sql, want := range map[string]string{
@@ -22,21 +20,19 @@ func TestParse(t *testing.T) {
 		`SELECT * FROM aergo_resolve('t', -2, NULL)`:         "block 2 map[key:-2 table_name:t] map[]",
 		`CALL aergo_delete_branch(force => TRUE)`:            "name 2 map[force:true] map[]",
 	} {
-		for _, syntax := range []lexer.Syntax{lexer.SQLite, lexer.Postgres} {
-			c, err := parse(syntax, sql)
-			if err != nil {
-				t.Fatalf("%s: %v", sql, err)
-			}
-			if got := fmt.Sprint(c.Columns[0].Name, " ", len(c.Columns), c.constants, c.bound); got != want {
-				t.Errorf("%s: %s", sql, got)
-			}
+		c, err := parse(sql)
+		if err != nil {
+			t.Fatalf("%s: %v", sql, err)
+		}
+		if got := fmt.Sprint(c.Columns[0].Name, " ", len(c.Columns), c.constants, c.bound); got != want {
+			t.Errorf("%s: %s", sql, got)
 		}
 	}
 }
 
 func TestOtherStatementsAreNoCalls(t *testing.T) {
 	for _, sql := range []string{`SELECT 'aergo_commit(1)' -- aergo_commit(`, `SELECT aergo_tag FROM aergo_log('x')`, `SELECT a_b(1)`} {
-		c, err := parse(lexer.Postgres, sql)
+		c, err := parse(sql)
 		if c != nil || err != nil {
 			t.Errorf("%s: %v, %v", sql, c, err)
 		}
@@ -62,11 +58,12 @@ func TestScriptsAreRefusedBeforeTheyRun(t *testing.T) {
 		{sql: `CALL aergo_tag(at => 'a', 'b')`, want: "does not take"},
 		{sql: `BEGIN; CALL aergo_tag('a'); COMMIT`, want: "inside a transaction"},
 		{sql: "CALL aergo_tag('a');\n CALL aergo_tag('b'); SELECT (", want: "line 2, column 31"},
-		{sql: `CALL aergo_tag(?); SELECT ?`, want: "?2 has no value", params: one},
-		{sql: `CALL aergo_tag(?)`, want: "two values", params: append(one, one...)},
+		{sql: `CALL aergo_tag($1); SELECT $2`, want: "$2 has no value", params: one},
+		{sql: `CALL aergo_tag($1); SELECT :other`, want: ":other has no value", params: one},
+		{sql: `CALL aergo_tag($1)`, want: "two values", params: append(one, one...)},
 		{sql: `CALL aergo_tag('a')`, want: "no statement uses", params: one},
 	} {
-		_, err := Split(lexer.SQLite, c.sql, c.params)
+		_, err := Split(c.sql, c.params)
 		if !errors.Is(err, dialect.ErrStatement) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v", c.sql, err)
 		}
@@ -79,7 +76,7 @@ func TestBadArgumentsReachNoOperation(t *testing.T) {
 		`aergo_resolve('t', 1)`, `aergo_resolve('t', 1, 'f', 'ours', 'ann')`, `aergo_resolve('t', 1, 'f', author => 'a', value => 1)`,
 		`aergo_resolve('t', 1, 'f', 'both')`, `aergo_resolve('t', 1, value => 1)`,
 	} {
-		c, err := parse(lexer.Postgres, "CALL "+sql)
+		c, err := parse("CALL " + sql)
 		if err == nil {
 			_, err = c.Run(t.Context(), nil, nil)
 		}

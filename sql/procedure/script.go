@@ -2,7 +2,6 @@ package procedure
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -42,27 +41,31 @@ func (p Part) Texts() map[string]string {
 
 // Split divides a script at its calls. It returns nil if there are none. Because the parts take effect one by
 // one, Split reports every error that can be found without running them.
-func Split(syntax lexer.Syntax, script string, params []param.Param) ([]Part, error) {
+func Split(script string, params []param.Param) ([]Part, error) {
 	if len(script) > dialect.MaxScriptBytes { // the engine rejects such a script
 		return nil, nil
 	}
-	if _, found := findMention(syntax, script, 0); !found {
+	if _, found := findMention(script, 0); !found {
 		return nil, nil
 	}
+	script, params, err := pgscript.NumberParameters(script, params)
+	if err != nil {
+		return nil, err
+	}
 
-	s := &splitter{syntax: syntax, script: numberParameters(syntax, script), params: params, used: map[string]bool{}}
+	s := &splitter{script: script, params: params, used: map[string]bool{}}
 	inTransaction := false
 	for at := 0; at < len(s.script); {
-		o := syntax.Outline(s.script, at)
+		o := lexer.Postgres.Outline(s.script, at)
 		at = o.Next
-		switch syntax.Scan(s.script, o.From).Word {
+		switch lexer.Postgres.Scan(s.script, o.From).Word {
 		case "begin", "start":
 			inTransaction = true
 		case "commit", "end", "rollback", "abort":
 			inTransaction = false
 		}
 
-		call, err := Parse(syntax, s.script, o.Span)
+		call, err := Parse(s.script, o.Span)
 		switch {
 		case err != nil:
 			return nil, err
@@ -96,29 +99,7 @@ func InTransactionError(script string, at int, c *Call) error {
 	return dialect.ErrorAt(script, at, "write COMMIT before it", "%s cannot run inside a transaction", c.Name())
 }
 
-// numberParameters gives each bare ? an explicit number, because the parts of the script are parsed
-// separately, and each part would number its parameters from 1.
-func numberParameters(syntax lexer.Syntax, script string) string {
-	var out strings.Builder
-	copied, highest := 0, 0
-	for t := range syntax.Tokens(script) {
-		if t.Kind != lexer.Parameter {
-			continue
-		}
-		n, err := strconv.ParseInt(t.Text[1:], 10, 32)
-		if err == nil {
-			highest = max(highest, int(n))
-		} else if t.Text == "?" {
-			highest++
-			out.WriteString(script[copied:t.After()] + strconv.Itoa(highest))
-			copied = t.After()
-		}
-	}
-	return out.String() + script[copied:]
-}
-
 type splitter struct {
-	syntax lexer.Syntax
 	script string
 	params []param.Param
 	used   map[string]bool
@@ -133,7 +114,7 @@ func (s *splitter) addPart(to int, call *Call) error {
 	part := Part{Call: call, sql: s.script[s.from:to], line: s.line, column: s.column}
 	isEmpty := true
 	named := map[string]bool{}
-	for t := range s.syntax.Tokens(part.sql) {
+	for t := range lexer.Postgres.Tokens(part.sql) {
 		isEmpty = isEmpty && t.Word == ";"
 		if t.Kind != lexer.Parameter || named[parameterName(t)] {
 			continue
@@ -151,7 +132,7 @@ func (s *splitter) addPart(to int, call *Call) error {
 	}
 
 	if call == nil && !isEmpty {
-		if err := s.check(part.SQL()); err != nil {
+		if err := pgscript.Check(part.SQL()); err != nil {
 			return err
 		}
 	}
@@ -167,13 +148,4 @@ func (s *splitter) addPart(to int, call *Call) error {
 	s.line += strings.Count(part.sql, "\n")
 	s.column += utf8.RuneCountInString(part.sql[lastLine:])
 	return nil
-}
-
-// check returns the first syntax error of some statements.
-func (s *splitter) check(sql string) error {
-	if s.syntax == lexer.Postgres {
-		return pgscript.Check(sql)
-	}
-	_, _, err := dialect.Parse(sql)
-	return err
 }

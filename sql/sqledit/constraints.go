@@ -40,7 +40,7 @@ func (w *Workspace) DefersReferences() bool {
 
 // AddConverted adds the put for one row to c. It fails if the transaction grows too large.
 func (w *Workspace) AddConverted(c *edit.Conversion, put table.Spec) error {
-	if err := w.tx.x.chargeSize([]table.Spec{put}); err != nil {
+	if err := w.tx.countWrite([]table.Spec{put}); err != nil {
 		return err
 	}
 	return c.Add(put)

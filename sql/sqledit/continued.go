@@ -10,6 +10,8 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/object"
+	"aergo/repo/state"
+	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/migration"
 	"aergo/table/value"
@@ -75,6 +77,22 @@ func (t *Transaction) continuesMigration(ctx context.Context) (bool, error) {
 		}
 	}
 	return false, nil
+}
+
+// isPlainDrop reports whether the transaction only drops tables, and is no part of a longer migration. A merge
+// then weighs the drop against the other side's rows, and offers both as choices.
+func (t *Transaction) isPlainDrop(ctx context.Context) (bool, error) {
+	isOther := func(e *historyEntry) bool { return e.changes && !e.step.Drops }
+	if t.opts.Trail != nil || t.history.isLost || slices.ContainsFunc(t.history.steps, isOther) {
+		return false, nil
+	}
+	isPlain, base := true, t.opts.Base
+	schemas := state.Span{From: []byte{byte(rowkey.KindSchema)}, To: []byte{byte(rowkey.KindSchema) + 1}}
+	err := state.DiffWithin(ctx, base.Ledger.State(base.Head), t.initial.Tree, schemas, func(_, old, _ []byte) error {
+		isPlain = isPlain && old != nil // a new table may be the copy that replaces the dropped one
+		return nil
+	})
+	return isPlain, err
 }
 
 // hasOnlyMigrations reports whether a block is no merge, and each of its batches begins with a migration.

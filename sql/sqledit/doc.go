@@ -1,7 +1,6 @@
-// Package sqledit runs SQL statements that change a repository.
+// Package sqledit keeps the changes of a SQL transaction until its commit.
 //
-// A query finds the rows that a statement changes, with their new values (see packages sqlquery and dialect).
-// Its result is converted to the table operations that aergo put and aergo incr use. Only these operations
-// are signed, so verifying a block needs no SQL. Each row is a separate transaction, so that a merge decides
-// row by row, except that all rows between BEGIN and COMMIT form one transaction. A script is atomic.
+// Its caller runs each statement as a [Step], which writes the table operations that aergo put and aergo incr
+// use. Only these operations are signed, so verifying a block needs no SQL. If other writers have changed the
+// same rows by the time of the commit, the steps run again.
 package sqledit

@@ -57,13 +57,13 @@ func pending(t *testing.T, r repo.API) uint64 {
 	return s.Pending
 }
 
-const stock = `CREATE TABLE stock (id TEXT PRIMARY KEY, n INTEGER, price DECIMAL(10,2), note TEXT, sold BOOL, tags LIST)`
+const stock = `CREATE TABLE stock (id TEXT PRIMARY KEY, n INTEGER, price DECIMAL(10,2), note TEXT, sold BOOL, tags INTEGER[])`
 
 func TestInsertUpdateAndDeleteChangeAndCountRows(t *testing.T) {
 	r := repotest.New(t)
 	steps{
 		{stock, "CREATE TABLE stock 0-0"},
-		{"INSERT INTO stock VALUES ('a', 5, 1.10, 'first', true, NULL), ('b', '7', 2, NULL, 0, '[1,2]')", "INSERT stock 2-0"},
+		{"INSERT INTO stock VALUES ('a', 5, 1.10, 'first', true, NULL), ('b', '7', 2, NULL, false, '{1,2}')", "INSERT stock 2-0"},
 		{"INSERT INTO stock (n, id) VALUES (1, 'c')", "INSERT stock 1-0"},
 		{"SELECT * FROM stock", `"a"|5|1.10|"first"|true|null; "b"|7|2.00|null|false|[1,2]; "c"|1|null|null|null|null`},
 		{"UPDATE stock SET n = n + 5, note = upper(note) WHERE id < 'c'", "UPDATE stock 2-0"},
@@ -77,8 +77,8 @@ func TestInsertUpdateAndDeleteChangeAndCountRows(t *testing.T) {
 		{"UPDATE stock SET id = 'd', n = n + 1 WHERE id = 'c'; SELECT id, n, price FROM stock WHERE id >= 'c'", `"d"|1|3.00; UPDATE stock 1-0`},
 		{"DELETE FROM stock WHERE n = 1; SELECT count(*) FROM stock", "2; DELETE stock 1-0"},
 		{
-			"CREATE TABLE old (id TEXT PRIMARY KEY, n DECIMAL); INSERT INTO old SELECT id, n / 4 FROM STOCK; SELECT * FROM old",
-			`"a"|2.5; "b"|3; CREATE TABLE old 0-0; INSERT old 2-0`,
+			"CREATE TABLE old (id TEXT PRIMARY KEY, n DECIMAL(4,1)); INSERT INTO old SELECT id, n / 4.0 FROM STOCK; SELECT * FROM old",
+			`"a"|2.5; "b"|3.0; CREATE TABLE old 0-0; INSERT old 2-0`,
 		},
 		{
 			"UPDATE stock SET n = stock.n + o.n FROM old o WHERE o.id = stock.id AND o.n = 3; SELECT n FROM stock WHERE id = 'b'",
@@ -92,54 +92,21 @@ func TestInsertHandlesExistingRows(t *testing.T) {
 	steps{
 		{stock, "CREATE TABLE stock 0-0"},
 		{"INSERT INTO stock (id, n) VALUES ('a', 5)", "INSERT stock 1-0"},
-		{"INSERT INTO stock (id, n) VALUES ('b', 1), ('a', 5)", "error: line 1, column 1: INSERT: row a of stock: row exists already"},
+		{"INSERT INTO stock (id, n) VALUES ('b', 1), ('a', 5)", `error: line 1, column 1: duplicate key value violates unique constraint "stock_pkey": Key (id)=(a) already exists`},
 		{"SELECT count(*) FROM stock", "1"},
-		{"INSERT OR IGNORE INTO stock (id, n) VALUES ('a', 9), ('b', 1), ('b', 2)", "INSERT stock 3-2"},
-		{"INSERT INTO stock (id, n) VALUES ('a', 9) ON CONFLICT DO NOTHING", "INSERT stock 1-1"},
+		{"INSERT OR IGNORE INTO stock (id, n) VALUES ('a', 9), ('b', 1), ('b', 2)", "INSERT stock 1-0"},
+		{"INSERT INTO stock (id, n) VALUES ('a', 9) ON CONFLICT DO NOTHING", "INSERT stock 0-0"},
 		{
-			"INSERT INTO stock (id, n) VALUES ('a', 2), ('c', 7) ON CONFLICT (id) DO UPDATE SET n = n + excluded.n, note = 'again'",
+			"INSERT INTO stock (id, n) VALUES ('a', 2), ('c', 7) ON CONFLICT (id) DO UPDATE SET n = stock.n + excluded.n, note = 'again'",
 			"INSERT stock 2-0",
 		},
 		{
-			"INSERT INTO stock (id, n) SELECT id, 100 FROM stock WHERE true ON CONFLICT DO UPDATE SET n = excluded.n WHERE stock.n < 5",
-			"INSERT stock 3-2",
+			"INSERT INTO stock (id, n) SELECT id, 100 FROM stock WHERE true ON CONFLICT (id) DO UPDATE SET n = excluded.n WHERE stock.n < 5",
+			"INSERT stock 1-0",
 		},
 		{"SELECT id, n, note FROM stock", `"a"|7|"again"; "b"|100|null; "c"|7|null`},
 		{"REPLACE INTO stock (id, price) VALUES ('a', 1)", "INSERT stock 1-0"},
 		{"SELECT id, n, price, note FROM stock WHERE id = 'a'", `"a"|null|1.00|null`},
-	}.check(t, r)
-}
-
-// TestUpsertSeesEarlierRowsOfStatement upserts several rows with the same key in one statement. Each row must
-// see the effect of the rows before it.
-func TestUpsertSeesEarlierRowsOfStatement(t *testing.T) {
-	r := repotest.New(t)
-	steps{
-		{stock, "CREATE TABLE stock 0-0"},
-		{"INSERT INTO stock (id, n, note) VALUES ('a', 5, 'x')", "INSERT stock 1-0"},
-		{
-			"INSERT INTO stock (id, note) VALUES ('a', 'it''s'), ('a', 'y'), ('b', 'p'), ('b', NULL), ('b', 'q') ON CONFLICT DO UPDATE SET note = note || coalesce(excluded.note, '-')", "INSERT stock 5-0",
-		},
-		{"INSERT INTO stock (id, n) VALUES ('a', 9), ('a', 5) ON CONFLICT DO UPDATE SET n = excluded.n", "INSERT stock 2-0"},
-		{
-			"INSERT INTO stock (id, n) VALUES ('a', 1), ('c', 1), ('a', 2), ('c', 2), ('c', 3), ('b', 1) ON CONFLICT DO UPDATE SET n = n + excluded.n", "INSERT stock 6-1",
-		},
-		{"SELECT id, n, note FROM stock", `"a"|8|"xit'sy"; "b"|null|"p-q"; "c"|6|null`},
-		{
-			"INSERT INTO stock (id, n) VALUES ('a', 9), ('a', 7), ('a', 10) ON CONFLICT DO UPDATE SET n = excluded.n WHERE n < excluded.n",
-			"INSERT stock 3-1",
-		},
-		{"INSERT INTO stock (id, n) VALUES ('a', 1), ('a', 1), ('a', 1) ON CONFLICT DO UPDATE SET n = n + 1 WHERE n < 12", "INSERT stock 3-1"},
-		{
-			"INSERT INTO stock (id, price, tags, sold) VALUES ('d', 0, NULL, false), ('d', 2.50, '[1,\"a\"]', true) ON CONFLICT DO UPDATE SET price = excluded.price, tags = excluded.tags, sold = excluded.sold", "INSERT stock 2-0",
-		},
-		{"SELECT id, n, price, tags, sold FROM stock WHERE id IN ('a', 'd')", `"a"|12|null|null|null; "d"|null|2.50|[1,"a"]|true`},
-		{"INSERT INTO stock (n) VALUES (1) ON CONFLICT DO UPDATE SET n = 1", "error: line 1, column 1: a row has no value for key column id"},
-		{"CREATE TABLE days (day INTEGER PRIMARY KEY, n INTEGER)", "CREATE TABLE days 0-0"},
-		{
-			"INSERT INTO days WITH RECURSIVE c(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM c WHERE x < 5000) SELECT x % 700, x FROM c WHERE true ON CONFLICT DO UPDATE SET n = max(n, excluded.n)", "INSERT days 5000-0",
-		},
-		{"SELECT count(*), min(n), max(n) FROM days", "700|4301|5000"},
 	}.check(t, r)
 }
 
@@ -156,7 +123,7 @@ func TestDefaultsApplyToOmittedColumnsButNotToExplicitNull(t *testing.T) {
 		},
 		{"UPDATE t SET id = 10 WHERE id = 1", "UPDATE t 1-0"},
 		{"SELECT * FROM t", `2|7|"new"; 3|7|"new"; 4|7|"new"; 5|7|"new"; 6|null|"new"; 10|null|"new"`},
-		{"INSERT INTO t VALUES (7, 1, NULL)", "error: line 1, column 1: INSERT: row 7 of t: change refused: t: s is required"},
+		{"INSERT INTO t VALUES (7, 1, NULL)", `error: line 1, column 1: null value in column "s" of relation "t" violates not-null constraint: Failing row contains (7, 1, null)`},
 	}.check(t, r)
 	of := func(id int64, code table.Code) table.Spec {
 		return table.Spec{Code: code, Table: "t", Key: []key.Component{key.Int(id)}}
@@ -173,15 +140,15 @@ func TestStatementsBecomeOperations(t *testing.T) {
 	run(t, r, stock+"; INSERT INTO stock (id, n, price) VALUES ('a', 5, 1.10), ('b', 7, 2)")
 	before := pending(t, r)
 	steps{
-		{"EXPLAIN UPDATE stock SET n = n + 5", `1|"incr"|"stock"|"a"|{"n":5}; 2|"incr"|"stock"|"b"|{"n":5}`},
-		{"EXPLAIN UPDATE stock SET n = (5 + n) - 2 * 3, price = price - 0.5 WHERE id = 'a'", `1|"incr"|"stock"|"a"|{"n":-1,"price":-0.5}`},
-		{"EXPLAIN UPDATE stock SET n = n * 2 WHERE id = 'a'", `1|"put"|"stock"|"a"|{"n":10}`},
-		{"EXPLAIN UPDATE stock SET n = n + n WHERE id = 'a'", `1|"put"|"stock"|"a"|{"n":10}`},
-		{"EXPLAIN UPDATE stock SET n = n + price WHERE id = 'b'", `1|"put"|"stock"|"b"|{"n":9}`},
-		{"EXPLAIN UPDATE stock SET n = n + (SELECT count(*) FROM stock) WHERE id = 'a'", `1|"put"|"stock"|"a"|{"n":7}`},
-		{"EXPLAIN UPDATE stock SET n = 1, price = price + 1 WHERE id = 'a'", `1|"put"|"stock"|"a"|{"n":1}; 1|"incr"|"stock"|"a"|{"price":1}`},
+		{"EXPLAIN UPDATE stock SET n = n + 5", `1|"incr"|"stock"|"a"|"{\"n\":5}"; 2|"incr"|"stock"|"b"|"{\"n\":5}"`},
+		{"EXPLAIN UPDATE stock SET n = (5 + n) - 2 * 3, price = price - 0.5 WHERE id = 'a'", `1|"incr"|"stock"|"a"|"{\"n\":-1,\"price\":-0.5}"`},
+		{"EXPLAIN UPDATE stock SET n = n * 2 WHERE id = 'a'", `1|"put"|"stock"|"a"|"{\"n\":10}"`},
+		{"EXPLAIN UPDATE stock SET n = n + n WHERE id = 'a'", `1|"put"|"stock"|"a"|"{\"n\":10}"`},
+		{"EXPLAIN UPDATE stock SET n = n + price WHERE id = 'b'", `1|"put"|"stock"|"b"|"{\"n\":9}"`},
+		{"EXPLAIN UPDATE stock SET n = n + (SELECT count(*) FROM stock) WHERE id = 'a'", `1|"put"|"stock"|"a"|"{\"n\":7}"`},
+		{"EXPLAIN UPDATE stock SET n = 1, price = price + 1 WHERE id = 'a'", `1|"put"|"stock"|"a"|"{\"n\":1}"; 1|"incr"|"stock"|"a"|"{\"price\":1}"`},
 		{"EXPLAIN DELETE FROM stock WHERE n > 5", `1|"del"|"stock"|"b"|null`},
-		{"EXPLAIN INSERT INTO stock (id, n) VALUES ('c', 1)", `1|"insert"|"stock"|"c"|{"n":1}`},
+		{"EXPLAIN INSERT INTO stock (id, n) VALUES ('c', 1)", `1|"insert"|"stock"|"c"|"{\"n\":1}"`},
 		{"SELECT id, n FROM stock", `"a"|5; "b"|7`},
 	}.check(t, r)
 	if now := pending(t, r); now != before {
@@ -199,6 +166,12 @@ func TestTransactionsCommitOrRollBackAsAWhole(t *testing.T) {
 			"3; 9; UPDATE stock 1-0; UPDATE stock 1-0",
 		},
 		{"BEGIN; DELETE FROM stock; SELECT count(*) FROM stock; ROLLBACK; SELECT count(*) FROM stock", "0; 2"},
+	}.check(t, r)
+	if now := pending(t, r) - before; now != 1 {
+		t.Errorf("%d transactions, want 1", now)
+	}
+
+	steps{
 		{
 			"BEGIN; INSERT INTO stock (id) VALUES ('x'); UPDATE stock SET n = 1 WHERE id = 'x'",
 			"error: line 1, column 45: the transaction was left open",
@@ -212,18 +185,9 @@ func TestTransactionsCommitOrRollBackAsAWhole(t *testing.T) {
 		{
 			"BEGIN; INSERT INTO q VALUES (3); CREATE TABLE w (id INTEGER PRIMARY KEY, q INTEGER REFERENCES q); INSERT INTO w VALUES (1, 3); COMMIT; SELECT * FROM w", "1|3; INSERT q 1-0; CREATE TABLE w 0-0; INSERT w 1-0",
 		},
-		{
-			"BEGIN; INSERT INTO w VALUES (2, 1); ALTER TABLE w ADD n INTEGER; COMMIT",
-			"error: line 1, column 37: ALTER TABLE cannot follow changes to rows in the same transaction",
-		},
-		{"UPDATE stock SET n = 0; UPDATE stock SET nn = 1", "error: line 1, column 42: stock has no column nn"},
+		{"UPDATE stock SET n = 0; UPDATE stock SET nn = 1", `error: line 1, column 25: column "nn" of relation "stock" does not exist`},
 		{"SELECT id, n FROM stock", `"a"|3; "b"|9`},
 	}.check(t, r)
-	// The six transactions are: the update of stock, the definitions of q and of w, the insert into q, the
-	// insert into both q and w, and the note that another table refers to q.
-	if now := pending(t, r) - before; now != 6 {
-		t.Errorf("%d transactions, want 6", now)
-	}
 }
 
 // TestTransactionsInParts continues an open transaction in later requests, as a shell does.
@@ -271,7 +235,7 @@ func TestMergeSumsUpdatesOfTwoBranches(t *testing.T) {
 	repotest.Commit(t, r, "sold")
 	_, err = r.Checkout(t.Context(), "master")
 	must.Do(t, err)
-	run(t, r, "INSERT INTO stock (id, n) VALUES ('a', 20) ON CONFLICT DO UPDATE SET n = n + excluded.n")
+	run(t, r, "INSERT INTO stock (id, n) VALUES ('a', 20) ON CONFLICT (id) DO UPDATE SET n = stock.n + excluded.n")
 	repotest.Commit(t, r, "bought")
 	merged, err := r.Merge(t.Context(), repo.MergeRequest{Source: "shop"})
 	must.Do(t, err)
@@ -284,14 +248,13 @@ func TestCreateAlterAndDropChangeTableDefinitions(t *testing.T) {
 	r := repotest.New(t)
 	steps{
 		{"CREATE TABLE t (id INTEGER NOT NULL, day DATE, PRIMARY KEY (id))", "CREATE TABLE t 0-0"},
-		{"CREATE TABLE T (id INTEGER PRIMARY KEY)", "error: line 1, column 1: there is a table t already"},
+		{"CREATE TABLE T (id INTEGER PRIMARY KEY)", `error: line 1, column 1: relation "t" already exists`},
 		{"CREATE TABLE IF NOT EXISTS t (id INTEGER PRIMARY KEY); INSERT INTO t VALUES (1, '2026-01-31')", "CREATE TABLE t 0-0; INSERT t 1-0"},
 		{"ALTER TABLE t ADD COLUMN n INTEGER; UPDATE t SET n = 5", "ALTER TABLE t 0-0; UPDATE t 1-0"},
-		{"ALTER TABLE t RENAME day TO date, DROP n; SELECT * FROM t", `1|"2026-01-31"; ALTER TABLE t 0-0`},
-		{"ALTER TABLE t ADD date TEXT", "error: line 1, column 1: t already has a column date"},
-		{"ALTER TABLE t DROP id", `error: line 1, column 1: ALTER TABLE: table t: schema error: column "id" is part of its key`},
+		{"ALTER TABLE t RENAME day TO date; ALTER TABLE t DROP n; SELECT * FROM t", `1|"2026-01-31"; ALTER TABLE t 0-0; ALTER TABLE t 0-0`},
+		{"ALTER TABLE t ADD date TEXT", `error: line 1, column 1: column "date" of relation "t" already exists`},
 		{"DROP TABLE t; SELECT name FROM aergo_tables", "DROP TABLE t 1-0"},
-		{"SELECT * FROM t", `error: line 1, column 15: table "t": table not found`},
+		{"SELECT * FROM t", `error: line 1, column 15: relation "t" does not exist`},
 		{
 			"CREATE TABLE t (id TEXT PRIMARY KEY, day TEXT); INSERT INTO t VALUES ('x', 'y'); SELECT * FROM t",
 			`"x"|"y"; CREATE TABLE t 0-0; INSERT t 1-0`,
@@ -312,7 +275,7 @@ func TestQueriesBeforeChanges(t *testing.T) {
 		{"WITH big AS (SELECT id, n * 10 AS n FROM stock) UPDATE stock SET n = big.n FROM big WHERE big.id = stock.id", "UPDATE stock 3-0"},
 		{"WITH gone AS (SELECT 'b' AS id) DELETE FROM stock WHERE id IN (SELECT id FROM gone)", "DELETE stock 1-0"},
 		{
-			"WITH new AS (SELECT 'a' AS id) INSERT INTO stock (id) SELECT id FROM new WHERE true ON CONFLICT DO UPDATE SET n = (SELECT count(*) FROM new)", "INSERT stock 1-0",
+			"WITH new AS (SELECT 'a' AS id) INSERT INTO stock (id) SELECT id FROM new WHERE true ON CONFLICT (id) DO UPDATE SET n = (SELECT count(*) FROM new)", "INSERT stock 1-0",
 		},
 		{
 			"UPDATE stock SET (note, n) = (SELECT o.id, o.n + 1 FROM stock o WHERE o.id <> stock.id ORDER BY o.id LIMIT 1), price = 2",
@@ -320,7 +283,7 @@ func TestQueriesBeforeChanges(t *testing.T) {
 		},
 		{"SELECT id, n, note, price FROM stock", `"a"|31|"c"|2.00; "c"|2|"a"|2.00`},
 		{
-			"WITH x AS (SELECT 1) COMMIT", "error: line 1, column 22: a statement must begin with SELECT, INSERT, UPDATE or DELETE, not COMMIT",
+			"WITH x AS (SELECT 1) COMMIT", "error: line 1, column 22: SELECT is missing before COMMIT",
 		},
 	}.check(t, r)
 }
@@ -335,7 +298,7 @@ func TestReferencedTableIsDroppedLast(t *testing.T) {
 			"CREATE TABLE a 0-0; CREATE TABLE b 0-0",
 		},
 		{"INSERT INTO a VALUES (1, NULL); INSERT INTO b VALUES (1, NULL)", "INSERT a 1-0; INSERT b 1-0"},
-		{"DROP TABLE a", "error: line 1, column 1: b refers to a"},
+		{"DROP TABLE a", "error: line 1, column 1: cannot drop table a because constraint b_a_fkey on table b depends on it"},
 		{"DROP TABLE b; DROP TABLE a; SELECT count(*) FROM aergo_tables", "0; DROP TABLE b 1-0; DROP TABLE a 1-0"},
 		{"CREATE TABLE a (id INTEGER PRIMARY KEY); INSERT INTO a VALUES (7); SELECT * FROM a", "7; CREATE TABLE a 0-0; INSERT a 1-0"},
 	}.check(t, r)
@@ -343,60 +306,22 @@ func TestReferencedTableIsDroppedLast(t *testing.T) {
 	repotest.Verify(t, r)
 }
 
-// TestTablesOfOtherDatabases checks table definitions in the styles of other databases.
-func TestTablesOfOtherDatabases(t *testing.T) {
-	r := repotest.New(t)
-	steps{
-		{
-			"CREATE TABLE a (id INT(11) NOT NULL, day DATE, on_sale BOOLEAN DEFAULT 0, CONSTRAINT pk_a PRIMARY KEY (id, day))", "CREATE TABLE a 0-0",
-		},
-		{"INSERT INTO a (id, day) VALUES (1, '2026-01-31'); SELECT * FROM a", `1|"2026-01-31"|false; INSERT a 1-0`},
-		{"CREATE TABLE b (id INTEGER CHECK (id > 0) PRIMARY KEY, up INTEGER REFERENCES b (id))", "CREATE TABLE b 0-0"},
-		{
-			"CREATE TABLE c (id INTEGER PRIMARY KEY, b INTEGER,\n  CONSTRAINT fk FOREIGN KEY (b) REFERENCES b (up))",
-			"error: line 1, column 1: CREATE TABLE: table c: invalid rule: a reference to b must use its key, id, not up",
-		},
-		{
-			"CREATE TABLE c (id INTEGER PRIMARY KEY, up INTEGER REFERENCES c (up))",
-			"error: line 1, column 1: CREATE TABLE: table c: invalid rule: a reference to c must use its key, id, not up",
-		},
-		{
-			"SELECT 1;\nCREATE TABLE c (id INTEGER PRIMARY KEY,\n  at TEXT DEFAULT CURRENT_TIMESTAMP)",
-			"error: line 3, column 19: a default must be a number, text, true, false or NULL",
-		},
-		{
-			"CREATE TABLE c (id INTEGER PRIMARY KEY AUTOINCREMENT)",
-			"error: line 1, column 40: AUTOINCREMENT is not supported in a table definition",
-		},
-		{"CREATE TABLE c (id INTEGER PRIMARY KEY, n INTEGER, INDEX by_n (n))", "error: line 1, column 52: an index needs a separate statement"},
-		{"CREATE TABLE c (id INTEGER PRIMARY KEY, n INTEGER, n TEXT)", "error: line 1, column 59: column n appears twice"},
-		{"CREATE TABLE c (key TEXT PRIMARY KEY, n DECIMAL(4,1))", "CREATE TABLE c 0-0"},
-		{
-			"PRAGMA foreign_keys=OFF;\nBEGIN TRANSACTION;\nCREATE TABLE d (id INTEGER PRIMARY KEY);\nINSERT INTO d VALUES(1);\nCREATE TABLE e (id INTEGER PRIMARY KEY);\nINSERT INTO e VALUES(2);\nCOMMIT;\n", "CREATE TABLE d 0-0; INSERT d 1-0; CREATE TABLE e 0-0; INSERT e 1-0",
-		},
-		{"PRAGMA foreign_keys", "error: line 1, column 1: aergo sql does not support PRAGMA"},
-	}.check(t, r)
-}
-
 func TestStatementsThatAreRefused(t *testing.T) {
 	r := repotest.New(t)
 	run(t, r, stock+"; INSERT INTO stock (id, n) VALUES ('a', 5)")
 	before := pending(t, r)
 	steps{
-		{"INSERT INTO nothing VALUES (1)", `error: line 1, column 1: INSERT: table "nothing": table not found`},
-		{"INSERT INTO stock (id, n) VALUES ('b')", "error: line 1, column 1: 1 values for 2 columns"},
-		{"INSERT INTO stock (n) VALUES (1)", "error: line 1, column 1: a row has no value for key column id"},
-		{"INSERT INTO stock (id, n) VALUES ('b', 'many')", "error: line 1, column 24: n has values of type integer, and 'many' is not one"},
-		{"UPDATE stock SET n = 'many'", "error: line 1, column 18: n has values of type integer, and 'many' is not one"},
-		{"UPDATE stock SET n = 2.5", "error: line 1, column 18: n has values of type integer, and '2.5' is not one"},
-		{"UPDATE stock SET n = n + 0.5", "error: line 1, column 18: n has values of type integer, and '5.5' is not one"},
-		{"UPDATE stock SET n = 1, n = 2", "error: line 1, column 25: column n appears twice"},
-		{"UPDATE stock AS OF 'v1' SET n = 1", "error: line 1, column 14: an earlier version of a table cannot be changed"},
+		{"INSERT INTO nothing VALUES (1)", `error: line 1, column 1: relation "nothing" does not exist`},
+		{"INSERT INTO stock (id, n) VALUES ('b')", "error: line 1, column 1: INSERT has more target columns than expressions"},
+		{"INSERT INTO stock (n) VALUES (1)", `error: line 1, column 1: null value in column "id" of relation "stock" violates not-null constraint: Failing row contains (null, 1, null, null, null, null)`},
+		{"INSERT INTO stock (id, n) VALUES ('b', 'many')", `error: line 1, column 1: invalid input syntax for type integer: "many"`},
+		{"UPDATE stock SET n = 'many'", `error: line 1, column 1: invalid input syntax for type integer: "many"`},
+		{"UPDATE stock SET n = 1, n = 2", `error: line 1, column 1: multiple assignments to same column "n"`},
+		{"UPDATE stock AS OF 'v1' SET n = 1", "error: line 1, column 1: aergo does not support changing an earlier revision"},
 		{"DELETE stock", "error: line 1, column 8: FROM is missing before stock"},
-		{"CREATE TABLE q (id INTEGER PRIMARY KEY, n INTEGER CHECK (m > 0))", "error: line 1, column 14: table q has no column m"},
-		{"CREATE TABLE q (id INTEGER)", "error: line 1, column 28: table q has no PRIMARY KEY"},
-		{"CREATE TABLE q (id POINT PRIMARY KEY)", "error: line 1, column 20: unknown type point"},
-		{"CREATE TRIGGER i ON stock (n)", "error: line 1, column 8: CREATE TRIGGER is not supported"},
+		{"CREATE TABLE q (id INTEGER PRIMARY KEY, n INTEGER CHECK (m > 0))", `error: line 1, column 58: column "m" does not exist`},
+		{"CREATE TABLE q (id POINT PRIMARY KEY)", "error: line 1, column 1: aergo does not support the type point"},
+		{"CREATE TRIGGER i ON stock (n)", "error: line 1, column 1: aergo does not support CREATE TRIGGER"},
 	}.check(t, r)
 	if now := pending(t, r); now != before {
 		t.Errorf("%d transactions more", now-before)
@@ -414,7 +339,7 @@ func TestLongValuesAreReadableInTheScriptThatWritesThem(t *testing.T) {
 	steps{
 		{stock, "CREATE TABLE stock 0-0"},
 		{
-			"INSERT INTO stock (id, note) VALUES ('a', hex(zeroblob(100000))); UPDATE stock SET n = length(note), price = 1; SELECT n, length(note), id FROM stock", `200000|200000|"a"; INSERT stock 1-0; UPDATE stock 1-0`,
+			"INSERT INTO stock (id, note) VALUES ('a', repeat('ab', 100000)); UPDATE stock SET n = length(note), price = 1; SELECT n, length(note), id FROM stock", `200000|200000|"a"; INSERT stock 1-0; UPDATE stock 1-0`,
 		},
 		{"UPDATE stock SET id = 'b'; SELECT id, length(note) FROM stock", `"b"|200000; UPDATE stock 1-0`},
 	}.check(t, r)

@@ -40,7 +40,7 @@ func (t *Transaction) BeginAttempt(ctx context.Context, s *Step) (Attempt, error
 		s.drawn = map[string][]int64{}
 	}
 	mark, err := t.draft.Mark()
-	return Attempt{tx: t, mark: mark, steps: len(t.history.steps), writtenBytes: t.x.writtenBytes}, err
+	return Attempt{tx: t, mark: mark, steps: len(t.history.steps), writtenBytes: t.writtenBytes}, err
 }
 
 // Tables returns the sorted names of the tables that the step has written or defined.
@@ -50,5 +50,5 @@ func (a Attempt) Tables() []string { return a.tx.draft.TablesSince(a.mark) }
 func (a Attempt) TakeBack() {
 	a.tx.draft.Rewind(a.mark)
 	a.tx.history.truncate(a.steps)
-	a.tx.x.writtenBytes = a.writtenBytes
+	a.tx.writtenBytes = a.writtenBytes
 }

@@ -6,24 +6,7 @@ import (
 
 	"aergo/ops/query"
 	rowkey "aergo/repo/state/key"
-	"aergo/table/hiddenkey"
 )
-
-// newKey returns a generated key that sorts after all others, for a table with a hidden key.
-func (x *executor) newKey(t target) ([]rowkey.Component, error) {
-	if x.keyGenerators[t.name] == nil {
-		now, err := x.script.State()
-		if err != nil {
-			return nil, err
-		}
-		last, err := lastKey(x.ctx, now, t.id)
-		if err != nil {
-			return nil, err
-		}
-		x.keyGenerators[t.name] = hiddenkey.KeysAfter(last)
-	}
-	return []rowkey.Component{rowkey.Text(x.keyGenerators[t.name]())}, nil
-}
 
 // lastKey returns the highest key of a table that begins with a digit, as generated keys do, or "" if there
 // is none.

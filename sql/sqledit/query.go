@@ -8,7 +8,8 @@ import (
 	"aergo/sql/sqlquery"
 )
 
-// Query answers a query in aergo's dialect. The last row has the warnings about left out and stale values.
+// Query answers a query in aergo's dialect, for a stored view. The last row has the warnings about left out
+// and stale values.
 func (w *Workspace) Query(ctx context.Context, sql string, fn func(sqlquery.Row) error) error {
 	script, names, err := dialect.Parse(sql)
 	if err != nil {

@@ -26,6 +26,7 @@ type Footprint struct {
 	Pins   []string // the columns that its WHERE requires to equal something
 	IsAll  bool     // it is an UPDATE without WHERE
 	Alters bool     // it is an ALTER TABLE or a DROP TABLE, whose writes depend on the rows
+	Drops  bool     // it is a DROP TABLE
 
 	Named          []string // like Pins, with the columns that must equal one of several values
 	SetsFromOthers bool     // an UPDATE may take its values from other tables
@@ -75,7 +76,7 @@ func listPinned(e *pgparse.Expr) (columns []string) {
 
 // FootprintOfDefinition returns the footprint of a definition.
 func FootprintOfDefinition(d *pgparse.Definition) Footprint {
-	f := Footprint{Alters: d.Tag == "ALTER TABLE" || d.Tag == "DROP TABLE"}
+	f := Footprint{Alters: d.Tag == "ALTER TABLE" || d.Tag == "DROP TABLE", Drops: d.Tag == "DROP TABLE"}
 	if d.Tag == "CREATE TABLE AS" {
 		f.Writes = []string{migration.AnyTable}
 		for _, t := range d.Tables {
@@ -144,6 +145,13 @@ func (t *Transaction) record(ctx context.Context) (*migration.Record, error) {
 	reads, writes := listData(all.Reads), listData(all.Writes)
 	if all.role() == migration.Version && !t.draft.Defines() {
 		return t.opts.Trail.recordWith(&t.history), nil
+	}
+	isPlain, err := t.isPlainDrop(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if isPlain {
+		return nil, nil
 	}
 	isMigration := t.draft.Defines() || len(writes) < len(all.Writes) && writes != nil
 	if !isMigration {

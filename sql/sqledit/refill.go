@@ -177,3 +177,6 @@ func (k *HiddenKeys) readAhead() error {
 	}
 	return old.cursor.Err()
 }
+
+// isNull reports whether an encoded value is null or absent, both of which are NULL in SQL.
+func isNull(enc []byte) bool { return value.Absent(enc) || value.KindOf(enc) == value.KindNull }

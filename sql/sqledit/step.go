@@ -100,7 +100,7 @@ func (t *Transaction) newWorkspace() *Workspace {
 
 // Write adds the operations on one row to the script. It fails if the transaction grows too large.
 func (w *Workspace) Write(specs ...table.Spec) error {
-	if err := w.tx.x.chargeSize(specs); err != nil {
+	if err := w.tx.countWrite(specs); err != nil {
 		return err
 	}
 	return w.Script.Write(specs)

@@ -33,6 +33,8 @@ type Options struct {
 	Trail  *Trail                 // likewise; may be nil
 	// IsCommit is set if the transaction will be a commit of its own, as on a daemon.
 	IsCommit bool
+	// ReportsProgress is set if a person waits for the statements.
+	ReportsProgress bool
 	// MayWrite is called before the first change, and can refuse it.
 	MayWrite func(ctx context.Context) error
 	// MemoryBytes bounds each query, and WriteBytes the changes of all statements.
@@ -57,9 +59,11 @@ type Transaction struct {
 
 	initial query.Snapshot
 	draft   *edit.Draft // nil before the first change
-	x       *executor   // writes to draft
 	history history
 	share   *memoryShare
+
+	writes                 uint64 // the rows that were written
+	writtenBytes, maxBytes int64  // the size of the changes, and its limit
 
 	replaced map[string]*replacedRows // by table ID; see HiddenKeys
 
@@ -119,12 +123,11 @@ func (t *Transaction) openDraft(ctx context.Context) error {
 		return err
 	}
 	draft.Savepoint()
-	t.draft, t.x = draft, newExecutor(draft.Script, t.opts.Source)
-	t.x.maxBytes, t.share.maxChangeBytes = t.opts.WriteBytes, t.opts.WriteBytes
+	t.draft = draft
+	t.maxBytes, t.share.maxChangeBytes = t.opts.WriteBytes, t.opts.WriteBytes
 	if spilling.File != nil {
-		t.x.maxBytes, t.share.maxChangeBytes = cmp.Or(t.opts.MaxSpilledBytes, math.MaxInt64), spilling.AfterBytes
+		t.maxBytes, t.share.maxChangeBytes = cmp.Or(t.opts.MaxSpilledBytes, math.MaxInt64), spilling.AfterBytes
 	}
-	t.x.share = t.share
 	return nil
 }
 
@@ -167,7 +170,7 @@ func (t *Transaction) HasTriedToWrite() bool { return t.draft != nil }
 
 // ListEdits returns the changes of a small transaction: see [edit.Draft.ListEdits].
 func (t *Transaction) ListEdits(maxBytes int) (edits []state.Edit, ok bool, err error) {
-	if t.draft == nil || t.x.writtenBytes > value.MaxBytes { // it may have long values
+	if t.draft == nil || t.writtenBytes > value.MaxBytes { // it may have long values
 		return nil, false, nil
 	}
 	return t.draft.ListEdits(maxBytes)
@@ -185,17 +188,20 @@ func (t *Transaction) WrittenKeys() [][]byte {
 	return t.draft.WrittenKeys()
 }
 
-// chargeSize adds the size of the operations to that of the changes so far, and fails if the total exceeds
-// the limit.
-func (x *executor) chargeSize(specs []table.Spec) error {
-	x.writtenBytes += edit.WriteBytes(specs)
-	if x.writtenBytes > x.maxBytes {
-		return hint.With(fmt.Errorf("%w: a transaction's changes are limited to %d MiB here", plumbing.ErrTooLarge, x.maxBytes>>20),
+// progressRows is the number of written rows between two reports of progress.
+const progressRows = 1 << 12
+
+// countWrite adds the operations on one row to the changes so far, and fails if these exceed the limit.
+func (t *Transaction) countWrite(specs []table.Spec) error {
+	t.writtenBytes += edit.WriteBytes(specs)
+	if t.writtenBytes > t.maxBytes {
+		return hint.With(fmt.Errorf("%w: a transaction's changes are limited to %d MiB here", plumbing.ErrTooLarge, t.maxBytes>>20),
 			"use smaller transactions, or make the changes in a clone with aergo sql --serve, and push them")
 	}
-	if x.share == nil {
-		return nil
+	t.writes++
+	if t.opts.ReportsProgress && t.writes%progressRows == 0 {
+		t.opts.Repo.Opts.Progress(plumbing.Progress{Phase: "updating", Done: t.writes})
 	}
-	x.share.changeBytes = min(x.writtenBytes, x.share.maxChangeBytes)
-	return x.share.grow()
+	t.share.changeBytes = min(t.writtenBytes, t.share.maxChangeBytes)
+	return t.share.grow()
 }

@@ -1,15 +1,11 @@
 package sqledit
 
 import (
-	"context"
 	"slices"
 	"strings"
 
-	"aergo/ops/query"
-	"aergo/sql/dialect"
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
-	"aergo/sql/sqlquery"
 	"aergo/table"
 	"aergo/table/migration"
 )
@@ -18,38 +14,35 @@ import (
 // reaches every clone, so it is kept only if a merge can use it, and it cannot hold a secret.
 
 // unrecordedWords keep a statement out of a record, since they give other values each time.
-var unrecordedWords = []string{"random", "randomblob", "gen_random_uuid", "uuid_generate_v4", "nextval", "setval", "default"}
+var unrecordedWords = []string{"random", "gen_random_uuid", "uuid_generate_v4", "nextval", "setval", "default"}
 
-// describeUpdate returns the encoded migration.Update for a statement that sets the named columns of t.
-func describeUpdate(t target, sets []string, st migration.Statement, canRepeat bool) string {
-	u := migration.Update{Table: t.id}
+// describeUpdate returns the encoded migration.Update for a statement that sets the named columns of a
+// table.
+func describeUpdate(tableName, id string, schema *table.Schema, sets []string, st migration.Statement) string {
+	u := migration.Update{Table: id}
 	for _, name := range sets {
-		c, ok := t.schema.Called(name)
+		c, ok := schema.Called(name)
 		if !ok {
 			c.Name = name
 		}
 		u.Sets = append(u.Sets, c.Field())
 	}
 
-	syntax := lexer.Postgres
-	if st.IsAergo {
-		syntax = lexer.SQLite
-	}
-	tokens := slices.Collect(syntax.Tokens(st.SQL))
-	mentions, readsAny := 0, t.schema == nil || t.schema.IsOpen()
+	tokens := slices.Collect(lexer.Postgres.Tokens(st.SQL))
+	canRepeat, mentions, readsAny := true, 0, schema == nil || schema.IsOpen()
 	for i, token := range tokens {
 		if token.Kind != lexer.Word && token.Kind != lexer.Name {
 			continue
 		}
 		name := token.Unquoted()
 		canRepeat = canRepeat && !slices.Contains(unrecordedWords, strings.ToLower(name))
-		if strings.EqualFold(name, t.name) && (i+1 == len(tokens) || tokens[i+1].Text != ".") {
+		if strings.EqualFold(name, tableName) && (i+1 == len(tokens) || tokens[i+1].Text != ".") {
 			mentions++
 		}
-		for j := 0; !readsAny && j < len(t.schema.Columns); j++ {
-			if c := t.schema.Columns[j]; strings.EqualFold(c.Name, name) {
+		for j := 0; !readsAny && j < len(schema.Columns); j++ {
+			if c := schema.Columns[j]; strings.EqualFold(c.Name, name) {
 				u.Reads = union(u.Reads, []string{c.Field()})
-				readsAny = t.schema.Note("generated."+c.Field()) != ""
+				readsAny = schema.Note("generated."+c.Field()) != ""
 			}
 		}
 	}
@@ -74,7 +67,7 @@ func (w *Workspace) DescribeUpdate(name, id string, schema *table.Schema, keys f
 	if slices.ContainsFunc(keys(), func(key []string) bool { return isNamedBy(key, s.Named) }) {
 		return ""
 	}
-	return describeUpdate(target{name: name, id: id, schema: schema}, s.Sets, s.Describe(), true)
+	return describeUpdate(name, id, schema, s.Sets, s.Describe())
 }
 
 // SetsFromOtherTables reports whether the current statement is an UPDATE that takes values from other tables.
@@ -107,31 +100,4 @@ func listNamed(e *pgparse.Expr) []string {
 // hasColumns reports whether an expression reads any column.
 func hasColumns(e *pgparse.Expr) bool {
 	return e != nil && (e.Op == pgparse.Column || e.Query != nil || slices.ContainsFunc(e.Args, hasColumns))
-}
-
-// describeOwnUpdate is DescribeUpdate for a statement in aergo's dialect.
-func describeOwnUpdate(st *dialect.Statement, t target, sets []string) string {
-	if !st.ComputesValues() || isNamedBy(t.key, st.NamedColumns()) {
-		return ""
-	}
-	return describeUpdate(t, sets, migration.Statement{SQL: st.Text(), IsAergo: true}, len(st.Parameters()) == 0)
-}
-
-// RepeatUpdate runs a recorded UPDATE in aergo's dialect.
-func (t *Transaction) RepeatUpdate(ctx context.Context, sql string) error {
-	script, names, err := dialect.Parse(sql)
-	if err != nil {
-		return err
-	}
-	if len(script) != 1 || script[0].Verb() != dialect.Update {
-		return dialect.ErrorAt(sql, 0, "", "the recorded statement is no UPDATE")
-	}
-	if err := t.openDraft(ctx); err != nil {
-		return err
-	}
-	t.x.ctx = query.WithCurrentState(ctx, t.x.state)
-	session := sqlquery.NewSession(t.x.ctx, t.opts.Source, names)
-	defer session.Close()
-	t.x.queries = session
-	return t.x.runAll(script)
 }

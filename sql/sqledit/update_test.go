@@ -4,7 +4,6 @@ import (
 	"slices"
 	"testing"
 
-	"aergo/sql/dialect"
 	"aergo/sql/pgparse"
 	"aergo/table"
 	"aergo/table/migration"
@@ -13,7 +12,7 @@ import (
 func TestUpdateRecordsNoMoreThanAMergeNeeds(t *testing.T) {
 	t.Parallel()
 	columns := []table.Column{{Name: "id"}, {Name: "net"}, {Name: "tax"}, {Name: "note"}}
-	items := target{name: "items", id: "items", key: []string{"id"}, schema: &table.Schema{Columns: columns}}
+	schema := &table.Schema{Columns: columns}
 	const none, bare, whole = "nothing", "no statement", "the statement"
 	for _, c := range []struct {
 		sql, want string
@@ -29,28 +28,26 @@ func TestUpdateRecordsNoMoreThanAMergeNeeds(t *testing.T) {
 		{"UPDATE items SET net = net * random()", bare, []string{"net"}},
 		{"UPDATE items SET net = net / (SELECT max(net) FROM items)", bare, nil},
 	} {
-		script, _, errOwn := dialect.Parse(c.sql)
 		tree, err := pgparse.Parse(c.sql)
-		if errOwn != nil || err != nil {
-			t.Fatal(errOwn, err)
+		if err != nil {
+			t.Fatal(err)
 		}
 		f := FootprintOf(tree)
 		w := &Workspace{step: &Step{Footprint: f, Describe: func() migration.Statement { return migration.Statement{SQL: c.sql} }}}
-		keys := func() [][]string { return [][]string{items.key} }
+		keys := func() [][]string { return [][]string{{"id"}} }
 
-		for _, encoded := range []string{describeOwnUpdate(script[0], items, f.Sets), w.DescribeUpdate("items", "items", items.schema, keys)} {
-			got := whole
-			u, ok := migration.DecodeUpdate(encoded)
-			if !ok {
-				got = none
-			} else if u.Statement == nil {
-				got = bare
-			}
-			if got != c.want || !slices.Equal(u.Reads, c.reads) {
-				t.Errorf("%s records %s, want %s that reads %v", c.sql, encoded, c.want, c.reads)
-			}
+		encoded := w.DescribeUpdate("items", "items", schema, keys)
+		got := whole
+		u, ok := migration.DecodeUpdate(encoded)
+		if !ok {
+			got = none
+		} else if u.Statement == nil {
+			got = bare
 		}
-		if again := w.DescribeUpdate("items", "items", items.schema, keys); again != "" {
+		if got != c.want || !slices.Equal(u.Reads, c.reads) {
+			t.Errorf("%s records %s, want %s that reads %v", c.sql, encoded, c.want, c.reads)
+		}
+		if again := w.DescribeUpdate("items", "items", schema, keys); again != "" {
 			t.Errorf("the second row of %s records %s", c.sql, again)
 		}
 	}

@@ -2,14 +2,13 @@ package sqledit
 
 import (
 	"context"
+	"slices"
 
 	"aergo/ops/edit"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/value"
 )
-
-// This file turns the changes of both dialects into operations, so that merges treat them alike.
 
 // RowUpdate holds the changes that an UPDATE makes to one row.
 type RowUpdate struct {
@@ -45,16 +44,25 @@ func (u RowUpdate) Specs(s *edit.Script, tableID string, key []rowkey.Component)
 	return specs, nil
 }
 
-// DropTable drops a table with the rows that it has in the state of ctx.
-func (w *Workspace) DropTable(ctx context.Context, name, id string) error {
-	return w.tx.x.dropTable(ctx, target{name: name, id: id}, &Effect{})
-}
-
-func (x *executor) dropTable(ctx context.Context, t target, effect *Effect) error {
-	stored, err := x.source.Reader().Table(ctx, t.name, "") // open the table before it loses its name
+// DropTable drops a table with the rows that it has in the state of ctx, and returns their number.
+func (w *Workspace) DropTable(ctx context.Context, name, id string) (count uint64, err error) {
+	stored, err := w.Source.Reader().Table(ctx, name, "") // open the table before it loses its name
 	if err != nil {
-		return err
+		return 0, err
 	}
-	clear(x.tables)
-	return x.script.DropTable(t.id, func() error { return x.deleteRows(t, stored.Rows(ctx), effect) })
+	err = w.Script.DropTable(id, func() error {
+		rows := stored.Rows(ctx)
+		for ok := rows.Seek(nil, nil); ok; ok = rows.Next() {
+			key, err := rowkey.Decode(slices.Clone(rows.Tuple()))
+			if err != nil {
+				return err
+			}
+			if err := w.Write(table.Spec{Code: table.Del, Table: id, Key: key}); err != nil {
+				return err
+			}
+			count++
+		}
+		return rows.Err()
+	})
+	return count, err
 }

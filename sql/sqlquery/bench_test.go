@@ -52,7 +52,7 @@ func BenchmarkQueries(b *testing.B) {
 	} {
 		b.Run(name+"/aergo", func(b *testing.B) {
 			for b.Loop() {
-				must.Do(b, r.Query(b.Context(), repo.QueryRequest{SQL: sql}, func(repo.QueryRow) error { return nil }))
+				must.Do(b, r.Query(b.Context(), repo.QueryRequest{SQL: sql, Dialect: "aergo"}, func(repo.QueryRow) error { return nil }))
 			}
 		})
 		b.Run(name+"/sqlite", func(b *testing.B) {

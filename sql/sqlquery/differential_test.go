@@ -32,8 +32,7 @@ func TestQueriesAgreeWithSQLite(t *testing.T) {
 			script += "INSERT INTO " + name + " VALUES (" + w.Row(id) + ");\n"
 		}
 		must.Do(t, plain.Exec(script))
-		_, err := r.Execute(t.Context(), repo.ExecuteRequest{SQL: script}, nil)
-		must.Do(t, err)
+		repotest.Script(t, r, script)
 	}
 	answered := 0
 	for range manyQueries.For(t) {
@@ -59,7 +58,7 @@ func TestQueriesAgreeWithSQLite(t *testing.T) {
 func rowsOf(t *testing.T, r repo.API, sql string) (string, error) {
 	t.Helper()
 	var rows [][]string
-	err := r.Query(t.Context(), repo.QueryRequest{SQL: sql}, func(row repo.QueryRow) error {
+	err := r.Query(t.Context(), repo.QueryRequest{SQL: sql, Dialect: "aergo"}, func(row repo.QueryRow) error {
 		if row.Columns != nil {
 			return nil
 		}

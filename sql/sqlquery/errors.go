@@ -57,8 +57,8 @@ func (s *Session) translateError(q *dialect.Query, err error) error {
 	if name, ok := strings.CutPrefix(detail, "no such column: "); ok {
 		help, mistake = q.Help(name), dialect.NoColumn
 		detail, _, _ = strings.Cut(detail, " - ") // drop SQLite's own hint
-	} else if name, ok := strings.CutPrefix(detail, "no such function: "); ok {
-		help, mistake = dialect.AdviceForFunction(name), dialect.NoFunction
+	} else if strings.HasPrefix(detail, "no such function: ") {
+		help, mistake = "use one of SQLite's functions", dialect.NoFunction
 	} else if strings.HasPrefix(detail, "ambiguous column") {
 		mistake = dialect.AmbiguousColumn
 	} else if word, ok := strings.CutSuffix(strings.TrimPrefix(detail, `near "`), `": syntax error`); ok && s.words[strings.ToLower(word)] {

@@ -125,10 +125,6 @@ func (s *Session) TakeWarnings() (Row, error) {
 	return last, err
 }
 
-// RefuseUnproven fails if the current statement has read a table quoted from another ledger, and the result
-// is not proven to match that ledger; see query.UnprovenRead.
-func (s *Session) RefuseUnproven() error { return s.quotes.Refuse() }
-
 // registerExceptions registers the functions and collations with which package dialect handles exceptions.
 func (s *Session) registerExceptions() error {
 	textOf := func(v sqlite3.Value) []byte {
@@ -146,13 +142,6 @@ func (s *Session) registerExceptions() error {
 		s.conn.CreateFunction("shown", 1, pure, func(to sqlite3.Context, args ...sqlite3.Value) {
 			if text, _, ok := parseException(textOf(args[0])); ok {
 				to.ResultText(string(text))
-			} else {
-				to.ResultValue(args[0])
-			}
-		}),
-		s.conn.CreateFunction("or_exception", 2, pure, func(to sqlite3.Context, args ...sqlite3.Value) {
-			if _, _, ok := parseException(textOf(args[1])); ok && args[0].Type() == sqlite3.NULL {
-				to.ResultValue(args[1])
 			} else {
 				to.ResultValue(args[0])
 			}

@@ -129,7 +129,7 @@ func TestNonsenseIsAnError(t *testing.T) {
 			text = append(text, words[rng.IntN(len(words))])
 		}
 		sql := strings.Join(text, " ")
-		err := r.Query(t.Context(), repo.QueryRequest{SQL: sql}, func(repo.QueryRow) error { return nil })
+		err := r.Query(t.Context(), repo.QueryRequest{SQL: sql, Dialect: "aergo"}, func(repo.QueryRow) error { return nil })
 		if err == nil {
 			answered++
 		} else if e := new(dialect.Error); !errors.As(err, &e) {

@@ -35,9 +35,7 @@ func (s *Session) Narrow(described *dialect.Table, want dialect.ScanRequest) (*d
 		t.literalTerms = append(t.literalTerms, k)
 	}
 
-	if want.Keys != nil {
-		t.candidateKeys = func() ([][]byte, bool, error) { return want.Keys, true, nil }
-	} else if want.Words != nil {
+	if want.Words != nil {
 		t.candidateKeys = base.wordSearch(want.Words)
 	}
 

@@ -31,11 +31,6 @@ func queryWithLimits(ctx context.Context, lim limits, source Source, req Request
 	if err != nil {
 		return err
 	}
-	for _, st := range script {
-		if st.Verb() != dialect.Select {
-			return st.ErrorAt("use a SELECT statement", "%s is not allowed here: only queries can be run", st.Verb())
-		}
-	}
 	if err := dialect.Bind(script, req.Params); err != nil {
 		return err
 	}
@@ -44,21 +39,13 @@ func queryWithLimits(ctx context.Context, lim limits, source Source, req Request
 	defer s.Close()
 	if len(script) > 1 {
 		for _, st := range script {
-			st, err := st.Load()
-			if err != nil {
-				return err
-			}
 			if _, err := s.Describe(st); err != nil {
 				return err
 			}
 		}
 	}
 	for _, st := range script {
-		st, err := st.Load()
-		if err != nil {
-			return err
-		}
-		err = NoteCut(fn, func(fn func(Row) error) error { return s.Answer(st, fn) })
+		err := NoteCut(fn, func(fn func(Row) error) error { return s.Answer(st, fn) })
 		if err == nil && req.LeftOut {
 			err = s.ReportLeftOut(fn)
 		}
@@ -69,19 +56,11 @@ func queryWithLimits(ctx context.Context, lim limits, source Source, req Request
 	return nil
 }
 
-// Refresh makes the next query see the state that the source has now.
-func (s *Session) Refresh() {
-	s.reader = s.source.Reader()
-	clear(s.tables)
-	clear(s.modules)
-}
-
 // Answer calls fn with the result of a query. It first assumes that all integers fit in 64 bits and that all
 // values fit their column's type, which is fast and nearly always true. If an assumption fails, Answer
 // retries the query without it, and skips the rows that fn has already received.
 func (s *Session) Answer(st *dialect.Statement, fn func(Row) error) error {
 	p := &progress{fn: fn}
-	s.avoidsBatchJoin = false
 	defer clear(s.rowByRow)
 	for {
 		err := s.tryStatement(st, func(prepared *sqlite3.Stmt, q *dialect.Query) error { return s.run(prepared, q, p) })
@@ -179,12 +158,7 @@ func (s *Session) run(st *sqlite3.Stmt, q *dialect.Query, p *progress) error {
 		}
 	}
 
-	join, err := s.planBatchJoin(q)
-	if join != nil {
-		err = s.runBatchJoin(join, p)
-	} else if err == nil {
-		err = s.readRows(st, q, kinds, p)
-	}
+	err := s.readRows(st, q, kinds, p)
 	if errors.Is(err, errDifferentRows) {
 		return q.ErrorAt(0, "add ORDER BY", "found %v after some rows had already been returned", errRetry)
 	}

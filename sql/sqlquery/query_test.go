@@ -16,7 +16,7 @@ import (
 func answer(t testing.TB, r repo.API, at, sql string) string {
 	t.Helper()
 	var lines []string
-	err := r.Query(t.Context(), repo.QueryRequest{SQL: sql, At: at}, func(row repo.QueryRow) error {
+	err := r.Query(t.Context(), repo.QueryRequest{SQL: sql, At: at, Dialect: "aergo"}, func(row repo.QueryRow) error {
 		if row.Columns != nil {
 			return nil
 		}

@@ -67,7 +67,7 @@ func (s shop) insert(table string, from, to int) string {
 		}
 		rows = append(rows, "("+row+")")
 	}
-	return "INSERT INTO " + table + " (id, " + strings.Join(shopColumns, ", ") + ") VALUES " + strings.Join(rows, ", ") + ";"
+	return "PUT " + table + " (id, " + strings.Join(shopColumns, ", ") + ") VALUES " + strings.Join(rows, ", ") + ";"
 }
 
 // create creates the tables t and u in each repository. The types of the first columns are inferred from a
@@ -187,7 +187,7 @@ func TestAllWaysOfReadingAgree(t *testing.T) {
 		change := func(from int) {
 			script := s.insert("t", from, from+3) + fmt.Sprintf("DELETE FROM t WHERE id = %d;", s.IntN(rows))
 			for _, c := range shopColumns[1:] {
-				script += fmt.Sprintf("UPDATE t SET %s = %s WHERE id %% 97 = %d;", c, s.value(c), s.IntN(97))
+				script += fmt.Sprintf("PUT t (id, part, %s) SELECT id, part, %s FROM t WHERE id %% 97 = %d;", c, s.value(c), s.IntN(97))
 			}
 			both(func(r *repo.Repo) { execute(t, r, script) })
 		}

@@ -29,8 +29,8 @@ const (
 type RowHistory struct {
 	Builtin
 	Origins []Origin // by column
-	// Skip records that the reader has found a value of the current row not to fit its column.
-	Skip func(column Origin, as value.Type, enc []byte)
+	// Skip returns a function that reports a value of the current row as left out, since it does not fit.
+	Skip func(column Origin, as value.Type) func(enc []byte)
 }
 
 // Origin is the column of a user's table whose values a column of a RowHistory shows.
@@ -403,13 +403,15 @@ func (h *rowHistory) valueOf(c *rowColumn, k []key.Component, row query.RowVersi
 	if fitting, err := value.ParsePlain(nil, c.typ, value.AppendPlain(nil, enc)); err == nil {
 		return fitting, nil
 	}
-	h.skip(Origin{c.table, c.field}, c.typ, enc)
+	h.skip(Origin{c.table, c.field}, c.typ)(enc)
 	return nil, nil
 }
 
-func (h *rowHistory) skip(column Origin, as value.Type, enc []byte) {
-	c := &table.Column{Name: column.Column, Type: as}
-	h.warnings.LeftOut = table.AddException(h.warnings.LeftOut, h.table.Name, c, key.Append(nil, h.key...), enc)
+func (h *rowHistory) skip(column Origin, as value.Type) func(enc []byte) {
+	c, row := &table.Column{Name: column.Column, Type: as}, key.Append(nil, h.key...)
+	return func(enc []byte) {
+		h.warnings.LeftOut = table.AddException(h.warnings.LeftOut, h.table.Name, c, row, enc)
+	}
 }
 
 // History implements dialect.Catalogue.

@@ -20,10 +20,9 @@ import (
 
 // limits bounds the resources that a script may use.
 type limits struct {
-	memoryBytes int64  // for SQLite, with the same amount again for sorting and grouping
-	valueBytes  int    // the maximum size of a value or a row in SQLite
-	steps       int64  // the step budget for contract functions per statement; 0 for the default
-	minJoinRows uint64 // replaces minBatchJoinRows unless it is 0
+	memoryBytes int64 // for SQLite, with the same amount again for sorting and grouping
+	valueBytes  int   // the maximum size of a value or a row in SQLite
+	steps       int64 // the step budget for contract functions per statement; 0 for the default
 }
 
 const (
@@ -68,9 +67,8 @@ type Session struct {
 	needsRetry       bool          // the attempt has found an assumption to be false
 	failed           error         // the first error that a callback returned to SQLite
 
-	indexes         index.Finder
-	rowByRow        map[string]bool // the tables that the current statement cannot aggregate in advance
-	avoidsBatchJoin bool            // the current statement found an irregular value in a batch join
+	indexes  index.Finder
+	rowByRow map[string]bool // the tables that the current statement cannot aggregate in advance
 	attempt
 }
 
@@ -113,7 +111,6 @@ func NewSession(ctx context.Context, source Source, names map[string]bool) *Sess
 
 func newSession(ctx context.Context, lim limits, source Source, at string, names map[string]bool) *Session {
 	lim.steps = cmp.Or(lim.steps, StatementSteps)
-	lim.minJoinRows = cmp.Or(lim.minJoinRows, minBatchJoinRows)
 	ctx, quotes := query.WithQuoteLog(ctx)
 	return &Session{
 		ctx: ctx, limits: lim, source: source, at: at, reader: source.Reader(), quotes: quotes,

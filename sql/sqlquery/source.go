@@ -52,9 +52,9 @@ const MaxBytes = dialect.MaxScriptBytes
 type Request struct {
 	SQL string // statements with semicolons between them
 	At  string // the revision for tables without AS OF; empty includes uncommitted changes
-	// Dialect is "postgres" or "aergo". The default is "aergo".
+	// Dialect is "postgres" or "aergo". The default is "postgres".
 	Dialect string `json:",omitempty"`
-	// Params holds the values of :id, $1 and ? in the script. Every parameter must be used.
+	// Params holds the values of $1 and :id in the script. Every parameter must be used.
 	Params []param.Param `json:",omitempty"`
 	// LeftOut requests a final row after each result that has skipped values which do not fit their column's
 	// type; see Row.LeftOut.

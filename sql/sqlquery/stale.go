@@ -1,10 +1,8 @@
 package sqlquery
 
 import (
-	"errors"
 	"slices"
 
-	"aergo/ops/query"
 	"aergo/table/derived"
 )
 
@@ -38,9 +36,6 @@ func (s *Session) findStale() (all []derived.Stale, err error) {
 	s.read = nil
 	for _, r := range read {
 		t, err := s.reader.Table(s.ctx, r.table, r.revision)
-		if errors.Is(err, query.ErrNoTable) { // the statement has dropped the table
-			continue
-		}
 		if err != nil {
 			return nil, err
 		}

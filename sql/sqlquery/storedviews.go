@@ -90,12 +90,6 @@ func (s *Session) View(name, revision string) (StoredView, error) {
 	return all[at], nil
 }
 
-// ViewName returns the stored name of the view that a statement names, or "" if there is none.
-func (s *Session) ViewName(name string) (string, error) {
-	v, err := s.View(name, "")
-	return v.Name, err
-}
-
 // findView is called for a table that does not exist. It returns the view with the same name. If there
 // is no such view, it returns the error that the caller has passed as missing.
 func (s *Session) findView(ref tableRef, missing error) (*dialect.Table, error) {

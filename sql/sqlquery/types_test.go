@@ -15,7 +15,7 @@ import (
 func execute(t testing.TB, r repo.API, sql string) string {
 	t.Helper()
 	var skipped []string
-	_, err := r.Execute(t.Context(), repo.ExecuteRequest{SQL: sql, LeftOut: true}, func(row repo.QueryRow) error {
+	err := repotest.RunScript(t.Context(), r, sql, func(row repo.QueryRow) error {
 		for _, e := range row.LeftOut {
 			skipped = append(skipped, fmt.Sprintf("%s %d", e.Column, e.Count))
 		}
@@ -33,9 +33,9 @@ func newRepoWithExceptions(t *testing.T) repo.API {
 		"t": "id,kind,price,n,paid\n1,a,9.10,1,true\n2,a,1.00,1,true\n3,b,10.50,10,false\n4,b,1.00,2,true\n5,b,,3,false\n",
 	})
 	execute(t, r, `ALTER TABLE t ADD day DATE;
-		UPDATE t SET day = '2024-03-0' || id;
-		UPDATE t SET price = 'n/a', n = '?', paid = 'maybe', day = 'soon' WHERE id = 2;
-		UPDATE t SET price = 'n/a' WHERE id = 4`)
+		PUT t (id, day) SELECT id, '2024-03-0' || id FROM t;
+		PUT t (id, price, n, paid, day) VALUES (2, 'n/a', '?', 'maybe', 'soon');
+		PUT t (id, price) VALUES (4, 'n/a')`)
 	return r
 }
 
@@ -78,15 +78,15 @@ func TestExceptionsAreShownAndLeftOut(t *testing.T) {
 	}.check(t, r, "")
 
 	for sql, want := range map[string]string{
-		"SELECT * FROM t":                                    "",
-		"SELECT id FROM t WHERE price = 'n/a'":               "",
-		"SELECT sum(price) FROM t":                           "price 2",
-		"SELECT sum(price), max(price) FROM t WHERE id < 4":  "price 1",
-		"SELECT kind, sum(price) FROM t GROUP BY kind":       "price 2",
-		"SELECT a.n, max(b.price) FROM t a, t b GROUP BY 1":  "price 2",
-		"SELECT id FROM t ORDER BY n":                        "n 1",
-		"SELECT min(day) FROM t; SELECT day FROM t":          "day 1",
-		"EXPLAIN DELETE FROM t WHERE price > 100; SELECT 1;": "price 2",
+		"SELECT * FROM t":                                   "",
+		"SELECT id FROM t WHERE price = 'n/a'":              "",
+		"SELECT sum(price) FROM t":                          "price 2",
+		"SELECT sum(price), max(price) FROM t WHERE id < 4": "price 1",
+		"SELECT kind, sum(price) FROM t GROUP BY kind":      "price 2",
+		"SELECT a.n, max(b.price) FROM t a, t b GROUP BY 1": "price 2",
+		"SELECT id FROM t ORDER BY n":                       "n 1",
+		"SELECT min(day) FROM t; SELECT day FROM t":         "day 1",
+		"DELETE FROM t WHERE price > 100; SELECT 1;":        "price 2",
 	} {
 		if got := execute(t, r, sql); got != want {
 			t.Errorf("%s has left out %q, want %q", sql, got, want)
@@ -103,14 +103,14 @@ func TestUpdatesKeepExceptions(t *testing.T) {
 	}
 	execute(t, r, "UPDATE t SET price = CASE WHEN id = 5 THEN 1 ELSE price END")
 	cases{{"SELECT price, n FROM t", `18.20|2; "n/a"|"?"; 21.00|11; "n/a"|3; 1.00|4`}}.check(t, r, "")
-	execute(t, r, "UPDATE t SET price = nullif(price, 'n/a'); UPDATE t SET n = NULL WHERE n = '?'")
+	execute(t, r, "UPDATE t SET price = NULL WHERE price::text = 'n/a'; UPDATE t SET n = NULL WHERE n::text = '?'")
 	cases{{"SELECT price, n FROM t", `18.20|2; null|null; 21.00|11; null|3; 1.00|4`}}.check(t, r, "")
 }
 
 func TestDatesCompareAsDates(t *testing.T) {
 	r := repotest.New(t)
-	execute(t, r, `CREATE TABLE t (day DATE PRIMARY KEY, at TIMESTAMP, zoned TIMESTAMP WITH TIME ZONE NOT NULL, clock TIME, note TEXT);
-		INSERT INTO t VALUES
+	execute(t, r, `CREATE TABLE t (day DATE PRIMARY KEY, at TIMESTAMP, zoned TIMESTAMPTZ NOT NULL, clock TIME, note TEXT);
+		PUT t (day, at, zoned, clock, note) VALUES
 			('2024-03-01', '2024-03-01 00:00', '2024-03-01 23:30:00-02:00', '09:30', '2024-03-01 00:00:00'),
 			('2024-03-02', '2024-03-02 10:00:00.50', '2024-03-02T01:00:00Z', '10:00:00.250', '2024-03-02'),
 			('2024-04-01 00:00', '2024-03-02 10:00', '2024-03-02 02:00+01', '10:00', 'x')`)
@@ -148,23 +148,10 @@ func TestDatesCompareAsDates(t *testing.T) {
 	}
 }
 
-// Scripts written for aergo 0.2, which stored dates and timestamps as text, must run without errors.
-func TestDateColumnsOfOldScripts(t *testing.T) {
-	r := repotest.New(t)
-	execute(t, r, `CREATE TABLE t (day DATE PRIMARY KEY, at TIMESTAMP, due DATE DEFAULT '2024-01-01', seen DATETIME DEFAULT '2024-01-01 08:00');
-		INSERT INTO t (day, at) VALUES ('2024-03-01', '2024-03-01T10:00:00Z');
-		INSERT INTO t (day, due) VALUES ('total', '31.01.2024'), ('sum', '2024-01-31 12:00')`)
-	cases{
-		{"SELECT type FROM aergo_columns", `"text"; "timestamptz"; "timestamp"; "timestamp"`},
-		{"SELECT due FROM t", `"2024-01-01T00:00:00"; "2024-01-31T12:00:00"; "31.01.2024"`},
-		{"SELECT DISTINCT seen FROM t", `"2024-01-01T08:00:00"`},
-	}.check(t, r, "")
-}
-
 func TestValuesEqualTheTextsThatShowThem(t *testing.T) {
 	r := newRepoWithExceptions(t)
 	execute(t, r, `CREATE TABLE b (id INT PRIMARY KEY, paid BOOL, word TEXT, loose ANY, data BLOB);
-		INSERT INTO b VALUES (1, true, 'true', true, x'cafe'), (2, false, 'false', false, x'00'), (3, NULL, NULL, NULL, NULL);
+		PUT b (id, paid, word, loose, data) VALUES (1, true, 'true', true, x'cafe'), (2, false, 'false', false, x'00'), (3, NULL, NULL, NULL, NULL);
 		CREATE TABLE d (day DATE PRIMARY KEY);
 		CREATE TABLE k (paid BOOL PRIMARY KEY); INSERT INTO k VALUES (true), (false)`)
 	for _, condition := range []string{
@@ -213,7 +200,7 @@ func TestValuesEqualTheTextsThatShowThem(t *testing.T) {
 		"SELECT id FROM t WHERE day < '2024-2'":                          "is not a date",
 		"SELECT 1 FROM d WHERE day <> '01.03.2024'":                      "is not a date",
 	} {
-		_, err := r.Execute(t.Context(), repo.ExecuteRequest{SQL: sql}, func(repo.QueryRow) error { return nil })
+		_, err := r.Execute(t.Context(), repo.ExecuteRequest{SQL: sql, Dialect: "aergo"}, func(repo.QueryRow) error { return nil })
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", sql, err, want)
 		}

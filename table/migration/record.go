@@ -50,10 +50,7 @@ const AnyTable = "*"
 
 // A Statement is one of SQL, with all that it depends on besides the tables.
 type Statement struct {
-	SQL string `json:"sql"`
-	// IsAergo is set if it is in aergo's dialect, and not in Postgres'. Only that of an Update can be.
-	IsAergo bool `json:"aergo,omitempty"`
-
+	SQL    string  `json:"sql"`
 	Params []Param `json:"params,omitempty"`
 	Role   Role    `json:"role,omitempty"`
 	Zone   string  `json:"zone,omitempty"`

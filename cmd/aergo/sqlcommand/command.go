@@ -12,14 +12,10 @@ import (
 	"aergo/sql/sqlquery"
 )
 
-const about = `Run SQL statements, separated by semicolons. Without STATEMENT, read them from
-standard input, or show a prompt on a terminal. Arithmetic is exact. TABLE AS OF
-'REV' reads an earlier revision, and aergo_log, aergo_diff, aergo_changes,
-aergo_history and aergo_blame hold the history.
-
---dialect postgres, or AERGO_SQL_DIALECT=postgres, gives the SQL and the answers
-of PostgreSQL. The default dialect, aergo, is based on SQLite's.
---default-dialect postgres changes the default for this repository and its page.
+const about = `Run statements in the SQL of PostgreSQL, separated by semicolons. Without
+STATEMENT, read them from standard input, or show a prompt on a terminal.
+TABLE AS OF 'REV' reads an earlier revision, and aergo_log, aergo_diff,
+aergo_changes, aergo_history and aergo_blame hold the history.
 
 INSERT, UPDATE and DELETE make uncommitted changes, which aergo commit records.
 Each row is one transaction, unless BEGIN and COMMIT group them. EXPLAIN shows
@@ -31,9 +27,9 @@ aergo_tag, aergo_revert, aergo_resolve and aergo_propose are called in the same
 way, and aergo_status and aergo_conflicts are tables. A call takes effect at
 once, so a later failure rolls the script back only as far as the last call.
 
---param 1=5 sets $1. In aergo's dialect it also sets the first ?, and --param
-id=5 sets :id. A parameter takes the type of the value that it is compared with
-or stored in; 1:=JSON gives it an explicit type.
+--param 1=5 sets $1, and --param id=5 sets :id. A parameter takes the type of
+the value that it is compared with or stored in; 1:=JSON gives it an explicit
+type.
 
 --serve [ADDRESS] accepts psql, JDBC and other Postgres clients on this machine.
 It prints their connection URL, with a password, and runs until Ctrl-C.`
@@ -41,7 +37,7 @@ It prints their connection URL, with a password, and runs until Ctrl-C.`
 // Command returns aergo sql.
 func Command(a *cli.App) *cobra.Command {
 	var req repo.ExecuteRequest
-	var format, chosen string
+	var format string
 	var params []string
 	var serves bool
 	c := &cobra.Command{
@@ -52,18 +48,12 @@ func Command(a *cli.App) *cobra.Command {
   aergo sql "SELECT id, a.balance - b.balance FROM accounts a JOIN accounts AS OF 'v1' b USING (id)"
   aergo sql "UPDATE accounts SET balance = balance + 5 WHERE owner = 'Ada'"
   aergo sql "SELECT * FROM accounts WHERE owner = :who" --param who="O'Neil"
-  aergo sql --dialect postgres "SELECT now()::date, id FROM accounts WHERE owner ILIKE 'a%'"
+  aergo sql "SELECT now()::date, id FROM accounts WHERE owner ILIKE 'a%'"
   aergo sql --at v1 --format csv < report.sql
   aergo sql --serve 5432`,
 		Args:        cli.ExpectArgs(0, 1),
 		Annotations: cli.LeavesFiles.Annotations(),
 		RunE: func(c *cobra.Command, args []string) error {
-			if c.Flags().Changed("default-dialect") {
-				if chosen == "" || len(args) > 0 || serves || req.At != "" || req.DryRun || req.Dialect != "" || format != "" || params != nil {
-					return cli.Usagef("run aergo sql --default-dialect postgres", "--default-dialect takes a dialect, and nothing else")
-				}
-				return chooseDialect(c.Context(), a, chosen)
-			}
 			if serves {
 				if req.At != "" || req.DryRun || format != "" || params != nil || req.Dialect != "" && req.Dialect != sqlquery.PostgresDialect {
 					return cli.Usagef("run aergo sql --serve alone; to read a revision, a client connects to the database NAME@REV",
@@ -71,7 +61,7 @@ func Command(a *cli.App) *cobra.Command {
 				}
 				return serve(c.Context(), a, cli.Arg(args, 0))
 			}
-			req.Dialect = cmp.Or(req.Dialect, a.Env.Getenv("AERGO_SQL_DIALECT"))
+			req.Dialect = cmp.Or(req.Dialect, a.Env.Getenv("AERGO_SQL_DIALECT"), sqlquery.PostgresDialect)
 			if err := sqlquery.CheckDialect(req.Dialect); err != nil {
 				return cli.Usagef("set --dialect or AERGO_SQL_DIALECT to postgres or aergo", "%v", err)
 			}
@@ -101,8 +91,7 @@ func Command(a *cli.App) *cobra.Command {
 	f := c.Flags()
 	a.RevisionFlag(c, &req.At, "query the tables at `REV` (default: with uncommitted changes)")
 	f.StringVar(&format, "format", "", "print as `FORMAT`: table, csv, spreadsheet, csv-as-is, jsonl or markdown (default: table)")
-	f.StringVar(&req.Dialect, "dialect", "", "read the SQL of `NAME`: postgres or aergo (default: the repository's, or aergo)")
-	f.StringVar(&chosen, "default-dialect", "", "make `NAME` the repository's dialect: postgres or aergo")
+	f.StringVar(&req.Dialect, "dialect", "", "read the SQL of `NAME`: postgres, or aergo, which has only queries (default: postgres)")
 	f.StringArrayVar(&params, "param", nil, "set a parameter: `NAME=VALUE` or NAME:=JSON")
 	f.BoolVar(&serves, "serve", false, "serve Postgres clients at the PORT or IP:PORT that follows (default: any port)")
 	f.BoolVar(&req.DryRun, "dry-run", false, "show what would change, and change nothing")
@@ -110,10 +99,7 @@ func Command(a *cli.App) *cobra.Command {
 }
 
 func runScript(ctx context.Context, a *cli.App, req repo.ExecuteRequest, format string) error {
-	return a.WithRepository(ctx, func(r repo.API) (err error) {
-		if req.Dialect, err = dialectOf(ctx, r, req.Dialect); err != nil {
-			return err
-		}
+	return a.WithRepository(ctx, func(r repo.API) error {
 		if !onlyReads(req) { // no pager, or other writers would wait until the user quits it
 			err := run(ctx, committer{r, a}, a.UI, format, req)
 			if err == nil && req.DryRun {

@@ -13,8 +13,6 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/repo/shape"
-	"aergo/sql/lexer"
-	"aergo/sql/pgscript"
 	"aergo/sql/procedure"
 	"aergo/sql/sqlquery"
 	"aergo/table"
@@ -27,7 +25,10 @@ import (
 // Procedures are called from here rather than by Execute, so that they use the same code path as the commands
 // of the same names. On a delegate, that path goes through the network.
 func run(ctx context.Context, r committer, to *ui.Streams, format string, req repo.ExecuteRequest) error {
-	parts, err := procedure.Split(syntaxOf(req.Dialect), req.SQL, req.Params)
+	if req.Dialect == sqlquery.AergoDialect {
+		return runStatements(ctx, r.API, to, format, req)
+	}
+	parts, err := procedure.Split(req.SQL, req.Params)
 	if err != nil {
 		return err
 	}
@@ -57,22 +58,12 @@ func run(ctx context.Context, r committer, to *ui.Streams, format string, req re
 
 // onlyReads reports whether a script is known, before it runs, to change nothing.
 func onlyReads(req repo.ExecuteRequest) bool {
-	parts, _ := procedure.Split(syntaxOf(req.Dialect), req.SQL, req.Params) // run reports the error
+	parts, _ := procedure.Split(req.SQL, req.Params) // run reports the error
 	return parts == nil && isQuery(req)
 }
 
 func isQuery(req repo.ExecuteRequest) bool {
-	if req.Dialect == sqlquery.PostgresDialect {
-		return pgscript.IsQuery(req.SQL)
-	}
-	return repo.IsQuery(req.SQL)
-}
-
-func syntaxOf(name string) lexer.Syntax {
-	if name == sqlquery.PostgresDialect {
-		return lexer.Postgres
-	}
-	return lexer.SQLite
+	return req.Dialect == sqlquery.AergoDialect || repo.IsQuery(req.SQL)
 }
 
 func openResults(to *ui.Streams, format string) (*ui.Results, error) {
@@ -110,15 +101,11 @@ func runStatements(ctx context.Context, r repo.API, to *ui.Streams, format strin
 	var found warnings
 	defer found.print(to) // after the results
 	req.LeftOut, req.Stale = true, true
-	rows, printRow := 0, printer(out, &found)
-	done, err := execute(ctx, r, req, func(row repo.QueryRow) error {
-		rows++
-		return printRow(row)
-	})
+	done, err := execute(ctx, r, req, printer(out, &found))
 	out.Close()
 	flushed := out.Flush()
 	if err != nil {
-		return adviseDialect(ctx, r, req, rows, err)
+		return err
 	}
 	if flushed != nil {
 		return flushed
@@ -218,13 +205,10 @@ func printEffects(to *ui.Streams, done repo.ExecuteResult, req repo.ExecuteReque
 	}
 	effects := mergeEffects(done.Effects)
 	for i, e := range effects {
-		for _, note := range slices.Concat(e.Lost, e.Notices) {
+		for _, note := range e.Notices {
 			to.Note("%s", ui.Clean(note))
 		}
 		line := describeEffect(e)
-		if req.Dialect == sqlquery.PostgresDialect {
-			line = cmp.Or(describeDefinition(e), line)
-		}
 		if i == len(effects)-1 {
 			line += end
 		}
@@ -239,8 +223,7 @@ func mergeEffects(all []repo.Effect) []repo.Effect {
 	var out []repo.Effect
 	for _, e := range all {
 		last := len(out) - 1
-		hasNotes := len(e.Lost)+len(e.Notices) > 0
-		if last >= 0 && out[last].Statement == e.Statement && out[last].Table == e.Table && out[last].Index == e.Index && !hasNotes {
+		if last >= 0 && out[last].Statement == e.Statement && out[last].Table == e.Table && e.Notices == nil {
 			out[last].Rows += e.Rows
 			out[last].Unchanged += e.Unchanged
 			continue
@@ -250,58 +233,25 @@ func mergeEffects(all []repo.Effect) []repo.Effect {
 	return out
 }
 
-// describeDefinition describes a definition in Postgres' dialect, and returns "" for a change of rows.
-func describeDefinition(e repo.Effect) string {
+func describeEffect(e repo.Effect) string {
+	name, rows := ui.Clean(e.Table), cli.Count(e.Rows, "row", "")
 	verb, kind, _ := strings.Cut(e.Statement, " ")
 	done := map[string]string{"CREATE": "Created", "ALTER": "Altered", "DROP": "Dropped", "TRUNCATE": "Emptied"}[verb]
 	switch {
-	case verb == "INSERT", verb == "UPDATE", verb == "DELETE":
-		return ""
+	case verb == "INSERT":
+		return "Inserted " + rows + " into " + name
+	case verb == "UPDATE" && e.Unchanged > 0:
+		return fmt.Sprintf("Updated %s of %s (%s unchanged)", rows, name, cli.Number(e.Unchanged))
+	case verb == "UPDATE":
+		return "Updated " + rows + " of " + name
+	case verb == "DELETE":
+		return "Deleted " + rows + " of " + name
 	case done == "", e.Notices != nil: // it may have been skipped
 		return "Ran " + e.Statement
 	case e.Statement == "CREATE INDEX":
-		kind = "an index of"
-	}
-	return strings.TrimSpace(done + " " + strings.ToLower(kind) + " " + ui.Clean(e.Table))
-}
-
-func describeEffect(e repo.Effect) string {
-	name, rows := ui.Clean(e.Table), cli.Count(e.Rows, "row", "")
-	unchanged := ""
-	if e.Unchanged > 0 {
-		unchanged = fmt.Sprintf(" (%s unchanged)", cli.Number(e.Unchanged))
-	}
-	switch e.Statement {
-	case "INSERT":
-		return "Inserted " + rows + " into " + name + unchanged
-	case "UPDATE":
-		return "Updated " + rows + " of " + name + unchanged
-	case "DELETE":
-		return "Deleted " + rows + " of " + name
-	case "CREATE TABLE":
-		return "Created table " + name
-	case "DROP TABLE":
+		return "Created an index of " + name
+	case e.Statement == "DROP TABLE":
 		return "Dropped table " + name + " with " + rows
-	case "CREATE VIEW":
-		if e.Rows == 0 {
-			return "There is a view " + name + " already"
-		}
-		return "Created view " + name
-	case "DROP VIEW":
-		if e.Rows == 0 {
-			return "No view to drop"
-		}
-		return "Dropped view " + name
-	case "CREATE INDEX":
-		if e.Index == "" {
-			return "Table " + name + " has this index already"
-		}
-		return "Created index " + ui.Clean(e.Index) + " of " + name
-	case "DROP INDEX":
-		if e.Index == "" {
-			return "No index to drop"
-		}
-		return "Dropped index " + ui.Clean(e.Index) + " of " + name
 	}
-	return "Altered table " + name
+	return strings.TrimSpace(done + " " + strings.ToLower(kind) + " " + name)
 }

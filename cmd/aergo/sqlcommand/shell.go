@@ -26,10 +26,6 @@ func runShell(ctx context.Context, a *cli.App, r repo.API, dialect string) error
 	if err := a.UI.Flush(); err != nil {
 		return err
 	}
-	dialect, err := dialectOf(ctx, r, dialect)
-	if err != nil {
-		return err
-	}
 	a.UI.Note("type .help for help, Ctrl-D to leave")
 	cipher, err := repo.CipherOf(ctx, r)
 	if err != nil {
@@ -40,11 +36,15 @@ func runShell(ctx context.Context, a *cli.App, r repo.API, dialect string) error
 		history = historyFile(a.Env)
 	}
 
+	syntax := lexer.Postgres
+	if dialect == sqlquery.AergoDialect {
+		syntax = lexer.SQLite
+	}
 	at := *a.UI
 	o := sqlshell.Options{
-		In: at.In, Out: flushWriter{&at}, HistoryFile: history, Syntax: syntaxOf(dialect),
+		In: at.In, Out: flushWriter{&at}, HistoryFile: history, Syntax: syntax,
 		Run: func(ctx context.Context, out io.Writer, s sqlshell.Statement) error {
-			if dialect == sqlquery.PostgresDialect && lexer.Postgres.Scan(s.SQL, 0).Word == "set" {
+			if syntax.Scan(s.SQL, 0).Word == "set" {
 				return cli.Usagef("use AT TIME ZONE, or run aergo sql --serve and connect with psql", "the prompt keeps no settings")
 			}
 			to := streamsTo(&at, out)

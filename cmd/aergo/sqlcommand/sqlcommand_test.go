@@ -29,11 +29,6 @@ func (d *fakeAPI) Query(_ context.Context, req repo.QueryRequest, fn func(repo.Q
 		fn(repo.QueryRow{Values: [][]byte{value.AppendInt(nil, 10), value.AppendText(nil, "a,b")}}))
 }
 
-// Get finds no choice of a dialect.
-func (*fakeAPI) Get(context.Context, string, string, string) (repo.Row, error) {
-	return repo.Row{}, repo.ErrNoRow
-}
-
 func (d *fakeAPI) Execute(context.Context, repo.ExecuteRequest, func(repo.QueryRow) error) (repo.ExecuteResult, error) {
 	return repo.ExecuteResult{PendingSummary: repo.PendingSummary{Branch: "master", Transactions: 3, Pending: 4}, Effects: d.effects}, nil
 }

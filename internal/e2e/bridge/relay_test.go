@@ -281,7 +281,7 @@ func TestAnOutboxByHandSendsNothing(t *testing.T) {
 	t.Parallel()
 	w := linktest.New(t)
 	shop, acme := w.Ledger("shop"), ledgerChain(w, "acme")[0]
-	shop.SQL(`CREATE TABLE "aergo.outbox" (link TEXT, number INTEGER, target TEXT, sender TEXT, PRIMARY KEY (link, number))`)
+	repotest.Script(t, shop.Repo, `CREATE TABLE "aergo.outbox" (link TEXT, number INTEGER, target TEXT, sender TEXT, PRIMARY KEY (link, number))`)
 	info, err := acme.Directory(t.Context())
 	must.Do(t, err)
 	shop.SQL(fmt.Sprintf(`INSERT INTO "aergo.outbox" VALUES ('acme', 1, '%s', 'post')`, info.Lineage))

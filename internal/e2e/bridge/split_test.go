@@ -48,8 +48,8 @@ func TestRowsLeaveInOneBlockAndStayAway(t *testing.T) {
 	refused(t, execute(shop, "INSERT INTO orders (id, region) VALUES (2, 'asia')"), "handed over to us")
 	refused(t, execute(shop, "ALTER TABLE orders DROP COLUMN region"), "keeps its key and the rule")
 	refused(t, execute(shop, "DROP TABLE orders"), "keeps its key and the rule")
-	refused(t, execute(m.at("us"), "INSERT INTO orders (id, region) VALUES (9, 'eu')"), "check (region = 'us')")
-	refused(t, execute(m.at("us"), "INSERT INTO orders (id, region, code) VALUES (9, 'us', 'b')"), "with this code already")
+	refused(t, execute(m.at("us"), "INSERT INTO orders (id, region) VALUES (9, 'eu')"), "orders_region_check")
+	refused(t, execute(m.at("us"), "INSERT INTO orders (id, region, code) VALUES (9, 'us', 'b')"), "Key (code)=(b) already exists")
 	shop.SQL("ALTER TABLE orders RENAME COLUMN region TO area", "INSERT INTO orders (id, area, code) VALUES (9, 'asia', 'a')")
 	refused(t, execute(shop, "UPDATE orders SET area = 'us'"), "rows with area = 'us'")
 	repotest.Verify(t, shop)
@@ -139,7 +139,7 @@ func TestValuesArriveAsTheyAre(t *testing.T) {
 			return err
 		}))
 	want(t, got.String(), "a scan")
-	refused(t, execute(m.at("late"), `UPDATE t SET "the price" = 1`), `NOT ("the price" < 2)`)
+	refused(t, execute(m.at("late"), `UPDATE t SET "the price" = 1`), `"t_the price_check"`)
 }
 
 func TestSplitCopiesContractsOrSaysWhyNot(t *testing.T) {

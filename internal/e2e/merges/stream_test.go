@@ -105,7 +105,7 @@ func TestATrialReadsPlainTransactionsAsItGoes(t *testing.T) {
 		{"a replaced parent", `{"op":"replace","table":"people","key":1,"fields":{"a":7}}`, []string{
 			"UPDATE orders SET b = 2; UPDATE stock SET a = 2",
 		}, 4},
-		{"a new rule", other, []string{"UPDATE items SET a = id", ruled, "CREATE UNIQUE INDEX u ON items (a)"}, 1},
+		{"a new rule", other, []string{"UPDATE items SET a = id", ruled, "CREATE UNIQUE INDEX u ON items (a)"}, 2},
 		{"a dropped column", "ALTER TABLE items DROP COLUMN b", []string{"UPDATE items SET a = 2", other}, 2},
 		{"a call", other, []string{bulk, bump}, 1},
 		{"a call that reads a row", "UPDATE items SET b = 3 WHERE id = 3", []string{

@@ -20,7 +20,6 @@ const Columns = "id INTEGER PRIMARY KEY, a INTEGER, b INTEGER, c INTEGER, d DECI
 type Writer struct {
 	*rand.Rand
 	tables []string // the table names and aliases in scope
-	flat   bool     // subqueries are not allowed
 }
 
 // Row returns the comma-separated values of a random row with the given id.
@@ -62,9 +61,6 @@ func (w *Writer) integer(depth int) string {
 	}
 	a, b := w.integer(depth-1), w.integer(depth-1)
 	do := w.IntN(12)
-	if w.flat && do == 5 {
-		do = 0
-	}
 	switch do {
 	case 0:
 		return "coalesce(" + a + ", " + b + ")"
@@ -151,9 +147,6 @@ func (w *Writer) condition(depth int) string {
 	}
 	a := w.integer(depth)
 	do := w.IntN(13)
-	if w.flat && (do == 3 || do == 10) {
-		do = 0
-	}
 	switch do {
 	case 0:
 		return w.value(depth) + w.oneOf(" IS NULL", " IS NOT NULL", " NOTNULL")
@@ -236,33 +229,4 @@ func (w *Writer) from(depth int) string {
 		return "u"
 	}
 	return "t"
-}
-
-// Change returns an INSERT, UPDATE or DELETE statement.
-func (w *Writer) Change() string {
-	name := w.oneOf("t", "u")
-	w.tables = []string{name}
-	w.flat = name == "u" // subqueries read u, and in SQLite they see the statement's own changes
-	defer func() { w.flat = false }()
-	where := " WHERE " + w.condition(1)
-	switch w.IntN(9) {
-	case 0:
-		return "DELETE FROM " + name + " WHERE id = " + strconv.Itoa(w.IntN(80)) + w.oneOf("", " OR "+w.column("a")+" = 7")
-	case 1, 2:
-		rows := "(" + w.Row(w.IntN(90)) + ")"
-		return "INSERT" + w.oneOf("", "", " OR IGNORE", " OR REPLACE") + " INTO " + name + " VALUES " + rows
-	case 3:
-		return "INSERT INTO " + name + " (id, a, d) VALUES (" + strconv.Itoa(w.IntN(90)) +
-			", 2, 0.5) ON CONFLICT (id) DO UPDATE SET a = a + excluded.a, d = excluded.d" +
-			w.oneOf("", " WHERE "+name+".b > 0")
-	case 4:
-		return "INSERT OR IGNORE INTO t SELECT id + " + strconv.Itoa(w.IntN(60)) + ", b, a, c, d + 1, s FROM u WHERE id % 5 = 1"
-	case 5:
-		return "UPDATE t SET a = t.a + u.b, s = u.s FROM u WHERE u.id = t.id AND u.b > " + strconv.Itoa(w.IntN(6))
-	case 6:
-		return "UPDATE " + name + " SET " + w.oneOf("a = a + 1",
-			"a = 2 - a", "d = d + 0.25", "d = (0.5 + d) - 1", "a = b, b = a", "(b, c) = (c, 1)") + where
-	}
-	return "UPDATE " + name + " SET " + w.oneOf("a",
-		"b") + " = " + w.integer(1) + ", " + w.oneOf("d = "+w.decimal(1), "s = "+w.text(1), "c = NULL") + where
 }

@@ -41,7 +41,7 @@ var verbs = [...]string{
 // *pgparse.Error, or *dialect.Error for a procedure.
 func Parse(sql string) (_ Command, err error) {
 	defer pgparse.Catch(&err)
-	call, err := procedure.Parse(lexer.Postgres, sql, lexer.Span{To: len(sql)})
+	call, err := procedure.Parse(sql, lexer.Span{To: len(sql)})
 	if err != nil {
 		return nil, err
 	}

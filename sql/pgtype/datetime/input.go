@@ -61,7 +61,8 @@ func (r *reader) invalid() error {
 
 func (r *reader) requireRange(isInRange bool) {
 	if !isInRange {
-		panic(pgparse.Errorf(codeOverflow, "date/time field value out of range: %.80q", r.text))
+		panic(pgparse.Errorf(codeOverflow, "date/time field value out of range: %.80q", r.text).
+			WithHint("write a date as year, month and day, as in 2026-01-31"))
 	}
 }
 
