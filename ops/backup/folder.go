@@ -72,7 +72,7 @@ func (t folderTarget) fill(ctx context.Context, j *copyJob, stage string, isPare
 	if err := removeLeftovers(j.from, stage); err != nil {
 		return err
 	}
-	if err := os.MkdirAll(stage, 0o777); err != nil {
+	if err := durable.MakeOwnFolder(stage); err != nil {
 		return err
 	}
 	if j.IsShared {

@@ -212,9 +212,9 @@ func (u User) absPath(typed string) string {
 	return filepath.Join(u.Folder, typed)
 }
 
-// inNewFolder creates the folder path and its missing parents, and calls fn. If fn fails, it removes the
-// folders that it created, and the content of path if that was new. The data that an interrupted transfer has
-// saved (repo.SpoolFolder) is kept for the next attempt.
+// inNewFolder creates the private folder path and its missing parents, and calls fn. If fn fails, it removes
+// the folders that it created, and the content of path if that was new. The data that an interrupted transfer
+// has saved (repo.SpoolFolder) is kept for the next attempt.
 func inNewFolder(path string, fn func() error) error {
 	var made []string // deepest first
 	for at := path; ; at = filepath.Dir(at) {
@@ -223,7 +223,7 @@ func inNewFolder(path string, fn func() error) error {
 		}
 		made = append(made, at)
 	}
-	err := os.MkdirAll(path, 0o777)
+	err := durable.MakeOwnFolder(path)
 	if err == nil {
 		err = fn()
 	}

@@ -59,7 +59,7 @@ func (h *serviceHost) Replace(
 	defer func() { _ = os.RemoveAll(staged) }()
 
 	folder := filepath.Join(staged, repositoryFolder)
-	if err := os.MkdirAll(folder, 0o777); err != nil {
+	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return err
 	}
 	opts, err := h.d.repositoryOptions(folder)

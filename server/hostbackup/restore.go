@@ -316,7 +316,7 @@ func restoreRepository(ctx context.Context, backups, root string, r Repository) 
 	}
 	at := filepath.Join(root, filepath.FromSlash(r.Name), repositoryFolder)
 	if r.Store != nil {
-		if err := os.MkdirAll(at, 0o777); err != nil {
+		if err := durable.MakeOwnFolder(at); err != nil {
 			return false, err
 		}
 		return false, errors.Join(backend.SetStore(at, *r.Store), syncUpTo(root, at))

@@ -15,6 +15,7 @@ import (
 	"aergo/net/rpc"
 	"aergo/ops/admin"
 	"aergo/repo"
+	"aergo/repo/durable"
 	"aergo/repo/key"
 	"aergo/repo/local"
 	"aergo/testdata/multicodec"
@@ -58,7 +59,7 @@ func Make(ctx context.Context, program Program, dir string, req Request) error {
 	if len(entries) > 0 {
 		return fmt.Errorf("%s: %w", dir, ErrNotEmpty)
 	}
-	if err := os.MkdirAll(tempDir, 0o777); err != nil {
+	if err := durable.MakeOwnFolder(tempDir); err != nil {
 		return err
 	}
 	err = createNodes(ctx, program, tempDir, req)

@@ -15,6 +15,7 @@ import (
 	"aergo/internal/atomicfile"
 	"aergo/net/rpc"
 	"aergo/repo/crypt"
+	"aergo/repo/durable"
 	"aergo/repo/key"
 	"aergo/server/daemon"
 	"aergo/server/hostcrypt"
@@ -62,7 +63,7 @@ func (a Commands) initDaemon(ctx context.Context, root, signingFile, peerFile st
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(key.CheckName(user.Identity), os.MkdirAll(root, 0o777)); err != nil {
+	if err := errors.Join(key.CheckName(user.Identity), durable.MakeOwnFolder(root)); err != nil {
 		return err
 	}
 

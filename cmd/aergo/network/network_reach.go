@@ -3,7 +3,6 @@ package network
 import (
 	"cmp"
 	"net/netip"
-	"os"
 	"slices"
 	"strings"
 
@@ -11,6 +10,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/net/peer"
+	"aergo/repo/durable"
 	"aergo/repo/local"
 )
 
@@ -73,7 +73,7 @@ func (a Commands) nodeAddresses(r reachFlags, root, name string) ([]string, erro
 	var out []string
 	for _, at := range all {
 		if at.Peer == "" {
-			err := os.MkdirAll(root, 0o777)
+			err := durable.MakeOwnFolder(root)
 			if err == nil {
 				at.Peer, err = a.daemonPeer(root)
 			}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo/durable"
 	"aergo/repo/object"
@@ -63,6 +64,9 @@ func StoreOf(path string) (*bucket.Address, error) {
 	text, err := os.ReadFile(filepath.Join(path, addressFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
+	}
+	if errors.Is(err, fs.ErrPermission) {
+		return nil, hint.With(err, "ask the repository's owner to open it to a group of yours: aergo share . --group GROUP")
 	}
 	if err != nil {
 		return nil, err
