@@ -50,7 +50,7 @@ func (a Commands) pushAsTyped(ctx context.Context, r repo.API, o pushOptions, re
 			req.Branch, o.args = "", o.args[:1]
 			return a.pushTags(ctx, r, o, req, name)
 		}
-		if req.From, req.Branch, err = a.chooseBranchToPush(ctx, r, o.args[1]); err != nil {
+		if req.From, req.Branch, err = chooseBranchToPush(ctx, r, o.args[0], o.args[1]); err != nil {
 			return err
 		}
 	}
@@ -62,8 +62,8 @@ func (a Commands) pushAsTyped(ctx context.Context, r repo.API, o pushOptions, re
 }
 
 // chooseBranchToPush returns the local and the remote branch of "push REPOSITORY BRANCH". As in git, typed
-// may also be HEAD or LOCAL:REMOTE. If no local branch has its name, the current one is sent.
-func (a Commands) chooseBranchToPush(ctx context.Context, r repo.API, typed string) (from, to ref.Name, _ error) {
+// may also be HEAD or LOCAL:REMOTE.
+func chooseBranchToPush(ctx context.Context, r repo.API, repository, typed string) (from, to ref.Name, _ error) {
 	all, current, err := r.Branches(ctx)
 	if err != nil {
 		return "", "", err
@@ -80,13 +80,25 @@ func (a Commands) chooseBranchToPush(ctx context.Context, r repo.API, typed stri
 	switch {
 	case isPair && (local == "" || remote == ""):
 		return "", "", cli.Usagef("to delete the remote's branch, run aergo push --delete origin BRANCH", "push: %q lacks a branch", typed)
+	case from != "" && !slices.ContainsFunc(all, func(b ref.Branch) bool { return b.Name == from }):
+		return "", "", noBranchToPushError(all, repository, from)
 	case isPair:
 		return from, nameOf(remote), nil
-	case current == "" || slices.ContainsFunc(all, func(b ref.Branch) bool { return b.Name == from }):
-		return from, from, nil
 	}
-	a.UI.Warn("you have no branch %s, so this sends your current branch, %s", ui.Clean(typed), current)
-	return current, from, nil
+	return from, from, nil
+}
+
+// noBranchToPushError refuses the push of a branch that is not among all, and suggests the nearest.
+func noBranchToPushError(all []ref.Branch, repository string, typed ref.Name) error {
+	var names []string
+	for _, b := range all {
+		names = append(names, string(b.Name))
+	}
+	advice := "to send the current branch under that name, run aergo push " + ui.Clean(cli.ShellWord(repository+":"+string(typed)))
+	if meant, ok := ui.Suggest(string(typed), names); ok {
+		advice = "did you mean " + meant + "?"
+	}
+	return cli.WithHint(advice, fmt.Errorf("push: branch %s: %w", ui.Clean(string(typed)), ref.ErrNotFound))
 }
 
 // pushAll pushes each branch, and stops at the first failure.

@@ -327,9 +327,8 @@ REPOSITORY is a remote, a path or an address, and defaults to origin. BRANCH
 defaults to the name of the current branch.
 
 With a space instead of the colon, as in git, aergo push origin master sends
-your branch master, whichever branch is checked out. If you have no branch of
-that name, it sends the current one. Tags travel with their commits. If
-the branch has an open proposal, that gets the commits too.
+your branch master, whichever branch is checked out. Tags travel with their
+commits. If the branch has an open proposal, that gets the commits too.
 
 An empty folder or object store takes the first push, and becomes a shared
 folder. So does a new repository of your own, which can also be on a host.
