@@ -364,7 +364,7 @@ func TestRowsAreProvedToOthers(t *testing.T) {
 		"by a clone of theirs":    {down, agreed, lineageOf(n.Repo), "master", 1},
 		"by its owner":            {down, added, lightclient.Trust{Owner: repotest.Key("bob").Public()}, "master", 5},
 	} {
-		data, err := test.r.MakeProof(t.Context(), repo.ProofRequest{Rev: test.block.String(), Table: "t", Key: "a"})
+		data, err := test.r.MakeProof(t.Context(), repo.ProofRequest{Rev: test.block.String(), Table: "t", Key: "a", WithNeighbours: true})
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue

@@ -3,6 +3,7 @@ package prover
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -27,8 +28,10 @@ type ProofRequest struct {
 	// IsRange asks for all rows from the key First to the key Last, in place of Key. Either may be empty.
 	IsRange     bool
 	First, Last string
-	// IsStatement makes the caller sign the rows, so that the proof needs no part of the state and reveals no
-	// other row. The caller must be able to vouch for the block, as its owner or as a delegate.
+	// WithNeighbours proves the rows by nodes of the state, which hold other rows too. Otherwise the caller
+	// signs the rows themselves, and must be able to vouch for the block, as its owner or as a delegate.
+	WithNeighbours bool `json:",omitempty"`
+	// IsStatement accepts signed rows that still need the signatures of other delegates; see SignProof.
 	IsStatement bool
 	// Since, if not nil, is the height up to which a linked ledger has verified this ledger's blocks. The
 	// proof then includes the headers which show that its block descends from the block at that height.
@@ -61,13 +64,25 @@ func (v Proofs) MakeProof(ctx context.Context, req ProofRequest) ([]byte, error)
 			return nil, err
 		}
 	}
-	if p.Statement != nil {
-		if err := v.sign(ctx, l, b, p); err != nil {
-			return nil, err
-		}
+	if p.Statement == nil {
+		return p.Encode(), nil
+	}
+
+	err = v.sign(ctx, l, b, p)
+	if errors.Is(err, plumbing.ErrNotPermitted) {
+		return nil, hint.With(err, "ask the repository's owner, or in a network a delegate, to run this command"+orNeighbours)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if quorum := p.Signers().Quorum; len(p.Statement.Signed) < quorum && !req.IsStatement {
+		return nil, hint.With(fmt.Errorf("%w: a proof without other rows needs the signatures of %d delegates", plumbing.ErrNotPermitted, quorum),
+			"add --statement, and have the others run aergo prove --sign FILE -o FILE"+orNeighbours)
 	}
 	return p.Encode(), nil
 }
+
+const orNeighbours = "; or add --neighbours, if the reader may see other rows"
 
 // proveRows returns the proof of a row or a range, and the block that it is about. The proof does not
 // authenticate the block yet; see vouch.
@@ -92,7 +107,7 @@ func (v Proofs) proveRows(ctx context.Context, l *branch.Ledger, req ProofReques
 		return nil, b, err
 	}
 	tree := s.Tree
-	if req.IsStatement {
+	if req.IsStatement || !req.WithNeighbours {
 		p.Statement = &lightclient.Statement{KeyRange: rows}
 		if tree, err = copyRows(ctx, tree, p.Table, rows); err != nil {
 			return nil, b, err

@@ -62,11 +62,12 @@ The proof rests on the owner's signature or, in a network, on the delegates'
 certificate. At a running node, prove waits for the certificate for 30 seconds,
 or as long as --wait says.
 
-A proof contains parts of the stored data, so anyone who has it can also read
-some neighbouring rows, which the command names. A --statement has none: the
-owner signs the rows themselves. In a network a quorum of the delegates must
-sign, one after the other, with --sign.`,
-		Example: "  aergo prove master accounts ada -o ada.proof\n  aergo prove master barred --all --statement -o barred.proof\n" +
+A proof shows no other rows, because the owner signs the rows themselves. In a
+network a quorum of the delegates must sign: the first with --statement, and
+then one after the other with --sign. With --neighbours, any reader can make a
+proof at once. It has parts of the stored data with other rows, which the
+command names.`,
+		Example: "  aergo prove master accounts ada -o ada.proof\n  aergo prove master barred --all -o barred.proof\n" +
 			"  aergo prove master 3f2a9c1e.17 -o paid.proof\n  aergo verify-proof ada.proof",
 		Args: func(c *cobra.Command, args []string) error {
 			if o.sign != "" {
@@ -93,13 +94,15 @@ sign, one after the other, with --sign.`,
 	c.Flags().BoolVar(&o.IsRange, "all", false, "prove the whole table")
 	c.Flags().StringVar(&o.First, "from", "", "prove all rows from `KEY` on, which may lack its last values")
 	c.Flags().StringVar(&o.Last, "to", "", "prove all rows up to and including `KEY`")
-	c.Flags().BoolVar(&o.IsStatement, "statement", false, "sign the rows, so that the proof shows no others")
+	c.Flags().BoolVar(&o.IsStatement, "statement", false, "write a proof that other delegates still have to sign")
+	c.Flags().BoolVar(&o.WithNeighbours, "neighbours", false, "sign nothing, and let the proof show neighbouring rows")
 	c.Flags().StringVar(&o.sign, "sign", "", "check the statement in `FILE`, and add your signature as a delegate")
 	c.Flags().Uint64Var(&o.since, "since", 0, "show a link at `HEIGHT` that the history continues from there")
 	_ = c.MarkFlagRequired("output")
-	for _, other := range []string{"all", "from", "to", "statement", "since"} {
+	for _, other := range []string{"all", "from", "to", "statement", "neighbours", "since"} {
 		c.MarkFlagsMutuallyExclusive("sign", other)
 	}
+	c.MarkFlagsMutuallyExclusive("statement", "neighbours")
 	return c
 }
 
@@ -236,7 +239,7 @@ func (a Commands) noteNeighbours(stateKeys [][]byte) map[string][]json.RawMessag
 		shown = append(shown, cli.Count(records, "record", "")+" of rules or merges")
 	}
 	if len(shown) > 0 {
-		a.UI.Note("the proof also shows %s; --statement leaves that out", strings.Join(shown, "; "))
+		a.UI.Note("the proof also shows %s", strings.Join(shown, "; "))
 	}
 	return keys
 }
