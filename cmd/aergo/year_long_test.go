@@ -281,7 +281,7 @@ func (y *year) govern(by *operator, args ...string) {
 		switch {
 		case err == nil || strings.Contains(out, "is not connected"):
 			return err == nil
-		case permit == nil || !y.isStaked:
+		case permit == nil:
 			by.fail("aergo %s: %s", strings.Join(args, " "), out)
 		case proposed.Change.Number == 0:
 			must.Do(y.t, json.Unmarshal([]byte(by.atNode("network", "change", "--allow", permit[1], "--json")), &proposed))

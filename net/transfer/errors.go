@@ -236,6 +236,8 @@ func (e *RemoteError) Hint() string {
 		return governance.HintOpenGovernor
 	case e.Is(governance.ErrGovernorInput):
 		return governance.HintGovernorInput
+	case e.Is(governance.ErrNeedsVote):
+		return governance.HintVote
 	}
 
 	for _, m := range codeMappings() {

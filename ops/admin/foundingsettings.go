@@ -26,13 +26,20 @@ const (
 // defaults for the rest. slot is the default for every engine except instant. It returns the errors of
 // directory.Network.With.
 func NewNetwork(settings []directory.Setting, slot time.Duration, delegates int) (directory.Network, error) {
-	if slices.Contains(settings, directory.Setting{Name: directory.SettingEngine, Value: directory.Instant}) {
+	hasEngine := func(name string) bool {
+		return slices.Contains(settings, directory.Setting{Name: directory.SettingEngine, Value: name})
+	}
+	if hasEngine(directory.Instant) {
 		slot = instantSlot
 	}
+	// A vote needs more than two thirds, but raft and solo, which are for one owner, go on with fewer. Under
+	// the vote, such a network could never revoke or replace the delegate that it has lost.
+	isSupervised := !hasEngine(directory.Raft) && !hasEngine(directory.Solo)
+
 	millis := uint64(slot.Milliseconds())
 	return directory.Network{
 		SlotMillis: millis, ToleranceMillis: toleranceOf(millis), Seats: max(defaultSeats, delegates),
-		TermRounds: termRounds, WindowRounds: windowRounds, CertifyEvery: certifyEvery,
+		TermRounds: termRounds, WindowRounds: windowRounds, CertifyEvery: certifyEvery, Supervised: isSupervised,
 	}.With(WithTolerance(settings)...)
 }
 

@@ -2,7 +2,6 @@ package governance
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/contract/vm"
 	"aergo/internal/hint"
+	"aergo/internal/problem"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/table"
@@ -26,7 +26,7 @@ import (
 // Unlike the checks in guard.go, these are rules for blocks: every delegate applies them to every proposal.
 
 // ErrNeedsVote says that the delegates have not adopted the permit for an administrator's change.
-var ErrNeedsVote = errors.New("the delegates must allow it first")
+var ErrNeedsVote = problem.NewSubkind("governance.needs-vote", "the delegates must allow it first")
 
 const (
 	permitSummaryBytes = 80
@@ -67,8 +67,9 @@ func checkPermit(d *directory.Directory, powers []directory.Power, advice string
 }
 
 const (
-	hintRepeat = "run that command, have the delegates run aergo network approve, and then repeat this one"
-	hintPush   = "a vote is for one signed commit, so make it in a clone, and push it to a new branch for the delegates to read; " +
+	// HintVote is the hint for ErrNeedsVote.
+	HintVote = "run that command, have the delegates run aergo network approve, and then repeat this one"
+	hintPush = "a vote is for one signed commit, so make it in a clone, and push it to a new branch for the delegates to read; " +
 		"run that command as the push to this branch prints it, and push again after their aergo network approve"
 )
 
@@ -78,7 +79,7 @@ func CheckDirectoryPowers(d *directory.Directory, author directory.Key, after *d
 	if !d.IsSupervised(author) {
 		return nil
 	}
-	return checkPermit(d, d.Powers(author, after), hintRepeat)
+	return checkPermit(d, d.Powers(author, after), HintVote)
 }
 
 // dependencies caches the contracts and tables that the governors use.
@@ -240,5 +241,5 @@ func (c *Charter) CheckErasure(ctx context.Context, l *branch.Ledger, head branc
 		}
 	}
 	slices.SortFunc(powers, func(a, b directory.Power) int { return strings.Compare(a.Subject+a.Details, b.Subject+b.Details) })
-	return checkPermit(c.Directory, slices.Compact(powers), hintRepeat)
+	return checkPermit(c.Directory, slices.Compact(powers), HintVote)
 }

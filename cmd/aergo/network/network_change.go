@@ -47,8 +47,8 @@ NAME --template council writes one. It must be closed, as must the contracts
 that it calls and the tables that it reads. To remove the governor, give
 --governor "".
 
-With the setting admins_under_vote, an administrator's change to the governor,
-the delegates or the administrators is refused with a permit. Once the delegates
+Unless admins_under_vote is off, an administrator's change to the governor, the
+delegates or the administrators is refused with a permit. Once the delegates
 have adopted --allow PERMIT, it goes through. Only the newest permit counts.`,
 		Example: "  aergo network change --engine instant\n  aergo network change --slot 500ms --seats 9 --at 1200\n  aergo network change --governor council",
 		Args:    cli.ExpectArgs(0, 0),
