@@ -123,7 +123,7 @@ func TestCallsOfAClientAhead(t *testing.T) {
 		opts.Clock = func() time.Time { return now.Add(ahead) }
 		client, err := r.As(ctx, opts)
 		must.Do(t, err)
-		return client.SubmitLines(ctx, repotest.Lines(`{"call":"log.note","args":["a"]}`), repo.SubmitRequest{})
+		return client.SubmitLines(ctx, repotest.Lines(`{"call":"log.note","args":["a"]}`), repo.SubmitRequest{Wait: repo.UntilNow})
 	}
 	if _, err := submit(branch.MaxAhead + time.Millisecond); !errors.Is(err, repo.ErrAhead) {
 		t.Errorf("too far ahead: %v", err)

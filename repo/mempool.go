@@ -44,7 +44,7 @@ const (
 	SubmissionTakenBack = mempool.SubmissionTakenBack // the block with the batch was undone
 	UntilNow            = mempool.UntilNow            // do not wait
 	UntilBlock          = mempool.UntilBlock          // wait for a block that holds the batch
-	UntilFinal          = mempool.UntilFinal          // wait until that block is final
+	UntilFinal          = mempool.UntilFinal          // wait until that block is final; the zero value
 )
 
 var (

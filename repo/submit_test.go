@@ -270,7 +270,7 @@ func TestSubmitLinesSeesAcceptedBatches(t *testing.T) {
 		if waiting.State != repo.SubmissionAccepted {
 			t.Fatalf("%d: %+v", c.waits, waiting)
 		}
-		out, err := r.SubmitLines(t.Context(), repotest.Lines(repotest.PutLine("a", c.n)), repo.SubmitRequest{})
+		out, err := r.SubmitLines(t.Context(), repotest.Lines(repotest.PutLine("a", c.n)), repo.SubmitRequest{Wait: repo.UntilNow})
 		if !errors.Is(err, c.is) || len(out.Exclusions()) != 0 || out.Changed {
 			t.Errorf("%d behind %d: %+v, %v", c.n, c.waits, out, err)
 		}

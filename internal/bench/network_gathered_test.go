@@ -41,7 +41,8 @@ func (l *cluster) withGatherers(b *testing.B) *gatherCluster {
 		}
 		b.Cleanup(func() { api.Close() })
 
-		g.clients = append(g.clients, gather.NewClient(recordingAPI{api, l}, repo.SubmitRequest{Branch: clusterBranch, Patience: time.Minute}))
+		g.clients = append(g.clients, gather.NewClient(recordingAPI{api, l},
+			repo.SubmitRequest{Branch: clusterBranch, Patience: time.Minute, Wait: repo.UntilNow}))
 	}
 	return g
 }

@@ -46,7 +46,8 @@ func TestLongAccessListsInANetwork(t *testing.T) {
 		for i := range 200 {
 			fmt.Fprintf(&calls, `{"call":"lookup.look","args":[%d]}`+"\n", i)
 		}
-		sent, err := d0.repo.SubmitLines(t.Context(), strings.NewReader(calls.String()), repo.SubmitRequest{As: "d0", Branch: "master"})
+		sent, err := d0.repo.SubmitLines(t.Context(), strings.NewReader(calls.String()),
+			repo.SubmitRequest{As: "d0", Branch: "master", Wait: repo.UntilNow})
 		must.Do(t, err)
 		_, err = d0.repo.Submission(t.Context(), "master", sent.Batch, repo.UntilFinal)
 		must.Do(t, err)

@@ -46,7 +46,8 @@ func TestConflictsOfTwoForks(t *testing.T) {
 		for _, name := range slices.Sorted(maps.Keys(sides)) {
 			n := sides[name]
 			m := w.member(name)
-			_, err := m.repo.SubmitLines(ctx, repotest.Lines(repotest.PutLine("submitted", n)), repo.SubmitRequest{As: "d0", Branch: "master"})
+			_, err := m.repo.SubmitLines(ctx, repotest.Lines(repotest.PutLine("submitted", n)),
+				repo.SubmitRequest{As: "d0", Branch: "master", Wait: repo.UntilNow})
 			must.Do(t, err)
 			w.spawn(func() {
 				merged <- m.node.Do(ctx, m.repo, func(r *repo.Repo) error {

@@ -18,7 +18,8 @@ const secret = "hunter2-hunter2"
 func submitNote(t *testing.T, m *member, key, text string) {
 	t.Helper()
 	line := fmt.Sprintf(`{"op":"put","table":"t","key":%q,"fields":{"note":%q}}`, key, text)
-	sent, err := m.repo.SubmitLines(t.Context(), strings.NewReader(line), repo.SubmitRequest{As: "d0", Branch: "master", Message: key})
+	sent, err := m.repo.SubmitLines(t.Context(), strings.NewReader(line),
+		repo.SubmitRequest{As: "d0", Branch: "master", Message: key, Wait: repo.UntilNow})
 	must.Do(t, err)
 	out, err := m.repo.Submission(t.Context(), "master", sent.Batch, repo.UntilFinal)
 	must.Do(t, err)

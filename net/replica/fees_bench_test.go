@@ -118,7 +118,8 @@ func (m *member) signBatch(author string, lines ...string) repo.Submission {
 func (m *member) submitAll(ctx context.Context, all ...repo.Submission) error {
 	results := make([]repo.SubmitResult, len(all))
 	for i := range all {
-		out, err := m.repo.SubmitLines(ctx, strings.NewReader(""), repo.SubmitRequest{Signed: &all[i], Patience: time.Hour})
+		out, err := m.repo.SubmitLines(ctx, strings.NewReader(""),
+			repo.SubmitRequest{Signed: &all[i], Patience: time.Hour, Wait: repo.UntilNow})
 		if err != nil {
 			return err
 		}

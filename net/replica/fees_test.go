@@ -81,7 +81,8 @@ func TestFeesOnWholeNodes(t *testing.T) {
 					repotest.Put(t, clone, "pushed", "n", 1)
 					must.Do(t, other.push(clone))
 				})
-				_, err := other.repo.SubmitLines(ctx, strings.NewReader(repotest.PutLine("free", 1)), repo.SubmitRequest{As: "poor"})
+				_, err := other.repo.SubmitLines(ctx, strings.NewReader(repotest.PutLine("free", 1)),
+					repo.SubmitRequest{As: "poor", Wait: repo.UntilNow})
 				if !errors.Is(err, repo.ErrFunds) {
 					t.Errorf("a submission without funds: %v", err)
 				}

@@ -164,7 +164,8 @@ func TestFilesAreSubmitted(t *testing.T) {
 			w.member(name).wantFile("b.png", picture(2))
 		}
 		ref := object.FileRef{SizeBytes: 5, Hash: object.Sum([]byte("nobody has it"))}
-		_, err = m.repo.SubmitLines(t.Context(), strings.NewReader(fmt.Sprintf(`{"op":"put","table":"files","key":"c","fields":{"content":{"$bytes":{"hash":"%s","size":%d}}}}`, ref.Hash, ref.SizeBytes)), repo.SubmitRequest{As: "d0", Branch: "master"})
+		_, err = m.repo.SubmitLines(t.Context(), strings.NewReader(fmt.Sprintf(`{"op":"put","table":"files","key":"c","fields":{"content":{"$bytes":{"hash":"%s","size":%d}}}}`, ref.Hash, ref.SizeBytes)),
+			repo.SubmitRequest{As: "d0", Branch: "master", Wait: repo.UntilNow})
 		if !errors.Is(err, stored.ErrNotHere) {
 			t.Errorf("a file that is nowhere: %v", err)
 		}

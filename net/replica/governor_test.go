@@ -166,7 +166,7 @@ func TestGovernorOrdersPreferredSubmissionFirst(t *testing.T) {
 		rest := (statemachine.Machine{Repo: stopped}).SuspendSealing()
 		for n, author := range []string{"d1", "d2"} {
 			_, err := stopped.SubmitLines(t.Context(), strings.NewReader(repotest.PutLine(author, n)),
-				repo.SubmitRequest{As: author, Branch: "master"})
+				repo.SubmitRequest{As: author, Branch: "master", Wait: repo.UntilNow})
 			must.Do(t, err)
 		}
 		rest()

@@ -26,7 +26,7 @@ func TestDelegatesAgreeOnRowsSubmittedToEach(t *testing.T) {
 		for _, name := range w.names {
 			m := w.member(name)
 			out, err := m.repo.SubmitLines(t.Context(), strings.NewReader(repotest.PutLine("from "+name, 1)),
-				repo.SubmitRequest{As: "d0", Branch: "master", Message: name})
+				repo.SubmitRequest{As: "d0", Branch: "master", Message: name, Wait: repo.UntilNow})
 			must.Do(t, err)
 			if out.State != repo.SubmissionAccepted {
 				t.Errorf("%s: %s", name, out.State)
@@ -65,7 +65,7 @@ func (w *world) startAll() {
 func (m *member) submit(k string) {
 	m.w.t.Helper()
 	_, err := m.repo.SubmitLines(m.w.t.Context(), strings.NewReader(repotest.PutLine(k, 1)),
-		repo.SubmitRequest{As: "d0", Branch: "master", Message: k})
+		repo.SubmitRequest{As: "d0", Branch: "master", Message: k, Wait: repo.UntilNow})
 	must.Do(m.w.t, err)
 }
 

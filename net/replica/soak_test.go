@@ -106,7 +106,7 @@ func (s *soakNetwork) step(i int, callers *sync.WaitGroup) {
 	default:
 		key := fmt.Sprintf("row-%d", i)
 		out, err := m.repo.SubmitLines(s.t.Context(), strings.NewReader(repotest.PutLine(key, 1)),
-			repo.SubmitRequest{As: "d0", Branch: "master", Message: key})
+			repo.SubmitRequest{As: "d0", Branch: "master", Message: key, Wait: repo.UntilNow})
 		must.Do(s.t, err)
 		if out.State == repo.SubmissionAccepted {
 			s.mu.Lock()

@@ -97,7 +97,8 @@ func (m *member) call(author, function string, args ...any) {
 func (m *member) submitFinal(author, line string) {
 	t := m.w.t
 	t.Helper()
-	out, err := m.repo.SubmitLines(t.Context(), strings.NewReader(line), repo.SubmitRequest{As: author, Branch: "master"})
+	out, err := m.repo.SubmitLines(t.Context(), strings.NewReader(line),
+		repo.SubmitRequest{As: author, Branch: "master", Wait: repo.UntilNow})
 	must.Do(t, err)
 	must.Become(t, line+" is final", func() bool {
 		status, err := m.repo.Submission(t.Context(), "master", out.Batch, repo.UntilNow)

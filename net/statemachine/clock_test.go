@@ -40,7 +40,7 @@ func TestDelegatesWaitForTheTime(t *testing.T) {
 	client, err := r.As(ctx, opts)
 	must.Do(t, err)
 	for _, line := range []string{`{"call":"log.note","args":["a"]}`, repotest.PutLine("behind the call", 1)} {
-		_, err = client.SubmitLines(ctx, repotest.Lines(line), repo.SubmitRequest{})
+		_, err = client.SubmitLines(ctx, repotest.Lines(line), repo.SubmitRequest{Wait: repo.UntilNow})
 		must.Do(t, err)
 	}
 	for _, want := range []uint64{0, 2} {

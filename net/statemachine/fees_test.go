@@ -687,7 +687,7 @@ func TestTransfersOfStrangersRunInParallel(t *testing.T) {
 	users, err := x.ada.As(ctx, opts)
 	must.Do(t, err)
 	for i, name := range names {
-		req := repo.SubmitRequest{As: name, Offer: repo.Offer{MaxFee: uint64(i%2) * 5000}}
+		req := repo.SubmitRequest{As: name, Offer: repo.Offer{MaxFee: uint64(i%2) * 5000}, Wait: repo.UntilNow}
 		must.Do(t, errorOf(users.SubmitLines(ctx, repotest.Lines(transferLine(fmt.Sprint("to ", i), 1)), req)))
 	}
 	next = x.prepare()

@@ -30,7 +30,7 @@ func TestDelegatesKeepToTheLimitOfSteps(t *testing.T) {
 		for j := range lines {
 			lines[j] = fmt.Sprintf(`{"call":"bell.ring","args":[%d]}`, i)
 		}
-		_, err = r.SubmitLines(ctx, repotest.Lines(lines...), repo.SubmitRequest{})
+		_, err = r.SubmitLines(ctx, repotest.Lines(lines...), repo.SubmitRequest{Wait: repo.UntilNow})
 		must.Do(t, err)
 	}
 	w.Change(r, directory.Change{Limit: &directory.Limit{Name: directory.BlockSteps, Steps: 2 * one.Steps}},

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/ops/mempool"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -58,10 +59,10 @@ func (m *submit) read(r *object.Reader) {
 func (m *follow) size() int { return 4 }
 func (m *follow) append(b []byte) []byte {
 	b = object.AppendHash(object.AppendText(appendHead(b, m, numberFollow), string(m.Branch)), m.Batch)
-	return object.AppendUint(b, uint64(m.Wait))
+	return object.AppendUint(b, m.Wait.Stage())
 }
 func (m *follow) read(r *object.Reader) {
-	m.Branch, m.Batch, m.Wait = readName(r), r.Hash(), repo.Until(r.UintMax(uint64(repo.UntilFinal)))
+	m.Branch, m.Batch, m.Wait = readName(r), r.Hash(), mempool.UntilStage(r.UintMax(mempool.MaxStage))
 }
 
 func (m *submitReply) size() int { return 13 }

@@ -41,13 +41,14 @@ func TestSubmissionsOverAStream(t *testing.T) {
 	clone := w.clone("test://up", "ada")
 
 	// Without a background sealer, the submission is sealed immediately.
-	out, err := clone.SubmitLines(ctx, strings.NewReader(repotest.PutLine("a", 2)), repo.SubmitRequest{Remote: "origin", Branch: "master"})
+	out, err := clone.SubmitLines(ctx, strings.NewReader(repotest.PutLine("a", 2)),
+		repo.SubmitRequest{Remote: "origin", Branch: "master", Wait: repo.UntilNow})
 	if err != nil || out.State != repo.SubmissionSealed || out.Changed || out.Receipt == nil {
 		t.Fatalf("submitted %+v, %v", out, err)
 	}
 	keepSealing(t, up)
 	out, err = clone.SubmitLines(ctx, strings.NewReader(repotest.PutLine("a", 3)+"\n"+repotest.PutLine("b", 1)),
-		repo.SubmitRequest{Remote: "origin", Branch: "master"})
+		repo.SubmitRequest{Remote: "origin", Branch: "master", Wait: repo.UntilNow})
 	must.Do(t, err)
 	if x := out.Exclusions(); len(x) != 1 || x[0].Reason != object.ReasonFieldChanged || x[0].Table != "t" {
 		t.Errorf("excluded are %+v", x)
@@ -84,7 +85,7 @@ func TestFilesComeWithSubmissions(t *testing.T) {
 	must.Do(t, err)
 	line := fmt.Sprintf(`{"op":"put","table":"files","key":"a","fields":{"content":{"$bytes":{"hash":"%s","size":%d}}}}`, f.Hash, f.SizeBytes)
 	submit := func() error {
-		_, err := clone.SubmitLines(ctx, strings.NewReader(line), repo.SubmitRequest{Remote: "origin", Branch: "master"})
+		_, err := clone.SubmitLines(ctx, strings.NewReader(line), repo.SubmitRequest{Remote: "origin", Branch: "master", Wait: repo.UntilNow})
 		return err
 	}
 	w.denied["ada up write"] = ErrDenied

@@ -32,7 +32,7 @@ type SubmitRequest struct {
 	// Author names the person who did the work, if that is not the signer. Only the signer vouches for it.
 	Author string    `json:",omitempty"`
 	Date   time.Time // time that the author states; zero for now
-	Wait   Until     // how long to wait after the receipt
+	Wait   Until     // how long to wait after the receipt; zero for UntilFinal
 	// FinalAbove lists thresholds for amounts. If a batch exceeds one of them, it is marked as large, and the
 	// request waits until the batch is final, whatever Wait says. If the field Each is set, single input
 	// lines are marked instead, and package gather waits for them. Amounts are measured when the lines are

@@ -2,6 +2,7 @@ package mempool
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -67,12 +68,34 @@ const (
 // Until selects the state that a submission must reach before the caller stops waiting.
 type Until uint8
 
-// The states to wait for. In a repository that its owner runs alone, a block is final immediately.
+// The states to wait for. The zero value is the one that cannot be overturned. In a repository that its owner
+// runs alone, a block is final immediately.
 const (
-	UntilNow   Until = iota // do not wait
+	UntilFinal Until = iota // wait until a final block holds the batch
 	UntilBlock              // wait for a block that holds the batch
-	UntilFinal              // wait until that block is final
+	UntilNow                // do not wait
 )
+
+// MaxStage is the [Until.Stage] of UntilFinal.
+const MaxStage = uint64(UntilNow)
+
+// Stage numbers the states in the order in which a submission reaches them, from 0 for UntilNow. The
+// protocols carry this number.
+func (u Until) Stage() uint64 { return MaxStage - uint64(u) }
+
+// UntilStage is the inverse of [Until.Stage].
+func UntilStage(stage uint64) Until { return Until(MaxStage - stage) }
+
+// MarshalJSON implements json.Marshaler.
+func (u Until) MarshalJSON() ([]byte, error) { return json.Marshal(u.Stage()) }
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (u *Until) UnmarshalJSON(data []byte) error {
+	var stage uint64
+	err := json.Unmarshal(data, &stage)
+	*u = UntilStage(min(stage, MaxStage))
+	return err
+}
 
 // SubmitResult is the status of a submission.
 type SubmitResult struct {

@@ -87,7 +87,7 @@ func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req 
 	if out.IsLarge {
 		req.Wait = mempool.UntilFinal
 	}
-	if req.Wait != mempool.UntilNow && !out.Reached(req.Wait, true) {
+	if !out.Reached(req.Wait, true) {
 		err = out.Wait(ctx, to, req.Wait)
 	}
 	return out, err

@@ -116,7 +116,7 @@ func (b *batch) follow(ctx context.Context, until mempool.Until) (*mempool.Submi
 		return &b.accepted, ctx.Err()
 	}
 
-	if b.waited < until {
+	if b.newest == nil || b.waited.Stage() < until.Stage() {
 		status, err := b.to.Follow(ctx, b.accepted.Batch, until)
 		if err != nil {
 			return &b.accepted, err

@@ -22,7 +22,7 @@ func TestLargeChangesWaitUntilFinal(t *testing.T) {
 	l := newCluster(t, 1)
 	l.wantHealth(l.daemons["d0"], http.StatusOK, admin.AtRest, 0)
 	clone := l.clone("d0", "d0")
-	req := repo.SubmitRequest{Remote: "origin", FinalAbove: []repo.Threshold{{Table: "t", Column: "n", Amount: "100"}}}
+	req := repo.SubmitRequest{Remote: "origin", FinalAbove: []repo.Threshold{{Table: "t", Column: "n", Amount: "100"}}, Wait: repo.UntilNow}
 
 	small, err := clone.SubmitLines(t.Context(), repotest.Lines(repotest.PutLine("a", 100)), req)
 	if err != nil || small.IsLarge || small.State != repo.SubmissionAccepted {

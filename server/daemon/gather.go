@@ -37,7 +37,7 @@ func (a authorTarget) Submit(ctx context.Context, lines io.Reader) (repo.Submitt
 
 func (a authorTarget) submit(ctx context.Context, lines io.Reader, each bool) (out repo.SubmittedLines, err error) {
 	err = a.d.hosting.UseAs(ctx, a.who, a.repository, "submit", func(r *repo.Repo) error {
-		out, err = r.SubmitLines(ctx, lines, repo.SubmitRequest{Branch: a.branch, Each: each})
+		out, err = r.SubmitLines(ctx, lines, repo.SubmitRequest{Branch: a.branch, Each: each, Wait: repo.UntilNow})
 		return err
 	})
 	return out, err

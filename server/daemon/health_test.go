@@ -54,8 +54,8 @@ func TestHealthReportsLossAndReturnOfQuorum(t *testing.T) {
 	api, err := rpc.Dial(t.Context(), l.folder("d0"), rpc.Caller{Identity: "d0"}, rpc.Notes{})
 	must.Do(t, err)
 	defer api.Close()
-	_, bySocket := api.SubmitLines(t.Context(), strings.NewReader(aRow), repo.SubmitRequest{})
-	_, byPeer := clone.SubmitLines(t.Context(), strings.NewReader(aRow), repo.SubmitRequest{Remote: "origin"})
+	_, bySocket := api.SubmitLines(t.Context(), strings.NewReader(aRow), repo.SubmitRequest{Wait: repo.UntilNow})
+	_, byPeer := clone.SubmitLines(t.Context(), strings.NewReader(aRow), repo.SubmitRequest{Remote: "origin", Wait: repo.UntilNow})
 	for _, err := range []error{bySocket, byPeer} {
 		if err == nil || problem.Of(t.Context(), err).Code != "busy" || mempool.RetryAfter(err) != 2*time.Second {
 			t.Errorf("submitted: %v", err)

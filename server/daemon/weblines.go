@@ -55,7 +55,7 @@ func (s gatewayRepos) SubmitFile(
 		if err != nil {
 			return err
 		}
-		req := repo.SubmitRequest{Branch: branch, Message: "Put " + p.File.Path, Transactions: transactions, Wait: repo.UntilBlock}
+		req := repo.SubmitRequest{Branch: branch, Message: "Put " + p.File.Path, Transactions: transactions}
 		out, err = r.SubmitLines(ctx, strings.NewReader(""), req)
 		return err
 	})

@@ -114,7 +114,7 @@ func commitMessage(from wire.Address) string { return "Send a transaction of " +
 // their author and cannot approve a proposal that contains them. On a development branch the daemon signs
 // instead, and the commit message names the client if the client has a token.
 func (v *visit) submit(message string, calls ...*table.Call) (repo.SubmitResult, error) {
-	req := repo.SubmitRequest{Branch: v.branch, Message: message, Patience: busyNetworkTimeout}
+	req := repo.SubmitRequest{Branch: v.branch, Message: message, Patience: busyNetworkTimeout, Wait: repo.UntilNow}
 	if v.who.Name != "" {
 		req.Message += ", for " + v.who.Name
 	}

@@ -3,7 +3,6 @@ package gateway
 import (
 	"context"
 	"io"
-	"net/http"
 
 	"aergo/repo"
 	"aergo/repo/gather"
@@ -34,10 +33,7 @@ func (v *visit) submitEach(name ref.Name, until repo.Until) (answer, error) {
 
 	out, err := ticket.Wait(v.ctx, until)
 	if err != nil && len(out) > 0 {
-		err = &requestError{
-			http.StatusServiceUnavailable, "timeout", "the changes were accepted, but are not committed yet",
-			"do not send them again: the history will show them",
-		}
+		err = errOnlyAccepted()
 	}
 	return answer{contentType: jsonType, body: encode(shape.OfLines(out)), transient: true}, err
 }

@@ -119,7 +119,7 @@ func (v *visit) editRow() (answer, error) {
 		line = append(value.AppendExactJSONObject(line, fields), `,"saw":`...)
 		line = append(value.AppendExactJSONObject(line, saw), "}\n"...)
 		out, err := r.SubmitLines(v.ctx, bytes.NewReader(line),
-			repo.SubmitRequest{Branch: branch, Message: htmlform.PostedText(f.Get("message")), Wait: repo.UntilBlock})
+			repo.SubmitRequest{Branch: branch, Message: htmlform.PostedText(f.Get("message"))})
 		if errors.Is(err, repo.ErrRefused) {
 			v.g.sentForms.Forget(f.Get("form"))
 		}

@@ -158,15 +158,15 @@ func (v *visit) submitCall(branch ref.Name, call table.Call) (object.Hash, error
 	if v.mayEdit() {
 		err := v.g.opts.Edit(v.ctx, v.name, func(r repo.API) (err error) {
 			message := fmt.Sprintf("Call %s.%s", call.Contract, call.Function)
-			out, err = r.SubmitLines(v.ctx, line, repo.SubmitRequest{Branch: branch, Message: message, Wait: repo.UntilBlock})
+			out, err = r.SubmitLines(v.ctx, line, repo.SubmitRequest{Branch: branch, Message: message})
 			return err
 		})
 		return out.Batch, err
 	}
 
 	out, err := v.g.opts.Lines.SubmitLines(v.ctx, v.who, v.name, branch, line)
-	if err == nil && !out.Reached(repo.UntilBlock, true) {
-		if _, err := v.repo.Submission(v.ctx, branch, out.Batch, repo.UntilBlock); err != nil {
+	if err == nil && !out.Reached(repo.UntilFinal, true) {
+		if _, err := v.repo.Submission(v.ctx, branch, out.Batch, repo.UntilFinal); err != nil {
 			return out.Batch, &requestError{
 				http.StatusServiceUnavailable, "timeout", "the call was accepted, but is not committed yet",
 				"do not send it again: the history will show it",

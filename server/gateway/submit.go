@@ -69,10 +69,20 @@ func (v *visit) errNotAllowed(action string) error {
 		"ask an administrator for access, or sign the change with your own key: aergo submit"}
 }
 
+// errOnlyAccepted ends a wait for changes that the server has signed, and that a retry would apply twice.
+func errOnlyAccepted() error {
+	return &requestError{
+		http.StatusServiceUnavailable, "timeout", "the changes were accepted, but are not committed yet",
+		"do not send them again: the history will show them",
+	}
+}
+
 // waitMode parses the parameter wait, which says how far a submission must get before the response is sent.
-func (v *visit) waitMode() (repo.Until, error) {
+func (v *visit) waitMode(byDefault repo.Until) (repo.Until, error) {
 	switch v.query["wait"] {
-	case "", "receipt":
+	case "":
+		return byDefault, nil
+	case "receipt":
 		return repo.UntilNow, nil
 	case "block":
 		return repo.UntilBlock, nil
@@ -89,7 +99,7 @@ func (v *visit) submit() (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	until, err := v.waitMode()
+	until, err := v.waitMode(repo.UntilFinal)
 	if err != nil {
 		return answer{}, err
 	}
@@ -118,7 +128,9 @@ func (v *visit) submitLines(to repo.Submitter, name ref.Name, until repo.Until) 
 	}
 	out, err := v.g.opts.Lines.SubmitLines(v.ctx, v.who, v.name, name, v.req.Body)
 	if err == nil && !out.Reached(until, true) {
-		out.SubmitResult, err = to.Submission(v.ctx, name, out.Batch, until)
+		if out.SubmitResult, err = to.Submission(v.ctx, name, out.Batch, until); err != nil {
+			return answer{}, errOnlyAccepted()
+		}
 	}
 	a := submissionAnswer(out.SubmitResult)
 	a.body = encode(shape.OfSubmittedLines(out))
@@ -192,7 +204,7 @@ func (v *visit) showSubmission() (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	until, err := v.waitMode()
+	until, err := v.waitMode(repo.UntilNow)
 	if err != nil {
 		return answer{}, err
 	}

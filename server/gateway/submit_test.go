@@ -90,7 +90,7 @@ func (s lineSigner) SubmitLines(
 	if who.Name != "ada" {
 		return repo.SubmittedLines{}, fmt.Errorf("%s: %w", who.Name, repo.ErrNotPermitted)
 	}
-	return s.repos[repository].SubmitLines(ctx, in, repo.SubmitRequest{Branch: branch})
+	return s.repos[repository].SubmitLines(ctx, in, repo.SubmitRequest{Branch: branch, Wait: repo.UntilNow})
 }
 
 // TestUnsignedLinesAreAcceptedOnlyIfServerHasCallersKey submits unsigned operations, which are accepted only

@@ -38,7 +38,7 @@ func (b *busyAtFirst) GatherLines(ctx context.Context, _ object.Identity, _ stri
 }
 
 func (b *busyAtFirst) Submit(ctx context.Context, lines io.Reader) (repo.SubmittedLines, error) {
-	return b.r.SubmitLines(ctx, lines, repo.SubmitRequest{Each: true})
+	return b.r.SubmitLines(ctx, lines, repo.SubmitRequest{Each: true, Wait: repo.UntilNow})
 }
 
 func (b *busyAtFirst) Follow(ctx context.Context, batch object.Hash, until repo.Until) (repo.SubmitResult, error) {

@@ -154,8 +154,8 @@ export class Submitter {
   /** patience is for how many milliseconds calls are sent again while the network is busy. */
   constructor(private readonly url: string, private readonly token: string, private readonly branch: string, private readonly patience = 30000) {}
 
-  /** Answers with the receipt, or waits for a block or until that is final. A call that is refused is a Failure. */
-  async submit(c: Call<unknown>, wait: "receipt" | "block" | "final" = "receipt"): Promise<Submitted> {
+  /** Waits until the call is final, or only for its receipt or its block. A call that is refused is a Failure. */
+  async submit(c: Call<unknown>, wait: "receipt" | "block" | "final" = "final"): Promise<Submitted> {
     if (c.includes("\n")) throw new RangeError("a call is one line");
     const accepted = await new Promise<Submitted>((resolve, reject) => {
       this.waiting.push({ line: c, resolve, reject });
@@ -179,7 +179,7 @@ export class Submitter {
 
   private async send(group: $Waiting[]): Promise<void> {
     try {
-      const answer = await $request(this.url, this.token, this.patience, "submit", { branch: this.branch, each: "true" }, group.map((w) => w.line).join("\n") + "\n");
+      const answer = await $request(this.url, this.token, this.patience, "submit", { branch: this.branch, each: "true", wait: "receipt" }, group.map((w) => w.line).join("\n") + "\n");
       group.forEach((w, i) => {
         const { line: _, refusal, ...own } = answer.items[i];
         if (own.state === "refused") w.reject(new Failure("refused", refusal));

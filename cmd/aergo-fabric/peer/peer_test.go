@@ -212,7 +212,7 @@ func (r slowRepository) SubmitLines(ctx context.Context, in io.Reader, req repo.
 	if err := errors.Join(err, r.beforeAccept()); err != nil {
 		return held, err
 	}
-	return r.API.SubmitLines(ctx, in, repo.SubmitRequest{Branch: req.Branch, Signed: held.Signed})
+	return r.API.SubmitLines(ctx, in, repo.SubmitRequest{Branch: req.Branch, Signed: held.Signed, Wait: repo.UntilNow})
 }
 
 func TestConflictAfterSigning(t *testing.T) {

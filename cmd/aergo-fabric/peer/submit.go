@@ -57,6 +57,7 @@ func (p *Peer) submit(ctx context.Context, r wire.Request) (wire.Empty, error) {
 	}
 	out, err := p.config.Repository.SubmitLines(ctx, strings.NewReader(""), repo.SubmitRequest{
 		Branch: p.config.Branch, Message: c.name + "." + tx.Header[2] + " by " + tx.Header[1], Transactions: [][]table.Spec{{{Call: call}}},
+		Wait: repo.UntilNow, // the client asks for the commit separately
 	})
 	if err == nil {
 		p.submissions.Add(header.TxID, submission{batch: out.Batch})

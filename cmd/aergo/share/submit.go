@@ -47,7 +47,7 @@ func (f *submitFlags) add(c *cobra.Command) {
 	flags.StringVar(&f.Remote, "to", "", "submit to a branch of `REMOTE`, a remote's name or its address")
 	flags.StringVar(&f.branch, "branch", "", "submit to `BRANCH` (default: the current branch's name)")
 	flags.StringVarP(&f.Message, "message", "m", "", "describe the batch with `MESSAGE`")
-	flags.StringVar(&f.until, "wait", untilReceipt, "wait for the `receipt`, the block, or until the block is final")
+	flags.StringVar(&f.until, "wait", "", "wait for `STATE`: receipt, block or final (default: final)")
 	flags.StringArrayVar(&f.above, "final-above", nil, "wait until changes above `LIMIT`, as TABLE.COLUMN=AMOUNT, are final")
 	flags.DurationVar(&f.Patience, "retry", 30*time.Second, "retry for `TIME` while the network is busy; 0 disables retries")
 	flags.BoolVar(&f.strict, "strict", false, "exit with 1 if any transaction is excluded")
@@ -62,8 +62,12 @@ func (f *submitFlags) add(c *cobra.Command) {
 
 // complete checks the options, and fills in the request from them.
 func (f *submitFlags) complete() (err error) {
-	switch f.until {
+	if f.status != "" {
+		f.until = cmp.Or(f.until, untilReceipt)
+	}
+	switch cmp.Or(f.until, untilFinal) {
 	case untilReceipt:
+		f.Wait = repo.UntilNow
 	case untilBlock:
 		f.Wait = repo.UntilBlock
 	case untilFinal:
@@ -108,13 +112,15 @@ batch to a branch of a remote. Without --to, send them to a branch of this
 repository. They are based on the branch as last fetched. Nothing else in this
 repository changes.
 
-The branch's owner runs them after all earlier submissions, and replies within
-milliseconds with a signed receipt that states each outcome. A block follows
-later. If the branch moved in between and the block differs from the receipt,
---wait=block and --status report that and exit with 1. In a network, a block can
-be lost until it is final; --wait=final waits for that. --final-above waits for
-it only if the changes add more than an amount to a column, or take more from
-it, directly or through contracts. The option may be repeated.
+The branch's owner runs them after all earlier submissions, and signs a receipt
+that states each outcome. submit then waits until a final block holds them, and
+exits with 1 if that block differs from the receipt.
+
+--wait=receipt returns within milliseconds, and --status shows the outcome
+later. --wait=block returns with a block, which a network can still lose. With
+either, --final-above waits for finality if the changes add more than an amount
+to a column, or take more from it, directly or through contracts. That option
+may be repeated.
 
 A network accepts work only as fast as it becomes final. While it is busy,
 submit waits and retries. Once the --retry time is over, it exits with 7.
@@ -133,7 +139,7 @@ func (a Commands) Submit() *cobra.Command {
 		Short: "Send changes to a branch and get a signed receipt",
 		Long:  aboutSubmit,
 		Example: `  aergo submit changes.jsonl --to origin -m "Counted"
-  generate | aergo submit - --to origin --branch stock --wait=block
+  generate | aergo submit - --to origin --branch stock --wait=receipt
   aergo submit payments.jsonl --wait=block --final-above accounts.balance=1000
   tail -f readings.jsonl | aergo submit - --each --json
   aergo submit --status 3f2a9c1e... --to origin`,
@@ -279,8 +285,6 @@ func (a Commands) printSubmitted(s repo.SubmitResult) {
 			a.UI.Note("at the time of its receipt the outcome was different: %s applied", applied)
 		case s.Changed:
 			a.UI.Note("its receipt promised a different outcome: %s applied", applied)
-		case r.IsTimed() && !s.Settled():
-			a.UI.Note("a call reads the time, so the block may differ from the receipt; use --wait block to wait for it")
 		}
 	}
 	cli.PrintExclusions(a.UI, cli.ChangeNames{}, excluded, cli.ExclusionRowsMax)

@@ -214,7 +214,8 @@ func TestSubmissionsCannotChangeAGovernor(t *testing.T) {
 	n.addWriter("mallory")
 	defer statemachine.Machine{Repo: n.Repo}.SuspendSealing()()
 	submit := func(line string) error {
-		_, err := n.SubmitLines(t.Context(), strings.NewReader(line), repo.SubmitRequest{As: "mallory", Branch: "master"})
+		_, err := n.SubmitLines(t.Context(), strings.NewReader(line),
+			repo.SubmitRequest{As: "mallory", Branch: "master", Wait: repo.UntilNow})
 		return err
 	}
 	for _, line := range []string{barsAda, repotest.PutLine("b", 1), repotest.PutLine("c", 1)} {

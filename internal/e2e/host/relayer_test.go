@@ -125,7 +125,7 @@ func linkedNetworks(t testing.TB, nodes int, parameters directory.Network) *netw
 func (n *network) ask(t testing.TB, number int) time.Duration {
 	began := time.Now()
 	_, err := n.client.API.SubmitLines(t.Context(),
-		strings.NewReader(fmt.Sprintf(`{"call":"echo.ask","args":[%d]}`, number)), repo.SubmitRequest{})
+		strings.NewReader(fmt.Sprintf(`{"call":"echo.ask","args":[%d]}`, number)), repo.SubmitRequest{Wait: repo.UntilNow})
 	must.Do(t, err)
 
 	var sent link.Record

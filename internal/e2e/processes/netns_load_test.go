@@ -27,7 +27,7 @@ type sendMethod string
 
 const (
 	byPush    sendMethod = "push"
-	byReceipt sendMethod = "submit"
+	byReceipt sendMethod = "submit --wait=receipt"
 	byFinal   sendMethod = "submit --wait=final"
 )
 

@@ -65,7 +65,7 @@ func (a *actor) submitPaidRow() bool {
 	offer, refusals := a.drawOffer()
 	a.writeFile("../row.jsonl", fmt.Sprintf(`{"op":"put","table":"notes","key":%q,"fields":{"n":1}}`, a.newWord("k")))
 	a.prepare("checkout master")
-	wait := a.oneOf("--wait final", "--final-above notes.n=0") // the row adds 1, so both wait until the fee is final
+	wait := a.oneOf("", "--wait receipt --final-above notes.n=0") // the row adds 1, so both wait until the fee is final
 	return a.pay("submit ../row.jsonl --to origin "+wait+offer, refusals...)
 }
 
