@@ -33,8 +33,6 @@ type (
 	// Source returns objects by hash.
 	Source = exchange.Source
 
-	// FrameSource is a Source that can send a large history as it is stored in its packs.
-	FrameSource = exchange.FrameSource
 	// PackedSource is a Source that can supply some objects in compressed form, so that the receiver need not
 	// compress them.
 	PackedSource = exchange.PackedSource

@@ -64,8 +64,8 @@ func (d *daemonBench) aergoTransfers() {
 	proxied := d.proxy(d.at)
 	url, counted := "aergo://"+d.at+"/"+servedName, "aergo://"+proxied.at+"/"+servedName
 	pusher := d.measureClones(d.aergo, opClone, url)
-	d.run(d.aergo, pusher, "verify") // or else the first push would execute the history
-	puller := d.measureClones(d.aergo, "clone --verify, which executes the history", "--verify", url)
+	puller := d.newFolder()
+	d.run(d.aergo, puller, "clone", url, ".")
 	d.measureBytes(d.aergo, opClone, proxied, d.newFolder(), "clone", counted)
 
 	var pushed, pulled []cost

@@ -173,7 +173,7 @@ func (c *Client) greet(ctx context.Context, w *wire) (*welcome, error) {
 	if !c.home.Lineage.IsZero() {
 		want = c.home.Lineage
 	}
-	if err := w.send(&hello{Min: Version, Max: Version, Repository: c.repository, Lineage: want}); err != nil {
+	if err := w.send(&hello{Min: oldestVersion, Max: Version, Repository: c.repository, Lineage: want}); err != nil {
 		return nil, err
 	}
 	m, err := w.receive(2*maxTextBytes, w.timeouts.Turn)
@@ -187,7 +187,7 @@ func (c *Client) greet(ctx context.Context, w *wire) (*welcome, error) {
 	switch {
 	case !ok:
 		return nil, unexpected(m)
-	case home.Version != Version:
+	case home.Version < oldestVersion || home.Version > Version:
 		return nil, checkVersions("server", home.Version, home.Version)
 	case home.Lineage.IsZero() || !want.IsZero() && home.Lineage != want:
 		return nil, problem.Explain(

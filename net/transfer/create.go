@@ -107,7 +107,7 @@ func (c *Client) offer(ctx context.Context, w *wire, from repo.Remote) (message,
 		return nil, err
 	}
 	if _, lists := m.(*list); lists {
-		err := checkVersions("server", 0, Version-1)
+		err := checkVersions("server", 0, oldestVersion-1)
 		w.refuse(err)
 		return nil, err
 	}
@@ -117,6 +117,8 @@ func (c *Client) offer(ctx context.Context, w *wire, from repo.Remote) (message,
 
 	all, err := from.Refs(ctx)
 	if err == nil {
+		// The host's operator chooses its encryption, and keeps the key without which its backups are lost.
+		all.IsEncrypted = false
 		err = w.send(newDescription(all))
 	}
 	if err != nil {

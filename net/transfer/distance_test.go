@@ -78,7 +78,7 @@ func TestDistance(t *testing.T) {
 }
 
 // compareCloneAndPush logs how long a push of a file and a clone of many rows take, with one stream and with
-// several. The clone begins to download packs, as the clone of a large repository does.
+// several.
 func compareCloneAndPush(t *testing.T, l linkConditions) {
 	var pushes, clones [2]time.Duration
 	for i, usesSeveral := range []bool{false, true} {
@@ -96,7 +96,7 @@ func compareCloneAndPush(t *testing.T, l linkConditions) {
 		}
 
 		began := time.Now()
-		mine, _ := w.CloneOf("mine", "ada", repo.CloneRequest{From: "test://up", CopyFromBytes: 1})
+		mine, _ := w.CloneOf("mine", "ada", repo.CloneRequest{From: "test://up"})
 		clones[i] = time.Since(began)
 
 		file := storeNoise(t, mine, l.sizeBytes)

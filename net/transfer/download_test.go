@@ -2,39 +2,30 @@ package transfer
 
 import (
 	"testing"
-	"time"
 
+	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
 )
 
-// largeWorld returns a world whose repository is too large for a single message.
-func largeWorld(t *testing.T) *world {
-	t.Helper()
+func TestCloneOfAServerIsExecutedAtOnce(t *testing.T) {
 	w := newWorld(t)
-	fill(t, w.init("up", "ada"), 0, 60000)
-	repotest.Put(t, w.repos["up"], "k", "n", 1)
-	w.client.limits.fastTime, w.client.limits.fastBytes = time.Hour, 1
-	w.client.Attempts = 5
-	return w
+	w.OnDisk = true
+	repotest.Put(t, w.init("up", "ada"), "k", "n", 1)
+	r, c := w.CloneOf("down", "bob", repo.CloneRequest{From: "test://up", CopyFromBytes: 1})
+	if c.Unexecuted != nil {
+		t.Errorf("it trusts the server: %+v", c.Unexecuted)
+	}
+	repotest.WantField(t, r, "k", "n", "1")
 }
 
-// clonesAsPacks makes a clone, and reports whether its history was copied directly from the server's packs.
-func (w *world) clonesAsPacks(path string) bool {
-	w.T.Helper()
-	r, c := w.CloneOf(path, "bob", repo.CloneRequest{From: "test://up", CopyFromBytes: 1})
-	repotest.Sound(w.T, r)
-	repotest.WantField(w.T, r, "k", "n", "1")
-	return c.Unexecuted != nil
-}
-
-func TestLargeCloneTransfersPacks(t *testing.T) {
-	w := largeWorld(t)
-	if !w.clonesAsPacks("down") {
-		t.Error("it came object by object")
-	}
-	if c := w.clients[len(w.clients)-1]; c.source.singles.Load() > 0 {
-		t.Errorf("%d objects were asked for one by one", c.source.singles.Load())
-	}
-	wantEmptySpool(t, w.client.Spool)
+// A clone of aergo 0.7 asks for packs first, and goes on in the same conversation.
+func TestDownloadIsAnsweredWithoutFrames(t *testing.T) {
+	w := newWorld(t)
+	repotest.Put(t, w.init("up", "ada"), "k", "n", 1)
+	s := w.greetAs(oldestVersion)
+	_, err := call[*noFrames](s, &download{FromBytes: 1})
+	must.Do(t, err)
+	_, err = call[*description](s, &describe{})
+	must.Do(t, err)
 }

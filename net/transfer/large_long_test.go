@@ -12,41 +12,6 @@ import (
 	"aergo/repo"
 )
 
-// Over a slow connection a clone fetches only the signed objects and computes the states itself.
-func TestLongSlowConnectionsCarryNoStates(t *testing.T) {
-	w := largeWorld(t)
-	w.clonesAsPacks("fast")
-	fast := w.received()
-	w.client.limits.fastTime = 1
-	if w.clonesAsPacks("down") {
-		t.Error("it came as it lies")
-	}
-	if slow := w.received() - fast; slow > fast {
-		t.Errorf("%d bytes over a slow connection, %d over a fast one", slow, fast)
-	}
-}
-
-// After an interruption, a download of packs resumes with the frames that are still missing.
-func TestLongDownloadOverBadLine(t *testing.T) {
-	w := largeWorld(t)
-	w.clonesAsPacks("whole")
-	whole := w.received()
-	streams := 0
-	w.cutAfter(func() int {
-		streams++
-		if streams <= 3 {
-			return int(whole) / 3
-		}
-		return plenty
-	}, always(plenty))
-	if !w.clonesAsPacks("down") {
-		t.Error("it came object by object")
-	}
-	if came := w.received() - whole; streams < 4 || came > 2*whole {
-		t.Errorf("%d bytes came over %d streams, want little more than %d", came, streams, whole)
-	}
-}
-
 // A clone that is started again, as by a new process, reuses the objects that the failed attempt left in the
 // spool.
 func TestLongCloneResumesFromSpool(t *testing.T) {

@@ -17,8 +17,6 @@ type limits struct {
 	bodyBytes   int
 	spoolFiles  int           // files that a spool reads; file numbers have 16 bits, and one is its own
 	heartbeat   time.Duration // interval between keep-alives to a waiting client
-	fastBytes   int           // bytes that a fast connection carries in fastTime
-	fastTime    time.Duration
 	farTime     time.Duration // round-trip time from which a client uses several streams
 	streamBytes int64         // a transfer gets one extra stream for each streamBytes of its size
 }
@@ -28,7 +26,6 @@ func (l limits) withDefaults() limits {
 		requestBytes: cmp.Or(l.requestBytes, 8<<20), answerBytes: cmp.Or(l.answerBytes, 64<<20),
 		merges: cmp.Or(l.merges, 256), mergeBytes: cmp.Or(l.mergeBytes, 256<<10),
 		bodyBytes: cmp.Or(l.bodyBytes, 64<<20), spoolFiles: cmp.Or(l.spoolFiles, 1<<15), heartbeat: cmp.Or(l.heartbeat, 5*time.Second),
-		fastBytes: cmp.Or(l.fastBytes, fastBytes), fastTime: cmp.Or(l.fastTime, fastTime),
 		farTime: cmp.Or(l.farTime, 30*time.Millisecond), streamBytes: cmp.Or(l.streamBytes, 1<<20),
 	}
 }

@@ -18,7 +18,6 @@ const (
 	maxHistory = 4 << 10 // blocks in one answer to a history
 	maxFiles   = 1 << 14 // files in one bring
 	maxHeads   = 64      // heads in one history
-	maxFrames  = 256     // pack frames in one frames message
 
 	maxDownloadHeads = 1 << 16 // heads in one download
 	maxRefs          = 1 << 18 // branches, or tags, in one list
@@ -80,6 +79,8 @@ const (
 
 	numberHoldingMerge = 41
 	numberReinstate    = 42
+
+	numberEncryptedDescription = 43
 )
 
 // message is implemented by a pointer to each message type of the protocol.
@@ -162,7 +163,7 @@ var kinds = [...]func() message{
 	numberAttest:      func() message { return &attest{} },
 	numberAttested:    func() message { return &attestReply{} },
 	numberDownload:    func() message { return &download{} },
-	numberFrames:      func() message { return &frames{} },
+	numberFrames:      func() message { return &noFrames{} },
 	numberBring:       func() message { return &bring{} },
 	numberBrought:     func() message { return &bringReply{} },
 	numberCreate:      func() message { return &create{} },
@@ -187,6 +188,8 @@ var kinds = [...]func() message{
 	numberCommit:      func() message { return &commit{} },
 
 	numberHoldingMerge: func() message { return &merge{RemoteMerge: repo.RemoteMerge{HoldsFailed: true}} },
+
+	numberEncryptedDescription: func() message { return &description{RemoteRefs: repo.RemoteRefs{IsEncrypted: true}} },
 }
 
 // decode decodes a message. It accepts only the canonical encoding.

@@ -86,8 +86,7 @@ func samples() []message {
 		},
 		&attestReply{},
 		&download{Heads: []object.Hash{h("a"), h("b")}, FromBytes: 8 << 20, Skip: 7},
-		&frames{Frames: [][]byte{[]byte("frame"), []byte("another")}},
-		&frames{Frames: [][]byte{}},
+		&noFrames{},
 		&bring{Branch: "x", Files: []object.FileRef{{SizeBytes: 1 << 40, Hash: h("file")}, {Hash: h("another")}}},
 		&bring{},
 		&bringReply{Failed: refusal{Code: CodeNoContent, Text: "no"}},
@@ -117,6 +116,7 @@ func samples() []message {
 			Home: repo.Home{Directory: h("d"), Lineage: h("l")}, Head: ref.Head{Branch: "master"}, Branches: []ref.Branch{b}, Tags: tags,
 		}),
 		newDescription(repo.RemoteRefs{Head: ref.Head{Tag: "v1"}}),
+		newDescription(repo.RemoteRefs{Head: ref.Head{Tag: "v1"}, IsEncrypted: true}),
 		&Details{Subkinds: []string{"merge.needs-holds"}, RetryAfter: time.Second, BusyReason: "many wait"},
 	}
 }
@@ -166,6 +166,16 @@ func TestFormatIsFixed(t *testing.T) {
 			holding = m.append(holding)
 			continue
 		}
+		if d, ok := m.(*description); ok && d.IsEncrypted {
+			plain := *d
+			plain.IsEncrypted = false
+			want := plain.append(nil)
+			want[2] = 43 // after the head of the array, and the first byte of the number
+			if got := d.append(nil); string(got) != string(want) {
+				t.Errorf("an encrypted description is %x, want %x", got, want)
+			}
+			continue
+		}
 		switch m.(type) {
 		case *create, *createReply:
 			creating = m.append(creating)
@@ -188,7 +198,7 @@ func TestFormatIsFixed(t *testing.T) {
 		}
 	}
 	for want, all := range map[string][]byte{
-		"034c3388": earlier, "b1810121": creating, "aa2c7e15": watching, "8b1621cb": version9, "d6eeee05": version10,
+		"8e70b8d1": earlier, "b1810121": creating, "aa2c7e15": watching, "8b1621cb": version9, "d6eeee05": version10,
 		"ffa34e45": version11, "5d24b9e6": succeeding, "bb5a526f": committing, "692a095b": holding, "125751f2": reinstating,
 	} {
 		if got := object.Sum(all).Short(); got != want {

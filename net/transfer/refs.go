@@ -17,7 +17,8 @@ func (m *describe) read(*object.Reader)    {}
 // off.
 const maxBoundary = 1 << 13
 
-// description holds a repository's refs, its boundary if it has one, and its default isolation level.
+// description holds a repository's refs, its boundary if it has one, and its default isolation level. The
+// number of the message says whether the repository is encrypted.
 type description struct {
 	repo.RemoteRefs
 	dialect string // ignored here, but aergo 0.7 takes the isolation level only together with a dialect
@@ -28,7 +29,11 @@ func newDescription(all repo.RemoteRefs) *description { return &description{all,
 func (m *description) size() int { return 10 }
 
 func (m *description) append(b []byte) []byte {
-	b = object.AppendHash(appendHead(b, m, numberDescription), m.Directory)
+	number := uint64(numberDescription)
+	if m.IsEncrypted {
+		number = numberEncryptedDescription
+	}
+	b = object.AppendHash(appendHead(b, m, number), m.Directory)
 	b = object.AppendHash(b, m.Lineage)
 	b = object.AppendText(b, string(m.Head.Branch))
 	b = object.AppendText(b, string(m.Head.Tag))

@@ -202,6 +202,7 @@ func (s *Server) serveRequests(ctx context.Context, w *wire, r Repository, peer,
 		case *describe:
 			var all repo.RemoteRefs
 			if all, err = r.Refs(ctx); err == nil {
+				all.IsEncrypted = all.IsEncrypted && w.version >= versionEncrypted
 				err = w.send(newDescription(all))
 			}
 		case *identify:
@@ -213,7 +214,7 @@ func (s *Server) serveRequests(ctx context.Context, w *wire, r Repository, peer,
 		case *ancestor:
 			err = s.ancestor(ctx, w, r.Objects(), m)
 		case *download:
-			err = s.download(ctx, w, r.Objects(), m)
+			err = w.send(&noFrames{})
 		case *linkNote:
 			err = s.noteLink(ctx, w, r, m)
 		case *Warrant:
@@ -299,7 +300,8 @@ func (s *Server) greet(ctx context.Context, w *wire, peer string, m message) (r 
 				name, home.Lineage.Short(), h.Lineage.Short()),
 		}
 	}
-	return r, name, w.send(&welcome{Version: Version, Home: home})
+	w.version = min(h.Max, Version)
+	return r, name, w.send(&welcome{Version: w.version, Home: home})
 }
 
 // mayRead checks that a peer may read a repository. A denial is reported as a missing repository, so that it

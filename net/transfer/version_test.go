@@ -20,7 +20,7 @@ func wantVersionError(t *testing.T, err error, theirs, ours string) {
 	}
 }
 
-func TestServerSpeaksOneVersion(t *testing.T) {
+func TestServerRefusesOtherVersions(t *testing.T) {
 	w := newWorld(t)
 	repotest.Put(t, w.init("up", "ada"), "a", "n", 1)
 	open := func(first message) error {
@@ -34,14 +34,14 @@ func TestServerSpeaksOneVersion(t *testing.T) {
 		return err
 	}
 
-	must.Do(t, open(&hello{Min: 1, Max: Version, Repository: "up"})) // as aergo 0.7 does
+	must.Do(t, open(&hello{Min: 1, Max: Version, Repository: "up"}))
 	must.Do(t, open(&hello{Min: Version, Max: 99, Repository: "up"}))
 	for _, first := range []message{
 		&hello{Min: 1, Max: 10, Repository: "up"}, &create{Version: 10, Repository: "new"}, &succeed{Version: 10, Repository: "new"},
 	} {
 		wantVersionError(t, open(first), "the client runs aergo 0.5", "0.7 or later")
 	}
-	wantVersionError(t, open(&hello{Min: 98, Max: 99, Repository: "up"}), "below 98", "only 11")
+	wantVersionError(t, open(&hello{Min: 98, Max: 99, Repository: "up"}), "below 98", "none above 12")
 }
 
 func TestClientRefusesAnOlderServer(t *testing.T) {
@@ -92,4 +92,42 @@ func TestServerThatCannotReinstateIsCalledOld(t *testing.T) {
 		}
 		must.Do(t, c.Close())
 	}
+}
+
+// greetAs opens a conversation about the repository "up", as a client whose newest version is the given one.
+func (w *world) greetAs(version uint64) *wire {
+	w.T.Helper()
+	s, err := w.dial("bob")(w.T.Context())
+	must.Do(w.T, err)
+	w.T.Cleanup(func() { _ = s.Close() })
+	conversation := newWire(s, Timeouts{}, limits{})
+	home, err := call[*welcome](conversation, &hello{Min: 1, Max: version, Repository: "up"})
+	must.Do(w.T, err)
+	if home.Version != version {
+		w.T.Errorf("a client of version %d is welcomed in version %d", version, home.Version)
+	}
+	return conversation
+}
+
+func TestEncryptionIsStatedToClientsThatKnowIt(t *testing.T) {
+	w := newWorld(t)
+	w.Opts.Encrypt = true
+	w.init("up", "ada")
+	for version, want := range map[uint64]bool{oldestVersion: false, Version: true} {
+		d, err := call[*description](w.greetAs(version), &describe{})
+		must.Do(t, err)
+		if d.IsEncrypted != want {
+			t.Errorf("in version %d, IsEncrypted is %t", version, d.IsEncrypted)
+		}
+	}
+}
+
+func TestClientAcceptsAServerOfTheOldestVersion(t *testing.T) {
+	w := newWorld(t)
+	w.scriptServer(func(s *wire, _ Stream) {
+		_ = s.send(&welcome{Version: oldestVersion, Home: repo.Home{Lineage: object.Hash{1}}})
+	})
+	c, err := w.open(t.Context(), "bob", "up")
+	must.Do(t, err)
+	must.Do(t, c.Close())
 }

@@ -65,6 +65,7 @@ type wire struct {
 	stream   Stream
 	timeouts Timeouts
 	limits   limits
+	version  uint64 // at a server, the version that the handshake has agreed on
 
 	in        []byte         // the bytes of the last received message
 	bytesRead uint64         // total bytes received

@@ -116,16 +116,6 @@ type StoredSource interface {
 	Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBytes int)
 }
 
-// FrameSource is a Source that can send a large history as it is stored in its packs, much faster than object
-// by object.
-type FrameSource interface {
-	Source
-	// Frames calls fn with pack frames in the format of store.FrameWriter, and stops at fn's first error. The
-	// frames contain exactly the objects reachable from heads. Frames does not call fn if the packs are
-	// smaller than fromBytes, or if the peer cannot send frames.
-	Frames(ctx context.Context, heads []object.Hash, fromBytes int64, fn func(frame []byte) error) error
-}
-
 // CachingSource is a Source that caches received objects until the connection ends.
 type CachingSource interface {
 	// Pass calls fn, and then evicts from the cache the objects received during the call. The caller must
@@ -181,6 +171,8 @@ type RemoteRefs struct {
 	Boundary []object.Hash
 	// Isolation is the default isolation level of Postgres clients, which a new clone inherits.
 	Isolation string
+	// IsEncrypted says that the repository is stored encrypted, and so a new clone is too.
+	IsEncrypted bool `json:",omitempty"`
 }
 
 // RemoteMerge asks another repository to merge a head into one of its branches.

@@ -53,11 +53,11 @@ type CloneRequest struct {
 	// Files selects the file contents to get, now and in later fetches: "" for all, plumbing.NoFiles for
 	// none, or a path pattern. Other contents are fetched on request.
 	Files string
-	// CopyFromBytes, if not 0, is the history size from which a full clone copies the remote's packs and
-	// defers execution; see plumbing.UnexecutedBlocks. Hashes, signatures and permissions are still checked.
+	// CopyFromBytes, if not 0, is the history size from which a full clone of the user's own folder copies
+	// its packs and defers execution; see plumbing.UnexecutedBlocks. Any other source is executed at once.
 	CopyFromBytes int64
-	// Decrypt makes a plain clone of an encrypted folder, backup or bundle. Otherwise the clone is encrypted,
-	// too, for the caller alone.
+	// Decrypt makes a plain clone of an encrypted repository. Otherwise the clone is encrypted, too, for the
+	// caller alone.
 	Decrypt bool
 }
 
@@ -159,7 +159,7 @@ func findTableIDs(ctx context.Context, r *plumbing.Repository, names []string) (
 func (cl *cloneJob) create(
 	ctx context.Context, fs billy.Filesystem, opts plumbing.Options, initializer plumbing.Initializer,
 ) (*plumbing.Repository, CloneResult, error) {
-	if source, ok := cl.remote.(localRemote); ok && source.repo.Cipher() != nil && !cl.req.Decrypt {
+	if cl.refs.IsEncrypted && !cl.req.Decrypt {
 		opts.Encrypt = true
 	}
 	r, err := plumbing.Create(ctx, fs, opts, initializer)
@@ -497,8 +497,8 @@ func (cl *cloneJob) admit(ctx context.Context, r *plumbing.Repository, rc *Recei
 	}
 	slices.SortFunc(heads, object.Hash.Compare)
 	heads = slices.Compact(heads) // many branches may share a head
-	if cl.canCopyPacks() {
-		copied, unchecked, err := admitCopied(ctx, r, rc, cl.req.CopyFromBytes, cl.shared, heads)
+	if from, ok := cl.trustedSource(); ok {
+		copied, unchecked, err := cl.admitCopied(ctx, r, rc, from, heads)
 		if copied {
 			cl.out.Unexecuted = &plumbing.UnexecutedBlocks{
 				Remote:    cl.req.Remote,

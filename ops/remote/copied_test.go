@@ -1,6 +1,7 @@
 package remote_test
 
 import (
+	"os"
 	"testing"
 
 	"aergo/internal/test/must"
@@ -37,25 +38,24 @@ func hasUnexecuted(t *testing.T, r *repo.Repo) bool {
 }
 
 func TestCopiedCloneIsExecutedByTheFirstVerify(t *testing.T) {
-	repotest.Everywhere(t, func(t *testing.T, w *repotest.World) {
-		_, r := newCopiedClone(t, w)
-		repotest.WantField(t, r, "c", "n", "3")
-		repotest.Put(t, r, "d", "n", 4) // a local commit on top of the copied history
-		if !hasUnexecuted(t, r) {
-			t.Fatal("everything is said to have been executed")
-		}
-		f, err := r.Fsck(t.Context())
-		must.Do(t, err)
-		if len(f.Problems) > 0 {
-			t.Fatalf("fsck: %v", f.Problems)
-		}
-		v, err := r.Verify(t.Context(), repo.VerifyRequest{})
-		must.Do(t, err)
-		if v.Blocks != 5 || hasUnexecuted(t, r) {
-			t.Errorf("verified %+v, want the 5 blocks of both branches; unexecuted: %t", v, hasUnexecuted(t, r))
-		}
-		repotest.Sound(t, r)
-	})
+	w := repotest.NewWorldOnDisk(t)
+	_, r := newCopiedClone(t, w)
+	repotest.WantField(t, r, "c", "n", "3")
+	repotest.Put(t, r, "d", "n", 4) // a local commit on top of the copied history
+	if !hasUnexecuted(t, r) {
+		t.Fatal("everything is said to have been executed")
+	}
+	f, err := r.Fsck(t.Context())
+	must.Do(t, err)
+	if len(f.Problems) > 0 {
+		t.Fatalf("fsck: %v", f.Problems)
+	}
+	v, err := r.Verify(t.Context(), repo.VerifyRequest{})
+	must.Do(t, err)
+	if v.Blocks != 5 || hasUnexecuted(t, r) {
+		t.Errorf("verified %+v, want the 5 blocks of both branches; unexecuted: %t", v, hasUnexecuted(t, r))
+	}
+	repotest.Sound(t, r)
 }
 
 // Every operation that hands out a clone's data executes the history first.
@@ -130,5 +130,23 @@ func TestClonesThatAreNotCopied(t *testing.T) {
 		if _, c := w.CloneOf(name, "bob", req); c.Unexecuted != nil {
 			t.Errorf("%s: it is not executed", name)
 		}
+	}
+}
+
+// Others may have written the states in a folder that is not the user's alone.
+func TestOnlyAnOwnFolderIsTrusted(t *testing.T) {
+	for mode, isTrusted := range map[os.FileMode]bool{0o700: true, 0o755: true, 0o770: false, 0o707: false} {
+		w := repotest.NewWorldOnDisk(t)
+		repotest.Put(t, w.Init("up", "ada"), "a", "n", 1)
+		must.Do(t, os.Chmod(w.Paths["up"].Root(), mode))
+		if _, c := w.CloneOf("down", "bob", repo.CloneRequest{From: "up", CopyFromBytes: 1}); (c.Unexecuted != nil) != isTrusted {
+			t.Errorf("mode %o: unexecuted blocks %+v", mode, c.Unexecuted)
+		}
+	}
+
+	w := repotest.NewWorld(t) // no folder on a disk, like a bundle or a bucket
+	repotest.Put(t, w.Init("up", "ada"), "a", "n", 1)
+	if _, c := w.CloneOf("down", "bob", repo.CloneRequest{From: "up", CopyFromBytes: 1}); c.Unexecuted != nil {
+		t.Errorf("unexecuted blocks %+v", c.Unexecuted)
 	}
 }

@@ -13,9 +13,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"aergo/branch"
-	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
+	"aergo/repo/crypt"
+	"aergo/repo/durable"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/store"
@@ -33,25 +34,24 @@ type packCopier struct {
 	objects, bytes atomic.Uint64
 }
 
-// admitCopied receives everything that is reachable from heads, and defers executing the blocks. shared, if
-// not nil, holds packs to hard-link. The result unchecked is true if these packs were used, so that their
-// objects have not all been hashed yet. If the source is smaller than fromBytes or cannot send its packs, the
-// result copied is false and nothing was received.
-func admitCopied(
-	ctx context.Context, r *plumbing.Repository, rc *Receiver, fromBytes int64, shared *store.SharedPacks, heads []object.Hash,
+// admitCopied receives everything that is reachable from heads, and defers executing the blocks. The result
+// unchecked is true if the packs in cl.shared were hard-linked, so that their objects have not all been
+// hashed yet. If the source is too small or cannot give its packs, the result copied is false and nothing was
+// received.
+func (cl *cloneJob) admitCopied(
+	ctx context.Context, r *plumbing.Repository, rc *Receiver, from localSource, heads []object.Hash,
 ) (copied, unchecked bool, err error) {
-	from, canSend := rc.From.From.(exchange.FrameSource)
 	to, canStore := rc.to.(store.FrameWriter)
-	if !canSend || !canStore {
+	if !canStore {
 		return false, false, nil
 	}
 	checker := &Receiver{
 		Ledger: rc.Ledger, From: CheckedSource{From: to, Failed: rc.From.Failed}, unverified: key.NewVerifier(rc.Ledger.Keys),
 	}
 	c := packCopier{rc: rc, checker: checker, to: to, seen: walk.HashSet{}, headers: newHeaderCache(rc.Ledger.Objects)}
-	unchecked, err = c.adoptShared(ctx, shared, heads)
+	unchecked, err = c.adoptShared(ctx, cl.shared, heads)
 	if err == nil && !unchecked {
-		err = c.copy(ctx, from, fromBytes, heads)
+		err = c.copy(ctx, from, cl.req.CopyFromBytes, heads)
 	}
 	if err != nil || c.objects.Load() == 0 {
 		return false, false, err
@@ -66,23 +66,6 @@ func admitCopied(
 	return true, unchecked, c.checkAuthority(ctx, r, heads)
 }
 
-// copy copies the packs of a local or remote source.
-func (c *packCopier) copy(ctx context.Context, from exchange.FrameSource, fromBytes int64, heads []object.Hash) error {
-	if source, ok := from.(localSource); ok {
-		return c.copyLocal(ctx, source, fromBytes, heads)
-	}
-	return c.copyRemote(ctx, from, fromBytes, heads)
-}
-
-// copyRemote copies from another process, and then checks that everything reachable from heads has arrived.
-func (c *packCopier) copyRemote(ctx context.Context, from exchange.FrameSource, fromBytes int64, heads []object.Hash) error {
-	err := c.storeFrames(ctx, func(fn func([]byte) error) error { return from.Frames(ctx, heads, fromBytes, fn) })
-	if err != nil || c.objects.Load() == 0 {
-		return err
-	}
-	return c.walk(ctx, c.walker(), heads)
-}
-
 // walker returns a Walker that checks the copied objects.
 func (c *packCopier) walker() walk.Walker {
 	return walk.Walker{From: localFirst{c.to, c.rc.From}, Known: c.seen.Has, Found: c.visit, File: c.rc.files.Add}
@@ -95,9 +78,8 @@ func (c *packCopier) walk(ctx context.Context, w walk.Walker, heads []object.Has
 	return nil
 }
 
-// copyLocal copies from a repository that is open in this process. One walk serves both to select the objects
-// and to check them.
-func (c *packCopier) copyLocal(ctx context.Context, from localSource, fromBytes int64, heads []object.Hash) error {
+// copy copies the packs of the source. One walk serves both to select the objects and to check them.
+func (c *packCopier) copy(ctx context.Context, from localSource, fromBytes int64, heads []object.Hash) error {
 	packs, err := from.packs(ctx, fromBytes)
 	if packs == nil || err != nil {
 		return err
@@ -310,9 +292,14 @@ func (c *packCopier) checkAuthority(ctx context.Context, r *plumbing.Repository,
 	return nil
 }
 
-// canCopyPacks reports whether the clone may copy the history without executing it.
-func (cl *cloneJob) canCopyPacks() bool {
+// trustedSource returns the source, and true if the clone may copy its history without executing it. That
+// needs a folder that only the user can write, so that all its blocks were made or checked by the user.
+func (cl *cloneJob) trustedSource() (localSource, bool) {
+	from, isLocal := cl.remote.Objects().(localSource)
+	if !isLocal || !durable.IsOwn(crypt.Stored(from.repo.FS)) {
+		return from, false
+	}
 	isWhole := cl.req.Depth == 0 && cl.req.At == "" && len(cl.req.Tables) == 0
 	// A history with erasures must be executed during the clone, not later.
-	return cl.req.CopyFromBytes > 0 && isWhole && !slices.ContainsFunc(cl.refs.Tags, isErasure)
+	return from, cl.req.CopyFromBytes > 0 && isWhole && !slices.ContainsFunc(cl.refs.Tags, isErasure)
 }

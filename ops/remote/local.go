@@ -245,20 +245,6 @@ func (o localSource) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
 	return seal, err
 }
 
-// Frames implements FrameSource.
-func (o localSource) Frames(ctx context.Context, heads []object.Hash, fromBytes int64, fn func(frame []byte) error) error {
-	packs, err := o.packs(ctx, fromBytes)
-	if packs == nil || err != nil {
-		return err
-	}
-	found := walk.HashSet{}
-	w := walk.Walker{From: packs, Known: found.Has, Found: found.Add}
-	if err := w.Blocks(ctx, heads...); err != nil {
-		return err
-	}
-	return packs.Frames(ctx, found.Contains, fn)
-}
-
 // packs returns the repository's store, from which the caller can copy whole compressed frames of the pack
 // files. It returns nil if the repository is a partial clone or smaller than fromBytes.
 func (o localSource) packs(ctx context.Context, fromBytes int64) (store.FrameReader, error) {

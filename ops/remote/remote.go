@@ -292,6 +292,6 @@ func offer(ctx context.Context, r *plumbing.Repository, only []ref.Name) (out ex
 		out.Boundary = p.Boundary
 	}
 	config := r.Config()
-	out.Isolation = config.DefaultIsolation()
+	out.Isolation, out.IsEncrypted = config.DefaultIsolation(), r.Cipher() != nil
 	return out, err
 }

@@ -15,9 +15,9 @@ import (
 
 // linkPacks hard-links the remote's packs, if possible. It must run before anything is written.
 func (cl *cloneJob) linkPacks(ctx context.Context, w store.Writer) error {
-	source, ok := cl.remote.Objects().(localSource)
+	source, ok := cl.trustedSource()
 	to, canLink := w.(store.SharedWriter)
-	if !ok || !canLink || !cl.canCopyPacks() {
+	if !ok || !canLink {
 		return nil
 	}
 	packs, err := source.packs(ctx, cl.req.CopyFromBytes)

@@ -104,11 +104,30 @@ func ReadPassphrase(file string) (string, error) {
 // encryption key, because a clone receives data before it has a data key.
 func SpoolFiles(path string, keys *key.Keyring) (billy.Filesystem, error) {
 	if !keys.HasIdentities() {
-		return durable.Disk(path), nil
+		return keylessSpool{durable.Disk(path), keys}, nil
 	}
 	ids, err := keys.Identities()
 	if err != nil {
 		return nil, err
 	}
 	return ids.Cipher().WrapMixed(durable.Disk(path)), nil
+}
+
+// keylessSpool is the spool of a user who had no encryption key when the connection began. A clone creates
+// that key once it learns that its source is encrypted.
+type keylessSpool struct {
+	billy.Filesystem
+	keys *key.Keyring
+}
+
+// OpenFile implements billy.Filesystem. It encrypts the file if there is a key by now.
+func (s keylessSpool) OpenFile(name string, flag int, perm os.FileMode) (billy.File, error) {
+	if !s.keys.HasIdentities() {
+		return s.Filesystem.OpenFile(name, flag, perm)
+	}
+	encrypted, err := SpoolFiles(s.Root(), s.keys)
+	if err != nil {
+		return nil, err
+	}
+	return encrypted.OpenFile(name, flag, perm)
 }

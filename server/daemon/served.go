@@ -333,17 +333,6 @@ func (s objectSource) Stored(ctx context.Context, h object.Hash) (packed []byte,
 	return packed, sizeBytes
 }
 
-// Frames implements repo.FrameSource.
-func (s objectSource) Frames(ctx context.Context, heads []object.Hash, fromBytes int64, fn func(frame []byte) error) error {
-	return s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
-		packs, ok := repo.AsRemote(r).Objects().(repo.FrameSource)
-		if !ok {
-			return nil
-		}
-		return packs.Frames(ctx, heads, fromBytes, fn)
-	})
-}
-
 // Seal implements repo.Source.
 func (s objectSource) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
 	return withRepo(ctx, s.servedRepo, func(r *repo.Repo) ([]byte, error) { return repo.AsRemote(r).Objects().Seal(ctx, h) })

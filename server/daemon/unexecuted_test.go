@@ -13,6 +13,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/ops/maintenance"
 	"aergo/repo"
+	"aergo/repo/durable"
 )
 
 // A daemon executes the blocks that a clone has accepted from its remote without executing them, even if no
@@ -28,7 +29,7 @@ func TestDaemonExecutesClones(t *testing.T) {
 	opts.OpenPath = func(context.Context, string) (*repo.Repo, error) {
 		there, err := w.options(from)
 		must.Do(t, err)
-		return repo.Open(osfs.New(from, osfs.WithBoundOS()), there)
+		return repo.Open(durable.Disk(from), there)
 	}
 	r, cloned, err := repo.Clone(t.Context(), osfs.New(folder, osfs.WithBoundOS()), opts, repo.CloneRequest{From: from, CopyFromBytes: 1})
 	must.Do(t, err)

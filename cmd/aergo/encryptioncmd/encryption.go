@@ -100,7 +100,7 @@ func (a *commands) addCommand() *cobra.Command {
 		Short: "Let other keys decrypt the repository",
 		Long: `Let other keys decrypt the repository: a recovery key that you keep offline, or
 the keys of people who use the same folder or object store. They print theirs
-with aergo encryption key. People who go through a daemon need no key.`,
+with aergo encryption key. People who go through a daemon need not be added.`,
 		Example: "  aergo encryption add \"$(cat recovery.pub)\"",
 		Args:    cli.ExpectArgs(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -32,7 +32,8 @@ Nothing is overwritten, and the copy appears only when it is complete. Clones go
 on with it after aergo remote set-url origin TO.
 
 The copy has the same owner and encryption, unless FROM or TO is a host. A host
-owns what it gets, and you administer that. You own what you take from a host.`
+owns what it gets, and you administer that. You own what you take from a host,
+and it is encrypted for you if the host encrypts it.`
 
 // Copy returns the command aergo copy.
 func (a Commands) Copy() *cobra.Command {

@@ -21,8 +21,8 @@ import (
 	"aergo/repo/store/backend"
 )
 
-// copyFromBytes is the size of history at or above which a clone copies the blocks and executes them only
-// later. Executing a smaller history right away adds no noticeable wait.
+// copyFromBytes is the size of history at or above which a clone of the user's own folder copies the blocks
+// and executes them only later. Executing a smaller history right away adds no noticeable wait.
 const copyFromBytes = 8 << 20
 
 const aboutClone = `Copy a repository with its branches and tags, and remember it as the remote
@@ -34,14 +34,10 @@ bundle or backup. It can also be IDENTITY/NAME@NETWORK, a name registered in a
 network; NETWORK is that network's address or its local name (see aergo network
 known). The name is looked up only once.
 
-If the history is larger than a few megabytes, clone checks only its hashes,
-signatures and permissions. The commits are replayed later: by the first aergo
-verify, by a daemon, or before the clone passes anything on. Until then, status
-says so. --verify replays them at once.
-
-A clone of your own repository on the same file system shares its files, so it
-takes no time or space. It is not a second copy of your data unless you clone
-with --verify.
+clone replays and checks every commit, unless REPOSITORY is a large one in a
+folder that only you can write. On the same file system such a clone shares that
+folder's files, so it takes no time or space. It is not a second copy of your
+data unless you clone with --verify.
 
 Three options download less, and can be combined. --depth fetches and verifies
 the last commits of each branch, and only the headers of older ones; aergo fetch
@@ -98,8 +94,8 @@ func (a Commands) Clone() *cobra.Command {
 	c.Flags().StringVar(&req.At, "at", "", "fetch the history only up to `REV`")
 	c.Flags().StringVar(&req.Files, "files", "all", "fetch the contents of `all` stored files, of none, or of those that match a pattern")
 	c.Flags().BoolVar(&noFiles, "no-files", false, "never write working files in this clone")
-	c.Flags().BoolVar(&verify, "verify", false, "replay every commit now, however large the history is")
-	c.Flags().BoolVar(&a.Encrypt, "encrypt", false, "encrypt the stored data (default: if REPOSITORY is an encrypted folder or file)")
+	c.Flags().BoolVar(&verify, "verify", false, "replay every commit now, also from your own folder")
+	c.Flags().BoolVar(&a.Encrypt, "encrypt", false, "encrypt the stored data (default: if REPOSITORY is encrypted)")
 	c.Flags().StringVar(&filter, "filter", "", "fetch only some tables: `table=NAME[,NAME...]`")
 	return c
 }

@@ -11,7 +11,7 @@ func TestMain(m *testing.M) {
 		TestForgedBodiesAreRefusedByFetchAndPush,
 		TestForgedHeadersAreRefusedByFetchAndPush,
 		TestForgedRightsAreRefusedByFetchAndPush,
-		TestForgeriesInACopiedClone,
+		TestForgeriesAreRefusedByALargeClone,
 		TestReplayedBatchesAreRefused,
 	)
 	m.Run()
