@@ -41,7 +41,9 @@ func grantKey(subject, pattern string) string {
 
 func newWriterProof(t *testing.T) *writerFixture {
 	f := &writerFixture{proofFixture: newOwnerProof(t), t: t, sealer: writer, founder: owner}
-	kinds := link.Kinds{link.Aergo: link.Ledger{Rules: editions.Rules{LinksTrustWriters: true}}}
+	var rules editions.Rules
+	rules.LinksTrustWriters = true
+	kinds := link.Kinds{link.Aergo: link.Ledger{Rules: rules}}
 	f.Ledger = contracttest.New(t, builtin.New(link.Contract, "", kinds.Part()))
 	f.known = contracttest.NewHeader(acmeLineage, state.EmptyRoot())
 	f.known.Branch = object.Hash{}

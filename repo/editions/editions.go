@@ -25,24 +25,41 @@ const (
 	OldestWritten = Edition4
 )
 
-// Rules holds one switch for each behaviour that some editions have and others lack.
+// Rules holds one switch for each behaviour that some editions have and others lack. The switches are grouped
+// by the edition that introduces them.
 type Rules struct {
+	fromEdition1
+	fromEdition2
+	fromEdition3
+	fromEdition4
+}
+
+// table holds the [Rules] of each edition: those of the edition before it, and those that it introduces.
+var table = [Latest + 1]Rules{
+	Edition0: {},
+	Edition1: {fromEdition1: allOfEdition1},
+	Edition2: {fromEdition1: allOfEdition1, fromEdition2: allOfEdition2},
+	Edition3: {fromEdition1: allOfEdition1, fromEdition2: allOfEdition2, fromEdition3: allOfEdition3},
+	Edition4: {fromEdition1: allOfEdition1, fromEdition2: allOfEdition2, fromEdition3: allOfEdition3, fromEdition4: allOfEdition4},
+}
+
+// Of returns the rules of an edition. An edition after Latest gets the rules of Latest: callers that must not
+// work with an unknown edition check for it first, as branch.EditionOf does.
+func Of(edition uint64) Rules {
+	return table[min(edition, Latest)]
+}
+
+type fromEdition1 struct {
 	// The following switches concern blocks and repositories.
 
 	// NamedInHeader is set if a block states its edition in a header extension. aergo 0.1 cannot read such
 	// blocks, so a repository that holds one needs a newer format version.
 	NamedInHeader bool
-	// NeedsUpgrade is set if a repository adopts the edition by an upgrade, or by its network's vote.
-	// Repositories moved to the other editions without one.
-	NeedsUpgrade bool
 	// BatchExtensions lets a batch state that it refers to long values, which are stored outside their rows,
 	// and that a merge created it.
 	BatchExtensions bool
 	// SlashInNames allows a slash in the name of a branch or tag.
 	SlashInNames bool
-	// AccessLists lets a block publish the rows that its calls touched, so that validators can run the calls
-	// in parallel.
-	AccessLists bool
 
 	// The following rules concern tables.
 
@@ -51,9 +68,6 @@ type Rules struct {
 	LongValues bool
 	// FileColumns allows columns of type file.
 	FileColumns bool
-	// PrivateFiles lets a file name its readers. No block depends on it, but programs that know only earlier
-	// editions cannot fetch such a file.
-	PrivateFiles bool
 	// ColumnMetadata lets a schema record more than a column's type and position: an ID that survives
 	// renaming, whether the type was inferred, and whether the column was dropped.
 	ColumnMetadata bool
@@ -66,15 +80,6 @@ type Rules struct {
 	SchemaDependencies bool
 	// TableRules lets a schema hold rules that its rows must satisfy.
 	TableRules bool
-	// MixedTransactions lets one transaction change both tables with rules and tables without.
-	MixedTransactions bool
-	// ExtendedTypes adds date and counter columns, and lets a column with an inferred type hold text that
-	// does not fit the type.
-	ExtendedTypes bool
-	// Indexes lets a schema declare indexes.
-	Indexes bool
-	// SchemaNotes lets a schema hold texts that execution ignores, such as comments and the types of SQL.
-	SchemaNotes bool
 
 	// The following features concern merges.
 
@@ -87,6 +92,47 @@ type Rules struct {
 	RevisitsExclusions bool
 	// LogicLanguages lets a branch's merge logic name its language. Without it, the language is SQLite's.
 	LogicLanguages bool
+}
+
+var allOfEdition1 = fromEdition1{
+	NamedInHeader:      true,
+	BatchExtensions:    true,
+	SlashInNames:       true,
+	LongValues:         true,
+	FileColumns:        true,
+	ColumnMetadata:     true,
+	ScalarsInText:      true,
+	IncrementsNull:     true,
+	SchemaDependencies: true,
+	TableRules:         true,
+	ComparesStates:     true,
+	RecordsConflicts:   true,
+	RevisitsExclusions: true,
+	LogicLanguages:     true,
+}
+
+type fromEdition2 struct {
+	// The following switches concern blocks and repositories.
+
+	// NeedsUpgrade is set if a repository adopts the edition by an upgrade, or by its network's vote.
+	// Repositories moved to the other editions without one.
+	NeedsUpgrade bool
+	// AccessLists lets a block publish the rows that its calls touched, so that validators can run the calls
+	// in parallel.
+	AccessLists bool
+
+	// The following rules concern tables.
+
+	// MixedTransactions lets one transaction change both tables with rules and tables without.
+	MixedTransactions bool
+	// ExtendedTypes adds date and counter columns, and lets a column with an inferred type hold text that
+	// does not fit the type.
+	ExtendedTypes bool
+	// Indexes lets a schema declare indexes.
+	Indexes bool
+
+	// The following features concern merges.
+
 	// CellMerge merges rows cell by cell, as package cellmerge specifies. A conflicting cell lists the
 	// competing values, and the header of a merge block records how far back in the history the merge has
 	// read.
@@ -94,6 +140,90 @@ type Rules struct {
 	// RetriesWaiting makes every merge retry the transactions that wait because of a conflict, even if the
 	// source has no new blocks.
 	RetriesWaiting bool
+	// Proposals enables proposals to merge a branch, with their reviews.
+	Proposals bool
+
+	// The following features concern contracts.
+
+	// BlockTime lets a call see the height and time of its block, and refuses a call that was signed later.
+	BlockTime bool
+	// StepLimits lets the Directory limit the steps that a call and a block may take.
+	StepLimits bool
+	// ContractLanguages lets a contract name its language, and store its source in packed form.
+	ContractLanguages bool
+	// GuardedContracts protects the table of contracts. No function may write to it. A contract can be marked
+	// as closed, so that only an administrator may change it, and a fast-forward merge cannot bypass that
+	// restriction.
+	GuardedContracts bool
+	// CautiousPrediction affects how the accesses of a program in the first version of AERGOSQL are
+	// predicted: the prediction does not assume that a query finds a row. Prediction for the second version
+	// never assumes that.
+	CautiousPrediction bool
+	// RenewsCalls lets the author of an excluded call sign it again.
+	RenewsCalls bool
+	// BuiltinContracts adds the contracts that are written in Go, such as the one that keeps links to other
+	// ledgers, and reserves their tables.
+	BuiltinContracts bool
+	// Handovers lets rows of a table move to another ledger, and keeps a schema change from bringing them
+	// back.
+	Handovers bool
+
+	// The following features concern the Directory.
+
+	// PermanentNames ties the name of an identity to its first holder. The name gets another key only by a
+	// key rotation or as an additional key, and contracts identify a caller by that name, whichever key
+	// signs.
+	PermanentNames bool
+	// AdditionalKeys lets a client have several keys, including one that a host keeps for it.
+	AdditionalKeys bool
+	// FollowsUpstream lets a clone's Directory adopt names and limits from the Directory that it was forked
+	// from.
+	FollowsUpstream bool
+	// Amendments lets delegates change their network's settings by vote, and adds more consensus engines.
+	Amendments bool
+	// ProtectedBranches lets the Directory require approvals for merges into a branch.
+	ProtectedBranches bool
+	// WritersSeal lets every client who may write to all branches seal blocks, unless a network runs the
+	// repository. Without it, only the owner and delegates seal.
+	WritersSeal bool
+}
+
+var allOfEdition2 = fromEdition2{
+	NeedsUpgrade:       true,
+	AccessLists:        true,
+	MixedTransactions:  true,
+	ExtendedTypes:      true,
+	Indexes:            true,
+	CellMerge:          true,
+	RetriesWaiting:     true,
+	Proposals:          true,
+	BlockTime:          true,
+	StepLimits:         true,
+	ContractLanguages:  true,
+	GuardedContracts:   true,
+	CautiousPrediction: true,
+	RenewsCalls:        true,
+	BuiltinContracts:   true,
+	Handovers:          true,
+	PermanentNames:     true,
+	AdditionalKeys:     true,
+	FollowsUpstream:    true,
+	Amendments:         true,
+	ProtectedBranches:  true,
+	WritersSeal:        true,
+}
+
+type fromEdition3 struct {
+	// The following rules concern tables.
+
+	// PrivateFiles lets a file name its readers. No block depends on it, but programs that know only earlier
+	// editions cannot fetch such a file.
+	PrivateFiles bool
+	// SchemaNotes lets a schema hold texts that execution ignores, such as comments and the types of SQL.
+	SchemaNotes bool
+
+	// The following features concern merges.
+
 	// CountsConflicts stores in the state how many transactions are involved in unresolved conflicts.
 	CountsConflicts bool
 	// IndexesWaiting concerns transactions that wait, unapplied, because of a conflict. If a state has or had
@@ -139,45 +269,9 @@ type Rules struct {
 	// several writes. In a later merge, the chosen value is then not overridden by another write, if that
 	// write's author had not seen all of the combined writes.
 	KeepsJoins bool
-	// Holds lets an order to merge or replay list transactions that the block leaves out; see object.Hold.
-	Holds bool
-	// NotedFills makes a merge give rows the value that a new column began with, and not its present default.
-	NotedFills bool
-	// WholeRowCuts lets a cut of the transaction tree claim a row that every change writes as a whole, such
-	// as a balance under a CHECK.
-	WholeRowCuts bool
-	// ErasableCuts lets an erasure remove a transaction tree whose cuts hold copies of rows.
-	ErasableCuts bool
-	// ReservedTables lets a call with a USES clause run beside the transactions of other tables, even if its
-	// rows cannot be predicted.
-	ReservedTables bool
-	// Proposals enables proposals to merge a branch, with their reviews.
-	Proposals bool
 
 	// The following features concern contracts.
 
-	// BlockTime lets a call see the height and time of its block, and refuses a call that was signed later.
-	BlockTime bool
-	// StepLimits lets the Directory limit the steps that a call and a block may take.
-	StepLimits bool
-	// ContractLanguages lets a contract name its language, and store its source in packed form.
-	ContractLanguages bool
-	// GuardedContracts protects the table of contracts. No function may write to it. A contract can be marked
-	// as closed, so that only an administrator may change it, and a fast-forward merge cannot bypass that
-	// restriction.
-	GuardedContracts bool
-	// CautiousPrediction affects how the accesses of a program in the first version of AERGOSQL are
-	// predicted: the prediction does not assume that a query finds a row. Prediction for the second version
-	// never assumes that.
-	CautiousPrediction bool
-	// RenewsCalls lets the author of an excluded call sign it again.
-	RenewsCalls bool
-	// BuiltinContracts adds the contracts that are written in Go, such as the one that keeps links to other
-	// ledgers, and reserves their tables.
-	BuiltinContracts bool
-	// Handovers lets rows of a table move to another ledger, and keeps a schema change from bringing them
-	// back.
-	Handovers bool
 	// KeepsEthereumFailures keeps an Ethereum transaction that failed on the source of a merge from running
 	// again on the target.
 	KeepsEthereumFailures bool
@@ -223,31 +317,15 @@ type Rules struct {
 
 	// The following features concern the Directory.
 
-	// PermanentNames ties the name of an identity to its first holder. The name gets another key only by a
-	// key rotation or as an additional key, and contracts identify a caller by that name, whichever key
-	// signs.
-	PermanentNames bool
-	// AdditionalKeys lets a client have several keys, including one that a host keeps for it.
-	AdditionalKeys bool
-	// FollowsUpstream lets a clone's Directory adopt names and limits from the Directory that it was forked
-	// from.
-	FollowsUpstream bool
 	// LaterAdministrators makes a clone count the administrators that its origin has appointed, or has given
 	// a new key, since the clone was made.
 	LaterAdministrators bool
-	// Amendments lets delegates change their network's settings by vote, and adds more consensus engines.
-	Amendments bool
 	// SeatedVoters changes who votes on a network's settings: the delegates that the governing contract has
 	// chosen, instead of the candidates with the most votes in the Directory.
 	SeatedVoters bool
-	// ProtectedBranches lets the Directory require approvals for merges into a branch.
-	ProtectedBranches bool
 	// CountsHolders makes an identity that a program uses, together with all people who can sign as that
 	// identity, count as a single person when approvals are counted.
 	CountsHolders bool
-	// WritersSeal lets every client who may write to all branches seal blocks, unless a network runs the
-	// repository. Without it, only the owner and delegates seal.
-	WritersSeal bool
 	// FoundingFiles lets a new ledger be set up from a founding file. The Directory holds that file and lists
 	// the storage volumes, block headers may have extra fields, a new network may have a governing contract,
 	// and that contract limits the other contracts.
@@ -256,224 +334,63 @@ type Rules struct {
 	LargeNetworks bool
 }
 
-// table holds the [Rules] of each edition. An entry first lists the behaviours that the edition inherits, and
-// then the behaviours that it introduces.
-var table = [Latest + 1]Rules{
-	Edition0: {},
-	Edition1: {
-		NamedInHeader:      true,
-		BatchExtensions:    true,
-		SlashInNames:       true,
-		LongValues:         true,
-		FileColumns:        true,
-		ColumnMetadata:     true,
-		ScalarsInText:      true,
-		IncrementsNull:     true,
-		SchemaDependencies: true,
-		TableRules:         true,
-		ComparesStates:     true,
-		RecordsConflicts:   true,
-		RevisitsExclusions: true,
-		LogicLanguages:     true,
-	},
-	Edition2: {
-		NamedInHeader:      true,
-		BatchExtensions:    true,
-		SlashInNames:       true,
-		LongValues:         true,
-		FileColumns:        true,
-		ColumnMetadata:     true,
-		ScalarsInText:      true,
-		IncrementsNull:     true,
-		SchemaDependencies: true,
-		TableRules:         true,
-		ComparesStates:     true,
-		RecordsConflicts:   true,
-		RevisitsExclusions: true,
-		LogicLanguages:     true,
-
-		NeedsUpgrade:       true,
-		AccessLists:        true,
-		MixedTransactions:  true,
-		ExtendedTypes:      true,
-		Indexes:            true,
-		CellMerge:          true,
-		RetriesWaiting:     true,
-		Proposals:          true,
-		BlockTime:          true,
-		StepLimits:         true,
-		ContractLanguages:  true,
-		GuardedContracts:   true,
-		CautiousPrediction: true,
-		RenewsCalls:        true,
-		BuiltinContracts:   true,
-		Handovers:          true,
-		PermanentNames:     true,
-		AdditionalKeys:     true,
-		FollowsUpstream:    true,
-		Amendments:         true,
-		ProtectedBranches:  true,
-		WritersSeal:        true,
-	},
-	Edition3: {
-		NamedInHeader:      true,
-		BatchExtensions:    true,
-		SlashInNames:       true,
-		LongValues:         true,
-		FileColumns:        true,
-		ColumnMetadata:     true,
-		ScalarsInText:      true,
-		IncrementsNull:     true,
-		SchemaDependencies: true,
-		TableRules:         true,
-		ComparesStates:     true,
-		RecordsConflicts:   true,
-		RevisitsExclusions: true,
-		LogicLanguages:     true,
-		NeedsUpgrade:       true,
-		AccessLists:        true,
-		MixedTransactions:  true,
-		ExtendedTypes:      true,
-		Indexes:            true,
-		CellMerge:          true,
-		RetriesWaiting:     true,
-		KeepsCalls:         true,
-		KeepsJoins:         true,
-		Proposals:          true,
-		BlockTime:          true,
-		StepLimits:         true,
-		ContractLanguages:  true,
-		GuardedContracts:   true,
-		CautiousPrediction: true,
-		RenewsCalls:        true,
-		BuiltinContracts:   true,
-		Handovers:          true,
-		PermanentNames:     true,
-		AdditionalKeys:     true,
-		FollowsUpstream:    true,
-		Amendments:         true,
-		ProtectedBranches:  true,
-		WritersSeal:        true,
-
-		CountsConflicts:  true,
-		IndexesWaiting:   true,
-		Shortcuts:        true,
-		ListsOpaqueRows:  true,
-		PlainDeletions:   true,
-		RivalRows:        true,
-		MarkedReverts:    true,
-		ListMoves:        true,
-		WritesAfterCalls: true,
-		LogicByName:      true,
-		SchemaCells:      true,
-		SchemaNotes:      true,
-		DerivedResults:   true,
-		PrivateFiles:     true,
-		CountsHolders:    true,
-		FoundingFiles:    true,
-		LargeNetworks:    true,
-		SeatedVoters:     true,
-
-		KeepsUnseenWrites:   true,
-		LaterAdministrators: true,
-
-		KeepsEthereumFailures: true,
-		BankQueries:           true,
-		RevisedGrammar:        true,
-		CallsByName:           true,
-		SystemCalls:           true,
-		CompleteQuotes:        true,
-		GuardedSplits:         true,
-		GuardedRoutes:         true,
-		ContinuousHeads:       true,
-		SignedRows:            true,
-		GuardedReferences:     true,
-		LinksTrustWriters:     true,
-		WitnessedChains:       true,
-	},
-	Edition4: {
-		NamedInHeader:         true,
-		BatchExtensions:       true,
-		SlashInNames:          true,
-		LongValues:            true,
-		FileColumns:           true,
-		ColumnMetadata:        true,
-		ScalarsInText:         true,
-		IncrementsNull:        true,
-		SchemaDependencies:    true,
-		TableRules:            true,
-		ComparesStates:        true,
-		RecordsConflicts:      true,
-		RevisitsExclusions:    true,
-		LogicLanguages:        true,
-		NeedsUpgrade:          true,
-		AccessLists:           true,
-		MixedTransactions:     true,
-		ExtendedTypes:         true,
-		Indexes:               true,
-		CellMerge:             true,
-		RetriesWaiting:        true,
-		KeepsCalls:            true,
-		KeepsJoins:            true,
-		Proposals:             true,
-		BlockTime:             true,
-		StepLimits:            true,
-		ContractLanguages:     true,
-		GuardedContracts:      true,
-		CautiousPrediction:    true,
-		RenewsCalls:           true,
-		BuiltinContracts:      true,
-		Handovers:             true,
-		PermanentNames:        true,
-		AdditionalKeys:        true,
-		FollowsUpstream:       true,
-		Amendments:            true,
-		ProtectedBranches:     true,
-		WritersSeal:           true,
-		CountsConflicts:       true,
-		IndexesWaiting:        true,
-		Shortcuts:             true,
-		ListsOpaqueRows:       true,
-		PlainDeletions:        true,
-		RivalRows:             true,
-		MarkedReverts:         true,
-		ListMoves:             true,
-		WritesAfterCalls:      true,
-		LogicByName:           true,
-		SchemaCells:           true,
-		SchemaNotes:           true,
-		DerivedResults:        true,
-		PrivateFiles:          true,
-		CountsHolders:         true,
-		FoundingFiles:         true,
-		LargeNetworks:         true,
-		SeatedVoters:          true,
-		KeepsUnseenWrites:     true,
-		LaterAdministrators:   true,
-		KeepsEthereumFailures: true,
-		BankQueries:           true,
-		RevisedGrammar:        true,
-		CallsByName:           true,
-		SystemCalls:           true,
-		CompleteQuotes:        true,
-		GuardedSplits:         true,
-		GuardedRoutes:         true,
-		ContinuousHeads:       true,
-		SignedRows:            true,
-		GuardedReferences:     true,
-		LinksTrustWriters:     true,
-		WitnessedChains:       true,
-
-		Holds:          true,
-		NotedFills:     true,
-		WholeRowCuts:   true,
-		ErasableCuts:   true,
-		ReservedTables: true,
-	},
+var allOfEdition3 = fromEdition3{
+	PrivateFiles:          true,
+	SchemaNotes:           true,
+	CountsConflicts:       true,
+	IndexesWaiting:        true,
+	Shortcuts:             true,
+	ListsOpaqueRows:       true,
+	PlainDeletions:        true,
+	RivalRows:             true,
+	MarkedReverts:         true,
+	WritesAfterCalls:      true,
+	ListMoves:             true,
+	LogicByName:           true,
+	SchemaCells:           true,
+	DerivedResults:        true,
+	KeepsCalls:            true,
+	KeepsUnseenWrites:     true,
+	KeepsJoins:            true,
+	KeepsEthereumFailures: true,
+	BankQueries:           true,
+	RevisedGrammar:        true,
+	CallsByName:           true,
+	SystemCalls:           true,
+	CompleteQuotes:        true,
+	ContinuousHeads:       true,
+	SignedRows:            true,
+	GuardedReferences:     true,
+	GuardedSplits:         true,
+	GuardedRoutes:         true,
+	LinksTrustWriters:     true,
+	WitnessedChains:       true,
+	LaterAdministrators:   true,
+	SeatedVoters:          true,
+	CountsHolders:         true,
+	FoundingFiles:         true,
+	LargeNetworks:         true,
 }
 
-// Of returns the rules of an edition. An edition after Latest gets the rules of Latest: callers that must not
-// work with an unknown edition check for it first, as branch.EditionOf does.
-func Of(edition uint64) Rules {
-	return table[min(edition, Latest)]
+type fromEdition4 struct {
+	// Holds lets an order to merge or replay list transactions that the block leaves out; see object.Hold.
+	Holds bool
+	// NotedFills makes a merge give rows the value that a new column began with, and not its present default.
+	NotedFills bool
+	// WholeRowCuts lets a cut of the transaction tree claim a row that every change writes as a whole, such
+	// as a balance under a CHECK.
+	WholeRowCuts bool
+	// ErasableCuts lets an erasure remove a transaction tree whose cuts hold copies of rows.
+	ErasableCuts bool
+	// ReservedTables lets a call with a USES clause run beside the transactions of other tables, even if its
+	// rows cannot be predicted.
+	ReservedTables bool
+}
+
+var allOfEdition4 = fromEdition4{
+	Holds:          true,
+	NotedFills:     true,
+	WholeRowCuts:   true,
+	ErasableCuts:   true,
+	ReservedTables: true,
 }

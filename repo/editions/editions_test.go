@@ -36,19 +36,19 @@ var introduced = [Latest + 1][]string{
 }
 
 func TestEachEditionHasItsBehaviours(t *testing.T) {
+	switches := slices.DeleteFunc(reflect.VisibleFields(reflect.TypeFor[Rules]()), func(f reflect.StructField) bool { return f.Anonymous })
 	var enabled []string
 	for edition, added := range introduced {
 		enabled = append(enabled, added...)
 		rules := reflect.ValueOf(Of(uint64(edition)))
-		for i := range rules.NumField() {
-			name := rules.Type().Field(i).Name
-			if got, want := rules.Field(i).Bool(), slices.Contains(enabled, name); got != want {
-				t.Errorf("edition %d: %s is %t, want %t", edition, name, got, want)
+		for _, field := range switches {
+			if got, want := rules.FieldByIndex(field.Index).Bool(), slices.Contains(enabled, field.Name); got != want {
+				t.Errorf("edition %d: %s is %t, want %t", edition, field.Name, got, want)
 			}
 		}
 	}
-	if fields := reflect.TypeFor[Rules]().NumField(); fields != len(enabled) {
-		t.Errorf("Rules has %d fields, but the editions introduce %d", fields, len(enabled))
+	if len(switches) != len(enabled) {
+		t.Errorf("Rules has %d fields, but the editions introduce %d", len(switches), len(enabled))
 	}
 }
 
