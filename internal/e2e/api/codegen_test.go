@@ -23,20 +23,20 @@ import (
 	"aergo/contract/codegen"
 	"aergo/contract/lang"
 	"aergo/contract/vm"
+	"aergo/internal/test/clients/bank"
+	"aergo/internal/test/clients/coin"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
 	"aergo/repo/gather"
 	"aergo/repo/object"
-	"aergo/testdata/bank"
-	"aergo/testdata/coin"
 )
 
-var update = flag.Bool("update", false, "write the clients in testdata/coin")
+var update = flag.Bool("update", false, "write the clients of testdata/coin")
 
 var testdataFolder = filepath.Join("..", "..", "..", "testdata")
 
-// TestClientsAreWritten checks that the generated clients of the coin contract match the files in testdata,
+// TestClientsAreWritten checks that the generated clients of the coin contract match the stored files,
 // which other tests use.
 func TestClientsAreWritten(t *testing.T) {
 	t.Parallel()
@@ -48,6 +48,9 @@ func TestClientsAreWritten(t *testing.T) {
 	for _, language := range codegen.Languages() {
 		text, ok := codegen.Write(codegen.Contract{Name: "coin", Hash: hex.EncodeToString(hash[:]), Program: p.Describe()}, language)
 		file := filepath.Join(testdataFolder, "coin", "coin."+language)
+		if language == "go" {
+			file = filepath.Join("..", "..", "test", "clients", "coin", "coin.go")
+		}
 		if *update {
 			must.Do(t, os.WriteFile(file, []byte(text), 0o600))
 		}

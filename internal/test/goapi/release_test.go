@@ -57,7 +57,7 @@ func TestEveryBreakSinceTheLastReleaseHasAStep(t *testing.T) {
 func TestPageAndGeneratedClientsUseOnlyPromisedNames(t *testing.T) {
 	promise, current := describeSource(t, moduleRoot)
 	isPromised := current.Names()
-	for _, file := range []string{goPage, "testdata/bank/bank.go", "testdata/coin/coin.go"} {
+	for _, file := range []string{goPage, "internal/test/clients/bank/bank.go", "internal/test/clients/coin/coin.go"} {
 		text := readFile(t, moduleRoot, file)
 		for _, m := range regexp.MustCompile(`"aergo/(.+)"`).FindAllStringSubmatch(text, -1) {
 			if current[m[1]] == nil {
