@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"aergo/internal/parallel"
+	"aergo/internal/test/memstore"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/repo/key"
@@ -44,7 +45,7 @@ func TestAcceptAllAcceptsBlocksInOrderUntilForgedSeal(t *testing.T) {
 	rng := random.New(t)
 	people := &txGenerator{rng: rng, rows: 40, hotTenths: 2}
 	base := author.commit(author.root, put("first", num("n", 1)))
-	fork := store.NewMemory()
+	fork := memstore.New()
 	copyObjects(t, author.mem, fork)
 
 	var objects []wireObject
@@ -71,7 +72,7 @@ func TestAcceptAllAcceptsBlocksInOrderUntilForgedSeal(t *testing.T) {
 
 	for _, nodes := range []int{0, 1 << 20} {
 		for bad := -1; bad < len(chain); bad += 3 {
-			host := store.NewMemory()
+			host := memstore.New()
 			copyObjects(t, fork, host)
 			w, err := host.Begin(t.Context())
 			must.Do(t, err)

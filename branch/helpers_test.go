@@ -8,6 +8,7 @@ import (
 
 	"aergo/consensus/directory"
 	"aergo/dtt"
+	"aergo/internal/test/memstore"
 	"aergo/internal/test/must"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -38,7 +39,7 @@ type testLedger struct {
 
 func newTestLedger(t testing.TB, workers int) *testLedger {
 	t.Helper()
-	return newTestLedgerIn(t, store.NewMemory(), workers)
+	return newTestLedgerIn(t, memstore.New(), workers)
 }
 
 // newTestLedgerIn is like newTestLedger, but keeps the objects in the given store.

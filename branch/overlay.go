@@ -173,9 +173,9 @@ func (d *Overlay) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) erro
 	}
 	d.trace.Invalidate()
 	d.sort()
-	own := dirtyrows.Layer{Each: d.sorted.Each(prefix, nil), Get: d.findInMemory, Indexes: &d.indexes}
+	own := dirtyrows.Layer{Each: d.sorted.Each(prefix), Get: d.findInMemory, Indexes: &d.indexes}
 	if d.under != nil {
-		own.Each = own.Each.Over(d.under.Each(prefix, nil))
+		own.Each = own.Each.Over(d.under.Each(prefix))
 	}
 	return dirtyrows.ScanLazy(d.ctx, own, d.tree, prefix, fn)
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"aergo/dtt"
+	"aergo/internal/test/memstore"
 	"aergo/internal/test/must"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -122,7 +123,7 @@ func TestSealsThatAreNotTheProducersAreRefused(t *testing.T) {
 		"of a batch": batch[:], "for another lineage": lineage[:],
 	} {
 		t.Run(name, func(t *testing.T) {
-			fresh := store.NewMemory()
+			fresh := memstore.New()
 			sw, err := fresh.Begin(t.Context())
 			must.Do(t, err)
 			must.Do(t, sw.PutSealed(object.KindHeader, w.ours.ID, w.ours.Encode(), bad))

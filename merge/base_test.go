@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"aergo/branch"
+	"aergo/internal/test/memstore"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/tier"
@@ -25,7 +26,7 @@ type dag struct {
 // randomDAG returns a random history of n blocks. Some have no parent, most have one, and some also absorb
 // another block.
 func randomDAG(t testing.TB, rng *rand.Rand, n int) *dag {
-	mem := store.NewMemory()
+	mem := memstore.New()
 	d := &dag{chain: branch.Chain{Objects: mem}, index: map[object.Hash]int{}}
 	w, err := mem.Begin(t.Context())
 	must.Do(t, err)
@@ -136,7 +137,7 @@ func countCommon(a, b map[int]bool) (n int) {
 // The cost of finding a merge base depends on how far the heads have diverged, not on the length of their
 // common history.
 func TestBaseDoesNotWalkTheWholeHistory(t *testing.T) {
-	mem := store.NewMemory()
+	mem := memstore.New()
 	w, err := mem.Begin(t.Context())
 	must.Do(t, err)
 	put := func(h object.Header, parent *branch.Block) branch.Block {

@@ -11,6 +11,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/contract/vm"
 	"aergo/dtt"
+	"aergo/internal/test/memstore"
 	"aergo/internal/test/must"
 	"aergo/repo/editions"
 	"aergo/repo/key"
@@ -32,7 +33,7 @@ func person(name string) branch.Signer {
 type testLedger struct {
 	*branch.Ledger
 	t          testing.TB
-	mem        *store.Memory
+	mem        *memstore.Memory
 	ada        branch.Signer
 	root       branch.Block
 	timeMillis uint64
@@ -40,7 +41,7 @@ type testLedger struct {
 
 func newTestLedger(t testing.TB) *testLedger {
 	t.Helper()
-	b := &testLedger{t: t, mem: store.NewMemory(), ada: person("ada"), timeMillis: 1_000_000}
+	b := &testLedger{t: t, mem: memstore.New(), ada: person("ada"), timeMillis: 1_000_000}
 	pool := dtt.NewPool(2)
 	t.Cleanup(pool.Close)
 	b.Ledger = &branch.Ledger{

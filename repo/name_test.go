@@ -11,6 +11,7 @@ import (
 	"aergo/internal/test/chains"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/ops/remote"
 	"aergo/repo"
 	"aergo/repo/object"
 )
@@ -93,7 +94,7 @@ func TestNamesThatLeadNowhere(t *testing.T) {
 		directory.Name{Identity: "bob", Name: "moved", Lineage: lineageOf(t, stock), Addresses: []string{"gone", "plain"}},
 	)
 	var unknown *repo.UnknownNameError
-	if _, err := resolve(w, "registry", "bob/stock"); !errors.Is(err, repo.ErrNoName) ||
+	if _, err := resolve(w, "registry", "bob/stock"); !errors.Is(err, remote.ErrNoName) ||
 		!errors.As(err, &unknown) || !slices.Equal(unknown.Known, []string{"bob/gone", "bob/moved"}) {
 		t.Errorf("an unknown name: %v", err)
 	}
@@ -103,7 +104,7 @@ func TestNamesThatLeadNowhere(t *testing.T) {
 	if _, err := resolve(w, "nowhere", "bob/stock"); !errors.Is(err, repo.ErrNoRemote) {
 		t.Errorf("nothing there: %v", err)
 	}
-	for name, want := range map[string]error{"bob/gone": repo.ErrNoAnswer, "bob/moved": repo.ErrOtherLineage} {
+	for name, want := range map[string]error{"bob/gone": repo.ErrNoAnswer, "bob/moved": remote.ErrOtherLineage} {
 		got, err := resolve(w, "registry", name)
 		must.Do(t, err)
 		fs := w.Folder()
@@ -114,7 +115,7 @@ func TestNamesThatLeadNowhere(t *testing.T) {
 			t.Errorf("%s: %d files are left, %v", name, len(left), err)
 		}
 	}
-	if _, err := repo.LineageAt(t.Context(), w.Options("ada"), "stock", "plain"); !errors.Is(err, repo.ErrOtherLineage) {
+	if _, err := repo.LineageAt(t.Context(), w.Options("ada"), "stock", "plain"); !errors.Is(err, remote.ErrOtherLineage) {
 		t.Errorf("two repositories by one name: %v", err)
 	}
 	if _, err := repo.LineageAt(t.Context(), w.Options("ada"), "gone"); !errors.Is(err, repo.ErrNoAnswer) {

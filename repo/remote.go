@@ -60,14 +60,9 @@ const (
 )
 
 var (
-	// ErrNoName says that a network knows no repository by a name.
-	ErrNoName = remote.ErrNoName
 	// ErrNoAnswer says that a network knows a repository's name, but none of the repository's addresses
 	// answers.
 	ErrNoAnswer = remote.ErrNoAnswer
-	// ErrOtherLineage says that a repository was looked up by its name in a network, but an unrelated
-	// repository answers at the address that is registered for the name.
-	ErrOtherLineage = remote.ErrOtherLineage
 	// ErrNoRemote says that no remote has this name, and that no repository is at this path.
 	ErrNoRemote = remote.ErrNoRemote
 	// ErrRemoteExists says that a remote has this name already.

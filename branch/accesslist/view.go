@@ -104,7 +104,7 @@ func (v *View) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
 		return err
 	}
 	get := func(k []byte) (dirtyrows.Row, bool) { return v.before.rows.Get(string(k)) }
-	changed := dirtyrows.Layer{Each: v.before.rows.Each(prefix, nil), Get: get, Indexes: &v.before.indexes, Recent: own}
+	changed := dirtyrows.Layer{Each: v.before.rows.Each(prefix), Get: get, Indexes: &v.before.indexes, Recent: own}
 	return dirtyrows.ScanLazy(v.before.ctx, changed, v.before.base, prefix, fn)
 }
 

@@ -9,12 +9,12 @@ import (
 
 	"aergo/branch/approval"
 	"aergo/consensus/directory"
+	"aergo/internal/test/memstore"
 	"aergo/internal/test/must"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
-	"aergo/repo/store"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -64,7 +64,7 @@ func stateOf(t *testing.T, specs []table.Spec) state.Tree {
 	}
 	slices.SortFunc(edits, func(a, b state.Edit) int { return bytes.Compare(a.Key, b.Key) })
 
-	w, err := store.NewMemory().Begin(t.Context())
+	w, err := memstore.New().Begin(t.Context())
 	must.Do(t, err)
 	empty, err := state.WriteEmpty(w)
 	must.Do(t, err)

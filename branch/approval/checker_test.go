@@ -10,6 +10,7 @@ import (
 	"aergo/branch/approval"
 	"aergo/branch/chain"
 	"aergo/consensus/directory"
+	"aergo/internal/test/memstore"
 	"aergo/internal/test/must"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -34,7 +35,7 @@ type protectedBranch struct {
 
 func newProtectedBranch(t *testing.T) *protectedBranch {
 	t.Helper()
-	objects, err := store.NewMemory().Begin(t.Context())
+	objects, err := memstore.New().Begin(t.Context())
 	must.Do(t, err)
 	p := &protectedBranch{
 		Checker: approval.Checker{Chain: chain.Chain{Objects: objects}, Directories: directory.NewSet(), Keys: key.NewCache(4)},

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/internal/test/memstore"
 	"aergo/internal/test/must"
 	"aergo/repo/object"
 	"aergo/repo/store"
@@ -14,7 +15,7 @@ import (
 // newChain returns an empty Chain, and a function that stores an object in it.
 func newChain(t *testing.T) (Chain, func(kind object.Kind, data, seal []byte) object.Hash) {
 	t.Helper()
-	objects := store.NewMemory()
+	objects := memstore.New()
 	return Chain{Objects: objects}, func(kind object.Kind, data, seal []byte) object.Hash {
 		t.Helper()
 		w, err := objects.Begin(t.Context())

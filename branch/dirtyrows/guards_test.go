@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"aergo/internal/test/memstore"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/store"
@@ -12,7 +13,7 @@ import (
 // A scan that cannot read the tree must fail, and must not yield the changed rows as if they came next.
 func TestScansStopAtAMissingNode(t *testing.T) {
 	own := []Entry{{Key: []byte("b"), Row: Row{Exists: true}}}
-	err := Scan(t.Context(), own, state.New(store.NewMemory(), object.Hash{1}), nil, func(k, _ []byte) (bool, error) {
+	err := Scan(t.Context(), own, state.New(memstore.New(), object.Hash{1}), nil, func(k, _ []byte) (bool, error) {
 		t.Errorf("the scan yields row %q", k)
 		return false, nil
 	})

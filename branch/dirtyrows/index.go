@@ -132,7 +132,7 @@ func (in *index) keysFor(f *execution.Filter) Changes {
 		return func(at execution.Seek) iter.Seq[Entry] {
 			at.Key = slices.Concat([]byte(from), at.Key)
 			return func(yield func(Entry) bool) {
-				for e := range in.entries.Each([]byte(from), nil)(at) {
+				for e := range in.entries.Each([]byte(from))(at) {
 					if !yield(Entry{Key: e.Key[len(from):]}) {
 						return
 					}

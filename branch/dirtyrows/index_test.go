@@ -70,7 +70,7 @@ func (x *indexedRows) search(indexes *Indexes, seek execution.Seek, term string)
 		return row, nil
 	}
 	get := func(k []byte) (Row, bool) { return x.rows.Get(string(k)) }
-	own, hasSought := Layer{Each: x.rows.Each([]byte("b"), nil), Get: get, Indexes: indexes, Recent: x.recent}, false
+	own, hasSought := Layer{Each: x.rows.Each([]byte("b")), Get: get, Indexes: indexes, Recent: x.recent}, false
 	must.Do(x.t, ScanLazy(x.t.Context(), own, x.tree, []byte("b"), func(k, row []byte) (bool, error) {
 		if !hasSought {
 			hasSought = true

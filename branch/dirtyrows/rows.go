@@ -270,34 +270,17 @@ func (c *Rows) Get(k string) (Row, bool) {
 // Copy returns a snapshot of the rows.
 func (c *Rows) Copy() *Rows { return &Rows{treeOf(c).Copy()} }
 
-// Below returns the changed rows whose keys begin with prefix, sorted by key. The argument above holds
-// further changed rows, which take precedence over the rows of c.
-func (c *Rows) Below(prefix []byte, above map[string]Row) []Entry {
-	var out []Entry
-	for k, r := range above {
-		if strings.HasPrefix(k, string(prefix)) {
-			out = append(out, Entry{[]byte(k), r})
-		}
+// Below returns the changed rows whose keys begin with prefix, sorted by key. c may be nil.
+func (c *Rows) Below(prefix []byte) []Entry {
+	if c == nil {
+		return nil
 	}
-	if c != nil {
-		treeOf(c).Ascend(string(prefix), func(k string, r Row) bool {
-			if !strings.HasPrefix(k, string(prefix)) {
-				return false
-			}
-			if _, changed := above[k]; !changed {
-				out = append(out, Entry{[]byte(k), r})
-			}
-			return true
-		})
-	}
-	slices.SortFunc(out, func(a, b Entry) int { return bytes.Compare(a.Key, b.Key) })
-	return out
+	return slices.Collect(c.Each(prefix)(execution.Seek{Key: prefix}))
 }
 
-// Each returns a [Changes] iterator over the changed rows whose keys begin with prefix. The slice above holds
-// further changed rows, sorted by key, which take precedence over the rows of c.
-func (c *Rows) Each(prefix []byte, above []Entry) Changes {
-	return withAbove(above, func(at execution.Seek) iter.Seq[Entry] {
+// Each returns a [Changes] iterator over the changed rows whose keys begin with prefix.
+func (c *Rows) Each(prefix []byte) Changes {
+	return func(at execution.Seek) iter.Seq[Entry] {
 		along := treeOf(c).Ascend
 		if at.Back {
 			along = treeOf(c).Descend
@@ -307,7 +290,7 @@ func (c *Rows) Each(prefix []byte, above []Entry) Changes {
 				return at.Back && k == string(at.Key) || strings.HasPrefix(k, string(prefix)) && yield(Entry{[]byte(k), r})
 			})
 		}
-	})
+	}
 }
 
 // Edits returns the rows as state edits, in key order.

@@ -3,6 +3,7 @@ package dirtyrows
 import (
 	"bytes"
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -13,27 +14,25 @@ import (
 	"aergo/table/execution"
 )
 
-// TestUpperLayerWinsInPrefixScan lists the rows under a prefix from several layers of changes. The upper
-// layer must win, and a copy must not see later changes.
-func TestUpperLayerWinsInPrefixScan(t *testing.T) {
+// A copy must not see later changes.
+func TestBelowListsTheRowsOfAPrefix(t *testing.T) {
 	c := &Rows{}
 	for _, k := range []string{"a/1", "a/2", "a/3", "b/1"} {
 		c.Set(k, Row{Data: []byte("old"), Exists: true})
 	}
 	before := c.Copy()
 	c.Set("a/4", Row{Exists: true})
-	above := map[string]Row{"a/2": {}, "a/0": {Data: []byte("new"), Exists: true}, "b/2": {Exists: true}}
 	var got []string
-	for _, e := range before.Below([]byte("a/"), above) {
+	for _, e := range before.Below([]byte("a/")) {
 		got = append(got, string(e.Key)+string(e.Data))
 	}
-	if want := []string{"a/0new", "a/1old", "a/2", "a/3old"}; !slices.Equal(got, want) {
+	if want := []string{"a/1old", "a/2old", "a/3old"}; !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}
 	if _, ok := before.Get("a/4"); ok {
 		t.Error("a copy changes")
 	}
-	if none := (*Rows)(nil).Below([]byte("a/"), nil); len(none) != 0 {
+	if none := (*Rows)(nil).Below([]byte("a/")); len(none) != 0 {
 		t.Errorf("nothing has %v", none)
 	}
 }
@@ -44,18 +43,29 @@ func TestEachIteratesFromSeekKeyInBothDirections(t *testing.T) {
 	r := random.New(t)
 	anyKey := func() string { return string([]byte{'a' + byte(r.IntN(3)), byte(r.IntN(8))}[:1+min(r.IntN(5), 1)]) }
 	for range 500 {
-		c, above, prefix := &Rows{}, map[string]Row{}, []byte("b")
+		c, above, all, prefix := &Rows{}, &Rows{}, map[string]Row{}, []byte("b")
 		for range r.IntN(12) {
-			c.Set(anyKey(), Row{Exists: true})
-			above[anyKey()] = Row{}
+			k := anyKey()
+			c.Set(k, Row{Exists: true})
+			all[k] = Row{Exists: true}
+		}
+		for range r.IntN(12) {
+			k := anyKey()
+			above.Set(k, Row{})
+			all[k] = Row{}
 		}
 
 		at := execution.Seek{Key: []byte("b" + anyKey()[1:]), Back: r.IntN(2) == 0}
-		want := slices.DeleteFunc(c.Below(prefix, above), func(e Entry) bool { return bytes.Compare(e.Key, at.Key) < 0 != at.Back })
+		var want []Entry
+		for _, k := range slices.Sorted(maps.Keys(all)) {
+			if k[0] == 'b' && k < string(at.Key) == at.Back {
+				want = append(want, Entry{[]byte(k), all[k]})
+			}
+		}
 		if at.Back {
 			slices.Reverse(want)
 		}
-		got := slices.Collect(c.Each(prefix, (*Rows)(nil).Below(prefix, above))(at))
+		got := slices.Collect(withAbove(above.Below(prefix), c.Each(prefix))(at))
 		if !slices.EqualFunc(got, want, func(a, b Entry) bool { return bytes.Equal(a.Key, b.Key) && a.Exists == b.Exists }) {
 			t.Fatalf("from %v it gives %v, want %v", at, got, want)
 		}

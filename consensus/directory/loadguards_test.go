@@ -3,15 +3,15 @@ package directory
 import (
 	"testing"
 
+	"aergo/internal/test/memstore"
 	"aergo/internal/test/must"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/state"
-	"aergo/repo/store"
 )
 
 func TestLoadRefusesInvalidBlocksAndTooManyForks(t *testing.T) {
-	objects, err := store.NewMemory().Begin(t.Context())
+	objects, err := memstore.New().Begin(t.Context())
 	must.Do(t, err)
 	empty, err := state.WriteEmpty(objects)
 	must.Do(t, err)

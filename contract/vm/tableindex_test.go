@@ -61,7 +61,7 @@ func (l *layeredWorld) Rows(prefix []byte, fn func(k, row []byte) (bool, error))
 		l.scanned = append(l.scanned, string(prefix))
 	}
 	get := func(k []byte) (dirtyrows.Row, bool) { return l.changed.Get(string(k)) }
-	own := dirtyrows.Layer{Each: l.changed.Each(prefix, nil), Get: get, Indexes: &l.indexes}
+	own := dirtyrows.Layer{Each: l.changed.Each(prefix), Get: get, Indexes: &l.indexes}
 	if l.isPlain {
 		own.Indexes = nil
 	}

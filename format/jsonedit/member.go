@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"slices"
+
+	"aergo/format/jsonscan"
 )
 
 // setMember returns object with the member at path set to a new value, whose JSON text is the parameter to. A
@@ -42,7 +44,7 @@ func setMember(object []byte, path []string, to []byte) []byte {
 		before := all[len(all)-2].value.to
 		begin = before + bytes.IndexByte(object[before:], ',') + 1
 	}
-	nameEnd := endOfString(object, last.at)
+	nameEnd := jsonscan.EndOfString(object, last.at)
 	text := slices.Concat([]byte(","), object[begin:last.at], name, object[nameEnd:last.value.from], to)
 	return replace(object, span{last.value.to, last.value.to}, text)
 }
@@ -102,7 +104,7 @@ func renameMember(object []byte, old, name []string) []byte {
 	switch {
 	case len(old) == 1 && len(name) == 1:
 		quoted, _ := json.Marshal(name[0]) // cannot fail for a string
-		return replace(object, span{m.at, endOfString(object, m.at)}, quoted)
+		return replace(object, span{m.at, jsonscan.EndOfString(object, m.at)}, quoted)
 	case len(old) > 1 && len(name) > 1 && old[0] == name[0] && m.isObject:
 		return replace(object, m.value, renameMember(inner, old[1:], name[1:]))
 	}

@@ -3,6 +3,8 @@ package jsonedit
 import (
 	"bytes"
 	"encoding/json"
+
+	"aergo/format/jsonscan"
 )
 
 // span is a part of a text: from <= offset < to.
@@ -32,7 +34,7 @@ func findSequences(text []byte) []*sequence {
 		case '\n':
 			line++
 		case '"':
-			i = endOfString(text, i) - 1
+			i = jsonscan.EndOfString(text, i) - 1
 		case '{':
 			if s := open[len(open)-1]; s != nil {
 				s.objects = append(s.objects, object{span{i, len(text)}, line})
@@ -52,19 +54,6 @@ func findSequences(text []byte) []*sequence {
 		}
 	}
 	return all
-}
-
-// endOfString returns the offset after the string that begins at the given offset.
-func endOfString(text []byte, at int) int {
-	for at++; at < len(text); at++ {
-		switch text[at] {
-		case '\\':
-			at++
-		case '"':
-			return at + 1
-		}
-	}
-	return len(text)
 }
 
 // member is a name/value pair of an object.
@@ -92,7 +81,7 @@ func parseMembers(text []byte) (all []member) {
 			continue
 		}
 		m := member{at: i}
-		end := endOfString(text, i)
+		end := jsonscan.EndOfString(text, i)
 		if json.Unmarshal(text[i:end], &m.name) != nil {
 			return all
 		}
@@ -114,7 +103,7 @@ func endOfValue(text []byte, from int) int {
 	for i := from; i < len(text); i++ {
 		switch text[i] {
 		case '"':
-			i = endOfString(text, i) - 1
+			i = jsonscan.EndOfString(text, i) - 1
 		case '{', '[':
 			depth++
 			continue

@@ -77,7 +77,7 @@ func (l *listStyle) spread(text []byte) (out []byte) {
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; c {
 		case '"':
-			end := endOfString(text, i)
+			end := jsonscan.EndOfString(text, i)
 			out, i = append(out, text[i:end]...), end-1
 		case '[', '{':
 			out = append(out, c)

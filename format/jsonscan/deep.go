@@ -18,7 +18,7 @@ func FoldDeep(row []byte) (folded []byte, ok bool) {
 	for i := 0; i < len(row); i++ {
 		switch c := row[i]; {
 		case c == '"':
-			i = endOfString(row, i) - 1
+			i = EndOfString(row, i) - 1
 		case c == ']' || c == '}':
 			depth = max(depth-1, 0)
 		case c != '[' && (c != '{' || depth == 0):
@@ -48,7 +48,7 @@ func hasContainer(text []byte) bool {
 	for i := 0; i < len(text); i++ {
 		switch text[i] {
 		case '"':
-			i = endOfString(text, i) - 1
+			i = EndOfString(text, i) - 1
 		case '[', '{':
 			return true
 		}
@@ -56,8 +56,8 @@ func hasContainer(text []byte) bool {
 	return false
 }
 
-// endOfString returns the offset after the string that begins at the given offset.
-func endOfString(text []byte, at int) int {
+// EndOfString returns the offset after the string that begins at the given offset.
+func EndOfString(text []byte, at int) int {
 	for at++; at < len(text) && text[at] != '"'; at++ {
 		if text[at] == '\\' {
 			at++
@@ -76,7 +76,7 @@ func UnfoldDeep(text []byte) []byte {
 			break
 		}
 		var inner string
-		end := endOfString(after, 0)
+		end := EndOfString(after, 0)
 		if json.Unmarshal(after[:end], &inner) != nil || end == len(after) {
 			return text
 		}

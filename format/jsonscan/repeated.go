@@ -25,7 +25,7 @@ func DropRepeated(text []byte) (rest []byte, note string) {
 			open = open[:max(len(open)-1, 0)]
 		case '"':
 			start, name := i, ""
-			i = endOfString(text, start) - 1
+			i = EndOfString(text, start) - 1
 			isName := len(open) > 0 && bytes.HasPrefix(bytes.TrimLeft(text[i+1:], " \t\r\n"), []byte(":"))
 			if !isName || json.Unmarshal(text[start:i+1], &name) != nil {
 				continue

@@ -16,6 +16,7 @@ import (
 	"github.com/ncruces/go-sqlite3"
 
 	"aergo/format"
+	"aergo/internal/hint"
 )
 
 // busyTimeout is how long to wait for another program's lock.
@@ -137,21 +138,8 @@ func checkKind(path string) error {
 }
 
 // ErrNoDatabase is returned for an existing file of another kind.
-var ErrNoDatabase error = hintError{
-	format.NewError(format.ErrFormat, "the existing file is not a database"),
-	"choose another file: aergo export TABLE -o NEW.sqlite",
-}
-
-// hintError is an error with a hint for the user.
-type hintError struct {
-	error
-	hint string
-}
-
-func (e hintError) Unwrap() error { return e.error }
-
-// Hint returns the advice for the user.
-func (e hintError) Hint() string { return e.hint }
+var ErrNoDatabase = hint.With(format.NewError(format.ErrFormat, "the existing file is not a database"),
+	"choose another file: aergo export TABLE -o NEW.sqlite")
 
 // otherTableHint is the hint for rows that do not fit the existing table.
 const otherTableHint = "nothing was changed; to write the rows into a different table, run aergo export TABLE -o FILE --sheet NAME"
@@ -161,7 +149,7 @@ const diskFullHint = "free some disk space, both next to the database and in the
 
 // refusalError returns an error that explains why the existing table cannot take the rows.
 func refusalError(table, why string, args ...any) error {
-	return hintError{format.NewError(format.ErrRefused, "table %s: %s", table, fmt.Sprintf(why, args...)), otherTableHint}
+	return hint.With(format.NewError(format.ErrRefused, "table %s: %s", table, fmt.Sprintf(why, args...)), otherTableHint)
 }
 
 // statementMessage returns the message of an SQLite error about a statement or its values. It returns false
@@ -191,15 +179,15 @@ func explainError(ctx context.Context, path string, err error) error {
 	case code == sqlite3.NOTADB:
 		return ErrNoDatabase
 	case code == sqlite3.CORRUPT:
-		return hintError{damagedError(err), "run sqlite3 FILE 'PRAGMA integrity_check' to see the damage"}
+		return hint.With(damagedError(err), "run sqlite3 FILE 'PRAGMA integrity_check' to see the damage")
 	case errors.Is(err, sqlite3.READONLY_DIRECTORY):
 		return &fs.PathError{Op: "write", Path: path + "-journal", Err: syscall.EACCES}
 	case code == sqlite3.FULL:
-		return hintError{&fs.PathError{Op: "write", Path: path, Err: syscall.ENOSPC}, diskFullHint}
+		return hint.With(&fs.PathError{Op: "write", Path: path, Err: syscall.ENOSPC}, diskFullHint)
 	case errors.As(err, &system):
 		return &fs.PathError{Op: "write", Path: path, Err: system}
 	case code == sqlite3.IOERR: // the library drops the cause
-		return hintError{&fs.PathError{Op: "write", Path: path, Err: syscall.EIO}, diskFullHint}
+		return hint.With(&fs.PathError{Op: "write", Path: path, Err: syscall.EIO}, diskFullHint)
 	case code == sqlite3.READONLY, code == sqlite3.PERM:
 		return &fs.PathError{Op: "write", Path: path, Err: syscall.EACCES}
 	}
@@ -215,5 +203,5 @@ func recoverOutOfMemory(err *error) {
 	if !strings.Contains(fmt.Sprint(cause), "sqlite3: out of memory") {
 		panic(cause)
 	}
-	*err = hintError{format.NewError(format.ErrLimit, "a row is too large for SQLite's memory limit"), otherTableHint}
+	*err = hint.With(format.NewError(format.ErrLimit, "a row is too large for SQLite's memory limit"), otherTableHint)
 }

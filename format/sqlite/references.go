@@ -7,6 +7,7 @@ import (
 	"github.com/ncruces/go-sqlite3"
 
 	"aergo/format"
+	"aergo/internal/hint"
 )
 
 // Foreign keys are turned off, since their actions change other tables. They are checked here instead, once
@@ -65,10 +66,9 @@ func (tx *transaction) checkReferences() error {
 		if rows == 1 {
 			what = "a row"
 		}
-		return hintError{
+		return hint.With(
 			format.NewError(format.ErrRefused, "%s of table %s would refer to a missing row of table %s; nothing was changed", what, table, parent),
-			"change those rows first, or write both tables at once: aergo export TABLE TABLE -o FILE",
-		}
+			"change those rows first, or write both tables at once: aergo export TABLE TABLE -o FILE")
 	}
 	return nil
 }

@@ -16,6 +16,7 @@ import (
 	"aergo/contract/vm"
 	"aergo/dtt"
 	"aergo/internal/test/exempt"
+	"aergo/internal/test/memstore"
 	"aergo/internal/test/must"
 	"aergo/internal/test/totals"
 	"aergo/internal/test/unchecked"
@@ -47,7 +48,7 @@ func newWorld(t testing.TB, edition uint64, start totals.Rows) *world {
 	t.Helper()
 	private, pool := key.FromSeed([key.SeedSize]byte{1}), dtt.NewPool(1)
 	t.Cleanup(pool.Close)
-	writer, err := store.NewMemory().Begin(t.Context())
+	writer, err := memstore.New().Begin(t.Context())
 	must.Do(t, err)
 	w := &world{t: t, writer: writer, owner: branch.Signer{Identity: object.Identity{Key: private.Public(), Name: "ada"}, Private: private}}
 	w.Ledger = &branch.Ledger{

@@ -11,6 +11,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/contract/vm"
 	"aergo/dtt"
+	"aergo/internal/test/memstore"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/tier"
@@ -42,7 +43,7 @@ type club struct {
 func newClub(t *testing.T, isGuessed bool) *club {
 	private, pool := key.FromSeed([key.SeedSize]byte{1}), dtt.NewPool(1)
 	t.Cleanup(pool.Close)
-	w, err := store.NewMemory().Begin(t.Context())
+	w, err := memstore.New().Begin(t.Context())
 	must.Do(t, err)
 	c := &club{t: t, writer: w, owner: branch.Signer{Identity: object.Identity{Key: private.Public(), Name: "ada"}, Private: private}}
 	c.Ledger = &branch.Ledger{

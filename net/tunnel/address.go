@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"net/url"
 	"strings"
+
+	"aergo/internal/problem"
 )
 
 // Address is the HTTP location of a repository: https://HOST[:PORT][/MOUNT][/r]/NAME. Only the server knows
@@ -24,12 +26,12 @@ func ParseAddress(typed string) (Address, error) {
 	case err != nil || !IsAddress(typed) || u.Hostname() == "":
 		return Address{}, ErrAddress
 	case u.User != nil:
-		return Address{}, withHint(tokenHint(u.Host),
+		return Address{}, problem.WithHint(tokenHint(u.Host),
 			fmt.Errorf("%w: it must not contain a user name or password, because it is stored and displayed", ErrAddress))
 	case u.RawQuery != "" || u.Fragment != "" || strings.Contains(u.Path, "/-/"):
 		path, _, _ := strings.Cut(u.Path, "/-/")
 		repository := url.URL{Scheme: u.Scheme, Host: u.Host, Path: path}
-		return Address{}, withHint("the repository is at "+repository.String(), fmt.Errorf("%w: it points to a web page", ErrAddress))
+		return Address{}, problem.WithHint("the repository is at "+repository.String(), fmt.Errorf("%w: it points to a web page", ErrAddress))
 	}
 	return Address{url.URL{Scheme: u.Scheme, Host: u.Host, Path: strings.TrimRight(u.Path, "/")}}, nil
 }

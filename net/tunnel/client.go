@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"time"
 
+	"aergo/internal/problem"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -68,7 +69,7 @@ func checkConnect(_ context.Context, proxy *url.URL, _ *http.Request, resp *http
 	if resp.StatusCode == http.StatusProxyAuthRequired {
 		return err
 	}
-	return withHint("check the address; then ask the proxy's operator to allow it, or add the host to NO_PROXY", err)
+	return problem.WithHint("check the address; then ask the proxy's operator to allow it, or add the host to NO_PROXY", err)
 }
 
 // Close closes the connections that no stream uses.
@@ -81,7 +82,7 @@ func (c *Client) Close() error {
 // errors.
 func (c *Client) Open(ctx context.Context, protocol string) (*Stream, error) {
 	if c.opts.Token != "" && !c.to.isAuthenticated() {
-		return nil, withHint("use an address that starts with https://", fmt.Errorf("%w: it would be sent without TLS, where it could be intercepted", ErrToken))
+		return nil, problem.WithHint("use an address that starts with https://", fmt.Errorf("%w: it would be sent without TLS, where it could be intercepted", ErrToken))
 	}
 	id, err := c.openStream(ctx)
 	if err != nil {
@@ -130,7 +131,7 @@ func (c *Client) greet(stream *Stream, protocol string) error {
 	case answer.Refusal != "":
 		return fmt.Errorf("%w: %q", ErrRefused, answer.Refusal)
 	case !c.to.matchesName(answer.Repository):
-		return withHint("ask the proxy's operator to forward the repository's name unchanged",
+		return problem.WithHint("ask the proxy's operator to forward the repository's name unchanged",
 			fmt.Errorf("%w: the address leads to another repository, %q", ErrRefused, answer.Repository))
 	}
 

@@ -33,20 +33,9 @@ var (
 	// reason.
 	ErrRefused = problem.New("tunnel.refused", "the host refused the connection")
 
-	errGone = withHint("try again; if several daemons share the address, the proxy must use sticky sessions",
+	errGone = problem.WithHint("try again; if several daemons share the address, the proxy must use sticky sessions",
 		fmt.Errorf("%w: the daemon closed the connection, or was restarted", ErrUnreachable))
 )
-
-// hintedError is an error with advice for the user.
-type hintedError struct {
-	error
-	hint string
-}
-
-func withHint(hint string, err error) error { return &hintedError{err, hint} }
-
-func (e *hintedError) Unwrap() error { return e.error }
-func (e *hintedError) Hint() string  { return e.hint }
 
 func tokenHint(host string) string {
 	return "remove the token to sign in with your key, or set AERGO_TOKENS=TOKEN@" + host
@@ -126,13 +115,13 @@ func explainNoAnswer(err error, to Address, proxy *url.URL) error {
 	case errors.As(err, &unverified):
 		return badCertificate(unverified)
 	case errors.Is(err, http.ErrSchemeMismatch):
-		return withHint("use http://, or the port on which the proxy serves HTTPS",
+		return problem.WithHint("use http://, or the port on which the proxy serves HTTPS",
 			fmt.Errorf("%w: %s does not support TLS", ErrUnreachable, to.Host()))
 	case proxy != nil && errors.As(err, &network) && network.Op == "proxyconnect":
-		return withHint("check HTTPS_PROXY, or set NO_PROXY="+to.url.Hostname()+" to bypass the proxy",
+		return problem.WithHint("check HTTPS_PROXY, or set NO_PROXY="+to.url.Hostname()+" to bypass the proxy",
 			fmt.Errorf("%w to the proxy %s: %w", ErrUnreachable, proxy.Host, network.Err))
 	case proxy != nil:
-		return withHint("check the address, and that the proxy in HTTPS_PROXY may reach it; to bypass the proxy, add the host to NO_PROXY",
+		return problem.WithHint("check the address, and that the proxy in HTTPS_PROXY may reach it; to bypass the proxy, add the host to NO_PROXY",
 			fmt.Errorf("%w to %s through the proxy %s: %w", ErrUnreachable, to.Host(), proxy.Host, err))
 	}
 	return fmt.Errorf("%w to %s: %w", ErrUnreachable, to.Host(), err)
@@ -141,7 +130,7 @@ func explainNoAnswer(err error, to Address, proxy *url.URL) error {
 func badCertificate(e *tls.CertificateVerificationError) error {
 	if unknown := new(x509.UnknownAuthorityError); errors.As(e.Err, unknown) && len(e.UnverifiedCertificates) > 0 {
 		issuer := e.UnverifiedCertificates[len(e.UnverifiedCertificates)-1].Issuer.String()
-		return withHint("add your organization's certificate, or the host's own .daemon/http.crt, to AERGO_HOME/authorities.pem, "+
+		return problem.WithHint("add your organization's certificate, or the host's own .daemon/http.crt, to AERGO_HOME/authorities.pem, "+
 			"or set AERGO_AUTHORITIES to its file",
 			fmt.Errorf("%w: it is signed by the unknown authority %q", ErrCertificate, issuer))
 	}

@@ -4,15 +4,15 @@ import (
 	"testing"
 
 	"aergo/branch/erasure"
+	"aergo/internal/test/memstore"
 	"aergo/internal/test/must"
 	"aergo/repo/object"
-	"aergo/repo/store"
 )
 
 // A caller that keeps what it has written must learn that it would read something else.
 func TestViewReplacesOnlyErasedObjects(t *testing.T) {
 	ctx, secret, replacement := t.Context(), []byte("hunter2"), []byte("erased")
-	to, err := store.NewMemory().Begin(ctx)
+	to, err := memstore.New().Begin(ctx)
 	must.Do(t, err)
 	for _, data := range [][]byte{secret, replacement} {
 		must.Do(t, to.Put(object.KindBlob, object.Sum(data), data))

@@ -198,7 +198,7 @@ func (c *Charter) CheckBatch(author object.Identity, before, after *dirtyrows.Ro
 			continue
 		}
 		for _, prefix := range in.Prefixes() {
-			if !reflect.DeepEqual(before.Below(prefix, nil), after.Below(prefix, nil)) {
+			if !reflect.DeepEqual(before.Below(prefix), after.Below(prefix)) {
 				return in.refuseChange(author)
 			}
 		}

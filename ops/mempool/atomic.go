@@ -207,7 +207,7 @@ func (b WholeBatch) checkStale(ctx context.Context, l *branch.Ledger, a *branch.
 		return err
 	}
 	var keys [][]byte
-	for _, e := range meant.Changes().Below(nil, nil) {
+	for _, e := range meant.Changes().Below(nil) {
 		keys = append(keys, e.Key)
 	}
 	return checkSameRows(ctx, l.State(seen), l.State(before), keys)

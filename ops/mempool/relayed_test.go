@@ -7,11 +7,11 @@ import (
 	"aergo/branch"
 	"aergo/consensus/directory"
 	"aergo/dtt"
+	"aergo/internal/test/memstore"
 	"aergo/internal/test/must"
 	"aergo/ops/plumbing"
 	"aergo/repo/key"
 	"aergo/repo/object"
-	"aergo/repo/store"
 )
 
 // relayedCase is a batch of one chunk, before it is signed and relayed.
@@ -65,7 +65,7 @@ func TestPutStoresOnlyValidVerifiedRelayedBatches(t *testing.T) {
 				must.Do(t, m.Verify(ctx, l))
 			}
 
-			w, err := store.NewMemory().Begin(ctx)
+			w, err := memstore.New().Begin(ctx)
 			must.Do(t, err)
 			must.Do(t, w.Put(object.KindBody, object.Sum(mark), mark))
 			must.Do(t, m.Put(ctx, w, []object.Entry{{Batch: batch.ID}}, func(object.Hash) bool { return c.erased }))

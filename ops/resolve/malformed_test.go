@@ -6,11 +6,11 @@ import (
 	"testing"
 
 	"aergo/branch"
+	"aergo/internal/test/memstore"
 	"aergo/internal/test/must"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
-	"aergo/repo/store"
 )
 
 func TestOrderWithTooManyItemsIsRefused(t *testing.T) {
@@ -22,7 +22,7 @@ func TestOrderWithTooManyItemsIsRefused(t *testing.T) {
 }
 
 func TestRepairRefusesAMalformedTransaction(t *testing.T) {
-	w, err := store.NewMemory().Begin(t.Context())
+	w, err := memstore.New().Begin(t.Context())
 	must.Do(t, err)
 	defer func() { _ = w.Rollback() }()
 

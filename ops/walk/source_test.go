@@ -3,13 +3,13 @@ package walk
 import (
 	"testing"
 
+	"aergo/internal/test/memstore"
 	"aergo/internal/test/must"
 	"aergo/repo/object"
-	"aergo/repo/store"
 )
 
 func TestChainTellsAnAbsentObjectFromAFailure(t *testing.T) {
-	ctx, objects, data := t.Context(), store.NewMemory(), []byte("stored")
+	ctx, objects, data := t.Context(), memstore.New(), []byte("stored")
 	w, err := objects.Begin(ctx)
 	must.Do(t, err)
 	must.Do(t, w.Put(object.KindBlob, object.Sum(data), data))

@@ -2,8 +2,7 @@
 // It has a kind and may have a seal: a short string, such as a signature, that its hash does not cover.
 //
 // [Disk] stores objects in append-only pack files of compressed frames, on a go-billy filesystem; FORMAT.md
-// specifies the files. [Memory] stores them in a map. Both implement [Store], which allows any number of
-// readers and one [Writer] at a time.
+// specifies the files. It implements [Store], which allows any number of readers and one [Writer] at a time.
 //
 // Every object is verified before it is returned. The torn tail of an interrupted commit is cut off silently;
 // any other damage is a *CorruptError with the file and offset. The store looks into objects only to sort

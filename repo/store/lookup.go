@@ -23,3 +23,13 @@ func hasResult(err error) (bool, error) {
 func infoOf(h object.Hash, e packfile.Entry) Info {
 	return Info{Hash: h, Kind: e.Kind, SizeBytes: int(e.Size), SealSizeBytes: int(e.SealBytes)}
 }
+
+// sortedPrefix sorts hashes, drops duplicates, and returns at most limit of them if limit is positive.
+func sortedPrefix(hashes []object.Hash, limit int) []object.Hash {
+	slices.SortFunc(hashes, object.Hash.Compare)
+	hashes = slices.Compact(hashes)
+	if limit > 0 && len(hashes) > limit {
+		hashes = hashes[:limit]
+	}
+	return hashes
+}

@@ -30,21 +30,20 @@ func smallOptions() Options {
 	return Options{FrameBytes: 2 << 10, SealPackBytes: 32 << 10, CacheBytes: 16 << 10, Verify: true}
 }
 
-// compacter is a Store with the Compact method that both implementations have.
+// compacter is a Store with a Compact method.
 type compacter interface {
 	Store
 	Compact(context.Context, func(object.Hash) bool) error
 }
 
 // implementations returns a constructor for each kind of store. A constructor also returns a function that
-// reopens the store, or nil if the store is not persistent.
+// reopens the store.
 func implementations() map[string]func(*testing.T) (compacter, func() compacter) {
 	onDisk := func(t *testing.T, open func() *Disk) (compacter, func() compacter) {
 		t.Helper()
 		return open(), func() compacter { return open() }
 	}
 	return map[string]func(*testing.T) (compacter, func() compacter){
-		"memory": func(*testing.T) (compacter, func() compacter) { return NewMemory(), nil },
 		"osfs": func(t *testing.T) (compacter, func() compacter) {
 			path := t.TempDir()
 			return onDisk(t, func() *Disk { return mustOpen(t, osfs.New(path, osfs.WithBoundOS()), smallOptions()) })
@@ -164,11 +163,9 @@ func testRoundTrip(t *testing.T, s compacter, reopen func() compacter) {
 		must.Do(t, w.Commit(bg))
 		all.check(t, s)
 	}
-	if reopen != nil {
-		again := reopen()
-		defer func() { must.Do(t, again.Close()) }()
-		all.check(t, again)
-	}
+	again := reopen()
+	defer func() { must.Do(t, again.Close()) }()
+	all.check(t, again)
 	// Putting an object again with another seal keeps the first seal.
 	for _, o := range all {
 		w := begin(t, s)
@@ -210,11 +207,9 @@ func testRollback(t *testing.T, s compacter, reopen func() compacter) {
 		must.Do(t, w.Rollback())
 	}
 	all.check(t, s)
-	if reopen != nil {
-		again := reopen()
-		defer func() { must.Do(t, again.Close()) }()
-		all.check(t, again)
-	}
+	again := reopen()
+	defer func() { must.Do(t, again.Close()) }()
+	all.check(t, again)
 }
 
 // testPending checks that uncommitted objects are visible to their writer, and to no other reader.
@@ -369,13 +364,11 @@ func testCompact(t *testing.T, s compacter, reopen func() compacter) {
 			all.check(t, s)
 		}
 	}
-	if reopen != nil {
-		again := reopen()
-		defer func() { must.Do(t, again.Close()) }()
-		all.check(t, again)
-		must.Do(t, again.Compact(bg, func(object.Hash) bool { return false }))
-		sample{}.check(t, again)
-	}
+	again := reopen()
+	defer func() { must.Do(t, again.Close()) }()
+	all.check(t, again)
+	must.Do(t, again.Compact(bg, func(object.Hash) bool { return false }))
+	sample{}.check(t, again)
 }
 
 func testConcurrency(t *testing.T, s compacter, _ func() compacter) {
@@ -450,7 +443,12 @@ func testClosed(t *testing.T, s compacter, _ func() compacter) {
 
 func ExampleStore() {
 	ctx := context.Background()
-	s := NewMemory()
+	s, err := Open(faultfs.New(), Options{})
+	if err != nil {
+		fmt.Println(err)
+		return
+	}
+	defer s.Close()
 	w, err := s.Begin(ctx)
 	if err != nil {
 		fmt.Println(err)

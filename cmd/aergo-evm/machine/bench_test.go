@@ -27,9 +27,9 @@ import (
 	"github.com/ethereum/go-ethereum/rlp"
 
 	"aergo/dtt"
+	"aergo/internal/test/memstore"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
-	"aergo/repo/store"
 	"aergo/table"
 )
 
@@ -118,7 +118,7 @@ func (c *chain) validator(series ...[][]byte) func() {
 	block, err := c.Resolve(c.t.Context(), "HEAD")
 	must.Do(c.t, err)
 
-	objects := store.NewMemory()
+	objects := memstore.New()
 	w, err := objects.Begin(c.t.Context())
 	must.Do(c.t, err)
 	repotest.CopyObjects(c.t, c.world.Paths["origin"], w)

@@ -7,10 +7,10 @@ import (
 	"aergo/contract/templates"
 	"aergo/contract/vm"
 	"aergo/internal/test/faultfs"
+	"aergo/internal/test/memstore"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo/object"
-	"aergo/repo/store"
 	"aergo/table"
 	"aergo/table/execution"
 )
@@ -19,7 +19,7 @@ import (
 // accesses must be predicted, and neither transfer may touch a row that the other writes.
 func TestTokenTransfersDeclareDisjointRows(t *testing.T) {
 	t.Parallel()
-	fs, objects := faultfs.New(), store.NewMemory()
+	fs, objects := faultfs.New(), memstore.New()
 	r := repotest.Init(t, fs, repotest.Options(t))
 	source, _ := templates.Source("token", "coin")
 	_, err := r.SetContract(t.Context(), "coin", []byte(source))

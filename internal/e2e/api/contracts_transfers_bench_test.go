@@ -15,6 +15,7 @@ import (
 	"aergo/contract/vm"
 	"aergo/dtt"
 	"aergo/internal/test/faultfs"
+	"aergo/internal/test/memstore"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo/key"
@@ -61,7 +62,7 @@ END;`
 // market is an in-memory ledger in which many strangers hold coins.
 type market struct {
 	*branch.Ledger
-	objects *store.Memory
+	objects *memstore.Memory
 	head    branch.Block
 	people  []branch.Signer
 }
@@ -73,7 +74,7 @@ func payee(i int) string { return accountOf(object.Sum(fmt.Append(nil, "payee ",
 
 func newMarket(b *testing.B) *market {
 	b.Helper()
-	fs, m := faultfs.New(), &market{objects: store.NewMemory()}
+	fs, m := faultfs.New(), &market{objects: memstore.New()}
 	r := repotest.Init(b, fs, repotest.Options(b))
 	var rows []string
 	for i := range strangers {

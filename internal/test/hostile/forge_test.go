@@ -8,6 +8,7 @@ import (
 
 	"aergo/branch"
 	"aergo/dtt"
+	"aergo/internal/test/memstore"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/net/transfer"
@@ -28,7 +29,7 @@ type forger struct {
 	*branch.Ledger
 	t                 testing.TB
 	w                 *world
-	mem               *store.Memory
+	mem               *memstore.Memory
 	refs              repo.RemoteRefs // the honest repository's refs
 	ada, bob, mallory branch.Signer
 	branch            object.Hash
@@ -46,7 +47,7 @@ func newForger(w *world, name string) *forger {
 	w.T.Helper()
 	ctx := w.T.Context()
 	f := &forger{
-		t: w.T, w: w, mem: store.NewMemory(), ada: repotest.Signer("ada"), bob: repotest.Signer("bob"), mallory: repotest.Signer("mallory"),
+		t: w.T, w: w, mem: memstore.New(), ada: repotest.Signer("ada"), bob: repotest.Signer("bob"), mallory: repotest.Signer("mallory"),
 		seals: map[object.Hash][]byte{}, withheld: map[object.Hash]bool{},
 	}
 	f.write(func(to store.Writer) { repotest.CopyObjects(w.T, w.Paths[name], to) })

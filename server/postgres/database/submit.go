@@ -106,7 +106,7 @@ func baseOf(ctx context.Context, r *plumbing.Repository, base mempool.BaseState)
 		return on, err
 	}
 	var edits []state.Edit
-	for _, e := range base.Changes.Below(nil, nil) {
+	for _, e := range base.Changes.Below(nil) {
 		edits = append(edits, state.Edit{Key: e.Key, Value: e.Data, Delete: !e.Exists})
 	}
 	return on.WithEdits(ctx, edits)

@@ -1,19 +1,21 @@
-package store
+// Package memstore has a store of objects without files.
+package memstore
 
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"sync"
 
 	"aergo/repo/object"
+	"aergo/repo/store"
 	"aergo/repo/store/packfile"
 )
 
-// Memory is a Store without files, for tests and for trial runs that are thrown away.
-// It verifies every hash in Put.
+// Memory is a store.Store that verifies every hash in Put.
 type Memory struct {
 	mu      sync.RWMutex
 	objects map[object.Hash]memoryObject
@@ -26,12 +28,12 @@ type memoryObject struct {
 	data, seal []byte
 }
 
-func (o memoryObject) info(h object.Hash) Info {
-	return Info{Hash: h, Kind: o.kind, SizeBytes: len(o.data), SealSizeBytes: len(o.seal)}
+func (o memoryObject) info(h object.Hash) store.Info {
+	return store.Info{Hash: h, Kind: o.kind, SizeBytes: len(o.data), SealSizeBytes: len(o.seal)}
 }
 
-// NewMemory returns an empty store.
-func NewMemory() *Memory { return &Memory{objects: map[object.Hash]memoryObject{}} }
+// New returns an empty store.
+func New() *Memory { return &Memory{objects: map[object.Hash]memoryObject{}} }
 
 func (m *Memory) find(ctx context.Context, h object.Hash) (memoryObject, error) {
 	if err := ctx.Err(); err != nil {
@@ -40,11 +42,11 @@ func (m *Memory) find(ctx context.Context, h object.Hash) (memoryObject, error) 
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	if m.closed {
-		return memoryObject{}, fmt.Errorf("memory store: %w", ErrClosed)
+		return memoryObject{}, fmt.Errorf("memory store: %w", store.ErrClosed)
 	}
 	o, ok := m.objects[h]
 	if !ok {
-		return memoryObject{}, notFound(h)
+		return memoryObject{}, fmt.Errorf("%s: %w", h, store.ErrNotFound)
 	}
 	return o, nil
 }
@@ -68,22 +70,22 @@ func (m *Memory) Has(ctx context.Context, h object.Hash) (bool, error) {
 }
 
 // Stat implements Store.
-func (m *Memory) Stat(ctx context.Context, h object.Hash) (Info, error) {
+func (m *Memory) Stat(ctx context.Context, h object.Hash) (store.Info, error) {
 	o, err := m.find(ctx, h)
 	if err != nil {
-		return Info{}, err
+		return store.Info{}, err
 	}
 	return o.info(h), nil
 }
 
 // infos returns a description of every object for which keep returns true, in no particular order.
-func (m *Memory) infos(keep func(Info) bool) ([]Info, error) {
+func (m *Memory) infos(keep func(store.Info) bool) ([]store.Info, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	if m.closed {
-		return nil, fmt.Errorf("memory store: %w", ErrClosed)
+		return nil, fmt.Errorf("memory store: %w", store.ErrClosed)
 	}
-	var all []Info
+	var all []store.Info
 	for h, o := range m.objects {
 		if info := o.info(h); keep(info) {
 			all = append(all, info)
@@ -98,8 +100,8 @@ func (m *Memory) Prefix(ctx context.Context, hexPrefix string, limit int, kinds 
 	if err != nil {
 		return nil, err
 	}
-	infos, err := m.infos(func(i Info) bool {
-		return low.Compare(i.Hash) <= 0 && i.Hash.Compare(high) <= 0 && kindIn(i.Kind, kinds)
+	infos, err := m.infos(func(i store.Info) bool {
+		return low.Compare(i.Hash) <= 0 && i.Hash.Compare(high) <= 0 && (len(kinds) == 0 || slices.Contains(kinds, i.Kind))
 	})
 	if err != nil {
 		return nil, err
@@ -108,12 +110,16 @@ func (m *Memory) Prefix(ctx context.Context, hexPrefix string, limit int, kinds 
 	for i, info := range infos {
 		hashes[i] = info.Hash
 	}
-	return sortedPrefix(hashes, limit), ctx.Err()
+	slices.SortFunc(hashes, object.Hash.Compare)
+	if limit > 0 && len(hashes) > limit {
+		hashes = hashes[:limit]
+	}
+	return hashes, ctx.Err()
 }
 
 // Each implements Store.
-func (m *Memory) Each(ctx context.Context, fn func(Info) error) error {
-	infos, err := m.infos(func(Info) bool { return true })
+func (m *Memory) Each(ctx context.Context, fn func(store.Info) error) error {
+	infos, err := m.infos(func(store.Info) bool { return true })
 	if err != nil {
 		return err
 	}
@@ -137,16 +143,16 @@ func (m *Memory) Compact(ctx context.Context, keep func(object.Hash) bool) error
 	defer m.mu.Unlock()
 	switch {
 	case m.closed:
-		return fmt.Errorf("memory store: %w", ErrClosed)
+		return fmt.Errorf("memory store: %w", store.ErrClosed)
 	case m.writer != nil:
-		return fmt.Errorf("memory store: %w", ErrBusy)
+		return fmt.Errorf("memory store: %w", store.ErrBusy)
 	}
 	maps.DeleteFunc(m.objects, func(h object.Hash, _ memoryObject) bool { return !keep(h) })
 	return nil
 }
 
 // Begin implements Store.
-func (m *Memory) Begin(ctx context.Context) (Writer, error) {
+func (m *Memory) Begin(ctx context.Context) (store.Writer, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -154,9 +160,9 @@ func (m *Memory) Begin(ctx context.Context) (Writer, error) {
 	defer m.mu.Unlock()
 	switch {
 	case m.closed:
-		return nil, fmt.Errorf("memory store: %w", ErrClosed)
+		return nil, fmt.Errorf("memory store: %w", store.ErrClosed)
 	case m.writer != nil:
-		return nil, fmt.Errorf("memory store: %w", ErrBusy)
+		return nil, fmt.Errorf("memory store: %w", store.ErrBusy)
 	}
 	m.writer = &memoryWriter{store: m, pending: map[object.Hash]memoryObject{}}
 	return m.writer, nil
@@ -181,13 +187,13 @@ func (w *memoryWriter) Put(kind object.Kind, h object.Hash, data []byte) error {
 }
 
 func (w *memoryWriter) PutSealed(kind object.Kind, h object.Hash, data, seal []byte) error {
-	if err := checkPut(kind, h, data, seal, true); err != nil {
-		return err
+	if !kind.Valid() || len(data) == 0 || len(data) > store.MaxObjectBytes || len(seal) > store.MaxSealBytes || object.Sum(data) != h {
+		return fmt.Errorf("%w: %s %s", store.ErrRefused, kind, h.Short())
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.pending == nil {
-		return fmt.Errorf("writer: %w", ErrClosed)
+		return fmt.Errorf("writer: %w", store.ErrClosed)
 	}
 	if _, ok := w.pending[h]; ok {
 		return nil
@@ -203,7 +209,7 @@ func (w *memoryWriter) find(ctx context.Context, h object.Hash) (memoryObject, e
 	w.mu.RLock()
 	defer w.mu.RUnlock()
 	if w.pending == nil {
-		return memoryObject{}, fmt.Errorf("writer: %w", ErrClosed)
+		return memoryObject{}, fmt.Errorf("writer: %w", store.ErrClosed)
 	}
 	if o, ok := w.pending[h]; ok {
 		return o, ctx.Err()
@@ -238,7 +244,7 @@ func (w *memoryWriter) Commit(ctx context.Context) error {
 	w.store.mu.Lock()
 	defer w.store.mu.Unlock()
 	if w.pending == nil || w.store.closed {
-		return fmt.Errorf("writer: %w", ErrClosed)
+		return fmt.Errorf("writer: %w", store.ErrClosed)
 	}
 	maps.Copy(w.store.objects, w.pending)
 	w.pending, w.store.writer = nil, nil
@@ -257,12 +263,9 @@ func (w *memoryWriter) Rollback() error {
 	return nil
 }
 
-// sortedPrefix sorts hashes, drops duplicates, and returns at most limit of them if limit is positive.
-func sortedPrefix(hashes []object.Hash, limit int) []object.Hash {
-	slices.SortFunc(hashes, object.Hash.Compare)
-	hashes = slices.Compact(hashes)
-	if limit > 0 && len(hashes) > limit {
-		hashes = hashes[:limit]
+func hasResult(err error) (bool, error) {
+	if errors.Is(err, store.ErrNotFound) {
+		return false, nil
 	}
-	return hashes
+	return err == nil, err
 }
