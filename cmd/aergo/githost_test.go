@@ -372,7 +372,7 @@ func TestGitRemoteKeepsOtherPeoplesFilesAndEarlierCommits(t *testing.T) {
 		h.mustAll("put t y secret=none; sync")
 		h.commitWithGit("gh-pages", "README.md", "Our prices")
 		for range 2 {
-			h.mustAll("put t z secret=Zq8Kw3Vj5; sync; put t z secret=none; sync; erase t z secret --reason pasted; sync")
+			h.mustAll("put t z secret=Zq8Kw3Vj5z; sync; put t z secret=none; sync; erase t z secret --reason pasted; sync")
 		}
 		h.mustAll("erase t y secret --reason pasted; sync")
 

@@ -16,7 +16,7 @@ func TestIndexesInStore(t *testing.T) {
 		d.must("init", "--store", store, "one")
 		d.must("init", "--store", store, "two")
 		d.must("-C", "one", "sql", "CREATE TABLE t (id INT PRIMARY KEY, word TEXT); CREATE INDEX ON t (word); INSERT INTO t VALUES (1, 'secret')")
-		d.must("-C", "one", "commit", "-m", "A secret")
+		d.must("-C", "one", "commit", "-m", "Start")
 
 		keeps := func(want string) (found bool) {
 			t.Helper()

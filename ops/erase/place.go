@@ -73,7 +73,7 @@ func (p Place) remedy() string {
 	case InCall:
 		return "erase the rows that the call has written; if it stays, the call needs it, and only a new repository is free of it"
 	case InEarlierCell, InSavedFile, InStatement, InProposal, InOperation:
-		return hintAgain + ", or ask an administrator of the origin to"
+		return hintAgain + "; for pushed commits, an administrator of the origin must do that"
 	default:
 		return ""
 	}

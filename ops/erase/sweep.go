@@ -1,20 +1,20 @@
 package erase
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"aergo/branch/erasure"
 	"aergo/internal/hint"
 	"aergo/ops/access"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
-	"aergo/repo/oplog"
+	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
 	"aergo/table/saved"
 )
@@ -139,15 +139,15 @@ func (j *job) eraseMatching(ctx context.Context, req Request) error {
 	if len(f.places) == 0 {
 		return hint.With(fmt.Errorf("erase: %w: no place has the text", plumbing.ErrNothing), "check its spelling, or try a part of it")
 	}
-	if err := j.dropUndone(ctx); err != nil {
+	if err := j.dropUndone(ctx, f.heads[0].name); err != nil {
 		return err
 	}
 	return j.sweep(ctx, sweep{matcher: m, reason: req.Reason, takesRows: true, keepsCalls: req.KeepsCalls})
 }
 
 // dropUndone removes what only an undo could bring back, such as an amended commit. No undo goes back past an
-// operation "erase".
-func (j *job) dropUndone(ctx context.Context) error {
+// operation "erase". at is the checked-out branch.
+func (j *job) dropUndone(ctx context.Context, at ref.Name) error {
 	r := j.repo
 	if !r.Capabilities().MovesRefs { // a network has no undo
 		return nil
@@ -157,16 +157,12 @@ func (j *job) dropUndone(ctx context.Context) error {
 		return err
 	}
 	defer unlock()
-	if err := CheckNonePending(r); err != nil {
-		return err
-	}
-	if err := r.UpdateLocked(ctx, "erase", emptyPools); err != nil {
-		return err
-	}
-	err = r.Atomically(ctx, func() error {
-		_, err := r.Log.Append(ctx, oplog.Entry{Time: time.UnixMilli(int64(r.Now())).UTC(), Who: r.Opts.Identity, Verb: "erase"})
-		if err != nil {
+	err = r.UpdateLocked(ctx, "erase", func(c *plumbing.Change) error {
+		if err := cmp.Or(CheckNonePending(r), emptyPools(c)); err != nil {
 			return err
+		}
+		if len(c.Pools) == 0 { // a change of nothing is not logged
+			c.Pools = []plumbing.PoolEdit{{Branch: at}}
 		}
 		return markErasing(r)
 	})
