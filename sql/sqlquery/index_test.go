@@ -213,7 +213,7 @@ func TestNoIndexKeepsWhatIsErased(t *testing.T) {
 	execute(t, r, "UPDATE people SET mail = 'secret' WHERE id = 700")
 	repotest.Commit(t, r, "a secret")
 	execute(t, r, "DELETE FROM people WHERE id = 700")
-	repotest.Commit(t, r, "no secret")
+	repotest.Commit(t, r, "removed")
 	indexHasSecret := func() bool { return strings.Contains(fmt.Sprint(indexFiles(t, derived)), "secret") }
 	ask := func(want string) {
 		t.Helper()
