@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -13,23 +14,27 @@ import (
 
 const knownFolder = "../../testdata/known"
 
+var knownForm = regexp.MustCompile(`\A# Wrong: .+\n# Right: (?s:.+)\n# The fault\.\n`)
+
 // TestKnownFailures plays the stories of what aergo still gets wrong. Each expects the wrong outcome, and so
-// fails once that is cured.
+// fails once that is cured. The folder holds nothing else but its README, so that no story is passed over.
 func TestKnownFailures(t *testing.T) {
 	t.Parallel()
-	files, err := filepath.Glob(filepath.Join(knownFolder, "*.txtar"))
+	entries, err := os.ReadDir(knownFolder)
 	must.Do(t, err)
-	if len(files) == 0 { // no fault is known, and testscript would take that for a mistake
-		return
+	stories := slices.DeleteFunc(slices.Clone(entries), func(e os.DirEntry) bool { return e.Name() == "README.md" })
+	if len(stories) == len(entries) {
+		t.Errorf("%s lacks its README.md, without which git drops the empty folder", knownFolder)
 	}
-
-	form := regexp.MustCompile(`\A# Wrong: .+\n# Right: (?s:.+)\n# The fault\.\n`)
-	for _, file := range files {
-		text, err := os.ReadFile(file)
+	for _, story := range stories {
+		text, err := os.ReadFile(filepath.Join(knownFolder, story.Name()))
 		must.Do(t, err)
-		if !form.Match(text) {
-			t.Errorf(`%s must begin with the comments "Wrong:" and "Right:", and have the comment "The fault."`, file)
+		if filepath.Ext(story.Name()) != ".txtar" || !knownForm.Match(text) {
+			t.Errorf(`%s must be a .txtar that begins with the comments "Wrong:" and "Right:", and has the comment "The fault."`, story.Name())
 		}
+	}
+	if len(stories) == 0 { // no fault is known, and testscript would take that for a mistake
+		return
 	}
 
 	t.Cleanup(func() { // after the parallel stories

@@ -15,7 +15,8 @@ import (
 
 // EditionAnnouncement returns the Directory change with which this node's candidate automatically announces
 // that it is ready for the network's current edition. needed is false if that edition has already been
-// announced, or if the local identity is not a candidate.
+// announced, or if the local identity is not a candidate. Nor is it under a governor, which may charge the
+// owner for it: the Directory of such a network keeps its edition without announcements.
 func EditionAnnouncement(ctx context.Context, r *plumbing.Repository) (req DirectoryChange, needed bool, err error) {
 	l, err := RefreshedLedger(ctx, r)
 	if err != nil {
@@ -25,7 +26,7 @@ func EditionAnnouncement(ctx context.Context, r *plumbing.Repository) (req Direc
 	if err != nil {
 		return req, false, plumbing.Ignore(err, plumbing.ErrNotPermitted)
 	}
-	if l.Directory.EditionOf(name) >= l.Edition {
+	if n := l.Directory.Network(); n != nil && n.Governor != "" || l.Directory.EditionOf(name) >= l.Edition {
 		return req, false, nil
 	}
 	return editionChange(r, name, l.Edition), true, nil
