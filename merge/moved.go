@@ -34,11 +34,14 @@ type PickFault struct {
 	Cause      error
 }
 
-var errMiscounted = errors.New("other changes on this branch have set the same numbers")
+var (
+	errMiscounted = errors.New("other changes on this branch have set the same numbers")
+	errEqual      = errors.New("another change has led to the same number, and only a merge asks whether both count")
+)
 
 // FindPickFault returns the transactions that edit another row than their author saw, or else those that
 // change a number differently than a merge would. It returns nil if there are none.
-func FindPickFault(ctx context.Context, l *branch.Ledger, p lineage.Pick) (*PickFault, error) {
+func FindPickFault(ctx context.Context, l *branch.Ledger, p lineage.Pick, policy hold.Policy) (*PickFault, error) {
 	found, err := p.FindMisdirected(ctx, l)
 	if err != nil {
 		return nil, err
@@ -47,21 +50,28 @@ func FindPickFault(ctx context.Context, l *branch.Ledger, p lineage.Pick) (*Pick
 		return &PickFault{found, lineage.ErrOtherRow}, nil
 	}
 	found, err = hold.FindMiscounted(ctx, l, p)
-	if len(found) == 0 {
+	if err != nil {
 		return nil, err
 	}
-	return &PickFault{found, errMiscounted}, err
+	equal, err := policy.FindEqualChanges(ctx, l, p)
+	switch {
+	case len(found) > 0:
+		return &PickFault{append(found, equal...), errMiscounted}, err
+	case len(equal) > 0:
+		return &PickFault{equal, errEqual}, err
+	}
+	return nil, err
 }
 
 // ReviewPendingEdits returns a *branch.ExcludedError, which wraps the cause of a PickFault, if the pending
 // transactions in was have one.
-func ReviewPendingEdits(ctx context.Context, l *branch.Ledger, was branch.Batch, m branch.PendingMove) error {
+func ReviewPendingEdits(ctx context.Context, l *branch.Ledger, was branch.Batch, m branch.PendingMove, policy hold.Policy) error {
 	seen, err := l.Block(ctx, was.Mark.Block)
 	if err != nil {
 		return err
 	}
 	pick := lineage.Pick{Seen: seen, Head: m.Head, Spans: []branch.Span{{Batch: was, Count: was.Count}}, Before: m.Before, After: m.After}
-	fault, err := FindPickFault(ctx, l, pick)
+	fault, err := FindPickFault(ctx, l, pick, policy)
 	if err == nil && fault == nil {
 		fault, err = findMissedStep(ctx, l, was, seen, m)
 	}

@@ -382,7 +382,7 @@ func (t *Tree) apply(ctx context.Context, plans []plan) error {
 			if err == nil {
 				err = t.record.StoreRowKeys(&p.nextState, p.edits.File)
 			}
-			if err == nil && needsIntent(p.edits) {
+			if err == nil && p.edits.needsIntent(p.rows) {
 				hasIntents, err = true, t.record.LogIntent(p.state, p.nextState, data, record.Intent{After: p.after})
 			}
 			if err != nil {
@@ -564,6 +564,9 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 	}
 	if err := e.checkDeletedColumns(w, m.ForFile); err != nil && !req.AsIs {
 		return fmt.Errorf("%s: %w", p.Path, err)
+	}
+	if req.Settle == nil && !req.AsIs {
+		m.Disputed = m.Disputed.With(e.findEqualChanges(w, m.ForTable))
 	}
 	// If the user names a file, the file's values win its conflicts with the table, but only after the user
 	// has been shown the table's values.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -300,6 +301,10 @@ func (wr *writer) writeChanges(ctx context.Context, out *WriteResult, e *edits, 
 	if err != nil {
 		return err
 	}
+	if alike := e.findEqualChanges(w, d.merged.ForTable); len(alike) > 0 && !wr.cause.Discards {
+		w.Disputed, w.Provisional = w.Disputed.With(alike), w.Provisional.With(alike)
+		return fmt.Errorf("%w: %s", ErrDisputed, e.NameRows(alike).Summary())
+	}
 	if err := wr.carryOut(ctx, out.Path, e, &d); err != nil {
 		return err
 	}
@@ -375,7 +380,7 @@ func (wr *writer) carryOut(ctx context.Context, name string, e *edits, d *writeD
 	}
 
 	defer func() { w.Intent = nil }()
-	if err := wr.logWrite(w, e, now, d.copied, d.file); err != nil {
+	if err := wr.logWrite(w, e, now, d); err != nil {
 		return err
 	}
 	if err := wr.record.WriteWithCopy(name, &now, d.copied, d.file); err != nil {
@@ -388,16 +393,13 @@ func (wr *writer) carryOut(ctx context.Context, name string, e *edits, d *writeD
 	return nil
 }
 
-// logWrite saves an [record.Intent] for a working file that is about to be overwritten with the bytes in
-// file. It does nothing unless the file's table has counters.
-func (wr *writer) logWrite(w *record.File, e *edits, next record.File, copied, file []byte) error {
-	if !needsIntent(e) {
+// logWrite saves a [record.Intent] for a working file that is about to be overwritten, if it needs one.
+func (wr *writer) logWrite(w *record.File, e *edits, next record.File, d *writeDecision) error {
+	if !e.needsIntent(d.wrote) {
 		return nil
 	}
-	if err := wr.record.LogIntent(w, next, copied, record.Intent{File: contents.Name(file)}); err != nil {
+	if err := wr.record.LogIntent(w, next, d.copied, record.Intent{File: contents.Name(d.file)}); err != nil {
 		return err
 	}
 	return wr.owner.SaveRecord()
 }
-
-func needsIntent(e *edits) bool { return len(change.CountersOf(e.Table.Schema).Columns) > 0 }

@@ -1,12 +1,15 @@
 package hold
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"slices"
 
 	"aergo/branch"
 	"aergo/internal/hint"
+	"aergo/merge/cellwise"
 	"aergo/merge/lineage"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
@@ -32,7 +35,7 @@ func (r *round) holdEqualChanges() {
 	if r.IsAmount == nil || r.IsPartial() || r.prefersSource() || r.sides.Mode == object.ModeOurs {
 		return
 	}
-	f := equalFinder{round: r, schemas: map[string][]*table.Schema{}, isFromGit: map[object.Hash]bool{}}
+	f := newEqualFinder(r)
 	fieldsOf, rows := map[string][]string{}, map[string]bool{}
 	for row := range r.ContestedRows() {
 		if fields := f.findFields(row); fields != nil {
@@ -43,6 +46,7 @@ func (r *round) holdEqualChanges() {
 		return
 	}
 
+	var last cell
 	ours, theirs := lineage.GroupByKey(r.applied(r.unseen(rows)), rows), lineage.GroupByKey(r.applied(r.incoming(rows)), rows)
 	for _, row := range slices.Sorted(maps.Keys(rows)) {
 		for _, field := range fieldsOf[row] {
@@ -50,6 +54,7 @@ func (r *round) holdEqualChanges() {
 			if !f.areEqual(cell{row, field}, writes, writesOf(ours[row], field)) {
 				continue
 			}
+			last = cell{row, field}
 			for _, s := range writes {
 				e := cell{row, field}.explain(equal.Number.Words())
 				if string(s.Change.Ops[0].Key) == row { // the default, with which many rows share one hold
@@ -60,9 +65,21 @@ func (r *round) holdEqualChanges() {
 		}
 	}
 	if r.hasChanged && r.list.countRuns() > maxEqualRuns {
-		r.refusal = hint.With(fmt.Errorf("merge: %w: it has more than %d scattered changes that both sides have made", branch.FaultOrderSize, maxEqualRuns),
-			"if they count once, say so with aergo schema TABLE --equal COLUMN=once, and commit; otherwise merge fewer commits at a time")
+		r.refusal = f.refuseMany(last)
 	}
+}
+
+// refuseMany returns the error for more questions than an order can list. One of them is about at.
+func (f equalFinder) refuseMany(at cell) error {
+	_, id, _, _ := key.Split([]byte(at.row)) // it is a row's key
+	name, field := id, at.field
+	if schema := f.schemas[id][0]; schema != nil {
+		column, _ := schema.For(field)
+		name, field = cmp.Or(schema.Name, id), cmp.Or(column.Name, field)
+	}
+	err := fmt.Errorf("merge: %w: it has more than %d scattered changes that both sides have made", branch.FaultOrderSize, maxEqualRuns)
+	return hint.With(err, fmt.Sprintf("if they count once, run aergo schema %s --equal %s, commit, and merge again; "+
+		"otherwise merge fewer commits at a time", hint.Quote(name), hint.Quote(field+"=once")))
 }
 
 // maxEqualRuns is the number of runs of transactions that surely fit in an order.
@@ -72,6 +89,10 @@ type equalFinder struct {
 	*round
 	schemas   map[string][]*table.Schema // those of both sides, by table
 	isFromGit map[object.Hash]bool       // by batch
+}
+
+func newEqualFinder(r *round) equalFinder {
+	return equalFinder{round: r, schemas: map[string][]*table.Schema{}, isFromGit: map[object.Hash]bool{}}
 }
 
 // findFields returns the sorted amounts of a row to which both sides have written one number. It looks only
@@ -98,8 +119,13 @@ func (f equalFinder) findFields(row string) (fields []string) {
 
 // isAsked reports whether a cell is an amount that nothing else decides.
 func (f equalFinder) isAsked(at cell) bool {
+	return !f.Corrected[at.row] && f.OpenCells(at.row)[at.field] == nil && f.isAmount(at) && !f.IsJoined(at.row, at.field)
+}
+
+// isAmount reports whether a cell's column is an amount on both sides.
+func (f equalFinder) isAmount(at cell) bool {
 	kind, name, _, err := key.Split([]byte(at.row))
-	if err != nil || kind != key.KindRow || f.Corrected[at.row] || f.OpenCells(at.row)[at.field] != nil {
+	if err != nil || kind != key.KindRow {
 		return false
 	}
 	if f.schemas[name] == nil {
@@ -109,8 +135,7 @@ func (f equalFinder) isAsked(at cell) bool {
 			f.schemas[name] = append(f.schemas[name], schema)
 		}
 	}
-	isExempt := func(s *table.Schema) bool { return !f.IsAmount(name, s, at.field) }
-	return !slices.ContainsFunc(f.schemas[name], isExempt) && !f.IsJoined(at.row, at.field)
+	return !slices.ContainsFunc(f.schemas[name], func(s *table.Schema) bool { return !f.IsAmount(name, s, at.field) })
 }
 
 // writesOf returns the steps that set a field, or nil if the row does not last through work.
@@ -134,21 +159,42 @@ func (f equalFinder) areEqual(at cell, theirs, ours rowWork) bool {
 	}
 	a, b := theirs[len(theirs)-1], ours[len(ours)-1]
 	result := a.Op.ValueOf(at.field)
-	if !value.IsNumber(result) || !value.Equal(result, b.Op.ValueOf(at.field)) || !f.areConcurrent(a.Tx, b.Tx) {
+	if !value.IsNumber(result) || !value.Equal(result, b.Op.ValueOf(at.field)) {
 		return false
 	}
 	before := func(s step) []byte { return f.past.Row(f.past.Before(s.Tx), at.row).Cell(at.field).Shown() }
 	if old := before(theirs[0]); !value.IsNumber(old) || value.Equal(old, result) || !value.Equal(old, before(ours[0])) {
 		return false
 	}
-	return !f.isRepeat(at, a.Change) && !f.isRepeat(at, b.Change) && !f.haveOneCause(a.Change, b.Change)
+	return f.areTwo(at.field, a, b)
 }
 
-// isRepeat reports whether c is no event of its own. It chooses a value in a conflict, belongs to a
-// migration, or comes from git.
-func (f equalFinder) isRepeat(at cell, c *change) bool {
-	isMigration := c.Body.IsTied() || recordsVersion(c) || migration.ReadRecord(c.Body.Extensions) != nil
-	if c.ByMerge || isMigration || f.past.Open(f.past.Before(c.Tx), at.row)[at.field] != nil {
+// areTwo reports whether two writes of a field are separate events.
+func (f equalFinder) areTwo(field string, a, b step) bool {
+	return f.areConcurrent(a.Tx, b.Tx) && !f.isRepeat(field, a) && !f.isRepeat(field, b) && !f.haveOneCause(a.Change, b.Change)
+}
+
+// AreTwoChanges reports whether a merge would ask about a number to which both sides of past have given the
+// same value. work is all that they have done to its row, under any key.
+func (p Policy) AreTwoChanges(ctx context.Context, l *branch.Ledger, past *cellwise.Outcome, field string, work lineage.Work) bool {
+	f := newEqualFinder(p.newJob(ctx, l, branch.Sides{}).newRound(&cellwise.Attempt{Outcome: past}))
+	var last [2]step
+	for _, s := range work {
+		for i, side := range [...]cellmerge.Block{f.Target(), f.Source()} {
+			isLast := last[i].Change == nil || last[i].Position.Compare(s.Position) < 0
+			if isLast && s.Op.ValueOf(field) != nil && !s.ByMerge && f.past.Has(side, s.Tx) {
+				last[i] = s
+			}
+		}
+	}
+	return last[0].Change != nil && last[1].Change != nil && f.isAmount(cell{string(last[0].Op.Key), field}) &&
+		f.areTwo(field, last[0], last[1])
+}
+
+// isRepeat reports whether a write of a field is no event of its own. It chooses a value in a conflict,
+// belongs to a migration, or comes from git.
+func (f equalFinder) isRepeat(field string, c step) bool {
+	if c.ByMerge || isMigration(c.Change) || f.past.Open(f.past.Before(c.Tx), string(c.Op.Key))[field] != nil {
 		return true
 	}
 	is, isKnown := f.isFromGit[c.Batch]
@@ -158,6 +204,10 @@ func (f equalFinder) isRepeat(at cell, c *change) bool {
 		f.isFromGit[c.Batch] = is
 	}
 	return is
+}
+
+func isMigration(c *change) bool {
+	return c.Body.IsTied() || recordsVersion(c) || migration.ReadRecord(c.Body.Extensions) != nil
 }
 
 // haveOneCause reports whether two transactions are imports or reverts, or replace waiting ones.

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"strings"
 
 	"aergo/branch"
 	"aergo/ops/query"
@@ -12,6 +11,7 @@ import (
 	"aergo/table"
 	"aergo/table/hiddenkey"
 	"aergo/table/keytext"
+	"aergo/table/reserved"
 	"aergo/table/rowname"
 	"aergo/table/value"
 )
@@ -176,11 +176,4 @@ func FieldsOf(d query.Difference, get func(key string) (query.Row, error)) (fiel
 }
 
 // IsInternal reports whether aergo maintains a table for its own use, such as aergo-files or aergo.contracts.
-func IsInternal(table string) bool {
-	for _, prefix := range [...]string{"aergo.", "aergo-", "aergo_"} {
-		if strings.HasPrefix(table, prefix) {
-			return true
-		}
-	}
-	return false
-}
+func IsInternal(table string) bool { return reserved.IsTable(table) }

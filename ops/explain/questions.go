@@ -5,10 +5,8 @@ import (
 	"slices"
 
 	"aergo/branch"
-	"aergo/contract/lang"
 	"aergo/contract/resolver"
-	"aergo/contract/rule"
-	"aergo/ops/display"
+	"aergo/ops/amounts"
 	"aergo/ops/exchange"
 	"aergo/ops/query"
 	"aergo/repo/object"
@@ -19,17 +17,6 @@ import (
 	"aergo/table/operation"
 	"aergo/table/value"
 )
-
-// IsAmount reports whether two equal changes of a column may have to add up. schema may be nil.
-func IsAmount(tableID string, schema *table.Schema, field string) bool {
-	if display.IsInternal(tableID) || equal.AnswerOf(schema, field) == equal.Once || schema.Note(table.ConflictRuleNote(field)) != "" {
-		return false
-	}
-	rules := rule.Of(tableID, schema)
-	return rules == nil || !slices.ContainsFunc(rules.Rules, func(r *rule.Rule) bool {
-		return r.Kind == lang.RuleReferences && slices.Contains(r.Columns, field)
-	})
-}
 
 // An Asked is a group that waits for the answer to a question of package equal.
 type Asked struct {
@@ -210,7 +197,7 @@ func (r *QuestionReader) readAmounts(ctx context.Context, a *Asked, listed Place
 		switch {
 		case err != nil:
 			return nil, err
-		case amount != nil && (at == listed || value.Equal(amount.New, then) && IsAmount(tableID, schema, at.Field)):
+		case amount != nil && (at == listed || value.Equal(amount.New, then) && amounts.Is(tableID, schema, at.Field)):
 			a.Amounts = append(a.Amounts, amount)
 			for _, w := range writes[at] {
 				w.tx.Added[w.arg] = w.added

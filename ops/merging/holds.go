@@ -12,8 +12,8 @@ import (
 	"aergo/merge"
 	"aergo/merge/cellwise"
 	"aergo/merge/hold"
+	"aergo/ops/amounts"
 	"aergo/ops/edit"
-	"aergo/ops/explain"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
@@ -146,7 +146,7 @@ func (m *job) policy() hold.Policy {
 	p.ListTies = tieLister{}.list
 	p.Restated, p.Known = m.restating.batch, slices.Clip(m.restating.holds)
 	if !m.followsGit() {
-		p.IsAmount = explain.IsAmount
+		p.IsAmount = amounts.Is
 	}
 	for _, tx := range slices.SortedFunc(maps.Keys(m.unrepeated), branch.TxID.Compare) {
 		p.Known = append(p.Known, m.unrepeated[tx])

@@ -322,8 +322,8 @@ func (k keySetter) mergeForks(head branch.Block, neutral []table.Spec, forks [][
 
 	m := k.job
 	m.Mode, m.Message, m.reports = object.ModeExclude, message, nil
-	for _, specs := range forks[1:] {
-		fork, err := k.write(k.target.ID, root, specs, message)
+	for i, specs := range forks[1:] {
+		fork, err := k.write(k.target.ID, root, specs, fmt.Sprintf("%s, side %d", message, i+2)) // equal forks must be two batches
 		if err != nil {
 			return head, err
 		}

@@ -87,6 +87,9 @@ func (k *keySetter) takeOutMovedRows() (heads [2]branch.Block, err error) {
 				deletions[side] = append(deletions[side], t.newSpec(table.Del, t.tupleOf(at), nil))
 			}
 		}
+		for _, key := range slices.Sorted(maps.Keys(f.rows)) {
+			f.noteEqualChanges(f.rows[key])
+		}
 		if err := f.past.Err(); err != nil {
 			return heads, err
 		}

@@ -384,6 +384,10 @@ func (k *keySetter) setNewKeys() error {
 	if err != nil {
 		return err
 	}
+	head, err = k.askAboutEqualChanges(head)
+	if err != nil {
+		return err
+	}
 	k.out.Block, k.out.Height = head.ID, head.Height
 	return nil
 }
@@ -398,6 +402,7 @@ type keySetter struct {
 	// that deletes a row among other things would otherwise wait, since the target deletes it too.
 	renewals [][]execution.Effect
 	open     []*openRow
+	equal    []equalRow
 	// writtenMillis is the time of all its batches, by which a revert knows that they belong together.
 	writtenMillis uint64
 	// isOrdinary makes commits that are not marked as part of a merge, so that their changes have names of

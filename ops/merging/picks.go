@@ -9,7 +9,9 @@ import (
 	"aergo/branch/conflictsv1"
 	"aergo/internal/hint"
 	"aergo/merge"
+	"aergo/merge/hold"
 	"aergo/merge/lineage"
+	"aergo/ops/amounts"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 )
@@ -30,7 +32,7 @@ func (v *Review) checkPickedRows(ctx context.Context) error {
 	if err != nil {
 		return plumbing.IgnoreLacking(err)
 	}
-	fault, err := merge.FindPickFault(ctx, v.Ledger, pick)
+	fault, err := merge.FindPickFault(ctx, v.Ledger, pick, hold.Policy{IsAmount: amounts.Is})
 	if err != nil {
 		return plumbing.IgnoreLacking(err)
 	}

@@ -12,6 +12,8 @@ import (
 	"aergo/internal/hint"
 	"aergo/merge"
 	"aergo/merge/cellwise"
+	"aergo/merge/hold"
+	"aergo/ops/amounts"
 	"aergo/ops/renumber"
 	"aergo/repo/editions"
 	"aergo/repo/key"
@@ -149,7 +151,7 @@ func (r *Repository) newLedger(disk store.Store, dir *directory.Directory, editi
 			return merge.ReviewPending(ctx, r.runtimeOf(edition), cellwise.Move{From: from, To: to, Result: result})
 		},
 		CheckEdits: func(ctx context.Context, l *branch.Ledger, was branch.Batch, m branch.PendingMove) error {
-			if err := merge.ReviewPendingEdits(ctx, l, was, m); !IsLacking(err) {
+			if err := merge.ReviewPendingEdits(ctx, l, was, m, hold.Policy{IsAmount: amounts.Is}); !IsLacking(err) {
 				return err
 			}
 			return nil

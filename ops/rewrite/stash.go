@@ -12,10 +12,8 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/journal"
-	"aergo/branch/runset"
 	"aergo/internal/problem"
 	"aergo/merge/lineage"
-	"aergo/ops/display"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
@@ -251,36 +249,7 @@ func checkPopped(ctx context.Context, c *plumbing.Change, on edit.Current, poppe
 	if m.After, err = l.PendingState(ctx, c.Pools[0].Pending, on.Head); err != nil {
 		return err
 	}
-	if err := l.CheckMove(ctx, c.Writer, m); err != nil {
-		return err
-	}
-	return noteNoops(ctx, c, m.All.Count()-popped.Count())
-}
-
-// noteNoops tells the user of the pending transactions, from the index first on, whose values the branch has
-// already. Two equal transfers then count as one, which their author may not have meant.
-func noteNoops(ctx context.Context, c *plumbing.Change, first uint64) error {
-	p, count := c.Pools[0].Pending, 0
-	noops := runset.From(runset.Only(p.Done.Runs, object.VerdictNoop), first)
-	if len(noops) == 0 {
-		return nil
-	}
-	isOfUser := func(op table.Op) bool { return !display.IsInternal(op.Table) }
-	err := edit.EachPending(ctx, edit.WithWriter(c.Ledger, c.Writer), p, func(n uint64, tx *object.Transaction, in *object.Chunk) error {
-		if tx.Kind != object.TransactionOperations || !runset.Has(noops, n) {
-			return nil
-		}
-		ops, err := table.NewDecoder(table.NewDict(in.Names)).Decode(tx.Payload)
-		if slices.ContainsFunc(ops, isOfUser) {
-			count++
-		}
-		return err
-	})
-	if count > 0 {
-		c.Repo.Opts.Note(fmt.Sprintf("the branch already has the values of %d of the stashed changes, which therefore change nothing; "+
-			"to count a transfer twice, make it again", count))
-	}
-	return err
+	return l.CheckMove(ctx, c.Writer, m)
 }
 
 // DropStash deletes stash n, or the newest stash if n is 0.

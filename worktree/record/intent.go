@@ -13,9 +13,9 @@ import (
 // and the information needed to tell whether the change has happened.
 //
 // A table or a file is changed first, and the record afterwards. After a crash in between, the table and the
-// file each seem to have made the same change. That is harmless except in a counter, where the change would
-// count twice, and in the form of a workbook, where a row would be inserted twice. So only tables with
-// counters and the forms of workbooks use intents.
+// file each seem to have made the same change. That is harmless except in a number, where the change would
+// count twice or be disputed, and in the form of a workbook, where a row would be inserted twice. So only
+// these use intents.
 type Intent struct {
 	Then  *File  `json:"then"`
 	File  string `json:"file,omitempty"`  // for a write, the name of the file's new content; otherwise empty

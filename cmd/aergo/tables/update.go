@@ -97,6 +97,8 @@ func (a Commands) noteWritten(f *worktree.WriteResult) {
 		a.UI.Note("%s was not updated, since it may be an outdated copy; aergo status says what to do", f.Path)
 	case fileAdvice(f.Left) != "":
 		a.UI.Note("%s was not updated: %v; %s", f.Path, f.Left, fileAdvice(f.Left))
+	case errors.Is(f.Left, worktree.ErrDisputed):
+		a.UI.Note("%s was not updated: %v; aergo add %s takes the file's value", f.Path, f.Left, cli.ShellWord(f.Path))
 	case f.Left != nil:
 		a.UI.Note("%s was not updated: %v", f.Path, f.Left)
 	case f.Removed:

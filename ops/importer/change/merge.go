@@ -146,6 +146,9 @@ func (c Cell) String() string {
 	if c.Field == "" {
 		return fmt.Sprintf("row %s is %s in the file and %s in the table", c.Key, c.File, c.Table)
 	}
+	if c.File == c.Table {
+		return fmt.Sprintf("%s %s has become %s in each (if these are two changes, type the result of both)", c.Key, c.Field, c.File)
+	}
 	return fmt.Sprintf("%s %s is %q in the file and %q in the table", c.Key, c.Field, c.File, c.Table)
 }
 
