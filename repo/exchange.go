@@ -33,15 +33,8 @@ type (
 	// Source returns objects by hash.
 	Source = exchange.Source
 
-	// PackedSource is a Source that can supply some objects in compressed form, so that the receiver need not
-	// compress them.
-	PackedSource = exchange.PackedSource
 	// StoredSource is a Source that supplies objects in their stored, compressed form.
 	StoredSource = exchange.StoredSource
-
-	// Gatherer is a Source with a high cost per request. It is therefore told in advance which objects will
-	// be needed.
-	Gatherer = exchange.Gatherer
 
 	// Walk describes the objects that a transfer will need: all that are reachable from some roots and are
 	// not already known.

@@ -20,13 +20,6 @@ type (
 	Price = mempool.Price
 )
 
-// Errors with which a network that charges fees refuses a batch.
-var (
-	ErrFunds    = governance.ErrFunds    // the payer has less than the fee
-	ErrLimit    = governance.ErrFeeLimit // a batch needs more than its Offer allows
-	ErrUnsigned = governance.ErrUnsigned // nobody has signed for the fee
-)
-
 // Price returns the fee that a network would charge for a batch now. It changes nothing.
 func (r *Repo) Price(ctx context.Context, req PriceRequest) (Price, error) {
 	return admin.Price(ctx, r.in, req)

@@ -53,8 +53,6 @@ var (
 	ErrLeftOut = plumbing.ErrLeftOut
 	// ErrRemotePartial says that the remote is a partial clone and lacks objects that are needed.
 	ErrRemotePartial = plumbing.ErrRemotePartial
-	// ErrUnexecuted says that blocks which a clone took without executing them are not valid.
-	ErrUnexecuted = plumbing.ErrUnexecuted
 	// ErrNoObject says that the repository holds no object of this hash.
 	ErrNoObject = plumbing.ErrNoObject
 	// ErrReplaced says that a folder no longer holds the repository that was opened.

@@ -98,8 +98,6 @@ var (
 	ErrNoRow = query.ErrNoRow
 	// ErrStatement means that a statement is not a valid query, or cannot be answered.
 	ErrStatement = sqlquery.ErrStatement
-	// ErrQueryLimit means that a query has exceeded a resource limit.
-	ErrQueryLimit = sqlquery.ErrLimit
 )
 
 // Log calls fn for the blocks from a revision back to the root, at most limit of them if that is positive.

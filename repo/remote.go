@@ -6,7 +6,6 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
-	"aergo/consensus/lightclient"
 	"aergo/ops/exchange"
 	"aergo/ops/maintenance"
 	"aergo/ops/proposal"
@@ -68,12 +67,6 @@ var (
 	// ErrRemoteExists says that a remote has this name already.
 	ErrRemoteExists = remote.ErrRemoteExists
 )
-
-// Attested returns the newest proof of a final block (a Finality) that a remote has presented, or nil if it
-// has presented none.
-func (r *Repo) Attested(ctx context.Context, remoteName ref.Name) (*lightclient.Finality, error) {
-	return remote.Attested(ctx, r.in, remoteName)
-}
 
 // Fetch downloads a remote's tags and branches, or only the given branch. If local objects are damaged, it
 // first restores them from the remote, provided that the remote has all of them.

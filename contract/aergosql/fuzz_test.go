@@ -50,7 +50,7 @@ func tryProgram(t *testing.T, edition Edition, source string) *Program {
 		}
 		return nil
 	}
-	p.Inspect()
+	p.InspectWith(nil)
 	_ = p.CheckNames(source, func(string) ([]string, error) { return []string{"id"}, nil })
 
 	l := programs.NewLedger(p)

@@ -92,11 +92,8 @@ func (p *Program) CheckNames(_ string, columnsOf func(table string) ([]string, e
 	return inspect.Names(p.tree, columnsOf)
 }
 
-// Inspect implements lang.Inspector.
-func (p *Program) Inspect() []lang.Warning { return p.InspectWith(nil) }
-
-// InspectWith is like Inspect, but uses keyOf to learn the key columns of tables that the program does not
-// define.
+// InspectWith returns warnings about the program. It uses keyOf, which may be nil, to learn the key columns
+// of tables that the program does not define.
 func (p *Program) InspectWith(keyOf func(table string) []string) []lang.Warning {
 	return inspect.Warnings(p.tree, keyOf)
 }

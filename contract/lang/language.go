@@ -49,13 +49,6 @@ type Predictor interface {
 	Predict(l Ledger, in Invocation) (known bool, steps int, err error)
 }
 
-// Inspector is a Program that can find likely mistakes in its source without running it.
-type Inspector interface {
-	// Inspect returns warnings, in the order of the source. They are for people, and may change from release
-	// to release.
-	Inspect() []Warning
-}
-
 // Warning describes a likely mistake in a source that compiles.
 type Warning struct {
 	Kind         string // a short machine-readable name, such as "unreachable"

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/contract/aergosql"
 	"aergo/contract/cases"
 	"aergo/contract/lang"
 	"aergo/contract/languages"
@@ -66,7 +67,7 @@ func TestTemplatesPassTheirCases(t *testing.T) {
 			if result := checkCases(t, nameFor(template, "it's renamed"), source); len(result.Missed) > 0 {
 				t.Errorf("no case reaches the lines %v", result.Missed)
 			}
-			if warnings := compile(t, source).(lang.Inspector).Inspect(); len(warnings) > 0 {
+			if warnings := compile(t, source).(*aergosql.Program).InspectWith(nil); len(warnings) > 0 {
 				t.Errorf("warnings: %v", warnings)
 			}
 		})

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"aergo/internal/backoff"
+	"aergo/internal/wake"
 	"aergo/net/gossip"
 	"aergo/net/peer"
 	"aergo/repo/key"
@@ -45,7 +46,7 @@ type heightWatch struct {
 	final       atomic.Uint64 // of this node's engine
 	applied     atomic.Uint64 // the final height that the repository's refs show
 	isConfirmed atomic.Bool   // AwaitCurrent has succeeded
-	changed     notifier      // of any of these fields
+	changed     wake.Signal   // of any of these fields
 
 	mu        sync.Mutex
 	questions uint64 // number of questions asked
@@ -134,14 +135,14 @@ func (n *Node) AwaitKnown(ctx context.Context) {
 }
 
 // RefsMoved returns a channel that is closed when the repository's refs next move, or earlier.
-func (n *Node) RefsMoved() <-chan struct{} { return n.heights.changed.changed() }
+func (n *Node) RefsMoved() <-chan struct{} { return n.heights.changed.Next() }
 
 // awaitQuorum waits until the repository has the final block at a height, and judge accepts the reports of a
 // quorum of the delegates. This node's delegate needs no report.
 func (n *Node) awaitQuorum(ctx context.Context, height uint64, judge func(peer.ID, heightReport) (agrees, asks bool)) error {
 	w := &n.heights
 	for {
-		changed, c := w.changed.changed(), w.council.Load()
+		changed, c := w.changed.Next(), w.council.Load()
 		count, toAsk := 0, []peer.ID(nil)
 		for _, k := range c.keys {
 			if n.hasSigner(k) {
@@ -202,7 +203,7 @@ func (n *Node) askHeight(id peer.ID) {
 		_ = backoff.Sleep(ctx, max(pause, 0)) // the question fails if ctx has ended
 		answer, err := n.fetchHeight(ctx, id)
 
-		defer w.changed.notify()
+		defer w.changed.Raise()
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		answer.question = question
@@ -237,12 +238,12 @@ func (n *Node) fetchHeight(ctx context.Context, id peer.ID) (heightReport, error
 func (w *heightWatch) noteCouncil(keys []key.Public, quorum int) {
 	if old := w.council.Load(); old == nil || old.quorum != quorum || !slices.Equal(old.keys, keys) {
 		w.council.Store(&council{keys, quorum})
-		w.changed.notify()
+		w.changed.Raise()
 	}
 }
 
 // noteApplied records that the repository's refs have moved, and show the final block at a height.
 func (w *heightWatch) noteApplied(height uint64) {
 	w.applied.Store(height)
-	w.changed.notify()
+	w.changed.Raise()
 }

@@ -23,7 +23,7 @@ func (s blockingSource) Get(context.Context, object.Hash) ([]byte, error) {
 	return nil, errOver
 }
 
-// Gather implements repo.Gatherer.
+// Gather implements exchange.Gatherer.
 func (s blockingSource) Gather(context.Context, repo.Walk) error {
 	<-s.end
 	return errOver

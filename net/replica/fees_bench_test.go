@@ -17,6 +17,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/ops/governance"
 	"aergo/repo"
 )
 
@@ -172,7 +173,7 @@ func (m *member) flood(ctx context.Context, unpaid []repo.Submission) {
 	defer tick.Stop()
 	for began, sent := time.Now(), 0; ctx.Err() == nil; <-tick.C {
 		for ; sent <= int(time.Since(began).Milliseconds()); sent++ {
-			if _, err := m.repo.Submit(m.w.t.Context(), unpaid[sent%len(unpaid)]); !errors.Is(err, repo.ErrFunds) {
+			if _, err := m.repo.Submit(m.w.t.Context(), unpaid[sent%len(unpaid)]); !errors.Is(err, governance.ErrFunds) {
 				m.w.t.Errorf("a batch of the flood: %v", err)
 				return
 			}

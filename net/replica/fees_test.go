@@ -11,6 +11,7 @@ import (
 	"aergo/contract/templates"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/ops/governance"
 	"aergo/repo"
 	"aergo/table/value"
 )
@@ -73,7 +74,8 @@ func TestFeesOnWholeNodes(t *testing.T) {
 					_, err := other.node.Commit(ctx, "master", 0, other.signLines("ann", repotest.PutLine("committed", 1)))
 					must.Do(t, err)
 				})
-				if _, err := other.node.Commit(ctx, "master", 0, other.signLines("poor", repotest.PutLine("free", 1))); !errors.Is(err, repo.ErrFunds) {
+				_, err := other.node.Commit(ctx, "master", 0, other.signLines("poor", repotest.PutLine("free", 1)))
+				if !errors.Is(err, governance.ErrFunds) {
 					t.Errorf("a transaction without funds: %v", err)
 				}
 				pays("a push", func() {
@@ -81,14 +83,14 @@ func TestFeesOnWholeNodes(t *testing.T) {
 					repotest.Put(t, clone, "pushed", "n", 1)
 					must.Do(t, other.push(clone))
 				})
-				_, err := other.repo.SubmitLines(ctx, strings.NewReader(repotest.PutLine("free", 1)),
+				_, err = other.repo.SubmitLines(ctx, strings.NewReader(repotest.PutLine("free", 1)),
 					repo.SubmitRequest{As: "poor", Wait: repo.UntilNow})
-				if !errors.Is(err, repo.ErrFunds) {
+				if !errors.Is(err, governance.ErrFunds) {
 					t.Errorf("a submission without funds: %v", err)
 				}
 				name := directory.Change{Name: &directory.Name{Name: "stock", Addresses: []string{"host:1"}}}
 				_, err = other.node.Govern(ctx, other.repo, repo.DirectoryChange{As: "poor", Changes: []directory.Change{name}})
-				if !errors.Is(err, repo.ErrFunds) {
+				if !errors.Is(err, governance.ErrFunds) {
 					t.Errorf("a change of the Directory without funds: %v", err)
 				}
 

@@ -20,7 +20,7 @@ import (
 func (n *Node) Govern(ctx context.Context, by *repo.Repo, req repo.DirectoryChange) (repo.DirectoryChangeResult, error) {
 	var signed []repo.Submission // all attempts, oldest first
 	for {
-		moved := n.directoryChanged.changed()
+		moved := n.directoryChanged.Next()
 
 		// Do not sign the change again while a block can still include the previously signed batch, or the
 		// change would be applied twice. checkChange must run before findDecided, because checkChange also
@@ -66,7 +66,7 @@ func (n *Node) GovernSigned(ctx context.Context, s repo.Submission) (repo.Direct
 		return repo.DirectoryChangeResult{}, err
 	}
 	for isSent := false; ; isSent = true {
-		moved := n.directoryChanged.changed()
+		moved := n.directoryChanged.Next()
 		if out, done, err := n.opts.Repo.DirectoryDecided(ctx, s); err != nil || done {
 			return out, err
 		}

@@ -80,7 +80,7 @@ func TestChangeIsMadeOnce(t *testing.T) {
 			governed <- err
 		})
 		advanceTime(t, time.Second)
-		d0.node.directoryChanged.notify()
+		d0.node.directoryChanged.Raise()
 		advanceTime(t, time.Second)
 
 		w.member("d1").start()

@@ -142,7 +142,7 @@ func (silentSource) Get(ctx context.Context, _ object.Hash) ([]byte, error) {
 	return nil, ctx.Err()
 }
 
-// Gather implements repo.Gatherer.
+// Gather implements exchange.Gatherer.
 func (silentSource) Gather(ctx context.Context, _ repo.Walk) error {
 	<-ctx.Done()
 	return ctx.Err()

@@ -132,28 +132,4 @@ func sendSubmissions(all []repo.Submission, send func(message []byte)) {
 }
 
 // DirectoryChanged returns a channel that is closed when the final Directory next changes.
-func (n *Node) DirectoryChanged() <-chan struct{} { return n.directoryChanged.changed() }
-
-// notifier wakes goroutines that wait for a change.
-type notifier struct {
-	mu   sync.Mutex
-	wait chan struct{} // closed at the next change
-}
-
-func (m *notifier) changed() <-chan struct{} {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.wait == nil {
-		m.wait = make(chan struct{})
-	}
-	return m.wait
-}
-
-func (m *notifier) notify() {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.wait != nil {
-		close(m.wait)
-		m.wait = nil
-	}
-}
+func (n *Node) DirectoryChanged() <-chan struct{} { return n.directoryChanged.Next() }

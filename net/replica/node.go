@@ -20,6 +20,7 @@ import (
 	"aergo/consensus/lightclient"
 	"aergo/consensus/term"
 	"aergo/internal/problem"
+	"aergo/internal/wake"
 	"aergo/net/peer"
 	"aergo/net/statemachine"
 	"aergo/ops/governance"
@@ -162,7 +163,7 @@ type Node struct {
 	heights  heightWatch
 
 	groups             commitGroups
-	directoryChanged   notifier
+	directoryChanged   wake.Signal
 	hasTurns           atomic.Bool
 	seated             atomic.Bool
 	voters             atomic.Pointer[[]key.Public]

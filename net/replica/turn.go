@@ -327,7 +327,7 @@ func (n *Node) updateRefsTask(ctx context.Context) func() {
 					return func() { n.failure = err }
 				}
 			}
-			n.directoryChanged.notify()
+			n.directoryChanged.Raise()
 		}
 		n.appliedTrees = [2]*directorytree.Tree{accepted, final}
 	}

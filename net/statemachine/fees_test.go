@@ -17,6 +17,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/ops/admin"
+	"aergo/ops/governance"
 	"aergo/ops/proposal"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -181,13 +182,13 @@ func TestUnpaidBatchesEnterNoBlock(t *testing.T) {
 		batch repo.Submission
 		want  error
 	}{
-		"no funds":              {x.sign("mallory", repo.Offer{}, line), repo.ErrFunds},
-		"on another branch":     {onSide, repo.ErrFunds},
-		"a maximum above funds": {x.sign("bob", repo.Offer{MaxFee: 1_000_000}, line), repo.ErrFunds},
-		"it spends all funds":   {x.sign("bob", repo.Offer{}, transferLine("mallory", int(x.balance("bob")))), repo.ErrFunds},
-		"a low maximum":         {x.sign("bob", repo.Offer{MaxFee: 1}, line), repo.ErrLimit},
-		"few steps":             {x.sign("bob", repo.Offer{MaxSteps: 1}, transferLine("ada", 1)), repo.ErrLimit},
-		"a malformed offer":     {malformed, repo.ErrLimit},
+		"no funds":              {x.sign("mallory", repo.Offer{}, line), governance.ErrFunds},
+		"on another branch":     {onSide, governance.ErrFunds},
+		"a maximum above funds": {x.sign("bob", repo.Offer{MaxFee: 1_000_000}, line), governance.ErrFunds},
+		"it spends all funds":   {x.sign("bob", repo.Offer{}, transferLine("mallory", int(x.balance("bob")))), governance.ErrFunds},
+		"a low maximum":         {x.sign("bob", repo.Offer{MaxFee: 1}, line), governance.ErrFeeLimit},
+		"few steps":             {x.sign("bob", repo.Offer{MaxSteps: 1}, transferLine("ada", 1)), governance.ErrFeeLimit},
+		"a malformed offer":     {malformed, governance.ErrFeeLimit},
 	} {
 		if _, err := x.ada.Submit(t.Context(), c.batch); !errors.Is(err, c.want) {
 			t.Errorf("%s: %v", name, err)
@@ -348,10 +349,10 @@ func TestBranchesTagsAndMergesAreCharged(t *testing.T) {
 	x := newPaidNetwork(t)
 	ctx := t.Context()
 	createSide := func(r *repo.Repo) error { return errorOf(r.CreateBranch(ctx, "side", "")) }
-	if next, err := x.execute("mallory", false, createSide); !errors.Is(err, repo.ErrFunds) || next != x.at {
+	if next, err := x.execute("mallory", false, createSide); !errors.Is(err, governance.ErrFunds) || next != x.at {
 		t.Errorf("a branch without funds: %v", err)
 	}
-	if next, err := x.execute("bob", true, createSide); !errors.Is(err, repo.ErrUnsigned) || next != x.at {
+	if next, err := x.execute("bob", true, createSide); !errors.Is(err, governance.ErrUnsigned) || next != x.at {
 		t.Errorf("a branch of a peer: %v", err)
 	}
 	if x.charged(createSide) == 0 || x.charged(func(r *repo.Repo) error { return errorOf(r.CreateTag(ctx, "v1", "", "One")) }) == 0 {
@@ -375,7 +376,7 @@ func TestBranchesTagsAndMergesAreCharged(t *testing.T) {
 	// Submitting or relaying the batch to master must not charge ada again. The identity that merges the
 	// branch pays for the merge.
 	s.Branch = "master"
-	if _, err := x.ada.Submit(ctx, s); !errors.Is(err, repo.ErrUnsigned) {
+	if _, err := x.ada.Submit(ctx, s); !errors.Is(err, governance.ErrUnsigned) {
 		t.Errorf("the batch is submitted to another branch: %v", err)
 	}
 	machine(x.ada).AddRelayed([]repo.Submission{s})
@@ -398,7 +399,7 @@ func TestPushesAreCharged(t *testing.T) {
 	}
 	poor, rich := x.w.Clone("ada", "mallory", "mallory"), x.w.Clone("ada", "bob", "bob")
 	repotest.Put(t, poor, "a", "n", 1)
-	if next, err := push("mallory", poor, repo.RemoteMerge{Branch: "master"}); !errors.Is(err, repo.ErrFunds) || next != x.at {
+	if next, err := push("mallory", poor, repo.RemoteMerge{Branch: "master"}); !errors.Is(err, governance.ErrFunds) || next != x.at {
 		t.Errorf("a push without funds: %v", err)
 	}
 
@@ -413,13 +414,13 @@ func TestPushesAreCharged(t *testing.T) {
 	if paid := x.paidBy("bob", next); paid <= q.Fee || paid > q.Fee+3000 || x.balance("ada") != 1_000_000 {
 		t.Errorf("bob has paid %d for a quote of %d, and ada has %d", paid, q.Fee, x.balance("ada"))
 	}
-	if _, err := push("mallory", rich, repo.RemoteMerge{Branch: "other"}); !errors.Is(err, repo.ErrUnsigned) {
+	if _, err := push("mallory", rich, repo.RemoteMerge{Branch: "other"}); !errors.Is(err, governance.ErrUnsigned) {
 		t.Errorf("a stranger pushes bob's commit again: %v", err)
 	}
 
 	repotest.Apply(t, rich, repotest.PutLine("c", 1))
 	must.Do(t, errorOf(rich.Commit(ctx, repo.CommitRequest{Message: "Cheap", Offer: repo.Offer{MaxFee: 500}})))
-	if _, err := push("bob", rich, repo.RemoteMerge{Branch: "new"}); !errors.Is(err, repo.ErrLimit) {
+	if _, err := push("bob", rich, repo.RemoteMerge{Branch: "new"}); !errors.Is(err, governance.ErrFeeLimit) {
 		t.Errorf("a push above the commit's maximum: %v", err)
 	}
 }
@@ -496,7 +497,7 @@ func TestDirectoryChangesAreCharged(t *testing.T) {
 	t.Parallel()
 	x := newPaidNetwork(t)
 	name := directory.Change{Name: &directory.Name{Name: "stock", Addresses: []string{"host:1"}}}
-	if next, err := x.govern("mallory", name); !errors.Is(err, repo.ErrFunds) || next != x.at {
+	if next, err := x.govern("mallory", name); !errors.Is(err, governance.ErrFunds) || next != x.at {
 		t.Errorf("a change without funds: %v", err)
 	}
 	next, err := x.govern("bob", name)
@@ -551,7 +552,7 @@ func TestABrokenGovernorChargesNothing(t *testing.T) {
 func TestAGovernorCannotPriceItsRemoval(t *testing.T) {
 	t.Parallel()
 	x := newGovernedNetwork(t, feeHooks("RETURN 100000000000000000000000;", "REQUIRE bill[1][2] <= 1000 ELSE 'too much';"))
-	if _, err := x.ada.Submit(t.Context(), x.sign("ada", repo.Offer{}, repotest.PutLine("a", 1))); !errors.Is(err, repo.ErrFunds) {
+	if _, err := x.ada.Submit(t.Context(), x.sign("ada", repo.Offer{}, repotest.PutLine("a", 1))); !errors.Is(err, governance.ErrFunds) {
 		t.Errorf("a price above 63 bits: %v", err)
 	}
 
@@ -576,7 +577,7 @@ func TestFreeChangesAreBounded(t *testing.T) {
 		early := machine(x.ada).CheckDirectoryChange(ctx, all[0])
 		next, err := x.sandbox().PrepareProposal(ctx, all, time.Minute)
 		must.Do(t, err)
-		if isFree != (early == nil) || isFree != (next != x.at) || !isFree && !errors.Is(early, repo.ErrFunds) {
+		if isFree != (early == nil) || isFree != (next != x.at) || !isFree && !errors.Is(early, governance.ErrFunds) {
 			t.Fatalf("%s: the early answer is %v, and it has made a block: %t", what, early, next != x.at)
 		}
 		x.finalize(next)
@@ -624,7 +625,7 @@ func TestReviewersPayToOpenCommentOnAndMergeProposals(t *testing.T) {
 	review := func(req proposal.Request) (*directorytree.Tree, error) {
 		return x.execute(req.As, true, func(r *repo.Repo) error { return errorOf(r.Review(ctx, req)) })
 	}
-	if _, err := review(proposal.Request{As: "mallory", Kind: proposal.Open, From: "side"}); !errors.Is(err, repo.ErrFunds) {
+	if _, err := review(proposal.Request{As: "mallory", Kind: proposal.Open, From: "side"}); !errors.Is(err, governance.ErrFunds) {
 		t.Errorf("a proposal without funds: %v", err)
 	}
 	for _, req := range []proposal.Request{

@@ -15,6 +15,8 @@ import (
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/ops/finality"
+	"aergo/ops/remote"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -75,7 +77,7 @@ func TestFinalityIsKept(t *testing.T) {
 		t.Helper()
 		got, err := n.Finality(t.Context())
 		must.Do(t, err)
-		ids, err := n.FinalBlocks(t.Context())
+		ids, err := finality.Blocks(t.Context(), n.Inside())
 		must.Do(t, err)
 		if got.ID() != want.ID() || len(ids) != blocks || ids[want.Height()-1] != want.ID() {
 			t.Fatalf("height %d and %d blocks, want %d and %d", got.Height(), len(ids), want.Height(), blocks)
@@ -143,7 +145,7 @@ func TestFinalityHasALimit(t *testing.T) {
 		if !errors.Is(err, repo.ErrTooLarge) || afterErr != nil || after.ID() != before.ID() {
 			t.Errorf("with %d changes of delegates: %v; then %v", changes, err, afterErr)
 		}
-		ids, err := n.FinalBlocks(ctx)
+		ids, err := finality.Blocks(ctx, n.Inside())
 		must.Do(t, err)
 		some, err := machine(n.Repo).FinalBlocksFrom(ctx, 2, 3)
 		must.Do(t, err)
@@ -177,7 +179,7 @@ func TestFinalityOutlivesFaults(t *testing.T) {
 		if known.ID() != f.ID() {
 			must.Do(t, up.SetFinality(t.Context(), f, up.chain.Blocks[known.Height():]))
 		}
-		ids, err := up.FinalBlocks(t.Context())
+		ids, err := finality.Blocks(t.Context(), up.Inside())
 		must.Do(t, err)
 		if !slices.Equal(ids, up.chain.Blocks) {
 			t.Errorf("a fault at %d leaves %d blocks of %d", n, len(ids), len(up.chain.Blocks))
@@ -249,7 +251,7 @@ func TestClonesHoldTheirRemoteToWhatItHasShown(t *testing.T) {
 			fork := n.chain.Fork()
 			n.finalize()
 			clone := w.Clone("up", "down", "bob")
-			saved, err := clone.Attested(t.Context(), repo.DefaultRemote)
+			saved, err := finality.Read(clone.Inside().FS, remote.AttestedFile(repo.DefaultRemote))
 			must.Do(t, err)
 			if saved.Height() != uint64(len(n.chain.Blocks)-1) {
 				t.Fatalf("the clone knows height %d", saved.Height())
@@ -261,7 +263,7 @@ func TestClonesHoldTheirRemoteToWhatItHasShown(t *testing.T) {
 			if !errors.Is(failed, test.want) {
 				t.Fatalf("fetch: %v, want %v", failed, test.want)
 			}
-			now, err := clone.Attested(t.Context(), repo.DefaultRemote)
+			now, err := finality.Read(clone.Inside().FS, remote.AttestedFile(repo.DefaultRemote))
 			must.Do(t, err)
 			if test.want == nil {
 				shown, err := n.Finality(t.Context())

@@ -35,7 +35,7 @@ func (m *merge) append(b []byte) []byte {
 	b = object.AppendHash(b, m.Head)
 	b = appendTags(b, m.Tags)
 	b = object.AppendUint(b, uint64(m.Mode))
-	b = appendBool(b, m.Strict)
+	b = object.AppendBool(b, m.Strict)
 	return object.AppendText(b, m.Message)
 }
 
@@ -63,7 +63,7 @@ func (m *mergeReply) append(b []byte) []byte {
 	} else {
 		b = appendBranch(object.AppendArray(b, 1), m.Branch)
 	}
-	b = appendBool(b, m.Created)
+	b = object.AppendBool(b, m.Created)
 	b = appendTags(b, m.Tags)
 	b = object.AppendArray(b, len(m.Refused))
 	for _, c := range m.Refused {
@@ -99,7 +99,7 @@ func appendMergeReport(b []byte, m *repo.MergeResult) []byte {
 	b = object.AppendHash(b, m.Block)
 	b = object.AppendUint(b, m.Height)
 	for _, yes := range [...]bool{m.UpToDate, m.FastForward, m.DryRun} {
-		b = appendBool(b, yes)
+		b = object.AppendBool(b, yes)
 	}
 	for _, n := range [...]uint64{m.Applied, m.Noop, m.Resolved, m.Inherited, m.Dropped, m.Already} {
 		b = object.AppendUint(b, n)

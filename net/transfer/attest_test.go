@@ -8,6 +8,8 @@ import (
 	"aergo/internal/test/chains"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/ops/finality"
+	"aergo/ops/remote"
 	"aergo/repo"
 )
 
@@ -66,7 +68,7 @@ func TestClonesOverTheWireKnowTheirNetwork(t *testing.T) {
 	want := finalize(t, up, c)
 	_, err := down.Fetch(t.Context(), "", "")
 	must.Do(t, err)
-	got, err := down.Attested(t.Context(), repo.DefaultRemote)
+	got, err := finality.Read(down.Inside().FS, remote.AttestedFile(repo.DefaultRemote))
 	must.Do(t, err)
 	if got.ID() != want.ID() {
 		t.Errorf("height %d, want %d", got.Height(), want.Height())

@@ -16,6 +16,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/net/peer"
+	"aergo/ops/exchange"
 	"aergo/repo"
 	"aergo/repo/object"
 )
@@ -42,7 +43,7 @@ func BenchmarkClone(b *testing.B) {
 		must.Do(b, err)
 		began := time.Now()
 		none := func(context.Context, object.Hash) (bool, error) { return false, nil }
-		must.Do(b, c.Objects().(repo.Gatherer).Gather(b.Context(), repo.Walk{Heads: []object.Hash{repotest.Head(b, up)}, Known: none}))
+		must.Do(b, c.Objects().(exchange.Gatherer).Gather(b.Context(), repo.Walk{Heads: []object.Hash{repotest.Head(b, up)}, Known: none}))
 		elapsed := time.Since(began).Seconds()
 		gatherRate += float64(c.bytes) / elapsed
 		t := c.Traffic()

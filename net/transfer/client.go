@@ -320,7 +320,7 @@ func (c *Client) Refs(ctx context.Context) (repo.RemoteRefs, error) {
 	return out, err
 }
 
-// Objects implements repo.Remote. The source is a repo.Gatherer.
+// Objects implements repo.Remote. The source is an exchange.Gatherer.
 func (c *Client) Objects() repo.Source { return c.source }
 
 // Merge implements repo.Remote. If the request is repeated after a lost connection, the server makes the

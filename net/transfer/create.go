@@ -35,7 +35,7 @@ type createReply struct{ Failed refusal } // Code is empty on success
 func (m *create) size() int { return 4 }
 func (m *create) append(b []byte) []byte {
 	b = object.AppendText(object.AppendUint(appendHead(b, m, numberCreate), m.Version), m.Repository)
-	return appendBool(b, m.Empty)
+	return object.AppendBool(b, m.Empty)
 }
 
 func (m *create) read(r *object.Reader) {

@@ -17,6 +17,7 @@ import (
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/ops/exchange"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -112,7 +113,7 @@ func TestLongMessagesAreNotRead(t *testing.T) {
 		}},
 		"objects": {maxPartBytes + 16*maxWant + 1, func(c *Client) error { _, err := c.Objects().Get(t.Context(), home.Lineage); return err }},
 		"history": {maxHistory*object.HashSize + 65, func(c *Client) error {
-			return c.Objects().(repo.Gatherer).Gather(t.Context(), repo.Walk{Heads: []object.Hash{home.Lineage}, Known: known})
+			return c.Objects().(exchange.Gatherer).Gather(t.Context(), repo.Walk{Heads: []object.Hash{home.Lineage}, Known: known})
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {

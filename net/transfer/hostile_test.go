@@ -16,6 +16,7 @@ import (
 
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/ops/exchange"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -194,7 +195,7 @@ func hostileServers(t *testing.T) {
 			}
 		}
 		known := func(context.Context, object.Hash) (bool, error) { return false, nil }
-		gather := c.Objects().(repo.Gatherer)
+		gather := c.Objects().(exchange.Gatherer)
 		if err := gather.Gather(t.Context(), repo.Walk{Heads: []object.Hash{home.Lineage}, Known: known}); name != "blocks" &&
 			!errors.Is(err, ErrProtocol) && !errors.Is(err, ErrCut) {
 			t.Errorf("%s for history: %v", name, err)
@@ -255,7 +256,7 @@ func TestClientRejectsObjectsItDidNotRequest(t *testing.T) {
 		})
 		c, err := w.open(t.Context(), "bob", "up")
 		must.Do(t, err)
-		if err := c.Objects().(repo.Gatherer).Gather(t.Context(),
+		if err := c.Objects().(exchange.Gatherer).Gather(t.Context(),
 			repo.Walk{Heads: []object.Hash{home.Lineage}, Known: known}); !errors.Is(err, ErrProtocol) {
 			t.Errorf("%s: %v", name, err)
 		}

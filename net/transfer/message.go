@@ -321,13 +321,6 @@ func readHashes(r *object.Reader, max int) []object.Hash {
 	return all
 }
 
-func appendBool(b []byte, yes bool) []byte {
-	if yes {
-		return object.AppendUint(b, 1)
-	}
-	return object.AppendUint(b, 0)
-}
-
 func readBool(r *object.Reader) bool { return r.UintMax(1) == 1 }
 
 // clip returns s as valid UTF-8, truncated to maxTextBytes.

@@ -110,7 +110,7 @@ type remoteSource struct {
 	c *Client
 }
 
-// Gather implements repo.Gatherer.
+// Gather implements exchange.Gatherer.
 func (s *remoteSource) Gather(ctx context.Context, w repo.Walk) error {
 	return s.gather(ctx, w, s.c.bulkFetcher())
 }
@@ -155,7 +155,7 @@ func newPushedSource(sp *spool, a objectRequester) *pushedSource {
 	return s
 }
 
-// Gather implements repo.Gatherer.
+// Gather implements exchange.Gatherer.
 func (s *pushedSource) Gather(ctx context.Context, w repo.Walk) error {
 	return s.gather(ctx, w, s.fetchBulk)
 }

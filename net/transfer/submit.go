@@ -80,7 +80,7 @@ func (m *submitReply) append(b []byte) []byte {
 	}
 	b = object.AppendUint(object.AppendHash(b, m.Block), m.Height)
 	b = object.AppendExclusions(object.AppendRuns(b, m.Runs), m.SubmitResult.Excluded)
-	return object.AppendText(appendBool(b, m.Changed), clip(m.Refusal))
+	return object.AppendText(object.AppendBool(b, m.Changed), clip(m.Refusal))
 }
 
 func (m *submitReply) read(r *object.Reader) {

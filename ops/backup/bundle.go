@@ -29,16 +29,11 @@ type BundleResult struct {
 	Bytes    int64
 }
 
-// Bundle writes branches, and all tags in their history, to a single file from which others can clone, fetch
-// and pull. If no branch is named, it includes all branches.
-func Bundle(
-	ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, name string, branches ...ref.Name,
-) (BundleResult, error) {
-	return BundleFor(ctx, r, fs, name, nil, branches...)
-}
-
-// BundleFor is like Bundle, but encrypts the bundle for recipients. The bundle of an encrypted repository is
-// always encrypted, and the repository's recipients can open it too. The bundle gets its own data key, which
+// BundleFor writes branches, and all tags in their history, to a single file from which others can clone,
+// fetch and pull. If no branch is named, it includes all branches.
+//
+// The bundle is encrypted for recipients, if there are any. The bundle of an encrypted repository is always
+// encrypted, and the repository's recipients can open it too. The bundle gets its own data key, which
 // decrypts nothing else.
 func BundleFor(
 	ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, name string, recipients []string, branches ...ref.Name,

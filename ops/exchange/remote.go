@@ -97,22 +97,12 @@ type Source interface {
 	Seal(ctx context.Context, h object.Hash) ([]byte, error)
 }
 
-// PackedSource is a Source that may have objects in compressed form, so that the receiver need not
-// compress them again.
-type PackedSource interface {
-	Source
-	// Packed returns an object as one zstd frame (RFC 8878, no dictionary), and its plain size;
-	// nil if the source does not have it in this form, or if the object has a seal. The bytes belong to
-	// the caller, who checks them.
-	Packed(ctx context.Context, h object.Hash) (zstd []byte, sizeBytes int)
-}
-
 // StoredSource is a Source that can return an object in the compressed form in which it is stored, whichever
 // encoding that is.
 type StoredSource interface {
 	Source
-	// Stored is like Packed, but may also return an object in the columnar encoding, as store.StoredReader
-	// does.
+	// Stored returns an object in compressed form and its plain size, as store.StoredReader does, or nil if
+	// the source lacks that form. The bytes belong to the caller, who checks them.
 	Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBytes int)
 }
 

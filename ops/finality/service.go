@@ -25,9 +25,6 @@ func (v Service) Finality(ctx context.Context) (*lightclient.Finality, error) {
 	return Newest(ctx, v.in)
 }
 
-// FinalBlocks returns the stored ids of the final blocks of the Tree of Life, the block of height 1 first.
-func (v Service) FinalBlocks(ctx context.Context) ([]object.Hash, error) { return Blocks(ctx, v.in) }
-
 // Attest returns the newest proof of finality, without the parts that the caller already has from an earlier
 // proof.
 func (v Service) Attest(ctx context.Context, known AttestRequest) (Attestation, error) {

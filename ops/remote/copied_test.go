@@ -76,7 +76,7 @@ func TestCopiedCloneIsExecutedBeforeOthersGetIt(t *testing.T) {
 			return err
 		},
 		"bundle": func(t *testing.T, w *repotest.World, _, r *repo.Repo) error {
-			_, err := backup.Bundle(t.Context(), r.Inside(), w.Folder(), "all.bundle")
+			_, err := backup.BundleFor(t.Context(), r.Inside(), w.Folder(), "all.bundle", nil)
 			return err
 		},
 	} {

@@ -237,11 +237,3 @@ func (a *verifiedFinality) save(r *plumbing.Repository) error {
 func removeFinality(r *plumbing.Repository, remote ref.Name) error {
 	return plumbing.Ignore(r.FS.Remove(AttestedFile(remote)), os.ErrNotExist)
 }
-
-// Attested returns the newest Finality that a remote has presented, or nil if there is none.
-func Attested(_ context.Context, r *plumbing.Repository, remote ref.Name) (*lightclient.Finality, error) {
-	if err := remote.CheckPart(); err != nil {
-		return nil, err
-	}
-	return finality.Read(r.FS, AttestedFile(remote))
-}

@@ -211,11 +211,6 @@ func (o localSource) isBundle() bool {
 	return ok && archive.IsBundle()
 }
 
-// Packed implements PackedSource.
-func (o localSource) Packed(ctx context.Context, h object.Hash) (zstd []byte, sizeBytes int) {
-	return store.OnlyZstd(o.Stored(ctx, h))
-}
-
 // Stored implements StoredSource.
 func (o localSource) Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBytes int) {
 	l, err := o.repo.Ledger(ctx)

@@ -126,9 +126,6 @@ func TestColumnsAreForStoresThatWantThem(t *testing.T) {
 	if packed, _ := from.Stored(t.Context(), hashes[0]); packed == nil {
 		t.Error("what is in columns is not given as it is stored")
 	}
-	if zstd, size := from.Packed(t.Context(), hashes[0]); zstd != nil || size != 0 {
-		t.Errorf("%d bytes in columns pass for a zstd frame", len(zstd))
-	}
 	for name, c := range map[string]struct {
 		opt  Options
 		want byte
@@ -154,7 +151,7 @@ func TestColumnsAreForStoresThatWantThem(t *testing.T) {
 			if got, err := to.Get(t.Context(), h); err != nil || !bytes.Equal(got, want) {
 				t.Errorf("%s: %v", name, err)
 			}
-			packed, _ := to.Packed(t.Context(), h)
+			packed, _ := to.Stored(t.Context(), h)
 			if (packed == nil) != (c.want == packfile.CodecColumns) {
 				t.Errorf("%s: a store without columns gives %d packed bytes", name, len(packed))
 			}

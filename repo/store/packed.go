@@ -14,53 +14,30 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// PackedReader is a Reader that can return large objects in their compressed form, so that they can be passed
+// StoredReader is a Reader that returns large objects in their compressed form, so that they can be passed
 // to another store without being compressed again.
-type PackedReader interface {
-	Reader
-	// Packed returns the object h as one zstd frame (RFC 8878, no dictionary), and its plain size. It returns
-	// nil if the object is stored in another way, has a seal, or cannot be read; Get reports the reason for
-	// the last case. The caller owns the bytes. Their checksum has been verified, but not the object's hash.
-	Packed(ctx context.Context, h object.Hash) (zstd []byte, sizeBytes int)
-}
-
-// StoredReader is a Reader that returns large objects in their compressed form, whether that is plain zstd or
-// column by column.
 type StoredReader interface {
 	Reader
-	// Stored is like Packed, but also returns objects that are compressed column by column.
-	// compress.HowPacked distinguishes such an object from a zstd frame.
+	// Stored returns the object h as one zstd frame (RFC 8878, no dictionary) or compressed column by column,
+	// which compress.HowPacked tells apart, and its plain size. It returns nil if the object is stored in
+	// another way, has a seal, or cannot be read; Get reports the reason for the last case. The caller owns
+	// the bytes. Their checksum has been verified, but not the object's hash.
 	Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBytes int)
-}
-
-// OnlyZstd converts a result of [StoredReader.Stored] to the result that [PackedReader.Packed] would give: it
-// returns its arguments if the object is compressed as a zstd frame, and otherwise nil and 0.
-func OnlyZstd(packed []byte, sizeBytes int) (zstd []byte, _ int) {
-	if compress.HowPacked(packed) != compress.Zstd {
-		return nil, 0
-	}
-	return packed, sizeBytes
 }
 
 // PackedWriter is a Writer that accepts objects in their compressed form.
 type PackedWriter interface {
 	Writer
-	// PutPacked is like Put for an untrusted result of Packed or Stored. It fails with ErrRefused unless
+	// PutPacked is like Put for an untrusted result of Stored. It fails with ErrRefused unless
 	// packed decompresses to the object h, with the given kind and size. The writer retains the bytes, which
 	// the caller must not modify.
 	PutPacked(kind object.Kind, h object.Hash, packed []byte, sizeBytes int) error
 }
 
 var (
-	_ PackedReader = (*Disk)(nil)
 	_ StoredReader = (*Disk)(nil)
 	_ PackedWriter = (*diskWriter)(nil)
 )
-
-// Packed implements PackedReader.
-func (d *Disk) Packed(ctx context.Context, h object.Hash) (zstd []byte, sizeBytes int) {
-	return OnlyZstd(d.Stored(ctx, h))
-}
 
 // Stored implements StoredReader.
 func (d *Disk) Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBytes int) {

@@ -35,7 +35,7 @@ func TestPackedObjectsGoFromStoreToStore(t *testing.T) {
 	out := begin(t, to).(PackedWriter)
 	for i := range 20 {
 		h, data := largeChunk(i)
-		zstd, size := from.Packed(t.Context(), h)
+		zstd, size := from.Stored(t.Context(), h)
 		if zstd == nil || size != len(data) || len(zstd) >= size {
 			t.Fatalf("packed in %d bytes of %d, want %d", len(zstd), size, len(data))
 		}
@@ -52,8 +52,8 @@ func TestPackedObjectsGoFromStoreToStore(t *testing.T) {
 		if got, err := to.Get(t.Context(), h); err != nil || !bytes.Equal(got, data) {
 			t.Fatal(err)
 		}
-		ours, _ := from.Packed(t.Context(), h)
-		if theirs, _ := to.Packed(t.Context(), h); !bytes.Equal(ours, theirs) {
+		ours, _ := from.Stored(t.Context(), h)
+		if theirs, _ := to.Stored(t.Context(), h); !bytes.Equal(ours, theirs) {
 			t.Error("it was compressed again")
 		}
 	}
@@ -68,7 +68,7 @@ func TestPackedIsForWhatIsStoredAlone(t *testing.T) {
 	must.Do(t, w.PutSealed(object.KindChunk, h, sealed, []byte("seal")))
 	must.Do(t, w.Commit(t.Context()))
 	for _, h := range []object.Hash{h, object.Sum(little), object.Sum([]byte("absent"))} {
-		if zstd, size := d.Packed(t.Context(), h); zstd != nil || size != 0 {
+		if zstd, size := d.Stored(t.Context(), h); zstd != nil || size != 0 {
 			t.Errorf("%s is packed in %d bytes of %d", h.Short(), len(zstd), size)
 		}
 	}
@@ -81,7 +81,7 @@ func TestPutPackedTrustsNothing(t *testing.T) {
 	w := begin(t, d)
 	must.Do(t, w.Put(object.KindChunk, h, data))
 	must.Do(t, w.Commit(t.Context()))
-	zstd, size := d.Packed(t.Context(), h)
+	zstd, size := d.Stored(t.Context(), h)
 	bent := bytes.Clone(zstd)
 	bent[len(bent)/2] ^= 1
 	into := begin(t, mustOpen(t, faultfs.New(), smallOptions())).(PackedWriter)

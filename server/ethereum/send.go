@@ -11,6 +11,7 @@ import (
 	"aergo/contract/evm/wire"
 	"aergo/contract/refusals"
 	"aergo/internal/problem"
+	"aergo/internal/wake"
 	"aergo/ops/edit"
 	"aergo/ops/mempool"
 	"aergo/repo"
@@ -51,7 +52,7 @@ func (v *visit) awaitNonce(from wire.Address, nonce wire.Uint) error {
 	defer v.waiting.Add(-1)
 
 	for last, since := wire.Uint(0), time.Now(); ; {
-		reached := v.nonceSignal(from, nonce).next()
+		reached := v.nonceSignal(from, nonce).Next()
 		next, err := v.nextNonce(from)
 		if next != last {
 			last, since = next, time.Now()
@@ -71,7 +72,7 @@ func (v *visit) awaitNonce(from wire.Address, nonce wire.Uint) error {
 
 // nonceSignal returns the signal that is raised when an account reaches a nonce. Signals are shared, so a
 // waiter may wake spuriously.
-func (s *Server) nonceSignal(from wire.Address, nonce wire.Uint) *signal {
+func (s *Server) nonceSignal(from wire.Address, nonce wire.Uint) *wake.Signal {
 	return &s.nonces[(wire.Uint(from[0])+nonce)%wire.Uint(len(s.nonces))]
 }
 
@@ -88,7 +89,7 @@ func (v *visit) nextNonce(from wire.Address) (wire.Uint, error) {
 func (v *visit) send(from wire.Address, nonce wire.Uint, call *table.Call) error {
 	next := v.nonceSignal(from, nonce+1)
 	if v.isDeveloper {
-		defer next.raise()
+		defer next.Raise()
 		_, err := v.mine(from, func() (*table.Call, error) { return call, nil })
 		return err
 	}
@@ -101,7 +102,7 @@ func (v *visit) send(from wire.Address, nonce wire.Uint, call *table.Call) error
 		defer senderLock.Unlock()
 		return v.submit(commitMessage(from), call)
 	}()
-	next.raise()
+	next.Raise()
 	if err == nil {
 		_, err = v.awaitFinal(accepted)
 	}
@@ -138,7 +139,7 @@ func (v *visit) submit(message string, calls ...*table.Call) (repo.SubmitResult,
 // awaitFinal waits until an accepted batch is in a final block. It returns an error if the batch was rejected
 // or a transaction excluded.
 func (v *visit) awaitFinal(accepted repo.SubmitResult) (repo.SubmitResult, error) {
-	defer v.changes.raise()
+	defer v.changes.Raise()
 
 	// The client is waiting, so seal the block now, unless more transactions are about to join it.
 	if r := v.repo.Inside(); !r.Capabilities().AwaitsFinality && (v.isDeveloper || v.waiting.Load() == 0) {

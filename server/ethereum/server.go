@@ -18,6 +18,7 @@ import (
 
 	"aergo/contract/evm/ipc"
 	"aergo/internal/problem"
+	"aergo/internal/wake"
 	"aergo/repo"
 	"aergo/repo/crypt"
 	"aergo/repo/object"
@@ -71,10 +72,10 @@ type Server struct {
 	anonymous, authenticated, sockets *gateway.Throttle
 
 	filters filters
-	senders [64]sync.Mutex           // held while submitting; indexed by the address's first byte
-	nonces  [maxAuthenticated]signal // see nonceSignal
-	waiting atomic.Int64             // number of transactions waiting for their nonce
-	changes signal                   // raised when a branch changes
+	senders [64]sync.Mutex                // held while submitting; indexed by the address's first byte
+	nonces  [maxAuthenticated]wake.Signal // see nonceSignal
+	waiting atomic.Int64                  // number of transactions waiting for their nonce
+	changes wake.Signal                   // raised when a branch changes
 
 	ctx     context.Context // ends when the server is closed
 	cancel  context.CancelFunc
@@ -117,7 +118,7 @@ func (s *Server) HTTP() *http.Server {
 }
 
 // Changed notifies the server, and through it the subscribers, that a repository has changed.
-func (s *Server) Changed() { s.changes.raise() }
+func (s *Server) Changed() { s.changes.Raise() }
 
 // Close cancels the open requests and connections, and waits for them. Later requests are refused.
 func (s *Server) Close() error {
@@ -257,29 +258,4 @@ func (s *Server) toRPCError(ctx context.Context, err error) error {
 		return fmt.Errorf("%w (%s)", err, kind.Hint)
 	}
 	return err
-}
-
-// signal wakes every goroutine that waits for it. The zero value is ready.
-type signal struct {
-	mu     sync.Mutex
-	raised chan struct{}
-}
-
-// next returns a channel that is closed when the signal is raised next.
-func (s *signal) next() <-chan struct{} {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.raised == nil {
-		s.raised = make(chan struct{})
-	}
-	return s.raised
-}
-
-func (s *signal) raise() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.raised != nil {
-		close(s.raised)
-		s.raised = nil
-	}
 }

@@ -70,7 +70,7 @@ func (v *visit) revert(p jsonrpc.Params) (any, error) {
 		return false, err
 	}
 
-	defer v.changes.raise()
+	defer v.changes.Raise()
 	v.dev.nextTimestamps.Delete(v.branch)
 	r := v.repo.Inside()
 	err = r.Update(v.ctx, "reset", func(c *plumbing.Change) error {

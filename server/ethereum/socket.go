@@ -76,14 +76,14 @@ func (s *Server) serveMessages(k *socket, r *http.Request, messages <-chan []byt
 	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
 
-	for changed := s.changes.next(); ; {
+	for changed := s.changes.Next(); ; {
 		var message []byte
 		select {
 		case <-r.Context().Done():
 			return errRefused("the daemon is stopping")
 		case message = <-messages:
 		case <-changed:
-			changed = s.changes.next()
+			changed = s.changes.Next()
 		case <-tick.C:
 		}
 

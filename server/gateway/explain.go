@@ -1,6 +1,6 @@
 package gateway
 
-// Problem is an error in the form that a page displays.
+// Problem is an error in the form in which it is sent or displayed.
 type Problem struct {
 	Status  int    `json:"-"`
 	Code    string `json:"code"`
@@ -12,7 +12,7 @@ type Problem struct {
 func (v Visit) Explain(err error) Problem {
 	page := *v.v
 	page.route.page = true
-	return Problem(page.explainError(err))
+	return page.explainError(err)
 }
 
 // Refresh reads the branches again, for a route that renders a page after it has moved them.

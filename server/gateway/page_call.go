@@ -19,7 +19,7 @@ import (
 type callPreviewView struct {
 	Form          callform.Form
 	At            string
-	Problem       *errorResponse
+	Problem       *Problem
 	Refusing      *callform.SourceLine
 	Called        repo.CallResult
 	Changes       []cells.TableDiff
@@ -78,7 +78,7 @@ func (v *visit) previewForm() (m callPreviewView, err error) {
 	_, mayCall := v.branchToCall(sent.Get("at"))
 	m = callPreviewView{Form: formOf(iface.Name, f, mayCall), At: sent.Get("at"), block: b.ID.String()}
 	if m.call, err = m.Form.Fill(sent["arg"]); err != nil {
-		m.Problem = &errorResponse{Status: http.StatusBadRequest, Message: err.Error()}
+		m.Problem = &Problem{Status: http.StatusBadRequest, Message: err.Error()}
 		return m, nil
 	}
 

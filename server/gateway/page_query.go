@@ -28,7 +28,7 @@ type queryView struct {
 	OverHistory bool
 	Tables      []repo.Table
 	Examples    []queryExample
-	Problem     *errorResponse // the query's error, if any
+	Problem     *Problem // the query's error, if any
 
 	Columns  []columnItem
 	Rows     [][]cells.Cell

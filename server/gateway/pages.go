@@ -131,7 +131,7 @@ func withCaching(page handler) handler {
 }
 
 // errorPage renders an error as an HTML page.
-func (v *visit) errorPage(p errorResponse) ([]byte, error) {
+func (v *visit) errorPage(p Problem) ([]byte, error) {
 	a, err := v.render(answer{}, "error", pageFrame{Title: errorTitle(p.Status), Main: p, Page: "error"})
 	return a.body, err
 }

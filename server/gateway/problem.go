@@ -83,16 +83,8 @@ var (
 	}
 )
 
-// errorResponse is an error in the form in which it is sent.
-type errorResponse struct {
-	Status  int // the HTTP status
-	Code    string
-	Message string
-	Hint    string
-}
-
 // explainError converts an error to the status, code, message and hint that the caller gets.
-func (v *visit) explainError(err error) errorResponse {
+func (v *visit) explainError(err error) Problem {
 	var own *requestError
 	var tooLarge *http.MaxBytesError
 	switch {
@@ -107,7 +99,7 @@ func (v *visit) explainError(err error) errorResponse {
 		own = v.errNoRepository("")
 	default:
 		k := problem.Of(v.ctx, err)
-		p := errorResponse{k.HTTP(), k.Code, v.nameRows(k.Message(err)), v.apiHint(k)}
+		p := Problem{k.HTTP(), k.Code, v.nameRows(k.Message(err)), v.apiHint(k)}
 		isOwner := v.route.page && v.visibleName != "" && v.mayEdit()
 		if p.Status >= http.StatusInternalServerError && p.Status != http.StatusServiceUnavailable && !isOwner {
 			// The details of an internal error may name files, so they go only to the log.
@@ -116,12 +108,12 @@ func (v *visit) explainError(err error) errorResponse {
 		return p
 	}
 	if own == errNoPage && v.route.page {
-		return errorResponse{own.status, own.code, own.message, "check the address, or go back"}
+		return Problem{own.status, own.code, own.message, "check the address, or go back"}
 	}
 	if own.code == "usage" && own.hint == "" {
-		return errorResponse{own.status, own.code, own.message, v.paramsHint()}
+		return Problem{own.status, own.code, own.message, v.paramsHint()}
 	}
-	return errorResponse{own.status, own.code, own.message, own.hint}
+	return Problem{own.status, own.code, own.message, own.hint}
 }
 
 // errNoRepository is the answer both for a repository that does not exist and for one that the caller may not
@@ -233,7 +225,7 @@ func (v *visit) answerError(err error) answer {
 
 // signInPage returns the page that says how to sign in, if an anonymous caller needs it instead of the error
 // p. A private repository and a missing one get the same page.
-func (v *visit) signInPage(err error, p errorResponse) (answer, bool) {
+func (v *visit) signInPage(err error, p Problem) (answer, bool) {
 	i := slices.IndexFunc(v.g.opts.Parts, func(p Part) bool { return p.SignIn != nil })
 	if i < 0 || !v.route.page || v.who != (object.Identity{}) || !errors.Is(err, errNoToken) && p.Code != "no-repository" {
 		return answer{}, false

@@ -32,7 +32,6 @@ const (
 	codeWarning            = "01000"
 	codeProtocol           = "08P01"
 	codeUnsupported        = pgparse.CodeUnsupported
-	codeOutOfRange         = "22003"
 	codeBadValue           = "22023"
 	codeBadCopy            = "22P04"
 	codeInTransaction      = "25001"

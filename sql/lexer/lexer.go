@@ -100,7 +100,7 @@ func (x Syntax) skipSpace(source string, at int) (next int, isClosed bool) {
 		case depth > 0, isAmong(rest[0], " \t\n\r\f"):
 			at++
 		case strings.HasPrefix(rest, "--"):
-			at += prefixLength(rest, func(c byte) bool { return c != '\n' && (c != '\r' || x == SQLite) })
+			at += PrefixLength(rest, func(c byte) bool { return c != '\n' && (c != '\r' || x == SQLite) })
 		default:
 			return at, true
 		}
@@ -120,7 +120,7 @@ func (x Syntax) scanFirst(s string) (Kind, int) {
 	case isPrefix && isAmong(c, "eEnN") && x == Postgres:
 		return String, quoteEnd(s, 1, isAmong(c, "eE"))
 	case isWordStart(c):
-		return Word, prefixLength(s, isWordPart)
+		return Word, PrefixLength(s, isWordPart)
 	case isDigit(c), c == '.' && len(s) > 1 && isDigit(s[1]):
 		return Number, numberLength(s)
 	case c == '\'':
@@ -148,9 +148,9 @@ func scanSQLite(s string) (Kind, int) {
 	case c == '[':
 		return Name, offsetPast(s, 1, "]")
 	case c == '?':
-		return Parameter, 1 + prefixLength(s[1:], isDigit)
+		return Parameter, 1 + PrefixLength(s[1:], isDigit)
 	case isAmong(c, ":@$") && len(s) > 1 && isWordPart(s[1]):
-		return Parameter, 1 + prefixLength(s[1:], isWordPart)
+		return Parameter, 1 + PrefixLength(s[1:], isWordPart)
 	}
 	return Stray, 1
 }
@@ -158,7 +158,7 @@ func scanSQLite(s string) (Kind, int) {
 func scanPostgres(s string) (Kind, int) {
 	switch c := s[0]; {
 	case c == '$' && len(s) > 1 && isDigit(s[1]):
-		return Parameter, 1 + prefixLength(s[1:], isDigit)
+		return Parameter, 1 + PrefixLength(s[1:], isDigit)
 	case c == '$' && dollarTag(s) != "":
 		return String, offsetPast(s, len(dollarTag(s)), dollarTag(s))
 	case strings.HasPrefix(s, "::"):
@@ -207,8 +207,8 @@ func operatorLength(s string) int {
 	return max(1, len(strings.TrimRight(s[:n], "+-")))
 }
 
-// prefixLength returns the number of leading bytes of s for which the given predicate returns true.
-func prefixLength(s string, is func(byte) bool) int {
+// PrefixLength returns the number of leading bytes of s for which the given predicate returns true.
+func PrefixLength(s string, is func(byte) bool) int {
 	n := 0
 	for n < len(s) && is(s[n]) {
 		n++

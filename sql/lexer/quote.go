@@ -58,7 +58,7 @@ func offsetPast(s string, from int, mark string) int {
 
 // dollarTag returns the $tag$ that s begins with, or "" if the first $ does not start a tag.
 func dollarTag(s string) string {
-	n := 1 + prefixLength(s[1:], func(c byte) bool { return c != '$' && isWordPart(c) })
+	n := 1 + PrefixLength(s[1:], func(c byte) bool { return c != '$' && isWordPart(c) })
 	if !strings.HasPrefix(s[n:], "$") {
 		return ""
 	}

@@ -20,7 +20,6 @@ const (
 	codeDuplicateColumn   = "42701"
 	codeDuplicateAlias    = "42712"
 	codeWrongObject       = "42809"
-	codeCannotCast        = "42846"
 	codeUndefinedFunction = "42883"
 	codeGenerated         = "428C9"
 	codeColumnReference   = "42P10"

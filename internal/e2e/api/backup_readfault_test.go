@@ -110,7 +110,7 @@ func TestFailedReadLeavesNothingOutOfABundle(t *testing.T) {
 	var got backup.BundleResult
 	run := func(from *faultfs.FS) error {
 		return withRepository(from, opts, func(r *repo.Repo) (err error) {
-			got, err = backup.Bundle(t.Context(), r.Inside(), faultfs.New(), "a.bundle")
+			got, err = backup.BundleFor(t.Context(), r.Inside(), faultfs.New(), "a.bundle", nil)
 			return err
 		})
 	}

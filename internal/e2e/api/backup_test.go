@@ -233,7 +233,7 @@ func TestBundlesCanBeClonedAndPulledFrom(t *testing.T) {
 	repotest.CheckoutNew(t, r, "other")
 	repotest.Put(t, r, "elsewhere", "n", 2)
 	to := faultfs.New()
-	out, err := backup.Bundle(t.Context(), r.Inside(), to, "a.bundle", "master")
+	out, err := backup.BundleFor(t.Context(), r.Inside(), to, "a.bundle", nil, "master")
 	must.Do(t, err)
 	if len(out.Branches) != 1 || len(out.Tags) != 1 {
 		t.Errorf("the bundle has %+v", out)
@@ -251,7 +251,7 @@ func TestBundlesCanBeClonedAndPulledFrom(t *testing.T) {
 	repotest.Sound(t, c)
 	repotest.Checkout(t, r, "master")
 	repotest.Put(t, r, "later", "n", 3)
-	_, err = backup.Bundle(t.Context(), r.Inside(), to, "a.bundle")
+	_, err = backup.BundleFor(t.Context(), r.Inside(), to, "a.bundle", nil)
 	must.Do(t, err)
 	w.Paths["a.bundle"], err = backup.OpenArchive(to, "a.bundle")
 	must.Do(t, err)
@@ -308,7 +308,7 @@ func TestNamesMayLookLikeLeftovers(t *testing.T) {
 	repotest.WantField(t, again, "committed", "n", "1")
 	repotest.WantField(t, again, "pending", "n", "2")
 
-	_, err = backup.Bundle(t.Context(), r.Inside(), to, "a.bundle")
+	_, err = backup.BundleFor(t.Context(), r.Inside(), to, "a.bundle", nil)
 	must.Do(t, err)
 	w.Paths["a.bundle"], err = backup.OpenArchive(to, "a.bundle")
 	must.Do(t, err)

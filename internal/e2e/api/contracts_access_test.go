@@ -96,7 +96,7 @@ func TestAccessListsTravel(t *testing.T) {
 	_, err = early.Pull(t.Context(), repo.PullRequest{})
 	must.Do(t, err)
 	files := faultfs.New()
-	_, err = backup.Bundle(t.Context(), r.Inside(), files, "bundle")
+	_, err = backup.BundleFor(t.Context(), r.Inside(), files, "bundle", nil)
 	must.Do(t, err)
 	w.Paths["bundle"], err = backup.OpenArchive(files, "bundle")
 	must.Do(t, err)

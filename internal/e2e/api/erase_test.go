@@ -276,7 +276,7 @@ func TestEraseInEveryKindOfClone(t *testing.T) {
 		}
 	}
 	files := w.Folder()
-	_, err = backup.Bundle(t.Context(), a.Inside(), files, "bundle")
+	_, err = backup.BundleFor(t.Context(), a.Inside(), files, "bundle", nil)
 	must.Do(t, err)
 	bundle, err := backup.OpenArchive(files, "bundle")
 	must.Do(t, err)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
 )
 
@@ -125,8 +126,8 @@ func (r *reader) readDate(text string) {
 	var numbers []string
 	isMonthNamed := false
 	for text != "" {
-		text = text[span(text, func(c byte) bool { return !isDigit(c) && !isLetter(c) }):]
-		n := max(span(text, isDigit), span(text, isLetter))
+		text = text[lexer.PrefixLength(text, func(c byte) bool { return !isDigit(c) && !isLetter(c) }):]
+		n := max(lexer.PrefixLength(text, isDigit), lexer.PrefixLength(text, isLetter))
 		r.require(n > 0)
 		if isDigit(text[0]) {
 			numbers = append(numbers, text[:n])
@@ -165,7 +166,7 @@ func (r *reader) readCompact(text string, isClock bool) {
 		n, _ := cutNumber(digits)
 		return n
 	}
-	n := span(text, isDigit)
+	n := lexer.PrefixLength(text, isDigit)
 	if !isClock && n >= 6 && n == len(text) {
 		r.claim(hasDate)
 		r.year, r.month, r.day = number(text[:n-4]), number(text[n-4:n-2]), number(text[n-2:])

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
 )
 
@@ -283,7 +284,7 @@ func (r *intervalReader) readISO(text string) {
 			letters, units, text = "HMS", []string{"hour", "minute", "second"}, text[1:]
 			continue
 		}
-		n := span(text, func(c byte) bool { return isDigit(c) || c == '.' || c == '-' })
+		n := lexer.PrefixLength(text, func(c byte) bool { return isDigit(c) || c == '.' || c == '-' })
 		if strings.Trim(text[:n], ".-") == "" || n == len(text) || !strings.Contains(letters, text[n:n+1]) {
 			panic(r.invalid())
 		}

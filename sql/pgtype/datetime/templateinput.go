@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
 )
 
@@ -83,7 +84,7 @@ func fieldOf(keyword string) (field string, width int) {
 }
 
 func (r *templateReader) skipSpace() {
-	n := span(r.rest, isSpace)
+	n := lexer.PrefixLength(r.rest, isSpace)
 	r.rest, r.skipped = r.rest[n:], r.skipped+n
 }
 
@@ -155,7 +156,7 @@ func (r *templateReader) readNumber(it item, width int, isFixed bool) (n, digits
 	if strings.HasPrefix(r.rest, "-") || strings.HasPrefix(r.rest, "+") {
 		panic(pgparse.Unsupported("a sign before %s", it.text))
 	}
-	digits = span(r.rest, isDigit)
+	digits = lexer.PrefixLength(r.rest, isDigit)
 	if digits == 0 || isFixed && digits < width {
 		panic(r.invalid(it))
 	} else if isFixed {

@@ -4,6 +4,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"aergo/sql/lexer"
 )
 
 // maxInputBytes bounds the text of a date or an interval.
@@ -13,16 +15,7 @@ func isDigit(c byte) bool  { return c >= '0' && c <= '9' }
 func isLetter(c byte) bool { return c|0x20 >= 'a' && c|0x20 <= 'z' }
 func isSpace(c byte) bool  { return c == ' ' || c >= '\t' && c <= '\r' }
 
-// span returns how many bytes at the start of a text pass a test.
-func span(text string, passes func(byte) bool) int {
-	n := 0
-	for n < len(text) && passes(text[n]) {
-		n++
-	}
-	return n
-}
-
-func isNumber(text string) bool { return text != "" && span(text, isDigit) == len(text) }
+func isNumber(text string) bool { return text != "" && lexer.PrefixLength(text, isDigit) == len(text) }
 
 // monthNamed returns the number of the month with the given full or abbreviated name in lower case, or 0.
 func monthNamed(word string) int {
@@ -61,7 +54,7 @@ type token struct {
 
 // spanOf returns the length of the longest prefix of text that consists of digits and bytes in others.
 func spanOf(text, others string) int {
-	return span(text, func(c byte) bool { return isDigit(c) || strings.IndexByte(others, c) >= 0 })
+	return lexer.PrefixLength(text, func(c byte) bool { return isDigit(c) || strings.IndexByte(others, c) >= 0 })
 }
 
 const letters = "abcdefghijklmnopqrstuvwxyz"
@@ -78,13 +71,13 @@ func tokenize(text string) (tokens []token, ok bool) {
 		case isDigit(c):
 			kind, n = measureDigits(rest)
 		case c == '.':
-			n = 1 + span(rest[1:], isDigit)
+			n = 1 + lexer.PrefixLength(rest[1:], isDigit)
 		case isLetter(c):
 			kind, n = measureWord(rest)
 		case c == '+' || c == '-':
-			sign, rest = rest[:1], rest[1+span(rest[1:], isSpace):]
-			kind, n = wordToken, span(rest, isLetter)
-			if span(rest, isDigit) > 0 {
+			sign, rest = rest[:1], rest[1+lexer.PrefixLength(rest[1:], isSpace):]
+			kind, n = wordToken, lexer.PrefixLength(rest, isLetter)
+			if lexer.PrefixLength(rest, isDigit) > 0 {
 				kind, n = signedToken, spanOf(rest, ":.-")
 			} else if n == 0 {
 				return nil, false
@@ -101,7 +94,7 @@ func tokenize(text string) (tokens []token, ok bool) {
 }
 
 func measureDigits(text string) (tokenKind, int) {
-	n := span(text, isDigit)
+	n := lexer.PrefixLength(text, isDigit)
 	if strings.HasPrefix(text[n:], ":") {
 		return clockToken, spanOf(text, ":.")
 	} else if n == len(text) || strings.IndexByte("-/.", text[n]) < 0 {
@@ -109,7 +102,7 @@ func measureDigits(text string) (tokenKind, int) {
 	}
 
 	separator := text[n : n+1]
-	second := span(text[n+1:], isDigit)
+	second := lexer.PrefixLength(text[n+1:], isDigit)
 	switch end := n + 1 + second; {
 	case second == 0:
 		return dateToken, spanOf(text, separator+letters)
@@ -124,7 +117,7 @@ func measureDigits(text string) (tokenKind, int) {
 func measureWord(text string) (tokenKind, int) {
 	const keywords = " ad allballs am at bc d dow doy epoch h infinity isodow isoyear j jd julian m mm now on pm s t today " +
 		"tomorrow y yesterday "
-	n := span(text, isLetter)
+	n := lexer.PrefixLength(text, isLetter)
 	word, next := text[:n], (text + " ")[n]
 	isKeyword := monthNamed(word) != 0 || isWeekday(word) || strings.Contains(keywords, " "+word+" ")
 	if strings.IndexByte("-/.", next) >= 0 || (next == '+' || isDigit(next)) && !isKeyword {
@@ -136,7 +129,7 @@ func measureWord(text string) (tokenKind, int) {
 // cutNumber splits off the number at the start of text. The number is 0 if there are no digits, and is
 // clamped to math.MaxInt32.
 func cutNumber(text string) (n int, rest string) {
-	digits := span(text, isDigit)
+	digits := lexer.PrefixLength(text, isDigit)
 	number, _ := strconv.ParseInt("0"+text[:digits], 10, 32)
 	return int(number), text[digits:]
 }
@@ -146,5 +139,5 @@ func cutNumber(text string) (n int, rest string) {
 func parseFraction(text string) (float64, bool) {
 	digits, hasPoint := strings.CutPrefix(text, ".")
 	fraction, _ := strconv.ParseFloat("0."+digits, 64)
-	return fraction, text == "" || hasPoint && span(digits, isDigit) == len(digits)
+	return fraction, text == "" || hasPoint && lexer.PrefixLength(digits, isDigit) == len(digits)
 }
