@@ -13,6 +13,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"aergo/internal/problem"
 	"aergo/internal/test/must"
 	"aergo/internal/test/objectstore"
 	"aergo/internal/test/repotest"
@@ -117,5 +118,33 @@ func TestEncryptedStoreStaysUsableAndLeaksNoPlaintext(t *testing.T) {
 	must.Do(t, errors.Join(err, cloneErr, localErr))
 	if leaks := slices.Concat(holders(), inStore, inClone, local); len(leaks) > 0 {
 		t.Errorf("the cell can be read: %q", leaks)
+	}
+}
+
+func TestEncryptingFailsWhileThePlainObjectsRemain(t *testing.T) {
+	t.Setenv("AWS_ACCESS_KEY_ID", objectstore.KeyID)
+	t.Setenv("AWS_SECRET_ACCESS_KEY", objectstore.Secret)
+	server, d := objectstore.New(t), newRunner(t)
+	isReadable := func() bool {
+		return slices.ContainsFunc(server.Names(), func(name string) bool { return bytes.Contains(server.Content(name), []byte("Zq8Kw3Vj5")) })
+	}
+	d.must("init", "--store", "s3://"+objectstore.Bucket+"/p?endpoint="+server.URL, "one")
+	scan := make([]byte, 300_000) // incompressible, so the text stays visible
+	_, _ = rand.Read(scan)
+	copy(scan[1000:], "Zq8Kw3Vj5")
+	must.Do(t, os.WriteFile(filepath.Join(d.folder, "scan.bin"), scan, 0o644))
+	d.mustAll("-C one file put ../scan.bin --to scan.bin; -C one commit -m scan")
+
+	server.Strict = true
+	d.wantFailure(problem.ExitNotPermitted, "old objects remain readable", "-C one encryption on")
+	d.mustAll("-C one put t y n=1; -C one commit -m usable")
+	if !isReadable() {
+		t.Fatal("the search does not find the text in the old objects")
+	}
+
+	server.Strict = false
+	d.mustAll("-C one encryption rotate")
+	if isReadable() {
+		t.Error("the hint has not removed the old objects")
 	}
 }

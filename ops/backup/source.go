@@ -220,8 +220,11 @@ func listSources(ctx context.Context, r *plumbing.Repository) ([]sourceFile, err
 			return nil, err
 		}
 		if lacking > 0 {
-			r.Opts.Note(fmt.Sprintf("%[2]d file objects are missing from volume %[1]s, and so from the backup; run aergo store repair to restore them",
-				place, lacking))
+			return nil, hint.With(fmt.Errorf("%w: %s lacks contents that only other volumes have, and so would the copy", blobstore.ErrVolume, place),
+				"run aergo store repair, and then this command again")
+		}
+		if err := checkOffline(ctx, r); err != nil {
+			return nil, err
 		}
 		if err := checkLargeValues(ctx, r, held, place); err != nil {
 			return nil, err
@@ -252,6 +255,27 @@ func listSources(ctx context.Context, r *plumbing.Repository) ([]sourceFile, err
 		}
 	}
 	return all, nil
+}
+
+// checkOffline fails if a volume is offline, and may be the only one with the content of a file.
+func checkOffline(ctx context.Context, r *plumbing.Repository) error {
+	offline := blobstore.OfflineVolumes(r)
+	if len(offline) == 0 {
+		return nil
+	}
+	if _, err := r.Ledger(ctx); err != nil {
+		return err
+	}
+	files, err := walk.LiveFiles(ctx, r)
+	if err != nil {
+		return err
+	}
+	absent, err := blobstore.FindAbsent(r, files)
+	if err != nil || len(absent) == 0 {
+		return err
+	}
+	return hint.With(fmt.Errorf("%w: %s is offline, and no other volume has all stored files", blobstore.ErrVolume, offline[0]),
+		"reconnect it; if it is lost for good, run aergo store repair "+hint.Quote(offline[0]))
 }
 
 // checkLargeValues fails if the storage volume at the location place lacks table values that are stored

@@ -7,6 +7,7 @@
 package encrypt
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -132,14 +133,15 @@ func Apply(ctx context.Context, stored billy.Filesystem, opts plumbing.Options, 
 	if err := save(ctx, stored, next, nextState); err != nil {
 		return Status{}, err
 	}
-	if err := rewriteAll(ctx, r, next, volumes); err != nil {
+	err = rewriteAll(ctx, r, next, volumes)
+	if err != nil && !errors.Is(err, errOldObjects) {
 		if errors.Is(err, syscall.ENOSPC) {
 			err = problem.Explain(err, "the disk is full, and only some files are rewritten", "free some space, and run aergo encryption on")
 		}
 		return Status{}, err
 	}
 	next = next.Retire(!r.IsDurableWhenSynced())
-	return StatusOf(next, crypt.Complete), save(ctx, stored, next, crypt.Complete)
+	return StatusOf(next, crypt.Complete), cmp.Or(save(ctx, stored, next, crypt.Complete), err)
 }
 
 // save writes the key file and its copy.

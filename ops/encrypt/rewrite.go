@@ -1,8 +1,10 @@
 package encrypt
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path"
@@ -13,6 +15,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 	"github.com/go-git/go-billy/v5/util"
 
+	"aergo/internal/hint"
 	"aergo/ops/blobstore"
 	"aergo/ops/inventory"
 	"aergo/ops/plumbing"
@@ -94,8 +97,12 @@ func rewriteAll(ctx context.Context, r *plumbing.Repository, cipher *crypt.Ciphe
 			return err
 		}
 	}
+	var remain error
 	for _, folder := range append(volumes, stored) {
-		if err := deleteOldParts(ctx, r, folder); err != nil {
+		err := deleteOldParts(ctx, r, folder)
+		if errors.Is(err, errOldObjects) {
+			remain = err
+		} else if err != nil {
 			return err
 		}
 	}
@@ -107,7 +114,7 @@ func rewriteAll(ctx context.Context, r *plumbing.Repository, cipher *crypt.Ciphe
 			return err
 		}
 	}
-	return removeCaches(local)
+	return cmp.Or(removeCaches(local), remain)
 }
 
 // inOneCommit calls fn. In a git remote or a site, where each synced file would be a commit, it publishes
@@ -131,6 +138,11 @@ func closePacks(r *plumbing.Repository) error {
 	return errors.Join(r.Store.Close(), volumes.EachStore(func(_ string, disk *store.Disk) error { return disk.Close() }))
 }
 
+// errOldObjects means that all files are rewritten, while their earlier versions can still be read.
+var errOldObjects = hint.With(
+	fmt.Errorf("the data is encrypted anew, but its old objects remain readable in the object store: deleting them: %w", fs.ErrPermission),
+	"run aergo encryption rotate with credentials that may list and delete objects")
+
 // deleteOldParts deletes the replaced files of a folder in an object store. Garbage collection would keep
 // them for a day for the sake of readers, but after a key change readers must reopen the repository anyway.
 func deleteOldParts(ctx context.Context, r *plumbing.Repository, folder billy.Filesystem) error {
@@ -142,9 +154,7 @@ func deleteOldParts(ctx context.Context, r *plumbing.Repository, folder billy.Fi
 	for _, at := range [...]time.Time{now.Add(-bucket.Grace), now} { // the first sweep marks, the second deletes
 		_, err := store.Sweep(ctx, at)
 		if errors.Is(err, fs.ErrPermission) {
-			r.Opts.Note("the old objects remain in the object store, because you may not delete them; " +
-				"somebody who may has to run aergo gc twice, a day apart")
-			return nil
+			return errOldObjects
 		}
 		if err != nil {
 			return err

@@ -163,6 +163,12 @@ func LiveValues(ctx context.Context, r *plumbing.Repository) ([]object.Hash, err
 	return all.values, err
 }
 
+// LiveFiles returns the stored files that a repository has to keep.
+func LiveFiles(ctx context.Context, r *plumbing.Repository) (blobstore.Set, error) {
+	all, err := findReachable(ctx, r)
+	return all.files, err
+}
+
 // addAcceptedFiles adds the files named by submissions that are in no block yet.
 func addAcceptedFiles(r *plumbing.Repository, files blobstore.Set) error {
 	names, err := r.BranchFolders(plumbing.InboxesFolder)
