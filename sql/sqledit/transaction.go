@@ -63,6 +63,7 @@ type Transaction struct {
 	share   *memoryShare
 
 	writes                 uint64 // the rows that were written
+	scanned                uint64 // the position in its table of the row that was last reported
 	writtenBytes, maxBytes int64  // the size of the changes, and its limit
 
 	replaced map[string]*replacedRows // by table ID; see HiddenKeys
@@ -188,9 +189,6 @@ func (t *Transaction) WrittenKeys() [][]byte {
 	return t.draft.WrittenKeys()
 }
 
-// progressRows is the number of written rows between two reports of progress.
-const progressRows = 1 << 12
-
 // countWrite adds the operations on one row to the changes so far, and fails if these exceed the limit.
 func (t *Transaction) countWrite(specs []table.Spec) error {
 	t.writtenBytes += edit.WriteBytes(specs)
@@ -200,7 +198,7 @@ func (t *Transaction) countWrite(specs []table.Spec) error {
 	}
 	t.writes++
 	if t.opts.ReportsProgress && t.writes%progressRows == 0 {
-		t.opts.Repo.Opts.Progress(plumbing.Progress{Phase: "updating", Done: t.writes})
+		t.reportProgress(specs)
 	}
 	t.share.changeBytes = min(t.writtenBytes, t.share.maxChangeBytes)
 	return t.share.grow()
