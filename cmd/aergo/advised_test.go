@@ -188,7 +188,7 @@ func (m *team) follow(who string, w way) (output string) {
 	for _, command := range w {
 		args := slices.Clone(command)
 		for i := range args {
-			args[i] = strings.Replace(args[i], "=VALUE", "=1", 1)
+			args[i] = strings.NewReplacer("_at=VALUE", "_at=2026-01-02T09:00:00", "=VALUE", "=1").Replace(args[i])
 		}
 		if !slices.Equal(args, []string{"resolve"}) {
 			output = m.mustTry(who, args)

@@ -23,8 +23,8 @@ func (c *client) do(scripts ...string) {
 	}
 }
 
-// checkNative is like client.check, but runs the statements as repotest.RunScript does. An expectation that starts
-// with "error: " requires an error that contains the rest of it.
+// checkNative is like client.check, but runs the statements as repotest.RunScript does. An expectation that
+// starts with "error: " requires an error that contains the rest of it.
 func (w *world) checkNative(pairs ...string) {
 	w.t.Helper()
 	for i := 0; i < len(pairs); i += 2 {

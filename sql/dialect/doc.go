@@ -11,5 +11,5 @@
 //   - Counting all rows, or a range of keys, does not read the rows.
 //
 // The package parses SELECT as SQLite does, infers the kind of each expression, and writes the statement out
-// again. It reads no repository, but looks tables up in a Catalogue. The dialect has no statement that writes.
+// again. It reads no repository, but looks tables up in a Catalogue.
 package dialect

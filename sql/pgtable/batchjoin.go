@@ -16,7 +16,7 @@ const minBatchJoinRows = 1000
 // RunEncoded is like Run, but gives the cells as EncodeResult does. They are valid until fn returns.
 //
 // A long result spends most of its time on decoding values and encoding them again. So if the query only
-// copies columns, package columnar joins the stored cells. That stops at the first cell that does not have its
+// copies columns, package columnar joins the stored cells. That stops at the first cell that lacks its
 // column's type, and the ordinary plan gives the remaining rows.
 func (p *Plan) RunEncoded(params []pgtype.Value, fn func(cells [][]byte) error) (count uint64, err error) {
 	join, err := p.planBatchJoin(params)

@@ -248,7 +248,7 @@ func (t *storedTable) decodeSlow(row []pgtype.Value, column int, enc, tuple []by
 	return err
 }
 
-// exception returns the value of a cell that does not fit its column. leaveOut is called if it counts as NULL.
+// exception returns the value of a cell that does not fit its column. leaveOut runs if it counts as NULL.
 func (db *Database) exception(enc []byte, leaveOut func(enc []byte) error) (pgtype.Value, error) {
 	if !db.opts.ShowsExceptions {
 		return nil, leaveOut(enc)

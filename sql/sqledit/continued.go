@@ -79,8 +79,8 @@ func (t *Transaction) continuesMigration(ctx context.Context) (bool, error) {
 	return false, nil
 }
 
-// isPlainDrop reports whether the transaction only drops tables, and is no part of a longer migration. A merge
-// then weighs the drop against the other side's rows, and offers both as choices.
+// isPlainDrop reports whether the transaction only drops tables, and is no part of a longer migration. A
+// merge then weighs the drop against the other side's rows, and offers both as choices.
 func (t *Transaction) isPlainDrop(ctx context.Context) (bool, error) {
 	isOther := func(e *historyEntry) bool { return e.changes && !e.step.Drops }
 	if t.opts.Trail != nil || t.history.isLost || slices.ContainsFunc(t.history.steps, isOther) {

@@ -45,8 +45,8 @@ stays, and a short value can be guessed from it, so change a leaked password
 anyway.
 
 Copies go too, in calls, recorded statements, proposals and earlier workbooks.
-Then aergo searches the repository, ignoring case. If a value remains, as in a
-key, a commit message or another row, it lists the places and exits with 1.`,
+Then the repository is searched, ignoring case. If a value remains, as in a key,
+a commit message or another row, erase lists the places and exits with 1.`,
 		Example: `  aergo put accounts ada note='call back' && aergo commit -m 'No password here'
   aergo erase accounts ada note --reason 'a password was pasted'
   aergo erase --matching ada@example.org --dry-run`,

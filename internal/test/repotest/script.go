@@ -25,14 +25,6 @@ func Script(t testing.TB, r repo.API, script string) {
 	must.Do(t, RunScript(t.Context(), r, script, func(repo.QueryRow) error { return nil }))
 }
 
-var (
-	createTable = regexp.MustCompile(`(?s)^CREATE TABLE (.*)`)
-	addColumns  = regexp.MustCompile(`(?s)^ALTER TABLE (\w+) ADD (.*)`)
-	createView  = regexp.MustCompile(`(?s)^CREATE VIEW (\w+) AS (.*)`)
-	putRows     = regexp.MustCompile(`(?s)^PUT (\w+) \((.*?)\) (.*)`)
-	dateColumn  = regexp.MustCompile(`(\w+) (TIMESTAMPTZ|TIMESTAMP|DATE|TIME)\b`)
-)
-
 // RunScript makes the data that commands, files and earlier releases make, and that SQL does not. It reads
 // these statements itself, and passes the others to Execute, queries in aergo's dialect:
 //
@@ -70,18 +62,19 @@ func RunScript(ctx context.Context, r repo.API, script string, fn func(repo.Quer
 
 // findAction returns the function that runs a statement, or nil if it is a change for Execute.
 func findAction(ctx context.Context, r repo.API, sql string, fn func(repo.QueryRow) error) func() error {
-	if m := createTable.FindStringSubmatch(sql); m != nil {
+	match := func(pattern string) []string { return regexp.MustCompile("(?s)^" + pattern).FindStringSubmatch(sql) }
+	if m := match(`CREATE TABLE (.*)`); m != nil {
 		return func() error { return define(ctx, r, m[1], true) }
 	}
-	if m := addColumns.FindStringSubmatch(sql); m != nil {
+	if m := match(`ALTER TABLE (\w+) ADD (.*)`); m != nil {
 		return func() error {
 			return define(ctx, r, m[1]+" (k TEXT PRIMARY KEY, "+strings.ReplaceAll(m[2], " ADD ", " ")+")", false)
 		}
 	}
-	if m := createView.FindStringSubmatch(sql); m != nil {
+	if m := match(`CREATE VIEW (\w+) AS (.*)`); m != nil {
 		return func() error { return StoreView(ctx, r, m[1], m[2]) }
 	}
-	if m := putRows.FindStringSubmatch(sql); m != nil {
+	if m := match(`PUT (\w+) \((.*?)\) (.*)`); m != nil {
 		return func() error { return put(ctx, r, m[1], strings.Split(m[2], ", "), m[3]) }
 	}
 	if strings.HasPrefix(sql, "SELECT") {
@@ -94,6 +87,7 @@ func findAction(ctx context.Context, r repo.API, sql string, fn func(repo.QueryR
 
 // define makes a table, or adds all columns but the first to one.
 func define(ctx context.Context, r repo.API, definition string, isNew bool) error {
+	dateColumn := regexp.MustCompile(`(\w+) (TIMESTAMPTZ|TIMESTAMP|DATE|TIME)\b`)
 	dates := map[string]string{}
 	for _, m := range dateColumn.FindAllStringSubmatch(definition, -1) {
 		dates[m[1]] = strings.ToLower(m[2])
@@ -115,7 +109,7 @@ func define(ctx context.Context, r repo.API, definition string, isNew bool) erro
 		if err != nil {
 			return err
 		}
-		isInferred := typ.IsDate() && typ != value.TypeTimestampZ // such a column takes exceptions
+		isInferred := typ.IsDate() && c.Type != "timestamptz" // such a column takes exceptions
 		req.Columns = append(req.Columns, table.Column{Name: c.Name, Type: typ, Digits: uint64(c.Digits), Found: isInferred})
 	}
 	for _, d := range t.Rules {
