@@ -1,6 +1,7 @@
 package ods
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"slices"
@@ -162,7 +163,7 @@ func (d *digester) setFormat(sheet *xmledit.Node, a workbook.Address, text strin
 	if text != "" {
 		name = d.importXML(text).Get("style:name")
 	} else if a.IsInTable() {
-		name = d.tableIn(sheet).usualStyle(a.Column)
+		name = d.usualStyle(d.tableIn(sheet), a.Column)
 	}
 	switch {
 	case name == "" || a.Column == 0:
@@ -185,16 +186,15 @@ func (d *digester) setFormat(sheet *xmledit.Node, a workbook.Address, text strin
 	return true
 }
 
-// usualStyle returns the style that most of the table's cells in a column have.
-func (t *placedTable) usualStyle(column int) string {
-	var votes workbook.Votes[string]
+// usualStyle returns the style of the table's cells in a column that have no detail; see addTableBody.
+func (d *digester) usualStyle(t *placedTable, column int) string {
+	looks, styles := workbook.ColumnTraits{}, map[string]string{}
 	for _, row := range t.gap.Rows {
-		votes.Add(styleOf(t.sheet, peekCell(t.rows[row], column), column))
+		style := styleOf(t.sheet, peekCell(t.rows[row], column), column)
+		looks.Add(column, d.look(style), "")
+		styles[d.look(style)] = style
 	}
-	if style, n := votes.Most(); style != "" && 2*n > len(t.gap.Rows) {
-		return style
-	}
-	return "Default"
+	return cmp.Or(styles[looks.MostCommon(column)], "Default")
 }
 
 // setProperties gives a sheet, a row or a column a copy of its style with some attributes changed. attributes

@@ -112,7 +112,7 @@ func (j *joiner) joinWorkbooks(given []string) bool {
 	if !isAlike {
 		j.keeper = j.withColumns(j.keeper, j.base, j.donor)
 	}
-	if j.keeper == nil || len(given) > 0 && !j.graftParts(given, kept) {
+	if j.keeper == nil || len(given) > 0 && (!j.graftParts(given, kept) || !j.copyFormerTopics(given)) {
 		return false
 	}
 	return !slices.ContainsFunc(tables, func(id string) bool { return !j.copyCells(id) })
@@ -160,9 +160,13 @@ func (j *joiner) copyCells(id string) bool {
 		isResaved := func(s *storedForm) bool { // another program has only spelt the format differently
 			return s.Program != j.base.Program && !s.portableFor(j.keeper, at).differsFrom(j.base.portableFor(j.keeper, at))
 		}
+		usual, isRestyled := j.findNewUsualFormat(at, was)
 		switch isFormat := at.Aspect == CellFormat; {
 		case isSame(given, was), isSame(given, has), isFormat && isOld && isResaved(j.donor):
 		case fits && (isSame(has, was) || isFormat && (!isOld || isResaved(j.keeper))):
+			changes[at] = given
+		case isRestyled && isSame(given, usual): // only the keeper has given the cell a format of its own
+		case isRestyled && isSame(has, usual):
 			changes[at] = given
 		default:
 			return false
@@ -170,6 +174,22 @@ func (j *joiner) copyCells(id string) bool {
 	}
 	j.keeper = j.withCells(j.keeper, changes)
 	return j.keeper != nil
+}
+
+// findNewUsualFormat returns the format that both sides have given the column of a table's cell, as saving
+// may do, if the cell has had the column's old format.
+func (j *joiner) findNewUsualFormat(at Address, was string) (usual string, ok bool) {
+	var texts [3]string
+	for i, s := range []*storedForm{j.base, j.keeper, j.donor} {
+		own, ok := s.findCell(j.keeper, at)
+		t := s.tables[s.lines.idOf(own.Sheet)]
+		if !ok || at.Aspect != CellFormat || t == nil || own.Row <= t.Header || own.Row > t.last() {
+			return "", false
+		}
+		own.Row = s.findUsualRow(Address{Sheet: own.Sheet, Column: own.Column, Aspect: CellFormat})
+		texts[i] = s.Details[own].Text
+	}
+	return texts[1], texts[0] == was && texts[1] == texts[2]
 }
 
 // listCells returns the keeper's cells that copyCells compares. It fails if the donor has changed a cell that

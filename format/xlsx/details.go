@@ -127,25 +127,22 @@ func (d *digester) addFormatExceptions(t *placedTable, looks workbook.ColumnTrai
 	return rest
 }
 
-// usualStyle returns the style that most of the table's cells in a column have.
-func (t *placedTable) usualStyle(column int) int {
+// usualStyle returns the style of the table's cells in a column that have no detail; see addFormatExceptions.
+func (d *digester) usualStyle(t *placedTable, column int) int {
 	if style, ok := t.usual[column]; ok {
 		return style
 	}
-	var votes workbook.Votes[int]
+	looks, styles := workbook.ColumnTraits{}, map[string]int{}
 	for _, r := range t.tableGrid.between(t.Header+1, t.Last) {
-		cells, style := t.tableGrid.peek(r), 0
+		cells, look := t.tableGrid.peek(r), ""
 		if i := slices.IndexFunc(cells, func(c cell) bool { return c.column == column }); i >= 0 {
-			style = cells[i].style()
+			look = d.look(&cells[i])
+			styles[look] = cells[i].style()
 		}
-		votes.Add(style)
+		looks.Add(column, look, "")
 	}
-	style, n := votes.Most()
-	if 2*n <= t.Last-t.Header {
-		style = 0
-	}
-	t.usual[column] = style
-	return style
+	t.usual[column] = styles[looks.MostCommon(column)]
+	return t.usual[column]
 }
 
 // addColumns adds the widths and formats of the columns that a col element covers.
@@ -220,7 +217,7 @@ func (d *digester) setDetail(a workbook.Address, text string) (ok bool) {
 func (d *digester) setFormat(g *grid, a workbook.Address, text string) bool {
 	style, ok := d.styleFor(text)
 	if text == "" && a.IsInTable() {
-		style = d.tableIn(g).usualStyle(a.Column)
+		style = d.usualStyle(d.tableIn(g), a.Column)
 	}
 	switch {
 	case !ok:

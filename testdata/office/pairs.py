@@ -178,9 +178,13 @@ def expect(folder, name, place, actions):
     return rows
 
 
-def as_set(rows):
-    filled = (tuple((i, *cell) for i, cell in enumerate(row) if cell[0] or cell[2]) for row in rows)
-    return collections.Counter(row for row in filled if row)
+def as_set(rows, place):
+    """Returns the rows of the list, and apart from them the cells beside it, which a sort leaves in place."""
+    top, _, left, _, _ = place
+    end = next(i for i in range(left, 26) if not rows[top][i][0])
+    filled = [[(i, *cell) for i, cell in enumerate(row) if cell[0] or cell[2]] for row in rows]
+    parts = (tuple(cell for cell in row if (cell[0] < end) == inside) for row in filled for inside in (True, False))
+    return collections.Counter(part for part in parts if part)
 
 
 def aergo(home, clone, *arguments):
@@ -217,7 +221,7 @@ def merge_pairs(folder, name, pairs, home):
         clone = "-".join(pair)
         shutil.copytree(f"{home}/ben-{pair[1]}", f"{home}/{clone}")
         status, out = aergo(home, clone, "pull", f"../ann-{pair[0]}")
-        got, want = as_set(read(f"{home}/{clone}/{file}")), as_set(expect(folder, name, place, actions))
+        got, want = as_set(read(f"{home}/{clone}/{file}"), place), as_set(expect(folder, name, place, actions), place)
         if status or "conflict" in out.lower():
             yield pair, "conflict", out + aergo(home, clone, "conflicts")[1]
         elif got != want:

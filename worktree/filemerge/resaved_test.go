@@ -77,6 +77,45 @@ func TestColorsOfTwoWholeRowsMerge(t *testing.T) {
 	}
 }
 
+// The format that a cell of a table has without a detail of its own need not be that of most cells.
+func TestTheCommonestFormatOfAColumnSurvivesAMerge(t *testing.T) {
+	base := []func(*excelize.File) error{fill("B2", "FFBF01"), fill("B3", "FFBF01"), fill("B4", "01A933"), command("Stock set A6 5|fig|50 6|ham|60"),
+		fill("B5", "0000FF"), fill("B6", "00FFFF")}
+	got, err := mergeBooks(t, listName, savedBy(t, "Calc", base...),
+		savedBy(t, "Calc", append(base, fill("B4", "FFBF01"))...), savedBy(t, "Calc", append(base, command("Stock set C1 amount"))...))
+	must.Do(t, err)
+	if colors := fillsOf(t, got.Ours, "B2", "B4"); got.Theirs != nil || colors != "[FFBF01][FFBF01]" {
+		t.Errorf("conflicts in %v; the colors are %s", got.Cells, colors)
+	}
+}
+
+// LibreOffice gives a column of formulas a number format when it first computes them.
+func TestACellsFormatMergesIfBothSidesRestyleItsColumnAlike(t *testing.T) {
+	restyled := func(edits ...func(*excelize.File) error) []byte {
+		column := []func(*excelize.File) error{fill("B2", "EEEEEE"), fill("B3", "EEEEEE"), fill("B4", "EEEEEE"), fill("B5", "EEEEEE")}
+		return savedBy(t, "Calc", append(column, edits...)...)
+	}
+	got, err := mergeBooks(t, listName, savedBy(t, "Calc"),
+		restyled(fill("B2", "FFBF01"), fill("F2", "FFBF01")), restyled(fill("B4", "01A933"), fill("F4", "01A933")))
+	must.Do(t, err)
+	if colors := fillsOf(t, got.Ours, "B2", "B3", "B4"); got.Theirs != nil || colors != "[FFBF01][EEEEEE][01A933]" {
+		t.Errorf("conflicts in %v; the colors are %s", got.Cells, colors)
+	}
+}
+
+func fillsOf(t *testing.T, book []byte, cells ...string) (colors string) {
+	f, err := excelize.OpenReader(bytes.NewReader(book))
+	must.Do(t, err)
+	for _, cell := range cells {
+		id, err := f.GetCellStyle("Stock", cell)
+		must.Do(t, err)
+		style, err := f.GetStyle(id)
+		must.Do(t, err)
+		colors += fmt.Sprint(style.Fill.Color)
+	}
+	return colors
+}
+
 // LibreOffice lists the color of each cell in the palette too.
 func TestOnlyUsedColorsOfThePaletteCount(t *testing.T) {
 	withPalette := func(color string, file []byte) []byte {
