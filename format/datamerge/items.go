@@ -12,11 +12,7 @@ const bothReordered = "both sides have changed the order"
 
 // mergeItems merges a list or a mapping item by item.
 func (m *merger) mergeItems(v trio, place string) *node {
-	p := m.plans[v]
-	if p == nil {
-		p = m.planFor(v)
-		m.plans[v] = p
-	}
+	p := m.planOf(v)
 	order, ok := p.order(m.winner)
 	if !ok && !m.IsSet {
 		m.conflict(v, place, bothReordered)
@@ -54,6 +50,14 @@ func (m *merger) mergeItems(v trio, place string) *node {
 	return m.seal(n)
 }
 
+// planOf returns the plan of a list or mapping, which it makes once.
+func (m *merger) planOf(v trio) *plan {
+	if m.plans[v] == nil {
+		m.plans[v] = m.planFor(v)
+	}
+	return m.plans[v]
+}
+
 // mergeSlot returns the merged item, or nil if it is deleted.
 func (m *merger) mergeSlot(p *plan, x *slot, place string) *node {
 	v := p.nodes(x)
@@ -74,6 +78,8 @@ func (m *merger) mergeSlot(p *plan, x *slot, place string) *node {
 			return m.conflict(v, place, "both sides have changed it, and it may no longer be the same row")
 		}
 		return m.merge(v, place)
+	case v[base] == nil && m.moved[kept]:
+		return m.conflict(v, place, movedAndDeleted)
 	case v[base] == nil:
 		return kept
 	case m.isSame(v[base], kept):

@@ -23,6 +23,7 @@ type merger struct {
 	bare        *layout
 	plans       map[trio]*plan
 	keyed       map[*node]bool        // the lists whose key is stated
+	moved       map[*node]bool        // the items that the other side has deleted from their old place, and their parents
 	shared      map[string]*node      // the items of long lists by their text, since the versions have most in common
 	layouts     map[[3]string]*layout // those of scalars, by comment, head and tail
 	guessedKeys []string
@@ -64,6 +65,8 @@ func (m *merger) merge(v trio, place string) *node {
 	switch {
 	case isWhole:
 		return m.mergeItems(v, place)
+	case b != nil && (b.text == o.text && m.moved[t] || b.text == t.text && m.moved[o]):
+		return m.conflict(v, place, movedAndDeleted)
 	case o.isAbsent, b != nil && b.text == o.text:
 		return t
 	case t.isAbsent, b != nil && b.text == t.text, o.text == t.text && (b == nil || !o.hasCounter):

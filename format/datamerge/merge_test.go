@@ -124,6 +124,12 @@ func examples() [][6]string {
 		{"sections", "toml", "v = 1|[[p]]|id = 'a'|", "v = 2|[[p]]|id = 'a'||[[p]]|id = 'b'|[p.q]|r = [1]|",
 			"v = 1|w = 1|[[p]]|id = 'a'|n = 1_0|",
 			"v = 2|w = 1|[[p]]|id = 'a'|n = 1_0||[[p]]|id = 'b'|[p.q]|r = [1]|"},
+		{"moved to a section and deleted", "yaml", "a:|  x: 1|  y: 2|b:|  z: 3|", "a:|  y: 2|b:|  z: 3|  x: 1|", "a:|  y: 2|b:|  z: 3|", conflict},
+		{"moved to a new section and deleted", "json", `{"x":1,"y":2}`, `{"y":2,"b":{"x":1}}`, `{"y":2}`, conflict},
+		{"moved to two sections", "yaml", "x: 1|a: {y: 2}|b: {z: 3}|", "a: {y: 2, x: 1}|b: {z: 3}|", "a: {y: 2}|b: {z: 3, x: 1}|", conflict},
+		{"moved alike", "yaml", "x: 1|a: {y: 2}|", "a: {y: 3, x: 1}|", "a: {y: 2, x: 1}|", "a: {y: 3, x: 1}|"},
+		{"usual member deleted and added", "yaml", "a: {x: 1, y: 2}|b: {x: 1}|", "a: {y: 2}|b: {x: 1}|c: {x: 1}|", "a: {y: 2}|b: {x: 1}|",
+			"a: {y: 2}|b: {x: 1}|c: {x: 1}|"},
 		{"set", "set", "a|b|", "a|c|", "a|d|", "a|c|d|"},
 	}
 }
@@ -258,6 +264,35 @@ func TestReviewObjectsOnlyWithAReason(t *testing.T) {
 			must.Do(t, err)
 			if got != c.want {
 				t.Errorf("%v, %d rows: got %d", c, rows, got)
+			}
+		}
+	}
+}
+
+func TestAMoveByLineBringsNoDeletedItemBack(t *testing.T) {
+	for _, c := range []struct{ format, start, row, end, item, moved, want string }{
+		{"csv", "id,n|", "r%d,1|", "", "x,7|", "x,7|", "deleted"},
+		{"yaml", "", "r%d: 1|", "", "x: 7|", "x: 7|", "deleted"},
+		{"yaml", "", "- r%d|", "", "- x|", "- x|", "deleted"},
+		{"yaml", "", "r%d: 1|", "", "x: 7|", "x: 8|", conflict},
+		{"yaml", "", "r%d: 1|", "", "x: 7|", "s:|  x: 7|", conflict},
+		{"yaml", "", "r%d: 1|", "", "x: 7|", "y: 8|", "added"},
+		{"json", "{|", `"r%d": 1,|`, `"z": 1}`, `"x": 7,|`, `"x": 7,|`, "deleted"},
+		{"jsonl", "", `{"id":"r%d"}|`, "", `{"id":"x"}|`, `{"id":"x"}|`, "deleted"},
+	} {
+		for _, rows := range []int{3, 4000} {
+			var parts [3]strings.Builder
+			for i := range 3 * rows {
+				fmt.Fprintf(&parts[i/rows], c.row, i)
+			}
+			text := func(a, b string) string {
+				return c.start + parts[0].String() + a + parts[1].String() + b + parts[2].String() + c.end
+			}
+			want := map[string]string{"deleted": text("", ""), "added": text("", c.moved)}[c.want]
+			got, _, err := MergeLinesFirst("f."+c.format, versions(text(c.item, ""), text("", c.moved), text("", "")), Options{})
+			must.Do(t, err)
+			if isClean := got.Conflicts() == 0; isClean != (want != "") || isClean && string(got.Ours()) != string(lines(want)) {
+				t.Errorf("%v, %d rows: %d conflicts in\n%.200s", c, rows, got.Conflicts(), got.Ours())
 			}
 		}
 	}

@@ -50,7 +50,11 @@ func (m *merger) readAll() (roots trio, err error) {
 			return roots, err
 		}
 	}
-	return roots, m.findStated(roots)
+	if err := m.findStated(roots); err != nil {
+		return roots, err
+	}
+	m.findMoved(roots)
+	return roots, nil
 }
 
 func (m *merger) readDocuments() (roots trio, err error) {

@@ -15,7 +15,7 @@ const (
 	Sound   Verdict = iota
 	Repeats         // valid JSON, but an object now has a member twice
 	Broken          // it does not parse, although both sides do, or one value hides another
-	Refuted         // a stated key or counter gives another result
+	Refuted         // a stated key or counter gives another result, or a deleted item has survived
 )
 
 // Review judges a merge by line that had no conflict. It fails if it cannot apply a stated key or counter.
@@ -28,10 +28,16 @@ func Review(name string, v linemerge.Versions, byLine []byte, opts Options) (Ver
 	if err != nil {
 		return Sound, err
 	}
-	if !isStated && (m.isCSV() || m.isJSON()) && m.parses(m.texts[ours], false) {
+	isValid := !isStated && (m.isCSV() || m.isJSON()) && m.parses(m.texts[ours], false)
+	mayKeep := !isStated && shareChange(v, byLine)
+	if isValid && !mayKeep {
 		return Sound, nil
 	}
-	if err := m.decodeAll(v); err != nil {
+	err = m.decodeAll(v)
+	if err != nil && isValid { // only the result can be read
+		return Sound, nil
+	}
+	if err != nil {
 		return Sound, err
 	}
 	text, _, err := opts.decode(byLine)
@@ -44,7 +50,7 @@ func Review(name string, v linemerge.Versions, byLine []byte, opts Options) (Ver
 	}
 
 	if short := m.excerpts(whole); short != nil && m.parses(short[3], false) {
-		if !isStated {
+		if !isStated && !mayKeep {
 			return Sound, nil
 		}
 		if ok, _ := m.agrees(short); ok { // the whole files decide all else
@@ -52,11 +58,11 @@ func Review(name string, v linemerge.Versions, byLine []byte, opts Options) (Ver
 		}
 	}
 	verdict := m.reviewSyntax(whole)
-	if !isStated || verdict == Broken {
+	if verdict == Broken || !isStated && (!mayKeep || !m.mayKeepDeleted(whole)) {
 		return verdict, nil
 	}
 	ok, err := m.agrees(whole)
-	if err != nil {
+	if err != nil && isStated {
 		return verdict, err
 	}
 	if !ok {
