@@ -20,8 +20,8 @@ func (sv *saver) isRebuilt(ctx context.Context, name string, p *plan, hasVersion
 	if !formats.HasStyle(filename.Format(name)) || p.storesBytes {
 		return false
 	}
-	if formats.IsJSON(filename.Format(name)) && p.edits != nil && (hasVersions || len(p.edits.Fresh) > 0) {
-		return false // after a merge, the other side's new rows would get this side's new members as null
+	if formats.IsJSON(filename.Format(name)) && p.edits != nil && (hasVersions || len(p.edits.Fresh) > 0 || p.changesColumns()) {
+		return false // after a merge, one side's new rows would get the other side's members as null
 	}
 	if p.extendsProof && !hasVersions && sv.areEditsRebuilt(ctx, name, p) {
 		return true
@@ -54,6 +54,11 @@ func (p *plan) isCurrent() bool {
 	return p.hasLayout || p.Made || !p.isBehind && !p.lacksLayout && !p.NewlyTracked
 }
 
+// changesColumns reports whether the plan adds, drops, renames or retypes a column of a tracked file.
+func (p *plan) changesColumns() bool {
+	return !p.NewlyTracked && slices.ContainsFunc(p.transactions, func(tx []table.Spec) bool { return tx[0].Code == table.Define })
+}
+
 // maxProvenRows is the most rows that areEditsRebuilt looks up.
 const maxProvenRows = 64
 
@@ -65,7 +70,7 @@ func (sv *saver) areEditsRebuilt(ctx context.Context, name string, p *plan) bool
 	if e == nil || p.Form || p.isRekeyed || !e.isPatchedCopy() {
 		return false
 	}
-	if len(e.Fresh) == 0 && slices.ContainsFunc(p.transactions, func(tx []table.Spec) bool { return tx[0].Code == table.Define }) {
+	if len(e.Fresh) == 0 && p.changesColumns() {
 		return false
 	}
 	var tuples [][]byte
