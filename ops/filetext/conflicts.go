@@ -12,6 +12,7 @@ import (
 	"aergo/ops/importer"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/repo/state/key"
 	"aergo/repo/store"
 	"aergo/table"
 )
@@ -22,7 +23,7 @@ import (
 // A workbook that cannot be built has none, and neither has one whose history a partial clone lacks. Writing
 // the file reports these.
 func FindConflicts(ctx context.Context, r importer.Reader, rev, since string) (all []exchange.WorkbookConflict, _ error) {
-	if rev == since {
+	if rev == since && rev != "" {
 		return nil, nil
 	}
 	reader := &watchedReader{Reader: r}
@@ -90,6 +91,16 @@ func NewConflict(path string, formulas []workbook.Address, parts []string) excha
 		c.Formulas = append(c.Formulas, a.String())
 	}
 	return c
+}
+
+// ListCells returns each part and formula of a conflict as a field of its file's row.
+func ListCells(c exchange.WorkbookConflict) (all []exchange.OpenCell) {
+	for _, field := range slices.Concat(c.Parts, c.Formulas) {
+		all = append(all, exchange.OpenCell{
+			Table: query.TrackedFilesTable, Key: []key.Component{key.Text(c.Path)}, Field: field, Summary: "conflict in " + c.Subject(),
+		})
+	}
+	return all
 }
 
 // watchedReader keeps the first failure to read the repository. That tells a failing disk, which must fail a

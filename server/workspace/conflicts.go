@@ -7,6 +7,8 @@ import (
 	"strconv"
 
 	"aergo/ops/choices"
+	"aergo/ops/exchange"
+	"aergo/ops/filetext"
 	"aergo/ops/query"
 	"aergo/ops/resolve"
 	"aergo/repo"
@@ -25,6 +27,7 @@ type conflictsView struct {
 	Block      object.Hash
 	Summary    *summaryView // nil for a single conflict
 	Conflicts  []conflict
+	Workbooks  []exchange.WorkbookConflict // on the first page
 	Skip, Next int
 	MayResolve bool
 	ReadOnly   *gateway.Problem // why the caller cannot resolve conflicts on the branch
@@ -52,6 +55,12 @@ func (s *server) conflictsPage(v gateway.Visit, n notice) (gateway.Answer, error
 		return gateway.Answer{}, err
 	}
 	m.Summary = summarize(counts)
+
+	if m.Skip == 0 {
+		if m.Workbooks, err = filetext.FindConflicts(v.Context(), v.Repository(), at.ID.String(), ""); err != nil {
+			return gateway.Answer{}, err
+		}
+	}
 
 	var open []repo.OpenCell
 	seen := 0

@@ -11,6 +11,7 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
+	"aergo/ops/filetext"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/ref"
@@ -56,7 +57,7 @@ func (s *Session) statusRows(arguments []string, yield func(...any) error) error
 	if err != nil {
 		return err
 	}
-	err = s.source.OpenCells(s.ctx, explain.OpenCellsRequest{At: rev}, func(c exchange.OpenCell) error {
+	err = s.eachConflict(rev, func(c exchange.OpenCell) error {
 		of(c.Table).conflicts++
 		return nil
 	})
@@ -107,7 +108,7 @@ func isCurrent(rev string) bool { return rev == "" || rev == "HEAD" }
 // conflictRows yields the open merge conflicts. Each row pairs the value that the branch currently shows with
 // one competing value.
 func (s *Session) conflictRows(arguments []string, yield func(...any) error) error {
-	return s.source.OpenCells(s.ctx, explain.OpenCellsRequest{At: s.revision(arguments[0])}, func(c exchange.OpenCell) error {
+	return s.eachConflict(s.revision(arguments[0]), func(c exchange.OpenCell) error {
 		var key any
 		if len(c.Key) > 0 {
 			key = keytext.Format(c.Key)
@@ -125,6 +126,31 @@ func (s *Session) conflictRows(arguments []string, yield func(...any) error) err
 		}
 		return nil
 	})
+}
+
+// eachConflict calls fn for the cells in conflict, and then for the conflicts of workbooks. These have one
+// claim of which nothing is known.
+func (s *Session) eachConflict(rev string, fn func(exchange.OpenCell) error) error {
+	if err := s.source.OpenCells(s.ctx, explain.OpenCellsRequest{At: rev}, fn); err != nil {
+		return err
+	}
+	state, err := s.reader.State(s.ctx, rev)
+	if err != nil {
+		return err
+	}
+	books, err := filetext.FindConflicts(s.ctx, filetext.Ledger{Ledger: state.Ledger, Present: state.Tree}, "", "")
+	if err != nil {
+		return err
+	}
+	for _, book := range books {
+		for _, c := range filetext.ListCells(book) {
+			c.Others = []exchange.Claim{{}}
+			if err := fn(c); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // offerOf returns a competing value. For a waiting transaction, that is the value which it would leave in the

@@ -226,9 +226,7 @@ func (a Commands) listWorkbookConflicts(ctx context.Context, r repo.API, rev str
 			a.UI.PrintWrapped("", ui.Bold, ui.Clean(c.String()))
 			continue
 		}
-		for _, field := range slices.Concat(c.Parts, c.Formulas) {
-			cell := repo.OpenCell{Table: repo.TrackedFilesTable, Key: []key.Component{key.Text(c.Path)}, Field: field}
-			cell.Summary = "conflict in " + c.Subject()
+		for _, cell := range filetext.ListCells(c) {
 			err = cmp.Or(err, a.UI.PrintJSON(FormulaConflictJSON{OpenCell: shape.OfOpenCell(cell)}))
 		}
 	}
