@@ -49,7 +49,11 @@ func TestGitDriverMergesText(t *testing.T) {
 		fails                                            bool
 	}{
 		"counter, odd name": {name: "-a $(x)'.csv", attributes: "aergo-counter=n", diff: "+ n: 8",
-			base: base, ours: "id,p,n|a,2,8|b,2,5|", theirs: "id,p,n|a,1,8|b,2,5|", want: "id,p,n|a,2,6|b,2,5|"},
+			base: base, ours: "id,p,n|a,2,8|b,2,5|", theirs: "id,p,n|a,1,8|b,2,5|", fails: true},
+		"two counters": {attributes: "aergo-counter=n",
+			base: base, ours: "id,p,n|a,1,8|b,2,5|", theirs: "id,p,n|a,2,10|b,2,4|", want: "id,p,n|a,2,8|b,2,4|"},
+		"moved and deleted": {name: "s.yaml", base: "a: 1|b: 2|c: 3|d: 4|", ours: "b: 2|c: 3|d: 4|a: 1|", theirs: "b: 2|c: 3|d: 4|",
+			want: "b: 2|c: 3|d: 4|"},
 		"stated key": {attributes: "aergo-key=the%20p", diff: "s/1",
 			base: "id,the p,n|a,1,1|", ours: "id,the p,n|z,1,1|", theirs: "id,the p,n|a,1,2|", want: "id,the p,n|z,1,2|"},
 		"conflict": {base: base, ours: "id,p,n|a,2,10|b,2,5|", theirs: "id,p,n|a,3,8|b,2,6|", fails: true,
@@ -183,7 +187,7 @@ func TestGitDriverDistrustsAWorkbooksHistory(t *testing.T) {
 	}
 	save(1, 100, "branch b")
 	save(1, 90, "switch b")
-	save(1, 97, "switch a; merge --squash b; commit -m squashed; switch b")
+	save(1, 97, "switch a; -c merge.aergo.sums merge --squash b; commit -m squashed; switch b")
 	save(1, 96, "status")
 	if c.try("merge a") {
 		t.Error("a squashed sale counts twice")
@@ -194,6 +198,20 @@ func TestGitDriverDistrustsAWorkbooksHistory(t *testing.T) {
 	save(3, 87, "merge -s ours b; switch b; merge -s ours a~")
 	if c.try("merge a") {
 		t.Error("one price wins after crossed merges")
+	}
+
+	c.git("reset --hard a")
+	save(3, 80, "switch a")
+	save(4, 87, "merge --no-edit b; reset --hard HEAD~")
+	save(4, 80, "status")
+	if c.try("merge b") {
+		t.Error("two equal sales count once")
+	}
+	c.git("-c merge.aergo.sums checkout --merge s.xlsx")
+	f, err := excelize.OpenFile(filepath.Join(c.folder, "s.xlsx"))
+	must.Do(t, err)
+	if left, err := f.GetCellValue("Sheet1", "C2"); err != nil || left != "73" {
+		t.Errorf("the sum is %s: %v", left, err)
 	}
 }
 

@@ -62,18 +62,19 @@ func TestGitDriverCountsASaleOnce(t *testing.T) {
 		return
 	}
 	// A number commits that stock. The last command must leave the wanted stock, or stop if that is 0.
+	const sums = "-c merge.aergo.sums "
 	for script, want := range map[string]int{
-		"90; switch b; 97; 96; merge a":                                                86,
-		"90; switch b; 99; 98; rebase a":                                               88,
-		"90; switch b; 97; 96; switch a; cherry-pick b~; merge b":                      0,
-		"90; switch b; 97; 96; switch a; merge --squash b; 86; switch b; 91; merge a":  0,
-		"90; switch b; 97; 96; switch a; merge --squash b; 86; switch b; 91; rebase a": 0,
-		"90; switch b; 97; switch a; cherry-pick b; cherry-pick b":                     0,
-		"90; switch b; 97; switch a; merge b; cherry-pick b":                           0,
-		"90; switch b; 97; merge a; 86; switch a; merge b~2; 85; merge b":              84,
-		"90; switch b; 97; 96; switch a; merge --squash b; 86; merge b~":               0,
-		"90; switch b; 97; 87; 86; merge -s ours a; switch a; 70; 66; merge b":         0,
-		"97; 90; revert HEAD~": 93,
+		"90; switch b; 97; 96; merge a":                                                    0,
+		"90; switch b; 97; 96; " + sums + "merge a":                                        86,
+		"90; switch b; 99; 98; rebase a":                                                   0,
+		"90; switch b; 99; 98; " + sums + "rebase a":                                       88,
+		"90; switch b; 97; 96; switch a; " + sums + "cherry-pick b~; merge b":              0,
+		"97; switch b; 90; merge a":                                                        0, // 90 may be a squash of a, and a further sale
+		"90; switch b; 97; switch a; " + sums + "merge b; cherry-pick b":                   0,
+		"90; switch b; 97; " + sums + "merge a; 86; switch a; 85; " + sums + "merge b":     81,
+		"90; switch b; 97; switch a; " + sums + "merge --squash b; 87; merge b":            0,
+		"90; switch b; 97; switch a; " + sums + "merge --squash b; 87; switch b; rebase a": 0,
+		"97; 90; " + sums + "revert HEAD~":                                                 93,
 	} {
 		t.Run(script, func(t *testing.T) {
 			t.Parallel()
@@ -96,49 +97,23 @@ func TestGitDriverCountsASaleOnce(t *testing.T) {
 	}
 }
 
-func TestGitDriverFindsASquashWithFurtherEdits(t *testing.T) {
+func TestGitDriverSaysHowToAddUpCounters(t *testing.T) {
 	if !gitserver.HasGit(t) {
 		return
 	}
-	// A commit gives the stocks of rye and tea, the note on rye, another file, and its message. b makes
-	// all but the last, and then merges that. The merge must leave the wanted rye, or stop if that is 0.
-	for script, want := range map[string]int{
-		"97,50,-,-,Sell; 96,50,-,-,More; 97,48,-,-,Week":   0,
-		"97,50,-,-,Sell; 96,50,-,-,More; 97,50,x,-,Week":   0,
-		"97,50,-,-,Sell; 96,50,-,-,More; 96,48,-,-,Week":   0,
-		"97,50,-,-,Sell; 96,50,-,-,More; 99,48,-,-,Week":   0,
-		"97,50,-,-,Sell; 97,50,-,x,More; 97,48,-,-,Week":   0,
-		"97,45,-,-,Sell; 90,45,-,-,Week":                   0,
-		"97,50,x,-,Sell; 90,50,x,-,Week":                   0,
-		"97,50,-,x,Sell; 90,50,-,x,Week":                   0,
-		"97,50,-,-,Sell; 90,50,-,-,Sell (#4)":              0,
-		"97,50,-,-,Sell; 90,48,x,x,Week":                   87,
-		"97,50,x,-,Sell; 96,50,x,-,More; 97,48,-,-,Week":   93,
-		"97,50,2026-05-04,-,Sell; 90,50,2026-05-04,-,Sell": 87,
-	} {
-		t.Run(script, func(t *testing.T) {
-			t.Parallel()
-			c, steps := newGitClone(t), strings.Split("100,50,-,-,Start; "+script, "; ")
-			for i, step := range steps {
-				switch i {
-				case 1:
-					c.git("switch -c b")
-				case len(steps) - 1:
-					c.git("switch a")
-				}
-				f := strings.Split(step, ",")
-				c.write("stock.csv", fmt.Sprintf("item,left,note\nrye,%s,%s\ntea,%s,-\n", f[0], f[2], f[1]))
-				c.write("other", f[3])
-				c.write(".git/message", f[4])
-				c.git("add -A; commit -F .git/message")
-			}
-			c.git("switch b")
-			isClean := c.try("merge a")
-			if got := c.read("stock.csv"); isClean != (want > 0) || isClean && !strings.Contains(got, fmt.Sprint("rye,", want)) {
-				t.Errorf("clean: %v\n%s", isClean, got)
-			}
-		})
+	c := newGitClone(t)
+	for _, step := range [][2]string{{"100\ntea,50", "switch -c b"}, {"95\ntea,50", "switch a"}, {"95\ntea,49", "status"}} {
+		c.write("stock.csv", "item,left\nrye,"+step[0]+"\n")
+		c.git("add -A; commit -m sale; " + step[1])
 	}
+	out, err := gitserver.Try(t, c.folder, "merge", "b")
+	if err == nil {
+		t.Fatal("two equal sales merge without a question")
+	}
+	const hint = "-c merge.aergo.sums checkout --merge :/stock.csv"
+	wantShown(t, out+err.Error(), hint)
+	c.git(hint)
+	wantShown(t, c.read("stock.csv"), "item,left\nrye,90\ntea,49\n")
 }
 
 // gitState is what a commit means. Each sale is another power of two, so the stock shows which have counted.

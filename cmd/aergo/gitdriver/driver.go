@@ -59,11 +59,6 @@ func (d driver) git(ctx context.Context, args ...string) (out []byte, err error)
 	return out, err
 }
 
-func (d driver) gitWords(ctx context.Context, args ...string) ([]string, error) {
-	out, err := d.git(ctx, args...)
-	return strings.Fields(string(out)), err
-}
-
 func (d driver) gitLine(ctx context.Context, args ...string) (string, error) {
 	out, err := d.git(ctx, args...)
 	return strings.TrimSuffix(string(out), "\n"), err

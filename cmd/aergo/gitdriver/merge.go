@@ -19,6 +19,7 @@ import (
 	"aergo/format/datamerge"
 	"aergo/format/formats"
 	"aergo/format/linemerge"
+	"aergo/internal/hint"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/worktree/filemerge"
@@ -26,6 +27,9 @@ import (
 
 // maxListed is the number of conflicts of a file that are printed.
 const maxListed = 50
+
+// sumsSetting is the user's word, in git's configuration, that no change of a counter is on both sides.
+const sumsSetting = "merge.aergo.sums"
 
 // mergeJob is one call of git's merge driver.
 type mergeJob struct {
@@ -36,7 +40,8 @@ type mergeJob struct {
 	path    string
 	markers linemerge.Markers
 	// depth is above 0 while git merges several common ancestors, to get the base of the user's merge.
-	depth int
+	depth  int
+	addsUp bool // the user has set sumsSetting
 }
 
 // outcome is the file's new content.
@@ -80,11 +85,18 @@ func (j *mergeJob) run(ctx context.Context) (outcome, error) {
 	if j.attributes, err = j.attributesOf(ctx, j.path); err != nil {
 		return outcome{data: byLine.data}, err
 	}
-	if len(mergedHeads()) > 0 {
+	if isMerging() {
 		j.depth = max(j.markers.Size-j.markerSize, 0) / 2 // each level lengthens the markers
 	}
 	if !j.isTable && !j.isList {
 		return byLine, nil
+	}
+	if len(j.Counters) > 0 {
+		setting, err := j.gitLine(ctx, "config", "--type=bool", "--default=false", "--get", sumsSetting)
+		if err != nil {
+			return outcome{data: byLine.data}, err
+		}
+		j.addsUp = setting == "true"
 	}
 	if linemerge.HasMarkers(j.Base) {
 		return j.leaveToGit(byLine, errors.New("the common ancestors are in conflict")), nil
@@ -93,6 +105,11 @@ func (j *mergeJob) run(ctx context.Context) (outcome, error) {
 		return j.mergeWorkbook(ctx)
 	}
 	return j.mergeText(ctx, byLine)
+}
+
+// isMerging reports whether git merge has called the driver, which learns that only from the environment.
+func isMerging() bool {
+	return slices.ContainsFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "GITHEAD_") })
 }
 
 func (j *mergeJob) warn(text string) {
@@ -137,13 +154,11 @@ func (j *mergeJob) mergeText(ctx context.Context, byLine outcome) (outcome, erro
 	if err != nil {
 		return j.leaveToGit(byLine, err), nil
 	}
-	if merged.Sums > 0 {
-		if err := j.checkCounters(ctx, merged.Sums); err != nil {
-			j.warn(fmt.Sprintf("cannot add up the counters: %v", err))
-			opts.NoSums = true
-			if merged, err = datamerge.Merge(j.Name, j.Versions, opts); err != nil {
-				return j.leaveToGit(byLine, err), nil
-			}
+	if merged.Sums > 0 && !j.addsUp {
+		j.askAboutSums()
+		opts.NoSums = true
+		if merged, err = datamerge.Merge(j.Name, j.Versions, opts); err != nil {
+			return j.leaveToGit(byLine, err), nil
 		}
 	}
 	j.noteKeys(merged.GuessedKeys)
@@ -151,6 +166,13 @@ func (j *mergeJob) mergeText(ctx context.Context, byLine outcome) (outcome, erro
 		return outcome{merged.Text.Ours(), true}, nil
 	}
 	return j.markConflicts(ctx, merged, byLine)
+}
+
+// askAboutSums says how to add up the counters that both sides have changed. Only a person can allow that:
+// after a squash or a cherry-pick one sale is on both sides, and git has no record of it.
+func (j *mergeJob) askAboutSums() {
+	j.warn("both sides have changed a counter; unless one has a copy of the other's change, as after a squash, " +
+		"run git -c " + sumsSetting + " checkout --merge " + hint.Quote(":/"+j.path))
 }
 
 func (j *mergeJob) noteKeys(guessed []string) {
@@ -181,9 +203,13 @@ func (j *mergeJob) markConflicts(ctx context.Context, merged datamerge.Result, b
 
 func (j *mergeJob) mergeWorkbook(ctx context.Context) (outcome, error) {
 	file, isClean := j.File, true
-	if len(file.Counters) > 0 {
-		if err := j.checkCounters(ctx, 0); err != nil {
-			j.warn(fmt.Sprintf("cannot add up the counters: %v", err))
+	if len(file.Counters) > 0 && !j.addsUp {
+		isShared, err := filemerge.SharesCounter(file, j.Versions)
+		if err != nil {
+			return j.leaveToGit(outcome{data: j.Ours}, err), nil
+		}
+		if isShared {
+			j.askAboutSums()
 			file.Counters, isClean = nil, false
 		}
 	}

@@ -82,3 +82,5 @@ func (d driver) writeTree(ctx context.Context, v version) (_ string, err error) 
 	}
 	return plain("write-tree")
 }
+
+func isZero(id string) bool { return strings.Trim(id, "0") == "" }
