@@ -29,7 +29,7 @@ const wordsRepeated = "the same change has been applied already, in another form
 func (r *round) holdRepeated() {
 	incoming := r.findRepeatable()
 	f := newClashFinder(r, r.prefersSource())
-	for _, c := range r.findRepetitions(incoming, r.unseen) {
+	for _, c := range r.discardSameAnswers(r.findRepetitions(incoming, r.unseen)) {
 		if c.ours == nil {
 			r.hold(c.incoming, c.explain(c.words))
 		} else {
