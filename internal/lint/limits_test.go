@@ -26,10 +26,10 @@ const (
 	insideLines = 27
 
 	// Return at the first error, in an if of its own.
-	errorsOrElse = 1673
+	errorsOrElse = 1662
 
 	// Say why nothing happens.
-	silentCases = 369
+	silentCases = 366
 )
 
 // A limit bounds the number of places in the program, without its tests, that find returns.
