@@ -78,6 +78,8 @@ type CellChange struct {
 	// Clash is true if the cell has changed since the draft's author saw it. The field Was then differs from
 	// the value that the author saw.
 	Clash bool `json:"clash,omitempty"`
+	// Both is set if that change is equal to the draft's. It is the value if both count.
+	Both string `json:"both,omitempty"`
 	// Words is the change of a long text, word by word.
 	Words []display.Passage `json:"words,omitempty"`
 

@@ -5,10 +5,12 @@ import (
 	"slices"
 
 	"aergo/format"
+	"aergo/ops/amounts"
 	"aergo/ops/draft"
 	"aergo/ops/importer/change"
 	"aergo/repo/object"
 	"aergo/table"
+	"aergo/table/value"
 )
 
 // describeEdited fills in c for an edit or deletion of an existing row. It leaves c.Kind empty if nothing
@@ -111,19 +113,42 @@ func (s *rowSides) merge(c *Change) {
 		return
 	case isDisputed(""): // show the edits in the row as the author saw it
 		c.stored, c.Problem, m.ForTable = s.seen, Gone, change.List{s.mine}
-	case len(m.ForTable) == 0:
-		return
 	case s.mine.Removed:
-		c.Kind = Deleted
+		if len(m.ForTable) > 0 {
+			c.Kind = Deleted
+		}
 		return
 	}
 
+	lacking := m.ForTable.ByKey()[string(c.tuple)]
 	for _, column := range s.columns {
-		f := change.FieldIn(&m.ForTable[0], column.field)
-		if f != nil && !sameValue(f.Before, f.After) {
+		if now, both := s.findEqualChange(column.field); both != nil {
+			x := newCellChange(column, c.tuple, now, now)
+			x.Clash, x.Both = true, column.text(both)
+			c.Kind, c.Cells = Changed, append(c.Cells, x)
+		} else if f := change.FieldIn(lacking, column.field); f != nil && !sameValue(f.Before, f.After) {
 			x := newCellChange(column, c.tuple, f.Before, f.After)
 			x.Clash = isDisputed(column.field)
 			c.Kind, c.Cells = Changed, append(c.Cells, x)
 		}
 	}
+}
+
+// findEqualChange returns the number by which both sides have replaced an amount, and the result if both
+// changes count, as two sales do. both is nil for any other cell.
+func (s *rowSides) findEqualChange(field string) (now, both []byte) {
+	mine, theirs := change.FieldIn(&s.mine, field), change.FieldIn(&s.theirs, field)
+	if mine == nil || theirs == nil || !sameValue(mine.After, theirs.After) || s.counters.Columns[field] ||
+		!amounts.Is(s.Name, s.Schema, field) {
+		return nil, nil
+	}
+	by, counts := table.Difference(table.Column{Counter: true}, mine.Before, theirs.After, mine.After)
+	if !counts {
+		return nil, nil
+	}
+	both, err := value.Add(theirs.After, by)
+	if err != nil {
+		return nil, nil // only one of them can count
+	}
+	return mine.After, both
 }

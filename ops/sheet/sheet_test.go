@@ -228,6 +228,33 @@ func TestDraftCannotOverwriteUnseenValue(t *testing.T) {
 	s.shows("Bo", Request{}, "a1|Glue|2,00|10|13.01.2024", "d4||||", "e5||||")
 }
 
+func TestEqualChangesOfTwoDraftsAreAQuestion(t *testing.T) {
+	for answer, want := range map[string]string{"once": "7,00", "both": "4,65"} {
+		s := newShop(t)
+		for _, who := range []string{"Bo", "Cy"} {
+			s.edit(who, s.set("a1", "price", "7"), s.set("a1", "name", "Paste"))
+		}
+		must.Do(t, s.commit("Bo"))
+		if err := s.commit("Cy"); !errors.Is(err, repo.ErrConflict) {
+			t.Fatalf("Cy commits without an answer: %v", err)
+		}
+
+		row := s.row("Cy", "a1")
+		if len(row.Marks) != 1 || !row.Marks[2].Clash {
+			t.Fatalf("Cy is shown %s", asJSON(t, row))
+		}
+		choice := Edit{Do: Revert, Row: row.ID, Column: "price"}
+		if answer == "both" {
+			choice = s.set("a1", "price", row.Marks[2].Both)
+		}
+		s.edit("Cy", choice, s.set("b2", "name", "Cake"))
+		must.Do(t, s.commit("Cy"))
+		if got := s.row("Bo", "a1").Cells[2]; got != want {
+			t.Errorf("%s gives %s, want %s", answer, got, want)
+		}
+	}
+}
+
 func TestAKeyIsTakenOverFromADeletedRow(t *testing.T) {
 	s := newShop(t)
 	s.edit("Bo", s.set("new-1", "name", "Paste"))

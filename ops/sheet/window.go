@@ -74,6 +74,7 @@ type Mark struct {
 	Was      *string      `json:"was,omitempty"`       // the committed value, if the draft changes it
 	WasShown string       `json:"was_shown,omitempty"` // see CellChange
 	Clash    bool         `json:"clash,omitempty"`     // see CellChange
+	Both     string       `json:"both,omitempty"`      // see CellChange
 	IsText   bool         `json:"text,omitempty"`      // the draft has a text where the column has another type
 	Cut      bool         `json:"cut,omitempty"`       // the text is truncated
 	Others   []Other      `json:"others,omitempty"`    // edits in other users' drafts
@@ -387,7 +388,7 @@ func (b *windowBuilder) buildRow(ctx context.Context, id string) (*Row, error) {
 		row.NewID, row.RemovesKey = hex.EncodeToString(c.newKey), c.RemovesKey
 		for _, x := range c.Cells {
 			m := row.mark(slices.Index(b.columns, x.column))
-			m.Was, m.WasShown, m.Clash = &x.Was, x.WasShown, x.Clash
+			m.Was, m.WasShown, m.Clash, m.Both = &x.Was, x.WasShown, x.Clash, x.Both
 			m.IsText = x.column.declared.Type.IsException(x.value)
 		}
 	}

@@ -89,6 +89,14 @@ export class Choices {
       return { text: "Someone deleted this row after you edited it.", answers };
     }
 
+    if (mark.both) {
+      const answers = [
+        { text: mark.was_shown ?? mark.was, by: "once", choose: edit({ do: "revert", row, column }) },
+        { text: mark.both, by: "both", choose: edit({ do: "set", row, column, text: mark.both }) },
+      ];
+      return { text: "Someone committed the same change after you edited this cell. Does it count once, or do both?", answers, typable: true };
+    }
+
     if (mark.clash) {
       const answers = [
         { text: rows.exact(row, column), by: "yours", choose: edit({ do: "set", row, column, text: row.cells[column] }) },

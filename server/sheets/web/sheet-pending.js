@@ -146,7 +146,8 @@ function line({ table, name, title, kind, cells = [], problem, removes_key }) {
   if (kind !== "changed") item.append(make("em", kind));
 
   for (const cell of cells) item.append(" ", make("span", make("i", cell.column), ...valueChange(cell)));
-  const why = problem ?? (cells.some((cell) => cell.clash) && "someone committed a different value");
+  const clash = cells.find((cell) => cell.clash);
+  const why = problem ?? (clash && (clash.both ? "someone committed the same change" : "someone committed a different value"));
   if (why) item.appendChild(make("strong", why)).className = "bad";
   if (removes_key) item.append(make("strong", "the table's key was only a guess, and goes away with this row"));
   return item;
