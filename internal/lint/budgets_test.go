@@ -37,7 +37,7 @@ var parts = [...]part{
 	{"networks and contracts", 21_500, []string{
 		"operating/", "reference/aergosql", "reference/contracts", "reference/languages", "reference/templates",
 	}},
-	{"reference", 27900, []string{"reference/"}},
+	{"reference", 27_900, []string{"reference/"}},
 	{"start and guides", 16_800, []string{"start/", "guides/"}},
 	{"specifications and other pages", 29_100, []string{""}},
 }
