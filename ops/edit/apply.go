@@ -349,6 +349,9 @@ func (w *specWriter) writeTried(i int, specs []table.Spec) (changed bool, err er
 		return true, nil
 	}
 
+	if err := w.conflicts.checkDerived(specs); err != nil {
+		return false, &ApplyError{Index: i, Err: err}
+	}
 	before, specs := w.conflicts.restoreHiddenRows(w.ctx, specs, w.overlay)
 	for _, spec := range before {
 		if _, err := w.write(i, []table.Spec{spec}); err != nil {

@@ -2,11 +2,13 @@ package edit
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/branch/conflictsv1"
+	"aergo/internal/hint"
 	"aergo/ops/query"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -46,6 +48,22 @@ func (u *openConflicts) resolve(tx *object.Transaction, dict any, effects []exec
 		resolves = u.edition2.Watches(effects[i].Key) && u.edition2.ApplyEdit(&effects[i]) || resolves
 	}
 	return resolves, u.edition2.Err()
+}
+
+// checkDerived refuses to compute a cell from one of the values that are in conflict for it. The write would
+// count as a choice, and discard the others unseen.
+func (u *openConflicts) checkDerived(specs []table.Spec) error {
+	for _, s := range specs {
+		if !s.IsDerived || !u.edition2.IsWatching() {
+			continue
+		}
+		open := u.edition2.Row(rowOf(s)).Open
+		if slices.ContainsFunc(s.Fields, func(f value.Field) bool { return open[f.Name] != nil }) {
+			return hint.With(fmt.Errorf("%w: a value of %s from which another would be computed is in conflict", ErrRefused, s.Table),
+				"resolve it first; aergo conflicts lists it")
+		}
+	}
+	return u.edition2.Err()
 }
 
 // restoreHiddenRows adapts operations on hidden rows, which one side of a merge deleted and the other edited.
