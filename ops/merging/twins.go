@@ -203,6 +203,10 @@ func (t *twinTable) planRewrites(ctx context.Context) error {
 	if t.followsGit() {
 		return nil
 	}
+	pairs, err := t.findSourceQuestions(ctx)
+	if err != nil {
+		return err
+	}
 	stretches, err := t.findStretches(ctx)
 	if err != nil {
 		return err
@@ -210,18 +214,54 @@ func (t *twinTable) planRewrites(ctx context.Context) error {
 	for _, s := range stretches {
 		ours := t.unpaired(s.ours)
 		old := s.gone[min(len(s.ours)-len(ours), len(s.gone)):]
-		for _, p := range t.onlySaved(ctx, twins.Rewrites(old, ours, t.unpaired(s.theirs))) {
-			switch question := t.ask(p, equal.Rewrite); t.Mode {
-			case object.ModeOurs:
-				t.remove(p.Theirs.Key, question)
-			case object.ModeTheirs:
-				t.remove(p.Ours.Key, question)
-			default:
-				t.asked = append(t.asked, question)
-			}
+		pairs = append(pairs, twins.Rewrites(old, ours, t.unpaired(s.theirs))...)
+	}
+
+	for _, p := range t.onlySaved(ctx, pairs) {
+		switch question := t.ask(p, equal.Rewrite); t.Mode {
+		case object.ModeOurs:
+			t.remove(p.Theirs.Key, question)
+		case object.ModeTheirs:
+			t.remove(p.Ours.Key, question)
+		default:
+			t.asked = append(t.asked, question)
 		}
 	}
 	return t.draft.Sides.Err()
+}
+
+// findSourceQuestions pairs the source's rows with those of the target that wait under them there. Each side
+// shows its own row, so a merge in this direction would apply both, and nobody would have answered.
+func (t *twinTable) findSourceQuestions(ctx context.Context) (pairs []twins.Pair, _ error) {
+	sides := t.draft.Sides
+	statuses, err := conflicts.Statuses(ctx, t.stateAt(sides.Source()))
+	if err != nil {
+		return nil, err
+	}
+	ours, theirs := t.unpairedByKey(t.ours), t.unpairedByKey(t.theirs)
+	for _, tx := range slices.SortedFunc(maps.Keys(statuses), cellmerge.Tx.Compare) {
+		above, isTheirs := theirs[statuses[tx].Row]
+		if !isTheirs || !statuses[tx].Waits() || t.isPaired[above.Key] {
+			continue
+		}
+		c := sides.Read(tx)
+		if c == nil || len(c.Ops) != 1 || !c.Ops[0].MakesRow() {
+			continue
+		}
+		if own, isOurs := ours[string(c.Ops[0].Key)]; isOurs {
+			pairs = append(pairs, twins.Pair{Ours: own, Theirs: above})
+			t.isPaired[own.Key], t.isPaired[above.Key] = true, true
+		}
+	}
+	return pairs, sides.Err()
+}
+
+func (t *twinTable) unpairedByKey(rows []twins.Row) map[string]twins.Row {
+	byKey := map[string]twins.Row{}
+	for _, row := range t.unpaired(rows) {
+		byKey[row.Key] = row
+	}
+	return byKey
 }
 
 func (t *twinTable) remove(row string, otherwise hold.Fault) {
