@@ -76,6 +76,13 @@ func (t *Tracer) ListArrivals(choice Operation) (found []Arrival) {
 	return found
 }
 
+// keepsBoth reports whether an operation separates the rivals under a key. That move is recorded, so nothing
+// need be guessed about it.
+func (t *Tracer) keepsBoth(o Operation) bool {
+	_, _, isArrival := o.Body.MovedRow()
+	return isArrival || t.ListArrivals(o) != nil
+}
+
 // readArrivals returns those of a choice's block, in order and by their creators.
 func (t *Tracer) readArrivals(choice Operation) map[cellmerge.Tx][]Arrival {
 	block := choice.Position.Block

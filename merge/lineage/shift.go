@@ -100,7 +100,7 @@ func spanOf(tableID string) state.Span {
 // FindShift returns the shift that an operation is part of, or nil.
 func (t *Tracer) FindShift(o Operation) *Shift {
 	at := tableAt{o.Position.Block, o.Op.Table}
-	if o.ByMerge {
+	if o.ByMerge || t.keepsBoth(o) {
 		return nil
 	}
 	isSaved := o.Body.IsSaved() || t.choosesSaved(o)

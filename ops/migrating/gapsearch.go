@@ -11,6 +11,7 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/ops/spill"
+	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
 	"aergo/table/cellmerge"
@@ -245,7 +246,13 @@ func (g *gapSearch) findSuspects() (all []*suspect) {
 	}
 	byRow := map[string]*suspect{}
 	g.rivals = map[cellmerge.Tx][2]string{}
-	for _, x := range g.listUnreverted(1 - g.side) {
+	steps, movesRows := g.listUnreverted(1-g.side), map[object.Hash]bool{} // by batch
+	for _, x := range steps {
+		if _, _, isMove := x.first().Body.MovedRow(); isMove {
+			movesRows[x.first().Batch] = true
+		}
+	}
+	for _, x := range steps {
 		if x.record != nil || !g.isApplied(x.first()) { // a migration is made to fit this side's rows
 			continue
 		}
@@ -255,7 +262,8 @@ func (g *gapSearch) findSuspects() (all []*suspect) {
 			}
 			row := string(op.Key)
 			byRow[row] = cmp.Or(byRow[row], &suspect{Key: row})
-			if s := byRow[row]; g.isRead(op, s) {
+			// A choice that keeps two rows contests no cell: the updates' writes follow the row that they meant.
+			if s := byRow[row]; op.Code == operation.Replace && movesRows[x.first().Batch] || g.isRead(op, s) {
 				s.Changes = append(s.Changes, x.first().Tx)
 			}
 		}
