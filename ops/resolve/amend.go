@@ -12,6 +12,7 @@ import (
 	"aergo/ops/explain"
 	"aergo/repo/object"
 	"aergo/table"
+	"aergo/table/reserved"
 	"aergo/table/value"
 )
 
@@ -21,6 +22,10 @@ import (
 
 // setValues makes the blocks that give the row the values in s.Set, and apply the transactions in s.toApply.
 func (s *rowResolver) setValues(ctx context.Context) error {
+	if reserved.IsTable(s.Table) {
+		return hint.With(fmt.Errorf("resolve: %w: aergo writes this value itself", edit.ErrRefused),
+			"choose a side with --keep-local or --take-other")
+	}
 	waiting, err := s.inExclusionOrder(ctx, s.toApply)
 	if err != nil {
 		return err
