@@ -129,7 +129,8 @@ func (a Commands) Merge() *cobra.Command {
 		Short: "Merge a branch into the current branch",
 		Long: `Merge another branch by replaying the changes that this branch lacks, each with
 its author's signature. Increments from both sides are summed, edits to
-different fields of a row both apply, and equal edits agree.
+different fields of a row both apply, and equal texts agree. If both sides have
+changed a number alike, the merge asks whether that is one change or two.
 
 If both sides wrote different values to a cell, the merge still succeeds. The
 branch keeps its own value and records a conflict. aergo conflicts lists the
