@@ -47,7 +47,7 @@ func (fp *formPlanner) formAge(ctx context.Context, name string, w *record.File,
 	if e.hasOldForm {
 		return importer.FormReverted, nil
 	}
-	if fp.record.SharesOnlyRows(name) {
+	if filename.IsExternal(name) {
 		return importer.FormCurrent, nil
 	}
 	shared, err := fp.tracking.Details(ctx, name)
