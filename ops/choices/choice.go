@@ -10,7 +10,6 @@ import (
 	"aergo/ops/resolve"
 	"aergo/repo/object"
 	"aergo/table/keytext"
-	"aergo/table/reserved"
 )
 
 // Action says what a choice does.
@@ -125,7 +124,7 @@ func (c *Conflict) addChoices() {
 	switch {
 	case c.Kind == NewRows && !c.RefusesBoth:
 		c.Choices = append(c.Choices, Choice{Action: KeepBoth, ID: KeepBothID, Words: "Keep both rows", Option: "--both", Size: c.sizeOfBoth()})
-	case c.Kind != InLines && c.TakesValue() && !reserved.IsTable(c.Table):
+	case c.Kind != InLines && c.TakesValue() && !resolve.IsOpaque(c.Table, c.Field):
 		set := Choice{Action: SetValue, ID: SetValueID, Words: "Use this value", Size: c.sizeOfValue()}
 		if !strings.Contains(c.Field, "=") && !strings.HasSuffix(c.Field, ":") { // FIELD=VALUE would be ambiguous
 			set.Option = quote(c.Field) + "=VALUE"

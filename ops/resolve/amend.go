@@ -6,13 +6,14 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/format/form"
 	"aergo/internal/hint"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
+	"aergo/ops/query"
 	"aergo/repo/object"
 	"aergo/table"
-	"aergo/table/reserved"
 	"aergo/table/value"
 )
 
@@ -22,8 +23,8 @@ import (
 
 // setValues makes the blocks that give the row the values in s.Set, and apply the transactions in s.toApply.
 func (s *rowResolver) setValues(ctx context.Context) error {
-	if reserved.IsTable(s.Table) {
-		return hint.With(fmt.Errorf("resolve: %w: aergo writes this value itself", edit.ErrRefused),
+	if slices.ContainsFunc(s.Set, func(f value.Field) bool { return IsOpaque(s.Table, f.Name) }) {
+		return hint.With(fmt.Errorf("resolve: %w: a workbook's formatting cannot be typed", edit.ErrRefused),
 			"choose a side with --keep-local or --take-other")
 	}
 	waiting, err := s.inExclusionOrder(ctx, s.toApply)
@@ -66,6 +67,11 @@ func (s *rowResolver) setValues(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// IsOpaque reports whether a field holds encoded bytes, which any typed value would damage.
+func IsOpaque(tableName, field string) bool {
+	return tableName == query.TrackedFilesTable && field == form.WorkbookField
 }
 
 // findTypedChoices returns the new values that an open cell lists, or that a single waiting edit writes.
