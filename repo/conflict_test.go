@@ -224,27 +224,27 @@ func TestDryRunExplainsConflicts(t *testing.T) {
 // the batch refers to.
 func TestConflictBaseIsStateThatAuthorSaw(t *testing.T) {
 	r := repotest.New(t)
-	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":1,"m":1}}`)
+	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":"x","m":1}}`)
 	first := repotest.Commit(t, r, "first")
 	repotest.CheckoutNew(t, r, "other")
-	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":2}}`)
+	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":"y"}}`)
 	repotest.Commit(t, r, "other")
 	repotest.Checkout(t, r, "master")
 	repotest.CheckoutNew(t, r, "feature")
 	// This write of n agrees with the one that the merge brings, so the transaction still applies afterwards.
-	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":2,"m":3}}`)
+	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":"y","m":3}}`)
 	if m, err := r.Merge(t.Context(), repo.MergeRequest{Source: "other"}); err != nil || len(m.Excluded) > 0 {
 		t.Fatalf("merged %+v, %v", m, err)
 	}
 	tx := repo.TxID{Batch: repotest.Commit(t, r, "late").Batch, Index: 0}
 	repotest.Checkout(t, r, "master")
-	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":7,"m":7}}`)
+	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":"z","m":7}}`)
 	repotest.Commit(t, r, "ours")
 	if m, err := r.Merge(t.Context(), repo.MergeRequest{Source: "feature"}); err != nil || len(m.Excluded) == 0 {
 		t.Fatalf("merged %+v, %v", m, err)
 	}
 	c := conflicts(t, r)[tx]
-	if want := "t/a m field-changed: 1 7 3; t/a n field-changed: 1 7 2"; formatSides(c) != want {
+	if want := `t/a m field-changed: 1 7 3; t/a n field-changed: "x" "z" "y"`; formatSides(c) != want {
 		t.Errorf("sides %s, want %s", formatSides(c), want)
 	}
 	for _, x := range c.Cells {

@@ -55,6 +55,8 @@ func (f filler) fillSpecial(v reflect.Value) bool {
 	switch v.Interface().(type) {
 	case time.Time:
 		x = time.UnixMilli(f.Int64N(1 << 44)).UTC()
+	case repo.Until: // it has no other values
+		x = []repo.Until{repo.UntilNow, repo.UntilBlock, repo.UntilFinal}[f.IntN(3)]
 	case json.RawMessage:
 		x = json.RawMessage([]string{`null`, `{"a":1}`, `[1,"x"]`}[f.IntN(3)])
 	case key.Component:

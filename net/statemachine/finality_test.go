@@ -405,7 +405,8 @@ func TestDelegatesAnswerForTheirBlocks(t *testing.T) {
 		"from before there was a network":  {x.ada, "master~2", nil},
 		"from before, as a clone shows it": {clone, "master~3", nil},
 	} {
-		if _, err := test.r.MakeProof(t.Context(), repo.ProofRequest{Rev: test.rev, Table: "t", Key: "a"}); !errors.Is(err, test.want) {
+		req := repo.ProofRequest{Rev: test.rev, Table: "t", Key: "a", WithNeighbours: true}
+		if _, err := test.r.MakeProof(t.Context(), req); !errors.Is(err, test.want) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

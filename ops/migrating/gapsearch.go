@@ -262,7 +262,7 @@ func (g *gapSearch) findSuspects() (all []*suspect) {
 			}
 			row := string(op.Key)
 			byRow[row] = cmp.Or(byRow[row], &suspect{Key: row})
-			// A choice that keeps two rows contests no cell: the updates' writes follow the row that they meant.
+			// A choice that keeps two rows contests no cell, since a write follows the row that it meant.
 			if s := byRow[row]; op.Code == operation.Replace && movesRows[x.first().Batch] || g.isRead(op, s) {
 				s.Changes = append(s.Changes, x.first().Tx)
 			}

@@ -168,7 +168,7 @@ func TestStrangersRunSideBySide(t *testing.T) {
 	if len(access.Lists) != strangers {
 		t.Errorf("%d lists", len(access.Lists))
 	}
-	c.wantRows("130 0x3, 130 0x7", "SELECT count(*), value FROM evm_storage GROUP BY value")
+	c.wantRows("130 0x3, 130 0x7", "SELECT count(*), value FROM evm_storage GROUP BY value ORDER BY value")
 	repotest.Sound(t, c)
 }
 

@@ -34,7 +34,7 @@ func TestTransactionsBecomeRows(t *testing.T) {
 	}
 	c.wantRows("0x3de, 0xa", "SELECT value FROM evm_storage WHERE address = '%s' ORDER BY value", token)
 	c.wantRows(ann.String()+" 1 1", "SELECT sender, nonce, status FROM evm_transactions WHERE hash = '%s'", crypto.Keccak256Hash(raw))
-	c.wantRows("10", `SELECT "aergo.evm".read('%s', 'balanceOf(address)(uint256)', json_array('%s'))`, token, ben)
+	c.wantRows("10", `SELECT "aergo.evm".read('%s', 'balanceOf(address)(uint256)', json_build_array('%s'))`, token, ben)
 
 	// A transaction that reverts uses up its nonce, and changes nothing else.
 	if sent := c.send(c.signed(ann, 2, token, callData(t, transfer, ben, 991))); sent.status != "0" || sent.output != "too little" {

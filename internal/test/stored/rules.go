@@ -20,9 +20,9 @@ import (
 // NewRules returns the fields of editions.Rules in which an edition differs from the edition before.
 func NewRules(edition uint64) (names []string) {
 	before, now := reflect.ValueOf(editions.Of(edition-1)), reflect.ValueOf(editions.Of(edition))
-	for i := range now.NumField() {
-		if now.Field(i).Bool() != before.Field(i).Bool() {
-			names = append(names, now.Type().Field(i).Name)
+	for _, f := range reflect.VisibleFields(now.Type()) {
+		if !f.Anonymous && now.FieldByIndex(f.Index).Bool() != before.FieldByIndex(f.Index).Bool() {
+			names = append(names, f.Name)
 		}
 	}
 	return names

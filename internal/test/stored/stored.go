@@ -117,7 +117,7 @@ func RequireRows(t testing.TB, r *repo.Repo, queries ...string) {
 	t.Helper()
 	for _, query := range queries {
 		found := false
-		err := r.Query(t.Context(), repo.QueryRequest{SQL: "SELECT 1 FROM " + query}, func(row repo.QueryRow) error {
+		err := r.Query(t.Context(), repo.QueryRequest{SQL: "SELECT 1 FROM " + query, Dialect: "aergo"}, func(row repo.QueryRow) error {
 			found = found || row.Values != nil
 			return nil
 		})
