@@ -121,7 +121,7 @@ func TestTheFormOfAWorkbookTravels(t *testing.T) {
 	// program makes.
 	ada.editWorkbook(func(b *excelize.File) error { return b.SetSheetRow(sheet, "A5", &[]any{"oat", "O", 4}) })
 	ben.editWorkbook(func(b *excelize.File) error {
-		return errors.Join(b.SetCellInt(sheet, "C3", 5), b.SetColWidth(sheet, "A", "C", 11.5),
+		return errors.Join(b.SetCellInt(sheet, "C3", 5), b.SetColWidth(sheet, "A", "C", 8.9),
 			b.SetAppProps(&excelize.AppProperties{Application: "Other"}))
 	})
 	commit(ada, "", false)

@@ -237,7 +237,7 @@ func TestGatewayAndTokens(t *testing.T) {
 		must.Do(t, err)
 		return resp.StatusCode, string(answer)
 	}
-	if code, body := submit(token); code != http.StatusOK || !strings.Contains(body, `"state":"accepted"`) ||
+	if code, body := submit(token); code != http.StatusOK || !strings.Contains(body, `"state":"sealed"`) ||
 		!strings.Contains(body, `"transactions":1`) {
 		t.Errorf("submitted: %d %s", code, body)
 	}

@@ -136,7 +136,7 @@ func TestPostgresRecordsAMigrationWithoutBegin(t *testing.T) {
 		"twice":   {[]string{add, fill, "UPDATE items SET n = n * 2 WHERE n > 0"}, "[4200]"},
 		"no-row":  {[]string{add, fill + " WHERE cents > 500"}, "[2000]"},
 		"by-key":  {[]string{add, "UPDATE items SET n = 7 WHERE id = 2"}, "[0]"},
-		"stopped": {[]string{add, "INSERT INTO items VALUES (3, 5, 0)", fill}, "[105]"},
+		"stopped": {[]string{add, "INSERT INTO items VALUES (3, 5, 0)", fill}, "[0]"}, // no migration, so it waits
 	}
 	for name := range cases {
 		w.init(name)
@@ -156,6 +156,7 @@ func TestPostgresRecordsAMigrationWithoutBegin(t *testing.T) {
 		master.check(t, "INSERT INTO items VALUES (2, 2000)", "INSERT 0 1")
 		master.query("SELECT aergo_merge('side')")
 		master.check(t, "SELECT sum(n) AS \""+name+"\" FROM items", c.want)
+		master.check(t, "SELECT count(*) FROM aergo_conflicts", map[bool]string{false: "[0]", true: "[1]"}[name == "stopped"])
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"aergo/internal/test/repotest"
+	"aergo/ops/edit"
 	"aergo/repo"
 )
 
@@ -75,11 +76,14 @@ func TestUniqueIndexOnAnExpressionHoldsInSmallAndLargeTables(t *testing.T) {
 }
 
 func TestUnchangedTableKeepsWhatItNeedsOfOthers(t *testing.T) {
-	for _, column := range []string{"n int DEFAULT nextval('a_id_seq')", "n int REFERENCES a (code)"} {
+	for column, refusal := range map[string]string{
+		"n int DEFAULT nextval('a_id_seq')": "table b: default of n",
+		"n int REFERENCES a (code)":         "cannot drop table a",
+	} {
 		w := newWorld(t)
 		w.connect("shop").run("CREATE TABLE a (id serial PRIMARY KEY, code int UNIQUE); CREATE TABLE b (" + column + ")")
 		_, err := w.repo.Execute(t.Context(), repo.ExecuteRequest{SQL: "DROP TABLE a"}, nil)
-		if !errors.Is(err, repo.ErrStatement) || !strings.Contains(err.Error(), "cannot drop table a") {
+		if !errors.Is(err, repo.ErrStatement) && !edit.IsViolation(err) || !strings.Contains(err.Error(), refusal) {
 			t.Errorf("%s: dropping a gives %v", column, err)
 		}
 	}

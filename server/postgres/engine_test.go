@@ -86,7 +86,7 @@ func TestSummariesGiveTheAnswersOfSingleRows(t *testing.T) {
 func TestHugeIntegersFailOnlyWhereTheyAreNamed(t *testing.T) {
 	w := newWorld(t)
 	repotest.Script(t, w.repo, `CREATE TABLE t (id INT PRIMARY KEY, wei INT NOT NULL, note TEXT);
-		INSERT INTO t VALUES (1, 100000000000000000000, ''), (2, 100000000000000000000, ''), (3, 100000000000000000000, '')`)
+		PUT t (id, wei, note) VALUES (1, 100000000000000000000, ''), (2, 100000000000000000000, ''), (3, 100000000000000000000, '')`)
 	w.connect("shop").check(
 		"SELECT wei FROM t", "22003",
 		"UPDATE t SET wei = wei + 1", "22003",

@@ -211,7 +211,7 @@ func TestManyAskAnIndexAtOnce(t *testing.T) {
 func TestNoIndexKeepsWhatIsErased(t *testing.T) {
 	r, derived := newPeopleRepo(t)
 	execute(t, r, "UPDATE people SET mail = 'secret' WHERE id = 700")
-	repotest.Commit(t, r, "a secret")
+	repotest.Commit(t, r, "an address")
 	execute(t, r, "DELETE FROM people WHERE id = 700")
 	repotest.Commit(t, r, "removed")
 	indexHasSecret := func() bool { return strings.Contains(fmt.Sprint(indexFiles(t, derived)), "secret") }
