@@ -77,7 +77,9 @@ func findMissedStep(ctx context.Context, l *branch.Ledger, was branch.Batch, see
 var errNewRow = errors.New("a row is new")
 
 // findMissedUpdate is findMissedStep for computed UPDATE statements.
-func findMissedUpdate(ctx context.Context, l *branch.Ledger, work pendingWork, seen branch.Block, m branch.PendingMove) (*PickFault, error) {
+func findMissedUpdate(
+	ctx context.Context, l *branch.Ledger, work pendingWork, seen branch.Block, m branch.PendingMove,
+) (*PickFault, error) {
 	for _, id := range slices.Sorted(maps.Keys(work.updated)) {
 		err := state.DiffWithin(ctx, l.State(seen), l.State(m.Head), migration.RowSpan(id), func(_, was, _ []byte) error {
 			if was == nil {

@@ -121,7 +121,8 @@ func findStrayOptions(args []string, output string) (faults []string) {
 		owners := append(findNamedCommands(root, words), implied...)
 		for _, word := range words {
 			m := optionWord.FindStringSubmatch(word)
-			if m == nil || m[1] == "help" || strings.HasSuffix(word, m[1]+"...") || strings.Contains(typed, "--"+m[1]) { // dots end a text that was cut
+			// Dots end a text that was cut.
+			if m == nil || m[1] == "help" || strings.HasSuffix(word, m[1]+"...") || strings.Contains(typed, "--"+m[1]) {
 				continue
 			}
 			if !slices.ContainsFunc(owners, func(c *cobra.Command) bool { return c.Flag(m[1]) != nil }) {

@@ -361,36 +361,6 @@ func (n keyViewAdapter) Delta(u dtt.Unit, delta uint64) {
 	n.KeyView.Delta(fmt.Sprint("key ", u), delta)
 }
 
-// numberLedger is a ledger in which the value of each unit is the length of its key.
-type numberLedger struct{ keys *Keys[string] }
-
-func (l numberLedger) Load(u dtt.Unit) (uint64, error) {
-	name, ok := l.keys.Key(u)
-	if !ok {
-		return 0, errDisk
-	}
-	return uint64(len(name)), nil
-}
-func (numberLedger) Add(a, b uint64) uint64 { return a + b }
-func (numberLedger) Equal(a, b uint64) bool { return a == b }
-
-// unitNamer derives a key from each unit that a program uses, and accesses the unit that keys assigns to it.
-type unitNamer struct {
-	*View[uint64]
-	keys *Keys[string]
-}
-
-func (n unitNamer) unit(u dtt.Unit) dtt.Unit {
-	named, err := n.keys.Unit(fmt.Sprintf("key %d", u))
-	if err != nil {
-		panic(err)
-	}
-	return named
-}
-func (n unitNamer) Read(u dtt.Unit) (uint64, error) { return n.View.Read(n.unit(u)) }
-func (n unitNamer) Write(u dtt.Unit, value uint64)  { n.View.Write(n.unit(u), value) }
-func (n unitNamer) Delta(u dtt.Unit, delta uint64)  { n.View.Delta(n.unit(u), delta) }
-
 // A tree built from the access lists that a run discovers passes dtt.Check.
 func TestListsMakeTrees(t *testing.T) {
 	rng := random.New(t)

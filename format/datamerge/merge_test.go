@@ -124,7 +124,7 @@ func examples() [][6]string {
 		{"sections", "toml", "v = 1|[[p]]|id = 'a'|", "v = 2|[[p]]|id = 'a'||[[p]]|id = 'b'|[p.q]|r = [1]|",
 			"v = 1|w = 1|[[p]]|id = 'a'|n = 1_0|",
 			"v = 2|w = 1|[[p]]|id = 'a'|n = 1_0||[[p]]|id = 'b'|[p.q]|r = [1]|"},
-		{"moved to a section and deleted", "yaml", "a:|  x: 1|  y: 2|b:|  z: 3|", "a:|  y: 2|b:|  z: 3|  x: 1|", "a:|  y: 2|b:|  z: 3|", conflict},
+		{"to a section, and deleted", "yaml", "a:|  x: 1|  y: 2|b:|  z: 3|", "a:|  y: 2|b:|  z: 3|  x: 1|", "a:|  y: 2|b:|  z: 3|", conflict},
 		{"moved to a new section and deleted", "json", `{"x":1,"y":2}`, `{"y":2,"b":{"x":1}}`, `{"y":2}`, conflict},
 		{"moved to two sections", "yaml", "x: 1|a: {y: 2}|b: {z: 3}|", "a: {y: 2, x: 1}|b: {z: 3}|", "a: {y: 2}|b: {z: 3, x: 1}|", conflict},
 		{"moved alike", "yaml", "x: 1|a: {y: 2}|", "a: {y: 3, x: 1}|", "a: {y: 2, x: 1}|", "a: {y: 3, x: 1}|"},

@@ -146,10 +146,11 @@ func (d *digester) portableFormat(name string) *workbook.Shape {
 	}
 	var words []string
 	for _, property := range strings.Fields("background-color color font-weight font-style text-underline-style text-align wrap-option") {
-		text := ""
+		var values strings.Builder
 		for _, e := range d.styles[name].Elements() {
-			text += strings.ToLower(e.Get(property))
+			values.WriteString(e.Get(property))
 		}
+		text := strings.ToLower(values.String())
 		if !slices.Contains([]string{"", "none", "normal", "transparent", "no-wrap"}, text) && property+text != "color#000000" {
 			words = append(words, property+text)
 		}

@@ -168,15 +168,7 @@ func (s *Snapshot) ChangesSince(before *Snapshot) Changes {
 	}
 
 	m, earlier := s.Outline.compile(), before.Outline.compile()
-	has, had := s.countDetails(), before.countDetails()
-	isAdded := func(a Address) bool {
-		kind := Address{Sheet: a.Sheet, Aspect: a.Aspect}
-		_, hadTopic := before.Topics[a.Sheet][string(a.Aspect)]
-		if _, hadOthers := before.Topics[a.Sheet][Pictures]; hadOthers && strings.HasPrefix(s.Details[a].Text, "shape") {
-			return false // it may stand for a drawing that the program does not know, such as a slicer
-		}
-		return a.Aspect == Drawing && has[kind] > had[kind] || isAddedByPeople(string(a.Aspect)) && had[kind] == 0 && !hadTopic
-	}
+	isAdded := s.findAdded(before)
 	rows, isComparable, hasSameRows := s.Ranges.compare(&before.Ranges), s.IsComparable(before), s.hasRowsOf(before)
 	for _, details := range []map[Address]Detail{s.Details, before.Details} {
 		for a := range details {
@@ -203,6 +195,19 @@ func (s *Snapshot) ChangesSince(before *Snapshot) Changes {
 		}
 	}
 	return changes
+}
+
+// findAdded returns a test for the details that a person has added since before, whichever program saved it.
+func (s *Snapshot) findAdded(before *Snapshot) func(Address) bool {
+	has, had := s.countDetails(), before.countDetails()
+	return func(a Address) bool {
+		kind := Address{Sheet: a.Sheet, Aspect: a.Aspect}
+		_, hadTopic := before.Topics[a.Sheet][string(a.Aspect)]
+		if _, hadOthers := before.Topics[a.Sheet][Pictures]; hadOthers && strings.HasPrefix(s.Details[a].Text, "shape") {
+			return false // it may stand for a drawing that the program does not know, such as a slicer
+		}
+		return a.Aspect == Drawing && has[kind] > had[kind] || isAddedByPeople(string(a.Aspect)) && had[kind] == 0 && !hadTopic
+	}
 }
 
 // countDetails returns the number of details by sheet and aspect.

@@ -59,13 +59,14 @@ func (d *digester) summarizeNumberFormat(xf *xmledit.Node) string {
 		code = map[int]string{14: "ymd", 22: "ymdh", 49: "@"}[id]
 	}
 	code = regexp.MustCompile(`-[0-9a-f]+\]|\[\$|\[[a-z]+\]`).ReplaceAllString(code, "")
-	summary := strconv.Itoa(strings.Count(code, "0"))
+	var summary strings.Builder
+	summary.WriteString(strconv.Itoa(strings.Count(code, "0")))
 	for _, symbol := range []string{"#,#", "%", "e+", "@", "$", "€", "£", "¥", "y", "mmm", "d", "h", "s"} {
 		if strings.Contains(code, symbol) {
-			summary += symbol
+			summary.WriteString(symbol)
 		}
 	}
-	return summary
+	return summary.String()
 }
 
 // standardColors are the first colors of the default palette.

@@ -115,18 +115,8 @@ func (u UpdatedProposal) String() string {
 // If the remote cannot let go of erased values, the push is completed all the same, and then fails.
 func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushResult, error) {
 	var out PushResult
-	if err := r.CheckUpgraded(ctx); err != nil {
-		return out, err
-	}
-	b, err := req.LocalBranch(ctx, r)
+	b, err := req.prepare(ctx, r)
 	if err != nil {
-		return out, err
-	}
-	req.Branch = cmp.Or(req.Branch, b.Name)
-	if err := req.Branch.Check(); err != nil {
-		return out, err
-	}
-	if err := walk.EnsureExecuted(ctx, r); err != nil {
 		return out, err
 	}
 
@@ -168,13 +158,12 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 		Tags: answer.Tags, Conflicts: answer.Refused, Transfer: answer.Transfer, Left: answer.Left, Rights: out.Rights,
 	}
 
-	if plumbing.IsLacking(err) {
+	switch {
+	case plumbing.IsLacking(err):
 		return out, lackingPushError(r, err)
-	}
-	if errors.Is(err, plumbing.ErrProtected) {
+	case errors.Is(err, plumbing.ErrProtected):
 		out.pushErasures(ctx, r, other, req, tags)
-	}
-	if errors.Is(err, edit.ErrConflict) && len(out.Cells) == 0 {
+	case errors.Is(err, edit.ErrConflict) && len(out.Cells) == 0:
 		describeRefusal(ctx, r, other.Objects(), b.Head, answer.Branch, &out.MergeResult)
 	}
 	if err != nil {
@@ -199,6 +188,21 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 		out.Workbooks = findWorkbookConflicts(ctx, r, pushed, out.Block)
 	}
 	return out, owed
+}
+
+// prepare returns the branch to send, once it is fit for that, and sets req.Branch if it is empty.
+func (req *PushRequest) prepare(ctx context.Context, r *plumbing.Repository) (b ref.Branch, err error) {
+	if err := r.CheckUpgraded(ctx); err != nil {
+		return b, err
+	}
+	if b, err = req.LocalBranch(ctx, r); err != nil {
+		return b, err
+	}
+	req.Branch = cmp.Or(req.Branch, b.Name)
+	if err := req.Branch.Check(); err != nil {
+		return b, err
+	}
+	return b, walk.EnsureExecuted(ctx, r)
 }
 
 // findWorkbookConflicts returns those that the remote's merge has added to a pushed head. The protocol does

@@ -35,9 +35,10 @@ func TestGuestsBeyondLoopbackUseTLS(t *testing.T) {
 	if !strings.HasPrefix(at, "https://192.0.2.1/") {
 		t.Errorf("the address is %s", at)
 	}
-	server := &httptest.Server{Listener: s.guestListener, Config: &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	signIn := func(w http.ResponseWriter, r *http.Request) {
 		s.signIn(w, r, guests[0].secret, http.SameSiteLaxMode, "/")
-	})}}
+	}
+	server := &httptest.Server{Listener: s.guestListener, Config: &http.Server{Handler: http.HandlerFunc(signIn)}}
 	server.Start()
 	defer server.Close()
 
@@ -48,7 +49,8 @@ func TestGuestsBeyondLoopbackUseTLS(t *testing.T) {
 	defer answer.Body.Close()
 	shown := answer.TLS.PeerCertificates[0]
 	must.Do(t, shown.VerifyHostname("192.0.2.1"))
-	if sum := certificate.Fingerprint(tls.Certificate{Certificate: [][]byte{shown.Raw}}); sum != s.Fingerprint() || !answer.Cookies()[0].Secure {
+	sum := certificate.Fingerprint(tls.Certificate{Certificate: [][]byte{shown.Raw}})
+	if sum != s.Fingerprint() || !answer.Cookies()[0].Secure {
 		t.Errorf("the certificate is %s, and the cookie %s", sum, answer.Cookies()[0])
 	}
 }

@@ -94,7 +94,8 @@ func TestViewInOtherDialectReportsExceptions(t *testing.T) {
 		"SELECT * FROM ours", "22P02", "SELECT * FROM plain", "22P02")
 
 	leftOut := 0
-	must.Do(t, w.repo.Query(t.Context(), repo.QueryRequest{SQL: "SELECT * FROM theirs", Dialect: "aergo", LeftOut: true}, func(row repo.QueryRow) error {
+	theirs := repo.QueryRequest{SQL: "SELECT * FROM theirs", Dialect: "aergo", LeftOut: true}
+	must.Do(t, w.repo.Query(t.Context(), theirs, func(row repo.QueryRow) error {
 		leftOut += len(row.LeftOut)
 		return nil
 	}))

@@ -57,7 +57,8 @@ func (s shop) create(t *testing.T) *repo.Repo {
 			}
 			file += strings.Join(cells, ",") + "\n"
 		}
-		_, err := r.Import(t.Context(), strings.NewReader(file), repo.ImportRequest{Table: each.name, Format: "csv", Key: strings.Split(each.key, ",")})
+		req := repo.ImportRequest{Table: each.name, Format: "csv", Key: strings.Split(each.key, ",")}
+		_, err := r.Import(t.Context(), strings.NewReader(file), req)
 		must.Do(t, err)
 	}
 	return r
@@ -139,7 +140,8 @@ func TestBatchJoinsGiveTheRowsOfTheOrdinaryPlan(t *testing.T) {
 		got, gotLeftOut := answer(t, r, sql)
 		want, wantLeftOut := answer(t, r, sql+" OFFSET 0")
 		if !slices.Equal(got, want) || gotLeftOut != wantLeftOut {
-			t.Fatalf("%s\n got %d rows, %d: %.300q\nwant %d rows, %d: %.300q", sql, len(got), gotLeftOut, got[len(got)-1], len(want), wantLeftOut, want[len(want)-1])
+			t.Fatalf("%s\n got %d rows, %d: %.300q\nwant %d rows, %d: %.300q",
+				sql, len(got), gotLeftOut, got[len(got)-1], len(want), wantLeftOut, want[len(want)-1])
 		}
 		if isBatchJoin(t, r, sql) {
 			inBatches++

@@ -253,8 +253,8 @@ func (db *Database) exception(enc []byte, leaveOut func(enc []byte) error) (pgty
 	if !db.opts.ShowsExceptions {
 		return nil, leaveOut(enc)
 	}
-	stored := slices.Clone(enc)
-	return &pgquery.Exception{Stored: stored, Text: string(value.AppendPlain(nil, enc)), LeaveOut: func() error { return leaveOut(stored) }}, nil
+	stored, text := slices.Clone(enc), string(value.AppendPlain(nil, enc))
+	return &pgquery.Exception{Stored: stored, Text: text, LeaveOut: func() error { return leaveOut(stored) }}, nil
 }
 
 // A WideColumn is a column of aergo's integers, which have up to 77 digits, in which one exceeds a bigint.

@@ -151,7 +151,8 @@ func TestDatesCompareAsDates(t *testing.T) {
 func TestValuesEqualTheTextsThatShowThem(t *testing.T) {
 	r := newRepoWithExceptions(t)
 	execute(t, r, `CREATE TABLE b (id INT PRIMARY KEY, paid BOOL, word TEXT, loose ANY, data BLOB);
-		PUT b (id, paid, word, loose, data) VALUES (1, true, 'true', true, x'cafe'), (2, false, 'false', false, x'00'), (3, NULL, NULL, NULL, NULL);
+		PUT b (id, paid, word, loose, data) VALUES (1, true, 'true', true, x'cafe'), (2, false, 'false', false, x'00'),
+			(3, NULL, NULL, NULL, NULL);
 		CREATE TABLE d (day DATE PRIMARY KEY);
 		CREATE TABLE k (paid BOOL PRIMARY KEY); INSERT INTO k VALUES (true), (false)`)
 	for _, condition := range []string{

@@ -79,8 +79,10 @@ func TestColorsOfTwoWholeRowsMerge(t *testing.T) {
 
 // The format that a cell of a table has without a detail of its own need not be that of most cells.
 func TestTheCommonestFormatOfAColumnSurvivesAMerge(t *testing.T) {
-	base := []func(*excelize.File) error{fill("B2", "FFBF01"), fill("B3", "FFBF01"), fill("B4", "01A933"), command("Stock set A6 5|fig|50 6|ham|60"),
-		fill("B5", "0000FF"), fill("B6", "00FFFF")}
+	base := []func(*excelize.File) error{
+		fill("B2", "FFBF01"), fill("B3", "FFBF01"), fill("B4", "01A933"), command("Stock set A6 5|fig|50 6|ham|60"),
+		fill("B5", "0000FF"), fill("B6", "00FFFF"),
+	}
 	got, err := mergeBooks(t, listName, savedBy(t, "Calc", base...),
 		savedBy(t, "Calc", append(base, fill("B4", "FFBF01"))...), savedBy(t, "Calc", append(base, command("Stock set C1 amount"))...))
 	must.Do(t, err)
