@@ -83,11 +83,17 @@ func (w *world) checkAggregate(r *repo.Repo, v *view) error {
 		want += n
 	}
 
-	query := repo.QueryRequest{SQL: fmt.Sprintf("SELECT coalesce(sum(%s), 0) FROM %s", sold, t.name), Dialect: "aergo"}
-	return r.Query(w.ctx, query, func(row repo.QueryRow) error {
-		if row.Values != nil && plain(row.Values[0]) != strconv.FormatInt(want, 10) {
-			return fmt.Errorf("%s returns %s, but the rows add up to %d", query.SQL, plain(row.Values[0]), want)
+	sum := fmt.Sprintf("SELECT coalesce(sum(%s), 0) FROM %s", sold, t.name)
+	for _, query := range []repo.QueryRequest{{SQL: sum}, {SQL: sum, Dialect: "aergo"}} {
+		err := r.Query(w.ctx, query, func(row repo.QueryRow) error {
+			if row.Values != nil && plain(row.Values[0]) != strconv.FormatInt(want, 10) {
+				return fmt.Errorf("%s returns %s, but the rows add up to %d", sum, plain(row.Values[0]), want)
+			}
+			return nil
+		})
+		if err != nil {
+			return err
 		}
-		return nil
-	})
+	}
+	return nil
 }
