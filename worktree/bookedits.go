@@ -54,7 +54,7 @@ func (cp *comparer) newBook(main sheetTable, others []sheetTable) *book.Edits {
 // openBook reads a workbook's other tables into e, for compareBooks. It does nothing unless the file is a
 // workbook whose form is stored in the repository.
 func (cp *comparer) openBook(ctx context.Context, name string, e *edits) error {
-	if !filename.HasTrackingRow(name) || !filename.IsWorkbook(name) {
+	if !filename.HasTrackingRow(name) || !filename.IsWorkbook(name) || cp.record.IsPrivate(name) {
 		return nil
 	}
 	others, err := cp.openOtherTables(ctx, name)

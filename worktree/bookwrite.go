@@ -19,7 +19,7 @@ import (
 // applySharedBook does the work of applySharedForm for a workbook. It patches other people's changes
 // ([form.Details]) into the file, and rebuilds the file only if they have stored a whole new workbook.
 func (wr *writer) applySharedBook(ctx context.Context, out *WriteResult, w *record.File) error {
-	if !filename.HasTrackingRow(out.Path) {
+	if !filename.HasTrackingRow(out.Path) || w.IsPrivate {
 		return nil
 	}
 	shared, err := wr.tracking.Details(ctx, out.Path)

@@ -38,7 +38,7 @@ func holdBook(ctx context.Context, api repo.API, req repo.SchemaChange) *heldBoo
 	}
 
 	b := &heldBook{api: api, name: name, table: req.Table, key: schema.Key}
-	if withScratch(func(folder string) error { return withTree(api, folder, func(t *Tree) error { return b.read(ctx, t) }) }) != nil {
+	if withScratchTree(api, func(t *Tree) error { return b.read(ctx, t) }) != nil {
 		return nil
 	}
 	return b
@@ -64,14 +64,13 @@ func (b *heldBook) hasOtherKey(ctx context.Context) bool {
 
 // store stages the workbook as the form and the saved version of its tables.
 func (b *heldBook) store(ctx context.Context) error {
-	return withScratch(func(folder string) error {
-		return withTree(b.api, folder, func(t *Tree) error {
-			if err := t.update(ctx, func() error { return b.write(ctx, t) }); err != nil {
-				return err
-			}
-			_, err := t.Stage(ctx, t.record.WithOtherTables(b.name), Request{Form: tracking.Mine})
+	return withScratchTree(b.api, func(t *Tree) error {
+		if err := t.update(ctx, func() error { return b.write(ctx, t) }); err != nil {
 			return err
-		})
+		}
+		t.Sharing.Share = ShareWorkbook // it comes from the repository
+		_, err := t.Stage(ctx, t.record.WithOtherTables(b.name), Request{Form: tracking.Mine})
+		return err
 	})
 }
 

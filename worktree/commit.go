@@ -98,15 +98,28 @@ func (req *CommitRequest) stage(ctx context.Context, t *Tree, release func()) ([
 	}
 	edits := *req.Edits
 	if edits.Ask != nil {
-		edits.Ask = func(q *copies.Question) copies.Answer {
-			release()
-			return req.Edits.Ask(q)
-		}
+		edits.Ask = releasing{edits.Ask, release}
 	}
 	if req.Report != nil {
 		return req.stageEach(ctx, t, edits)
 	}
 	return t.StageEdited(ctx, req.Tables, edits)
+}
+
+// releasing is an Asker that first calls release.
+type releasing struct {
+	asker   Asker
+	release func()
+}
+
+func (r releasing) Outdated(q *copies.Question) copies.Answer {
+	r.release()
+	return r.asker.Outdated(q)
+}
+
+func (r releasing) Share(q *ShareQuestion) Share {
+	r.release()
+	return r.asker.Share(q)
 }
 
 // tell passes on the outcome of staging, and returns an error if the commit must end.

@@ -99,6 +99,10 @@ func (wr *writer) recreate(ctx context.Context, out WriteResult) (WriteResult, e
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return out, err
 		}
+		if w.IsPrivate && err == nil {
+			return out, hint.With(fmt.Errorf("%w that no commit has, and table %s has another key now", ErrEdited, out.Table),
+				"move the file out of the folder, run aergo restore FILE, and copy your own sheets into the new file")
+		}
 		if isEdited {
 			return out, hint.With(fmt.Errorf("%w, and table %s has another key now", ErrEdited, out.Table),
 				"note your edits, delete the file, run aergo restore FILE, and repeat the edits")

@@ -29,6 +29,7 @@ type edits struct {
 	// keyless holds the edits of a file that can be read only once its table has given up a guessed key.
 	keyless *importer.Edits
 
+	isPrivate  bool        // see record.File.IsPrivate
 	book       *book.Edits // nil unless the file is a workbook whose form has been compared
 	hasNewForm bool        // the user has changed the file's form
 	hasOldForm bool        // the file was saved with a form that aergo has replaced
@@ -113,7 +114,7 @@ func (cp *comparer) compareWithCopy(ctx context.Context, name string, e *edits, 
 	w := cp.record.Files[name]
 	r := e.Copy.Reading // includes the date formats, and the columns that do not fit
 	r.Order, r.KeySeed = w.Reading.Order, cp.keySeed
-	e.IsCommitted = cp.isCommitted
+	e.IsCommitted, e.isPrivate = cp.isCommitted, w.IsPrivate
 	if importer.IsGenerated(e.Table.Schema) && e.stated == (statedBase{}) {
 		e.stated.answer = copies.After
 	}

@@ -52,6 +52,7 @@ func newLedger(t *testing.T, name string, pieceSize int, data []byte, req worktr
 	l.save(data)
 	req.Table, req.Key = "t", []string{"id"}
 	must.Do(t, l.tree(func(w *worktree.Tree) error {
+		w.Sharing.Share = worktree.ShareWorkbook
 		_, err := w.Stage(l.context(), []string{name}, req)
 		return err
 	}))

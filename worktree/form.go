@@ -28,7 +28,7 @@ type formPlanner struct {
 // compareForms determines whether the file's form differs from the form of an earlier version of the file,
 // and sets hasNewForm and hasOldForm accordingly. The earlier version is the last argument.
 func (e *edits) compareForms(name string, w *record.File, then importer.File) error {
-	if !filename.HasTrackingRow(name) {
+	if !filename.HasTrackingRow(name) || w.IsPrivate {
 		return nil
 	}
 	if e.book != nil {
@@ -62,7 +62,7 @@ func (fp *formPlanner) planForm(ctx context.Context, p *plan, e *edits, req Requ
 	}
 	isRetabled := !slices.Equal(p.state.Form.Tables, fp.record.TablesOf(fp.record.OtherTables(p.Path)))
 	switch {
-	case !filename.HasTrackingRow(p.Path) || !form.Has(filename.Format(p.Path)):
+	case !filename.HasTrackingRow(p.Path) || p.state.IsPrivate || !form.Has(filename.Format(p.Path)):
 		return nil
 	case req.Form == tracking.Theirs, req.Form == "" && (e.hasOldForm && e.book == nil || (e.hasNewForm || e.hasOldForm) && req.Drops):
 		p.formSide, p.FormDropped = tracking.Theirs, req.Drops
@@ -114,7 +114,7 @@ func (fp *formPlanner) recordStagedForm(ctx context.Context, p *plan) (err error
 		p.state.Aliases = nil
 	}
 	switch {
-	case filename.IsOtherTable(p.Path):
+	case filename.IsOtherTable(p.Path), p.state.IsPrivate:
 	case p.formSide == tracking.Theirs:
 		p.state.Form.Shared = record.OutdatedForm
 		if next := p.nextForm; next != nil { // the outline is always that of the copy

@@ -49,6 +49,7 @@ func (c *clone) wantCells(sheet string, cells map[string]string) {
 func (c *clone) commitWorkbook(side tracking.Side) (form bool, err error) {
 	c.t.Helper()
 	err = c.tree(func(w *worktree.Tree) error {
+		w.Sharing.Share = worktree.ShareWorkbook
 		taken, err := w.Stage(c.t.Context(), []string{workbook}, worktree.Request{Form: side})
 		form = err == nil && taken[0].Form
 		return err

@@ -19,7 +19,7 @@ import (
 // hasNewLayout reports whether the file is of a kind whose layout is shared with other clones, and its bytes
 // differ from its stored version, e.Copy.
 func (e *edits) hasNewLayout(name string) bool {
-	return e.File.Rows != nil && !filename.IsExternal(name) && importer.HasLayout(e.File.Format) &&
+	return e.File.Rows != nil && !filename.IsExternal(name) && !e.isPrivate && importer.HasLayout(e.File.Format) &&
 		!bytes.Equal(e.File.Data, e.Copy.Data)
 }
 
@@ -31,7 +31,7 @@ func (e *edits) isReordered(name string) bool {
 // planLayout adds to p the transactions that store a file's layout for all clones. It does so if the file was
 // edited, or if the user has stated an encoding or a similar setting.
 func (fp *formPlanner) planLayout(ctx context.Context, p *plan, e *edits, req Request) error {
-	if !e.hasNewLayout(p.Path) && (req.Reading == nil && req.Form == "" || filename.IsExternal(p.Path)) {
+	if !e.hasNewLayout(p.Path) && (req.Reading == nil && req.Form == "" || fp.record.SharesOnlyRows(p.Path)) {
 		return nil
 	}
 	if err := fp.comparer.readCopy(ctx, p.state, e); err != nil || !importer.HasLayout(e.Copy.Format) {
@@ -105,7 +105,7 @@ func (fp *formPlanner) recordStagedLayout(ctx context.Context, p *plan) error {
 	if p.sharesFrame {
 		w.Layout.Frame, w.Layout.Earlier, w.Layout.Copy = true, nil, ""
 	}
-	if !p.hasLayout && !p.NewlyTracked || filename.IsExternal(p.Path) || !formats.CanReorder(filename.Format(p.Path)) {
+	if !p.hasLayout && !p.NewlyTracked || fp.record.SharesOnlyRows(p.Path) || !formats.CanReorder(filename.Format(p.Path)) {
 		return nil
 	}
 	if p.NewlyTracked {
@@ -126,7 +126,7 @@ func (fp *formPlanner) recordStagedLayout(ctx context.Context, p *plan) error {
 // nothing while the file has edits.
 func (wr *writer) applyLayout(ctx context.Context, out *WriteResult, layouts *importer.Layouts, keepsSpelling bool) error {
 	w := wr.record.Files[out.Path]
-	if w == nil || filename.IsExternal(out.Path) || !formats.CanReorder(filename.Format(out.Path)) {
+	if w == nil || wr.record.SharesOnlyRows(out.Path) || !formats.CanReorder(filename.Format(out.Path)) {
 		return nil
 	}
 	l := layouts.Of(w.Table, wr.tracking.FirstName(out.Path, w))

@@ -135,6 +135,9 @@ func (t *Tree) planNewTable(ctx context.Context, p *plan, req Request) error {
 	if why := t.whyTableStays(ctx, e); why != "" && req.Table == "" {
 		return &LostSheetError{p.Path, name, fmt.Errorf("%w, and %s", e.readErr, why)}
 	}
+	if t.record.IsPrivate(p.Path) && req.readingOf(p.Path).Sheet == "" { // its other sheets were not chosen
+		return &LostSheetError{p.Path, "", e.readErr}
+	}
 	if req.Unattended { // the file may be half saved
 		return &LostSheetError{p.Path, name, e.readErr}
 	}

@@ -51,6 +51,14 @@ func (t *Tree) stageAll(ctx context.Context, names []string, req Request) ([]Sta
 	if err != nil {
 		return nil, err
 	}
+	err = sharer{t}.decide(ctx, others, req)
+	if req.Ask != nil && errors.As(err, &t.Sharing.open) { // askAll goes on
+		t.Sharing.waiting = names
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
 	out, err := t.stageTables(ctx, others, req)
 	if err != nil {
 		return out, err

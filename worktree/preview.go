@@ -4,11 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
-	"strings"
 
 	"aergo/format"
+	"aergo/format/workbook"
 	"aergo/ops/plumbing"
 	"aergo/worktree/filename"
 )
@@ -31,6 +30,10 @@ func (t *Tree) Preview(ctx context.Context, names []string, req Request) (out []
 	var plans []plan
 	err := t.update(ctx, func() error {
 		return t.atomically(ctx, func() (err error) {
+			if err := (sharer{t}).decide(ctx, names, req); err != nil {
+				return err
+			}
+			clear(t.Sharing.private) // planning would record that
 			plans, err = t.planAll(ctx, names, req)
 			return cmp.Or(err, errPreviewed)
 		})
@@ -49,6 +52,11 @@ func (t *Tree) Preview(ctx context.Context, names []string, req Request) (out []
 // PreviewNew is like Preview for a file, or a further sheet of a workbook, that is not tracked yet.
 func (t *Tree) PreviewNew(ctx context.Context, name string, req Request) (Preview, error) {
 	out := StageResult{Path: name, NewlyTracked: true}
+	if !filename.IsOtherTable(name) {
+		if err := (sharer{t}).decide(ctx, []string{name}, req); err != nil {
+			return Preview{}, err
+		}
+	}
 	file, err := t.importFile(ctx, &out, req, true)
 	return Preview{StageResult: out, Changes: file.result.Sample, Columns: file.result.Columns, Sheet: file.reading.Sheet}, err
 }
@@ -58,7 +66,6 @@ func (p *plan) noteOtherChanges() {
 	if p.edits == nil || p.edits.book == nil || filename.IsOtherTable(p.Path) {
 		return
 	}
-	const maxNames = 5
 	own := &p.edits.book.Own
 	names := slices.Clone(own.OtherChanges)
 	for _, a := range own.Details.Addresses() {
@@ -66,11 +73,8 @@ func (p *plan) noteOtherChanges() {
 			names = append(names, at.String())
 		}
 	}
-	if len(names) > maxNames {
-		names = append(names[:maxNames], fmt.Sprintf("%d more", len(names)-maxNames))
-	}
 	if len(names) > 0 {
-		p.Notes = append(p.Notes, "changes outside the rows: "+strings.Join(names, ", "))
+		p.Notes = append(p.Notes, "changes outside the rows: "+workbook.ListSome(names))
 	}
 }
 

@@ -103,20 +103,35 @@ func (t *Tree) planAgreed(ctx context.Context, p *plan, e *edits, req Request) e
 	return err
 }
 
-// Asker puts a question to the user. It returns "" if there is no answer.
-type Asker func(*copies.Question) copies.Answer
+// An Asker puts questions to the user. Its methods return "" if there is no answer.
+type Asker interface {
+	Outdated(*copies.Question) copies.Answer
+	Share(*ShareQuestion) Share
+}
+
+// OutdatedAsker is an Asker that answers only the question about an outdated copy.
+type OutdatedAsker func(*copies.Question) copies.Answer
+
+// Outdated implements Asker.
+func (a OutdatedAsker) Outdated(q *copies.Question) copies.Answer { return a(q) }
+
+// Share implements Asker.
+func (OutdatedAsker) Share(*ShareQuestion) Share { return "" }
 
 // askAll stages the rest of the files in staged that are in question, as far as req.Ask has answers. The
 // error is the first question that stays open.
 func (t *Tree) askAll(ctx context.Context, staged []StageResult, req Request) (_ []StageResult, open error) {
+	if t.Sharing.open != nil {
+		return sharer{t}.ask(ctx, req)
+	}
 	for i := range staged {
 		q := staged[i].Question
 		if q == nil {
 			continue
 		}
-		answered := Request{Unasked: req.Unasked, Unattended: req.Unattended, Repairs: req.Repairs, Form: req.Form}
+		answered := Request{Unasked: req.Unasked, Unattended: req.Unattended, Repairs: req.Repairs, Form: req.Form, IsFolder: req.IsFolder}
 		if req.Ask != nil {
-			answered.Answer = req.Ask(q)
+			answered.Answer = req.Ask.Outdated(q)
 		}
 		if !q.Offers(answered.Answer) {
 			open = cmp.Or(open, error(q))

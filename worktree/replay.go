@@ -52,6 +52,9 @@ func OpenReplay(api repo.API) (*Replay, error) {
 	return &Replay{newTree(api, opened, contents.InMemory(), filepath.Join(folder, ".aergo"), ""), folder, map[string]bool{}}, nil
 }
 
+// ShareWorkbooks answers "the whole workbook" for all files. Otherwise Add fails with a [ShareQuestion].
+func (r *Replay) ShareWorkbooks() { r.tree.Sharing.Share = ShareWorkbook }
+
 // Close removes the temporary folder.
 func (r *Replay) Close() error { return errors.Join(r.tree.Close(), os.RemoveAll(r.folder)) }
 

@@ -47,7 +47,7 @@ func (fp *formPlanner) formAge(ctx context.Context, name string, w *record.File,
 	if e.hasOldForm {
 		return importer.FormReverted, nil
 	}
-	if filename.IsExternal(name) {
+	if fp.record.SharesOnlyRows(name) {
 		return importer.FormCurrent, nil
 	}
 	shared, err := fp.tracking.Details(ctx, name)

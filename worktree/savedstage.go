@@ -33,12 +33,14 @@ type saver struct {
 	drafts   *draft.Builder
 	comparer *comparer
 	forms    *formPlanner
+
+	isOff bool // clones must build each file from its form
 }
 
 // hasNewBytes reports whether staging shares the bytes of the file. It does not if they would take back
 // others' changes that the user has not seen, or has asked for.
 func (p *plan) hasNewBytes(e *edits, req Request) bool {
-	if req.Form == tracking.Theirs || p.FormDropped || e.isPart || e.isStale() && req.Form != tracking.Mine {
+	if p.state.IsPrivate || req.Form == tracking.Theirs || p.FormDropped || e.isPart || e.isStale() && req.Form != tracking.Mine {
 		return false
 	}
 	return e.hasNewLayout(p.Path) || p.state.Saved.IsDue || len(p.transactions) > 0 || req.Reading != nil
@@ -48,7 +50,7 @@ func (p *plan) hasNewBytes(e *edits, req Request) bool {
 func (sv *saver) stageSaved(ctx context.Context, plans []plan, looks tracking.Side) error {
 	for i := range plans {
 		w := sv.record.Files[filename.Path(plans[i].Path)]
-		if w != nil && (plans[i].sharesBytes || plans[i].NewlyTracked || sv.record.AcceptsFormulas(w)) {
+		if w != nil && !w.IsPrivate && (plans[i].sharesBytes || plans[i].NewlyTracked || sv.record.AcceptsFormulas(w)) {
 			w.Saved.IsDue = true
 		}
 	}
@@ -82,7 +84,7 @@ func (sv *saver) storeSaved(ctx context.Context, name string, p *plan, looks tra
 		return false, err
 	}
 	_, err := sv.api.Open(ctx, w.Table)
-	if err != nil || filename.IsExternal(name) || !importer.HasLayout(filename.Format(name)) {
+	if err != nil || sv.isOff || sv.record.SharesOnlyRows(name) || !importer.HasLayout(filename.Format(name)) {
 		w.Saved.IsDue = false
 		return false, err
 	}

@@ -119,7 +119,7 @@ func (t *Tree) addTable(ctx context.Context, name string, req Request) ([]StageR
 	if err != nil {
 		return nil, err
 	}
-	if err := t.forms.checkFormIsCurrent(ctx, path); err != nil {
+	if err := t.forms.checkFormIsCurrent(ctx, path); err != nil && !t.Sharing.private[path] {
 		return nil, err
 	}
 
@@ -171,7 +171,10 @@ func (t *Tree) checkNewSheets(ctx context.Context, first string, requests []Requ
 // ordinary sheet, in all clones.
 func (t *Tree) untrackTable(ctx context.Context, name string) error {
 	path := filename.Path(name)
-	if err := t.forms.checkFormIsCurrent(ctx, path); err != nil {
+	if err := t.forms.checkFormIsCurrent(ctx, path); err != nil && !t.record.IsPrivate(path) {
+		return err
+	}
+	if err := (sharer{t}).decide(ctx, []string{path}, Request{}); err != nil {
 		return err
 	}
 	t.record.Forget(name)

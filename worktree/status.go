@@ -112,6 +112,7 @@ func (t *Tree) status(ctx context.Context) ([]FileStatus, error) {
 			if conflict := t.comparer.droppedTable(name); conflict != nil {
 				out = append(out, FileStatus{Path: name, Table: conflict.Table, TableDropped: true})
 			}
+		case (errors.Is(err, repo.ErrNoTable) || errors.Is(err, ErrKey)) && t.record.IsPrivate(name): // the branch lacks its table
 		case err != nil:
 			return nil, err
 		case s != nil:

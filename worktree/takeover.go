@@ -23,10 +23,18 @@ import (
 	"aergo/worktree/record"
 )
 
-// admit checks that this clone may stage the file p.Path, and makes this clone the file's owner. earlier
-// lists the files that the same command has named before. If the file is taken over from another clone
-// (req.TakeOver), admit sets p.Table to the file's table.
+// admit makes this clone the owner of the file p.Path, and records how much of it is shared.
 func (t *Tree) admit(ctx context.Context, p *plan, req Request, known *owner.Identities) error {
+	if err := acquire(ctx, t, p, req, known); err != nil {
+		return err
+	}
+	return sharer{t}.makePrivate(ctx, p, req)
+}
+
+// acquire checks that this clone may stage the file p.Path, and makes this clone the file's owner. known
+// lists the files that the same command has named before. If the file is taken over from another clone
+// (req.TakeOver), acquire sets p.Table to the file's table.
+func acquire(ctx context.Context, t *Tree, p *plan, req Request, known *owner.Identities) error {
 	if req.TakeOver {
 		return t.takeOver(ctx, p, req)
 	}
@@ -203,7 +211,7 @@ func (t *Tree) Untrack(ctx context.Context, names []string) error {
 				if err := t.untrackTable(ctx, name); err != nil {
 					return err
 				}
-			} else if !filename.IsExternal(name) {
+			} else if !t.record.SharesOnlyRows(name) {
 				if !errors.Is(t.owner.Check(name), owner.ErrOwned) {
 					return fmt.Errorf("%s: %w", name, ErrTrackedByAll)
 				}

@@ -49,6 +49,7 @@ func (t *Tree) trackNew(ctx context.Context, p *plan, req Request) error {
 	if err != nil {
 		return err
 	}
+	isPrivate := t.Sharing.private[filename.Path(p.Path)]
 	if !filename.IsOtherTable(p.Path) {
 		p.noteSheets(file, req.readingOf(p.Path).Sheet)
 	}
@@ -76,7 +77,7 @@ func (t *Tree) trackNew(ctx context.Context, p *plan, req Request) error {
 		return err
 	}
 	t.newTexts.noteCopy(p.Path, w.Copy)
-	if filename.IsOtherTable(p.Path) {
+	if filename.IsOtherTable(p.Path) && !isPrivate {
 		if err := t.forms.stageFirstLayout(ctx, p); err != nil {
 			return err
 		}
@@ -86,6 +87,11 @@ func (t *Tree) trackNew(ctx context.Context, p *plan, req Request) error {
 	}
 	if err := t.untrackMoved(ctx, p); err != nil {
 		return err
+	}
+	if isPrivate {
+		if err := (sharer{t}).publish(ctx, p); err != nil {
+			return err
+		}
 	}
 
 	_, err = t.newWriter(Cause{}).write(ctx, p.Path, p.Table) // add the table's rows that the file lacks
@@ -129,7 +135,7 @@ func (t *Tree) importFile(ctx context.Context, out *StageResult, req Request, dr
 	importReq := file.reading.Request()
 	importReq.Table, importReq.Key, importReq.Types = out.Table, req.Key, map[string]value.Type{}
 	importReq.AddColumns, importReq.DeleteMissing, importReq.DryRun, importReq.IsKeyGuessed = true, req.AsIs, dryRun, req.IsKeyGuessed
-	if filename.HasTrackingRow(out.Path) {
+	if filename.HasTrackingRow(out.Path) && !t.Sharing.private[out.Path] {
 		importReq.File = out.Path
 	}
 	for _, c := range schema.Copy().Columns {
@@ -194,8 +200,7 @@ func (out *StageResult) noteSheets(file importedFile, namedSheet string) {
 			fmt.Sprintf("the table is on sheet %q; to use another sheet, run aergo undo, then aergo add FILE --sheet NAME", file.reading.Sheet))
 	}
 	if !filename.IsExternal(out.Path) {
-		out.Notes = append(out.Notes, "clones get the whole workbook, with all its sheets; to share only the table, use aergo import",
-			"to track another sheet too, run aergo add FILE --sheet NAME")
+		out.Notes = append(out.Notes, "to track another sheet too, run aergo add FILE --sheet NAME")
 	}
 }
 

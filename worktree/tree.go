@@ -46,6 +46,9 @@ type ReadSettings = importer.ReadSettings
 // Tree manages the working files of one repository. It is not safe for concurrent use. Several processes may
 // use the same files, and wait for each other.
 type Tree struct {
+	// Sharing applies to all workbooks that the tree stages.
+	Sharing Sharing
+
 	api      *journal.Journal
 	disk     *disk.Folder
 	contents *contents.Store
@@ -108,7 +111,7 @@ func newTree(api repo.API, folder *disk.Folder, store *contents.Store, repositor
 	t.finder = &finder{folder, store, t.record, t.owner, t.tracking, t.comparer}
 	t.plain = &plainFiles{t.api, folder, store, t.record, t.owner, t.tracking}
 	t.forms = &formPlanner{t.api, t.record, t.tracking, t.comparer}
-	t.saver = &saver{t.api, store, t.record, t.owner, t.tracking, t.drafts, t.comparer, t.forms}
+	t.saver = &saver{t.api, store, t.record, t.owner, t.tracking, t.drafts, t.comparer, t.forms, false}
 	return t
 }
 

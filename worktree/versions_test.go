@@ -211,7 +211,8 @@ func TestASavedFileIsAskedAbout(t *testing.T) {
 					s.want("meanwhile", "table", s.inTable(), c.meanwhile)
 					s.want("meanwhile", "file", s.inFile(), c.saved)
 				}
-				must.Do(t, s.add(worktree.Request{Ask: func(*copies.Question) copies.Answer { return answer }}))
+				ask := worktree.OutdatedAsker(func(*copies.Question) copies.Answer { return answer })
+				must.Do(t, s.add(worktree.Request{Ask: ask}))
 				must.Do(t, s.add(worktree.Request{}))
 				s.write()
 				s.want("then", "table", s.inTable(), want)
@@ -223,7 +224,7 @@ func TestASavedFileIsAskedAbout(t *testing.T) {
 
 // addFromOpenEditor stages a file whose editor has stayed open.
 func (s *shop) addFromOpenEditor(req worktree.Request) error {
-	req.Ask = func(*copies.Question) copies.Answer { return copies.Before }
+	req.Ask = worktree.OutdatedAsker(func(*copies.Question) copies.Answer { return copies.Before })
 	return s.add(req)
 }
 

@@ -108,7 +108,7 @@ func checkMerge(t *testing.T, office *calc, file string, first, second calcEdit,
 	if setUp != nil {
 		office.edit(t, path("ada"), append(setUp, []any{"save", path("ada")})...)
 	}
-	d.must("-C", "ada", "add", path("ada"))
+	d.must("-C", "ada", "add", path("ada"), "--share", "workbook")
 	d.must("-C", "ada", "commit", "-m", "Costs")
 	d.must("clone", "ada", "ben")
 

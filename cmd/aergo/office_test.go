@@ -204,7 +204,7 @@ func TestOfficeRoundsOfEditsKeepSumsEqualToModel(t *testing.T) {
 			office.do(t, "make", rows)
 			office.do(t, "save", filepath.Join(s.folder, "ada", file))
 			office.do(t, "close")
-			s.must(append([]string{"-C", "ada", "add", filepath.Join(s.folder, "ada", file)}, options...)...)
+			s.must(append([]string{"-C", "ada", "add", "--share=workbook", filepath.Join(s.folder, "ada", file)}, options...)...)
 			s.must("-C", "ada", "commit", "-m", "Stock")
 			s.must("clone", "ada", "ben")
 

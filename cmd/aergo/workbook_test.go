@@ -26,7 +26,7 @@ func TestWorkbookKeepsItsFormulas(t *testing.T) {
 	}
 
 	d.must("init")
-	says("new table stock with 3 rows", "add", "stock.xlsx")
+	says("new table stock with 3 rows", "add", "stock.xlsx", "--share", "workbook")
 	d.must("commit", "-m", "Stock")
 	says("2,pear,6,2.5,2023-03-16,15\n", "export", "stock")
 

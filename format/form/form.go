@@ -37,6 +37,9 @@ type Form struct {
 	Details    Details    // changes since Workbook was stored
 
 	Order workbook.Order // places the rows that Workbook lacks; it is not stored
+	// Beside, for a form without a Workbook, is a workbook that gets the table as a further sheet. It is not
+	// stored.
+	Beside []byte
 }
 
 // Layout describes how a CSV file is written, or where a workbook's table is.

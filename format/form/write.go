@@ -1,6 +1,7 @@
 package form
 
 import (
+	"bytes"
 	"cmp"
 	"io"
 
@@ -19,6 +20,9 @@ func (f *Form) NewWriter(formatName string, out io.Writer, t format.Output, sche
 	if kind, err := formats.Workbook(formatName); f.Workbook != nil && err == nil {
 		kind.Order = f.Order
 		return kind.Fill(out, f.Workbook, t, f.renamedColumns(schema))
+	}
+	if formats.HasForm(formatName) {
+		t.Sheet, t.Before = f.Sheet, io.NewSectionReader(bytes.NewReader(f.Beside), 0, int64(len(f.Beside)))
 	}
 	return keyless.Hide(t, func(t format.Output) (format.RowWriter, error) {
 		if !formats.IsSeparated(formatName) {

@@ -116,7 +116,7 @@ func (b *document) locateSheets() error {
 	style := ""
 	in := tagScanner{in: bufio.NewReaderSize(r, readBytes)}
 	for {
-		tag, at, err := in.next()
+		tag, at, err := in.next("table", "style", "table-properties")
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
@@ -129,8 +129,11 @@ func (b *document) locateSheets() error {
 		case "table-properties":
 			hidden[style] = attribute(tag, "display") == "false"
 		case "table":
-			each := func(fn workbook.Row) error { return b.rows(at, fn) }
-			b.sheets = append(b.sheets, workbook.Sheet{Name: attribute(tag, "name"), Hidden: hidden[attribute(tag, "style-name")], Each: each})
+			b.sheets = append(b.sheets, workbook.Sheet{
+				Name: attribute(tag, "name"), Hidden: hidden[attribute(tag, "style-name")],
+				Each:        func(fn workbook.Row) error { return b.rows(at, fn) },
+				HiddenLines: func() ([]workbook.HiddenLines, error) { return b.hiddenLines(at) },
+			})
 		}
 	}
 }

@@ -18,9 +18,8 @@ type tagScanner struct {
 	at int64 // offset of the next unread byte
 }
 
-// next returns the next table, style or table-properties start tag, and its offset. It returns io.EOF after
-// the last one.
-func (t *tagScanner) next() (tag xml.StartElement, at int64, err error) {
+// next returns the next start tag with one of the names, and its offset. At the end it returns io.EOF.
+func (t *tagScanner) next(names ...string) (tag xml.StartElement, at int64, err error) {
 	for {
 		text, err := t.in.ReadSlice('<')
 		t.at += int64(len(text))
@@ -38,7 +37,7 @@ func (t *tagScanner) next() (tag xml.StartElement, at int64, err error) {
 			name = name[:end]
 		}
 		_, name, _ = bytes.Cut(name, []byte(":"))
-		if !slices.Contains([]string{"table", "style", "table-properties"}, string(name)) {
+		if !slices.Contains(names, string(name)) {
 			continue
 		}
 		ahead, err := t.in.Peek(readBytes)

@@ -181,6 +181,11 @@ func Read(all []Sheet, opt format.Options) (*format.Table, error) {
 	if err != nil {
 		return nil, err
 	}
+	if opt.RefusesHidden && p.Header > 0 {
+		if err := p.checkVisible(all[chosen], opt); err != nil {
+			return nil, err
+		}
+	}
 
 	r := reader{Location: p, sheet: all[chosen], opt: opt}
 	if opt.Sheet == "" && len(all) > 1 {

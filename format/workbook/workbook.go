@@ -55,6 +55,8 @@ type Sheet struct {
 	Each   func(Row) error          // iterates over the rows that have cells
 	Notes  func() ([]string, error) // returns notes on the cells that Each read; may be nil
 	Tables []Table
+
+	HiddenLines func() ([]HiddenLines, error)
 }
 
 // Table is a native spreadsheet table, as created by Excel's Insert > Table.

@@ -122,6 +122,8 @@ func (b *document) Sheets() []workbook.Sheet {
 			Name: s.name, Hidden: s.hidden,
 			Each:  func(fn workbook.Row) error { return b.rows(s, fn) },
 			Notes: func() ([]string, error) { return b.notesOnZeros(s) },
+
+			HiddenLines: func() ([]workbook.HiddenLines, error) { return b.hiddenLines(s) },
 		}
 		for _, t := range b.nativeTables(s) {
 			all[i].Tables = append(all[i].Tables, describeTable(t))

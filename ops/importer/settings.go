@@ -99,7 +99,7 @@ func (req *Request) options(stated *table.Schema) (opt format.Options, err error
 		Key: req.Key, Null: req.Null, Trim: req.Trim, Types: map[string]value.Type{}, Found: map[string]value.Type{},
 		Encoding: req.Encoding, HeaderRow: req.HeaderRow, LastRow: req.LastRow, Sheet: req.Sheet, Typed: true,
 	}
-	opt.Guarded, opt.Lenient = req.Guarded, req.Lenient
+	opt.Guarded, opt.Lenient, opt.RefusesHidden = req.Guarded, req.Lenient, req.RefusesHidden
 
 	var ok bool
 	if opt.DateOrder, ok = locale.ParseOrder(req.Dates); !ok {

@@ -40,6 +40,7 @@ func newOrderShop(t *testing.T, kind string) *shop {
 	defer tree.Close()
 	for _, sheet := range [][3]string{{"Orders", "prices", "No"}, {"Products", "products", "Name"}} {
 		req := worktree.Request{Table: sheet[1], Key: sheet[2:], Reading: &worktree.ReadSettings{Sheet: sheet[0]}}
+		tree.Sharing.Share = worktree.ShareWorkbook
 		_, err = tree.Stage(t.Context(), []string{name}, req)
 		must.Do(t, err)
 	}

@@ -39,7 +39,7 @@ func TestAHostComputesFormulasAndOffersLists(t *testing.T) {
 	book, err := os.ReadFile("../../ops/sheet/testdata/orders.xlsx")
 	must.Do(t, err)
 
-	upload := shopAPI + "table-file?name=orders.xlsx&table=orders&sheet=Orders&key=%5B%22No%22%5D"
+	upload := shopAPI + "table-file?name=orders.xlsx&table=orders&sheet=Orders&share=workbook&key=%5B%22No%22%5D"
 	var preview struct{ Head string }
 	must.Do(t, json.Unmarshal([]byte(ben.Wants(200, "", upload, string(book))), &preview))
 	ben.Wants(200, `"commit"`, upload+"&head="+preview.Head, string(book))

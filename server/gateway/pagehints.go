@@ -34,6 +34,8 @@ func hintByID(id string) string {
 		return "upload the file, and choose a value for each of these cells"
 	case "files.edited":
 		return "commit those edits first, then download the table again"
+	case "files.unchosen":
+		return "upload the file, and choose how much of it to share"
 	case "files.most-rows":
 		return "if you meant to delete them, upload the file and accept it as it is"
 	case "files.zeros":

@@ -28,6 +28,7 @@ func teamWithOrders(t *testing.T) (ann, ben *member) {
 		defer files.Close()
 		for _, sheet := range [][3]string{{"Orders", "orders", "No"}, {"Products", "products", "Name"}} {
 			req := worktree.Request{Table: sheet[1], Key: sheet[2:], Reading: &worktree.ReadSettings{Sheet: sheet[0]}}
+			files.Sharing.Share = worktree.ShareWorkbook
 			_, err = files.Stage(t.Context(), []string{"orders.xlsx"}, req)
 			must.Do(t, err)
 		}

@@ -93,7 +93,8 @@ func (w *week) uploadWorkbook(link string) {
 	ann.tick("Counter: stock")
 	ann.tick("Not negative: stock")
 	ann.tick("Sheet Customers")
-	w.look(ann, "upload", "New table Products: 3 rows", "New table Customers: 2 rows", "other sheets too")
+	w.look(ann, "upload", "New table Products: 3 rows", "New table Customers: 2 rows", `also gets the sheet "Notes"`)
+	ann.tick("Share the whole workbook")
 	ann.activate("[name=commit]")
 	w.look(ann, "tables", "Products", "Customers")
 	w.ann = ann

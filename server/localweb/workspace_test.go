@@ -179,8 +179,12 @@ func (m *member) upload(query, content string) (int, string) {
 	return m.send(http.MethodPost, uploadRoute+query+"&head="+preview.Head, content)
 }
 
+// mustUpload shares a workbook whole, unless the query says otherwise.
 func (m *member) mustUpload(query, content string) {
 	m.t.Helper()
+	if !strings.Contains(query, "share=") {
+		query += "&share=workbook"
+	}
 	if status, text := m.upload(query, content); status != http.StatusOK {
 		m.t.Fatalf("upload %s: %d %s", query, status, text)
 	}

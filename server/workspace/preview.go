@@ -8,6 +8,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/formats"
+	"aergo/format/workbook"
 	"aergo/ops/display"
 	"aergo/ops/importer"
 	"aergo/repo"
@@ -50,6 +51,8 @@ type uploadJSON struct {
 	Returns  []clashJSON `json:"puts_back,omitempty"`
 	Returned int         `json:"puts_back_count,omitempty"`
 	Warnings []string    `json:"warnings,omitempty"` // what a workbook may lose of its formatting
+	// Unchosen names what a workbook has besides its tables, if the commit needs the parameter "share".
+	Unchosen string `json:"unchosen,omitempty"`
 
 	Head        object.Hash            `json:"head,omitzero"`
 	Tables      []worktree.StageResult `json:"tables,omitempty"`
@@ -130,6 +133,9 @@ func (out *uploadJSON) describePlan(p *upload.Plan) {
 
 func (out *uploadJSON) describeResult(v gateway.Visit, done upload.Result) {
 	out.Tables, out.Warnings, out.More = done.Tables, done.Warnings, map[string]previewJSON{}
+	if done.Unchosen != nil {
+		out.Unchosen = workbook.ListSome(done.Unchosen.Parts)
+	}
 	for i := range out.Tables {
 		t := &out.Tables[i]
 		t.Notes = withoutCommands(t.Notes)

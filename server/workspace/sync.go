@@ -128,7 +128,7 @@ type fileQuestion struct {
 }
 
 // answerFrom returns an Asker that has the answer in a form, and adds the other questions to the report.
-func (r *syncReport) answerFrom(v gateway.Visit) worktree.Asker {
+func (r *syncReport) answerFrom(v gateway.Visit) worktree.OutdatedAsker {
 	return func(q *copies.Question) copies.Answer {
 		id := object.Sum([]byte(q.Error())).String()
 		if answer := copies.Answer(field(v, "answer")); field(v, "question") == id && q.Offers(answer) {

@@ -2,14 +2,18 @@ package workspace
 
 import (
 	"cmp"
+	"errors"
 	"net/http"
 	"strings"
 
+	"aergo/format/workbook"
+	"aergo/internal/hint"
 	"aergo/ops/display"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/server/gateway"
+	"aergo/worktree"
 	"aergo/worktree/upload"
 )
 
@@ -57,6 +61,11 @@ func (s *server) upload(v gateway.Visit) (gateway.Answer, error) {
 		return gateway.JSON(job.out), nil
 	}
 
+	if errors.As(err, new(*worktree.ShareQuestion)) {
+		err = hint.With(err, "send share=sheets to share only its tables, or share=workbook")
+	} else if errors.Is(err, workbook.ErrHidden) {
+		err = hint.With(err, "unhide or delete them in the file, or take them too (hidden=true)")
+	}
 	p := v.Explain(err)
 	if p.Status == http.StatusUnauthorized || p.Code == "bug" {
 		return gateway.Answer{}, err
@@ -173,7 +182,7 @@ func (j *uploadJob) run(u upload.File, choices []tableChoice) (err error) {
 func (j *uploadJob) preview(api repo.API) error {
 	ctx := j.visit.Context()
 	done, err := j.plan.Preview(ctx, api)
-	if err == nil {
+	if err == nil && done.Unchosen == nil {
 		err = j.plan.PreviewLooks(ctx, api, &done)
 	}
 	j.out.describeResult(j.visit, done)

@@ -21,7 +21,7 @@ import (
 
 var uploadParams = []string{
 	"name", "branch", "table", "key", "types", "sheet", "header_row", "dates", "decimal", "encoding", "base", "force", "head", "message",
-	"counters", "rules", "more", "delete", "mine", "theirs", "others", "match", "only_update", "update_all",
+	"counters", "rules", "more", "delete", "mine", "theirs", "others", "match", "only_update", "update_all", "share", "hidden",
 }
 
 // maxSheets limits the tables that one upload creates.
@@ -108,6 +108,10 @@ func readUpload(v gateway.Visit, choices []tableChoice) (u upload.File, err erro
 	base := v.Param("base")
 	u.Force, u.Deletes = v.Param("force") == "true", v.Param("delete") == "true"
 	u.IsForeign, u.FindsCopy = strings.HasPrefix(base, foreignBase), base != "" && base != noBase
+	u.Sharing = worktree.Sharing{Share: worktree.Share(v.Param("share")), TakesHidden: v.Param("hidden") == "true"}
+	if err := u.Sharing.Share.Check(); err != nil {
+		return u, err
+	}
 	if u.Choices, err = readConflictChoices(v); err != nil {
 		return u, err
 	}

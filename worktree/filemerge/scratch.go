@@ -127,6 +127,7 @@ func (s *scratch) commit(ctx context.Context, branch ref.Name, version []byte) e
 	if err != nil {
 		return err
 	}
+	tree.Sharing.Share = worktree.ShareWorkbook // the repository is in memory
 	_, err = tree.Stage(ctx, []string{s.Name}, req)
 	if err := errors.Join(err, tree.Close()); err != nil {
 		return err

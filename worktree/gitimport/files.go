@@ -11,6 +11,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/formats"
+	"aergo/format/workbook"
 	"aergo/internal/hint"
 	"aergo/repo"
 	rowkey "aergo/repo/state/key"
@@ -92,8 +93,12 @@ func (im *importer) updateFile(i int, c *commit) error {
 	return im.untrack(c.trackedPaths(i, f, tracked), at.path)
 }
 
-// isFatal reports whether an error has another cause than the content of a revision.
+// isFatal reports whether an error has another cause than the content of a revision, or needs the user's
+// decision.
 func (im *importer) isFatal(err error) bool {
+	if errors.Is(err, worktree.ErrUnchosen) || errors.Is(err, workbook.ErrHidden) {
+		return true
+	}
 	return errors.Is(err, ErrGit) || errors.As(err, new(*fs.PathError)) || err != nil && im.ctx.Err() != nil
 }
 
@@ -192,14 +197,33 @@ func (im *importer) addAgain(f *dataFile, v worktree.Version, failure error) err
 
 // addAs passes a version to aergo add. A file that cannot be a working file only has its rows imported.
 func (im *importer) addAs(f *dataFile, v worktree.Version, req worktree.Request) error {
-	if !filename.CanTrack(v.Path) {
-		done, err := im.importRows(f, v, repo.ImportRequest{Key: req.Key, IsKeyGuessed: req.IsKeyGuessed})
-		if err != nil {
+	if filename.CanTrack(v.Path) {
+		err := im.track(f, v, req)
+		if !errors.Is(err, worktree.ErrUnchosen) {
 			return err
 		}
-		return im.dropColumns(f.table, done.Columns)
+		schema, _ := im.api.Schema(im.ctx, f.table, "") // a new table has none
+		hadOnlyRows := v.Was == "" && schema != nil && len(schema.Key) > 0
+		if im.sharing.Share == "" && !hadOnlyRows {
+			return hint.With(err, "repeat the command with --share sheets to import only its table, or with --share workbook")
+		}
+		if err := im.untrack([]string{v.Was}, ""); err != nil {
+			return err
+		}
 	}
 
+	done, err := im.importRows(f, v, repo.ImportRequest{Key: req.Key, IsKeyGuessed: req.IsKeyGuessed})
+	if errors.Is(err, workbook.ErrHidden) {
+		return fmt.Errorf("%s: %w", v.Path, err)
+	}
+	if err != nil {
+		return err
+	}
+	return im.dropColumns(f.table, done.Columns)
+}
+
+// track is addAs for a working file.
+func (im *importer) track(f *dataFile, v worktree.Version, req worktree.Request) error {
 	req.Table, req.Encoding = f.table, format.VersionEncoding(v.Data, f.encoding)
 	if v.Was != v.Path && formatOf(v.Was) != formatOf(v.Path) && f.sheet != "" {
 		withSheet := req
@@ -217,6 +241,7 @@ func (im *importer) importRows(f *dataFile, v worktree.Version, with repo.Import
 		req := r.Request()
 		req.Table, req.AddColumns, req.DeleteMissing = f.table, true, true
 		req.Key, req.IsKeyGuessed, req.DryRun = with.Key, with.IsKeyGuessed, with.DryRun
+		req.RefusesHidden = !im.sharing.TakesHidden && im.sharing.Share != worktree.ShareWorkbook
 		done, err := im.api.Import(im.ctx, bytes.NewReader(v.Data), req)
 		if r.Sheet == "" || !errors.Is(err, format.ErrSheet) {
 			return done, err

@@ -41,9 +41,10 @@ type importer struct {
 	hasMade    bool // the run has made a block
 
 	exports   []export
-	keepsBoth bool            // see Request
-	encoding  string          // see Request
-	doubted   []gitfiles.File // whose exports keepsBoth has decided about
+	keepsBoth bool             // see Request
+	encoding  string           // see Request
+	sharing   worktree.Sharing // see Request
+	doubted   []gitfiles.File  // whose exports keepsBoth has decided about
 }
 
 // block is the block that has the data of a git commit.
@@ -93,7 +94,13 @@ func (im *importer) run(req Request, home ref.Name) error {
 	if _, err := format.CodingOf(nil, req.Encoding); err != nil {
 		return hint.With(err, hintEncoding)
 	}
-	im.keepsBoth, im.encoding = req.KeepsBoth, req.Encoding
+	if err := req.Sharing.Share.Check(); err != nil {
+		return err
+	}
+	im.keepsBoth, im.encoding, im.sharing = req.KeepsBoth, req.Encoding, req.Sharing
+	if im.sharing.Share == worktree.ShareWorkbook {
+		im.replay.ShareWorkbooks()
+	}
 	im.isSelection = im.isSelection || !im.hasImported && len(req.Files) > 0
 	refs, err := im.listRefs(home)
 	if err != nil {

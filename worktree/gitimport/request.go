@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"aergo/internal/problem"
+	"aergo/worktree"
 )
 
 var (
@@ -24,6 +25,9 @@ type Request struct {
 	Keys   map[string][]string
 	// Encoding is that of the revisions that are not Unicode. If it is empty, such a revision ends the run.
 	Encoding string
+	// Sharing decides about workbooks that have more than their tables. With worktree.ShareSheets, such a
+	// workbook gives its table its rows, and is no working file.
+	Sharing worktree.Sharing
 	// KeepsBoth counts a change of git beside an equal one of the ledger, unless this clone has exported
 	// that.
 	KeepsBoth bool

@@ -131,6 +131,9 @@ func (g *Guard) IsDisposable(name string, needsCommit bool) bool {
 	if !g.record.IsMovable(name) || g.CheckPlace(name) != nil || g.disk.CheckClosed(name) != nil {
 		return false
 	}
+	if w := g.record.Files[name]; w != nil && filename.IsWorkbook(name) && (w.IsPrivate || w.Form.Shared == "") {
+		return false // it may have sheets that no commit has
+	}
 	for _, part := range g.record.WithOtherTables(name) {
 		w := g.record.StateOf(part)
 		_, isEdited, err := g.record.ReadIfTouched(part, w)

@@ -76,6 +76,9 @@ type File struct {
 	Marked string `json:"marked,omitempty"`
 	// HasMarkers is set for a plain file into which aergo add has written both sides of a conflict.
 	HasMarkers bool `json:"markers,omitempty"`
+	// IsPrivate is set for the tables of a workbook that shares only their rows. The file is then the only
+	// one that has the rest, so it is never replaced or removed.
+	IsPrivate bool `json:"private,omitempty"`
 	// RenamedFrom is the name that the repository still has for a file that was renamed here.
 	RenamedFrom string `json:"renamed_from,omitempty"`
 	// Intent records in advance a change of the table or the file that is under way, for recovery after a
@@ -134,7 +137,7 @@ func (w *File) Base() string {
 // RecordPast adds the file's stored copy to w.Past, the list of earlier copies by block. It does nothing
 // unless the copy matches the table at some block. It is called before the copy is replaced.
 func (w *File) RecordPast() {
-	if at := w.Shows.Block; at != "" {
+	if at := w.Shows.Block; at != "" && !w.IsPrivate { // a checkout must not take back private edits
 		w.Past = append([]PastCopy{{Block: at, Copy: w.Copy, Reading: w.Reading}},
 			slices.DeleteFunc(slices.Clone(w.Past), func(p PastCopy) bool { return p.Block == at })...)
 		w.Past = w.Past[:min(len(w.Past), MaxPastCopies)]

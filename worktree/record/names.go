@@ -73,6 +73,17 @@ func (r *Record) IsMovable(name string) bool {
 	return filename.HasTrackingRow(name) && r.Claims[name] == Claim{}
 }
 
+// IsPrivate reports whether a name belongs to a workbook that shares only rows; see [File.IsPrivate].
+func (r *Record) IsPrivate(name string) bool {
+	w := r.Files[filename.Path(name)]
+	return w != nil && w.IsPrivate
+}
+
+// SharesOnlyRows reports whether the repository has no form, layout or version of this clone's file.
+func (r *Record) SharesOnlyRows(name string) bool {
+	return filename.IsExternal(name) || r.IsPrivate(name)
+}
+
 // TrackedSpelling returns the working file of which name is another spelling, or "".
 func (r *Record) TrackedSpelling(name string) string {
 	for _, files := range []map[string]*File{r.Files, r.Plain} {

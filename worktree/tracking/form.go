@@ -41,6 +41,11 @@ func (t *Files) HasNewerForm(name string, w *record.File) bool {
 	return w.Form.Shared != t.FormDigest(name)
 }
 
+// IsCopyShared reports whether the copy of a workbook has nothing that was never shared.
+func (t *Files) IsCopyShared(name string, w *record.File) bool {
+	return w.Form.Shared != "" && w.Form.Shared != record.OutdatedForm && t.FormDigest(name) != t.FormDigest("")
+}
+
 // Details returns the workbook changes ([form.Details]) stored in the file's row of the tracked files
 // table, as of the last call of Read.
 func (t *Files) Details(ctx context.Context, name string) (form.Details, error) {
@@ -114,7 +119,7 @@ func (t *Files) RecordLayout(name string, w *record.File, l *importer.Layout) {
 
 // RowOrder returns the shared order of the rows of w, a table of the named workbook.
 func (t *Files) RowOrder(ctx context.Context, name string, w *record.File) workbook.Order {
-	if filename.IsExternal(name) {
+	if t.record.SharesOnlyRows(name) {
 		return nil
 	}
 	return filetext.Name{First: t.FirstName(name, w)}.RowOrder(ctx, t.api, w.Table, w.Layout.Adoption.Order || w.Copy == "")

@@ -63,12 +63,30 @@ func (t *Files) readAt(ctx context.Context, rev string) (map[string]string, erro
 	if err == nil {
 		t.useLocalNames(tracked)
 	}
+	t.keepPrivate(tracked)
 	for name, w := range t.record.Files {
 		if filename.IsOtherTable(name) && tracked[filename.Path(name)] != "" {
 			tracked[name] = w.Table
 		}
 	}
 	return tracked, err
+}
+
+// keepPrivate keeps private workbooks in tracked on a branch that lacks them, since forgetting such a file
+// would forget that it is private. One that has a new name there is left to follow that.
+func (t *Files) keepPrivate(tracked map[string]string) {
+	for name, w := range t.record.Files {
+		if !w.IsPrivate || filename.IsOtherTable(name) || tracked[name] == w.Table {
+			continue
+		}
+		isRenamed := false
+		for other, tableName := range tracked {
+			isRenamed = isRenamed || tableName == w.Table && t.record.Files[other] == nil && filename.Format(other) == filename.Format(name)
+		}
+		if !isRenamed || tracked[name] != "" {
+			tracked[name] = w.Table
+		}
+	}
 }
 
 // useLocalNames updates tracked, which maps file names to tables, for the files that were renamed in this

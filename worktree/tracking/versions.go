@@ -26,7 +26,7 @@ func (t *Files) NameOf(name, tableName string) filetext.Name {
 // Versions returns the versions of a file at a revision, the newest first. Staging stores them, and
 // every clone writes them, patched where the tables have changed since.
 func (t *Files) Versions(ctx context.Context, name, tableName, rev string) ([]filetext.Version, error) {
-	if !filename.HasTrackingRow(name) {
+	if !filename.HasTrackingRow(name) || t.record.IsPrivate(name) {
 		return nil, nil
 	}
 	return filetext.ReadVersions(ctx, t.api, t.NameOf(name, tableName), rev)

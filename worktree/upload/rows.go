@@ -46,7 +46,7 @@ func (p *Plan) importRows(ctx context.Context, api repo.API, table Target, isNew
 	req := table.Reading.Request()
 	req.Table, req.Key, req.Types = table.Table, table.Key, table.Types
 	req.AddColumns, req.DeleteMissing, req.DryRun = true, !p.IsForeign || p.Deletes, s.isPreview
-	req.IsPartial = p.IsForeign
+	req.IsPartial, req.RefusesHidden = p.IsForeign, !p.Sharing.TakesHidden
 
 	var done repo.ImportResult
 	var preview TablePreview

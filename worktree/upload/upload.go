@@ -57,6 +57,8 @@ type File struct {
 	// Force accepts a file even if most rows are missing from it, or a spreadsheet seems to have changed
 	// its keys or values. It also makes the file's values win in cells that the table has changed too.
 	Force bool
+	// Sharing says how much of a workbook is shared. Its Sheets are ignored.
+	Sharing worktree.Sharing
 }
 
 // Target says how a part of an upload becomes a table. Key and Types apply only to a new table.
@@ -69,6 +71,17 @@ type Target struct {
 
 func (u *Target) request() worktree.Request {
 	return worktree.Request{Table: u.Table, Key: u.Key, Types: u.Types, Reading: &u.Reading}
+}
+
+// sharing returns the user's decision, with the sheets that the upload makes tables.
+func (p *Plan) sharing() worktree.Sharing {
+	s := worktree.Sharing{Share: p.Sharing.Share, TakesHidden: p.Sharing.TakesHidden}
+	for _, t := range p.newTables() {
+		if t.Reading.Sheet != "" {
+			s.Sheets = append(s.Sheets, t.Reading.Sheet)
+		}
+	}
+	return s
 }
 
 // Result describes the effect of an upload.
@@ -84,6 +97,9 @@ type Result struct {
 	Copy *Copy
 	// Warnings says what a workbook may lose of its formatting; see [Plan.PreviewLooks].
 	Warnings []string
+	// Unchosen is set by a preview if Stage needs an answer. The rest of the result assumes "the whole
+	// workbook".
+	Unchosen *worktree.ShareQuestion
 
 	hasRivals bool
 }
@@ -284,7 +300,23 @@ func (p *Plan) checkUnedited(ctx context.Context, api repo.API, t *worktree.Tree
 
 // Preview returns the result that Stage would have, without changing any table. The branch must have no
 // uncommitted changes. If conflicts are not settled, the result is complete, and lists them with the error.
-func (p *Plan) Preview(ctx context.Context, api repo.API) (out Result, err error) {
+func (p *Plan) Preview(ctx context.Context, api repo.API) (Result, error) {
+	out, err := p.preview(ctx, api)
+	if q, ok := errors.AsType[*worktree.ShareQuestion](err); ok {
+		out, err = p.whole().preview(ctx, api)
+		out.Unchosen = q
+	}
+	return out, err
+}
+
+// whole returns the plan with the answer "the whole workbook", unless it has an answer.
+func (p *Plan) whole() *Plan {
+	whole := *p
+	whole.Sharing.Share = cmp.Or(p.Sharing.Share, worktree.ShareWorkbook)
+	return &whole
+}
+
+func (p *Plan) preview(ctx context.Context, api repo.API) (out Result, err error) {
 	s := p.newSettlement(ctx, api, true)
 	if !p.usesFile(ctx, api) {
 		out, err = p.importAll(ctx, api, s)
@@ -391,8 +423,8 @@ func (p *Plan) usesFile(ctx context.Context, api repo.API) bool {
 	if !p.IsNew || p.Updates == "" || p.Base != "" || p.IsInPlace {
 		return true
 	}
-	s := p.newSettlement(ctx, api, true)
-	edits, err := p.withFile(ctx, api, func(t *worktree.Tree) (Result, error) { return p.previewEdits(ctx, t, s) })
+	s, whole := p.newSettlement(ctx, api, true), p.whole() // a question about sharing is no change
+	edits, err := whole.withFile(ctx, api, func(t *worktree.Tree) (Result, error) { return p.previewEdits(ctx, t, s) })
 	isChanged := func(t worktree.StageResult) bool { return t.Added+t.Changed+t.Removed > 0 }
 	return err == nil && len(s.conflicts) == 0 && !slices.ContainsFunc(edits.Tables, isChanged)
 }
@@ -402,6 +434,7 @@ func (p *Plan) usesFile(ctx context.Context, api repo.API) bool {
 // version that the user has downloaded or uploaded last.
 func (p *Plan) withFile(ctx context.Context, api repo.API, fn func(*worktree.Tree) (Result, error)) (out Result, err error) {
 	use := func(t *worktree.Tree) (err error) {
+		t.Sharing = p.sharing()
 		out, err = fn(t)
 		for i := range out.Tables {
 			out.Tables[i].Table = journal.PresentName(ctx, api, out.Tables[i].Table)

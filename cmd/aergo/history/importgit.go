@@ -13,6 +13,7 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/table/hiddenkey"
+	"aergo/worktree"
 	"aergo/worktree/gitimport"
 )
 
@@ -21,6 +22,7 @@ func (a Commands) ImportGit() *cobra.Command {
 	var keys []string
 	var keepsBoth bool
 	var encoding string
+	var sharing worktree.Sharing
 	c := &cobra.Command{
 		Use:   "import-git PATH [FILE...]",
 		Short: "Import a git repository of data files, with its history",
@@ -43,7 +45,7 @@ revision that is not Unicode ends the run, unless you give --encoding.`,
 		Annotations: cli.RefreshesFiles.Annotations(),
 		RunE: func(c *cobra.Command, args []string) error {
 			req := gitimport.Request{Folder: args[0], Files: args[1:], Keys: map[string][]string{}, Environment: os.Environ()}
-			req.KeepsBoth, req.Encoding = keepsBoth, encoding
+			req.KeepsBoth, req.Encoding, req.Sharing = keepsBoth, encoding, sharing
 			for _, k := range keys {
 				file, columns, found := strings.Cut(k, "=")
 				if !found {
@@ -59,6 +61,8 @@ revision that is not Unicode ends the run, unless you give --encoding.`,
 	}
 	c.Flags().StringArrayVarP(&keys, "key", "k", nil, "set a file's key as `FILE=COLUMN[+COLUMN]` (repeatable)")
 	c.Flags().StringVar(&encoding, "encoding", "", "read the revisions that are not Unicode in `ENCODING`, such as windows-1252")
+	c.Flags().StringVar((*string)(&sharing.Share), "share", "", "say `WHAT` a workbook with hidden or other sheets gives: workbook or sheets")
+	c.Flags().BoolVar(&sharing.TakesHidden, "hidden", false, "with --share sheets, take hidden rows and columns too")
 	c.Flags().BoolVar(&keepsBoth, "keep-both", false, "count git's changes beside similar ones that were made here")
 	return c
 }

@@ -42,7 +42,8 @@ func (a Commands) Doctor() *cobra.Command {
 		Long: `Check for problems that keep commands from working: your key, the repository's
 folder and its permissions, the stored data, the origin, the links to other
 ledgers and, on a node, the network. Nothing is changed. Exit with 1 if there is
-a problem. A problem at the origin and a stuck link are only warnings.`,
+a problem. A problem at the origin, a stuck link, and what a workbook shares
+besides its tables are only warnings.`,
 		Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error { return a.doctor(c.Context()) },
 	}
@@ -81,7 +82,7 @@ func (a Commands) doctor(ctx context.Context) error {
 			}
 		}
 	}
-	for _, f := range a.checkLinks(ctx) {
+	for _, f := range append(a.checkLinks(ctx), a.checkWorkbooks(ctx)...) {
 		if err := report(f); err != nil {
 			return err
 		}

@@ -180,7 +180,7 @@ func (a Commands) chooseBase(ctx context.Context, r repo.API, t *worktree.Tree, 
 	}
 
 	if ask := a.Asker(); ask != nil && f.path != "" {
-		switch ask(q) {
+		switch ask.Outdated(q) {
 		case copies.Before:
 			return q.Base, nil
 		case copies.After:

@@ -26,6 +26,7 @@ func (a Commands) Add() *cobra.Command {
 	var reading worktree.ReadSettings
 	var untrack, everywhere, all, tracked bool
 	var base baseOptions
+	var sharing worktree.Sharing
 	c := &cobra.Command{
 		Use:   "add FILE|FOLDER...",
 		Short: "Track a CSV file or workbook, or add its edits",
@@ -40,9 +41,9 @@ Given a folder, add reads your edits to the working files below it, and starts
 tracking the data files that aergo status lists as untracked.
 
 Only the cells that you edited become changes. Clones get the file too, with its
-formatting: separators, titles, a workbook's formulas and other sheets. A file
-outside the repository's folder is tracked by this clone only, until you remove
-it or use --untrack.
+formatting: separators, titles and formulas. If a workbook has hidden or other
+sheets, aergo asks whether to share these. A file outside the repository's
+folder is tracked by this clone only, until you remove it or use --untrack.
 
 A file belongs to one clone, because two would count each edit twice. For a file
 outside the folder, a hidden file beside it (.NAME.aergo) names the owner.
@@ -66,7 +67,7 @@ deleted.`,
 					req.Reading = &reading
 				}
 			}
-			if err := checkAddOptions(req, untrack, everywhere); err != nil {
+			if err := cmp.Or(checkAddOptions(req, untrack, everywhere), sharing.Share.Check()); err != nil {
 				return err
 			}
 			if untrack {
@@ -75,7 +76,7 @@ deleted.`,
 			if err := base.read(c, &req); err != nil {
 				return err
 			}
-			return a.add(c.Context(), args, req, base.generated)
+			return a.add(c.Context(), args, req, sharing, base.generated)
 		},
 	}
 	f := c.Flags()
@@ -90,6 +91,8 @@ deleted.`,
 	f.BoolVar(&everywhere, "everywhere", false, "with --untrack, stop tracking it in all clones; its table stays")
 	f.StringVar((*string)(&req.Form), "form", "",
 		"say `WHOSE` titles, formulas and formatting win: mine or theirs (default: the side that changed them)")
+	f.StringVar((*string)(&sharing.Share), "share", "", "say `WHAT` clones get: workbook (all of it) or sheets (only the rows of its tables)")
+	f.BoolVar(&sharing.TakesHidden, "hidden", false, "take hidden rows and columns too, if a workbook shares only rows")
 	f.BoolVarP(&all, "all", "A", false, "")
 	f.BoolVarP(&tracked, "update", "u", false, "")
 	cli.HideFlags(c, "all", "update")
@@ -170,7 +173,7 @@ func otherTypeHint(tableName, column string, err error) string {
 		tableName + " " + column + "=" + format.WiderType(err).String()
 }
 
-func (a Commands) add(ctx context.Context, files []string, req worktree.Request, generated *bool) error {
+func (a Commands) add(ctx context.Context, files []string, req worktree.Request, sharing worktree.Sharing, generated *bool) error {
 	req.Ask = a.Asker()
 	return a.WithRepository(ctx, func(r repo.API) error {
 		return a.withFiles(r, func(t *worktree.Tree) error {
@@ -189,6 +192,7 @@ func (a Commands) add(ctx context.Context, files []string, req worktree.Request,
 			if len(names) > 1 && (req.Table != "" || len(req.Key) > 0) {
 				return cli.Usagef("usage: aergo add FILE --table NAME, one file at a time", "add: --table and --key are for one file")
 			}
+			t.Sharing = sharing
 			taken, err := t.Stage(ctx, names, req)
 			return cmp.Or(a.finishAdd(ctx, r, taken, generated), err)
 		})
@@ -227,7 +231,8 @@ func (a Commands) addAll(c *cobra.Command, args []string, onlyTracked bool) erro
 	}
 	ctx := c.Context()
 	if !onlyTracked {
-		if err := a.add(ctx, []string{filepath.Dir(own)}, worktree.Request{}, nil); err != nil && !errors.Is(err, repo.ErrNothing) {
+		err := a.add(ctx, []string{filepath.Dir(own)}, worktree.Request{}, worktree.Sharing{}, nil)
+		if err != nil && !errors.Is(err, repo.ErrNothing) {
 			return err
 		}
 	}

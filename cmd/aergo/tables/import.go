@@ -56,6 +56,7 @@ type ImportedJSON struct {
 func (a Commands) Import() *cobra.Command {
 	var o importOptions
 	var null string
+	var takesHidden bool
 	var types []string
 	c := &cobra.Command{
 		Use:   "import FILE...|- --table TABLE [--key COLUMN,...]",
@@ -84,7 +85,7 @@ as by aergo add, unless you give --key.`,
 		Args:        cli.ExpectArgs(1, -1),
 		Annotations: cli.LeavesFiles.Annotations(),
 		RunE: func(c *cobra.Command, args []string) error {
-			o.files = args
+			o.files, o.RefusesHidden = args, !takesHidden
 			if o.Table == "" {
 				return noTableError(c, args)
 			}
@@ -114,6 +115,7 @@ as by aergo add, unless you give --key.`,
 	f.IntVar(&o.HeaderRow, "header-row", 0, "read the column names from line `N` (default: the line with the key columns)")
 	f.IntVar(&o.LastRow, "last-row", 0, "ignore everything after line `N`")
 	f.StringVar(&o.Sheet, "sheet", "", "read the sheet, table or JSON member `NAME`")
+	f.BoolVar(&takesHidden, "hidden", false, "take a sheet's hidden rows and columns too")
 	f.StringSliceVar(&types, "type", nil, "override inferred types with `COLUMN=TYPE,...`")
 	f.BoolVar(&o.AddColumns, "add-columns", false, "add the file's new columns to the table")
 	f.StringVar(&o.base, "base", "",

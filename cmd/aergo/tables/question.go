@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"fmt"
+	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -71,33 +72,49 @@ func questionAdvice(q *copies.Question) string {
 	return advice
 }
 
-// Asker returns a function that puts a question about a file to the user, or nil if nobody is at the
-// terminal.
+// Asker returns what puts questions about files to the user, or nil if nobody is at the terminal.
 func (a Commands) Asker() worktree.Asker {
 	if !a.UI.InIsTerminal || !a.UI.ErrIsTerminal || a.UI.JSON {
 		return nil
 	}
-	lines := bufio.NewScanner(a.UI.In)
-	return func(q *copies.Question) copies.Answer {
-		if !q.Offers(copies.Before) { // the error says what else to do
-			return ""
-		}
-		choices := "y: take only my edits, n: take the file as it is"
-		if q.Offers(copies.Both) {
-			choices += ", b: keep both new rows"
-		}
-		fmt.Fprintf(a.UI.Err, "%s\nIt matters because %s.\n%s, Enter: decide later: ", ui.Clean(q.Sentence()), ui.Clean(q.Reason()), choices)
-		lines.Scan()
-		switch strings.ToLower(strings.TrimSpace(lines.Text())) {
-		case "y", "yes":
-			return copies.Before
-		case "n", "no":
-			return copies.After
-		case "b", "both":
-			return copies.Both
-		}
+	return terminal{bufio.NewScanner(a.UI.In), a.UI.Err}
+}
+
+// terminal is the worktree.Asker of a person at the terminal.
+type terminal struct {
+	lines *bufio.Scanner
+	out   io.Writer
+}
+
+// Outdated implements worktree.Asker.
+func (t terminal) Outdated(q *copies.Question) copies.Answer {
+	if !q.Offers(copies.Before) { // the error says what else to do
 		return ""
 	}
+	choices := "y: take only my edits, n: take the file as it is"
+	if q.Offers(copies.Both) {
+		choices += ", b: keep both new rows"
+	}
+	fmt.Fprintf(t.out, "%s\nIt matters because %s.\n%s, Enter: decide later: ", ui.Clean(q.Sentence()), ui.Clean(q.Reason()), choices)
+	t.lines.Scan()
+	switch strings.ToLower(strings.TrimSpace(t.lines.Text())) {
+	case "y", "yes":
+		return copies.Before
+	case "n", "no":
+		return copies.After
+	case "b", "both":
+		return copies.Both
+	}
+	return ""
+}
+
+// Share implements worktree.Asker.
+func (t terminal) Share(q *worktree.ShareQuestion) worktree.Share {
+	fmt.Fprintf(t.out, "%s.\ns: share only the sheets that are tables, w: the whole workbook, Enter: neither: ", ui.Clean(q.Error()))
+	t.lines.Scan()
+	return map[string]worktree.Share{
+		"s": worktree.ShareSheets, "sheets": worktree.ShareSheets, "w": worktree.ShareWorkbook, "workbook": worktree.ShareWorkbook,
+	}[strings.ToLower(strings.TrimSpace(t.lines.Text()))]
 }
 
 // declareGenerated records whether a job writes the file of a table anew each time.

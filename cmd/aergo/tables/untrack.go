@@ -2,6 +2,7 @@ package tables
 
 import (
 	"context"
+	"errors"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
@@ -31,7 +32,7 @@ func (a Commands) untrack(ctx context.Context, files []string, everywhere bool) 
 				}
 			}
 			if everywhere {
-				return a.untrackEverywhere(ctx, r, names)
+				return a.untrackEverywhere(ctx, r, t, names)
 			}
 			if err := t.Untrack(ctx, names); err != nil {
 				return err
@@ -47,13 +48,16 @@ func (a Commands) untrack(ctx context.Context, files []string, everywhere bool) 
 }
 
 // untrackEverywhere deletes the rows by which all clones track the files.
-func (a Commands) untrackEverywhere(ctx context.Context, r repo.API, names []string) error {
+func (a Commands) untrackEverywhere(ctx context.Context, r repo.API, t *worktree.Tree, names []string) error {
 	var deletions [][]table.Spec
 	for _, name := range names {
 		deletions = append(deletions, []table.Spec{{Code: table.Del, Table: repo.TrackedFilesTable, Key: []key.Component{key.Text(name)}}})
 	}
 	done, err := r.Apply(ctx, a.CommandName, deletions)
 	for i := 0; err == nil && i < len(names); i++ {
+		if err := t.Untrack(ctx, names[i:i+1]); err != nil && !errors.Is(err, worktree.ErrUntracked) { // a private file has stayed
+			return err
+		}
 		err = a.UI.Result(UntrackedJSON{names[i], true}, "%s: no longer a working file (%s)\n", ui.Clean(names[i]), cli.Uncommitted(done.Pending))
 	}
 	return err

@@ -26,6 +26,8 @@ import (
 //	SHEET name NAME RANGE
 //	SHEET rename NAME
 //	SHEET remove
+//	SHEET hide               with "very", only a macro can show it; hide-row and hide-column take N or a letter
+//	SHEET pivot RANGE FIELD  a pivot table of a range on any sheet
 func Edit(path string, commands ...string) error {
 	f, err := excelize.OpenFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -81,6 +83,15 @@ func Run(f *excelize.File, command string) error {
 		return f.SetDefinedName(&excelize.DefinedName{Name: first, RefersTo: second})
 	case "rename":
 		return f.SetSheetName(sheet, first)
+	case "hide":
+		return f.SetSheetVisible(sheet, false, first == "very")
+	case "hide-row":
+		return f.SetRowVisible(sheet, row, false)
+	case "hide-column":
+		return f.SetColVisible(sheet, first, false)
+	case "pivot":
+		fields := []excelize.PivotTableField{{Data: second}}
+		return f.AddPivotTable(&excelize.PivotTableOptions{DataRange: first, PivotTableRange: sheet + "!K1:M9", Rows: fields, Data: fields})
 	case "remove":
 		return f.DeleteSheet(sheet)
 	}

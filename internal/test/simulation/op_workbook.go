@@ -26,7 +26,7 @@ func workbookFamily() family {
 
 func (a *actor) createPlan() {
 	a.editWorkbook("Plan set A1 id|goal north|more", "Notes set A1 title "+totalLabel)
-	a.prepare("add " + planFile + " --sheet Plan")
+	a.prepare("add " + planFile + " --sheet Plan --share workbook")
 }
 
 // editWorkbook edits the workbook as a spreadsheet program would. The shell script that reproduces the

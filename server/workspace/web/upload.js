@@ -29,8 +29,9 @@ function buildQuery(more) {
     if (value) query.set(name, typeof value === "object" ? JSON.stringify(value) : value);
   }
   if (others.length > 0) query.set("more", JSON.stringify(others));
-  for (const name of ["dates", "decimal", "encoding", "message"]) if (fields[name].value) query.set(name, fields[name].value);
+  for (const name of ["dates", "decimal", "encoding", "message", "share"]) if (fields[name].value) query.set(name, fields[name].value);
   for (const name of ["force", "delete"]) if (fields[name].checked) query.set(name, "true");
+  if (fields.takes_hidden.checked) query.set("hidden", "true");
   if (match.length > 0) {
     query.set("match", JSON.stringify(match));
     for (const name of ["only_update", "update_all"]) if (fields[name].checked) query.set(name, "true");
@@ -93,6 +94,7 @@ function showProblem(problem) {
   message.textContent = problem?.message;
   hint.textContent = problem?.hint && problem.hint + ".";
   if (["most-rows", "lost-zeros", "converted", "disputed"].includes(problem?.code) && !isForeign()) byId("forcing").hidden = false;
+  if (problem?.code === "hidden") byId("taking-hidden").hidden = false;
 }
 
 function show() {
@@ -103,12 +105,13 @@ function show() {
   showSource();
   showMatching();
   showSheets();
+  showSharing();
   choices.show(byId("conflicts"), last);
   showPutBack(byId("puts-back"), last);
   byId("summary").replaceChildren(...warnings, ...summarize(changed, tables));
   showDeleting(tables);
   showParts([...new Set([...changed.map((t) => t.table), ...parts.map((part) => part.table)])]);
-  fields.commit.disabled = Boolean(last.error || last.unsure) || last.unsettled > 0 || (byId("deleting").className === "needed" && !fields.delete.checked);
+  fields.commit.disabled = Boolean(last.error || last.unsure || last.unchosen) || last.unsettled > 0 || (byId("deleting").className === "needed" && !fields.delete.checked);
 }
 
 // showQuestion asks when the file was edited. Each answer chooses a base.
@@ -187,6 +190,12 @@ function showSheets() {
   [...byId("sheets").querySelectorAll("input")].find((box) => box.ariaLabel === focused)?.focus();
 }
 
+// showSharing asks how much of a workbook to share. The question stays once it is answered, so that the answer can be changed.
+function showSharing() {
+  byId("sharing").hidden = !last.unchosen && !fields.share.value;
+  if (last.unchosen) byId("sharing").querySelector(".note").textContent = `With the whole workbook, everyone with access also gets ${last.unchosen}.`;
+}
+
 function summarize(changed, all) {
   if (all.length > 0 && changed.length === 0) return [make("p", last.conflicts ? "The file changes no other row." : "The file changes no row."), ...all.flatMap(({ notes = [] }) => notes.map((text) => note(text + ".")))];
   const lines = changed.flatMap(({ table, made, added, changed, removed, notes = [] }) => [
@@ -253,8 +262,8 @@ function aim(table) {
   fields.base.replaceChildren();
   fields.sheet.replaceChildren();
   fields.header_row.value = "";
-  fields.force.checked = fields.delete.checked = false;
-  byId("preview").hidden = byId("forcing").hidden = true;
+  fields.force.checked = fields.delete.checked = fields.takes_hidden.checked = false;
+  byId("preview").hidden = byId("forcing").hidden = byId("taking-hidden").hidden = true;
 }
 
 function choose(chosen) {
