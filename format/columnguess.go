@@ -118,6 +118,9 @@ func (t *Table) resolveColumns(guesses []*columnGuess, e infer.Evidence) error {
 		if d.Type == value.TypeText {
 			continue
 		}
+		if d.DoubtedYear > 0 {
+			t.doubts = append(t.doubts, CenturyDoubt{s.Name, d.DoubtedYear})
+		}
 		t.setParser(s.index, d.CellParser)
 		t.columns[s.index].Type = d.Type
 		if d.Blanks && d.Digits > 0 {

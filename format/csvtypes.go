@@ -111,6 +111,7 @@ func (c *csvReader) finish() (*Table, error) {
 		return nil, err
 	}
 	c.finishColumns(e)
+	t.findTotalsLabel()
 	return t, c.checkTotal(guesses)
 }
 

@@ -20,6 +20,7 @@ import (
 	"aergo/sql/pgschema"
 	"aergo/table"
 	"aergo/table/value"
+	"aergo/worktree/contents"
 	"aergo/worktree/filename"
 	"aergo/worktree/journal"
 	"aergo/worktree/record"
@@ -98,6 +99,28 @@ func (req *Request) readingOf(name string) (r ReadSettings) {
 	}
 	r.Format, r.Encoding = filename.Format(name), cmp.Or(req.Encoding, r.Encoding)
 	return r
+}
+
+// stateReading gives a tracked file the read settings that the user has stated.
+func (cp *comparer) stateReading(name string, w *record.File, r ReadSettings) error {
+	old := w.Reading
+	r.Layouts, r.Encoding, r.Below = old.Layouts, old.Encoding, old.Below
+	if filename.IsWorkbook(name) {
+		r.Sheet = cmp.Or(r.Sheet, old.Sheet)
+	}
+	data, err := cp.disk.Read(name)
+	if err != nil {
+		return err
+	}
+	if err := anchorLastRow(&r, data); err != nil {
+		return err
+	}
+	if r.Below != old.Below && contents.Name(data) != w.Copy { // the copy still ends where it did
+		r.Below, r.StatedBelow = old.Below, new(r.Below)
+	}
+	w.Reading = r
+	cp.Drop(name)
+	return nil
 }
 
 // anchorLastRow replaces r.LastRow by r.Below, the number of lines after the table's last row. That number
@@ -440,18 +463,7 @@ func (t *Tree) plan(ctx context.Context, p *plan, req Request, save func() error
 		return err
 	}
 	if w := t.record.Files[p.Path]; w != nil && req.Reading != nil {
-		old := w.Reading
-		w.Reading = req.readingOf(p.Path)
-		w.Reading.Layouts, w.Reading.Encoding = old.Layouts, old.Encoding
-		if filename.IsWorkbook(p.Path) {
-			w.Reading.Sheet = cmp.Or(w.Reading.Sheet, old.Sheet)
-		}
-		delete(t.comparer.cache, p.Path)
-		data, err := t.disk.Read(p.Path)
-		if err == nil {
-			err = anchorLastRow(&w.Reading, data)
-		}
-		if err != nil {
+		if err := t.comparer.stateReading(p.Path, w, req.readingOf(p.Path)); err != nil {
 			return fmt.Errorf("%s: %w", p.Path, err)
 		}
 	}

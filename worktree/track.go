@@ -151,7 +151,7 @@ func (t *Tree) importFile(ctx context.Context, out *StageResult, req Request, dr
 		return file, &ReadError{Path: out.Path, Table: out.Table, Err: err, IsNewTable: out.Made}
 	}
 
-	file.result = done
+	file.result, file.reading.LastRow = done, cmp.Or(done.LastRow, file.reading.LastRow)
 	if done.FoundKey != "" {
 		out.Key, out.KeyFound, file.reading.Sheet = []string{done.FoundKey}, !document.IsWhole(done.Sheet), done.Sheet
 	}

@@ -42,6 +42,8 @@ type Decision struct {
 	Digits int
 	// Written is the notation in which the column's values are written in the file.
 	Written locale.Style
+	// DoubtedYear is the latest year that has two digits in the file, if its century is in doubt.
+	DoubtedYear int
 	// Odd is set if some cells may not fit the type.
 	Odd bool
 	// Notes holds messages for the user. A note on how cells are read begins with the column's name and a
@@ -253,8 +255,7 @@ func (s *Survey) decideDates(d *Decision, e Evidence) *Question {
 			s.Name, quoteCell(latest.Text), latest.Line, s.dates.LatestYear-100, s.dates.LatestYear)
 		return nil
 	} else if s.isCenturyInDoubt() {
-		d.addNote("%s: %s on line %d is read as a date in %d; for another century, write the year with four digits",
-			s.Name, quoteCell(latest.Text), latest.Line, s.dates.LatestYear)
+		d.DoubtedYear = s.dates.LatestYear
 	}
 	order, agreed := s.dateOrder(e)
 	if !agreed {
@@ -282,11 +283,13 @@ func (s *Survey) decideDates(d *Decision, e Evidence) *Question {
 	return nil
 }
 
-// isCenturyInDoubt reports whether a two-digit year would be so far in the future that the previous century
+func (s *Survey) isCenturyInDoubt() bool { return IsCenturyInDoubt(s.Name, s.dates.LatestYear) }
+
+// IsCenturyInDoubt reports whether a two-digit year would be so far in the future that the previous century
 // is as likely. Deadlines may be some years ahead, but birth dates never are.
-func (s *Survey) isCenturyInDoubt() bool {
+func IsCenturyInDoubt(column string, year int) bool {
 	const yearsAhead = 15
-	ahead, name := s.dates.LatestYear-time.Now().Year(), strings.ToLower(s.Name)
+	ahead, name := year-time.Now().Year(), strings.ToLower(column)
 	isBirth := slices.ContainsFunc([]string{"birth", "born", "dob", "geb", "naiss", "nacim"}, func(word string) bool {
 		return strings.Contains(name, word)
 	})

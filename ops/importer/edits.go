@@ -2,6 +2,7 @@ package importer
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -62,11 +63,7 @@ func (e *Edits) Find(v *View, r ReadSettings, data []byte, asIs bool) (err error
 			return err
 		}
 	}
-	e.File, err = readWithEitherDateOrder(r, func(r ReadSettings) (File, error) {
-		return v.Read(e.Table, r, data)
-	}, func(f File) (change.List, error) {
-		return Between(e.Copy, f)
-	})
+	e.File, err = e.readToEnd(v, r, data)
 	if err == nil && !asIs {
 		e.File = e.File.restoreKeyZeros(e.Copy)
 	}
@@ -202,10 +199,14 @@ func (f File) withKeysOf(other File) (File, error) {
 }
 
 // CheckNeedsConfirmation returns an error if the user must confirm the edits before they are applied: keys
-// have lost their leading zeros, most rows are missing, or values are damaged and will not be repaired.
+// have lost their leading zeros, most rows are missing, values are damaged and will not be repaired, or the
+// meaning of a line or a year is in doubt.
 func (e *Edits) CheckNeedsConfirmation(repairs bool) error {
 	if len(e.damage) > 0 && !repairs {
 		return fmt.Errorf("%w: %s", ErrDamage, strings.Join(e.damage, "; "))
+	}
+	if err := cmp.Or(e.checkTotals(), e.checkCenturies()); err != nil {
+		return err
 	}
 	var removed [][]byte
 	for i := range e.Changes {

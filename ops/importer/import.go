@@ -46,7 +46,7 @@ func Run(ctx context.Context, r *plumbing.Repository, in io.Reader, req Request)
 		if im.before, err = newCurrentTable(ctx, r, im.req.Table); err != nil {
 			return err
 		}
-		if err := im.read(ctx, in); err != nil {
+		if err := im.readChecked(ctx, in); err != nil {
 			return err
 		}
 		run := func(_ *branch.Ledger, p *branch.PendingBatch, head branch.Block) error {

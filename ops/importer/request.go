@@ -89,6 +89,8 @@ type Result struct {
 	Notes   []string // notes for the user on how the file was read
 	// FoundKey is the detected key of a new table, and Sheet the workbook's sheet on which it was found.
 	FoundKey, Sheet string
+	// LastRow is the table's last line, if a totals row was found below it.
+	LastRow int `json:",omitempty"`
 	// Sample has the file's first rows, after a dry run.
 	Sample []format.Change `json:",omitempty"`
 	// Changes has the first changes to the rows, and NewColumns the columns that the table gains, after a dry

@@ -44,6 +44,8 @@ type ReadSettings struct {
 	Dates map[string]string `json:"dates,omitempty"`
 	// Below counts the lines below the table. Unlike LastRow it stays right when rows are added.
 	Below int `json:"below,omitempty"`
+	// StatedBelow, if not nil, is what the user says that Below is in the file's next version.
+	StatedBelow *int `json:"-"`
 	// Known holds the rows of the file's earlier version, if the file has no key column. Rows get their keys
 	// by being matched against it.
 	Known *keyless.Snapshot `json:"-"`

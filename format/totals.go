@@ -1,0 +1,60 @@
+package format
+
+import (
+	"aergo/format/arena"
+	"aergo/format/locale"
+	"aergo/table"
+	"aergo/table/decimal"
+	"aergo/table/value"
+)
+
+// findTotalsLabel notes the line of the last row if one of its cells is a word such as "Total". It is called
+// before the rows are sorted.
+func (t *Table) findTotalsLabel() {
+	const fewestRows = 3 // a sum of one number proves nothing
+	if t.Len() < fewestRows {
+		return
+	}
+	line, rest := arena.TakeLine(t.rows.At(t.rows.Starts[t.Len()-1]))
+	for range t.columns {
+		var cell []byte
+		if cell, _, rest = arena.TakeCell(rest); locale.IsTotal(cell) {
+			t.labelLine = line
+		}
+	}
+}
+
+// HasTotalsLabel reports whether the last row of a CSV file or a sheet has a label like "Total".
+func (t *Table) HasTotalsLabel() bool { return t.labelLine > 0 }
+
+// TotalsLine returns the line of a totals row at the end of a CSV file or a sheet, or 0. Such a row has a
+// label, and a number that is the sum of those above it.
+func (t *Table) TotalsLine() int {
+	if t.labelLine == 0 {
+		return 0
+	}
+	sums, totals := map[string]decimal.Number{}, map[string]decimal.Number{}
+	_ = t.Each(func(i int, _, row []byte) error { // whoever takes the rows reports an error
+		into := sums
+		if t.Line(i) == t.labelLine {
+			into = totals
+		}
+		for name, enc := range table.Fields(row) {
+			if n, ok := decimal.Parse(value.AppendPlain(nil, enc)); ok {
+				into[string(name)] = into[string(name)].Add(n)
+			}
+		}
+		return nil
+	})
+	for name, total := range totals {
+		if total.Sign() != 0 && total.Cmp(sums[name]) == 0 {
+			return t.labelLine
+		}
+	}
+	return 0
+}
+
+// TotalsError returns the refusal of the totals row on a line.
+func TotalsError(line int) error {
+	return &Error{Line: line, Err: NewError(ErrLayout, "this is a totals row, so the table ends on line %d", line-1)}
+}
