@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"aergo/branch"
+	"aergo/contract/evm"
 	"aergo/contract/vm"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
@@ -190,7 +191,11 @@ func (j *job) compare(u use, creator, user footprint) (now string, isAstray bool
 	case user.rows[u.row] == untouched || user.rows[u.row] == created:
 		return "", false, nil
 	}
-	isAstray, err = j.namesComputedKey(u)
+	if name == evm.AccountTable {
+		isAstray, err = j.reachesOtherContract(u)
+	} else {
+		isAstray, err = j.namesComputedKey(u)
+	}
 	return "", isAstray, err
 }
 

@@ -64,6 +64,21 @@ func TestBranchesUseTheSameNonces(t *testing.T) {
 	repotest.Sound(t, c)
 }
 
+func TestCallsDoNotReachAnotherContractWithTheirContractsAddress(t *testing.T) {
+	c, ann, ben := newChain(t), walletOf("ann"), walletOf("ben")
+	c.send(c.signed(ben, 0, "", probeCode(t, 1)))
+	repotest.CheckoutNew(t, c, "side")
+	token := c.send(c.signed(ann, 0, "", probeCode(t, 100))).created
+	c.send(c.signed(ann, 1, token, callData(t, transfer, ben, 30)))
+	repotest.Checkout(t, c, "master")
+	c.send(c.signed(ann, 0, "", probeCode(t, 50)))
+
+	if merged := c.merge("side"); len(merged.Excluded) != 2 {
+		t.Errorf("the merge has left out %+v", merged.Excluded)
+	}
+	c.hasBalance("50", token, ann)
+}
+
 func TestARevertedTransactionStaysRevertedInAMerge(t *testing.T) {
 	const till, slotZeroOrRevert = "0x00000000000000000000000000000000000000c1", "0x5f546008575f5ffd5b00"
 	c, ann, ben := newChain(t), walletOf("ann"), walletOf("ben")
