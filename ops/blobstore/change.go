@@ -91,8 +91,9 @@ func Add(ctx context.Context, r *plumbing.Repository, location string) error {
 }
 
 // create creates the folder of a volume at an existing location or, if owner is not nil, records the volume's
-// owner. An object store is tested before any data is entrusted to it.
-func (v *volume) create(ctx context.Context, owner *fileIdentity) error {
+// owner. An object store is tested before any data is entrusted to it. isHidden keeps other users of this
+// machine out of a new folder.
+func (v *volume) create(ctx context.Context, owner *fileIdentity, isHidden bool) error {
 	text := []byte("contents of a repository of aergo\n")
 	if owner != nil {
 		line, err := json.Marshal(owner)
@@ -103,6 +104,11 @@ func (v *volume) create(ctx context.Context, owner *fileIdentity) error {
 	}
 	if err := CheckLocation(ctx, v.location); err != nil {
 		return err
+	}
+	if isHidden && v.location != OwnLocation && !backend.IsStore(v.location) {
+		if err := durable.MakeOwnFolder(crypt.Stored(v.fs).Root()); err != nil {
+			return err
+		}
 	}
 	return durable.Replace(crypt.Stored(v.fs), volumeFile, text, 0o644)
 }

@@ -165,7 +165,7 @@ func claimFolder(ctx context.Context, r *plumbing.Repository, location string) e
 	if err != nil {
 		return err
 	}
-	if err := next.create(ctx, nil); err != nil {
+	if err := next.create(ctx, nil, !r.Config().Shared); err != nil {
 		return err
 	}
 	unlocked := func(context.Context) (func(), error) { return func() {}, nil }
@@ -195,7 +195,7 @@ func claimFolder(ctx context.Context, r *plumbing.Repository, location string) e
 	if err != nil {
 		return err
 	}
-	return next.create(ctx, &id)
+	return next.create(ctx, &id, false)
 }
 
 func fillOne(ctx context.Context, r *plumbing.Repository, v *volume, lock func(context.Context) (func(), error)) error {

@@ -78,7 +78,8 @@ func PutFetching(
 	}
 	defer w.Close()
 	w.fetchRoot = fetchRoot
-	inherited := &inheritance{writer: w, table: name, mirror: req.Mirror}
+	// HEAD has the files whose removal is not committed yet.
+	inherited := &inheritance{writer: w, table: name, mirror: req.Mirror, seenAt: []string{"", "HEAD"}}
 	w.inheritance = inherited
 
 	edits := rowEdits{table: name, schema: newSchema(), check: func() error { return w.finish(ctx, name) }}

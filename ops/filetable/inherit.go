@@ -32,7 +32,8 @@ const (
 //  1. A file at a known path keeps that path's readers.
 //  2. A file with the content of a private file gets that file's readers. Without a mirror, both must be
 //     below the same top-level folder, so that a copy can still be published elsewhere.
-//  3. In a mirror, a file in a folder that has only private files gets their readers.
+//  3. A file in a folder that has only private files gets their readers. Only a mirror takes the whole table
+//     for such a folder.
 //  4. Any other file is public.
 //
 // The put is refused if a rule has several answers. A mirror is also refused if rules 1 and 2 disagree, or if
@@ -40,7 +41,8 @@ const (
 type inheritance struct {
 	writer *contentWriter
 	table  string
-	mirror *string // see PutRequest
+	mirror *string  // see PutRequest
+	seenAt []string // the revisions whose files count
 
 	files     []File                  // the table's files, sorted by path; see load
 	unindexed map[uint64][]File       // by size, up to startBytes; nil until files is loaded
@@ -82,7 +84,7 @@ func (h *inheritance) chooseReaders(
 	if err != nil {
 		return "", nil, err
 	}
-	if isNew && len(lists) == 0 && h.mirror != nil {
+	if isNew && len(lists) == 0 {
 		h.unknown = append(h.unknown, f)
 		if lists, err = h.readersOfFolder(ctx, parentOf(f.Path)); err != nil {
 			return "", nil, err
@@ -100,12 +102,12 @@ func (h *inheritance) chooseReaders(
 	return lists[0], content, nil
 }
 
-// load lists the table's files once. It includes the files whose removal is not committed yet.
+// load lists the table's files once.
 func (h *inheritance) load(ctx context.Context) error {
 	if h.unindexed != nil {
 		return nil
 	}
-	for _, at := range []string{"", "HEAD"} {
+	for _, at := range h.seenAt {
 		err := eachFile(ctx, h.writer.repo, ListRequest{Table: h.table, At: at}, nil, func(f File) error {
 			h.files = append(h.files, f)
 			return nil
@@ -196,7 +198,7 @@ func (h *inheritance) readStart(ctx context.Context, ref object.FileRef, count u
 }
 
 // readersOfFolder returns the distinct lists of readers of the files below a folder, or none unless all of
-// these files are private. A new folder inside the mirror has the readers of its parent. folder ends with a
+// these files are private. A new folder inside the mirror, or below another, has the readers of its parent. folder ends with a
 // slash, or is empty for the whole table.
 func (h *inheritance) readersOfFolder(ctx context.Context, folder string) (lists []string, err error) {
 	if known, ok := h.folders[folder]; ok {
@@ -222,7 +224,11 @@ func (h *inheritance) readersOfFolder(ctx context.Context, folder string) (lists
 		lists = appendNew(lists, privacy.Readers)
 	}
 
-	if len(lists) == 0 && len(folder) > len(*h.mirror+"/") {
+	isInside := parentOf(folder) != ""
+	if h.mirror != nil {
+		isInside = len(folder) > len(*h.mirror+"/")
+	}
+	if len(lists) == 0 && isInside {
 		return h.readersOfFolder(ctx, parentOf(folder))
 	}
 	h.folders[folder] = lists
