@@ -174,7 +174,8 @@ func (d *redaction) writesSaved(op *table.Op, schemas *query.Schemas) (bool, err
 // hasRemains reports whether op writes a workbook that may have an erased text. Some programs keep the texts
 // that no cell shows any more.
 func (d *redaction) hasRemains(ctx context.Context, op *table.Op) (bool, error) {
-	for i := 0; len(d.texts) > 0; i++ {
+	isOfSheets := d.request.Table == query.TrackedFilesTable // any text may be one of theirs
+	for i := 0; len(d.texts) > 0 || isOfSheets; i++ {
 		enc, err := value.Whole(ctx, d.ledger.Objects, argumentIn(op, saved.PartField(i)))
 		if isDiskFailure(err) {
 			return false, err
@@ -182,6 +183,9 @@ func (d *redaction) hasRemains(ctx context.Context, op *table.Op) (bool, error) 
 		part, ok := value.AsBytes(enc)
 		if err != nil || !ok || i == 0 && !bytes.HasPrefix(part, []byte("PK")) {
 			return err != nil, nil
+		}
+		if isOfSheets {
+			return true, nil
 		}
 		for _, text := range d.texts {
 			if bytes.Contains(part, []byte(strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace(string(text)))) {

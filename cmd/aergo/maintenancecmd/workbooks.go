@@ -24,7 +24,7 @@ func (a Commands) checkWorkbooks(ctx context.Context) (found []FindingJSON) {
 			f.Warnings = append(f.Warnings, "all readers get "+ui.Clean(part))
 		}
 		f.Hint = fmt.Sprintf("if that is private, delete it from the file, run aergo add %s --form mine, and commit; "+
-			"earlier commits keep it", ui.Clean(cli.ShellWord(book.Path)))
+			"aergo erase --matching TEXT then takes it from earlier commits", ui.Clean(cli.ShellWord(book.Path)))
 		found = append(found, f)
 	}
 	return found

@@ -12,7 +12,9 @@ import (
 
 // The file plan.xlsx is a workbook with a table, and with a sheet of notes whose last row begins with
 // totalLabel.
+// The file rates.xlsx has only a table, until somebody hides a sheet in their copy.
 const (
+	ratesFile  = "rates.xlsx"
 	planFile   = "plan.xlsx"
 	totalLabel = "total"
 )
@@ -21,25 +23,30 @@ const (
 func workbookFamily() family {
 	return family{setup: (*actor).createPlan, operations: []operation{
 		{"edit-other-sheet", 2, (*actor).editOtherSheet},
+		{"hide-sheet", 1, (*actor).hideSheet},
 	}}
 }
 
 func (a *actor) createPlan() {
 	a.editWorkbook("Plan set A1 id|goal north|more", "Notes set A1 title "+totalLabel)
 	a.prepare("add " + planFile + " --sheet Plan --share workbook")
+	a.editBook(ratesFile, "Rates set A1 id|rate north|low")
+	a.prepare("add " + ratesFile)
 }
 
-// editWorkbook edits the workbook as a spreadsheet program would. The shell script that reproduces the
+func (a *actor) editWorkbook(commands ...string) { a.editBook(planFile, commands...) }
+
+// editBook edits a workbook as a spreadsheet program would. The shell script that reproduces the
 // history cannot edit a workbook, so it writes a copy of the saved file instead.
-func (a *actor) editWorkbook(commands ...string) {
+func (a *actor) editBook(name string, commands ...string) {
 	if a.violation != nil {
 		return
 	}
-	a.check(office.Edit(a.path(a.folder, planFile), commands...))
-	data, err := os.ReadFile(a.path(a.folder, planFile))
+	a.check(office.Edit(a.path(a.folder, name), commands...))
+	data, err := os.ReadFile(a.path(a.folder, name))
 	a.check(err)
-	a.script.add(fmt.Sprintf("# in %s/%s: %s", a.folder, planFile, strings.Join(commands, "; ")))
-	a.script.addBinaryFile(a.folder+"/"+planFile, data)
+	a.script.add(fmt.Sprintf("# in %s/%s: %s", a.folder, name, strings.Join(commands, "; ")))
+	a.script.addBinaryFile(a.folder+"/"+name, data)
 }
 
 // readNotes returns the rows of the sheet Notes, followed by its column widths.
@@ -79,6 +86,33 @@ func (a *actor) editOtherSheet() bool {
 			a.report(violationf("files", "false", "%s: %s lacks %s, %s or the width of %s: %q",
 				person.name, planFile, inserted, written, name, notes))
 		}
+	}
+	return true
+}
+
+// hideSheet hides a secret beside a table, and shares only the table. From then on the secret counts as
+// erased: no repository may have it.
+func (a *actor) hideSheet() bool {
+	if _, err := os.Stat(a.path(a.folder, ratesFile)); err != nil || !a.sync() {
+		return false
+	}
+	secret, sheet := a.newWord("secret")+"@example.org", a.newWord("Pay")
+	a.secrets = append(a.secrets, secret)
+	a.editBook(ratesFile, sheet+" set A1 "+secret, sheet+" hide")
+	if a.chance(2) && !a.run("add "+ratesFile) && a.last.problem.Code != "unchosen" && !a.last.hasCrashed {
+		a.reportFailure("refusal", "add "+ratesFile)
+	}
+	a.must("add " + ratesFile + " --share sheets")
+	a.editBook(ratesFile, "Rates insert-row 2", "Rates set A2 "+a.newWord("place")+"|high")
+	a.must("add "+ratesFile, a.stage(edit{kind: remark, cell: cell{table: "rates"}}))
+	a.sync()
+
+	a.report(a.checkSecretsGone(a.site))
+	a.report(a.checkSecretsGone(a.hub))
+	text, err := office.Print(a.path(a.folder, ratesFile))
+	a.check(err)
+	if !strings.Contains(text, secret) {
+		a.report(violationf("files", "false", "%s: %s has lost its hidden sheet %s", a.name, ratesFile, sheet))
 	}
 	return true
 }

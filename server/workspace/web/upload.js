@@ -196,6 +196,16 @@ function showSharing() {
   if (last.unchosen) byId("sharing").querySelector(".note").textContent = `With the whole workbook, everyone with access also gets ${last.unchosen}.`;
 }
 
+// The repository remembers the answer "the whole workbook". Like a clone, this browser remembers the other one.
+function sharingKey() {
+  return `share ${location.pathname} ${file.name}`;
+}
+
+byId("sharing").addEventListener("change", () => {
+  if (fields.share.value === "sheets") localStorage.setItem(sharingKey(), "sheets");
+  else localStorage.removeItem(sharingKey());
+});
+
 function summarize(changed, all) {
   if (all.length > 0 && changed.length === 0) return [make("p", last.conflicts ? "The file changes no other row." : "The file changes no row."), ...all.flatMap(({ notes = [] }) => notes.map((text) => note(text + ".")))];
   const lines = changed.flatMap(({ table, made, added, changed, removed, notes = [] }) => [
@@ -270,6 +280,7 @@ function choose(chosen) {
   if (!chosen) return;
   [file, last] = [chosen, {}];
   form.reset();
+  if (localStorage.getItem(sharingKey())) fields.share.value = "sheets";
   byId("encoded").hidden = !/\.(csv|tsv|txt|jsonl?)$/i.test(file.name);
   aim(form.dataset.table || undefined);
   show();
