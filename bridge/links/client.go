@@ -40,6 +40,8 @@ type Client struct {
 	// Pending makes the client read uncommitted changes, and leave its own calls uncommitted. Otherwise the
 	// calls get a block of their own.
 	Pending bool
+	// RefusesNeighbours refuses to quote rows from a remote if their proofs reveal other rows.
+	RefusesNeighbours bool
 	// IsTrial marks the client's links as temporary, so that other repositories are not notified of them.
 	IsTrial bool
 	// From maps link names to addresses that override the links' own.

@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"aergo/contract/lang"
 	"aergo/contract/link"
 	"aergo/internal/hint"
+	"aergo/internal/problem"
 )
 
 // QuoteResult describes the quotes from one table.
@@ -123,6 +125,9 @@ func (c *Client) Quotes(ctx context.Context, name string) (all []link.Quote, err
 	return all, err
 }
 
+// ErrNeighbours is the refusal of [Client.RefusesNeighbours].
+var ErrNeighbours = problem.New("links.neighbours", "the proof would show all readers of this repository other rows")
+
 // QuoteChosen quotes the rows that choose selects from a link's ledger, all at the newest block that the link
 // may follow. For a table with no selected keys, only the columns are quoted. If the ledger contradicts
 // itself, QuoteChosen returns the error from Convict.
@@ -150,6 +155,9 @@ func (c *Client) QuoteChosen(ctx context.Context, name string, choose Choice) (a
 		proofs, err := c.proveSelection(ctx, s, chosen[table], &q)
 		if err != nil {
 			return nil, c.Convict(ctx, err)
+		}
+		if c.RefusesNeighbours && len(q.Neighbours) > 0 {
+			return nil, fmt.Errorf("%s.%s: %w of %s", name, table, ErrNeighbours, strings.Join(slices.Sorted(maps.Keys(q.Neighbours)), ", "))
 		}
 		for _, proof := range proofs {
 			calls = append(calls, CallOf("quote", name, proof))

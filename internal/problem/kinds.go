@@ -52,6 +52,7 @@ func fileKinds() []Kind {
 		{ID: "files.match", Exit: ExitUsage, Code: "ambiguous", Hint: "match by a further column, or let each line update all its rows"},
 		{ID: "export.edited", Exit: ExitNo, Code: "exists", Hint: "import the file first, or replace it with aergo export --force"},
 		{ID: "files.edited", Exit: ExitNo, Code: "pending", Hint: "commit them first: aergo commit -a"},
+		{ID: "gitimport.outdated", Exit: ExitNo, Code: "stale", Hint: "correct the file in git, commit it, and run aergo import-git again"},
 		{ID: "files.unchosen", Exit: ExitNo, Code: "unchosen", Hint: "to share only its tables, run aergo add FILE --share sheets; to share all of it, use --share workbook"},
 		{ID: "files.most-rows", Exit: ExitNo, Code: "most-rows", Hint: "to delete these rows from the table, run aergo add --as-is FILE"},
 		{ID: "files.damage", Exit: ExitNo, Code: "converted", Hint: "to get the old values back and keep your other edits, run aergo add --repair FILE; to take the new ones, aergo add --as-is FILE"},
@@ -270,6 +271,7 @@ func networkKinds() []Kind {
 		{ID: "tunnel.busy", Exit: ExitBusy, Code: "busy", Hint: "try again later"},
 		{ID: "tunnel.refused", Exit: ExitNetwork, Code: "protocol", Hint: versions},
 		{ID: "transfer.denied", Exit: ExitNotPermitted, Code: "denied", Hint: "ask an administrator to run aergo directory grant NAME write"},
+		{ID: "local.decrypted", Exit: ExitNo, Code: "refused", Hint: "ask the host's operator; to send the data either way, add --decrypt"},
 		{ID: "transfer.no-creator", Exit: ExitNotPermitted, Code: "denied", Hint: "ask the host's operator for permission, and send them the output of aergo directory key"},
 		{ID: "transfer.taken", Exit: ExitNo, Code: "exists", Hint: "choose another name; if the repository is yours: aergo remote add origin ADDRESS"},
 		{ID: "transfer.busy", Exit: ExitBusy, Code: "busy", Hint: "try again later"},
@@ -449,6 +451,8 @@ func hostKinds() []Kind {
 // linkKinds returns the kinds for problems with links to other ledgers.
 func linkKinds() []Kind {
 	return []Kind{
+		{ID: "links.neighbours", Exit: ExitNo, Code: "refused",
+			Hint: "if they may see those, add --neighbours; otherwise ask the other ledger's owner for a file from aergo prove, and use aergo quote LINK --proof FILE"},
 		{ID: "links.no-link", Exit: ExitNotFound, Code: "no-link", Hint: "aergo link lists the links; aergo link add NAME ADDRESS adds one"},
 		{ID: "links.frozen", Exit: ExitIntegrity, Code: "frozen", Hint: "ask an administrator to run aergo link resume NAME"},
 		{ID: "links.contradicted", Exit: ExitIntegrity, Code: "contradicted", Hint: "an administrator can freeze the link with aergo link follow, or resume it with aergo link resume"},

@@ -6,15 +6,26 @@ import (
 
 	"github.com/go-git/go-billy/v5/memfs"
 
+	"aergo/internal/problem"
 	"aergo/net/transfer"
 	"aergo/repo"
 )
 
+var errDecrypted = problem.New("local.decrypted", "the repository is encrypted, but a host stores it plain unless its operator has turned encryption on")
+
 // CreateFrom asks a daemon to create a repository at address: a clone of offered, which stays open, or an
 // empty repository if offered is nil. The daemon's identity owns it, and the user administers it.
 func CreateFrom(ctx context.Context, address string, by User, offered repo.Remote) error {
+	if offered != nil && !by.Decrypts {
+		all, err := offered.Refs(ctx)
+		if err != nil {
+			return err
+		}
+		if all.IsEncrypted {
+			return errDecrypted
+		}
+	}
 	return withStream(ctx, address, by, func(c *connector, stream transfer.Stream, name string) error {
-
 		return transfer.Create(ctx, stream, name, offered, transfer.ClientOptions{
 			ExtraDial: c.extraDialer(address),
 			Sent:      func(objects uint64) { c.reportProgress("sending", objects) },

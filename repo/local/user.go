@@ -77,6 +77,8 @@ type User struct {
 	Passphrase func() (string, error)
 	// Encrypt makes Init and Clone encrypt the new repository.
 	Encrypt bool
+	// Decrypts lets CreateFrom give an encrypted repository to a host.
+	Decrypts bool
 
 	// Clock and Random are as in repo.Options. A daemon uses its own values.
 	Clock  func() time.Time

@@ -76,6 +76,19 @@ func (r *Result) IsCurrent() bool {
 	return len(r.Unfetched) == 0 && !slices.ContainsFunc(r.Skipped, func(s Skip) bool { return s.Newest })
 }
 
+// ErrOutdated says that a table lacks the rows of its file's newest revision.
+var ErrOutdated = problem.New("gitimport.outdated", "the newest revision cannot be read, so its table is out of date")
+
+// CheckCurrent fails if the newest revision of a file was skipped. All else has been imported.
+func (r *Result) CheckCurrent() error {
+	for _, s := range r.Skipped {
+		if s.Newest {
+			return fmt.Errorf("%s: %w", s.File, ErrOutdated)
+		}
+	}
+	return nil
+}
+
 // Key lists the key columns of an imported table.
 type Key struct {
 	File    string   `json:"file"`

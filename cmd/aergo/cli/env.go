@@ -42,6 +42,7 @@ type App struct {
 
 	DirectoryOf string // --of, for commands about a Directory
 	Encrypt     bool   // --encrypt, for commands that make a repository
+	Decrypt     bool   // --decrypt, for commands that give a repository to a host
 
 	Files FileRule
 	After func(ctx context.Context, a *App, r repo.API) error // runs after each successful WithRepository callback
@@ -198,7 +199,7 @@ func (a *App) User() (u local.User, done func(), err error) {
 	bars := a.UI.Bars()
 	u = a.Env.User(local.User{
 		Home: home, Identity: identity, Folder: folder, Program: "aergo " + Version(), Verb: a.CommandName, Args: a.Args,
-		Whole: !a.Interactive && !a.Daemon, Daemon: a.Daemon, Encrypt: a.Encrypt,
+		Whole: !a.Interactive && !a.Daemon, Daemon: a.Daemon, Encrypt: a.Encrypt, Decrypts: a.Decrypt,
 		Waiting:  func(holder string) { a.UI.Note("waiting for %s", holder) },
 		Progress: func(p repo.Progress) { bars.Show(p.Phase, p.Done, p.Total) },
 		Note:     func(line string) { a.UI.Note("%s", line) },

@@ -22,7 +22,7 @@ import (
 // Call returns the command aergo call.
 func (a Commands) Call() *cobra.Command {
 	var req repo.CallRequest
-	var quotes bool
+	var quotes, showsNeighbours bool
 	c := &cobra.Command{
 		Use:   "call CONTRACT.FUNCTION [ARGUMENT...]",
 		Short: "Call a function of a contract",
@@ -41,12 +41,13 @@ parameter of type FILE, write @PATH; the file's content is stored with the call.
 				return cli.Usagef("write aergo call CONTRACT.FUNCTION; aergo contract lists the contracts", "%q is not of the form CONTRACT.FUNCTION", args[0])
 			}
 			req.Call, req.Words = table.Call{Contract: contract, Function: function, Steps: req.Steps}, args[1:]
-			return a.call(c.Context(), req, quotes)
+			return a.call(c.Context(), req, quotes, showsNeighbours)
 		},
 	}
 	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "only show what the call would do")
 	c.Flags().BoolVar(&req.Record, "record", false, "record the call even if it writes nothing, so that its result can be proved")
 	c.Flags().BoolVar(&quotes, "quote", false, "first quote or renew the rows of linked ledgers that it reads")
+	c.Flags().BoolVar(&showsNeighbours, "neighbours", false, "with --quote, let the proofs reveal neighbouring rows")
 	c.Flags().Uint64Var(&req.Steps, "steps", 0, "allow the call at most `STEPS` steps")
 	a.RevisionFlag(c, &req.At, "run as of `REV`; only with --dry-run, or for a function that writes nothing")
 	c.MarkFlagsMutuallyExclusive("quote", "dry-run")
@@ -54,7 +55,7 @@ parameter of type FILE, write @PATH; the file's content is stored with the call.
 	return c
 }
 
-func (a Commands) call(ctx context.Context, req repo.CallRequest, quotes bool) error {
+func (a Commands) call(ctx context.Context, req repo.CallRequest, quotes, showsNeighbours bool) error {
 	return a.WithRepository(ctx, func(r repo.API) error {
 		isHistorical := req.At != "" && !req.DryRun
 		if isHistorical && !isReadOnly(ctx, r, req) {
@@ -64,7 +65,7 @@ func (a Commands) call(ctx context.Context, req repo.CallRequest, quotes bool) e
 			return err
 		}
 		if quotes {
-			if err := ledgers.New(a.App).Supply(ctx, r, req); err != nil {
+			if err := ledgers.New(a.App).Supply(ctx, r, req, showsNeighbours); err != nil {
 				return err
 			}
 		}

@@ -83,19 +83,26 @@ func (a Commands) importGit(ctx context.Context, req gitimport.Request) error {
 		if err != nil {
 			return err
 		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(done)
+		if err := a.printImported(done); err != nil {
+			return err
 		}
-		a.noteLeftOut(done)
-		if done.IsUpdate {
-			a.printUpdate(done)
-			return nil
-		}
-		a.UI.Printf("Imported %s from git: %s with %s on %s; %s, %s\n%s%s", cli.Count(done.Commits, "commit", ""),
-			ui.Clean(cmp.Or(strings.Join(done.Tables, ", "), "no table")), cli.Count(done.Blocks, "commit", ""), done.Branch,
-			cli.Count(done.Branches, "branch", "branches"), cli.Count(done.Tags, "tag", ""), renameLines(done), detectedKeyLines(done.Keys))
-		return nil
+		return done.CheckCurrent()
 	})
+}
+
+func (a Commands) printImported(done *gitimport.Result) error {
+	if a.UI.JSON {
+		return a.UI.PrintJSON(done)
+	}
+	a.noteLeftOut(done)
+	if done.IsUpdate {
+		a.printUpdate(done)
+		return nil
+	}
+	a.UI.Printf("Imported %s from git: %s with %s on %s; %s, %s\n%s%s", cli.Count(done.Commits, "commit", ""),
+		ui.Clean(cmp.Or(strings.Join(done.Tables, ", "), "no table")), cli.Count(done.Blocks, "commit", ""), done.Branch,
+		cli.Count(done.Branches, "branch", "branches"), cli.Count(done.Tags, "tag", ""), renameLines(done), detectedKeyLines(done.Keys))
+	return nil
 }
 
 // printUpdate prints the outcome of a later run.
@@ -119,9 +126,6 @@ func (a Commands) noteLeftOut(done *gitimport.Result) {
 	for _, s := range done.Skipped {
 		a.UI.Note("%s: skipped %s that cannot be read; the first is commit %.8s: %s",
 			ui.Clean(s.File), cli.Count(s.Revisions, "revision", ""), s.Commit, ui.Clean(s.Reason))
-		if s.Newest {
-			a.UI.Note("%s: the newest revision was skipped, so its rows are missing", ui.Clean(s.File))
-		}
 	}
 	for i, l := range done.LeftOut {
 		if i == leftOutLines {

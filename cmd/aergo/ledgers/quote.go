@@ -26,6 +26,7 @@ type quoteOptions struct {
 	keys             []string
 	first, last      string // the key range of --from and --to
 	noRows           bool
+	showsNeighbours  bool
 	proof            string
 }
 
@@ -45,7 +46,8 @@ search these rows. Without a table, all existing quotes are renewed. A QUERY
 runs on the other ledger, and returns keys of TABLE or of the first table after
 FROM.
 
-A proof reveals some neighbouring rows to everyone who can read this repository.`,
+A proof from a remote may reveal neighbouring rows to everyone who can read this
+repository. It then needs --neighbours. A file from aergo prove reveals none.`,
 		Example: "  aergo quote acme orders 4711\n  aergo quote acme \"SELECT id FROM orders WHERE state = 'confirmed'\"\n  aergo quote acme orders --from 4000 --to 4999\n  aergo quote acme --proof order.proof",
 		Args:    cli.ExpectArgs(1, -1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -53,7 +55,7 @@ A proof reveals some neighbouring rows to everyone who can read this repository.
 				return err
 			}
 			return a.WithClient(c.Context(), func(client *links.Client) error {
-				client.Pending = true
+				client.Pending, client.RefusesNeighbours = true, !req.showsNeighbours
 				all, err := a.quote(c.Context(), client, req)
 				if err != nil {
 					return err
@@ -63,6 +65,7 @@ A proof reveals some neighbouring rows to everyone who can read this repository.
 		},
 	}
 	c.Flags().BoolVar(&req.noRows, "no-rows", false, "create the table without rows, so that contracts and rules can refer to it")
+	c.Flags().BoolVar(&req.showsNeighbours, "neighbours", false, "let the proofs reveal neighbouring rows")
 	c.Flags().StringVar(&req.proof, "proof", "", "quote the rows or the call from the proof in `FILE`")
 	c.Flags().StringVar(&req.first, "from", "", "quote all rows from `KEY` on, which may lack its last values")
 	c.Flags().StringVar(&req.last, "to", "", "quote all rows up to and including `KEY`")

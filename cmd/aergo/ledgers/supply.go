@@ -20,10 +20,10 @@ const maxDryRuns = 1000
 // Supply updates the quotes (copies of linked ledgers' rows) that a contract call reads: it fetches missing
 // quotes, and renews quotes whose rows have changed. A new quote can make the call read other rows, so Supply
 // repeats a dry run until the call reads nothing new. The new quotes are left uncommitted.
-func (a Commands) Supply(ctx context.Context, r repo.API, call repo.CallRequest) error {
+func (a Commands) Supply(ctx context.Context, r repo.API, call repo.CallRequest, showsNeighbours bool) error {
 	call.DryRun, call.Trace = true, true
 	return a.withClientOf(r, func(c *links.Client) error {
-		c.Pending = true
+		c.Pending, c.RefusesNeighbours = true, !showsNeighbours
 		s := supplier{Commands: a, client: c, seen: map[string]bool{}}
 		for range maxDryRuns {
 			done, err := r.Call(ctx, call)

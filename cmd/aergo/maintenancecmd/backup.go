@@ -141,6 +141,7 @@ Nothing is overwritten: move a damaged repository away first.`,
 		},
 	}
 	c.Flags().StringVar(&groupName, "group", "", "give a restored shared folder to the Unix `GROUP`")
+	places.DecryptFlag(c, a.App)
 	return c
 }
 

@@ -51,6 +51,7 @@ func (a Commands) Copy() *cobra.Command {
 	}
 	c.Flags().StringVar(&group, "group", "", "give the copy of a shared folder to the Unix `GROUP`")
 	c.Flags().BoolVar(&a.Encrypt, "encrypt", false, "encrypt the copy of a repository on a host")
+	places.DecryptFlag(c, a.App)
 	return c
 }
 

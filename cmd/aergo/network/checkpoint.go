@@ -1,6 +1,7 @@
 package network
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -190,8 +191,8 @@ With --against, also check that its history extends an earlier checkpoint. Two
 checkpoints of the same size can always be compared. Otherwise, the later one
 must have been written with --since the earlier one.
 
-Exit with 5 if a signature is invalid, or if the history was rolled back or
-split.`,
+Exit with 5 if a signature is invalid, if the history was rolled back or split,
+or if no option says whom you trust.`,
 		Example: "  aergo checkpoint verify tuesday.checkpoint --against monday.checkpoint",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -263,11 +264,12 @@ func (a Commands) verifyCheckpoint(file, against string, known lightclient.Known
 		}
 		out.Witnesses = append(out.Witnesses, signed)
 	}
+	isTrusted := given || against != "" // the same signer has made the user's earlier checkpoint
 	if a.UI.JSON {
-		return a.UI.PrintJSON(out)
+		return cmp.Or(a.UI.PrintJSON(out), checkTrust(isTrusted))
 	}
 	a.printChecked(out, trust)
-	return nil
+	return checkTrust(isTrusted)
 }
 
 // checkConsistency checks that the checkpoint c extends the earlier checkpoint that against names. It returns
@@ -319,5 +321,4 @@ func (a Commands) printChecked(c CheckedJSON, trust lightclient.Trust) {
 		printTrust(t, trust, c.Trust.Given)
 	}
 	t.Close()
-	a.noteTrust(c.Trust.Given)
 }

@@ -1,6 +1,7 @@
 package network
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -79,7 +80,7 @@ func (a Commands) verifyRefsCheckpoint(file string, data []byte, trust lightclie
 		out.Refs = append(out.Refs, ProvenRefJSON{string(r.Name), r.Block, shape.Optional(r.Root)})
 	}
 	if a.UI.JSON {
-		return a.UI.PrintJSON(out)
+		return cmp.Or(a.UI.PrintJSON(out), checkTrust(given))
 	}
 
 	t := a.UI.Table(ui.Column{}, ui.Column{})
@@ -95,6 +96,5 @@ func (a Commands) verifyRefsCheckpoint(file string, data []byte, trust lightclie
 	t.Row("lineage", c.Lineage.String())
 	printTrust(t, trust, given)
 	t.Close()
-	a.noteTrust(given)
-	return nil
+	return checkTrust(given)
 }

@@ -1,6 +1,7 @@
 package network
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -68,7 +69,7 @@ then one after the other with --sign. With --neighbours, any reader can make a
 proof at once. It has parts of the stored data with other rows, which the
 command names.`,
 		Example: "  aergo prove master accounts ada -o ada.proof\n  aergo prove master barred --all -o barred.proof\n" +
-			"  aergo prove master 3f2a9c1e.17 -o paid.proof\n  aergo verify-proof ada.proof",
+			"  aergo prove master 3f2a9c1e.17 -o paid.proof\n  aergo verify-proof ada.proof --lineage 3f2a...",
 		Args: func(c *cobra.Command, args []string) error {
 			if o.sign != "" {
 				return cli.ExpectArgs(0, 0)(c, args)
@@ -272,13 +273,13 @@ invalid.
 
 Say whom you trust: the ledger's founder (--lineage), its owner (--key), or its
 founding delegates (--delegates). The lineage is enough unless the founder
-started a network together with others. Without such an option, the file names
-its own signer, which you must compare with a value that you know.
+started a network together with others. Without such an option, it shows what
+the file claims, and exits with 5: anyone can make a file that names its signer.
 
 It also checks evidence that delegates certified two different histories. A
 clone saves such evidence in its evidence folder when a remote's history
 contradicts what it fetched earlier.`,
-		Example: "  aergo verify-proof ada.proof\n  aergo verify-proof ada.proof --lineage 3f2a...",
+		Example: "  aergo verify-proof ada.proof --lineage 3f2a...",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			trust, err := trusted.trust()
@@ -314,7 +315,7 @@ func (a Commands) verifyProof(file string, trust lightclient.Trust) error {
 	}
 	a.noteSplits(p, shown)
 	if a.UI.JSON {
-		return a.printProvenJSON(shown, trustShape(trust, given))
+		return cmp.Or(a.printProvenJSON(shown, trustShape(trust, given)), checkTrust(given))
 	}
 	t := a.UI.Table(ui.Column{}, ui.Column{})
 	switch {
@@ -362,8 +363,7 @@ func (a Commands) verifyProof(file string, trust lightclient.Trust) error {
 	}
 	printTrust(t, trust, given)
 	t.Close()
-	a.noteTrust(given)
-	return nil
+	return checkTrust(given)
 }
 
 // noteSplits says which ledgers may have the rows that a proof shows to be absent.

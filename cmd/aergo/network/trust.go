@@ -1,6 +1,7 @@
 package network
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/lightclient"
+	"aergo/internal/problem"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/shape"
@@ -77,11 +79,14 @@ func printTrust(t *ui.Table, trust lightclient.Trust, given bool) {
 	}
 }
 
-// noteTrust prints a warning if the user has not named a trusted signer.
-func (a Commands) noteTrust(given bool) {
-	if !given {
-		a.UI.Note("the file names its own signer, so anyone could have made it; compare the signer with one that you know, or pass --lineage, --delegates or --key")
+// checkTrust fails unless the user has named a trusted signer. It follows the output, which shows the signer
+// that the file names.
+func checkTrust(given bool) error {
+	if given {
+		return nil
 	}
+	return problem.Explain(lightclient.ErrUnproven, "nothing is proven: the file names its own signer, so anyone could have made it",
+		"ask the ledger's owner for the hash or key to trust, and pass it as --delegates, --key or --lineage")
 }
 
 // FinalJSON is a block that delegates have certified as final.
@@ -152,7 +157,8 @@ func (a Commands) verifyEvidence(file string, data []byte, trust lightclient.Tru
 		return err
 	}
 	if a.UI.JSON {
-		return a.UI.PrintJSON(EvidenceJSON{trustShape(trust, given), one.Lineage, []FinalJSON{*finalShape(&one), *finalShape(&other)}})
+		out := EvidenceJSON{trustShape(trust, given), one.Lineage, []FinalJSON{*finalShape(&one), *finalShape(&other)}}
+		return cmp.Or(a.UI.PrintJSON(out), checkTrust(given))
 	}
 	t := a.UI.Table(ui.Column{}, ui.Column{})
 	t.Row("split", "delegates have certified two histories, of which at most one is true")
@@ -163,6 +169,5 @@ func (a Commands) verifyEvidence(file string, data []byte, trust lightclient.Tru
 	t.Row("lineage", one.Lineage.String())
 	printTrust(t, trust, given)
 	t.Close()
-	a.noteTrust(given)
-	return nil
+	return checkTrust(given)
 }

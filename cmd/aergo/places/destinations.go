@@ -171,9 +171,6 @@ func (s Source) copyToHost(ctx context.Context, address string) (out Result, err
 		return out, err
 	}
 
-	if r.Cipher() != nil {
-		s.app.UI.Warn("the copy is encrypted only if the host is, by aergo daemon --encrypt")
-	}
 	d, err := r.CurrentDirectory(ctx)
 	if err != nil {
 		return out, err

@@ -13,6 +13,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"aergo/cmd/aergo/cli"
 	"aergo/consensus/directory"
 	"aergo/ops/backup"
@@ -183,4 +185,9 @@ func warnOfPrivateFiles(ctx context.Context, a *cli.App, r *repo.Repo) error {
 			cli.Count(count, "private file", ""))
 	}
 	return err
+}
+
+// DecryptFlag adds the option that lets a command give an encrypted repository to a host.
+func DecryptFlag(c *cobra.Command, a *cli.App) {
+	c.Flags().BoolVar(&a.Decrypt, "decrypt", false, "give an encrypted repository to a host, which may store it plain")
 }

@@ -67,6 +67,7 @@ func (a Commands) Create() *cobra.Command {
 	c.Flags().StringVarP(&origin, "origin", "o", "origin", "name the remote `NAME`")
 	c.Flags().BoolVar(&empty, "empty", false, "create an empty repository; no local repository is needed")
 	c.Flags().BoolVar(&noPeople, "no-people", false, "leave your shared folder's people, proposals and protections behind")
+	places.DecryptFlag(c, a.App)
 	return c
 }
 

@@ -107,7 +107,7 @@ func (a *actor) expireQuotes(source string) bool {
 	key := a.random.IntN(permitKeys)
 	row := selection{source, "row", key, key}
 	quoteAndSearch := func() bool {
-		if a.tryOrFail("quote "+source+" "+row.arguments("")) && !a.search("", row) {
+		if a.tryOrFail("quote --neighbours "+source+" "+row.arguments("")) && !a.search("", row) {
 			a.reportFailure("refusal", "call")
 		}
 		return a.checkAnswer(a.holdings[a.world.site(source)].permits[key]) && a.tryOrFail("commit -m search")
@@ -148,7 +148,7 @@ func (a *actor) removeAndAddLink(source string) bool {
 	pick(a.random, a, other).try("relay")
 
 	return a.tryOrFail(fmt.Sprintf("link add %s ../%[1]s", source)) &&
-		a.tryOrFail("quote "+source+" permits --no-rows") && a.tryOrFail("commit -m relink")
+		a.tryOrFail("quote "+source+" permits --no-rows --neighbours") && a.tryOrFail("commit -m relink")
 }
 
 // freezeAndResume quotes a row from a block that the other ledger then replaces by force. The link must
@@ -157,7 +157,7 @@ func (a *actor) freezeAndResume(source string) bool {
 	key := a.random.IntN(permitKeys)
 	row := selection{source, "row", key, key}
 	dropped := a.commitPermit(source, key)
-	if !a.tryOrFail("quote "+source+" "+row.arguments("")) || !a.tryOrFail("commit -m quote") ||
+	if !a.tryOrFail("quote --neighbours "+source+" "+row.arguments("")) || !a.tryOrFail("commit -m quote") ||
 		!a.actor(a.world.site(source), 0).tryOrFail("reset --hard --force HEAD~1") {
 		return false
 	}
@@ -175,7 +175,7 @@ func (a *actor) freezeAndResume(source string) bool {
 	}
 
 	a.checkSearchIsRefused(row)
-	return a.tryOrFail("quote "+source) && a.checkCurrent(row) && a.tryOrFail("commit -m renew")
+	return a.tryOrFail("quote --neighbours "+source) && a.checkCurrent(row) && a.tryOrFail("commit -m renew")
 }
 
 func (a *actor) checkSearchIsRefused(s selection) {

@@ -88,11 +88,11 @@ func (a *actor) grantPermit(key int) bool {
 func (a *actor) quotePermits() bool {
 	s := a.selectPermits(a.otherLedger())
 	if !a.chance(4) {
-		return a.try("quote "+s.source+" "+s.arguments("")) && a.checkCurrent(s) && a.usuallyCommit()
+		return a.try("quote --neighbours "+s.source+" "+s.arguments("")) && a.checkCurrent(s) && a.usuallyCommit()
 	}
 
 	before := a.quotesOf(s.source)
-	if !a.try("quote " + s.source) {
+	if !a.try("quote --neighbours " + s.source) {
 		return false
 	}
 	after := a.quotesOf(s.source)
@@ -139,7 +139,7 @@ func (a *actor) quoteStatement() bool {
 func (a *actor) searchQuotes() bool {
 	s := a.selectPermits(a.otherLedger())
 	if a.chance(2) { // otherwise few searches would find any quotes
-		a.try("quote " + s.source + " " + a.selectPermits(s.source).arguments(""))
+		a.try("quote --neighbours " + s.source + " " + a.selectPermits(s.source).arguments(""))
 	}
 
 	quotes := a.quotesOf(s.source)
@@ -160,7 +160,7 @@ func (a *actor) searchQuotes() bool {
 // checks that the answer matches that ledger's current rows.
 func (a *actor) searchAndRenew() bool {
 	s := a.selectPermits(a.otherLedger())
-	if !a.search("--quote ", s) {
+	if !a.search("--quote --neighbours ", s) {
 		if strings.Contains(a.last.problem.Message, "not quoted") {
 			a.reportFailure("refusal", "call --quote")
 		}

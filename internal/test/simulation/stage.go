@@ -136,7 +136,7 @@ func (w *world) setUpLinked() {
 			a.prepare(fmt.Sprintf("link add %s ../%[1]s", other))
 		}
 		for _, other := range otherLedgers(name) {
-			a.prepare(fmt.Sprintf("quote %s permits --no-rows", other))
+			a.prepare(fmt.Sprintf("quote %s permits --no-rows --neighbours", other))
 		}
 		a.writeFile("../audit.sql", auditSource(otherLedgers(name))...)
 		a.prepare("contract set audit ../audit.sql")
