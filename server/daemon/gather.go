@@ -11,7 +11,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// GatherLines implements gateway.LineGatherer.
+// GatherLines implements gateway.LineSubmitter.
 func (s gatewayRepos) GatherLines(
 	ctx context.Context, who object.Identity, repository string, branch ref.Name, in io.Reader,
 ) (*gather.Ticket, error) {

@@ -44,7 +44,7 @@ func (d *Daemon) optionsAs(ctx context.Context, who object.Identity, repository,
 	return opts, d.syncDirectory(ctx, repository)
 }
 
-// SubmitFile implements gateway.FileSubmitter.
+// SubmitFile implements gateway.LineSubmitter.
 func (s gatewayRepos) SubmitFile(
 	ctx context.Context, who object.Identity, repository string, branch ref.Name, p filetable.Placement,
 ) (repo.SubmitResult, error) {

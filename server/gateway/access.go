@@ -7,8 +7,10 @@ import (
 	"net/http"
 	"strings"
 
+	"aergo/ops/filetable"
 	"aergo/ops/plumbing"
 	"aergo/repo"
+	"aergo/repo/gather"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
@@ -73,6 +75,13 @@ type LineSubmitter interface {
 	// HasKey reports whether the server holds an identity's key, in which case pages offer to call contracts
 	// in its name.
 	HasKey(ctx context.Context, who object.Identity, repository string) bool
+	// GatherLines queues operations, given as JSON lines, that are independent of each other. Those of
+	// several requests are signed as one batch. The caller's rights have been checked, as for SubmitLines.
+	GatherLines(ctx context.Context, who object.Identity, repository string, branch ref.Name, in io.Reader) (*gather.Ticket, error)
+	// SubmitFile submits the row of a file whose content is already stored, and returns when a block has
+	// applied or excluded the row. The gateway has already checked with [Access] that the caller may perform
+	// the action Propose. The error wraps repo.ErrNothing if the row is unchanged.
+	SubmitFile(ctx context.Context, who object.Identity, repository string, branch ref.Name, p filetable.Placement) (repo.SubmitResult, error)
 }
 
 // bearerToken returns the token in an Authorization header, and reports whether its scheme is Bearer.

@@ -41,15 +41,10 @@ func SafeType(kind string) (shown string, inline bool) {
 // readBytes is how much of a file is read at a time.
 const readBytes = 1 << 20
 
-// FileSource reads the contents of files. A repository implements it.
-type FileSource interface {
-	ReadFile(ctx context.Context, req filetable.ReadRequest, fn func(part []byte) error) error
-}
-
 // FileReader is an io.ReadSeeker over the content of a file, for http.ServeContent.
 type FileReader struct {
 	ctx        context.Context
-	repo       FileSource
+	repo       Repository
 	ref        object.FileRef
 	offset     uint64
 	bufStart   uint64 // file offset of buf[0]
@@ -58,14 +53,8 @@ type FileReader struct {
 }
 
 // NewFileReader returns a reader of a file.
-func NewFileReader(ctx context.Context, from FileSource, ref object.FileRef) *FileReader {
+func NewFileReader(ctx context.Context, from Repository, ref object.FileRef) *FileReader {
 	return &FileReader{ctx: ctx, repo: from, ref: ref}
-}
-
-// Begin reads the first part of the file, and so fails early if the content is not available locally.
-func (c *FileReader) Begin() error {
-	_, err := c.fill(0)
-	return err
 }
 
 // fill loads buf with the content that starts at offset from.
@@ -119,18 +108,9 @@ func (c *FileReader) Serve(w http.ResponseWriter, control *http.ResponseControll
 	http.ServeContent(w, req, "", time.Time{}, c)
 }
 
-// JoinFiles returns a reader of several files, one after the other.
-func JoinFiles(ctx context.Context, from FileSource, refs []object.FileRef) io.Reader {
-	all := make([]io.Reader, len(refs))
-	for i, ref := range refs {
-		all[i] = NewFileReader(ctx, from, ref)
-	}
-	return io.MultiReader(all...)
-}
-
 // ReadTextPrefix returns at most maxBytes from the beginning of a text file, and reports whether there is
 // more.
-func ReadTextPrefix(ctx context.Context, from FileSource, ref object.FileRef, maxBytes uint64) (text string, cut bool, err error) {
+func ReadTextPrefix(ctx context.Context, from Repository, ref object.FileRef, maxBytes uint64) (text string, cut bool, err error) {
 	var b []byte
 	err = from.ReadFile(ctx, filetable.ReadRequest{SizeBytes: ref.SizeBytes, Hash: ref.Hash, Count: maxBytes}, func(part []byte) error {
 		b = append(b, part...)

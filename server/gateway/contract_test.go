@@ -146,7 +146,7 @@ func TestContractsAreCalled(t *testing.T) {
 		"by the owner": func(w *world, o *Options) {
 			o.Edit = func(_ context.Context, name string, fn func(repo.API) error) error { return fn(w.repos[name]) }
 		},
-		"by a key of the daemon": func(w *world, o *Options) { o.Submissions, o.Lines = true, sealingLineSigner{lineSigner{w}} },
+		"by a key of the daemon": func(w *world, o *Options) { o.Submissions, o.Lines = true, sealingLineSigner{lineSigner{world: w}} },
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, s := newFarmWorld(t)

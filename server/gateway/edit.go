@@ -66,14 +66,11 @@ func OriginOf(r *http.Request) string {
 }
 
 func (v *visit) readForm() error {
-	if err := v.req.ParseForm(); err != nil {
-		var tooLarge *http.MaxBytesError
-		if errors.As(err, &tooLarge) {
-			return err
-		}
+	err := v.req.ParseForm()
+	if err != nil && !isTooLarge(err) {
 		return usageError("the form cannot be read")
 	}
-	return nil
+	return err
 }
 
 // editRow sets the fields of a row that were changed in a form. The change is signed and committed
@@ -131,12 +128,12 @@ func (v *visit) editRow() (answer, error) {
 		}
 		return err
 	})
-	return v.redirectAfterPost(err, Link(v.name, "row", "table", name, "key", key, "at", f.Get("at")))
+	return redirect(Link(v.name, "row", "table", name, "key", key, "at", f.Get("at"))), err
 }
 
-// redirectAfterPost redirects the browser after a form has been processed.
-func (v *visit) redirectAfterPost(err error, to string) (answer, error) {
-	return answer{status: http.StatusSeeOther, contentType: pageType, transient: true, header: [][2]string{{"Location", to}}}, err
+// redirect returns the answer that sends the browser to another address.
+func redirect(to string) answer {
+	return answer{status: http.StatusSeeOther, contentType: pageType, transient: true, header: [][2]string{{"Location", to}}}
 }
 
 // resolveExcluded resolves an excluded transaction: it drops it, replays it, or applies it with the values in
@@ -175,7 +172,7 @@ func (v *visit) resolveExcluded() (answer, error) {
 		}
 		return errIncompleteForm
 	})
-	return v.redirectAfterPost(err, Link(v.name, "excluded"))
+	return redirect(Link(v.name, "excluded")), err
 }
 
 // repairsFromForm converts the cells of a form to row changes. A cell is named like "0.2": the index of its

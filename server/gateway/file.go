@@ -9,6 +9,7 @@ import (
 
 	"aergo/ops/blobstore"
 	"aergo/ops/filetable"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/shape"
@@ -61,11 +62,9 @@ func (v *visit) fileAt(tableName, name, at string) (filetable.File, error) {
 		return errFull
 	})
 	if err == nil || errors.Is(err, errFull) && out.Path != name {
-		err = filetable.ErrNoFile
-	} else if errors.Is(err, errFull) {
-		err = nil
+		return out, filetable.ErrNoFile
 	}
-	return out, err
+	return out, plumbing.Ignore(err, errFull)
 }
 
 // serveFieldFile responds with the content of the stored file to which enc, the value of a field of row,
@@ -94,7 +93,7 @@ func (v *visit) serveContent(a answer, ref object.FileRef, name, kind string) (a
 			[2]string{"Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": path.Base(name)})})
 	}
 	c := NewFileReader(v.sendCtx, v.repo, ref)
-	if err := c.Begin(); err != nil { // report missing content as an error response
+	if _, err := c.fill(0); err != nil { // report missing content as an error response
 		return answer{}, err
 	}
 	a.content = c

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/internal/cache"
 	"aergo/ops/display"
 	"aergo/ops/recalc"
 	"aergo/repo/object"
@@ -107,7 +108,8 @@ type Gateway struct {
 	routes    map[routeKey]route
 	gate      *Throttle
 	queryGate *Throttle // limits concurrent SQL queries
-	reach     *reachCache
+	// reach caches the blocks that are reachable from heads, for callers who may not read every branch.
+	reach     cache.LRU[string, map[object.Hash]bool] // keyed by the concatenated hashes of the heads
 	formats   display.Cache
 	workbooks recalc.Cache
 	sentForms htmlform.ReplayGuard // forms that have added to counters, or called a contract
@@ -125,7 +127,8 @@ func New(opts Options) (*Gateway, error) {
 	}
 	g := &Gateway{
 		opts: opts, pages: pages, routes: map[routeKey]route{}, gate: NewThrottle(opts.MaxRequests, opts.MaxPerClient, opts.limits.wait),
-		queryGate: NewThrottle(opts.limits.queries, opts.limits.clientQueries, opts.limits.wait), reach: newReachCache(opts.limits.reaches),
+		queryGate: NewThrottle(opts.limits.queries, opts.limits.clientQueries, opts.limits.wait),
+		reach:     cache.NewLRU[string, map[object.Hash]bool](opts.limits.reaches),
 	}
 	for _, rt := range slices.Concat(apiRoutes(), pageRoutes(), editRoutes(), partRoutes(opts.Parts)) {
 		if rt.submission && !opts.Submissions || rt.edit && opts.Edit == nil {

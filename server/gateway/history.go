@@ -110,9 +110,8 @@ func (v *visit) serveObject() (answer, error) {
 	if err != nil || !isHash(v.rest) {
 		return answer{}, usageError("an object's hash must have 64 hex digits")
 	}
-	missing := fmt.Errorf("object %s: %w", h, repo.ErrNoObject)
 	if !v.readsAll {
-		return answer{}, missing
+		return answer{}, fmt.Errorf("object %s: %w", h, repo.ErrNoObject)
 	}
 	data, err := v.repo.Object(v.ctx, h)
 	if err != nil {

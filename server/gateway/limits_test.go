@@ -91,8 +91,9 @@ func TestLongTextsAndListsAreTruncated(t *testing.T) {
 	long := repo.Conflict{Operations: make([]repo.Operation, 60)}
 	long.Cells = slices.Grow(long.Cells, 30)[:30]
 	c := txview.ConflictOf(t.Context(), cells.Source{}, long)
-	if len(c.Operations) != txview.MaxOperations || len(c.Cells) != txview.MaxCells || c.MoreCells != 30-txview.MaxCells {
-		t.Errorf("%d operations, %d fields and %d more", len(c.Operations), len(c.Cells), c.MoreCells)
+	operations := txview.Operations(t.Context(), cells.Source{}, long.Operations)
+	if len(operations) != txview.MaxOperations || len(c.Cells) != txview.MaxCells || c.MoreCells != 30-txview.MaxCells {
+		t.Errorf("%d operations, %d fields and %d more", len(operations), len(c.Cells), c.MoreCells)
 	}
 }
 
@@ -100,13 +101,13 @@ func TestLongAddressesAndOversizedParametersAreRefused(t *testing.T) {
 	w := newWorld(t)
 	g := w.gateway()
 	for target, want := range map[string]int{
-		"/r/" + strings.Repeat("a", maxPathBytes):                                http.StatusRequestURITooLong,
-		"/r/codecs/-/search?q=" + strings.Repeat("a", maxQueryBytes):             http.StatusRequestURITooLong,
-		"/r/codecs/-/search?q=" + strings.Repeat("a", maxSearchBytes+1):          http.StatusBadRequest,
-		"/r/codecs/-/tree?workers=100000":                                        http.StatusBadRequest,
-		"/r/codecs/-/search?q=" + strings.Repeat("a", maxSearchBytes):            http.StatusOK,
-		"/api/v1/repositories/codecs/-/log?rev=" + strings.Repeat("a", 9<<10):    http.StatusRequestURITooLong,
-		"/api/v1/repositories/" + strings.Repeat("a/", maxRepositoryParts) + "a": http.StatusNotFound,
+		"/r/" + strings.Repeat("a", maxPathBytes):                             http.StatusRequestURITooLong,
+		"/r/codecs/-/search?q=" + strings.Repeat("a", maxQueryBytes):          http.StatusRequestURITooLong,
+		"/r/codecs/-/search?q=" + strings.Repeat("a", maxSearchBytes+1):       http.StatusBadRequest,
+		"/r/codecs/-/tree?workers=100000":                                     http.StatusBadRequest,
+		"/r/codecs/-/search?q=" + strings.Repeat("a", maxSearchBytes):         http.StatusOK,
+		"/api/v1/repositories/codecs/-/log?rev=" + strings.Repeat("a", 9<<10): http.StatusRequestURITooLong,
+		"/api/v1/repositories/" + strings.Repeat("a/", 8) + "a":               http.StatusNotFound,
 	} {
 		if out := tryGet(t, g, "", target); out.Code != want {
 			t.Errorf("%.60s...: %d, want %d", target, out.Code, want)
@@ -164,7 +165,7 @@ func TestReachabilityCacheIsBounded(t *testing.T) {
 	for i := range 5 {
 		s.commit("ada", "more", repotest.PutLine(strconv.Itoa(i), 1))
 		get(t, g, "bob", "/api/v1/repositories/shared/-/log")
-		if n := g.reach.cache.Len(); n == 0 || n > 2 {
+		if n := g.reach.Len(); n == 0 || n > 2 {
 			t.Errorf("%d sets of heads are remembered", n)
 		}
 	}

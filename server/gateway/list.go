@@ -21,10 +21,7 @@ type cursor struct {
 }
 
 func (c cursor) String() string {
-	data, err := json.Marshal(c)
-	if err != nil {
-		return "" // unreachable: a cursor holds only strings
-	}
+	data, _ := json.Marshal(c) // cannot fail on strings
 	return base64.RawURLEncoding.EncodeToString(data)
 }
 
@@ -127,10 +124,10 @@ func (l *listPage) add(item json.RawMessage, place string) error {
 	return nil
 }
 
-// listJSON is a page of a list.
-type listJSON struct {
-	Items []json.RawMessage `json:"items"`
-	Next  *string           `json:"next"` // null at the end
+// List is the JSON of a page of a list.
+type List[T any] struct {
+	Items []T     `json:"items"`
+	Next  *string `json:"next"` // null at the end
 }
 
 // answerList responds with the items in l, as a JSON page or as JSON lines. err is the result of the
@@ -139,7 +136,7 @@ func (v *visit) answerList(a answer, l *listPage, err error) (answer, error) {
 	if err != nil && !errors.Is(err, errFull) {
 		return answer{}, err
 	}
-	out := listJSON{Items: append([]json.RawMessage{}, l.items...)}
+	out := List[json.RawMessage]{Items: append([]json.RawMessage{}, l.items...)}
 	if l.full {
 		out.Next = new(l.next.String())
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"aergo/branch"
+	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/diagram"
@@ -63,20 +64,20 @@ func (v *visit) blockPage() (answer, error) {
 		m.Shown = append(m.Shown, exclusionItem{x, rows.Title(v.ctx, x.Table, x.Key, nil)})
 	}
 	m.More = len(m.Block.Excluded) - len(m.Shown)
-	if m.Commits, err = v.findCommits(&m.Block); err != nil && !isMissingFromClone(err) {
+	if m.Commits, err = v.findCommits(&m.Block); err != nil && !plumbing.IsLacking(err) {
 		return answer{}, err
 	}
 	if !b.Parent.IsZero() {
 		m.Parent = b.Parent
-		m.Changes, m.Truncated, err = v.changes(b.Parent.String(), at, "", 0, blockRows)
+		m.Changes, m.Truncated, err = Visit{v}.Changes(b.Parent.String(), at, "", 0, blockRows)
 		if err == nil {
 			m.Statements, err = v.repo.Statements(v.ctx, b.Parent.String(), at)
 		}
-		if err != nil && !isMissingFromClone(err) {
+		if err != nil && !plumbing.IsLacking(err) {
 			return answer{}, err
 		}
 	}
-	if m.Schedule, m.Tree, err = v.readTree(at); err != nil && !isMissingFromClone(err) {
+	if m.Schedule, m.Tree, err = v.readTree(at); err != nil && !plumbing.IsLacking(err) {
 		return answer{}, err
 	}
 	return v.render(answer{}, "block", pageFrame{Title: commitTitle(m.Block), Page: "history", Main: m})
@@ -88,11 +89,7 @@ func (v *visit) findReverted(body string) *repo.Block {
 	if !isRevert {
 		return nil
 	}
-	b, err := v.resolveBlock(strings.TrimSuffix(rev, "."))
-	if err != nil {
-		return nil
-	}
-	commit, err := v.repo.Show(v.ctx, b.ID.String())
+	commit, err := Visit{v}.Show(strings.TrimSuffix(rev, "."))
 	if err != nil {
 		return nil
 	}

@@ -148,7 +148,7 @@ func (v *visit) postCall() (answer, error) {
 	if errors.Is(err, repo.ErrRefused) {
 		v.g.sentForms.Forget(id)
 	}
-	return v.redirectAfterPost(err, Link(v.name, "tx", "tx", shape.TxID(repo.TxID{Batch: batch})))
+	return redirect(Link(v.name, "tx", "tx", shape.TxID(repo.TxID{Batch: batch}))), err
 }
 
 // submitCall submits a call, waits until it is in a block, and returns the ID of its batch.

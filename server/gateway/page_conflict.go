@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"cmp"
-	"net/http"
 
 	"aergo/ops/display"
 	"aergo/repo"
@@ -15,8 +14,7 @@ import (
 // redirectExcluded redirects to a query that lists the excluded transactions. It is the fallback if no other
 // package adds a page of conflicts to the gateway (see [Part]).
 func (v *visit) redirectExcluded() (answer, error) {
-	to := Link(v.visibleName, "query", "sql", "SELECT * FROM aergo_excluded", "at", v.query["rev"])
-	return answer{status: http.StatusSeeOther, contentType: pageType, transient: true, header: [][2]string{{"Location", to}}}, nil
+	return redirect(Link(v.visibleName, "query", "sql", "SELECT * FROM aergo_excluded", "at", v.query["rev"])), nil
 }
 
 type txView struct {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"aergo/ops/display"
+	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/ops/recalc"
 	"aergo/repo"
@@ -49,11 +50,11 @@ func (v *visit) results(table, rev string) *recalc.Table {
 	return results
 }
 
-// changes returns at most limit rows that differ between two blocks, after skipping the first skip, and
+// Changes returns at most limit rows that differ between two blocks, after skipping the first skip, and
 // reports whether there are more.
-func (v *visit) changes(from, to, tableName string, skip, limit int) (tables []cells.TableDiff, more bool, err error) {
+func (v Visit) Changes(from, to, tableName string, skip, limit int) (tables []cells.TableDiff, more bool, err error) {
 	var list []repo.Difference
-	err = v.repo.Diff(v.ctx, from, to, tableName, skipItems(skip, func(d repo.Difference, _ string) error {
+	err = v.v.repo.Diff(v.v.ctx, from, to, tableName, skipItems(skip, func(d repo.Difference, _ string) error {
 		if len(list) == limit {
 			return errFull
 		}
@@ -64,7 +65,7 @@ func (v *visit) changes(from, to, tableName string, skip, limit int) (tables []c
 	if err != nil && !more {
 		return nil, false, err
 	}
-	tables, err = Visit{v}.Diffs(list, to)
+	tables, err = v.Diffs(list, to)
 	return tables, more, err
 }
 
@@ -153,7 +154,7 @@ func (v *visit) readDiff(m *diffView, skip int) error {
 
 	limit := v.g.opts.limits.changes
 	var more bool
-	if m.Changes, more, err = v.changes(from, to, m.Table, skip, limit); err != nil {
+	if m.Changes, more, err = (Visit{v}).Changes(from, to, m.Table, skip, limit); err != nil {
 		return err
 	}
 	if more {
@@ -171,10 +172,7 @@ func (v *visit) recentCommits() (recent []repo.Block, err error) {
 		recent = append(recent, b)
 		return nil
 	})
-	if isMissingFromClone(err) {
-		err = nil
-	}
-	return recent, err
+	return recent, plumbing.IgnoreLacking(err)
 }
 
 // newPicker fills p, a page's menu for choosing a revision, with branches, tags and recent commits. It
@@ -211,12 +209,8 @@ func (v *visit) revisionTitle(rev string) string {
 	if rev == "" || strings.Trim(rev, "0123456789abcdef") != "" {
 		return cells.Line(rev)
 	}
-	b, err := v.resolveBlock(rev)
-	if err != nil || !strings.HasPrefix(b.ID.String(), rev) {
-		return cells.Line(rev)
-	}
-	commit, err := v.repo.Show(v.ctx, b.ID.String())
-	if err != nil {
+	commit, err := Visit{v}.Show(rev)
+	if err != nil || !strings.HasPrefix(commit.ID.String(), rev) {
 		return cells.Line(rev)
 	}
 	return commitTitle(commit)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"aergo/ops/display"
+	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -129,7 +130,7 @@ func (v *visit) labelledGraph(h commitgraph.History, limit int) (steps []commitg
 	}
 	show := func(id object.Hash) (repo.Block, bool, error) {
 		b, err := v.repo.Show(v.ctx, id.String())
-		if isMissingFromClone(err) {
+		if plumbing.IsLacking(err) {
 			return b, false, nil // the lane leads beyond this partial clone
 		}
 		return b, err == nil, err
@@ -209,14 +210,12 @@ func (v *visit) requestedHistory() (h commitgraph.History, err error) {
 	if !ok {
 		return h, errBadCursor
 	}
-	for _, ids := range [...][]object.Hash{h.Lanes, h.Heads} {
-		for _, id := range ids {
-			if id.IsZero() {
-				continue // a free lane
-			}
-			if _, err := v.resolveBlock(id.String()); err != nil { // the caller may have lost access
-				return h, err
-			}
+	for _, id := range slices.Concat(h.Lanes, h.Heads) {
+		if id.IsZero() {
+			continue // a free lane
+		}
+		if _, err := v.resolveBlock(id.String()); err != nil { // the caller may have lost access
+			return h, err
 		}
 	}
 	return h, nil

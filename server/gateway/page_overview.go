@@ -65,7 +65,7 @@ func (v *visit) overviewPage() (answer, error) {
 	m.CanUpload = hasUpload && (v.mayEdit() || v.g.opts.Edit == nil && Visit{v}.RequireSignIn() == nil)
 
 	for _, read := range []func(*overviewView) error{v.readTables, v.readReadme, v.readCommits, v.readBranches, v.readLocalWork} {
-		if err := read(&m); err != nil && !isMissingFromClone(err) {
+		if err := read(&m); err != nil && !plumbing.IsLacking(err) {
 			return answer{}, err
 		}
 	}

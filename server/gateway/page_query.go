@@ -15,6 +15,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/shape"
 	"aergo/server/gateway/cells"
+	"aergo/sql/lexer"
 	"aergo/table"
 	"aergo/table/hiddenkey"
 	"aergo/table/value"
@@ -182,7 +183,7 @@ func (v *visit) queryExamples(tables []repo.Table, at string) []queryExample {
 	name := tables[first].Name
 	examples := []queryExample{
 		{Title: "All rows of " + name, SQL: selectAll(name)},
-		{Title: "Rows of " + name + " over time", SQL: `SELECT count(*) AS "rows" FROM ` + quoteSQL(name), Over: "history"},
+		{Title: "Rows of " + name + " over time", SQL: `SELECT count(*) AS "rows" FROM ` + lexer.Quote(name), Over: "history"},
 	}
 
 	schema, err := v.schemaOf(name, at)
@@ -193,23 +194,19 @@ func (v *visit) queryExamples(tables []repo.Table, at string) []queryExample {
 	number := slices.IndexFunc(schema.Columns, func(c table.Column) bool { return c.Type.IsNumber() && !slices.Contains(schema.Key, c.Name) })
 	if label >= 0 && number >= 0 {
 		x, y := schema.Columns[label].Name, schema.Columns[number].Name
-		sql := fmt.Sprintf("SELECT %s, %s FROM %s ORDER BY 2 DESC NULLS LAST LIMIT 10", quoteSQL(x), quoteSQL(y), quoteSQL(name))
+		sql := fmt.Sprintf("SELECT %s, %s FROM %s ORDER BY 2 DESC NULLS LAST LIMIT 10", lexer.Quote(x), lexer.Quote(y), lexer.Quote(name))
 		examples = append(examples, queryExample{Title: "Top 10 by " + y, SQL: sql})
 	}
 	return append(examples, byAuthor)
 }
 
-// quoteSQL quotes the name of a table or column, which may be a keyword such as order.
-func quoteSQL(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
-
 // selectAll returns the query for all rows of a table.
-func selectAll(tableName string) string { return "SELECT * FROM " + quoteSQL(tableName) }
+func selectAll(tableName string) string { return "SELECT * FROM " + lexer.Quote(tableName) }
 
 // redirectTable redirects to a query for all rows of a table. Package sheets replaces this route, and shows
 // the table as a sheet.
 func (v *visit) redirectTable() (answer, error) {
-	to := Link(v.visibleName, "query", "sql", selectAll(v.query["table"]), "at", v.query["at"])
-	return answer{status: http.StatusSeeOther, contentType: pageType, transient: true, header: [][2]string{{"Location", to}}}, nil
+	return redirect(Link(v.visibleName, "query", "sql", selectAll(v.query["table"]), "at", v.query["at"])), nil
 }
 
 // setWarnings copies the warnings of a result row to the view.

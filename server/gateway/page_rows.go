@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/ops/display"
+	"aergo/ops/plumbing"
 	"aergo/ops/recalc"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -57,7 +58,7 @@ func (v *visit) readRow(m *rowView) (row repo.Row, err error) {
 		return row, err
 	}
 	var edits []display.RowEdit
-	if edits, m.HasOlder, err = revision.RowHistory(v.ctx, m.Table, m.Key, "", rowEdits); err != nil && !isMissingFromClone(err) {
+	if edits, m.HasOlder, err = revision.RowHistory(v.ctx, m.Table, m.Key, "", rowEdits); err != nil && !plumbing.IsLacking(err) {
 		return row, err
 	}
 
@@ -89,7 +90,7 @@ func (v *visit) readRow(m *rowView) (row repo.Row, err error) {
 
 func (v *visit) readFields(m *rowView, row repo.Row, formats *display.Table) error {
 	blamed, err := v.repo.Blame(v.ctx, m.Table, m.Key, m.Block.String())
-	if isMissingFromClone(err) {
+	if plumbing.IsLacking(err) {
 		blamed, err = nil, nil
 		for _, f := range row.Fields {
 			blamed = append(blamed, repo.FieldBlame{Field: f.Name, Value: f.Enc})

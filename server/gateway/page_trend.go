@@ -73,7 +73,7 @@ func (v *visit) answerOverHistory(m *queryView, at string) error {
 		t.Skipped++
 		return nil
 	})
-	if plumbing.Ignore(err, errFull) != nil && (len(t.Points) == 0 || !isMissingFromClone(err)) {
+	if plumbing.Ignore(err, errFull) != nil && (len(t.Points) == 0 || !plumbing.IsLacking(err)) {
 		return err
 	}
 

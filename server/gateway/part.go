@@ -46,8 +46,9 @@ type Route struct {
 	Params []string // the allowed query parameters
 	Handle func(v Visit) (Answer, error)
 
-	AnyParams bool // Params is ignored; the handler reads the query itself
-	AnyMethod bool // the handler checks the method itself, and must accept only bearer tokens
+	Required  string // a parameter that must be given, if any
+	AnyParams bool   // Params is ignored; the handler reads the query itself
+	AnyMethod bool   // the handler checks the method itself, and must accept only bearer tokens
 }
 
 // Tab is a link in the navigation of each repository, or of the host. It replaces an earlier tab of the same
@@ -89,9 +90,8 @@ func NewError(status int, code, message, hint string) error {
 // IsDenial reports whether an error means that the caller lacks a right, rather than that something has
 // failed.
 func IsDenial(err error) bool {
-	var own *requestError
-	if errors.As(err, &own) {
-		return own.status == http.StatusUnauthorized || own.status == http.StatusForbidden
+	if own, ok := errors.AsType[*requestError](err); ok {
+		return own.Status == http.StatusUnauthorized || own.Status == http.StatusForbidden
 	}
 	return errors.Is(err, repo.ErrNotPermitted)
 }
@@ -141,6 +141,15 @@ func (v Visit) Repository() Repository { return v.v.repo }
 // home branch.
 func (v Visit) Block(rev string) (branch.Block, error) { return v.v.resolveBlock(rev) }
 
+// Show describes the block of a revision, which it resolves as Block does.
+func (v Visit) Show(rev string) (repo.Block, error) {
+	b, err := v.Block(rev)
+	if err != nil {
+		return repo.Block{}, err
+	}
+	return v.v.repo.Show(v.v.ctx, b.ID.String())
+}
+
 // Branch returns the named branch, and reports whether the caller may read it. The empty name means the
 // branch that pages show by default.
 func (v Visit) Branch(name string) (ref.Branch, bool) { return v.v.branchOrHome(name) }
@@ -187,7 +196,7 @@ func (v Visit) Decode(shape any) error {
 	dec.DisallowUnknownFields()
 
 	err := dec.Decode(shape)
-	if tooLarge := new(http.MaxBytesError); err != nil && !errors.As(err, &tooLarge) {
+	if err != nil && !isTooLarge(err) {
 		return NewError(http.StatusBadRequest, "usage", "the body cannot be read: "+err.Error(), "send one JSON object")
 	}
 	return err
@@ -236,6 +245,11 @@ func (r Route) answer(v *visit) (answer, error) {
 		}
 	}
 
+	if r.Required != "" {
+		if _, err := v.requireParam(r.Required); err != nil {
+			return answer{}, err
+		}
+	}
 	a, err := r.Handle(Visit{v})
 	return answer{
 		status: a.Status, contentType: a.Type, header: a.Header, body: a.Body, stream: a.Stream, transient: true, fetches: a.fetches,

@@ -1,9 +1,7 @@
 package gateway
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"math"
 	"net/http"
@@ -12,6 +10,7 @@ import (
 	"strings"
 
 	"aergo/branch"
+	"aergo/internal/plainjson"
 	"aergo/internal/problem"
 	"aergo/ops/display"
 	"aergo/ops/mempool"
@@ -20,12 +19,9 @@ import (
 )
 
 // requestError is an error that carries its own HTTP status, code and hint.
-type requestError struct {
-	status              int
-	code, message, hint string
-}
+type requestError Problem
 
-func (e *requestError) Error() string { return e.message }
+func (e *requestError) Error() string { return e.Message }
 
 // usageError returns an error about a malformed request. Its hint lists the route's parameters: see
 // visit.paramsHint.
@@ -83,13 +79,14 @@ var (
 	}
 )
 
+func isTooLarge(err error) bool { return errors.As(err, new(*http.MaxBytesError)) }
+
 // explainError converts an error to the status, code, message and hint that the caller gets.
 func (v *visit) explainError(err error) Problem {
 	var own *requestError
-	var tooLarge *http.MaxBytesError
 	switch {
 	case errors.As(err, &own):
-	case errors.As(err, &tooLarge):
+	case isTooLarge(err):
 		own = &requestError{http.StatusRequestEntityTooLarge, "too-large", "the request is too large", "send it in parts"}
 	case errors.Is(err, ErrBusy):
 		own = &requestError{http.StatusServiceUnavailable, "busy", err.Error(), "try again in a moment"}
@@ -107,13 +104,14 @@ func (v *visit) explainError(err error) Problem {
 		}
 		return p
 	}
-	if own == errNoPage && v.route.page {
-		return Problem{own.status, own.code, own.message, "check the address, or go back"}
+	p := Problem(*own)
+	switch {
+	case own == errNoPage && v.route.page:
+		p.Hint = "check the address, or go back"
+	case p.Code == "usage" && p.Hint == "":
+		p.Hint = v.paramsHint()
 	}
-	if own.code == "usage" && own.hint == "" {
-		return Problem{own.status, own.code, own.message, v.paramsHint()}
-	}
-	return Problem{own.status, own.code, own.message, own.hint}
+	return p
 }
 
 // errNoRepository is the answer both for a repository that does not exist and for one that the caller may not
@@ -191,9 +189,9 @@ func (v *visit) answerError(err error) answer {
 		return page
 	}
 	a := answer{status: p.Status, contentType: jsonType, transient: true}
-	var own *requestError
-	if errors.As(err, &own) {
-		switch own.status {
+	own, isOwn := errors.AsType[*requestError](err)
+	if isOwn {
+		switch own.Status {
 		case http.StatusUnauthorized:
 			a.header = [][2]string{{"WWW-Authenticate", `Bearer realm="aergo"`}}
 			if v.route.page {
@@ -203,7 +201,7 @@ func (v *visit) answerError(err error) answer {
 			a.header = [][2]string{{"Allow", v.allowedMethods()}}
 		}
 	}
-	if p.Status == http.StatusServiceUnavailable && (own != nil || errors.Is(err, ErrBusy)) {
+	if p.Status == http.StatusServiceUnavailable && (isOwn || errors.Is(err, ErrBusy)) {
 		a.header = [][2]string{{"Retry-After", "2"}}
 	}
 	wait := mempool.RetryAfter(err)
@@ -256,14 +254,15 @@ func (v *visit) allowedMethods() string {
 }
 
 // encode encodes shape as JSON as the command line does: on one line, without HTML escaping.
-func encode(shape any) []byte {
-	var out bytes.Buffer
-	enc := json.NewEncoder(&out)
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(shape); err != nil {
+func encode(shape any) []byte { return append(encodeLine(shape), '\n') }
+
+// encodeLine encodes shape as a list item: JSON without a trailing newline.
+func encodeLine(shape any) []byte {
+	line, err := plainjson.Marshal(shape)
+	if err != nil {
 		// This should not happen: the response types hold only strings, numbers and JSON that this program
 		// encoded.
-		return []byte(`{"error":{"code":"bug","message":"the response cannot be encoded","hint":""}}` + "\n")
+		return []byte(`{"error":{"code":"bug","message":"the response cannot be encoded","hint":""}}`)
 	}
-	return out.Bytes()
+	return line
 }

@@ -9,28 +9,17 @@ import (
 
 	"aergo/ops/filetable"
 	"aergo/repo"
-	"aergo/repo/object"
-	"aergo/repo/ref"
 	"aergo/repo/shape"
 	"aergo/table"
 )
 
-// FileSubmitter is implemented by a LineSubmitter that can also submit stored files.
-type FileSubmitter interface {
-	// SubmitFile submits the row of a file whose content is already stored, and returns when a block has
-	// applied or excluded the row. The gateway has already checked with [Access] that the caller may perform
-	// the action Propose. The error wraps repo.ErrNothing if the row is unchanged.
-	SubmitFile(ctx context.Context, who object.Identity, repository string, branch ref.Name, p filetable.Placement) (repo.SubmitResult, error)
-}
-
 // putFile stores the request's body as the file at a path, signed as the caller.
 func (v *visit) putFile() (answer, error) {
-	_, branch, err := v.submitter()
+	branch, err := v.branchToSubmit()
 	if err != nil {
 		return answer{}, err
 	}
-	signer, ok := v.g.opts.Lines.(FileSubmitter)
-	if !ok || !v.g.opts.Lines.HasKey(v.ctx, v.who, v.name) {
+	if v.g.opts.Lines == nil || !v.g.opts.Lines.HasKey(v.ctx, v.who, v.name) {
 		return answer{}, v.errNotAllowed("have this server sign changes")
 	}
 	p, err := v.parsePutTarget()
@@ -47,7 +36,7 @@ func (v *visit) putFile() (answer, error) {
 
 	ctx, cancel := context.WithTimeout(v.sendCtx, v.g.opts.Timeout) // the upload does not count against the timeout
 	defer cancel()
-	out, err := signer.SubmitFile(ctx, v.who, v.name, branch, p)
+	out, err := v.g.opts.Lines.SubmitFile(ctx, v.who, v.name, branch, p)
 	switch {
 	case errors.Is(err, table.ErrRowExists):
 		return answer{}, &requestError{

@@ -10,7 +10,6 @@ import (
 	"strconv"
 
 	"aergo/repo"
-	"aergo/repo/ref"
 	"aergo/server/gateway/results"
 	"aergo/sql/param"
 )
@@ -61,18 +60,14 @@ func (v *visit) admitQuery() (context.Context, error) {
 // readableView returns a view that confines a query to the branches and tags that the caller may read. Tables
 // are read at the revision in the argument at, unless the query names another revision.
 func (v *visit) readableView(at string) repo.QueryView {
+	home, _ := v.homeBranch()
 	return repo.QueryView{
 		Resolve: func(_ context.Context, rev string) (string, error) {
 			b, err := v.resolveBlock(cmp.Or(rev, at))
 			return b.ID.String(), err
 		},
-		Branches: v.branches, Tags: v.tags, Current: v.currentBranch(), MemoryBytes: v.g.opts.limits.queryMemory,
+		Branches: v.branches, Tags: v.tags, Current: home.Name, MemoryBytes: v.g.opts.limits.queryMemory,
 	}
-}
-
-func (v *visit) currentBranch() ref.Name {
-	b, _ := v.homeBranch()
-	return b.Name
 }
 
 // runQuery runs an SQL query, and streams its rows.

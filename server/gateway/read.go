@@ -80,12 +80,6 @@ func (v *visit) checkVisible(name string) error {
 	return err
 }
 
-// encodeLine encodes shape as a list item: JSON without a trailing newline.
-func encodeLine(shape any) []byte {
-	text := encode(shape)
-	return text[:len(text)-1]
-}
-
 func (v *visit) showStatus() (answer, error) {
 	st, err := v.repo.Status(v.ctx)
 	if err != nil {
@@ -147,14 +141,10 @@ func (v *visit) resolveRevision() (answer, error) {
 }
 
 func (v *visit) listLog() (answer, error) {
-	onlyExcluded := false
-	switch v.query["excluded"] {
-	case "", "false":
-	case "true":
-		onlyExcluded = true
-	default:
+	if !slices.Contains([]string{"", "false", "true"}, v.query["excluded"]) {
 		return answer{}, usageError("the parameter excluded must be true or false")
 	}
+	onlyExcluded := v.query["excluded"] == "true"
 	a, l, at, place, err := v.beginList("rev")
 	if err != nil {
 		return a, err

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-
-	"aergo/repo/ref"
 )
 
 // URL path prefixes.
@@ -156,18 +154,4 @@ func splitPath(path string) (repository, name, rest string) {
 	repository, tail, _ := strings.Cut(strings.TrimSuffix(path, "/"), "/-/")
 	name, rest, _ = strings.Cut(tail, "/")
 	return repository, name, rest
-}
-
-// maxRepositoryParts is the maximum number of slash-separated parts in a repository's name.
-const maxRepositoryParts = 8
-
-// isRepositoryName reports whether name consists of valid ref names separated by slashes.
-func isRepositoryName(name string) bool {
-	parts := strings.Split(name, "/")
-	for _, part := range parts {
-		if ref.Name(part).Check() != nil {
-			return false
-		}
-	}
-	return len(parts) <= maxRepositoryParts
 }

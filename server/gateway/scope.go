@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"aergo/branch"
-	"aergo/internal/cache"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -83,7 +83,7 @@ func (g *Gateway) narrowScope(ctx context.Context, who object.Identity, name str
 		s.homeName = readable[0].Name
 	}
 	s.home = string(s.homeName)
-	blocks, err := g.reach.reachable(ctx, r, readable)
+	blocks, err := g.reachable(ctx, r, readable)
 	if err != nil {
 		return err
 	}
@@ -124,7 +124,7 @@ func (v *visit) resolveBlock(rev string) (branch.Block, error) {
 	if err != nil {
 		return branch.Block{}, missing
 	}
-	blocks, err := v.g.reach.reachable(v.ctx, v.repo, v.branches)
+	blocks, err := v.g.reachable(v.ctx, v.repo, v.branches)
 	if err != nil {
 		return branch.Block{}, err
 	}
@@ -145,11 +145,6 @@ func (v *visit) headOf(name ref.Name) (object.Hash, bool) {
 		}
 	}
 	return object.Hash{}, false
-}
-
-// isMissingFromClone reports whether an error means that a partial clone lacks something.
-func isMissingFromClone(err error) bool {
-	return errors.Is(err, repo.ErrBeyond) || errors.Is(err, repo.ErrLeftOut) || errors.Is(err, repo.ErrOtherTable)
 }
 
 // resolveAt resolves the revision in the parameter param, and returns the block's ID as a hash and as a
@@ -189,25 +184,15 @@ func (v *visit) visibleStory(tx string) (repo.Story, error) {
 	return s, nil
 }
 
-// reachCache caches the blocks that are reachable from heads, for callers who may not read every branch.
-type reachCache struct {
-	cache cache.LRU[string, map[object.Hash]bool] // keyed by the concatenated hashes of the heads
-}
-
-func newReachCache(size int) *reachCache {
-	known := cache.NewLRU[string, map[object.Hash]bool](size)
-	return &reachCache{cache: known}
-}
-
 // reachable returns the set of blocks that are reachable from the heads of branches.
-func (c *reachCache) reachable(ctx context.Context, r Repository, branches []ref.Branch) (map[object.Hash]bool, error) {
+func (g *Gateway) reachable(ctx context.Context, r Repository, branches []ref.Branch) (map[object.Hash]bool, error) {
 	var key strings.Builder
 	var open []object.Hash
 	for _, b := range branches {
 		key.Write(b.Head[:])
 		open = append(open, b.Head)
 	}
-	if blocks, ok := c.cache.Get(key.String()); ok {
+	if blocks, ok := g.reach.Get(key.String()); ok {
 		return blocks, nil
 	}
 
@@ -219,7 +204,7 @@ func (c *reachCache) reachable(ctx context.Context, r Repository, branches []ref
 			continue
 		}
 		b, err := r.Resolve(ctx, id.String())
-		if isMissingFromClone(err) {
+		if plumbing.IsLacking(err) {
 			continue
 		}
 		if err != nil {
@@ -228,6 +213,6 @@ func (c *reachCache) reachable(ctx context.Context, r Repository, branches []ref
 		blocks[id] = true
 		open = append(open, b.Parent, b.Absorbed)
 	}
-	c.cache.Add(key.String(), blocks)
+	g.reach.Add(key.String(), blocks)
 	return blocks, nil
 }

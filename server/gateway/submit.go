@@ -25,13 +25,11 @@ type submissionJSON struct {
 
 func (s *submissionJSON) decode(to ref.Name) (out repo.Submission, err error) {
 	out.Branch = to
-	for _, part := range []struct {
-		into *[]byte
-		text string
-	}{{&out.Batch, s.Batch}, {&out.Seal, s.Seal}} {
-		if *part.into, err = hex.DecodeString(part.text); err != nil {
-			return out, err
-		}
+	if out.Batch, err = hex.DecodeString(s.Batch); err != nil {
+		return out, err
+	}
+	if out.Seal, err = hex.DecodeString(s.Seal); err != nil {
+		return out, err
 	}
 	for _, text := range s.Chunks {
 		chunk, err := hex.DecodeString(text)
@@ -43,25 +41,24 @@ func (s *submissionJSON) decode(to ref.Name) (out repo.Submission, err error) {
 	return out, nil
 }
 
-// submitter checks that the caller may submit to the branch in the parameter branch, and returns the
-// repository's Submitter and that branch.
-func (v *visit) submitter() (repo.Submitter, ref.Name, error) {
+// branchToSubmit returns the branch in the parameter branch, if the caller may submit to it.
+func (v *visit) branchToSubmit() (ref.Name, error) {
 	if !v.bearer {
-		return nil, "", errNoToken
+		return "", errNoToken
 	}
 	text, err := v.requireParam("branch")
 	if err != nil {
-		return nil, "", err
+		return "", err
 	}
 	name, err := ref.ParseName(text)
 	if err != nil {
-		return nil, "", err
+		return "", err
 	}
 	err = v.g.opts.Access.Allow(v.ctx, v.who, v.name, Propose, name)
 	if errors.Is(err, ErrDenied) {
 		err = v.errNotAllowed("submit to branch " + quoteUntrusted(text))
 	}
-	return v.repo, name, err
+	return name, err
 }
 
 func (v *visit) errNotAllowed(action string) error {
@@ -95,7 +92,7 @@ func (v *visit) waitMode(byDefault repo.Until) (repo.Until, error) {
 // submit accepts a signed batch, or operations to sign as a batch. The token must belong to the batch's
 // author, so that a third party who has obtained the batch cannot submit it.
 func (v *visit) submit() (answer, error) {
-	to, name, err := v.submitter()
+	name, err := v.branchToSubmit()
 	if err != nil {
 		return answer{}, err
 	}
@@ -111,9 +108,9 @@ func (v *visit) submit() (answer, error) {
 	}
 	switch media {
 	case "application/json":
-		return v.submitBatch(to, name, until)
+		return v.submitBatch(name, until)
 	case "application/x-ndjson":
-		return v.submitLines(to, name, until)
+		return v.submitLines(name, until)
 	}
 	return answer{}, &requestError{
 		http.StatusUnsupportedMediaType, "media-type", "a submission must be application/json or application/x-ndjson",
@@ -122,13 +119,13 @@ func (v *visit) submit() (answer, error) {
 }
 
 // submitLines signs operations with the key of the caller.
-func (v *visit) submitLines(to repo.Submitter, name ref.Name, until repo.Until) (answer, error) {
+func (v *visit) submitLines(name ref.Name, until repo.Until) (answer, error) {
 	if v.g.opts.Lines == nil {
 		return answer{}, v.errNotAllowed("have this server sign changes")
 	}
 	out, err := v.g.opts.Lines.SubmitLines(v.ctx, v.who, v.name, name, v.req.Body)
 	if err == nil && !out.Reached(until, true) {
-		if out.SubmitResult, err = to.Submission(v.ctx, name, out.Batch, until); err != nil {
+		if out.SubmitResult, err = v.repo.Submission(v.ctx, name, out.Batch, until); err != nil {
 			return answer{}, errOnlyAccepted()
 		}
 	}
@@ -162,7 +159,7 @@ func (v *visit) readBatch(name ref.Name) (s repo.Submission, err error) {
 
 // showPrice answers with the fee that a network would charge for a signed batch.
 func (v *visit) showPrice() (answer, error) {
-	_, name, err := v.submitter()
+	name, err := v.branchToSubmit()
 	if err != nil {
 		return answer{}, err
 	}
@@ -175,14 +172,14 @@ func (v *visit) showPrice() (answer, error) {
 }
 
 // submitBatch accepts a batch that its author has signed.
-func (v *visit) submitBatch(to repo.Submitter, name ref.Name, until repo.Until) (answer, error) {
+func (v *visit) submitBatch(name ref.Name, until repo.Until) (answer, error) {
 	s, err := v.readBatch(name)
 	if err != nil {
 		return answer{}, err
 	}
-	out, err := to.Submit(v.ctx, s)
+	out, err := v.repo.Submit(v.ctx, s)
 	if err == nil && !out.Reached(until, true) {
-		out, err = to.Submission(v.ctx, name, out.Batch, until)
+		out, err = v.repo.Submission(v.ctx, name, out.Batch, until)
 	}
 	return submissionAnswer(out), asBadRequest(err)
 }
@@ -200,7 +197,7 @@ func asBadRequest(err error) error {
 
 // showSubmission answers with the status of a submitted batch.
 func (v *visit) showSubmission() (answer, error) {
-	to, name, err := v.submitter()
+	name, err := v.branchToSubmit()
 	if err != nil {
 		return answer{}, err
 	}
@@ -212,7 +209,7 @@ func (v *visit) showSubmission() (answer, error) {
 	if err != nil {
 		return answer{}, usageError("a batch's hash must have 64 hex digits")
 	}
-	out, err := to.Submission(v.ctx, name, id, until)
+	out, err := v.repo.Submission(v.ctx, name, id, until)
 	return submissionAnswer(out), err
 }
 

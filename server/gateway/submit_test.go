@@ -78,7 +78,10 @@ func TestSubmittedBatchIsSealedAndKeepsItsReceipt(t *testing.T) {
 }
 
 // lineSigner signs and submits lines of operations. It has only ada's key.
-type lineSigner struct{ *world }
+type lineSigner struct {
+	LineSubmitter
+	*world
+}
 
 func (lineSigner) HasKey(_ context.Context, who object.Identity, _ string) bool {
 	return who.Name == "ada"
@@ -108,7 +111,7 @@ func TestUnsignedLinesAreAcceptedOnlyIfServerHasCallersKey(t *testing.T) {
 		return out
 	}
 	const lines = "application/x-ndjson"
-	g := w.gateway(func(o *Options) { o.Submissions, o.Lines = true, lineSigner{w} })
+	g := w.gateway(func(o *Options) { o.Submissions, o.Lines = true, lineSigner{world: w} })
 	for who, want := range map[string]int{"ada": 200, "bob": 403} {
 		if out := send(g, who, lines); out.Code != want {
 			t.Errorf("%s: %d %s", who, out.Code, out.Body.String())

@@ -22,15 +22,15 @@ func (v *visit) joinUploads() (answer, error) {
 	if err := json.NewDecoder(v.req.Body).Decode(&parts); err != nil || len(parts) == 0 {
 		return answer{}, usageError("the body must be a JSON array of the answers from upload")
 	}
-	refs := make([]object.FileRef, len(parts))
+	readers := make([]io.Reader, len(parts))
 	for i, p := range parts {
-		refs[i] = object.FileRef{SizeBytes: p.Size, Hash: p.Hash}
+		readers[i] = NewFileReader(v.sendCtx, v.repo, object.FileRef{SizeBytes: p.Size, Hash: p.Hash})
 	}
-	return v.store(JoinFiles(v.sendCtx, v.repo, refs))
+	return v.store(io.MultiReader(readers...))
 }
 
 func (v *visit) store(from io.Reader) (answer, error) {
-	if _, _, err := v.submitter(); err != nil {
+	if _, err := v.branchToSubmit(); err != nil {
 		return answer{}, err
 	}
 	if err := v.checkBodyFits(); err != nil {

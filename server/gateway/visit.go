@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"aergo/branch"
+	"aergo/net/transfer"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -99,7 +100,7 @@ func (v *visit) readQuery() error {
 // that the caller may not see is reported as missing.
 func (v *visit) open(name string) error {
 	v.name = name
-	if !isRepositoryName(name) {
+	if transfer.CheckRepository(name) != nil {
 		return v.errNoRepository(name)
 	}
 	if v.g.opts.Follow != nil {
@@ -274,13 +275,7 @@ func (w *countingWriter) Write(b []byte) (int, error) {
 }
 
 // quoteUntrusted cleans, truncates and quotes an untrusted name for use in a message.
-func quoteUntrusted(name string) string {
-	const most = 200
-	if len(name) > most {
-		name = strings.ToValidUTF8(name[:most], "") + "..."
-	}
-	return `"` + words.Clean(name) + `"`
-}
+func quoteUntrusted(name string) string { return `"` + words.Clean(words.Cut(name, 200)) + `"` }
 
 // branchNamed returns a branch that the caller may read.
 func (v *visit) branchNamed(name ref.Name) (ref.Branch, bool) {

@@ -2,10 +2,10 @@ package callform
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"aergo/branch"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/shape"
@@ -58,7 +58,7 @@ func NewestEvents(ctx context.Context, h History, req Request) (Page, error) {
 		}
 
 		events, before, err := lastEvents(ctx, h, b, req.Contract, at.Left, req.Events-len(page.Events))
-		if errors.Is(err, repo.ErrBeyond) || errors.Is(err, repo.ErrLeftOut) || errors.Is(err, repo.ErrOtherTable) {
+		if plumbing.IsLacking(err) {
 			page.Lacking = true
 			return page, nil
 		}

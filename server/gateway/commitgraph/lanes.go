@@ -88,9 +88,6 @@ func (g *graph) drawStep(b repo.Block, folded bool) Step {
 		default:
 			to = g.freeLane()
 		}
-		for len(g.lanes) <= to {
-			g.lanes = append(g.lanes, object.Hash{})
-		}
 		g.lanes[to] = parent
 		s.addLine(to, s.X, s.Y, laneX(to), height)
 	}

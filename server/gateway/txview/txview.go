@@ -9,7 +9,6 @@ import (
 
 	"aergo/ops/display"
 	"aergo/repo"
-	"aergo/repo/object"
 	"aergo/repo/shape"
 	rowkey "aergo/repo/state/key"
 	"aergo/server/gateway/cells"
@@ -26,20 +25,10 @@ const (
 
 // Conflict is a conflict prepared for display.
 type Conflict struct {
-	Transaction string // full transaction ID
-	Short       string
-	Author      string
-	Written     time.Time
-	Message     string
-	Block       object.Hash
-	Height      uint64
-	Decided     time.Time
-	Reason      string
-	Rule        string
-	Words       string // the resolver's explanation
-	Operations  []Operation
-	Cells       []Dispute
-	MoreCells   int
+	Rule      string
+	Words     string // the resolver's explanation
+	Cells     []Dispute
+	MoreCells int
 }
 
 // Dispute is a field, or a row, in which a transaction and a branch disagree.
@@ -56,17 +45,11 @@ type Side struct {
 	Cell        cells.Cell
 	Author      string
 	Time        time.Time
-	Transaction string
-	Block       object.Hash
 }
 
 // ConflictOf prepares a conflict for display.
 func ConflictOf(ctx context.Context, rows cells.Source, c repo.Conflict) Conflict {
-	item := Conflict{
-		Transaction: shape.TxID(c.Transaction), Short: c.Transaction.String(), Author: c.Author.Name, Written: c.Written, Message: c.Message,
-		Block: c.Block, Height: c.Height, Decided: c.Decided, Reason: c.Reason.String(), Rule: shape.Rule(c.Reason), Words: cells.Line(c.Words),
-		Operations: Operations(ctx, rows, c.Operations), MoreCells: max(len(c.Cells)-MaxCells, 0),
-	}
+	item := Conflict{Rule: shape.Rule(c.Reason), Words: cells.Line(c.Words), MoreCells: max(len(c.Cells)-MaxCells, 0)}
 	for _, x := range c.Cells[:min(len(c.Cells), MaxCells)] {
 		format := rows.FormatsOf(ctx, x.Table).Column(x.Field).Format(rowkey.Append(nil, x.Key...))
 		texts := format.Contrast(x.Base.Value, x.Ours.Value, x.Theirs.Value)
@@ -112,10 +95,7 @@ func sideOf(name, means string, side repo.Version, field, shown string) Side {
 		item.Cell.Text = describeField(side.Delta, display.Format{}, value.Field{Name: field, Enc: side.Value})
 	}
 	if w := side.By; w != nil {
-		item.Author, item.Time, item.Block = w.Author.Name, w.Time, w.Block
-		if w.Transaction != (repo.TxID{}) {
-			item.Transaction = shape.TxID(w.Transaction)
-		}
+		item.Author, item.Time = w.Author.Name, w.Time
 	}
 	return item
 }
