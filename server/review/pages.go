@@ -15,6 +15,7 @@ import (
 	"aergo/repo/shape"
 	"aergo/server/gateway"
 	"aergo/server/gateway/cells"
+	"aergo/server/gateway/htmlform"
 )
 
 // proposalURL returns the URL of a proposal's page.
@@ -143,27 +144,16 @@ func proposalPage(v gateway.Visit, d proposal.Details) (_ gateway.Answer, err er
 	return v.Render(gateway.Page{Template: "proposal", Title: d.Title, Tab: "proposals", Main: &m})
 }
 
-var errFull = errors.New("the page is full")
-
 // readChange reads the rows that the proposal changes, as many as fit one page, and prepares them for display
 // with their comments.
 func (m *proposalView) readChange(v gateway.Visit) error {
-	var list []repo.Difference
-	seen := uint64(0)
-	err := v.Repository().Diff(v.Context(), m.Base.String(), m.Head.String(), "", func(d repo.Difference) error {
-		seen++
-		if seen > m.Skip+maxShownRows {
-			m.Next = seen - 1
-			return errFull
-		}
-		if seen > m.Skip {
-			list = append(list, d)
-		}
-		return nil
-	})
+	tables, hasMore, err := v.Changes(m.Base.String(), m.Head.String(), "", int(m.Skip), maxShownRows)
 	m.IsGone = errors.Is(err, repo.ErrNoRevision)
-	if err != nil && !m.IsGone && !errors.Is(err, errFull) {
+	if err != nil && !m.IsGone {
 		return err
+	}
+	if hasMore {
+		m.Next = m.Skip + maxShownRows
 	}
 
 	comments := map[proposal.Cell][]*proposal.Event{}
@@ -172,7 +162,6 @@ func (m *proposalView) readChange(v gateway.Visit) error {
 		row := proposal.Cell{Table: e.Cell.Table, Row: e.Cell.Row}
 		comments[row] = append(comments[row], e)
 	}
-	tables, err := v.Diffs(list, m.Head.String())
 	for _, t := range tables {
 		change := tableChange{TableDiff: t, Span: len(t.Columns) + 2}
 		for _, row := range t.Rows {
@@ -181,13 +170,13 @@ func (m *proposalView) readChange(v gateway.Visit) error {
 		}
 		m.Tables = append(m.Tables, change)
 	}
-	return err
+	return nil
 }
 
 func (s server) actForm(v gateway.Visit) (gateway.Answer, error) {
 	f := v.Request().PostForm
 	d := actRequest{
-		Kind: proposal.Kind(f.Get("kind")), Head: f.Get("head"), Text: strings.ReplaceAll(f.Get("text"), "\r\n", "\n"),
+		Kind: proposal.Kind(f.Get("kind")), Head: f.Get("head"), Text: htmlform.PostedText(f.Get("text")),
 		Table: f.Get("table"), Row: f.Get("row"), Field: f.Get("field"), From: ref.Name(f.Get("from")),
 		Into: ref.Name(f.Get("into")), Title: f.Get("title"),
 	}

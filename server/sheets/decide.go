@@ -25,10 +25,7 @@ type decisionJSON struct {
 }
 
 func (s *server) decide(v gateway.Visit) (gateway.Answer, error) {
-	table, err := v.RequireParam("table")
-	if err != nil {
-		return gateway.Answer{}, err
-	}
+	table := v.Param("table")
 	viewer, err := s.viewer(v)
 	if err == nil {
 		err = v.Allow(Decide, viewer.Branch)

@@ -18,11 +18,7 @@ type newsJSON struct {
 
 // news lists the commits that others have added to a branch since a block, newest first.
 func news(v gateway.Visit) (gateway.Answer, error) {
-	rev, err := v.RequireParam("since")
-	if err != nil {
-		return gateway.Answer{}, err
-	}
-	since, err := v.Block(rev)
+	since, err := v.Block(v.Param("since"))
 	if err != nil {
 		return gateway.Answer{}, err
 	}

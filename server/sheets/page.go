@@ -111,10 +111,7 @@ func (s *server) uncommittedTables(v gateway.Visit, b ref.Branch, committed []re
 // redirectTable redirects the URL that other pages use for a table to the table's sheet. The parameter "from"
 // becomes a search.
 func redirectTable(v gateway.Visit) (gateway.Answer, error) {
-	table, err := v.RequireParam("table")
-	if err != nil {
-		return gateway.Answer{}, err
-	}
+	table := v.Param("table")
 	b, err := v.Block(v.Param("at"))
 	if err != nil {
 		return gateway.Answer{}, err

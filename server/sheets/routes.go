@@ -69,9 +69,7 @@ func (s *server) openReadableSession(v gateway.Visit) (d *sheet.Session, readOnl
 }
 
 func parseRequest(v gateway.Visit) (req sheet.Request, err error) {
-	if req.Table, err = v.RequireParam("table"); err != nil {
-		return req, err
-	}
+	req.Table = v.Param("table")
 
 	order := v.Param("order")
 	req.Sort, req.Descending, req.Search, req.Only = v.Param("sort"), order == "descending", v.Param("search"), v.Param("only")
@@ -132,10 +130,7 @@ func (s *server) sum(v gateway.Visit) (gateway.Answer, error) {
 }
 
 func (s *server) history(v gateway.Visit) (gateway.Answer, error) {
-	table, err := v.RequireParam("table")
-	if err != nil {
-		return gateway.Answer{}, err
-	}
+	table := v.Param("table")
 	d, _, err := s.openReadableSession(v)
 	if err != nil {
 		return gateway.Answer{}, err
@@ -145,10 +140,7 @@ func (s *server) history(v gateway.Visit) (gateway.Answer, error) {
 }
 
 func (s *server) choices(v gateway.Visit) (gateway.Answer, error) {
-	table, err := v.RequireParam("table")
-	if err != nil {
-		return gateway.Answer{}, err
-	}
+	table := v.Param("table")
 	d, _, err := s.openReadableSession(v)
 	if err != nil {
 		return gateway.Answer{}, err
@@ -196,10 +188,7 @@ func (s *server) offerToDiscard(v gateway.Visit, d *sheet.Session, f *sheet.Draf
 }
 
 func (s *server) edit(v gateway.Visit) (gateway.Answer, error) {
-	table, err := v.RequireParam("table")
-	if err != nil {
-		return gateway.Answer{}, err
-	}
+	table := v.Param("table")
 	d, err := s.openSession(v)
 	if err != nil {
 		return gateway.Answer{}, err

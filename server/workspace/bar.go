@@ -111,12 +111,12 @@ func (s *server) withFiles(v gateway.Visit, fn func(t *worktree.Tree) error) err
 type remoteStatus struct {
 	repo.RemoteInfo
 	Branch        ref.Name
-	HasProposals  bool // the pages show origin's proposals
-	IsNew         bool // origin has no branch of that name
-	Ahead, Behind int  // counted up to query.DistanceBlocks
+	HasProposals  bool         // the pages show origin's proposals
+	IsNew         bool         // origin has no branch of that name
+	Ahead, Behind int          // counted up to query.DistanceBlocks
+	Unsynced      []repo.Block // the commits that the next sync pushes, newest first
 
-	visit    gateway.Visit
-	unsynced []repo.Block // newest first
+	visit gateway.Visit
 }
 
 // readRemote compares the current branch with origin. It returns nil if there is no origin, or a tag is
@@ -143,10 +143,10 @@ func readRemote(v gateway.Visit) (*remoteStatus, error) {
 		return m, nil
 	}
 
-	if m.unsynced, err = commitsBetween(v, theirs, current.Head); err != nil {
+	if m.Unsynced, err = commitsBetween(v, theirs, current.Head); err != nil {
 		return nil, err
 	}
-	m.Ahead = len(m.unsynced)
+	m.Ahead = len(m.Unsynced)
 	if !m.IsNew {
 		incoming, err := commitsBetween(v, current.Head, theirs)
 		m.Behind = len(incoming)
@@ -174,12 +174,9 @@ func commitsBetween(v gateway.Visit, base, head object.Hash) ([]repo.Block, erro
 	return query.CommitsBetween(v.Context(), v.Repository().Inside(), without, head.String())
 }
 
-// Unsynced returns the commits that the next sync pushes, newest first.
-func (m *remoteStatus) Unsynced() []repo.Block { return m.unsynced }
-
 // IsLocal reports whether a commit of the current branch is on no branch of origin.
 func (m *remoteStatus) IsLocal(commit object.Hash) bool {
-	if !slices.ContainsFunc(m.unsynced, func(b repo.Block) bool { return b.ID == commit }) {
+	if !slices.ContainsFunc(m.Unsynced, func(b repo.Block) bool { return b.ID == commit }) {
 		return false
 	}
 	return !slices.ContainsFunc(m.Branches, func(b ref.RemoteBranch) bool {

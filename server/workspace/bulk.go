@@ -1,8 +1,6 @@
 package workspace
 
 import (
-	"encoding/base64"
-	"encoding/json"
 	"slices"
 	"strings"
 
@@ -19,10 +17,7 @@ import (
 // breaks.
 type pileID struct{ Table, Column string }
 
-func (id pileID) String() string {
-	data, _ := json.Marshal(id) // cannot fail on strings
-	return base64.RawURLEncoding.EncodeToString(data)
-}
+func (id pileID) String() string { return encodeID(id) }
 
 // Title names the selected conflicts.
 func (id pileID) Title() string {
@@ -128,11 +123,7 @@ func (s *server) resolveMany(v gateway.Visit, b ref.Branch) (gateway.Answer, err
 
 func parseBulkChoice(v gateway.Visit) (req repo.BulkRequest, _ error) {
 	var id pileID
-	data, err := base64.RawURLEncoding.DecodeString(field(v, "pile"))
-	if err != nil {
-		return req, errBadForm
-	}
-	if err := json.Unmarshal(data, &id); err != nil {
+	if !decodeID(field(v, "pile"), &id) {
 		return req, errBadForm
 	}
 	req = repo.BulkRequest{Table: id.Table, Column: id.Column, Author: field(v, "author"), Seen: field(v, "seen")}

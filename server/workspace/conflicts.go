@@ -3,7 +3,6 @@ package workspace
 import (
 	"cmp"
 	"errors"
-	"slices"
 	"strconv"
 
 	"aergo/ops/choices"
@@ -12,7 +11,6 @@ import (
 	"aergo/ops/query"
 	"aergo/ops/resolve"
 	"aergo/repo"
-	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/server/gateway"
 	"aergo/server/sheets"
@@ -23,8 +21,7 @@ const conflictsPerPage = 30
 type conflictsView struct {
 	notice
 	Rev        string
-	Branch     ref.Name // empty at a tag or an old commit
-	Block      object.Hash
+	Branch     ref.Name     // empty at a tag or an old commit
 	Summary    *summaryView // nil for a single conflict
 	Conflicts  []conflict
 	Workbooks  []exchange.WorkbookConflict // on the first page
@@ -39,7 +36,6 @@ func (s *server) conflictsPage(v gateway.Visit, n notice) (gateway.Answer, error
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-	m.Block = at.ID
 	if m.Skip, err = strconv.Atoi(cmp.Or(v.Param("skip"), "0")); err != nil || m.Skip < 0 {
 		return gateway.Answer{}, usageError("skip must be a number, 0 or more", "leave it out for the first page")
 	}
@@ -84,7 +80,7 @@ func (s *server) conflictsPage(v gateway.Visit, n notice) (gateway.Answer, error
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-	for c := range slices.Values(open) {
+	for _, c := range open {
 		if err := adviser.Advise(v.Context(), &c); err != nil {
 			return gateway.Answer{}, err
 		}

@@ -17,6 +17,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/words"
 	"aergo/server/gateway"
+	"aergo/sql/lexer"
 	"aergo/worktree"
 	"aergo/worktree/upload"
 )
@@ -25,10 +26,7 @@ import (
 const maxDownloadRows = 1_000_000
 
 func (s *server) download(v gateway.Visit) (gateway.Answer, error) {
-	name, err := v.RequireParam("table")
-	if err != nil {
-		return gateway.Answer{}, err
-	}
+	name := v.Param("table")
 	format := v.Param("format")
 	if !slices.Contains([]string{"", "csv", "xlsx", "ods", "json"}, format) {
 		return gateway.Answer{}, usageError("format must be csv, xlsx, ods or json", "leave it out for the table's own format")
@@ -59,7 +57,7 @@ func (s *server) download(v gateway.Visit) (gateway.Answer, error) {
 		return err
 	})
 	if errors.Is(err, worktree.ErrKey) { // a table without declared columns has no file, but a query shows it
-		query := "SELECT * FROM " + quoteName(name)
+		query := "SELECT * FROM " + lexer.Quote(name)
 		to := gateway.Link(v.Name(), "query", "sql", query, "at", at.ID, "format", "spreadsheet")
 		return gateway.SeeOther("/api/v1/repositories/" + strings.TrimPrefix(to, "/r/")), nil
 	}

@@ -88,11 +88,7 @@ func (n *notice) addWorkbooks(all []exchange.WorkbookConflict) {
 // findCommit returns the commit that rev names, or nil if the caller may not read it or it does not exist, as
 // after an undo.
 func findCommit(v gateway.Visit, rev string) *repo.Block {
-	b, err := v.Block(rev)
-	if err != nil {
-		return nil
-	}
-	commit, err := v.Repository().Show(v.Context(), b.ID.String())
+	commit, err := v.Show(rev)
 	if err != nil {
 		return nil
 	}

@@ -35,17 +35,16 @@ func idOf(c *repo.OpenCell) conflictID {
 
 // String encodes the ID for a hidden field of an HTML form. It uses base64, because browsers rewrite line
 // breaks in fields, and a key or column name may contain them.
-func (id conflictID) String() string {
+func (id conflictID) String() string { return encodeID(id) }
+
+func encodeID[ID conflictID | pileID](id ID) string {
 	data, _ := json.Marshal(id) // cannot fail on strings and bytes
 	return base64.RawURLEncoding.EncodeToString(data)
 }
 
-func parseConflictID(text string) (id conflictID, err error) {
+func decodeID[ID conflictID | pileID](text string, id *ID) (ok bool) {
 	data, err := base64.RawURLEncoding.DecodeString(text)
-	if err != nil || json.Unmarshal(data, &id) != nil || id.Seen == "" {
-		return id, errBadForm
-	}
-	return id, nil
+	return err == nil && json.Unmarshal(data, id) == nil
 }
 
 func (s *server) resolve(v gateway.Visit) (gateway.Answer, error) {
@@ -56,9 +55,9 @@ func (s *server) resolve(v gateway.Visit) (gateway.Answer, error) {
 	if field(v, "pile") != "" {
 		return s.resolveMany(v, b)
 	}
-	id, err := parseConflictID(field(v, "conflict"))
-	if err != nil {
-		return gateway.Answer{}, err
+	var id conflictID
+	if !decodeID(field(v, "conflict"), &id) || id.Seen == "" {
+		return gateway.Answer{}, errBadForm
 	}
 
 	var commit object.Hash

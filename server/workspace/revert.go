@@ -43,11 +43,7 @@ func revertTarget(v gateway.Visit) (b ref.Branch, target repo.Block, err error) 
 	if b, err = findBranch(v, v.Param("branch")); err != nil {
 		return b, target, err
 	}
-	block, err := v.Block(rev)
-	if err != nil {
-		return b, target, err
-	}
-	target, err = v.Repository().Show(v.Context(), block.ID.String())
+	target, err = v.Show(rev)
 	return b, target, err
 }
 

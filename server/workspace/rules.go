@@ -8,6 +8,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/shape"
 	"aergo/server/gateway"
+	"aergo/sql/lexer"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -54,7 +55,7 @@ func (c ruleChoice) parse() (repo.Rule, error) {
 			return repo.Rule{}, usageError(fmt.Sprintf("%.60q is not a number", text), "write it like 0 or 99.50")
 		}
 		operator := map[string]string{"min": " >= ", "max": " <= "}[c.Is]
-		return repo.Rule{Kind: "check", Check: quoteName(c.Column) + operator + string(value.AppendPlain(nil, enc))}, nil
+		return repo.Rule{Kind: "check", Check: lexer.Quote(c.Column) + operator + string(value.AppendPlain(nil, enc))}, nil
 	}
 	return repo.Rule{}, usageError(fmt.Sprintf("unknown rule %.60q", c.Is), "use min, max, required, unique, references or check")
 }

@@ -11,6 +11,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/ref"
 	"aergo/server/gateway"
+	"aergo/sql/lexer"
 	"aergo/table"
 	"aergo/table/hiddenkey"
 	"aergo/table/keyguess"
@@ -100,12 +101,9 @@ func stageDeletion(v gateway.Visit, api repo.API) (string, error) {
 	if field(v, "sure") == "" {
 		return "", usageError("the table was not deleted", "tick the box to confirm")
 	}
-	_, err := api.Execute(v.Context(), repo.ExecuteRequest{SQL: "DROP TABLE " + quoteName(name)}, func(repo.QueryRow) error { return nil })
+	_, err := api.Execute(v.Context(), repo.ExecuteRequest{SQL: "DROP TABLE " + lexer.Quote(name)}, func(repo.QueryRow) error { return nil })
 	return "Delete table " + name, err
 }
-
-// quoteName quotes the name of a table or a column for SQL.
-func quoteName(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
 
 func stageKey(v gateway.Visit, api repo.API) (string, error) {
 	req := repo.SchemaChange{Table: v.Param("table")}

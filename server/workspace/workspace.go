@@ -68,8 +68,8 @@ func Part(opts Options) gateway.Part {
 	download := []string{"table", "at", "format", "search", "filter", "sort", "order", "formatted"}
 	routes := []gateway.Route{
 		{Name: "upload", Page: true, Params: []string{"table", "branch"}, Handle: s.uploadPage},
-		{Name: "download", Page: true, Params: download, Handle: s.download},
-		{Name: "table-file", Params: download, Handle: s.download},
+		{Name: "download", Page: true, Params: download, Required: "table", Handle: s.download},
+		{Name: "table-file", Params: download, Required: "table", Handle: s.download},
 		{Name: "table-file", Post: true, Slow: true, Params: uploadParams, Handle: s.upload},
 		{Name: "origin-news", Handle: s.originNews},
 		{Name: "excluded", Page: true, Params: []string{"rev", "cursor"}, Handle: redirectExcluded},
