@@ -11,6 +11,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/ref"
+	"aergo/server/daemon/setting"
 )
 
 // Request describes the access that a peer asks for.
@@ -49,10 +50,8 @@ func (a Rights) Allow(ctx context.Context, r *repo.Repo, req Request) error {
 	if !errors.Is(err, repo.ErrNoRepository) {
 		return err
 	}
-	for _, pattern := range a.Readable {
-		if ok, err := path.Match(pattern, req.Repository); ok && err == nil {
-			return nil
-		}
+	if setting.MatchesAny(a.Readable, req.Repository) {
+		return nil
 	}
 	return hint.With(fmt.Errorf("%w: key %s has no read access", transfer.ErrDenied, req.Who.Short()),
 		"ask an administrator to run aergo directory grant NAME read")

@@ -32,8 +32,12 @@ type delegatedRepo struct {
 var _ repo.API = (*delegatedRepo)(nil)
 
 // runInTurn runs an operation in the node's turn to propose, with the identity of by, and returns the result
-// of the last attempt. If ctx ends first there is no result, since an attempt may still be running.
+// of the last attempt. If ctx ends first there is no result, since an attempt may still be running. m is nil
+// outside a network, where the operation runs at once.
 func runInTurn[T any](ctx context.Context, m *membership, by *repo.Repo, op func(r *repo.Repo) (T, error)) (T, error) {
+	if m == nil {
+		return op(by)
+	}
 	var found, nothing T
 	err := m.node.Do(ctx, by, func(r *repo.Repo) (err error) {
 		found, err = op(r)

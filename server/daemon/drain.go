@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"aergo/internal/backoff"
 	"aergo/net/peer"
 )
 
@@ -79,13 +80,9 @@ func (d *Daemon) drain(ctx context.Context) {
 	if port := d.postgres.Load(); port != nil {
 		port.server.Drain(ctx)
 	}
-	tick := time.NewTicker(drainInterval)
-	defer tick.Stop()
 	for d.activeMerges.Load() > 0 || d.hasActiveStream() {
-		select {
-		case <-ctx.Done():
+		if backoff.Sleep(ctx, drainInterval) != nil {
 			return
-		case <-tick.C:
 		}
 	}
 }

@@ -4,12 +4,9 @@ import (
 	"context"
 	"errors"
 
-	"github.com/go-git/go-billy/v5"
-
 	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/durable"
-	"aergo/repo/local"
 	"aergo/server/hostcrypt"
 )
 
@@ -64,15 +61,6 @@ func (d *Daemon) startEncryption(ctx context.Context) error {
 		d.cipher, err = hostcrypt.Load(root, keys)
 	}
 	return err
-}
-
-// spoolFiles returns a file system at path for the temporary files of transfers.
-func (d *Daemon) spoolFiles(path string) (billy.Filesystem, error) {
-	keys, err := d.hosting.Keys()
-	if err != nil {
-		return nil, err
-	}
-	return local.SpoolFiles(path, keys)
 }
 
 // isDelegatedAt reports whether the repository in a folder can be read, and is a node of a network.

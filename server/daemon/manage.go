@@ -47,11 +47,7 @@ func (h *serviceHost) EditBranch(
 	m := h.d.networks.await(ctx, repository)
 	err = h.Use(ctx, repository, func(r *repo.Repo) error {
 		return actAs(ctx, r.For(who.Key), opts, func(as *repo.Repo) (err error) {
-			if m == nil {
-				b, err = apply(as)
-			} else {
-				b, err = runInTurn(ctx, m, as, apply)
-			}
+			b, err = runInTurn(ctx, m, as, apply)
 			return err
 		})
 	})
@@ -187,16 +183,6 @@ func errClosing(name string) error {
 	return hint.With(fmt.Errorf("%s: %w: it is being deleted or renamed", name, lock.ErrBusy), "try again in a moment")
 }
 
-// peerIdentity returns the key of the conversation's peer, with the name that the repository's Directory has
-// for that key.
-func (s servedRepo) peerIdentity(ctx context.Context) (object.Identity, error) {
-	return withRepo(ctx, s, func(r *repo.Repo) (who object.Identity, err error) {
-		who.Key = s.who
-		who.Name, err = peerName(ctx, r, s.who)
-		return who, err
-	})
-}
-
 // EditBranch implements transfer.Manager.
 func (s servedRepo) EditBranch(ctx context.Context, req repo.BranchEdit) (b ref.Branch, err error) {
 	err = s.manage(ctx, func(by *provision.Service, who object.Identity) (err error) {
@@ -225,9 +211,9 @@ func (s servedRepo) manage(ctx context.Context, fn func(*provision.Service, obje
 	}
 	defer s.d.beginMerge(ctx)()
 
-	who, err := s.peerIdentity(ctx)
+	name, err := withRepo(ctx, s, func(r *repo.Repo) (string, error) { return peerName(ctx, r, s.who) })
 	if err == nil {
-		err = fn(provisioner, who)
+		err = fn(provisioner, object.Identity{Key: s.who, Name: name})
 	}
 	if errors.Is(err, repo.ErrNotPermitted) {
 		s.d.metrics.denials.WithLabelValues(string(transfer.Write)).Inc()

@@ -90,14 +90,21 @@ func (m *membership) gossipMembers() []gossip.Member {
 	return all
 }
 
-// isMember reports whether a peer is a node of the network.
-func (m *membership) isMember(id peer.ID) bool {
+// locate returns where a peer has the repository, and reports whether it is a node of the network. m may be
+// nil.
+func (m *membership) locate(id peer.ID) (peerLocation, bool) {
 	if m == nil {
-		return false
+		return peerLocation{}, false
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	_, known := m.members[id]
+	at, known := m.members[id]
+	return at, known
+}
+
+// isMember reports whether a peer is a node of the network.
+func (m *membership) isMember(id peer.ID) bool {
+	_, known := m.locate(id)
 	return known
 }
 

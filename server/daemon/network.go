@@ -5,14 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"aergo/consensus"
 	"aergo/internal/backoff"
+	"aergo/internal/wake"
 	"aergo/net/gossip"
 	"aergo/net/monitor"
 	"aergo/net/peer"
@@ -34,7 +33,7 @@ type networkSet struct {
 
 	mu          sync.Mutex
 	open        map[string]*network // keyed by repository name
-	nodeChanged chan struct{}       // closed, and replaced, when a node starts or fails
+	nodeChanged wake.Signal         // raised when a node starts or fails
 }
 
 // network is a network that the daemon has joined, or is trying to join.
@@ -68,7 +67,7 @@ type membership struct {
 const restartPause = time.Second
 
 func newNetworkSet(d *Daemon) *networkSet {
-	n := &networkSet{d: d, open: map[string]*network{}, nodeChanged: make(chan struct{})}
+	n := &networkSet{d: d, open: map[string]*network{}}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	return n
 }
@@ -208,7 +207,7 @@ func (n *networkSet) setMember(name string, m *membership) {
 	n.open[name].member = m
 	if m != nil {
 		n.open[name].failed = false
-		n.wakeWaiters()
+		n.nodeChanged.Raise()
 	}
 }
 
@@ -217,24 +216,21 @@ func (n *networkSet) markFailed(name string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.open[name].failed = true
-	n.wakeWaiters()
+	n.nodeChanged.Raise()
 }
 
-// wakeWaiters wakes the callers of await. The caller holds mu.
-func (n *networkSet) wakeWaiters() {
-	close(n.nodeChanged)
-	n.nodeChanged = make(chan struct{})
-}
-
-// lookup returns the daemon's running node for a repository, or nil if there is none.
-func (n *networkSet) lookup(name string) *membership {
+// stateOf returns the present state of a repository's network, which is zero unless the daemon has joined it.
+func (n *networkSet) stateOf(name string) network {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if joined := n.open[name]; joined != nil {
-		return joined.member
+		return *joined
 	}
-	return nil
+	return network{}
 }
+
+// lookup returns the daemon's running node for a repository, or nil if there is none.
+func (n *networkSet) lookup(name string) *membership { return n.stateOf(name).member }
 
 // nodeStartTimeout is how long callers wait for a node that the daemon is about to start.
 const nodeStartTimeout = time.Minute
@@ -248,15 +244,10 @@ func (n *networkSet) await(ctx context.Context, name string) *membership {
 	ctx, cancel := context.WithTimeout(ctx, nodeStartTimeout)
 	defer cancel()
 	for {
-		n.mu.Lock()
-		joined, changed := n.open[name], n.nodeChanged
-		var snapshot network
-		if joined != nil {
-			snapshot = *joined
-		}
-		n.mu.Unlock()
-		if joined == nil || snapshot.member != nil || snapshot.failed {
-			return snapshot.member
+		changed := n.nodeChanged.Next() // before the state is read, so that no change is missed
+		now := n.stateOf(name)
+		if now.monitor == nil || now.member != nil || now.failed {
+			return now.member
 		}
 		select {
 		case <-changed:
@@ -308,21 +299,11 @@ func (m *membership) options(ctx context.Context) (replica.Options, error) {
 
 // openRemote opens another node's copy of the repository.
 func (m *membership) openRemote(ctx context.Context, at peer.ID) (repo.Remote, error) {
-	m.mu.Lock()
-	location, known := m.members[at]
-	m.mu.Unlock()
+	location, known := m.locate(at)
 	if !known {
 		return nil, fmt.Errorf("%s: %w", at, gossip.ErrNotMember)
 	}
-	folder, err := m.d.repositories.folder(m.name)
-	if err != nil {
-		return nil, err
-	}
-	spool := filepath.Join(folder, repo.SpoolFolder)
-	if err := os.MkdirAll(spool, 0o777); err != nil {
-		return nil, err
-	}
-	files, err := m.d.spoolFiles(spool)
+	files, err := transferHost{m.d}.spoolDir(m.name)
 	if err != nil {
 		return nil, err
 	}
@@ -345,12 +326,4 @@ func (m *membership) Send(to peer.ID, message []byte) error { return m.net.Send(
 // Ask implements replica.Peers.
 func (m *membership) Ask(ctx context.Context, to peer.ID, request []byte) ([]byte, error) {
 	return m.net.Ask(ctx, to, request)
-}
-
-// receive merges a push in this node's turn, and returns when the result is final.
-func (m *membership) receive(ctx context.Context, by *repo.Repo, from repo.Source, req repo.RemoteMerge) (repo.RemoteMergeResult, error) {
-	if err := (statemachine.Machine{Repo: by}).PrefetchPush(ctx, from, req.Head); err != nil {
-		return repo.RemoteMergeResult{}, err
-	}
-	return runInTurn(ctx, m, by, func(r *repo.Repo) (repo.RemoteMergeResult, error) { return r.Receive(ctx, from, req) })
 }

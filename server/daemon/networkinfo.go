@@ -30,14 +30,7 @@ func (s servedRepo) observeSubmission(ctx context.Context, r *repo.Repo, what re
 }
 
 // monitorOf returns the monitor of a repository's network, or nil if the daemon is not one of its nodes.
-func (n *networkSet) monitorOf(name string) *monitor.Monitor {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if joined := n.open[name]; joined != nil {
-		return joined.monitor
-	}
-	return nil
-}
+func (n *networkSet) monitorOf(name string) *monitor.Monitor { return n.stateOf(name).monitor }
 
 // currentMonitors returns the monitors of all networks, keyed by repository name.
 func (n *networkSet) currentMonitors() map[string]*monitor.Monitor {

@@ -11,23 +11,18 @@ const (
 	stateStopping = "STOPPING=1"
 )
 
-// sdNotify sends the daemon's state to the service manager's datagram socket. It does nothing without a
-// socket.
-func sdNotify(socket, state string) error {
-	if socket == "" {
-		return nil
-	}
-	c, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: socket, Net: "unixgram"})
-	if err != nil {
-		return err
-	}
-	_, err = c.Write([]byte(state))
-	return errors.Join(err, c.Close())
-}
-
-// notifyManager calls sdNotify, and only logs a failure.
+// notifyManager sends the daemon's state to the service manager's datagram socket, and only logs a failure.
+// It does nothing without a socket.
 func (d *Daemon) notifyManager(state string) {
-	if err := sdNotify(d.opts.NotifySocket, state); err != nil {
+	if d.opts.NotifySocket == "" {
+		return
+	}
+	c, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: d.opts.NotifySocket, Net: "unixgram"})
+	if err == nil {
+		_, err = c.Write([]byte(state))
+		err = errors.Join(err, c.Close())
+	}
+	if err != nil {
 		d.log.Warn("the service manager could not be notified", "state", state, "error", err)
 	}
 }

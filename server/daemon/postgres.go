@@ -47,8 +47,7 @@ func (d *Daemon) startPostgres(at string) (*postgresListener, error) {
 }
 
 func (d *Daemon) reportStatement(r postgres.Report) {
-	result, level := "ok", slog.LevelDebug
-	result = cmp.Or(r.Code, result)
+	result, level := cmp.Or(r.Code, "ok"), slog.LevelDebug
 	switch {
 	case postgres.IsServerError(r.Code):
 		level = slog.LevelError

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"aergo/net/peer"
 	"aergo/net/transfer"
 	"aergo/ops/governance"
 	"aergo/ops/plumbing"
@@ -35,23 +34,11 @@ func (s servedRepo) NodeSigner(ctx context.Context) (key.Private, error) {
 // is a node of the network has the rights of its server's identity.
 func (s servedRepo) objectsForPeer(r *repo.Repo) repo.Source {
 	objects := repo.AsRemote(r).Objects()
-	who, isServer := s.d.networks.lookup(s.name).serverKeyOf(s.peer)
-	if !isServer {
-		who = s.who
+	who := s.who
+	if at, isServer := s.d.networks.lookup(s.name).locate(s.peer); isServer {
+		who = at.key
 	}
 	return objects.(remote.PrivateSource).For(who)
-}
-
-// serverKeyOf returns the key of the server identity that runs the peer's node, and reports whether the peer
-// is a member.
-func (m *membership) serverKeyOf(id peer.ID) (key.Public, bool) {
-	if m == nil {
-		return key.Public{}, false
-	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	at, isMember := m.members[id]
-	return at.key, isMember
 }
 
 // Binding implements transfer.BoundStream.

@@ -22,9 +22,6 @@ func (s servedRepo) review(ctx context.Context, act repo.Submission) (out repo.S
 	accept := func(r *repo.Repo) (repo.SubmitResult, error) { return proposal.Accept(ctx, r.Inside(), act) }
 
 	out, err = asPeer(ctx, s, []string{"proposals"}, func(r *repo.Repo) (repo.SubmitResult, error) {
-		if m == nil {
-			return accept(r)
-		}
 		return runInTurn(ctx, m, r, accept)
 	})
 	err = explainNodeError(err)

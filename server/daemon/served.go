@@ -15,6 +15,7 @@ import (
 	"aergo/internal/problem"
 	"aergo/net/peer"
 	"aergo/net/replica"
+	"aergo/net/statemachine"
 	"aergo/net/transfer"
 	"aergo/ops/exchange"
 	"aergo/ops/mempool"
@@ -22,6 +23,7 @@ import (
 	"aergo/ops/remote"
 	"aergo/repo"
 	"aergo/repo/key"
+	"aergo/repo/local"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
@@ -162,15 +164,16 @@ func (s servedRepo) Merge(ctx context.Context, from repo.Source, req repo.Remote
 	return out, err
 }
 
-// receive merges a peer's push.
-func (s servedRepo) receive(
-	ctx context.Context, r *repo.Repo, from repo.Source, req repo.RemoteMerge,
-) (out repo.RemoteMergeResult, err error) {
-	if m := s.d.networks.await(ctx, s.name); m != nil {
-		out, err = m.receive(ctx, r, from, req)
-	} else {
-		out, err = r.Receive(ctx, from, req)
+// receive merges a peer's push. In a network it does so in this node's turn, and returns when the result is
+// final.
+func (s servedRepo) receive(ctx context.Context, r *repo.Repo, from repo.Source, req repo.RemoteMerge) (repo.RemoteMergeResult, error) {
+	m := s.d.networks.await(ctx, s.name)
+	if m != nil {
+		if err := (statemachine.Machine{Repo: r}).PrefetchPush(ctx, from, req.Head); err != nil {
+			return repo.RemoteMergeResult{}, explainNodeError(err)
+		}
 	}
+	out, err := runInTurn(ctx, m, r, func(r *repo.Repo) (repo.RemoteMergeResult, error) { return r.Receive(ctx, from, req) })
 	return out, explainNodeError(err)
 }
 
@@ -321,15 +324,12 @@ func (s objectSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 
 // Stored implements repo.StoredSource.
 func (s objectSource) Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBytes int) {
-	err := s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
+	_ = s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error { // Get reports the error
 		if from, ok := repo.AsRemote(r).Objects().(repo.StoredSource); ok {
 			packed, sizeBytes = from.Stored(ctx, h)
 		}
 		return nil
 	})
-	if err != nil {
-		return nil, 0
-	}
 	return packed, sizeBytes
 }
 
@@ -352,5 +352,9 @@ func (h transferHost) spoolDir(name string) (billy.Filesystem, error) {
 	if err := os.MkdirAll(at, 0o777); err != nil {
 		return nil, err
 	}
-	return h.d.spoolFiles(at)
+	keys, err := h.d.hosting.Keys()
+	if err != nil {
+		return nil, err
+	}
+	return local.SpoolFiles(at, keys)
 }

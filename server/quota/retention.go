@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"path"
-	"slices"
 	"sync"
 	"time"
 
@@ -101,11 +100,7 @@ func (s *Retention) pruneAll(ctx context.Context) {
 
 // prune prunes a repository, unless growthBytes is set and it has grown by less.
 func (s *Retention) prune(ctx context.Context, repository string, growthBytes int64) {
-	isExempt := slices.ContainsFunc(s.Except, func(pattern string) bool {
-		fits, _ := path.Match(pattern, repository)
-		return fits
-	})
-	if isExempt || ctx.Err() != nil {
+	if setting.MatchesAny(s.Except, repository) || ctx.Err() != nil {
 		return
 	}
 	s.mu.Lock()

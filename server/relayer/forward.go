@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path"
-	"slices"
 	"strings"
 
 	"aergo/bridge/fetchers"
@@ -18,15 +16,13 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/store"
+	"aergo/server/daemon/setting"
 )
 
 // Forwards reports whether this daemon lets the readers of a repository read the other ledger to which the
 // named link of that repository leads.
 func (s *Service) Forwards(repository, name string) bool {
-	return slices.ContainsFunc(s.Forward, func(pattern string) bool {
-		ok, _ := path.Match(pattern, repository+"/"+name) // Check has refused bad patterns
-		return ok
-	})
+	return setting.MatchesAny(s.Forward, repository+"/"+name)
 }
 
 // Open opens the ledger at the end of a route of links, for reading until ctx ends. The first link of the

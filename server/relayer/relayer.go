@@ -84,7 +84,7 @@ func (s *Service) Check() error {
 		return err
 	}
 	for _, pattern := range s.Renew {
-		followed := func(name string) bool { return matchesAny([]string{path.Dir(pattern)}, name) }
+		followed := func(name string) bool { return setting.MatchesAny([]string{path.Dir(pattern)}, name) }
 		if !slices.ContainsFunc(s.Repositories, followed) {
 			return setting.Invalidf("links_renew", "%q matches no repository that links names", pattern)
 		}
@@ -102,13 +102,6 @@ func checkPatterns(name string, patterns []string) error {
 	return nil
 }
 
-func matchesAny(patterns []string, name string) bool {
-	return slices.ContainsFunc(patterns, func(pattern string) bool {
-		matches, _ := path.Match(pattern, name) // Check has refused malformed patterns
-		return matches
-	})
-}
-
 // renewals returns the task that keeps a repository's quotes (copies of rows of linked ledgers) up to date,
 // for the links that match a pattern in s.Renew. It returns nil if s.Renew is empty.
 func (s *Service) renewals(repository string) []links.Task {
@@ -117,7 +110,7 @@ func (s *Service) renewals(repository string) []links.Task {
 	}
 	renew := links.RenewTask()
 	return []links.Task{func(ctx context.Context, c *links.Client, l *link.Link) error {
-		if !matchesAny(s.Renew, repository+"/"+l.Name) {
+		if !setting.MatchesAny(s.Renew, repository+"/"+l.Name) {
 			return nil
 		}
 		return renew(ctx, c, l)

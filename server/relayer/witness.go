@@ -150,7 +150,7 @@ func (s *Service) useAsWitness(ctx context.Context, d *duty, c *links.Client, fn
 	}
 	return s.host.UseAPIAs(ctx, own, d.repository, "link witness", func(r *repo.Repo, api repo.API) error {
 		c.API, c.Options, c.Remote = api, linkOptions(r), d.remote
-		c.Options.Keys, c.Options.Identity = r.Inside().Opts.Keys, own.Name
+		c.Options.Identity = own.Name
 		if err := c.Fetch(ctx); err != nil {
 			return err
 		}

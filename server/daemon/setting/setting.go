@@ -5,6 +5,7 @@ package setting
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -202,4 +203,13 @@ func (s Setting) formatFileValue(v any) ([]string, bool) {
 		return typed, ok
 	}
 	return nil, false
+}
+
+// MatchesAny reports whether a name matches one of a setting's patterns, as of path.Match. A malformed
+// pattern matches nothing.
+func MatchesAny(patterns []string, name string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
+		matches, _ := path.Match(pattern, name)
+		return matches
+	})
 }
