@@ -147,7 +147,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	}
 
 	all.Wait()
-	if failed := new(net.OpError); errors.As(context.Cause(ctx), &failed) {
+	if failed, ok := errors.AsType[*net.OpError](context.Cause(ctx)); ok {
 		return failed
 	}
 	return nil

@@ -33,7 +33,7 @@ func (j *jobSettings) parseCall(setting, text string) (*call, error) {
 	rest, isClosed := strings.CutSuffix(rest, ")")
 
 	c := new(call)
-	c.contract, c.function = cutLast(name)
+	c.contract, c.function, _ = strings.CutLast(name, ".") // a contract's name may contain dots
 	if !isClosed || c.contract == "" || c.function == "" {
 		return nil, bad
 	}

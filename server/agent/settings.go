@@ -230,7 +230,7 @@ func (j *jobSettings) configure(s *Settings) (err error) {
 }
 
 func (j *jobSettings) readTrigger() error {
-	j.contract, j.event = cutLast(j.On)
+	j.contract, j.event, _ = strings.CutLast(j.On, ".") // a contract's name may contain dots
 	j.GiveUp = cmp.Or(j.GiveUp, defaultGiveUp)
 
 	switch {
@@ -308,12 +308,6 @@ func (j *jobSettings) parseSetting(setting, typed string, s *Settings) (pattern,
 		}
 	}
 	return p, nil
-}
-
-// cutLast splits CONTRACT.NAME at the last dot, since a contract's name may contain dots.
-func cutLast(typed string) (contract, name string) {
-	at := strings.LastIndexByte(typed, '.')
-	return typed[:max(at, 0)], typed[at+1:]
 }
 
 func countTrue(holds ...bool) (n int) {

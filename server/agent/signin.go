@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -167,8 +165,7 @@ func (d signInHandler) handleCallback(w http.ResponseWriter, r *http.Request) {
 // means that the identity provider could not be asked. issueToken then reports err and issues no token.
 func (d signInHandler) issueToken(w http.ResponseWriter, r *http.Request, account people.Account, err error) {
 	token := rand.Text()
-	sum := sha256.Sum256([]byte(token))
-	hash := hex.EncodeToString(sum[:])
+	hash := people.HashToken(token)
 	report := Report{Job: d.name, Outcome: Written, ID: d.name + "." + hash, Source: d.Source, Call: d.answer.String()}
 	if err == nil {
 		report.Block, err = d.submitCall(r.Context(), values{"@hash": hash, "@source": d.Source, "@result": map[string]any{

@@ -164,7 +164,7 @@ func (w *webRequest) act(ctx context.Context, t task) (any, error) {
 		return nil, err
 	}
 	res, err := w.client.Do(req)
-	if withAddress := new(url.Error); errors.As(err, &withAddress) {
+	if withAddress, ok := errors.AsType[*url.Error](err); ok {
 		err = withAddress.Err
 	}
 	if err != nil {

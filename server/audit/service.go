@@ -99,8 +99,7 @@ func (t Trail) next() *string {
 	if !t.More {
 		return nil
 	}
-	until := t.Events[len(t.Events)-1].Time.Format(time.RFC3339Nano)
-	return &until
+	return new(t.Events[len(t.Events)-1].Time.Format(time.RFC3339Nano))
 }
 
 func (s *Service) route(v gateway.Visit) (gateway.Answer, error) {
@@ -111,10 +110,7 @@ func (s *Service) route(v gateway.Visit) (gateway.Answer, error) {
 		return s.export(v, "application/x-ndjson", WriteLines)
 	case "":
 		trail, err := s.read(v, pageEvents)
-		return gateway.JSON(struct {
-			Items []Event `json:"items"`
-			Next  *string `json:"next"`
-		}{trail.Events, trail.next()}), err
+		return gateway.JSON(gateway.List[Event]{Items: trail.Events, Next: trail.next()}), err
 	}
 	return gateway.Answer{}, problem.Usagef("the formats are csv and jsonl", "unknown format %q", v.Param("format"))
 }

@@ -37,7 +37,7 @@ func httpErrorf(status int, format string, args ...any) error {
 }
 
 func statusOf(err error) int {
-	if r := new(httpError); errors.As(err, r) {
+	if r, ok := errors.AsType[httpError](err); ok {
 		return r.status
 	}
 	return http.StatusInternalServerError

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"slices"
 
 	"aergo/branch"
 	"aergo/contract/evm/abi"
@@ -12,6 +13,7 @@ import (
 	"aergo/ops/edit"
 	"aergo/repo/object"
 	"aergo/server/ethereum/jsonrpc"
+	"aergo/table/value"
 )
 
 // txArgs is a client's description of a transaction to simulate or sign.
@@ -149,7 +151,7 @@ func (s *state) simulate(d *txArgs, gas wire.Uint) (runResult, error) {
 	if err != nil {
 		return runResult{}, toEthereumError(err)
 	}
-	return runOf(elementsOf(called.Result))
+	return runOf(slices.Collect(value.Elements(called.Result)))
 }
 
 // codeReverted is the JSON-RPC code of an error whose data is a contract's revert data.

@@ -237,7 +237,7 @@ const codePruned = 4444
 // toRPCError converts err to the error that the client gets. The details of internal failures go only to the
 // log.
 func (s *Server) toRPCError(ctx context.Context, err error) error {
-	if own := new(jsonrpc.Error); errors.As(err, &own) {
+	if own, ok := errors.AsType[*jsonrpc.Error](err); ok {
 		return own
 	}
 	switch {

@@ -5,7 +5,6 @@ import (
 	"encoding"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strconv"
 
 	"aergo/contract/evm"
@@ -119,5 +118,3 @@ func runOf(values [][]byte) (r runResult, err error) {
 	err = decode(values, &r.hash, &r.from, &r.to, &r.nonce, nil, &r.gasUsed, &r.created, &r.output, &r.failure)
 	return r, err
 }
-
-func elementsOf(list []byte) [][]byte { return slices.Collect(value.Elements(list)) }

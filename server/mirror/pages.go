@@ -10,15 +10,9 @@ import (
 //go:embed web
 var files embed.FS
 
-// listJSON is the response of the schedules route.
-type listJSON struct {
-	Items []State `json:"items"`
-	Next  *string `json:"next"` // always null, since this list is never paginated
-}
-
 func (s *Service) part() gateway.Part {
 	list := func(v gateway.Visit) (gateway.Answer, error) {
-		return gateway.JSON(listJSON{Items: s.visibleStates(v)}), nil
+		return gateway.JSON(gateway.List[State]{Items: s.visibleStates(v)}), nil
 	}
 	page := func(v gateway.Visit) (gateway.Answer, error) {
 		return v.Render(gateway.Page{Template: "schedules", Title: "Schedules", Main: s.visibleStates(v)})

@@ -117,7 +117,7 @@ func (m *branchMove) add(b repo.Block) {
 	m.Blocks++
 	for _, batch := range slices.Backward(b.Batches) {
 		if len(m.Commits) < maxListed {
-			m.Commits = append(m.Commits, Commit{b.ID, batch.Author.Name, truncate(words.FirstLine(batch.Message))})
+			m.Commits = append(m.Commits, Commit{b.ID, batch.Author.Name, words.Cut(words.FirstLine(batch.Message), maxLineBytes)})
 		}
 	}
 
@@ -131,8 +131,8 @@ func (m *branchMove) add(b repo.Block) {
 		}
 		list.Count++
 		if len(list.LeftOut) < maxListed {
-			cell := Cell{x.Table, truncate(keytext.Format(x.Key)), x.Field}
-			list.LeftOut = append(list.LeftOut, Exclusion{x.Transaction.String(), x.Reason.String(), truncate(x.Words), cell})
+			cell := Cell{x.Table, words.Cut(keytext.Format(x.Key), maxLineBytes), x.Field}
+			list.LeftOut = append(list.LeftOut, Exclusion{x.Transaction.String(), x.Reason.String(), words.Cut(x.Words, maxLineBytes), cell})
 		}
 	}
 }

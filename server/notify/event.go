@@ -151,7 +151,8 @@ func (e *Event) Body() ([]byte, error) { return json.Marshal(e) }
 // RefusalEvent returns the event for a change that a rule has refused. branch is empty if it is unknown.
 func RefusalEvent(at time.Time, by string, branch ref.Name, why string) Event {
 	summary := "A rule refused a change by " + by
-	return Event{Type: RuleRefused, Time: at, Data: Data{Summary: words.Clean(summary), Branch: branch, By: by, Error: truncate(why)}}
+	d := Data{Summary: words.Clean(summary), Branch: branch, By: by, Error: words.Cut(why, maxLineBytes)}
+	return Event{Type: RuleRefused, Time: at, Data: d}
 }
 
 // FailureEvent returns the event for a schedule that has begun to fail. branch is empty for a mirror.
@@ -160,13 +161,5 @@ func FailureEvent(at time.Time, branch ref.Name, why string) Event {
 	if branch != "" {
 		summary = fmt.Sprintf("The scheduled merge into %s failed", branch)
 	}
-	return Event{Type: ScheduleFailed, Time: at, Data: Data{Summary: summary, Branch: branch, Error: truncate(why)}}
-}
-
-// truncate shortens text to maxLineBytes, and marks the cut with "...".
-func truncate(text string) string {
-	if len(text) <= maxLineBytes {
-		return text
-	}
-	return strings.ToValidUTF8(text[:maxLineBytes], "") + "..."
+	return Event{Type: ScheduleFailed, Time: at, Data: Data{Summary: summary, Branch: branch, Error: words.Cut(why, maxLineBytes)}}
 }

@@ -152,12 +152,8 @@ func (r *Registry) findHolder(ctx context.Context, a Account) (*Person, error) {
 	if p, err = r.newPerson(a.Name); err != nil {
 		return nil, errNotPermitted("ask the operator to take names from another field, with oidc_name or ldap_name", "%v", err)
 	}
-	if r.opts.Own == nil {
-		return p, nil
-	}
-
-	own, err := r.opts.Own.List(ctx)
-	if slices.ContainsFunc(own, func(name string) bool { return strings.EqualFold(name, p.Name) }) {
+	own, err := r.ownName(ctx, p.Name)
+	if own != "" {
 		hint := "if that is you, ask the operator to run aergo people add " + a.Name + " --invite"
 		return nil, errNotPermitted(hint, "the name %s belongs to one of the daemon's own keys", p.Name)
 	}

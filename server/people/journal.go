@@ -96,14 +96,10 @@ func (r *Registry) refresh() error {
 	})
 }
 
-// write appends the entry that compose returns, unless its Verb is empty. It holds the registry's lock while
-// compose runs.
+// write appends the entry that compose returns. It holds the registry's lock while compose runs.
 func (r *Registry) write(ctx context.Context, by string, compose func() (Entry, error)) (Entry, error) {
 	written, err := r.writeAll(ctx, by, func() ([]Entry, error) {
 		e, err := compose()
-		if e.Verb == "" {
-			return nil, err
-		}
 		return []Entry{e}, err
 	})
 	if len(written) == 0 {

@@ -147,11 +147,7 @@ func (p *Person) Keys() []key.Public {
 
 // Has reports whether k is a current key of the person, and the person is active.
 func (p *Person) Has(k key.Public) bool {
-	return p.IsActive() && (k == p.Key || p.machineIndex(k) >= 0)
-}
-
-func (p *Person) machineIndex(k key.Public) int {
-	return slices.IndexFunc(p.Machines, func(m Machine) bool { return m.Key == k })
+	return p.IsActive() && (k == p.Key || slices.ContainsFunc(p.Machines, func(m Machine) bool { return m.Key == k }))
 }
 
 func (p *Person) tokenIndex(id string) int {

@@ -14,6 +14,7 @@ import (
 	"aergo/server/notify"
 	"aergo/server/notify/outbox"
 	"aergo/server/notify/webhook"
+	"aergo/server/people"
 )
 
 // errorPause is how long the goroutine that delivers notifications waits after it fails to read or write its
@@ -107,6 +108,10 @@ func (s *Service) mayStillRead(ctx context.Context, name, repository string) (ma
 	if p == nil || !p.IsActive() {
 		return p == nil, err
 	}
+	return s.mayRead(ctx, p, repository)
+}
+
+func (s *Service) mayRead(ctx context.Context, p *people.Person, repository string) (may bool, err error) {
 	err = s.host.Use(ctx, repository, func(r *repo.Repo) error {
 		may, err = s.host.MayRead(ctx, p.Identity(), repository, r)
 		return err

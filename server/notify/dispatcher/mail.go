@@ -117,14 +117,8 @@ func (s *Service) addressOf(ctx context.Context, name, repository string) (strin
 		return "", errNoRecipient
 	}
 
-	err = s.host.Use(ctx, repository, func(r *repo.Repo) error {
-		may, err := s.host.MayRead(ctx, p.Identity(), repository, r)
-		if err == nil && !may {
-			return errNoRecipient
-		}
-		return err
-	})
-	if errors.Is(err, repo.ErrNoRepository) {
+	may, err := s.mayRead(ctx, p, repository)
+	if err == nil && !may || errors.Is(err, repo.ErrNoRepository) {
 		err = errNoRecipient
 	}
 	return p.Email, err

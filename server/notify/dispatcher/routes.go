@@ -79,31 +79,25 @@ func (s *Service) edit(v gateway.Visit, fn func(*outbox.State) error) error {
 	return err
 }
 
-// hooksJSON lists the webhooks of a repository.
-type hooksJSON struct {
-	Items []outbox.HookJSON `json:"items"`
-	Next  *string           `json:"next"` // always null, since this list is never paginated
-}
-
-func (s *Service) hooksOf(v gateway.Visit) (hooksJSON, error) {
+func (s *Service) hooksOf(v gateway.Visit) ([]outbox.HookJSON, error) {
 	if err := s.people.CheckRepositoryAdmin(v); err != nil {
-		return hooksJSON{}, err
+		return nil, err
 	}
 	state, err := s.read(v)
 	if err != nil {
-		return hooksJSON{}, err
+		return nil, err
 	}
 
-	out := hooksJSON{Items: []outbox.HookJSON{}}
+	all := []outbox.HookJSON{}
 	for _, h := range state.Hooks {
-		out.Items = append(out.Items, h.JSON())
+		all = append(all, h.JSON())
 	}
-	return out, nil
+	return all, nil
 }
 
 func (s *Service) hooks(v gateway.Visit) (gateway.Answer, error) {
 	all, err := s.hooksOf(v)
-	return gateway.JSON(all), err
+	return gateway.JSON(gateway.List[outbox.HookJSON]{Items: all}), err
 }
 
 // hooksPage shows the webhooks. If added is not nil, it also shows that webhook's new secret.
@@ -116,7 +110,7 @@ func (s *Service) hooksPage(v gateway.Visit, added *outbox.HookJSON) (gateway.An
 		Hooks  []outbox.HookJSON
 		Added  *outbox.HookJSON
 		Topics []string
-	}{all.Items, added, notify.Topics()}})
+	}{all, added, notify.Topics()}})
 }
 
 // applyHookRequest applies an administrator's change of the webhooks. The rest of the path names the action.

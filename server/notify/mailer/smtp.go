@@ -169,8 +169,8 @@ func (s *Session) Send(msg *Message) error {
 // is in exceptions, or that asks for a login, since the operator can correct the login while the message
 // waits. Replies with 4xx codes and broken connections are temporary failures.
 func markPermanent(err error, exceptions ...int) error {
-	reply := new(textproto.Error)
-	if errors.As(err, &reply) && reply.Code/100 == 5 && !slices.Contains(append(exceptions, 530, 534, 535, 538), reply.Code) {
+	reply, ok := errors.AsType[*textproto.Error](err)
+	if ok && reply.Code/100 == 5 && !slices.Contains(append(exceptions, 530, 534, 535, 538), reply.Code) {
 		return fmt.Errorf("%w: %w", ErrRejected, err)
 	}
 	return err

@@ -162,7 +162,7 @@ func withoutURL(err error) error {
 	if errors.Is(err, ErrPrivate) {
 		return ErrPrivate // do not reveal the private address that the name resolves to
 	}
-	if wrapped := new(url.Error); errors.As(err, &wrapped) {
+	if wrapped, ok := errors.AsType[*url.Error](err); ok {
 		return wrapped.Err
 	}
 	return err

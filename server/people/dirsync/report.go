@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"aergo/internal/backoff"
 	"aergo/repo/durable"
 	"aergo/repo/lock"
 	"aergo/server/people"
@@ -100,9 +101,6 @@ func ReadReport(registry *people.Registry) (Report, error) {
 // Await waits until the report covers the registry's change number entry, and returns the report. It returns
 // an older report if no daemon is applying the registry's changes, or the disk is too full for a new report.
 func Await(ctx context.Context, registry *people.Registry, entry uint64) (Report, error) {
-	tick := time.NewTicker(pollInterval / 10)
-	defer tick.Stop()
-
 	// A daemon takes the lock only when it sees the registry's first entry, which may have just been written.
 	// So allow it some time.
 	for absent, began := 0, time.Now(); ; {
@@ -117,10 +115,8 @@ func Await(ctx context.Context, registry *people.Registry, entry uint64) (Report
 			return report, err
 		}
 
-		select {
-		case <-ctx.Done():
-			return report, ctx.Err()
-		case <-tick.C:
+		if err := backoff.Sleep(ctx, pollInterval/10); err != nil {
+			return report, err
 		}
 	}
 }

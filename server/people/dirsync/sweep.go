@@ -43,10 +43,7 @@ func (f *Follower) Changed(ctx context.Context, name string) {
 
 // syncRepository synchronizes one repository, and records and logs a failure.
 func (f *Follower) syncRepository(ctx context.Context, name string) {
-	err := f.host.Peek(ctx, name, func(r *repo.Repo) error {
-		_, err := f.follow(ctx, name, r)
-		return err
-	})
+	err := f.host.Peek(ctx, name, func(r *repo.Repo) error { return f.Sync(ctx, name, r) })
 	if err != nil && ctx.Err() == nil && !errors.Is(err, repo.ErrNoRepository) {
 		f.lookup(name)
 		f.recordResult(name, syncResult{failed: time.Now(), problems: []string{err.Error()}})

@@ -143,7 +143,7 @@ func (p *Provider) Finish(ctx context.Context, a Attempt, answer url.Values) (pe
 		return people.Account{}, err
 	}
 	tokens, err := flow.Exchange(ctx, answer.Get("code"), oauth2.VerifierOption(a.Verifier))
-	if refusal := new(oauth2.RetrieveError); errors.As(err, &refusal) && refusal.ErrorCode == "invalid_grant" {
+	if refusal, ok := errors.AsType[*oauth2.RetrieveError](err); ok && refusal.ErrorCode == "invalid_grant" {
 		return people.Account{}, fmt.Errorf("%w: the provider rejected the authorization code", ErrRefused)
 	}
 	if err != nil {

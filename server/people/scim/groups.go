@@ -97,16 +97,7 @@ func (g groups) Replace(r *http.Request, id string, group protocol.ResourceAttri
 // Patch implements protocol.ResourceHandler. It answers without content, since a group can be large.
 func (g groups) Patch(r *http.Request, id string, operations []protocol.PatchOperation) (protocol.Resource, error) {
 	_, err := g.change(r, id, func(c *people.GroupChange) error {
-		for _, operation := range operations {
-			parts, err := expand(operation, "", "")
-			for i := 0; i < len(parts) && err == nil; i++ {
-				err = patchGroup(c, parts[i])
-			}
-			if err != nil {
-				return err
-			}
-		}
-		return nil
+		return eachOperation(operations, "", func(op protocol.PatchOperation) error { return patchGroup(c, op) })
 	})
 	return protocol.Resource{}, err
 }

@@ -16,6 +16,20 @@ import (
 // values against the schemas.
 type patcher struct{ core, extension schema.Schema }
 
+// eachOperation calls fn with each operation of a PATCH, after expand has split it.
+func eachOperation(operations []protocol.PatchOperation, extension string, fn func(protocol.PatchOperation) error) error {
+	for _, operation := range operations {
+		parts, err := expand(operation, "", extension)
+		for i := 0; i < len(parts) && err == nil; i++ {
+			err = fn(parts[i])
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // expand splits an operation without a path into one operation for each attribute of its value. An operation
 // with a path is returned as it is.
 func expand(op protocol.PatchOperation, prefix, extension string) (all []protocol.PatchOperation, err error) {

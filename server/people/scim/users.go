@@ -91,16 +91,7 @@ func (u users) Patch(r *http.Request, id string, operations []protocol.PatchOper
 		return protocol.Resource{}, err
 	}
 	return u.write(r, id, func(user object) (object, error) {
-		for _, operation := range operations {
-			parts, err := expand(operation, "", u.extension.ID)
-			for i := 0; i < len(parts) && err == nil; i++ {
-				err = u.apply(user, parts[i])
-			}
-			if err != nil {
-				return nil, err
-			}
-		}
-		return user, nil
+		return user, eachOperation(operations, u.extension.ID, func(op protocol.PatchOperation) error { return u.apply(user, op) })
 	})
 }
 

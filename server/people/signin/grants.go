@@ -65,15 +65,6 @@ func errNotRepositoryAdmin(name string) error {
 	return forbidden(name+" is not an administrator of this repository", hint)
 }
 
-func (s *Service) grantsOf(v gateway.Visit) (grantsJSON, error) {
-	d, isAdmin, err := s.directoryOf(v)
-	if err != nil {
-		return grantsJSON{}, err
-	}
-
-	return grantsJSON{Owner: d.Owner.Name, Grants: listGrants(d), Admin: isAdmin}, nil
-}
-
 func listGrants(d *directory.Directory) []grantJSON {
 	all := []grantJSON{}
 	for _, g := range d.Grants() {
@@ -87,8 +78,11 @@ func listGrants(d *directory.Directory) []grantJSON {
 }
 
 func (s *Service) grants(v gateway.Visit) (gateway.Answer, error) {
-	out, err := s.grantsOf(v)
-	return gateway.JSON(out), err
+	d, isAdmin, err := s.directoryOf(v)
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	return gateway.JSON(grantsJSON{Owner: d.Owner.Name, Grants: listGrants(d), Admin: isAdmin}), nil
 }
 
 func (s *Service) grant(v gateway.Visit) (gateway.Answer, error) {

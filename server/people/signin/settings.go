@@ -170,13 +170,7 @@ func (c *Config) readFiles() (err error) {
 
 // cutRule splits a rule of the form GROUP=TEAM at the last "=", since only group names may contain one. maps
 // is false for a rule without "=".
-func cutRule(rule string) (group, team string, maps bool) {
-	group, team, maps = strings.CutLast(rule, "=")
-	if !maps {
-		return "", "", false
-	}
-	return group, team, true
-}
+func cutRule(rule string) (group, team string, maps bool) { return strings.CutLast(rule, "=") }
 
 // teamsOf maps groups to teams. A group whose name is not a valid team name is skipped rather than sanitized,
 // since two groups could otherwise map to one team.
