@@ -16,6 +16,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/commands"
 	"aergo/cmd/aergo/ui"
+	"aergo/repo/local"
 )
 
 func main() {
@@ -34,7 +35,7 @@ func systemEnvironment() cli.Environment {
 	return cli.Environment{
 		Getenv:     os.Getenv,
 		WorkFolder: os.Getwd,
-		ConfigHome: cli.ConfigHome,
+		ConfigHome: local.ConfigHome,
 		UserName: func() (string, error) {
 			u, err := user.Current()
 			if err != nil {

@@ -127,7 +127,7 @@ func FlagError(c *cobra.Command, err error) error {
 // unknownOption extracts the option, with its dashes, from cobra's "unknown flag" error, or from the error
 // for an invalid value. It returns "" for any other error.
 func unknownOption(err error) string {
-	if invalid := new(pflag.InvalidValueError); errors.As(err, &invalid) {
+	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 		name := invalid.GetFlag().Name
 		return "--"[:min(len(name), 2)] + name
 	}

@@ -54,8 +54,8 @@ func WithCompleted(ctx context.Context, r repo.API, err error) error {
 // addCompleted adds to p the completed changes that WithCompleted attached to err. Error messages are written
 // for a single operation, and some promise that nothing was changed, so that promise is removed.
 func addCompleted(p ui.Problem, err error) ui.Problem {
-	var partial *partialError
-	if !errors.As(err, &partial) {
+	partial, ok := errors.AsType[*partialError](err)
+	if !ok {
 		return p
 	}
 	const unchangedNote = "nothing was changed"

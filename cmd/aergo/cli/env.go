@@ -211,6 +211,20 @@ func (a *App) User() (u local.User, done func(), err error) {
 	return u, bars.Done, nil
 }
 
+// OwnKey returns the user, with the named identity, and its private key. An empty name means the signing
+// identity. The key is created if there is none.
+func (a *App) OwnKey(ctx context.Context, name string) (local.User, key.Private, error) {
+	user, done, err := a.User()
+	if err != nil {
+		return user, key.Private{}, err
+	}
+	defer done()
+
+	user.Identity = cmp.Or(name, user.Identity)
+	private, err := user.Key(ctx)
+	return user, private, err
+}
+
 // SilentUser is like User but prints no notes or progress, for work that does not own the terminal. Each
 // change is logged as a separate operation.
 func (a *App) SilentUser() (local.User, error) {
@@ -252,9 +266,6 @@ func (a *App) Home() (string, error) {
 	}
 	return filepath.Join(config, local.HomeFolder), nil
 }
-
-// ConfigHome returns the folder where the system keeps a user's configuration.
-func ConfigHome() (string, error) { return local.ConfigHome() }
 
 // identity returns the name of the signing identity: AERGO_IDENTITY, the name in AERGO_KEY, the content of
 // the identity file in home, or the operating system's user name, whichever exists first.
@@ -304,6 +315,16 @@ func (a *App) Address(typed string) (string, error) {
 		return "", cmp.Or(backend.CheckNotGit(typed, ""), err)
 	}
 	return path, backend.CheckNotGit(typed, path)
+}
+
+// Place returns the full form of a volume's location: an absolute path for a folder, or an address that
+// includes the server for an object store.
+func (a *App) Place(typed string) (string, error) {
+	if !backend.IsStore(typed) {
+		return a.Path(typed)
+	}
+	at, err := backend.ParseAddress(typed, a.Env.Getenv)
+	return at.String(), err
 }
 
 // StoreAddress parses the address of an object store, a git remote or a site as the user typed it.

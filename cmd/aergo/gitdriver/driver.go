@@ -66,8 +66,8 @@ func (d driver) gitLine(ctx context.Context, args ...string) (string, error) {
 
 // isDifference reports whether git has failed only to say that files differ or conflict.
 func isDifference(err error) bool {
-	failure := new(gitcmd.Error)
-	return errors.As(err, &failure) && failure.Exit > 0 && failure.Exit < 128
+	failure, ok := errors.AsType[*gitcmd.Error](err)
+	return ok && failure.Exit > 0 && failure.Exit < 128
 }
 
 // readAll returns the contents of the files that git has named.

@@ -9,7 +9,6 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/ops/blobstore"
 	"aergo/repo"
-	"aergo/repo/store/backend"
 )
 
 // VolumeJSON is a place where file contents are stored.
@@ -98,11 +97,7 @@ func (a Commands) resolveLocation(typed string) (string, error) {
 	if typed == blobstore.OwnLocation {
 		return typed, nil
 	}
-	if backend.IsStore(typed) {
-		at, err := backend.ParseAddress(typed, a.Env.Getenv)
-		return at.String(), err
-	}
-	return a.Path(typed)
+	return a.Place(typed)
 }
 
 func (a Commands) addVolume() *cobra.Command {

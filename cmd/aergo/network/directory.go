@@ -172,11 +172,7 @@ A delegate's node hands its seat over by itself if it has the new key.`,
 }
 
 func (a Commands) showDirectory(ctx context.Context) error {
-	return a.withDirectory(ctx, func(r directoryAPI) error {
-		d, err := r.Directory(ctx)
-		if err != nil {
-			return err
-		}
+	return a.withDirectoryInfo(ctx, func(_ directoryAPI, d repo.DirectoryInfo) error {
 		if a.UI.JSON {
 			return a.UI.PrintJSON(shape.OfDirectory(d))
 		}
@@ -189,11 +185,7 @@ func (a Commands) printDirectory(d repo.DirectoryInfo) {
 	a.UI.Printf("Users and permissions (the Directory) at %s, #%s; repository ID %s\n\n", d.Block.Short(), cli.Number(d.Height),
 		d.Lineage.Short())
 	t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{})
-	owned := false
-	for _, i := range d.Identities {
-		owned = owned || i.Key == d.Owner.Key
-	}
-	if !owned {
+	if !slices.ContainsFunc(d.Identities, func(i directory.Identity) bool { return i.Key == d.Owner.Key }) {
 		t.Row(ui.Clean(d.Owner.Name), hex.EncodeToString(d.Owner.Key[:4]), "owner")
 	}
 	for _, i := range d.Identities {
@@ -263,11 +255,7 @@ func describeIdentity(i directory.Identity, owner object.Identity) []string {
 }
 
 func (a Commands) exportDirectory(ctx context.Context) error {
-	return a.withDirectory(ctx, func(r directoryAPI) error {
-		d, err := r.Directory(ctx)
-		if err != nil {
-			return err
-		}
+	return a.withDirectoryInfo(ctx, func(_ directoryAPI, d repo.DirectoryInfo) error {
 		return a.UI.PrintJSON(shape.OfDirectory(d))
 	})
 }
@@ -298,7 +286,7 @@ func (a Commands) rotate(ctx context.Context, name, publicKey, to string, grace 
 	var private key.Private
 	var err error
 	if to != "" {
-		if _, private, err = a.ownIdentity(ctx, to); err == nil {
+		if _, private, err = a.OwnKey(ctx, to); err == nil {
 			r.Key = private.Public()
 		}
 	} else {
@@ -308,11 +296,7 @@ func (a Commands) rotate(ctx context.Context, name, publicKey, to string, grace 
 		return err
 	}
 	r.Until = uint64(max(a.Now().Add(grace).UnixMilli(), 0))
-	return a.withDirectory(ctx, func(api directoryAPI) error {
-		d, err := api.Directory(ctx)
-		if err != nil {
-			return err
-		}
+	return a.withDirectoryInfo(ctx, func(api directoryAPI, d repo.DirectoryInfo) error {
 		req := repo.DirectoryChange{Changes: []directory.Change{{Rotate: &r}}, Message: message}
 		if i := slices.IndexFunc(d.Candidates, func(c directory.Candidate) bool { return c.Name == name }); i >= 0 && to != "" {
 			candidate := d.Candidates[i] // its hash chain derives from its key
@@ -340,17 +324,17 @@ func (a Commands) rotate(ctx context.Context, name, publicKey, to string, grace 
 // printKey prints the public key of the named identity, or of the signing identity if name is empty. It
 // creates the key if there is none.
 func (a Commands) printKey(ctx context.Context, name string) error {
-	name, private, err := a.ownIdentity(ctx, name)
+	user, private, err := a.OwnKey(ctx, name)
 	if err != nil {
 		return err
 	}
 	k := private.Public()
-	return a.UI.Result(shape.Person{Name: name, Key: hex.EncodeToString(k[:])}, "%x\n", k[:])
+	return a.UI.Result(shape.Person{Name: user.Identity, Key: hex.EncodeToString(k[:])}, "%x\n", k[:])
 }
 
-// ownKey returns the public key of the identity that ownIdentity finds or creates.
+// ownKey returns the public key of the identity that OwnKey finds or creates.
 func (a Commands) ownKey(ctx context.Context, name string) (directory.Key, error) {
-	_, private, err := a.ownIdentity(ctx, name)
+	_, private, err := a.OwnKey(ctx, name)
 	if err != nil {
 		return directory.Key{}, err
 	}

@@ -49,8 +49,8 @@ setting, as in --until= or --role=.`,
 				changes = append(changes, directory.Change{Grant: &g})
 				access = " with " + may + " access"
 			}
-			return a.withDirectory(c.Context(), func(r directoryAPI) error {
-				return a.addIdentity(c, r, repo.DirectoryChange{Changes: changes, Message: message}, access)
+			return a.withDirectoryInfo(c.Context(), func(r directoryAPI, d repo.DirectoryInfo) error {
+				return a.addIdentity(c, r, d, repo.DirectoryChange{Changes: changes, Message: message}, access)
 			})
 		},
 	}
@@ -115,11 +115,7 @@ func describeUpdate(before, after directory.Identity) (text string) {
 }
 
 // addIdentity applies req, whose first change adds or updates an identity. access describes the rest.
-func (a Commands) addIdentity(c *cobra.Command, r directoryAPI, req repo.DirectoryChange, access string) error {
-	d, err := r.Directory(c.Context())
-	if err != nil {
-		return err
-	}
+func (a Commands) addIdentity(c *cobra.Command, r directoryAPI, d repo.DirectoryInfo, req repo.DirectoryChange, access string) error {
 	i := req.Changes[0].Add
 	at := slices.IndexFunc(d.Identities, func(known directory.Identity) bool { return known.Name == i.Name })
 	var known []string

@@ -20,11 +20,7 @@ as they were at the last fetch. You must own both. Use this when a clone
 replaces a lost repository.`,
 		Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
-			return a.withDirectory(c.Context(), func(r directoryAPI) error {
-				d, err := r.Directory(c.Context())
-				if err != nil {
-					return err
-				}
+			return a.withDirectoryInfo(c.Context(), func(r directoryAPI, d repo.DirectoryInfo) error {
 				if len(d.Former) == 0 {
 					return cli.WithHint("to give someone access, run aergo directory add NAME --key KEY --grant write",
 						fmt.Errorf("%w: this repository already has users, or the origin had another owner or no users to copy",

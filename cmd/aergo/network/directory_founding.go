@@ -10,7 +10,6 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
 	"aergo/repo"
-	"aergo/repo/store/backend"
 )
 
 func newDirectoryFounding(a Commands) *cobra.Command {
@@ -18,11 +17,7 @@ func newDirectoryFounding(a Commands) *cobra.Command {
 		Use: "founding", Short: "Print the file from which the ledger was founded", Args: cli.ExpectArgs(0, 0),
 		Example: "  aergo directory founding | sha256sum",
 		RunE: func(c *cobra.Command, _ []string) error {
-			return a.withDirectory(c.Context(), func(r directoryAPI) error {
-				d, err := r.Directory(c.Context())
-				if err != nil {
-					return err
-				}
+			return a.withDirectoryInfo(c.Context(), func(_ directoryAPI, d repo.DirectoryInfo) error {
 				if d.Settings == nil {
 					return cli.WithHint("to found a new ledger from a file, run aergo init --settings FILE DIR",
 						fmt.Errorf("%w: this ledger was not founded from a file", repo.ErrNothing))
@@ -44,7 +39,7 @@ Run aergo store add PLACE first, so that the contents are there.`,
 		Example: "  aergo directory volume s3://ledgers/files\n  aergo directory volume /mnt/b --remove",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) (err error) {
-			if listing.Place, err = a.completePlace(args[0]); err != nil {
+			if listing.Place, err = a.Place(args[0]); err != nil {
 				return err
 			}
 			done := "Listed the volume " + listing.Place
@@ -57,16 +52,6 @@ Run aergo store add PLACE first, so that the contents are there.`,
 	c.Flags().BoolVar(&listing.Remove, "remove", false, "remove the volume from the list")
 	c.Flags().StringVarP(&message, "message", "m", "", "describe the change with `MESSAGE`")
 	return c
-}
-
-// completePlace returns the full form of a location that the user typed: an absolute path for a folder, or an
-// address that includes the server for an object store.
-func (a Commands) completePlace(typed string) (string, error) {
-	if !backend.IsStore(typed) {
-		return a.Path(typed)
-	}
-	at, err := backend.ParseAddress(typed, a.Env.Getenv)
-	return at.String(), err
 }
 
 // printFounding prints the settings in the genesis, and the listed volumes.

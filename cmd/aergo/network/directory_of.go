@@ -37,7 +37,7 @@ func (a Commands) withDirectory(ctx context.Context, fn func(d directoryAPI) err
 	if err != nil {
 		return err
 	}
-	if _, _, err := a.ownIdentity(ctx, ""); err != nil {
+	if _, _, err := a.OwnKey(ctx, ""); err != nil {
 		return err
 	}
 	var watched watchedDirectory
@@ -54,6 +54,27 @@ func (a Commands) withDirectory(ctx context.Context, fn func(d directoryAPI) err
 		a.RememberRights(ctx, address)
 	}
 	return err
+}
+
+// withDirectoryInfo is like withDirectory, and reads the Directory for fn.
+func (a Commands) withDirectoryInfo(ctx context.Context, fn func(r directoryAPI, d repo.DirectoryInfo) error) error {
+	return a.withDirectory(ctx, func(r directoryAPI) error {
+		d, err := r.Directory(ctx)
+		if err != nil {
+			return err
+		}
+		return fn(r, d)
+	})
+}
+
+// withNetwork is like withDirectoryInfo, and fails with ErrNoNetwork unless a network runs the repository.
+func (a Commands) withNetwork(ctx context.Context, fn func(r directoryAPI, d repo.DirectoryInfo) error) error {
+	return a.withDirectoryInfo(ctx, func(r directoryAPI, d repo.DirectoryInfo) error {
+		if d.Network == nil {
+			return directory.ErrNoNetwork
+		}
+		return fn(r, d)
+	})
 }
 
 // watchedDirectory notes whether a command has changed a Directory.

@@ -98,11 +98,7 @@ const callNominate = "stake.nominate AMOUNT COMMISSION"
 // changeElection changes the Directory's part of the election. If a contract elects, it notes the
 // consequence, and the call that counts there.
 func (a Commands) changeElection(ctx context.Context, change directory.Change, message, done, consequence, call string) error {
-	return a.withDirectory(ctx, func(r directoryAPI) error {
-		d, err := r.Directory(ctx)
-		if err != nil {
-			return err
-		}
+	return a.withDirectoryInfo(ctx, func(r directoryAPI, d repo.DirectoryInfo) error {
 		if err := a.changeDirectoryOf(ctx, r, repo.DirectoryChange{Changes: []directory.Change{change}, Message: message}, done); err != nil {
 			return err
 		}
@@ -157,10 +153,7 @@ daemons for it. To reuse the name for another repository, first release it with
 
 // setName registers a repository's name in the Directory, or releases the name if n has no addresses.
 func (a Commands) setName(ctx context.Context, n directory.Name) error {
-	return a.withDirectory(ctx, func(r directoryAPI) error {
-		if _, err := readNetworkDirectory(ctx, r); err != nil {
-			return err
-		}
+	return a.withNetwork(ctx, func(r directoryAPI, _ repo.DirectoryInfo) error {
 		done := "Your " + n.Name + " is no longer registered"
 		if len(n.Addresses) > 0 {
 			if err := a.completeName(ctx, &n); err != nil {
@@ -182,11 +175,7 @@ func parseAmount(typed string) (uint64, error) {
 
 // vote changes the vote of the user.
 func (a Commands) vote(ctx context.Context, change func(v *directory.Vote, tokens uint64) error) error {
-	return a.withDirectory(ctx, func(r directoryAPI) error {
-		d, err := readNetworkDirectory(ctx, r)
-		if err != nil {
-			return err
-		}
+	return a.withNetwork(ctx, func(r directoryAPI, d repo.DirectoryInfo) error {
 		k, err := a.ownKey(ctx, "")
 		if err != nil {
 			return err

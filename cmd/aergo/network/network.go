@@ -1,7 +1,6 @@
 package network
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -9,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
-	"aergo/repo/key"
 	"aergo/repo/object"
 )
 
@@ -34,19 +32,6 @@ To try it on this machine, run aergo demo network or aergo network local DIR.`,
 		}
 	}
 	return c
-}
-
-// ownIdentity returns the name and private key of an identity in the user's keyring. An empty name means the
-// signing identity. The key is created if there is none.
-func (a Commands) ownIdentity(ctx context.Context, name string) (string, key.Private, error) {
-	user, done, err := a.User()
-	if err != nil {
-		return "", key.Private{}, err
-	}
-	defer done()
-	user.Identity = cmp.Or(name, user.Identity)
-	private, err := user.Key(ctx)
-	return user.Identity, private, err
 }
 
 // describeTrust returns the lines that say how to check a network's proofs with the hash of its founding

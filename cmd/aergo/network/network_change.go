@@ -64,7 +64,7 @@ have adopted --allow PERMIT, it goes through. Only the newest permit counts.`,
 				return cli.Usagef("give a time such as --within 48h", "network change: --within must be positive")
 			}
 			p := directory.Amendment{Settings: settings, At: at, Until: uint64(a.Now().Add(within).UnixMilli())}
-			return a.withDirectory(c.Context(), func(r directoryAPI) error { return a.propose(c.Context(), r, p, message) })
+			return a.withNetwork(c.Context(), func(r directoryAPI, d repo.DirectoryInfo) error { return a.propose(c.Context(), r, d, p, message) })
 		},
 	}
 	f := c.Flags()
@@ -80,21 +80,8 @@ have adopted --allow PERMIT, it goes through. Only the newest permit counts.`,
 	return c
 }
 
-// readNetworkDirectory reads the Directory, and fails with ErrNoNetwork unless a network runs the repository.
-func readNetworkDirectory(ctx context.Context, r directoryAPI) (repo.DirectoryInfo, error) {
-	d, err := r.Directory(ctx)
-	if err == nil && d.Network == nil {
-		err = directory.ErrNoNetwork
-	}
-	return d, err
-}
-
 // propose proposes the amendment p, without the settings that are already in force.
-func (a Commands) propose(ctx context.Context, r directoryAPI, p directory.Amendment, message string) error {
-	d, err := readNetworkDirectory(ctx, r)
-	if err != nil {
-		return err
-	}
+func (a Commands) propose(ctx context.Context, r directoryAPI, d repo.DirectoryInfo, p directory.Amendment, message string) error {
 	if _, err := d.Network.With(p.Settings...); err != nil {
 		return withKnownSettings(err)
 	}
@@ -143,11 +130,7 @@ func (a Commands) voteOn(ctx context.Context, typed string, yes bool) error {
 		return cli.Usagef("aergo network changes lists them", "%q is not the number of a change", typed)
 	}
 
-	return a.withDirectory(ctx, func(r directoryAPI) error {
-		d, err := readNetworkDirectory(ctx, r)
-		if err != nil {
-			return err
-		}
+	return a.withNetwork(ctx, func(r directoryAPI, d repo.DirectoryInfo) (err error) {
 		done := "Rejected"
 		if yes {
 			if done, err = "Approved", a.checkCanApprove(d, number); err != nil {
@@ -220,11 +203,7 @@ func newNetworkChanges(a Commands) *cobra.Command {
 	return &cobra.Command{
 		Use: "changes", Short: "List the proposed changes of the settings, with their votes", Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
-			return a.withDirectory(c.Context(), func(r directoryAPI) error {
-				d, err := readNetworkDirectory(c.Context(), r)
-				if err != nil {
-					return err
-				}
+			return a.withNetwork(c.Context(), func(_ directoryAPI, d repo.DirectoryInfo) error {
 				a.printChanges(d.Amendments)
 				return nil
 			})

@@ -99,11 +99,7 @@ AERGO_HOME=$PWD/.home aergo daemon`,
 
 // runLocal runs a local network until ctx is canceled. Cancellation is not an error.
 func (a Commands) runLocal(ctx context.Context, req localRequest) error {
-	dir, err := a.Path(req.folder)
-	if err != nil {
-		return err
-	}
-	return a.withLocal(ctx, req, func(nodes []*localnet.Node, trust object.Hash) error {
+	return a.withLocal(ctx, req, func(dir string, nodes []*localnet.Node, trust object.Hash) error {
 		if err := a.announceLocal(dir, nodes, trust); err != nil {
 			return err
 		}
@@ -126,12 +122,14 @@ func (a Commands) WithTrialNetwork(
 	if req.network, err = admin.NewNetwork(settings, localSlot, localNodes); err != nil {
 		return err
 	}
-	return a.withLocal(ctx, req, func(nodes []*localnet.Node, _ object.Hash) error { return fn(nodes) })
+	return a.withLocal(ctx, req, func(_ string, nodes []*localnet.Node, _ object.Hash) error { return fn(nodes) })
 }
 
 // withLocal creates or resumes a local network, and runs fn once its nodes are connected. trust is the hash
 // of the founding delegates.
-func (a Commands) withLocal(ctx context.Context, req localRequest, fn func(nodes []*localnet.Node, trust object.Hash) error) error {
+func (a Commands) withLocal(
+	ctx context.Context, req localRequest, fn func(dir string, nodes []*localnet.Node, trust object.Hash) error,
+) error {
 	dir, err := a.Path(req.folder)
 	if err != nil {
 		return err
@@ -140,13 +138,13 @@ func (a Commands) withLocal(ctx context.Context, req localRequest, fn func(nodes
 		u.Program, u.Verb, u.Args = "aergo "+cli.Version(), a.CommandName, a.Args
 		return a.Env.User(u)
 	}}
-	owner, private, err := a.ownIdentity(ctx, "")
+	owner, private, err := a.OwnKey(ctx, "")
 	if err != nil {
 		return err
 	}
 	err = localnet.Make(ctx, by, dir, localnet.Request{
 		Nodes: req.nodes, Network: req.network, Tokens: foundTokens,
-		Sample: req.data == localnet.Repository, Owner: owner, OwnerKey: private, File: req.file,
+		Sample: req.data == localnet.Repository, Owner: owner.Identity, OwnerKey: private, File: req.file,
 	})
 	if errors.Is(err, localnet.ErrNotEmpty) {
 		return cli.Usagef("name a new or empty folder", "%s is not empty, and holds no local network to restart", req.folder)
@@ -165,7 +163,7 @@ func (a Commands) withLocal(ctx context.Context, req localRequest, fn func(nodes
 		trust, err = a.awaitConnected(ctx, by, nodes)
 	}
 	if err == nil {
-		err = fn(nodes, trust)
+		err = fn(dir, nodes, trust)
 	}
 	return errors.Join(err, localnet.Stop(context.WithoutCancel(ctx), nodes))
 }

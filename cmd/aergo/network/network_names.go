@@ -104,9 +104,8 @@ func (a Commands) Resolve(ctx context.Context, n networkName) (*directory.Name, 
 		found, err = repo.ResolveName(ctx, cli.OpenFolder(folder), opts, network, n.String())
 		return err
 	})
-	var unknown *repo.UnknownNameError
-	switch {
-	case errors.As(err, &unknown):
+	switch unknown, isUnknown := errors.AsType[*repo.UnknownNameError](err); {
+	case isUnknown:
 		if meant, ok := ui.Suggest(unknown.Name, unknown.Known); ok {
 			err = cli.WithHint("did you mean "+meant+"@"+n.network+"?", err)
 		}

@@ -14,6 +14,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/consensus/directory"
 	"aergo/ops/admin"
+	"aergo/repo"
 	"aergo/repo/shape"
 )
 
@@ -128,11 +129,7 @@ func newNetworkSettings(a Commands) *cobra.Command {
 		Use: "settings", Short: "Print the current settings, as a file for --settings", Args: cli.ExpectArgs(0, 0),
 		Example: "  aergo network settings >next.toml\n  aergo network change --settings next.toml",
 		RunE: func(c *cobra.Command, _ []string) error {
-			return a.withDirectory(c.Context(), func(r directoryAPI) error {
-				d, err := readNetworkDirectory(c.Context(), r)
-				if err != nil {
-					return err
-				}
+			return a.withNetwork(c.Context(), func(_ directoryAPI, d repo.DirectoryInfo) error {
 				if a.UI.JSON {
 					return a.UI.PrintJSON(shape.OfSettings(*d.Network))
 				}

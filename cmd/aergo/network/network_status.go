@@ -150,11 +150,10 @@ func printNetworkStatus(s *ui.Streams, n repo.NetworkInfo) {
 // and the current slot.
 func heading(n repo.NetworkInfo) string {
 	v := admin.HealthOf(n)
-	var lines []string
+	text := ""
 	for _, w := range v.Warnings {
-		lines = append(lines, "Warning: "+w.Text+"\n")
+		text += "Warning: " + w.Text + "\n"
 	}
-	text := strings.Join(lines, "")
 	if v.Hint != "" {
 		text += "What to do: " + v.Hint + "\n"
 	}

@@ -69,12 +69,12 @@ func (a Commands) ticket(ctx context.Context, name, root string, reach reachFlag
 	if err != nil {
 		return err
 	}
-	own, private, err := a.ownIdentity(ctx, "")
+	user, private, err := a.OwnKey(ctx, "")
 	if err != nil {
 		return err
 	}
 
-	t := repo.NewTicket(object.Hash{}, cmp.Or(name, own), private, addresses[0])
+	t := repo.NewTicket(object.Hash{}, cmp.Or(name, user.Identity), private, addresses[0])
 	t.More = addresses[1:]
 	return a.UI.Result(TicketJSON{t.String()}, "%s\n", t)
 }
@@ -131,18 +131,16 @@ elected. You must be an administrator.`,
 		Example: "  aergo network admit cyd,4f0c...",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return a.withDirectory(c.Context(), func(r directoryAPI) error { return a.admit(c.Context(), r, args[0], message) })
+			return a.withNetwork(c.Context(), func(r directoryAPI, d repo.DirectoryInfo) error {
+				return a.admit(c.Context(), r, d, args[0], message)
+			})
 		},
 	}
 	c.Flags().StringVarP(&message, "message", "m", "", "describe the change with `MESSAGE`")
 	return c
 }
 
-func (a Commands) admit(ctx context.Context, r directoryAPI, ticket, message string) error {
-	d, err := readNetworkDirectory(ctx, r)
-	if err != nil {
-		return err
-	}
+func (a Commands) admit(ctx context.Context, r directoryAPI, d repo.DirectoryInfo, ticket, message string) error {
 	from := otherNode(d, "")
 	t, err := readTicket(ticket, filepath.Base(from.Repository))
 	if err != nil {
@@ -192,7 +190,9 @@ a block final.`,
 		Example: "  aergo network replace dee --by dee,4f0c...",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return a.withDirectory(c.Context(), func(r directoryAPI) error { return a.replace(c.Context(), r, args[0], ticket, message) })
+			return a.withNetwork(c.Context(), func(r directoryAPI, d repo.DirectoryInfo) error {
+				return a.replace(c.Context(), r, d, args[0], ticket, message)
+			})
 		},
 	}
 	c.Flags().StringVar(&ticket, "by", "", "the new machine's `TICKET`")
@@ -201,11 +201,7 @@ a block final.`,
 	return c
 }
 
-func (a Commands) replace(ctx context.Context, r directoryAPI, name, ticket, message string) error {
-	d, err := readNetworkDirectory(ctx, r)
-	if err != nil {
-		return err
-	}
+func (a Commands) replace(ctx context.Context, r directoryAPI, d repo.DirectoryInfo, name, ticket, message string) error {
 	i := slices.IndexFunc(d.Candidates, func(c directory.Candidate) bool { return c.Name == name })
 	if i < 0 {
 		return cli.WithHint("aergo network status lists the delegates", fmt.Errorf("candidate %q: %w", name, directory.ErrUnknown))

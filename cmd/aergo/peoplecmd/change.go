@@ -173,12 +173,7 @@ hold it. Paste it into the Account page of a host where you are NAME. It
 contains no secret.`,
 		Args: cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
-			user, done, err := a.User()
-			if err != nil {
-				return err
-			}
-			defer done()
-			private, err := user.Key(c.Context())
+			user, private, err := a.OwnKey(c.Context(), "")
 			if err != nil {
 				return err
 			}

@@ -41,20 +41,13 @@ type inviteOptions struct {
 	lifetime                   time.Duration
 	remote, config, root       string
 	repository                 string
+
+	may directory.Permission // of --grant, or None without that option
 }
 
 // isListing reports whether the options ask for nothing but the list.
 func (o *inviteOptions) isListing() bool {
 	return o.name+o.accept+o.withdraw == "" && !o.isAdmin && !o.isDevice && !o.isAsked
-}
-
-// permission returns the permission of --grant, or None without that option.
-func (o *inviteOptions) permission() (directory.Permission, error) {
-	may, ok := directory.ParsePermission(o.grant)
-	if !ok && o.grant != "" {
-		return may, cli.Usagef("use read, propose, write or admin", "%q is not a permission", o.grant)
-	}
-	return may, nil
 }
 
 // Invite returns the command aergo invite.
@@ -92,8 +85,9 @@ func (a Commands) Invite() *cobra.Command {
 }
 
 func (a Commands) invite(ctx context.Context, o *inviteOptions) error {
-	if _, err := o.permission(); err != nil {
-		return err
+	var ok bool
+	if o.may, ok = directory.ParsePermission(o.grant); !ok && o.grant != "" {
+		return cli.Usagef("use read, propose, write or admin", "%q is not a permission", o.grant)
 	}
 	if o.name != "" && (o.isDevice || o.withdraw != "") {
 		return cli.Usagef("leave out the name", "invite: --device and --withdraw take no name")

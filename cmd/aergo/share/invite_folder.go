@@ -26,12 +26,7 @@ func (a Commands) inviteToFolder(ctx context.Context, o *inviteOptions) error {
 		return cli.Usagef("leave the option out; --grant admin makes an administrator",
 			"invite: --admin, --same-person and --expires are for a host")
 	}
-	user, done, err := a.User()
-	if err != nil {
-		return err
-	}
-	private, err := user.Key(ctx)
-	done()
+	user, private, err := a.OwnKey(ctx, "")
 	if err != nil {
 		return err
 	}
@@ -64,10 +59,6 @@ func (a Commands) inviteToFolder(ctx context.Context, o *inviteOptions) error {
 }
 
 func (a Commands) acceptRequest(ctx context.Context, p *sharing.People, o *inviteOptions) error {
-	may, err := o.permission()
-	if err != nil {
-		return err
-	}
 	req, err := p.FindRequest(o.accept)
 	if err != nil {
 		return err
@@ -81,7 +72,7 @@ func (a Commands) acceptRequest(ctx context.Context, p *sharing.People, o *invit
 			"invite: that request is for another computer of %s, which could then act as %[1]s", req.Name)
 	}
 
-	if _, err := p.Accept(ctx, req, may); err != nil {
+	if _, err := p.Accept(ctx, req, o.may); err != nil {
 		return err
 	}
 	if req.IsKnown {

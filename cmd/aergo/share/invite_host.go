@@ -160,12 +160,8 @@ func (a Commands) showLink(ctx context.Context, link invite.Link) (invite.Answer
 // acceptLink makes the user's key one of the person whom a link is for. name matters only to a first
 // administrator.
 func (a Commands) acceptLink(ctx context.Context, link invite.Link, name string) (invite.Answer, error) {
-	user, done, err := a.User()
+	user, _, err := a.OwnKey(ctx, "")
 	if err != nil {
-		return invite.Answer{}, err
-	}
-	defer done()
-	if _, err := user.Key(ctx); err != nil {
 		return invite.Answer{}, err
 	}
 	return a.presentLink(ctx, link, invite.Request{Verb: invite.Accept, Name: cmp.Or(name, user.Identity)})

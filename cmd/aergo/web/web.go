@@ -162,12 +162,7 @@ func (a Commands) web(ctx context.Context, o webOptions) error {
 // prepareFolder returns the path of the repository that the current folder will get. It creates the user's
 // key if there is none, since the pages need an owner.
 func (a Commands) prepareFolder(ctx context.Context) (string, error) {
-	user, done, err := a.User()
-	if err != nil {
-		return "", err
-	}
-	defer done()
-	if _, err := user.Key(ctx); err != nil {
+	if _, _, err := a.OwnKey(ctx, ""); err != nil {
 		return "", err
 	}
 	a.UI.Note("there is no repository here yet; the page offers to start or clone one")
