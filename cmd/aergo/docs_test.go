@@ -152,7 +152,7 @@ func shapes() map[string]any {
 		"network local":                       &network.LocalJSON{},
 		"daemon token":                        &network.TokenJSON{},
 		"daemon --show-config":                &network.SettingJSON{},
-		"submit":                              &share.SubmittedJSON{},
+		"submit":                              &shape.SubmittedLines{},
 		"submit --each":                       &share.LineJSON{},
 		"submit --status":                     &shape.SubmitResult{},
 		"proposals":                           &shape.Proposal{},

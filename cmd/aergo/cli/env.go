@@ -80,6 +80,21 @@ func (a *App) WithRepository(ctx context.Context, fn func(r repo.API) error) err
 // WithFolder is like WithRepository, but opens the repository's folder directly, even if a daemon serves it
 // or it is damaged. The folder's locks keep other processes out.
 func (a *App) WithFolder(ctx context.Context, fn func(r *repo.Repo) error) error {
+	return a.WithStorage(func(_ string, files billy.Filesystem, opts repo.Options) error {
+		r, err := repo.OpenDamaged(files, opts)
+		if err != nil {
+			return err
+		}
+		if err = fn(r); err != nil {
+			err = WithCompleted(ctx, r, err)
+		}
+		return errors.Join(err, r.Close())
+	})
+}
+
+// WithStorage runs fn with the path, the file system and the options of the current repository. It leaves
+// closing the file system to fn.
+func (a *App) WithStorage(fn func(path string, files billy.Filesystem, opts repo.Options) error) error {
 	path, err := a.Find()
 	if err != nil {
 		return err
@@ -89,18 +104,12 @@ func (a *App) WithFolder(ctx context.Context, fn func(r *repo.Repo) error) error
 		return err
 	}
 	defer done()
+
 	files, err := a.RepositoryFiles(path)
 	if err != nil {
 		return err
 	}
-	r, err := repo.OpenDamaged(files, opts)
-	if err != nil {
-		return err
-	}
-	if err = fn(r); err != nil {
-		err = WithCompleted(ctx, r, err)
-	}
-	return errors.Join(err, r.Close())
+	return fn(path, files, opts)
 }
 
 // RememberRights follows a change of the Directory at an address. If the command runs in a clone of that

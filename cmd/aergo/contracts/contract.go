@@ -36,17 +36,19 @@ A branch gets its resolver when it is created, with aergo branch NAME
   on stock.count: ours + theirs - base;`,
 		Example: "  aergo contract new bank\n  aergo contract test bank.sql\n  aergo contract set bank bank.sql\n  aergo commit -m 'A bank'",
 		Args:    cli.ExpectArgs(0, 0),
-		RunE:    func(c *cobra.Command, _ []string) error { return a.listContracts(c.Context(), "") },
 	}
 	var at string
 	list := &cobra.Command{
 		Use: "list", Short: "List the contracts", Args: cli.ExpectArgs(0, 0),
-		RunE: func(c *cobra.Command, _ []string) error { return a.listContracts(c.Context(), at) },
+		RunE: a.InRepository(func(ctx context.Context, r repo.API, _ []string) error { return a.listContracts(ctx, r, at) }),
 	}
+	c.RunE = list.RunE
 	var raw bool
 	show := &cobra.Command{
 		Use: "show NAME", Short: "Show the source of a contract", Args: cli.ExpectArgs(1, 1),
-		RunE: func(c *cobra.Command, args []string) error { return a.showContract(c.Context(), args[0], at, raw) },
+		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
+			return a.showContract(ctx, r, args[0], at, raw)
+		}),
 	}
 	show.Flags().BoolVar(&raw, "raw", false, "print the stored file byte for byte")
 	for _, sub := range []*cobra.Command{list, show} {
@@ -68,44 +70,40 @@ replaces another module. The default is {}.`,
 	return c
 }
 
-func (a Commands) listContracts(ctx context.Context, at string) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{})
-		found := false
-		err := r.Contracts(ctx, at, func(c repo.Contract) error {
-			found = true
-			t.Item(shape.OfContract(c), c.Name, c.Hash.Short(), cli.Count(len(c.Source), "byte", ""), describeKind(c))
-			return nil
-		})
-		if err != nil {
-			return err
-		}
-		if !found {
-			a.UI.Note("there are no contracts; add one with aergo contract set NAME FILE")
-		}
-		t.Close()
+func (a Commands) listContracts(ctx context.Context, r repo.API, at string) error {
+	t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{}, ui.Column{})
+	found := false
+	err := r.Contracts(ctx, at, func(c repo.Contract) error {
+		found = true
+		t.Item(shape.OfContract(c), c.Name, c.Hash.Short(), cli.Count(len(c.Source), "byte", ""), describeKind(c))
 		return nil
 	})
+	if err != nil {
+		return err
+	}
+	if !found {
+		a.UI.Note("there are no contracts; add one with aergo contract set NAME FILE")
+	}
+	t.Close()
+	return nil
 }
 
-func (a Commands) showContract(ctx context.Context, name, at string, raw bool) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		c, err := r.Contract(ctx, name, at)
-		if err != nil {
-			return err
-		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(shape.OfSource(c))
-		}
-		if raw {
-			a.UI.PrintRaw(string(c.Source))
-			return nil
-		}
-		for line := range strings.Lines(c.Text()) {
-			a.UI.Printf("%s\n", ui.Clean(strings.ReplaceAll(strings.TrimRight(line, "\r\n"), "\t", "  ")))
-		}
+func (a Commands) showContract(ctx context.Context, r repo.API, name, at string, raw bool) error {
+	c, err := r.Contract(ctx, name, at)
+	if err != nil {
+		return err
+	}
+	if a.UI.JSON {
+		return a.UI.PrintJSON(shape.OfSource(c))
+	}
+	if raw {
+		a.UI.PrintRaw(string(c.Source))
 		return nil
-	})
+	}
+	for line := range strings.Lines(c.Text()) {
+		a.UI.Printf("%s\n", ui.Clean(strings.ReplaceAll(strings.TrimRight(line, "\r\n"), "\t", "  ")))
+	}
+	return nil
 }
 
 func (a Commands) setContract(ctx context.Context, name, file, message string) error {

@@ -29,9 +29,7 @@ func (a Commands) new() *cobra.Command {
 	}
 	c.Flags().StringVar(&template, "template", templates.Starter,
 		"start from `TEMPLATE`: "+strings.Join(templates.Names(), ", "))
-	_ = c.RegisterFlagCompletionFunc("template", func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
-		return templates.Names(), cobra.ShellCompDirectiveNoFileComp
-	})
+	_ = c.RegisterFlagCompletionFunc("template", cobra.FixedCompletions(templates.Names(), cobra.ShellCompDirectiveNoFileComp))
 	return c
 }
 

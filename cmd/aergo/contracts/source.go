@@ -32,7 +32,7 @@ func (a Commands) readSource(file string) (include.Source, error) {
 	source, err := include.Expand(filepath.Base(file), string(text), func(path string) ([]byte, error) {
 		// Prefix the folder, so that an included file named "-" is not taken for standard input.
 		text, err := a.readContractFile(filepath.Dir(file) + string(filepath.Separator) + filepath.FromSlash(path))
-		if about := new(fs.PathError); errors.As(err, &about) {
+		if about, ok := errors.AsType[*fs.PathError](err); ok {
 			err = about.Err
 		}
 		return text, err

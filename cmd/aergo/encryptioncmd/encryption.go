@@ -124,25 +124,13 @@ still decrypt the copies and backups that were made before.`,
 }
 
 func (a *commands) withFiles(fn func(path string, files billy.Filesystem, opts repo.Options) error) error {
-	path, err := a.Find()
-	if err != nil {
+	return a.WithStorage(func(path string, files billy.Filesystem, opts repo.Options) error {
+		err := fn(path, files, opts)
+		if c, ok := files.(io.Closer); ok {
+			err = errors.Join(err, c.Close())
+		}
 		return err
-	}
-	opts, done, err := a.Options(path)
-	if err != nil {
-		return err
-	}
-	defer done()
-	files, err := a.RepositoryFiles(path)
-	if err != nil {
-		return err
-	}
-
-	err = fn(path, files, opts)
-	if c, ok := files.(io.Closer); ok {
-		err = errors.Join(err, c.Close())
-	}
-	return err
+	})
 }
 
 func (a *commands) withHost(fn func(root string, options func(folder string) (repo.Options, error)) error) error {

@@ -5,40 +5,24 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/cmd/aergo/share"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/repo/diagram"
-	"aergo/repo/shape"
 )
 
-// logGraph lists each commit before its ancestors, newest first, with lines that connect it to its parents.
-func (a Commands) logGraph(ctx context.Context, r repo.API, o logOptions) error {
-	var t *ui.Table
-	var lanes diagram.Lanes
-	var last share.Boundary
-	err := o.each(ctx, r, func(b repo.Block) error {
-		last.Pass(b)
-		if a.UI.JSON {
-			return a.UI.PrintJSON(shape.OfBlock(b))
-		}
-
-		before, own, after := lanes.Step(b)
-		if o.oneline {
-			a.printLanes(before)
-			a.printOneline(own+" ", b, o)
-			a.printLanes(after)
-			return a.UI.Failed()
-		}
-		if o.pretty != nil {
-			a.printLanes(before)
-			a.printPretty(ctx, r, b, o, own+" ", strings.ReplaceAll(own, "*", "|")+" ")
-			a.printLanes(after)
-			return a.UI.Failed()
-		}
-		if t == nil {
-			t = a.UI.Table(slices.Insert(a.logColumns(b), 0, ui.Column{Whole: true})...)
-		}
+// printInGraph prints a block with lines that connect it to its parents. t is the log's table, if it has one.
+func (a Commands) printInGraph(ctx context.Context, r repo.API, b repo.Block, o logOptions, lanes *diagram.Lanes, t *ui.Table) {
+	before, own, after := lanes.Step(b)
+	switch {
+	case o.oneline:
+		a.printLanes(before)
+		a.printOneline(own+" ", b, o)
+		a.printLanes(after)
+	case o.pretty != nil:
+		a.printLanes(before)
+		a.printPretty(ctx, r, b, o, own+" ", strings.ReplaceAll(own, "*", "|")+" ")
+		a.printLanes(after)
+	default:
 		for _, line := range before {
 			t.Row(line)
 		}
@@ -48,15 +32,7 @@ func (a Commands) logGraph(ctx context.Context, r repo.API, o logOptions) error 
 		for _, line := range after {
 			t.Row(line)
 		}
-		return a.UI.Failed()
-	})
-	if t != nil {
-		t.Close()
 	}
-	if err == nil {
-		share.New(a.App).NoteBoundary(last, o.search.Limit)
-	}
-	return err
 }
 
 func (a Commands) printLanes(lines []string) {

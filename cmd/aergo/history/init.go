@@ -131,10 +131,10 @@ func (a Commands) init(ctx context.Context, dir string, o initOptions, file *adm
 		_, err = r.ReplaceBranch(ctx, "", ref.Name(o.branch))
 	}
 	if err == nil && bare {
-		err = a.makeBare(r, dir)
+		err = makeBare(r, folder)
 	}
 	if err == nil {
-		err = a.printInitialised(ctx, r, dir, made, store, file)
+		err = a.printInitialised(ctx, r, folder, made, store, file)
 	}
 	if err == nil && bare && !a.UI.JSON {
 		a.UI.Note("it is bare; to work in it, run aergo clone %s DIR", cli.ShellWord(dir))
@@ -154,11 +154,7 @@ func checkEncrypted(ctx context.Context, r repo.API) error {
 }
 
 // makeBare turns off working files for the repository of a folder.
-func (a Commands) makeBare(r repo.API, dir string) error {
-	folder, err := a.Path(dir)
-	if err != nil {
-		return err
-	}
+func makeBare(r repo.API, folder string) error {
 	t, err := worktree.Open(r, filepath.Join(folder, cli.RepositoryFolder), "aergo init")
 	if err != nil {
 		return err
@@ -166,14 +162,12 @@ func (a Commands) makeBare(r repo.API, dir string) error {
 	return errors.Join(t.Forget(), t.Close())
 }
 
-// printInitialised prints the result of aergo init. made is false if dir was connected to an existing
+// printInitialised prints the result of aergo init. made is false if folder was connected to an existing
 // repository. store is the repository's address in an object store, or "".
-func (a Commands) printInitialised(ctx context.Context, r repo.API, dir string, made bool, store string, file *admin.FoundingFile) error {
+func (a Commands) printInitialised(
+	ctx context.Context, r repo.API, folder string, made bool, store string, file *admin.FoundingFile,
+) error {
 	st, err := r.Status(ctx)
-	if err != nil {
-		return err
-	}
-	folder, err := a.Path(dir)
 	if err != nil {
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
+	"aergo/repo/diagram"
 	"aergo/repo/object"
 	"aergo/repo/shape"
 )
@@ -161,8 +162,6 @@ func (a Commands) log(ctx context.Context, args []string, o logOptions) error {
 		}
 		err := a.Paged(ctx, func() error {
 			switch {
-			case o.graph:
-				return a.logGraph(ctx, r, o)
 			case o.excluded:
 				return a.logExcluded(ctx, r, o)
 			case o.patch || o.stat:
@@ -206,23 +205,28 @@ func (o *logOptions) parseArgs(ctx context.Context, r repo.API, args []string) e
 // logChain lists the selected blocks, and notes where the history of a shallow clone ends.
 func (a Commands) logChain(ctx context.Context, r repo.API, o logOptions) error {
 	var seen share.Boundary
+	var lanes diagram.Lanes
 	var t *ui.Table
 	err := o.each(ctx, r, func(b repo.Block) error {
 		seen.Pass(b)
-		switch {
-		case a.UI.JSON:
+		if a.UI.JSON {
 			return a.UI.PrintJSON(shape.OfBlock(b))
+		}
+		if t == nil && !o.oneline && o.pretty == nil {
+			t = a.UI.Table(a.logColumns(b, o)...)
+		}
+
+		switch {
+		case o.graph:
+			a.printInGraph(ctx, r, b, o, &lanes, t)
 		case o.oneline:
 			a.printOneline("", b, o)
-			return a.UI.Failed()
 		case o.pretty != nil:
 			a.printPretty(ctx, r, b, o, "", "")
-			return a.UI.Failed()
-		case t == nil:
-			t = a.UI.Table(a.logColumns(b)...)
-		}
-		for _, c := range b.Commits() {
-			t.StyledRow(a.logRow(b, c, o)...)
+		default:
+			for _, c := range b.Commits() {
+				t.StyledRow(a.logRow(b, c, o)...)
+			}
 		}
 		return a.UI.Failed()
 	})

@@ -88,7 +88,7 @@ func (a Commands) formatLabels(labels []label) ui.Styled {
 func (a Commands) isCompact() bool { return a.UI.IsTerminal && !a.UI.Verbose }
 
 // logColumns returns the columns of the log. If b is a block of a network, they include the column FINAL.
-func (a Commands) logColumns(b repo.Block) []ui.Column {
+func (a Commands) logColumns(b repo.Block, o logOptions) []ui.Column {
 	columns := []ui.Column{
 		{Title: "COMMIT", Whole: true}, {Title: "#", Right: true}, {Title: "TIME", Whole: true}, {Title: "AUTHOR"},
 		{Title: "CHANGES", Right: true}, {Title: "MESSAGE"},
@@ -98,6 +98,9 @@ func (a Commands) logColumns(b repo.Block) []ui.Column {
 	}
 	if b.Final != nil {
 		columns = slices.Insert(columns, 2, ui.Column{Title: "FINAL"})
+	}
+	if o.graph {
+		columns = slices.Insert(columns, 0, ui.Column{Whole: true})
 	}
 	return columns
 }

@@ -2,11 +2,11 @@ package history
 
 import (
 	"context"
-	"errors"
 	"regexp"
 	"slices"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo"
 )
@@ -61,10 +61,7 @@ func (o *logOptions) eachNewestFirst(ctx context.Context, r repo.API, fn func(re
 		}
 		return nil
 	})
-	if errors.Is(err, errListed) {
-		return nil
-	}
-	return err
+	return plumbing.Ignore(err, errListed)
 }
 
 func (o *logOptions) hasFilters() bool {

@@ -13,6 +13,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/problem"
 	"aergo/repo"
 	"aergo/repo/object"
 )
@@ -138,18 +139,10 @@ func (a Commands) changeStash(ctx context.Context, done string, call func(contex
 		if err := tables.New(a.App).WriteFiles(ctx, r); err != nil {
 			return err
 		}
-		return cli.WithHint(mergeStashHint(s), &partialStashError{s})
+		err = fmt.Errorf("stash %d still holds %s that could not be applied: %s", s.N, cli.Changes(s.Left), s.InTheWay)
+		return cli.WithHint(mergeStashHint(s), problem.Mark(err, repo.ErrStale))
 	})
 }
-
-// partialStashError says that a part of a stash does not apply.
-type partialStashError struct{ repo.Stash }
-
-func (e *partialStashError) Error() string {
-	return fmt.Sprintf("stash %d still holds %s that could not be applied: %s", e.N, cli.Changes(e.Left), e.InTheWay)
-}
-
-func (e *partialStashError) Unwrap() error { return repo.ErrStale }
 
 func (a Commands) listStashes(ctx context.Context, r repo.API, _ []string) error {
 	all, err := r.Stashes(ctx)

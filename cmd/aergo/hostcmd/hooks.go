@@ -184,19 +184,16 @@ func (a *hookCommands) updateHook(ctx context.Context, repository string, req ou
 	case req.Verb == outbox.Add:
 		a.UI.Note("%s now has webhook %d; its secret is shown only once", repository, h.ID)
 		a.UI.Printf("%s\n", h.Secret)
-		return nil
 	case req.Verb == outbox.Rotate:
 		a.UI.Note("the new secret is shown only once; the old one signs too, for 24 hours")
 		a.UI.Printf("%s\n", h.Secret)
-		return nil
 	case req.Verb == outbox.Enable:
 		a.UI.Printf("Enabled webhook %d\n", h.ID)
-		return nil
 	case req.Verb == outbox.Remove:
 		a.UI.Printf("Removed webhook %d\n", h.ID)
-		return nil
+	default:
+		a.UI.Printf("Queued for webhook %d; aergo hooks %s shows the result\n", h.ID, repository)
 	}
-	a.UI.Printf("Queued for webhook %d; aergo hooks %s shows the result\n", h.ID, repository)
 	return nil
 }
 

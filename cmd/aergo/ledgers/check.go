@@ -30,9 +30,7 @@ but promises less. The command fails if a test does.`,
 		Example: "  aergo link check aergo://acme.example/orders\n  aergo link check sqlite:bank.db accounts",
 		Args:    cli.ExpectArgs(1, 2),
 		RunE: func(c *cobra.Command, args []string) error {
-			if len(args) > 1 {
-				req.Table = args[1]
-			}
+			req.Table = cli.Arg(args, 1)
 			return a.WithClient(c.Context(), func(client *links.Client) error {
 				if err := a.fillCheckAddress(c.Context(), client, args[0], &req); err != nil {
 					return err

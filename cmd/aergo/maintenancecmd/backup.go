@@ -146,16 +146,12 @@ Nothing is overwritten: move a damaged repository away first.`,
 }
 
 func (a Commands) restore(ctx context.Context, typed, place string, group int) error {
-	from, err := a.openArchive(typed)
+	from, path, err := a.openArchive(typed)
 	if err != nil {
 		return err
 	}
 	if from.Manifest.Kind != backup.Kind {
 		return cli.Usagef("to use it, run aergo clone "+typed, "restore: %s is a %s, not a backup", typed, from.Manifest.Kind)
-	}
-	path, err := a.Path(typed)
-	if err != nil {
-		return err
 	}
 	to, err := a.Address(strings.TrimPrefix(place, "file://"))
 	if err != nil {
@@ -211,25 +207,25 @@ func (a Commands) verifyBackups(ctx context.Context, typed string) error {
 		}
 	}
 	if problems > 0 {
-		return cli.WithHint("make a new backup in the same place, which also replaces the damaged packs that it shares", &damagedError{problems})
+		return cli.WithHint("make a new backup in the same place, which also replaces the damaged packs that it shares", damagedError(problems))
 	}
 	return nil
 }
 
-// openArchive opens a backup or a bundle.
-func (a Commands) openArchive(typed string) (*backup.ArchiveFolder, error) {
+// openArchive opens a backup or a bundle, and returns its absolute path too.
+func (a Commands) openArchive(typed string) (*backup.ArchiveFolder, string, error) {
 	path, err := a.Path(typed)
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	if _, err := os.Stat(path); err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	from, err := backup.OpenPath(path)
 	if err == nil && from == nil {
 		err = fmt.Errorf("%s: %w", typed, backup.ErrIncomplete)
 	}
-	return from, err
+	return from, path, err
 }
 
 // BundleJSON is a bundle that was written.
@@ -297,10 +293,7 @@ func (a Commands) bundle(ctx context.Context, typed string, names, recipients []
 }
 
 func (a Commands) verifyBundle(ctx context.Context, typed string) error {
-	if _, err := a.openArchive(typed); err != nil {
-		return err
-	}
-	path, err := a.Path(typed)
+	_, path, err := a.openArchive(typed)
 	if err != nil {
 		return err
 	}
@@ -315,7 +308,7 @@ func (a Commands) verifyBundle(ctx context.Context, typed string) error {
 	}
 	f, err := r.Fsck(ctx)
 	if err == nil && len(f.Problems) > 0 {
-		err = errors.Join(a.printFsck(f), &damagedError{len(f.Problems)})
+		err = errors.Join(a.printFsck(f), damagedError(len(f.Problems)))
 	}
 	if err == nil {
 		err = a.verifyIn(ctx, r, repo.VerifyRequest{All: true})

@@ -2,6 +2,7 @@ package maintenancecmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path"
 
@@ -9,6 +10,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/problem"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/shape"
@@ -157,18 +159,14 @@ func (a Commands) fsck(ctx context.Context) error {
 		if err := a.printFsck(f); err != nil || len(f.Problems) == 0 {
 			return err
 		}
-		return cli.WithHint("aergo fsck --repair repairs what it can, and fetches the rest from the remotes", &damagedError{len(f.Problems)})
+		return cli.WithHint("aergo fsck --repair repairs what it can, and fetches the rest from the remotes", damagedError(len(f.Problems)))
 	})
 }
 
 // damagedError is the error of a check that found damage.
-type damagedError struct{ problems int }
-
-func (e *damagedError) Error() string {
-	return cli.Count(e.problems, "problem", "") + " found"
+func damagedError(problems int) error {
+	return problem.Mark(errors.New(cli.Count(problems, "problem", "")+" found"), store.ErrCorrupt)
 }
-
-func (e *damagedError) Unwrap() error { return store.ErrCorrupt }
 
 func fsckShape(f repo.FsckReport) FsckJSON {
 	out := FsckJSON{

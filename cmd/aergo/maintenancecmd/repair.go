@@ -21,11 +21,7 @@ type RepairedJSON struct {
 func (a Commands) repair(ctx context.Context, from []string) error {
 	for i, typed := range from {
 		if _, err := a.Stat(typed); err == nil { // otherwise it is a remote's name or an address
-			path, err := a.Path(typed)
-			if err != nil {
-				return err
-			}
-			from[i] = path
+			from[i], _ = a.Path(typed) // Stat has resolved it too
 		}
 	}
 	settings, err := a.repairSettings(ctx, from)
@@ -57,7 +53,7 @@ func (a Commands) repair(ctx context.Context, from []string) error {
 		if !slices.ContainsFunc(m.Left.Problems, func(p repo.Problem) bool { return p.Table == "" }) {
 			advice = "run aergo fsck --repair in a clone, then aergo push or aergo propose"
 		}
-		return cli.WithHint(advice, &damagedError{len(m.Left.Problems)})
+		return cli.WithHint(advice, damagedError(len(m.Left.Problems)))
 	})
 }
 

@@ -80,13 +80,10 @@ func (a Commands) drop(ctx context.Context, what, message string) error {
 // namedOrAll returns the transaction or batch that args names, or "" for --all. Exactly one of the two must
 // be given.
 func namedOrAll(c *cobra.Command, args []string, all bool) (string, error) {
-	switch {
-	case all == (len(args) == 1):
+	if all == (len(args) == 1) {
 		return "", cli.Usagef("usage: "+c.UseLine(), "%s: name a transaction or a batch, or give --all", c.CommandPath())
-	case all:
-		return "", nil
 	}
-	return args[0], nil
+	return cli.Arg(args, 0), nil
 }
 
 func (a Commands) listExcluded(ctx context.Context, r repo.API, at string, all bool) error {

@@ -68,13 +68,10 @@ func mergedShape(m repo.MergeResult) MergedJSON {
 		Block: m.Block, Applied: m.Applied, Excluded: shape.OfExclusions(m.Excluded), Already: m.Already, Inherited: m.Inherited,
 		Resolved: m.Resolved, FastForward: m.FastForward, Target: string(m.Target), Height: m.Height, Noop: m.Noop,
 		Dropped: m.Dropped, Forced: m.Forced, UpToDate: m.UpToDate, DryRun: m.DryRun, Overruled: shape.OfExclusions(m.Overruled),
-		Open: m.Open, CellReportJSON: cellReportShape(m), Unlisted: m.Unlisted,
+		Open: m.Open, CellReportJSON: cellReportShape(m), Unlisted: m.Unlisted, Needs: needShapes(m.Needs),
 	}
 	for _, run := range m.Incoming {
 		out.Incoming = append(out.Incoming, IncomingJSON{shape.TxID(run.First), run.Count, run.Verdict.String(), run.Author.Name, run.Message})
-	}
-	if len(m.Needs) > 0 {
-		out.Needs = needShapes(m.Needs)
 	}
 	for _, d := range m.Doubled {
 		out.Doubled = append(out.Doubled, shape.RowKey{Table: d.Table, Key: shape.Key(d.Key)})

@@ -26,8 +26,7 @@ type NeedJSON struct {
 	Field       string          `json:"field"` // empty for a dependency on the whole row
 }
 
-func needShapes(list []repo.Need) []NeedJSON {
-	out := make([]NeedJSON, 0, len(list))
+func needShapes(list []repo.Need) (out []NeedJSON) {
 	for _, n := range list {
 		out = append(out, NeedJSON{
 			Transaction: shape.TxID(n.Transaction), On: shape.TxID(n.On), Author: n.Author.Name, Batch: n.On.Batch, Message: n.Message,

@@ -89,10 +89,7 @@ If any affected cell has changed since, nothing is reverted. With
 		Example: "  aergo revert master~2\n  aergo revert 3f2a9c1e.17 -m \"Paid twice\"\n  aergo revert 3f2a9c1e --keep-changed",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
-			if !keep {
-				return a.revert(ctx, r, args[0], message)
-			}
-			done, err := r.RevertUnchanged(ctx, args[0], message)
+			done, err := revert(ctx, r, args[0], message, keep)
 			if err != nil {
 				return err
 			}
@@ -104,15 +101,15 @@ If any affected cell has changed since, nothing is reverted. With
 	return c
 }
 
-func (a Commands) revert(ctx context.Context, r repo.API, what, message string) error {
+func revert(ctx context.Context, r repo.API, what, message string, keep bool) (repo.RevertResult, error) {
+	if keep {
+		return r.RevertUnchanged(ctx, what, message)
+	}
 	done, err := r.Revert(ctx, what, message)
 	if errors.Is(err, repo.ErrConflict) && !errors.Is(err, rewrite.ErrMigration) {
 		err = cli.WithHint("aergo blame TABLE KEY shows who changed it since; aergo revert --keep-changed "+what+" reverts the rest", err)
 	}
-	if err != nil {
-		return err
-	}
-	return a.printReverted(ctx, r, what, repo.RevertResult{CommitResult: done})
+	return repo.RevertResult{CommitResult: done}, err
 }
 
 func (a Commands) printReverted(ctx context.Context, r repo.API, what string, done repo.RevertResult) error {

@@ -146,8 +146,7 @@ func (a Commands) fetch(ctx context.Context, r repo.API, o fetchOptions) (err er
 		}
 		return a.UI.PrintJSON(out)
 	}
-	a.noteRepaired(f)
-	a.noteConflicts(f.Conflicts)
+	a.noteFetched(f)
 	t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{})
 	for _, b := range f.Branches {
 		name := string(b.Name)
@@ -184,16 +183,13 @@ func (a Commands) warnOfRights(report *repo.RightsReport, name string) {
 	}
 }
 
-// noteRepaired prints a note for each local damage that the fetch repaired.
-func (a Commands) noteRepaired(f repo.FetchResult) {
+// noteFetched prints a note for each local damage that the fetch repaired, and for each tag that the two
+// sides disagree on.
+func (a Commands) noteFetched(f repo.FetchResult) {
 	for _, line := range f.Repaired {
 		a.UI.Note("repaired %s", line)
 	}
-}
-
-// noteConflicts warns of tags that the two sides disagree on.
-func (a Commands) noteConflicts(list []repo.TagConflict) {
-	for _, c := range list {
+	for _, c := range f.Conflicts {
 		a.UI.Note("%s", describeTagConflict(c))
 	}
 }
@@ -270,8 +266,7 @@ func (a Commands) pull(ctx context.Context, r repo.API, args []string, sides sid
 		return cmp.Or(a.UI.PrintJSON(PulledJSON{mergedShape(p.MergeResult), fetchedShape(p.Fetched)}), err)
 	}
 	shape.NameFields(ctx, r, p.Excluded)
-	a.noteRepaired(p.Fetched)
-	a.noteConflicts(p.Fetched.Conflicts)
+	a.noteFetched(p.Fetched)
 	about := mergeReport{source: formatTarget(args), action: mergeWords(), refused: err != nil, names: cli.NewChangeNames(ctx, r)}
 	return cmp.Or(a.printMerged(p.MergeResult, about), withStrictMergeHint(p.MergeResult, about, err))
 }
@@ -398,9 +393,6 @@ func (a Commands) push(ctx context.Context, r repo.API, o pushOptions, req repo.
 	if mayBeEmpty(err) && !dryRun {
 		p, err = share.New(a.App).PushToEmpty(ctx, req, err)
 	}
-	if err == nil {
-		err = a.pushMergedForms(ctx, r, req, &p)
-	}
 	if err == nil && o.tracks && !dryRun && p.Left == "" {
 		a.suggestTracking(ctx, r, req.From, p)
 	}
@@ -501,24 +493,4 @@ func (a Commands) printPushed(p repo.PushResult, names cli.ChangeNames, where st
 	if p.LocalMoved && !p.LocalMerged {
 		a.UI.Note("fast-forwarded your branch to %s", p.Commit().Short())
 	}
-}
-
-// pushMergedForms completes the merge of a push that the local branch has followed, and sends the result.
-func (a Commands) pushMergedForms(ctx context.Context, r repo.API, req repo.PushRequest, p *repo.PushResult) error {
-	if !p.LocalMoved && !p.LocalMerged {
-		return nil
-	}
-	before, err := r.Resolve(ctx, "HEAD")
-	if err != nil {
-		return err
-	}
-	after, err := r.Resolve(ctx, "HEAD")
-	if err != nil {
-		return err
-	}
-	if after.ID == before.ID {
-		return nil
-	}
-	_, err = r.Push(ctx, req)
-	return err
 }

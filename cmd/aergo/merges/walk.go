@@ -109,14 +109,21 @@ func (w *conflictWalk) withTriedChoices(c repo.OpenCell) (repo.OpenCell, error) 
 	if c.Table != "" {
 		req.Rows = &exchange.RowList{Keys: []exchange.RowKey{{Table: c.Table, Key: c.Key}}}
 	}
-	err := w.repo.OpenCells(w.ctx, req, func(tried repo.OpenCell) error {
-		if cellID(tried) != cellID(c) {
+	tried, _, err := w.reread(req, c)
+	return tried, err
+}
+
+// reread returns the cell c as req lists it now. If c is no longer in conflict, it returns c and false.
+func (w *conflictWalk) reread(req repo.OpenCellsRequest, c repo.OpenCell) (_ repo.OpenCell, isOpen bool, err error) {
+	id := cellID(c)
+	err = w.repo.OpenCells(w.ctx, req, func(now repo.OpenCell) error {
+		if cellID(now) != id {
 			return nil
 		}
-		c = tried
+		c, isOpen = now, true
 		return errEnough
 	})
-	return c, plumbing.Ignore(err, errEnough)
+	return c, isOpen, plumbing.Ignore(err, errEnough)
 }
 
 // unlessChanged wraps choose, which carries out the user's answer about the cell c, so that the answer is
@@ -125,22 +132,15 @@ func (w *conflictWalk) withTriedChoices(c repo.OpenCell) (repo.OpenCell, error) 
 // cell is still in conflict.
 func (w *conflictWalk) unlessChanged(c repo.OpenCell, choose func(text string) error) func(string) error {
 	return func(text string) error {
-		id, isSame := cellID(c), false
-		err := w.repo.OpenCells(w.ctx, repo.OpenCellsRequest{}, func(now repo.OpenCell) error {
-			if cellID(now) != id {
-				return nil
-			}
-			isSame = now.Fingerprint() == c.Fingerprint()
-			return errEnough
-		})
-		if err != nil && !errors.Is(err, errEnough) {
+		now, isOpen, err := w.reread(repo.OpenCellsRequest{}, c)
+		if err != nil {
 			return err
 		}
-		if isSame {
+		if isOpen && now.Fingerprint() == c.Fingerprint() {
 			return choose(text)
 		}
 
-		delete(w.asked, id)
+		delete(w.asked, cellID(c))
 		w.ahead = nil
 		w.notice = "Your last answer was not applied: its conflict had changed."
 		w.reports = append(w.reports, func() {
@@ -172,10 +172,7 @@ func (w *conflictWalk) readAhead() error {
 		}
 		return nil
 	})
-	if errors.Is(err, errEnough) {
-		return nil
-	}
-	return err
+	return plumbing.Ignore(err, errEnough)
 }
 
 // cellID returns a string that identifies a cell in conflict. For an unapplied transaction that has no

@@ -33,20 +33,13 @@ with their branch.`,
 		ValidArgsFunction: a.Complete(proposalNumbers),
 		Annotations:       cli.RefreshesFiles.Annotations(),
 		RunE: func(c *cobra.Command, args []string) error {
-			if err := checkProposalName(args[0]); err != nil {
-				return err
-			}
 			ctx := c.Context()
-			return a.withProposals(ctx, w, func(r repo.API, remote string) error {
-				d, err := a.findProposal(ctx, r, remote, args[0])
-				if err != nil {
-					return err
-				}
+			return a.withProposal(ctx, w, args[0], func(r repo.API, at place, d *proposal.Details) error {
 				local, err := ref.ParseName(cmp.Or(name, string(d.From)))
 				if err != nil {
 					return err
 				}
-				done, err := checkOut(ctx, r, &d.Proposal, share.Upstream{Local: local, Remote: ref.Name(remote), Branch: d.From})
+				done, err := checkOut(ctx, r, &d.Proposal, share.Upstream{Local: local, Remote: ref.Name(at.remote), Branch: d.From})
 				if err != nil {
 					return err
 				}

@@ -13,33 +13,35 @@ import (
 	"aergo/repo/ref"
 )
 
-// findProposal returns the proposal that an argument names. As in gh, that is its number or its branch, and
-// no argument means the current branch.
-func (a Commands) findProposal(ctx context.Context, r repo.API, remote, arg string) (d proposal.Details, err error) {
+// withProposal is like withProposals, and loads the proposal that an argument names. As in gh, that is its
+// number or its branch, and no argument means the current branch. A bad number is refused before a repository
+// is opened, or anything is fetched.
+func (a Commands) withProposal(ctx context.Context, w remoteFlags, arg string, fn func(repo.API, place, *proposal.Details) error) error {
 	var number uint64
 	if isMeantAsNumber(arg) {
-		number, err = parseNumber(arg)
-	} else {
-		number, err = a.numberOfBranch(ctx, r, remote, ref.Name(arg))
+		var err error
+		if number, err = parseNumber(arg); err != nil {
+			return err
+		}
 	}
-	if err != nil {
-		return d, err
-	}
-	return r.Proposal(ctx, remote, number)
+
+	return a.withProposals(ctx, w, func(r repo.API, remote string) (err error) {
+		if number == 0 {
+			if number, err = a.numberOfBranch(ctx, r, remote, ref.Name(arg)); err != nil {
+				return err
+			}
+		}
+		d, err := r.Proposal(ctx, remote, number)
+		if err != nil {
+			return err
+		}
+		return fn(r, place{w, remote}, &d)
+	})
 }
 
 func isMeantAsNumber(arg string) bool {
 	_, err := ref.ParseName(arg)
 	return arg != "" && (err != nil || strings.Trim(strings.TrimPrefix(arg, "#"), "0123456789") == "")
-}
-
-// checkProposalName refuses a bad number before a repository is opened, or anything is fetched.
-func checkProposalName(arg string) error {
-	if !isMeantAsNumber(arg) {
-		return nil
-	}
-	_, err := parseNumber(arg)
-	return err
 }
 
 // numberOfBranch returns the newest proposal from a branch, or from the current one if name is empty. It

@@ -26,16 +26,9 @@ func (a Commands) proposalCommand(
 	c := &cobra.Command{
 		Use: use, Short: short, Args: cli.ExpectArgs(0, most), ValidArgsFunction: a.Complete(proposalNumbers, cli.TableNames),
 		RunE: func(c *cobra.Command, args []string) error {
-			if err := checkProposalName(cli.Arg(args, 0)); err != nil {
-				return err
-			}
 			ctx := c.Context()
-			return a.withProposals(ctx, w, func(r repo.API, remote string) error {
-				d, err := a.findProposal(ctx, r, remote, cli.Arg(args, 0))
-				if err != nil {
-					return err
-				}
-				return a.Paged(ctx, func() error { return show(ctx, r, place{w, remote}, &d, args[min(len(args), 1):]) })
+			return a.withProposal(ctx, w, cli.Arg(args, 0), func(r repo.API, at place, d *proposal.Details) error {
+				return a.Paged(ctx, func() error { return show(ctx, r, at, d, args[min(len(args), 1):]) })
 			})
 		},
 	}

@@ -72,15 +72,12 @@ func (a Commands) Create() *cobra.Command {
 }
 
 func (a Commands) createAt(ctx context.Context, address string, from repo.Remote) error {
-	user, done, err := a.User()
-	if err != nil {
-		return err
-	}
-	defer done()
-	if err := local.CreateFrom(ctx, address, user, from); err != nil {
-		return fmt.Errorf("create: %w", err)
-	}
-	return nil
+	return a.asUser(ctx, func(ctx context.Context, by local.User) error {
+		if err := local.CreateFrom(ctx, address, by, from); err != nil {
+			return fmt.Errorf("create: %w", err)
+		}
+		return nil
+	})
 }
 
 func (a Commands) createEmpty(ctx context.Context, address string) error {

@@ -1,7 +1,6 @@
 package share
 
 import (
-	"fmt"
 	"strings"
 
 	"aergo/cmd/aergo/cli"
@@ -9,6 +8,7 @@ import (
 	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/repo/words"
 )
 
 // PrintLacking describes the limits of a pruned, shallow or filtered clone. It prints nothing if p is nil.
@@ -52,14 +52,10 @@ func formatBlocks(all []object.Hash) string {
 		return "commit " + all[0].Short()
 	}
 	var names []string
-	for _, id := range all[:min(len(all), most)] {
+	for _, id := range all {
 		names = append(names, id.Short())
 	}
-	text := "commits " + strings.Join(names, ", ")
-	if more := len(all) - most; more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	return text
+	return "commits " + words.Some(names, most)
 }
 
 // Boundary tracks the blocks that a log has listed, to detect a log that ends before the root block, as in a

@@ -100,7 +100,7 @@ func (a Commands) Remote() *cobra.Command {
 		Use:   "add NAME REPOSITORY",
 		Short: "Add a remote: a name for another repository",
 		Args:  cli.ExpectArgs(2, 2),
-		RunE:  func(c *cobra.Command, args []string) error { return a.addRemote(c.Context(), args[0], args[1]) },
+		RunE:  a.InRepository(a.addRemote),
 	}
 	rm := &cobra.Command{
 		Use:               "rm NAME",
@@ -108,7 +108,7 @@ func (a Commands) Remote() *cobra.Command {
 		Short:             "Remove a remote",
 		Args:              cli.ExpectArgs(1, 1),
 		ValidArgsFunction: a.Complete(RemoteNames),
-		RunE:              func(c *cobra.Command, args []string) error { return a.removeRemote(c.Context(), args[0]) },
+		RunE:              a.InRepository(a.removeRemote),
 	}
 	getURL := &cobra.Command{
 		Use: "get-url NAME", Short: "Print the address of a remote", Hidden: true,
@@ -196,35 +196,31 @@ func remoteShape(x repo.RemoteInfo) RemoteJSON {
 	return out
 }
 
-func (a Commands) addRemote(ctx context.Context, name, typed string) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		parsed, err := ref.ParseName(name)
-		if err != nil {
-			return err
-		}
-		url, err := a.Address(typed)
-		if err != nil {
-			return err
-		}
-		if err := r.AddRemote(ctx, parsed, url); err != nil {
-			return err
-		}
-		return a.UI.Result(RemoteJSON{Name: name, URL: url, Branches: []shape.Name{}}, "Added remote %s at %s\n", parsed, ui.Clean(url))
-	})
+func (a Commands) addRemote(ctx context.Context, r repo.API, args []string) error {
+	parsed, err := ref.ParseName(args[0])
+	if err != nil {
+		return err
+	}
+	url, err := a.Address(args[1])
+	if err != nil {
+		return err
+	}
+	if err := r.AddRemote(ctx, parsed, url); err != nil {
+		return err
+	}
+	return a.UI.Result(RemoteJSON{Name: args[0], URL: url, Branches: []shape.Name{}}, "Added remote %s at %s\n", parsed, ui.Clean(url))
 }
 
-func (a Commands) removeRemote(ctx context.Context, name string) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		parsed, err := ref.ParseName(name)
-		if err != nil {
-			return err
-		}
-		gone, err := r.RemoveRemote(ctx, parsed)
-		if err != nil {
-			return err
-		}
-		out := remoteShape(gone)
-		out.Removed = true
-		return a.UI.Result(out, "Removed remote %s at %s\n", parsed, ui.Clean(gone.URL))
-	})
+func (a Commands) removeRemote(ctx context.Context, r repo.API, args []string) error {
+	parsed, err := ref.ParseName(args[0])
+	if err != nil {
+		return err
+	}
+	gone, err := r.RemoveRemote(ctx, parsed)
+	if err != nil {
+		return err
+	}
+	out := remoteShape(gone)
+	out.Removed = true
+	return a.UI.Result(out, "Removed remote %s at %s\n", parsed, ui.Clean(gone.URL))
 }

@@ -19,9 +19,6 @@ import (
 	"aergo/repo/shape"
 )
 
-// SubmittedJSON describes a submission and its outcome.
-type SubmittedJSON = shape.SubmittedLines
-
 // submitFlags are the options of submit.
 type submitFlags struct {
 	repo.SubmitRequest
