@@ -118,17 +118,9 @@ func (b *signatureSet) save(ctx context.Context) error {
 	if len(b.edits) == 0 {
 		return nil
 	}
-	existing, err := b.client.API.Schema(ctx, VotesTable, b.client.Revision())
+	define, err := b.client.DefineIfMissing(ctx, VotesTable, []string{"link", "signer", "subject"}, "signature")
 	if err != nil {
 		return err
 	}
-
-	if existing == nil {
-		schema := table.Schema{Key: []string{"link", "signer", "subject"}}
-		for i, name := range []string{"link", "signer", "subject", "signature"} {
-			schema.Columns = append(schema.Columns, table.Column{Name: name, Type: value.TypeText, Position: uint64(i)})
-		}
-		b.edits = slices.Insert(b.edits, 0, []table.Spec{{Code: table.Define, Table: VotesTable, Fields: schema.Fields()}})
-	}
-	return b.client.SubmitEdits(ctx, "Vote at the gateway of "+b.link.Name, b.edits)
+	return b.client.SubmitEdits(ctx, "Vote at the gateway of "+b.link.Name, append(define, b.edits...))
 }

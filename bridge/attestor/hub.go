@@ -11,7 +11,6 @@ import (
 	"aergo/contract/lang"
 	"aergo/contract/link"
 	"aergo/contract/link/message"
-	"aergo/contract/link/via"
 	"aergo/internal/hint"
 	"aergo/ops/edit"
 	"aergo/repo"
@@ -34,7 +33,7 @@ type Vote struct {
 // IsHubLink reports whether the client's repository is a hub, and l leads to another repository. The
 // witnesses of such a link are the hub's keepers, who call Attest in place of Witness.
 func IsHubLink(ctx context.Context, c *links.Client, l *link.Link) (bool, error) {
-	if l.Kind != link.Aergo && l.Kind != via.Name {
+	if !links.HasHistory(l) {
 		return false, nil
 	}
 	_, err := c.API.Contract(ctx, message.Hub, c.Revision())

@@ -176,24 +176,20 @@ func (d database) observeMessage(ctx context.Context, name string, keys [][]lang
 	}
 	switch row["state"].Text() {
 	case message.Answered:
-		return bodyOf(name, key, link.Record{"id": row["id"], "state": row["state"], "answer": row["answer"]})
+		return rowsOf(name, key, link.Record{"id": row["id"], "state": row["state"], "answer": row["answer"]}).Encode()
 	case message.Refused:
-		return bodyOf(name, key, link.Record{"id": row["id"], "state": row["state"], "words": row["answer"]})
+		return rowsOf(name, key, link.Record{"id": row["id"], "state": row["state"], "words": row["answer"]}).Encode()
 	case message.TimedOut:
-		return bodyOf(name, key, link.Record{"id": row["id"], "state": row["state"], "words": link.Text("the deadline has passed")})
+		return rowsOf(name, key, link.Record{"id": row["id"], "state": row["state"], "words": link.Text("the deadline has passed")}).Encode()
 	}
 	return nil, nil
 }
 
 func outboxBody(e message.Envelope) ([]byte, error) {
-	return bodyOf(message.Outbox, "number", link.Record(e.Row()))
+	return rowsOf(message.Outbox, "number", link.Record(e.Row())).Encode()
 }
 
-// bodyOf returns the body of a statement about one row, whose key is one column.
-func bodyOf(name, key string, row link.Record) ([]byte, error) {
-	return rowsOf(name, key, row).Encode()
-}
-
+// rowsOf returns the content of a statement about one row, whose key is one column.
 func rowsOf(name, key string, row link.Record) *witness.Rows {
 	t := &lang.Table{Name: name, Key: []string{key}}
 	for _, column := range slices.Sorted(maps.Keys(row)) {

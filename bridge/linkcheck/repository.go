@@ -10,6 +10,7 @@ import (
 	"aergo/bridge/links"
 	"aergo/contract/lang"
 	"aergo/contract/link"
+	"aergo/ops/plumbing"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -126,10 +127,7 @@ func firstKeyedTable(ctx context.Context, ledger *links.Ledger) (found string, e
 		found = name
 		return errStop
 	})
-	if errors.Is(err, errStop) {
-		return found, nil
-	}
-	return "", err
+	return found, plumbing.Ignore(err, errStop)
 }
 
 // checkMessages tests whether the other ledger can run this repository's messages and record their outcomes.
@@ -168,8 +166,5 @@ func (k *checker) checkMessages(ctx context.Context, l *link.Link, ledger *links
 		}
 		return nil
 	})
-	if errors.Is(err, errStop) {
-		err = nil
-	}
-	return result, detail, err
+	return result, detail, plumbing.Ignore(err, errStop)
 }

@@ -10,6 +10,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/ref"
 	"aergo/table"
+	"aergo/table/value"
 )
 
 // ErrNoLink is returned when no link has the given name.
@@ -149,21 +151,36 @@ func (c *Client) Submit(ctx context.Context, message string, calls ...Call) erro
 // Rehearse returns the error with which Submit would refuse calls before they reach a block. It submits
 // nothing.
 func (c *Client) Rehearse(ctx context.Context, calls ...Call) error {
-	req := repo.SubmitRequest{Remote: c.Remote, Branch: c.Branch, Hold: true}
-	for _, call := range calls {
-		encoded, err := call.Encode()
-		if err != nil {
-			return err
-		}
-		req.Transactions = append(req.Transactions, []table.Spec{{Call: encoded}})
+	req, err := c.newRequest("", nil, calls)
+	if err != nil {
+		return err
 	}
-	_, err := c.API.SubmitLines(ctx, strings.NewReader(""), req)
+	held := repo.SubmitRequest{Remote: c.Remote, Branch: c.Branch, Transactions: req.Transactions, Hold: true}
+	_, err = c.API.SubmitLines(ctx, strings.NewReader(""), held)
 	return err
 }
 
 // SubmitEdits is like Submit for transactions that change tables.
 func (c *Client) SubmitEdits(ctx context.Context, message string, edits [][]table.Spec) error {
 	return c.submitBatch(ctx, message, edits, nil)
+}
+
+// DefineIfMissing returns the transaction that defines a table of texts, or none if the table exists. The
+// columns of its key come first.
+func (c *Client) DefineIfMissing(ctx context.Context, name string, key []string, others ...string) ([][]table.Spec, error) {
+	existing, err := c.API.Schema(ctx, name, c.Revision())
+	if err != nil {
+		return nil, err
+	}
+	if existing != nil {
+		return nil, nil
+	}
+
+	schema := table.Schema{Key: key}
+	for i, column := range slices.Concat(key, others) {
+		schema.Columns = append(schema.Columns, table.Column{Name: column, Type: value.TypeText, Position: uint64(i)})
+	}
+	return [][]table.Spec{{{Code: table.Define, Table: name, Fields: schema.Fields()}}}, nil
 }
 
 // submitBatch is like Submit, but puts table edits before the calls in the same batch.

@@ -86,19 +86,11 @@ func (c *Client) recordDropped(ctx context.Context, l *link.Link) ([][]table.Spe
 	if err != nil || len(found.Deliveries) == 0 {
 		return nil, err
 	}
-	existing, err := c.API.Schema(ctx, DroppedTable, c.Revision())
+	transactions, err := c.DefineIfMissing(ctx, DroppedTable, []string{"id"}, "link")
 	if err != nil {
 		return nil, err
 	}
 
-	var transactions [][]table.Spec
-	if existing == nil {
-		schema := table.Schema{
-			Key:     []string{"id"},
-			Columns: []table.Column{{Name: "id", Type: value.TypeText}, {Name: "link", Type: value.TypeText, Position: 1}},
-		}
-		transactions = append(transactions, []table.Spec{{Code: table.Define, Table: DroppedTable, Fields: schema.Fields()}})
-	}
 	name, err := link.Text(l.Name).Append(nil)
 	for _, row := range found.Deliveries {
 		key := []rowkey.Component{rowkey.Text(row.Text("id"))}

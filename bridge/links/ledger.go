@@ -358,15 +358,6 @@ func (s *Ledger) ancestor(ctx context.Context, from header, height uint64) (_ he
 // Block implements Source.
 func (s *Ledger) Block() link.Block { return link.BlockOf(s.block.id, s.block.Header) }
 
-// ProveAbsence returns a proof that the named table does not exist at the ledger's block.
-func (s *Ledger) ProveAbsence(ctx context.Context, table string) ([]byte, error) {
-	contents, err := s.Absence(ctx, table)
-	if err != nil {
-		return nil, err
-	}
-	return s.proveContents(ctx, contents)
-}
-
 // Prove implements Source.
 func (s *Ledger) Prove(ctx context.Context, table string, keys ...[]lang.Value) ([]byte, error) {
 	contents, err := s.Contents(ctx, table, keys...)
@@ -387,16 +378,12 @@ func (s *Ledger) proveContents(ctx context.Context, contents link.Contents) ([]b
 
 	proof := s.encode(&p)
 	if len(proof) > link.MaxProofBytes {
-		return nil, tooLarge(proof)
+		return nil, fmt.Errorf("%w: it has %d bytes, and the limit is %d", ErrTooLarge, len(proof), link.MaxProofBytes)
 	}
 	if s.isOrdered {
 		s.proof.Trail = nil
 	}
 	return proof, nil
-}
-
-func tooLarge(proof []byte) error {
-	return fmt.Errorf("%w: it has %d bytes, and the limit is %d", ErrTooLarge, len(proof), link.MaxProofBytes)
 }
 
 // Close implements Source.

@@ -62,11 +62,3 @@ func (p prunableSource) advise(ctx context.Context) string {
 	}
 	return "run " + command + "; or wait for more commits, and ask its owner to keep more of them with aergo gc --keep"
 }
-
-// checkRows returns an error that wraps ErrPruned if the rows of the block cannot be read.
-func (s *Ledger) checkRows(ctx context.Context) error {
-	if _, err := s.count(ctx, link.Table); errors.Is(err, ErrPruned) {
-		return err
-	}
-	return nil
-}

@@ -113,11 +113,8 @@ func (s State) keyAndRow(ctx context.Context, name, keyText string) (key []lang.
 	if err != nil {
 		return nil, nil, err
 	}
-	tuple, err := s.tupleOf(ctx, t, keyText)
+	key, tuple, err := s.parseKey(ctx, t, keyText)
 	if err != nil {
-		return nil, nil, err
-	}
-	if key, err = t.KeyOf(tuple); err != nil {
 		return nil, nil, err
 	}
 	err = s.recordsIn(ctx, t, lightclient.RangeOfKey(tuple), func(r link.Record) error {
@@ -127,13 +124,17 @@ func (s State) keyAndRow(ctx context.Context, name, keyText string) (key []lang.
 	return key, row, err
 }
 
-// tupleOf parses keyText and returns the encoded key.
-func (s State) tupleOf(ctx context.Context, t *relation.Table, keyText string) ([]byte, error) {
+// parseKey parses keyText, and returns the key and its encoding.
+func (s State) parseKey(ctx context.Context, t *relation.Table, keyText string) (key []lang.Value, tuple []byte, err error) {
 	comps, err := keytext.Parse(keyText, keyTypes(t))
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return s.storedKey(ctx, t.Name, comps)
+	if tuple, err = s.storedKey(ctx, t.Name, comps); err != nil {
+		return nil, nil, err
+	}
+	key, err = t.KeyOf(tuple)
+	return key, tuple, err
 }
 
 // Keys implements Source.
@@ -151,11 +152,7 @@ func (s State) Keys(ctx context.Context, name string, words ...string) (keys [][
 	}
 
 	for _, word := range words {
-		tuple, err := s.tupleOf(ctx, t, word)
-		if err != nil {
-			return nil, err
-		}
-		key, err := t.KeyOf(tuple)
+		key, _, err := s.parseKey(ctx, t, word)
 		if err != nil {
 			return nil, err
 		}
@@ -226,14 +223,18 @@ func (s State) prove(ctx context.Context, name string, keys [][]lang.Value) (tup
 	return slices.CompactFunc(tuples, bytes.Equal), p, err
 }
 
-// Absence returns the proof that the named table does not exist, for callers that got repo.ErrNoTable.
-func (s State) Absence(ctx context.Context, name string) (p link.Contents, err error) {
+// ProveAbsence returns a proof that the named table does not exist at the ledger's block, for callers that
+// got repo.ErrNoTable.
+func (s *Ledger) ProveAbsence(ctx context.Context, name string) ([]byte, error) {
 	schema, err := rowkey.Schema(name)
-	p.Table = name
-	if err == nil {
-		p.State, err = s.tree.Prove(ctx, schema)
+	if err != nil {
+		return nil, err
 	}
-	return p, err
+	nodes, err := s.tree.Prove(ctx, schema)
+	if err != nil {
+		return nil, err
+	}
+	return s.proveContents(ctx, link.Contents{Table: name, State: nodes})
 }
 
 // neighbours counts, per table, the other rows that a proof of the selected rows would also reveal.

@@ -51,7 +51,7 @@ func (c *Client) Status(ctx context.Context, l *link.Link) Status {
 
 	ledger, isLedger := s.(*Ledger)
 	if isLedger {
-		if err := ledger.checkRows(ctx); err != nil {
+		if _, err := ledger.count(ctx, link.Table); errors.Is(err, ErrPruned) {
 			return c.statusOfError(ctx, l, err)
 		}
 	}

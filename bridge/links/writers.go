@@ -158,16 +158,13 @@ func (s *Ledger) checkSealer(ctx context.Context, l *link.Link, t link.Trust) er
 	}
 
 	isByOwner := s.head.Producer.Key == t.Key
+	if isByOwner && s.head.id == t.Start {
+		return nil
+	}
 	if s.head.Branch != t.Branch {
-		if isByOwner && s.head.id == t.Start {
-			return nil
-		}
 		return hint.With(
 			fmt.Errorf("%s: %w: the newest commit of branch %s was made on another branch or in a clone", l.Name, ErrTooEarly, l.Branch),
 			"ask the other ledger's owner to run aergo commit --allow-empty on that branch")
-	}
-	if isByOwner && s.head.id == t.Start {
-		return nil
 	}
 	if isByOwner || !t.Directory.IsZero() {
 		return s.proveSealer(ctx, l, t, s.head)

@@ -321,16 +321,8 @@ func (f *follower) submit(ctx context.Context, to *shard, edits []*Edit) error {
 
 // specsOf returns the transactions that apply edits to a ledger and record them in its FollowedTable.
 func (f *follower) specsOf(ctx context.Context, to *shard, edits []*Edit) (all [][]table.Spec, err error) {
-	existing, err := to.API.Schema(ctx, FollowedTable, to.Revision())
-	if err != nil {
+	if all, err = to.DefineIfMissing(ctx, FollowedTable, []string{"id"}, "author"); err != nil {
 		return nil, err
-	}
-	if existing == nil {
-		schema := table.Schema{
-			Key:     []string{"id"},
-			Columns: []table.Column{{Name: "id", Type: value.TypeText}, {Name: "author", Type: value.TypeText, Position: 1}},
-		}
-		all = append(all, []table.Spec{{Code: table.Define, Table: FollowedTable, Fields: schema.Fields()}})
 	}
 
 	from := &source{api: f.old.API}

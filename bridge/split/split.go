@@ -74,16 +74,10 @@ type Result struct {
 	Notes []string // messages about rules, contracts and branches
 }
 
-// splitError is an ErrSplit with a hint.
-type splitError struct{ message, hint string }
-
-func refuse(hint, format string, args ...any) error {
-	return splitError{fmt.Sprintf(format, args...), hint}
+// refuse returns an ErrSplit with a hint.
+func refuse(advice, format string, args ...any) error {
+	return hint.With(problem.Mark(fmt.Errorf(format, args...), ErrSplit), advice)
 }
-
-func (r splitError) Error() string { return r.message }
-func (r splitError) Hint() string  { return r.hint }
-func (splitError) Unwrap() error   { return ErrSplit }
 
 // job holds the state of a running split.
 type job struct {
@@ -121,19 +115,9 @@ func Run(ctx context.Context, old *links.Client, req Request) (Result, error) {
 	return j.Result, wrapIncomplete(old.Submit(ctx, "Confirm the split of "+req.Table, confirmations...))
 }
 
-// incompleteError is an error that occurs after the rows have left the old ledger.
-type incompleteError struct{ error }
-
-func (s incompleteError) Unwrap() error { return s.error }
-func (incompleteError) Hint() string {
-	return "the rows were already handed over; run the same command again to finish the split"
-}
-
+// wrapIncomplete adds a hint to an error that occurs after the rows have left the old ledger.
 func wrapIncomplete(err error) error {
-	if err == nil {
-		return nil
-	}
-	return incompleteError{err}
+	return hint.With(err, "the rows were already handed over; run the same command again to finish the split")
 }
 
 func (j *job) filterParts(is func(*Part) bool) []*Part {

@@ -24,6 +24,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"aergo/cmd/aergo-fabric/wire"
+	"aergo/internal/backoff"
 	"aergo/internal/hint"
 	"aergo/repo"
 	"aergo/repo/key"
@@ -192,10 +193,5 @@ func decode(data []byte, message any) error {
 
 // pause waits for pollInterval, or until ctx ends.
 func pause(ctx context.Context) error {
-	select {
-	case <-ctx.Done():
-		return status.FromContextError(ctx.Err()).Err()
-	case <-time.After(pollInterval):
-		return nil
-	}
+	return status.FromContextError(backoff.Sleep(ctx, pollInterval)).Err()
 }
