@@ -29,17 +29,15 @@ The name of a link stands for its address. A warning means that a link works,
 but promises less. The command fails if a test does.`,
 		Example: "  aergo link check aergo://acme.example/orders\n  aergo link check sqlite:bank.db accounts",
 		Args:    cli.ExpectArgs(1, 2),
-		RunE: func(c *cobra.Command, args []string) error {
+		RunE: a.inClient(func(ctx context.Context, client *links.Client, args []string) error {
 			req.Table = cli.Arg(args, 1)
-			return a.WithClient(c.Context(), func(client *links.Client) error {
-				if err := a.fillCheckAddress(c.Context(), client, args[0], &req); err != nil {
-					return err
-				}
-				findings, err := linkcheck.Check(c.Context(), client, req)
-				a.printFindings(findings)
+			if err := a.fillCheckAddress(ctx, client, args[0], &req); err != nil {
 				return err
-			})
-		},
+			}
+			findings, err := linkcheck.Check(ctx, client, req)
+			a.printFindings(findings)
+			return err
+		}),
 	}
 	c.Flags().StringVar(&req.Branch, "branch", "", "test the branch `NAME` (default: its current branch)")
 	return c

@@ -22,9 +22,7 @@ func (a Commands) follow() *cobra.Command {
 		Long: `Advance the named links, or all links, to the newest block that each may follow.
 If a ledger contradicts a block that was already followed, its link is frozen.
 aergo daemon --links REPOSITORY follows links automatically.`,
-		RunE: func(c *cobra.Command, names []string) error {
-			return a.WithClient(c.Context(), func(client *links.Client) error { return a.followAll(c.Context(), client, names) })
-		},
+		RunE: a.inClient(a.followAll),
 	}
 }
 

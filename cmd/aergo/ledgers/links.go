@@ -45,9 +45,7 @@ from that ledger, with proofs that every clone checks. The subcommands commit at
 once.`,
 		Example: "  aergo link add acme aergo://acme.example/orders\n  aergo quote acme orders 4711\n  aergo link",
 		Args:    cli.ExpectSubcommand,
-		RunE: func(c *cobra.Command, _ []string) error {
-			return a.WithClient(c.Context(), func(client *links.Client) error { return a.list(c.Context(), client, offline) })
-		},
+		RunE:    a.inClient(func(ctx context.Context, c *links.Client, _ []string) error { return a.list(ctx, c, offline) }),
 	}
 	c.Flags().BoolVar(&offline, "offline", false, "do not contact the other ledgers")
 	c.AddCommand(
@@ -66,6 +64,13 @@ once.`,
 // WithClient runs fn with a client for the links of the current repository.
 func (a Commands) WithClient(ctx context.Context, fn func(*links.Client) error) error {
 	return a.WithRepository(ctx, func(r repo.API) error { return a.withClientOf(r, fn) })
+}
+
+// inClient returns a RunE that calls fn with such a client.
+func (a Commands) inClient(fn func(ctx context.Context, c *links.Client, args []string) error) func(*cobra.Command, []string) error {
+	return a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
+		return a.withClientOf(r, func(c *links.Client) error { return fn(ctx, c, args) })
+	})
 }
 
 func (a Commands) withClientOf(r repo.API, fn func(*links.Client) error) error {

@@ -112,18 +112,16 @@ first. With ID, list only the messages whose IDs start with it. No other ledger
 is contacted; aergo relay --dry-run shows what each message is waiting for.`,
 		Example: "  aergo messages --open\n  aergo messages 3f2a9c1e --json",
 		Args:    cli.ExpectArgs(0, 1),
-		RunE: func(c *cobra.Command, args []string) error {
-			return a.WithClient(c.Context(), func(client *links.Client) error {
-				all, err := messagesOf(c.Context(), client)
-				if err != nil {
-					return err
-				}
-				a.printMessages(slices.DeleteFunc(all, func(m MessageJSON) bool {
-					return isOpen && message.HasEnded(m.State) || len(args) > 0 && !strings.HasPrefix(m.ID, args[0])
-				}))
-				return nil
-			})
-		},
+		RunE: a.inClient(func(ctx context.Context, client *links.Client, args []string) error {
+			all, err := messagesOf(ctx, client)
+			if err != nil {
+				return err
+			}
+			a.printMessages(slices.DeleteFunc(all, func(m MessageJSON) bool {
+				return isOpen && message.HasEnded(m.State) || len(args) > 0 && !strings.HasPrefix(m.ID, args[0])
+			}))
+			return nil
+		}),
 	}
 	c.Flags().BoolVar(&isOpen, "open", false, "list only unfinished messages")
 	return c

@@ -34,9 +34,7 @@ Two administrators swap tickets, and each runs aergo link add NAME TICKET. That
 makes all the grants with which their daemons relay messages both ways.`,
 		Example: "  aergo link ticket\n  aergo link ticket --address https://tables.example.org/orders",
 		Args:    cli.ExpectArgs(0, 0),
-		RunE: func(c *cobra.Command, _ []string) error {
-			return a.WithClient(c.Context(), func(client *links.Client) error { return a.printTicket(c.Context(), client, address) })
-		},
+		RunE:    a.inClient(func(ctx context.Context, c *links.Client, _ []string) error { return a.printTicket(ctx, c, address) }),
 	}
 	c.Flags().StringVar(&address, "address", "", "others reach it at `ADDRESS` (default: the node's address, or the folder)")
 	return c
