@@ -152,12 +152,19 @@ func (a Commands) setUpstream(ctx context.Context, name ref.Name, upstream strin
 	})
 }
 
-func (a Commands) createBranch(ctx context.Context, name, at, logic string) error {
+// withName opens the repository, and calls fn with the name of a branch or tag, if that is valid.
+func (a Commands) withName(ctx context.Context, typed string, fn func(r repo.API, name ref.Name) error) error {
 	return a.WithRepository(ctx, func(r repo.API) error {
-		parsed, err := ref.ParseName(name)
+		name, err := ref.ParseName(typed)
 		if err != nil {
 			return err
 		}
+		return fn(r, name)
+	})
+}
+
+func (a Commands) createBranch(ctx context.Context, name, at, logic string) error {
+	return a.withName(ctx, name, func(r repo.API, parsed ref.Name) error {
 		if logic != "" {
 			return a.foundBranch(ctx, r, parsed, at, logic)
 		}
@@ -210,11 +217,7 @@ func (a Commands) renameBranch(ctx context.Context, args []string, replaces bool
 }
 
 func (a Commands) deleteBranch(ctx context.Context, name string, anyway bool) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		parsed, err := ref.ParseName(name)
-		if err != nil {
-			return err
-		}
+	return a.withName(ctx, name, func(r repo.API, parsed ref.Name) error {
 		b, err := r.DeleteBranch(ctx, parsed, anyway)
 		if err != nil {
 			return cli.SuggestName(ctx, r, name, cli.BranchNames, err)

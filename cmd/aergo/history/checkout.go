@@ -161,11 +161,7 @@ func (a Commands) checkoutFromRemote(ctx context.Context, r repo.API, name ref.N
 }
 
 func (a Commands) checkoutNew(ctx context.Context, name, at string) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		parsed, err := ref.ParseName(name)
-		if err != nil {
-			return err
-		}
+	return a.withName(ctx, name, func(r repo.API, parsed ref.Name) error {
 		done, err := r.CheckoutNew(ctx, parsed, at)
 		if err != nil {
 			return err

@@ -54,11 +54,7 @@ func (a Commands) Tag() *cobra.Command {
 }
 
 func (a Commands) createTag(ctx context.Context, name, at, message string) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		parsed, err := ref.ParseName(name)
-		if err != nil {
-			return err
-		}
+	return a.withName(ctx, name, func(r repo.API, parsed ref.Name) error {
 		t, err := r.CreateTag(ctx, parsed, at, message)
 		if err != nil {
 			return err
@@ -68,11 +64,7 @@ func (a Commands) createTag(ctx context.Context, name, at, message string) error
 }
 
 func (a Commands) deleteTag(ctx context.Context, name string) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		parsed, err := ref.ParseName(name)
-		if err != nil {
-			return err
-		}
+	return a.withName(ctx, name, func(r repo.API, parsed ref.Name) error {
 		t, err := r.DeleteTag(ctx, parsed)
 		if err != nil {
 			return cli.SuggestName(ctx, r, name, cli.TagNames, err)

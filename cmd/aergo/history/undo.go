@@ -146,30 +146,28 @@ func (a Commands) Op() *cobra.Command {
 		Short:   "List the operations, newest first",
 		Example: "  aergo op log -n 5",
 		Args:    cli.ExpectArgs(0, 0),
-		RunE:    func(c *cobra.Command, _ []string) error { return a.operations(c.Context(), limit) },
+		RunE:    a.InRepository(func(ctx context.Context, r repo.API, _ []string) error { return a.operations(ctx, r, limit) }),
 	}
 	list.Flags().Uint64VarP(&limit, "limit", "n", 0, "list at most `N` operations")
 	return cli.NewGroup("op", "Show the log of commands that changed the repository", "", list)
 }
 
-func (a Commands) operations(ctx context.Context, limit uint64) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		return a.Paged(ctx, func() error {
-			t := a.UI.Table(ui.Column{Title: "N", Right: true}, ui.Column{Title: "TIME"}, ui.Column{Title: "WHO"}, ui.Column{Title: "COMMAND"})
-			n := uint64(0)
-			for e, err := range oplog.ByCommand(r.Operations(ctx)) {
-				if err := cmp.Or(err, a.UI.Failed()); err != nil {
-					return err
-				}
-				n++
-				if limit > 0 && n > limit {
-					break
-				}
-				t.Item(operationShape(e), cli.Number(e.N), cli.FormatTime(e.Time), e.Who, commandLine(e))
+func (a Commands) operations(ctx context.Context, r repo.API, limit uint64) error {
+	return a.Paged(ctx, func() error {
+		t := a.UI.Table(ui.Column{Title: "N", Right: true}, ui.Column{Title: "TIME"}, ui.Column{Title: "WHO"}, ui.Column{Title: "COMMAND"})
+		n := uint64(0)
+		for e, err := range oplog.ByCommand(r.Operations(ctx)) {
+			if err := cmp.Or(err, a.UI.Failed()); err != nil {
+				return err
 			}
-			t.Close()
-			return nil
-		})
+			n++
+			if limit > 0 && n > limit {
+				break
+			}
+			t.Item(operationShape(e), cli.Number(e.N), cli.FormatTime(e.Time), e.Who, commandLine(e))
+		}
+		t.Close()
+		return nil
 	})
 }
 

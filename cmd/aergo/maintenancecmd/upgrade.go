@@ -56,37 +56,35 @@ In a network, this command casts the vote of the node in whose folder you run
 it, and cannot be undone. The network upgrades once all candidates have voted.`,
 		Example: "  aergo upgrade --dry-run\n  aergo upgrade",
 		Args:    cli.ExpectArgs(0, 0),
-		RunE:    func(c *cobra.Command, _ []string) error { return a.upgrade(c.Context(), req) },
+		RunE:    a.InRepository(func(ctx context.Context, r repo.API, _ []string) error { return a.upgrade(ctx, r, req) }),
 	}
 	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "show what would happen, and change nothing")
 	c.Flags().BoolVar(&req.Here, "here", false, "upgrade only this clone, and leave origin as it is")
 	return c
 }
 
-func (a Commands) upgrade(ctx context.Context, req repo.UpgradeRequest) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		u, err := r.Upgrade(ctx, req)
-		if err != nil {
-			return err
-		}
-		defer a.warnOfOrigin(u)
-		if a.UI.JSON {
-			return a.UI.PrintJSON(UpgradedJSON{
-				u.From, u.To, u.Already, u.DryRun, append([]ref.Name{}, u.Branches...), u.Voter, u.Missing, (*UpgradedOriginJSON)(u.Origin),
-			})
-		}
-		lines := describeUpgrade(u)
-		switch {
-		case u.From == u.To:
-			lines = []string{fmt.Sprintf("This repository already uses edition %d", u.To)}
-		case u.Network:
-			lines = describeVote(u)
-		}
-		for _, line := range append(lines, describeOrigin(u)...) {
-			a.UI.Printf("%s\n", ui.Clean(line))
-		}
-		return nil
-	})
+func (a Commands) upgrade(ctx context.Context, r repo.API, req repo.UpgradeRequest) error {
+	u, err := r.Upgrade(ctx, req)
+	if err != nil {
+		return err
+	}
+	defer a.warnOfOrigin(u)
+	if a.UI.JSON {
+		return a.UI.PrintJSON(UpgradedJSON{
+			u.From, u.To, u.Already, u.DryRun, append([]ref.Name{}, u.Branches...), u.Voter, u.Missing, (*UpgradedOriginJSON)(u.Origin),
+		})
+	}
+	lines := describeUpgrade(u)
+	switch {
+	case u.From == u.To:
+		lines = []string{fmt.Sprintf("This repository already uses edition %d", u.To)}
+	case u.Network:
+		lines = describeVote(u)
+	}
+	for _, line := range append(lines, describeOrigin(u)...) {
+		a.UI.Printf("%s\n", ui.Clean(line))
+	}
+	return nil
 }
 
 // describeOrigin returns the output lines for the upgrade of a clone's origin, or for its dry run.
