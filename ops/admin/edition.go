@@ -75,10 +75,8 @@ func VoteForEdition(
 		return out, nil
 	}
 	if out.Voter, err = localCandidate(ctx, r, d); err != nil {
-		return UpgradeResult{}, upgradeDeniedError{
-			fmt.Errorf("upgrade: %w", err),
-			"each delegate must run aergo upgrade in its own node's folder; aergo status lists the missing votes",
-		}
+		return UpgradeResult{}, hint.With(fmt.Errorf("upgrade: %w", err),
+			"each delegate must run aergo upgrade in its own node's folder; aergo status lists the missing votes")
 	}
 	if err := r.CheckReservedTables(ctx, l); err != nil {
 		return UpgradeResult{}, err

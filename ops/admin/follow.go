@@ -5,12 +5,14 @@ import (
 	"errors"
 
 	"aergo/branch"
+	"aergo/consensus/directory"
 	"aergo/ops/edit"
 	"aergo/ops/erase"
 	"aergo/ops/plumbing"
 	"aergo/repo/editions"
 	"aergo/repo/key"
 	"aergo/repo/object"
+	"aergo/repo/store"
 )
 
 // Contracts in a clone identify people by their names in the source repository. People may be added there
@@ -86,6 +88,16 @@ func Follow(ctx context.Context, c *plumbing.Change, shown object.Hash, fetched 
 		return err
 	}
 	return setDirectoryHead(c, block.ID)
+}
+
+// ForkDirectory writes the first block of a new Directory that is forked from upstream.
+func ForkDirectory(r *plumbing.Repository, w store.Writer, owner branch.Signer, upstream *directory.Directory) (branch.Block, error) {
+	nonce, err := r.Nonce()
+	if err != nil {
+		return branch.Block{}, err
+	}
+
+	return branch.PutGenesis(w, owner, nonce, r.Now(), upstream)
 }
 
 func setDirectoryHead(c *plumbing.Change, id object.Hash) error {

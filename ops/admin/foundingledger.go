@@ -32,8 +32,10 @@ func InitFromFile(ctx context.Context, fs billy.Filesystem, opts plumbing.Option
 	if err := plumbing.CheckUnused(fs); err != nil {
 		return nil, err
 	}
-	if err := req.File.checkVolumes(ctx); err != nil {
-		return nil, err
+	for _, place := range req.File.volumes {
+		if err := blobstore.CheckLocation(ctx, place); err != nil {
+			return nil, err
+		}
 	}
 	author := opts.Identity
 	opts.Identity = cmp.Or(req.Owner, opts.Identity)
@@ -51,8 +53,10 @@ func InitFromFile(ctx context.Context, fs billy.Filesystem, opts plumbing.Option
 	if err != nil {
 		return nil, err
 	}
-	if err := req.File.addVolumes(ctx, r); err != nil {
-		return nil, errors.Join(err, r.Close())
+	for _, place := range req.File.volumes {
+		if err := blobstore.Add(ctx, r, place); err != nil {
+			return nil, errors.Join(fmt.Errorf("volume %s: %w", place, err), r.Close())
+		}
 	}
 	return r, nil
 }
@@ -108,24 +112,6 @@ func (f *FoundingFile) fill(ctx context.Context, r *plumbing.Repository, author 
 		return err
 	}
 	return f.callForNetwork(ctx, r, []string{owner}, network.Seats)
-}
-
-func (f *FoundingFile) checkVolumes(ctx context.Context) error {
-	for _, place := range f.volumes {
-		if err := blobstore.CheckLocation(ctx, place); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (f *FoundingFile) addVolumes(ctx context.Context, r *plumbing.Repository) error {
-	for _, place := range f.volumes {
-		if err := blobstore.Add(ctx, r, place); err != nil {
-			return fmt.Errorf("volume %s: %w", place, err)
-		}
-	}
-	return nil
 }
 
 // copyInitializer is the [plumbing.Initializer] that copies the blocks and the branch of draft, the

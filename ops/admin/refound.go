@@ -58,11 +58,7 @@ func Refound(ctx context.Context, r *plumbing.Repository, req RefoundRequest) (s
 			return err
 		}
 
-		nonce, err := r.Nonce()
-		if err != nil {
-			return err
-		}
-		genesis, err := branch.PutGenesis(w, owner, nonce, r.Now(), old)
+		genesis, err := ForkDirectory(r, w, owner, old)
 		if err != nil {
 			return err
 		}

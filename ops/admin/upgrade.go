@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/hint"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/repo/key"
@@ -45,17 +46,6 @@ type OriginUpgrade struct {
 	Advice string
 }
 
-// upgradeDeniedError reports that the caller is not allowed to upgrade the repository.
-type upgradeDeniedError struct {
-	error
-	hint string
-}
-
-func (e upgradeDeniedError) Unwrap() error { return e.error }
-
-// Hint says who has to run which command.
-func (e upgradeDeniedError) Hint() string { return e.hint }
-
 // Upgrade moves a repository to the newest edition, in a single operation that can be undone. Branches get an
 // empty block of that edition, from which clones learn of the upgrade, and pending transactions are executed
 // again. Upgrade requires the owner's key; without it the error wraps ErrNotPermitted. For a network, see
@@ -66,9 +56,8 @@ func Upgrade(ctx context.Context, r *plumbing.Repository, req UpgradeRequest) (U
 	}
 	if IsDelegated(r) {
 		return VoteForEdition(ctx, r, req, func(context.Context, DirectoryChange) (DirectoryChangeResult, error) {
-			return DirectoryChangeResult{}, upgradeDeniedError{
-				fmt.Errorf("upgrade: %w", plumbing.ErrDelegated), "voting needs this node's daemon: start aergo daemon, then run aergo upgrade again",
-			}
+			return DirectoryChangeResult{}, hint.With(fmt.Errorf("upgrade: %w", plumbing.ErrDelegated),
+				"voting needs this node's daemon: start aergo daemon, then run aergo upgrade again")
 		})
 	}
 	var out UpgradeResult
@@ -97,10 +86,8 @@ func upgrade(ctx context.Context, c *plumbing.Change, req UpgradeRequest) (Upgra
 	owner, err := r.Signer(ctx, next.Owner)
 	if errors.Is(err, key.ErrNoKey) || err == nil && owner.Identity.Key != l.Directory.Owner.Key {
 		name := l.Directory.Owner.Name
-		err = upgradeDeniedError{
-			fmt.Errorf("upgrade: %w: this needs the key of %s, who owns the repository", plumbing.ErrNotPermitted, name),
-			"ask " + name + " to run aergo upgrade here",
-		}
+		err = hint.With(fmt.Errorf("upgrade: %w: this needs the key of %s, who owns the repository", plumbing.ErrNotPermitted, name),
+			"ask "+name+" to run aergo upgrade here")
 	}
 	if err != nil {
 		return UpgradeResult{}, err

@@ -148,12 +148,10 @@ type fsck struct {
 
 func (f *fsck) report(file string, err error) {
 	p := Problem{File: file, Offset: -1, What: err.Error()}
-	var missing *walk.MissingError
-	if errors.As(err, &missing) {
+	if missing, ok := errors.AsType[*walk.MissingError](err); ok {
 		p.Object = missing.Hash
 	}
-	var content *missingFileError
-	if errors.As(err, &content) {
+	if content, ok := errors.AsType[*missingFileError](err); ok {
 		p.Object = content.ref.Hash
 	}
 	f.out.Problems = append(f.out.Problems, p)

@@ -16,11 +16,12 @@ import (
 // always written to the repository's own store first, and each GC moves them to the volumes if they belong
 // there. A crash loses nothing, and the next GC continues the move.
 func MoveValues(ctx context.Context, r *plumbing.Repository, toVolumes bool) (walk.GCReport, error) {
-	move := moveToRows
-	if toVolumes {
-		move = scheduleMoveToVolumes
-	}
-	err := r.Update(ctx, "store", func(c *plumbing.Change) error { return move(ctx, c) })
+	err := r.Update(ctx, "store", func(c *plumbing.Change) error {
+		if toVolumes {
+			return scheduleMoveToVolumes(c)
+		}
+		return moveToRows(ctx, c)
+	})
 	if err != nil {
 		return walk.GCReport{}, err
 	}
@@ -33,7 +34,7 @@ func MoveValues(ctx context.Context, r *plumbing.Repository, toVolumes bool) (wa
 }
 
 // scheduleMoveToVolumes makes the next GC move long values to the volumes.
-func scheduleMoveToVolumes(_ context.Context, c *plumbing.Change) error {
+func scheduleMoveToVolumes(c *plumbing.Change) error {
 	if err := blobstore.CheckCanStoreValues(c.Repo); err != nil {
 		return err
 	}

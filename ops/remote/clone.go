@@ -15,6 +15,7 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directory"
+	"aergo/ops/admin"
 	"aergo/ops/blobstore"
 	"aergo/ops/erase"
 	"aergo/ops/exchange"
@@ -283,11 +284,7 @@ func (cl *cloneJob) Genesis(ctx context.Context, r *plumbing.Repository, w store
 	if err != nil {
 		return branch.Block{}, err
 	}
-	nonce, err := r.Nonce()
-	if err != nil {
-		return branch.Block{}, err
-	}
-	return branch.PutGenesis(w, owner, nonce, r.Now(), upstream)
+	return admin.ForkDirectory(r, w, owner, upstream)
 }
 
 // fetchDirectory starts the transfer, and receives and validates the remote's Directory.
@@ -296,12 +293,12 @@ func (cl *cloneJob) fetchDirectory(ctx context.Context, r *plumbing.Repository, 
 	if err := durable.Touch(r.FS, plumbing.IncomingFile); err != nil {
 		return nil, err
 	}
-	cl.inheritDefaults(r)
+	c := r.Config()
+	c.Isolation = cl.refs.Isolation
 	if len(cl.req.Tables) > 0 {
-		next := r.Config()
-		next.Partial = &plumbing.Partial{Tables: cl.req.Tables}
-		r.SetConfig(next)
+		c.Partial = &plumbing.Partial{Tables: cl.req.Tables}
 	}
+	r.SetConfig(c)
 	if err := cl.linkPacks(ctx, w); err != nil {
 		return nil, err
 	}
@@ -311,13 +308,6 @@ func (cl *cloneJob) fetchDirectory(ctx context.Context, r *plumbing.Repository, 
 	}
 	cl.out.Transfer = rc.Transfer
 	return d, nil
-}
-
-// inheritDefaults gives the new repository the remote's default isolation level.
-func (cl *cloneJob) inheritDefaults(r *plumbing.Repository) {
-	c := r.Config()
-	c.Isolation = cl.refs.Isolation
-	r.SetConfig(c)
 }
 
 // receiveDirectory receives the newest Directory of another repository, and validates all its blocks. They

@@ -28,7 +28,6 @@ type packCopier struct {
 	rc      *Receiver
 	checker *Receiver // checks the signatures of the copied objects
 	to      store.FrameWriter
-	seen    walk.HashSet
 	headers headerCache
 
 	objects, bytes atomic.Uint64
@@ -48,7 +47,7 @@ func (cl *cloneJob) admitCopied(
 	checker := &Receiver{
 		Ledger: rc.Ledger, From: CheckedSource{From: to, Failed: rc.From.Failed}, unverified: key.NewVerifier(rc.Ledger.Keys),
 	}
-	c := packCopier{rc: rc, checker: checker, to: to, seen: walk.HashSet{}, headers: newHeaderCache(rc.Ledger.Objects)}
+	c := packCopier{rc: rc, checker: checker, to: to, headers: headerCache{Reader: rc.Ledger.Objects, headers: map[object.Hash][]byte{}}}
 	unchecked, err = c.adoptShared(ctx, cl.shared, heads)
 	if err == nil && !unchecked {
 		err = c.copy(ctx, from, cl.req.CopyFromBytes, heads)
@@ -64,11 +63,6 @@ func (cl *cloneJob) admitCopied(
 	rc.Blocks += c.checker.Blocks
 	rc.reportProgress()
 	return true, unchecked, c.checkAuthority(ctx, r, heads)
-}
-
-// walker returns a Walker that checks the copied objects.
-func (c *packCopier) walker() walk.Walker {
-	return walk.Walker{From: localFirst{c.to, c.rc.From}, Known: c.seen.Has, Found: c.visit, File: c.rc.files.Add}
 }
 
 func (c *packCopier) walk(ctx context.Context, w walk.Walker, heads []object.Hash) error {
@@ -176,12 +170,6 @@ func (c *packCopier) storeFrames(ctx context.Context, send func(fn func(frame []
 // process them.
 const framesAhead = 64
 
-// visit marks an object as seen, and calls accept.
-func (c *packCopier) visit(ctx context.Context, kind object.Kind, h object.Hash) error {
-	c.seen[h] = struct{}{}
-	return c.accept(ctx, kind, h)
-}
-
 // accept checks the kind and signature of a copied object. If the object was not in the copied pack data,
 // accept fetches it separately.
 func (c *packCopier) accept(ctx context.Context, kind object.Kind, h object.Hash) error {
@@ -224,8 +212,7 @@ const signaturesAhead = 1 << 13
 func (c *packCopier) verifySignatures(ctx context.Context) error {
 	defer c.checker.unverified.Reset()
 	err := c.checker.unverified.VerifyAll(ctx, c.rc.Ledger.Workers.Workers())
-	var bad *key.BatchError
-	if errors.As(err, &bad) {
+	if bad, ok := errors.AsType[*key.BatchError](err); ok {
 		return c.checker.From.blame(fmt.Errorf("%s %s: %w: %w", c.to.Kind(bad.ID), bad.ID.Short(), branch.SignatureFault(bad.Domain), err))
 	}
 	return err
@@ -240,10 +227,6 @@ type headerCache struct {
 
 // maxCachedHeaders bounds a headerCache to about 64 MiB.
 const maxCachedHeaders = 1 << 17
-
-func newHeaderCache(objects store.Reader) headerCache {
-	return headerCache{Reader: objects, headers: map[object.Hash][]byte{}}
-}
 
 // add caches a header, unless the cache is full. It must not run concurrently with Get.
 func (c headerCache) add(h object.Hash, data []byte) {

@@ -222,13 +222,6 @@ func (cl *cloneJob) fetchFiles(ctx context.Context, r *plumbing.Repository) (err
 	return hint.With(fmt.Errorf("%w: %s", blobstore.ErrNotHere, lack), "to do without them, run aergo clone again with --files none")
 }
 
-// FetchPushedFiles fetches the file contents that a pushed head refers to, and sends them to the other
-// delegates. It runs before the delegate's turn to produce the block that merges the head, because no other
-// work can proceed during a turn.
-func FetchPushedFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source, head object.Hash) error {
-	return requireFiles(ctx, r, from, head)
-}
-
 // SpreadMerged sends the other delegates the file contents that merging source into the checked-out branch
 // would bring. Like FetchPushedFiles, it runs before the delegate's turn to produce the merge block.
 func SpreadMerged(ctx context.Context, r *plumbing.Repository, source object.Hash) error {
@@ -292,7 +285,7 @@ func (rc *Receiver) CheckFiles(ctx context.Context, r *plumbing.Repository) erro
 // they are fetched later.
 func (rc *Receiver) DeferFiles(ctx context.Context, r *plumbing.Repository) error {
 	err := rc.CheckFiles(ctx, r)
-	if absent := new(AbsentFilesError); errors.As(err, &absent) {
+	if absent, ok := errors.AsType[*AbsentFilesError](err); ok {
 		err = blobstore.Defer(r.Base(), absent.Files)
 	}
 	return err
@@ -371,9 +364,10 @@ func prefetchFiles(ctx context.Context, r *plumbing.Repository, from exchange.So
 	return true, blobstore.SetIncomplete(r.Base(), true)
 }
 
-// requireFiles fetches the contents of the stored files that a push adds (see fetchNewFiles), and fails if
-// any content is missing. It then passes the contents on to the other delegates.
-func requireFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source, head object.Hash) error {
+// FetchPushedFiles fetches the contents of the stored files that a push adds (see fetchNewFiles), and fails
+// if any content is missing. It then passes the contents on to the other delegates. It runs before the
+// delegate's turn to produce the block that merges the head, because no other work can proceed during a turn.
+func FetchPushedFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source, head object.Hash) error {
 	files, missing, err := fetchNewFiles(ctx, r, from, head)
 	if err != nil || len(files) == 0 {
 		return err

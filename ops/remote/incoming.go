@@ -37,8 +37,7 @@ func UpdateReceived(ctx context.Context, r *plumbing.Repository, op string, fn f
 		}
 	}
 	err = r.UpdateLocked(ctx, op, fn)
-	var rollbackErr *plumbing.RollbackError
-	if errors.As(err, &rollbackErr) {
+	if _, ok := errors.AsType[*plumbing.RollbackError](err); ok {
 		return err // objects may be left, so keep plumbing.IncomingFile
 	}
 	if err != nil {

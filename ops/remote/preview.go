@@ -9,7 +9,6 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/merging"
 	"aergo/ops/plumbing"
-	"aergo/ops/walk"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
@@ -17,15 +16,8 @@ import (
 // PreviewPush returns the result that Push would have, and changes neither repository. It downloads the
 // remote's branch and tries the merge locally, so it does not learn whether the remote would permit the push.
 func PreviewPush(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushResult, error) {
-	b, err := req.LocalBranch(ctx, r)
+	b, err := req.prepare(ctx, r)
 	if err != nil {
-		return PushResult{}, err
-	}
-	req.Branch = cmp.Or(req.Branch, b.Name)
-	if err := req.Branch.Check(); err != nil {
-		return PushResult{}, err
-	}
-	if err := walk.EnsureExecuted(ctx, r); err != nil {
 		return PushResult{}, err
 	}
 

@@ -58,6 +58,7 @@ func (req *PushRequest) LocalBranch(ctx context.Context, r *plumbing.Repository)
 	if req.From == "" {
 		return r.CurrentBranch(ctx)
 	}
+
 	return r.Refs.Branch(ctx, req.From)
 }
 
@@ -115,6 +116,10 @@ func (u UpdatedProposal) String() string {
 // If the remote cannot let go of erased values, the push is completed all the same, and then fails.
 func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushResult, error) {
 	var out PushResult
+	if err := r.CheckUpgraded(ctx); err != nil {
+		return out, err
+	}
+
 	b, err := req.prepare(ctx, r)
 	if err != nil {
 		return out, err
@@ -192,9 +197,6 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 
 // prepare returns the branch to send, once it is fit for that, and sets req.Branch if it is empty.
 func (req *PushRequest) prepare(ctx context.Context, r *plumbing.Repository) (b ref.Branch, err error) {
-	if err := r.CheckUpgraded(ctx); err != nil {
-		return b, err
-	}
 	if b, err = req.LocalBranch(ctx, r); err != nil {
 		return b, err
 	}

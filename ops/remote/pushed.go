@@ -96,7 +96,7 @@ func receiveWithFiles(
 
 	var unavailable []object.FileRef
 	for attempt := 1; ; attempt++ {
-		if err := requireFiles(ctx, r, from, head); err != nil {
+		if err := FetchPushedFiles(ctx, r, from, head); err != nil {
 			return err
 		}
 		err := receiveFrom(ctx, r, from, "push", func(c *plumbing.Change, rc *Receiver) error {
@@ -111,7 +111,7 @@ func receiveWithFiles(
 			return err
 		}
 
-		// requireFiles insists only on the files of the pushed commits. A push that is based on a pruned
+		// FetchPushedFiles insists only on the files of the pushed commits. A push that is based on a pruned
 		// block also brings old rows, whose files the pusher need not have.
 		missing, _, err := fetchContents(ctx, r, from, blobstore.SetOf(absent.Files...))
 		if err != nil {
@@ -187,6 +187,7 @@ func recordPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exc
 		return err
 	}
 	out.Transfer = rc.Transfer
+
 	return nil
 }
 

@@ -52,7 +52,7 @@ func Reinstate(ctx context.Context, r *plumbing.Repository, from exchange.Source
 		return err
 	}
 	for _, head := range req.Heads {
-		if err := requireFiles(ctx, r, from, head); err != nil {
+		if err := FetchPushedFiles(ctx, r, from, head); err != nil {
 			return err
 		}
 	}

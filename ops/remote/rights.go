@@ -14,6 +14,7 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/setback"
+	"aergo/ops/walk"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/store"
@@ -238,7 +239,7 @@ func (c *rightsCheck) listWrites(ctx context.Context, l loss) error {
 		return err
 	}
 	// The blocks are not validated, so the Directories that they cite stay out of the repository's cache.
-	theirs := withObjects(c.ledger, remoteReader{localFirst{c.ledger.Objects, CheckedSource{From: c.remote.Objects()}}})
+	theirs := withObjects(c.ledger, walk.SourceReader{Source: localFirst{c.ledger.Objects, CheckedSource{From: c.remote.Objects()}}})
 	theirs.Directories = directory.NewSet()
 	c.addWrites(l.DirectoryWrites())
 	for _, b := range c.refs.Branches {
@@ -279,15 +280,6 @@ func (c *rightsCheck) addWrites(found []setback.Write) {
 			c.report.Writes = append(c.report.Writes, w)
 		}
 	}
-}
-
-// remoteReader is a store.Reader of another repository's objects.
-type remoteReader struct{ exchange.Source }
-
-// Has implements store.Reader.
-func (r remoteReader) Has(ctx context.Context, h object.Hash) (bool, error) {
-	_, err := r.Get(ctx, h)
-	return err == nil, plumbing.Ignore(err, store.ErrNotFound)
 }
 
 // describeLosses returns the lost changes in words.

@@ -3,6 +3,7 @@ package remote
 import (
 	"context"
 
+	"aergo/ops/walk"
 	"aergo/repo/object"
 	"aergo/repo/store"
 )
@@ -49,7 +50,12 @@ func (c *packCopier) adoptShared(ctx context.Context, s *store.SharedPacks, head
 	}
 	c.objects.Add(objects)
 	c.bytes.Add(sizeBytes)
-	w := c.walker()
+	seen := walk.HashSet{}
+	w := walk.Walker{From: localFirst{c.to, c.rc.From}, Known: seen.Has, File: c.rc.files.Add}
+	w.Found = func(ctx context.Context, kind object.Kind, h object.Hash) error {
+		seen[h] = struct{}{}
+		return c.accept(ctx, kind, h)
+	}
 	w.Rebuilt = true // executing the blocks checks their states
 	return true, c.walk(ctx, w, heads)
 }

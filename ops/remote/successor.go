@@ -59,11 +59,7 @@ func (j *originJob) Genesis(ctx context.Context, r *plumbing.Repository, w store
 	if owner.Identity.Name, err = j.name(upstream, owner); err != nil {
 		return branch.Block{}, err
 	}
-	nonce, err := r.Nonce()
-	if err != nil {
-		return branch.Block{}, err
-	}
-	return branch.PutGenesis(w, owner, nonce, r.Now(), upstream)
+	return admin.ForkDirectory(r, w, owner, upstream)
 }
 
 // Fill implements plumbing.Initializer.
@@ -120,11 +116,7 @@ func (f *fetchJob) followDirectory(ctx context.Context, c *plumbing.Change) erro
 	if err != nil {
 		return err
 	}
-	nonce, err := r.Nonce()
-	if err != nil {
-		return err
-	}
-	genesis, err := branch.PutGenesis(c.Writer, owner, nonce, r.Now(), theirs)
+	genesis, err := admin.ForkDirectory(r, c.Writer, owner, theirs)
 	if err != nil {
 		return err
 	}
@@ -165,9 +157,6 @@ func hasPlainDirectory(r *plumbing.Repository, d *directory.Directory) bool {
 func CountPrivateFiles(ctx context.Context, r *plumbing.Repository) (int, error) {
 	if !(localSource{repo: r}).HasFiles() {
 		return 0, nil
-	}
-	if _, err := r.Ledger(ctx); err != nil {
-		return 0, err
 	}
 	files, err := walk.Files(ctx, r)
 	if err != nil {

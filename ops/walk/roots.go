@@ -306,8 +306,7 @@ func (e *MissingError) Is(target error) bool { return target == store.ErrCorrupt
 // IgnoreAbsent returns nil if err means that the repository does not have an object, and otherwise err. An
 // object that cannot be read, or whose volume is offline, is not absent.
 func IgnoreAbsent(err error) error {
-	var missing *MissingError
-	if errors.As(err, &missing) || isAbsent(err) {
+	if _, ok := errors.AsType[*MissingError](err); ok || isAbsent(err) {
 		return nil
 	}
 	return err

@@ -9,11 +9,11 @@ import (
 	"aergo/repo/store"
 )
 
-// sourceReader adapts a Source to store.Reader.
-type sourceReader struct{ exchange.Source }
+// SourceReader adapts a Source to store.Reader.
+type SourceReader struct{ exchange.Source }
 
 // Has implements store.Reader by fetching the object.
-func (s sourceReader) Has(ctx context.Context, h object.Hash) (bool, error) {
+func (s SourceReader) Has(ctx context.Context, h object.Hash) (bool, error) {
 	_, err := s.Get(ctx, h)
 	return err == nil, plumbing.Ignore(err, store.ErrNotFound)
 }

@@ -48,7 +48,7 @@ type Walker struct {
 }
 
 // Chain returns a Chain that reads blocks from the walker's source.
-func (w *Walker) Chain() branch.Chain { return branch.Chain{Objects: sourceReader{w.From}} }
+func (w *Walker) Chain() branch.Chain { return branch.Chain{Objects: SourceReader{w.From}} }
 
 // handleFault passes err to w.Fault, and returns the error that ends the walk, or nil to continue.
 func (w *Walker) handleFault(err error) error {
