@@ -44,10 +44,8 @@ func (n *Node) AskKey(ctx context.Context, at peer.ID, k key.Public, anchor obje
 
 // answerKey answers the request of AskKey.
 func (n *Node) answerKey(ctx context.Context, q *request) []byte {
-	if len(q.hashes) == 2 && n.opts.HasKey != nil && n.opts.HasKey(ctx, key.Public(q.hashes[0]), q.hashes[1]) {
-		return object.AppendUint(nil, 1)
-	}
-	return object.AppendUint(nil, 0)
+	hasKey := len(q.hashes) == 2 && n.opts.HasKey != nil && n.opts.HasKey(ctx, key.Public(q.hashes[0]), q.hashes[1])
+	return object.AppendBool(nil, hasKey)
 }
 
 // askAnchor asks the node that signs with the key old for the anchor of the first hash chain of the key next.

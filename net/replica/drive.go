@@ -9,6 +9,7 @@ import (
 	"aergo/consensus"
 	"aergo/internal/hint"
 	"aergo/net/peer"
+	"aergo/ops/admin"
 	"aergo/repo/object"
 )
 
@@ -177,7 +178,7 @@ func (n *Node) storeEvidence(e consensus.Evidence) {
 	}
 	n.log.Warn("a delegate signed conflicting messages", "key", h.Producer.Short(), "slot", h.Slot)
 	n.worker.enqueue(func(ctx context.Context) func() {
-		if err := n.opts.Repo.StoreEvidence(ctx, h.Producer, e); err != nil {
+		if err := admin.StoreEvidence(ctx, n.opts.Repo.Inside(), h.Producer, e); err != nil {
 			n.log.Error("cannot save the evidence against a delegate", "error", err)
 		}
 		return nil

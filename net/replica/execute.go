@@ -352,9 +352,6 @@ func (n *Node) checkBody(b *consensus.Block, parent *blockState, v executionResu
 
 // retryLater executes a block again after a pause that doubles with each attempt.
 func (n *Node) retryLater(b *consensus.Block) {
-	if n.retries == nil {
-		n.retries = map[object.Hash]int{}
-	}
 	n.retries[b.ID]++
 	n.catchUpIfStuck(b)
 	pause := backoff.Delay(firstFetchWait, maxFetchPause, n.retries[b.ID])

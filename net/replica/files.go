@@ -13,6 +13,8 @@ import (
 	"aergo/internal/hint"
 	"aergo/net/peer"
 	"aergo/net/statemachine"
+	"aergo/ops/blobstore"
+	"aergo/ops/remote"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -131,8 +133,8 @@ func (n *Node) checkWithFiles(
 	ctx context.Context, b *consensus.Block, from peer.ID, wait time.Duration, check func(processor) error,
 ) error {
 	err := check((*statemachine.Sandbox).ProcessProposal)
-	var absent *statemachine.AbsentFilesError
-	if !errors.As(err, &absent) && !errors.Is(err, repo.ErrAhead) {
+	absent, isAbsent := errors.AsType[*statemachine.AbsentFilesError](err)
+	if !isAbsent && !errors.Is(err, repo.ErrAhead) {
 		return err
 	}
 
@@ -158,12 +160,12 @@ const (
 
 // backfillFiles periodically fetches the files that accepted blocks name but this node lacks, until ctx ends.
 func (n *Node) backfillFiles(ctx context.Context) {
-	if err := n.opts.Repo.FindLackingFiles(ctx); err != nil && ctx.Err() == nil {
+	if err := remote.MarkLackingFiles(ctx, n.opts.Repo.Inside()); err != nil && ctx.Err() == nil {
 		n.log.Error("cannot check for missing files", "error", err)
 	}
 	failures := 0
 	for {
-		if !n.opts.Repo.LacksFiles() {
+		if !blobstore.IsIncomplete(n.opts.Repo.Inside()) {
 			failures = 0
 		} else if err := n.backfillFromPeers(ctx); err != nil && ctx.Err() == nil {
 			n.log.Info("files are still missing", "error", err)
@@ -189,7 +191,7 @@ func (n *Node) backfillFromPeers(ctx context.Context) error {
 			failed = err
 			continue
 		}
-		missing, err := n.opts.Repo.CompleteFiles(ctx, other.Objects())
+		missing, err := remote.CompleteFiles(ctx, n.opts.Repo.Inside(), other.Objects())
 		_ = other.Close()
 		if err == nil && missing == 0 {
 			return nil

@@ -128,9 +128,8 @@ func (n *Node) broadcastAndWait(ctx context.Context, moved <-chan struct{}, s re
 	n.broadcastSubmissions([]repo.Submission{s})
 	n.notifyWork()
 
-	round := n.slotDuration() * time.Duration(n.rules.Load().Genesis().RoundSlots)
 	select {
-	case <-time.After(max(round, 100*time.Millisecond)):
+	case <-time.After(max(n.RoundDuration(), 100*time.Millisecond)):
 		return nil
 	case <-moved:
 		return nil

@@ -11,6 +11,7 @@ import (
 	"aergo/consensus/directorytree"
 	"aergo/internal/backoff"
 	"aergo/net/peer"
+	"aergo/ops/finality"
 	"aergo/repo"
 	"aergo/repo/durable"
 	"aergo/repo/object"
@@ -47,7 +48,7 @@ func (s *startingPoint) entries() []journalEntry {
 // storeSnapshot saves a peer's snapshot and its block IDs, unless this node has already saved a later
 // finality proof. Later proofs depend on the changes of delegates in the snapshot.
 func (n *Node) storeSnapshot(ctx context.Context, s *startingPoint) error {
-	if err := n.opts.Repo.StoreFinalBlocks(ctx, s.blocks); err != nil || s.finality == nil {
+	if err := finality.SetBlocks(ctx, n.opts.Repo.Inside(), s.blocks); err != nil || s.finality == nil {
 		return err
 	}
 	if saved, err := n.opts.Repo.Finality(ctx); err != nil || saved != nil && saved.Height() >= s.finality.Height() {

@@ -24,6 +24,7 @@ import (
 	"aergo/net/peer"
 	"aergo/net/statemachine"
 	"aergo/ops/governance"
+	"aergo/ops/mempool"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -217,7 +218,7 @@ func New(o Options) (*Node, error) {
 		opts: o, log: o.Log, genesis: o.Protocol.Genesis(), inputs: make(chan func(), 1024), worker: newWorker(),
 		quit: make(chan struct{}), ended: make(chan struct{}), ready: make(chan struct{}),
 		states: map[object.Hash]*blockState{}, contents: newContentCache(),
-		peerNumbers: map[peer.ID]consensus.Peer{}, peerFinals: map[peer.ID]uint64{},
+		peerNumbers: map[peer.ID]consensus.Peer{}, peerFinals: map[peer.ID]uint64{}, retries: map[object.Hash]int{},
 		farBehind: farBehind, compactBytes: compactBytes, pacemaker: pacemaker{limit: pauseLimit}, yield: func(string) {},
 	}
 	n.heights.byPeer = map[peer.ID]heightReport{}
@@ -469,7 +470,7 @@ func recordsOf(entries []journalEntry) []consensus.Record {
 // relayAccepted sends the submissions accepted by this node to its peers as they arrive.
 func (n *Node) relayAccepted(ctx context.Context) {
 	for {
-		fresh, err := n.opts.Repo.AwaitSubmissions(ctx)
+		fresh, err := mempool.AwaitSubmissions(ctx, n.opts.Repo.Inside())
 		if err != nil {
 			return
 		}

@@ -14,6 +14,7 @@ import (
 	"aergo/consensus/lightclient"
 	"aergo/consensus/term"
 	"aergo/net/peer"
+	"aergo/ops/finality"
 	"aergo/repo/durable"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -189,7 +190,7 @@ func (n *Node) fetchOffer(ctx context.Context, id peer.ID) (*offer, error) {
 // makeOffer reads this node's offer from its repository, and publishes it.
 func (n *Node) makeOffer(ctx context.Context, r *recovery) (err error) {
 	o := &offer{}
-	if o.finality, err = n.opts.Repo.RewindToCertificate(ctx); err != nil {
+	if o.finality, err = finality.Rewind(ctx, n.opts.Repo.Inside()); err != nil {
 		return err
 	}
 	if o.snapshot, err = loadSnapshot(n.opts.Folder); err != nil && !errors.Is(err, ErrDamaged) {

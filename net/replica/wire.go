@@ -54,48 +54,41 @@ type peerMessage struct {
 	epoch       uint64 // height of the opening of the sender's epoch
 }
 
+// appendHead appends the beginning of a message or request, which is an array of the given number of items.
+func appendHead(b []byte, items int, kind uint64) []byte {
+	return object.AppendUint(object.AppendUint(object.AppendArray(b, items), wireVersion), kind)
+}
+
 // wrapInEpoch wraps a message in an envelope that names the epoch opened at height. Messages of the first
 // epoch, height 0, have no envelope.
 func wrapInEpoch(height uint64, message []byte) []byte {
 	if height == 0 {
 		return message
 	}
-	b := object.AppendArray(make([]byte, 0, len(message)+24), 4)
-	b = object.AppendUint(b, wireVersion)
-	b = object.AppendUint(b, msgEpoch)
+	b := appendHead(make([]byte, 0, len(message)+24), 4, msgEpoch)
 	b = object.AppendUint(b, height)
 	return object.AppendBytes(b, message)
 }
 
 // voteMessage encodes a vote for the first block of the next epoch.
 func voteMessage(v *epoch.Vote) []byte {
-	b := object.AppendArray(nil, 3)
-	b = object.AppendUint(b, wireVersion)
-	b = object.AppendUint(b, msgOpening)
-	return object.AppendBytes(b, v.Encode())
+	return object.AppendBytes(appendHead(nil, 3, msgOpening), v.Encode())
 }
 
 // presenceMessage encodes a candidate's signed heartbeat.
 func presenceMessage(p term.Presence) []byte {
-	b := object.AppendArray(nil, 3)
-	b = object.AppendUint(b, wireVersion)
-	return p.Append(object.AppendUint(b, msgPresence))
+	return p.Append(appendHead(nil, 3, msgPresence))
 }
 
 // busyMessage encodes the notice that this node is still building its block for a slot.
 func busyMessage(slot uint64) []byte {
-	b := object.AppendArray(nil, 3)
-	b = object.AppendUint(b, wireVersion)
-	b = object.AppendUint(b, msgBusy)
-	return object.AppendUint(b, slot)
+	return object.AppendUint(appendHead(nil, 3, msgBusy), slot)
 }
 
 // consensusMessage encodes m, a message of the consensus engine, together with the given contents of blocks,
 // for sending to a peer.
 func consensusMessage(m consensus.Message, contents [][]byte) []byte {
-	b := object.AppendArray(nil, 4)
-	b = object.AppendUint(b, wireVersion)
-	b = object.AppendUint(b, msgConsensus)
+	b := appendHead(nil, 4, msgConsensus)
 	b = object.AppendBytes(b, consensus.EncodeMessage(m))
 	return object.AppendList(b, contents, object.AppendBytes)
 }
@@ -108,9 +101,7 @@ func submissionsMessage(all []repo.Submission) []byte {
 		size += headBytes + len(all[i].Branch) + len(all[i].Seal) + all[i].SizeBytes()
 	}
 
-	b := object.AppendArray(make([]byte, 0, size), 3)
-	b = object.AppendUint(b, wireVersion)
-	b = object.AppendUint(b, msgSubmissions)
+	b := appendHead(make([]byte, 0, size), 3, msgSubmissions)
 	b = object.AppendArray(b, len(all))
 	for _, s := range all {
 		b = object.AppendArray(b, 4)
@@ -221,9 +212,7 @@ type request struct {
 }
 
 func (q *request) encode() []byte {
-	b := object.AppendArray(nil, 4)
-	b = object.AppendUint(b, wireVersion)
-	b = object.AppendUint(b, q.kind)
+	b := appendHead(nil, 4, q.kind)
 	b = object.AppendList(b, q.hashes, object.AppendHash)
 	return object.AppendUint(b, q.height)
 }
@@ -243,11 +232,7 @@ func readRequest(data []byte) (*request, error) {
 
 // blocksAnswer encodes IDs of blocks, lowest first.
 func blocksAnswer(ids []object.Hash) []byte {
-	b := object.AppendArray(nil, len(ids))
-	for _, id := range ids {
-		b = object.AppendHash(b, id)
-	}
-	return b
+	return object.AppendList(nil, ids, object.AppendHash)
 }
 
 func readBlocksAnswer(data []byte) ([]object.Hash, error) {

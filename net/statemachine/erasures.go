@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"aergo/branch/erasure"
@@ -122,12 +123,7 @@ func erase(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, tags
 	if err != nil {
 		return false, err
 	}
-	var fresh []erasure.SignedRecord
-	for _, e := range all {
-		if !r.Erasures().Contains(e.ID) {
-			fresh = append(fresh, e)
-		}
-	}
+	fresh := slices.DeleteFunc(all, func(e erasure.SignedRecord) bool { return r.Erasures().Contains(e.ID) })
 	if len(fresh) == 0 {
 		return false, nil
 	}

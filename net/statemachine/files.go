@@ -60,18 +60,3 @@ func (m Machine) SpreadFilesBy(fn func(ctx context.Context, files []object.FileR
 func (m Machine) TakeFiles(ctx context.Context, from exchange.Source, files []object.FileRef) error {
 	return remote.Local(m.Inside()).(exchange.FileTaker).TakeFiles(ctx, from, "", files)
 }
-
-// FindLackingFiles looks for file contents that an earlier version of the program did not fetch, so that
-// LacksFiles reports them.
-func (m Machine) FindLackingFiles(ctx context.Context) error {
-	return remote.MarkLackingFiles(ctx, m.Inside())
-}
-
-// LacksFiles reports whether final blocks name files whose contents are still missing.
-func (m Machine) LacksFiles() bool { return blobstore.IsIncomplete(m.Inside()) }
-
-// CompleteFiles fetches missing file contents from another node, and returns the number of files that are
-// still missing.
-func (m Machine) CompleteFiles(ctx context.Context, from exchange.Source) (missing int, err error) {
-	return remote.CompleteFiles(ctx, m.Inside(), from)
-}

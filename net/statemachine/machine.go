@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"aergo/branch"
-	"aergo/consensus"
 	"aergo/consensus/directory"
 	"aergo/consensus/directorytree"
 	"aergo/ops/admin"
@@ -78,12 +77,6 @@ func (m Machine) DirectoryOf(ctx context.Context, t *directorytree.Tree) (*direc
 // until the repository is closed, or Hold has been called for many other trees.
 func (m Machine) Hold(t *directorytree.Tree) { walk.Retain(m.Inside(), t) }
 
-// AwaitSubmissions waits until this node accepts batches, and returns the batches accepted since the last
-// call. It is meant for a single caller, which relays them to the other nodes. The error is that of ctx.
-func (m Machine) AwaitSubmissions(ctx context.Context) ([]repo.Submission, error) {
-	return mempool.AwaitSubmissions(ctx, m.Inside())
-}
-
 // OpenSubmissions returns the batches that were accepted here and are in no final block.
 func (m Machine) OpenSubmissions(ctx context.Context) ([]repo.Submission, error) {
 	return mempool.OpenSubmissions(ctx, m.Inside())
@@ -142,17 +135,6 @@ func (m Machine) CheckDirectoryChange(ctx context.Context, s repo.Submission) er
 		return err
 	}
 	return mempool.CheckDirectoryFee(ctx, m.Inside(), s)
-}
-
-// StoreEvidence stores verified evidence against a delegate, unless it is already stored.
-func (m Machine) StoreEvidence(ctx context.Context, delegate key.Public, e consensus.Evidence) error {
-	return admin.StoreEvidence(ctx, m.Inside(), delegate, e)
-}
-
-// StoreFinalBlocks stores the ids of all blocks of the delegates' chain up to a height, from height 1 on, for
-// a node that has joined later.
-func (m Machine) StoreFinalBlocks(ctx context.Context, ids []object.Hash) error {
-	return finality.SetBlocks(ctx, m.Inside(), ids)
 }
 
 // FinalBlocksFrom returns the IDs of up to limit final blocks of the delegates' chain, starting at height.

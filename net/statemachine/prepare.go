@@ -371,10 +371,7 @@ func (s *Sandbox) seal(
 	if len(batches) == 0 && frame == nil {
 		return out, nil
 	}
-	transactions, began := uint64(0), time.Now()
-	for _, a := range batches {
-		transactions += a.Batch.Count
-	}
+	transactions, began := countTransactions(batches), time.Now()
 	defer func() { s.sizer.record(transactions, time.Since(began)) }()
 
 	err = s.repo.Update(ctx, "seal", func(c *plumbing.Change) (err error) {

@@ -38,7 +38,7 @@ func (s *Sandbox) ProcessProposal(ctx context.Context, next *directorytree.Tree,
 }
 
 // ProcessFinal is ProcessProposal for a proposal that other nodes have made final without this one. It
-// ignores the local clock, and the contents of files may be fetched later: see Machine.CompleteFiles.
+// ignores the local clock, and the contents of files may be fetched later: see remote.CompleteFiles.
 func (s *Sandbox) ProcessFinal(ctx context.Context, next *directorytree.Tree, producer key.Public, from exchange.Source) error {
 	return s.process(ctx, next, producer, from, func(rc *remote.Receiver, _ []object.Hash) error { return rc.DeferFiles(ctx, s.home) })
 }

@@ -4,16 +4,8 @@ import (
 	"context"
 
 	"aergo/consensus/directorytree"
-	"aergo/consensus/lightclient"
-	"aergo/ops/finality"
 	"aergo/repo/object"
 )
-
-// RewindToCertificate returns the stored proof of finality, or nil if there is none, and forgets the IDs of
-// later blocks of the delegates' chain.
-func (m Machine) RewindToCertificate(ctx context.Context) (*lightclient.Finality, error) {
-	return finality.Rewind(ctx, m.Inside())
-}
 
 // Extend returns base with all that another tree adds to it: new branches and tags, and later heads of its
 // branches and its Directory. The blocks of both trees must be stored.

@@ -53,8 +53,6 @@ func readNewBlock(ctx context.Context, r *plumbing.Repository, l *branch.Ledger,
 	return b, nil
 }
 
-func isSystem(batch branch.Batch) bool { return batch.IsSystem() }
-
 // isOnlySystem reports whether the block has system batches, and nothing else.
 func (b *newBlock) isOnlySystem() bool {
 	return len(b.batches) > 0 && len(b.body.Orders) == 0 &&
@@ -92,7 +90,7 @@ func (t *transition) checkSystemCalls(ctx context.Context, change *directorytree
 	var system *newBlock
 	for _, b := range t.blocks {
 		isLast := b.ID == governed.Head && b.Branch == governed.ID && b.Absorbed.IsZero() && !t.isUnfinished
-		if isLast && slices.ContainsFunc(b.batches, isSystem) {
+		if isLast && slices.ContainsFunc(b.batches, branch.Batch.IsSystem) {
 			system = b
 		} else if err := t.checkSystemEntries(ctx, b); err != nil {
 			return err
@@ -201,7 +199,7 @@ func (c systemCheck) run(ctx context.Context, due []governance.SystemCall, bill 
 	if err != nil {
 		return err
 	}
-	if first+closing > len(b.batches) || slices.ContainsFunc(b.batches[first:len(b.batches)-closing], isSystem) {
+	if first+closing > len(b.batches) || slices.ContainsFunc(b.batches[first:len(b.batches)-closing], branch.Batch.IsSystem) {
 		return fmt.Errorf("%w: it has system calls that are not due", directorytree.ErrInvalid)
 	}
 	return c.checkFunds(ctx, after, bill.Late)
