@@ -75,7 +75,7 @@ func (m *mergeReply) append(b []byte) []byte {
 }
 
 func (m *mergeReply) read(r *object.Reader) {
-	m.Failed.readFrom(r)
+	m.Failed.read(r)
 	readMergeReport(r, &m.Merged)
 	m.Merged.Excluded = readExclusions(r)
 	if r.Array(1) == 1 {

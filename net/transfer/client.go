@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -158,21 +159,12 @@ func (c *Client) openConversation(ctx context.Context, dial Dialer) (*wire, *wel
 		w.abort()
 		return w, nil, interrupted(ctx, err)
 	}
-	if !c.home.Lineage.IsZero() && home.Lineage != c.home.Lineage {
-		w.abort()
-		return nil, nil, problem.Explain(fmt.Errorf("%w: the name %q now belongs to another repository", ErrProtocol, c.repository),
-			"the remote is no longer the same repository",
-			"check the remote's address with aergo remote; if it is right, ask the host's operator what became of the repository")
-	}
 	return w, home, nil
 }
 
 func (c *Client) greet(ctx context.Context, w *wire) (*welcome, error) {
 	defer w.guard(ctx)()
-	want := c.opts.Lineage
-	if !c.home.Lineage.IsZero() {
-		want = c.home.Lineage
-	}
+	want := cmp.Or(c.home.Lineage, c.opts.Lineage)
 	if err := w.send(&hello{Min: oldestVersion, Max: Version, Repository: c.repository, Lineage: want}); err != nil {
 		return nil, err
 	}
@@ -326,12 +318,12 @@ func (c *Client) Objects() repo.Source { return c.source }
 // Merge implements repo.Remote. If the request is repeated after a lost connection, the server makes the
 // merge only once, provided that it still remembers the outcome.
 func (c *Client) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge) (repo.RemoteMergeResult, error) {
-	return c.merge(ctx, from, req, nil)
+	return c.Forward(ctx, from, req, nil)
 }
 
-// merge asks the server for a merge. The argument by is the signed request of another pusher on whose behalf
-// the client acts, or nil if the client acts in its own name.
-func (c *Client) merge(ctx context.Context, from repo.Source, req repo.RemoteMerge, by *Warrant) (repo.RemoteMergeResult, error) {
+// Forward is like Merge, but passes on a push that someone else has requested. The argument by holds that
+// person's signature, or is nil if the client acts in its own name.
+func (c *Client) Forward(ctx context.Context, from repo.Source, req repo.RemoteMerge, by *Warrant) (repo.RemoteMergeResult, error) {
 	m := &merge{RemoteMerge: req}
 	_, _ = rand.Read(m.Nonce[:]) // rand.Read never fails
 	if size := len(m.append(nil)); size > c.opts.limits.requestBytes {

@@ -65,16 +65,14 @@ func (s *Server) commit(ctx context.Context, w *wire, r Repository, peer, name s
 		return unexpected(m)
 	}
 
-	var answer submitReply
-	err := keepWaiting(ctx, w, func(ctx context.Context) (err error) {
-		answer.Failed, err = s.withClientObjects(ctx, w, peer, name, func(from *pushedSource) (err error) {
-			answer.SubmitResult, err = to.Commit(ctx, from, m.WholeBatch)
-			return err
-		})
+	var result repo.SubmitResult
+	failed, err := s.takeFromClient(ctx, w, peer, name, func(ctx context.Context, from *pushedSource) (err error) {
+		result, err = to.Commit(ctx, from, m.WholeBatch)
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	return w.send(&answer)
+
+	return w.send(&submitReply{failed, result})
 }

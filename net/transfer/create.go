@@ -52,7 +52,7 @@ func (m *createReply) size() int { return 3 }
 func (m *createReply) append(b []byte) []byte {
 	return m.Failed.appendTo(appendHead(b, m, numberCreated))
 }
-func (m *createReply) read(r *object.Reader) { m.Failed.readFrom(r) }
+func (m *createReply) read(r *object.Reader) { m.Failed.read(r) }
 
 // Creator is a Host that makes repositories for peers.
 type Creator interface {
@@ -148,23 +148,20 @@ func (s *Server) create(ctx context.Context, w *wire, peer string, m *create, is
 		return err
 	}
 
-	var answer createReply
-	err := keepWaiting(ctx, w, func(ctx context.Context) (err error) {
-		answer.Failed, err = s.withClientObjects(ctx, w, peer, "", func(from *pushedSource) error {
-			switch {
-			case m.Empty:
-				return creator.Create(ctx, peer, m.Repository, nil)
-			case isOrigin:
-				return creator.Create(ctx, peer, m.Repository, Origin{&offeredRepository{source: from}})
-			}
-			return creator.Create(ctx, peer, m.Repository, &offeredRepository{source: from})
-		})
-		return err
+	failed, err := s.takeFromClient(ctx, w, peer, "", func(ctx context.Context, from *pushedSource) error {
+		switch {
+		case m.Empty:
+			return creator.Create(ctx, peer, m.Repository, nil)
+		case isOrigin:
+			return creator.Create(ctx, peer, m.Repository, Origin{&offeredRepository{source: from}})
+		}
+		return creator.Create(ctx, peer, m.Repository, &offeredRepository{source: from})
 	})
 	if err != nil {
 		return err
 	}
-	return w.send(&answer)
+
+	return w.send(&createReply{failed})
 }
 
 // offeredRepository is a client's repository while the server clones it. It is used by one goroutine.

@@ -38,10 +38,7 @@ func (d *Details) hasSubkind(target error) bool {
 
 func (d *Details) size() int { return 4 }
 func (d *Details) append(b []byte) []byte {
-	b = object.AppendArray(appendHead(b, d, numberDetails), len(d.Subkinds))
-	for _, id := range d.Subkinds {
-		b = object.AppendText(b, id)
-	}
+	b = object.AppendList(appendHead(b, d, numberDetails), d.Subkinds, object.AppendText)
 	b = object.AppendUint(b, uint64(d.RetryAfter.Milliseconds()))
 	return object.AppendText(b, clip(d.BusyReason))
 }

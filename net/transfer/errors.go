@@ -251,8 +251,7 @@ func (e *RemoteError) Hint() string {
 // refuse turns an error into a refusal. The text of an unexpected error is withheld, since it may reveal
 // private details.
 func refuse(err error) *refusal {
-	var remote *RemoteError
-	if errors.As(err, &remote) {
+	if remote, ok := errors.AsType[*RemoteError](err); ok {
 		return &refusal{Code: remote.Code, Fault: remote.Fault, Text: remote.Text, Details: remote.Details}
 	}
 	for _, m := range codeMappings() {

@@ -41,7 +41,7 @@ func (m *bringReply) size() int { return 3 }
 func (m *bringReply) append(b []byte) []byte {
 	return m.Failed.appendTo(appendHead(b, m, numberBrought))
 }
-func (m *bringReply) read(r *object.Reader) { m.Failed.readFrom(r) }
+func (m *bringReply) read(r *object.Reader) { m.Failed.read(r) }
 
 // TakeFiles implements repo.FileTaker.
 func (c *Client) TakeFiles(ctx context.Context, from repo.Source, branch ref.Name, files []object.FileRef) error {
@@ -79,17 +79,14 @@ func (s *Server) bring(ctx context.Context, w *wire, r Repository, peer, name st
 		return unexpected(m)
 	}
 
-	var answer bringReply
-	err := keepWaiting(ctx, w, func(ctx context.Context) (err error) {
-		answer.Failed, err = s.withClientObjects(ctx, w, peer, name, func(from *pushedSource) error {
-			return taker.TakeFiles(ctx, from, m.Branch, m.Files)
-		})
-		return err
+	failed, err := s.takeFromClient(ctx, w, peer, name, func(ctx context.Context, from *pushedSource) error {
+		return taker.TakeFiles(ctx, from, m.Branch, m.Files)
 	})
 	if err != nil {
 		return err
 	}
-	return w.send(&answer)
+
+	return w.send(&bringReply{failed})
 }
 
 var _ repo.FileTaker = (*Client)(nil)

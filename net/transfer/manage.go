@@ -59,7 +59,7 @@ func (m *manageReply) append(b []byte) []byte {
 }
 
 func (m *manageReply) read(r *object.Reader) {
-	m.Failed.readFrom(r)
+	m.Failed.read(r)
 	if r.Array(1) == 1 {
 		m.Branch = readBranch(r)
 	}

@@ -259,9 +259,7 @@ func (m *refusal) appendTo(b []byte) []byte {
 	return object.AppendText(object.AppendText(b, code), clip(m.Text))
 }
 
-func (m *refusal) read(r *object.Reader) { m.readFrom(r) }
-
-func (m *refusal) readFrom(r *object.Reader) {
+func (m *refusal) read(r *object.Reader) {
 	code, fault, more := strings.Cut(r.Text(maxCodeBytes), "/")
 	if more && (code == "" || fault == "") {
 		r.Fail("half of a code")

@@ -54,10 +54,7 @@ type objects struct {
 func (m *objects) size() int { return 5 }
 
 func (m *objects) append(b []byte) []byte {
-	b = object.AppendArray(appendHead(b, m, numberObjects), len(m.Sizes))
-	for _, n := range m.Sizes {
-		b = object.AppendUint(b, n)
-	}
+	b = object.AppendList(appendHead(b, m, numberObjects), m.Sizes, object.AppendUint)
 	b = object.AppendUint(b, m.Codec)
 	b = object.AppendUint(b, m.PlainBytes)
 	return object.AppendBytes(b, m.Stored)

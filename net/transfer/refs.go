@@ -37,10 +37,7 @@ func (m *description) append(b []byte) []byte {
 	b = object.AppendHash(b, m.Lineage)
 	b = object.AppendText(b, string(m.Head.Branch))
 	b = object.AppendText(b, string(m.Head.Tag))
-	b = object.AppendArray(b, len(m.Branches))
-	for _, x := range m.Branches {
-		b = appendBranch(b, x)
-	}
+	b = object.AppendList(b, m.Branches, appendBranch)
 	b = appendHashes(appendTags(b, m.Tags), m.Boundary)
 	return object.AppendText(object.AppendText(b, m.Isolation), m.dialect)
 }

@@ -52,17 +52,14 @@ func (s *Server) reinstate(ctx context.Context, w *wire, r Repository, peer, nam
 		return unexpected(m)
 	}
 
-	var answer bringReply
-	err := keepWaiting(ctx, w, func(ctx context.Context) (err error) {
-		answer.Failed, err = s.withClientObjects(ctx, w, peer, name, func(from *pushedSource) error {
-			return to.Reinstate(ctx, from, m.Reinstatement)
-		})
-		return err
+	failed, err := s.takeFromClient(ctx, w, peer, name, func(ctx context.Context, from *pushedSource) error {
+		return to.Reinstate(ctx, from, m.Reinstatement)
 	})
 	if err != nil {
 		return err
 	}
-	return w.send(&answer)
+
+	return w.send(&bringReply{failed})
 }
 
 var _ exchange.Reinstater = (*Client)(nil)

@@ -286,7 +286,7 @@ func (s *Server) greet(ctx context.Context, w *wire, peer string, m message) (r 
 	}
 	if r, err = s.opts.Host.Repository(ctx, peer, name); err != nil {
 		if errors.Is(err, repo.ErrNoRepository) {
-			err = noRepository(name, err)
+			err = &absentError{name, err}
 		}
 		return nil, name, err
 	}
@@ -309,7 +309,7 @@ func (s *Server) greet(ctx context.Context, w *wire, peer string, m message) (r 
 func (s *Server) mayRead(ctx context.Context, peer, name string) error {
 	err := s.opts.Host.Allow(ctx, peer, name, Read, "")
 	if errors.Is(err, ErrDenied) {
-		return noRepository(name, err)
+		return &absentError{name, err}
 	}
 	return err
 }
@@ -319,8 +319,6 @@ type absentError struct {
 	name  string
 	cause error
 }
-
-func noRepository(name string, cause error) error { return &absentError{name, cause} }
 
 // Error returns the real cause, for the log. The peer does not see it.
 func (e *absentError) Error() string { return fmt.Sprintf("repository %q: %v", e.name, e.cause) }
@@ -380,6 +378,18 @@ func (s *Server) mergeOnce(ctx context.Context, w *wire, r Repository, key merge
 		attempt.answer = answer
 	}
 	return answer, nil
+}
+
+// takeFromClient is like withClientObjects, but keeps the client waiting meanwhile.
+func (s *Server) takeFromClient(
+	ctx context.Context, w *wire, peer, repository string, fn func(context.Context, *pushedSource) error,
+) (failed refusal, err error) {
+	err = keepWaiting(ctx, w, func(ctx context.Context) (err error) {
+		failed, err = s.withClientObjects(ctx, w, peer, repository, func(from *pushedSource) error { return fn(ctx, from) })
+		return err
+	})
+
+	return failed, err
 }
 
 // withClientObjects calls fn with a source of the client's objects. It returns fn's error as a refusal for

@@ -41,11 +41,7 @@ func (m *submit) size() int { return 5 }
 func (m *submit) append(b []byte) []byte {
 	b = object.AppendText(appendHead(b, m, numberSubmit), string(m.Branch))
 	b = object.AppendBytes(object.AppendBytes(b, m.Batch), m.Seal)
-	b = object.AppendArray(b, len(m.Chunks))
-	for _, c := range m.Chunks {
-		b = object.AppendBytes(b, c)
-	}
-	return b
+	return object.AppendList(b, m.Chunks, object.AppendBytes)
 }
 
 func (m *submit) read(r *object.Reader) {
@@ -84,7 +80,7 @@ func (m *submitReply) append(b []byte) []byte {
 }
 
 func (m *submitReply) read(r *object.Reader) {
-	m.Failed.readFrom(r)
+	m.Failed.read(r)
 	m.Branch, m.Batch = readOptionalName(r), r.Hash()
 	m.State = states()[r.UintMax(uint64(len(states())-1))]
 	if r.Array(1) == 1 {

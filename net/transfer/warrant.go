@@ -57,12 +57,6 @@ type WarrantTaker interface {
 	TakeWarrant(ctx context.Context, by *Warrant) (r Repository, pusher string, err error)
 }
 
-// Forward is like Merge, but passes on a push that someone else has requested. The argument by holds that
-// person's signature.
-func (c *Client) Forward(ctx context.Context, from repo.Source, req repo.RemoteMerge, by *Warrant) (repo.RemoteMergeResult, error) {
-	return c.merge(ctx, from, req, by)
-}
-
 // sendWarrant sends the signature for a merge request. It sends the given [Warrant] of another pusher or, if
 // that is nil, a warrant signed by this client.
 func (c *Client) sendWarrant(w *wire, req repo.RemoteMerge, by *Warrant) error {
