@@ -161,17 +161,9 @@ func (m *Monitor) Info(ctx context.Context, r *repo.Repo) (repo.NetworkInfo, err
 
 // withNode returns n, which was read from the repository's files, with the runtime fields copied from node.
 func withNode(n, node repo.NetworkInfo) repo.NetworkInfo {
-	n.Joining, n.Failure, n.Running, n.Self, n.Seated = node.Joining, node.Failure, node.Running, node.Self, node.Seated
-	n.Slot, n.SlotBegan, n.Round, n.Term, n.Coming = node.Slot, node.SlotBegan, node.Round, cmp.Or(n.Term, node.Term), node.Coming
-	n.Awaited, n.IsDismissed = node.Awaited, node.IsDismissed
-	n.Height, n.Final, n.Reorganisations, n.Queue = node.Height, node.Final, node.Reorganisations, node.Queue
-	n.Rests, n.Waits, n.Handover = node.Rests, node.Waits, node.Handover
-	n.Quorum, n.Delegates, n.Peers = node.Quorum, node.Delegates, node.Peers
-	n.Behind, n.BehindFor, n.Producers = node.Behind, node.BehindFor, node.Producers
-	n.Election, n.Own, n.Time = node.Election, node.Own, node.Time
-	n.ListedName, n.UnlistedAddress = node.ListedName, node.UnlistedAddress
-	n.ForeignSigners, n.Writers = node.ForeignSigners, node.Writers
-	return n
+	node.Settings, node.Genesis, node.Trust, node.Branches = n.Settings, n.Genesis, n.Trust, n.Branches
+	node.Notices, node.Changes, node.Term = n.Notices, n.Changes, cmp.Or(n.Term, node.Term)
+	return node
 }
 
 // takeSample samples the node, logs changes of the health verdict, and adjusts the mempool's admission gate.

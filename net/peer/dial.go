@@ -106,8 +106,7 @@ func (h *Host) connect(ctx context.Context, to Address) (ID, error) {
 		return h.connectNew(ctx, to.HostPort)
 	}
 	err = h.connectTo(ctx, known.id, to.HostPort)
-	var wrong *ChangedKeyError
-	if errors.As(err, &wrong) {
+	if wrong, ok := errors.AsType[*ChangedKeyError](err); ok {
 		return "", h.opts.Known.changedKeyError(known, wrong.Found)
 	}
 	return known.id, err
@@ -149,8 +148,8 @@ func (h *Host) connectNew(ctx context.Context, hostPort string) (ID, error) {
 		return "", err
 	}
 	err = h.connectTo(ctx, throwaway.ID(), hostPort)
-	var found *ChangedKeyError
-	if !errors.As(err, &found) {
+	found, ok := errors.AsType[*ChangedKeyError](err)
+	if !ok {
 		return "", err
 	}
 	if h.opts.Trust != nil {

@@ -201,10 +201,8 @@ func (k *KnownPeers) append(validBytes int64, line string) error {
 	if err != nil {
 		return err
 	}
-	if _, err = f.Write([]byte(line)); err == nil {
-		err = durable.File(f)
-	}
-	if err = errors.Join(err, f.Close()); err != nil {
+	_, err = f.Write([]byte(line))
+	if err := durable.Close(f, err); err != nil {
 		return err
 	}
 	return durable.Folder(k.fs, path.Dir(k.name))

@@ -15,6 +15,8 @@ import (
 	libpeer "github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/protocol"
 	"github.com/libp2p/go-libp2p/p2p/host/eventbus"
+
+	"aergo/internal/backoff"
 )
 
 // errNoMember is returned for a peer that does not belong to a topic.
@@ -186,12 +188,8 @@ type pacedStream struct {
 // Read implements io.Reader.
 func (s *pacedStream) Read(p []byte) (int, error) {
 	if s.wait > 0 {
-		timer := time.NewTimer(s.wait)
-		defer timer.Stop()
-		select {
-		case <-timer.C:
-		case <-s.view.ctx.Done():
-			return 0, s.view.ctx.Err()
+		if err := backoff.Sleep(s.view.ctx, s.wait); err != nil {
+			return 0, err
 		}
 	}
 	n, err := s.Stream.Read(p)

@@ -8,6 +8,8 @@ import (
 	"os"
 	"sync"
 	"time"
+
+	"aergo/internal/wake"
 )
 
 // errOffset is returned when the other end names a stream offset that it cannot have reached.
@@ -17,7 +19,7 @@ var errOffset = errors.New("the offset lies outside the stream")
 // stream offset, so a repeated request is harmless.
 type conn struct {
 	mu      sync.Mutex
-	changed chan struct{} // closed and replaced whenever a field changes
+	changed wake.Signal // raised whenever a field changes
 
 	in       []byte // received bytes that have not been read
 	received uint64 // the stream offset of the end of in
@@ -30,19 +32,12 @@ type conn struct {
 	readDeadline, writeDeadline time.Time
 }
 
-func newConn() *conn { return &conn{changed: make(chan struct{})} }
-
 // change calls fn with the lock held, and wakes all waiters.
 func (c *conn) change(fn func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	fn()
-	c.wake()
-}
-
-func (c *conn) wake() {
-	close(c.changed)
-	c.changed = make(chan struct{})
+	c.changed.Raise()
 }
 
 // await blocks until ready returns true, ctx is done or the deadline passes. deadline may be nil or zero, and
@@ -63,7 +58,7 @@ func (c *conn) await(ctx context.Context, deadline *time.Time, ready func() bool
 		if bounded {
 			late = time.After(time.Until(*deadline))
 		}
-		changed := c.changed
+		changed := c.changed.Next()
 		c.mu.Unlock()
 		select {
 		case <-changed:
@@ -87,7 +82,7 @@ func (c *conn) Read(b []byte) (int, error) {
 
 	n := copy(b, c.in)
 	c.in = c.in[n:]
-	c.wake()
+	c.changed.Raise()
 	return n, nil
 }
 
@@ -107,7 +102,7 @@ func (c *conn) Write(b []byte) (written int, err error) {
 		n := min(len(b)-written, maxBufferBytes-len(c.out))
 		c.out = append(c.out, b[written:written+n]...)
 		written += n
-		c.wake()
+		c.changed.Raise()
 	}
 	return written, nil
 }
@@ -151,7 +146,7 @@ func (c *conn) put(ctx context.Context, offset uint64, data []byte) error {
 	if c.inErr == nil {
 		c.in = append(c.in, data...)
 	}
-	c.wake()
+	c.changed.Raise()
 	return nil
 }
 
@@ -165,7 +160,7 @@ func (c *conn) take(ctx context.Context, offset uint64, maxBytes int) ([]byte, e
 		return nil, errOffset
 	}
 	c.out, c.confirmed = c.out[offset-c.confirmed:], offset
-	c.wake()
+	c.changed.Raise()
 
 	if err := c.await(ctx, nil, func() bool { return len(c.out) > 0 || c.outErr != nil }); err != nil {
 		return nil, err

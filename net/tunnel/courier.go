@@ -40,7 +40,7 @@ type courier struct {
 
 func startCourier(c *Client, id streamID) *courier {
 	ctx, stop := context.WithCancel(context.Background())
-	k := &courier{client: c, id: id, conn: newConn(), stop: stop, sent: make(chan struct{})}
+	k := &courier{client: c, id: id, conn: new(conn), stop: stop, sent: make(chan struct{})}
 
 	k.running.Go(func() {
 		defer close(k.sent)

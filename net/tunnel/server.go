@@ -153,7 +153,7 @@ func (s *Server) open(repository string) (state, []byte) {
 		return stateLater, nil
 	}
 
-	ses := &session{conn: newConn(), opened: time.Now()}
+	ses := &session{conn: new(conn), opened: time.Now()}
 	_, _ = rand.Read(ses.id[:]) // rand.Read never fails
 	ses.idle = time.AfterFunc(abandonedAfter, func() { s.end(ses, errAbandoned) })
 	s.sessions[ses.id] = ses

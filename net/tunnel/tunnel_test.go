@@ -388,7 +388,7 @@ func FuzzRequests(f *testing.F) {
 
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		c := newConn()
+		c := new(conn)
 		c.Write([]byte("written"))
 		c.put(ctx, 0, []byte("come"))
 		c.put(ctx, req.offset, data)

@@ -100,16 +100,23 @@ func (c *connector) open(ctx context.Context, to transport, extra transfer.Diale
 // share a connection.
 func (c *connector) extraDialer(typed string) transfer.Dialer {
 	return func(ctx context.Context) (transfer.Stream, error) {
-		way, err := c.transportFor(ctx, typed)
-		if err != nil {
-			return nil, err
-		}
-		s, _, err := way.open(ctx, transfer.Protocol)
-		if err != nil {
-			return nil, errors.Join(err, way.Close())
-		}
-		return soleStream{s, sync.OnceValue(way.Close)}, nil
+		s, _, err := c.openSole(ctx, typed, transfer.Protocol)
+		return s, err
 	}
+}
+
+// openSole opens a stream on a transport of its own, and returns it with the repository's name at the daemon.
+func (c *connector) openSole(ctx context.Context, address, protocol string) (transfer.Stream, string, error) {
+	way, err := c.transportFor(ctx, address)
+	if err != nil {
+		return nil, "", err
+	}
+
+	s, name, err := way.open(ctx, protocol)
+	if err != nil {
+		return nil, "", errors.Join(err, way.Close())
+	}
+	return soleStream{s, sync.OnceValue(way.Close)}, name, nil
 }
 
 // soleStream is the only stream of a transport. Closing it closes the transport.

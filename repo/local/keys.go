@@ -79,8 +79,8 @@ func (strangerError) Hint() string {
 
 // explainStranger replaces a host's "not found", behind which it hides private repositories.
 func (u User) explainStranger(err error) error {
-	var refusal *transfer.RemoteError
-	if errors.As(err, &refusal) && refusal.Code == transfer.CodeNoRepository && u.getenv("AERGO_TOKENS") == "" {
+	refusal, ok := errors.AsType[*transfer.RemoteError](err)
+	if ok && refusal.Code == transfer.CodeNoRepository && u.getenv(tokensVariable) == "" {
 		return strangerError{u.Identity, err}
 	}
 	return err

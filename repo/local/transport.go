@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"sync"
 
 	"aergo/internal/problem"
 	"aergo/net/peer"
@@ -50,15 +49,7 @@ func OpenStream(ctx context.Context, address, protocol string, by User) (_ io.Re
 	if by, err = by.withDefaults(); err != nil {
 		return nil, "", err
 	}
-	way, err := (&connector{user: by, keys: by.Keys()}).transportFor(ctx, address)
-	if err != nil {
-		return nil, "", err
-	}
-	s, repository, err := way.open(ctx, protocol)
-	if err != nil {
-		return nil, "", errors.Join(err, way.Close())
-	}
-	return soleStream{s, sync.OnceValue(way.Close)}, repository, nil
+	return (&connector{user: by, keys: by.Keys()}).openSole(ctx, address, protocol)
 }
 
 // noRepositoryError returns the error for a daemon's address that lacks a repository name.
@@ -115,8 +106,7 @@ func (t peerTransport) open(ctx context.Context, protocol string) (transfer.Stre
 	}
 
 	// Make the error show the full path of the file of known peers.
-	var changed *peer.ChangedKeyError
-	if errors.As(err, &changed) && changed.File != "" {
+	if changed, ok := errors.AsType[*peer.ChangedKeyError](err); ok && changed.File != "" {
 		changed.File = filepath.Join(t.home, changed.File)
 	}
 	return nil, t.to.Repository, err
