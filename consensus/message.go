@@ -37,8 +37,7 @@ func EncodeMessage(m Message) []byte {
 		return object.AppendBytes(object.AppendBytes(b, m.Signer[:]), m.Signature[:])
 	case Want:
 		b := object.AppendHash(begin(2, numberWant), m.ID)
-		b = object.AppendList(b, m.Have, object.AppendHash)
-		return b
+		return object.AppendList(b, m.Have, object.AppendHash)
 	case PeerStatus:
 		b := object.AppendHash(begin(3, numberPeerStatus), m.Head)
 		b = object.AppendUint(b, m.Final)

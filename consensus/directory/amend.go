@@ -74,13 +74,11 @@ func (a *specBuilder) castBallot(b Ballot) ([]table.Spec, error) {
 		return nil, hint.With(fmt.Errorf("change %d: %w: %s was not a delegate when it was proposed", b.Number, ErrBadChange, b.Name),
 			"only those delegates can vote on it; aergo network changes shows their votes")
 	case m.Enacted != 0:
-		return nil, hintedError{fmt.Errorf("change %d: %w: it is already in effect", b.Number, ErrBadChange),
-			"no vote is needed; to undo it, propose the earlier settings with aergo network change"}
+		return nil, hint.With(fmt.Errorf("change %d: %w: it is already in effect", b.Number, ErrBadChange),
+			"no vote is needed; to undo it, propose the earlier settings with aergo network change")
 	case b.Yes && m.ballotOf(b.Name) == "no":
-		return nil, hintedError{
-			fmt.Errorf("change %d: %w: %s has already voted against it", b.Number, ErrBadChange, b.Name),
-			"a vote against a change is final; run aergo network change to propose it again",
-		}
+		return nil, hint.With(fmt.Errorf("change %d: %w: %s has already voted against it", b.Number, ErrBadChange, b.Name),
+			"a vote against a change is final; run aergo network change to propose it again")
 	}
 	return []table.Spec{ballotSpec(b)}, nil
 }
@@ -102,7 +100,7 @@ func (a *specBuilder) enact(number uint64) ([]table.Spec, error) {
 
 func (a *specBuilder) findAmendment(number uint64) (*Amendment, error) {
 	if number == 0 || number > uint64(len(a.amendments)) {
-		return nil, hintedError{fmt.Errorf("%w: change %d does not exist", ErrBadChange, number), listAmendments}
+		return nil, hint.With(fmt.Errorf("%w: change %d does not exist", ErrBadChange, number), listAmendments)
 	}
 	return &a.amendments[number-1], nil
 }

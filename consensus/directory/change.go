@@ -201,7 +201,7 @@ func (a *specBuilder) checkKeyFree(k Key, name string) error {
 	if r := a.keys[k]; r != nil {
 		err := fmt.Errorf("key %x: %w: it is a %s key of %s", k[:4], ErrKeyTaken, r.State, r.Identity)
 		if r.Identity == name {
-			return hintedError{err, "a revoked or replaced key cannot be reused; run aergo directory key NEWNAME to create a new one"}
+			return hint.With(err, "a revoked or replaced key cannot be reused; run aergo directory key NEWNAME to create a new one")
 		}
 		return err
 	}

@@ -124,7 +124,8 @@ func TestReusingAnOwnKeyGetsAHint(t *testing.T) {
 	for name, want := range map[string]bool{"cleo": true, "ben": false} {
 		_, err := sampleDirectory().Specs(Change{Rotate: &Rotation{Name: name, Key: keyOf(3)}}) // cleo's previous key
 		wantRefusal(t, name, err, ErrKeyTaken, "of cleo")
-		if hinted := errors.As(err, new(hintedError)); hinted != want {
+		var advice interface{ Hint() string }
+		if hinted := errors.As(err, &advice) && strings.Contains(advice.Hint(), "cannot be reused"); hinted != want {
 			t.Errorf("%s: hinted is %v, want %v", name, hinted, want)
 		}
 	}

@@ -18,17 +18,6 @@ import (
 // ErrEdition reports that a change needs a later edition than the repository has.
 var ErrEdition = problem.New("directory.edition", "the repository must be upgraded first")
 
-// hintedError is an error with a hint that names a command to try.
-type hintedError struct {
-	error
-	hint string
-}
-
-func (e hintedError) Unwrap() error { return e.error }
-
-// Hint returns the advice for the user.
-func (e hintedError) Hint() string { return e.hint }
-
 // Allows returns nil if the given edition permits the change c in the next block. It reports in advance, and
 // with a hint, the errors that CheckEdition would find. The error wraps ErrNameTaken, ErrBadChange or
 // ErrEdition.
@@ -77,8 +66,8 @@ func (d *Directory) Allows(edition uint64, c Change) error {
 // because the name belongs to a person whose key must be rotated instead.
 func (d *Directory) mayAdd(name string, k Key) error {
 	rotate := "to give the same person a new key, run aergo directory rotate " + name + " --key KEY; for anyone else, choose another name"
-	taken := func(hint, format string, args ...any) error {
-		return hintedError{fmt.Errorf("identity %s: %w: %s", name, ErrNameTaken, fmt.Sprintf(format, args...)), hint}
+	taken := func(advice, format string, args ...any) error {
+		return hint.With(fmt.Errorf("identity %s: %w: %s", name, ErrNameTaken, fmt.Sprintf(format, args...)), advice)
 	}
 
 	switch known := d.identities[name]; {

@@ -136,7 +136,7 @@ func DecodeContent(data []byte) (*Content, error) {
 	}
 	r := object.NewReader(data)
 	r.ArrayOf(9)
-	readVersion(r)
+	r.Version(version)
 	c := &Content{Tree: r.Hash(), Engine: r.Hash(), History: r.Hash(), Change: Change{
 		Service: r.Hash(), Default: readOptionalName(r), Branches: readBranches(r), Tags: readTags(r),
 	}}

@@ -47,15 +47,14 @@ func (h History) Encode() []byte {
 	b := object.AppendArray(nil, 3)
 	b = object.AppendUint(b, version)
 	b = object.AppendUint(b, h.size)
-	b = object.AppendList(b, h.peaks, object.AppendHash)
-	return b
+	return object.AppendList(b, h.peaks, object.AppendHash)
 }
 
 // DecodeHistory decodes a history. The error wraps object.ErrMalformed.
 func DecodeHistory(data []byte) (History, error) {
 	r := object.NewReader(data)
 	r.ArrayOf(3)
-	readVersion(r)
+	r.Version(version)
 	h := History{size: r.Uint()}
 	if n := r.Array(64); r.Err() == nil && n != bits.OnesCount64(h.size) {
 		r.Fail("%d subtrees for %d blocks", n, h.size)

@@ -121,16 +121,12 @@ func DecodeTree(data []byte) (*Tree, error) {
 	}
 	r := object.NewReader(data)
 	r.ArrayOf(5)
-	readVersion(r)
+	r.Version(version)
 	service, defaultBranch, branches, tags := r.Hash(), readName(r), readBranches(r), readTags(r)
 	if err := r.End(); err != nil {
 		return nil, err
 	}
 	return NewTree(service, defaultBranch, branches, tags), nil
-}
-
-func readVersion(r *object.Reader) {
-	r.Version(version)
 }
 
 func appendBranches(b []byte, size int, all iter.Seq[ref.Branch]) []byte {

@@ -3,6 +3,7 @@ package directorytree
 import (
 	"math"
 	"math/bits"
+	"sort"
 
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -52,14 +53,7 @@ func buildTrie(sorted []*trie) *trie {
 	if bit == noBit {
 		return last
 	}
-	n := len(sorted) - 1
-	for low := 0; low < n; { // binary search for the first name with this bit set
-		if middle := (low + n) / 2; bitOf(sorted[middle].name, bit) == 0 {
-			low = middle + 1
-		} else {
-			n = middle
-		}
-	}
+	n := sort.Search(len(sorted)-1, func(i int) bool { return bitOf(sorted[i].name, bit) == 1 }) // the first name with this bit set
 	return joinTries(bit, buildTrie(sorted[:n]), buildTrie(sorted[n:]))
 }
 

@@ -154,8 +154,7 @@ func (c Consistency) Append(b []byte) []byte {
 	b = object.AppendArray(b, 3)
 	b = object.AppendUint(b, c.Then.Size)
 	b = object.AppendHash(b, c.Then.Root)
-	b = object.AppendList(b, c.Path, object.AppendHash)
-	return b
+	return object.AppendList(b, c.Path, object.AppendHash)
 }
 
 // ReadConsistency decodes the output of Consistency.Append.

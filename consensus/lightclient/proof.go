@@ -358,8 +358,7 @@ func (p *Proof) Encode() []byte {
 	}
 
 	b := p.Selection.Append(p.appendElements(object.AppendArray(nil, allElements)))
-	b = object.AppendList(b, p.Trail, object.AppendBytes)
-	return b
+	return object.AppendList(b, p.Trail, object.AppendBytes)
 }
 
 // The lengths of the array that encodes a proof. The longer form also holds a [Selection] and a trail of

@@ -41,7 +41,7 @@ func DecodeFinality(data []byte) (*Finality, error) {
 	}
 	r := object.NewReader(data)
 	r.ArrayOf(7)
-	readVersion(r)
+	r.Version(version)
 	f := &Finality{Genesis: r.Bytes(object.MaxSizeBytes)}
 	for range r.Array(MaxChanges) {
 		c := readCertified(r)
@@ -67,11 +67,7 @@ func (c *CertifiedHeader) append(b []byte) []byte {
 	b = object.AppendArray(b, 3)
 	b = object.AppendBytes(b, c.Raw)
 	b = object.AppendBytes(b, c.Certificate.Encode())
-	b = object.AppendArray(b, len(c.Keys))
-	for _, k := range c.Keys {
-		b = object.AppendBytes(b, k[:])
-	}
-	return b
+	return consensus.AppendKeys(b, c.Keys)
 }
 
 func readCertified(r *object.Reader) CertifiedHeader {
@@ -113,10 +109,6 @@ func optional[T any](decode func([]byte) (*T, error)) func([]byte) (*T, error) {
 		}
 		return decode(data)
 	}
-}
-
-func readVersion(r *object.Reader) {
-	r.Version(version)
 }
 
 // proofMark is the first element of an encoded Proof.

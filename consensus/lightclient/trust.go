@@ -1,7 +1,6 @@
 package lightclient
 
 import (
-	"bytes"
 	"slices"
 
 	"aergo/consensus"
@@ -37,7 +36,5 @@ func TrustKeys(lineage object.Hash, delegates ...key.Public) Trust {
 func (t Trust) IsZero() bool { return t.Lineage.IsZero() && t.Delegates.IsZero() && t.Owner.IsZero() }
 
 func hashOf(delegates []key.Public) object.Hash {
-	sorted := slices.Clone(delegates)
-	slices.SortFunc(sorted, func(a, b key.Public) int { return bytes.Compare(a[:], b[:]) })
-	return consensus.HashKeys(sorted)
+	return consensus.HashKeys(slices.SortedFunc(slices.Values(delegates), consensus.CompareKeys))
 }

@@ -14,6 +14,7 @@ package solo
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"aergo/consensus"
@@ -276,11 +277,7 @@ func (e *Engine) extend(b *consensus.Block) bool {
 		e.base, _ = e.base.apply(&e.Genesis, e.history[0]) // cannot fail: the block has been applied before
 		e.history = e.history[1:]
 	}
-	for parent, waiting := range e.ahead {
-		if waiting.Height <= b.Height {
-			delete(e.ahead, parent)
-		}
-	}
+	maps.DeleteFunc(e.ahead, func(_ object.Hash, waiting *consensus.Block) bool { return waiting.Height <= b.Height })
 	e.out.Emit(consensus.HeadEvent{ID: b.ID, Height: b.Height})
 	e.out.Emit(consensus.FinalityEvent{ID: b.ID, Height: b.Height})
 	return true
