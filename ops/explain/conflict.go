@@ -254,6 +254,7 @@ func (b *conflictBuilder) load(ctx context.Context, read *OperationReader) (err 
 // batch.
 type OperationReader struct {
 	chunks branch.ChunkReader
+	tx     *object.Transaction
 	last   *object.Chunk
 	dict   *table.Dict
 }
@@ -262,6 +263,9 @@ type OperationReader struct {
 func NewOperationReader(l *branch.Ledger) *OperationReader {
 	return &OperationReader{chunks: branch.ChunkReader{Chain: l.Chain}}
 }
+
+// Last returns the transaction that was read last, as it was signed, and its chunk.
+func (r *OperationReader) Last() (*object.Transaction, *object.Chunk) { return r.tx, r.last }
 
 // Read returns the operations of a transaction, both in executable form and decoded for display. A malformed
 // transaction, which every branch excludes, has no operations.
@@ -272,6 +276,7 @@ func (r *OperationReader) Read(
 		if chunk != r.last {
 			r.last, r.dict = chunk, table.NewDict(chunk.Names)
 		}
+		r.tx = tx
 		if tx.Kind == object.TransactionCall {
 			if c, err := vm.ReadCall(tx, r.dict); err == nil {
 				decodedOps = []exchange.Operation{{Call: &table.Call{Contract: c.Contract, Function: c.Function, Args: c.Args, Steps: tx.CostLimit}}}

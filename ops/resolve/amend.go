@@ -183,11 +183,7 @@ func (s *rowResolver) amend(ctx context.Context, tx exchange.TxID) ([]exchange.T
 
 // checkAmendable fails if a transaction cannot take a value.
 func (s *rowResolver) checkAmendable(ctx context.Context, w waitingTx) error {
-	isOfContract, err := s.isOfContract(ctx, w.originalTx)
-	if err != nil {
-		return err
-	}
-	if isOfContract {
+	if w.signed.Kind == object.TransactionCall || w.signed.RevertsCall() {
 		return s.cannotAmend(ctx, w, "it calls a contract or reverts a call")
 	}
 

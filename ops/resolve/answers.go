@@ -16,7 +16,6 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/table"
-	"aergo/table/cellmerge"
 	"aergo/table/equal"
 	"aergo/table/twins"
 	"aergo/table/value"
@@ -177,7 +176,7 @@ func (s *rowResolver) resign(ctx context.Context, onRefusal func(leader exchange
 		return err
 	}
 	var originals []originalTx
-	var ids []cellmerge.Tx
+	var ids []exchange.TxID
 	var refused error
 	reader, names := s.newTxReader(), s.schemas(ctx)
 	for _, a := range s.resigned {
@@ -187,7 +186,7 @@ func (s *rowResolver) resign(ctx context.Context, onRefusal func(leader exchange
 			if err != nil {
 				return err
 			}
-			originals, ids = append(originals, read.originalTx), append(ids, cellmerge.Tx(t.ID))
+			originals, ids = append(originals, read.originalTx), append(ids, t.ID)
 			specs := s.rewrite(t, read.described, kept)
 			if specs == nil {
 				continue
@@ -210,26 +209,13 @@ func (s *rowResolver) resign(ctx context.Context, onRefusal func(leader exchange
 	if refused != nil {
 		return refused
 	}
-	return s.replace(ctx, w.Batch, originals, ids)
-}
-
-// replace commits p in place of some waiting transactions, which ids lists too.
-func (s *rowResolver) replace(ctx context.Context, p *branch.PendingBatch, originals []originalTx, ids []cellmerge.Tx) error {
-	isRepeated, err := s.findRepeated(ctx, ids)
-	if err != nil {
+	if err := s.checkNotRepeated(ctx, originals...); err != nil {
 		return err
 	}
-	items := make([]exchange.TxID, len(ids))
-	for i, tx := range ids {
-		items[i] = exchange.TxID(tx)
-		if isRepeated[tx] {
-			return s.repeatedError(ctx, items[i])
-		}
+	if w.Batch.Count() == 0 {
+		return s.drop(ctx, selectAll(ids))
 	}
-	if p.Count() == 0 {
-		return s.drop(ctx, selectAll(items))
-	}
-	_, err = s.commitInPlaceOf(ctx, p, s.message, originals)
+	_, err = s.commitInPlaceOf(ctx, w.Batch, s.message, originals)
 	return err
 }
 

@@ -66,23 +66,19 @@ func (d *decisionBuilder) readRivals(ctx context.Context, row string) (rivals []
 // transactions in s.toApply touch. These transactions were waiting for the user to resolve a conflict, and
 // have just been applied.
 func (s *rowResolver) rowsWithRivals(ctx context.Context) (rows []string, err error) {
-	reader := explain.NewOperationReader(s.ledger)
+	reader := s.newTxReader()
 	for _, tx := range slices.SortedFunc(maps.Keys(s.toApply), exchange.TxID.Compare) {
-		from, err := s.load(ctx, tx)
+		w, err := reader.read(ctx, tx)
 		if err != nil {
 			return nil, err
 		}
-		ops, _, err := reader.Read(ctx, from.batch, tx.Index)
-		if err != nil {
-			return nil, err
-		}
-		for i := range ops {
-			open, err := conflicts.Cells(ctx, s.ledger.State(s.head), string(ops[i].Key))
+		for _, op := range w.ops {
+			open, err := conflicts.Cells(ctx, s.ledger.State(s.head), string(op.Key))
 			if err != nil {
 				return nil, err
 			}
 			if open[cellmerge.Existence].HasRivals() {
-				rows = append(rows, string(ops[i].Key))
+				rows = append(rows, string(op.Key))
 			}
 		}
 	}

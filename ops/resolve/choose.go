@@ -133,7 +133,7 @@ func (d *decisionBuilder) writeChoices(ctx context.Context, choices []choice) (*
 	if err != nil {
 		return nil, err
 	}
-	specs, err := d.specsOfChoices(ctx, choices)
+	specs, err := d.completeChoices(ctx, choices)
 	if err != nil {
 		return nil, err
 	}
@@ -176,12 +176,6 @@ func (d *decisionBuilder) newTxWriter(ctx context.Context) (*edit.StoredWriter, 
 		return nil, err
 	}
 	return edit.NewStoredWriter(ctx, d.ledger, d.change.Writer, d.head, signer.Identity), nil
-}
-
-// specsOfChoices returns the operations that write the values chosen to resolve conflicts. Each operation is
-// meant to become a transaction of its own.
-func (d *decisionBuilder) specsOfChoices(ctx context.Context, choices []choice) ([]table.Spec, error) {
-	return d.completeChoices(ctx, choices)
 }
 
 // omitDroppedFields removes the values of dropped columns from the operations that write a whole row. A

@@ -188,6 +188,19 @@ func selectAll(txs []exchange.TxID) (items []object.Selection) {
 	return items
 }
 
+// commitTransactions commits transactions as one batch, unless they change nothing.
+func (d *decisionBuilder) commitTransactions(ctx context.Context, transactions [][]table.Spec, message string) error {
+	p := branch.NewPendingBatch(d.head)
+	if err := d.addTransactions(ctx, p, transactions); err != nil {
+		return err
+	}
+	if p.Count() == 0 {
+		return nil
+	}
+	_, err := d.commit(ctx, p, message, nil)
+	return err
+}
+
 // commitAny commits p with the decision's message, unless p is empty.
 func (d *decisionBuilder) commitAny(ctx context.Context, p *branch.PendingBatch) error {
 	if p.Count() == 0 {
@@ -204,14 +217,23 @@ func (d *decisionBuilder) commit(ctx context.Context, p *branch.PendingBatch, me
 	if drop == nil {
 		return d.commitInPlaceOf(ctx, p, message, nil)
 	}
-	isRepeated, err := d.findRepeated(ctx, []cellmerge.Tx{cellmerge.Tx(drop.id())})
-	if err != nil {
+	if err := d.checkNotRepeated(ctx, *drop); err != nil {
 		return branch.Batch{}, err
 	}
-	if len(isRepeated) > 0 {
-		return branch.Batch{}, d.repeatedError(ctx, drop.id())
-	}
 	return d.commitInPlaceOf(ctx, p, message, []originalTx{*drop})
+}
+
+// checkNotRepeated fails if one of some waiting transactions has been applied in another form.
+func (d *decisionBuilder) checkNotRepeated(ctx context.Context, originals ...originalTx) error {
+	ids := make([]cellmerge.Tx, len(originals))
+	for i, o := range originals {
+		ids[i] = cellmerge.Tx(o.id())
+	}
+	isRepeated, err := d.findRepeated(ctx, ids)
+	if at := slices.IndexFunc(ids, func(tx cellmerge.Tx) bool { return isRepeated[tx] }); err == nil && at >= 0 {
+		return d.repeatedError(ctx, originals[at].id())
+	}
+	return err
 }
 
 // findRepeated is [hold.FindRepeated]. It finds none if the clone lacks the history to tell.

@@ -21,18 +21,19 @@ type waitingTx struct {
 	originalTx
 	ops       []table.Op
 	described []exchange.Operation
+	signed    *object.Transaction
+	chunk     *object.Chunk
 }
 
 // txReader reads transactions. It is fast if they are read in the order of their batch.
 type txReader struct {
 	ledger     *branch.Ledger
 	operations *explain.OperationReader
-	chunks     branch.ChunkReader
 	last       branch.Batch
 }
 
 func (d *decisionBuilder) newTxReader() *txReader {
-	return &txReader{ledger: d.ledger, operations: explain.NewOperationReader(d.ledger), chunks: branch.ChunkReader{Chain: d.ledger.Chain}}
+	return &txReader{ledger: d.ledger, operations: explain.NewOperationReader(d.ledger)}
 }
 
 func (r *txReader) read(ctx context.Context, tx exchange.TxID) (w waitingTx, err error) {
@@ -45,17 +46,8 @@ func (r *txReader) read(ctx context.Context, tx exchange.TxID) (w waitingTx, err
 	}
 	w.originalTx = originalTx{r.last, tx.Index}
 	w.ops, w.described, err = r.operations.Read(ctx, w.batch, tx.Index)
+	w.signed, w.chunk = r.operations.Last()
 	return w, err
-}
-
-// isOfContract reports whether a transaction is a call, or the revert of one.
-func (d *decisionBuilder) isOfContract(ctx context.Context, o originalTx) (is bool, err error) {
-	chunks := branch.ChunkReader{Chain: d.ledger.Chain}
-	err = chunks.Transactions(ctx, o.batch, o.index, 1, func(_ uint64, tx *object.Transaction, _ *object.Chunk) error {
-		is = tx.Kind == object.TransactionCall || tx.RevertsCall()
-		return nil
-	})
-	return is, err
 }
 
 // firstOfEachRow returns the indexes of the operations that found their row as it was before the transaction.

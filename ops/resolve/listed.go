@@ -21,11 +21,7 @@ import (
 // conflicts have been resolved. Every cell that set does not name must have the value that the author of tx
 // saw, or the value that tx would write.
 func (d *decisionBuilder) rewrite(ctx context.Context, tx exchange.TxID, set []RowChange) (*branch.PendingBatch, error) {
-	from, err := d.load(ctx, tx)
-	if err != nil {
-		return nil, err
-	}
-	ops, described, err := explain.NewOperationReader(d.ledger).Read(ctx, from.batch, tx.Index)
+	w, err := d.newTxReader().read(ctx, tx)
 	if err != nil {
 		return nil, err
 	}
@@ -33,24 +29,24 @@ func (d *decisionBuilder) rewrite(ctx context.Context, tx exchange.TxID, set []R
 	isGiven, name := d.findGiven(ctx, set), d.nameOf(ctx, tx)
 	advice := "the change was not applied; aergo why " + name +
 		" shows the values that it would write, and aergo put TABLE KEY FIELD=VALUE writes any that you still want"
-	for i := range ops {
-		if ops[i].Code.IsDelta() {
+	for i := range w.ops {
+		if w.ops[i].Code.IsDelta() {
 			return nil, hint.With(
 				fmt.Errorf("cannot apply change %s: %w: its increment was resolved together with its row", name, plumbing.ErrNothing),
 				advice)
 		}
-		row, _, err := d.readRow(ctx, ops[i].Key)
+		row, _, err := d.readRow(ctx, w.ops[i].Key)
 		if err != nil {
 			return nil, err
 		}
-		isKept := func(at explain.Location) bool { return !isGiven(described[i], at.Field) }
-		if slices.ContainsFunc(explain.Disagreements(&ops[i], row, true), isKept) {
+		isKept := func(at explain.Location) bool { return !isGiven(w.described[i], at.Field) }
+		if slices.ContainsFunc(explain.Disagreements(&w.ops[i], row, true), isKept) {
 			return nil, hint.With(
 				fmt.Errorf("cannot apply change %s: %w: its conflicts have since been resolved differently", name, edit.ErrConflict),
 				advice)
 		}
 	}
-	return d.authorRepair(ctx, from, nil, set)
+	return d.authorRepair(ctx, w.originalTx, nil, set)
 }
 
 // decideListed makes a block that resolves each conflict in which one of the competing values was written by

@@ -63,15 +63,9 @@ func (d *decisionBuilder) checkNoDataStep(ctx context.Context, txs []exchange.Tx
 		if err != nil {
 			return err
 		}
-		err = reader.chunks.Transactions(ctx, w.batch, w.index, 1, func(_ uint64, tx *object.Transaction, _ *object.Chunk) error {
-			if !migration.ReadRecord(tx.Extensions).HasDataStep() {
-				return nil
-			}
+		if migration.ReadRecord(w.signed.Extensions).HasDataStep() {
 			return hint.With(fmt.Errorf("%s: %w: %w, and cannot be given other values", d.nameOf(ctx, id), edit.ErrRefused, migrating.ErrMissed),
 				hintMigrateAgain)
-		})
-		if err != nil {
-			return err
 		}
 	}
 	return nil

@@ -118,10 +118,7 @@ func (o orderStep) run(ctx context.Context, items []object.Selection) error {
 		return o.kind == object.OrderReplay && runset.Has(ordered[tx.Batch], tx.Index)
 	}, o.out)
 	o.out.GivenUp = slices.DeleteFunc(cells, func(c exchange.OpenCell) bool { return len(c.Others) == 0 })
-	if plumbing.IsLacking(err) { // only the report needs the earlier values
-		return nil
-	}
-	return err
+	return plumbing.IgnoreLacking(err) // only the report needs the earlier values
 }
 
 func (o orderStep) pick(ctx context.Context, items []object.Selection) error {

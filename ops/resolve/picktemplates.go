@@ -6,13 +6,11 @@ import (
 	"errors"
 	"slices"
 
-	"aergo/branch"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/filetext"
 	"aergo/ops/query"
 	"aergo/repo/object"
-	"aergo/table"
 )
 
 // pickWithTemplates picks items. If only the forms of files are in the way, it merges their texts; see
@@ -39,18 +37,6 @@ func (o orderStep) pickWithTemplates(ctx context.Context, items []object.Selecti
 
 func (o orderStep) pickBesideTemplates(ctx context.Context, items []object.Selection) error {
 	present := func() filetext.Ledger { return filetext.Ledger{Ledger: o.ledger, Present: o.ledger.State(o.head)} }
-	commit := func(transactions [][]table.Spec, message string) error {
-		p := branch.NewPendingBatch(o.head)
-		if err := o.addTransactions(ctx, p, transactions); err != nil {
-			return err
-		}
-		if p.Count() == 0 {
-			return nil
-		}
-		_, err := o.commit(ctx, p, message, nil)
-		return err
-	}
-
 	seen, err := o.readSeen(ctx, items)
 	if err != nil {
 		return err
@@ -62,7 +48,7 @@ func (o orderStep) pickBesideTemplates(ctx context.Context, items []object.Selec
 	if len(templates) == 0 {
 		return filetext.ErrNoText
 	}
-	if err := commit(templates.SetBack(), "Prepare the texts of files for a cherry-pick"); err != nil {
+	if err := o.commitTransactions(ctx, templates.SetBack(), "Prepare the texts of files for a cherry-pick"); err != nil {
 		return err
 	}
 	if err := o.pick(ctx, items); err != nil {
@@ -72,5 +58,5 @@ func (o orderStep) pickBesideTemplates(ctx context.Context, items []object.Selec
 	if err != nil {
 		return err
 	}
-	return commit(forms, "Merge the texts of files")
+	return o.commitTransactions(ctx, forms, "Merge the texts of files")
 }

@@ -16,7 +16,6 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
-	"aergo/repo/object"
 	"aergo/table"
 	"aergo/table/cellmerge"
 	"aergo/table/value"
@@ -191,10 +190,7 @@ func (d *decisionBuilder) signDependents(
 	}
 
 	reader, names := d.newTxReader(), d.schemas(ctx)
-	s := sequel{
-		overlay: d.view(ctx), runtime: d.ledger.Runtime, chunks: branch.ChunkReader{Chain: d.ledger.Chain},
-		isGiven: d.findGiven(ctx, set), isBlocked: map[string]bool{},
-	}
+	s := sequel{overlay: d.view(ctx), runtime: d.ledger.Runtime, isGiven: d.findGiven(ctx, set), isBlocked: map[string]bool{}}
 	s.overlay.WithAuthor(signer.Identity.Key, d.ledger.Directory)
 	var transactions [][]table.Spec
 	for _, tx := range dependents {
@@ -204,7 +200,7 @@ func (d *decisionBuilder) signDependents(
 		}
 		fits := false
 		if !hasMoved[tx] { // its old key would give it another row
-			if fits, err = s.try(ctx, w); err != nil {
+			if fits, err = s.try(w); err != nil {
 				return nil, err
 			}
 		}
@@ -225,14 +221,8 @@ func (d *decisionBuilder) signDependents(
 		return nil, nil
 	}
 
-	p := branch.NewPendingBatch(d.head)
-	if err := d.addTransactions(ctx, p, transactions); err != nil {
+	if err := d.commitTransactions(ctx, transactions, "Repeat the changes that waited with "+d.nameOf(ctx, leader)); err != nil {
 		return nil, err
-	}
-	if p.Count() > 0 {
-		if _, err := d.commit(ctx, p, "Repeat the changes that waited with "+d.nameOf(ctx, leader), nil); err != nil {
-			return nil, err
-		}
 	}
 	return done, d.drop(ctx, selectAll(done))
 }
@@ -241,27 +231,22 @@ func (d *decisionBuilder) signDependents(
 type sequel struct {
 	overlay   *branch.Overlay
 	runtime   branch.Runtime
-	chunks    branch.ChunkReader
 	isGiven   givenValues
 	isBlocked map[string]bool // the rows of those that do not
 }
 
 // try runs w, and reports whether it fits. An addition to an amended cell does not: it may return the six
 // pens of an order that now has two. Nor does a revert, for the same reason.
-func (s *sequel) try(ctx context.Context, w waitingTx) (fits bool, err error) {
+func (s *sequel) try(w waitingTx) (fits bool, err error) {
 	for i, op := range w.ops {
 		isAmended := func(f table.Arg) bool { return s.isGiven(w.described[i], f.Name) }
 		if s.isBlocked[string(op.Key)] || len(w.ops) > 1 && op.Code.IsDelta() && slices.ContainsFunc(op.Fields, isAmended) {
 			return false, nil
 		}
 	}
-	err = s.chunks.Transactions(ctx, w.batch, w.index, 1, func(_ uint64, tx *object.Transaction, chunk *object.Chunk) error {
-		if _, isRevert := tx.Revert(); isRevert || tx.RevertsCall() || w.ops == nil {
-			return nil
-		}
-		_, excluded, err := s.overlay.Try(tx, s.runtime.Prepare(chunk.Names))
-		fits = excluded == nil
-		return err
-	})
-	return fits, err
+	if _, isRevert := w.signed.Revert(); isRevert || w.signed.RevertsCall() || w.ops == nil {
+		return false, nil
+	}
+	_, excluded, err := s.overlay.Try(w.signed, s.runtime.Prepare(w.chunk.Names))
+	return excluded == nil, err
 }

@@ -261,11 +261,7 @@ func (p *splitter) findForeignRows(ctx context.Context, groups []waitingGroup) (
 
 // add adds what can be applied of w. If it adds nothing and w must keep waiting, it says why.
 func (p *splitter) add(ctx context.Context, w waitingTx, isLeader bool) (obstacle string, _ error) {
-	isPlain, err := p.isPlainEdit(ctx, w)
-	if err != nil {
-		return "", err
-	}
-	if !isPlain {
+	if !w.isPlainEdit() {
 		return "it is a call, a revert, a migration or a change of columns", nil
 	}
 	stale, err := p.findStaleRows(w)
@@ -315,16 +311,12 @@ func (p *splitter) add(ctx context.Context, w waitingTx, isLeader bool) (obstacl
 }
 
 // isPlainEdit reports whether w means nothing but its operations on rows.
-func (p *splitter) isPlainEdit(ctx context.Context, w waitingTx) (is bool, err error) {
+func (w waitingTx) isPlainEdit() bool {
 	if len(w.ops) == 0 || slices.ContainsFunc(w.ops, func(op table.Op) bool { return op.Code == table.Define }) {
-		return false, nil
+		return false
 	}
-	err = p.reader.chunks.Transactions(ctx, w.batch, w.index, 1, func(_ uint64, tx *object.Transaction, _ *object.Chunk) error {
-		_, isRevert := tx.Revert()
-		is = !isRevert && !tx.RevertsCall() && !tx.IsTied() && !migration.ReadRecord(tx.Extensions).HasDataStep()
-		return nil
-	})
-	return is, err
+	_, isRevert := w.signed.Revert()
+	return !isRevert && !w.signed.RevertsCall() && !w.signed.IsTied() && !migration.ReadRecord(w.signed.Extensions).HasDataStep()
 }
 
 // findStaleRows returns the further rows that w must leave: those that are not as its author saw them, or in

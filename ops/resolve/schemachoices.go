@@ -40,7 +40,7 @@ type choiceCompleter struct {
 }
 
 // completeChoices returns the operations that write the choices and the changes that they imply, in an order
-// that the tables' rules allow.
+// that the tables' rules allow. Each is meant to become a transaction of its own.
 func (d *decisionBuilder) completeChoices(ctx context.Context, choices []choice) ([]table.Spec, error) {
 	c := &choiceCompleter{decisionBuilder: d, tree: d.ledger.State(d.head), schemas: d.schemas(ctx), written: map[[2]string]bool{}}
 	d.impliedRules = map[[2]string]bool{}
