@@ -2,15 +2,12 @@ package explain
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"aergo/branch"
 	"aergo/ops/exchange"
-	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
-	"aergo/repo/store"
 	"aergo/table"
 )
 
@@ -51,10 +48,7 @@ func (g MergeBlocks) reportAnswers(ctx context.Context, l *branch.Ledger, m *exc
 		changed, id = changed[:min(len(changed), maxChangedAnswers)], b.Parent
 	}
 	m.ChangedAnswers = changed
-	if plumbing.IsLacking(err) || errors.Is(err, store.ErrNotFound) {
-		return nil
-	}
-	return err
+	return ignoreMissing(err)
 }
 
 // eachAnswer calls fn for each transaction of b, with the hash of its answer and events, or zero.

@@ -12,6 +12,7 @@ import (
 	"aergo/repo/store"
 	"aergo/table"
 	"aergo/table/execution"
+	"aergo/table/operation"
 )
 
 // setBases reconstructs, for each conflict, the rows that the transaction's author saw.
@@ -191,7 +192,7 @@ func matchesPreconditions(op *table.Op, row []byte) bool {
 	}
 	return row != nil && !slices.ContainsFunc(op.Fields, func(arg table.Arg) bool {
 		current, _ := table.Lookup(row, arg.Name)
-		return !isValueHash(arg.Seen, current)
+		return !operation.SeenMatches(arg.Seen, current)
 	})
 }
 

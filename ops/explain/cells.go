@@ -8,6 +8,7 @@ import (
 	"aergo/ops/query"
 	"aergo/repo/object"
 	"aergo/table"
+	"aergo/table/operation"
 	"aergo/table/value"
 )
 
@@ -74,7 +75,7 @@ func Disagreements(op *table.Op, row []byte, lenient bool) []Location {
 	for i := range op.Fields {
 		arg := &op.Fields[i]
 		current, _ := table.Lookup(row, arg.Name)
-		if !isValueHash(arg.Seen, current) && !(lenient && value.Same(current, arg.Value)) {
+		if !operation.SeenMatches(arg.Seen, current) && !(lenient && value.Same(current, arg.Value)) {
 			out = append(out, Location{Field: arg.Name, reason: object.ReasonFieldChanged})
 		}
 	}
@@ -96,16 +97,6 @@ func exactDisagreements(op *table.Op, row []byte) []Location {
 		}
 	}
 	return out
-}
-
-// isValueHash reports whether hash is the hash of the encoded value enc. An empty hash matches an absent
-// value.
-func isValueHash(hash, enc []byte) bool {
-	if len(hash) == 0 || value.Absent(enc) {
-		return len(hash) == 0 && value.Absent(enc)
-	}
-	h := value.Seen(enc)
-	return bytes.Equal(hash, h[:])
 }
 
 // isRowHash reports whether hash is the hash of the whole row.
@@ -310,7 +301,7 @@ func (b *conflictBuilder) baseVersion(op *table.Op, field string) Version {
 	case argOf(op, field) == nil:
 		v.Known = matchesPreconditions(op, held.row) // the operation names other fields of the row
 	default:
-		v.Known = isValueHash(argOf(op, field).Seen, v.Value)
+		v.Known = operation.SeenMatches(argOf(op, field).Seen, v.Value)
 	}
 	if !v.Known {
 		return Version{}

@@ -124,11 +124,6 @@ func (d *describer) nameCommits(ctx context.Context, cells []exchange.OpenCell) 
 			writers = append(writers, v.By)
 		}
 	}
-	return d.setCommits(ctx, writers)
-}
-
-// setCommits sets the commits of writers whose batches have been loaded.
-func (d *describer) setCommits(ctx context.Context, writers []*Writer) error {
 	commits, err := query.FindCommits(ctx, d.ledger, d.batches, d.at)
 	for _, w := range writers {
 		w.Commit = commits[w.Transaction.Batch]

@@ -26,7 +26,11 @@ func (d *describer) setEdited(ctx context.Context, o *OpenRecord, c *exchange.Op
 	if at < 0 {
 		return nil
 	}
-	deleted, err := d.rowSeenBy(ctx, versions[at].By, o.Row)
+	var deleted []byte
+	var err error
+	if by := versions[at].By; by != nil {
+		deleted, err = d.readSeenRow(ctx, by.Transaction, o.Row)
+	}
 	if ignoreMissing(err) != nil {
 		return err
 	}
@@ -42,21 +46,6 @@ func (d *describer) setEdited(ctx context.Context, o *OpenRecord, c *exchange.Op
 		}
 	}
 	return nil
-}
-
-// rowSeenBy returns a row as of the block that the writer's batch names as seen by its author, or nil if the
-// writer is unknown.
-func (d *describer) rowSeenBy(ctx context.Context, w *Writer, row string) ([]byte, error) {
-	if w == nil {
-		return nil, nil
-	}
-	mark := d.batches[w.Transaction.Batch].Mark.Block
-	b, err := d.ledger.Block(ctx, mark)
-	if err != nil {
-		return nil, err
-	}
-	fields, _, err := d.ledger.State(b).Cached(d.nodes).Get(ctx, []byte(row))
-	return fields, err
 }
 
 // changedFields returns the fields of now that differ from before. A removed field is returned with the

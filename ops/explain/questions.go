@@ -262,13 +262,13 @@ func (r *QuestionReader) measure(ctx context.Context, at Place, writes []groupWr
 			}
 			seen = cellOf(row, at.Field)
 		}
-		added := minus(w.arg.Value, seen)
+		added := value.Plus(w.arg.Value, value.Negated(seen))
 		if added == nil || !operation.SeenMatches(w.arg.Seen, seen) {
 			return nil, nil
 		}
-		writes[i].added, amount.Both = added, plus(amount.Both, added)
+		writes[i].added, amount.Both = added, value.Plus(amount.Both, added)
 		if !w.tx.IsShared {
-			amount.Once = plus(amount.Once, added)
+			amount.Once = value.Plus(amount.Once, added)
 		} else {
 			amount.New = w.arg.Value
 		}
@@ -281,23 +281,6 @@ func (r *QuestionReader) measure(ctx context.Context, at Place, writes []groupWr
 		return nil, nil
 	}
 	return amount, nil
-}
-
-// plus returns the sum of two numbers, or nil if there is none.
-func plus(a, b []byte) []byte {
-	if !value.IsNumber(a) || !value.IsNumber(b) {
-		return nil
-	}
-	sum, _ := value.Add(a, b) // nil if it is too large
-	return sum
-}
-
-func minus(a, b []byte) []byte {
-	if !value.IsNumber(b) {
-		return nil
-	}
-	negated, _ := value.AppendNegated(nil, b) // likewise
-	return plus(a, negated)
 }
 
 // addQuestion sets c.Question for the option x of a cell.

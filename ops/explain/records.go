@@ -158,11 +158,15 @@ func OutlineAt(ctx context.Context, l *branch.Ledger, b branch.Block) (*Records,
 }
 
 func readAllRecords(ctx context.Context, l *branch.Ledger, b branch.Block, d detail) (*Records, error) {
-	reader, rows, err := newListReader(ctx, l, b, d)
+	reader, err := newRecordReader(ctx, l, b, d, false)
 	if err != nil {
 		return nil, err
 	}
-	return reader.read(ctx, rows)
+	rows, err := conflicts.OpenRows(ctx, reader.tree)
+	if err != nil {
+		return nil, err
+	}
+	return reader.read(ctx, reader.withBlockingRows(rows))
 }
 
 // RecordsOf is like RecordsAt, but reads the conflict records only of the rows with the given state keys. The
@@ -259,16 +263,6 @@ func (r *recordReader) loadWaiting(ctx context.Context, row string) error {
 	}
 	r.waiting[row] = txs
 	return err
-}
-
-// newListReader returns a reader of conflict records, and the sorted keys of all rows that have such records.
-func newListReader(ctx context.Context, l *branch.Ledger, b branch.Block, d detail) (*recordReader, []string, error) {
-	r, err := newRecordReader(ctx, l, b, d, false)
-	if err != nil {
-		return nil, nil, err
-	}
-	rows, err := conflicts.OpenRows(ctx, r.tree)
-	return r, r.withBlockingRows(rows), err
 }
 
 // withBlockingRows returns the given rows, plus every row whose conflict keeps a transaction waiting, and

@@ -138,18 +138,13 @@ func (d *describer) findPhrase(ctx context.Context, o *OpenRecord, x Option) (au
 		return "somebody", w.describeField(o.Field, x.Value), err
 	}
 
-	batch := d.batches[x.Tx.Batch]
-	seen, err := d.ledger.Block(ctx, batch.Mark.Block)
-	var row []byte
-	if err == nil {
-		row, _, err = d.ledger.State(seen).Get(ctx, []byte(o.Row))
-	}
+	row, err := d.readSeenRow(ctx, x.Tx, o.Row)
 	if ignoreMissing(err) != nil {
 		return "", change, err
 	}
 	w.before = table.ReadStoredSchema(row) // if the row is missing, the original names are used
 
-	ops, words, err := d.read.Read(ctx, batch, x.Tx.Index)
+	ops, words, err := d.read.Read(ctx, d.batches[x.Tx.Batch], x.Tx.Index)
 	if o.Field == table.NameField && len(ops) > 0 {
 		return by.Author.Name, w.describeNameClaim(ops), nil
 	}

@@ -14,6 +14,7 @@ import (
 	"aergo/ops/query"
 	"aergo/repo/object"
 	"aergo/table"
+	"aergo/table/operation"
 )
 
 // trackedRow is a row on one side of a conflict, with the last writer of each field.
@@ -159,7 +160,7 @@ func (b *conflictBuilder) matchesRecorded() bool {
 	switch {
 	case b.Field != "":
 		current, _ := table.Lookup(row, b.Field)
-		return isValueHash(b.found, current)
+		return operation.SeenMatches(b.found, current)
 	case b.found != nil:
 		return isRowHash(b.found, row)
 	}

@@ -154,11 +154,8 @@ func selectWithMerge(ctx context.Context, l *branch.Ledger, b branch.Block) ([]o
 	if err != nil {
 		return nil, err
 	}
-	written, isMove, err := readMoveTime(ctx, l, b)
 	hasMerge := !b.Absorbed.IsZero()
-	if err == nil && hasMerge {
-		written, isMove, err = readCorrectionTime(ctx, l, b)
-	}
+	written, isMove, err := readMoveTime(ctx, l, b, hasMerge)
 	if err != nil || !isMove {
 		return own, err
 	}
@@ -168,7 +165,7 @@ func selectWithMerge(ctx context.Context, l *branch.Ledger, b branch.Block) ([]o
 		if err != nil {
 			return nil, err
 		}
-		at, isMove, err := readMoveTime(ctx, l, b)
+		at, isMove, err := readMoveTime(ctx, l, b, false)
 		if err != nil {
 			return nil, err
 		}
@@ -188,33 +185,17 @@ func selectWithMerge(ctx context.Context, l *branch.Ledger, b branch.Block) ([]o
 	return all, nil
 }
 
-// readCorrectionTime returns the time of the last batch that the signer of a merge has written in its block.
-func readCorrectionTime(ctx context.Context, l *branch.Ledger, b branch.Block) (millis uint64, ok bool, _ error) {
+// readMoveTime returns the time of b's batch, if it has just one, which a merge has made outside of its own
+// block. With inMerge, it is the time of the last batch that the signer of the merge b has written there.
+func readMoveTime(ctx context.Context, l *branch.Ledger, b branch.Block, inMerge bool) (millis uint64, ok bool, _ error) {
 	body, err := l.Body(ctx, b)
 	if err != nil {
 		return 0, false, err
 	}
-	if len(body.Entries) == 0 {
+	if len(body.Entries) == 0 || !inMerge && (len(body.Orders) > 0 || len(body.Entries) > 1) {
 		return 0, false, nil
 	}
 	batch, err := l.Batch(ctx, body.Entries[len(body.Entries)-1].Batch)
-	if err != nil {
-		return 0, false, err
-	}
-	return batch.TimeMillis, batch.ByMerge(), nil
-}
-
-// readMoveTime returns the time of b's batch, if it has just one, which a merge has made outside of its own
-// block.
-func readMoveTime(ctx context.Context, l *branch.Ledger, b branch.Block) (millis uint64, ok bool, _ error) {
-	body, err := l.Body(ctx, b)
-	if err != nil {
-		return 0, false, err
-	}
-	if len(body.Orders) > 0 || len(body.Entries) != 1 {
-		return 0, false, nil
-	}
-	batch, err := l.Batch(ctx, body.Entries[0].Batch)
 	if err != nil {
 		return 0, false, err
 	}
