@@ -2,7 +2,6 @@ package merging
 
 import (
 	"errors"
-	"maps"
 	"slices"
 
 	"aergo/branch"
@@ -12,6 +11,8 @@ import (
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/hiddenkey"
+	"aergo/table/migration"
+	"aergo/table/roweffect"
 	"aergo/table/value"
 )
 
@@ -32,8 +33,7 @@ func (k *keySetter) alignedRows(target, source branch.Block) (ops [2][]table.Spe
 		if !t.oursRekeyed || !t.theirsRekeyed || !hiddenkey.Is(t.ours.Key) || !hiddenkey.Is(t.theirs.Key) {
 			continue
 		}
-		prefix := rowkey.TablePrefix(t.table)
-		rows := state.Span{From: prefix, To: rowkey.PrefixEnd(prefix)}
+		prefix, rows := rowkey.TablePrefix(t.table), migration.RowSpan(t.table)
 		err := state.DiffWithin(k.ctx, k.ledger.State(target), k.ledger.State(source), rows, func(at, ours, theirs []byte) error {
 			if ours == nil || theirs == nil {
 				return nil
@@ -62,11 +62,7 @@ func (k *keySetter) alignedRows(target, source branch.Block) (ops [2][]table.Spe
 // mergeCells returns the fields of a row with the changes of both sides, and with the source's hidden key. It
 // returns false if they conflict, or if one side has dropped the column of a value.
 func (t *keyChange) mergeCells(base, ours, theirs []byte) (fields []value.Field, ok bool) {
-	names := map[string]bool{}
-	for _, f := range slices.Concat(table.FieldList(ours), table.FieldList(theirs)) {
-		names[f.Name] = true
-	}
-	for _, name := range slices.Sorted(maps.Keys(names)) {
+	for _, name := range roweffect.FieldNames(ours, theirs) {
 		old, _ := table.Lookup(base, name)
 		our, _ := table.Lookup(ours, name)
 		merged, _ := table.Lookup(theirs, name)
@@ -137,8 +133,7 @@ func (k *keySetter) renewDeletions(target, source branch.Block) (branch.Block, e
 			continue
 		}
 		var ops []table.Spec
-		prefix := rowkey.TablePrefix(t.table)
-		rows := state.Span{From: prefix, To: rowkey.PrefixEnd(prefix)}
+		prefix, rows := rowkey.TablePrefix(t.table), migration.RowSpan(t.table)
 		err := state.DiffWithin(k.ctx, k.ledger.State(t.shared), k.ledger.State(target), rows, func(at, old, ours []byte) error {
 			_, exists, err := k.ledger.State(source).Get(k.ctx, at)
 			if !exists && old != nil && ours != nil {

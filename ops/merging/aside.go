@@ -149,9 +149,7 @@ func countSame(fields []value.Field, row []byte) (n int) {
 func (k *keySetter) bringBack(change *plumbing.Change, on edit.Base, schema *table.Schema, tableName string) error {
 	rows := slices.DeleteFunc(slices.Clone(k.aside), func(s table.Spec) bool { return s.Table != tableName })
 	for i := range rows {
-		rows[i].Fields = slices.DeleteFunc(rows[i].Fields, func(f value.Field) bool {
-			return slices.ContainsFunc(schema.Dropped, func(c table.Column) bool { return c.Field() == f.Name })
-		})
+		rows[i].Fields = slices.DeleteFunc(rows[i].Fields, func(f value.Field) bool { return isDropped(schema, f.Name) })
 	}
 	return edit.WriteEach(k.ctx, change, on, rows)
 }

@@ -3,10 +3,12 @@ package merging
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"aergo/branch"
 	"aergo/merge/hold"
+	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/ops/renumber"
 	"aergo/table"
@@ -30,6 +32,14 @@ func (v *Review) checkRowsOfCalls(ctx context.Context) error {
 		faults = append(faults, hold.Fault{Txs: []branch.TxID{found.Tx}, Rows: []string{found.Row()}, Words: found.Reason()})
 	}
 	return hold.Blame(err, faults...)
+}
+
+// blameFaults refuses a merge in the words of the first fault. It returns nil if there is none.
+func blameFaults(faults ...hold.Fault) error {
+	if len(faults) == 0 {
+		return nil
+	}
+	return hold.Blame(fmt.Errorf("merge: %w: %s", edit.ErrConflict, faults[0].Words), faults...)
 }
 
 // blameCalls is like hold.Blame, but first adds to each fault the merged call that has last changed its

@@ -249,15 +249,8 @@ func (m *job) restate(ctx context.Context, specs []table.Spec) (batch branch.Bat
 
 	now := m.repo.Now()
 	signed := branch.CommitRequest{Head: source, Author: signer, Message: "Let the rules of columns decide", Authored: now, IsByMerge: true}
-	if batch, err = l.SignPending(m.writer, w.Batch, signed, object.Hash{}); err != nil {
-		return batch, nil, err
-	}
-	x := l.NewExecutor(m.writer, branch.After(source, now))
-	if err := x.Propose(ctx, []branch.Span{{Batch: batch, Count: batch.Count}}); err != nil {
-		return batch, nil, err
-	}
 	// The block belongs to the target's branch, since the source's may be protected.
-	if source, err = l.Seal(ctx, m.writer, branch.Draft{Branch: m.target.ID, Run: x}, signer); err != nil {
+	if source, batch, err = m.sealBatch(ctx, m.target.ID, w.Batch, signed, now); err != nil {
 		return batch, nil, err
 	}
 	m.restating.batch = batch.ID

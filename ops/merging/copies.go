@@ -14,6 +14,7 @@ import (
 	"aergo/repo/state"
 	"aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/migration"
 )
 
 // A program may copy a table into a new one, and drop the old one. Without a data step, nothing records where
@@ -72,15 +73,14 @@ func (m *job) hasDataStepOn(ctx context.Context, id string) (bool, error) {
 // filled a new table.
 func findReplaced(ctx context.Context, base, side, other state.Tree) (ids []string, _ error) {
 	hasCopy := false
-	schemas := state.Span{From: []byte{byte(key.KindSchema)}, To: []byte{byte(key.KindSchema) + 1}}
-	err := state.DiffWithin(ctx, base, side, schemas, func(k, before, now []byte) error {
+	err := state.DiffWithin(ctx, base, side, migration.SchemaSpan(), func(k, before, now []byte) error {
 		_, id, _, err := key.Split(k)
 		if err != nil {
 			return err
 		}
 		was, is := table.ReadStoredSchema(before), table.ReadStoredSchema(now)
 		if before == nil {
-			hasRows, err := rowsDiffer(ctx, id, base, side)
+			hasRows, err := migration.RowsDiffer(ctx, id, base, side)
 			hasCopy = hasCopy || hasRows || is.IsDropped() // taking the old name moves the rows once more
 			return err
 		}
@@ -101,8 +101,7 @@ func findReplaced(ctx context.Context, base, side, other state.Tree) (ids []stri
 }
 
 func hasLostRows(ctx context.Context, id string, before, now state.Tree) (bool, error) {
-	prefix := key.TablePrefix(id)
-	err := state.DiffWithin(ctx, before, now, state.Span{From: prefix, To: key.PrefixEnd(prefix)}, func(_, _, row []byte) error {
+	err := state.DiffWithin(ctx, before, now, migration.RowSpan(id), func(_, _, row []byte) error {
 		if row == nil {
 			return errStop
 		}

@@ -19,6 +19,7 @@ import (
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/cellmerge"
+	"aergo/table/migration"
 	"aergo/table/value"
 )
 
@@ -114,13 +115,13 @@ func (t mergedTable) refuse(reason, field string, rows ...string) error {
 	words := fmt.Sprintf("a drop meets an earlier conflict: table %s %s", cmp.Or(t.old.Name(), t.id), reason)
 	fault := hold.Fault{Rows: append([]string{schemaRow(t.id)}, rows...), Fields: []string{field, table.DroppedField}, Words: words}
 	fault.Field = field
-	return hold.Blame(fmt.Errorf("merge: %w: %s", edit.ErrConflict, words), fault)
+	return blameFaults(fault)
 }
 
 // check checks the tables whose schemas differ between the sides. If this side has conflicts, it also checks
 // the dropped columns of the others: both sides may show a drop that only this one still disputes.
 func (d dropChecker) check(ctx context.Context) error {
-	schemas := state.Span{From: []byte{byte(rowkey.KindSchema)}, To: []byte{byte(rowkey.KindSchema) + 1}}
+	schemas := migration.SchemaSpan()
 	hasConflicts, err := conflicts.AnyOpen(ctx, d.own)
 	if err != nil {
 		return err
@@ -243,7 +244,7 @@ func (d dropChecker) hasUnseenValue(ctx context.Context, tableID, field string, 
 	}
 	prefix := rowkey.TablePrefix(tableID)
 	if isDisputed {
-		err := state.DiffWithin(ctx, d.other, d.own, state.Span{From: prefix, To: rowkey.PrefixEnd(prefix)}, func(k, _, _ []byte) error {
+		err := state.DiffWithin(ctx, d.other, d.own, migration.RowSpan(tableID), func(k, _, _ []byte) error {
 			rows = append(rows, string(k))
 			return nil
 		})
@@ -340,7 +341,7 @@ func (d dropChecker) listUnseen(ctx context.Context, withNew bool) ([]cellmerge.
 // checkReplayedDrops fails if a waiting drop has left rows in its table, which its author has not seen.
 func (v *Review) checkReplayedDrops(ctx context.Context) error {
 	after := v.Ledger.State(v.After)
-	schemas := state.Span{From: []byte{byte(rowkey.KindSchema)}, To: []byte{byte(rowkey.KindSchema) + 1}}
+	schemas := migration.SchemaSpan()
 	return state.DiffWithin(ctx, v.Ledger.State(v.Before), after, schemas, func(k, old, now []byte) error {
 		was := table.ReadStoredSchema(old)
 		if was.IsDropped() || !table.ReadStoredSchema(now).IsDropped() {

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -163,10 +162,7 @@ func (v *Review) checkEmptyTexts(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if faults == nil {
-		return nil
-	}
-	return hold.Blame(fmt.Errorf("merge: %w: %s", edit.ErrConflict, faults[0].Words), faults...)
+	return blameFaults(faults...)
 }
 
 // findBrokenRules returns a fault for each row in which an empty text is new to a side that has the rules.
@@ -184,8 +180,7 @@ func (v *Review) findBrokenRules(ctx context.Context, id string, schema *table.S
 		sides = append(sides, v.merge.plan.Source)
 	}
 
-	prefix := key.TablePrefix(id)
-	rows := state.Span{From: prefix, To: key.PrefixEnd(prefix)}
+	prefix, rows := key.TablePrefix(id), migration.RowSpan(id)
 	for i, side := range sides {
 		err := state.DiffWithin(ctx, v.Ledger.State(side), v.Ledger.State(v.After), rows, func(k, was, is []byte) error {
 			shown, isNew := clearNewTexts(schema, was, is)

@@ -43,7 +43,7 @@ func (f *fileMerge) listDrops(side int) (ids []string) {
 	}
 	past, row, heads := f.sides.History(), schemaRow(f.file.Table), [...]cellmerge.Block{f.sides.Target(), f.sides.Source()}
 	base, now := past.Row(f.plan.Bases[0].ID, row).Fields, past.Row(heads[side], row).Fields
-	for _, field := range fieldNames(now) {
+	for _, field := range roweffect.FieldNames(now) {
 		if part, id, _ := table.SplitPartField(field); part == table.DroppedPart && differIn(base, now, field) {
 			ids = append(ids, id)
 		}
@@ -61,10 +61,10 @@ func (f *fileMerge) listRowsOfDrops() []string {
 	}
 	past := f.sides.History()
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(f.lines)), func(row string) bool {
-		base := fieldNames(past.Row(f.plan.Bases[0].ID, row).Fields)
+		base := roweffect.FieldNames(past.Row(f.plan.Bases[0].ID, row).Fields)
 		isNew := func(field string) bool { return !slices.Contains(base, field) }
 		gainsMember := func(side cellmerge.Block) bool {
-			return slices.ContainsFunc(fieldNames(past.Row(side, row).Fields), isNew)
+			return slices.ContainsFunc(roweffect.FieldNames(past.Row(side, row).Fields), isNew)
 		}
 		isShared := f.lines[row][0] != nil && f.lines[row][1] != nil
 		weMeet, theyMeet := isShared || gainsMember(f.sides.Target()), isShared || gainsMember(f.sides.Source())
@@ -115,7 +115,7 @@ func (f *fileMerge) listIncomingDrops(row string) (txs []cellmerge.Tx) {
 		return nil
 	}
 	past := f.sides.History()
-	fields := fieldNames(past.Row(f.sides.Target(), row).Fields)
+	fields := roweffect.FieldNames(past.Row(f.sides.Target(), row).Fields)
 	for _, op := range past.Only(f.sides.Source(), f.sides.Target(), schemaRow(f.file.Table)) {
 		part, id, _ := table.SplitPartField(op.Field)
 		if part == table.DroppedPart && slices.Contains(fields, id) && !slices.Contains(txs, op.Tx) {

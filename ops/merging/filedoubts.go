@@ -11,6 +11,7 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/table"
 	"aergo/table/cellmerge"
+	"aergo/table/roweffect"
 	"aergo/table/value"
 )
 
@@ -33,11 +34,11 @@ func (f *fileMerge) mayDiffer(row string, isContested bool) bool {
 	if ours == nil || theirs == nil {
 		return base != nil && (!isLine || slices.ContainsFunc(ops, func(op *cellmerge.CellOp) bool { return !op.Whole.IsZero() }))
 	}
-	hasOtherMembers := func(side []byte) bool { return !slices.Equal(fieldNames(base), fieldNames(side)) }
+	hasOtherMembers := func(side []byte) bool { return !slices.Equal(roweffect.FieldNames(base), roweffect.FieldNames(side)) }
 	if !isLine && hasOtherMembers(ours) && hasOtherMembers(theirs) { // one may have added to what the other has removed
 		return true
 	}
-	return slices.ContainsFunc(fieldNames(ours), func(name string) bool {
+	return slices.ContainsFunc(roweffect.FieldNames(ours), func(name string) bool {
 		v, _ := table.Lookup(ours, name)
 		return hasParts(v) && differIn(base, ours, name) && differIn(base, theirs, name) && differIn(ours, theirs, name)
 	})

@@ -359,6 +359,6 @@ func listEditedFields(seen, edited []byte) []string {
 	if edited == nil {
 		return nil
 	}
-	names := slices.Compact(slices.Sorted(slices.Values(append(fieldNames(seen), fieldNames(edited)...))))
+	names := roweffect.FieldNames(seen, edited)
 	return slices.DeleteFunc(names, func(name string) bool { return !differIn(seen, edited, name) })
 }

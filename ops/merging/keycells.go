@@ -17,6 +17,7 @@ import (
 	"aergo/table"
 	"aergo/table/cellmerge"
 	"aergo/table/hiddenkey"
+	"aergo/table/roweffect"
 	"aergo/table/value"
 )
 
@@ -233,7 +234,7 @@ func (r *openRow) stage(base, now []byte) (specs []table.Spec) {
 	}
 
 	stages := [][]value.Field{nil, nil}
-	names := slices.AppendSeq(slices.Concat(fieldNames(base), fieldNames(now)), maps.Keys(r.Open))
+	names := slices.AppendSeq(roweffect.FieldNames(base, now), maps.Keys(r.Open))
 	slices.Sort(names)
 	names = slices.Compact(names)
 
@@ -298,13 +299,6 @@ func (r *openRow) stageRivals(now []byte) []table.Spec {
 		specs = append(specs, t.newSpec(table.Insert, r.newKey, fields))
 	}
 	return specs
-}
-
-func fieldNames(row []byte) (names []string) {
-	for name := range table.Fields(row) {
-		names = append(names, string(name))
-	}
-	return names
 }
 
 // mergeForks commits neutral on head, and each of forks on top of that. It returns their merge.

@@ -23,6 +23,7 @@ import (
 	"aergo/table/cellmerge"
 	"aergo/table/migration"
 	"aergo/table/operation"
+	"aergo/table/roweffect"
 	"aergo/table/value"
 )
 
@@ -292,7 +293,7 @@ func (t *keyChange) findClash(past cellmerge.History, c *cellwise.Change, other 
 		was, is := past.Row(t.shared.ID, string(op.Key)).Fields, past.Row(other, string(op.Key)).Fields
 		fields := op.Names()
 		if op.Code == operation.Del {
-			fields = fieldNames(was)
+			fields = roweffect.FieldNames(was)
 		}
 		for _, field := range fields {
 			v, _ := table.Lookup(is, field)
@@ -334,10 +335,7 @@ func (v *Review) checkReplayedKeys(ctx context.Context) error {
 			}
 		}
 	}
-	if err := past.Err(); !plumbing.IsLacking(err) {
-		return err
-	}
-	return nil
+	return plumbing.IgnoreLacking(past.Err())
 }
 
 func (v *Review) checkAuthorsView(ctx context.Context, tx branch.TxID, tableID string, seen state.Tree) error {

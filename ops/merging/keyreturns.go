@@ -15,6 +15,7 @@ import (
 	"aergo/table"
 	"aergo/table/cellmerge"
 	"aergo/table/operation"
+	"aergo/table/roweffect"
 	"aergo/table/value"
 )
 
@@ -126,7 +127,7 @@ func joinRows(base []byte, sides [2]cellmerge.Row, mode object.Mode) (fields []v
 	open = map[string]cellmerge.Cell{}
 	var names []string
 	for _, side := range sides {
-		names = slices.AppendSeq(append(names, fieldNames(side.Fields)...), maps.Keys(side.Open))
+		names = slices.AppendSeq(append(names, roweffect.FieldNames(side.Fields)...), maps.Keys(side.Open))
 	}
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {

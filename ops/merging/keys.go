@@ -83,7 +83,7 @@ func (m *job) findKeyChanges(ctx context.Context, misfits ...string) ([]keyChang
 		return nil, nil
 	}
 	base, ours, theirs := l.State(p.Bases[0]), l.State(p.Target), l.State(p.Source)
-	schemas := state.Span{From: []byte{byte(rowkey.KindSchema)}, To: []byte{byte(rowkey.KindSchema) + 1}}
+	schemas := migration.SchemaSpan()
 	var names []string
 	for _, side := range []state.Tree{ours, theirs} {
 		err := state.DiffWithin(ctx, base, side, schemas, func(k, before, now []byte) error {
@@ -156,7 +156,7 @@ func (m *job) findKeyChange(ctx context.Context, name string, hasMisfits bool) (
 		return nil, err
 	}
 	for _, sides := range [][2]state.Tree{{base, ours}, {base, theirs}, {ours, theirs}} {
-		if differ, err := rowsDiffer(ctx, name, sides[0], sides[1]); err != nil || !differ && !hasMisfits && !isDisputed {
+		if differ, err := migration.RowsDiffer(ctx, name, sides[0], sides[1]); err != nil || !differ && !hasMisfits && !isDisputed {
 			return nil, err
 		}
 	}
@@ -227,23 +227,17 @@ func wasRekeyed(ctx context.Context, name string, before, now state.Tree, from, 
 		if len(fields) == 0 {
 			continue
 		}
-		found := false
 		prefix := rowkey.TablePrefix(name)
 		err := side.tree.Range(ctx, prefix, rowkey.PrefixEnd(prefix), func(_, row []byte) error {
-			found = slices.ContainsFunc(fields, func(f string) bool {
-				_, has := table.Lookup(row, f)
-				return has
-			})
-			if found {
-				return errStop
+			for _, f := range fields {
+				if _, has := table.Lookup(row, f); has {
+					return errStop
+				}
 			}
 			return nil
 		})
-		if found {
-			return true, nil
-		}
 		if err != nil {
-			return false, err
+			return errors.Is(err, errStop), plumbing.Ignore(err, errStop)
 		}
 	}
 	return false, nil
@@ -251,17 +245,6 @@ func wasRekeyed(ctx context.Context, name string, before, now state.Tree, from, 
 
 // errStop ends an iteration early.
 var errStop = errors.New("stop")
-
-// rowsDiffer reports whether the rows of a table differ between two states.
-func rowsDiffer(ctx context.Context, name string, a, b state.Tree) (bool, error) {
-	prefix := rowkey.TablePrefix(name)
-	rows := state.Span{From: prefix, To: rowkey.PrefixEnd(prefix)}
-	err := state.DiffWithin(ctx, a, b, rows, func(_, _, _ []byte) error { return errStop })
-	if errors.Is(err, errStop) {
-		return true, nil
-	}
-	return false, err
-}
 
 // restoreKeys is the step for a merge in which the key columns of some tables have changed.
 func (r *round) restoreKeys(ctx context.Context) (outcome, error) { return r.mergeByBaseKeys(ctx, nil) }
@@ -500,15 +483,23 @@ func (k *keySetter) seal(onBranch object.Hash, head branch.Block, p *branch.Pend
 	if err != nil {
 		return head, err
 	}
-	now := k.repo.Now()
 	signed := branch.CommitRequest{Head: head, Author: signer, Message: message, Authored: k.writtenMillis, IsByMerge: !k.isOrdinary}
-	batch, err := k.ledger.SignPending(k.writer, p, signed, object.Hash{})
+	made, _, err := k.sealBatch(k.ctx, onBranch, p, signed, k.repo.Now())
+	return made, err
+}
+
+// sealBatch signs p, and makes a block of it on top of signed.Head, which its author seals.
+func (m *job) sealBatch(
+	ctx context.Context, onBranch object.Hash, p *branch.PendingBatch, signed branch.CommitRequest, now uint64,
+) (branch.Block, branch.Batch, error) {
+	batch, err := m.ledger.SignPending(m.writer, p, signed, object.Hash{})
 	if err != nil {
-		return head, err
+		return signed.Head, batch, err
 	}
-	x := k.ledger.NewExecutor(k.writer, branch.After(head, now))
-	if err := x.Propose(k.ctx, []branch.Span{{Batch: batch, Count: batch.Count}}); err != nil {
-		return head, err
+	x := m.ledger.NewExecutor(m.writer, branch.After(signed.Head, now))
+	if err := x.Propose(ctx, []branch.Span{{Batch: batch, Count: batch.Count}}); err != nil {
+		return signed.Head, batch, err
 	}
-	return k.ledger.Seal(k.ctx, k.writer, branch.Draft{Branch: onBranch, Run: x}, signer)
+	made, err := m.ledger.Seal(ctx, m.writer, branch.Draft{Branch: onBranch, Run: x}, signed.Author)
+	return made, batch, err
 }

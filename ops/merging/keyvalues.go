@@ -14,6 +14,7 @@ import (
 	"aergo/table/hiddenkey"
 	"aergo/table/normalize"
 	"aergo/table/rowcodec"
+	"aergo/table/roweffect"
 	"aergo/table/value"
 )
 
@@ -100,7 +101,7 @@ func (f *rowFollower) withUnchangedCells(row, base []byte, schema *table.Schema)
 		return nil
 	}
 	var fields []value.Field
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(append(fieldNames(row), fieldNames(base)...)))) {
+	for _, name := range roweffect.FieldNames(row, base) {
 		enc, _ := table.Lookup(row, name)
 		old, _ := table.Lookup(base, name)
 		if isDropped(schema, name) || enc == nil && normalize.SamePlain(nil, old) {
@@ -142,7 +143,8 @@ func isAtomic(o lineage.Operation) bool { return o.IsAtomic }
 // counter, a sum. It leaves other additions, and the parts of transfers, to the rules.
 func (f *rowFollower) mergeValues(base []byte, sides [2]cellmerge.Row, work lineage.Work) (_ cellmerge.Row, ok bool) {
 	agreed := map[string][]byte{}
-	for _, name := range slices.Concat(fieldNames(sides[0].Fields), fieldNames(sides[1].Fields), fieldNames(base)) {
+	names := slices.Concat(roweffect.FieldNames(sides[0].Fields), roweffect.FieldNames(sides[1].Fields), roweffect.FieldNames(base))
+	for _, name := range names {
 		old, _ := table.Lookup(base, name)
 		ours, theirs := sides[0].Cell(name), sides[1].Cell(name)
 		if value.Equal(ours.Shown(), old) || value.Equal(theirs.Shown(), old) {

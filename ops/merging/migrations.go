@@ -101,7 +101,7 @@ func blameMigration(row string, c *migration.Conversion, words string, isIncomin
 			fault.Fields, fault.Field = []string{c.Field}, table.TypePart.Field(c.To.ID)
 		}
 	}
-	return hold.Blame(fmt.Errorf("merge: %w: %s", edit.ErrConflict, words), fault)
+	return blameFaults(fault)
 }
 
 // checkMigrations refuses a merge that leaves a cell of an incoming migration in conflict, and applies the
@@ -123,9 +123,6 @@ func (v *Review) checkMigrations(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if len(found) == 0 {
-		return nil
-	}
 	var faults []hold.Fault
 	for _, tx := range found {
 		at := partial[tx]
@@ -135,7 +132,7 @@ func (v *Review) checkMigrations(ctx context.Context) error {
 		}
 		faults = append(faults, hold.Fault{Txs: []branch.TxID{tx}, Rows: []string{at[0]}, Field: at[1], Words: words})
 	}
-	return hold.Blame(fmt.Errorf("merge: %w: %s", edit.ErrConflict, faults[0].Words), faults...)
+	return blameFaults(faults...)
 }
 
 // findPartial returns the transactions that are in effect although one of their values is not shown, each
@@ -149,7 +146,7 @@ func (v *Review) findPartial(ctx context.Context) (map[branch.TxID][2]string, er
 		return nil, err
 	}
 	partial, differs := map[branch.TxID][2]string{}, false
-	schemas := state.Span{From: []byte{byte(key.KindSchema)}, To: []byte{byte(key.KindSchema) + 1}}
+	schemas := migration.SchemaSpan()
 	err = state.DiffWithin(ctx, v.Ledger.State(v.Before), v.Ledger.State(v.merge.plan.Source), schemas, func(k, _, _ []byte) error {
 		differs = true
 		open := records.Row(string(k)).Open

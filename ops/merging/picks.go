@@ -18,11 +18,7 @@ import (
 
 // checkUnseenWork refuses a cherry-pick whose schemas clash with work that its author had not seen.
 func (v *Review) checkUnseenWork(ctx context.Context) error {
-	err := merge.ReviewPick(ctx, v.Ledger, v.Before, v.Made)
-	if plumbing.IsLacking(err) {
-		return nil
-	}
-	return err
+	return plumbing.IgnoreLacking(merge.ReviewPick(ctx, v.Ledger, v.Before, v.Made))
 }
 
 // checkPickedRows refuses a cherry-pick that edits another row than its author saw, or that would change a

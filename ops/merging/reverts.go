@@ -23,11 +23,8 @@ var ErrStrayRevert = errors.New("would undo a change that is not applied")
 // prevents that, unless both sides have the revert.
 func (v *Review) checkReverts(ctx context.Context) error {
 	strays, err := edition3.FindStrayReverts(ctx, v.Ledger, v.merge.plan, v.After)
-	if plumbing.IsLacking(err) { // the reverts are older than a shallow clone
-		return nil
-	}
 	if err != nil {
-		return err
+		return plumbing.IgnoreLacking(err) // the reverts may be older than a shallow clone
 	}
 	var faults []hold.Fault
 	for _, s := range strays {

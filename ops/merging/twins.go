@@ -16,12 +16,12 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/state"
-	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/cellmerge"
 	"aergo/table/equal"
 	"aergo/table/execution"
 	"aergo/table/hiddenkey"
+	"aergo/table/migration"
 	"aergo/table/operation"
 	"aergo/table/roweffect"
 	"aergo/table/twins"
@@ -85,11 +85,6 @@ type twinTable struct {
 
 func (t *twinTable) stateAt(b cellmerge.Block) state.Tree { return t.draft.Sides.State(b) }
 
-func (t *twinTable) span() state.Span {
-	prefix := key.TablePrefix(t.id)
-	return state.Span{From: prefix, To: key.PrefixEnd(prefix)}
-}
-
 func (t *twinTable) examine(ctx context.Context) error {
 	sides, merged := t.draft.Sides, t.draft.State()
 	old, err := readSchema(ctx, t.stateAt(t.plan.Bases[0].ID), t.id)
@@ -99,13 +94,13 @@ func (t *twinTable) examine(ctx context.Context) error {
 	if old == nil || !hiddenkey.Is(old.Key) {
 		return nil
 	}
-	if t.ours, err = findOwnRows(ctx, merged, t.stateAt(sides.Source()), t.span()); err != nil {
+	if t.ours, err = findOwnRows(ctx, merged, t.stateAt(sides.Source()), migration.RowSpan(t.id)); err != nil {
 		return err
 	}
 	if t.ours == nil {
 		return nil
 	}
-	if t.theirs, err = findOwnRows(ctx, merged, t.stateAt(sides.Target()), t.span()); err != nil {
+	if t.theirs, err = findOwnRows(ctx, merged, t.stateAt(sides.Target()), migration.RowSpan(t.id)); err != nil {
 		return err
 	}
 	if t.theirs == nil {
@@ -336,7 +331,7 @@ func (t *twinTable) findStretches(ctx context.Context) (all []*stretch, _ error)
 	var gone []twins.Row
 	stretchOf := map[string]*stretch{} // by the key of each row that came or went
 	for _, side := range [...]cellmerge.Block{t.draft.Sides.Target(), t.draft.Sides.Source()} {
-		deleted, err := findOwnRows(ctx, base, t.stateAt(side), t.span())
+		deleted, err := findOwnRows(ctx, base, t.stateAt(side), migration.RowSpan(t.id))
 		if err != nil {
 			return nil, err
 		}

@@ -169,7 +169,7 @@ func tableDiffers(ctx context.Context, id string, a, b state.Tree) (bool, error)
 	if !slices.Equal(schemas[0], schemas[1]) {
 		return true, nil
 	}
-	return rowsDiffer(ctx, id, a, b)
+	return migration.RowsDiffer(ctx, id, a, b)
 }
 
 // oldTable is a table that may have an unrecorded migration.

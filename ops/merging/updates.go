@@ -35,10 +35,7 @@ func (v *Review) checkUpdates(ctx context.Context) error {
 			faults = append(faults, hold.Fault{Txs: row.Changes, Rows: []string{row.Key}, Words: words})
 		}
 	}
-	if faults == nil {
-		return nil
-	}
-	return hold.Blame(fmt.Errorf("merge: %w: %s", edit.ErrConflict, faults[0].Words), faults...)
+	return blameFaults(faults...)
 }
 
 // blameUpdate lists incoming statements under the first row that they have missed. If they would overwrite a
