@@ -32,8 +32,7 @@ func (e *ProgramError) Unwrap() error { return e.At }
 func (e *ProgramError) Is(target error) bool { return target == resolver.ErrProgram }
 
 func programError(err error) error {
-	var at *lang.Error
-	if errors.As(err, &at) {
+	if at, ok := errors.AsType[*lang.Error](err); ok {
 		return &ProgramError{at}
 	}
 	return err

@@ -37,7 +37,7 @@ func (f Format) AppendText(dst, enc []byte) []byte {
 	var plain [40]byte
 	text, isText := value.AsText(enc)
 	switch {
-	case isBlank(enc):
+	case IsBlank(enc):
 		return dst
 	case isText && f.Notation.Date != "":
 		return f.Notation.Date.Append(dst, text)
@@ -49,7 +49,8 @@ func (f Format) AppendText(dst, enc []byte) []byte {
 	return value.AppendPlain(dst, enc)
 }
 
-func isBlank(enc []byte) bool {
+// IsBlank reports whether a value is absent or null.
+func IsBlank(enc []byte) bool {
 	kind := value.KindOf(enc)
 	return len(enc) == 0 || kind == value.KindNull || kind == value.KindAbsent
 }

@@ -33,7 +33,7 @@ func (r *Revision) RowHistory(ctx context.Context, tableName, key, column string
 
 	positions := map[object.Hash]int{} // by commit
 	err = query.History(ctx, r.reader.Repository(), tableName, key, r.rev, func(c query.Change) error {
-		if column != "" && c.Field != column || isBlank(c.Before) && isBlank(c.Value) {
+		if column != "" && c.Field != column || IsBlank(c.Before) && IsBlank(c.Value) {
 			return nil
 		}
 		at, ok := positions[c.Commit]

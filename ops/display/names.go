@@ -168,7 +168,7 @@ func FieldsOf(d query.Difference, get func(key string) (query.Row, error)) (fiel
 		switch {
 		case d.Kind == query.Added:
 			fields = append(fields, value.Field{Name: f.Name, Enc: f.New})
-		case isBlank(f.New):
+		case IsBlank(f.New):
 			fields = append(fields, value.Field{Name: f.Name, Enc: f.Old})
 		}
 	}

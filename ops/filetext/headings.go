@@ -51,7 +51,7 @@ func ExchangesHeadings(ctx context.Context, r Repository, name Name, from, to ob
 
 // listHeadings returns the stored fields of a file's columns, in the order that its form has at a revision.
 func listHeadings(ctx context.Context, r Repository, name Name, rev string) ([]string, error) {
-	file, err := (&History{Repository: r, File: File{Name: name}}).FileAt(ctx, rev)
+	file, err := name.At(ctx, r, rev)
 	if err != nil {
 		return nil, err
 	}

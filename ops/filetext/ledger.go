@@ -7,12 +7,12 @@ import (
 
 	"aergo/branch"
 	"aergo/merge"
-	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/migration"
 	"aergo/table/value"
 )
 
@@ -59,8 +59,6 @@ func (l Ledger) IsPick(ctx context.Context, b branch.Block) (bool, error) {
 	return err == nil && order.Kind == object.OrderPick, err
 }
 
-var errDiffer = errors.New("the rows differ")
-
 // Differ implements Repository.
 func (l Ledger) Differ(ctx context.Context, a, b object.Hash, tableID string) (bool, error) {
 	var trees [2]state.Tree
@@ -71,11 +69,7 @@ func (l Ledger) Differ(ctx context.Context, a, b object.Hash, tableID string) (b
 		}
 		trees[i] = s.Tree
 	}
-	prefix := key.TablePrefix(tableID)
-	err := state.DiffWithin(ctx, trees[0], trees[1], state.Span{From: prefix, To: key.PrefixEnd(prefix)}, func(_, _, _ []byte) error {
-		return errDiffer
-	})
-	return errors.Is(err, errDiffer), plumbing.Ignore(err, errDiffer)
+	return migration.RowsDiffer(ctx, tableID, trees[0], trees[1])
 }
 
 func (l Ledger) stateAt(ctx context.Context, rev string) (query.Snapshot, error) {

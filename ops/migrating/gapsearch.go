@@ -13,7 +13,6 @@ import (
 	"aergo/ops/spill"
 	"aergo/repo/object"
 	"aergo/repo/state"
-	"aergo/repo/state/key"
 	"aergo/table/cellmerge"
 	"aergo/table/migration"
 	"aergo/table/operation"
@@ -86,13 +85,9 @@ func (g *gapSearch) run(ctx context.Context) (gap Gap, _ error) {
 	if len(suspects) == 0 {
 		return gap, nil
 	}
-	k, err := key.Schema(g.table)
-	if err != nil {
-		return gap, err
-	}
-	schema, errResult := readSchema(ctx, g.Ledger.State(g.result), k)
-	other, errOther := readSchema(ctx, g.Ledger.State(g.heads[1-g.side]), k)
-	own, errOwn := readSchema(ctx, g.Ledger.State(g.heads[g.side]), k)
+	schema, errResult := readSchemaOfTable(ctx, g.Ledger.State(g.result), g.table)
+	other, errOther := readSchemaOfTable(ctx, g.Ledger.State(g.heads[1-g.side]), g.table)
+	own, errOwn := readSchemaOfTable(ctx, g.Ledger.State(g.heads[g.side]), g.table)
 	if err := cmp.Or(errResult, errOther, errOwn); err != nil {
 		return gap, err
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/branch/conflicts"
+	"aergo/branch/runset"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -97,13 +98,8 @@ func listTakenBack(ctx context.Context, m Merge) (items []object.Selection, _ er
 		if err := cmp.Or(errOld, errMerged); err != nil {
 			return nil, err
 		}
-		last := len(items) - 1
-		switch {
-		case was.IsAbsent || !is.IsAbsent:
-		case last >= 0 && items[last].Batch == tx.Batch && items[last].First+items[last].Count == tx.Index:
-			items[last].Count++
-		default:
-			items = append(items, object.Selection{Batch: tx.Batch, First: tx.Index, Count: 1})
+		if !was.IsAbsent && is.IsAbsent {
+			items = runset.Extend(items, object.Selection{Batch: tx.Batch, First: tx.Index, Count: 1})
 		}
 	}
 	return items, nil

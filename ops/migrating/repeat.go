@@ -403,11 +403,7 @@ func (r *rehearsal) runTransactions(ctx context.Context, tree state.Tree, steps 
 // ignores the values of dropped columns and tables.
 func FindEffects(ctx context.Context, tables map[string]bool, has, wanted state.Tree) (effects []execution.Effect, _ error) {
 	for _, id := range slices.Sorted(maps.Keys(tables)) {
-		k, err := key.Schema(id)
-		if err != nil {
-			return nil, err
-		}
-		schema, err := readSchema(ctx, has, k)
+		schema, err := readSchemaOfTable(ctx, has, id)
 		if err != nil {
 			return nil, err
 		}

@@ -188,11 +188,7 @@ func readSchemaOfRow(ctx context.Context, tree state.Tree, row string) (table.St
 	if err != nil {
 		return nil, err
 	}
-	k, err := key.Schema(id)
-	if err != nil {
-		return nil, err
-	}
-	return readSchema(ctx, tree, k)
+	return readSchemaOfTable(ctx, tree, id)
 }
 
 // addFirst makes an addition the only change of a field so far.

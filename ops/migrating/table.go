@@ -226,6 +226,14 @@ func write(row string, to cells, fields []string) []execution.Effect {
 	return []execution.Effect{e}
 }
 
+func readSchemaOfTable(ctx context.Context, tree state.Tree, id string) (table.StoredSchema, error) {
+	k, err := key.Schema(id)
+	if err != nil {
+		return nil, err
+	}
+	return readSchema(ctx, tree, k)
+}
+
 func readSchema(ctx context.Context, tree state.Tree, k []byte) (table.StoredSchema, error) {
 	row, _, err := tree.Get(ctx, k)
 	return table.ReadStoredSchema(row), err

@@ -309,8 +309,7 @@ func (t *tracer) addSidesOfCompleted(ctx context.Context, a *ancestor, merge bra
 // parent, where a value may have been changed and changed back.
 func (t *tracer) isFromSource(ctx context.Context, tableID string, merge, target, source branch.Block) (bool, error) {
 	differs := func(parent branch.Block) (bool, error) {
-		err := tableScope(tableID).diff(ctx, t.ledger.State(parent), t.ledger.State(merge), func(_, _, _ []byte) error { return errStopWalk })
-		return errors.Is(err, errStopWalk), plumbing.Ignore(err, errStopWalk)
+		return tableScope(tableID).differs(ctx, t.ledger.State(parent), t.ledger.State(merge))
 	}
 	if is, err := differs(source); err != nil || is {
 		return false, err

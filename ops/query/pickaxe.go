@@ -12,6 +12,7 @@ import (
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/hiddenkey"
+	"aergo/table/migration"
 	"aergo/table/value"
 )
 
@@ -41,7 +42,7 @@ func newPickaxe(r *plumbing.Repository, req LogRequest, only *scope) *pickaxe {
 		return p
 	}
 	p.scope = rowsScope(r)
-	p.scope.spans = append(p.scope.spans, state.Span{From: []byte{byte(rowkey.KindSchema)}, To: []byte{byte(rowkey.KindSchema) + 1}})
+	p.scope.spans = append(p.scope.spans, migration.SchemaSpan())
 	return p
 }
 

@@ -112,7 +112,8 @@ func (s *Schemas) KeyTypes(name string) ([]value.Type, error) {
 	}
 	var types []value.Type
 	for _, k := range sc.Key {
-		types = append(types, columnType(sc, k))
+		column, _ := sc.Column(k) // a missing one has the type any
+		types = append(types, column.Type)
 	}
 	return types, nil
 }
@@ -124,13 +125,4 @@ func (s *Schemas) CurrentKeyTypes(name string) ([]value.Type, error) {
 		return nil, err
 	}
 	return s.KeyTypes(id)
-}
-
-func columnType(sc *table.Schema, name string) value.Type {
-	for _, c := range sc.Columns {
-		if c.Name == name {
-			return c.Type
-		}
-	}
-	return value.TypeAny
 }

@@ -8,6 +8,7 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
+	"aergo/table/migration"
 )
 
 // A scope is the part of the states that a history follows: one row, or spans of keys.
@@ -21,8 +22,7 @@ func rowScope(key []byte) scope {
 }
 
 func tableScope(id string) scope {
-	prefix := rowkey.TablePrefix(id)
-	return scope{spans: []state.Span{{From: prefix, To: rowkey.PrefixEnd(prefix)}}}
+	return scope{spans: []state.Span{migration.RowSpan(id)}}
 }
 
 // rowsScope returns the scope of the rows of all tables that a clone has.

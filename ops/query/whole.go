@@ -65,22 +65,6 @@ func ExpandRow(ctx context.Context, from ValueReader, row Row) (Row, error) {
 	return row, nil
 }
 
-func expandDifference(ctx context.Context, from ValueReader, d Difference) (Difference, error) {
-	for i := range d.Fields {
-		f := &d.Fields[i]
-		for _, enc := range [...]*[]byte{&f.Old, &f.New} {
-			if !value.IsLong(*enc) {
-				continue
-			}
-			var err error
-			if *enc, err = from.ReadValue(ctx, *enc); err != nil {
-				return d, fmt.Errorf("table %s: field %s: %w", d.Table, f.Name, err)
-			}
-		}
-	}
-	return d, nil
-}
-
 // ExpandRows wraps fn so that it receives rows with their long values read in full.
 func ExpandRows(ctx context.Context, from ValueReader, fn func(Row) error) func(Row) error {
 	return func(row Row) error {
@@ -95,9 +79,17 @@ func ExpandRows(ctx context.Context, from ValueReader, fn func(Row) error) func(
 // ExpandDifferences is like ExpandRows for differences. It may modify their fields in place.
 func ExpandDifferences(ctx context.Context, from ValueReader, fn func(Difference) error) func(Difference) error {
 	return func(d Difference) error {
-		d, err := expandDifference(ctx, from, d)
-		if err != nil {
-			return err
+		for i := range d.Fields {
+			f := &d.Fields[i]
+			for _, enc := range [...]*[]byte{&f.Old, &f.New} {
+				if !value.IsLong(*enc) {
+					continue
+				}
+				var err error
+				if *enc, err = from.ReadValue(ctx, *enc); err != nil {
+					return fmt.Errorf("table %s: field %s: %w", d.Table, f.Name, err)
+				}
+			}
 		}
 		return fn(d)
 	}

@@ -25,6 +25,7 @@ import (
 	"aergo/table/execution"
 	"aergo/table/keytext"
 	"aergo/table/migration"
+	"aergo/table/roweffect"
 	"aergo/table/value"
 )
 
@@ -239,14 +240,13 @@ func (u *reverter) addInverse(t *branch.TxTrace, ops []table.Op) error {
 	}
 
 	mark, adds := markOfInverse(t)
-	isMarked := adds
 	tx := object.Transaction{Payload: builder.AppendPayload(nil)}
-	if isMarked {
+	if adds {
 		tx.Extensions = []object.Extension{mark.Extension()}
 	}
 	// A revert that only adds preserves a contract's sums in any merge, and needs no mark. Nor does that of a
 	// single cell, which cannot be partly restored, unless a merge could find its old number by coincidence.
-	restoresNumber := slices.ContainsFunc(ops[0].Fields, func(f table.Arg) bool { return isNumber(f.Value) })
+	restoresNumber := slices.ContainsFunc(ops[0].Fields, func(f table.Arg) bool { return value.IsNumber(f.Value) })
 	if t.IsOfContract && overwrites && (cells > 1 || restoresNumber) {
 		tx.Extensions = append(tx.Extensions, object.CallRevertExtension(t.Batch.ID, t.Index))
 	}
@@ -256,14 +256,14 @@ func (u *reverter) addInverse(t *branch.TxTrace, ops []table.Op) error {
 	if err := u.add(&tx); err != nil {
 		return err
 	}
-	if isMarked {
+	if adds {
 		u.log.add(markedTx{Revert: mark})
 	}
 	return nil
 }
 
 func replacesNumber(op table.Op) bool {
-	return !op.Code.IsDelta() && !op.MakesRow() && slices.ContainsFunc(op.Fields, func(f table.Arg) bool { return isNumber(f.Value) })
+	return !op.Code.IsDelta() && !op.MakesRow() && slices.ContainsFunc(op.Fields, func(f table.Arg) bool { return value.IsNumber(f.Value) })
 }
 
 // add runs tx, and adds it to the pending batch.
@@ -304,9 +304,9 @@ func (u *reverter) invertEffect(inv *inverse, t *branch.TxTrace, i int) error {
 
 	isWholeRow := kind == rowkey.KindRow && (e.Kind != execution.EffectFields || before == nil)
 	switch {
-	case isSameRow(before, after), u.drops[name].isOfTable() && (kind == rowkey.KindSchema || u.drops[name].isEmptied):
+	case roweffect.Equal(before, after), u.drops[name].isOfTable() && (kind == rowkey.KindSchema || u.drops[name].isEmptied):
 		return nil
-	case isWholeRow && isSameRow(current, after):
+	case isWholeRow && roweffect.Equal(current, after):
 		op, _ := table.DiffRows(name, tuple, current, before)
 		if current == nil {
 			err = u.keepMisfits(&op, before)
@@ -314,7 +314,7 @@ func (u *reverter) invertEffect(inv *inverse, t *branch.TxTrace, i int) error {
 		inv.ops = append(inv.ops, op)
 		return err
 	case e.Kind == execution.EffectFields && current != nil:
-		if !isSameRow(current, after) {
+		if !roweffect.Equal(current, after) {
 			isReplaced, err := u.isReplaced(t, e.Key)
 			if err != nil && !plumbing.IsLacking(err) {
 				return err
@@ -328,7 +328,7 @@ func (u *reverter) invertEffect(inv *inverse, t *branch.TxTrace, i int) error {
 			put.Code = table.Define
 		}
 		return u.invertFields(inv, e, put, current, before, after)
-	case !isSameRow(current, before):
+	case !roweffect.Equal(current, before):
 		return newChangedError(name, tuple, "")
 	case inv.isOfContract || kind == rowkey.KindRow && (hasNumber(before) || hasNumber(after)):
 		inv.addCoincidence(name, tuple, "")
@@ -336,14 +336,9 @@ func (u *reverter) invertEffect(inv *inverse, t *branch.TxTrace, i int) error {
 	return nil
 }
 
-func isNumber(enc []byte) bool { return !value.Absent(enc) && value.IsNumber(enc) }
-
 func hasNumber(row []byte) bool {
-	return row != nil && slices.ContainsFunc(table.FieldList(row), func(f value.Field) bool { return isNumber(f.Enc) })
+	return row != nil && slices.ContainsFunc(table.FieldList(row), func(f value.Field) bool { return value.IsNumber(f.Enc) })
 }
-
-// isSameRow reports whether two encoded rows are equal. An absent row is nil.
-func isSameRow(a, b []byte) bool { return bytes.Equal(a, b) && (a == nil) == (b == nil) }
 
 // keepMisfits sets the flag Force on op, which restores a deleted row, if the row has values in columns that
 // have since been dropped or given another type. These values are then restored with the row.
@@ -410,7 +405,7 @@ func (u *reverter) invertFields(inv *inverse, e *execution.Effect, put table.Op,
 				return err
 			}
 		case isOld:
-			if inv.isOfContract || put.Code == table.Put && (isNumber(was) || isNumber(made)) {
+			if inv.isOfContract || put.Code == table.Put && (value.IsNumber(was) || value.IsNumber(made)) {
 				inv.addCoincidence(put.Table, put.Tuple, f.Name)
 			}
 		case value.Same(now, made):

@@ -9,6 +9,7 @@ import (
 	"aergo/repo/object"
 	"aergo/table"
 	"aergo/table/execution"
+	"aergo/table/roweffect"
 )
 
 // If a transaction deletes a row and adds another under the same key, its effect only edits the cells that
@@ -164,7 +165,7 @@ func traceMovedEdits(
 			if err != nil {
 				return nil, err
 			}
-			if !isSameRow(now, t.After[0]) { // otherwise the other side has made the same change
+			if !roweffect.Equal(now, t.After[0]) { // otherwise the other side has made the same change
 				edits, rows = append(edits, t), append(rows, t.Effects[0].Key)
 			}
 		}

@@ -14,6 +14,7 @@ import (
 	"aergo/repo/store"
 	"aergo/table"
 	"aergo/table/execution"
+	"aergo/table/migration"
 	"aergo/table/value"
 )
 
@@ -93,8 +94,7 @@ func findDropped(ctx context.Context, l *branch.Ledger, head branch.Block, appli
 // addRemoved adds to drops the definitions that the plain inverse, which leads from head to made, removes. It
 // reports whether there are any. A table that had rows before it had a schema keeps them, and is not dropped.
 func addRemoved(ctx context.Context, l *branch.Ledger, head, made branch.Block, drops map[string]*drop) (found bool, _ error) {
-	schemas := state.Span{From: []byte{byte(rowkey.KindSchema)}, To: []byte{byte(rowkey.KindSchema) + 1}}
-	err := state.DiffWithin(ctx, l.State(made), l.State(head), schemas, func(k, left, was []byte) error {
+	err := state.DiffWithin(ctx, l.State(made), l.State(head), migration.SchemaSpan(), func(k, left, was []byte) error {
 		_, name, _, err := rowkey.Split(k)
 		if err != nil {
 			return err

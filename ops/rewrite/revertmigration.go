@@ -95,8 +95,7 @@ func omitPassingRows(traces []branch.TxTrace) []branch.TxTrace {
 		for i, e := range t.Effects {
 			at := rowOfBatch{t.Batch.ID, string(e.Key)}
 			if !isNew[at] || !isGone[at] {
-				short.Effects = append(short.Effects, e)
-				short.Before, short.After = append(short.Before, t.Before[i]), append(short.After, t.After[i])
+				addEffect(&short, e, t.Before[i], t.After[i])
 			}
 		}
 		kept = append(kept, short)

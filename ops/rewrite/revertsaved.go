@@ -6,6 +6,7 @@ import (
 	"aergo/branch"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/roweffect"
 	"aergo/table/saved"
 )
 
@@ -45,7 +46,7 @@ func (u *reverter) revertSaved(all []branch.TxTrace) error {
 			current, _, err = u.overlay.Row(rowkey.RowFromEncoded(name, tuple))
 		}
 		op, differs := table.DiffRows(name, tuple, current, t.Before[0])
-		if err != nil || !differs || !isSameRow(current, t.After[0]) {
+		if err != nil || !differs || !roweffect.Equal(current, t.After[0]) {
 			return err
 		}
 		u.savedCount++

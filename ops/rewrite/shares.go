@@ -203,7 +203,7 @@ func (t tally) addRow(key string, row []byte, subtracts bool) {
 	zero := value.AppendInt(nil, 0)
 	for _, f := range append(table.FieldList(row), value.Field{Enc: value.AppendInt(nil, 1)}) {
 		at, amount := cell{key, f.Name}, f.Enc
-		if !isNumber(amount) {
+		if !value.IsNumber(amount) {
 			continue
 		}
 		// A number that is out of range leaves nil, and so counts as a difference.

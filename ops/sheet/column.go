@@ -45,15 +45,10 @@ type misfitError struct{ error }
 
 func (e misfitError) Unwrap() error { return e.error }
 
-func isBlank(enc []byte) bool {
-	kind := value.KindOf(enc)
-	return len(enc) == 0 || kind == value.KindNull || kind == value.KindAbsent
-}
-
 // sameValue reports whether two cells hold equal values. All blank values count as equal.
 func sameValue(a, b []byte) bool {
-	if isBlank(a) || isBlank(b) {
-		return isBlank(a) && isBlank(b)
+	if display.IsBlank(a) || display.IsBlank(b) {
+		return display.IsBlank(a) && display.IsBlank(b)
 	}
 	return bytes.Equal(a, b) || value.Equal(a, b)
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/ops/display"
 	"aergo/ops/draft"
 	"aergo/ops/plumbing"
 	"aergo/ops/recalc"
@@ -287,7 +288,7 @@ func (e *editor) recall(ctx context.Context, r *draft.Row, edit Edit) error {
 			return err
 		}
 		enc, _ := table.Lookup(then, c.field)
-		if isBlank(enc) {
+		if display.IsBlank(enc) {
 			enc = value.AppendNull(nil)
 		}
 		switch {
@@ -298,7 +299,7 @@ func (e *editor) recall(ctx context.Context, r *draft.Row, edit Edit) error {
 		case e.hasFormula(r, c): // its result follows from the row's other cells
 		case !isTypable(enc) || !isTypable(seen):
 			return userErrorf("open the row, and restore it there", "%s: %s is too large to restore here", name, c.Name)
-		case !isBlank(enc) && !c.declared.Type.Fits(enc) && !c.declared.Found:
+		case !display.IsBlank(enc) && !c.declared.Type.Fits(enc) && !c.declared.Found:
 			return userErrorf("type the value instead", "%s: column %s had another type in that version", name, c.Name)
 		default:
 			e.setCell(r, c, &draft.Cell{Field: c.field, Value: enc, At: edit.At})

@@ -6,7 +6,9 @@ import (
 	"encoding/hex"
 	"fmt"
 	"regexp"
+	"slices"
 
+	"aergo/ops/explain"
 	"aergo/ops/plumbing"
 	"aergo/ops/recalc"
 	"aergo/table/cellmerge"
@@ -132,10 +134,7 @@ func (s *replacer) replace(text string, isWhole bool) string {
 
 // hasConflict reports whether a merge has left a conflict about a cell or its row.
 func (s *replacer) hasConflict(id string, c *Column) bool {
-	for _, open := range s.open[id] {
-		if open.Field == c.field || open.Field == cellmerge.Existence || open.IsHidden {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(s.open[id], func(open *explain.OpenRecord) bool {
+		return open.Field == c.field || open.Field == cellmerge.Existence || open.IsHidden
+	})
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/ops/display"
 	"aergo/ops/fulltext"
 	"aergo/ops/plumbing"
 	"aergo/table/value"
@@ -198,5 +199,5 @@ func (rf *rowFilter) filterPredicate(c *Column, f Filter, isFormatted bool) (fun
 }
 
 func isEmpty(enc []byte) bool {
-	return isBlank(enc) || len(enc) == 1 && value.KindOf(enc) == value.KindText
+	return display.IsBlank(enc) || len(enc) == 1 && value.KindOf(enc) == value.KindText
 }
