@@ -53,7 +53,7 @@ func TestValuesOfParametersStayOutOfTheText(t *testing.T) {
 func TestErrorsPointAtTheirCause(t *testing.T) {
 	for _, marked := range []string{
 		"SELECT 'ä', ^'open", "SELECT 1 ^/* /* open", "SELECT a^::int", "SELECT a.^", "SELECT 1 ^2", "SELECT (1 ^FROM shop",
-		"EXPLAIN ^DROP TABLE shop", "WITH a AS (SELECT 1) ^DELETE FROM shop", "SELECT 1; ^BEGIN",
+		"^EXPLAIN SELECT 1", "^DROP TABLE shop", "WITH a AS (SELECT 1) ^DELETE FROM shop", "SELECT 1; ^BEGIN",
 		"SELECT * FROM shop, ^missing", "SELECT id FROM shop WHERE day < ^'01.03.2024'",
 	} {
 		before, after, _ := strings.Cut(marked, "^")

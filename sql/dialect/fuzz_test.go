@@ -54,7 +54,7 @@ func FuzzScripts(f *testing.F) {
 		`SELECT DISTINCT name, avg(price) FILTER (WHERE paid) p FROM shop GROUP BY 1 HAVING p > 0.5 ORDER BY p NULLS LAST LIMIT 2, 3`,
 		`SELECT * FROM shop AS OF 'HEAD~1' old FULL JOIN (shop NATURAL JOIN json_each(tags)) USING (id), shop AS OF old.name`,
 		`WITH steps(n) AS NOT MATERIALIZED (VALUES (1) UNION SELECT n * 1.5 FROM steps) SELECT -n % 2 FROM steps EXCEPT SELECT 0x1f`,
-		`EXPLAIN QUERY PLAN SELECT sum(price) OVER w, rank() OVER (w ORDER BY id RANGE 2 PRECEDING) FROM shop WINDOW w AS (PARTITION BY paid)`,
+		`SELECT sum(price) OVER w, rank() OVER (w ORDER BY id RANGE 2 PRECEDING) FROM shop WINDOW w AS (PARTITION BY paid)`,
 		"SELECT CASE id WHEN 1 THEN x'0a' ELSE CAST(price AS decimal(9, 2)) END, tags ->> 0, `name` || [id] /* why */ FROM shop -- end",
 		`SELECT round(price, 1), coalesce(price, id), json_array(price), iif(paid, 1e3, NULL), min(id, price), abs(id) FROM shop`,
 		`SELECT 1 WHERE (1, 2) IN (SELECT id, price FROM shop) OR 3 NOT IN shop AND 'a' LIKE 'b' ESCAPE 'c' IS NOT DISTINCT FROM 4 BETWEEN 5 AND 6`,

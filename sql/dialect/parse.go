@@ -9,9 +9,8 @@ import (
 
 // Statement is a query of a script.
 type Statement struct {
-	source  string
-	explain string // EXPLAIN or EXPLAIN QUERY PLAN, if present
-	query   *query
+	source string
+	query  *query
 
 	parameters map[string]*parameter // by name
 	tokens     int                   // number of tokens that were parsed
@@ -54,13 +53,6 @@ func Parse(source string) (script []*Statement, names map[string]bool, err error
 // parseStatement reads a statement up to its semicolon.
 func (p *parser) parseStatement() *Statement {
 	s := &Statement{source: p.Source, parameters: p.parameters, tokens: len(p.Tokens)}
-	if p.Accept("explain") {
-		s.explain = "EXPLAIN"
-		if p.Accept("query") {
-			p.expect("plan")
-			s.explain = "EXPLAIN QUERY PLAN"
-		}
-	}
 
 	common := p.parseWith()
 	if !p.Is("select", "values", "with") {

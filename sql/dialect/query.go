@@ -13,10 +13,6 @@ type Query struct {
 	// MixesKinds is true if an IN may compare by a collation other than that of its left side. SQLite does
 	// not report that collation to a virtual table.
 	MixesKinds bool
-	// Explains is true if SQLite answers with its query plan, which the caller rewords. Counted lists the
-	// tables that are missing from the plan, because their rows are counted without being read.
-	Explains bool
-	Counted  []string
 
 	names  map[string]bool // lower-case column names in Text; nil if it may use any column
 	source string
@@ -75,20 +71,14 @@ func (s *Statement) Write(c Catalogue, wide bool) (_ *Query, err error) {
 		return nil, err
 	}
 	w := &writer{marks: []offsetMapping{{0, s.query.at}}, positions: map[binding]int{}, named: map[string]bool{}}
-	if s.explain != "" {
-		w.put("EXPLAIN QUERY PLAN")
-	}
 	w.writeQuery(s.query)
 
 	q := &Query{
 		Text: w.text.String(), Columns: s.query.columns, Values: w.values, MixesKinds: r.mixesKinds,
-		Explains: s.explain == "EXPLAIN", Counted: w.counted, source: s.source, marks: w.marks, tables: r.tables,
+		source: s.source, marks: w.marks, tables: r.tables,
 	}
 	if !w.namesAll {
 		q.names = w.named
-	}
-	if s.explain != "" {
-		q.Columns = nil
 	}
 	return q, nil
 }

@@ -30,17 +30,6 @@ type Measure struct {
 	Kind     Kind     // Integer requests a 64-bit result
 }
 
-// String returns the aggregate m in SQL notation, such as count(*).
-func (m Measure) String() string {
-	if m.Of == nil {
-		return m.Function + "(*)"
-	}
-	if m.Of.Operator != "" {
-		return m.Function + m.Of.String()
-	}
-	return m.Function + "(" + m.Of.String() + ")"
-}
-
 // MeasureColumn returns the name of the hidden column that holds the partial aggregate ([Measure]) with index
 // pos.
 func MeasureColumn(pos int) string { return "\x01" + strconv.Itoa(pos) }
@@ -55,16 +44,6 @@ type Formula struct {
 	Left, Right *Formula
 	Column      string
 	Number      decimal.Number
-}
-
-func (f *Formula) String() string {
-	switch {
-	case f.Operator != "":
-		return "(" + f.Left.String() + " " + f.Operator + " " + f.Right.String() + ")"
-	case f.Column != "":
-		return f.Column
-	}
-	return string(f.Number.Append(nil))
 }
 
 // scalarFunctions lists the functions that are known not to be aggregates. Any other function might be an

@@ -47,7 +47,7 @@ func (r *resolver) resolveViewQuery(s *source, text, revision string) (err error
 	defer catch(&err)
 	name := s.table.Name
 	script, _, err := Parse(text[:min(len(text), maxViewBytes)])
-	if err != nil || len(text) > maxViewBytes || len(script) != 1 || !script[0].canBeView() {
+	if err != nil || len(text) > maxViewBytes || len(script) != 1 || len(script[0].parameters) > 0 {
 		r.refuse(s.name, "give it a valid query with CREATE OR REPLACE VIEW", "view %s has an invalid query", name)
 	}
 
@@ -75,10 +75,6 @@ func (r *resolver) findTable(name, revision string, each bool) (*Table, error) {
 		return r.catalogue.Table(renamed.NewName(), revision, each)
 	}
 	return t, err
-}
-
-func (s *Statement) canBeView() bool {
-	return s.explain == "" && len(s.parameters) == 0
 }
 
 // writeView writes the query of a view. SQLite's errors in any part of it are reported at the view's name.

@@ -16,7 +16,6 @@ type writer struct {
 
 	named    map[string]bool // lower-case names of the columns written so far
 	namesAll bool            // a star or a natural join may use any column
-	counted  []string        // tables that are counted without being read
 }
 
 func (w *writer) put(words ...string) {
@@ -89,7 +88,6 @@ func (w *writer) writeCore(p *selectCore) {
 		w.writeItem(it, p.count)
 	}
 	if p.count != "" {
-		w.counted = append(w.counted, p.from[0].name.Unquoted())
 		return
 	}
 	if p.from != nil {

@@ -50,7 +50,7 @@ func indexFiles(t *testing.T, derived string) map[string]string {
 	return files
 }
 
-func TestIndexesAreDeclaredAndExplained(t *testing.T) {
+func TestIndexesAreDeclared(t *testing.T) {
 	r, _ := newIndexedRepo(t)
 	execute(t, r, `CREATE TABLE c (id INT PRIMARY KEY, mail TEXT UNIQUE, city TEXT);
 		CREATE TABLE o (id INT PRIMARY KEY, c INT REFERENCES c, day DATE, amount DECIMAL, note TEXT);
@@ -61,17 +61,7 @@ func TestIndexesAreDeclaredAndExplained(t *testing.T) {
 	cases{
 		{"SELECT * FROM aergo_indexes", `"c"|"unique mail"|["mail"]|true|"unique"; "o"|"o_day_amount_idx"|["day","total"]|false|"index"; ` +
 			`"o"|"one_note"|["note"]|true|"unique"; "o"|"references c c"|["c"]|false|"references"`},
-		{"EXPLAIN SELECT note FROM o WHERE id = 5", `"o"|"key"|"id ="|"note"|""`},
-		{"EXPLAIN SELECT count(*) FROM o", `"o"|"count"|""|""|""`},
-		{"EXPLAIN SELECT id FROM o WHERE day = '2026-01-01' AND total > 5.5", `"o"|"index o_day_amount_idx"|"day =, total >"|"day, total"|""`},
-		{"EXPLAIN SELECT id FROM o WHERE note IN ('1', '2')", `"o"|"index one_note"|"note IN"|"note"|""`},
-		{
-			"EXPLAIN SELECT o.id FROM o JOIN c ON c.id = o.c WHERE mail = 'a'",
-			`"c"|"index unique mail"|"mail ="|"mail"|""; "o"|"index references c c"|"c ="|"c"|""`,
-		},
-		{"EXPLAIN SELECT city, avg(total) FROM o x LEFT JOIN c ON c.id = x.c WHERE total < 7 GROUP BY 1",
-			`"o x"|"scan"|"total <"|"c, total"|"count(*), sum(total), count(total)"; "c"|"key"|"id ="|"city"|""`},
-		{"EXPLAIN SELECT * FROM aergo_tags", `"aergo_tags"|"scan"|""|""|""`},
+		{"EXPLAIN SELECT note FROM o", "error: line 1, column 1: aergo's dialect has only queries, and EXPLAIN begins none"},
 		{"SELECT sum(total) FROM o a, o b", "error: line 1, column 12: ambiguous column name: total"},
 	}.check(t, r, "")
 

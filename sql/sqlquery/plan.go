@@ -88,7 +88,7 @@ func (t *rowsTable) BestIndex(info *sqlite3.IndexInfo) error {
 	p.chooseOrder(info)
 	p.chooseFields(info.ColumnsUsed)
 	p.estimate(info)
-	info.IdxNum, info.IdxStr = len(t.session.plans), p.accessMethod()
+	info.IdxNum = len(t.session.plans)
 	t.session.plans = append(t.session.plans, p)
 	return nil
 }

@@ -74,10 +74,6 @@ func (s *Session) Answer(st *dialect.Statement, fn func(Row) error) error {
 // Describe returns the columns of the answer to a query without running it. Its parameters need no values.
 func (s *Session) Describe(st *dialect.Statement) (columns []Column, err error) {
 	err = s.tryStatement(st, func(prepared *sqlite3.Stmt, q *dialect.Query) error {
-		if q.Explains {
-			columns = explainColumns()
-			return nil
-		}
 		for i, kind := range kindsOf(prepared, q) {
 			columns = append(columns, Column{Name: prepared.ColumnName(i), Type: TypeOf(kind)})
 		}
@@ -148,9 +144,6 @@ var errRetry = errors.New("exceptions or integers of more than 64 bits")
 
 // run passes the rows of a statement on to the caller.
 func (s *Session) run(st *sqlite3.Stmt, q *dialect.Query, p *progress) error {
-	if q.Explains {
-		return s.explain(st, q, p.fn)
-	}
 	kinds := kindsOf(st, q)
 	if p.columns == nil {
 		for i, kind := range kinds {

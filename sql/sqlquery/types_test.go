@@ -143,9 +143,6 @@ func TestDatesCompareAsDates(t *testing.T) {
 	if got := answer(t, r, "", "SELECT day FROM t WHERE day > '01.03.2024'"); !strings.Contains(got, "'01.03.2024' is not a date") {
 		t.Errorf("a date in another notation gives %s", got)
 	}
-	if plan := answer(t, r, "", "EXPLAIN SELECT * FROM t a, t b WHERE b.day = a.note"); !strings.Contains(plan, `"t b"|"key"|"day ="`) {
-		t.Errorf("a join does not find dates by their key: %s", plan)
-	}
 }
 
 func TestValuesEqualTheTextsThatShowThem(t *testing.T) {

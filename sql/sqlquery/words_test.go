@@ -64,7 +64,6 @@ func TestIndexesOfWordsAreRightAtEveryRevision(t *testing.T) {
 	}
 	ask("")
 	made := indexFiles(t, derived)
-	cases{{"EXPLAIN SELECT name FROM t WHERE body MATCH 'e7'", `"t"|"words"|""|"body"|""`}}.check(t, r, "")
 	answer(t, r, "", "SELECT name FROM t WHERE body MATCH 'e7'")
 	if len(made) != 2 || !maps.Equal(made, indexFiles(t, derived)) {
 		t.Errorf("%d files for two indexes, or they are made again", len(made))
