@@ -245,7 +245,7 @@ func (j *jsonReader) storeRow(text []byte, at Position, fields []value.Field) er
 	}
 	j.body = largevalue.AppendInputRow(j.body[:0], fields)
 	for i, c := range j.comps[:len(j.keyKinds)] { // exported rows have a key even if Options.Key is empty
-		j.keyKinds[i].Add(kindOfComponent(c))
+		j.keyKinds[i].Add(KindOfComponent(c))
 		if s, ok := c.Text(); ok && j.keyTypes[i] == value.TypeAny {
 			j.guesses[i].Observe([]byte(s))
 		}
@@ -257,7 +257,8 @@ func (j *jsonReader) storeRow(text []byte, at Position, fields []value.Field) er
 	return nil
 }
 
-func kindOfComponent(c key.Component) value.Kind {
+// KindOfComponent returns the kind of the value that ValueOf gives for c.
+func KindOfComponent(c key.Component) value.Kind {
 	switch c.Type() {
 	case key.TypeInt:
 		return value.KindInteger

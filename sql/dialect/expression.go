@@ -20,7 +20,6 @@ const (
 	levelMultiply
 	levelConcat
 	levelCollate
-	levelPrefix
 )
 
 // levelOf returns the precedence of an infix operator, or 0 if the word is not one.

@@ -81,18 +81,3 @@ func (w *window) withBases(named []*window) *window {
 	}
 	return out
 }
-
-// writeScaledWindow writes the definition of a window, without its parentheses, for a window whose frame
-// offsets have been scaled to count millionths.
-func (w *writer) writeScaledWindow(win *window) {
-	if win.partition != nil {
-		w.put("PARTITION BY")
-		w.writeList(win.partition)
-	}
-	w.put("ORDER BY", RangeFunction, "(", string(guardValue), "(")
-	w.writeExpr(win.order[0].value)
-	w.put(") )", win.order[0].words)
-	for _, t := range win.frame {
-		w.writeToken(t, t.Text)
-	}
-}

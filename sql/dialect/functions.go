@@ -36,7 +36,7 @@ func (r *resolver) resolveCall(e *expr, sc *scope) {
 		if !native { // SQLite's versions are exact for integers, and fail on overflow
 			e.useExactFunction(e.word)
 		}
-	case "avg", "total", "round", "floor", "mod", "median", "stddev_pop", "stddev_samp", "var_pop", "var_samp":
+	case "avg", "total", "round", "floor", "trunc", "mod", "median", "stddev_pop", "stddev_samp", "var_pop", "var_samp":
 		e.useExactFunction(e.word)
 	case "stddev":
 		e.useExactFunction("stddev_samp")
@@ -44,8 +44,6 @@ func (r *resolver) resolveCall(e *expr, sc *scope) {
 		e.useExactFunction("var_samp")
 	case "ceil", "ceiling":
 		e.useExactFunction("ceil")
-	case "trunc":
-		e.useExactFunction("trunc")
 	case "min", "max":
 		e.setResultKind(kindOf(e.args...))
 		if len(e.args) > 1 && e.kind.isExact() {

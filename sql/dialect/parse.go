@@ -161,7 +161,7 @@ func (p *parser) parseIdentifier() token {
 // parseSelectCore reads SELECT ... up to ORDER BY, or VALUES.
 func (p *parser) parseSelectCore() *selectCore {
 	if p.Accept("values") {
-		return p.parseValuesRows()
+		return &selectCore{values: lexer.List(&p.Cursor, func() []*expr { return parseBracketed(p, p.parseValue) })}
 	}
 	c := &selectCore{}
 	p.expect("select")
@@ -185,11 +185,6 @@ func (p *parser) parseSelectCore() *selectCore {
 		w.name, c.windows = &name, append(c.windows, w)
 	}
 	return c
-}
-
-// parseValuesRows reads the rows after VALUES.
-func (p *parser) parseValuesRows() *selectCore {
-	return &selectCore{values: lexer.List(&p.Cursor, func() []*expr { return parseBracketed(p, p.parseValue) })}
 }
 
 func (p *parser) parseItem() *item {

@@ -132,8 +132,14 @@ func (r *resolver) precomputeCount(p *selectCore) {
 			return
 		}
 	}
-	conditions, ok := conditionsOf(p.from[0], p.where, nil)
-	if !ok || slices.ContainsFunc(conditions, func(c Condition) bool { return c.Kind == Number }) {
+	var conditions []Condition
+	for _, e := range conjuncts(p.where, nil) {
+		var ok bool
+		if conditions, ok = conditionsOf(p.from[0], e, conditions); !ok {
+			return
+		}
+	}
+	if slices.ContainsFunc(conditions, func(c Condition) bool { return c.Kind == Number }) {
 		return
 	}
 	n, known, err := r.catalogue.Count(p.from[0].table, conditions)
@@ -143,20 +149,11 @@ func (r *resolver) precomputeCount(p *selectCore) {
 	}
 }
 
-// conditionsOf splits e into a conjunction of conditions on s, and appends them to all. It reports whether e
-// consists only of such conditions.
+// conditionsOf converts e, one of the operands of a chain of ANDs, to conditions on s, and appends them to
+// all. It reports whether that is possible.
 func conditionsOf(s *source, e *expr, all []Condition) ([]Condition, bool) {
-	if e == nil {
-		return all, true
-	}
 	ok := false
 	switch {
-	case e.op == opList && len(e.args) == 1:
-		return conditionsOf(s, e.args[0], all)
-	case e.op == opInfix && e.word == "and":
-		if all, ok = conditionsOf(s, e.args[0], all); ok {
-			all, ok = conditionsOf(s, e.args[1], all)
-		}
 	case e.op == opBetween && e.word == "between":
 		if all, ok = appendCondition(s, e.args[0], ">=", e.args[1], all); ok {
 			all, ok = appendCondition(s, e.args[0], "<=", e.args[2], all)

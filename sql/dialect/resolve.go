@@ -305,10 +305,7 @@ func (r *resolver) resolveSource(s *source, sc *scope) {
 
 // resolveTable resolves a source through the catalogue: a table, a view or a table function.
 func (r *resolver) resolveTable(s *source, sc *scope) {
-	arguments := s.arguments
-	if s.revision != nil {
-		arguments = []*expr{s.revision}
-	}
+	arguments := s.givenArguments()
 	r.resolveValues(sc, arguments...)
 	expectAll(Text, arguments...)
 
@@ -356,12 +353,17 @@ func (r *resolver) findFunction(s *source) (*Table, error) {
 	return function, err
 }
 
+// givenArguments returns the revision after AS OF, or else the arguments in brackets.
+func (s *source) givenArguments() []*expr {
+	if s.revision != nil {
+		return []*expr{s.revision}
+	}
+	return s.arguments
+}
+
 // literalArguments returns the texts of the arguments, or of the revision. Those that are computed are empty.
 func (s *source) literalArguments() []string {
-	arguments := s.arguments
-	if s.revision != nil {
-		arguments = []*expr{s.revision}
-	}
+	arguments := s.givenArguments()
 	texts := make([]string, len(arguments))
 	for i, e := range arguments {
 		if e.isString() {

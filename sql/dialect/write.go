@@ -151,7 +151,7 @@ func (w *writer) writeSources(all []*source) {
 			w.writeToken(s.name, lexer.Quote(s.name.Unquoted()))
 		default:
 			w.writeToken(s.name, lexer.Quote(s.table.Name))
-			if arguments := s.tableArguments(); arguments != nil {
+			if arguments := s.givenArguments(); s.table.Takes && arguments != nil {
 				w.put("(")
 				w.writeList(arguments)
 				w.put(")")
@@ -166,17 +166,6 @@ func (w *writer) writeSources(all []*source) {
 			w.writeNames(s.using)
 		}
 	}
-}
-
-// tableArguments returns the arguments that SQLite has to pass to a table.
-func (s *source) tableArguments() []*expr {
-	switch {
-	case !s.table.Takes:
-		return nil
-	case s.revision != nil:
-		return []*expr{s.revision}
-	}
-	return s.arguments
 }
 
 func (w *writer) writeList(all []*expr) {
@@ -207,12 +196,12 @@ func (w *writer) writeOrderBy(terms []*term) {
 }
 
 func (w *writer) writeWindow(win *window) {
-	w.put("(")
-	if win.scaled != nil {
-		w.writeScaledWindow(win.scaled)
-		w.put(")")
-		return
+	isScaled := win.scaled != nil
+	if isScaled {
+		win = win.scaled
 	}
+
+	w.put("(")
 	if win.base != nil {
 		w.put(lexer.Quote(win.base.Unquoted()))
 	}
@@ -220,7 +209,13 @@ func (w *writer) writeWindow(win *window) {
 		w.put("PARTITION BY")
 		w.writeList(win.partition)
 	}
-	w.writeOrderBy(win.order)
+	if isScaled {
+		w.put("ORDER BY", RangeFunction, "(", string(guardValue), "(")
+		w.writeExpr(win.order[0].value)
+		w.put(") )", win.order[0].words)
+	} else {
+		w.writeOrderBy(win.order)
+	}
 	for _, t := range win.frame {
 		w.writeToken(t, t.Text)
 	}

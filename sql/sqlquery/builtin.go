@@ -1,10 +1,6 @@
 package sqlquery
 
-import (
-	"aergo/format"
-	"aergo/ops/query"
-	"aergo/sql/dialect"
-)
+import "aergo/sql/dialect"
 
 // This file lets an engine other than SQLite use a Session's built-in tables, views and inferred columns.
 // Nothing here starts SQLite.
@@ -42,10 +38,4 @@ func (s *Session) Builtin(name string) *Builtin {
 		return b
 	}
 	return nil
-}
-
-// InferColumns infers the columns of a table by reading all its rows. The key columns come first in the
-// result.
-func (s *Session) InferColumns(t *query.TableReader) ([]format.Column, error) {
-	return s.inferColumns(t)
 }

@@ -97,7 +97,7 @@ func (s *Session) columnsOf(name string, t *query.TableReader) ([]column, error)
 	if schema := t.Schema; !schema.IsOpen() && len(schema.Key) > 0 {
 		stated = format.ShownColumns(schema)
 	} else {
-		found, err := s.inferColumns(t)
+		found, err := s.InferColumns(t)
 		if err != nil {
 			return nil, err
 		}
@@ -140,8 +140,9 @@ func (s *Session) columnsOf(name string, t *query.TableReader) ([]column, error)
 // fit their column's type.
 func keyMisfitName(name string) string { return name + "/key" }
 
-// inferColumns infers the columns of a table by reading all its rows.
-func (s *Session) inferColumns(t *query.TableReader) ([]format.Column, error) {
+// InferColumns infers the columns of a table by reading all its rows. The key columns come first in the
+// result.
+func (s *Session) InferColumns(t *query.TableReader) ([]format.Column, error) {
 	var keys []value.KindSet
 	fields := map[string]*value.KindSet{}
 	rows := t.Rows(s.ctx)
@@ -154,7 +155,7 @@ func (s *Session) inferColumns(t *query.TableReader) ([]format.Column, error) {
 			if i == len(keys) {
 				keys = append(keys, 0)
 			}
-			keys[i].Add(kindOfComponent(c))
+			keys[i].Add(format.KindOfComponent(c))
 		}
 		for name, enc := range table.Fields(rows.Data()) {
 			f := fields[string(name)]
@@ -189,16 +190,6 @@ func (s *Session) inferColumns(t *query.TableReader) ([]format.Column, error) {
 		columns = append(columns, format.Column{Name: name, Type: fields[name].Type()})
 	}
 	return columns, nil
-}
-
-func kindOfComponent(c key.Component) value.Kind {
-	switch c.Type() {
-	case key.TypeInt:
-		return value.KindInteger
-	case key.TypeBytes:
-		return value.KindBytes
-	}
-	return value.KindText
 }
 
 // loadLongValue returns enc, or the content of the long value that enc refers to. Rows hold only references

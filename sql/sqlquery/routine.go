@@ -1,6 +1,7 @@
 package sqlquery
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -100,7 +101,7 @@ func (c *Contracts) names() (names []string, err error) {
 		return nil, nil
 	}
 	prefix, rows := key.TablePrefix(vm.ContractTable), c.state.Tree.Cursor(c.ctx)
-	for ok := rows.Seek(prefix); ok && strings.HasPrefix(string(rows.Key()), string(prefix)); ok = rows.Next() {
+	for ok := rows.Seek(prefix); ok && bytes.HasPrefix(rows.Key(), prefix); ok = rows.Next() {
 		if name, err := key.Decode(rows.Key()[len(prefix):]); err == nil && len(name) == 1 {
 			names = append(names, name[0].String())
 		}

@@ -1,6 +1,7 @@
 package sqlquery
 
 import (
+	"cmp"
 	"errors"
 	"math/big"
 	"slices"
@@ -152,10 +153,7 @@ func (m *median) sort() {
 // compareNumbers orders numbers by value and then by scale, 2.5 before 2.50, so that the digits of a median
 // do not depend on the order of the rows.
 func compareNumbers(a, b decimal.Number) int {
-	if order := a.Cmp(b); order != 0 {
-		return order
-	}
-	return a.Scale() - b.Scale()
+	return cmp.Or(a.Cmp(b), a.Scale()-b.Scale())
 }
 
 // Value implements sqlite3.AggregateFunction.
