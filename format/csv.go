@@ -204,8 +204,7 @@ func (c *csvReader) orderCells(names []string) error {
 		col.Type, c.observed[i].declared = opt.Types[col.Name]
 		c.order = append(c.order, col.Position)
 		if !col.Key {
-			name := object.AppendText(nil, col.Name)
-			t.names = append(t.names, name)
+			t.names = append(t.names, object.AppendText(nil, col.Name))
 		}
 	}
 	return nil

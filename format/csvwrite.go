@@ -14,8 +14,6 @@ import (
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/hiddenkey"
-	"aergo/table/inputerr"
-	"aergo/table/keytext"
 	"aergo/table/value"
 )
 
@@ -202,8 +200,7 @@ func (s *ColumnScan) Observe(tuple, row []byte) error {
 		s.fields, s.keys = map[string]struct{}{}, len(comps)
 	}
 	if len(comps) != s.keys {
-		return hint.With(
-			fmt.Errorf("key %s has %d parts, but other keys have %d", inputerr.Abbreviate(keytext.Format(comps)), len(comps), s.keys),
+		return hint.With(fmt.Errorf("key %s has %d parts, but other keys have %d", describeKey(tuple), len(comps), s.keys),
 			"CSV needs the same key columns in every row; use aergo export --format jsonl, which works for any keys")
 	}
 	for name := range table.Fields(row) {

@@ -12,8 +12,8 @@ import (
 // WrapJSONError turns an error from parsing text, which begins at p, into an *Error with the position of the
 // fault.
 func (p Position) WrapJSONError(text []byte, err error) error {
-	var fault *value.JSONError
-	if !errors.As(err, &fault) {
+	fault, ok := errors.AsType[*value.JSONError](err)
+	if !ok {
 		return err // err already has a position, or is not about the text
 	}
 	err = fault.Err

@@ -117,8 +117,7 @@ func (s *jsonSplitter) nextLine() ([]byte, Position, error) {
 
 // lineError adds the line number to an error about the input. I/O errors are returned unchanged.
 func lineError(at Position, err error) error {
-	var why *inputerr.Error
-	if errors.As(err, &why) {
+	if _, ok := errors.AsType[*inputerr.Error](err); ok {
 		return &Error{Line: at.Line, Err: err}
 	}
 	return err

@@ -60,8 +60,7 @@ func (c *csvReader) nameIndex() error {
 // it. It advances the scanner to find out. Unless the separator is a tab, the names must be quoted as R
 // quotes them, since a row with a decimal comma, such as 1,8,70, also has one cell too many.
 func (opt *Options) isShortHeader(s *csvScanner) bool {
-	_, isStated := opt.Types[IndexName]
-	if _, isFound := opt.Found[IndexName]; len(opt.Found) > 0 && !isFound && !isStated {
+	if len(opt.Found) > 0 && !opt.isKnown(IndexName) {
 		return false // the table has no index column, so adding one would shift all cells
 	}
 	width := len(s.cells)

@@ -180,8 +180,7 @@ func (t *TypedRows) Note(text string) { t.notes = append(t.notes, text) }
 // as if Options.Found gave it the type typ, regardless of its values.
 func (t *TypedRows) Declare(name string, typ value.Type) {
 	opt := &t.j.opt
-	_, isStated := opt.Types[name]
-	if _, isFound := opt.Found[name]; opt.Typed && !isStated && !isFound {
+	if opt.Typed && !opt.isKnown(name) {
 		found := map[string]value.Type{name: typ}
 		maps.Copy(found, opt.Found)
 		opt.Found = found
@@ -191,8 +190,7 @@ func (t *TypedRows) Declare(name string, typ value.Type) {
 // Suggest records the type that the file gives a column. It counts only if the file has no rows, and neither
 // Options.Types nor Options.Found has the column.
 func (t *TypedRows) Suggest(name string, typ value.Type) {
-	_, isStated := t.j.opt.Types[name]
-	if _, isFound := t.j.opt.Found[name]; !isStated && !isFound {
+	if !t.j.opt.isKnown(name) {
 		t.types[name] = typ
 	}
 }

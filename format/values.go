@@ -8,8 +8,6 @@ import (
 	"aergo/internal/hint"
 	"aergo/repo/state/key"
 	"aergo/table"
-	"aergo/table/inputerr"
-	"aergo/table/keytext"
 )
 
 // Values arranges the values of a row by column, for formats that write typed values rather than text.
@@ -46,8 +44,7 @@ func (v *Values) Of(tuple, row []byte) ([][]byte, error) {
 			continue
 		}
 		if next == len(comps) {
-			return nil, hint.With(
-				fmt.Errorf("key %s: its %d parts are too few for the key columns", inputerr.Abbreviate(keytext.Format(comps)), len(comps)),
+			return nil, hint.With(fmt.Errorf("key %s: its %d parts are too few for the key columns", describeKey(tuple), len(comps)),
 				"use aergo export --format jsonl, which works for any keys")
 		}
 		if v.out[i], err = ValueOf(nil, comps[next]); err != nil {
@@ -56,8 +53,7 @@ func (v *Values) Of(tuple, row []byte) ([][]byte, error) {
 		next++
 	}
 	if next < len(comps) {
-		return nil, hint.With(
-			fmt.Errorf("key %s: it has %d parts for %d key columns", inputerr.Abbreviate(keytext.Format(comps)), len(comps), next),
+		return nil, hint.With(fmt.Errorf("key %s: it has %d parts for %d key columns", describeKey(tuple), len(comps), next),
 			"use aergo export --format jsonl, which works for any keys")
 	}
 	for name, enc := range table.Fields(row) {

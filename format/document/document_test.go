@@ -107,7 +107,7 @@ func cells(t *testing.T, syntax Syntax, text string, opt format.Options) map[[2]
 		fields, err := f.fieldsOf(row)
 		must.Do(t, err)
 		for _, field := range fields {
-			if !isEmptyValue(field.Enc) {
+			if !format.IsEmpty(field.Enc) {
 				all[[2]string{id, field.Name}] = string(value.AppendJSON(nil, field.Enc))
 			}
 		}

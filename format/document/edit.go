@@ -119,7 +119,7 @@ func (f *file) newTarget(tuple []byte) (t *target, fields []value.Field, err err
 
 // rowOf builds the mapping node for a row from its non-empty fields, with the key's fields first.
 func (f *file) rowOf(fields []value.Field) (*node, error) {
-	return f.mappingOf(slices.DeleteFunc(fields, func(field value.Field) bool { return isEmptyValue(field.Enc) }))
+	return f.mappingOf(slices.DeleteFunc(fields, func(field value.Field) bool { return format.IsEmpty(field.Enc) }))
 }
 
 func (f *file) mappingOf(fields []value.Field) (*node, error) {

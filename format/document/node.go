@@ -79,14 +79,9 @@ func (n *node) isNull() bool { return n.kind == scalar && value.KindOf(n.enc) ==
 // members.
 func (n *node) isEmpty() bool {
 	if n.kind == scalar {
-		return isEmptyValue(n.enc)
+		return format.IsEmpty(n.enc)
 	}
 	return n.kind == mapping && len(n.entries) > 0 && !slices.ContainsFunc(n.entries, func(e *entry) bool { return !e.value.isEmpty() })
-}
-
-func isEmptyValue(enc []byte) bool {
-	text, isText := value.AsText(enc)
-	return len(enc) == 0 || isText && len(text) == 0 || value.Absent(enc) || value.KindOf(enc) == value.KindNull
 }
 
 func textNode(text string) *node { return &node{enc: value.AppendText(nil, text)} }

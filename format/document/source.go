@@ -2,6 +2,7 @@ package document
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -156,7 +157,7 @@ func insertion(at int, text string) splice { return splice{span{at, at}, text} }
 // apply returns the source text with the splices applied. They must not overlap. Insertions at the same
 // offset keep their order.
 func (s *source) apply(splices []splice) []byte {
-	slices.SortStableFunc(splices, compareSplices)
+	slices.SortStableFunc(splices, func(a, b splice) int { return cmp.Or(a.from-b.from, a.to-b.to) })
 	out, at := make([]byte, 0, len(s.text)), 0
 	for _, x := range splices {
 		out = append(out, s.text[at:max(at, x.from)]...)
@@ -164,13 +165,6 @@ func (s *source) apply(splices []splice) []byte {
 		at = max(at, x.to)
 	}
 	return append(out, s.text[at:]...)
-}
-
-func compareSplices(a, b splice) int {
-	if a.from != b.from {
-		return a.from - b.from
-	}
-	return a.to - b.to
 }
 
 // quote returns text as a double-quoted string that is valid in YAML, TOML and JSON.

@@ -312,7 +312,7 @@ func (w *writer) WriteRow(tuple, row []byte) error {
 	}
 	fields = slices.DeleteFunc(append(fields, table.FieldList(row)...), func(f value.Field) bool {
 		canShow := !value.Absent(f.Enc) && (w.file.Syntax != TOML || value.KindOf(f.Enc) != value.KindNull)
-		return isEmptyValue(f.Enc) && (!w.isNew || !canShow)
+		return format.IsEmpty(f.Enc) && (!w.isNew || !canShow)
 	})
 	if t.row, err = w.file.mappingOf(fields); err != nil {
 		return err

@@ -91,16 +91,10 @@ func DetailsIn(row []byte, loadValue func(enc []byte) ([]byte, error)) (Details,
 // StoreDetails adds field changes to the operation put, which writes the row that stores a workbook's form.
 // The changes replace the [Details] given by the argument old with the details given by next.
 func StoreDetails(put *table.Spec, old, next Details) {
-	for _, a := range next.Addresses() {
-		if text, had := old[a]; !had || text != next[a] {
-			put.Fields = append(put.Fields, value.Field{Name: fieldOf(a), Enc: value.AppendText(nil, next[a])})
-		}
+	newer, gone := CompareDetails(old, next)
+	for _, a := range newer.Addresses() {
+		put.Fields = append(put.Fields, value.Field{Name: fieldOf(a), Enc: value.AppendText(nil, newer[a])})
 	}
-	gone := maps.Clone(old)
-	maps.DeleteFunc(gone, func(a workbook.Address, _ string) bool {
-		_, stays := next[a]
-		return stays
-	})
 	for _, a := range gone.Addresses() {
 		put.Unset = append(put.Unset, fieldOf(a))
 	}

@@ -72,20 +72,14 @@ func FindArrays(text []byte, isRow func(object []byte) bool) (found []Array) {
 				return found
 			}
 		case '"':
-			end := i + 1
-			for end < len(text) && text[end] != '"' {
-				if text[end] == '\\' {
-					end++
-				}
-				end++
-			}
-			if end >= len(text) || len(path) == 0 {
+			end := EndOfString(text, i)
+			if end == len(text) || len(path) == 0 {
 				return found
 			}
-			if rest := bytes.TrimLeft(text[end+1:], " \t\r\n"); len(rest) > 0 && rest[0] == ':' {
-				path[len(path)-1] = string(text[i+1 : end])
+			if rest := bytes.TrimLeft(text[end:], " \t\r\n"); len(rest) > 0 && rest[0] == ':' {
+				path[len(path)-1] = string(text[i+1 : end-1])
 			}
-			i = end
+			i = end - 1
 		case '[':
 			n, closed := new(Brackets).Scan(text[i:])
 			if first := bytes.TrimLeft(text[i+1:], " \t\r\n"); len(first) > 0 && first[0] == '{' {
@@ -126,16 +120,11 @@ func Locate(text []byte, path ...string) int {
 // BlankCommas replaces trailing commas with spaces, in place, and reports whether there were any. Offsets in
 // the text do not change.
 func BlankCommas(text []byte) bool {
-	inString, comma, found := false, -1, false
+	comma, found := -1, false
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; {
-		case inString:
-			if c == '\\' {
-				i++
-			}
-			inString = c != '"'
 		case c == '"':
-			inString, comma = true, -1
+			i, comma = EndOfString(text, i)-1, -1
 		case c == ',':
 			comma = i
 		case (c == '}' || c == ']') && comma >= 0:

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"uuid"
 
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/deprecated"
@@ -30,11 +31,7 @@ const (
 // plainOf returns a Parquet value as unformatted text, such as 12.5 or 2024-03-01, together with the aergo
 // type of that text. The caller must convert bytes and floating-point numbers itself.
 func plainOf(t parquet.Type, v parquet.Value) (string, value.Type, error) {
-	var logical any
-	if l := t.LogicalType(); l != nil {
-		logical = l.Value
-	}
-	switch l := logical.(type) {
+	switch l := logicalType(t).(type) {
 	case *layout.DecimalType:
 		return formatDecimal(v, int(l.Scale)), value.TypeDecimal, nil
 	case *layout.DateType:
@@ -79,9 +76,7 @@ func plainOf(t parquet.Type, v parquet.Value) (string, value.Type, error) {
 	case *layout.UUIDType:
 		text := strconv.Quote(string(v.ByteArray()))
 		if b := v.ByteArray(); len(b) == 16 {
-			h := new(big.Int).SetBytes(b).Text(16)
-			h = strings.Repeat("0", 32-len(h)) + h
-			text = h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:]
+			text = uuid.UUID(b).String()
 		}
 		return text, value.TypeText, nil
 	case *layout.Float16Type, *layout.VariantType:
@@ -92,18 +87,16 @@ func plainOf(t parquet.Type, v parquet.Value) (string, value.Type, error) {
 
 // dateType returns the date or time type of a column, or TypeAny if it has another type.
 func dateType(t parquet.Type) value.Type {
-	if l := t.LogicalType(); l != nil {
-		switch l := l.Value.(type) {
-		case *layout.DateType:
-			return value.TypeDate
-		case *layout.TimeType:
-			return value.TypeTime
-		case *layout.TimestampType:
-			if l.IsAdjustedToUTC {
-				return value.TypeTimestampZ
-			}
-			return value.TypeTimestamp
+	switch l := logicalType(t).(type) {
+	case *layout.DateType:
+		return value.TypeDate
+	case *layout.TimeType:
+		return value.TypeTime
+	case *layout.TimestampType:
+		if l.IsAdjustedToUTC {
+			return value.TypeTimestampZ
 		}
+		return value.TypeTimestamp
 	}
 	if t.Kind() == parquet.Int96 {
 		return value.TypeTimestamp
@@ -113,24 +106,26 @@ func dateType(t parquet.Type) value.Type {
 
 // timeUnit returns the unit of a time or timestamp, or 0 for another type.
 func timeUnit(t parquet.Type) time.Duration {
-	if l := t.LogicalType(); l != nil {
-		switch l := l.Value.(type) {
-		case *layout.TimeType:
-			return l.Unit.Value.Duration()
-		case *layout.TimestampType:
-			return l.Unit.Value.Duration()
-		}
+	switch l := logicalType(t).(type) {
+	case *layout.TimeType:
+		return l.Unit.Value.Duration()
+	case *layout.TimestampType:
+		return l.Unit.Value.Duration()
 	}
 	return 0
 }
 
 func isDecimal(t parquet.Type) bool {
-	l := t.LogicalType()
-	if l == nil {
-		return false
-	}
-	_, is := l.Value.(*layout.DecimalType)
+	_, is := logicalType(t).(*layout.DecimalType)
 	return is
+}
+
+// logicalType returns a pointer to one of the logical types of package layout, or nil if t has none.
+func logicalType(t parquet.Type) any {
+	if l := t.LogicalType(); l != nil {
+		return l.Value
+	}
+	return nil
 }
 
 // valueType returns the type of the values that a column can have, or TypeAny if only they can tell.
