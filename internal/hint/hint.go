@@ -4,8 +4,6 @@
 // implement that method itself.
 package hint
 
-import "errors"
-
 // With wraps err with advice on what to type next. It returns nil if err is nil. The error's text is
 // unchanged, and errors.Is and errors.As still see the wrapped error.
 func With(err error, advice string) error {
@@ -13,15 +11,6 @@ func With(err error, advice string) error {
 		return nil
 	}
 	return &hintError{err, advice}
-}
-
-// Also is like With, but keeps the advice that err has, and adds another way to it.
-func Also(err error, advice string) error {
-	var hinted interface{ Hint() string }
-	if errors.As(err, &hinted) && hinted.Hint() != "" {
-		advice = hinted.Hint() + "; or " + advice
-	}
-	return With(err, advice)
 }
 
 type hintError struct {
