@@ -67,7 +67,7 @@ func (d *Disk) Evacuate() (*Evacuation, error) {
 }
 
 // IsDone reports whether no pack is left from which live objects have to be copied.
-func (e *Evacuation) IsDone() bool { return e.steps == nil || e.steps.isDone() }
+func (e *Evacuation) IsDone() bool { return e.steps.isDone() }
 
 // Step fills one new pack with objects for which keep returns true. The caller must hold the repository's
 // lock.
@@ -103,9 +103,6 @@ type Garbage struct {
 // NearlyLive returns the garbage of each pack that would be rewritten only to free an eighth of it or less,
 // oldest first. A caller who keeps that garbage too leaves the pack as it is.
 func (e *Evacuation) NearlyLive(keep func(object.Hash) bool) []Garbage {
-	if e.steps == nil {
-		return nil
-	}
 	return e.steps.nearlyLive(keep)
 }
 

@@ -178,8 +178,7 @@ func (c *checker) checkFrame(p *pack, s *slot) error {
 		return err
 	}
 	f, err := c.d.readFrame(p, s)
-	var damage *CorruptError
-	if errors.As(err, &damage) {
+	if damage, ok := errors.AsType[*CorruptError](err); ok {
 		return c.reportProblem(damage)
 	}
 	if err != nil {

@@ -1,7 +1,6 @@
 package store
 
 import (
-	"errors"
 	"slices"
 
 	"aergo/repo/object"
@@ -10,14 +9,6 @@ import (
 
 func kindIn(k object.Kind, kinds []object.Kind) bool {
 	return len(kinds) == 0 || slices.Contains(kinds, k)
-}
-
-// hasResult converts the error of a lookup into the results of Has.
-func hasResult(err error) (bool, error) {
-	if errors.Is(err, ErrNotFound) {
-		return false, nil
-	}
-	return err == nil, err
 }
 
 func infoOf(h object.Hash, e packfile.Entry) Info {

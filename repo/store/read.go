@@ -65,7 +65,10 @@ func (d *Disk) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
 // Has implements Reader.
 func (d *Disk) Has(ctx context.Context, h object.Hash) (bool, error) {
 	_, err := d.lookup(ctx, d.replacementOf(h))
-	return hasResult(err)
+	if errors.Is(err, ErrNotFound) {
+		return false, nil
+	}
+	return err == nil, err
 }
 
 // HasCommitted is like Has, but ignores the [Tail], which the next write may cut off.

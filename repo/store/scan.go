@@ -69,14 +69,10 @@ func (w *window) at(offset int64, n int) ([]byte, error) {
 	if offset > w.size {
 		return nil, nil
 	}
-	if left := w.size - offset; int64(n) > left {
-		n = int(left)
-	}
+	left := w.size - offset
+	n = int(min(int64(n), left))
 	if offset < w.start || offset+int64(n) > w.start+int64(len(w.buf)) {
-		want := int64(max(n, windowBytes))
-		if left := w.size - offset; want > left {
-			want = left
-		}
+		want := min(int64(max(n, windowBytes)), left)
 		if int64(cap(w.buf)) < want {
 			w.buf = make([]byte, want)
 		}

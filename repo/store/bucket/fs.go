@@ -61,16 +61,13 @@ func (f *Folder) unlink(name string) {
 
 // makeFolder creates a folder and its missing parents. The caller holds mu.
 func (f *Folder) makeFolder(name string) {
-	for f.folders[name] == nil {
-		f.folders[name] = map[string]bool{}
-		folder, last := split(name)
-		if f.folders[folder] != nil {
-			f.folders[folder][last] = true
-			return
-		}
-		defer func() { f.folders[folder][last] = true }()
-		name = folder
+	if f.folders[name] != nil {
+		return
 	}
+	f.folders[name] = map[string]bool{}
+	folder, last := split(name)
+	f.makeFolder(folder)
+	f.folders[folder][last] = true
 }
 
 // Create implements billy.Filesystem.

@@ -65,10 +65,7 @@ func (f *Folder) Sweep(ctx context.Context, now time.Time) (int, error) {
 	} else {
 		_, err = home.Replace(ctx, unnamedName, tag, packed)
 	}
-	if errors.Is(err, ErrRaced) {
-		err = nil // a response was lost, or another sweep has stored its own list
-	}
-	return deleted, err
+	return deleted, ignore(err, ErrRaced) // a response was lost, or another sweep has stored its own list
 }
 
 // asPermissionError adds fs.ErrPermission to ErrRefused, for callers that know nothing of object stores.

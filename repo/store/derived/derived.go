@@ -233,8 +233,7 @@ func (x *Index) Range(ctx context.Context, prefix, from []byte, fn func(key, val
 		}
 		return it.Error()
 	})
-	var owner ownerError
-	if errors.As(err, &owner) {
+	if owner, ok := errors.AsType[ownerError](err); ok {
 		return owner.err
 	}
 	return err
