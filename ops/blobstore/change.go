@@ -100,9 +100,8 @@ func (v *volume) create(ctx context.Context, owner *fileIdentity, isHidden bool)
 		if err != nil {
 			return err
 		}
-		return durable.Replace(crypt.Stored(v.fs), volumeFile, append(text, append(line, '\n')...), 0o644)
-	}
-	if err := CheckLocation(ctx, v.location); err != nil {
+		text = append(text, append(line, '\n')...)
+	} else if err := CheckLocation(ctx, v.location); err != nil {
 		return err
 	}
 	if isHidden && v.location != OwnLocation && !backend.IsStore(v.location) {
@@ -127,12 +126,20 @@ func CheckLocation(ctx context.Context, location string) error {
 	return err
 }
 
+// checkListed fails unless r has a volume at location.
+func checkListed(r *plumbing.Repository, location string) error {
+	if all := volumeLocations(r); !slices.Contains(all, location) {
+		return hint.With(fmt.Errorf("%w: %s is not among the volumes (%s)", ErrVolume, location, strings.Join(all, ", ")),
+			"name one of these; aergo store volumes lists them")
+	}
+	return nil
+}
+
 // Remove stops using the volume at location. It leaves the volume's files there for the user to delete. It
 // fails unless another volume has a complete copy of the contents.
 func Remove(ctx context.Context, r *plumbing.Repository, location string) error {
-	if !slices.Contains(volumeLocations(r), location) {
-		return hint.With(fmt.Errorf("%w: %s is not among the volumes (%s)", ErrVolume, location, strings.Join(volumeLocations(r), ", ")),
-			"name one of these; aergo store volumes lists them")
+	if err := checkListed(r, location); err != nil {
+		return err
 	}
 	if _, err := fillAll(ctx, r); err != nil {
 		return err
@@ -168,10 +175,8 @@ func setVolumeLocations(ctx context.Context, r *plumbing.Repository, change func
 // the volume belongs to another copy of the repository, this repository gets its own folder at that location.
 func Repair(ctx context.Context, r *plumbing.Repository, location string) (uint64, error) {
 	if location != "" {
-		if !slices.Contains(volumeLocations(r), location) {
-			return 0, hint.With(
-				fmt.Errorf("%w: %s is not among the volumes (%s)", ErrVolume, location, strings.Join(volumeLocations(r), ", ")),
-				"name one of these; aergo store volumes lists them")
+		if err := checkListed(r, location); err != nil {
+			return 0, err
 		}
 		if err := claimFolder(ctx, r, location); err != nil {
 			return 0, err
