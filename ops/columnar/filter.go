@@ -19,7 +19,6 @@ const (
 
 var operatorSigns = [...]string{"=", "<", "<=", ">", ">="}
 
-
 // OperatorOf returns the operator for a sign, which must be one of = < <= > >=.
 func OperatorOf(sign string) Operator { return Operator(slices.Index(operatorSigns[:], sign)) }
 
