@@ -104,9 +104,7 @@ func setProperty(file []byte, name, text string) ([]byte, error) {
 		return nil, err
 	}
 
-	var out bytes.Buffer
-	err = a.Write(&out)
-	return out.Bytes(), err
+	return a.Bytes()
 }
 
 func writeXLSX(a *zipedit.Archive, name, text string) error {

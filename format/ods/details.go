@@ -371,7 +371,7 @@ func (d *digester) addNames(scope *xmledit.Node) {
 		}
 		at := workbook.Address{Sheet: on, Key: e.Get("name"), Aspect: workbook.NamedRange}
 		d.AddFormula(at, text)
-		if others := d.ignored.Attributes(e.Name, e.Raw, "name", "expression", "cell-range-address"); len(others) > 0 {
+		if others := d.Ignored.Attributes(e.Name, e.Raw, "name", "expression", "cell-range-address"); len(others) > 0 {
 			d.AddLook(on, "options of named ranges", at.Key, others)
 		}
 	}

@@ -17,10 +17,9 @@ type digester struct {
 	*contents
 	*workbook.Digester
 	tables     []*placedTable
-	styles     map[string]*xmledit.Node // automatic styles, by name
-	fonts      map[string]string        // families, by the names of their faces
-	validated  map[string]formula.Ref   // the first cell of each validation, by its name
-	ignored    workbook.Ignored
+	styles     map[string]*xmledit.Node   // automatic styles, by name
+	fonts      map[string]string          // families, by the names of their faces
+	validated  map[string]formula.Ref     // the first cell of each validation, by its name
 	looks      map[string]string          // cache of look
 	portable   map[string]*workbook.Shape // cache of portableFormat
 	lineStyles map[string]string          // cache of describeLine
@@ -42,7 +41,7 @@ func (b *document) newDigester(tables []workbook.Placement) (*digester, error) {
 		return nil, err
 	}
 	d := &digester{
-		contents: c, Digester: workbook.NewDigester(b.sheets), ignored: workbook.NewIgnored(changedBySaving + defaults), budget: maxRepeatedCells,
+		contents: c, Digester: workbook.NewDigester(b.sheets, changedBySaving+defaults), budget: maxRepeatedCells,
 		looks: map[string]string{"": "", "Default": ""}, lineStyles: map[string]string{}, portable: map[string]*workbook.Shape{},
 		styles: map[string]*xmledit.Node{}, formats: map[string]string{}, touched: formula.CellSet{},
 	}
@@ -82,17 +81,16 @@ func (d *digester) tableIn(sheet *xmledit.Node) *placedTable {
 func (d *digester) digest() workbook.Form {
 	for _, t := range d.tables {
 		for row, r := range rowsIn(t.sheet) {
-			if row > t.Last && slices.ContainsFunc(r.Elements(), func(c *xmledit.Node) bool { return !isBlank(c) }) {
+			if row > t.Last && hasContent(r) {
 				t.extent.Below = row
 				break
 			}
 		}
 	}
 	for e := range d.body.Child("data-pilot-tables").All("data-pilot-table") {
-		formula.RewriteAddresses(e.Get(targetRange), func(area formula.Ref) string {
+		for _, area := range parseAddresses(e.Get(targetRange)) {
 			d.AddPivot(area)
-			return ""
-		})
+		}
 	}
 	for _, t := range d.tables {
 		d.addTableBody(t)
@@ -205,7 +203,7 @@ func (d *digester) addSheet(sheet *xmledit.Node) {
 	arrays := slices.DeleteFunc(formulasIn([]*xmledit.Node{sheet}), func(c formulaCell) bool { return c.Get(matrixRows) == "" })
 	for first, r := range rowsIn(sheet) {
 		n := repeats(r, rowsRepeated)
-		if n > maxStyledRows && !slices.ContainsFunc(r.Elements(), func(c *xmledit.Node) bool { return !isBlank(c) }) {
+		if n > maxStyledRows && !hasContent(r) {
 			continue
 		}
 		for row := first; row < min(first+n, workbook.MaxRows+1) && (row == first || d.budget > 0); row++ {

@@ -56,14 +56,22 @@ func eachChartRange(chart *xmledit.Node, fn func(addresses string) string) {
 	}
 }
 
+// parseAddresses returns the ranges in a list of addresses.
+func parseAddresses(list string) (areas []formula.Ref) {
+	formula.RewriteAddresses(list, func(r formula.Ref) string {
+		areas = append(areas, r)
+		return ""
+	})
+	return areas
+}
+
 // fromAddresses converts a list of addresses to Excel's notation. It returns false if the conversion loses
 // information.
 func fromAddresses(addresses string) (string, bool) {
 	var refs []string
-	formula.RewriteAddresses(addresses, func(r formula.Ref) string {
+	for _, r := range parseAddresses(addresses) {
 		refs = append(refs, formula.QuoteSheet(r.Sheet)+"!"+r.String())
-		return ""
-	})
+	}
 	return strings.Join(refs, ","), len(refs) > 0 && !strings.Contains(addresses, "local-table.")
 }
 
@@ -100,11 +108,10 @@ func (d *digester) addDrawings(sheet *xmledit.Node) {
 // follows from those of the rows, which LibreOffice works out anew.
 func measureToEnd(e *xmledit.Node, column, row int, o *workbook.Object) {
 	const line = 2 // saving may change a measure by one
-	formula.RewriteAddresses(e.Get("end-cell-address"), func(end formula.Ref) string {
+	for _, end := range parseAddresses(e.Get("end-cell-address")) {
 		o.Across = []int{millimeters(e.Get("svg:x")), line * (end.Left.N - column), millimeters(e.Get("end-x"))}
 		o.Down = []int{millimeters(e.Get("svg:y")), line * (end.Top.N - row), millimeters(e.Get("end-y"))}
-		return ""
-	})
+	}
 }
 
 // describeDrawing fills in o with a description of the chart, picture or shape in the XML element e. It

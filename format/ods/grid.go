@@ -130,6 +130,11 @@ func constantOf(text string) string { return formula.Constant(strings.TrimPrefix
 // isBlank reports whether a cell has neither a value nor a formula.
 func isBlank(c *xmledit.Node) bool { return c == nil || formulaOf(c) == "" && !hasResult(c) }
 
+// hasContent reports whether a row has a cell that is not blank.
+func hasContent(row *xmledit.Node) bool {
+	return slices.ContainsFunc(row.Elements(), func(c *xmledit.Node) bool { return !isBlank(c) })
+}
+
 // formulaCell is a cell with a formula.
 type formulaCell struct {
 	*xmledit.Node

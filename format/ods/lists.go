@@ -8,7 +8,7 @@ import (
 	"aergo/format/xmledit"
 )
 
-// Lists implements workbook.ListFinder.
+// Lists implements workbook.Book.
 func (b *document) Lists() ([][]workbook.List, error) {
 	c, err := b.readContents()
 	if err != nil {

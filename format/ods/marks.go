@@ -10,21 +10,22 @@ import (
 	"aergo/format/xmledit"
 )
 
-// MayHaveMarks implements workbook.Marker.
+// MayHaveMarks implements workbook.Book.
 func (b *document) MayHaveMarks() bool {
 	return bytes.Contains(b.Part(contentPart), []byte(strings.TrimSpace(workbook.MarkPrefix)))
 }
 
-// SetMarks implements workbook.Marker. A conflict mark is a separate paragraph in the cell's note.
+// SetMarks implements workbook.Book. A conflict mark is a separate paragraph in the cell's note.
 func (b *document) SetMarks(sheet int, marks workbook.Marks) (changed bool) {
-	_, body, err := b.body()
-	b.Fail(err)
-	isOwn := func(e *xmledit.Node) bool { return e.Name == "table" && e.Get("name") == b.sheets[sheet].Name }
-	at := slices.IndexFunc(body.Elements(), isOwn)
-	if at < 0 {
+	doc, err := b.readContents()
+	if err != nil {
+		b.Fail(err)
 		return false
 	}
-	own, old := body.Elements()[at], workbook.Marks{}
+	own, old := doc.sheetNamed(b.sheets[sheet].Name), workbook.Marks{}
+	if own == nil {
+		return false
+	}
 	for row, r := range rowsIn(own) {
 		for column, c := range cellsIn(r) {
 			if text, ok := removeMark(c); ok {

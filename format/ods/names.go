@@ -6,7 +6,7 @@ import (
 	"aergo/format/formula"
 )
 
-// DefinedNames implements workbook.NameLister.
+// DefinedNames implements workbook.Book.
 func (b *document) DefinedNames() map[string][]string {
 	names := map[string][]string{}
 	for e := range b.Tree(contentPart).All("named-range", "named-expression") {

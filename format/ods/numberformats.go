@@ -1,6 +1,7 @@
 package ods
 
 import (
+	"cmp"
 	"strings"
 
 	"aergo/format/xmledit"
@@ -22,11 +23,7 @@ func (b *document) NumberFormats(sheet int, rows, columns []int, fn func(codes [
 	codes := make([]string, len(columns))
 	emit := func(row *xmledit.Node) {
 		for i, column := range columns {
-			name := peekCell(row, column).Get("style-name")
-			if name == "" {
-				name = inherited[i]
-			}
-			codes[i] = styles.codeOf(name)
+			codes[i] = styles.codeOf(cmp.Or(peekCell(row, column).Get("style-name"), inherited[i]))
 		}
 		fn(codes)
 	}

@@ -31,9 +31,18 @@ type contents struct {
 }
 
 func (b *document) readContents() (*contents, error) {
-	root, body, err := b.body()
+	top := b.Tree(contentPart).Find("document-content")
+	if err := b.Err(); err != nil {
+		return nil, err
+	}
+	body := top.Find("spreadsheet")
+	for _, prefix := range []string{"office", "table", "text"} {
+		if top.Get("xmlns:"+prefix) == "" || body == nil {
+			return nil, damagedError(errors.New("its XML uses unsupported namespace prefixes"))
+		}
+	}
 	all := slices.DeleteFunc(body.Elements(), func(e *xmledit.Node) bool { return e.Name != "table" })
-	return &contents{book: b, root: root, body: body, sheets: all}, err
+	return &contents{book: b, root: b.Tree(contentPart), body: body, sheets: all}, nil
 }
 
 // sheetNamed returns the named sheet, or nil if it does not exist.
@@ -114,7 +123,7 @@ func (p *patch) isFormula(c *xmledit.Node, column, row int) bool {
 func (p *patch) checkCapacity() error {
 	end := p.Last
 	for number, r := range rowsIn(p.sheet) {
-		if number > end && slices.ContainsFunc(r.Elements(), func(c *xmledit.Node) bool { return !isBlank(c) }) {
+		if number > end && hasContent(r) {
 			end = number + repeats(r, rowsRepeated) - 1
 		}
 	}

@@ -38,8 +38,7 @@ func (p *patch) findPattern() {
 	var sample []int
 	for row := max(p.Header+1, p.Last-workbook.SampleRows+1); row <= p.Last; row++ {
 		tags.Add(string(xmledit.Without(p.rows[row].Raw, "visibility", "xml:id")))
-		hasContent := slices.ContainsFunc(p.rows[row].Elements(), func(c *xmledit.Node) bool { return !isBlank(c) })
-		if hasContent || row == p.Last || p.IsForm { // the rows of a form are blank but for their formulas
+		if hasContent(p.rows[row]) || row == p.Last || p.IsForm { // the rows of a form are blank but for their formulas
 			sample = append(sample, row)
 		}
 	}

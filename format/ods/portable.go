@@ -98,12 +98,7 @@ func (d *digester) importXML(text string) *xmledit.Node {
 	for _, e := range styles {
 		names[e.Get("style:name")] = fmt.Sprintf("aergo-%x-%s", sum[:6], e.Get("style:name"))
 	}
-	eachStyleName(root, func(name string) string {
-		if names[name] != "" {
-			return names[name]
-		}
-		return name
-	})
+	eachStyleName(root, func(name string) string { return cmp.Or(names[name], name) })
 	for _, e := range slices.Backward(styles) { // add each style after the styles that it refers to
 		if name := e.Get("style:name"); d.styles[name] == nil {
 			d.styles[name] = e
@@ -174,10 +169,7 @@ func (d *digester) setFormat(sheet *xmledit.Node, a workbook.Address, text strin
 		return true
 	}
 
-	old := styleOf(sheet, nil, a.Column)
-	if old == "" {
-		old = "Default"
-	}
+	old := cmp.Or(styleOf(sheet, nil, a.Column), "Default")
 	for row, r := range rowsIn(sheet) { // non-empty cells keep their style, which is a separate detail
 		if c := peekCell(r, a.Column); !isBlank(c) && c.Get("style-name") == "" && d.IsFixed(a.Sheet, row) {
 			cellAt(r, a.Column).Set("table:style-name", old)

@@ -1,6 +1,7 @@
 package ods
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -64,10 +65,7 @@ func rewriteReferences(root *xmledit.Node, r *workbook.Rearrangement, on string)
 			case strings.HasSuffix(local, "-address") || strings.HasSuffix(local, "-ranges"):
 				moved := formula.RewriteAddresses(text, follow)
 				isGone = isGone || moved == "" && text != "" && local == "target-range-address"
-				if moved == "" {
-					moved = text
-				}
-				e.Set(name, formula.RenameAddressSheets(moved, r.Name))
+				e.Set(name, formula.RenameAddressSheets(cmp.Or(moved, text), r.Name))
 			}
 		}
 		return isGone

@@ -114,10 +114,9 @@ func (p *patch) updateReferences() {
 // relative to the rule's base cell, so only its absolute references move.
 func (p *patch) updateRule(e *xmledit.Node) {
 	on := ""
-	formula.RewriteAddresses(e.Get("base-cell-address"), func(r formula.Ref) string {
+	for _, r := range parseAddresses(e.Get("base-cell-address")) {
 		on = r.Sheet
-		return ""
-	})
+	}
 	for _, name := range []string{"condition", "value"} {
 		updateAttribute(e, name, func(text string) string {
 			return formula.RewriteODF(text, func(r formula.Ref) string {

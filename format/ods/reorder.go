@@ -1,6 +1,8 @@
 package ods
 
 import (
+	"cmp"
+
 	"aergo/format"
 	"aergo/format/formula"
 	"aergo/format/workbook"
@@ -49,10 +51,7 @@ func (b *document) Reorder(e *workbook.Edits, to map[int]int) error {
 		}
 	}
 	rowLines.replace(p.sheet, func(number int, row *xmledit.Node) []*xmledit.Node {
-		if arriving[number] != nil {
-			row = arriving[number]
-		}
-		return []*xmledit.Node{row}
+		return []*xmledit.Node{cmp.Or(arriving[number], row)}
 	})
 	p.invalidateResults()
 	return nil

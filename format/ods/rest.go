@@ -72,9 +72,6 @@ func (d *digester) describe(e *xmledit.Node, skipped ...string) string {
 	return p.String()
 }
 
-// Ignored implements workbook.Syntax.
-func (s *syntax) Ignored() workbook.Ignored { return s.ignored }
-
 // Enter implements workbook.Syntax.
 func (s *syntax) Enter(_ *workbook.Part, e *xmledit.Node) bool {
 	isStamp := e.Name == "user-defined" && docversion.IsStamp(e.Get("name"))
@@ -122,11 +119,7 @@ func (s *syntax) Resolve(p *workbook.Part, e *xmledit.Node, name, value string) 
 
 // addAddresses adds a list of addresses to p. It returns the list if it is none.
 func addAddresses(p *workbook.Part, list string) string {
-	var areas []formula.Ref
-	formula.RewriteAddresses(list, func(r formula.Ref) string {
-		areas = append(areas, r)
-		return ""
-	})
+	areas := parseAddresses(list)
 	if len(areas) == 0 {
 		return list
 	}
@@ -195,7 +188,7 @@ func (d *digester) addRestOfSheet(sheet *xmledit.Node) {
 func (d *digester) addRestOfBook() {
 	d.addElements("", d.root.Find("document-content"))
 	d.addElements("", d.body)
-	if others := d.ignored.Attributes(d.body.Name, d.body.Raw); len(others) > 0 {
+	if others := d.Ignored.Attributes(d.body.Name, d.body.Raw); len(others) > 0 {
 		d.AddLook("", workbook.Properties, others)
 	}
 	d.addSettings()
@@ -257,7 +250,7 @@ func (d *digester) groupsOf(sheet *xmledit.Node) map[*xmledit.Node]string {
 	walk = func(group *xmledit.Node, about string) {
 		for _, e := range group.Elements() {
 			if isGroup(e) {
-				walk(e, about+fmt.Sprint(e.Name, d.ignored.Attributes(e.Name, e.Raw)))
+				walk(e, about+fmt.Sprint(e.Name, d.Ignored.Attributes(e.Name, e.Raw)))
 			} else if about != "" {
 				all[e] = about
 			}
@@ -282,7 +275,7 @@ func (d *digester) describeLine(line *xmledit.Node, hasDetails bool) string {
 		d.lineStyles[style] = d.describe(d.styles[style], "@row-height", "@column-width")
 	}
 	text := d.lineStyles[style]
-	if others := d.ignored.Attributes(line.Name, line.Raw, known...); len(others) > 0 {
+	if others := d.Ignored.Attributes(line.Name, line.Raw, known...); len(others) > 0 {
 		text += fmt.Sprint(others)
 	}
 	if !hasDetails {
@@ -300,7 +293,7 @@ func (d *digester) describeCell(c *xmledit.Node, isFixed bool) (text string) {
 	if isFixed {
 		known = append(known, "number-rows-spanned", "number-columns-spanned")
 	}
-	if others := d.ignored.Attributes(c.Name, c.Raw, known...); len(others) > 0 {
+	if others := d.Ignored.Attributes(c.Name, c.Raw, known...); len(others) > 0 {
 		text = fmt.Sprint(others)
 	}
 	for _, e := range c.Children {

@@ -49,9 +49,9 @@ func expect(t *testing.T, data []byte, sheet int, want string) {
 	t.Helper()
 	b, err := openBytes(data)
 	must.Do(t, err)
-	_, body, err := b.body()
+	doc, err := b.readContents()
 	must.Do(t, err)
-	rows := rowLines.split(body.Elements()[sheet], 1, 20)
+	rows := rowLines.split(doc.body.Elements()[sheet], 1, 20)
 	var lines []string
 	must.Do(t, b.sheets[sheet].Each(func(n int, cells []workbook.Cell) (bool, error) {
 		var texts []string

@@ -21,11 +21,7 @@ func conditionOf(e *xmledit.Node) string {
 func (d *digester) conditionalFormats() map[workbook.Address]*xmledit.Node {
 	all := map[workbook.Address]*xmledit.Node{}
 	for e := range d.root.All("conditional-format") {
-		var areas []formula.Ref
-		formula.RewriteAddresses(e.Get(targetRange), func(r formula.Ref) string {
-			areas = append(areas, r)
-			return ""
-		})
+		areas := parseAddresses(e.Get(targetRange))
 		if len(areas) == 0 {
 			continue
 		}

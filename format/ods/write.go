@@ -3,7 +3,6 @@ package ods
 import (
 	"archive/zip"
 	"bytes"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -36,7 +35,7 @@ func (Kind) New() workbook.Book {
 // AddSheet implements workbook.Book. All sheets share one file, so w receives the XML before and after the
 // new rows.
 func (b *document) AddSheet(w *workbook.Writer, name string, columns []format.Column) (file string, err error) {
-	root, body, err := b.body()
+	doc, err := b.readContents()
 	if err == nil && b.content == nil {
 		err = writeMediaType(w.Archive)
 	}
@@ -51,12 +50,12 @@ func (b *document) AddSheet(w *workbook.Writer, name string, columns []format.Co
 			text = append(text, "<table:table-column/>"...)
 			continue
 		}
-		addDateStyles(root)
+		addDateStyles(doc.root)
 		text = fmt.Appendf(text, `<table:table-column table:style-name="aergo-wide-%d"/>`, workbook.Width(c.Type))
 	}
 
-	body.Children = slices.Insert(body.Children, endOfSheets(body), &xmledit.Node{Raw: append(text, rows+"</table:table>"...)})
-	above, rest, _ := bytes.Cut(root.Append(nil), []byte(rows))
+	doc.body.Children = slices.Insert(doc.body.Children, endOfSheets(doc.body), &xmledit.Node{Raw: append(text, rows+"</table:table>"...)})
+	above, rest, _ := bytes.Cut(doc.root.Append(nil), []byte(rows))
 	b.Put(contentPart, nil)
 	w.Text, w.End, w.Append = above, string(rest), b.appendRow(columns)
 	return contentPart, nil
@@ -78,20 +77,6 @@ func writeMediaType(archive *zip.Writer) error {
 		_, err = io.WriteString(first, mediaType)
 	}
 	return err
-}
-
-// body returns the tree of content.xml, and the element that contains the sheets.
-func (b *document) body() (root, body *xmledit.Node, err error) {
-	root = b.Tree(contentPart).Find("document-content")
-	if err := b.Err(); err != nil {
-		return nil, nil, err
-	}
-	for _, prefix := range []string{"office", "table", "text"} {
-		if root.Get("xmlns:"+prefix) == "" || root.Find("spreadsheet") == nil {
-			return nil, nil, damagedError(errors.New("its XML uses unsupported namespace prefixes"))
-		}
-	}
-	return b.Tree(contentPart), root.Find("spreadsheet"), nil
 }
 
 // appendRow returns a function that appends the XML of a row of a new sheet.

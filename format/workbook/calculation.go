@@ -22,13 +22,6 @@ type Calculation struct {
 	Rows map[int]bool
 }
 
-// NameLister is a Book whose formulas may use defined names, such as named ranges.
-type NameLister interface {
-	// DefinedNames maps each defined name, in lower case, to its formulas. A name can have several, because
-	// each sheet may define it differently.
-	DefinedNames() map[string][]string
-}
-
 // FormulaFinder is a Book that can rule out formulas on a sheet without reading the sheet's cells.
 type FormulaFinder interface {
 	MayHaveFormulas(sheet int) bool
@@ -99,7 +92,7 @@ func (t *tracer) traceRows(rows *format.Table) error {
 			case c.Formula == "":
 				t.traceArrayCell(at, array)
 			case formula.Reads(c.Formula):
-				t.traceCell(at)
+				t.scan(t.traceOf(at), at.Formula, t.Sheet, at.row)
 			}
 		}
 		return true, nil
@@ -147,6 +140,6 @@ func (t *tracer) calculation(column int) Calculation {
 	const digestLength = 16
 	return Calculation{
 		Column: t.ColumnName(column), Inputs: names(inputs), Ranges: names(ranges),
-		Digest: facts.digest("")[:digestLength], Rows: t.columns[column].rows,
+		Digest: facts.digest()[:digestLength], Rows: t.columns[column].rows,
 	}
 }

@@ -14,6 +14,8 @@ import (
 // can be merged separately becomes a [Detail]. The other parts become facts, which are hashes that only
 // reveal a change. The order and repetitions of facts are ignored.
 type Digester struct {
+	Ignored Ignored // the properties that a mere save changes
+
 	tables  []*Extent
 	sheets  []string
 	facts   map[fact]bool
@@ -93,13 +95,16 @@ const (
 // PivotStyles begins the names of the styles that LibreOffice adds when it shows a pivot table.
 const PivotStyles = "Pivot Table "
 
-// NewDigester returns a digester for a workbook with these sheets.
-func NewDigester(sheets []Sheet) *Digester {
-	d := &Digester{facts: map[fact]bool{}, details: map[Address]Detail{}}
+// NewDigester returns a digester for a workbook with these sheets. ignored lists the words of [Ignored].
+func NewDigester(sheets []Sheet, ignored string) *Digester {
+	d := &Digester{Ignored: Ignored{}, facts: map[fact]bool{}, details: map[Address]Detail{}}
 	d.exact, d.loose, d.unshared = map[sheetTopic]uint64{}, map[sheetTopic]map[string]uint64{}, map[string]uint64{}
 	d.usual = map[Address]*Shape{}
 	d.places, d.positions = map[sheetTopic]map[uint64]place{}, map[Formula]place{}
 	d.ranges.Details, d.ranges.Cells, d.ranges.cells = map[Address][]RowSpan{}, map[string][]RowSpan{}, map[string]string{}
+	for word := range strings.FieldsSeq(ignored) {
+		d.Ignored[word] = true
+	}
 	for _, s := range sheets {
 		d.sheets = append(d.sheets, s.Name)
 		if s.Hidden {

@@ -12,16 +12,10 @@ import (
 // digest does not depend on the order in which the hashes were added, or on repetitions.
 type factSet map[[sha256.Size]byte]bool
 
-func (f *factSet) add(parts []any) {
-	if *f == nil {
-		*f = factSet{}
-	}
-	(*f)[sha256.Sum256(fmt.Appendln(nil, parts...))] = true
-}
+func (f factSet) add(parts ...any) { f[sha256.Sum256(fmt.Appendln(nil, parts...))] = true }
 
-func (f factSet) digest(before string) string {
+func (f factSet) digest() string {
 	sum := sha256.New()
-	sum.Write([]byte(before))
 	for _, fact := range slices.SortedFunc(maps.Keys(f), func(a, b [sha256.Size]byte) int { return slices.Compare(a[:], b[:]) }) {
 		sum.Write(fact[:])
 	}

@@ -1,7 +1,6 @@
 package workbook
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -214,9 +213,7 @@ func (f Format) Form(file []byte, tables ...Source) (Form, error) {
 		return Form{}, err
 	}
 	b.Put(GapPart, text)
-	var out bytes.Buffer
-	err = b.Write(&out)
-	form.Data = out.Bytes()
+	form.Data, err = b.Bytes()
 	return form, err
 }
 

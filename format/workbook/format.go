@@ -33,6 +33,7 @@ type Book interface {
 	Part(name string) []byte
 	Put(name string, text []byte)
 	Write(out io.Writer) error
+	Bytes() ([]byte, error)
 	WriteParts(w *zip.Writer) error
 	Err() error
 
@@ -44,6 +45,17 @@ type Book interface {
 	// NumberFormatOf extracts the code of the number format from detail, the text of a [Detail] that
 	// describes a cell's formatting (CellFormat).
 	NumberFormatOf(detail string) string
+	// DefinedNames maps each defined name, in lower case, to its formulas. A name can have several, because
+	// each sheet may define it differently.
+	DefinedNames() map[string][]string
+	// Lists returns the drop-down lists of each sheet.
+	Lists() ([][]List, error)
+	// MayHaveMarks is a quick test for notes that report conflicts (see [Mark]). If it returns false, no
+	// sheet has such a note.
+	MayHaveMarks() bool
+	// SetMarks replaces the conflict marks (see [Mark]) on a sheet, and reports whether that has changed
+	// anything.
+	SetMarks(sheet int, marks Marks) (changed bool)
 	// Check returns an error if no cell can hold the value enc. tuple and column identify the cell in the
 	// error.
 	Check(tuple []byte, column string, enc []byte) error

@@ -129,11 +129,11 @@ func (f Format) edited(s *storedForm, change func(Book) bool) *storedForm {
 		return nil
 	}
 	b.Put(GapPart, index)
-	var data bytes.Buffer
-	if b.Write(&data) != nil {
+	data, err := b.Bytes()
+	if err != nil {
 		return nil
 	}
-	s, _ = f.readStoredForm(data.Bytes()) // nil on an error
+	s, _ = f.readStoredForm(data) // nil on an error
 	return s
 }
 

@@ -9,9 +9,3 @@ type List struct {
 	Source   string        // otherwise the formula that names their cells, in Excel's syntax
 	IsStrict bool          // a spreadsheet refuses other values
 }
-
-// ListFinder is a Book that can have drop-down lists.
-type ListFinder interface {
-	// Lists returns the drop-down lists of each sheet.
-	Lists() ([][]List, error)
-}

@@ -131,9 +131,7 @@ func (f Format) SkipGap(form []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	var out bytes.Buffer
-	err = b.Write(&out)
-	return out.Bytes(), err
+	return b.Bytes()
 }
 
 // WithManifest returns a copy of a stored form with its manifest replaced by m.
@@ -148,7 +146,5 @@ func WithManifest(form []byte, m Manifest) ([]byte, error) {
 		return nil, err
 	}
 	a.Put(GapPart, text)
-	var out bytes.Buffer
-	err = a.Write(&out)
-	return out.Bytes(), err
+	return a.Bytes()
 }

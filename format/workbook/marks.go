@@ -1,10 +1,6 @@
 package workbook
 
-import (
-	"bytes"
-
-	"aergo/format"
-)
+import "aergo/format"
 
 // A cell in conflict is marked by a line at the beginning of its note, which spreadsheets display and
 // preserve. MarkPrefix distinguishes this line from the user's own text. The line belongs to neither the
@@ -15,16 +11,6 @@ const MarkPrefix = "Conflict in aergo: "
 
 // Marks maps a column and a row to the text of the cell's conflict mark, without MarkPrefix.
 type Marks map[[2]int]string
-
-// Marker is a [Book] that can attach notes about conflicts to its cells; see [Mark].
-type Marker interface {
-	// MayHaveMarks is a quick test for notes that report conflicts (see [Mark]). If it returns false, no
-	// sheet has such a note.
-	MayHaveMarks() bool
-	// SetMarks replaces the conflict marks (see [Mark]) on a sheet, and reports whether that has changed
-	// anything.
-	SetMarks(sheet int, marks Marks) (changed bool)
-}
 
 // Mark is a note that is shown in a workbook to report a conflict in a table's cell.
 type Mark struct {
@@ -37,8 +23,7 @@ type Mark struct {
 // returns file itself. The other arguments are as for Edit.
 func (f Format) SetMarks(file []byte, rows *format.Table, marks []Mark, opt format.Options) ([]byte, error) {
 	b, e, err := f.openTable(file, rows, opt)
-	marker, ok := b.(Marker)
-	if err != nil || !ok {
+	if err != nil {
 		return file, err
 	}
 	places, columns := Marks{}, e.columnsByName()
@@ -52,28 +37,25 @@ func (f Format) SetMarks(file []byte, rows *format.Table, marks []Mark, opt form
 			places[[2]int{column, rows.Line(m.Row)}] = m.Text
 		}
 	}
-	if !marker.SetMarks(e.Sheet, places) {
+	if !b.SetMarks(e.Sheet, places) {
 		return file, b.Err()
 	}
 
-	var out bytes.Buffer
-	err = b.Write(&out)
-	return out.Bytes(), err
+	return b.Bytes()
 }
 
 // MayHaveMarks reports whether a workbook may have cell notes that report conflicts (see [Mark]). It does not
 // read the cells.
 func (f Format) MayHaveMarks(file []byte) bool {
 	b, err := f.OpenBytes(file)
-	marker, ok := b.(Marker)
-	return err == nil && ok && marker.MayHaveMarks()
+	return err == nil && b.MayHaveMarks()
 }
 
 // clearMarks removes the conflict markers (see [Mark]) from the cells of all sheets.
 func clearMarks(b Book) {
-	if marker, ok := b.(Marker); ok && marker.MayHaveMarks() {
+	if b.MayHaveMarks() {
 		for sheet := range b.Sheets() {
-			marker.SetMarks(sheet, nil)
+			b.SetMarks(sheet, nil)
 		}
 	}
 }

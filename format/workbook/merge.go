@@ -1,7 +1,6 @@
 package workbook
 
 import (
-	"bytes"
 	"cmp"
 	"maps"
 	"regexp"
@@ -107,9 +106,7 @@ func (f Format) MergeFormulas(merged []byte, m Merge) (MergeResult, error) {
 		return out, err
 	}
 	out.Conflicts = append(out.Conflicts, b.SetDetails(nil, changes)...)
-	var data bytes.Buffer
-	err = b.Write(&data)
-	out.Data = data.Bytes()
+	out.Data, err = b.Bytes()
 	return out, err
 }
 

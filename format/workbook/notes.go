@@ -34,12 +34,6 @@ func NewNote(text string) Object {
 	return Object{Words: strconv.Quote(strings.TrimSpace(text)), Kind: withoutSpaces(text)}
 }
 
-// NoteText returns what a note says, given the text of its detail.
-func NoteText(detail string) string {
-	text, _ := strconv.Unquote(ParseObject(detail).Words) // a damaged note says nothing
-	return text
-}
-
 // AddNoteText records the words of a note that is no detail, which stay the same when another program saves
 // it.
 func (d *Digester) AddNoteText(sheet string, column, row int, text string) {

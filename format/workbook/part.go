@@ -35,8 +35,6 @@ type Part struct {
 
 // Syntax holds what a [Part] must know about the XML of a file format.
 type Syntax interface {
-	// Ignored returns the properties that a mere save changes.
-	Ignored() Ignored
 	// Enter prepares p for the element e. It returns false to leave e out.
 	Enter(p *Part, e *xmledit.Node) bool
 	// Resolve returns the text that stands for an attribute of e, or for e's text if name is empty. It may
@@ -51,15 +49,6 @@ type Syntax interface {
 //	pane@topLeftCell    an attribute; without the element's name, of any element
 //	row@hidden=0        an attribute that has its default value
 type Ignored map[string]bool
-
-// NewIgnored returns the set of the words in list.
-func NewIgnored(list string) Ignored {
-	all := Ignored{}
-	for word := range strings.FieldsSeq(list) {
-		all[word] = true
-	}
-	return all
-}
 
 // Attribute is an XML attribute without its prefix.
 type Attribute struct{ Name, Value string }
@@ -161,7 +150,7 @@ func (p *Part) describeRef(r formula.Ref, top int) string {
 
 // AddXML adds an element with all that it contains. e may be nil.
 func (p *Part) AddXML(e *xmledit.Node) {
-	ignored, top := p.syntax.Ignored(), p.Top
+	ignored, top := p.digester.Ignored, p.Top
 	if e == nil || ignored[e.Name] || !p.syntax.Enter(p, e) {
 		return
 	}

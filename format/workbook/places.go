@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"aergo/format/formula"
+	"aergo/repo/words"
 )
 
 // A topic is compared as a whole, but a message about it must say where to look. So a form also has the
@@ -55,6 +56,7 @@ func (s *Snapshot) changedPlaces(before *Snapshot, at sheetTopic) []place {
 
 // describeTopic says where a topic has changed since the snapshot before, as in "validations at Stock!C2".
 func (s *Snapshot) describeTopic(before *Snapshot, m *sheetMap, at sheetTopic) string {
+	const most = 3
 	sheet, text := m.nameOf(at.sheet), at.topic
 	var names []string
 	for _, p := range s.changedPlaces(before, at) {
@@ -66,42 +68,33 @@ func (s *Snapshot) describeTopic(before *Snapshot, m *sheetMap, at sheetTopic) s
 	}
 	switch {
 	case names != nil:
-		return text + " " + listSome(names)
+		return text + " " + words.Some(names, most)
 	case sheet != "":
 		return text + " on sheet " + sheet
 	}
 	return text + " of the workbook"
 }
 
-// listSome joins the first few of some names, and counts the others.
-func listSome(names []string) string {
-	const most = 3
-	if len(names) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
-	}
-	return strings.Join(names, ", ")
-}
-
 // describeColumns says how the header of the table on a sheet has changed.
 func describeColumns(sheet string, was, now Header) string {
 	at := func(h Header, i int) string { return " at " + sheet + "!" + formula.Cell(i+1, h.Row).String() }
-	var words, renamed []string
+	var changes, renamed []string
 	for i, name := range now.Names {
 		switch {
 		case name == "" || slices.Contains(was.Names, name): // it is not new
 		case len(was.Names) == len(now.Names) && was.Names[i] != "" && !slices.Contains(now.Names, was.Names[i]):
-			words, renamed = append(words, "column "+was.Names[i]+" renamed to "+name+at(now, i)), append(renamed, was.Names[i])
+			changes, renamed = append(changes, "column "+was.Names[i]+" renamed to "+name+at(now, i)), append(renamed, was.Names[i])
 		default:
-			words = append(words, "new column "+name+at(now, i))
+			changes = append(changes, "new column "+name+at(now, i))
 		}
 	}
 	for i, name := range was.Names {
 		if name != "" && !slices.Contains(now.Names, name) && !slices.Contains(renamed, name) {
-			words = append(words, "no column "+name+at(was, i))
+			changes = append(changes, "no column "+name+at(was, i))
 		}
 	}
-	if words != nil {
-		return strings.Join(words, ", ")
+	if changes != nil {
+		return strings.Join(changes, ", ")
 	}
 	first := 0
 	for first < min(len(was.Names), len(now.Names))-1 && was.Names[first] == now.Names[first] {

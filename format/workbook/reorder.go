@@ -1,7 +1,7 @@
 package workbook
 
 import (
-	"bytes"
+	"cmp"
 	"slices"
 	"strings"
 
@@ -33,17 +33,13 @@ func (f Format) Reorder(file []byte, rows *format.Table, order []int, opt format
 	if err != nil {
 		return nil, err
 	}
-	var out bytes.Buffer
-	err = b.Write(&out)
-	return out.Bytes(), err
+	return b.Bytes()
 }
 
 // FollowRow adjusts a reference after rows have been reordered. A reference to a single table row follows
 // that row; a range of several rows is unchanged. on names the sheet that contains the reference.
 func (p *Patch) FollowRow(r formula.Ref, on string, to map[int]int) formula.Ref {
-	if r.Sheet != "" {
-		on = r.Sheet
-	}
+	on = cmp.Or(r.Sheet, on)
 	row, moves := to[r.Top.N]
 	if moves && r.Top.N == r.Bottom.N && strings.EqualFold(on, p.SheetName) && p.Move.Moves(r.Left.N) && p.Move.Moves(r.Right.N) {
 		r.Top.N, r.Bottom.N = row, row

@@ -58,14 +58,13 @@ func (t *tracer) traceOf(c locatedCell) *columnTrace {
 	if t.columns[c.column] == nil {
 		t.columns[c.column] = &columnTrace{
 			rows: map[int]bool{}, inputs: map[int]bool{}, ranges: map[int]bool{}, areas: map[strip][2]int{}, names: map[string]bool{},
+			facts: factSet{},
 		}
 	}
 	trace := t.columns[c.column]
 	trace.rows[c.row] = !c.NoResult && !c.IsAssumed
 	return trace
 }
-
-func (t *tracer) traceCell(c locatedCell) { t.scan(t.traceOf(c), c.Formula, t.Sheet, c.row) }
 
 // traceArrayCell traces c, a cell that is filled by an array formula in another cell. The parameter last is
 // the formula cell seen most recently. If c's column has no earlier formula, last is assumed to hold the
@@ -84,7 +83,7 @@ func (t *tracer) scan(c *columnTrace, text string, sheet, row int) {
 		t.addReference(c, r, sheet, row)
 		return formula.ColumnName(r.Left.N)
 	}, func(n formula.Name) { t.addName(c, n, row) })
-	c.facts.add([]any{NormalizeFormula(strings.ReplaceAll(bare, ";", ","))})
+	c.facts.add(NormalizeFormula(strings.ReplaceAll(bare, ";", ",")))
 }
 
 func (t *tracer) addReference(c *columnTrace, r formula.Ref, sheet, row int) {
@@ -124,8 +123,8 @@ func (t *tracer) addName(c *columnTrace, n formula.Name, row int) {
 	}
 
 	c.names[word] = true
-	if lister, ok := t.book.(NameLister); ok && t.names == nil {
-		t.names = lister.DefinedNames()
+	if t.names == nil {
+		t.names = t.book.DefinedNames()
 	}
 	for _, text := range t.names[word] {
 		t.scan(c, text, t.Sheet, 0)
@@ -204,7 +203,7 @@ func (t *tracer) traceOutside(c *columnTrace) error {
 			}
 		}
 		if typed != nil {
-			c.facts.add(typed)
+			c.facts.add(typed...)
 		}
 	}
 	return nil

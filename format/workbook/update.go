@@ -1,7 +1,6 @@
 package workbook
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"regexp"
@@ -27,9 +26,7 @@ func (f Format) DropCopies(file []byte) ([]byte, error) {
 		return nil, err
 	}
 	b.DropCopies()
-	var out bytes.Buffer
-	err = b.Write(&out)
-	return out.Bytes(), err
+	return b.Bytes()
 }
 
 // UpdateResult is a workbook after an Update.
@@ -79,9 +76,7 @@ func (f Format) Update(file []byte, tables []Source, u Update) (out UpdateResult
 	for _, p := range placed {
 		out.TableSheets = append(out.TableSheets, p.Gap.Sheet)
 	}
-	var data bytes.Buffer
-	err = b.Write(&data)
-	out.Data = data.Bytes()
+	out.Data, err = b.Bytes()
 	return out, err
 }
 
@@ -117,9 +112,8 @@ func (f Format) rearrange(file []byte, tables []Source, r *Rearrangement) ([]byt
 	if err := b.Rearrange(r); err != nil {
 		return nil, nil, err
 	}
-	var out bytes.Buffer
-	err = b.Write(&out)
-	return out.Bytes(), tables, err
+	file, err = b.Bytes()
+	return file, tables, err
 }
 
 // IsSheetName reports whether spreadsheets accept a name for a sheet.

@@ -96,10 +96,7 @@ const TitleRows = 100
 // has the key columns. If no sheet has them, Choose returns 0, and reading that sheet will report the missing
 // header.
 func Choose(all []Sheet, opt format.Options) (int, error) {
-	var names []string
-	for _, s := range all {
-		names = append(names, s.Name)
-	}
+	names := sheetNames(all)
 	if opt.Sheet != "" {
 		i := slices.Index(names, opt.Sheet)
 		if i < 0 {
@@ -148,9 +145,7 @@ func Headings(all []Sheet) (headings []Heading, err error) {
 		}
 		h := Heading{Sheet: s.Name}
 		err := s.Each(func(n int, cells []Cell) (bool, error) {
-			for _, c := range cells {
-				h.Texts = append(h.Texts, strings.TrimSpace(c.Text))
-			}
+			h.Texts = append(h.Texts, trimmedTexts(cells)...)
 			return n < TitleRows, nil
 		})
 		if err != nil {

@@ -158,7 +158,7 @@ func (d *digester) addColumns(g *grid, col *xmledit.Node) {
 	}
 	if col.Int("max") > workbook.SizedColumns {
 		d.AddLook(g.name, workbook.ColumnLooks, rounded(col.Get("width")), d.look(&styled),
-			d.ignored.Attributes(col.Name, col.Raw, "min", "max", "width", "customWidth", "style"))
+			d.Ignored.Attributes(col.Name, col.Raw, "min", "max", "width", "customWidth", "style"))
 	}
 }
 
@@ -392,7 +392,7 @@ func (d *digester) formatText(style int) string {
 		}
 	}
 	text := strings.Join(parts, "") + portableXML(xf.Find("alignment")) + portableXML(xf.Find("protection"))
-	if others := d.ignored.Attributes(xf.Name, xf.Raw, "numFmtId", "fontId", "fillId", "borderId", "xfId"); len(others) > 0 {
+	if others := d.Ignored.Attributes(xf.Name, xf.Raw, "numFmtId", "fontId", "fillId", "borderId", "xfId"); len(others) > 0 {
 		e := xf.New("xf")
 		for _, a := range others {
 			e.Set(a.Name, a.Value)
@@ -448,7 +448,6 @@ func (d *digester) styleFor(text string) (style int, ok bool) {
 		}
 	}
 	style = findOrAdd(xfs, xf)
-	b.styles = nil
 	b.readStyles()
 	d.styles[text] = style
 	return style, true

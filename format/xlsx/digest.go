@@ -20,7 +20,6 @@ type digester struct {
 	*gridSet
 	*workbook.Digester
 	tables   []*placedTable
-	ignored  workbook.Ignored
 	claimed  map[*xmledit.Node]bool     // the elements that details hold
 	linkMaps map[string]map[string]link // cache of linksByID
 	codes    map[string]string          // the custom number formats, by ID
@@ -42,7 +41,7 @@ type placedTable struct {
 
 func (b *document) newDigester(tables []workbook.Placement) *digester {
 	d := &digester{
-		gridSet: b.readGrids(), Digester: workbook.NewDigester(b.Sheets()), ignored: workbook.NewIgnored(changedBySaving + defaults),
+		gridSet: b.readGrids(), Digester: workbook.NewDigester(b.Sheets(), changedBySaving+defaults),
 		claimed: map[*xmledit.Node]bool{}, linkMaps: map[string]map[string]link{},
 		portable: map[string]*workbook.Shape{}, formats: map[int]string{}, styles: map[string]int{}, touched: formula.CellSet{},
 	}
@@ -203,16 +202,16 @@ func (d *digester) describeRow(r *row, cells []cell, isFixed, isFiltered bool) (
 	if isFixed || isFiltered {
 		known = append(known, "hidden")
 	}
-	if others := d.ignored.Attributes("row", r.open, known...); len(others) > 0 {
+	if others := d.Ignored.Attributes("row", r.open, known...); len(others) > 0 {
 		text = fmt.Sprint(others)
 	}
 	if !isFixed && isTrue(xmledit.Get(r.open, "customHeight")) {
 		text += fmt.Sprint(" height ", rounded(xmledit.Get(r.open, "ht")))
 	}
 	for _, c := range cells {
-		others := d.ignored.Attributes("c", c.open, "r", "s", "t", "vm")
+		others := d.Ignored.Attributes("c", c.open, "r", "s", "t", "vm")
 		if c.f != nil {
-			others = append(others, d.ignored.Attributes("f", c.f.open, "t", "ref", "si")...)
+			others = append(others, d.Ignored.Attributes("f", c.f.open, "t", "ref", "si")...)
 		}
 		if len(others) > 0 {
 			text += fmt.Sprint(c.column, others)

@@ -84,15 +84,22 @@ func damagedError(err error) error {
 
 // readTexts reads the shared strings, which cells refer to by index.
 func (b *document) readTexts() {
-	if b.File(textsPart) == nil {
-		return
-	}
-	if b.File(textsPart).UncompressedSize64 > zipedit.MaxBytes {
+	if f := b.File(textsPart); f != nil && f.UncompressedSize64 > zipedit.MaxBytes {
 		b.Fail(format.NewError(format.ErrLimit, "the workbook's text exceeds the limit of %d bytes", zipedit.MaxBytes))
 		return
 	}
-	b.Fail(b.Elements(textsPart, "si", func(_, inner []byte) (bool, error) {
-		b.texts = append(b.texts, richText(inner))
+	b.eachText(func(_ int, _, inner []byte) { b.texts = append(b.texts, richText(inner)) })
+}
+
+// eachText calls fn with the index, the start tag and the content of each shared string.
+func (b *document) eachText(fn func(n int, open, inner []byte)) {
+	if b.File(textsPart) == nil {
+		return
+	}
+	n := 0
+	b.Fail(b.Elements(textsPart, "si", func(open, inner []byte) (bool, error) {
+		fn(n, open, inner)
+		n++
 		return true, nil
 	}))
 }

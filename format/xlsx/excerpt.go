@@ -85,12 +85,7 @@ func openVersion(file []byte, sheet int) (v *version, err error) {
 	if sheet >= len(v.sheets) {
 		return nil, errNoExcerpt
 	}
-	if v.File(textsPart) != nil {
-		v.Fail(v.Elements(textsPart, "si", func(open, inner []byte) (bool, error) {
-			v.items = append(v.items, xmledit.AppendElement(nil, open, inner))
-			return true, nil
-		}))
-	}
+	v.eachText(func(_ int, open, inner []byte) { v.items = append(v.items, xmledit.AppendElement(nil, open, inner)) })
 	if v.table, err = splitSheet(v.Part(v.sheets[sheet].file)); err != nil {
 		return nil, err
 	}
@@ -418,9 +413,8 @@ func (v *version) excerpt(sheet int, isKept []bool) (x workbook.Excerpt, err err
 		v.Put(textsPart, texts)
 	}
 
-	var out bytes.Buffer
-	err = v.Write(&out)
-	return workbook.Excerpt{Data: out.Bytes(), Expand: func(edited []byte) ([]byte, error) {
+	data, err := v.Bytes()
+	return workbook.Excerpt{Data: data, Expand: func(edited []byte) ([]byte, error) {
 		b, err := readDocument(edited)
 		if err != nil {
 			return nil, err
@@ -484,7 +478,5 @@ func (s *sheetText) expand(excerpt *document, name string, isKept []bool) ([]byt
 	}
 	excerpt.Put(name, append(text, edited.text[edited.to:]...))
 
-	var out bytes.Buffer
-	err = excerpt.Write(&out)
-	return out.Bytes(), err
+	return excerpt.Bytes()
 }

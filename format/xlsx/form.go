@@ -32,7 +32,7 @@ func (b *document) Strip(tables []workbook.Placement) (workbook.Form, error) {
 func (p *patch) dropValues(gap *workbook.Gap) {
 	gap.Traits, gap.Numbers = workbook.Traits{}, map[int]bool{}
 	for column, c := range p.Columns {
-		if c.Type == value.TypeText && p.pattern.column(column).hasNumbers {
+		if c.Type == value.TypeText && p.pattern.columns[column].hasNumbers {
 			gap.Numbers[column] = true
 		}
 	}
@@ -117,14 +117,12 @@ func (s *gridSet) dropUnusedTexts() {
 		}
 	}
 
-	texts, n := make([][]byte, len(used)), 0
-	b.Fail(b.Elements(textsPart, "si", func(open, inner []byte) (bool, error) {
+	texts := make([][]byte, len(used))
+	b.eachText(func(n int, open, inner []byte) {
 		if at, ok := places[n]; ok {
 			texts[at] = xmledit.AppendElement(nil, open, inner)
 		}
-		n++
-		return true, nil
-	}))
+	})
 	all := b.Part(textsPart)
 	if top, ok := xmledit.Next(all, 0); ok {
 		open := xmledit.Without(all[top.From:top.To], "count", "uniqueCount")

@@ -81,7 +81,7 @@ func (d *digester) addLinks(g *grid) {
 		}
 		if at, ok := d.AddressOf(g.name, area.Left.N, area.Top.N, workbook.Link); ok && !area.IsRange && at.Column > 0 {
 			d.AddDetail(at, text, gist)
-			d.claimed[e] = len(d.ignored.Attributes(e.Name, e.Raw, "ref", "id", "location")) == 0
+			d.claimed[e] = len(d.Ignored.Attributes(e.Name, e.Raw, "ref", "id", "location")) == 0
 		}
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"aergo/format/workbook"
 )
 
-// Lists implements workbook.ListFinder.
+// Lists implements workbook.Book.
 func (b *document) Lists() ([][]workbook.List, error) {
 	all := make([][]workbook.List, len(b.sheets))
 	for i, s := range b.sheets {

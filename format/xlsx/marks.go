@@ -15,7 +15,7 @@ import (
 // markAuthor is the author of a note that has only a conflict mark.
 const markAuthor = "aergo"
 
-// MayHaveMarks implements workbook.Marker.
+// MayHaveMarks implements workbook.Book.
 func (b *document) MayHaveMarks() bool {
 	return slices.ContainsFunc(b.sheets, func(s sheet) bool {
 		return slices.ContainsFunc(b.links(s.file), func(l link) bool {
@@ -24,7 +24,7 @@ func (b *document) MayHaveMarks() bool {
 	})
 }
 
-// SetMarks implements workbook.Marker.
+// SetMarks implements workbook.Book.
 func (b *document) SetMarks(sheet int, marks workbook.Marks) (changed bool) {
 	n := b.editNotes(b.sheets[sheet].file)
 	old, emptied := workbook.Marks{}, map[[2]int]bool{}

@@ -2,7 +2,7 @@ package xlsx
 
 import "strings"
 
-// DefinedNames implements workbook.NameLister.
+// DefinedNames implements workbook.Book.
 func (b *document) DefinedNames() map[string][]string {
 	names := map[string][]string{}
 	for e := range b.Tree(bookPart).All("definedName") {

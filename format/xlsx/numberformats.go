@@ -1,8 +1,6 @@
 package xlsx
 
 import (
-	"bytes"
-	"io"
 	"slices"
 	"strconv"
 
@@ -24,10 +22,7 @@ func (b *document) NumberFormats(sheet int, rows, columns []int, fn func(codes [
 
 	codes := make([]string, len(columns))
 	for _, number := range rows {
-		var cells []cell
-		if found := g.between(number, number); len(found) > 0 {
-			cells = g.peek(found[0])
-		}
+		cells := g.peek(g.find(number))
 		for i, column := range columns {
 			style := inherited[i]
 			if at, ok := slices.BinarySearchFunc(cells, column, func(c cell, column int) int { return c.column - column }); ok {
@@ -86,7 +81,7 @@ const formattedWidth = "16"
 // also for those among texts. codeOf gets the index of a row below the header, and a heading. It returns ""
 // to leave that cell alone.
 func SetNumberFormats(file []byte, codeOf func(row int, heading string) string) ([]byte, error) {
-	b, err := openDocument(io.NewSectionReader(bytes.NewReader(file), 0, int64(len(file))))
+	b, err := readDocument(file)
 	if err != nil {
 		return nil, err
 	}
@@ -117,7 +112,5 @@ func SetNumberFormats(file []byte, codeOf func(row int, heading string) string) 
 	}
 	g.store()
 
-	var out bytes.Buffer
-	err = b.Write(&out)
-	return out.Bytes(), err
+	return b.Bytes()
 }

@@ -253,7 +253,7 @@ func (p *patch) setRow(number int, values workbook.Values) {
 		if p.IsForm && !has && (workbook.IsNothing(values[column]) || isText && len(text) == 0) {
 			continue
 		}
-		style := p.pattern.column(column).style
+		style := p.pattern.columns[column].style
 		if p.IsForm && p.Renamed[column] == "" { // the form already has the formats of its old columns
 			style = 0
 		}

@@ -29,8 +29,6 @@ type columnStyle struct {
 	shape string
 }
 
-func (p *pattern) column(n int) columnStyle { return p.columns[n] }
-
 // findPattern infers p.pattern, the formats and formulas that new rows get, from the last rows of the table.
 func (p *patch) findPattern() {
 	var tags workbook.Votes[string]
@@ -134,7 +132,7 @@ func (p *patch) newRow(number int) *row {
 		r.open = p.pattern.open
 	}
 	for column := p.Left; column <= p.Right; column++ {
-		l := p.pattern.column(column)
+		l := p.pattern.columns[column]
 		c := newCell(p.tableGrid.prefix, column, l.style)
 		c.inArray = slices.ContainsFunc(p.pattern.arrays, func(a formula.Ref) bool { return a.HasColumn(column) })
 		if model := l.model.f; model != nil && !c.inArray {

@@ -90,21 +90,16 @@ type syntax struct {
 	skipped []string        // names of elements that the caller describes
 }
 
-func (d *digester) newSyntax(file string) *syntax {
-	return &syntax{digester: d, file: file, used: map[string]bool{}}
+func (d *digester) newSyntax(file string, skipped ...string) *syntax {
+	return &syntax{digester: d, file: file, used: map[string]bool{}, skipped: skipped}
 }
 
 // describe returns the description of some XML without links.
 func (d *digester) describe(e *xmledit.Node, skipped ...string) string {
-	s := d.newSyntax("")
-	s.skipped = skipped
-	p := d.NewPart("", s)
+	p := d.NewPart("", d.newSyntax("", skipped...))
 	p.AddXML(e)
 	return p.String()
 }
-
-// Ignored implements workbook.Syntax.
-func (s *syntax) Ignored() workbook.Ignored { return s.ignored }
 
 // Enter implements workbook.Syntax.
 func (s *syntax) Enter(p *workbook.Part, e *xmledit.Node) bool {
@@ -122,7 +117,7 @@ func (s *syntax) Enter(p *workbook.Part, e *xmledit.Node) bool {
 	case "id": // it ties a rule to its newer half, and LibreOffice invents it anew
 		return xmledit.Prefix(e.Raw) != "x14:"
 	case "item": // of a pivot table's field, which a refresh adds unless it is hidden or renamed
-		return len(s.ignored.Attributes(e.Name, e.Raw, "x"))+len(e.Elements()) > 0
+		return len(s.Ignored.Attributes(e.Name, e.Raw, "x"))+len(e.Elements()) > 0
 	case "ClientData":
 		if e.Find("Row") != nil {
 			p.AddFormula(formula.Cell(intText(e.Find("Column"))+1, intText(e.Find("Row"))+1).String())
@@ -231,8 +226,8 @@ func (s *syntax) addFile(p *workbook.Part, l link) {
 	case isRegenerated(l) || slices.Contains(s.open, l.file):
 		return
 	}
-	inner := s.newSyntax(l.file)
-	inner.open, inner.skipped = append(slices.Clone(s.open), s.file), s.skipped
+	inner := s.newSyntax(l.file, s.skipped...)
+	inner.open = append(slices.Clone(s.open), s.file)
 	file := s.NewPart(p.Sheet, inner)
 	if top := s.book.Peek(l.file).Elements(); len(top) == 1 {
 		file.AddXML(top[0])
@@ -280,7 +275,7 @@ func (s *syntax) addElements(sheet string, top *xmledit.Node, skipped ...string)
 
 // addOtherAttributes records the attributes of a tag that no detail holds. place says where the tag is.
 func (d *digester) addOtherAttributes(sheet, topic string, place workbook.Formula, element string, tag []byte, known ...string) {
-	if others := d.ignored.Attributes(element, tag, known...); len(others) > 0 {
+	if others := d.Ignored.Attributes(element, tag, known...); len(others) > 0 {
 		d.AddLook(sheet, topic, place, others)
 	}
 }
@@ -353,7 +348,7 @@ func (d *digester) addStyles() {
 			continue
 		}
 		look := d.describeStyle(at(named, e.Get("xfId")))
-		d.AddLook("", topic, workbook.Named(e.Get("name")), d.ignored.Attributes(e.Name, e.Raw, "xfId"), look)
+		d.AddLook("", topic, workbook.Named(e.Get("name")), d.Ignored.Attributes(e.Name, e.Raw, "xfId"), look)
 	}
 	for e := range sheet.All() { // LibreOffice also lists in the palette each color that a cell gets
 		if color := at(sheet.Find("indexedColors").Elements(), e.Get("indexed")); color != nil {

@@ -64,7 +64,7 @@ func (p *patch) describeOwnFormula(number int) (why string) {
 }
 
 func (p *patch) isPatterned(c *cell, row int) bool {
-	return c.f != nil && formula.Shape(c.f.text, row) == p.pattern.column(c.column).shape
+	return c.f != nil && formula.Shape(c.f.text, row) == p.pattern.columns[c.column].shape
 }
 
 // retainRow clears a row instead of removing it. The argument why is the reason for keeping the row. If why

@@ -89,7 +89,7 @@ func (d *digester) isPortable(e *xmledit.Node) bool {
 	for part := range (&xmledit.Node{Children: []*xmledit.Node{e}}).All() {
 		isForeign := func(a workbook.Attribute) bool { return !slices.Contains(xmledit.AttributeNames(part.Raw), a.Name) }
 		if part.Name == "extLst" || xmledit.Prefix(part.Raw) != xmledit.Prefix(e.Raw) ||
-			slices.ContainsFunc(d.ignored.Attributes(part.Name, part.Raw), isForeign) {
+			slices.ContainsFunc(d.Ignored.Attributes(part.Name, part.Raw), isForeign) {
 			return false
 		}
 	}

@@ -39,7 +39,7 @@ func (d *digester) addNames() {
 		a := d.book.nameAddress(e)
 		if a.Key != "" && !strings.Contains(a.Key, "_FilterDatabase") && !strings.HasPrefix(a.Key, "_xlfn.") {
 			d.AddFormula(a, e.Text())
-			if others := d.ignored.Attributes(e.Name, e.Raw, "name", "localSheetId"); len(others) > 0 {
+			if others := d.Ignored.Attributes(e.Name, e.Raw, "name", "localSheetId"); len(others) > 0 {
 				d.AddLook(a.Sheet, "options of named ranges", a.Key, others)
 			}
 		}

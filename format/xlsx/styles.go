@@ -51,6 +51,7 @@ func (b *document) readStyles() {
 	for f := range all.Find("numFmts").All("numFmt") {
 		formats[f.Int("numFmtId")] = styleOf(f.Get("formatCode"))
 	}
+	b.styles = nil
 	for _, xf := range all.Find("cellXfs").Elements() {
 		b.styles = append(b.styles, formats[xf.Int("numFmtId")])
 	}
@@ -146,10 +147,8 @@ func (b *document) styleWith(like int, code string) int {
 	}
 	xf.Set("numFmtId", strconv.Itoa(formatID(sheet, code)))
 	xf.Set("applyNumberFormat", "1")
-	n := slices.IndexFunc(all, func(other *xmledit.Node) bool { return slices.Equal(other.Append(nil), xf.Append(nil)) })
-	if n < 0 {
-		xfs.Add(&xf)
-		n, b.styles = len(all), nil
+	n := findOrAdd(xfs, &xf)
+	if n == len(all) {
 		b.readStyles()
 	}
 	if b.addedStyles == nil {

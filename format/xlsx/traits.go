@@ -30,18 +30,15 @@ func (s *gridSet) runsOf(c *cell) []workbook.Run {
 // sharedRuns returns the pieces of text that have a font of their own ([workbook.Run]), for each of the
 // workbook's shared strings that has such pieces, by the string's index.
 func (s *gridSet) sharedRuns() map[int][]workbook.Run {
-	if s.runs != nil || s.book.File(textsPart) == nil {
+	if s.runs != nil {
 		return s.runs
 	}
 	s.runs = map[int][]workbook.Run{}
-	n := 0
-	s.book.Fail(s.book.Elements(textsPart, "si", func(_, inner []byte) (bool, error) {
+	s.book.eachText(func(n int, _, inner []byte) {
 		if runs := parseRuns(inner); runs != nil {
 			s.runs[n] = runs
 		}
-		n++
-		return true, nil
-	}))
+	})
 	return s.runs
 }
 
@@ -70,7 +67,7 @@ func (p *patch) traitOf(c *cell) (t workbook.Trait, ok bool) {
 	case read.IsText:
 		_, hasTextDates := p.TextDates[c.column]
 		t.Text = typ != value.TypeText && !hasTextDates ||
-			workbook.IsPlainNumber(read.Text) && (p.pattern.column(c.column).hasNumbers || p.showsNumbers(c))
+			workbook.IsPlainNumber(read.Text) && (p.pattern.columns[c.column].hasNumbers || p.showsNumbers(c))
 		t.Runs = p.runsOf(c)
 		if t.Runs != nil {
 			t.Check = workbook.Checksum(read.Text)
@@ -140,7 +137,7 @@ func (p *patch) isForNumbers(c *cell) bool {
 		return true
 	}
 	read, _ := p.book.readCell(c) // a damaged cell has no text
-	return (p.showsNumbers(c) || p.pattern.column(c.column).hasNumbers) && !workbook.IsPlainNumber(read.Text)
+	return (p.showsNumbers(c) || p.pattern.columns[c.column].hasNumbers) && !workbook.IsPlainNumber(read.Text)
 }
 
 // fitsAsNumber reports whether text, if stored in c as a number, would be read back unchanged.

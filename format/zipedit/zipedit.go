@@ -163,6 +163,13 @@ func (a *Archive) Write(out io.Writer) error {
 	return w.Close()
 }
 
+// Bytes returns the workbook as Write writes it.
+func (a *Archive) Bytes() ([]byte, error) {
+	var out bytes.Buffer
+	err := a.Write(&out)
+	return out.Bytes(), err
+}
+
 // WriteParts writes the files of the workbook to w. Unchanged files are copied without recompression.
 func (a *Archive) WriteParts(w *zip.Writer) error {
 	if a.err != nil {

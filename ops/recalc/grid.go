@@ -60,18 +60,14 @@ func readGrid(b workbook.Book) (*grid, error) {
 		}
 		g.cells, g.widths = append(g.cells, rows), append(g.widths, width)
 	}
-	if lister, ok := b.(workbook.NameLister); ok {
-		g.names = lister.DefinedNames()
-	}
+	g.names = b.DefinedNames()
 	return g, nil
 }
 
 // listsOf returns the drop-down lists of each sheet. Lists only help, so damaged ones are left out.
 func listsOf(b workbook.Book) [][]workbook.List {
-	if finder, ok := b.(workbook.ListFinder); ok {
-		if lists, err := finder.Lists(); err == nil && len(lists) == len(b.Sheets()) {
-			return lists
-		}
+	if lists, err := b.Lists(); err == nil && len(lists) == len(b.Sheets()) {
+		return lists
 	}
 	return make([][]workbook.List, len(b.Sheets()))
 }
