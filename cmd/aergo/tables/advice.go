@@ -16,8 +16,8 @@ func explainFile(err error) error {
 	if advice := fileAdvice(err); advice != "" {
 		return cli.WithHint(advice, err)
 	}
-	var unread *worktree.ReadError
-	if errors.As(err, &unread) && !unread.IsNewTable && errors.Is(err, format.ErrDuplicate) { // add --key is for new tables
+	unread, isUnread := errors.AsType[*worktree.ReadError](err)
+	if isUnread && !unread.IsNewTable && errors.Is(err, format.ErrDuplicate) { // add --key is for new tables
 		newKey := "aergo schema " + ui.Clean(cli.ShellWord(unread.Table)) + " --key COLUMN,..."
 		return cli.WithDefaultHint("remove the duplicate rows, or choose other key columns with "+newKey, err)
 	}
@@ -27,8 +27,8 @@ func explainFile(err error) error {
 // referToAdd gives a hint to an error about a working file that a command such as commit or sync cannot read.
 // The usual hint of such an error names options for reading a file, which these commands lack.
 func referToAdd(err error) error {
-	var unread *worktree.ReadError
-	if !errors.As(err, &unread) {
+	unread, ok := errors.AsType[*worktree.ReadError](err)
+	if !ok {
 		return err
 	}
 
@@ -56,29 +56,26 @@ func referToAdd(err error) error {
 // fileAdvice returns a hint for an error that keeps aergo from using a working file: this clone may not use
 // the file, it is absent, or it has edits to a dropped table or column. It returns "" for other errors.
 func fileAdvice(err error) string {
-	var refusal *owner.Error
-	var conflict *worktree.DroppedError
-	var absent *owner.AbsentError
-	var lines *worktree.LineConflictError
-	var question *copies.Question
-	switch {
-	case errors.As(err, &question) && question.Base == "":
+	if question, ok := errors.AsType[*copies.Question](err); ok && question.Base == "" {
 		return questionAdvice(question)
-	case errors.As(err, &lines):
+	}
+	if lines, ok := errors.AsType[*worktree.LineConflictError](err); ok {
 		file := ui.Clean(cli.ShellWord(lines.Path))
 		if lines.IsMarked {
 			return "edit these places, and run aergo add " + file
 		}
 		return "aergo add " + file + " marks them in a text; with --as-is your version wins, and with aergo restore " + file + " the other"
-	case errors.As(err, &absent):
-		return absentAdvice(absent.Path)
-	case errors.As(err, &refusal):
-		return ownerAdvice(refusal)
-	case errors.As(err, &conflict):
-		return dropAdvice(conflict)
-	default:
-		return ""
 	}
+	if absent, ok := errors.AsType[*owner.AbsentError](err); ok {
+		return absentAdvice(absent.Path)
+	}
+	if refusal, ok := errors.AsType[*owner.Error](err); ok {
+		return ownerAdvice(refusal)
+	}
+	if conflict, ok := errors.AsType[*worktree.DroppedError](err); ok {
+		return dropAdvice(conflict)
+	}
+	return ""
 }
 
 func ownerAdvice(refusal *owner.Error) string {

@@ -78,10 +78,9 @@ func originOf(ctx context.Context, r repo.API, o exportOptions) (docversion.Orig
 		return docversion.Origin{}, err
 	}
 	if o.at == "" {
-		errChanged := errors.New("the table has uncommitted changes")
-		err := r.Diff(ctx, "HEAD", "", o.table, func(repo.Difference) error { return errChanged })
+		err := r.Diff(ctx, "HEAD", "", o.table, func(repo.Difference) error { return errEnough })
 		if err != nil {
-			return docversion.Origin{}, plumbing.Ignore(err, errChanged)
+			return docversion.Origin{}, plumbing.Ignore(err, errEnough)
 		}
 	}
 	return docversion.Origin{Commit: b.ID.String(), Tables: o.table}, nil

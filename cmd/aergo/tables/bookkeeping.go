@@ -26,24 +26,26 @@ func (f *bookkeepingFilter) Diff(ctx context.Context, from, to, tableName string
 	})
 }
 
-// tableFilter is a repository whose Diff leaves out all but some tables.
-type tableFilter struct {
+// diffFilter is a repository whose Diff passes on only what keep leaves of each difference.
+type diffFilter struct {
 	repo.API
-	names []string
+	keep func(repo.Difference) (_ repo.Difference, differs bool)
 }
 
 // Diff implements repo.API.
-func (f tableFilter) Diff(ctx context.Context, from, to, tableName string, fn func(repo.Difference) error) error {
+func (f diffFilter) Diff(ctx context.Context, from, to, tableName string, fn func(repo.Difference) error) error {
 	return f.API.Diff(ctx, from, to, tableName, func(d repo.Difference) error {
-		if !slices.Contains(f.names, d.Table) {
-			return nil
+		if d, differs := f.keep(d); differs {
+			return fn(d)
 		}
-		return fn(d)
+		return nil
 	})
 }
 
 // OnlyTables returns r for printing the differences in some tables.
-func OnlyTables(r repo.API, names []string) repo.API { return tableFilter{r, names} }
+func OnlyTables(r repo.API, names []string) repo.API {
+	return diffFilter{r, func(d repo.Difference) (repo.Difference, bool) { return d, slices.Contains(names, d.Table) }}
+}
 
 // HideBookkeeping returns r for printing differences to people. Programs get all differences.
 func (a Commands) HideBookkeeping(r repo.API) repo.API {

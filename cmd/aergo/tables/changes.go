@@ -70,23 +70,20 @@ func columnNames(ctx context.Context, r repo.API) (names []string) {
 }
 
 // listEdited returns the edited working files that a comparison includes.
-func (a Commands) listEdited(
-	ctx context.Context, r repo.API, of Comparison, ignored ignoredColumns,
-) (edited []worktree.FileStatus, _ error) {
+func (a Commands) listEdited(ctx context.Context, r repo.API, of Comparison, ignored ignoredColumns) ([]worktree.FileStatus, error) {
 	if !of.WithEdits {
 		return nil, nil
 	}
-	err := a.withFiles(r, func(t *worktree.Tree) (err error) {
-		if edited, err = t.Status(ctx); err != nil {
-			return err
+	return fromFiles(a, r, func(t *worktree.Tree) ([]worktree.FileStatus, error) {
+		edited, err := t.Status(ctx)
+		if err != nil {
+			return nil, err
 		}
 		edited = slices.DeleteFunc(edited, func(e worktree.FileStatus) bool {
 			return !e.IsUsable() || of.Table != "" && e.Table != of.Table
 		})
-		edited, err = ignored.recount(ctx, t, edited)
-		return err
+		return ignored.recount(ctx, t, edited)
 	})
-	return edited, err
 }
 
 // PrintChanges prints the differences between two states, and reports whether there are any.
@@ -109,7 +106,7 @@ func (a Commands) PrintChanges(ctx context.Context, r repo.API, of Comparison, v
 		if err := ignored.check(ctx, r, of, edited); err != nil {
 			return false, err
 		}
-		r, of.OnlyRows = columnFilter{r, ignored}, true
+		r, of.OnlyRows = diffFilter{r, ignored.strip}, true
 	}
 	if v.ShowsCells() {
 		show := a.PrinterBetween(ctx, r, of.From, of.To)

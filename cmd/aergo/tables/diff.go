@@ -130,25 +130,20 @@ func isTable(ctx context.Context, r repo.API, name string) bool {
 
 // CountChanges counts the rows that differ between two revisions, by table.
 func CountChanges(ctx context.Context, r repo.API, from, to, tableName string) ([]shape.DiffStat, error) {
-	var counter changeCounter
-	err := r.Diff(ctx, from, to, tableName, func(d repo.Difference) error {
-		counter.add(d)
-		return nil
-	})
+	counter := changeCounter{}
+	err := r.Diff(ctx, from, to, tableName, counter.add)
 	return counter.sorted(), err
 }
 
 // changeCounter counts differences by table.
-type changeCounter struct{ tables map[string]*shape.DiffStat }
+type changeCounter map[string]*shape.DiffStat
 
-func (c *changeCounter) add(d repo.Difference) {
-	if c.tables == nil {
-		c.tables = map[string]*shape.DiffStat{}
-	}
-	stat := c.tables[d.Table]
+// add counts d. It never fails, and has a result only to serve as the callback of a diff.
+func (c changeCounter) add(d repo.Difference) error {
+	stat := c[d.Table]
 	if stat == nil {
 		stat = &shape.DiffStat{Table: d.Table}
-		c.tables[d.Table] = stat
+		c[d.Table] = stat
 	}
 
 	switch {
@@ -162,11 +157,12 @@ func (c *changeCounter) add(d repo.Difference) {
 	default:
 		stat.Changed++
 	}
+	return nil
 }
 
-func (c *changeCounter) sorted() (out []shape.DiffStat) {
-	for _, name := range slices.Sorted(maps.Keys(c.tables)) {
-		out = append(out, *c.tables[name])
+func (c changeCounter) sorted() (out []shape.DiffStat) {
+	for _, name := range slices.Sorted(maps.Keys(c)) {
+		out = append(out, *c[name])
 	}
 	return out
 }

@@ -37,10 +37,7 @@ func (a Commands) TableOf(ctx context.Context, r repo.API, typed string) (name s
 	if err != nil {
 		return "", err
 	}
-	err = a.withFiles(r, func(t *worktree.Tree) error {
-		name, err = t.TableOf(ctx, at)
-		return err
-	})
+	name, err = fromFiles(a, r, func(t *worktree.Tree) (string, error) { return t.TableOf(ctx, at) })
 	return cmp.Or(name, typed), err
 }
 
@@ -91,8 +88,7 @@ func (a Commands) StageToDrop(ctx context.Context, r repo.API, tableName string)
 		}
 		return err
 	})
-	var unread *worktree.ReadError
-	if errors.As(err, &unread) {
+	if unread, ok := errors.AsType[*worktree.ReadError](err); ok {
 		err = cli.WithHint("to write the file again, delete it and run aergo restore "+ui.Clean(cli.ShellWord(unread.Path)), err)
 	}
 	return found, err

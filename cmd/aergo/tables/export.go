@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -19,6 +18,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/durable"
 	"aergo/repo/shape"
+	"aergo/repo/words"
 	"aergo/table/rowcodec"
 	"aergo/table/value"
 )
@@ -115,10 +115,7 @@ as in .csv, is one object, and any other is such a folder.`,
 	return c
 }
 
-func formatNames() string {
-	names := formats.Names()
-	return strings.Join(names[:len(names)-1], ", ") + " or " + names[len(names)-1]
-}
+func formatNames() string { return words.Join(formats.Names(), "or") }
 
 // fileFormat returns the format that the user asked for. If asked is empty, it returns the format that the
 // file's name implies or, failing that, the default given in the last argument.
@@ -172,13 +169,18 @@ func (a Commands) export(ctx context.Context, o exportOptions) error {
 		}
 		a.recordExport(ctx, r, path, o)
 		record()
-		stale, err := a.noteStale(ctx, r, o.table, o.at)
-		if err != nil {
-			return err
-		}
-		done := ExportedJSON{Table: o.table, File: path, Format: o.format, Rows: n, Stale: stale}
-		return a.UI.Result(done, "Wrote %s of %s to %s\n", cli.Count(n, "row", ""), o.table, o.output)
+		return a.printExported(ctx, r, o, n, path, o.output)
 	})
+}
+
+// printExported reports that rows have been written to a file. Programs get its path, and people its name.
+func (a Commands) printExported(ctx context.Context, r repo.API, o exportOptions, rows uint64, path, name string) error {
+	stale, err := a.noteStale(ctx, r, o.table, o.at)
+	if err != nil {
+		return err
+	}
+	done := ExportedJSON{Table: o.table, File: path, Format: o.format, Rows: rows, Stale: stale}
+	return a.UI.Result(done, "Wrote %s of %s to %s\n", cli.Count(rows, "row", ""), o.table, name)
 }
 
 // noteStale warns of the cells in an exported table that hold outdated results of spreadsheet formulas, and

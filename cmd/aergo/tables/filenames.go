@@ -117,10 +117,7 @@ func (a Commands) RestoreName(ctx context.Context, r repo.API, typed string) (re
 	if err != nil {
 		return false, err
 	}
-	err = a.withFiles(r, func(t *worktree.Tree) error {
-		restored, err = t.RestoreName(ctx, at)
-		return err
-	})
+	restored, err = fromFiles(a, r, func(t *worktree.Tree) (bool, error) { return t.RestoreName(ctx, at) })
 	if restored && err == nil {
 		a.UI.Note("restored %s; the renamed copy is unchanged", typed)
 	}

@@ -58,12 +58,8 @@ func (a Commands) PrintNotes(prefix string, notes []string, isUrgent bool) {
 }
 
 // FormulaConflicts returns the workbooks whose formulas did not merge.
-func (a Commands) FormulaConflicts(r repo.API) (all []book.FormulaConflict, err error) {
-	err = a.withFiles(r, func(t *worktree.Tree) error {
-		all = t.FormulaConflicts()
-		return nil
-	})
-	return all, err
+func (a Commands) FormulaConflicts(r repo.API) ([]book.FormulaConflict, error) {
+	return fromFiles(a, r, func(t *worktree.Tree) ([]book.FormulaConflict, error) { return t.FormulaConflicts(), nil })
 }
 
 // PrintInTheWay lists the files that keep aergo from writing working files of the same names.

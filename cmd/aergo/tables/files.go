@@ -149,10 +149,18 @@ func (a Commands) withFiles(r repo.API, fn func(t *worktree.Tree) error) error {
 	return errors.Join(explainFile(err), t.Close())
 }
 
+// fromFiles is withFiles for a function that has a result.
+func fromFiles[T any](a Commands, r repo.API, fn func(t *worktree.Tree) (T, error)) (result T, err error) {
+	err = a.withFiles(r, func(t *worktree.Tree) error {
+		result, err = fn(t)
+		return err
+	})
+	return result, err
+}
+
 // explainRead adds a hint to an error about a missing sheet, or a value that does not fit its column's type.
 func explainRead(err error) error {
-	var lost *worktree.LostSheetError
-	if errors.As(err, &lost) {
+	if lost, ok := errors.AsType[*worktree.LostSheetError](err); ok {
 		path := ui.Clean(cli.ShellWord(lost.Path))
 		if lost.NewTable == "" {
 			return cli.WithHint("put the rows back; or to discard your edits, delete the file and run aergo restore "+path, err)
@@ -210,7 +218,7 @@ func (a Commands) finishAdd(ctx context.Context, r repo.API, taken []worktree.St
 		if taken[i].Question != nil && taken[i].Transactions == 0 {
 			continue
 		}
-		if err := a.printStageResult(&taken[i]); err != nil {
+		if err := a.PrintStaged(&taken[i]); err != nil {
 			return err
 		}
 	}
@@ -456,11 +464,11 @@ func (a Commands) diffFiles(ctx context.Context, r repo.API, tableName string, i
 				}
 				continue
 			}
-			showLeft := ignored.filter(func(d repo.Difference) error {
+			err := ignored.eachChange(ctx, t, &e, func(d repo.Difference) error {
 				differ = true
 				return show(d)
 			})
-			if err := t.Changes(ctx, e.Path, func(c format.Change) error { return showLeft(differenceOf(e.Table, &c)) }); err != nil {
+			if err != nil {
 				return err
 			}
 			e.DeletedColumns = ignored.without(e.Table, e.DeletedColumns)

@@ -33,7 +33,7 @@ func (a Commands) diffForm(ctx context.Context, t *worktree.Tree, name string) (
 
 // OtherTablesOf returns the tables of the workbook whose name the user typed, except the workbook's main
 // table. It returns nil if the name is not that of a workbook.
-func (a Commands) OtherTablesOf(ctx context.Context, r repo.API, typed string) (names []string, err error) {
+func (a Commands) OtherTablesOf(ctx context.Context, r repo.API, typed string) ([]string, error) {
 	if !filename.HasFormat(typed) {
 		return nil, nil
 	}
@@ -41,9 +41,5 @@ func (a Commands) OtherTablesOf(ctx context.Context, r repo.API, typed string) (
 	if err != nil {
 		return nil, err
 	}
-	err = a.withFiles(r, func(t *worktree.Tree) error {
-		names, err = t.OtherTablesOf(ctx, at)
-		return err
-	})
-	return names, err
+	return fromFiles(a, r, func(t *worktree.Tree) ([]string, error) { return t.OtherTablesOf(ctx, at) })
 }

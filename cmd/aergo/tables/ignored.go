@@ -36,30 +36,19 @@ func (all ignoredColumns) strip(d repo.Difference) (_ repo.Difference, differs b
 	return d, len(d.Fields) > 0 || d.Kind != repo.Changed
 }
 
-// filter returns a function that calls fn with what is left of each difference.
-func (all ignoredColumns) filter(fn func(repo.Difference) error) func(repo.Difference) error {
-	return func(d repo.Difference) error {
-		if d, differs := all.strip(d); differs {
+// eachChange calls fn with what is left of each edit in a working file.
+func (all ignoredColumns) eachChange(ctx context.Context, t *worktree.Tree, e *worktree.FileStatus, fn func(repo.Difference) error) error {
+	return t.Changes(ctx, e.Path, func(c format.Change) error {
+		if d, differs := all.strip(differenceOf(e.Table, &c)); differs {
 			return fn(d)
 		}
 		return nil
-	}
+	})
 }
 
 // without returns the names of a table's columns that are not ignored.
 func (all ignoredColumns) without(tableName string, names []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return all.has(tableName, name) })
-}
-
-// columnFilter is a repository whose Diff leaves out some columns.
-type columnFilter struct {
-	repo.API
-	ignored ignoredColumns
-}
-
-// Diff implements repo.API.
-func (f columnFilter) Diff(ctx context.Context, from, to, tableName string, fn func(repo.Difference) error) error {
-	return f.API.Diff(ctx, from, to, tableName, f.ignored.filter(fn))
 }
 
 // recount returns the files that have edits outside the ignored columns, with the counts of those.
@@ -75,12 +64,8 @@ func (all ignoredColumns) recount(
 			left = append(left, *e)
 			continue
 		}
-		var counter changeCounter
-		count := all.filter(func(d repo.Difference) error {
-			counter.add(d)
-			return nil
-		})
-		if err := t.Changes(ctx, e.Path, func(c format.Change) error { return count(differenceOf(e.Table, &c)) }); err != nil {
+		counter := changeCounter{}
+		if err := all.eachChange(ctx, t, e, counter.add); err != nil {
 			return nil, err
 		}
 		forms, err := t.FormChanges(ctx, e.Path)
@@ -89,10 +74,10 @@ func (all ignoredColumns) recount(
 		}
 
 		e.Added, e.Changed, e.Removed = 0, 0, 0
-		if n := counter.tables[e.Table]; n != nil {
+		if n := counter[e.Table]; n != nil {
 			e.Added, e.Changed, e.Removed = n.Added, n.Changed, n.Removed
 		}
-		if len(counter.tables)+len(forms)+len(all.without(e.Table, e.DeletedColumns))+len(e.Damage) > 0 {
+		if len(counter)+len(forms)+len(all.without(e.Table, e.DeletedColumns))+len(e.Damage) > 0 {
 			left = append(left, *e)
 		}
 	}

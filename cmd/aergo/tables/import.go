@@ -299,9 +299,8 @@ func (a Commands) showImported(o importOptions, done repo.ImportResult) error {
 
 // explainImport adds the file's name, or a hint about the schema, to an import error.
 func explainImport(o importOptions, err error) error {
-	var unknown *repo.UnknownColumnsError
 	switch {
-	case errors.As(err, &unknown):
+	case errors.As(err, new(*repo.UnknownColumnsError)):
 		return cli.WithHint("add them with --add-columns, or declare them: aergo schema "+o.Table+" COLUMN=TYPE", err)
 	case o.Strict && errors.Is(err, repo.ErrColumns) && problem.HintOf(err) != "":
 		return err
@@ -318,8 +317,7 @@ func explainImport(o importOptions, err error) error {
 	case errors.Is(err, repo.ErrColumns) && len(o.Key) == 0:
 		return cli.WithHint("name the key's columns: --key COLUMN,...", err)
 	}
-	var at *format.Error
-	if errors.As(err, &at) {
+	if at, ok := errors.AsType[*format.Error](err); ok {
 		if len(o.Parts) == 0 {
 			err = cli.InFile(o.files[0], err)
 		}

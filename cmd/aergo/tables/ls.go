@@ -101,7 +101,9 @@ func (a Commands) listRows(ctx context.Context, r repo.API, tableName, at string
 	return a.Paged(ctx, func() error {
 		rows := rowsOf(ctx, r, tableName, at, limit)
 		if a.UI.JSON {
-			return writeRows(ctx, r, format.NewJSONLinesWriter(a.UI.Out), rows)
+			w := format.NewJSONLinesWriter(a.UI.Out)
+			err := rows(repo.WholeRows(ctx, r, func(row repo.Row) error { return w.WriteRow(row.Tuple, row.Data) }))
+			return cmp.Or(err, w.Close())
 		}
 		columns, err := columnsOf(ctx, r, tableName, at, rows)
 		if err != nil {
@@ -109,11 +111,6 @@ func (a Commands) listRows(ctx context.Context, r repo.API, tableName, at string
 		}
 		return a.printRows(columns, rows)
 	})
-}
-
-func writeRows(ctx context.Context, r repo.API, w format.RowWriter, rows rowIterator) error {
-	err := rows(repo.WholeRows(ctx, r, func(row repo.Row) error { return w.WriteRow(row.Tuple, row.Data) }))
-	return cmp.Or(err, w.Close())
 }
 
 // columnsOf returns a table's columns. They come from the schema, if it declares them, and from

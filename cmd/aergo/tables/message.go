@@ -31,7 +31,7 @@ const (
 // keys but no other values: it is signed, so aergo erase could not remove values from it.
 func DescribeUncommitted(ctx context.Context, r repo.API, files []worktree.StageResult) string {
 	var lines []string
-	var counter changeCounter
+	counter := changeCounter{}
 	order := NewColumnOrder(r, "")
 	rows := 0
 	err := r.Diff(ctx, "", "", "", func(d repo.Difference) error {
@@ -42,11 +42,10 @@ func DescribeUncommitted(ctx context.Context, r repo.API, files []worktree.Stage
 			return errEnough
 		}
 		rows++
-		counter.add(d)
 		if len(lines) < messageRows {
 			lines = append(lines, describeDifference(ctx, order, d))
 		}
-		return nil
+		return counter.add(d)
 	})
 
 	var parts []string

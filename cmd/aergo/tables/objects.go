@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"aergo/bridge/partfolder"
-	"aergo/cmd/aergo/cli"
 	"aergo/repo"
 	"aergo/repo/store/backend"
 	"aergo/repo/store/bucket"
@@ -98,10 +97,5 @@ func (a Commands) exportObject(ctx context.Context, r repo.API, o exportOptions)
 		return err
 	}
 	a.recordExport(ctx, r, "", o)
-	stale, err := a.noteStale(ctx, r, o.table, o.at)
-	if err != nil {
-		return err
-	}
-	done := ExportedJSON{Table: o.table, File: formatKey(at), Format: o.format, Rows: rows, Stale: stale}
-	return a.UI.Result(done, "Wrote %s of %s to %s\n", cli.Count(rows, "row", ""), o.table, object.Name())
+	return a.printExported(ctx, r, o, rows, formatKey(at), object.Name())
 }

@@ -34,8 +34,7 @@ func cleanRow(tableName string, key []rowkey.Component) string {
 // unwrapSingle removes the prefix "transaction 1:" from the error of a command that applies only one
 // transaction.
 func unwrapSingle(err error) error {
-	var at *repo.ApplyError
-	if errors.As(err, &at) {
+	if at, ok := errors.AsType[*repo.ApplyError](err); ok {
 		return at.Err
 	}
 	return err

@@ -211,10 +211,8 @@ func checkTableExists(ctx context.Context, r repo.API, name, at string) error {
 	if err != nil {
 		return err
 	}
-	for _, t := range tables {
-		if t.Name == name {
-			return nil
-		}
+	if slices.ContainsFunc(tables, func(t repo.Table) bool { return t.Name == name }) {
+		return nil
 	}
 	if _, err := r.Schema(ctx, name, at); errors.Is(err, repo.ErrOtherTable) {
 		return err

@@ -14,8 +14,8 @@ type TakenJSON struct {
 	Counters []shape.Counter `json:"counters,omitempty"`
 }
 
-// printStageResult prints the result of adding a file.
-func (a Commands) printStageResult(done *worktree.StageResult) error {
+// PrintStaged prints the result of adding a file.
+func (a Commands) PrintStaged(done *worktree.StageResult) error {
 	if a.UI.JSON {
 		return a.UI.PrintJSON(TakenJSON{*done, shape.OfCounters(done.Counters)})
 	}

@@ -16,12 +16,8 @@ const maxListedUntracked = 10
 
 // UntrackedFiles returns the new files beside the repository, and the conflicted copies, which file sync
 // clients create when two people change a working file.
-func (a Commands) UntrackedFiles(ctx context.Context, r repo.API) (files []worktree.UntrackedFile, err error) {
-	err = a.withFiles(r, func(t *worktree.Tree) error {
-		files, err = t.Untracked(ctx)
-		return err
-	})
-	return files, err
+func (a Commands) UntrackedFiles(ctx context.Context, r repo.API) ([]worktree.UntrackedFile, error) {
+	return fromFiles(a, r, func(t *worktree.Tree) ([]worktree.UntrackedFile, error) { return t.Untracked(ctx) })
 }
 
 // DescribeUntracked returns a paragraph for each conflicted copy, and one for all new files.

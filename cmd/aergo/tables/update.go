@@ -74,7 +74,7 @@ func (a Commands) update(ctx context.Context, t *worktree.Tree, cause worktree.C
 	for i := range done {
 		f := &done[i]
 		if err != nil || !t.HasFailed(f) {
-			a.noteWritten(f)
+			a.NoteWritten(f)
 			continue
 		}
 		err = cli.WithDefaultHint("the table is up to date; fix the cause and run aergo add "+ui.Clean(cli.ShellWord(f.Path))+" in the clone",
@@ -83,8 +83,8 @@ func (a Commands) update(ctx context.Context, t *worktree.Tree, cause worktree.C
 	return err
 }
 
-// noteWritten prints notes on the result of updating a working file from its table.
-func (a Commands) noteWritten(f *worktree.WriteResult) {
+// NoteWritten prints notes on the result of updating a working file from its table.
+func (a Commands) NoteWritten(f *worktree.WriteResult) {
 	if f.Recoded != "" {
 		a.UI.Note("converted %s to UTF-8, because %s lacks some characters of the table", f.Path, f.Recoded)
 	}
