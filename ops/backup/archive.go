@@ -49,8 +49,8 @@ const (
 	maxManifestBytes = 256 << 20
 )
 
-// Archive is the kind of an archive that holds all files of a repository.
-const Archive = "backup"
+// Kind is the kind of an archive that holds all files of a repository.
+const Kind = "backup"
 
 // Manifest lists the contents of an archive.
 type Manifest struct {

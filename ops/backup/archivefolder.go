@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"slices"
@@ -102,7 +103,7 @@ func (f *ArchiveFolder) ReadDir(name string) ([]os.FileInfo, error) {
 	if prefix == "/" {
 		prefix = ""
 	}
-	found := map[string]fileInfo{}
+	found := map[string]os.FileInfo{}
 	for other, at := range f.files {
 		rest, ok := strings.CutPrefix(other, prefix)
 		if !ok {
@@ -117,12 +118,7 @@ func (f *ArchiveFolder) ReadDir(name string) ([]os.FileInfo, error) {
 	if len(found) == 0 {
 		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
 	}
-	infos := make([]os.FileInfo, 0, len(found))
-	for _, i := range found {
-		infos = append(infos, i)
-	}
-	slices.SortFunc(infos, func(a, b os.FileInfo) int { return strings.Compare(a.Name(), b.Name()) })
-	return infos, nil
+	return slices.SortedFunc(maps.Values(found), func(a, b os.FileInfo) int { return strings.Compare(a.Name(), b.Name()) }), nil
 }
 
 // Chroot implements billy.Filesystem.

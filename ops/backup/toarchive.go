@@ -15,9 +15,6 @@ import (
 	"aergo/repo/crypt"
 )
 
-// Kind marks an archive as a backup.
-const Kind = Archive
-
 // ToFile returns a single backup file as a Destination. An earlier archive of that name is replaced.
 func ToFile(fs billy.Filesystem, name string) Destination { return &archiveTarget{fs: fs, name: name} }
 

@@ -77,8 +77,7 @@ func editRows(ctx context.Context, r *plumbing.Repository, operation string, req
 			return edit.RefusedRows(ingest.Finish(ctx))
 		})
 	})
-	var at *edit.ApplyError
-	if errors.As(err, &at) {
+	if at, ok := errors.AsType[*edit.ApplyError](err); ok {
 		err = at.Err
 	}
 	return out, err

@@ -112,7 +112,7 @@ func backupsAt(from []string, keys *key.Keyring) []*poolBackup {
 			continue
 		}
 		a, err := backup.OpenPath(place)
-		if err != nil || a == nil || a.Manifest.Kind != backup.Archive {
+		if err != nil || a == nil || a.Manifest.Kind != backup.Kind {
 			continue
 		}
 		if cipher, _, err := plumbing.LoadCipher(a, keys); err == nil {

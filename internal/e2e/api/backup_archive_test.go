@@ -28,7 +28,7 @@ func write(t *testing.T, folder billy.Filesystem, name, head string) []byte {
 	must.Do(t, err)
 	pack.Name = "packs/1"
 
-	w, err := backup.CreateArchive(folder, name, backup.Archive, time.Unix(0, 0))
+	w, err := backup.CreateArchive(folder, name, backup.Kind, time.Unix(0, 0))
 	must.Do(t, err)
 	w.AddReference(pack)
 	must.Do(t, errors.Join(w.Add("refs/head", strings.NewReader(head), int64(len(head))), w.Close()))
@@ -103,14 +103,14 @@ func TestDamageIsToldFromInterruption(t *testing.T) {
 func TestOnlyACompleteArchiveReplacesAnotherAndNothingElse(t *testing.T) {
 	disk := memfs.New()
 	must.Do(t, util.WriteFile(disk, "notes", []byte("mine"), 0o600))
-	if _, err := backup.CreateArchive(disk, "notes", backup.Archive, time.Time{}); !errors.Is(err, backup.ErrTaken) {
+	if _, err := backup.CreateArchive(disk, "notes", backup.Kind, time.Time{}); !errors.Is(err, backup.ErrTaken) {
 		t.Errorf("in place of another file: %v", err)
 	}
 	wantFile(t, disk, "notes", "mine")
 
 	write(t, disk, "a.tar", "first")
 	second := write(t, disk, "a.tar", "second")
-	w, err := backup.CreateArchive(disk, "a.tar", backup.Archive, time.Time{})
+	w, err := backup.CreateArchive(disk, "a.tar", backup.Kind, time.Time{})
 	must.Do(t, err)
 	must.Do(t, w.Abort())
 	wantFile(t, disk, "a.tar", string(second))
@@ -136,7 +136,7 @@ func TestNoArchiveReplacesTheTarFileOfAnotherProgram(t *testing.T) {
 		var data bytes.Buffer
 		w := tar.NewWriter(&data)
 		must.Do(t, errors.Join(w.WriteHeader(&head), w.Close(), util.WriteFile(disk, "mine.tar", data.Bytes(), 0o600)))
-		if _, err := backup.CreateArchive(disk, "mine.tar", backup.Archive, time.Time{}); !errors.Is(err, backup.ErrTaken) {
+		if _, err := backup.CreateArchive(disk, "mine.tar", backup.Kind, time.Time{}); !errors.Is(err, backup.ErrTaken) {
 			t.Errorf("in place of a tar file with %s: %v", head.Name, err)
 		}
 	}
