@@ -16,8 +16,6 @@ import (
 // inDays is the layout of dates that are written as serial day numbers.
 const inDays = "days"
 
-func firstDay() time.Time { return time.Date(1899, time.December, 30, 0, 0, 0, 0, time.UTC) }
-
 // IsCodes reports whether a layout, such as 00000, describes fixed-width numbers with leading zeros rather
 // than dates.
 func IsCodes(layout string) bool { return layout != "" && strings.Trim(layout, "0") == "" }
@@ -31,7 +29,7 @@ func Plain(layout, text string) (string, bool) {
 		return string(whole), ok
 	case layout == inDays:
 		n, err := strconv.Atoi(text)
-		return firstDay().AddDate(0, 0, n).Format(time.DateOnly), err == nil && n > 60
+		return locale.DayZero().AddDate(0, 0, n).Format(time.DateOnly), err == nil && n > 60
 	}
 	at, err := time.Parse(layout, text)
 	return at.Format(time.DateOnly), err == nil
@@ -49,7 +47,7 @@ func Format(layout, plain string) string {
 	case err != nil:
 		return plain
 	case layout == inDays:
-		return strconv.Itoa(int(at.Sub(firstDay()).Hours() / 24))
+		return strconv.Itoa(int(at.Sub(locale.DayZero()).Hours() / 24))
 	}
 	return at.Format(layout)
 }

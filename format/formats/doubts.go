@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"aergo/format"
+	"aergo/format/locale"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -27,7 +28,7 @@ func DateWarnings(t *format.Table) (notes []string) {
 	for _, c := range t.Columns() {
 		if !c.Key && isDateName(c.Name) {
 			if days, ok := hasOnlyDays(t, c.Name); ok {
-				at := time.Date(1899, time.December, 30, 0, 0, 0, 0, time.UTC).AddDate(0, 0, days)
+				at := locale.DayZero().AddDate(0, 0, days)
 				notes = append(notes, fmt.Sprintf("%s: %d may be the date %s; spreadsheets save dates as numbers unless the cells are formatted as dates", c.Name, days, at.Format(time.DateOnly)))
 			}
 		}

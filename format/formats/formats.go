@@ -3,6 +3,7 @@
 package formats
 
 import (
+	"cmp"
 	"io"
 	"slices"
 	"strings"
@@ -83,10 +84,7 @@ func Read(name string, in io.Reader, opt format.Options) (*format.Table, error) 
 		return nil, foreignError(kind)
 	}
 	if name == "" {
-		name = detectDocument(text)
-	}
-	if name == "" {
-		name = All()[0].Name()
+		name = cmp.Or(detectDocument(text), all[0].Name())
 	}
 	f, err := ByName(name)
 	if err != nil {

@@ -65,7 +65,8 @@ func (r DateParser) AppendISO(dst, cell []byte) ([]byte, bool) {
 	return s.appendISO(dst, r.Type, r.Order)
 }
 
-func dayZero() time.Time { return time.Date(1899, time.December, 30, 0, 0, 0, 0, time.UTC) }
+// DayZero returns the day from which spreadsheets count their serial numbers.
+func DayZero() time.Time { return time.Date(1899, time.December, 30, 0, 0, 0, 0, time.UTC) }
 
 // parseDayNumber parses a date in the layout Days or Compact, and returns that layout. The layout is "" if
 // the cell matches neither.
@@ -75,7 +76,7 @@ func parseDayNumber(cell []byte) (time.Time, Layout) {
 	}
 	if len(cell) == 5 {
 		n, _ := strconv.Atoi(string(cell)) // five digits
-		return dayZero().AddDate(0, 0, n), Days
+		return DayZero().AddDate(0, 0, n), Days
 	}
 	if at, err := time.Parse("20060102", string(cell)); err == nil {
 		return at, Compact
@@ -92,7 +93,7 @@ func (l Layout) Append(dst, iso []byte) []byte {
 	}
 	hasTime := t == value.TypeTime || t == value.TypeTimestampZ || !at.Equal(at.Truncate(24*time.Hour))
 	if l == Days || l == Compact {
-		text := strconv.FormatInt((at.Unix()-dayZero().Unix())/(24*60*60), 10)
+		text := strconv.FormatInt((at.Unix()-DayZero().Unix())/(24*60*60), 10)
 		if l == Compact {
 			text = at.Format("20060102")
 		}

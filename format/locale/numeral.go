@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"math/big"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -46,10 +47,7 @@ func (w Notation) AppendPlain(dst, cell []byte) ([]byte, bool) {
 		return n.AppendPlain(dst), ok
 	case Words:
 		yes, ok := ParseBool(cell)
-		if yes {
-			return append(dst, "true"...), ok
-		}
-		return append(dst, "false"...), ok
+		return strconv.AppendBool(dst, yes), ok
 	}
 	return append(dst, cell...), true
 }
@@ -247,14 +245,8 @@ func readExponent(text string, decimals bool) (int, bool) {
 	if len(text)-len(digits) > 1 || digits == text && !decimals || digits == "" || len(digits) > 3 || !onlyDigits(digits) {
 		return 0, false
 	}
-	e := 0
-	for _, d := range digits {
-		e = 10*e + int(d-'0')
-	}
-	if text[0] == '-' {
-		e = -e
-	}
-	return e, true
+	e, err := strconv.Atoi(text)
+	return e, err == nil
 }
 
 func onlyDigits(text string) bool {

@@ -56,11 +56,7 @@ func (Format) Read(in io.Reader, opt format.Options) (*format.Table, error) {
 		return nil, damagedError(err)
 	}
 	defer func() { _ = db.Close() }() // nothing was written
-	table, columns, err := chooseTable(db, opt)
-	if err != nil {
-		return nil, err
-	}
-	return read(db, table, columns, logged, opt)
+	return read(db, logged, opt)
 }
 
 // ReadFile reads a table from the committed content of the database at path, and copies nothing.
@@ -73,11 +69,7 @@ func (Format) ReadFile(ctx context.Context, path string, opt format.Options) (*f
 		return nil, err
 	}
 	defer func() { _ = db.Close() }() // nothing was written
-	table, columns, err := chooseTable(db, opt)
-	if err != nil {
-		return nil, err
-	}
-	return read(db, table, columns, false, opt)
+	return read(db, false, opt)
 }
 
 // checkHead reports whether a database uses a write-ahead log. It refuses a truncated database.
@@ -192,7 +184,11 @@ func computableColumns(db *sqlite3.Conn, table string, all []column) (columns []
 	return columns, notes
 }
 
-func read(db *sqlite3.Conn, table string, columns []column, logged bool, opt format.Options) (*format.Table, error) {
+func read(db *sqlite3.Conn, logged bool, opt format.Options) (*format.Table, error) {
+	table, columns, err := chooseTable(db, opt)
+	if err != nil {
+		return nil, err
+	}
 	columns, notes := computableColumns(db, table, columns)
 	names, quoted := namesOf(columns, opt), make([]string, len(columns))
 	for i, c := range columns {
