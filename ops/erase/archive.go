@@ -32,7 +32,7 @@ func ComputeLacking(ctx context.Context, r *plumbing.Repository, from object.Get
 		w := erasedWriter{scratch, applied}
 		d := newRedaction(&branch.Ledger{Chain: branch.Chain{Objects: w}}, w, applied, targetOf(e))
 		d.newHashes = newHashes
-		if err := d.rewriteListed(ctx, e.Record); ignoreLacking(err) != nil {
+		if err := d.rewriteListed(ctx, e.Record); plumbing.IgnoreLacking(err) != nil {
 			return nil, err
 		}
 		applied = withReplacements(applied, e, d.out.Record.Replacements())

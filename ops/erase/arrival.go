@@ -278,7 +278,7 @@ func (a *Arrival) addDifferences(
 		return false, err
 	}
 	objects := map[object.Hash]bool{}
-	if err := addObjects(ctx, l.Chain, b, objects); ignoreLacking(err) != nil {
+	if err := addObjects(ctx, l.Chain, b, objects); plumbing.IgnoreLacking(err) != nil {
 		return false, err
 	}
 	for _, h := range slices.SortedFunc(maps.Keys(objects), object.Hash.Compare) {

@@ -68,7 +68,7 @@ func authorize(
 			return fmt.Errorf("commit %s: %w: key %x is not an administrator's", id.Short(), ErrNotYours, e.Tagger.Key[:4])
 		}
 		err = addObjects(ctx, l.Chain, b, covered)
-		if ignoreLacking(err) != nil {
+		if plumbing.IgnoreLacking(err) != nil {
 			return err
 		}
 		isComplete = isComplete && err == nil
@@ -92,7 +92,7 @@ func authorize(
 	for _, b := range blocks {
 		if hasAbsent && !b.Branch.IsZero() && mayEraseFrom(b) {
 			inUse[b.Header.State] = true
-		} else if err := addObjects(ctx, l.Chain, b, inUse); ignoreLacking(err) != nil {
+		} else if err := addObjects(ctx, l.Chain, b, inUse); plumbing.IgnoreLacking(err) != nil {
 			return err
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"aergo/branch/erasure"
 	"aergo/contract/vm"
 	"aergo/internal/hint"
+	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/object"
 	"aergo/table/value"
@@ -118,7 +119,7 @@ func (d *redaction) tryCalls(ctx context.Context, b branch.Block) error {
 	isCovered := d.declared != nil && (d.covered == nil || d.covered.Of(b.ID) != nil)
 	needsTrials, err := d.noteArguments(ctx, b, isCovered)
 	if err != nil || !needsTrials {
-		return ignoreLacking(err)
+		return plumbing.IgnoreLacking(err)
 	}
 	edition, err := branch.EditionOf(b)
 	if err != nil {
@@ -131,7 +132,7 @@ func (d *redaction) tryCalls(ctx context.Context, b branch.Block) error {
 	if errors.Is(err, branch.ErrErased) || errors.Is(err, branch.ErrInvalid) && !errors.Is(err, ErrOther) {
 		return nil // it no longer executes, after an earlier erasure
 	}
-	return ignoreLacking(err)
+	return plumbing.IgnoreLacking(err)
 }
 
 // noteArguments records the arguments in b that have a known erased value, and reports whether b has calls to

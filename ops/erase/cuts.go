@@ -5,6 +5,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/erasure"
+	"aergo/ops/plumbing"
 	"aergo/repo/editions"
 	"aergo/repo/object"
 )
@@ -28,7 +29,7 @@ func (d *redaction) dropCuts(ctx context.Context, h object.Hash) error {
 	}
 	tree, err := d.ledger.Tree(ctx, branch.Block{Header: &object.Header{Tree: h}})
 	if err != nil {
-		return ignoreLacking(err)
+		return plumbing.IgnoreLacking(err)
 	}
 	if tree.Cuts() == 0 {
 		return nil

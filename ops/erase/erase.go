@@ -612,11 +612,9 @@ func Purge(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) err
 		if err != nil {
 			return err
 		}
-		for i, n := range files {
-			if i < len(files)-1 {
-				if err := j.Remove(n); err != nil {
-					return err
-				}
+		for i := range len(files) - 1 {
+			if err := j.Remove(files[i]); err != nil {
+				return err
 			}
 		}
 	}

@@ -78,10 +78,15 @@ func (j *job) followUp(ctx context.Context, u followUp) error {
 		return hint.With(fmt.Errorf("erased the row, but not yet the copies of its values: %w", err), j.hintRetry)
 	}
 
+	return j.whileLocked(ctx, func() error { return removeFollowUp(j.repo) })
+}
+
+// whileLocked calls fn with the repository's lock, and publishes its writes at once.
+func (j *job) whileLocked(ctx context.Context, fn func() error) error {
 	unlock, err := j.repo.Acquire(ctx)
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	return j.repo.Atomically(ctx, func() error { return removeFollowUp(j.repo) })
+	return j.repo.Atomically(ctx, fn)
 }

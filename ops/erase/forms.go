@@ -82,7 +82,7 @@ func (m *matcher) inField(ctx context.Context, r *plumbing.Repository, tableID, 
 	}
 	enc, err := query.ReadValue(ctx, r, enc)
 	if err != nil {
-		return false, ignoreLacking(walk.IgnoreAbsent(err))
+		return false, plumbing.IgnoreLacking(walk.IgnoreAbsent(err))
 	}
 	return m.in(surroundingText(field, enc)), nil
 }

@@ -91,7 +91,7 @@ func (m *matcher) inValue(ctx context.Context, r *plumbing.Repository, enc []byt
 	if value.IsLong(enc) {
 		whole, err := query.ReadValue(ctx, r, enc)
 		if err != nil {
-			return false, ignoreLacking(walk.IgnoreAbsent(err))
+			return false, plumbing.IgnoreLacking(walk.IgnoreAbsent(err))
 		}
 		enc = whole
 		if text, ok := value.AsText(enc); ok {

@@ -338,7 +338,7 @@ func (d *redaction) replacementHash(seen []byte) []byte {
 func (d *redaction) rewriteTransactions(ctx context.Context, b branch.Block) error {
 	batches, _, err := readBatches(ctx, d.ledger.Chain, b)
 	if err != nil {
-		return ignoreLacking(err)
+		return plumbing.IgnoreLacking(err)
 	}
 	touched := !d.states[b.Header.State].IsZero()
 	for _, id := range [...]object.Hash{b.Parent, b.Absorbed} {
@@ -385,13 +385,6 @@ func (d *redaction) dropAccessLists(h object.Hash) error {
 	return d.writer.Put(object.KindAccess, by, data)
 }
 
-func ignoreLacking(err error) error {
-	if plumbing.IsLacking(err) {
-		return nil
-	}
-	return err
-}
-
 // isDiskFailure tells a failed read or write from a refusal, or from data that is not there. The next try may
 // succeed, so an erasure must stop, and conclude nothing from it.
 func isDiskFailure(err error) bool { return errors.As(err, new(*fs.PathError)) }
@@ -421,7 +414,7 @@ func (d *redaction) rewriteChunk(ctx context.Context, h object.Hash) (object.Has
 func (d *redaction) loadRedactedChunk(ctx context.Context, from store.Reader, h object.Hash) ([]byte, error) {
 	data, err := from.Get(ctx, h)
 	if err != nil {
-		return nil, ignoreLacking(err)
+		return nil, plumbing.IgnoreLacking(err)
 	}
 	return d.redactAsListed(h, data)
 }

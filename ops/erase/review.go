@@ -31,7 +31,7 @@ func (x *recommit) review(ctx context.Context, old branch.Batch, made branch.Blo
 		})
 	}
 	if err != nil || !x.isOnOrigin {
-		return ignoreLacking(err)
+		return plumbing.IgnoreLacking(err)
 	}
 
 	head, err := x.ledger.Block(ctx, made.Parent)
@@ -42,7 +42,7 @@ func (x *recommit) review(ctx context.Context, old branch.Batch, made branch.Blo
 	if err != nil {
 		return plumbing.Ignore(err, merge.ErrNothing)
 	}
-	return ignoreLacking(merge.ReviewPick(ctx, x.ledger, head, picked))
+	return plumbing.IgnoreLacking(merge.ReviewPick(ctx, x.ledger, head, picked))
 }
 
 // createdKeys returns the keys of the rows that a transaction creates, as one text.

@@ -8,6 +8,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/erasure"
+	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -50,7 +51,7 @@ func (d *redaction) findSaved(ctx context.Context, b branch.Block) error {
 		return nil
 	})
 	if err != nil || !hasSaved {
-		return ignoreLacking(err)
+		return plumbing.IgnoreLacking(err)
 	}
 
 	var earlier [][]byte // the versions that b has written so far
@@ -250,12 +251,16 @@ func (d *redaction) redactSaved(op *table.Op) bool {
 
 // rowOf returns the row that op creates.
 func rowOf(op *table.Op) []byte {
-	var fields []value.Field
-	for _, a := range op.Fields {
-		fields = append(fields, value.Field{Name: a.Name, Enc: a.Value})
-	}
-	row, _ := table.AppendRow(nil, fields) // if the row is too large, op was never applied
+	row, _ := table.AppendRow(nil, fieldsOf(op)) // if the row is too large, op was never applied
 	return row
+}
+
+func fieldsOf(op *table.Op) []value.Field {
+	fields := make([]value.Field, len(op.Fields))
+	for i, a := range op.Fields {
+		fields[i] = value.Field{Name: a.Name, Enc: a.Value}
+	}
+	return fields
 }
 
 // isVersion reports whether v stands for a saved version, and not for the value of a cell.

@@ -146,7 +146,7 @@ func (f *finder) searchHistory(ctx context.Context) error {
 	step := f.repo.CountProgress("searching", len(blocks))
 	for _, f.block = range blocks {
 		for _, part := range [...]func(context.Context) error{f.searchState, f.searchBody} {
-			if err := part(ctx); ignoreLacking(err) != nil {
+			if err := part(ctx); plumbing.IgnoreLacking(err) != nil {
 				return fmt.Errorf("block %s: %w", f.block.ID.Short(), err)
 			}
 		}
@@ -219,7 +219,7 @@ func (f *finder) searchChunks(ctx context.Context, chunks []object.ChunkRef) err
 		if err == nil {
 			err = f.searchChunk(ctx, c.Hash, data)
 		}
-		if ignoreLacking(err) != nil {
+		if plumbing.IgnoreLacking(err) != nil {
 			return err
 		}
 	}
@@ -249,11 +249,7 @@ func (f *finder) searchChunk(ctx context.Context, h object.Hash, data []byte) er
 		}
 		ops, _ := decoder.Decode(tx.Payload) // an undecodable transaction has no rows
 		for _, op := range ops {
-			fields := make([]value.Field, len(op.Fields))
-			for j, arg := range op.Fields {
-				fields[j] = value.Field{Name: arg.Name, Enc: arg.Value}
-			}
-			if err := f.searchRow(ctx, op.Key, fields); err != nil {
+			if err := f.searchRow(ctx, op.Key, fieldsOf(&op)); err != nil {
 				return err
 			}
 		}
@@ -350,7 +346,7 @@ func (f *finder) addCell(ctx context.Context, p Place, k []byte, field value.Fie
 		p.Kind = InEarlierCell
 		for _, h := range slices.Backward(f.heads) {
 			row, _, err := h.tree.Get(ctx, k)
-			if ignoreLacking(err) != nil {
+			if plumbing.IgnoreLacking(err) != nil {
 				return err
 			}
 			if now, _ := table.Lookup(row, field.Name); value.Same(now, field.Enc) {

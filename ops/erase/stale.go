@@ -6,6 +6,7 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directory"
+	"aergo/ops/plumbing"
 	"aergo/ops/walk"
 	"aergo/repo/object"
 )
@@ -36,7 +37,7 @@ func (x *recommit) isStale(ctx context.Context, id object.Hash) (bool, error) {
 	}
 	batches, body, err := readBatches(ctx, x.ledger.Chain, b)
 	if err != nil {
-		return false, ignoreLacking(err)
+		return false, plumbing.IgnoreLacking(err)
 	}
 	cited, err := x.ledger.DirectoryAt(ctx, b.Directory)
 	if err != nil {
@@ -83,7 +84,7 @@ func (x *recommit) holdsValue(ctx context.Context, root object.Hash) (bool, erro
 	holds := x.abandoned.Resolve(root) != root
 	for _, d := range x.redactions {
 		edits, err := d.stateEdits(ctx, x.ledger.Objects, root)
-		if ignoreLacking(err) != nil {
+		if plumbing.IgnoreLacking(err) != nil {
 			return false, err
 		}
 		holds = holds || len(edits) > 0
@@ -100,7 +101,7 @@ func (x *recommit) isInvalid(ctx context.Context, b branch.Block, cited *directo
 	if !l.Directory.Native(cited, b.Header) {
 		l.Directory = cited
 	}
-	err := ignoreLacking(l.Validate(ctx, b))
+	err := plumbing.IgnoreLacking(l.Validate(ctx, b))
 	if errors.Is(err, branch.ErrInvalid) {
 		return true, nil
 	}
@@ -112,7 +113,7 @@ func (x *recommit) isInvalid(ctx context.Context, b branch.Block, cited *directo
 func (x *recommit) isBatchStale(ctx context.Context, batch branch.Batch) (bool, error) {
 	for _, head := range x.heads {
 		runs, err := x.ledger.Verdicts(head).Runs(ctx, batch.Mark.Height, batch.ID)
-		if ignoreLacking(err) != nil || len(runs) > 0 {
+		if plumbing.IgnoreLacking(err) != nil || len(runs) > 0 {
 			return false, err
 		}
 	}

@@ -56,7 +56,7 @@ func isSum(ctx context.Context, l *branch.Ledger, blocks []branch.Block, head ob
 			continue
 		}
 		isChanged, isComputed, err := changeOf(ctx, l, b, key, field)
-		if isComputed || ignoreLacking(err) != nil {
+		if isComputed || plumbing.IgnoreLacking(err) != nil {
 			return isComputed, err
 		}
 		if b.ID == next && !isChanged && err == nil {

@@ -36,7 +36,7 @@ const maxSweeps = 2
 // sweep carries out s, and adds the places that remain to the result.
 func (j *job) sweep(ctx context.Context, s sweep) error {
 	for round := 0; len(s.texts) > 0; round++ {
-		if err := j.forgetArguments(ctx, s.matcher); err != nil {
+		if err := j.whileLocked(ctx, func() error { return j.repo.Log.Forget(ctx, s.inString) }); err != nil {
 			return err
 		}
 		f, err := find(ctx, j.repo, s.matcher)
@@ -56,15 +56,6 @@ func (j *job) sweep(ctx context.Context, s sweep) error {
 		}
 	}
 	return nil
-}
-
-func (j *job) forgetArguments(ctx context.Context, m *matcher) error {
-	unlock, err := j.repo.Acquire(ctx)
-	if err != nil {
-		return err
-	}
-	defer unlock()
-	return j.repo.Atomically(ctx, func() error { return j.repo.Log.Forget(ctx, m.inString) })
 }
 
 func (j *job) eraseFound(ctx context.Context, s sweep, f *finder) error {
