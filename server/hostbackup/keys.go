@@ -97,17 +97,23 @@ func (c *backupJob) readKeys(ctx context.Context, hostArchive *backup.ArchiveFol
 		return keySet{}, err
 	}
 
-	set := keySet{home: map[string]key.Public{}}
+	var set keySet
 	set.peer, set.peerErr = peer.ReadIdentity(c.cipher.WrapMixed(daemonKeys), peerKeyFile)
-	ring := key.NewKeyring(homeKeys)
+	set.home, err = readPublicKeys(ctx, homeKeys)
+	return set, errors.Join(err, ctx.Err())
+}
+
+// readPublicKeys returns the keys in a folder, by name.
+func readPublicKeys(ctx context.Context, folder billy.Filesystem) (map[string]key.Public, error) {
+	ring, all := key.NewKeyring(folder), map[string]key.Public{}
 	names, err := ring.List(ctx)
 	for _, name := range names {
 		public, err := ring.Public(ctx, name)
-		if err == nil {
-			set.home[name] = public
+		if err == nil { // skip unreadable keys, which the daemon cannot use either
+			all[name] = public
 		}
 	}
-	return set, errors.Join(err, ctx.Err())
+	return all, err
 }
 
 // newMemoryFS returns an in-memory file system with the given files that lie directly in folder.

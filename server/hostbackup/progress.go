@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo"
 	"aergo/repo/durable"
@@ -54,14 +55,9 @@ func (p *progress) write(root string) error {
 }
 
 // unfinishedError reports that the folder root holds a host whose restore has not finished.
-type unfinishedError struct{ root, backup string }
-
-func (e unfinishedError) Error() string { return "the restore into " + e.root + " is not finished" }
-func (unfinishedError) Unwrap() error   { return repo.ErrExists }
-
-// Hint returns the command that finishes the restore.
-func (e unfinishedError) Hint() string {
-	return "finish it first: aergo daemon restore " + e.backup + " --root " + e.root
+func unfinishedError(root, archive string) error {
+	return hint.With(fmt.Errorf("the restore into %s is not finished%.0w", root, repo.ErrExists),
+		"finish it first: aergo daemon restore "+archive+" --root "+root)
 }
 
 // CheckRestored fails if a restore into root, the folder that a daemon serves, has begun and not finished. A
@@ -74,5 +70,5 @@ func CheckRestored(root string) error {
 	if err != nil || p == nil {
 		return err
 	}
-	return unfinishedError{root, p.Path}
+	return unfinishedError(root, p.Path)
 }

@@ -31,20 +31,11 @@ type daemonRecord struct {
 // RecordDaemon records in h.Root that its daemon runs with the home, identity and settings of h. Later
 // backups check that they have the same keys, and copy the same settings.
 func RecordDaemon(ctx context.Context, h Host) error {
-	record := daemonRecord{Home: h.Home, Identity: h.Identity, Keys: map[string]key.Public{}, Settings: h.Settings}
-	ring := key.NewKeyring(durable.Disk(filepath.Join(h.Home, keysFolder)))
-	names, err := ring.List(ctx)
+	keys, err := readPublicKeys(ctx, durable.Disk(filepath.Join(h.Home, keysFolder)))
 	if err != nil {
 		return err
 	}
-	for _, name := range names {
-		public, err := ring.Public(ctx, name)
-		if err == nil { // skip unreadable keys, which the daemon cannot use either
-			record.Keys[name] = public
-		}
-	}
-
-	text, err := json.Marshal(record)
+	text, err := json.Marshal(daemonRecord{Home: h.Home, Identity: h.Identity, Keys: keys, Settings: h.Settings})
 	if err != nil {
 		return err
 	}

@@ -125,7 +125,7 @@ func (j *restoreJob) begin() error {
 	isResumed := earlier != nil && earlier.Manifest == j.Manifest
 	if earlier != nil && earlier.Staged != nil {
 		if !isResumed {
-			return unfinishedError{j.root, earlier.Path}
+			return unfinishedError(j.root, earlier.Path)
 		}
 		j.Staged = earlier.Staged
 		return nil
@@ -279,13 +279,10 @@ func checkHome(home string, wanted files) error {
 	return nil
 }
 
-// overwriteError reports that a restore would overwrite an existing path.
-type overwriteError struct{ path string }
-
-func (e overwriteError) Error() string { return e.path + " already exists" }
-func (overwriteError) Unwrap() error   { return repo.ErrExists }
-
-func errOverwrite(path, hint string) error { return problem.WithHint(hint, overwriteError{path}) }
+// errOverwrite reports that a restore would overwrite an existing path.
+func errOverwrite(path, hint string) error {
+	return problem.WithHint(hint, fmt.Errorf("%s already exists%.0w", path, repo.ErrExists))
+}
 
 // writeFiles writes files durably below top, accessible only to their owner.
 func writeFiles(top string, all files) error {

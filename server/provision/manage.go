@@ -111,10 +111,10 @@ func (s *Service) checkMove(ctx context.Context, who object.Identity, repository
 // repository open while it is deleted or renamed.
 func (s *Service) manageRoutes() []gateway.Route {
 	return []gateway.Route{
-		{Name: "branch-delete", Post: true, Handle: s.deleteBranch},
-		{Name: "branch-rename", Post: true, Handle: s.renameBranch},
-		{Name: "repository-delete", Host: true, Post: true, Handle: s.deleteRepository},
-		{Name: "repository-rename", Host: true, Post: true, Handle: s.renameRepository},
+		{Name: "branch-delete", Post: true, Handle: echoing(s.deleteBranch)},
+		{Name: "branch-rename", Post: true, Handle: echoing(s.renameBranch)},
+		{Name: "repository-delete", Host: true, Post: true, Handle: echoing(s.deleteRepository)},
+		{Name: "repository-rename", Host: true, Post: true, Handle: echoing(s.renameRepository)},
 	}
 }
 
@@ -130,46 +130,37 @@ type (
 	}
 )
 
-func decodeSignedIn(v gateway.Visit, req any) error {
-	if err := v.RequireSignIn(); err != nil {
+// echoing returns a handler that passes the request of a signed-in caller to fn, and answers with it.
+func echoing[T any](fn func(gateway.Visit, T) error) func(gateway.Visit) (gateway.Answer, error) {
+	return func(v gateway.Visit) (gateway.Answer, error) {
+		if err := v.RequireSignIn(); err != nil {
+			return gateway.Answer{}, err
+		}
+		var req T
+		if err := v.Decode(&req); err != nil {
+			return gateway.Answer{}, err
+		}
+		return gateway.JSON(req), fn(v, req)
+	}
+}
+
+func (s *Service) deleteBranch(v gateway.Visit, req deleteRequest) error {
+	_, err := s.EditBranch(v.Context(), v.Who(), v.Name(), repo.BranchEdit{Branch: ref.Name(req.Name), Force: req.Force})
+	return err
+}
+
+func (s *Service) renameBranch(v gateway.Visit, req renameRequest) error {
+	if err := ref.Name(req.To).Check(); err != nil { // an empty name would delete the branch
 		return err
 	}
-	return v.Decode(req)
-}
-
-func (s *Service) deleteBranch(v gateway.Visit) (gateway.Answer, error) {
-	var req deleteRequest
-	if err := decodeSignedIn(v, &req); err != nil {
-		return gateway.Answer{}, err
-	}
-	_, err := s.EditBranch(v.Context(), v.Who(), v.Name(), repo.BranchEdit{Branch: ref.Name(req.Name), Force: req.Force})
-	return gateway.JSON(req), err
-}
-
-func (s *Service) renameBranch(v gateway.Visit) (gateway.Answer, error) {
-	var req renameRequest
-	if err := decodeSignedIn(v, &req); err != nil {
-		return gateway.Answer{}, err
-	}
-	if err := ref.Name(req.To).Check(); err != nil { // an empty name would delete the branch
-		return gateway.Answer{}, err
-	}
 	_, err := s.EditBranch(v.Context(), v.Who(), v.Name(), repo.BranchEdit{Branch: ref.Name(req.Name), NewName: ref.Name(req.To)})
-	return gateway.JSON(req), err
+	return err
 }
 
-func (s *Service) deleteRepository(v gateway.Visit) (gateway.Answer, error) {
-	var req deleteRequest
-	if err := decodeSignedIn(v, &req); err != nil {
-		return gateway.Answer{}, err
-	}
-	return gateway.JSON(req), s.Delete(v.Context(), v.Who(), req.Name)
+func (s *Service) deleteRepository(v gateway.Visit, req deleteRequest) error {
+	return s.Delete(v.Context(), v.Who(), req.Name)
 }
 
-func (s *Service) renameRepository(v gateway.Visit) (gateway.Answer, error) {
-	var req renameRequest
-	if err := decodeSignedIn(v, &req); err != nil {
-		return gateway.Answer{}, err
-	}
-	return gateway.JSON(req), s.Rename(v.Context(), v.Who(), req.Name, req.To)
+func (s *Service) renameRepository(v gateway.Visit, req renameRequest) error {
+	return s.Rename(v.Context(), v.Who(), req.Name, req.To)
 }
