@@ -26,15 +26,6 @@ type sheetTable struct {
 	edits *edits
 }
 
-// latestFile returns the file as it is now. That is aergo's stored copy of the file, unless the user has
-// saved the file since the copy was made.
-func (e *edits) latestFile() importer.File {
-	if e.File.Rows == nil {
-		return e.Copy
-	}
-	return e.File
-}
-
 // compareBooks finds how a workbook differs from an earlier version, apart from the values of its tables.
 func (e *edits) compareBooks(then importer.File) error {
 	err := e.book.Compare(then)
@@ -80,10 +71,7 @@ func (cp *comparer) openOtherTables(ctx context.Context, path string) (all []she
 		if errors.Is(err, repo.ErrNoTable) || err == nil && !importer.HasKey(schema) {
 			continue
 		}
-		e, err := cp.edits(ctx, name)
-		if err == nil {
-			err = cp.readCopy(ctx, w, e)
-		}
+		e, err := cp.editsWithCopy(ctx, name)
 		if err != nil {
 			return nil, err
 		}

@@ -27,10 +27,7 @@ func (wr *writer) applySharedBook(ctx context.Context, out *WriteResult, w *reco
 	if err != nil || !needsRebuild && maps.Equal(shared, w.Form.Details) {
 		return err
 	}
-	e, err := wr.comparer.edits(ctx, out.Path)
-	if err == nil {
-		err = wr.comparer.readCopy(ctx, w, e)
-	}
+	e, err := wr.comparer.editsWithCopy(ctx, out.Path)
 	if err != nil {
 		return err
 	}
@@ -53,7 +50,7 @@ func (wr *writer) applySharedBook(ctx context.Context, out *WriteResult, w *reco
 	d := &draft.Draft{Outline: before.Snapshot(w.Form.Outline).Outline}
 	for _, table := range append([]sheetTable{{out.Path, w, e}}, others...) {
 		state := *table.state // the record stays as it is unless the file is written
-		d.Tables = append(d.Tables, draft.Table{Name: table.name, State: &state, Shown: table.edits.Table, File: table.edits.latestFile()})
+		d.Tables = append(d.Tables, draft.Table{Name: table.name, State: &state, Shown: table.edits.Table, File: table.edits.Latest()})
 	}
 	if needsRebuild {
 		d, err = wr.drafts.BuildBook(ctx, out.Path, d.Tables[0].State)
@@ -65,7 +62,7 @@ func (wr *writer) applySharedBook(ctx context.Context, out *WriteResult, w *reco
 		out.Notes = append(out.Notes, fmt.Sprintf(formDoesNotFit, err))
 		return ctx.Err()
 	}
-	return wr.writeDraft(out, d, before.Snapshot(w.Form.Outline), e.latestFile().Data, shared)
+	return wr.writeDraft(out, d, before.Snapshot(w.Form.Outline), e.Latest().Data, shared)
 }
 
 // writeDraft overwrites a workbook with the new version in d, and remembers the form that the overwritten

@@ -138,10 +138,7 @@ func (wr *writer) applySharedForm(ctx context.Context, out *WriteResult) error {
 	if w == nil || formats.IsSeparated(filename.Format(out.Path)) || !wr.tracking.HasNewerForm(out.Path, w) {
 		return nil
 	}
-	e, err := wr.comparer.edits(ctx, out.Path)
-	if err == nil {
-		err = wr.comparer.readCopy(ctx, w, e)
-	}
+	e, err := wr.comparer.editsWithCopy(ctx, out.Path)
 	switch {
 	case err != nil:
 		return err

@@ -52,7 +52,7 @@ func withoutRestoredRows(disputed change.Cells, edited change.List) change.Cells
 	if len(disputed) == 0 {
 		return nil
 	}
-	rows := byKeyText(edited)
+	rows := edited.ByKeyText()
 	return slices.DeleteFunc(slices.Clone(disputed), func(c change.Cell) bool {
 		return c.Deleted == "file" && (rows[c.Key] == nil || !rows[c.Key].Removed)
 	})
@@ -101,7 +101,7 @@ func (e *edits) disputesIn(cells change.Cells, edited change.List) (open change.
 	if len(cells) == 0 {
 		return nil
 	}
-	rows := byKeyText(edited.Then(e.Results))
+	rows := edited.Then(e.Results).ByKeyText()
 	for _, c := range cells {
 		row := rows[c.Key]
 		switch f := change.FieldIn(row, c.Field); {
@@ -142,17 +142,9 @@ func changesAt(all change.List, cells change.Cells) change.List {
 
 // cellsIn returns the cells and rows that one of the changes touches.
 func cellsIn(cells change.Cells, all change.List) change.Cells {
-	rows := byKeyText(all)
+	rows := all.ByKeyText()
 	return slices.DeleteFunc(slices.Clone(cells), func(c change.Cell) bool {
 		row := rows[c.Key]
 		return row == nil || c.Field != "" && !row.Added && !row.Removed && change.FieldIn(row, c.Field) == nil
 	})
-}
-
-func byKeyText(all change.List) map[string]*format.Change {
-	rows := make(map[string]*format.Change, len(all))
-	for i := range all {
-		rows[change.KeyText(all[i].Tuple)] = &all[i]
-	}
-	return rows
 }

@@ -59,20 +59,18 @@ func Download(ctx context.Context, api repo.API, tableName string, at branch.Blo
 		return file, err
 	}
 
-	err = withScratch(func(repository string) error {
-		return withTree(then, repository, func(t *Tree) error {
-			if err := t.writeOnly(ctx, name); err != nil {
-				return err
-			}
-			file = File{Name: filepath.Base(name)}
-			for _, id := range t.record.TablesOf(t.record.WithOtherTables(name)) {
-				file.Tables = append(file.Tables, journal.PresentName(ctx, then, id))
-			}
-			if file.Data, err = t.disk.Read(name); err != nil {
-				return err
-			}
-			return file.stamp(at, "")
-		})
+	err = withScratchTree(then, func(t *Tree) error {
+		if err := t.writeOnly(ctx, name); err != nil {
+			return err
+		}
+		file = File{Name: filepath.Base(name)}
+		for _, id := range t.record.TablesOf(t.record.WithOtherTables(name)) {
+			file.Tables = append(file.Tables, journal.PresentName(ctx, then, id))
+		}
+		if file.Data, err = t.disk.Read(name); err != nil {
+			return err
+		}
+		return file.stamp(at, "")
 	})
 	return file, err
 }

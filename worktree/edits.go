@@ -87,6 +87,15 @@ func (cp *comparer) edits(ctx context.Context, name string) (e *edits, err error
 	return e, err
 }
 
+// editsWithCopy is like edits, but reads the copy even if the file is untouched.
+func (cp *comparer) editsWithCopy(ctx context.Context, name string) (*edits, error) {
+	e, err := cp.edits(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	return e, cp.readCopy(ctx, cp.record.Files[name], e)
+}
+
 // compare compares a working file with its copy, the version stored when the file was last written or staged.
 // With asIs, no column is treated as renamed, and no key as having lost its leading zeros. If mayBeOld is
 // set, the user may have edited a version older than the copy.

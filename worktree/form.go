@@ -102,7 +102,7 @@ func (fp *formPlanner) planWholeForm(_ context.Context, p *plan, e *edits, req R
 	if req.Form != tracking.Mine && fp.tracking.HasNewerForm(p.Path, p.state) {
 		return put, after, fmt.Errorf("%s: %w", p.Path, tracking.ErrForm)
 	}
-	file := e.latestFile()
+	file := e.Latest()
 	put, err = importer.FormPut(p.Path, fp.tracking.Rows[p.Path], file.File, filetext.ColumnsIn(file, e.Table.Schema))
 	return put, after, err
 }

@@ -51,7 +51,7 @@ func (t *Tree) giveUpKey(ctx context.Context, p *plan, req Request) error {
 // outdatesMarks reports whether p gives up the key by which a workbook's stored form marks its rows, and can
 // replace that form. shared identifies it. With the old marks, the pages would not find the cells' formats.
 func (p *plan) outdatesMarks(e *edits, shared string) bool {
-	return p.isRekeyed && e.book != nil && e.latestFile().HidesKey() && e.book.Own.Shared == shared
+	return p.isRekeyed && e.book != nil && e.Latest().HidesKey() && e.book.Own.Shared == shared
 }
 
 // NoteLostKey returns the note on a guessed key that a file has disproved.

@@ -70,17 +70,14 @@ func (wr *writer) writeMarks(ctx context.Context, name string, w *record.File, m
 	if dropped, err := wr.api.IsDropped(ctx, w.Table); err != nil || dropped {
 		return err
 	}
-	e, err := wr.comparer.edits(ctx, name)
-	if err == nil {
-		err = wr.comparer.readCopy(ctx, w, e)
-	}
+	e, err := wr.comparer.editsWithCopy(ctx, name)
 	if errors.Is(err, repo.ErrNoTable) { // this branch has other tables
 		return nil
 	}
 	if err != nil || e.missing || e.readErr != nil {
 		return err
 	}
-	file := e.latestFile()
+	file := e.Latest()
 	data, err := file.WithMarks(book.PlaceMarks(file, marks))
 	if err != nil || bytes.Equal(data, file.Data) {
 		return err

@@ -288,7 +288,7 @@ func (pf *plainFiles) planTracking(ctx context.Context, p *plainPlan, plain map[
 	old, copied := pf.findRenamed(plain, data)
 	if old != "" {
 		p.Table, p.RenamedFrom = plain[old], old
-		track(table.Spec{Code: table.Del, Table: repo.TrackedFilesTable, Key: importer.TrackingPut(old).Key})
+		track(trackingDel(old))
 		return copied, nil
 	}
 

@@ -149,5 +149,5 @@ func hasSheet(name string, data []byte, sheet string) bool {
 }
 
 func withScratchTree(api repo.API, fn func(t *Tree) error) error {
-	return withScratch(func(folder string) error { return withTree(api, folder, fn) })
+	return withScratch(func(folder string) error { return With(api, folder, "", fn) })
 }

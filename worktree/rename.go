@@ -6,8 +6,6 @@ import (
 	"maps"
 
 	"aergo/ops/importer"
-	"aergo/repo"
-	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/value"
 	"aergo/worktree/contents"
@@ -122,7 +120,7 @@ func (t *Tree) planRename(ctx context.Context, p *plan) error {
 	if old == "" {
 		return nil
 	}
-	put := table.Spec{Code: table.Put, Table: repo.TrackedFilesTable, Key: []key.Component{key.Text(p.Path)}}
+	put := importer.TrackingPut(p.Path)
 	if _, isNoted := table.Lookup(t.tracking.Rows[p.Path], importer.FirstNameField); !isNoted {
 		put.Fields = []value.Field{{Name: importer.FirstNameField, Enc: value.AppendText(nil, old)}}
 	}
@@ -133,8 +131,7 @@ func (t *Tree) planRename(ctx context.Context, p *plan) error {
 		}
 		put.Fields = append(put.Fields, value.Field{Name: string(name), Enc: whole})
 	}
-	del := table.Spec{Code: table.Del, Table: repo.TrackedFilesTable, Key: []key.Component{key.Text(old)}}
-	p.transactions = append([][]table.Spec{{del, put}}, p.transactions...)
+	p.transactions = append([][]table.Spec{{trackingDel(old), put}}, p.transactions...)
 	p.RenamedFrom = old
 	p.Transactions++
 	return nil

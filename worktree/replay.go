@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 
 	"aergo/repo"
-	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/worktree/contents"
 	"aergo/worktree/disk"
@@ -181,8 +180,7 @@ func (r *Replay) prepare(ctx context.Context, v Version, req Request) (isDone bo
 
 // Untrack stops tracking a file in all clones, and leaves its table as it is.
 func (r *Replay) Untrack(ctx context.Context, name string) error {
-	del := table.Spec{Code: table.Del, Table: repo.TrackedFilesTable, Key: []key.Component{key.Text(name)}}
-	if _, err := r.tree.api.Apply(ctx, record.AddOperation, [][]table.Spec{{del}}); err != nil {
+	if _, err := r.tree.api.Apply(ctx, record.AddOperation, [][]table.Spec{{trackingDel(name)}}); err != nil {
 		return err
 	}
 	r.discard(name)

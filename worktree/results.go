@@ -3,12 +3,12 @@ package worktree
 import (
 	"bytes"
 	"context"
-	"errors"
 	"maps"
 
 	"aergo/format/formats"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/worktree/filename"
 	"aergo/worktree/record"
@@ -62,10 +62,7 @@ func (fp *formPlanner) formAge(ctx context.Context, name string, w *record.File,
 		}
 		return nil
 	})
-	if errors.Is(err, repo.ErrNoTable) { // the table is not committed yet
-		err = nil
-	}
-	return age, err
+	return age, plumbing.Ignore(err, repo.ErrNoTable) // the table is not committed yet
 }
 
 // recordFirstResults records the results of formulas after the import of a new workbook. After a crash

@@ -27,16 +27,14 @@ func ReadFileAt(ctx context.Context, api repo.API, at branch.Block, name string)
 		return lines.Bytes(), false, err
 	}
 
-	err = withScratch(func(repository string) error {
-		return withTree(then, repository, func(t *Tree) (err error) {
-			written, err := t.writeOne(ctx, name, Cause{keepsCalls: true})
-			if err != nil {
-				return err
-			}
-			data, err = t.disk.Read(name)
-			hasCalls = written.hasCalls
+	err = withScratchTree(then, func(t *Tree) error {
+		written, err := t.writeOne(ctx, name, Cause{keepsCalls: true})
+		if err != nil {
 			return err
-		})
+		}
+		data, err = t.disk.Read(name)
+		hasCalls = written.hasCalls
+		return err
 	})
 	return data, hasCalls, err
 }

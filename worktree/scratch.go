@@ -33,10 +33,10 @@ type Returned struct {
 // Use calls fn with a scratch tree in which the file has just been saved.
 func (r Returned) Use(ctx context.Context, api repo.API, fn func(*Tree) error) error {
 	return withScratch(func(repository string) error {
-		if err := withTree(journal.At(api, r.Base), repository, func(t *Tree) error { return r.saveIn(ctx, t) }); err != nil {
+		if err := With(journal.At(api, r.Base), repository, "", func(t *Tree) error { return r.saveIn(ctx, t) }); err != nil {
 			return err
 		}
-		return withTree(api, repository, fn)
+		return With(api, repository, "", fn)
 	})
 }
 
@@ -88,14 +88,6 @@ func makeScratch() (string, error) {
 		return "", errors.Join(err, os.RemoveAll(folder))
 	}
 	return folder, nil
-}
-
-func withTree(api repo.API, repository string, fn func(t *Tree) error) error {
-	t, err := Open(api, repository, "")
-	if err != nil {
-		return err
-	}
-	return errors.Join(fn(t), t.Close())
 }
 
 // writeOnly is Write for one tracked file.

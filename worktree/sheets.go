@@ -47,15 +47,14 @@ func (t *Tree) stageTables(ctx context.Context, names []string, req Request) ([]
 
 	var all []string
 	for _, name := range names {
+		all = append(all, name)
 		if req.Drops || req.Unasked || req.TakeOver || req.Reading != nil || len(req.Key) > 0 {
-			all = append(all, name)
 			continue
 		}
 		others, err := t.comparer.openOtherTables(ctx, name)
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, name)
 		for _, other := range others {
 			all = append(all, other.name)
 		}

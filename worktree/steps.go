@@ -16,10 +16,10 @@ import (
 
 // version returns the version stamp that the workbook on disk holds in its document properties, or "" if the
 // file has none.
-func (e *edits) version() string { return docversion.Read(e.latestFile().Data) }
+func (e *edits) version() string { return docversion.Read(e.Latest().Data) }
 
 // origin is like version, for the stamp of an export or a download.
-func (e *edits) origin() docversion.Origin { return docversion.ReadOrigin(e.latestFile().Data) }
+func (e *edits) origin() docversion.Origin { return docversion.ReadOrigin(e.Latest().Data) }
 
 // recordSave records in w that the user has saved the file with the edits e.
 func (e *edits) recordSave(r *record.Record, w *record.File) error {

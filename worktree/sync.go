@@ -132,11 +132,7 @@ const syncCommand = "aergo sync"
 // withTree calls fn with a newly opened [Tree] of the working files. Each step of a sync needs a new Tree,
 // since a Tree caches the results of comparing the files with their tables.
 func (s *SyncRound) withTree(fn func(t *Tree) error) error {
-	t, err := Open(s.API, s.Repository, syncCommand)
-	if err != nil {
-		return err
-	}
-	return errors.Join(fn(t), t.Close())
+	return With(s.API, s.Repository, syncCommand, fn)
 }
 
 // commit commits the edits of the files that have no fault, with the changes that are pending already.

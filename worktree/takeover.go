@@ -15,7 +15,6 @@ import (
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
 	"aergo/repo"
-	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/value"
 	"aergo/worktree/filename"
@@ -52,8 +51,7 @@ func acquire(ctx context.Context, t *Tree, p *plan, req Request, known *owner.Id
 	if err == nil {
 		err = t.owner.Acquire(ctx, p.Path, nil)
 	}
-	var refusal *owner.Error
-	if errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*owner.Error](err); ok {
 		refusal.IsNew = true
 	}
 	return err
@@ -103,7 +101,7 @@ func (t *Tree) takeOver(ctx context.Context, p *plan, req Request) error {
 // repo.TrackedFilesTable if the file is new.
 func (t *Tree) track(ctx context.Context, p *plan, w *record.File) error {
 	if p.Table == "" && !filename.IsExternal(p.Path) {
-		put := table.Spec{Code: table.Put, Table: repo.TrackedFilesTable, Key: []key.Component{key.Text(p.Path)}}
+		put := importer.TrackingPut(p.Path)
 		put.Fields = []value.Field{{Name: repo.TrackedTableField, Enc: value.AppendText(nil, w.Table)}}
 		if _, err := t.api.Apply(ctx, record.AddOperation, [][]table.Spec{{put}}); err != nil {
 			return err

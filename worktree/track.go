@@ -218,8 +218,8 @@ func (t *Tree) untrackMoved(ctx context.Context, out *plan) error {
 		if name == out.Path || filename.IsOtherTable(name) || t.record.Files[name] == nil || !t.disk.IsMissing(name) {
 			continue
 		}
-		if del := (table.Spec{Code: table.Del, Table: repo.TrackedFilesTable, Key: []key.Component{key.Text(name)}}); !filename.IsExternal(name) {
-			if _, err := t.api.Apply(ctx, record.AddOperation, [][]table.Spec{{del}}); err != nil {
+		if !filename.IsExternal(name) {
+			if _, err := t.api.Apply(ctx, record.AddOperation, [][]table.Spec{{trackingDel(name)}}); err != nil {
 				return err
 			}
 		}
@@ -227,4 +227,9 @@ func (t *Tree) untrackMoved(ctx context.Context, out *plan) error {
 		out.Notes = append(out.Notes, fmt.Sprintf("%s now holds table %s, replacing %s, which no longer exists", out.Path, out.Table, name))
 	}
 	return nil
+}
+
+// trackingDel returns the operation that deletes a file's row of the table of tracked files.
+func trackingDel(name string) table.Spec {
+	return table.Spec{Code: table.Del, Table: repo.TrackedFilesTable, Key: []key.Component{key.Text(name)}}
 }

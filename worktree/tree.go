@@ -74,6 +74,15 @@ func Open(api repo.API, repository, command string) (*Tree, error) {
 	return openTree(api, repository, command, false)
 }
 
+// With opens the working files as Open does, calls fn with them, and closes them.
+func With(api repo.API, repository, command string, fn func(t *Tree) error) error {
+	t, err := Open(api, repository, command)
+	if err != nil {
+		return err
+	}
+	return errors.Join(fn(t), t.Close())
+}
+
 // OpenToRepair is like Open, but leaves a damaged list of files to CheckCopies and RepairCopies.
 func OpenToRepair(api repo.API, repository, command string) (*Tree, error) {
 	return openTree(api, repository, command, true)

@@ -94,7 +94,7 @@ func (fd *finder) describeUntracked(ctx context.Context, name string) UntrackedF
 		case err != nil && kind == filename.CertainCopy:
 			return UntrackedFile{Path: name, CopyOf: original, Unread: err.Error()}
 		case err == nil && (kind == filename.CertainCopy || e.keepsMostRows()):
-			return UntrackedFile{Path: name, CopyOf: original, Differences: cellsOf(e.Changes)}
+			return UntrackedFile{Path: name, CopyOf: original, Differences: e.Changes.CellsWith(rowCell)}
 		}
 	}
 	return UntrackedFile{Path: name}
@@ -114,21 +114,6 @@ func (fd *finder) checkNoCopy(name string) error {
 		return fmt.Errorf("%w of %s", ErrConflictedCopy, slices.Min(originals))
 	}
 	return nil
-}
-
-// cellsOf converts a file's changed rows to a list of changed cells. An added or removed row becomes a single
-// cell.
-func cellsOf(changes change.List) (cells change.Cells) {
-	for _, c := range changes {
-		if c.Added || c.Removed {
-			cells = append(cells, rowCell(c))
-			continue
-		}
-		for _, f := range c.Fields {
-			cells = append(cells, change.CellOf(c.Tuple, f.Name, f.After, f.Before))
-		}
-	}
-	return cells
 }
 
 func rowCell(c format.Change) change.Cell {

@@ -328,7 +328,7 @@ func (e *edits) replacedEncoding(next []byte) string {
 	if textfile.MarkedEncoding(next) != textfile.UTF8 {
 		return ""
 	}
-	return e.latestFile().Options.Encoding
+	return e.Latest().Options.Encoding
 }
 
 func (wr *writer) readForWrite(

@@ -95,19 +95,16 @@ const shownValues = 8
 func (f File) locate(tuple []byte, column string) locatedRow {
 	comps, _ := key.Decode(tuple) // the ledger has accepted the key
 	values := []string{"key " + inputerr.Abbreviate(keytext.Format(comps))}
-	i, ok := f.Rows.Find(tuple)
-	if !ok {
+	r := f.rowAt(f.Rows.Find(tuple))
+	if r == nil {
 		return locatedRow{text: values[0]}
 	}
-	_ = f.Rows.EachIn(i, i+1, func(_ int, _, row []byte) error { // the row has been read before
-		fields := table.FieldList(row)
-		if enc, ok := table.Lookup(row, column); ok {
-			fields, values = []value.Field{{Name: column, Enc: enc}}, nil
-		}
-		for _, field := range fields[:min(len(fields), shownValues)] {
-			values = append(values, field.Name+" "+inputerr.Abbreviate(string(value.AppendJSON(nil, field.Enc))))
-		}
-		return nil
-	})
-	return locatedRow{f.Rows.Line(i), f.Rows.DescribeLine(i) + ": " + strings.Join(values, ", ")}
+	fields := table.FieldList(r.data)
+	if enc, ok := table.Lookup(r.data, column); ok {
+		fields, values = []value.Field{{Name: column, Enc: enc}}, nil
+	}
+	for _, field := range fields[:min(len(fields), shownValues)] {
+		values = append(values, field.Name+" "+inputerr.Abbreviate(string(value.AppendJSON(nil, field.Enc))))
+	}
+	return locatedRow{f.Rows.Line(r.at), f.Rows.DescribeLine(r.at) + ": " + strings.Join(values, ", ")}
 }

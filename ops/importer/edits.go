@@ -53,6 +53,15 @@ type Edits struct {
 	centuryNotes map[string][]string
 }
 
+// Latest returns the file as it is now. That is aergo's stored copy of the file, unless the user has saved
+// the file since the copy was made.
+func (e *Edits) Latest() File {
+	if e.File.Rows == nil {
+		return e.Copy
+	}
+	return e.File
+}
+
 // Find parses data, the user's version of a file, and compares it with e.Copy, the version from which the
 // user started. If asIs is set, it looks neither for renamed columns nor for a spreadsheet's
 // damage. Any error is caused by the user's version.

@@ -8,9 +8,7 @@ import (
 	"aergo/format/formats"
 	"aergo/format/frame"
 	"aergo/format/spelling"
-	"aergo/repo/state/key"
 	"aergo/table"
-	"aergo/table/value"
 )
 
 // FirstNameField is the field in TrackedFilesTable that holds the original path of a renamed file. The file's
@@ -31,13 +29,9 @@ func (f File) Frame() frame.Frame {
 // operation given as put, extended to store the text around the file's rows, followed by the operations that
 // store the file's [Layout]. Using a single transaction means that a crash cannot split these writes, and
 // that aergo add makes as many transactions as in earlier releases.
-func (im *importer) withLayout(ctx context.Context, put table.Spec, schema *table.Schema) ([]table.Spec, error) {
+func (im *importer) withLayout(ctx context.Context, put table.Spec, row []byte, schema *table.Schema) ([]table.Spec, error) {
 	if !HasLayout(im.req.Format) {
 		return []table.Spec{put}, nil
-	}
-	row, _, err := im.before.view.Row(key.RowFromEncoded(TrackedFilesTable, key.Append(nil, put.Key...)))
-	if err != nil {
-		return nil, err
 	}
 	old, err := frame.FromRow(row, nil, func(enc []byte) ([]byte, error) { return im.before.ReadValue(ctx, enc) })
 	if err != nil {
@@ -45,9 +39,7 @@ func (im *importer) withLayout(ctx context.Context, put table.Spec, schema *tabl
 	}
 	im.file.Frame().Store(&put, old)
 
-	enc, _ := table.Lookup(row, FirstNameField)
-	firstName, _ := value.AsText(enc)
-	layout, err := ReadLayout(ctx, im.before, im.req.Table, cmp.Or(string(firstName), im.req.File))
+	layout, err := ReadLayout(ctx, im.before, im.req.Table, LayoutPath(im.req.File, row))
 	if err != nil {
 		return nil, err
 	}

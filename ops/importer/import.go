@@ -57,13 +57,10 @@ func Run(ctx context.Context, r *plumbing.Repository, in io.Reader, req Request)
 			return im.file.listBadRows(err, &im.before.Table, "", nil)
 		}
 		im.out.Branch, im.out.Transactions, im.out.Pending = "", 0, 0
-		im.out.Sample, err = sampleOf(im.file.Rows)
-		return cmp.Or(err, errDryRun)
+		im.out.Sample = sampleOf(im.file)
+		return errDryRun
 	})
-	if errors.Is(err, errDryRun) {
-		err = nil
-	}
-	return im.out, err
+	return im.out, plumbing.Ignore(err, errDryRun)
 }
 
 // findTableID returns the ID of the table to import into.
@@ -160,10 +157,7 @@ func (im *importer) run(ctx context.Context, c *plumbing.Change, p *branch.Pendi
 	if im.req.DryRun {
 		im.out.NewColumns = g.fresh
 	}
-	first, err := im.trackingTransaction(g.schema)
-	if err == nil && len(first) > 0 {
-		first[0], err = im.withLayout(ctx, first[0][0], g.schema)
-	}
+	first, err := im.trackingTransaction(ctx, g.schema)
 	if err != nil {
 		return err
 	}
@@ -195,22 +189,17 @@ func (im *importer) run(ctx context.Context, c *plumbing.Change, p *branch.Pendi
 const SampleRows = 8
 
 // sampleOf returns the first rows of a file, as added rows.
-func sampleOf(rows *format.Table) (sample []format.Change, err error) {
-	order := rows.InputOrder()
+func sampleOf(file File) (sample []format.Change) {
+	order := file.Rows.InputOrder()
 	for _, i := range order[:min(len(order), SampleRows)] {
-		err := rows.EachIn(i, i+1, func(_ int, tuple, row []byte) error {
-			c := format.Change{Tuple: slices.Clone(tuple), Added: true}
-			for _, f := range table.FieldList(row) {
-				c.Fields = append(c.Fields, format.FieldChange{Name: f.Name, After: slices.Clone(f.Enc)})
-			}
-			sample = append(sample, c)
-			return nil
-		})
-		if err != nil {
-			return nil, err
+		r := file.rowAt(i, true)
+		c := format.Change{Tuple: r.tuple, Added: true}
+		for _, f := range table.FieldList(r.data) {
+			c.Fields = append(c.Fields, format.FieldChange{Name: f.Name, After: slices.Clone(f.Enc)})
 		}
+		sample = append(sample, c)
 	}
-	return sample, nil
+	return sample
 }
 
 // compare adds a transaction for each row in which the file and the table differ.

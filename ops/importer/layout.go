@@ -7,7 +7,6 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -15,7 +14,6 @@ import (
 	"aergo/format/formats"
 	"aergo/format/roworder"
 	"aergo/format/spelling"
-	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -89,10 +87,7 @@ func readLayouts(ctx context.Context, api rowReader, prefix []byte) (*Layouts, e
 		}
 		return nil
 	})
-	if errors.Is(err, query.ErrNoTable) || errors.Is(err, plumbing.ErrOtherTable) {
-		err = nil
-	}
-	return all, err
+	return all, IgnoreAbsentTable(err)
 }
 
 // Of returns the [Layout], the row order and spelling, of the working file at path that shows the named

@@ -112,41 +112,14 @@ func (e *UnknownColumnsError) Error() string {
 // Is makes errors.Is(err, edit.ErrColumns) true.
 func (e *UnknownColumnsError) Is(target error) bool { return target == edit.ErrColumns }
 
-// ColumnTypeError says that an import asks for another type than a column has. It matches edit.ErrColumns.
-type ColumnTypeError struct {
-	Table, Column string
-	Has, Asked    value.Type
-}
-
-func (e *ColumnTypeError) Error() string {
-	return fmt.Sprintf("table %s: %v: column %q has type %s", e.Table, edit.ErrColumns, e.Column, e.Has)
-}
-
-// Is makes errors.Is(err, edit.ErrColumns) true.
-func (e *ColumnTypeError) Is(target error) bool { return target == edit.ErrColumns }
-
 // CheckKey fails with edit.ErrColumns if the requested key is not the table's. The schema may be nil.
 func CheckKey(tableName string, schema *table.Schema, asked []string) error {
 	if len(asked) == 0 || !HasKey(schema) || slices.Equal(schema.Key, asked) {
 		return nil
 	}
-	return &otherKeyError{tableName, schema.Key}
+	return hint.With(fmt.Errorf("table %s already has a key: %s%.0w", tableName, strings.Join(schema.Key, ", "), edit.ErrColumns),
+		"omit --key, or recreate the table from the file: aergo sql "+hint.Quote("DROP TABLE NAME")+", then aergo add FILE --key COLUMN")
 }
 
 // HasKey reports whether a schema, which may be nil, has a key. The schema of a dropped table has none.
 func HasKey(schema *table.Schema) bool { return schema != nil && len(schema.Key) > 0 }
-
-type otherKeyError struct {
-	table string
-	key   []string
-}
-
-func (e *otherKeyError) Error() string {
-	return fmt.Sprintf("table %s already has a key: %s", e.table, strings.Join(e.key, ", "))
-}
-
-func (e *otherKeyError) Unwrap() error { return edit.ErrColumns }
-
-func (e *otherKeyError) Hint() string {
-	return "omit --key, or recreate the table from the file: aergo sql " + hint.Quote("DROP TABLE NAME") + ", then aergo add FILE --key COLUMN"
-}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,7 +12,6 @@ import (
 	"aergo/format"
 	"aergo/format/workbook"
 	"aergo/ops/importer/change"
-	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/table"
 	"aergo/table/derived"
@@ -188,10 +186,7 @@ func (t *Table) readRecord(ctx context.Context) (*derived.Record, error) {
 		record.AddRow(row.Tuple, row.Data)
 		return nil
 	})
-	if errors.Is(err, query.ErrNoTable) || errors.Is(err, plumbing.ErrOtherTable) {
-		err = nil
-	}
-	return record, err
+	return record, IgnoreAbsentTable(err)
 }
 
 // tableName returns the name that a file's column has in the table, or "" for a key column or a dropped

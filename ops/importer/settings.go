@@ -3,6 +3,7 @@ package importer
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"io"
 	"maps"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"aergo/format/formats"
 	"aergo/format/keyless"
 	"aergo/format/locale"
+	"aergo/ops/edit"
 	"aergo/table"
 	"aergo/table/hiddenkey"
 	"aergo/table/value"
@@ -140,7 +142,7 @@ func (req *Request) options(stated *table.Schema) (opt format.Options, err error
 			before, ok = found, true
 		}
 		if ok && before != t {
-			return opt, &ColumnTypeError{Table: req.Table, Column: name, Has: before, Asked: t}
+			return opt, fmt.Errorf("table %s: %w: column %q has type %s", req.Table, edit.ErrColumns, name, before)
 		}
 		opt.Types[name] = t
 	}

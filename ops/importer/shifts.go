@@ -23,17 +23,9 @@ func (e *Edits) MergeChanges(mine, theirs change.List, add change.Counters) chan
 	}
 	m := change.Merge(mine, slices.DeleteFunc(slices.Clone(theirs), func(c format.Change) bool { return isShifted[string(c.Tuple)] }), add)
 	m.ForTable = theirs.Inverse().Then(mine).Then(m.ForFile)
-	for _, c := range m.ForTable {
-		switch {
-		case !isShifted[string(c.Tuple)]:
-		case c.Added || c.Removed:
-			m.Disputed = append(m.Disputed, change.RowOf(c.Tuple, c.Removed, "kept"))
-		default:
-			for _, f := range c.Fields {
-				m.Disputed = append(m.Disputed, change.CellOf(c.Tuple, f.Name, f.After, f.Before))
-			}
-		}
-	}
+	shifted := slices.DeleteFunc(slices.Clone(m.ForTable), func(c format.Change) bool { return !isShifted[string(c.Tuple)] })
+	keptRow := func(c format.Change) change.Cell { return change.RowOf(c.Tuple, c.Removed, "kept") }
+	m.Disputed = append(m.Disputed, shifted.CellsWith(keptRow)...)
 	return m
 }
 
@@ -91,10 +83,7 @@ func encodeRow(fields []value.Field) []byte {
 // findPlainDisputes returns the rows in which one side has changed only texts that the other has changed too.
 // If such a row was typed over, its disputed cells show the whole conflict.
 func findPlainDisputes(mine, theirs change.List) map[string]bool {
-	inFile, isPlain := map[string]*format.Change{}, map[string]bool{}
-	for i := range mine {
-		inFile[string(mine[i].Tuple)] = &mine[i]
-	}
+	inFile, isPlain := mine.ByKey(), map[string]bool{}
 	isWithin := func(part, whole *format.Change) bool {
 		for _, f := range part.Fields {
 			if _, isText := value.AsText(f.After); !isText || change.FieldIn(whole, f.Name) == nil {

@@ -15,6 +15,7 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
+	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/table"
 	"aergo/table/hiddenkey"
@@ -86,6 +87,11 @@ func open(ctx context.Context, r Reader, name, rev string) (*Table, error) {
 		return nil, fmt.Errorf("table %s: %w", name, ErrKey)
 	}
 	return &Table{Name: name, Schema: schema, from: r, rev: rev}, nil
+}
+
+// IgnoreAbsentTable returns nil if err says that a table does not exist, or that a filtered clone omits it.
+func IgnoreAbsentTable(err error) error {
+	return plumbing.Ignore(plumbing.Ignore(err, query.ErrNoTable), plumbing.ErrOtherTable)
 }
 
 // Known returns all rows that a table without a key column has at any of the revisions revs. A row that

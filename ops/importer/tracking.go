@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"context"
 	"slices"
 
 	"aergo/format/form"
@@ -35,7 +36,7 @@ func TrackingPut(path string) table.Spec {
 
 // trackingTransaction returns the transaction that records the table's working file and its form. It returns
 // nil if the import names no working file.
-func (im *importer) trackingTransaction(schema *table.Schema) ([][]table.Spec, error) {
+func (im *importer) trackingTransaction(ctx context.Context, schema *table.Schema) ([][]table.Spec, error) {
 	if im.req.File == "" {
 		return nil, nil
 	}
@@ -48,7 +49,8 @@ func (im *importer) trackingTransaction(schema *table.Schema) ([][]table.Spec, e
 		return nil, err
 	}
 	put.Fields = append(put.Fields, value.Field{Name: TrackedTableField, Enc: value.AppendText(nil, im.req.Table)})
-	return [][]table.Spec{{put}}, nil
+	specs, err := im.withLayout(ctx, put, row, schema)
+	return [][]table.Spec{specs}, err
 }
 
 // isTrackedAs reports whether a transaction only repeats what the file's row in TrackedFilesTable says.

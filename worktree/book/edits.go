@@ -45,14 +45,6 @@ type Sheet struct {
 	*importer.Edits
 }
 
-// latest returns the file as it is now, which is its copy unless the user has saved it since.
-func (s Sheet) latest() importer.File {
-	if s.File.Rows == nil {
-		return s.Copy
-	}
-	return s.File
-}
-
 // NewEdits returns the edits of a workbook with some tables, the main one first. Compare finds them.
 func NewEdits(store *contents.Store, files *tracking.Files, sheets []Sheet) *Edits {
 	return &Edits{contents: store, tracking: files, main: sheets[0], others: sheets[1:]}
@@ -90,9 +82,9 @@ func newChange(base record.EarlierForm, before *workbook.Snapshot, now *workbook
 
 // Latest returns the present content of a workbook's tables.
 func (b *Edits) Latest() form.Book {
-	all := form.Book{b.main.latest().File}
+	all := form.Book{b.main.Latest().File}
 	for _, other := range b.others {
-		all = append(all, other.latest().File)
+		all = append(all, other.Latest().File)
 	}
 	return all
 }
@@ -122,7 +114,7 @@ func (b *Edits) Compare(then importer.File) error {
 		return err
 	}
 	before := now
-	if !slices.Equal(then.Data, b.main.latest().Data) {
+	if !slices.Equal(then.Data, b.main.Latest().Data) {
 		all, err := readBook(then, b.others)
 		if err == nil {
 			before, err = all.Strip()
@@ -134,7 +126,7 @@ func (b *Edits) Compare(then importer.File) error {
 
 	current := newChange(record.EarlierForm{Book: w.Form.Book, Shared: w.Form.Shared}, before.Snapshot(w.Form.Outline), &now)
 	b.Own, b.SinceCopy, b.IsOld = current, current, false
-	version, newest := docversion.Read(b.main.latest().Data), docversion.Read(then.Data)
+	version, newest := docversion.Read(b.main.Latest().Data), docversion.Read(then.Data)
 	if version == newest && slices.ContainsFunc(w.Form.Earlier, func(f record.EarlierForm) bool { return f.Version == version }) {
 		version = "" // colleagues' saves keep the stamp
 	}

@@ -106,7 +106,7 @@ func dropSuperseded(c *Change, others []Sheet, shared, known form.Details) {
 		if slices.Contains(c.Tables, other.State.Table) {
 			continue
 		}
-		id := c.Now.Outline.SheetID(other.latest().Reading.Sheet)
+		id := c.Now.Outline.SheetID(other.Latest().Reading.Sheet)
 		isSuperseded := func(a workbook.Address, _ string) bool {
 			return a.Sheet == id && a.Aspect != workbook.SheetName && a.Aspect != workbook.SheetPlace
 		}
@@ -130,9 +130,9 @@ func (b *Edits) makeForm(name string, m workbook.Manifest, details form.Details)
 	if len(m.Changes) == 0 {
 		m.Changes = []string{"the workbook as one clone has it"}
 	}
-	schemas := []*table.Schema{filetext.ColumnsIn(b.main.latest(), b.main.Table.Schema)}
+	schemas := []*table.Schema{filetext.ColumnsIn(b.main.Latest(), b.main.Table.Schema)}
 	for _, other := range b.others {
-		schemas = append(schemas, filetext.ColumnsIn(other.latest(), other.Table.Schema))
+		schemas = append(schemas, filetext.ColumnsIn(other.Latest(), other.Table.Schema))
 		m.Tables = append(m.Tables, workbook.TableSheet{Table: other.State.Table})
 	}
 	all, err := b.Latest().WithoutLinks(m.Outline, details)

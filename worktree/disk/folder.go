@@ -54,18 +54,6 @@ func (d *Folder) Close() error {
 // ErrOpen is wrapped when a file is not written because a spreadsheet has it open, and would save over it.
 var ErrOpen = problem.New("files.open", "file is open in a spreadsheet")
 
-// openError names the user who has a file open. It matches ErrOpen.
-type openError struct{ Holder }
-
-func (e *openError) Error() string {
-	if e.Lock == "" {
-		return problem.ErrInUse.Error()
-	}
-	return fmt.Sprintf("%s has it open in a spreadsheet, according to %s", cmp.Or(e.Who, "somebody"), e.Lock)
-}
-
-func (e *openError) Unwrap() error { return ErrOpen }
-
 // CheckClosed fails with ErrOpen if a spreadsheet has a file open.
 func (d *Folder) CheckClosed(name string) error {
 	in, base, err := d.Locate(name)
@@ -73,7 +61,7 @@ func (d *Folder) CheckClosed(name string) error {
 		return err
 	}
 	if holder, open := findLockHolder(in.FS(), base); open {
-		return &openError{holder}
+		return fmt.Errorf("%s has it open in a spreadsheet, according to %s%.0w", cmp.Or(holder.Who, "somebody"), holder.Lock, ErrOpen)
 	}
 	return nil
 }
@@ -219,7 +207,7 @@ func (d *Folder) WriteAfter(name string, data []byte, first func() error) error 
 		return d.checkUnchanged(name)
 	}})
 	if errors.Is(err, problem.ErrInUse) {
-		return &openError{}
+		return fmt.Errorf("%s%.0w", problem.ErrInUse.Error(), ErrOpen)
 	}
 	return err
 }

@@ -1,7 +1,6 @@
 package draft
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -12,7 +11,6 @@ import (
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/worktree/filename"
-	"aergo/worktree/record"
 )
 
 // buildMerged is build for a text file that a merge or a cherry-pick has changed since it was last saved. The
@@ -53,7 +51,7 @@ func (s *Saved) LacksLayout(ctx context.Context, v filetext.Version) bool {
 		return false
 	}
 	view, err := v.ReadView(ctx)
-	first := s.tracking.FirstName(s.Name, cmp.Or(s.record.Files[s.Name], &record.File{}))
+	first := s.tracking.NameOf(s.Name, s.Table).First
 	return err == nil && len(view.Tables) == 1 && view.Tables[0].Layout != s.Layouts.Of(s.Table, first).Digest()
 }
 

@@ -3,7 +3,6 @@ package filemerge
 import (
 	"bytes"
 	"context"
-	"errors"
 	"os"
 	"slices"
 
@@ -38,16 +37,15 @@ func Compare(ctx context.Context, f File, before, after []byte, fn func(r repo.A
 
 // formChanges returns how a version of a workbook differs from base outside the table. A commit would record
 // only the new values.
-func (s *scratch) formChanges(ctx context.Context, version []byte) ([]book.FormChange, error) {
+func (s *scratch) formChanges(ctx context.Context, version []byte) (changes []book.FormChange, _ error) {
 	if err := os.WriteFile(s.path(base, s.Name), version, 0o600); err != nil {
 		return nil, err
 	}
-	tree, err := worktree.Open(s.api, s.path(base, ".aergo"), "")
-	if err != nil {
-		return nil, err
-	}
-	changes, err := tree.FormChanges(ctx, s.Name)
-	return changes, errors.Join(err, tree.Close())
+	err := worktree.With(s.api, s.path(base, ".aergo"), "", func(tree *worktree.Tree) (err error) {
+		changes, err = tree.FormChanges(ctx, s.Name)
+		return err
+	})
+	return changes, err
 }
 
 // comparison is a repository whose Diff shows the file's own row in terms of the file.

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"aergo/format/linemerge"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -72,7 +73,7 @@ func (s *scratch) merge(ctx context.Context, branch ref.Name, mode object.Mode) 
 	if err := s.fork(ctx, branch, "ours", nil); err != nil {
 		return out, err
 	}
-	if _, err := s.api.Merge(ctx, repo.MergeRequest{Source: "theirs", Mode: mode, AsGit: true}); ignore(err, repo.ErrNothing) != nil {
+	if _, err := s.api.Merge(ctx, repo.MergeRequest{Source: "theirs", Mode: mode, AsGit: true}); plumbing.Ignore(err, repo.ErrNothing) != nil {
 		return out, err
 	}
 	err := s.api.OpenCells(ctx, repo.OpenCellsRequest{}, func(c repo.OpenCell) error {
@@ -83,21 +84,20 @@ func (s *scratch) merge(ctx context.Context, branch ref.Name, mode object.Mode) 
 		return out, err
 	}
 
-	tree, err := worktree.Open(s.api, s.path(branch, ".aergo"), "")
-	if err != nil {
-		return out, err
-	}
-	written, err := tree.Update(ctx, worktree.Cause{Advice: "correct the cell, delete this note, and run git add."})
-	for i := range written {
-		out.LeftOut, err = append(out.LeftOut, written[i].LeftOut...), errors.Join(err, written[i].Left)
-	}
-	for _, c := range tree.FormulaConflicts() {
-		out.Parts = append(out.Parts, c.Parts...)
-		for _, at := range c.Formulas.Addresses() {
-			out.Formulas = append(out.Formulas, at.String())
+	err = worktree.With(s.api, s.path(branch, ".aergo"), "", func(tree *worktree.Tree) error {
+		written, err := tree.Update(ctx, worktree.Cause{Advice: "correct the cell, delete this note, and run git add."})
+		for i := range written {
+			out.LeftOut, err = append(out.LeftOut, written[i].LeftOut...), errors.Join(err, written[i].Left)
 		}
-	}
-	if err := errors.Join(err, tree.Close()); err != nil {
+		for _, c := range tree.FormulaConflicts() {
+			out.Parts = append(out.Parts, c.Parts...)
+			for _, at := range c.Formulas.Addresses() {
+				out.Formulas = append(out.Formulas, at.String())
+			}
+		}
+		return err
+	})
+	if err != nil {
 		return out, err
 	}
 	out.Ours, err = os.ReadFile(s.path(branch, s.Name))
@@ -143,7 +143,7 @@ func (s *scratch) commitTo(ctx context.Context, branch ref.Name, deletions [][]t
 	if len(deletions) == 0 {
 		return nil
 	}
-	if _, err := s.api.Checkout(ctx, branch); ignore(err, repo.ErrNothing) != nil {
+	if _, err := s.api.Checkout(ctx, branch); plumbing.Ignore(err, repo.ErrNothing) != nil {
 		return err
 	}
 	if _, err := s.api.Apply(ctx, "del", deletions); err != nil {

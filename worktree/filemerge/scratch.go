@@ -19,6 +19,7 @@ import (
 	"github.com/go-git/go-billy/v5/memfs"
 
 	"aergo/format/formats"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/ref"
@@ -123,13 +124,12 @@ func (s *scratch) commit(ctx context.Context, branch ref.Name, version []byte) e
 	if err := os.WriteFile(s.path(branch, s.Name), version, 0o600); err != nil {
 		return err
 	}
-	tree, err := worktree.Open(s.api, s.path(branch, ".aergo"), "")
-	if err != nil {
+	err := worktree.With(s.api, s.path(branch, ".aergo"), "", func(tree *worktree.Tree) error {
+		tree.Sharing.Share = worktree.ShareWorkbook // the repository is in memory
+		_, err := tree.Stage(ctx, []string{s.Name}, req)
 		return err
-	}
-	tree.Sharing.Share = worktree.ShareWorkbook // the repository is in memory
-	_, err = tree.Stage(ctx, []string{s.Name}, req)
-	if err := errors.Join(err, tree.Close()); err != nil {
+	})
+	if err != nil {
 		return err
 	}
 	if err := s.checkKey(ctx, req.Reading != nil); err != nil {
@@ -142,7 +142,7 @@ func (s *scratch) commit(ctx context.Context, branch ref.Name, version []byte) e
 		}
 	}
 	_, err = s.api.Commit(ctx, repo.CommitRequest{Message: string(branch)})
-	return ignore(err, repo.ErrNothing)
+	return plumbing.Ignore(err, repo.ErrNothing)
 }
 
 // checkKey fails if the table has lost the key of the first version, or is new and has found another.
@@ -159,11 +159,4 @@ func (s *scratch) checkKey(ctx context.Context, isNew bool) error {
 		return errKeyLost
 	}
 	return nil
-}
-
-func ignore(err, expected error) error {
-	if errors.Is(err, expected) {
-		return nil
-	}
-	return err
 }

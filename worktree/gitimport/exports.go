@@ -49,20 +49,18 @@ func (im *importer) handOverFiles(repository string, home ref.Name) error {
 	for _, f := range im.files {
 		files = append(files, gitfiles.File{Path: f.path, Table: f.table})
 	}
-	tree, err := worktree.Open(im.api, repository, "aergo import-git")
-	if err != nil {
+	return worktree.With(im.api, repository, "aergo import-git", func(tree *worktree.Tree) error {
+		done, err := tree.Git().HandOver(im.ctx, files, im.refs[home].head)
+		for _, f := range files {
+			if done[f].WasWorkingFile {
+				im.note("%s is followed through git, so git's copy is no longer read or written", f.Path)
+			}
+			for _, block := range slices.Compact(slices.Sorted(slices.Values(done[f].Shown))) {
+				im.exports = append(im.exports, export{f, block})
+			}
+		}
 		return err
-	}
-	done, err := tree.Git().HandOver(im.ctx, files, im.refs[home].head)
-	for _, f := range files {
-		if done[f].WasWorkingFile {
-			im.note("%s is followed through git, so git's copy is no longer read or written", f.Path)
-		}
-		for _, block := range slices.Compact(slices.Sorted(slices.Values(done[f].Shown))) {
-			im.exports = append(im.exports, export{f, block})
-		}
-	}
-	return errors.Join(err, tree.Close())
+	})
 }
 
 // mergeOnce merges git's commits into a branch, so that no exported change counts twice.
@@ -121,11 +119,9 @@ func (im *importer) forgetDoubted(repository string) error {
 	if im.doubted == nil {
 		return nil
 	}
-	tree, err := worktree.Open(im.api, repository, "aergo import-git")
-	if err != nil {
-		return err
-	}
-	return errors.Join(tree.Git().ForgetExports(im.ctx, im.doubted), tree.Close())
+	return worktree.With(im.api, repository, "aergo import-git", func(tree *worktree.Tree) error {
+		return tree.Git().ForgetExports(im.ctx, im.doubted)
+	})
 }
 
 // maxSuspects is how many of a table's last commits may be taken for the source of another clone's export.

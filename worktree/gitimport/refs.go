@@ -159,7 +159,8 @@ func (im *importer) findBranches(listed []listedRef) (all []gitRef, preferred [2
 		}
 	}
 	if len(skipped) > 0 {
-		im.note("skipped the branches of other remotes: %s; to import one, run git branch NAME %s", listFirst(skipped), skipped[0])
+		const most = 5
+		im.note("skipped the branches of other remotes: %s; to import one, run git branch NAME %s", words.Some(skipped, most), skipped[0])
 	}
 
 	for i, p := range all { // a job's folder may keep a local branch from long ago
@@ -233,12 +234,6 @@ func (im *importer) giveValidNames(all []gitRef) {
 		}
 		p.name, taken[name] = name, true
 	}
-}
-
-// listFirst lists the first few names.
-func listFirst(names []string) string {
-	const most = 5
-	return words.Some(names, most)
 }
 
 // uniqueRefName converts the name of a git branch or tag to a valid ref name that is not in taken.

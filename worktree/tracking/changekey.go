@@ -12,7 +12,6 @@ import (
 	"aergo/format/formats"
 	"aergo/ops/importer"
 	"aergo/repo"
-	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/hiddenkey"
 	"aergo/table/value"
@@ -119,7 +118,7 @@ func (t *Files) pinColumns(ctx context.Context, name string, schema *table.Schem
 	f.Fields = fields
 
 	text, err := json.Marshal(f.Layout)
-	layout := value.Field{Name: form.LayoutField, Enc: value.AppendText(nil, string(text))}
-	put := table.Spec{Code: table.Put, Table: repo.TrackedFilesTable, Key: []key.Component{key.Text(name)}, Fields: []value.Field{layout}}
+	put := importer.TrackingPut(name)
+	put.Fields = []value.Field{{Name: form.LayoutField, Enc: value.AppendText(nil, string(text))}}
 	return []table.Spec{put}, err
 }

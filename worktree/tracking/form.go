@@ -13,7 +13,6 @@ import (
 	"aergo/ops/importer"
 	"aergo/repo"
 	"aergo/table"
-	"aergo/table/value"
 	"aergo/worktree/contents"
 	"aergo/worktree/filename"
 	"aergo/worktree/record"
@@ -100,9 +99,7 @@ func (t *Files) FirstName(name string, w *record.File) string {
 	if filename.IsOtherTable(name) {
 		name, w = filename.Path(name), cmp.Or(t.record.Files[filename.Path(name)], w)
 	}
-	enc, _ := table.Lookup(t.Rows[name], importer.FirstNameField)
-	first, _ := value.AsText(enc)
-	return cmp.Or(string(first), w.RenamedFrom, name)
+	return importer.LayoutPath(cmp.Or(w.RenamedFrom, name), t.Rows[name])
 }
 
 // Layout reads the row order and spelling that the repository stores for a file, which all clones share.

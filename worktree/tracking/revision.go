@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/format/workbook"
+	"aergo/ops/importer"
 	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/state/key"
@@ -45,12 +46,12 @@ func PlainAt(ctx context.Context, api repo.API, rev string) (map[string]string, 
 		}
 		return err
 	})
-	if err != nil && !isAbsentTable(err) {
+	if importer.IgnoreAbsentTable(err) != nil {
 		return nil, err
 	}
 	for name, tableName := range files {
 		schema, err := api.Schema(ctx, tableName, rev)
-		if err != nil && !isAbsentTable(err) {
+		if importer.IgnoreAbsentTable(err) != nil {
 			return nil, err
 		}
 		if !linetable.Is(schema) { // it was dropped, or a filtered clone omits it
@@ -58,10 +59,6 @@ func PlainAt(ctx context.Context, api repo.API, rev string) (map[string]string, 
 		}
 	}
 	return files, nil
-}
-
-func isAbsentTable(err error) bool {
-	return errors.Is(err, repo.ErrNoTable) || errors.Is(err, repo.ErrOtherTable)
 }
 
 // ReadLines returns the lines of a plain file at a revision, or none if its table does not exist there.

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 
+	"aergo/ops/importer"
 	"aergo/repo"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -52,9 +53,7 @@ func (t *Files) readAt(ctx context.Context, rev string) (map[string]string, erro
 		}
 		return err
 	})
-	if errors.Is(err, repo.ErrNoTable) || errors.Is(err, repo.ErrOtherTable) {
-		err = nil
-	}
+	err = importer.IgnoreAbsentTable(err)
 	for name, w := range t.record.Files {
 		if filename.IsExternal(name) {
 			tracked[name] = w.Table

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"slices"
 
-	"aergo/format"
 	"aergo/internal/problem"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
@@ -98,10 +97,7 @@ func (s *settlement) settleRows(e *importer.Edits, changes change.List, disputed
 		return changes, nil
 	}
 
-	rows, repeats := map[string]*format.Change{}, map[string]int{}
-	for i := range changes {
-		rows[change.KeyText(changes[i].Tuple)] = &changes[i]
-	}
+	rows, repeats := changes.ByKeyText(), map[string]int{}
 	var kept change.Cells
 	for _, cell := range e.NameRows(disputed) {
 		row := rows[cell.Key]

@@ -238,21 +238,12 @@ func checkName(name string) error {
 
 func isMissing(ctx context.Context, api repo.API, tableName string) (bool, error) {
 	tables, err := api.Tables(ctx, "")
-	for _, t := range tables {
-		if t.Name == tableName {
-			return false, err
-		}
-	}
-	return true, err
+	return !slices.ContainsFunc(tables, func(t repo.Table) bool { return t.Name == tableName }), err
 }
 
 // inFolder calls fn with the repository's own working files.
 func (p *Plan) inFolder(api repo.API, fn func(*worktree.Tree) error) error {
-	t, err := worktree.Open(api, p.repository, "aergo web")
-	if err != nil {
-		return err
-	}
-	return errors.Join(fn(t), t.Close())
+	return worktree.With(api, p.repository, "aergo web", fn)
 }
 
 // compareWithFolder determines whether the upload is the working file itself, and fails if it would collide

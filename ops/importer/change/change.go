@@ -45,6 +45,15 @@ func (all List) ByKey() map[string]*format.Change {
 	return byKey
 }
 
+// ByKeyText is like ByKey, for keys as a [Cell] has them.
+func (all List) ByKeyText() map[string]*format.Change {
+	rows := make(map[string]*format.Change, len(all))
+	for i := range all {
+		rows[KeyText(all[i].Tuple)] = &all[i]
+	}
+	return rows
+}
+
 // Where returns the changes with only the cells for which fn returns true. fn may modify the cell that it is
 // given.
 func (all List) Where(fn func(row *format.Change, cell *format.FieldChange) bool) (out List) {

@@ -219,10 +219,15 @@ func (all Cells) Summary() string {
 }
 
 // Cells lists the cells that a file's edits change, and the rows that they add or remove.
-func (all List) Cells() (cells Cells) {
+func (all List) Cells() Cells {
+	return all.CellsWith(func(c format.Change) Cell { return RowOf(c.Tuple, c.Removed, "there") })
+}
+
+// CellsWith is like Cells, with a function that describes an added or removed row.
+func (all List) CellsWith(describeRow func(format.Change) Cell) (cells Cells) {
 	for _, c := range all {
 		if c.Added || c.Removed {
-			cells = append(cells, RowOf(c.Tuple, c.Removed, "there"))
+			cells = append(cells, describeRow(c))
 			continue
 		}
 		for _, f := range c.Fields {

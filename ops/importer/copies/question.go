@@ -72,8 +72,7 @@ func (q *Question) Sentence() string {
 	case 1:
 		return fmt.Sprintf("Was %s edited before %s's %s arrived?", q.File, q.Authors[0], changes)
 	}
-	return fmt.Sprintf("Was %s edited before the %s by %s and %s arrived?",
-		q.File, changes, strings.Join(q.Authors[:len(q.Authors)-1], ", "), q.Authors[len(q.Authors)-1])
+	return fmt.Sprintf("Was %s edited before the %s by %s arrived?", q.File, changes, words.Join(q.Authors, "and"))
 }
 
 // Reason says why the answer matters.
