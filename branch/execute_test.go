@@ -99,7 +99,7 @@ func randomTree(t testing.TB, rng *rand.Rand, lists *dtt.Lists, first, n, levels
 	}
 	side := dtt.Par(parts...)
 	rest := lists.Len() - first - n
-	if dtt.Check(lists, dtt.Seq(dtt.Serial(first), side, dtt.Serial(rest))) == nil {
+	if new(dtt.Checker).Check(lists, dtt.Seq(dtt.Serial(first), side, dtt.Serial(rest))) == nil {
 		return side
 	}
 	return dtt.Seq(parts...)

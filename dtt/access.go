@@ -74,12 +74,7 @@ type Lists struct {
 }
 
 // Len returns the number of transactions.
-func (l *Lists) Len() int {
-	if len(l.starts) == 0 {
-		return 0
-	}
-	return len(l.starts) - 1
-}
+func (l *Lists) Len() int { return max(len(l.starts)-1, 0) }
 
 // Units returns one more than the largest [Unit] number in the lists, or 0 if they hold no access.
 func (l *Lists) Units() int { return l.units }

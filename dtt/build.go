@@ -74,12 +74,6 @@ const (
 	maxFailedSearches = 2       // failed searches that may scan to the end of a range
 )
 
-// Build calls Planner.Build on a new Planner.
-func Build(l *Lists, costs []uint32, opt Options) Tree {
-	var p Planner
-	return p.Build(l, costs, opt)
-}
-
 // Planner builds trees. It reuses its memory between builds: up to 40 bytes per unit and about 25 per
 // transaction. The zero value is ready to use. It is not safe for concurrent use.
 type Planner struct {
@@ -215,7 +209,7 @@ func (p *Planner) buildSeries(a, b, levels int) Tree {
 		return p.leaf(b - a)
 	}
 	var s series
-	p.findSegments(a, b, p.weights, p.scan, func(start, end int, pays bool) {
+	p.findSegments(a, b, func(start, end int, pays bool) {
 		if pays {
 			s.add(p.buildParallel(start, end, levels))
 		} else {
@@ -249,14 +243,14 @@ func (s *series) tree() Tree { return Seq(append(s.parts, Serial(s.serial))...) 
 // doubles until a segment is found, so the time spent is proportional to the segment's length. After
 // maxFailedSearches searches have reached b without finding a segment, the budget doubles only when the
 // search moves on to a later start. The time is then proportional to the number of transactions skipped.
-func (p *Planner) findSegments(a, b int, costs weights, scan scanner, yield func(start, end int, pays bool)) {
+func (p *Planner) findSegments(a, b int, yield func(start, end int, pays bool)) {
 	first := firstBudget * p.minLeaf
 	budget, failures := first, 0
 	for a < b && p.visits <= p.visitsMax {
-		start, end, pays := p.search(a, b, budget, scan)
-		for total := costs.between(a, b); !pays && failures < maxFailedSearches && budget < total; {
+		start, end, pays := p.search(a, b, budget)
+		for total := p.weights.between(a, b); !pays && failures < maxFailedSearches && budget < total; {
 			budget *= 2
-			start, end, pays = p.search(a, b, budget, scan)
+			start, end, pays = p.search(a, b, budget)
 		}
 		if pays {
 			yield(a, start, false)
@@ -268,7 +262,7 @@ func (p *Planner) findSegments(a, b int, costs weights, scan scanner, yield func
 		if failures <= maxFailedSearches {
 			budget = first
 		}
-		end = a + 1 + sort.Search(b-a-1, func(i int) bool { return costs.between(a, a+1+i) >= budget/2 })
+		end = a + 1 + sort.Search(b-a-1, func(i int) bool { return p.weights.between(a, a+1+i) >= budget/2 })
 		yield(a, end, false)
 		a, budget = end, min(2*budget, maxBudget)
 	}
@@ -278,17 +272,12 @@ func (p *Planner) findSegments(a, b int, costs weights, scan scanner, yield func
 // search looks for a run of transactions that is worth running in parallel, and that starts at position a or
 // a+1. It also tries a+1 because the transaction at a ended the previous run, and may conflict with all
 // others.
-func (p *Planner) search(a, b int, budget uint64, scan scanner) (start, end int, pays bool) {
+func (p *Planner) search(a, b int, budget uint64) (start, end int, pays bool) {
 	for start = a; start < min(a+2, b) && !pays; start++ {
-		end, pays = scan(start, b, budget)
+		end, pays = p.scan(start, b, budget)
 	}
 	return start - 1, end, pays
 }
-
-// scanner looks for a run of consecutive transactions that starts at index a and ends at index b at the
-// latest. It returns the best end, and reports whether that run is worth executing in parallel. It gives up
-// once it has examined transactions with a total cost of budget without finding such an end.
-type scanner func(a, b int, budget uint64) (end int, pays bool)
 
 // unbounded is the budget that makes a scan run to the end.
 const unbounded = math.MaxUint64
@@ -297,8 +286,11 @@ const unbounded = math.MaxUint64
 // that can be doubled without overflow.
 const maxBudget = 1 << 62
 
-// scan implements [scanner]. It also divides the transactions that it has seen into ranges that do not
-// conflict with each other, and leaves the starts of these ranges in p.ranges.
+// scan looks for a run of consecutive transactions that starts at index a and ends at index b at the latest.
+// It returns the best end, and reports whether that run is worth executing in parallel. It gives up once it
+// has examined transactions with a total cost of budget without finding such an end. It also divides the
+// transactions that it has seen into ranges that do not conflict with each other, and leaves the starts of
+// these ranges in p.ranges.
 //
 // When a transaction conflicts with an earlier transaction, all ranges from the earlier transaction on merge.
 // It suffices to track, for each unit of data, its first access and the bitwise OR of its access modes. When

@@ -35,12 +35,6 @@ func (e *ConflictError) Error() string {
 // Unwrap returns ErrConflict.
 func (e *ConflictError) Unwrap() error { return ErrConflict }
 
-// Check calls Checker.Check on a new Checker.
-func Check(l *Lists, t Tree) error {
-	var c Checker
-	return c.Check(l, t)
-}
-
 // Checker checks transaction trees against access lists. Between checks it reuses its memory, which is 12
 // bytes for each piece of state ([Unit]). The zero value is ready to use. It is not safe for concurrent use.
 type Checker struct {

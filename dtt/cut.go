@@ -1,7 +1,6 @@
 package dtt
 
 import (
-	"bytes"
 	"cmp"
 	"slices"
 	"sort"
@@ -25,12 +24,6 @@ type Claim struct {
 type cut struct {
 	node   uint32
 	claims []Claim // in the order of the units
-}
-
-func (c *cut) equal(o *cut) bool {
-	return c.node == o.node && slices.EqualFunc(c.claims, o.claims, func(a, b Claim) bool {
-		return a.Unit == b.Unit && bytes.Equal(a.Value, b.Value)
-	})
 }
 
 // Halves returns a cut: a tree in which right follows left, but may start early from values that are stated

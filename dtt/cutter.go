@@ -5,12 +5,6 @@ const (
 	cutWindow        = 8 // a cut is within 1/cutWindow of the cost from the middle
 )
 
-// Checkpoint calls Planner.Checkpoint on a new Planner.
-func Checkpoint(t Tree, l *Lists, costs []uint32, opt Options) Tree {
-	var p Planner
-	return p.Checkpoint(t, l, costs, opt)
-}
-
 // Checkpoint adds [Cut] nodes to t, whose two halves run in parallel because the values between them are
 // stated in advance (see [Halves] and [Claim]). It recursively halves each serial stretch that costs more
 // than one worker's share of the block. It cuts at a position where the two halves conflict on few pieces of

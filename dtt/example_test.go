@@ -24,9 +24,11 @@ func Example() {
 		fmt.Println(err)
 		return
 	}
-	tree := dtt.Build(lists, nil, dtt.Options{MinLeaf: 1})
-	fmt.Println(tree, dtt.Check(lists, tree))
-	fmt.Println(dtt.Check(lists, dtt.Par(dtt.Serial(2), dtt.Serial(3))))
+	var planner dtt.Planner
+	var checker dtt.Checker
+	tree := planner.Build(lists, nil, dtt.Options{MinLeaf: 1})
+	fmt.Println(tree, checker.Check(lists, tree))
+	fmt.Println(checker.Check(lists, dtt.Par(dtt.Serial(2), dtt.Serial(3))))
 	fmt.Println(tree.Work(nil), tree.CriticalPath(nil))
 
 	pool := dtt.NewPool(2)
@@ -48,7 +50,7 @@ func Example() {
 
 // Six transfers that all touch account 0 form one chain. A cut in the middle lets the two halves run in
 // parallel.
-func ExampleCheckpoint() {
+func ExamplePlanner_Checkpoint() {
 	var b dtt.ListBuilder
 	for i := range 6 {
 		b.Begin()
@@ -61,8 +63,9 @@ func ExampleCheckpoint() {
 		return
 	}
 	opt := dtt.Options{MinLeaf: 1, Workers: 2}
-	tree := dtt.Build(lists, nil, opt)
-	cut := dtt.Checkpoint(tree, lists, nil, opt)
+	var planner dtt.Planner
+	tree := planner.Build(lists, nil, opt)
+	cut := planner.Checkpoint(tree, lists, nil, opt)
 	fmt.Println(tree, tree.CriticalPath(nil), cut, cut.CriticalPath(nil))
 	// Output:
 	// 6 6 C[0](3,3) 3

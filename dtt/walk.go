@@ -112,22 +112,3 @@ func (n Node) write(b *strings.Builder) {
 	}
 	b.WriteByte(')')
 }
-
-// Equal reports whether t and o have the same structure, and whether their Cut nodes state the same values in
-// advance (see [Claim]).
-func (t Tree) Equal(o Tree) bool {
-	if len(t.nodes) != len(o.nodes) || len(t.cuts) != len(o.cuts) {
-		return false
-	}
-	for i := range t.nodes {
-		if t.nodes[i] != o.nodes[i] {
-			return false
-		}
-	}
-	for i := range t.cuts {
-		if !t.cuts[i].equal(&o.cuts[i]) {
-			return false
-		}
-	}
-	return true
-}

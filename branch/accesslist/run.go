@@ -130,9 +130,9 @@ type windowBase struct {
 
 // advance updates s after a window, a group of consecutive transactions, has run. It applies the window's
 // changes to the rows, and records the lengths of the key prefixes that the window scanned.
-func (s *windowBase) advance(result *optimistic.Discovery[unit, content], window []Accesses) {
-	for _, c := range result.Changes {
-		if u := result.Keys[c.Unit]; !u.isPrefix {
+func (s *windowBase) advance(changes []optimistic.Change[unit, content], window []Accesses) {
+	for _, c := range changes {
+		if u := c.Key; !u.isPrefix {
 			s.rows.Set(u.key, c.Value.row)
 			s.indexes.Add([]byte(u.key), c.Value.row)
 		}

@@ -37,7 +37,8 @@ func samePool(a, b *branch.PendingBatch) bool {
 	}
 	return a.Base == b.Base && a.TimeMillis == b.TimeMillis && a.IsTimed == b.IsTimed &&
 		slices.Equal(a.Closed, b.Closed) && bytes.Equal(a.Open.Encode(), b.Open.Encode()) &&
-		a.Done.Count == b.Done.Count && (a.Done.Count == 0 || a.Done.State == b.Done.State && a.Done.Tree.Equal(b.Done.Tree) &&
+		a.Done.Count == b.Done.Count && (a.Done.Count == 0 || a.Done.State == b.Done.State &&
+		bytes.Equal(a.Done.Tree.Append(nil), b.Done.Tree.Append(nil)) &&
 		slices.Equal(a.Done.Runs, b.Done.Runs) && bytes.Equal(a.Done.Receipts.Encode(), b.Done.Receipts.Encode()))
 }
 

@@ -19,15 +19,12 @@ type State[K comparable, V any] interface {
 	Equal(a, b V) bool
 }
 
-// Discoverer runs blocks on a state with arbitrary keys, and returns the keys that each transaction accessed
-// and the resulting changes. It runs one block at a time and reuses its memory. Use strings for byte keys,
-// since keys must not change while a block runs.
+// Discoverer runs blocks on a state with arbitrary keys, and returns the resulting changes. It runs one block
+// at a time and reuses its memory. Use strings for byte keys, since keys must not change while a block runs.
 type Discoverer[K comparable, V any] struct {
-	keys    *Keys[K]
-	engine  *Engine[V]
-	views   []paddedKeyView[K, V] // by worker
-	builder dtt.ListBuilder
-	numbers []dtt.Unit // unit in keys -> unit in the result, or unnumbered
+	keys   *Keys[K]
+	engine *Engine[V]
+	views  []paddedKeyView[K, V] // by worker
 }
 
 // paddedKeyView keeps the views of different workers on separate cache lines.
@@ -36,23 +33,9 @@ type paddedKeyView[K comparable, V any] struct {
 	_ [48]byte
 }
 
-// Discovery holds the accesses and the changes that a [Discoverer] has found by running a block. It is valid
-// until the Discoverer's next run.
-type Discovery[K comparable, V any] struct {
-	// Lists are the exact access lists of the transactions. The pieces of state ([dtt.Unit]) in them are
-	// numbered in the order in which a serial run first touches them, regardless of scheduling.
-	Lists *dtt.Lists
-	// Keys holds the key of each piece of state, indexed by its [dtt.Unit] number in Lists.
-	Keys []K
-	// Changes holds the final value of each piece of state ([dtt.Unit]) that the block has changed, in the
-	// order of the first change.
-	Changes []Change[V]
-}
-
-// Change is the value that a piece of state, such as a field, has after a block. The piece is identified by
-// its [dtt.Unit] number in [Discovery].Lists.
-type Change[V any] struct {
-	Unit  dtt.Unit
+// Change is the value that a key has after a block.
+type Change[K comparable, V any] struct {
+	Key   K
 	Value V
 }
 
@@ -97,13 +80,7 @@ type keyedLedger[K comparable, V any] struct {
 	keys *Keys[K]
 }
 
-func (l keyedLedger[K, V]) Load(u dtt.Unit) (value V, err error) {
-	key, ok := l.keys.Key(u)
-	if !ok {
-		return value, dtt.ErrAccess
-	}
-	return l.State.Load(key)
-}
+func (l keyedLedger[K, V]) Load(u dtt.Unit) (V, error) { return l.State.Load(l.keys.Key(u)) }
 
 // NewDiscoverer returns a Discoverer for the given state, which may change between blocks.
 func NewDiscoverer[K comparable, V any](state State[K, V]) *Discoverer[K, V] {
@@ -111,10 +88,11 @@ func NewDiscoverer[K comparable, V any](state State[K, V]) *Discoverer[K, V] {
 	return &Discoverer[K, V]{keys: keys, engine: New[V](keyedLedger[K, V]{state, keys})}
 }
 
-// Run runs a block of n transactions like Engine.Run, and returns its result.
+// Run runs a block of n transactions like Engine.Run. It returns the final value of each key that the block
+// has changed, in the order of the first change.
 func (d *Discoverer[K, V]) Run(
 	ctx context.Context, pool *dtt.Pool, n int, execute func(ctx context.Context, tx int, view *KeyView[K, V]) error,
-) (*Discovery[K, V], error) {
+) ([]Change[K, V], error) {
 	d.keys.Reset()
 	if len(d.views) != pool.Workers() {
 		d.views = make([]paddedKeyView[K, V], pool.Workers())
@@ -127,38 +105,14 @@ func (d *Discoverer[K, V]) Run(
 	if err != nil {
 		return nil, err
 	}
-	return d.result()
-}
 
-// unnumbered marks a [dtt.Unit] that has no number in the [Discovery] yet, because no final execution of a
-// transaction has touched it so far.
-const unnumbered = dtt.Unit(dtt.MaxUnits)
-
-// result collects the result of a successful run.
-func (d *Discoverer[K, V]) result() (*Discovery[K, V], error) {
-	out := &Discovery[K, V]{}
-	d.numbers = d.numbers[:0]
-	for range d.keys.Len() {
-		d.numbers = append(d.numbers, unnumbered)
-	}
-	var err error
-	out.Lists, err = d.engine.lists(&d.builder, func(u dtt.Unit) dtt.Unit {
-		if d.numbers[u] == unnumbered {
-			d.numbers[u] = dtt.Unit(len(out.Keys))
-			key, _ := d.keys.Key(u)
-			out.Keys = append(out.Keys, key)
-		}
-		return d.numbers[u]
-	})
-	if err != nil {
-		return nil, err
-	}
+	var changes []Change[K, V]
 	err = d.engine.Changes(func(u dtt.Unit, value V) error {
-		out.Changes = append(out.Changes, Change[V]{d.numbers[u], value})
+		changes = append(changes, Change[K, V]{d.keys.Key(u), value})
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	return out, nil
+	return changes, nil
 }

@@ -1,6 +1,6 @@
 // Package optimistic runs a block of transactions in parallel without declared access lists. The result is
-// that of serial execution, and includes the units that each transaction accessed. A proposer builds a
-// transaction tree from these lists; see package dtt.
+// that of serial execution. A proposer notes what the last execution of each transaction has accessed, and
+// builds a transaction tree from these lists; see package dtt.
 //
 // The algorithm is Block-STM (Gelashvili, Spiegelman, Xiang, Danezis, Li, Malkhi, Xia and Zhou, 2022).
 // Transactions run speculatively against a multi-version memory, in which each reads the latest version below

@@ -216,10 +216,7 @@ func (e *Engine[V]) validate(w *worker[V], t task) task {
 }
 
 // arena allocates entries that never move and are freed all at once.
-type arena[T any] struct {
-	block []T
-	full  [][]T // earlier blocks of this run
-}
+type arena[T any] struct{ block []T }
 
 const arenaBlock = 1 << 10
 
@@ -242,12 +239,11 @@ func (a *arena[T]) alloc(x T) *T {
 // last, so after a few runs a single block suffices.
 func (a *arena[T]) reserve(n int) {
 	if len(a.block)+n > cap(a.block) {
-		a.full = append(a.full, a.block)
 		a.block = make([]T, 0, max(arenaBlock, 2*cap(a.block), n))
 	}
 }
 
 func (a *arena[T]) reset() {
 	clear(a.block)
-	a.block, a.full = a.block[:0], nil
+	a.block = a.block[:0]
 }

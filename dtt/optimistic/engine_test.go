@@ -322,10 +322,7 @@ func TestDiscovererGivesSameResultForAnyWorkerCount(t *testing.T) {
 				return b[tx].run(keyViewAdapter{v})
 			})
 			must.Do(t, err)
-			if len(found.Keys) != found.Lists.Units() {
-				t.Fatalf("%d keys for %d units", len(found.Keys), found.Lists.Units())
-			}
-			got := fmt.Sprint(rows(found.Lists), found.Keys, found.Changes)
+			got := fmt.Sprint(found)
 			if i == 0 {
 				want = got
 			}
@@ -371,6 +368,6 @@ func TestListsMakeTrees(t *testing.T) {
 		var builder dtt.ListBuilder
 		lists, err := e.Lists(&builder)
 		must.Do(t, err)
-		must.Do(t, dtt.Check(lists, dtt.Build(lists, nil, dtt.Options{MinLeaf: 1})))
+		must.Do(t, new(dtt.Checker).Check(lists, new(dtt.Planner).Build(lists, nil, dtt.Options{MinLeaf: 1})))
 	}
 }

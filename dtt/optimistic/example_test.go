@@ -22,8 +22,8 @@ func (names) Add(a, b slot) slot              { return slot{a.Amount + b.Amount,
 func (names) Equal(a, b slot) bool            { return a == b }
 
 // Each payment goes to the account that an alias names at the time it runs, so the accounts that it touches
-// are not known in advance. The run discovers them. In the tree built from the result, payments through an
-// alias stay ordered with the change of that alias.
+// are not known in advance. The run discovers them, and payments through an alias stay ordered with the
+// change of that alias.
 func Example() {
 	state := names{"shop": {Alias: "ada"}, "club": {Alias: "cy"}}
 	type payment struct{ alias, moveTo string }
@@ -49,26 +49,12 @@ func Example() {
 		fmt.Println(err)
 		return
 	}
-	for tx := range found.Lists.Len() {
-		fmt.Print(tx, ":")
-		for _, a := range found.Lists.At(tx) {
-			fmt.Printf(" %v %s", a.Mode(), found.Keys[a.Unit()])
-		}
-		fmt.Println()
+	for _, c := range found {
+		fmt.Println(c.Key, c.Value)
 	}
-	for _, c := range found.Changes {
-		fmt.Println(found.Keys[c.Unit], c.Value)
-	}
-	fmt.Println(dtt.Build(found.Lists, nil, dtt.Options{MinLeaf: 1}))
 	// Output:
-	// 0: read shop delta ada
-	// 1: read club delta cy
-	// 2: write shop
-	// 3: read club delta cy
-	// 4: read shop delta bo
 	// ada {5 }
 	// cy {10 }
 	// shop {0 bo}
 	// bo {5 }
-	// S(P(1,1),P(1,1),1)
 }

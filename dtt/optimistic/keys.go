@@ -12,7 +12,6 @@ const keyShards = 64
 
 // Keys assigns a number ([dtt.Unit]) to each key on first use, counting from 0. It is safe for concurrent
 // use. The numbering depends on scheduling, and may include keys that only aborted executions touched.
-// A Discoverer gives a numbering that has neither problem.
 type Keys[K comparable] struct {
 	seed   maphash.Seed
 	shards [keyShards]keyShard[K]
@@ -71,19 +70,9 @@ func (k *Keys[K]) Unit(key K) (dtt.Unit, error) {
 	return u, nil
 }
 
-// Key returns the key to which k has assigned the number u, or false if there is no such key.
-func (k *Keys[K]) Key(u dtt.Unit) (key K, ok bool) {
+// Key returns the key to which k has assigned the number u.
+func (k *Keys[K]) Key(u dtt.Unit) K {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
-	if uint64(u) >= uint64(len(k.keys)) {
-		return key, false
-	}
-	return k.keys[u], true
-}
-
-// Len returns the number of keys.
-func (k *Keys[K]) Len() int {
-	k.mu.RLock()
-	defer k.mu.RUnlock()
-	return len(k.keys)
+	return k.keys[u]
 }

@@ -187,3 +187,26 @@ func rows(l *dtt.Lists) [][]dtt.Access {
 	}
 	return out
 }
+
+// Lists resets b, and uses it to build the access lists of the block that e has run most recently.
+func (e *Engine[V]) Lists(b *dtt.ListBuilder) (*dtt.Lists, error) {
+	b.Reset()
+	if !e.complete {
+		return nil, ErrNoResult
+	}
+	for tx := range e.records[:e.ran] {
+		r := e.records[tx].Load()
+		b.Begin()
+		for i := range r.reads {
+			b.Add(r.reads[i].unit, dtt.Read)
+		}
+		for i := range r.changes {
+			mode := dtt.Write
+			if r.changes[i].kind == kindDelta {
+				mode = dtt.Delta
+			}
+			b.Add(r.changes[i].unit, mode)
+		}
+	}
+	return b.Lists()
+}

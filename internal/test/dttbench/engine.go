@@ -60,7 +60,8 @@ func newFixture(ctx context.Context, lists *dtt.Lists, roundsPerMicrosecond int)
 	}
 	b.runRange(0, lists.Len())
 	b.digest = b.Digest()
-	tree := dtt.Checkpoint(dtt.Build(lists, b.costs, b.options), lists, b.costs, b.options)
+	var planner dtt.Planner
+	tree := planner.Checkpoint(planner.Build(lists, b.costs, b.options), lists, b.costs, b.options)
 	pool := dtt.NewPool(1)
 	defer pool.Close()
 	b.Reset()

@@ -46,7 +46,7 @@ func TestStandardLoadsAreRepeatableAndOfRequestedSize(t *testing.T) {
 
 // branches returns the number of leaves that can run in parallel, if a leaf may be a single transaction.
 func branches(l *dtt.Lists) int {
-	return dtt.Build(l, nil, dtt.Options{MinLeaf: 1, Workers: l.Len()}).Leaves()
+	return new(dtt.Planner).Build(l, nil, dtt.Options{MinLeaf: 1, Workers: l.Len()}).Leaves()
 }
 
 // run executes a block's transactions in the given order, or in block order if order is nil. It returns the
