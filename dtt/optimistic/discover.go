@@ -6,14 +6,14 @@ import (
 	"aergo/dtt"
 )
 
-// State gives the engine the values that a block's transactions access. It is like [Ledger], but identifies
-// each value by a key of type K. Its methods are called concurrently, and must be pure functions while a
-// block runs.
+// State gives the engine the values that a block's transactions access, each identified by a key of type K.
+// Its methods are called concurrently, and must be pure functions while a block runs.
 type State[K comparable, V any] interface {
 	// Load returns the value of a key before the block. The engine never modifies the value.
 	Load(key K) (V, error)
 	// Add returns the result of applying delta, a relative change such as an increment, to value. If value is
-	// itself a delta, the result is the two deltas combined. See [Ledger].
+	// itself a delta, the result is the two deltas combined. Add must be associative, and deltas to the same
+	// key must commute.
 	Add(value, delta V) V
 	// Equal reports whether a and b are indistinguishable to every transaction.
 	Equal(a, b V) bool

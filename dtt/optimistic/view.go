@@ -12,18 +12,8 @@ import (
 // an error.
 var ErrBlocked = errors.New("value is about to change")
 
-// Ledger provides the state before the block and the operations on values. Its methods are called
-// concurrently, and must be pure functions while the block runs.
-type Ledger[V any] interface {
-	// Load returns the value that the piece of state u has before the block. The engine never modifies the
-	// value.
-	Load(u dtt.Unit) (V, error)
-	// Add applies a delta, such as an increment, to a value, or combines two deltas. Add must be associative,
-	// and deltas to the same [dtt.Unit] must commute.
-	Add(value, delta V) V
-	// Equal reports whether a and b are indistinguishable to every transaction.
-	Equal(a, b V) bool
-}
+// Ledger is a [State] whose keys are the numbers of its pieces of state.
+type Ledger[V any] = State[dtt.Unit, V]
 
 // read records the value that one execution of a transaction read from a piece of state ([dtt.Unit]), before
 // the execution's own changes are applied.
