@@ -1,6 +1,11 @@
 package dtt
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+
+	"aergo/internal/minheap"
+)
 
 // weights holds the prefix sums of transaction costs. In the zero value every transaction costs 1.
 type weights struct {
@@ -93,21 +98,21 @@ func (p plan) makespan(w weights, workers int) uint64 {
 	if len(t.nodes) == 0 {
 		return 0
 	}
-	s := schedule{plan: p}
-	s.pending = make([]uint32, len(t.nodes))
+	s := schedule{plan: p, pending: make([]uint32, len(t.nodes))}
+	s.ready.Less = cmp.Less[uint32]
 	s.open(0)
-	running := heap[event]{less: func(a, b event) bool { return a.time < b.time || a.time == b.time && a.leaf < b.leaf }}
+	running := minheap.Heap[event]{Less: func(a, b event) bool { return a.time < b.time || a.time == b.time && a.leaf < b.leaf }}
 	now := uint64(0)
 	for free := max(workers, 1); ; {
-		for free > 0 && s.ready.len() > 0 {
-			leaf := s.ready.pop()
-			running.push(event{now + w.of(&t.nodes[leaf]), leaf})
+		for free > 0 && len(s.ready.Items) > 0 {
+			leaf := s.ready.Pop()
+			running.Push(event{now + w.of(&t.nodes[leaf]), leaf})
 			free--
 		}
-		if running.len() == 0 {
+		if len(running.Items) == 0 {
 			return now
 		}
-		done := running.pop()
+		done := running.Pop()
 		now = done.time
 		free++
 		s.done(done.leaf)
@@ -125,7 +130,7 @@ type event struct {
 type schedule struct {
 	plan
 	pending []uint32 // the unfinished children of each open P or cut
-	ready   heap[uint32]
+	ready   minheap.Heap[uint32]
 }
 
 func (s *schedule) open(i uint32) {
@@ -133,10 +138,7 @@ func (s *schedule) open(i uint32) {
 		i++
 	}
 	if s.nodes[i].kind == Leaf {
-		if s.ready.less == nil {
-			s.ready.less = func(a, b uint32) bool { return a < b }
-		}
-		s.ready.push(i)
+		s.ready.Push(i)
 		return
 	}
 	children := s.children(i)
@@ -164,44 +166,5 @@ func (s *schedule) done(i uint32) {
 			}
 		}
 		i = p
-	}
-}
-
-// heap is a binary min-heap.
-type heap[T any] struct {
-	items []T
-	less  func(a, b T) bool
-}
-
-func (h *heap[T]) len() int { return len(h.items) }
-
-func (h *heap[T]) push(x T) {
-	h.items = append(h.items, x)
-	for i := len(h.items) - 1; i > 0; {
-		up := (i - 1) / 2
-		if !h.less(h.items[i], h.items[up]) {
-			return
-		}
-		h.items[i], h.items[up] = h.items[up], h.items[i]
-		i = up
-	}
-}
-
-func (h *heap[T]) pop() T {
-	top, last := h.items[0], len(h.items)-1
-	h.items[0] = h.items[last]
-	h.items = h.items[:last]
-	for i := 0; ; {
-		least := i
-		for c := 2*i + 1; c <= 2*i+2 && c < last; c++ {
-			if h.less(h.items[c], h.items[least]) {
-				least = c
-			}
-		}
-		if least == i {
-			return top
-		}
-		h.items[i], h.items[least] = h.items[least], h.items[i]
-		i = least
 	}
 }

@@ -1,8 +1,7 @@
 package diagram
 
 import (
-	"container/heap"
-
+	"aergo/internal/minheap"
 	"aergo/repo"
 )
 
@@ -21,14 +20,15 @@ type Shift struct {
 func Shifts(root *repo.ScheduleNode, workers int) []Shift {
 	var shifts []Shift
 	var ready taskHeap
+	ready.Less = func(a, b task) bool { return a.leaf.First < b.leaf.First }
 	ready.schedule(root, func() {})
 	running := make([]*task, max(workers, 1))
 	ends := make([]uint64, len(running))
 	for now := uint64(0); ; {
 		next := -1
 		for w := range running {
-			if running[w] == nil && len(ready) > 0 {
-				t := heap.Pop(&ready).(task)
+			if running[w] == nil && len(ready.Items) > 0 {
+				t := ready.Pop()
 				running[w], ends[w] = &t, now+t.leaf.Cost
 				shifts = append(shifts, Shift{t.leaf, w, now, ends[w]})
 			}
@@ -52,24 +52,14 @@ type task struct {
 }
 
 // taskHeap is a heap of tasks: the first in block order comes out first.
-type taskHeap []task
-
-func (q taskHeap) Len() int           { return len(q) }
-func (q taskHeap) Swap(i, j int)      { q[i], q[j] = q[j], q[i] }
-func (q taskHeap) Less(i, j int) bool { return q[i].leaf.First < q[j].leaf.First }
-func (q *taskHeap) Push(x any)        { *q = append(*q, x.(task)) }
-func (q *taskHeap) Pop() any {
-	last := (*q)[len(*q)-1]
-	*q = (*q)[:len(*q)-1]
-	return last
-}
+type taskHeap struct{ minheap.Heap[task] }
 
 // schedule queues the leaves of n that can run first, and arranges for done to be called when all leaves of n
 // have run.
 func (q *taskHeap) schedule(n *repo.ScheduleNode, done func()) {
 	switch {
 	case len(n.Children) == 0:
-		heap.Push(q, task{n, done})
+		q.Push(task{n, done})
 	case n.Kind == "series":
 		var next func(i int)
 		next = func(i int) {

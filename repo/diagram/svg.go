@@ -13,12 +13,6 @@ import (
 // WorkersMax is the most workers that a drawing has lanes for.
 const WorkersMax = 64
 
-// Options say how a tree is drawn.
-type Options struct {
-	// Workers is the number of parallel workers to draw, each in its own lane, from 1 to WorkersMax.
-	Workers int
-}
-
 // Sizes in pixels.
 const (
 	svgWidth  = 1200.0
@@ -39,10 +33,10 @@ type bar struct {
 	isCritical bool
 }
 
-// Draw writes an SVG that shows how o.Workers workers would run a block. It fails only if writing to w fails.
-// The colours suit light and dark backgrounds.
-func Draw(w io.Writer, s repo.Schedule, o Options) error {
-	workers := min(max(o.Workers, 1), WorkersMax)
+// Draw writes an SVG that shows how from 1 to WorkersMax workers would run a block, each in its own lane. It
+// fails only if writing to w fails. The colours suit light and dark backgrounds.
+func Draw(w io.Writer, s repo.Schedule, workers int) error {
+	workers = min(max(workers, 1), WorkersMax)
 	var shifts []Shift
 	span := uint64(1)
 	if s.Transactions > 0 {

@@ -68,7 +68,7 @@ func (v *visit) drawSchedule() (answer, error) {
 		return answer{}, err
 	}
 	var out bytes.Buffer
-	err = diagram.Draw(&out, s, diagram.Options{Workers: workers})
+	err = diagram.Draw(&out, s, workers)
 	a.contentType, a.body = svgType, out.Bytes()
 	return a, err
 }

@@ -165,7 +165,7 @@ func (v *visit) treePage() (answer, error) {
 	}
 	if m.Schedule.Transactions > 0 {
 		var timeline strings.Builder
-		if err := diagram.Draw(&timeline, *m.Schedule, diagram.Options{Workers: workers}); err != nil {
+		if err := diagram.Draw(&timeline, *m.Schedule, workers); err != nil {
 			return answer{}, err
 		}
 		m.Timeline = template.HTML(timeline.String()) // diagram escapes users' text

@@ -62,7 +62,7 @@ func (a Commands) dtt(ctx context.Context, rev, svg string, workers int) error {
 			if err != nil {
 				return err
 			}
-			if err := cli.WriteFile(path, func(w io.Writer) error { return diagram.Draw(w, s, diagram.Options{Workers: workers}) }); err != nil {
+			if err := cli.WriteFile(path, func(w io.Writer) error { return diagram.Draw(w, s, workers) }); err != nil {
 				return err
 			}
 		}

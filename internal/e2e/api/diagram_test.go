@@ -85,7 +85,7 @@ func TestDrawnTreeCountsFoldedTransactions(t *testing.T) {
 func drawXML(t *testing.T, s repo.Schedule, workers int) string {
 	t.Helper()
 	var out bytes.Buffer
-	if err := diagram.Draw(&out, s, diagram.Options{Workers: workers}); err != nil {
+	if err := diagram.Draw(&out, s, workers); err != nil {
 		t.Fatal(err)
 	}
 	for dec := xml.NewDecoder(bytes.NewReader(out.Bytes())); ; {

@@ -2,12 +2,12 @@
 package commitgraph
 
 import (
-	"container/heap"
 	"encoding/base64"
 	"encoding/binary"
 	"fmt"
 	"slices"
 
+	"aergo/internal/minheap"
 	"aergo/repo"
 	"aergo/repo/diagram"
 	"aergo/repo/object"
@@ -184,7 +184,7 @@ func Draw(
 ) (steps []Step, below History, ok bool, err error) {
 	g := graph{lanes: slices.Clone(h.Lanes)}
 	seen := map[object.Hash]bool{}
-	var frontier diagram.LatestFirst
+	frontier := minheap.Heap[repo.Block]{Less: diagram.LatestFirst}
 	add := func(id object.Hash) error {
 		if id.IsZero() || seen[id] {
 			return nil
@@ -192,7 +192,7 @@ func Draw(
 		seen[id] = true
 		b, found, err := load(id)
 		if found {
-			heap.Push(&frontier, b)
+			frontier.Push(b)
 		}
 		return err
 	}
@@ -201,8 +201,8 @@ func Draw(
 			return nil, below, false, err
 		}
 	}
-	for frontier.Len() > 0 && len(steps) < limit {
-		b := heap.Pop(&frontier).(repo.Block)
+	for len(frontier.Items) > 0 && len(steps) < limit {
+		b := frontier.Pop()
 		steps = append(steps, g.drawStep(b, isFolded(b)))
 		for _, p := range b.Parents {
 			if err := add(p); err != nil {
@@ -211,10 +211,10 @@ func Draw(
 		}
 	}
 	below.Lanes = g.lanes
-	for _, b := range frontier {
+	for _, b := range frontier.Items {
 		if !slices.Contains(g.lanes, b.ID) {
 			below.Heads = append(below.Heads, b.ID)
 		}
 	}
-	return equalizeWidths(steps), below, frontier.Len() > 0, nil
+	return equalizeWidths(steps), below, len(frontier.Items) > 0, nil
 }
