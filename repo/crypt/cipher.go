@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 
 	"golang.org/x/crypto/chacha20poly1305"
+
+	"aergo/internal/cache"
 )
 
 const keyBytes = chacha20poly1305.KeySize
@@ -21,8 +23,10 @@ const keyBytes = chacha20poly1305.KeySize
 type Cipher struct {
 	set     keySet
 	keys    []dataKey
-	sizes   sizeCache
 	current *Cipher // the cipher without its retired keys
+
+	// sizes remembers the decrypted sizes of files, so that listing the packs again does not open them all.
+	sizes cache.Bounded[fileVersion, int64]
 }
 
 // keySet is the secret part of a key file.
@@ -50,7 +54,7 @@ var inUse = atomic.Bool{}
 func InUse() bool { return inUse.Load() }
 
 func newCipher(set keySet) *Cipher {
-	c := &Cipher{set: set}
+	c := &Cipher{set: set, sizes: cache.NewBounded[fileVersion, int64](maxCachedSizes)}
 	c.current = c
 	if len(set.Retired) > 0 {
 		c.current = newCipher(keySet{Keys: set.Keys})

@@ -8,7 +8,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/go-git/go-billy/v5"
@@ -202,7 +201,7 @@ func (s *filesystem) plainInfo(name string, stored os.FileInfo) (os.FileInfo, er
 	}
 
 	version := versionOf(path.Join(s.Root(), name), stored)
-	if size, ok := s.cipher.sizes.get(version); ok {
+	if size, ok := s.cipher.sizes.Get(version); ok {
 		info.size = size
 		return info, nil
 	}
@@ -221,8 +220,8 @@ func (s *filesystem) plainInfo(name string, stored os.FileInfo) (os.FileInfo, er
 	}
 
 	info.size = plain.end.size()
-	if plain.end.storedBytes == stored.Size() {
-		s.cipher.sizes.put(version, info.size)
+	if plain.end.storedBytes == stored.Size() && version != (fileVersion{}) {
+		s.cipher.sizes.Add(version, info.size, 1)
 	}
 	return info, nil
 }
@@ -249,29 +248,4 @@ func versionOf(name string, stored os.FileInfo) fileVersion {
 	return fileVersion{path: name, storedBytes: stored.Size(), changed: stored.ModTime().UnixNano()}
 }
 
-// sizeCache remembers the decrypted sizes of files, so that listing the packs again does not open them all.
-type sizeCache struct {
-	mu    sync.Mutex
-	sizes map[fileVersion]int64
-}
-
 const maxCachedSizes = 1 << 15
-
-func (c *sizeCache) get(v fileVersion) (int64, bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	size, ok := c.sizes[v]
-	return size, ok
-}
-
-func (c *sizeCache) put(v fileVersion, size int64) {
-	if v == (fileVersion{}) {
-		return
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.sizes == nil || len(c.sizes) == maxCachedSizes {
-		c.sizes = map[fileVersion]int64{}
-	}
-	c.sizes[v] = size
-}

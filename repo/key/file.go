@@ -54,21 +54,6 @@ const (
 	openToOthers = 0o077
 )
 
-// writeFileFor writes priv to a new key file at path, encrypted to the recipients if there are any.
-func writeFileFor(fs billy.Filesystem, path, name string, priv Private, recipients []string) error {
-	if err := CheckName(name); err != nil {
-		return err
-	}
-	if priv.IsZero() {
-		return fmt.Errorf("%s: %w: no private key given", path, ErrBadKeyFile)
-	}
-	text, err := encodeFor(name, priv, recipients)
-	if err != nil {
-		return err
-	}
-	return createPrivate(fs, path, text)
-}
-
 // createPrivate writes text to a new file at path, readable by its owner only, and returns when it is
 // durable. An existing file is never modified: the error wraps ErrExists.
 //

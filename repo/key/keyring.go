@@ -111,7 +111,14 @@ func (k *Keyring) Add(ctx context.Context, name string, priv Private) error {
 		}
 		recipients = []string{ids.Recipient()}
 	}
-	return writeFileFor(k.fs, name+keySuffix, name, priv, recipients)
+	if priv.IsZero() {
+		return fmt.Errorf("%s: %w: no private key given", name+keySuffix, ErrBadKeyFile)
+	}
+	text, err := encodeFor(name, priv, recipients)
+	if err != nil {
+		return err
+	}
+	return createPrivate(k.fs, name+keySuffix, text)
 }
 
 // Load returns the key of an identity. The error wraps ErrBadName, ErrNoKey,

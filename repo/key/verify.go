@@ -5,13 +5,12 @@ import (
 	"crypto/rand"
 	"fmt"
 	"slices"
-	"sync"
-	"sync/atomic"
 
 	"github.com/oasisprotocol/curve25519-voi/curve"
 	"github.com/oasisprotocol/curve25519-voi/primitives/ed25519"
 	"github.com/oasisprotocol/curve25519-voi/primitives/ed25519/extra/cache"
 
+	"aergo/internal/parallel"
 	"aergo/repo/object"
 )
 
@@ -164,51 +163,33 @@ func (v *Verifier) VerifyAll(ctx context.Context, workers int) error {
 	size := min(max((len(v.items)+workers-1)/workers, minGroup), maxGroup)
 	groups := (len(v.items) + size - 1) / size
 
-	var next atomic.Int64 // the next group to take
-	var bad atomic.Int64  // the lowest bad index so far
-	bad.Store(int64(len(v.items)))
-	work := func() {
-		batch := ed25519.NewBatchVerifierWithCapacity(min(size, len(v.items)))
-		for ctx.Err() == nil {
-			start := int(next.Add(1)-1) * size
-			if start >= len(v.items) {
-				return
-			}
-			end := min(start+size, len(v.items))
-			if v.cache.verifyGroup(batch, v.items[start:end]) {
-				continue
-			}
-			for i := start; i < end; i++ {
-				if int64(i) < bad.Load() && !v.cache.verify(&v.items[i]) {
-					storeMin(&bad, int64(i))
-				}
-			}
-		}
+	batches := make([]*ed25519.BatchVerifier, min(workers, groups)) // by worker
+	for i := range batches {
+		batches[i] = ed25519.NewBatchVerifierWithCapacity(min(size, len(v.items)))
 	}
-
-	var wg sync.WaitGroup
-	for range min(workers, groups) - 1 {
-		wg.Go(work)
-	}
-	work()
-	wg.Wait()
+	bad := parallel.For(ctx, workers, groups, func(worker, group int) error {
+		return v.checkRange(batches[worker], group*size, min((group+1)*size, len(v.items)))
+	})
 
 	if err := ctx.Err(); err != nil {
 		return fmt.Errorf("verify signatures: %w", err)
 	}
-	if i := int(bad.Load()); i < len(v.items) {
-		it := &v.items[i]
-		return &BatchError{Index: v.index[i], Public: it.pub, Domain: it.domain, ID: it.id}
+	if bad != nil {
+		return bad
 	}
 	v.cache.good.add(v.items[max(0, len(v.items)-maxGood):]...)
 	return nil
 }
 
-// storeMin sets a to n if n is less.
-func storeMin(a *atomic.Int64, n int64) {
-	for old := a.Load(); n < old; old = a.Load() {
-		if a.CompareAndSwap(old, n) {
-			return
+// checkRange returns a *BatchError for the first invalid signature among the items [start, end).
+func (v *Verifier) checkRange(batch *ed25519.BatchVerifier, start, end int) error {
+	if v.cache.verifyGroup(batch, v.items[start:end]) {
+		return nil
+	}
+	for i := start; i < end; i++ {
+		if s := &v.items[i]; !v.cache.verify(s) {
+			return &BatchError{Index: v.index[i], Public: s.pub, Domain: s.domain, ID: s.id}
 		}
 	}
+	return nil
 }
