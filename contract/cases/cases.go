@@ -110,13 +110,13 @@ func cutDirective(line string) (mark, text string) {
 
 // lineError returns err as a *lang.Error at the given source line. Line 0 means that err belongs to no line.
 func lineError(line int, err error) error {
-	var inner *lang.Error
-	if errors.As(err, &inner) && line == 0 {
+	inner, ok := errors.AsType[*lang.Error](err)
+	if ok && line == 0 {
 		return inner
 	}
 
 	at := &lang.Error{Line: line, Column: min(line, 1), Message: err.Error()}
-	if inner != nil {
+	if ok {
 		at.Help = inner.Help
 	}
 	return at

@@ -113,8 +113,8 @@ func (x *comparison) eachDue(t *relation, list func(*relation) []*constraint, fn
 
 // addBadRow records that a row breaks c. It returns nil if the comparison should look for more such rows.
 func (x *comparison) addBadRow(t *relation, tuple []byte, c *constraint, cause error) error {
-	var coded *pgparse.Error
-	if !errors.As(cause, &coded) {
+	coded, ok := errors.AsType[*pgparse.Error](cause)
+	if !ok {
 		return cause
 	}
 	if x.transition.BlamesAll {

@@ -195,8 +195,8 @@ func (v *survey) inspectView(view pgschema.View) {
 	if err == nil {
 		_, err = v.engine.Compile(st, nil)
 	}
-	coded := new(pgparse.Error)
-	if !errors.As(err, &coded) || strings.HasPrefix(coded.Missing, "pg_") || strings.HasPrefix(coded.Missing, "information_schema.") {
+	coded, ok := errors.AsType[*pgparse.Error](err)
+	if !ok || strings.HasPrefix(coded.Missing, "pg_") || strings.HasPrefix(coded.Missing, "information_schema.") {
 		return
 	}
 	if slices.Contains([]string{pgparse.CodeUndefinedTable, pgparse.CodeUndefinedColumn, "42702"}, coded.Code) {

@@ -52,7 +52,7 @@ func (x *comparison) find(key *expression, wanted map[digest]string, fn func(dig
 		if _, isWanted := wanted[d]; ok && isWanted {
 			return fn(d, r)
 		}
-		if err == nil || isRowsFault(err) {
+		if isRowsFault(err) {
 			return nil
 		}
 		return err

@@ -123,7 +123,7 @@ func (x *comparison) findDoubtedKeys(c *pgschema.Constraint, from, to *expressio
 		if ok {
 			doubted[d] = key.table.stateKey(r.tuple)
 		}
-		if err == nil || isRowsFault(err) {
+		if isRowsFault(err) {
 			return nil
 		}
 		return err

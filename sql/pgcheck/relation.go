@@ -142,8 +142,8 @@ func showKey(tuple []byte) string {
 // refuse returns the error for a row that breaks a constraint. It returns other causes than statement errors
 // unchanged.
 func (t *relation) refuse(tuple []byte, constraint string, cause error) error {
-	var coded *pgparse.Error
-	if !errors.As(cause, &coded) {
+	coded, ok := errors.AsType[*pgparse.Error](cause)
+	if !ok {
 		return cause
 	}
 	return &edit.ConstraintError{

@@ -8,7 +8,6 @@ import (
 	"aergo/ops/edit"
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
-	"aergo/sql/pgquery"
 	"aergo/sql/pgschema"
 	"aergo/sql/sqledit"
 	"aergo/table"
@@ -194,8 +193,7 @@ func (e *tableEdit) setType(at int, a *pgparse.Action) {
 	if using == nil {
 		using = &pgparse.Expression{Expr: &pgparse.Expr{Op: pgparse.Column, Names: []string{old.Name}}, Source: lexer.Quote(old.Name)}
 	}
-	as := pgquery.Column{Name: old.Name, Type: next.Type, Mod: next.Mod}
-	e.compile(using.Expr, as)
+	e.compile(using.Expr, queryColumn(next))
 	if slices.ContainsFunc(e.t.Columns, func(c pgschema.Column) bool { return e.mentions(c.Generated, old.Name) }) {
 		fail(pgparse.CodeUnsupported, "cannot alter type of a column used by a generated column")
 	}

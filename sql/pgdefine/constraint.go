@@ -23,13 +23,9 @@ import (
 	"aergo/table/value"
 )
 
-// isNameTaken returns a function that reports whether a name is unavailable for a new constraint, index or
-// sequence.
-func (e *tableEdit) isNameTaken() func(name string) bool {
-	schema := e.splitName(e.t.Name).Schema
-	return func(name string) bool {
-		return e.t.Constraint(name) != nil || e.relation(pgschema.StoredName(schema, name)).kind != ""
-	}
+// isNameTaken reports whether a name is unavailable for a new constraint, index or sequence.
+func (e *tableEdit) isNameTaken(name string) bool {
+	return e.t.Constraint(name) != nil || e.relation(pgschema.StoredName(e.splitName(e.t.Name).Schema, name)).kind != ""
 }
 
 func (e *tableEdit) addConstraint(k *pgparse.Constraint) {
@@ -55,10 +51,10 @@ func (e *tableEdit) addConstraint(k *pgparse.Constraint) {
 	own := e.splitName(e.t.Name)
 	switch {
 	case c.Name == "":
-		c.Name = pgschema.ConstraintName(own.Name, c.Kind, append(e.t.Names(c.Columns), k.Included...), e.isNameTaken())
+		c.Name = pgschema.ConstraintName(own.Name, c.Kind, append(e.t.Names(c.Columns), k.Included...), e.isNameTaken)
 	case e.t.Constraint(c.Name) != nil && !c.IsUnique():
 		fail(codeDuplicateObject, "constraint %q for relation %q already exists", c.Name, own.Name)
-	case c.IsUnique() && e.isNameTaken()(c.Name):
+	case c.IsUnique() && e.isNameTaken(c.Name):
 		fail(codeDuplicateTable, "relation %q already exists", c.Name)
 	}
 	e.attach(c)
@@ -114,11 +110,7 @@ func (e *tableEdit) attach(c *pgschema.Constraint) {
 		r.Name, record.HasRule = c.Name, true
 		e.req.Rules = append(e.req.Rules, *r)
 	}
-	write := e.note
-	if r == nil || c.OnDelete != pgschema.NoAction || c.OnUpdate != pgschema.NoAction || c.IsDeferrable {
-		write = e.note
-	}
-	write(pgschema.NoteName(pgschema.ConstraintNote, c.Name), pgschema.Encode(record))
+	e.note(pgschema.NoteName(pgschema.ConstraintNote, c.Name), pgschema.Encode(record))
 	e.note(pgschema.NoteName(pgschema.RemarkNote, c.Name), c.Comment)
 	e.t.Constraints = append(e.t.Constraints, c)
 }
@@ -198,7 +190,7 @@ func (e *tableEdit) referenceRule(c *pgschema.Constraint) *edit.Rule {
 		if _, err := pgtype.FindOperator("=", a.Type, b.Type); err != nil {
 			fail(pgparse.CodeTypeMismatch, "foreign key constraint %q cannot be implemented: %s and %s are incompatible", c.Name, a.Type, b.Type)
 		}
-		isRule = isRule && e.areStoredAlike(a, b)
+		isRule = isRule && areStoredAlike(a, b)
 	}
 	if !e.isNew {
 		e.checkParents(c, parent.t, to)
@@ -222,7 +214,7 @@ func (e *tableEdit) referenceRule(c *pgschema.Constraint) *edit.Rule {
 // areStoredAlike reports whether a reference rule can find the parent row by using the child column's stored
 // value as a key. That lookup fails for padded texts of different lengths. It also fails for decimals, whose
 // keys keep their trailing zeros.
-func (r *runner) areStoredAlike(child, parent pgschema.Column) bool {
+func areStoredAlike(child, parent pgschema.Column) bool {
 	isSame := child.Type == parent.Type && child.Mod == parent.Mod
 	if child.Storage != parent.Storage || child.Storage == value.TypeDecimal {
 		return false
@@ -431,7 +423,7 @@ func (e *tableEdit) dropConstraint(c *pgschema.Constraint, cascades bool) {
 }
 
 func (e *tableEdit) renameConstraint(c *pgschema.Constraint, to string) {
-	if e.isNameTaken()(to) {
+	if e.isNameTaken(to) {
 		fail(codeDuplicateObject, "constraint %q for relation %q already exists", to, e.t.Name)
 	}
 	if c.Kind == pgschema.PrimaryKey {
@@ -474,7 +466,7 @@ func (r *runner) createIndex(c *pgparse.CreateIndex) {
 
 	own := r.splitName(e.t.Name)
 	if x.Name == "" {
-		x.Name = pgschema.ChooseName(own.Name, names, "idx", e.isNameTaken())
+		x.Name = pgschema.ChooseName(own.Name, names, "idx", e.isNameTaken)
 	}
 	if r.checkNameIsFree(pgparse.ObjectName{Schema: own.Schema, Name: x.Name}, c.IfNotExists) {
 		e.addIndex(x)
@@ -502,11 +494,8 @@ func (e *tableEdit) addIndex(x *pgschema.Index) {
 	if record.HasIndex {
 		e.req.Indexes = append(e.req.Indexes, table.Index{Name: x.Name, Columns: e.t.Names(x.Columns)})
 	}
-	switch name := pgschema.NoteName(pgschema.IndexNote, x.Name); {
-	case x.IsUnique || !record.HasIndex:
-		e.note(name, pgschema.Encode(record))
-	case needsNote:
-		e.note(name, pgschema.Encode(record))
+	if x.IsUnique || !record.HasIndex || needsNote {
+		e.note(pgschema.NoteName(pgschema.IndexNote, x.Name), pgschema.Encode(record))
 	}
 	e.note(pgschema.NoteName(pgschema.RemarkNote, x.Name), x.Comment)
 }

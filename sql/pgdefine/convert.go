@@ -82,11 +82,10 @@ func (e *tableEdit) fillColumn(c pgschema.Column) {
 	})
 	// Where each row has a value of its own, the fill stands in until a merge has computed that.
 	var fill []byte
-	switch {
-	case c.Generated != "":
-	case strings.Contains(source, "nextval("): // drawing a value would leave a gap
-		fill = must(pgtype.EncodeFor(nil, c.Storage, c.Type, e.evaluate(parseExpression("'0'").Expr, queryColumn(c))))
-	default:
+	if c.Generated == "" {
+		if strings.Contains(source, "nextval(") { // drawing a value would leave a gap
+			x = parseExpression("'0'").Expr
+		}
 		fill = must(pgtype.EncodeFor(nil, c.Storage, c.Type, e.evaluate(x, queryColumn(c))))
 	}
 	if name, text := migration.FillNote(c.ID, fill); table.IsValidNote(name, text) {

@@ -147,7 +147,7 @@ func (r *runner) runBlock(b *pgparse.Block) {
 			}
 		})
 	})
-	if coded := new(pgparse.Error); !errors.As(err, &coded) || !slices.Contains(b.Ignored, conditions[coded.Code]) {
+	if coded, ok := errors.AsType[*pgparse.Error](err); !ok || !slices.Contains(b.Ignored, conditions[coded.Code]) {
 		check(err)
 	}
 }

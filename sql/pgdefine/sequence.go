@@ -102,7 +102,7 @@ func (e *tableEdit) addSequence(c *pgschema.Column, o pgparse.SequenceOptions) *
 		e.writeObject(pgschema.SequenceObject, c.Sequence.Name, pgschema.Encode(c.Sequence))
 	}
 	name := e.splitName(e.t.Name)
-	name.Name = cmp.Or(o.SequenceName.Name, pgschema.ChooseName(name.Name, []string{c.Name}, "seq", e.isNameTaken()))
+	name.Name = cmp.Or(o.SequenceName.Name, pgschema.ChooseName(name.Name, []string{c.Name}, "seq", e.isNameTaken))
 	e.checkNameIsFree(name, false)
 	c.Sequence = e.newSequence(storedName(name), c.Type, o)
 	e.columnNote(pgschema.SequenceNote, c, pgschema.Encode(c.Sequence))

@@ -283,7 +283,7 @@ func storedDigits(c *pgschema.Column) (precision, scale int) {
 // declareType records the storage type and the declared type of a column.
 func (e *tableEdit) declareType(c *pgschema.Column) {
 	stored := table.Column{Name: c.Name, Type: c.Storage}
-	e.note(pgschema.NoteName(pgschema.TypeNote, c.ID), c.TypeNoteText())
+	e.columnNote(pgschema.TypeNote, c, c.TypeNoteText())
 
 	if precision, scale := storedDigits(c); precision > 0 {
 		stored.Digits = uint64(scale)
@@ -308,7 +308,7 @@ func (e *tableEdit) describeColumn(at int, d *pgparse.ColumnDefinition) {
 	case d.Generated != nil:
 		c.Generated = d.Generated.Source
 		checkImmutable(d.Generated.Expr, "generation expression")
-		e.compile(d.Generated.Expr, pgquery.Column{Name: c.Name, Type: c.Type, Mod: c.Mod})
+		e.compile(d.Generated.Expr, queryColumn(*c))
 		stored, columns := e.t.StoreExpression(c.Generated)
 		if slices.ContainsFunc(columns, func(i int) bool { return e.t.Columns[i].Generated != "" }) {
 			fail(codeBadDefinition, "cannot use a generated column in a generation expression")
@@ -358,7 +358,7 @@ func (e *tableEdit) setDefault(at int, x *pgparse.Expression) {
 		if enc, err := pgtype.Encode(nil, c.Type, v); err == nil {
 			e.req.Rules = append(e.req.Rules, edit.Rule{Kind: "default", Columns: []string{c.Name}, Default: enc})
 			if c.Storage.IsNumber() {
-				e.note(pgschema.NoteName(pgschema.LiteralNote, c.ID), pgschema.LiteralNoteText(enc, c.Default))
+				e.columnNote(pgschema.LiteralNote, c, pgschema.LiteralNoteText(enc, c.Default))
 			}
 			return
 		}

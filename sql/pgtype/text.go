@@ -233,8 +233,7 @@ func formatUUID(b []byte) string {
 // check panics with err as a *pgparse.Error, unless err is nil. The calling exported function recovers and
 // returns it.
 func check(err error) {
-	var coded *pgparse.Error
-	if errors.As(err, &coded) {
+	if coded, ok := errors.AsType[*pgparse.Error](err); ok {
 		panic(coded)
 	} else if err != nil {
 		panic(pgparse.Errorf("XX000", "%v", err))

@@ -49,9 +49,6 @@ func (w *warner) fixesKey(source syntax.Source, conditions []syntax.Expr) bool {
 		}
 	}
 
-	var key []string
-	if w.keyOf != nil {
-		key = w.keyOf(source.Table)
-	}
+	key := w.keyColumns(source.Table)
 	return len(fixed) > 0 && !slices.ContainsFunc(key, func(column string) bool { return !slices.Contains(fixed, column) })
 }

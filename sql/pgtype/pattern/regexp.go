@@ -93,8 +93,7 @@ func Compile(pattern, flags string) *Regexp {
 // group, which an unbalanced parenthesis could otherwise close.
 func (re *Regexp) checkSize() {
 	tree, err := syntax.Parse(string(re.source), syntax.Perl)
-	var bad *syntax.Error
-	if errors.As(err, &bad) {
+	if bad, ok := errors.AsType[*syntax.Error](err); ok {
 		panic(invalid(string(bad.Code)))
 	}
 	var size func(*syntax.Regexp) int
