@@ -18,7 +18,8 @@ func (t *Table) findTotalsLabel() {
 	line, rest := arena.TakeLine(t.rows.At(t.rows.Starts[t.Len()-1]))
 	for range t.columns {
 		var cell []byte
-		if cell, _, rest = arena.TakeCell(rest); locale.IsTotal(cell) {
+		cell, _, rest = arena.TakeCell(rest)
+		if locale.IsTotal(cell) {
 			t.labelLine = line
 		}
 	}

@@ -165,7 +165,7 @@ func claimFolder(ctx context.Context, r *plumbing.Repository, location string) e
 	if err != nil {
 		return err
 	}
-	if err := next.create(ctx, nil, !r.Config().Shared); err != nil {
+	if err := next.create(ctx, nil, !r.Capabilities().ManyUsers); err != nil {
 		return err
 	}
 	unlocked := func(context.Context) (func(), error) { return func() {}, nil }

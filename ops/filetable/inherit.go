@@ -198,8 +198,8 @@ func (h *inheritance) readStart(ctx context.Context, ref object.FileRef, count u
 }
 
 // readersOfFolder returns the distinct lists of readers of the files below a folder, or none unless all of
-// these files are private. A new folder inside the mirror, or below another, has the readers of its parent. folder ends with a
-// slash, or is empty for the whole table.
+// these files are private. A new folder inside the mirror, or below another, has the readers of its parent.
+// folder ends with a slash, or is empty for the whole table.
 func (h *inheritance) readersOfFolder(ctx context.Context, folder string) (lists []string, err error) {
 	if known, ok := h.folders[folder]; ok {
 		return known, nil
