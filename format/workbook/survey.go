@@ -161,7 +161,10 @@ func (s Sheet) findHiddenLines(before *Sheet) (all []HiddenPart, _ error) {
 		}
 		all = append(all, h)
 	})
-	if err == nil && before != nil && len(places) > 0 {
+	if err != nil {
+		return nil, err
+	}
+	if before != nil && len(places) > 0 {
 		err = before.eachLine(func(_ int, l lineText) {
 			if at := places[l]; len(at) > 0 {
 				all[at[0]].IsOld, places[l] = true, at[1:]

@@ -109,8 +109,9 @@ func (e *Edits) findEndWithoutFooter(v *View, f, whole File) int {
 	}
 	all := e.Copy.Reading
 	all.Below = 0
-	before, err := v.Read(e.Table, all.Stored(), e.Copy.Data)
-	if hadTotals := err == nil && before.Rows.HasTotalsLabel(); hadTotals && !whole.Rows.HasTotalsLabel() {
+	before, unfit := v.Read(e.Table, all.Stored(), e.Copy.Data)
+	wasNoRow := unfit != nil || before.Rows.HasTotalsLabel()
+	if wasNoRow && !whole.Rows.HasTotalsLabel() {
 		return whole.Rows.Line(whole.lastRow())
 	}
 
