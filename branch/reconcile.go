@@ -34,9 +34,6 @@ type Sides struct {
 	Resolving *ResolverSession     // the target's merge logic, or nil
 	Nodes     state.NodeReader     // reads states
 	Directory *directory.Directory // the version that the block cites
-	// OnListJoin is called for each list that both sides have changed and that edition 2 merges element by
-	// element. It only informs the block's producer; validators leave it nil.
-	OnListJoin func(cellmerge.ListJoin)
 	// Settle lets the block's producer resolve the conflicts of a row. It returns the values to write, by
 	// field. They only add to Reconciliation.Carried, which the merge's author signs. Validators leave
 	// Settle nil.

@@ -108,12 +108,7 @@ func (m *orderBuilder) reconcile(ctx context.Context, sides branch.Sides) (*bran
 	sides.Nodes = x.Nodes(reader.Objects)
 	sides.Directory = reader.Directory
 
-	joins := joinWatcher{runtime: m.ledger.Runtime}
-	sides.OnListJoin = joins.observe
 	found, err := m.Policy.Reconcile(ctx, &reader, sides)
-	if len(joins.conflicts) > 0 { // a wrong join is also the likely cause of any error from Reconcile
-		return nil, newConflictError(joins.conflicts)
-	}
 	if err != nil {
 		return nil, err
 	}

@@ -33,7 +33,7 @@ type SchemaConflict struct {
 	SchemaField
 	Problem string // a clause for the error message
 	Advice  string // a clause for the error's hint
-	IsFinal bool   // no edition merges it: a side is damaged, or each has a new key
+	IsFinal bool   // no edition merges it: a side is damaged
 
 	// Before is a value that the field must have on the target for the merge to run; nil if the field needs
 	// no change.

@@ -334,7 +334,6 @@ func (p *planner) resetMerge() {
 	}
 	p.merge = &cellmerge.Merge{
 		History: p, Ours: p.ours.ID, Theirs: p.theirs.ID, Join: p.resolver.join, Left: map[cellmerge.Tx]bool{}, Forced: map[cellmerge.Tx]bool{},
-		OnListJoin: p.OnListJoin,
 	}
 	p.mergeSchemasByCell()
 	if rows := slices.Sorted(maps.Keys(p.contested)); len(rows) > 0 {

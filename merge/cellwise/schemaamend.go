@@ -19,7 +19,6 @@ func (p *planner) mergeSchemasByCell() {
 		return
 	}
 	p.ourSchemas = map[string]cellmerge.Row{}
-	p.merge.OnListJoin = nil
 	p.merge.IsIndivisible = func(row, field string) bool { return isSchemaKey(row) && !table.IsSchemaSet(field) }
 	if p.allowsMisfits() {
 		p.merge.Amend = p.amendRow

@@ -401,12 +401,6 @@ func (c *cellMerge) joinValues(base cellBase, ours, theirs *cellSide, o, t []byt
 	if isDivisible && (!base.cell.IsOpen() || !base.isSingle) {
 		both, _ := applyAdditions(from, sortedOps(ours.ops, theirs.ops))
 		if v, ok := c.joinLists(both, o, t); ok && !slices.ContainsFunc(theirs.ops, isExact) {
-			if c.OnListJoin != nil {
-				c.OnListJoin(ListJoin{
-					Row: c.key, Field: c.field, Base: both, Ours: o, Theirs: t, Joined: v,
-					OurRow: c.rowAt(c.Ours).Fields, TheirRow: c.rowAt(c.Theirs).Fields,
-				})
-			}
 			return v, true
 		}
 	}

@@ -82,13 +82,6 @@ type Conflict struct {
 	Writer *CellOp
 }
 
-// ListJoin describes a list that both sides have changed, and the result of merging it by element.
-type ListJoin struct {
-	Row, Field                 string
-	Base, Ours, Theirs, Joined []byte // encoded lists
-	OurRow, TheirRow           []byte // encoded rows
-}
-
 // Merge is one merge of a source, Theirs, into a target, Ours. Call MergeDecisions, then FindBlocked, and
 // then read the results with Row. It is not safe for concurrent use.
 type Merge struct {
@@ -100,9 +93,6 @@ type Merge struct {
 	Done map[string][]*CellOp
 	// Join, which may be nil, can resolve a conflict. If it returns false, the field is left open.
 	Join func(Conflict) (joined []byte, ok bool)
-	// OnListJoin, which may be nil, is called whenever two versions of a list are merged element by element.
-	// It has no effect on the result.
-	OnListJoin func(ListJoin)
 	// IsIndivisible, which may be nil, reports whether a list in a cell is one value, and never merged by
 	// element.
 	IsIndivisible func(row, field string) bool
