@@ -8,9 +8,10 @@
 package ancestry
 
 import (
-	"container/heap"
 	"context"
+	"slices"
 
+	"aergo/internal/minheap"
 	"aergo/repo/object"
 )
 
@@ -48,27 +49,12 @@ const (
 	both  = fromOurs | fromTheirs
 )
 
-// frontier is a heap of blocks by time, latest first.
-type frontier []Block
-
-func (f frontier) Len() int { return len(f) }
-func (f frontier) Less(i, j int) bool {
-	if f[i].TimeMillis != f[j].TimeMillis {
-		return f[i].TimeMillis > f[j].TimeMillis
+// latestFirst is the order in which a walk visits blocks.
+func latestFirst(a, b Block) bool {
+	if a.TimeMillis != b.TimeMillis {
+		return a.TimeMillis > b.TimeMillis
 	}
-	return string(f[i].ID[:]) < string(f[j].ID[:])
-}
-func (f frontier) Swap(i, j int) { f[i], f[j] = f[j], f[i] }
-
-// Push implements heap.Interface.
-func (f *frontier) Push(x any) { *f = append(*f, x.(Block)) }
-
-// Pop implements heap.Interface.
-func (f *frontier) Pop() any {
-	old := *f
-	b := old[len(old)-1]
-	*f = old[:len(old)-1]
-	return b
+	return a.ID.Compare(b.ID) < 0
 }
 
 // walk holds the state of a traversal from two heads, which records for each ancestor which of the two heads
@@ -78,7 +64,7 @@ type walk struct {
 	ours, theirs Head
 	marks        map[object.Hash]side
 	blocks       map[object.Hash]Block
-	queue        frontier
+	queue        minheap.Heap[Block]
 	oneSided     int // queued blocks that only one head has reached
 	// skipsTheirs reports whether the walk may take a shortcut over blocks that only the head theirs reaches.
 	// It is nil if the caller needs all such blocks.
@@ -98,11 +84,12 @@ func Common(ctx context.Context, read Reader, ours, theirs Head) (common []Block
 func (w *walk) run(ctx context.Context) (common []Block, alone map[object.Hash]Block, err error) {
 	w.marks = map[object.Hash]side{}
 	w.blocks = map[object.Hash]Block{}
+	w.queue.Less = latestFirst
 	w.mark(w.ours.Block, fromOurs)
 	w.mark(w.theirs.Block, fromTheirs)
 	alone = map[object.Hash]Block{}
-	for w.queue.Len() > 0 && w.oneSided > 0 || w.hasCandidates() {
-		b := heap.Pop(&w.queue).(Block)
+	for len(w.queue.Items) > 0 && w.oneSided > 0 || w.hasCandidates() {
+		b := w.queue.Pop()
 		s := w.marks[b.ID]
 		switch {
 		case s&both != both:
@@ -208,7 +195,7 @@ func (w *walk) mark(b Block, s side) {
 	}
 	if !known {
 		w.blocks[b.ID] = b
-		heap.Push(&w.queue, b)
+		w.queue.Push(b)
 		if s&both != both {
 			w.oneSided++
 		}
@@ -219,10 +206,5 @@ func (w *walk) mark(b Block, s side) {
 // hasCandidates reports whether the queue has a block that may be a best common ancestor, because it is not
 // marked as an ancestor of a common ancestor (stale).
 func (w *walk) hasCandidates() bool {
-	for i := range w.queue {
-		if w.marks[w.queue[i].ID]&stale == 0 {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(w.queue.Items, func(b Block) bool { return w.marks[b.ID]&stale == 0 })
 }

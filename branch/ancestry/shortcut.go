@@ -189,7 +189,7 @@ func (w *walk) chooseShortcut(b Block, s side) (Shortcut, bool) {
 		return Shortcut{}, false
 	}
 	var otherMillis uint64
-	for _, queued := range w.queue {
+	for _, queued := range w.queue.Items {
 		if w.marks[queued.ID] != s {
 			otherMillis = max(otherMillis, queued.TimeMillis)
 		}

@@ -1,13 +1,13 @@
 package walk
 
 import (
-	"container/heap"
 	"context"
 	"errors"
 	"maps"
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/minheap"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 )
@@ -19,8 +19,8 @@ type History struct {
 	Boundary map[object.Hash]bool // the boundary of a shallow clone; see Range
 
 	chain    branch.Chain
-	whole    map[object.Hash]bool // the complete blocks that the walk has reached
-	frontier newestFirst          // reached blocks whose parents have not been visited yet
+	whole    map[object.Hash]bool       // the complete blocks that the walk has reached
+	frontier minheap.Heap[branch.Block] // reached blocks whose parents have not been visited yet
 }
 
 // HistoryOf returns the history that the refs of a repository lead to.
@@ -30,6 +30,7 @@ func HistoryOf(ctx context.Context, r *plumbing.Repository) (*History, error) {
 		return nil, err
 	}
 	h := &History{Boundary: r.Partial().BoundarySet(), whole: map[object.Hash]bool{}}
+	h.frontier.Less = func(a, b branch.Block) bool { return a.TimeMillis > b.TimeMillis }
 	if h.chain, err = r.Chain(); err != nil {
 		return nil, err
 	}
@@ -50,7 +51,7 @@ func (h *History) reach(ctx context.Context, ids ...object.Hash) error {
 		}
 		if !b.Branch.IsZero() { // skip Directory blocks
 			h.whole[id] = true
-			heap.Push(&h.frontier, b)
+			h.frontier.Push(b)
 		}
 	}
 	return nil
@@ -59,21 +60,21 @@ func (h *History) reach(ctx context.Context, ids ...object.Hash) error {
 // advance takes the newest block from h.frontier, the blocks whose parents have not been visited yet, and
 // visits its parents.
 func (h *History) advance(ctx context.Context) error {
-	b := heap.Pop(&h.frontier).(branch.Block)
+	b := h.frontier.Pop()
 	return h.reach(ctx, b.Parent, b.Absorbed)
 }
 
 // IsWhole reports whether a block is reachable from the refs without passing the boundary, which means that
 // the repository has all of its objects. chain must have the block's header.
 func (h *History) IsWhole(ctx context.Context, chain branch.Chain, id object.Hash) (bool, error) {
-	if h.whole[id] || h.Boundary[id] || len(h.frontier) == 0 {
+	if h.whole[id] || h.Boundary[id] || len(h.frontier.Items) == 0 {
 		return h.whole[id], nil
 	}
 	b, err := chain.Block(ctx, id)
 	if err != nil || b.Branch.IsZero() {
 		return false, err
 	}
-	for err == nil && !h.whole[id] && len(h.frontier) > 0 && h.frontier[0].TimeMillis >= b.TimeMillis {
+	for err == nil && !h.whole[id] && len(h.frontier.Items) > 0 && h.frontier.Items[0].TimeMillis >= b.TimeMillis {
 		err = h.advance(ctx)
 	}
 	return h.whole[id], err
@@ -86,24 +87,10 @@ func WholeBlocks(ctx context.Context, r *plumbing.Repository) (map[object.Hash]b
 	if err != nil {
 		return nil, err
 	}
-	for err == nil && len(h.frontier) > 0 {
+	for err == nil && len(h.frontier.Items) > 0 {
 		err = h.advance(ctx)
 	}
 	return h.whole, err
-}
-
-// newestFirst is a heap of blocks.
-type newestFirst []branch.Block
-
-func (q newestFirst) Len() int           { return len(q) }
-func (q newestFirst) Less(i, j int) bool { return q[i].TimeMillis > q[j].TimeMillis }
-func (q newestFirst) Swap(i, j int)      { q[i], q[j] = q[j], q[i] }
-func (q *newestFirst) Push(b any)        { *q = append(*q, b.(branch.Block)) }
-
-func (q *newestFirst) Pop() any {
-	last := (*q)[len(*q)-1]
-	*q = (*q)[:len(*q)-1]
-	return last
 }
 
 // ExtentAt returns how much a shallow clone must fetch of a block that it knows, but has not stored in full.
