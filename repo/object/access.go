@@ -24,20 +24,14 @@ const (
 
 // Encode returns the canonical encoding of a. It may be larger than an object: see Split.
 func (a *Access) Encode() []byte {
-	out := AppendArray(appendRecord(nil, KindAccess, 2), len(a.Keys))
-	for _, k := range a.Keys {
-		out = AppendBytes(out, k)
-	}
+	out := AppendList(appendRecord(nil, KindAccess, 2), a.Keys, AppendBytes)
 
 	out = AppendArray(out, len(a.Lists))
 	for i := range a.Lists {
 		l := &a.Lists[i]
 		out = AppendUint(AppendArray(out, 4), l.Place)
 		for _, indices := range [...][]uint64{l.Read, l.Written, l.Below} {
-			out = AppendArray(out, len(indices))
-			for _, index := range indices {
-				out = AppendUint(out, index)
-			}
+			out = AppendList(out, indices, AppendUint)
 		}
 	}
 	return out

@@ -24,15 +24,7 @@ func (b *Blob) appendTo(out []byte) []byte {
 	return AppendBytes(appendRecord(out, KindBlob, blobLeafFields), b.Data)
 }
 
-// DecodeBlob reads the leaf form of a blob.
-func DecodeBlob(data []byte) (*Blob, error) {
-	b, err := decodeBlob(data, MaxLargeBytes)
-	if err != nil {
-		return nil, err
-	}
-	return &b, nil
-}
-
+// decodeBlob reads the leaf form of a blob.
 func decodeBlob(data []byte, maxBytes int) (Blob, error) {
 	r := ReaderOf(data)
 	r.recordHeader(KindBlob, blobLeafFields)

@@ -1,10 +1,6 @@
 package object
 
-import (
-	"cmp"
-	"math"
-	"slices"
-)
+import "math"
 
 // ExtensionImported holds the [Imported] of a batch or of a merge order. It is not critical, and no verdict
 // depends on it.
@@ -36,15 +32,9 @@ func (i Imported) AddTo(extensions []Extension) []Extension {
 	for _, text := range [...]string{i.Commit, i.Branch, i.Author} {
 		data = AppendText(data, text)
 	}
-	var selection uint64
-	if i.IsSelection {
-		selection = 1
-	}
-	data = AppendUint(AppendUint(AppendUint(data, i.AuthoredMillis), i.CommittedMillis), selection)
+	data = AppendBool(AppendUint(AppendUint(data, i.AuthoredMillis), i.CommittedMillis), i.IsSelection)
 
-	all := append(slices.Clone(extensions), Extension{ID: ExtensionImported, Data: data})
-	slices.SortFunc(all, func(a, b Extension) int { return cmp.Compare(a.ID, b.ID) })
-	return all
+	return WithExtension(extensions, Extension{ID: ExtensionImported, Data: data})
 }
 
 // ImportedIn returns the Imported among extensions. It is zero if there is none, or one of another form.

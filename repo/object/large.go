@@ -3,6 +3,7 @@ package object
 import (
 	"context"
 	"fmt"
+	"slices"
 )
 
 // A large record (body, transaction tree, receipts, access lists or Blob) is a single object if it fits.
@@ -112,9 +113,5 @@ func joinPieces(ctx context.Context, from Getter, list *BlobList) ([]byte, error
 		pieces[i] = leaf.Data
 		left -= len(leaf.Data)
 	}
-	out := make([]byte, 0, list.SizeBytes)
-	for _, piece := range pieces {
-		out = append(out, piece...)
-	}
-	return out, nil
+	return slices.Concat(pieces...), nil
 }

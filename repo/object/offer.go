@@ -1,10 +1,6 @@
 package object
 
-import (
-	"cmp"
-	"math"
-	"slices"
-)
+import "math"
 
 // ExtensionOffer holds the Offer of a batch. Readers that do not know it may ignore it, since only a network
 // with fees reads it.
@@ -35,9 +31,7 @@ func (o Offer) AddTo(extensions []Extension) []Extension {
 		data = AppendUint(data, n)
 	}
 
-	all := append(slices.Clone(extensions), Extension{ID: ExtensionOffer, Data: data})
-	slices.SortFunc(all, func(a, b Extension) int { return cmp.Compare(a.ID, b.ID) })
-	return all
+	return WithExtension(extensions, Extension{ID: ExtensionOffer, Data: data})
 }
 
 // Offer returns the terms on which the author of b pays a network for the batch, or the zero Offer if b

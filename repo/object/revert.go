@@ -12,8 +12,7 @@ const (
 
 // RevertsCall reports whether t has ExtensionCallRevert.
 func (t *Transaction) RevertsCall() bool {
-	_, found := FindExtension(t.Extensions, ExtensionCallRevert)
-	return found && t.Kind == TransactionOperations
+	return t.has(ExtensionCallRevert) && t.Kind == TransactionOperations
 }
 
 // CallRevertExtension returns the extension that marks a transaction as the revert of a call.
@@ -49,7 +48,7 @@ func (r Revert) Count() int {
 //	[mark height, batch, index, restores]
 func (r Revert) Extension() Extension {
 	data := AppendHash(AppendUint(AppendArray(nil, 4), r.Original.MarkHeight), r.Original.Batch)
-	return Extension{ID: ExtensionRevert, Data: AppendUint(AppendUint(data, r.Original.Index), uint64(max(r.Count(), 0)))}
+	return Extension{ID: ExtensionRevert, Data: AppendBool(AppendUint(data, r.Original.Index), r.Restores)}
 }
 
 // Revert reports whether t has a well-formed ExtensionRevert, and returns its content.

@@ -1,10 +1,5 @@
 package object
 
-import (
-	"cmp"
-	"slices"
-)
-
 // ExtensionStandIn marks a batch whose only transaction is a stand-in: a call that was signed again to
 // replace earlier transactions. Readers that do not know the extension may ignore it.
 const ExtensionStandIn = 3
@@ -32,9 +27,7 @@ func WithOriginals(extensions []Extension, originals []Original) []Extension {
 		data = AppendUint(AppendBytes(data, o.Batch[:]), o.Index)
 	}
 
-	all := append(slices.Clone(extensions), Extension{ID: ExtensionStandIn, Data: data})
-	slices.SortFunc(all, func(a, b Extension) int { return cmp.Compare(a.ID, b.ID) })
-	return all
+	return WithExtension(extensions, Extension{ID: ExtensionStandIn, Data: data})
 }
 
 // Originals returns the transactions that b replaces. It returns nil unless b has exactly one transaction and

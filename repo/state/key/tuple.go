@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math"
 	"math/big"
+	"math/bits"
 	"strconv"
 	"unicode/utf8"
 
@@ -207,13 +208,7 @@ func appendInt(dst []byte, c *Component) []byte {
 	return append(append(dst, byte(tagZero+n)), buf[8-n:]...)
 }
 
-func magnitudeSize(n uint64) int {
-	size := 0
-	for ; n > 0; n >>= 8 {
-		size++
-	}
-	return size
-}
+func magnitudeSize(n uint64) int { return (bits.Len64(n) + 7) / 8 }
 
 // Encode returns the encoding of comps. It fails if a component is invalid or the result exceeds
 // MaxTupleBytes.
