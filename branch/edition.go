@@ -1,9 +1,7 @@
 package branch
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 
 	"aergo/consensus/directory"
 	"aergo/internal/hint"
@@ -106,9 +104,7 @@ func withEdition(extensions []object.Extension, edition uint64) []object.Extensi
 		return extensions
 	}
 	ext := object.Extension{ID: object.ExtensionEdition, Critical: true, Data: object.AppendUint(nil, edition)}
-	all := append(slices.Clone(extensions), ext)
-	slices.SortFunc(all, func(a, b object.Extension) int { return cmp.Compare(a.ID, b.ID) })
-	return all
+	return object.WithExtension(extensions, ext)
 }
 
 // CheckEdition checks that the edition of b is not earlier than the edition of the block before, which is b's

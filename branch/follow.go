@@ -157,8 +157,7 @@ func seriesOf(t dtt.Tree) []dtt.Node {
 // the tree's first transaction in x.stage.
 func (x *Executor) checkTree(spans []Span, lists *dtt.Lists, tree dtt.Tree, from int) error {
 	err := x.checker.Check(lists, tree)
-	conflict := new(dtt.ConflictError)
-	if errors.As(err, &conflict) && conflict.First >= 0 {
+	if conflict, ok := errors.AsType[*dtt.ConflictError](err); ok && conflict.First >= 0 {
 		s := x.stage
 		return fmt.Errorf("tree: %w: transactions %s and %s run in parallel: %w", FaultTreeConflict,
 			s.txName(spans, from+conflict.First), s.txName(spans, from+conflict.Second), dtt.ErrConflict)

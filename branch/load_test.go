@@ -46,7 +46,7 @@ func TestLoadsGiveTheResultOfExecutionAcrossStages(t *testing.T) {
 
 	// On another head, the rows may exist already.
 	moved := b.commit(b.root, put("row0300", num("n", 2)))
-	if MaterialiseLoads(t.Context(), b.Ledger, w, p, moved, loads) == nil {
+	if b.Materialise(t.Context(), w, p, moved, loads...) == nil {
 		t.Error("loads are trusted on another head")
 	}
 }

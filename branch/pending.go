@@ -401,13 +401,8 @@ func (l *Ledger) WritePendingState(ctx context.Context, w store.Writer, p *Pendi
 }
 
 // Materialise executes the pending transactions on head and stores the result in w and p, so that reads need
-// not execute them again.
-func (l *Ledger) Materialise(ctx context.Context, w store.Writer, p *PendingBatch, head Block) error {
-	return MaterialiseLoads(ctx, l, w, p, head, nil)
-}
-
-// MaterialiseLoads is like Ledger.Materialise. The loads must ascend, and follow the transactions of p.Done.
-func MaterialiseLoads(ctx context.Context, l *Ledger, w store.Writer, p *PendingBatch, head Block, loads []Load) error {
+// not execute them again. The loads must ascend, and follow the transactions of p.Done.
+func (l *Ledger) Materialise(ctx context.Context, w store.Writer, p *PendingBatch, head Block, loads ...Load) error {
 	x, err := l.runPending(ctx, p, head, w, object.Identity{}, loads...)
 	if err != nil {
 		return err

@@ -39,8 +39,7 @@ func (s *signatureBatch) start(ctx context.Context, workers int) {
 // wait waits for the verification. The error names the first bad signature, in the order of addition.
 func (s *signatureBatch) wait() error {
 	<-s.done
-	var bad *key.BatchError
-	if errors.As(s.err, &bad) {
+	if bad, ok := errors.AsType[*key.BatchError](s.err); ok {
 		return fmt.Errorf("%w: %s: %w", SignatureFault(bad.Domain), bad.ID.Short(), s.err)
 	}
 	return s.err

@@ -127,8 +127,7 @@ func (x *Executor) checkSteps(ctx context.Context, c Chain) error {
 // limit, it returns FaultSteps, which marks the block as invalid.
 func (x *Executor) validateSteps(ctx context.Context, c Chain) error {
 	err := x.checkSteps(ctx, c)
-	stepsErr := new(StepsError)
-	if errors.As(err, &stepsErr) {
+	if stepsErr, ok := errors.AsType[*StepsError](err); ok {
 		return fmt.Errorf("%w: its calls take %d steps, but its Directory allows only %d", FaultSteps, stepsErr.Steps, stepsErr.Limit)
 	}
 	return err

@@ -1,7 +1,6 @@
 package ancestry
 
 import (
-	"bytes"
 	"maps"
 	"slices"
 	"strings"
@@ -11,7 +10,7 @@ import (
 
 // Sorted returns the IDs in set, ascending.
 func Sorted(set map[object.Hash]bool) []object.Hash {
-	return slices.SortedFunc(maps.Keys(set), func(a, b object.Hash) int { return bytes.Compare(a[:], b[:]) })
+	return slices.SortedFunc(maps.Keys(set), object.Hash.Compare)
 }
 
 // SetKey returns a map key for a set of blocks. Equal sets have equal keys.

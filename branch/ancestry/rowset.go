@@ -3,6 +3,7 @@ package ancestry
 import (
 	"crypto/sha256"
 	"slices"
+	"sort"
 	"strings"
 )
 
@@ -41,15 +42,8 @@ func (s RowSet) Len() int { return len(s) / fingerprintBytes }
 func (s RowSet) at(i int) string { return string(s[i*fingerprintBytes:][:fingerprintBytes]) }
 
 func (s RowSet) has(fingerprint string) bool {
-	low, high := 0, s.Len()
-	for low < high {
-		if middle := (low + high) / 2; s.at(middle) < fingerprint {
-			low = middle + 1
-		} else {
-			high = middle
-		}
-	}
-	return low < s.Len() && s.at(low) == fingerprint
+	_, found := sort.Find(s.Len(), func(i int) int { return strings.Compare(fingerprint, s.at(i)) })
+	return found
 }
 
 // mayOverlap reports whether two sets may have a row in common.

@@ -59,12 +59,8 @@ func EncodeShortcuts(shortcuts ...Shortcut) ShortcutList {
 	}
 	data := object.AppendArray(nil, len(shortcuts))
 	for _, s := range shortcuts {
-		flags := uint64(0)
-		if s.HasOpaque {
-			flags = 1
-		}
 		data = object.AppendHash(object.AppendArray(data, 4), s.To)
-		data = object.AppendUint(object.AppendUint(data, s.SinceMillis), flags)
+		data = object.AppendBool(object.AppendUint(data, s.SinceMillis), s.HasOpaque)
 		data = object.AppendBytes(data, []byte(s.OpaqueRows))
 	}
 	return ShortcutList(data)

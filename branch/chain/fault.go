@@ -69,7 +69,6 @@ func (e *faultyError) As(target any) bool {
 
 // FaultOf returns the outermost fault in err, or "" if there is none.
 func FaultOf(err error) Fault {
-	var f Fault
-	_ = errors.As(err, &f) // f stays empty if err has no fault
+	f, _ := errors.AsType[Fault](err)
 	return f
 }

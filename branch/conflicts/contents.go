@@ -31,7 +31,7 @@ func Batches(ctx context.Context, tree state.Tree) ([]object.Hash, error) {
 		return err
 	})
 	delete(named, object.Hash{})
-	return slices.SortedFunc(maps.Keys(named), func(a, b object.Hash) int { return bytes.Compare(a[:], b[:]) }), err
+	return slices.SortedFunc(maps.Keys(named), object.Hash.Compare), err
 }
 
 // HoldsValues reports whether the state entry with key k is a record that contains values of a row, and

@@ -75,16 +75,13 @@ const (
 	minValueBytes, minPairBytes = 37, 69
 )
 
-// empty maps the flag Value.Empty to its encoding: 1 for true, and 0 for false.
-var empty = map[bool]uint64{true: 1}
-
 // Extensions returns the record as extensions of a tag.
 func (r *Record) Extensions() []object.Extension {
 	b := object.AppendUint(object.AppendArray(nil, 5), version)
 	b = object.AppendArray(b, len(r.Values))
 	for _, v := range r.Values {
 		b = object.AppendText(object.AppendBytes(object.AppendText(object.AppendArray(b, 5), v.Table), []byte(v.Key)), v.Field)
-		b = object.AppendUint(object.AppendHash(b, v.Hash), empty[v.Empty])
+		b = object.AppendBool(object.AppendHash(b, v.Hash), v.Empty)
 	}
 	for _, list := range [...][]Replacement{r.States, r.Chunks} {
 		b = object.AppendArray(b, len(list))
@@ -94,10 +91,8 @@ func (r *Record) Extensions() []object.Extension {
 	}
 	b = object.AppendList(b, r.Blocks, object.AppendHash)
 	var out []object.Extension
-	for id := uint64(1); len(b) > 0; id++ {
-		n := min(len(b), object.MaxExtensionBytes)
-		out = append(out, object.Extension{ID: id, Data: b[:n:n]})
-		b = b[n:]
+	for piece := range slices.Chunk(b, object.MaxExtensionBytes) {
+		out = append(out, object.Extension{ID: uint64(len(out) + 1), Data: piece})
 	}
 	return out
 }

@@ -288,18 +288,11 @@ func outcomeRecord(s *Outcome) []byte {
 	f := wal.Record(8, recordOutcome)
 	f = object.AppendBytes(f, s.Receipt.Record)
 	f = object.AppendBytes(f, s.Receipt.Seal[:])
-	f = object.AppendBytes(f, nonZero(s.Block))
+	f = object.AppendOptionalHash(f, s.Block)
 	f = object.AppendUint(f, s.Height)
 	f = object.AppendRuns(f, s.Runs)
 	f = object.AppendExclusions(f, s.Excluded)
 	return object.AppendText(f, s.Refusal)
-}
-
-func nonZero(h object.Hash) []byte {
-	if h.IsZero() {
-		return nil
-	}
-	return h[:]
 }
 
 // applyFrame applies the records of one frame.

@@ -136,7 +136,7 @@ func (d *Draft) handOver(s *Script, chunks []object.ChunkRef) error {
 	if s.isDraft {
 		return nil
 	}
-	return branch.MaterialiseLoads(s.ctx, s.ledger, heldChunks{w, d.scratch}, t.pending, s.head, loads)
+	return s.ledger.Materialise(s.ctx, heldChunks{w, d.scratch}, t.pending, s.head, loads...)
 }
 
 // listLoads returns the draft's loads for a pool in which offset transactions precede its own. The draft
