@@ -1,5 +1,10 @@
 package table
 
+import (
+	"slices"
+	"strings"
+)
+
 // Contracts and rules are stored as ordinary rows and schema fields. Merges must recognize them without
 // importing the languages that run them.
 const (
@@ -15,13 +20,5 @@ const (
 
 // ChangesRules reports whether op changes the rules of its table.
 func ChangesRules(op *Op) bool {
-	if op.Code != Define {
-		return false
-	}
-	for i := range op.Fields {
-		if _, ok := RuleID(op.Fields[i].Name); ok {
-			return true
-		}
-	}
-	return false
+	return op.Code == Define && slices.ContainsFunc(op.Fields, func(a Arg) bool { return strings.HasPrefix(a.Name, rulePrefix) })
 }

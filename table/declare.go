@@ -1,9 +1,6 @@
 package table
 
 import (
-	"slices"
-	"strings"
-
 	"aergo/table/execution"
 	"aergo/table/value"
 )
@@ -101,7 +98,7 @@ func changedSchemaParts(op *Op) execution.Dependency {
 	switch {
 	case op.Code != Define:
 		return 0
-	case slices.ContainsFunc(op.Fields, func(a Arg) bool { return strings.HasPrefix(a.Name, rulePrefix) }):
+	case ChangesRules(op):
 		return execution.DependsOnAll
 	}
 	return execution.DependsOnColumns

@@ -23,11 +23,7 @@ type Index struct {
 
 // Field returns the field of the schema row that declares the index.
 func (x Index) Field() value.Field {
-	var columns [][]byte
-	for _, id := range x.Columns {
-		columns = append(columns, value.AppendText(nil, id))
-	}
-	return value.Field{Name: indexPrefix + x.Name, Enc: value.AppendList(nil, columns...)}
+	return value.Field{Name: indexPrefix + x.Name, Enc: value.AppendTexts(nil, x.Columns)}
 }
 
 // IsSound reports whether a schema can declare the index: its name is valid, and it has from one to

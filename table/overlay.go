@@ -83,8 +83,7 @@ func (o *overlay) Field(key []byte, name string) ([]byte, bool, error) {
 	if f == nil {
 		return current, len(current) > 0, nil
 	}
-	v, ok, err := f.applyTo(name, current)
-	return v, ok, err
+	return f.applyTo(name, current)
 }
 
 // Row implements execution.Reader.

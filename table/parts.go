@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"aergo/repo/state/key"
+	"aergo/table/rowcodec"
 	"aergo/table/value"
 )
 
@@ -203,13 +204,7 @@ func IsDropField(field string) bool {
 type StoredSchema map[string][]byte
 
 // ReadStoredSchema indexes the fields of a schema row, which may be nil.
-func ReadStoredSchema(row []byte) StoredSchema {
-	s := StoredSchema{}
-	for name, enc := range Fields(row) {
-		s[string(name)] = enc
-	}
-	return s
-}
+func ReadStoredSchema(row []byte) StoredSchema { return rowcodec.ByName(row) }
 
 // IsDropped reports whether the table is dropped.
 func (s StoredSchema) IsDropped() bool { return s[DroppedField] != nil }

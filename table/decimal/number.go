@@ -57,8 +57,9 @@ func Int(n int64) Number {
 // used. Unlike Int, it is cheap enough to be inlined.
 func Small(n int64) (Number, bool) { return Number{small: n}, n > -smallLimit && n < smallLimit }
 
-// newNumber returns coefficient / 10^scale. The result may retain coefficient.
-func newNumber(coefficient *big.Int, scale int) Number {
+// NewFromBig returns coefficient / 10^scale. The result may retain coefficient, so the caller must not modify
+// it afterwards.
+func NewFromBig(coefficient *big.Int, scale int) Number {
 	if coefficient.IsInt64() {
 		if n := coefficient.Int64(); n > -smallLimit && n < smallLimit {
 			return Number{small: n, scale: scale}
@@ -92,7 +93,7 @@ func Parse(s []byte) (Number, bool) {
 	}
 	if len(digits) > smallDigits {
 		large, ok := new(big.Int).SetString(strings.Replace(string(s), ".", "", 1), 10)
-		return newNumber(large, scale), ok
+		return NewFromBig(large, scale), ok
 	}
 	if len(digits) < len(s) {
 		n = -n
@@ -128,7 +129,7 @@ func ParseLenient(s []byte) (Number, bool) {
 		coefficient.Mul(coefficient, PowerOfTen(-scale))
 		scale = 0
 	}
-	return newNumber(coefficient, scale), true
+	return NewFromBig(coefficient, scale), true
 }
 
 // Compare orders two texts. Texts that parse as numbers come first, in numeric order, and all others follow
@@ -208,13 +209,7 @@ func (a Number) Cmp(b Number) int {
 	if a.large != nil || b.large != nil {
 		return a.Coefficient().Cmp(b.Coefficient())
 	}
-	switch {
-	case a.small < b.small:
-		return -1
-	case a.small > b.small:
-		return 1
-	}
-	return 0
+	return cmp.Compare(a.small, b.small)
 }
 
 // Sign returns -1, 0 or 1.
@@ -243,7 +238,7 @@ func (a Number) Add(b Number) Number {
 			return Number{small: n, scale: a.scale}
 		}
 	}
-	return newNumber(new(big.Int).Add(a.Coefficient(), b.Coefficient()), a.scale)
+	return NewFromBig(new(big.Int).Add(a.Coefficient(), b.Coefficient()), a.scale)
 }
 
 // Sub returns a - b.
@@ -256,7 +251,7 @@ func (a Number) Mul(b Number) Number {
 			return Number{small: n, scale: a.scale + b.scale}
 		}
 	}
-	return newNumber(new(big.Int).Mul(a.Coefficient(), b.Coefficient()), a.scale+b.scale)
+	return NewFromBig(new(big.Int).Mul(a.Coefficient(), b.Coefficient()), a.scale+b.scale)
 }
 
 // smallProduct returns x * y, and reports whether its magnitude is below smallLimit.
@@ -271,7 +266,3 @@ func New(coefficient int64, scale int) Number {
 	n.scale = scale
 	return n
 }
-
-// NewFromBig returns coefficient / 10^scale. The result may retain coefficient, so the caller must not modify
-// it afterwards.
-func NewFromBig(coefficient *big.Int, scale int) Number { return newNumber(coefficient, scale) }

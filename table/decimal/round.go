@@ -31,7 +31,7 @@ func (a Number) Quo(b Number) Number {
 		}
 		q.large = shorter
 	}
-	return newNumber(q.large, q.scale)
+	return NewFromBig(q.large, q.scale)
 }
 
 // roundedQuotient returns x / y, rounded half away from zero.
@@ -63,7 +63,7 @@ func (a Number) Rem(b Number) Number {
 	if a.large == nil && b.large == nil {
 		return Number{small: a.small % b.small, scale: a.scale}
 	}
-	return newNumber(new(big.Int).Rem(a.Coefficient(), b.Coefficient()), a.scale)
+	return NewFromBig(new(big.Int).Rem(a.Coefficient(), b.Coefficient()), a.scale)
 }
 
 // Round rounds a, half away from zero, to at most the given number of digits after the decimal point. A
@@ -79,9 +79,9 @@ func (a Number) Round(digits int) Number {
 	digits = max(digits, -MaxDigits)
 	q := roundedQuotient(a.Coefficient(), PowerOfTen(a.scale-digits))
 	if digits < 0 {
-		return newNumber(q.Mul(q, PowerOfTen(-digits)), 0)
+		return NewFromBig(q.Mul(q, PowerOfTen(-digits)), 0)
 	}
-	return newNumber(q, digits)
+	return NewFromBig(q, digits)
 }
 
 // Truncate returns the integer part of a, rounding toward zero.
@@ -92,7 +92,7 @@ func (a Number) Truncate() Number {
 	if a.large == nil && a.scale <= smallDigits {
 		return Number{small: a.small / powers[a.scale]}
 	}
-	return newNumber(new(big.Int).Quo(a.Coefficient(), PowerOfTen(a.scale)), 0)
+	return NewFromBig(new(big.Int).Quo(a.Coefficient(), PowerOfTen(a.scale)), 0)
 }
 
 // Floor returns the largest integer that is not above a.

@@ -9,6 +9,7 @@ import (
 
 	"aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/rowcodec"
 	"aergo/table/value"
 )
 
@@ -20,10 +21,7 @@ type Row struct {
 
 // StoredRow decodes a row that is stored in the state, leaving out its dropped columns.
 func StoredRow(schema *table.Schema, tuple, stored []byte) Row {
-	row := Row{Tuple: tuple, Values: map[string][]byte{}}
-	for name, enc := range table.Fields(stored) {
-		row.Values[string(name)] = enc
-	}
+	row := Row{Tuple: tuple, Values: rowcodec.ByName(stored)}
 	for _, c := range schema.Dropped {
 		delete(row.Values, c.Field())
 	}

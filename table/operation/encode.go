@@ -142,8 +142,7 @@ func checkOp(op *Op) error {
 		sizeBytes += object.HeadSize(uint64(len(arg.Name))) + len(arg.Name) + max(len(arg.Value), 1)
 	}
 	if sizeBytes > rowcodec.MaxBytes {
-		return hint.With(fmt.Errorf("row of %d bytes: %w: at most %d", sizeBytes, rowcodec.ErrTooLarge, rowcodec.MaxBytes),
-			"shorten the row's values, store long ones as files with aergo file put, or split its columns between two tables")
+		return rowcodec.TooLarge(sizeBytes, rowcodec.MaxBytes)
 	}
 	return nil
 }
@@ -225,8 +224,7 @@ func NewTemplate(names Namer, table string, fields []string) (*Template, error) 
 // rest is the caller's responsibility.
 func (t *Template) AppendPayload(dst, tuple, values []byte) ([]byte, error) {
 	if n := t.nameBytes + len(values) + object.HeadSize(uint64(2*t.count)); n > rowcodec.MaxBytes {
-		return dst, hint.With(fmt.Errorf("row of %d bytes: %w: at most %d", n, rowcodec.ErrTooLarge, rowcodec.MaxBytes),
-			"shorten the row's values, store long ones as files with aergo file put, or split its columns between two tables")
+		return dst, rowcodec.TooLarge(n, rowcodec.MaxBytes)
 	}
 	if len(tuple) == 0 || len(tuple) > MaxTupleBytes {
 		return dst, fmt.Errorf("row key of %d bytes: %w: at most %d", len(tuple), key.ErrTooLong, MaxTupleBytes)

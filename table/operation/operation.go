@@ -5,6 +5,7 @@ package operation
 
 import (
 	"fmt"
+	"slices"
 
 	"aergo/internal/hint"
 	"aergo/repo/object"
@@ -40,10 +41,8 @@ func (c Code) String() string {
 
 // ParseCode returns the code with the given name, such as "put".
 func ParseCode(name string) (Code, error) {
-	for i, n := range codeNames {
-		if n == name {
-			return Code(i), nil
-		}
+	if i := slices.Index(codeNames[:], name); i >= 0 {
+		return Code(i), nil
 	}
 	return 0, hint.With(fmt.Errorf("no operation is called %.40q: want put, insert, replace, del, incr, append, remove or define", name),
 		"use one of these names; aergo apply --help shows the format of changes")

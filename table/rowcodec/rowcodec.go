@@ -24,11 +24,16 @@ const ShortBytes = 63 << 10
 // ErrTooLarge is wrapped when a row is above a limit.
 var ErrTooLarge = problem.New("table.row-too-large", "row is too large")
 
+// TooLarge returns the error for a row of sizeBytes, which may have only maxBytes. It wraps ErrTooLarge.
+func TooLarge(sizeBytes, maxBytes int) error {
+	return hint.With(fmt.Errorf("row of %d bytes: %w: at most %d", sizeBytes, ErrTooLarge, maxBytes),
+		"shorten the row's values, store long ones as files with aergo file put, or split its columns between two tables")
+}
+
 // Check returns an error unless row is an encoded row within the limits.
 func Check(row []byte) error {
 	if len(row) > MaxBytes {
-		return hint.With(fmt.Errorf("row of %d bytes: %w: at most %d", len(row), ErrTooLarge, MaxBytes),
-			"shorten the row's values, store long ones as files with aergo file put, or split its columns between two tables")
+		return TooLarge(len(row), MaxBytes)
 	}
 	r := object.ReaderOf(row)
 	n := r.Array(MaxBytes)

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 
-	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo/object"
 	"aergo/table/execution"
@@ -51,8 +50,7 @@ func ApplyWithin(dst, row []byte, exists bool, e *execution.Effect, maxBytes int
 		return dst, exists, fmt.Errorf("effect of kind %d", e.Kind)
 	}
 	if size := len(dst) - start; size > maxBytes {
-		return dst[:start], exists, hint.With(fmt.Errorf("row of %d bytes: %w: at most %d", size, rowcodec.ErrTooLarge, maxBytes),
-			"shorten the row's values, store long ones as files with aergo file put, or split its columns between two tables")
+		return dst[:start], exists, rowcodec.TooLarge(size, maxBytes)
 	}
 	return dst, true, nil
 }

@@ -114,11 +114,7 @@ func (r *JSONReader) record(dst []byte, start, depth int) ([]byte, error) {
 		return dst, tooDeepError(start, MaxDepth)
 	}
 	sortFields(fields)
-	dst = append(object.AppendArray(dst, 1+2*len(fields)), tagRecord)
-	for _, f := range fields {
-		dst = append(object.AppendText(dst, f.Name), f.Enc...)
-	}
-	return dst, nil
+	return AppendRecord(dst, fields), nil
 }
 
 func sortFields(fields []Field) {

@@ -2,6 +2,7 @@ package value
 
 import (
 	"fmt"
+	"slices"
 
 	"aergo/internal/hint"
 )
@@ -39,10 +40,8 @@ func (t Type) String() string {
 
 // ParseType returns the type with the given name.
 func ParseType(name string) (Type, error) {
-	for i, n := range typeNames {
-		if n == name {
-			return Type(i), nil
-		}
+	if i := slices.Index(typeNames[:], name); i >= 0 {
+		return Type(i), nil
 	}
 	return 0, hint.With(
 		fmt.Errorf("type %.40q: %w: want any, bool, integer, decimal, text, date, time, timestamp, timestamptz, bytes, list or file",
