@@ -124,7 +124,7 @@ func (m *orderBuilder) reconcile(ctx context.Context, sides branch.Sides) (*bran
 // runReconciled runs the transactions that the [Merger] has selected for the merge. It then runs a batch,
 // signed by the merging user, that writes the values chosen to resolve conflicts.
 func (m *orderBuilder) runReconciled(ctx context.Context, found *branch.Reconciliation) error {
-	if err := m.run(ctx, found, found.Spans); err != nil || len(found.Carried) == 0 {
+	if err := m.run(ctx, found); err != nil || len(found.Carried) == 0 {
 		return err
 	}
 

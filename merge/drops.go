@@ -9,6 +9,7 @@ import (
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/execution"
+	"aergo/table/migration"
 )
 
 // With --ours or --theirs, a table and its rows are dropped or restored by separate transactions. This file
@@ -38,8 +39,7 @@ func (m *orderBuilder) completeDrops(ctx context.Context, p *Plan) error {
 		if err != nil || !table.ReadStoredSchema(schema).IsDropped() || !table.ReadStoredSchema(merged).IsDropped() {
 			return err
 		}
-		prefix := key.TablePrefix(name)
-		return state.DiffWithin(ctx, chosen, result, state.Span{From: prefix, To: key.PrefixEnd(prefix)}, func(row, before, _ []byte) error {
+		return state.DiffWithin(ctx, chosen, result, migration.RowSpan(name), func(row, before, _ []byte) error {
 			if before == nil {
 				deletions = append(deletions, execution.Effect{Key: bytes.Clone(row), Kind: execution.EffectDelete})
 			}

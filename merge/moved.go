@@ -13,6 +13,7 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
+	"aergo/table/migration"
 )
 
 // ReviewPending returns a *branch.ExcludedError if pending transactions have moved into a conflict about a
@@ -134,8 +135,7 @@ func checkUnseenWork(ctx context.Context, l *branch.Ledger, target branch.Block,
 
 // checkTablesExist fails if picked rows would begin a table without the schema that their author saw.
 func checkTablesExist(ctx context.Context, m cellwise.Move) error {
-	schemas := state.Span{From: []byte{byte(key.KindSchema)}, To: []byte{byte(key.KindSchema) + 1}}
-	return state.DiffWithin(ctx, m.From, m.Result, schemas, func(k, _, now []byte) error {
+	return state.DiffWithin(ctx, m.From, m.Result, migration.SchemaSpan(), func(k, _, now []byte) error {
 		_, name, _, err := key.Split(k)
 		if err != nil || now != nil {
 			return err

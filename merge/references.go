@@ -15,6 +15,7 @@ import (
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/execution"
+	"aergo/table/migration"
 	"aergo/table/roweffect"
 	"aergo/table/value"
 )
@@ -79,8 +80,7 @@ func (r References) CheckDeletions(ctx context.Context, before, after state.Tree
 	var refusal error
 	var faults []hold.Fault
 	for _, id := range slices.Sorted(maps.Keys(r.referrers)) {
-		prefix := key.TablePrefix(id)
-		err := state.DiffWithin(ctx, before, after, state.Span{From: prefix, To: key.PrefixEnd(prefix)}, func(k, _, row []byte) error {
+		err := state.DiffWithin(ctx, before, after, migration.RowSpan(id), func(k, _, row []byte) error {
 			if row != nil {
 				return nil
 			}

@@ -146,14 +146,14 @@ func (m *orderBuilder) checkScopes(spans []branch.Span) error {
 
 // run executes the transactions that the signed order selects. The argument found is the result of comparing
 // the two sides.
-func (m *orderBuilder) run(ctx context.Context, found *branch.Reconciliation, spans []branch.Span) error {
+func (m *orderBuilder) run(ctx context.Context, found *branch.Reconciliation) error {
 	x := m.draft.Run
 	x.SetReconciliation(found)
 	var err error
 	if found.Adoption != nil {
-		err = x.Adopt(ctx, spans, found.Adoption)
+		err = x.Adopt(ctx, found.Spans, found.Adoption)
 	} else {
-		err = x.Propose(ctx, spans)
+		err = x.Propose(ctx, found.Spans)
 	}
 	if err != nil {
 		return err
@@ -163,7 +163,8 @@ func (m *orderBuilder) run(ctx context.Context, found *branch.Reconciliation, sp
 }
 
 // runEffects signs and runs a batch of transactions that have the given effects; see
-// branch.Reconciliation.Carried.
+// branch.Reconciliation.Carried. It uses the key that signs the merge order. The transactions that apply are
+// counted in Result.Forced.
 func (m *orderBuilder) runEffects(ctx context.Context, txs [][]execution.Effect, message string) error {
 	p := branch.NewPendingBatch(m.target)
 	for _, effects := range txs {
@@ -174,12 +175,7 @@ func (m *orderBuilder) runEffects(ctx context.Context, txs [][]execution.Effect,
 			return err
 		}
 	}
-	return m.signAndRun(ctx, p, message)
-}
 
-// signAndRun signs the pending transactions p as a batch, with the key that signs the merge order, and runs
-// the batch. The transactions that apply are counted in Result.Forced.
-func (m *orderBuilder) signAndRun(ctx context.Context, p *branch.PendingBatch, message string) error {
 	signed := branch.CommitRequest{
 		Head:      m.target,
 		Author:    m.Signer,

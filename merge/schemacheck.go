@@ -12,6 +12,7 @@ import (
 	"aergo/repo/state"
 	"aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/migration"
 	"aergo/table/value"
 )
 
@@ -20,8 +21,7 @@ import (
 
 // eachChangedSchema calls fn for each table whose schema row is new or different in the second state.
 func eachChangedSchema(ctx context.Context, from, to state.Tree, fn func(name string, before, after []byte) error) error {
-	schemas := state.Span{From: []byte{byte(key.KindSchema)}, To: []byte{byte(key.KindSchema) + 1}}
-	return state.DiffWithin(ctx, from, to, schemas, func(k, before, after []byte) error {
+	return state.DiffWithin(ctx, from, to, migration.SchemaSpan(), func(k, before, after []byte) error {
 		_, name, _, err := key.Split(k)
 		if err != nil || after == nil {
 			return err

@@ -16,6 +16,7 @@ import (
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/execution"
+	"aergo/table/migration"
 	"aergo/table/operation"
 )
 
@@ -116,8 +117,7 @@ func (p *planner) mayAdopt(spans []branch.Span) bool {
 // examine returns errNotAdoptable unless the merge can take the results of the transactions in spans from the
 // source's state, without running them again.
 func (a *adopter) examine(spans []branch.Span) error {
-	schemas := state.Span{From: []byte{byte(key.KindSchema)}, To: []byte{byte(key.KindSchema) + 1}}
-	if err := a.checkUnchanged(a.ours, schemas); err != nil {
+	if err := a.checkUnchanged(a.ours, migration.SchemaSpan()); err != nil {
 		return err
 	}
 	chunks := &branch.ChunkReader{Chain: a.ledger.Chain}

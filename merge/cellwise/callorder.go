@@ -125,16 +125,8 @@ func (t *trial) makesSameChange(in *incomingTx, row []byte, f operation.Arg, now
 	if !hasShare || value.Same(share, f.Value) || !value.IsNumber(share) || !value.IsNumber(f.Value) || !value.IsNumber(now) {
 		return operation.SeenMatches(f.Seen, now)
 	}
-	negated, err := value.AppendNegated(nil, share)
-	if err != nil {
-		return false
-	}
-	decrease, err := value.Add(now, negated)
-	if err != nil {
-		return false
-	}
-	seen, err := value.Add(f.Value, decrease)
-	return err == nil && operation.SeenMatches(f.Seen, seen)
+	seen := value.Plus(f.Value, value.Plus(now, value.Negated(share)))
+	return seen != nil && operation.SeenMatches(f.Seen, seen)
 }
 
 // shareOf returns the value that tx writes to a cell in the merge block, and whether tx changes the cell at

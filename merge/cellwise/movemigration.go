@@ -53,8 +53,7 @@ func (m Move) ReviewMigration(ctx context.Context, k []byte) error {
 // and only one of From and To has a conversion, or they revert a conversion and leave it. Plain casts keep
 // the units, and are left to the column's type.
 func (m Move) ReviewUnits(ctx context.Context) error {
-	schemas := state.Span{From: []byte{byte(key.KindSchema)}, To: []byte{byte(key.KindSchema) + 1}}
-	return state.DiffWithin(ctx, m.From, m.Result, schemas, func(k, _, _ []byte) error {
+	return state.DiffWithin(ctx, m.From, m.Result, migration.SchemaSpan(), func(k, _, _ []byte) error {
 		versions, err := m.readVersions(ctx, k)
 		if err != nil {
 			return err

@@ -44,10 +44,9 @@ func (e *MoveError) Error() string { return e.problem }
 
 // Review returns a *MoveError for the first objection. It reads rows only of tables that may have one.
 func (m Move) Review(ctx context.Context, runtime branch.Runtime) error {
-	schemas := state.Span{From: []byte{byte(key.KindSchema)}, To: []byte{byte(key.KindSchema) + 1}}
 	changed := map[string]bool{}
 	for _, other := range []state.Tree{m.From, m.Result} {
-		err := state.DiffWithin(ctx, m.To, other, schemas, func(k, _, _ []byte) error {
+		err := state.DiffWithin(ctx, m.To, other, migration.SchemaSpan(), func(k, _, _ []byte) error {
 			changed[string(k)] = true
 			return nil
 		})
@@ -149,8 +148,8 @@ func (m Move) reviewRows(ctx context.Context, r *tableReview, o *objection) erro
 	if o.side == 1 {
 		from, to = m.From, m.To
 	}
-	prefix, fill := key.TablePrefix(r.name), migration.Fill(r.schemas[o.side], o.id)
-	return state.DiffWithin(ctx, from, to, state.Span{From: prefix, To: key.PrefixEnd(prefix)}, func(k, before, after []byte) error {
+	fill := migration.Fill(r.schemas[o.side], o.id)
+	return state.DiffWithin(ctx, from, to, migration.RowSpan(r.name), func(k, before, after []byte) error {
 		// The schema has judged the values of a moved row, except in a restored one, which keeps them all.
 		if !o.isWork(r, after, before) || o.side == 0 && o.part != "" && before == nil {
 			return nil

@@ -369,8 +369,7 @@ func (p *planner) contestUnaccounted() {
 
 // findUnaccounted returns the rows among keys that contestUnaccounted must add.
 func (p *planner) findUnaccounted(keys state.Span) (rows []string) {
-	isMerge := func(b ancestry.Block) bool { return !b.Absorbed.IsZero() }
-	if len(p.common) < 2 && !slices.ContainsFunc(slices.Collect(maps.Values(p.sourceOnly)), isMerge) {
+	if len(p.common) < 2 && !p.hasSourceMerged() {
 		return nil
 	}
 	for _, base := range p.common {

@@ -134,12 +134,7 @@ func hasException(schemaRow []byte, c cellmerge.Conflict) bool {
 // Merge logic must not alter such an operation.
 func (r *resolver) isExactOrForced(tx cellmerge.Tx) bool {
 	ops, _ := r.operations(tx)
-	for _, op := range ops {
-		if op.Flags&(operation.Exact|operation.Force) != 0 {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(ops, func(op operation.Op) bool { return op.Flags&(operation.Exact|operation.Force) != 0 })
 }
 
 // lastChanges returns when the target last changed each field of the contested rows, or nil if the merge

@@ -85,8 +85,7 @@ func (p *planner) side(number int) *blockView { return [2]*blockView{p.ours, p.t
 func (p *planner) reviewSchemas() {
 	p.reviews = map[string]*tableReview{}
 	var reviews []*tableReview
-	schemas := state.Span{From: []byte{byte(key.KindSchema)}, To: []byte{byte(key.KindSchema) + 1}}
-	p.fail(state.DiffWithin(p.ctx, p.ours.state, p.theirs.state, schemas, func(k, ours, theirs []byte) error {
+	p.fail(state.DiffWithin(p.ctx, p.ours.state, p.theirs.state, migration.SchemaSpan(), func(k, ours, theirs []byte) error {
 		_, name, _, err := key.Split(k)
 		r := &tableReview{name: name, key: string(k)}
 		r.schemas = [2]table.StoredSchema{table.ReadStoredSchema(bytes.Clone(ours)), table.ReadStoredSchema(bytes.Clone(theirs))}
@@ -309,8 +308,7 @@ func (p *planner) changedRows(name string, side int) []string {
 
 // differingRows returns the rows of a table that differ between two blocks.
 func (p *planner) differingRows(name string, a, b *blockView) (rows []string) {
-	prefix := key.TablePrefix(name)
-	p.fail(state.DiffWithin(p.ctx, a.state, b.state, state.Span{From: prefix, To: key.PrefixEnd(prefix)}, func(k, _, _ []byte) error {
+	p.fail(state.DiffWithin(p.ctx, a.state, b.state, migration.RowSpan(name), func(k, _, _ []byte) error {
 		rows = append(rows, string(k))
 		return nil
 	}))

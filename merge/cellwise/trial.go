@@ -13,6 +13,7 @@ import (
 	"aergo/table"
 	"aergo/table/cellmerge"
 	"aergo/table/execution"
+	"aergo/table/migration"
 	"aergo/table/operation"
 	"aergo/table/rowcodec"
 	"aergo/table/value"
@@ -296,9 +297,8 @@ func (t *trial) checkColumnDrop(in *incomingTx) *object.Exclusion {
 			if op.Code != operation.Define || !isDropped || !value.Same(f.Value, t.merge.Row(string(op.Key)).Cell(f.Name).Shown()) {
 				continue
 			}
-			prefix := key.TablePrefix(op.Table)
 			err := state.DiffWithin(t.ctx, t.view(t.common[0].ID).state, t.ours.state,
-				state.Span{From: prefix, To: key.PrefixEnd(prefix)}, func(_, was, is []byte) error {
+				migration.RowSpan(op.Table), func(_, was, is []byte) error {
 					before, _ := rowcodec.Lookup(was, field)
 					if now, has := rowcodec.Lookup(is, field); has && !value.Equal(before, now) {
 						return errEdited

@@ -14,6 +14,7 @@ import (
 	"aergo/table/cellmerge"
 	"aergo/table/hiddenkey"
 	"aergo/table/keyguess"
+	"aergo/table/migration"
 	"aergo/table/rowcodec"
 	"aergo/table/value"
 )
@@ -78,7 +79,7 @@ func (t *Tracer) FindKey(at cellmerge.Block, tableID string) *Key {
 	}
 
 	var sample [][]byte
-	rows := spanOf(tableID)
+	rows := migration.RowSpan(tableID)
 	for row, err := range t.sides.State(at).Rows(t.ctx, rows.From, rows.To) {
 		if t.sides.Fail(err) || len(sample) == keyguess.SampleRows {
 			break
@@ -90,11 +91,6 @@ func (t *Tracer) FindKey(at cellmerge.Block, tableID string) *Key {
 	columns.IsRuled = func(field string) bool { return t.sides.HasColumnRule(tableID, field) }
 	t.keys[id] = &Key{columns, column.Name, isGuessed(row)}
 	return t.keys[id]
-}
-
-func spanOf(tableID string) state.Span {
-	prefix := key.TablePrefix(tableID)
-	return state.Span{From: prefix, To: key.PrefixEnd(prefix)}
 }
 
 // FindShift returns the shift that an operation is part of, or nil.
@@ -149,7 +145,7 @@ func (t *Tracer) FindShifts(k *Key, tableID string, before, after state.Tree) ma
 		return byKey
 	}
 	var edits []keyguess.Edit
-	t.sides.Fail(state.DiffWithin(t.ctx, before, after, spanOf(tableID), func(at, was, is []byte) error {
+	t.sides.Fail(state.DiffWithin(t.ctx, before, after, migration.RowSpan(tableID), func(at, was, is []byte) error {
 		if !k.AreAlike(was, is) {
 			tuple := bytes.Clone(at[len(key.TablePrefix(tableID)):])
 			edits = append(edits, keyguess.Edit{Key: string(at), Tuple: tuple, Old: bytes.Clone(was), New: bytes.Clone(is)})
