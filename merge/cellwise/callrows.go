@@ -3,6 +3,7 @@ package cellwise
 import (
 	"slices"
 
+	"aergo/branch/ancestry"
 	"aergo/repo/object"
 	"aergo/table/cellmerge"
 	"aergo/table/rowcodec"
@@ -31,12 +32,8 @@ func (p *planner) contestRowsOfCalls() {
 
 // isNewOnBothSides reports whether the sides show different rows under a key that no merge base has.
 func (p *planner) isNewOnBothSides(row string) bool {
-	for _, base := range p.common {
-		if p.Row(base.ID, row).Fields != nil {
-			return false
-		}
-	}
-	return p.showDifferentRows(row)
+	hasRow := func(base ancestry.Block) bool { return p.Row(base.ID, row).Fields != nil }
+	return !slices.ContainsFunc(p.common, hasRow) && p.showDifferentRows(row)
 }
 
 func (p *planner) showDifferentRows(row string) bool {

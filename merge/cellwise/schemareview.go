@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/branch/ancestry"
 	"aergo/repo/state"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -396,12 +397,7 @@ func (p *planner) differsFromBases(b *blockView, row, field string) bool {
 		v, _ := table.Lookup(p.shownRow(b, row), field)
 		return v
 	}
-	for _, base := range p.common {
-		if bytes.Equal(valueAt(p.view(base.ID)), valueAt(b)) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(p.common, func(base ancestry.Block) bool { return bytes.Equal(valueAt(p.view(base.ID)), valueAt(b)) })
 }
 
 // lastWriter returns the last transaction that has changed any of the given fields of a row. It considers

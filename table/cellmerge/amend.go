@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 
-	"aergo/repo/object"
 	"aergo/table/rowcodec"
 	"aergo/table/value"
 )
@@ -40,10 +39,7 @@ func (r *RowResult) MergedCell(field string) Cell {
 // SetCell replaces a cell of the merged row. If that makes a deleted row exist again, the row gets all its
 // fields back (rule 7 of the package comment).
 func (r *RowResult) SetCell(field string, cell Cell) {
-	values := map[string][]byte{}
-	for _, f := range newIndexedRow(Block{}, r.Row).values {
-		values[f.Name] = f.Enc
-	}
+	values := rowcodec.ByName(r.Fields)
 	r.Open = maps.Clone(r.Open) // the map may be shared with one side's row
 
 	r.putCell(field, cell)
@@ -63,11 +59,7 @@ func (r *RowResult) SetCell(field string, cell Cell) {
 		}
 	}
 
-	maps.DeleteFunc(values, func(_ string, v []byte) bool { return v == nil })
-	r.Fields = object.AppendArray(nil, 2*len(values))
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		r.Fields = append(object.AppendText(r.Fields, name), values[name]...)
-	}
+	r.Fields = encodeFields(values)
 }
 
 // putCell stores a cell in r.Cells and r.Open.
