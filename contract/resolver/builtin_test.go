@@ -119,8 +119,8 @@ func TestBuiltinSourcesCompileAndNeedExactNames(t *testing.T) {
 		if !ok || err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
-		if rule, ok := r.Rule("any table", "any field"); !ok || len(rule.Columns()) > 0 || r.NeedsTimes() != (name == "newest") {
-			t.Errorf("%s: rule %v, looks at times %v", name, ok, r.NeedsTimes())
+		if rule, ok := r.Rule("any table", "any field"); !ok || len(rule.Columns()) > 0 || r.ForMerge().NeedsTimes() != (name == "newest") {
+			t.Errorf("%s: rule %v, looks at times %v", name, ok, r.ForMerge().NeedsTimes())
 		}
 	}
 	for _, name := range []string{"", "Sum", "sum ", "SUM", "last"} {

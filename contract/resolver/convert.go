@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"math/big"
+	"slices"
 	"unicode/utf8"
 
 	"github.com/ncruces/go-sqlite3"
@@ -63,17 +64,16 @@ func (d datum) equal(other datum) bool {
 	return d.typ == other.typ && d.integer == other.integer && bytes.Equal(d.bytes, other.bytes)
 }
 
-// answerOf converts a rule's result d to the cell's encoded value. seen holds ours, theirs and base, in that
-// order, in the form in which the rule saw them. If d equals an entry of seen, the original value of the
-// first such side is returned. Otherwise d is converted to the kind of the first side for which the
-// conversion succeeds. The error explains why d is not a valid answer.
-func answerOf(d datum, ours, theirs, base []byte, seen [3]datum) ([]byte, error) {
-	sides := [3][]byte{ours, theirs, base}
+// answerOf converts a rule's result d to the cell's encoded value. sides holds ours, theirs and base, in that
+// order. If d equals a side in the form in which the rule saw it, the original value of the first such side
+// is returned. Otherwise d is converted to the kind of the first side for which the conversion succeeds. The
+// error explains why d is not a valid answer.
+func answerOf(d datum, sides [3][]byte, scratch *[]byte) ([]byte, error) {
 	if d.typ == sqlite3.NULL {
 		return nullAnswer(sides)
 	}
-	for i, side := range sides {
-		if d.equal(seen[i]) {
+	for _, side := range sides {
+		if d.equal(datumOf(side, scratch)) {
 			return bytes.Clone(side), nil
 		}
 	}
@@ -102,21 +102,13 @@ func answerOf(d datum, ours, theirs, base []byte, seen [3]datum) ([]byte, error)
 func nullAnswer(sides [3][]byte) ([]byte, error) {
 	for _, side := range sides[:2] {
 		if absentOrNull(side) {
-			return cloneOrAbsent(side), nil
+			return bytes.Clone(orAbsent(side)), nil
 		}
 	}
 	return nil, fmt.Errorf("NULL, although neither side is null or missing; if base is null, use coalesce(base, 0); to clear the cell, use set_null() or unset()")
 }
 
 func absentOrNull(enc []byte) bool { return value.Absent(enc) || value.KindOf(enc) == value.KindNull }
-
-// cloneOrAbsent returns a copy of an encoded value. For nil it returns the encoding of an absent value.
-func cloneOrAbsent(enc []byte) []byte {
-	if value.Absent(enc) {
-		return value.AppendAbsent(nil)
-	}
-	return bytes.Clone(enc)
-}
 
 // convertDatum encodes d as a value of the given kind. If kind is value.KindNull, it uses the kind that is
 // closest to d's type.
@@ -182,11 +174,8 @@ func convertNumber(d datum, kind value.Kind, sides [3][]byte) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("got %v, but need a value of kind %v", d, kind)
 	}
-	decimals := false
-	for _, side := range sides {
-		decimals = decimals || value.KindOf(side) == value.KindDecimal
-	}
-	if value.KindOf(enc) == value.KindDecimal && !decimals {
+	isDecimal := func(enc []byte) bool { return value.KindOf(enc) == value.KindDecimal }
+	if isDecimal(enc) && !slices.ContainsFunc(sides[:], isDecimal) {
 		return nil, fmt.Errorf("got the decimal %s, but need an integer", d.bytes)
 	}
 	return enc, nil

@@ -9,7 +9,6 @@ import (
 
 	"aergo/contract/aergosql"
 	"aergo/contract/lang"
-	"aergo/table"
 	"aergo/table/value"
 )
 
@@ -29,16 +28,11 @@ func CompileIn(language uint64, source []byte) (*Resolver, error) {
 	default:
 		return nil, programError(nil, "", errorAtOffset(0, "its language %d is unknown to this version", language))
 	}
-	source = bytes.Clone(source)
-	if err := checkText(source); err != nil {
+	r, err := newResolver(source, true)
+	if err != nil {
 		return nil, err
 	}
-	rules, err := parse(source, true)
-	if err != nil {
-		return nil, programError(source, "", err)
-	}
-	r := newResolver(source, rules)
-	for _, rule := range rules {
+	for _, rule := range r.rules {
 		if rule.builtin != "" {
 			continue
 		}
@@ -53,8 +47,7 @@ func CompileIn(language uint64, source []byte) (*Resolver, error) {
 func (r *Rule) compile(source string) (err error) {
 	r.formula, err = aergosql.CompileFormula(source, r.offset, r.body[len(r.body)-1].end,
 		aergosql.Vocabulary{Knows: isKnownName, Functions: formulaFunctions, Instead: sqliteFunctionAdvice})
-	at := &lang.Error{}
-	if errors.As(err, &at) {
+	if at, ok := errors.AsType[*lang.Error](err); ok {
 		return &Error{Line: at.Line, Column: at.Column, Rule: r.target, Err: ErrProgram, Detail: at.Message, Help: at.Help}
 	}
 	if err != nil {
@@ -155,26 +148,13 @@ func withReason(v lang.Value, e earlyAnswer) error {
 
 // runFormula runs a resolver's rule that is written in the same language as contracts.
 func (s *Session) runFormula(rule *Rule, c *Case) (Answer, error) {
-	rows := [...][]byte{fromBase: c.Base, fromOurs: c.Ours, fromTheirs: c.Theirs}
-	var sides [3][]byte // ours, theirs, base: the order that encodedAnswer expects
-	for i, o := range [...]origin{fromOurs, fromTheirs, fromBase} {
-		sides[i], _ = table.Lookup(rows[o], c.Field)
-	}
 	s.values = s.values[:0]
 	for _, r := range rule.refs {
-		var enc []byte
-		switch {
-		case r.origin > fromTheirs:
+		if r.origin > fromTheirs {
 			s.values = append(s.values, contextValue(c, r))
 			continue
-		case r.column == "":
-			enc = sides[[...]int{fromBase: 2, fromOurs: 0, fromTheirs: 1}[r.origin]]
-		default:
-			if field, ok := c.fieldOf(r.column); ok {
-				enc, _ = table.Lookup(rows[r.origin], field)
-			}
 		}
-		v, err := ruleValue(enc)
+		v, err := ruleValue(c.lookup(r))
 		if err != nil {
 			return Answer{}, s.resolver.errorAt(rule, rule.offset, ErrRun, "%s: %v", r, err)
 		}
@@ -200,7 +180,7 @@ func (s *Session) runFormula(rule *Rule, c *Case) (Answer, error) {
 	case err != nil:
 		return fail(ErrRun, "%v", err)
 	}
-	enc, err := encodedAnswer(v, sides)
+	enc, err := encodedAnswer(v, c.sides())
 	if err != nil {
 		return fail(ErrAnswer, "%v", err)
 	}
@@ -223,11 +203,7 @@ func ruleValue(enc []byte) (lang.Value, error) {
 // cell and so names no field of a row.
 func contextValue(c *Case, r ref) lang.Value {
 	list := func(texts []string) lang.Value {
-		elements := make([][]byte, len(texts))
-		for i, t := range texts {
-			elements[i] = value.AppendText(nil, t)
-		}
-		return lang.OfText(string(value.AppendJSON(nil, value.AppendList(nil, elements...))))
+		return lang.OfText(string(value.AppendJSON(nil, value.AppendTexts(nil, texts))))
 	}
 	switch r.String() {
 	case "author.name":

@@ -58,12 +58,9 @@ func (l *Logic) release(s *Session) {
 }
 
 // NeedsTimes reports whether any rule needs the time at which the target last changed a field.
-func (r *Resolver) NeedsTimes() bool {
-	return slices.ContainsFunc(r.rules, func(rule *Rule) bool { return rule.builtin == builtinNewest })
+func (l *Logic) NeedsTimes() bool {
+	return slices.ContainsFunc(l.resolver.rules, func(rule *Rule) bool { return rule.builtin == builtinNewest })
 }
-
-// NeedsTimes reports whether any rule needs the time at which the target last changed a field.
-func (l *Logic) NeedsTimes() bool { return l.resolver.NeedsTimes() }
 
 // Looks implements execution.Resolver.
 func (l *Logic) Looks(table, field string) ([]string, bool) {

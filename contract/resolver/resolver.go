@@ -19,16 +19,11 @@ type Resolver struct {
 // prepare the rule's statement, with only the operations and functions on the allow-list permitted. It fails
 // with an *Error that wraps ErrProgram.
 func Compile(source []byte) (*Resolver, error) {
-	source = append([]byte(nil), source...)
-	if err := checkText(source); err != nil {
+	r, err := newResolver(source, false)
+	if err != nil {
 		return nil, err
 	}
-	rules, err := parse(source, false)
-	if err != nil {
-		return nil, programError(source, "", err)
-	}
-	r := newResolver(source, rules)
-	for _, rule := range rules {
+	for _, rule := range r.rules {
 		if rule.builtin == "" {
 			if err := rule.rewrite(source); err != nil {
 				return nil, programError(source, rule.target, err)
@@ -36,7 +31,7 @@ func Compile(source []byte) (*Resolver, error) {
 		}
 	}
 	s := r.session(compileBytes)
-	for _, rule := range rules {
+	for _, rule := range r.rules {
 		if rule.builtin != "" {
 			continue
 		}
@@ -62,12 +57,20 @@ func checkText(source []byte) error {
 	return nil
 }
 
-func newResolver(source []byte, rules []*Rule) *Resolver {
-	r := &Resolver{source: source, rules: rules, byName: make(map[ruleTarget]*Rule, len(rules))}
+// newResolver parses source into rules, whose bodies are not compiled yet. exact selects LanguageExact.
+func newResolver(source []byte, exact bool) (*Resolver, error) {
+	if err := checkText(source); err != nil {
+		return nil, err
+	}
+	rules, err := parse(source, exact)
+	if err != nil {
+		return nil, programError(source, "", err)
+	}
+	r := &Resolver{source: slices.Clone(source), rules: rules, byName: make(map[ruleTarget]*Rule, len(rules))}
 	for _, rule := range rules {
 		r.byName[rule.scope()] = rule
 	}
-	return r
+	return r, nil
 }
 
 // check validates a rule by preparing its statement.

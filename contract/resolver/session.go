@@ -263,8 +263,7 @@ func (s *Session) programError(rule *Rule, err error) error {
 		return s.resolver.errorAt(rule, at, ErrProgram, "a rule may not use %s", s.denied)
 	}
 	at, end := rule.offset, rule.body[len(rule.body)-1].end
-	var e *sqlite3.Error
-	if errors.As(err, &e) && e.SQL() != "" {
+	if e, ok := errors.AsType[*sqlite3.Error](err); ok && e.SQL() != "" {
 		at = max(len(rule.text)-len(e.SQL())-rule.shift, rule.offset)
 	}
 	if at >= end {
@@ -326,9 +325,8 @@ func (s *Session) Resolve(ctx context.Context, c *Case) (answer Answer, err erro
 	}
 	s.current = c
 	s.fuel = fuel{Context: ctx, session: s}
-	sides, err := s.bind(st, rule)
-	if err == nil {
-		answer, err = s.run(ctx, st, rule, sides)
+	if err = s.bind(st, rule); err == nil {
+		answer, err = s.run(ctx, st, rule, c.sides())
 	}
 	s.current, s.fuel.Context = nil, context.Background()
 	return answer, err
@@ -336,7 +334,7 @@ func (s *Session) Resolve(ctx context.Context, c *Case) (answer Answer, err erro
 
 // run executes the SQL statement of a rule, whose parameters are already bound, and returns the rule's
 // [Answer].
-func (s *Session) run(ctx context.Context, st *sqlite3.Stmt, rule *Rule, sides cells) (Answer, error) {
+func (s *Session) run(ctx context.Context, st *sqlite3.Stmt, rule *Rule, sides [3][]byte) (Answer, error) {
 	row := st.Step()
 	err := st.Err()
 	var d datum
@@ -384,8 +382,7 @@ func (s *Session) run(ctx context.Context, st *sqlite3.Stmt, rule *Rule, sides c
 		return fail(ErrAnswer, "%s is floating point: for decimals and integers beyond 64 bits, use decimal_add, decimal_sub or decimal_mul",
 			d.bytes)
 	}
-	seen := [3]datum{datumOf(sides.ours, &s.scratch), datumOf(sides.theirs, &s.scratch), datumOf(sides.base, &s.scratch)}
-	enc, err := answerOf(d, sides.ours, sides.theirs, sides.base, seen)
+	enc, err := answerOf(d, sides, &s.scratch)
 	if err != nil {
 		return fail(ErrAnswer, "%v", err)
 	}
