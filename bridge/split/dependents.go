@@ -104,7 +104,7 @@ func dependenciesOf(c *repo.Contract) (needs []string, err error) {
 		}
 	}
 	if p, ok := p.(*aergosql.Program); ok { // CheckNames calls back for each table that the program reads
-		err = p.CheckNames("", func(name string) ([]string, error) {
+		err = p.CheckNames(func(name string) ([]string, error) {
 			needs = append(needs, "table "+name)
 			return nil, nil
 		})

@@ -35,7 +35,7 @@ func builtinOf(name string) builtin {
 	case "nullif":
 		return nullIf
 	case "abs":
-		return numericBuiltin(func(n decimal.Number) decimal.Number { return n.Abs() })
+		return numericBuiltin(decimal.Number.Abs)
 	case "floor":
 		return numericBuiltin(decimal.Number.Floor)
 	case "ceil":

@@ -2,11 +2,9 @@ package aergosql
 
 import (
 	"errors"
-	"strings"
 
 	"aergo/contract/aergosql/syntax"
 	"aergo/contract/lang"
-	"aergo/table/decimal"
 )
 
 // Check is a compiled condition that rows must meet. It always runs by the first edition of the language,
@@ -30,26 +28,25 @@ func CompileCheck(text string) (*Check, error) {
 // returns the type of a column.
 func (c *Check) Never(typeOf func(name string) string) string {
 	why := ""
-	for _, try := range []struct{ number, text string }{{"7", "a"}, {"0", "7"}, {"-30", "2026-01-01"}} {
+	for _, try := range []struct {
+		number int64
+		text   string
+	}{{7, "a"}, {0, "7"}, {-30, "2026-01-01"}} {
 		_, err := c.Holds(func(name string) (lang.Value, error) {
 			switch typeOf(name) {
 			case "text":
 				return lang.OfText(try.text), nil
 			case "integer", "decimal":
-				n, _ := decimal.ParseLenient([]byte(strings.TrimPrefix(try.number, "-")))
-				if try.number[0] == '-' {
-					n = n.Neg()
-				}
-				return lang.OfExact(n), nil
+				return lang.OfInt(try.number), nil
 			case "bool":
-				return lang.OfBool(try.number == "0"), nil
+				return lang.OfBool(try.number == 0), nil
 			case "bytes":
 				return lang.OfBytes(try.text), nil
 			}
 			return lang.Value{}, nil
 		})
-		refused := new(lang.Refusal)
-		if !errors.As(err, &refused) {
+		refused, ok := errors.AsType[*lang.Refusal](err)
+		if !ok {
 			return ""
 		}
 		why = refused.Words

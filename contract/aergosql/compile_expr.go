@@ -270,6 +270,5 @@ func (c *compiler) compileOptional(x syntax.Expr) *routine {
 	if x == nil {
 		return nil
 	}
-	r := c.compileRoutine(x)
-	return &r
+	return new(c.compileRoutine(x))
 }

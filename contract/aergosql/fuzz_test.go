@@ -51,7 +51,7 @@ func tryProgram(t *testing.T, edition Edition, source string) *Program {
 		return nil
 	}
 	p.InspectWith(nil)
-	_ = p.CheckNames(source, func(string) ([]string, error) { return []string{"id"}, nil })
+	_ = p.CheckNames(func(string) ([]string, error) { return []string{"id"}, nil })
 
 	l := programs.NewLedger(p)
 	for _, fn := range p.Functions {

@@ -87,8 +87,8 @@ func (p *Program) Run(l lang.Ledger, in lang.Invocation) (lang.Value, int, error
 	return v, m.steps, err
 }
 
-// CheckNames runs inspect.Names on the program. It ignores its first argument, the source.
-func (p *Program) CheckNames(_ string, columnsOf func(table string) ([]string, error)) error {
+// CheckNames runs inspect.Names on the program.
+func (p *Program) CheckNames(columnsOf func(table string) ([]string, error)) error {
 	return inspect.Names(p.tree, columnsOf)
 }
 
@@ -96,10 +96,4 @@ func (p *Program) CheckNames(_ string, columnsOf func(table string) ([]string, e
 // of tables that the program does not define.
 func (p *Program) InspectWith(keyOf func(table string) []string) []lang.Warning {
 	return inspect.Warnings(p.tree, keyOf)
-}
-
-// ParseCall parses NAME(LITERAL, ...) at the start of text, and returns the arbitrary text that follows as
-// rest. The error is a *lang.Error.
-func ParseCall(text string) (name string, args []lang.Value, rest string, err error) {
-	return syntax.ParseCall(text)
 }

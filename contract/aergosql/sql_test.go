@@ -84,7 +84,7 @@ func TestCheckNamesRefusesOnlyUndefinedNames(t *testing.T) {
 		source := tables + "CREATE FUNCTION f(a TEXT) AS " + statement + "; END;"
 		p, err := compile(1, source)
 		must.Do(t, err)
-		err = p.CheckNames(source, columns)
+		err = p.CheckNames(columns)
 		if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
 			t.Errorf("%s: %v, want %q", statement, err, want)
 		}

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"aergo/contract/aergosql"
 	"aergo/contract/aergosql/syntax"
 	"aergo/contract/lang"
 	"aergo/contract/vm"
@@ -30,7 +29,7 @@ func parseCall(text string) (c call, rest string, err error) {
 		dot := strings.LastIndex(before, ".") // the name of a built-in contract contains a dot too
 		c.contract, text = text[:dot], text[dot+1:]
 	}
-	c.name, c.args, rest, err = aergosql.ParseCall(text)
+	c.name, c.args, rest, err = syntax.ParseCall(text)
 	return c, rest, err
 }
 
@@ -244,7 +243,7 @@ func (w *testLedger) run(c *table.Call, caller string) (*execution.Outcome, erro
 	out := &execution.Outcome{}
 	names := object.NewChunkBuilder()
 	tx, err := w.runtime.Draft(w, c, [object.PublicSize]byte{}, w.block.TimeMillis, names)
-	if refused := new(lang.Refusal); errors.As(err, &refused) { // the function is private
+	if refused, ok := errors.AsType[*lang.Refusal](err); ok { // the function is private
 		out.Exclude(object.Exclusion{Reason: object.ReasonRule, Found: []byte(refused.Words)})
 		return out, nil
 	}

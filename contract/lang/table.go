@@ -19,6 +19,14 @@ func (t *Table) ColumnIndex(name string) int {
 	return -1
 }
 
+// ColumnNames returns the names of the columns, in their order.
+func (t *Table) ColumnNames() (names []string) {
+	for _, c := range t.Columns {
+		names = append(names, c.Name)
+	}
+	return names
+}
+
 // Column is a column of a table.
 type Column struct {
 	Name string

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math"
 	"math/big"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -217,10 +218,7 @@ func (v Value) Plain() string {
 	case Null:
 		return "NULL"
 	case Bool:
-		if v.IsTrue() {
-			return "true"
-		}
-		return "false"
+		return strconv.FormatBool(v.IsTrue())
 	case Number:
 		return string(v.number.Append(nil))
 	case Text:
@@ -254,14 +252,7 @@ func Compare(a, b Value) int {
 }
 
 // CompareAll compares two lists of values lexicographically.
-func CompareAll(a, b []Value) int {
-	for i := range min(len(a), len(b)) {
-		if c := Compare(a[i], b[i]); c != 0 {
-			return c
-		}
-	}
-	return len(a) - len(b)
-}
+func CompareAll(a, b []Value) int { return slices.CompareFunc(a, b, Compare) }
 
 // Rank returns a short stand-in for v that sorts by bytes: if [Compare] puts a before b, the rank of a is not
 // greater than that of b. It begins with the kind. Values that are close may have the same rank.

@@ -50,11 +50,7 @@ func callByName(c *builtin.Call) (lang.Value, error) {
 		return lang.Value{}, lang.Refuse("a contract cannot call itself by name")
 	}
 
-	var args []lang.Value
-	err = list.Elements(0, func(v lang.Value) (bool, error) {
-		args = append(args, v)
-		return true, nil
-	})
+	args, err := list.AllElements()
 	if err != nil {
 		return lang.Value{}, err
 	}

@@ -57,10 +57,7 @@ func (p *Contents) Append(b []byte) []byte {
 // appendElements appends the four elements that every encoding of Contents has: the table's name, the keys,
 // the schema, and the proof of the rows or of the call.
 func (p *Contents) appendElements(b []byte) []byte {
-	b = object.AppendArray(object.AppendText(b, p.Table), len(p.Keys))
-	for _, k := range p.Keys {
-		b = object.AppendBytes(b, k)
-	}
+	b = object.AppendList(object.AppendText(b, p.Table), p.Keys, object.AppendBytes)
 
 	schema, shown := p.schema, []byte(nil)
 	switch {

@@ -2,6 +2,7 @@ package link
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"aergo/contract/builtin"
@@ -131,10 +132,8 @@ func (k Kinds) add(c *builtin.Call) (err error) {
 	if err != nil {
 		return err
 	}
-	for _, other := range all {
-		if other.Name == l.Name {
-			return lang.Refuse("there is a link %s already", l.Name)
-		}
+	if slices.ContainsFunc(all, func(other *Link) bool { return other.Name == l.Name }) {
+		return lang.Refuse("there is a link %s already", l.Name)
 	}
 	if len(all) == MaxLinks {
 		return lang.Refuse("a ledger has at most %d links", MaxLinks)

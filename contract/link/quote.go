@@ -181,7 +181,7 @@ func quoteRows(c *builtin.Call, l *Link, t *lang.Table, from Quote, rows []Row) 
 		}
 		if !q.Present {
 			gone = append(gone, row.Key)
-		} else if err := Write(c, t.Name, row.Values.Values(columnNames(t))...); err != nil {
+		} else if err := Write(c, t.Name, row.Values.Values(t.ColumnNames())...); err != nil {
 			return err
 		}
 	}

@@ -129,14 +129,7 @@ func Write(c *builtin.Call, table string, values ...lang.Value) error {
 	if err := Delete(c, table, key...); err != nil {
 		return err
 	}
-	return c.Insert(t, columnNames(t), values)
-}
-
-func columnNames(t *lang.Table) (all []string) {
-	for _, c := range t.Columns {
-		all = append(all, c.Name)
-	}
-	return all
+	return c.Insert(t, t.ColumnNames(), values)
 }
 
 // Delete deletes the row with the given key, if it exists, from a table of the contract, and charges for it.

@@ -37,10 +37,7 @@ type Sealers struct {
 }
 
 func (s *Sealers) append(b []byte) []byte {
-	b = object.AppendArray(object.AppendArray(b, 3), len(s.Headers))
-	for _, raw := range s.Headers {
-		b = object.AppendBytes(b, raw)
-	}
+	b = object.AppendList(object.AppendArray(b, 3), s.Headers, object.AppendBytes)
 	b = object.AppendBytes(b, s.Seal[:])
 	if s.Rows.Root().IsZero() {
 		return object.AppendBytes(b, nil)

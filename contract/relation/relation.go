@@ -23,8 +23,6 @@ type Table struct {
 	fields []string // by column: the field name in stored rows
 	types  []value.Type
 	inKey  []int // by column: the position in the key, or -1
-	// open is set if rows may have fields that are not columns.
-	open bool
 }
 
 // Of returns the table with the given name and schema. It returns nil if the schema declares no key, because
@@ -33,7 +31,7 @@ func Of(name string, s *table.Schema) *Table {
 	if s == nil || len(s.Key) == 0 {
 		return nil
 	}
-	t := &Table{Table: &lang.Table{Name: name, Key: s.Key}, Schema: s, open: s.IsOpen()}
+	t := &Table{Table: &lang.Table{Name: name, Key: s.Key}, Schema: s}
 	add := func(name, field string, typ value.Type) {
 		known := typ
 		if typ.IsDate() { // the language has no dates
@@ -60,7 +58,7 @@ func (t *Table) IndexOfID(id string) int { return slices.Index(t.fields, id) }
 
 // ID returns the ID of the named column, and whether the column exists.
 func (t *Table) ID(name string) (string, bool) {
-	i := slices.IndexFunc(t.Columns, func(c lang.Column) bool { return c.Name == name })
+	i := t.ColumnIndex(name)
 	if i < 0 {
 		return "", false
 	}
@@ -76,7 +74,7 @@ func (t *Table) Tuple(values []lang.Value) ([]byte, bool, error) {
 	comps := few[:0]
 	for i, v := range values {
 		typ := value.TypeAny
-		if at := slices.IndexFunc(t.inKey, func(pos int) bool { return pos == i }); at >= 0 {
+		if at := slices.Index(t.inKey, i); at >= 0 {
 			typ = t.types[at]
 		}
 		c, ok, err := keyComponent(typ, v)

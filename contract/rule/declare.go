@@ -23,8 +23,7 @@ func (s *Set) Declare(op *table.Op, add func(execution.Access)) bool {
 	if op.Code == table.Define {
 		return true
 	}
-	add(execution.Access{Key: op.Key, Part: execution.PartExistence, Mode: execution.Write})
-	add(execution.Access{Key: op.Key, Part: execution.PartRow, Mode: execution.Write})
+	declareRowWrite(op.Key, add)
 	if op.Code == table.Del {
 		s.DeclareDelete(op.Key, add)
 	} else {
@@ -39,23 +38,15 @@ func (s *Set) Declare(op *table.Op, add func(execution.Access)) bool {
 	}
 	var fields []value.Field
 	for i := range op.Fields {
-		fields = append(fields, value.Field{Name: op.Fields[i].Name, Enc: op.Fields[i].Value})
+		if f := &op.Fields[i]; !value.Absent(f.Value) {
+			fields = append(fields, value.Field{Name: f.Name, Enc: f.Value})
+		}
 	}
-	data, err := table.AppendRow(nil, withoutAbsent(fields))
+	data, err := table.AppendRow(nil, fields)
 	if err != nil {
 		return true // the transaction is excluded when it runs
 	}
 	return s.DeclareNew(op.Tuple, data, add)
-}
-
-func withoutAbsent(fields []value.Field) []value.Field {
-	out := fields[:0]
-	for _, f := range fields {
-		if !value.Absent(f.Enc) {
-			out = append(out, f)
-		}
-	}
-	return out
 }
 
 // DeclareNew calls add for the accesses to the index entries that rules store beside a new row. It returns

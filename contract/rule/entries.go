@@ -55,7 +55,7 @@ func (h *checker) recordEntries(set *Set, list ruleEntries, c *rowChange, isRemo
 		case isRemoval:
 			at.isReleased = true
 		case at.tuple != nil:
-			h.reportViolation(c, e.rule.Columns, "there is a row with this %s already", e.rule.formatColumns(set.Schema))
+			h.reportViolation(c, e.rule.Columns, "there is a row with this %s already", e.rule.formatColumns(set.Schema, " and "))
 			return
 		default:
 			at.tuple, at.rule, at.set, at.at = c.tuple, e.rule, set, c
@@ -72,13 +72,13 @@ func (h *checker) recordEntries(set *Set, list ruleEntries, c *rowChange, isRemo
 	}
 }
 
-// formatColumns returns the names of a rule's columns, joined by "and".
-func (r *Rule) formatColumns(s *table.Schema) string {
+// formatColumns returns the names of a rule's columns, joined by separator.
+func (r *Rule) formatColumns(s *table.Schema, separator string) string {
 	var names []string
 	for _, c := range r.Columns {
 		names = append(names, s.NameOf(c))
 	}
-	return strings.Join(names, " and ")
+	return strings.Join(names, separator)
 }
 
 func (h *checker) adjustRefCount(k []byte, by int64, about *refCountDelta) {
@@ -134,7 +134,7 @@ func (h *checker) flushEntries(out *execution.Outcome) error {
 		switch {
 		case exists && bytes.Equal(had, entry):
 		case exists && !c.isReleased:
-			h.reportViolation(c.at, c.rule.Columns, "there is a row with this %s already", c.rule.formatColumns(c.set.Schema))
+			h.reportViolation(c.at, c.rule.Columns, "there is a row with this %s already", c.rule.formatColumns(c.set.Schema, " and "))
 			return nil
 		default:
 			put(k, c.at, entry)
@@ -179,7 +179,8 @@ func (h *checker) flushRefCount(k string, n *refCountDelta, put func(string, *ro
 	}
 	switch {
 	case !exists && !h.enforcer.DefersReferences && n.rule != nil:
-		h.reportViolation(n.at, n.rule.Columns, "there is no row in %s with this %s", n.rule.Table, n.rule.formatColumns(n.set.Schema))
+		h.reportViolation(n.at, n.rule.Columns, "there is no row in %s with this %s",
+			n.rule.Table, n.rule.formatColumns(n.set.Schema, " and "))
 	case !exists && !h.enforcer.DefersReferences && refers > 0:
 		h.reportViolation(n.at, nil, "other rows refer to this one")
 	case n.delta != 0 && refers <= 0:

@@ -154,8 +154,8 @@ func (h *checker) checkHandovers(before, after *Set, c *rowChange) error {
 
 	for _, to := range after.Handovers {
 		takes, err := to.Matches(rowOf(after, c, c.after))
-		switch refused := new(lang.Refusal); {
-		case errors.As(err, &refused):
+		switch refused, isRefused := errors.AsType[*lang.Refusal](err); {
+		case isRefused:
 			h.reportViolation(c, nil, "it cannot be told whether the row has been %s %s: %s", HasGone, to.Ledger, refused.Words)
 		case err != nil:
 			return err

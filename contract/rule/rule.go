@@ -92,8 +92,7 @@ func newAsWritten(t *relation.Table, d lang.Rule) (*Rule, error) {
 	}
 	switch d.Kind {
 	case lang.RuleDefault:
-		column := slices.IndexFunc(t.Columns, func(c lang.Column) bool { return c.Name == d.Columns[0] })
-		f, err := t.Field(column, d.Default)
+		f, err := t.Field(t.ColumnIndex(d.Columns[0]), d.Default)
 		if err != nil {
 			return nil, fmt.Errorf("default: %w", err)
 		}
@@ -109,15 +108,13 @@ func newAsWritten(t *relation.Table, d lang.Rule) (*Rule, error) {
 			}
 		}
 		if name, alone := c.Column(); alone {
-			at := slices.IndexFunc(t.Columns, func(c lang.Column) bool { return c.Name == name })
+			at := t.ColumnIndex(name)
 			if at >= 0 && t.Columns[at].Type != "bool" && t.Columns[at].Type != "any" {
 				return nil, &lang.Error{Message: "column " + name + " is not a condition",
 					Help: "compare it with a value, as in " + name + " > 0"}
 			}
 		}
-		why := c.Never(func(name string) string {
-			return t.Columns[slices.IndexFunc(t.Columns, func(c lang.Column) bool { return c.Name == name })].Type
-		})
+		why := c.Never(func(name string) string { return t.Columns[t.ColumnIndex(name)].Type })
 		if why != "" {
 			return nil, &lang.Error{
 				Message: "check (" + d.Check + ") refuses every row: " + why,
@@ -157,10 +154,6 @@ func (r *Rule) derivedID() string {
 // Field encodes the rule as a field of the schema, named by the rule's ID.
 func (r *Rule) Field() value.Field {
 	text := func(s string) []byte { return value.AppendText(nil, s) }
-	var columns [][]byte
-	for _, c := range r.Columns {
-		columns = append(columns, text(c))
-	}
 	elements := [][]byte{text(string(r.Kind))}
 	switch r.Kind {
 	case lang.RuleCheck:
@@ -171,7 +164,7 @@ func (r *Rule) Field() value.Field {
 		elements = append(elements, encodeHandovers(r.Handovers)...)
 	case Referenced:
 	default:
-		elements = append(elements, value.AppendList(nil, columns...))
+		elements = append(elements, value.AppendTexts(nil, r.Columns))
 	}
 	if r.Table != "" {
 		elements = append(elements, text(r.Table))
@@ -237,15 +230,10 @@ func Parse(f value.Field) (*Rule, error) {
 
 // Describe returns a readable description of the rule, with the columns' current names.
 func (r *Rule) Describe(s *table.Schema) string {
-	name := s.NameOf
-	var names []string
-	for _, c := range r.Columns {
-		names = append(names, name(c))
-	}
-	list := strings.Join(names, ", ")
+	list := r.formatColumns(s, ", ")
 	switch r.Kind {
 	case lang.RuleCheck:
-		return "check (" + r.Check.Renamed(name) + ")"
+		return "check (" + r.Check.Renamed(s.NameOf) + ")"
 	case lang.RuleReferences:
 		return list + " refers to " + r.Table
 	case lang.RuleDefault:

@@ -192,7 +192,7 @@ func (t *openTable) newRow(columns []string, values []lang.Value) (tuple, data [
 	k := make([]lang.Value, len(t.Table.Key))
 	var fields []value.Field
 	for i, name := range columns {
-		at := slices.IndexFunc(t.Columns, func(c lang.Column) bool { return c.Name == name })
+		at := t.ColumnIndex(name)
 		if at < 0 {
 			return nil, nil, lang.Refuse("table %s has no column %s", t.Name, name)
 		}
@@ -263,7 +263,7 @@ func (w *callState) Update(of *lang.Table, row lang.Row, columns []string, value
 	}
 	fields := table.FieldList(r.now)
 	for i, name := range columns {
-		at := slices.IndexFunc(t.Columns, func(c lang.Column) bool { return c.Name == name })
+		at := t.ColumnIndex(name)
 		f, err := t.Field(at, values[i])
 		if err != nil {
 			return err

@@ -42,7 +42,7 @@ func (s *callStack) guardOf(t *openTable) (*Contract, error) {
 func (w *callState) askGuard(by *Contract, r builtin.Read) error {
 	if w.Rules().CompleteQuotes {
 		w.frames = append(w.frames, frame{Contract: by})
-		defer func() { w.frames = w.frames[:len(w.frames)-1] }()
+		defer w.leave()
 	}
 	return by.builtin.GuardOf(r.Table.Name)(w, r)
 }

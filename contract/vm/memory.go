@@ -222,7 +222,7 @@ func (rt *Runtime) runOnce(
 func (rt *Runtime) appendCallKey(dst []byte, tx *object.Transaction, c *Call, block execution.Block) []byte {
 	dst = binary.AppendUvarint(binary.AppendUvarint(binary.AppendUvarint(dst, rt.Edition()), tx.CostLimit), c.TimeMillis)
 	dst = append(append(append(dst, c.Digest[:]...), c.Caller[:]...), block.Lineage[:]...)
-	dst = appendFlag(appendFlag(dst, c.hasStrayFile), rt.isSignedLater(c, block))
+	dst = object.AppendBool(object.AppendBool(dst, c.hasStrayFile), rt.isSignedLater(c, block))
 	dst = object.AppendText(object.AppendText(object.AppendText(dst, c.Contract), c.Function), block.Governor)
 	for _, arg := range c.Args {
 		dst = object.AppendBytes(dst, arg)
@@ -285,11 +285,4 @@ func (a *byteArena) clone(b []byte) []byte {
 	from := len(*a)
 	*a = append(*a, b...)
 	return slices.Clip((*a)[from:])
-}
-
-func appendFlag(dst []byte, isSet bool) []byte {
-	if isSet {
-		return append(dst, 1)
-	}
-	return append(dst, 0)
 }

@@ -173,7 +173,7 @@ const rowOverheadBytes = 64
 func (t *openTable) maxGrowth(columns []string, values []lang.Value) int {
 	total := rowOverheadBytes
 	for i, name := range columns {
-		at := slices.IndexFunc(t.Columns, func(c lang.Column) bool { return c.Name == name })
+		at := t.ColumnIndex(name)
 		switch {
 		case at < 0:
 		case values[i].IsKnown():

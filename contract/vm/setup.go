@@ -124,7 +124,7 @@ func (rt *Runtime) Select(view execution.View, name string, columns []string, fn
 	if err != nil {
 		return err
 	}
-	if at := slices.IndexFunc(columns, func(c string) bool { return t.Table.Table.ColumnIndex(c) < 0 }); at >= 0 {
+	if at := slices.IndexFunc(columns, func(c string) bool { return t.ColumnIndex(c) < 0 }); at >= 0 {
 		return fmt.Errorf("table %s has no column %s", name, columns[at])
 	}
 
@@ -135,7 +135,7 @@ func (rt *Runtime) Select(view execution.View, name string, columns []string, fn
 		}
 		row, values := &relation.Row{Table: t.Table, Tuple: tuple, Data: data, HasFiles: true}, make([]lang.Value, len(columns))
 		for i, c := range columns {
-			if values[i], err = row.Value(t.Table.Table.ColumnIndex(c)); err != nil {
+			if values[i], err = row.Value(t.ColumnIndex(c)); err != nil {
 				return false, err
 			}
 		}

@@ -109,11 +109,9 @@ func (t *tracer) traceReturn(s *callStack, answer lang.Value, steps int, err err
 		return
 	}
 
-	var refused *lang.Refusal
-	switch {
-	case err == nil:
+	if err == nil {
 		t.emit(s, Step{Kind: StepReturn, Steps: steps, Text: answer.String()})
-	case errors.As(err, &refused):
+	} else if refused, ok := errors.AsType[*lang.Refusal](err); ok {
 		t.emit(s, Step{Kind: StepRefuse, Steps: steps, Text: refused.Words})
 	}
 }

@@ -89,7 +89,7 @@ func (a *asker) ask(e *entry) (answer []byte, ok bool, err error) {
 	case askCallSteps:
 		b = binary.AppendUvarint(b, a.view.CallSteps())
 	case askMove:
-		b, ok = appendFlag(b, a.source != nil), a.isMoved
+		b, ok = object.AppendBool(b, a.source != nil), a.isMoved
 	default:
 		err = errNoQuestion
 	}
@@ -109,7 +109,7 @@ func appendBlock(dst []byte, b execution.Block) []byte {
 }
 
 func appendMember(dst []byte, m *execution.Member) []byte {
-	dst = object.AppendText(appendFlag(append(dst, m.Key[:]...), m.IsTimed), m.Permission)
+	dst = object.AppendText(object.AppendBool(append(dst, m.Key[:]...), m.IsTimed), m.Permission)
 	for _, role := range m.Roles {
 		dst = object.AppendText(dst, role)
 	}

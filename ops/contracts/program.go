@@ -9,13 +9,13 @@ import (
 
 // nameChecker is a program that can check whether its names are defined.
 type nameChecker interface {
-	CheckNames(source string, columnsOf func(table string) ([]string, error)) error
+	CheckNames(columnsOf func(table string) ([]string, error)) error
 }
 
 // checkNames returns an error if a program uses undefined names, provided that its language can detect them.
-func checkNames(p lang.Program, source string, columnsOf func(table string) ([]string, error)) error {
+func checkNames(p lang.Program, columnsOf func(table string) ([]string, error)) error {
 	if checker, ok := p.(nameChecker); ok {
-		return programError(checker.CheckNames(source, columnsOf))
+		return programError(checker.CheckNames(columnsOf))
 	}
 	return nil
 }

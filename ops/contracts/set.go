@@ -70,7 +70,7 @@ func setProgram(
 				return err
 			}
 		}
-		return checkNames(p, source, s.columnNames)
+		return checkNames(p, s.columnNames)
 	})
 }
 

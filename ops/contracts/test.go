@@ -68,7 +68,7 @@ func Test(ctx context.Context, in Surroundings, req TestRequest) (TestResult, er
 	if err != nil {
 		return TestResult{}, programError(err)
 	}
-	if err := checkNames(p, source, ownColumns(p.Describe())); err != nil {
+	if err := checkNames(p, ownColumns(p.Describe())); err != nil {
 		return TestResult{}, err
 	}
 	env, err := loadSurroundings(ctx, in, req.With)

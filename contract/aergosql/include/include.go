@@ -117,7 +117,7 @@ func (e *expansion) wrapError(err error) error {
 	if len(e.open) > 1 {
 		out.File = e.open[len(e.open)-1]
 	}
-	errors.As(err, &out.At)
+	out.At, _ = errors.AsType[*lang.Error](err)
 	return out
 }
 

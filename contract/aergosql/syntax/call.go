@@ -25,10 +25,7 @@ func ParseCall(text string) (name string, args []lang.Value, rest string, err er
 	if name, err = p.parseName("a function"); err != nil {
 		return "", nil, "", err
 	}
-	if err := p.expect("("); err != nil {
-		return "", nil, "", err
-	}
-	list, err := p.parseList()
+	list, err := p.parseArguments()
 	if err != nil {
 		return "", nil, "", err
 	}

@@ -2,6 +2,7 @@ package syntax
 
 import (
 	"slices"
+	"strings"
 
 	"aergo/contract/lang"
 )
@@ -29,13 +30,10 @@ func ParseCondition(text string) (*Condition, error) {
 	}
 	var walk func(Expr)
 	walk = func(x Expr) {
-		switch x := x.(type) {
-		case *Scalar, *Exists:
+		if QueryOf(x) != nil {
 			err = lang.ErrorAt(text, 0, "to check other rows, use REQUIRE in a function", "a row condition cannot read other rows")
-		case *In:
-			if x.Query != nil {
-				err = lang.ErrorAt(text, 0, "to check other rows, use REQUIRE in a function", "a row condition cannot read other rows")
-			}
+		}
+		switch x := x.(type) {
 		case *Builtin:
 			if signatures[x.Name].AsksLedger {
 				err = lang.ErrorAt(text, x.At, "use REQUIRE in a function instead",
@@ -135,12 +133,5 @@ func QuoteName(name string) string {
 	if t, err := lex(name, 0, First); err == nil && len(t) == 2 && t[0].kind == tokenWord && !isReserved(t[0]) {
 		return name
 	}
-	out := []byte{'"'}
-	for i := range len(name) {
-		if name[i] == '"' {
-			out = append(out, '"')
-		}
-		out = append(out, name[i])
-	}
-	return string(append(out, '"'))
+	return `"` + strings.ReplaceAll(name, `"`, `""`) + `"`
 }

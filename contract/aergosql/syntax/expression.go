@@ -7,6 +7,14 @@ import (
 	"aergo/table/decimal"
 )
 
+// parseArguments parses comma-separated expressions in parentheses.
+func (p *parser) parseArguments() ([]Expr, error) {
+	if err := p.expect("("); err != nil {
+		return nil, err
+	}
+	return p.parseList()
+}
+
 // parseList parses comma-separated expressions, and the closing parenthesis.
 func (p *parser) parseList() ([]Expr, error) { return p.parseListUntil(")") }
 
@@ -129,9 +137,7 @@ func (p *parser) parseInList(x Expr, not bool) (Expr, error) {
 		return nil, err
 	}
 	if p.current().is("SELECT") {
-		if in.Query, err = p.parseQuery(); err == nil {
-			err = p.expect(")")
-		}
+		in.Query, err = p.parseSubquery()
 		return in, err
 	}
 	in.List, err = p.parseList()

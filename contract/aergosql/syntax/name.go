@@ -39,7 +39,7 @@ func (p *parser) parseNameExpr() (Expr, error) {
 // its last component.
 func (p *parser) parseTableName() (whole, last string, err error) {
 	whole, err = p.parseName("a table")
-	for last = whole; err == nil && (p.isTable || p.edition >= Second) && p.accept("."); whole += "." + last {
+	for last = whole; err == nil && p.edition >= Second && p.accept("."); whole += "." + last {
 		last, err = p.parseNameAfterDot()
 	}
 	return whole, last, err

@@ -20,7 +20,6 @@ const (
 
 // parser reads a source by recursive descent: a method for each rule of the grammar.
 type parser struct {
-	isTable      bool // the source is a single table definition, not a program
 	source       string
 	edition      Edition
 	tokens       []token

@@ -300,15 +300,13 @@ func (p *parser) parseSources(q *Query) error {
 				return err
 			}
 			s.Left = left
-			if cross {
-				q.From = append(q.From, s)
-				continue
-			}
-			if err := p.expect("ON"); err != nil {
-				return err
-			}
-			if s.On, err = p.parseConjuncts(); err != nil {
-				return err
+			if !cross {
+				if err := p.expect("ON"); err != nil {
+					return err
+				}
+				if s.On, err = p.parseConjuncts(); err != nil {
+					return err
+				}
 			}
 			q.From = append(q.From, s)
 		}

@@ -110,10 +110,7 @@ func (p *parser) parseInvocation() (c *Call, err error) {
 	if c.Name, err = p.parseName("a function"); err != nil {
 		return nil, err
 	}
-	if err := p.expect("("); err != nil {
-		return nil, err
-	}
-	c.Args, err = p.parseList()
+	c.Args, err = p.parseArguments()
 	return c, err
 }
 

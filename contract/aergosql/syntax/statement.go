@@ -64,10 +64,7 @@ func (p *parser) parseStatement() (Statement, error) {
 		if err != nil {
 			return nil, err
 		}
-		if err := p.expect("("); err != nil {
-			return nil, err
-		}
-		args, err := p.parseList()
+		args, err := p.parseArguments()
 		return &Emit{Name: name, Args: args}, err
 	case p.accept("CALL"):
 		return p.parseCall()
@@ -93,7 +90,7 @@ func (p *parser) parseRequire() (Statement, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Require{Condition: x, Text: oneLine(p.source[from:p.tokens[p.at-1].to])}
+	r := &Require{Condition: x, Text: p.sourceSince(from)}
 	if p.accept("ELSE") {
 		r.Words, err = p.parseExpr()
 	}
@@ -298,10 +295,7 @@ func (p *parser) parseInsert() (Statement, error) {
 	}
 	for {
 		from := p.current().from
-		if err := p.expect("("); err != nil {
-			return nil, err
-		}
-		row, err := p.parseList()
+		row, err := p.parseArguments()
 		if err != nil {
 			return nil, err
 		}
@@ -368,9 +362,6 @@ func (p *parser) parseCall() (*Call, error) {
 			return nil, err
 		}
 	}
-	if err := p.expect("("); err != nil {
-		return nil, err
-	}
-	c.Args, err = p.parseList()
+	c.Args, err = p.parseArguments()
 	return c, err
 }

@@ -120,7 +120,7 @@ func TestRenamingTouchesColumnsAlone(t *testing.T) {
 }
 
 func TestATableHasItsKeyAndItsRules(t *testing.T) {
-	got, err := syntax.ParseTable("t (a TEXT, b INTEGER, c TEXT UNIQUE, PRIMARY KEY (b, a)) CLOSED")
+	p, err := syntax.Parse("CREATE TABLE t (a TEXT, b INTEGER, c TEXT UNIQUE, PRIMARY KEY (b, a)) CLOSED;", syntax.First)
 	must.Do(t, err)
 
 	want := &lang.Table{
@@ -128,7 +128,7 @@ func TestATableHasItsKeyAndItsRules(t *testing.T) {
 		Columns: []lang.Column{{Name: "a", Type: "text"}, {Name: "b", Type: "integer"}, {Name: "c", Type: "text"}},
 		Rules:   []lang.Rule{{Kind: lang.RuleUnique, Columns: []string{"c"}}},
 	}
-	if !reflect.DeepEqual(got, want) {
+	if got := p.Tables[0]; !reflect.DeepEqual(got, want) {
 		t.Errorf("read %+v, want %+v", got, want)
 	}
 }
@@ -144,11 +144,5 @@ func TestCheckKeepsItsMeaning(t *testing.T) {
 		if got := p.Tables[0].Rules[0].Check; got != want {
 			t.Errorf("edition %d stores %q, want %q", edition, got, want)
 		}
-	}
-
-	alone, err := syntax.ParseTable(strings.TrimPrefix(table, "CREATE TABLE "))
-	must.Do(t, err)
-	if got := alone.Rules[0].Check; got != intact {
-		t.Errorf("a single table stores %q, want %q", got, intact)
 	}
 }

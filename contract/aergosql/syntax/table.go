@@ -8,20 +8,6 @@ import (
 	"aergo/contract/lang"
 )
 
-// ParseTable parses the text that follows CREATE TABLE. The error is a *lang.Error.
-func ParseTable(text string) (*lang.Table, error) {
-	p, err := newParser(text, First)
-	if err != nil {
-		return nil, err
-	}
-	p.isTable = true
-	t, err := p.parseTableDefinition()
-	if err == nil && p.current().kind != tokenEnd {
-		err = p.expected("the end of the table")
-	}
-	return t, err
-}
-
 // parseTableDefinition parses a table definition after the keywords CREATE TABLE.
 func (p *parser) parseTableDefinition() (*lang.Table, error) {
 	t := &lang.Table{}
@@ -50,7 +36,7 @@ func (p *parser) parseTableDefinition() (*lang.Table, error) {
 	}
 	named := append(slices.Clone(t.Key), columnsOf(t.Rules)...)
 	for _, name := range named {
-		if !slices.ContainsFunc(t.Columns, func(c lang.Column) bool { return c.Name == name }) {
+		if t.ColumnIndex(name) < 0 {
 			return nil, p.errorAt(at, "", "table %s has no column %s", t.Name, name)
 		}
 	}
@@ -126,7 +112,7 @@ func (p *parser) parseColumnDefinition(t *lang.Table) error {
 	if c.Name, err = p.parseName("a column"); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(t.Columns, func(o lang.Column) bool { return o.Name == c.Name }) {
+	if t.ColumnIndex(c.Name) >= 0 {
 		return p.errorAt(at, "", "column %s is declared twice", c.Name)
 	}
 	typ, size, err := p.parseType()
@@ -136,11 +122,9 @@ func (p *parser) parseColumnDefinition(t *lang.Table) error {
 	c.Type = typ
 	if size != nil {
 		c.Digits = size.Scale
-	}
-	t.Columns = append(t.Columns, c)
-	if size != nil {
 		t.Rules = append(t.Rules, lang.Rule{Kind: lang.RuleCheck, Check: size.rule(c.Name)})
 	}
+	t.Columns = append(t.Columns, c)
 	own := []string{c.Name}
 	for err == nil {
 		name := ""
@@ -211,7 +195,7 @@ func (p *parser) parseCheck(t *lang.Table, name string) error {
 		return err
 	}
 	text := p.joinTokens(first)
-	if p.edition < Third && !p.isTable {
+	if p.edition < Third {
 		// The first two editions must keep a bug: they join the condition's source into one line, so that a
 		// line comment hides the rest of the condition, and string literals lose repeated spaces.
 		text = p.sourceSince(from)

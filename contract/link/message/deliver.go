@@ -167,7 +167,7 @@ func (c call) attempt(do func() error) (words string, err error) {
 	}
 
 	c.Revert(mark)
-	if refusal := new(lang.Refusal); errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*lang.Refusal](err); ok {
 		return truncateReason(refusal.Words), nil
 	}
 	return "", err

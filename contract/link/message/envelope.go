@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"math"
-	"strings"
 
 	"aergo/contract/lang"
 	"aergo/contract/link"
@@ -156,10 +155,4 @@ func Path(first, rest string) string {
 		return first + rest
 	}
 	return first + "/" + rest
-}
-
-// cutPath splits a path of link names, separated by slashes, after the first name.
-func cutPath(path string) (first, rest string) {
-	first, rest, _ = strings.Cut(path, "/")
-	return first, rest
 }

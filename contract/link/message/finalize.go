@@ -138,7 +138,7 @@ func (c call) callHandler(row, outcome Row) error {
 
 	sender, function := row.Text("sender"), parts[0].Text()
 	err = c.callBack(sender, function, c.StepsLeft(), append(parts[1:], last)...)
-	if refusal := new(lang.Refusal); errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*lang.Refusal](err); ok {
 		refusal.Words = "the handler " + sender + "." + function + " refuses: " + refusal.Words
 	}
 	return err

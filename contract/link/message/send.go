@@ -91,7 +91,7 @@ func parseDeadline(now int64, within lang.Value, unit string) (blocks, lastTime 
 // post addresses e to the first link of its route, stores it in the outbox with the extra columns in more,
 // and returns its ID.
 func (c call) post(e Envelope, more Row) (string, error) {
-	name, rest := cutPath(e.Route)
+	name, rest, _ := strings.Cut(e.Route, "/")
 	to, channel, err := c.channel(name)
 	if err != nil {
 		return "", err

@@ -20,8 +20,7 @@ type Proof struct {
 // Encode returns the encoding of p.
 func (p *Proof) Encode() []byte {
 	b := object.AppendText(object.AppendText(object.AppendArray(nil, 3), proofMark), p.Route)
-	b = object.AppendList(b, p.Hops, object.AppendBytes)
-	return b
+	return object.AppendList(b, p.Hops, object.AppendBytes)
 }
 
 // DecodeProof decodes a proof without verifying it. The result aliases data. The error wraps

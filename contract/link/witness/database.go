@@ -123,7 +123,7 @@ func (r *Rows) Encode() ([]byte, error) {
 	for _, row := range r.Rows {
 		values := slices.Clone(row.Key)
 		if row.Values != nil {
-			values = append(values, row.Values.Values(namesOf(t))...)
+			values = append(values, row.Values.Values(t.ColumnNames())...)
 		}
 
 		b = object.AppendArray(b, len(values))
@@ -139,13 +139,6 @@ func (r *Rows) Encode() ([]byte, error) {
 		b = r.Range.Append(b)
 	}
 	return b, nil
-}
-
-func namesOf(t *lang.Table) (names []string) {
-	for _, c := range t.Columns {
-		names = append(names, c.Name)
-	}
-	return names
 }
 
 // DecodeRows decodes the output of Rows.Encode, and refuses any other input.

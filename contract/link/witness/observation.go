@@ -28,17 +28,13 @@ func (o *Observation) Encode() (b []byte, err error) {
 			return nil, err
 		}
 	}
-	var complete uint64
-	if o.IsComplete {
-		complete = 1
-	}
 
 	b = object.AppendText(object.AppendArray(nil, 8), observationMark)
 	b = object.AppendBytes(object.AppendBytes(b, o.ID[:]), o.State[:])
-	for _, n := range []uint64{o.Height, o.TimeMillis, o.Depth, complete} {
+	for _, n := range []uint64{o.Height, o.TimeMillis, o.Depth} {
 		b = object.AppendUint(b, n)
 	}
-	return object.AppendBytes(b, rows), nil
+	return object.AppendBytes(object.AppendBool(b, o.IsComplete), rows), nil
 }
 
 // DecodeObservation is the inverse of Encode, and refuses any other encoding.

@@ -193,7 +193,7 @@ func parsePanel(list lang.Value) (p Panel, err error) {
 	err = list.Elements(0, func(pair lang.Value) (bool, error) {
 		var parts []lang.Value
 		if pair.HasElements() && pair.Len() == 2 {
-			_ = pair.Elements(0, func(v lang.Value) (bool, error) { parts = append(parts, v); return true, nil })
+			parts, _ = pair.AllElements()
 		}
 		if len(parts) != 2 || parts[0].Kind() != lang.Text {
 			return false, malformed

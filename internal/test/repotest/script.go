@@ -92,10 +92,11 @@ func define(ctx context.Context, r repo.API, definition string, isNew bool) erro
 	for _, m := range dateColumn.FindAllStringSubmatch(definition, -1) {
 		dates[m[1]] = strings.ToLower(m[2])
 	}
-	t, err := syntax.ParseTable(dateColumn.ReplaceAllString(definition, "$1 TEXT"))
+	p, err := syntax.Parse("CREATE TABLE "+dateColumn.ReplaceAllString(definition, "$1 TEXT")+"\n;", syntax.Third)
 	if err != nil {
 		return err
 	}
+	t := p.Tables[0]
 	req := repo.SchemaChange{Table: t.Name, Key: t.Key}
 	if !isNew {
 		req.Key, t.Columns = nil, t.Columns[1:]
