@@ -1,6 +1,15 @@
 package worktree
 
-import "aergo/worktree/record"
+import (
+	"context"
+
+	"aergo/worktree/record"
+)
+
+// Write is Update without the marks in workbooks and without erasures.
+func (t *Tree) Write(ctx context.Context) ([]WriteResult, error) {
+	return t.writeAll(ctx, t.newWriter(Cause{}))
+}
 
 // HasExcerpts reports whether the last comparison of a file has read only excerpts.
 func (t *Tree) HasExcerpts(name string) bool {

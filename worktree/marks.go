@@ -16,7 +16,7 @@ import (
 	"aergo/worktree/record"
 )
 
-// writeAndMark is like Write, and also marks the conflicts in workbooks.
+// writeAndMark is like writeAll, and also marks the conflicts in workbooks.
 func (t *Tree) writeAndMark(ctx context.Context, cause Cause) ([]WriteResult, error) {
 	wr := t.newWriter(cause)
 	out, err := t.writeAll(ctx, wr)

@@ -28,7 +28,7 @@ func (e *LineConflictError) Error() string {
 // Unwrap returns ErrDisputed.
 func (e *LineConflictError) Unwrap() error { return ErrDisputed }
 
-// writeAll is Write for the plain files. tracked has the files with rows.
+// writeAll is Tree.writeAll for the plain files. tracked has the files with rows.
 func (pf *plainFiles) writeAll(
 	ctx context.Context, plain, tracked map[string]string, changed *changedTables, headMoved bool,
 ) (out []WriteResult, _ error) {

@@ -19,7 +19,7 @@ func (t *Tree) Forget() error {
 }
 
 // PurgeErased discards the stored history of the files, which may hold erased values, if tags differs from
-// the list of the last purge. tags are the names of the tags that record erasures. Call it after Write.
+// the list of the last purge. tags are the names of the tags that record erasures. Call it after writeAll.
 func (t *Tree) PurgeErased(tags []string) error {
 	if !t.HasFiles() || slices.Equal(t.record.Erased, tags) {
 		return nil
@@ -37,7 +37,7 @@ func (t *Tree) PurgeErased(tags []string) error {
 	})
 }
 
-// noticeErasures makes the next Write compare every row of the working files, if tags, the tags that record
+// noticeErasures makes the next update compare every row of the working files, if tags, the tags that record
 // erasures, have changed. An erasure changes old blocks too, so comparing two blocks would not reveal the
 // erased values.
 func (t *Tree) noticeErasures(tags []string) error {

@@ -54,7 +54,7 @@ func (t *Tree) CheckCopies(ctx context.Context) ([]DamagedCopy, error) {
 // its copy of the file.
 type CopyRepair struct {
 	Path string
-	// IsLost is set if the contents could not be restored. The next Write then recreates the file, unless it
+	// IsLost is set if the contents could not be restored. The next Update then recreates the file, unless it
 	// is external, in which case it is no longer tracked.
 	IsLost     bool
 	IsExternal bool

@@ -90,7 +90,7 @@ func makeScratch() (string, error) {
 	return folder, nil
 }
 
-// writeOnly is Write for one tracked file.
+// writeOnly is writeAll for one tracked file.
 func (t *Tree) writeOnly(ctx context.Context, name string) error {
 	_, err := t.writeOne(ctx, name, Cause{})
 	return err

@@ -100,8 +100,8 @@ func (t *Tree) ReadCause(ctx context.Context, current ref.Name, own []oplog.Entr
 // maxUnfollowed bounds the entries of other commands that ReadCause reads.
 const maxUnfollowed = 64
 
-// Update is like Write, and also marks the conflicts in workbooks. After an erasure it takes the erased
-// values out of the files and of their stored history.
+// Update writes the tables' changes to the files (see writeAll), and marks the conflicts in workbooks. After
+// an erasure it takes the erased values out of the files and of their stored history.
 func (t *Tree) Update(ctx context.Context, cause Cause) ([]WriteResult, error) {
 	if cause.OnlyRecords {
 		return t.writeAndMark(ctx, cause)
@@ -111,7 +111,7 @@ func (t *Tree) Update(ctx context.Context, cause Cause) ([]WriteResult, error) {
 	if err != nil {
 		return nil, err
 	}
-	if t.isOnEncryptedHost && !slices.Equal(erased, t.record.Erased) { // Write would leave the files as they are
+	if t.isOnEncryptedHost && !slices.Equal(erased, t.record.Erased) { // writeAll would leave the files as they are
 		if _, _, err := t.Withdraw(ctx); err != nil {
 			return nil, err
 		}

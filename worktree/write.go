@@ -68,12 +68,8 @@ func (t *Tree) newWriter(cause Cause) *writer {
 	return &writer{t.api, t.disk, t.contents, t.record, t.owner, t.tracking, t.drafts, t.comparer, cause, changedTables{}}
 }
 
-// Write updates the files to match their tables, preserving unstaged edits. It returns the files that it has
-// changed or had to skip.
-func (t *Tree) Write(ctx context.Context) ([]WriteResult, error) {
-	return t.writeAll(ctx, t.newWriter(Cause{}))
-}
-
+// writeAll updates the files to match their tables, preserving unstaged edits. It returns the files that it
+// has changed or had to skip.
 func (t *Tree) writeAll(ctx context.Context, wr *writer) (out []WriteResult, err error) {
 	if t.IsOff() {
 		return nil, nil

@@ -38,15 +38,8 @@ type Selection struct {
 // Choice is a function that selects the rows to quote from another ledger. Its result is keyed by table name.
 type Choice func(s Source) (map[string]Selection, error)
 
-// Quote copies rows of a linked ledger's table into this repository, with proofs. keyArgs are the rows' keys,
-// which are parsed by Source.Keys. Without keys it quotes the whole table.
-func (c *Client) Quote(ctx context.Context, name, table string, keyArgs ...string) error {
-	_, err := c.QuoteChosen(ctx, name, c.ChooseNamed(ctx, name, table, keyArgs...))
-	return err
-}
-
 // ChooseNamed returns a [Choice] that selects the rows of table with the keys in keyArgs, or the whole table
-// if there are no keys. [Client.Quote] uses it.
+// if there are no keys. Source.Keys parses keyArgs.
 func (c *Client) ChooseNamed(ctx context.Context, name, table string, keyArgs ...string) Choice {
 	return func(s Source) (map[string]Selection, error) {
 		if _, hasRanges := s.(*Ledger); len(keyArgs) > 0 || !hasRanges {

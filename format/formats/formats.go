@@ -19,10 +19,8 @@ import (
 	"aergo/internal/textfile"
 )
 
-// All returns the formats. The default format comes first, and formats with a more specific signature precede
+// all lists the formats. The default format comes first, and formats with a more specific signature precede
 // the others.
-func All() []format.Format { return slices.Clone(all) }
-
 var all = []format.Format{
 	delimitedEditor{format.CSV{}}, delimitedEditor{format.TSV{}}, jsonEditor{format.JSON{}}, jsonEditor{format.JSONLines{}},
 	workbook.Format{Kind: ods.Kind{}}, workbook.Format{Kind: xlsx.Kind{}}, parquet.Format{}, sqlite.Format{},

@@ -68,7 +68,7 @@ func TestEveryFormatHoldsATable(t *testing.T) {
 	for _, c := range want.Columns() {
 		types[c.Name] = c.Type
 	}
-	for _, f := range All() {
+	for _, f := range all {
 		if f.Name() == "toml" { // TOML has neither null nor integers above 64 bits
 			continue
 		}
@@ -113,7 +113,7 @@ func compare(t *testing.T, got, want *format.Table, isSheet bool) {
 
 func TestFormatsAreFound(t *testing.T) {
 	tab := read(t, "json", `[{"id":1,"v":"x"}]`, format.Options{})
-	for _, f := range All() {
+	for _, f := range all {
 		for _, suffix := range f.Suffixes() {
 			if got := ByFileName("A.B" + strings.ToUpper(suffix)); got == nil || got.Name() != f.Name() {
 				t.Errorf("%s is %v, want %s", suffix, got, f.Name())

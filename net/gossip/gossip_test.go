@@ -118,13 +118,18 @@ func TestMembersPassMessagesOn(t *testing.T) {
 	must.Become(t, "both are connected to the one between", func() bool {
 		return len(between.net.topic.Peers()) == 2 && len(a.net.topic.Peers()) == 1
 	})
-	must.Become(t, "the mesh has formed", func() bool { return between.net.topic.ForwardsTo(b.host.ID()) })
+	must.Become(t, "the mesh has formed", func() bool {
+		must.Do(t, a.net.Spread([]byte("probe")))
+		return b.has("probe")
+	})
 	must.Do(t, a.net.Spread([]byte("through")))
 	b.awaitText("through")
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if from := b.received[0].from; from != between.host.ID() {
-		t.Errorf("it came from %s", from)
+	for _, m := range b.received {
+		if m.from != between.host.ID() {
+			t.Errorf("%q came from %s", m.text, m.from)
+		}
 	}
 }
 

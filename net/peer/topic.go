@@ -44,7 +44,6 @@ type Topic struct {
 	view   *topicHost
 	router *pubsub.PubSub
 	topic  *pubsub.Topic
-	mesh   meshTracer
 	cancel context.CancelFunc
 
 	mu       sync.RWMutex // guards closed, and additions to received
@@ -98,7 +97,7 @@ func (h *Host) Join(opts TopicOptions) (*Topic, error) {
 		pubsub.WithValidateWorkers(topicValidators),
 		pubsub.WithMaxMessageSize(opts.MaxBytes+len(opts.Name)+topicControlBytes), pubsub.WithMaxControlMessageSize(topicControlBytes),
 		pubsub.WithSubscriptionFilter(pubsub.WrapLimitSubscriptionFilter(pubsub.NewAllowlistSubscriptionFilter(opts.Name), 8)),
-		pubsub.WithAppSpecificRpcInspector(t.inspect), pubsub.WithRawTracer(&t.mesh),
+		pubsub.WithAppSpecificRpcInspector(t.inspect),
 	)
 	if err == nil {
 		err = t.join()
@@ -183,12 +182,6 @@ func (t *Topic) Peers() []ID {
 		}
 	}
 	return all
-}
-
-// ForwardsTo reports whether a peer is in this host's mesh, and so gets the messages that this host forwards.
-func (t *Topic) ForwardsTo(id ID) bool {
-	p, err := id.raw()
-	return err == nil && t.mesh.has(p)
 }
 
 // AddPeer tells the gossipsub router that the member id is connected and subscribes to the topic. Calling it

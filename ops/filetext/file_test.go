@@ -4,12 +4,15 @@ import (
 	"testing"
 
 	"aergo/format/formats"
+	"aergo/internal/test/must"
 	"aergo/ops/query"
 )
 
 func TestQueryKnowsTheFilesWithCells(t *testing.T) {
 	suffixes := []string{".txt", ".CSV"}
-	for _, f := range formats.All() {
+	for _, name := range formats.Names() {
+		f, err := formats.ByName(name)
+		must.Do(t, err)
 		suffixes = append(suffixes, f.Suffixes()...)
 	}
 	for _, suffix := range suffixes {

@@ -102,7 +102,7 @@ func (m *member) options() Options {
 		Committed: func(ctx context.Context, r repo.API) {
 			if files, err := worktree.Open(r, own, "test"); err == nil {
 				defer files.Close()
-				_, _ = files.Write(ctx) // the tests check the files
+				_, _ = files.Update(ctx, worktree.Cause{}) // the tests check the files
 			}
 		},
 	}

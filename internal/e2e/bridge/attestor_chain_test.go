@@ -45,7 +45,7 @@ func TestUnprovenScanOfBitcoinAdvisesSearchByKey(t *testing.T) {
 	node.Mine(3, payment)
 	node.Mine(3)
 	s.follow()
-	must.Do(t, s.Client.Quote(t.Context(), "btc", "outputs", miner.ID(payment)))
+	must.Do(t, s.TryQuote("btc", "outputs", miner.ID(payment)))
 
 	advice := ""
 	req := repo.QueryRequest{SQL: "SELECT * FROM btc.outputs", LeftOut: true, Stale: true}
@@ -63,7 +63,7 @@ func TestAReorganisationCountsFromTheDepthOn(t *testing.T) {
 	s := newShop(t)
 	node := s.linkChain(link.Policy{Depth: 3})
 	payment := miner.Pay(1, 500, []byte{0x6a, 3, 'h', 'i', '!'})
-	quote := func() error { return s.Client.Quote(t.Context(), "btc", "outputs", miner.ID(payment)) }
+	quote := func() error { return s.TryQuote("btc", "outputs", miner.ID(payment)) }
 	node.Mine(2)
 	node.Mine(3, payment)
 	s.follow()

@@ -108,7 +108,7 @@ func TestNoHopOfAProofCanBeExchanged(t *testing.T) {
 	_, err = f.child.Client.Add(t.Context(), &link.Link{Name: "leaf", Address: other.Address})
 	must.Do(t, err)
 	follow(t, f.main, "child")
-	if err := f.uncle.Client.Quote(t.Context(), "leaf", "orders", "1"); !errors.Is(err, links.ErrUntrusted) {
+	if err := f.uncle.TryQuote("leaf", "orders", "1"); !errors.Is(err, links.ErrUntrusted) {
 		t.Errorf("a route to another ledger comes to %v", err)
 	}
 	must.Do(t, linkVia(t, f.uncle, "other", "main/child/leaf"))
@@ -129,7 +129,7 @@ func TestALedgerThatIsDroppedIsProvenUpToThen(t *testing.T) {
 	f.leaf.SQL("UPDATE orders SET state = 'late'")
 	follow(t, f.main, "child")
 
-	if err := f.uncle.Client.Quote(t.Context(), "leaf", "orders", "1"); !errors.Is(err, links.ErrFrozen) {
+	if err := f.uncle.TryQuote("leaf", "orders", "1"); !errors.Is(err, links.ErrFrozen) {
 		t.Errorf("a route with a frozen link comes to %v", err)
 	}
 	frozen := f.uncle.Linked("leaf")

@@ -158,7 +158,14 @@ func (l *Ledger) Follow(name string) (*link.Link, error) {
 // keys, or all rows if no keys are given.
 func (l *Ledger) Quote(name, table string, keys ...string) {
 	l.t.Helper()
-	must.Do(l.t, l.Client.Quote(l.t.Context(), name, table, keys...))
+	must.Do(l.t, l.TryQuote(name, table, keys...))
+}
+
+// TryQuote is like Quote, but returns the error.
+func (l *Ledger) TryQuote(name, table string, keys ...string) error {
+	ctx := l.t.Context()
+	_, err := l.Client.QuoteChosen(ctx, name, l.Client.ChooseNamed(ctx, name, table, keys...))
+	return err
 }
 
 // SQL runs statements that change rows or tables, and commits them.
