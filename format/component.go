@@ -72,10 +72,10 @@ func ValueOf(dst []byte, c key.Component) ([]byte, error) {
 // WiderType returns the type that a column would need to hold the value that caused err. It returns text if
 // err names no type.
 func WiderType(err error) value.Type {
-	if at := new(inputerr.MisfitError); errors.As(err, &at) {
+	if at, ok := errors.AsType[*inputerr.MisfitError](err); ok {
 		return at.Wider
 	}
-	if at := new(Error); errors.As(err, &at) && at.Wider != 0 {
+	if at, ok := errors.AsType[*Error](err); ok && at.Wider != 0 {
 		return at.Wider
 	}
 	return value.TypeText

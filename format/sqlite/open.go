@@ -166,8 +166,8 @@ func statementMessage(err error) (said string, ok bool) {
 // explainError translates an SQLite error about a file into a clearer error. Other errors are returned
 // unchanged.
 func explainError(ctx context.Context, path string, err error) error {
-	var code sqlite3.ErrorCode
-	if !errors.As(err, &code) {
+	code, ok := errors.AsType[sqlite3.ErrorCode](err)
+	if !ok {
 		return err
 	}
 	var system syscall.Errno

@@ -50,7 +50,7 @@ func Output(cmd *exec.Cmd) ([]byte, error) {
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	cmd.WaitDelay = 5 * time.Second // ssh may outlive git, and keep its pipes open
 	err := cmd.Run()
-	if exit := new(exec.ExitError); errors.As(err, &exit) {
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		err = &Error{exit.ExitCode(), stderr.String()}
 	} else if errors.Is(err, exec.ErrWaitDelay) {
 		err = nil

@@ -316,6 +316,6 @@ func refusesPackets(ctx context.Context, place string) bool {
 
 // isWrongKeyError reports whether a peer answered, but with an unexpected key.
 func isWrongKeyError(err error) bool {
-	var wrong sec.ErrPeerIDMismatch
-	return errors.As(err, &wrong)
+	_, ok := errors.AsType[sec.ErrPeerIDMismatch](err)
+	return ok
 }

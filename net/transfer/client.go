@@ -243,8 +243,7 @@ func (c *Client) reconnect(ctx context.Context, attempt int, cause error) error 
 
 // markRetryable marks the error of a failed connection as worth another try, unless it is permanent.
 func markRetryable(err error) error {
-	var remote *RemoteError
-	if errors.As(err, &remote) && remote.Code != CodeBusy || errors.Is(err, ErrProtocol) ||
+	if remote, ok := errors.AsType[*RemoteError](err); ok && remote.Code != CodeBusy || errors.Is(err, ErrProtocol) ||
 		errors.Is(err, ErrVersion) || errors.Is(err, ErrCut) {
 		return err
 	}

@@ -103,7 +103,7 @@ func (e *statusError) Hint() string {
 // explainNoAnswer returns a descriptive error for a request that got no answer. proxy is the proxy that the
 // request went through, or nil.
 func explainNoAnswer(err error, to Address, proxy *url.URL) error {
-	if wrapped := new(url.Error); errors.As(err, &wrapped) {
+	if wrapped, ok := errors.AsType[*url.Error](err); ok {
 		err = wrapped.Err // drop the wrapper, which repeats the address
 	}
 
@@ -139,6 +139,6 @@ func badCertificate(e *tls.CertificateVerificationError) error {
 
 // statusIs reports whether err is a statusError with one of the given statuses.
 func statusIs(err error, statuses ...int) bool {
-	var answer *statusError
-	return errors.As(err, &answer) && slices.Contains(statuses, answer.status)
+	answer, ok := errors.AsType[*statusError](err)
+	return ok && slices.Contains(statuses, answer.status)
 }

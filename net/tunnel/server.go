@@ -110,7 +110,7 @@ func (s *Server) Answer(w http.ResponseWriter, r *http.Request) bool {
 	}
 
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, int64(requestBytes+maxSendBytes)))
-	if tooLarge := new(http.MaxBytesError); errors.As(err, &tooLarge) {
+	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		http.Error(w, "the request is too large", http.StatusRequestEntityTooLarge)
 		return true
 	}

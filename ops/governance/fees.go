@@ -50,7 +50,7 @@ func (c *Charter) AskAmount(ctx context.Context, in state.Tree, changes *dirtyro
 	view := branch.NewOverlay(ctx, runtime, in).WithRows(changes).WithBlock(g.state.Next).WithAuthor(nobody, c.Directory)
 	question := &table.Call{Contract: g.name, Function: function, Args: args, Steps: QuestionSteps}
 	tx, err := runtime.Draft(view, question, nobody, g.state.Next.Now, names)
-	if missing := new(lang.Refusal); errors.As(err, &missing) {
+	if missing, ok := errors.AsType[*lang.Refusal](err); ok {
 		return 0, noAnswerError{missing.Words}
 	}
 	if err != nil {

@@ -52,7 +52,7 @@ func (c *Charter) DraftSystemCalls(
 	for _, call := range calls {
 		hook := &table.Call{Contract: c.governor.name, Function: call.Function, Args: call.Args, Steps: call.Steps}
 		tx, err := runtime.Draft(view, hook, object.NetworkKey, parent.TimeMillis, p.Open)
-		if missing := new(lang.Refusal); errors.As(err, &missing) {
+		if _, ok := errors.AsType[*lang.Refusal](err); ok {
 			continue
 		}
 		if err != nil {

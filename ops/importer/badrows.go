@@ -49,8 +49,8 @@ func (e *Edits) describeSums() map[string]string {
 
 // listBadRows is ListBadRows for the rows of t in f. notes has a text to add for some rows, by their keys.
 func (f File) listBadRows(refusal error, t *Table, prefix string, notes map[string]string) error {
-	var bad *edit.BadRowsError
-	if !errors.As(refusal, &bad) || f.Rows == nil {
+	bad, ok := errors.AsType[*edit.BadRowsError](refusal)
+	if !ok || f.Rows == nil {
 		return refusal
 	}
 	if f.IsExcerpt() {

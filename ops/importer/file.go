@@ -144,8 +144,8 @@ func (v *View) ReadCopy(ctx context.Context, t *Table, data []byte) (File, error
 // needsDateOrder is set, it fails instead when the order of day and month is ambiguous.
 func (v *View) readLoosely(t *Table, r ReadSettings, data []byte, needsDateOrder bool) (File, error) {
 	f, err := v.Read(t, r, data)
-	var at *format.Error
-	if !errors.As(err, &at) || at.Name == "" || len(r.loose) > 2*len(t.Schema.Columns) ||
+	at, ok := errors.AsType[*format.Error](err)
+	if !ok || at.Name == "" || len(r.loose) > 2*len(t.Schema.Columns) ||
 		needsDateOrder && errors.Is(err, format.ErrDateOrder) {
 		return f, err
 	}

@@ -106,8 +106,8 @@ func receiveWithFiles(
 		if err == nil && len(unavailable) > 0 {
 			_ = blobstore.SetIncomplete(r, true) // the push has succeeded in any case
 		}
-		var absent *AbsentFilesError
-		if attempt == maxPushAttempts || !errors.As(err, &absent) {
+		absent, ok := errors.AsType[*AbsentFilesError](err)
+		if attempt == maxPushAttempts || !ok {
 			return err
 		}
 

@@ -175,7 +175,7 @@ func (c Checker) CheckPending(ctx context.Context, was, now branch.Batch) error 
 	j.ours = append(j.ours, stretch{batch: now, skipped: now.Count - was.Count})
 
 	err = j.check()
-	if found := new(Error); errors.As(err, &found) {
+	if found, ok := errors.AsType[*Error](err); ok {
 		why := object.Exclusion{Index: found.Tx.Index, Reason: object.ReasonContract, Found: []byte(found.Reason())}
 		return &branch.ExcludedError{Exclusions: []object.Exclusion{why}}
 	}

@@ -149,7 +149,7 @@ func (d *decisionBuilder) signers(ctx context.Context) (sealer, author branch.Si
 func (d *decisionBuilder) addTransactions(ctx context.Context, p *branch.PendingBatch, transactions [][]table.Spec) error {
 	on := edit.Base{Ledger: d.ledger, Head: d.head, Pending: p}
 	err := edit.AddTransactions(ctx, d.change, on, edit.MarkLiteral(transactions), new(edit.PendingSummary))
-	if at := (*edit.ApplyError)(nil); errors.As(err, &at) {
+	if at, ok := errors.AsType[*edit.ApplyError](err); ok {
 		return at.Err
 	}
 	return err

@@ -267,7 +267,7 @@ func (d *decisionBuilder) checkReplayedRows(ctx context.Context, made branch.Blo
 	}
 	review := merging.Review{Repo: d.change.Repo, Ledger: d.ledger, Before: parent, After: made}
 	err = review.Check(ctx, merging.Replay)
-	if found := new(renumber.Error); errors.As(err, &found) {
+	if found, ok := errors.AsType[*renumber.Error](err); ok {
 		return hint.With(err, fmt.Sprintf("discard it with aergo resolve %s --keep-local, and make the change again with the right key",
 			d.nameOf(ctx, exchange.TxID(found.Tx))))
 	}

@@ -90,7 +90,7 @@ func functionAt(ctx context.Context, l *branch.Ledger, at branch.Block, c *vm.Ca
 		return nil, nil
 	}
 	found, err := runtime.Find(branch.NewOverlay(ctx, runtime, l.State(at)), c.Contract)
-	if none := new(lang.Refusal); errors.As(err, &none) || err == nil && (found == nil || found.Interface == nil) {
+	if _, ok := errors.AsType[*lang.Refusal](err); ok || err == nil && (found == nil || found.Interface == nil) {
 		return nil, nil
 	}
 	if err != nil {

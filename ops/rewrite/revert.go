@@ -50,8 +50,8 @@ func (v Service) RevertUnchanged(ctx context.Context, name, message string) (Rev
 	kept := keptTables{}
 	for {
 		out, err := revert(ctx, v.repo, name, message, kept)
-		var conflict *cellwise.MoveError
-		if !errors.As(err, &conflict) || kept[conflict.Table] != nil {
+		conflict, ok := errors.AsType[*cellwise.MoveError](err)
+		if !ok || kept[conflict.Table] != nil {
 			return out, err
 		}
 		kept[conflict.Table] = conflict
@@ -148,7 +148,7 @@ func revert(ctx context.Context, r *plumbing.Repository, name, message string, k
 
 func newSkippedTx(t *branch.TxTrace, why error) SkippedTx {
 	out := SkippedTx{Transaction: exchange.TxID{Batch: t.Batch.ID, Index: t.Index}, Why: why.Error()}
-	if changed := new(ChangedError); errors.As(why, &changed) {
+	if changed, ok := errors.AsType[*ChangedError](why); ok {
 		out.Why = "changed since"
 		out.Table = changed.Table
 		out.Key = changed.Key

@@ -135,8 +135,8 @@ func (v Service) PopStash(ctx context.Context, n uint64) (Stash, error) {
 		}
 		before := on.Pending
 		err = appendWhole(ctx, c, on, stashed)
-		var excluded *branch.ExcludedError
-		if errors.As(err, new(wholeRefusal)) || !errors.As(err, &excluded) {
+		excluded, ok := errors.AsType[*branch.ExcludedError](err)
+		if errors.As(err, new(wholeRefusal)) || !ok {
 			return nil, err
 		}
 		first := uint64(0)

@@ -158,7 +158,7 @@ func (d *Session) sign(ctx context.Context, f *draft.Draft, message string) (_ m
 	on := mempool.BaseState{Mark: d.head, Head: d.head, Origin: mempool.OwnOrigin(d.r, d.ledger.Directory)}
 	req := mempool.SubmitRequest{Branch: d.Branch, Message: message, Author: d.Who.Name}
 	s, _, err := mempool.SignLines(ctx, d.r, d.ledger, on, bytes.NewReader(lines), req)
-	if at := new(mempool.LineError); errors.As(err, &at) && at.Line <= len(changes) {
+	if at, ok := errors.AsType[*mempool.LineError](err); ok && at.Line <= len(changes) {
 		c := changes[at.Line-1]
 		err = fmt.Errorf("row %s of %s: %w", inputerr.Abbreviate(c.Name), c.Table, at.Err)
 	}

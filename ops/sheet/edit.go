@@ -238,7 +238,7 @@ func (e *editor) typeInto(ctx context.Context, r *draft.Row, c *Column, edit Edi
 		e.setCell(r, c, &draft.Cell{Field: c.field, Value: enc, At: edit.At})
 	}
 
-	if why := (userError{}); errors.As(err, &why) {
+	if why, ok := errors.AsType[userError](err); ok {
 		why.message = name + ": " + why.message
 		return why
 	}

@@ -31,7 +31,7 @@ func File(f billy.File) error {
 func Folder(fs billy.Filesystem, folder string) error {
 	d, err := fs.Open(folder)
 	if err != nil {
-		if errno := syscall.Errno(0); errors.As(err, &errno) {
+		if _, ok := errors.AsType[syscall.Errno](err); ok {
 			return fmt.Errorf("sync folder %s: %w", folder, err)
 		}
 		return nil // an in-memory filesystem cannot open folders

@@ -69,7 +69,7 @@ func (t *Ticket) Wait(ctx context.Context, until mempool.Until) ([]Outcome, erro
 		return nil, ctx.Err()
 	}
 
-	if bug := (panicError{}); errors.As(t.err, &bug) {
+	if bug, ok := errors.AsType[panicError](t.err); ok {
 		panic(bug.value)
 	}
 	if t.err != nil {

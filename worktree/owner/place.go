@@ -121,8 +121,8 @@ func (e *AbsentError) Unwrap() error { return fs.ErrNotExist }
 
 // IsDeleted reports whether err is an [AbsentError] for a file whose folder is within reach.
 func IsDeleted(err error) bool {
-	var absent *AbsentError
-	return errors.As(err, &absent) && absent.isDeleted
+	absent, ok := errors.AsType[*AbsentError](err)
+	return ok && absent.isDeleted
 }
 
 // IsDisposable reports whether a file is this clone's alone, is closed, and has no edits. With needsCommit,

@@ -109,8 +109,8 @@ func (p *Plan) importEdits(
 		AddsToCounters: p.Base != "" && !p.IsForeign, IsChecked: !p.Force && !p.IsForeign, AsIs: p.Force, Settle: settle,
 	}
 	done, next, err = importer.RunAndCopy(ctx, api, file, req)
-	var at *format.Error
-	disprovesKey := errors.Is(err, format.ErrDuplicate) || errors.As(err, &at) && at.Name == schema.Key[0]
+	at, ok := errors.AsType[*format.Error](err)
+	disprovesKey := errors.Is(err, format.ErrDuplicate) || ok && at.Name == schema.Key[0]
 	if !disprovesKey || !edit.KeyGivesWay(ctx, api, req.Table, "") {
 		return done, next, err
 	}

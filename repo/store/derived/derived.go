@@ -114,9 +114,7 @@ func (x *Index) close() error {
 // isDamage reports whether err means that the database's files are damaged. Missing or truncated files show
 // up as read errors.
 func isDamage(err error) bool {
-	var corrupted *ldberrors.ErrCorrupted
-	var badStorage *storage.ErrCorrupted
-	return err != nil && (errors.As(err, &corrupted) || errors.As(err, &badStorage) ||
+	return err != nil && (errors.As(err, new(*ldberrors.ErrCorrupted)) || errors.As(err, new(*storage.ErrCorrupted)) ||
 		errors.Is(err, os.ErrNotExist) || errors.Is(err, io.EOF) || errors.Is(err, crypt.ErrSegment) ||
 		errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, leveldb.ErrReadOnly) || errors.Is(err, crypt.ErrChanged))
 }

@@ -216,7 +216,7 @@ func (c *Client) put(ctx context.Context, r request, data []byte, condition mini
 		}
 		return err
 	})
-	if statusErr := new(statusError); crc != "" && errors.As(err, &statusErr) && statusErr.isNotUnderstood() {
+	if statusErr, ok := errors.AsType[*statusError](err); ok && crc != "" && statusErr.isNotUnderstood() {
 		c.refusesCRC.Store(true)
 		return c.put(ctx, r, data, condition)
 	}
