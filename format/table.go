@@ -24,7 +24,7 @@ type Options struct {
 	// Lenient takes a file as people keep it, since the file itself is versioned too. Rows of CSV may be
 	// short or long, a totals row is a row, and of several lists in a document the likeliest is the table.
 	Lenient bool
-	// RefusesHidden refuses a sheet whose hidden columns, or hidden rows, would be new to the table.
+	// RefusesHidden refuses a sheet that has hidden rows, or hidden columns which the table lacks.
 	RefusesHidden bool
 	// MovesText makes a document without keys move the text of its rows when it is reordered, and not only
 	// their values.

@@ -1,8 +1,11 @@
 package format
 
 import (
+	"fmt"
+
 	"aergo/format/arena"
 	"aergo/format/locale"
+	"aergo/internal/hint"
 	"aergo/table"
 	"aergo/table/decimal"
 	"aergo/table/value"
@@ -55,7 +58,8 @@ func (t *Table) TotalsLine() int {
 	return 0
 }
 
-// TotalsError returns the refusal of the totals row on a line.
-func TotalsError(line int) error {
-	return &Error{Line: line, Err: NewError(ErrLayout, "this is a totals row, so the table ends on line %d", line-1)}
+// TotalsError returns the refusal of a last row that has a label.
+func (t *Table) TotalsError() error {
+	return hint.With(&Error{Line: t.labelLine, Err: NewError(ErrLayout, "this looks like a totals row")},
+		fmt.Sprintf("to leave it out, add --last-row %d; to take it as a row, --last-row %d", t.labelLine-1, t.labelLine))
 }

@@ -64,6 +64,8 @@ var ErrUnchosen = problem.New("files.unchosen", "the workbook has more than its 
 type ShareQuestion struct {
 	Path  string
 	Parts []string
+	// IsOfRequest is set if an answer needs the command's other options too, such as the sheet.
+	IsOfRequest bool
 }
 
 func (q *ShareQuestion) Error() string {
@@ -75,7 +77,14 @@ func (q *ShareQuestion) Unwrap() error { return ErrUnchosen }
 
 // Hint names the options that answer the question.
 func (q *ShareQuestion) Hint() string {
-	return "to share only its tables, run aergo add " + hint.Quote(q.Path) + " --share sheets; to share all of it, use --share workbook"
+	return "to share only its tables, " + adviseOption(q.Path, "--share sheets", q.IsOfRequest) + "; to share all of it, use --share workbook"
+}
+
+func adviseOption(path, option string, isOfRequest bool) string {
+	if isOfRequest {
+		return "repeat the command with " + option
+	}
+	return "run aergo add " + hint.Quote(path) + " " + option
 }
 
 const hintReshare = "to replace the shared workbook by yours, run aergo add --untrack %[1]s, " +
@@ -119,7 +128,7 @@ func (s sharer) decide(ctx context.Context, names []string, req Request) error {
 		case filename.IsExternal(path): // it has no form to share
 			err = s.check(ctx, path, tracked[path], true, req)
 		case share == ShareWorkbook && !s.record.IsPrivate(path): // there is nothing to ask
-		case share == ShareWorkbook && !req.IsFolder: // otherwise it is meant for the other files
+		case (share == ShareWorkbook || req.Form == tracking.Mine && s.record.IsPrivate(path)) && !req.IsFolder: // or else it is for others
 			err = hint.With(fmt.Errorf("%s: %w: it shares only its tables", path, ErrUnchosen), fmt.Sprintf(hintReshare, hint.Quote(path)))
 		case share == ShareSheets || s.record.IsPrivate(path):
 			s.Sharing.private[path] = true
@@ -143,12 +152,13 @@ func (s sharer) check(ctx context.Context, path, tableName string, takesOnlyRows
 	if err != nil {
 		return err
 	}
+	isOfRequest := req.Reading != nil || req.Table != "" || len(req.Key) > 0 || s.Sharing.Share != ""
 	if names := v.hiddenValues(); takesOnlyRows && len(names) > 0 {
 		return hint.With(fmt.Errorf("%s: %w: %s", path, workbook.ErrHidden, workbook.ListSome(names)),
-			"unhide them, or move them to another sheet; to take them as they are, run aergo add "+hint.Quote(path)+" --hidden")
+			"unhide them, or move them to another sheet; to take them as they are, "+adviseOption(path, "--hidden", isOfRequest))
 	}
 	if parts := v.unchosen(); !takesOnlyRows && len(parts) > 0 {
-		return &ShareQuestion{path, parts}
+		return &ShareQuestion{path, parts, isOfRequest}
 	}
 	return nil
 }
@@ -296,18 +306,36 @@ func Unchosen(ctx context.Context, api repo.API) (all []ShareQuestion, _ error) 
 		return nil, err
 	}
 	for _, path := range slices.DeleteFunc(sortedPaths(tracked), func(path string) bool { return !filename.IsWorkbook(path) }) {
-		err := withScratchTree(api, func(t *Tree) error {
-			if data, err := (sharer{t}).writeShared(ctx, path); data == nil {
-				return err
-			}
-			t.record.Files[path].Form.Shared = "" // so that all of it counts as new
-			return sharer{t}.check(ctx, path, "", false, Request{})
+		book := ShareQuestion{Path: path}
+		err := withScratchTree(api, func(t *Tree) (err error) {
+			book.Parts, err = sharer{t}.listShared(ctx, path)
+			return err
 		})
-		if q, ok := errors.AsType[*ShareQuestion](err); ok {
-			all = append(all, *q)
-		} else if err != nil {
+		if err != nil {
 			return all, err
+		}
+		if len(book.Parts) > 0 {
+			all = append(all, book)
 		}
 	}
 	return all, nil
+}
+
+// listShared writes a workbook into a scratch tree, and names what it has besides its tables.
+func (s sharer) listShared(ctx context.Context, path string) (parts []string, _ error) {
+	if data, err := s.writeShared(ctx, path); data == nil {
+		return nil, err
+	}
+	f := &s.record.Files[path].Form
+	for _, a := range f.Details.Addresses() {
+		if !f.Outline.HasSheet(a.Sheet) { // the form keeps it, in case a colleague has edited it
+			parts = append(parts, fmt.Sprintf("the deleted sheet %q", a.Sheet))
+		}
+	}
+	f.Shared = "" // so that all of it counts as new
+	err := s.check(ctx, path, "", false, Request{})
+	if q, ok := errors.AsType[*ShareQuestion](err); ok {
+		return append(q.Parts, withoutRepeats(parts)...), nil
+	}
+	return withoutRepeats(parts), err
 }

@@ -151,6 +151,13 @@ func (o Outline) Restores(next Outline) bool {
 // sheets, rows and columns are arranged as o describes.
 func (o Outline) Locate(a Address) (Address, bool) { return o.compile().locate(a) }
 
+// HasSheet reports whether the sheet with a permanent name is still there. The empty name is the workbook's.
+func (o Outline) HasSheet(id string) bool {
+	_, placed := o[Address{Sheet: id, Aspect: SheetPlace}]
+	state := Address{Sheet: id, Aspect: SheetState}
+	return id == "" || placed && !isRemoval(state, o[state])
+}
+
 // IsPlain reports whether every sheet, row and column has its original name and number.
 func (o Outline) IsPlain() bool { return o.compile().isPlain() }
 

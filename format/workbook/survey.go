@@ -184,15 +184,15 @@ func (s Sheet) nameLine(number int, l lineText) string {
 // ErrHidden is wrapped when a table would get values that the user of a workbook does not see.
 var ErrHidden = problem.New("sheets.hidden", "the table would get hidden values")
 
-// checkVisible fails with ErrHidden if a sheet has a hidden column that its table lacks, or hidden rows for a
-// new table.
+// checkVisible fails with ErrHidden if a sheet has a hidden column that its table lacks, or hidden rows. A filter's
+// rows count only for a new table.
 func (p *Location) checkVisible(s Sheet, opt format.Options) error {
 	var names []string
 	isNew := !opt.HasColumns && len(opt.Found) == 0
-	err := s.eachHiddenLine(func(number int, l lineText, _ bool) {
+	err := s.eachHiddenLine(func(number int, l lineText, isFiltered bool) {
 		isKnown := l.isColumn && number <= len(p.Names) && countKnown(p.Names[number-1:number], opt) > 0
 		isRead := l.isColumn || number > p.Header && (opt.LastRow == 0 || number <= opt.LastRow)
-		if isRead && (isNew || l.isColumn && !isKnown) {
+		if isRead && (isNew || !isKnown && !isFiltered) {
 			names = append(names, s.nameLine(number, l))
 		}
 	})

@@ -8,10 +8,12 @@ import (
 	"aergo/format/xmledit"
 )
 
-// hiddenLines returns the rows and columns of a sheet that are hidden, or have no size.
+// hiddenLines returns the rows and columns of a sheet that are hidden, or too small to read.
 func (b *document) hiddenLines(s sheet) (all []workbook.HiddenLines, _ error) {
 	isHidden := func(open []byte, size string) bool {
-		return isTrue(xmledit.Get(open, "hidden")) || xmledit.Get(open, size) == "0"
+		const legible = 0.5 // in points, or in characters
+		n, err := strconv.ParseFloat(xmledit.Get(open, size), 64)
+		return isTrue(xmledit.Get(open, "hidden")) || err == nil && n < legible
 	}
 	number := 0
 	err := b.Elements(s.file, "row", func(open, _ []byte) (_ bool, err error) {

@@ -22,7 +22,7 @@ import (
 )
 
 // Shorter values, and numbers with fewer digits, occur by chance.
-const minWordBytes, minDigits = 4, 9
+const minWordBytes, minDigits = 4, 7
 
 // isDistinctive reports whether a value's text, if it is found elsewhere, is likely to be a copy.
 func isDistinctive(word string) bool {
@@ -33,7 +33,8 @@ func isDistinctive(word string) bool {
 		}
 	}
 	hasLetter := strings.ContainsFunc(word, unicode.IsLetter) && !value.IsBool([]byte(word))
-	return digits >= minDigits || hasLetter && len(strings.TrimSpace(word)) >= minWordBytes
+	isCode := digits >= minDigits && digits == len(word) // such as a phone number, but no date or price
+	return isCode || digits > len("20270131") || hasLetter && len(strings.TrimSpace(word)) >= minWordBytes
 }
 
 // A matcher finds texts whatever their case and accents. It is not safe for concurrent use.

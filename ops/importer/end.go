@@ -142,7 +142,7 @@ func (e *Edits) checkTotals() error {
 		}
 		line := e.File.Rows.Line(i)
 		if line == sum {
-			return format.TotalsError(line)
+			return e.File.Rows.TotalsError()
 		}
 		parts, _ := key.Decode(c.Tuple) // the reader has encoded it
 		isLabel := func(f format.FieldChange) bool { return format.IsTotal(change.PlainText(f.After)) }

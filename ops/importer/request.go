@@ -54,8 +54,7 @@ type Request struct {
 	// IsPartial is set if the file may lack columns. A lenient reader takes the table's columns without a
 	// heading for empty ones of the file, which then clear nothing.
 	IsPartial bool `json:",omitempty"`
-	// RefusesHidden refuses a sheet whose hidden columns the table lacks, or whose hidden rows a new table
-	// would get.
+	// RefusesHidden refuses a sheet that has hidden rows, or hidden columns which the table lacks.
 	RefusesHidden bool `json:",omitempty"`
 	// IsKeyGuessed says that Key was detected, so that it gives way when a working file disproves it.
 	IsKeyGuessed bool `json:",omitempty"`

@@ -293,8 +293,9 @@ func (a *acceptJob) explainRefusal(ctx context.Context, p *proposalState, made o
 	return err
 }
 
+// mergeMessage leaves out the proposal's title, which can be erased, while a commit's message cannot.
 func mergeMessage(p *proposalState, e *Event) string {
-	message := fmt.Sprintf("Merge proposal %d: %s\n\nProposed by %s, merged by %s.", p.Number, p.Title, p.Author, e.Name)
+	message := fmt.Sprintf("Merge proposal %d from %s\n\nProposed by %s, merged by %s.", p.Number, p.From, p.Author, e.Name)
 	if len(p.Approved) > 0 {
 		message += " Approved by " + approval.FormatSubjects(p.Approved) + "."
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"aergo/branch/approval"
+	"aergo/branch/erasure"
 	"aergo/repo/words"
 )
 
@@ -52,6 +53,8 @@ func (e *Event) Caveat() string {
 		return "does not count: its key is no longer valid"
 	case e.Weight == approval.Unentitled:
 		return "does not count: the signer has no write access to the branch, and is not a listed reviewer"
+	case !e.Signed && (strings.HasPrefix(e.Title, erasure.Text("")) || strings.HasPrefix(e.Text, erasure.Text(""))):
+		return "its signature covered the erased text, and cannot be checked"
 	case !e.Signed:
 		return "its signature does not match"
 	}

@@ -63,6 +63,11 @@ func (b *Edits) Plan(ctx context.Context, name string, req Request) (put table.S
 			return put, after, fmt.Errorf("%s: %w: %s", name, tracking.ErrForm, b.describeConflict(ctx, name, words))
 		}
 		dropSuperseded(&c, b.others, next, known)
+		if isMine { // no colleague's edit can bring a deleted sheet back now, and its cells may be private
+			isDeleted := func(a workbook.Address, _ string) bool { return !c.Now.Outline.HasSheet(a.Sheet) }
+			maps.DeleteFunc(next, isDeleted)
+			maps.DeleteFunc(known, isDeleted)
+		}
 		old, _ := b.tracking.Form(ctx, name) // a damaged form can be replaced
 		m := workbook.Manifest{Outline: c.Now.Outline, Changes: words}
 		if stored, err := old.Manifest(filename.Format(name)); err == nil && req.Renews {

@@ -106,6 +106,15 @@ func (a Commands) erase(ctx context.Context, r repo.API, req repo.EraseRequest) 
 	if err := a.printErased(e, req); err != nil {
 		return err
 	}
+	remotes, err := r.Remotes(ctx)
+	if err != nil {
+		return err
+	}
+	for _, to := range remotes {
+		if to.Name != repo.DefaultRemote && len(e.Tags) > 0 { // status reminds of the origin
+			a.UI.Warn("the remote %s keeps the values until you run aergo push %[1]s", to.Name)
+		}
+	}
 	if remains == nil {
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/repo"
 	"aergo/sql/param"
+	"aergo/sql/sqledit"
 	"aergo/sql/sqlquery"
 )
 
@@ -74,6 +75,9 @@ func Command(a *cli.App) *cobra.Command {
 			}
 			if len(args) == 1 && args[0] != "-" {
 				req.SQL = args[0]
+				if sqledit.HashesLiteral(req.SQL) { // the operation log keeps the command line
+					a.Args = []string{"sql", "..."}
+				}
 				return runScript(c.Context(), a, req, format)
 			}
 			if len(args) == 0 && a.UI.InIsTerminal && a.UI.IsTerminal && !a.UI.JSON && format == "" && req.At == "" && !req.DryRun && params == nil {
