@@ -26,23 +26,14 @@ var ErrWrongResult = problem.NewSubkind("merge.wrong-result", "the merge would g
 type SchemaField struct{ Table, Field string }
 
 // SchemaConflict is a field of a schema that the rules of a released edition would merge wrongly. The rules
-// cannot change, so the merge fails. The conflict also says how to get the right result with ordinary commits
-// around the merge: give the schema field the value in Before on the target, merge, and then write the values
-// in Merged, Ours or Theirs.
+// cannot change, so the merge fails. The conflict also says how to get the right result with an ordinary commit
+// after the merge, which writes the values in Merged, Ours or Theirs.
 type SchemaConflict struct {
 	SchemaField
 	Problem string // a clause for the error message
 	Advice  string // a clause for the error's hint
 	IsFinal bool   // no edition merges it: a side is damaged
 
-	// Before is a value that the field must have on the target for the merge to run; nil if the field needs
-	// no change.
-	Before []byte
-	// Expected is the value that the field has after the merge, if the target's field was first set to Before
-	// and the source's change is applied. It is nil if that value is not known. The source's change may wait
-	// instead, for instance because its author may not change the table. A later commit must then not apply
-	// that change.
-	Expected []byte
 	// Merged are the fields to set after the merge if the two sides' changes are compatible, else nil.
 	Merged []value.Field
 	// Ours and Theirs are the fields to set if the user chooses that side; nil if a choice does not help.
