@@ -180,8 +180,7 @@ func (s *session) resetAll(ctx context.Context) error {
 		return err
 	}
 	s.db.SwitchBack()
-	_, err := s.updateReadOnly()
-	return err
+	return s.updateReadOnly()
 }
 
 func (s *session) discard(ctx context.Context, what string) error {

@@ -1,19 +1,21 @@
 package postgres
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"aergo/internal/hint"
 	"aergo/server/postgres/command"
 	"aergo/server/postgres/copyformat"
+	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
+	"aergo/sql/pgschema"
 	"aergo/sql/pgtable"
 	"aergo/sql/pgtype"
 	"aergo/sql/sqledit"
@@ -33,7 +35,7 @@ func (s *session) copy(ctx context.Context, c command.Copy) (tag string, err err
 	if err != nil {
 		return "", err
 	}
-	query, err := s.prepareQuery(ctx, cmp.Or(c.Query, "SELECT "+cmp.Or(c.Columns, "*")+" FROM "+c.Table), nil)
+	query, err := s.prepareCopy(ctx, c)
 	if err != nil {
 		return "", err
 	}
@@ -45,6 +47,42 @@ func (s *session) copy(ctx context.Context, c command.Copy) (tag string, err err
 		count, err = s.copyTo(ctx, query, format)
 	}
 	return fmt.Sprintf("COPY %d", count), err
+}
+
+// prepareCopy returns the query whose columns a COPY transfers. Of a table, these are the columns that can be
+// written, so that COPY FROM reads what COPY TO has written.
+func (s *session) prepareCopy(ctx context.Context, c command.Copy) (*statement, error) {
+	if c.Query != "" {
+		return s.prepareQuery(ctx, c.Query, nil)
+	}
+	list := []string{"*"}
+	if c.Columns != nil {
+		list = nil
+	}
+	for _, name := range c.Columns {
+		list = append(list, lexer.Quote(name))
+	}
+	st, err := s.prepareQuery(ctx, "SELECT "+strings.Join(list, ", ")+" FROM "+c.Table, nil)
+	if err != nil {
+		return nil, err
+	}
+
+	var written []string
+	for _, column := range st.columns {
+		switch name := lexer.Quote(column.Name); {
+		case c.Columns != nil && slices.Contains(written, name):
+			return nil, errorf(pgparse.CodeDuplicateColumn, "", "column %q specified more than once", column.Name)
+		case !column.IsGenerated:
+			written = append(written, name)
+		case c.Columns != nil:
+			return nil, errorf(pgschema.CodeColumnReference, "leave it out, or read it with COPY (SELECT ...) TO STDOUT",
+				"column %q is a generated column", column.Name)
+		}
+	}
+	if len(written) == len(st.columns) {
+		return st, nil
+	}
+	return s.prepareQuery(ctx, "SELECT "+strings.Join(written, ", ")+" FROM "+c.Table, nil)
 }
 
 func (st *statement) names() [][]byte {

@@ -118,6 +118,9 @@ func (s *session) runTrees(
 ) (count uint64, err error) {
 	opts := s.tableOptions(ctx, w)
 	opts.Values = values
+	if choice, _ := s.settings.get(exceptionsSetting); choice == "show" {
+		opts.ShowsExceptions = !st.changes && st.lock == nil && st.verb == verbSelect
+	}
 	opts.IsLocked = func(row pgtable.SelectedRow) bool { return s.isRowLocked(ctx, row, st.lock) }
 	if isExplainedChange(st) {
 		opts.Explain, opts.Locks = pgtable.ExplainOperations(fn), nil
@@ -133,6 +136,10 @@ func (s *session) runTrees(
 			return err
 		}
 		for i, v := range row {
+			if e, ok := v.(*pgquery.Exception); ok {
+				w.Observe(e.Stored)
+				continue
+			}
 			seen = pgtype.AppendKey(seen[:0], st.columns[i].Type, v)
 			w.Observe(seen)
 		}

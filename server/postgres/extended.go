@@ -22,6 +22,9 @@ func (s *session) parse(msg *pgproto3.Parse) error {
 	if msg.Name == "" {
 		s.deallocate("")
 	}
+	if err := pgparse.CheckEncoding(msg.Query); err != nil {
+		return err
+	}
 	sql, at := command.Cut(msg.Query, 0)
 	if next, _ := command.Cut(msg.Query, at+len(sql)); next != "" {
 		return errorf(pgparse.CodeSyntax, "prepare them one by one", "a prepared statement cannot contain several statements")

@@ -55,3 +55,18 @@ func TestIndexOnAnExpressionAndEmptyColumnCostTheSameAtAnySize(t *testing.T) {
 		"INSERT INTO t (email) VALUES ('OLD@') ON CONFLICT (lower(email)) DO UPDATE SET email = 'moved@'",
 		"ALTER TABLE t ADD COLUMN c@ varchar(20)")
 }
+
+func TestQuestionsAboutOneTableCostTheSameBesideMany(t *testing.T) {
+	var tables strings.Builder
+	for i := range 140 {
+		fmt.Fprintf(&tables, "CREATE TABLE other%d (id serial PRIMARY KEY, a text); CREATE VIEW view%[1]d AS SELECT a FROM other%[1]d;", i)
+	}
+	c := newWorld(t).connect("shop")
+	c.run("CREATE TABLE t (id serial PRIMARY KEY, n int DEFAULT 1); CREATE VIEW v AS SELECT n FROM t")
+	wantSameCost(c, tables.String(),
+		"SELECT seqstart FROM pg_sequence WHERE seqrelid = 't_id_seq'::regclass",
+		"SELECT last_value FROM t_id_seq",
+		"SELECT pg_get_viewdef('v'::regclass)",
+		`SELECT attname, adbin FROM pg_class c JOIN pg_attribute ON attrelid = c.oid
+			LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum WHERE relname = 't'`)
+}

@@ -121,7 +121,7 @@ func (p *portal) description() *pgproto3.RowDescription {
 	for i, c := range p.columns {
 		fields[i] = pgproto3.FieldDescription{
 			Name: []byte(sanitize(c.Name)), DataTypeOID: uint32(c.Type), DataTypeSize: int16(c.Type.Info().Bytes),
-			TypeModifier: int32(c.Mod),
+			TypeModifier: int32(c.Mod), TableOID: uint32(c.Origin.OID), TableAttributeNumber: uint16(c.Origin.Number),
 		}
 		if p.formats.isBinary(i) {
 			fields[i].Format = pgproto3.BinaryFormat

@@ -70,7 +70,7 @@ func (s *session) call(ctx context.Context, p *portal, c *procedure.Call) (tag s
 
 	row, err := s.db.Call(ctx, c, params, committed, func(text string) { s.notice(levelWarning, errorf(codeDone, "", "%s", text)) })
 	if err == nil && c.Name() == procedure.SwitchName {
-		_, err = s.updateReadOnly()
+		err = s.updateReadOnly()
 	}
 	if err != nil {
 		return "", err
@@ -78,21 +78,20 @@ func (s *session) call(ctx context.Context, p *portal, c *procedure.Call) (tag s
 	return verbSelect + " 1", s.newRowEncoder(p).send(pgtable.ValuesOf(p.columns, row))
 }
 
-// updateReadOnly checks whether the session's database can be changed, and records that in the settings. If
-// the database is read-only, refusal says why.
-func (s *session) updateReadOnly() (refusal, err error) {
+// updateReadOnly checks whether the session's database can be changed, and records that in the settings.
+func (s *session) updateReadOnly() error {
 	tx, err := s.db.Begin(s.ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer tx.Close()
-	refusal = tx.MayWrite(s.ctx)
+	refusal := tx.MayWrite(s.ctx)
 	if refusal != nil && !errors.Is(refusal, database.ErrReadOnly) {
-		return nil, refusal
+		return refusal
 	}
 	s.settings.isReadOnly = refusal != nil
 	if s.catalog == nil { // the connection is starting
 		s.settings.defaultIsolation = tx.DefaultIsolation()
 	}
-	return refusal, nil
+	return nil
 }

@@ -33,7 +33,7 @@ func TestLoginRefusesWrongPasswordDatabaseOrEncoding(t *testing.T) {
 		}, //nolint:gosec // its own
 		"28P01": func(c *pgx.ConnConfig) { c.Password += "x" },
 		"3D000": func(c *pgx.ConnConfig) { c.Database = "shop@nothing" },
-		"55P02": func(c *pgx.ConnConfig) { c.RuntimeParams["client_encoding"] = "LATIN1" },
+		"0A000": func(c *pgx.ConnConfig) { c.RuntimeParams["client_encoding"] = "LATIN1" },
 	} {
 		if _, err := w.dial(change); code(err) != want {
 			t.Errorf("got %v, want %q", err, want)

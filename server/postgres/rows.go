@@ -6,6 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"aergo/sql/pgquery"
 	"aergo/sql/pgtype"
 	"aergo/sql/sqledit"
 )
@@ -98,7 +99,16 @@ func (r *rowEncoder) encode(values []pgtype.Value) (cells [][]byte, err error) {
 
 	r.buf = r.buf[:0]
 	for i, v := range values {
-		switch t := r.portal.columns[i].Type; {
+		t := r.portal.columns[i].Type
+		if e, ok := v.(*pgquery.Exception); ok && !r.portal.formats.isBinary(i) {
+			t, v = pgtype.Text, e.Text
+		} else if ok { // the binary format has no room for a value of another type
+			if err := e.AsNull(); err != nil {
+				return nil, err
+			}
+			v = nil
+		}
+		switch {
 		case v == nil:
 			r.ends[i] = -1
 			continue

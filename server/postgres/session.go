@@ -17,6 +17,7 @@ import (
 	"aergo/server/postgres/database"
 	"aergo/server/postgres/locks"
 	"aergo/sql/pgcatalog"
+	"aergo/sql/pgparse"
 )
 
 // session is the state of one connection. All its methods except interrupt run on the connection's goroutine.
@@ -162,13 +163,21 @@ func (s *session) handle(msg pgproto3.FrontendMessage) {
 func (s *session) query(script string) error {
 	s.closePortal("")
 	s.deallocate("")
+	if err := pgparse.CheckEncoding(script); err != nil {
+		return err
+	}
 	sql, at := command.Cut(script, 0)
 	if sql == "" {
 		s.send(&pgproto3.EmptyQueryResponse{})
 	}
 
-	for sql != "" {
+	for isFirst := true; sql != ""; isFirst = false {
 		next, nextAt := command.Cut(script, at+len(sql))
+		if isFirst && (next != "" || s.block.hasFailed) {
+			if err := s.checkScript(script); err != nil {
+				return err
+			}
+		}
 		var tag string
 		err := s.runSimple(sql, &tag)
 		if err == nil && next == "" {

@@ -8,10 +8,10 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"aergo/ops/plumbing"
 	"aergo/server/postgres/command"
+	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
 )
 
@@ -25,8 +25,8 @@ const (
 // transactions.
 const messageSetting = "aergo.message"
 
-// exceptionsSetting names the setting that chooses between NULL and an error for a cell that does not fit its
-// column's type.
+// exceptionsSetting names the setting that chooses between NULL, the stored text and an error for a cell that
+// does not fit its column's type.
 const exceptionsSetting = "aergo.exceptions"
 
 // setting is a setting of Postgres that clients rely on.
@@ -137,25 +137,12 @@ type settings struct {
 // start initializes the settings from the client's startup parameters.
 func (s *settings) start(given map[string]string, user string) error {
 	s.user, s.reported = user, map[string]string{}
-	given = maps.Clone(given)
-	if given["application_name"] == "pg_dump" { // pg_dump hides notices, and would silently lose values
-		given[exceptionsSetting] = "error"
+	all, err := startupSettings(given)
+	if err != nil {
+		return err
 	}
-	for word := range strings.FieldsSeq(given["options"]) { // -c NAME=VALUE, or --NAME=VALUE
-		if name, value, ok := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(word, "--"), "-c"), "="); ok {
-			given[strings.ReplaceAll(name, "-", "_")] = value
-		}
-	}
-
-	for name, value := range given {
-		if name == "replication" {
-			return errorf(codeUnsupported, "run aergo clone to make a copy, and aergo pull to update it",
-				"aergo does not support replication")
-		}
-		if name == "user" || name == "database" || name == "options" {
-			continue
-		}
-		if _, err := s.set(command.Set{Name: strings.ToLower(name), Value: value}); err != nil {
+	for _, c := range all {
+		if _, err := s.set(c); err != nil {
 			return err
 		}
 	}
@@ -282,6 +269,9 @@ func (s *settings) setFixed(k *setting, c command.Set) error {
 	case c.IsDefault, strings.EqualFold(c.Value, current), slices.Contains(k.aliases, strings.ToLower(c.Value)), k.name == "role" &&
 		c.Value == s.user:
 		return nil
+	case k.name == "client_encoding":
+		return errorf(codeUnsupported, "connect with client_encoding=UTF8, or set PGCLIENTENCODING=UTF8",
+			"aergo does not support the client encoding %.40q", c.Value)
 	}
 	return errorf(codeFixed, "", "%s is %s, and cannot be changed", k.name, current)
 }
@@ -290,7 +280,7 @@ func (s *settings) setFixed(k *setting, c command.Set) error {
 // give different results from aergo.
 func (s *settings) normalize(name, value string) (string, error) {
 	lower := strings.ToLower(value)
-	ok := len(name)+len(value) <= maxSettingBytes && utf8.ValidString(name+value) && !strings.Contains(value, "\x00")
+	ok := len(name)+len(value) <= maxSettingBytes && pgparse.CheckEncoding(name+value) == nil
 	switch strings.TrimPrefix(name, "default_") {
 	case "transaction_read_only":
 		value = map[string]string{"on": "on", "true": "on", "1": "on", "off": "off", "false": "off", "0": "off"}[lower]
@@ -298,7 +288,7 @@ func (s *settings) normalize(name, value string) (string, error) {
 	case "transaction_isolation":
 		value, ok = lower, plumbing.IsIsolation(lower)
 	case exceptionsSetting:
-		value, ok = lower, lower == "null" || lower == "error"
+		value, ok = lower, lower == "null" || lower == "show" || lower == "error"
 	case "statement_timeout", "lock_timeout", "idle_in_transaction_session_timeout":
 		_, isDuration := parseDuration(value)
 		ok = ok && isDuration

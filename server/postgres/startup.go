@@ -178,12 +178,8 @@ func (s *session) askPassword() (string, error) {
 
 // finishStartup checks the database, and sends the messages that end the startup.
 func (s *session) finishStartup() error {
-	refusal, err := s.updateReadOnly()
-	if err != nil {
+	if err := s.updateReadOnly(); err != nil {
 		return err
-	}
-	if refusal != nil && s.db.Revision == "" {
-		s.notice(levelNotice, refusal)
 	}
 	s.catalog = s.newCatalog()
 	s.send(&pgproto3.BackendKeyData{ProcessID: s.id, SecretKey: s.secret[:]})

@@ -69,7 +69,7 @@ type Database struct {
 	procs          []procedure                 // nil until first use
 	contractFuncs  []function                  // nil until first use
 	namespaceCache []namespace                 // nil until first use
-	rowCache       map[*relation][][]any
+	rowCache       map[*relation]*builtRows
 	sequences      map[int64]pgschema.OwnedSequence // the sequences looked up so far, by OID
 
 	userRelations
@@ -89,7 +89,7 @@ type userRelations struct {
 func (c *Catalog) Open(ctx context.Context, w *sqledit.Workspace) *Database {
 	return &Database{
 		Catalog: c, ctx: ctx, workspace: w, definitions: pgschema.Open(ctx, w.Source),
-		rowCache: map[*relation][][]any{}, sequences: map[int64]pgschema.OwnedSequence{},
+		rowCache: map[*relation]*builtRows{}, sequences: map[int64]pgschema.OwnedSequence{},
 	}
 }
 

@@ -1,8 +1,6 @@
 package pgcatalog
 
 import (
-	"hash/fnv"
-	"math"
 	"slices"
 	"strconv"
 
@@ -71,22 +69,10 @@ type constraint struct {
 	refKeys []int64   // for a foreign key, the referenced columns
 }
 
-// firstOID is the first OID that Postgres assigns to user objects.
-const firstOID = 1 << 14
-
-// hashOID derives an OID from a list of names.
-func hashOID(names ...string) int64 {
-	h := fnv.New64a()
-	for _, name := range names {
-		h.Write(append([]byte(name), 0))
-	}
-	return firstOID + int64(h.Sum64()%(math.MaxInt32/2))
-}
-
 // register assigns an OID to an object. The OID is derived from the object's names, so that it is stable:
 // tools fetch an OID in one query and use it in the next, while tables are created and dropped.
 func (d *Database) register(object any, names ...string) int64 {
-	oid := hashOID(names...)
+	oid := pgschema.OID(names...)
 	for d.objects[oid] != nil {
 		oid++
 	}

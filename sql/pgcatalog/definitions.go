@@ -54,20 +54,7 @@ func (d *Database) showConstraint(c *constraint, isPretty bool) string {
 		other := c.index.table
 		text = fmt.Sprintf("FOREIGN KEY (%s) REFERENCES %s(%s)", columns, d.qualify(other.schema, other.name), other.columnList(c.refKeys))
 	}
-
-	if c.OnUpdate != pgschema.NoAction {
-		text += " ON UPDATE " + string(c.OnUpdate)
-	}
-	if c.OnDelete != pgschema.NoAction {
-		text += " ON DELETE " + string(c.OnDelete)
-	}
-	if c.IsDeferrable {
-		text += " DEFERRABLE"
-	}
-	if c.IsDeferred {
-		text += " INITIALLY DEFERRED"
-	}
-	return text
+	return text + c.Actions()
 }
 
 // showIndex returns the statement that would make an index on a table of the given name.
@@ -76,12 +63,8 @@ func (r *relation) showIndex(tableName string) string {
 	if r.index.IsUnique {
 		words = "CREATE UNIQUE INDEX"
 	}
-	var elements []string
-	for _, e := range r.index.Elements {
-		elements = append(elements, strings.TrimSpace(e.Value+" "+e.Options))
-	}
 	text := fmt.Sprintf("%s %s ON %s USING %s (%s)",
-		words, pgparse.Identifier(r.name), tableName, cmp.Or(r.index.Method, "btree"), strings.Join(elements, ", ")) + r.showIncluded()
+		words, pgparse.Identifier(r.name), tableName, cmp.Or(r.index.Method, "btree"), r.index.ElementList()) + r.showIncluded()
 	if r.index.Where != "" {
 		text += " WHERE (" + r.index.Where + ")"
 	}
@@ -205,8 +188,8 @@ func (d *Database) findRelationOID(schema, name string) int64 {
 		s, err := d.definitions.Sequence(stored)
 		d.fail(err)
 		if s.Sequence != nil {
-			d.sequences[hashOID(stored)] = s
-			return hashOID(stored)
+			d.sequences[pgschema.OID(stored)] = s
+			return pgschema.OID(stored)
 		}
 	}
 	d.userTables()

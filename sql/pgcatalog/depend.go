@@ -13,7 +13,7 @@ const (
 	languagesOID   = 2612
 )
 
-func (r *relation) defaultOID(c column) int64 { return hashOID(r.stored, c.name, "") }
+func (r *relation) defaultOID(c column) int64 { return pgschema.OID(r.stored, c.name, "") }
 
 // dependencyRows adds the rows of pg_depend. Frameworks find the sequence of a column there, and pg_dump the
 // order of its statements.
@@ -100,8 +100,8 @@ func (d *Database) descriptionRows(add func(row)) {
 
 // description returns the comment of an object or of one of its columns, or nil.
 func (d *Database) description(oid any, column int64) any {
-	for _, values := range d.rowsOf(d.systemRelation(system.name, "pg_description")) {
-		if values[0] == oid && values[2] == column {
+	for _, values := range d.rowsOf(d.systemRelation(system.name, "pg_description")).find(0, oid) {
+		if values[2] == column {
 			return values[3]
 		}
 	}

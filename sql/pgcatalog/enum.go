@@ -94,7 +94,7 @@ func (d *Database) enumTypeRows(add func(row)) {
 func (d *Database) labelRows(add func(row)) {
 	for _, e := range d.enums() {
 		for i, label := range e.Labels {
-			add(row{"oid": hashOID(e.Name, "", strconv.Itoa(i)), "enumtypid": e.Type, "enumsortorder": float64(i + 1), "enumlabel": label})
+			add(row{"oid": pgschema.OID(e.Name, "", strconv.Itoa(i)), "enumtypid": e.Type, "enumsortorder": float64(i + 1), "enumlabel": label})
 		}
 	}
 }

@@ -154,7 +154,7 @@ func (d *Database) allSettings() *pgtype.Function {
 		columns = append(columns, pgtype.Field{Name: c.name, Type: c.typ})
 	}
 	return setFunction(columns, func() (rows [][]pgtype.Value) {
-		for _, values := range d.rowsOf(r) {
+		for _, values := range d.rowsOf(r).values {
 			rows = append(rows, values[:len(columns)])
 		}
 		return rows

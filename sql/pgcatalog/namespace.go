@@ -29,7 +29,7 @@ func (d *Database) namespaces() []namespace {
 		created, err := d.definitions.Objects(pgschema.SchemaObject)
 		d.fail(err)
 		for _, o := range created {
-			d.namespaceCache = append(d.namespaceCache, namespace{hashOID(o.Name, "."), o.Name})
+			d.namespaceCache = append(d.namespaceCache, namespace{pgschema.OID(o.Name, "."), o.Name})
 		}
 	}
 	return d.namespaceCache

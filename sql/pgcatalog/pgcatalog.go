@@ -41,8 +41,10 @@ func (d *Database) systemRows(name string, add func(row)) {
 		addRows(ofKind(d.relations(), viewKind), add, d.tableRow)
 	case "pg_stat_user_tables", "pg_stat_all_tables", "pg_statio_all_tables":
 		addRows(ofKind(d.userTables(), tableKind), add, d.tableRow)
-	case "pg_sequence", "pg_sequences":
-		addRows(ofKind(d.userTables(), sequenceKind), add, d.sequenceRow)
+	case "pg_sequence":
+		addRows(ofKind(d.userTables(), sequenceKind), add, sequenceRow)
+	case "pg_sequences":
+		addRows(ofKind(d.userTables(), sequenceKind), add, d.sequenceViewRow)
 	case "pg_depend":
 		d.dependencyRows(add)
 	case "pg_description":
@@ -107,7 +109,7 @@ func (d *Database) serverRows(name string, add func(row)) {
 		d.fail(err)
 		add(row{"oid": procedureLanguageOID, "extname": "plpgsql", "extowner": userOID, "extnamespace": system, "extversion": "1.0"})
 		for _, o := range created {
-			add(row{"oid": hashOID(o.Name, "+"), "extname": o.Name, "extowner": userOID, "extnamespace": public, "extversion": "1.0"})
+			add(row{"oid": pgschema.OID(o.Name, "+"), "extname": o.Name, "extowner": userOID, "extnamespace": public, "extversion": "1.0"})
 		}
 	case "pg_am":
 		add(row{"oid": heapOID, "amname": "heap", "amtype": "t"})
@@ -165,7 +167,7 @@ func (d *Database) databases() []string {
 
 func databaseRow(name string) row {
 	return row{
-		"oid": hashOID("", name), "datname": name, "datdba": userOID, "encoding": utf8OID, "datlocprovider": "c",
+		"oid": pgschema.OID("", name), "datname": name, "datdba": userOID, "encoding": utf8OID, "datlocprovider": "c",
 		"datallowconn": true, "datconnlimit": -1, "dattablespace": tablespaceOID, "datcollate": "C", "datctype": "C",
 	}
 }
@@ -294,7 +296,7 @@ type operatorClass struct {
 	isDefault    bool
 }
 
-func (c operatorClass) oid() int64 { return hashOID(c.method, c.name, "ops") }
+func (c operatorClass) oid() int64 { return pgschema.OID(c.method, c.name, "ops") }
 
 func (r *relation) operatorClass(at int) operatorClass {
 	t := r.columns[at].typ

@@ -2,12 +2,14 @@ package pgcatalog
 
 import (
 	"slices"
+	"strings"
+	"sync/atomic"
 
 	"aergo/internal/cache"
 	"aergo/ops/plumbing"
 	stored "aergo/repo/object"
+	"aergo/sql/lexer"
 	"aergo/sql/pgschema"
-	"aergo/sql/pgtype"
 )
 
 // A sharedCatalog is the part of the catalog that follows from one version of the definitions. All statements
@@ -15,15 +17,12 @@ import (
 type sharedCatalog struct {
 	userRelations      // never modified
 	version            pgschema.Version
-	builtOn            content
-	hasInferredColumns bool // of a table, which may change with any row
+	hasInferredColumns bool        // of a table, which may change with any row
+	unsettled          []*relation // the views that may read another revision
+
+	heldOn atomic.Pointer[content] // the last content that is known to have this catalog
 
 	rows cache.Map[builtRows] // by the name of their table
-}
-
-type builtRows struct {
-	values  [][]pgtype.Value
-	builtOn content
 }
 
 // content identifies all rows of a state.
@@ -55,25 +54,56 @@ func (d *Database) load() {
 		return &catalogCache{cache.NewLRU[viewer, *sharedCatalog](cachedViewers)}
 	})
 	who, now := viewer{d.session.User, d.session.Database, d.session.ReadOnly, d.isOnPath(public)}, d.content()
-	version, err := d.definitions.Version()
-	d.fail(err)
-	if last, ok := catalogs.Get(who); ok && last.version.Is(version) && (!last.hasInferredColumns || last.builtOn == now) {
-		d.userRelations = last.userRelations
-		if !slices.ContainsFunc(d.tables, d.isChangedView) {
-			d.shared = last
-			return
-		}
+	if last, ok := catalogs.Get(who); ok && d.stillHolds(last, now) {
+		d.shared = last
+		return
 	}
 
 	d.describeAll()
+	version, err := d.definitions.Version()
+	d.fail(err)
 	if d.err != nil {
 		return
 	}
-	isInferred := func(r *relation) bool {
-		return r.kind == tableKind && (r.definition.Schema.IsOpen() || len(r.definition.Schema.Key) == 0)
+	d.shared = &sharedCatalog{userRelations: d.userRelations, version: version, rows: cache.NewMap[builtRows]()}
+	d.shared.heldOn.Store(&now)
+	for _, r := range d.tables {
+		if r.kind == tableKind && (r.definition.Schema.IsOpen() || len(r.definition.Schema.Key) == 0) {
+			d.shared.hasInferredColumns = true
+		} else if mayReadRevisions(r.query) {
+			d.shared.unsettled = append(d.shared.unsettled, r)
+		}
 	}
-	d.shared = &sharedCatalog{d.userRelations, version, now, slices.ContainsFunc(d.tables, isInferred), cache.NewMap[builtRows]()}
 	catalogs.Add(who, d.shared)
+}
+
+// stillHolds makes last the source of d.userRelations, and reports whether it describes the content now. If
+// no row has changed since the last call, that costs the same with any number of tables.
+func (d *Database) stillHolds(last *sharedCatalog, now content) bool {
+	d.userRelations = last.userRelations
+	if *last.heldOn.Load() == now {
+		return !slices.ContainsFunc(last.unsettled, d.isChangedView)
+	}
+	version, err := d.definitions.Version()
+	d.fail(err)
+	if d.err != nil || last.hasInferredColumns || !last.version.Is(version) || slices.ContainsFunc(d.tables, d.isChangedView) {
+		return false
+	}
+	last.heldOn.Store(&now)
+	return true
+}
+
+// mayReadRevisions reports whether a query has AS OF, one of aergo's own tables, or what may be a revision in
+// brackets. The test is the same for both dialects, and errs towards true.
+func mayReadRevisions(query string) bool {
+	before := ""
+	for t := range lexer.Postgres.Tokens(query) {
+		if t.Word == "of" || before == "(" && t.Kind == lexer.String || strings.Contains(strings.ToLower(t.Text), "aergo") {
+			return true
+		}
+		before = t.Word
+	}
+	return false
 }
 
 // isChangedView reports whether r is a view that has other columns now. That needs no new definition, since a
@@ -87,12 +117,12 @@ func (d *Database) isChangedView(r *relation) bool {
 }
 
 // sharedRows returns the rows of a catalog table. Those of the large tables are built only once.
-func (d *Database) sharedRows(r *relation) [][]pgtype.Value {
+func (d *Database) sharedRows(r *relation) *builtRows {
 	var now content
 	switch r.name {
 	case "pg_class", "pg_depend", "pg_description": // these also show the sizes of tables, or contracts
 		now = d.content()
-	case "pg_attribute", "pg_attrdef", "pg_constraint", "pg_index", "pg_indexes", "pg_opclass", "pg_tables",
+	case "pg_attribute", "pg_attrdef", "pg_constraint", "pg_index", "pg_indexes", "pg_opclass", "pg_tables", "pg_sequence",
 		"tables", "columns", "table_constraints", "key_column_usage", "constraint_column_usage", "referential_constraints":
 	default:
 		return d.buildRows(r)
@@ -103,11 +133,12 @@ func (d *Database) sharedRows(r *relation) [][]pgtype.Value {
 		return d.buildRows(r)
 	}
 	if known := d.shared.rows.Load(r.name); known != nil && known.builtOn == now {
-		return known.values
+		return known
 	}
-	values := d.buildRows(r)
+	rows := d.buildRows(r)
+	rows.builtOn = now
 	if d.err == nil {
-		d.shared.rows.Store(r.name, &builtRows{values, now})
+		d.shared.rows.Store(r.name, rows)
 	}
-	return values
+	return rows
 }

@@ -9,6 +9,7 @@ import (
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
+	"aergo/sql/pgschema"
 	"aergo/sql/pgtable"
 	"aergo/sql/pgtype"
 	"aergo/sql/sqlquery"
@@ -65,7 +66,7 @@ func (d *Database) contractFunctions() []function {
 			return nil
 		}
 		f := function{name: text(found.Values[0]), comment: text(found.Values[1]), result: typeByName(text(found.Values[2]))}
-		f.oid = hashOID(f.name, "()")
+		f.oid = pgschema.OID(f.name, "()")
 
 		var parameters [][2]string
 		_ = json.Unmarshal(value.AppendPlain(nil, found.Values[3]), &parameters) // NULL if there are no parameters

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
@@ -104,17 +103,8 @@ func (d *Database) Relation(schema, name string) (*pgquery.Relation, error) {
 	if r := d.findSystemRelation(schema, name); r != nil {
 		columns := append(queryColumns(r.columns), pgquery.Column{Name: "tableoid", Type: pgtype.OID, Mod: pgtype.NoMod, IsHidden: true})
 		columns = append(columns, pgquery.Column{Name: "xmin", Type: pgtype.XID, Mod: pgtype.NoMod, IsHidden: true})
-		return &pgquery.Relation{Columns: columns, Each: func(yield func([]any) bool) error {
-			// Tools skip the rows whose xmin they have seen, so every row has to look new.
-			full := slices.Concat(make([]any, len(r.columns)), []any{r.oid, time.Now().Unix()})
-			for _, values := range d.rowsOf(r) {
-				copy(full, values)
-				if d.err != nil || !yield(full) {
-					break
-				}
-			}
-			return d.err
-		}}, nil
+		open := func(req pgquery.Request) pgquery.Search { return d.search(r, req.Terms) }
+		return &pgquery.Relation{Columns: columns, OID: r.oid, Open: open}, nil
 	}
 	if schema == system.name || schema == information.name {
 		return nil, pgparse.Unsupported("the table %s of the catalog", name)
@@ -128,7 +118,7 @@ func (d *Database) Relation(schema, name string) (*pgquery.Relation, error) {
 	if s.Sequence == nil {
 		return nil, err
 	}
-	return &pgquery.Relation{Columns: queryColumns(sequenceColumns()), Rows: func() ([][]any, error) {
+	return &pgquery.Relation{Columns: queryColumns(sequenceColumns()), OID: pgschema.OID(stored), Rows: func() ([][]any, error) {
 		at := d.position(s)
 		return [][]any{{at.Last, int64(0), at.IsCalled}}, d.err
 	}}, nil
@@ -143,7 +133,7 @@ func queryColumns(columns []column) (all []pgquery.Column) {
 
 // rowsOf returns the rows of a catalog table. It caches them for other references to the table in the same
 // query.
-func (d *Database) rowsOf(r *relation) [][]any {
+func (d *Database) rowsOf(r *relation) *builtRows {
 	rows, ok := d.rowCache[r]
 	if !ok {
 		rows = d.sharedRows(r)
@@ -152,7 +142,7 @@ func (d *Database) rowsOf(r *relation) [][]any {
 	return rows
 }
 
-func (d *Database) buildRows(r *relation) [][]any {
+func (d *Database) buildRows(r *relation) *builtRows {
 	blank, positions := make([]any, len(r.columns)), map[string]int{}
 	for i, c := range r.columns {
 		positions[c.name] = i
@@ -176,7 +166,7 @@ func (d *Database) buildRows(r *relation) [][]any {
 	} else {
 		d.systemRows(r.name, add)
 	}
-	return rows
+	return &builtRows{values: rows, indexes: make([]columnIndex, len(r.columns))}
 }
 
 func zero(t pgtype.Type) any {

@@ -103,7 +103,7 @@ func (t *relation) decode(at int, enc []byte) (v pgtype.Value, err error) {
 		return nil, errErased
 	}
 	if c.IsDeclared && bytes.IndexByte(text, 0) >= 0 {
-		return nil, pgparse.Errorf("22021", "a text cannot contain a zero byte")
+		return nil, pgparse.Errorf(pgparse.CodeEncoding, "a text cannot contain a zero byte")
 	}
 
 	var fits bool

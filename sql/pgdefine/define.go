@@ -26,7 +26,7 @@ import (
 const (
 	codeDependents      = "2BP01"
 	codeNoSchema        = "3F000"
-	codeDuplicateColumn = "42701"
+	codeDuplicateColumn = pgparse.CodeDuplicateColumn
 	codeDuplicateObject = "42710"
 	codeWrongKind       = "42809"
 	codeBadForeignKey   = "42830"

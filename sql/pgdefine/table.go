@@ -164,6 +164,11 @@ func (e *tableEdit) fillFromQuery(c *pgparse.CreateTable) {
 			check(source.Quotes().Refuse())
 			must(db.Insert(e.t.Name, nil, rows))
 		})
+		exceptions, _, err := source.LeftOut()
+		check(err)
+		for _, left := range exceptions {
+			e.notice("the exceptions in column " + left.Column + " of " + left.Table + " have become NULL")
+		}
 	})
 }
 

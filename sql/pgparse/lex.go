@@ -36,8 +36,8 @@ func lex(source string) lexer.Cursor {
 			panic(Errorf(CodeSyntax, "unexpected character %q", t.Text[0]))
 		case t.Kind == lexer.Number && !isDecimal(t.Text):
 			panic(Errorf(CodeSyntax, "%.40s is not a number", t.Text))
-		case t.Kind == lexer.String && strings.EqualFold(t.Text[:1], "e") && !isText(t.Unquoted()):
-			panic(Errorf(CodeInvalidText, "the escapes of a string do not produce valid UTF-8"))
+		case t.Kind == lexer.String && strings.EqualFold(t.Text[:1], "e") && CheckEncoding(t.Unquoted()) != nil:
+			panic(Errorf(CodeEncoding, "the escapes of a string do not produce valid UTF-8"))
 		case t.Word == "u" && (strings.HasPrefix(rest, "&'") || strings.HasPrefix(rest, `&"`)):
 			panic(Unsupported("U& before quotes"))
 		}
@@ -50,7 +50,13 @@ func isDecimal(number string) bool {
 	return !errors.Is(err, strconv.ErrSyntax) && !strings.ContainsAny(number, "xX_")
 }
 
-func isText(s string) bool { return utf8.ValidString(s) && !strings.Contains(s, "\x00") }
+// CheckEncoding returns an *Error unless text is UTF-8 without a zero byte.
+func CheckEncoding(text string) error {
+	if utf8.ValidString(text) && !strings.Contains(text, "\x00") {
+		return nil
+	}
+	return Errorf(CodeEncoding, `invalid byte sequence for encoding "UTF8"`).WithHint("convert the text to UTF-8, without zero bytes")
+}
 
 // tokenValue returns the value of a token: a word in lower case, or a name or a string without its quotes.
 func tokenValue(t lexer.Token) string { return cmp.Or(t.Word, t.Unquoted()) }

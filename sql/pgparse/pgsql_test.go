@@ -62,7 +62,7 @@ func TestErrorsHaveCodes(t *testing.T) {
 	for text, code := range map[string]string{
 		"SELECT 'a": CodeSyntax, "SELECT /* /* */": CodeSyntax, "SELECT 1x": CodeSyntax,
 		"SELECT $a$": CodeSyntax, "SELECT 1; SELECT 2": CodeSyntax,
-		`SELECT E'\xff'`: CodeInvalidText, `SELECT E'\0'`: CodeInvalidText, "SELECT $0": CodeNoParameter, "SELECT $65536": CodeNoParameter,
+		`SELECT E'\xff'`: CodeEncoding, `SELECT E'\0'`: CodeEncoding, "SELECT $0": CodeNoParameter, "SELECT $65536": CodeNoParameter,
 		"SELECT ARRAY[[1]]": CodeUnsupported, "SELECT 1" + strings.Repeat(", 1", maxColumns): CodeLimit,
 		"SELECT 1 = 1 = true": CodeSyntax, "(SELECT 1 ORDER BY 1) ORDER BY 1": CodeSyntax, "SELECT FROM a JOIN b USING": CodeSyntax,
 		"WITH a AS (SELECT) (WITH b AS (SELECT) SELECT)": CodeSyntax, "SELECT FROM a JOIN b USING (c) AS d": CodeUnsupported,

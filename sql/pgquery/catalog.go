@@ -11,21 +11,33 @@ type Column struct {
 	Name        string
 	Type        pgtype.Type
 	Mod         pgtype.Mod
-	IsHidden    bool // the column can be named, but * omits it
-	IgnoresCase bool // the name is matched case-insensitively if no column matches exactly
-	IsAny       bool // the column's texts stand for values of any type; see anyvalues.go
+	IsHidden    bool   // the column can be named, but * omits it
+	IgnoresCase bool   // the name is matched case-insensitively if no column matches exactly
+	IsAny       bool   // the column's texts stand for values of any type; see anyvalues.go
+	Origin      Origin // set for a result column that copies a column of a table or a view
+	IsGenerated bool   // the column, or the one that it copies, is computed from the others of its row
 
 	fields  []pgtype.Field // the fields of a record column, if known
 	isLoose bool           // see expr.isLoose
 }
 
-// Relation is a table or view that FROM can name. Exactly one of Rows, Each, Table and View is set.
+// Origin is a column as the catalog knows it: attrelid and attnum of pg_attribute.
+type Origin struct {
+	OID    int64
+	Number int
+}
+
+// Relation is a table or view that FROM can name. Exactly one of Rows, Each, Open, Table and View is set.
 type Relation struct {
 	Columns []Column
+	OID     int64 // 0 if the catalog does not describe these columns
 	// Rows returns all rows of a small table.
 	Rows func() ([][]pgtype.Value, error)
 	// Each calls yield with each row until yield returns false.
-	Each  func(yield func(row []pgtype.Value) bool) error
+	Each func(yield func(row []pgtype.Value) bool) error
+	// Open is like the method of Table, for rows in memory. The terms are equalities, and a row has one
+	// value for each column.
+	Open  func(r Request) Search
 	Table Table
 	View  *View
 	// Target is set if the table of a Catalog can be changed.
@@ -178,6 +190,7 @@ type Formula struct {
 	Left, Right *Formula
 	Column      int // -1 if the formula is Number
 	Number      numeric.Number
+	MaxInteger  int64 // a table does not summarize rows for which the operator gives more; 0 for no limit
 }
 
 // Target is a table that a statement changes.

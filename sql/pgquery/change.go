@@ -56,7 +56,7 @@ func (c *compiler) change(st *pgparse.Change, outer *scope, isTop bool) *change 
 	sc = sc.in("RETURNING")
 	for _, item := range c.expandItems(st.Returning, sc) {
 		x := c.resolveUnknown(c.expr(item.Value, sc))
-		ch.returning, ch.columns = append(ch.returning, x), append(ch.columns, x.column(item.Name()))
+		ch.returning, ch.columns = append(ch.returning, x), append(ch.columns, c.resultColumn(item, x, sc))
 	}
 
 	// Buffer the rows of RETURNING until the end, so that a statement that fails returns no rows.
@@ -208,7 +208,8 @@ func (ch *change) exposeReturning(row []value) {
 func (ch *change) updateOrDelete(st *pgparse.Change, outer *scope) (loop, *scope) {
 	c, j := ch.compiler, ch.compiler.newJoin()
 	ch.frame = c.addTable(j, &ch.target.Relation, ch.alias).frame
-	sc := &scope{parent: outer, names: c.rangeOver(ch.alias, ch.frame, ch.target.Columns).join(c.from(j, st.From, fromContext{outer: outer}))}
+	own := c.rangeOver(ch.alias, ch.frame, ch.target.Columns).of(&ch.target.Relation)
+	sc := &scope{parent: outer, names: own.join(c.from(j, st.From, fromContext{outer: outer}))}
 	if st.Where != nil {
 		j.where(c.boolean(c.expr(st.Where, sc.in("WHERE")), "WHERE"))
 	}

@@ -131,7 +131,8 @@ func (c *compiler) cast(e *pgparse.Expr, sc *scope) *expr {
 
 func (c *compiler) castValue(x *expr, t pgtype.Type, mod pgtype.Mod) *expr {
 	out := c.convert(x, t, mod, pgtype.Explicit)
-	if x.frame != nil && x.frame.table != nil && (isText(t) && !isText(x.typ) || t == pgtype.Numeric && isInteger(x.typ)) {
+	mayHaveExceptions := x.frame != nil && (x.frame.table != nil || c.ShowsExceptions)
+	if mayHaveExceptions && (isText(t) && !isText(x.typ) || t == pgtype.Numeric && isInteger(x.typ)) {
 		return c.castWithException(out, x.frame, x.at)
 	}
 	if out.mod != mod || out.isAny {
@@ -145,7 +146,10 @@ func (c *compiler) castValue(x *expr, t pgtype.Type, mod pgtype.Mod) *expr {
 // castWithException wraps the cast of a stored column to text or numeric. If a stored value does not fit the
 // column's own type, and so reads as NULL, the text of that value is cast instead.
 func (c *compiler) castWithException(converted *expr, f *frame, column int) *expr {
-	exception := slot(f, f.width/2+column, Column{Type: pgtype.Text})
+	exception := constant(pgtype.Text, nil)
+	if f.table != nil {
+		exception = slot(f, f.width/2+column, Column{Type: pgtype.Text})
+	}
 	cast := must(pgtype.FindCast(pgtype.Unknown, converted.typ, converted.mod, pgtype.Explicit))
 	x := derive(converted.typ, func() value {
 		text := exception.eval()

@@ -12,22 +12,33 @@ type Exception struct {
 	LeaveOut func() error
 }
 
-// readAsNull records that a computation has left the exception out.
-func (e *Exception) readAsNull() value {
+// AsNull records that the exception is read as NULL.
+func (e *Exception) AsNull() (err error) {
 	if e.LeaveOut != nil {
-		check(e.LeaveOut())
-		e.LeaveOut = nil
+		err, e.LeaveOut = e.LeaveOut(), nil
 	}
-	return nil
+	return err
 }
 
-// withExceptions returns x, except that a plain column gives its exceptions instead of NULL.
+// forComputation returns v, or NULL if it is an exception.
+func forComputation(v value) value {
+	if e, ok := v.(*Exception); ok {
+		check(e.AsNull())
+		return nil
+	}
+	return v
+}
+
+// withExceptions returns x, except that a plain column or a subquery gives its exceptions instead of NULL.
 func (c *compiler) withExceptions(x *expr) *expr {
-	if x.frame == nil || !c.ShowsExceptions {
+	if x.frame == nil && x.evalStored == nil || !c.ShowsExceptions {
 		return x
 	}
 	copied := *x
-	copied.eval = func() value { return x.frame.row[x.at] }
+	copied.eval = x.evalStored
+	if x.frame != nil {
+		copied.eval = func() value { return x.frame.row[x.at] }
+	}
 	return &copied
 }
 

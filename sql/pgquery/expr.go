@@ -15,6 +15,8 @@ type expr struct {
 	mod    pgtype.Mod
 	fields []pgtype.Field // the fields of a record or of an array of records, if known
 	eval   func() value
+	// evalStored is like eval, but may give an Exception. It is set only for a subquery.
+	evalStored func() value
 
 	uses        frames // the frames that the expression reads
 	size        int    // the number of operations per evaluation, excluding subqueries

@@ -66,13 +66,13 @@ func (c *compiler) source(j *join, s *pgparse.Source, at fromContext) names {
 		if varying != nil {
 			st.revision, st.uses = varying, varying.uses
 		}
-		return c.rangeOver(name, st.frame, rename(found.Columns, s.Columns, name))
+		return c.rangeOver(name, st.frame, rename(found.Columns, s.Columns, name)).of(found)
 	case varying != nil:
 		panic(unsupported("a revision that is computed, except for tables"))
 	case found.View != nil:
-		return c.addRows(j, c.view(found.View), s, at)
+		return c.addRows(j, c.view(found.View), s, at).of(found)
 	}
-	return c.addRows(j, c.listedRows(found), s, at)
+	return c.addRows(j, c.listedRows(found), s, at).of(found)
 }
 
 // isTableCall reports whether a function call in FROM actually names a table and passes the revision to read,
@@ -173,8 +173,11 @@ func MissingRelation(schema, name string, at int) error {
 	return err.WithHint("SELECT * FROM aergo_tables lists the tables")
 }
 
-// listedRows compiles a Relation that supports no search, and so always yields all of its rows.
+// listedRows compiles a Relation that is neither a Table nor a View.
 func (c *compiler) listedRows(found *Relation) *relation {
+	if found.Open != nil { // a join reads it only by searches
+		return &relation{columns: found.Columns, open: found.Open}
+	}
 	var rows [][]value
 	isRead := false
 	return &relation{columns: found.Columns, run: func(yield func([]value) bool) bool {
@@ -317,7 +320,7 @@ func numberRows(r *relation) *relation {
 func (c *compiler) addTable(j *join, found *Relation, name string) *step {
 	f := newFrame(2*len(found.Columns) + 1)
 	f.table = found.Table
-	st := &step{name: name, frame: f, frames: frames{f}, table: found.Table, columns: found.Columns}
+	st := &step{name: name, frame: f, frames: frames{f}, table: found.Table, open: found.Table.Open, columns: found.Columns}
 	j.steps = append(j.steps, st)
 	return st
 }
@@ -337,7 +340,7 @@ func (c *compiler) addRows(j *join, r *relation, s *pgparse.Source, at fromConte
 	if inner == nil || r.isVolatile || at.isNullable && !inner.canBeNulled() || slices.ContainsFunc(r.outputs, isCostly) {
 		r.keepExceptions()
 		f := newFrame(len(columns))
-		j.steps = append(j.steps, &step{name: name, frame: f, frames: frames{f}, rows: r, uses: r.uses})
+		j.steps = append(j.steps, &step{name: name, frame: f, frames: frames{f}, rows: r, open: r.open, uses: r.uses})
 		return c.rangeOver(name, f, columns)
 	}
 
@@ -412,7 +415,7 @@ func (c *compiler) mergeColumns(s *pgparse.Source, left, right []*column) (colum
 			panic(errorf(pgparse.CodeUndefinedColumn, "column %q specified in USING clause does not exist in both tables", name))
 		}
 		if slices.Contains(shared[:i], name) {
-			panic(errorf(codeDuplicateColumn, "column name %q appears more than once in USING clause", name))
+			panic(errorf(pgparse.CodeDuplicateColumn, "column name %q appears more than once in USING clause", name))
 		}
 		rest = slices.DeleteFunc(rest, func(col *column) bool { return col == a || col == b })
 

@@ -11,7 +11,7 @@ import (
 func (ch *change) insert(st *pgparse.Change, outer *scope) (loop, *scope) {
 	c := ch.compiler
 	ch.frame = newFrame(2*len(ch.target.Columns) + 1)
-	sc := &scope{parent: outer, names: c.rangeOver(ch.alias, ch.frame, ch.target.Columns)}
+	sc := &scope{parent: outer, names: c.rangeOver(ch.alias, ch.frame, ch.target.Columns).of(&ch.target.Relation)}
 
 	columns := ch.insertedColumns(st.Columns)
 	source := ch.insertedRows(st, columns, outer)
@@ -38,7 +38,7 @@ func (ch *change) insertedColumns(names []string) (columns []int) {
 	for _, name := range names {
 		at := ch.findColumn(name)
 		if slices.Contains(columns, at) {
-			panic(errorf(codeDuplicateColumn, "column %q specified more than once", name))
+			panic(errorf(pgparse.CodeDuplicateColumn, "column %q specified more than once", name))
 		}
 		columns = append(columns, at)
 	}

@@ -40,7 +40,8 @@ type step struct {
 	columns  []Column // the columns of table
 	revision *expr    // the revision of table, if it is computed per row
 	rows     *relation
-	optional *join // the side of an outer join that may be missing
+	open     func(r Request) Search // set for a table, and for rows that can be searched
+	optional *join                  // the side of an outer join that may be missing
 	full     *fullJoin
 
 	access
@@ -149,7 +150,8 @@ func (a *access) addComparison(s *step, x *expr) {
 		return
 	}
 
-	if s.table != nil && own.frame == s.frame && own.at < len(s.columns) {
+	isEquality := operator == "=" && IsHashable(own.typ, other.typ)
+	if own.frame == s.frame && (own.at < len(s.columns) || s.table == nil && s.open != nil && isEquality) {
 		t := other.typ
 		if operator == "in" {
 			t = k.element
@@ -157,7 +159,7 @@ func (a *access) addComparison(s *step, x *expr) {
 		a.terms, a.args = append(a.terms, Term{own.at, operator, t}), append(a.args, other)
 		a.sources = append(a.sources, x)
 	}
-	if operator == "=" && !other.isStable() && IsHashable(own.typ, other.typ) {
+	if isEquality && !other.isStable() {
 		a.keys, a.probes, a.keyTests = append(a.keys, own), append(a.probes, other), append(a.keyTests, x)
 	}
 }

@@ -89,6 +89,8 @@ func (s *step) setCacheBudget(j *join, varying frames, isFirst bool) {
 		s.optional.varying = varying
 	case s.frame == nil, s.uses.intersects(varying), s.revision != nil:
 		s.budget = -1
+	case s.table == nil && s.open != nil && s.keys != nil && !slices.ContainsFunc(s.keys, func(x *expr) bool { return x.frame == nil }):
+		s.budget = -1 // the rows have hash tables of their own
 	case s.table == nil && isFirst && j.varying == nil:
 		s.budget = 1
 		if len(s.uses) > 0 {
@@ -177,10 +179,10 @@ func (j *join) runFrom(i int, yield func() bool) bool {
 	case s.full != nil:
 		return s.full.run(c, proceed)
 	}
-	if s.search == nil && s.table != nil {
+	if s.search == nil && s.open != nil {
 		r := s.request(s.terms)
 		r.Sieve = cmp.Or(j.sieve(), j.partnerSieve(i))
-		s.search = s.table.Open(r)
+		s.search = s.open(r)
 	}
 	s.spent += searchCost + s.Rows*s.rowCost()
 	return s.read(s.search, s.args, proceed)
@@ -232,7 +234,7 @@ func (s *step) read(search Search, args []*expr, yield func() bool) bool {
 		more = yield()
 		return more
 	}
-	if s.table == nil {
+	if search == nil {
 		return s.rows.run(take)
 	}
 
@@ -266,13 +268,13 @@ func (s *step) fillCache(c *compiler) {
 	var search Search
 	var terms []Term
 	var args []*expr
-	if s.table != nil {
+	if s.open != nil {
 		for i, x := range s.args {
 			if x.isStable() {
 				terms, args = append(terms, s.terms[i]), append(args, x)
 			}
 		}
-		search = s.table.Open(s.request(terms))
+		search = s.open(s.request(terms))
 	}
 
 	s.cached = newHashTable(s.keys, s.account)

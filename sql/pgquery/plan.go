@@ -17,7 +17,6 @@ const (
 	codeFrameOffset       = "22013"
 	codeNullValue         = "22004"
 	codeNoMemory          = "53200"
-	codeDuplicateColumn   = "42701"
 	codeDuplicateAlias    = "42712"
 	codeWrongObject       = "42809"
 	codeUndefinedFunction = "42883"

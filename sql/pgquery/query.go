@@ -25,7 +25,8 @@ type relation struct {
 	outputs []*expr    // a SELECT's outputs, possibly still untyped; see resolveUnknownColumns
 	simple  *selection // set if the query only joins and filters
 
-	passExceptions func() // see keepExceptions; may be nil
+	open           func(r Request) Search // see Relation.Open; may be nil
+	passExceptions func()                 // see keepExceptions; may be nil
 }
 
 // loop iterates over the combinations of rows of some tables. For each combination it sets the tables'

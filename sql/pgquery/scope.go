@@ -89,18 +89,38 @@ func (c *compiler) rangeOver(name string, f *frame, columns []Column) names {
 	return names{[]*rangeVar{t}, t.columns}
 }
 
+// of records that the columns of n are those of a table or a view, and returns n.
+func (n names) of(r *Relation) names {
+	number := 0
+	for _, col := range n.columns {
+		col.Origin, col.IsGenerated = Origin{}, col.IsGenerated && r.View == nil
+		if r.OID != 0 && !col.IsHidden {
+			number++
+			col.Origin = Origin{r.OID, number}
+		}
+	}
+	return n
+}
+
+// resultColumn describes an item of a select list or of RETURNING, which has been compiled to x.
+func (c *compiler) resultColumn(item pgparse.Item, x *expr, sc *scope) Column {
+	out := x.column(item.Name())
+	if item.Value.Op != pgparse.Column {
+		return out
+	}
+	if copied := c.findColumn(item.Value, sc).column; copied != nil {
+		out.Origin, out.IsGenerated = copied.Origin, copied.IsGenerated
+	}
+	return out
+}
+
 // slot returns an expression that reads the value at position at in the current row of f.
 func slot(f *frame, at int, col Column) *expr {
 	f.markRead(at)
 	return &expr{
 		typ: col.Type, mod: modOf(col), fields: col.fields, ignoresCase: col.IgnoresCase, isLoose: col.isLoose || col.IsAny, isAny: col.IsAny,
 		uses: frames{f}, frame: f, at: at,
-		eval: func() value {
-			if e, ok := f.row[at].(*Exception); ok {
-				return e.readAsNull()
-			}
-			return f.row[at]
-		},
+		eval: func() value { return forComputation(f.row[at]) },
 	}
 }
 

@@ -73,7 +73,7 @@ func (c *compiler) project(s *selection, q *pgparse.Query, outer *scope) *relati
 	s.grouping.check()
 	lock := c.lockRows(s, q)
 	for i, item := range s.items {
-		r.columns = append(r.columns, s.outputs[i].column(item.Name()))
+		r.columns = append(r.columns, c.resultColumn(item, s.outputs[i], sc))
 	}
 	r.outputs = s.outputs
 	r.passExceptions = func() {

@@ -81,6 +81,10 @@ func (c *compiler) scalarSubquery(q *pgparse.Query, sc *scope) *expr {
 	col := onlyColumn(r)
 	x := c.overRows(col.Type, r, func() value { return onlyRow(r)[0] })
 	x.mod, x.fields, x.isAny, x.isLoose = modOf(col), col.fields, col.IsAny, col.IsAny
+	if stored := x.eval; c.ShowsExceptions {
+		r.keepExceptions()
+		x.eval, x.evalStored = func() value { return forComputation(stored()) }, stored
+	}
 	return x
 }
 

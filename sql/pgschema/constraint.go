@@ -66,6 +66,23 @@ type Options struct {
 	Included []string `json:"include,omitempty"`
 }
 
+// Actions returns the clauses that follow REFERENCES in SQL, each after a space.
+func (o *Options) Actions() (text string) {
+	if o.OnUpdate != NoAction {
+		text += " ON UPDATE " + string(o.OnUpdate)
+	}
+	if o.OnDelete != NoAction {
+		text += " ON DELETE " + string(o.OnDelete)
+	}
+	if o.IsDeferrable {
+		text += " DEFERRABLE"
+	}
+	if o.IsDeferred {
+		text += " INITIALLY DEFERRED"
+	}
+	return text
+}
+
 // ConstraintRecord is the content of the schema note about a constraint. There is no note if the schema rule
 // that enforces the constraint already describes it completely.
 type ConstraintRecord struct {
@@ -101,6 +118,15 @@ type IndexRecord struct {
 	HasIndex bool `json:"stored,omitempty"`
 	// Included has the IDs of the columns after INCLUDE, which only the catalog shows.
 	Included []string `json:"include,omitempty"`
+}
+
+// ElementList returns the elements as SQL writes them between the brackets.
+func (r *IndexRecord) ElementList() string {
+	var elements []string
+	for _, e := range r.Elements {
+		elements = append(elements, strings.TrimSpace(e.Value+" "+e.Options))
+	}
+	return strings.Join(elements, ", ")
 }
 
 // IndexElement is a column or an expression of an index.
@@ -278,6 +304,15 @@ func (t *Table) readConstraintNote(name, text string) {
 	case r.Kind == Check && check != "", r.Kind == ForeignKey && len(r.Key) == len(columns) && len(columns) > 0:
 		t.addConstraint(&Constraint{Name: name, Kind: r.Kind, Columns: columns, Check: check, IsDeclared: check != "", Options: r.Options})
 	}
+}
+
+// RecordedOptions returns the options in the note about a constraint that a rule enforces, or those of c.
+func (t *Table) RecordedOptions(c *Constraint) Options {
+	var r ConstraintRecord
+	if decode(t.Schema.Note(NoteName(ConstraintNote, c.Name)), &r) && r.HasRule && r.Kind == c.Kind {
+		return r.Options
+	}
+	return c.Options
 }
 
 func (t *Table) readIndexNote(name, text string) {

@@ -3,6 +3,8 @@ package pgschema
 import (
 	"context"
 	"errors"
+	"hash/fnv"
+	"math"
 	"slices"
 	"strings"
 
@@ -52,6 +54,18 @@ func StoredName(schema, name string) string {
 		return name
 	}
 	return schema + "." + name
+}
+
+// firstOID is the first OID that Postgres assigns to user objects.
+const firstOID = 1 << 14
+
+// OID derives an OID from a list of names. That of a relation derives from its stored name.
+func OID(names ...string) int64 {
+	h := fnv.New64a()
+	for _, name := range names {
+		h.Write(append([]byte(name), 0))
+	}
+	return firstOID + int64(h.Sum64()%(math.MaxInt32/2))
 }
 
 // QuoteStored returns a stored name as an SQL identifier, quoted where necessary.

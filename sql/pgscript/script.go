@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"aergo/sql/dialect"
 	"aergo/sql/lexer"
@@ -67,7 +66,7 @@ func parse(script string) (all []*statement, err error) {
 	if len(script) > sqlquery.MaxBytes {
 		return nil, fmt.Errorf("%w: the script has more than %d MiB", sqlquery.ErrLimit, sqlquery.MaxBytes>>20)
 	}
-	if !utf8.ValidString(script) || strings.Contains(script, "\x00") {
+	if pgparse.CheckEncoding(script) != nil {
 		return nil, dialect.ErrorAt("", 0, "save it as UTF-8", "the script has a zero byte, or is not UTF-8")
 	}
 	for at := 0; at < len(script); {

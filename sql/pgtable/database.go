@@ -222,9 +222,18 @@ func (s store) Relation(schema, name, revision string) (*pgquery.Relation, error
 	case err != nil:
 		return nil, err
 	case t != nil:
-		return &pgquery.Relation{Columns: t.columns, Table: t}, nil
+		return &pgquery.Relation{Columns: t.columns, Table: t, OID: oidAt(t.Name, revision)}, nil
 	}
 	return s.findView(name, revision)
+}
+
+// oidAt returns the OID of a table or a view, or 0 at another revision, where its columns may not be those of
+// the catalog.
+func oidAt(name, revision string) int64 {
+	if revision != "" {
+		return 0
+	}
+	return pgschema.OID(name)
 }
 
 // findTable returns a table, or nil if there is none. The name of a table that was not defined in Postgres'

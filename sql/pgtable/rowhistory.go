@@ -15,7 +15,9 @@ import (
 
 // History implements pgquery.Historian.
 func (s store) History(name string, arguments []string, revision string) (*pgquery.History, error) {
-	found, err := s.builtins().RowHistory(sqlquery.RowHistoryRequest{Name: name, Arguments: arguments, At: revision, Warnings: &s.inViews})
+	found, err := s.builtins().RowHistory(sqlquery.RowHistoryRequest{
+		Name: name, Arguments: arguments, At: revision, Warnings: &s.inViews, KeepsExceptions: s.opts.ShowsExceptions,
+	})
 	if found == nil {
 		return nil, asPostgresError(err)
 	}

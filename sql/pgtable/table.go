@@ -95,7 +95,9 @@ func (db *Database) findEnum(t pgtype.Type) (*pgtype.Enum, error) {
 }
 
 func queryColumn(c pgschema.Column) pgquery.Column {
-	return pgquery.Column{Name: c.Name, Type: c.Type, Mod: c.Mod, IsHidden: c.IsHidden, IgnoresCase: !c.IsDeclared}
+	return pgquery.Column{
+		Name: c.Name, Type: c.Type, Mod: c.Mod, IsHidden: c.IsHidden, IgnoresCase: !c.IsDeclared, IsGenerated: c.Generated != "",
+	}
 }
 
 // firstInteger is a key byte that sorts after all encoded texts and before all encoded integers (see package

@@ -71,6 +71,7 @@ func (s store) Target(schema, name string, columns []string) (*pgquery.Target, e
 		return nil, err
 	}
 	out := &pgquery.Target{Name: t.Name, Relation: pgquery.Relation{Columns: t.columns, Table: found}, Writer: t, HasSoftKey: t.HasSoftKey}
+	out.OID = pgschema.OID(t.Name)
 	for _, c := range t.Columns {
 		out.Rules = append(out.Rules, RuleOf(c))
 	}

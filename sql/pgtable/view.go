@@ -52,7 +52,7 @@ func (db *Database) findView(name, revision string) (*pgquery.Relation, error) {
 			return view.Fallback()
 		}
 	}
-	return &pgquery.Relation{View: view}, nil
+	return &pgquery.Relation{View: view, OID: oidAt(stored.Name, revision)}, nil
 }
 
 // NewName implements pgquery.Renamer.
@@ -167,7 +167,7 @@ func (db *Database) nativeView(name, revision string) (*pgquery.Relation, error)
 	w.Source = nestedSource{w.Source, outer.depth + 1}
 
 	sql := selectAll(name, revision)
-	r := &pgquery.Relation{}
+	r := &pgquery.Relation{OID: oidAt(name, revision)}
 	err := w.Query(db.ctx, sql+" LIMIT 0", func(row sqlquery.Row) error {
 		r.Columns = append(r.Columns, ColumnsOf(row.Columns)...)
 		return nil

@@ -16,7 +16,7 @@ type reader struct {
 
 func (t *tempTable) queryColumns() (all []pgquery.Column) {
 	for _, c := range t.Columns {
-		all = append(all, pgquery.Column{Name: c.Name, Type: c.Type, Mod: c.Mod})
+		all = append(all, pgquery.Column{Name: c.Name, Type: c.Type, Mod: c.Mod, IsGenerated: c.Generated != ""})
 	}
 	return all
 }

@@ -44,8 +44,8 @@ func ParseNumber(literal string) (Value, Type, error) {
 }
 
 func checkEncoding(text string) string {
-	if !utf8.ValidString(text) || strings.IndexByte(text, 0) >= 0 {
-		panic(pgparse.Errorf("22021", `invalid byte sequence for encoding "UTF8"`))
+	if err := pgparse.CheckEncoding(text); err != nil {
+		panic(err)
 	}
 	return text
 }

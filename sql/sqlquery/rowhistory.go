@@ -64,6 +64,8 @@ type rowHistory struct {
 	columns  []rowColumn
 	warnings *Row
 	key      []key.Component // of the current row
+
+	keepsExceptions bool
 }
 
 // RowHistoryRequest names a RowHistory.
@@ -75,11 +77,13 @@ type RowHistoryRequest struct {
 	At        string // the default revision
 	// Warnings collects the values that are NULL in the result, because they do not fit their column's type.
 	Warnings *Row
+	// KeepsExceptions gives the values that do not fit their columns as they are stored, and not as NULL.
+	KeepsExceptions bool
 }
 
 // RowHistory returns a built-in table such as aergo_diff_orders, or nil if there is none of the name.
 func (s *Session) RowHistory(req RowHistoryRequest) (*RowHistory, error) {
-	h, out := &rowHistory{session: s, at: s.revision(req.At), warnings: req.Warnings}, &RowHistory{}
+	h, out := &rowHistory{session: s, at: s.revision(req.At), warnings: req.Warnings, keepsExceptions: req.KeepsExceptions}, &RowHistory{}
 	out.Skip = h.skip
 	var name, own string
 	switch lower := strings.ToLower(req.Name); {
@@ -402,6 +406,9 @@ func (h *rowHistory) valueOf(c *rowColumn, k []key.Component, row query.RowVersi
 	}
 	if fitting, err := value.ParsePlain(nil, c.typ, value.AppendPlain(nil, enc)); err == nil {
 		return fitting, nil
+	}
+	if h.keepsExceptions {
+		return enc, nil
 	}
 	h.skip(Origin{c.table, c.field}, c.typ)(enc)
 	return nil, nil

@@ -99,8 +99,8 @@ type (
 	// Copy is COPY FROM STDIN or COPY TO STDOUT.
 	Copy struct {
 		IsFrom  bool
-		Table   string // as written; empty if there is a query
-		Columns string // comma-separated, as written; empty for all
+		Table   string   // as written; empty if there is a query
+		Columns []string // nil for all
 		Query   string
 		Options map[string]string // keyed by lower-case name
 	}

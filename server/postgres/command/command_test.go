@@ -29,7 +29,7 @@ var commands = map[string]Command{
 	"FETCH FORWARD ALL FROM c":                       Fetch{Name: "c"},
 	"DECLARE c CURSOR FOR VALUES (')')":              Declare{Name: "c", Query: "VALUES (')')"},
 	"COPY (SELECT (1)) TO STDOUT":                    Copy{Query: "SELECT (1)", Options: map[string]string{}},
-	`COPY a."B" (x, y) FROM STDIN CSV`:               Copy{IsFrom: true, Table: `a."B"`, Columns: "x, y", Options: map[string]string{"format": "csv"}},
+	`COPY a."B" (x, y) FROM STDIN CSV`:               Copy{IsFrom: true, Table: `a."B"`, Columns: []string{"x", "y"}, Options: map[string]string{"format": "csv"}},
 	"COPY t TO STDOUT (HEADER, NULL '')":             Copy{Table: "t", Options: map[string]string{"header": "true", "null": ""}},
 }
 

@@ -447,8 +447,9 @@ func (p *parser) copy() Command {
 			p.name()
 		}
 		c.Table = p.Since(from)
-		if p.Is("(") {
-			c.Columns = p.brackets()
+		if p.Accept("(") {
+			c.Columns = lexer.List(&p.Cursor, p.name)
+			p.expect(")")
 		}
 	}
 

@@ -3,6 +3,7 @@ package copyformat
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -25,6 +26,7 @@ type Reader struct {
 	in          *bufio.Reader
 	maxRowBytes int
 	ended       bool
+	lineEnd     string // of the first row
 	isSpecial   [256]bool
 
 	row   []byte // holds the cells that split returns
@@ -126,19 +128,28 @@ func (r *Reader) takeOrdinary(limit int) (n int) {
 	return n
 }
 
-// endLine skips the line feed after a carriage return.
+// endLine reads the rest of a line's end, which begins with c. All rows must end like the first. Otherwise a
+// value has a line break that its writer has not escaped, and the row would be cut in two.
 func (r *Reader) endLine(c byte) error {
-	if c != '\r' {
+	end := "\n"
+	if c == '\r' {
+		next, err := r.in.Peek(1)
+		if err != nil && !errors.Is(err, io.EOF) {
+			return err
+		}
+		end, r.ended = "\r", err != nil
+		if string(next) == "\n" {
+			end = "\r\n"
+			_, _ = r.in.Discard(1) // cannot fail after Peek
+		}
+	}
+
+	r.lineEnd = cmp.Or(r.lineEnd, end)
+	if end == r.lineEnd {
 		return nil
 	}
-	next, err := r.in.Peek(1)
-	if err == nil && next[0] == '\n' {
-		_, err = r.in.Discard(1)
-	}
-	if errors.Is(err, io.EOF) {
-		r.ended, err = true, nil
-	}
-	return err
+	return hint.With(fmt.Errorf("%w: it ends with %q, and the first row with %q", ErrRow, end, r.lineEnd),
+		`end all rows alike; inside a value, write a line break as \r or \n, or in CSV put the value in quotes`)
 }
 
 func (f Format) unquote(written []byte) []byte {

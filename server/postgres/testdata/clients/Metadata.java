@@ -56,6 +56,22 @@ public class Metadata {
             ResultSetMetaData about = rows.getMetaData();
             for (int i = 1; i <= about.getColumnCount(); i++) System.out.println(about.getColumnLabel(i) + " " + about.getColumnTypeName(i));
             show("rows", rows, "id amount day note");
+
+            // A result names its table and columns, so the driver can change its rows.
+            db.createStatement().execute("CREATE TABLE notes (body text, id serial PRIMARY KEY); INSERT INTO notes VALUES ('old')");
+            Statement editing = db.createStatement(ResultSet.TYPE_SCROLL_INSENSITIVE, ResultSet.CONCUR_UPDATABLE);
+            rows = editing.executeQuery("SELECT id, body FROM notes");
+            about = rows.getMetaData();
+            for (int i = 1; i <= about.getColumnCount(); i++) {
+                System.out.println(about.getTableName(i) + " " + about.isAutoIncrement(i) + " " + about.isNullable(i));
+            }
+            rows.next();
+            rows.updateString("body", "new");
+            rows.updateRow();
+            rows.moveToInsertRow();
+            rows.updateString("body", "added");
+            rows.insertRow();
+            show("notes", db.createStatement().executeQuery("SELECT * FROM notes ORDER BY id"), "id body");
         }
     }
 }
