@@ -34,6 +34,9 @@ type Formula struct {
 	Left, Right *Formula
 	Column      int // index into the fields that are read; -1 to use Number
 	Number      decimal.Number
+	// MaxInteger, unless it is 0, bounds the magnitude of the operator's result. A row that exceeds it makes
+	// the summary fail with ErrNoSummary.
+	MaxInteger int64
 }
 
 // Limits on the groups into which a table's rows are aggregated before the rest of a query sees them. Beyond
@@ -81,6 +84,7 @@ type summary struct {
 	totals       []total        // for each group, one for each measure
 	extremeBytes int
 	key          []byte
+	hasOverflow  bool // see Formula.MaxInteger
 }
 
 // total is the running value of one aggregate ([Measure]) for one group of rows.
@@ -116,6 +120,9 @@ func (s *summary) add(b *Batch) error {
 		for i := range s.measures {
 			s.accumulate(&s.measures[i], &totals[i], b, row)
 		}
+	}
+	if s.hasOverflow {
+		return ErrNoSummary
 	}
 	return s.checkSize()
 }
@@ -169,8 +176,8 @@ func (s *summary) accumulate(m *Measure, t *total, b *Batch, row int) {
 	switch {
 	case m.Function == Rows:
 		t.count++
-	case m.Function == Sum || m.Of.Operator != 0:
-		if n, ok := m.Of.eval(b, row); ok {
+	case m.Function == Sum || m.Of.Operator != 0 || m.Of.Column < 0:
+		if n, ok := s.eval(m.Of, b, row); ok {
 			t.count++
 			t.sum = t.sum.Add(n)
 		}
@@ -197,8 +204,8 @@ func (s *summary) updateExtremum(m *Measure, t *total, enc []byte) {
 	s.extremeBytes += cap(e.key) + cap(e.enc)
 }
 
-// eval returns the value of the formula for a row, or false if it is null.
-func (f *Formula) eval(b *Batch, row int) (decimal.Number, bool) {
+// eval returns the value of a formula for a row, or false if it is null.
+func (s *summary) eval(f *Formula, b *Batch, row int) (result decimal.Number, ok bool) {
 	if f.Operator == 0 {
 		if f.Column < 0 {
 			return f.Number, true
@@ -206,17 +213,23 @@ func (f *Formula) eval(b *Batch, row int) (decimal.Number, bool) {
 		return NumberOf(b.Columns[f.Column].At(row))
 	}
 
-	left, ok := f.Left.eval(b, row)
-	right, too := f.Right.eval(b, row)
+	left, ok := s.eval(f.Left, b, row)
+	right, too := s.eval(f.Right, b, row)
 	switch {
 	case !ok || !too:
 		return decimal.Number{}, false
 	case f.Operator == '+':
-		return left.Add(right), true
+		result = left.Add(right)
 	case f.Operator == '-':
-		return left.Sub(right), true
+		result = left.Sub(right)
+	default:
+		result = left.Mul(right)
 	}
-	return left.Mul(right), true
+	if f.MaxInteger != 0 {
+		n, isSmall := result.SmallInt()
+		s.hasOverflow = s.hasOverflow || !isSmall || max(n, -n) > f.MaxInteger
+	}
+	return result, true
 }
 
 // NumberOf returns the number that a value adds to a sum, or false if it is not a number.

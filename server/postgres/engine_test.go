@@ -72,6 +72,8 @@ func TestSummariesGiveTheAnswersOfSingleRows(t *testing.T) {
 		"SELECT n % 2, count(*) FROM t WHERE (account = 1 AND code = 'c0' OR account = 2) AND price >= 1.250 AND @ GROUP BY 1 ORDER BY 1",
 		"SELECT owner, sum(price), max(balance) FROM t LEFT JOIN accounts a ON a.id = account AND n < 5 WHERE @ GROUP BY 1 ORDER BY 1",
 		"SELECT sum(balance), count(*) FROM t JOIN accounts a ON a.id = account WHERE @",
+		"SELECT owner, sum(n * account - 1), avg(n + 2), avg(1.5), sum(2) FROM t JOIN accounts a ON a.id = account WHERE @ GROUP BY 1 ORDER BY 1",
+		"SELECT sum(n * 1537228672809129301) FROM t WHERE @", // just fits
 		"SELECT count(*) FROM t WHERE EXISTS (SELECT FROM accounts a WHERE a.id = t.n) AND @",
 	} {
 		want := c.query(strings.Replace(sql, "@", "random() < 1", 1))
@@ -80,7 +82,12 @@ func TestSummariesGiveTheAnswersOfSingleRows(t *testing.T) {
 		}
 		c.check(strings.Replace(sql, "@", "true", 1), want)
 	}
-	c.check("SELECT sum(n * 9223372036854775807) FROM t", "22003")
+	c.check(
+		"SELECT sum(n * 9223372036854775807) FROM t", "22003",
+		"CREATE TABLE small AS SELECT i::int2 FROM generate_series(1, 300) i", "SELECT 300",
+		"SELECT sum(i * i - i * i) FROM small", "22003",
+		"SELECT sum(i * 0.5 + i * 100::int2) FROM small", "4537575.0",
+	)
 }
 
 func TestHugeIntegersFailOnlyWhereTheyAreNamed(t *testing.T) {

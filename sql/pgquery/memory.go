@@ -130,9 +130,16 @@ type rowSet struct {
 	types   []pgtype.Type
 	numbers map[string]int
 	byValue map[int64]int // replaces numbers for rows that consist of one integer
+	// dense replaces byValue for the integers that were small when they arrived, as most keys are. It has a
+	// row's number plus 1 at the integer's position, so that neighbouring keys share a line of the cache.
+	dense   []int32
+	count   int
 	account *account
 	key     []byte
 }
+
+// denseSlots bounds the length of rowSet.dense for each row, so that it takes less memory than a map.
+const denseSlots = 4
 
 func newRowSet(types []pgtype.Type, a *account) *rowSet {
 	s := &rowSet{types: types, numbers: map[string]int{}, account: a}
@@ -156,6 +163,9 @@ func (s *rowSet) integerOf(row []value) (int64, bool) {
 func (s *rowSet) find(row []value) (int, bool) {
 	s.key = s.key[:0]
 	if integer, ok := s.integerOf(row); ok {
+		if uint64(integer) < uint64(len(s.dense)) && s.dense[integer] != 0 {
+			return int(s.dense[integer] - 1), true
+		}
 		n, ok := s.byValue[integer]
 		return n, ok
 	}
@@ -177,11 +187,16 @@ func (s *rowSet) add(row []value) (n int, isNew bool) {
 		return n, false
 	}
 	s.account.charge(entryBytes + len(s.key))
-	n = len(s.numbers) + len(s.byValue)
-	if integer, ok := s.integerOf(row); ok {
-		s.byValue[integer] = n
-	} else {
+	n = s.count
+	s.count++
+	switch integer, ok := s.integerOf(row); {
+	case !ok:
 		s.numbers[string(s.key)] = n
+	case uint64(integer) < uint64(denseSlots*s.count):
+		s.dense = append(s.dense, make([]int32, max(int(integer)+1-len(s.dense), 0))...)
+		s.dense[integer] = int32(s.count)
+	default:
+		s.byValue[integer] = n
 	}
 	return n, true
 }

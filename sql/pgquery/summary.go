@@ -1,6 +1,7 @@
 package pgquery
 
 import (
+	"math"
 	"slices"
 
 	"aergo/sql/pgparse"
@@ -79,7 +80,7 @@ func (s *summary) addAggregate(a *aggregate, table Summarizer, by *columnSet) bo
 		if name == "avg" {
 			measures = []Measure{{"sum", of}, {"count", of}}
 		}
-		fits := a.args[0].frame != nil || a.args[0].typ == pgtype.Numeric && (name == "sum" || name == "avg")
+		fits := a.args[0].frame != nil || isExact(a.args[0].typ) && (name == "sum" || name == "avg")
 		if of == nil || !fits || a.order != nil || !table.CanMeasure(measures[0]) {
 			measures = nil
 		}
@@ -98,25 +99,32 @@ func (s *summary) addAggregate(a *aggregate, table Summarizer, by *columnSet) bo
 }
 
 // formulaOf converts x to a [Formula], an arithmetic expression over the columns of the join's first table.
-// It returns nil if that is not possible. Integer arithmetic is not converted, because it may overflow.
+// It returns nil if that is not possible. If integers overflow, the ordinary plan runs, and reports that.
 func (s *summary) formulaOf(x *expr) *Formula {
 	switch {
 	case x.frame == s.step.frame && x.at < len(s.step.columns) && x.typ == s.step.columns[x.at].Type:
 		return &Formula{Column: x.at}
 	case x.isLiteral && x.args == nil:
 		return numberFormula(x.eval())
-	case x.typ != pgtype.Numeric:
+	case !isExact(x.typ):
 		return nil
 	case x.operator == widening:
 		return s.formulaOf(x.args[0])
 	case len(x.args) == 2 && (x.operator == "+" || x.operator == "-" || x.operator == "*"):
 		left, right := s.formulaOf(x.args[0]), s.formulaOf(x.args[1])
-		if left != nil && right != nil {
-			return &Formula{Operator: x.operator[0], Left: left, Right: right}
+		if left == nil || right == nil {
+			return nil
 		}
+		f := &Formula{Operator: x.operator[0], Left: left, Right: right}
+		if isInteger(x.typ) {
+			f.MaxInteger = math.MaxInt64 >> (64 - 8*x.typ.Info().Bytes)
+		}
+		return f
 	}
 	return nil
 }
+
+func isExact(t pgtype.Type) bool { return t == pgtype.Numeric || isInteger(t) }
 
 func numberFormula(v value) *Formula {
 	if n, ok := v.(int64); ok {

@@ -117,7 +117,7 @@ func (s *search) formulaOf(f *pgquery.Formula) *columnar.Formula {
 	case f == nil:
 		return nil
 	case f.Operator != 0:
-		return &columnar.Formula{Operator: f.Operator, Left: s.formulaOf(f.Left), Right: s.formulaOf(f.Right)}
+		return &columnar.Formula{Operator: f.Operator, Left: s.formulaOf(f.Left), Right: s.formulaOf(f.Right), MaxInteger: f.MaxInteger}
 	case f.Column < 0:
 		return &columnar.Formula{Column: -1, Number: decimal.NewFromBig(f.Number.Coefficient(), f.Number.Scale())}
 	}
