@@ -27,6 +27,9 @@ type Schema struct {
 	Columns []Column    `json:"columns"`
 	Rules   []TableRule `json:"rules,omitempty"`
 	Indexes []Index     `json:"indexes,omitempty"` // declared indexes only, not the indexes of rules
+	// Constraints lists those of SQL about which Key, Rules and Indexes do not say everything.
+	Constraints []Constraint `json:"constraints,omitempty"`
+	Comment     string       `json:"comment,omitempty"`
 	// EqualRows is "once" or "both" if a merge does not ask about equal new rows.
 	EqualRows string `json:"equal_rows,omitempty"`
 	// Exceptions lists the cells whose text does not fit their column's type. It is set only if the caller
@@ -93,6 +96,12 @@ type Column struct {
 	OnConflict string `json:"on_conflict,omitempty"`
 	// Equal is "once" if a merge counts two equal changes of a number once, without asking.
 	Equal string `json:"equal,omitempty"`
+
+	// These are in the words of SQL, and are set only by Definition.
+	Declared  string `json:"declared,omitempty"` // the type
+	Default   string `json:"default,omitempty"`  // unless it is a constant, which is a rule
+	Generated string `json:"generated,omitempty"`
+	Comment   string `json:"comment,omitempty"`
 }
 
 // OfSchema returns the JSON form of a table's schema. Key columns that the schema does not declare get the

@@ -29,7 +29,7 @@ func (v *visit) showSchema() (answer, error) {
 		if err != nil {
 			return shape.Schema{}, err
 		}
-		return shape.OfSchema(name, s), nil
+		return shape.Definition(v.ctx, v.repo, name, at, s)
 	})
 }
 

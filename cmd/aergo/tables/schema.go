@@ -159,7 +159,10 @@ func (a Commands) showSchema(ctx context.Context, tableName, at string) error {
 		if err != nil {
 			return err
 		}
-		shown := shape.OfSchema(tableName, s)
+		shown, err := shape.Definition(ctx, r, tableName, at, s)
+		if err != nil {
+			return err
+		}
 		shown.Exceptions = shape.OfExceptions(exceptions)
 		if a.UI.JSON {
 			return a.UI.PrintJSON(shown)
@@ -185,15 +188,7 @@ func (a Commands) showSchema(ctx context.Context, tableName, at string) error {
 			t.Row(c.Name, c.Type, place)
 		}
 		t.Close()
-		if shown.EqualRows != "" {
-			a.UI.Note("equal new rows: %s", shown.EqualRows)
-		}
-		for _, rule := range shape.Rules(s) {
-			a.UI.Note("rule: %s", rule.Says)
-		}
-		for _, x := range shown.Indexes {
-			a.UI.Note("index: %s (%s)", x.Name, strings.Join(x.Columns, ", "))
-		}
+		a.printRules(shown)
 		for _, e := range exceptions {
 			a.UI.Note("column %s has %s: %s", e.Column, cli.Count(e.Count, "exception", ""), shape.ExceptionWords(e, listedExceptions))
 		}
@@ -203,6 +198,39 @@ func (a Commands) showSchema(ctx context.Context, tableName, at string) error {
 		}
 		return err
 	})
+}
+
+// printRules prints what a schema says besides its columns' names and types.
+func (a Commands) printRules(s shape.Schema) {
+	note := func(label, text string) {
+		if text != "" {
+			a.UI.Note("%s: %s", label, text)
+		}
+	}
+	note("comment", s.Comment)
+	var declared []string
+	for _, c := range s.Columns {
+		if c.Declared != "" {
+			declared = append(declared, c.Name+" "+c.Declared)
+		}
+	}
+	note("types in SQL", strings.Join(declared, ", "))
+	for _, c := range s.Columns {
+		note("default of "+c.Name, c.Default)
+		note(c.Name+" is generated as", c.Generated)
+		note("comment on "+c.Name, c.Comment)
+	}
+	note("equal new rows", s.EqualRows)
+	for _, rule := range s.Rules {
+		note("rule", rule.Says)
+	}
+	for _, x := range s.Indexes {
+		note("index", x.Name+" ("+strings.Join(x.Columns, ", ")+")")
+	}
+	for _, c := range s.Constraints {
+		note(c.Name, c.Says)
+		note("comment on "+c.Name, c.Comment)
+	}
 }
 
 // checkTableExists returns an error if a table has neither rows nor a schema.
