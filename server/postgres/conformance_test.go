@@ -23,7 +23,7 @@ func TestScriptWithASyntaxErrorRunsNotEvenInPart(t *testing.T) {
 	for typo, want := range map[string]string{
 		"INSRT INTO accounts VALUES (3)": "42601", "CREATE TABLE (": "42601", "SET x y z": "42601", "SELECT 'open": "42601",
 		"PREPARE p AS SELECT (1": "42601", "DECLARE c CURSOR FOR SELECT (1": "42601", "COPY (SELECT +) TO STDOUT": "42601",
-		"EXECUTE p(+)": "42601", "COPY accounts (id owner) TO STDOUT": "42601",
+		"EXECUTE p(+)": "42601", "SELECT aergo_commit('x'": "42601", "COPY accounts (id owner) TO STDOUT": "42601",
 		"INSERT INTO accounts VALUES " + strings.Repeat("(1), ", 20_000) + "(+)": "42601",
 		"SELECT '\xff'": "22021", "SELECT 1 -- \xff": "22021", `SELECT E'\xff'`: "22021",
 	} {

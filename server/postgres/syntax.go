@@ -1,7 +1,9 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"strings"
 
 	"aergo/server/postgres/command"
@@ -15,10 +17,8 @@ import (
 func (s *session) checkScript(script string) error {
 	return s.runCancelable(verbPrepare, func(ctx context.Context) error {
 		for sql, at := command.Cut(script, 0); sql != ""; sql, at = command.Cut(script, at+len(sql)) {
-			if err := ctx.Err(); err != nil {
-				return err
-			}
-			if err := s.checkSyntax(ctx, sql); err != nil {
+			err := s.withTokens(ctx, len(sql), func() error { return checkSyntax(sql) })
+			if err := cmp.Or(err, ctx.Err()); err != nil {
 				return shiftPosition(err, script[:at])
 			}
 		}
@@ -27,31 +27,24 @@ func (s *session) checkScript(script string) error {
 }
 
 // checkSyntax returns the syntax error of a statement, with its position.
-func (s *session) checkSyntax(ctx context.Context, sql string) error {
-	var invalid error
-	err := s.withTokens(ctx, len(sql), func() error {
-		invalid = parseStatement(sql)
-		return nil
-	})
-	if invalid == nil {
+func checkSyntax(sql string) error {
+	err := parseStatement(sql)
+	if e, ok := errors.AsType[*pgparse.Error](err); ok && (e.Code == pgparse.CodeSyntax || e.Code == pgparse.CodeEncoding) {
 		return err
 	}
-	if code := codeOf(ctx, invalid); code != pgparse.CodeSyntax && code != pgparse.CodeEncoding {
-		return nil
-	}
-	return invalid
+	return nil
 }
 
 // parseStatement parses a statement and those inside it, and returns the first error with its position.
 func parseStatement(sql string) error {
 	c, err := command.Parse(sql)
-	if err != nil {
+	if _, ok := errors.AsType[*pgparse.Error](err); ok {
 		return err
 	}
 
 	inner := ""
 	switch c := c.(type) {
-	case nil:
+	case nil: // also the wrong call of a procedure, which may be valid SQL
 		return parseSQL(sql)
 	case command.Prepare:
 		inner = c.Statement
