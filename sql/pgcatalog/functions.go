@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"aergo/sql/pgparse"
@@ -253,7 +252,6 @@ func (d *Database) objectFunctions() map[string]*pgtype.Function {
 		"pg_get_viewdef":       optional(1, newFunction(pgtype.Text, d.viewDefinition, pgtype.RegClass, pgtype.Bool)),
 		"pg_table_is_visible":  newFunction(pgtype.Bool, d.isVisible, pgtype.OID),
 		"pg_type_is_visible":   newFunction(pgtype.Bool, d.isTypeVisible, pgtype.OID),
-		"pg_size_pretty":       newFunction(pgtype.Text, prettySize, pgtype.Numeric),
 		"pg_get_keywords":      setFunction(fields(pgtype.Text, "word", "catcode", "catdesc"), keywords),
 	}
 	for _, kind := range strings.Fields(`function collation operator opclass opfamily conversion statistics_obj
@@ -362,16 +360,4 @@ func encodingName(v []any) any {
 		return int64(utf8OID)
 	}
 	return int64(-1)
-}
-
-func prettySize(v []any) any {
-	n, err := strconv.ParseInt(pgtype.Show(&pgtype.Env{}, pgtype.Numeric, v[0]), 10, 64)
-	if err != nil || n < 0 {
-		return pgparse.Unsupported("a size that is not a number of bytes")
-	}
-	units := []string{"bytes", "kB", "MB", "GB", "TB", "PB"}
-	for ; n >= 10<<10 && len(units) > 1; units = units[1:] {
-		n = (n>>9 + 1) >> 1
-	}
-	return strconv.FormatInt(n, 10) + " " + units[0]
 }

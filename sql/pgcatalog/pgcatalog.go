@@ -42,9 +42,9 @@ func (d *Database) systemRows(name string, add func(row)) {
 	case "pg_stat_user_tables", "pg_stat_all_tables", "pg_statio_all_tables":
 		addRows(ofKind(d.userTables(), tableKind), add, d.tableRow)
 	case "pg_sequence":
-		addRows(ofKind(d.userTables(), sequenceKind), add, sequenceRow)
+		addRows(ofKind(d.userTables(), sequenceKind), add, d.sequenceRow)
 	case "pg_sequences":
-		addRows(ofKind(d.userTables(), sequenceKind), add, d.sequenceViewRow)
+		addRows(ofKind(d.userTables(), sequenceKind), add, d.countedSequenceRow)
 	case "pg_depend":
 		d.dependencyRows(add)
 	case "pg_description":

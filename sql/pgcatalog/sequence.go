@@ -252,26 +252,24 @@ func (d *Database) serialSequence(v []any) any {
 	return pgparse.Errorf(pgparse.CodeUndefinedColumn, "column %q of relation %q does not exist", v[1], r.name)
 }
 
-// sequenceRow returns a row for pg_sequence.
-func sequenceRow(r *relation) row {
+// sequenceRow returns a row for pg_sequence, and for pg_sequences except for its last_value.
+func (d *Database) sequenceRow(r *relation) row {
 	s := r.sequence
 	typ, _, _ := pgtype.ParseType(s.Type)
 	return row{
 		"seqrelid": r.oid, "seqtypid": typ, "seqstart": s.Start, "seqincrement": s.Increment, "seqmax": s.Max, "seqmin": s.Min,
 		"seqcache": 1, "seqcycle": s.Cycles,
-	}
-}
 
-// sequenceViewRow returns a row for pg_sequences, which also shows how far the sequence has counted.
-func (d *Database) sequenceViewRow(r *relation) row {
-	s := r.sequence
-	typ, _, _ := pgtype.ParseType(s.Type)
-	owned, err := d.findSequence(r.oid)
-	d.fail(err)
-	out := row{
 		"schemaname": r.schema.name, "sequencename": r.name, "sequenceowner": d.session.User, "data_type": typ, "start_value": s.Start,
 		"min_value": s.Min, "max_value": s.Max, "increment_by": s.Increment, "cycle": s.Cycles, "cache_size": 1,
 	}
+}
+
+// countedSequenceRow returns a row for pg_sequences.
+func (d *Database) countedSequenceRow(r *relation) row {
+	out := d.sequenceRow(r)
+	owned, err := d.findSequence(r.oid)
+	d.fail(err)
 	if err == nil {
 		out["last_value"] = d.lastValue(owned)
 	}

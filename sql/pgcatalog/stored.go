@@ -49,12 +49,6 @@ type function struct {
 	result        pgtype.Type
 }
 
-// typeByName returns the Postgres type for a type name of a contract.
-func typeByName(name string) pgtype.Type {
-	typ, _ := value.ParseType(name) // an unknown name gives TypeAny
-	return pgtype.Of(typ)
-}
-
 func (d *Database) contractFunctions() []function {
 	if d.contractFuncs != nil {
 		return d.contractFuncs
@@ -65,13 +59,13 @@ func (d *Database) contractFunctions() []function {
 		if found.Values == nil {
 			return nil
 		}
-		f := function{name: text(found.Values[0]), comment: text(found.Values[1]), result: typeByName(text(found.Values[2]))}
+		f := function{name: text(found.Values[0]), comment: text(found.Values[1]), result: pgtype.OfName(text(found.Values[2]))}
 		f.oid = pgschema.OID(f.name, "()")
 
 		var parameters [][2]string
 		_ = json.Unmarshal(value.AppendPlain(nil, found.Values[3]), &parameters) // NULL if there are no parameters
 		for _, p := range parameters {
-			f.parameters = append(f.parameters, column{name: p[0], typ: typeByName(p[1])})
+			f.parameters = append(f.parameters, column{name: p[0], typ: pgtype.OfName(p[1])})
 		}
 		d.contractFuncs = append(d.contractFuncs, f)
 		return nil

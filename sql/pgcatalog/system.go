@@ -118,9 +118,11 @@ func (d *Database) Relation(schema, name string) (*pgquery.Relation, error) {
 	if s.Sequence == nil {
 		return nil, err
 	}
-	return &pgquery.Relation{Columns: queryColumns(sequenceColumns()), OID: pgschema.OID(stored), Rows: func() ([][]any, error) {
-		at := d.position(s)
-		return [][]any{{at.Last, int64(0), at.IsCalled}}, d.err
+	return &pgquery.Relation{Columns: queryColumns(sequenceColumns()), OID: pgschema.OID(stored), Each: func(yield func([]any) bool) error {
+		if at := d.position(s); d.err == nil {
+			yield([]any{at.Last, int64(0), at.IsCalled})
+		}
+		return d.err
 	}}, nil
 }
 

@@ -37,7 +37,7 @@ func newRelation(in *snapshot, definition *pgschema.Table) *relation {
 		}
 		fit, _ := pgtype.FindCast(c.Type, c.Type, c.Mod, pgtype.Assignment) // every type converts to itself
 		t.fields, t.fit = append(t.fields, field), append(t.fit, fit)
-		t.columns = append(t.columns, pgquery.Column{Name: c.Name, Type: c.Type, Mod: c.Mod, IgnoresCase: !c.IsDeclared})
+		t.columns = append(t.columns, c.ForQuery())
 	}
 	return t
 }

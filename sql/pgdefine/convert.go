@@ -86,7 +86,7 @@ func (e *tableEdit) fillColumn(c pgschema.Column) {
 		if strings.Contains(source, "nextval(") { // drawing a value would leave a gap
 			x = parseExpression("'0'").Expr
 		}
-		fill = must(pgtype.EncodeFor(nil, c.Storage, c.Type, e.evaluate(x, queryColumn(c))))
+		fill = must(pgtype.EncodeFor(nil, c.Storage, c.Type, e.evaluate(x, c.ForQuery())))
 	}
 	if name, text := migration.FillNote(c.ID, fill); table.IsValidNote(name, text) {
 		e.note(name, text)

@@ -165,7 +165,7 @@ func (r *runner) renameLabel(enum *pgtype.Enum, at int, to string) {
 		position := e.t.Column(each.name)
 		c, name := e.t.Columns[position], lexer.Quote(each.name)
 		if c.Default != "" && isConstant(must(pgparse.ParseExpr(c.Default))) {
-			renamed := e.evaluate(must(pgparse.ParseExpr(replace(c, c.Default))), queryColumn(c))
+			renamed := e.evaluate(must(pgparse.ParseExpr(replace(c, c.Default))), c.ForQuery())
 			e.replaceDefault(position, parseExpression(lexer.Literal(pgtype.Show(nil, c.Type, renamed))))
 			e.save()
 		}

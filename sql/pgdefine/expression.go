@@ -30,10 +30,6 @@ func parseExpression(text string) *pgparse.Expression {
 	return &pgparse.Expression{Expr: must(pgparse.ParseExpr(text)), Source: text}
 }
 
-func queryColumn(c pgschema.Column) pgquery.Column {
-	return pgquery.Column{Name: c.Name, Type: c.Type, Mod: c.Mod}
-}
-
 // showDefault returns a default as Postgres shows it, in the forms that frameworks compare with their models:
 // a string has a cast, a call without arguments is in lower case, and CURRENT_DATE and the like are in upper
 // case.
@@ -42,7 +38,7 @@ func (r *runner) showDefault(c *pgschema.Column, x *pgparse.Expression) string {
 	case x.Op == pgparse.String && c.Storage.IsNumber():
 		return showNumber(must(pgtype.Parse(nil, c.Type, x.Text)), c.Type)
 	case x.Op == pgparse.String, x.Op == pgparse.Cast && x.Args[0].Op == pgparse.String && c.Type.Element() != 0:
-		return lexer.Literal(pgtype.Show(nil, c.Type, r.evaluate(x.Expr, queryColumn(*c)))) + "::" + c.TypeName()
+		return lexer.Literal(pgtype.Show(nil, c.Type, r.evaluate(x.Expr, c.ForQuery()))) + "::" + c.TypeName()
 	case x.Op == pgparse.Number, x.Op == pgparse.Operator && x.Text == "-" && len(x.Args) == 1 && x.Args[0].Op == pgparse.Number:
 		if v, t, err := pgtype.ParseNumber(x.Source); err == nil {
 			return showNumber(v, t)
@@ -78,11 +74,7 @@ func (e *tableEdit) compile(x *pgparse.Expr, as pgquery.Column) {
 	if pgschema.Contains(x, func(n *pgparse.Expr) bool { return n.Query != nil }) {
 		fail(pgparse.CodeUnsupported, "cannot use a subquery in the definition of a table")
 	}
-	var columns []pgquery.Column
-	for _, c := range e.t.Columns {
-		columns = append(columns, pgquery.Column{Name: c.Name, Type: c.Type, Mod: c.Mod, IgnoresCase: !c.IsDeclared})
-	}
-	e.withRows(func(db *pgtable.Database) { must(db.CompileExpr(x, columns, as)) })
+	e.withRows(func(db *pgtable.Database) { must(db.CompileExpr(x, e.t.QueryColumns(), as)) })
 }
 
 func (r *runner) evaluate(x *pgparse.Expr, as pgquery.Column) (v pgtype.Value) {

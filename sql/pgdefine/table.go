@@ -347,7 +347,7 @@ func (e *tableEdit) setDefault(at int, x *pgparse.Expression) {
 	if pgschema.Contains(x.Expr, func(n *pgparse.Expr) bool { return n.Op == pgparse.Column || n.Query != nil }) {
 		fail(pgparse.CodeUnsupported, "cannot use a column or a subquery in a DEFAULT expression")
 	}
-	as := queryColumn(*c)
+	as := c.ForQuery()
 	e.compile(x.Expr, as)
 	c.Default = e.showDefault(c, x)
 	if name := must(pgschema.DrawnSequence(x.Expr)); name != nil {

@@ -280,15 +280,7 @@ func (c *compiler) callRows(call *pgtype.Call, args []*expr) *relation {
 		}
 	}
 
-	r.run = func(yield func([]value) bool) bool {
-		more := true
-		check(call.Rows(c.Env, evalAll(nil, args), func(row []value) bool {
-			c.tick()
-			more = yield(row)
-			return more
-		}))
-		return more
-	}
+	r.run = c.runOf(func(yield func([]value) bool) error { return call.Rows(c.Env, evalAll(nil, args), yield) })
 	return r
 }
 

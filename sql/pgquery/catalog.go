@@ -27,12 +27,10 @@ type Origin struct {
 	Number int
 }
 
-// Relation is a table or view that FROM can name. Exactly one of Rows, Each, Open, Table and View is set.
+// Relation is a table or view that FROM can name. Exactly one of Each, Open, Table and View is set.
 type Relation struct {
 	Columns []Column
 	OID     int64 // 0 if the catalog does not describe these columns
-	// Rows returns all rows of a small table.
-	Rows func() ([][]pgtype.Value, error)
 	// Each calls yield with each row until yield returns false.
 	Each func(yield func(row []pgtype.Value) bool) error
 	// Open is like the method of Table, for rows in memory. The terms are equalities, and a row has one

@@ -178,23 +178,20 @@ func (c *compiler) listedRows(found *Relation) *relation {
 	if found.Open != nil { // a join reads it only by searches
 		return &relation{columns: found.Columns, open: found.Open}
 	}
-	var rows [][]value
-	isRead := false
-	return &relation{columns: found.Columns, run: func(yield func([]value) bool) bool {
-		if found.Each != nil {
-			more := true
-			check(found.Each(func(row []value) bool {
-				more = yield(row)
-				return more
-			}))
+	return &relation{columns: found.Columns, run: c.runOf(found.Each)}
+}
+
+// runOf converts a source of rows that returns its error to a relation.run.
+func (c *compiler) runOf(each func(yield func([]value) bool) error) rowFunc {
+	return func(yield func([]value) bool) bool {
+		more := true
+		check(each(func(row []value) bool {
+			c.tick()
+			more = yield(row)
 			return more
-		}
-		if !isRead {
-			rows = must(found.Rows())
-			isRead = true
-		}
-		return c.yieldRows(rows, yield)
-	}}
+		}))
+		return more
+	}
 }
 
 const maxViewDepth = 16

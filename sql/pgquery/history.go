@@ -57,19 +57,13 @@ func (c *compiler) history(s *pgparse.Source, at fromContext) *relation {
 
 	all := derive(0, nil, args...)
 	r := &relation{columns: h.Columns, uses: all.uses, isVolatile: all.isVolatile}
-	r.run = func(yield func([]value) bool) bool {
+	r.run = c.runOf(func(yield func([]value) bool) error {
 		revisions := make([]string, len(args))
 		for i, x := range args {
 			revisions[i], _ = x.eval().(string) // NULL is the default
 		}
-		more := true
-		check(h.Rows(revisions, func(row []value) bool {
-			c.tick()
-			more = yield(row)
-			return more
-		}))
-		return more
-	}
+		return h.Rows(revisions, yield)
+	})
 	if s.Ordinality {
 		return numberRows(r)
 	}

@@ -138,15 +138,12 @@ type IndexElement struct {
 // IsUnique reports whether c is a primary key or a unique constraint.
 func (c *Constraint) IsUnique() bool { return c.Kind == PrimaryKey || c.Kind == Unique }
 
-// MaxNameBytes is the length at which Postgres truncates names.
-const MaxNameBytes = 63
-
 // ChooseName returns the name that Postgres gives to an object of a table, such as orders_id_seq. It appends
 // a number while isTaken reports true.
 func ChooseName(tableName string, columns []string, suffix string, isTaken func(name string) bool) string {
 	for n, label := 1, suffix; ; n, label = n+1, suffix+strconv.Itoa(n) {
 		first, second := tableName, strings.Join(columns, "_")
-		available := MaxNameBytes - len(label) - 1 - min(len(second), 1)
+		available := pgparse.MaxNameBytes - len(label) - 1 - min(len(second), 1)
 		for len(first)+len(second) > available {
 			if len(first) > len(second) {
 				first = first[:len(first)-1]

@@ -15,6 +15,7 @@ import (
 
 	"aergo/format"
 	"aergo/sql/pgparse"
+	"aergo/sql/pgquery"
 	"aergo/sql/pgtype"
 	"aergo/table"
 	"aergo/table/hiddenkey"
@@ -70,6 +71,21 @@ type Column struct {
 	Identity  Identity
 	Sequence  *Sequence // the sequence that the column owns, if any
 	Comment   string
+}
+
+// ForQuery returns the column as package pgquery knows it.
+func (c *Column) ForQuery() pgquery.Column {
+	return pgquery.Column{
+		Name: c.Name, Type: c.Type, Mod: c.Mod, IsHidden: c.IsHidden, IgnoresCase: !c.IsDeclared, IsGenerated: c.Generated != "",
+	}
+}
+
+// QueryColumns returns the columns as package pgquery knows them.
+func (t *Table) QueryColumns() (all []pgquery.Column) {
+	for i := range t.Columns {
+		all = append(all, t.Columns[i].ForQuery())
+	}
+	return all
 }
 
 // Of returns the definition of a table, or nil if its schema does not state its columns and key.

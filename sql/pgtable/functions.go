@@ -102,14 +102,6 @@ func (db *Database) valueOfCell(c pgquery.Column, cell any) (pgtype.Value, error
 	return cell, nil
 }
 
-// typeByName returns the value type with the given name, or TypeAny if the name is not that of a type.
-func typeByName(name string) value.Type {
-	if t, err := value.ParseType(name); err == nil {
-		return t
-	}
-	return value.TypeAny
-}
-
 // routine returns the named function of a contract, as of revision, as an SQL function that queries can call.
 func (db *Database) routine(contract, name, revision string) (*pgtype.Function, error) {
 	db.isUsed = true
@@ -122,7 +114,7 @@ func (db *Database) routine(contract, name, revision string) (*pgtype.Function, 
 		return nil, explainCall(err)
 	}
 
-	f := &pgtype.Function{Name: contract + "." + name, Result: pgtype.Of(typeByName(found.Returns)), TakesNull: true}
+	f := &pgtype.Function{Name: contract + "." + name, Result: pgtype.OfName(found.Returns), TakesNull: true}
 	if f.Result == pgtype.Int8 {
 		f.Result = pgtype.Numeric // integers in contracts are unbounded
 	}
@@ -136,7 +128,7 @@ func (db *Database) routine(contract, name, revision string) (*pgtype.Function, 
 			if err != nil {
 				return nil, err
 			}
-			encoded[i] = fitArgument(enc, typeByName(found.Parameters[i].Type))
+			encoded[i] = fitArgument(enc, found.Parameters[i].Type)
 		}
 		enc, err := found.Call(encoded, &db.remainingSteps)
 		if err != nil {
@@ -153,7 +145,8 @@ func (db *Database) routine(contract, name, revision string) (*pgtype.Function, 
 
 // fitArgument converts a value to a parameter's type. A value that cannot be converted is returned unchanged,
 // for the function to reject.
-func fitArgument(enc []byte, t value.Type) []byte {
+func fitArgument(enc []byte, typeName string) []byte {
+	t, _ := value.ParseType(typeName) // an unknown name gives TypeAny
 	if !t.Fits(enc) {
 		if fitting, err := value.ParsePlain(nil, t, value.AppendPlain(nil, enc)); err == nil {
 			return fitting

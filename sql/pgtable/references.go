@@ -233,7 +233,10 @@ func (db *Database) runLatest(sql string, keys *pgquery.Relation) (last []pgtype
 // relationOf wraps rows, which hold old and new values of the given key columns, as a relation. Its columns
 // are named old0, old1 and so on, followed by new0, new1 and so on.
 func relationOf(t *pgschema.Table, columns []int, rows [][]pgtype.Value) *pgquery.Relation {
-	r := &pgquery.Relation{Rows: func() ([][]pgtype.Value, error) { return rows, nil }}
+	r := &pgquery.Relation{Each: func(yield func([]pgtype.Value) bool) error {
+		slices.Values(rows)(yield)
+		return nil
+	}}
 	for _, age := range []string{"old", "new"} {
 		for i, at := range columns {
 			r.Columns = append(r.Columns, pgquery.Column{Name: age + strconv.Itoa(i), Type: t.Columns[at].Type, Mod: pgtype.NoMod})

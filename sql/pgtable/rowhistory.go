@@ -28,7 +28,7 @@ func (s store) History(name string, arguments []string, revision string) (*pgque
 
 	h := &pgquery.History{TakesAsOf: len(found.Arguments) == 1}
 	for _, c := range columns {
-		h.Columns = append(h.Columns, queryColumn(c))
+		h.Columns = append(h.Columns, c.ForQuery())
 	}
 	h.Rows = func(given []string, yield func([]pgtype.Value) bool) error {
 		row := make([]pgtype.Value, len(columns))
@@ -81,7 +81,7 @@ func (db *Database) historyColumns(h *sqlquery.RowHistory) ([]pgschema.Column, e
 func (db *Database) historyValue(h *sqlquery.RowHistory, origin sqlquery.Origin, c *pgschema.Column, cell any) (pgtype.Value, error) {
 	enc, isEncoded := cell.([]byte)
 	if !isEncoded {
-		return db.valueOfCell(queryColumn(*c), cell)
+		return db.valueOfCell(c.ForQuery(), cell)
 	}
 	v, ok := decode(c.Type, enc)
 	if c.Enum != nil {
@@ -91,7 +91,7 @@ func (db *Database) historyValue(h *sqlquery.RowHistory, origin sqlquery.Origin,
 	case ok:
 		return v, nil
 	case origin.Table == nil:
-		return nil, errMisfit(queryColumn(*c), enc)
+		return nil, errMisfit(c.ForQuery(), enc)
 	}
 	skip := h.Skip(origin, c.Storage)
 	return db.exception(enc, func(enc []byte) error {

@@ -67,9 +67,7 @@ func (db *Database) newTable(name, revision string, rows *query.TableReader) (*s
 		}
 		t.sorted = append(t.sorted, at)
 	}
-	for _, c := range t.Columns {
-		t.columns = append(t.columns, queryColumn(c))
-	}
+	t.columns = t.QueryColumns()
 
 	if !t.hasInferredColumns && index.IsSupported(rows.Repository()) {
 		all := index.Of(name, rows.Schema)
@@ -92,12 +90,6 @@ func (db *Database) findEnum(t pgtype.Type) (*pgtype.Enum, error) {
 		return nil, nil
 	}
 	return db.opts.Env.Catalog.Enum(t)
-}
-
-func queryColumn(c pgschema.Column) pgquery.Column {
-	return pgquery.Column{
-		Name: c.Name, Type: c.Type, Mod: c.Mod, IsHidden: c.IsHidden, IgnoresCase: !c.IsDeclared, IsGenerated: c.Generated != "",
-	}
 }
 
 // firstInteger is a key byte that sorts after all encoded texts and before all encoded integers (see package

@@ -95,7 +95,7 @@ func (t *storedTable) withColumns(names []string) *storedTable {
 	for _, name := range names {
 		if !slices.ContainsFunc(wider.columns, func(c pgquery.Column) bool { return strings.EqualFold(c.Name, name) }) {
 			c := pgschema.Column{Name: name, Storage: value.TypeAny, Type: pgtype.Text, Mod: pgtype.NoMod}
-			wider.Columns, wider.columns = append(slices.Clip(wider.Columns), c), append(slices.Clip(wider.columns), queryColumn(c))
+			wider.Columns, wider.columns = append(slices.Clip(wider.Columns), c), append(slices.Clip(wider.columns), c.ForQuery())
 		}
 	}
 	return &wider

@@ -28,7 +28,7 @@ func (s *Statement) extend(t *tempTable, columns []*pgparse.ColumnDefinition, co
 		}
 	}
 	var initial []func(row []pgtype.Value) (pgtype.Value, error)
-	described := t.queryColumns()
+	described := t.QueryColumns()
 	for i, c := range t.Columns[first:] {
 		var over []pgquery.Column
 		if c.Generated != "" {

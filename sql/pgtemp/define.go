@@ -195,7 +195,7 @@ func (s *Statement) createIndex(t *tempTable, c *pgparse.CreateIndex) error {
 	}
 	unique := &pgparse.Constraint{Name: c.Name, Kind: string(pgschema.Unique)}
 	for _, e := range c.Elements {
-		if _, err := s.db.CompileExpr(e.Value.Expr, t.queryColumns(), pgquery.Column{}); err != nil {
+		if _, err := s.db.CompileExpr(e.Value.Expr, t.QueryColumns(), pgquery.Column{}); err != nil {
 			return err
 		}
 		if e.Value.Op == pgparse.Column {

@@ -14,13 +14,6 @@ type reader struct {
 	env *pgtype.Env
 }
 
-func (t *tempTable) queryColumns() (all []pgquery.Column) {
-	for _, c := range t.Columns {
-		all = append(all, pgquery.Column{Name: c.Name, Type: c.Type, Mod: c.Mod, IsGenerated: c.Generated != ""})
-	}
-	return all
-}
-
 // storedType returns the type of a column's stored values. Enums are stored as texts, since ALTER TYPE can
 // renumber their labels.
 func (t *tempTable) storedType(column int) pgtype.Type {

@@ -80,7 +80,7 @@ func (s *Statement) Relation(schema, name string) (*pgquery.Relation, error) {
 	if schema != pgparse.TemporarySchema || t == nil {
 		return nil, nil
 	}
-	r := &pgquery.Relation{Columns: t.queryColumns(), Table: reader{t, s.env}}
+	r := &pgquery.Relation{Columns: t.QueryColumns(), Table: reader{t, s.env}}
 	r.Target = func() (*pgquery.Target, error) {
 		w, err := s.newWriter(s.edit(name))
 		out := &pgquery.Target{Name: pgparse.TemporarySchema + "." + name, Relation: *r, Writer: w}

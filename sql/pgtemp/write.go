@@ -24,7 +24,7 @@ func (s *Statement) newWriter(t *tempTable) (_ *writer, err error) {
 		if c.Kind != pgschema.Check {
 			continue
 		}
-		if w.checks[c], err = s.compile(c.Check, t.queryColumns(), pgquery.Column{Name: c.Name, Type: pgtype.Bool}); err != nil {
+		if w.checks[c], err = s.compile(c.Check, t.QueryColumns(), pgquery.Column{Name: c.Name, Type: pgtype.Bool}); err != nil {
 			return nil, err
 		}
 	}

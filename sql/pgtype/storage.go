@@ -212,3 +212,9 @@ func encodeDate(dst []byte, t Type, v Value, at time.Time) []byte {
 	}
 	return value.AppendText(dst, string(value.AppendDate(nil, t.Storage(), at)))
 }
+
+// OfName is like Of, for the name of a type in a contract.
+func OfName(name string) Type {
+	t, _ := value.ParseType(name) // an unknown name gives TypeAny
+	return Of(t)
+}

@@ -101,6 +101,7 @@ func (l library) addFormatting() {
 		l.add("to_char", Text, general(formatNumber), t, Text)
 	}
 	l.add("pg_size_pretty", Text, unary(prettySize), Int8)
+	l.add("pg_size_pretty", Text, unary(prettyNumericSize), Numeric)
 }
 
 func withoutNulls(values []Value) []Value {
@@ -388,4 +389,12 @@ func prettySize(size int64) string {
 		halves /= 1024
 	}
 	return fmt.Sprintf("%d %s", (halves+int64(cmp.Compare(halves, 0)))/2, units[0])
+}
+
+func prettyNumericSize(n numeric.Number) string {
+	size, ok := n.Int64()
+	if !ok || n.Scale() > 0 {
+		panic(pgparse.Unsupported("a size that is not a number of bytes"))
+	}
+	return prettySize(size)
 }

@@ -7,12 +7,6 @@ import (
 	"aergo/sql/lexer"
 )
 
-// definesDatabase reports whether a statement is CREATE DATABASE or DROP DATABASE.
-func definesDatabase(sql string) bool {
-	verb := lexer.Postgres.Scan(sql, 0)
-	return (verb.Word == "create" || verb.Word == "drop") && lexer.Postgres.Scan(sql, verb.At+len(verb.Text)).Word == "database"
-}
-
 // createDatabase accepts the options that describe the only kind of database that there is.
 func (p *parser) createDatabase() Command {
 	p.expect("database")
@@ -21,12 +15,7 @@ func (p *parser) createDatabase() Command {
 	for p.Next().Kind != lexer.End {
 		option := p.name()
 		p.Accept("=")
-		var given string
-		if p.Next().Kind == lexer.String {
-			given = p.Take().Unquoted()
-		} else {
-			given = p.name()
-		}
+		given := p.value()
 
 		var allowed []string
 		switch option {

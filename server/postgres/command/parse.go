@@ -48,7 +48,7 @@ func Parse(sql string) (_ Command, err error) {
 	if call != nil {
 		return Call{call}, nil
 	}
-	if !slices.Contains(verbs[:], lexer.Postgres.Scan(sql, 0).Word) && !setsDatabase(sql) && !definesDatabase(sql) {
+	if !slices.Contains(verbs[:], lexer.Postgres.Scan(sql, 0).Word) && !isAboutDatabase(sql) {
 		return nil, nil
 	}
 
@@ -60,10 +60,12 @@ func Parse(sql string) (_ Command, err error) {
 	return c, nil
 }
 
-// setsDatabase reports whether a statement is ALTER DATABASE with SET or RESET.
-func setsDatabase(sql string) bool {
-	if lexer.Postgres.Scan(sql, 0).Word != "alter" {
-		return false
+// isAboutDatabase reports whether a statement is CREATE DATABASE, DROP DATABASE, or ALTER DATABASE with SET
+// or RESET.
+func isAboutDatabase(sql string) bool {
+	verb := lexer.Postgres.Scan(sql, 0)
+	if verb.Word != "alter" {
+		return (verb.Word == "create" || verb.Word == "drop") && lexer.Postgres.Scan(sql, verb.After()).Word == "database"
 	}
 	c := pgparse.Scan(sql)
 	return c.Accept("alter", "database") && c.Take().Kind != lexer.End && c.Is("set", "reset")
