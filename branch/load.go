@@ -13,7 +13,7 @@ import (
 // A Load is a run of pending transactions whose author has already worked out their effects, as for the rows
 // of a COPY. Like an [Adoption], it spares the producer from running them, but not the validators.
 //
-// The transactions all apply, and insert or delete whole rows of one table. No two touch the same row, no
+// The transactions all apply, and insert, change or delete rows of one table. No two touch the same row, no
 // rule relates these rows to others, and no conflict is open on them.
 type Load struct {
 	First, Count uint64 // among the pending transactions
@@ -21,7 +21,7 @@ type Load struct {
 	DependsOn    execution.Dependency // the parts of the schema from which their accesses are declared
 	Edits        []state.Edit         // in key order
 	Receipts     object.Receipts
-	HasDeletes   bool
+	IsOpaque     bool // one deletes a row, or adds to a value
 }
 
 // End returns the index of the first transaction after l.
@@ -73,7 +73,7 @@ func (x *Executor) recordLoad(ctx context.Context, l *Load) error {
 	for _, run := range l.Receipts.Runs {
 		x.receipts.Add(run.Count, run.Receipt)
 	}
-	x.isOpaque = x.isOpaque || l.HasDeletes
+	x.isOpaque = x.isOpaque || l.IsOpaque
 	return x.planUnexecuted(int(l.Count), x.dependencies[string(l.SchemaKey)]&l.DependsOn != 0)
 }
 

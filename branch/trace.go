@@ -24,7 +24,8 @@ type TxTrace struct {
 	Revert  *object.Revert        // set if the transaction is marked as a revert
 	// IsOfContract is set for a contract call, and for a transaction that is marked as the revert of a call.
 	IsOfContract bool
-	IsTied       bool // see object.ExtensionTied
+	IsTied       bool   // see object.ExtensionTied
+	Group        string // see object.Transaction.Group
 	// Statements has the transaction's object.ExtensionStatements, if any.
 	Statements []object.Extension
 }
@@ -132,6 +133,7 @@ func (l *Ledger) traceSpan(ctx context.Context, ahead *Lookahead, spans []Span, 
 		if data, has := object.FindExtension(tx.Extensions, object.ExtensionStatements); has {
 			t.Statements = []object.Extension{{ID: object.ExtensionStatements, Data: bytes.Clone(data)}}
 		}
+		t.Group = tx.Group()
 		t.IsOfContract = tx.Kind == object.TransactionCall || tx.RevertsCall()
 		if mark, ok := tx.Revert(); ok {
 			t.Revert = &mark

@@ -84,7 +84,7 @@ func (h *history) loadBatchOps(id object.Hash) *batchOps {
 					return
 				}
 				t := txOps{Tx: id, position: position}
-				template := cellmerge.CellOp{Tx: id, Place: position, Whole: groupHash(id, batch, ops)}
+				template := cellmerge.CellOp{Tx: id, Place: position, Whole: groupHash(id, batch, ops), IsGrouped: tx.Group() != ""}
 				if batch.ByMerge() && h.origins.choosing[position.Block] {
 					template.Chooses = true
 					template.ChosenSide = h.chosenSide(position.Block)

@@ -164,8 +164,8 @@ type Change struct {
 	Body     *object.Transaction
 	Ops      []operation.Op     // nil for a call and its revert; an edit lacks its generated columns
 	Position cellmerge.Position // where it was first applied
-	IsAtomic bool
-	ByMerge  bool // a merge has made it
+	IsAtomic bool               // also for a member of a group, which only holds keep whole
+	ByMerge  bool               // a merge has made it
 }
 
 // InOrder sorts changes so that each follows those that its author had seen, and removes duplicates.
@@ -186,7 +186,7 @@ func (o *Outcome) newChange(tx cellmerge.Tx, body *object.Transaction, ops []ope
 		return nil
 	}
 	batch := o.p.batch(tx.Batch)
-	isAtomic := ops == nil || !groupHash(tx, batch, ops).IsZero() && droppedTables(ops) == nil
+	isAtomic := ops == nil || body.Group() != "" || !groupHash(tx, batch, ops).IsZero() && droppedTables(ops) == nil
 	for i := range ops {
 		if op := &ops[i]; op.Code == operation.Put && op.SawRow {
 			op.Fields = slices.DeleteFunc(op.Fields, func(f operation.Arg) bool { return o.isGenerated(op.Table, f.Name) })

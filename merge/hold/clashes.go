@@ -136,7 +136,7 @@ func (r *round) mayClash(row string) bool {
 	if len(theirs) == 0 || len(ours) == 0 {
 		return false
 	}
-	if !slices.ContainsFunc(theirs, func(op *cellmerge.CellOp) bool { return !op.Whole.IsZero() }) {
+	if !slices.ContainsFunc(theirs, isOfAtomic) {
 		return mayReuseKey(theirs, ours) || mayReuseKey(ours, theirs) || mayDeleteMoved(theirs, ours) ||
 			slices.ContainsFunc(theirs, setsNumber) && slices.ContainsFunc(ours, setsNumberAtomically) ||
 			slices.ContainsFunc(theirs, makesRow) && slices.ContainsFunc(ours, makesRow) && r.mergesByCell(row)
@@ -159,11 +159,11 @@ func setsNumber(op *cellmerge.CellOp) bool {
 	return op.Kind == cellmerge.Write && value.IsNumber(op.Value)
 }
 
-func isAtomicWrite(op *cellmerge.CellOp) bool {
-	return op.Kind == cellmerge.Write && !op.Whole.IsZero()
-}
+func isOfAtomic(op *cellmerge.CellOp) bool { return op.IsGrouped || !op.Whole.IsZero() }
 
-func setsNumberAtomically(op *cellmerge.CellOp) bool { return setsNumber(op) && !op.Whole.IsZero() }
+func isAtomicWrite(op *cellmerge.CellOp) bool { return op.Kind == cellmerge.Write && isOfAtomic(op) }
+
+func setsNumberAtomically(op *cellmerge.CellOp) bool { return setsNumber(op) && isOfAtomic(op) }
 
 func cellsSetBy(changes []*change) map[cell]bool {
 	cells := map[cell]bool{}
@@ -333,6 +333,9 @@ func (f *clashFinder) isTornCell(at cell) bool {
 // areSame reports whether two sides have made the same changes, which then count once.
 func (f *clashFinder) areSame(a, b []*change) bool {
 	printOf := func(c *change) object.Hash {
+		if isPart(c) {
+			return f.outlineOf(c).print
+		}
 		if _, ok := f.prints[c]; !ok {
 			f.prints[c] = fingerprint(c)
 		}

@@ -171,7 +171,7 @@ func (g *graph) addAll(changes []*change) {
 			g.foresee = nil // it would have to follow the migration
 		case g.foresee != nil:
 			if x := g.foresee(c); x != nil {
-				g.add(c, l).refusal = x
+				g.addUnit(unit, l).refusal = x
 			}
 		}
 	}

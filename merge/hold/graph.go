@@ -125,10 +125,6 @@ func (g *graph) add(c *change, l link) *member {
 	}
 	m.group.members = append(m.group.members, m)
 	m.group.net.Add(c)
-	if n := len(m.group.members); n > 1 && m.group.net.IsZero() || n <= 2 && l.kind == reverts && l.on == l.on.group.members[0] {
-		m.group.closer = m
-		g.closers = append(slices.DeleteFunc(g.closers, func(x *member) bool { return g.sawNoEffect(c, x.group) }), m)
-	}
 
 	g.noteUpdate(m)
 	g.families[originalOf(c)] = g.families[originalOf(c)].with(m)
@@ -150,6 +146,15 @@ func (g *graph) add(c *change, l link) *member {
 		}
 	}
 	return m
+}
+
+// tryClose makes m, the newest member, the closer of its group if that cancels out now.
+func (g *graph) tryClose(m *member) {
+	l := m.link
+	if n := len(m.group.members); n > 1 && m.group.net.IsZero() || n <= 2 && l.kind == reverts && l.on == l.on.group.members[0] {
+		m.group.closer = m
+		g.closers = append(slices.DeleteFunc(g.closers, func(x *member) bool { return g.sawNoEffect(m.change, x.group) }), m)
+	}
 }
 
 // sawNoEffect reports whether the author of c had all of a group that cancels out. Having its closer is not

@@ -20,18 +20,25 @@ import (
 // to its tables depends on it, since those rows have its columns and units. So does a row that records a
 // version, which some tools write in a later transaction.
 
-// SplitUnits divides ordered changes into those that belong together: runs of tied ones, and a version with
-// the transactions that it records as earlier. Most units have one change.
-func SplitUnits(changes []*change) iter.Seq[[]*change] {
-	return SplitUnitsWithGaps(changes, func(*change) uint64 { return 0 })
+// splitUnits divides ordered changes into those that belong together: the parts of a large transaction, runs
+// of tied ones, and a version with the transactions that it records as earlier. Most units have one change.
+func splitUnits(changes []*change) iter.Seq[[]*change] {
+	return splitWhere(changes, func(last, c *change) bool {
+		return c.Body.IsTied() && c.Index == last.Index+1 || isPart(c) && c.Body.Group() == last.Body.Group()
+	})
 }
 
-// SplitUnitsWithGaps is SplitUnits for a list that leaves out some tied changes. gap returns how many of them
-// come directly after a change.
-func SplitUnitsWithGaps(changes []*change, gap func(*change) uint64) iter.Seq[[]*change] {
+// SplitMigrations is splitUnits for a list that leaves out some tied changes, and takes the parts of a large
+// transaction singly. gap returns how many are left out directly after a change.
+func SplitMigrations(changes []*change, gap func(*change) uint64) iter.Seq[[]*change] {
+	return splitWhere(changes, func(last, c *change) bool { return c.Body.IsTied() && c.Index == last.Index+1+gap(last) })
+}
+
+// splitWhere returns the units. continues reports whether a change belongs with the last one of its batch.
+func splitWhere(changes []*change, continues func(last, c *change) bool) iter.Seq[[]*change] {
 	starts := make([]int, 0, len(changes)+1)
 	for i, c := range changes {
-		if i > 0 && c.Body.IsTied() && c.Batch == changes[i-1].Batch && c.Index == changes[i-1].Index+1+gap(changes[i-1]) {
+		if i > 0 && c.Batch == changes[i-1].Batch && continues(changes[i-1], c) {
 			continue
 		}
 		start := i
@@ -98,11 +105,11 @@ func (r *round) isReplacedMigration(unit []*change) bool {
 	if r.IsReplaced == nil || r.Status(c.Tx).Said != cellmerge.GivenUp {
 		return false
 	}
-	isMigration := len(unit) > 1 || recordsVersion(c) || migration.ReadRecord(c.Body.Extensions) != nil
+	isMigration := len(unit) > 1 && !isPart(unit[len(unit)-1]) || recordsVersion(c) || migration.ReadRecord(c.Body.Extensions) != nil
 	return isMigration && r.IsReplaced(r.Outcome, c.Tx)
 }
 
-// findUnitLink is findLink for a run of tied changes.
+// findUnitLink is findLink for a unit.
 func (g *graph) findUnitLink(unit []*change) link {
 	l := g.findUpdateLink(unit[0])
 	for i := 0; i < len(unit) && l.on == nil; i++ {
@@ -114,13 +121,16 @@ func (g *graph) findUnitLink(unit []*change) link {
 	return l
 }
 
-// addUnit is add for a run of tied changes. It returns the first, on which the others depend.
+// addUnit is add for a unit. It returns the first, on which the others depend.
 func (g *graph) addUnit(unit []*change, l link) (first *member) {
 	record := migration.ReadRecord(unit[0].Body.Extensions)
 	hasDataStep := record.HasDataStep() || record == nil && slices.ContainsFunc(unit, recordsVersion) ||
 		recordOf(unit[len(unit)-1]).Tables != nil
 	for _, c := range unit {
 		m := g.add(c, l)
+		if c == unit[len(unit)-1] { // an earlier part that cancels out must not end the group
+			g.tryClose(m)
+		}
 		first = cmp.Or(first, m)
 		l = link{on: first, kind: followsMigration}
 		for _, op := range c.Ops {
@@ -143,7 +153,7 @@ func (g *graph) addUnit(unit []*change, l link) (first *member) {
 func (r *round) findLostParts(changes []*change) (lost []cellmerge.Tx) {
 	stays := func(c *change) bool { return r.stays[c.Tx] }
 	var unrecorded *change // a definition that stays, until the row that records its version
-	units := SplitUnits(changes)
+	units := splitUnits(changes)
 	scripts := r.indexScripts(units)
 	for unit := range units {
 		isRecord := slices.ContainsFunc(unit, recordsVersion)
@@ -179,7 +189,7 @@ func FindIndivisible(
 	incoming := r.incoming(nil)
 	versions := slices.DeleteFunc(slices.Clone(incoming), func(c *change) bool { return !recordsVersion(c) })
 	var found []cellmerge.Tx
-	units := SplitUnits(incoming)
+	units := splitUnits(incoming)
 	scripts := r.indexScripts(units)
 	for unit := range units {
 		at := slices.IndexFunc(unit, func(c *change) bool { return txs[c.Tx] })
@@ -189,8 +199,8 @@ func FindIndivisible(
 		c := unit[at]
 		isRecorded := slices.ContainsFunc(versions, func(v *change) bool { return r.past.Saw(v.Tx, c.Tx) })
 		hasOtherParts := slices.ContainsFunc(c.Ops, func(op operation.Op) bool { return op.Table != c.Ops[0].Table })
-		isPart := len(unit) > 1 || scripts[unit[0].Tx] != nil
-		if isPart || setsType(c) || slices.ContainsFunc(c.Ops, isDefinition) && (isRecorded || hasOtherParts) {
+		hasSteps := len(unit) > 1 && !isPart(unit[len(unit)-1]) || scripts[unit[0].Tx] != nil
+		if hasSteps || setsType(c) || slices.ContainsFunc(c.Ops, isDefinition) && (isRecorded || hasOtherParts) {
 			found = append(found, c.Tx)
 		}
 	}

@@ -37,7 +37,7 @@ func (r *round) holdOverridden() {
 // wouldHalve reports whether c must not be in effect without its value of a cell.
 func (r *round) wouldHalve(c *change, claim cellwise.Claim) bool {
 	_, setsCell := valueSetBy(c, cell{claim.Row, claim.Field})
-	return setsCell && r.isApplied(c) && hasUnlikeParts(c) && !r.IsRuled(claim.Row, claim.Field)
+	return setsCell && r.isApplied(c) && r.hasUnlikeParts(c) && !r.IsRuled(claim.Row, claim.Field)
 }
 
 // displace takes c back. If that is impossible, its rivals on the row wait instead.
@@ -196,7 +196,7 @@ func (r *round) eachHalved(claims []cellwise.Claim) iter.Seq2[cellwise.Claim, *c
 		for i, claim := range claims {
 			if i == 0 || claim.Tx != claims[i-1].Tx {
 				c = r.Read(claim.Tx)
-				isUnlike = c != nil && hasUnlikeParts(c)
+				isUnlike = c != nil && r.hasUnlikeParts(c)
 			}
 			if isUnlike && r.wouldHalve(c, claim) && !yield(claim, c) {
 				return
@@ -211,9 +211,16 @@ func compareClaims(a, b cellwise.Claim) int {
 
 // hasUnlikeParts is true for a cancellation that returns stock, and false for a statement that treats many
 // rows alike, one of which may well be overruled. Changes of schemas have their own conflicts.
-func hasUnlikeParts(c *change) bool {
-	isUnlike := func(op operation.Op) bool {
-		return op.Table != c.Ops[0].Table || op.Code.IsDelta() != c.Ops[0].Code.IsDelta()
+func (r *round) hasUnlikeParts(c *change) bool {
+	if isPart(c) {
+		return r.outlineOf(c).isUnlike
 	}
-	return c.IsAtomic && slices.ContainsFunc(c.Ops, isUnlike) && !slices.ContainsFunc(c.Ops, isDefinition)
+	return c.IsAtomic && differsFrom(c.Ops, c.Ops) && !slices.ContainsFunc(c.Ops, isDefinition)
+}
+
+// differsFrom reports whether one of ops is unlike the first of others.
+func differsFrom(ops, others []operation.Op) bool {
+	return slices.ContainsFunc(ops, func(op operation.Op) bool {
+		return op.Table != others[0].Table || op.Code.IsDelta() != others[0].Code.IsDelta()
+	})
 }

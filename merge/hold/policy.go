@@ -70,15 +70,19 @@ type job struct {
 	rounds       int
 	reportsDone  int
 	mayInterrupt bool
-	guard        cellwise.LoopGuard // watches the list since the last addition to stays
-	tracer       *lineage.Tracer    // keeps what the rounds have found out
+	guard        cellwise.LoopGuard                  // watches the list since the last addition to stays
+	tracer       *lineage.Tracer                     // keeps what the rounds have found out
+	outlines     map[object.Hash]map[string]*outline // by batch and group
 
 	ctx    context.Context
 	ledger *branch.Ledger
 }
 
 func (p Policy) newJob(ctx context.Context, l *branch.Ledger, sides branch.Sides) *job {
-	return &job{Policy: p, sides: sides, list: newList(), stays: map[cellmerge.Tx]bool{}, ctx: ctx, ledger: l}
+	return &job{
+		Policy: p, sides: sides, list: newList(), stays: map[cellmerge.Tx]bool{}, outlines: map[object.Hash]map[string]*outline{},
+		ctx: ctx, ledger: l,
+	}
 }
 
 // newRound returns the round that examines an attempt.
@@ -111,6 +115,7 @@ var checks = [...]func(*round){
 	(*round).holdUnfounded,
 	(*round).holdRepeated,
 	(*round).holdClashes,
+	(*round).holdTornParts,
 	(*round).holdEqualChanges,
 	(*round).holdOverridden,
 	(*round).holdHalving,

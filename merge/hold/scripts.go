@@ -56,20 +56,20 @@ func FindScripts(past cellmerge.History, units iter.Seq[[]*change]) (scripts [][
 		c := unit[0]
 		_, isRevert := c.Body.Revert()
 		isEnd := isRevert || slices.ContainsFunc(unit, recordsVersion)
-		isPart := !isEnd && migration.ReadRecord(c.Body.Extensions) != nil
+		isStep := !isEnd && migration.ReadRecord(c.Body.Extensions) != nil
 		if open != nil {
 			last := open[len(open)-1].Changes[0]
-			isNextCommit := isPart && counts[c.Batch] == 1 && counts[last.Batch] == 1
+			isNextCommit := isStep && counts[c.Batch] == 1 && counts[last.Batch] == 1
 			switch {
 			case c.Batch != last.Batch && !past.Saw(c.Tx, last.Tx): // it comes from another line of work
-				if isPart {
+				if isStep {
 					end()
 				}
 			case isEnd, c.Batch != last.Batch && !isNextCommit:
 				end()
 			}
 		}
-		if isPart {
+		if isStep {
 			open = append(open, Part{index, unit})
 		}
 		index++
@@ -107,9 +107,9 @@ func (s *script) findInWhole(unit []*change, is func(*change) bool) *change {
 	return nil
 }
 
-// split is SplitUnits for the changes that a graph is about to take.
+// split is splitUnits for the changes that a graph is about to take.
 func (g *graph) split(changes []*change) iter.Seq[[]*change] {
-	units := SplitUnits(changes)
+	units := splitUnits(changes)
 	g.scripts = g.indexScripts(units)
 	return units
 }

@@ -11,21 +11,24 @@ import (
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/execution"
 	"aergo/table/normalize"
+	"aergo/table/operation"
 	"aergo/table/rowcodec"
+	"aergo/table/roweffect"
 	"aergo/table/value"
 )
 
-// Like an import, a long run of new or moved rows is only encoded. It passes through neither a trial run nor
-// the overlay (see loadedRows), and a draft hands it to the pool with its effects (see branch.Load). So the
-// effect of such rows must be evident: they fit their columns and rules as they are, and no rule relates them
-// to other rows. Every other row is tried as usual, and so gets the usual error. Both ways make the same
-// transactions, receipts and state.
+// Like an import, a long run of new, moved or edited rows is only encoded. It passes through neither a trial
+// run nor the overlay (see loadedRows), and a draft hands it to the pool with its effects (see branch.Load).
+// So the effect of such rows must be evident: they fit their columns and rules as they are, and no rule
+// relates them to other rows. Every other row is tried as usual, and so gets the usual error. Both ways make
+// the same transactions, receipts and state.
 
 // bulkAfterRows is the number of rows for one table from which it pays to prepare a bulkTable.
 const bulkAfterRows = 32
 
-// A bulkRun counts the latest transactions of a specWriter, as long as they write whole rows of one table.
+// A bulkRun counts the latest transactions of a specWriter, as long as they write single rows of one table.
 type bulkRun struct {
 	tableID string
 	rows    int
@@ -44,22 +47,24 @@ type bulkTable struct {
 	tuple   []byte
 	cells   [][]byte // by position
 	args    []table.Arg
+	effects []execution.FieldEffect
 	builder *table.Builder
 }
 
-// isInsertOrMove reports whether a transaction inserts a row, perhaps after deleting one of the same table.
-func isInsertOrMove(specs []table.Spec) bool {
+// isBulkWrite reports whether a transaction edits a row, or inserts one, perhaps after deleting one of the
+// same table.
+func isBulkWrite(specs []table.Spec) bool {
 	is := func(s *table.Spec, code table.Code) bool {
 		return s.Code == code && s.Flags == 0 && s.Call == nil && len(s.Unset) == 0 && s.Table == specs[0].Table
 	}
-	return len(specs) == 1 && is(&specs[0], table.Insert) ||
+	return len(specs) == 1 && (is(&specs[0], table.Insert) || is(&specs[0], table.Put) || is(&specs[0], table.Incr)) ||
 		len(specs) == 2 && is(&specs[0], table.Del) && len(specs[0].Fields) == 0 && is(&specs[1], table.Insert)
 }
 
 // followRun updates w.run for the next transaction.
 func (w *specWriter) followRun(specs []table.Spec) (err error) {
 	switch {
-	case !isInsertOrMove(specs):
+	case !isBulkWrite(specs):
 		w.run = bulkRun{}
 		return nil
 	case w.run.tableID != specs[0].Table:
@@ -131,16 +136,17 @@ func (a *specAuthor) addUntried(specs []table.Spec) (bool, error) {
 }
 
 // isNormalized reports whether a Normalizer would leave a transaction of the current run as it is, provided
-// that its key is free. The key must be canonical: no other spelling of it can then be among the loaded rows,
-// which the Normalizer does not see.
+// that a new row's key is free, and an edited row exists. The key must be canonical: no other spelling of it
+// can then be among the loaded rows, which the Normalizer does not see.
 func (a *specAuthor) isNormalized(specs []table.Spec) (bool, error) {
 	t := a.writer.run.table
-	if t == nil || len(specs) != 1 || !isInsertOrMove(specs) || a.normalizer.fill != nil {
+	if t == nil || len(specs) != 1 || !isBulkWrite(specs) || a.normalizer.fill != nil {
 		return false, nil
 	}
 	spec := &specs[0]
+	isNew := spec.Code == table.Insert
 	isDate := func(c table.Column) bool { return c.Type.IsDate() }
-	if !spec.Whole || spec.Table != a.writer.run.tableID || !t.fitsKey(spec.Key) || slices.ContainsFunc(t.key, isDate) {
+	if spec.Whole != isNew || spec.Table != a.writer.run.tableID || !t.fitsKey(spec.Key) || slices.ContainsFunc(t.key, isDate) {
 		return false, nil
 	}
 	t.tuple = rowkey.Append(t.tuple[:0], spec.Key...)
@@ -157,9 +163,13 @@ func (a *specAuthor) isNormalized(specs []table.Spec) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		if fitted, ok := normalize.Fit(enc, c.Type, int(c.Digits)); !ok || c.Name != f.Name || c.Found || !bytes.Equal(fitted, f.Enc) {
+		mayChange := c.Name != f.Name || c.Found && isNew || c.Counter && !isNew
+		if fitted, ok := normalize.Fit(enc, c.Type, int(c.Digits)); !ok || mayChange || !bytes.Equal(fitted, f.Enc) {
 			return false, nil
 		}
+	}
+	if !isNew {
+		return true, nil
 	}
 	_, exists, err := a.normalizer.keys.FindVariant(spec.Table, spec.Key)
 	return !exists, err
@@ -215,9 +225,12 @@ func (w *specWriter) writeUntried(specs []table.Spec) (bool, error) {
 	t.builder.Reset()
 	for i := range specs {
 		op := &ops[i]
-		isEvident, err := w.prepareOp(op, &specs[i])
+		old, isEvident, err := w.prepareOp(op, &specs[i])
 		if err != nil {
 			return false, err
+		}
+		if isEvident && !op.Code.IsWholeRow() {
+			row, isEvident = t.editRow(op, old)
 		}
 		if !isEvident || t.builder.Add(op) != nil {
 			return false, nil //nolint:nilerr // the trial reports it
@@ -233,25 +246,46 @@ func (w *specWriter) writeUntried(specs []table.Spec) (bool, error) {
 	return true, w.closeFullChunk()
 }
 
-// prepareOp fills in the deletion or the insertion of a row. It reports whether the row is there to be
-// deleted, or its key is free.
-func (w *specWriter) prepareOp(op *table.Op, spec *table.Spec) (bool, error) {
+// prepareOp fills in an operation, and returns the row that it finds. It reports whether the row is there to
+// be deleted or edited, or the key of a new one is free.
+func (w *specWriter) prepareOp(op *table.Op, spec *table.Spec) (old []byte, isEvident bool, _ error) {
 	k, err := rowkey.Row(spec.Table, spec.Key...)
 	if err != nil {
-		return false, nil //nolint:nilerr // the trial reports it
+		return nil, false, nil //nolint:nilerr // the trial reports it
 	}
 	old, exists, err := w.rows.get(k, spec.Code)
 	if err != nil {
-		return false, err
+		return nil, false, err
 	}
-	if exists != (spec.Code == table.Del) || w.conflicts.edition2.IsWatching() && w.conflicts.edition2.Watches(k) {
-		return false, nil
+	if exists == (spec.Code == table.Insert) || w.conflicts.edition2.IsWatching() && w.conflicts.edition2.Watches(k) {
+		return nil, false, nil
 	}
 	*op = table.Op{Code: spec.Code, Table: spec.Table, Key: k, Tuple: k[w.run.table.prefixBytes:]}
-	if exists {
+	if spec.Code == table.Del {
 		op.RowSeen = rowcodec.VersionOf(old)
 	} else {
 		op.Fields = w.run.table.args
 	}
-	return true, w.conflicts.edition2.Err()
+	return old, true, w.conflicts.edition2.Err()
+}
+
+// editRow gives a put its preconditions, and returns the row that a put or an incr makes of old. It reports
+// whether that is evident: each field gets another value or a sum of numbers, and the row stays short.
+func (t *bulkTable) editRow(op *table.Op, old []byte) (row []byte, isEvident bool) {
+	op.SawRow, t.effects = op.Code == table.Put, t.effects[:0]
+	for i := range op.Fields {
+		f, kind := &op.Fields[i], execution.FieldSet
+		was, _ := rowcodec.Lookup(old, f.Name)
+		switch {
+		case op.SawRow && !value.Equal(was, f.Value):
+			f.Seen = operation.SeenHash(was)
+		case !op.SawRow && value.IsNumber(was) && value.IsNumber(f.Value):
+			kind = execution.FieldIncr
+		default:
+			return nil, false
+		}
+		t.effects = append(t.effects, execution.FieldEffect{Name: f.Name, Kind: kind, Value: f.Value})
+	}
+	row, err := roweffect.ApplyFields(nil, old, t.effects)
+	return row, err == nil && len(row) <= table.ShortRowBytes && !bytes.Equal(row, old)
 }

@@ -23,6 +23,7 @@ type Draft struct {
 	rewriteCount int            // including rewrites that were rolled back
 
 	defersReferences bool
+	cuts             []cut
 	record           *migration.Record
 	recordedTables   []string
 }

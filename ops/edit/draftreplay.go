@@ -2,7 +2,6 @@ package edit
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -16,9 +15,10 @@ import (
 	"aergo/table"
 )
 
-// WriteTo replays the recorded writes on s. If asOne is set, the row changes between two schema changes form
-// one transaction. split reports that there were too many row changes for one transaction, so that they were
-// written as the separate transactions that the draft recorded.
+// WriteTo replays the recorded writes on s. If asOne is set, the row changes between two cuts or schema
+// changes form one transaction, or a group if they are too many, which split reports. A draft that has both
+// cuts and schema changes keeps the transactions that it has recorded, since it is tied whole or only drops
+// tables.
 func (d *Draft) WriteTo(s *Script, asOne bool) (split bool, err error) {
 	if err := s.updateState(s.top()); err != nil {
 		return false, err
@@ -27,33 +27,41 @@ func (d *Draft) WriteTo(s *Script, asOne bool) (split bool, err error) {
 		l := *s.ledger
 		l.Nodes, s.ledger = cmp.Or(l.Nodes, s.top().state.cache), &l
 	}
-	if d.canHandOver(s) && (!asOne || d.exceedsOneTransaction()) {
-		chunks, err := d.closeChunks()
-		if err != nil {
-			return false, err
-		}
-		if chunks != nil {
-			return asOne, d.handOver(s, chunks)
-		}
-	}
 
-	r := &draftReplay{script: s, asOne: asOne || d.defersReferences, defersReferences: d.defersReferences}
-	r.maxHeldBytes = d.spilling().MaxHeldBytes
+	defines := d.Defines()
+	r := &draftReplay{script: s, defersReferences: d.defersReferences, maxHeldBytes: d.spilling().MaxHeldBytes}
+	r.asOne = asOne && !(defines && d.cuts != nil) || d.defersReferences
+	r.makesGroups = r.asOne && !defines
+	defer s.endGroup()
 	err = s.tieWrites(slices.ContainsFunc(d.levels, func(t *level) bool { return len(t.schemas) > 0 }), d.record, func() error {
-		for _, t := range d.levels {
-			for _, req := range t.schemas {
-				if err := r.changeSchema(req); err != nil {
-					return err
-				}
-			}
-			r.queue.join(&t.rows)
+		if d.canHandOver(s) && (!r.asOne || d.exceedsOneTransaction()) {
+			r.isSplit = r.asOne
+			return d.handOver(s, r.makesGroups)
 		}
-		if err := r.flush(); err != nil {
-			return err
-		}
-		return s.keepRecord(d.recordedTables)
+		return d.replay(r)
 	})
 	return r.isSplit, err
+}
+
+// replay makes the recorded writes again.
+func (d *Draft) replay(r *draftReplay) error {
+	for _, t := range d.levels {
+		for _, req := range t.schemas {
+			if err := r.changeSchema(req); err != nil {
+				return err
+			}
+		}
+		r.queue.join(&t.rows)
+	}
+	if len(d.cuts) > 1 && r.makesGroups && !d.defersReferences { // a reference may be broken at a cut
+		if err := r.writeUpToLast(d.cuts, d.spill); err != nil {
+			return err
+		}
+	}
+	if err := r.flush(); err != nil {
+		return err
+	}
+	return r.script.keepRecord(d.recordedTables)
 }
 
 // canHandOver reports whether the draft has whole chunks of the very transactions that replaying its writes
@@ -74,69 +82,51 @@ func (d *Draft) exceedsOneTransaction() bool {
 	return ops > table.MaxOps || sizeBytes > object.MaxPayloadBytes
 }
 
-// closeChunks returns the chunks of all the draft's transactions. Only now is the record of a migration
-// known, so it replaces the empty one of the first transaction. If that has none, rows were written before
-// the first definition, and are not tied to it. For a data step the result is then nil.
-func (d *Draft) closeChunks() ([]object.ChunkRef, error) {
-	t := d.top()
-	t.author = nil // frees its rows
-	if err := t.pending.CloseChunk(d.scratch, true); err != nil {
-		return nil, err
-	}
-	chunks := slices.Clone(t.pending.Closed)
-	if d.record == nil {
-		return chunks, nil
-	}
-
-	data, err := d.scratch.Get(d.ctx, chunks[0].Hash)
-	if err != nil {
-		return nil, err
-	}
-	first, err := object.DecodeChunk(data)
-	if err != nil {
-		return nil, err
-	}
-	marks := first.Transactions[0].Extensions
-	at := slices.IndexFunc(marks, func(e object.Extension) bool { return e.ID == object.ExtensionStatements })
-	if at < 0 && d.record.HasDataStep() {
-		return nil, nil
-	}
-	if at < 0 {
-		return chunks, nil
-	}
-	marks[at] = d.record.Extension()
-	data = first.Encode()
-	chunks[0].Hash = object.Sum(data)
-	return chunks, d.scratch.Put(object.KindChunk, chunks[0].Hash, data)
-}
-
-// handOver appends the draft's chunks to the pending transactions of s, as an import does.
-func (d *Draft) handOver(s *Script, chunks []object.ChunkRef) error {
+// handOver appends the draft's transactions to the pending ones of s, as an import does. Only now is it known
+// what belongs together, so it adds those marks.
+func (d *Draft) handOver(s *Script, makesGroups bool) error {
 	_, w, err := s.change.Begin(s.ctx)
 	if err != nil {
 		return err
 	}
-	t := s.top()
+	own, t := d.top(), s.top()
+	own.author = nil // frees its rows
 	if err := t.pending.CloseChunk(w, true); err != nil {
 		return err
 	}
 	store.UseFastCompression(w)
-	for _, chunk := range chunks {
-		data, err := d.scratch.Get(s.ctx, chunk.Hash)
-		if err != nil {
-			return err
+
+	loads, cuts := d.listLoads(t.pending.Count()), append(slices.Clip(d.cuts), cut{pending: own.pending.Count()})
+	err = EachPending(s.ctx, d.ledger, own.pending, func(n uint64, tx *object.Transaction, in *object.Chunk) error {
+		if tx == &in.Transactions[0] {
+			t.pending.Open.Reset()
+			for _, name := range in.Names {
+				t.pending.Open.Name(name)
+			}
 		}
-		if err := w.Put(object.KindChunk, chunk.Hash, data); err != nil {
-			return err
+		for ; cuts[0].pending <= n; cuts = cuts[1:] {
+			s.endGroup()
 		}
+		if makesGroups && cuts[0].pending > n+1 {
+			s.beginGroup()
+		}
+		marked := *tx
+		marked.Extensions = s.tie.mark(slices.Clone(tx.Extensions))
+		t.pending.Open.Add(&marked)
+		if tx != &in.Transactions[len(in.Transactions)-1] {
+			return nil
+		}
+		return t.pending.CloseChunk(w, true)
+	})
+	if err != nil {
+		return err
 	}
-	loads := d.listLoads(t.pending.Count())
-	t.pending.Closed = append(t.pending.Closed, chunks...)
+
 	t.author, t.changes.isPartial = nil, true
 	if s.isDraft {
 		return nil
 	}
-	return s.ledger.Materialise(s.ctx, heldChunks{w, d.scratch}, t.pending, s.head, loads...)
+	return s.ledger.Materialise(s.ctx, w, t.pending, s.head, loads...)
 }
 
 // listLoads returns the draft's loads for a pool in which offset transactions precede its own. The draft
@@ -151,25 +141,12 @@ func (d *Draft) listLoads(offset uint64) []branch.Load {
 	return loads
 }
 
-// heldChunks reads the chunks that were just written from memory, which spares unpacking and hashing them.
-type heldChunks struct {
-	store.Writer
-	held *store.Scratch
-}
-
-// Get implements store.Reader.
-func (w heldChunks) Get(ctx context.Context, h object.Hash) ([]byte, error) {
-	if data, ok := w.held.Held(h); ok && !w.Replaces(h) {
-		return data, nil
-	}
-	return w.Writer.Get(ctx, h)
-}
-
 // draftReplay replays the writes that a [Draft] has recorded on a [Script], which enforces all rules after
 // each transaction.
 type draftReplay struct {
 	script           *Script
 	asOne            bool
+	makesGroups      bool // of rows that are too many for one transaction
 	defersReferences bool
 
 	maxHeldBytes int64 // see Spilling
@@ -203,6 +180,30 @@ func (r *draftReplay) changeSchema(req schemaStep) error {
 	return err
 }
 
+// writeUpToLast writes the queued rows from one cut to the next, and leaves those after the last.
+func (r *draftReplay) writeUpToLast(cuts []cut, spill *overflow) error {
+	all, n := r.queue, 0
+	r.queue = spool{}
+	return all.each(func(specs []table.Spec) error {
+		for ; len(cuts) > 0 && cuts[0].writes == n; cuts = cuts[1:] {
+			if err := r.flush(); err != nil {
+				return err
+			}
+			r.script.endGroup()
+		}
+		n++
+		return r.queue.add(specs, spill)
+	})
+}
+
+// split is called before rows are written that are too many for one transaction.
+func (r *draftReplay) split() {
+	r.isSplit = r.asOne
+	if r.makesGroups {
+		r.script.beginGroup()
+	}
+}
+
 // flush writes the queued rows. If a rule refuses them, the unwritten rows stay in the queue.
 func (r *draftReplay) flush() error {
 	if err := r.drainQueue(); err != nil {
@@ -213,7 +214,7 @@ func (r *draftReplay) flush() error {
 		if fits, err := r.tryAsOne(); fits {
 			return err
 		}
-		r.isSplit = true
+		r.split()
 		if r.defersReferences && !slices.ContainsFunc(r.rows, isSchemaOrCall) {
 			return r.writeInPasses()
 		}
@@ -239,7 +240,7 @@ func (r *draftReplay) drainQueue() error {
 		})
 	}
 
-	r.isSplit = r.isSplit || r.asOne
+	r.split()
 	if !r.defersReferences {
 		return queue.each(r.script.Write)
 	}

@@ -43,7 +43,7 @@ func (l *loadedRows) clone() loadedRows {
 	return c
 }
 
-// add appends the transaction that joins p next. It may delete a row of t, and then inserts row.
+// add appends the transaction that joins p next. It may delete a row of t, and then leaves row.
 func (l *loadedRows) add(p *branch.PendingBatch, t *bulkTable, ops []table.Op, row []byte) {
 	if l.isEmpty() {
 		l.load = branch.Load{First: p.Count(), SchemaKey: t.schemaKey, DependsOn: execution.DependsOnRules}
@@ -53,8 +53,9 @@ func (l *loadedRows) add(p *branch.PendingBatch, t *bulkTable, ops []table.Op, r
 	}
 	l.load.Count++
 	l.load.Receipts.Add(1, object.Receipt{Verdict: object.VerdictApplied, Cost: table.Cost(ops)})
+	l.load.IsOpaque = l.load.IsOpaque || ops[0].Code == table.Del || ops[0].Code == table.Incr
 	if len(ops) > 1 {
-		l.deleted, l.load.HasDeletes = appendEdit(l.deleted, state.Edit{Key: ops[0].Key, Delete: true}), true
+		l.deleted = appendEdit(l.deleted, state.Edit{Key: ops[0].Key, Delete: true})
 	}
 	l.inserted = appendEdit(l.inserted, state.Edit{Key: ops[len(ops)-1].Key, Value: row})
 }

@@ -37,13 +37,14 @@ func EachPending(
 }
 
 // FilterPending returns the pending transactions for which keep returns true. keep receives each transaction
-// with its index and its chunk.
+// with its index and its chunk. It fails if that would divide a group.
 func FilterPending(
 	ctx context.Context, l *branch.Ledger, w store.Writer, p *branch.PendingBatch,
 	keep func(n uint64, tx *object.Transaction, in *object.Chunk) (bool, error),
 ) (*branch.PendingBatch, error) {
 	out := &branch.PendingBatch{Base: p.Base, Open: object.NewChunkBuilder(), Values: p.Values, Calls: p.Calls, TimeMillis: p.TimeMillis}
 	var last *object.Chunk
+	lastGroup, lastStays := "", false
 	return out, EachPending(ctx, l, p, func(n uint64, tx *object.Transaction, in *object.Chunk) error {
 		if in != last { // transactions refer to names in their own chunk's dictionary
 			if err := out.CloseChunk(w, true); err != nil {
@@ -56,13 +57,20 @@ func FilterPending(
 			last = in
 		}
 		stay, err := keep(n, tx, in)
-		if stay && err == nil {
+		if err != nil {
+			return err
+		}
+		if lastGroup != "" && lastGroup == tx.Group() && lastStays != stay {
+			return errPartOfGroup()
+		}
+		lastGroup, lastStays = tx.Group(), stay
+		if stay {
 			if runset.Has(p.Acknowledged, n) {
 				out.Acknowledge(out.Count(), 1)
 			}
 			out.Open.Add(tx)
 		}
-		return err
+		return nil
 	})
 }
 

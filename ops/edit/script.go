@@ -11,7 +11,6 @@ import (
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
-	"aergo/table/migration"
 	"aergo/table/value"
 )
 
@@ -221,9 +220,6 @@ func (s *Script) applySchemaStep(req schemaStep) (lost []string, err error) {
 		if known != nil || t.rows.parts != nil || slices.ContainsFunc(t.rows.tail, isOld) {
 			return nil, ErrRowsFirst
 		}
-	}
-	if s.isDraft && s.IsOpen() { // the draft may hand its own transactions over
-		s.tie.isOpen, s.tie.record = true, &migration.Record{}
 	}
 	if req.puts != nil {
 		t.schemas = append(t.schemas, req)

@@ -43,6 +43,8 @@ type tableRun struct {
 const (
 	// rowBytes is the approximate overhead of an operation.
 	rowBytes = 64
+	// minOpBytes is the least that an operation takes in a payload, without its fields.
+	minOpBytes = 6
 	// partBytes is the size from which the tail of a spool becomes a part.
 	partBytes = 256 << 10
 )
@@ -66,6 +68,7 @@ func (s *spool) add(specs []table.Spec, to *overflow) error {
 	if isSchemaOrCall(specs) {
 		s.defined = append(s.defined, specs[0].Table)
 	}
+	s.valueBytes += minOpBytes * len(specs)
 	for _, f := range specs[0].Fields {
 		s.valueBytes += 1 + len(f.Enc)
 	}

@@ -358,7 +358,7 @@ func (s *squasher) readRows(ctx context.Context, first, end int) (map[string]row
 			for j, f := range op.Fields {
 				op.Fields[j].Value, op.Fields[j].Seen = bytes.Clone(f.Value), bytes.Clone(f.Seen)
 			}
-			w := &squash.Write{Op: op, IsAtomic: len(ops) > 1, IsFixed: !tx.IsOrdinary()}
+			w := &squash.Write{Op: op, IsAtomic: len(ops) > 1 || tx.Group() != "", IsFixed: !tx.IsOrdinary()}
 			w.IsBooked = slices.ContainsFunc(bookings, func(name string) bool { return name != op.Table })
 			row := rows[string(op.Key)]
 			rows[string(op.Key)] = rowWrites{append(row.ids, opID{n, i}), append(row.writes, w)}

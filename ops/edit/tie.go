@@ -23,6 +23,7 @@ type tie struct {
 	hasBegun  bool              // the first transaction is written
 	record    *migration.Record // for the first transaction; may be nil
 	keepsIdle bool              // a transaction is written even if it changes nothing
+	group     object.Extension  // for a run that is not tied; see beginGroup
 }
 
 // tieWrites ties the transactions that fn writes, if isWanted or if they have a record.
@@ -91,29 +92,41 @@ func measure(all [][]table.Spec, e *migration.Extent) {
 
 // markTransaction returns the extensions of the next transaction.
 func (w *specWriter) markTransaction(specs []table.Spec) (marks []object.Extension) {
-	isTied := w.tie != nil && w.tie.isOpen
-	if isTied && w.tie.hasBegun {
-		marks = append(marks, object.Extension{ID: object.ExtensionTied})
-	}
 	if slices.ContainsFunc(specs, func(s table.Spec) bool { return s.IsDerived && s.Code == table.Put }) {
 		marks = append(marks, object.Extension{ID: object.ExtensionDerived})
 	}
 	if slices.ContainsFunc(specs, func(s table.Spec) bool { return s.IsSaved }) {
 		marks = append(marks, object.Extension{ID: object.ExtensionSaved})
 	}
-	if isTied && !w.tie.hasBegun {
-		w.tie.hasBegun = true
-		if w.tie.record != nil {
-			marks = append(marks, w.tie.record.Extension())
-		}
-	}
-	if updates := listUpdates(specs); updates != nil && (!isTied || w.tie.record == nil) { // a record has its own
+	if updates := listUpdates(specs); updates != nil {
 		marks = append(marks, migration.UpdatesExtension(updates))
 	}
 	if slices.ContainsFunc(specs, func(s table.Spec) bool { return s.IsCopied }) {
 		marks = append(marks, object.Extension{ID: object.ExtensionCopied})
 	}
-	return marks
+	return w.tie.mark(marks)
+}
+
+// mark adds the marks of the run to the extensions of its next transaction. t may be nil.
+func (t *tie) mark(marks []object.Extension) []object.Extension {
+	switch {
+	case t == nil, !t.isOpen && t.group.Data == nil:
+		return marks
+	case !t.isOpen:
+		return append(marks, t.group)
+	}
+
+	if t.record != nil { // it has the statements already
+		marks = slices.DeleteFunc(marks, func(e object.Extension) bool { return e.ID == object.ExtensionUpdates })
+	}
+	if t.hasBegun {
+		return object.WithExtension(marks, object.Extension{ID: object.ExtensionTied})
+	}
+	t.hasBegun = true
+	if t.record == nil {
+		return marks
+	}
+	return object.WithExtension(marks, t.record.Extension())
 }
 
 // listUpdates returns the computed UPDATE statements that begin among some operations.

@@ -48,7 +48,8 @@ func (c *OpenCell) MaySplit(x *Claim) bool {
 	isEdit := func(o Operation) bool { return o.Call == nil && len(o.Key) > 0 }
 	isElsewhere := func(o Operation) bool { return o.Table != c.Table || !slices.Equal(o.Key, c.Key) }
 	return x.Waits && x.By != nil && x.Reason.Conflict() && len(c.Key) > 0 && !c.IsBetweenRows() &&
-		slices.ContainsFunc(x.Operations, isElsewhere) && !slices.ContainsFunc(x.Operations, func(o Operation) bool { return !isEdit(o) })
+		(x.Parts > 0 || slices.ContainsFunc(x.Operations, isElsewhere)) &&
+		!slices.ContainsFunc(x.Operations, func(o Operation) bool { return !isEdit(o) })
 }
 
 // IsBetweenRows reports whether different new rows compete for the cell's key, so that both could be kept.
@@ -124,6 +125,8 @@ type Claim struct {
 	// it, and are applied or discarded with it.
 	Dependents     []Claim `json:",omitempty"`
 	DependentCount uint64  `json:",omitempty"`
+	// Parts is how many of these only hold its other rows, which were too many for one transaction.
+	Parts uint64 `json:",omitempty"`
 
 	// The remaining fields are set only by a listing that tries the choices.
 

@@ -18,14 +18,15 @@ func SizeOf(claims ...Claim) (s Size) {
 	rows := map[string]bool{}
 	for i := range claims {
 		s.Changes++
-		s.Later += max(claims[i].DependentCount, claims[i].AllDependents)
+		s.Later += max(claims[i].DependentCount, claims[i].AllDependents) - claims[i].Parts
+		s.Rows += claims[i].Parts
 		for _, op := range claims[i].Operations {
 			if len(op.Key) > 0 {
 				rows[RowLabel(op.Table, op.Key)] = true
 			}
 		}
 	}
-	s.Rows = uint64(len(rows))
+	s.Rows += uint64(len(rows))
 	return s
 }
 

@@ -146,7 +146,7 @@ func (c cause) String() string {
 	if c.claim.Question == nil {
 		text = strings.TrimSuffix(text, ".") + "."
 	}
-	switch n := c.claim.DependentCount; n {
+	switch n := c.claim.DependentCount - c.claim.Parts; n {
 	case 0:
 		return text
 	case 1:

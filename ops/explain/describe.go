@@ -289,7 +289,25 @@ func (d *describer) describeClaim(ctx context.Context, o *OpenRecord, x Option) 
 	c.Operations, c.SawRow = described, first >= 0 && ops[first].Code == table.Put && ops[first].SawRow
 	d.names.renameOperations(c.Operations)
 	hideErased(d.ledger, c.Operations)
+	if err == nil && x.Dependents != nil {
+		c.Parts, err = d.countParts(ctx, x)
+	}
 	return c, ignoreMissing(err)
+}
+
+// countParts returns exchange.Claim.Parts.
+func (d *describer) countParts(ctx context.Context, x Option) (n uint64, _ error) {
+	batch, group := d.batches[x.Tx.Batch], ""
+	count := func(index uint64, tx *object.Transaction, _ *object.Chunk) error {
+		if index == x.Tx.Index {
+			group = tx.Group()
+		} else if group != "" && tx.Group() == group {
+			n++
+		}
+		return nil
+	}
+	err := d.ledger.Chain.Transactions(ctx, batch, x.Tx.Index, min(1+uint64(len(x.Dependents)), batch.Count-x.Tx.Index), count)
+	return n, err
 }
 
 // setShown stores in *to the value that the branch shows in the cell o. to.By, the writer of that value, may

@@ -1,6 +1,7 @@
 package mempool
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -345,7 +346,7 @@ func accept(
 	if err != nil {
 		return nil, err
 	}
-	if err := re.CheckSteps(); err != nil {
+	if err := cmp.Or(re.CheckSteps(), checkGroups(a, excluded)); err != nil {
 		return nil, fmt.Errorf("changes %s: %w", a.Batch.ID.Short(), err)
 	}
 	if charter != nil {

@@ -18,7 +18,7 @@ import (
 	"aergo/table/value"
 )
 
-// HintOtherRow is the hint for the only conflict for which a submission is refused.
+// HintOtherRow is the hint for the only conflicts for which a submission is refused.
 const HintOtherRow = "nothing was submitted; run aergo fetch, check the keys, and submit again"
 
 // checkSameRows refuses a batch that edits a row whose key has gone to another row since the block that its
@@ -63,6 +63,21 @@ func (q *queue) checkSameRows(ctx context.Context, head branch.Block, a *branch.
 		return nil
 	}
 	return hint.With(fmt.Errorf("%w: %s; %w", edit.ErrConflict, conflictsv1.DescribeRows(found), lineage.ErrOtherRow), HintOtherRow)
+}
+
+// checkGroups refuses a batch if a member of one of its groups is excluded. A block would apply the others.
+func checkGroups(a *branch.AcceptedBatch, excluded []object.Exclusion) error {
+	chunks, first := a.Chunks, uint64(0)
+	for i, x := range excluded {
+		for x.Index >= first+uint64(len(chunks[0].Transactions)) {
+			chunks, first = chunks[1:], first+uint64(len(chunks[0].Transactions))
+		}
+		if chunks[0].Transactions[x.Index-first].Group() != "" {
+			why := conflictsv1.DescribeRows(excluded[i : i+1])
+			return hint.With(fmt.Errorf("%w: %s; a large change applies whole", edit.ErrConflict, why), HintOtherRow)
+		}
+	}
+	return nil
 }
 
 // listEditedFields returns the fields that a batch changes in rows which its author saw, by state key.

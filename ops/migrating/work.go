@@ -166,7 +166,7 @@ func (s Site) readWorkSince(ctx context.Context, past *cellwise.Outcome, heads [
 
 // splitSteps leaves out what merges have written: running the migrations makes that again.
 func splitSteps(changes []*cellwise.Change, skipped map[cellmerge.Tx]followers) (steps []*step) {
-	for unit := range hold.SplitUnitsWithGaps(cellwise.InOrder(changes), func(c *cellwise.Change) uint64 { return skipped[c.Tx].count }) {
+	for unit := range hold.SplitMigrations(cellwise.InOrder(changes), func(c *cellwise.Change) uint64 { return skipped[c.Tx].count }) {
 		if unit[0].ByMerge {
 			continue
 		}

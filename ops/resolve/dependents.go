@@ -63,7 +63,7 @@ func (w waitingTx) firstOfEachRow() (indexes []int) {
 }
 
 // dependentSearch finds the dependents of new rows: the waiting transactions that change such a row or refer
-// to it. A working file, or SQL without BEGIN, adds an invoice and each of its lines in separate
+// to it. A working file, or a script without BEGIN, adds an invoice and each of its lines in separate
 // transactions.
 type dependentSearch struct {
 	*rowMover

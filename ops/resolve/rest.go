@@ -60,7 +60,7 @@ func (s *rowResolver) findSplittable(ctx context.Context) (leaders []exchange.Tx
 	author := ""
 	for i := range s.described {
 		for _, x := range s.described[i].Others {
-			if !s.isRequested(i) || !x.Waits || x.By == nil || len(x.Operations) < 2 || s.Of != "" && !s.namesWriter(x.By) {
+			if !s.isRequested(i) || !x.Waits || x.By == nil || len(x.Operations) < 2 && x.Parts == 0 || s.Of != "" && !s.namesWriter(x.By) {
 				continue
 			}
 			isUnknown := x.Reason == object.ReasonNone || x.Reason == object.ReasonInherited
@@ -205,14 +205,15 @@ func (p *splitter) addGroup(ctx context.Context, g waitingGroup) error {
 	members := g.members
 	p.isLeft, p.isBlocked = map[string]bool{g.row: true}, map[string]bool{}
 	for i, w := range members {
-		obstacle, err := p.add(ctx, w, i == 0)
+		isLeader := i == 0 || w.group != "" && w.group == members[0].group && w.batch.ID == members[0].batch.ID
+		obstacle, err := p.add(ctx, w, isLeader)
 		switch {
 		case err != nil:
 			return err
 		case obstacle == "":
 			p.replaced = append(p.replaced, w.originalTx)
-		case i == 0:
-			return p.cannotSplit(ctx, w.id(), obstacle)
+		case isLeader:
+			return p.cannotSplit(ctx, members[0].id(), obstacle)
 		default:
 			p.out.Waiting++
 			for _, op := range w.ops {
@@ -220,6 +221,7 @@ func (p *splitter) addGroup(ctx context.Context, g waitingGroup) error {
 			}
 		}
 	}
+	p.out.Applied.Changes++
 	return cmp.Or(p.records.Err(), p.listLeftRows(ctx, members[0]))
 }
 
@@ -259,7 +261,8 @@ func (p *splitter) findForeignRows(ctx context.Context, groups []waitingGroup) (
 	return foreign, nil
 }
 
-// add adds what can be applied of w. If it adds nothing and w must keep waiting, it says why.
+// add adds what can be applied of w. isLeader is also set for the parts of a large leader.
+// If it adds nothing and w must keep waiting, it says why.
 func (p *splitter) add(ctx context.Context, w waitingTx, isLeader bool) (obstacle string, _ error) {
 	if !w.isPlainEdit() {
 		return "it is a call, a revert, a migration or a change of columns", nil
@@ -272,7 +275,7 @@ func (p *splitter) add(ctx context.Context, w waitingTx, isLeader bool) (obstacl
 	switch {
 	case slices.ContainsFunc(w.ops, func(op table.Op) bool { return p.isBlocked[string(op.Key)] }):
 		return "it builds on a change that waits", nil
-	case !isLeader && len(stale) > 0 && !slices.ContainsFunc(w.ops, isKept):
+	case !isLeader && w.group == "" && len(stale) > 0 && !slices.ContainsFunc(w.ops, isKept):
 		return "it conflicts in another row", nil
 	case wouldMixRows(w.ops, isKept):
 		return "it adds or moves a row that is in conflict", nil
@@ -282,11 +285,11 @@ func (p *splitter) add(ctx context.Context, w waitingTx, isLeader bool) (obstacl
 	if err != nil {
 		return "", err
 	}
-	if isLeader && len(specs) == 0 {
+	if isLeader && w.group == "" && len(specs) == 0 {
 		return "all of its rows are in conflict", nil
 	}
 	if len(specs) > 0 {
-		refusal, err := p.writer.Try(specs, nil)
+		refusal, err := p.writer.Try(specs, markOf(w))
 		switch {
 		case err != nil:
 			return "", err
@@ -301,13 +304,21 @@ func (p *splitter) add(ctx context.Context, w waitingTx, isLeader bool) (obstacl
 	maps.Copy(p.isLeft, stale)
 	switch {
 	case isLeader:
-		p.out.Applied.Changes, p.out.Applied.Rows = p.out.Applied.Changes+1, p.out.Applied.Rows+rows
+		p.out.Applied.Rows += rows
 	case len(specs) > 0:
 		p.out.Applied.Later++
 	default:
 		p.out.Discarded++
 	}
 	return "", nil
+}
+
+// markOf returns the extensions of w's replacement, by which the rest of a large transaction stays whole.
+func markOf(w waitingTx) []object.Extension {
+	if w.group == "" {
+		return nil
+	}
+	return []object.Extension{{ID: object.ExtensionGroup, Data: []byte(w.group)}}
 }
 
 // isPlainEdit reports whether w means nothing but its operations on rows.

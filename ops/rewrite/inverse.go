@@ -168,10 +168,14 @@ func (u *reverter) revertAll(applied []branch.TxTrace, w store.Writer, skipChang
 	case allLookUndone && isEmpty:
 		return nil, fmt.Errorf("revert: %w: its changes have already been undone, or offset by later ones", plumbing.ErrNothing)
 	case isEmpty:
-		return kept, hint.With(fmt.Errorf("revert: %w: later commits have overwritten all of its changes", plumbing.ErrNothing),
-			"nothing was reverted; to set an old value anyway, find it with aergo show COMMIT and write it with aergo put")
+		return kept, errOverwritten()
 	}
 	return kept, nil
+}
+
+func errOverwritten() error {
+	return hint.With(fmt.Errorf("revert: %w: later commits have overwritten all of its changes", plumbing.ErrNothing),
+		"nothing was reverted; to set an old value anyway, find it with aergo show COMMIT and write it with aergo put")
 }
 
 func isRefusal(err error) bool {
@@ -268,9 +272,12 @@ func replacesNumber(op table.Op) bool {
 
 // add runs tx, and adds it to the pending batch.
 func (u *reverter) add(tx *object.Transaction) error {
-	if u.migration != nil && u.pending.Count() > u.migration.start {
+	switch m := u.migration; {
+	case m != nil && m.isGroup:
+		tx.Extensions = object.WithExtension(tx.Extensions, object.GroupExtension(m.start))
+	case m != nil && u.pending.Count() > m.start:
 		tx.Extensions = object.WithExtension(tx.Extensions, object.Extension{ID: object.ExtensionTied})
-	} else if u.migration != nil && u.migration.isRecorded {
+	case m != nil && m.isRecorded:
 		tx.Extensions = object.WithExtension(tx.Extensions, migration.Record{Tables: u.rewritten}.Extension())
 	}
 	_, excluded, err := u.overlay.Try(tx, u.ledger.Runtime.Prepare(u.pending.Open.Names()))

@@ -107,7 +107,7 @@ func revert(ctx context.Context, r *plumbing.Repository, name, message string, k
 			if err := u.begin(head, applied, kept, drops); err != nil {
 				return err
 			}
-			if out.Kept, err = u.revertAll(applied, w, kept != nil); err != nil {
+			if out.Kept, err = u.revertWhole(applied, w, kept != nil); err != nil {
 				return err
 			}
 			on := edit.Current{Branch: b, Head: head, Pending: u.pending}

@@ -10,10 +10,12 @@ import (
 	"aergo/branch"
 	"aergo/internal/hint"
 	"aergo/ops/edit"
+	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
+	"aergo/repo/store"
 	"aergo/table/execution"
 	"aergo/table/migration"
 )
@@ -26,17 +28,19 @@ type tiedRun struct {
 	// isRecorded is set if it has a record. Its inverse then gets one, which has a data step on the tables
 	// that it has rewritten.
 	isRecorded bool
+	isGroup    bool // it is no migration, but stands for a large transaction, and so does its inverse
 }
 
 // enterMigration updates u.migration before applied[last] is reverted. The later ones have had their turn.
 func (u *reverter) enterMigration(applied []branch.TxTrace, last int) {
 	follows := func(i int) bool {
-		return i > 0 && i < len(applied) && applied[i].IsTied && applied[i].Batch.ID == applied[i-1].Batch.ID
+		return i > 0 && i < len(applied) && applied[i].Batch.ID == applied[i-1].Batch.ID &&
+			(applied[i].IsTied || applied[i].Group != "" && applied[i].Group == applied[i-1].Group)
 	}
 	switch {
 	case follows(last + 1):
 	case follows(last), migration.ReadRecord(applied[last].Statements).HasDataStep():
-		u.migration = &tiedRun{start: u.pending.Count()}
+		u.migration = &tiedRun{start: u.pending.Count(), isGroup: applied[last].Group != ""}
 		for i := last; i == last || follows(i+1); i-- {
 			u.migration.refusal = cmp.Or(u.migration.refusal, u.kept.check(&applied[i]))
 			u.migration.isRecorded = applied[i].Statements != nil
@@ -44,6 +48,41 @@ func (u *reverter) enterMigration(applied []branch.TxTrace, last int) {
 	default:
 		u.migration = nil
 	}
+}
+
+// revertWhole is revertAll, but starts again without the groups of which that has kept a part.
+func (u *reverter) revertWhole(applied []branch.TxTrace, w store.Writer, skipChanged bool) ([]SkippedTx, error) {
+	kept, err := u.revertAll(applied, w, skipChanged)
+	if err != nil {
+		return kept, err
+	}
+	type groupID struct {
+		batch object.Hash
+		group string
+	}
+	byTx, isKept := map[exchange.TxID]SkippedTx{}, map[groupID]bool{}
+	for _, x := range kept {
+		byTx[x.Transaction] = x
+	}
+	var parts []SkippedTx
+	for _, t := range applied {
+		if x, ok := byTx[exchange.TxID{Batch: t.Batch.ID, Index: t.Index}]; ok && t.Group != "" && !isKept[groupID{t.Batch.ID, t.Group}] {
+			parts, isKept[groupID{t.Batch.ID, t.Group}] = append(parts, x), true
+		}
+	}
+	if parts == nil {
+		return kept, nil
+	}
+
+	rest := slices.DeleteFunc(slices.Clone(applied), func(t branch.TxTrace) bool { return isKept[groupID{t.Batch.ID, t.Group}] })
+	if len(rest) == 0 {
+		return parts, errOverwritten()
+	}
+	if err := u.begin(u.tip, rest, u.kept, u.drops); err != nil {
+		return nil, err
+	}
+	kept, err = u.revertWhole(rest, w, skipChanged)
+	return append(kept, parts...), err
 }
 
 // checkNotCompletion refuses to revert the commit that completes a picked migration without that migration.

@@ -153,6 +153,9 @@ func (v Service) PopStash(ctx context.Context, n uint64) (Stash, error) {
 		if err := keepShifted(ctx, c, stashed, excluded.Exclusions, stay); err != nil {
 			return nil, err
 		}
+		if err := edit.CompleteGroups(ctx, c.Ledger, stashed, stay); err != nil {
+			return nil, err
+		}
 		if uint64(len(stay)) == stashed.Count() {
 			return nil, err
 		}

@@ -26,6 +26,9 @@ const (
 	// ExtensionCopied marks a transaction that replaces a number by one which its author has not worked out:
 	// an import has it from a file, and a revert from the history.
 	ExtensionCopied = 9
+	// ExtensionGroup marks the transactions that stand for one which would be too large: those that follow
+	// each other in a batch, and have equal data. See GroupExtension.
+	ExtensionGroup = 10
 )
 
 func (t *Transaction) has(extension uint64) bool {
@@ -48,9 +51,20 @@ func (t *Transaction) IsCopied() bool { return t.has(ExtensionCopied) }
 // IsOrdinary reports whether t has no other extensions than these, and no ExtensionStatements.
 func (t *Transaction) IsOrdinary() bool {
 	isOther := func(e Extension) bool {
-		return e.Critical || e.ID != ExtensionCopied && (e.ID < ExtensionTied || e.ID > ExtensionMoved)
+		return e.Critical || e.ID != ExtensionCopied && e.ID != ExtensionGroup && (e.ID < ExtensionTied || e.ID > ExtensionMoved)
 	}
 	return !slices.ContainsFunc(t.Extensions, isOther)
+}
+
+// GroupExtension returns the mark of a group. Its number only has to differ from those of its neighbours.
+func GroupExtension(number uint64) Extension {
+	return Extension{ID: ExtensionGroup, Data: AppendUint(nil, number)}
+}
+
+// Group returns the data of t's ExtensionGroup, or "" if t is in no group.
+func (t *Transaction) Group() string {
+	data, _ := FindExtension(t.Extensions, ExtensionGroup)
+	return string(data)
 }
 
 // WithExtension returns a copy of a list of extensions that has e in its place.

@@ -189,7 +189,7 @@ func (s *session) writeChanges(ctx context.Context, message string, queued func(
 	} else if err := s.lockForCommit(ctx); err != nil {
 		return done, err
 	}
-	opts.AsOne = b.isExplicit
+	opts.AsOne = s.writesAsOne()
 	opts.Serializable = b.checksReads || s.settings.modes().Isolation == "serializable"
 	s.isCommitting = true
 	done, err = b.tx.Commit(ctx, opts)
@@ -210,11 +210,12 @@ func (s *session) reportCommit(done database.CommitResult) {
 		s.notice(levelNotice, errorf(codeDone, "", "column %s of %s stays %s, with these exceptions: %s", e.Column, e.Table, e.Type,
 			shape.ExceptionWords(e, namedExceptions)))
 	}
-	if done.Split {
-		s.notice(levelNotice, errorf(codeDone, "",
-			"the changes are too large for one ledger transaction: all were written, but merges treat each row separately, "+
-				"unless they are part of a migration"))
-	}
+}
+
+// writesAsOne reports whether the rows that the current block changes must merge together.
+func (s *session) writesAsOne() bool {
+	byRow, _ := s.settings.get(rowByRowSetting)
+	return s.block.isExplicit || byRow != "on"
 }
 
 // rollback ends the session's SQL transaction block, and discards its uncommitted changes and settings.

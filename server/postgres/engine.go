@@ -123,7 +123,7 @@ func (s *session) runTrees(
 	}
 	opts.IsLocked = func(row pgtable.SelectedRow) bool { return s.isRowLocked(ctx, row, st.lock) }
 	if isExplainedChange(st) {
-		opts.Explain, opts.Locks = pgtable.ExplainOperations(fn), nil
+		opts.Explain, opts.Locks = pgtable.ExplainOperations(s.writesAsOne(), fn), nil
 	}
 	db := pgtable.Open(ctx, w, opts)
 	defer db.Close()

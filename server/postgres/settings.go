@@ -29,6 +29,9 @@ const messageSetting = "aergo.message"
 // does not fit its column's type.
 const exceptionsSetting = "aergo.exceptions"
 
+// rowByRowSetting names the setting that makes a transaction of each row that is changed outside BEGIN.
+const rowByRowSetting = "aergo.row_by_row"
+
 // setting is a setting of Postgres that clients rely on.
 type setting struct {
 	name, value string
@@ -70,6 +73,7 @@ var knownSettings = [...]setting{
 	{name: "transaction_read_only"},
 	{name: messageSetting},
 	{name: exceptionsSetting, value: "null"},
+	{name: rowByRowSetting, value: "off"},
 
 	// Tools routinely set the following settings, so changes to them are accepted without a warning.
 	{name: "search_path", value: `"$user", public`},
@@ -282,7 +286,7 @@ func (s *settings) normalize(name, value string) (string, error) {
 	lower := strings.ToLower(value)
 	ok := len(name)+len(value) <= maxSettingBytes && pgparse.CheckEncoding(name+value) == nil
 	switch strings.TrimPrefix(name, "default_") {
-	case "transaction_read_only":
+	case "transaction_read_only", rowByRowSetting:
 		value = map[string]string{"on": "on", "true": "on", "1": "on", "off": "off", "false": "off", "0": "off"}[lower]
 		ok = value != ""
 	case "transaction_isolation":

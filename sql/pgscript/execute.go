@@ -52,7 +52,7 @@ func Execute(
 	if err != nil {
 		return out, err
 	}
-	r.isDryRun, r.willRepeat = req.DryRun, req.DryRun && before != nil
+	r.isDryRun, r.willRepeat, r.isRowByRow = req.DryRun, req.DryRun && before != nil, req.RowByRow
 
 	opts := sqledit.Options{
 		Repo: in, Source: source, MayWrite: func(context.Context) error { return nil }, MemoryBytes: memoryBytes, WriteBytes: scriptWriteBytes,
@@ -96,7 +96,8 @@ func groupStatements(script []*statement, mayStayOpen bool) (groups [][]*stateme
 	return groups, nil
 }
 
-// runGroup runs statements as one transaction of Postgres, and adds their changes to s.
+// runGroup runs statements as one transaction of Postgres, and adds their changes to s. Without BEGIN, those
+// of each statement become a transaction of their own there.
 func (r *runner) runGroup(ctx context.Context, s *edit.Script, opts sqledit.Options, group []*statement) (err error) {
 	if opts.Base, err = s.Base(); err != nil {
 		return err
@@ -109,27 +110,25 @@ func (r *runner) runGroup(ctx context.Context, s *edit.Script, opts sqledit.Opti
 	}
 	defer tx.Close()
 
+	isExplicit, last := group[0].kind == begins, group[len(group)-1]
+	r.isAsOne = isExplicit || !r.isRowByRow
 	effects, zone := len(r.effects), r.zone
 	for _, st := range group {
-		if err := tx.RunStep(ctx, r.newStep(st)); err != nil {
+		step := r.newStep(st)
+		step.IsSeparate = !isExplicit
+		if err := tx.RunStep(ctx, step); err != nil {
 			return err
 		}
 	}
 
-	isExplicit, last := group[0].kind == begins, group[len(group)-1]
 	if last.kind == rollsBack {
 		r.effects, r.zone = r.effects[:effects], zone
 	}
 	if !tx.HasChanges() || isExplicit && last.kind != commits {
 		return nil
 	}
-	isSplit, err := tx.WriteTo(ctx, s, sqledit.WriteOptions{AsOne: isExplicit})
-	if err != nil {
+	if _, err := tx.WriteTo(ctx, s, sqledit.WriteOptions{AsOne: r.isAsOne}); err != nil {
 		return last.explain(err)
-	}
-	if isSplit && isExplicit {
-		return last.refuse("without BEGIN and COMMIT, each row is its own transaction, and the script is still applied all or nothing",
-			"the changes are too large for one transaction")
 	}
 	return nil
 }

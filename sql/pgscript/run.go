@@ -37,7 +37,9 @@ type runner struct {
 	random    *rand.ChaCha8
 	described *migration.Statement
 
-	isDryRun bool
+	isDryRun   bool
+	isRowByRow bool // see sqledit.Request
+	isAsOne    bool // the rows of the current statement share a transaction
 	// willRepeat is set in an open transaction of the prompt, whose statements run again with each later one.
 	willRepeat bool
 	hasDrawn   bool // a change has used a function such as nextval, so it will write other values next time
@@ -179,7 +181,7 @@ func (r *runner) tryRows(
 				r.described.Params = sqledit.DescribeParams(opts.Env, types, opts.Values)
 			}
 			if tree.Explains {
-				opts.Explain = pgtable.ExplainOperations(out.addExplained)
+				opts.Explain = pgtable.ExplainOperations(r.isAsOne, out.addExplained)
 			} else if c := tree.Change; c != nil {
 				effect.Statement, effect.Table = strings.ToUpper(c.Verb), pgschema.StoredName(c.Table.Schema, c.Table.Name)
 			}

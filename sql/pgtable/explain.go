@@ -47,11 +47,13 @@ func (p *Plan) RunExplain(values []pgtype.Value, fn func(row []pgtype.Value) err
 	return err
 }
 
-// ExplainOperations returns the function for Options.Explain.
-func ExplainOperations(fn func(row []pgtype.Value) error) func(specs []table.Spec) error {
+// ExplainOperations returns the function for Options.Explain. asOne says that all rows share a transaction.
+func ExplainOperations(asOne bool, fn func(row []pgtype.Value) error) func(specs []table.Spec) error {
 	transaction := int64(0)
 	return func(specs []table.Spec) error {
-		transaction++
+		if transaction == 0 || !asOne {
+			transaction++
+		}
 		for _, spec := range specs {
 			var fields pgtype.Value
 			if len(spec.Fields) > 0 {

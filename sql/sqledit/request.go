@@ -17,6 +17,9 @@ type Request struct {
 	// transaction.
 	Before string
 	DryRun bool // discard all changes; a transaction may be left open
+	// RowByRow makes a transaction of each row that is changed outside BEGIN, and not of each statement. A
+	// merge may then apply a statement in part.
+	RowByRow bool `json:",omitempty"`
 	// LeftOut requests an extra row after each statement that has skipped values which do not fit their
 	// column's type; see sqlquery.Row.
 	LeftOut bool `json:",omitempty"`

@@ -16,7 +16,9 @@ type Step struct {
 	Changes   bool // the step may write
 	Defines   bool // the step may change schemas; implies Changes
 	SizeBytes int  // the approximate memory that Run retains
-	Run       func(ctx context.Context, w *Workspace) error
+	// IsSeparate makes its rows a transaction of their own, as outside BEGIN. See edit.Draft.Cut.
+	IsSeparate bool
+	Run        func(ctx context.Context, w *Workspace) error
 
 	// These serve the record of a migration. Describe is called during or after Run. It is nil if Run needs
 	// more than the text of a statement.
@@ -63,6 +65,9 @@ func (t *Transaction) runStep(ctx context.Context, s Step, isReplay bool) error 
 	}
 	if s.Defines {
 		t.draft.Savepoint()
+	}
+	if changes && s.IsSeparate {
+		t.draft.Cut()
 	}
 	ctx, err := t.Context(ctx)
 	if err != nil {

@@ -37,6 +37,9 @@ type CellOp struct {
 	// package documentation), and zero otherwise. Transactions with the same hash make the same changes, so
 	// they are interchangeable.
 	Whole object.Hash
+	// IsGrouped is set if the transaction is in a group (object.ExtensionGroup). Only the policy of holds
+	// reads it, and no rule of this package.
+	IsGrouped bool
 	// Makes and Replaces describe the operation on the whole row of which this op is a part. Makes is set if
 	// that operation creates the row when the row is missing. Replaces is set if that operation removes the
 	// fields that it does not name.

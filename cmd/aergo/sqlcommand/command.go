@@ -19,9 +19,9 @@ TABLE AS OF 'REV' reads an earlier revision, and aergo_log, aergo_diff,
 aergo_changes, aergo_history and aergo_blame hold the history.
 
 INSERT, UPDATE and DELETE make uncommitted changes, which aergo commit records.
-Each row is one transaction, unless BEGIN and COMMIT group them. EXPLAIN shows
-the changes without making them. If a statement fails, the whole script is
-rolled back.
+Each statement is one transaction, which merges whole or not at all, and so are
+those between BEGIN and COMMIT. EXPLAIN shows the changes without making them.
+If a statement fails, the whole script is rolled back.
 
 SELECT aergo_commit('MESSAGE') commits. aergo_branch, aergo_switch, aergo_merge,
 aergo_tag, aergo_revert, aergo_resolve and aergo_propose are called in the same
@@ -55,6 +55,9 @@ func Command(a *cli.App) *cobra.Command {
 		Args:        cli.ExpectArgs(0, 1),
 		Annotations: cli.LeavesFiles.Annotations(),
 		RunE: func(c *cobra.Command, args []string) error {
+			if serves && req.RowByRow {
+				return cli.Usagef("a client chooses that with SET aergo.row_by_row = on", "--serve cannot be combined with --row-by-row")
+			}
 			if serves {
 				if req.At != "" || req.DryRun || format != "" || params != nil || req.Dialect != "" && req.Dialect != sqlquery.PostgresDialect {
 					return cli.Usagef("run aergo sql --serve alone; to read a revision, a client connects to the database NAME@REV",
@@ -82,7 +85,7 @@ func Command(a *cli.App) *cobra.Command {
 			}
 			if len(args) == 0 && a.UI.InIsTerminal && a.UI.IsTerminal && !a.UI.JSON && format == "" && req.At == "" && !req.DryRun && params == nil {
 				a.Interactive = true
-				return a.WithRepository(c.Context(), func(r repo.API) error { return runShell(c.Context(), a, r, req.Dialect) })
+				return a.WithRepository(c.Context(), func(r repo.API) error { return runShell(c.Context(), a, r, req) })
 			}
 			text, err := a.ReadInput("-", repo.MaxQueryBytes)
 			if err != nil {
@@ -98,6 +101,7 @@ func Command(a *cli.App) *cobra.Command {
 	f.StringVar(&req.Dialect, "dialect", "", "read the SQL of `NAME`: postgres, or aergo, which has only queries (default: postgres)")
 	f.StringArrayVar(&params, "param", nil, "set a parameter: `NAME=VALUE` or NAME:=JSON")
 	f.BoolVar(&serves, "serve", false, "serve Postgres clients at the PORT or IP:PORT that follows (default: any port)")
+	f.BoolVar(&req.RowByRow, "row-by-row", false, "let each row that is changed outside BEGIN merge by itself")
 	f.BoolVar(&req.DryRun, "dry-run", false, "show what would change, and change nothing")
 	return c
 }

@@ -47,7 +47,8 @@ func run(ctx context.Context, r committer, to *ui.Streams, format string, req re
 		if part.Call != nil {
 			err = runCall(ctx, r, to, format, part)
 		} else {
-			err = runStatements(ctx, r.API, to, format, repo.ExecuteRequest{SQL: part.SQL(), Dialect: req.Dialect, Params: part.Params})
+			req.SQL, req.Params = part.SQL(), part.Params
+			err = runStatements(ctx, r.API, to, format, req)
 		}
 		if err != nil {
 			return err

@@ -21,8 +21,9 @@ import (
 	"aergo/sql/sqlquery"
 )
 
-// runShell runs the interactive prompt on the terminal until the user quits.
-func runShell(ctx context.Context, a *cli.App, r repo.API, dialect string) error {
+// runShell runs the interactive prompt on the terminal until the user quits. req has the options of
+// each statement.
+func runShell(ctx context.Context, a *cli.App, r repo.API, req repo.ExecuteRequest) error {
 	if err := a.UI.Flush(); err != nil {
 		return err
 	}
@@ -37,7 +38,7 @@ func runShell(ctx context.Context, a *cli.App, r repo.API, dialect string) error
 	}
 
 	syntax := lexer.Postgres
-	if dialect == sqlquery.AergoDialect {
+	if req.Dialect == sqlquery.AergoDialect {
 		syntax = lexer.SQLite
 	}
 	at := *a.UI
@@ -48,7 +49,7 @@ func runShell(ctx context.Context, a *cli.App, r repo.API, dialect string) error
 				return cli.Usagef("use AT TIME ZONE, or run aergo sql --serve and connect with psql", "the prompt keeps no settings")
 			}
 			to := streamsTo(&at, out)
-			req := repo.ExecuteRequest{SQL: s.SQL, Dialect: dialect, Before: s.Before, DryRun: s.Open}
+			req.SQL, req.Before, req.DryRun = s.SQL, s.Before, s.Open
 			err := cmp.Or(run(ctx, committer{r, a}, to, "", req), to.Failed())
 			if err == nil && a.After != nil && !s.Open && !onlyReads(req) {
 				return a.After(ctx, a, r)
