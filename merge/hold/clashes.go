@@ -69,7 +69,7 @@ func (f *clashFinder) holdLosers(incoming []*change) {
 		case f.oursLose && f.mayHold(c.ours):
 			loser, fate = c.ours, object.FateDisplaced
 			_, isHeld := f.list.entries[loser.Tx]
-			if !isHeld && c.words == "" && (!loser.IsAtomic || isReplaced(loser, isSet())) {
+			if !isHeld && c.words == "" && (!loser.IsAtomic || !isPart(loser) && isReplaced(loser, isSet())) {
 				fate = object.FateDiscarded // nothing of it is left to decide
 			}
 		case f.sides.Mode == object.ModeOurs:

@@ -220,14 +220,15 @@ func (g *graph) holdGroups() {
 			switch s := g.Status(m.Tx); {
 			case s.Said == cellmerge.GivenUp && (s.IsAbsent || m.link.on == nil):
 				if g.sides.Mode == object.ModeOurs && g.Rulings[m.Tx] != nil { // this merge has given it up
-					g.hold(m.change, entry{HoldCause: object.HoldCause{Fate: object.FateDiscarded, Reason: object.ReasonOurs}})
+					g.holdAlone(m.change, entry{HoldCause: object.HoldCause{Fate: object.FateDiscarded, Reason: object.ReasonOurs}})
 				}
 			case m.link.on == nil:
-				g.hold(m.change, entry{HoldCause: cause})
-			case cause.Fate == object.FateDiscarded && !g.sides.IsReplay && g.lives.IsChoice(m.change): // nothing is left to choose
-				g.hold(m.change, entry{object.HoldCause{Fate: cause.Fate, Reason: object.ReasonDependent}, leader.Tx})
+				g.holdAlone(m.change, entry{HoldCause: cause})
+			case cause.Fate == object.FateDiscarded && areOne(m.change, leader.change),
+				cause.Fate == object.FateDiscarded && !g.sides.IsReplay && g.lives.IsChoice(m.change): // nothing is left to choose
+				g.holdAlone(m.change, entry{object.HoldCause{Fate: cause.Fate, Reason: object.ReasonDependent}, leader.Tx})
 			default:
-				g.hold(m.change, dependent)
+				g.holdAlone(m.change, dependent)
 			}
 		}
 	}

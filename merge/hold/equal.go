@@ -57,7 +57,7 @@ func (r *round) holdEqualChanges() {
 			last = cell{row, field}
 			for _, s := range writes {
 				e := cell{row, field}.explain(equal.Number.Words())
-				if string(s.Change.Ops[0].Key) == row { // the default, with which many rows share one hold
+				if string(s.Change.Ops[0].Key) == row && !isPart(s.Change) { // the default, with which many rows share one hold
 					e.Row = ""
 				}
 				r.hold(s.Change, e)

@@ -16,6 +16,24 @@ import (
 
 func isPart(c *change) bool { return c.Body.Group() != "" }
 
+// areOne reports whether two changes are parts of one transaction.
+func areOne(a, b *change) bool {
+	return isPart(a) && a.Batch == b.Batch && a.Body.Group() == b.Body.Group()
+}
+
+// findFirstPart returns c, unless it is a part that has shared the fate of its transaction's first one.
+func (r *round) findFirstPart(c *change) *change {
+	if !isPart(c) {
+		return c
+	}
+	first := r.outlineOf(c).first
+	isAlike := func(side cellmerge.Block) bool { return r.past.Has(side, first.Tx) == r.past.Has(side, c.Tx) }
+	if first == nil || !isAlike(r.Target()) || !isAlike(r.Source()) || r.isApplied(first) != r.isApplied(c) || !r.mayHold(first) {
+		return c
+	}
+	return first
+}
+
 // holdTornParts holds an incoming part if one of its values would be listed and not shown, or its row hidden.
 func (r *round) holdTornParts() {
 	if r.IsPartial() || r.prefersSource() {
@@ -55,7 +73,8 @@ func (r *round) isTorn(op *cellmerge.CellOp, open map[string]cellmerge.Cell) boo
 type outline struct {
 	print    object.Hash // like fingerprint
 	isUnlike bool        // see hasUnlikeParts
-	first    []operation.Op
+	index    uint64      // of the first part
+	first    *change     // nil if no block has applied it
 }
 
 // outlineOf returns the outline of the transaction of which c is a part.
@@ -77,17 +96,22 @@ func (r *round) readOutlines(id object.Hash) error {
 		return err
 	}
 	all, runtime, chunks := r.outlines[id], r.ledger.Runtime, branch.ChunkReader{Chain: r.ledger.Chain}
-	return chunks.Transactions(r.ctx, batch, 0, batch.Count, branch.WithNames(runtime, func(n uint64, tx *object.Transaction, dict any) error {
+	var model []operation.Op // like the first operation of the present transaction
+	err = chunks.Transactions(r.ctx, batch, 0, batch.Count, branch.WithNames(runtime, func(n uint64, tx *object.Transaction, dict any) error {
 		runtime.Operations(tx, dict, func(ops []operation.Op) {
 			if tx.Group() == "" || len(ops) == 0 {
 				return
 			}
 			if all[tx.Group()] == nil {
-				all[tx.Group()] = &outline{first: []operation.Op{{Table: ops[0].Table, Code: ops[0].Code}}}
+				all[tx.Group()], model = &outline{index: n}, []operation.Op{{Table: ops[0].Table, Code: ops[0].Code}}
 			}
 			o, part := all[tx.Group()], fingerprint(&change{Tx: cellmerge.Tx{Batch: id, Index: n}, Body: tx, Ops: ops})
-			o.print, o.isUnlike = object.Sum(append(o.print[:], part[:]...)), o.isUnlike || differsFrom(ops, o.first)
+			o.print, o.isUnlike = object.Sum(append(o.print[:], part[:]...)), o.isUnlike || differsFrom(ops, model)
 		})
 		return nil
 	}))
+	for _, o := range all {
+		o.first = r.Read(cellmerge.Tx{Batch: id, Index: o.index})
+	}
+	return err
 }

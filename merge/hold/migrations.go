@@ -24,7 +24,7 @@ import (
 // of tied ones, and a version with the transactions that it records as earlier. Most units have one change.
 func splitUnits(changes []*change) iter.Seq[[]*change] {
 	return splitWhere(changes, func(last, c *change) bool {
-		return c.Body.IsTied() && c.Index == last.Index+1 || isPart(c) && c.Body.Group() == last.Body.Group()
+		return c.Body.IsTied() && c.Index == last.Index+1 || areOne(last, c)
 	})
 }
 

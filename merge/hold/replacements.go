@@ -102,7 +102,7 @@ func (r *round) findCancelled(changes, later []*change) map[cellmerge.Tx]*change
 		if leads[c.Tx] {
 			g.add(c, link{})
 		} else if l := g.findLink(c); l.on != nil {
-			g.add(c, l)
+			g.tryClose(g.add(c, l))
 		}
 	}
 

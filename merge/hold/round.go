@@ -60,8 +60,11 @@ func (r *round) prefersSource() bool { return r.sides.IsReplay || r.sides.Mode =
 
 func (r *round) mayHold(c *change) bool { return !r.stays[c.Tx] && r.MayHold(c) }
 
-// hold adds a transaction to the list, if it may be held.
-func (r *round) hold(c *change, e entry) {
+// hold adds a transaction to the list, if it may be held. For a large one that is the first part, which the
+// others then follow, so that it is one conflict.
+func (r *round) hold(c *change, e entry) { r.holdAlone(r.findFirstPart(c), e) }
+
+func (r *round) holdAlone(c *change, e entry) {
 	if c.Batch == r.Restated {
 		e.Fate = object.FateDiscarded
 	}

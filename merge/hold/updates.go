@@ -12,7 +12,7 @@ import (
 	"aergo/table/migration"
 )
 
-// Without BEGIN, a computed UPDATE (migration.Update) is a transaction for each row, and each merges by
+// A computed UPDATE (migration.Update) that is run row by row is a transaction for each, which merges by
 // itself. But if the statement has missed a row, they all wait under that row, with the later definitions of
 // their table. They are then one group, and so one question.
 

@@ -15,7 +15,7 @@ import (
 	"aergo/table/value"
 )
 
-// randomRowChange returns an insertion into t, or a move. Some are at fault.
+// randomRowChange returns an insertion into t, an edit or a move. Some are at fault.
 func randomRowChange(rng *rand.Rand) []table.Spec {
 	key := func() []rowkey.Component {
 		n := rng.Int64N(400)
@@ -37,8 +37,13 @@ func randomRowChange(rng *rand.Rand) []table.Spec {
 		}
 		insert.Fields = append(insert.Fields, f)
 	}
-	if rng.IntN(4) == 0 {
+	switch rng.IntN(8) {
+	case 0, 1:
 		return []table.Spec{{Code: table.Del, Table: "t", Key: key()}, insert}
+	case 2, 3:
+		insert.Code, insert.Whole = table.Put, rng.IntN(10) == 0
+	case 4:
+		insert.Code, insert.Whole, insert.Fields = table.Incr, false, insert.Fields[min(len(insert.Fields), rng.IntN(2)):]
 	}
 	return []table.Spec{insert}
 }
@@ -82,7 +87,7 @@ func TestUntriedRowsGiveTheSameErrorsStateAndTransactionsAsTriedOnes(t *testing.
 			d, err := edit.NewDraft(t.Context(), r.Inside(), on)
 			must.Do(t, err)
 			rng := rand.New(rand.NewPCG(1, 2))
-			for range 1500 {
+			for range 2500 {
 				if isTried { // another kind of write ends the run, even if it fails
 					_ = d.Write([]table.Spec{{Code: table.Del, Table: "t", Key: []rowkey.Component{rowkey.Int(-1)}}})
 				}

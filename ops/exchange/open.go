@@ -75,7 +75,7 @@ func (c *OpenCell) TakesValue() bool {
 	}
 	authors := map[string]bool{}
 	for _, x := range c.Others {
-		if slices.ContainsFunc(x.Operations, isFixed) || x.Reason == object.ReasonNoColumn {
+		if slices.ContainsFunc(x.Operations, isFixed) || x.Parts > 0 || x.Reason == object.ReasonNoColumn {
 			return false
 		}
 		if x.Waits && len(x.Operations) > 1 && slices.ContainsFunc(x.Operations, addsHere) {

@@ -192,7 +192,7 @@ func (s *rowResolver) resign(ctx context.Context, onRefusal func(leader exchange
 				continue
 			}
 
-			refusal, err := w.Try(specs, nil)
+			refusal, err := w.Try(specs, markOf(read))
 			if err != nil {
 				return err
 			}

@@ -187,6 +187,9 @@ func (d *decisionBuilder) repairSpecs(
 	if err != nil {
 		return nil, err
 	}
+	if w.group != "" { // its other parts would be left behind
+		return nil, hint.With(fmt.Errorf("%w: it has too many rows to be signed again", edit.ErrRefused), hintDiscard)
+	}
 	if w, err = d.followMoves(ctx, w); err != nil {
 		return nil, err
 	}

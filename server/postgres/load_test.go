@@ -30,6 +30,13 @@ func TestLoadedRowsGiveTheBlockThatExecutionGives(t *testing.T) {
 		"loaded twice": {
 			[]string{plain, rows(0) + "DELETE FROM t WHERE id >= 50;" + rows(50) + "UPDATE t SET s = 'y' WHERE id = 70"}, "1250",
 		},
+		"edits": {
+			[]string{ruled, "ALTER TABLE t ADD n int DEFAULT 1;" + rows(0), commit, "UPDATE t SET s = s || repeat('y', id % 300 + 500)"}, "1200",
+		},
+		"additions": {
+			[]string{"CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t SELECT n, 0 FROM generate_series(1, 66000) n", commit,
+				"UPDATE t SET n = n + 5"}, "66000",
+		},
 		"savepoint": {
 			[]string{plain, "BEGIN", rows(0), "SAVEPOINT a", rows(2000), rows(4000), "ROLLBACK TO a", rows(6000), "COMMIT"}, "2400",
 		},

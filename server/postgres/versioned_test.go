@@ -197,7 +197,6 @@ func TestCascadeOfMoreThanOneTransaction(t *testing.T) {
 	c.do("CREATE TABLE t (id int PRIMARY KEY, account int REFERENCES accounts ON DELETE SET NULL, up int REFERENCES t, a text)",
 		"INSERT INTO t SELECT i, 1, NULL, repeat(md5(i::text), 20) FROM generate_series(1, 1000) i",
 		"BEGIN; DELETE FROM accounts WHERE id = 1; UPDATE t SET a = upper(a); COMMIT")
-	c.wantNotice("too large for one ledger transaction")
 	c.check("SELECT account, count(*) FROM t WHERE a = upper(a) GROUP BY 1", "NULL|1000",
 		"INSERT INTO t SELECT 2000 + i, 2, 2000 + (i + 1) % 1000, repeat('x', 640) FROM generate_series(0, 999) i", "54000")
 }

@@ -35,10 +35,9 @@ func (a *actor) resolveTable() bool {
 	return a.run(line+" --dry-run", func() {}) && a.run(line, a.decide(everywhere))
 }
 
-// changeMeters commits one transaction.
+// changeMeters commits one statement, and so one transaction.
 func (a *actor) changeMeters(format string, args ...any) bool {
-	line := `sql "BEGIN; ` + fmt.Sprintf(format, args...) + `; COMMIT"`
-	return a.run(line, a.stage(edit{kind: remark, cell: cell{table: meters}})) && a.commit()
+	return a.run(a.sqlLine(format, args...), a.stage(edit{kind: remark, cell: cell{table: meters}})) && a.commit()
 }
 
 // shareMeters adds two rows, and brings them to a colleague. It returns the first key.

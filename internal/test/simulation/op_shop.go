@@ -3,6 +3,7 @@ package simulation
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 const (
@@ -43,20 +44,32 @@ func (a *actor) createShop() {
 }
 
 func (a *actor) stageInShop(moves [4]int64, statements string, args ...any) bool {
-	line := `sql "BEGIN; ` + fmt.Sprintf(statements, args...) + `; COMMIT"`
-	return a.run(line, a.stage(edit{kind: remark, cell: cell{table: tills}, dependent: true, moves: moves}))
+	if strings.Contains(statements, ";") {
+		statements = "BEGIN; " + statements + "; COMMIT"
+	}
+	return a.run(a.sqlLine(statements, args...), a.stage(edit{kind: remark, cell: cell{table: tills}, dependent: true, moves: moves}))
+}
+
+// newBallast returns statements that change nothing in the end, but make their transaction too large to be
+// stored as one.
+func (a *actor) newBallast() string {
+	return fmt.Sprintf("INSERT INTO sales SELECT '%s' || n, 0, repeat('x', 50000) FROM generate_series(1, 12) n; "+
+		"DELETE FROM sales WHERE amount = 0", a.newWord("ballast"))
 }
 
 func (v *view) till(key string) int64 { return v.number(cell{tills, key, "balance"}) }
 
-// stageSavedTransfer reads two balances, and saves both.
+// stageSavedTransfer reads two balances, and saves both: in two statements, in one, or in a large
+// transaction.
 func (a *actor) stageSavedTransfer() bool {
-	const save = "UPDATE tills SET balance = %d WHERE id = '%s'"
+	const debit, credit = "UPDATE tills SET balance = %d WHERE id = '%s'; ", "UPDATE tills SET balance = %d WHERE id = '%s'"
+	const asOne = "UPDATE tills SET balance = CASE id WHEN '%[2]s' THEN %[1]d ELSE %[3]d END WHERE id IN ('%[2]s', '%[4]s')"
+	save := a.oneOf(debit+credit, asOne, asOne, debit+a.newBallast()+"; "+credit)
 	order, amount := a.random.Perm(4), pick[int64](a.random, 20, 20, 30)
 	from, to := string(rune('a'+order[0])), string(rune('a'+order[1]))
 	var moves [4]int64
 	moves[order[0]], moves[order[1]] = -amount, amount
-	return a.view.till(from) >= amount && a.stageInShop(moves, save+"; "+save, a.view.till(from)-amount, from, a.view.till(to)+amount, to)
+	return a.view.till(from) >= amount && a.stageInShop(moves, save, a.view.till(from)-amount, from, a.view.till(to)+amount, to)
 }
 
 // stageSale takes more than half of till a, so that two independent sales overdraw it.
