@@ -186,7 +186,7 @@ func (s *rowResolver) checkAmendable(ctx context.Context, w waitingTx) error {
 	if w.signed.Kind == object.TransactionCall || w.signed.RevertsCall() {
 		return s.cannotAmend(ctx, w, "it calls a contract or reverts a call")
 	}
-	if w.group != "" {
+	if w.signed.Group() != "" {
 		return s.cannotAmend(ctx, w, "it has too many rows")
 	}
 

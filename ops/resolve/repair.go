@@ -187,7 +187,7 @@ func (d *decisionBuilder) repairSpecs(
 	if err != nil {
 		return nil, err
 	}
-	if w.group != "" { // its other parts would be left behind
+	if w.signed.Group() != "" { // its other parts would be left behind
 		return nil, hint.With(fmt.Errorf("%w: it has too many rows to be signed again", edit.ErrRefused), hintDiscard)
 	}
 	if w, err = d.followMoves(ctx, w); err != nil {

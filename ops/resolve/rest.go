@@ -202,10 +202,10 @@ func (p *splitter) readGroups(ctx context.Context, leaders []exchange.TxID, rows
 
 // addGroup adds the replacements of a group.
 func (p *splitter) addGroup(ctx context.Context, g waitingGroup) error {
-	members := g.members
+	members, large := g.members, g.members[0].signed.Group()
 	p.isLeft, p.isBlocked = map[string]bool{g.row: true}, map[string]bool{}
 	for i, w := range members {
-		isLeader := i == 0 || w.group != "" && w.group == members[0].group && w.batch.ID == members[0].batch.ID
+		isLeader := i == 0 || large != "" && w.signed.Group() == large && w.batch.ID == members[0].batch.ID
 		obstacle, err := p.add(ctx, w, isLeader)
 		switch {
 		case err != nil:
@@ -275,7 +275,7 @@ func (p *splitter) add(ctx context.Context, w waitingTx, isLeader bool) (obstacl
 	switch {
 	case slices.ContainsFunc(w.ops, func(op table.Op) bool { return p.isBlocked[string(op.Key)] }):
 		return "it builds on a change that waits", nil
-	case !isLeader && w.group == "" && len(stale) > 0 && !slices.ContainsFunc(w.ops, isKept):
+	case !isLeader && w.signed.Group() == "" && len(stale) > 0 && !slices.ContainsFunc(w.ops, isKept):
 		return "it conflicts in another row", nil
 	case wouldMixRows(w.ops, isKept):
 		return "it adds or moves a row that is in conflict", nil
@@ -285,7 +285,7 @@ func (p *splitter) add(ctx context.Context, w waitingTx, isLeader bool) (obstacl
 	if err != nil {
 		return "", err
 	}
-	if isLeader && w.group == "" && len(specs) == 0 {
+	if isLeader && w.signed.Group() == "" && len(specs) == 0 {
 		return "all of its rows are in conflict", nil
 	}
 	if len(specs) > 0 {
@@ -315,10 +315,10 @@ func (p *splitter) add(ctx context.Context, w waitingTx, isLeader bool) (obstacl
 
 // markOf returns the extensions of w's replacement, by which the rest of a large transaction stays whole.
 func markOf(w waitingTx) []object.Extension {
-	if w.group == "" {
+	if w.signed.Group() == "" {
 		return nil
 	}
-	return []object.Extension{{ID: object.ExtensionGroup, Data: []byte(w.group)}}
+	return []object.Extension{{ID: object.ExtensionGroup, Data: []byte(w.signed.Group())}}
 }
 
 // isPlainEdit reports whether w means nothing but its operations on rows.
