@@ -57,7 +57,9 @@ func (r *round) holdEqualChanges() {
 			last = cell{row, field}
 			for _, s := range writes {
 				e := cell{row, field}.explain(equal.Number.Words())
-				if string(s.Change.Ops[0].Key) == row && !isPart(s.Change) { // the default, with which many rows share one hold
+				if isPart(s.Change) { // no question, since the answer both would reach only this part
+					e.Words = "both sides have made this change of many rows; either choice counts it once"
+				} else if string(s.Change.Ops[0].Key) == row { // the default, with which many rows share one hold
 					e.Row = ""
 				}
 				r.hold(s.Change, e)
