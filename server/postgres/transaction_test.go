@@ -12,8 +12,8 @@ func TestChangesBecomePending(t *testing.T) {
 	w := newWorld(t)
 	c := w.connect("shop")
 	c.check("UPDATE accounts SET balance = balance + 1", "UPDATE 2")
-	if n := w.pending(); n != 2 {
-		t.Errorf("%d transactions are pending for two rows", n)
+	if n := w.pending(); n != 1 {
+		t.Errorf("%d transactions are pending for one statement", n)
 	}
 
 	c.check(
@@ -26,7 +26,7 @@ func TestChangesBecomePending(t *testing.T) {
 		"SELECT id FROM accounts", "2; 3",
 		"SELECT count(*) FROM aergo_diff WHERE kind = 'removed' AND field = 'owner'", "1",
 	)
-	if n := w.pending(); n != 3 {
+	if n := w.pending(); n != 2 {
 		t.Errorf("%d transactions are pending behind BEGIN and COMMIT", n)
 	}
 }
@@ -125,12 +125,14 @@ func TestRevisionsAsDatabases(t *testing.T) {
 	w.connect("shop").check("SELECT count(*) FROM accounts", "2")
 }
 
-func TestLargeTransactionIsWrittenRowByRow(t *testing.T) {
+func TestLargeTransactionIsStoredRowByRow(t *testing.T) {
 	w := newWorld(t)
 	c := w.connect("shop")
 	c.check("BEGIN; CREATE TABLE t (id INT PRIMARY KEY, x TEXT); WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 300) "+
 		"INSERT INTO t SELECT i, printf('%02000d', i) FROM n; COMMIT", "BEGIN; CREATE TABLE; INSERT 0 300; COMMIT")
-	c.wantNotice("each row separately")
+	if n := w.pending(); n <= 300 {
+		t.Errorf("%d transactions are pending for a table and 300 rows", n)
+	}
 	if _, err := w.repo.Commit(t.Context(), repo.CommitRequest{Message: "many"}); err != nil {
 		t.Error(err)
 	}
