@@ -140,7 +140,7 @@ func TestStatementsBecomeOperations(t *testing.T) {
 	run(t, r, stock+"; INSERT INTO stock (id, n, price) VALUES ('a', 5, 1.10), ('b', 7, 2)")
 	before := pending(t, r)
 	steps{
-		{"EXPLAIN UPDATE stock SET n = n + 5", `1|"incr"|"stock"|"a"|"{\"n\":5}"; 2|"incr"|"stock"|"b"|"{\"n\":5}"`},
+		{"EXPLAIN UPDATE stock SET n = n + 5", `1|"incr"|"stock"|"a"|"{\"n\":5}"; 1|"incr"|"stock"|"b"|"{\"n\":5}"`},
 		{"EXPLAIN UPDATE stock SET n = (5 + n) - 2 * 3, price = price - 0.5 WHERE id = 'a'", `1|"incr"|"stock"|"a"|"{\"n\":-1,\"price\":-0.5}"`},
 		{"EXPLAIN UPDATE stock SET n = n * 2 WHERE id = 'a'", `1|"put"|"stock"|"a"|"{\"n\":10}"`},
 		{"EXPLAIN UPDATE stock SET n = n + n WHERE id = 'a'", `1|"put"|"stock"|"a"|"{\"n\":10}"`},
