@@ -159,6 +159,9 @@ func (p *planner) findSinglePuts() {
 		if len(in.rows) != 1 || in.rows[0].opCount != 1 || in.isOmitted || in.span.Verdict != object.VerdictApplied {
 			continue
 		}
+		if in.tx.Group() != "" { // the policy of holds must see its conflict
+			continue
+		}
 		row := in.rows[0]
 		isOpen := p.ours.anyOpen && p.conflicts.Row(row.key).Open != nil
 		if p.contested[row.key] && !row.needsBase && !isOpen && key.Kind(row.key[0]) == key.KindRow && p.isEdit(in.Tx, row.key) {
@@ -189,7 +192,7 @@ func (p *planner) readTargetPuts() bool {
 				for i := range ops {
 					row := p.touched[string(ops[i].Key)]
 					if row != nil && row.clash != nil {
-						row.clash.recordTargetOp(id, &ops[i], len(ops) == 1 && p.isEdit(id, row.key))
+						row.clash.recordTargetOp(id, &ops[i], len(ops) == 1 && tx.Group() == "" && p.isEdit(id, row.key))
 					}
 				}
 			})
