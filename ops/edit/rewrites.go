@@ -1,32 +1,24 @@
 package edit
 
 import (
-	"errors"
+	"bytes"
 	"slices"
 
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
-	"aergo/table/value"
 )
 
-// Rewrite is a write that sets columns of a row to the values that they already have. It normally adds
-// nothing to the history. But if another transaction changes the row before this write is applied, the
-// columns must be set back to these values.
+// Rewrite is a write that leaves a row as it is. It adds nothing to the history. But if another transaction
+// changes the row before this write is applied, the write has to run again.
 type Rewrite struct {
 	Table   string
 	Key     []rowkey.Component
-	Columns []string
 	IsOfKey bool // only the row's existence matters
 }
 
-const (
-	// maxRewrites is how many writes of unchanged values (see [Rewrite]) a draft records. A draft with more
-	// such writes is taken to depend on the whole state.
-	maxRewrites = 100_000
-	// maxGuardBytes limits the size of a cell's value that WriteGuarded writes again, unchanged, to give a
-	// transaction a precondition on that cell.
-	maxGuardBytes = 1 << 10
-)
+// maxRewrites is how many writes of unchanged values (see [Rewrite]) a draft records. A draft with more such
+// writes is taken to depend on the whole state.
+const maxRewrites = 100_000
 
 // NoteRewrite records a write that leaves a row's values as they are. The draft then depends on that row as
 // if the write had changed it.
@@ -85,68 +77,31 @@ func (d *Draft) checkKeys(now Base) error {
 	return d.compareRows(now, rows, func(was, is []byte) bool { return was == nil || is != nil })
 }
 
-// WriteGuarded is like [Draft.WriteTo] with asOne set, for a transaction that may be applied to a later state
-// than the state that s reads. The transaction begins with guards: operations that set the cells of each
-// [Rewrite] to their current values. A guard changes nothing, but gives the transaction preconditions on
-// these cells. A draft that changes no row still adds no transaction, and the guards are left out if they
-// would make too many operations.
-func (d *Draft) WriteGuarded(s *Script) (split bool, err error) {
-	var rows [][]table.Spec
-	var rewrites []Rewrite
-	for _, t := range d.levels {
-		if len(t.schemas)+len(t.rows.defined)+len(t.rows.parts) > 0 {
-			return d.WriteTo(s, true)
-		}
-		rows = append(rows, t.rows.tail...)
-		rewrites = append(rewrites, t.rewrites...)
+// KeepsWrittenRow reports whether a row of WrittenKeys is in the draft as it is in its base. The draft's
+// transactions then say nothing of that row.
+func (d *Draft) KeepsWrittenRow() (bool, error) {
+	if d.rewriteCount == 0 || d.rewriteCount > maxRewrites {
+		return d.rewriteCount > 0, nil
 	}
-	if len(rows) == 0 || len(rewrites) == 0 || len(rewrites) > table.MaxOps {
-		return d.WriteTo(s, true)
-	}
-
-	var guards [][]table.Spec
-	for _, r := range rewrites {
-		guard, err := s.guardOf(r)
-		if err != nil {
-			return false, err
-		}
-		if len(guard.Fields)+len(guard.Unset) > 0 {
-			guards = append(guards, []table.Spec{guard})
-		}
-	}
-	if err := writeAsOne(s, append(guards, rows...)); !errors.Is(err, table.ErrTooManyOps) {
+	now, err := d.State()
+	if err != nil {
 		return false, err
 	}
-	return d.WriteTo(s, true)
-}
-
-// guardOf returns a put that sets the columns named by the [Rewrite] r to the values that they have now. The
-// put omits large values and files, and is empty if the row does not exist yet.
-func (s *Script) guardOf(r Rewrite) (table.Spec, error) {
-	guard := table.Spec{Code: table.Put, Table: r.Table, Key: r.Key}
-	fields, exists, err := s.Row(r.Table, r.Key)
-	if err != nil || !exists {
-		return guard, err
-	}
-	schema, err := s.Schema(r.Table)
+	keys := d.WrittenKeys()
+	slices.SortFunc(keys, bytes.Compare)
+	keys = slices.CompactFunc(keys, bytes.Equal)
+	was, err := d.base.tree().GetAll(d.ctx, keys, 1)
 	if err != nil {
-		return guard, err
+		return false, err
 	}
-
-	for _, name := range r.Columns {
-		_, isColumn := schema.Column(name)
-		i := slices.IndexFunc(fields, func(f value.Field) bool { return f.Name == name })
-		switch {
-		case i < 0 && isColumn:
-			guard.Unset = append(guard.Unset, name)
-		case i >= 0 && isSmall(fields[i].Enc):
-			guard.Fields = append(guard.Fields, value.Field{Name: name, Enc: slices.Clone(fields[i].Enc)})
+	is, err := now.Tree.GetAll(d.ctx, keys, 1)
+	if err != nil {
+		return false, err
+	}
+	for i := range keys {
+		if was[i] != nil && isSameRow(was[i], is[i]) {
+			return true, nil
 		}
 	}
-	return guard, nil
-}
-
-func isSmall(enc []byte) bool {
-	kind := value.KindOf(enc)
-	return len(enc) <= maxGuardBytes && kind != value.KindLong && kind != value.KindFile
+	return false, nil
 }

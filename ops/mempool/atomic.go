@@ -86,7 +86,16 @@ func (c *sizeCounter) PutSealed(_ object.Kind, _ object.Hash, data, _ []byte) er
 //
 // The batches in more continue the first, as a [Series] makes them, and so apply only on the block they mark.
 func SealAtomically(ctx context.Context, r *plumbing.Repository, first WholeBatch, more ...WholeBatch) (SubmitResult, error) {
-	batches := append([]WholeBatch{first}, more...)
+	if _, err := SealSubmissions(ctx, r, first.Branch); err != nil { // the author has seen their effects
+		return SubmitResult{}, fmt.Errorf("submit: %w", err)
+	}
+	return sealBatches(ctx, r, append([]WholeBatch{first}, more...), r.Update)
+}
+
+// sealBatches makes the block of SealAtomically through update, which is r.Update or r.UpdateLocked.
+func sealBatches(
+	ctx context.Context, r *plumbing.Repository, batches []WholeBatch, update func(context.Context, string, func(*plumbing.Change) error) error,
+) (SubmitResult, error) {
 	decoded := make([]*branch.AcceptedBatch, len(batches))
 	for i, b := range batches {
 		var err error
@@ -94,12 +103,9 @@ func SealAtomically(ctx context.Context, r *plumbing.Repository, first WholeBatc
 			return SubmitResult{}, fmt.Errorf("submit: %w", err)
 		}
 	}
-	if _, err := SealSubmissions(ctx, r, first.Branch); err != nil { // the author has seen their effects
-		return SubmitResult{}, fmt.Errorf("submit: %w", err)
-	}
 
-	out := SubmitResult{Branch: first.Branch, Batch: decoded[0].Batch.ID, State: SubmissionSealed}
-	err := r.Update(ctx, "seal", func(c *plumbing.Change) error {
+	out := SubmitResult{Branch: batches[0].Branch, Batch: decoded[0].Batch.ID, State: SubmissionSealed}
+	err := update(ctx, "seal", func(c *plumbing.Change) error {
 		made, err := sealWhole(ctx, c, batches, decoded)
 		out.Block, out.Height = made.Block, made.Height
 		return err

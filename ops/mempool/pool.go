@@ -30,6 +30,10 @@ type Pool struct {
 	gate     Gate
 	tree     atomic.Pointer[directorytree.Tree] // see SetTree
 	solvent  solventAuthors
+	rowLocks atomic.Pointer[RowLocks]
+
+	token chan struct{} // its holder may use turn; see turn.go
+	turn  *turn         // nil unless one is open
 
 	mu          sync.Mutex
 	queues      map[ref.Name]*queue
@@ -57,7 +61,7 @@ func newPool(home *plumbing.Repository) *Pool {
 	return &Pool{
 		lock: home.Opts.MempoolLock, home: home, maxGroup: home.Opts.Limits.Together, gate: Gate{clock: time.Now}, queues: map[ref.Name]*queue{},
 		settled: make(chan struct{}), accepted: make(chan struct{}, 1), unrelayedIn: make(chan struct{}, 1),
-		relayNow: make(chan struct{}, 1),
+		relayNow: make(chan struct{}, 1), token: make(chan struct{}, 1),
 	}
 }
 

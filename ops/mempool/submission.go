@@ -171,6 +171,16 @@ type Submitter interface {
 // waiting, a BusyError if the network is overloaded, branch.ErrAhead if a call is signed too far ahead of the
 // clock, ErrTooLarge, branch.ErrInvalid, object.ErrMalformed, or an error of package governance.
 func Submit(ctx context.Context, r *plumbing.Repository, s Submission) (SubmitResult, error) {
+	release, err := LockRows(ctx, r, s)
+	if err != nil {
+		return SubmitResult{}, fmt.Errorf("submit: %w", err)
+	}
+	defer release()
+	return SubmitLocked(ctx, r, s)
+}
+
+// SubmitLocked is like Submit, for a caller that has called LockRows.
+func SubmitLocked(ctx context.Context, r *plumbing.Repository, s Submission) (SubmitResult, error) {
 	a, err := readSubmission(ctx, r, s)
 	if err == nil {
 		err = checkLeastFee(ctx, r, a)

@@ -154,7 +154,7 @@ func (l localRemote) Submit(ctx context.Context, s mempool.Submission) (mempool.
 }
 
 func submitAndSeal(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (mempool.SubmitResult, error) {
-	out, err := mempool.Submit(ctx, r, s)
+	out, err := mempool.SubmitLocked(ctx, r, s) // see signUnderLocks
 	if err != nil || out.Settled() || mempool.Of(r).HasSealer() {
 		return out, err
 	}

@@ -1,12 +1,14 @@
 package remote
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"slices"
+	"sync"
 
 	"aergo/branch"
 	"aergo/internal/hint"
@@ -51,7 +53,8 @@ func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req 
 	}
 	defer done()
 
-	s, out, err := mempool.SignLines(ctx, r, l, on, in, req)
+	s, out, release, err := signUnderLocks(ctx, r, l, on, in, req)
+	defer release()
 	if req.Each && errors.Is(err, plumbing.ErrNothing) {
 		return out, nil
 	}
@@ -74,6 +77,7 @@ func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req 
 		out.SubmitResult, err = to.Submit(ctx, s)
 		return err
 	})
+	release()
 	if errors.Is(err, edit.ErrConflict) { // a daemon sends no hints
 		return out, hint.With(err, mempool.HintOtherRow)
 	}
@@ -91,6 +95,36 @@ func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req 
 		err = out.Wait(ctx, to, req.Wait)
 	}
 	return out, err
+}
+
+// signUnderLocks calls [mempool.SignLines]. For a branch of r it also locks the rows, and signs again if the
+// last holder of a lock may have changed them. release is never nil, and may be called twice.
+func signUnderLocks(
+	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on mempool.BaseState, in io.Reader, req mempool.SubmitRequest,
+) (s mempool.Submission, out mempool.SubmittedLines, release func(), err error) {
+	release = func() {}
+	var lines bytes.Buffer
+	locks := req.Remote == "" && !req.Hold && mempool.Of(r).HasRowLocks()
+	if locks {
+		in = io.TeeReader(in, &lines)
+	}
+	s, out, err = mempool.SignLines(ctx, r, l, on, in, req)
+	if err != nil {
+		return s, out, release, err
+	}
+	if !locks {
+		return s, out, release, nil
+	}
+
+	unlock, err := mempool.LockRows(ctx, r, s)
+	if err != nil {
+		return s, out, release, err
+	}
+	now, err := mempool.BaseStateOf(ctx, r, req.Branch)
+	if err == nil && now.Head.ID != on.Head.ID {
+		s, out, err = mempool.SignLines(ctx, r, l, now, &lines, req)
+	}
+	return s, out, sync.OnceFunc(unlock), err
 }
 
 // sendFiles sends the file contents that a submission refers to.

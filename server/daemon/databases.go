@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"aergo/internal/problem"
@@ -28,12 +27,7 @@ const (
 )
 
 // pgDatabases presents the repositories as databases to Postgres clients.
-type pgDatabases struct {
-	d *Daemon
-	// writeLocks holds one channel per repository. It serializes writers, so that their transactions do not
-	// overlap. In a network the node's turn does that.
-	writeLocks sync.Map
-}
+type pgDatabases struct{ d *Daemon }
 
 // pgClient is a Postgres client that is connected to a repository. It implements database.Writer.
 type pgClient struct {

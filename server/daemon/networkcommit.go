@@ -151,9 +151,6 @@ func (t *transaction) handOver(ctx context.Context, m *membership) (out repo.Sub
 	if err := t.sign(ctx, base); err != nil || t.batch.Batch == nil { // true only of a final state
 		return repo.SubmitResult{State: repo.SubmissionFinal}, isFinal, err
 	}
-	if t.change.NeedsExactState() {
-		t.batch.LastHeight = t.markHeight + 1
-	}
 	inOwnTurn := func(ctx context.Context) (repo.SubmitResult, error) { return m.node.CommitSigned(ctx, t.batch) }
 	out, err = t.offerBatch(ctx, m, t.offerTo(m.findPeers(producers[:1])), inOwnTurn)
 	if err != nil {

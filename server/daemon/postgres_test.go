@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -25,7 +26,6 @@ import (
 	"aergo/server/daemon/service"
 	"aergo/server/postgres/database"
 	"aergo/server/quota"
-	"aergo/sql/sqledit"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -387,38 +387,111 @@ func TestPostgresInANetwork(t *testing.T) {
 	c.check(t, "CALL aergo_switch('master'); UPDATE lines SET b = 3; CALL aergo_merge('side'); SELECT total FROM lines", "[6]")
 }
 
-// TestPostgresMeetsAnotherSubmitter lets another batch arrive between the signing of a transaction and its
-// receipt. The write must fail with ErrOvertaken.
-func TestPostgresMeetsAnotherSubmitter(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
+// submitAs submits a line as a client of the gateway does.
+func submitAs(ctx context.Context, d *Daemon, who, repository, line string) (repo.SubmittedLines, error) {
+	author := object.Identity{Name: who, Key: repotest.Key(who).Public()}
+	return gatewayRepos{d}.SubmitLines(ctx, author, repository, "master", strings.NewReader(line))
+}
+
+const addCoin = `{"op":"incr","table":"purses","key":"1","fields":{"coins":1}}`
+
+func (w *world) startWithPurses() (*Daemon, *sqlClient) {
 	w.init("shop")
 	d := w.startWithPostgres()
 	c := w.connectSQL(d, "ada", "shop")
-	c.check(t, "CREATE TABLE notes (id INT PRIMARY KEY, n INT); INSERT INTO notes VALUES (1, 1)", "INSERT 0 1")
+	c.query("CREATE TABLE purses (id INT PRIMARY KEY, coins INT); INSERT INTO purses VALUES (1, 1000), (2, 0)")
+	return d, c
+}
 
+// A submission that gets its receipt while a transaction is being signed does not come between.
+func TestPostgresCommitIsAppliedToTheStateThatItHasSeen(t *testing.T) {
+	t.Parallel()
+	d, c := newWorld(t).startWithPurses()
 	g := &pgClient{pgDatabases: &pgDatabases{d: d}, repository: "shop"}
-	overtaken := func(between string, ids ...int64) { // one transaction for each id
-		t.Helper()
-		err := d.repositories.Use(t.Context(), "shop", func(r *repo.Repo) error {
-			_, err := g.Write(t.Context(), r, database.Change{Branch: "master", Write: func(s *edit.Script) (err error) {
-				c.check(t, between, "UPDATE 1")
-				nine := []value.Field{{Name: "n", Enc: value.AppendInt(nil, 9)}}
-				for _, id := range ids {
-					err = errors.Join(err, s.Write([]table.Spec{{Code: table.Put, Table: "notes", Key: []rowkey.Component{rowkey.Int(id)}, Fields: nine}}))
-				}
-				return err
-			}})
-			return err
-		})
-		if !errors.Is(err, sqledit.ErrOvertaken) {
+	var added repo.SubmittedLines
+	must.Do(t, d.repositories.Use(t.Context(), "shop", func(r *repo.Repo) error {
+		_, err := g.Write(t.Context(), r, database.Change{Branch: "master", Write: func(s *edit.Script) (err error) {
+			added, err = submitAs(t.Context(), d, "ada", "shop", addCoin)
+			nine := []value.Field{{Name: "coins", Enc: value.AppendInt(nil, 9)}}
+			return errors.Join(err, s.Write([]table.Spec{{Code: table.Put, Table: "purses", Key: []rowkey.Component{rowkey.Int(1)}, Fields: nine}}))
+		}})
+		return err
+	}))
+	_, err := servedRepo{d: d, name: "shop"}.Submission(t.Context(), "master", added.Batch, repo.UntilFinal)
+	must.Do(t, err)
+	c.check(t, "SELECT sum(coins), (SELECT count(*) FROM aergo_excluded) FROM purses", "[10 0]")
+}
+
+func TestSubmissionWaitsForARowLock(t *testing.T) {
+	t.Parallel()
+	d, c := newWorld(t).startWithPurses()
+	_, err := submitAs(t.Context(), d, "ada", "shop", addCoin)
+	must.Do(t, err)
+	c.check(t, "BEGIN; SELECT coins FROM purses WHERE id = 1 FOR UPDATE", "[1001]") // a receipt is enough
+
+	brief, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+	defer cancel()
+	if _, err := submitAs(brief, d, "ada", "shop", addCoin); !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("a submission to a locked row: %v", err)
+	}
+	_, err = submitAs(t.Context(), d, "ada", "shop", strings.Replace(addCoin, `"1"`, `"2"`, 1))
+	must.Do(t, err)
+
+	var waiting sync.WaitGroup
+	waiting.Go(func() {
+		out, err := submitAs(t.Context(), d, "ada", "shop", `{"op":"put","table":"purses","key":"1","fields":{"coins":7}}`)
+		if err == nil {
+			_, err = servedRepo{d: d, name: "shop"}.Submission(t.Context(), "master", out.Batch, repo.UntilFinal)
+		}
+		if err != nil {
 			t.Error(err)
 		}
-	}
+	})
+	c.check(t, "UPDATE purses SET coins = 501 WHERE id = 1; COMMIT", "COMMIT")
+	waiting.Wait()
+	c.check(t, "SELECT sum(coins), (SELECT count(*) FROM aergo_excluded) FROM purses", "[8 0]")
+}
 
-	const all = "SELECT count(*), sum(n), (SELECT count(*) FROM aergo_excluded) FROM notes"
-	overtaken("UPDATE notes SET n = 2", 0, 1, 2)
-	c.check(t, all, "[1 2 0]")
-	overtaken("UPDATE notes SET n = 3", 1)
-	c.check(t, all, "[1 3 1]")
+// At READ COMMITTED no transfer fails. At the other levels, those that fail leave nothing.
+func TestTransfersBesideSubmissionsAreWholeOrAbsent(t *testing.T) {
+	t.Parallel()
+	const transfers, submitters = 10, 3
+	w := newWorld(t)
+	d, c := w.startWithPurses()
+	var added, moved atomic.Int64
+	var isDone atomic.Bool
+	var submitting, transferring sync.WaitGroup
+	for range submitters {
+		submitting.Go(func() {
+			for !isDone.Load() {
+				if _, err := submitAs(t.Context(), d, "ada", "shop", addCoin); err != nil {
+					t.Error(err)
+					return
+				}
+				added.Add(1)
+			}
+		})
+	}
+	for _, level := range []string{"READ COMMITTED", "READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"} {
+		own := w.connectSQL(d, "ada", "shop")
+		lock := map[bool]string{true: " FOR UPDATE"}[level == "READ COMMITTED"]
+		transferring.Go(func() {
+			for range transfers {
+				coins := strings.Trim(own.query("BEGIN ISOLATION LEVEL "+level+"; SELECT coins FROM purses WHERE id = 1"+lock), "[]")
+				got := own.query("UPDATE purses SET coins = " + coins + " - 5 WHERE id = 1; UPDATE purses SET coins = coins + 5 WHERE id = 2; COMMIT")
+				if got == "COMMIT" {
+					moved.Add(5)
+				} else if got != "40001" || lock != "" {
+					t.Errorf("%s: %s, %q", level, got, own.notices)
+				}
+			}
+		})
+	}
+	transferring.Wait()
+	isDone.Store(true)
+	submitting.Wait()
+
+	c.query("SELECT FROM purses FOR UPDATE") // waits for the last submissions
+	c.check(t, "SELECT sum(coins), sum(coins) FILTER (WHERE id = 2), (SELECT count(*) FROM aergo_excluded) FROM purses",
+		fmt.Sprintf("[%d %d 0]", 1000+added.Load(), moved.Load()))
 }

@@ -8,10 +8,8 @@ import (
 	"path/filepath"
 
 	"aergo/ops/maintenance"
-	"aergo/ops/mempool"
 	"aergo/ops/walk"
 	"aergo/repo"
-	"aergo/repo/ref"
 	"aergo/repo/store/backend"
 )
 
@@ -44,29 +42,6 @@ func (d *Daemon) reportSeal(name string, s repo.SealedSubmissions, err error) {
 	d.metrics.sealed.Add(float64(s.Batches))
 	d.log.Info("seal", "repository", name, "branch", string(s.Branch), "block", s.Block.Short(), "height", s.Height,
 		"batches", s.Batches, "changed", s.Changed, "refused", s.Refused)
-}
-
-// sealNow makes a block of the submissions that a branch has accepted. If that fails, runSealer tries again
-// and logs the error.
-func (d *Daemon) sealNow(ctx context.Context, name string, branch ref.Name) {
-	_ = d.repositories.Use(ctx, name, func(r *repo.Repo) error {
-		s, err := r.SealSubmissions(ctx, branch)
-		if err == nil && s.Batches+s.Refused > 0 {
-			d.reportSeal(name, s, nil)
-		}
-		return err
-	})
-}
-
-// sealAtomically makes a block that applies all of a submission, or none.
-func (d *Daemon) sealAtomically(ctx context.Context, name string, s mempool.WholeBatch) (repo.SubmitResult, error) {
-	out, err := withRepo(ctx, servedRepo{d: d, name: name}, func(r *repo.Repo) (repo.SubmitResult, error) {
-		return mempool.SealAtomically(ctx, r.Inside(), s)
-	})
-	if err == nil && out.Held() {
-		d.reportSeal(name, repo.SealedSubmissions{Branch: s.Branch, Block: out.Block, Height: out.Height, Batches: 1}, nil)
-	}
-	return out, err
 }
 
 // sealLeftovers opens the repositories that have unfinished work, which resumes once they are open. These are

@@ -186,7 +186,7 @@ func (s *session) writeChanges(ctx context.Context, message string, queued func(
 	}
 	if s.settings.readsCommitted() {
 		opts.ReadsCommitted = true
-	} else if err := s.lockForCommit(ctx); err != nil {
+	} else if err := s.lockWrittenRows(ctx); err != nil {
 		return done, err
 	}
 	opts.AsOne = s.writesAsOne()

@@ -13,8 +13,8 @@ import (
 )
 
 // Locks never decide whether a commit is correct: a commit always checks its rows, since commands and other
-// servers do not see these locks. Locks only serialize connections, so that the check finds no conflict. This
-// file has those that a client asks for, and readcommitted.go those that a statement takes by itself.
+// servers do not see these locks. Locks only serialize connections and submissions, so that the check finds
+// no conflict. This file has those that a client asks for, and readcommitted.go those that a statement takes.
 
 const (
 	// maxLocks limits the locks that a connection can hold.
@@ -44,8 +44,10 @@ func (s *session) lockName(kind, name string) string {
 	if s.db.User == Anybody {
 		kind = "?" + kind
 	}
-	return scope + "\x00" + kind + name
+	return lockNameIn(scope, kind, name)
 }
+
+func lockNameIn(scope, kind, name string) string { return scope + "\x00" + kind + name }
 
 func lockMode(isShared bool) locks.Mode {
 	if isShared {
@@ -71,11 +73,8 @@ func (s *session) take(ctx context.Context, req locks.Request, wait bool) error 
 	if !wait {
 		return s.server.locks.Acquire(ctx, locks.Owner(s.id), req, false)
 	}
-	if timeout := s.settings.duration("lock_timeout"); timeout > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, timeout, errorf(codeLockBusy, "", "canceling statement due to lock timeout"))
-		defer cancel()
-	}
+	ctx, cancel := s.withLockTimeout(ctx)
+	defer cancel()
 	err := s.server.locks.Acquire(ctx, locks.Owner(s.id), req, !s.isCommitting)
 	if errors.Is(err, locks.ErrBusy) { // the holder may be waiting for this commit to end
 		return sqledit.ErrOvertaken
@@ -83,11 +82,16 @@ func (s *session) take(ctx context.Context, req locks.Request, wait bool) error 
 	return err
 }
 
+func (s *session) withLockTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	if timeout := s.settings.duration("lock_timeout"); timeout > 0 {
+		return context.WithTimeoutCause(ctx, timeout, errorf(codeLockBusy, "", "canceling statement due to lock timeout"))
+	}
+	return ctx, func() {}
+}
+
 // releaseLocks releases all but the first keep locks in held.
 func (s *session) releaseLocks(held *[]locks.Request, keep int) {
-	for _, req := range (*held)[keep:] {
-		s.server.locks.Release(locks.Owner(s.id), req)
-	}
+	s.server.locks.ReleaseAll(locks.Owner(s.id), (*held)[keep:])
 	*held = (*held)[:keep]
 }
 
@@ -104,7 +108,11 @@ func (s *session) runLocking(p *portal, answer func() error) error {
 
 	keys := tx.WrittenKeys()
 	err = s.runCancelable(verbPrepare, func(ctx context.Context) error { return s.lockRows(ctx, keys, p.lock) })
-	if err == nil && tx.IsWrittenSince(keys) {
+	isSubmitted := false
+	if err == nil {
+		isSubmitted, err = tx.AwaitSubmissions(s.ctx, keys)
+	}
+	if err == nil && (isSubmitted || tx.IsWrittenSince(keys)) {
 		err = sqledit.ErrOvertaken
 	}
 	if err != nil {
@@ -164,32 +172,49 @@ func (s *session) isRowLocked(ctx context.Context, row pgtable.SelectedRow, how 
 	return !isFree
 }
 
-// lockForCommit waits for the connections that have locked rows which the transaction writes, and keeps
-// others from locking these rows until the commit has ended. While it waits for one of these locks, it holds
-// none of the others. The client has not chosen the order in which they are taken, and so must not get a
-// deadlock because of that order.
-func (s *session) lockForCommit(ctx context.Context) error {
+// lockWrittenRows locks the rows of a transaction whose statements have taken no locks, until its commit has
+// ended.
+func (s *session) lockWrittenRows(ctx context.Context) error {
 	b := &s.block
 	keys := b.tx.WrittenKeys()
-	if len(keys) > maxRowLocks { // for a large transaction, lock only the contended rows
-		keys = slices.DeleteFunc(keys, func(key []byte) bool { return !s.server.locks.IsHeld(s.lockName(rowLock, string(key))) })
+	contended := keys
+	if len(keys) > maxRowLocks {
+		isFree := func(key []byte) bool { return !s.server.locks.IsHeld(s.lockName(rowLock, string(key))) }
+		contended = slices.DeleteFunc(slices.Clone(keys), isFree)
+	}
+	var all []locks.Request
+	for _, name := range s.missingRowLocks(contended) {
+		if len(s.locks)+len(b.locks)+len(all) < maxRowLocks {
+			all = append(all, locks.Request{Name: name, Mode: locks.Commit})
+		}
 	}
 
-	names, held := s.missingRowLocks(keys), len(b.locks)
-	for i := 0; i < len(names) && s.hasRoomForRowLock(); i++ {
-		req := locks.Request{Name: names[i], Mode: locks.Commit}
-		err := s.acquire(ctx, &b.locks, req, false)
-		if errors.Is(err, locks.ErrBusy) {
-			s.releaseLocks(&b.locks, held)
-			err = s.acquire(ctx, &b.locks, req, true)
-			names[0], names[i] = names[i], names[0]
-			i = 0
-		}
-		if err != nil {
-			return err
-		}
+	limited, cancel := s.withLockTimeout(ctx)
+	defer cancel()
+	if err := s.server.locks.AcquireAll(limited, locks.Owner(s.id), all); err != nil {
+		return err
 	}
-	return nil
+	b.locks = append(b.locks, all...)
+	_, err := b.tx.AwaitSubmissions(ctx, keys)
+	return err
+}
+
+// lockSubmittedRows implements database.Database.LockRows. Submissions share a lock, and queue behind the
+// connections that wait for it.
+func (v *Server) lockSubmittedRows(ctx context.Context, scope string, keys [][]byte) (release func(), err error) {
+	owner := locks.Owner(v.submissions.Add(1) | (maxSessionID + 1))
+	all := make([]locks.Request, len(keys))
+	for i, key := range keys {
+		all[i] = locks.Request{Name: lockNameIn(scope, rowLock, string(key)), Mode: locks.Commit, Queues: true}
+	}
+	if err := v.locks.AcquireAll(ctx, owner, all); err != nil {
+		return nil, err
+	}
+	if err := v.writes.AwaitQueued(ctx, scope, keys); err != nil {
+		v.locks.ReleaseAll(owner, all)
+		return nil, err
+	}
+	return func() { v.locks.ReleaseAll(owner, all) }, nil
 }
 
 // advance moves a transaction that has read nothing yet to the newest state of the branch.
@@ -199,7 +224,7 @@ func (s *session) advance() error {
 	for i := range b.savepoints {
 		b.savepoints[i].at = sqledit.Savepoint{}
 	}
-	return b.tx.Advance(s.ctx, sqledit.Savepoint{})
+	return b.tx.Advance(s.ctx)
 }
 
 // noteLocks runs after each statement. If the statement took a lock, the client expects to see everything

@@ -26,7 +26,7 @@ func (s *session) awaitCurrent(ctx context.Context) error {
 	case s.settings.readsCommitted():
 		b.isCurrent = false
 		return s.follow()
-	case b.tx.Position() == sqledit.Savepoint{}: // the client has read nothing yet
+	case b.tx.IsFresh():
 		return s.advance()
 	}
 	return nil

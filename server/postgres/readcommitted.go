@@ -81,6 +81,13 @@ func (s *session) runLocked(ctx context.Context, step sqledit.Step, in *stepInpu
 		if err == nil && step.Defines {
 			err = l.lockTables(attempt.Tables())
 		}
+		if !l.hasFailed {
+			isSubmitted, waitErr := b.tx.AwaitSubmissions(ctx, l.rows)
+			if waitErr != nil {
+				return waitErr
+			}
+			l.isStale = l.isStale || isSubmitted
+		}
 		if err != nil && !l.isStale && !l.hasFailed {
 			l.isStale = s.restsOnLost(ctx)
 		}
@@ -107,6 +114,7 @@ type statementLocker struct {
 	selecting *pgparse.Lock // the statement's FOR UPDATE or FOR SHARE; nil if it has none
 	knowsRows bool          // the last run has locked all rows that matched, and they still have the same keys
 
+	rows                  [][]byte // the keys of the rows that this run has locked; only at a daemon
 	isStale, isTableStale bool
 	hasFailed             bool // a lock could not be had
 }
@@ -204,6 +212,9 @@ func (l *statementLocker) lock(kind, name string, mode locks.Mode, wait bool) er
 	if err != nil {
 		l.hasFailed = true
 		return err
+	}
+	if kind == rowLock && !s.db.IsOwn {
+		l.rows = append(l.rows, []byte(name))
 	}
 	b.writeLocks = append(b.writeLocks, req)
 	s.releaseLocks(&b.writeLocks, min(len(b.writeLocks), maxWriteLocks))

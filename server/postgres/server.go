@@ -8,6 +8,7 @@ import (
 	"errors"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"aergo/internal/problem"
@@ -68,6 +69,8 @@ type Server struct {
 	writes database.WriteLog
 	locks  locks.Manager
 	limits memoryLimits
+
+	submissions atomic.Uint32 // numbers them as owners of locks
 
 	commits commitCount
 
@@ -161,6 +164,9 @@ func (v *Server) endLogin(conn net.Conn) {
 	}
 }
 
+// maxSessionID is the highest ID of a session, which clients treat as a positive int32.
+const maxSessionID = 1<<31 - 1
+
 // register assigns an ID to a session, and adds it to the server. It fails if the limit on connections is
 // reached.
 func (v *Server) register(s *session) error {
@@ -176,9 +182,8 @@ func (v *Server) register(s *session) error {
 		return errorf(codeTooManyConnections, "close some connections, or shrink the client's connection pool", "there are too many connections")
 	}
 
-	const maxID = 1<<31 - 1 // clients treat the ID as a positive int32
 	for s.id == 0 || v.sessions[s.id] != nil {
-		v.lastID = v.lastID%maxID + 1
+		v.lastID = v.lastID%maxSessionID + 1
 		s.id = v.lastID
 	}
 	v.sessions[s.id] = s

@@ -79,7 +79,7 @@ func (s *session) logIn(end context.CancelCauseFunc) error {
 	if s.db, err = s.server.opts.Connect(s.ctx, login); err != nil {
 		return err
 	}
-	s.db.Log = &s.server.writes
+	s.db.Log, s.db.LockRows = &s.server.writes, s.server.lockSubmittedRows
 	s.db.Reserve = s.reserveQuery
 	_, _ = rand.Read(s.secret[:]) // rand.Read never fails
 	if err := s.server.register(s); err != nil {

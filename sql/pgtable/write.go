@@ -88,7 +88,6 @@ func (t *target) Delete(old []pgtype.Value) error {
 // rowUpdate collects the changes that an UPDATE makes to one row.
 type rowUpdate struct {
 	sqledit.RowUpdate
-	same     []string // the columns that are set to their current value
 	movesKey bool
 }
 
@@ -131,8 +130,8 @@ func (t *target) Update(old, next []pgtype.Value, assigned []pgquery.Assigned) e
 		return err
 	}
 
-	if (specs == nil || u.same != nil) && t.db.opts.Explain == nil {
-		t.db.workspace.NoteRewrite(edit.Rewrite{Table: tableID, Key: parts, Columns: u.same})
+	if specs == nil && t.db.opts.Explain == nil {
+		t.db.workspace.NoteRewrite(edit.Rewrite{Table: tableID, Key: parts})
 	}
 	if specs == nil {
 		t.db.unchanged++
@@ -177,10 +176,7 @@ func (t *target) compareColumn(u *rowUpdate, a pgquery.Assigned, old, next []pgt
 	// but SET price = price * 2 leaves it unchanged.
 	mayClearException := next[a.Column] == nil && !a.ReadsRow && (t.exceptions != nil || old[len(t.columns)+a.Column] != nil)
 	switch {
-	case bytes.Equal(before, after) && !mayClearException:
-		if !a.IsAddition && !isKey {
-			u.same = append(u.same, name)
-		}
+	case bytes.Equal(before, after) && !mayClearException: // the column stays as it is
 	case isKey:
 		u.movesKey = true
 	case value.IsNumber(after) && value.Equal(before, after):

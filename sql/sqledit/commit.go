@@ -11,30 +11,14 @@ import (
 // WriteOptions says how the changes of a transaction are written.
 type WriteOptions struct {
 	AsOne bool // write one aergo transaction, rather than one per row
-	// Serializable requires everything that was read to be unchanged, not only the rows that are written.
-	Serializable bool
-	// ReadsCommitted says that the changes count even if the statements would now give other results.
-	ReadsCommitted bool
-	// Guarded is like AsOne, but also gives the transaction preconditions on the cells that were set to the
-	// values they already had. It is for changes that may be applied to a later state; see
-	// edit.Draft.WriteGuarded.
-	Guarded bool
 }
 
-// WriteTo writes the changes to a script on the current state of the branch. If other writers have changed
-// the same rows in the meantime, the statements are replayed on that state, and the error wraps ErrOvertaken
-// unless each gives the same result as before. split reports that the changes did not fit in one aergo
-// transaction. No statement may run afterwards.
+// WriteTo writes the changes to a script. Its state must be the transaction's own, or one in which
+// CompareRows finds no difference. split reports that the changes did not fit in one aergo transaction. No
+// statement may run afterwards.
 func (t *Transaction) WriteTo(ctx context.Context, s *edit.Script, how WriteOptions) (split bool, err error) {
-	now, err := s.Base()
-	if err != nil {
-		return false, err
-	}
-	if err = t.checkChanges(now, how); errors.Is(err, edit.ErrOverlap) {
-		err = t.rebase(ctx, now, t.Position())
-	}
-	if err != nil || !t.HasChanges() {
-		return false, err
+	if !t.HasChanges() {
+		return false, nil
 	}
 	if err := t.checkConstraints(ctx); err != nil {
 		return false, err
@@ -45,28 +29,36 @@ func (t *Transaction) WriteTo(ctx context.Context, s *edit.Script, how WriteOpti
 		return false, err
 	}
 	t.draft.SetRecord(record, listData(t.history.footprint.Writes))
-	if how.Guarded && !record.HasDataStep() {
-		split, err = t.draft.WriteGuarded(s)
-	} else {
-		split, err = t.draft.WriteTo(s, how.AsOne || how.Guarded)
-	}
+	split, err = t.draft.WriteTo(s, how.AsOne)
 	if err == nil {
 		t.isWritten, t.written = true, record
 	}
 	return split, err
 }
 
-// checkChanges returns edit.ErrOverlap unless the changes can be written to now as they are.
-func (t *Transaction) checkChanges(now edit.Base, how WriteOptions) error {
-	switch {
-	case t.IsOn(now):
-		return nil
-	case how.Serializable, !how.ReadsCommitted && (t.checksReads || t.draft.Defines()):
-		return edit.ErrOverlap
-	case t.checksReads || t.checksRules || t.deferred != nil:
-		return t.Follow(now, func([]byte) bool { return true })
+// RestsOnReads reports whether the changes depend on rows that the transaction does not write, as those of a
+// definition do.
+func (t *Transaction) RestsOnReads() bool {
+	return t.checksReads || t.draft != nil && t.draft.Defines()
+}
+
+// CompareRows reports whether the rows that the transaction writes differ in the state now, or break a rule
+// there. If not, and a check has to run again, the transaction moves to that state.
+func (t *Transaction) CompareRows(now edit.Base) (differ bool, err error) {
+	if t.checksReads || t.checksRules || t.deferred != nil {
+		err = t.Follow(now, func([]byte) bool { return true })
+	} else {
+		err = t.draft.CheckDisjoint(now)
 	}
-	return t.draft.CheckDisjoint(now)
+	return errors.Is(err, edit.ErrOverlap), plumbing.Ignore(err, edit.ErrOverlap)
+}
+
+// KeepsWrittenRow reports whether a row that the transaction writes stays as it was.
+func (t *Transaction) KeepsWrittenRow() (bool, error) {
+	if t.draft == nil {
+		return false, nil
+	}
+	return t.draft.KeepsWrittenRow()
 }
 
 // checkConstraints runs the deferred checks, and those that have passed only on an earlier state.

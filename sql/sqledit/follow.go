@@ -4,13 +4,17 @@ import (
 	"context"
 
 	"aergo/ops/edit"
+	"aergo/ops/query"
 )
 
 // IsOn reports whether the transaction starts from the state of a loaded Base.
 func (t *Transaction) IsOn(b edit.Base) bool { return b.Root() == t.opts.Base.Root() }
 
+// Snapshot returns the state from which the transaction starts.
+func (t *Transaction) Snapshot() query.Snapshot { return t.initial }
+
 // Follow moves the transaction, with its changes and savepoints, to the state of a loaded Base. Unlike
-// Rebase, it runs no statement again. See [edit.Draft.Rebase] for isWritten and the errors.
+// Replay, it runs no statement again. See [edit.Draft.Rebase] for isWritten and the errors.
 func (t *Transaction) Follow(on edit.Base, isWritten func(key []byte) bool) error {
 	if t.draft != nil && !t.IsOn(on) {
 		if err := t.draft.Rebase(on, isWritten); err != nil {

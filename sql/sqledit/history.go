@@ -13,25 +13,26 @@ import (
 // writers wait.
 const maxReplayQueryTime = time.Second
 
-// Position returns the current point in the transaction, for Rebase. Unlike Save it costs nothing, but the
-// result cannot be passed to RollbackTo.
-func (t *Transaction) Position() Savepoint {
-	if t.history.isLost {
-		return Savepoint{steps: -1}
-	}
-	return Savepoint{steps: len(t.history.steps)}
-}
+// IsFresh reports whether the client has seen nothing of the transaction's state yet.
+func (t *Transaction) IsFresh() bool { return t.CanReplay() && len(t.history.steps) == 0 }
 
-// Rebase makes the transaction start from another state, and replays its statements there up to the savepoint
-// upTo; the zero Savepoint replays none. The error wraps ErrOvertaken unless each statement gives the same
-// result as before. All savepoints except the zero Savepoint become invalid.
-func (t *Transaction) Rebase(on edit.Base, upTo Savepoint) error { return t.rebase(t.ctx, on, upTo) }
+// CanReplay reports whether the recorded statements cover all that the client has seen.
+func (t *Transaction) CanReplay() bool { return !t.history.isLost }
 
-func (t *Transaction) rebase(ctx context.Context, on edit.Base, upTo Savepoint) error {
-	if upTo.steps != 0 && t.history.isLost {
+// Replay makes the transaction start from another state, and runs its statements there. The error wraps
+// ErrOvertaken unless each gives the same result as before. All savepoints but the zero one become invalid.
+func (t *Transaction) Replay(ctx context.Context, on edit.Base) error {
+	if !t.CanReplay() {
 		return ErrOvertaken
 	}
-	replayed, err := t.replay(ctx, on, t.history.steps[:upTo.steps])
+	return t.rebase(ctx, on, t.history.steps)
+}
+
+// Restart is like Replay, but forgets the statements.
+func (t *Transaction) Restart(on edit.Base) error { return t.rebase(t.ctx, on, nil) }
+
+func (t *Transaction) rebase(ctx context.Context, on edit.Base, steps []*historyEntry) error {
+	replayed, err := t.replay(ctx, on, steps)
 	if err != nil {
 		return err
 	}

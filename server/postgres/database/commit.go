@@ -7,7 +7,6 @@ import (
 
 	"aergo/ops/edit"
 	"aergo/repo"
-	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/sql/pgschema"
 	"aergo/sql/sqledit"
@@ -24,24 +23,21 @@ type CommitResult struct {
 type CommitOptions struct {
 	sqledit.WriteOptions
 	Message string // used if the Writer makes a block
+	// Serializable requires everything that was read to be unchanged, not only the rows that are written.
+	Serializable bool
+	// ReadsCommitted says that the changes count even if the statements would now give other results.
+	ReadsCommitted bool
 	// Claims are logged with the keys of the written rows, for IsWrittenSince.
 	Claims [][]byte
 	// HoldsLocks is set if the client has asked for locks, and so relies on what it has read under them.
 	HoldsLocks bool
-	// Redo, if not nil, is called when the transaction conflicts with a concurrent commit. It runs the
-	// statements again, after the transaction has restarted on a state that no other writer can change.
+	// Redo, if not nil, is called when a replay gives other answers. It runs the statements again, after the
+	// transaction has restarted on a state that no other writer can change.
 	Redo func() error
 	// Queued, if not nil, is called once other writers can build on the changes, so that the locks of their
 	// rows are no longer needed. That happens only in a network; see queue.go.
 	Queued func()
 }
-
-// A transaction that concurrent submissions keep conflicting with is submitted at most maxAttempts times, and
-// not after maxRetryTime.
-const (
-	maxAttempts  = 16
-	maxRetryTime = 20 * time.Second
-)
 
 // HasWork reports whether Commit has anything to write or to check.
 func (t *Transaction) HasWork() bool {
@@ -68,20 +64,15 @@ func (t *Transaction) Commit(ctx context.Context, opts CommitOptions) (out Commi
 	c := &commit{t: t, opts: opts, began: time.Now(), logged: t.db.Log.newCommit(t.Scope(), t.builtOn)}
 	defer func() { t.db.Log.finish(c.logged, err == nil) }()
 	c.opts.AsOne = opts.AsOne || !t.db.IsOwn
-	c.opts.Guarded = t.isInNetwork() // a delegate may apply it to a later state
 	c.opts.Serializable = opts.Serializable || t.Doubt() != ""
-	c.checksLocks = opts.HoldsLocks && t.isInNetwork()
-	change := Change{
-		Branch: t.branch, Message: opts.Message, Write: func(s *edit.Script) error { return c.write(ctx, s) },
-		IsSerializable: c.opts.Serializable || c.checksLocks, commit: c,
-	}
+	change := Change{Branch: t.branch, Message: opts.Message, Write: func(s *edit.Script) error { return c.write(ctx, s) }, commit: c}
 	if err := c.enqueue(ctx); err != nil {
 		return out, err
 	}
 
 	for {
 		out, err = t.db.Writer.Write(ctx, t.repo, change)
-		if !errors.Is(err, errRejected) || c.attempts >= maxAttempts || time.Since(c.began) > maxRetryTime {
+		if !errors.Is(err, errRejected) || judge(c.describe()) != verdictReplay {
 			out.Split = c.split
 			return out, err
 		}
@@ -95,11 +86,10 @@ type commit struct {
 	began  time.Time
 	logged *loggedCommit
 
-	checksLocks   bool // it is replayed if another node has written meanwhile
-	isIndependent bool // see Change.IsIndependent
-	hasRewrites   bool // see Change.NeedsExactState
-	attempts      int
-	split         bool
+	isIndependent   bool // see Change.IsIndependent
+	needsExactState bool // see Change.NeedsExactState
+	attempts        int
+	split           bool
 }
 
 // write implements Change.Write.
@@ -109,30 +99,72 @@ func (c *commit) write(ctx context.Context, s *edit.Script) error {
 	if err != nil {
 		return err
 	}
-	c.attempts++
-	runsAgain := c.attempts > 1 || t.db.Log.hasLost(c.logged)
-	if c.checksLocks && !runsAgain {
-		if runsAgain, err = t.hasOtherNodeWritten(ctx, now); err != nil {
-			return err
-		}
+	r, err := c.observe(ctx, now)
+	if err != nil {
+		return c.explain(ctx, now, err)
 	}
 
-	if !runsAgain {
-		mayOverlap := !c.opts.ReadsCommitted && (t.HasSpilled() || t.db.Log.isOverlapped(c.logged, t.seen, t.WrittenKeys()))
-		c.opts.Serializable = c.opts.Serializable || mayOverlap
-		c.split, err = t.WriteTo(ctx, s, c.opts.WriteOptions)
+	c.attempts++
+	if v := judge(r); v == verdictFail {
+		err = sqledit.ErrOvertaken
+	} else if v == verdictReplay {
+		err = t.runAgain(ctx, now, c.opts.Redo)
 	}
-	if runsAgain || errors.Is(err, sqledit.ErrOvertaken) && c.opts.Redo != nil {
-		c.split = false
-		if err = t.redo(now, c.opts.Redo); err == nil && t.HasChanges() {
-			c.split, err = t.WriteTo(ctx, s, c.opts.WriteOptions)
-		}
+	if err == nil {
+		err = c.judgeLaterStates()
+	}
+	if err == nil {
+		c.split, err = t.WriteTo(ctx, s, c.opts.WriteOptions)
 	}
 	if err != nil {
 		return c.explain(ctx, now, err)
 	}
 	t.db.Log.add(c.logged, append(t.WrittenKeys(), c.opts.Claims...))
 	return nil
+}
+
+// describe returns the part of the commit's race that is known without a look at the branch.
+func (c *commit) describe() race {
+	return race{
+		readsCommitted: c.opts.ReadsCommitted, isSerializable: c.opts.Serializable, holdsLocks: c.opts.HoldsLocks,
+		restsOnReads: c.t.RestsOnReads(), canRunAgain: c.opts.Redo != nil || c.t.CanReplay(),
+		restsOnLost: c.t.db.Log.hasLost(c.logged), refusals: c.attempts, elapsed: time.Since(c.began),
+	}
+}
+
+// observe returns the commit's race on the state now. It leaves out costly facts that cannot change the
+// verdict.
+func (c *commit) observe(ctx context.Context, now edit.Base) (r race, err error) {
+	t := c.t
+	r = c.describe()
+	r.hasMoved = !t.IsOn(now)
+	if r.hasMoved && !r.readsCommitted {
+		r.hasSharedRows, _ = t.db.Log.findUnseen(t.seen, t.Scope(), t.WrittenKeys(), c.logged)
+		r.hasSharedRows = r.hasSharedRows || t.HasSpilled() // its keys are not all known
+	}
+	if r.holdsLocks && t.isInNetwork() {
+		if r.hasForeignWork, err = t.db.Log.findForeign(ctx, t.repo.Inside(), now, t.firstHeight); err != nil {
+			return r, err
+		}
+	}
+	if r.hasMoved && judge(r) == verdictWrite {
+		r.hasChangedRows, err = t.CompareRows(now)
+	}
+	return r, err
+}
+
+// judgeLaterStates sets needsExactState. A delegate that applies the batch to a later state cannot replay it,
+// and compares only the rows that it changes. So the judge is told the worst about all else.
+func (c *commit) judgeLaterStates() error {
+	if !c.t.isInNetwork() {
+		return nil
+	}
+	keepsRow, err := c.t.KeepsWrittenRow()
+	worst := race{
+		isSerializable: c.opts.Serializable, holdsLocks: c.opts.HoldsLocks, hasMoved: true, hasForeignWork: true, hasChangedRows: keepsRow,
+	}
+	c.needsExactState = judge(worst) != verdictWrite
+	return err
 }
 
 // explain returns the error that Postgres gives the loser of a race, if err comes from one. There the
@@ -155,37 +187,14 @@ func isViolation(err error) bool {
 	return ok && e.Code[:2] == pgschema.CodeUnique[:2]
 }
 
-// hasOtherNodeWritten reports whether now has a change that another node of the network has made since the
-// transaction began, or has passed on to this one. The clients of that node have not seen this one's locks.
-func (t *Transaction) hasOtherNodeWritten(ctx context.Context, now edit.Base) (bool, error) {
-	in := t.repo.Inside()
-	own, err := in.Signer(ctx, in.Config().Owner)
-	if err != nil && !errors.Is(err, key.ErrNoKey) {
-		return false, err
-	}
-	for b := now.Head; b.Height > t.firstHeight; {
-		body, err := now.Ledger.Body(ctx, b)
-		if err != nil {
-			return false, err
-		}
-		if t.db.Log.isForeign(body.Entries, b.Producer.Key == own.Identity.Key) {
-			return true, nil
-		}
-		if b, err = now.Ledger.Block(ctx, b.Parent); err != nil {
-			return false, err
-		}
-	}
-	return false, nil
-}
-
-// redo restarts the transaction on the state now, and calls run to repeat its statements. Without run, the
-// statements are replayed, and must give the results that the client has seen.
-func (t *Transaction) redo(now edit.Base, run func() error) error {
-	if run == nil {
-		return t.Rebase(now, t.Position())
-	}
-	if err := t.Rebase(now, sqledit.Savepoint{}); err != nil {
+// runAgain replays the transaction on the state now. If an answer differs and redo is not nil, it restarts
+// the transaction there, and calls redo.
+func (t *Transaction) runAgain(ctx context.Context, now edit.Base, redo func() error) error {
+	if err := t.Replay(ctx, now); redo == nil || !errors.Is(err, sqledit.ErrOvertaken) {
 		return err
 	}
-	return run()
+	if err := t.Restart(now); err != nil {
+		return err
+	}
+	return redo()
 }

@@ -77,6 +77,8 @@ type Database struct {
 	Node   Node // used only if a network runs the repository; may be nil
 	// Log is shared by all connections of a server. If it is nil, the connection has its own.
 	Log *WriteLog
+	// LockRows, unless nil, takes the locks of rows in a scope for a submission; see mempool.RowLocks.
+	LockRows func(ctx context.Context, scope string, keys [][]byte) (release func(), err error)
 	// IsOwn is set if the user owns the repository. Such a user also sees uncommitted changes, the states
 	// before earlier operations, and remote branches.
 	IsOwn bool
@@ -128,8 +130,6 @@ type Change struct {
 	Message string // used if the Writer makes a block
 	// Write writes to a script on the current state of the branch. Only its last call counts.
 	Write func(s *edit.Script) error
-	// IsSerializable is set if the writes must not be applied to a later state than the script's.
-	IsSerializable bool
 
 	commit *commit // nil unless it comes from Transaction.Commit
 }
@@ -199,7 +199,8 @@ func (t *Transaction) begin(ctx context.Context) (err error) {
 	if db.Revision == "" {
 		t.branch = cmp.Or(db.Branch, db.checkout.Branch)
 	}
-	t.scope = db.Repository + "@" + string(t.branch)
+	t.scope = scopeOf(db.Repository, t.branch)
+	t.bindSubmissions()
 
 	t.hasPool = db.IsOwn && t.branch != "" && (db.IsPinned || db.IsSwitched() || t.branch == db.checkout.Branch)
 	if t.branch != "" { // the connection works there as if it were checked out
@@ -308,15 +309,15 @@ func (t *Transaction) moveTo(v Version) {
 	t.builtOn = t.db.Log.addQueue(t.shown, v.queue)
 }
 
-// Advance moves the transaction to the current state of its branch: see sqledit.Transaction.Rebase.
-func (t *Transaction) Advance(ctx context.Context, upTo sqledit.Savepoint) error {
+// Advance moves a transaction that has read nothing yet to the current state of its branch.
+func (t *Transaction) Advance(ctx context.Context) error {
 	now, err := t.Newest(ctx)
 	if err != nil {
 		return err
 	}
-	t.NoteShown() // the old state stays if the replay fails
+	t.NoteShown() // the old state stays if the restart fails
 	t.moveTo(now)
-	return t.Rebase(now.Base, upTo)
+	return t.Restart(now.Base)
 }
 
 // Follow moves the transaction to a result of Newest: see sqledit.Transaction.Follow.
@@ -331,10 +332,12 @@ func (t *Transaction) Follow(to Version, isWritten func(key []byte) bool) error 
 // Scope returns a name for the transaction's branch that is unique across repositories.
 func (t *Transaction) Scope() string { return t.scope }
 
+func scopeOf(repository string, branch ref.Name) string { return repository + "@" + string(branch) }
+
 // IsWrittenSince reports whether another transaction of the server has written any row in keys since this
 // transaction read its state. If that one is queued, Newest looks ahead from now on.
 func (t *Transaction) IsWrittenSince(keys [][]byte) bool {
-	isWritten, isQueued := t.db.Log.findUnseen(t.seen, t.Scope(), keys)
+	isWritten, isQueued := t.db.Log.findUnseen(t.seen, t.Scope(), keys, nil)
 	t.looksAhead = t.looksAhead || isQueued
 	return isWritten
 }

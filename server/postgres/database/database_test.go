@@ -222,9 +222,9 @@ func TestSubmissionThatNoBlockHoldsCanBeTriedAgain(t *testing.T) {
 	}
 }
 
-// TestGuardsStopAMixOfTwoTransactions signs two transactions on the same state, as two nodes of a network do.
-// Each sets both cells, and changes only one of them.
-func TestGuardsStopAMixOfTwoTransactions(t *testing.T) {
+// TestStaleBatchesDoNotMix signs two transactions on the same state, as two nodes of a network do. Each sets
+// both cells, and changes only one of them.
+func TestStaleBatchesDoNotMix(t *testing.T) {
 	for _, c := range [][2]string{
 		{"UPDATE duty SET a = id % 2", "UPDATE duty SET a = 1 - id % 2"},
 		{"UPDATE duty SET a = 1, b = 0", "UPDATE duty SET a = 0, b = 1"},
@@ -240,10 +240,18 @@ func TestGuardsStopAMixOfTwoTransactions(t *testing.T) {
 			s.want(tx, sql, "")
 			var err error
 			signed[i], _, err = s.sign(sql, func(script *edit.Script) error {
-				_, err := tx.WriteTo(t.Context(), script, sqledit.WriteOptions{Guarded: true})
+				_, err := tx.WriteTo(t.Context(), script, sqledit.WriteOptions{AsOne: true})
 				return err
 			})
 			must.Do(t, err)
+			record, err := signed[i].Verify(t.Context(), s.repo.Inside())
+			must.Do(t, err)
+			keepsRow, err := tx.KeepsWrittenRow()
+			must.Do(t, err)
+			signed[i].LastHeight = record.Mark.Height + validBlocks
+			if judge(race{hasMoved: true, hasChangedRows: keepsRow}) != verdictWrite {
+				signed[i].LastHeight = record.Mark.Height + 1
+			}
 		}
 		const all = "SELECT * FROM duty"
 		first := s.begin(Name{Branch: "master"}, false)
@@ -252,11 +260,9 @@ func TestGuardsStopAMixOfTwoTransactions(t *testing.T) {
 		must.Do(t, err)
 
 		for _, each := range signed {
-			_, err := s.repo.Submit(t.Context(), each.Submission)
+			_, err := mempool.SealAtomically(t.Context(), s.repo.Inside(), each)
 			must.Do(t, err)
 		}
-		_, err = s.repo.SealSubmissions(t.Context(), "master")
-		must.Do(t, err)
 		s.want(s.begin(Name{Branch: "master"}, false), all, want)
 	}
 }
@@ -285,7 +291,7 @@ func TestStaleTransactionAppliesOnlyBesideOtherChanges(t *testing.T) {
 				return err
 			}
 			s.want(tx, c.sql, "")
-			_, err := tx.WriteTo(t.Context(), script, sqledit.WriteOptions{Guarded: true})
+			_, err := tx.WriteTo(t.Context(), script, sqledit.WriteOptions{AsOne: true})
 			return err
 		})
 		must.Do(t, err)

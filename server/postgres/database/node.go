@@ -70,7 +70,7 @@ func (t *Transaction) confirmUnchanged(ctx context.Context, opts CommitOptions) 
 	if t.IsOn(now.Base) {
 		return nil
 	}
-	return t.redo(now.Base, opts.Redo)
+	return t.runAgain(ctx, now.Base, opts.Redo)
 }
 
 // FindOutcome returns the commit that has applied the transaction which an ErrUnknown has named, or zero if

@@ -42,7 +42,7 @@ func (c *commit) enqueue(ctx context.Context) error {
 		return nil
 	}
 	keys := t.WrittenKeys()
-	if log.isOverlapped(c.logged, t.seen, keys) {
+	if isWritten, _ := log.findUnseen(t.seen, t.Scope(), keys, c.logged); isWritten {
 		log.followQueue(c.logged) // if it came first, the queued commits of these rows would be lost
 		return nil
 	}
@@ -51,12 +51,10 @@ func (c *commit) enqueue(ctx context.Context) error {
 		return err
 	}
 
-	c.hasRewrites = slices.ContainsFunc(keys, func(key []byte) bool {
-		_, isEdited := slices.BinarySearchFunc(edits, key, func(e state.Edit, key []byte) int { return bytes.Compare(e.Key, key) })
-		return !isEdited
-	})
-	needsExactState := c.hasRewrites || c.checksLocks || c.opts.Serializable
-	c.isIndependent = len(edits) > 0 && !log.awaitsEarlier(c.logged) && (!needsExactState || log.countOpen() == 1)
+	if err := c.judgeLaterStates(); err != nil {
+		return err
+	}
+	c.isIndependent = len(edits) > 0 && !log.awaitsEarlier(c.logged) && (!c.needsExactState || log.countOpen() == 1)
 
 	// A failed check may yet pass on the state on which the commit is signed.
 	mayQueue := c.opts.Queued != nil && c.opts.ReadsCommitted && !c.opts.Serializable && t.RunDeferred(ctx) == nil
@@ -91,8 +89,9 @@ func (c Change) IsIndependent() bool {
 	return c.commit != nil && c.commit.isIndependent && c.commit.attempts == 0
 }
 
-// NeedsExactState reports whether an independent change relies on more than the rows that it changes.
-func (c Change) NeedsExactState() bool { return c.IsSerializable || c.commit.hasRewrites }
+// NeedsExactState reports whether the change relies on more than the rows that it changes, and so must not be
+// applied to a later state than it was written on.
+func (c Change) NeedsExactState() bool { return c.commit != nil && c.commit.needsExactState }
 
 // AwaitsEarlier reports whether the change builds on one that is not decided yet.
 func (c Change) AwaitsEarlier() bool {
@@ -108,12 +107,8 @@ func (c Change) AwaitEarlier(ctx context.Context) error {
 // AwaitEarlier waits until the commits on which the transaction builds are decided, and reports whether all
 // were kept as it has seen them.
 func (t *Transaction) AwaitEarlier(ctx context.Context) (isKept bool, err error) {
-	for _, c := range t.builtOn {
-		select {
-		case <-c.done:
-		case <-ctx.Done():
-			return false, context.Cause(ctx)
-		}
+	if err := awaitAll(ctx, t.builtOn); err != nil {
+		return false, err
 	}
 	return !slices.ContainsFunc(t.builtOn, func(c *loggedCommit) bool { return c.isLost }), nil
 }
@@ -206,6 +201,32 @@ func (l *WriteLog) readQueue(ctx context.Context, scope string) (clock uint64, q
 			return 0, nil, nil, context.Cause(ctx)
 		}
 	}
+}
+
+// AwaitQueued waits for the queued commits that write any row in keys. They have given up their locks, and
+// only a transaction can build on them.
+func (l *WriteLog) AwaitQueued(ctx context.Context, scope string, keys [][]byte) error {
+	var queued []*loggedCommit
+	l.mu.Lock()
+	l.anyWriter(scope, keys, func(c *loggedCommit) bool {
+		if c.isQueued {
+			queued = append(queued, c)
+		}
+		return false
+	})
+	l.mu.Unlock()
+	return awaitAll(ctx, queued)
+}
+
+func awaitAll(ctx context.Context, commits []*loggedCommit) error {
+	for _, c := range commits {
+		select {
+		case <-c.done:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+	return nil
 }
 
 // buildsOnLost must be called with the log's lock.

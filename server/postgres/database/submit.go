@@ -62,7 +62,7 @@ func Sign(ctx context.Context, r *repo.Repo, base mempool.BaseState, c Change) (
 		s.PutValues = draft.PutValues
 	}
 	switch {
-	case r.IsDelegated() && c.IsSerializable:
+	case r.IsDelegated() && c.NeedsExactState():
 		s.LastHeight = base.Head.Height + 1
 	case r.IsDelegated():
 		s.LastHeight = base.Head.Height + validBlocks
@@ -115,8 +115,7 @@ func baseOf(ctx context.Context, r *plumbing.Repository, base mempool.BaseState)
 // errRejected means that a submission was refused without any effect, so it can be retried.
 var errRejected = errors.New("the transaction was rejected")
 
-// CheckApplied returns nil if a block has applied a submission, and otherwise an error with the reason. The
-// submission must be a single transaction, or have been sealed as a whole.
+// CheckApplied returns nil if a block has applied a whole batch, and otherwise an error with the reason.
 func CheckApplied(s repo.SubmitResult) error {
 	if !s.Settled() {
 		advice := fmt.Sprintf("run SELECT aergo_outcome('%s') for its commit; NULL is definite once a later write has succeeded", s.Batch)
@@ -125,12 +124,5 @@ func CheckApplied(s repo.SubmitResult) error {
 	if !s.Held() {
 		return fmt.Errorf("%w: %w: %s", sqledit.ErrOvertaken, errRejected, s.Refusal)
 	}
-	excluded := s.Exclusions()
-	if len(excluded) == 0 {
-		return nil
-	}
-
-	const hint = "its changes were not applied; aergo conflicts shows it, and aergo resolve CHANGE --keep-local discards it"
-	return problem.WithHint(hint, fmt.Errorf("%w: commit %s excluded the transaction: %s",
-		sqledit.ErrOvertaken, s.Block.Short(), excluded[0].Reason))
+	return nil
 }

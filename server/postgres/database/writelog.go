@@ -1,11 +1,16 @@
 package database
 
 import (
+	"context"
+	"errors"
 	"hash/maphash"
 	"slices"
 	"sync"
 
 	"aergo/branch"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/state"
 )
@@ -14,9 +19,7 @@ import (
 // to use, and safe for concurrent use.
 //
 // Comparing two states shows only the writes that changed something. Clients also lock a row by setting it to
-// its own value: if two transactions run UPDATE shifts SET n = n WHERE id = 1 and then count the doctors on
-// call, Postgres does not let both rely on the same count. The log shows the second COMMIT that the row was
-// written meanwhile, so it runs its statements again.
+// its own value, which only this log shows; see judge.
 type WriteLog struct {
 	mu    sync.Mutex
 	seed  maphash.Seed
@@ -73,22 +76,16 @@ func (l *WriteLog) hasUnseen(from viewpoint, scope string) bool {
 }
 
 // findUnseen reports whether any row in keys was written by a commit that is hidden from a viewpoint, and
-// whether by one that is still queued.
-func (l *WriteLog) findUnseen(from viewpoint, scope string, keys [][]byte) (isWritten, isQueued bool) {
+// whether by one that is still queued. The commit own, which may be nil, does not count.
+func (l *WriteLog) findUnseen(from viewpoint, scope string, keys [][]byte, own *loggedCommit) (isWritten, isQueued bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	isQueued = l.anyWriter(scope, keys, func(c *loggedCommit) bool {
-		isWritten = isWritten || !from.sees(c)
-		return !from.sees(c) && c.isQueued && c.end == 0
+		isHidden := c != own && !from.sees(c)
+		isWritten = isWritten || isHidden
+		return isHidden && c.isQueued && c.end == 0
 	})
 	return isWritten, isQueued
-}
-
-// isOverlapped is like findUnseen for the rows of a commit, which does not count itself.
-func (l *WriteLog) isOverlapped(own *loggedCommit, from viewpoint, keys [][]byte) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.anyWriter(own.scope, keys, func(c *loggedCommit) bool { return c != own && !from.sees(c) })
 }
 
 // anyWriter reports whether match accepts one of the last writers of some rows. The caller holds the lock.
@@ -161,6 +158,28 @@ func (l *WriteLog) AddForeign(batch object.Hash) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.foreign.add(batch)
+}
+
+// findForeign reports whether the blocks of now above a height have a change that another node of the network
+// has made, or has passed on to this one.
+func (l *WriteLog) findForeign(ctx context.Context, r *plumbing.Repository, now edit.Base, height uint64) (bool, error) {
+	own, err := r.Signer(ctx, r.Config().Owner)
+	if err != nil && !errors.Is(err, key.ErrNoKey) {
+		return false, err
+	}
+	for b := now.Head; b.Height > height; {
+		body, err := now.Ledger.Body(ctx, b)
+		if err != nil {
+			return false, err
+		}
+		if l.isForeign(body.Entries, b.Producer.Key == own.Identity.Key) {
+			return true, nil
+		}
+		if b, err = now.Ledger.Block(ctx, b.Parent); err != nil {
+			return false, err
+		}
+	}
+	return false, nil
 }
 
 // isForeign reports whether a block with the given entries has changes that were not made at this server.

@@ -135,6 +135,29 @@ func (m *Manager) Acquire(ctx context.Context, owner Owner, req Request, wait bo
 	return context.Cause(ctx)
 }
 
+// AcquireAll takes all of some locks, or none. While it waits for one, it holds none of the others: the owner
+// has not chosen their order, and so must not get a deadlock because of it.
+func (m *Manager) AcquireAll(ctx context.Context, owner Owner, all []Request) error {
+	for i := 0; i < len(all); i++ {
+		if m.Acquire(ctx, owner, all[i], false) == nil {
+			continue
+		}
+		m.ReleaseAll(owner, all[:i])
+		if err := m.Acquire(ctx, owner, all[i], true); err != nil {
+			return err
+		}
+		all[0], all[i], i = all[i], all[0], 0
+	}
+	return nil
+}
+
+// ReleaseAll calls Release for each request.
+func (m *Manager) ReleaseAll(owner Owner, all []Request) {
+	for _, req := range all {
+		m.Release(owner, req)
+	}
+}
+
 // enqueue grants a lock or refuses it. If the owner has to wait, it returns the owner's entry in the lock's
 // queue.
 func (m *Manager) enqueue(owner Owner, req Request, wait bool) (*waiter, error) {
