@@ -33,7 +33,8 @@ const (
 )
 
 // scratchDatabases are the databases that the clients of a local server have created, as test runners do.
-// Each is a repository of its own in a temporary folder, with a key that exists only in memory.
+// Each is a repository of its own in a temporary folder, with keys that exist only in memory. It is
+// encrypted if the served repository is.
 type scratchDatabases struct {
 	own LocalRepository
 
@@ -114,6 +115,11 @@ func (d *scratchDatabases) create(ctx context.Context, name string) error {
 		return errorf(codeLimit, "remove one with DROP DATABASE", "there are %d scratch databases already", len(d.all))
 	}
 
+	served, release, err := d.own.Open(ctx)
+	if err != nil {
+		return err
+	}
+	defer release()
 	private, err := key.Generate(rand.Reader)
 	if err != nil {
 		return err
@@ -124,7 +130,7 @@ func (d *scratchDatabases) create(ctx context.Context, name string) error {
 	}
 	const owner = "scratch"
 	keys := key.NewKeyring(memfs.New()).With(owner, private)
-	opts := repo.Options{Keys: keys, Identity: owner, DerivedPath: filepath.Join(folder, "derived")}
+	opts := repo.Options{Keys: keys, Identity: owner, DerivedPath: filepath.Join(folder, "derived"), Encrypt: served.Inside().Cipher() != nil}
 	r, err := repo.Init(ctx, osfs.New(folder, osfs.WithBoundOS()), opts)
 	if err != nil {
 		return errors.Join(err, os.RemoveAll(folder))

@@ -1,13 +1,17 @@
 package postgres
 
 import (
+	"bytes"
+	"io/fs"
 	"os"
+	"path/filepath"
 	"strconv"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
 
 	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
 )
 
 func (w *world) scratchFolder(name string) string {
@@ -67,4 +71,30 @@ func TestScratchDatabasesAreRefused(t *testing.T) {
 		c.succeed("CREATE DATABASE d" + strconv.Itoa(i))
 	}
 	c.check("CREATE DATABASE a", "54000")
+}
+
+func TestScratchDatabaseIsEncryptedLikeTheRepository(t *testing.T) {
+	const planted = "the-planted-secret"
+	for _, encrypts := range []bool{false, true} {
+		opts := repotest.Options(t)
+		opts.Encrypt = encrypts
+		w := newWorldWithOptions(t, opts)
+		w.connect("postgres").run("CREATE DATABASE tests")
+		c := w.connect("tests")
+		c.run("CREATE TABLE t (id serial PRIMARY KEY, note text)", "CREATE INDEX ON t (note)", "INSERT INTO t (note) VALUES ('"+planted+"')")
+		c.check("SELECT id FROM t WHERE note = '"+planted+"'", "1")
+
+		isFound := false
+		must.Do(t, filepath.WalkDir(w.scratchFolder("tests"), func(path string, e fs.DirEntry, err error) error {
+			if err != nil || e.IsDir() {
+				return err
+			}
+			data, err := os.ReadFile(path)
+			isFound = isFound || bytes.Contains(data, []byte(planted))
+			return err
+		}))
+		if isFound == encrypts {
+			t.Errorf("encrypted: %v; the text is readable: %v", encrypts, isFound)
+		}
+	}
 }
