@@ -14,7 +14,7 @@ import (
 	"aergo/internal/test/pgcluster"
 )
 
-const postgresMethod = "One client runs each job once against `aergo sql --serve` and PostgreSQL. Both sync every transaction to disk.\n" +
+const postgresMethod = "One client runs each job once against `aergo sql --serve` and PostgreSQL. Both sync every transaction, and use no TLS.\n" +
 	"The processor time is the server's. COPY and `import` fill the same declared table with pgbench's rows."
 
 // sqlServer is a running server of Postgres' protocol.
@@ -29,7 +29,7 @@ func (t *tableBench) startSQLServers() []sqlServer {
 	t.run(t.aergo, folder, "init")
 	ours := t.serve("-C", folder, "sql", "--serve")
 	theirs, pid := pgcluster.StartProcess(t.b, "-c", "fsync=on")
-	return []sqlServer{{"aergo", ours.URL, ours.pid}, {"PostgreSQL", theirs, pid}}
+	return []sqlServer{{"aergo", ours.URL + "?sslmode=disable", ours.pid}, {"PostgreSQL", theirs, pid}}
 }
 
 // busyTime returns the processor time of a server with all its children.

@@ -5,6 +5,10 @@ import (
 	"strconv"
 	"sync"
 	"testing"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"aergo/internal/test/must"
 )
 
 // concurrently opens the given number of connections, runs fn on all of them in parallel, and waits.
@@ -117,4 +121,15 @@ func TestLockDoesNotMoveASnapshot(t *testing.T) {
 	a.check("BEGIN; SELECT count(*) FROM accounts", "BEGIN; 2")
 	b.do("UPDATE accounts SET balance = 99 WHERE id = 1")
 	a.check("SELECT pg_try_advisory_xact_lock(1); "+read, "t; 10", "UPDATE accounts SET balance = 1 WHERE id = 2; COMMIT", "40001")
+}
+
+func TestQueryOfADisconnectedClientFreesItsLocks(t *testing.T) {
+	w := newWorld(t, func(o *Options) { o.Report = func(Report) {} })
+	gone := w.connect("shop")
+	gone.run("SELECT pg_advisory_lock(1)")
+	conn := gone.PgConn()
+	conn.Frontend().Send(&pgproto3.Query{String: endlessCTE + "SELECT count(*) FROM n"})
+	must.Do(t, conn.Frontend().Flush())
+	must.Do(t, conn.Conn().Close())
+	w.connect("shop").run("SELECT pg_advisory_lock(1)")
 }

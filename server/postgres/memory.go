@@ -167,7 +167,7 @@ func (s *session) reserveQuery(moreBytes int64) error {
 		return nil
 	}
 
-	timeout := time.After(limits.wait)
+	var timeout <-chan time.Time
 	for !w.hasOverdraft {
 		ok, released := limits.work.tryAcquire(int(moreBytes))
 		if ok {
@@ -176,6 +176,9 @@ func (s *session) reserveQuery(moreBytes int64) error {
 		}
 		if s.isCommitting { // do not wait: the overdraft's holder may need our write lock
 			break
+		}
+		if timeout == nil {
+			timeout = time.After(limits.wait)
 		}
 		select {
 		case <-released:

@@ -92,7 +92,7 @@ func (s *session) newCatalog() *pgcatalog.Catalog {
 // serveMessages handles messages until the client disconnects, an I/O error occurs, or the session is
 // canceled.
 func (s *session) serveMessages(end context.CancelCauseFunc) error {
-	s.in = pgproto3.NewBackend(s.readAhead(end), nil)
+	s.in = pgproto3.NewBackend(s.newInboundReader(end), nil)
 	s.in.SetMaxBodyLen(maxMessageBytes)
 	_ = s.sendReady() // a failure is recorded in writeErr
 

@@ -92,7 +92,7 @@ var knownSettings = [...]setting{
 
 func lookupSetting(name string) *setting {
 	for i := range knownSettings {
-		if strings.EqualFold(knownSettings[i].name, name) {
+		if len(knownSettings[i].name) == len(name) && strings.EqualFold(knownSettings[i].name, name) {
 			return &knownSettings[i]
 		}
 	}

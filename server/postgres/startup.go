@@ -37,9 +37,12 @@ func (v *Server) serve(ctx context.Context, conn net.Conn) {
 		end(nil)
 		_ = s.conn.Close()
 	}()
-	// Give a blocked read or write a short deadline, so that the client can still be sent the reason for
-	// closing.
-	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now().Add(closeGracePeriod)) })()
+	// End a blocked read, and give a write a short deadline, so that the client can still be sent the reason
+	// for closing.
+	defer context.AfterFunc(ctx, func() {
+		_ = conn.SetReadDeadline(time.Now())
+		_ = conn.SetWriteDeadline(time.Now().Add(closeGracePeriod))
+	})()
 	defer v.unregister(s)
 
 	began := time.Now()

@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
-	"net"
+	"os"
 	"reflect"
 	"time"
 
@@ -81,13 +81,19 @@ func (s *session) receive() (pgproto3.FrontendMessage, error) {
 	return msg, s.readErr
 }
 
-// inboundReader reads ahead of a session, so that a query is canceled when its client disconnects. It also
-// tracks message boundaries: pgproto3 allocates a message as soon as it knows the length, so the header of a
-// large message is held back until the server has memory for it.
+// inboundReader reads a session's connection. It tracks message boundaries: pgproto3 allocates a message as
+// soon as it knows the length, so the header of a large message is held back until the server has memory for
+// it.
+//
+// The session reads for itself, since a second goroutine would cost as much as a small query. If it stays
+// away for watchDelay, a timer begins the next read, to cancel a query whose client has disconnected.
 type inboundReader struct {
 	session *session
-	chunks  chan []byte // closed after the last chunk
-	rest    []byte
+	watch   *time.Timer
+	ahead   chan chunk // gets the result of the read that watch has begun
+
+	buffer [16 << 10]byte
+	chunk  // what is left of the last read
 
 	header       [5]byte   // kind and length of the current message
 	unreadHeader []byte    // the part of header that Read has not returned yet
@@ -95,27 +101,28 @@ type inboundReader struct {
 	deadline     time.Time // for the next bytes of a large message; zero otherwise
 }
 
-// readAhead starts reading from the connection. It calls cancel shortly after the connection has ended, so
-// that quick statements that the client sent before disconnecting still run.
-func (s *session) readAhead(cancel context.CancelCauseFunc) *inboundReader {
-	in := &inboundReader{session: s, chunks: make(chan []byte)}
-	go func(conn net.Conn) {
-		defer close(in.chunks)
-		var buffers [2][8 << 10]byte // the session is done with one buffer when it takes the other
-		for i := 0; ; i = 1 - i {
-			n, err := conn.Read(buffers[i][:])
-			select {
-			case in.chunks <- buffers[i][:n]:
-			case <-s.ctx.Done():
-				return
-			case <-afterFailure(err):
-				cancel(errGone)
-			}
-			if err != nil {
-				return
-			}
+// A chunk is the result of one read.
+type chunk struct {
+	rest []byte
+	err  error
+}
+
+const watchDelay = 200 * time.Millisecond
+
+// newInboundReader returns a reader that calls cancel shortly after the connection has ended, so that quick
+// statements that the client sent before disconnecting still run.
+func (s *session) newInboundReader(cancel context.CancelCauseFunc) *inboundReader {
+	in, conn := &inboundReader{session: s, ahead: make(chan chunk)}, s.conn
+	in.watch = time.AfterFunc(watchDelay, func() {
+		buffer := make([]byte, len(in.buffer)) // the session may still be using its own
+		n, err := conn.Read(buffer)
+		select {
+		case in.ahead <- chunk{buffer[:n], err}:
+		case <-s.ctx.Done(): // nobody reads any more
+		case <-afterFailure(err):
+			cancel(errGone)
 		}
-	}(s.conn)
+	})
 	return in
 }
 
@@ -180,38 +187,65 @@ func (in *inboundReader) beginMessage() error {
 
 // readChunk returns bytes that have arrived, and waits if there are none.
 func (in *inboundReader) readChunk(p []byte) (int, error) {
-	s := in.session
-	var idle, stalled <-chan time.Time
-	patience := s.server.opts.Patience
-	if len(in.rest) == 0 && s.hasOpenTransaction() {
-		sessionTimeout := s.settings.duration("idle_in_transaction_session_timeout")
-		if sessionTimeout > 0 && s.block.tx != nil {
-			patience = min(patience, sessionTimeout)
-		}
-		idle = time.After(patience)
-	}
-	if len(in.rest) == 0 && !in.deadline.IsZero() {
-		stalled = time.After(time.Until(in.deadline))
-	}
-
 	for len(in.rest) == 0 {
-		var open bool
-		select {
-		case in.rest, open = <-in.chunks:
-			if !open && s.ctx.Err() == nil {
-				return 0, io.EOF
-			}
-		case <-s.ctx.Done():
-			return 0, context.Cause(s.ctx)
-		case <-stalled:
-			return 0, errorf(codeProtocol, "send smaller statements", "a large message is arriving at less than %d KiB a second",
-				minBytesPerSecond>>10)
-		case <-idle:
-			return 0, errorf(codeIdle, "end transactions with COMMIT or ROLLBACK", "the transaction has been idle for %v", patience)
+		if in.err != nil {
+			return 0, in.err
 		}
+		in.fill()
 	}
-
 	n := copy(p, in.rest)
 	in.rest = in.rest[n:]
 	return n, nil
+}
+
+// fill waits for the next chunk.
+func (in *inboundReader) fill() {
+	s := in.session
+	until, patience := in.deadline, s.server.opts.Patience
+	if s.hasOpenTransaction() {
+		if timeout := s.settings.duration("idle_in_transaction_session_timeout"); timeout > 0 && s.block.tx != nil {
+			patience = min(patience, timeout)
+		}
+		if idle := time.Now().Add(patience); until.IsZero() || idle.Before(until) {
+			until = idle
+		}
+	}
+
+	in.chunk = in.readUntil(until)
+	switch {
+	case s.ctx.Err() != nil:
+		in.chunk = chunk{err: context.Cause(s.ctx)}
+	case in.err == nil:
+		in.watch.Reset(watchDelay)
+	case !errors.Is(in.err, os.ErrDeadlineExceeded):
+		in.err = io.EOF
+	case until.Equal(in.deadline):
+		in.err = errorf(codeProtocol, "send smaller statements", "a large message is arriving at less than %d KiB a second",
+			minBytesPerSecond>>10)
+	default:
+		in.err = errorf(codeIdle, "end transactions with COMMIT or ROLLBACK", "the transaction has been idle for %v", patience)
+	}
+}
+
+// readUntil reads once. The end of the session's context ends the read by a deadline; see Server.serve.
+func (in *inboundReader) readUntil(deadline time.Time) chunk {
+	s := in.session
+	isReading := !in.watch.Stop()
+	if !deadline.IsZero() {
+		_ = s.conn.SetReadDeadline(deadline) // fails only if the read will
+		defer func() { _ = s.conn.SetReadDeadline(time.Time{}) }()
+	}
+	if err := s.ctx.Err(); err != nil { // its deadline may have been replaced
+		return chunk{err: err}
+	}
+	if !isReading {
+		n, err := s.conn.Read(in.buffer[:])
+		return chunk{in.buffer[:n], err}
+	}
+	select {
+	case got := <-in.ahead:
+		return got
+	case <-s.ctx.Done():
+		return chunk{err: s.ctx.Err()}
+	}
 }

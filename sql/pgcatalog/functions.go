@@ -52,6 +52,9 @@ func (d *Database) Functions(name string) []*pgtype.Function {
 // mayBeFunction reports whether name could be a catalog function. It lets ordinary statements skip building
 // the function table.
 func mayBeFunction(name string) bool {
+	if name == "current_timestamp" || name == "current_date" {
+		return false
+	}
 	for _, prefix := range [...]string{"pg_", "_pg_", "current_", "has_", "to_reg", "txid_"} {
 		if strings.HasPrefix(name, prefix) {
 			return true

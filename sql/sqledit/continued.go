@@ -38,10 +38,7 @@ func (t *Transaction) continuesMigration(ctx context.Context) (bool, error) {
 	if listData(t.history.footprint.Reads) == nil || len(t.history.steps) == 0 {
 		return false, nil
 	}
-	now, err := t.draft.Base()
-	if err != nil {
-		return false, err
-	}
+	now := t.opts.Base
 	if !t.opts.IsCommit {
 		return t.fillsSince(ctx, now.Ledger, now.Head)
 	}
