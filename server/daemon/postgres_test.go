@@ -459,16 +459,20 @@ func TestTransfersBesideSubmissionsAreWholeOrAbsent(t *testing.T) {
 	w := newWorld(t)
 	d, c := w.startWithPurses()
 	var added, moved atomic.Int64
+	var batches sync.Map // equal submissions in one millisecond are one
 	var isDone atomic.Bool
 	var submitting, transferring sync.WaitGroup
 	for range submitters {
 		submitting.Go(func() {
 			for !isDone.Load() {
-				if _, err := submitAs(t.Context(), d, "ada", "shop", addCoin); err != nil {
+				out, err := submitAs(t.Context(), d, "ada", "shop", addCoin)
+				if err != nil {
 					t.Error(err)
 					return
 				}
-				added.Add(1)
+				if _, isKnown := batches.LoadOrStore(out.Batch, true); !isKnown {
+					added.Add(1)
+				}
 			}
 		})
 	}

@@ -12,7 +12,9 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/mempool"
 	"aergo/repo"
+	"aergo/repo/lock"
 	"aergo/repo/object"
+	"aergo/repo/ref"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtable"
 	"aergo/sql/pgtype"
@@ -309,4 +311,41 @@ func TestStaleTransactionAppliesOnlyBesideOtherChanges(t *testing.T) {
 			t.Error("a batch with a wrong seal is verified")
 		}
 	}
+}
+
+func TestSubmissionThatWaitsTooLongForARowIsBusy(t *testing.T) {
+	s := newShop(t)
+	tx := s.begin(Name{Branch: "master"}, false)
+	s.want(tx, "DELETE FROM t WHERE id = 1", "")
+	written := tx.WrittenKeys()
+	batch, _, err := s.sign("", func(script *edit.Script) error {
+		_, err := tx.WriteTo(t.Context(), script, sqledit.WriteOptions{})
+		return err
+	})
+	must.Do(t, err)
+
+	mempool.Of(s.repo.Inside()).SetRowLocks(func(_ context.Context, _ ref.Name, keys [][]byte) (func(), error) {
+		if fmt.Sprint(keys) != fmt.Sprint(written) {
+			t.Errorf("the submission locks %q, and writes %q", keys, written)
+		}
+		return nil, context.DeadlineExceeded
+	})
+	if _, err := s.repo.Submit(t.Context(), batch.Submission); !errors.Is(err, lock.ErrBusy) {
+		t.Error(err)
+	}
+}
+
+func TestSubmissionWaitsForAQueuedCommitOfItsRow(t *testing.T) {
+	var log WriteLog
+	row, other := [][]byte{[]byte("row")}, [][]byte{[]byte("other")}
+	c := log.newCommit("shop", nil)
+	log.enqueue(c, nil, row)
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	must.Do(t, log.AwaitQueued(ended, "shop", other))
+	if err := log.AwaitQueued(ended, "shop", row); !errors.Is(err, context.Canceled) {
+		t.Error(err)
+	}
+	log.finish(c, true)
+	must.Do(t, log.AwaitQueued(t.Context(), "shop", row))
 }

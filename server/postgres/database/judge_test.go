@@ -25,7 +25,7 @@ func TestJudge(t *testing.T) {
 		"a block has refused it":             {race{refusals: maxRefusals - 1, elapsed: maxRetryTime}, [3]verdict{replay, replay, replay}},
 		"too many have refused it":           {race{refusals: maxRefusals}, [3]verdict{fail, fail, fail}},
 		"it was refused late":                {race{refusals: 1, elapsed: maxRetryTime + 1}, [3]verdict{fail, fail, fail}},
-		"it has waited long for its turn":    {race{hasMoved: true, hasChangedRows: true, elapsed: time.Hour}, [3]verdict{replay, replay, replay}},
+		"it has waited long for its turn":    {race{restsOnLost: true, elapsed: time.Hour}, [3]verdict{replay, replay, replay}},
 	} {
 		for level, want := range c.want {
 			r := c.race
@@ -33,7 +33,8 @@ func TestJudge(t *testing.T) {
 			if got := judge(r); got != want {
 				t.Errorf("%s, at level %d: got %s, want %s", name, level, got, want)
 			}
-			if r.canRunAgain = false; want == replay {
+			r.canRunAgain = false
+			if want == replay {
 				want = fail
 			}
 			if got := judge(r); got != want {
