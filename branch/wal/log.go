@@ -96,6 +96,15 @@ func (l Log) AppendUnsynced(at Position, frame []byte) error {
 	})
 }
 
+// Sync makes the current file durable, which ends at a position.
+func (l Log) Sync(at Position) error {
+	if err := l.extend(at, durable.File); err != nil {
+		return err
+	}
+	l.NoteDurable(at.File, at.LengthBytes)
+	return nil
+}
+
 // extend calls add to write at the position at.
 func (l Log) extend(at Position, add func(billy.File) error) error {
 	f, err := l.fs.OpenFile(l.Name(at.File), os.O_RDWR, 0o644)

@@ -166,13 +166,27 @@ func (p timedLock) Around(fn func(lock.Lock) lock.Lock) lock.Lock {
 // Acquire implements lock.Lock. The time limit for waiting starts when the lock is found to be held, so a
 // free lock is acquired even with a limit of zero.
 func (p timedLock) Acquire(ctx context.Context, wait func(holder string)) (func(), error) {
+	return p.acquire(ctx, wait, p.Lock.Acquire)
+}
+
+// AcquireBriefly implements lock.Brief.
+func (p timedLock) AcquireBriefly(ctx context.Context, wait func(holder string)) (func(), error) {
+	if brief, ok := p.Lock.(lock.Brief); ok {
+		return p.acquire(ctx, wait, brief.AcquireBriefly)
+	}
+	return p.Acquire(ctx, wait)
+}
+
+func (p timedLock) acquire(
+	ctx context.Context, wait func(string), take func(context.Context, func(string)) (func(), error),
+) (func(), error) {
 	if p.limit < 0 {
-		return p.Lock.Acquire(ctx, wait)
+		return take(ctx, wait)
 	}
 	waiting, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var limit *time.Timer
-	release, err := p.Lock.Acquire(waiting, func(holder string) {
+	release, err := take(waiting, func(holder string) {
 		if wait != nil && p.limit > 0 {
 			wait(holder)
 		}

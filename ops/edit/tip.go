@@ -1,7 +1,9 @@
 package edit
 
 import (
+	"bytes"
 	"context"
+	"slices"
 	"sync"
 
 	"aergo/branch"
@@ -16,8 +18,8 @@ import (
 // A tip is a branch with its pool and the state after that pool. It is immutable.
 //
 // A server that runs many small transactions keeps its tips in memory, so that none has to read or execute
-// the pool. Every change of a repository appends to the operation log, whichever process makes it. So a tip
-// is up to date for as long as the log has the same stamp.
+// the pool. Every change of a repository appends to the operation log, except for this process's own run of
+// transactions. So a tip is up to date for as long as the log has the same stamp.
 type tip struct {
 	stamp plumbing.LogStamp
 	head  branch.Block
@@ -51,7 +53,7 @@ func (c *tipCache) nodeCache(r *plumbing.Repository, head object.Hash) *state.Ca
 // find returns the tip of a branch if it is cached and up to date, and the stamp that it must have.
 func (c *tipCache) find(r *plumbing.Repository, name ref.Name) (*tip, plumbing.LogStamp, error) {
 	stamp, err := r.LogStamp()
-	if t, ok := c.tips.Get(name); ok && err == nil && t.stamp == stamp {
+	if t, _ := c.tips.Get(name); t != nil && err == nil && t.stamp == stamp {
 		return t, stamp, nil
 	}
 	return nil, stamp, err
@@ -80,13 +82,26 @@ func (c *tipCache) load(ctx context.Context, r *plumbing.Repository, name ref.Na
 		return nil, err
 	}
 	t.state.cache = c.nodeCache(r, b.Head)
+	if old, _ := c.tips.Get(name); old != nil && old.isSameAs(t) { // as after the end of a run
+		t.state = old.state
+	}
 	on, err := t.base(l).Load(ctx, r)
 	if err != nil {
 		return nil, err
 	}
 	t.state = on.state
-	c.tips.Add(name, t)
+	if !r.MayGrowUnlogged(ctx, name) {
+		c.tips.Add(name, t)
+	}
 	return t, nil
+}
+
+// isSameAs reports whether other has the same head and pool, with no erasure in between.
+func (t *tip) isSameAs(other *tip) bool {
+	a, b := plumbing.PendingIn(t.pool), plumbing.PendingIn(other.pool)
+	return a != nil && b != nil && t.head.ID == other.head.ID && t.pool.Position == other.pool.Position &&
+		t.state.cache == other.state.cache && slices.Equal(a.Closed, b.Closed) &&
+		slices.EqualFunc(a.Open.Encoded(), b.Open.Encoded(), bytes.Equal)
 }
 
 func (t *tip) base(l *branch.Ledger) Base {
@@ -141,31 +156,32 @@ func RunOnTip(ctx context.Context, r *plumbing.Repository, name ref.Name, op str
 	if err := r.CheckCanExecute(); err != nil {
 		return out, err
 	}
-	unlock, err := r.Acquire(ctx)
-	if err != nil {
-		return out, err
-	}
-	defer unlock()
 
 	tips := tipsOf(r)
 	var written *Script
-	err = r.UpdateLocked(ctx, op, func(c *plumbing.Change) error {
+	err := r.UpdateResident(ctx, op, func(c *plumbing.Change) error {
 		s, err := tips.extendPool(ctx, c, &out, fn)
 		if err == nil && len(c.Pools) > 0 {
 			tips.writing.Lock()
 			written = s
 		}
 		return err
+	}, func(err error) {
+		if written == nil {
+			return
+		}
+		defer tips.writing.Unlock()
+		if err != nil {
+			tips.forget(name)
+		} else if tips.advance(ctx, written) != nil { // the change is durable, and the next reader can load the tip
+			tips.forget(name)
+		}
 	})
-	if written == nil {
-		return out, err
-	}
-	defer tips.writing.Unlock()
-	if err == nil {
-		_ = tips.advance(ctx, written) // the change is durable, and the next reader can load the tip
-	}
 	return out, err
 }
+
+// forget drops the tip of a branch, whose pool may have changed under the same stamp.
+func (c *tipCache) forget(name ref.Name) { c.tips.Add(name, nil) }
 
 // extendPool runs fn on the tip of out.Branch, and records the extended pool in change.
 func (c *tipCache) extendPool(ctx context.Context, change *plumbing.Change, out *PendingSummary, fn func(*Script) error) (*Script, error) {
@@ -174,7 +190,7 @@ func (c *tipCache) extendPool(ctx context.Context, change *plumbing.Change, out 
 	if err != nil {
 		return nil, err
 	}
-	if t == nil || !r.PendingJournal(out.Branch).EndsAt(t.pool.Position) { // a rollback or a repair is not logged
+	if t == nil || !change.PoolEndsAt(out.Branch, t.pool.Position) { // a rollback or a repair is not logged
 		if t, err = c.load(ctx, r, out.Branch, stamp); err != nil {
 			return nil, err
 		}

@@ -94,7 +94,8 @@ func SealAtomically(ctx context.Context, r *plumbing.Repository, first WholeBatc
 
 // sealBatches makes the block of SealAtomically through update, which is r.Update or r.UpdateLocked.
 func sealBatches(
-	ctx context.Context, r *plumbing.Repository, batches []WholeBatch, update func(context.Context, string, func(*plumbing.Change) error) error,
+	ctx context.Context, r *plumbing.Repository, batches []WholeBatch,
+	update func(context.Context, string, func(*plumbing.Change) error) error,
 ) (SubmitResult, error) {
 	decoded := make([]*branch.AcceptedBatch, len(batches))
 	for i, b := range batches {

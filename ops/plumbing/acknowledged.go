@@ -37,7 +37,8 @@ const (
 // fixed, but it does not interpret this value, and earlier releases read only the position.
 type loggedPool struct {
 	wal.Position
-	Clients clientEffect `json:"clients,omitempty"`
+	Clients  clientEffect `json:"clients,omitempty"`
+	OpensRun bool         `json:"run,omitempty"` // only in an intent; see resident.go
 }
 
 // Acknowledge declares that the last pool edit of c adds transactions that a client has committed.
@@ -51,6 +52,9 @@ func (c *Change) Note(format string, args ...any) {
 // checkAcknowledged fails with ErrAcknowledged if the branches would have fewer acknowledged transactions
 // after c, and c does not say that it discards them.
 func (c *Change) checkAcknowledged(ctx context.Context, op string) error {
+	if c.AppendsOnly {
+		return nil
+	}
 	var losers []*PoolEdit
 	var before, after uint64
 	for i := range c.Pools {

@@ -48,7 +48,8 @@ type Change struct {
 	// Force allows the change to remove blocks from a branch even if other repositories may have them.
 	Force bool
 	// AppendsOnly declares that the change only adds to one pool. That write is atomic by itself, so the
-	// intent is not synced. A power failure may then leave the whole change without its line in the log.
+	// intent is not synced. A power failure may then leave the whole change without its line in the log. A
+	// client's transaction may do without both; see resident.go.
 	AppendsOnly bool
 
 	firsts    []*Change // see CommitFirst
@@ -56,6 +57,8 @@ type Change struct {
 	undone    []rewind  // set by Undo; checked instead of the moves in Branches
 	isUpgrade bool      // the change upgrades the repository unasked; see outdated.go
 	committed bool      // Writer has committed its objects to the store
+
+	resumed *clientRun // nil unless UpdateResident has found its run open
 
 	baseBoundary map[object.Hash]bool // set by SetBoundary in an overlay
 }
@@ -90,19 +93,19 @@ func (r *Repository) Update(ctx context.Context, op string, fn func(c *Change) e
 		return err
 	}
 	defer unlock()
-	return r.commitChange(ctx, changeLock, op, fn)
+	return (&Change{Repo: r}).commit(ctx, changeLock, op, fn)
 }
 
 // UpdateLocked is like Update, but the caller holds the lock.
 func (r *Repository) UpdateLocked(ctx context.Context, op string, fn func(c *Change) error) error {
-	return r.commitChange(ctx, "", op, fn)
+	return (&Change{Repo: r}).commit(ctx, "", op, fn)
 }
 
-// commitChange prepares and applies a change, and then calls Options.Changed of the handle that Open
+// commit prepares and applies a change, and then calls Options.Changed of the handle that Open
 // returned. The parameter releases is the name of a lock in the object store that is released together with
 // the change; see transactionalFS.Whole.
-func (r *Repository) commitChange(ctx context.Context, releases, op string, fn func(c *Change) error) error {
-	c := &Change{Repo: r}
+func (c *Change) commit(ctx context.Context, releases, op string, fn func(c *Change) error) error {
+	r := c.Repo
 	err := r.atomically(ctx, releases, func() error { return c.run(ctx, op, fn) })
 	if changed := r.opener.Opts.Changed; changed != nil && err == nil && !c.isEmpty() && r.Capabilities().Persists {
 		changed()
@@ -115,8 +118,10 @@ func (r *Repository) commitChange(ctx context.Context, releases, op string, fn f
 
 func (c *Change) run(ctx context.Context, op string, fn func(c *Change) error) (err error) {
 	r := c.Repo
-	if err := r.Recover(ctx); err != nil {
-		return err
+	if c.resumed == nil {
+		if err := r.Recover(ctx); err != nil {
+			return err
+		}
 	}
 	if err := r.RefreshConfig(); err != nil { // another process may have changed the file before we got the lock
 		return err
@@ -159,6 +164,10 @@ func (r *Repository) JoinsAtOnce() bool {
 func (c *Change) Begin(ctx context.Context) (*branch.Ledger, store.Writer, error) {
 	if c.Writer != nil {
 		return c.Ledger, c.Writer, nil
+	}
+	if c.resumed != nil { // the change will not fit the run, and may take long while readers wait for its end
+		c.resumed = nil
+		c.Repo.tryEndRun(ctx)
 	}
 	l, err := c.Repo.Ledger(ctx)
 	if err != nil {
@@ -247,7 +256,6 @@ func (c *Change) MovePending(from ref.Name, contents journal.Contents, to ref.Na
 // leaves an intent whose number is above the log's last, and Recover restores the old values from it. Either
 // way the repository is as it was before the change.
 func (c *Change) apply(ctx context.Context, op string) error {
-	r := c.Repo
 	if err := c.checkDelegated(); err != nil {
 		return err
 	}
@@ -281,12 +289,25 @@ func (c *Change) apply(ctx context.Context, op string) error {
 		return nil
 	}
 
+	if c.resumed != nil && c.fitsRun() && c.resumed.branch == c.Pools[0].Branch {
+		return c.appendToRun(ctx)
+	}
+	return c.writeLogged(ctx, op, drops)
+}
+
+// writeLogged takes the steps of apply that follow the objects. drops is the result of checkPublished.
+func (c *Change) writeLogged(ctx context.Context, op string, drops bool) error {
+	r := c.Repo
+	if err := r.endRun(ctx); err != nil {
+		return err
+	}
 	c.fitVersion()
 	entry, err := c.newLogEntry(ctx, op)
 	if err != nil {
 		return err
 	}
-	if err := c.writeIntent(entry); err != nil {
+	run := c.planRun(entry)
+	if err := c.writeIntent(entry, !c.AppendsOnly || run != nil && run.journal != nil); err != nil {
 		return err
 	}
 
@@ -306,13 +327,13 @@ func (c *Change) apply(ctx context.Context, op string) error {
 		if undoErr := r.undoIntent(ctx, entry); undoErr != nil {
 			// Leave the record of this change in IntentFile, so that the next operation finishes the
 			// rollback.
-			return errors.Join(err, undoErr)
+			return c.explainFailure(ctx, errors.Join(err, undoErr))
 		}
 		r.clearIntent()
 		return err
 	}
 
-	r.clearIntent()
+	c.finishIntent(run)
 	if r.Opts.Command != "" {
 		r.firstOperation.CompareAndSwap(0, entry.N)
 	}
@@ -420,7 +441,7 @@ func (c *Change) applyPools(entry *oplog.Entry, sealed bool) error {
 			return fmt.Errorf("uncommitted changes of %s: %w", p.Branch, err)
 		}
 		p.End = place
-		entry.Pools[i].After = encodeState(loggedPool{place, p.clients})
+		entry.Pools[i].After = encodeState(loggedPool{Position: place, Clients: p.clients})
 	}
 	return nil
 }

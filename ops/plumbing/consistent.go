@@ -45,12 +45,13 @@ func (r *Repository) ReadConsistent(ctx context.Context, read func() error) erro
 		if err != nil {
 			return err
 		}
-		if before[1] > 0 && r.isBusy(ctx) && r.waitOrRecover(limited, nil) == nil {
+		if before[1] > 0 && !r.isOwnRun(before) && r.isBusy(ctx) && r.waitOrRecover(limited, nil) == nil {
 			continue
 		}
 		if tries > optimisticReads {
 			if unlock, err := r.Opts.Lock.Acquire(limited, nil); err == nil {
 				defer unlock()
+				r.tryEndRun(ctx)
 				return read()
 			}
 		}
@@ -80,7 +81,7 @@ func (r *Repository) currentStamp() (m writeStamp, err error) {
 }
 
 // A LogStamp identifies the last completed operation, at the cost of one system call. Refs and pools that
-// were read after taking a stamp are up to date for as long as it stays the same.
+// were read after taking a stamp are up to date for as long as it stays the same, but see MayGrowUnlogged.
 type LogStamp struct{ sizeBytes, modifiedNanos int64 }
 
 // LogStamp returns the current stamp of the operation log.
@@ -92,10 +93,14 @@ func (r *Repository) LogStamp() (LogStamp, error) {
 	return LogStamp{info.Size(), info.ModTime().UnixNano()}, nil
 }
 
-// isBusy reports whether an operation is in progress, or was interrupted and can still be rolled back.
+// isBusy reports whether an operation is in progress, or was interrupted and can still be rolled back. So is
+// a run that this process can end.
 func (r *Repository) isBusy(ctx context.Context) bool {
-	entry, err := r.unfinishedOperation(ctx)
-	return err != nil || entry != nil && entry.N != r.abandoned.Load()
+	intent, last, err := r.readIntent(ctx)
+	if intent == nil {
+		return err != nil
+	}
+	return intent.N > last.N && intent.N != r.abandoned.Load() || opensRun(intent, last) && !r.leavesRuns.Load()
 }
 
 // waitOrRecover returns once the running operation has finished or, if it gets the lock, once an interrupted
@@ -122,12 +127,15 @@ func (r *Repository) waitOrRecover(ctx context.Context, notify func(holder strin
 	switch {
 	case err == nil:
 		defer unlock()
-		r.RefreshErasures(ctx)
+		r.catchUp(ctx)
 		return r.Recover(ctx)
 	case waiting.Err() != nil && ctx.Err() == nil:
 		return nil
-	case errors.Is(err, fs.ErrPermission) && r.pollUntilIdle(ctx, r.Opts.Limits.Patience): // a read-only user cannot lock
-		return nil
+	case errors.Is(err, fs.ErrPermission): // a read-only user cannot lock
+		r.leavesRuns.Store(true)
+		if r.pollUntilIdle(ctx, r.Opts.Limits.Patience) {
+			return nil
+		}
 	}
 	return err
 }
@@ -160,6 +168,9 @@ func (r *Repository) pollUntilIdle(ctx context.Context, within time.Duration) bo
 func (r *Repository) recoverIfNeeded(ctx context.Context) error {
 	if info, err := r.FS.Stat(IntentFile); err != nil || info.Size() == 0 {
 		return Ignore(err, os.ErrNotExist)
+	}
+	if now, err := r.currentStamp(); err == nil && r.isOwnRun(now) {
+		return nil
 	}
 	err := r.waitOrRecover(ctx, r.Opts.Waiting)
 	if !slices.ContainsFunc(unwritable, func(reason error) bool { return problem.Is(err, reason) }) {

@@ -33,8 +33,8 @@ const IntentFile = "intent"
 // maximum size of a line in the operation log.
 const maxIntentBytes = oplog.LineMaxBytes
 
-// writeIntent writes entry to IntentFile, and syncs it unless c.AppendsOnly is set.
-func (c *Change) writeIntent(entry *oplog.Entry) error {
+// writeIntent writes entry to IntentFile.
+func (c *Change) writeIntent(entry *oplog.Entry, syncs bool) error {
 	r := c.Repo
 	text, err := json.Marshal(entry)
 	if err != nil {
@@ -49,7 +49,7 @@ func (c *Change) writeIntent(entry *oplog.Entry) error {
 		return err
 	}
 	err = overwrite(f, fmt.Appendf(nil, "%s %s", checksum(text), text))
-	if c.AppendsOnly && !isNew {
+	if !syncs && !isNew {
 		return errors.Join(err, f.Close())
 	}
 	if err = durable.Close(f, err); err == nil && isNew {
@@ -81,44 +81,51 @@ func checksum(text []byte) string {
 	return fmt.Sprintf("%08x", crc32.Checksum(text, crc32.MakeTable(crc32.Castagnoli)))
 }
 
-// clearIntent truncates IntentFile, which records a change in progress. It needs no sync and ignores errors,
-// because a leftover record does no harm. Either the operation log shows that the change is complete, or the
-// change has been rolled back and a second rollback is harmless.
-func (r *Repository) clearIntent() {
-	if f, err := r.FS.OpenFile(IntentFile, os.O_RDWR, 0); err == nil {
-		_ = f.Truncate(0)
-		_ = f.Close()
-	}
+// clearIntent truncates IntentFile, which records a change in progress, and reports whether it could. It
+// needs no sync, because a leftover record does no harm. Either the operation log shows that the change is
+// complete, or the change has been rolled back and a second rollback is harmless.
+func (r *Repository) clearIntent() bool {
+	f, err := r.FS.OpenFile(IntentFile, os.O_RDWR, 0)
+	return err == nil && errors.Join(f.Truncate(0), f.Close()) == nil
 }
 
 // unfinishedOperation returns the entry that an operation has written to IntentFile before making its
 // changes, if that entry is not in the operation log yet. The operation is then either still running or was
 // interrupted. If there is no such entry, the result is nil.
 func (r *Repository) unfinishedOperation(ctx context.Context) (*oplog.Entry, error) {
+	intent, last, err := r.readIntent(ctx)
+	if intent == nil || intent.N <= last.N {
+		return nil, err
+	}
+	return intent, nil
+}
+
+// readIntent returns the entry in IntentFile and the last one of the log, or nil unless the first is valid.
+func (r *Repository) readIntent(ctx context.Context) (intent, last *oplog.Entry, _ error) {
 	info, err := r.FS.Stat(IntentFile)
 	if err != nil || info.Size() == 0 {
-		return nil, Ignore(err, os.ErrNotExist)
+		return nil, nil, Ignore(err, os.ErrNotExist)
 	}
 	data, err := ReadFile(r.FS, IntentFile, maxIntentBytes)
 	if err != nil {
-		return nil, Ignore(err, crypt.ErrSegment) // a torn write, as below
+		return nil, nil, Ignore(err, crypt.ErrSegment) // a torn write, as below
 	}
 	sum, text, _ := strings.Cut(string(data), " ")
-	var entry oplog.Entry
 	if sum != checksum([]byte(text)) {
-		return nil, nil // a torn write, so the operation had not changed anything yet
+		return nil, nil, nil // a torn write, so the operation had not changed anything yet
 	}
 	if err := oplog.CheckVersion([]byte(text)); err != nil {
-		return nil, fmt.Errorf("%s: %w", IntentFile, err)
+		return nil, nil, fmt.Errorf("%s: %w", IntentFile, err)
 	}
-	if json.Unmarshal([]byte(text), &entry) != nil {
-		return nil, nil
+	intent = new(oplog.Entry)
+	if json.Unmarshal([]byte(text), intent) != nil {
+		return nil, nil, nil
 	}
-	last, err := r.Log.Last(ctx)
-	if err = Ignore(err, oplog.ErrNotFound); err != nil || entry.N <= last.N {
-		return nil, err
+	newest, err := r.Log.Last(ctx)
+	if err := Ignore(err, oplog.ErrNotFound); err != nil {
+		return nil, nil, err
 	}
-	return &entry, nil
+	return intent, &newest, nil
 }
 
 // Recover rolls back an interrupted operation, if any. The caller must hold the lock.
@@ -132,7 +139,9 @@ func (r *Repository) Recover(ctx context.Context) error {
 			"fix the cause above, then run aergo fsck --repair to finish the rollback")
 	}
 	r.abandoned.Store(0)
-	r.clearIntent()
+	if !r.clearIntent() { // or readers would keep rolling it back
+		r.abandoned.Store(entry.N)
+	}
 	return nil
 }
 

@@ -70,6 +70,9 @@ type sharedState struct {
 
 	expectsGaps atomic.Bool // see Change.ExpectGaps
 
+	clients    atomic.Pointer[clientRun] // may be nil
+	leavesRuns atomic.Bool               // this process has failed to end a run, and so does not wait for that
+
 	abandoned atomic.Uint64               // number of an interrupted operation that cannot be rolled back on a read-only disk
 	nodeCache atomic.Pointer[state.Cache] // tree nodes that consecutive blocks reuse; only in a network
 
@@ -166,6 +169,9 @@ func (r *Repository) Release() error {
 	if r.borrowed {
 		return nil
 	}
+	if r.ownRun() != nil {
+		r.awaitEndOfRun(context.Background())
+	}
 	var errs []error
 	r.valuesMu.RLock()
 	values := maps.Clone(r.values) // closing a value may call Shared
@@ -219,10 +225,25 @@ func (s *sharedState) sharedValue(key any, create func() any) any {
 
 // Acquire waits for the repository lock, and returns the function that releases it.
 func (r *Repository) Acquire(ctx context.Context) (func(), error) {
+	unlock, err := r.acquire(ctx, r.Opts.Lock.Acquire)
+	if err == nil {
+		r.catchUp(ctx)
+	}
+	return unlock, err
+}
+
+// catchUp takes in what others have done before this process got the lock.
+func (r *Repository) catchUp(ctx context.Context) {
+	r.tryEndRun(ctx)
+	r.RefreshErasures(ctx)
+}
+
+// acquire calls take, which is a method of Options.Lock, if the handle may write.
+func (r *Repository) acquire(ctx context.Context, take func(context.Context, func(string)) (func(), error)) (func(), error) {
 	if err := r.Opts.Actor.Check(); err != nil {
 		return nil, err
 	}
-	unlock, err := r.Opts.Lock.Acquire(ctx, r.Opts.Waiting)
+	unlock, err := take(ctx, r.Opts.Waiting)
 	if err != nil {
 		return unlock, err
 	}
@@ -230,7 +251,6 @@ func (r *Repository) Acquire(ctx context.Context) (func(), error) {
 		unlock()
 		return nil, err
 	}
-	r.RefreshErasures(ctx)
 	return unlock, nil
 }
 

@@ -25,6 +25,7 @@ const undoOp = "undo"
 
 // Operations iterates over the operation log, newest first.
 func (r *Repository) Operations(ctx context.Context) iter.Seq2[oplog.Entry, error] {
+	r.awaitEndOfRun(ctx)
 	if !r.kept.isOn() {
 		return r.Log.List(ctx)
 	}

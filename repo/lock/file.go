@@ -33,6 +33,15 @@ const holderMaxBytes = 200
 
 // Acquire implements Lock.
 func (l *File) Acquire(ctx context.Context, wait func(holder string)) (func(), error) {
+	return l.acquire(ctx, wait, true)
+}
+
+// AcquireBriefly implements Brief. It writes nothing, so a later fsync has no other file to wait for.
+func (l *File) AcquireBriefly(ctx context.Context, wait func(holder string)) (func(), error) {
+	return l.acquire(ctx, wait, false)
+}
+
+func (l *File) acquire(ctx context.Context, wait func(holder string), describes bool) (func(), error) {
 	notified := false
 	notify := func(holder string) {
 		if wait != nil && !notified {
@@ -49,9 +58,11 @@ func (l *File) Acquire(ctx context.Context, wait func(holder string)) (func(), e
 		releaseLocal()
 		return nil, err
 	}
-	l.writeHolder(f)
+	if describes {
+		l.writeHolder(f)
+	}
 	return sync.OnceFunc(func() {
-		unlockAndClose(f)
+		unlockAndClose(f, describes)
 		releaseLocal()
 	}), nil
 }
@@ -73,7 +84,7 @@ func (l *File) Try() (release func(), holder string, err error) {
 		return nil, holder, ErrBusy
 	}
 	l.writeHolder(f)
-	return sync.OnceFunc(func() { unlockAndClose(f) }), "", nil
+	return sync.OnceFunc(func() { unlockAndClose(f, true) }), "", nil
 }
 
 // open opens the lock file. Only users who may write in its folder get access, since anyone who can open the
@@ -100,8 +111,10 @@ func (l *File) open() (*os.File, error) {
 
 // unlockAndClose releases a lock. Closing the file is not enough, because a child process that is just
 // starting has it open too, until it calls exec.
-func unlockAndClose(f *os.File) {
-	_ = f.Truncate(0)
+func unlockAndClose(f *os.File, isDescribed bool) {
+	if isDescribed {
+		_ = f.Truncate(0)
+	}
 	_ = unlock(f)
 	_ = f.Close()
 }

@@ -24,7 +24,7 @@ func TestReleasedThoughOpenElsewhere(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer unix.Close(inherited)
-	unlockAndClose(f)
+	unlockAndClose(f, true)
 	free, holder, err := NewFile(path, "second").Try()
 	if err != nil {
 		t.Fatalf("%v: %q holds it", err, holder)

@@ -30,6 +30,12 @@ type Lock interface {
 	Acquire(ctx context.Context, wait func(holder string)) (release func(), err error)
 }
 
+// Brief is a Lock that can be had more cheaply by a holder who will release it at once.
+type Brief interface {
+	// AcquireBriefly is like Acquire, but other processes are not told who holds the lock.
+	AcquireBriefly(ctx context.Context, wait func(holder string)) (release func(), err error)
+}
+
 // unknownHolder is passed to wait if the holder has not described itself.
 const unknownHolder = "another command"
 

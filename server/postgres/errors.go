@@ -13,6 +13,7 @@ import (
 	"aergo/contract/refusals"
 	"aergo/internal/problem"
 	"aergo/ops/edit"
+	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/ref"
@@ -94,7 +95,8 @@ func codeOf(ctx context.Context, err error) string {
 		is   error
 		code string
 	}{
-		{database.ErrUnknown, "08007"}, {sqledit.ErrOvertaken, "40001"}, {database.ErrReadOnly, "25006"}, {ErrPassword, "28P01"},
+		{database.ErrUnknown, "08007"}, {plumbing.ErrUndecided, "08007"},
+		{sqledit.ErrOvertaken, "40001"}, {database.ErrReadOnly, "25006"}, {ErrPassword, "28P01"},
 		{locks.ErrBusy, codeLockBusy}, {locks.ErrDeadlock, "40P01"},
 		{errStale, codeUnsupported}, {branch.ErrUpgrade, codeUnsupported},
 		{problem.ErrStopping, "57P01"}, {errGone, "08006"}, {errBug, codeInternal},

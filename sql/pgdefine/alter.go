@@ -193,7 +193,7 @@ func (e *tableEdit) setType(at int, a *pgparse.Action) {
 	if using == nil {
 		using = &pgparse.Expression{Expr: &pgparse.Expr{Op: pgparse.Column, Names: []string{old.Name}}, Source: lexer.Quote(old.Name)}
 	}
-	e.compile(using.Expr, queryColumn(next))
+	e.compile(using.Expr, next.ForQuery())
 	if slices.ContainsFunc(e.t.Columns, func(c pgschema.Column) bool { return e.mentions(c.Generated, old.Name) }) {
 		fail(pgparse.CodeUnsupported, "cannot alter type of a column used by a generated column")
 	}
