@@ -313,7 +313,7 @@ func (e *tableEdit) describeColumn(at int, d *pgparse.ColumnDefinition) {
 	case d.Generated != nil:
 		c.Generated = d.Generated.Source
 		checkImmutable(d.Generated.Expr, "generation expression")
-		e.compile(d.Generated.Expr, queryColumn(*c))
+		e.compile(d.Generated.Expr, c.ForQuery())
 		stored, columns := e.t.StoreExpression(c.Generated)
 		if slices.ContainsFunc(columns, func(i int) bool { return e.t.Columns[i].Generated != "" }) {
 			fail(codeBadDefinition, "cannot use a generated column in a generation expression")
