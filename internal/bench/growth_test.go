@@ -139,7 +139,8 @@ func (r growthRepo) create(size map[string]int) {
 	r.live(size["life"], size["rows"])
 	for _, side := range []string{"left", "right"} {
 		r.run("checkout -b "+side, "")
-		r.run("sql --row-by-row", fmt.Sprintf("UPDATE items SET c0 = '%s' WHERE id < %d; SELECT aergo_commit('Edit')", side, size["conflicts"]))
+		r.run("sql --row-by-row",
+			fmt.Sprintf("UPDATE items SET c0 = '%s' WHERE id < %d; SELECT aergo_commit('Edit')", side, size["conflicts"]))
 		r.run("checkout master", "")
 	}
 	r.run("share ../hub", "")

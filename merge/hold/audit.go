@@ -139,7 +139,8 @@ func (r *round) findOverruledValues(incoming []*change, rows map[string]bool) []
 }
 
 func (a *auditor) book(c *change) {
-	p := posting{change: c, before: a.past.Before(c.Tx), was: a.past.Has(a.Target(), c.Tx), is: a.isApplied(c), isUnlike: a.hasUnlikeParts(c)}
+	p := posting{change: c, before: a.past.Before(c.Tx), was: a.past.Has(a.Target(), c.Tx), is: a.isApplied(c)}
+	p.isUnlike = a.hasUnlikeParts(c)
 	isChoice := a.lives.IsChoice(c)
 	if p.was != p.is && !isChoice {
 		id := fingerprint(c)

@@ -97,7 +97,7 @@ func (r *round) readOutlines(id object.Hash) error {
 	}
 	all, runtime, chunks := r.outlines[id], r.ledger.Runtime, branch.ChunkReader{Chain: r.ledger.Chain}
 	var model []operation.Op // like the first operation of the present transaction
-	err = chunks.Transactions(r.ctx, batch, 0, batch.Count, branch.WithNames(runtime, func(n uint64, tx *object.Transaction, dict any) error {
+	read := branch.WithNames(runtime, func(n uint64, tx *object.Transaction, dict any) error {
 		runtime.Operations(tx, dict, func(ops []operation.Op) {
 			if tx.Group() == "" || len(ops) == 0 {
 				return
@@ -109,7 +109,8 @@ func (r *round) readOutlines(id object.Hash) error {
 			o.print, o.isUnlike = object.Sum(append(o.print[:], part[:]...)), o.isUnlike || differsFrom(ops, model)
 		})
 		return nil
-	}))
+	})
+	err = chunks.Transactions(r.ctx, batch, 0, batch.Count, read)
 	for _, o := range all {
 		o.first = r.Read(cellmerge.Tx{Batch: id, Index: o.index})
 	}

@@ -31,7 +31,8 @@ func TestLoadedRowsGiveTheBlockThatExecutionGives(t *testing.T) {
 			[]string{plain, rows(0) + "DELETE FROM t WHERE id >= 50;" + rows(50) + "UPDATE t SET s = 'y' WHERE id = 70"}, "1250",
 		},
 		"edits": {
-			[]string{ruled, "ALTER TABLE t ADD n int DEFAULT 1;" + rows(0), commit, "UPDATE t SET s = s || repeat('y', id % 300 + 500)"}, "1200",
+			[]string{ruled, "ALTER TABLE t ADD n int DEFAULT 1;" + rows(0), commit, "UPDATE t SET s = s || repeat('y', id % 300 + 500)"},
+			"1200",
 		},
 		"additions": {
 			[]string{"CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t SELECT n, 0 FROM generate_series(1, 66000) n", commit,
