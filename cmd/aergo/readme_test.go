@@ -38,7 +38,7 @@ func TestMergesReferenceMatchesProgramOutput(t *testing.T) {
 }
 
 func TestWorkingFilesReferenceMatchesProgramOutput(t *testing.T) {
-	runTour(t, "docs/reference/working-files.md", 12)
+	runTour(t, "docs/reference/working-files.md", 6)
 }
 
 func TestPostgresReferenceMatchesProgramOutput(t *testing.T) {

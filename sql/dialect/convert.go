@@ -309,3 +309,10 @@ func (r *resolver) checkJoinColumns(s *source, earlier []*source) {
 		}
 	}
 }
+
+// kindOfCast returns the kind of a CAST to the given type.
+func kindOfCast(typeName string) Kind {
+	probe := &expr{op: opCast, word: typeName, args: []*expr{{kind: Integer}}}
+	new(resolver).resolveCast(probe)
+	return probe.kind
+}

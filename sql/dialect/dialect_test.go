@@ -7,45 +7,33 @@ import (
 	"testing"
 
 	"aergo/internal/test/must"
-	"aergo/sql/param"
 )
 
-// translate parses a script, binds values to its first statement, and returns that statement rewritten for
-// SQLite.
-func translate(sql string, values ...any) (*Query, error) {
+// translate parses a script, and returns its first statement rewritten for SQLite.
+func translate(sql string) (*Query, error) {
 	script, _, err := Parse(sql)
 	if err != nil {
 		return nil, err
-	}
-	params, err := param.Of(values...)
-	if err != nil {
-		return nil, err
-	}
-	for i, given := range params {
-		if p := script[0].parameters[given.Name]; p != nil {
-			p.given = &params[i]
-		}
 	}
 	return script[0].Write(fakeCatalogue{}, false)
 }
 
 func TestKindsOfResults(t *testing.T) {
-	q, err := translate("SELECT id + 1, id / 2, 0x10, 1.5, name || 1, id > 2, ?, ?, ?, ? FROM shop", true, []int{1}, 2.5, nil)
+	q, err := translate("SELECT id + 1, id / 2, 0x10, 1.5, name || 1, id > 2, true, 2.5, NULL FROM shop")
 	must.Do(t, err)
 
 	var got []Kind
 	for _, c := range q.Columns {
 		got = append(got, c.Kind)
 	}
-	if want := []Kind{Integer, Number, Integer, Number, Text, Bool, Bool, JSON, Number, Null}; !slices.Equal(got, want) {
+	if want := []Kind{Integer, Number, Integer, Number, Text, Bool, Bool, Number, Null}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
 
-func TestValuesOfParametersStayOutOfTheText(t *testing.T) {
-	q, err := translate("SELECT id FROM shop WHERE name = ?", "secret")
-	if err != nil || strings.Contains(q.Text, "secret") || !slices.Contains(q.Values, "secret") {
-		t.Errorf("%+v, %v", q, err)
+func TestParametersAreRefused(t *testing.T) {
+	if _, err := translate("SELECT id FROM shop WHERE name = ?"); err == nil || !strings.Contains(err.Error(), "takes no parameters") {
+		t.Errorf("got %v", err)
 	}
 }
 

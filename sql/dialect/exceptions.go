@@ -149,7 +149,7 @@ func (t *term) sortLast(results []Column) {
 // -1.
 func (t *term) resultIndex(results []Column) int {
 	switch e := t.value; {
-	case e.op == opLiteral && e.kind == Integer && e.parameter == nil:
+	case e.op == opLiteral && e.kind == Integer:
 		if n, err := strconv.Atoi(e.token.Text); err == nil && n >= 1 && n <= len(results) {
 			return n - 1
 		}

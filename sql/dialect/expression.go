@@ -162,8 +162,6 @@ func (p *parser) parseOperand() *expr {
 	switch {
 	case t.Kind == lexer.String, t.Kind == lexer.Bytes, t.Kind == lexer.Number:
 		p.Pos++
-	case t.Kind == lexer.Parameter:
-		p.parseParameter(e)
 	case p.Is("null", "true", "false", "current_date", "current_time", "current_timestamp") && p.Peek(1).Word != ".":
 		p.Pos++
 	case p.Is("-", "+", "~"):

@@ -40,7 +40,7 @@ func (fakeCatalogue) Count(_ *Table, all []Condition) (uint64, bool, error) {
 func (fakeCatalogue) Narrow(t *Table, _ ScanRequest) (*Table, error) { return t, nil }
 
 func (fakeCatalogue) Routine(_, _, _ string) (Routine, error) {
-	return Routine{Parameters: []Kind{Text}, Result: Number}, nil
+	return Routine{Arguments: 1, Result: Number}, nil
 }
 
 // FuzzScripts parses and rewrites a script as sqlquery does. Any input must either fail with an

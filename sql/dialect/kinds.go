@@ -101,9 +101,6 @@ func (r *resolver) resolveExpr(e *expr, sc *scope) {
 	}
 	r.height--
 
-	if r.hasParameters {
-		e.expectOperands()
-	}
 	r.mixesKinds = r.mixesKinds || e.op == opCollate || e.op == opIn && e.query != nil && !e.isInOwnKind()
 	e.convertOperands()
 	r.resolveOperation(e, sc)
@@ -197,10 +194,6 @@ func (e *expr) useExactFunction(name string) {
 }
 
 func (r *resolver) resolveLiteral(e *expr) {
-	if e.parameter != nil {
-		e.bindParameter(Null)
-		return
-	}
 	switch e.token.Kind {
 	case lexer.String:
 		e.kind = Text

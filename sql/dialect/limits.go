@@ -35,7 +35,8 @@ const (
 
 const (
 	helpSplitScript    = "split the script"
-	helpSplitStatement = "write several statements, or pass a long list as one parameter"
+	helpSplitStatement = "write several statements"
+	helpPostgres       = "run it in Postgres' dialect: leave out --dialect aergo, and unset AERGO_SQL_DIALECT"
 )
 
 // refuseSize fails at an offset with an error that wraps ErrLimit.

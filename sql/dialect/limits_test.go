@@ -6,8 +6,6 @@ import (
 	"testing"
 
 	"aergo/sql/lexer"
-	"aergo/sql/param"
-	"aergo/table/value"
 )
 
 // longView is a catalogue in which every table is a view of 20,000 tokens.
@@ -44,14 +42,6 @@ func TestChainsInSubqueriesAreBounded(t *testing.T) {
 	}
 	if _, err := script[0].Write(longView{}, false); err == nil || !strings.Contains(err.Error(), "chained") {
 		t.Errorf("got %v", err)
-	}
-}
-
-func TestOccurrencesOfAParameterShareItsValue(t *testing.T) {
-	p := &parameter{given: &param.Param{Value: value.AppendText(nil, strings.Repeat("x", 1000))}}
-	e := &expr{parameter: p}
-	if allocations := testing.AllocsPerRun(10, func() { e.bindParameter(Text) }); allocations > 0 || len(e.token.Text) != 1002 {
-		t.Errorf("%v allocations for a literal of %d bytes", allocations, len(e.token.Text))
 	}
 }
 

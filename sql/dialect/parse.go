@@ -11,9 +11,7 @@ import (
 type Statement struct {
 	source string
 	query  *query
-
-	parameters map[string]*parameter // by name
-	tokens     int                   // number of tokens that were parsed
+	tokens int // number of tokens that were parsed
 }
 
 // Parse parses a script of queries separated by semicolons. It also returns all names that occur in the
@@ -25,7 +23,7 @@ func Parse(source string) (script []*Statement, names map[string]bool, err error
 	}
 
 	names = map[string]bool{}
-	tokens, highest := 0, 0
+	tokens := 0
 	for at := 0; at < len(source); {
 		o := lexer.SQLite.Outline(source, at)
 		at = o.Next
@@ -38,26 +36,23 @@ func Parse(source string) (script []*Statement, names map[string]bool, err error
 		if tokens > lexer.MaxTokens {
 			refuseSize(source, o.From, helpSplitScript, "the script has more than %d tokens", lexer.MaxTokens)
 		}
-		highest = nameParameters(p.Tokens, highest)
 		for _, t := range p.Tokens {
 			if t.Kind == lexer.Word || t.Kind == lexer.Name {
 				names[strings.ToLower(t.Unquoted())] = true
 			}
 		}
 		script = append(script, p.parseStatement())
-		p.checkParameters(p.Tokens)
 	}
 	return script, names, nil
 }
 
 // parseStatement reads a statement up to its semicolon.
 func (p *parser) parseStatement() *Statement {
-	s := &Statement{source: p.Source, parameters: p.parameters, tokens: len(p.Tokens)}
+	s := &Statement{source: p.Source, tokens: len(p.Tokens)}
 
 	common := p.parseWith()
 	if !p.Is("select", "values", "with") {
-		p.refuse("run it in Postgres' dialect: leave out --dialect aergo, and unset AERGO_SQL_DIALECT",
-			"aergo's dialect has only queries, and %s begins none", p.describeNext())
+		p.refuse(helpPostgres, "aergo's dialect has only queries, and %s begins none", p.describeNext())
 	}
 	s.query = p.parseQuery()
 	s.query.common = append(common, s.query.common...)

@@ -12,9 +12,6 @@ type token = lexer.Token
 type parser struct {
 	lexer.Cursor
 	depth int
-
-	parameters map[string]*parameter // the statement's parameters, by name
-	values     map[int]bool          // offsets in the source at which parameters were read
 }
 
 // newParser scans a part of a source, and fails on any invalid token.
@@ -24,9 +21,11 @@ func newParser(source string, part lexer.Span) *parser {
 		refuseSize(source, part.From, helpSplitStatement, "the statement has more than %d tokens", lexer.MaxTokens)
 	}
 
-	p := &parser{Cursor: cursor, parameters: map[string]*parameter{}, values: map[int]bool{}}
+	p := &parser{Cursor: cursor}
 	for i, t := range p.Tokens {
 		switch {
+		case t.Kind == lexer.Parameter:
+			p.refuseAt(t, helpPostgres, "aergo's dialect takes no parameters")
 		case t.Kind == lexer.OpenComment:
 			p.refuseAt(t, "close it with */", "the comment is not closed")
 		case t.Kind == lexer.OpenQuote:

@@ -9,7 +9,6 @@ import (
 type Query struct {
 	Text    string
 	Columns []Column // the result columns
-	Values  []any    // to bind to ?1, ?2 and so on: nil, bool, int64, string or []byte
 	// MixesKinds is true if an IN may compare by a collation other than that of its left side. SQLite does
 	// not report that collation to a virtual table.
 	MixesKinds bool
@@ -66,15 +65,15 @@ func (q *Query) ErrorAt(offset int, help, format string, args ...any) *Error {
 func (s *Statement) Write(c Catalogue, wide bool) (_ *Query, err error) {
 	defer catch(&err)
 
-	r := &resolver{sourceText: sourceText{source: s.source}, catalogue: c, wide: wide, hasParameters: len(s.parameters) > 0}
+	r := &resolver{sourceText: sourceText{source: s.source}, catalogue: c, wide: wide}
 	if err := r.resolve(s.query); err != nil {
 		return nil, err
 	}
-	w := &writer{marks: []offsetMapping{{0, s.query.at}}, positions: map[binding]int{}, named: map[string]bool{}}
+	w := &writer{marks: []offsetMapping{{0, s.query.at}}, named: map[string]bool{}}
 	w.writeQuery(s.query)
 
 	q := &Query{
-		Text: w.text.String(), Columns: s.query.columns, Values: w.values, MixesKinds: r.mixesKinds,
+		Text: w.text.String(), Columns: s.query.columns, MixesKinds: r.mixesKinds,
 		source: s.source, marks: w.marks, tables: r.tables,
 	}
 	if !w.namesAll {

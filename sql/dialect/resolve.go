@@ -73,9 +73,8 @@ type resolver struct {
 	spentBytes int // see chargeMemory
 	height     int // current nesting depth of expressions
 
-	hasParameters bool
-	isRandom      bool // the statement calls a random function
-	mixesKinds    bool // see Query.MixesKinds
+	isRandom   bool // the statement calls a random function
+	mixesKinds bool // see Query.MixesKinds
 }
 
 // sourceText is the text that a resolver is currently resolving: a script, or the query of a view.
@@ -145,7 +144,6 @@ func (r *resolver) resolveQuery(q *query, outer *scope, onFirstPart func([]Colum
 		}
 	}
 	r.resolveValues(sc, q.limit...)
-	expectAll(Integer, q.limit...)
 	r.pushDown(q)
 }
 
@@ -250,7 +248,6 @@ func (r *resolver) resolveCore(p *selectCore, outer *scope) ([]Column, *scope) {
 	}
 	sc.items = p.items
 	r.resolveConditions(sc, p.where, p.having)
-	expectAll(Bool, p.where, p.having)
 	r.resolveAll(p.group, sc)
 	for _, w := range p.windows {
 		r.resolveWindow(w, sc)
@@ -307,7 +304,6 @@ func (r *resolver) resolveSource(s *source, sc *scope) {
 func (r *resolver) resolveTable(s *source, sc *scope) {
 	arguments := s.givenArguments()
 	r.resolveValues(sc, arguments...)
-	expectAll(Text, arguments...)
 
 	var err error
 	name, revision := s.name.Unquoted(), r.revision

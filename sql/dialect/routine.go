@@ -9,9 +9,9 @@ import (
 
 // Routine is a function of a contract that a query may call.
 type Routine struct {
-	Number     int // the catalogue's ID for the function
-	Parameters []Kind
-	Result     Kind
+	Number    int // the catalogue's ID for the function
+	Arguments int
+	Result    Kind
 }
 
 // RoutineFunction is the SQL function through which SQLite calls a contract's function (a [Routine]). Its
@@ -22,12 +22,9 @@ const RoutineFunction = "contract call"
 func (r *resolver) resolveRoutine(e *expr) {
 	f, err := r.catalogue.Routine(e.names[0].Unquoted(), e.names[1].Unquoted(), r.revision)
 	r.checkAt(e.token, err)
-	if c := e.call; len(e.args) != len(f.Parameters) || c.star || c.distinct || c.order != nil || c.filter != nil || c.over != nil {
+	if c := e.call; len(e.args) != f.Arguments || c.star || c.distinct || c.order != nil || c.filter != nil || c.over != nil {
 		r.refuse(e.token, "SELECT * FROM aergo_functions lists the functions and their parameters", "%s takes exactly %s",
-			e.word, words.Count(int64(len(f.Parameters)), "argument", ""))
-	}
-	for i, a := range e.args {
-		a.expect(f.Parameters[i])
+			e.word, words.Count(int64(f.Arguments), "argument", ""))
 	}
 
 	e.setResultKind(f.Result)

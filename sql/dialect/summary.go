@@ -124,7 +124,7 @@ func (p *selectCore) groupsBy(pos int) bool {
 	it := p.items[pos]
 	return it.value.kind.hasCanonicalForm() && slices.ContainsFunc(p.group, func(e *expr) bool {
 		if e.op == opLiteral {
-			return e.parameter == nil && e.token.Text == strconv.Itoa(pos+1)
+			return e.token.Text == strconv.Itoa(pos+1)
 		}
 		return e.op == opColumn && e.source == nil && it.alias != nil && strings.EqualFold(e.names[0].Unquoted(), it.alias.Unquoted())
 	})

@@ -152,9 +152,6 @@ type expr struct {
 	call  *call
 	depth int
 
-	parameter *parameter // set if the literal is a parameter
-	bound     any        // the parameter's value for SQLite
-
 	// The remaining fields are set after parsing, when names are resolved and types are inferred.
 	kind   Kind
 	source *source // the source of a column
@@ -167,7 +164,7 @@ type expr struct {
 	override   func(*writer) // replaces the normal output, inside guard
 }
 
-// isString reports whether the expression is a string literal, or a parameter that has a string as its value.
+// isString reports whether the expression is a string literal.
 func (e *expr) isString() bool {
 	return e != nil && e.op == opLiteral && e.token.Kind == lexer.String
 }

@@ -47,7 +47,7 @@ func (r *resolver) resolveViewQuery(s *source, text, revision string) (err error
 	defer catch(&err)
 	name := s.table.Name
 	script, _, err := Parse(text[:min(len(text), maxViewBytes)])
-	if err != nil || len(text) > maxViewBytes || len(script) != 1 || len(script[0].parameters) > 0 {
+	if err != nil || len(text) > maxViewBytes || len(script) != 1 {
 		r.refuse(s.name, "give it a valid query with CREATE OR REPLACE VIEW", "view %s has an invalid query", name)
 	}
 

@@ -9,10 +9,8 @@ import (
 
 // writer builds the text for SQLite from words separated by spaces.
 type writer struct {
-	text      strings.Builder
-	marks     []offsetMapping
-	values    []any           // the values to bind to parameters
-	positions map[binding]int // the 1-based placeholder number of each binding
+	text  strings.Builder
+	marks []offsetMapping
 
 	named    map[string]bool // lower-case names of the columns written so far
 	namesAll bool            // a star or a natural join may use any column
@@ -251,7 +249,7 @@ func (w *writer) writeBare(e *expr) {
 	}
 	switch e.op {
 	case opLiteral:
-		w.writeLiteral(e)
+		w.writeToken(e.token, cmp.Or(e.as, e.token.Text))
 	case opColumn:
 		w.writeColumn(e)
 	case opCall:

@@ -31,8 +31,8 @@ func queryWithLimits(ctx context.Context, lim limits, source Source, req Request
 	if err != nil {
 		return err
 	}
-	if err := dialect.Bind(script, req.Params); err != nil {
-		return err
+	if len(req.Params) > 0 {
+		return dialect.ErrorAt("", 0, "leave out --dialect aergo", "aergo's dialect takes no parameters")
 	}
 	s := newSession(ctx, lim, source, req.At, words)
 	s.ReportsStale = req.Stale
@@ -71,7 +71,7 @@ func (s *Session) Answer(st *dialect.Statement, fn func(Row) error) error {
 	}
 }
 
-// Describe returns the columns of the answer to a query without running it. Its parameters need no values.
+// Describe returns the columns of the answer to a query without running it.
 func (s *Session) Describe(st *dialect.Statement) (columns []Column, err error) {
 	err = s.tryStatement(st, func(prepared *sqlite3.Stmt, q *dialect.Query) error {
 		for i, kind := range kindsOf(prepared, q) {
@@ -94,7 +94,7 @@ func kindsOf(prepared *sqlite3.Stmt, q *dialect.Query) []dialect.Kind {
 	return kinds
 }
 
-// tryStatement makes one attempt at a statement: it prepares and binds it, and calls use with it.
+// tryStatement makes one attempt at a statement: it prepares it, and calls use with it.
 func (s *Session) tryStatement(st *dialect.Statement, use func(*sqlite3.Stmt, *dialect.Query) error) (err error) {
 	var prepared *sqlite3.Stmt
 	defer s.endAttempt()
@@ -115,11 +115,7 @@ func (s *Session) tryStatement(st *dialect.Statement, use func(*sqlite3.Stmt, *d
 	if prepared, _, err = s.conn.Prepare(q.Text); err != nil {
 		return s.translateError(q, err)
 	}
-	if err = bind(prepared, q.Values); err != nil {
-		err = s.translateError(q, err)
-	} else {
-		err = use(prepared, q)
-	}
+	err = use(prepared, q)
 	_ = prepared.Close() // only repeats the error of Step
 	return err
 }
@@ -178,25 +174,4 @@ func (s *Session) readRows(st *sqlite3.Stmt, q *dialect.Query, kinds []dialect.K
 		return s.translateError(q, err)
 	}
 	return p.end()
-}
-
-// bind binds the values of a statement's parameters. A parameter without a value is NULL.
-func bind(st *sqlite3.Stmt, values []any) error {
-	for i, v := range values {
-		var err error
-		switch v := v.(type) {
-		case bool:
-			err = st.BindBool(i+1, v)
-		case int64:
-			err = st.BindInt64(i+1, v)
-		case string:
-			err = st.BindText(i+1, v)
-		case []byte:
-			err = st.BindBlob(i+1, v)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }

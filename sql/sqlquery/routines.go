@@ -29,9 +29,7 @@ func (s *Session) Routine(contract, name, revision string) (dialect.Routine, err
 	if out.Result == dialect.Integer {
 		out.Result = dialect.Number // integers in contracts are unbounded
 	}
-	for _, p := range f.Parameters {
-		out.Parameters = append(out.Parameters, KindOf(typeByName(p.Type)))
-	}
+	out.Arguments = len(f.Parameters)
 	s.routines = append(s.routines, f)
 	return out, nil
 }
