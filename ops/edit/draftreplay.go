@@ -16,12 +16,11 @@ import (
 )
 
 // WriteTo replays the recorded writes on s. If asOne is set, the row changes between two cuts or schema
-// changes form one transaction, or a group if they are too many, which split reports. A draft that has both
-// cuts and schema changes keeps the transactions that it has recorded, since it is tied whole or only drops
-// tables.
-func (d *Draft) WriteTo(s *Script, asOne bool) (split bool, err error) {
+// changes form one transaction, or a group if they are too many. A draft that has both cuts and schema
+// changes keeps the transactions that it has recorded, since it is tied whole or only drops tables.
+func (d *Draft) WriteTo(s *Script, asOne bool) error {
 	if err := s.updateState(s.top()); err != nil {
-		return false, err
+		return err
 	}
 	if d.HasSpilled() { // the executor's own cache is large, and a check of all rows would fill it in vain
 		l := *s.ledger
@@ -33,14 +32,12 @@ func (d *Draft) WriteTo(s *Script, asOne bool) (split bool, err error) {
 	r.asOne = asOne && !(defines && d.cuts != nil) || d.defersReferences
 	r.makesGroups = r.asOne && !defines
 	defer s.endGroup()
-	err = s.tieWrites(slices.ContainsFunc(d.levels, func(t *level) bool { return len(t.schemas) > 0 }), d.record, func() error {
+	return s.tieWrites(slices.ContainsFunc(d.levels, func(t *level) bool { return len(t.schemas) > 0 }), d.record, func() error {
 		if d.canHandOver(s) && (!r.asOne || d.exceedsOneTransaction()) {
-			r.isSplit = r.asOne
 			return d.handOver(s, r.makesGroups)
 		}
 		return d.replay(r)
 	})
-	return r.isSplit, err
 }
 
 // replay makes the recorded writes again.
@@ -151,9 +148,8 @@ type draftReplay struct {
 
 	maxHeldBytes int64 // see Spilling
 
-	rows    [][]table.Spec // transactions that have not been written yet
-	queue   spool          // follows rows
-	isSplit bool
+	rows  [][]table.Spec // transactions that have not been written yet
+	queue spool          // follows rows
 }
 
 // changeSchema writes the queued rows, and then applies a schema change. A queued row that refers to a row
@@ -198,7 +194,6 @@ func (r *draftReplay) writeUpToLast(cuts []cut, spill *overflow) error {
 
 // split is called before rows are written that are too many for one transaction.
 func (r *draftReplay) split() {
-	r.isSplit = r.asOne
 	if r.makesGroups {
 		r.script.beginGroup()
 	}

@@ -127,7 +127,7 @@ func (r *runner) runGroup(ctx context.Context, s *edit.Script, opts sqledit.Opti
 	if !tx.HasChanges() || isExplicit && last.kind != commits {
 		return nil
 	}
-	if _, err := tx.WriteTo(ctx, s, sqledit.WriteOptions{AsOne: r.isAsOne}); err != nil {
+	if err := tx.WriteTo(ctx, s, r.isAsOne); err != nil {
 		return last.explain(err)
 	}
 	return nil

@@ -8,32 +8,27 @@ import (
 	"aergo/ops/plumbing"
 )
 
-// WriteOptions says how the changes of a transaction are written.
-type WriteOptions struct {
-	AsOne bool // write one aergo transaction, rather than one per row
-}
-
 // WriteTo writes the changes to a script. Its state must be the transaction's own, or one in which
-// CompareRows finds no difference. split reports that the changes did not fit in one aergo transaction. No
-// statement may run afterwards.
-func (t *Transaction) WriteTo(ctx context.Context, s *edit.Script, how WriteOptions) (split bool, err error) {
+// CompareRows finds no difference. If asOne is set, it writes one aergo transaction, rather than one per row.
+// No statement may run afterwards.
+func (t *Transaction) WriteTo(ctx context.Context, s *edit.Script, asOne bool) error {
 	if !t.HasChanges() {
-		return false, nil
+		return nil
 	}
 	if err := t.checkConstraints(ctx); err != nil {
-		return false, err
+		return err
 	}
 
 	record, err := t.record(ctx)
 	if err != nil {
-		return false, err
+		return err
 	}
 	t.draft.SetRecord(record, listData(t.history.footprint.Writes))
-	split, err = t.draft.WriteTo(s, how.AsOne)
-	if err == nil {
-		t.isWritten, t.written = true, record
+	if err := t.draft.WriteTo(s, asOne); err != nil {
+		return err
 	}
-	return split, err
+	t.isWritten, t.written = true, record
+	return nil
 }
 
 // RestsOnReads reports whether the changes depend on rows that the transaction does not write, as those of a

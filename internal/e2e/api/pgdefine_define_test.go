@@ -91,7 +91,7 @@ func (s source) run(ctx context.Context, script string, dryRun bool) error {
 				return err
 			}
 		}
-		_, err = tx.WriteTo(ctx, to, sqledit.WriteOptions{})
+		err = tx.WriteTo(ctx, to, false)
 		return err
 	})
 	return err

@@ -16,12 +16,11 @@ import (
 type CommitResult struct {
 	repo.PendingSummary
 	Block object.Hash // the block with the changes; zero if they are pending
-	Split bool        // the changes were split into several ledger transactions
 }
 
 // CommitOptions say how a transaction is committed.
 type CommitOptions struct {
-	sqledit.WriteOptions
+	AsOne   bool   // write one aergo transaction, rather than one per row
 	Message string // used if the Writer makes a block
 	// Serializable requires everything that was read to be unchanged, not only the rows that are written.
 	Serializable bool
@@ -73,7 +72,6 @@ func (t *Transaction) Commit(ctx context.Context, opts CommitOptions) (out Commi
 	for {
 		out, err = t.db.Writer.Write(ctx, t.repo, change)
 		if !errors.Is(err, errRejected) || judge(c.describe()) != verdictReplay {
-			out.Split = c.split
 			return out, err
 		}
 	}
@@ -89,7 +87,6 @@ type commit struct {
 	isIndependent   bool // see Change.IsIndependent
 	needsExactState bool // see Change.NeedsExactState
 	attempts        int
-	split           bool
 }
 
 // write implements Change.Write.
@@ -114,7 +111,7 @@ func (c *commit) write(ctx context.Context, s *edit.Script) error {
 		err = c.judgeLaterStates()
 	}
 	if err == nil {
-		c.split, err = t.WriteTo(ctx, s, c.opts.WriteOptions)
+		err = t.WriteTo(ctx, s, c.opts.AsOne)
 	}
 	if err != nil {
 		return c.explain(ctx, now, err)

@@ -183,7 +183,7 @@ func TestChangesGoToTheBranchThatIsCheckedOut(t *testing.T) {
 		if s.pending() != before {
 			t.Fatal("changes are pending before the commit")
 		}
-		_, err := tx.Commit(t.Context(), CommitOptions{WriteOptions: sqledit.WriteOptions{AsOne: c.asOne}})
+		_, err := tx.Commit(t.Context(), CommitOptions{AsOne: c.asOne})
 		if got := s.pending() - before; err != nil || got != c.want {
 			t.Errorf("%+v makes %d transactions: %v", c, got, err)
 		}
@@ -201,8 +201,7 @@ func TestSignMakesASubmissionAndChangesNothing(t *testing.T) {
 	tx := s.begin(Name{Branch: "master"}, false)
 	s.want(tx, "INSERT INTO t VALUES (8), (9)", "")
 	write := func(script *edit.Script) error {
-		_, err := tx.WriteTo(t.Context(), script, sqledit.WriteOptions{AsOne: true})
-		return err
+		return tx.WriteTo(t.Context(), script, true)
 	}
 
 	signed, prepared, err := s.sign("two rows", write)
@@ -242,8 +241,7 @@ func TestStaleBatchesDoNotMix(t *testing.T) {
 			s.want(tx, sql, "")
 			var err error
 			signed[i], _, err = s.sign(sql, func(script *edit.Script) error {
-				_, err := tx.WriteTo(t.Context(), script, sqledit.WriteOptions{AsOne: true})
-				return err
+				return tx.WriteTo(t.Context(), script, true)
 			})
 			must.Do(t, err)
 			record, err := signed[i].Verify(t.Context(), s.repo.Inside())
@@ -293,8 +291,7 @@ func TestStaleTransactionAppliesOnlyBesideOtherChanges(t *testing.T) {
 				return err
 			}
 			s.want(tx, c.sql, "")
-			_, err := tx.WriteTo(t.Context(), script, sqledit.WriteOptions{AsOne: true})
-			return err
+			return tx.WriteTo(t.Context(), script, true)
 		})
 		must.Do(t, err)
 		record, err := batch.Verify(t.Context(), s.repo.Inside())
@@ -319,8 +316,7 @@ func TestSubmissionThatWaitsTooLongForARowIsBusy(t *testing.T) {
 	s.want(tx, "DELETE FROM t WHERE id = 1", "")
 	written := tx.WrittenKeys()
 	batch, _, err := s.sign("", func(script *edit.Script) error {
-		_, err := tx.WriteTo(t.Context(), script, sqledit.WriteOptions{})
-		return err
+		return tx.WriteTo(t.Context(), script, false)
 	})
 	must.Do(t, err)
 
