@@ -62,7 +62,7 @@ func (s *session) runSQL(ctx context.Context, p *portal, fn rowFunc) (count uint
 	}
 
 	st, values := p.statement, p.values
-	result := rowBuffer{session: s}
+	result := rowBuffer{maxBytes: s.db.MemoryBytes, memory: sqledit.Reservation{Reserve: s.db.Reserve}}
 	defer result.reset()
 	first := func(ctx context.Context, w *sqledit.Workspace) (err error) {
 		send := fn
@@ -128,11 +128,11 @@ func (s *session) runTrees(
 	db := pgtable.Open(ctx, w, opts)
 	defer db.Close()
 
-	rowMemory := rowReservation{session: s}
-	defer rowMemory.release()
+	rowMemory := sqledit.Reservation{Reserve: s.db.Reserve}
+	defer rowMemory.Release()
 	var seen []byte
 	observe := func(row []pgtype.Value) error {
-		if err := rowMemory.reserve(row); err != nil {
+		if err := reserveRow(&rowMemory, row); err != nil {
 			return err
 		}
 		for i, v := range row {

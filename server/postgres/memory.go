@@ -5,8 +5,10 @@ import (
 	"sync"
 	"time"
 
+	"aergo/internal/wake"
 	"aergo/sql/lexer"
 	"aergo/sql/pgtype"
+	"aergo/sql/sqledit"
 )
 
 // memoryLimits bound the total memory of all connections of a server. Small amounts are not counted, so
@@ -62,7 +64,7 @@ func newMemoryLimits() memoryLimits {
 type budget struct {
 	mu       sync.Mutex
 	free     int
-	released chan struct{} // closed by the next release; nil if there is no waiter
+	released wake.Signal
 }
 
 // tryAcquire takes the amount n from the budget if that much is free. Otherwise it returns a channel that is
@@ -74,10 +76,7 @@ func (b *budget) tryAcquire(n int) (ok bool, released <-chan struct{}) {
 		b.free -= n
 		return true, nil
 	}
-	if b.released == nil {
-		b.released = make(chan struct{})
-	}
-	return false, b.released
+	return false, b.released.Next()
 }
 
 // acquire takes the amount n from the budget. If not enough is free, it waits for at most the duration wait.
@@ -105,10 +104,7 @@ func (b *budget) release(n int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.free += n
-	if b.released != nil {
-		close(b.released)
-		b.released = nil
-	}
+	b.released.Raise()
 }
 
 // withTokens calls fn once the server has memory for parsing some tokens. Calls must not be nested.
@@ -194,34 +190,14 @@ func (s *session) reserveQuery(moreBytes int64) error {
 	return nil
 }
 
-// rowReservation is the memory that is reserved for sending the rows of a result. A row can repeat one long
+// reserveRow reserves more memory, if that is needed to send row to the client. A row can repeat one long
 // value many times, so it may need far more memory on the wire than in the query.
-type rowReservation struct {
-	session       *session
-	reservedBytes int64
-}
-
-// reserve reserves more memory for the session, if that is needed to send row to the client.
-func (r *rowReservation) reserve(row []pgtype.Value) error {
+func reserveRow(memory *sqledit.Reservation, row []pgtype.Value) error {
 	size := int64(valuesBytes(row))
 	if size > maxRowBytes {
 		return errorf(codeLimit, "select fewer long values at a time", "a row of an answer can have at most %d MiB", maxRowBytes>>20)
 	}
-	more := rowCopies*size - r.reservedBytes
-	if more <= freeKeptBytes {
-		return nil
-	}
-	if err := r.session.reserveQuery(more); err != nil {
-		return err
-	}
-	r.reservedBytes += more
-	return nil
-}
-
-func (r *rowReservation) release() {
-	if r.reservedBytes > 0 {
-		_ = r.session.reserveQuery(-r.reservedBytes) // releasing cannot fail
-	}
+	return memory.Cover(rowCopies * size)
 }
 
 // releaseMemory releases all memory that the session has reserved from the server's limits.

@@ -144,31 +144,23 @@ func (r *rowEncoder) send(values []pgtype.Value) error {
 
 // A rowBuffer keeps the result of a statement that may run again.
 type rowBuffer struct {
-	session                  *session
-	rows                     [][]pgtype.Value
-	sizeBytes, reservedBytes int64
+	rows                [][]pgtype.Value
+	sizeBytes, maxBytes int64
+	memory              sqledit.Reservation
 }
 
 func (b *rowBuffer) add(row []pgtype.Value) error {
 	b.rows = append(b.rows, slices.Clone(row))
 	b.sizeBytes += int64(valueBytes + valuesBytes(row))
-	if limit := b.session.db.MemoryBytes; b.sizeBytes > limit {
-		return errorf(codeLimit, "lock or change fewer rows at a time", "the result needs more than %d MiB", limit>>20)
+	if b.sizeBytes > b.maxBytes {
+		return errorf(codeLimit, "lock or change fewer rows at a time", "the result needs more than %d MiB", b.maxBytes>>20)
 	}
-	if more := b.sizeBytes - b.reservedBytes; more > freeKeptBytes {
-		if err := b.session.reserveQuery(more); err != nil {
-			return err
-		}
-		b.reservedBytes += more
-	}
-	return nil
+	return b.memory.Cover(b.sizeBytes)
 }
 
 func (b *rowBuffer) reset() {
-	if b.reservedBytes > 0 {
-		_ = b.session.reserveQuery(-b.reservedBytes) // releasing memory cannot fail
-	}
-	*b = rowBuffer{session: b.session}
+	b.memory.Release()
+	b.rows, b.sizeBytes = nil, 0
 }
 
 func (b *rowBuffer) send(fn rowFunc) error {

@@ -14,6 +14,7 @@ import (
 	"github.com/go-git/go-billy/v5/memfs"
 	"github.com/go-git/go-billy/v5/osfs"
 
+	"aergo/internal/wake"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/server/postgres/command"
@@ -48,7 +49,7 @@ type scratchDatabase struct {
 
 	// users has the connections, with the functions that end them, and the open transactions.
 	users map[*Login]bool
-	left  chan struct{} // closed and replaced when a user leaves
+	left  wake.Signal // raised when a user leaves
 }
 
 // connect returns the database of a login, which is a scratch database or the served repository. ctx ends
@@ -88,8 +89,7 @@ func (d *scratchDatabases) use(db *scratchDatabase, by *Login) (release func()) 
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		delete(db.users, by)
-		close(db.left)
-		db.left = make(chan struct{})
+		db.left.Raise()
 	}
 }
 
@@ -135,7 +135,7 @@ func (d *scratchDatabases) create(ctx context.Context, name string) error {
 	if err != nil {
 		return errors.Join(err, os.RemoveAll(folder))
 	}
-	d.all[name] = &scratchDatabase{repo: r, folder: folder, users: map[*Login]bool{}, left: make(chan struct{})}
+	d.all[name] = &scratchDatabase{repo: r, folder: folder, users: map[*Login]bool{}}
 	return nil
 }
 
@@ -174,7 +174,7 @@ func (d *scratchDatabases) tryDrop(c command.DropDatabase) (existed bool, left <
 			user.End(errorf(codeTerminated, "connect to another database", "terminating connection due to administrator command"))
 		}
 	}
-	return true, db.left, nil
+	return true, db.left.Next(), nil
 }
 
 func (db *scratchDatabase) remove() error {

@@ -86,14 +86,14 @@ func Begin(ctx context.Context, opts Options) (_ *Transaction, err error) {
 	}
 	return &Transaction{
 		ctx: ctx, opts: opts, initial: opts.Base.State(),
-		history: history{seed: maphash.MakeSeed()}, share: &memoryShare{reserve: opts.Reserve},
+		history: history{seed: maphash.MakeSeed()}, share: &memoryShare{Reservation: Reservation{Reserve: opts.Reserve}},
 	}, nil
 }
 
 // Close ends the transaction, and releases the memory that it has reserved.
 func (t *Transaction) Close() {
 	t.leaveTrail()
-	t.share.release()
+	t.share.Release()
 }
 
 // Context returns a context under which a read that names no revision sees the transaction's snapshot
