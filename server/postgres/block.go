@@ -182,7 +182,10 @@ func (s *session) writeChanges(ctx context.Context, message string, queued func(
 		}
 	}
 	opts := database.CommitOptions{
-		Message: message, Redo: s.redo(), Claims: s.claims(), HoldsLocks: len(b.locks) > 0 || b.hasLockedRows, Queued: queued,
+		Message: message, Claims: s.claims(), HoldsLocks: len(b.locks) > 0 || b.hasLockedRows, Queued: queued,
+	}
+	if s.held != nil { // otherwise the transaction cannot run again
+		opts.Redo = s.rerun
 	}
 	if s.settings.readsCommitted() {
 		opts.ReadsCommitted = true

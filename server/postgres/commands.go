@@ -48,9 +48,7 @@ func (s *session) describeCommand(st *statement) error {
 		if c.Name == "" {
 			names = []string{"name", "setting", "description"}
 		}
-		for _, name := range names {
-			st.columns = append(st.columns, pgtable.TextColumns(name)...)
-		}
+		st.columns = pgtable.TextColumns(names...)
 	case command.Execute:
 		prepared, err := s.statement(c.Name)
 		if err == nil {

@@ -223,8 +223,6 @@ func shiftPosition(err error, before string) error {
 func hintOf(ctx context.Context, err error) string {
 	var own interface{ Hint() string }
 	switch kind := problem.Of(ctx, err); {
-	case errors.Is(err, sqledit.ErrOvertaken) && !errors.As(err, &own):
-		return "run the transaction again"
 	case kind.Exit != problem.ExitBug || IsServerError(codeOf(ctx, err)):
 		return kind.Hint
 	case errors.As(err, &own):

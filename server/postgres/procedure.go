@@ -25,7 +25,9 @@ func describeCall(st *statement, c *procedure.Call) error {
 		if err != nil || n < 1 || n > maxParameters {
 			return errorf(codeNoParameter, "write $1, $2 and so on", "there is no parameter $%.40s", name)
 		}
-		st.needParams(n)
+		for len(st.params) < n {
+			st.params = append(st.params, 0)
+		}
 	}
 	return nil
 }

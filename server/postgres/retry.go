@@ -84,33 +84,21 @@ func (s *session) dropHeldAnswer() {
 	}
 }
 
-// rerun runs a statement again, and replaces that statement's buffered, unsent answer ([heldAnswer]) with the
-// new answer.
+// rerun runs a statement again, when its commit conflicts with a concurrent one. It replaces that statement's
+// buffered, unsent answer ([heldAnswer]) with the new answer.
 func (s *session) rerun() error {
 	h := s.held
+	h.isFinal = true
 	later := slices.Clone(s.out[h.to:])
 	s.out = s.out[:h.from]
 	h.portal.close() // drop the rows that were not fetched
 	h.portal.isDone = false
-	err := h.answer()
-	if err != nil {
+	if err := h.answer(); err != nil {
 		return err
 	}
 	h.to = len(s.out)
 	s.out = append(s.out, later...)
 	return nil
-}
-
-// redo returns the function that a commit calls if it conflicts with a concurrent commit, or nil if the
-// transaction cannot run again.
-func (s *session) redo() func() error {
-	if s.held == nil {
-		return nil
-	}
-	return func() error {
-		s.held.isFinal = true
-		return s.rerun()
-	}
 }
 
 // keepHeld reports whether the [heldAnswer] may stay unsent in the output buffer although the buffer is full.

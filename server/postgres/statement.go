@@ -88,13 +88,6 @@ func (s *session) prepare(st *statement, stated []uint32) (*statement, error) {
 	return st, err
 }
 
-// needParams makes the statement have at least n parameters.
-func (st *statement) needParams(n int) {
-	for len(st.params) < n {
-		st.params = append(st.params, 0)
-	}
-}
-
 // prepareInner prepares an SQL statement that is nested in another command.
 func (s *session) prepareInner(ctx context.Context, sql string, params []pgtype.Type) (*statement, error) {
 	st := &statement{sql: sql, params: slices.Clone(params), isInner: true}

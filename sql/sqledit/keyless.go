@@ -4,14 +4,17 @@ import (
 	"bytes"
 	"context"
 
-	"aergo/ops/query"
 	rowkey "aergo/repo/state/key"
 )
 
 // lastKey returns the highest key of a table that begins with a digit, as generated keys do, or "" if there
 // is none.
-func lastKey(ctx context.Context, now query.Snapshot, tableName string) (string, error) {
-	prefix, cursor := rowkey.TablePrefix(tableName), now.Tree.Cursor(ctx)
+func (w *Workspace) lastKey(ctx context.Context, tableID string) (string, error) {
+	now, err := w.Script.State()
+	if err != nil {
+		return "", err
+	}
+	prefix, cursor := rowkey.TablePrefix(tableID), now.Tree.Cursor(ctx)
 	cursor.Seek(rowkey.Append(bytes.Clone(prefix), rowkey.Text(string('9'+1))))
 	if !cursor.Prev() || !bytes.HasPrefix(cursor.Key(), prefix) {
 		return "", cursor.Err()

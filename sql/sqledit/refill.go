@@ -86,7 +86,7 @@ const maxRowsAhead = 64
 
 // HiddenKeys returns the generator of a table's keys for the current statement.
 func (w *Workspace) HiddenKeys(ctx context.Context, id string) (*HiddenKeys, error) {
-	last, err := w.LastKey(ctx, id)
+	last, err := w.lastKey(ctx, id)
 	if err != nil || last != "" {
 		return &HiddenKeys{workspace: w, last: last, old: w.tx.replaced[id]}, err
 	}

@@ -150,12 +150,3 @@ func (w *Workspace) Draw(sequence string, next func() (int64, error)) (int64, er
 // Latest returns a context under which a read that names no revision also sees the changes that have been
 // made through w so far.
 func (w *Workspace) Latest(ctx context.Context) (context.Context, error) { return w.tx.Context(ctx) }
-
-// LastKey returns the highest generated key of a table with a hidden key, or "" if there is none.
-func (w *Workspace) LastKey(ctx context.Context, tableID string) (string, error) {
-	now, err := w.Script.State()
-	if err != nil {
-		return "", err
-	}
-	return lastKey(ctx, now, tableID)
-}

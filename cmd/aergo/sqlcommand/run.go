@@ -104,12 +104,8 @@ func runStatements(ctx context.Context, r repo.API, to *ui.Streams, format strin
 	req.LeftOut, req.Stale = true, true
 	done, err := execute(ctx, r, req, printer(out, &found))
 	out.Close()
-	flushed := out.Flush()
-	if err != nil {
+	if err := cmp.Or(err, out.Flush()); err != nil {
 		return err
-	}
-	if flushed != nil {
-		return flushed
 	}
 	if done == nil {
 		return nil

@@ -195,10 +195,8 @@ func (l *WriteLog) readQueue(ctx context.Context, scope string) (clock uint64, q
 		if lost < 0 {
 			return clock, queue, slices.SortedFunc(maps.Values(newest), func(a, b state.Edit) int { return bytes.Compare(a.Key, b.Key) }), nil
 		}
-		select {
-		case <-queue[lost].done:
-		case <-ctx.Done():
-			return 0, nil, nil, context.Cause(ctx)
+		if err := awaitAll(ctx, queue[lost:lost+1]); err != nil {
+			return 0, nil, nil, err
 		}
 	}
 }
