@@ -61,10 +61,7 @@ func (p *parser) call(name string) *Expr {
 // FROM first FOR length).
 func (p *parser) arguments(e *Expr) {
 	p.refuseIfNext("variadic")
-	e.Call.Distinct = p.Accept("distinct")
-	if !e.Call.Distinct {
-		p.Accept("all")
-	}
+	e.Call.Distinct = !p.Accept("all") && p.Accept("distinct")
 	for more := true; more; more = p.Accept(",") {
 		if p.isName() && (p.Peek(1).Word == "=>" || p.Peek(1).Word == ":" && p.Peek(2).Word == "=") {
 			e.Call.Names = append(e.Call.Names, make([]string, len(e.Args)-len(e.Call.Names))...)

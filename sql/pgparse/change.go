@@ -74,10 +74,7 @@ func (p *parser) changedTable(allowsBareAlias bool) *Source {
 
 // changedColumn reads the name of a column to write. The name of a nested field contains dots.
 func (p *parser) changedColumn() string {
-	names := []string{p.name()}
-	for p.Accept(".") {
-		names = append(names, p.label())
-	}
+	names := p.dotted(p.name())
 	if p.Is("[") {
 		panic(Unsupported("assignments to elements of arrays"))
 	}

@@ -88,13 +88,7 @@ func truncateName(name string) string {
 	return name[:end]
 }
 
-func (p *parser) dottedNames() []string {
-	names := []string{p.nonEmptyName()}
-	for p.Accept(".") {
-		names = append(names, p.label())
-	}
-	return names
-}
+func (p *parser) dottedNames() []string { return p.dotted(p.nonEmptyName()) }
 
 func objectNameOf(names []string) ObjectName {
 	switch len(names) {
@@ -385,8 +379,7 @@ func (p *parser) sequenceOption(o *SequenceOptions) bool {
 	case p.Accept("cache"):
 		p.signedInteger()
 	case p.Is("cycle") || p.Has("no", "cycle"):
-		cycles := !p.Accept("no")
-		o.Cycles = &cycles
+		o.Cycles = new(!p.Accept("no"))
 		p.take()
 	case p.Accept("owned", "by"):
 		o.Owner = p.dottedNames()

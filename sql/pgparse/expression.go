@@ -219,11 +219,8 @@ func (p *parser) infix(left *Expr) *Expr {
 		list, q := p.bracketed()
 		return negateIf(not, &Expr{Op: In, Args: append([]*Expr{left}, list...), Query: q})
 	case "collate":
-		e := &Expr{Op: Collate, Args: []*Expr{left}, Text: p.label()}
-		for p.Accept(".") {
-			e.Text = p.label()
-		}
-		return e
+		names := p.dotted(p.label())
+		return &Expr{Op: Collate, Args: []*Expr{left}, Text: names[len(names)-1]}
 	case "at":
 		p.expect("time", "zone")
 		return callOf("timezone", p.expression(level), left)

@@ -39,15 +39,8 @@ func Identifier(name string) string {
 }
 
 // ParseName reads names with dots between them, such as public."Orders".
-func ParseName(text string) (names []string, err error) {
-	defer Catch(&err)
-
-	p := newParser(text)
-	for more := true; more; more = p.Accept(".") {
-		names = append(names, p.label())
-	}
-	p.finish()
-	return names, nil
+func ParseName(text string) ([]string, error) {
+	return parseWhole(text, func(p *parser) []string { return p.dotted(p.label()) })
 }
 
 // SplitName is like ParseName for the text of a regclass, in which only spaces and dots need quotes.
@@ -78,14 +71,7 @@ func SplitName(text string) (names []string, err error) {
 }
 
 // ParseType reads the name of a type, such as timestamp(3) with time zone.
-func ParseType(text string) (t *Type, err error) {
-	defer Catch(&err)
-
-	p := newParser(text)
-	t = p.typeName()
-	p.finish()
-	return t, nil
-}
+func ParseType(text string) (*Type, error) { return parseWhole(text, (*parser).typeName) }
 
 // typeName reads a type.
 func (p *parser) typeName() *Type {

@@ -51,19 +51,21 @@ func ParseBatches(source string, batches []lexer.Span) iter.Seq2[*Statement, err
 }
 
 // ParseExpr reads one expression.
-func ParseExpr(source string) (e *Expr, err error) {
+func ParseExpr(source string) (*Expr, error) { return parseWhole(source, (*parser).value) }
+
+// parseWhole calls read, which must consume all of source.
+func parseWhole[T any](source string, read func(*parser) T) (result T, err error) {
 	defer Catch(&err)
 
 	p := newParser(source)
-	e = p.value()
+	result = read(p)
 	p.finish()
-	return e, nil
+	return result, nil
 }
 
 // parser reads tokens. At the first error it panics with an *Error; see Catch.
 type parser struct {
 	lexer.Cursor
-	depth       int
 	common      []*CommonTable // the common tables that are in scope
 	result      *Statement
 	defining    []*CommonTable // the common tables whose queries are being read
@@ -138,16 +140,15 @@ func (p *parser) finish() {
 func (p *parser) enter() {
 	p.outerHeights = append(p.outerHeights, p.height)
 	p.height = 0
-	p.depth++
-	if p.depth > maxDepth {
+	if len(p.outerHeights) > maxDepth {
 		panic(Errorf(CodeLimit, "more than %d levels are nested", maxDepth))
 	}
 }
 
 func (p *parser) leave() {
-	p.depth--
-	p.height = max(p.outerHeights[p.depth], p.height+1)
-	p.outerHeights = p.outerHeights[:p.depth]
+	depth := len(p.outerHeights) - 1
+	p.height = max(p.outerHeights[depth], p.height+1)
+	p.outerHeights = p.outerHeights[:depth]
 }
 
 // checkChain counts the nth operation of a chain such as a + b + c, and fails if the chain is too long or the
@@ -184,6 +185,15 @@ func (p *parser) label() string {
 		return p.text()
 	}
 	return p.name()
+}
+
+// dotted reads the names that follow first, each after a dot, and returns all of them.
+func (p *parser) dotted(first string) []string {
+	names := []string{first}
+	for p.Accept(".") {
+		names = append(names, p.label())
+	}
+	return names
 }
 
 // names reads names in brackets, if a bracket comes next.

@@ -115,10 +115,7 @@ func (p *parser) intersections(q *Query) *Query {
 // setOperation reads UNION, INTERSECT or EXCEPT, with an optional ALL or DISTINCT.
 func (p *parser) setOperation(left *Query) *Query {
 	q := &Query{Set: p.text(), Left: left}
-	q.All = p.Accept("all")
-	if !q.All {
-		p.Accept("distinct")
-	}
+	q.All = !p.Accept("distinct") && p.Accept("all")
 	return q
 }
 
@@ -135,7 +132,7 @@ func (p *parser) limits(q *Query) {
 			q.Offset = p.value()
 			rows()
 		case q.Limit == nil && (p.Accept("fetch", "first") || p.Accept("fetch", "next")):
-			q.Limit = (&Expr{Op: Number, Text: "1"})
+			q.Limit = &Expr{Op: Number, Text: "1"}
 			if !rows() {
 				q.Limit = p.value()
 				rows()
@@ -266,10 +263,7 @@ func (p *parser) ordering() []Term {
 	for more := p.Accept("order", "by"); more; more = p.Accept(",") {
 		checkColumnCount(len(all))
 		t := Term{Value: p.value()}
-		t.Descending = p.Accept("desc")
-		if !t.Descending {
-			p.Accept("asc")
-		}
+		t.Descending = !p.Accept("asc") && p.Accept("desc")
 		if p.Is("using") {
 			panic(Unsupported("ORDER BY with USING"))
 		}
