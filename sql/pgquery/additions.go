@@ -35,14 +35,14 @@ func (c *compiler) typeOperand(operator string, x, other *expr) *expr {
 	return x
 }
 
-// looseOrder returns an expression for the order of two loose values: -1, 0 or 1.
-func looseOrder(left, right *expr) *expr {
+// orderOf returns an expression for the order of two loose values: -1, 0 or 1.
+func orderOf(left, right *expr, compare func(a, b value) int) *expr {
 	return derive(pgtype.Int4, func() value {
 		a, b := left.eval(), right.eval()
 		if a == nil || b == nil {
 			return nil
 		}
-		return int64(pgtype.CompareLoosely(a, b))
+		return int64(compare(a, b))
 	}, left, right)
 }
 

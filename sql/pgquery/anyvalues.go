@@ -27,17 +27,6 @@ func isAnyOrder(operator string, left, right *expr) bool {
 	return operator != "=" && mirrored(operator) != "" && (left.isAny || right.isAny) && isTextual(left) && isTextual(right)
 }
 
-// anyOrder returns an expression for the order of two texts: -1, 0 or 1.
-func anyOrder(left, right *expr) *expr {
-	return derive(pgtype.Int4, func() value {
-		a, b := left.eval(), right.eval()
-		if a == nil || b == nil {
-			return nil
-		}
-		return int64(compareAny(a, b))
-	}, left, right)
-}
-
 // compareAny compares two texts by value if both are numbers, and otherwise by their bytes.
 func compareAny(a, b value) int {
 	x, isNumber := decimal.Parse([]byte(a.(string)))

@@ -72,16 +72,8 @@ type Store interface {
 	// Target returns a table to change. columns lists the columns that the statement writes; a table that
 	// declares no columns accepts any name.
 	Target(schema, name string, columns []string) (*Target, error)
-}
-
-// Renamer is a Store that knows the former names of its tables.
-type Renamer interface {
 	// NewName returns the present name of a table that was renamed, or "".
 	NewName(schema, name, revision string) string
-}
-
-// Historian is a Store that has the diffs and the histories of its tables.
-type Historian interface {
 	// History returns a built-in table such as aergo_diff_orders, or nil if the name means none. An argument
 	// that is not a literal is empty.
 	History(name string, arguments []string, revision string) (*History, error)

@@ -429,10 +429,10 @@ func (c *compiler) wholeRow(e *pgparse.Expr, sc *scope) *expr {
 	if t.frame == nil || t.frame.width == 0 {
 		return x
 	}
-	present := t.frame.presence()
+	t.frame.tracksPresence = true
 	eval := x.eval
 	x.eval = func() value {
-		if !present() {
+		if t.frame.isNull() {
 			return nil
 		}
 		return eval()

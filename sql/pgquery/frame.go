@@ -49,13 +49,7 @@ func (f *frame) setNull() {
 	f.row = f.nulls
 }
 
-// presence returns a function that reports whether f, which holds a table's current row, has a real row
-// rather than the NULLs of an outer join.
-func (f *frame) presence() func() bool {
-	f.tracksPresence = true
-	return func() bool { return !f.isNull() }
-}
-
+// isNull reports whether f has the NULLs of an outer join rather than a real row.
 func (f *frame) isNull() bool { return len(f.nulls) > 0 && len(f.row) > 0 && &f.row[0] == &f.nulls[0] }
 
 // frames is a set of [frame] values. Each holds the current row of a table, or the current results of
@@ -134,7 +128,7 @@ func (all frames) intersects(other frames) bool {
 
 // use records that the query being compiled reads the given frames. A [frame] holds the current row of a
 // table, or the current results of aggregates or window functions.
-func (c *compiler) use(some frames) { c.used = frames(c.used).union(some) }
+func (c *compiler) use(some frames) { c.used = c.used.union(some) }
 
 // trackFrames finds out which tables of enclosing queries a part of a statement reads. Each table is
 // represented by a [frame], which holds its current row. The function compile must compile the part and
@@ -144,7 +138,7 @@ func (c *compiler) trackFrames(compile func() (own frames)) frames {
 	outer := c.used
 	c.used = nil
 	own := compile()
-	free := frames(c.used).without(own)
-	c.used = frames(outer).union(free)
+	free := c.used.without(own)
+	c.used = outer.union(free)
 	return free
 }

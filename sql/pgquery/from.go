@@ -59,8 +59,7 @@ func (c *compiler) source(j *join, s *pgparse.Source, at fromContext) names {
 	found := c.findRelation(s, revision)
 	switch {
 	case found == nil:
-		r := c.builtinTable(s, revision, varying != nil)
-		return c.addRows(j, r, s, at)
+		return c.addRows(j, c.builtinTable(s, revision, varying != nil), s, at)
 	case found.Table != nil:
 		st := c.addTable(j, found, name)
 		if varying != nil {
@@ -135,8 +134,8 @@ func (c *compiler) findRelation(s *pgparse.Source, revision string) *Relation {
 		}
 	}
 	found := must(c.Store.Relation(s.Schema, s.Name, revision))
-	if store, ok := c.Store.(Renamer); ok && found == nil && len(c.views) > 0 { // the view may be older than a rename
-		if name := store.NewName(s.Schema, s.Name, revision); name != "" {
+	if found == nil && len(c.views) > 0 { // the view may be older than a rename
+		if name := c.Store.NewName(s.Schema, s.Name, revision); name != "" {
 			return must(c.Store.Relation("", name, revision))
 		}
 	}
@@ -249,7 +248,7 @@ func (c *compiler) tableFunction(s *pgparse.Source, sc *scope) *relation {
 		inner := *sc
 		inner.sets = newSetCalls()
 		x := c.expr(e, &inner)
-		c.used = frames(c.used).without(frames{inner.sets.frame})
+		c.used = c.used.without(frames{inner.sets.frame})
 
 		r := c.computedRows([][]*expr{{x}})
 		r.columns, r.uses, r.isVolatile = []Column{x.column("")}, x.uses, x.isVolatile

@@ -16,9 +16,8 @@ func isBuiltinName(s *pgparse.Source) bool {
 // history compiles the diff or the history of a table. It returns nil if s is none, or if the user has a
 // table or a view of that name.
 func (c *compiler) history(s *pgparse.Source, at fromContext) *relation {
-	store, ok := c.Store.(Historian)
 	isHistory := strings.HasPrefix(s.Name, "aergo_diff_") || strings.HasPrefix(s.Name, "aergo_history_")
-	if !ok || !isHistory || !isBuiltinName(s) {
+	if c.Store == nil || !isHistory || !isBuiltinName(s) {
 		return nil
 	}
 	var given []*pgparse.Expr
@@ -43,7 +42,7 @@ func (c *compiler) history(s *pgparse.Source, at fromContext) *relation {
 		}
 	}
 
-	h := must(store.History(s.Name, literals, c.revision))
+	h := must(c.Store.History(s.Name, literals, c.revision))
 	if h == nil {
 		return nil
 	}

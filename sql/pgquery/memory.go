@@ -1,7 +1,6 @@
 package pgquery
 
 import (
-	"cmp"
 	"encoding/binary"
 
 	"aergo/sql/pgparse"
@@ -22,10 +21,6 @@ type memory struct {
 	usedBytes, maxBytes, reservedBytes int64
 	extraBytes                         int64                       // the part of usedBytes charged by chargeExtra
 	reserve                            func(moreBytes int64) error // may be nil
-}
-
-func newMemory(maxBytes int64, reserve func(int64) error) memory {
-	return memory{maxBytes: cmp.Or(maxBytes, defaultMemoryBytes), reserve: reserve}
 }
 
 func (m *memory) charge(n int64) {

@@ -1,6 +1,7 @@
 package pgquery
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -65,7 +66,7 @@ type compiler struct {
 	isStatement bool     // false for a lone expression, such as a default or a check
 	revision    string   // the revision for tables without AS OF
 	views       []string // the views being expanded
-	used        []*frame // the frames read by the query being compiled; see trackFrames
+	used        frames   // the frames read by the query being compiled; see trackFrames
 	volatile    int      // the number of volatile function calls compiled so far
 	guarded     int      // depth of constructs such as CASE, which may skip their operands
 	nodes       int      // the number of expressions and tables compiled so far
@@ -122,7 +123,7 @@ func catch(err *error) {
 func newCompiler(ctx context.Context, opts Options) *compiler {
 	c := &compiler{Options: opts, ctx: ctx}
 	c.Params = slices.Clone(opts.Params)
-	c.memory = newMemory(opts.MemoryBytes, opts.Reserve)
+	c.memory = memory{maxBytes: cmp.Or(opts.MemoryBytes, defaultMemoryBytes), reserve: opts.Reserve}
 	return c
 }
 

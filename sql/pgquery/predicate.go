@@ -74,9 +74,9 @@ func (c *compiler) predicate(e *pgparse.Expr, sc *scope) *expr {
 // operator applies an operator to two operands.
 func (c *compiler) operator(name string, left, right *expr) *expr {
 	if isAnyOrder(name, left, right) {
-		left, right = anyOrder(c.resolveUnknown(left), c.resolveUnknown(right)), constant(pgtype.Int4, int64(0))
+		left, right = orderOf(c.resolveUnknown(left), c.resolveUnknown(right), compareAny), constant(pgtype.Int4, int64(0))
 	} else if left.isLoose && right.isLoose && name != "=" && mirrored(name) != "" {
-		left, right = looseOrder(left, right), constant(pgtype.Int4, int64(0))
+		left, right = orderOf(left, right, pgtype.CompareLoosely), constant(pgtype.Int4, int64(0))
 	}
 	right = c.dateBound(name, left, right)
 	args := []*expr{c.typeOperand(name, left, right), c.typeOperand(name, right, left)}

@@ -183,10 +183,8 @@ func (c *compiler) matchColumns(operation string, left, right *relation) (_, _ *
 	}
 	convert := func(i int, x *expr) *expr { return c.implicit(x, types[i]) }
 	left, right = c.convertColumns(left, convert), c.convertColumns(right, convert)
-	for i := range types {
-		left.columns[i].IsAny = left.columns[i].IsAny || right.columns[i].IsAny
-	}
 	for i, col := range right.columns {
+		left.columns[i].IsAny = left.columns[i].IsAny || col.IsAny
 		if col.Mod != left.columns[i].Mod {
 			left.columns[i].Mod = pgtype.NoMod
 		}

@@ -62,6 +62,10 @@ func (s *memoryStore) Relation(_, name, _ string) (*Relation, error) {
 
 func (s *memoryStore) Functions(_, _, _ string) ([]*pgtype.Function, error) { return nil, nil }
 
+func (s *memoryStore) NewName(_, _, _ string) string { return "" }
+
+func (s *memoryStore) History(string, []string, string) (*History, error) { return nil, nil }
+
 func (s *memoryStore) Target(_, name string, _ []string) (*Target, error) {
 	t := s.tables[name]
 	if t == nil {

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"aergo/sql/pgparse"
-	"aergo/sql/pgtype"
 )
 
 // commonTable is a query that WITH names.
@@ -61,7 +60,7 @@ func (c *compiler) with(list []*pgparse.CommonTable, outer *scope, isTop bool) (
 		case named.OwnUses > 0:
 			t.rows = c.recursive(named, outer)
 		default:
-			t.compile = func() *relation { return c.resolveUnknownColumns(c.query(named.Query, outer)) }
+			t.compile = func() *relation { return c.subquery(named.Query, outer) }
 			t.rows = t.compile()
 		}
 		t.rows.columns = rename(t.rows.columns, named.Columns, named.Name)
@@ -180,7 +179,7 @@ func (c *compiler) recursive(named *pgparse.CommonTable, outer *scope) *relation
 	volatile := c.volatile
 	uses := c.trackFrames(func() frames {
 		delete(c.common, named)
-		first = c.resolveUnknownColumns(c.query(q.Left, outer))
+		first = c.subquery(q.Left, outer)
 		c.common[named] = &commonTable{rows: &relation{
 			columns: rename(first.columns, named.Columns, named.Name), uses: round, isWorkingTable: true,
 			run: func(yield func([]value) bool) bool { return c.yieldRows(last, yield) },
@@ -213,7 +212,7 @@ func (c *compiler) recurse(first, next *relation, last *[][]value, keepsAll bool
 
 	var seen *rowSet
 	if !keepsAll {
-		seen = newRowSet(append([]pgtype.Type{}, first.types()...), all)
+		seen = newRowSet(first.types(), all)
 	}
 	for source := first; ; source = next {
 		var added [][]value

@@ -106,12 +106,8 @@ func (t *target) findByKey(row []pgtype.Value) ([]pgtype.Value, error) {
 }
 
 func (t *target) findByID(id pgtype.Value) ([]pgtype.Value, error) {
-	tableID, parts, err := t.locate(id)
-	if err != nil {
-		return nil, err
-	}
 	existing := make([]pgtype.Value, 2*len(t.columns)+1)
-	if exists, err := t.load(existing, tableID, parts); !exists {
+	if exists, err := t.load(existing, id); !exists {
 		return nil, err
 	}
 	return existing, nil
@@ -147,12 +143,9 @@ func (u *uniqueRows) keyOf(row []pgtype.Value) string {
 func (u *uniqueRows) add(row []pgtype.Value) { u.written[u.keyOf(row)] = row[len(row)-1] }
 
 func (u *uniqueRows) find(row []pgtype.Value) ([]pgtype.Value, error) {
-	values := make([]pgtype.Value, len(u.unique.Columns))
-	for i, column := range u.unique.Columns {
-		if row[column] == nil {
-			return nil, nil
-		}
-		values[i] = row[column]
+	values := pickColumns(row, u.unique.Columns)
+	if slices.Contains(values, nil) {
+		return nil, nil
 	}
 
 	if err := u.target.lockUnique(u.unique, row); err != nil {

@@ -4,10 +4,10 @@ import (
 	"errors"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
+	"aergo/ops/plumbing"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
 	"aergo/sql/pgtype"
@@ -67,7 +67,7 @@ func (db *Database) builtinTable(name string, b *sqlquery.Builtin, revision stri
 		}
 
 		row := make([]pgtype.Value, len(columns))
-		return ignoreStop(b.Rows(texts, func(cells ...any) (err error) {
+		return plumbing.Ignore(b.Rows(texts, func(cells ...any) (err error) {
 			clear(row)
 			for i, cell := range cells {
 				if row[i], err = db.valueOfCell(columns[i], cell); err != nil {
@@ -78,7 +78,7 @@ func (db *Database) builtinTable(name string, b *sqlquery.Builtin, revision stri
 				return errStop
 			}
 			return nil
-		}))
+		}), errStop)
 	}
 	return f
 }
@@ -160,7 +160,7 @@ func explainCall(err error) error {
 		return pgparse.Errorf(codeUndefinedFunction, "%s", refusal.Words).WithHint(refusal.Help)
 	}
 	if errors.Is(err, sqlquery.ErrStepBudget) {
-		return pgparse.Errorf(pgparse.CodeLimit, "the contract functions take more than %s steps", strconv.Itoa(sqlquery.StatementSteps)).
+		return pgparse.Errorf(pgparse.CodeLimit, "the contract functions take more than %d steps", sqlquery.StatementSteps).
 			WithHint("call the functions on fewer rows: narrow the query with WHERE or LIMIT")
 	}
 	return err

@@ -21,7 +21,7 @@ import (
 // statement's writes. An entry may be stale, so each match is checked against the current row.
 type indexRows struct {
 	target   *target
-	name     string
+	index    *pgschema.Index
 	entry    func(row []pgtype.Value) (pgtype.Value, error) // returns a Record, or NULL for a row outside the index
 	ids      map[string]pgtype.Value
 	isLoaded bool // ids also has the rows from before the statement
@@ -57,7 +57,7 @@ func (t *target) newIndexRows(x *pgschema.Index) (*indexRows, error) {
 		}
 	}
 	entry, err := t.db.CompileExpr(e, t.columns, pgquery.Column{})
-	return &indexRows{target: t, name: x.Name, entry: entry, ids: map[string]pgtype.Value{}, text: text, inputs: inputs}, err
+	return &indexRows{target: t, index: x, entry: entry, ids: map[string]pgtype.Value{}, text: text, inputs: inputs}, err
 }
 
 // keyOf returns the key of a row in the index, or "" if the row can collide with no other.

@@ -218,7 +218,7 @@ func (x *indexRows) lock(old, next []pgtype.Value) (err error) {
 		if entry == "" || entries[0] == entries[1] {
 			continue
 		}
-		if err := x.target.db.lock(WritesUnique, x.target.rows.ID()+"\x00"+x.name+"\x00"+entry); err != nil {
+		if err := x.target.db.lock(WritesUnique, x.target.rows.ID()+"\x00"+x.index.Name+"\x00"+entry); err != nil {
 			return err
 		}
 	}
@@ -278,12 +278,8 @@ func (t *storedTable) selectRow(id string) (SelectedRow, error) {
 	if locks := t.db.opts.Locks; locks == nil || locks.Strength() != pgparse.ForUpdate || !t.IsReferenced {
 		return out, nil
 	}
-	tableID, parts, err := t.locate(id)
-	if err != nil {
-		return out, err
-	}
 	row := make([]pgtype.Value, 2*len(t.columns)+1)
-	if _, err := t.load(row, tableID, parts); err != nil {
+	if _, err := t.load(row, id); err != nil {
 		return out, err
 	}
 	out.Parents = t.listParentLocks(row)

@@ -164,9 +164,8 @@ func (db *Database) finish() error {
 	pending.isRunning = true
 	defer func() { *pending = pendingWork{} }()
 
-	for done := 0; done < len(pending.keys); { // actions append to the list
-		k := pending.keys[done]
-		done++
+	for i := 0; i < len(pending.keys); i++ { // actions append to the list
+		k := pending.keys[i]
 		if err := db.runAction(k, k.OnDelete, k.deleted, true); err != nil {
 			return err
 		}

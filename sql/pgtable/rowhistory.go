@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/sql/dialect"
 	"aergo/sql/pgparse"
@@ -13,7 +14,7 @@ import (
 	"aergo/sql/sqlquery"
 )
 
-// History implements pgquery.Historian.
+// History implements pgquery.Store.
 func (s store) History(name string, arguments []string, revision string) (*pgquery.History, error) {
 	found, err := s.builtins().RowHistory(sqlquery.RowHistoryRequest{
 		Name: name, Arguments: arguments, At: revision, Warnings: &s.inViews, KeepsExceptions: s.opts.ShowsExceptions,
@@ -32,7 +33,7 @@ func (s store) History(name string, arguments []string, revision string) (*pgque
 	}
 	h.Rows = func(given []string, yield func([]pgtype.Value) bool) error {
 		row := make([]pgtype.Value, len(columns))
-		return asPostgresError(ignoreStop(found.Rows(append(slices.Clone(given), "", ""), func(cells ...any) (err error) {
+		return asPostgresError(plumbing.Ignore(found.Rows(append(slices.Clone(given), "", ""), func(cells ...any) (err error) {
 			for i, cell := range cells {
 				if row[i], err = s.historyValue(found, found.Origins[i], &columns[i], cell); err != nil {
 					return err
@@ -42,7 +43,7 @@ func (s store) History(name string, arguments []string, revision string) (*pgque
 				return errStop
 			}
 			return nil
-		})))
+		}), errStop))
 	}
 	return h, nil
 }

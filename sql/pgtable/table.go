@@ -190,10 +190,7 @@ func decode(t pgtype.Type, enc []byte) (pgtype.Value, bool) {
 	if !ok && isText(t) {
 		return string(value.AppendPlain(nil, enc)), true
 	}
-	if !ok {
-		return nil, false
-	}
-	return v, true
+	return v, ok
 }
 
 func errMisfit(c pgquery.Column, enc []byte) error {

@@ -207,16 +207,17 @@ func (t *target) Reload(row []pgtype.Value) error {
 	if t.db.opts.Explain != nil || row[len(row)-1] == nil { // see setAside
 		return nil
 	}
-	tableID, parts, err := t.locate(row[len(row)-1])
-	if err == nil {
-		_, err = t.load(row, tableID, parts)
-	}
+	_, err := t.load(row, row[len(row)-1])
 	return err
 }
 
-// load fills row with the current values stored under a key, and reports whether that row exists. A long
+// load fills row with the current values stored under an ID, and reports whether that row exists. A long
 // value that the statement has just written is left unchanged in row.
-func (t *storedTable) load(row []pgtype.Value, tableID string, parts []key.Component) (bool, error) {
+func (t *storedTable) load(row []pgtype.Value, rowID pgtype.Value) (bool, error) {
+	tableID, parts, err := t.locate(rowID)
+	if err != nil {
+		return false, err
+	}
 	script := t.db.workspace.Script
 	parts, exists, err := script.Find(tableID, parts)
 	if err != nil || !exists {

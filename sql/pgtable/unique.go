@@ -13,9 +13,8 @@ import (
 
 // newEntries holds the keys that a statement has added to a unique index.
 type newEntries struct {
-	rows  *indexRows
-	index *pgschema.Index
-	keys  []string
+	rows *indexRows
+	keys []string
 }
 
 // watchIndexes makes t collect the new entries of its unique indexes, for the end of the statement.
@@ -28,7 +27,7 @@ func (t *target) watchIndexes() error {
 		if err != nil {
 			return err
 		}
-		t.entries = append(t.entries, &newEntries{rows: rows, index: x})
+		t.entries = append(t.entries, &newEntries{rows: rows})
 	}
 	t.db.pending.unique = append(t.db.pending.unique, t.entries...)
 	return nil
@@ -62,7 +61,7 @@ func (db *Database) checkEntries(e *newEntries) error {
 	if t == nil {
 		return err
 	}
-	x, err := (&target{storedTable: t}).newIndexRows(e.index)
+	x, err := (&target{storedTable: t}).newIndexRows(e.rows.index)
 	if err != nil {
 		return err
 	}
@@ -71,7 +70,7 @@ func (db *Database) checkEntries(e *newEntries) error {
 		return err
 	}
 	if !ok {
-		return db.CheckUnique(t.Table, e.index)
+		return db.CheckUnique(t.Table, x.index)
 	}
 
 	if len(ids) < 2 {
@@ -84,7 +83,7 @@ func (db *Database) checkEntries(e *newEntries) error {
 			return err
 		}
 		if isTaken[key] {
-			return x.refuse(e.index, row)
+			return x.refuse(row)
 		}
 		isTaken[key] = key != ""
 	}
@@ -92,10 +91,10 @@ func (db *Database) checkEntries(e *newEntries) error {
 }
 
 // refuse returns the error for a row whose key another row has.
-func (x *indexRows) refuse(in *pgschema.Index, row []pgtype.Value) error {
+func (x *indexRows) refuse(row []pgtype.Value) error {
 	t := x.target
 	var texts []string
-	for _, e := range in.Elements {
+	for _, e := range x.index.Elements {
 		texts = append(texts, "("+e.Value+")::text")
 	}
 	e, err := pgparse.ParseExpr("concat_ws(', ', " + strings.Join(texts, ", ") + ")")
@@ -110,7 +109,7 @@ func (x *indexRows) refuse(in *pgschema.Index, row []pgtype.Value) error {
 	if err != nil {
 		return err
 	}
-	return duplicateError(t.Table, in, values)
+	return duplicateError(t.Table, x.index, values)
 }
 
 // CheckUnique fails if two rows have the same values in a unique index. It reads the whole table.

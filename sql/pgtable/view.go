@@ -6,6 +6,7 @@ import (
 	"errors"
 	"time"
 
+	"aergo/ops/plumbing"
 	rowkey "aergo/repo/state/key"
 	"aergo/sql/dialect"
 	"aergo/sql/lexer"
@@ -26,13 +27,6 @@ const nativeQueryBytes = 32 << 20
 
 // errStop ends an iteration when the caller wants no more rows.
 var errStop = errors.New("enough rows")
-
-func ignoreStop(err error) error {
-	if errors.Is(err, errStop) {
-		return nil
-	}
-	return err
-}
 
 // findView returns a view, or nil if there is none.
 func (db *Database) findView(name, revision string) (*pgquery.Relation, error) {
@@ -55,7 +49,7 @@ func (db *Database) findView(name, revision string) (*pgquery.Relation, error) {
 	return &pgquery.Relation{View: view, OID: oidAt(stored.Name, revision)}, nil
 }
 
-// NewName implements pgquery.Renamer.
+// NewName implements pgquery.Store.
 func (s store) NewName(schema, name, revision string) string {
 	_, err := s.reader.Table(s.ctx, pgschema.StoredName(schema, name), revision)
 	var renamed interface{ NewName() string }
@@ -116,8 +110,8 @@ func ReadView(ctx context.Context, req sqlquery.ViewRequest) (*sqlquery.Builtin,
 
 // inView converts the error of a view in Postgres' dialect to an error of aergo's.
 func inView(name string, err error) error {
-	coded := new(pgparse.Error)
-	if !errors.As(err, &coded) {
+	coded, ok := errors.AsType[*pgparse.Error](err)
+	if !ok {
 		return err
 	}
 	out := dialect.ErrorAt("", 0, coded.Help, "in view %s: %s", name, coded.Message)
@@ -179,7 +173,7 @@ func (db *Database) nativeView(name, revision string) (*pgquery.Relation, error)
 		}
 		defer func() { _ = db.reserve(-nativeQueryBytes) }() // releasing memory cannot fail
 		number := int64(0)
-		return ignoreStop(w.Query(db.ctx, sql, func(row sqlquery.Row) error {
+		return plumbing.Ignore(w.Query(db.ctx, sql, func(row sqlquery.Row) error {
 			if row.Values == nil {
 				db.inViews.AddWarnings(row)
 				return nil
@@ -190,7 +184,7 @@ func (db *Database) nativeView(name, revision string) (*pgquery.Relation, error)
 				return errStop
 			}
 			return err
-		}))
+		}), errStop)
 	}
 	return r, err
 }

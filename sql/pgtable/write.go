@@ -147,17 +147,10 @@ func (t *target) Update(old, next []pgtype.Value, assigned []pgquery.Assigned) e
 
 // listKeys returns the names of the columns of the key, and of each unique constraint.
 func (t *target) listKeys() (keys [][]string) {
-	add := func(columns []int) {
-		names := make([]string, len(columns))
-		for i, at := range columns {
-			names[i] = t.columns[at].Name
-		}
-		keys = append(keys, names)
-	}
-	add(t.Table.Key)
+	keys = append(keys, t.Names(t.Table.Key))
 	for _, c := range t.Table.Constraints {
 		if c.Kind == pgschema.Unique {
-			add(c.Columns)
+			keys = append(keys, t.Names(c.Columns))
 		}
 	}
 	return keys
