@@ -271,17 +271,8 @@ func constraintRow(c *constraint) row {
 }
 
 func actionCode(a pgschema.Action) string {
-	switch a {
-	case pgschema.Restrict:
-		return "r"
-	case pgschema.Cascade:
-		return "c"
-	case pgschema.SetNull:
-		return "n"
-	case pgschema.SetDefault:
-		return "d"
-	}
-	return "a"
+	codes := map[pgschema.Action]string{pgschema.Restrict: "r", pgschema.Cascade: "c", pgschema.SetNull: "n", pgschema.SetDefault: "d"}
+	return cmp.Or(codes[a], "a")
 }
 
 // methodOID returns the OID that Postgres has for the method of an index.

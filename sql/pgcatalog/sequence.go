@@ -93,7 +93,7 @@ func (d *Database) nextValue(s pgschema.OwnedSequence, _ []any) any {
 	if err != nil {
 		return err
 	}
-	d.current[s.Counter], d.lastCounter = n, s.Counter
+	d.NoteDrawn(s.Counter, n)
 	return n
 }
 
