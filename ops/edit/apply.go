@@ -338,6 +338,12 @@ func (w *specWriter) write(i int, specs []table.Spec) (changed bool, err error) 
 	return w.writeTried(i, specs)
 }
 
+// writeOne is like write, for a transaction that is part of no request.
+func (w *specWriter) writeOne(specs []table.Spec) error {
+	_, err := w.write(0, specs)
+	return err
+}
+
 // writeTried is like write, and runs the transaction to learn its effects.
 func (w *specWriter) writeTried(i int, specs []table.Spec) (changed bool, err error) {
 	l, p := w.ledger, w.pending
@@ -465,8 +471,7 @@ func WithRowName(specs []table.Spec, err error) error {
 // WrapRefusal wraps err in ErrRefused if the transaction is at fault, so that users get one error code for
 // all such cases.
 func WrapRefusal(err error) error {
-	var refusal *table.RefusedError
-	if errors.As(err, &refusal) || errors.Is(err, table.ErrNoRow) || errors.Is(err, table.ErrRowExists) {
+	if _, ok := errors.AsType[*table.RefusedError](err); ok || errors.Is(err, table.ErrNoRow) || errors.Is(err, table.ErrRowExists) {
 		return fmt.Errorf("%w: %w", ErrRefused, err)
 	}
 	return err
@@ -511,8 +516,7 @@ func ApplyLines(ctx context.Context, r *plumbing.Repository, in io.Reader) (Pend
 		return PendingSummary{}, err
 	}
 	out, err := Apply(ctx, r, "apply", transactions)
-	var at *ApplyError
-	if errors.As(err, &at) {
+	if at, ok := errors.AsType[*ApplyError](err); ok {
 		err = fmt.Errorf("line %d: %w", lines[at.Index], at.Err)
 	}
 	return out, err

@@ -154,7 +154,7 @@ func WriteEach(ctx context.Context, change *plumbing.Change, on Base, specs []ta
 	}
 	writer, err := newSpecWriter(ctx, change, on, tree, branch.NewOverlay(ctx, on.Ledger.Runtime, tree))
 	for i := 0; err == nil && i < len(specs); i++ {
-		_, err = writer.write(0, specs[i:i+1])
+		err = writer.writeOne(specs[i : i+1])
 	}
 	return err
 }

@@ -47,13 +47,15 @@ type CallResult struct {
 func TryCall(
 	ctx context.Context, r *plumbing.Repository, s query.Snapshot, c *table.Call, caller *[object.PublicSize]byte,
 ) (CallResult, error) {
-	w := CallWriter{
-		callerKey: caller,
-		Ctx:       ctx,
-		Repo:      r,
-		Ledger:    s.Ledger,
-		Overlay:   branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree).WithBlock(s.Next),
-	}
+	return tryCall(ctx, r, s, c, caller, nil)
+}
+
+// tryCall is TryCall with a function that receives the steps of the call. trace may be nil.
+func tryCall(
+	ctx context.Context, r *plumbing.Repository, s query.Snapshot, c *table.Call, caller *[object.PublicSize]byte, trace func(vm.Step),
+) (CallResult, error) {
+	overlay := branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree).WithBlock(s.Next)
+	w := CallWriter{Ctx: ctx, Repo: r, Ledger: s.Ledger, Overlay: overlay, callerKey: caller, trace: trace}
 	_, out, err := w.try(c, object.NewChunkBuilder(), new(execution.Outcome))
 	return out, err
 }
@@ -66,16 +68,9 @@ func TraceCall(
 	ctx context.Context, r *plumbing.Repository, s query.Snapshot, c *table.Call, caller *[object.PublicSize]byte,
 ) (CallResult, error) {
 	var trace []vm.Step
-	w := CallWriter{
-		callerKey: caller,
-		Ctx:       ctx,
-		Repo:      r,
-		Ledger:    s.Ledger,
-		Overlay:   branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree).WithBlock(s.Next),
-	}
 	var reads []vm.GuardedRead
 	isListed := map[[3]string]bool{}
-	w.trace = func(step vm.Step) {
+	record := func(step vm.Step) {
 		if step.Read == nil {
 			if len(trace) < MaxTraced {
 				trace = append(trace, step)
@@ -88,8 +83,8 @@ func TraceCall(
 		}
 	}
 
-	_, out, err := w.try(c, object.NewChunkBuilder(), new(execution.Outcome))
-	if refusal := new(RefusedError); errors.As(err, refusal) {
+	out, err := tryCall(ctx, r, s, c, caller, record)
+	if refusal, ok := errors.AsType[RefusedError](err); ok {
 		out.Refusal = reasonOf(refusal.Exclusion)
 		err = nil
 	}
@@ -198,7 +193,7 @@ func (w *CallWriter) try(c *table.Call, names table.Namer, outcome *execution.Ou
 
 	builder := object.NewChunkBuilder()
 	tx, err := runtime.Draft(w.Overlay, c, caller, w.signedAt(), builder)
-	if noFunction := new(lang.Refusal); errors.As(err, &noFunction) {
+	if noFunction, ok := errors.AsType[*lang.Refusal](err); ok {
 		err = fmt.Errorf("%w: %w: %s", ErrRefused, ErrNoFunction, noFunction.Words)
 	}
 	if err != nil {

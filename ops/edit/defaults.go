@@ -49,8 +49,7 @@ func (ch *schemaChanger) fillDefaults() error {
 			}
 			ch.before, isDeclared = declared, true
 		}
-		_, err = ch.write(0, []table.Spec{{Code: table.Put, Table: ch.req.Table, Key: key, Fields: missing}})
-		return err
+		return ch.write([]table.Spec{{Code: table.Put, Table: ch.req.Table, Key: key, Fields: missing}})
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/roweffect"
 )
 
 // ErrOverlap means that others have changed what a draft writes.
@@ -43,12 +44,12 @@ func (d *Draft) CheckDisjoint(now Base) error {
 			if err != nil {
 				return err
 			}
-			if err := d.compareRows(now, writes, isSameRow); err != nil {
+			if err := d.compareRows(now, writes, roweffect.Equal); err != nil {
 				return err
 			}
 		}
 	}
-	return d.compareRows(now, d.writes(), isSameRow)
+	return d.compareRows(now, d.writes(), roweffect.Equal)
 }
 
 // compareRows returns ErrOverlap unless each row of some writes is alike in now and in the draft's base.
@@ -64,8 +65,6 @@ func (d *Draft) compareRows(now Base, writes [][]table.Spec, isAlike func(was, i
 	}
 	return err
 }
-
-func isSameRow(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.Equal(a, b) }
 
 // checkDefinitions is the part of CheckDisjoint for schema changes. They rest on all rows of their tables,
 // on the other schemas, and on aergo's own tables, which hold views and types. A call may rest on any row.
@@ -155,7 +154,7 @@ func (d *Draft) copyChanges(on Base, limit int, isWritten func(key []byte) bool)
 		if err != nil {
 			return err
 		}
-		if !slices.EqualFunc(own, olds, isSameRow) {
+		if !slices.EqualFunc(own, olds, roweffect.Equal) {
 			return ErrOverlap
 		}
 		if states[i], err = t.state.apply(d.ctx, edits); err != nil {

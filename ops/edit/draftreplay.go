@@ -32,12 +32,16 @@ func (d *Draft) WriteTo(s *Script, asOne bool) error {
 	r.asOne = asOne && !(defines && d.cuts != nil) || d.defersReferences
 	r.makesGroups = r.asOne && !defines
 	defer s.endGroup()
-	return s.tieWrites(slices.ContainsFunc(d.levels, func(t *level) bool { return len(t.schemas) > 0 }), d.record, func() error {
-		if d.canHandOver(s) && (!r.asOne || d.exceedsOneTransaction()) {
-			return d.handOver(s, r.makesGroups)
-		}
-		return d.replay(r)
-	})
+	changesSchemas := slices.ContainsFunc(d.levels, func(t *level) bool { return len(t.schemas) > 0 })
+	if (changesSchemas || d.record != nil) && !s.tie.isOpen {
+		s.tie = tie{isOpen: true, record: d.record}
+		defer func() { s.tie = tie{} }()
+	}
+
+	if d.canHandOver(s) && (!r.asOne || d.exceedsOneTransaction()) {
+		return d.handOver(s, r.makesGroups)
+	}
+	return d.replay(r)
 }
 
 // replay makes the recorded writes again.
@@ -96,10 +100,7 @@ func (d *Draft) handOver(s *Script, makesGroups bool) error {
 	loads, cuts := d.listLoads(t.pending.Count()), append(slices.Clip(d.cuts), cut{pending: own.pending.Count()})
 	err = EachPending(s.ctx, d.ledger, own.pending, func(n uint64, tx *object.Transaction, in *object.Chunk) error {
 		if tx == &in.Transactions[0] {
-			t.pending.Open.Reset()
-			for _, name := range in.Names {
-				t.pending.Open.Name(name)
-			}
+			beginChunk(t.pending.Open, in.Names)
 		}
 		for ; cuts[0].pending <= n; cuts = cuts[1:] {
 			s.endGroup()
@@ -257,7 +258,10 @@ func (r *draftReplay) drainQueue() error {
 
 // tryAsOne writes the rows as one transaction, and reports whether they fit into one.
 func (r *draftReplay) tryAsOne() (fits bool, err error) {
-	err = writeAsOne(r.script, r.rows)
+	if len(r.rows) > table.MaxOps { // fail early, to avoid copying them all
+		return false, table.ErrTooManyOps
+	}
+	err = r.script.Write(slices.Concat(r.rows...))
 	if err == nil {
 		r.rows = nil
 	}
@@ -327,13 +331,4 @@ func errTooTangled() error {
 // rowOf returns a string that uniquely identifies the row of an operation.
 func rowOf(spec table.Spec) string {
 	return string(rowkey.Append(rowkey.TablePrefix(spec.Table), spec.Key...))
-}
-
-// writeAsOne writes several transactions as one. It fails early if there are clearly too many, to avoid
-// copying them all.
-func writeAsOne(s *Script, all [][]table.Spec) error {
-	if len(all) > table.MaxOps {
-		return table.ErrTooManyOps
-	}
-	return s.Write(slices.Concat(all...))
 }

@@ -85,13 +85,5 @@ func (ch *schemaChanger) clearEmptyTexts() (err error) {
 		return err
 	}
 
-	for _, specs := range all {
-		if err := ch.ctx.Err(); err != nil {
-			return err
-		}
-		if _, err := ch.write(0, specs); err != nil {
-			return err
-		}
-	}
-	return nil
+	return ch.writeRows(all...)
 }

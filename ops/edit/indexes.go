@@ -36,26 +36,23 @@ func (ch *schemaChanger) changeIndexes() error {
 }
 
 func (ch *schemaChanger) addIndex(want table.Index) error {
-	refuse := func(format string, args ...any) error {
-		return newColumnsError(ch.req.Table, format, args...)
-	}
 	switch {
 	case ch.next.IsOpen() || len(ch.next.Key) == 0:
-		return refuse("only a table with declared columns and a key can have an index")
+		return newColumnsError(ch.req.Table, "only a table with declared columns and a key can have an index")
 	case slices.ContainsFunc(ch.next.Indexes, func(x table.Index) bool { return x.Name == want.Name }):
-		return refuse("it already has an index %q", want.Name)
+		return newColumnsError(ch.req.Table, "it already has an index %q", want.Name)
 	}
 
 	x := table.Index{Name: want.Name}
 	for _, name := range want.Columns {
 		c, ok := ch.next.Column(name)
 		if !ok {
-			return refuse("it has no column %q", name)
+			return ch.unknownColumnError(name)
 		}
 		x.Columns = append(x.Columns, c.Field())
 	}
 	if !x.IsSound() {
-		return refuse("an index needs a valid name and 1 to %d different columns", table.MaxIndexColumns)
+		return newColumnsError(ch.req.Table, "an index needs a valid name and 1 to %d different columns", table.MaxIndexColumns)
 	}
 	ch.next.Indexes = append(ch.next.Indexes, x)
 	return nil

@@ -50,10 +50,7 @@ func FilterPending(
 			if err := out.CloseChunk(w, true); err != nil {
 				return err
 			}
-			out.Open.Reset()
-			for _, name := range in.Names {
-				out.Open.Name(name)
-			}
+			beginChunk(out.Open, in.Names)
 			last = in
 		}
 		stay, err := keep(n, tx, in)
@@ -72,6 +69,14 @@ func FilterPending(
 		}
 		return nil
 	})
+}
+
+// beginChunk empties b, and gives it the dictionary of the chunk whose transactions it is to take.
+func beginChunk(b *object.ChunkBuilder, names []string) {
+	b.Reset()
+	for _, name := range names {
+		b.Name(name)
+	}
 }
 
 // CancelsOut reports whether a commit has nothing to record, because the pending transactions restore all

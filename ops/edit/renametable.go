@@ -41,8 +41,7 @@ func (ch *schemaChanger) renameTable() error {
 	if name != id {
 		spec.Fields, spec.Unset = []value.Field{{Name: table.NameField, Enc: value.AppendText(nil, name)}}, nil
 	}
-	_, err := ch.write(0, []table.Spec{spec})
-	return err
+	return ch.write([]table.Spec{spec})
 }
 
 // checkNameIsFree fails if name is the current or the original name of another table.

@@ -87,8 +87,8 @@ func MaterialisePending(
 	ctx context.Context, l *branch.Ledger, w store.Writer, p *branch.PendingBatch, head branch.Block,
 ) (*branch.PendingBatch, error) {
 	stale := l.Materialise(ctx, w, p, head)
-	var excluded *branch.ExcludedError
-	if !errors.As(stale, &excluded) {
+	excluded, ok := errors.AsType[*branch.ExcludedError](stale)
+	if !ok {
 		return p, stale
 	}
 

@@ -6,6 +6,7 @@ import (
 
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/roweffect"
 )
 
 // Rewrite is a write that leaves a row as it is. It adds nothing to the history. But if another transaction
@@ -99,7 +100,7 @@ func (d *Draft) KeepsWrittenRow() (bool, error) {
 		return false, err
 	}
 	for i := range keys {
-		if was[i] != nil && isSameRow(was[i], is[i]) {
+		if was[i] != nil && roweffect.Equal(was[i], is[i]) {
 			return true, nil
 		}
 	}

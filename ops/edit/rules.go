@@ -139,7 +139,7 @@ func (ch *schemaChanger) markReferenced(want Rule) error {
 		return nil
 	}
 	f.Name = table.RuleField(f.Name)
-	_, err = ch.write(0, []table.Spec{{Code: table.Define, Table: name, Fields: []value.Field{f}}})
+	err = ch.write([]table.Spec{{Code: table.Define, Table: name, Fields: []value.Field{f}}})
 	ch.schemas.Invalidate(name)
 	return err
 }

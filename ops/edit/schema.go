@@ -156,7 +156,7 @@ func changeSchema(ctx context.Context, c *plumbing.Change, on Base, tree state.T
 	}
 	ch := &schemaChanger{
 		ctx: ctx, req: req, tree: tree, schemas: schemas, before: before, next: before.Copy(), out: out,
-		write: writer.write,
+		write: writer.writeOne,
 	}
 	if on.script != nil {
 		ch.write = (&windowWriter{script: on.script, writer: writer}).write
@@ -179,25 +179,25 @@ type windowWriter struct {
 // in each window.
 const windowBytes = 12 << 20
 
-func (w *windowWriter) write(i int, specs []table.Spec) (bool, error) {
+func (w *windowWriter) write(specs []table.Spec) error {
 	s := w.script
 	if w.writtenBytes >= windowBytes || s.spill != nil && w.writtenBytes >= s.spill.AfterBytes {
 		on, err := s.Base()
 		if err != nil {
-			return false, err
+			return err
 		}
 		tree := on.state.tree().Cached(state.NewCache(s.ledger.Objects, authorCacheBytes))
 		if w.writer, err = newSpecWriter(s.ctx, s.change, on, tree, branch.NewOverlay(s.ctx, s.ledger.Runtime, tree)); err != nil {
-			return false, err
+			return err
 		}
 		if err := w.writer.resumeRun(); err != nil {
-			return false, err
+			return err
 		}
 		w.writtenBytes = 0
 	}
 	w.writtenBytes += WriteBytes(specs)
 	s.spill.note(WriteBytes(specs))
-	return w.writer.write(i, specs)
+	return w.writer.writeOne(specs)
 }
 
 // schemaChanger holds the state of one SchemaChange.
@@ -213,7 +213,7 @@ type schemaChanger struct {
 	cleared []string               // the fields whose empty texts become null
 	later   []string               // old key columns to drop once the rows have moved
 	out     *SchemaChangeResult
-	write   func(i int, specs []table.Spec) (bool, error)
+	write   func([]table.Spec) error
 }
 
 func (ch *schemaChanger) run() error {
@@ -270,22 +270,26 @@ func (ch *schemaChanger) run() error {
 		}
 		values, moves = append(values, merged...), nil
 	}
-	write := func(specs []table.Spec) error {
-		if err := ch.ctx.Err(); err != nil {
-			return err
-		}
-		_, err := ch.write(0, specs)
+	if err := ch.writeRows(values...); err != nil {
 		return err
 	}
-	for _, specs := range values {
-		if err := write(specs); err != nil {
-			return err
-		}
-	}
-	if err := moves.each(write); err != nil {
+	if err := moves.each(func(specs []table.Spec) error { return ch.writeRows(specs) }); err != nil {
 		return err
 	}
 	return ch.finishRekey(lateRules)
+}
+
+// writeRows writes transactions until the change is canceled.
+func (ch *schemaChanger) writeRows(all ...[]table.Spec) error {
+	for _, specs := range all {
+		if err := ch.ctx.Err(); err != nil {
+			return err
+		}
+		if err := ch.write(specs); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // finishRekey makes the changes that had to wait for the rows to move. Rules would misread rows under their
@@ -332,8 +336,8 @@ func (ch *schemaChanger) writeDifference(from, to *table.Schema) error {
 	if len(spec.Fields)+len(spec.Unset) == 0 {
 		return nil
 	}
-	_, err := ch.write(0, []table.Spec{spec})
-	if broken := new(ApplyError); errors.As(err, &broken) && broken.Exclusion != nil {
+	err := ch.write([]table.Spec{spec})
+	if broken, ok := errors.AsType[*ApplyError](err); ok && broken.Exclusion != nil {
 		if where := describeRow(broken.Exclusion); where != "" { // an existing row breaks a new rule
 			return fmt.Errorf("%s: %w", where, broken.Err)
 		}
@@ -415,9 +419,9 @@ func (ch *schemaChanger) renameColumns() error {
 func DropTransaction(tableName string, schema *table.Schema, names []string) (tx []table.Spec, err error) {
 	req := newSchemaStep(SchemaChange{Table: tableName, Drop: names})
 	ch := &schemaChanger{req: req, before: schema, next: schema.Copy()}
-	ch.write = func(_ int, specs []table.Spec) (bool, error) {
+	ch.write = func(specs []table.Spec) error {
 		tx = specs
-		return true, nil
+		return nil
 	}
 	if err := ch.dropColumns(); err != nil {
 		return nil, err

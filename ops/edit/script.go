@@ -130,25 +130,35 @@ func (s *Script) Write(specs []table.Spec) error {
 	if isCall(specs) {
 		s.setTime()
 	}
-	a, err := s.author()
-	if err != nil {
+	if err := s.add(specs); err != nil {
 		return err
 	}
+
 	t := s.top()
-	t.written += weigh(specs)
-	if err := a.add(0, specs); err != nil {
-		var at *ApplyError
-		if errors.As(err, &at) {
-			err = at.Err
-		}
-		return err
-	}
-	a.finish()
 	t.hasReports = t.hasReports || len(t.out.Grown)+len(t.out.Exceptions) > 0
 	if !s.IsOpen() {
 		return nil
 	}
 	return t.rows.add(slices.Clone(specs), s.spill)
+}
+
+// add is like Write, but does not record the transaction for a replay.
+func (s *Script) add(specs []table.Spec) error {
+	a, err := s.author()
+	if err != nil {
+		return err
+	}
+
+	s.top().written += weigh(specs)
+	err = a.add(0, specs)
+	if at, ok := errors.AsType[*ApplyError](err); ok {
+		return at.Err
+	}
+	if err != nil {
+		return err
+	}
+	a.finish()
+	return nil
 }
 
 // Schema returns the current schema of a table, or nil if it has none.

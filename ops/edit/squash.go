@@ -377,10 +377,7 @@ func (s *squasher) rewrite(ctx context.Context, writes squashed) (*branch.Pendin
 	names := object.NewChunkBuilder()
 	return p, s.eachOperations(ctx, func(n uint64, tx *object.Transaction, in *object.Chunk, ops []table.Op) error {
 		if tx == &in.Transactions[0] {
-			names.Reset()
-			for _, name := range in.Names {
-				names.Name(name)
-			}
+			beginChunk(names, in.Names)
 			kept, builder = nil, table.NewBuilder(names)
 		}
 

@@ -1,7 +1,7 @@
 package edit
 
 import (
-	"errors"
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -24,15 +24,6 @@ type tie struct {
 	record    *migration.Record // for the first transaction; may be nil
 	keepsIdle bool              // a transaction is written even if it changes nothing
 	group     object.Extension  // for a run that is not tied; see beginGroup
-}
-
-// tieWrites ties the transactions that fn writes, if isWanted or if they have a record.
-func (s *Script) tieWrites(isWanted bool, record *migration.Record, fn func() error) error {
-	if (isWanted || record != nil) && !s.tie.isOpen {
-		s.tie = tie{isOpen: true, record: record}
-		defer func() { s.tie = tie{} }()
-	}
-	return fn()
 }
 
 // SetRecord makes WriteTo sign the statements of a migration with its first transaction. record may be nil.
@@ -189,20 +180,8 @@ func (s *Script) checkUncontested(puts *spool) error {
 
 func (s *Script) writeConverted(puts *spool) error {
 	return puts.each(func(tx []table.Spec) error {
-		a, err := s.author()
-		if err != nil {
-			return err
-		}
-		s.top().written += weigh(tx)
+		err := s.add(tx)
 		s.spill.note(WriteBytes(tx))
-		err = a.add(0, tx)
-		if at, ok := errors.AsType[*ApplyError](err); ok {
-			return at.Err
-		}
-		if err != nil {
-			return err
-		}
-		a.finish()
-		return s.ctx.Err()
+		return cmp.Or(err, s.ctx.Err())
 	})
 }
