@@ -166,7 +166,7 @@ func rehearseGroup(
 // the requests in group.
 func receiptSigner(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, group []*request) (branch.Signer, error) {
 	producer, err := r.Sealer(ctx, l)
-	if err == nil || !errors.Is(err, key.ErrNoKey) {
+	if !errors.Is(err, key.ErrNoKey) {
 		return producer, err
 	}
 	if !Of(r).HasSealer() {

@@ -15,6 +15,7 @@ import (
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
+	"aergo/table/roweffect"
 )
 
 // errNotWhole is wrapped by the reasons for which SealAtomically refuses a batch.
@@ -232,7 +233,7 @@ func checkSameRows(ctx context.Context, a, b state.Tree, keys [][]byte) error {
 	if err != nil {
 		return err
 	}
-	if !slices.EqualFunc(inA, inB, func(x, y []byte) bool { return (x == nil) == (y == nil) && bytes.Equal(x, y) }) {
+	if !slices.EqualFunc(inA, inB, roweffect.Equal) {
 		return errOverlap
 	}
 	return nil

@@ -30,8 +30,7 @@ func (e *BusyError) Unwrap() error { return ErrBusy }
 
 // RetryAfter returns the time to wait that an error names, and 0 if it names none.
 func RetryAfter(err error) time.Duration {
-	var busy *BusyError
-	if errors.As(err, &busy) {
+	if busy, ok := errors.AsType[*BusyError](err); ok {
 		return busy.RetryAfter
 	}
 	return 0

@@ -22,9 +22,7 @@ func (p *Pool) awaitMark(ctx context.Context, name ref.Name, mark object.Mark) b
 	ctx, cancel := context.WithTimeout(ctx, markWait)
 	defer cancel()
 	for {
-		p.mu.Lock()
-		moved := p.settled
-		p.mu.Unlock()
+		moved := p.settled.Next()
 
 		l, err := p.home.Ledger(ctx)
 		if err != nil {

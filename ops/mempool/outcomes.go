@@ -40,7 +40,7 @@ func RecordFinalOutcomes(ctx context.Context, r *plumbing.Repository, moved []re
 		}
 	}
 	if len(moved) > 0 {
-		Of(r).notifyOutcomes()
+		Of(r).settled.Raise()
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/inbox"
 	"aergo/consensus/directorytree"
+	"aergo/internal/wake"
 	"aergo/ops/plumbing"
 	"aergo/repo/lock"
 	"aergo/repo/object"
@@ -31,13 +32,13 @@ type Pool struct {
 	tree     atomic.Pointer[directorytree.Tree] // see SetTree
 	solvent  solventAuthors
 	rowLocks atomic.Pointer[RowLocks]
+	settled  wake.Signal // raised whenever the outcome of a submission is known
 
 	token chan struct{} // its holder may use turn; see turn.go
 	turn  *turn         // nil unless one is open
 
 	mu          sync.Mutex
 	queues      map[ref.Name]*queue
-	settled     chan struct{}          // closed and replaced whenever the outcome of a submission is known
 	accepted    chan struct{}          // holds a token when a batch was accepted
 	unsealed    int                    // batches accepted since the sealing loop's last pass
 	awaited     map[object.Hash]bool   // the batches for whose block a caller has begun to wait since that pass
@@ -60,7 +61,7 @@ func Of(r *plumbing.Repository) *Pool { return plumbing.Shared(r, newPool) }
 func newPool(home *plumbing.Repository) *Pool {
 	return &Pool{
 		lock: home.Opts.MempoolLock, home: home, maxGroup: home.Opts.Limits.Together, gate: Gate{clock: time.Now}, queues: map[ref.Name]*queue{},
-		settled: make(chan struct{}), accepted: make(chan struct{}, 1), unrelayedIn: make(chan struct{}, 1),
+		accepted: make(chan struct{}, 1), unrelayedIn: make(chan struct{}, 1),
 		relayNow: make(chan struct{}, 1), token: make(chan struct{}, 1),
 	}
 }

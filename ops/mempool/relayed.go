@@ -463,8 +463,8 @@ func (p *Pool) RelayNow() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	if len(p.unrelayed) > 0 && len(p.relayNow) == 0 {
-		p.relayNow <- struct{}{}
+	if len(p.unrelayed) > 0 {
+		putToken(p.relayNow)
 	}
 }
 

@@ -65,7 +65,7 @@ func SealSubmissions(ctx context.Context, r *plumbing.Repository, name ref.Name)
 		return out, err
 	}
 	err = p.recordOutcomes(context.WithoutCancel(ctx), q, settled)
-	p.notifyOutcomes()
+	p.settled.Raise()
 	return out, err
 }
 

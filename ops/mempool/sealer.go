@@ -1,6 +1,7 @@
 package mempool
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -77,9 +78,7 @@ func sealAll(ctx context.Context, r *plumbing.Repository, report func(SealedSubm
 				report(sealed, err)
 			}
 			more = err == nil && sealed.Postponed > 0
-			if first == nil {
-				first = err
-			}
+			first = cmp.Or(first, err)
 		}
 	}
 	return first
@@ -101,7 +100,7 @@ func (p *Pool) countSealers(change int) {
 	p.mu.Lock()
 	p.sealers += change
 	p.mu.Unlock()
-	p.notifyOutcomes() // waiting callers must recheck whether there is a sealer
+	p.settled.Raise() // waiting callers must recheck whether there is a sealer
 }
 
 // HasSealer reports whether a background loop is running that puts accepted batches into blocks.
@@ -121,20 +120,16 @@ func (p *Pool) notifyAccepted(name ref.Name, batches []*branch.AcceptedBatch) {
 		}
 	}
 	p.mu.Unlock()
-	for _, token := range [...]chan struct{}{p.accepted, p.unrelayedIn} {
-		select {
-		case token <- struct{}{}:
-		default: // the loop has not taken the last token yet
-		}
-	}
+	putToken(p.accepted)
+	putToken(p.unrelayedIn)
 }
 
-// notifyOutcomes wakes the callers who wait for the outcome of a submission.
-func (p *Pool) notifyOutcomes() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	close(p.settled)
-	p.settled = make(chan struct{})
+// putToken wakes the loop that waits on a channel with room for one token.
+func putToken(to chan struct{}) {
+	select {
+	case to <- struct{}{}:
+	default: // the loop has not taken the last token yet
+	}
 }
 
 // awaitBatches waits until a batch is accepted. It then waits until there are enough batches for a block, or
@@ -182,10 +177,7 @@ func (p *Pool) noteAwaited(batch object.Hash) {
 		return
 	}
 	p.awaited[batch] = true
-	select {
-	case p.accepted <- struct{}{}:
-	default:
-	}
+	putToken(p.accepted)
 }
 
 func (p *Pool) areAllAwaited() bool {

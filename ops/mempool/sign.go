@@ -149,10 +149,7 @@ func SignLines(
 		return s, out, fmt.Errorf("submit: %w: no line would change anything", plumbing.ErrNothing)
 	}
 
-	at := r.Now()
-	if !req.Date.IsZero() {
-		at = uint64(max(req.Date.UnixMilli(), 0))
-	}
+	at := edit.CommitRequest{Date: req.Date}.TimeMillis(r.Now())
 	s, err = w.sign(ctx, signer, req, on, at)
 	return s, out, err
 }
@@ -329,20 +326,7 @@ func (w *lineWriter) finishTransaction(sizeBytes int) error {
 			return err
 		}
 	}
-	return w.closeChunk(sizeBytes)
-}
 
-// takeIsLarge reports whether the transactions that were written since the previous call of takeIsLarge
-// exceed a threshold for large batches.
-func (w *lineWriter) takeIsLarge() (isLarge bool) {
-	for _, meter := range w.meters {
-		isLarge = meter.takeIsLarge() || isLarge
-	}
-	return isLarge
-}
-
-// closeChunk adds sizeBytes to the size of the submission, and closes the open chunk if it is full.
-func (w *lineWriter) closeChunk(sizeBytes int) error {
 	w.sizeBytes += sizeBytes
 	if w.sizeBytes > MaxSubmissionBytes {
 		return hint.With(fmt.Errorf("%w: a submission is limited to %d bytes", plumbing.ErrTooLarge, MaxSubmissionBytes),
@@ -357,6 +341,15 @@ func (w *lineWriter) closeChunk(sizeBytes int) error {
 		w.author = table.NewAuthor(p.Open).Follow(w.ledger.Edition)
 	}
 	return nil
+}
+
+// takeIsLarge reports whether the transactions that were written since the previous call of takeIsLarge
+// exceed a threshold for large batches.
+func (w *lineWriter) takeIsLarge() (isLarge bool) {
+	for _, meter := range w.meters {
+		isLarge = meter.takeIsLarge() || isLarge
+	}
+	return isLarge
 }
 
 // CheckReceipt checks that the reply out refers to the submission s, and that the receipt in the reply has a

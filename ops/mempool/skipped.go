@@ -73,7 +73,7 @@ func (p *Pool) reviewSkipped(
 		if err := p.recordOutcomes(ctx, p.lookupQueue(name), refused); err != nil {
 			return nil, false, err
 		}
-		p.notifyOutcomes()
+		p.settled.Raise()
 		hasRefused = true
 	}
 
@@ -91,10 +91,7 @@ func (p *Pool) relay(s Submission) {
 		return
 	}
 	p.unrelayed = append(p.unrelayed, s)
-	select {
-	case p.unrelayedIn <- struct{}{}:
-	default: // the previous token has not been consumed
-	}
+	putToken(p.unrelayedIn)
 }
 
 // skippedBatch is a batch that delegates currently leave out of their blocks.

@@ -21,14 +21,13 @@ import (
 func Undecided(ctx context.Context, l *branch.Ledger, head branch.Block, all []*branch.AcceptedBatch) ([]*branch.AcceptedBatch, error) {
 	seen := make(map[object.Hash]bool, len(all))
 	var once []*branch.AcceptedBatch
-	var batches []branch.Batch
 	for _, a := range all {
 		if !seen[a.Batch.ID] {
 			seen[a.Batch.ID] = true
-			once, batches = append(once, a), append(batches, a.Batch)
+			once = append(once, a)
 		}
 	}
-	runs, err := l.CachedVerdicts(head).RunsOf(ctx, batches, l.Workers.Workers())
+	runs, err := l.CachedVerdicts(head).RunsOf(ctx, batchesOf(once), l.Workers.Workers())
 	if err != nil {
 		return nil, err
 	}
@@ -202,9 +201,8 @@ func decisionOn(
 func Await(ctx context.Context, r *plumbing.Repository, name ref.Name, id object.Hash, until Until) (SubmitResult, error) {
 	for {
 		p := Of(r)
-		p.mu.Lock()
-		settled, hasSealer := p.settled, p.sealers > 0
-		p.mu.Unlock()
+		settled := p.settled.Next() // before the checks, so that no change is missed
+		hasSealer := p.HasSealer()
 		out, err := currentStatus(ctx, r, name, id)
 		if err != nil || out.Reached(until, r.Capabilities().AwaitsFinality) {
 			return out, err

@@ -246,7 +246,7 @@ func checkSeals(ctx context.Context, keys *key.Cache, workers int, group []*requ
 		for _, req := range group {
 			v.Add(key.Public(req.Batch.Author.Key), key.DomainBatch, req.Batch.Lineage, req.Batch.ID, req.Seal)
 		}
-		if err := v.VerifyAll(ctx, workers); err == nil || !errors.Is(err, key.ErrBadSignature) {
+		if err := v.VerifyAll(ctx, workers); !errors.Is(err, key.ErrBadSignature) {
 			return err
 		}
 	}
