@@ -145,12 +145,8 @@ func transactionRecords(before, p *branch.PendingBatch) (records [][]byte) {
 }
 
 func addRecord(names []string, txs [][]byte) []byte {
-	f := object.AppendArray(wal.Record(3, recordAdd), len(names))
-	for _, n := range names {
-		f = object.AppendText(f, n)
-	}
-	f = object.AppendList(f, txs, object.AppendBytes)
-	return f
+	f := object.AppendList(wal.Record(3, recordAdd), names, object.AppendText)
+	return object.AppendList(f, txs, object.AppendBytes)
 }
 
 func timeRecord(p *branch.PendingBatch) []byte {

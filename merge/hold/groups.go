@@ -58,15 +58,10 @@ func Groups(ctx context.Context, l *branch.Ledger, head branch.Block, waiting []
 // FindTakenBackRows returns the rows of the atomic transactions that are in effect in one block, and not in a
 // later one.
 func FindTakenBackRows(ctx context.Context, l *branch.Ledger, before, after branch.Block) (map[string]bool, error) {
-	rows := map[string]bool{}
 	r, err := Policy{}.compare(ctx, l, before, after)
 	if err != nil {
 		return nil, err
 	}
-	for _, c := range atomic(r.readAll(r.LackedBy(after.ID, before.ID))) {
-		for _, op := range c.Ops {
-			rows[string(op.Key)] = true
-		}
-	}
+	rows := rowsOf(atomic(r.readAll(r.LackedBy(after.ID, before.ID))))
 	return rows, r.Err()
 }

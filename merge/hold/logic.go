@@ -1,7 +1,6 @@
 package hold
 
 import (
-	"cmp"
 	"errors"
 	"maps"
 	"slices"
@@ -19,9 +18,7 @@ func (r *round) holdLogicFailures() {
 	if len(failures) == 0 {
 		return
 	}
-	claims := slices.SortedFunc(maps.Keys(failures), func(a, b cellwise.Claim) int {
-		return cmp.Or(a.Tx.Compare(b.Tx), cmp.Compare(a.Row, b.Row), cmp.Compare(a.Field, b.Field))
-	})
+	claims := slices.SortedFunc(maps.Keys(failures), compareClaims)
 	r.refusal = r.findStop(claims)
 	if r.refusal != nil {
 		return

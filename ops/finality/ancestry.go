@@ -47,8 +47,7 @@ func (a *Ancestry) IsFinal(ctx context.Context, b branch.Block) (*bool, error) {
 		}
 		a.reachedFinal = at == b.ID
 	}
-	final := a.reachedFinal
-	return &final, nil
+	return new(a.reachedFinal), nil
 }
 
 // ancestorAt returns the ancestor of the block id at the height of b. It returns the zero hash if there is

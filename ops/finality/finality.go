@@ -67,9 +67,6 @@ func Set(ctx context.Context, r *plumbing.Repository, f *lightclient.Finality, n
 			"the new commits were not marked as final, since the network's signed confirmation is for other commits",
 			"run aergo verify; if it passes, fetch from another node of the network")
 	}
-	if err := r.FS.MkdirAll(plumbing.NetworkFolder, 0o777); err != nil {
-		return err
-	}
 	if err := appendBlocks(r.FS, f.Height()-n, newBlocks); err != nil {
 		return err
 	}
@@ -86,6 +83,9 @@ func Set(ctx context.Context, r *plumbing.Repository, f *lightclient.Finality, n
 // appendBlocks appends ids, the IDs of the blocks above height, to BlocksFile. It skips IDs that are already
 // stored, and overwrites a partial ID left by a crash.
 func appendBlocks(fs billy.Filesystem, height uint64, ids []object.Hash) (err error) {
+	if err := fs.MkdirAll(plumbing.NetworkFolder, 0o777); err != nil {
+		return err
+	}
 	f, err := fs.OpenFile(BlocksFile, os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {
 		return err
@@ -195,9 +195,6 @@ func Blocks(ctx context.Context, r *plumbing.Repository) ([]object.Hash, error) 
 // SetBlocks stores the ids of all final blocks up to a height, the block of height 1 first, for a node
 // that joined the network later.
 func SetBlocks(_ context.Context, r *plumbing.Repository, ids []object.Hash) error {
-	if err := r.FS.MkdirAll(plumbing.NetworkFolder, 0o777); err != nil {
-		return err
-	}
 	return appendBlocks(r.FS, 0, ids)
 }
 

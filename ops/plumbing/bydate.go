@@ -33,17 +33,13 @@ func (r *Repository) resolveTime(ctx context.Context, l *branch.Ledger, asked, r
 		return object.Hash{}, hint.With(fmt.Errorf("%q: %w: @ must be followed by a commit's number or a time, as in master@12 or master@2026-01-31",
 			asked, ErrNoRevision), hintRevisions)
 	}
-	id, err := r.resolveBase(ctx, l, rev)
-	if err != nil {
-		return object.Hash{}, err
-	}
-	head, err := l.Block(ctx, id)
+	head, err := r.resolveBlock(ctx, l, rev)
 	if err != nil {
 		return object.Hash{}, err
 	}
 
 	s := timeSearch{chain: l.Chain, head: head, millis: at.Last.UnixMilli()}
-	id, err = s.find(ctx)
+	id, err := s.find(ctx)
 	if errors.Is(err, store.ErrNotFound) {
 		return object.Hash{}, hint.With(fmt.Errorf("%q: %w: this clone's history does not go back that far", asked, ErrNoRevision),
 			"run aergo fetch --unshallow to get the whole history, or give a later time")

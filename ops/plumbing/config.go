@@ -1,6 +1,7 @@
 package plumbing
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -153,12 +154,7 @@ func (c *Config) UnmarshalJSON(data []byte) error {
 }
 
 // DirectoryHead returns the newest block of the Directory.
-func (c Config) DirectoryHead() object.Hash {
-	if c.Head.IsZero() {
-		return c.Directory
-	}
-	return c.Head
-}
+func (c Config) DirectoryHead() object.Hash { return cmp.Or(c.Head, c.Directory) }
 
 // Config returns the configuration as it was last read or written. The caller must not modify its map.
 func (r *Repository) Config() Config { return *r.config.Load() }

@@ -271,9 +271,7 @@ func (r *Repository) Delegate(ctx context.Context, l *branch.Ledger) (branch.Sig
 	if err := r.CheckCanExecute(); err != nil {
 		return branch.Signer{}, err
 	}
-	r.storeMu.Lock()
 	name := r.Config().Owner
-	r.storeMu.Unlock()
 	s, err := r.Signer(ctx, name)
 	if errors.Is(err, key.ErrNoKey) && !r.Capabilities().Persists {
 		s, err = r.Base().Signer(ctx, name) // a delegate also signs blocks on behalf of other callers

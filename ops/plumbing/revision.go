@@ -69,11 +69,7 @@ func (r *Repository) Resolve(ctx context.Context, rev string) (branch.Block, err
 	if err != nil {
 		return branch.Block{}, err
 	}
-	id, err := r.resolveBase(ctx, l, base)
-	if err != nil {
-		return branch.Block{}, err
-	}
-	b, err := l.Block(ctx, id)
+	b, err := r.resolveBlock(ctx, l, base)
 	if err != nil {
 		return branch.Block{}, err
 	}
@@ -132,6 +128,15 @@ func SplitAncestor(rev string) (base string, back uint64, err error) {
 		rest = rest[end:]
 	}
 	return rev[:at], back, nil
+}
+
+// resolveBlock is like resolveBase, and reads the block.
+func (r *Repository) resolveBlock(ctx context.Context, l *branch.Ledger, base string) (branch.Block, error) {
+	id, err := r.resolveBase(ctx, l, base)
+	if err != nil {
+		return branch.Block{}, err
+	}
+	return l.Block(ctx, id)
 }
 
 // resolveBase resolves a revision without ancestor suffixes.
@@ -226,11 +231,7 @@ func (r *Repository) resolveHeight(ctx context.Context, l *branch.Ledger, name, 
 	if err != nil {
 		return r.resolveTime(ctx, l, name+"@"+height, name, height)
 	}
-	id, err := r.resolveBase(ctx, l, name)
-	if err != nil {
-		return object.Hash{}, err
-	}
-	head, err := l.Block(ctx, id)
+	head, err := r.resolveBlock(ctx, l, name)
 	if err != nil {
 		return object.Hash{}, err
 	}
@@ -365,10 +366,8 @@ func (r *Repository) findBlockOfBatch(ctx context.Context, l *branch.Ledger, bat
 		if err != nil {
 			return branch.Block{}, err
 		}
-		for i := range body.Entries {
-			if body.Entries[i].Batch == batch {
-				return b, nil
-			}
+		if slices.ContainsFunc(body.Entries, func(e object.Entry) bool { return e.Batch == batch }) {
+			return b, nil
 		}
 		at = b.Parent
 	}

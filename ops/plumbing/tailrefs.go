@@ -158,10 +158,8 @@ func entryRefersTo(entry *oplog.Entry, holds func(object.Hash) bool) bool {
 	for _, ch := range entry.Refs {
 		for _, state := range [...]json.RawMessage{ch.Before, ch.After} {
 			named, err := ObjectsOfRef(ch.Name, state)
-			for _, h := range named.All() {
-				if err == nil && holds(h) {
-					return true
-				}
+			if err == nil && slices.ContainsFunc(named.All(), holds) {
+				return true
 			}
 		}
 	}
