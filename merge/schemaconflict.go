@@ -26,8 +26,8 @@ var ErrWrongResult = problem.NewSubkind("merge.wrong-result", "the merge would g
 type SchemaField struct{ Table, Field string }
 
 // SchemaConflict is a field of a schema that the rules of a released edition would merge wrongly. The rules
-// cannot change, so the merge fails. The conflict also says how to get the right result with an ordinary commit
-// after the merge, which writes the values in Merged, Ours or Theirs.
+// cannot change, so the merge fails. The conflict also says how to get the right result with an ordinary
+// commit after the merge, which writes the values in Merged, Ours or Theirs.
 type SchemaConflict struct {
 	SchemaField
 	Problem string // a clause for the error message

@@ -184,8 +184,8 @@ func (s Sheet) nameLine(number int, l lineText) string {
 // ErrHidden is wrapped when a table would get values that the user of a workbook does not see.
 var ErrHidden = problem.New("sheets.hidden", "the table would get hidden values")
 
-// checkVisible fails with ErrHidden if a sheet has a hidden column that its table lacks, or hidden rows. A filter's
-// rows count only for a new table.
+// checkVisible fails with ErrHidden if a sheet has a hidden column that its table lacks, or hidden rows.
+// A filter's rows count only for a new table.
 func (p *Location) checkVisible(s Sheet, opt format.Options) error {
 	var names []string
 	isNew := !opt.HasColumns && len(opt.Found) == 0

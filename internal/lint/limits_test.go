@@ -14,7 +14,7 @@ import (
 // number that the test names when your change has lowered the count, and never raise it.
 const (
 	// New work on files gets a type of its own.
-	treeMethods = 105
+	treeMethods = 104
 
 	// Commits are made in one edition. Only code that reads or copies stored blocks asks for another's rules.
 	editionQuestions = 29
@@ -26,10 +26,10 @@ const (
 	insideLines = 27
 
 	// Return at the first error, in an if of its own.
-	errorsOrElse = 1662
+	errorsOrElse = 1654
 
 	// Say why nothing happens.
-	silentCases = 366
+	silentCases = 360
 )
 
 // A limit bounds the number of places in the program, without its tests, that find returns.
