@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"aergo/internal/hint"
+	"aergo/ops/display"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -27,7 +28,7 @@ const maxInputBytes = 64 << 10
 // would not survive the round trip through text.
 func Input(name string, enc []byte) (Field, bool) {
 	text := Text(enc)
-	if isEmpty(enc) {
+	if display.IsBlank(enc) {
 		return Field{Name: name}, true
 	}
 	again, err := parseLike(enc, text)
@@ -37,14 +38,9 @@ func Input(name string, enc []byte) (Field, bool) {
 	return Field{Name: name, Text: text, Lines: strings.Contains(text, "\n")}, true
 }
 
-func isEmpty(enc []byte) bool {
-	kind := value.KindOf(enc)
-	return len(enc) == 0 || kind == value.KindNull || kind == value.KindAbsent
-}
-
 // Text returns the text that a form shows for a value. It is empty for a null or absent value.
 func Text(enc []byte) string {
-	if isEmpty(enc) {
+	if display.IsBlank(enc) {
 		return ""
 	}
 	return string(value.AppendPlain(nil, enc))
