@@ -38,9 +38,6 @@ func (o *logOptions) eachNewestFirst(ctx context.Context, r repo.API, fn func(re
 	search, listed := o.search, 0
 	search.Limit = 0 // skipped merges do not count
 	err := r.SearchLog(ctx, search, func(b repo.Block) error {
-		if search.Text != "" && len(b.FoundIn) == 0 {
-			return cli.Usagef("restart the daemon that serves this repository", "log: the daemon is too old for -S")
-		}
 		isAskedFor := len(b.Parents) == 1 && search.Table != "" // a network's bookkeeping in this table
 		if o.skipsForwards && !b.StandsFor.IsZero() && !isAskedFor {
 			return nil

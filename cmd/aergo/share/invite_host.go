@@ -3,7 +3,6 @@ package share
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/url"
 	"os"
@@ -16,7 +15,6 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/net/invite"
-	"aergo/net/peer"
 	"aergo/net/tunnel"
 	"aergo/repo"
 	"aergo/repo/key"
@@ -37,9 +35,6 @@ func (a Commands) AskHost(ctx context.Context, address string, req invite.Reques
 		return invite.Answer{}, err
 	}
 	stream, name, err := local.OpenStream(ctx, address, invite.Protocol, user)
-	if errors.Is(err, tunnel.ErrRefused) || errors.Is(err, peer.ErrRefused) {
-		err = cli.WithHint("the host may be too old for invitations; ask its operator to upgrade it", err)
-	}
 	if err != nil {
 		return invite.Answer{}, err
 	}
