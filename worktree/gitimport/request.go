@@ -99,9 +99,8 @@ type Key struct {
 
 // SkippedFile is a file that did not become a table.
 type SkippedFile struct {
-	File     string `json:"file"`
-	Reason   string `json:"reason"`
-	NeedsKey bool   `json:"needs_key,omitempty"` // never set, since a file needs no key
+	File   string `json:"file"`
+	Reason string `json:"reason"`
 }
 
 // RenamedFile lists the other paths under which a file appears in the history.
