@@ -39,7 +39,7 @@ func (s *Service) Start(host service.Host) error {
 			{Name: "audit", Host: true, Params: append(filters(), "limit", "format"), Handle: s.route},
 			{Name: "audit", Host: true, Page: true, Params: filters(), Handle: s.page},
 		},
-		Tabs:  []gateway.Tab{{Title: "Audit", Page: "audit", Host: true, Shown: func(v gateway.Visit) bool { return s.allow(v) == nil }}},
+		Tabs:  []gateway.Tab{{Title: "Audit", Page: "audit", Host: true, Shown: func(v *gateway.Visit) bool { return s.allow(v) == nil }}},
 		Files: files,
 	})
 	return nil
@@ -47,7 +47,7 @@ func (s *Service) Start(host service.Host) error {
 
 func filters() []string { return []string{"who", "repository", "kind", "verb", "since", "until"} }
 
-func (s *Service) allow(v gateway.Visit) error {
+func (s *Service) allow(v *gateway.Visit) error {
 	if err := v.RequireSignIn(); err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func (s *Service) allow(v gateway.Visit) error {
 }
 
 // read checks the visitor's access, and returns the audit events that the request's parameters select.
-func (s *Service) read(v gateway.Visit, limit int) (trail Trail, err error) {
+func (s *Service) read(v *gateway.Visit, limit int) (trail Trail, err error) {
 	if err := s.allow(v); err != nil {
 		return Trail{}, err
 	}
@@ -102,7 +102,7 @@ func (t Trail) next() *string {
 	return new(t.Events[len(t.Events)-1].Time.Format(time.RFC3339Nano))
 }
 
-func (s *Service) route(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) route(v *gateway.Visit) (gateway.Answer, error) {
 	switch v.Param("format") {
 	case "csv":
 		return s.export(v, "text/csv; charset=utf-8", WriteCSV)
@@ -117,7 +117,7 @@ func (s *Service) route(v gateway.Visit) (gateway.Answer, error) {
 
 // export responds with a file. It fails if the events would be truncated and the request gave no limit,
 // because a file cannot indicate truncation.
-func (s *Service) export(v gateway.Visit, contentType string, write func(io.Writer, []Event) error) (gateway.Answer, error) {
+func (s *Service) export(v *gateway.Visit, contentType string, write func(io.Writer, []Event) error) (gateway.Answer, error) {
 	trail, err := s.read(v, MaxEvents)
 	if err == nil && trail.More && v.Param("limit") == "" {
 		err = problem.Usagef("narrow the period with since and until, or run aergo daemon audit, which has no limit",
@@ -129,7 +129,7 @@ func (s *Service) export(v gateway.Visit, contentType string, write func(io.Writ
 	}, err
 }
 
-func (s *Service) page(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) page(v *gateway.Visit) (gateway.Answer, error) {
 	trail, err := s.read(v, pageEvents)
 	if err != nil {
 		return gateway.Answer{}, err

@@ -53,7 +53,7 @@ func (d *Daemon) networkSamples() map[string]monitor.Sample {
 }
 
 // visitedNetwork implements networkpage.InfoFunc.
-func (d *Daemon) visitedNetwork(v gateway.Visit) (repo.NetworkInfo, error) {
+func (d *Daemon) visitedNetwork(v *gateway.Visit) (repo.NetworkInfo, error) {
 	return withRepo(v.Context(), servedRepo{d: d, name: v.Name()}, func(r *repo.Repo) (repo.NetworkInfo, error) {
 		return d.networks.info(v.Context(), v.Name(), r)
 	})

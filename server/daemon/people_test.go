@@ -98,7 +98,7 @@ func (endlessService) Start(host service.Host) error {
 		}
 		return err
 	}
-	answer := func(gateway.Visit) (gateway.Answer, error) { return gateway.Answer{Stream: stream}, nil }
+	answer := func(*gateway.Visit) (gateway.Answer, error) { return gateway.Answer{Stream: stream}, nil }
 	host.Show(gateway.Part{Routes: []gateway.Route{{Name: "endless", Handle: answer}}})
 	return nil
 }

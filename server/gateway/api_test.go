@@ -87,12 +87,12 @@ func TestDocumentedExamplesMatchAPIResponses(t *testing.T) {
 		t.Errorf("found %d examples only", len(examples))
 	}
 	for _, rt := range apiRoutes() {
-		if !regexp.MustCompile(`(?m)^### .*\b` + regexp.QuoteMeta(rt.name)).Match(text) {
-			t.Errorf("%s is not documented", rt.name)
+		if !regexp.MustCompile(`(?m)^### .*\b` + regexp.QuoteMeta(rt.Name)).Match(text) {
+			t.Errorf("%s is not documented", rt.Name)
 		}
-		for _, p := range rt.params {
+		for _, p := range rt.Params {
 			if !strings.Contains(string(text), "`"+p+"`") && !strings.Contains(string(text), p+"=") {
-				t.Errorf("parameter %s of %s is not documented", p, rt.name)
+				t.Errorf("parameter %s of %s is not documented", p, rt.Name)
 			}
 		}
 	}

@@ -8,18 +8,18 @@ import (
 
 // submitEach submits the request's operations, batched with the same caller's other requests, and responds
 // with a result for each line.
-func (v *visit) submitEach(name ref.Name, until repo.Until) (answer, error) {
+func (v *Visit) submitEach(name ref.Name, until repo.Until) (Answer, error) {
 	if v.g.opts.Lines == nil {
-		return answer{}, v.errNotAllowed("have this server sign changes")
+		return Answer{}, v.errNotAllowed("have this server sign changes")
 	}
 	ticket, err := v.g.opts.Lines.GatherLines(v.ctx, v.who, v.name, name, v.req.Body)
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 
 	out, err := ticket.Wait(v.ctx, until)
 	if err != nil && len(out) > 0 {
 		err = errOnlyAccepted()
 	}
-	return answer{contentType: jsonType, body: encode(shape.OfLines(out)), transient: true}, err
+	return Answer{Type: jsonType, Body: encode(shape.OfLines(out)), transient: true}, err
 }

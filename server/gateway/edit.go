@@ -21,30 +21,30 @@ import (
 type Editor func(ctx context.Context, repository string, fn func(r repo.API) error) error
 
 // editRoutes are the addresses to which the forms on pages are sent.
-func editRoutes() []route {
-	form := func(name string, handle handler) route {
-		return route{name: name, page: true, repository: true, post: true, edit: true, handle: handle}
+func editRoutes() []Route {
+	form := func(name string, handle handler) Route {
+		return Route{Name: name, Page: true, Post: true, edit: true, Handle: handle}
 	}
-	return []route{form("edit", (*visit).editRow), form("settle", (*visit).resolveExcluded)}
+	return []Route{form("edit", (*Visit).editRow), form("settle", (*Visit).resolveExcluded)}
 }
 
-// mayEdit reports whether the caller may edit the repository, and so is shown the HTML forms for editing.
-func (v *visit) mayEdit() bool {
+// MayEdit reports whether the caller may use Edit, and so is shown the HTML forms for editing.
+func (v *Visit) MayEdit() bool {
 	return v.g.opts.Edit != nil && v.who != (object.Identity{}) && v.g.opts.Access.Allow(v.ctx, v.who, v.name, Edit, "") == nil
 }
 
 // readTrustedForm parses a posted form, and refuses it unless it comes from one of the gateway's own pages.
-func (v *visit) readTrustedForm() error {
+func (v *Visit) readTrustedForm() error {
 	if err := v.checkOrigin(); err != nil {
 		return err
 	}
-	if !v.mayEdit() {
+	if !v.MayEdit() {
 		return v.errNotAllowed("change anything here")
 	}
 	return v.readForm()
 }
 
-func (v *visit) checkOrigin() error {
+func (v *Visit) checkOrigin() error {
 	if v.bearer && v.g.opts.Origins.Has(v.req) { // browsers never add a bearer token on their own
 		return nil
 	}
@@ -65,7 +65,7 @@ func OriginOf(r *http.Request) string {
 	return "http://" + r.Host
 }
 
-func (v *visit) readForm() error {
+func (v *Visit) readForm() error {
 	err := v.req.ParseForm()
 	if err != nil && !isTooLarge(err) {
 		return usageError("the form cannot be read")
@@ -75,18 +75,18 @@ func (v *visit) readForm() error {
 
 // editRow sets the fields of a row that were changed in a form. The change is signed and committed
 // immediately; other uncommitted changes are not affected.
-func (v *visit) editRow() (answer, error) {
+func (v *Visit) editRow() (Answer, error) {
 	if err := v.readTrustedForm(); err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	f := v.req.PostForm
 	name, key, branch := f.Get("table"), f.Get("key"), ref.Name(f.Get("branch"))
 	at, known := v.branchNamed(branch)
 	if !known {
-		return answer{}, usageError("there is no branch " + quoteUntrusted(string(branch)))
+		return Answer{}, usageError("there is no branch " + quoteUntrusted(string(branch)))
 	}
 	if n := len(f["field"]); name == "" || key == "" || n != len(f["was"]) || n != len(f["value"]) {
-		return answer{}, errIncompleteForm
+		return Answer{}, errIncompleteForm
 	}
 	err := v.g.opts.Edit(v.ctx, v.name, func(r repo.API) error {
 		row, err := r.Get(v.ctx, name, key, at.Head.String())
@@ -132,15 +132,15 @@ func (v *visit) editRow() (answer, error) {
 }
 
 // redirect returns the answer that sends the browser to another address.
-func redirect(to string) answer {
-	return answer{status: http.StatusSeeOther, contentType: pageType, transient: true, header: [][2]string{{"Location", to}}}
+func redirect(to string) Answer {
+	return Answer{Status: http.StatusSeeOther, Type: pageType, transient: true, Header: [][2]string{{"Location", to}}}
 }
 
 // resolveExcluded resolves an excluded transaction: it drops it, replays it, or applies it with the values in
 // the form.
-func (v *visit) resolveExcluded() (answer, error) {
+func (v *Visit) resolveExcluded() (Answer, error) {
 	if err := v.readTrustedForm(); err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	f := v.req.PostForm
 	tx, message := f.Get("tx"), htmlform.PostedText(f.Get("message"))
@@ -177,7 +177,7 @@ func (v *visit) resolveExcluded() (answer, error) {
 
 // repairsFromForm converts the cells of a form to row changes. A cell is named like "0.2": the index of its
 // operation in the transaction, and of its field in that operation.
-func (v *visit) repairsFromForm(r repo.API, story repo.Story, cells, values []string) ([]repo.RowChange, error) {
+func (v *Visit) repairsFromForm(r repo.API, story repo.Story, cells, values []string) ([]repo.RowChange, error) {
 	if len(cells) != len(values) || len(cells) == 0 {
 		return nil, errIncompleteForm
 	}

@@ -19,10 +19,10 @@ type eventsJSON struct {
 }
 
 // listEvents lists the events that contracts have emitted.
-func (v *visit) listEvents() (answer, error) {
+func (v *Visit) listEvents() (Answer, error) {
 	l, err := v.newListPage()
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	a, at, err := v.beginAtRevision("rev")
 	if err != nil {
@@ -33,15 +33,15 @@ func (v *visit) listEvents() (answer, error) {
 			return l.add(encodeLine(shape.OfTracedEvent(e)), e.Place)
 		})
 	if err != nil && !errors.Is(err, errFull) {
-		return answer{}, err
+		return Answer{}, err
 	}
 	out := eventsJSON{Items: append([]json.RawMessage{}, l.items...), More: l.full}
-	a.contentType, a.body = jsonType, encode(out)
+	a.Type, a.Body = jsonType, encode(out)
 	return a, nil
 }
 
 // previewCall answers with the effects that a call would have. The call is given as a line for aergo apply.
-func (v *visit) previewCall() (answer, error) {
+func (v *Visit) previewCall() (Answer, error) {
 	text := v.query["line"]
 	var call *table.Call
 	err := oplines.Read(strings.NewReader(text), nil, func(_ int, specs []table.Spec) error {
@@ -52,15 +52,15 @@ func (v *visit) previewCall() (answer, error) {
 		return nil
 	})
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	if call == nil {
-		return answer{}, usageError("the parameter line must be one call: {\"call\":\"CONTRACT.FUNCTION\",\"args\":[...]}")
+		return Answer{}, usageError("the parameter line must be one call: {\"call\":\"CONTRACT.FUNCTION\",\"args\":[...]}")
 	}
 	_, at, err := v.resolveAt("at")
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	done, err := v.repo.Call(v.ctx, repo.CallRequest{Call: *call, DryRun: true, At: at, Caller: &v.who.Key})
-	return answer{contentType: jsonType, body: encode(shape.OfCallResult(done))}, err
+	return Answer{Type: jsonType, Body: encode(shape.OfCallResult(done))}, err
 }

@@ -9,14 +9,14 @@ type Problem struct {
 }
 
 // Explain describes an error for a person using a browser.
-func (v Visit) Explain(err error) Problem {
-	page := *v.v
-	page.route.page = true
+func (v *Visit) Explain(err error) Problem {
+	page := *v
+	page.route.Page = true
 	return page.explainError(err)
 }
 
 // Refresh reads the branches again, for a route that renders a page after it has moved them.
-func (v Visit) Refresh() (err error) {
-	v.v.scope, err = v.v.g.scopeOf(v.v.ctx, v.v.who, v.v.name, v.v.repo)
+func (v *Visit) Refresh() (err error) {
+	v.scope, err = v.g.scopeOf(v.ctx, v.who, v.name, v.repo)
 	return err
 }

@@ -18,14 +18,14 @@ import (
 )
 
 // listFiles responds with a page of the stored files.
-func (v *visit) listFiles() (answer, error) {
+func (v *Visit) listFiles() (Answer, error) {
 	a, l, at, place, err := v.beginList("at")
 	if err != nil {
 		return a, err
 	}
 	after, err := hex.DecodeString(place)
 	if err != nil {
-		return answer{}, errBadCursor
+		return Answer{}, errBadCursor
 	}
 	req := filetable.ListRequest{Table: v.query["table"], Path: strings.TrimSuffix(v.query["path"], "/"), At: at, After: string(after)}
 	// Reporting whether each file's content is available locally needs all storage volumes to be online, but
@@ -38,7 +38,7 @@ func (v *visit) listFiles() (answer, error) {
 }
 
 // serveFile responds with the content of a stored file, or a range of it.
-func (v *visit) serveFile() (answer, error) {
+func (v *Visit) serveFile() (Answer, error) {
 	name := v.query["path"]
 	a, at, err := v.beginAtRevision("at")
 	if err != nil {
@@ -46,13 +46,13 @@ func (v *visit) serveFile() (answer, error) {
 	}
 	f, err := v.fileAt(v.query["table"], name, at)
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	return v.serveContent(a, f.Ref(), name, f.Type)
 }
 
 // fileAt returns the stored file with the given path at a revision.
-func (v *visit) fileAt(tableName, name, at string) (filetable.File, error) {
+func (v *Visit) fileAt(tableName, name, at string) (filetable.File, error) {
 	var out filetable.File
 	if err := filetable.CheckPath(name); err != nil {
 		return out, err
@@ -69,7 +69,7 @@ func (v *visit) fileAt(tableName, name, at string) (filetable.File, error) {
 
 // serveFieldFile responds with the content of the stored file to which enc, the value of a field of row,
 // refers.
-func (v *visit) serveFieldFile(a answer, row repo.Row, enc []byte) (answer, error) {
+func (v *Visit) serveFieldFile(a Answer, row repo.Row, enc []byte) (Answer, error) {
 	ref, _ := value.AsFile(enc)
 	kind, _ := table.Lookup(row.Data, "type")
 	text, _ := value.AsText(kind)
@@ -78,7 +78,7 @@ func (v *visit) serveFieldFile(a answer, row repo.Row, enc []byte) (answer, erro
 
 // serveContent responds with the content of a file. The ETag is the content's hash, so a cached copy stays
 // valid across new blocks.
-func (v *visit) serveContent(a answer, ref object.FileRef, name, kind string) (answer, error) {
+func (v *Visit) serveContent(a Answer, ref object.FileRef, name, kind string) (Answer, error) {
 	a.etag = `"` + ref.Hash.String() + `"`
 	if err := v.checkETag(a.etag); err != nil {
 		return a, err
@@ -87,14 +87,14 @@ func (v *visit) serveContent(a answer, ref object.FileRef, name, kind string) (a
 		kind = filetable.MediaType(name)
 	}
 	shown, inline := SafeType(kind)
-	a.contentType = shown
+	a.Type = shown
 	if !inline {
-		a.header = append(a.header,
+		a.Header = append(a.Header,
 			[2]string{"Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": path.Base(name)})})
 	}
 	c := NewFileReader(v.sendCtx, v.repo, ref)
 	if _, err := c.fill(0); err != nil { // report missing content as an error response
-		return answer{}, err
+		return Answer{}, err
 	}
 	a.content = c
 	return a, nil

@@ -70,7 +70,7 @@ func mainTabs() []Tab {
 		{Title: "Tables", Page: "overview", Param: "at", Count: countTables},
 		{Title: conflictsTab, Page: "excluded", Param: "rev", Count: CountConflicts},
 		{Title: "History", Page: "history", Param: "rev"},
-		{Title: proposalsTab, Shown: func(Visit) bool { return false }}, // reserves the position for a part's tab
+		{Title: proposalsTab, Shown: func(*Visit) bool { return false }}, // reserves the position for a part's tab
 		{Title: "Query", Page: "query", Param: "at"},
 	}
 }
@@ -79,8 +79,8 @@ func mainTabs() []Tab {
 func allTabs(parts []Part) []Tab {
 	tabs := append(mainTabs(),
 		Tab{Title: "Compare", Page: "diff"},
-		Tab{Title: "Files", Page: "files", Param: "at", Shown: func(v Visit) bool { return v.v.hasFiles() }},
-		Tab{Title: "Contracts", Page: "contracts", Param: "at", Shown: func(v Visit) bool { return v.v.hasContracts() }},
+		Tab{Title: "Files", Page: "files", Param: "at", Shown: func(v *Visit) bool { return v.hasFiles() }},
+		Tab{Title: "Contracts", Page: "contracts", Param: "at", Shown: func(v *Visit) bool { return v.hasContracts() }},
 	)
 	for _, p := range parts {
 		for _, t := range p.Tabs {
@@ -96,7 +96,7 @@ func allTabs(parts []Part) []Tab {
 }
 
 // render executes a page's template within the layout.
-func (v *visit) render(a answer, name string, f pageFrame) (answer, error) {
+func (v *Visit) render(a Answer, name string, f pageFrame) (Answer, error) {
 	f.Page = cmp.Or(f.Page, name)
 	f.Repository, f.Who = v.visibleName, v.who.Name
 	if v.visibleName != "" {
@@ -105,13 +105,13 @@ func (v *visit) render(a answer, name string, f pageFrame) (answer, error) {
 	v.addTabs(&f)
 
 	body, err := v.g.pages.Render(name, f)
-	a.contentType, a.body = pageType, body
+	a.Type, a.Body = pageType, body
 	return a, err
 }
 
 // frameRepository fills in the fields that only a repository's pages have.
-func (v *visit) frameRepository(f *pageFrame) {
-	f.Edit = v.mayEdit()
+func (v *Visit) frameRepository(f *pageFrame) {
+	f.Edit = v.MayEdit()
 	f.Names = v.refChoices(f.At)
 
 	// Ignore errors: a page without the counts on its tabs is better than no page, and the error page uses
@@ -122,14 +122,14 @@ func (v *visit) frameRepository(f *pageFrame) {
 
 	bar := v.bar()
 	if bar != nil {
-		f.Bar = bar(Visit{v}, f.Branch)
+		f.Bar = bar(v, f.Branch)
 	}
 }
 
 // bar returns the function that supplies the controls beside the tabs of each page ([Part.Bar]). It takes the
 // function from the first of the gateway's extensions ([Part]) that has such a function, and returns nil if
 // none has.
-func (v *visit) bar() func(Visit, ref.Name) any {
+func (v *Visit) bar() func(*Visit, ref.Name) any {
 	for _, p := range v.g.opts.Parts {
 		if p.Bar != nil {
 			return p.Bar
@@ -138,10 +138,10 @@ func (v *visit) bar() func(Visit, ref.Name) any {
 	return nil
 }
 
-func (v *visit) addTabs(f *pageFrame) {
+func (v *Visit) addTabs(f *pageFrame) {
 	mainCount := len(mainTabs())
 	for i, t := range allTabs(v.g.opts.Parts) {
-		if !t.Host && v.visibleName == "" || t.Shown != nil && !t.Shown(Visit{v}) {
+		if !t.Host && v.visibleName == "" || t.Shown != nil && !t.Shown(v) {
 			continue
 		}
 
@@ -158,7 +158,7 @@ func (v *visit) addTabs(f *pageFrame) {
 }
 
 // linkTab returns a tab for one page. The link keeps the page's revision, unless that is the home branch.
-func (v *visit) linkTab(t Tab, f *pageFrame) tabLink {
+func (v *Visit) linkTab(t Tab, f *pageFrame) tabLink {
 	link := tabLink{Title: t.Title, IsOpen: t.Page == f.Page && t.Host == (v.visibleName == "")}
 	if t.Host {
 		link.Link = "/" + t.Page
@@ -176,19 +176,19 @@ func (v *visit) linkTab(t Tab, f *pageFrame) tabLink {
 	link.Link = Link(v.visibleName, page, t.Param, at)
 
 	if t.Count != nil && !v.shown.ID.IsZero() {
-		link.Count = t.Count(Visit{v}, v.shown)
+		link.Count = t.Count(v, v.shown)
 	}
 	return link
 }
 
-func countTables(v Visit, at branch.Block) int {
+func countTables(v *Visit, at branch.Block) int {
 	tables, _ := v.Repository().Tables(v.Context(), at.ID.String())
 	return len(listedTables(tables))
 }
 
 // CountConflicts is a function for [Tab.Count] on a tab that lists conflicts. It returns the number of
 // conflicts that aergo status prints.
-func CountConflicts(v Visit, at branch.Block) int {
+func CountConflicts(v *Visit, at branch.Block) int {
 	chain, err := v.Repository().Inside().Chain()
 	if err != nil {
 		return 0
@@ -197,19 +197,19 @@ func CountConflicts(v Visit, at branch.Block) int {
 	return int(min(n, 1<<30))
 }
 
-func (v *visit) hasFiles() bool {
+func (v *Visit) hasFiles() bool {
 	err := v.repo.ListFiles(v.ctx, filetable.ListRequest{At: v.shown.ID.String()}, func(filetable.File) error { return errFull })
 	return errors.Is(err, errFull)
 }
 
-func (v *visit) hasContracts() bool {
+func (v *Visit) hasContracts() bool {
 	err := v.repo.Contracts(v.ctx, v.shown.ID.String(), func(repo.Contract) error { return errFull })
 	return errors.Is(err, errFull)
 }
 
-func (v *visit) refChoices(at string) []refChoice {
+func (v *Visit) refChoices(at string) []refChoice {
 	var out []refChoice
-	for _, b := range v.listedBranches() {
+	for _, b := range v.ListedBranches() {
 		out = append(out, refChoice{Name: string(b.Name), Chosen: string(b.Name) == at})
 	}
 	for _, t := range v.tags {
@@ -228,7 +228,7 @@ func listedTables(tables []repo.Table) []repo.Table {
 	return slices.DeleteFunc(tables, func(t repo.Table) bool { return display.IsInternal(t.Name) })
 }
 
-// listedBranches returns the readable branches, without the branch that records proposals.
-func (v *visit) listedBranches() []ref.Branch {
+// ListedBranches returns the readable branches, without the branch that records proposals.
+func (v *Visit) ListedBranches() []ref.Branch {
 	return slices.DeleteFunc(slices.Clone(v.branches), func(b ref.Branch) bool { return b.Name == plumbing.ProposalsBranch })
 }

@@ -105,7 +105,7 @@ func (o Options) withDefaults() Options {
 type Gateway struct {
 	opts      Options
 	pages     *render.Pages
-	routes    map[routeKey]route
+	routes    map[routeKey]Route
 	gate      *Throttle
 	queryGate *Throttle // limits concurrent SQL queries
 	// reach caches the blocks that are reachable from heads, for callers who may not read every branch.
@@ -126,7 +126,7 @@ func New(opts Options) (*Gateway, error) {
 		return nil, err
 	}
 	g := &Gateway{
-		opts: opts, pages: pages, routes: map[routeKey]route{}, gate: NewThrottle(opts.MaxRequests, opts.MaxPerClient, opts.limits.wait),
+		opts: opts, pages: pages, routes: map[routeKey]Route{}, gate: NewThrottle(opts.MaxRequests, opts.MaxPerClient, opts.limits.wait),
 		queryGate: NewThrottle(opts.limits.queries, opts.limits.clientQueries, opts.limits.wait),
 		reach:     cache.NewLRU[string, map[object.Hash]bool](opts.limits.reaches),
 	}
@@ -170,30 +170,30 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(r.Context(), g.opts.Timeout)
 	defer cancel()
-	v := &visit{g: g, ctx: ctx, sendCtx: r.Context(), req: r.WithContext(ctx)}
+	v := &Visit{g: g, ctx: ctx, sendCtx: r.Context(), req: r.WithContext(ctx)}
 	defer v.close()
 	a, err := v.answer(w)
 	switch {
 	case errors.Is(err, errNotModified):
-		a.status = http.StatusNotModified
+		a.Status = http.StatusNotModified
 	case err != nil:
 		a = v.answerError(err)
-	case a.status == 0:
-		a.status = http.StatusOK
+	case a.Status == 0:
+		a.Status = http.StatusOK
 	}
 	if len(g.opts.Origins) > 0 {
-		a.header = append(a.header, [2]string{"Vary", "Accept, Authorization, Origin"})
+		a.Header = append(a.Header, [2]string{"Vary", "Accept, Authorization, Origin"})
 	}
 	if why := v.findDoubt(); why != "" {
-		a.header = append(a.header, [2]string{"Aergo-Behind", why})
+		a.Header = append(a.Header, [2]string{"Aergo-Behind", why})
 	}
 	status, size, writeErr := v.write(w, a)
 	report := Report{
-		Who: v.who, Client: g.clientOf(r), Method: r.Method, Route: v.route.name, Repository: v.visibleName, Status: status, SizeBytes: size,
+		Who: v.who, Client: g.clientOf(r), Method: r.Method, Route: v.route.Name, Repository: v.visibleName, Status: status, SizeBytes: size,
 		Elapsed: time.Since(began), Path: r.URL.Path, Table: v.query["table"],
 		IsDenied: v.isDenied || status == http.StatusUnauthorized || status == http.StatusForbidden,
 	}
-	if v.route.page {
+	if v.route.Page {
 		report.Route = "page " + report.Route
 	}
 	if status >= http.StatusBadRequest {
@@ -230,61 +230,61 @@ func resetConn(conn net.Conn) {
 }
 
 // answer routes and authenticates a request, and calls its handler.
-func (v *visit) answer(w http.ResponseWriter) (answer, error) {
+func (v *Visit) answer(w http.ResponseWriter) (Answer, error) {
 	r := v.req
 	if !v.g.isKnownHost(r) {
-		return answer{}, &requestError{http.StatusMisdirectedRequest, "misdirected", "this server is not set up for that host name",
+		return Answer{}, &requestError{http.StatusMisdirectedRequest, "misdirected", "this server is not set up for that host name",
 			"use its usual address, or ask its operator to add the name to gateway_names"}
 	}
 	// Outside the API, even an error before routing is rendered as a page.
-	v.route.page = !strings.HasPrefix(r.URL.Path, apiPrefix)
+	v.route.Page = !strings.HasPrefix(r.URL.Path, apiPrefix)
 	rt, name, rest, ok := v.g.findRoute(r.URL.Path, r.Method == http.MethodPost || r.Method == http.MethodPut)
 	if !ok {
-		return answer{}, errNoPage
+		return Answer{}, errNoPage
 	}
 	v.route, v.rest = rt, rest
 	switch {
-	case rt.anyMethod:
-	case rt.post && r.Method != v.allowedMethods():
-		return answer{}, &requestError{http.StatusMethodNotAllowed, "method", "this address takes " + v.allowedMethods() + " only", ""}
-	case !rt.post && r.Method != http.MethodGet && r.Method != http.MethodHead:
-		return answer{}, &requestError{http.StatusMethodNotAllowed, "method", "this address takes GET and HEAD only", ""}
+	case rt.AnyMethod:
+	case rt.Post && r.Method != v.allowedMethods():
+		return Answer{}, &requestError{http.StatusMethodNotAllowed, "method", "this address takes " + v.allowedMethods() + " only", ""}
+	case !rt.Post && r.Method != http.MethodGet && r.Method != http.MethodHead:
+		return Answer{}, &requestError{http.StatusMethodNotAllowed, "method", "this address takes GET and HEAD only", ""}
 	}
 	if err := v.readQuery(); err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	who, bearer, err := v.g.identify(r)
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	v.who, v.bearer = who, bearer
 	leave, err := v.g.gate.Enter(v.ctx, v.client())
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	v.cleanups = append(v.cleanups, leave)
 
-	if rt.repository {
+	if !rt.Host {
 		if err := v.open(name); err != nil {
-			return answer{}, err
+			return Answer{}, err
 		}
 	}
 	for _, name := range rt.required {
-		if _, err := v.requireParam(name); err != nil {
-			return answer{}, err
+		if _, err := v.RequireParam(name); err != nil {
+			return Answer{}, err
 		}
 	}
-	if rt.post || rt.anyMethod {
+	if rt.Post || rt.AnyMethod {
 		r.Body = http.MaxBytesReader(w, r.Body, v.g.opts.MaxSubmitBytes)
 	}
-	if rt.slow {
+	if rt.Slow {
 		v.extendTimeout(w)
 	}
-	return rt.handle(v)
+	return rt.Handle(v)
 }
 
 // extendTimeout gives the visit the time of a slow route.
-func (v *visit) extendTimeout(w http.ResponseWriter) {
+func (v *Visit) extendTimeout(w http.ResponseWriter) {
 	limit := slowFactor * v.g.opts.Timeout
 	ctx, cancel := context.WithTimeout(v.sendCtx, limit)
 	v.ctx, v.req, v.cleanups = ctx, v.req.WithContext(ctx), append(v.cleanups, cancel)

@@ -29,7 +29,7 @@ var errBadCursor = usageError("the cursor does not belong to this list; start ag
 
 // readCursor returns the request's pagination [cursor]. The parameter blocks is the number of block IDs that
 // the cursor must contain. ok is false if the request has no cursor.
-func (v *visit) readCursor(blocks int) (c cursor, ok bool, err error) {
+func (v *Visit) readCursor(blocks int) (c cursor, ok bool, err error) {
 	text := v.query["cursor"]
 	if text == "" {
 		return c, false, nil
@@ -43,7 +43,7 @@ func (v *visit) readCursor(blocks int) (c cursor, ok bool, err error) {
 // resume returns the position in the request's cursor, or "" if there is no cursor. The cursor's blocks
 // replace the revisions in params, so they are checked like any revision: the caller must still be allowed to
 // read them.
-func (v *visit) resume(params ...string) (place string, err error) {
+func (v *Visit) resume(params ...string) (place string, err error) {
 	c, _, err := v.readCursor(len(params))
 	for i, block := range c.Blocks {
 		v.query[params[i]] = block
@@ -53,7 +53,7 @@ func (v *visit) resume(params ...string) (place string, err error) {
 
 // resumeCounted is like resume for a list whose positions are offsets. It returns the number of items to
 // skip.
-func (v *visit) resumeCounted(params ...string) (skip int, err error) {
+func (v *Visit) resumeCounted(params ...string) (skip int, err error) {
 	place, err := v.resume(params...)
 	if err != nil {
 		return 0, err
@@ -93,7 +93,7 @@ func decodeCursor(text string) (c cursor, err error) {
 }
 
 // newListPage returns an empty page whose size is set by the parameter limit.
-func (v *visit) newListPage() (*listPage, error) {
+func (v *Visit) newListPage() (*listPage, error) {
 	most := v.g.opts.limits
 	n, err := v.numberParam("limit", min(defaultPageItems, most.items), most.items)
 	return &listPage{limit: n, maxBytes: most.listBytes}, err
@@ -132,30 +132,30 @@ type List[T any] struct {
 
 // answerList responds with the items in l, as a JSON page or as JSON lines. err is the result of the
 // iteration that filled l; errFull is not an error.
-func (v *visit) answerList(a answer, l *listPage, err error) (answer, error) {
+func (v *Visit) answerList(a Answer, l *listPage, err error) (Answer, error) {
 	if err != nil && !errors.Is(err, errFull) {
-		return answer{}, err
+		return Answer{}, err
 	}
 	out := List[json.RawMessage]{Items: append([]json.RawMessage{}, l.items...)}
 	if l.full {
 		out.Next = new(l.next.String())
 	}
 	if !v.wantsLines() {
-		a.contentType, a.body = jsonType, encode(out)
+		a.Type, a.Body = jsonType, encode(out)
 		return a, nil
 	}
-	a.contentType = linesType
+	a.Type = linesType
 	if out.Next != nil {
-		a.header = append(a.header, [2]string{"Aergo-Next", *out.Next})
+		a.Header = append(a.Header, [2]string{"Aergo-Next", *out.Next})
 	}
 	for _, item := range out.Items {
-		a.body = append(append(a.body, item...), '\n')
+		a.Body = append(append(a.Body, item...), '\n')
 	}
 	return a, nil
 }
 
 // answerAll responds with a list that is not paginated.
-func answerAll[T, S any](v *visit, a answer, items []T, err error, shaped func(T) S) (answer, error) {
+func answerAll[T, S any](v *Visit, a Answer, items []T, err error, shaped func(T) S) (Answer, error) {
 	l := &listPage{}
 	for _, item := range items {
 		l.items = append(l.items, encodeLine(shaped(item)))
@@ -165,34 +165,34 @@ func answerAll[T, S any](v *visit, a answer, items []T, err error, shaped func(T
 
 // answerAt responds with the result of read at the revision in the parameter param. read gets the block's
 // hash, and is not called if the client's cached copy is current.
-func answerAt[S any](v *visit, param string, read func(at string) (S, error)) (answer, error) {
+func answerAt[S any](v *Visit, param string, read func(at string) (S, error)) (Answer, error) {
 	a, at, err := v.beginAtRevision(param)
 	if err != nil {
 		return a, err
 	}
 	found, err := read(at)
-	a.body = encode(found)
+	a.Body = encode(found)
 	return a, err
 }
 
 // wantsLines reports whether the client asks for JSON lines instead of a JSON page.
-func (v *visit) wantsLines() bool {
+func (v *Visit) wantsLines() bool {
 	return strings.HasPrefix(strings.TrimSpace(v.req.Header.Get("Accept")), "application/x-ndjson")
 }
 
 // beginAnswer starts a JSON response whose ETag is derived from version. immutable should be set if the
 // request names its blocks by hash. It returns errNotModified if the client's cached copy is current.
-func (v *visit) beginAnswer(immutable bool, version string) (answer, error) {
+func (v *Visit) beginAnswer(immutable bool, version string) (Answer, error) {
 	if v.wantsLines() {
 		version += "-lines"
 	}
-	a := answer{status: http.StatusOK, contentType: jsonType, etag: `"` + version + `"`, immutable: immutable}
+	a := Answer{Status: http.StatusOK, Type: jsonType, etag: `"` + version + `"`, immutable: immutable}
 	return a, v.checkETag(a.etag)
 }
 
 // beginAtRevision is like beginAnswer for a response about the revision in param. It also returns the block's
 // hash.
-func (v *visit) beginAtRevision(param string) (a answer, at string, err error) {
+func (v *Visit) beginAtRevision(param string) (a Answer, at string, err error) {
 	id, at, err := v.resolveAt(param)
 	if err != nil {
 		return a, "", err
@@ -202,11 +202,11 @@ func (v *visit) beginAtRevision(param string) (a answer, at string, err error) {
 }
 
 // beginAtRefs is like beginAnswer for a response that changes whenever a branch or tag does.
-func (v *visit) beginAtRefs() (answer, error) { return v.beginAnswer(false, "refs-"+v.refsDigest) }
+func (v *Visit) beginAtRefs() (Answer, error) { return v.beginAnswer(false, "refs-"+v.refsDigest) }
 
 // beginList is like beginAtRevision for a list. It uses the block that the cursor names, if there is a
 // cursor.
-func (v *visit) beginList(param string) (a answer, l *listPage, at, place string, err error) {
+func (v *Visit) beginList(param string) (a Answer, l *listPage, at, place string, err error) {
 	if l, err = v.newListPage(); err != nil {
 		return a, nil, "", "", err
 	}

@@ -45,51 +45,51 @@ type exclusionItem struct {
 	Row cells.RowTitle
 }
 
-func (v *visit) blockPage() (answer, error) {
+func (v *Visit) blockPage() (Answer, error) {
 	b, err := v.resolveBlock(v.query["rev"])
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	at := b.ID.String()
 	m := blockView{}
 	if m.Block, err = v.repo.Show(v.ctx, at); err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	m.Labels, m.Author, m.Message = v.blockLabels()[b.ID], authorOf(m.Block), messageOf(m.Block)
 	_, body, _ := strings.Cut(m.Message, "\n")
 	m.Body = strings.TrimSpace(body)
 	m.Reverted = v.findReverted(m.Body)
-	rows := Visit{v}.Rows(at)
+	rows := v.Rows(at)
 	for _, x := range m.Block.Excluded[:min(len(m.Block.Excluded), blockExclusions)] {
 		m.Shown = append(m.Shown, exclusionItem{x, rows.Title(v.ctx, x.Table, x.Key, nil)})
 	}
 	m.More = len(m.Block.Excluded) - len(m.Shown)
 	if m.Commits, err = v.findCommits(&m.Block); err != nil && !plumbing.IsLacking(err) {
-		return answer{}, err
+		return Answer{}, err
 	}
 	if !b.Parent.IsZero() {
 		m.Parent = b.Parent
-		m.Changes, m.Truncated, err = Visit{v}.Changes(b.Parent.String(), at, "", 0, blockRows)
+		m.Changes, m.Truncated, err = v.Changes(b.Parent.String(), at, "", 0, blockRows)
 		if err == nil {
 			m.Statements, err = v.repo.Statements(v.ctx, b.Parent.String(), at)
 		}
 		if err != nil && !plumbing.IsLacking(err) {
-			return answer{}, err
+			return Answer{}, err
 		}
 	}
 	if m.Schedule, m.Tree, err = v.readTree(at); err != nil && !plumbing.IsLacking(err) {
-		return answer{}, err
+		return Answer{}, err
 	}
-	return v.render(answer{}, "block", pageFrame{Title: commitTitle(m.Block), Page: "history", Main: m})
+	return v.render(Answer{}, "block", pageFrame{Title: commitTitle(m.Block), Page: "history", Main: m})
 }
 
 // findReverted returns the commit that the default message of a revert names, or nil.
-func (v *visit) findReverted(body string) *repo.Block {
+func (v *Visit) findReverted(body string) *repo.Block {
 	rev, isRevert := strings.CutPrefix(body, "This reverts commit ")
 	if !isRevert {
 		return nil
 	}
-	commit, err := Visit{v}.Show(strings.TrimSuffix(rev, "."))
+	commit, err := v.Show(strings.TrimSuffix(rev, "."))
 	if err != nil {
 		return nil
 	}
@@ -98,7 +98,7 @@ func (v *visit) findReverted(body string) *repo.Block {
 
 // findCommits returns the commit of each batch in a block, or the batch's own hash if it was picked from
 // elsewhere.
-func (v *visit) findCommits(b *repo.Block) (map[object.Hash]object.Hash, error) {
+func (v *Visit) findCommits(b *repo.Block) (map[object.Hash]object.Hash, error) {
 	l, err := v.repo.Inside().Ledger(v.ctx)
 	if err != nil {
 		return nil, err
@@ -121,7 +121,7 @@ func (v *visit) findCommits(b *repo.Block) (map[object.Hash]object.Hash, error) 
 }
 
 // readTree returns the transaction tree of a block, and its picture unless the block is empty.
-func (v *visit) readTree(at string) (*repo.Schedule, *icicle, error) {
+func (v *Visit) readTree(at string) (*repo.Schedule, *icicle, error) {
 	s, err := v.repo.Schedule(v.ctx, at)
 	if err != nil || s.Transactions == 0 {
 		return &s, nil, err
@@ -150,23 +150,23 @@ type speedItem struct {
 	Times   float64
 }
 
-func (v *visit) treePage() (answer, error) {
+func (v *Visit) treePage() (Answer, error) {
 	workers, err := v.numberParam("workers", defaultWorkers, diagram.WorkersMax)
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	b, err := v.resolveBlock(v.query["rev"])
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	m := treeView{Workers: workers, Choices: []int{1, 2, 4, 8, 16, 32, 64}}
 	if m.Schedule, m.Tree, err = v.readTree(b.ID.String()); err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	if m.Schedule.Transactions > 0 {
 		var timeline strings.Builder
 		if err := diagram.Draw(&timeline, *m.Schedule, workers); err != nil {
-			return answer{}, err
+			return Answer{}, err
 		}
 		m.Timeline = template.HTML(timeline.String()) // diagram escapes users' text
 
@@ -181,5 +181,5 @@ func (v *visit) treePage() (answer, error) {
 	for _, n := range []int{2, 4, 8, 16} {
 		m.Speed = append(m.Speed, speedItem{n, float64(m.Schedule.Work) / float64(max(m.Schedule.Makespan[n], 1))})
 	}
-	return v.render(answer{}, "tree", pageFrame{Title: "Transaction tree", Page: "history", Main: m})
+	return v.render(Answer{}, "tree", pageFrame{Title: "Transaction tree", Page: "history", Main: m})
 }

@@ -32,7 +32,7 @@ type callPreviewView struct {
 
 // branchToCall returns the branch that a page's revision names, and whether the caller may call contracts on
 // it.
-func (v *visit) branchToCall(rev string) (ref.Name, bool) {
+func (v *Visit) branchToCall(rev string) (ref.Name, bool) {
 	b, known := v.branchOrHome(rev)
 	if !known || v.who == (object.Identity{}) {
 		return "", false
@@ -40,22 +40,22 @@ func (v *visit) branchToCall(rev string) (ref.Name, bool) {
 
 	o := v.g.opts
 	signs := o.Submissions && o.Lines != nil && o.Lines.HasKey(v.ctx, v.who, v.name)
-	return b.Name, v.mayEdit() || signs && o.Access.Allow(v.ctx, v.who, v.name, Propose, b.Name) == nil
+	return b.Name, v.MayEdit() || signs && o.Access.Allow(v.ctx, v.who, v.name, Propose, b.Name) == nil
 }
 
 // previewCallPage shows the effects that a form's call would have. It changes nothing, so it needs only read
 // access.
-func (v *visit) previewCallPage() (answer, error) {
+func (v *Visit) previewCallPage() (Answer, error) {
 	m, err := v.previewForm()
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	return v.renderCallPreview(m)
 }
 
 // previewForm reads a form and dry-runs its call. Invalid arguments and refusals are returned in m.Problem,
 // not as an error.
-func (v *visit) previewForm() (m callPreviewView, err error) {
+func (v *Visit) previewForm() (m callPreviewView, err error) {
 	if err := v.readForm(); err != nil {
 		return m, err
 	}
@@ -97,15 +97,15 @@ func (v *visit) previewForm() (m callPreviewView, err error) {
 	return m, nil
 }
 
-func (v *visit) renderCallPreview(m callPreviewView) (answer, error) {
-	a, limits := answer{transient: true}, v.g.opts.limits
+func (v *Visit) renderCallPreview(m callPreviewView) (Answer, error) {
+	a, limits := Answer{transient: true}, v.g.opts.limits
 	if m.Problem != nil {
-		a.status = m.Problem.Status
+		a.Status = m.Problem.Status
 	} else {
 		m.More = max(len(m.Called.Changes)-limits.changes, 0)
-		changes, err := Visit{v}.Diffs(m.Called.Changes[:len(m.Called.Changes)-m.More], m.block)
+		changes, err := v.Diffs(m.Called.Changes[:len(m.Called.Changes)-m.More], m.block)
 		if err != nil {
-			return answer{}, err
+			return Answer{}, err
 		}
 		m.Changes = changes
 		m.Command, m.Line = callform.Command(m.call), callform.Line(m.call)
@@ -115,21 +115,21 @@ func (v *visit) renderCallPreview(m callPreviewView) (answer, error) {
 
 // postCall signs the contract call that a submitted HTML form describes, waits until the call is in a block,
 // and redirects to the page of its transaction. Other uncommitted transactions are not affected.
-func (v *visit) postCall() (answer, error) {
+func (v *Visit) postCall() (Answer, error) {
 	if err := v.checkOrigin(); err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	if err := v.readForm(); err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	branch, mayCall := v.branchToCall(v.req.PostForm.Get("at"))
 	if !mayCall {
-		return answer{}, v.errNotAllowed("have this server sign calls")
+		return Answer{}, v.errNotAllowed("have this server sign calls")
 	}
 
 	id := v.req.PostForm.Get("form")
 	if !v.g.sentForms.Take(id) {
-		return answer{}, &requestError{
+		return Answer{}, &requestError{
 			http.StatusConflict, "changed", "this form was already sent, and sending it again would call the function twice",
 			"the history shows the first call",
 		}
@@ -137,7 +137,7 @@ func (v *visit) postCall() (answer, error) {
 	m, err := v.previewForm()
 	if err != nil {
 		v.g.sentForms.Forget(id)
-		return answer{}, err
+		return Answer{}, err
 	}
 	if m.Problem != nil {
 		v.g.sentForms.Forget(id)
@@ -152,10 +152,10 @@ func (v *visit) postCall() (answer, error) {
 }
 
 // submitCall submits a call, waits until it is in a block, and returns the ID of its batch.
-func (v *visit) submitCall(branch ref.Name, call table.Call) (object.Hash, error) {
+func (v *Visit) submitCall(branch ref.Name, call table.Call) (object.Hash, error) {
 	var out repo.SubmittedLines
 	line := strings.NewReader(callform.Line(call) + "\n")
-	if v.mayEdit() {
+	if v.MayEdit() {
 		err := v.g.opts.Edit(v.ctx, v.name, func(r repo.API) (err error) {
 			message := fmt.Sprintf("Call %s.%s", call.Contract, call.Function)
 			out, err = r.SubmitLines(v.ctx, line, repo.SubmitRequest{Branch: branch, Message: message})

@@ -13,7 +13,7 @@ import (
 
 // redirectExcluded redirects to a query that lists the excluded transactions. It is the fallback if no other
 // package adds a page of conflicts to the gateway (see [Part]).
-func (v *visit) redirectExcluded() (answer, error) {
+func (v *Visit) redirectExcluded() (Answer, error) {
 	return redirect(Link(v.visibleName, "query", "sql", "SELECT * FROM aergo_excluded", "at", v.query["rev"])), nil
 }
 
@@ -32,14 +32,14 @@ type verdictItem struct {
 	Conflict *txview.Conflict
 }
 
-func (v *visit) txPage() (answer, error) {
+func (v *Visit) txPage() (Answer, error) {
 	s, err := v.visibleStory(v.query["tx"])
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	var rows cells.Source
 	if len(s.Fates) > 0 {
-		rows = Visit{v}.Rows(s.Fates[0].Block.String())
+		rows = v.Rows(s.Fates[0].Block.String())
 	}
 	m := txView{
 		Story: s, ID: shape.TxID(s.Transaction), Operations: txview.Operations(v.ctx, rows, s.Operations),
@@ -51,10 +51,10 @@ func (v *visit) txPage() (answer, error) {
 			item.Message = display.DescribeMerge(f.Order.Message, nil)
 		}
 		if f.Conflict != nil {
-			item.Conflict = new(txview.ConflictOf(v.ctx, Visit{v}.Rows(f.Block.String()), *f.Conflict))
+			item.Conflict = new(txview.ConflictOf(v.ctx, v.Rows(f.Block.String()), *f.Conflict))
 		}
 		m.Fates = append(m.Fates, item)
 	}
 	title := cmp.Or(cells.Line(words.FirstLine(s.Message)), "Change")
-	return v.render(answer{}, "tx", pageFrame{Title: title, Page: "history", Main: m})
+	return v.render(Answer{}, "tx", pageFrame{Title: title, Page: "history", Main: m})
 }

@@ -32,10 +32,10 @@ type contractsView struct {
 	At, Next string
 }
 
-func (v *visit) contractsPage() (answer, error) {
+func (v *Visit) contractsPage() (Answer, error) {
 	_, at, err := v.resolveAt("at")
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 
 	m := contractsView{At: v.query["at"]}
@@ -52,19 +52,19 @@ func (v *visit) contractsPage() (answer, error) {
 		return nil
 	})
 	if err != nil && !errors.Is(err, errFull) {
-		return answer{}, err
+		return Answer{}, err
 	}
-	return v.render(answer{}, "contracts", pageFrame{Title: "Contracts", At: m.At, Main: m})
+	return v.render(Answer{}, "contracts", pageFrame{Title: "Contracts", At: m.At, Main: m})
 }
 
-func (v *visit) contractPage() (answer, error) {
+func (v *Visit) contractPage() (Answer, error) {
 	name := v.query["name"]
 	id, at, err := v.resolveAt("at")
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	_, mayCall := v.branchToCall(v.query["at"])
-	a := answer{transient: true} // a form that calls has a single-use ID
+	a := Answer{transient: true} // a form that calls has a single-use ID
 	if !mayCall {
 		if a, err = v.beginPage(); err != nil {
 			return a, err
@@ -72,7 +72,7 @@ func (v *visit) contractPage() (answer, error) {
 	}
 	c, err := v.repo.Contract(v.ctx, name, at)
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 
 	m := contractView{Contract: c, Source: callform.Source(name, []byte(c.Text())), At: v.query["at"]}
@@ -82,7 +82,7 @@ func (v *visit) contractPage() (answer, error) {
 			Contract: m.Offers, From: callform.Position{Block: id}, Events: latestEvents, Blocks: latestBlocks,
 		})
 		if err != nil {
-			return answer{}, err
+			return Answer{}, err
 		}
 	}
 	for _, f := range m.Offers.Functions {
@@ -104,31 +104,31 @@ type eventsView struct {
 	Contract, At, Cursor string
 }
 
-func (v *visit) eventsPage() (answer, error) {
+func (v *Visit) eventsPage() (Answer, error) {
 	name := v.query["contract"]
 	id, at, err := v.resolveAt("at")
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 
 	req := callform.Request{Events: v.g.opts.limits.events, Blocks: v.g.opts.limits.eventBlocks}
 	if req.Contract, err = v.interfaceOf(name, at); err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	if req.From, err = v.eventsFrom(id); err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	m, err := v.newestEvents(req)
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
-	return v.render(answer{}, "events", pageFrame{Title: "Events of " + cells.Line(name), At: m.At, Page: "contracts", Main: m})
+	return v.render(Answer{}, "events", pageFrame{Title: "Events of " + cells.Line(name), At: m.At, Page: "contracts", Main: m})
 }
 
 // eventsFrom returns the position in a contract's events at which a page of events starts, as the request's
 // pagination cursor gives it. Without a cursor, it returns the position after the last event of the block
 // head.
-func (v *visit) eventsFrom(head object.Hash) (callform.Position, error) {
+func (v *Visit) eventsFrom(head object.Hash) (callform.Position, error) {
 	c, hasCursor, err := v.readCursor(1)
 	if err != nil || !hasCursor {
 		return callform.Position{Block: head}, err
@@ -141,7 +141,7 @@ func (v *visit) eventsFrom(head object.Hash) (callform.Position, error) {
 	return callform.Position{Block: b.ID, Left: left}, err
 }
 
-func (v *visit) newestEvents(req callform.Request) (eventsView, error) {
+func (v *Visit) newestEvents(req callform.Request) (eventsView, error) {
 	page, err := callform.NewestEvents(v.ctx, v.repo, req)
 	m := eventsView{Page: page, Contract: req.Contract.Name, At: v.query["at"]}
 	if next := page.Next; next != nil {

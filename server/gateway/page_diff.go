@@ -19,27 +19,27 @@ import (
 )
 
 // Formats returns the formats of the tables at a revision that the caller may read.
-func (v Visit) Formats(rev string) *display.Revision {
-	return v.v.g.formats.At(query.NewReader(v.v.repo.Inside()), rev)
+func (v *Visit) Formats(rev string) *display.Revision {
+	return v.g.formats.At(query.NewReader(v.repo.Inside()), rev)
 }
 
 // Diffs lays out row differences for display. rev is the later revision of the diff, and supplies the rows'
 // names and display formats.
-func (v Visit) Diffs(list []repo.Difference, rev string) ([]cells.TableDiff, error) {
-	return v.Rows(rev).Diffs(v.v.ctx, list, v.v.g.opts.limits.diffColumns)
+func (v *Visit) Diffs(list []repo.Difference, rev string) ([]cells.TableDiff, error) {
+	return v.Rows(rev).Diffs(v.ctx, list, v.g.opts.limits.diffColumns)
 }
 
 // Rows returns the source of the names and formats of rows, at a revision that the caller may read.
-func (v Visit) Rows(rev string) cells.Source {
-	get := func(table, key string) (repo.Row, error) { return v.v.repo.Get(v.v.ctx, table, key, rev) }
-	return cells.Source{Formats: v.Formats(rev), Get: get, Results: func(table string) *recalc.Table { return v.v.results(table, rev) }}
+func (v *Visit) Rows(rev string) cells.Source {
+	get := func(table, key string) (repo.Row, error) { return v.repo.Get(v.ctx, table, key, rev) }
+	return cells.Source{Formats: v.Formats(rev), Get: get, Results: func(table string) *recalc.Table { return v.results(table, rev) }}
 }
 
 // resultsWait is how long a page waits for the results of formulas, before it shows them as outdated.
 const resultsWait = 3 * time.Second
 
 // results returns the results of a table's formulas, or nil if it has none or cannot be read.
-func (v *visit) results(table, rev string) *recalc.Table {
+func (v *Visit) results(table, rev string) *recalc.Table {
 	b, err := v.repo.Resolve(v.ctx, rev)
 	if err != nil {
 		return nil
@@ -52,9 +52,9 @@ func (v *visit) results(table, rev string) *recalc.Table {
 
 // Changes returns at most limit rows that differ between two blocks, after skipping the first skip, and
 // reports whether there are more.
-func (v Visit) Changes(from, to, tableName string, skip, limit int) (tables []cells.TableDiff, more bool, err error) {
+func (v *Visit) Changes(from, to, tableName string, skip, limit int) (tables []cells.TableDiff, more bool, err error) {
 	var list []repo.Difference
-	err = v.v.repo.Diff(v.v.ctx, from, to, tableName, skipItems(skip, func(d repo.Difference, _ string) error {
+	err = v.repo.Diff(v.ctx, from, to, tableName, skipItems(skip, func(d repo.Difference, _ string) error {
 		if len(list) == limit {
 			return errFull
 		}
@@ -101,14 +101,14 @@ type revisionOption struct{ Value, Title string }
 // compare.
 const pickedCommits = 30
 
-func (v *visit) diffPage() (answer, error) {
+func (v *Visit) diffPage() (Answer, error) {
 	skip, err := v.resumeCounted("from", "to")
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	recent, err := v.recentCommits()
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	m := diffView{Table: v.query["table"], First: skip + 1}
 	m.From = v.newPicker(revisionPicker{Name: "from", Label: "From", Default: "The commit before"}, recent)
@@ -121,12 +121,12 @@ func (v *visit) diffPage() (answer, error) {
 		v.query["to"] = recent[last].ID.String()
 	}
 	if err := v.readDiff(&m, skip); err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
-	return v.render(answer{}, "diff", pageFrame{Title: "Changes", Main: m})
+	return v.render(Answer{}, "diff", pageFrame{Title: "Changes", Main: m})
 }
 
-func (v *visit) readDiff(m *diffView, skip int) error {
+func (v *Visit) readDiff(m *diffView, skip int) error {
 	from, to, err := v.diffEndpoints()
 	if err != nil {
 		return err
@@ -154,7 +154,7 @@ func (v *visit) readDiff(m *diffView, skip int) error {
 
 	limit := v.g.opts.limits.changes
 	var more bool
-	if m.Changes, more, err = (Visit{v}).Changes(from, to, m.Table, skip, limit); err != nil {
+	if m.Changes, more, err = v.Changes(from, to, m.Table, skip, limit); err != nil {
 		return err
 	}
 	if more {
@@ -167,7 +167,7 @@ func (v *visit) readDiff(m *diffView, skip int) error {
 	return err
 }
 
-func (v *visit) recentCommits() (recent []repo.Block, err error) {
+func (v *Visit) recentCommits() (recent []repo.Block, err error) {
 	err = v.repo.Log(v.ctx, v.homeRevision(), pickedCommits, func(b repo.Block) error {
 		recent = append(recent, b)
 		return nil
@@ -177,7 +177,7 @@ func (v *visit) recentCommits() (recent []repo.Block, err error) {
 
 // newPicker fills p, a page's menu for choosing a revision, with branches, tags and recent commits. It
 // selects the revision that the request's URL names, and adds that revision if the menu lacks it.
-func (v *visit) newPicker(p revisionPicker, recent []repo.Block) revisionPicker {
+func (v *Visit) newPicker(p revisionPicker, recent []repo.Block) revisionPicker {
 	p.Chosen = v.query[p.Name]
 	branches, tags, commits := revisionGroup{Label: "Branches"}, revisionGroup{Label: "Tags"}, revisionGroup{Label: "Commits"}
 	for _, c := range v.refChoices("") {
@@ -205,11 +205,11 @@ func commitTitle(b repo.Block) string {
 }
 
 // revisionTitle returns a revision as it is if it is a name, and the title of its commit if it is a hash.
-func (v *visit) revisionTitle(rev string) string {
+func (v *Visit) revisionTitle(rev string) string {
 	if rev == "" || strings.Trim(rev, "0123456789abcdef") != "" {
 		return cells.Line(rev)
 	}
-	commit, err := Visit{v}.Show(rev)
+	commit, err := v.Show(rev)
 	if err != nil || !strings.HasPrefix(commit.ID.String(), rev) {
 		return cells.Line(rev)
 	}

@@ -42,10 +42,10 @@ func newFileItem(f filetable.File) fileItem {
 // previewBytes is how much of a text file a page shows.
 const previewBytes = 32 << 10
 
-func (v *visit) filesPage() (answer, error) {
+func (v *Visit) filesPage() (Answer, error) {
 	id, at, err := v.resolveAt("at")
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	m := filesView{Table: v.query["table"], At: v.query["at"], Block: id, Path: strings.Trim(v.query["path"], "/")}
 	above := ""
@@ -59,23 +59,23 @@ func (v *visit) filesPage() (answer, error) {
 		f, err := v.fileAt(m.Table, m.Path, at)
 		if err == nil {
 			if err := v.showFile(&m, f); err != nil {
-				return answer{}, err
+				return Answer{}, err
 			}
-			return v.render(answer{}, "files", pageFrame{Title: f.Path, At: m.At, Page: "files", Main: m})
+			return v.render(Answer{}, "files", pageFrame{Title: f.Path, At: m.At, Page: "files", Main: m})
 		}
 		if !errors.Is(err, filetable.ErrNoFile) {
-			return answer{}, err
+			return Answer{}, err
 		}
 	}
 	if err := v.showFolder(&m, at); err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
-	return v.render(answer{}, "files", pageFrame{Title: cmp.Or(m.Path, "Files"), At: m.At, Page: "files", Main: m})
+	return v.render(Answer{}, "files", pageFrame{Title: cmp.Or(m.Path, "Files"), At: m.At, Page: "files", Main: m})
 }
 
 // showFile fills in the view of one file. It includes the beginning of the content if the file has a text
 // type, or looks like text.
-func (v *visit) showFile(m *filesView, f filetable.File) error {
+func (v *Visit) showFile(m *filesView, f filetable.File) error {
 	item := newFileItem(f)
 	m.File = &item
 	if item.Image || !item.Here {
@@ -89,7 +89,7 @@ func (v *visit) showFile(m *filesView, f filetable.File) error {
 }
 
 // showFolder fills in the files and subfolders of a folder. It skips the contents of the subfolders.
-func (v *visit) showFolder(m *filesView, at string) error {
+func (v *Visit) showFolder(m *filesView, at string) error {
 	prefix := ""
 	if m.Path != "" {
 		prefix = m.Path + "/"

@@ -30,7 +30,7 @@ type homeView struct {
 	Next  string // the parameter after for the next page; empty on the last page
 }
 
-func (v *visit) homePage() (answer, error) {
+func (v *Visit) homePage() (Answer, error) {
 	var m homeView
 	err := v.eachRepository(v.query["after"], func(name string) error {
 		if len(m.Items) == v.g.opts.limits.repositories {
@@ -41,22 +41,22 @@ func (v *visit) homePage() (answer, error) {
 		return nil
 	})
 	if err != nil && !errors.Is(err, errFull) {
-		return answer{}, err
+		return Answer{}, err
 	}
-	return v.render(answer{}, "home", pageFrame{Title: "Repositories", Main: m})
+	return v.render(Answer{}, "home", pageFrame{Title: "Repositories", Main: m})
 }
 
 // homeItem summarizes a repository. An error is stored in the item, so that a damaged repository does not
 // hide the others.
-func (v *visit) homeItem(name string) homeItem {
+func (v *Visit) homeItem(name string) homeItem {
 	item := homeItem{Name: name}
-	sub := visit{g: v.g, ctx: v.ctx, req: v.req, who: v.who}
+	sub := Visit{g: v.g, ctx: v.ctx, req: v.req, who: v.who}
 	defer sub.close()
 	err := sub.open(name)
 	if err == nil {
-		item.Branches, item.Tags = len(sub.listedBranches()), len(sub.tags)
+		item.Branches, item.Tags = len(sub.ListedBranches()), len(sub.tags)
 		var b repo.Block
-		if b, err = (Visit{&sub}).Commit(sub.homeRevision()); err == nil {
+		if b, err = sub.Commit(sub.homeRevision()); err == nil {
 			item.Time, item.Message = b.Time, messageOf(b)
 		}
 	}
@@ -67,7 +67,7 @@ func (v *visit) homeItem(name string) homeItem {
 }
 
 // homeRevision returns the revision that a repository's pages show by default.
-func (v *visit) homeRevision() string {
+func (v *Visit) homeRevision() string {
 	if b, ok := v.homeBranch(); ok {
 		return b.Head.String()
 	}
@@ -91,16 +91,16 @@ func authorOf(b repo.Block) string { return b.Commits()[0].Author }
 
 // Commit describes the commit that the history shows for a revision. That is another block if the revision is
 // a merge in place of a fast-forward.
-func (v Visit) Commit(rev string) (repo.Block, error) {
-	b, err := v.v.repo.Show(v.v.ctx, rev)
+func (v *Visit) Commit(rev string) (repo.Block, error) {
+	b, err := v.repo.Show(v.ctx, rev)
 	if err != nil || b.StandsFor.IsZero() {
 		return b, err
 	}
-	return v.v.repo.Show(v.v.ctx, b.StandsFor.String())
+	return v.repo.Show(v.ctx, b.StandsFor.String())
 }
 
 // allBranchesHistory returns the starting point for a graph of all branches, with the home branch first.
-func (v *visit) allBranchesHistory() commitgraph.History {
+func (v *Visit) allBranchesHistory() commitgraph.History {
 	var out commitgraph.History
 	seen := map[object.Hash]bool{}
 	add := func(h object.Hash) {
@@ -116,14 +116,14 @@ func (v *visit) allBranchesHistory() commitgraph.History {
 	if b, ok := v.homeBranch(); ok {
 		add(b.Head)
 	}
-	for _, b := range v.listedBranches() {
+	for _, b := range v.ListedBranches() {
 		add(b.Head)
 	}
 	return out
 }
 
 // labelledGraph lays out a page of a commit graph, and labels its commits with their branches and tags.
-func (v *visit) labelledGraph(h commitgraph.History, limit int) (steps []commitgraph.Step, below commitgraph.History, ok bool, err error) {
+func (v *Visit) labelledGraph(h commitgraph.History, limit int) (steps []commitgraph.Step, below commitgraph.History, ok bool, err error) {
 	labels := v.blockLabels()
 	if v.query["merges"] != "all" {
 		v.forwardLabels(labels)
@@ -148,7 +148,7 @@ func (v *visit) labelledGraph(h commitgraph.History, limit int) (steps []commitg
 }
 
 // forwardLabels moves labels to the commits that the history shows in place of their blocks.
-func (v *visit) forwardLabels(labels map[object.Hash][]commitgraph.Label) {
+func (v *Visit) forwardLabels(labels map[object.Hash][]commitgraph.Label) {
 	for _, id := range slices.SortedFunc(maps.Keys(labels), object.Hash.Compare) {
 		b, err := v.repo.Resolve(v.ctx, id.String())
 		if err != nil {
@@ -172,15 +172,15 @@ type historyView struct {
 	Cursor, Merges string // as given in the URL
 }
 
-func (v *visit) historyPage() (answer, error) {
+func (v *Visit) historyPage() (Answer, error) {
 	m := historyView{Rev: v.query["rev"], Cursor: v.query["cursor"], Merges: v.query["merges"]}
 	h, err := v.requestedHistory()
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	steps, below, more, err := v.labelledGraph(h, v.g.opts.limits.blocks)
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	m.Steps, m.Left, m.Name = steps, h.Left, v.revisionTitle(m.Rev)
 	for _, s := range steps {
@@ -192,12 +192,12 @@ func (v *visit) historyPage() (answer, error) {
 		below = below.Cut(v.g.opts.limits.lines)
 		m.Next, m.Left = below.String(), m.Left+below.Left
 	}
-	return v.render(answer{}, "history", pageFrame{Title: "History", At: v.query["rev"], Main: m})
+	return v.render(Answer{}, "history", pageFrame{Title: "History", At: v.query["rev"], Main: m})
 }
 
 // requestedHistory returns where the requested graph of commits starts: at the cursor of the previous page,
 // at a revision, or at the heads of all branches.
-func (v *visit) requestedHistory() (h commitgraph.History, err error) {
+func (v *Visit) requestedHistory() (h commitgraph.History, err error) {
 	text := v.query["cursor"]
 	if text == "" {
 		if v.query["rev"] == "" {

@@ -54,25 +54,25 @@ type branchItem struct {
 	Logic string // the name of the branch's merge logic, if any
 }
 
-func (v *visit) overviewPage() (answer, error) {
+func (v *Visit) overviewPage() (Answer, error) {
 	var err error
 	if v.shown, err = v.resolveBlock(v.query["at"]); err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 
 	m := overviewView{Tags: v.tags[:min(len(v.tags), v.g.opts.limits.overview)]}
 	_, hasUpload := v.g.routes[routeKey{name: "upload", page: true, repository: true}]
-	m.CanUpload = hasUpload && (v.mayEdit() || v.g.opts.Edit == nil && Visit{v}.RequireSignIn() == nil)
+	m.CanUpload = hasUpload && (v.MayEdit() || v.g.opts.Edit == nil && v.RequireSignIn() == nil)
 
 	for _, read := range []func(*overviewView) error{v.readTables, v.readReadme, v.readCommits, v.readBranches, v.readLocalWork} {
 		if err := read(&m); err != nil && !plumbing.IsLacking(err) {
-			return answer{}, err
+			return Answer{}, err
 		}
 	}
-	return v.render(answer{}, "overview", pageFrame{Title: v.name, At: v.query["at"], Main: m})
+	return v.render(Answer{}, "overview", pageFrame{Title: v.name, At: v.query["at"], Main: m})
 }
 
-func (v *visit) readTables(m *overviewView) error {
+func (v *Visit) readTables(m *overviewView) error {
 	at := v.shown.ID.String()
 	tables, err := v.repo.Tables(v.ctx, at)
 	if err != nil {
@@ -91,7 +91,7 @@ func (v *visit) readTables(m *overviewView) error {
 	return nil
 }
 
-func (v *visit) columnNames(tableName, at string) (string, error) {
+func (v *Visit) columnNames(tableName, at string) (string, error) {
 	schema, err := v.schemaOf(tableName, at)
 	if err != nil {
 		return "", err
@@ -108,7 +108,7 @@ func (v *visit) columnNames(tableName, at string) (string, error) {
 
 // readReadme reads the README among the stored files. A README whose content is not on this machine is left
 // out.
-func (v *visit) readReadme(m *overviewView) error {
+func (v *Visit) readReadme(m *overviewView) error {
 	if !v.hasFiles() {
 		return nil
 	}
@@ -129,7 +129,7 @@ func (v *visit) readReadme(m *overviewView) error {
 }
 
 // readCommits reads the latest commits that changed something.
-func (v *visit) readCommits(m *overviewView) error {
+func (v *Visit) readCommits(m *overviewView) error {
 	recent := repo.LogRequest{Rev: v.shown.ID.String(), Limit: recentSearched, Merged: true}
 	err := v.repo.SearchLog(v.ctx, recent, func(b repo.Block) error {
 		if (!b.IsRoutineMerge() || b.LacksMerged) && v.changesState(b) {
@@ -145,7 +145,7 @@ func (v *visit) readCommits(m *overviewView) error {
 
 // changesState reports whether a commit differs from its parent, or may differ because a shallow clone lacks
 // the parent.
-func (v *visit) changesState(b repo.Block) bool {
+func (v *Visit) changesState(b repo.Block) bool {
 	if len(b.Parents) == 0 {
 		return false // the first block is empty
 	}
@@ -153,13 +153,13 @@ func (v *visit) changesState(b repo.Block) bool {
 	return err != nil || parent.Header.State != b.State
 }
 
-func (v *visit) readBranches(m *overviewView) error {
-	branches := v.listedBranches()
+func (v *Visit) readBranches(m *overviewView) error {
+	branches := v.ListedBranches()
 	listed := branches[:min(len(branches), v.g.opts.limits.overview)]
 	m.MoreBranches = len(branches) - len(listed)
 
 	for _, b := range listed {
-		head, err := Visit{v}.Commit(b.Head.String())
+		head, err := v.Commit(b.Head.String())
 		if err != nil {
 			return err
 		}
@@ -178,8 +178,8 @@ func (v *visit) readBranches(m *overviewView) error {
 }
 
 // readLocalWork counts the uncommitted changes, and the commits that differ from each remote.
-func (v *visit) readLocalWork(m *overviewView) error {
-	if !v.mayEdit() {
+func (v *Visit) readLocalWork(m *overviewView) error {
+	if !v.MayEdit() {
 		return nil
 	}
 	status, err := v.repo.Status(v.ctx)

@@ -70,17 +70,17 @@ const maxChartBytes = 1 << 20
 
 // queryPage has a field for a query, and shows its result as a table and a chart. Only query.js reads the
 // parameters chart, x and y.
-func (v *visit) queryPage() (answer, error) {
+func (v *Visit) queryPage() (Answer, error) {
 	m := queryView{SQL: v.query["sql"], Dialect: v.query["dialect"], At: v.query["at"], OverHistory: v.query["over"] == "history"}
 	if !m.OverHistory && v.query["over"] != "" {
-		return answer{}, usageError("the parameter over must be history")
+		return Answer{}, usageError("the parameter over must be history")
 	}
 	_, at, err := v.resolveAt("at")
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	if m.Tables, err = v.repo.Tables(v.ctx, at); err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	m.Tables = listedTables(m.Tables)
 	m.Tables = m.Tables[:min(len(m.Tables), v.g.opts.limits.overview)]
@@ -94,20 +94,20 @@ func (v *visit) queryPage() (answer, error) {
 		err = v.answerQuery(&m)
 	}
 
-	a := answer{transient: true}
+	a := Answer{transient: true}
 	if err != nil {
 		p := v.explainError(err)
 		if p.Status >= http.StatusInternalServerError && !errors.Is(err, context.DeadlineExceeded) {
-			return answer{}, err
+			return Answer{}, err
 		}
-		m.Problem, a.status = &p, p.Status
+		m.Problem, a.Status = &p, p.Status
 	}
 	return v.render(a, "query", pageFrame{Title: "Query", At: m.At, Main: m})
 }
 
 // answerQuery runs the query in m, and fills in the page's result table and chart. The chart has a higher row
 // limit than the table.
-func (v *visit) answerQuery(m *queryView) error {
+func (v *Visit) answerQuery(m *queryView) error {
 	limits := v.g.opts.limits
 	q, err := v.beginQuery(m.SQL, m.Dialect, max(limits.rows, limits.chartRows))
 	if err != nil {
@@ -171,7 +171,7 @@ func chartValues(line []cells.Cell) []any {
 func isNumberCell(c cells.Cell) bool { return c.Kind == "integer" || c.Kind == "decimal" }
 
 // queryExamples returns queries that run at a revision. Most are about the first table.
-func (v *visit) queryExamples(tables []repo.Table, at string) []queryExample {
+func (v *Visit) queryExamples(tables []repo.Table, at string) []queryExample {
 	byAuthor := queryExample{
 		Title: "Commits by author", SQL: "SELECT author, count(*) AS commits FROM aergo_log WHERE height > 0 GROUP BY author",
 	}
@@ -205,7 +205,7 @@ func selectAll(tableName string) string { return "SELECT * FROM " + lexer.Quote(
 
 // redirectTable redirects to a query for all rows of a table. Package sheets replaces this route, and shows
 // the table as a sheet.
-func (v *visit) redirectTable() (answer, error) {
+func (v *Visit) redirectTable() (Answer, error) {
 	return redirect(Link(v.visibleName, "query", "sql", selectAll(v.query["table"]), "at", v.query["at"])), nil
 }
 

@@ -45,14 +45,14 @@ type editItem struct {
 const rowEdits = 100
 
 // readRow fills in a row's fields and history. A deleted row has only a history.
-func (v *visit) readRow(m *rowView) (row repo.Row, err error) {
+func (v *Visit) readRow(m *rowView) (row repo.Row, err error) {
 	at := m.Block.String()
 	row, getErr := v.repo.Get(v.ctx, m.Table, m.Key, at)
 	m.IsDeleted = errors.Is(getErr, repo.ErrNoRow)
 	if getErr != nil && !m.IsDeleted {
 		return row, getErr
 	}
-	revision := Visit{v}.Formats(at)
+	revision := v.Formats(at)
 	formats, err := revision.Table(v.ctx, m.Table)
 	if err != nil {
 		return row, err
@@ -88,7 +88,7 @@ func (v *visit) readRow(m *rowView) (row repo.Row, err error) {
 	return row, v.readFields(m, row, formats)
 }
 
-func (v *visit) readFields(m *rowView, row repo.Row, formats *display.Table) error {
+func (v *Visit) readFields(m *rowView, row repo.Row, formats *display.Table) error {
 	blamed, err := v.repo.Blame(v.ctx, m.Table, m.Key, m.Block.String())
 	if plumbing.IsLacking(err) {
 		blamed, err = nil, nil
@@ -114,20 +114,20 @@ func (v *visit) readFields(m *rowView, row repo.Row, formats *display.Table) err
 	return err
 }
 
-func (v *visit) rowPage() (answer, error) {
+func (v *Visit) rowPage() (Answer, error) {
 	name := v.query["table"]
 	id, at, err := v.resolveAt("at")
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	m := rowView{Table: name, Key: v.query["key"], At: v.query["at"], Block: id}
 	row, err := v.readRow(&m)
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	b, isBranch := v.branchOrHome(m.At)
 	m.IsOld = !isBranch
-	if isBranch && v.mayEdit() && !m.IsDeleted {
+	if isBranch && v.MayEdit() && !m.IsDeleted {
 		m.Branch = string(b.Name)
 		for _, f := range row.Fields {
 			if in, ok := htmlform.Input(f.Name, f.Enc); ok {
@@ -148,6 +148,6 @@ func (v *visit) rowPage() (answer, error) {
 	if slices.ContainsFunc(m.Inputs, func(f htmlform.Field) bool { return f.Counts }) {
 		m.Form = htmlform.NewID()
 	}
-	return v.render(answer{transient: m.Form != ""}, "row",
+	return v.render(Answer{transient: m.Form != ""}, "row",
 		pageFrame{Title: name + " / " + cmp.Or(m.Title.Name, cells.Line(m.Key)), At: m.At, Page: "overview", Main: m})
 }

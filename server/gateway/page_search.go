@@ -43,21 +43,21 @@ const maxSearchBytes = 1 << 10
 
 // searchPage finds commits and transactions by the start of their hashes, and branches, tags, tables, keys
 // and cells that contain a text.
-func (v *visit) searchPage() (answer, error) {
+func (v *Visit) searchPage() (Answer, error) {
 	q := strings.TrimSpace(v.query["q"])
 	if len(q) > maxSearchBytes {
-		return answer{}, usageError("the search text is too long")
+		return Answer{}, usageError("the search text is too long")
 	}
 	m := searchView{Query: q, limit: v.g.opts.limits.found}
 	if q != "" {
 		if err := v.searchNames(&m); err != nil {
-			return answer{}, err
+			return Answer{}, err
 		}
 		if err := v.searchRows(&m); err != nil {
-			return answer{}, err
+			return Answer{}, err
 		}
 	}
-	return v.render(answer{transient: len(m.Unfinished) > 0}, "search", pageFrame{Title: "Search", At: v.query["at"], Query: q, Main: m})
+	return v.render(Answer{transient: len(m.Unfinished) > 0}, "search", pageFrame{Title: "Search", At: v.query["at"], Query: q, Main: m})
 }
 
 func (m *searchView) add(f searchHit) {
@@ -71,7 +71,7 @@ func (m *searchView) add(f searchHit) {
 	m.Found = append(m.Found, f)
 }
 
-func (v *visit) searchNames(m *searchView) error {
+func (v *Visit) searchNames(m *searchView) error {
 	lower := strings.ToLower(m.Query)
 	if s, err := v.visibleStory(lower); err == nil {
 		m.add(searchHit{"transaction", s.Transaction.String(), Link(v.name, "tx", "tx", shape.TxID(s.Transaction)), words.FirstLine(s.Message)})
@@ -90,7 +90,7 @@ func (v *visit) searchNames(m *searchView) error {
 			return err
 		}
 	}
-	for _, b := range v.listedBranches() {
+	for _, b := range v.ListedBranches() {
 		if strings.Contains(strings.ToLower(string(b.Name)), lower) {
 			m.add(searchHit{"branch", string(b.Name), Link(v.name, "", "at", b.Name), ""})
 		}
@@ -108,7 +108,7 @@ func isUnexpected(err error) bool {
 	return !errors.Is(err, repo.ErrNoRevision) && !errors.Is(err, repo.ErrAmbiguous) && !errors.Is(err, repo.ErrNothing)
 }
 
-func (v *visit) searchRows(m *searchView) error {
+func (v *Visit) searchRows(m *searchView) error {
 	_, at, err := v.resolveAt("at")
 	if err != nil {
 		return err
@@ -144,7 +144,7 @@ func (v *visit) searchRows(m *searchView) error {
 // searchCells adds the cells and keys that contain the search text to the results. It has to scan the tables,
 // so it is subject to the limits on SQL queries. It reads the small tables first, since a large table may use
 // up the time limit.
-func (v *visit) searchCells(m *searchView, tables []repo.Table, at string) error {
+func (v *Visit) searchCells(m *searchView, tables []repo.Table, at string) error {
 	ctx, err := v.admitQuery()
 	if err != nil {
 		return err
@@ -181,9 +181,9 @@ func (v *visit) searchCells(m *searchView, tables []repo.Table, at string) error
 }
 
 // rowHit returns the hit for a cell, or for the row's key if the field has no name.
-func (v *visit) rowHit(tableName, key, at string, field value.Field) searchHit {
+func (v *Visit) rowHit(tableName, key, at string, field value.Field) searchHit {
 	hit := searchHit{What: "row", Name: tableName + "/" + key, Link: Link(v.name, "row", "table", tableName, "key", key, "at", v.query["at"])}
-	if formats, err := (Visit{v}).Formats(at).Table(v.ctx, tableName); err == nil && hiddenkey.Is(formats.Schema.Copy().Key) {
+	if formats, err := v.Formats(at).Table(v.ctx, tableName); err == nil && hiddenkey.Is(formats.Schema.Copy().Key) {
 		if row, err := v.repo.Get(v.ctx, tableName, key, at); err == nil {
 			hit.Name = tableName + " / " + formats.RowName(row.Key, row.Fields).Title
 		}
@@ -209,7 +209,7 @@ func caseVariants(text string) []string {
 
 // searchTable adds to the search results m the rows whose key, or the first column of whose key, begins with
 // the text key.
-func (v *visit) searchTable(ctx context.Context, m *searchView, tableName, key, at string) error {
+func (v *Visit) searchTable(ctx context.Context, m *searchView, tableName, key, at string) error {
 	schema, err := v.repo.Schema(ctx, tableName, at)
 	if err != nil {
 		return err

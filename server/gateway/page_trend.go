@@ -43,7 +43,7 @@ type resultSample struct {
 
 // answerOverHistory runs the query at a commit and its ancestors, until it reaches the limit on commits or on
 // time.
-func (v *visit) answerOverHistory(m *queryView, at string) error {
+func (v *Visit) answerOverHistory(m *queryView, at string) error {
 	ctx, err := v.admitQuery()
 	if err != nil {
 		return err
@@ -82,7 +82,7 @@ func (v *visit) answerOverHistory(m *queryView, at string) error {
 }
 
 // addPoint adds the result of the page's query at b to t, under the commit that the history shows for b.
-func (v *visit) addPoint(ctx context.Context, m *queryView, t *trend, b repo.Block) error {
+func (v *Visit) addPoint(ctx context.Context, m *queryView, t *trend, b repo.Block) error {
 	sample, err := v.sampleQuery(ctx, m, b.ID)
 	if err != nil {
 		return err
@@ -98,7 +98,7 @@ func (v *visit) addPoint(ctx context.Context, m *queryView, t *trend, b repo.Blo
 // sampleQuery runs the page's query at a commit, and returns the beginning of the result. It copies the
 // query's warnings, such as about values that were left out, to m, unless m already has warnings from a newer
 // commit.
-func (v *visit) sampleQuery(ctx context.Context, m *queryView, at object.Hash) (resultSample, error) {
+func (v *Visit) sampleQuery(ctx context.Context, m *queryView, at object.Hash) (resultSample, error) {
 	var s resultSample
 	req := repo.QueryRequest{SQL: m.SQL, Dialect: m.Dialect, LeftOut: true, Stale: true}
 	err := v.repo.QueryWithin(ctx, v.readableView(at.String()), req, func(row repo.QueryRow) error {

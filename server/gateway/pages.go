@@ -67,40 +67,40 @@ func Link(repository, page string, pairs ...any) string {
 }
 
 // pageRoutes returns the routes of the HTML pages.
-func pageRoutes() []route {
-	page := func(name string, handle handler, params ...string) route {
-		return route{name: name, page: true, repository: true, handle: handle, params: params}
+func pageRoutes() []Route {
+	page := func(name string, handle handler, params ...string) Route {
+		return Route{Name: name, Page: true, Handle: handle, Params: params}
 	}
-	static := route{name: "static", page: true, rest: true, handle: (*visit).serveStatic}
-	return []route{
+	static := Route{Name: "static", Page: true, Host: true, Rest: true, Handle: (*Visit).serveStatic}
+	return []Route{
 		static,
-		{name: "home", page: true, handle: (*visit).homePage, params: []string{"after"}},
-		{name: "signin", page: true, handle: (*visit).signIn},
-		page("overview", withCaching((*visit).overviewPage), "at"),
-		page("history", withCaching((*visit).historyPage), "rev", "cursor", "merges"),
-		page("block", withCaching((*visit).blockPage), "rev"),
-		page("diff", withCaching((*visit).diffPage), "from", "to", "table", "cursor"),
-		page("tree", withCaching((*visit).treePage), "rev", "workers"),
-		page("table", (*visit).redirectTable, "table", "at", "from", "columns", "cursor").requiring("table"),
-		page("row", withCaching((*visit).rowPage), "table", "key", "at").requiring("table", "key"),
-		page("value", (*visit).serveValue, "table", "key", "field", "at").requiring("field", "table", "key"),
-		page("files", withCaching((*visit).filesPage), "path", "table", "at", "after"),
-		page("file", (*visit).serveFile, "path", "table", "at").requiring("path"),
-		page("excluded", (*visit).redirectExcluded, "rev", "cursor"),
-		page("tx", withCaching((*visit).txPage), "tx").requiring("tx"),
-		page("contracts", withCaching((*visit).contractsPage), "at", "after"),
-		page("contract", (*visit).contractPage, "name", "at").requiring("name"),
-		page("events", withCaching((*visit).eventsPage), "contract", "at", "cursor").requiring("contract"),
-		{name: "try", page: true, repository: true, post: true, handle: (*visit).previewCallPage},
-		{name: "call", page: true, repository: true, post: true, handle: (*visit).postCall},
-		page("search", withCaching((*visit).searchPage), "q", "at"),
-		page("query", (*visit).queryPage, "sql", "dialect", "at", "over", "chart", "x", "y"),
+		{Name: "home", Page: true, Host: true, Handle: (*Visit).homePage, Params: []string{"after"}},
+		{Name: "signin", Page: true, Host: true, Handle: (*Visit).signIn},
+		page("overview", withCaching((*Visit).overviewPage), "at"),
+		page("history", withCaching((*Visit).historyPage), "rev", "cursor", "merges"),
+		page("block", withCaching((*Visit).blockPage), "rev"),
+		page("diff", withCaching((*Visit).diffPage), "from", "to", "table", "cursor"),
+		page("tree", withCaching((*Visit).treePage), "rev", "workers"),
+		page("table", (*Visit).redirectTable, "table", "at", "from", "columns", "cursor").requiring("table"),
+		page("row", withCaching((*Visit).rowPage), "table", "key", "at").requiring("table", "key"),
+		page("value", (*Visit).serveValue, "table", "key", "field", "at").requiring("field", "table", "key"),
+		page("files", withCaching((*Visit).filesPage), "path", "table", "at", "after"),
+		page("file", (*Visit).serveFile, "path", "table", "at").requiring("path"),
+		page("excluded", (*Visit).redirectExcluded, "rev", "cursor"),
+		page("tx", withCaching((*Visit).txPage), "tx").requiring("tx"),
+		page("contracts", withCaching((*Visit).contractsPage), "at", "after"),
+		page("contract", (*Visit).contractPage, "name", "at").requiring("name"),
+		page("events", withCaching((*Visit).eventsPage), "contract", "at", "cursor").requiring("contract"),
+		{Name: "try", Page: true, Post: true, Handle: (*Visit).previewCallPage},
+		{Name: "call", Page: true, Post: true, Handle: (*Visit).postCall},
+		page("search", withCaching((*Visit).searchPage), "q", "at"),
+		page("query", (*Visit).queryPage, "sql", "dialect", "at", "over", "chart", "x", "y"),
 	}
 }
 
 // beginPage is like beginAnswer for a page about a repository. The ETag changes with the branches, the tags,
 // the caller and the gateway's own files.
-func (v *visit) beginPage() (answer, error) {
+func (v *Visit) beginPage() (Answer, error) {
 	version := fmt.Sprintf("page-%s-%s", v.g.pages.Digest, v.refsDigest)
 	if v.who != (object.Identity{}) {
 		version += "-" + hex.EncodeToString(v.who.Key[:4])
@@ -112,8 +112,8 @@ func (v *visit) beginPage() (answer, error) {
 // computes the ETag. The handler is not called if the browser's copy is current. The handler may still mark
 // its answer as transient, and the answer then does not get that ETag.
 func withCaching(page handler) handler {
-	return func(v *visit) (answer, error) {
-		if v.mayEdit() || v.bar() != nil {
+	return func(v *Visit) (Answer, error) {
+		if v.MayEdit() || v.bar() != nil {
 			return page(v) // the page also shows uncommitted changes and remotes, which no ref covers
 		}
 
@@ -131,9 +131,9 @@ func withCaching(page handler) handler {
 }
 
 // errorPage renders an error as an HTML page.
-func (v *visit) errorPage(p Problem) ([]byte, error) {
-	a, err := v.render(answer{}, "error", pageFrame{Title: errorTitle(p.Status), Main: p, Page: "error"})
-	return a.body, err
+func (v *Visit) errorPage(p Problem) ([]byte, error) {
+	a, err := v.render(Answer{}, "error", pageFrame{Title: errorTitle(p.Status), Main: p, Page: "error"})
+	return a.Body, err
 }
 
 // errorTitle says in plain words what an HTTP status means for the person who has asked.
@@ -154,30 +154,30 @@ func errorTitle(status int) string {
 	return "That did not work"
 }
 
-func (v *visit) serveStatic() (answer, error) {
+func (v *Visit) serveStatic() (Answer, error) {
 	digest, name, _ := strings.Cut(v.rest, "/")
 	data, known := v.g.pages.Static[name]
 	if !known || digest != v.g.pages.Digest {
-		return answer{}, errNoPage
+		return Answer{}, errNoPage
 	}
-	a := answer{contentType: mime.TypeByExtension(path.Ext(name)), body: data, etag: `"` + digest + `"`, immutable: true}
-	a.contentType = cmp.Or(a.contentType, bytesType)
+	a := Answer{Type: mime.TypeByExtension(path.Ext(name)), Body: data, etag: `"` + digest + `"`, immutable: true}
+	a.Type = cmp.Or(a.Type, bytesType)
 	return a, v.checkETag(a.etag)
 }
 
 // signIn asks a browser for a token. It does not redirect to another page afterwards, since the browser would
 // not send the token to that page.
-func (v *visit) signIn() (answer, error) {
+func (v *Visit) signIn() (Answer, error) {
 	if v.who == (object.Identity{}) {
-		return answer{}, errNoToken
+		return Answer{}, errNoToken
 	}
-	return v.render(answer{transient: true}, "signin", pageFrame{Title: "Signed in"})
+	return v.render(Answer{transient: true}, "signin", pageFrame{Title: "Signed in"})
 }
 
 // blockLabels maps blocks to the branches and tags that point to them.
-func (v *visit) blockLabels() map[object.Hash][]commitgraph.Label {
+func (v *Visit) blockLabels() map[object.Hash][]commitgraph.Label {
 	out := map[object.Hash][]commitgraph.Label{}
-	for _, b := range v.listedBranches() {
+	for _, b := range v.ListedBranches() {
 		out[b.Head] = append(out[b.Head], commitgraph.Label{Name: string(b.Name)})
 	}
 	for _, t := range v.tags {
@@ -188,7 +188,7 @@ func (v *visit) blockLabels() map[object.Hash][]commitgraph.Label {
 
 // homeBranch returns the branch that a repository's pages show by default, and reports whether the caller may
 // read any branch.
-func (v *visit) homeBranch() (ref.Branch, bool) {
+func (v *Visit) homeBranch() (ref.Branch, bool) {
 	if len(v.branches) == 0 {
 		return ref.Branch{}, false
 	}
@@ -197,7 +197,7 @@ func (v *visit) homeBranch() (ref.Branch, bool) {
 
 // branchOrHome returns the named branch, if the caller may read it. If name is empty, it returns the branch
 // that pages show by default.
-func (v *visit) branchOrHome(name string) (ref.Branch, bool) {
+func (v *Visit) branchOrHome(name string) (ref.Branch, bool) {
 	if name == "" {
 		return v.homeBranch()
 	}

@@ -11,13 +11,13 @@ import (
 
 // notesPart returns a Part with a page, a handler for the page's form, and a host-wide route.
 func notesPart() Part {
-	show := func(v Visit) (Answer, error) {
+	show := func(v *Visit) (Answer, error) {
 		return v.Render(Page{Template: "notes", Title: "Notes", Main: v.Param("say")})
 	}
-	add := func(v Visit) (Answer, error) {
+	add := func(v *Visit) (Answer, error) {
 		return SeeOther(Link(v.Name(), "notes", "say", v.Request().PostForm.Get("say"))), v.Allow(Propose, "master")
 	}
-	who := func(v Visit) (Answer, error) { return JSON(v.Who().Name + " " + v.Rest()), v.RequireSignIn() }
+	who := func(v *Visit) (Answer, error) { return JSON(v.Who().Name + " " + v.Rest()), v.RequireSignIn() }
 
 	return Part{
 		Routes: []Route{
@@ -25,7 +25,7 @@ func notesPart() Part {
 			{Name: "notes", Page: true, Post: true, Handle: add},
 			{Name: "who", Host: true, Rest: true, Handle: who},
 		},
-		Tabs: []Tab{{Title: "Notes", Page: "notes", Shown: func(v Visit) bool { return v.Who().Name == "ada" }}},
+		Tabs: []Tab{{Title: "Notes", Page: "notes", Shown: func(v *Visit) bool { return v.Who().Name == "ada" }}},
 		Files: fstest.MapFS{
 			"web/notes.html": {
 				Data: []byte(`{{define "head"}}<script src="{{asset "notes.js"}}"></script>{{end}}{{define "main"}}<p>{{.Main}}</p>{{end}}`),
@@ -77,7 +77,7 @@ func TestAPartHasTheRightsAndTheLayoutOfTheGateway(t *testing.T) {
 
 func TestASlowRouteHasMoreTime(t *testing.T) {
 	t.Parallel()
-	hoursLeft := func(v Visit) (Answer, error) {
+	hoursLeft := func(v *Visit) (Answer, error) {
 		end, _ := v.Context().Deadline()
 		return JSON(time.Until(end).Round(time.Hour).String()), nil
 	}

@@ -30,11 +30,11 @@ func usageError(message string) error {
 }
 
 // paramsHint returns a hint that lists the route's parameters.
-func (v *visit) paramsHint() string {
-	if len(v.route.params) == 0 {
+func (v *Visit) paramsHint() string {
+	if len(v.route.Params) == 0 {
 		return "this address takes no parameters"
 	}
-	return "this address takes " + strings.Join(v.route.params, ", ")
+	return "this address takes " + strings.Join(v.route.Params, ", ")
 }
 
 // listRouteByCode maps an error code to the API route that lists the valid names or types.
@@ -44,8 +44,8 @@ var listRouteByCode = map[string]string{
 }
 
 // apiHint returns a hint for programs and browsers, which have no command line.
-func (v *visit) apiHint(k problem.Kind) string {
-	if v.route.page || v.req.Header.Get("Cookie") != "" { // a page's own script sends its cookie
+func (v *Visit) apiHint(k problem.Kind) string {
+	if v.route.Page || v.req.Header.Get("Cookie") != "" { // a page's own script sends its cookie
 		return pageHint(k)
 	}
 	if k.ID == "format.encoding" && MentionsCommand(k.Hint) {
@@ -82,7 +82,7 @@ var (
 func isTooLarge(err error) bool { return errors.As(err, new(*http.MaxBytesError)) }
 
 // explainError converts an error to the status, code, message and hint that the caller gets.
-func (v *visit) explainError(err error) Problem {
+func (v *Visit) explainError(err error) Problem {
 	var own *requestError
 	switch {
 	case errors.As(err, &own):
@@ -97,7 +97,7 @@ func (v *visit) explainError(err error) Problem {
 	default:
 		k := problem.Of(v.ctx, err)
 		p := Problem{k.HTTP(), k.Code, v.nameRows(k.Message(err)), v.apiHint(k)}
-		isOwner := v.route.page && v.visibleName != "" && v.mayEdit()
+		isOwner := v.route.Page && v.visibleName != "" && v.MayEdit()
 		if p.Status >= http.StatusInternalServerError && p.Status != http.StatusServiceUnavailable && !isOwner {
 			// The details of an internal error may name files, so they go only to the log.
 			p.Message, p.Hint = "the server failed to answer the request", "try again later, or ask its operator to check the daemon's log"
@@ -106,7 +106,7 @@ func (v *visit) explainError(err error) Problem {
 	}
 	p := Problem(*own)
 	switch {
-	case own == errNoPage && v.route.page:
+	case own == errNoPage && v.route.Page:
 		p.Hint = "check the address, or go back"
 	case p.Code == "usage" && p.Hint == "":
 		p.Hint = v.paramsHint()
@@ -116,7 +116,7 @@ func (v *visit) explainError(err error) Problem {
 
 // errNoRepository is the answer both for a repository that does not exist and for one that the caller may not
 // see.
-func (v *visit) errNoRepository(name string) *requestError {
+func (v *Visit) errNoRepository(name string) *requestError {
 	message := "there is no such repository"
 	if name != "" {
 		message = "there is no repository " + quoteUntrusted(name)
@@ -126,7 +126,7 @@ func (v *visit) errNoRepository(name string) *requestError {
 	switch {
 	case v.who != object.Identity{}:
 		hint = "check the name, or ask an administrator of the repository for access"
-	case v.route.page:
+	case v.route.Page:
 		hint = "check the name, or sign in if the repository is private"
 	}
 	if farewell := v.farewell(); farewell != "" {
@@ -137,7 +137,7 @@ func (v *visit) errNoRepository(name string) *requestError {
 
 // nameRows adds to a message the names of the rows whose hidden keys it has, as far as the caller may read
 // them.
-func (v *visit) nameRows(message string) string {
+func (v *Visit) nameRows(message string) string {
 	if v.visibleName == "" {
 		return message
 	}
@@ -150,7 +150,7 @@ func (v *visit) nameRows(message string) string {
 
 // farewell says how a caller has lost their access, or returns "". It reveals a repository only to somebody
 // whom its Directory has known.
-func (v *visit) farewell() string {
+func (v *Visit) farewell() string {
 	if v.who == (object.Identity{}) {
 		if v.g.opts.Farewell == nil {
 			return ""
@@ -183,54 +183,54 @@ type problemJSON struct {
 }
 
 // answerError returns the response for an error: HTML for a page, and JSON for the API.
-func (v *visit) answerError(err error) answer {
+func (v *Visit) answerError(err error) Answer {
 	p := v.explainError(err)
 	if page, ok := v.signInPage(err, p); ok {
 		return page
 	}
-	a := answer{status: p.Status, contentType: jsonType, transient: true}
+	a := Answer{Status: p.Status, Type: jsonType, transient: true}
 	own, isOwn := errors.AsType[*requestError](err)
 	if isOwn {
 		switch own.Status {
 		case http.StatusUnauthorized:
-			a.header = [][2]string{{"WWW-Authenticate", `Bearer realm="aergo"`}}
-			if v.route.page {
-				a.header = [][2]string{{"WWW-Authenticate", basicChallenge}}
+			a.Header = [][2]string{{"WWW-Authenticate", `Bearer realm="aergo"`}}
+			if v.route.Page {
+				a.Header = [][2]string{{"WWW-Authenticate", basicChallenge}}
 			}
 		case http.StatusMethodNotAllowed:
-			a.header = [][2]string{{"Allow", v.allowedMethods()}}
+			a.Header = [][2]string{{"Allow", v.allowedMethods()}}
 		}
 	}
 	if p.Status == http.StatusServiceUnavailable && (isOwn || errors.Is(err, ErrBusy)) {
-		a.header = [][2]string{{"Retry-After", "2"}}
+		a.Header = [][2]string{{"Retry-After", "2"}}
 	}
 	wait := mempool.RetryAfter(err)
 	if wait > 0 {
-		a.header = [][2]string{{"Retry-After", strconv.Itoa(int(math.Ceil(wait.Seconds())))}}
+		a.Header = [][2]string{{"Retry-After", strconv.Itoa(int(math.Ceil(wait.Seconds())))}}
 	}
-	if v.route.page {
+	if v.route.Page {
 		if body, err := v.errorPage(p); err == nil {
-			a.contentType, a.body = pageType, body
+			a.Type, a.Body = pageType, body
 			return a
 		}
 	}
 	var shape problemJSON
 	shape.Error.Code, shape.Error.Fault, shape.Error.Message, shape.Error.Hint = p.Code, string(branch.FaultOf(err)), p.Message, p.Hint
 	shape.Error.RetryAfterMillis = wait.Milliseconds()
-	a.body = encode(shape)
+	a.Body = encode(shape)
 	return a
 }
 
 // signInPage returns the page that says how to sign in, if an anonymous caller needs it instead of the error
 // p. A private repository and a missing one get the same page.
-func (v *visit) signInPage(err error, p Problem) (answer, bool) {
+func (v *Visit) signInPage(err error, p Problem) (Answer, bool) {
 	i := slices.IndexFunc(v.g.opts.Parts, func(p Part) bool { return p.SignIn != nil })
-	if i < 0 || !v.route.page || v.who != (object.Identity{}) || !errors.Is(err, errNoToken) && p.Code != "no-repository" {
-		return answer{}, false
+	if i < 0 || !v.route.Page || v.who != (object.Identity{}) || !errors.Is(err, errNoToken) && p.Code != "no-repository" {
+		return Answer{}, false
 	}
-	page, err := v.g.opts.Parts[i].SignIn(Visit{v})
+	page, err := v.g.opts.Parts[i].SignIn(v)
 	if err != nil {
-		return answer{}, false
+		return Answer{}, false
 	}
 
 	challenge := `Bearer realm="aergo"` // for which a browser shows the page, and opens no dialog
@@ -238,16 +238,16 @@ func (v *visit) signInPage(err error, p Problem) (answer, bool) {
 		challenge = basicChallenge
 	}
 	header := [][2]string{{"WWW-Authenticate", challenge}}
-	return answer{status: page.Status, contentType: page.Type, body: page.Body, header: header, transient: true}, true
+	return Answer{Status: page.Status, Type: page.Type, Body: page.Body, Header: header, transient: true}, true
 }
 
 const basicChallenge = `Basic realm="aergo: any name, and a token as password", charset="UTF-8"`
 
-func (v *visit) allowedMethods() string {
+func (v *Visit) allowedMethods() string {
 	switch {
 	case v.route.put:
 		return "PUT"
-	case v.route.post:
+	case v.route.Post:
 		return "POST"
 	}
 	return "GET, HEAD"

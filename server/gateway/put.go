@@ -14,24 +14,24 @@ import (
 )
 
 // putFile stores the request's body as the file at a path, signed as the caller.
-func (v *visit) putFile() (answer, error) {
+func (v *Visit) putFile() (Answer, error) {
 	branch, err := v.branchToSubmit()
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	if v.g.opts.Lines == nil || !v.g.opts.Lines.HasKey(v.ctx, v.who, v.name) {
-		return answer{}, v.errNotAllowed("have this server sign changes")
+		return Answer{}, v.errNotAllowed("have this server sign changes")
 	}
 	p, err := v.parsePutTarget()
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 
 	if err := v.checkBodyFits(); err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	if err := p.Store(v.sendCtx, v.repo.Inside(), string(branch), v.query["readers"], v.req.Body); err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 
 	ctx, cancel := context.WithTimeout(v.sendCtx, v.g.opts.Timeout) // the upload does not count against the timeout
@@ -39,26 +39,26 @@ func (v *visit) putFile() (answer, error) {
 	out, err := v.g.opts.Lines.SubmitFile(ctx, v.who, v.name, branch, p)
 	switch {
 	case errors.Is(err, table.ErrRowExists):
-		return answer{}, &requestError{
+		return Answer{}, &requestError{
 			http.StatusPreconditionFailed, "exists", "there is a file " + quoteUntrusted(p.File.Path) + " already",
 			"to replace it, leave out the header If-None-Match",
 		}
 	case errors.Is(err, repo.ErrNothing):
 	case err != nil:
-		return answer{}, err
+		return Answer{}, err
 	case !out.Held() || len(out.Excluded) > 0:
-		return answer{}, &requestError{
+		return Answer{}, &requestError{
 			http.StatusConflict, "conflict", "the file was not stored on the branch",
 			"someone may have changed it at the same time; check it, and send it again",
 		}
 	}
-	return answer{contentType: jsonType, body: encode(shape.OfFile(&p.File)), etag: `"` + p.File.Hash.String() + `"`, transient: true}, nil
+	return Answer{Type: jsonType, Body: encode(shape.OfFile(&p.File)), etag: `"` + p.File.Hash.String() + `"`, transient: true}, nil
 }
 
 // parsePutTarget parses the destination of an uploaded file. It rejects conditional and partial requests,
 // which would otherwise be silently ignored.
-func (v *visit) parsePutTarget() (filetable.Placement, error) {
-	path, err := v.requireParam("path")
+func (v *Visit) parsePutTarget() (filetable.Placement, error) {
+	path, err := v.RequireParam("path")
 	if err == nil {
 		err = filetable.CheckPath(path)
 	}

@@ -19,7 +19,7 @@ const csvType = "text/csv; charset=utf-8"
 
 // beginQuery starts a query within the caller's scope, and waits for its first row, so that an error up to
 // that point can be sent as an error response. Queries are limited in concurrency and time.
-func (v *visit) beginQuery(sql, dialect string, maxRows int) (*results.Answer, error) {
+func (v *Visit) beginQuery(sql, dialect string, maxRows int) (*results.Answer, error) {
 	params, err := param.ParseJSON(v.query["params"])
 	if err != nil {
 		return nil, usageError(err.Error())
@@ -47,7 +47,7 @@ func (v *visit) beginQuery(sql, dialect string, maxRows int) (*results.Answer, e
 }
 
 // admitQuery waits until the request may run queries, and returns a context that ends at their time limit.
-func (v *visit) admitQuery() (context.Context, error) {
+func (v *Visit) admitQuery() (context.Context, error) {
 	leave, err := v.g.queryGate.Enter(v.ctx, v.client())
 	if err != nil {
 		return nil, err
@@ -59,7 +59,7 @@ func (v *visit) admitQuery() (context.Context, error) {
 
 // readableView returns a view that confines a query to the branches and tags that the caller may read. Tables
 // are read at the revision in the argument at, unless the query names another revision.
-func (v *visit) readableView(at string) repo.QueryView {
+func (v *Visit) readableView(at string) repo.QueryView {
 	home, _ := v.homeBranch()
 	return repo.QueryView{
 		Resolve: func(_ context.Context, rev string) (string, error) {
@@ -71,7 +71,7 @@ func (v *visit) readableView(at string) repo.QueryView {
 }
 
 // runQuery runs an SQL query, and streams its rows.
-func (v *visit) runQuery() (answer, error) {
+func (v *Visit) runQuery() (Answer, error) {
 	sql := v.query["sql"]
 	format := v.query["format"]
 	if format == "" && v.wantsLines() {
@@ -82,13 +82,13 @@ func (v *visit) runQuery() (answer, error) {
 		"spreadsheet": results.WriteSpreadsheetCSV, "csv-as-is": results.WriteCSV,
 	}[format]
 	if write == nil {
-		return answer{}, usageError("format must be json, jsonl, csv, spreadsheet or csv-as-is")
+		return Answer{}, usageError("format must be json, jsonl, csv, spreadsheet or csv-as-is")
 	}
 
 	limits := v.g.opts.limits
 	maxRows, err := v.numberParam("limit", min(limits.defaultRows, limits.queryRows), limits.queryRows)
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	// Only JSON can say that rows are missing, so the other formats are whole unless the request has a limit.
 	isWhole := format != "" && format != "json" && v.query["limit"] == ""
@@ -97,49 +97,49 @@ func (v *visit) runQuery() (answer, error) {
 	}
 	q, err := v.beginQuery(sql, v.query["dialect"], maxRows)
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	if isWhole {
 		q.ErrMore = NewError(http.StatusRequestEntityTooLarge, "too-large",
 			"the answer has more than "+strconv.Itoa(maxRows)+" rows", "ask for it in parts, with WHERE or LIMIT")
 	}
 
-	a := answer{transient: true, contentType: jsonType, stream: func(w io.Writer) error { return write(w, q) }}
+	a := Answer{transient: true, Type: jsonType, Stream: func(w io.Writer) error { return write(w, q) }}
 	switch format {
 	case "jsonl":
-		a.contentType = linesType
+		a.Type = linesType
 	case "csv", "spreadsheet", "csv-as-is":
-		a.contentType = csvType
-		a.header = [][2]string{{"Content-Disposition", `attachment; filename="query.csv"`}}
+		a.Type = csvType
+		a.Header = [][2]string{{"Content-Disposition", `attachment; filename="query.csv"`}}
 	}
-	if a.contentType == jsonType {
+	if a.Type == jsonType {
 		return a, nil
 	}
 	if format == "csv" {
 		if err := q.RefuseFormulas(); err != nil {
-			return answer{}, err
+			return Answer{}, err
 		}
 	}
 	warnings, err := q.ReadAhead()
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	var count uint64
 	for _, column := range warnings.LeftOut {
 		count += column.Count
 	}
 	if count > 0 {
-		a.header = append(a.header, [2]string{"Aergo-Left-Out", strconv.FormatUint(count, 10)})
+		a.Header = append(a.Header, [2]string{"Aergo-Left-Out", strconv.FormatUint(count, 10)})
 	}
 	count = 0
 	for _, column := range warnings.Stale {
 		count += column.Count
 	}
 	if count > 0 {
-		a.header = append(a.header, [2]string{"Aergo-Stale", strconv.FormatUint(count, 10)})
+		a.Header = append(a.Header, [2]string{"Aergo-Stale", strconv.FormatUint(count, 10)})
 	}
 	if len(warnings.Unproven) > 0 {
-		a.header = append(a.header, [2]string{"Aergo-Unproven", strconv.Itoa(len(warnings.Unproven))})
+		a.Header = append(a.Header, [2]string{"Aergo-Unproven", strconv.Itoa(len(warnings.Unproven))})
 	}
 	return a, nil
 }

@@ -20,22 +20,22 @@ type repositoryJSON struct {
 }
 
 // listRepositories lists the repositories that are visible to the caller.
-func (v *visit) listRepositories() (answer, error) {
+func (v *Visit) listRepositories() (Answer, error) {
 	l, err := v.newListPage()
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	place, err := v.resume()
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	err = v.eachRepository(place, func(name string) error { return l.add(encodeLine(repositoryJSON{name}), name) })
-	return v.answerList(answer{contentType: jsonType}, l, err)
+	return v.answerList(Answer{Type: jsonType}, l, err)
 }
 
 // eachRepository calls fn, in sorted order, for each repository that is visible to the caller. It starts with
 // the first name that is greater than the argument after.
-func (v *visit) eachRepository(after string, fn func(name string) error) error {
+func (v *Visit) eachRepository(after string, fn func(name string) error) error {
 	names, err := v.g.opts.Repositories.Names(v.ctx)
 	if err != nil {
 		return err
@@ -60,7 +60,7 @@ func (v *visit) eachRepository(after string, fn func(name string) error) error {
 
 // checkVisible returns nil if the caller may read at least one branch of a repository. It opens the
 // repository only if the caller may not read all of it.
-func (v *visit) checkVisible(name string) error {
+func (v *Visit) checkVisible(name string) error {
 	if v.g.opts.Visible != nil {
 		isVisible, err := v.g.opts.Visible(v.ctx, v.who, name)
 		if err == nil && !isVisible {
@@ -80,26 +80,26 @@ func (v *visit) checkVisible(name string) error {
 	return err
 }
 
-func (v *visit) showStatus() (answer, error) {
+func (v *Visit) showStatus() (Answer, error) {
 	st, err := v.repo.Status(v.ctx)
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	if !v.readsAll {
 		b, _ := v.branchNamed(v.homeName)
 		head, err := v.resolveBlock(b.Head.String())
 		if err != nil {
-			return answer{}, err
+			return Answer{}, err
 		}
 		st = repo.Status{Branch: b.Name, Head: head.ID, Height: head.Height}
 	}
 	st.Pending, st.Others = 0, nil // uncommitted changes are private to the folder's users
 	a, err := v.beginAtRefs()
-	a.body = encode(shape.OfStatus(st))
+	a.Body = encode(shape.OfStatus(st))
 	return a, err
 }
 
-func (v *visit) listBranches() (answer, error) {
+func (v *Visit) listBranches() (Answer, error) {
 	a, err := v.beginAtRefs()
 	if err != nil {
 		return a, err
@@ -108,7 +108,7 @@ func (v *visit) listBranches() (answer, error) {
 	for _, b := range v.branches {
 		logic, err := shape.LogicOf(v.ctx, v.repo, b)
 		if err != nil {
-			return answer{}, err
+			return Answer{}, err
 		}
 		item := shape.Name{Name: string(b.Name), Block: b.Head, Current: v.isHome(b), Logic: logic}
 		l.items = append(l.items, encodeLine(item))
@@ -116,7 +116,7 @@ func (v *visit) listBranches() (answer, error) {
 	return v.answerList(a, l, nil)
 }
 
-func (v *visit) listTags() (answer, error) {
+func (v *Visit) listTags() (Answer, error) {
 	a, err := v.beginAtRefs()
 	if err != nil {
 		return a, err
@@ -130,19 +130,19 @@ type resolvedJSON struct {
 	Height uint64      `json:"height"`
 }
 
-func (v *visit) resolveRevision() (answer, error) {
+func (v *Visit) resolveRevision() (Answer, error) {
 	b, err := v.resolveBlock(v.query["rev"])
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	a, err := v.beginAnswer(isHash(v.query["rev"]), b.ID.String())
-	a.body = encode(resolvedJSON{b.ID, b.Height})
+	a.Body = encode(resolvedJSON{b.ID, b.Height})
 	return a, err
 }
 
-func (v *visit) listLog() (answer, error) {
+func (v *Visit) listLog() (Answer, error) {
 	if !slices.Contains([]string{"", "false", "true"}, v.query["excluded"]) {
-		return answer{}, usageError("the parameter excluded must be true or false")
+		return Answer{}, usageError("the parameter excluded must be true or false")
 	}
 	onlyExcluded := v.query["excluded"] == "true"
 	a, l, at, place, err := v.beginList("rev")
@@ -152,11 +152,11 @@ func (v *visit) listLog() (answer, error) {
 	from := at
 	if place != "" {
 		if !isHash(place) {
-			return answer{}, errBadCursor
+			return Answer{}, errBadCursor
 		}
 		b, err := v.resolveBlock(place)
 		if err != nil {
-			return answer{}, err
+			return Answer{}, err
 		}
 		if b.Parent.IsZero() {
 			return v.answerList(a, l, nil)
@@ -175,7 +175,7 @@ func (v *visit) listLog() (answer, error) {
 	return v.answerList(a, l, err)
 }
 
-func (v *visit) showBlock() (answer, error) {
+func (v *Visit) showBlock() (Answer, error) {
 	return answerAt(v, "rev", func(at string) (shape.BlockDetails, error) {
 		b, err := v.repo.Show(v.ctx, at)
 		if err != nil {
@@ -186,7 +186,7 @@ func (v *visit) showBlock() (answer, error) {
 }
 
 // diffEndpoints resolves the query parameters "from" and "to". The default for "from" is the parent of "to".
-func (v *visit) diffEndpoints() (from, to string, err error) {
+func (v *Visit) diffEndpoints() (from, to string, err error) {
 	b, err := v.resolveBlock(v.query["to"])
 	if err != nil {
 		return "", "", err
@@ -202,18 +202,18 @@ func (v *visit) diffEndpoints() (from, to string, err error) {
 	return a.ID.String(), to, err
 }
 
-func (v *visit) diff() (answer, error) {
+func (v *Visit) diff() (Answer, error) {
 	l, err := v.newListPage()
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	skip, err := v.resumeCounted("from", "to")
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	from, to, err := v.diffEndpoints()
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	immutable := isHash(v.query["to"]) && (v.query["from"] == "" || isHash(v.query["from"]))
 	a, err := v.beginAnswer(immutable, from+"-"+to)
@@ -227,10 +227,10 @@ func (v *visit) diff() (answer, error) {
 	return v.answerList(a, l, err)
 }
 
-func (v *visit) diffStat() (answer, error) {
+func (v *Visit) diffStat() (Answer, error) {
 	from, to, err := v.diffEndpoints()
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	a, err := v.beginAnswer(isHash(v.query["from"]) && isHash(v.query["to"]), from+"-"+to)
 	if err != nil {
@@ -241,7 +241,7 @@ func (v *visit) diffStat() (answer, error) {
 }
 
 // diffCounts counts the rows that differ, by table.
-func (v *visit) diffCounts(from, to, tableName string) ([]shape.DiffStat, error) {
+func (v *Visit) diffCounts(from, to, tableName string) ([]shape.DiffStat, error) {
 	var out []shape.DiffStat
 	err := v.repo.Diff(v.ctx, from, to, tableName, func(d repo.Difference) error {
 		at, found := slices.BinarySearchFunc(out, d.Table, func(s shape.DiffStat, name string) int {
@@ -264,31 +264,31 @@ func (v *visit) diffCounts(from, to, tableName string) ([]shape.DiffStat, error)
 	return out, err
 }
 
-func (v *visit) listExcluded() (answer, error) {
+func (v *Visit) listExcluded() (Answer, error) {
 	return listCounted(v, v.openExclusions, func(x repo.Exclusion) any { return shape.OfExclusions([]repo.Exclusion{x})[0] })
 }
 
-func (v *visit) listConflicts() (answer, error) {
+func (v *Visit) listConflicts() (Answer, error) {
 	return listCounted(v, v.openConflicts, func(c repo.Conflict) any { return shape.OfDisputeDetails(c) })
 }
 
 // listCounted responds with a page of the items that the function each yields at a revision. The cursor for
 // the next page is the number of items already sent.
-func listCounted[T any](v *visit, each func(ctx context.Context, rev string, fn func(T) error) error, shaped func(T) any) (answer, error) {
+func listCounted[T any](v *Visit, each func(ctx context.Context, rev string, fn func(T) error) error, shaped func(T) any) (Answer, error) {
 	a, l, at, place, err := v.beginList("rev")
 	if err != nil {
 		return a, err
 	}
 	skip, err := parseOffset(place)
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	err = each(v.ctx, at, skipItems(skip, func(item T, place string) error { return l.add(encodeLine(shaped(item)), place) }))
 	return v.answerList(a, l, err)
 }
 
 // numberParam returns an integer parameter between 1 and limit, or fallback if the parameter is absent.
-func (v *visit) numberParam(name string, fallback, limit int) (int, error) {
+func (v *Visit) numberParam(name string, fallback, limit int) (int, error) {
 	if v.query[name] == "" {
 		return fallback, nil
 	}
@@ -300,7 +300,7 @@ func (v *visit) numberParam(name string, fallback, limit int) (int, error) {
 }
 
 // openExclusions calls fn for each transaction that a block has excluded and that no user has resolved yet.
-func (v *visit) openExclusions(ctx context.Context, rev string, fn func(repo.Exclusion) error) error {
+func (v *Visit) openExclusions(ctx context.Context, rev string, fn func(repo.Exclusion) error) error {
 	return v.repo.Excluded(ctx, rev, func(x repo.Exclusion) error {
 		if x.Decided {
 			return nil
@@ -311,7 +311,7 @@ func (v *visit) openExclusions(ctx context.Context, rev string, fn func(repo.Exc
 
 // openConflicts calls fn for each exclusion at rev that is not resolved yet, as openExclusions does, but also
 // passes the details of its conflict.
-func (v *visit) openConflicts(ctx context.Context, rev string, fn func(repo.Conflict) error) error {
+func (v *Visit) openConflicts(ctx context.Context, rev string, fn func(repo.Conflict) error) error {
 	return v.repo.Conflicts(ctx, rev, func(c repo.Conflict) error {
 		if c.Exclusion.Decided {
 			return nil

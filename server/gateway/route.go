@@ -13,29 +13,11 @@ const (
 	staticPrefix = "/static/"
 )
 
-// route describes an address of the gateway, and its handler.
-type route struct {
-	name       string   // name of the API route or page
-	page       bool     // an HTML page
-	repository bool     // the path names a repository
-	post       bool     // accepts a request body
-	put        bool     // the method is PUT instead of POST
-	submission bool     // exists only with Options.Submissions
-	edit       bool     // exists only with Options.Edit
-	rest       bool     // further path segments may follow the name
-	params     []string // the allowed query parameters
-	required   []string // the parameters that must be given
-	anyParams  bool     // the handler parses the query itself
-	anyMethod  bool     // the handler checks the method itself
-	slow       bool     // see Route.Slow
-	handle     handler
-}
-
 // handler answers a request whose parameters, caller and repository have been checked.
-type handler func(v *visit) (answer, error)
+type handler func(v *Visit) (Answer, error)
 
 // requiring returns a copy of rt in which the given parameters are required.
-func (rt route) requiring(params ...string) route {
+func (rt Route) requiring(params ...string) Route {
 	rt.required = params
 	return rt
 }
@@ -46,56 +28,56 @@ type routeKey struct {
 	page, repository, post bool
 }
 
-func (rt route) key() routeKey { return routeKey{rt.name, rt.page, rt.repository, rt.post} }
+func (rt Route) key() routeKey { return routeKey{rt.Name, rt.Page, !rt.Host, rt.Post} }
 
 // apiRoutes returns the routes of the JSON API. API.md documents each of them.
-func apiRoutes() []route {
-	about := func(name string, handle handler, params ...string) route {
-		return route{name: name, repository: true, handle: handle, params: params}
+func apiRoutes() []Route {
+	about := func(name string, handle handler, params ...string) Route {
+		return Route{Name: name, Handle: handle, Params: params}
 	}
-	post := func(name string, handle handler, params ...string) route {
-		return route{name: name, repository: true, post: true, submission: true, handle: handle, params: params}
+	post := func(name string, handle handler, params ...string) Route {
+		return Route{Name: name, Post: true, submission: true, Handle: handle, Params: params}
 	}
-	put := post("file", (*visit).putFile, "path", "table", "branch", "readers")
+	put := post("file", (*Visit).putFile, "path", "table", "branch", "readers")
 	put.put = true
 
-	return []route{
-		{name: "repositories", handle: (*visit).listRepositories, params: []string{"limit", "cursor"}},
-		about("status", (*visit).showStatus),
-		about("branches", (*visit).listBranches),
-		about("tags", (*visit).listTags),
-		about("resolve", (*visit).resolveRevision, "rev"),
-		about("log", (*visit).listLog, "rev", "excluded", "limit", "cursor"),
-		about("show", (*visit).showBlock, "rev"),
-		about("diff", (*visit).diff, "from", "to", "table", "limit", "cursor"),
-		about("diffstat", (*visit).diffStat, "from", "to", "table"),
-		about("tables", (*visit).listTables, "at"),
-		about("schema", (*visit).showSchema, "table", "at").requiring("table"),
-		about("rows", (*visit).listRows, "table", "at", "from", "limit", "cursor").requiring("table"),
-		about("get", (*visit).showRow, "table", "key", "at").requiring("table", "key"),
-		about("value", (*visit).serveValue, "table", "key", "field", "at").requiring("field", "table", "key"),
-		about("files", (*visit).listFiles, "path", "table", "at", "limit", "cursor"),
-		about("file", (*visit).serveFile, "path", "table", "at").requiring("path"),
-		about("blame", (*visit).blameRow, "table", "key", "at").requiring("table", "key"),
-		about("query", (*visit).runQuery, "sql", "dialect", "params", "at", "format", "limit").requiring("sql"),
-		about("excluded", (*visit).listExcluded, "rev", "limit", "cursor"),
-		about("conflicts", (*visit).listConflicts, "rev", "limit", "cursor"),
-		about("transaction", (*visit).showTransaction, "tx").requiring("tx"),
-		about("why", (*visit).explainTransaction, "tx").requiring("tx"),
-		about("dtt", (*visit).showSchedule, "rev"),
-		about("dtt.svg", (*visit).drawSchedule, "rev", "workers"),
-		about("contracts", (*visit).listContracts, "at"),
-		about("contract", (*visit).showContract, "name", "at").requiring("name"),
-		about("interface", (*visit).showInterface, "name", "at").requiring("name"),
-		about("call", (*visit).previewCall, "line", "at").requiring("line"),
-		about("events", (*visit).listEvents, "rev", "after", "contract", "event", "limit"),
-		{name: "objects", repository: true, rest: true, handle: (*visit).serveObject},
-		post("submit", (*visit).submit, "branch", "wait", "each"),
-		post("price", (*visit).showPrice, "branch"),
-		post("upload", (*visit).upload, "branch"),
-		post("join", (*visit).joinUploads, "branch"),
+	return []Route{
+		{Name: "repositories", Host: true, Handle: (*Visit).listRepositories, Params: []string{"limit", "cursor"}},
+		about("status", (*Visit).showStatus),
+		about("branches", (*Visit).listBranches),
+		about("tags", (*Visit).listTags),
+		about("resolve", (*Visit).resolveRevision, "rev"),
+		about("log", (*Visit).listLog, "rev", "excluded", "limit", "cursor"),
+		about("show", (*Visit).showBlock, "rev"),
+		about("diff", (*Visit).diff, "from", "to", "table", "limit", "cursor"),
+		about("diffstat", (*Visit).diffStat, "from", "to", "table"),
+		about("tables", (*Visit).listTables, "at"),
+		about("schema", (*Visit).showSchema, "table", "at").requiring("table"),
+		about("rows", (*Visit).listRows, "table", "at", "from", "limit", "cursor").requiring("table"),
+		about("get", (*Visit).showRow, "table", "key", "at").requiring("table", "key"),
+		about("value", (*Visit).serveValue, "table", "key", "field", "at").requiring("field", "table", "key"),
+		about("files", (*Visit).listFiles, "path", "table", "at", "limit", "cursor"),
+		about("file", (*Visit).serveFile, "path", "table", "at").requiring("path"),
+		about("blame", (*Visit).blameRow, "table", "key", "at").requiring("table", "key"),
+		about("query", (*Visit).runQuery, "sql", "dialect", "params", "at", "format", "limit").requiring("sql"),
+		about("excluded", (*Visit).listExcluded, "rev", "limit", "cursor"),
+		about("conflicts", (*Visit).listConflicts, "rev", "limit", "cursor"),
+		about("transaction", (*Visit).showTransaction, "tx").requiring("tx"),
+		about("why", (*Visit).explainTransaction, "tx").requiring("tx"),
+		about("dtt", (*Visit).showSchedule, "rev"),
+		about("dtt.svg", (*Visit).drawSchedule, "rev", "workers"),
+		about("contracts", (*Visit).listContracts, "at"),
+		about("contract", (*Visit).showContract, "name", "at").requiring("name"),
+		about("interface", (*Visit).showInterface, "name", "at").requiring("name"),
+		about("call", (*Visit).previewCall, "line", "at").requiring("line"),
+		about("events", (*Visit).listEvents, "rev", "after", "contract", "event", "limit"),
+		{Name: "objects", Rest: true, Handle: (*Visit).serveObject},
+		post("submit", (*Visit).submit, "branch", "wait", "each"),
+		post("price", (*Visit).showPrice, "branch"),
+		post("upload", (*Visit).upload, "branch"),
+		post("join", (*Visit).joinUploads, "branch"),
 		put,
-		{name: "submission", repository: true, submission: true, handle: (*visit).showSubmission, params: []string{"branch", "batch", "wait"}},
+		{Name: "submission", submission: true, Handle: (*Visit).showSubmission, Params: []string{"branch", "batch", "wait"}},
 	}
 }
 
@@ -106,19 +88,19 @@ func (g *Gateway) Routes() []string {
 		method, prefix := "GET ", "/"
 		if rt.put {
 			method = "PUT "
-		} else if rt.post {
+		} else if rt.Post {
 			method = "POST "
 		}
 
 		switch {
-		case rt.page && rt.repository:
+		case rt.Page && !rt.Host:
 			prefix = pagePrefix + "REPOSITORY/-/"
-		case rt.repository:
+		case !rt.Host:
 			prefix = apiPrefix + "repositories/REPOSITORY/-/"
-		case !rt.page:
+		case !rt.Page:
 			prefix = apiPrefix
 		}
-		all = append(all, method+prefix+rt.name)
+		all = append(all, method+prefix+rt.Name)
 	}
 	slices.Sort(all)
 	return all
@@ -126,7 +108,7 @@ func (g *Gateway) Routes() []string {
 
 // findRoute returns the route for a path, the repository that the path names, and the rest of the path. If
 // the path has two routes, post selects between them.
-func (g *Gateway) findRoute(path string, post bool) (rt route, repository, rest string, ok bool) {
+func (g *Gateway) findRoute(path string, post bool) (rt Route, repository, rest string, ok bool) {
 	at := routeKey{page: !strings.HasPrefix(path, apiPrefix), post: post}
 	switch {
 	case path == "/":
@@ -145,7 +127,7 @@ func (g *Gateway) findRoute(path string, post bool) (rt route, repository, rest 
 		at.post = !post
 		rt, ok = g.routes[at]
 	}
-	return rt, repository, rest, ok && (rest == "" || rt.rest)
+	return rt, repository, rest, ok && (rest == "" || rt.Rest)
 }
 
 // splitPath splits NAME/-/VERB/REST, where NAME may have slashes: no part of a repository's

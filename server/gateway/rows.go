@@ -13,7 +13,7 @@ import (
 	"aergo/table/value"
 )
 
-func (v *visit) listTables() (answer, error) {
+func (v *Visit) listTables() (Answer, error) {
 	a, at, err := v.beginAtRevision("at")
 	if err != nil {
 		return a, err
@@ -22,7 +22,7 @@ func (v *visit) listTables() (answer, error) {
 	return answerAll(v, a, tables, err, func(t repo.Table) shape.Table { return shape.Table{Table: t.Name, Rows: t.Rows} })
 }
 
-func (v *visit) showSchema() (answer, error) {
+func (v *Visit) showSchema() (Answer, error) {
 	name := v.query["table"]
 	return answerAt(v, "at", func(at string) (shape.Schema, error) {
 		s, err := v.schemaOf(name, at)
@@ -34,7 +34,7 @@ func (v *visit) showSchema() (answer, error) {
 }
 
 // schemaOf returns the schema of an existing table, or an empty schema if the table declares none.
-func (v *visit) schemaOf(name, at string) (*table.Schema, error) {
+func (v *Visit) schemaOf(name, at string) (*table.Schema, error) {
 	s, err := v.repo.Schema(v.ctx, name, at)
 	if err != nil || s != nil {
 		return s, err
@@ -47,7 +47,7 @@ func (v *visit) schemaOf(name, at string) (*table.Schema, error) {
 	return &table.Schema{}, nil
 }
 
-func (v *visit) listRows() (answer, error) {
+func (v *Visit) listRows() (Answer, error) {
 	name := v.query["table"]
 	a, l, at, place, err := v.beginList("at")
 	if err != nil {
@@ -55,7 +55,7 @@ func (v *visit) listRows() (answer, error) {
 	}
 	from, err := v.startOf(name, at, place)
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	err = v.repo.RowsFrom(v.ctx, name, at, from, func(row repo.Row) error {
 		text, err := format.AppendRowJSON(nil, row.Tuple, row.Data)
@@ -69,7 +69,7 @@ func (v *visit) listRows() (answer, error) {
 
 // startOf returns the encoded key at which a listing of rows begins: just after the cursor's position, or
 // else at the query parameter "from".
-func (v *visit) startOf(tableName, at, place string) ([]byte, error) {
+func (v *Visit) startOf(tableName, at, place string) ([]byte, error) {
 	if place != "" {
 		tuple, err := hex.DecodeString(place)
 		if err != nil || len(tuple) > maxQueryBytes {
@@ -91,7 +91,7 @@ func (v *visit) startOf(tableName, at, place string) ([]byte, error) {
 	return rowkey.Encode(comps...)
 }
 
-func (v *visit) row() (row repo.Row, a answer, err error) {
+func (v *Visit) row() (row repo.Row, a Answer, err error) {
 	name, key := v.query["table"], v.query["key"]
 	a, at, err := v.beginAtRevision("at")
 	if err != nil {
@@ -101,28 +101,28 @@ func (v *visit) row() (row repo.Row, a answer, err error) {
 	return row, a, err
 }
 
-func (v *visit) showRow() (answer, error) {
+func (v *Visit) showRow() (Answer, error) {
 	row, a, err := v.row()
 	if err != nil {
 		return a, err
 	}
 	tuple, err := rowkey.Encode(row.Key...)
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	text, err := format.AppendRowJSON(nil, tuple, row.Data)
-	a.body = append(text, '\n')
+	a.Body = append(text, '\n')
 	return a, err
 }
 
-func (v *visit) blameRow() (answer, error) {
+func (v *Visit) blameRow() (Answer, error) {
 	row, a, err := v.row()
 	if err != nil {
 		return a, err
 	}
 	_, at, err := v.resolveAt("at")
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	blamed, err := v.repo.Blame(v.ctx, row.Table, v.query["key"], at)
 	return answerAll(v, a, blamed, err, shape.OfFieldBlame)

@@ -94,7 +94,7 @@ func (g *Gateway) narrowScope(ctx context.Context, who object.Identity, name str
 // resolveBlock returns the block of a revision; the empty revision means the home branch. A block that the
 // caller may not read is reported as missing, and so are revisions that refer to the operation log or to
 // remotes.
-func (v *visit) resolveBlock(rev string) (branch.Block, error) {
+func (v *Visit) resolveBlock(rev string) (branch.Block, error) {
 	missing := fmt.Errorf("%s: %w", quoteUntrusted(rev), repo.ErrNoRevision)
 	if strings.Contains(rev, "@{") {
 		return branch.Block{}, missing
@@ -135,7 +135,7 @@ func (v *visit) resolveBlock(rev string) (branch.Block, error) {
 }
 
 // headOf returns the block of a readable branch or tag, and reports whether there is one.
-func (v *visit) headOf(name ref.Name) (object.Hash, bool) {
+func (v *Visit) headOf(name ref.Name) (object.Hash, bool) {
 	if b, known := v.branchNamed(name); known {
 		return b.Head, true
 	}
@@ -149,7 +149,7 @@ func (v *visit) headOf(name ref.Name) (object.Hash, bool) {
 
 // resolveAt resolves the revision in the parameter param, and returns the block's ID as a hash and as a
 // string.
-func (v *visit) resolveAt(param string) (object.Hash, string, error) {
+func (v *Visit) resolveAt(param string) (object.Hash, string, error) {
 	b, err := v.resolveBlock(v.query[param])
 	return b.ID, b.ID.String(), err
 }
@@ -157,7 +157,7 @@ func (v *visit) resolveAt(param string) (object.Hash, string, error) {
 // visibleStory returns a transaction with its verdicts (whether it was applied or excluded) on the branches
 // that the caller may read. A transaction without such a verdict is reported as missing, unless the caller
 // may read everything.
-func (v *visit) visibleStory(tx string) (repo.Story, error) {
+func (v *Visit) visibleStory(tx string) (repo.Story, error) {
 	missing := fmt.Errorf("%s: %w", quoteUntrusted(tx), repo.ErrNoRevision)
 	// Require the form BATCH.INDEX, although the repository would also accept a batch or block that has one
 	// transaction.

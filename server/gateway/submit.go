@@ -42,11 +42,11 @@ func (s *submissionJSON) decode(to ref.Name) (out repo.Submission, err error) {
 }
 
 // branchToSubmit returns the branch in the parameter branch, if the caller may submit to it.
-func (v *visit) branchToSubmit() (ref.Name, error) {
+func (v *Visit) branchToSubmit() (ref.Name, error) {
 	if !v.bearer {
 		return "", errNoToken
 	}
-	text, err := v.requireParam("branch")
+	text, err := v.RequireParam("branch")
 	if err != nil {
 		return "", err
 	}
@@ -61,7 +61,7 @@ func (v *visit) branchToSubmit() (ref.Name, error) {
 	return name, err
 }
 
-func (v *visit) errNotAllowed(action string) error {
+func (v *Visit) errNotAllowed(action string) error {
 	return &requestError{http.StatusForbidden, "not-permitted", quoteUntrusted(v.who.Name) + " may not " + action,
 		"ask an administrator for access, or sign the change with your own key: aergo submit"}
 }
@@ -75,7 +75,7 @@ func errOnlyAccepted() error {
 }
 
 // waitMode parses the parameter wait, which says how far a submission must get before the response is sent.
-func (v *visit) waitMode(byDefault repo.Until) (repo.Until, error) {
+func (v *Visit) waitMode(byDefault repo.Until) (repo.Until, error) {
 	switch v.query["wait"] {
 	case "":
 		return byDefault, nil
@@ -91,20 +91,20 @@ func (v *visit) waitMode(byDefault repo.Until) (repo.Until, error) {
 
 // submit accepts a signed batch, or operations to sign as a batch. The token must belong to the batch's
 // author, so that a third party who has obtained the batch cannot submit it.
-func (v *visit) submit() (answer, error) {
+func (v *Visit) submit() (Answer, error) {
 	name, err := v.branchToSubmit()
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	until, err := v.waitMode(repo.UntilFinal)
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	media, _, _ := mime.ParseMediaType(v.req.Header.Get("Content-Type"))
 	if each := v.query["each"]; each == "true" && media == "application/x-ndjson" {
 		return v.submitEach(name, until)
 	} else if each != "" && each != "false" {
-		return answer{}, usageError("each must be true or false, and needs operations sent as application/x-ndjson")
+		return Answer{}, usageError("each must be true or false, and needs operations sent as application/x-ndjson")
 	}
 	switch media {
 	case "application/json":
@@ -112,30 +112,30 @@ func (v *visit) submit() (answer, error) {
 	case "application/x-ndjson":
 		return v.submitLines(name, until)
 	}
-	return answer{}, &requestError{
+	return Answer{}, &requestError{
 		http.StatusUnsupportedMediaType, "media-type", "a submission must be application/json or application/x-ndjson",
 		"send the header Content-Type: application/x-ndjson with operations, one on each line",
 	}
 }
 
 // submitLines signs operations with the key of the caller.
-func (v *visit) submitLines(name ref.Name, until repo.Until) (answer, error) {
+func (v *Visit) submitLines(name ref.Name, until repo.Until) (Answer, error) {
 	if v.g.opts.Lines == nil {
-		return answer{}, v.errNotAllowed("have this server sign changes")
+		return Answer{}, v.errNotAllowed("have this server sign changes")
 	}
 	out, err := v.g.opts.Lines.SubmitLines(v.ctx, v.who, v.name, name, v.req.Body)
 	if err == nil && !out.Reached(until, true) {
 		if out.SubmitResult, err = v.repo.Submission(v.ctx, name, out.Batch, until); err != nil {
-			return answer{}, errOnlyAccepted()
+			return Answer{}, errOnlyAccepted()
 		}
 	}
 	a := submissionAnswer(out.SubmitResult)
-	a.body = encode(shape.OfSubmittedLines(out))
+	a.Body = encode(shape.OfSubmittedLines(out))
 	return a, err
 }
 
 // readBatch reads a batch for a branch from the request. The caller has to be its author.
-func (v *visit) readBatch(name ref.Name) (s repo.Submission, err error) {
+func (v *Visit) readBatch(name ref.Name) (s repo.Submission, err error) {
 	data, err := io.ReadAll(v.req.Body)
 	if err != nil {
 		return s, err
@@ -158,24 +158,24 @@ func (v *visit) readBatch(name ref.Name) (s repo.Submission, err error) {
 }
 
 // showPrice answers with the fee that a network would charge for a signed batch.
-func (v *visit) showPrice() (answer, error) {
+func (v *Visit) showPrice() (Answer, error) {
 	name, err := v.branchToSubmit()
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	s, err := v.readBatch(name)
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	q, err := v.repo.Price(v.ctx, repo.PriceRequest{Signed: &s})
-	return answer{contentType: jsonType, body: encode(shape.OfPrice(q)), transient: true}, asBadRequest(err)
+	return Answer{Type: jsonType, Body: encode(shape.OfPrice(q)), transient: true}, asBadRequest(err)
 }
 
 // submitBatch accepts a batch that its author has signed.
-func (v *visit) submitBatch(name ref.Name, until repo.Until) (answer, error) {
+func (v *Visit) submitBatch(name ref.Name, until repo.Until) (Answer, error) {
 	s, err := v.readBatch(name)
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	out, err := v.repo.Submit(v.ctx, s)
 	if err == nil && !out.Reached(until, true) {
@@ -196,23 +196,23 @@ func asBadRequest(err error) error {
 }
 
 // showSubmission answers with the status of a submitted batch.
-func (v *visit) showSubmission() (answer, error) {
+func (v *Visit) showSubmission() (Answer, error) {
 	name, err := v.branchToSubmit()
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	until, err := v.waitMode(repo.UntilNow)
 	if err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	id, err := object.ParseHash(v.query["batch"])
 	if err != nil {
-		return answer{}, usageError("a batch's hash must have 64 hex digits")
+		return Answer{}, usageError("a batch's hash must have 64 hex digits")
 	}
 	out, err := v.repo.Submission(v.ctx, name, id, until)
 	return submissionAnswer(out), err
 }
 
-func submissionAnswer(s repo.SubmitResult) answer {
-	return answer{contentType: jsonType, body: encode(shape.OfSubmitResult(s)), transient: true}
+func submissionAnswer(s repo.SubmitResult) Answer {
+	return Answer{Type: jsonType, Body: encode(shape.OfSubmitResult(s)), transient: true}
 }

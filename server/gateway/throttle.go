@@ -104,7 +104,7 @@ func (g *Throttle) removeRequest(client string) {
 
 // client returns the name under which a request is throttled: the caller's key, or the address of a caller
 // who has not signed in. A whole office may have one address.
-func (v *visit) client() string {
+func (v *Visit) client() string {
 	if v.who == (object.Identity{}) {
 		return v.g.clientOf(v.req)
 	}

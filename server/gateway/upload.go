@@ -14,13 +14,13 @@ type uploadedJSON struct {
 }
 
 // upload stores the content of a file, or a part of it. A submitted row can then refer to it.
-func (v *visit) upload() (answer, error) { return v.store(v.req.Body) }
+func (v *Visit) upload() (Answer, error) { return v.store(v.req.Body) }
 
 // joinUploads concatenates uploaded parts into one stored file.
-func (v *visit) joinUploads() (answer, error) {
+func (v *Visit) joinUploads() (Answer, error) {
 	var parts []uploadedJSON
 	if err := json.NewDecoder(v.req.Body).Decode(&parts); err != nil || len(parts) == 0 {
-		return answer{}, usageError("the body must be a JSON array of the answers from upload")
+		return Answer{}, usageError("the body must be a JSON array of the answers from upload")
 	}
 	readers := make([]io.Reader, len(parts))
 	for i, p := range parts {
@@ -29,16 +29,16 @@ func (v *visit) joinUploads() (answer, error) {
 	return v.store(io.MultiReader(readers...))
 }
 
-func (v *visit) store(from io.Reader) (answer, error) {
+func (v *Visit) store(from io.Reader) (Answer, error) {
 	if _, err := v.branchToSubmit(); err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	if err := v.checkBodyFits(); err != nil {
-		return answer{}, err
+		return Answer{}, err
 	}
 	ref, err := v.repo.StoreFile(v.sendCtx, from)
-	return answer{contentType: jsonType, body: encode(uploadedJSON{ref.Hash, ref.SizeBytes}), transient: true}, err
+	return Answer{Type: jsonType, Body: encode(uploadedJSON{ref.Hash, ref.SizeBytes}), transient: true}, err
 }
 
 // checkBodyFits fails if the body's declared length exceeds the quota, so that the body is not read.
-func (v *visit) checkBodyFits() error { return v.repo.Inside().CheckQuota(max(v.req.ContentLength, 0)) }
+func (v *Visit) checkBodyFits() error { return v.repo.Inside().CheckQuota(max(v.req.ContentLength, 0)) }

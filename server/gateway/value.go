@@ -14,7 +14,7 @@ import (
 const textType = "text/plain; charset=utf-8"
 
 // serveValue responds with the value of a field, however long it is. The right to read the row is enough.
-func (v *visit) serveValue() (answer, error) {
+func (v *Visit) serveValue() (Answer, error) {
 	name := v.query["field"]
 	row, a, err := v.row()
 	if err != nil {
@@ -22,7 +22,7 @@ func (v *visit) serveValue() (answer, error) {
 	}
 	enc, ok := table.Lookup(row.Data, name)
 	if !ok {
-		return answer{}, &requestError{
+		return Answer{}, &requestError{
 			http.StatusNotFound, "no-field", "the row has no field " + quoteUntrusted(name), "request the row with get to see its fields",
 		}
 	}
@@ -34,29 +34,29 @@ func (v *visit) serveValue() (answer, error) {
 	if long {
 		// Check for missing content now, while an error response can still be sent.
 		if _, err := pieces.Get(v.ctx, ref.Hash); err != nil {
-			return answer{}, err
+			return Answer{}, err
 		}
 	} else {
 		kind = value.KindOf(enc)
 	}
 	switch kind {
 	case value.KindText:
-		a.contentType = textType
+		a.Type = textType
 	case value.KindBytes:
-		a.contentType = bytesType
-		a.header = append(a.header, [2]string{"Content-Disposition", "attachment"})
+		a.Type = bytesType
+		a.Header = append(a.Header, [2]string{"Content-Disposition", "attachment"})
 	}
 	if long && kind != value.KindList {
-		a.header = append(a.header, [2]string{"Content-Length", strconv.FormatUint(ref.SizeBytes, 10)})
+		a.Header = append(a.Header, [2]string{"Content-Length", strconv.FormatUint(ref.SizeBytes, 10)})
 	}
 	if value.HasChanges(enc) { // it is read into memory, so it counts as a query
 		leave, err := v.g.queryGate.Enter(v.ctx, v.client())
 		if err != nil {
-			return answer{}, err
+			return Answer{}, err
 		}
 		v.cleanups = append(v.cleanups, leave)
 	}
-	a.stream = func(w io.Writer) error { return value.Copy(v.sendCtx, w, pieces, enc) }
+	a.Stream = func(w io.Writer) error { return value.Copy(v.sendCtx, w, pieces, enc) }
 	return a, nil
 }
 

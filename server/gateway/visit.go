@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -35,16 +34,16 @@ const (
 	maxQueryBytes = 8 << 10
 )
 
-// visit holds the state of one HTTP request while it is answered: its route, parameters, caller and
-// repository.
-type visit struct {
+// Visit holds the state of one HTTP request while it is answered: its route, parameters, caller and
+// repository. It is valid until the route returns.
+type Visit struct {
 	g   *Gateway
 	ctx context.Context
 	// sendCtx ends only when the caller disconnects. Unlike ctx it has no timeout, because a transfer may
 	// take longer than computing a response.
 	sendCtx context.Context
 	req     *http.Request
-	route   route
+	route   Route
 	rest    string // the path after the route's name
 	query   map[string]string
 	who     object.Identity
@@ -62,7 +61,7 @@ type visit struct {
 	cleanups []func() // run in reverse order after the response is sent
 }
 
-func (v *visit) close() {
+func (v *Visit) close() {
 	for _, fn := range slices.Backward(v.cleanups) {
 		fn()
 	}
@@ -70,11 +69,11 @@ func (v *visit) close() {
 
 // readQuery parses the query parameters. It rejects repeated parameters, and parameters that the route does
 // not list.
-func (v *visit) readQuery() error {
+func (v *Visit) readQuery() error {
 	if len(v.req.URL.Path) > maxPathBytes || len(v.req.URL.RawQuery) > maxQueryBytes {
 		return &requestError{http.StatusRequestURITooLong, "too-large", "the address is too long", "send fewer or shorter parameters"}
 	}
-	if v.route.anyParams {
+	if v.route.AnyParams {
 		return nil
 	}
 	values, err := url.ParseQuery(v.req.URL.RawQuery)
@@ -84,7 +83,7 @@ func (v *visit) readQuery() error {
 	v.query = map[string]string{}
 	for name, list := range values {
 		switch {
-		case !slices.Contains(v.route.params, name):
+		case !slices.Contains(v.route.Params, name):
 			return usageError("unknown parameter " + quoteUntrusted(name))
 		case len(list) != 1:
 			return usageError("parameter " + name + " is given more than once")
@@ -98,7 +97,7 @@ func (v *visit) readQuery() error {
 
 // open opens the named repository, and sets v.scope to the part of it that the caller may read. A repository
 // that the caller may not see is reported as missing.
-func (v *visit) open(name string) error {
+func (v *Visit) open(name string) error {
 	v.name = name
 	if transfer.CheckRepository(name) != nil {
 		return v.errNoRepository(name)
@@ -127,16 +126,16 @@ func (v *visit) open(name string) error {
 }
 
 // findDoubt returns why the open repository may lack final commits, or "".
-func (v *visit) findDoubt() string {
+func (v *Visit) findDoubt() string {
 	if v.g.opts.Doubt == nil || v.visibleName == "" {
 		return ""
 	}
 	return v.g.opts.Doubt(v.visibleName)
 }
 
-// requireParam returns a query parameter, or an error if it is missing or empty. Only the parameter key may
+// RequireParam returns a query parameter, or an error if it is missing or empty. Only the parameter key may
 // be empty.
-func (v *visit) requireParam(name string) (string, error) {
+func (v *Visit) RequireParam(name string) (string, error) {
 	text, isPresent := v.query[name]
 	if text == "" && !(isPresent && name == "key") {
 		return "", usageError("parameter " + name + " is missing")
@@ -144,26 +143,11 @@ func (v *visit) requireParam(name string) (string, error) {
 	return text, nil
 }
 
-// answer is an HTTP response.
-type answer struct {
-	status      int // 0 means 200
-	contentType string
-	body        []byte
-	stream      func(w io.Writer) error // if not nil, writes more content after body
-	content     *FileReader             // if not nil, a file to send instead of body
-	etag        string                  // including quotes; empty for none
-	immutable   bool                    // the content never changes
-	transient   bool                    // must not be cached
-	ranges      bool                    // range requests are supported
-	fetches     bool                    // a page whose scripts make requests to the gateway
-	header      [][2]string
-}
-
 // errNotModified means that the client's cached copy is current.
 var errNotModified = errors.New("not modified")
 
 // checkETag returns errNotModified if the request's If-None-Match header matches etag.
-func (v *visit) checkETag(etag string) error {
+func (v *Visit) checkETag(etag string) error {
 	for _, header := range v.req.Header.Values("If-None-Match") {
 		for tag := range strings.SplitSeq(header, ",") {
 			tag = strings.TrimPrefix(strings.TrimSpace(tag), "W/")
@@ -182,17 +166,17 @@ const (
 )
 
 // write sends an answer. It returns an error if a streamed body fails partway.
-func (v *visit) write(w http.ResponseWriter, a answer) (status int, sizeBytes int64, streamErr error) {
+func (v *Visit) write(w http.ResponseWriter, a Answer) (status int, sizeBytes int64, streamErr error) {
 	h := w.Header()
 	v.setHeaders(h, a)
-	if a.status == http.StatusNotModified {
-		w.WriteHeader(a.status)
-		return a.status, 0, nil
+	if a.Status == http.StatusNotModified {
+		w.WriteHeader(a.Status)
+		return a.Status, 0, nil
 	}
-	h.Set("Content-Type", a.contentType)
+	h.Set("Content-Type", a.Type)
 	counted := &countingWriter{ResponseWriter: w, status: http.StatusOK}
 	if a.ranges {
-		http.ServeContent(counted, v.req, "", time.Time{}, bytes.NewReader(a.body))
+		http.ServeContent(counted, v.req, "", time.Time{}, bytes.NewReader(a.Body))
 		return counted.status, counted.n, nil
 	}
 	if a.content != nil {
@@ -200,22 +184,22 @@ func (v *visit) write(w http.ResponseWriter, a answer) (status int, sizeBytes in
 		return counted.status, counted.n, nil
 	}
 
-	if a.stream == nil {
-		h.Set("Content-Length", strconv.Itoa(len(a.body)))
+	if a.Stream == nil {
+		h.Set("Content-Length", strconv.Itoa(len(a.Body)))
 	}
-	w.WriteHeader(a.status)
+	w.WriteHeader(a.Status)
 	if v.req.Method == http.MethodHead {
-		return a.status, 0, nil
+		return a.Status, 0, nil
 	}
-	_, err := counted.Write(a.body)
-	if err == nil && a.stream != nil {
-		streamErr = a.stream(counted)
+	_, err := counted.Write(a.Body)
+	if err == nil && a.Stream != nil {
+		streamErr = a.Stream(counted)
 	}
-	return a.status, counted.n, streamErr // a failed write only means that the client has gone
+	return a.Status, counted.n, streamErr // a failed write only means that the client has gone
 }
 
 // setHeaders sets the security and caching headers, and then the answer's own headers.
-func (v *visit) setHeaders(h http.Header, a answer) {
+func (v *Visit) setHeaders(h http.Header, a Answer) {
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Referrer-Policy", "same-origin") // without HTTPS, only the Origin of a form shows where it is from
 	h.Set("X-Frame-Options", "DENY")
@@ -223,13 +207,13 @@ func (v *visit) setHeaders(h http.Header, a answer) {
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
 	h.Set("Vary", "Accept, Authorization")
 	policy := dataPolicy
-	if a.contentType == pageType {
+	if a.Type == pageType {
 		policy = pagePolicy
 	}
 	if a.fetches {
 		policy += "; connect-src 'self'"
 	}
-	if a.status != http.StatusNotModified {
+	if a.Status != http.StatusNotModified {
 		h.Set("Content-Security-Policy", policy) // a cached copy keeps its own policy
 	}
 	visibility := "public"
@@ -247,7 +231,7 @@ func (v *visit) setHeaders(h http.Header, a answer) {
 	if a.etag != "" {
 		h.Set("ETag", a.etag)
 	}
-	for _, x := range a.header {
+	for _, x := range a.Header {
 		if x[0] == "Set-Cookie" {
 			h.Add(x[0], x[1])
 		} else {
@@ -278,7 +262,7 @@ func (w *countingWriter) Write(b []byte) (int, error) {
 func quoteUntrusted(name string) string { return `"` + words.Clean(words.Cut(name, 200)) + `"` }
 
 // branchNamed returns a branch that the caller may read.
-func (v *visit) branchNamed(name ref.Name) (ref.Branch, bool) {
+func (v *Visit) branchNamed(name ref.Name) (ref.Branch, bool) {
 	for _, b := range v.branches {
 		if b.Name == name {
 			return b, true
@@ -289,7 +273,7 @@ func (v *visit) branchNamed(name ref.Name) (ref.Branch, bool) {
 
 // maxAge returns how many seconds an immutable answer may be cached: a year for the bytes of an object, and a
 // day for other answers, to which later versions of aergo may add fields.
-func maxAge(a answer) string {
+func maxAge(a Answer) string {
 	if a.ranges {
 		return "31536000"
 	}

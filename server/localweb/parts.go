@@ -36,7 +36,7 @@ func (s *Server) create(ctx context.Context, address string) error {
 
 // network returns the status of the repository's consensus network. It uses the same API as commands do, so
 // that it reaches the daemon if the repository is a node. It changes nothing, so guests may call it.
-func (s *Server) network(v gateway.Visit) (n repo.NetworkInfo, err error) {
+func (s *Server) network(v *gateway.Visit) (n repo.NetworkInfo, err error) {
 	err = s.edit(v.Context(), v.Name(), func(r repo.API) error {
 		n, err = r.Network(v.Context())
 		return err
@@ -46,7 +46,7 @@ func (s *Server) network(v gateway.Visit) (n repo.NetworkInfo, err error) {
 
 // asCaller runs fn with a repository that signs with the visitor's key, whether the visitor is the owner or a
 // guest.
-func (s *Server) asCaller(v gateway.Visit, _ string, fn func(*plumbing.Repository, repo.API) error) error {
+func (s *Server) asCaller(v *gateway.Visit, _ string, fn func(*plumbing.Repository, repo.API) error) error {
 	r := v.Repository().Inside()
 	opts := r.Opts
 	opts.Identity = s.signerOf(v.Who())
@@ -55,16 +55,16 @@ func (s *Server) asCaller(v gateway.Visit, _ string, fn func(*plumbing.Repositor
 
 // review runs an action on a proposal. It goes through v.Edit, which refuses guests, so no guest can sign the
 // action as the owner.
-func (s *Server) review(v gateway.Visit, fn func(repo.API) error) error {
+func (s *Server) review(v *gateway.Visit, fn func(repo.API) error) error {
 	return v.Edit(s.thenWriteFiles(v, fn))
 }
 
 // runCommand makes a change with the visitor's key. The caller has checked the rights.
-func (s *Server) runCommand(v gateway.Visit, command string, fn func(repo.API) error) error {
+func (s *Server) runCommand(v *gateway.Visit, command string, fn func(repo.API) error) error {
 	return s.run(v.Context(), s.signerOf(v.Who()), command, s.thenWriteFiles(v, fn))
 }
 
-func (s *Server) thenWriteFiles(v gateway.Visit, fn func(repo.API) error) func(repo.API) error {
+func (s *Server) thenWriteFiles(v *gateway.Visit, fn func(repo.API) error) func(repo.API) error {
 	return func(api repo.API) error {
 		err := fn(api)
 		if err == nil && s.opts.Committed != nil {

@@ -11,23 +11,25 @@ import (
 var files embed.FS
 
 func (s *Service) part() gateway.Part {
-	list := func(v gateway.Visit) (gateway.Answer, error) {
+	list := func(v *gateway.Visit) (gateway.Answer, error) {
 		return gateway.JSON(gateway.List[State]{Items: s.visibleStates(v)}), nil
 	}
-	page := func(v gateway.Visit) (gateway.Answer, error) {
+	page := func(v *gateway.Visit) (gateway.Answer, error) {
 		return v.Render(gateway.Page{Template: "schedules", Title: "Schedules", Main: s.visibleStates(v)})
 	}
 
 	return gateway.Part{
 		Routes: []gateway.Route{{Name: "schedules", Handle: list}, {Name: "schedules", Page: true, Handle: page}},
-		Tabs:   []gateway.Tab{{Title: "Schedules", Page: "schedules", Shown: func(v gateway.Visit) bool { return len(s.readableStates(v)) > 0 }}},
-		Files:  files,
+		Tabs: []gateway.Tab{{
+			Title: "Schedules", Page: "schedules", Shown: func(v *gateway.Visit) bool { return len(s.readableStates(v)) > 0 },
+		}},
+		Files: files,
 	}
 }
 
 // readableStates returns the schedules of the visited repository, without the branches that the caller may
 // not read.
-func (s *Service) readableStates(v gateway.Visit) []State {
+func (s *Service) readableStates(v *gateway.Visit) []State {
 	hidden := func(b Branch) bool {
 		_, ok := v.Branch(string(b.Name))
 		return !ok
@@ -48,7 +50,7 @@ func (s *Service) readableStates(v gateway.Visit) []State {
 
 // visibleStates is like readableStates, but hides each scheduled task's source address and error from callers
 // who may not write, since both reveal other hosts and branches.
-func (s *Service) visibleStates(v gateway.Visit) []State {
+func (s *Service) visibleStates(v *gateway.Visit) []State {
 	out := s.readableStates(v)
 	for i, state := range out {
 		if v.RequireSignIn() != nil || v.Allow(gateway.Propose, state.Into) != nil {

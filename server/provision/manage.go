@@ -131,8 +131,8 @@ type (
 )
 
 // echoing returns a handler that passes the request of a signed-in caller to fn, and answers with it.
-func echoing[T any](fn func(gateway.Visit, T) error) func(gateway.Visit) (gateway.Answer, error) {
-	return func(v gateway.Visit) (gateway.Answer, error) {
+func echoing[T any](fn func(*gateway.Visit, T) error) func(*gateway.Visit) (gateway.Answer, error) {
+	return func(v *gateway.Visit) (gateway.Answer, error) {
 		if err := v.RequireSignIn(); err != nil {
 			return gateway.Answer{}, err
 		}
@@ -144,12 +144,12 @@ func echoing[T any](fn func(gateway.Visit, T) error) func(gateway.Visit) (gatewa
 	}
 }
 
-func (s *Service) deleteBranch(v gateway.Visit, req deleteRequest) error {
+func (s *Service) deleteBranch(v *gateway.Visit, req deleteRequest) error {
 	_, err := s.EditBranch(v.Context(), v.Who(), v.Name(), repo.BranchEdit{Branch: ref.Name(req.Name), Force: req.Force})
 	return err
 }
 
-func (s *Service) renameBranch(v gateway.Visit, req renameRequest) error {
+func (s *Service) renameBranch(v *gateway.Visit, req renameRequest) error {
 	if err := ref.Name(req.To).Check(); err != nil { // an empty name would delete the branch
 		return err
 	}
@@ -157,10 +157,10 @@ func (s *Service) renameBranch(v gateway.Visit, req renameRequest) error {
 	return err
 }
 
-func (s *Service) deleteRepository(v gateway.Visit, req deleteRequest) error {
+func (s *Service) deleteRepository(v *gateway.Visit, req deleteRequest) error {
 	return s.Delete(v.Context(), v.Who(), req.Name)
 }
 
-func (s *Service) renameRepository(v gateway.Visit, req renameRequest) error {
+func (s *Service) renameRepository(v *gateway.Visit, req renameRequest) error {
 	return s.Rename(v.Context(), v.Who(), req.Name, req.To)
 }

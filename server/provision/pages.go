@@ -29,13 +29,13 @@ func (s *Service) part() gateway.Part {
 			{Name: "new", Host: true, Page: true, Handle: s.showForm},
 			{Name: "new", Host: true, Page: true, Post: true, Handle: s.submitForm},
 		}...),
-		Tabs:  []gateway.Tab{{Title: "New repository", Page: "new", Host: true, Shown: func(v gateway.Visit) bool { return s.allow(v) == nil }}},
+		Tabs:  []gateway.Tab{{Title: "New repository", Page: "new", Host: true, Shown: func(v *gateway.Visit) bool { return s.allow(v) == nil }}},
 		Files: files,
 	}
 }
 
 // allow returns an error unless the caller may make repositories.
-func (s *Service) allow(v gateway.Visit) error {
+func (s *Service) allow(v *gateway.Visit) error {
 	if err := v.RequireSignIn(); err != nil {
 		return err
 	}
@@ -43,7 +43,7 @@ func (s *Service) allow(v gateway.Visit) error {
 	return err
 }
 
-func (s *Service) post(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) post(v *gateway.Visit) (gateway.Answer, error) {
 	if err := s.allow(v); err != nil {
 		return gateway.Answer{}, err
 	}
@@ -57,7 +57,7 @@ func (s *Service) post(v gateway.Visit) (gateway.Answer, error) {
 	return a, s.Create(v.Context(), v.Who().Key, req.Name, nil)
 }
 
-func (s *Service) showForm(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) showForm(v *gateway.Visit) (gateway.Answer, error) {
 	if err := s.allow(v); err != nil {
 		return gateway.Answer{}, err
 	}
@@ -65,7 +65,7 @@ func (s *Service) showForm(v gateway.Visit) (gateway.Answer, error) {
 }
 
 // submitForm creates the repository, or shows the form again if the name is taken or invalid.
-func (s *Service) submitForm(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) submitForm(v *gateway.Visit) (gateway.Answer, error) {
 	if err := s.allow(v); err != nil {
 		return gateway.Answer{}, err
 	}
@@ -83,7 +83,7 @@ func (s *Service) submitForm(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.SeeOther(gateway.Link(name, "")), nil
 }
 
-func render(v gateway.Visit, f form, status int) (gateway.Answer, error) {
+func render(v *gateway.Visit, f form, status int) (gateway.Answer, error) {
 	a, err := v.Render(gateway.Page{Template: "new", Title: "New repository", Main: f})
 	a.Status = status
 	return a, err

@@ -8,7 +8,7 @@ import (
 	"aergo/server/gateway"
 )
 
-func listJSON(v gateway.Visit) (gateway.Answer, error) {
+func listJSON(v *gateway.Visit) (gateway.Answer, error) {
 	all, next, err := listProposals(v)
 	out := struct {
 		Items  []shape.Proposal `json:"items"`
@@ -21,11 +21,11 @@ func listJSON(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.JSON(out), err
 }
 
-func proposalJSON(_ gateway.Visit, d proposal.Details) (gateway.Answer, error) {
+func proposalJSON(_ *gateway.Visit, d proposal.Details) (gateway.Answer, error) {
 	return gateway.JSON(shape.OfProposalDetails(d)), nil
 }
 
-func (s server) actJSON(v gateway.Visit) (gateway.Answer, error) {
+func (s server) actJSON(v *gateway.Visit) (gateway.Answer, error) {
 	var d actRequest
 	if err := v.Decode(&d); err != nil {
 		return gateway.Answer{}, err
@@ -34,11 +34,11 @@ func (s server) actJSON(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.JSON(shape.OfProposal(p)), err
 }
 
-func rulesJSON(v gateway.Visit) (gateway.Answer, error) {
+func rulesJSON(v *gateway.Visit) (gateway.Answer, error) {
 	return answerRules(v.Repository().Rules(v.Context(), ""))
 }
 
-func (s server) ruleJSON(v gateway.Visit) (gateway.Answer, error) {
+func (s server) ruleJSON(v *gateway.Visit) (gateway.Answer, error) {
 	var rule shape.Protection
 	if err := v.Decode(&rule); err != nil {
 		return gateway.Answer{}, err
@@ -46,7 +46,7 @@ func (s server) ruleJSON(v gateway.Visit) (gateway.Answer, error) {
 	return answerRules(s.setRule(v, rule))
 }
 
-func (s server) setRule(v gateway.Visit, rule shape.Protection) (rules []directory.Protection, err error) {
+func (s server) setRule(v *gateway.Visit, rule shape.Protection) (rules []directory.Protection, err error) {
 	err = s.withSigner(v, func(api repo.API) (err error) {
 		rules, err = api.SetRule(v.Context(), proposal.RuleRequest{Branch: rule.Branch, Approvals: rule.Approvals, From: rule.From})
 		return err

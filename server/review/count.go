@@ -25,7 +25,7 @@ func newOpenCounter() openCounter {
 	return openCounter{counts}
 }
 
-func (c openCounter) count(v gateway.Visit, _ branch.Block) int {
+func (c openCounter) count(v *gateway.Visit, _ branch.Block) int {
 	if v.Allow(gateway.Read, "") != nil {
 		return 0
 	}

@@ -30,7 +30,7 @@ type rights struct {
 	Admin                 bool
 }
 
-func rightsOf(v gateway.Visit, on ref.Name) (rights, error) {
+func rightsOf(v *gateway.Visit, on ref.Name) (rights, error) {
 	in, k := v.Repository().Inside(), v.Who().Key
 	l, err := in.Ledger(v.Context())
 	if err != nil {
@@ -56,7 +56,7 @@ type listView struct {
 	May       rights
 }
 
-func listPage(v gateway.Visit) (_ gateway.Answer, err error) {
+func listPage(v *gateway.Visit) (_ gateway.Answer, err error) {
 	home, _ := v.Branch("")
 	m := listView{All: v.Param("all") == "true", Home: home.Name, Main: plumbing.MainBranch(v.Branches())}
 	if m.Proposals, m.Before, err = listProposals(v); err != nil {
@@ -118,7 +118,7 @@ type rowChange struct {
 	IsAsked  bool
 }
 
-func proposalPage(v gateway.Visit, d proposal.Details) (_ gateway.Answer, err error) {
+func proposalPage(v *gateway.Visit, d proposal.Details) (_ gateway.Answer, err error) {
 	m := proposalView{Details: &d, Page: fmt.Sprint("proposals/", d.Number)}
 	m.Asked = proposal.Cell{Table: v.Param("table"), Row: v.Param("row"), Field: v.Param("field")}
 	if m.Skip, err = parseNumber("skip", v.Param("skip")); err != nil {
@@ -146,7 +146,7 @@ func proposalPage(v gateway.Visit, d proposal.Details) (_ gateway.Answer, err er
 
 // readChange reads the rows that the proposal changes, as many as fit one page, and prepares them for display
 // with their comments.
-func (m *proposalView) readChange(v gateway.Visit) error {
+func (m *proposalView) readChange(v *gateway.Visit) error {
 	tables, hasMore, err := v.Changes(m.Base.String(), m.Head.String(), "", int(m.Skip), maxShownRows)
 	m.IsGone = errors.Is(err, repo.ErrNoRevision)
 	if err != nil && !m.IsGone {
@@ -173,7 +173,7 @@ func (m *proposalView) readChange(v gateway.Visit) error {
 	return nil
 }
 
-func (s server) actForm(v gateway.Visit) (gateway.Answer, error) {
+func (s server) actForm(v *gateway.Visit) (gateway.Answer, error) {
 	f := v.Request().PostForm
 	d := actRequest{
 		Kind: proposal.Kind(f.Get("kind")), Head: f.Get("head"), Text: htmlform.PostedText(f.Get("text")),
@@ -188,7 +188,7 @@ func (s server) actForm(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.SeeOther(proposalURL(v.Name(), p.Number)), err
 }
 
-func (s server) ruleForm(v gateway.Visit) (_ gateway.Answer, err error) {
+func (s server) ruleForm(v *gateway.Visit) (_ gateway.Answer, err error) {
 	f := v.Request().PostForm
 	rule := shape.Protection{Branch: f.Get("branch"), From: strings.Fields(strings.ReplaceAll(f.Get("from"), ",", " "))}
 	if f.Get("approvals") == "" {

@@ -23,7 +23,7 @@ var files embed.FS
 
 // ActFunc calls fn with a repository that signs for the caller. It returns an error if nothing can be signed
 // for the caller.
-type ActFunc func(v gateway.Visit, fn func(repo.API) error) error
+type ActFunc func(v *gateway.Visit, fn func(repo.API) error) error
 
 type server struct{ act ActFunc }
 
@@ -48,11 +48,11 @@ func Part(act ActFunc) gateway.Part {
 	}
 }
 
-func hasProposals(v gateway.Visit) bool { return v.Repository() != nil }
+func hasProposals(v *gateway.Visit) bool { return v.Repository() != nil }
 
 // remoteOf returns the remote whose proposals the caller works on, or "" for this repository's own. Only the
 // owner of a clone uses a remote.
-func remoteOf(v gateway.Visit) string {
+func remoteOf(v *gateway.Visit) string {
 	if !v.MayEdit() {
 		return ""
 	}
@@ -64,9 +64,9 @@ func remoteOf(v gateway.Visit) string {
 // first argument, list. Otherwise it passes the named proposal to its second argument. Proposals reveal all
 // branches, so the caller must be allowed to read all branches.
 func readHandler(
-	list func(gateway.Visit) (gateway.Answer, error), one func(gateway.Visit, proposal.Details) (gateway.Answer, error),
-) func(gateway.Visit) (gateway.Answer, error) {
-	return func(v gateway.Visit) (gateway.Answer, error) {
+	list func(*gateway.Visit) (gateway.Answer, error), one func(*gateway.Visit, proposal.Details) (gateway.Answer, error),
+) func(*gateway.Visit) (gateway.Answer, error) {
+	return func(v *gateway.Visit) (gateway.Answer, error) {
 		if err := v.Allow(gateway.Read, ""); err != nil {
 			return gateway.Answer{}, err
 		}
@@ -104,7 +104,7 @@ const pageSize = 50
 
 // listProposals returns the page of proposals that the URL asks for. next is the value of the URL parameter
 // "before" that selects the next page, or 0 if there is no next page.
-func listProposals(v gateway.Visit) (all []proposal.Proposal, next uint64, err error) {
+func listProposals(v *gateway.Visit) (all []proposal.Proposal, next uint64, err error) {
 	q := proposal.Query{Remote: remoteOf(v), All: v.Param("all") == "true", Limit: pageSize + 1}
 	if q.Before, err = parseNumber("before", v.Param("before")); err != nil {
 		return nil, 0, err
@@ -130,7 +130,7 @@ type actRequest struct {
 }
 
 // do opens a proposal, or acts on the proposal that the URL names.
-func (s server) do(v gateway.Visit, d actRequest) (p proposal.Proposal, err error) {
+func (s server) do(v *gateway.Visit, d actRequest) (p proposal.Proposal, err error) {
 	req := proposal.Request{
 		Remote: remoteOf(v), Kind: d.Kind, Head: d.Head, Text: d.Text, From: d.From, Into: d.Into, Title: d.Title,
 		Cell: proposal.Cell{Table: d.Table, Row: d.Row, Field: d.Field},
@@ -159,7 +159,7 @@ func (s server) do(v gateway.Visit, d actRequest) (p proposal.Proposal, err erro
 
 // withSigner calls fn with an API that signs for the caller, who must be signed in and allowed to read all
 // branches.
-func (s server) withSigner(v gateway.Visit, fn func(repo.API) error) error {
+func (s server) withSigner(v *gateway.Visit, fn func(repo.API) error) error {
 	if err := v.RequireSignIn(); err != nil {
 		return err
 	}
@@ -174,7 +174,7 @@ type Service struct{}
 
 // Start implements service.Service.
 func (Service) Start(host service.Host) error {
-	host.Show(Part(func(v gateway.Visit, fn func(repo.API) error) error {
+	host.Show(Part(func(v *gateway.Visit, fn func(repo.API) error) error {
 		return host.UseAPIAs(v.Context(), v.Who(), v.Name(), "proposals", func(_ *repo.Repo, api repo.API) error { return fn(api) })
 	}))
 	return nil

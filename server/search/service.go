@@ -39,7 +39,7 @@ func (s *Service) Start(host service.Host) error {
 	return nil
 }
 
-func (s *Service) find(v gateway.Visit) (Result, error) {
+func (s *Service) find(v *gateway.Visit) (Result, error) {
 	select {
 	case s.running <- struct{}{}:
 		defer func() { <-s.running }()
@@ -53,12 +53,12 @@ func (s *Service) find(v gateway.Visit) (Result, error) {
 	})
 }
 
-func (s *Service) route(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) route(v *gateway.Visit) (gateway.Answer, error) {
 	out, err := s.find(v)
 	return gateway.JSON(out), err
 }
 
-func (s *Service) page(v gateway.Visit) (a gateway.Answer, err error) {
+func (s *Service) page(v *gateway.Visit) (a gateway.Answer, err error) {
 	view := struct {
 		Result
 		Text, In, More string

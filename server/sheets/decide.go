@@ -24,7 +24,7 @@ type decisionJSON struct {
 	At object.Hash `json:"at,omitzero"`
 }
 
-func (s *server) decide(v gateway.Visit) (gateway.Answer, error) {
+func (s *server) decide(v *gateway.Visit) (gateway.Answer, error) {
 	table := v.Param("table")
 	viewer, err := s.viewer(v)
 	if err == nil {
@@ -64,7 +64,7 @@ func (s *server) decide(v gateway.Visit) (gateway.Answer, error) {
 // findFingerprint returns the fingerprint of a conflict as the caller saw it. The fingerprint is empty if the
 // decision is about a hidden row (deleted by one side of a merge and edited by the other) that has conflicts
 // only in its fields, since no single cell represents that row.
-func findFingerprint(v gateway.Visit, table string, in decisionJSON) (string, error) {
+func findFingerprint(v *gateway.Visit, table string, in decisionJSON) (string, error) {
 	cells, err := readOpenCells(v, in.At, table, in.Row)
 	if err != nil {
 		return "", err
@@ -80,7 +80,7 @@ func findFingerprint(v gateway.Visit, table string, in decisionJSON) (string, er
 }
 
 // readOpenCells returns the conflicts of one row in a block that the caller may read.
-func readOpenCells(v gateway.Visit, at object.Hash, table, rowID string) ([]repo.OpenCell, error) {
+func readOpenCells(v *gateway.Visit, at object.Hash, table, rowID string) ([]repo.OpenCell, error) {
 	ctx := v.Context()
 	b, err := v.Block(at.String())
 	if err != nil {

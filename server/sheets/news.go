@@ -17,7 +17,7 @@ type newsJSON struct {
 }
 
 // news lists the commits that others have added to a branch since a block, newest first.
-func news(v gateway.Visit) (gateway.Answer, error) {
+func news(v *gateway.Visit) (gateway.Answer, error) {
 	since, err := v.Block(v.Param("since"))
 	if err != nil {
 		return gateway.Answer{}, err

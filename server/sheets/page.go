@@ -28,7 +28,7 @@ type pageView struct {
 	Proposal    *proposal.Proposal // the open proposal of the branch, if any
 }
 
-func (s *server) page(v gateway.Visit) (gateway.Answer, error) {
+func (s *server) page(v *gateway.Visit) (gateway.Answer, error) {
 	b, isBranch := v.Branch(v.Param("branch"))
 	m := pageView{Table: v.Param("table"), Branch: string(b.Name), Branches: v.ListedBranches()}
 	if !isBranch {
@@ -69,7 +69,7 @@ const searchedProposals = 20
 
 // findProposal returns the open proposal of a branch, or nil. Proposals reveal all branches, so the caller
 // must be allowed to read all of them.
-func findProposal(v gateway.Visit, from ref.Name) *proposal.Proposal {
+func findProposal(v *gateway.Visit, from ref.Name) *proposal.Proposal {
 	if from == "" || from == plumbing.MainBranch(v.Branches()) || v.Allow(gateway.Read, "") != nil {
 		return nil
 	}
@@ -82,7 +82,7 @@ func findProposal(v gateway.Visit, from ref.Name) *proposal.Proposal {
 
 // revisionViewer returns a read-only viewer for a request whose parameter "branch" names a tag or a commit
 // rather than a branch.
-func revisionViewer(v gateway.Visit) (sheet.Viewer, error) {
+func revisionViewer(v *gateway.Visit) (sheet.Viewer, error) {
 	b, err := v.Block(v.Param("branch"))
 	home, _ := v.Branch("")
 	return sheet.Viewer{Branch: home.Name, At: b.ID}, err
@@ -90,7 +90,7 @@ func revisionViewer(v gateway.Visit) (sheet.Viewer, error) {
 
 // uncommittedTables returns the tables that exist only in the command line's uncommitted changes. It returns
 // nil unless the sheets show these changes.
-func (s *server) uncommittedTables(v gateway.Visit, b ref.Branch, committed []repo.Table) (names []string, err error) {
+func (s *server) uncommittedTables(v *gateway.Visit, b ref.Branch, committed []repo.Table) (names []string, err error) {
 	if !s.Local {
 		return nil, nil
 	}
@@ -110,7 +110,7 @@ func (s *server) uncommittedTables(v gateway.Visit, b ref.Branch, committed []re
 
 // redirectTable redirects the URL that other pages use for a table to the table's sheet. The parameter "from"
 // becomes a search.
-func redirectTable(v gateway.Visit) (gateway.Answer, error) {
+func redirectTable(v *gateway.Visit) (gateway.Answer, error) {
 	table := v.Param("table")
 	b, err := v.Block(v.Param("at"))
 	if err != nil {

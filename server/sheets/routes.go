@@ -24,7 +24,7 @@ type windowJSON struct {
 	Proposes bool   `json:"proposes,omitempty"`  // a commit becomes a proposal
 }
 
-func (s *server) window(v gateway.Visit) (gateway.Answer, error) {
+func (s *server) window(v *gateway.Visit) (gateway.Answer, error) {
 	req, err := parseRequest(v)
 	if err != nil {
 		return gateway.Answer{}, err
@@ -48,7 +48,7 @@ func (s *server) window(v gateway.Visit) (gateway.Answer, error) {
 
 // openReadableSession is like openSession, but also admits callers who cannot edit. They see only committed
 // data, and readOnly says why they cannot edit.
-func (s *server) openReadableSession(v gateway.Visit) (d *sheet.Session, readOnly string, err error) {
+func (s *server) openReadableSession(v *gateway.Visit) (d *sheet.Session, readOnly string, err error) {
 	viewer, err := s.viewer(v)
 	switch {
 	case viewer.Branch == "":
@@ -68,7 +68,7 @@ func (s *server) openReadableSession(v gateway.Visit) (d *sheet.Session, readOnl
 	return d, readOnly, err
 }
 
-func parseRequest(v gateway.Visit) (req sheet.Request, err error) {
+func parseRequest(v *gateway.Visit) (req sheet.Request, err error) {
 	req.Table = v.Param("table")
 
 	order := v.Param("order")
@@ -93,7 +93,7 @@ func parseRequest(v gateway.Visit) (req sheet.Request, err error) {
 
 // parseNumbers parses the named query parameters as non-negative numbers. It leaves the variable of an absent
 // parameter unchanged.
-func parseNumbers(v gateway.Visit, params map[string]*int) error {
+func parseNumbers(v *gateway.Visit, params map[string]*int) error {
 	for name, into := range params {
 		text := v.Param(name)
 		if text == "" {
@@ -112,7 +112,7 @@ func usageError(message string) error {
 	return gateway.NewError(http.StatusBadRequest, "usage", message, "")
 }
 
-func (s *server) sum(v gateway.Visit) (gateway.Answer, error) {
+func (s *server) sum(v *gateway.Visit) (gateway.Answer, error) {
 	var left, right int
 	req, err := parseRequest(v)
 	if err == nil {
@@ -129,7 +129,7 @@ func (s *server) sum(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.JSON(summary), err
 }
 
-func (s *server) history(v gateway.Visit) (gateway.Answer, error) {
+func (s *server) history(v *gateway.Visit) (gateway.Answer, error) {
 	table := v.Param("table")
 	d, _, err := s.openReadableSession(v)
 	if err != nil {
@@ -139,7 +139,7 @@ func (s *server) history(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.JSON(h), err
 }
 
-func (s *server) choices(v gateway.Visit) (gateway.Answer, error) {
+func (s *server) choices(v *gateway.Visit) (gateway.Answer, error) {
 	table := v.Param("table")
 	d, _, err := s.openReadableSession(v)
 	if err != nil {
@@ -149,7 +149,7 @@ func (s *server) choices(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.JSON(choices), err
 }
 
-func (s *server) stamp(v gateway.Visit) (gateway.Answer, error) {
+func (s *server) stamp(v *gateway.Visit) (gateway.Answer, error) {
 	d, _, err := s.openReadableSession(v)
 	if err != nil {
 		return gateway.Answer{}, err
@@ -158,7 +158,7 @@ func (s *server) stamp(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.JSON(map[string]string{"stamp": stamp}), err
 }
 
-func (s *server) drafts(v gateway.Visit) (gateway.Answer, error) {
+func (s *server) drafts(v *gateway.Visit) (gateway.Answer, error) {
 	d, err := s.openSession(v)
 	if err != nil {
 		return gateway.Answer{}, err
@@ -177,7 +177,7 @@ func (s *server) drafts(v gateway.Visit) (gateway.Answer, error) {
 // offerToDiscard says in f whether the caller may discard that draft. The owner of a clone may discard any,
 // as with aergo drafts drop. On a host, writers may discard the drafts that their authors can no longer
 // reach.
-func (s *server) offerToDiscard(v gateway.Visit, d *sheet.Session, f *sheet.Draft) {
+func (s *server) offerToDiscard(v *gateway.Visit, d *sheet.Session, f *sheet.Draft) {
 	if f.Mine || f.Who == (object.Identity{}) {
 		return
 	}
@@ -187,7 +187,7 @@ func (s *server) offerToDiscard(v gateway.Visit, d *sheet.Session, f *sheet.Draf
 	}
 }
 
-func (s *server) edit(v gateway.Visit) (gateway.Answer, error) {
+func (s *server) edit(v *gateway.Visit) (gateway.Answer, error) {
 	table := v.Param("table")
 	d, err := s.openSession(v)
 	if err != nil {
@@ -219,7 +219,7 @@ func (s *server) edit(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.JSON(map[string]any{"undo": undo}), err
 }
 
-func (s *server) replace(v gateway.Visit) (gateway.Answer, error) {
+func (s *server) replace(v *gateway.Visit) (gateway.Answer, error) {
 	req, err := parseRequest(v)
 	if err != nil {
 		return gateway.Answer{}, err
@@ -237,7 +237,7 @@ func (s *server) replace(v gateway.Visit) (gateway.Answer, error) {
 }
 
 // removeKeys commits the removal of each guessed key that the caller's draft disproves.
-func (s *server) removeKeys(v gateway.Visit, viewer sheet.Viewer) error {
+func (s *server) removeKeys(v *gateway.Visit, viewer sheet.Viewer) error {
 	if !viewer.MayRemoveKeys {
 		return nil
 	}
@@ -258,7 +258,7 @@ func (s *server) removeKeys(v gateway.Visit, viewer sheet.Viewer) error {
 	return nil
 }
 
-func (s *server) drop(v gateway.Visit) (gateway.Answer, error) {
+func (s *server) drop(v *gateway.Visit) (gateway.Answer, error) {
 	d, err := s.openSession(v)
 	if err != nil {
 		return gateway.Answer{}, err
@@ -272,7 +272,7 @@ func (s *server) drop(v gateway.Visit) (gateway.Answer, error) {
 }
 
 // findDiscardable returns the author of the draft whose field Discard is id.
-func (s *server) findDiscardable(v gateway.Visit, d *sheet.Session, id string) (object.Identity, error) {
+func (s *server) findDiscardable(v *gateway.Visit, d *sheet.Session, id string) (object.Identity, error) {
 	drafts, err := d.StoredDrafts(v.Context())
 	if err != nil {
 		return object.Identity{}, err
@@ -287,7 +287,7 @@ func (s *server) findDiscardable(v gateway.Visit, d *sheet.Session, id string) (
 		"its author can discard it")
 }
 
-func (s *server) commit(v gateway.Visit) (gateway.Answer, error) {
+func (s *server) commit(v *gateway.Visit) (gateway.Answer, error) {
 	var in struct {
 		Message string `json:"message"`
 	}

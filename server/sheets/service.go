@@ -16,10 +16,10 @@ type Service struct {
 
 // Start implements service.Service.
 func (s Service) Start(host service.Host) error {
-	as := func(v gateway.Visit, operation string, fn func(*plumbing.Repository, repo.API) error) error {
+	as := func(v *gateway.Visit, operation string, fn func(*plumbing.Repository, repo.API) error) error {
 		return host.UseAPIAs(v.Context(), v.Who(), v.Name(), operation, func(r *repo.Repo, api repo.API) error { return fn(r.Inside(), api) })
 	}
-	signs := func(v gateway.Visit) error {
+	signs := func(v *gateway.Visit) error {
 		return as(v, "edit", func(*plumbing.Repository, repo.API) error { return nil })
 	}
 

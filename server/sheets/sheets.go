@@ -30,10 +30,10 @@ const (
 type Options struct {
 	// As calls fn with a repository that signs on behalf of the caller, and with the API that must be used to
 	// update that repository's branches.
-	As func(v gateway.Visit, operation string, fn func(signs *plumbing.Repository, api repo.API) error) error
+	As func(v *gateway.Visit, operation string, fn func(signs *plumbing.Repository, api repo.API) error) error
 	// Signs returns an error if nothing can be signed for the caller. If Signs is nil, signing is always
 	// possible.
-	Signs func(v gateway.Visit) error
+	Signs func(v *gateway.Visit) error
 	// Local makes the sheets show the command line's uncommitted changes.
 	Local bool
 	// Keys removes the guessed keys that a draft disproves. If it is nil, such a draft is refused.
@@ -42,8 +42,8 @@ type Options struct {
 
 // A KeyRemover gives tables hidden keys.
 type KeyRemover interface {
-	MayRemoveKey(v gateway.Visit, b ref.Branch) bool
-	RemoveKey(v gateway.Visit, b ref.Branch, table string) error
+	MayRemoveKey(v *gateway.Visit, b ref.Branch) bool
+	RemoveKey(v *gateway.Visit, b ref.Branch, table string) error
 }
 
 type server struct {
@@ -79,7 +79,7 @@ func Part(opts Options) gateway.Part {
 	}
 }
 
-func branchOf(v gateway.Visit) (ref.Branch, error) {
+func branchOf(v *gateway.Visit) (ref.Branch, error) {
 	b, known := v.Branch(v.Param("branch"))
 	if !known {
 		return b, gateway.NewError(http.StatusNotFound, "no-revision",
@@ -89,7 +89,7 @@ func branchOf(v gateway.Visit) (ref.Branch, error) {
 }
 
 // checkEdit returns an error unless the caller may have a draft on a branch.
-func (s *server) checkEdit(v gateway.Visit, name ref.Name) error {
+func (s *server) checkEdit(v *gateway.Visit, name ref.Name) error {
 	if err := v.RequireSignIn(); err != nil {
 		return err
 	}
@@ -110,7 +110,7 @@ func (s *server) checkEdit(v gateway.Visit, name ref.Name) error {
 
 // mayPropose reports whether the caller may write branches of their own, and propose merging them into the
 // named branch.
-func mayPropose(v gateway.Visit, name ref.Name) bool {
+func mayPropose(v *gateway.Visit, name ref.Name) bool {
 	r := v.Repository().Inside()
 	return r.Authorize(v.Context(), access.Propose, name) == nil && r.Authorize(v.Context(), access.Write, name) != nil &&
 		v.Allow(Edit, ref.Name(v.Who().Name)) == nil
@@ -118,7 +118,7 @@ func mayPropose(v gateway.Visit, name ref.Name) bool {
 
 // viewer returns the caller as a viewer of the requested branch. If the caller may not edit the branch, it
 // returns an error along with the viewer.
-func (s *server) viewer(v gateway.Visit) (sheet.Viewer, error) {
+func (s *server) viewer(v *gateway.Visit) (sheet.Viewer, error) {
 	b, err := branchOf(v)
 	if err != nil {
 		return sheet.Viewer{}, err
@@ -128,7 +128,7 @@ func (s *server) viewer(v gateway.Visit) (sheet.Viewer, error) {
 }
 
 // openSession opens the caller's sheet session. It fails if the caller may not edit.
-func (s *server) openSession(v gateway.Visit) (*sheet.Session, error) {
+func (s *server) openSession(v *gateway.Visit) (*sheet.Session, error) {
 	viewer, err := s.viewer(v)
 	if err != nil {
 		return nil, err

@@ -35,7 +35,7 @@ type bar struct {
 // maxListedBranches limits the branches in the menu. The Branches page lists the rest.
 const maxListedBranches = 12
 
-func (s *server) bar(v gateway.Visit, name ref.Name) any {
+func (s *server) bar(v *gateway.Visit, name ref.Name) any {
 	m := &bar{Branch: name, IsOwner: s.isOwner(v), IsCurrent: isCurrent(v, name)}
 	m.IsNode = v.Repository().Inside().Capabilities().AwaitsFinality
 	for _, b := range v.ListedBranches() {
@@ -59,7 +59,7 @@ func (s *server) bar(v gateway.Visit, name ref.Name) any {
 	return m
 }
 
-func isAdmin(v gateway.Visit) bool {
+func isAdmin(v *gateway.Visit) bool {
 	r := v.Repository().Inside()
 	d, err := r.CurrentDirectory(v.Context())
 	return err == nil && access.Allows(d, v.Who().Key, access.Administer, access.AllBranches, r.Now())
@@ -67,12 +67,12 @@ func isAdmin(v gateway.Visit) bool {
 
 // mayBranch reports whether the caller may create any branch. Anyone who may propose can create a branch
 // under their own name.
-func mayBranch(v gateway.Visit) bool {
+func mayBranch(v *gateway.Visit) bool {
 	return v.RequireSignIn() == nil && v.Allow(Change, ref.Name(v.Who().Name)) == nil
 }
 
 // draftOf returns the changes in the caller's draft.
-func (s *server) draftOf(v gateway.Visit, name ref.Name) ([]*sheet.Change, error) {
+func (s *server) draftOf(v *gateway.Visit, name ref.Name) ([]*sheet.Change, error) {
 	session, err := sheet.Open(v.Context(), v.Repository().Inside(), &s.sheets, sheet.Viewer{Branch: name, Who: v.Who()})
 	if err != nil {
 		return nil, err
@@ -86,7 +86,7 @@ func (s *server) draftOf(v gateway.Visit, name ref.Name) ([]*sheet.Change, error
 
 // countUncommitted counts the uncommitted transactions and the modified working files. It does not read the
 // files, so it also counts a file that was saved without an edit.
-func (s *server) countUncommitted(v gateway.Visit) (n int) {
+func (s *server) countUncommitted(v *gateway.Visit) (n int) {
 	now, err := v.Repository().Inside().CheckoutState(v.Context())
 	if err == nil && now.Pending != nil {
 		n = int(min(now.Pending.Count(), 1<<30))
@@ -98,7 +98,7 @@ func (s *server) countUncommitted(v gateway.Visit) (n int) {
 	return n
 }
 
-func (s *server) withFiles(v gateway.Visit, fn func(t *worktree.Tree) error) error {
+func (s *server) withFiles(v *gateway.Visit, fn func(t *worktree.Tree) error) error {
 	t, err := worktree.Open(v.Repository(), s.Clone.Folder, "aergo web")
 	if err != nil {
 		return err
@@ -116,12 +116,12 @@ type remoteStatus struct {
 	Ahead, Behind int          // counted up to query.DistanceBlocks
 	Unsynced      []repo.Block // the commits that the next sync pushes, newest first
 
-	visit gateway.Visit
+	visit *gateway.Visit
 }
 
 // readRemote compares the current branch with origin. It returns nil if there is no origin, or a tag is
 // checked out.
-func readRemote(v gateway.Visit) (*remoteStatus, error) {
+func readRemote(v *gateway.Visit) (*remoteStatus, error) {
 	remotes, err := v.Repository().Remotes(v.Context())
 	i := slices.IndexFunc(remotes, func(r repo.RemoteInfo) bool { return r.Name == repo.DefaultRemote })
 	if i < 0 {
@@ -166,7 +166,7 @@ func (m *remoteStatus) head(name ref.Name) (object.Hash, bool) {
 
 // commitsBetween returns the newest commits that are reachable from head but not from base, which may be
 // zero.
-func commitsBetween(v gateway.Visit, base, head object.Hash) ([]repo.Block, error) {
+func commitsBetween(v *gateway.Visit, base, head object.Hash) ([]repo.Block, error) {
 	without := ""
 	if !base.IsZero() {
 		without = base.String()

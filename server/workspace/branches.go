@@ -33,7 +33,7 @@ type branchItem struct {
 // maxBranchItems limits the branches on the page.
 const maxBranchItems = 200
 
-func (s *server) branchesPage(v gateway.Visit, n notice) (gateway.Answer, error) {
+func (s *server) branchesPage(v *gateway.Visit, n notice) (gateway.Answer, error) {
 	shown, err := findBranch(v, v.Param("branch"))
 	if err != nil {
 		return gateway.Answer{}, err
@@ -72,7 +72,7 @@ func (s *server) branchesPage(v gateway.Visit, n notice) (gateway.Answer, error)
 }
 
 // remoteBranches returns the branches of origin, or nil if the caller is not the owner.
-func (s *server) remoteBranches(v gateway.Visit) []ref.RemoteBranch {
+func (s *server) remoteBranches(v *gateway.Visit) []ref.RemoteBranch {
 	if !s.isOwner(v) {
 		return nil
 	}
@@ -86,7 +86,7 @@ func (s *server) remoteBranches(v gateway.Visit) []ref.RemoteBranch {
 
 func remoteName(b ref.RemoteBranch) string { return string(repo.DefaultRemote + "/" + b.Name) }
 
-func (s *server) changeBranch(v gateway.Visit) (gateway.Answer, error) {
+func (s *server) changeBranch(v *gateway.Visit) (gateway.Answer, error) {
 	shown, err := findBranch(v, v.Param("branch"))
 	if err != nil {
 		return gateway.Answer{}, err
@@ -116,7 +116,7 @@ func (s *server) changeBranch(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.SeeOther(gateway.Link(v.Name(), "", "at", name)), err
 }
 
-func (s *server) createBranch(v gateway.Visit, name ref.Name, from ref.Branch) error {
+func (s *server) createBranch(v *gateway.Visit, name ref.Name, from ref.Branch) error {
 	if err := v.RequireSignIn(); err != nil {
 		return err
 	}
@@ -140,7 +140,7 @@ func (s *server) createBranch(v gateway.Visit, name ref.Name, from ref.Branch) e
 }
 
 // switchBranch checks out a branch, which it first creates if only origin has it.
-func (s *server) switchBranch(v gateway.Visit, name ref.Name) error {
+func (s *server) switchBranch(v *gateway.Visit, name ref.Name) error {
 	if err := s.checkOwner(v); err != nil {
 		return err
 	}
@@ -163,7 +163,7 @@ func (s *server) switchBranch(v gateway.Visit, name ref.Name) error {
 
 // mergeBranch merges a branch. It redirects to the conflicts if there are any, to a notice of those in
 // workbooks and those that rules have settled, or else to the history.
-func (s *server) mergeBranch(v gateway.Visit, source ref.Name, target ref.Branch) (gateway.Answer, error) {
+func (s *server) mergeBranch(v *gateway.Visit, source ref.Name, target ref.Branch) (gateway.Answer, error) {
 	isRemote := slices.ContainsFunc(s.remoteBranches(v), func(b ref.RemoteBranch) bool { return remoteName(b) == string(source) })
 	if _, err := findBranch(v, string(source)); err != nil && !isRemote {
 		return gateway.Answer{}, err

@@ -99,7 +99,7 @@ type previewView struct {
 
 // resolveMany previews one choice for many conflicts. If the form has the fingerprint of a preview, it makes
 // the choice.
-func (s *server) resolveMany(v gateway.Visit, b ref.Branch) (gateway.Answer, error) {
+func (s *server) resolveMany(v *gateway.Visit, b ref.Branch) (gateway.Answer, error) {
 	req, err := parseBulkChoice(v)
 	if err != nil {
 		return gateway.Answer{}, err
@@ -121,7 +121,7 @@ func (s *server) resolveMany(v gateway.Visit, b ref.Branch) (gateway.Answer, err
 	return v.Render(gateway.Page{Template: "resolve-many", Title: "Resolve conflicts", Tab: "conflicts", At: string(b.Name), Main: m})
 }
 
-func parseBulkChoice(v gateway.Visit) (req repo.BulkRequest, _ error) {
+func parseBulkChoice(v *gateway.Visit) (req repo.BulkRequest, _ error) {
 	var id pileID
 	if !decodeID(field(v, "pile"), &id) {
 		return req, errBadForm

@@ -15,7 +15,7 @@ import (
 )
 
 // findBranch returns the named branch if the caller may read it. An empty name means the default branch.
-func findBranch(v gateway.Visit, name string) (ref.Branch, error) {
+func findBranch(v *gateway.Visit, name string) (ref.Branch, error) {
 	b, ok := v.Branch(name)
 	if !ok || b.Name == plumbing.ProposalsBranch {
 		return b, gateway.NewError(http.StatusNotFound, "no-revision", "there is no such branch", "choose one from the list of branches")
@@ -24,9 +24,9 @@ func findBranch(v gateway.Visit, name string) (ref.Branch, error) {
 }
 
 // isOwner reports whether the caller owns the clone, and so may use its remotes, working files and HEAD.
-func (s *server) isOwner(v gateway.Visit) bool { return s.Clone != nil && v.MayEdit() }
+func (s *server) isOwner(v *gateway.Visit) bool { return s.Clone != nil && v.MayEdit() }
 
-func (s *server) checkOwner(v gateway.Visit) error {
+func (s *server) checkOwner(v *gateway.Visit) error {
 	if s.isOwner(v) {
 		return nil
 	}
@@ -35,14 +35,14 @@ func (s *server) checkOwner(v gateway.Visit) error {
 }
 
 // isCurrent reports whether a branch is checked out.
-func isCurrent(v gateway.Visit, name ref.Name) bool {
+func isCurrent(v *gateway.Visit, name ref.Name) bool {
 	head, err := v.Repository().Inside().Head(v.Context())
 	return err == nil && head.Branch == name
 }
 
 // checkRight returns an error unless the caller may perform action on a branch, and the branch is not
 // protected.
-func checkRight(v gateway.Visit, action gateway.Action, b ref.Branch) error {
+func checkRight(v *gateway.Visit, action gateway.Action, b ref.Branch) error {
 	if err := v.RequireSignIn(); err != nil {
 		return err
 	}
@@ -57,7 +57,7 @@ func checkRight(v gateway.Visit, action gateway.Action, b ref.Branch) error {
 }
 
 // change calls fn with an API that signs for the caller, and whose current branch is b.
-func (s Options) change(v gateway.Visit, action gateway.Action, b ref.Branch, command string, fn func(repo.API) error) error {
+func (s Options) change(v *gateway.Visit, action gateway.Action, b ref.Branch, command string, fn func(repo.API) error) error {
 	if err := checkRight(v, action, b); err != nil {
 		return err
 	}

@@ -57,7 +57,7 @@ type columnItem struct {
 }
 
 // readSchema returns the branch and the schema of the table that the URL names.
-func readSchema(v gateway.Visit) (ref.Branch, *table.Schema, error) {
+func readSchema(v *gateway.Visit) (ref.Branch, *table.Schema, error) {
 	name, err := v.RequireParam("table")
 	if err != nil {
 		return ref.Branch{}, nil, err
@@ -89,7 +89,7 @@ func checkTableName(name string) error {
 	return nil
 }
 
-func (s *server) columnsPage(v gateway.Visit, n notice) (gateway.Answer, error) {
+func (s *server) columnsPage(v *gateway.Visit, n notice) (gateway.Answer, error) {
 	b, schema, err := readSchema(v)
 	if err != nil {
 		return gateway.Answer{}, err
@@ -119,7 +119,7 @@ func (s *server) columnsPage(v gateway.Visit, n notice) (gateway.Answer, error) 
 	return v.Render(gateway.Page{Template: "columns", Title: "Columns of " + m.Table, Tab: "overview", At: string(b.Name), Main: m})
 }
 
-func (s *server) changeColumn(v gateway.Visit) (gateway.Answer, error) {
+func (s *server) changeColumn(v *gateway.Visit) (gateway.Answer, error) {
 	b, _, err := readSchema(v)
 	if err != nil {
 		return gateway.Answer{}, err
@@ -132,7 +132,7 @@ func (s *server) changeColumn(v gateway.Visit) (gateway.Answer, error) {
 	case "key":
 		stage = stageKey
 	case "no-key":
-		stage = func(v gateway.Visit, api repo.API) (string, error) { return stageNoKey(v, api, v.Param("table")) }
+		stage = func(v *gateway.Visit, api repo.API) (string, error) { return stageNoKey(v, api, v.Param("table")) }
 	case "rename-table":
 		name, stage = strings.TrimSpace(field(v, "name")), stageTableName
 	case "delete-table":
@@ -144,10 +144,10 @@ func (s *server) changeColumn(v gateway.Visit) (gateway.Answer, error) {
 }
 
 // stageFunc makes the uncommitted changes that a form asks for, and returns their commit message.
-type stageFunc func(v gateway.Visit, api repo.API) (message string, err error)
+type stageFunc func(v *gateway.Visit, api repo.API) (message string, err error)
 
 // commitSchema commits the changes of stage to a branch, if the caller may change it.
-func (s Options) commitSchema(v gateway.Visit, b ref.Branch, stage stageFunc) (commit object.Hash, err error) {
+func (s Options) commitSchema(v *gateway.Visit, b ref.Branch, stage stageFunc) (commit object.Hash, err error) {
 	err = s.change(v, Change, b, "schema", func(api repo.API) (err error) {
 		commit, err = commitChanges(v.Context(), api, func() (string, error) { return stage(v, api) })
 		return err
@@ -155,7 +155,7 @@ func (s Options) commitSchema(v gateway.Visit, b ref.Branch, stage stageFunc) (c
 	return commit, err
 }
 
-func stageColumn(v gateway.Visit, api repo.API) (string, error) {
+func stageColumn(v *gateway.Visit, api repo.API) (string, error) {
 	schema, err := api.Schema(v.Context(), v.Param("table"), "")
 	if err != nil {
 		return "", err
@@ -177,7 +177,7 @@ func hashParam(h object.Hash) string {
 }
 
 // parseColumnChange returns the change that the form asks for, and its commit message.
-func parseColumnChange(v gateway.Visit, schema *table.Schema) (req repo.SchemaChange, message string, err error) {
+func parseColumnChange(v *gateway.Visit, schema *table.Schema) (req repo.SchemaChange, message string, err error) {
 	req.Table = v.Param("table")
 	action := field(v, "do")
 	column, err := url.QueryUnescape(field(v, "column"))

@@ -23,7 +23,7 @@ type commitView struct {
 	Message string
 }
 
-func (s *server) commitPage(v gateway.Visit, n notice) (gateway.Answer, error) {
+func (s *server) commitPage(v *gateway.Visit, n notice) (gateway.Answer, error) {
 	b, err := findBranch(v, v.Param("branch"))
 	if err == nil {
 		err = v.RequireSignIn()
@@ -64,7 +64,7 @@ var errEnough = errors.New("enough")
 // maxReadChanges limits the uncommitted rows that are read to list their tables.
 const maxReadChanges = 10_000
 
-func (s *server) readUncommitted(v gateway.Visit, m *commitView) error {
+func (s *server) readUncommitted(v *gateway.Visit, m *commitView) error {
 	st, err := v.Repository().Status(v.Context())
 	if err != nil {
 		return err
@@ -95,7 +95,7 @@ func (s *server) readUncommitted(v gateway.Visit, m *commitView) error {
 
 // commit commits the edits in working files and the changes from the command line, like aergo commit -a. It
 // does not commit drafts, the edits made in a browser sheet, which are committed on the sheet's own page.
-func (s *server) commit(v gateway.Visit) (gateway.Answer, error) {
+func (s *server) commit(v *gateway.Visit) (gateway.Answer, error) {
 	b, err := findBranch(v, v.Param("branch"))
 	if err == nil {
 		err = s.checkOwner(v)

@@ -30,7 +30,7 @@ type conflictsView struct {
 	ReadOnly   *gateway.Problem // why the caller cannot resolve conflicts on the branch
 }
 
-func (s *server) conflictsPage(v gateway.Visit, n notice) (gateway.Answer, error) {
+func (s *server) conflictsPage(v *gateway.Visit, n notice) (gateway.Answer, error) {
 	m := conflictsView{notice: n, Rev: v.Param("rev")}
 	at, err := v.Block(m.Rev)
 	if err != nil {
@@ -94,6 +94,6 @@ func (s *server) conflictsPage(v gateway.Visit, n notice) (gateway.Answer, error
 }
 
 // redirectExcluded redirects the URL "excluded" to the page of conflicts, so that existing links work.
-func redirectExcluded(v gateway.Visit) (gateway.Answer, error) {
+func redirectExcluded(v *gateway.Visit) (gateway.Answer, error) {
 	return gateway.SeeOther(gateway.Link(v.Name(), "conflicts", "rev", v.Param("rev"))), nil
 }

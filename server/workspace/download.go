@@ -25,7 +25,7 @@ import (
 // maxDownloadRows bounds a table that is converted to a file, which happens in memory.
 const maxDownloadRows = 1_000_000
 
-func (s *server) download(v gateway.Visit) (gateway.Answer, error) {
+func (s *server) download(v *gateway.Visit) (gateway.Answer, error) {
 	name := v.Param("table")
 	format := v.Param("format")
 	if !slices.Contains([]string{"", "csv", "xlsx", "ods", "json"}, format) {
@@ -79,7 +79,7 @@ func (s *server) download(v gateway.Visit) (gateway.Answer, error) {
 }
 
 // readView returns the search, filters and order that a download asks for, or nil if there are none.
-func readView(v gateway.Visit) (*sheet.View, error) {
+func readView(v *gateway.Visit) (*sheet.View, error) {
 	view := sheet.View{Search: v.Param("search"), Sort: v.Param("sort"), Descending: v.Param("order") == "descending"}
 	view.Formatted = v.Param("formatted") == "true"
 	if json.Unmarshal([]byte(cmp.Or(v.Param("filter"), "null")), &view.Filters) != nil {
@@ -95,7 +95,7 @@ func readView(v gateway.Visit) (*sheet.View, error) {
 }
 
 // downloadView returns the committed rows that a sheet shows in a view.
-func (s *server) downloadView(v gateway.Visit, table string, at branch.Block, view sheet.View) (worktree.File, error) {
+func (s *server) downloadView(v *gateway.Visit, table string, at branch.Block, view sheet.View) (worktree.File, error) {
 	home, _ := v.Branch("") // any branch will do for a block
 	d, err := sheet.Open(v.Context(), v.Repository().Inside(), &s.sheets, sheet.Viewer{Branch: home.Name, At: at.ID})
 	if err != nil {
@@ -128,7 +128,7 @@ func checkDownload(tables []repo.Table, name string) error {
 }
 
 // transfer calls fn once fewer than maxTransfers other calls are running.
-func (s *server) transfer(v gateway.Visit, fn func() error) error {
+func (s *server) transfer(v *gateway.Visit, fn func() error) error {
 	select {
 	case s.transfers <- struct{}{}:
 		defer func() { <-s.transfers }()

@@ -19,8 +19,8 @@ import (
 type form struct {
 	name   string
 	params []string
-	show   func(v gateway.Visit, n notice) (gateway.Answer, error)
-	post   func(v gateway.Visit) (gateway.Answer, error)
+	show   func(v *gateway.Visit, n notice) (gateway.Answer, error)
+	post   func(v *gateway.Visit) (gateway.Answer, error)
 }
 
 // notice is the outcome of the last HTML form that the user submitted, as shown at the top of a page.
@@ -43,7 +43,7 @@ func (f form) routes() []gateway.Route {
 	}
 }
 
-func (f form) handleGet(v gateway.Visit) (gateway.Answer, error) {
+func (f form) handleGet(v *gateway.Visit) (gateway.Answer, error) {
 	var n notice
 	if done := v.Param("done"); done != "" {
 		n.Commit = findCommit(v, done)
@@ -87,7 +87,7 @@ func (n *notice) addWorkbooks(all []exchange.WorkbookConflict) {
 
 // findCommit returns the commit that rev names, or nil if the caller may not read it or it does not exist, as
 // after an undo.
-func findCommit(v gateway.Visit, rev string) *repo.Block {
+func findCommit(v *gateway.Visit, rev string) *repo.Block {
 	commit, err := v.Show(rev)
 	if err != nil {
 		return nil
@@ -95,7 +95,7 @@ func findCommit(v gateway.Visit, rev string) *repo.Block {
 	return &commit
 }
 
-func (f form) handlePost(v gateway.Visit) (gateway.Answer, error) {
+func (f form) handlePost(v *gateway.Visit) (gateway.Answer, error) {
 	if err := checkForm(v); err != nil {
 		return gateway.Answer{}, err
 	}
@@ -116,7 +116,7 @@ func (f form) handlePost(v gateway.Visit) (gateway.Answer, error) {
 	return a, nil
 }
 
-func checkForm(v gateway.Visit) error {
+func checkForm(v *gateway.Visit) error {
 	size := 0
 	for _, values := range v.Request().PostForm {
 		for _, text := range values {
@@ -134,10 +134,10 @@ func checkForm(v gateway.Visit) error {
 }
 
 // field returns a field of the posted form.
-func field(v gateway.Visit, name string) string { return v.Request().PostForm.Get(name) }
+func field(v *gateway.Visit, name string) string { return v.Request().PostForm.Get(name) }
 
 // nameField returns a form field without surrounding spaces. It fails unless the field is one non-empty line.
-func nameField(v gateway.Visit, name string) (string, error) {
+func nameField(v *gateway.Visit, name string) (string, error) {
 	text := strings.TrimSpace(field(v, name))
 	if text == "" || strings.ContainsFunc(text, unicode.IsControl) {
 		return "", usageError("the "+name+" is empty, or is not one line of text", "type it again")

@@ -16,7 +16,7 @@ const newsTimeout = 10 * time.Second
 
 // originNews reports whether origin has commits that the current branch lacks. It fetches nothing, so it
 // takes no lock and leaves nothing for aergo undo to take back.
-func (s *server) originNews(v gateway.Visit) (gateway.Answer, error) {
+func (s *server) originNews(v *gateway.Visit) (gateway.Answer, error) {
 	if err := s.checkOwner(v); err != nil {
 		return gateway.Answer{}, err
 	}

@@ -131,7 +131,7 @@ func (out *uploadJSON) describePlan(p *upload.Plan) {
 	}
 }
 
-func (out *uploadJSON) describeResult(v gateway.Visit, done upload.Result) {
+func (out *uploadJSON) describeResult(v *gateway.Visit, done upload.Result) {
 	out.Tables, out.Warnings, out.More = done.Tables, done.Warnings, map[string]previewJSON{}
 	if done.Unchosen != nil {
 		out.Unchosen = workbook.ListSome(done.Unchosen.Parts)
@@ -177,7 +177,7 @@ func findFittingTable(ctx context.Context, api repo.API, columns []columnJSON) (
 	return "", nil
 }
 
-func describePreview(v gateway.Visit, head object.Hash, t *worktree.StageResult, p upload.TablePreview) previewJSON {
+func describePreview(v *gateway.Visit, head object.Hash, t *worktree.StageResult, p upload.TablePreview) previewJSON {
 	out := previewJSON{Sheet: p.Sheet}
 	slices.SortStableFunc(p.Columns, func(a, b format.Column) int { return a.Position - b.Position })
 	for _, c := range p.Columns {
@@ -209,7 +209,7 @@ func describePreview(v gateway.Visit, head object.Hash, t *worktree.StageResult,
 
 // nameChangedRow returns the name of a row at a commit. The values of the change name a row that is not
 // there.
-func nameChangedRow(v gateway.Visit, at object.Hash, table string, c format.Change) rowname.Name {
+func nameChangedRow(v *gateway.Visit, at object.Hash, table string, c format.Change) rowname.Name {
 	key, _ := rowkey.Decode(c.Tuple) // the importer has just encoded it
 	var fields []value.Field
 	for _, f := range c.Fields {
@@ -225,7 +225,7 @@ func nameChangedRow(v gateway.Visit, at object.Hash, table string, c format.Chan
 	return formatsAt(v, at, table).RowName(key, fields)
 }
 
-func formatsAt(v gateway.Visit, at object.Hash, table string) *display.Table {
+func formatsAt(v *gateway.Visit, at object.Hash, table string) *display.Table {
 	return cells.Source{Formats: v.Formats(at.String())}.FormatsOf(v.Context(), table)
 }
 

@@ -14,7 +14,7 @@ import (
 // runWithProposal runs a sync. If the caller has proposed the branch in origin, its new commits go into that
 // proposal. They are then pushed only to a branch that origin has already, and never to the proposal's
 // target.
-func (s *server) runWithProposal(v gateway.Visit, round *worktree.SyncRound, name ref.Name, report *syncReport) ([]error, error) {
+func (s *server) runWithProposal(v *gateway.Visit, round *worktree.SyncRound, name ref.Name, report *syncReport) ([]error, error) {
 	ctx, api := v.Context(), round.API
 	if round.IsOffline || findOwnProposal(v, api, name) == nil {
 		return round.Run(ctx)
@@ -50,7 +50,7 @@ func (s *server) runWithProposal(v gateway.Visit, round *worktree.SyncRound, nam
 
 // findOwnProposal returns the open proposal that the caller has made from a local branch, as of the last
 // fetch from origin, or nil.
-func findOwnProposal(v gateway.Visit, api repo.API, name ref.Name) *proposal.Proposal {
+func findOwnProposal(v *gateway.Visit, api repo.API, name ref.Name) *proposal.Proposal {
 	l, err := v.Repository().Inside().Ledger(v.Context())
 	if err != nil {
 		return nil // the sync reports the error

@@ -47,7 +47,7 @@ func decodeID[ID conflictID | pileID](text string, id *ID) (ok bool) {
 	return err == nil && json.Unmarshal(data, id) == nil
 }
 
-func (s *server) resolve(v gateway.Visit) (gateway.Answer, error) {
+func (s *server) resolve(v *gateway.Visit) (gateway.Answer, error) {
 	b, err := findBranch(v, v.Param("rev"))
 	if err != nil {
 		return gateway.Answer{}, err
@@ -77,7 +77,7 @@ func (s *server) resolve(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.SeeOther(gateway.Link(v.Name(), "conflicts", "rev", b.Name, "skip", v.Param("skip"), "done", commit)), err
 }
 
-func (s *server) parseChoice(v gateway.Visit, name ref.Name, id conflictID) (req repo.ResolveRequest, err error) {
+func (s *server) parseChoice(v *gateway.Visit, name ref.Name, id conflictID) (req repo.ResolveRequest, err error) {
 	req = repo.ResolveRequest{Table: id.Table, Schema: len(id.Tuple) == 0, Field: id.Field, RowOnly: id.Field == "", Seen: id.Seen}
 	subject := "the columns of " + id.Table
 	if !req.Schema {
@@ -109,7 +109,7 @@ func (s *server) parseChoice(v gateway.Visit, name ref.Name, id conflictID) (req
 // signedMessage adds the caller's name to a commit message, unless the caller owns the clone. The message has
 // to name the caller, because the instruction to discard a change is signed with the key that signs the
 // block, not with the caller's key.
-func (s *server) signedMessage(v gateway.Visit, message string) string {
+func (s *server) signedMessage(v *gateway.Visit, message string) string {
 	if s.isOwner(v) {
 		return message
 	}
@@ -118,7 +118,7 @@ func (s *server) signedMessage(v gateway.Visit, message string) string {
 
 // parseTyped parses the new value that the user has typed for a cell, and stores it in req. Like the browser
 // sheet, it accepts the notation that the table's file uses.
-func (s *server) parseTyped(v gateway.Visit, name ref.Name, id conflictID, req *repo.ResolveRequest) error {
+func (s *server) parseTyped(v *gateway.Visit, name ref.Name, id conflictID, req *repo.ResolveRequest) error {
 	if req.Schema || id.Field == "" {
 		return errBadForm
 	}
@@ -135,7 +135,7 @@ func (s *server) parseTyped(v gateway.Visit, name ref.Name, id conflictID, req *
 // resolveTransaction applies or discards a transaction that a merge has left unapplied, and that has no
 // conflicting cell. It need not check a fingerprint of the values that the page showed, since transactions
 // are immutable.
-func (s *server) resolveTransaction(v gateway.Visit, api repo.API) (object.Hash, error) {
+func (s *server) resolveTransaction(v *gateway.Visit, api repo.API) (object.Hash, error) {
 	var done repo.MergeResult
 	var err error
 	switch tx := field(v, "tx"); {

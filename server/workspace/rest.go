@@ -15,7 +15,7 @@ import (
 
 // describeRest returns a row's cells outside the columns shown, on one bounded line, so that people recognize
 // the row. It returns "" if the row cannot be read.
-func describeRest(v gateway.Visit, at object.Hash, table string, key []rowkey.Component, shown ...string) string {
+func describeRest(v *gateway.Visit, at object.Hash, table string, key []rowkey.Component, shown ...string) string {
 	row, err := v.Repository().Get(v.Context(), table, keytext.Format(key), at.String())
 	if err != nil {
 		return ""

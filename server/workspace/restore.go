@@ -50,7 +50,7 @@ type restoreView struct {
 	Message         string
 }
 
-func readRestoreTarget(v gateway.Visit) (t restoreTarget, err error) {
+func readRestoreTarget(v *gateway.Visit) (t restoreTarget, err error) {
 	if t.Table, err = v.RequireParam("table"); err != nil {
 		return t, err
 	}
@@ -64,7 +64,7 @@ func readRestoreTarget(v gateway.Visit) (t restoreTarget, err error) {
 
 // restorePage lists the versions of a table or, if the request names a version, shows what restoring it would
 // change.
-func (s *server) restorePage(v gateway.Visit, n notice) (gateway.Answer, error) {
+func (s *server) restorePage(v *gateway.Visit, n notice) (gateway.Answer, error) {
 	t, err := readRestoreTarget(v)
 	if err != nil {
 		return gateway.Answer{}, err
@@ -91,7 +91,7 @@ func (s *server) restorePage(v gateway.Visit, n notice) (gateway.Answer, error) 
 	return v.Render(gateway.Page{Template: "restore", Title: "Restore " + t.Table, Tab: "history", At: string(t.Branch.Name), Main: m})
 }
 
-func versionsPage(v gateway.Visit, t restoreTarget) (gateway.Answer, error) {
+func versionsPage(v *gateway.Visit, t restoreTarget) (gateway.Answer, error) {
 	newest, err := v.Block(cmp.Or(v.Param("older"), t.Branch.Head.String()))
 	if err != nil {
 		return gateway.Answer{}, err
@@ -115,7 +115,7 @@ func versionsPage(v gateway.Visit, t restoreTarget) (gateway.Answer, error) {
 }
 
 // readChanges compares the branch's head with the version to restore.
-func (m *restoreView) readChanges(v gateway.Visit, then branch.Block) error {
+func (m *restoreView) readChanges(v *gateway.Visit, then branch.Block) error {
 	var list []repo.Difference
 	plan, err := m.plan(v.Context(), v.Repository(), then.ID, m.Branch.Head)
 	if err != nil {
@@ -156,7 +156,7 @@ func (t restoreTarget) describe(version repo.Block) string {
 }
 
 // restore commits the rows that a table had at a revision, like aergo restore --source and aergo commit.
-func (s *server) restore(v gateway.Visit) (gateway.Answer, error) {
+func (s *server) restore(v *gateway.Visit) (gateway.Answer, error) {
 	t, err := readRestoreTarget(v)
 	if err != nil {
 		return gateway.Answer{}, err
@@ -192,7 +192,7 @@ func (s *server) restore(v gateway.Visit) (gateway.Answer, error) {
 
 // checkUnchanged refuses to restore a table that has changed since the preview, since that would take back
 // edits which the user has not seen.
-func (t restoreTarget) checkUnchanged(v gateway.Visit, api repo.API) error {
+func (t restoreTarget) checkUnchanged(v *gateway.Visit, api repo.API) error {
 	if field(v, "head") == "" {
 		return errBadForm
 	}

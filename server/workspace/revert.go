@@ -18,7 +18,7 @@ type revertView struct {
 	MayKeep bool
 }
 
-func (s *server) revertPage(v gateway.Visit, n notice) (gateway.Answer, error) {
+func (s *server) revertPage(v *gateway.Visit, n notice) (gateway.Answer, error) {
 	b, target, err := revertTarget(v)
 	if err != nil {
 		return gateway.Answer{}, err
@@ -35,7 +35,7 @@ func (s *server) revertPage(v gateway.Visit, n notice) (gateway.Answer, error) {
 	return v.Render(gateway.Page{Template: "revert", Title: "Revert a commit", Tab: "history", At: string(b.Name), Main: m})
 }
 
-func revertTarget(v gateway.Visit) (b ref.Branch, target repo.Block, err error) {
+func revertTarget(v *gateway.Visit) (b ref.Branch, target repo.Block, err error) {
 	rev, err := v.RequireParam("rev")
 	if err != nil {
 		return b, target, err
@@ -47,7 +47,7 @@ func revertTarget(v gateway.Visit) (b ref.Branch, target repo.Block, err error) 
 	return b, target, err
 }
 
-func (s *server) revert(v gateway.Visit) (gateway.Answer, error) {
+func (s *server) revert(v *gateway.Visit) (gateway.Answer, error) {
 	b, target, err := revertTarget(v)
 	if err != nil {
 		return gateway.Answer{}, err

@@ -61,7 +61,7 @@ func (c ruleChoice) parse() (repo.Rule, error) {
 }
 
 // stageRule adds or removes a rule.
-func stageRule(v gateway.Visit, api repo.API) (string, error) {
+func stageRule(v *gateway.Visit, api repo.API) (string, error) {
 	req := repo.SchemaChange{Table: v.Param("table")}
 	if field(v, "do") == "drop-rule" {
 		name, err := url.QueryUnescape(field(v, "rule"))

@@ -59,7 +59,7 @@ const (
 	maxSideFields = 30
 )
 
-func describeConflict(v gateway.Visit, formats *display.Revision, at object.Hash, c *choices.Conflict) (conflict, error) {
+func describeConflict(v *gateway.Visit, formats *display.Revision, at object.Hash, c *choices.Conflict) (conflict, error) {
 	item := conflict{ID: idOf(&c.OpenCell), Table: c.Table, Key: txview.KeyText(c.Key), Field: c.Field, Summary: c.Explanation(), Kind: c.Kind}
 	isEditable := c.Kind == choices.InCell && !sheet.IsReserved(c.Table)
 	if isEditable {

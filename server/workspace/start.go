@@ -33,12 +33,12 @@ func (s Start) Part() gateway.Part {
 	return gateway.Part{Routes: routes}
 }
 
-func (s Start) page(v gateway.Visit, n notice) (gateway.Answer, error) {
+func (s Start) page(v *gateway.Visit, n notice) (gateway.Answer, error) {
 	m := startView{notice: n, Folder: filepath.Dir(s.Folder), Address: field(v, "address")}
 	return v.Render(gateway.Page{Template: "start", Title: "Get started", Main: m})
 }
 
-func (s Start) create(v gateway.Visit) (_ gateway.Answer, err error) {
+func (s Start) create(v *gateway.Visit) (_ gateway.Answer, err error) {
 	address := ""
 	switch field(v, "do") {
 	case "init":

@@ -27,7 +27,7 @@ type syncView struct {
 	MayPropose bool   // the push was refused, and a proposal may be accepted
 }
 
-func (s *server) syncPage(v gateway.Visit, n notice) (gateway.Answer, error) {
+func (s *server) syncPage(v *gateway.Visit, n notice) (gateway.Answer, error) {
 	if err := s.checkOwner(v); err != nil {
 		return gateway.Answer{}, err
 	}
@@ -39,7 +39,7 @@ func (s *server) syncPage(v gateway.Visit, n notice) (gateway.Answer, error) {
 	return v.Render(gateway.Page{Template: "sync", Title: "Sync", Main: m})
 }
 
-func (s *server) sync(v gateway.Visit) (gateway.Answer, error) {
+func (s *server) sync(v *gateway.Visit) (gateway.Answer, error) {
 	if err := s.checkOwner(v); err != nil {
 		return gateway.Answer{}, err
 	}
@@ -61,7 +61,7 @@ func (s *server) sync(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.SeeOther(gateway.Link(v.Name(), "sync")), err
 }
 
-func (s *server) syncBranch(v gateway.Visit) (gateway.Answer, error) {
+func (s *server) syncBranch(v *gateway.Visit) (gateway.Answer, error) {
 	report, err := s.runRound(v, ref.Name(field(v, "branch")), "sync")
 	if err != nil {
 		return gateway.Answer{}, err
@@ -77,7 +77,7 @@ func (s *server) syncBranch(v gateway.Visit) (gateway.Answer, error) {
 
 // runRound does the work of aergo sync or of aergo commit, as command selects. It fails if the branch that
 // the page showed is no longer checked out.
-func (s *server) runRound(v gateway.Visit, shown ref.Name, command string) (*syncReport, error) {
+func (s *server) runRound(v *gateway.Visit, shown ref.Name, command string) (*syncReport, error) {
 	report := &syncReport{}
 	err := s.As(v, command, func(api repo.API) error {
 		_, current, err := api.Branches(v.Context())
@@ -128,7 +128,7 @@ type fileQuestion struct {
 }
 
 // answerFrom returns an Asker that has the answer in a form, and adds the other questions to the report.
-func (r *syncReport) answerFrom(v gateway.Visit) worktree.OutdatedAsker {
+func (r *syncReport) answerFrom(v *gateway.Visit) worktree.OutdatedAsker {
 	return func(q *copies.Question) copies.Answer {
 		id := object.Sum([]byte(q.Error())).String()
 		if answer := copies.Answer(field(v, "answer")); field(v, "question") == id && q.Offers(answer) {
@@ -253,7 +253,7 @@ func withoutCommands(notes []string) (out []string) {
 
 // addressField returns the form's field "address". It refuses a relative path, since the page does not show
 // the folder that it would be relative to.
-func addressField(v gateway.Visit) (string, error) {
+func addressField(v *gateway.Visit) (string, error) {
 	address, err := nameField(v, "address")
 	if err == nil && !strings.Contains(address, "://") && !filepath.IsAbs(address) {
 		return "", usageError(fmt.Sprintf("%q is neither a folder's full path nor an address", address),
@@ -263,7 +263,7 @@ func addressField(v gateway.Visit) (string, error) {
 }
 
 // addRemote makes an existing repository the remote origin, or creates one.
-func (s *server) addRemote(v gateway.Visit) error {
+func (s *server) addRemote(v *gateway.Visit) error {
 	address, err := addressField(v)
 	if err != nil {
 		return err

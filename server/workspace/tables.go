@@ -26,7 +26,7 @@ type newTableView struct {
 	Typed  url.Values // the form that has failed, if any
 }
 
-func (s *server) newTablePage(v gateway.Visit, n notice) (gateway.Answer, error) {
+func (s *server) newTablePage(v *gateway.Visit, n notice) (gateway.Answer, error) {
 	b, err := findBranch(v, v.Param("branch"))
 	if err != nil {
 		return gateway.Answer{}, err
@@ -44,7 +44,7 @@ func keyChoices() []typeChoice {
 }
 
 // createTable commits a table that has only its key column, and redirects to the page that adds the others.
-func (s *server) createTable(v gateway.Visit) (gateway.Answer, error) {
+func (s *server) createTable(v *gateway.Visit) (gateway.Answer, error) {
 	b, err := findBranch(v, v.Param("branch"))
 	if err != nil {
 		return gateway.Answer{}, err
@@ -54,7 +54,7 @@ func (s *server) createTable(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.SeeOther(gateway.Link(v.Name(), "columns", "table", name, "branch", b.Name, "done", hashParam(commit))), err
 }
 
-func stageNewTable(v gateway.Visit, api repo.API) (string, error) {
+func stageNewTable(v *gateway.Visit, api repo.API) (string, error) {
 	name, err := freeTableName(v, api)
 	if err != nil {
 		return "", err
@@ -72,7 +72,7 @@ func stageNewTable(v gateway.Visit, api repo.API) (string, error) {
 }
 
 // freeTableName returns the form's field "name", unless a table has that name or it is reserved.
-func freeTableName(v gateway.Visit, api repo.API) (string, error) {
+func freeTableName(v *gateway.Visit, api repo.API) (string, error) {
 	name, err := nameField(v, "name")
 	if err != nil {
 		return "", err
@@ -87,7 +87,7 @@ func freeTableName(v gateway.Visit, api repo.API) (string, error) {
 	return name, checkTableName(name)
 }
 
-func stageTableName(v gateway.Visit, api repo.API) (string, error) {
+func stageTableName(v *gateway.Visit, api repo.API) (string, error) {
 	name, err := freeTableName(v, api)
 	if err != nil {
 		return "", err
@@ -96,7 +96,7 @@ func stageTableName(v gateway.Visit, api repo.API) (string, error) {
 	return fmt.Sprintf("Rename table %s to %s", v.Param("table"), name), err
 }
 
-func stageDeletion(v gateway.Visit, api repo.API) (string, error) {
+func stageDeletion(v *gateway.Visit, api repo.API) (string, error) {
 	name := v.Param("table")
 	if field(v, "sure") == "" {
 		return "", usageError("the table was not deleted", "tick the box to confirm")
@@ -105,7 +105,7 @@ func stageDeletion(v gateway.Visit, api repo.API) (string, error) {
 	return "Delete table " + name, err
 }
 
-func stageKey(v gateway.Visit, api repo.API) (string, error) {
+func stageKey(v *gateway.Visit, api repo.API) (string, error) {
 	req := repo.SchemaChange{Table: v.Param("table")}
 	schema, err := api.Schema(v.Context(), req.Table, "")
 	if err != nil {
@@ -133,7 +133,7 @@ func stageKey(v gateway.Visit, api repo.API) (string, error) {
 }
 
 // stageNoKey gives a table hidden keys. The columns of its key stay.
-func stageNoKey(v gateway.Visit, api repo.API, name string) (string, error) {
+func stageNoKey(v *gateway.Visit, api repo.API, name string) (string, error) {
 	if edit.IsReferenced(v.Context(), api, name, "") {
 		return "", gateway.NewError(http.StatusConflict, "refused", "a rule refers to the key of "+name, "remove that rule first")
 	}
@@ -150,12 +150,12 @@ func stageNoKey(v gateway.Visit, api repo.API, name string) (string, error) {
 }
 
 // MayRemoveKey reports whether the caller may change the columns of a branch's tables.
-func (Options) MayRemoveKey(v gateway.Visit, b ref.Branch) bool {
+func (Options) MayRemoveKey(v *gateway.Visit, b ref.Branch) bool {
 	return checkRight(v, Change, b) == nil
 }
 
 // RemoveKey commits hidden keys for a table.
-func (s Options) RemoveKey(v gateway.Visit, b ref.Branch, table string) error {
-	_, err := s.commitSchema(v, b, func(v gateway.Visit, api repo.API) (string, error) { return stageNoKey(v, api, table) })
+func (s Options) RemoveKey(v *gateway.Visit, b ref.Branch, table string) error {
+	_, err := s.commitSchema(v, b, func(v *gateway.Visit, api repo.API) (string, error) { return stageNoKey(v, api, table) })
 	return err
 }

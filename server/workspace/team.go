@@ -52,7 +52,7 @@ func isOnHost(address string) bool {
 }
 
 // sharedAddress returns the address of the repository's shared copy, or "" if it has none.
-func (s *server) sharedAddress(v gateway.Visit) string {
+func (s *server) sharedAddress(v *gateway.Visit) string {
 	c := v.Repository().Inside().Config()
 	if c.Shared {
 		return filepath.Dir(s.Clone.Folder)
@@ -60,7 +60,7 @@ func (s *server) sharedAddress(v gateway.Visit) string {
 	return c.Remotes[repo.DefaultRemote]
 }
 
-func withPeople(v gateway.Visit, fn func(p *sharing.People) error) error {
+func withPeople(v *gateway.Visit, fn func(p *sharing.People) error) error {
 	p, err := sharing.Open(v.Context(), v.Repository().Inside(), "")
 	if err != nil {
 		return err
@@ -68,11 +68,11 @@ func withPeople(v gateway.Visit, fn func(p *sharing.People) error) error {
 	return errors.Join(fn(p), p.Close())
 }
 
-func (s *server) teamPage(v gateway.Visit, n notice) (gateway.Answer, error) {
+func (s *server) teamPage(v *gateway.Visit, n notice) (gateway.Answer, error) {
 	return s.renderTeam(v, teamView{notice: n})
 }
 
-func (s *server) renderTeam(v gateway.Visit, m teamView) (gateway.Answer, error) {
+func (s *server) renderTeam(v *gateway.Visit, m teamView) (gateway.Answer, error) {
 	if err := s.checkOwner(v); err != nil {
 		return gateway.Answer{}, err
 	}
@@ -97,7 +97,7 @@ func (s *server) renderTeam(v gateway.Visit, m teamView) (gateway.Answer, error)
 }
 
 // read fills in the people of the shared copy, and the requests that the caller may see.
-func (m *teamView) read(v gateway.Visit, p *sharing.People) error {
+func (m *teamView) read(v *gateway.Visit, p *sharing.People) error {
 	own := v.Who().Key
 	m.Owner, m.IsOwner, m.Name = p.Owner.Name, p.Owner.Key == own, p.NameOf(own)
 	for _, who := range p.Identities {
@@ -133,7 +133,7 @@ func (m *teamView) read(v gateway.Visit, p *sharing.People) error {
 	return err
 }
 
-func (s *server) changeTeam(v gateway.Visit) (gateway.Answer, error) {
+func (s *server) changeTeam(v *gateway.Visit) (gateway.Answer, error) {
 	if err := s.checkOwner(v); err != nil {
 		return gateway.Answer{}, err
 	}
@@ -166,7 +166,7 @@ func (s *server) changeTeam(v gateway.Visit) (gateway.Answer, error) {
 }
 
 // changeFolder does what a form asks of a shared folder's people and requests.
-func changeFolder(v gateway.Visit, p *sharing.People) error {
+func changeFolder(v *gateway.Visit, p *sharing.People) error {
 	if err := p.CheckTakesRequests(); err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ type uploadView struct {
 	ReadOnly *gateway.Problem // why the caller cannot upload; nil if they can
 }
 
-func (s *server) uploadPage(v gateway.Visit) (gateway.Answer, error) {
+func (s *server) uploadPage(v *gateway.Visit) (gateway.Answer, error) {
 	b, err := findBranch(v, v.Param("branch"))
 	if err != nil {
 		return gateway.Answer{}, err
@@ -48,7 +48,7 @@ func (s *server) uploadPage(v gateway.Visit) (gateway.Answer, error) {
 
 // upload previews the changes that an uploaded file would make. If the request names the branch head that an
 // earlier preview returned, upload commits the file instead.
-func (s *server) upload(v gateway.Visit) (gateway.Answer, error) {
+func (s *server) upload(v *gateway.Visit) (gateway.Answer, error) {
 	b, err := findBranch(v, v.Param("branch"))
 	if err == nil {
 		err = checkRight(v, Change, b) // before the body is read
@@ -79,7 +79,7 @@ func (s *server) upload(v gateway.Visit) (gateway.Answer, error) {
 // uploadJob handles one upload request.
 type uploadJob struct {
 	*server
-	visit  gateway.Visit
+	visit  *gateway.Visit
 	branch ref.Branch
 	plan   *upload.Plan
 	base   *version            // nil unless the file has edits since a version

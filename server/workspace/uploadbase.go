@@ -257,7 +257,7 @@ func (j *uploadJob) findRenamedCopy(api repo.API) error {
 	return nil
 }
 
-func hasTable(v gateway.Visit, at object.Hash, name string) bool {
+func hasTable(v *gateway.Visit, at object.Hash, name string) bool {
 	if _, err := v.Block(at.String()); err != nil { // the caller may not read it
 		return false
 	}

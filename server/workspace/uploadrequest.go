@@ -44,7 +44,7 @@ type tableChoice struct {
 }
 
 // readChoices returns the choice that the request's parameters make, followed by those of "more".
-func readChoices(v gateway.Visit) ([]tableChoice, error) {
+func readChoices(v *gateway.Visit) ([]tableChoice, error) {
 	first := tableChoice{Sheet: v.Param("sheet"), Table: v.Param("table")}
 	if text := v.Param("header_row"); text != "" {
 		first.HeaderRow, _ = strconv.Atoi(text) // 0 for any other text
@@ -67,7 +67,7 @@ func readChoices(v gateway.Visit) ([]tableChoice, error) {
 	return append([]tableChoice{first}, more...), nil
 }
 
-func (c tableChoice) parse(v gateway.Visit) (t upload.Target, err error) {
+func (c tableChoice) parse(v *gateway.Visit) (t upload.Target, err error) {
 	t = upload.Target{Table: strings.TrimSpace(c.Table), Key: c.Key, Types: map[string]value.Type{}}
 	t.Reading = worktree.ReadSettings{
 		Sheet: c.Sheet, HeaderRow: max(c.HeaderRow, 0), Order: v.Param("dates"), Decimal: v.Param("decimal"), Encoding: v.Param("encoding"),
@@ -80,7 +80,7 @@ func (c tableChoice) parse(v gateway.Visit) (t upload.Target, err error) {
 	return t, nil
 }
 
-func readConflictChoices(v gateway.Visit) (upload.Choices, error) {
+func readConflictChoices(v *gateway.Visit) (upload.Choices, error) {
 	c := upload.Choices{
 		Mine: strings.Fields(v.Param("mine")), Theirs: strings.Fields(v.Param("theirs")), Others: tracking.Side(v.Param("others")),
 	}
@@ -90,7 +90,7 @@ func readConflictChoices(v gateway.Visit) (upload.Choices, error) {
 	return c, nil
 }
 
-func readMatch(v gateway.Visit) (importer.Match, error) {
+func readMatch(v *gateway.Visit) (importer.Match, error) {
 	m := importer.Match{OnlyUpdates: v.Param("only_update") == "true", UpdatesAll: v.Param("update_all") == "true"}
 	if json.Unmarshal([]byte(cmp.Or(v.Param("match"), "null")), &m.Columns) != nil {
 		return m, usageError("match cannot be read", `write it like ["name","room"]`)
@@ -101,7 +101,7 @@ func readMatch(v gateway.Visit) (importer.Match, error) {
 	return m, nil
 }
 
-func readUpload(v gateway.Visit, choices []tableChoice) (u upload.File, err error) {
+func readUpload(v *gateway.Visit, choices []tableChoice) (u upload.File, err error) {
 	if u.Name, err = v.RequireParam("name"); err != nil {
 		return u, err
 	}

@@ -51,7 +51,7 @@ func (x version) class() versionClass {
 	return versionClass{"downloads", 100} // they take no space
 }
 
-func versionsOf(v gateway.Visit, table string) versionList {
+func versionsOf(v *gateway.Visit, table string) versionList {
 	r := v.Repository().Inside()
 	if r.Opts.DerivedPath == "" || v.RequireSignIn() != nil {
 		return versionList{}

@@ -31,7 +31,7 @@ const Change gateway.Action = "change tables and branches"
 // Options configure the pages.
 type Options struct {
 	// As calls fn with an API that signs for the caller. command names the change in the operation log.
-	As func(v gateway.Visit, command string, fn func(repo.API) error) error
+	As func(v *gateway.Visit, command string, fn func(repo.API) error) error
 	// Clone describes the repository if the pages are served on its owner's machine. It is nil if a daemon
 	// serves them.
 	Clone *Clone
@@ -109,7 +109,7 @@ func (s *Service) Start(host service.Host) error {
 
 // Options returns the options of a daemon's pages.
 func (s *Service) Options(host service.Host) Options {
-	return Options{Locks: &s.locks, As: func(v gateway.Visit, command string, fn func(repo.API) error) error {
+	return Options{Locks: &s.locks, As: func(v *gateway.Visit, command string, fn func(repo.API) error) error {
 		return host.UseAPIAs(v.Context(), v.Who(), v.Name(), command, func(_ *repo.Repo, api repo.API) error { return fn(api) })
 	}}
 }

@@ -74,7 +74,7 @@ type record struct {
 
 // tableReader reads whole tables at one revision, and keeps the first error.
 type tableReader struct {
-	visit gateway.Visit
+	visit *gateway.Visit
 	at    string
 	err   error
 }
@@ -131,7 +131,7 @@ func (r record) term() int64 {
 
 // readEconomy reads the network's token supply, payments to delegates, fees and candidates from the default
 // branch. It returns nil if the network has no stakes, or the caller may not read them.
-func readEconomy(v gateway.Visit, n repo.NetworkInfo) (*economy, error) {
+func readEconomy(v *gateway.Visit, n repo.NetworkInfo) (*economy, error) {
 	home, may := v.Branch("")
 	if n.Settings.Governor != governorName || !may {
 		return nil, nil

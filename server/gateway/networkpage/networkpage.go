@@ -19,7 +19,7 @@ import (
 var files embed.FS
 
 // InfoFunc returns the status of the visited repository's network.
-type InfoFunc func(v gateway.Visit) (repo.NetworkInfo, error)
+type InfoFunc func(v *gateway.Visit) (repo.NetworkInfo, error)
 
 // Part returns the gateway's extension for showing a network: the network page, its navigation tab and its
 // API route.
@@ -31,14 +31,14 @@ func Part(ask InfoFunc) gateway.Part {
 	}
 }
 
-func isDelegated(v gateway.Visit) bool {
+func isDelegated(v *gateway.Visit) bool {
 	r := v.Repository()
 	return r != nil && !r.Inside().Capabilities().DecidesAlone
 }
 
 // visibleInfo returns the network's status without the branches and error details that the caller may not
 // see.
-func (ask InfoFunc) visibleInfo(v gateway.Visit) (repo.NetworkInfo, error) {
+func (ask InfoFunc) visibleInfo(v *gateway.Visit) (repo.NetworkInfo, error) {
 	n, err := ask(v)
 
 	n.Branches = slices.DeleteFunc(n.Branches, func(b repo.NetworkBranch) bool {
@@ -51,7 +51,7 @@ func (ask InfoFunc) visibleInfo(v gateway.Visit) (repo.NetworkInfo, error) {
 	return n, err
 }
 
-func (ask InfoFunc) route(v gateway.Visit) (gateway.Answer, error) {
+func (ask InfoFunc) route(v *gateway.Visit) (gateway.Answer, error) {
 	n, err := ask.visibleInfo(v)
 	if err != nil {
 		return gateway.Answer{}, err
@@ -72,7 +72,7 @@ type view struct {
 	SlotLength   time.Duration
 }
 
-func (ask InfoFunc) page(v gateway.Visit) (gateway.Answer, error) {
+func (ask InfoFunc) page(v *gateway.Visit) (gateway.Answer, error) {
 	n, err := ask.visibleInfo(v)
 	if err != nil {
 		return gateway.Answer{}, err

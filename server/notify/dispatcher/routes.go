@@ -20,7 +20,7 @@ func (s *Service) part() gateway.Part {
 		Routes: []gateway.Route{
 			{Name: "hooks", Handle: s.hooks},
 			{Name: "hooks", Post: true, Rest: true, Handle: s.changeHooks},
-			{Name: "hooks", Page: true, Handle: func(v gateway.Visit) (gateway.Answer, error) { return s.hooksPage(v, nil) }},
+			{Name: "hooks", Page: true, Handle: func(v *gateway.Visit) (gateway.Answer, error) { return s.hooksPage(v, nil) }},
 			{Name: "hooks", Page: true, Post: true, Rest: true, Handle: s.changeHooksByForm},
 
 			{Name: "watch", Handle: s.showWatch},
@@ -29,11 +29,11 @@ func (s *Service) part() gateway.Part {
 			{Name: "watch", Page: true, Post: true, Handle: s.watchByForm},
 		},
 		Tabs: []gateway.Tab{
-			{Title: "Watch", Page: "watch", Shown: func(v gateway.Visit) bool {
+			{Title: "Watch", Page: "watch", Shown: func(v *gateway.Visit) bool {
 				_, err := s.people.Caller(v)
 				return s.isMailEnabled() && err == nil
 			}},
-			{Title: "Webhooks", Page: "hooks", Shown: func(v gateway.Visit) bool { return s.people.CheckRepositoryAdmin(v) == nil }},
+			{Title: "Webhooks", Page: "hooks", Shown: func(v *gateway.Visit) bool { return s.people.CheckRepositoryAdmin(v) == nil }},
 		},
 		Files: files,
 	}
@@ -41,7 +41,7 @@ func (s *Service) part() gateway.Part {
 
 // syncToHeads reads the current branch heads of the repository that the request v is for, and returns a
 // function that passes them to State.Follow.
-func (s *Service) syncToHeads(v gateway.Visit) (follow func(*outbox.State), err error) {
+func (s *Service) syncToHeads(v *gateway.Visit) (follow func(*outbox.State), err error) {
 	err = s.host.Use(v.Context(), v.Name(), func(r *repo.Repo) error {
 		genesis, heads, err := readHeads(v.Context(), r)
 		follow = func(state *outbox.State) { state.Follow(genesis, heads) }
@@ -51,7 +51,7 @@ func (s *Service) syncToHeads(v gateway.Visit) (follow func(*outbox.State), err 
 }
 
 // read returns the outbox state of the visited repository.
-func (s *Service) read(v gateway.Visit) (*outbox.State, error) {
+func (s *Service) read(v *gateway.Visit) (*outbox.State, error) {
 	follow, err := s.syncToHeads(v)
 	if err != nil {
 		return nil, err
@@ -64,7 +64,7 @@ func (s *Service) read(v gateway.Visit) (*outbox.State, error) {
 }
 
 // edit applies fn to the stored notification state of the repository that the request v is about.
-func (s *Service) edit(v gateway.Visit, fn func(*outbox.State) error) error {
+func (s *Service) edit(v *gateway.Visit, fn func(*outbox.State) error) error {
 	follow, err := s.syncToHeads(v)
 	if err != nil {
 		return err
@@ -79,7 +79,7 @@ func (s *Service) edit(v gateway.Visit, fn func(*outbox.State) error) error {
 	return err
 }
 
-func (s *Service) hooksOf(v gateway.Visit) ([]outbox.HookJSON, error) {
+func (s *Service) hooksOf(v *gateway.Visit) ([]outbox.HookJSON, error) {
 	if err := s.people.CheckRepositoryAdmin(v); err != nil {
 		return nil, err
 	}
@@ -95,13 +95,13 @@ func (s *Service) hooksOf(v gateway.Visit) ([]outbox.HookJSON, error) {
 	return all, nil
 }
 
-func (s *Service) hooks(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) hooks(v *gateway.Visit) (gateway.Answer, error) {
 	all, err := s.hooksOf(v)
 	return gateway.JSON(gateway.List[outbox.HookJSON]{Items: all}), err
 }
 
 // hooksPage shows the webhooks. If added is not nil, it also shows that webhook's new secret.
-func (s *Service) hooksPage(v gateway.Visit, added *outbox.HookJSON) (gateway.Answer, error) {
+func (s *Service) hooksPage(v *gateway.Visit, added *outbox.HookJSON) (gateway.Answer, error) {
 	all, err := s.hooksOf(v)
 	if err != nil {
 		return gateway.Answer{}, err
@@ -114,7 +114,7 @@ func (s *Service) hooksPage(v gateway.Visit, added *outbox.HookJSON) (gateway.An
 }
 
 // applyHookRequest applies an administrator's change of the webhooks. The rest of the path names the action.
-func (s *Service) applyHookRequest(v gateway.Visit, read func(*outbox.Request) error) (h outbox.HookJSON, err error) {
+func (s *Service) applyHookRequest(v *gateway.Visit, read func(*outbox.Request) error) (h outbox.HookJSON, err error) {
 	if err := s.people.CheckRepositoryAdmin(v); err != nil {
 		return h, err
 	}
@@ -136,12 +136,12 @@ func (s *Service) applyHookRequest(v gateway.Visit, read func(*outbox.Request) e
 	return h, err
 }
 
-func (s *Service) changeHooks(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) changeHooks(v *gateway.Visit) (gateway.Answer, error) {
 	h, err := s.applyHookRequest(v, func(req *outbox.Request) error { return v.Decode(req) })
 	return gateway.JSON(h), err
 }
 
-func (s *Service) changeHooksByForm(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) changeHooksByForm(v *gateway.Visit) (gateway.Answer, error) {
 	form := v.Request().PostForm
 	h, err := s.applyHookRequest(v, func(req *outbox.Request) (err error) {
 		req.URL, req.Events, req.Branch = strings.TrimSpace(form.Get("url")), form["events"], ref.Name(strings.TrimSpace(form.Get("branch")))
@@ -170,7 +170,7 @@ type watchJSON struct {
 	Failing bool         `json:"failing"` // the last message could not be delivered
 }
 
-func (s *Service) watchOf(v gateway.Visit) (watchJSON, error) {
+func (s *Service) watchOf(v *gateway.Visit) (watchJSON, error) {
 	p, err := s.people.Caller(v)
 	if err != nil {
 		return watchJSON{}, err
@@ -187,12 +187,12 @@ func (s *Service) watchOf(v gateway.Visit) (watchJSON, error) {
 	return out, nil
 }
 
-func (s *Service) showWatch(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) showWatch(v *gateway.Visit) (gateway.Answer, error) {
 	w, err := s.watchOf(v)
 	return gateway.JSON(w), err
 }
 
-func (s *Service) watchPage(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) watchPage(v *gateway.Visit) (gateway.Answer, error) {
 	w, err := s.watchOf(v)
 	if err != nil {
 		return gateway.Answer{}, err
@@ -200,7 +200,7 @@ func (s *Service) watchPage(v gateway.Visit) (gateway.Answer, error) {
 	return v.Render(gateway.Page{Template: "watch", Title: "Watch", Main: w})
 }
 
-func (s *Service) setLevel(v gateway.Visit, level outbox.Level) error {
+func (s *Service) setLevel(v *gateway.Visit, level outbox.Level) error {
 	p, err := s.people.Caller(v)
 	if err != nil {
 		return err
@@ -208,7 +208,7 @@ func (s *Service) setLevel(v gateway.Visit, level outbox.Level) error {
 	return s.edit(v, func(state *outbox.State) error { return state.Watch(p.Name, level) })
 }
 
-func (s *Service) watch(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) watch(v *gateway.Visit) (gateway.Answer, error) {
 	var req struct {
 		Level outbox.Level `json:"level"`
 	}
@@ -221,7 +221,7 @@ func (s *Service) watch(v gateway.Visit) (gateway.Answer, error) {
 	return s.showWatch(v)
 }
 
-func (s *Service) watchByForm(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) watchByForm(v *gateway.Visit) (gateway.Answer, error) {
 	err := s.setLevel(v, outbox.Level(v.Request().PostForm.Get("level")))
 	return gateway.SeeOther(gateway.Link(v.Name(), "watch")), err
 }

@@ -28,11 +28,11 @@ type member struct {
 	NeedsLink  bool // the person has a key here, but no account with which to use a browser
 }
 
-func (s *Service) accessPage(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) accessPage(v *gateway.Visit) (gateway.Answer, error) {
 	return s.renderAccess(v, outcome{})
 }
 
-func (s *Service) renderAccess(v gateway.Visit, done outcome) (gateway.Answer, error) {
+func (s *Service) renderAccess(v *gateway.Visit, done outcome) (gateway.Answer, error) {
 	d, isAdmin, err := s.directoryOf(v)
 	if err != nil {
 		return gateway.Answer{}, err

@@ -38,7 +38,7 @@ func (s *Service) grantRoutes() []gateway.Route {
 
 // directoryOf returns the Directory of the visited repository, and whether the caller administers it. It
 // fails if the caller is not signed in.
-func (s *Service) directoryOf(v gateway.Visit) (d *directory.Directory, isAdmin bool, err error) {
+func (s *Service) directoryOf(v *gateway.Visit) (d *directory.Directory, isAdmin bool, err error) {
 	if err := v.RequireSignIn(); err != nil {
 		return nil, false, err
 	}
@@ -52,7 +52,7 @@ func (s *Service) directoryOf(v gateway.Visit) (d *directory.Directory, isAdmin 
 }
 
 // CheckRepositoryAdmin returns a refusal unless the caller administers the visited repository.
-func (s *Service) CheckRepositoryAdmin(v gateway.Visit) error {
+func (s *Service) CheckRepositoryAdmin(v *gateway.Visit) error {
 	_, isAdmin, err := s.directoryOf(v)
 	if err == nil && !isAdmin {
 		return errNotRepositoryAdmin(v.Who().Name)
@@ -77,7 +77,7 @@ func listGrants(d *directory.Directory) []grantJSON {
 	return all
 }
 
-func (s *Service) grants(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) grants(v *gateway.Visit) (gateway.Answer, error) {
 	d, isAdmin, err := s.directoryOf(v)
 	if err != nil {
 		return gateway.Answer{}, err
@@ -85,7 +85,7 @@ func (s *Service) grants(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.JSON(grantsJSON{Owner: d.Owner.Name, Grants: listGrants(d), Admin: isAdmin}), nil
 }
 
-func (s *Service) grant(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) grant(v *gateway.Visit) (gateway.Answer, error) {
 	var g grantJSON
 	if err := v.Decode(&g); err != nil {
 		return gateway.Answer{}, err
@@ -94,7 +94,7 @@ func (s *Service) grant(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.JSON(map[string]any{"block": block}), err
 }
 
-func (s *Service) grantByForm(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) grantByForm(v *gateway.Visit) (gateway.Answer, error) {
 	form := v.Request().PostForm
 	who := personname.Identity(strings.TrimSpace(form.Get("who")))
 	_, err := s.applyGrant(v, grantJSON{who, form.Get("may"), strings.TrimSpace(form.Get("branches"))})
@@ -102,7 +102,7 @@ func (s *Service) grantByForm(v gateway.Visit) (gateway.Answer, error) {
 }
 
 // applyGrant makes a grant, signed by the caller, and returns the block of the Directory that has it.
-func (s *Service) applyGrant(v gateway.Visit, req grantJSON) (object.Hash, error) {
+func (s *Service) applyGrant(v *gateway.Visit, req grantJSON) (object.Hash, error) {
 	d, isAdmin, err := s.directoryOf(v)
 	if err != nil {
 		return object.Hash{}, err

@@ -32,7 +32,7 @@ type outcome struct {
 }
 
 // inviteByForm makes the link that a form asks for. It returns an error only if the page cannot show it.
-func (s *Service) inviteByForm(v gateway.Visit) (outcome, error) {
+func (s *Service) inviteByForm(v *gateway.Visit) (outcome, error) {
 	caller, err := s.Caller(v)
 	if err != nil {
 		return outcome{}, err
@@ -66,7 +66,7 @@ func (o outcome) answerWith(a gateway.Answer, err error) (gateway.Answer, error)
 	return a, err
 }
 
-func (s *Service) inviteToRepository(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) inviteToRepository(v *gateway.Visit) (gateway.Answer, error) {
 	if err := s.CheckRepositoryAdmin(v); err != nil {
 		return gateway.Answer{}, err
 	}
@@ -78,7 +78,7 @@ func (s *Service) inviteToRepository(v gateway.Visit) (gateway.Answer, error) {
 }
 
 // inviteToHost handles the forms of the People page, and those of an Account page, which name their person.
-func (s *Service) inviteToHost(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) inviteToHost(v *gateway.Visit) (gateway.Answer, error) {
 	form := v.Request().PostForm
 	if name := form.Get("name"); form.Has("new") {
 		if err := s.checkIsNew(v, name); err != nil {
@@ -95,12 +95,12 @@ func (s *Service) inviteToHost(v gateway.Visit) (gateway.Answer, error) {
 	return done.answerWith(s.renderAccount(v, done.Typed.Name, accountView{outcome: done}))
 }
 
-func (o outcome) showOnPeople(s *Service, v gateway.Visit) (gateway.Answer, error) {
+func (o outcome) showOnPeople(s *Service, v *gateway.Visit) (gateway.Answer, error) {
 	return o.answerWith(s.renderPeople(v, o))
 }
 
 // checkIsNew keeps the form for a new person from making a link that signs in as a known one.
-func (s *Service) checkIsNew(v gateway.Visit, typed string) error {
+func (s *Service) checkIsNew(v *gateway.Visit, typed string) error {
 	if err := s.checkAdmin(v); err != nil {
 		return err
 	}
@@ -116,7 +116,7 @@ func (s *Service) checkIsNew(v gateway.Visit, typed string) error {
 		"choose another name; if they can no longer sign in, open their account below")
 }
 
-func (s *Service) withdraw(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) withdraw(v *gateway.Visit) (gateway.Answer, error) {
 	caller, err := s.Caller(v)
 	if err != nil {
 		return gateway.Answer{}, err
@@ -136,15 +136,17 @@ type joinView struct {
 	Warning    string
 }
 
-func (s *Service) joinPage(v gateway.Visit) (gateway.Answer, error) { return renderJoin(v, joinView{}) }
+func (s *Service) joinPage(v *gateway.Visit) (gateway.Answer, error) {
+	return renderJoin(v, joinView{})
+}
 
-func renderJoin(v gateway.Visit, m joinView) (gateway.Answer, error) {
+func renderJoin(v *gateway.Visit, m joinView) (gateway.Answer, error) {
 	a, err := v.Render(gateway.Page{Template: "join", Title: "Join", Main: m})
 	return outcome{Problem: m.Problem}.answerWith(a, err)
 }
 
 // join shows what a link offers. Only the button on that page uses the link up, which no preview presses.
-func (s *Service) join(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) join(v *gateway.Visit) (gateway.Answer, error) {
 	form := v.Request().PostForm
 	m := joinView{Link: strings.TrimSpace(form.Get("link")), Name: form.Get("name")}
 	link, _ := invite.ParseLink(m.Link)

@@ -32,8 +32,8 @@ func (s *Service) peopleRoutes() []gateway.Route {
 }
 
 // requireSignIn wraps a page so that an anonymous browser signs in first, and then returns to it.
-func (s *Service) requireSignIn(page func(gateway.Visit) (gateway.Answer, error)) func(gateway.Visit) (gateway.Answer, error) {
-	return func(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) requireSignIn(page func(*gateway.Visit) (gateway.Answer, error)) func(*gateway.Visit) (gateway.Answer, error) {
+	return func(v *gateway.Visit) (gateway.Answer, error) {
 		if s.hasProvider() && v.Who() == (object.Identity{}) {
 			return gateway.SeeOther("/signin?next=" + url.QueryEscape(v.Request().URL.RequestURI())), nil
 		}
@@ -43,7 +43,7 @@ func (s *Service) requireSignIn(page func(gateway.Visit) (gateway.Answer, error)
 
 // targetPerson returns the caller and the named person. An empty name means the caller. Only administrators
 // may name another person.
-func (s *Service) targetPerson(v gateway.Visit, name string) (caller, p *people.Person, err error) {
+func (s *Service) targetPerson(v *gateway.Visit, name string) (caller, p *people.Person, err error) {
 	if caller, err = s.Caller(v); err != nil || name == "" || strings.EqualFold(name, caller.Name) {
 		return caller, caller, err
 	}
@@ -57,7 +57,7 @@ func (s *Service) targetPerson(v gateway.Visit, name string) (caller, p *people.
 	return caller, p, err
 }
 
-func (s *Service) account(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) account(v *gateway.Visit) (gateway.Answer, error) {
 	_, p, err := s.targetPerson(v, v.Param("name"))
 	if err != nil {
 		return gateway.Answer{}, err
@@ -73,7 +73,7 @@ type listJSON struct {
 	Ledgers dirsync.Report      `json:"ledgers"`
 }
 
-func (s *Service) listPeople(v gateway.Visit) (listJSON, error) {
+func (s *Service) listPeople(v *gateway.Visit) (listJSON, error) {
 	if err := s.checkAdmin(v); err != nil {
 		return listJSON{}, err
 	}
@@ -90,14 +90,14 @@ func (s *Service) listPeople(v gateway.Visit) (listJSON, error) {
 	return out, err
 }
 
-func (s *Service) list(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) list(v *gateway.Visit) (gateway.Answer, error) {
 	all, err := s.listPeople(v)
 	return gateway.JSON(all), err
 }
 
 // teams lists the teams. Every person may call it, since anyone may need to grant a team access to a
 // repository.
-func (s *Service) teams(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) teams(v *gateway.Visit) (gateway.Answer, error) {
 	if _, err := s.Caller(v); err != nil {
 		return gateway.Answer{}, err
 	}
@@ -105,7 +105,7 @@ func (s *Service) teams(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.JSON(map[string]any{"teams": snapshot.TeamsJSON()}), err
 }
 
-func (s *Service) history(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) history(v *gateway.Visit) (gateway.Answer, error) {
 	if err := s.checkAdmin(v); err != nil {
 		return gateway.Answer{}, err
 	}
@@ -136,7 +136,7 @@ func parseNumber(name, typed string) (int, error) {
 // applyChange makes a change if the caller is authorized. Everyone manages their own keys, tokens and
 // sessions, and administrators manage everything else. Administrators cannot create a token for a person with
 // an account, since they could then sign as that person.
-func (s *Service) applyChange(v gateway.Visit, req people.Request) (people.Result, error) {
+func (s *Service) applyChange(v *gateway.Visit, req people.Request) (people.Result, error) {
 	req.Verb, req.WithToken = people.ChangeKind(v.Rest()), v.Token()
 	caller, err := s.Caller(v)
 	if err != nil {
@@ -163,7 +163,7 @@ func (s *Service) applyChange(v gateway.Visit, req people.Request) (people.Resul
 	return s.registry.Do(v.Context(), caller.Name, req)
 }
 
-func (s *Service) change(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) change(v *gateway.Visit) (gateway.Answer, error) {
 	var req people.Request
 	if err := v.RequireSignIn(); err != nil {
 		return gateway.Answer{}, err

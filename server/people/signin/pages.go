@@ -19,11 +19,11 @@ type listView struct {
 	HasProvider bool
 }
 
-func (s *Service) listPage(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) listPage(v *gateway.Visit) (gateway.Answer, error) {
 	return s.renderPeople(v, outcome{})
 }
 
-func (s *Service) renderPeople(v gateway.Visit, done outcome) (gateway.Answer, error) {
+func (s *Service) renderPeople(v *gateway.Visit, done outcome) (gateway.Answer, error) {
 	all, err := s.listPeople(v)
 	if err != nil {
 		return gateway.Answer{}, err
@@ -56,12 +56,12 @@ type accountView struct {
 	Secret         string              // a token that has just been made
 }
 
-func (s *Service) accountPage(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) accountPage(v *gateway.Visit) (gateway.Answer, error) {
 	return s.renderAccount(v, v.Param("name"), accountView{HasSignedOut: v.Param("done") == "signed-out"})
 }
 
 // renderAccount renders a person's account page. view has the result of the last form.
-func (s *Service) renderAccount(v gateway.Visit, name string, view accountView) (gateway.Answer, error) {
+func (s *Service) renderAccount(v *gateway.Visit, name string, view accountView) (gateway.Answer, error) {
 	caller, p, err := s.targetPerson(v, name)
 	if err != nil {
 		return gateway.Answer{}, err
@@ -85,7 +85,7 @@ func (s *Service) renderAccount(v gateway.Visit, name string, view accountView) 
 	return v.Render(page)
 }
 
-func (s *Service) changeByForm(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) changeByForm(v *gateway.Visit) (gateway.Answer, error) {
 	form := v.Request().PostForm
 	days, err := parseNumber("days", form.Get("days"))
 	if err != nil {

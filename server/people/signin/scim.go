@@ -26,7 +26,7 @@ func (s *Service) scimRoute() gateway.Route {
 		})
 	})
 
-	handle := func(v gateway.Visit) (gateway.Answer, error) {
+	handle := func(v *gateway.Visit) (gateway.Answer, error) {
 		if err := s.checkAdmin(v); err != nil {
 			return gateway.Answer{}, err
 		}

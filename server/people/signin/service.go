@@ -99,8 +99,8 @@ func (s *Service) startSignIn() (err error) {
 func (c *Config) hasProvider() bool { return c.OIDC.Issuer != "" || c.LDAP.URL != "" }
 
 func (s *Service) tabs() []gateway.Tab {
-	is := func(team string) func(v gateway.Visit) bool {
-		return func(v gateway.Visit) bool {
+	is := func(team string) func(v *gateway.Visit) bool {
+		return func(v *gateway.Visit) bool {
 			p, _ := s.Caller(v)
 			return p != nil && p.In(team)
 		}
@@ -145,7 +145,7 @@ func (s *Service) RecordRepository(ctx context.Context, by, repository, verb, wo
 
 // Caller returns the person who sent a request. It fails if the sender is anonymous, or is not an active
 // person in the registry.
-func (s *Service) Caller(v gateway.Visit) (*people.Person, error) {
+func (s *Service) Caller(v *gateway.Visit) (*people.Person, error) {
 	if err := v.RequireSignIn(); err != nil {
 		return nil, err
 	}
@@ -162,7 +162,7 @@ func (s *Service) Caller(v gateway.Visit) (*people.Person, error) {
 }
 
 // checkAdmin returns an error unless the caller manages people and teams.
-func (s *Service) checkAdmin(v gateway.Visit) error {
+func (s *Service) checkAdmin(v *gateway.Visit) error {
 	p, err := s.Caller(v)
 	if err == nil && !p.In(people.Admins) {
 		return errNotAdmin(p)

@@ -125,7 +125,7 @@ func (s *Service) endSessions(r *http.Request) error {
 }
 
 // signOut ends the sign-in of the caller's browser, or with the field "others" that of all their other ones.
-func (s *Service) signOut(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) signOut(v *gateway.Visit) (gateway.Answer, error) {
 	if !v.Request().PostForm.Has("others") {
 		if err := s.endSessions(v.Request()); err != nil {
 			return gateway.Answer{}, err

@@ -40,7 +40,7 @@ type signInView struct {
 }
 
 func (s *Service) signInRoutes() []gateway.Route {
-	page := func(name string, handle func(gateway.Visit) (gateway.Answer, error), params ...string) gateway.Route {
+	page := func(name string, handle func(*gateway.Visit) (gateway.Answer, error), params ...string) gateway.Route {
 		return gateway.Route{Name: name, Page: true, Host: true, Handle: handle, Params: params}
 	}
 	routes := []gateway.Route{page("signin", s.showSignIn, "next"), page("signin-token", askForToken)}
@@ -70,7 +70,7 @@ func localPath(next string) string {
 
 // origin returns the URL by which the request's browser reaches the host. Without signin_url the browser must
 // be on this machine, since passwords and cookies might otherwise travel unencrypted.
-func (s *Service) origin(v gateway.Visit) (string, error) {
+func (s *Service) origin(v *gateway.Visit) (string, error) {
 	if s.URL != "" {
 		return strings.TrimRight(s.URL, "/"), nil
 	}
@@ -86,7 +86,7 @@ func (s *Service) origin(v gateway.Visit) (string, error) {
 	return at.String(), nil
 }
 
-func (s *Service) showSignIn(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) showSignIn(v *gateway.Visit) (gateway.Answer, error) {
 	if v.Token() != "" && !s.hasProvider() {
 		return askForToken(v)
 	}
@@ -94,7 +94,7 @@ func (s *Service) showSignIn(v gateway.Visit) (gateway.Answer, error) {
 }
 
 // askToSignIn shows how to sign in, instead of a page that an anonymous caller may not see.
-func (s *Service) askToSignIn(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) askToSignIn(v *gateway.Visit) (gateway.Answer, error) {
 	page := signInView{Next: "/", IsNeeded: true}
 	if v.Request().Method != http.MethodPost {
 		page.Next = localPath(v.Request().URL.RequestURI())
@@ -102,7 +102,7 @@ func (s *Service) askToSignIn(v gateway.Visit) (gateway.Answer, error) {
 	return s.renderSignIn(v, http.StatusUnauthorized, page)
 }
 
-func (s *Service) renderSignIn(v gateway.Visit, status int, page signInView) (gateway.Answer, error) {
+func (s *Service) renderSignIn(v *gateway.Visit, status int, page signInView) (gateway.Answer, error) {
 	if _, err := s.origin(v); err != nil && s.hasProvider() {
 		return gateway.Answer{}, err
 	}
@@ -118,14 +118,14 @@ func (s *Service) renderSignIn(v gateway.Visit, status int, page signInView) (ga
 }
 
 // askForToken makes a browser ask for a token.
-func askForToken(v gateway.Visit) (gateway.Answer, error) {
+func askForToken(v *gateway.Visit) (gateway.Answer, error) {
 	if v.RequireSignIn() != nil {
 		return gateway.Answer{}, gateway.ErrAskForToken
 	}
 	return v.Render(gateway.Page{Template: "signin", Title: "Signed in"})
 }
 
-func (s *Service) redirectToProvider(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) redirectToProvider(v *gateway.Visit) (gateway.Answer, error) {
 	origin, err := s.origin(v)
 	if err != nil {
 		return gateway.Answer{}, err
@@ -140,7 +140,7 @@ func (s *Service) redirectToProvider(v gateway.Visit) (gateway.Answer, error) {
 	return a, nil
 }
 
-func (s *Service) handleCallback(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) handleCallback(v *gateway.Visit) (gateway.Answer, error) {
 	begun, _ := readCookie[attempt](s.cookies, v.Request(), attemptCookie) // without the cookie, Finish rejects any state
 	account, err := s.provider.Finish(v.Context(), begun.Attempt, v.Request().URL.Query())
 	if err != nil {
@@ -149,7 +149,7 @@ func (s *Service) handleCallback(v gateway.Visit) (gateway.Answer, error) {
 	return s.startSession(v, account, begun.Next)
 }
 
-func (s *Service) checkPassword(v gateway.Visit) (gateway.Answer, error) {
+func (s *Service) checkPassword(v *gateway.Visit) (gateway.Answer, error) {
 	if _, err := s.origin(v); err != nil {
 		return gateway.Answer{}, err
 	}
@@ -190,7 +190,7 @@ func (s *Service) reportFailure(err error) error {
 }
 
 // startSession begins the session of an account that a provider has vouched for.
-func (s *Service) startSession(v gateway.Visit, account people.Account, next string) (gateway.Answer, error) {
+func (s *Service) startSession(v *gateway.Visit, account people.Account, next string) (gateway.Answer, error) {
 	var p *people.Person
 	err := forbidden(fmt.Sprintf("%.80q is not in the group %s", account.Name, s.Require),
 		"ask your account administrator to add you to that group")
