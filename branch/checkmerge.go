@@ -129,15 +129,7 @@ func Horizon(b Block) (uint64, error) {
 	return millis, nil
 }
 
-// IsOpaque reports whether b, of edition 2 or later, increments a value, deletes a row or resolves a
-// conflict. Comparing values may not reveal such changes (+5 and -5 cancel), so a merge reads the
-// transactions of the target's opaque blocks, and can skip the others.
-func IsOpaque(b Block) bool {
-	_, has := object.FindExtension(b.Extensions, object.ExtensionOpaque)
-	return has
-}
-
-// checkOpaque checks that b's header has object.ExtensionOpaque (see IsOpaque) if and only if want is set.
+// checkOpaque checks that b's header has object.ExtensionOpaque if and only if want is set.
 func checkOpaque(b Block, want bool) error {
 	if data, has := object.FindExtension(b.Extensions, object.ExtensionOpaque); has != want || len(data) > 0 {
 		return fmt.Errorf("%w: its flag for added, deleted or resolved rows is wrong", FaultExtensionForm)

@@ -79,7 +79,7 @@ func (l *Ledger) FollowDirectory(ctx context.Context, w store.Writer, head, sour
 
 // isBranchOnly reports whether the header extension e is forbidden in a Directory block. A Directory block
 // may have only two extensions: its edition and, if it removes a grant or a setting, the opaque extension
-// (see IsOpaque).
+// (see object.ExtensionOpaque).
 func isBranchOnly(e object.Extension) bool {
 	return e.ID != object.ExtensionEdition && e.ID != object.ExtensionOpaque
 }

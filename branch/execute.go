@@ -104,7 +104,7 @@ type Executor struct {
 	checker        dtt.Checker
 	stage          *stage
 
-	isOpaque bool // see IsOpaque
+	isOpaque bool // see object.ExtensionOpaque
 	isTimed  bool // a call has read the block's height or time
 }
 

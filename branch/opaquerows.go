@@ -11,7 +11,7 @@ import (
 	"aergo/table/operation"
 )
 
-// An opaque block has changes that comparing values may not reveal (see IsOpaque). From edition 3 on, it
+// An opaque block has changes that comparing values may not reveal. From edition 3 on, it
 // lists the rows that its transactions operate on, so that a merge of other rows need not read the block.
 // Merged transactions are left out: the blocks that ran them first are ancestors of the merge, and list their
 // rows.

@@ -85,10 +85,6 @@ type Reconciliation struct {
 
 	// The following fields are used only in edition 1.
 
-	// Decides is set if the merge resolves conflicts of the target, even if it brings no transaction.
-	Decides bool
-	// Kept are transactions that the target had excluded and excludes again.
-	Kept []object.Selection
 	// Again lists the transactions that the target had excluded and now applies, since the source has
 	// resolved their conflicts.
 	Again []Span

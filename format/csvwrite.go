@@ -45,7 +45,7 @@ func NewCSVWriter(w io.Writer, columns []Column, opt CSVOptions) (RowWriter, err
 	if err != nil {
 		return nil, err
 	}
-	c := &csvWriter{lines: l}
+	c := &csvWriter{}
 	c.queue = inorder.New(l.encodeBatch, c.write)
 	enc, _, err := encodingOf(opt.Dialect.Encoding)
 	if err != nil {
@@ -63,9 +63,8 @@ func NewCSVWriter(w io.Writer, columns []Column, opt CSVOptions) (RowWriter, err
 type csvWriter struct {
 	w       *bufio.Writer
 	encoded *transform.Writer // encoder below w; nil for UTF-8
-	lines   *csvLineEncoder
-	written int       // bytes of rows written so far
-	batch   *csvBatch // the batch being filled
+	written int               // bytes of rows written so far
+	batch   *csvBatch         // the batch being filled
 	queue   *inorder.Queue[*csvBatch]
 	free    []*csvBatch
 	err     error

@@ -82,12 +82,12 @@ func (t *Table) DescribeLine(i int) string {
 
 // duplicateError returns the error for a key that occurs twice. line is the line number of the repetition,
 // and first is the line number of the earlier occurrence.
-func (t *Table) duplicateError(line, first int, key, more string) error {
+func (t *Table) duplicateError(line, first int, key string) error {
 	if t.parts == nil {
-		return &Error{Line: line, Err: NewError(ErrDuplicate, "key %s is already on line %d%s", key, first, more)}
+		return &Error{Line: line, Err: NewError(ErrDuplicate, "key %s is already on line %d", key, first)}
 	}
 	name, line := t.locateLine(line)
 	other, first := t.locateLine(first)
 	return fmt.Errorf("%s: %w",
-		name, &Error{Line: line, Err: NewError(ErrDuplicate, "key %s is already on line %d of %s%s", key, first, other, more)})
+		name, &Error{Line: line, Err: NewError(ErrDuplicate, "key %s is already on line %d of %s", key, first, other)})
 }

@@ -76,7 +76,7 @@ func memberNames(text []byte) (names []string, err error) {
 	jsonscan.BlankCommas(text)
 	text, _ = jsonscan.DropRepeated(text)
 	text, _ = jsonscan.RoundTiny(text)
-	text, _ = jsonscan.FoldDeep(text)
+	text = jsonscan.FoldDeep(text)
 	fields, err := value.ParseJSONObject(text)
 	for _, f := range fields {
 		names = append(names, f.Name)

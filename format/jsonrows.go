@@ -58,7 +58,7 @@ func ReadJSON(r io.Reader, opt Options) (*Table, error) {
 			}
 		}
 		if errors.Is(err, value.ErrLimit) {
-			text, _ = jsonscan.FoldDeep(text)
+			text = jsonscan.FoldDeep(text)
 			err = j.readRow(text, at)
 		}
 		if errors.Is(err, value.ErrRange) {

@@ -22,7 +22,7 @@ func (t *Table) Sort() error {
 	t.dialect.Unsorted = t.dialect.Unsorted || sorted
 	var all errorList
 	for _, d := range duplicates {
-		if err := all.add(t.duplicateError(d.Line, d.First, describeKey(d.Key), "")); err != nil {
+		if err := all.add(t.duplicateError(d.Line, d.First, describeKey(d.Key))); err != nil {
 			return err
 		}
 	}

@@ -243,7 +243,7 @@ func (d *faultHarness) observe(fs billy.Filesystem) (string, error) {
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(&out, "%v\n%v\n%v\n%v\n", branches, tags, remotes, r.Lacking())
+		fmt.Fprintf(&out, "%v\n%v\n%v\n%v\n", branches, tags, remotes, r.Inside().Partial())
 		for e, err := range r.Operations(ctx) {
 			if err != nil {
 				return err

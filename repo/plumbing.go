@@ -67,12 +67,6 @@ var (
 	ErrDetached = plumbing.ErrDetached
 )
 
-// Lacking describes which part of the history this partial clone holds. It returns nil if the clone is
-// complete.
-func (r *Repo) Lacking() *Partial {
-	return r.in.Partial()
-}
-
 // IsLacking reports whether an error is about data that a partial clone lacks.
 func IsLacking(err error) bool {
 	return plumbing.IsLacking(err)

@@ -74,7 +74,7 @@ func TestPruneByAge(t *testing.T) {
 	countUp(t, r, "a", 7, 8)
 
 	req := repo.PruneRequest{Keep: repo.Retention{Age: 72 * time.Hour}}
-	if p, err := r.Prune(t.Context(), req); err != nil || p.Commits != 0 || r.Lacking() != nil {
+	if p, err := r.Prune(t.Context(), req); err != nil || p.Commits != 0 || r.Inside().Partial() != nil {
 		t.Fatalf("nothing is that old: %+v, %v", p, err)
 	}
 	_, err := r.Prune(t.Context(), repo.PruneRequest{})
@@ -82,7 +82,7 @@ func TestPruneByAge(t *testing.T) {
 		t.Error("an empty request prunes")
 	}
 	req.Keep.Age, req.DryRun = 24*time.Hour, true
-	if p, err := r.Prune(t.Context(), req); err != nil || p.Commits != 7 || r.Lacking() != nil {
+	if p, err := r.Prune(t.Context(), req); err != nil || p.Commits != 7 || r.Inside().Partial() != nil {
 		t.Fatalf("dry run: %+v, %v", p, err)
 	}
 
@@ -110,8 +110,8 @@ func TestPruneByAge(t *testing.T) {
 	}
 	_, err = r.Deepen(t.Context(), repo.DeepenRequest{Remote: "archive", Depth: repo.Unshallow})
 	must.Do(t, err)
-	if r.Lacking() != nil || repotest.Sound(t, r).Blocks != 9 {
-		t.Errorf("it still lacks %+v", r.Lacking())
+	if r.Inside().Partial() != nil || repotest.Sound(t, r).Blocks != 9 {
+		t.Errorf("it still lacks %+v", r.Inside().Partial())
 	}
 }
 

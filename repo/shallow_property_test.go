@@ -109,7 +109,7 @@ func checkPartialCloneHistories(t *testing.T, histories uint64) {
 			_, err := r.Deepen(t.Context(), repo.DeepenRequest{Depth: repo.Unshallow})
 			must.Do(t, err)
 			checkSameBranches(t, up, r)
-			if v := repotest.Sound(t, r); v.Beyond != 0 || v.Blocks < whole.Blocks || r.Lacking() != nil {
+			if v := repotest.Sound(t, r); v.Beyond != 0 || v.Blocks < whole.Blocks || r.Inside().Partial() != nil {
 				t.Errorf("in the end: verified %+v, of all %+v", v, whole)
 			}
 		}

@@ -94,7 +94,7 @@ func (s *shallowTeam) step() {
 			_, err = r.ReplayExcluded(ctx, newest, "")
 		}
 	}
-	switch isShallow := r.Lacking() != nil; {
+	switch isShallow := r.Inside().Partial() != nil; {
 	case isShallow && s.exempt.Allows("a step that lacks history", 5, errors.Is(err, repo.ErrBeyond)),
 		what == "cross" && s.exempt.Allows("a pull from a clone that lacks history", 5, errors.Is(err, repo.ErrRemotePartial)):
 		s.counts[what+" lacks"]++

@@ -80,13 +80,13 @@ func TestShallowCloneCanPullPushAndDeepen(t *testing.T) {
 		}
 		_, err = r.Deepen(t.Context(), repo.DeepenRequest{Depth: repo.Unshallow})
 		must.Do(t, err)
-		if v := repotest.Sound(t, r); v.Beyond != 0 || r.Lacking() != nil {
-			t.Errorf("verified %+v, lacks %+v", v, r.Lacking())
+		if v := repotest.Sound(t, r); v.Beyond != 0 || r.Inside().Partial() != nil {
+			t.Errorf("verified %+v, lacks %+v", v, r.Inside().Partial())
 		}
 		repotest.WantField(t, r, "k0", "n", "100")
 		_, err = r.Undo(t.Context())
 		must.Do(t, err)
-		if r.Lacking() == nil {
+		if r.Inside().Partial() == nil {
 			t.Error("an undone fetch has not put the boundary back")
 		}
 		repotest.Sound(t, r)

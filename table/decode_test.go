@@ -241,11 +241,11 @@ func TestInferChoosesTypeThatPreservesEveryCell(t *testing.T) {
 			}
 		}
 	}
-	g := value.NewColumnGuess("NULL", true)
-	for _, cell := range []string{"NULL", "5", "NULL"} {
+	var g value.ColumnGuess
+	for _, cell := range []string{"", "5", ""} {
 		g.Observe([]byte(cell))
 	}
 	if g.Type() != value.TypeInteger {
-		t.Errorf("with nulls it is %v", g.Type())
+		t.Errorf("with empty cells it is %v", g.Type())
 	}
 }

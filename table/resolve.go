@@ -20,9 +20,6 @@ import (
 // about deleted rows or other operations on whole rows, which have no single field to decide. Nor is it asked
 // about exact and forced operations, which are meant literally.
 
-// MaxReasonBytes is the maximum length of a resolver's reason for an exclusion.
-const MaxReasonBytes = object.MaxReasonBytes
-
 // resolvedArg is the resolver's replacement for the value of op.Fields[index].
 type resolvedArg struct {
 	index int

@@ -334,8 +334,8 @@ func TestReasonsAreCutAtACharacter(t *testing.T) {
 		must.Do(t, err)
 		found := string(out.Exclusion.Found)
 		last, _ := utf8.DecodeRuneInString(reason[len(found)%len(reason):])
-		if !strings.HasPrefix(reason, found) || len(found) > MaxReasonBytes || !utf8.ValidString(found) ||
-			len(found) < len(reason) && len(found)+utf8.RuneLen(last) <= MaxReasonBytes {
+		if !strings.HasPrefix(reason, found) || len(found) > object.MaxReasonBytes || !utf8.ValidString(found) ||
+			len(found) < len(reason) && len(found)+utf8.RuneLen(last) <= object.MaxReasonBytes {
 			t.Errorf("%d bytes became %d: %q", len(reason), len(found), found)
 		}
 	}

@@ -37,11 +37,11 @@ func (e *edits) amendments() (before, after form.Amendments) {
 func (fp *formPlanner) planTextForm(ctx context.Context, p *plan, e *edits, req Request) (put table.Spec, next record.Form, err error) {
 	shared, damage := fp.tracking.Form(ctx, p.Path)
 	if damage != nil || req.Form != "" || !e.hasNewForm || fp.tracking.HasPendingTemplate(ctx, p.Path) {
-		return fp.planWholeForm(ctx, p, e, req)
+		return fp.planWholeForm(p, e, req)
 	}
 	before, after := e.amendments()
 	if len(after) == 0 || len(after)+len(shared.Amendments) > maxAmendments {
-		return fp.planWholeForm(ctx, p, e, req)
+		return fp.planWholeForm(p, e, req)
 	}
 
 	put = importer.TrackingPut(p.Path)

@@ -98,7 +98,7 @@ func (fp *formPlanner) planForm(ctx context.Context, p *plan, e *edits, req Requ
 
 // planWholeForm returns the put operation that stores a file's whole form in the repository for all clones,
 // and the state of the form afterwards.
-func (fp *formPlanner) planWholeForm(_ context.Context, p *plan, e *edits, req Request) (put table.Spec, after record.Form, err error) {
+func (fp *formPlanner) planWholeForm(p *plan, e *edits, req Request) (put table.Spec, after record.Form, err error) {
 	if req.Form != tracking.Mine && fp.tracking.HasNewerForm(p.Path, p.state) {
 		return put, after, fmt.Errorf("%s: %w", p.Path, tracking.ErrForm)
 	}

@@ -78,7 +78,6 @@ func (c Consistency) Verify(now LogHead) error {
 type Contradiction struct {
 	Kind     error // ErrRolledBack or ErrSplit
 	Old, New LogHead
-	Then     Consistency // proof of the longer log at the shorter log's size; zero if the sizes are equal or no proof was given
 }
 
 func (c *Contradiction) Error() string {
@@ -114,9 +113,9 @@ func Compare(old, now LogHead, c Consistency) error {
 	}
 	switch {
 	case c.Then.Root != shorter.Root:
-		return &Contradiction{Kind: ErrSplit, Old: old, New: now, Then: c}
+		return &Contradiction{Kind: ErrSplit, Old: old, New: now}
 	case now.Size < old.Size:
-		return &Contradiction{Kind: ErrRolledBack, Old: old, New: now, Then: c}
+		return &Contradiction{Kind: ErrRolledBack, Old: old, New: now}
 	}
 	return nil
 }

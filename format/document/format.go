@@ -67,7 +67,6 @@ func Read(syntax Syntax, text []byte, opt format.Options) (*format.Table, error)
 type Location struct {
 	Sheet    string
 	IDColumn string // column for the rows' IDs; empty if the rows are list items
-	Rows     int
 }
 
 // Locate finds the rows of a document.
@@ -79,7 +78,7 @@ func Locate(syntax Syntax, text []byte, opt format.Options) (Location, error) {
 	if err != nil {
 		return Location{}, err
 	}
-	at := Location{Sheet: f.sheet(), Rows: len(f.rows.entries)}
+	at := Location{Sheet: f.sheet()}
 	if f.hasIDs() {
 		at.IDColumn = f.key[0]
 	}

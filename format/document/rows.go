@@ -250,7 +250,7 @@ func (f *file) fieldsOf(row *entry) ([]value.Field, error) {
 		}
 	}
 	if len(nested.entries) > 0 { // the reader of JSON knows how paths and lists are stored
-		text, _ := jsonscan.FoldDeep(appendJSON(nil, &nested))
+		text := jsonscan.FoldDeep(appendJSON(nil, &nested))
 		more, err := value.ParseJSONObject(text)
 		if err != nil {
 			return nil, errorAt(f.text, row.from, format.ErrSyntax, "%v", err)

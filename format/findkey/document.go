@@ -56,7 +56,7 @@ func checkIDsAreInUTF8(formatName string, data []byte, opt format.Options) error
 
 // findByID returns the result for a document whose rows are stored by id.
 func findByID(formatName string, data []byte, opt format.Options, at document.Location) (Result, error) {
-	out := Result{Key: at.IDColumn, Sheet: at.Sheet, Named: true, Rows: at.Rows}
+	out := Result{Key: at.IDColumn, Sheet: at.Sheet, Named: true}
 	if !opt.Lenient {
 		return out, nil
 	}

@@ -25,9 +25,8 @@ import (
 type Result struct {
 	Key     string // hiddenkey.Column if no column fits
 	Sheet   string // the sheet with the table, in a workbook or a document
-	Rows    int
-	IsGuess bool // the column merely happens to be unique, unlike the ids of rows that are stored by id
-	Named   bool // the column's name suggests a key
+	IsGuess bool   // the column merely happens to be unique, unlike the ids of rows that are stored by id
+	Named   bool   // the column's name suggests a key
 	// Note is an optional message for the user, such as why a column whose name suggests a key was rejected.
 	Note string
 
@@ -98,7 +97,7 @@ func findInSheet(formatName string, data []byte, opt format.Options, tableName s
 	}
 
 	names := namesOf(t, data, header == nil && (formatName == "" || formats.IsJSON(formatName)))
-	out := Result{Key: hiddenkey.Column, Sheet: opt.Sheet, Rows: t.Len(), cells: len(names) * t.Len()}
+	out := Result{Key: hiddenkey.Column, Sheet: opt.Sheet, cells: len(names) * t.Len()}
 	if len(t.Members()) > 1 {
 		out.Sheet = t.Members()[0]
 	}

@@ -12,11 +12,10 @@ import (
 // holds no values of its tables. There are two exceptions: a hyperlink may still contain a former value of
 // its row, and the form may hold a sheet's cells from before the sheet became a table.
 type Search struct {
-	kind    workbook.Format
-	current *Form
-	sheet   string // the ID of the table's sheet
-	key     string
-	values  []string
+	kind   workbook.Format
+	sheet  string // the ID of the table's sheet
+	key    string
+	values []string
 }
 
 // NewSearch returns a search for values of the row of tableName whose encoded key is tuple. It returns nil if
@@ -33,7 +32,7 @@ func NewSearch(path string, current *Form, main, tableName string, tuple []byte,
 		return nil
 	}
 	key, _ := workbook.KeyName(tuple) // a damaged key has no links
-	return &Search{kind: kind, current: current, sheet: m.Outline.SheetID(m.TableSheets()[i+1]), key: key, values: values}
+	return &Search{kind: kind, sheet: m.Outline.SheetID(m.TableSheets()[i+1]), key: key, values: values}
 }
 
 // IsRowLink reports whether the named field of a stored form holds a hyperlink of a cell in the row that s

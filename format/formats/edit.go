@@ -179,11 +179,11 @@ func Workbook(name string) (workbook.Format, error) {
 
 // Fill returns a writer that builds a workbook from a table and a form, which is a workbook stripped of its
 // table's values. Existing rows keep their positions, new rows follow them, and columns are added and removed
-// to match the table. renamed maps column names in the form to the current names.
-func Fill(name string, out io.Writer, form []byte, t format.Output, renamed map[string]string) (format.RowWriter, error) {
+// to match the table.
+func Fill(name string, out io.Writer, form []byte, t format.Output) (format.RowWriter, error) {
 	f, ok := formatAs[workbook.Format](name)
 	if !ok {
 		return nil, notEditableError(name)
 	}
-	return f.Fill(out, form, t, renamed)
+	return f.Fill(out, form, t, nil)
 }

@@ -99,6 +99,6 @@ func (e *editor) fieldsOf(text []byte) ([]value.Field, error) {
 // parseFields returns the fields of a JSON object, as the file's reader finds them.
 func parseFields(object []byte) ([]value.Field, error) {
 	object, _ = jsonscan.RoundTiny(object)
-	object, _ = jsonscan.FoldDeep(object)
+	object = jsonscan.FoldDeep(object)
 	return value.ParseJSONObject(object)
 }

@@ -11,9 +11,8 @@ import (
 // containers is stored as a record with its JSON text: {"$json":"[[1]]"}.
 const foldedPrefix = `{"$json":`
 
-// FoldDeep returns the JSON object of a row with its overly deep parts folded, and reports whether it had
-// any.
-func FoldDeep(row []byte) (folded []byte, ok bool) {
+// FoldDeep returns the JSON object of a row with its overly deep parts folded.
+func FoldDeep(row []byte) (folded []byte) {
 	done, depth := 0, 0 // objects outside lists do not count, since their members become columns
 	for i := 0; i < len(row); i++ {
 		switch c := row[i]; {
@@ -29,7 +28,7 @@ func FoldDeep(row []byte) (folded []byte, ok bool) {
 			var compact bytes.Buffer
 			n, _ := b.Scan(row[i:])
 			if json.Compact(&compact, row[i:i+n]) != nil {
-				return row, false
+				return row
 			}
 			if hasContainer(row[i+1 : i+n]) {
 				folded = append(append(folded, row[done:i]...), foldedPrefix...)
@@ -39,9 +38,9 @@ func FoldDeep(row []byte) (folded []byte, ok bool) {
 		}
 	}
 	if done == 0 {
-		return row, false
+		return row
 	}
-	return append(folded, row[done:]...), true
+	return append(folded, row[done:]...)
 }
 
 func hasContainer(text []byte) bool {
@@ -86,7 +85,7 @@ func UnfoldDeep(text []byte) []byte {
 		return text
 	}
 	out = append(out, rest...)
-	if again, _ := FoldDeep(out); !bytes.Equal(again, text) { // the user has a member of that name
+	if again := FoldDeep(out); !bytes.Equal(again, text) { // the user has a member of that name
 		return text
 	}
 	return out

@@ -21,7 +21,7 @@ func NewWriter(f format.Format, out io.Writer, t format.Output) (format.RowWrite
 	return Hide(t, func(t format.Output) (format.RowWriter, error) {
 		if columns, err := t.Columns(); err == nil && len(format.KeyNames(columns)) == 0 && t.Before != nil {
 			if form := clearWorkbook(f.Name(), t, columns); form != nil {
-				return formats.Fill(f.Name(), out, form, t, nil)
+				return formats.Fill(f.Name(), out, form, t)
 			}
 		}
 		return f.NewWriter(out, t)

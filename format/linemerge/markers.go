@@ -20,9 +20,9 @@ const MarkerSize = 7
 
 // Markers says how to show conflicts. Each field has a default.
 type Markers struct {
-	Size               int
-	Style              Style
-	Ours, Base, Theirs string // the labels
+	Size         int
+	Style        Style
+	Ours, Theirs string // the labels
 }
 
 // Marked returns the merged text, with both sides of each conflict between markers.
@@ -41,7 +41,7 @@ func (r Result) Marked(m Markers) []byte {
 		}
 		section("<", " "+cmp.Or(m.Ours, "ours"), c.Ours)
 		if m.Style == Diff3 || m.Style == ZDiff3 {
-			section("|", " "+cmp.Or(m.Base, "base"), c.Base)
+			section("|", " base", c.Base)
 		}
 		section("=", "", c.Theirs)
 		section(">", " "+cmp.Or(m.Theirs, "theirs"), nil)

@@ -36,7 +36,7 @@ var errNotAdoptable = errors.New("the sides do not work apart")
 
 // maxNamedRows is the largest number of rows that are looked up individually in the target's history, to
 // check whether a merge can simply copy the source's rows. With more rows, the check reads the headers of all
-// blocks that increment, delete or resolve a conflict (see [branch.IsOpaque]).
+// blocks that increment, delete or resolve a conflict (see object.ExtensionOpaque).
 const maxNamedRows = 1024
 
 // adopter checks whether the incoming transactions of a merge would have the same effects on the target as

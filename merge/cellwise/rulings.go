@@ -42,7 +42,6 @@ type rowSplit struct {
 type step struct {
 	tx     *incomingTx
 	effect execution.FieldEffect
-	op     *operation.Op
 	seen   []byte // hash of the value that the author saw
 }
 
@@ -150,14 +149,14 @@ func (s *rowSplit) steps(fields map[string][]byte) map[string][]step {
 			named := map[string]bool{}
 			for j := range op.Fields {
 				f := &op.Fields[j]
-				named[f.Name], out[f.Name] = true, append(out[f.Name], step{t, fieldEffect(op, f), op, f.Seen})
+				named[f.Name], out[f.Name] = true, append(out[f.Name], step{t, fieldEffect(op, f), f.Seen})
 			}
 			if s.from == nil || op.Code != operation.Replace && !op.MakesRow() {
 				continue
 			}
 			for name := range fields {
 				if !named[name] && s.merged.Cells[name] != nil && s.merged.Cells[name].Shown() == nil {
-					out[name] = append(out[name], step{tx: t, effect: setEffect(name, nil), op: op})
+					out[name] = append(out[name], step{tx: t, effect: setEffect(name, nil)})
 				}
 			}
 		}

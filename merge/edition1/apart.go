@@ -96,7 +96,6 @@ func (r *comparison) findDecisions(ctx context.Context) error {
 				if err != nil {
 					return err
 				}
-				r.sourceDecided = r.sourceDecided || side.ID == r.source.ID && len(cells) > 0
 				for _, c := range cells {
 					if (row == "" || row == c.Key) && !r.called.has(c.Key) {
 						r.cell(c)

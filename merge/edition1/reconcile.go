@@ -37,7 +37,6 @@ type comparison struct {
 	apart          map[string]map[string]*cellHistory // cells with a base of their own, by row and field
 	common         *baseFinder
 	remaining      map[conflictsv1.CellTx][]conflictsv1.Cell // cache of remainingCells, by cell and head
-	sourceDecided  bool                                      // the source has decided disputes since the common state
 }
 
 // cellHistory describes a cell that cannot be compared with the ordinary merge base, because the cell has an
@@ -176,12 +175,8 @@ func (r *comparison) compareRows(
 		}
 	}
 	for i := range r.again {
-		switch x := rulings[i]; {
-		case x == nil:
-		case len(x.Effects) > 0:
+		if rulings[i] != nil && len(rulings[i].Effects) > 0 {
 			out.Again = append(out.Again, r.again[i])
-		case len(x.Left) > 0:
-			out.Kept = append(out.Kept, object.Selection{Batch: r.again[i].Batch.ID, First: r.again[i].First, Count: 1})
 		}
 	}
 	return out, r.updateDisputes(ctx, keys, ours, mode == object.ModeOurs || mode == object.ModeTheirs, disputes, out)
@@ -287,9 +282,6 @@ func (r *comparison) updateDisputes(
 	}
 	slices.SortFunc(out.Decided, conflictsv1.CellTx.Compare)
 	slices.SortFunc(out.Passed, conflictsv1.CellTx.Compare)
-	out.Decides = r.sourceDecided || len(out.Decided)+len(out.Over) > 0 || slices.ContainsFunc(out.Passed, func(p conflictsv1.CellTx) bool {
-		return !slices.ContainsFunc(r.open, func(d branch.Dispute) bool { return d.Cell() == p.Cell })
-	})
 	return r.adoptDecisions(ctx, keys, out)
 }
 

@@ -120,11 +120,12 @@ func (n *Namer) HidesKey(ctx context.Context, tableName string) bool {
 	return schema != nil && hiddenkey.Is(schema.Key)
 }
 
-// RowName returns what people call a row. If the revision lacks the row, the fields name it.
-func (n *Namer) RowName(ctx context.Context, tableName string, key []rowkey.Component, fields []value.Field) rowname.Name {
+// RowName returns what people call a row.
+func (n *Namer) RowName(ctx context.Context, tableName string, key []rowkey.Component) rowname.Name {
 	if name, ok := n.findAhead(ctx, tableName, key); ok {
 		return name
 	}
+	var fields []value.Field
 	if row, err := n.rows.Get(ctx, tableName, keytext.Format(key), n.rev); err == nil {
 		fields = row.Fields
 	}

@@ -51,7 +51,7 @@ func TestManyRowsAreNamedByAScan(t *testing.T) {
 	names := NewNamer(rows, "")
 	for i := range rows.rows {
 		key := fmt.Sprintf("%07d", i)
-		if got := names.RowName(t.Context(), "t", []rowkey.Component{rowkey.Text(key)}, nil); got.WithKey() != key+" (row "+key+")" {
+		if got := names.RowName(t.Context(), "t", []rowkey.Component{rowkey.Text(key)}); got.WithKey() != key+" (row "+key+")" {
 			t.Fatalf("row %d is called %s", i, got.WithKey())
 		}
 	}

@@ -166,7 +166,7 @@ func (j *job) eraseNamed(ctx context.Context, req Request) error {
 		if err != nil {
 			return Target{}, err
 		}
-		k, _, err := query.ParseKeyAt(ctx, r, now, req.Table, req.Key)
+		k, _, err := query.ParseKeyAt(ctx, now, req.Table, req.Key)
 		if err != nil {
 			return Target{}, err
 		}

@@ -128,7 +128,7 @@ func (v Proofs) proveRows(ctx context.Context, l *branch.Ledger, req ProofReques
 // selectRows sets the key or the range of p from req, and returns the selected keys as a range.
 func (v Proofs) selectRows(ctx context.Context, s query.Snapshot, p *lightclient.Proof, req ProofRequest) (link.Range, error) {
 	if !req.IsRange {
-		_, comps, err := query.ParseKeyAt(ctx, v.repo, s, p.Table, req.Key)
+		_, comps, err := query.ParseKeyAt(ctx, s, p.Table, req.Key)
 		if err == nil {
 			p.Key, err = rowkey.Encode(comps...)
 		}

@@ -53,7 +53,7 @@ func History(ctx context.Context, r *plumbing.Repository, tableName, key, at str
 	if err != nil {
 		return err
 	}
-	k, _, err := ParseKeyAt(ctx, r, s, tableName, key)
+	k, _, err := ParseKeyAt(ctx, s, tableName, key)
 	if err != nil {
 		return err
 	}

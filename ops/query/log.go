@@ -274,7 +274,7 @@ func scopeOf(ctx context.Context, r *plumbing.Repository, req LogRequest) (scope
 		return scope{}, err
 	}
 	if req.Key != "" {
-		k, _, err := ParseKeyAt(ctx, r, s, id, req.Key)
+		k, _, err := ParseKeyAt(ctx, s, id, req.Key)
 		return rowScope(k), err
 	}
 

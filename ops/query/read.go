@@ -174,7 +174,7 @@ func Get(ctx context.Context, r *plumbing.Repository, tableName, key, at string)
 	if err != nil {
 		return Row{}, err
 	}
-	k, comps, err := ParseKeyAt(ctx, r, s, id, key)
+	k, comps, err := ParseKeyAt(ctx, s, id, key)
 	if err != nil {
 		return Row{}, err
 	}
@@ -199,7 +199,7 @@ func Get(ctx context.Context, r *plumbing.Repository, tableName, key, at string)
 
 // ParseKeyAt parses a key in text form, and returns its state key and components. If a row exists under an
 // equivalent spelling, the result is that row's key. Otherwise it is the key that a new row would get.
-func ParseKeyAt(ctx context.Context, r *plumbing.Repository, s Snapshot, tableName, key string) ([]byte, []rowkey.Component, error) {
+func ParseKeyAt(ctx context.Context, s Snapshot, tableName, key string) ([]byte, []rowkey.Component, error) {
 	view := branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree)
 	sc := NewSchemas(ctx, view)
 	tableName, err := sc.TableID(tableName)
@@ -233,7 +233,7 @@ func ParseKey(ctx context.Context, r *plumbing.Repository, tableName, key string
 	if _, err := s.Schemas(ctx).CurrentTableID(tableName); err != nil {
 		return nil, err
 	}
-	_, comps, err := ParseKeyAt(ctx, r, s, tableName, key)
+	_, comps, err := ParseKeyAt(ctx, s, tableName, key)
 	return comps, err
 }
 

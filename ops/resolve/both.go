@@ -252,7 +252,7 @@ func (s *rowResolver) parseNewKey(ctx context.Context, m *rowMover, rivals int) 
 		return nil, hint.With(fmt.Errorf("%s: %w: %d rows need a new key", s.rowLabel(), ErrSeveral, rivals-1),
 			"run aergo resolve --both without --new-key to choose the keys automatically")
 	}
-	row, key, err := query.ParseKeyAt(ctx, s.change.Repo, query.Snapshot{Ledger: s.ledger, Tree: m.tree}, s.Table, s.NewKey)
+	row, key, err := query.ParseKeyAt(ctx, query.Snapshot{Ledger: s.ledger, Tree: m.tree}, s.Table, s.NewKey)
 	if err != nil {
 		return nil, err
 	}

@@ -233,7 +233,7 @@ func (s *rowResolver) findRow(ctx context.Context) (err error) {
 // parseKey returns the state key and the key of the requested row. A key that does not fit the table is
 // accepted if it has open cells: it then comes from a branch on which the table has a different key.
 func (s *rowResolver) parseKey(ctx context.Context) ([]byte, []rowkey.Component, error) {
-	row, key, misfit := query.ParseKeyAt(ctx, s.change.Repo, query.Snapshot{Ledger: s.ledger, Tree: s.ledger.State(s.head)}, s.Table, s.Key)
+	row, key, misfit := query.ParseKeyAt(ctx, query.Snapshot{Ledger: s.ledger, Tree: s.ledger.State(s.head)}, s.Table, s.Key)
 	if misfit == nil {
 		return row, key, nil
 	}

@@ -206,7 +206,7 @@ func (p *splitter) addGroup(ctx context.Context, g waitingGroup) error {
 	p.isLeft, p.isBlocked = map[string]bool{g.row: true}, map[string]bool{}
 	for i, w := range members {
 		isLeader := i == 0 || large != "" && w.signed.Group() == large && w.batch.ID == members[0].batch.ID
-		obstacle, err := p.add(ctx, w, isLeader)
+		obstacle, err := p.add(w, isLeader)
 		switch {
 		case err != nil:
 			return err
@@ -263,7 +263,7 @@ func (p *splitter) findForeignRows(ctx context.Context, groups []waitingGroup) (
 
 // add adds what can be applied of w. isLeader is also set for the parts of a large leader.
 // If it adds nothing and w must keep waiting, it says why.
-func (p *splitter) add(ctx context.Context, w waitingTx, isLeader bool) (obstacle string, _ error) {
+func (p *splitter) add(w waitingTx, isLeader bool) (obstacle string, _ error) {
 	if !w.isPlainEdit() {
 		return "it is a call, a revert, a migration or a change of columns", nil
 	}

@@ -107,7 +107,7 @@ func rowFilter(ctx context.Context, r *plumbing.Repository, req RestoreRequest) 
 	if req.Key == "" {
 		return tableFilter(req.Table), nil
 	}
-	_, components, err := query.ParseKeyAt(ctx, r, s, req.Table, req.Key)
+	_, components, err := query.ParseKeyAt(ctx, s, req.Table, req.Key)
 	if err != nil {
 		return nil, err
 	}

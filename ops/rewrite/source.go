@@ -64,7 +64,7 @@ func (j *restoreJob) addTable(ctx context.Context, name, key string) error {
 		return err
 	}
 	if key != "" {
-		k, _, err := query.ParseKeyAt(ctx, j.repo, j.now, id, key)
+		k, _, err := query.ParseKeyAt(ctx, j.now, id, key)
 		if err != nil {
 			return err
 		}

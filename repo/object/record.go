@@ -142,7 +142,8 @@ const (
 	// package branch.
 	ExtensionHorizon = 4
 	// ExtensionOpaque marks a block that increments a value, deletes a row or resolves a conflict, from
-	// edition 2 on. It has no data.
+	// edition 2 on. It has no data. Comparing values may not reveal such changes (+5 and -5 cancel), so a
+	// merge reads the transactions of the target's opaque blocks, and can skip the others.
 	ExtensionOpaque = 5
 	// ExtensionShortcuts links every 16th block to earlier blocks of its chain, from edition 3 on. See
 	// package ancestry.

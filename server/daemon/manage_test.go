@@ -48,8 +48,9 @@ func TestDeleteAndRenameByHTTP(t *testing.T) {
 	lea.Wants(409, "proposal 1 is open", shopAPI+"branch-delete", body{"name": "prices", "force": true})
 	lea.Wants(200, "", shopAPI+"protections", body{"branch": "master", "approvals": 1})
 
-	box := outbox.Open(FolderOf(c.root, outbox.Folder))
-	_, err := box.Change(ctx, "shop", func(s *outbox.State) error {
+	box, err := outbox.OpenOn(c.root, FolderOf(c.root, outbox.Folder), nil)
+	must.Do(t, err)
+	_, err = box.Change(ctx, "shop", func(s *outbox.State) error {
 		s.Genesis, s.LastHook = c.directory("shop").Genesis, 7
 		return nil
 	})

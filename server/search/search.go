@@ -133,7 +133,7 @@ func (out *Result) findIn(ctx context.Context, name string, r *repo.Repo, finder
 		}
 		hit := Hit{Repository: name, Table: tableName, Key: key, Field: field.Name, Text: textOf(field)}
 		if key != "" && names.HidesKey(ctx, tableName) {
-			hit.Row = names.RowName(ctx, tableName, []rowkey.Component{rowkey.Text(key)}, nil).Title
+			hit.Row = names.RowName(ctx, tableName, []rowkey.Component{rowkey.Text(key)}).Title
 		}
 		out.Hits = append(out.Hits, hit)
 		return nil

@@ -5,11 +5,9 @@ import "bytes"
 // ColumnGuess infers the type of a column from its cells, such that parsing and then formatting each cell
 // reproduces it byte for byte. The type is integer if every cell is an integer written exactly as AppendPlain
 // would write it. Failing that, the same test is made for decimal and then for bool, and otherwise the type
-// is text. Null and empty cells fit every type, and a column with only such cells is text.
+// is text. Empty cells fit every type, and a column with only such cells is text.
 type ColumnGuess struct {
-	null        string
-	hasNull     bool
-	hasCells    bool // some cell was neither null nor empty
+	hasCells    bool // some cell was not empty
 	hasFraction bool // some number was not an integer
 	digits      int  // fractional digits of all numbers; -1 if they vary
 	ruledOut    typeSet
@@ -25,15 +23,9 @@ const (
 	onlyText = noInteger | noDecimal | noBool
 )
 
-// NewColumnGuess returns a [ColumnGuess], which infers a column's type, that has seen no cells yet. If
-// hasNull is set, a cell whose text equals the argument null counts as a null value; otherwise no cell does.
-func NewColumnGuess(null string, hasNull bool) ColumnGuess {
-	return ColumnGuess{null: null, hasNull: hasNull}
-}
-
 // Observe takes a cell into account. It keeps no reference to it.
 func (g *ColumnGuess) Observe(cell []byte) {
-	if g.ruledOut == onlyText || len(cell) == 0 || g.hasNull && string(cell) == g.null {
+	if g.ruledOut == onlyText || len(cell) == 0 {
 		return
 	}
 	first := !g.hasCells
@@ -102,9 +94,9 @@ func (g *ColumnGuess) Digits() int {
 	return max(g.digits, 0)
 }
 
-// Infer returns the type of a column from sample cells, without treating any text as null.
+// Infer returns the type of a column from sample cells.
 func Infer(cells ...[]byte) Type {
-	g := NewColumnGuess("", false)
+	var g ColumnGuess
 	for _, c := range cells {
 		g.Observe(c)
 	}

@@ -67,7 +67,7 @@ func (a Commands) blameTable(ctx context.Context, r repo.API, tableName, at stri
 		return r.BlameTable(ctx, tableName, at, func(b repo.RowBlame) error {
 			cells := append([]string{keytext.Format(b.Key)}, formatBlame(b.FieldBlame)...)
 			if hidesKey {
-				cells = append(cells, names.RowName(ctx, tableName, b.Key, nil).Title)
+				cells = append(cells, names.RowName(ctx, tableName, b.Key).Title)
 			}
 			t.Item(shape.OfRowBlame(b), cells...)
 			return a.UI.Failed()

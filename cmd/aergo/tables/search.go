@@ -76,7 +76,7 @@ func (a Commands) search(ctx context.Context, r repo.API, text string, names []s
 		}
 		cells := []string{tableName, key, field.Name, cli.Plain(field.Enc), ""}[:len(columns)]
 		if last := len(cells) - 1; columns[last].Title == "ROW" && namer.HidesKey(ctx, tableName) {
-			cells[last] = namer.RowName(ctx, tableName, []rowkey.Component{rowkey.Text(key)}, nil).Title
+			cells[last] = namer.RowName(ctx, tableName, []rowkey.Component{rowkey.Text(key)}).Title
 		}
 		out.Item(found, cells...)
 		return a.UI.Failed()

@@ -51,8 +51,9 @@ func TestOutboxLimitsQueueRetriesAndWebhooks(t *testing.T) {
 }
 
 func TestAnEventLastsAsLongAsItIsNamed(t *testing.T) {
-	box := outbox.Open(t.TempDir())
-	_, err := box.Change(t.Context(), "team/a", func(s *outbox.State) error {
+	box, err := outbox.OpenOn(t.TempDir(), t.TempDir(), nil)
+	must.Do(t, err)
+	_, err = box.Change(t.Context(), "team/a", func(s *outbox.State) error {
 		withHook(t, s)
 		s.Add(notify.Event{Type: notify.BranchMoved}, nil)
 		return nil

@@ -44,11 +44,8 @@ type Box struct {
 	cipher *crypt.Cipher // may be nil
 }
 
-// Open returns the [Box] that stores the repositories' outboxes in the given folder. The folder need not
-// exist.
-func Open(folder string) *Box { return &Box{folder: folder} }
-
-// OpenOn is like Open for a host that may be encrypted, in which case it needs keys.
+// OpenOn returns the [Box] that stores the repositories' outboxes in the given folder, which need not exist.
+// If the host at root is encrypted, it needs keys.
 func OpenOn(root, folder string, keys *key.Keyring) (*Box, error) {
 	cipher, err := hostcrypt.Load(root, keys)
 	return &Box{folder, cipher}, err
