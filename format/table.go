@@ -127,8 +127,9 @@ type Table struct {
 	parts    []Part      // the source files, if the table was joined from several
 	objects  objects
 
-	labelLine int            // see findTotalsLabel
-	doubts    []CenturyDoubt // see CenturyDoubts
+	labelLine      int            // see findTotalsLabel
+	endsWithNumber bool           // likewise
+	doubts         []CenturyDoubt // see CenturyDoubts
 
 	misfits errorList // collected while the table is read
 

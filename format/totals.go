@@ -1,6 +1,7 @@
 package format
 
 import (
+	"bytes"
 	"fmt"
 
 	"aergo/format/arena"
@@ -25,6 +26,7 @@ func (t *Table) findTotalsLabel() {
 		if locale.IsTotal(cell) {
 			t.labelLine = line
 		}
+		t.endsWithNumber = t.endsWithNumber || bytes.ContainsAny(cell, "0123456789")
 	}
 }
 
@@ -58,8 +60,11 @@ func (t *Table) TotalsLine() int {
 	return 0
 }
 
-// TotalsError returns the refusal of a last row that has a label.
-func (t *Table) TotalsError() error {
+// CheckNoTotals refuses a last row that has a label and a number, whatever the column's sum is.
+func (t *Table) CheckNoTotals() error {
+	if t.labelLine == 0 || !t.endsWithNumber {
+		return nil
+	}
 	return hint.With(&Error{Line: t.labelLine, Err: NewError(ErrLayout, "this looks like a totals row")},
 		fmt.Sprintf("to leave it out, add --last-row %d; to take it as a row, --last-row %d", t.labelLine-1, t.labelLine))
 }

@@ -29,7 +29,7 @@ const (
 	errorsOrElse = 1654
 
 	// Say why nothing happens.
-	silentCases = 360
+	silentCases = 359
 )
 
 // A limit bounds the number of places in the program, without its tests, that find returns.

@@ -162,8 +162,8 @@ func (p *planner) contestHiddenBy(batch *branch.Batch, id cellmerge.Tx, ops []op
 }
 
 // opaqueBlocks returns the blocks that only the target has, and that may have changed one of rows in a way
-// that comparing values would miss (object.ExtensionOpaque). Without rows it returns those for any row. Blocks
-// of earlier editions lack that flag, so all of them count as opaque.
+// that comparing values would miss (object.ExtensionOpaque). Without rows it returns those for any row.
+// Blocks of earlier editions lack that flag, so all of them count as opaque.
 func (p *planner) opaqueBlocks(rows []string) []ancestry.Block {
 	opaque, err := ancestry.Opaque(p.ctx, p.ledger.Node, p.Target.Node(), p.Source.Node(), rows...)
 	p.fail(err)

@@ -1,6 +1,7 @@
 package filetable
 
 import (
+	"cmp"
 	"context"
 	"io"
 
@@ -26,7 +27,7 @@ func (p *Placement) Store(ctx context.Context, r *plumbing.Repository, at, reade
 		return err
 	}
 	defer w.Close()
-	w.inheritance = &inheritance{writer: w, table: p.Table, seenAt: []string{at}}
+	w.inheritance = &inheritance{writer: w, table: cmp.Or(p.Table, DefaultTable), seenAt: []string{at}}
 
 	if err := w.store(ctx, &p.File, from); err != nil {
 		return err

@@ -142,7 +142,7 @@ func (e *Edits) checkTotals() error {
 		}
 		line := e.File.Rows.Line(i)
 		if line == sum {
-			return e.File.Rows.TotalsError()
+			return e.File.Rows.CheckNoTotals()
 		}
 		parts, _ := key.Decode(c.Tuple) // the reader has encoded it
 		isLabel := func(f format.FieldChange) bool { return format.IsTotal(change.PlainText(f.After)) }

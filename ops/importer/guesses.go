@@ -20,8 +20,8 @@ func (im *importer) readChecked(ctx context.Context, in io.Reader) error {
 	}
 
 	rows, isAsIs := im.file.Rows, im.req.Lenient && im.req.DeleteMissing
-	if rows.HasTotalsLabel() && im.req.LastRow == 0 && !im.req.Lenient { // its sum may be outdated
-		return rows.TotalsError()
+	if err := rows.CheckNoTotals(); err != nil && im.req.LastRow == 0 && !im.req.Lenient {
+		return err
 	}
 	if doubts := rows.CenturyDoubts(); len(doubts) > 0 && !isAsIs {
 		return doubts[0].Check(doubts[0].Latest)

@@ -41,7 +41,7 @@ func TestExceptionsAreShownUnlessComputedWith(t *testing.T) {
 		"SELECT sum(price) FROM old":                     "2.5 (2 left out)",
 		"SELECT price FROM sorted WHERE price > 1":       "2.5 (2 left out)",
 		"SELECT price, price * 2 FROM t WHERE id = 2":    `"n/a" null (1 left out)`,
-		"SELECT (SELECT price FROM t WHERE id = 2)":      "null (1 left out)",
+		"SELECT (SELECT price FROM t WHERE id = 2)":      `"n/a"`,
 		"SELECT id FROM t WHERE 2.5 IN (SELECT t.price)": "1 (2 left out)",
 		"SELECT sum(to_price) FROM aergo_diff_t":         "null (2 left out)",
 		"SELECT sum(n) FROM t":                           "100000000000000000006",

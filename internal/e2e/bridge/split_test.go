@@ -59,7 +59,8 @@ func TestABranchFromBeforeBringsNoRowBack(t *testing.T) {
 	t.Parallel()
 	m, shop := machineWithOrders(t)
 	repotest.CheckoutNew(t, shop, "early")
-	shop.SQL("UPDATE orders SET total = 1 WHERE id IN (1, 4)", "INSERT INTO orders (id, region) VALUES (8, 'eu'), (9, 'asia')")
+	shop.SQL("UPDATE orders SET total = 1 WHERE id = 1", "UPDATE orders SET total = 1 WHERE id = 4",
+		"INSERT INTO orders (id, region) VALUES (8, 'eu')", "INSERT INTO orders (id, region) VALUES (9, 'asia')")
 	shop.SQL("UPDATE orders SET region = 'asia' WHERE id = 3")
 	repotest.Checkout(t, shop, "master")
 	repotest.CheckoutNew(t, shop, "side")

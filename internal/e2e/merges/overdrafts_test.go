@@ -16,8 +16,9 @@ import (
 	"aergo/repo/ref"
 )
 
+// execute makes a transaction for each row, except between BEGIN and COMMIT.
 func (p *repoSubject) execute(sql string) error {
-	_, err := p.r.Execute(p.t.Context(), repo.ExecuteRequest{SQL: sql}, func(repo.QueryRow) error { return nil })
+	_, err := p.r.Execute(p.t.Context(), repo.ExecuteRequest{SQL: sql, RowByRow: true}, func(repo.QueryRow) error { return nil })
 	return err
 }
 
