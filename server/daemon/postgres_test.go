@@ -208,10 +208,10 @@ func TestPostgresChecksCurrentRightsOnEveryStatement(t *testing.T) {
 
 	w.grant(d, "team/shop", "cyd", directory.Write)
 	cyd := w.connectSQL(d, "cyd", "team/shop")
-	if !strings.Contains(fmt.Sprint(cyd.notices), "the daemon has no key to sign changes as cyd") {
+	cyd.check(t, "INSERT INTO notes VALUES (1, 'a')", "25006")
+	if len(cyd.notices) != 1 || !strings.Contains(cyd.notices[0], "the daemon has no key to sign changes as cyd") {
 		t.Errorf("cyd has heard %q", cyd.notices)
 	}
-	cyd.check(t, "INSERT INTO notes VALUES (1, 'a')", "25006")
 
 	w.grant(d, "team/shop", "bob", directory.Read)
 	bob := w.connectSQL(d, "bob", "team/shop")
