@@ -168,7 +168,8 @@ func TestNobodyWaitsWhileACommitAsksItsUser(t *testing.T) {
 		f.stage(limited) // another tree, which needs the lock
 		return ""
 	}
-	req := worktree.CommitRequest{Repository: filepath.Join(f.folder, ".aergo"), Edits: &worktree.Request{Unasked: true, Ask: worktree.OutdatedAsker(ask)}}
+	edits := &worktree.Request{Unasked: true, Ask: worktree.OutdatedAsker(ask)}
+	req := worktree.CommitRequest{Repository: filepath.Join(f.folder, ".aergo"), Edits: edits}
 	req.Message = "work"
 	done, err := worktree.Commit(ctx, f, req)
 	must.Do(t, err)

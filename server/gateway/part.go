@@ -230,24 +230,24 @@ func partRoutes(parts []Part) []Route {
 	return out
 }
 
-func (r Route) answer(v *Visit) (Answer, error) {
-	if r.Post {
+func (rt Route) answer(v *Visit) (Answer, error) {
+	if rt.Post {
 		if err := v.checkOrigin(); err != nil {
 			return Answer{}, err
 		}
 	}
-	if r.Post && r.Page {
+	if rt.Post && rt.Page {
 		if err := v.readForm(); err != nil {
 			return Answer{}, err
 		}
 	}
 
-	if r.Required != "" {
-		if _, err := v.RequireParam(r.Required); err != nil {
+	if rt.Required != "" {
+		if _, err := v.RequireParam(rt.Required); err != nil {
 			return Answer{}, err
 		}
 	}
-	a, err := r.Handle(v)
+	a, err := rt.Handle(v)
 	a.transient = true
 	return a, err
 }

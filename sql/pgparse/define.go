@@ -60,10 +60,18 @@ func (p *parser) definition() *Definition {
 	return nil
 }
 
+// definitionWords are the words with which Postgres names a kind of object, or a change of one.
+const definitionWords = ` access add aggregate all alter as attach cast cluster collation column compression constraint conversion
+	database default depends detach disable domain drop enable event extension force foreign full function global group index inherit
+	language large local materialized no not of operator options or owned owner partial policy procedural procedure publication
+	recursive rename replace replica reset role routine rule schema sequence server set statistics storage subscription system table
+	tablespace temp temporary text transform trigger trusted type unique unlogged user validate view `
+
 // refuseNext fails with an error saying that aergo does not support a phrase. The phrase consists of the
-// keywords in the parameter before, followed by the next word.
+// keywords in the parameter before, followed by the next word. A mistyped word is a syntax error, so that no
+// statement of its script runs.
 func (p *parser) refuseNext(before string) {
-	if p.Next().Kind != lexer.Word {
+	if p.Next().Kind != lexer.Word || !slices.Contains(strings.Fields(definitionWords), p.Next().Word) {
 		p.fail("a keyword")
 	}
 	panic(Unsupported("%s %s", before, strings.ToUpper(p.Next().Word)))

@@ -164,7 +164,7 @@ func (db *Database) finish() error {
 	pending.isRunning = true
 	defer func() { *pending = pendingWork{} }()
 
-	for i := 0; i < len(pending.keys); i++ { // actions append to the list
+	for i := 0; i < len(pending.keys); i++ { //nolint:intrange // actions append to the list
 		k := pending.keys[i]
 		if err := db.runAction(k, k.OnDelete, k.deleted, true); err != nil {
 			return err
