@@ -11,7 +11,7 @@ func TestAMistypedDefinitionIsASyntaxError(t *testing.T) {
 		"DROP TRIGGER x ON t": "0A000", "CREATE MATERIALIZED VIEW v AS SELECT 1": "0A000", "ALTER TABLE t DISABLE TRIGGER x": "0A000",
 	} {
 		_, err := ParseDefinition(sql)
-		if e, ok := errors.AsType[*Error](err); !ok || string(e.Code) != want {
+		if e, ok := errors.AsType[*Error](err); !ok || e.Code != want {
 			t.Errorf("%s: got %v, want %s", sql, err, want)
 		}
 	}
