@@ -102,6 +102,10 @@ func (cp *comparer) editsWithCopy(ctx context.Context, name string) (*edits, err
 func (cp *comparer) compare(ctx context.Context, name string, stated statedBase, asIs, mayBeOld bool) (*edits, error) {
 	w, e := cp.record.Files[name], &edits{stated: stated}
 	data, edited, err := cp.record.ReadIfTouched(name, w)
+	if w.Reading.StatedBelow != nil { // the same bytes have other rows now
+		edited = true
+		data, err = cp.disk.Read(name)
+	}
 	if err != nil {
 		if _, err := cp.disk.Stamp(name); err != nil {
 			e.missing = true

@@ -17,10 +17,10 @@ import (
 )
 
 // hasNewLayout reports whether the file is of a kind whose layout is shared with other clones, and its bytes
-// differ from its stored version, e.Copy.
+// or its table's end differ from its stored version, e.Copy.
 func (e *edits) hasNewLayout(name string) bool {
 	return e.File.Rows != nil && !filename.IsExternal(name) && !e.isPrivate && importer.HasLayout(e.File.Format) &&
-		!bytes.Equal(e.File.Data, e.Copy.Data)
+		(!bytes.Equal(e.File.Data, e.Copy.Data) || e.File.Reading.Below != e.Copy.Reading.Below)
 }
 
 // isReordered reports whether the user has moved rows of a file whose order is shared.

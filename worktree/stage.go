@@ -20,7 +20,6 @@ import (
 	"aergo/sql/pgschema"
 	"aergo/table"
 	"aergo/table/value"
-	"aergo/worktree/contents"
 	"aergo/worktree/filename"
 	"aergo/worktree/journal"
 	"aergo/worktree/record"
@@ -115,7 +114,7 @@ func (cp *comparer) stateReading(name string, w *record.File, r ReadSettings) er
 	if err := anchorLastRow(&r, data); err != nil {
 		return err
 	}
-	if r.Below != old.Below && contents.Name(data) != w.Copy { // the copy still ends where it did
+	if r.Below != old.Below { // the copy still ends where it did
 		r.Below, r.StatedBelow = old.Below, new(r.Below)
 	}
 	w.Reading = r

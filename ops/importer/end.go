@@ -129,10 +129,10 @@ func (e *Edits) findEndWithoutFooter(v *View, f, whole File) int {
 // lastRow returns the index of the row that comes last in the file, which must have one.
 func (f File) lastRow() int { return f.Rows.InputOrder()[f.Rows.Len()-1] }
 
-// checkTotals refuses edits that make a row of totals.
+// checkTotals refuses edits that make a row of totals, unless the user has said where the table ends.
 func (e *Edits) checkTotals() error {
 	sum, hadFooter := e.File.Rows.TotalsLine(), e.Copy.Reading.Below > 0
-	if sum == 0 && !hadFooter {
+	if sum == 0 && !hadFooter || e.Copy.Reading.StatedBelow != nil {
 		return nil
 	}
 	for _, c := range e.Changes {

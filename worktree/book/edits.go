@@ -114,7 +114,7 @@ func (b *Edits) Compare(then importer.File) error {
 		return err
 	}
 	before := now
-	if !slices.Equal(then.Data, b.main.Latest().Data) {
+	if !slices.Equal(then.Data, b.main.Latest().Data) || then.Reading.Below != b.main.Latest().Reading.Below {
 		all, err := readBook(then, b.others)
 		if err == nil {
 			before, err = all.Strip()
