@@ -3,6 +3,7 @@ package edit_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -105,5 +106,42 @@ func TestUntriedRowsGiveTheSameErrorsStateAndTransactionsAsTriedOnes(t *testing.
 				t.Fatalf("%s: step %d gives %s, want %s", definition, i, got, want[i])
 			}
 		}
+	}
+}
+
+func TestCommittingANewKeyDoesNotMoveTheRowsAgain(t *testing.T) {
+	r := repotest.New(t)
+	_, err := r.Execute(t.Context(), repo.ExecuteRequest{SQL: `CREATE TABLE t (id int PRIMARY KEY, n int, s text);
+		INSERT INTO t SELECT i, -i, repeat('x', 100) FROM generate_series(1, 30000) i`}, nil)
+	must.Do(t, err)
+	on, err := edit.ReadTip(t.Context(), r.Inside(), "master")
+	must.Do(t, err)
+	d, err := edit.NewDraft(t.Context(), r.Inside(), on)
+	must.Do(t, err)
+	d.Savepoint()
+
+	allocations := func(fn func() error) uint64 {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		must.Do(t, fn())
+		runtime.ReadMemStats(&after)
+		return after.Mallocs - before.Mallocs
+	}
+	moving := allocations(func() error {
+		_, err := d.ChangeSchema(edit.SchemaChange{Table: "t", Key: []string{"n"}})
+		return err
+	})
+	drafted, err := d.State()
+	must.Do(t, err)
+
+	_, err = edit.RunOnTip(t.Context(), r.Inside(), "master", "sql", func(s *edit.Script) error {
+		if writing := allocations(func() error { return d.WriteTo(s, true) }); writing > moving/2 {
+			t.Errorf("the change made %d allocations, and writing it %d", moving, writing)
+		}
+		return nil
+	})
+	must.Do(t, err)
+	if on, err = edit.ReadTip(t.Context(), r.Inside(), "master"); err != nil || on.Root() != drafted.Tree.Root() {
+		t.Errorf("the branch lacks the draft's state: %v", err)
 	}
 }

@@ -38,7 +38,8 @@ func (d *Draft) WriteTo(s *Script, asOne bool) error {
 		defer func() { s.tie = tie{} }()
 	}
 
-	if d.canHandOver(s) && (!r.asOne || d.exceedsOneTransaction()) {
+	// Tied transactions merge whole as they are, and a replay would move or convert a table's rows again.
+	if d.canHandOver(s) && (!r.asOne || changesSchemas || d.exceedsOneTransaction()) {
 		return d.handOver(s, r.makesGroups)
 	}
 	return d.replay(r)

@@ -24,6 +24,7 @@ type overflow struct {
 	Spilling
 	objects *spill.Store   // lies below the draft's own stores, and takes over their objects
 	chunks  *store.Scratch // the draft's store of chunks and long values
+	encoded []byte         // memory for the next part of a spool
 
 	writtenBytes, movedBytes int64 // of all writes, and of those before the last moveObjects
 }

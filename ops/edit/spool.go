@@ -80,18 +80,19 @@ func (s *spool) add(specs []table.Spec, to *overflow) error {
 	if !to.isActive() || s.tailBytes < min(partBytes, to.AfterBytes) {
 		return nil
 	}
-	return s.moveTail(to.File)
+	return s.moveTail(to)
 }
 
 // moveTail turns the tail into a part. Calls are rare, and keep their part in memory.
-func (s *spool) moveTail(file *spill.File) error {
+func (s *spool) moveTail(to *overflow) error {
 	part := spoolPart{held: s.tail}
 	if !slices.ContainsFunc(s.tail, isCall) {
-		at, err := file.Write(encodeTransactions(s.tail))
+		to.encoded = encodeTransactions(to.encoded[:0], s.tail)
+		at, err := to.File.Write(to.encoded)
 		if err != nil {
 			return err
 		}
-		part = spoolPart{file: file, at: at}
+		part = spoolPart{file: to.File, at: at}
 		measure(s.tail, &part.measured)
 	}
 	s.parts, s.tail, s.tailBytes = append(s.parts, part), nil, 0
@@ -167,9 +168,9 @@ func switchesOf(s *table.Spec) [6]*bool {
 	return [...]*bool{&s.Whole, &s.Literal, &s.KeepsUnits, &s.IsDerived, &s.IsSaved, &s.IsCopied}
 }
 
-// encodeTransactions encodes transactions without calls. Only the same process reads the result.
-func encodeTransactions(all [][]table.Spec) []byte {
-	b := object.AppendArray(nil, len(all))
+// encodeTransactions appends transactions without calls to b. Only the same process reads the result.
+func encodeTransactions(b []byte, all [][]table.Spec) []byte {
+	b = object.AppendArray(b, len(all))
 	var tuple []byte
 	for _, specs := range all {
 		b = object.AppendArray(b, len(specs))

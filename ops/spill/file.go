@@ -22,7 +22,8 @@ type File struct {
 	mu       sync.Mutex
 	file     *os.File
 	end      int64
-	isLinked bool // the system could not remove the file while it is open
+	packed   []byte // memory for the next record
+	isLinked bool   // the system could not remove the file while it is open
 }
 
 // NewFile returns an empty file. cipher is that of the repository whose data it takes, and may be nil.
@@ -55,9 +56,10 @@ func (f *File) create() (err error) {
 
 // Write appends a record.
 func (f *File) Write(record []byte) (Extent, error) {
-	stored := f.cipher.Encrypt(s2.Encode(nil, record)) //nolint:staticcheck // packs need S2 anyway, so its successor would be a second library
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	f.packed = s2.Encode(f.packed[:0], record) //nolint:staticcheck // packs need S2 anyway, so its successor would be a second library
+	stored := f.cipher.Encrypt(f.packed)
 	if f.file == nil {
 		if err := f.create(); err != nil {
 			return Extent{}, explain(err)

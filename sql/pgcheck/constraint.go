@@ -33,6 +33,9 @@ func (x *comparison) isNew(t *relation, c *constraint, list func(*relation) []*c
 	if old == nil {
 		return true, err
 	}
+	if !slices.Equal(old.IDs(old.Key), t.IDs(t.Key)) { // all rows have moved, so one pass beats a diff
+		return true, nil
+	}
 	if id := t.IDs(c.columns); c.expression == nil { // no unchanged row has a value in a new column
 		hadIt := func(o table.Column) bool { return o.Field() == id[0] }
 		if !slices.ContainsFunc(old.Schema.Columns, hadIt) && !slices.ContainsFunc(old.Schema.Dropped, hadIt) {
