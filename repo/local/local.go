@@ -227,7 +227,7 @@ func inNewFolder(path string, fn func() error) error {
 	if err == nil {
 		err = fn()
 	}
-	if err != nil && len(made) > 0 {
+	if err != nil && len(made) > 0 && !errors.Is(err, plumbing.ErrExists) { // another command may have been faster
 		_ = removeAllExcept(path, repo.SpoolFolder)
 		for _, at := range made[1:] {
 			_ = os.Remove(at) // fails if another process has put files there

@@ -174,6 +174,32 @@ func TestCloneOrNothing(t *testing.T) {
 	}
 }
 
+func TestSlowerInitLeavesTheRepositoryOfTheFaster(t *testing.T) {
+	ledger, ada := newLedger(t)
+	folder := ledger + "-2"
+	initialize := func() error {
+		r, err := local.Init(t.Context(), folder, ada)
+		if err != nil {
+			return err
+		}
+		return r.Close()
+	}
+	_, err := local.Make(t.Context(), folder, ada, func(string, repo.Options) error {
+		if err := initialize(); err != nil {
+			t.Fatal(err)
+		}
+		return initialize()
+	})
+	if !errors.Is(err, repo.ErrExists) {
+		t.Errorf("the slower init: %v", err)
+	}
+	r, err := local.Open(t.Context(), folder, ada)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+}
+
 // TestPageHasTheExample checks that the example in the manual is identical to the example that is run.
 func TestPageHasTheExample(t *testing.T) {
 	page, err := os.ReadFile("../../docs/reference/go.md")
