@@ -135,6 +135,7 @@ func (t *Tree) importFile(ctx context.Context, out *StageResult, req Request, dr
 	importReq := file.reading.Request()
 	importReq.Table, importReq.Key, importReq.Types = out.Table, req.Key, map[string]value.Type{}
 	importReq.AddColumns, importReq.DeleteMissing, importReq.DryRun, importReq.IsKeyGuessed = true, req.AsIs, dryRun, req.IsKeyGuessed
+	importReq.MaxRemoved = new(100)
 	if filename.HasTrackingRow(out.Path) && !t.Sharing.private[out.Path] {
 		importReq.File = out.Path
 	}

@@ -119,6 +119,9 @@ func (e *Edits) applyExport(ctx context.Context, api API, v *View, file Export, 
 
 	out.Added, out.Changed, out.Removed = m.ForTable.Count()
 	out.Notes, out.Columns, out.Rows = e.File.Rows.Notes(), e.File.Rows.Columns(), uint64(e.File.Rows.Len())
+	if err := req.checkRemoved(&out); err != nil {
+		return out, err
+	}
 	switch {
 	case req.DryRun:
 		out.Changes, out.NewColumns = m.ForTable[:min(len(m.ForTable), req.changeLimit())], e.Fresh

@@ -174,7 +174,7 @@ func (im *importer) run(ctx context.Context, c *plumbing.Change, p *branch.Pendi
 			return err
 		}
 	}
-	if err := cmp.Or(im.compare(ctx), im.misfitError()); err != nil {
+	if err := cmp.Or(im.compare(ctx), im.misfitError(), im.req.checkRemoved(&im.out)); err != nil {
 		return err
 	}
 

@@ -58,11 +58,27 @@ type Request struct {
 	RefusesHidden bool `json:",omitempty"`
 	// IsKeyGuessed says that Key was detected, so that it gives way when a working file disproves it.
 	IsKeyGuessed bool `json:",omitempty"`
+	// MaxRemoved is the percentage of the table's rows that DeleteMissing may delete; nil for half of them.
+	MaxRemoved *int `json:",omitempty"`
 	// ChangeLimit is the most rows in Result.Changes; 0 means SampleRows.
 	ChangeLimit int `json:",omitempty"`
 }
 
 func (req *Request) changeLimit() int { return max(req.ChangeLimit, SampleRows) }
+
+// checkRemoved fails with ErrMostRows if an import deletes too many rows, as a truncated download would.
+func (req *Request) checkRemoved(out *Result) error {
+	had := out.Rows - out.Added + out.Removed
+	isWithin := out.Removed <= max(had/2, min(out.Rows, 1))
+	if req.MaxRemoved != nil {
+		isWithin = 100*out.Removed <= had*uint64(*req.MaxRemoved)
+	}
+	if isWithin {
+		return nil
+	}
+	return hint.With(fmt.Errorf("%w: %d of %d are missing", ErrMostRows, out.Removed, had),
+		fmt.Sprintf("check that the file is complete; if it is, give --max-removed %d%%", (100*out.Removed+had-1)/had))
+}
 
 // Part is one of several files that are imported together. Their contents follow each other in the input.
 type Part struct {

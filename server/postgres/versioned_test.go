@@ -64,7 +64,8 @@ func TestDeclaredTextKeysHaveOneSpelling(t *testing.T) {
 		"SELECT sum(n) FROM k", "21", "SELECT count(*) FROM late", "4")
 
 	csv := "id,n\n1.0,3\n7,7\n7.0,8\n"
-	_, err := w.repo.Import(t.Context(), strings.NewReader(csv), repo.ImportRequest{Table: "k", Format: "csv", DeleteMissing: true})
+	req := repo.ImportRequest{Table: "k", Format: "csv", DeleteMissing: true, MaxRemoved: new(100)}
+	_, err := w.repo.Import(t.Context(), strings.NewReader(csv), req)
 	must.Do(t, err)
 	c.check("SELECT * FROM k ORDER BY id", "1.0|3; 7|7; 7.0|8")
 }

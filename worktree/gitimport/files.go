@@ -239,7 +239,7 @@ func (im *importer) track(f *dataFile, v worktree.Version, req worktree.Request)
 func (im *importer) importRows(f *dataFile, v worktree.Version, with repo.ImportRequest) (repo.ImportResult, error) {
 	for r := f.readingAt(v.Path, v.Data); ; r.Sheet = "" {
 		req := r.Request()
-		req.Table, req.AddColumns, req.DeleteMissing = f.table, true, true
+		req.Table, req.AddColumns, req.DeleteMissing, req.MaxRemoved = f.table, true, true, new(100)
 		req.Key, req.IsKeyGuessed, req.DryRun = with.Key, with.IsKeyGuessed, with.DryRun
 		req.RefusesHidden = !im.sharing.TakesHidden && im.sharing.Share != worktree.ShareWorkbook
 		done, err := im.api.Import(im.ctx, bytes.NewReader(v.Data), req)

@@ -47,6 +47,7 @@ func (p *Plan) importRows(ctx context.Context, api repo.API, table Target, isNew
 	req.Table, req.Key, req.Types = table.Table, table.Key, table.Types
 	req.AddColumns, req.DeleteMissing, req.DryRun = true, !p.IsForeign || p.Deletes, s.isPreview
 	req.IsPartial, req.RefusesHidden = p.IsForeign, !p.Sharing.TakesHidden
+	req.MaxRemoved = new(100) // an upload has its own check, which force overrides
 
 	var done repo.ImportResult
 	var preview TablePreview

@@ -194,6 +194,9 @@ func (a Commands) chooseBase(ctx context.Context, r repo.API, t *worktree.Tree, 
 	if o.DeleteMissing {
 		command += " --delete-missing"
 	}
+	if o.MaxRemoved != nil {
+		command += fmt.Sprintf(" --max-removed %d%%", *o.MaxRemoved)
+	}
 	return "", cli.WithHint(fmt.Sprintf("if yes, run %s --base %s; if no, run %[1]s %[3]s; if a job writes the file, add --generated once",
 		command, shortCommit(q.Base), no), q)
 }
@@ -208,7 +211,7 @@ func importSince(ctx context.Context, r repo.API, f *returningFile, base string,
 	}
 	if o.Strict { // the whole file must fit, not only its edits
 		check := o.ImportRequest
-		check.DryRun, check.IfChanged = true, false
+		check.DryRun, check.IfChanged, check.MaxRemoved = true, false, new(100)
 		if _, err := r.Import(ctx, bytes.NewReader(data), check); err != nil {
 			return repo.ImportResult{}, err
 		}

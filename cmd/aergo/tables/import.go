@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -124,11 +125,22 @@ as by aergo add, unless you give --key.`,
 	f.Bool("generated", false, generatedUsage)
 	c.MarkFlagsMutuallyExclusive("base", "as-is")
 	f.BoolVar(&o.DeleteMissing, "delete-missing", false, "delete rows that the file does not have")
+	f.Func("max-removed", "fail if that would delete more than `N%` of the rows (default 50%)", o.setMaxRemoved)
 	f.BoolVar(&o.Strict, "strict", false, "fail if the file lacks a column, or a changed cell does not fit its column's type")
 	f.BoolVar(&o.IfChanged, "if-changed", false, "exit with 1 if nothing would change")
 	f.BoolVar(&o.DryRun, "dry-run", false, "show how the file is read and what would change, and change nothing")
 	_ = c.RegisterFlagCompletionFunc("table", a.Complete(cli.TableNames))
 	return c
+}
+
+func (o *importOptions) setMaxRemoved(word string) error {
+	digits, isPercentage := strings.CutSuffix(word, "%")
+	n, err := strconv.Atoi(digits)
+	if !isPercentage || err != nil || n < 0 || n > 100 {
+		return errors.New("it must be a percentage from 0% to 100%")
+	}
+	o.MaxRemoved = &n
+	return nil
 }
 
 // noTableError returns the error for an import without --table. For a single file, its hint suggests aergo
