@@ -50,7 +50,7 @@ func (wr *writer) applySharedBook(ctx context.Context, out *WriteResult, w *reco
 	d := &draft.Draft{Outline: before.Snapshot(w.Form.Outline).Outline}
 	for _, table := range append([]sheetTable{{out.Path, w, e}}, others...) {
 		state := *table.state // the record stays as it is unless the file is written
-		d.Tables = append(d.Tables, draft.Table{Name: table.name, State: &state, Shown: table.edits.Table, File: table.edits.Latest()})
+		d.Add(draft.NewTable(table.name, &state, table.edits.Table, table.edits.Latest()))
 	}
 	if needsRebuild {
 		d, err = wr.drafts.BuildBook(ctx, out.Path, d.Tables[0].State)

@@ -194,7 +194,7 @@ func (wr *writer) writeLayout(
 	}
 
 	now := *w // the record stays as it is unless the file is written
-	part := draft.Table{Name: out.Path, State: &now, Shown: e.Table, File: e.Copy}
+	part := draft.NewTable(out.Path, &now, e.Table, e.Copy)
 	data, isRestructured, err := wr.drafts.Arrange(ctx, part, l, req, !wr.cause.Discards) // a discarded version may be made again
 	switch {
 	case err != nil && e.Copy.IsExcerpt():

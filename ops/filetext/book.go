@@ -128,8 +128,7 @@ func (b *Book) patch(ctx context.Context, v Version, isChosen bool) (*Draft, err
 // arrange gives the tables of a draft their shared order. saved is nil unless the draft has a version's very
 // bytes, which stay as they are while the layout does.
 func (b *Book) arrange(ctx context.Context, d *Draft, saved []TableView) error {
-	for i := range d.Parts {
-		part := &d.Parts[i]
+	for i, part := range d.Parts {
 		l, err := importer.ReadLayout(ctx, b, part.Shown.Name, b.File.First)
 		if err != nil {
 			return err
@@ -180,8 +179,11 @@ func (b *Book) FromForm(ctx context.Context, orderOf func(tableID string) workbo
 		}
 		f.Order = orderOf(tableID)
 		part, err := FillPart(ctx, shown, b.File.Format, f)
+		if err != nil {
+			return nil, err
+		}
 		d.Parts = append(d.Parts, part)
-		return part.File.Data, err
+		return part.File.Data, nil
 	}
 
 	f.Sheet = m.MainSheet

@@ -22,7 +22,7 @@ type Tables interface {
 
 // A Draft is a file that is being built from a repository.
 type Draft struct {
-	Parts   []Part // the main table first
+	Parts   []*Part // the main table first
 	Outline workbook.Outline
 	Notes   []string
 	Patched change.List // the rows in which it differs from the saved version that it was made from
@@ -30,9 +30,9 @@ type Draft struct {
 
 // A Part is one table of a [Draft].
 type Part struct {
-	importer.View // reads File
-	Shown         *importer.Table
-	File          importer.File
+	*importer.View // reads File
+	Shown          *importer.Table
+	File           importer.File
 }
 
 // noteKeys has the view keep the hidden keys that the file's rows have now.
@@ -67,7 +67,8 @@ func (p *Part) ReadArranged(a importer.Arrangement) (err error) {
 // Data returns the bytes of the file.
 func (d *Draft) Data() []byte { return d.Parts[0].File.Data }
 
-func (d *Draft) parsed() (all form.Book) {
+// Book returns the parsed tables.
+func (d *Draft) Book() (all form.Book) {
 	for _, part := range d.Parts {
 		all = append(all, part.File.File)
 	}
@@ -76,8 +77,8 @@ func (d *Draft) parsed() (all form.Book) {
 
 // Reread parses all tables again from data, with the options that they were last read with.
 func (d *Draft) Reread(data []byte) (err error) {
-	for i := range d.Parts {
-		if d.Parts[i].File, err = d.Parts[i].File.Reread(data); err != nil {
+	for _, part := range d.Parts {
+		if part.File, err = part.File.Reread(data); err != nil {
 			return err
 		}
 	}
@@ -86,8 +87,8 @@ func (d *Draft) Reread(data []byte) (err error) {
 
 // Replace makes data the draft's file.
 func (d *Draft) Replace(data []byte) (err error) {
-	for i := range d.Parts {
-		if part := &d.Parts[i]; !bytes.Equal(part.File.Data, data) {
+	for _, part := range d.Parts {
+		if !bytes.Equal(part.File.Data, data) {
 			if part.File, err = part.ReadOwn(part.Shown, data); err != nil {
 				return err
 			}
@@ -98,39 +99,39 @@ func (d *Draft) Replace(data []byte) (err error) {
 
 // Update gives a workbook the sheets, rows and columns of an outline, and applies details to it.
 func (d *Draft) Update(to workbook.Outline, details form.Details) error {
-	done, err := d.parsed().Update(workbook.Update{From: d.Outline, To: to, Details: details})
+	done, err := d.Book().Update(workbook.Update{From: d.Outline, To: to, Details: details})
 	if err != nil {
 		return err
 	}
 	d.Outline, d.Notes = to, append(d.Notes, done.Notes...)
 	for i, sheet := range done.TableSheets {
-		part := &d.Parts[i]
+		part := d.Parts[i]
 		part.File.Reading.Sheet, part.File.Options.Sheet, part.Reading.Sheet = sheet, sheet, sheet
 	}
 	return d.Reread(done.Data)
 }
 
 // FillPart is like Fill, and checks that the file reads back as the table.
-func FillPart(ctx context.Context, shown *importer.Table, formatName string, f form.Form) (part Part, _ error) {
+func FillPart(ctx context.Context, shown *importer.Table, formatName string, f form.Form) (*Part, error) {
 	data, view, err := Fill(ctx, shown, formatName, f)
 	if err != nil {
-		return part, err
+		return nil, err
 	}
-	part.View, part.Shown = view, shown
+	part := &Part{View: &view, Shown: shown}
 	if part.Reading.Known, err = shown.Known(ctx, ""); err != nil {
-		return part, err
+		return nil, err
 	}
 	if part.File, err = part.ReadOwn(shown, data); err != nil {
-		return part, err
+		return nil, err
 	}
 
 	// In a workbook, cells may differ, because the spreadsheet computes the results of formulas.
 	differ, err := shown.Beyond(ctx, part.File, importer.TableChanges{})
 	if err != nil {
-		return part, err
+		return nil, err
 	}
 	if added, changed, removed := differ.Count(); added+removed > 0 || changed > 0 && f.Workbook == nil {
-		return part, hint.With(fmt.Errorf("row %s would be read back with different values", change.KeyText(differ[0].Tuple)),
+		return nil, hint.With(fmt.Errorf("row %s would be read back with different values", change.KeyText(differ[0].Tuple)),
 			"this file format cannot hold that row exactly; use another format, or change the row with aergo put")
 	}
 	return part, part.noteKeys()

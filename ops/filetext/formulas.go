@@ -44,7 +44,7 @@ func (b *Book) MergeFormulas(ctx context.Context, build func() (*Draft, error)) 
 			return nil, nil, err
 		}
 		sides.Keys[sheet] = format.KeyNames(part.File.Rows.Columns())
-		view.Tables = append(view.Tables, TableView{Table: part.Shown.Name, View: part.View})
+		view.Tables = append(view.Tables, TableView{Table: part.Shown.Name, View: *part.View})
 	}
 
 	done, err := b.kind().MergeFormulas(d.Data(), sides)

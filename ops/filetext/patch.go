@@ -37,45 +37,45 @@ func PatchRows(ctx context.Context, r Tables, name Name, view View, data []byte)
 	return d, d.Replace(data)
 }
 
-func patchTable(ctx context.Context, r Tables, name Name, s TableView, data []byte) (part Part, _ change.List, err error) {
+func patchTable(ctx context.Context, r Tables, name Name, s TableView, data []byte) (*Part, change.List, error) {
 	shown, err := r.Open(ctx, s.Table)
 	if err != nil {
-		return part, nil, err
+		return nil, nil, err
 	}
 	known, err := shown.Known(ctx, "")
 	if err != nil {
-		return part, nil, err
+		return nil, nil, err
 	}
-	part.Shown, part.Columns, part.Reading = shown, s.Columns, s.Reading
+	part := &Part{View: &importer.View{Columns: s.Columns, Reading: s.Reading}, Shown: shown}
 	part.Reading.Format, part.Reading.Known = name.Format, known.WithOrder(s.Keys)
 
 	file, err := part.ReadCopy(ctx, shown, data)
 	if err != nil {
-		return part, nil, err
+		return nil, nil, err
 	}
 	if unknown := file.UnknownTo(shown.Schema); len(unknown) > 0 {
-		return part, nil, fmt.Errorf("its column %s is not in table %s", unknown[0], s.Table)
+		return nil, nil, fmt.Errorf("its column %s is not in table %s", unknown[0], s.Table)
 	}
 	columns, err := withoutHiddenColumns(ctx, r, s.Columns, shown, file)
 	if err != nil {
-		return part, nil, err
+		return nil, nil, err
 	}
 	if file, err = WithTableColumns(columns, shown, file, OwnColumns{KeepsMembers: true}); err != nil {
-		return part, nil, err
+		return nil, nil, err
 	}
 	changes, err := shown.Beyond(ctx, file, importer.TableChanges{})
 	if err != nil {
-		return part, nil, err
+		return nil, nil, err
 	}
 
 	file.Reading.Known = known // the patched file has other rows
 	part.Columns, part.Reading, part.File = change.NamesIn(shown.Schema), file.Reading, file
 	if len(changes) > 0 {
 		if data, _, err = EditRows(file, changes, name.RowOrder(ctx, r, s.Table, true)); err != nil {
-			return part, nil, err
+			return nil, nil, err
 		}
 		if part.File, err = part.ReadOwn(shown, data); err != nil {
-			return part, nil, err
+			return nil, nil, err
 		}
 	}
 	return part, changes, part.noteKeys()

@@ -268,7 +268,7 @@ func (b *Book) takeSnapshot(ctx context.Context, side *savedSide) error {
 	for _, c := range d.Patched {
 		side.patched = append(side.patched, c.Tuple)
 	}
-	stripped, err := d.parsed().Strip()
+	stripped, err := d.Book().Strip()
 	if err != nil {
 		return err
 	}
@@ -290,7 +290,7 @@ func (b *Book) addNewerDetails(ctx context.Context, d *Draft) (bool, error) {
 		return false, err
 	}
 	if d.Outline == nil {
-		stripped, err := d.parsed().Strip()
+		stripped, err := d.Book().Strip()
 		if err != nil {
 			return false, err
 		}

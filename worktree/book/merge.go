@@ -171,7 +171,7 @@ func (m *Merge) readCopy(ctx context.Context, w *record.File) (*filetext.Draft, 
 		if err != nil {
 			return nil, err
 		}
-		d.Parts = append(d.Parts, filetext.Part{View: state.View, Shown: shown, File: copied})
+		d.Parts = append(d.Parts, &filetext.Part{View: new(state.View), Shown: shown, File: copied})
 	}
 	return d, nil
 }

@@ -94,9 +94,8 @@ func (b *Builder) rebuiltOr(ctx context.Context, part Table, l *importer.Layout,
 
 // readArranged reads an arrangement of a file's copy, and records in w how to read it.
 func readArranged(w *record.File, part Table, a importer.Arrangement) (importer.File, error) {
-	p := filetext.Part{View: w.View, Shown: part.Shown, File: part.File}
+	p := filetext.Part{View: &w.View, Shown: part.Shown, File: part.File}
 	err := p.ReadArranged(a)
-	w.View = p.View
 	return p.File, err
 }
 

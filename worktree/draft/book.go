@@ -25,12 +25,7 @@ func (b *Builder) BuildBook(ctx context.Context, name string, w *record.File) (*
 	if err != nil {
 		return nil, err
 	}
-	d, err := b.adopt(ctx, name, built)
-	if err != nil {
-		return nil, err
-	}
-	d.Tables[0].State = w
-	return d, b.setView(w, built.Parts[0])
+	return b.adopt(ctx, name, built, w)
 }
 
 // OpenBook returns the workbook of a working file that has the given versions.
@@ -57,7 +52,7 @@ func (b *Builder) PatchBook(ctx context.Context, d *Draft, shared form.Details) 
 	newer, gone := form.CompareDetails(main.State.Form.Details, shared)
 	d.Notes = describeOverruled(to, overruled, newer)
 	if len(gone) == 0 && !d.Outline.Restores(to) {
-		return d, d.update(to, newer)
+		return d, d.Update(to, newer)
 	}
 
 	// Some stored changes to the workbook's cells or formats were withdrawn, or parts of the workbook were
@@ -82,7 +77,7 @@ func (b *Builder) PatchBook(ctx context.Context, d *Draft, shared form.Details) 
 			newer[a] = texts.Text(a)
 		}
 	}
-	return d, d.update(to, newer)
+	return d, d.Update(to, newer)
 }
 
 // describeOverruled returns notes for the user about the workbook parts in overruled. One person removed each

@@ -11,7 +11,6 @@ import (
 	"aergo/format/form"
 	"aergo/format/formats"
 	"aergo/format/linemerge"
-	"aergo/format/workbook"
 	"aergo/ops/filetext"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
@@ -21,32 +20,26 @@ import (
 
 // Draft is a workbook that is about to be written, with the new [record.File] of each of its tables.
 type Draft struct {
-	Tables           []Table // the main table first
-	Outline          workbook.Outline
-	Notes            []string
-	isMerged         bool        // see buildMerged
-	OverridesAliases bool        // see filetext.OverridesAlias
-	Patched          change.List // the rows in which it differs from the saved version that it was made from
+	filetext.Draft
+	Tables           []Table // the Parts with their states
+	isMerged         bool    // see buildMerged
+	OverridesAliases bool    // see filetext.OverridesAlias
 }
 
 // Table is one table of a [Draft], a workbook that is about to be written.
 type Table struct {
+	*filetext.Part
 	Name  string
 	State *record.File
-	Shown *importer.Table
-	File  importer.File
 }
 
-// Data returns the bytes of the file.
-func (d *Draft) Data() []byte { return d.Tables[0].File.Data }
-
-// Book returns the parsed tables.
-func (d *Draft) Book() (all form.Book) {
-	for _, table := range d.Tables {
-		all = append(all, table.File.File)
-	}
-	return all
+// NewTable returns a table whose part is read by the view of its state.
+func NewTable(name string, state *record.File, shown *importer.Table, file importer.File) Table {
+	return Table{&filetext.Part{View: &state.View, Shown: shown, File: file}, name, state}
 }
+
+// Add adds a table to the draft.
+func (d *Draft) Add(t Table) { d.Tables, d.Parts = append(d.Tables, t), append(d.Parts, t.Part) }
 
 // DescribeOthers returns the messages to print when a workbook is first written, including one for each table
 // besides its main one.
@@ -56,30 +49,6 @@ func (d *Draft) DescribeOthers() []string {
 		notes = append(notes, fmt.Sprintf("its sheet %q holds table %s", table.State.Reading.Sheet, table.State.Table))
 	}
 	return notes
-}
-
-// change calls fn with the draft as package filetext knows it, and takes over the result.
-func (d *Draft) change(fn func(*filetext.Draft) error) error {
-	bare := &filetext.Draft{Outline: d.Outline, Notes: d.Notes}
-	for _, t := range d.Tables {
-		bare.Parts = append(bare.Parts, filetext.Part{View: t.State.View, Shown: t.Shown, File: t.File})
-	}
-	err := fn(bare)
-	d.Outline, d.Notes = bare.Outline, bare.Notes
-	for i, part := range bare.Parts {
-		d.Tables[i].State.View, d.Tables[i].File = part.View, part.File
-	}
-	return err
-}
-
-// replace makes data the draft's file.
-func (d *Draft) replace(data []byte) error {
-	return d.change(func(bare *filetext.Draft) error { return bare.Replace(data) })
-}
-
-// update is [filetext.Draft.Update].
-func (d *Draft) update(to workbook.Outline, details form.Details) error {
-	return d.change(func(bare *filetext.Draft) error { return bare.Update(to, details) })
 }
 
 // Share updates the file states of d's tables to record that the workbook being written consists of
@@ -108,7 +77,7 @@ func (d *Draft) WithoutRemains(original []byte) (data []byte, err error) {
 		if data, err = d.Tables[i].File.WithMarks(nil); err != nil {
 			return nil, err
 		}
-		if err := d.change(func(bare *filetext.Draft) error { return bare.Reread(data) }); err != nil {
+		if err := d.Reread(data); err != nil {
 			return nil, err
 		}
 	}

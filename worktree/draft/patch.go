@@ -20,7 +20,7 @@ func (b *Builder) PatchRows(ctx context.Context, name string, view filetext.View
 
 // AdoptPatched returns the draft of a working file that is a patched version, and so has the shared layout.
 func (b *Builder) AdoptPatched(ctx context.Context, name string, patched *filetext.Draft) (*Draft, error) {
-	d, err := b.adopt(ctx, name, patched)
+	d, err := b.adopt(ctx, name, patched, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -30,32 +30,37 @@ func (b *Builder) AdoptPatched(ctx context.Context, name string, patched *filete
 	return d, nil
 }
 
-// adopt gives the tables of a built file their states, which continue those that the clone has.
-func (b *Builder) adopt(ctx context.Context, name string, built *filetext.Draft) (*Draft, error) {
+// adopt gives the tables of a built file their states, which continue those that the clone has. main, unless
+// nil, becomes the state of the main table.
+func (b *Builder) adopt(ctx context.Context, name string, built *filetext.Draft, main *record.File) (*Draft, error) {
 	at, err := b.api.Now(ctx)
 	if err != nil {
 		return nil, err
 	}
-	d := &Draft{Outline: built.Outline, Notes: built.Notes, Patched: built.Patched}
+	d := &Draft{Draft: *built}
+	d.Parts = nil
 	for i, part := range built.Parts {
-		t := Table{Name: name, State: &record.File{Table: part.Shown.Name}, Shown: part.Shown, File: part.File}
+		own, state := name, &record.File{Table: part.Shown.Name}
 		if i > 0 {
-			t.Name += filename.TableSeparator + part.Shown.Name
+			own += filename.TableSeparator + part.Shown.Name
 		}
-		if old := b.record.Files[t.Name]; old != nil {
-			*t.State = *old
+		if old := b.record.Files[own]; old != nil {
+			*state = *old
 		}
-		t.State.Shows = at
-		if err := b.setView(t.State, part); err != nil {
+		state.Shows = at
+		if i == 0 && main != nil {
+			state = main
+		}
+		if err := b.setView(state, part); err != nil {
 			return nil, err
 		}
-		d.Tables = append(d.Tables, t)
+		d.Add(NewTable(own, state, part.Shown, part.File))
 	}
 	return d, nil
 }
 
 // setView records in w how to read a table of a built file.
-func (b *Builder) setView(w *record.File, part filetext.Part) (err error) {
+func (b *Builder) setView(w *record.File, part *filetext.Part) (err error) {
 	w.Columns, w.Reading, w.Rows = part.Columns, part.Reading, ""
 	if part.File.HidesKey() {
 		w.Rows, err = b.contents.Put(part.Reading.Known.Bytes())

@@ -56,7 +56,7 @@ func (s *Saved) buildRespelled(ctx context.Context) (*Draft, string, error) {
 	if slices.ContainsFunc(texts, filetext.HasAliases) {
 		_, d.OverridesAliases = document.RespellYAML(d.Data(), texts...)
 	}
-	return d, from, d.replace(Respell(d.Tables[0].File, d.Data(), texts))
+	return d, from, d.Replace(Respell(d.Tables[0].File, d.Data(), texts))
 }
 
 // buildFromForm returns a draft of the shared form, filled with the table's rows.

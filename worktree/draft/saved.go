@@ -107,7 +107,7 @@ func (s *Saved) buildPatched(ctx context.Context) (d *Draft, from string, err er
 		case d == nil:
 			d, from = next, v.ID()
 		case next != nil && err == nil:
-			main := &d.Tables[0]
+			main := d.Tables[0]
 			ours, theirs := importer.Patched{File: main.File, Changes: d.Patched}, importer.Patched{File: next.Tables[0].File, Changes: next.Patched}
 			main.File = importer.JoinSpellings(ours, theirs, main.Shown.Schema)
 		}
@@ -156,7 +156,7 @@ func (s *Saved) arrangeDraft(ctx context.Context, d *Draft, isNewForm bool, keep
 		if err != nil {
 			return err
 		}
-		if err := d.replace(data); err != nil {
+		if err := d.Replace(data); err != nil {
 			return err
 		}
 	}
@@ -182,5 +182,5 @@ func (s *Saved) guardCalls(d *Draft) (err error) {
 		s.HasCalls = !bytes.Equal(data, d.Data())
 		return err
 	}
-	return d.replace(data)
+	return d.Replace(data)
 }
