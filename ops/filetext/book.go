@@ -33,8 +33,8 @@ func (b *Book) IsMerged() bool {
 	return len(b.Versions) > 1 && !slices.ContainsFunc(b.Versions, Version.IsEmpty)
 }
 
-func (b *Book) kind() workbook.Format {
-	kind, _ := formats.Workbook(b.File.Format) // a Book is a workbook
+func (n Name) kind() workbook.Format {
+	kind, _ := formats.Workbook(n.Format) // only a workbook is asked
 	return kind
 }
 
@@ -157,8 +157,7 @@ func (b *Book) arrange(ctx context.Context, d *Draft, saved []TableView) error {
 	return nil
 }
 
-// FromForm returns the stored form, filled with its tables' rows in the given orders, and with its details.
-// The sheet of a table that no longer exists stays empty.
+// FromForm returns the stored form, filled with its tables' rows in the given orders; see FillBook.
 func (b *Book) FromForm(ctx context.Context, orderOf func(tableID string) workbook.Order) (*Draft, error) {
 	f, err := ReadForm(ctx, b, b.File.Row)
 	if err != nil {
@@ -168,38 +167,43 @@ func (b *Book) FromForm(ctx context.Context, orderOf func(tableID string) workbo
 	if err != nil {
 		return nil, err
 	}
-	d := &Draft{Outline: m.Outline}
-	fill := func(tableID string, f form.Form) ([]byte, error) {
+	return FillBook(b.File.Name, f, m, func(i int, tableID string, f form.Form) (*Part, error) {
 		shown, err := b.Open(ctx, tableID)
-		if len(d.Parts) > 0 && (errors.Is(err, query.ErrNoTable) || errors.Is(err, importer.ErrKey)) {
-			return b.kind().SkipGap(f.Workbook)
+		if i > 0 && (errors.Is(err, query.ErrNoTable) || errors.Is(err, importer.ErrKey)) {
+			return nil, nil
 		}
 		if err != nil {
 			return nil, err
 		}
 		f.Order = orderOf(tableID)
-		part, err := FillPart(ctx, shown, b.File.Format, f)
-		if err != nil {
-			return nil, err
-		}
-		d.Parts = append(d.Parts, part)
-		return part.File.Data, nil
-	}
+		return FillPart(ctx, shown, b.File.Format, f)
+	})
+}
 
+// FillBook returns the workbook of a form, with its tables' rows and its details. fill is called for the main
+// table, and then for the others of the manifest. If it returns nil for one of these, that sheet stays empty.
+func FillBook(name Name, f form.Form, m workbook.Manifest, fill func(i int, tableID string, f form.Form) (*Part, error)) (*Draft, error) {
 	f.Sheet = m.MainSheet
-	data, err := fill(b.File.Table, f)
+	main, err := fill(0, name.Table, f)
 	if err != nil {
 		return nil, err
 	}
-	for _, sheet := range m.Tables {
-		if data, err = fill(sheet.Table, form.NextTable(data, sheet)); err != nil {
+
+	d, data := &Draft{Parts: []*Part{main}, Outline: m.Outline}, main.File.Data
+	for i, sheet := range m.Tables {
+		part, err := fill(i+1, sheet.Table, form.NextTable(data, sheet))
+		if err == nil && part == nil {
+			data, err = name.kind().SkipGap(data)
+		}
+		if err != nil {
 			return nil, fmt.Errorf("table %s: %w", sheet.Table, err)
 		}
-	}
-	if len(m.Tables) > 0 {
-		if err := d.Reread(data); err != nil {
-			return nil, err
+		if part != nil {
+			d.Parts, data = append(d.Parts, part), part.File.Data
 		}
+	}
+	if err := d.Reread(data); err != nil {
+		return nil, err
 	}
 	if len(f.Details) == 0 {
 		return d, nil

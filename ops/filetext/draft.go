@@ -75,9 +75,12 @@ func (d *Draft) Book() (all form.Book) {
 	return all
 }
 
-// Reread parses all tables again from data, with the options that they were last read with.
+// Reread is like Replace, with the options that the tables were last read with.
 func (d *Draft) Reread(data []byte) (err error) {
 	for _, part := range d.Parts {
+		if bytes.Equal(part.File.Data, data) {
+			continue
+		}
 		if part.File, err = part.File.Reread(data); err != nil {
 			return err
 		}
@@ -117,10 +120,7 @@ func FillPart(ctx context.Context, shown *importer.Table, formatName string, f f
 	if err != nil {
 		return nil, err
 	}
-	part := &Part{View: &view, Shown: shown}
-	if part.Reading.Known, err = shown.Known(ctx, ""); err != nil {
-		return nil, err
-	}
+	part := &Part{View: view, Shown: shown}
 	if part.File, err = part.ReadOwn(shown, data); err != nil {
 		return nil, err
 	}

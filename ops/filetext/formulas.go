@@ -47,7 +47,7 @@ func (b *Book) MergeFormulas(ctx context.Context, build func() (*Draft, error)) 
 		view.Tables = append(view.Tables, TableView{Table: part.Shown.Name, View: *part.View})
 	}
 
-	done, err := b.kind().MergeFormulas(d.Data(), sides)
+	done, err := b.File.kind().MergeFormulas(d.Data(), sides)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -101,7 +101,7 @@ func (b *Book) readMerge(ctx context.Context) (sides workbook.Merge, rev string,
 		earlier, _ := ReadVersions(ctx, b, b.File.Name, v.Revision()) // findBase reports the error
 		sides.Sides = append(sides.Sides, workbook.Side{Data: data, IsPatched: slices.ContainsFunc(earlier, b.has)})
 	}
-	hasFormulas := slices.ContainsFunc(sides.Sides, func(side workbook.Side) bool { return b.kind().HasFormulas(side.Data) })
+	hasFormulas := slices.ContainsFunc(sides.Sides, func(side workbook.Side) bool { return b.File.kind().HasFormulas(side.Data) })
 	if !hasFormulas && isLargeBook(ctx, sides.Sides[0].Data) {
 		return sides, "", nil
 	}

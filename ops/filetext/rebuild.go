@@ -17,7 +17,7 @@ import (
 
 // Fill renders a table as a file with the form f, and says how to read it. It falls back to UTF-8 if the
 // encoding lacks a character.
-func Fill(ctx context.Context, shown *importer.Table, formatName string, f form.Form) (data []byte, _ importer.View, err error) {
+func Fill(ctx context.Context, shown *importer.Table, formatName string, f form.Form) (data []byte, _ *importer.View, err error) {
 	for range 2 {
 		if f.Template != nil && formats.MayBeDocument(formatName) {
 			data, err = shown.FillTemplate(ctx, formatName, f)
@@ -29,6 +29,9 @@ func Fill(ctx context.Context, shown *importer.Table, formatName string, f form.
 		}
 		f.Encoding, f.Mark = "", true
 	}
+	if err != nil {
+		return nil, nil, err
+	}
 
 	r := importer.ReadSettings{
 		Format: formatName, Encoding: f.Encoding, Decimal: f.Decimal, Sheet: f.Sheet, HeaderRow: f.HeaderRow, Below: f.Below,
@@ -37,7 +40,8 @@ func Fill(ctx context.Context, shown *importer.Table, formatName string, f form.
 	if !isDetectedDelimiter(f.Delimiter) {
 		r.Delimiter = f.Delimiter
 	}
-	return data, importer.View{Columns: change.NamesIn(shown.Schema), Reading: r}, err
+	r.Known, err = shown.Known(ctx, "")
+	return data, &importer.View{Columns: change.NamesIn(shown.Schema), Reading: r}, err
 }
 
 // isDetectedDelimiter reports whether a delimiter is detected automatically, and so need not be recorded.
@@ -71,9 +75,6 @@ func (f File) Rebuild(ctx context.Context, r query.ValueReader, shown *importer.
 	if err != nil {
 		return Text{}, err
 	}
-	if view.Reading.Known, err = shown.Known(ctx, ""); err != nil {
-		return Text{}, err
-	}
 	file, err := view.ReadOwn(shown, data)
 	if err != nil {
 		return Text{}, err
@@ -88,7 +89,7 @@ func (f File) Rebuild(ctx context.Context, r query.ValueReader, shown *importer.
 	}
 	a, err := l.Arrange(ctx, file, req)
 	view.Reading = a.Reading
-	return Text{Data: a.Data, IsByLine: true, Views: []importer.View{view}}, err
+	return Text{Data: a.Data, IsByLine: true, Views: []importer.View{*view}}, err
 }
 
 // SharedColumns returns the fields in the order that a new clone's file has, or nil if a file should retain

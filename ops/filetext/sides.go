@@ -249,7 +249,7 @@ func (b *Book) readSide(ctx context.Context, v Version) (side *savedSide, err er
 	if side.data, err = v.Read(ctx); err != nil {
 		return nil, err
 	}
-	opened, err := b.kind().OpenBytes(side.data)
+	opened, err := b.File.kind().OpenBytes(side.data)
 	if err != nil {
 		return nil, err
 	}
