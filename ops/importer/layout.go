@@ -75,6 +75,24 @@ func ReadLayout(ctx context.Context, api rowReader, tableName, path string) (*La
 	return all.Of(tableName, path), err
 }
 
+// ReadTableLayouts is like ReadLayouts for the files of one table at a revision, and reads no other entries.
+// first is the path of the first of these files, or "".
+func ReadTableLayouts(ctx context.Context, r *query.Reader, rev, tableID string) (all *Layouts, first string, _ error) {
+	all = &Layouts{values: r, byFile: map[[2]string]*Layout{}}
+	entries, err := r.Table(ctx, query.LayoutTable, rev)
+	if err != nil {
+		return all, "", IgnoreAbsentTable(err)
+	}
+	prefix, c := key.Append(nil, key.Text(tableID)), entries.Rows(ctx)
+	for ok := c.Seek(prefix, nil); ok && bytes.HasPrefix(c.Tuple(), prefix); ok = c.Next() {
+		if comps, err := key.Decode(c.Tuple()); err == nil && len(comps) == 4 {
+			all.Of(tableID, comps[1].String()).add(comps, c.Data())
+			first = cmp.Or(first, comps[1].String())
+		}
+	}
+	return all, first, IgnoreAbsentTable(c.Err())
+}
+
 // readLayouts reads the entries whose keys begin with prefix.
 func readLayouts(ctx context.Context, api rowReader, prefix []byte) (*Layouts, error) {
 	all := &Layouts{values: api, byFile: map[[2]string]*Layout{}}

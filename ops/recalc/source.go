@@ -18,8 +18,6 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/object"
-	"aergo/repo/state"
-	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/derived"
 	"aergo/table/largevalue"
@@ -215,7 +213,7 @@ func (s *source) readRows(ctx context.Context, t *bookTable) error {
 		return err
 	}
 
-	layouts, err := importer.ReadLayouts(ctx, layoutRows{s.Reader, s.state.Tree, t.id})
+	layouts, _, err := importer.ReadTableLayouts(ctx, s.Reader, s.Rev, t.id)
 	if err != nil {
 		return err
 	}
@@ -228,20 +226,6 @@ func (s *source) readRows(ctx context.Context, t *bookTable) error {
 	}
 	t.apply(s.Edits)
 	return nil
-}
-
-// layoutRows reads the layouts of one table.
-type layoutRows struct {
-	*query.Reader
-	tree    state.Tree
-	tableID string
-}
-
-func (r layoutRows) Rows(ctx context.Context, name, _ string, fn func(query.Row) error) error {
-	prefix, skip := rowkey.RowFromEncoded(name, rowkey.Append(nil, rowkey.Text(r.tableID))), len(rowkey.TablePrefix(name))
-	return r.tree.Range(ctx, prefix, rowkey.PrefixEnd(prefix), func(key, row []byte) error {
-		return fn(query.Row{Tuple: key[skip:], Data: row})
-	})
 }
 
 // apply applies the edits that concern the table. New rows follow all others.

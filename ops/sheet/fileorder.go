@@ -9,8 +9,6 @@ import (
 
 	"aergo/ops/importer"
 	"aergo/ops/plumbing"
-	"aergo/ops/query"
-	rowkey "aergo/repo/state/key"
 )
 
 // maxFileOrderRows is the size of the largest table that a sheet shows in the order of its working file. That
@@ -51,15 +49,14 @@ func (g *grid) readLayout(ctx context.Context, mayBeEmpty bool) (_ *importer.Lay
 	if err != nil || count > maxFileOrderRows {
 		return nil, nil, err
 	}
-	file := &layoutReader{Reader: g.session.reader, grid: g}
-	layouts, err := importer.ReadLayouts(ctx, file)
+	layouts, path, err := importer.ReadTableLayouts(ctx, g.session.reader, g.session.head.ID.String(), g.ID())
 	if err != nil {
 		return nil, nil, err
 	}
-	if f := g.formats.File; file.path == "" && mayBeEmpty && f != nil && importer.HasLayout(f.Format) {
-		file.table, file.path = g.ID(), importer.LayoutPath(f.Path, f.Row)
+	if f := g.formats.File; path == "" && mayBeEmpty && f != nil && importer.HasLayout(f.Format) {
+		path = importer.LayoutPath(f.Path, f.Row)
 	}
-	if file.path == "" {
+	if path == "" {
 		return nil, nil, nil
 	}
 
@@ -70,7 +67,7 @@ func (g *grid) readLayout(ctx context.Context, mayBeEmpty bool) (_ *importer.Lay
 	if err := c.Err(); err != nil {
 		return nil, nil, err
 	}
-	return layouts.Of(file.table, file.path), tuples, nil
+	return layouts.Of(g.ID(), path), tuples, nil
 }
 
 func (g *grid) readFileOrder(ctx context.Context) (fileOrder, error) {
@@ -87,30 +84,4 @@ func (g *grid) readFileOrder(ctx context.Context) (fileOrder, error) {
 		order[string(tuples[i])] = binary.BigEndian.AppendUint32(nil, uint32(position))
 	}
 	return order, nil
-}
-
-// layoutReader reads the layout of a grid's first working file, at the head of the session's branch.
-type layoutReader struct {
-	*query.Reader
-	grid        *grid
-	table, path string // of that file; set by Rows
-}
-
-// Rows calls fn for the rows of the layout.
-func (r *layoutReader) Rows(ctx context.Context, name, _ string, fn func(query.Row) error) error {
-	layouts, err := r.Table(ctx, name, r.grid.session.head.ID.String())
-	if err != nil {
-		return err
-	}
-	prefix := rowkey.Append(nil, rowkey.Text(r.grid.ID()))
-	c := layouts.Rows(ctx)
-	for ok := c.Seek(prefix, nil); ok && bytes.HasPrefix(c.Tuple(), prefix); ok = c.Next() {
-		if key, err := rowkey.Decode(c.Tuple()); err == nil && len(key) > 1 && r.path == "" {
-			r.table, r.path = key[0].String(), key[1].String()
-		}
-		if err := fn(query.Row{Tuple: c.Tuple(), Data: c.Data()}); err != nil {
-			return err
-		}
-	}
-	return c.Err()
 }
