@@ -52,7 +52,11 @@ func Download(ctx context.Context, api repo.API, tableName string, at branch.Blo
 		return file, err
 	}
 	if name == "" || formatName != "" && formatName != filename.Format(name) {
-		if file, err = plainDownload(ctx, then, tableName, cmp.Or(formatName, "csv")); err != nil {
+		shown, err := importer.Open(ctx, then, tableName, "")
+		if err != nil {
+			return file, err
+		}
+		if file, err = plainDownload(ctx, shown, cmp.Or(formatName, "csv")); err != nil {
 			return file, err
 		}
 		err = file.stamp(at, "")
@@ -75,13 +79,9 @@ func Download(ctx context.Context, api repo.API, tableName string, at branch.Blo
 	return file, err
 }
 
-func plainDownload(ctx context.Context, api repo.API, tableName, formatName string) (File, error) {
-	file := File{Name: tableName + "." + formatName, Tables: []string{tableName}, IsPlain: true}
-	shown, err := importer.Open(ctx, api, tableName, "")
-	if err == nil {
-		file.Data, _, err = shown.Show(ctx, formatName, form.Form{})
-	}
-	return file, err
+func plainDownload(ctx context.Context, shown *importer.Table, formatName string) (File, error) {
+	data, _, err := shown.Show(ctx, formatName, form.Form{})
+	return File{Name: shown.Name + "." + formatName, Data: data, Tables: []string{shown.Name}, IsPlain: true}, err
 }
 
 // SomeRows are some rows of a table.
@@ -94,8 +94,11 @@ type SomeRows struct {
 // DownloadRows is like Download for some rows, without a layout. In XLSX, they keep their number formats.
 func DownloadRows(ctx context.Context, api repo.API, tableName string, at branch.Block, formatName string, rows SomeRows) (File, error) {
 	formatName = cmp.Or(formatName, "csv")
-	some := selection{journal.At(api, at), rows.Tuples}
-	file, err := plainDownload(ctx, some, tableName, formatName)
+	shown, err := openRows(ctx, journal.At(api, at), tableName, rows.Tuples)
+	if err != nil {
+		return File{}, err
+	}
+	file, err := plainDownload(ctx, shown, formatName)
 	if err == nil && formatName == "xlsx" {
 		file.Data, err = xlsx.SetNumberFormats(file.Data, func(i int, column string) string { return rows.NumberFormat(rows.Tuples[i], column) })
 	}
@@ -103,10 +106,6 @@ func DownloadRows(ctx context.Context, api repo.API, tableName string, at branch
 		return file, err
 	}
 	if err := file.stamp(at, object.Sum(bytes.Join(rows.Tuples, nil)).Short()); err != nil {
-		return file, err
-	}
-	shown, err := importer.Open(ctx, some, tableName, "")
-	if err != nil {
 		return file, err
 	}
 	known, err := shown.Known(ctx, "")
@@ -122,26 +121,22 @@ func DownloadRows(ctx context.Context, api repo.API, tableName string, at branch
 	return file, nil
 }
 
-// selection presents a table as if it had only the rows with some keys, in their order.
-type selection struct {
-	repo.API
-	tuples [][]byte
-}
-
-func (s selection) Rows(ctx context.Context, tableName, at string, fn func(repo.Row) error) error {
-	positions := make(map[string]int, len(s.tuples))
-	for i, tuple := range s.tuples {
+// openRows opens a table as if it had only the rows with some keys, in their order.
+func openRows(ctx context.Context, api repo.API, tableName string, tuples [][]byte) (*importer.Table, error) {
+	shown, err := importer.Open(ctx, api, tableName, "")
+	if err != nil {
+		return nil, err
+	}
+	positions := make(map[string]int, len(tuples))
+	for i, tuple := range tuples {
 		positions[string(tuple)] = i
 	}
-	rows := make([]repo.Row, len(s.tuples))
-	err := s.API.Rows(ctx, tableName, at, func(r repo.Row) error {
+	rows := make([]repo.Row, len(tuples))
+	err = api.Rows(ctx, tableName, "", func(r repo.Row) error {
 		if i, ok := positions[string(r.Tuple)]; ok {
-			rows[i] = repo.Row{Table: r.Table, Tuple: s.tuples[i], Data: bytes.Clone(r.Data)}
+			rows[i] = repo.Row{Table: r.Table, Tuple: tuples[i], Data: bytes.Clone(r.Data)}
 		}
 		return nil
 	})
-	for i := 0; err == nil && i < len(rows); i++ {
-		err = fn(rows[i])
-	}
-	return err
+	return shown.WithRows(rows), err
 }

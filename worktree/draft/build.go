@@ -12,8 +12,6 @@ import (
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
 	"aergo/repo"
-	"aergo/repo/state/key"
-	"aergo/table/keytext"
 	"aergo/worktree/contents"
 	"aergo/worktree/filename"
 	"aergo/worktree/journal"
@@ -131,13 +129,28 @@ func (b *Builder) Rebuild(ctx context.Context, name, tableName string, l *import
 	if err != nil {
 		return nil, err
 	}
-	text, err := filetext.File{Name: b.tracking.NameOf(name, tableName), Row: b.tracking.Rows[name]}.Rebuild(ctx, b.api, shown, l)
-	return text.Data, err
+	return b.rebuild(ctx, name, shown, l)
 }
 
-// RebuildRows is like rebuild for a table that has only the rows with some keys.
+// RebuildRows is like Rebuild for a table that has only the rows with some keys.
 func (b *Builder) RebuildRows(ctx context.Context, name, tableName string, l *importer.Layout, tuples [][]byte) ([]byte, error) {
-	return New(journal.New(someRows{b.api, tableName, tuples}), b.contents, b.record, b.tracking).Rebuild(ctx, name, tableName, l)
+	shown, err := b.api.Open(ctx, tableName)
+	if err != nil {
+		return nil, err
+	}
+	rows := make([]repo.Row, len(tuples))
+	for i, tuple := range tuples {
+		if rows[i], err = b.api.Get(ctx, tableName, change.KeyText(tuple), ""); err != nil {
+			return nil, err
+		}
+		rows[i].Tuple = tuple
+	}
+	return b.rebuild(ctx, name, shown.WithRows(rows), l)
+}
+
+func (b *Builder) rebuild(ctx context.Context, name string, shown *importer.Table, l *importer.Layout) ([]byte, error) {
+	text, err := filetext.File{Name: b.tracking.NameOf(name, shown.Name), Row: b.tracking.Rows[name]}.Rebuild(ctx, b.api, shown, l)
+	return text.Data, err
 }
 
 // Record is called once the workbook that d describes has been written. It stores the [record.File] of
@@ -178,32 +191,4 @@ func (b *Builder) Put(d *Draft, oldVersion, version string) error {
 		return err
 	}
 	return b.Record(d)
-}
-
-// someRows is a repository in which one table has only the rows with some keys.
-type someRows struct {
-	repo.API
-	table  string
-	tuples [][]byte
-}
-
-func (s someRows) Rows(ctx context.Context, tableName, at string, fn func(repo.Row) error) error {
-	if tableName != s.table {
-		return s.API.Rows(ctx, tableName, at, fn)
-	}
-	for _, tuple := range s.tuples {
-		comps, err := key.Decode(tuple)
-		if err != nil {
-			return err
-		}
-		row, err := s.Get(ctx, tableName, keytext.Format(comps), at)
-		if err != nil {
-			return err
-		}
-		row.Tuple = tuple
-		if err := fn(row); err != nil {
-			return err
-		}
-	}
-	return nil
 }
