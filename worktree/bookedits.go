@@ -136,7 +136,7 @@ func (fp *formPlanner) checkFormIsCurrent(ctx context.Context, name string) erro
 }
 
 // FormChanges returns the user's changes to the form of a working file that is a workbook.
-func (t *Tree) FormChanges(ctx context.Context, name string) ([]book.FormChange, error) {
+func (t *Tree) FormChanges(ctx context.Context, name string) ([]repo.FieldDifference, error) {
 	if t.record.Files[name] == nil {
 		return nil, fmt.Errorf("%s: %w", name, ErrUntracked)
 	}

@@ -22,6 +22,8 @@ import (
 	"aergo/format/form"
 	"aergo/format/workbook"
 	"aergo/ops/importer"
+	"aergo/repo"
+	"aergo/table/value"
 	"aergo/worktree/contents"
 	"aergo/worktree/record"
 	"aergo/worktree/tracking"
@@ -174,14 +176,9 @@ func (b *Edits) DescribeLoss() []string {
 		workbook.NameProgram(c.Now.Program), strings.Join(c.Now.LostSince(c.before), " and "))}
 }
 
-// FormChange is a change of a workbook besides the rows of its tables.
-type FormChange struct {
-	Name     string // the address in the file, or form.WorkbookField for changes that have none
-	Old, New string // empty for a default
-}
-
-// List returns the changes for the user.
-func (b *Edits) List() (all []FormChange) {
+// List returns the changes for the user, as fields of the file's row. Each is named by its address in the
+// file, or by form.WorkbookField if it has none. A default has no value.
+func (b *Edits) List() (all []repo.FieldDifference) {
 	c := &b.Own
 	for _, a := range c.Details.Addresses() {
 		at, now, isThere := c.Now.InFile(a)
@@ -195,10 +192,21 @@ func (b *Edits) List() (all []FormChange) {
 		if a.Aspect == workbook.SheetName {
 			old = was.Sheet
 		}
-		all = append(all, FormChange{at.String(), old, now})
+		all = append(all, textDifference(at.String(), old, now))
 	}
 	if len(c.OtherChanges) > 0 {
-		all = append(all, FormChange{Name: form.WorkbookField, New: strings.Join(c.OtherChanges, ", ")})
+		all = append(all, textDifference(form.WorkbookField, "", strings.Join(c.OtherChanges, ", ")))
 	}
 	return all
+}
+
+func textDifference(name, old, now string) repo.FieldDifference {
+	f := repo.FieldDifference{Name: value.JoinPath(name)}
+	if old != "" {
+		f.Old = value.AppendText(nil, old)
+	}
+	if now != "" {
+		f.New = value.AppendText(nil, now)
+	}
+	return f
 }

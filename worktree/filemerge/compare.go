@@ -11,7 +11,6 @@ import (
 	"aergo/repo"
 	"aergo/table/value"
 	"aergo/worktree"
-	"aergo/worktree/book"
 )
 
 // Compare calls fn with a repository in which two revisions hold two versions of a file. An empty version has
@@ -37,7 +36,7 @@ func Compare(ctx context.Context, f File, before, after []byte, fn func(r repo.A
 
 // formChanges returns how a version of a workbook differs from base outside the table. A commit would record
 // only the new values.
-func (s *scratch) formChanges(ctx context.Context, version []byte) (changes []book.FormChange, _ error) {
+func (s *scratch) formChanges(ctx context.Context, version []byte) (changes []repo.FieldDifference, _ error) {
 	if err := os.WriteFile(s.path(base, s.Name), version, 0o600); err != nil {
 		return nil, err
 	}
@@ -51,7 +50,7 @@ func (s *scratch) formChanges(ctx context.Context, version []byte) (changes []bo
 // comparison is a repository whose Diff shows the file's own row in terms of the file.
 type comparison struct {
 	repo.API
-	outside []book.FormChange
+	outside []repo.FieldDifference
 }
 
 // Diff implements repo.API.
@@ -63,10 +62,7 @@ func (c comparison) Diff(ctx context.Context, from, to, tableName string, fn fun
 		case d.Kind != repo.Changed:
 			return nil
 		case len(c.outside) > 0:
-			d.Fields = nil
-		}
-		for _, x := range c.outside {
-			d.Fields = append(d.Fields, repo.FieldDifference{Name: value.JoinPath(x.Name), Old: encode(x.Old), New: encode(x.New)})
+			d.Fields = slices.Clone(c.outside)
 		}
 		for i, f := range d.Fields {
 			if f.Name == form.TemplateField {
@@ -93,12 +89,9 @@ func linesNotIn(template, other []byte) []byte {
 			lines = append(lines, line...)
 		}
 	}
-	return encode(string(bytes.TrimSpace(lines)))
-}
-
-func encode(text string) []byte {
-	if text == "" {
+	lines = bytes.TrimSpace(lines)
+	if len(lines) == 0 {
 		return nil
 	}
-	return value.AppendText(nil, text)
+	return value.AppendText(nil, string(lines))
 }

@@ -5,7 +5,6 @@ import (
 
 	"aergo/repo"
 	"aergo/repo/state/key"
-	"aergo/table/value"
 	"aergo/worktree"
 	"aergo/worktree/filename"
 )
@@ -17,17 +16,7 @@ func (a Commands) diffForm(ctx context.Context, t *worktree.Tree, name string) (
 	if err != nil || len(changes) == 0 {
 		return false, err
 	}
-	d := repo.Difference{Table: repo.TrackedFilesTable, Key: []key.Component{key.Text(name)}, Kind: repo.Changed}
-	for _, c := range changes {
-		f := repo.FieldDifference{Name: value.JoinPath(c.Name)}
-		if c.Old != "" {
-			f.Old = value.AppendText(nil, c.Old)
-		}
-		if c.New != "" {
-			f.New = value.AppendText(nil, c.New)
-		}
-		d.Fields = append(d.Fields, f)
-	}
+	d := repo.Difference{Table: repo.TrackedFilesTable, Key: []key.Component{key.Text(name)}, Kind: repo.Changed, Fields: changes}
 	return true, a.PrintDifference(d)
 }
 
