@@ -17,6 +17,7 @@ import (
 	"aergo/ops/importer/change"
 	"aergo/ops/importer/copies"
 	"aergo/repo"
+	"aergo/repo/shape"
 	"aergo/sql/pgschema"
 	"aergo/table"
 	"aergo/table/value"
@@ -147,7 +148,7 @@ type StageResult struct {
 	KeyFound       bool                    `json:"key_found,omitempty"` // the key was detected, not stated
 	MayCount       []string                `json:"may_count,omitempty"` // columns of a new table that seem to be counters
 	Notes          []string                `json:"notes,omitempty"`     // notes for the user on how the file was read
-	Grown          []WidenedColumn         `json:"grown,omitempty"`
+	Grown          []shape.WidenedColumn   `json:"grown,omitempty"`
 	Renamed        []importer.ColumnRename `json:"renamed,omitempty"`
 	DeletedColumns []string                `json:"deleted_columns,omitempty"`
 	RenamedFrom    string                  `json:"renamed_from,omitempty"` // the file's previous name
@@ -160,14 +161,6 @@ type StageResult struct {
 	Question       *copies.Question        `json:"-"`                      // the edits that it concerns are not staged
 	Dropped        int                     `json:"-"`                      // the number of disputed edits that the file loses
 	Forgotten      int                     `json:"-"`                      // the number of rows whose refused edits the file loses
-}
-
-// WidenedColumn is a column whose type was widened to fit a value of the file.
-type WidenedColumn struct {
-	Table  string `json:"table"`
-	Column string `json:"column"`
-	From   string `json:"from"`
-	To     string `json:"to"`
 }
 
 // ReadError reports that a file does not fit its table.
@@ -432,9 +425,9 @@ func (t *Tree) apply(ctx context.Context, plans []plan) error {
 // operation.
 func (out *StageResult) addSummary(done repo.PendingSummary) {
 	out.Counters = slices.DeleteFunc(slices.Clone(done.Counters), func(c table.Tally) bool { return c.Table != out.Table })
-	for _, g := range done.Grown {
+	for _, g := range shape.OfPendingSummary(done).Grown {
 		if g.Table == out.Table {
-			out.Grown = append(out.Grown, WidenedColumn{g.Table, g.Column, g.From.String(), g.To.String()})
+			out.Grown = append(out.Grown, g)
 		}
 	}
 }
