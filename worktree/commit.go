@@ -77,49 +77,28 @@ func (req *CommitRequest) prepare(ctx context.Context, api repo.API) (err error)
 	}
 	defer func() { err = errors.Join(err, t.Close()) }()
 
-	release := func() {}
 	if req.Edits != nil && t.HasFiles() {
-		if release, err = t.hold(ctx); err != nil {
+		if err := t.hold(ctx); err != nil {
 			return req.tell(nil, err)
 		}
-		defer release()
+		defer t.release()
 	}
-	err = req.tell(req.stage(ctx, t, release))
+	err = req.tell(req.stage(ctx, t))
 	if err != nil && !errors.As(err, new(*copies.Question)) {
 		return err
 	}
 	return cmp.Or(req.excuse(t.renewSaved(ctx, req.Amends)), err)
 }
 
-// stage stages the edits. It calls release before it asks the user, for whom nobody should have to wait.
-func (req *CommitRequest) stage(ctx context.Context, t *Tree, release func()) ([]StageResult, error) {
+// stage stages the edits.
+func (req *CommitRequest) stage(ctx context.Context, t *Tree) ([]StageResult, error) {
 	if req.Edits == nil {
 		return nil, nil
 	}
-	edits := *req.Edits
-	if edits.Ask != nil {
-		edits.Ask = releasing{edits.Ask, release}
-	}
 	if req.Report != nil {
-		return req.stageEach(ctx, t, edits)
+		return req.stageEach(ctx, t, *req.Edits)
 	}
-	return t.StageEdited(ctx, req.Tables, edits)
-}
-
-// releasing is an Asker that first calls release.
-type releasing struct {
-	asker   Asker
-	release func()
-}
-
-func (r releasing) Outdated(q *copies.Question) copies.Answer {
-	r.release()
-	return r.asker.Outdated(q)
-}
-
-func (r releasing) Share(q *ShareQuestion) Share {
-	r.release()
-	return r.asker.Share(q)
+	return t.StageEdited(ctx, req.Tables, *req.Edits)
 }
 
 // tell passes on the outcome of staging, and returns an error if the commit must end.

@@ -131,6 +131,7 @@ func (t *Tree) askAll(ctx context.Context, staged []StageResult, req Request) (_
 		}
 		answered := Request{Unasked: req.Unasked, Unattended: req.Unattended, Repairs: req.Repairs, Form: req.Form, IsFolder: req.IsFolder}
 		if req.Ask != nil {
+			t.release()
 			answered.Answer = req.Ask.Outdated(q)
 		}
 		if !q.Offers(answered.Answer) {

@@ -98,6 +98,7 @@ type sharer struct{ *Tree }
 func (s sharer) ask(ctx context.Context, req Request) ([]StageResult, error) {
 	q := s.Sharing.open
 	s.Sharing.open = nil
+	s.release()
 	answers := map[string]Share{q.Path: req.Ask.Share(q)}
 	if answers[q.Path] == "" {
 		return nil, q

@@ -66,6 +66,7 @@ type Tree struct {
 
 	newTexts          newTexts
 	isOnEncryptedHost bool
+	release           func() // ends hold; nobody should have to wait while the user is asked
 }
 
 // Open returns the working files beside a repository, given the open repository and its folder. command is
@@ -107,7 +108,7 @@ func openTree(api repo.API, repository, command string, isRepairing bool) (*Tree
 }
 
 func newTree(api repo.API, folder *disk.Folder, store *contents.Store, repository, command string) *Tree {
-	t := &Tree{api: journal.New(api), disk: folder, contents: store, comparer: &comparer{}}
+	t := &Tree{api: journal.New(api), disk: folder, contents: store, comparer: &comparer{}, release: func() {}}
 	t.record = record.New(folder, store, t.comparer, repository, command)
 	t.owner = owner.New(t.api, folder, t.record)
 	t.tracking = tracking.New(t.api, t.record)
@@ -187,18 +188,19 @@ func (t *Tree) updateInMemory(fn func() error) error {
 	return errors.Join(err, t.record.Prune())
 }
 
-// hold keeps other processes from the files until release is called, so that several steps see one state.
+// hold keeps other processes from the files until t.release is called, so that several steps see one state.
 // Meanwhile the repository is asked for its position only after an operation of the tree's own.
-func (t *Tree) hold(ctx context.Context) (release func(), _ error) {
+func (t *Tree) hold(ctx context.Context) error {
 	unlock, err := t.record.Lock(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	stop := t.api.KeepPosition()
-	return sync.OnceFunc(func() {
+	t.release = sync.OnceFunc(func() {
 		stop()
 		unlock()
-	}), nil
+	})
+	return nil
 }
 
 // atomically calls stage, and takes back its operations and their record if it fails. Staging checks what it
