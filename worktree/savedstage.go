@@ -12,7 +12,6 @@ import (
 	"aergo/ops/filetext"
 	"aergo/ops/importer"
 	"aergo/repo"
-	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/worktree/contents"
 	"aergo/worktree/draft"
@@ -305,15 +304,13 @@ func (sv *saver) renewForm(ctx context.Context, name, parent string) (bool, erro
 	if w.Form.Shared != sv.tracking.FormDigest(name) || len(w.Form.Details) == 0 && !filetext.HasAmendments(sv.tracking.Rows[name]) {
 		return false, nil
 	}
-	var committed []byte
-	err := sv.api.Rows(ctx, repo.TrackedFilesTable, parent, func(row repo.Row) error {
-		if bytes.Equal(row.Tuple, key.Append(nil, key.Text(name))) {
-			committed = slices.Clone(row.Data)
-		}
-		return nil
-	})
-	if err != nil && !errors.Is(err, repo.ErrNoTable) {
+	files, err := filetext.ListFiles(ctx, sv.api, parent)
+	if err != nil {
 		return false, err
+	}
+	var committed []byte
+	if i := slices.IndexFunc(files, func(f filetext.File) bool { return f.Path == name }); i >= 0 {
+		committed = files[i].Row
 	}
 	hasNewForm, hasNewParts := false, false
 	for field, enc := range table.Fields(sv.tracking.Rows[name]) {

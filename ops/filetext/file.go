@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"path"
 	"slices"
 	"strings"
@@ -15,7 +14,6 @@ import (
 	"aergo/format/formats"
 	"aergo/format/frame"
 	"aergo/ops/importer"
-	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -52,22 +50,15 @@ type File struct {
 // ListFiles returns the working files that show a table at a revision.
 func ListFiles(ctx context.Context, r importer.Reader, rev string) (files []File, _ error) {
 	err := r.Rows(ctx, query.TrackedFilesTable, rev, func(row query.Row) error {
-		text := func(field string) string {
-			enc, _ := table.Lookup(row.Data, field)
-			s, _ := value.AsText(enc)
-			return string(s)
-		}
+		enc, _ := table.Lookup(row.Data, query.TrackedTableField)
 		comps, err := key.Decode(row.Tuple)
-		if id := text(query.TrackedTableField); err == nil && len(comps) == 1 && id != "" {
+		if id, _ := value.AsText(enc); err == nil && len(comps) == 1 && len(id) > 0 {
 			at := comps[0].String()
-			files = append(files, File{Name{cmp.Or(text(importer.FirstNameField), at), id, FormatOf(at)}, at, slices.Clone(row.Data)})
+			files = append(files, File{Name{importer.LayoutPath(at, row.Data), string(id), FormatOf(at)}, at, slices.Clone(row.Data)})
 		}
 		return err
 	})
-	if errors.Is(err, query.ErrNoTable) || errors.Is(err, plumbing.ErrOtherTable) {
-		return nil, nil
-	}
-	return files, err
+	return files, importer.IgnoreAbsentTable(err)
 }
 
 // At returns the file as a revision describes it. It fails with ErrNoText if the file is not tracked there.

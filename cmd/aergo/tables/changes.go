@@ -3,7 +3,6 @@ package tables
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -13,11 +12,11 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/ops/filetext"
+	"aergo/ops/importer"
 	"aergo/ops/query"
 	"aergo/repo"
-	"aergo/repo/state/key"
 	"aergo/table"
-	"aergo/table/value"
 	"aergo/worktree"
 	"aergo/worktree/linetable"
 )
@@ -175,7 +174,7 @@ func ChangedNames(ctx context.Context, r repo.API, of Comparison) (map[string]st
 	if err := r.Diff(ctx, of.From, of.To, "", note); err != nil || of.OnlyRows {
 		return status, err
 	}
-	return status, ignoreLeftOut(r.Diff(ctx, of.From, of.To, query.LayoutTable, note))
+	return status, importer.IgnoreAbsentTable(r.Diff(ctx, of.From, of.To, query.LayoutTable, note))
 }
 
 // filesByTable returns the path of each table's working file, at the last of the revisions that has one.
@@ -185,27 +184,15 @@ func filesByTable(ctx context.Context, r repo.API, revs ...string) (map[string]s
 		return nil, err
 	}
 	for _, rev := range revs {
-		err := r.Rows(ctx, repo.TrackedFilesTable, rev, func(row repo.Row) error {
-			enc, _ := table.Lookup(row.Data, repo.TrackedTableField)
-			path, err := key.Decode(row.Tuple)
-			if name, ok := value.AsText(enc); ok && len(path) == 1 {
-				files[string(name)] = path[0].String()
-			}
-			return err
-		})
-		if err := ignoreLeftOut(err); err != nil {
+		all, err := filetext.ListFiles(ctx, r, rev)
+		if err != nil {
 			return nil, err
+		}
+		for _, f := range all {
+			files[f.Table] = f.Path
 		}
 	}
 	return files, nil
-}
-
-// ignoreLeftOut drops the error for a table that does not exist, or that a partial clone lacks.
-func ignoreLeftOut(err error) error {
-	if errors.Is(err, repo.ErrNoTable) || errors.Is(err, repo.ErrOtherTable) {
-		return nil
-	}
-	return err
 }
 
 // TablesNamed returns the tables that arguments name. Each is a table, a working file, or a folder with

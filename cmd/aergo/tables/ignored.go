@@ -10,6 +10,7 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/format"
 	"aergo/ops/display"
+	"aergo/ops/importer"
 	"aergo/repo"
 	"aergo/table"
 	"aergo/worktree"
@@ -141,7 +142,7 @@ func eachSchema(ctx context.Context, r repo.API, of Comparison, fn func(tableNam
 				continue
 			}
 			schema, err := r.Schema(ctx, t.Name, rev)
-			if err := ignoreLeftOut(err); err != nil {
+			if err := importer.IgnoreAbsentTable(err); err != nil {
 				return err
 			}
 			fn(t.Name, schema)
