@@ -126,7 +126,7 @@ func (j *uploadJob) confirmWorkingFile(api repo.API, versions []version) error {
 		return nil
 	}
 	versions = slices.Insert(versions, 0, version{Commit: j.out.Head})
-	bases, err := j.findBases(api, j.plan, versions, func(version) copies.Standing { return copies.Named })
+	bases, versions, err := j.findBases(api, j.plan, versions, func(version) copies.Standing { return copies.Named })
 	if err != nil {
 		return err
 	}
@@ -241,7 +241,7 @@ func (j *uploadJob) findRenamedCopy(api repo.API) error {
 		if p == nil {
 			continue
 		}
-		bases, err := j.findBases(api, p, versions, func(version) copies.Standing { return copies.HandedOut })
+		bases, _, err := j.findBases(api, p, versions, func(version) copies.Standing { return copies.HandedOut })
 		if err != nil {
 			return err
 		}

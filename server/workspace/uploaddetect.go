@@ -24,7 +24,7 @@ func (j *uploadJob) detectBase(api repo.API, current, replaced []version) error 
 	if !isContinued {
 		versions = slices.Concat(current, replaced)
 	}
-	bases, err := j.findBases(api, p, versions, func(x version) copies.Standing {
+	bases, versions, err := j.findBases(api, p, versions, func(x version) copies.Standing {
 		switch {
 		case slices.Contains(replaced, x):
 			return copies.Unlikely
@@ -125,14 +125,14 @@ func (j *uploadJob) findNamed(versions []version, countsName bool) (named []vers
 	return named, false
 }
 
-// findBases returns the bases of an upload among some versions and the table's last commits.
+// findBases returns the bases of an upload among some versions and the table's last commits. searched are the
+// versions that these refer to.
 func (j *uploadJob) findBases(
 	api repo.API, p *upload.Plan, versions []version, standingOf func(version) copies.Standing,
-) (importer.Bases, error) {
-	var searched []upload.Version
-	var indexes []int
+) (_ importer.Bases, searched []version, _ error) {
+	var handouts []upload.Version
 	stamp := docversion.ReadOrigin(p.Data)
-	for i, x := range versions {
+	for _, x := range versions {
 		if len(searched) >= maxSearched && (stamp.Commit == "" || x.Stamp != stamp) {
 			continue
 		}
@@ -141,22 +141,10 @@ func (j *uploadJob) findBases(
 			continue
 		}
 		h := importer.Handout{Commit: x.Commit.String(), Standing: standingOf(x), Stamp: x.Stamp, IsImport: x.Upload != "" && !x.isOthers}
-		searched, indexes = append(searched, upload.Version{Handout: h, File: file}), append(indexes, i)
+		handouts, searched = append(handouts, upload.Version{Handout: h, File: file}), append(searched, x)
 	}
-
-	bases, err := p.FindBases(j.visit.Context(), api, j.visit.Who().Name, searched)
-	renumber := func(b *importer.Base) {
-		if b.Handout >= 0 {
-			b.Handout = indexes[b.Handout]
-		}
-	}
-	for i := range bases.All {
-		renumber(&bases.All[i])
-	}
-	if bases.Question != nil {
-		renumber(&bases.Older)
-	}
-	return bases, err
+	bases, err := p.FindBases(j.visit.Context(), api, j.visit.Who().Name, handouts)
+	return bases, searched, err
 }
 
 // versionOf returns the version that findBases has found.
