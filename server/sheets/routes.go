@@ -68,22 +68,29 @@ func (s *server) openReadableSession(v *gateway.Visit) (d *sheet.Session, readOn
 	return d, readOnly, err
 }
 
-func parseRequest(v *gateway.Visit) (req sheet.Request, err error) {
-	req.Table = v.Param("table")
-
+// ParseView returns the search, the filters and the order that a request asks for.
+func ParseView(v *gateway.Visit) (view sheet.View, _ error) {
 	order := v.Param("order")
-	req.Sort, req.Descending, req.Search, req.Only = v.Param("sort"), order == "descending", v.Param("search"), v.Param("only")
+	view.Sort, view.Descending, view.Search = v.Param("sort"), order == "descending", v.Param("search")
+	view.Formatted = v.Param("formatted") == "true"
 	if order != "" && order != "ascending" && order != "descending" {
-		return req, usageError("order must be ascending or descending")
+		return view, gateway.NewError(http.StatusBadRequest, "usage", "order must be ascending or descending", "leave it out for ascending")
 	}
-	if text := v.Param("filter"); text != "" && json.Unmarshal([]byte(text), &req.Filters) != nil {
-		return req, usageError(`filter must be a list like [{"column":"price","is":">","text":"5"}]`)
+	if text := v.Param("filter"); text != "" && json.Unmarshal([]byte(text), &view.Filters) != nil {
+		return view, usageError(`filter must be a list like [{"column":"price","is":">","text":"5"}]`)
+	}
+	return view, nil
+}
+
+func parseRequest(v *gateway.Visit) (req sheet.Request, err error) {
+	req.Table, req.Only = v.Param("table"), v.Param("only")
+	if req.View, err = ParseView(v); err != nil {
+		return req, err
 	}
 	if text := v.Param("hold"); text != "" && json.Unmarshal([]byte(text), &req.Held) != nil {
 		return req, usageError(`hold must be a list like [{"row":"...","position":5}]`)
 	}
 
-	req.Formatted = v.Param("formatted") == "true"
 	if !req.Formatted && v.Param("formatted") != "" && v.Param("formatted") != "false" {
 		return req, usageError("formatted must be true or false")
 	}

@@ -1,8 +1,6 @@
 package workspace
 
 import (
-	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"mime"
@@ -17,6 +15,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/words"
 	"aergo/server/gateway"
+	"aergo/server/sheets"
 	"aergo/sql/lexer"
 	"aergo/worktree"
 	"aergo/worktree/upload"
@@ -43,14 +42,14 @@ func (s *server) download(v *gateway.Visit) (gateway.Answer, error) {
 		return gateway.Answer{}, err
 	}
 
-	view, err := readView(v)
+	view, err := sheets.ParseView(v)
 	if err != nil {
 		return gateway.Answer{}, err
 	}
 	var file worktree.File
 	err = s.transfer(v, func() (err error) {
-		if view != nil {
-			file, err = s.downloadView(v, name, at, *view)
+		if view.Search+view.Sort != "" || len(view.Filters) > 0 {
+			file, err = s.downloadView(v, name, at, view)
 		} else {
 			file, err = worktree.Download(v.Context(), v.Repository(), name, at, format)
 		}
@@ -76,22 +75,6 @@ func (s *server) download(v *gateway.Visit) (gateway.Answer, error) {
 	}
 	header := [][2]string{{"Content-Disposition", attachment(file.Name)}}
 	return gateway.Answer{Type: "application/octet-stream", Header: header, Body: file.Data}, nil
-}
-
-// readView returns the search, filters and order that a download asks for, or nil if there are none.
-func readView(v *gateway.Visit) (*sheet.View, error) {
-	view := sheet.View{Search: v.Param("search"), Sort: v.Param("sort"), Descending: v.Param("order") == "descending"}
-	view.Formatted = v.Param("formatted") == "true"
-	if json.Unmarshal([]byte(cmp.Or(v.Param("filter"), "null")), &view.Filters) != nil {
-		return nil, usageError("filter cannot be read", `write it like [{"column":"price","is":">","text":"5"}]`)
-	}
-	if !slices.Contains([]string{"", "ascending", "descending"}, v.Param("order")) {
-		return nil, usageError("order must be ascending or descending", "leave it out for ascending")
-	}
-	if view.Search+view.Sort == "" && len(view.Filters) == 0 {
-		return nil, nil
-	}
-	return &view, nil
 }
 
 // downloadView returns the committed rows that a sheet shows in a view.
