@@ -177,7 +177,7 @@ func findFittingTable(ctx context.Context, api repo.API, columns []columnJSON) (
 	return "", nil
 }
 
-func describePreview(v *gateway.Visit, head object.Hash, t *worktree.StageResult, p upload.TablePreview) previewJSON {
+func describePreview(v *gateway.Visit, head object.Hash, t *worktree.StageResult, p worktree.Preview) previewJSON {
 	out := previewJSON{Sheet: p.Sheet}
 	slices.SortStableFunc(p.Columns, func(a, b format.Column) int { return a.Position - b.Position })
 	for _, c := range p.Columns {

@@ -22,7 +22,7 @@ import (
 // file from elsewhere, of one in another format than the working file, and of one whose name another table's
 // file has.
 func (p *Plan) importAll(ctx context.Context, api repo.API, s *settlement) (Result, error) {
-	out := Result{Previews: map[string]TablePreview{}, Copy: &Copy{Imported: map[string]*importer.Copy{}}}
+	out := Result{Previews: map[string]worktree.Preview{}, Copy: &Copy{Imported: map[string]*importer.Copy{}}}
 	var updated []Target
 	switch {
 	case p.IsNew:
@@ -50,7 +50,7 @@ func (p *Plan) importRows(ctx context.Context, api repo.API, table Target, isNew
 	req.MaxRemoved = new(100) // an upload has its own check, which force overrides
 
 	var done repo.ImportResult
-	var preview TablePreview
+	var preview worktree.Preview
 	var err error
 	if !isNew {
 		req.ChangeLimit = worktree.MaxPreviewRows

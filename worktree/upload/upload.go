@@ -14,7 +14,6 @@ import (
 	"strings"
 	"unicode"
 
-	"aergo/format"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/ops/filetext"
@@ -90,7 +89,7 @@ type Result struct {
 	// table.
 	Tables []worktree.StageResult
 	// Previews is set by a preview, for each of these tables by its name.
-	Previews map[string]TablePreview
+	Previews map[string]worktree.Preview
 	// Conflicts lists the changes that the table has made differently, settled or not.
 	Conflicts []Conflict
 	// Copy is set by Stage. It is the base for the next upload of the same file.
@@ -102,13 +101,6 @@ type Result struct {
 	Unchosen *worktree.ShareQuestion
 
 	hasRivals bool
-}
-
-// TablePreview shows what an upload would do to a table.
-type TablePreview struct {
-	Sheet   string          // if it is known
-	Columns []format.Column // of a new table
-	Changes []format.Change // the first MaxPreviewRows; only a few for a new table
 }
 
 // Plan describes how an uploaded file will be staged, and which tables it creates or updates.
@@ -451,7 +443,7 @@ func (p *Plan) withFile(ctx context.Context, api repo.API, fn func(*worktree.Tre
 
 // previewEdits previews the changes to the tables that the working file has already.
 func (p *Plan) previewEdits(ctx context.Context, t *worktree.Tree, s *settlement) (out Result, err error) {
-	out.Previews = map[string]TablePreview{}
+	out.Previews = map[string]worktree.Preview{}
 	if p.Updates == "" {
 		return out, nil
 	}
@@ -469,7 +461,7 @@ func (p *Plan) previewEdits(ctx context.Context, t *worktree.Tree, s *settlement
 	for _, preview := range previews {
 		out.Tables = append(out.Tables, preview.StageResult)
 		if preview.IsEdited {
-			out.Previews[s.tableName(preview.Table)] = TablePreview{Changes: preview.Changes}
+			out.Previews[s.tableName(preview.Table)] = preview
 		}
 	}
 	return out, err
@@ -487,7 +479,7 @@ func (p *Plan) previewNewTables(ctx context.Context, t *worktree.Tree, out *Resu
 			return err
 		}
 		out.Tables = append(out.Tables, preview.StageResult)
-		out.Previews[table.Table] = TablePreview{Sheet: preview.Sheet, Columns: preview.Columns, Changes: preview.Changes}
+		out.Previews[table.Table] = preview
 	}
 	return nil
 }
