@@ -12,7 +12,6 @@ import (
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
-	"aergo/server/daemon/service"
 	"aergo/server/gateway"
 )
 
@@ -68,10 +67,7 @@ func (s *Service) move(ctx context.Context, who object.Identity, repository, nam
 	}
 
 	record := func(words string) error {
-		if people := service.Find[People](s.host.Services()); people != nil {
-			return people.RecordRepository(context.WithoutCancel(ctx), who.Name, repository, verb, words)
-		}
-		return nil
+		return s.registry.RecordRepository(context.WithoutCancel(ctx), who.Name, repository, verb, words)
 	}
 	isRecorded := false
 	err = s.host.Move(ctx, repository, name, func() error {

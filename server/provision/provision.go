@@ -26,28 +26,17 @@ import (
 	"aergo/repo/object"
 	"aergo/server/daemon/service"
 	"aergo/server/daemon/setting"
+	"aergo/server/people"
+	"aergo/server/people/signin"
 	"aergo/server/quota"
 )
-
-// People is a service that knows the people who are registered on a host. For a registered person, this
-// service decides whether the person may create repositories, regardless of the daemon's settings.
-type People interface {
-	// Creator returns the name of a key's holder, or "" if the key is not a person's, and whether the holder
-	// may create repositories.
-	Creator(ctx context.Context, k key.Public) (name string, may bool)
-	// HoldsKey reports whether the host stores the private key of k for a person.
-	HoldsKey(k key.Public) bool
-	// IsTeam reports whether the host decides who has a role.
-	IsTeam(role string) bool
-	// RecordRepository adds the deletion or renaming of a repository to the audit log.
-	RecordRepository(ctx context.Context, by, repository, verb, words string) error
-}
 
 // Service makes repositories. It is a service.Service.
 type Service struct {
 	Creators []string // each is NAME=KEY
 
-	host service.Host
+	host     service.Host
+	registry *people.Registry
 }
 
 // Settings implements service.Configurable.
@@ -78,25 +67,24 @@ func parseCreator(typed string) (object.Identity, error) {
 
 // Start implements service.Service.
 func (s *Service) Start(host service.Host) error {
-	s.host = host
+	s.host, s.registry = host, service.Find[*signin.Service](host.Services()).Registry()
 	host.Show(s.part())
 	return nil
 }
 
 // creator returns the identity of a key's holder if the holder may create repositories, and otherwise an
-// error that wraps transfer.ErrNoCreator.
+// error that wraps transfer.ErrNoCreator. Any current key of an active person may. For a registered person,
+// the daemon's settings do not count.
 func (s *Service) creator(ctx context.Context, k key.Public) (object.Identity, error) {
 	if owner, err := s.host.Owner(ctx); err == nil && owner.Key == k {
 		return owner, nil
 	}
 
-	if people := service.Find[People](s.host.Services()); people != nil {
-		switch name, may := people.Creator(ctx, k); {
-		case may:
-			return object.Identity{Name: name, Key: k}, nil
-		case name != "":
-			return object.Identity{}, fmt.Errorf("%s %w", name, transfer.ErrNoCreator)
+	if p, _ := s.registry.ByKey(k); p != nil { // an unreadable registry knows nobody
+		if !p.Has(k) {
+			return object.Identity{}, fmt.Errorf("%s %w", p.Name, transfer.ErrNoCreator)
 		}
+		return object.Identity{Name: p.Name, Key: k}, nil
 	}
 
 	for _, typed := range s.Creators {
@@ -107,14 +95,10 @@ func (s *Service) creator(ctx context.Context, k key.Public) (object.Identity, e
 	return object.Identity{}, fmt.Errorf("the key %s %w", k.Short(), transfer.ErrNoCreator)
 }
 
+// holdsKey reports whether the host stores the private key of k for a person.
 func (s *Service) holdsKey(k key.Public) bool {
-	people := service.Find[People](s.host.Services())
-	return people != nil && people.HoldsKey(k)
-}
-
-func (s *Service) isTeam(role string) bool {
-	people := service.Find[People](s.host.Services())
-	return people != nil && people.IsTeam(role)
+	p, _ := s.registry.ByKey(k)
+	return p != nil && p.Kept && p.Key == k
 }
 
 // Create creates a repository for the holder of a key. The repository is a clone of from, with all its
@@ -191,7 +175,8 @@ func (s *Service) populate(
 	opts.Who, opts.Args = who.Name, []string{sharing.CreateCommand}
 	isKept := s.holdsKey(who.Key)
 	if _, ok := from.(transfer.Origin); ok {
-		r, err := repo.Succeed(ctx, folder, opts, from, repo.Succession{KeepsOwner: true, Administrator: who, IsKept: isKept, IsTeam: s.isTeam})
+		how := repo.Succession{KeepsOwner: true, Administrator: who, IsKept: isKept, IsTeam: s.registry.IsTeam}
+		r, err := repo.Succeed(ctx, folder, opts, from, how)
 		if err != nil {
 			return err
 		}

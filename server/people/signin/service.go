@@ -7,7 +7,6 @@
 package signin
 
 import (
-	"context"
 	"embed"
 	"errors"
 	"net/http"
@@ -16,7 +15,6 @@ import (
 	"syscall"
 
 	"aergo/internal/problem"
-	"aergo/repo/key"
 	"aergo/server/daemon/service"
 	"aergo/server/gateway"
 	"aergo/server/people"
@@ -118,30 +116,6 @@ func (s *Service) Registry() *people.Registry { return s.registry }
 // Follower returns the component that updates the repositories' Directories to match the host's registry of
 // people.
 func (s *Service) Follower() *dirsync.Follower { return s.follower }
-
-// Creator returns the name of the person who has or had the key k, and whether k may create repositories. Any
-// current key of an active person may. The name is empty if the registry does not know the key.
-func (s *Service) Creator(_ context.Context, k key.Public) (name string, may bool) {
-	p, err := s.registry.ByKey(k)
-	if err != nil || p == nil {
-		return "", false
-	}
-	return p.Name, p.Has(k)
-}
-
-// HoldsKey reports whether the host stores the private key of k for a person.
-func (s *Service) HoldsKey(k key.Public) bool {
-	p, _ := s.registry.ByKey(k)
-	return p != nil && p.Kept && p.Key == k
-}
-
-// IsTeam implements provision.People.
-func (s *Service) IsTeam(role string) bool { return role == people.Everyone || s.registry.IsTeam(role) }
-
-// RecordRepository implements provision.People.
-func (s *Service) RecordRepository(ctx context.Context, by, repository, verb, words string) error {
-	return s.registry.RecordRepository(ctx, by, repository, verb, words)
-}
 
 // Caller returns the person who sent a request. It fails if the sender is anonymous, or is not an active
 // person in the registry.
