@@ -263,10 +263,7 @@ func checkOffline(ctx context.Context, r *plumbing.Repository) error {
 	if len(offline) == 0 {
 		return nil
 	}
-	if _, err := r.Ledger(ctx); err != nil {
-		return err
-	}
-	files, err := walk.LiveFiles(ctx, r)
+	files, err := walk.Files(ctx, r)
 	if err != nil {
 		return err
 	}
@@ -283,9 +280,6 @@ func checkOffline(ctx context.Context, r *plumbing.Repository) error {
 func checkLargeValues(ctx context.Context, r *plumbing.Repository, held *blobstore.Volumes, place string) error {
 	if r.Config().Values != plumbing.InVolumes {
 		return nil
-	}
-	if _, err := r.Ledger(ctx); err != nil {
-		return err
 	}
 	values, err := walk.LiveValues(ctx, r)
 	if err != nil {

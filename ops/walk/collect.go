@@ -139,6 +139,9 @@ func (all *liveSet) sweep(ctx context.Context, r *plumbing.Repository, packs com
 
 // findReachable returns the set of objects to keep, and fails if one of them is missing.
 func findReachable(ctx context.Context, r *plumbing.Repository) (liveSet, error) {
+	if _, err := r.Ledger(ctx); err != nil { // opens the store
+		return liveSet{}, err
+	}
 	all, err := newLiveSet(ctx, r, func() {})
 	if err != nil {
 		return liveSet{}, err
@@ -149,9 +152,6 @@ func findReachable(ctx context.Context, r *plumbing.Repository) (liveSet, error)
 
 // CheckComplete fails if a repository lacks an object that it has to keep.
 func CheckComplete(ctx context.Context, r *plumbing.Repository) error {
-	if _, err := r.Ledger(ctx); err != nil {
-		return err
-	}
 	_, err := findReachable(ctx, r)
 	return err
 }
@@ -161,12 +161,6 @@ func CheckComplete(ctx context.Context, r *plumbing.Repository) error {
 func LiveValues(ctx context.Context, r *plumbing.Repository) ([]object.Hash, error) {
 	all, err := findReachable(ctx, r)
 	return all.values, err
-}
-
-// LiveFiles returns the stored files that a repository has to keep.
-func LiveFiles(ctx context.Context, r *plumbing.Repository) (blobstore.Set, error) {
-	all, err := findReachable(ctx, r)
-	return all.files, err
 }
 
 // addAcceptedFiles adds the files named by submissions that are in no block yet.

@@ -147,9 +147,6 @@ func inSpans(spans []state.Span, k []byte) bool {
 
 // Files returns all files that the repository refers to, including files that an undo could restore.
 func Files(ctx context.Context, r *plumbing.Repository) (blobstore.Set, error) {
-	if _, err := r.Ledger(ctx); err != nil {
-		return nil, err
-	}
 	all, err := findReachable(ctx, r)
 	return all.files, err
 }
