@@ -35,7 +35,7 @@ func (all *liveSet) spare(ctx context.Context, r *plumbing.Repository, g store.G
 	}
 
 	for _, o := range g.Objects {
-		if o.Kind == object.KindStateNode && w.visitSubtree(ctx, o.Hash) != nil {
+		if o.Kind == object.KindStateNode && w.visitWithin(ctx, o.Hash, []state.Span{{}}) != nil {
 			return 0
 		}
 	}
@@ -46,28 +46,4 @@ func (all *liveSet) spare(ctx context.Context, r *plumbing.Repository, g store.G
 	}
 	maps.Copy(all.live, added)
 	return sizeBytes
-}
-
-// visitSubtree visits any node with all that is below it. State would refuse a node with one child as a root.
-func (w *Walker) visitSubtree(ctx context.Context, h object.Hash) error {
-	if known, err := w.Known(ctx, h); err != nil || known {
-		return err
-	}
-	data, err := w.From.Get(ctx, h)
-	if err != nil {
-		return err
-	}
-	level, children, err := state.ChildrenWithin(data, []state.Span{{}})
-	if err != nil {
-		return err
-	}
-	if level == 0 {
-		return w.visitRowLeaf(ctx, h)
-	}
-	for _, child := range children {
-		if err := w.visitSubtree(ctx, child); err != nil {
-			return err
-		}
-	}
-	return w.Found(ctx, object.KindStateNode, h)
 }

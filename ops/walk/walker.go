@@ -271,38 +271,44 @@ func (w *Walker) States(ctx context.Context, b branch.Block) error {
 
 // State visits the nodes of a state. If w.Rows is set, it visits only the nodes that hold these rows.
 func (w *Walker) State(ctx context.Context, root object.Hash) error {
-	if w.Rows == nil {
-		leaf := w.visitStateLeaf
-		if w.scansRows {
-			leaf = w.visitRowLeaf
-		}
-		return w.visitTreeWith(ctx, root, leaf)
+	if w.Rows != nil {
+		return w.visitWithin(ctx, root, w.Rows)
 	}
-	if known, err := w.Known(ctx, root); err != nil || known {
+	if w.scansRows {
+		return w.visitTreeWith(ctx, root, w.visitRowLeaf)
+	}
+	return w.visitTree(ctx, root)
+}
+
+// visitWithin visits any node of a state, with the nodes below it that hold the keys of spans. Unlike
+// visitTree, it accepts a node with one child, which cannot be a root.
+func (w *Walker) visitWithin(ctx context.Context, node object.Hash, spans []state.Span) error {
+	if known, err := w.Known(ctx, node); err != nil || known {
 		return err
 	}
-	data, err := w.From.Get(ctx, root)
+	data, err := w.From.Get(ctx, node)
 	if err != nil {
 		return err
 	}
-	level, children, err := state.ChildrenWithin(data, w.Rows)
+	level, children, err := state.ChildrenWithin(data, spans)
 	if err != nil {
-		return fmt.Errorf("tree node %s: %w", root.Short(), nodeFault(err))
+		return fmt.Errorf("tree node %s: %w", node.Short(), nodeFault(err))
 	}
+	if level == 0 {
+		return w.visitRowLeaf(ctx, node)
+	}
+
 	for _, child := range children {
 		if level == 1 {
 			err = w.visitRowLeaf(ctx, child)
 		} else {
-			err = w.State(ctx, child)
+			err = w.visitWithin(ctx, child, spans)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	if level == 0 {
-		return w.visitRowLeaf(ctx, root)
-	}
-	return w.Found(ctx, object.KindStateNode, root)
+	return w.Found(ctx, object.KindStateNode, node)
 }
 
 // visitStateLeaf visits a leaf node of a state tree, without scanning its rows for long values.
