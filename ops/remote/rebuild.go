@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 
 	"aergo/branch"
 	"aergo/branch/erasure"
@@ -32,34 +31,6 @@ type rebuilder struct {
 	remaining []object.Hash         // blocks still to validate, ancestors first
 	foreign   *walk.ClassifiedBlock // the foreign block that ended the current run
 	done      func()                // reports progress after each block
-	running   blockQueue            // blocks in the pipeline, oldest first
-}
-
-// blockQueue is shared by the goroutine that reads blocks ahead and the goroutine that executes them.
-type blockQueue struct {
-	mu     sync.Mutex
-	blocks []branch.Block
-}
-
-func (q *blockQueue) add(b branch.Block) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	q.blocks = append(q.blocks, b)
-}
-
-func (q *blockQueue) shift() {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	q.blocks = q.blocks[1:]
-}
-
-func (q *blockQueue) first() *branch.Block {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if len(q.blocks) == 0 {
-		return nil
-	}
-	return &q.blocks[0]
 }
 
 // rebuildAll validates all blocks that rc has received.
@@ -82,17 +53,16 @@ func rebuildAll(ctx context.Context, r *plumbing.Repository, rc *Receiver) error
 
 func (b *rebuilder) run(ctx context.Context) error {
 	next := func() (branch.Block, bool, error) { return b.next(ctx) }
+	passed := 0
 	done := func(branch.Block) error {
-		b.running.shift()
+		passed++
 		b.done()
 		return nil
 	}
 	for {
 		if err := b.validator.Ledger.AcceptAll(ctx, b.to, next, done); err != nil {
-			if failed := b.running.first(); failed != nil {
-				err = explainInvalid(ctx, b.validator.Ledger, b.erased, *failed, err)
-			}
-			return err
+			started := len(b.rc.blocks) - len(b.remaining)
+			return explainFirst(ctx, b.validator.Ledger, b.erased, b.rc.blocks[passed:started], err)
 		}
 		if b.foreign == nil {
 			return nil
@@ -101,6 +71,7 @@ func (b *rebuilder) run(ctx context.Context) error {
 			return err
 		}
 		b.foreign = nil
+		passed++
 		b.done()
 	}
 }
@@ -118,9 +89,7 @@ func (b *rebuilder) next(ctx context.Context) (branch.Block, bool, error) {
 	}
 	b.remaining = b.remaining[1:]
 	own := next.Own && b.erased.Of(next.ID) == nil && b.erased.Resolve(next.Header.State) == next.Header.State
-	if own {
-		b.running.add(next.Block)
-	} else {
+	if !own {
 		b.foreign = &next
 	}
 	return next.Block, own, nil
@@ -149,6 +118,18 @@ func (b *rebuilder) checkForeign(ctx context.Context, other walk.ClassifiedBlock
 		return walk.WithBlock(other.Block, err)
 	}
 	return b.validator.Check(ctx, other)
+}
+
+// explainFirst calls explainInvalid for the block at which validation stopped: the first of those left.
+func explainFirst(ctx context.Context, l *branch.Ledger, erased *erasure.Set, left []object.Hash, err error) error {
+	if !errors.Is(err, branch.ErrInvalid) || len(left) == 0 {
+		return err
+	}
+	failed, readErr := l.Block(ctx, left[0])
+	if readErr != nil {
+		return err
+	}
+	return explainInvalid(ctx, l, erased, failed, err)
 }
 
 // explainInvalid returns erase.ErrErased if a block failed validation and was made on a state that an erasure

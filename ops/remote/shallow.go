@@ -3,13 +3,11 @@ package remote
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"math"
 	"slices"
 
-	"aergo/branch"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
@@ -176,12 +174,5 @@ func validateAll(ctx context.Context, r *plumbing.Repository, rc *Receiver, ids 
 		passed++
 		return step(b)
 	})
-	if !errors.Is(err, branch.ErrInvalid) || passed == len(ids) {
-		return err
-	}
-	failed, readErr := l.Block(ctx, ids[passed])
-	if readErr != nil {
-		return err
-	}
-	return explainInvalid(ctx, l, cmp.Or(rc.erasures, r.Erasures()), failed, err)
+	return explainFirst(ctx, l, cmp.Or(rc.erasures, r.Erasures()), ids[passed:], err)
 }
