@@ -9,6 +9,7 @@ import (
 	"aergo/branch"
 	"aergo/consensus/directory"
 	"aergo/internal/hint"
+	"aergo/ops/edit"
 	"aergo/ops/governance"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
@@ -32,9 +33,8 @@ type Governor interface {
 // SignDirectory signs a change on top of the newest Directory known locally, to be sent to the producer of
 // the next block. It does not modify the repository. It returns the same errors as ChangeDirectory.
 func SignDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryChange) (mempool.Submission, error) {
-	if len(req.Message) > object.MaxMessageBytes {
-		return mempool.Submission{}, hint.With(fmt.Errorf("commit message of %d bytes: %w: the limit is %d",
-			len(req.Message), plumbing.ErrTooLarge, object.MaxMessageBytes), "shorten the message given with -m")
+	if err := edit.CheckMessage(req.Message); err != nil {
+		return mempool.Submission{}, err
 	}
 	l, head, err := directoryHead(ctx, r)
 	if err != nil {

@@ -199,10 +199,8 @@ func AdaptCopy(ctx context.Context, r *plumbing.Repository, req DirectoryChange)
 
 func changeDirectory(ctx context.Context, r *plumbing.Repository, op string, req DirectoryChange) (DirectoryChangeResult, error) {
 	var out DirectoryChangeResult
-	if len(req.Message) > object.MaxMessageBytes {
-		return out, hint.With(
-			fmt.Errorf("commit message of %d bytes: %w: the limit is %d", len(req.Message), plumbing.ErrTooLarge, object.MaxMessageBytes),
-			"shorten the message given with -m")
+	if err := edit.CheckMessage(req.Message); err != nil {
+		return out, err
 	}
 	err := r.Update(ctx, op, func(c *plumbing.Change) error {
 		l, w, err := c.Begin(ctx)

@@ -30,10 +30,8 @@ import (
 // a block immediately.
 func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req mempool.SubmitRequest) (mempool.SubmittedLines, error) {
 	var out mempool.SubmittedLines
-	if len(req.Message) > object.MaxMessageBytes {
-		return out, hint.With(
-			fmt.Errorf("commit message of %d bytes: %w: the limit is %d", len(req.Message), plumbing.ErrTooLarge, object.MaxMessageBytes),
-			"shorten the message given with -m")
+	if err := edit.CheckMessage(req.Message); err != nil {
+		return out, err
 	}
 	if req.Branch == "" {
 		b, err := r.CurrentBranch(ctx)
