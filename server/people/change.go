@@ -375,19 +375,12 @@ func (r *Registry) Record(ctx context.Context, by, name, words string) error {
 	return err
 }
 
-// RecordRepository logs that the person named by has deleted or renamed a repository. The parameter verb says
-// which of the two happened. The parameter words describes the action, as the rest of a sentence that begins
-// with that person's name.
+// RecordRepository logs that the person named by has deleted or renamed a repository, or changed its
+// webhooks. The parameter verb says which of the first two happened, and is empty for webhooks. The parameter
+// words describes the action, as the rest of a sentence that begins with that person's name.
 func (r *Registry) RecordRepository(ctx context.Context, by, repository, verb, words string) error {
 	_, err := r.write(ctx, by, func() (Entry, error) {
 		return Entry{Verb: Note, Person: by, Repository: repository, Act: verb, Label: words}, nil
 	})
-	return err
-}
-
-// RecordWebhook logs a change to a repository's webhooks. words completes a sentence that begins with the
-// author's name.
-func (r *Registry) RecordWebhook(ctx context.Context, by, repository, words string) error {
-	_, err := r.write(ctx, by, func() (Entry, error) { return Entry{Verb: Note, Person: by, Repository: repository, Label: words}, nil })
 	return err
 }

@@ -174,7 +174,7 @@ func (a *hookCommands) updateHook(ctx context.Context, repository string, req ou
 		if h, err = s.Do(req, by, a.Now().UTC()); err != nil {
 			return err
 		}
-		return users.RecordWebhook(ctx, by, repository, h.Describe(req.Verb))
+		return users.RecordRepository(ctx, by, repository, "", h.Describe(req.Verb))
 	})
 	switch {
 	case err != nil:

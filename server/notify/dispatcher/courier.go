@@ -128,7 +128,7 @@ func (s *Service) disable(ctx context.Context, r route, why string) error {
 		}
 		h.Disabled = why
 		s.host.Log().Warn("webhook disabled", "repository", r.repository, "hook", r.hook, "reason", why)
-		return s.people.Registry().RecordWebhook(ctx, "host", r.repository, h.JSON().Describe(outbox.Disable)+": "+why)
+		return s.people.Registry().RecordRepository(ctx, "host", r.repository, "", h.JSON().Describe(outbox.Disable)+": "+why)
 	})
 }
 

@@ -127,7 +127,7 @@ func (s *Service) applyHookRequest(v *gateway.Visit, read func(*outbox.Request) 
 		if h, err = state.Do(req, v.Who().Name, time.Now().UTC()); err != nil {
 			return err
 		}
-		return s.people.Registry().RecordWebhook(v.Context(), v.Who().Name, v.Name(), h.Describe(req.Verb))
+		return s.people.Registry().RecordRepository(v.Context(), v.Who().Name, v.Name(), "", h.Describe(req.Verb))
 	})
 	if err == nil {
 		s.host.Log().Info("webhook", "verb", string(req.Verb), "repository", v.Name(), "hook", h.ID, "identity", v.Who().Name,
