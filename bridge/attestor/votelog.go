@@ -67,10 +67,7 @@ func (l *voteLog) save() error {
 	if l.folder == nil || !l.isChanged {
 		return nil
 	}
-	data, err := json.Marshal(l.votes)
-	if err == nil {
-		err = durable.Replace(l.folder, l.name, data, 0o600)
-	}
+	err := durable.ReplaceJSON(l.folder, l.name, l.votes, 0o600)
 	l.isChanged = err != nil
 	return err
 }

@@ -30,11 +30,7 @@ type followUp struct {
 }
 
 func (u *followUp) save(r *plumbing.Repository) error {
-	data, err := json.Marshal(u)
-	if err != nil {
-		return err
-	}
-	return durable.Replace(r.FS, FormsFile, data, 0o666)
+	return durable.ReplaceJSON(r.FS, FormsFile, u, 0o666)
 }
 
 func removeFollowUp(r *plumbing.Repository) error {

@@ -58,9 +58,7 @@ func updateRemoteTags(r *plumbing.Repository, address string, remember, forget [
 	}
 
 	known[address] = had
-	if data, err := json.Marshal(known); err == nil {
-		_ = durable.Replace(r.FS, remoteTagsFile, data, 0o666) // the exchange has succeeded, and the next fetch tries again
-	}
+	_ = durable.ReplaceJSON(r.FS, remoteTagsFile, known, 0o666) // the exchange has succeeded, and the next fetch tries again
 }
 
 // listUnsentTags returns the local tags that a remote is not known to have had.

@@ -7,6 +7,7 @@
 package durable
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -64,6 +65,15 @@ func Replace(fs billy.Filesystem, name string, data []byte, perm os.FileMode) er
 	}
 	_, err = f.Write(data)
 	return Install(fs, temp, name, Close(f, err))
+}
+
+// ReplaceJSON is like Replace, for a file that holds v as JSON.
+func ReplaceJSON(fs billy.Filesystem, name string, v any, perm os.FileMode) error {
+	data, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+	return Replace(fs, name, data, perm)
 }
 
 // Install gives a durable temporary file its final name, durably. If writing it has failed with err, or the

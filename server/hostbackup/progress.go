@@ -47,11 +47,7 @@ func readProgress(root string) (*progress, error) {
 }
 
 func (p *progress) write(root string) error {
-	text, err := json.Marshal(p)
-	if err != nil {
-		return err
-	}
-	return durable.Replace(durable.Disk(root), progressFile, text, 0o600)
+	return durable.ReplaceJSON(durable.Disk(root), progressFile, p, 0o600)
 }
 
 // unfinishedError reports that the folder root holds a host whose restore has not finished.

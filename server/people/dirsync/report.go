@@ -73,11 +73,7 @@ func (s *sweeper) publish() error {
 		return nil
 	}
 
-	text, err := json.Marshal(report)
-	if err != nil {
-		return err
-	}
-	if err := durable.Replace(durable.Disk(s.registry.Folder()), reportFile, text, 0o600); err != nil {
+	if err := durable.ReplaceJSON(durable.Disk(s.registry.Folder()), reportFile, report, 0o600); err != nil {
 		return err
 	}
 	s.report = report
