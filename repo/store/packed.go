@@ -47,12 +47,8 @@ func (d *Disk) Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBy
 		return nil, 0
 	}
 	err = d.readStored(at.pack, at.slot, func(b []byte) error {
-		f, err := packfile.DecodeFrameHeader(b)
-		if err != nil || !d.acceptsCodec(f.Codec) || f.Count != 1 || len(b) != f.FrameBytes() || !packfile.FrameChecksumMatches(b) {
-			return err
-		}
-		entries, err := packfile.DecodeDirectory(f, b[:f.HeadBytes()])
-		if err == nil && entries[0].Hash == h && entries[0].SealBytes == 0 {
+		f, entries, err := checkFrame(b)
+		if err == nil && d.acceptsCodec(f.Codec) && f.Count == 1 && entries[0].Hash == h && entries[0].SealBytes == 0 {
 			packed = bytes.Clone(payloadOf(f, b))
 		}
 		return err

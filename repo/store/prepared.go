@@ -3,11 +3,10 @@ package store
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"sync"
 
+	"aergo/internal/parallel"
 	"aergo/repo/object"
 )
 
@@ -30,18 +29,13 @@ func (c *copier) preparePortion(ctx context.Context) ([]preparedFrame, error) {
 		frames[i] = preparedFrame{f, p.sources[i]}
 	}
 
-	var errs [compressors]error
-	var workers sync.WaitGroup
-	for first := range compressors {
-		workers.Go(func() {
-			scratch := make([]byte, 0, 2*versionsFactor*c.d.opt.FrameBytes)
-			for i := first; i < len(frames) && errs[first] == nil; i += compressors {
-				errs[first] = c.d.compressWhole(frames[i].pendingFrame, scratch)
-			}
-		})
-	}
-	workers.Wait()
-	return frames, errors.Join(errs[:]...)
+	var scratch [compressors][]byte
+	return frames, parallel.For(ctx, compressors, len(frames), func(worker, i int) error {
+		if scratch[worker] == nil {
+			scratch[worker] = make([]byte, 0, 2*versionsFactor*c.d.opt.FrameBytes)
+		}
+		return c.d.compressWhole(frames[i].pendingFrame, scratch[worker])
+	})
 }
 
 // compressWhole replaces the objects of f by their stored form.
