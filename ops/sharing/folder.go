@@ -10,10 +10,10 @@ import (
 	"github.com/go-git/go-billy/v5"
 	"github.com/go-git/go-billy/v5/util"
 
-	"aergo/branch"
 	"aergo/consensus/directory"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
+	"aergo/ops/admin"
 	"aergo/ops/plumbing"
 	"aergo/ops/remote"
 	"aergo/repo/durable"
@@ -161,11 +161,7 @@ func becomeClone(ctx context.Context, c *plumbing.Change, shared *plumbing.Repos
 	if err != nil {
 		return err
 	}
-	nonce, err := r.Nonce()
-	if err != nil {
-		return err
-	}
-	genesis, err := branch.PutGenesis(w, owner, nonce, r.Now(), l.Directory)
+	genesis, err := admin.ForkDirectory(r, w, owner, l.Directory)
 	if err != nil {
 		return err
 	}
