@@ -50,7 +50,7 @@ func (d *describer) addApplied(ctx context.Context, cell *exchange.OpenCell) err
 }
 
 func (d *describer) readApplied(ctx context.Context, id object.Hash, to *appliedRows) error {
-	batch := d.batches[id]
+	batch := d.read.batches[id]
 	runs, err := d.ledger.Verdicts(d.at).Runs(ctx, batch.Mark.Height, id)
 	if err != nil {
 		return err
@@ -63,7 +63,7 @@ func (d *describer) readApplied(ctx context.Context, id object.Hash, to *applied
 			if to.hasMore {
 				return nil
 			}
-			stored, ops, err := d.read.Read(ctx, batch, index)
+			stored, ops, err := d.read.Read(ctx, exchange.TxID{Batch: id, Index: index})
 			if err != nil {
 				return err
 			}

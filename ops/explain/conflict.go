@@ -236,11 +236,11 @@ type conflictBuilder struct {
 
 // load reads and decodes the transaction.
 func (b *conflictBuilder) load(ctx context.Context, read *OperationReader) (err error) {
-	if b.batch, err = read.chunks.Chain.Batch(ctx, b.Transaction.Batch); err != nil {
+	if b.batch, err = read.Batch(ctx, b.Transaction.Batch); err != nil {
 		return err
 	}
 	b.Author, b.Written, b.Message = b.batch.Author, exchange.TimeOf(b.batch.TimeMillis), b.batch.Message
-	if b.ops, b.Operations, err = read.Read(ctx, b.batch, b.Transaction.Index); err != nil {
+	if b.ops, b.Operations, err = read.Read(ctx, b.Transaction); err != nil {
 		return err
 	}
 	b.first = make(map[string]int, len(b.ops))
@@ -253,15 +253,28 @@ func (b *conflictBuilder) load(ctx context.Context, read *OperationReader) (err 
 // OperationReader reads the operations of transactions. It is fast if they are read in the order of their
 // batch.
 type OperationReader struct {
-	chunks branch.ChunkReader
-	tx     *object.Transaction
-	last   *object.Chunk
-	dict   *table.Dict
+	chunks  branch.ChunkReader
+	batches map[object.Hash]branch.Batch // those that were loaded
+	tx      *object.Transaction
+	last    *object.Chunk
+	dict    *table.Dict
 }
 
 // NewOperationReader returns a reader of the batches in a ledger.
 func NewOperationReader(l *branch.Ledger) *OperationReader {
-	return &OperationReader{chunks: branch.ChunkReader{Chain: l.Chain}}
+	return &OperationReader{chunks: branch.ChunkReader{Chain: l.Chain}, batches: map[object.Hash]branch.Batch{}}
+}
+
+// Batch returns a batch, which it loads only once.
+func (r *OperationReader) Batch(ctx context.Context, id object.Hash) (branch.Batch, error) {
+	if batch, isLoaded := r.batches[id]; isLoaded {
+		return batch, nil
+	}
+	batch, err := r.chunks.Chain.Batch(ctx, id)
+	if err == nil {
+		r.batches[id] = batch
+	}
+	return batch, err
 }
 
 // Last returns the transaction that was read last, as it was signed, and its chunk.
@@ -269,10 +282,12 @@ func (r *OperationReader) Last() (*object.Transaction, *object.Chunk) { return r
 
 // Read returns the operations of a transaction, both in executable form and decoded for display. A malformed
 // transaction, which every branch excludes, has no operations.
-func (r *OperationReader) Read(
-	ctx context.Context, batch branch.Batch, index uint64,
-) (ops []table.Op, decodedOps []exchange.Operation, err error) {
-	err = r.chunks.Transactions(ctx, batch, index, 1, func(_ uint64, tx *object.Transaction, chunk *object.Chunk) error {
+func (r *OperationReader) Read(ctx context.Context, id exchange.TxID) (ops []table.Op, decodedOps []exchange.Operation, _ error) {
+	batch, err := r.Batch(ctx, id.Batch)
+	if err != nil {
+		return nil, nil, err
+	}
+	err = r.chunks.Transactions(ctx, batch, id.Index, 1, func(_ uint64, tx *object.Transaction, chunk *object.Chunk) error {
 		if chunk != r.last {
 			r.last, r.dict = chunk, table.NewDict(chunk.Names)
 		}

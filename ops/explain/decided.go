@@ -7,10 +7,9 @@ import (
 	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/ops/exchange"
-	"aergo/repo/object"
 	"aergo/repo/store"
+	"aergo/table"
 	"aergo/table/cellmerge"
-	"aergo/table/operation"
 )
 
 // DecidedCells compares two blocks, from and to. It returns the cells that have an unresolved conflict in the
@@ -50,7 +49,7 @@ func DecidedCells(
 	}
 
 	var cells []*OpenRecord
-	chunks := branch.ChunkReader{Chain: l.Chain}
+	reader := NewOperationReader(l)
 	for _, was := range before.Cells {
 		remains := map[exchange.TxID]bool{}
 		for _, x := range after.cell(was.Row, was.Field).Others {
@@ -58,7 +57,7 @@ func DecidedCells(
 		}
 		gone := slices.DeleteFunc(slices.Clone(was.Others), func(x Option) bool { return remains[x.Tx] })
 		replacesShown := func(x Option) bool {
-			return !x.Waits || isDone(x.Tx) && !onlyAddsTo(ctx, l, &chunks, x.Tx, was)
+			return !x.Waits || isDone(x.Tx) && !onlyAddsTo(ctx, reader, x.Tx, was)
 		}
 		if len(gone) > 0 && was.Row != "" && slices.ContainsFunc(gone, replacesShown) {
 			gone = slices.Insert(gone, 0, was.Shown)
@@ -72,19 +71,12 @@ func DecidedCells(
 
 // onlyAddsTo reports whether a transaction is known to set no value in a cell, so that the cell's value lives
 // on in the result.
-func onlyAddsTo(ctx context.Context, l *branch.Ledger, chunks *branch.ChunkReader, id exchange.TxID, cell *OpenRecord) (only bool) {
-	batch, err := l.Batch(ctx, id.Batch)
-	if err != nil {
-		return false
-	}
-	sets := func(op operation.Op) bool {
+func onlyAddsTo(ctx context.Context, reader *OperationReader, id exchange.TxID, cell *OpenRecord) bool {
+	sets := func(op table.Op) bool {
 		return string(op.Key) == cell.Row && !op.Code.IsDelta() && op.Writes(cell.Field)
 	}
-	err = chunks.Transactions(ctx, batch, id.Index, 1, branch.WithNames(l.Runtime, func(_ uint64, tx *object.Transaction, dict any) error {
-		l.Runtime.Operations(tx, dict, func(ops []operation.Op) { only = len(ops) > 0 && !slices.ContainsFunc(ops, sets) })
-		return nil
-	}))
-	return err == nil && only
+	ops, _, err := reader.Read(ctx, id)
+	return err == nil && len(ops) > 0 && !slices.ContainsFunc(ops, sets)
 }
 
 // decidedCell returns a record of a cell after its conflict was decided. The argument was is the cell's

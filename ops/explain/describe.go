@@ -32,7 +32,6 @@ type describer struct {
 	names   fieldNamer
 	forms   exchange.FormDescriber // may be nil
 	read    *OperationReader
-	batches map[object.Hash]branch.Batch
 	applied map[object.Hash]appliedRows // by batch
 	// searches holds the history searches for the authors of values that no conflict record attributes, keyed
 	// by the block where each search starts.
@@ -56,7 +55,7 @@ const describerCacheBytes = 8 << 20
 func newDescriber(ctx context.Context, l *branch.Ledger, at branch.Block) *describer {
 	return &describer{
 		ledger: l, at: at, names: fieldNamer{query.NewSchemas(ctx, branch.NewOverlay(ctx, l.Runtime, l.State(at)))},
-		read: NewOperationReader(l), batches: map[object.Hash]branch.Batch{}, searches: map[object.Hash]*writerSearch{},
+		read: NewOperationReader(l), searches: map[object.Hash]*writerSearch{},
 		applied: map[object.Hash]appliedRows{}, blockLookups: map[*Writer]**Writer{}, nodes: state.NewCache(nil, describerCacheBytes),
 		shown: map[string]*display.Table{},
 	}
@@ -124,7 +123,7 @@ func (d *describer) nameCommits(ctx context.Context, cells []exchange.OpenCell) 
 			writers = append(writers, v.By)
 		}
 	}
-	commits, err := query.FindCommits(ctx, d.ledger, d.batches, d.at)
+	commits, err := query.FindCommits(ctx, d.ledger, d.read.batches, d.at)
 	for _, w := range writers {
 		w.Commit = commits[w.Transaction.Batch]
 	}
@@ -218,7 +217,7 @@ func (d *describer) labelRow(ctx context.Context, o *OpenRecord, cell *exchange.
 
 // readSeenRow returns a row as the author of tx saw it, or nil.
 func (d *describer) readSeenRow(ctx context.Context, tx exchange.TxID, key string) ([]byte, error) {
-	batch, isLoaded := d.batches[tx.Batch]
+	batch, isLoaded := d.read.batches[tx.Batch]
 	if !isLoaded {
 		return nil, nil
 	}
@@ -284,7 +283,7 @@ func (d *describer) describeClaim(ctx context.Context, o *OpenRecord, x Option) 
 	if c.By == nil {
 		return c, nil
 	}
-	ops, described, err := d.read.Read(ctx, d.batches[x.Tx.Batch], x.Tx.Index)
+	ops, described, err := d.read.Read(ctx, x.Tx)
 	first := slices.IndexFunc(ops, func(op table.Op) bool { return o != nil && string(op.Key) == o.Row })
 	c.Operations, c.SawRow = described, first >= 0 && ops[first].Code == table.Put && ops[first].SawRow
 	d.names.renameOperations(c.Operations)
@@ -297,7 +296,7 @@ func (d *describer) describeClaim(ctx context.Context, o *OpenRecord, x Option) 
 
 // countParts returns exchange.Claim.Parts.
 func (d *describer) countParts(ctx context.Context, x Option) (n uint64, _ error) {
-	batch, group := d.batches[x.Tx.Batch], ""
+	batch, group := d.read.batches[x.Tx.Batch], ""
 	count := func(index uint64, tx *object.Transaction, _ *object.Chunk) error {
 		if index == x.Tx.Index {
 			group = tx.Group()
@@ -332,13 +331,9 @@ func (d *describer) findWriter(ctx context.Context, tx exchange.TxID) (*Writer, 
 	if tx == (exchange.TxID{}) {
 		return nil, nil
 	}
-	batch, known := d.batches[tx.Batch]
-	if !known {
-		var err error
-		if batch, err = d.ledger.Batch(ctx, tx.Batch); err != nil {
-			return nil, ignoreMissing(err)
-		}
-		d.batches[tx.Batch] = batch
+	batch, err := d.read.Batch(ctx, tx.Batch)
+	if err != nil {
+		return nil, ignoreMissing(err)
 	}
 	return writerOf(batch, tx.Index), nil
 }
@@ -453,7 +448,7 @@ func (d *describer) setBase(ctx context.Context, o *OpenRecord, theirs branch.Ba
 		return err
 	}
 	ours := d.at
-	if batch, known := d.batches[o.Shown.Tx.Batch]; known {
+	if batch, known := d.read.batches[o.Shown.Tx.Batch]; known {
 		if ours, err = d.ledger.Block(ctx, batch.Mark.Block); err != nil {
 			return err
 		}

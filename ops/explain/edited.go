@@ -67,7 +67,7 @@ func (d *describer) fieldsWrittenBy(ctx context.Context, v *Version, row string)
 	if v.By == nil {
 		return nil, nil
 	}
-	ops, _, err := d.read.Read(ctx, d.batches[v.By.Transaction.Batch], v.By.Transaction.Index)
+	ops, _, err := d.read.Read(ctx, v.By.Transaction)
 	isUnnamed := func(f value.Field) bool {
 		return !slices.ContainsFunc(ops, func(op table.Op) bool { return string(op.Key) == row && argOf(&op, f.Name) != nil })
 	}

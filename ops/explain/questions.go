@@ -83,7 +83,6 @@ type QuestionReader struct {
 	schemas    *query.Schemas
 	nodes      *state.Cache
 	states     map[object.Hash]state.Tree
-	batches    map[object.Hash]branch.Batch
 }
 
 // NewQuestionReader returns the reader for a block.
@@ -92,7 +91,7 @@ func NewQuestionReader(ctx context.Context, l *branch.Ledger, at branch.Block) *
 	return &QuestionReader{
 		ledger: l, head: at.ID, operations: NewOperationReader(l), nodes: nodes, reasons: newReasonReader(l, at),
 		schemas: query.NewSchemas(ctx, branch.NewOverlay(ctx, l.Runtime, l.State(at))),
-		states:  map[object.Hash]state.Tree{at.ID: l.State(at).Cached(nodes)}, batches: map[object.Hash]branch.Batch{},
+		states:  map[object.Hash]state.Tree{at.ID: l.State(at).Cached(nodes)},
 	}
 }
 
@@ -141,14 +140,7 @@ func (r *QuestionReader) readTx(ctx context.Context, tx exchange.TxID) (t AskedT
 	if err != nil {
 		return t, err
 	}
-	batch, isRead := r.batches[tx.Batch]
-	if !isRead {
-		if batch, err = r.ledger.Batch(ctx, tx.Batch); err != nil {
-			return t, err
-		}
-		r.batches[tx.Batch] = batch
-	}
-	ops, _, err := r.operations.Read(ctx, batch, tx.Index)
+	ops, _, err := r.operations.Read(ctx, tx)
 	return AskedTx{ID: tx, Ops: ops, IsShared: questionOf(held) == equal.Number, Added: map[*table.Arg][]byte{}}, err
 }
 
@@ -256,7 +248,7 @@ func (r *QuestionReader) measure(ctx context.Context, at Place, writes []groupWr
 	var seen []byte
 	for i, w := range writes {
 		if seen == nil || !operation.SeenMatches(w.arg.Seen, seen) {
-			row, err := r.rowAt(ctx, r.batches[w.tx.ID.Batch].Mark.Block, at.Row)
+			row, err := r.rowAt(ctx, r.operations.batches[w.tx.ID.Batch].Mark.Block, at.Row)
 			if err != nil {
 				return nil, err
 			}

@@ -419,11 +419,7 @@ func (r *recordReader) edition1Option(ctx context.Context, d *conflictsv1.Disput
 
 // isAtomic reports whether a transaction must be applied as a whole or not at all.
 func isAtomic(ctx context.Context, read *OperationReader, tx exchange.TxID) (bool, error) {
-	batch, err := read.chunks.Chain.Batch(ctx, tx.Batch)
-	if err != nil {
-		return false, err
-	}
-	ops, _, err := read.Read(ctx, batch, tx.Index)
+	ops, _, err := read.Read(ctx, tx)
 	return len(ops) != 1 || ops[0].Flags&(table.Exact|table.Force) != 0, err
 }
 

@@ -97,7 +97,7 @@ func (d *describer) summarizeWaiting(ctx context.Context, o *OpenRecord) (string
 		if err != nil || by == nil {
 			return "", err
 		}
-		ops, _, err := d.read.Read(ctx, d.batches[x.Tx.Batch], x.Tx.Index)
+		ops, _, err := d.read.Read(ctx, x.Tx)
 		at := slices.IndexFunc(ops, func(op table.Op) bool {
 			return op.Code == table.Define && op.Table == tableID && argOf(&op, o.Field) != nil
 		})
@@ -144,7 +144,7 @@ func (d *describer) findPhrase(ctx context.Context, o *OpenRecord, x Option) (au
 	}
 	w.before = table.ReadStoredSchema(row) // if the row is missing, the original names are used
 
-	ops, words, err := d.read.Read(ctx, d.batches[x.Tx.Batch], x.Tx.Index)
+	ops, words, err := d.read.Read(ctx, x.Tx)
 	if o.Field == table.NameField && len(ops) > 0 {
 		return by.Author.Name, w.describeNameClaim(ops), nil
 	}

@@ -55,12 +55,12 @@ func (g MergeBlocks) reportSettled(ctx context.Context, l *branch.Ledger, m *exc
 		if e.Order != 0 {
 			continue
 		}
-		batch, err := l.Batch(ctx, e.Batch)
+		batch, err := reader.Batch(ctx, e.Batch)
 		if err != nil {
 			return err
 		}
 		for i := uint64(0); i < batch.Count && batch.ByMerge(); i++ {
-			ops, _, err := reader.Read(ctx, batch, i)
+			ops, _, err := reader.Read(ctx, exchange.TxID{Batch: e.Batch, Index: i})
 			if err != nil {
 				return err
 			}

@@ -448,6 +448,6 @@ func FindTransaction(ctx context.Context, r *plumbing.Repository, name string) (
 			ID: batch.ID, Author: batch.Author, Message: batch.Message, Time: exchange.TimeOf(batch.TimeMillis), Total: batch.Count,
 		},
 	}
-	_, s.Operations, err = NewOperationReader(l).Read(ctx, batch, items[0].First)
+	_, s.Operations, err = NewOperationReader(l).Read(ctx, s.Transaction)
 	return s, batch, err
 }

@@ -13,6 +13,7 @@ import (
 	"aergo/internal/hint"
 	"aergo/merge/hold"
 	"aergo/ops/edit"
+	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -285,11 +286,7 @@ func (d dropChecker) hasUnseenWrite(ctx context.Context, t mergedTable, field st
 	}
 	reader := explain.NewOperationReader(d.ledger)
 	for _, tx := range txs {
-		batch, err := d.ledger.Batch(ctx, tx.Batch)
-		if err != nil {
-			return false, err
-		}
-		ops, _, err := reader.Read(ctx, batch, tx.Index)
+		ops, _, err := reader.Read(ctx, exchange.TxID(tx))
 		if err != nil {
 			return false, err
 		}

@@ -27,25 +27,19 @@ type waitingTx struct {
 
 // txReader reads transactions. It is fast if they are read in the order of their batch.
 type txReader struct {
-	ledger     *branch.Ledger
 	operations *explain.OperationReader
-	last       branch.Batch
 }
 
 func (d *decisionBuilder) newTxReader() *txReader {
-	return &txReader{ledger: d.ledger, operations: explain.NewOperationReader(d.ledger)}
+	return &txReader{operations: explain.NewOperationReader(d.ledger)}
 }
 
 func (r *txReader) read(ctx context.Context, tx exchange.TxID) (w waitingTx, err error) {
-	if r.last.ID != tx.Batch {
-		batch, err := r.ledger.Batch(ctx, tx.Batch)
-		if err != nil {
-			return w, err
-		}
-		r.last = batch
+	if w.batch, err = r.operations.Batch(ctx, tx.Batch); err != nil {
+		return w, err
 	}
-	w.originalTx = originalTx{r.last, tx.Index}
-	w.ops, w.described, err = r.operations.Read(ctx, w.batch, tx.Index)
+	w.index = tx.Index
+	w.ops, w.described, err = r.operations.Read(ctx, tx)
 	w.signed, w.chunk = r.operations.Last()
 	return w, err
 }

@@ -160,11 +160,7 @@ func (p *openPart) keepSpec(row []byte) (table.Spec, error) {
 // retrySpecs returns the operations of the transaction p.tx, restricted to the conflicting cells that still
 // have the value that the transaction's author saw. It also returns the other conflicting cells.
 func (p *openPart) retrySpecs(ctx context.Context, l *branch.Ledger, row []byte) ([]table.Spec, []*explain.OpenRecord, error) {
-	batch, err := l.Batch(ctx, p.tx.Batch)
-	if err != nil {
-		return nil, nil, err
-	}
-	ops, described, err := explain.NewOperationReader(l).Read(ctx, batch, p.tx.Index)
+	ops, described, err := explain.NewOperationReader(l).Read(ctx, p.tx)
 	if err != nil || len(ops) != 1 {
 		return nil, p.cells, err
 	}

@@ -181,9 +181,7 @@ func (d *decisionBuilder) authorRepair(
 func (d *decisionBuilder) repairSpecs(
 	ctx context.Context, from originalTx, cells []*explain.OpenRecord, set []RowChange,
 ) ([]table.Spec, error) {
-	reader := d.newTxReader()
-	reader.last = from.batch
-	w, err := reader.read(ctx, from.id())
+	w, err := d.newTxReader().read(ctx, from.id())
 	if err != nil {
 		return nil, err
 	}

@@ -39,7 +39,7 @@ type Adviser struct {
 	trialsLeft uint64
 	groups     *explain.Groups    // read on demand
 	runsAgain  map[[2]string]bool // see adviseOnUpdate
-	chunks     branch.ChunkReader
+	txs        *txReader
 }
 
 // NewAdviser returns the Adviser for a revision. It takes no lock and needs no key.
@@ -66,7 +66,7 @@ func NewAdviser(ctx context.Context, r *plumbing.Repository, rev string) (*Advis
 	at := decisionBuilder{change: &plumbing.Change{Repo: r}, ledger: plumbing.AsUpgraded(l), branch: b, head: head}
 	return &Adviser{
 		at: at, trialsLeft: min(maxTrials, maxTrialReads/max(open, 1)),
-		runsAgain: map[[2]string]bool{}, chunks: branch.ChunkReader{Chain: l.Chain},
+		runsAgain: map[[2]string]bool{}, txs: &txReader{explain.NewOperationReader(l)},
 	}, nil
 }
 

@@ -171,14 +171,10 @@ func (a *Adviser) adviseOnUpdate(ctx context.Context, cell *exchange.OpenCell, c
 }
 
 // beginsUpdate reports whether a transaction begins a computed UPDATE whose statement is recorded.
-func (a *Adviser) beginsUpdate(ctx context.Context, id exchange.TxID) (begins bool, _ error) {
-	o, err := a.at.load(ctx, id)
+func (a *Adviser) beginsUpdate(ctx context.Context, id exchange.TxID) (bool, error) {
+	w, err := a.txs.read(ctx, id)
 	if err != nil {
 		return false, err
 	}
-	err = a.chunks.Transactions(ctx, o.batch, o.index, 1, func(_ uint64, tx *object.Transaction, _ *object.Chunk) error {
-		begins = slices.ContainsFunc(migration.ReadUpdates(tx.Extensions), func(u migration.Update) bool { return u.Statement != nil })
-		return nil
-	})
-	return begins, err
+	return slices.ContainsFunc(migration.ReadUpdates(w.signed.Extensions), func(u migration.Update) bool { return u.Statement != nil }), nil
 }
