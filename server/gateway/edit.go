@@ -10,7 +10,6 @@ import (
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
-	"aergo/repo/shape"
 	"aergo/server/gateway/htmlform"
 	"aergo/table/keytext"
 	"aergo/table/value"
@@ -19,14 +18,6 @@ import (
 // Editor opens a repository for a change made on its pages, signed by the repository's own user. It is safe
 // for concurrent use.
 type Editor func(ctx context.Context, repository string, fn func(r repo.API) error) error
-
-// editRoutes are the addresses to which the forms on pages are sent.
-func editRoutes() []Route {
-	form := func(name string, handle handler) Route {
-		return Route{Name: name, Page: true, Post: true, edit: true, Handle: handle}
-	}
-	return []Route{form("edit", (*Visit).editRow), form("settle", (*Visit).resolveExcluded)}
-}
 
 // MayEdit reports whether the caller may use Edit, and so is shown the HTML forms for editing.
 func (v *Visit) MayEdit() bool {
@@ -128,79 +119,5 @@ func (v *Visit) editRow() (Answer, error) {
 		}
 		return err
 	})
-	return redirect(Link(v.name, "row", "table", name, "key", key, "at", f.Get("at"))), err
-}
-
-// redirect returns the answer that sends the browser to another address.
-func redirect(to string) Answer {
-	return Answer{Status: http.StatusSeeOther, Type: pageType, transient: true, Header: [][2]string{{"Location", to}}}
-}
-
-// resolveExcluded resolves an excluded transaction: it drops it, replays it, or applies it with the values in
-// the form.
-func (v *Visit) resolveExcluded() (Answer, error) {
-	if err := v.readTrustedForm(); err != nil {
-		return Answer{}, err
-	}
-	f := v.req.PostForm
-	tx, message := f.Get("tx"), htmlform.PostedText(f.Get("message"))
-	err := v.g.opts.Edit(v.ctx, v.name, func(r repo.API) error {
-		switch f.Get("how") {
-		case "drop":
-			_, err := r.DropExcluded(v.ctx, tx, message)
-			return err
-		case "replay":
-			out, err := r.ReplayExcluded(v.ctx, tx, message)
-			if err == nil && len(out.Excluded) > 0 {
-				err = &requestError{
-					http.StatusConflict, "excluded", "it still conflicts: " + out.Excluded[0].Reason.String(), "go back, and choose the values",
-				}
-			}
-			return err
-		case "set":
-			story, err := r.Transaction(v.ctx, tx)
-			if err != nil {
-				return err
-			}
-			set, err := v.repairsFromForm(r, story, f["cell"], f["value"])
-			if err == nil {
-				_, err = r.Repair(v.ctx, repo.RepairRequest{
-					Transaction: shape.TxID(story.Transaction), Set: set, Message: message, WithDependents: true,
-				})
-			}
-			return err
-		}
-		return errIncompleteForm
-	})
-	return redirect(Link(v.name, "excluded")), err
-}
-
-// repairsFromForm converts the cells of a form to row changes. A cell is named like "0.2": the index of its
-// operation in the transaction, and of its field in that operation.
-func (v *Visit) repairsFromForm(r repo.API, story repo.Story, cells, values []string) ([]repo.RowChange, error) {
-	if len(cells) != len(values) || len(cells) == 0 {
-		return nil, errIncompleteForm
-	}
-	var out []repo.RowChange
-	for i, cell := range cells {
-		var op, at int
-		if n, err := fmt.Sscanf(cell, "%d.%d", &op, &at); n != 2 || err != nil || op < 0 ||
-			at < 0 || op >= len(story.Operations) || at >= len(story.Operations[op].Fields) {
-			return nil, usageError("the form belongs to another transaction")
-		}
-		o := story.Operations[op]
-		field := o.Fields[at]
-		schema, err := r.Schema(v.ctx, o.Table, "")
-		if err != nil {
-			return nil, err
-		}
-		enc, err := htmlform.ParseInput(schema, field.Name, field.Enc, htmlform.PostedText(values[i]))
-		if err != nil {
-			return nil, &requestError{
-				http.StatusBadRequest, "usage", fmt.Sprintf("field %s: %v", quoteUntrusted(field.Name), err), "go back, and type another value",
-			}
-		}
-		out = append(out, repo.RowChange{Table: o.Table, Key: o.Key, Fields: []value.Field{{Name: field.Name, Enc: enc}}})
-	}
-	return out, nil
+	return SeeOther(Link(v.name, "row", "table", name, "key", key, "at", f.Get("at"))), err
 }

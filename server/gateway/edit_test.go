@@ -13,7 +13,6 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
-	"aergo/repo/shape"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -131,42 +130,6 @@ func TestCellsAreEdited(t *testing.T) {
 	}
 }
 
-// TestSettleRouteResolvesConflicts resolves a conflict in each of the ways that the route "settle" offers.
-func TestSettleRouteResolvesConflicts(t *testing.T) {
-	t.Parallel()
-	for how, want := range map[string]string{"drop": `{"n":3}`, "set": `{"n":4}`, "replay": `{"n":2}`} {
-		w := newWorld(t)
-		s := w.addEmpty("mine")
-		s.commit("bob", "first", `{"op":"put","table":"t","key":"a","fields":{"n":1}}`)
-		repotest.CheckoutNew(t, s.r, "other")
-		s.commit("bob", "theirs", `{"op":"put","table":"t","key":"a","fields":{"n":2}}`)
-		repotest.Checkout(t, s.r, "master")
-		s.commit("bob", "ours", `{"op":"put","table":"t","key":"a","fields":{"n":3}}`)
-		s.merge("other", "merge")
-		g := w.editableGateway()
-		form := url.Values{"how": {how}, "cell": {"0.0"}, "value": {"4"}}
-		must.Do(t, s.r.Excluded(t.Context(), "", func(x repo.Exclusion) error {
-			form.Set("tx", shape.TxID(x.Transaction))
-			return nil
-		}))
-		if out := sendForm(g, "ada", "same-origin", "/r/mine/-/settle", form); out.Code != http.StatusSeeOther {
-			t.Fatalf("%s: %d %s", how, out.Code, out.Body)
-		}
-		row, err := s.r.Get(t.Context(), "t", "a", "HEAD")
-		must.Do(t, err)
-		if got := rowJSON(row); got != want {
-			t.Errorf("%s makes %s, want %s", how, got, want)
-		}
-		if open := get(t, g, "ada", "/api/v1/repositories/mine/-/excluded").Body.String(); !strings.Contains(open, `"items":[]`) {
-			t.Errorf("%s: it is open still: %s", how, open)
-		}
-		form.Set("how", "replay") // as if from a stale tab
-		if out := sendForm(g, "ada", "same-origin", "/r/mine/-/settle", form); out.Code != http.StatusConflict {
-			t.Errorf("%s: a replay of what is decided: %d %s", how, out.Code, out.Body)
-		}
-	}
-}
-
 // TestGatewayWithoutEditorIsReadOnly checks that a gateway without an editor shows no forms and has no routes
 // for them.
 func TestGatewayWithoutEditorIsReadOnly(t *testing.T) {
@@ -176,7 +139,7 @@ func TestGatewayWithoutEditorIsReadOnly(t *testing.T) {
 	if strings.Contains(get(t, g, "ada", "/r/codecs/-/row?table=codecs&key=0x1000").Body.String(), `method="post"`) {
 		t.Error("there is a form")
 	}
-	if out := sendForm(g, "ada", "same-origin", "/r/codecs/-/settle", nil); out.Code != http.StatusNotFound {
+	if out := sendForm(g, "ada", "same-origin", "/r/codecs/-/edit", nil); out.Code != http.StatusNotFound {
 		t.Errorf("a form is taken: %d", out.Code)
 	}
 }

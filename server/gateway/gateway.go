@@ -130,7 +130,7 @@ func New(opts Options) (*Gateway, error) {
 		queryGate: NewThrottle(opts.limits.queries, opts.limits.clientQueries, opts.limits.wait),
 		reach:     cache.NewLRU[string, map[object.Hash]bool](opts.limits.reaches),
 	}
-	for _, rt := range slices.Concat(apiRoutes(), pageRoutes(), editRoutes(), partRoutes(opts.Parts)) {
+	for _, rt := range slices.Concat(apiRoutes(), pageRoutes(), partRoutes(opts.Parts)) {
 		if rt.submission && !opts.Submissions || rt.edit && opts.Edit == nil {
 			continue
 		}

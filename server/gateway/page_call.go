@@ -148,7 +148,7 @@ func (v *Visit) postCall() (Answer, error) {
 	if errors.Is(err, repo.ErrRefused) {
 		v.g.sentForms.Forget(id)
 	}
-	return redirect(Link(v.name, "tx", "tx", shape.TxID(repo.TxID{Batch: batch}))), err
+	return SeeOther(Link(v.name, "tx", "tx", shape.TxID(repo.TxID{Batch: batch}))), err
 }
 
 // submitCall submits a call, waits until it is in a block, and returns the ID of its batch.

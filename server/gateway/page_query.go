@@ -206,7 +206,7 @@ func selectAll(tableName string) string { return "SELECT * FROM " + lexer.Quote(
 // redirectTable redirects to a query for all rows of a table. Package sheets replaces this route, and shows
 // the table as a sheet.
 func (v *Visit) redirectTable() (Answer, error) {
-	return redirect(Link(v.visibleName, "query", "sql", selectAll(v.query["table"]), "at", v.query["at"])), nil
+	return SeeOther(Link(v.visibleName, "query", "sql", selectAll(v.query["table"]), "at", v.query["at"])), nil
 }
 
 // setWarnings copies the warnings of a result row to the view.

@@ -83,6 +83,7 @@ func pageRoutes() []Route {
 		page("tree", withCaching((*Visit).treePage), "rev", "workers"),
 		page("table", (*Visit).redirectTable, "table", "at", "from", "columns", "cursor").requiring("table"),
 		page("row", withCaching((*Visit).rowPage), "table", "key", "at").requiring("table", "key"),
+		{Name: "edit", Page: true, Post: true, edit: true, Handle: (*Visit).editRow},
 		page("value", (*Visit).serveValue, "table", "key", "field", "at").requiring("field", "table", "key"),
 		page("files", withCaching((*Visit).filesPage), "path", "table", "at", "after"),
 		page("file", (*Visit).serveFile, "path", "table", "at").requiring("path"),

@@ -88,9 +88,9 @@ type Answer struct {
 // JSON returns an Answer with shape encoded as JSON.
 func JSON(shape any) Answer { return Answer{Type: jsonType, Body: encode(shape)} }
 
-// SeeOther redirects the browser after a form has been processed.
+// SeeOther sends the browser to another address, as after a form has been processed.
 func SeeOther(to string) Answer {
-	return Answer{Status: http.StatusSeeOther, Type: pageType, Header: [][2]string{{"Location", to}}}
+	return Answer{Status: http.StatusSeeOther, Type: pageType, transient: true, Header: [][2]string{{"Location", to}}}
 }
 
 // NewError returns an error that is sent exactly as given. Other errors are classified by internal/problem.
