@@ -8,6 +8,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/ancestry"
 	"aergo/ops/exchange"
+	"aergo/ops/query"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -47,7 +48,7 @@ func (g MergeBlocks) FindDiscarded(ctx context.Context, l *branch.Ledger, m *exc
 	if err != nil {
 		return nil, err
 	}
-	onTarget := verdictsAt(l, g.Before)
+	onTarget := query.VerdictsAt(l, g.Before)
 	for id := range sourceOnly {
 		cells, err := g.listDecidedIn(ctx, l, id, remerge)
 		if err != nil {
@@ -91,7 +92,7 @@ func (g MergeBlocks) listDecidedIn(ctx context.Context, l *branch.Ledger, id obj
 // addOverwritten adds to discarded the writers of the values that lost in c, if the target shows such a value
 // until the merge.
 func (g MergeBlocks) addOverwritten(
-	ctx context.Context, l *branch.Ledger, onTarget verdictReader, c *exchange.OpenCell, discarded Discarded,
+	ctx context.Context, l *branch.Ledger, onTarget query.VerdictReader, c *exchange.OpenCell, discarded Discarded,
 ) error {
 	key, err := rowkey.Schema(c.Table)
 	if len(c.Key) > 0 {
@@ -117,7 +118,7 @@ func (g MergeBlocks) addOverwritten(
 		if isPlainValue && !losesValue(before, after, x.Value) {
 			continue
 		}
-		has, err := onTarget.has(ctx, x.By.Transaction)
+		has, err := hasVerdict(ctx, onTarget, x.By.Transaction)
 		if err != nil {
 			return err
 		}

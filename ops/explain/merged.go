@@ -201,7 +201,7 @@ func (g MergeBlocks) ReportTakenBack(ctx context.Context, l *branch.Ledger, m *e
 
 // reportTakenBack implements ReportTakenBack. changed lists the transactions whose statuses differ.
 func (g MergeBlocks) reportTakenBack(ctx context.Context, l *branch.Ledger, changed []cellmerge.Tx, m *exchange.MergeResult) error {
-	onTarget, isKnown := verdictsAt(l, g.Before), TransactionsOf(slices.Concat(m.TakenBack, m.Suspended))
+	onTarget, isKnown := query.VerdictsAt(l, g.Before), TransactionsOf(slices.Concat(m.TakenBack, m.Suspended))
 	reverts := repeatedRevertFinder{MergeBlocks: g, chunks: branch.ChunkReader{Chain: l.Chain}}
 	before, after := conflicts.Cached(l.State(g.Before)), conflicts.Cached(l.State(g.After))
 	byList := map[*[]exchange.Claim][]exchange.TxID{}
@@ -217,7 +217,7 @@ func (g MergeBlocks) reportTakenBack(ctx context.Context, l *branch.Ledger, chan
 		if was.IsAbsent || isKnown[tx] || !isGivenUp && !isSuspended {
 			continue
 		}
-		has, err := onTarget.has(ctx, tx)
+		has, err := hasVerdict(ctx, onTarget, tx)
 		if err != nil {
 			return err
 		}
@@ -260,29 +260,14 @@ func TransactionsOf(claims []exchange.Claim) map[exchange.TxID]bool {
 	return txs
 }
 
-// verdictReader reads the verdict tree of a block, and caches the verdicts by batch.
-type verdictReader struct {
-	ledger  *branch.Ledger
-	block   branch.Block
-	byBatch map[object.Hash][]object.Run
-}
-
-func verdictsAt(l *branch.Ledger, b branch.Block) verdictReader {
-	return verdictReader{l, b, map[object.Hash][]object.Run{}}
-}
-
-// has reports whether the verdict tree has a verdict for tx.
-func (v verdictReader) has(ctx context.Context, tx exchange.TxID) (bool, error) {
-	runs, known := v.byBatch[tx.Batch]
-	if !known && tx != (exchange.TxID{}) {
-		batch, err := v.ledger.Batch(ctx, tx.Batch)
-		if err != nil {
-			return true, ignoreMissing(err) // the batch predates the shallow clone, so both sides have it
-		}
-		if runs, err = v.ledger.Verdicts(v.block).Runs(ctx, batch.Mark.Height, batch.ID); err != nil {
-			return false, err
-		}
-		v.byBatch[tx.Batch] = runs
+// hasVerdict reports whether the block of v has a verdict for tx.
+func hasVerdict(ctx context.Context, v query.VerdictReader, tx exchange.TxID) (bool, error) {
+	if tx == (exchange.TxID{}) {
+		return false, nil
+	}
+	runs, err := v.Runs(ctx, tx.Batch)
+	if err != nil {
+		return true, ignoreMissing(err) // the batch predates the shallow clone, so both sides have it
 	}
 	_, has := runset.VerdictOf(runs, tx.Index)
 	return has, nil

@@ -162,3 +162,31 @@ func FindCalls(
 	}
 	return calls, nil
 }
+
+// VerdictReader reads the verdict tree of a block, and caches the verdicts by batch.
+type VerdictReader struct {
+	ledger  *branch.Ledger
+	block   branch.Block
+	byBatch map[object.Hash][]object.Run
+}
+
+// VerdictsAt returns the reader for a block.
+func VerdictsAt(l *branch.Ledger, b branch.Block) VerdictReader {
+	return VerdictReader{l, b, map[object.Hash][]object.Run{}}
+}
+
+// Runs returns the verdicts on the transactions of a batch.
+func (v VerdictReader) Runs(ctx context.Context, id object.Hash) ([]object.Run, error) {
+	if runs, isKnown := v.byBatch[id]; isKnown {
+		return runs, nil
+	}
+	batch, err := v.ledger.Batch(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	runs, err := v.ledger.Verdicts(v.block).Runs(ctx, batch.Mark.Height, id)
+	if err == nil {
+		v.byBatch[id] = runs
+	}
+	return runs, err
+}

@@ -275,7 +275,7 @@ func (h *history) listRows(
 			return err
 		}
 	}
-	fates := mergeFates{ledger: h.ledger, block: a, rows: cells, verdicts: map[object.Hash][]object.Run{}}
+	fates := mergeFates{ledger: h.ledger, block: a, rows: cells, verdicts: VerdictsAt(h.ledger, a.via)}
 	for _, row := range rows {
 		_, _, tuple, _ := rowkey.Split([]byte(row.key)) // listBlock has split it before
 		if out.Key, err = rowkey.Decode(tuple); err != nil {
@@ -325,8 +325,8 @@ type mergeFates struct {
 	ledger   *branch.Ledger
 	block    *ancestor
 	rows     suspects
-	verdicts map[object.Hash][]object.Run // by batch; nil if all its transactions have applied
-	writes   map[string][]fieldWrite      // nil until it is needed
+	verdicts VerdictReader           // at the block that merged it
+	writes   map[string][]fieldWrite // nil until it is needed
 }
 
 func isAppliedWhole(v object.Verdict) bool { return v.Applied() && v != object.VerdictPartial }
@@ -336,8 +336,8 @@ func (f *mergeFates) isLeftOut(ctx context.Context, k string, c Change) (bool, e
 	if f.block.isOnChain() || c.Batch.IsZero() {
 		return false, nil
 	}
-	verdicts, err := f.verdictsOf(ctx, c.Batch)
-	if err != nil || verdicts == nil {
+	verdicts, err := f.verdicts.Runs(ctx, c.Batch)
+	if err != nil || !slices.ContainsFunc(verdicts, func(run object.Run) bool { return !isAppliedWhole(run.Verdict) }) {
 		return false, err
 	}
 
@@ -361,23 +361,4 @@ func (f *mergeFates) isLeftOut(ctx context.Context, k string, c Change) (bool, e
 	}
 	shown, _ := table.Lookup(row, c.Field)
 	return !bytes.Equal(shown, c.Value), err
-}
-
-func (f *mergeFates) verdictsOf(ctx context.Context, id object.Hash) ([]object.Run, error) {
-	if verdicts, ok := f.verdicts[id]; ok {
-		return verdicts, nil
-	}
-	batch, err := f.ledger.Batch(ctx, id)
-	if err != nil {
-		return nil, err
-	}
-	verdicts, err := f.ledger.Verdicts(f.block.via).Runs(ctx, batch.Mark.Height, batch.ID)
-	if err != nil {
-		return nil, err
-	}
-	if !slices.ContainsFunc(verdicts, func(run object.Run) bool { return !isAppliedWhole(run.Verdict) }) {
-		verdicts = nil
-	}
-	f.verdicts[id] = verdicts
-	return verdicts, nil
 }

@@ -40,12 +40,9 @@ func (d *decisionBuilder) checkKeepsOriginsCalls(ctx context.Context, before bra
 		return err
 	}
 
+	verdicts := query.VerdictsAt(l, origin)
 	for _, tx := range calls {
-		batch, err := l.Batch(ctx, tx.Batch)
-		if err != nil {
-			return err
-		}
-		runs, err := l.Verdicts(origin).Runs(ctx, batch.Mark.Height, batch.ID)
+		runs, err := verdicts.Runs(ctx, tx.Batch)
 		if err != nil {
 			return err
 		}
