@@ -12,6 +12,7 @@ import (
 	"aergo/contract/refusals"
 	"aergo/contract/rule"
 	"aergo/ops/exchange"
+	"aergo/ops/query"
 	"aergo/repo/object"
 	"aergo/table"
 	"aergo/table/cellmerge"
@@ -74,18 +75,16 @@ func (d *describer) withCondition(row, refusal string) (string, error) {
 	return refusal, nil
 }
 
-type exclusions map[exchange.TxID]object.Exclusion
-
 // reasonReader finds why transactions were left out. It walks back along a chain as far as it must.
 type reasonReader struct {
-	ledger  *branch.Ledger
-	next    object.Hash // the newest block that is not in latest
-	latest  exclusions
-	byBlock map[object.Hash]exclusions
+	ledger *branch.Ledger
+	next   object.Hash // the newest block that is not in latest
+	latest map[exchange.TxID]object.Exclusion
+	stated query.ExclusionReader
 }
 
 func newReasonReader(l *branch.Ledger, at branch.Block) reasonReader {
-	return reasonReader{ledger: l, next: at.ID, latest: exclusions{}, byBlock: map[object.Hash]exclusions{}}
+	return reasonReader{ledger: l, next: at.ID, latest: map[exchange.TxID]object.Exclusion{}, stated: query.NewExclusionReader(l)}
 }
 
 // find returns the latest exclusion of tx, as the block that first stated it has it, or the zero value.
@@ -96,40 +95,18 @@ func (r *reasonReader) find(ctx context.Context, tx exchange.TxID) (object.Exclu
 		if err != nil {
 			return object.Exclusion{}, err
 		}
-		if err := r.read(ctx, b.ID, r.latest); err != nil {
+		stated, err := r.stated.In(ctx, b.ID)
+		if err != nil {
 			return object.Exclusion{}, err
+		}
+		for id, x := range stated {
+			if r.latest[id].Reason == object.ReasonNone {
+				r.latest[id] = x
+			}
 		}
 		r.next = b.Parent
 	}
-
-	x := r.latest[tx]
-	for x.Reason == object.ReasonInherited {
-		if r.byBlock[x.Block] == nil {
-			r.byBlock[x.Block] = exclusions{}
-			if err := r.read(ctx, x.Block, r.byBlock[x.Block]); err != nil {
-				return x, err
-			}
-		}
-		x = r.byBlock[x.Block][tx]
-	}
-	return x, nil
-}
-
-// read adds the exclusions of a block that to lacks.
-func (r *reasonReader) read(ctx context.Context, block object.Hash, to exclusions) error {
-	body, err := bodyOf(ctx, r.ledger, block)
-	if err != nil {
-		return err
-	}
-	for _, e := range body.Entries {
-		for _, x := range e.Excluded {
-			if tx := (exchange.TxID{Batch: e.Batch, Index: x.Index}); to[tx].Reason == object.ReasonNone {
-				x.Block = cmp.Or(x.Block, block)
-				to[tx] = x
-			}
-		}
-	}
-	return nil
+	return r.stated.Original(ctx, tx, r.latest[tx])
 }
 
 // cause is what people are told about a waiting transaction.

@@ -2,11 +2,13 @@ package query
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"slices"
 
 	"aergo/branch"
 	"aergo/branch/conflicts"
+	"aergo/ops/exchange"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -19,8 +21,7 @@ type settledCells struct {
 	ledger  *branch.Ledger
 	block   branch.Block
 	records *conflicts.Set // read on demand
-	// stated has the exclusions that inherited ones refer to, by block.
-	stated map[object.Hash]map[cellmerge.Tx]object.Exclusion
+	stated  ExclusionReader
 }
 
 // HasColumnRules reports whether any column has a rule for conflicts at b. It is false if the clone lacks
@@ -41,38 +42,64 @@ func newSettledCells(ctx context.Context, l *branch.Ledger, b branch.Block) *set
 	}
 	return &settledCells{
 		schemas: NewSchemas(ctx, branch.NewOverlay(ctx, l.Runtime, l.State(b))), ledger: l, block: b,
-		stated: map[object.Hash]map[cellmerge.Tx]object.Exclusion{},
+		stated: NewExclusionReader(l),
 	}
 }
 
-// findStated returns the exclusion of tx as a block states it, or the zero value.
-func (s *settledCells) findStated(ctx context.Context, block object.Hash, tx cellmerge.Tx) object.Exclusion {
-	if s.stated[block] != nil {
-		return s.stated[block][tx]
+// ExclusionReader reads the exclusions that blocks state, and caches them by block.
+type ExclusionReader struct {
+	ledger  *branch.Ledger
+	byBlock map[object.Hash]map[exchange.TxID]object.Exclusion
+}
+
+// NewExclusionReader returns a reader of the blocks in a ledger.
+func NewExclusionReader(l *branch.Ledger) ExclusionReader {
+	return ExclusionReader{l, map[object.Hash]map[exchange.TxID]object.Exclusion{}}
+}
+
+// In returns the exclusions of a block. Those that refer to no other block name this one.
+func (r ExclusionReader) In(ctx context.Context, block object.Hash) (map[exchange.TxID]object.Exclusion, error) {
+	if all, isRead := r.byBlock[block]; isRead {
+		return all, nil
 	}
-	s.stated[block] = map[cellmerge.Tx]object.Exclusion{}
-	b, err := s.ledger.Block(ctx, block)
+	b, err := r.ledger.Block(ctx, block)
 	if err != nil {
-		return object.Exclusion{}
+		return nil, err
 	}
-	body, err := s.ledger.Body(ctx, b)
+	body, err := r.ledger.Body(ctx, b)
 	if err != nil {
-		return object.Exclusion{}
+		return nil, err
 	}
+	all := map[exchange.TxID]object.Exclusion{}
 	for _, e := range body.Entries {
 		for _, x := range e.Excluded {
-			s.stated[block][cellmerge.Tx{Batch: e.Batch, Index: x.Index}] = x
+			x.Block = cmp.Or(x.Block, block)
+			all[exchange.TxID{Batch: e.Batch, Index: x.Index}] = x
 		}
 	}
-	return s.stated[block][tx]
+	r.byBlock[block] = all
+	return all, nil
+}
+
+// Original returns x, an exclusion of tx, as the block that first stated it has it.
+func (r ExclusionReader) Original(ctx context.Context, tx exchange.TxID, x object.Exclusion) (object.Exclusion, error) {
+	for x.Reason == object.ReasonInherited {
+		all, err := r.In(ctx, x.Block)
+		if err != nil {
+			return x, err
+		}
+		x = all[tx]
+	}
+	return x, nil
 }
 
 // has reports whether the transaction of x is applied, and lost nothing but a value in a column with a rule.
 // It is false if the clone lacks the means to tell.
 func (s *settledCells) has(ctx context.Context, batch object.Hash, x object.Exclusion) bool {
 	tx := cellmerge.Tx{Batch: batch, Index: x.Index}
-	for x.Reason == object.ReasonInherited {
-		x = s.findStated(ctx, x.Block, tx)
+	x, err := s.stated.Original(ctx, exchange.TxID(tx), x)
+	if err != nil {
+		return false
 	}
 	kind, name, _, err := rowkey.Split(x.Key)
 	if err != nil {

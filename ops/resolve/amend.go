@@ -299,22 +299,14 @@ func (s *rowResolver) findRuleExclusion(ctx context.Context, tx exchange.TxID) (
 	if len(list) == 0 || list[0].Block.IsZero() {
 		return branch.Block{}, nil
 	}
-	b, err := s.ledger.Block(ctx, list[0].Block)
+	stated, err := query.NewExclusionReader(s.ledger).In(ctx, list[0].Block)
 	if err != nil {
 		return branch.Block{}, err
 	}
-	body, err := s.ledger.Body(ctx, b)
-	if err != nil {
-		return branch.Block{}, err
+	if stated[tx].Reason != object.ReasonRule {
+		return branch.Block{}, nil
 	}
-
-	breaksRule := func(x object.Exclusion) bool { return x.Index == tx.Index && x.Reason == object.ReasonRule }
-	for _, e := range body.Entries {
-		if e.Batch == tx.Batch && slices.ContainsFunc(e.Excluded, breaksRule) {
-			return b, nil
-		}
-	}
-	return branch.Block{}, nil
+	return s.ledger.Block(ctx, list[0].Block)
 }
 
 // withValues changes a transaction so that the row of put ends with the values of put. Other writes to these
