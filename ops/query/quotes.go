@@ -260,13 +260,7 @@ func (t *TableReader) parseQuotedKey(encoded []byte) (flawedKey, error) {
 	if err != nil {
 		return flawedKey{}, err
 	}
-	types := make([]value.Type, len(t.Schema.Key))
-	for i, column := range t.Schema.Key {
-		c, _ := t.Schema.Column(column)
-		types[i] = c.Type
-	}
-
-	text := comps[0].String()
+	types, text := KeyTypesOf(t.Schema), comps[0].String()
 	if len(types) > 1 || types[0] != value.TypeAny && types[0] != value.TypeBytes {
 		comps, err = keytext.Parse(text, types)
 	}

@@ -107,15 +107,19 @@ func (s *Schemas) Invalidate(name string) {
 // KeyTypes implements oplines.KeyTypes.
 func (s *Schemas) KeyTypes(name string) ([]value.Type, error) {
 	sc, err := s.Named(name)
-	if err != nil || sc == nil {
-		return nil, err
+	return KeyTypesOf(sc), err
+}
+
+// KeyTypesOf returns the types of a table's key columns, or none if its schema is nil or declares no key.
+func KeyTypesOf(s *table.Schema) (types []value.Type) {
+	if s == nil {
+		return nil
 	}
-	var types []value.Type
-	for _, k := range sc.Key {
-		column, _ := sc.Column(k) // a missing one has the type any
+	for _, name := range s.Key {
+		column, _ := s.Column(name) // a missing one has the type any
 		types = append(types, column.Type)
 	}
-	return types, nil
+	return types
 }
 
 // CurrentKeyTypes is like KeyTypes for a name that a user has typed: see CurrentTableID.

@@ -214,7 +214,7 @@ func (v *Visit) searchTable(ctx context.Context, m *searchView, tableName, key, 
 	if err != nil {
 		return err
 	}
-	comps, err := keytext.Parse(key, keyTypes(schema))
+	comps, err := keytext.Parse(key, query.KeyTypesOf(schema))
 	if err != nil {
 		return nil // the text is not a valid key of this table
 	}

@@ -5,12 +5,12 @@ import (
 	"errors"
 
 	"aergo/format"
+	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/shape"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/keytext"
-	"aergo/table/value"
 )
 
 func (v *Visit) listTables() (Answer, error) {
@@ -84,7 +84,7 @@ func (v *Visit) startOf(tableName, at, place string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	comps, err := keytext.Parse(v.query["from"], keyTypes(s))
+	comps, err := keytext.Parse(v.query["from"], query.KeyTypesOf(s))
 	if err != nil {
 		return nil, err
 	}
@@ -126,21 +126,4 @@ func (v *Visit) blameRow() (Answer, error) {
 	}
 	blamed, err := v.repo.Blame(v.ctx, row.Table, v.query["key"], at)
 	return answerAll(v, a, blamed, err, shape.OfFieldBlame)
-}
-
-// keyTypes returns the types of a table's key columns, or none if its schema declares no key.
-func keyTypes(s *table.Schema) []value.Type {
-	if s == nil {
-		return nil
-	}
-	types := make([]value.Type, len(s.Key))
-	for i, name := range s.Key {
-		types[i] = value.TypeAny
-		for _, c := range s.Columns {
-			if c.Name == name {
-				types[i] = c.Type
-			}
-		}
-	}
-	return types
 }

@@ -50,14 +50,8 @@ func Text(enc []byte) string {
 // that does not fit the column's type is refused, since it would change the type for all rows. An empty text
 // is null.
 func ParseInput(schema *table.Schema, column string, before []byte, text string) ([]byte, error) {
-	t := value.TypeAny
-	if schema != nil {
-		for i := range schema.Columns {
-			if schema.Columns[i].Name == column {
-				t = schema.Columns[i].Type
-			}
-		}
-	}
+	declared, _ := schema.Column(column) // a missing one has the type any
+	t := declared.Type
 	switch {
 	case text == "":
 		return value.AppendNull(nil), nil
