@@ -30,8 +30,8 @@ func TestRepairRefusesAMalformedTransaction(t *testing.T) {
 	p.Open.Add(&object.Transaction{Kind: object.TransactionOperations, Payload: []byte{0xff}})
 	must.Do(t, p.CloseChunk(w, true))
 	batch := branch.Batch{Batch: &object.Batch{Count: p.Count(), Chunks: p.Closed}}
-	batch.ID, err = w.Put(batch.Encode())
-	must.Do(t, err)
+	batch.ID = object.Sum(batch.Encode())
+	must.Do(t, w.Put(object.KindBatch, batch.ID, batch.Encode()))
 
 	d := &decisionBuilder{ledger: &branch.Ledger{Chain: branch.Chain{Objects: w}}}
 	_, err = d.repairSpecs(t.Context(), originalTx{batch: batch}, nil, nil)
