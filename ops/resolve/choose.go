@@ -14,6 +14,7 @@ import (
 	"aergo/ops/query"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
+	"aergo/repo/words"
 	"aergo/table"
 	"aergo/table/cellmerge"
 	"aergo/table/keytext"
@@ -264,9 +265,5 @@ func claimText(field string, c exchange.Claim) string {
 	case !c.Exists:
 		return "no " + field
 	}
-	text := string(value.AppendPlain(nil, c.Value))
-	if len(text) > maxListedValueBytes {
-		text = strings.ToValidUTF8(text[:maxListedValueBytes], "") + "..."
-	}
-	return field + "=" + text
+	return field + "=" + words.Cut(string(value.AppendPlain(nil, c.Value)), maxListedValueBytes)
 }
