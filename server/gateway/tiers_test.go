@@ -10,7 +10,6 @@ func TestMain(m *testing.M) {
 	tier.NotShort(
 		TestDocumentedExamplesMatchAPIResponses,
 		TestEveryLinkLeadsSomewhere,
-		TestSettleRouteResolvesConflicts,
 		TestFilesAreSafeToShow,
 		TestFilesAreServed,
 		TestHeadersOfEveryAnswer,
