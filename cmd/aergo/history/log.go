@@ -151,8 +151,12 @@ func (a Commands) log(ctx context.Context, args []string, o logOptions) error {
 		if err := o.parseArgs(ctx, r, args); err != nil {
 			return err
 		}
-		if o.graph && (o.hasFilters() || o.search.Without != "") {
-			return cli.Usagef("leave out --graph", "log: --graph cannot be combined with a range or a filter")
+		if (o.graph || o.excluded) && (o.hasFilters() || o.search.Without != "") {
+			option := "--excluded"
+			if o.graph {
+				option = "--graph"
+			}
+			return cli.Usagef("leave out "+option, "log: %s cannot be combined with a range or a filter", option)
 		}
 		if (o.decorate || o.pretty.usesLabels()) && !a.UI.JSON {
 			var err error
