@@ -43,6 +43,7 @@ func TestQueriesAnswerInEachFormatAndExplainErrors(t *testing.T) {
 		{"SELECT 1 WHERE false", "", 200, `{"columns":[{"name":"?column?","type":"integer"}],"rows":[],"more":false}`},
 		{"SELECT nme FROM codecs", "", 400, "the columns of codecs are"},
 		{"SELECT name + 1 FROM codecs", "", 400, "operator does not exist"},
+		{"SELECT NULL AS a UNION ALL SELECT 'x'", "&format=csv", 200, "a\n\"\"\nx"},
 		{"SELECT '=A1' AS a", "&format=csv", 400, "row 1, column a: in CSV, a spreadsheet would run"},
 		{"SELECT 'x' AS a UNION ALL SELECT '=A1'", "&format=csv", 400, "format=csv-as-is"},
 		{"SELECT 'x' AS a UNION ALL SELECT '=A1'", "&format=csv&limit=1", 200, "a\nx"},

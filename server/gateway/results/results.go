@@ -239,6 +239,11 @@ func writeCSV(w io.Writer, q *Answer, escape func(text []byte) []byte) error {
 				cells[i] = string(escape(value.AppendPlain(nil, enc)))
 			}
 		}
+		if len(cells) == 1 && cells[0] == "" { // readers skip an empty line
+			out.Flush()
+			_, err := io.WriteString(w, `""`)
+			return cmp.Or(err, out.Write(cells))
+		}
 		return out.Write(cells)
 	})
 	if err != nil {
