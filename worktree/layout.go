@@ -105,7 +105,7 @@ func (fp *formPlanner) recordStagedLayout(ctx context.Context, p *plan) error {
 	if p.sharesFrame {
 		w.Layout.Frame, w.Layout.Earlier, w.Layout.Copy = true, nil, ""
 	}
-	if !p.hasLayout && !p.NewlyTracked || fp.record.SharesOnlyRows(p.Path) || !formats.CanReorder(filename.Format(p.Path)) {
+	if !p.hasLayout && !p.NewlyTracked || fp.record.SharesOnlyRows(p.Path) || !formats.CanEdit(filename.Format(p.Path)) {
 		return nil
 	}
 	if p.NewlyTracked {
@@ -126,7 +126,7 @@ func (fp *formPlanner) recordStagedLayout(ctx context.Context, p *plan) error {
 // nothing while the file has edits.
 func (wr *writer) applyLayout(ctx context.Context, out *WriteResult, layouts *importer.Layouts, keepsSpelling bool) error {
 	w := wr.record.Files[out.Path]
-	if w == nil || wr.record.SharesOnlyRows(out.Path) || !formats.CanReorder(filename.Format(out.Path)) {
+	if w == nil || wr.record.SharesOnlyRows(out.Path) || !formats.CanEdit(filename.Format(out.Path)) {
 		return nil
 	}
 	l := layouts.Of(w.Table, wr.tracking.FirstName(out.Path, w))

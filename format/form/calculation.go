@@ -13,7 +13,11 @@ func (file File) Calculations() ([]workbook.Calculation, error) {
 	if !file.IsWorkbook() {
 		return nil, nil
 	}
-	return formats.Calculations(file.Format, file.Data, file.Rows, file.workbookOptions())
+	kind, err := formats.Workbook(file.Format)
+	if err != nil {
+		return nil, err
+	}
+	return kind.Calculations(file.Data, file.Rows, file.workbookOptions())
 }
 
 // Uncalculated returns the columns that a workbook has, and its rows lack for want of results.

@@ -7,5 +7,9 @@ import (
 
 // WithMarks returns the workbook with exactly the given cells of its table marked as conflicts.
 func (file File) WithMarks(marks []workbook.Mark) ([]byte, error) {
-	return formats.SetMarks(file.Format, file.Data, file.Rows, marks, file.workbookOptions())
+	kind, err := formats.Workbook(file.Format)
+	if err != nil {
+		return nil, err
+	}
+	return kind.SetMarks(file.Data, file.Rows, marks, file.workbookOptions())
 }

@@ -2,7 +2,6 @@ package formats
 
 import (
 	"bytes"
-	"io"
 
 	"aergo/format"
 	"aergo/format/document"
@@ -10,47 +9,11 @@ import (
 	"aergo/format/workbook"
 )
 
-// editor is a format that can change rows and columns in a file while preserving the rest of the file.
-type editor interface {
-	Edit(file []byte, rows *format.Table, changes []format.Change, opt format.Options) (data []byte, notes []string, err error)
-	Reshape(file []byte, rows *format.Table, s format.Shape, opt format.Options) ([]byte, error)
-}
-
 // formatAs returns the named format if it implements T.
 func formatAs[T any](name string) (can T, ok bool) {
 	f, _ := ByName(name)
 	can, ok = f.(T)
 	return can, ok
-}
-
-// delimitedEditor implements editor for formats with separators between cells.
-type delimitedEditor struct{ format.Format }
-
-func (delimitedEditor) Edit(file []byte, rows *format.Table, changes []format.Change, _ format.Options) ([]byte, []string, error) {
-	data, err := format.EditCSV(file, rows, changes)
-	return data, nil, err
-}
-
-func (delimitedEditor) Reshape(file []byte, rows *format.Table, s format.Shape, _ format.Options) ([]byte, error) {
-	return format.ReshapeCSV(file, rows, s)
-}
-
-// jsonEditor implements editor for formats whose rows are JSON objects.
-type jsonEditor struct{ format.Format }
-
-func (j jsonEditor) Edit(file []byte, rows *format.Table, changes []format.Change, opt format.Options) ([]byte, []string, error) {
-	if syntax := SyntaxOf(j.Name(), file, opt); syntax != nil {
-		return editDocument(syntax, file, rows, changes, opt)
-	}
-	data, err := editInUTF8(file, opt, func(text []byte) ([]byte, error) { return jsonedit.Edit(text, rows, changes, opt) })
-	return data, nil, err
-}
-
-func (j jsonEditor) Reshape(file []byte, rows *format.Table, s format.Shape, opt format.Options) ([]byte, error) {
-	if syntax := SyntaxOf(j.Name(), file, opt); syntax != nil {
-		return document.Reshape(syntax, file, s, opt)
-	}
-	return editInUTF8(file, opt, func(text []byte) ([]byte, error) { return jsonedit.Reshape(text, rows, s, opt) })
 }
 
 // editInUTF8 applies edit, which takes only UTF-8, to a file in any encoding.
@@ -70,25 +33,17 @@ func editInUTF8(file []byte, opt format.Options, edit func(text []byte) ([]byte,
 }
 
 // IsSeparated reports whether a format is text with separators between its cells, like CSV.
-func IsSeparated(name string) bool {
-	_, ok := formatAs[delimitedEditor](name)
-	return ok
-}
+func IsSeparated(name string) bool { return name == format.CSV{}.Name() || name == format.TSV{}.Name() }
 
 // IsJSON reports whether the rows of a format are JSON objects.
 func IsJSON(name string) bool {
-	_, ok := formatAs[jsonEditor](name)
-	return ok
+	return name == format.JSON{}.Name() || name == format.JSONLines{}.Name()
 }
 
-// CanEdit reports whether rows of a file in a format can be changed while the rest of it stays as it is.
+// CanEdit reports whether rows of a file in a format can be changed and moved while the rest of it stays as
+// it is.
 func CanEdit(name string) bool {
-	_, ok := formatAs[editor](name)
-	return ok
-}
-
-func notEditableError(name string) error {
-	return format.NewError(format.ErrRefused, "%s files cannot be edited in place", name)
+	return IsSeparated(name) || IsJSON(name) || IsDocumentFormat(name) || HasForm(name)
 }
 
 // Edit returns a file with some rows changed, and notes for the user. Everything else stays as it is. rows is
@@ -99,23 +54,39 @@ func Edit(
 	if len(changes) == 0 {
 		return file, nil, nil
 	}
-	e, ok := formatAs[editor](name)
-	if !ok {
-		return nil, nil, notEditableError(name)
+	switch syntax := SyntaxOf(name, file, opt); {
+	case IsSeparated(name):
+		data, err = format.EditCSV(file, rows, changes)
+	case syntax != nil && CanEdit(name):
+		data, err = document.Edit(syntax, file, rows, changes, opt)
+	case IsJSON(name):
+		data, err = editInUTF8(file, opt, func(text []byte) ([]byte, error) { return jsonedit.Edit(text, rows, changes, opt) })
+	default:
+		w, err := Workbook(name)
+		if err != nil {
+			return nil, nil, err
+		}
+		return w.Edit(file, rows, changes, opt)
 	}
-	return e.Edit(file, rows, changes, opt)
+	return data, nil, err
 }
 
 // Reshape is like Edit, but changes the file's columns.
 func Reshape(name string, file []byte, rows *format.Table, s format.Shape, opt format.Options) ([]byte, error) {
-	e, ok := formatAs[editor](name)
-	if !ok {
-		return nil, notEditableError(name)
+	switch syntax := SyntaxOf(name, file, opt); {
+	case IsSeparated(name):
+		return format.ReshapeCSV(file, rows, s.KeepingNumbers(rows))
+	case syntax != nil && CanEdit(name):
+		return document.Reshape(syntax, file, s, opt)
+	case IsJSON(name):
+		return editInUTF8(file, opt, func(text []byte) ([]byte, error) { return jsonedit.Reshape(text, rows, s, opt) })
 	}
-	if !IsJSON(name) && !IsDocumentFormat(name) {
-		s = s.KeepingNumbers(rows)
+
+	w, err := Workbook(name)
+	if err != nil {
+		return nil, err
 	}
-	return e.Reshape(file, rows, s, opt)
+	return w.Reshape(file, rows, s.KeepingNumbers(rows), opt)
 }
 
 // NotesOf returns the messages that a writer has for the user. Call it after the writer's Close.
@@ -172,18 +143,7 @@ func HasForm(name string) bool {
 func Workbook(name string) (workbook.Format, error) {
 	f, ok := formatAs[workbook.Format](name)
 	if !ok {
-		return f, notEditableError(name)
+		return f, format.NewError(format.ErrRefused, "%s files cannot be edited in place", name)
 	}
 	return f, nil
-}
-
-// Fill returns a writer that builds a workbook from a table and a form, which is a workbook stripped of its
-// table's values. Existing rows keep their positions, new rows follow them, and columns are added and removed
-// to match the table.
-func Fill(name string, out io.Writer, form []byte, t format.Output) (format.RowWriter, error) {
-	f, ok := formatAs[workbook.Format](name)
-	if !ok {
-		return nil, notEditableError(name)
-	}
-	return f.Fill(out, form, t, nil)
 }

@@ -22,9 +22,9 @@ import (
 // all lists the formats. The default format comes first, and formats with a more specific signature precede
 // the others.
 var all = []format.Format{
-	delimitedEditor{format.CSV{}}, delimitedEditor{format.TSV{}}, jsonEditor{format.JSON{}}, jsonEditor{format.JSONLines{}},
+	format.CSV{}, format.TSV{}, anyJSON{}, format.JSONLines{},
 	workbook.Format{Kind: ods.Kind{}}, workbook.Format{Kind: xlsx.Kind{}}, parquet.Format{}, sqlite.Format{},
-	documentEditor{document.Format{Syntax: document.YAML}}, documentEditor{document.Format{Syntax: document.TOML}},
+	document.Format{Syntax: document.YAML}, document.Format{Syntax: document.TOML},
 }
 
 // Names returns the names of all formats.

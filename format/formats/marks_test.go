@@ -18,7 +18,8 @@ func TestConflictMarksAreAddedAndRemoved(t *testing.T) {
 		must.Do(t, err)
 		must.Do(t, rows.Sort())
 		set := func(file []byte, marks ...workbook.Mark) []byte {
-			file, err := SetMarks(name, file, rows, marks, opt)
+			kind, _ := Workbook(name)
+			file, err := kind.SetMarks(file, rows, marks, opt)
 			must.Do(t, err)
 			return file
 		}

@@ -19,9 +19,10 @@ func NewWriter(f format.Format, out io.Writer, t format.Output) (format.RowWrite
 		return f.NewWriter(out, t)
 	}
 	return Hide(t, func(t format.Output) (format.RowWriter, error) {
-		if columns, err := t.Columns(); err == nil && len(format.KeyNames(columns)) == 0 && t.Before != nil {
-			if form := clearWorkbook(f.Name(), t, columns); form != nil {
-				return formats.Fill(f.Name(), out, form, t)
+		kind, isWorkbook := f.(workbook.Format)
+		if columns, err := t.Columns(); isWorkbook && err == nil && len(format.KeyNames(columns)) == 0 && t.Before != nil {
+			if form := clearWorkbook(kind, t, columns); form != nil {
+				return kind.Fill(out, form, t, nil)
 			}
 		}
 		return f.NewWriter(out, t)
@@ -31,10 +32,7 @@ func NewWriter(f format.Format, out io.Writer, t format.Output) (format.RowWrite
 // clearWorkbook returns a copy of the workbook that is being overwritten, from which the table's rows are
 // removed. The rows have no key, so they cannot be updated in place. It returns nil if the workbook has no
 // such table.
-func clearWorkbook(formatName string, t format.Output, columns []format.Column) []byte {
-	if !formats.HasForm(formatName) {
-		return nil
-	}
+func clearWorkbook(kind workbook.Format, t format.Output, columns []format.Column) []byte {
 	data, err := io.ReadAll(io.NewSectionReader(t.Before, 0, t.Before.Size()))
 	if err != nil {
 		return nil
@@ -43,15 +41,12 @@ func clearWorkbook(formatName string, t format.Output, columns []format.Column) 
 	for _, c := range columns {
 		opt.Types[c.Name] = value.TypeText
 	}
-	rows, opt, err := Read(formatName, data, opt)
+	rows, opt, err := Read(kind.Name(), data, opt)
 	isKnown := func(c format.Column) bool { return format.ColumnIndex(columns, c.Name) >= 0 }
 	if err != nil || len(opt.Key) > 0 || !slices.ContainsFunc(rows.Columns(), isKnown) || Identify(rows, nil, Matching{}) != nil {
 		return nil
 	}
-	kind, err := formats.Workbook(formatName)
-	if err != nil {
-		return nil
-	}
+
 	form, _ := kind.Form(data, workbook.Source{Rows: rows, Options: opt}) // on failure, the format's own writer reports the error
 	return form.Data
 }

@@ -217,5 +217,5 @@ func (l *Layout) orderTransactions(p roworder.Patch) (all [][]table.Spec) {
 
 // HasLayout reports whether the layout of files in the named format is stored, so that all clones share it.
 func HasLayout(formatName string) bool {
-	return formats.CanReorder(cmp.Or(formatName, csvName))
+	return formats.CanEdit(cmp.Or(formatName, csvName))
 }
