@@ -11,14 +11,15 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/format"
 	"aergo/format/formats"
+	"aergo/format/sqlite"
 	"aergo/repo"
 )
 
 // updateDatabase writes the named tables into the database at path, and returns the number of rows of each.
 func (a Commands) updateDatabase(
-	ctx context.Context, r repo.API, db formats.Database, path string, names []string, o exportOptions,
+	ctx context.Context, r repo.API, db *sqlite.Format, path string, names []string, o exportOptions,
 ) ([]uint64, error) {
-	update := func(path string) ([]formats.UpdateResult, error) {
+	update := func(path string) ([]sqlite.UpdateResult, error) {
 		var tables []format.Output
 		for _, o.table = range names {
 			_, t := a.outputOf(ctx, r, o)
@@ -32,7 +33,7 @@ func (a Commands) updateDatabase(
 		}
 		return db.Update(ctx, path, tables...)
 	}
-	var all []formats.UpdateResult
+	var all []sqlite.UpdateResult
 	var err error
 	o.schemaColumnsOnly = cli.Replaceable(path)
 	if !o.schemaColumnsOnly {
