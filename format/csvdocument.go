@@ -18,9 +18,6 @@ type csvDocument struct {
 	columns  []Column
 	fields   []string // field name of each column
 	columnAt []int    // column index for each position in a record; -1 if unnamed
-	order    []int    // row numbers in file order
-	header   span
-	rows     []span
 	sample   [][][]byte
 	unended  bool // the last line had no line end, so one was added to text
 	cellBuf  []span
@@ -28,7 +25,7 @@ type csvDocument struct {
 
 // NewCSVDocument parses a file into a document. t must be the sorted result of ReadCSV for that file.
 func NewCSVDocument(file []byte, t *Table, names spelling.Names) (spelling.Document, error) {
-	d := &csvDocument{csvEditor: csvEditor{t: t}, file: file, names: names, columns: t.Columns(), order: t.InputOrder()}
+	d := &csvDocument{csvEditor: csvEditor{t: t}, file: file, names: names, columns: t.Columns()}
 	d.decode(file)
 	var err error
 	if d.sample, err = t.Sample(); err != nil {
@@ -44,30 +41,22 @@ func NewCSVDocument(file []byte, t *Table, names spelling.Names) (spelling.Docum
 		d.fields = append(d.fields, names.Fields[c.Name])
 	}
 	d.findRecords()
+	d.endLastRecord()
 	return d, nil
 }
 
-func (d *csvDocument) findRecords() {
-	d.header.from = len(d.t.dialect.Preamble)
-	if d.t.dialect.SeparatorLine {
-		d.header.from += bytes.IndexByte(d.text, d.lineEnd) + 1
+// endLastRecord adds a line end to a text whose last record has none.
+func (d *csvDocument) endLastRecord() {
+	if d.tail < len(d.text) || bytes.HasSuffix(d.text, []byte{d.lineEnd}) {
+		return
 	}
-	d.rows = make([]span, len(d.order))
-	last := &d.header
-	for row, at := range d.t.RowStarts(d.text, d.lineEnd) {
-		last.to, last = at, &d.rows[row]
-		last.from = at
-	}
-	last.to = d.record(last.from).to
-	if last.to == len(d.text) && !bytes.HasSuffix(d.text, []byte{d.lineEnd}) {
-		d.text = slices.Concat(d.text, []byte(d.usualEnding()))
-		d.unended, last.to = true, len(d.text)
-	}
-	d.tail = last.to
-}
 
-func (d *csvDocument) usualEnding() string {
-	return cmp.Or(d.t.dialect.LineEnd, "\n")
+	last := &d.header
+	if order := d.t.InputOrder(); len(order) > 0 {
+		last = &d.rows[order[len(order)-1]]
+	}
+	d.text = slices.Concat(d.text, []byte(cmp.Or(d.t.dialect.LineEnd, "\n")))
+	d.unended, last.to, d.tail = true, len(d.text), len(d.text)
 }
 
 // cellsOf returns a record's cells, which are valid until the next call, and the text that follows the last

@@ -2,6 +2,7 @@ package format
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"strings"
 
@@ -15,14 +16,16 @@ import (
 // result of ReadCSV for file. A new row is inserted in key order if the file is sorted by key, and otherwise
 // appended. If the file's encoding lacks a character, the whole file becomes UTF-8; see [Coding.Holding].
 func EditCSV(file []byte, t *Table, changes []Change) ([]byte, error) {
-	e := csvEditor{t: t, sortedByKey: slices.IsSorted(t.rows.Starts), lineStarts: map[int]int{}}
+	e := csvEditor{t: t, sortedByKey: slices.IsSorted(t.rows.Starts)}
 	e.decode(file)
-	for i := range changes {
-		if at, _ := t.Find(changes[i].Tuple); at < t.Len() {
-			e.lineStarts[t.Line(at)] = 0
-		}
+	e.findRecords()
+
+	header := e.headerRecord()
+	e.ending = cmp.Or(string(e.text[e.content(header).to:header.to]), string(e.lineEnd))
+	e.width = len(e.cells(header))
+	if t.dialect.ShortHeader {
+		e.width++
 	}
-	e.indexLines()
 	for i := range changes {
 		if err := e.changeRow(&changes[i]); err != nil {
 			return nil, err
@@ -42,16 +45,14 @@ func (s *Shape) IsNone() bool { return len(s.Names)+len(s.Drop)+len(s.Add) == 0 
 
 // ReshapeCSV is like EditCSV, but changes the file's columns.
 func ReshapeCSV(file []byte, t *Table, s Shape) ([]byte, error) {
-	e := csvEditor{t: t, lineStarts: map[int]int{}}
+	e := csvEditor{t: t}
 	e.decode(file)
-	for i := range t.Len() {
-		e.lineStarts[t.Line(i)] = 0
-	}
-	e.indexLines()
-	e.reshape(e.headerRecord, s)
+	e.findRecords()
+
+	e.reshape(e.headerRecord(), s)
 	s.Names, s.Add = nil, make([]string, len(s.Add))
-	for i := range t.Len() {
-		e.reshape(e.record(e.lineStarts[t.Line(i)]), s)
+	for _, row := range e.rows {
+		e.reshape(e.record(row.from), s)
 	}
 	return e.encode(), nil
 }
@@ -66,10 +67,10 @@ type csvEditor struct {
 	width       int    // number of cells in a record
 	sortedByKey bool   // the file's rows are in key order
 
-	lineStarts   map[int]int // offsets of the lines that the edits need, by line number
-	headerRecord span        // the record with the column names
-	tail         int         // offset just after the last row
-	edits        []edit
+	header span // see findRecords
+	rows   []span
+	tail   int // offset just after the last row
+	edits  []edit
 }
 
 // edit replaces a span of the text.
@@ -92,45 +93,25 @@ func (e *csvEditor) encode() []byte {
 	return e.t.dialect.Coding().Encode(append(out, e.text[at:]...))
 }
 
-// indexLines fills in the offsets in lineStarts, locates the header and the end of the last row, and finds
-// the width and the line ending of a record.
-func (e *csvEditor) indexLines() {
-	last := 0
-	for i := range e.t.Len() {
-		last = max(last, e.t.Line(i))
-	}
-	if last > 0 {
-		e.lineStarts[last] = 0
-	}
-	header := len(e.t.dialect.Preamble)
+// findRecords locates the header and the rows. Each reaches to the next row, and the last to its line end.
+func (e *csvEditor) findRecords() {
+	e.header.from = len(e.t.dialect.Preamble)
 	if e.t.dialect.SeparatorLine {
-		header += bytes.IndexByte(e.text, e.lineEnd) + 1
+		e.header.from += bytes.IndexByte(e.text, e.lineEnd) + 1
 	}
-	for line, at, found := 1, 0, 0; found < len(e.lineStarts); line++ {
-		if _, wanted := e.lineStarts[line]; wanted {
-			e.lineStarts[line] = at
-			found++
-		}
-		next := bytes.IndexByte(e.text[at:], e.lineEnd)
-		if next < 0 {
-			break
-		}
-		at += next + 1
+
+	e.rows = make([]span, e.t.Len())
+	last := &e.header
+	for row, at := range e.t.RowStarts(e.text, e.lineEnd) {
+		last.to, last = at, &e.rows[row]
+		last.from = at
 	}
-	e.headerRecord = e.record(header)
-	e.width = len(e.cells(e.headerRecord))
-	if e.t.dialect.ShortHeader {
-		e.width++
-	}
-	e.ending = string(e.text[e.content(e.headerRecord).to:e.headerRecord.to])
-	if e.ending == "" {
-		e.ending = string(e.lineEnd)
-	}
-	e.tail = e.headerRecord.to
-	if last > 0 {
-		e.tail = e.record(e.lineStarts[last]).to
-	}
+	last.to = e.record(last.from).to
+	e.tail = last.to
 }
+
+// headerRecord returns the record with the column names, without the blank lines below it.
+func (e *csvEditor) headerRecord() span { return e.record(e.header.from) }
 
 // record returns the record that begins at an offset, with its line end.
 func (e *csvEditor) record(from int) span {
@@ -169,7 +150,7 @@ func (e *csvEditor) changeRow(c *Change) error {
 	if !there || c.Added {
 		return e.insertRow(row, c)
 	}
-	record := e.record(e.lineStarts[e.t.Line(row)])
+	record := e.record(e.rows[row].from)
 	if c.Removed {
 		e.edits = append(e.edits, edit{record, nil})
 		return nil
@@ -216,7 +197,7 @@ func (e *csvEditor) reshape(record span, s Shape) {
 	var kept [][]byte
 	quoted := e.t.dialect.ShortHeader && e.t.dialect.Quotes != QuoteNeeded // quotes identify a short header
 	short := 0                                                             // number of leading cells that the record lacks
-	if d := e.t.dialect; d.ShortHeader && record == e.headerRecord {
+	if d := e.t.dialect; d.ShortHeader && record.from == e.header.from {
 		short = 1
 		if s.Names[d.Nameless] != "" {
 			kept = append(kept, e.quoteName(s.Names[d.Nameless], false))
@@ -280,7 +261,7 @@ func (e *csvEditor) insertRow(next int, c *Change) error {
 	record := append(bytes.Join(cells, []byte(separator)), e.ending...)
 	at := e.tail
 	if e.sortedByKey && next < e.t.Len() {
-		at = e.lineStarts[e.t.Line(next)]
+		at = e.rows[next].from
 	}
 	if at == len(e.text) && at > 0 && e.text[at-1] != e.lineEnd { // keep the last line without a line end
 		record = append([]byte(e.ending), bytes.TrimSuffix(record, []byte(e.ending))...)

@@ -154,7 +154,7 @@ func (d *csvDocument) ownStyle() csvStyle {
 	}
 	cells, end := d.cellsOf(d.header)
 	style.QuotedNames = !slices.ContainsFunc(cells, func(c span) bool { return c.to > c.from && d.text[c.to-1] != '"' })
-	ends := map[string]int{string(d.text[d.content(d.record(d.header.from)).to:d.record(d.header.from).to]): 1}
+	ends := map[string]int{string(d.text[d.content(d.headerRecord()).to:d.headerRecord().to]): 1}
 	ends[string(end)]++
 	for row := range d.sample {
 		_, end := d.cellsOf(d.rows[row])
