@@ -1,11 +1,9 @@
 package ods
 
 import (
-	"encoding/xml"
-	"errors"
+	"bytes"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -20,47 +18,40 @@ import (
 const maxRepeatedCells = 1 << 18
 
 // readRows calls fn for each non-empty row of a sheet, until the sheet ends or fn returns false.
-func readRows(d *xml.Decoder, fn workbook.Row) error {
+func (b *document) readRows(sheet int, fn workbook.Row) error {
 	number, budget := 0, maxRepeatedCells
 	var arrays []formula.Ref
-	for depth := 1; depth > 0; {
-		token, err := d.Token()
+	return b.eachLine(sheet, func(line *xmledit.Node, inner []byte) (bool, error) {
+		if !rowLines.matches(line) {
+			return true, nil
+		}
+
+		cells, err := readRow(inner, number+1, &arrays)
 		if err != nil {
-			return damagedError(err)
+			return false, err
 		}
-		switch t := token.(type) {
-		case xml.EndElement:
-			depth--
-		case xml.StartElement:
-			if t.Name.Local != "table-row" {
-				depth++ // rows may be nested in groups
-				continue
-			}
-			cells, err := readRow(d, number+1, &arrays)
-			if err != nil {
-				return err
-			}
-			times := repeatCount(t, "number-rows-repeated")
-			if len(cells) == 0 {
-				number += times
-				continue
-			}
-			if number+times > workbook.MaxRows {
-				return &format.Error{Line: number + 1, Err: format.NewError(format.ErrLimit, "sheet has more than %d rows", workbook.MaxRows)}
-			}
-			budget -= (times - 1) * len(cells)
-			if budget < 0 {
-				return &format.Error{Line: number + 1, Err: format.NewError(format.ErrDuplicate, "row is repeated %d times on the sheet", times)}
-			}
-			for i := 1; i <= times; i++ {
-				if more, err := fn(number+i, slices.Clone(cells)); err != nil || !more {
-					return err
-				}
-			}
+		times := repeats(line, "number-rows-repeated")
+		if len(cells) == 0 {
 			number += times
+			return true, nil
 		}
-	}
-	return nil
+
+		if number+times > workbook.MaxRows {
+			return false, &format.Error{Line: number + 1, Err: format.NewError(format.ErrLimit, "sheet has more than %d rows", workbook.MaxRows)}
+		}
+		budget -= (times - 1) * len(cells)
+		if budget < 0 {
+			return false, &format.Error{Line: number + 1, Err: format.NewError(format.ErrDuplicate, "row is repeated %d times on the sheet", times)}
+		}
+
+		for range times {
+			number++
+			if more, err := fn(number, slices.Clone(cells)); err != nil || !more {
+				return false, err
+			}
+		}
+		return true, nil
+	})
 }
 
 // Attributes of a cell whose formula calculates an array.
@@ -76,58 +67,45 @@ func spannedArea(column, row, columns, rows int) formula.Ref {
 	return area
 }
 
-// repeatCount returns how many times a row, cell or space is repeated, which is at least 1.
-func repeatCount(e xml.StartElement, attr string) int {
-	n, err := strconv.Atoi(attribute(e, attr))
+// readRow reads the cells in the content of a row, omitting trailing empty cells. It updates arrays, the
+// areas of the array formulas that reach this row; such a formula is stored only in its first cell.
+func readRow(inner []byte, number int, arrays *[]formula.Ref) (cells []workbook.Cell, err error) {
+	row, err := xmledit.Parse(inner)
 	if err != nil {
-		return 1
+		return nil, damagedError(err)
 	}
-	return max(1, min(n, workbook.MaxRows))
-}
 
-// readRow reads the cells up to the end of a row, omitting trailing empty cells. It updates arrays, the areas
-// of the array formulas that reach this row; such a formula is stored only in its first cell.
-func readRow(d *xml.Decoder, number int, arrays *[]formula.Ref) (cells []workbook.Cell, err error) {
 	*arrays = slices.DeleteFunc(*arrays, func(a formula.Ref) bool { return a.Bottom.N < number })
 	empty := 0 // empty cells since the last non-empty cell
-	for {
-		token, err := d.Token()
+	for _, e := range row.Elements() {
+		column, times := len(cells)+empty+1, repeats(e, "number-columns-repeated")
+		cell, err := readCell(e)
 		if err != nil {
-			return nil, damagedError(err)
+			return nil, &format.Error{Line: number, Column: column, Err: err}
 		}
-		switch t := token.(type) {
-		case xml.EndElement:
-			return cells, nil
-		case xml.StartElement:
-			column, times := len(cells)+empty+1, repeatCount(t, "number-columns-repeated")
-			cell, err := readCell(d, t)
-			if errors.Is(err, format.ErrFormat) {
-				return nil, err
-			}
-			if err != nil {
-				return nil, &format.Error{Line: number, Column: column, Err: err}
-			}
-			if cell.IsFormula && attribute(t, matrixRows) != "" {
-				*arrays = append(*arrays, spannedArea(column, number, repeatCount(t, matrixColumns), repeatCount(t, matrixRows)))
-			}
-			if !cell.IsEmpty && slices.ContainsFunc(*arrays, func(a formula.Ref) bool { return a.HasColumn(column) }) {
-				cell.IsFormula = true
-			}
-			if cell.IsEmpty && !cell.IsFormula {
-				empty += times
-				continue
-			}
-			if len(cells)+empty+times > workbook.MaxColumns {
-				return nil, &format.Error{Line: number, Err: format.NewError(format.ErrLimit, "row has more than %d columns", workbook.MaxColumns)}
-			}
-			for ; empty > 0; empty-- {
-				cells = append(cells, workbook.Empty())
-			}
-			for range times {
-				cells = append(cells, cell)
-			}
+
+		if cell.IsFormula && e.Get(matrixRows) != "" {
+			*arrays = append(*arrays, spannedArea(column, number, repeats(e, matrixColumns), repeats(e, matrixRows)))
+		}
+		if !cell.IsEmpty && slices.ContainsFunc(*arrays, func(a formula.Ref) bool { return a.HasColumn(column) }) {
+			cell.IsFormula = true
+		}
+		if cell.IsEmpty && !cell.IsFormula {
+			empty += times
+			continue
+		}
+
+		if len(cells)+empty+times > workbook.MaxColumns {
+			return nil, &format.Error{Line: number, Err: format.NewError(format.ErrLimit, "row has more than %d columns", workbook.MaxColumns)}
+		}
+		for ; empty > 0; empty-- {
+			cells = append(cells, workbook.Empty())
+		}
+		for range times {
+			cells = append(cells, cell)
 		}
 	}
+	return cells, nil
 }
 
 // XML comments in a cell hold data that only this package reads. They are lost when a spreadsheet saves the
@@ -137,19 +115,16 @@ const (
 	exactComment = "exact" // marks a number whose digits are all significant
 )
 
-// readCell reads a cell up to its end.
-func readCell(d *xml.Decoder, e xml.StartElement) (c workbook.Cell, err error) {
-	text, comment, err := readText(d)
-	if err != nil {
-		return c, damagedError(err)
-	}
+// readCell reads the element of a cell.
+func readCell(e *xmledit.Node) (c workbook.Cell, err error) {
+	text, comment := readText(e)
 	if c.SheetCell, err = cellOf(e, text); err != nil {
 		return c, format.NewError(format.ErrSyntax, "%v", err)
 	}
-	kind := attribute(e, "value-type")
+	kind := e.Get("value-type")
 	c.IsMoment = (kind == "date" || kind == "time") && !c.IsError
 	if comment == exactComment && !c.IsText {
-		c.Text = attribute(e, "value")
+		c.Text = e.Get("value")
 	}
 
 	was, remembered := strings.CutPrefix(comment, wasComment)
@@ -158,39 +133,38 @@ func readCell(d *xml.Decoder, e xml.StartElement) (c workbook.Cell, err error) {
 		c.Text, c.IsAssumed = xmledit.Unescape([]byte(was[1:])), true
 		c.IsEmpty, c.IsError, c.IsMoment, c.IsText = was[0] == '0', was[0] == 'e', was[0] == 'm', was[0] == 'm' || was[0] == 's'
 	}
-	if f := attribute(e, "formula"); constantOf(f) != "" {
+	if f := e.Get("formula"); constantOf(f) != "" {
 		c = workbook.Cell{SheetCell: format.SheetCell{Text: constantOf(f), IsError: constantOf(f)[0] == '#'}}
 	} else if f != "" {
 		// LibreOffice writes the result "" as an empty paragraph without a type. A formula without a result
 		// has no paragraph.
-		c.IsFormula, c.Formula, c.NoResult = true, formula.FromODF(f), c.IsEmpty && !remembered && comment != hasParagraph
+		c.IsFormula, c.Formula, c.NoResult = true, formula.FromODF(f), c.IsEmpty && !remembered && e.Child("p") == nil
 	}
 	return c, nil
 }
 
-// hasParagraph is a placeholder for a cell that has paragraphs but no XML comment. readText returns it as the
-// comment's text.
-const hasParagraph = "p"
-
 // cellOf returns the value of the cell e, whose displayed text is text.
-func cellOf(e xml.StartElement, text string) (format.SheetCell, error) {
-	typed := func(name string) string { return attribute(e, name) }
+func cellOf(e *xmledit.Node, text string) (format.SheetCell, error) {
 	// LibreOffice gives errors the type string, and marks them as errors in its own namespace.
-	isError := slices.ContainsFunc(e.Attr, func(a xml.Attr) bool { return a.Name.Local == "value-type" && a.Value == "error" })
-	switch kind := typed("value-type"); {
+	isError := false
+	for name, raw := range xmledit.Attributes(e.Raw) {
+		isError = isError || bytes.HasSuffix(name, []byte("value-type")) && string(raw) == "error"
+	}
+
+	switch kind := e.Get("value-type"); {
 	case isError:
 		return format.SheetCell{Text: text, IsError: true}, nil
 	case kind == "float", kind == "percentage", kind == "currency":
-		plain, err := workbook.Number(typed("value"))
+		plain, err := workbook.Number(e.Get("value"))
 		return format.SheetCell{Text: plain}, err
 	case kind == "date":
-		return format.SheetCell{Text: strings.Replace(typed("date-value"), "T", " ", 1), IsText: true}, nil
+		return format.SheetCell{Text: strings.Replace(e.Get("date-value"), "T", " ", 1), IsText: true}, nil
 	case kind == "time":
-		return format.SheetCell{Text: formatDuration(typed("time-value"), text), IsText: true}, nil
+		return format.SheetCell{Text: formatDuration(e.Get("time-value"), text), IsText: true}, nil
 	case kind == "boolean":
-		return format.SheetCell{Text: typed("boolean-value")}, nil
-	case kind == "string" && typed("string-value") != "":
-		return format.SheetCell{Text: typed("string-value"), IsText: true}, nil
+		return format.SheetCell{Text: e.Get("boolean-value")}, nil
+	case kind == "string" && e.Get("string-value") != "":
+		return format.SheetCell{Text: e.Get("string-value"), IsText: true}, nil
 	case kind == "" && text == "":
 		return format.SheetCell{IsEmpty: true}, nil
 	}
@@ -212,52 +186,39 @@ func formatDuration(iso, shown string) string {
 	return fmt.Sprintf("%02d", milli/3_600_000) + time.UnixMilli(milli).UTC().Format(":04:05.999")
 }
 
-// readText reads a cell's text up to its end tag, with one line per paragraph, skipping notes and drawings.
-// It also returns the cell's last XML comment.
-func readText(d *xml.Decoder) (_, comment string, _ error) {
+// readText returns a cell's text, with one line per paragraph, skipping notes and drawings. It also returns
+// the cell's last XML comment.
+func readText(cell *xmledit.Node) (_, comment string) {
 	var text strings.Builder
-	paragraphs, depth := 0, 0 // depth is 0 outside paragraphs
-	for {
-		token, err := d.Token()
-		if err != nil {
-			return "", "", err
+	separator := ""
+	for _, e := range cell.Children {
+		if isParagraph(e) {
+			text.WriteString(separator)
+			writeContent(&text, e)
+			separator = "\n"
+		} else if _, rest, ok := bytes.CutLast(e.Raw, []byte("<!--")); ok && e.Name == "" {
+			comment, _, _ = strings.Cut(string(rest), "-->")
 		}
-		switch t := token.(type) {
-		case xml.Comment:
-			comment = string(t)
-		case xml.CharData:
-			if depth > 0 {
-				writeRun(&text, string(t))
-			}
-		case xml.EndElement:
-			if depth == 0 {
-				return text.String(), comment, nil
-			}
-			depth--
-		case xml.StartElement:
-			switch name := t.Name.Local; {
-			case depth == 0 && name == "p":
-				if comment == "" {
-					comment = hasParagraph
-				}
-				paragraphs++
-				if paragraphs > 1 {
-					text.WriteByte('\n')
-				}
-			case depth == 0, name == "annotation", name == "note":
-				if err := d.Skip(); err != nil {
-					return "", "", err
-				}
-				continue
-			case name == "s":
-				text.WriteString(strings.Repeat(" ", min(repeatCount(t, "c"), maxSpaces)))
-			case name == "tab":
-				text.WriteByte('\t')
-			case name == "line-break":
-				text.WriteByte('\n')
-			}
-			depth++
-		}
+	}
+	return text.String(), comment
+}
+
+// writeContent writes the text in a paragraph, or in an element of one.
+func writeContent(text *strings.Builder, e *xmledit.Node) {
+	switch e.Name {
+	case "annotation", "note":
+		return
+	case "":
+		writeRun(text, xmledit.Unescape(e.Raw))
+	case "s":
+		text.WriteString(strings.Repeat(" ", min(repeats(e, "c"), maxSpaces)))
+	case "tab":
+		text.WriteByte('\t')
+	case "line-break":
+		text.WriteByte('\n')
+	}
+	for _, child := range e.Children {
+		writeContent(text, child)
 	}
 }
 

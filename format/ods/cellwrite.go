@@ -2,7 +2,6 @@ package ods
 
 import (
 	"bytes"
-	"encoding/xml"
 	"fmt"
 	"slices"
 	"strconv"
@@ -132,14 +131,14 @@ func setCellValue(c *xmledit.Node, enc []byte, dates bool, like *xmledit.Node) v
 
 // cellValue returns the value of a cell. A damaged cell is empty.
 func cellValue(c *xmledit.Node) workbook.Cell {
-	d := xml.NewDecoder(bytes.NewReader(c.Append(nil)))
-	token, _ := d.Token()
-	if start, ok := token.(xml.StartElement); ok {
-		if cell, err := readCell(d, start); err == nil {
-			return cell
-		}
+	if c == nil {
+		return workbook.Empty()
 	}
-	return workbook.Empty()
+	cell, err := readCell(c)
+	if err != nil {
+		return workbook.Empty()
+	}
+	return cell
 }
 
 // hasResult reports whether a spreadsheet has calculated a formula's cell.

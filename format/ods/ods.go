@@ -2,14 +2,14 @@ package ods
 
 import (
 	"archive/zip"
-	"bufio"
-	"encoding/xml"
 	"errors"
 	"io"
 	"strings"
+	"unicode/utf8"
 
 	"aergo/format"
 	"aergo/format/workbook"
+	"aergo/format/xmledit"
 	"aergo/format/zipedit"
 	"aergo/internal/hint"
 )
@@ -38,8 +38,7 @@ func (Kind) Open(in *io.SectionReader) (workbook.Book, error) { return openDocum
 // document is an open spreadsheet.
 type document struct {
 	*zipedit.Archive
-	content *zip.File // nil in a new spreadsheet
-	sheets  []workbook.Sheet
+	sheets []workbook.Sheet
 }
 
 // Sheets implements workbook.Book.
@@ -57,18 +56,10 @@ func openDocument(in *io.SectionReader) (*document, error) {
 		return nil, damagedError(err)
 	}
 	b := &document{Archive: zipedit.New(z.File, damagedError)}
-	for _, f := range z.File {
-		switch f.Name {
-		case contentPart:
-			b.content = f
-		case manifestPart:
-			if err := checkUnencrypted(f); err != nil {
-				return nil, err
-			}
+	if manifest := b.File(manifestPart); manifest != nil {
+		if err := checkUnencrypted(manifest); err != nil {
+			return nil, err
 		}
-	}
-	if b.content == nil {
-		return nil, damagedError(errors.New(contentPart + " is missing"))
 	}
 	if err := b.locateSheets(); err != nil {
 		return nil, err
@@ -104,63 +95,41 @@ func damagedError(err error) error {
 		"open the file in a spreadsheet program, save it as .ods, and try again; aergo import --format reads another format")}
 }
 
-// locateSheets records the offset of each sheet. It parses only a few tags, and leaves the rest until a sheet
-// is read.
+// locateSheets lists the sheets. It leaves their rows until a sheet is read.
 func (b *document) locateSheets() error {
-	r, err := b.content.Open()
-	if err != nil {
-		return damagedError(err)
-	}
-	defer r.Close()
 	hidden := map[string]bool{} // styles of hidden sheets
 	style := ""
-	in := tagScanner{in: bufio.NewReaderSize(r, readBytes)}
-	for {
-		tag, at, err := in.next("table", "style", "table-properties")
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return damagedError(err)
-		}
-		switch tag.Name.Local {
-		case "style":
-			style = attribute(tag, "name")
-		case "table-properties":
-			hidden[style] = attribute(tag, "display") == "false"
-		case "table":
+	return b.Tags(contentPart, rowLines.name(), func(t xmledit.Tag, open, inner []byte) (bool, error) {
+		switch {
+		case !utf8.Valid(open) || !utf8.Valid(inner):
+			return false, damagedError(errors.New("its text is not in UTF-8"))
+		case t.Is("style"):
+			style = xmledit.Get(open, "name")
+		case t.Is("table-properties"):
+			hidden[style] = xmledit.Get(open, "display") == "false"
+		case t.Is("table"):
+			sheet := len(b.sheets)
 			b.sheets = append(b.sheets, workbook.Sheet{
-				Name: attribute(tag, "name"), Hidden: hidden[attribute(tag, "style-name")],
-				Each:        func(fn workbook.Row) error { return b.rows(at, fn) },
-				HiddenLines: func() ([]workbook.HiddenLines, error) { return b.hiddenLines(at) },
+				Name: xmledit.Get(open, "name"), Hidden: hidden[xmledit.Get(open, "style-name")],
+				Each:        func(fn workbook.Row) error { return b.readRows(sheet, fn) },
+				HiddenLines: func() ([]workbook.HiddenLines, error) { return b.hiddenLines(sheet) },
 			})
 		}
-	}
+		return true, nil
+	})
 }
 
-// rows calls fn for each non-empty row of the sheet at the given offset, until fn returns false.
-func (b *document) rows(at int64, fn workbook.Row) error {
-	r, err := b.content.Open()
-	if err != nil {
-		return damagedError(err)
-	}
-	defer r.Close()
-	if _, err := io.CopyN(io.Discard, r, at); err != nil {
-		return damagedError(err)
-	}
-	d := xml.NewDecoder(r)
-	if _, err := d.Token(); err != nil { // the sheet's own tag
-		return damagedError(err)
-	}
-	return readRows(d, fn)
-}
-
-// attribute returns the value of an attribute, empty if there is none.
-func attribute(e xml.StartElement, name string) string {
-	for _, a := range e.Attr {
-		if a.Name.Local == name {
-			return a.Value
+// eachLine streams the columns and rows of a sheet, until fn returns false. line has no children, and cells
+// is the content of a row. Both are valid only during the call.
+func (b *document) eachLine(sheet int, fn func(line *xmledit.Node, cells []byte) (more bool, err error)) error {
+	current := -1
+	return b.Tags(contentPart, rowLines.name(), func(t xmledit.Tag, open, inner []byte) (bool, error) {
+		if t.Is("table") {
+			current++
 		}
-	}
-	return ""
+		if current != sheet || !t.Is(rowLines.name()) && !t.Is(columnLines.name()) {
+			return current <= sheet, nil
+		}
+		return fn(&xmledit.Node{Name: string(t.Name), Raw: open}, inner)
+	})
 }

@@ -36,7 +36,7 @@ func (Kind) New() workbook.Book {
 // new rows.
 func (b *document) AddSheet(w *workbook.Writer, name string, columns []format.Column) (file string, err error) {
 	doc, err := b.readContents()
-	if err == nil && b.content == nil {
+	if err == nil && b.File(contentPart) == nil {
 		err = writeMediaType(w.Archive)
 	}
 	if err != nil {

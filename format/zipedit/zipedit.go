@@ -234,6 +234,16 @@ const readBytes = 256 << 10
 // Elements streams a possibly large file, and calls fn for each element with the given name until fn returns
 // false. open is the element's start tag and inner its content. Both are valid only during the call.
 func (a *Archive) Elements(file, name string, fn func(open, inner []byte) (more bool, err error)) error {
+	return a.Tags(file, name, func(t xmledit.Tag, open, inner []byte) (bool, error) {
+		if !t.Is(name) {
+			return true, nil
+		}
+		return fn(open, inner)
+	})
+}
+
+// Tags is like Elements, but also calls fn for the start tags outside the named elements, without a content.
+func (a *Archive) Tags(file, name string, fn func(t xmledit.Tag, open, inner []byte) (more bool, err error)) error {
 	if a.files[file] == nil {
 		return a.damaged(errors.New(file + " is missing"))
 	}
@@ -259,18 +269,24 @@ func (a *Archive) Elements(file, name string, fn func(open, inner []byte) (more 
 		at := 0
 		for t, ok := xmledit.Next(text, 0); ok; t, ok = xmledit.Next(text, at) {
 			seen = true
-			if !t.Opens(name) {
-				depth, at = depth+t.Depth(), t.To
+			if t.Ends {
+				depth, at = depth-1, t.To
 				continue
 			}
-			end, whole := xmledit.End(text, t)
+
+			end, whole := t, true
+			if t.Is(name) {
+				end, whole = xmledit.End(text, t)
+			} else {
+				depth += t.Depth()
+			}
 			if !whole && end.To == 0 && !ended {
 				break
 			}
 			if !whole {
 				return a.damaged(fmt.Errorf("%s: %w", file, xmledit.ErrSyntax))
 			}
-			if more, err := fn(text[t.From:t.To], text[t.To:max(t.To, end.From)]); err != nil || !more {
+			if more, err := fn(t, text[t.From:t.To], text[t.To:max(t.To, end.From)]); err != nil || !more {
 				return err
 			}
 			at = end.To
