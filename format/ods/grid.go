@@ -90,30 +90,10 @@ func peekCell(row *xmledit.Node, column int) *xmledit.Node {
 // cellAt returns the element of a row's cell, creating it or splitting it from a repeated element if
 // necessary.
 func cellAt(row *xmledit.Node, column int) *xmledit.Node {
-	end := 1
-	for first, c := range cellsIn(row) {
-		n := repeats(c, columnsRepeated)
-		end = first + n
-		if column >= end {
-			continue
-		}
-		if n == 1 {
-			return c
-		}
-		own := copyOf(c, columnsRepeated, 1)
-		pieces := []*xmledit.Node{own}
-		if column > first {
-			pieces = slices.Insert(pieces, 0, copyOf(c, columnsRepeated, column-first))
-		}
-		if column+1 < end {
-			pieces = append(pieces, copyOf(c, columnsRepeated, end-column-1))
-		}
-		at := slices.Index(row.Children, c)
-		row.Children = slices.Replace(row.Children, at, at+1, pieces...)
-		return own
+	if c := peekCell(row, column); c != nil && repeats(c, columnsRepeated) == 1 {
+		return c
 	}
-	row.Children = append(row.Children, copyOf(row.New("table-cell"), columnsRepeated, column-end+1))
-	return cellAt(row, column)
+	return cellLines.at(row, column)
 }
 
 // formulaOf returns the formula of a cell. It returns "" if the cell has no formula, or only a constant such
