@@ -45,24 +45,8 @@ func (b *document) Rearrange(r *workbook.Rearrangement) error {
 // rewriteFormulas adjusts all references in the workbook to the rearranged sheets, rows and columns.
 func (s *gridSet) rewriteFormulas(r *workbook.Rearrangement) {
 	b := s.book
-	rewrite := func(root *xmledit.Node, on string, names ...string) {
-		for e := range root.All(names...) {
-			e.SetText(r.Formula(e.Text(), on))
-		}
-	}
+	s.replaceFormulas(func(text string, at formulaLocation) string { return r.Formula(text, at.sheet) })
 	for _, g := range s.grids {
-		for _, c := range g.calculatedCells() {
-			if c.f == nil {
-				continue
-			}
-			text := r.Formula(c.f.text, g.name)
-			g.changed = g.changed || text != c.f.text
-			c.f.text = text
-		}
-		rewrite(g.root, g.name, ruleTexts()...)
-		for _, table := range b.nativeTables(g.sheet) {
-			rewrite(table, g.name, "totalsRowFormula", "calculatedColumnFormula")
-		}
 		for link := range g.root.All("hyperlink") {
 			if place := link.Get("location"); place != "" && link.Get("id") == "" {
 				link.Set("location", r.Formula(place, g.name))
@@ -70,10 +54,6 @@ func (s *gridSet) rewriteFormulas(r *workbook.Rearrangement) {
 		}
 	}
 
-	rewrite(b.Tree(bookPart), "", "definedName")
-	for _, name := range b.Names("xl/charts/chart") {
-		rewrite(b.Tree(name), "", "f")
-	}
 	for _, name := range b.Names("xl/pivotCache/pivotCacheDefinition") {
 		if e := b.Tree(name).Find("worksheetSource"); e.Get("sheet") != "" && e.Get("id") == "" {
 			shiftArea(e, r.Of(e.Get("sheet")))

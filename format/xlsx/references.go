@@ -13,9 +13,12 @@ import (
 // formulaLocation is the location of a formula in a workbook.
 type formulaLocation struct {
 	sheet       string
-	column, row int    // set for a formula in a cell
+	cell        *cell  // set for a formula in a cell
+	column, row int    // of that cell; for a model, the first column of its table
 	copiedTo    int    // equals row if the cell has its table column's formula; otherwise 0
 	description string // set for a formula that is not in a cell
+	isRule      bool   // it belongs to a conditional format, a validation or a sparkline
+	isModel     bool   // a native table gives it to the new cells of a column
 }
 
 func (s formulaLocation) String() string {
@@ -25,44 +28,57 @@ func (s formulaLocation) String() string {
 	return fmt.Sprintf("the formula in %s of sheet %q", formula.Cell(s.column, s.row), s.sheet)
 }
 
-// eachFormula replaces formulas with the result of fn. It visits the cells that are not deleted, the totals
-// of native tables, defined names and charts. It also visits rules, such as conditional formats and
-// validations, on sheets other than the table's.
-func (p *patch) eachFormula(fn func(text string, at formulaLocation) string) {
-	for _, g := range p.grids {
+// replaceFormulas replaces the formulas of cells, rules, native tables, defined names and charts with the
+// result of fn.
+func (s *gridSet) replaceFormulas(fn func(text string, at formulaLocation) string) {
+	replace := func(root *xmledit.Node, at formulaLocation, names ...string) {
+		for e := range root.All(names...) {
+			e.SetText(fn(e.Text(), at))
+		}
+	}
+
+	for _, g := range s.grids {
 		for r, c := range g.calculatedCells() {
-			at := formulaLocation{sheet: g.name, column: c.column, row: r.number}
-			// An array formula that spans several rows does not belong to any one row.
-			inRow := g == p.tableGrid && p.Move.Holds(r.number) && p.Move.Moves(c.column) && c.f != nil && !c.f.spansRows()
-			if c.f == nil || inRow && p.Move.IsGone(r.number) {
+			if c.f == nil {
 				continue
 			}
-			if inRow && p.isPatterned(c, r.number) {
-				at.copiedTo = r.number
-			}
-			if text := fn(c.f.text, at); text != c.f.text {
+			if text := fn(c.f.text, formulaLocation{sheet: g.name, cell: c, column: c.column, row: r.number}); text != c.f.text {
 				c.f.text, g.changed = text, true
 			}
 		}
-		if g != p.tableGrid {
-			for e := range g.root.All(ruleTexts()...) {
-				e.SetText(fn(e.Text(), formulaLocation{sheet: g.name, description: fmt.Sprintf("a rule on sheet %q", g.name)}))
-			}
-		}
-		for _, table := range p.book.nativeTables(g.sheet) {
-			for e := range table.All("totalsRowFormula") {
-				e.SetText(fn(e.Text(), formulaLocation{sheet: g.name, description: "the totals of " + describeTable(table).Name}))
-			}
+
+		replace(g.root, formulaLocation{sheet: g.name, description: fmt.Sprintf("a rule on sheet %q", g.name), isRule: true}, ruleTexts()...)
+		for _, table := range s.book.nativeTables(g.sheet) {
+			t := describeTable(table)
+			replace(table, formulaLocation{sheet: g.name, description: "the totals of " + t.Name}, "totalsRowFormula")
+			replace(table, formulaLocation{sheet: g.name, column: t.Area.Left.N, isModel: true}, "calculatedColumnFormula")
 		}
 	}
-	for e := range p.book.Tree(bookPart).All("definedName") {
+
+	for e := range s.book.Tree(bookPart).All("definedName") {
 		e.SetText(fn(e.Text(), formulaLocation{description: "the name " + e.Get("name")}))
 	}
-	for _, name := range p.book.Names("xl/charts/chart") {
-		for e := range p.book.Tree(name).All("f") {
-			e.SetText(fn(e.Text(), formulaLocation{description: "a chart"}))
-		}
+	for _, name := range s.book.Names("xl/charts/chart") {
+		replace(s.book.Tree(name), formulaLocation{description: "a chart"}, "f")
 	}
+}
+
+// eachFormula is like replaceFormulas before the rows move. It skips deleted cells, and the formulas that
+// count from a cell which may move: models, and the rules on the table's sheet.
+func (p *patch) eachFormula(fn func(text string, at formulaLocation) string) {
+	p.replaceFormulas(func(text string, at formulaLocation) string {
+		isOnSheet := at.sheet == p.tableGrid.name
+		// An array formula that spans several rows does not belong to any one row.
+		inRow := isOnSheet && at.cell != nil && p.Move.Holds(at.row) && p.Move.Moves(at.column) && !at.cell.f.spansRows()
+		if at.isModel || at.isRule && isOnSheet || inRow && p.Move.IsGone(at.row) {
+			return text
+		}
+
+		if inRow && p.isPatterned(at.cell, at.row) {
+			at.copiedTo = at.row
+		}
+		return fn(text, at)
+	})
 }
 
 // ruleTexts returns the names of the elements that hold the formulas of conditional formats, validations and

@@ -120,23 +120,8 @@ func columnName(name string) string { return strings.ReplaceAll(escape(name), "\
 
 // renameInFormulas renames the table's columns in all formulas. names maps old names to new ones.
 func (p *patch) renameInFormulas(names map[string]string) {
-	rename := func(text string, at formulaLocation) string {
+	p.replaceFormulas(func(text string, at formulaLocation) string {
 		inside := at.sheet == p.tableGrid.name && p.Own.Area.HasColumn(at.column)
 		return formula.RenameColumns(text, p.Own.Name, inside, names)
-	}
-	move := p.Move
-	p.Move = formula.Move{} // the rows have moved already
-	p.eachFormula(rename)
-	p.Move = move
-
-	for e := range p.tableGrid.root.All(ruleTexts()...) {
-		e.SetText(rename(e.Text(), formulaLocation{}))
-	}
-	for _, g := range p.grids {
-		for _, table := range p.book.nativeTables(g.sheet) {
-			for e := range table.All("calculatedColumnFormula") {
-				e.SetText(rename(e.Text(), formulaLocation{sheet: g.name, column: describeTable(table).Area.Left.N}))
-			}
-		}
-	}
+	})
 }
