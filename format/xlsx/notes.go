@@ -222,12 +222,9 @@ func (n *noteEditor) addBox(box *xmledit.Node, column, row int) {
 		id = max(id, used)
 	}
 
-	was := placeOfBox(box)
 	box.Raw = xmledit.Without(box.Raw, "spid")
 	box.Set("id", "_x0000_s"+strconv.Itoa(cmp.Or(id, block*shapesPerBlock)+1))
-	box.Find("Column").SetText(strconv.Itoa(column - 1))
-	box.Find("Row").SetText(strconv.Itoa(row - 1))
-	shiftNoteBox(box, column-was[0], row-was[1])
+	moveNoteBox(box, column, row)
 	drawing.Add(box)
 }
 

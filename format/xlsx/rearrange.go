@@ -208,16 +208,7 @@ func (g *grid) shiftDrawings(s *workbook.SheetChange) {
 		column, row := anchorCell(anchor)
 		shiftAnchor(anchor, s.Columns.Nearest(column)-column, s.Rows.Nearest(row)-row)
 	}
-	for _, drawing := range g.book.linked(g.file, "vmlDrawing") {
-		drawing.Remove(func(e *xmledit.Node, _ bool) bool {
-			if e.Name != "shape" || e.Find("Row") == nil || e.Find("Column") == nil {
-				return false
-			}
-			column, row := intText(e.Find("Column"))+1, intText(e.Find("Row"))+1
-			e.Find("Column").SetText(strconv.Itoa(s.Columns.Nearest(column) - 1))
-			e.Find("Row").SetText(strconv.Itoa(s.Rows.Nearest(row) - 1))
-			shiftNoteBox(e, s.Columns.Nearest(column)-column, s.Rows.Nearest(row)-row)
-			return s.Deletes(column, row)
-		})
-	}
+	g.moveNoteBoxes(func(column, row int) (_, _ int, isGone bool) {
+		return s.Columns.Nearest(column), s.Rows.Nearest(row), s.Deletes(column, row)
+	})
 }

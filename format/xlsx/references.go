@@ -103,14 +103,9 @@ func (p *patch) updateReferences() {
 	p.moveNotes()
 	p.movePivots()
 	for _, anchor := range p.anchors() {
-		top := anchorRow(anchor, "from")
-		if !m.Moves(intText(anchor.Find("from").Find("col")) + 1) {
-			continue
-		}
-		for _, corner := range []string{"from", "to"} { // the drawing keeps its size
-			if e := anchor.Find(corner).Find("row"); e != nil {
-				e.SetText(strconv.Itoa(intText(e) + p.drawingShift(top)))
-			}
+		column, row := anchorCell(anchor)
+		if m.Moves(column) {
+			shiftAnchor(anchor, 0, p.drawingShift(row)) // the drawing keeps its size
 		}
 	}
 }
@@ -238,18 +233,12 @@ func (p *patch) moveNotes() {
 			return moved == ""
 		})
 	}
-	for _, drawing := range b.linked(p.tableGrid.file, "vmlDrawing") {
-		drawing.Remove(func(e *xmledit.Node, _ bool) bool {
-			row := e.Find("Row")
-			if e.Name != "shape" || row == nil || !m.Moves(intText(e.Find("Column"))+1) {
-				return false
-			}
-			old := intText(row) + 1
-			row.SetText(strconv.Itoa(m.Row(old) - 1))
-			shiftNoteBox(e, 0, m.Row(old)-old)
-			return m.IsGone(old)
-		})
-	}
+	p.tableGrid.moveNoteBoxes(func(column, row int) (_, _ int, isGone bool) {
+		if !m.Moves(column) {
+			return column, row, false
+		}
+		return column, m.Row(row), m.IsGone(row)
+	})
 }
 
 // movePivots moves the pivot tables of the sheet, and the ranges that pivot tables read.

@@ -96,35 +96,37 @@ func (p *patch) reorderAttachments(to map[int]int) {
 		}
 	}
 
-	// shift returns the number of rows by which a cell moves. Drawings count rows and columns from 0.
-	shift := func(column, row *xmledit.Node) int {
-		at := formula.Cell(intText(column)+1, intText(row)+1)
-		return p.FollowRow(at, p.SheetName, to).Top.N - at.Top.N
-	}
-	for _, drawing := range b.linked(file, "vmlDrawing") {
-		for shape := range drawing.All("shape") {
-			if row := shape.Find("Row"); row != nil {
-				by := shift(shape.Find("Column"), row)
-				row.SetText(strconv.Itoa(intText(row) + by))
-				shiftNoteBox(shape, 0, by)
-			}
-		}
-	}
+	follow := func(column, row int) int { return p.FollowRow(formula.Cell(column, row), p.SheetName, to).Top.N }
+	p.tableGrid.moveNoteBoxes(func(column, row int) (_, _ int, isGone bool) { return column, follow(column, row), false })
 	for _, anchor := range p.anchors() {
-		from := anchor.Find("from")
-		by := shift(from.Find("col"), from.Find("row"))
-		if anchor.Find("pic") == nil || anchorRow(anchor, "to") > anchorRow(anchor, "from")+1 {
-			continue // not a picture within a single row
-		}
-		for e := range anchor.All("row") {
-			e.SetText(strconv.Itoa(intText(e) + by))
+		column, row := anchorCell(anchor)
+		if anchor.Find("pic") != nil && anchorRow(anchor, "to") <= row+1 { // a picture within a single row
+			shiftAnchor(anchor, 0, follow(column, row)-row)
 		}
 	}
 }
 
-// shiftNoteBox moves the box of a note by some columns and rows. Its anchor has a column and a row for each
-// of two corners, and an offset after each of these.
-func shiftNoteBox(shape *xmledit.Node, columns, rows int) {
+// moveNoteBoxes moves each box of a note or a control to the cell that fn returns for its own, or removes it.
+func (g *grid) moveNoteBoxes(fn func(column, row int) (toColumn, toRow int, isGone bool)) {
+	for _, drawing := range g.book.linked(g.file, "vmlDrawing") {
+		drawing.Remove(func(e *xmledit.Node, _ bool) bool {
+			if e.Name != "shape" || e.Find("Row") == nil || e.Find("Column") == nil {
+				return false
+			}
+			column, row, isGone := fn(intText(e.Find("Column"))+1, intText(e.Find("Row"))+1)
+			moveNoteBox(e, column, row)
+			return isGone
+		})
+	}
+}
+
+// moveNoteBox moves the box of a note to a cell. Its anchor has a column and a row for each of two corners,
+// and an offset after each of these.
+func moveNoteBox(shape *xmledit.Node, column, row int) {
+	columns, rows := column-1-intText(shape.Find("Column")), row-1-intText(shape.Find("Row"))
+	shape.Find("Column").SetText(strconv.Itoa(column - 1))
+	shape.Find("Row").SetText(strconv.Itoa(row - 1))
+
 	box := strings.Split(shape.Find("Anchor").Text(), ",")
 	if len(box) != 8 || columns == 0 && rows == 0 {
 		return
