@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 	"unicode/utf8"
 
 	"aergo/format"
@@ -94,8 +93,7 @@ type editor struct {
 	nameSet     nameSet          // the columns before and after the edit
 }
 
-// newEditor locates the rows in a file: the sequence of objects that begin on the same lines as the table's
-// rows.
+// newEditor splits a file into its rows.
 func newEditor(file []byte, rows *format.Table, opt format.Options) (*editor, error) {
 	if !utf8.Valid(file) {
 		return nil, format.NewError(format.ErrEncoding, "only JSON files in UTF-8 can be updated")
@@ -108,16 +106,7 @@ func newEditor(file []byte, rows *format.Table, opt format.Options) (*editor, er
 	for at, row := range order {
 		lines[at], e.objectOf[row] = rows.Line(row), at
 	}
-	found := false
-	isArray := bytes.HasPrefix(bytes.TrimLeft(textfile.Decode(file, nil), space), []byte("["))
-	for _, s := range findSequences(file) {
-		isOnLines := slices.EqualFunc(s.objects, lines, func(o object, line int) bool { return o.line == line })
-		if !isOnLines || isArray && !s.array || found && (e.areRows(e.objects) || !e.areRows(s.objects)) {
-			continue
-		}
-		found, e.array, e.begin, e.objects = true, s.array, s.begin, s.objects
-	}
-	if !found {
+	if !e.locateRows(lines) {
 		return nil, format.NewError(format.ErrSyntax, "the rows are not next to each other in the file")
 	}
 	for _, c := range rows.Columns() {
@@ -132,6 +121,24 @@ func newEditor(file []byte, rows *format.Table, opt format.Options) (*editor, er
 		e.exported = len(first) == 2 && at >= 0 && first[at].isObject && first[1-at].name == "key"
 	}
 	return e, nil
+}
+
+// locateRows finds the objects where the reader has found them, and reports whether they begin on the given
+// lines.
+func (e *editor) locateRows(lines []int) bool {
+	isAt := func(begin int) bool {
+		e.begin, e.array, e.objects = begin, begin > 0, findObjects(e.file, begin)
+		return slices.EqualFunc(e.objects, lines, func(o object, line int) bool { return o.line == line })
+	}
+
+	if members := e.rows.Members(); len(members) > 0 {
+		arrays := jsonscan.FindArrays(e.file, func([]byte) bool { return true })
+		return slices.ContainsFunc(arrays, func(a jsonscan.Array) bool { return a.Path == members[0] && isAt(a.Offset) })
+	}
+	if bytes.HasPrefix(bytes.TrimLeft(textfile.Decode(e.file, nil), space), []byte("[")) {
+		return isAt(bytes.IndexByte(e.file, '[') + 1)
+	}
+	return isAt(0)
 }
 
 // fieldsSpan returns the place of the object that holds the fields in a row's text.
@@ -262,19 +269,6 @@ func (e *editor) usualGap() []byte {
 		usual = append([]byte(","), e.file[e.begin:e.objects[0].from]...)
 	}
 	return usual
-}
-
-// areRows reports whether the members of the first object are columns of the table. Line numbers alone cannot
-// identify the rows: in a one-line file, the object around the rows or another array may have as many objects
-// as the table has rows.
-func (e *editor) areRows(objects []object) bool {
-	return len(objects) == 0 || !slices.ContainsFunc(parseMembers(e.file[objects[0].from:objects[0].to]), func(m member) bool {
-		isColumn := func(c format.Column) bool {
-			first := value.SplitPath(c.Name)[0]
-			return first == m.name || "$"+first == m.name || strings.HasPrefix(c.Name, m.name+".") // or as mendObject writes it
-		}
-		return m.name != "key" && m.name != "fields" && !slices.ContainsFunc(e.rows.Columns(), isColumn)
-	})
 }
 
 // bounds returns the offsets at which the rows begin and end.

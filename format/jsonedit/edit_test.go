@@ -71,6 +71,20 @@ func TestOnlyWhatChangesIsWritten(t *testing.T) {
 	}
 }
 
+func TestTheListThatWasReadIsEdited(t *testing.T) {
+	const file = `{"old":[{"id":1,"v":1}],"data":[{"id":1,"v":1000}]}`
+	for _, opt := range []format.Options{{Key: []string{"id"}, Sheet: "data"}, {Key: []string{"id"}, Lenient: true}} {
+		change := format.Change{
+			Tuple: key.Append(nil, key.Int(1)), Fields: []format.FieldChange{{Name: "v", After: value.AppendInt(nil, 7)}},
+		}
+		out, err := jsonedit.Edit([]byte(file), read(t, file, opt), []format.Change{change}, opt)
+		must.Do(t, err)
+		if want := strings.Replace(file, "1000", "7", 1); string(out) != want {
+			t.Errorf("got %s, want %s", out, want)
+		}
+	}
+}
+
 func TestReshapeChangesColumns(t *testing.T) {
 	file := "[\n {\"id\": 1, \"name\": {\"first\": \"Ada\"}, \"x\": 1},\n {\"id\": 2, \"x\": 2}\n]\n"
 	opt := format.Options{Key: []string{"id"}}

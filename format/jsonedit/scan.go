@@ -16,42 +16,16 @@ type object struct {
 	line int
 }
 
-// sequence is a series of objects, in an array or at the top level of the file.
-type sequence struct {
-	array   bool
-	begin   int // offset after the opening bracket
-	objects []object
-}
-
-// findSequences returns every series of JSON objects in text, in an array or at the top level, ordered by
-// where the series starts.
-func findSequences(text []byte) []*sequence {
-	all := []*sequence{{}}
-	open := []*sequence{all[0]} // stack by depth; nil for an object
-	line := 1
-	for i := 0; i < len(text); i++ {
-		switch text[i] {
-		case '\n':
-			line++
-		case '"':
-			i = jsonscan.EndOfString(text, i) - 1
-		case '{':
-			if s := open[len(open)-1]; s != nil {
-				s.objects = append(s.objects, object{span{i, len(text)}, line})
-			}
-			open = append(open, nil)
-		case '[':
-			s := &sequence{array: true, begin: i + 1}
-			all, open = append(all, s), append(open, s)
-		case '}', ']':
-			if len(open) == 1 {
-				continue
-			}
-			open = open[:len(open)-1]
-			if s := open[len(open)-1]; s != nil && text[i] == '}' {
-				s.objects[len(s.objects)-1].to = i + 1
-			}
+// findObjects returns the objects that follow an offset, up to the end of their array or of the text.
+func findObjects(text []byte, begin int) (all []object) {
+	line := 1 + bytes.Count(text[:begin], []byte("\n"))
+	for at := begin; at < len(text) && text[at] != ']'; {
+		end := at + 1
+		if text[at] == '{' {
+			end = endOfValue(text, at)
+			all = append(all, object{span{at, end}, line})
 		}
+		line, at = line+bytes.Count(text[at:end], []byte("\n")), end
 	}
 	return all
 }
@@ -99,29 +73,17 @@ const space = " \t\r\n"
 
 // endOfValue returns the offset after the value that begins at from.
 func endOfValue(text []byte, from int) int {
-	depth := 0
-	for i := from; i < len(text); i++ {
-		switch text[i] {
-		case '"':
-			i = jsonscan.EndOfString(text, i) - 1
-		case '{', '[':
-			depth++
-			continue
-		case '}', ']':
-			if depth == 0 {
-				return i
-			}
-			depth--
-		case ',', ' ', '\t', '\r', '\n':
-			if depth == 0 {
-				return i
-			}
-			continue
-		default:
-			continue
+	rest := text[from:]
+	switch {
+	case bytes.HasPrefix(rest, []byte(`"`)):
+		return jsonscan.EndOfString(text, from)
+	case bytes.HasPrefix(rest, []byte("{")), bytes.HasPrefix(rest, []byte("[")):
+		if n, isClosed := new(jsonscan.Brackets).Scan(rest); isClosed {
+			return from + n
 		}
-		if depth == 0 {
-			return i + 1
+	default:
+		if n := bytes.IndexAny(rest, ",}]"+space); n >= 0 {
+			return from + n
 		}
 	}
 	return len(text)
