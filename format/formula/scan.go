@@ -2,6 +2,7 @@ package formula
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -17,6 +18,20 @@ type Name struct {
 // prefix is kept, so fn must not include it. References to other workbooks and across several sheets are left
 // unchanged.
 func Rewrite(text string, fn func(Ref) string) string { return Scan(text, fn, func(Name) {}) }
+
+// Refs returns the references that Rewrite finds in a formula.
+func Refs(text string) (refs []Ref) {
+	Rewrite(text, func(r Ref) string {
+		refs = append(refs, r)
+		return ""
+	})
+	return refs
+}
+
+// ReadsRows reports whether a formula reads several rows of its own sheet.
+func ReadsRows(text string) bool {
+	return slices.ContainsFunc(Refs(text), func(r Ref) bool { return r.Sheet == "" && (r.Top.N == 0 || r.Top.N < r.Bottom.N) })
+}
 
 // Scan is like Rewrite, but also calls name for each word that is not a reference.
 func Scan(text string, ref func(Ref) string, name func(Name)) string {

@@ -78,11 +78,10 @@ func fromAddresses(addresses string) (string, bool) {
 // toAddresses is the reverse of fromAddresses.
 func toAddresses(text string) string {
 	var addresses []string
-	formula.Rewrite(text, func(r formula.Ref) string {
+	for _, r := range formula.Refs(text) {
 		sheet := formula.QuoteSheet(r.Sheet) + "."
 		addresses = append(addresses, sheet+strings.Replace(r.String(), ":", ":"+sheet, 1))
-		return ""
-	})
+	}
 	return strings.Join(addresses, " ")
 }
 

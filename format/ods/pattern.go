@@ -143,13 +143,8 @@ func (p *patch) extraContent(row int) (why string) {
 		case repeats(c, "number-rows-spanned") > 1 ||
 			c.Name == "covered-table-cell" && peekCell(p.rows[row], column-1).Get("number-columns-spanned") == "":
 			return fmt.Sprintf("%s is merged with other cells", place)
-		case repeats(c, matrixRows) == 1 && !p.isPatterned(c, column, row):
-			formula.RewriteODF(formulaOf(c), func(r formula.Ref) string {
-				if r.Sheet == "" && (r.Top.N == 0 || r.Top.N < r.Bottom.N) {
-					why = fmt.Sprintf("%s has its own formula", place)
-				}
-				return ""
-			})
+		case repeats(c, matrixRows) == 1 && !p.isPatterned(c, column, row) && formula.ReadsRows(formula.FromODF(formulaOf(c))):
+			why = fmt.Sprintf("%s has its own formula", place)
 		}
 	}
 	return why

@@ -115,14 +115,15 @@ func (u *updater) recordRow(n int, cells []Cell) (bool, error) {
 
 // isTotalRow reports whether a row has a formula that reads a range of its own column from the table's first
 // row, such as a sum.
-func isTotalRow(cells []Cell, row, header int) (found bool) {
+func isTotalRow(cells []Cell, row, header int) bool {
 	for i := range cells {
-		formula.Rewrite(cells[i].Formula, func(r formula.Ref) string {
-			found = found || r.IsRange && r.Sheet == "" && r.HasColumn(i+1) && r.HasRow(header+1) && !r.HasRow(row)
-			return ""
-		})
+		for _, r := range formula.Refs(cells[i].Formula) {
+			if r.IsRange && r.Sheet == "" && r.HasColumn(i+1) && r.HasRow(header+1) && !r.HasRow(row) {
+				return true
+			}
+		}
 	}
-	return found
+	return false
 }
 
 // keyText returns the text of each component of an encoded key, joined by NUL bytes.

@@ -56,12 +56,11 @@ func (d *Digester) AddRanges(sheet string, column, row int, text string) {
 
 // spansOf returns the ranges whose rows [Digester.FormulaGist] omits.
 func (d *Digester) spansOf(text, on string, row int) (spans []RowSpan) {
-	formula.Rewrite(text, func(r formula.Ref) string {
+	for _, r := range formula.Refs(text) {
 		if t := d.TableOn(cmp.Or(r.Sheet, on)); t != nil && r.IsRange && !isCopied(r, row) {
 			spans = append(spans, RowSpan{slices.Index(d.tables, t), r.Top.N, r.Bottom.N})
 		}
-		return ""
-	})
+	}
 	return spans
 }
 

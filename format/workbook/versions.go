@@ -274,12 +274,9 @@ func (c cellPair) readsSame(other string, e ending) bool {
 }
 
 // refsOf returns the references in a cell's input.
-func refsOf(text string) (refs []formula.Ref) {
-	if KindOfInput(text) == FormulaInput {
-		formula.Rewrite(text, func(r formula.Ref) string {
-			refs = append(refs, r)
-			return ""
-		})
+func refsOf(text string) []formula.Ref {
+	if KindOfInput(text) != FormulaInput {
+		return nil
 	}
-	return refs
+	return formula.Refs(text)
 }

@@ -34,12 +34,11 @@ func (p *patch) chooseRetainedRows() {
 	for before := 0; before != len(m.Gone); {
 		before = len(m.Gone)
 		p.eachFormula(func(text string, at formulaLocation) string {
-			formula.Rewrite(text, func(r formula.Ref) string {
+			for _, r := range formula.Refs(text) {
 				if m.Concerns(r, at.sheet) && m.IsGone(r.Top.N) && m.Ref(r, at.sheet, at.copiedTo).IsEmpty() {
 					p.retainRow(r.Top.N, at.String()+" refers to it")
 				}
-				return ""
-			})
+			}
 			return text
 		})
 	}
@@ -50,15 +49,9 @@ func (p *patch) chooseRetainedRows() {
 // to clear the row instead of removing it. Otherwise it returns "".
 func (p *patch) describeOwnFormula(number int) (why string) {
 	for _, c := range p.tableGrid.peek(p.tableGrid.find(number)) {
-		if c.f == nil || !p.Move.Moves(c.column) || c.f.spansRows() || p.isPatterned(&c, number) {
-			continue
+		if c.f != nil && p.Move.Moves(c.column) && !c.f.spansRows() && !p.isPatterned(&c, number) && formula.ReadsRows(c.f.text) {
+			why = fmt.Sprintf("%s has its own formula", formula.Cell(c.column, number))
 		}
-		formula.Rewrite(c.f.text, func(r formula.Ref) string {
-			if r.Sheet == "" && (r.Top.N == 0 || r.Top.N < r.Bottom.N) {
-				why = fmt.Sprintf("%s has its own formula", formula.Cell(c.column, number))
-			}
-			return ""
-		})
 	}
 	return why
 }
