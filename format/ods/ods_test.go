@@ -100,6 +100,7 @@ func TestBadSpreadsheetsFailWithMatchingErrorKind(t *testing.T) {
 		"is password-protected": {file(t, "", "", `<manifest:encryption-data/>`), format.ErrForeign},
 		"without sheets":        {file(t, "", "", ""), format.ErrFormat},
 		"with bad XML":          {file(t, "", "<table:table>", ""), format.ErrFormat},
+		"that is not in UTF-8":  {sheet(words("1", "\xff")), format.ErrFormat},
 		"with no number":        {sheet("<table:table-row>" + fmt.Sprintf(cell, "x", 1) + "</table:table-row>"), format.ErrSyntax},
 		"with a wide row": {
 			sheet("<table:table-row>" + fmt.Sprintf(cell, "1", workbook.MaxColumns+1) + "</table:table-row>"), format.ErrLimit,
