@@ -12,6 +12,7 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/repo/editions"
 	"aergo/repo/object"
+	"aergo/repo/ref"
 )
 
 // Batch describes a batch, and the part of it that one block holds.
@@ -50,6 +51,16 @@ type Block struct {
 	FoundIn []string `json:",omitempty"`
 	// Imported is the git commit that the block repeats, or zero. Time is then that commit's.
 	Imported object.Imported `json:",omitzero"`
+	// Tag is set only by Show, if the revision is the name of a tag.
+	Tag *Tag `json:",omitempty"`
+}
+
+// Tag says who has tagged a block, and why.
+type Tag struct {
+	Name    string
+	Tagger  object.Identity
+	Message string
+	Time    time.Time
 }
 
 // Order describes an order: a signed instruction by which a writer of a branch brings in other people's
@@ -87,8 +98,35 @@ func Show(ctx context.Context, r *plumbing.Repository, rev string) (Block, error
 	if described.Final, err = finalityOf(ctx, r, b); err != nil {
 		return Block{}, err
 	}
+	if described.Tag, err = describeTag(ctx, r, rev, b.ID); err != nil {
+		return Block{}, err
+	}
 	described.Steps, err = countSteps(ctx, r.Loaded(), b)
 	return described, err
+}
+
+// describeTag returns nil unless rev is the name of a tag of the block.
+func describeTag(ctx context.Context, r *plumbing.Repository, rev string, block object.Hash) (*Tag, error) {
+	name, err := ref.ParseName(rev)
+	if err != nil {
+		return nil, nil //nolint:nilerr // such as HEAD~1
+	}
+	t, err := r.Refs.Tag(ctx, name)
+	if err != nil {
+		return nil, plumbing.Ignore(err, ref.ErrNotFound)
+	}
+	if t.Block != block || t.Object.IsZero() {
+		return nil, nil
+	}
+	data, err := r.Loaded().Objects.Get(ctx, t.Object)
+	if err != nil {
+		return nil, err
+	}
+	record, err := object.DecodeTag(data)
+	if err != nil {
+		return nil, err
+	}
+	return &Tag{Name: record.Name, Tagger: record.Tagger, Message: record.Message, Time: exchange.TimeOf(record.TimeMillis)}, nil
 }
 
 // describeBlock lets a block of bookkeeping stand for its parent, which may be another such block. Following

@@ -152,6 +152,15 @@ type BlockDetails struct {
 	Steps    uint64      `json:"steps,omitempty"` // total steps of the block's calls
 
 	Statements []repo.RecordedStatement `json:"statements,omitempty"`
+	Tag        *Tag                     `json:"tag,omitempty"` // by which the block was named
+}
+
+// Tag says who has tagged a block, and why.
+type Tag struct {
+	Name    string    `json:"name"`
+	Author  string    `json:"author"`
+	Time    time.Time `json:"time"`
+	Message string    `json:"message"`
 }
 
 // OfStatus returns the JSON form of a status.
@@ -199,7 +208,10 @@ func OfPartialClone(p *repo.Partial) *PartialClone {
 
 // ReadBlockDetails returns the detailed JSON form of a block.
 func ReadBlockDetails(ctx context.Context, r repo.API, b repo.Block) (out BlockDetails, err error) {
-	out = BlockDetails{OfBlock(b), PublicKey(b.Producer), b.State, b.Applied, OfExclusions(b.Excluded), b.Steps, nil}
+	out = BlockDetails{OfBlock(b), PublicKey(b.Producer), b.State, b.Applied, OfExclusions(b.Excluded), b.Steps, nil, nil}
+	if t := b.Tag; t != nil {
+		out.Tag = &Tag{Name: t.Name, Author: t.Tagger.Name, Time: t.Time, Message: t.Message}
+	}
 	if len(b.Parents) > 0 {
 		out.Statements, err = r.Statements(ctx, b.Parents[0].String(), b.ID.String())
 	}

@@ -25,7 +25,8 @@ func (a Commands) Show() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "show [REV|REV:FILE]",
 		Short: "Show a commit and its changes, or a file at a commit",
-		Long: `Show a commit, its authors, its conflicts and its changes.
+		Long: `Show a commit, its authors, its conflicts and its changes. For a tag, also show
+its message.
 
 REV:FILE prints a file as it was at that commit, a table as CSV, or the list of
 a folder's files. Paths begin at the top of the repository, or with ./ here.`,
@@ -61,9 +62,11 @@ func (a Commands) show(ctx context.Context, r repo.API, rev string, view tables.
 		return cli.SuggestName(ctx, r, rev, cli.RevisionNames, err)
 	}
 	if !a.UI.JSON && !b.StandsFor.IsZero() && (rev == "" || !strings.HasPrefix(b.ID.String(), rev)) {
+		tag := b.Tag
 		if b, err = r.Show(ctx, b.StandsFor.String()); err != nil {
 			return err
 		}
+		b.Tag = tag
 	}
 	o := logOptions{pretty: pretty, patch: !view.None, skipsForwards: true}
 	if pretty.usesLabels() {
@@ -126,6 +129,9 @@ func (a Commands) printBlock(ctx context.Context, r repo.API, b repo.Block) {
 		t.Row("steps", cli.Number(b.Steps))
 	}
 	t.Close()
+	if b.Tag != nil {
+		a.PrintSigned("tag "+b.Tag.Name, b.Tag.Tagger, b.Tag.Time, b.Tag.Message)
+	}
 	for _, o := range b.Orders {
 		what := o.Kind.String()
 		if !o.Source.IsZero() {
