@@ -23,6 +23,11 @@ type Difference struct {
 	IsBookkeeping bool `json:",omitzero"`
 }
 
+// OnlyLinksLines reports whether d is merely the bookkeeping of a plain file.
+func (d Difference) OnlyLinksLines() bool {
+	return len(d.Fields) == 1 && d.Fields[0].Name == LineNextField
+}
+
 // FieldDifference has the old and the new value of a field.
 type FieldDifference struct {
 	Name     string

@@ -155,15 +155,6 @@ func OfDifference(d repo.Difference) Difference {
 	return out
 }
 
-// DiffStat counts the rows of a table that differ.
-type DiffStat struct {
-	Table   string `json:"table"`
-	Added   uint64 `json:"added"`
-	Removed uint64 `json:"removed"`
-	Changed uint64 `json:"changed"`
-	Schema  bool   `json:"-"` // the table's columns, key or rules changed
-}
-
 // FieldBlame is the origin of a field's value.
 type FieldBlame struct {
 	Field   string          `json:"field"`

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"aergo/repo"
 	"aergo/repo/object"
@@ -242,26 +241,9 @@ func (v *Visit) diffStat() (Answer, error) {
 
 // diffCounts counts the rows that differ, by table.
 func (v *Visit) diffCounts(from, to, tableName string) ([]shape.DiffStat, error) {
-	var out []shape.DiffStat
-	err := v.repo.Diff(v.ctx, from, to, tableName, func(d repo.Difference) error {
-		at, found := slices.BinarySearchFunc(out, d.Table, func(s shape.DiffStat, name string) int {
-			return strings.Compare(s.Table, name)
-		})
-		if !found {
-			out = slices.Insert(out, at, shape.DiffStat{Table: d.Table})
-		}
-		switch {
-		case d.Schema:
-		case d.Kind == repo.Added:
-			out[at].Added++
-		case d.Kind == repo.Removed:
-			out[at].Removed++
-		default:
-			out[at].Changed++
-		}
-		return nil
-	})
-	return out, err
+	counter := shape.DiffCounter{}
+	err := v.repo.Diff(v.ctx, from, to, tableName, counter.Add)
+	return counter.Sorted(), err
 }
 
 func (v *Visit) listExcluded() (Answer, error) {

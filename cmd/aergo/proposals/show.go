@@ -119,6 +119,9 @@ func changeLines(ctx context.Context, r repo.API, d *proposal.Details) (lines []
 	counts, err := tables.CountChanges(ctx, r, d.Base.String(), d.Head.String(), "")
 	for _, c := range counts {
 		lines = append(lines, "  "+c.Table+": "+tables.RowsChanged(c))
+		if columns := tables.ColumnsChanged(c); columns != "" {
+			lines = append(lines, "    "+columns)
+		}
 	}
 	return lines, err
 }

@@ -44,7 +44,7 @@ func (v DiffView) ShowsCells() bool {
 // AddViewFlags adds the options of a view to a command.
 func (a Commands) AddViewFlags(c *cobra.Command, v *DiffView) {
 	f := c.Flags()
-	f.BoolVar(&v.Stat, "stat", false, "count the rows that differ, by table")
+	f.BoolVar(&v.Stat, "stat", false, "count the rows that differ, by table and column")
 	f.BoolVar(&v.Names, "name-only", false, "list only the files and tables that differ")
 	f.BoolVar(&v.Statements, "statements", false, "list only the SQL that was recorded for merges")
 	f.BoolVar(&v.NamesAndStatus, "name-status", false, "")

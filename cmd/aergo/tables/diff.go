@@ -130,46 +130,29 @@ func isTable(ctx context.Context, r repo.API, name string) bool {
 
 // CountChanges counts the rows that differ between two revisions, by table.
 func CountChanges(ctx context.Context, r repo.API, from, to, tableName string) ([]shape.DiffStat, error) {
-	counter := changeCounter{}
-	err := r.Diff(ctx, from, to, tableName, counter.add)
-	return counter.sorted(), err
-}
-
-// changeCounter counts differences by table.
-type changeCounter map[string]*shape.DiffStat
-
-// add counts d. It never fails, and has a result only to serve as the callback of a diff.
-func (c changeCounter) add(d repo.Difference) error {
-	stat := c[d.Table]
-	if stat == nil {
-		stat = &shape.DiffStat{Table: d.Table}
-		c[d.Table] = stat
-	}
-
-	switch {
-	case d.Schema:
-		stat.Schema = true
-	case onlyLinksLines(d):
-	case d.Kind == repo.Added:
-		stat.Added++
-	case d.Kind == repo.Removed:
-		stat.Removed++
-	default:
-		stat.Changed++
-	}
-	return nil
-}
-
-func (c changeCounter) sorted() (out []shape.DiffStat) {
-	for _, name := range slices.Sorted(maps.Keys(c)) {
-		out = append(out, *c[name])
-	}
-	return out
+	counter := shape.DiffCounter{}
+	err := r.Diff(ctx, from, to, tableName, counter.Add)
+	return counter.Sorted(), err
 }
 
 // RowsChanged says how many rows of a table were added, changed and removed.
 func RowsChanged(c shape.DiffStat) string {
 	return cmp.Or(formatCounts(c.Added, c.Changed, c.Removed, cli.Number), "columns changed")
+}
+
+// ColumnsChanged names a table's changes of the schema, and counts its changed rows by column, most first, as
+// in "depth: renamed to depth_m; length 2,034, name 3".
+func ColumnsChanged(c shape.DiffStat) string {
+	names := slices.Sorted(maps.Keys(c.Columns))
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(c.Columns[b], c.Columns[a]) })
+	for i, name := range names {
+		names[i] += " " + cli.Number(c.Columns[name])
+	}
+	parts := slices.Clip(c.SchemaChanges)
+	if names != nil {
+		parts = append(parts, strings.Join(names, ", "))
+	}
+	return strings.Join(parts, "; ")
 }
 
 // MaxCountedChanges is the largest number of transactions for which a report counts the changed rows.
@@ -184,7 +167,7 @@ func DescribeRows(tables ...shape.DiffStat) string {
 			sum.Schema = sum.Schema || c.Schema
 		}
 	}
-	if sum == (shape.DiffStat{Schema: true}) {
+	if sum.Schema && sum.Added+sum.Changed+sum.Removed == 0 {
 		return "columns changed"
 	}
 	isFirst := true
@@ -249,15 +232,18 @@ func (a Commands) DiffStat(
 		}
 		c := &counts[at]
 		c.Added, c.Changed, c.Removed = c.Added+e.Added, c.Changed+e.Changed, c.Removed+e.Removed
+		if e.Changed > 0 {
+			c.Columns = nil // they lack the file's edits
+		}
 	}
 	right := func(title string, style ui.Style) ui.Column {
 		return ui.Column{Title: title, Right: true, Style: style}
 	}
-	columns := []ui.Column{{Title: "TABLE"}, right("ADDED", ui.Green), right("REMOVED", ui.Red), right("CHANGED", ui.Yellow)}
+	columns := []ui.Column{{Title: "TABLE"}, right("ADDED", ui.Green), right("REMOVED", ui.Red), right("CHANGED", ui.Yellow), {Title: "COLUMNS"}}
 	if m := a.UI.Markdown; m != nil {
 		m.Begin("", columns...)
 		for _, c := range counts {
-			m.Row(cli.TableTitle(c.Table), cli.Number(c.Added), cli.Number(c.Removed), cli.Number(c.Changed))
+			m.Row(cli.TableTitle(c.Table), cli.Number(c.Added), cli.Number(c.Removed), cli.Number(c.Changed), ColumnsChanged(c))
 		}
 		return len(counts) > 0, nil
 	}
@@ -270,7 +256,7 @@ func (a Commands) DiffStat(
 	}
 	t := a.UI.Table(columns...)
 	for _, c := range counts {
-		t.Item(c, cli.TableTitle(c.Table), cli.Number(c.Added), cli.Number(c.Removed), cli.Number(c.Changed))
+		t.Item(c, cli.TableTitle(c.Table), cli.Number(c.Added), cli.Number(c.Removed), cli.Number(c.Changed), ColumnsChanged(c))
 	}
 	t.Close()
 	return len(counts) > 0, nil

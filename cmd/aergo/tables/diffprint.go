@@ -32,7 +32,7 @@ func (a Commands) DiffPrinter(ctx context.Context, r repo.API, rev string) func(
 		if d.Schema || isPiped && !names.HasHiddenKey(ctx, d) {
 			return a.PrintDifference(d)
 		}
-		if a.UI.CSV != nil && onlyLinksLines(d) {
+		if a.UI.CSV != nil && d.OnlyLinksLines() {
 			return nil
 		}
 		row := a.rowDiffOf(d)

@@ -12,6 +12,7 @@ import (
 	"aergo/ops/display"
 	"aergo/ops/importer"
 	"aergo/repo"
+	"aergo/repo/shape"
 	"aergo/table"
 	"aergo/worktree"
 )
@@ -65,8 +66,8 @@ func (all ignoredColumns) recount(
 			left = append(left, *e)
 			continue
 		}
-		counter := changeCounter{}
-		if err := all.eachChange(ctx, t, e, counter.add); err != nil {
+		counter := shape.DiffCounter{}
+		if err := all.eachChange(ctx, t, e, counter.Add); err != nil {
 			return nil, err
 		}
 		forms, err := t.FormChanges(ctx, e.Path)

@@ -9,6 +9,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
+	"aergo/repo/shape"
 	"aergo/worktree"
 	"aergo/worktree/linetable"
 )
@@ -31,11 +32,11 @@ const (
 // keys but no other values: it is signed, so aergo erase could not remove values from it.
 func DescribeUncommitted(ctx context.Context, r repo.API, files []worktree.StageResult) string {
 	var lines []string
-	counter := changeCounter{}
+	counter := shape.DiffCounter{}
 	order := NewColumnOrder(r, "")
 	rows := 0
 	err := r.Diff(ctx, "", "", "", func(d repo.Difference) error {
-		if d.Table == repo.TrackedFilesTable || onlyLinksLines(d) {
+		if d.Table == repo.TrackedFilesTable || d.OnlyLinksLines() {
 			return nil
 		}
 		if rows == messageCountedRows {
@@ -45,7 +46,7 @@ func DescribeUncommitted(ctx context.Context, r repo.API, files []worktree.Stage
 		if len(lines) < messageRows {
 			lines = append(lines, describeDifference(ctx, order, d))
 		}
-		return counter.add(d)
+		return counter.Add(d)
 	})
 
 	var parts []string
@@ -57,7 +58,7 @@ func DescribeUncommitted(ctx context.Context, r repo.API, files []worktree.Stage
 	case err != nil:
 		return "Update more than " + cli.Number(messageCountedRows) + " rows in " + describeFiles(files)
 	}
-	for _, c := range counter.sorted() {
+	for _, c := range counter.Sorted() {
 		parts = append(parts, c.Table+": "+RowsChanged(c))
 	}
 

@@ -93,11 +93,6 @@ func LineText(line string) string {
 	return strings.ReplaceAll(strings.TrimRight(line, "\r\n"), "\t", "    ")
 }
 
-// onlyLinksLines reports whether a difference is merely the bookkeeping of a plain file.
-func onlyLinksLines(d repo.Difference) bool {
-	return len(d.Fields) == 1 && d.Fields[0].Name == linetable.NextField
-}
-
 // LineTableOf returns the table of the plain file that the user has named by its path or its table, or "".
 func (a Commands) LineTableOf(ctx context.Context, r repo.API, typed string) (string, error) {
 	name, err := a.TableOf(ctx, r, typed)
