@@ -94,7 +94,7 @@ func (w *warner) checkLoops(f *syntax.Function) {
 	syntax.EachStatement(f.Body, func(s syntax.Statement) {
 		switch s := s.(type) {
 		case *syntax.Require, *syntax.If:
-			eachExpression(s, func(x syntax.Expr, _ []syntax.Source) {
+			eachExpression(s, func(x syntax.Expr, _ scope) {
 				if v, ok := x.(*syntax.Variable); ok {
 					isFree[v.Slot] = false
 				}
@@ -162,7 +162,7 @@ func (w *warner) letsAnyoneInsert(entry *syntax.Function, table string) bool {
 			insert, isInsert := s.(*syntax.Insert)
 			inserts = inserts || isInsert && insert.Table == table
 			_, isRequire := s.(*syntax.Require)
-			eachExpression(s, func(x syntax.Expr, _ []syntax.Source) {
+			eachExpression(s, func(x syntax.Expr, _ scope) {
 				a, isAggregate := x.(*syntax.Aggregate)
 				isGuarded = isGuarded || isAggregate && a.Name == "count" || isRequire && contextOf(x) == "CALLER"
 			})

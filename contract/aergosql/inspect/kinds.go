@@ -78,7 +78,7 @@ func (k *kindInferrer) kindOfCall(c *syntax.Call) lang.Kind {
 }
 
 // checkComparison checks the operands of x if x is a comparison, BETWEEN, IN or CASE.
-func (k *kindInferrer) checkComparison(x syntax.Expr, tables []syntax.Source) {
+func (k *kindInferrer) checkComparison(x syntax.Expr, in scope) {
 	var a syntax.Expr
 	var others []syntax.Expr
 	switch x := x.(type) {
@@ -99,7 +99,7 @@ func (k *kindInferrer) checkComparison(x syntax.Expr, tables []syntax.Source) {
 	}
 
 	for _, b := range others {
-		if one, other := k.kindOf(a, tables), k.kindOf(b, tables); kindsDiffer(one, other) {
+		if one, other := k.kindOf(a, in.tables), k.kindOf(b, in.tables); kindsDiffer(one, other) {
 			k.warn("kinds", k.at, "convert one of them with CAST(... AS type)", "comparing %s with %s makes the call fail", one, other)
 		}
 		if k.Edition >= syntax.Second && (k.dependsOnSignedAt(a) && !isBlockTime(b) || k.dependsOnSignedAt(b) && !isBlockTime(a)) {

@@ -37,7 +37,6 @@ type nameChecker struct {
 	edition syntax.Edition
 	table   func(name string) ([]string, error)
 	loops   map[string][]string // columns of each FOR loop's row; nil if unknown
-	inScope []syntax.Source     // tables in scope for the current expression
 	err     error
 }
 
@@ -66,34 +65,25 @@ func (c *nameChecker) checkColumnsExist(name string, at int, wanted ...string) {
 	}
 }
 
-// checkExpressions checks the expressions in list, and their subqueries, with tables added to the scope.
-func (c *nameChecker) checkExpressions(tables []syntax.Source, list ...syntax.Expr) {
-	before := c.inScope
-	defer func() { c.inScope = before }()
-	c.inScope = slices.Concat(before, tables)
-	var walk func(syntax.Expr)
-	walk = func(x syntax.Expr) {
-		switch x := x.(type) {
-		case *syntax.Variable:
-			for _, s := range tables {
-				if slices.Contains(c.columns(s.Table), x.Name) {
-					c.fail(x.At, "rename the variable, or write "+s.Alias+"."+x.Name+" for the column",
-						"%s is both a variable and a column of %s", x.Name, s.Table)
-				}
+// checkName checks x if it is a variable or a column.
+func (c *nameChecker) checkName(x syntax.Expr, in scope) {
+	switch x := x.(type) {
+	case *syntax.Variable:
+		for _, s := range in.own {
+			if slices.Contains(c.columns(s.Table), x.Name) {
+				c.fail(x.At, "rename the variable, or write "+s.Alias+"."+x.Name+" for the column",
+					"%s is both a variable and a column of %s", x.Name, s.Table)
 			}
-		case *syntax.Column:
-			c.checkColumn(x)
 		}
-		c.checkQuery(syntax.QueryOf(x))
-		x.Parts(walk)
+	case *syntax.Column:
+		c.checkColumn(x, in.tables)
 	}
-	syntax.Each(walk, list...)
 }
 
 // checkColumn checks a name that is not a variable.
-func (c *nameChecker) checkColumn(x *syntax.Column) {
+func (c *nameChecker) checkColumn(x *syntax.Column, tables []syntax.Source) {
 	if x.Table == "" {
-		for _, s := range c.inScope {
+		for _, s := range tables {
 			if columns := c.columns(s.Table); columns == nil || slices.Contains(columns, x.Name) {
 				return
 			}
@@ -113,7 +103,7 @@ func (c *nameChecker) checkColumn(x *syntax.Column) {
 		c.fail(x.At, help, "there is no variable or column %s here", x.Name)
 		return
 	}
-	for _, s := range slices.Backward(c.inScope) {
+	for _, s := range slices.Backward(tables) {
 		if s.Alias == x.Table {
 			c.checkColumnsExist(s.Table, x.At, x.Name)
 			return
@@ -128,46 +118,16 @@ func (c *nameChecker) checkColumn(x *syntax.Column) {
 	}
 }
 
-func (c *nameChecker) checkQuery(q *syntax.Query) {
-	for ; q != nil; q = q.Union {
-		c.checkExpressions(nil, q.Limit, q.Offset)
-		var list []syntax.Expr
-		q.Parts(func(x syntax.Expr) { list = append(list, x) })
-		c.checkExpressions(q.From, list...)
-	}
-}
-
 func (c *nameChecker) checkStatement(s syntax.Statement) {
 	switch s := s.(type) {
-	case *syntax.Require:
-		c.checkExpressions(nil, s.Condition, s.Words)
-	case *syntax.Let:
-		c.checkExpressions(nil, s.X)
-		if s.Call != nil {
-			c.checkExpressions(nil, s.Call.Args...)
-		}
-	case *syntax.If:
-		c.checkExpressions(nil, s.Conditions...)
-	case *syntax.ForRows:
-		c.checkQuery(s.Query)
-		c.noteLoopColumns(s)
-	case *syntax.ForValues:
-		c.checkExpressions(nil, s.Over, s.Last)
 	case *syntax.Insert:
-		c.checkQuery(s.Query)
 		c.checkColumnsExist(s.Table, s.Offset, s.Columns...)
-		c.checkExpressions(nil, slices.Concat(s.Rows...)...)
 	case *syntax.Update:
 		c.checkColumnsExist(s.Table, s.Source.At, s.Columns...)
-		c.checkExpressions([]syntax.Source{s.Source}, slices.Concat(s.Values, s.Where)...)
-	case *syntax.Delete:
-		c.checkExpressions([]syntax.Source{s.Source}, s.Where...)
-	case *syntax.Emit:
-		c.checkExpressions(nil, s.Args...)
-	case *syntax.Call:
-		c.checkExpressions(nil, s.Args...)
-	case *syntax.Return:
-		c.checkExpressions(nil, s.X)
+	}
+	eachExpression(s, c.checkName)
+	if loop, ok := s.(*syntax.ForRows); ok {
+		c.noteLoopColumns(loop)
 	}
 }
 

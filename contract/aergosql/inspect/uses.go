@@ -70,7 +70,7 @@ func usesOf(s syntax.Statement) (uses []syntax.Use) {
 		}
 		uses = append(uses, u)
 	}
-	eachExpression(s, func(x syntax.Expr, _ []syntax.Source) {
+	eachExpression(s, func(x syntax.Expr, _ scope) {
 		if kind := contextOf(x); kind != "" {
 			uses = append(uses, syntax.Use{Kind: kind})
 		}

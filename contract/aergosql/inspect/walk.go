@@ -20,7 +20,7 @@ func QueriedTables(s syntax.Statement) []string {
 
 // CallsBuiltin reports whether the expressions of a statement call the named built-in function.
 func CallsBuiltin(s syntax.Statement, name string) (found bool) {
-	eachExpression(s, func(x syntax.Expr, _ []syntax.Source) { found = found || isBuiltin(x, name) })
+	eachExpression(s, func(x syntax.Expr, _ scope) { found = found || isBuiltin(x, name) })
 	return found
 }
 
@@ -38,59 +38,69 @@ func eachQuery(s syntax.Statement, fn func(*syntax.Query)) {
 	case *syntax.Insert:
 		add(s.Query)
 	}
-	eachExpression(s, func(x syntax.Expr, _ []syntax.Source) { add(syntax.QueryOf(x)) })
+	eachExpression(s, func(x syntax.Expr, _ scope) { add(syntax.QueryOf(x)) })
 }
 
-// visitor is called for an expression with the tables in scope, innermost last.
-type visitor func(x syntax.Expr, tables []syntax.Source)
+// scope holds the tables that an expression can name.
+type scope struct {
+	tables []syntax.Source // innermost last
+	own    []syntax.Source // those of the query or statement that the expression is directly in
+}
+
+// with returns the scope inside a query or statement that has the given tables.
+func (s scope) with(own ...syntax.Source) scope { return scope{slices.Concat(s.tables, own), own} }
+
+// visitor is called for an expression with its scope.
+type visitor func(x syntax.Expr, in scope)
 
 // eachExpression calls fn for each expression and subexpression of s. It does not descend into nested
 // statements.
 func eachExpression(s syntax.Statement, fn visitor) {
+	var top scope
 	if c := syntax.CallOf(s); c != nil {
 		if c.Through != nil {
-			fn(c.Through, nil)
+			fn(c.Through, top)
 		}
-		fn.visitAll(nil, c.Args...)
+		fn.visitAll(top, c.Args...)
 	}
 
 	switch s := s.(type) {
 	case *syntax.Require:
-		fn.visitAll(nil, s.Condition, s.Words)
+		fn.visitAll(top, s.Condition, s.Words)
 	case *syntax.Let:
-		fn.visitAll(nil, s.X)
+		fn.visitAll(top, s.X)
 	case *syntax.If:
-		fn.visitAll(nil, s.Conditions...)
+		fn.visitAll(top, s.Conditions...)
 	case *syntax.ForRows:
-		fn.visitQuery(nil, s.Query)
+		fn.visitQuery(top, s.Query)
 	case *syntax.ForValues:
-		fn.visitAll(nil, s.Over, s.Last)
+		fn.visitAll(top, s.Over, s.Last)
 	case *syntax.Insert:
-		fn.visitQuery(nil, s.Query)
-		fn.visitAll(nil, slices.Concat(s.Rows...)...)
+		fn.visitQuery(top, s.Query)
+		fn.visitAll(top, slices.Concat(s.Rows...)...)
 	case *syntax.Update:
-		fn.visitAll([]syntax.Source{s.Source}, slices.Concat(s.Values, s.Where)...)
+		fn.visitAll(top.with(s.Source), slices.Concat(s.Values, s.Where)...)
 	case *syntax.Delete:
-		fn.visitAll([]syntax.Source{s.Source}, s.Where...)
+		fn.visitAll(top.with(s.Source), s.Where...)
 	case *syntax.Emit:
-		fn.visitAll(nil, s.Args...)
+		fn.visitAll(top, s.Args...)
 	case *syntax.Return:
-		fn.visitAll(nil, s.X)
+		fn.visitAll(top, s.X)
 	}
 }
 
-func (fn visitor) visitAll(tables []syntax.Source, list ...syntax.Expr) {
+func (fn visitor) visitAll(in scope, list ...syntax.Expr) {
 	syntax.Each(func(x syntax.Expr) {
-		fn(x, tables)
-		fn.visitQuery(tables, syntax.QueryOf(x))
-		x.Parts(func(part syntax.Expr) { fn.visitAll(tables, part) })
+		fn(x, in)
+		fn.visitQuery(in, syntax.QueryOf(x))
+		x.Parts(func(part syntax.Expr) { fn.visitAll(in, part) })
 	}, list...)
 }
 
-func (fn visitor) visitQuery(tables []syntax.Source, q *syntax.Query) {
+func (fn visitor) visitQuery(outer scope, q *syntax.Query) {
 	for ; q != nil; q = q.Union {
-		fn.visitAll(tables, q.Limit, q.Offset)
-		inside := slices.Concat(tables, q.From)
+		fn.visitAll(outer.with(), q.Limit, q.Offset)
+		inside := outer.with(q.From...)
 		q.Parts(func(x syntax.Expr) { fn.visitAll(inside, x) })
 	}
 }

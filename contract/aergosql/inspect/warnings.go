@@ -88,7 +88,7 @@ func (w *warner) checkUnusedVariables(f *syntax.Function) {
 		if loop, ok := s.(*syntax.ForValues); ok && loop.Last != nil { // the loop may only count iterations
 			isUsed[loop.Slot] = true
 		}
-		eachExpression(s, func(x syntax.Expr, _ []syntax.Source) {
+		eachExpression(s, func(x syntax.Expr, _ scope) {
 			if v, ok := x.(*syntax.Variable); ok {
 				isUsed[v.Slot] = true
 			}
