@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"aergo/bridge/bitcoinnode"
-	"aergo/bridge/links"
 	"aergo/contract/link/bitcoin"
 	"aergo/contract/link/bitcoin/block"
 	"aergo/contract/link/witness"
@@ -69,18 +68,11 @@ func (c *bitcoinChain) newStatements(ctx context.Context, req Request) ([][]byte
 	return [][]byte{headers}, err
 }
 
-func (c *bitcoinChain) callsFor(_ context.Context, s *witness.Statement) ([]links.Call, error) {
-	if witness.ObservedTable(s.Encode()) != nil {
-		return []links.Call{links.CallOf("quote", s.Link, s.Encode())}, nil
-	}
-	return []links.Call{links.CallOf("follow", s.Link, (&bitcoin.Proof{Headers: s.Encode()}).Encode())}, nil
-}
-
-func (*bitcoinChain) describe(body []byte) string {
+func (*bitcoinChain) rowsIn(body []byte) (*witness.Rows, string) {
 	if o, err := witness.DecodeObservation(body); err == nil && o.Rows != nil {
-		return describeRows(o.Rows)
+		return o.Rows, ""
 	}
-	return words.Count(int64(len(body)/block.HeaderBytes), "header", "")
+	return nil, words.Count(int64(len(body)/block.HeaderBytes), "header", "")
 }
 
 // finish makes the link confirm the Bitcoin headers that have become old enough, and returns an error if

@@ -165,20 +165,12 @@ func (d database) changedKeys(ctx context.Context, t *lang.Table) (keys [][]lang
 	return keys, nil
 }
 
-func (d database) callsFor(ctx context.Context, s *witness.Statement) ([]links.Call, error) {
-	rows, err := witness.DecodeRows(s.Body)
-	if err != nil {
-		return nil, err
-	}
-	return d.callsForRows(ctx, rows, s)
-}
-
-func (database) describe(body []byte) string {
+func (database) rowsIn(body []byte) (*witness.Rows, string) {
 	rows, err := witness.DecodeRows(body)
 	if err != nil {
-		return "no rows"
+		return nil, "no rows"
 	}
-	return describeRows(rows)
+	return rows, ""
 }
 
 func (d database) finish(ctx context.Context, req Request) (err error) {

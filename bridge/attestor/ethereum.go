@@ -178,26 +178,12 @@ func (e *ethereumChain) newStatements(ctx context.Context, req Request) (bodies 
 	return append(append(bodies, outcomes...), messages...), err
 }
 
-func (e *ethereumChain) callsFor(ctx context.Context, s *witness.Statement) ([]links.Call, error) {
-	o, err := witness.DecodeObservation(s.Body)
-	switch {
-	case err != nil:
-		return nil, err
-	case o.Rows == nil:
-		return []links.Call{links.CallOf("follow", s.Link, s.Encode())}, nil
+func (*ethereumChain) rowsIn(body []byte) (*witness.Rows, string) {
+	o, err := witness.DecodeObservation(body)
+	if err != nil {
+		return nil, "no block"
 	}
-	return e.callsForRows(ctx, o.Rows, s)
-}
-
-func (*ethereumChain) describe(body []byte) string {
-	switch o, err := witness.DecodeObservation(body); {
-	case err != nil:
-		return "no block"
-	case o.Rows == nil:
-		return fmt.Sprint("block ", o.Height)
-	default:
-		return describeRows(o.Rows)
-	}
+	return o.Rows, fmt.Sprint("block ", o.Height)
 }
 
 // finish returns an error if a witness statement has frozen the link. Otherwise, if the link has a gateway

@@ -8,6 +8,7 @@ import (
 	"aergo/bridge/links"
 	"aergo/contract/lang"
 	"aergo/contract/link"
+	"aergo/contract/link/bitcoin"
 	"aergo/contract/link/message"
 	"aergo/contract/link/witness"
 	"aergo/repo/words"
@@ -42,24 +43,30 @@ func voteFor(body []byte, seen [][]byte) witness.VoteKind {
 	return witness.No
 }
 
-// describeRows summarizes the rows of a statement in a few words.
-func describeRows(rows *witness.Rows) string {
-	switch rows.Table.Name {
-	case message.Outbox:
+// describe summarizes the body of a statement in a few words.
+func (r *round) describe(body []byte) string {
+	rows, other := r.subject.rowsIn(body)
+	switch {
+	case rows == nil:
+		return other
+	case rows.Table.Name == message.Outbox:
 		return "a message"
-	case message.Inbox:
+	case rows.Table.Name == message.Inbox:
 		return "the outcome of a message"
 	}
 	return words.Count(int64(len(rows.Rows)), "row", "") + " of " + rows.Table.Name
 }
 
-// callsForRows returns the contract calls that apply the rows of a statement that has received enough
-// witnesses' votes.
-func (r *round) callsForRows(ctx context.Context, rows *witness.Rows, s *witness.Statement) ([]links.Call, error) {
-	switch rows.Table.Name {
-	case message.Outbox:
+// callsFor returns the contract calls that apply a statement that has received enough witnesses' votes.
+func (r *round) callsFor(ctx context.Context, s *witness.Statement) ([]links.Call, error) {
+	switch rows, _ := r.subject.rowsIn(s.Body); {
+	case rows == nil && r.link.Kind == bitcoin.Name:
+		return []links.Call{links.CallOf("follow", s.Link, (&bitcoin.Proof{Headers: s.Encode()}).Encode())}, nil
+	case rows == nil:
+		return []links.Call{links.CallOf("follow", s.Link, s.Encode())}, nil
+	case rows.Table.Name == message.Outbox:
 		return []links.Call{links.CallOf(message.Deliver, s.Link, s.Encode())}, nil
-	case message.Inbox:
+	case rows.Table.Name == message.Inbox:
 		return r.finalizeCall(ctx, rows, s)
 	}
 	return []links.Call{links.CallOf("quote", s.Link, s.Encode())}, nil

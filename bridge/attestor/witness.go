@@ -72,10 +72,8 @@ type subject interface {
 	// newStatements returns the bodies of statements that are true of the observed database or blockchain,
 	// and that the link does not have yet.
 	newStatements(ctx context.Context, req Request) ([][]byte, error)
-	// callsFor returns the calls that apply a statement that has passed.
-	callsFor(ctx context.Context, s *witness.Statement) ([]links.Call, error)
-	// describe summarizes the body of a statement in a few words.
-	describe(body []byte) string
+	// rowsIn returns the rows in the body of a statement. If it has none, other summarizes it in a few words.
+	rowsIn(body []byte) (rows *witness.Rows, other string)
 	// finish does any remaining work for the observed database or blockchain, after the witness has voted and
 	// proposed.
 	finish(ctx context.Context, req Request) error
@@ -285,7 +283,7 @@ func (r *round) propose(ctx context.Context, req Request) error {
 func (r *round) isDelayed() bool { return (&witness.Ballot{}).EffectiveMillis(r.link) > 0 }
 
 func (r *round) addReport(b *witness.Ballot) {
-	r.reports = append(r.reports, &Report{Ballot: b, About: r.subject.describe(b.Body), Yes: new(big.Int)})
+	r.reports = append(r.reports, &Report{Ballot: b, About: r.describe(b.Body), Yes: new(big.Int)})
 }
 
 func (r *round) sign(s *witness.Statement, kind witness.VoteKind) lang.Value {
@@ -321,7 +319,7 @@ func (r *round) submit(ctx context.Context, reports []*Report, calls []links.Cal
 			continue
 		}
 
-		uses, err := r.subject.callsFor(ctx, report.Statement)
+		uses, err := r.callsFor(ctx, report.Statement)
 		if err == nil {
 			err = r.client.Submit(ctx, fmt.Sprintf("Take %s from %s", report.About, r.link.Name), uses...)
 		}
