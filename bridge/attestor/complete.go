@@ -24,24 +24,17 @@ func (d database) allRows(ctx context.Context, t *lang.Table) ([]keyedRow, error
 	if err != nil {
 		return nil, err
 	}
-	keys := make([][]lang.Value, len(records))
-	for i, r := range records {
-		keys[i] = r.Values(t.Key)
-	}
-
 	var all []keyedRow
-	for some := range slices.Chunk(keys, witness.MaxRows) {
-		rows, err := d.rows(ctx, t, some)
-		if err != nil {
+	for _, r := range records {
+		row := link.Row{Key: r.Values(t.Key), Values: r}
+		if err := checkKey(t, row.Key); err != nil {
 			return nil, err
 		}
-		for _, row := range rows {
-			tuple, ok, err := (&relation.Table{}).Tuple(row.Key)
-			if err != nil || !ok {
-				return nil, fmt.Errorf("key %s of %s: %w", link.KeyOf(row.Key), t.Name, ErrValue)
-			}
-			all = append(all, keyedRow{Row: row, tuple: tuple})
+		tuple, ok, err := (&relation.Table{}).Tuple(row.Key)
+		if err != nil || !ok {
+			return nil, fmt.Errorf("key %s of %s: %w", link.KeyOf(row.Key), t.Name, ErrValue)
 		}
+		all = append(all, keyedRow{Row: row, tuple: tuple})
 	}
 	slices.SortFunc(all, func(a, b keyedRow) int { return bytes.Compare(a.tuple, b.tuple) })
 	return all, nil
