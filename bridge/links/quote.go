@@ -78,7 +78,7 @@ func (c *Client) ChooseQuoted(ctx context.Context, name string, tables ...string
 			if len(tables) > 0 && !slices.Contains(tables, table) {
 				continue
 			}
-			rows, err := selectQuoted(ctx, s, table, quoted)
+			rows, err := quoted.selectIf(ctx, s, table, func(link.Quote) bool { return true })
 			if len(tables) == 0 && errors.Is(err, errors.ErrUnsupported) { // only witnesses can renew this table
 				continue
 			} else if err != nil {
@@ -90,16 +90,20 @@ func (c *Client) ChooseQuoted(ctx context.Context, name string, tables ...string
 	}
 }
 
-func selectQuoted(ctx context.Context, s Source, table string, quoted quotedTable) (rows Selection, err error) {
-	if _, hasRanges := s.(*Ledger); hasRanges {
-		for _, r := range quoted.ranges {
+// selectIf returns the quoted rows and ranges of a table that are due for renewal according to isDue.
+func (t quotedTable) selectIf(ctx context.Context, s Source, table string, isDue func(link.Quote) bool) (rows Selection, err error) {
+	_, hasRanges := s.(*Ledger)
+	for _, r := range t.ranges {
+		if hasRanges && (isDue(r.Quote) || r.Columns == "") {
 			rows.Ranges = append(rows.Ranges, r.Range)
 		}
 	}
 
 	var words []string
-	for _, q := range quoted.quotes {
-		words = append(words, q.Key.Plain())
+	for _, q := range t.quotes {
+		if isDue(q) {
+			words = append(words, q.Key.Plain())
+		}
 	}
 	if len(words) > 0 {
 		rows.Keys, err = s.Keys(ctx, table, words...)
@@ -187,10 +191,13 @@ func (c *Client) proveSelection(ctx context.Context, source Source, rows Selecti
 	if !isLedger {
 		return proofs, nil
 	}
-	if q.Neighbours, err = s.neighbours(ctx, q.Table, rows); err != nil {
+	t, err := s.Table(ctx, q.Table)
+	if err != nil {
 		return nil, err
 	}
-	return proofs, s.noteSplits(ctx, q)
+	q.Splits, q.table = link.SplitsOf(t), t.Table
+	q.Neighbours, err = s.neighbours(ctx, t, rows)
+	return proofs, err
 }
 
 // proveRanges returns the proofs of the key ranges in rows, and adds the keys found in these ranges to q.

@@ -304,26 +304,11 @@ func (r *renewer) choose(ctx context.Context, c *Client, l *link.Link, source So
 // due for renewal according to isDue.
 func (c *Client) selectDue(
 	ctx context.Context, name string, s *Ledger, table string, quoted quotedTable, isDue func(link.Quote) bool,
-) (wanted Selection, err error) {
-	if wanted.Keys, err = c.changedKeys(ctx, name, s, table, quoted); err != nil {
-		return wanted, err
+) (Selection, error) {
+	changed, err := c.changedKeys(ctx, name, s, table, quoted)
+	if err != nil {
+		return Selection{}, err
 	}
-	for _, r := range quoted.ranges {
-		if isDue(r.Quote) || r.Columns == "" {
-			wanted.Ranges = append(wanted.Ranges, r.Range)
-		}
-	}
-
-	var words []string
-	for _, q := range quoted.quotes {
-		if isDue(q) {
-			words = append(words, q.Key.Plain())
-		}
-	}
-	if len(words) == 0 {
-		return wanted, nil
-	}
-	due, err := s.Keys(ctx, table, words...)
-	wanted.Keys = append(wanted.Keys, due...)
-	return wanted, err
+	due, err := quoted.selectIf(ctx, s, table, isDue)
+	return Selection{Keys: append(changed, due.Keys...), Ranges: due.Ranges}, err
 }

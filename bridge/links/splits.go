@@ -9,15 +9,6 @@ import (
 	"aergo/contract/link"
 )
 
-// noteSplits records in q which parts of q's table have been moved to other ledgers.
-func (s State) noteSplits(ctx context.Context, q *QuoteResult) error {
-	t, err := s.Table(ctx, q.Table)
-	if err == nil {
-		q.Splits, q.table = link.SplitsOf(t), t.Table
-	}
-	return err
-}
-
 // SplitsIn returns the splits of the table that a verified proof is about.
 func SplitsIn(p *lightclient.Proof) []link.Split {
 	s, err := ledgerFromProof(p)

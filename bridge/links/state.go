@@ -189,38 +189,36 @@ func (s State) Contents(ctx context.Context, name string, keys ...[]lang.Value) 
 			"quote fewer rows at a time")
 	}
 
-	p.Keys, p.State, err = s.prove(ctx, name, keys)
+	var wanted [][]byte
+	if p.Keys, wanted, err = s.encodeKeys(ctx, t, keys); err != nil {
+		return p, err
+	}
+	p.State, err = s.tree.Prove(ctx, wanted...)
 	return p, err
 }
 
-// prove returns the given row keys, encoded and sorted, together with a proof of their rows and of the
-// table's schema.
-func (s State) prove(ctx context.Context, name string, keys [][]lang.Value) (tuples [][]byte, p state.Proof, err error) {
-	t, err := s.Table(ctx, name)
-	if err != nil {
-		return nil, p, err
-	}
-
-	schema, _ := rowkey.Schema(name) // Table has validated the name
-	wanted := [][]byte{schema}
+// encodeKeys returns the given row keys, encoded and sorted, together with the state keys that a proof of
+// their rows and of the table's schema covers.
+func (s State) encodeKeys(ctx context.Context, t *relation.Table, keys [][]lang.Value) (tuples, wanted [][]byte, err error) {
+	schema, _ := rowkey.Schema(t.Name) // Table has validated the name
+	wanted = [][]byte{schema}
 	for _, key := range keys {
 		tuple, ok, err := t.Tuple(key)
 		if err == nil && ok { // the stored key may be spelled differently
 			comps, _ := rowkey.Decode(tuple)
-			tuple, err = s.storedKey(ctx, name, comps)
+			tuple, err = s.storedKey(ctx, t.Name, comps)
 		}
 		if !ok || len(key) != len(t.Key) {
-			err = fmt.Errorf("%s: %w of table %s", link.KeyOf(key), rowkey.ErrMalformed, name)
+			err = fmt.Errorf("%s: %w of table %s", link.KeyOf(key), rowkey.ErrMalformed, t.Name)
 		}
 		if err != nil {
-			return nil, p, err
+			return nil, nil, err
 		}
-		tuples, wanted = append(tuples, tuple), append(wanted, rowkey.RowFromEncoded(name, tuple))
+		tuples, wanted = append(tuples, tuple), append(wanted, rowkey.RowFromEncoded(t.Name, tuple))
 	}
 
 	slices.SortFunc(tuples, bytes.Compare)
-	p, err = s.tree.Prove(ctx, wanted...)
-	return slices.CompactFunc(tuples, bytes.Equal), p, err
+	return slices.CompactFunc(tuples, bytes.Equal), wanted, nil
 }
 
 // ProveAbsence returns a proof that the named table does not exist at the ledger's block, for callers that
@@ -238,23 +236,18 @@ func (s *Ledger) ProveAbsence(ctx context.Context, name string) ([]byte, error) 
 }
 
 // neighbours counts, per table, the other rows that a proof of the selected rows would also reveal.
-func (s State) neighbours(ctx context.Context, name string, rows Selection) (map[string]int, error) {
-	tuples, _, err := s.prove(ctx, name, rows.Keys)
+func (s State) neighbours(ctx context.Context, t *relation.Table, rows Selection) (map[string]int, error) {
+	tuples, wanted, err := s.encodeKeys(ctx, t, rows.Keys)
 	if err != nil {
 		return nil, err
 	}
-	schema, _ := rowkey.Schema(name) // prove has validated the name
-	wanted := [][]byte{schema}
-	for _, tuple := range tuples {
-		wanted = append(wanted, rowkey.RowFromEncoded(name, tuple))
-	}
 	for _, r := range rows.Ranges { // only a range's end nodes can hold other rows
-		from, to := r.StateKeys(name)
+		from, to := r.StateKeys(t.Name)
 		wanted = append(wanted, from, to)
 	}
 
 	p, err := s.tree.Prove(ctx, wanted...)
-	return countRows(lightclient.NeighboursIn(p, name, func(tuple []byte) bool {
+	return countRows(lightclient.NeighboursIn(p, t.Name, func(tuple []byte) bool {
 		_, isOwn := slices.BinarySearchFunc(tuples, tuple, bytes.Compare)
 		return isOwn || slices.ContainsFunc(rows.Ranges, func(r link.Range) bool { return r.Has(tuple) })
 	})), err
