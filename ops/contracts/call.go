@@ -55,7 +55,7 @@ func (v Service) Call(ctx context.Context, req CallRequest) (edit.CallResult, er
 // call implements Call on the state s. c is the contract, or nil if s has no program of that name.
 func (v Service) call(ctx context.Context, s query.Snapshot, c *vm.Contract, req CallRequest) (out edit.CallResult, err error) {
 	if c != nil && c.Function(req.Function) != nil && c.HasRun(c.Function(req.Function)) {
-		return edit.CallResult{}, upgradedError{req.Contract, req.Function, c.Language.Number == languages.WebAssembly}
+		return edit.CallResult{}, upgradedError(c, req.Function)
 	}
 	if len(req.Words) > 0 {
 		if req.Args, err = parseArguments(ctx, v.repo, c, &req); err != nil {
@@ -81,26 +81,13 @@ func (v Service) call(ctx context.Context, s query.Snapshot, c *vm.Contract, req
 
 // upgradedError reports a call of an upgrade function that has already run. A block would accept the call,
 // but it would have no effect.
-type upgradedError struct {
-	contract, function string
-	isModule           bool
-}
-
-func (e upgradedError) Error() string {
-	return fmt.Sprintf("%v: %s.%s is an upgrade function, and has already run", edit.ErrRefused, e.contract, e.function)
-}
-
-func (upgradedError) Unwrap() error { return edit.ErrContractRefuses }
-
-// Is makes errors.Is(err, edit.ErrRefused) true.
-func (upgradedError) Is(target error) bool { return target == edit.ErrRefused }
-
-// Hint tells the user how to make a contract's upgrade function run.
-func (e upgradedError) Hint() string {
-	if e.isModule {
-		return "aergo contract set NAME FILE MESSAGE runs instantiate for a new contract, and migrate when it replaces a module"
+func upgradedError(c *vm.Contract, function string) error {
+	advice := "to run it again, rename the function and run aergo contract set NAME FILE"
+	if c.Language.Number == languages.WebAssembly {
+		advice = "aergo contract set NAME FILE MESSAGE runs instantiate for a new contract, and migrate when it replaces a module"
 	}
-	return "to run it again, rename the function and run aergo contract set NAME FILE"
+	err := fmt.Errorf("%w: %s.%s is an upgrade function, and has already run", edit.ErrRefused, c.Name, function)
+	return hint.With(problem.Mark(err, edit.ErrContractRefuses), advice)
 }
 
 // MayBeReadOnly reports whether f is not nil, and neither writes rows nor emits events itself. The contracts

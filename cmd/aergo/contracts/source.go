@@ -12,6 +12,7 @@ import (
 	"aergo/contract/aergosql/include"
 	"aergo/contract/resolver"
 	"aergo/contract/wasm"
+	"aergo/internal/problem"
 	"aergo/repo"
 )
 
@@ -26,7 +27,7 @@ func (a Commands) readSource(file string) (include.Source, error) {
 		return include.Source{Text: string(text)}, nil
 	}
 	if hint := moduleHint(file); hint != "" {
-		return include.Source{}, cli.WithHint(hint, invalidSourceError{fmt.Errorf("%s is not a WebAssembly module in the binary format", file)})
+		return include.Source{}, cli.WithHint(hint, invalidSourceError(fmt.Errorf("%s is not a WebAssembly module in the binary format", file)))
 	}
 
 	source, err := include.Expand(filepath.Base(file), string(text), func(path string) ([]byte, error) {
@@ -38,16 +39,15 @@ func (a Commands) readSource(file string) (include.Source, error) {
 		return text, err
 	})
 	if err != nil {
-		return source, invalidSourceError{err}
+		return source, invalidSourceError(err)
 	}
 	return source, nil
 }
 
 // invalidSourceError says that a source is not a valid contract.
-type invalidSourceError struct{ error }
-
-func (e invalidSourceError) Error() string   { return "contract: " + e.error.Error() }
-func (e invalidSourceError) Unwrap() []error { return []error{e.error, resolver.ErrProgram} }
+func invalidSourceError(err error) error {
+	return problem.Mark(fmt.Errorf("contract: %w", err), resolver.ErrProgram)
+}
 
 // moduleHint says how to get a binary module from a file whose name suggests WebAssembly. It is empty for
 // other names.
