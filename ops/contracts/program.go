@@ -3,18 +3,14 @@ package contracts
 import (
 	"errors"
 
+	"aergo/contract/aergosql"
 	"aergo/contract/lang"
 	"aergo/contract/resolver"
 )
 
-// nameChecker is a program that can check whether its names are defined.
-type nameChecker interface {
-	CheckNames(columnsOf func(table string) ([]string, error)) error
-}
-
 // checkNames returns an error if a program uses undefined names, provided that its language can detect them.
 func checkNames(p lang.Program, columnsOf func(table string) ([]string, error)) error {
-	if checker, ok := p.(nameChecker); ok {
+	if checker, ok := p.(*aergosql.Program); ok {
 		return programError(checker.CheckNames(columnsOf))
 	}
 	return nil

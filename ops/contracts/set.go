@@ -40,9 +40,7 @@ func setProgram(
 		return edit.PendingSummary{}, programError(err)
 	}
 	row := contractRow(name, vm.KindProgram, fields...)
-	if language.Number != languages.First {
-		row.Fields = append(row.Fields, value.Field{Name: vm.LanguageField, Enc: value.AppendUint(nil, language.Number)})
-	}
+	row.Fields = append(row.Fields, value.Field{Name: vm.LanguageField, Enc: value.AppendUint(nil, language.Number)})
 
 	return edit.RunScript(ctx, r, "contract", false, func(script *edit.Script) error {
 		s := &deployment{ctx: ctx, script: script, name: name, message: message, Interface: p.Describe()}
@@ -65,10 +63,8 @@ func setProgram(
 		if err := s.makeTables(func(edit.Rule) bool { return true }); err != nil {
 			return err
 		}
-		if language.Number != languages.First {
-			if err := s.closeCallees(name, map[string]bool{}); err != nil {
-				return err
-			}
+		if err := s.closeCallees(name, map[string]bool{}); err != nil {
+			return err
 		}
 		return checkNames(p, s.columnNames)
 	})

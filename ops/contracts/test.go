@@ -60,7 +60,7 @@ func Test(ctx context.Context, in Surroundings, req TestRequest) (TestResult, er
 	}
 	language, isProgram := detectLanguage(req.Source)
 	if !isProgram {
-		return testRules(ctx, req.Source, sql.LanguageExact)
+		return testRules(ctx, req.Source)
 	}
 
 	source := string(req.Source)
@@ -197,8 +197,8 @@ func compiledLanguage(source []byte) (languages.Language, error) {
 }
 
 // testRules runs the cases in the comments of a resolver.
-func testRules(ctx context.Context, source []byte, language uint64) (TestResult, error) {
-	resolver, err := sql.CompileIn(language, source)
+func testRules(ctx context.Context, source []byte) (TestResult, error) {
+	resolver, err := sql.CompileIn(sql.LanguageExact, source)
 	if err != nil {
 		return TestResult{}, err
 	}
