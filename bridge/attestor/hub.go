@@ -63,7 +63,8 @@ func Attest(ctx context.Context, c *links.Client, l *link.Link) ([]Vote, error) 
 	for _, v := range seen {
 		args := []lang.Value{link.Text(v.Message), link.Text(l.Name), link.Text(v.Target)}
 		call := links.Call{Contract: message.Hub, Function: attest, Args: args}
-		switch isNew, err := tryVote(ctx, c, call); {
+		answer, err := c.Try(ctx, call) // the hub answers whether the vote is new
+		switch isNew, _ := value.AsBool(answer); {
 		case errors.Is(err, repo.ErrRefused): // a keeper may serve only some directions
 			v.Refusal = err.Error()
 			votes = append(votes, v)
@@ -137,16 +138,4 @@ func transitMessages(ctx context.Context, c *links.Client, l *link.Link) (votes 
 		return err
 	})
 	return votes, err
-}
-
-// tryVote makes a dry run of the call that casts a vote, and reports whether the vote would be new to the
-// hub.
-func tryVote(ctx context.Context, c *links.Client, call links.Call) (isNew bool, err error) {
-	encoded, err := call.Encode()
-	if err != nil {
-		return false, err
-	}
-	answer, err := c.API.Call(ctx, repo.CallRequest{Call: *encoded, DryRun: true, At: c.Revision()})
-	isNew, _ = value.AsBool(answer.Result)
-	return isNew, err
 }

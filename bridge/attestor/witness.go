@@ -26,10 +26,8 @@ import (
 	"aergo/contract/link/witness"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
-	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
-	"aergo/table"
 	"aergo/table/value"
 )
 
@@ -157,12 +155,11 @@ func (r *round) loadLink(ctx context.Context, name string) (err error) {
 	}
 
 	if r.trust.Registry != "" {
-		question := table.Call{Contract: link.Contract, Function: "witnesses", Args: [][]byte{value.AppendText(nil, name)}}
-		answer, err := r.client.API.Call(ctx, repo.CallRequest{Call: question, DryRun: true, At: r.client.Revision()})
+		answer, err := r.client.Try(ctx, links.Call{Function: "witnesses", Args: []lang.Value{lang.OfText(name)}})
 		if err != nil {
 			return err
 		}
-		listed, _ := value.AsText(answer.Result)
+		listed, _ := value.AsText(answer)
 		r.trust.Witnesses = nil
 		if json.Unmarshal(listed, &r.trust.Witnesses) != nil {
 			return fmt.Errorf("the witnesses of %s: %w", name, object.ErrMalformed)

@@ -132,12 +132,7 @@ func (k *checker) checkWitnessed(ctx context.Context, owner key.Public) error {
 func (k *checker) checkHome(ctx context.Context, l *link.Link) error {
 	unused := *l
 	unused.Name = "check_" + l.Lineage.Short()
-	call, err := links.AddCall(&unused).Encode()
-	if err != nil {
-		return err
-	}
-
-	if _, err := k.home.API.Call(ctx, repo.CallRequest{Call: *call, DryRun: true, At: k.home.Revision()}); err != nil {
+	if _, err := k.home.Try(ctx, links.AddCall(&unused)); err != nil {
 		k.note("here", Warning, "you cannot add the link: %v", err)
 	} else {
 		k.note("here", OK, "you can add the link")

@@ -160,6 +160,16 @@ func (c *Client) Rehearse(ctx context.Context, calls ...Call) error {
 	return err
 }
 
+// Try makes a dry run of a call on the revision that the client reads, and returns the encoded result.
+func (c *Client) Try(ctx context.Context, call Call) ([]byte, error) {
+	encoded, err := call.Encode()
+	if err != nil {
+		return nil, err
+	}
+	answer, err := c.API.Call(ctx, repo.CallRequest{Call: *encoded, DryRun: true, At: c.Revision()})
+	return answer.Result, err
+}
+
 // SubmitEdits is like Submit for transactions that change tables.
 func (c *Client) SubmitEdits(ctx context.Context, message string, edits [][]table.Spec) error {
 	return c.submitBatch(ctx, message, edits, nil)
