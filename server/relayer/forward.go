@@ -67,18 +67,10 @@ func (s *Service) Open(ctx context.Context, repository string, route []string) (
 
 // forwardedLedger is a read-only proxy for another daemon's repository. It is a transfer.Repository. Its
 // readers check every hash and signature, so they need not trust this daemon.
-type forwardedLedger struct{ remote repo.Remote }
-
-// Home implements transfer.Repository.
-func (f forwardedLedger) Home(ctx context.Context) (repo.Home, error) { return f.remote.Home(ctx) }
-
-// Refs implements transfer.Repository.
-func (f forwardedLedger) Refs(ctx context.Context) (repo.RemoteRefs, error) {
-	return f.remote.Refs(ctx)
-}
+type forwardedLedger struct{ repo.Remote }
 
 // Objects implements transfer.Repository.
-func (f forwardedLedger) Objects() repo.Source { return PublicSource{f.remote.Objects()} }
+func (f forwardedLedger) Objects() repo.Source { return PublicSource{f.Remote.Objects()} }
 
 // Merge implements transfer.Repository. It always refuses, since the other daemon would attribute the push to
 // this daemon.
@@ -88,7 +80,7 @@ func (f forwardedLedger) Merge(context.Context, repo.Source, repo.RemoteMerge) (
 
 // NoteLink implements exchange.Linkable.
 func (f forwardedLedger) NoteLink(ctx context.Context, branch ref.Name) (exchange.Role, error) {
-	if to, ok := f.remote.(exchange.Linkable); ok {
+	if to, ok := f.Remote.(exchange.Linkable); ok {
 		return to.NoteLink(ctx, branch)
 	}
 	return exchange.RoleOrigin, nil
@@ -96,7 +88,7 @@ func (f forwardedLedger) NoteLink(ctx context.Context, branch ref.Name) (exchang
 
 // Attest implements repo.Attester.
 func (f forwardedLedger) Attest(ctx context.Context, known repo.AttestRequest) (repo.Attestation, error) {
-	if by, ok := f.remote.(repo.Attester); ok {
+	if by, ok := f.Remote.(repo.Attester); ok {
 		return by.Attest(ctx, known)
 	}
 	return repo.Attestation{}, nil
