@@ -59,7 +59,7 @@ func TestEachStartedChaincodeIsStopped(t *testing.T) {
 	sessions := make(chan func(grpc.ServerStream) error, 3)
 	sessions <- func(stream grpc.ServerStream) error { return stream.SendMsg(wire.Message{Type: wire.Ready}) }
 	sessions <- scriptedSession(func(stream grpc.ServerStream, id string) error {
-		stream.SendMsg(wire.Message{Type: wire.PutState, TxID: id, Payload: wire.Marshal(wire.PutRequest{Key: "a", Value: []byte("1")})})
+		stream.SendMsg(wire.Message{Type: wire.PutState, TxID: id, Payload: wire.Marshal(wire.Write{Key: "a", Value: []byte("1")})})
 		stream.RecvMsg(&wire.Message{})
 		return errors.New("out of memory")
 	})

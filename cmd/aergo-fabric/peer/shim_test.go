@@ -147,7 +147,7 @@ func (s *stub) write(w wire.Write) (err error) {
 	case s.isBatching:
 		s.batch = append(s.batch, w)
 	case w.Type == wire.PutState:
-		_, err = s.request(w.Type, wire.PutRequest{Key: w.Key, Value: w.Value, Collection: w.Collection})
+		_, err = s.request(w.Type, wire.Write{Key: w.Key, Value: w.Value, Collection: w.Collection})
 	default:
 		_, err = s.request(w.Type, wire.KeyRequest{Key: w.Key, Collection: w.Collection})
 	}

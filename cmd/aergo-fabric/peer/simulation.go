@@ -137,7 +137,7 @@ func (s *simulation) getMultiple(ctx context.Context, r wire.KeysRequest) ([]byt
 	return wire.Marshal(response), nil
 }
 
-func (s *simulation) put(_ context.Context, r wire.PutRequest) ([]byte, error) {
+func (s *simulation) put(_ context.Context, r wire.Write) ([]byte, error) {
 	if r.Collection != "" {
 		return nil, errPrivateData
 	}
@@ -152,14 +152,14 @@ func (s *simulation) put(_ context.Context, r wire.PutRequest) ([]byte, error) {
 }
 
 func (s *simulation) delete(ctx context.Context, r wire.KeyRequest) ([]byte, error) {
-	return s.put(ctx, wire.PutRequest{Key: r.Key, Collection: r.Collection})
+	return s.put(ctx, wire.Write{Key: r.Key, Collection: r.Collection})
 }
 
 func (s *simulation) writeBatch(ctx context.Context, r wire.BatchRequest) (_ []byte, err error) {
 	for _, w := range r.Writes {
 		switch w.Type {
 		case wire.PutState:
-			_, err = s.put(ctx, wire.PutRequest{Key: w.Key, Value: w.Value, Collection: w.Collection})
+			_, err = s.put(ctx, w)
 		case wire.DeleteState:
 			_, err = s.delete(ctx, wire.KeyRequest{Key: w.Key, Collection: w.Collection})
 		default:

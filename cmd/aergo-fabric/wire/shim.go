@@ -54,13 +54,6 @@ type KeyRequest struct {
 	Collection string `pb:"2"`
 }
 
-// PutRequest asks to write a key.
-type PutRequest struct {
-	Key        string `pb:"1"`
-	Value      []byte `pb:"2"`
-	Collection string `pb:"3"`
-}
-
 // KeysRequest asks to read several keys.
 type KeysRequest struct {
 	Keys       []string `pb:"1"`
@@ -77,8 +70,8 @@ type BatchRequest struct {
 	Writes []Write `pb:"1"`
 }
 
-// Write is one write in a [BatchRequest]. Its field Type holds the type of the message that would carry this
-// write if it were sent by itself.
+// Write asks to write a key. Type is set only in a [BatchRequest], and holds the type of the
+// message that would carry this write if it were sent by itself.
 type Write struct {
 	Key        string      `pb:"1"`
 	Value      []byte      `pb:"2"`
