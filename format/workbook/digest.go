@@ -38,7 +38,7 @@ type sheetTopic struct{ sheet, topic string }
 type Extent struct {
 	*Patch
 	Marks map[int]string // the mark of each row's key, by row number
-	Below int            // the first non-empty row below the table
+	Below int            // the first non-empty row below the table, or 0
 
 	gap  *Gap
 	rows map[string]int // row numbers by key, built by RowOf
@@ -117,12 +117,12 @@ func NewDigester(sheets []Sheet, ignored string) *Digester {
 // AddTable registers a table. All tables must be registered before any property of the workbook is added to
 // the digest.
 func (d *Digester) AddTable(g *Gap, p *Patch) *Extent {
-	t := &Extent{Patch: p, Marks: map[int]string{}, Below: p.Last + 1, gap: g}
+	t := &Extent{Patch: p, Marks: map[int]string{}, gap: g}
 	for i, row := range g.Rows {
 		t.Marks[row] = g.Marks[i]
 	}
 	d.tables = append(d.tables, t)
-	d.ranges.Tables = append(d.ranges.Tables, TableRows{g.Header, g.Rows, g.Marks, p.SheetName})
+	d.ranges.Tables = append(d.ranges.Tables, TableRows{Header: g.Header, Rows: g.Rows, Marks: g.Marks, Sheet: p.SheetName})
 	return t
 }
 
@@ -190,7 +190,7 @@ func (d *Digester) Ref(r formula.Ref, on string, row int) string {
 	case r.Top.N <= t.Last:
 		return fmt.Sprintf(`"%d,row %s"`, r.Left.N, t.Marks[r.Top.N])
 	}
-	return fmt.Sprintf(`"%d,below %d"`, r.Left.N, max(r.Top.N-t.Below, -1))
+	return fmt.Sprintf(`"%d,below %d"`, r.Left.N, max(r.Top.N-cmp.Or(t.Below, t.Last+1), -1))
 }
 
 // isCopied reports whether a reference in a table's row is of the kind that is copied down a column. On the
@@ -250,7 +250,8 @@ func (d *Digester) Form(program string) Form {
 	f := Form{Sheets: d.sheets, Details: d.details, Program: program, facts: d.facts, keys: map[Address]int{}, headers: map[string]Header{}}
 	f.ranges, f.exact, f.loose, f.unshared = d.ranges, d.exact, d.loose, d.unshared
 	f.usual, f.places = d.usual, d.places
-	for _, t := range d.tables {
+	for i, t := range d.tables {
+		f.ranges.Tables[i].Below = t.Below
 		f.TableSheets = append(f.TableSheets, t.SheetName)
 		f.headers[t.SheetName] = Header{t.Header, t.Names}
 		for row, key := range t.gap.keys {

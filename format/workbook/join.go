@@ -101,6 +101,9 @@ func (j *joiner) joinWorkbooks(given []string) bool {
 	}
 	isAlike := j.describeForm(j.keeper).isAlike(j.describeForm(j.donor)) // as when a program has tidied both in the same way
 	tables := slices.Sorted(maps.Keys(j.donor.tables))
+	if slices.ContainsFunc(tables, j.losesGaps) {
+		return false
+	}
 	if isAlike {
 		tables = nil
 	}
@@ -116,6 +119,15 @@ func (j *joiner) joinWorkbooks(given []string) bool {
 		return false
 	}
 	return !slices.ContainsFunc(tables, func(id string) bool { return !j.copyCells(id) })
+}
+
+// losesGaps reports whether the donor has inserted or deleted empty rows in a table, unlike the keeper. A
+// join moves no row.
+func (j *joiner) losesGaps(id string) bool {
+	differs := func(s *storedForm) bool {
+		return s.tables[id] != nil && !j.donor.tables[id].place.keepsGapsOf(&s.tables[id].place)
+	}
+	return differs(j.base) && differs(j.keeper)
 }
 
 // edited returns s after a change to its workbook and its index, or nil if that fails.

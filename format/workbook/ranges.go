@@ -22,12 +22,13 @@ type Ranges struct {
 	cells map[string]string // the address for each key of Cells
 }
 
-// TableRows says where the rows of a table are. The fields are as in [Gap].
+// TableRows says where the rows of a table are. The fields are as in [Gap] and [Extent].
 type TableRows struct {
 	Header int
 	Rows   []int
 	Marks  []string
 	Sheet  string
+	Below  int `json:",omitempty"`
 }
 
 // RowSpan is the rows of a range on the sheet of a table, which is an index in Ranges.Tables.
@@ -134,7 +135,8 @@ func (s *Snapshot) rangeChanges(before *Snapshot) (words []string) {
 		}
 	}
 	for i := range rows {
-		if !s.Ranges.Tables[i].hasSpacingOf(&before.Ranges.Tables[i], &rows[i]) {
+		now, old := &s.Ranges.Tables[i], &before.Ranges.Tables[i]
+		if !now.hasSpacingOf(old, &rows[i]) || !now.keepsGapsOf(old) {
 			words = append(words, "changed gaps between the rows on sheet "+s.form.TableSheets[i])
 		}
 	}
@@ -154,4 +156,24 @@ func (t *TableRows) hasSpacingOf(old *TableRows, c *commonLines) bool {
 		}
 	}
 	return true
+}
+
+// keepsGapsOf reports whether no empty row has been inserted or deleted since old, down to the totals or
+// notes below the table. A new row may fill an empty one, and a cleared row leaves one.
+func (t *TableRows) keepsGapsOf(old *TableRows) bool {
+	was, now := slices.Insert(old.rowsAlsoIn(t), 0, old.Header), slices.Insert(t.rowsAlsoIn(old), 0, t.Header)
+	if old.Below > 0 && t.Below > 0 {
+		was, now = append(was, old.Below), append(now, t.Below)
+	}
+	for i := 1; i < len(now) && len(now) == len(was); i++ {
+		growth := now[i] - now[i-1] - (was[i] - was[i-1])
+		if growth > t.countBetween(now[i-1], now[i]) || -growth > old.countBetween(was[i-1], was[i]) {
+			return false
+		}
+	}
+	return true
+}
+
+func (t *TableRows) countBetween(above, below int) int {
+	return sort.SearchInts(t.Rows, below) - sort.SearchInts(t.Rows, above+1)
 }

@@ -30,6 +30,7 @@ type formTable struct {
 	rows    map[string]int  // by mark
 	usual   map[Address]int // cache of findUsualRow
 	native  int             // the number of native tables on its sheet
+	place   TableRows
 }
 
 func (t *formTable) last() int {
@@ -70,10 +71,14 @@ func (f Format) readStoredForm(data []byte) (*storedForm, error) {
 			return nil, err
 		}
 		t := &formTable{Gap: g, names: map[int]string{}, columns: map[string]int{}, rows: map[string]int{}, usual: map[Address]int{}}
-		t.native = len(b.Sheets()[sheet].Tables)
+		t.native, t.place = len(b.Sheets()[sheet].Tables), TableRows{Header: g.Header, Rows: g.Rows, Marks: g.Marks}
+		columns := slices.Collect(maps.Values(g.Columns))
 		for _, c := range v.cells[g.Sheet] {
 			if c.row == g.Header {
 				t.names[c.column], t.columns[c.text] = c.text, c.column
+			}
+			if c.row > t.last() && slices.Contains(columns, c.column) {
+				t.place.Below = min(c.row, cmp.Or(t.place.Below, c.row))
 			}
 		}
 		for i, mark := range g.Marks {
