@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/branch/conflicts"
 	"aergo/merge/lineage"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -18,6 +19,7 @@ import (
 type equalRow struct {
 	*openRow               // only its keys
 	old, now []value.Field // the numbers at the merge base, and on both sides
+	work     lineage.Work  // what is in effect on a side
 }
 
 // noteEqualChanges adds the table's rows with equal changes to f.equal.
@@ -50,12 +52,21 @@ func (f *rowFollower) noteEqualChanges(r *rowVersions) {
 		}
 	}
 	if row.old != nil {
+		isAbsent := func(o lineage.Operation) bool {
+			return !past.Has(f.heads[0].ID, o.Tx) && !past.Has(f.heads[1].ID, o.Tx)
+		}
+		row.work = slices.DeleteFunc(work, isAbsent)
 		f.equal = append(f.equal, row)
 	}
 }
 
-// askAboutEqualChanges stages the changes of k.equal on top of head, and returns the new head.
+// askAboutEqualChanges stages the changes of k.equal on top of head, and returns the new head. It skips a
+// change that waits with its transaction: an answer would apply it without the rest.
 func (k keySetter) askAboutEqualChanges(head branch.Block) (branch.Block, error) {
+	records, err := conflicts.Open(k.ctx, k.ledger.State(head))
+	if err != nil {
+		return head, err
+	}
 	var neutral, change []table.Spec
 	for _, r := range k.equal {
 		followMoves([]*openRow{r.openRow}, r.of, k.moves[r.of.table].moves, true)
@@ -64,17 +75,21 @@ func (k keySetter) askAboutEqualChanges(head branch.Block) (branch.Block, error)
 			return head, err
 		}
 		for i, now := range r.now {
-			if shown, _ := table.Lookup(merged, now.Name); value.Equal(shown, now.Enc) {
+			waits := func(o lineage.Operation) bool { return o.Op.ValueOf(now.Name) != nil && records.Status(o.Tx).IsAbsent }
+			if shown, _ := table.Lookup(merged, now.Name); value.Equal(shown, now.Enc) && !slices.ContainsFunc(r.work, waits) {
 				neutral = append(neutral, r.of.newSpec(table.Put, r.newKey, r.old[i:i+1]))
 				change = append(change, r.of.newSpec(table.Put, r.newKey, r.now[i:i+1]))
 			}
 		}
 	}
+	if err := records.Err(); err != nil {
+		return head, err
+	}
 	if change == nil {
 		return head, nil
 	}
 	k.takenKeys = nil // these rows are back, and their changes may wait
-	head, err := k.mergeForks(head, neutral, [][]table.Spec{change, change})
+	head, err = k.mergeForks(head, neutral, [][]table.Spec{change, change})
 	if err != nil {
 		return head, k.blameMove(k.equal[0].of, true, err)
 	}
