@@ -182,6 +182,7 @@ func (r *round) mergeWithCorrections(ctx context.Context, all []correction) (out
 func (m *job) makeRoom(ctx context.Context) (heads [2]branch.Block, err error) {
 	k := keySetter{job: *m, ctx: ctx, writtenMillis: m.roomMillis}
 	heads = [...]branch.Block{m.plan.Target, m.plan.Source}
+	var rooms [2][][]execution.Effect // the corrections share no table, so one block a side will do
 	for _, c := range m.corrections {
 		if c.findRoom == nil {
 			continue
@@ -190,10 +191,11 @@ func (m *job) makeRoom(ctx context.Context) (heads [2]branch.Block, err error) {
 		if err != nil {
 			return heads, err
 		}
-		for side, on := range [...]object.Hash{m.target.ID, m.plan.Source.Branch} {
-			if heads[side], err = k.writeEffects(on, heads[side], room[side], "Make room for a migration"); err != nil {
-				return heads, err
-			}
+		rooms[0], rooms[1] = append(rooms[0], room[0]...), append(rooms[1], room[1]...)
+	}
+	for side, on := range [...]object.Hash{m.target.ID, m.plan.Source.Branch} {
+		if heads[side], err = k.writeEffects(on, heads[side], rooms[side], "Make room for a migration"); err != nil {
+			return heads, err
 		}
 	}
 
