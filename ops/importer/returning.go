@@ -64,6 +64,9 @@ type Base struct {
 	IsClaimed bool
 	// LosesRows is set if the file lacks rows of the version. It is known only with Returning.MayBeList.
 	LosesRows bool
+	// IsAlike is set if the file has at least half of the version's values, in the columns that both have.
+	// Keys do not count, since many tables have 1, 2 and 3. It too is known only with Returning.MayBeList.
+	IsAlike bool
 }
 
 // Bases are the versions that a file may come from.
@@ -177,14 +180,15 @@ func (s *baseSearch) search(ctx context.Context) (out Bases, _ error) {
 	return out, err
 }
 
-// fits reports whether the file can be a copy of a version, and sets b.LosesRows. A file with the version's
-// name may have lost one column.
+// fits reports whether the file can be a copy of a version, and completes b. A file with the version's name
+// may have lost one column.
 func (s *baseSearch) fits(ctx context.Context, c copies.Candidate, b *Base) (bool, error) {
 	edits, err := s.allEdits(ctx, c.Behind)
 	if err != nil {
 		return false, err
 	}
-	added, _, removed := c.Behind.Then(edits).Count()
+	edits = c.Behind.Then(edits)
+	added, _, removed := edits.Count()
 	b.LosesRows = removed > 0
 	if c.HasStamp {
 		return true, nil
@@ -197,14 +201,18 @@ func (s *baseSearch) fits(ctx context.Context, c copies.Candidate, b *Base) (boo
 	if schema == nil {
 		return false, nil
 	}
-	lacking, inFile, now := 0, s.file.Names.Reversed(), change.NamesIn(s.table.Schema)
+	lacking, shared, inFile, now := 0, change.Names{}, s.file.Names.Reversed(), change.NamesIn(s.table.Schema)
 	for field := range change.NamesIn(schema) {
 		if name := now[field]; name != "" && inFile[name] == "" && !slices.Contains(s.table.Schema.Key, name) {
 			lacking++
+		} else if inFile[name] != "" {
+			shared[name] = name
 		}
 	}
 	lacking -= len(s.file.UnknownTo(s.table.Schema)) // these may be the same columns under other names
 	had := s.file.Rows.Len() - int(added) + int(removed)
+	changed := len(edits.Named(shared).Cells()) - int(added+removed)
+	b.IsAlike = 2*(changed+int(removed)*len(shared)) <= had*len(shared)
 	return (lacking <= 0 || lacking == 1 && b.IsClaimed) && CheckMostRows(s.file.Data, int(removed), had) == nil, nil
 }
 

@@ -28,6 +28,7 @@ type uploadAnswer struct {
 	Conflicts   []uploadClash
 	PutsBack    []uploadClash `json:"puts_back"`
 	Question    struct{ Text, Yes, No string }
+	Fits        string
 	Error       struct{ Code, Message string }
 }
 
@@ -374,6 +375,28 @@ func TestARenamedFileIsFoundDespiteIrregularHeadings(t *testing.T) {
 		ann.signIn(ann.server.URL()).mustUpload("name=lab.xlsx", book)
 		if answer := ann.preview("base=detect&name=friday.xlsx", editBook(t, book, "Lab set B2 0")); answer.Table != "lab" {
 			t.Errorf("with %s, the file is for table %s", headings, answer.Table)
+		}
+	}
+}
+
+func TestAFileWithAnotherNameIsNoCopyOfATableWithOtherValues(t *testing.T) {
+	t.Parallel()
+	ann, _ := newTeam(t)
+	ann.signIn(ann.server.URL())
+	ann.mustUpload("name=customers.csv", asCSV("id,name,town 1,Ida,Oslo 2,Jon,Bern"))
+	ann.mustUpload("name=products.csv", asCSV("id,name,price,stock,shelf 1,Tea,4,20,A 2,Rice,3,30,B"))
+	ann.mustUpload("name=suppliers.csv", asCSV("id,name,town 1,Acme,Oslo 2,Bolt,Rome"))
+
+	for lines, want := range map[string][2]string{
+		"id,name,price 2,Rice,5 4,Oil,7":       {"mailed", "products"},
+		"id,name,price 1,Tea,4 2,Rice,5":       {"mailed", "products"},
+		"id,name,town 1,Acme,Oslo 2,Bolt,Pisa": {"suppliers", ""},
+		"id,name,town 1,Ida,Kiel 2,Jon,Pisa":   {"customers", ""},
+		"id,name,city 1,Ida,Oslo 2,Jon,Bern":   {"customers", ""},
+	} {
+		answer := ann.preview("base=detect&name=mailed.csv", asCSV(lines))
+		if got := [2]string{answer.Table, answer.Fits}; got != want {
+			t.Errorf("%s: the table and the one that fits are %q, want %q", lines, got, want)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"aergo/format/docversion"
 	"aergo/ops/display"
+	"aergo/ops/importer"
 	"aergo/ops/importer/change"
 	"aergo/ops/importer/copies"
 	"aergo/repo"
@@ -245,7 +246,7 @@ func (j *uploadJob) findRenamedCopy(api repo.API) error {
 		if err != nil {
 			return err
 		}
-		if slices.ContainsFunc(bases.All, isHandedOut) {
+		if slices.ContainsFunc(bases.All, func(b importer.Base) bool { return b.IsClaimed || isHandedOut(b) && b.IsAlike }) {
 			j.plan = p
 			j.out.describePlan(p)
 			return refusal
