@@ -153,7 +153,10 @@ func (w *secondWeek) settleUpload() {
 
 func (w *secondWeek) uploadOldCopy() {
 	w.upload(w.li, w.old)
-	w.look(w.li, "first-upload", "Choose which of them it is", "The file changes no row")
+	w.look(w.li, "first-upload", "Was lab.xlsx edited before", "so it may be an old copy")
+	w.li.waitFor(`$("[name=commit]").disabled`, "true")
+	w.li.chooseBase("ann's upload")
+	w.look(w.li, "unedited-copy", "The file changes no row")
 	w.li.chooseBase("My upload")
 	w.look(w.li, "old-copy", "would take back 3 changes by 李明, ann", "from “8” back to “10”")
 }
@@ -261,9 +264,7 @@ func (w *secondWeek) passDownloadOn() {
 
 	editInLibreOffice(w.t, passed, "Lab set B3 E")
 	w.upload(w.li, passed)
-	w.look(w.li, "whose-copy", "Choose which of them it is")
-	w.li.waitFor(`$("[name=commit]").disabled`, "true")
-	w.li.chooseBase("ann's copy")
+	w.li.waitFor(`$("[name=base]").selectedOptions[0].text.startsWith("ann's copy")`, "true") // by its stamp
 	w.look(w.li, "colleagues-copy", "0 rows added, 1 changed")
 	w.li.activate("[name=commit]")
 	w.li.waitForRow(0, "Acetone|A|Solid|4")
