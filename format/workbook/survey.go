@@ -36,6 +36,13 @@ type Survey struct {
 	Extras []string
 
 	hasLinks bool
+	names    []string // the hidden names that hold constants
+}
+
+// A NameHider is a [Book] whose defined names can be hidden.
+type NameHider interface {
+	// HiddenNames is like [Book.DefinedNames], without the names that spreadsheets maintain themselves.
+	HiddenNames() map[string][]string
 }
 
 // Survey opens a workbook, and reads none of its cells yet.
@@ -61,15 +68,26 @@ func (f Format) Survey(file []byte) (*Survey, error) {
 			s.Extras = append(s.Extras, extra[1])
 		}
 	}
+	if hider, ok := b.(NameHider); ok {
+		pattern := refPattern()
+		for name, texts := range hider.HiddenNames() {
+			if strings.ContainsAny(withoutRefs(strings.Join(texts, ","), pattern), `"0123456789`) { // a reference reveals nothing
+				s.names = append(s.names, name)
+			}
+		}
+	}
 	return s, nil
 }
 
-// FindHidden lists the hidden content of a workbook. old is an earlier version, or empty. A sheet is old if
-// it was hidden there too. A row or column is old if its content was there, hidden or not, since people hide
-// and filter these all day.
+// FindHidden lists the hidden content of a workbook. old is an earlier version, or empty. A sheet or a name
+// is old if it was hidden there too. A row or column is old if its content was there, hidden or not, since
+// people hide and filter these all day.
 func (s *Survey) FindHidden(old *Survey) (all []HiddenPart, _ error) {
 	if s.hasLinks {
 		all = append(all, HiddenPart{Name: "copies of cells from other workbooks", IsOld: old.hasLinks})
+	}
+	for _, name := range slices.Sorted(slices.Values(s.names)) {
+		all = append(all, HiddenPart{Name: fmt.Sprintf("the hidden name %q", name), IsOld: slices.Contains(old.names, name)})
 	}
 	earlier := map[string]*Sheet{}
 	for i := range old.Sheets {
