@@ -31,7 +31,6 @@ type Pool struct {
 	gate     Gate
 	tree     atomic.Pointer[directorytree.Tree] // see SetTree
 	solvent  solventAuthors
-	rowLocks atomic.Pointer[RowLocks]
 	settled  wake.Signal // raised whenever the outcome of a submission is known
 
 	token chan struct{} // its holder may use turn; see turn.go

@@ -4,39 +4,18 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
-	"time"
 
 	"aergo/branch"
-	"aergo/internal/hint"
 	"aergo/ops/plumbing"
-	"aergo/repo/lock"
 	"aergo/repo/ref"
 	"aergo/repo/state"
 	"aergo/table/execution"
 )
 
-// RowLocks waits until no database client has a lock on the rows of a branch with the given state keys. No
-// client gets one until release is called.
-type RowLocks func(ctx context.Context, name ref.Name, keys [][]byte) (release func(), err error)
-
-// rowLockWait limits how long a submission waits for a client, which may itself be waiting for the
-// submission.
-const rowLockWait = 10 * time.Second
-
-var errRowLocked = hint.With(fmt.Errorf("a row is %w: a Postgres client has it in an open transaction", lock.ErrBusy),
-	"nothing was submitted; submit it again when that transaction has ended")
-
-// SetRowLocks makes all later submissions take the locks of the rows that they write.
-func (p *Pool) SetRowLocks(locks RowLocks) { p.rowLocks.Store(&locks) }
-
-// HasRowLocks reports whether SetRowLocks was called.
-func (p *Pool) HasRowLocks() bool { return p.rowLocks.Load() != nil }
-
 // LockRows takes the locks of the rows that a submission writes, for a call of SubmitLocked.
 func LockRows(ctx context.Context, r *plumbing.Repository, s Submission) (release func(), err error) {
-	locks := Of(r).rowLocks.Load()
+	locks := r.RowLocks()
 	if locks == nil {
 		return func() {}, nil
 	}
@@ -44,12 +23,7 @@ func LockRows(ctx context.Context, r *plumbing.Repository, s Submission) (releas
 	if err != nil {
 		return func() {}, nil //nolint:nilerr // SubmitLocked refuses it with a better error
 	}
-	limited, cancel := context.WithTimeout(ctx, rowLockWait)
-	defer cancel()
-	if release, err = (*locks)(limited, s.Branch, keys); errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-		return nil, errRowLocked
-	}
-	return release, err
+	return locks(ctx, s.Branch, keys, plumbing.RowLockWait)
 }
 
 // listWrittenRows returns the state keys of the rows that a submission declares to write.

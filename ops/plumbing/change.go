@@ -87,13 +87,17 @@ type PoolEdit struct {
 
 // Update takes the repository lock, calls fn to prepare a change, and applies it. The change is recorded in
 // the operation log under the name op, such as "commit". If Update fails, nothing has changed.
+//
+// If the change meets a row that a Postgres client has locked, Update waits and calls fn again.
 func (r *Repository) Update(ctx context.Context, op string, fn func(c *Change) error) error {
-	unlock, err := r.Acquire(ctx)
-	if err != nil {
-		return err
-	}
-	defer unlock()
-	return (&Change{Repo: r}).commit(ctx, changeLock, op, fn)
+	return r.RespectRowLocks(ctx, op, fn, func(fn func(*Change) error) error {
+		unlock, err := r.Acquire(ctx)
+		if err != nil {
+			return err
+		}
+		defer unlock()
+		return (&Change{Repo: r}).commit(ctx, changeLock, op, fn)
+	})
 }
 
 // UpdateLocked is like Update, but the caller holds the lock.

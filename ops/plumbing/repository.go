@@ -70,6 +70,7 @@ type sharedState struct {
 
 	expectsGaps atomic.Bool // see Change.ExpectGaps
 
+	rowLocks   atomic.Value              // see SetRowLocks
 	clients    atomic.Pointer[clientRun] // may be nil
 	leavesRuns atomic.Bool               // this process has failed to end a run, and so does not wait for that
 

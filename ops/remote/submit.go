@@ -102,7 +102,7 @@ func signUnderLocks(
 ) (s mempool.Submission, out mempool.SubmittedLines, release func(), err error) {
 	release = func() {}
 	var lines bytes.Buffer
-	locks := req.Remote == "" && !req.Hold && mempool.Of(r).HasRowLocks()
+	locks := req.Remote == "" && !req.Hold && r.RowLocks() != nil
 	if locks {
 		in = io.TeeReader(in, &lines)
 	}

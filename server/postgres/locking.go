@@ -4,17 +4,21 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
+	"aergo/ops/plumbing"
+	"aergo/repo/ref"
 	"aergo/server/postgres/command"
+	"aergo/server/postgres/database"
 	"aergo/server/postgres/locks"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtable"
 	"aergo/sql/sqledit"
 )
 
-// Locks never decide whether a commit is correct: a commit always checks its rows, since commands and other
-// servers do not see these locks. Locks only serialize connections and submissions, so that the check finds
-// no conflict. This file has those that a client asks for, and readcommitted.go those that a statement takes.
+// Locks never decide whether a commit is correct: a commit always checks its rows, since other processes do
+// not see these locks. Locks only serialize connections and other writers, so that the check finds no
+// conflict. This file has those that a client asks for, and readcommitted.go those that a statement takes.
 
 const (
 	// maxLocks limits the locks that a connection can hold.
@@ -199,22 +203,26 @@ func (s *session) lockWrittenRows(ctx context.Context) error {
 	return err
 }
 
-// lockSubmittedRows implements database.Database.LockRows. Submissions share a lock, and queue behind the
-// connections that wait for it.
-func (v *Server) lockSubmittedRows(ctx context.Context, scope string, keys [][]byte) (release func(), err error) {
-	owner := locks.Owner(v.submissions.Add(1) | (maxSessionID + 1))
-	all := make([]locks.Request, len(keys))
-	for i, key := range keys {
-		all[i] = locks.Request{Name: lockNameIn(scope, rowLock, string(key)), Mode: locks.Commit, Queues: true}
+// rowLocksOf returns the locks of a repository's rows for the writers that are not connections. These share a
+// lock, and queue behind the connections that wait for it.
+func (v *Server) rowLocksOf(repository string) plumbing.RowLocks {
+	return func(ctx context.Context, name ref.Name, keys [][]byte, patience time.Duration) (func(), error) {
+		ctx, cancel := context.WithTimeoutCause(ctx, patience, plumbing.ErrRowLocked)
+		defer cancel()
+		owner, scope := locks.Owner(v.submissions.Add(1)|(maxSessionID+1)), database.ScopeOf(repository, name)
+		all := make([]locks.Request, len(keys))
+		for i, key := range keys {
+			all[i] = locks.Request{Name: lockNameIn(scope, rowLock, string(key)), Mode: locks.Commit, Queues: true}
+		}
+		if err := v.locks.AcquireAll(ctx, owner, all); err != nil {
+			return nil, err
+		}
+		if err := v.writes.AwaitQueued(ctx, scope, keys); err != nil {
+			v.locks.ReleaseAll(owner, all)
+			return nil, err
+		}
+		return func() { v.locks.ReleaseAll(owner, all) }, nil
 	}
-	if err := v.locks.AcquireAll(ctx, owner, all); err != nil {
-		return nil, err
-	}
-	if err := v.writes.AwaitQueued(ctx, scope, keys); err != nil {
-		v.locks.ReleaseAll(owner, all)
-		return nil, err
-	}
-	return func() { v.locks.ReleaseAll(owner, all) }, nil
 }
 
 // advance moves a transaction that has read nothing yet to the newest state of the branch.

@@ -82,7 +82,7 @@ func (s *session) logIn(end context.CancelCauseFunc) error {
 	if s.db, err = s.server.opts.Connect(s.ctx, login); err != nil {
 		return err
 	}
-	s.db.Log, s.db.LockRows = &s.server.writes, s.server.lockSubmittedRows
+	s.db.Log, s.db.LocksOf = &s.server.writes, s.server.rowLocksOf
 	s.db.Reserve = s.reserveQuery
 	_, _ = rand.Read(s.secret[:]) // rand.Read never fails
 	if err := s.server.register(s); err != nil {

@@ -13,6 +13,7 @@ import (
 
 	"aergo/internal/problem"
 	"aergo/ops/edit"
+	"aergo/ops/plumbing"
 	"aergo/ops/spill"
 	"aergo/repo"
 	"aergo/repo/ref"
@@ -77,8 +78,8 @@ type Database struct {
 	Node   Node // used only if a network runs the repository; may be nil
 	// Log is shared by all connections of a server. If it is nil, the connection has its own.
 	Log *WriteLog
-	// LockRows, unless nil, takes the locks of rows in a scope for a submission; see mempool.RowLocks.
-	LockRows func(ctx context.Context, scope string, keys [][]byte) (release func(), err error)
+	// LocksOf, unless nil, returns the server's row locks of a repository, for its other writers.
+	LocksOf func(repository string) plumbing.RowLocks
 	// IsOwn is set if the user owns the repository. Such a user also sees uncommitted changes, the states
 	// before earlier operations, and remote branches.
 	IsOwn bool
@@ -199,8 +200,10 @@ func (t *Transaction) begin(ctx context.Context) (err error) {
 	if db.Revision == "" {
 		t.branch = cmp.Or(db.Branch, db.checkout.Branch)
 	}
-	t.scope = scopeOf(db.Repository, t.branch)
-	t.bindSubmissions()
+	t.scope = ScopeOf(db.Repository, t.branch)
+	if db.LocksOf != nil && !db.IsOwn { // a daemon's other writers take the same locks
+		t.repo.Inside().SetRowLocks(db.LocksOf(db.Repository))
+	}
 
 	t.hasPool = db.IsOwn && t.branch != "" && (db.IsPinned || db.IsSwitched() || t.branch == db.checkout.Branch)
 	if t.branch != "" { // the connection works there as if it were checked out
@@ -332,7 +335,8 @@ func (t *Transaction) Follow(to Version, isWritten func(key []byte) bool) error 
 // Scope returns a name for the transaction's branch that is unique across repositories.
 func (t *Transaction) Scope() string { return t.scope }
 
-func scopeOf(repository string, branch ref.Name) string { return repository + "@" + string(branch) }
+// ScopeOf returns the Scope of the transactions on a branch.
+func ScopeOf(repository string, branch ref.Name) string { return repository + "@" + string(branch) }
 
 // IsWrittenSince reports whether another transaction of the server has written any row in keys since this
 // transaction read its state. If that one is queued, Newest looks ahead from now on.
@@ -357,7 +361,7 @@ func (t *Transaction) MayRead(ctx context.Context) error {
 // the reason.
 func (t *Transaction) MayWrite(ctx context.Context) error {
 	if t.branch == "" {
-		return ReadOnlyError("connect to "+t.db.Repository+"/BRANCH", "a revision cannot be changed")
+		return ReadOnlyError("connect to "+t.db.Repository+":BRANCH", "a revision cannot be changed")
 	}
 	if t.db.IsOwn && !t.hasPool {
 		advice := fmt.Sprintf("connect to %s:%s, or run SELECT aergo_switch('%[2]s')", t.db.Repository, t.branch)

@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/ops/edit"
 	"aergo/ops/mempool"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/lock"
 	"aergo/repo/object"
@@ -320,11 +322,11 @@ func TestSubmissionThatWaitsTooLongForARowIsBusy(t *testing.T) {
 	})
 	must.Do(t, err)
 
-	mempool.Of(s.repo.Inside()).SetRowLocks(func(_ context.Context, _ ref.Name, keys [][]byte) (func(), error) {
+	s.repo.Inside().SetRowLocks(func(_ context.Context, _ ref.Name, keys [][]byte, _ time.Duration) (func(), error) {
 		if fmt.Sprint(keys) != fmt.Sprint(written) {
 			t.Errorf("the submission locks %q, and writes %q", keys, written)
 		}
-		return nil, context.DeadlineExceeded
+		return nil, plumbing.ErrRowLocked
 	})
 	if _, err := s.repo.Submit(t.Context(), batch.Submission); !errors.Is(err, lock.ErrBusy) {
 		t.Error(err)

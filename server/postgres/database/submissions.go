@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"aergo/ops/mempool"
-	"aergo/repo/ref"
 )
 
 // A submission holds the locks of its rows only until it has its receipt, and enters a block later. So the
@@ -13,17 +12,6 @@ import (
 
 // submissionWait limits the wait for a block of submissions. After that the commit's judge decides.
 const submissionWait = 10 * time.Second
-
-// bindSubmissions makes the submissions to a served repository take the server's row locks.
-func (t *Transaction) bindSubmissions() {
-	lock, repository := t.db.LockRows, t.db.Repository
-	if lock == nil || t.db.IsOwn {
-		return
-	}
-	mempool.Of(t.repo.Inside()).SetRowLocks(func(ctx context.Context, name ref.Name, keys [][]byte) (func(), error) {
-		return lock(ctx, scopeOf(repository, name), keys)
-	})
-}
 
 // AwaitSubmissions is for a transaction that has just locked some rows. It reports whether writers that the
 // WriteLog does not know have changed any of them since its state. Newest then has their changes.
