@@ -2,6 +2,7 @@ package edit
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -212,6 +213,12 @@ func (c *tipCache) extendPool(ctx context.Context, change *plumbing.Change, out 
 		return s, nil
 	}
 
+	if s.isAcknowledged && len(l.Directory.Protections()) > 0 { // no commit could ever take it
+		b, err := r.Refs.Branch(ctx, out.Branch)
+		if err := cmp.Or(err, plumbing.CheckUnprotected(l.Directory, b)); err != nil {
+			return nil, err
+		}
+	}
 	change.Pools = append(change.Pools, plumbing.PoolEdit{Branch: out.Branch, From: t.pool, Pending: on.Pending})
 	change.AppendsOnly = true
 	if s.isAcknowledged {

@@ -367,10 +367,14 @@ func CheckoutNew(ctx context.Context, r *plumbing.Repository, name ref.Name, at 
 		if err != nil {
 			return err
 		}
-		p := plumbing.PendingIn(contents)
+		l, err := r.Ledger(ctx)
+		if err != nil {
+			return err
+		}
+		p, canCommit := plumbing.PendingIn(contents), plumbing.CheckUnprotected(l.Directory, old) == nil
 		switch {
 		case p == nil:
-		case old.Head != b.Head || isServed(r, old.Name) || p.CountAcknowledged() > 0 && isPinned(r, old.Name):
+		case old.Head != b.Head || canCommit && (isServed(r, old.Name) || p.CountAcknowledged() > 0 && isPinned(r, old.Name)):
 			out.Left = p.Count()
 		default:
 			out.Carried = p.Count()
