@@ -25,8 +25,8 @@ func (ch *change) isAddition(e *pgparse.Expr, column int, sc *scope) bool {
 	case pgparse.Case:
 		return ch.isAddingCase(e.Args, column, sc)
 	case pgparse.Operator:
-		return len(e.Args) == 2 && ((e.Text == "+" || e.Text == "-") && adds(e.Args[0]) && ch.isIndependent(e.Args[1], sc) ||
-			e.Text == "+" && adds(e.Args[1]) && ch.isIndependent(e.Args[0], sc))
+		return len(e.Args) == 2 && ((e.Text == "+" || e.Text == "-") && adds(e.Args[0]) && ch.isIndependent(e.Args[1], column, sc) ||
+			e.Text == "+" && adds(e.Args[1]) && ch.isIndependent(e.Args[0], column, sc))
 	default:
 		return false
 	}
@@ -68,8 +68,8 @@ func (ch *change) readsColumn(e *pgparse.Expr, column int, sc *scope) bool {
 }
 
 // isIndependent reports whether an expression reads neither the changed row nor a query, which may find that
-// row.
-func (ch *change) isIndependent(e *pgparse.Expr, sc *scope) bool {
+// row. As in isAddingCase, the tests of a CASE may read the row's other columns.
+func (ch *change) isIndependent(e *pgparse.Expr, column int, sc *scope) bool {
 	switch {
 	case e == nil:
 		return true
@@ -78,6 +78,14 @@ func (ch *change) isIndependent(e *pgparse.Expr, sc *scope) bool {
 	case e.Op == pgparse.Column:
 		col := ch.compiler.findColumn(e, sc).column
 		return col != nil && !slices.Contains(col.value().uses, ch.frame)
+	case e.Op == pgparse.Case:
+		for i, arg := range e.Args {
+			isResult := i > 0 && i%2 == 0 || i == len(e.Args)-1
+			if isResult && !ch.isIndependent(arg, column, sc) || ch.readsColumn(arg, column, sc) {
+				return false
+			}
+		}
+		return true
 	}
-	return !slices.ContainsFunc(e.Args, func(arg *pgparse.Expr) bool { return !ch.isIndependent(arg, sc) })
+	return !slices.ContainsFunc(e.Args, func(arg *pgparse.Expr) bool { return !ch.isIndependent(arg, column, sc) })
 }
