@@ -132,5 +132,6 @@ func DescribeSplit(whose string, s *exchange.Split) string {
 		[2]string{"leaves", optional(s.LeftCount, "row as it is", "rows as they are")},
 		[2]string{"discards", optional(s.Discarded, "later change", "")},
 		[2]string{"lets", optional(s.Waiting, "later change wait", "later changes wait")},
+		[2]string{"changes the total of", strings.Join(s.Totals, " and of ")},
 	)
 }

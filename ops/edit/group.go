@@ -57,6 +57,27 @@ func CompleteGroups(ctx context.Context, l *branch.Ledger, p *branch.PendingBatc
 	return err
 }
 
+// WithGroup returns items, or if they are a single member of a group, all of that group.
+func WithGroup(ctx context.Context, l *branch.Ledger, items []object.Selection) ([]object.Selection, error) {
+	if len(items) != 1 || items[0].Count != 1 {
+		return items, nil
+	}
+	batch, err := l.Batch(ctx, items[0].Batch)
+	if err != nil {
+		return nil, err
+	}
+	run, group := items[0], "" // the last run that begins at the member or before it
+	err = l.Transactions(ctx, batch, 0, batch.Count, func(n uint64, tx *object.Transaction, _ *object.Chunk) error {
+		if group != "" && tx.Group() == group && n == run.First+run.Count {
+			run.Count++
+		} else if n <= items[0].First {
+			run.First, run.Count, group = n, 1, tx.Group()
+		}
+		return nil
+	})
+	return []object.Selection{run}, err
+}
+
 func errPartOfGroup() error {
 	return hint.With(fmt.Errorf("%w: one uncommitted change concerns both these rows and others", ErrRefused),
 		"name no table or row, so that it stays whole")

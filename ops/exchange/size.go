@@ -59,4 +59,7 @@ type Split struct {
 	// Left lists the first of the LeftCount rows that stay as they are.
 	Left      []NamedRow
 	LeftCount uint64
+	// Totals has what the split adds to each amount that it applies in some rows and leaves in others, as in
+	// "acc.bal by 10". A transfer that was whole would have added nothing.
+	Totals []string `json:",omitempty"`
 }

@@ -30,6 +30,9 @@ func (v Service) CherryPick(ctx context.Context, name, message string) (exchange
 	return v.runOrder(ctx, "cherry-pick", cmp.Or(message, "Cherry-pick "+name),
 		object.OrderPick, func(d *decisionBuilder) ([]object.Selection, error) {
 			items, err := explain.Select(ctx, v.repo, d.ledger, name)
+			if err == nil {
+				items, err = edit.WithGroup(ctx, d.ledger, items)
+			}
 			if err != nil {
 				return nil, err
 			}

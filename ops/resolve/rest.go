@@ -95,6 +95,7 @@ type splitter struct {
 
 	replaced []originalTx
 	out      exchange.Split
+	totals   splitTotals
 
 	// These are about the present group, by state key.
 	isLeft    map[string]bool
@@ -114,6 +115,7 @@ func (s *rowResolver) split(ctx context.Context, rows map[exchange.TxID]string) 
 		return nil, err
 	}
 	p := splitter{decisionBuilder: s.decisionBuilder, reader: s.newTxReader(), names: s.schemas(ctx)}
+	p.totals = splitTotals{added: map[storedColumn][]byte{}, isLeft: map[storedColumn]bool{}}
 	if p.writer, err = s.newTxWriter(ctx); err != nil {
 		return nil, err
 	}
@@ -155,6 +157,9 @@ func (s *rowResolver) split(ctx context.Context, rows map[exchange.TxID]string) 
 		s.toApply[o.id()] = true
 	}
 	s.rest = &p.out
+	if p.out.Totals, err = p.totals.describe(p.names); err != nil {
+		return nil, err
+	}
 	_, err = s.commitInPlaceOf(ctx, p.writer.Batch, s.repairMessage(ctx, s.message, p.replaced[0]), p.replaced)
 	return unsplit, err
 }
@@ -267,7 +272,7 @@ func (p *splitter) add(w waitingTx, isLeader bool) (obstacle string, _ error) {
 	if !w.isPlainEdit() {
 		return "it is a call, a revert, a migration or a change of columns", nil
 	}
-	stale, err := p.findStaleRows(w)
+	stale, before, err := p.findStaleRows(w)
 	if err != nil {
 		return "", err
 	}
@@ -298,6 +303,13 @@ func (p *splitter) add(w waitingTx, isLeader bool) (obstacle string, _ error) {
 		}
 	}
 
+	for _, i := range w.firstOfEachRow() {
+		after, _, err := p.writer.Overlay.Row(w.ops[i].Key)
+		if err != nil {
+			return "", err
+		}
+		p.totals.add(&w.ops[i], before[i], after, isKept(w.ops[i]))
+	}
 	if len(specs) > 0 && slices.ContainsFunc(w.ops, func(op table.Op) bool { return !isKept(op) }) {
 		p.out.Transactions++
 	}
@@ -331,19 +343,20 @@ func (w waitingTx) isPlainEdit() bool {
 }
 
 // findStaleRows returns the further rows that w must leave: those that are not as its author saw them, or in
-// which it would resolve another conflict.
-func (p *splitter) findStaleRows(w waitingTx) (map[string]bool, error) {
-	stale := map[string]bool{}
+// which it would resolve another conflict. It also returns the present rows, by their first operation.
+func (p *splitter) findStaleRows(w waitingTx) (map[string]bool, map[int][]byte, error) {
+	stale, rows := map[string]bool{}, map[int][]byte{}
 	for _, i := range w.firstOfEachRow() {
 		op, key := &w.ops[i], string(w.ops[i].Key)
 		row, _, err := p.writer.Overlay.Row(op.Key)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		schema, err := p.names.Of(op.Table)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
+		rows[i] = slices.Clone(row)
 		if p.isLeft[key] || op.Code == table.Del && row == nil {
 			continue
 		}
@@ -362,7 +375,7 @@ func (p *splitter) findStaleRows(w waitingTx) (map[string]bool, error) {
 			stale[key] = true
 		}
 	}
-	return stale, nil
+	return stale, rows, nil
 }
 
 // wouldMixRows reports whether applying only some operations could attach them to somebody else's row, as

@@ -174,8 +174,8 @@ func (u *reverter) revertAll(applied []branch.TxTrace, w store.Writer, skipChang
 }
 
 func errOverwritten() error {
-	return hint.With(fmt.Errorf("revert: %w: later commits have overwritten all of its changes", plumbing.ErrNothing),
-		"nothing was reverted; to set an old value anyway, find it with aergo show COMMIT and write it with aergo put")
+	return hint.With(fmt.Errorf("revert: %w: each of its transactions has a row that has changed since", plumbing.ErrNothing),
+		"a transaction is reverted whole or not at all; see its rows with aergo show COMMIT, and correct them together with aergo sql")
 }
 
 func isRefusal(err error) bool {
@@ -374,7 +374,9 @@ func (e *ChangedError) Error() string {
 }
 
 // Hint names the way to revert the other changes.
-func (e *ChangedError) Hint() string { return "aergo revert --keep-changed REV reverts the rest" }
+func (e *ChangedError) Hint() string {
+	return "aergo revert --keep-changed REV reverts any other transactions"
+}
 
 // Is makes errors.Is(err, ErrConflict) true.
 func (e *ChangedError) Is(target error) bool { return target == edit.ErrConflict }

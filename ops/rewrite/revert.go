@@ -78,6 +78,9 @@ func revert(ctx context.Context, r *plumbing.Repository, name, message string, k
 		}
 		l, w := c.Ledger, c.Writer
 		items, err := explain.Select(ctx, r, l, name)
+		if err == nil {
+			items, err = edit.WithGroup(ctx, l, items)
+		}
 		if err != nil {
 			return err
 		}

@@ -89,9 +89,11 @@ func (a Commands) applyStash(r repo.API, ctx context.Context, n uint64) (repo.St
 	return s, err
 }
 
-// mergeStashHint says how to merge a stash that no longer applies, by way of a branch.
+// mergeStashHint says how to merge a stash that no longer applies, by way of a branch. A checkout -b would
+// bring the uncommitted changes along, which may be what the stash conflicts with.
 func mergeStashHint(s repo.Stash) string {
-	return fmt.Sprintf("to merge it, run aergo checkout -b stashed %s && aergo stash pop %d && aergo commit, switch back, and run aergo merge stashed; to discard it, run aergo stash drop %d", s.Base.Short(), s.N, s.N)
+	return fmt.Sprintf("to merge it, run aergo branch stashed %s && aergo checkout stashed && aergo stash pop %d && aergo commit -m Stash, "+
+		"switch back, and run aergo merge stashed; to discard it, run aergo stash drop %[2]d", s.Base.Short(), s.N)
 }
 
 // stashCommand returns a subcommand that applies call to one stash. done is the verb of its report.

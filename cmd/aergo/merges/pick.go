@@ -85,7 +85,7 @@ FROM, up to and including TO.
 ` + changeIDHelp + `
 
 If any affected cell has changed since, nothing is reverted. With
---keep-changed, those changes stay and the rest is reverted.`,
+--keep-changed, its whole transaction stays and the others are reverted.`,
 		Example: "  aergo revert master~2\n  aergo revert 3f2a9c1e.17 -m \"Paid twice\"\n  aergo revert 3f2a9c1e --keep-changed",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
@@ -107,7 +107,7 @@ func revert(ctx context.Context, r repo.API, what, message string, keep bool) (r
 	}
 	done, err := r.Revert(ctx, what, message)
 	if errors.Is(err, repo.ErrConflict) && !errors.Is(err, rewrite.ErrMigration) {
-		err = cli.WithHint("aergo blame TABLE KEY shows who changed it since; aergo revert --keep-changed "+what+" reverts the rest", err)
+		err = cli.WithHint("aergo blame TABLE KEY shows who changed it since; aergo revert --keep-changed "+what+" reverts any other transactions", err)
 	}
 	return repo.RevertResult{CommitResult: done}, err
 }
