@@ -18,11 +18,11 @@ type ancestor struct {
 	Height uint64
 }
 
-func (m *ancestor) size() int { return 3 }
-func (m *ancestor) append(b []byte) []byte {
-	return object.AppendUint(object.AppendHash(appendHead(b, m, numberAncestor), m.Block), m.Height)
+func (m *ancestor) fields(c *coder) {
+	c.begin(numberAncestor, 3)
+	c.hash(&m.Block)
+	c.uint(&m.Height)
 }
-func (m *ancestor) read(r *object.Reader) { m.Block, m.Height = r.Hash(), r.Uint() }
 
 // Ancestor returns the ancestor of block at the given height, following parent links. The server's answer is
 // not verified.

@@ -6,7 +6,6 @@ import (
 
 	"aergo/consensus/lightclient"
 	"aergo/repo"
-	"aergo/repo/object"
 )
 
 // attest is the message that requests the finality proof of the network that runs a repository. It is
@@ -20,20 +19,16 @@ type attestReply struct {
 	Then     lightclient.Consistency
 }
 
-func (m *attest) size() int { return 3 }
-func (m *attest) append(b []byte) []byte {
-	return object.AppendUint(object.AppendUint(appendHead(b, m, numberAttest), m.Changes), m.Size)
-}
-func (m *attest) read(r *object.Reader) { m.Changes, m.Size = r.Uint(), r.Uint() }
-
-func (m *attestReply) size() int { return 3 }
-func (m *attestReply) append(b []byte) []byte {
-	return m.Then.Append(object.AppendBytes(appendHead(b, m, numberAttested), m.Finality))
+func (m *attest) fields(c *coder) {
+	c.begin(numberAttest, 3)
+	c.uint(&m.Changes)
+	c.uint(&m.Size)
 }
 
-func (m *attestReply) read(r *object.Reader) {
-	m.Finality = append([]byte(nil), r.Bytes(lightclient.MaxFinalityBytes)...)
-	m.Then = lightclient.ReadConsistency(r)
+func (m *attestReply) fields(c *coder) {
+	c.begin(numberAttested, 3)
+	c.bytes(&m.Finality, lightclient.MaxFinalityBytes)
+	c.item(&m.Then, func(b []byte, then lightclient.Consistency) []byte { return then.Append(b) }, lightclient.ReadConsistency)
 }
 
 // Attest implements repo.Attester.

@@ -325,7 +325,7 @@ func (c *Client) Merge(ctx context.Context, from repo.Source, req repo.RemoteMer
 func (c *Client) Forward(ctx context.Context, from repo.Source, req repo.RemoteMerge, by *Warrant) (repo.RemoteMergeResult, error) {
 	m := &merge{RemoteMerge: req}
 	_, _ = rand.Read(m.Nonce[:]) // rand.Read never fails
-	if size := len(m.append(nil)); size > c.opts.limits.requestBytes {
+	if size := len(appendMessage(nil, m)); size > c.opts.limits.requestBytes {
 		return repo.RemoteMergeResult{}, fmt.Errorf("%w: %d tags at once", ErrTooLarge, len(req.Tags))
 	}
 	var out *mergeReply

@@ -2,7 +2,6 @@ package transfer
 
 import (
 	"context"
-	"slices"
 
 	"aergo/ops/mempool"
 	"aergo/repo"
@@ -20,16 +19,12 @@ type Committer interface {
 // submitReply.
 type commit struct{ mempool.WholeBatch }
 
-func (m *commit) size() int { return 5 }
-func (m *commit) append(b []byte) []byte {
-	b = object.AppendText(appendHead(b, m, numberCommit), string(m.Branch))
-	return object.AppendUint(object.AppendBytes(object.AppendBytes(b, m.Batch), m.Seal), m.LastHeight)
-}
-
-func (m *commit) read(r *object.Reader) {
-	m.Branch = readName(r)
-	m.Batch, m.Seal = slices.Clone(r.Bytes(object.MaxSizeBytes)), slices.Clone(r.Bytes(object.SealSize))
-	m.LastHeight = r.Uint()
+func (m *commit) fields(c *coder) {
+	c.begin(numberCommit, 5)
+	c.name(&m.Branch)
+	c.bytes(&m.Batch, object.MaxSizeBytes)
+	c.bytes(&m.Seal, object.SealSize)
+	c.uint(&m.LastHeight)
 }
 
 // Commit implements Committer.

@@ -32,27 +32,23 @@ type Origin struct{ repo.Remote }
 // createReply reports whether the repository was created.
 type createReply struct{ Failed refusal } // Code is empty on success
 
-func (m *create) size() int { return 4 }
-func (m *create) append(b []byte) []byte {
-	b = object.AppendText(object.AppendUint(appendHead(b, m, numberCreate), m.Version), m.Repository)
-	return object.AppendBool(b, m.Empty)
+func (m *create) fields(c *coder) {
+	c.begin(numberCreate, 4)
+	c.uint(&m.Version)
+	c.text(&m.Repository, maxPathBytes)
+	c.bool(&m.Empty)
 }
 
-func (m *create) read(r *object.Reader) {
-	m.Version, m.Repository, m.Empty = r.Uint(), r.Text(maxPathBytes), readBool(r)
+func (m *succeed) fields(c *coder) {
+	c.begin(numberSucceed, 3)
+	c.uint(&m.Version)
+	c.text(&m.Repository, maxPathBytes)
 }
 
-func (m *succeed) size() int { return 3 }
-func (m *succeed) append(b []byte) []byte {
-	return object.AppendText(object.AppendUint(appendHead(b, m, numberSucceed), m.Version), m.Repository)
+func (m *createReply) fields(c *coder) {
+	c.begin(numberCreated, 3)
+	c.refusal(&m.Failed)
 }
-func (m *succeed) read(r *object.Reader) { m.Version, m.Repository = r.Uint(), r.Text(maxPathBytes) }
-
-func (m *createReply) size() int { return 3 }
-func (m *createReply) append(b []byte) []byte {
-	return m.Failed.appendTo(appendHead(b, m, numberCreated))
-}
-func (m *createReply) read(r *object.Reader) { m.Failed.read(r) }
 
 // Creator is a Host that makes repositories for peers.
 type Creator interface {

@@ -199,7 +199,7 @@ func (p *tap) Read(b []byte) (int, error) {
 		if err != nil {
 			return 0, err
 		}
-		r := object.NewReader(m.append(nil))
+		r := object.NewReader(appendMessage(nil, m))
 		r.Array(16)
 		if p.lose(r.Uint()) {
 			p.Stream.Close()

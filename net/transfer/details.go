@@ -7,7 +7,6 @@ import (
 
 	"aergo/internal/problem"
 	"aergo/ops/mempool"
-	"aergo/repo/object"
 )
 
 const (
@@ -36,19 +35,15 @@ func (d *Details) hasSubkind(target error) bool {
 	return slices.ContainsFunc(d.Subkinds, func(id string) bool { return errors.Is(problem.Subkind(id), target) })
 }
 
-func (d *Details) size() int { return 4 }
-func (d *Details) append(b []byte) []byte {
-	b = object.AppendList(appendHead(b, d, numberDetails), d.Subkinds, object.AppendText)
-	b = object.AppendUint(b, uint64(d.RetryAfter.Milliseconds()))
-	return object.AppendText(b, clip(d.BusyReason))
-}
-
-func (d *Details) read(r *object.Reader) {
-	for range r.Array(maxSubkinds) {
-		d.Subkinds = append(d.Subkinds, r.Text(maxCodeBytes))
+func (d *Details) fields(c *coder) {
+	c.begin(numberDetails, 4)
+	c.list(&d.Subkinds, maxSubkinds, func(id *string) { c.text(id, maxCodeBytes) })
+	millis := uint64(d.RetryAfter.Milliseconds())
+	c.uintMax(&millis, uint64(maxRetryAfter.Milliseconds()))
+	if c.isDecoding() {
+		d.RetryAfter = time.Duration(millis) * time.Millisecond
 	}
-	d.RetryAfter = time.Duration(r.UintMax(uint64(maxRetryAfter.Milliseconds()))) * time.Millisecond
-	d.BusyReason = r.Text(maxTextBytes)
+	c.sentence(&d.BusyReason)
 }
 
 // refusalIn returns the refusal that m is or carries, or nil if m reports no failure.

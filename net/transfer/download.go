@@ -9,21 +9,17 @@ type download struct {
 	FromBytes, Skip uint64
 }
 
-func (m *download) size() int { return 4 }
-func (m *download) append(b []byte) []byte {
-	b = appendHashes(appendHead(b, m, numberDownload), m.Heads)
-	return object.AppendUint(object.AppendUint(b, m.FromBytes), m.Skip)
-}
-
-func (m *download) read(r *object.Reader) {
-	m.Heads, m.FromBytes, m.Skip = readHashes(r, maxDownloadHeads), r.Uint(), r.Uint()
+func (m *download) fields(c *coder) {
+	c.begin(numberDownload, 4)
+	c.hashes(&m.Heads, maxDownloadHeads)
+	c.uint(&m.FromBytes)
+	c.uint(&m.Skip)
 }
 
 // noFrames is the message that answers a [download] with an empty list of pack frames.
 type noFrames struct{}
 
-func (m *noFrames) size() int { return 2 }
-func (m *noFrames) append(b []byte) []byte {
-	return object.AppendArray(appendHead(b, m, numberFrames), 0)
+func (m *noFrames) fields(c *coder) {
+	c.begin(numberFrames, 2)
+	c.array(0)
 }
-func (m *noFrames) read(r *object.Reader) { r.ArrayOf(0) }

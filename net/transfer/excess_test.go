@@ -59,7 +59,7 @@ func TestMessagesHaveLimits(t *testing.T) {
 		"finality":               {&attestReply{Finality: []byte(mark)}, 1, lightclient.MaxFinalityBytes},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := c.m.append(nil)
+			b := appendMessage(nil, c.m)
 			at := bytes.Index(b, []byte(mark)) - c.before
 			for _, n := range []int{c.most, c.most + 1} {
 				long := object.AppendArray(bytes.Clone(b[:at]), n)

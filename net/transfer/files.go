@@ -19,29 +19,19 @@ type bring struct {
 // bringReply reports whether all files have arrived.
 type bringReply struct{ Failed refusal } // Code is empty on success
 
-func (m *bring) size() int { return 3 }
-func (m *bring) append(b []byte) []byte {
-	b = object.AppendText(appendHead(b, m, numberBring), string(m.Branch))
-	b = object.AppendArray(b, len(m.Files))
-	for _, f := range m.Files {
-		b = object.AppendFileRef(object.AppendArray(b, 2), f)
-	}
-	return b
+func (m *bring) fields(c *coder) {
+	c.begin(numberBring, 3)
+	c.optionalName(&m.Branch)
+	c.list(&m.Files, maxFiles, func(f *object.FileRef) {
+		c.array(2)
+		c.item(f, object.AppendFileRef, (*object.Reader).FileRef)
+	})
 }
 
-func (m *bring) read(r *object.Reader) {
-	m.Branch = readOptionalName(r)
-	for n := r.Array(maxFiles); n > 0 && r.Err() == nil; n-- {
-		r.ArrayOf(2)
-		m.Files = append(m.Files, r.FileRef())
-	}
+func (m *bringReply) fields(c *coder) {
+	c.begin(numberBrought, 3)
+	c.refusal(&m.Failed)
 }
-
-func (m *bringReply) size() int { return 3 }
-func (m *bringReply) append(b []byte) []byte {
-	return m.Failed.appendTo(appendHead(b, m, numberBrought))
-}
-func (m *bringReply) read(r *object.Reader) { m.Failed.read(r) }
 
 // TakeFiles implements repo.FileTaker.
 func (c *Client) TakeFiles(ctx context.Context, from repo.Source, branch ref.Name, files []object.FileRef) error {

@@ -41,16 +41,14 @@ func framed(head uint32, b []byte) []byte {
 
 // singleFrame returns the encoding of a message as one frame.
 func singleFrame(m message) []byte {
-	b := m.append(nil)
+	b := appendMessage(nil, m)
 	return framed(uint32(len(b)), b)
 }
 
 // strayMessage is a message that encodes to arbitrary bytes.
 type strayMessage []byte
 
-func (m strayMessage) append(b []byte) []byte { return append(b, m...) }
-func (m strayMessage) read(*object.Reader)    {}
-func (m strayMessage) size() int              { return 0 }
+func (m strayMessage) fields(c *coder) { c.out = append(c.out, m...) }
 
 // badFrames returns, by name, inputs that are either malformed or valid messages that are out of place.
 func badFrames() map[string][]byte {
@@ -295,7 +293,7 @@ func TestUnpackRejectsDecompressionBombs(t *testing.T) {
 		"larger than an object may be": {Sizes: []uint64{1<<20 + 1, 0}, PlainBytes: 1<<20 + 1, Stored: make([]byte, 1<<20+1)},
 		"seal larger than it may be":   {Sizes: []uint64{1, 257}, PlainBytes: 258, Stored: make([]byte, 258)},
 	} {
-		decoded, err := decode(m.append(nil))
+		decoded, err := decode(appendMessage(nil, m))
 		if err == nil {
 			var plain []byte
 			plain, err = codec.unpack(decoded.(*objects), nil)

@@ -45,21 +45,12 @@ type identity struct {
 	Signature key.Signature
 }
 
-func (m *identify) size() int              { return 1 }
-func (m *identify) append(b []byte) []byte { return appendHead(b, m, numberIdentify) }
-func (m *identify) read(*object.Reader)    {}
+func (m *identify) fields(c *coder) { c.begin(numberIdentify, 1) }
 
-func (m *identity) size() int { return 3 }
-func (m *identity) append(b []byte) []byte {
-	return object.AppendBytes(object.AppendBytes(appendHead(b, m, numberIdentity), m.Key[:]), m.Signature[:])
-}
-
-func (m *identity) read(r *object.Reader) {
-	for _, field := range [...][]byte{m.Key[:], m.Signature[:]} {
-		if n := copy(field, r.Bytes(len(field))); n != len(field) {
-			r.Fail("%d bytes, want %d", n, len(field))
-		}
-	}
+func (m *identity) fields(c *coder) {
+	c.begin(numberIdentity, 3)
+	c.fixed(m.Key[:])
+	c.fixed(m.Signature[:])
 }
 
 // sourceFor returns a Source with the data that the server at the other end of w may read. If the argument

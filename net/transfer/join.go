@@ -7,7 +7,6 @@ import (
 	"sync"
 
 	"aergo/repo"
-	"aergo/repo/object"
 )
 
 // In a push the server requests objects, but only the client can dial. So a server that has much to fetch
@@ -28,29 +27,19 @@ type inviteReply struct{ Streams uint64 }
 // join is the first message on an extra stream, in place of a hello.
 type join struct{ Token joinToken }
 
-func (m *invite) size() int { return 2 }
-func (m *invite) append(b []byte) []byte {
-	return object.AppendBytes(appendHead(b, m, numberInvite), m.Token[:])
+func (m *invite) fields(c *coder) {
+	c.begin(numberInvite, 2)
+	c.fixed(m.Token[:])
 }
-func (m *invite) read(r *object.Reader) { m.Token = readToken(r) }
 
-func (m *inviteReply) size() int { return 2 }
-func (m *inviteReply) append(b []byte) []byte {
-	return object.AppendUint(appendHead(b, m, numberInvited), m.Streams)
+func (m *inviteReply) fields(c *coder) {
+	c.begin(numberInvited, 2)
+	c.uintMax(&m.Streams, maxStreams-1)
 }
-func (m *inviteReply) read(r *object.Reader) { m.Streams = r.UintMax(maxStreams - 1) }
 
-func (m *join) size() int { return 2 }
-func (m *join) append(b []byte) []byte {
-	return object.AppendBytes(appendHead(b, m, numberJoin), m.Token[:])
-}
-func (m *join) read(r *object.Reader) { m.Token = readToken(r) }
-
-func readToken(r *object.Reader) (token joinToken) {
-	if n := copy(token[:], r.Bytes(len(token))); n != len(token) {
-		r.Fail("a token of %d bytes", n)
-	}
-	return token
+func (m *join) fields(c *coder) {
+	c.begin(numberJoin, 2)
+	c.fixed(m.Token[:])
 }
 
 // invitationKey identifies an invitation to add further streams to a transfer. It includes the peer, so that

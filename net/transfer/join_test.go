@@ -267,8 +267,8 @@ func TestClientDistrustsAnInvite(t *testing.T) {
 }
 
 func TestInvitesAreBounded(t *testing.T) {
-	short := object.AppendBytes(appendHead(nil, &join{}, numberJoin), []byte("short"))
-	for _, b := range [][]byte{short, (&inviteReply{Streams: maxStreams}).append(nil)} {
+	short := object.AppendBytes(object.AppendUint(object.AppendArray(nil, 2), numberJoin), []byte("short"))
+	for _, b := range [][]byte{short, appendMessage(nil, &inviteReply{Streams: maxStreams})} {
 		if m, err := decode(b); !errors.Is(err, object.ErrMalformed) {
 			t.Errorf("%x is read as %+v, %v", b, m, err)
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"aergo/ops/exchange"
-	"aergo/repo/object"
 	"aergo/repo/ref"
 )
 
@@ -15,18 +14,14 @@ type linkNote struct{ Branch ref.Name }
 // [exchange.Role] in the reply says where the blocks of the server's repository come from.
 type linkReply struct{ Role exchange.Role }
 
-func (m *linkNote) size() int { return 2 }
-func (m *linkNote) append(b []byte) []byte {
-	return object.AppendText(appendHead(b, m, numberLink), string(m.Branch))
+func (m *linkNote) fields(c *coder) {
+	c.begin(numberLink, 2)
+	c.name(&m.Branch)
 }
-func (m *linkNote) read(r *object.Reader) { m.Branch = readName(r) }
 
-func (m *linkReply) size() int { return 2 }
-func (m *linkReply) append(b []byte) []byte {
-	return object.AppendUint(appendHead(b, m, numberLinked), uint64(m.Role))
-}
-func (m *linkReply) read(r *object.Reader) {
-	m.Role = exchange.Role(r.UintMax(uint64(exchange.RoleClone)))
+func (m *linkReply) fields(c *coder) {
+	c.begin(numberLinked, 2)
+	c.uintMax(&m.Role, exchange.RoleClone)
 }
 
 // NoteLink implements exchange.Linkable.

@@ -7,7 +7,6 @@ import (
 	"aergo/internal/hint"
 	"aergo/ops/exchange"
 	"aergo/repo"
-	"aergo/repo/object"
 	"aergo/repo/ref"
 )
 
@@ -28,18 +27,13 @@ type manage struct {
 	NewName string   // empty for a deletion
 }
 
-func (m *manage) size() int { return 4 }
-func (m *manage) append(b []byte) []byte {
-	b = object.AppendUint(appendHead(b, m, numberManage), m.Action)
-	return object.AppendText(object.AppendText(b, string(m.Branch)), m.NewName)
-}
-
-func (m *manage) read(r *object.Reader) {
-	m.Action, m.Branch, m.NewName = r.UintMax(renameRepository), readOptionalName(r), r.Text(maxPathBytes)
+func (m *manage) fields(c *coder) {
+	c.begin(numberManage, 4)
+	c.uintMax(&m.Action, renameRepository)
+	c.optionalName(&m.Branch)
+	c.text(&m.NewName, maxPathBytes)
 	renames := m.Action == renameBranch || m.Action == renameRepository
-	if (m.Branch != "") != (m.Action <= renameBranch) || (m.NewName != "") != renames {
-		r.Fail("names that do not fit action %d", m.Action)
-	}
+	c.check((m.Branch != "") == (m.Action <= renameBranch) && (m.NewName != "") == renames, "names that do not fit action %d", m.Action)
 }
 
 // manageReply is the response to a [manage] message. It holds the deleted or renamed branch, or the reason
@@ -49,19 +43,11 @@ type manageReply struct {
 	Branch ref.Branch
 }
 
-func (m *manageReply) size() int { return 4 }
-func (m *manageReply) append(b []byte) []byte {
-	b = m.Failed.appendTo(appendHead(b, m, numberManaged))
-	if m.Branch.Name == "" {
-		return object.AppendArray(b, 0)
-	}
-	return appendBranch(object.AppendArray(b, 1), m.Branch)
-}
-
-func (m *manageReply) read(r *object.Reader) {
-	m.Failed.read(r)
-	if r.Array(1) == 1 {
-		m.Branch = readBranch(r)
+func (m *manageReply) fields(c *coder) {
+	c.begin(numberManaged, 4)
+	c.refusal(&m.Failed)
+	if c.optional(m.Branch.Name != "") {
+		c.branch(&m.Branch)
 	}
 }
 

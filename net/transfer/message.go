@@ -85,13 +85,9 @@ const (
 
 // message is implemented by a pointer to each message type of the protocol.
 type message interface {
-	// append appends the canonical encoding of the message, which begins with its number.
-	append(b []byte) []byte
-	// read decodes the fields that follow the message's number. It must not retain the reader's bytes, except
-	// in the message type [objects].
-	read(r *object.Reader)
-	// size returns the number of elements in the encoded array, including the message number.
-	size() int
+	// fields describes the canonical encoding of the message, from [coder.begin] on. It must not retain a
+	// decoder's input, except in the message type [objects].
+	fields(c *coder)
 }
 
 // hello is the client's first message on a stream. It names the repository that the client wants.
@@ -194,132 +190,89 @@ var kinds = [...]func() message{
 
 // decode decodes a message. It accepts only the canonical encoding.
 func decode(b []byte) (message, error) {
-	r := object.NewReader(b)
-	elements := r.Array(16)
-	number := r.Uint()
+	head := object.NewReader(b)
+	head.Array(16)
+	number := head.Uint()
 	m := newMessage(number)
-	switch {
-	case r.Err() != nil:
-	case m == nil:
-		r.Fail("message number %d", number)
-	case elements != m.size():
-		r.Fail("message number %d with %d elements", number, elements)
-	default:
-		m.read(r)
+	if m == nil {
+		head.Fail("message number %d", number)
 	}
-	if err := r.End(); err != nil {
+	if err := head.Err(); err != nil {
+		return nil, fmt.Errorf("message: %w", err)
+	}
+
+	c := &coder{in: object.NewReader(b)}
+	m.fields(c)
+	if err := c.in.End(); err != nil {
 		return nil, fmt.Errorf("message: %w", err)
 	}
 	return m, nil
 }
 
-// appendHead appends the array header and the number of a message.
-func appendHead(b []byte, m message, number uint64) []byte {
-	return object.AppendUint(object.AppendArray(b, m.size()), number)
+// appendMessage appends the encoding of m to b.
+func appendMessage(b []byte, m message) []byte {
+	c := &coder{out: b}
+	m.fields(c)
+	return c.out
 }
 
-func (m *hello) size() int { return 5 }
-func (m *hello) append(b []byte) []byte {
-	b = appendHead(b, m, numberHello)
-	b = object.AppendUint(b, m.Min)
-	b = object.AppendUint(b, m.Max)
-	b = object.AppendText(b, m.Repository)
-	return object.AppendHash(b, m.Lineage)
+func (m *hello) fields(c *coder) {
+	c.begin(numberHello, 5)
+	c.uint(&m.Min)
+	c.uint(&m.Max)
+	c.text(&m.Repository, maxPathBytes)
+	c.hash(&m.Lineage)
+	c.check(m.Min <= m.Max, "versions %d to %d", m.Min, m.Max)
 }
 
-func (m *hello) read(r *object.Reader) {
-	m.Min, m.Max, m.Repository, m.Lineage = r.Uint(), r.Uint(), r.Text(maxPathBytes), r.Hash()
-	if m.Min > m.Max {
-		r.Fail("versions %d to %d", m.Min, m.Max)
-	}
+func (m *welcome) fields(c *coder) {
+	c.begin(numberWelcome, 4)
+	c.uint(&m.Version)
+	c.hash(&m.Lineage)
+	c.hash(&m.Directory)
 }
 
-func (m *welcome) size() int { return 4 }
-func (m *welcome) append(b []byte) []byte {
-	b = object.AppendUint(appendHead(b, m, numberWelcome), m.Version)
-	return object.AppendHash(object.AppendHash(b, m.Lineage), m.Directory)
+func (m *refusal) fields(c *coder) {
+	c.begin(numberRefusal, 3)
+	c.refusal(m)
 }
 
-func (m *welcome) read(r *object.Reader) {
-	m.Version, m.Lineage, m.Directory = r.Uint(), r.Hash(), r.Hash()
-}
-
-func (m *refusal) size() int { return 3 }
-func (m *refusal) append(b []byte) []byte {
-	return m.appendTo(appendHead(b, m, numberRefusal))
-}
-
-// appendTo appends the refusal's code and then its text. If m.Fault names a rule that a block breaks, the
-// code is followed by a slash and m.Fault.
-func (m *refusal) appendTo(b []byte) []byte {
-	code := string(m.Code)
+// refusal codes a refusal's code and then its text. If m.Fault names a rule that a block breaks, the code is
+// followed by a slash and m.Fault.
+func (c *coder) refusal(m *refusal) {
+	joined := string(m.Code)
 	if m.Fault != "" {
-		code += "/" + string(m.Fault)
+		joined += "/" + string(m.Fault)
 	}
-	return object.AppendText(object.AppendText(b, code), clip(m.Text))
-}
-
-func (m *refusal) read(r *object.Reader) {
-	code, fault, more := strings.Cut(r.Text(maxCodeBytes), "/")
-	if more && (code == "" || fault == "") {
-		r.Fail("half of a code")
+	c.text(&joined, maxCodeBytes)
+	if c.isDecoding() {
+		code, fault, hasFault := strings.Cut(joined, "/")
+		c.check(!hasFault || code != "" && fault != "", "half of a code")
+		m.Code, m.Fault = Code(code), branch.Fault(fault)
 	}
-	m.Code, m.Fault, m.Text = Code(code), branch.Fault(fault), r.Text(maxTextBytes)
+	c.sentence(&m.Text)
 }
 
-func (m *list) size() int              { return 1 }
-func (m *list) append(b []byte) []byte { return appendHead(b, m, numberList) }
-func (m *list) read(*object.Reader)    {}
+func (m *list) fields(c *coder) { c.begin(numberList, 1) }
 
-func (m *history) size() int { return 3 }
-func (m *history) append(b []byte) []byte {
-	return object.AppendUint(appendHashes(appendHead(b, m, numberHistory), m.Heads), m.Limit)
+func (m *history) fields(c *coder) {
+	c.begin(numberHistory, 3)
+	c.hashes(&m.Heads, maxHeads)
+	c.uintMax(&m.Limit, maxHistory)
 }
 
-func (m *history) read(r *object.Reader) {
-	m.Heads, m.Limit = readHashes(r, maxHeads), r.UintMax(maxHistory)
+func (m *blocks) fields(c *coder) {
+	c.begin(numberBlocks, 2)
+	c.hashes(&m.IDs, maxHistory)
 }
 
-func (m *blocks) size() int              { return 2 }
-func (m *blocks) append(b []byte) []byte { return appendHashes(appendHead(b, m, numberBlocks), m.IDs) }
-func (m *blocks) read(r *object.Reader)  { m.IDs = readHashes(r, maxHistory) }
-
-func (m *want) size() int              { return 2 }
-func (m *want) append(b []byte) []byte { return appendHashes(appendHead(b, m, numberWant), m.Hashes) }
-func (m *want) read(r *object.Reader) {
-	m.Hashes = readHashes(r, maxWant)
-	if len(m.Hashes) == 0 {
-		r.Fail("nothing is wanted")
-	}
+func (m *want) fields(c *coder) {
+	c.begin(numberWant, 2)
+	c.hashes(&m.Hashes, maxWant)
+	c.check(len(m.Hashes) > 0, "nothing is wanted")
 }
 
-func (m *keepAlive) size() int              { return 1 }
-func (m *keepAlive) append(b []byte) []byte { return appendHead(b, m, numberWorking) }
-func (m *keepAlive) read(*object.Reader)    {}
-
-// appendHashes appends hashes, concatenated into one byte string.
-func appendHashes(b []byte, all []object.Hash) []byte {
-	joined := make([]byte, 0, len(all)*object.HashSize)
-	for _, h := range all {
-		joined = append(joined, h[:]...)
-	}
-	return object.AppendBytes(b, joined)
-}
-
-func readHashes(r *object.Reader, max int) []object.Hash {
-	joined := r.Bytes(max * object.HashSize)
-	if len(joined)%object.HashSize != 0 {
-		r.Fail("%d bytes of hashes", len(joined))
-		return nil
-	}
-	all := make([]object.Hash, len(joined)/object.HashSize)
-	for i := range all {
-		all[i] = object.Hash(joined[i*object.HashSize:])
-	}
-	return all
-}
-
-func readBool(r *object.Reader) bool { return r.UintMax(1) == 1 }
+func (m *keepAlive) fields(c *coder) { c.begin(numberWorking, 1) }
 
 // clip returns s as valid UTF-8, truncated to maxTextBytes.
 func clip(s string) string {

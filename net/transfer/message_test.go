@@ -51,7 +51,7 @@ func samples() []message {
 		&list{},
 		&history{Heads: []object.Hash{h("a"), h("b")}, Limit: maxHistory},
 		&blocks{IDs: []object.Hash{h("a")}},
-		&blocks{IDs: []object.Hash{}},
+		&blocks{},
 		&want{Hashes: []object.Hash{h("a"), h("a")}},
 		&objects{Sizes: []uint64{3, 0, 0, 0, 2, 1}, PlainBytes: 6, Stored: []byte("abcdef")},
 		&objects{Sizes: []uint64{3, 256}, Codec: codecZstd, PlainBytes: 259, Stored: []byte("x")},
@@ -84,7 +84,7 @@ func samples() []message {
 			Finality: []byte("record"),
 			Then:     lightclient.Consistency{Then: lightclient.LogHead{Size: 300, Root: h("root")}, Path: []object.Hash{h("a"), h("b")}},
 		},
-		&attestReply{},
+		&attestReply{Finality: []byte{}},
 		&download{Heads: []object.Hash{h("a"), h("b")}, FromBytes: 8 << 20, Skip: 7},
 		&noFrames{},
 		&bring{Branch: "x", Files: []object.FileRef{{SizeBytes: 1 << 40, Hash: h("file")}, {Hash: h("another")}}},
@@ -134,13 +134,13 @@ func TestMessagesRoundTrip(t *testing.T) {
 	seen := map[reflect.Type]bool{}
 	for _, m := range samples() {
 		seen[reflect.TypeOf(m)] = true
-		b := m.append(nil)
+		b := appendMessage(nil, m)
 		got, err := decode(b)
 		if err != nil || !reflect.DeepEqual(got, m) {
 			t.Errorf("%T: got %+v, want %+v, %v", m, got, m, err)
 			continue
 		}
-		if again := got.append(nil); !bytes.Equal(again, b) {
+		if again := appendMessage(nil, got); !bytes.Equal(again, b) {
 			t.Errorf("%T encodes anew to %x, was %x", m, again, b)
 		}
 		for n := range b {
@@ -163,38 +163,38 @@ func TestFormatIsFixed(t *testing.T) {
 	for _, m := range samples() {
 		request, isMerge := m.(*merge)
 		if isMerge && request.HoldsFailed {
-			holding = m.append(holding)
+			holding = appendMessage(holding, m)
 			continue
 		}
 		if d, ok := m.(*description); ok && d.IsEncrypted {
 			plain := *d
 			plain.IsEncrypted = false
-			want := plain.append(nil)
+			want := appendMessage(nil, &plain)
 			want[2] = 43 // after the head of the array, and the first byte of the number
-			if got := d.append(nil); string(got) != string(want) {
+			if got := appendMessage(nil, d); string(got) != string(want) {
 				t.Errorf("an encrypted description is %x, want %x", got, want)
 			}
 			continue
 		}
 		switch m.(type) {
 		case *create, *createReply:
-			creating = m.append(creating)
+			creating = appendMessage(creating, m)
 		case *succeed:
-			succeeding = m.append(succeeding)
+			succeeding = appendMessage(succeeding, m)
 		case *reinstate:
-			reinstating = m.append(reinstating)
+			reinstating = appendMessage(reinstating, m)
 		case *commit:
-			committing = m.append(committing)
+			committing = appendMessage(committing, m)
 		case *watch, *ancestor:
-			watching = m.append(watching)
+			watching = appendMessage(watching, m)
 		case *manage, *manageReply, *identify, *identity, *linkNote, *linkReply, *Warrant:
-			version9 = m.append(version9)
+			version9 = appendMessage(version9, m)
 		case *invite, *inviteReply, *join:
-			version10 = m.append(version10)
+			version10 = appendMessage(version10, m)
 		case *describe, *description, *Details:
-			version11 = m.append(version11)
+			version11 = appendMessage(version11, m)
 		default:
-			earlier = m.append(earlier)
+			earlier = appendMessage(earlier, m)
 		}
 	}
 	for want, all := range map[string][]byte{
@@ -210,21 +210,21 @@ func TestFormatIsFixed(t *testing.T) {
 func TestExclusionKeepsItsText(t *testing.T) {
 	x := repo.Exclusion{Transaction: repo.TxID{Index: 3}, Reason: object.ReasonContract, Words: "bank.pay: not yours"}
 	m := &mergeReply{RemoteMergeResult: repo.RemoteMergeResult{Merged: repo.MergeResult{Excluded: []repo.Exclusion{x}}}}
-	if got, err := decode(m.append(nil)); err != nil || !reflect.DeepEqual(got, m) {
+	if got, err := decode(appendMessage(nil, m)); err != nil || !reflect.DeepEqual(got, m) {
 		t.Errorf("got %+v, %v", got, err)
 	}
 }
 
 func FuzzMessage(f *testing.F) {
 	for _, m := range samples() {
-		f.Add(m.append(nil))
+		f.Add(appendMessage(nil, m))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
 		m, err := decode(b)
 		if err != nil {
 			return
 		}
-		if again := m.append(nil); !bytes.Equal(again, b) {
+		if again := appendMessage(nil, m); !bytes.Equal(again, b) {
 			t.Fatalf("%T encodes anew to %x, was %x", m, again, b)
 		}
 	})
@@ -240,7 +240,7 @@ func FuzzObjects(f *testing.F) {
 	f.Add([]byte("plain"), uint64(5), uint64(codecPlain))
 	f.Fuzz(func(t *testing.T, stored []byte, size, how uint64) {
 		m := &objects{Sizes: []uint64{size, 0}, Codec: how, PlainBytes: size, Stored: stored}
-		decoded, err := decode(m.append(nil))
+		decoded, err := decode(appendMessage(nil, m))
 		if err != nil {
 			return
 		}
@@ -267,7 +267,7 @@ func FuzzFrames(f *testing.F) {
 				}
 				return
 			}
-			if len(m.append(nil)) > 1<<16 {
+			if len(appendMessage(nil, m)) > 1<<16 {
 				t.Fatalf("%T is too large", m)
 			}
 		}
@@ -290,7 +290,7 @@ func TestLongMessagesArriveIntactUpToTheLimit(t *testing.T) {
 		long.Merged.Excluded = append(long.Merged.Excluded,
 			repo.Exclusion{Transaction: repo.TxID{Index: uint64(i)}, Reason: object.ReasonRowGone, Table: "table"})
 	}
-	size := len(long.append(nil))
+	size := len(appendMessage(nil, long))
 	if size < MaxFrameBytes {
 		t.Fatalf("%d bytes only", size)
 	}
@@ -326,21 +326,21 @@ func TestOnlyKnownErrorsReachThePeer(t *testing.T) {
 		ref.ErrNotFound, ref.ErrExists, ref.ErrBadName, lock.ErrBusy, store.ErrCorrupt,
 		object.ErrMalformed, ErrDenied, ErrBusy, ErrTooLarge, ErrVersion, ErrProtocol,
 	} {
-		m, decodeErr := decode(refuse(err).append(nil))
+		m, decodeErr := decode(appendMessage(nil, refuse(err)))
 		must.Do(t, decodeErr)
 		if there := m.(*refusal).err(); !errors.Is(there, err) || there.Error() != err.Error() {
 			t.Errorf("%v crosses as %v", err, there)
 		}
 	}
 	fault := fmt.Errorf("block: %w: its height", branch.FaultHeight)
-	m, err := decode(refuse(fault).append(nil))
+	m, err := decode(appendMessage(nil, refuse(fault)))
 	must.Do(t, err)
 	if there := m.(*refusal).err(); branch.FaultOf(there) != branch.FaultHeight ||
-		!errors.Is(there, branch.ErrInvalid) || !bytes.Equal(refuse(there).append(nil), refuse(fault).append(nil)) {
+		!errors.Is(there, branch.ErrInvalid) || !bytes.Equal(appendMessage(nil, refuse(there)), appendMessage(nil, refuse(fault))) {
 		t.Errorf("%v crosses as %v", fault, there)
 	}
 	for _, code := range []string{"/", "invalid/", "/height"} {
-		half := object.AppendText(object.AppendText(appendHead(nil, &refusal{}, numberRefusal), code), "")
+		half := object.AppendText(object.AppendText(object.AppendUint(object.AppendArray(nil, 3), numberRefusal), code), "")
 		if m, err := decode(half); err == nil {
 			t.Errorf("%q is taken for %+v", code, m)
 		}
@@ -353,7 +353,7 @@ func TestOnlyKnownErrorsReachThePeer(t *testing.T) {
 		"a\xffb": "a?b", strings.Repeat("x", 5000): strings.Repeat("x", 4093) + "...",
 		strings.Repeat("é", 3000): strings.Repeat("é", 2046) + "...",
 	} {
-		m, err := decode((&refusal{Code: "x", Text: in}).append(nil))
+		m, err := decode(appendMessage(nil, &refusal{Code: "x", Text: in}))
 		if err != nil || m.(*refusal).Text != want {
 			t.Errorf("%.10q arrives as %.10q, %v", in, m, err)
 		}

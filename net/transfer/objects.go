@@ -51,24 +51,12 @@ type objects struct {
 	Stored []byte
 }
 
-func (m *objects) size() int { return 5 }
-
-func (m *objects) append(b []byte) []byte {
-	b = object.AppendList(appendHead(b, m, numberObjects), m.Sizes, object.AppendUint)
-	b = object.AppendUint(b, m.Codec)
-	b = object.AppendUint(b, m.PlainBytes)
-	return object.AppendBytes(b, m.Stored)
-}
-
-func (m *objects) read(r *object.Reader) {
-	n := r.Array(2 * maxWant)
-	if n == 0 || n%2 != 0 {
-		r.Fail("%d sizes", n)
-		return
-	}
-	m.Sizes = make([]uint64, n)
+func (m *objects) fields(c *coder) {
+	c.begin(numberObjects, 5)
+	c.list(&m.Sizes, 2*maxWant, c.uint)
+	c.check(len(m.Sizes) > 0 && len(m.Sizes)%2 == 0, "%d sizes", len(m.Sizes))
 	total := uint64(0)
-	for i := range m.Sizes {
+	for i, size := range m.Sizes {
 		limit := uint64(store.MaxObjectBytes)
 		if i%2 == 1 {
 			limit = store.MaxSealBytes
@@ -76,19 +64,17 @@ func (m *objects) read(r *object.Reader) {
 				limit = uint64(len(lackingSeal))
 			}
 		}
-		m.Sizes[i] = r.UintMax(limit)
-		total += m.Sizes[i]
+		c.check(size <= limit, "the size of an object or a seal is above the limit")
+		total += size
 	}
-	m.Codec, m.PlainBytes = r.UintMax(codecColumns), r.UintMax(maxPartBytes)
-	m.Stored = r.Bytes(maxPartBytes)
+
+	c.uintMax(&m.Codec, codecColumns)
+	c.uintMax(&m.PlainBytes, maxPartBytes)
+	c.item(&m.Stored, object.AppendBytes, func(r *object.Reader) []byte { return r.Bytes(maxPartBytes) })
+	c.check(total == m.PlainBytes, "sizes account for %d of %d plain bytes", total, m.PlainBytes)
 	stored := uint64(len(m.Stored))
-	switch {
-	case r.Err() != nil:
-	case total != m.PlainBytes:
-		r.Fail("sizes account for %d of %d plain bytes", total, m.PlainBytes)
-	case m.Codec == codecPlain && stored != m.PlainBytes, m.Codec != codecPlain && stored >= m.PlainBytes:
-		r.Fail("%d bytes stored for %d plain bytes", stored, m.PlainBytes)
-	}
+	fits := m.Codec == codecPlain && stored == m.PlainBytes || m.Codec != codecPlain && stored < m.PlainBytes
+	c.check(fits, "%d bytes stored for %d plain bytes", stored, m.PlainBytes)
 }
 
 // codec compresses and decompresses. It is safe for concurrent use.

@@ -5,7 +5,6 @@ import (
 
 	"aergo/ops/exchange"
 	"aergo/repo"
-	"aergo/repo/object"
 )
 
 // maxReinstatedHeads is two for each branch that a Directory can protect.
@@ -15,13 +14,10 @@ const maxReinstatedHeads = 2048
 // their objects as in a merge, and answers with a bringReply.
 type reinstate struct{ exchange.Reinstatement }
 
-func (m *reinstate) size() int { return 3 }
-func (m *reinstate) append(b []byte) []byte {
-	return appendHashes(object.AppendHash(appendHead(b, m, numberReinstate), m.Directory), m.Heads)
-}
-
-func (m *reinstate) read(r *object.Reader) {
-	m.Directory, m.Heads = r.Hash(), readHashes(r, maxReinstatedHeads)
+func (m *reinstate) fields(c *coder) {
+	c.begin(numberReinstate, 3)
+	c.hash(&m.Directory)
+	c.hashes(&m.Heads, maxReinstatedHeads)
 }
 
 // Reinstate implements exchange.Reinstater.

@@ -334,7 +334,7 @@ func (e *absentError) As(target any) bool {
 }
 
 func mergeKeyOf(peer, name string, m *merge) mergeKey {
-	return mergeKey{peer, name, m.Nonce, object.Sum(m.append(nil))}
+	return mergeKey{peer, name, m.Nonce, object.Sum(appendMessage(nil, m))}
 }
 
 // merge handles a merge request, fetching the objects from the client.
@@ -374,7 +374,7 @@ func (s *Server) mergeOnce(ctx context.Context, w *wire, r Repository, key merge
 	if err != nil {
 		return nil, err
 	}
-	if len(answer.append(nil)) <= s.opts.limits.mergeBytes {
+	if len(appendMessage(nil, answer)) <= s.opts.limits.mergeBytes {
 		attempt.answer = answer
 	}
 	return answer, nil

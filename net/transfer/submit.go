@@ -37,69 +37,63 @@ func states() []repo.SubmissionState {
 	}
 }
 
-func (m *submit) size() int { return 5 }
-func (m *submit) append(b []byte) []byte {
-	b = object.AppendText(appendHead(b, m, numberSubmit), string(m.Branch))
-	b = object.AppendBytes(object.AppendBytes(b, m.Batch), m.Seal)
-	return object.AppendList(b, m.Chunks, object.AppendBytes)
+func (m *submit) fields(c *coder) {
+	c.begin(numberSubmit, 5)
+	c.optionalName(&m.Branch)
+	c.bytes(&m.Batch, object.MaxSizeBytes)
+	c.bytes(&m.Seal, object.SealSize)
+	c.list(&m.Chunks, object.MaxChunks, func(chunk *[]byte) { c.bytes(chunk, object.MaxSizeBytes) })
 }
 
-func (m *submit) read(r *object.Reader) {
-	m.Branch = readOptionalName(r)
-	m.Batch, m.Seal = slices.Clone(r.Bytes(object.MaxSizeBytes)), slices.Clone(r.Bytes(object.SealSize))
-	for n := r.Array(object.MaxChunks); n > 0 && r.Err() == nil; n-- {
-		m.Chunks = append(m.Chunks, slices.Clone(r.Bytes(object.MaxSizeBytes)))
+func (m *follow) fields(c *coder) {
+	c.begin(numberFollow, 4)
+	c.name(&m.Branch)
+	c.hash(&m.Batch)
+	stage := m.Wait.Stage()
+	c.uintMax(&stage, mempool.MaxStage)
+	if c.isDecoding() {
+		m.Wait = mempool.UntilStage(stage)
 	}
 }
 
-func (m *follow) size() int { return 4 }
-func (m *follow) append(b []byte) []byte {
-	b = object.AppendHash(object.AppendText(appendHead(b, m, numberFollow), string(m.Branch)), m.Batch)
-	return object.AppendUint(b, m.Wait.Stage())
-}
-func (m *follow) read(r *object.Reader) {
-	m.Branch, m.Batch, m.Wait = readName(r), r.Hash(), mempool.UntilStage(r.UintMax(mempool.MaxStage))
-}
-
-func (m *submitReply) size() int { return 13 }
-func (m *submitReply) append(b []byte) []byte {
-	b = appendHead(b, m, numberSubmitted)
-	b = m.Failed.appendTo(b)
-	b = object.AppendText(b, string(m.Branch))
-	b = object.AppendHash(b, m.Batch)
-	b = object.AppendUint(b, uint64(max(0, slices.Index(states(), m.State))))
-	if m.Receipt == nil {
-		b = object.AppendArray(b, 0)
-	} else {
-		b = object.AppendArray(object.AppendArray(b, 1), 2)
-		b = object.AppendBytes(object.AppendBytes(b, m.Receipt.Record), m.Receipt.Seal[:])
+func (m *submitReply) fields(c *coder) {
+	c.begin(numberSubmitted, 13)
+	c.refusal(&m.Failed)
+	c.optionalName(&m.Branch)
+	c.hash(&m.Batch)
+	state := max(0, slices.Index(states(), m.State))
+	c.uintMax(&state, len(states())-1)
+	if c.isDecoding() {
+		m.State = states()[state]
 	}
-	b = object.AppendUint(object.AppendHash(b, m.Block), m.Height)
-	b = object.AppendExclusions(object.AppendRuns(b, m.Runs), m.SubmitResult.Excluded)
-	return object.AppendText(object.AppendBool(b, m.Changed), clip(m.Refusal))
-}
-
-func (m *submitReply) read(r *object.Reader) {
-	m.Failed.read(r)
-	m.Branch, m.Batch = readOptionalName(r), r.Hash()
-	m.State = states()[r.UintMax(uint64(len(states())-1))]
-	if r.Array(1) == 1 {
-		r.ArrayOf(2)
-		record, seal := slices.Clone(r.Bytes(object.MaxSizeBytes)), r.Bytes(object.SealSize)
-		if r.Err() == nil {
-			receipt, err := branch.ReadPoolReceipt(record, seal)
-			if err != nil {
-				r.Fail("%v", err)
-			}
-			m.Receipt = &receipt
+	if c.optional(m.Receipt != nil) {
+		c.array(2)
+		c.item(&m.Receipt, appendReceipt, readReceipt)
+	}
+	c.hash(&m.Block)
+	c.uint(&m.Height)
+	c.item(&m.Runs, object.AppendRuns, (*object.Reader).Runs)
+	c.item(&m.Excluded, object.AppendExclusions, func(r *object.Reader) []object.Exclusion {
+		all := r.Exclusions(m.Runs)
+		for i := range all {
+			all[i].Key, all[i].Found = slices.Clone(all[i].Key), slices.Clone(all[i].Found)
 		}
+		return all
+	})
+	c.bool(&m.Changed)
+	c.sentence(&m.Refusal)
+}
+
+func appendReceipt(b []byte, receipt *branch.PoolReceipt) []byte {
+	return object.AppendBytes(object.AppendBytes(b, receipt.Record), receipt.Seal[:])
+}
+
+func readReceipt(r *object.Reader) *branch.PoolReceipt {
+	receipt, err := branch.ReadPoolReceipt(slices.Clone(r.Bytes(object.MaxSizeBytes)), r.Bytes(object.SealSize))
+	if err != nil {
+		r.Fail("%v", err)
 	}
-	m.Block, m.Height, m.Runs = r.Hash(), r.Uint(), r.Runs()
-	m.Excluded = r.Exclusions(m.Runs)
-	for i := range m.Excluded {
-		m.Excluded[i].Key, m.Excluded[i].Found = slices.Clone(m.Excluded[i].Key), slices.Clone(m.Excluded[i].Found)
-	}
-	m.Changed, m.Refusal = readBool(r), r.Text(maxTextBytes)
+	return &receipt
 }
 
 // submitTo hands a batch to a branch, or to the Directory.
@@ -144,7 +138,7 @@ func (s *Server) submit(
 // once.
 func (c *Client) Submit(ctx context.Context, s repo.Submission) (repo.SubmitResult, error) {
 	m := &submit{s}
-	if size := len(m.append(nil)); size > c.opts.limits.requestBytes {
+	if size := len(appendMessage(nil, m)); size > c.opts.limits.requestBytes {
 		return repo.SubmitResult{}, fmt.Errorf("%w: a submission of %d bytes", ErrTooLarge, size)
 	}
 	return c.requestSubmission(ctx, m)

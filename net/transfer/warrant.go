@@ -30,23 +30,17 @@ type Warrant struct {
 	Signature   key.Signature
 }
 
-func (m *Warrant) size() int { return 5 }
-func (m *Warrant) append(b []byte) []byte {
-	b = object.AppendHash(object.AppendBytes(appendHead(b, m, numberWarrant), m.Key[:]), m.Directory)
-	return object.AppendBytes(object.AppendUint(b, m.UntilMillis), m.Signature[:])
-}
-
-func (m *Warrant) read(r *object.Reader) {
-	keyBytes := copy(m.Key[:], r.Bytes(len(m.Key)))
-	m.Directory, m.UntilMillis = r.Hash(), r.Uint()
-	if copy(m.Signature[:], r.Bytes(len(m.Signature))) != len(m.Signature) || keyBytes != len(m.Key) {
-		r.Fail("the key or the signature is too short")
-	}
+func (m *Warrant) fields(c *coder) {
+	c.begin(numberWarrant, 5)
+	c.fixed(m.Key[:])
+	c.hash(&m.Directory)
+	c.uint(&m.UntilMillis)
+	c.fixed(m.Signature[:])
 }
 
 // digest returns the hash that the pusher signs: of the merge request, the Directory and the expiry.
 func (m *Warrant) digest(req repo.RemoteMerge) object.Hash {
-	b := (&merge{RemoteMerge: req}).append(nil)
+	b := appendMessage(nil, &merge{RemoteMerge: req})
 	return object.Sum(object.AppendUint(object.AppendHash(b, m.Directory), m.UntilMillis))
 }
 

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"aergo/ops/exchange"
-	"aergo/repo/object"
 )
 
 // watchWait is how long a server waits for a change before it answers that there is none.
@@ -17,11 +16,10 @@ const watchWait = 20 * time.Second
 // a watch with the current counter.
 type watch struct{ Changes uint64 }
 
-func (m *watch) size() int { return 2 }
-func (m *watch) append(b []byte) []byte {
-	return object.AppendUint(appendHead(b, m, numberWatch), m.Changes)
+func (m *watch) fields(c *coder) {
+	c.begin(numberWatch, 2)
+	c.uint(&m.Changes)
 }
-func (m *watch) read(r *object.Reader) { m.Changes = r.Uint() }
 
 // Watch implements exchange.Watcher.
 func (c *Client) Watch(ctx context.Context, known uint64) (changes uint64, err error) {

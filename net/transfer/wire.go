@@ -111,7 +111,7 @@ func (w *wire) send(m message) error {
 
 // writeMessage writes a message, in as many frames as it takes. The caller holds w.mu.
 func (w *wire) writeMessage(m message) error {
-	w.out = m.append(append(w.out[:0], 0, 0, 0, 0))
+	w.out = appendMessage(append(w.out[:0], 0, 0, 0, 0), m)
 	defer func() {
 		if cap(w.out) > 2*MaxFrameBytes {
 			w.out = nil // do not retain an unusually large buffer
