@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/go-git/go-billy/v5"
@@ -80,28 +79,17 @@ type Client struct {
 	codec      *codec
 	spool      *spool
 	source     *remoteSource
-	received   atomic.Uint64 // bytes received so far
+	meter      meter
 
-	mu          sync.Mutex
-	w           *wire // the main stream; nil after it was lost
-	home        welcome
-	keepSpool   bool // Close leaves the spool for the next transfer
-	objects     uint64
-	bytes       uint64
-	pastTraffic Traffic // traffic of earlier main streams
+	mu        sync.Mutex
+	w         *wire // the main stream; nil after it was lost
+	home      welcome
+	keepSpool bool // Close leaves the spool for the next transfer
+	objects   uint64
+	bytes     uint64
 
 	roundTrip time.Duration // the fastest handshake or listing of refs so far
 	extras    extraStreams
-}
-
-// Traffic counts the bytes sent and received over streams.
-type Traffic struct{ Sent, Received uint64 }
-
-// add adds the bytes sent and received on the connection w, which may be nil.
-func (t *Traffic) add(w *wire) {
-	if w != nil {
-		t.Sent, t.Received = t.Sent+w.sent, t.Received+w.bytesRead
-	}
 }
 
 // Open connects to a server and begins a conversation about a repository. The error wraps ErrCut if the
@@ -145,19 +133,18 @@ func (c *Client) connect(ctx context.Context) error {
 	return nil
 }
 
-// openConversation dials a stream and performs the handshake. It does not modify the client. If the handshake
-// fails, it returns the aborted wire with the error, so that its traffic can be counted.
+// openConversation dials a stream and performs the handshake. It does not modify the client.
 func (c *Client) openConversation(ctx context.Context, dial Dialer) (*wire, *welcome, error) {
 	s, err := dial(ctx)
 	if err != nil {
 		return nil, nil, interrupted(ctx, err)
 	}
 	w := newWire(s, c.opts.Timeouts, c.opts.limits)
-	w.received = &c.received
+	w.meter = &c.meter
 	home, err := c.greet(ctx, w)
 	if err != nil {
 		w.abort()
-		return w, nil, interrupted(ctx, err)
+		return nil, nil, interrupted(ctx, err)
 	}
 	return w, home, nil
 }
@@ -191,21 +178,10 @@ func (c *Client) greet(ctx context.Context, w *wire) (*welcome, error) {
 }
 
 // Traffic returns the bytes sent and received so far, over all streams.
-func (c *Client) Traffic() Traffic {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	t := c.pastTraffic
-	t.add(c.w)
-	for _, x := range c.extras.all {
-		t.Sent, t.Received = t.Sent+x.past.Sent, t.Received+x.past.Received
-		t.add(x.w)
-	}
-	return t
-}
+func (c *Client) Traffic() Traffic { return c.meter.read() }
 
-// ReceivedBytes returns the number of bytes received so far. Unlike Traffic, it does not wait for the current
-// request to end.
-func (c *Client) ReceivedBytes() uint64 { return c.received.Load() }
+// ReceivedBytes returns the number of bytes received so far. It does not wait for the current request to end.
+func (c *Client) ReceivedBytes() uint64 { return c.meter.received.Load() }
 
 // dropStream aborts the main stream, if there is one.
 func (c *Client) dropStream() {
@@ -213,7 +189,6 @@ func (c *Client) dropStream() {
 		return
 	}
 	c.w.abort()
-	c.pastTraffic.add(c.w)
 	c.w = nil
 }
 
@@ -354,12 +329,8 @@ func (c *Client) Forward(ctx context.Context, from repo.Source, req repo.RemoteM
 func (c *Client) serveObjects(ctx context.Context, w *wire, from, public repo.Source) (message, error) {
 	u := &upload{c: c, public: public}
 	ctx, cancel := context.WithCancel(ctx)
-	defer func() {
-		cancel()
-		u.running.Wait()
-		c.pastTraffic.Sent += u.traffic.Sent
-		c.pastTraffic.Received += u.traffic.Received
-	}()
+	defer u.running.Wait()
+	defer cancel()
 
 	a := &objectServer{w: w, codec: c.codec, source: from, sent: u.countSent}
 	for {
@@ -390,9 +361,9 @@ func (c *Client) Close() error {
 	if c.w != nil {
 		c.w.stream.Close()
 	}
-	for _, x := range c.extras.all {
-		if x.w != nil {
-			x.w.stream.Close()
+	for _, w := range c.extras.all {
+		if w != nil {
+			w.stream.Close()
 		}
 	}
 	c.dial = func(context.Context) (Stream, error) {

@@ -147,8 +147,7 @@ type upload struct {
 	running   sync.WaitGroup
 
 	mu      sync.Mutex
-	objects uint64  // the number of objects sent on all streams
-	traffic Traffic // of the extra streams that have ended
+	objects uint64 // the number of objects sent on all streams
 }
 
 // countSent reports the progress of all streams together.
@@ -187,6 +186,7 @@ func (u *upload) runExtra(ctx context.Context, token joinToken) {
 		return
 	}
 	w := newWire(s, u.c.opts.Timeouts, u.c.opts.limits)
+	w.meter = &u.c.meter
 	defer w.abort()
 	defer w.guard(ctx)()
 
@@ -194,8 +194,4 @@ func (u *upload) runExtra(ctx context.Context, token joinToken) {
 		a := &objectServer{w: w, codec: u.c.codec, source: u.public, sent: u.countSent}
 		_, _ = a.serve(ctx, w.limits.answerBytes, w.timeouts.Idle)
 	}
-
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	u.traffic.add(w)
 }

@@ -27,9 +27,9 @@ func (c *Client) Reinstate(ctx context.Context, from repo.Source, req exchange.R
 		if err := w.send(&reinstate{req}); err != nil {
 			return err
 		}
-		sent := w.sent
+		sent := w.meter.sent.Load()
 		answer, err := c.serveObjects(ctx, w, from, from)
-		if err == nil && w.sent == sent { // the server has asked for nothing
+		if err == nil && w.meter.sent.Load() == sent { // the server has asked for nothing
 			err = checkKnown(answer)
 		}
 		out, err = expect[*bringReply](answer, err)

@@ -141,7 +141,7 @@ func (s *Server) Serve(ctx context.Context, stream Stream, peer string) error {
 	}
 	stop()
 	stream.Close()
-	report.Err, report.Elapsed, report.Traffic = err, time.Since(began), Traffic{Sent: w.sent, Received: w.bytesRead}
+	report.Err, report.Elapsed, report.Traffic = err, time.Since(began), w.meter.read()
 	s.opts.Report(report)
 	return err
 }

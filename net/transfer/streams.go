@@ -101,12 +101,7 @@ func (c *Client) openExtra(ctx context.Context) (*wire, error) {
 type extraStreams struct {
 	open  func(ctx context.Context) (*wire, error) // safe for concurrent use
 	limit int                                      // the maximum number of streams to use
-	all   [maxStreams - 1]extraStream
-}
-
-type extraStream struct {
-	w    *wire   // nil if there is none
-	past Traffic // the traffic of its earlier wires
+	all   [maxStreams - 1]*wire                    // nil for a stream that is not open
 }
 
 // fetchBulk implements [bulkFetcher]. It fetches the objects in q over the main stream and over extra streams
@@ -122,16 +117,14 @@ func (e *extraStreams) fetchBulk(ctx context.Context, main *objectRequester, q *
 	for i := range extras {
 		running.Go(func() {
 			defer q.leave()
-			x := &e.all[i]
-			if x.w == nil {
+			if e.all[i] == nil {
 				w, err := e.open(opening)
 				if err != nil { // the other streams do its work
-					x.past.add(w)
 					return
 				}
-				x.w = w
+				e.all[i] = w
 			}
-			x.drain(ctx, q, main.codec)
+			e.drain(ctx, i, q, main.codec)
 		})
 	}
 
@@ -144,14 +137,15 @@ func (e *extraStreams) fetchBulk(ctx context.Context, main *objectRequester, q *
 	return err
 }
 
-// drain fetches the queue's objects over the stream, and closes the stream if that fails.
-func (x *extraStream) drain(ctx context.Context, q *bulkQueue, codec *codec) {
-	stop := x.w.guard(ctx)
-	err := q.drain(&objectRequester{w: x.w, codec: codec})
+// drain fetches the queue's objects over the extra stream with the index i, and closes the stream if that
+// fails.
+func (e *extraStreams) drain(ctx context.Context, i int, q *bulkQueue, codec *codec) {
+	w := e.all[i]
+	stop := w.guard(ctx)
+	err := q.drain(&objectRequester{w: w, codec: codec})
 	if !stop() || err != nil {
-		x.w.abort()
-		x.past.add(x.w)
-		x.w = nil
+		w.abort()
+		e.all[i] = nil
 	}
 }
 

@@ -65,24 +65,30 @@ type wire struct {
 	stream   Stream
 	timeouts Timeouts
 	limits   limits
+	meter    *meter // all streams of a client share one
 	version  uint64 // at a server, the version that the handshake has agreed on
 
-	in        []byte         // the bytes of the last received message
-	bytesRead uint64         // total bytes received
-	received  *atomic.Uint64 // also counts received bytes, for other goroutines; may be nil
+	in []byte // the bytes of the last received message
 
 	limitMu    sync.Mutex
 	readLimit  time.Time // caps all read deadlines; zero for no cap
 	writeLimit time.Time // caps all write deadlines; zero for no cap
 
-	mu   sync.Mutex
-	out  []byte
-	sent uint64 // total bytes sent
+	mu  sync.Mutex
+	out []byte
 }
 
 func newWire(s Stream, t Timeouts, l limits) *wire {
-	return &wire{stream: s, timeouts: t.withDefaults(), limits: l.withDefaults()}
+	return &wire{stream: s, timeouts: t.withDefaults(), limits: l.withDefaults(), meter: &meter{}}
 }
+
+// Traffic counts the bytes sent and received over streams.
+type Traffic struct{ Sent, Received uint64 }
+
+// meter measures the Traffic of streams while they are in use.
+type meter struct{ sent, received atomic.Uint64 }
+
+func (m *meter) read() Traffic { return Traffic{Sent: m.sent.Load(), Received: m.received.Load()} }
 
 // abort ends the stream at once, which unblocks reads and writes.
 func (w *wire) abort() {
@@ -142,7 +148,7 @@ func (w *wire) write(frame []byte) error {
 		return err
 	}
 	n, err := w.stream.Write(frame)
-	w.sent += uint64(n)
+	w.meter.sent.Add(uint64(n))
 	return wrapCut(err)
 }
 
@@ -294,10 +300,7 @@ func wrapCut(err error) error {
 // Read reads from the stream, and counts the bytes.
 func (w *wire) Read(p []byte) (int, error) {
 	n, err := w.stream.Read(p)
-	w.bytesRead += uint64(n)
-	if w.received != nil {
-		w.received.Add(uint64(n))
-	}
+	w.meter.received.Add(uint64(n))
 	return n, err
 }
 
