@@ -2,9 +2,7 @@ package transfer
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 
 	"aergo/repo/object"
 )
@@ -38,7 +36,7 @@ func (a *objectRequester) want(hashes []object.Hash) error {
 // receive waits for the next part of the answer to the oldest open request, and calls fn for each object in
 // it, in the order of the request.
 func (a *objectRequester) receive(fn func(reply) error) error {
-	part, err := expect[*objects](a.receiveAnswer(maxPartBytes + 16*maxWant))
+	part, err := expect[*objects](a.w.answer(maxPartBytes + 16*maxWant))
 	if err != nil {
 		return err
 	}
@@ -78,7 +76,7 @@ func (a *objectRequester) history(heads []object.Hash, limit int) ([]object.Hash
 	if err := a.w.send(&history{Heads: heads, Limit: uint64(limit)}); err != nil {
 		return nil, err
 	}
-	b, err := expect[*blocks](a.receiveAnswer(maxHistory*object.HashSize + 64))
+	b, err := expect[*blocks](a.w.answer(maxHistory*object.HashSize + 64))
 	if err != nil {
 		return nil, err
 	}
@@ -86,15 +84,6 @@ func (a *objectRequester) history(heads []object.Hash, limit int) ([]object.Hash
 		return nil, fmt.Errorf("%w: %d blocks were listed, but %d were requested", ErrProtocol, len(b.IDs), limit)
 	}
 	return b.IDs, nil
-}
-
-// receiveAnswer receives the answer to a request. If the stream ends instead, the error wraps ErrCut.
-func (a *objectRequester) receiveAnswer(maxBytes int) (message, error) {
-	m, err := a.w.receive(maxBytes, a.w.timeouts.Turn)
-	if errors.Is(err, io.EOF) {
-		err = fmt.Errorf("%w: the other side closed the connection", ErrCut)
-	}
-	return m, err
 }
 
 // unexpected returns the error for a message that is not allowed at this point. If the message is a refusal,

@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"io"
 	"sync"
 	"time"
 
@@ -78,7 +77,7 @@ type Client struct {
 	opts       ClientOptions
 	codec      *codec
 	spool      *spool
-	source     *remoteSource
+	source     *source
 	meter      meter
 
 	mu        sync.Mutex
@@ -115,7 +114,7 @@ func Open(ctx context.Context, dial Dialer, repository string, opts ClientOption
 		c.w.abort()
 		return nil, err
 	}
-	c.source = &remoteSource{c: c, source: source{spool: c.spool, onReceived: c.count, withRequester: c.ask}}
+	c.source = &source{spool: c.spool, onReceived: c.count, withRequester: c.ask, bulkFetcher: c.bulkFetcher}
 	return c, nil
 }
 
@@ -155,10 +154,7 @@ func (c *Client) greet(ctx context.Context, w *wire) (*welcome, error) {
 	if err := w.send(&hello{Min: oldestVersion, Max: Version, Repository: c.repository, Lineage: want}); err != nil {
 		return nil, err
 	}
-	m, err := w.receive(2*maxTextBytes, w.timeouts.Turn)
-	if isEnd(err) {
-		err = fmt.Errorf("%w: the remote closed the connection", ErrCut)
-	}
+	m, err := w.answer(2 * maxTextBytes)
 	if err != nil {
 		return nil, err
 	}
@@ -341,7 +337,7 @@ func (c *Client) serveObjects(ctx context.Context, w *wire, from, public repo.So
 			}
 		}
 		if isEnd(err) {
-			err = fmt.Errorf("%w: %w", ErrCut, io.ErrUnexpectedEOF)
+			err = errClosed
 		}
 		if err != nil {
 			w.refuse(err)

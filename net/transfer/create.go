@@ -175,7 +175,7 @@ func (o *offeredRepository) Refs(ctx context.Context) (repo.RemoteRefs, error) {
 	err := o.source.withRequester(ctx, func(a *objectRequester) error {
 		err := a.w.send(&describe{})
 		if err == nil {
-			o.listed, err = expect[*description](a.receiveAnswer(a.w.limits.requestBytes))
+			o.listed, err = expect[*description](a.w.answer(a.w.limits.requestBytes))
 		}
 		return err
 	})

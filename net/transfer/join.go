@@ -103,7 +103,7 @@ func (v *invitation) send(main *objectRequester) error {
 	if err := main.w.send(&invite{v.key.token}); err != nil {
 		return err
 	}
-	answer, err := expect[*inviteReply](main.receiveAnswer(2 * maxTextBytes))
+	answer, err := expect[*inviteReply](main.w.answer(2 * maxTextBytes))
 	if err == nil {
 		v.extras.limit = int(answer.Streams)
 	}

@@ -250,7 +250,7 @@ func TestClientDistrustsAnInvite(t *testing.T) {
 	_, err = call[*inviteReply](main, &invite{})
 	must.Do(t, err)
 	extra := newWire(<-accepted, Timeouts{}, limits{})
-	_, err = expect[*join](extra.answer())
+	_, err = expect[*join](extra.answer(extra.limits.answerBytes))
 	must.Do(t, err)
 	got, err := call[*objects](extra, &want{[]object.Hash{{1}}})
 	must.Do(t, err)

@@ -410,10 +410,9 @@ func (s *Server) withClientObjects(
 		sp.capacityBytes, sp.errFull = s.opts.Quota(repository)
 	}
 
-	from := newPushedSource(sp, objectRequester{w: w, codec: s.codec})
 	v := s.newInvitation(peer)
 	defer v.end()
-	from.fetchBulk = v.fetchBulk
+	from := newPushedSource(sp, objectRequester{w: w, codec: s.codec}, v.fetchBulk)
 	err = fn(from)
 	_ = sp.close(from.keepSpool) // a leftover file is harmless, and does not affect the outcome
 	if err == nil {

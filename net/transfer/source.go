@@ -19,16 +19,18 @@ type source struct {
 	spool         *spool
 	onReceived    func(sizeBytes int)                                              // called for each object gathered
 	withRequester func(ctx context.Context, fn func(*objectRequester) error) error // runs fn with the stream
+	bulkFetcher   func() bulkFetcher                                               // returns nil if there is only one stream
 
 	singles atomic.Uint64 // objects requested individually, because they were not gathered
 }
 
-func (s *source) gather(ctx context.Context, w repo.Walk, fetchBulk bulkFetcher) error {
+// Gather implements exchange.Gatherer.
+func (s *source) Gather(ctx context.Context, w repo.Walk) error {
 	g, err := newGatherer(ctx, s.spool, w, s.onReceived)
 	if err != nil {
 		return err
 	}
-	g.fetchBulk = fetchBulk
+	g.fetchBulk = s.bulkFetcher()
 	return s.withRequester(ctx, func(a *objectRequester) error { return g.run(ctx, a) })
 }
 
@@ -104,17 +106,6 @@ func fetchOne(a *objectRequester, s *spool, h object.Hash) (data, seal []byte, e
 	return data, seal, err
 }
 
-// remoteSource provides a server's objects to its Client.
-type remoteSource struct {
-	source
-	c *Client
-}
-
-// Gather implements exchange.Gatherer.
-func (s *remoteSource) Gather(ctx context.Context, w repo.Walk) error {
-	return s.gather(ctx, w, s.c.bulkFetcher())
-}
-
 // progressEvery is the number of objects between two progress reports.
 const progressEvery = 256
 
@@ -141,7 +132,6 @@ func (c *Client) ask(ctx context.Context, fn func(*objectRequester) error) error
 // pushedSource provides the objects of a pushing client to the server.
 type pushedSource struct {
 	source
-	fetchBulk bulkFetcher // nil if the client does not support extra streams
 
 	mu        sync.Mutex
 	requester objectRequester
@@ -149,15 +139,10 @@ type pushedSource struct {
 	keepSpool bool  // the push was interrupted, so a retry can resume from the spool
 }
 
-func newPushedSource(sp *spool, a objectRequester) *pushedSource {
+func newPushedSource(sp *spool, a objectRequester, fetchBulk bulkFetcher) *pushedSource {
 	s := &pushedSource{requester: a}
-	s.source = source{spool: sp, onReceived: func(int) {}, withRequester: s.ask}
+	s.source = source{spool: sp, onReceived: func(int) {}, withRequester: s.ask, bulkFetcher: func() bulkFetcher { return fetchBulk }}
 	return s
-}
-
-// Gather implements exchange.Gatherer.
-func (s *pushedSource) Gather(ctx context.Context, w repo.Walk) error {
-	return s.gather(ctx, w, s.fetchBulk)
 }
 
 // ask calls fn with the stream's requester. Once a call has failed, ask returns that error without calling

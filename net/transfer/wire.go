@@ -162,11 +162,14 @@ func (w *wire) refuse(err error) {
 	_ = w.send(refuse(err))
 }
 
+// errClosed is the error for a stream that ends where a message is due.
+var errClosed = fmt.Errorf("%w: the other side closed the connection", ErrCut)
+
 // answer receives the answer to a request. If the stream ends instead, the error wraps ErrCut.
-func (w *wire) answer() (message, error) {
-	m, err := w.receive(w.limits.answerBytes, w.timeouts.Turn)
-	if isEnd(err) {
-		err = fmt.Errorf("%w: %w", ErrCut, io.ErrUnexpectedEOF)
+func (w *wire) answer(maxBytes int) (message, error) {
+	m, err := w.receive(maxBytes, w.timeouts.Turn)
+	if errors.Is(err, io.EOF) {
+		err = errClosed
 	}
 	return m, err
 }
@@ -176,13 +179,13 @@ func call[T message](w *wire, request message) (T, error) {
 	if err := w.send(request); err != nil {
 		return expect[T](nil, err)
 	}
-	return expect[T](w.answer())
+	return expect[T](w.answer(w.limits.answerBytes))
 }
 
 // await returns the next message that is not a keepAlive. The message must be of type T.
 func await[T message](w *wire) (T, error) {
 	for {
-		m, err := w.answer()
+		m, err := w.answer(w.limits.answerBytes)
 		if _, works := m.(*keepAlive); !works {
 			return expect[T](m, err)
 		}
@@ -212,7 +215,7 @@ func (w *wire) receive(maxBytes int, wait time.Duration) (message, error) {
 
 	m, err = w.readMessage(maxBytes, w.timeouts.Frame)
 	if isEnd(err) {
-		return nil, fmt.Errorf("%w: %w", ErrCut, io.ErrUnexpectedEOF)
+		return nil, errClosed
 	}
 	if err != nil {
 		return nil, err
