@@ -7,6 +7,7 @@ import (
 
 	"aergo/consensus"
 	"aergo/consensus/directorytree"
+	"aergo/ops/walk"
 	"aergo/repo/object"
 )
 
@@ -47,7 +48,7 @@ func (n *Node) replay(e journalEntry) error {
 	if err == nil {
 		s.roll = e.roll
 		n.states[b.ID] = s
-		n.opts.Repo.Hold(s.tree)
+		walk.Retain(n.opts.Repo.Inside(), s.tree)
 	}
 	return err
 }

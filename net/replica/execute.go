@@ -16,6 +16,7 @@ import (
 	"aergo/internal/backoff"
 	"aergo/internal/hint"
 	"aergo/net/peer"
+	"aergo/ops/remote"
 	"aergo/repo/object"
 )
 
@@ -160,7 +161,7 @@ func (n *Node) followErasures(ctx context.Context, from []peer.ID) {
 		}
 		var followed atomic.Bool // atomic, because the worker may still run after ctx is done
 		err = n.runOnWorker(ctx, func(ctx context.Context) error {
-			did, err := n.opts.Repo.FollowErasures(ctx, other.remote)
+			did, err := remote.FollowErasures(ctx, n.opts.Repo.Inside(), other.remote)
 			followed.Store(did)
 			return err
 		})

@@ -18,6 +18,7 @@ import (
 	"aergo/net/statemachine"
 	stored "aergo/ops/blobstore"
 	"aergo/ops/filetable"
+	"aergo/ops/remote"
 	"aergo/repo"
 	"aergo/repo/lock"
 	"aergo/repo/object"
@@ -188,7 +189,7 @@ func TestFilesOfAMerge(t *testing.T) {
 		must.Do(t, err)
 		_, err = here.Fetch(t.Context(), "author", "")
 		must.Do(t, err)
-		must.Do(t, (statemachine.Machine{Repo: here}).SpreadMerged(t.Context(), head.ID))
+		must.Do(t, remote.SpreadMerged(t.Context(), here.Inside(), head.ID))
 		holders := 0
 		for _, name := range w.names {
 			lacking, err := stored.FindIncomplete(t.Context(), w.member(name).repo.Inside(), stored.SetOf(f))

@@ -12,6 +12,7 @@ import (
 	"aergo/internal/backoff"
 	"aergo/net/peer"
 	"aergo/ops/finality"
+	"aergo/ops/remote"
 	"aergo/repo"
 	"aergo/repo/durable"
 	"aergo/repo/object"
@@ -205,7 +206,7 @@ func (n *Node) fetchTree(ctx context.Context, tree *directorytree.Tree, from pee
 	if err != nil {
 		return err
 	}
-	_, err = n.opts.Repo.FollowErasures(ctx, other) // no peer can serve erased values any more
+	_, err = remote.FollowErasures(ctx, n.opts.Repo.Inside(), other) // no peer can serve erased values any more
 	var floor []object.Hash
 	if err == nil && mode == skipPruned {
 		refs, _ := other.Refs(ctx) // on error, the peer is asked for all blocks

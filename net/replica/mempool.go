@@ -6,6 +6,7 @@ import (
 	"aergo/consensus"
 	"aergo/net/gossip"
 	"aergo/net/peer"
+	"aergo/ops/mempool"
 	"aergo/repo"
 	"aergo/repo/object"
 )
@@ -97,7 +98,7 @@ func (n *Node) receiveSubmissions(all []repo.Submission) {
 		}
 	}
 	n.changes.add(changes)
-	n.opts.Repo.AddRelayed(batches)
+	mempool.RelayedTo(n.opts.Repo.Inside()).Add(batches)
 	n.notifyWork()
 }
 

@@ -23,6 +23,7 @@ import (
 	"aergo/internal/wake"
 	"aergo/net/peer"
 	"aergo/net/statemachine"
+	"aergo/ops/blobstore"
 	"aergo/ops/governance"
 	"aergo/ops/mempool"
 	"aergo/repo"
@@ -244,7 +245,7 @@ func (n *Node) Run(ctx context.Context) error {
 	}()
 
 	defer n.opts.Repo.SuspendSealing()() // takes effect now, even while the node is starting
-	defer n.opts.Repo.SpreadFilesBy(n.replicateFiles)()
+	defer blobstore.SetSpreader(n.opts.Repo.Inside(), n.replicateFiles)()
 	n.failure = n.start(ctx)
 	if n.failure != nil {
 		if ctx.Err() != nil {

@@ -11,6 +11,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
+	"aergo/ops/mempool"
 	"aergo/repo"
 	"aergo/repo/ref"
 )
@@ -166,7 +167,7 @@ func TestSubmissionOnBlockNotYetReceived(t *testing.T) {
 
 		w.split(map[string]bool{"d0": true, "d1": true}) // no quorum, but d1 can catch up with d0
 		ahead.submit("on it")
-		open, err := ahead.node.opts.Repo.OpenSubmissions(t.Context())
+		open, err := mempool.OpenSubmissions(t.Context(), ahead.node.opts.Repo.Inside())
 		must.Do(t, err)
 		_, err = behind.repo.Submit(t.Context(), open[0])
 		must.Do(t, err)

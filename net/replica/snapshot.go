@@ -19,6 +19,7 @@ import (
 	"aergo/internal/hint"
 	"aergo/net/peer"
 	"aergo/net/statemachine"
+	"aergo/ops/finality"
 	"aergo/repo/durable"
 	"aergo/repo/object"
 )
@@ -348,7 +349,7 @@ func (n *Node) Answer(ctx context.Context, _ peer.ID, data []byte) ([]byte, erro
 	}
 	switch q.kind {
 	case reqBlocks:
-		ids, err := n.opts.Repo.FinalBlocksFrom(ctx, q.height, maxBlockIDs)
+		ids, err := finality.BlocksFrom(ctx, n.opts.Repo.Inside(), q.height, maxBlockIDs)
 		return blocksAnswer(ids), err
 	case reqKey:
 		return n.answerKey(ctx, q), nil

@@ -10,6 +10,7 @@ import (
 	"aergo/consensus/directorytree"
 	"aergo/consensus/term"
 	"aergo/net/statemachine"
+	"aergo/ops/mempool"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -171,7 +172,7 @@ func (n *Node) submissionTime() time.Duration {
 // hasOpenSubmissions.
 func (n *Node) openSubmissions(ctx context.Context) ([]repo.Submission, error) {
 	n.hasOpenSubmissions.Store(false)
-	open, err := n.opts.Repo.OpenSubmissions(ctx)
+	open, err := mempool.OpenSubmissions(ctx, n.opts.Repo.Inside())
 	if len(open) > 0 || err != nil {
 		n.hasOpenSubmissions.Store(true)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"aergo/consensus"
+	"aergo/ops/mempool"
 	"aergo/repo"
 )
 
@@ -36,7 +37,7 @@ const fullSweepSlots = 16
 
 // hasWork reports whether any call, submission, amendment or election may need a block.
 func (n *Node) hasWork() bool {
-	return n.calls.hasWaiting() || n.changes.hasChanges() || n.opts.Repo.HasRelayed() ||
+	return n.calls.hasWaiting() || n.changes.hasChanges() || !mempool.RelayedTo(n.opts.Repo.Inside()).IsEmpty() ||
 		n.hasOpenSubmissions.Load() || n.head.hasDueAmendment() || n.hasElectionWork(n.head, n.nowMillis()) ||
 		n.head != nil && n.head.isUnproven && !n.isClosed(n.head)
 }
@@ -97,7 +98,8 @@ func (n *Node) sweep(now time.Time) {
 // sweepTask drops the submissions that final blocks have decided, so that hasWork does not count them. The
 // node also drops them in its turn to make a block, but it may go without a turn for a long time.
 func (n *Node) sweepTask(ctx context.Context, isFullDue bool) func() {
-	isFull := isFullDue || !n.opts.Repo.IsNewestRelayedOpen(ctx)
+	// While the newest relayed batch still waits, the much slower DropDecided could not end the work.
+	isFull := isFullDue || !mempool.RelayedTo(n.opts.Repo.Inside()).IsNewestOpen(ctx, n.opts.Repo.Inside())
 	if isFull {
 		err := n.opts.Repo.DropDecided(ctx)
 		if err == nil {

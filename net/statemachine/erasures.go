@@ -12,8 +12,6 @@ import (
 	"aergo/internal/hint"
 	redact "aergo/ops/erase"
 	"aergo/ops/plumbing"
-	"aergo/ops/remote"
-	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
@@ -132,15 +130,4 @@ func erase(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, tags
 		heads = append(heads, b.Head)
 	}
 	return true, redact.ApplyAgreed(ctx, c, fresh, heads)
-}
-
-// CheckNonePending fails if this repository has uncommitted transactions, which could contain the values to
-// erase.
-func (m Machine) CheckNonePending() error { return redact.CheckNonePending(m.Inside()) }
-
-// FollowErasures applies the erasures of another node, and reports whether any were new. A node that was
-// offline must do so before it fetches the blocks that it missed, because no node has their erased values any
-// more. The erasures' tags are then ahead of the final tree, and are retained.
-func (m Machine) FollowErasures(ctx context.Context, other repo.Remote) (bool, error) {
-	return remote.FollowErasures(ctx, m.Inside(), other)
 }

@@ -18,6 +18,7 @@ import (
 	"aergo/internal/test/repotest"
 	"aergo/ops/admin"
 	"aergo/ops/governance"
+	"aergo/ops/mempool"
 	"aergo/ops/proposal"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -193,7 +194,7 @@ func TestUnpaidBatchesEnterNoBlock(t *testing.T) {
 		if _, err := x.ada.Submit(t.Context(), c.batch); !errors.Is(err, c.want) {
 			t.Errorf("%s: %v", name, err)
 		}
-		machine(x.ada).AddRelayed([]repo.Submission{c.batch})
+		mempool.RelayedTo(x.ada.Inside()).Add([]repo.Submission{c.batch})
 		if x.prepare() != x.at {
 			t.Errorf("%s: it has made a block", name)
 		}
@@ -223,11 +224,11 @@ func TestABatchThatCannotBePaidAnyMoreIsRefused(t *testing.T) {
 
 	// The other node must drop its copy of the batch before the author learns of the refusal, because the
 	// author may then sign the change again.
-	machine(x.node).AddRelayed([]repo.Submission{second})
+	mempool.RelayedTo(x.node.Inside()).Add([]repo.Submission{second})
 	for want := 1; want >= 0; want-- {
-		open, err := machine(x.ada).OpenSubmissions(t.Context())
-		machine(x.node).AddRelayed(open)
-		if err != nil || len(open) != want || machine(x.node).HasRelayed() {
+		open, err := mempool.OpenSubmissions(t.Context(), x.ada.Inside())
+		mempool.RelayedTo(x.node.Inside()).Add(open)
+		if err != nil || len(open) != want || !mempool.RelayedTo(x.node.Inside()).IsEmpty() {
 			t.Errorf("%d batches still wait, or the other node has its copy: %v", len(open), err)
 		}
 	}
@@ -379,7 +380,7 @@ func TestBranchesTagsAndMergesAreCharged(t *testing.T) {
 	if _, err := x.ada.Submit(ctx, s); !errors.Is(err, governance.ErrUnsigned) {
 		t.Errorf("the batch is submitted to another branch: %v", err)
 	}
-	machine(x.ada).AddRelayed([]repo.Submission{s})
+	mempool.RelayedTo(x.ada.Inside()).Add([]repo.Submission{s})
 	if x.prepare() != x.at {
 		t.Error("the batch is relayed to another branch, and enters it")
 	}
@@ -471,7 +472,7 @@ func TestPushesAndSubmissionsShareATurn(t *testing.T) {
 	}
 	relayed := x.sign("bob", repo.Offer{}, repotest.PutLine("c", 1))
 	relayed.Branch = "new"
-	machine(x.ada).AddRelayed([]repo.Submission{relayed})
+	mempool.RelayedTo(x.ada.Inside()).Add([]repo.Submission{relayed})
 
 	next, err := sandbox.PrepareProposal(ctx, nil, time.Minute)
 	must.Do(t, err)

@@ -43,19 +43,6 @@ func partitionByFiles(r *plumbing.Repository, all []*branch.AcceptedBatch) (read
 	return ready, others, nil
 }
 
-// SpreadMerged sends to enough delegates the files that merging source would add. It is called before this
-// delegate's turn to produce the merge block.
-func (m Machine) SpreadMerged(ctx context.Context, source object.Hash) error {
-	return remote.SpreadMerged(ctx, m.Inside(), source)
-}
-
-// SpreadFilesBy registers fn as the function that sends new, locally stored files to the other delegates. fn
-// is called before this node proposes a block that refers to the files, and must return once enough delegates
-// have them. The node calls the returned function, end, when it stops.
-func (m Machine) SpreadFilesBy(fn func(ctx context.Context, files []object.FileRef) error) (end func()) {
-	return blobstore.SetSpreader(m.Inside(), fn)
-}
-
 // TakeFiles fetches the contents of files from another node. After an error a later call resumes.
 func (m Machine) TakeFiles(ctx context.Context, from exchange.Source, files []object.FileRef) error {
 	return remote.Local(m.Inside()).(exchange.FileTaker).TakeFiles(ctx, from, "", files)

@@ -147,7 +147,7 @@ func TestFinalityHasALimit(t *testing.T) {
 		}
 		ids, err := finality.Blocks(ctx, n.Inside())
 		must.Do(t, err)
-		some, err := machine(n.Repo).FinalBlocksFrom(ctx, 2, 3)
+		some, err := finality.BlocksFrom(ctx, n.Inside(), 2, 3)
 		must.Do(t, err)
 		if uint64(len(ids)) != before.Height() || !slices.Equal(some, ids[1:4]) {
 			t.Errorf("%d final blocks are known, and %d from the second on", len(ids), len(some))

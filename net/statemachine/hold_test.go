@@ -7,6 +7,7 @@ import (
 	"aergo/consensus/directorytree"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/ops/walk"
 	"aergo/repo"
 )
 
@@ -20,7 +21,7 @@ func TestHeldTreesOutliveCleanUps(t *testing.T) {
 	block := x.head(next, "master")
 	hold := func(trees int) {
 		for range trees {
-			machine(x.ada).Hold(directorytree.NewTree(x.at.Service, x.at.Default, nil, nil))
+			walk.Retain(x.ada.Inside(), directorytree.NewTree(x.at.Service, x.at.Default, nil, nil))
 		}
 		_, err := x.ada.GC(ctx)
 		must.Do(t, err)

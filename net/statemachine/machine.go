@@ -7,13 +7,10 @@ import (
 	"aergo/consensus/directory"
 	"aergo/consensus/directorytree"
 	"aergo/ops/admin"
-	"aergo/ops/finality"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
-	"aergo/ops/walk"
 	"aergo/repo"
 	"aergo/repo/key"
-	"aergo/repo/object"
 )
 
 // Machine is a repository that the delegates of a network run together.
@@ -73,29 +70,6 @@ func (m Machine) DirectoryOf(ctx context.Context, t *directorytree.Tree) (*direc
 	return r.Directories.At(ctx, l.Objects, t.Service)
 }
 
-// Hold protects from garbage collection the blocks that the Tree of Life t refers to. The protection lasts
-// until the repository is closed, or Hold has been called for many other trees.
-func (m Machine) Hold(t *directorytree.Tree) { walk.Retain(m.Inside(), t) }
-
-// OpenSubmissions returns the batches that were accepted here and are in no final block.
-func (m Machine) OpenSubmissions(ctx context.Context) ([]repo.Submission, error) {
-	return mempool.OpenSubmissions(ctx, m.Inside())
-}
-
-// AddRelayed adds batches that another node has accepted for branches to the mempool. If the mempool is full,
-// the oldest batches are evicted.
-func (m Machine) AddRelayed(all []repo.Submission) { mempool.RelayedTo(m.Inside()).Add(all) }
-
-// HasRelayed reports whether the mempool holds batches of other nodes that may still need a block.
-func (m Machine) HasRelayed() bool { return !mempool.RelayedTo(m.Inside()).IsEmpty() }
-
-// IsNewestRelayedOpen reports whether the newest batch in [mempool.RelayedBatches] is known to be still
-// waiting for a block. If so, HasRelayed would still be true after DropDecided, so the caller can skip
-// DropDecided, which is much slower.
-func (m Machine) IsNewestRelayedOpen(ctx context.Context) bool {
-	return mempool.RelayedTo(m.Inside()).IsNewestOpen(ctx, m.Inside())
-}
-
 // DropDecided drops the batches of other nodes that final blocks have decided, or whose branch is gone.
 func (m Machine) DropDecided(ctx context.Context) error {
 	r := m.Inside()
@@ -135,9 +109,4 @@ func (m Machine) CheckDirectoryChange(ctx context.Context, s repo.Submission) er
 		return err
 	}
 	return mempool.CheckDirectoryFee(ctx, m.Inside(), s)
-}
-
-// FinalBlocksFrom returns the IDs of up to limit final blocks of the delegates' chain, starting at height.
-func (m Machine) FinalBlocksFrom(ctx context.Context, height uint64, limit int) ([]object.Hash, error) {
-	return finality.BlocksFrom(ctx, m.Inside(), height, limit)
 }

@@ -11,6 +11,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/net/statemachine"
+	"aergo/ops/mempool"
 	"aergo/repo"
 	"aergo/repo/object"
 )
@@ -61,11 +62,11 @@ func TestRelayedBatchesAreIncludedOnceAndNotRefetched(t *testing.T) {
 
 	_, err = r.Submit(t.Context(), ours)
 	must.Do(t, err)
-	machine(r).AddRelayed([]repo.Submission{ours, theirs, bad, theirs, {Branch: "master"}})
+	mempool.RelayedTo(r.Inside()).Add([]repo.Submission{ours, theirs, bad, theirs, {Branch: "master"}})
 	n, err := sandbox.SealBatches(t.Context(), time.Minute)
 	must.Do(t, err)
-	if n != 2 || machine(r).HasRelayed() {
-		t.Errorf("%d batches are in a block, and there are more: %v", n, machine(r).HasRelayed())
+	if n != 2 || !mempool.RelayedTo(r.Inside()).IsEmpty() {
+		t.Errorf("%d batches are in a block, and there are more: %v", n, !mempool.RelayedTo(r.Inside()).IsEmpty())
 	}
 	after, err := sandbox.Commit(t.Context())
 	must.Do(t, err)
@@ -74,7 +75,7 @@ func TestRelayedBatchesAreIncludedOnceAndNotRefetched(t *testing.T) {
 	for _, s := range []repo.Submission{ours, theirs} {
 		lacks[object.Sum(s.Batch)], lacks[object.Sum(s.Chunks[0])] = true, true
 	}
-	machine(other).AddRelayed([]repo.Submission{theirs, bad, ours})
+	mempool.RelayedTo(other.Inside()).Add([]repo.Submission{theirs, bad, ours})
 	there, err := machine(other).Sandbox(t.Context(), before)
 	must.Do(t, err)
 	must.Do(t, there.ProcessProposal(t.Context(), after, repotest.Key("ada").Public(), partialSource{repo.AsRemote(r).Objects(), lacks}))
@@ -89,12 +90,12 @@ func TestRelayedBatchesHaveALimit(t *testing.T) {
 	r, sandbox := newSoleDelegate(w, "origin")
 	large := repotest.Draft(t, r, "master", repotest.PutLine("large", 1))
 	large.Chunks = [][]byte{make([]byte, repo.MaxSubmissionBytes)}
-	machine(r).AddRelayed([]repo.Submission{repotest.Draft(t, r, "master", repotest.PutLine("small", 1)), large})
-	if !machine(r).HasRelayed() {
+	mempool.RelayedTo(r.Inside()).Add([]repo.Submission{repotest.Draft(t, r, "master", repotest.PutLine("small", 1)), large})
+	if mempool.RelayedTo(r.Inside()).IsEmpty() {
 		t.Error("a batch that is too large has taken the place of another one")
 	}
 	for i := range 6 {
-		machine(r).AddRelayed([]repo.Submission{
+		mempool.RelayedTo(r.Inside()).Add([]repo.Submission{
 			repotest.Draft(t, r, "master", fmt.Sprintf(`{"op":"put","table":"t","key":"%d","fields":{"text":%q}}`, i, strings.Repeat("x", 2000))),
 		})
 	}
@@ -117,11 +118,11 @@ func TestRelayedBatchesOfAnotherRepository(t *testing.T) {
 	for i := range 1 << 10 {
 		lines = append(lines, repotest.PutLine(fmt.Sprint(i), i))
 	}
-	machine(r).AddRelayed([]repo.Submission{
+	mempool.RelayedTo(r.Inside()).Add([]repo.Submission{
 		repotest.Draft(t, elsewhere, "master", lines...), repotest.Draft(t, r, "master", repotest.PutLine("ours", 1)),
 	})
-	if n, err := sandbox.SealBatches(t.Context(), time.Minute); err != nil || n != 1 || machine(r).HasRelayed() {
-		t.Errorf("%d batches are in a block, and there are more: %v, %v", n, machine(r).HasRelayed(), err)
+	if n, err := sandbox.SealBatches(t.Context(), time.Minute); err != nil || n != 1 || !mempool.RelayedTo(r.Inside()).IsEmpty() {
+		t.Errorf("%d batches are in a block, and there are more: %v, %v", n, !mempool.RelayedTo(r.Inside()).IsEmpty(), err)
 	}
 }
 
@@ -139,13 +140,13 @@ func TestFinalBlocksDropRelayedBatches(t *testing.T) {
 	there, err := machine(other).Sandbox(ctx, sandbox.Tree())
 	must.Do(t, err)
 
-	machine(r).AddRelayed([]repo.Submission{whole, chunk, seal})
+	mempool.RelayedTo(r.Inside()).Add([]repo.Submission{whole, chunk, seal})
 	next, err := sandbox.PrepareProposal(ctx, nil, time.Minute)
 	must.Do(t, err)
 
 	chunk.Chunks, seal.Seal = later.Chunks, later.Seal
-	machine(other).AddRelayed([]repo.Submission{whole, chunk, seal})
-	if machine(other).IsNewestRelayedOpen(ctx) {
+	mempool.RelayedTo(other.Inside()).Add([]repo.Submission{whole, chunk, seal})
+	if mempool.RelayedTo(other.Inside()).IsNewestOpen(ctx, other.Inside()) {
 		t.Error("a batch with a bad signature needs a block")
 	}
 	must.Do(t, there.ProcessProposal(ctx, next, repotest.Key("ada").Public(), repo.AsRemote(r).Objects()))
@@ -153,18 +154,18 @@ func TestFinalBlocksDropRelayedBatches(t *testing.T) {
 	for _, key := range []string{"whole", "chunk", "seal"} {
 		repotest.WantField(t, other, key, "n", "1")
 	}
-	if machine(other).HasRelayed() {
+	if !mempool.RelayedTo(other.Inside()).IsEmpty() {
 		t.Error("batches of a final block are still held")
 	}
 
-	machine(other).AddRelayed([]repo.Submission{whole})
-	if machine(other).IsNewestRelayedOpen(ctx) {
+	mempool.RelayedTo(other.Inside()).Add([]repo.Submission{whole})
+	if mempool.RelayedTo(other.Inside()).IsNewestOpen(ctx, other.Inside()) {
 		t.Error("a batch that came after its block needs another one")
 	}
 
-	machine(r).AddRelayed([]repo.Submission{whole, later})
+	mempool.RelayedTo(r.Inside()).Add([]repo.Submission{whole, later})
 	must.Do(t, machine(r).FinalizeBlock(ctx, next, next))
-	if !machine(r).IsNewestRelayedOpen(ctx) {
+	if !mempool.RelayedTo(r.Inside()).IsNewestOpen(ctx, r.Inside()) {
 		t.Error("a batch that no block holds needs none")
 	}
 }

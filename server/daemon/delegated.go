@@ -9,12 +9,12 @@ import (
 	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/net/replica"
-	"aergo/net/statemachine"
 	"aergo/ops/admin"
 	"aergo/ops/erase"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/ops/remote"
 	"aergo/ops/resolve"
 	"aergo/repo"
 	"aergo/repo/key"
@@ -126,7 +126,7 @@ func (d *delegatedRepo) Merge(ctx context.Context, req repo.MergeRequest) (repo.
 	if req.Message == "" {
 		req.Message = "Merge " + req.Source
 	}
-	if err := (statemachine.Machine{Repo: d.Repo}).SpreadMerged(ctx, source.ID); err != nil {
+	if err := remote.SpreadMerged(ctx, d.Inside(), source.ID); err != nil {
 		return repo.MergeResult{}, err
 	}
 	req.Source = source.ID.String() // a hash means the same block in every attempt
@@ -218,7 +218,7 @@ func (d *delegatedRepo) Repair(ctx context.Context, req repo.RepairRequest) (rep
 // Erase implements repo.API. Every node erases the values once the delegates have agreed on it.
 func (d *delegatedRepo) Erase(ctx context.Context, req repo.EraseRequest) (repo.EraseResult, error) {
 	return erase.EraseInTurns(ctx, d.Inside(), req, func(fn func(*plumbing.Repository) error) error {
-		if err := (statemachine.Machine{Repo: d.Repo}).CheckNonePending(); err != nil {
+		if err := erase.CheckNonePending(d.Inside()); err != nil {
 			return err
 		}
 		return withUndecidedHint(d.member.node.DoAlone(ctx, d.Repo, func(r *repo.Repo) error { return fn(r.Inside()) }))
