@@ -135,8 +135,8 @@ type LightClient struct {
 // Accept verifies that c certifies the header raw and is signed by the current delegates, whose keys must be
 // in ascending order. It returns the client's state after the header, and leaves l unchanged. A client may
 // skip headers, but no change of delegates; engines certify every such change.
-func (l LightClient) Accept(raw []byte, c *Certificate, keys []key.Public, read HeaderDecoder, verifier Verifier) (LightClient, error) {
-	h, err := read(raw)
+func (l LightClient) Accept(raw []byte, c *Certificate, keys []key.Public, verifier Verifier) (LightClient, error) {
+	h, err := DecodeHeader(raw)
 	if err != nil {
 		return l, err
 	}

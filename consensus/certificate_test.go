@@ -36,7 +36,7 @@ func TestLightClientAcceptsOnlyValidQuorumCertificate(t *testing.T) {
 		return c
 	}
 	light := consensus.LightClient{Lineage: lineage, Branch: h.Branch, Delegates: set, Height: 3}
-	after, err := light.Accept(raw, sign(0, 1, 3), publics, consensus.DecodeHeader, cache)
+	after, err := light.Accept(raw, sign(0, 1, 3), publics, cache)
 	if err != nil || after.Height != 7 || after.Delegates != h.NextDelegates {
 		t.Fatalf("%+v, %v", after, err)
 	}
@@ -57,7 +57,7 @@ func TestLightClientAcceptsOnlyValidQuorumCertificate(t *testing.T) {
 		"another header":    {sign(0, 1, 2), publics, lower.Encode()},
 		"not a header":      {sign(0, 1, 2), publics, []byte{0x80}},
 	} {
-		if _, err := light.Accept(c.raw, c.cert, c.keys, consensus.DecodeHeader, cache); err == nil {
+		if _, err := light.Accept(c.raw, c.cert, c.keys, cache); err == nil {
 			t.Errorf("%s: accepted", name)
 		}
 	}
@@ -67,7 +67,7 @@ func TestLightClientAcceptsOnlyValidQuorumCertificate(t *testing.T) {
 		"a set unknown":   {Lineage: lineage, Branch: light.Branch, Delegates: object.Hash{9}},
 		"not above":       {Lineage: lineage, Branch: light.Branch, Delegates: light.Delegates, Height: 7},
 	} {
-		if _, err := l.Accept(raw, sign(0, 1, 2), publics, consensus.DecodeHeader, cache); err == nil {
+		if _, err := l.Accept(raw, sign(0, 1, 2), publics, cache); err == nil {
 			t.Errorf("%s: accepted", name)
 		}
 	}

@@ -25,7 +25,7 @@ func TestBlockSizeLimits(t *testing.T) {
 		read := func([]byte) (*consensus.Header, error) {
 			return &consensus.Header{Operations: consensus.HashBody(body)}, nil
 		}
-		_, err := consensus.NewBlock(read, make([]byte, rawBytes), key.Signature{}, body)
+		_, err := consensus.NewBlock(make([]byte, rawBytes), key.Signature{}, body)
 		return err
 	}
 	must.Do(t, open(consensus.MaxRawBytes, consensus.MaxBodyBytes))
@@ -47,7 +47,7 @@ func TestDecodeMessageRejectsMalformedMessages(t *testing.T) {
 
 	vote := attestation(4, key.PublicSize, key.SignatureSize)
 	for _, valid := range [][]byte{vote, status(vote), message(4, 2, hash, empty)} {
-		_, err := consensus.DecodeMessage(consensus.DecodeHeader, valid)
+		_, err := consensus.DecodeMessage(valid)
 		must.Do(t, err)
 	}
 
@@ -66,7 +66,7 @@ func TestDecodeMessageRejectsMalformedMessages(t *testing.T) {
 		{"status with another message as its vote", status(attestation(5, key.PublicSize, key.SignatureSize)), "no attestation"},
 		{"status with bytes after its vote", status(slices.Concat(vote, zero)), "no attestation"},
 	} {
-		_, err := consensus.DecodeMessage(consensus.DecodeHeader, c.data)
+		_, err := consensus.DecodeMessage(c.data)
 		wantRefusal(t, c.name, err, object.ErrMalformed, c.words)
 	}
 }
@@ -106,7 +106,7 @@ func TestCertificateMustDescribeItsHeader(t *testing.T) {
 		c := &consensus.Certificate{Branch: b.Branch, Height: b.Height, ID: b.ID, Delegates: b.Delegates}
 		c.Signed = []consensus.DelegateSignature{{Key: keys[0], Signature: consensus.Attest(signer, b).Signature}}
 		client := consensus.LightClient{Lineage: h.Lineage, Branch: h.Branch, Delegates: h.Delegates}
-		_, err := client.Accept(h.Encode(), c, keys, consensus.DecodeHeader, key.NewCache(2))
+		_, err := client.Accept(h.Encode(), c, keys, key.NewCache(2))
 		return err
 	}
 	must.Do(t, accept(func(*consensus.Block) {}))

@@ -19,7 +19,7 @@ const (
 )
 
 // Header is the part of a block header that consensus reads. Headers of the delegates' chain have no other
-// fields, and use Encode and DecodeHeader. A chain with larger headers needs its own HeaderDecoder.
+// fields, and use Encode and DecodeHeader.
 type Header struct {
 	Lineage       object.Hash
 	Branch        object.Hash // zero on the Directory's own chain
@@ -35,9 +35,6 @@ type Header struct {
 	Extra         []byte // engine-specific; at most MaxExtraBytes
 }
 
-// HeaderDecoder decodes a header from the bytes whose hash is the block's ID.
-type HeaderDecoder func(raw []byte) (*Header, error)
-
 // Block is a header, its producer's signature on the ID (the seal, in key.DomainBlock), and a body with
 // operations on the set of delegates. It is immutable.
 type Block struct {
@@ -50,11 +47,11 @@ type Block struct {
 
 // NewBlock assembles a block from its parts, and retains the slices. It checks the sizes and the hash of the
 // body, but does not verify the seal.
-func NewBlock(read HeaderDecoder, raw []byte, seal key.Signature, body []byte) (*Block, error) {
+func NewBlock(raw []byte, seal key.Signature, body []byte) (*Block, error) {
 	if len(raw) > MaxRawBytes || len(body) > MaxBodyBytes {
 		return nil, malformedBlock(fmt.Errorf("%w: block of %d and %d bytes", object.ErrMalformed, len(raw), len(body)))
 	}
-	h, err := read(raw)
+	h, err := DecodeHeader(raw)
 	if err != nil {
 		return nil, err
 	}
@@ -122,7 +119,7 @@ func (b *Block) Encode() []byte {
 }
 
 // DecodeBlock decodes a block written by Block.Encode. It does not verify the seal.
-func DecodeBlock(read HeaderDecoder, data []byte) (*Block, error) {
+func DecodeBlock(data []byte) (*Block, error) {
 	r := object.NewReader(data)
 	r.ArrayOf(4)
 	ReadVersion(r)
@@ -130,7 +127,7 @@ func DecodeBlock(read HeaderDecoder, data []byte) (*Block, error) {
 	if err := r.End(); err != nil {
 		return nil, err
 	}
-	return NewBlock(read, raw, seal, body)
+	return NewBlock(raw, seal, body)
 }
 
 // ReadVersion reads and checks the version number at the beginning of a record.

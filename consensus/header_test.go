@@ -22,9 +22,9 @@ func sample() (*consensus.Header, []byte) {
 
 func TestBlockRoundTrip(t *testing.T) {
 	h, body := sample()
-	b, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(), key.Signature{7}, body)
+	b, err := consensus.NewBlock(h.Encode(), key.Signature{7}, body)
 	must.Do(t, err)
-	again, err := consensus.DecodeBlock(consensus.DecodeHeader, b.Encode())
+	again, err := consensus.DecodeBlock(b.Encode())
 	if err != nil || again.ID != object.Sum(h.Encode()) || !bytes.Equal(again.Encode(), b.Encode()) ||
 		again.Producer != h.Producer || again.Seal != b.Seal {
 		t.Fatalf("%+v, %v", again, err)
@@ -43,7 +43,7 @@ func TestNewBlockRejectsMalformedHeaderOrWrongBody(t *testing.T) {
 		"a byte missing":  {raw[:len(raw)-1], body},
 		"nothing":         {nil, nil},
 	} {
-		if _, err := consensus.NewBlock(consensus.DecodeHeader, c.raw, key.Signature{}, c.body); !errors.Is(err, object.ErrMalformed) {
+		if _, err := consensus.NewBlock(c.raw, key.Signature{}, c.body); !errors.Is(err, object.ErrMalformed) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -51,11 +51,11 @@ func TestNewBlockRejectsMalformedHeaderOrWrongBody(t *testing.T) {
 
 func FuzzBlock(f *testing.F) {
 	h, body := sample()
-	b, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(), key.Signature{7}, body)
+	b, err := consensus.NewBlock(h.Encode(), key.Signature{7}, body)
 	must.Do(f, err)
 	f.Add(b.Encode())
 	f.Fuzz(func(t *testing.T, data []byte) {
-		b, err := consensus.DecodeBlock(consensus.DecodeHeader, data)
+		b, err := consensus.DecodeBlock(data)
 		if err != nil {
 			if !errors.Is(err, object.ErrMalformed) {
 				t.Fatalf("error %q does not wrap ErrMalformed", err)

@@ -72,7 +72,7 @@ func appendBlocks(b []byte, blocks []*Block) []byte {
 
 // DecodeMessage decodes a message of at most MaxMessageBytes. The result retains data. The error wraps
 // object.ErrMalformed.
-func DecodeMessage(read HeaderDecoder, data []byte) (Message, error) {
+func DecodeMessage(data []byte) (Message, error) {
 	if len(data) > MaxMessageBytes {
 		return nil, fmt.Errorf("%w: message of %d bytes", object.ErrMalformed, len(data))
 	}
@@ -86,9 +86,9 @@ func DecodeMessage(read HeaderDecoder, data []byte) (Message, error) {
 	want := 0
 	switch number {
 	case numberAnnounce:
-		m, want = readAnnounce(read, r), 3
+		m, want = readAnnounce(r), 3
 	case numberNote:
-		m, want = Note{Data: r.Bytes(MaxNoteBytes), Blocks: readBlocks(read, r), Signer: ReadKey(r), Signature: ReadSignature(r)}, 6
+		m, want = Note{Data: r.Bytes(MaxNoteBytes), Blocks: readBlocks(r), Signer: ReadKey(r), Signature: ReadSignature(r)}, 6
 	case numberWant:
 		m, want = readWant(r), 4
 	case numberPeerStatus:
@@ -112,22 +112,22 @@ func DecodeMessage(read HeaderDecoder, data []byte) (Message, error) {
 	return m, nil
 }
 
-func readAnnounce(read HeaderDecoder, r *object.Reader) Announce {
-	a := Announce{Blocks: readBlocks(read, r)}
+func readAnnounce(r *object.Reader) Announce {
+	a := Announce{Blocks: readBlocks(r)}
 	if len(a.Blocks) == 0 {
 		r.Fail("no blocks")
 	}
 	return a
 }
 
-func readBlocks(read HeaderDecoder, r *object.Reader) []*Block {
+func readBlocks(r *object.Reader) []*Block {
 	var blocks []*Block
 	for range r.Array(MaxRun) {
 		data := r.Bytes(MaxBlockBytes)
 		if r.Err() != nil {
 			break
 		}
-		b, err := DecodeBlock(read, data)
+		b, err := DecodeBlock(data)
 		if err != nil {
 			r.Fail("%v", err)
 			break

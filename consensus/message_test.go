@@ -14,7 +14,7 @@ import (
 func messages(tb testing.TB) []consensus.Message {
 	tb.Helper()
 	h, body := sample()
-	b, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(), key.Signature{7}, body)
+	b, err := consensus.NewBlock(h.Encode(), key.Signature{7}, body)
 	must.Do(tb, err)
 	vote := consensus.Attestation{Height: 9, ID: b.ID, Delegates: h.Delegates, Signer: key.Public{1}, Signature: key.Signature{2}}
 	sealed := consensus.SealedHeader{Raw: b.Raw, Seal: b.Seal}
@@ -29,12 +29,12 @@ func messages(tb testing.TB) []consensus.Message {
 func TestMessagesRoundTrip(t *testing.T) {
 	for _, m := range messages(t) {
 		data := consensus.EncodeMessage(m)
-		again, err := consensus.DecodeMessage(consensus.DecodeHeader, data)
+		again, err := consensus.DecodeMessage(data)
 		if err != nil || !bytes.Equal(consensus.EncodeMessage(again), data) {
 			t.Errorf("%T: %+v, %v", m, again, err)
 		}
 		for cut := range data {
-			if _, err := consensus.DecodeMessage(consensus.DecodeHeader, data[:cut]); !errors.Is(err, object.ErrMalformed) {
+			if _, err := consensus.DecodeMessage(data[:cut]); !errors.Is(err, object.ErrMalformed) {
 				t.Fatalf("%T cut at byte %d: %v", m, cut, err)
 			}
 		}
@@ -48,7 +48,7 @@ func TestMessagesRoundTrip(t *testing.T) {
 		"another number": {0x83, 1, 7, 0}, "no number": {0x80, 1, 0}, "another version": {0x83, 2, 1, 0x80},
 		"nothing": nil, "too much": make([]byte, consensus.MaxMessageBytes+1),
 	} {
-		if _, err := consensus.DecodeMessage(consensus.DecodeHeader, data); !errors.Is(err, object.ErrMalformed) {
+		if _, err := consensus.DecodeMessage(data); !errors.Is(err, object.ErrMalformed) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -59,7 +59,7 @@ func FuzzMessage(f *testing.F) {
 		f.Add(consensus.EncodeMessage(m))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		m, err := consensus.DecodeMessage(consensus.DecodeHeader, data)
+		m, err := consensus.DecodeMessage(data)
 		if err != nil {
 			if !errors.Is(err, object.ErrMalformed) {
 				t.Fatalf("error %q does not wrap ErrMalformed", err)

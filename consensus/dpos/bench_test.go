@@ -38,7 +38,7 @@ func BenchmarkRestore(b *testing.B) {
 		s = next
 		records = append(records, consensus.Record{Kind: consensus.RecordBlock, Data: block.Encode()})
 	}
-	cfg := Config{Genesis: c.Genesis, Read: consensus.DecodeHeader, Verifier: key.NewCache(4)}
+	cfg := Config{Genesis: c.Genesis, Verifier: key.NewCache(4)}
 	b.ReportAllocs()
 	for b.Loop() {
 		if e, err := New(cfg, records); err != nil || e.Status().HeadHeight != 300 {

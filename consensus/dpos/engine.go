@@ -14,7 +14,6 @@ import (
 // Config holds the dependencies of an Engine.
 type Config struct {
 	Genesis  *Genesis
-	Read     consensus.HeaderDecoder
 	Verifier consensus.Verifier
 	Signer   consensus.Signer  // nil for a node that only follows
 	Chains   *hashchain.Chains // the source of the delegate's in-values; nil for a node that only follows
@@ -72,7 +71,7 @@ type deferredAction struct {
 // that commits it to a fork that no peer has. If the records hold no vote state, the vote state may have been
 // lost, so the engine acts as if it had produced a block in every slot up to its first tick.
 func New(cfg Config, records []consensus.Record) (*Engine, error) {
-	if cfg.Genesis == nil || cfg.Read == nil || cfg.Verifier == nil || (cfg.Signer == nil) != (cfg.Chains == nil) {
+	if cfg.Genesis == nil || cfg.Verifier == nil || (cfg.Signer == nil) != (cfg.Chains == nil) {
 		return nil, errors.New("dpos: incomplete configuration")
 	}
 
@@ -144,7 +143,7 @@ func (e *Engine) restore(r consensus.Record) error {
 }
 
 func (e *Engine) restoreBlock(data []byte) error {
-	b, err := consensus.DecodeBlock(e.Read, data)
+	b, err := consensus.DecodeBlock(data)
 	if err != nil {
 		return err
 	}
@@ -306,7 +305,7 @@ func (e *Engine) sealBuilt(in consensus.BuildResult) {
 		return
 	}
 
-	b, err := consensus.NewBlock(e.Read, in.Raw, key.Signature{}, in.Body)
+	b, err := consensus.NewBlock(in.Raw, key.Signature{}, in.Body)
 	if err != nil {
 		return
 	}

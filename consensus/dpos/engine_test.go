@@ -172,7 +172,7 @@ func TestConvictionPassesTheSeatOn(t *testing.T) {
 	a := c.makeBlock(s, 6, s.votes.lastSlotOf(producer), nil, nil)
 	b := c.makeBlock(s, 6, s.votes.lastSlotOf(producer), nil, func(h *consensus.Header, _ *Extra) { h.Content = object.Sum([]byte("b")) })
 	evidence := consensus.Evidence{A: consensus.SealedHeader{Raw: a.Raw, Seal: a.Seal}, B: consensus.SealedHeader{Raw: b.Raw, Seal: b.Seal}}
-	guilty, err := VerifyEvidence(evidence, c.Genesis, consensus.DecodeHeader, key.NewCache(8))
+	guilty, err := VerifyEvidence(evidence, c.Genesis, key.NewCache(8))
 	if err != nil || guilty != producer {
 		t.Fatalf("judged %s, %v", guilty.Short(), err)
 	}

@@ -72,7 +72,7 @@ func (e *Engine) raiseVoteState(slot uint64, r rank) {
 // addEvidence verifies evidence and stores it for this node's next block. If broadcast is set, it also sends
 // new evidence to all peers.
 func (e *Engine) addEvidence(evidence consensus.Evidence, broadcast bool) {
-	k, err := VerifyEvidence(evidence, e.Genesis, e.Read, e.Verifier)
+	k, err := VerifyEvidence(evidence, e.Genesis, e.Verifier)
 	if err != nil {
 		return
 	}
@@ -112,7 +112,7 @@ func (e *Engine) isUnprovenConviction(op Operation) bool {
 	if op.Evidence == nil {
 		return true
 	}
-	k, err := VerifyEvidence(*op.Evidence, e.Genesis, e.Read, e.Verifier)
+	k, err := VerifyEvidence(*op.Evidence, e.Genesis, e.Verifier)
 	return err != nil || k != op.Key
 }
 

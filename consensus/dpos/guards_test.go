@@ -23,7 +23,7 @@ func wantRefusal(t *testing.T, name string, err, sentinel error, words string) {
 }
 
 func (c *chainBuilder) followerConfig() Config {
-	return Config{Genesis: c.Genesis, Read: consensus.DecodeHeader, Verifier: key.NewCache(8)}
+	return Config{Genesis: c.Genesis, Verifier: key.NewCache(8)}
 }
 
 // followerAt returns an engine without a delegate whose clock is at the start of a slot.
@@ -70,7 +70,6 @@ func TestNewRefusesIncompleteConfiguration(t *testing.T) {
 	signer := c.keys[c.Candidates[0].Key]
 	for name, change := range map[string]func(*Config){
 		"no genesis":            func(cfg *Config) { cfg.Genesis = nil },
-		"no header decoder":     func(cfg *Config) { cfg.Read = nil },
 		"no verifier":           func(cfg *Config) { cfg.Verifier = nil },
 		"signer without chains": func(cfg *Config) { cfg.Signer = signer },
 		"chains without signer": func(cfg *Config) { cfg.Chains = hashchain.NewChains(signer, c.Lineage, 2) },
@@ -222,7 +221,7 @@ func TestVerifyEvidenceRefusesUnrelatedOrConsistentHeaders(t *testing.T) {
 	c, s := newChain(t, 2, 2)
 	first := c.makeBlock(s, 1, 0, nil, nil)
 	verify := func(change func(*consensus.Header, *Extra)) error {
-		_, err := VerifyEvidence(evidenceOf(first, c.makeBlock(s, 1, 0, nil, change)), c.Genesis, consensus.DecodeHeader, key.NewCache(2))
+		_, err := VerifyEvidence(evidenceOf(first, c.makeBlock(s, 1, 0, nil, change)), c.Genesis, key.NewCache(2))
 		return err
 	}
 	must.Do(t, verify(changeContent))

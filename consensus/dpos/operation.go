@@ -141,11 +141,11 @@ func conflicts(a, b headerVote) bool {
 
 // VerifyEvidence returns the delegate that evidence convicts, or an error if the headers do not
 // contradict each other. It needs nothing but the headers.
-func VerifyEvidence(e consensus.Evidence, g *Genesis, read consensus.HeaderDecoder, verifier consensus.Verifier) (key.Public, error) {
+func VerifyEvidence(e consensus.Evidence, g *Genesis, verifier consensus.Verifier) (key.Public, error) {
 	var votes [2]headerVote
 	var producers [2]key.Public
 	for i, s := range [...]consensus.SealedHeader{e.A, e.B} {
-		h, err := read(s.Raw)
+		h, err := consensus.DecodeHeader(s.Raw)
 		if err != nil {
 			return key.Public{}, err
 		}

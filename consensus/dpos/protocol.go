@@ -35,7 +35,7 @@ func (p *Protocol) Genesis() consensus.Genesis {
 
 // NewEngine implements consensus.Protocol. The delegate's hash chains are derived from its key.
 func (p *Protocol) NewEngine(signer consensus.Signer, records []consensus.Record) (consensus.Engine, error) {
-	cfg := Config{Genesis: p.genesis, Read: consensus.DecodeHeader, Verifier: key.NewCache(1 << 8), Signer: signer}
+	cfg := Config{Genesis: p.genesis, Verifier: key.NewCache(1 << 8), Signer: signer}
 	if signer != nil {
 		cfg.Chains = hashchain.NewChains(signer, p.genesis.Lineage, p.ChainLength)
 	}
@@ -48,5 +48,5 @@ func (p *Protocol) NewEngine(signer consensus.Signer, records []consensus.Record
 
 // VerifyEvidence implements consensus.Protocol.
 func (p *Protocol) VerifyEvidence(e consensus.Evidence) (key.Public, error) {
-	return VerifyEvidence(e, p.genesis, consensus.DecodeHeader, key.NewCache(2))
+	return VerifyEvidence(e, p.genesis, key.NewCache(2))
 }

@@ -29,7 +29,7 @@ func newSingleDelegate(t *testing.T) *singleDelegate {
 	c.chains[k] = hashchain.New(object.Sum([]byte("core")), 100_000)
 	c.Candidates[0].Anchor = c.chains[k].Anchor()
 	cfg := Config{
-		Genesis: c.Genesis, Read: consensus.DecodeHeader, Verifier: key.NewCache(4),
+		Genesis: c.Genesis, Verifier: key.NewCache(4),
 		Signer: c.keys[k], Chains: hashchain.FixedChains(c.chains[k]),
 	}
 	s := &singleDelegate{T: t, cfg: cfg, hasWork: true}
@@ -117,7 +117,7 @@ func TestEngineStartsFromStateSnapshotAlone(t *testing.T) {
 	s.tickSlots(1, 50)
 	state, _ := s.State(s.Status().Final)
 	snapshot := consensus.Record{Kind: consensus.RecordState, Data: state}
-	follower, err := New(Config{Genesis: s.Genesis, Read: s.Read, Verifier: s.Verifier}, []consensus.Record{snapshot})
+	follower, err := New(Config{Genesis: s.Genesis, Verifier: s.Verifier}, []consensus.Record{snapshot})
 	if err != nil || follower.Status().Final != s.Status().Final || follower.Status().Head != s.Status().Final {
 		t.Fatalf("%v, %v", follower, err)
 	}

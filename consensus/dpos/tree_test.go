@@ -33,7 +33,7 @@ func TestHeadsAgreeWithoutAnotherBlock(t *testing.T) {
 	}
 	var nodes [2]follower
 	for i := range nodes {
-		e, err := New(Config{Genesis: c.Genesis, Read: consensus.DecodeHeader, Verifier: key.NewCache(4)}, nil)
+		e, err := New(Config{Genesis: c.Genesis, Verifier: key.NewCache(4)}, nil)
 		must.Do(t, err)
 		nodes[i] = follower{e}
 	}

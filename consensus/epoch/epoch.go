@@ -61,7 +61,7 @@ func NewOpening(last *consensus.Header, id, content object.Hash, d *directory.Di
 	}
 	h.NextDelegates = p.Genesis().Delegates
 
-	b, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(), key.Signature{}, body)
+	b, err := consensus.NewBlock(h.Encode(), key.Signature{}, body)
 	if err != nil {
 		return nil, err
 	}
@@ -118,7 +118,7 @@ func (t *Terms) encode() []byte {
 
 // DecodeOpening decodes the output of OpeningBlock.Encode. The error wraps object.ErrMalformed.
 func DecodeOpening(data []byte) (*OpeningBlock, error) {
-	b, err := consensus.DecodeBlock(consensus.DecodeHeader, data)
+	b, err := consensus.DecodeBlock(data)
 	if err != nil {
 		return nil, err
 	}

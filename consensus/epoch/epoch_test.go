@@ -28,7 +28,7 @@ func sampleOpening(t testing.TB) (*OpeningBlock, []key.Private, []key.Public) {
 	h := consensus.Header{
 		Lineage: object.Hash{2}, Height: 7, Operations: consensus.HashBody(terms.encode()), Delegates: consensus.HashKeys(set),
 	}
-	b, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(), key.Signature{}, terms.encode())
+	b, err := consensus.NewBlock(h.Encode(), key.Signature{}, terms.encode())
 	must.Do(t, err)
 	return &OpeningBlock{b, terms}, signers, set
 }

@@ -99,6 +99,6 @@ func CopyBlock(b *consensus.Block) *consensus.Block {
 	if b == nil || len(b.Raw)+len(b.Body) > maxBlockBytes {
 		return nil
 	}
-	c, _ := consensus.NewBlock(consensus.DecodeHeader, bytes.Clone(b.Raw), b.Seal, bytes.Clone(b.Body)) // c is nil if decoding fails
+	c, _ := consensus.NewBlock(bytes.Clone(b.Raw), b.Seal, bytes.Clone(b.Body)) // c is nil if decoding fails
 	return c
 }

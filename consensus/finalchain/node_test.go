@@ -64,7 +64,7 @@ func (b *testNode) nextBlock(body []byte, change func(*consensus.Header)) *conse
 	if change != nil {
 		change(&h)
 	}
-	block, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(), key.Signature{}, body)
+	block, err := consensus.NewBlock(h.Encode(), key.Signature{}, body)
 	must.Do(b.t, err)
 	return block
 }

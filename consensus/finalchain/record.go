@@ -77,7 +77,7 @@ func (n *Node[S]) loadDecision(data []byte, loader Loader[S]) error {
 	attested, block := consensus.ReadSigned(r), r.Bytes(consensus.MaxBlockBytes)
 	err := r.End()
 	if err == nil {
-		d.Block, err = consensus.DecodeBlock(consensus.DecodeHeader, block)
+		d.Block, err = consensus.DecodeBlock(block)
 	}
 	if err != nil {
 		return err

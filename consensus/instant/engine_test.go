@@ -84,7 +84,7 @@ func (b *testNode) vote(k kind, round uint64, about object.Hash, by ...int) {
 func (b *testNode) propose(round uint64) *consensus.Block {
 	by := b.signers[round]
 	h := b.Head.Template(by.Public(), 1, object.AppendUint(nil, round))
-	block, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(), by.Sign(key.DomainBlock, h.Lineage, object.Sum(h.Encode())), nil)
+	block, err := consensus.NewBlock(h.Encode(), by.Sign(key.DomainBlock, h.Lineage, object.Sum(h.Encode())), nil)
 	must.Do(b.t, err)
 	b.deliver(b.note(int(round), statement{proposal, 1, round, block.ID}, block))
 	return block

@@ -30,7 +30,7 @@ func (b *testNode) sealedBlock(by int, round uint64, change func(*consensus.Head
 		change(&h)
 	}
 	seal := b.signers[by].Sign(key.DomainBlock, h.Lineage, object.Sum(h.Encode()))
-	block, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(), seal, nil)
+	block, err := consensus.NewBlock(h.Encode(), seal, nil)
 	must.Do(b.t, err)
 	return block
 }

@@ -93,7 +93,7 @@ func (e *engine) proposeBuilt(in consensus.BuildResult) {
 		return
 	}
 
-	b, err := consensus.NewBlock(consensus.DecodeHeader, in.Raw, key.Signature{}, in.Body)
+	b, err := consensus.NewBlock(in.Raw, key.Signature{}, in.Body)
 	if err != nil || !e.mayPropose() || b.Producer != e.Self || roundOf(b) != e.round {
 		return
 	}

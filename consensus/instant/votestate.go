@@ -169,6 +169,6 @@ func decodeVoteState(data []byte) (voteState, error) {
 	}
 
 	vs.polka = polka
-	polka.block, err = consensus.DecodeBlock(consensus.DecodeHeader, block)
+	polka.block, err = consensus.DecodeBlock(block)
 	return vs, err
 }

@@ -73,7 +73,7 @@ func (f *Finality) verify(t Trust) (Final, error) {
 	if err != nil {
 		return Final{}, err
 	}
-	if _, err = light.Accept(f.Last.Raw, f.Last.Certificate, f.Last.Keys, consensus.DecodeHeader, keys); err != nil {
+	if _, err = light.Accept(f.Last.Raw, f.Last.Certificate, f.Last.Keys, keys); err != nil {
 		return Final{}, err
 	}
 	if err := keys.check(); err != nil {
@@ -142,7 +142,7 @@ func (f *Finality) applyChanges(t Trust, h *consensus.Header, keys consensus.Ver
 			continue
 		}
 		before := light.Delegates
-		if light, err = light.Accept(c.Raw, c.Certificate, c.Keys, consensus.DecodeHeader, keys); err != nil {
+		if light, err = light.Accept(c.Raw, c.Certificate, c.Keys, keys); err != nil {
 			return light, err
 		}
 		if light.Delegates == before {

@@ -367,7 +367,7 @@ func TestNodesWithoutASeatMisleadNobody(t *testing.T) {
 	b.addWork(0)
 	g, victim, outsider := b.nodes[0].Genesis, b.nodes[1], b.nodes[5].Signer
 	h := victim.Head.Template(b.nodes[0].Self, 1, logPosition{term: 9, index: victim.Head.index + 1}.appendTo(nil))
-	block, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(),
+	block, err := consensus.NewBlock(h.Encode(),
 		b.nodes[0].Signer.Sign(key.DomainBlock, g.Lineage, object.Sum(h.Encode())), nil)
 	must.Do(t, err)
 

@@ -195,7 +195,7 @@ func fromLibrary(entries []*raftpb.Entry) []entry {
 	for _, x := range entries {
 		converted := entry{term: x.GetTerm()}
 		if len(x.GetData()) > 0 {
-			converted.block, _ = consensus.DecodeBlock(consensus.DecodeHeader, x.GetData()) // cannot fail: this node encoded the block
+			converted.block, _ = consensus.DecodeBlock(x.GetData()) // cannot fail: this node encoded the block
 		}
 		all = append(all, converted)
 	}

@@ -16,7 +16,7 @@ import (
 func blockAt(t *testing.T, head state, at logPosition) *consensus.Block {
 	t.Helper()
 	h := head.Template(key.Public{1}, 1, at.appendTo(nil))
-	b, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(),
+	b, err := consensus.NewBlock(h.Encode(),
 		fakeSigner{1}.Sign(key.DomainBlock, h.Lineage, object.Sum(h.Encode())), nil)
 	must.Do(t, err)
 	return b

@@ -124,7 +124,7 @@ func (e *engine) proposeBuilt(in consensus.BuildResult) {
 		return
 	}
 
-	b, err := consensus.NewBlock(consensus.DecodeHeader, in.Raw, key.Signature{}, in.Body)
+	b, err := consensus.NewBlock(in.Raw, key.Signature{}, in.Body)
 	if err != nil {
 		t.blockRequested, t.retryAt, e.work.foundNothing = false, e.Clock+1, true
 		return

@@ -60,7 +60,7 @@ func blocksIn(record consensus.Record) ([]*consensus.Block, error) {
 	if data == nil {
 		return nil, err
 	}
-	b, err := consensus.DecodeBlock(consensus.DecodeHeader, data)
+	b, err := consensus.DecodeBlock(data)
 	return []*consensus.Block{b}, err
 }
 

@@ -18,17 +18,16 @@ func (l *testNetwork) firstBlock(by consensus.Signer, change func(*consensus.Hea
 	if change != nil {
 		change(&h)
 	}
-	b, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(), by.Sign(key.DomainBlock, h.Lineage, object.Sum(h.Encode())), nil)
+	b, err := consensus.NewBlock(h.Encode(), by.Sign(key.DomainBlock, h.Lineage, object.Sum(h.Encode())), nil)
 	must.Do(l, err)
 	return b
 }
 
 func TestNewRefusesIncompleteConfiguration(t *testing.T) {
 	for name, change := range map[string]func(*Config){
-		"empty slots":       func(cfg *Config) { cfg.Genesis.SlotMillis = 0 },
-		"no certificates":   func(cfg *Config) { cfg.CertifyEvery = 0 },
-		"no header decoder": func(cfg *Config) { cfg.Read = nil },
-		"no verifier":       func(cfg *Config) { cfg.Verifier = nil },
+		"empty slots":     func(cfg *Config) { cfg.Genesis.SlotMillis = 0 },
+		"no certificates": func(cfg *Config) { cfg.CertifyEvery = 0 },
+		"no verifier":     func(cfg *Config) { cfg.Verifier = nil },
 	} {
 		cfg := newTestNetwork(t).leader.Config
 		change(&cfg)

@@ -27,7 +27,7 @@ func (p *Protocol) Genesis() consensus.Genesis {
 func (p *Protocol) NewEngine(signer consensus.Signer, records []consensus.Record) (consensus.Engine, error) {
 	e, err := New(Config{
 		Genesis: p.Chain, Leader: ElectLeader(p.Electorate, p.Founder), CertifyEvery: p.CertifyEvery,
-		Read: consensus.DecodeHeader, Verifier: key.NewCache(1 << 8), Signer: signer,
+		Verifier: key.NewCache(1 << 8), Signer: signer,
 	}, records)
 	if err != nil {
 		return nil, err

@@ -27,7 +27,6 @@ type Config struct {
 	Genesis      consensus.Genesis
 	Leader       key.Public // first leader
 	CertifyEvery uint64     // certify each block whose height is a multiple of this, and each change of leader
-	Read         consensus.HeaderDecoder
 	Verifier     consensus.Verifier
 	Signer       consensus.Signer // nil for a node that only follows
 }
@@ -60,7 +59,7 @@ type Engine struct {
 
 // New returns an engine restored from the records of an earlier run. See consensus.Protocol.
 func New(cfg Config, records []consensus.Record) (*Engine, error) {
-	if cfg.Genesis.SlotMillis == 0 || cfg.CertifyEvery == 0 || cfg.Read == nil || cfg.Verifier == nil {
+	if cfg.Genesis.SlotMillis == 0 || cfg.CertifyEvery == 0 || cfg.Verifier == nil {
 		return nil, errors.New("solo: incomplete configuration")
 	}
 	e := &Engine{Config: cfg, ahead: map[object.Hash]*consensus.Block{}}
@@ -77,7 +76,7 @@ func New(cfg Config, records []consensus.Record) (*Engine, error) {
 		if r.Kind != consensus.RecordBlock {
 			return nil, fmt.Errorf("record %d: %w: kind %d", i, object.ErrMalformed, r.Kind)
 		}
-		b, err := consensus.DecodeBlock(cfg.Read, r.Data)
+		b, err := consensus.DecodeBlock(r.Data)
 		if err != nil {
 			return nil, fmt.Errorf("record %d: %w", i, err)
 		}
@@ -208,7 +207,7 @@ func (e *Engine) tick(nowMillis uint64) {
 func (e *Engine) sealBuilt(in consensus.BuildResult) {
 	due := e.proposal
 	e.proposal = nil
-	b, err := consensus.NewBlock(e.Read, in.Raw, key.Signature{}, in.Body)
+	b, err := consensus.NewBlock(in.Raw, key.Signature{}, in.Body)
 	if due == nil || err != nil || b.Slot != due.Slot {
 		return
 	}

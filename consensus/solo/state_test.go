@@ -44,7 +44,7 @@ func newTestNetwork(t *testing.T) *testNetwork {
 	l := &testNetwork{T: t}
 	cfg := Config{
 		Genesis: consensus.Genesis{Lineage: object.Hash{1}, TimeMillis: 1000, SlotMillis: 1000}, Leader: owner.Public(), CertifyEvery: 1,
-		Read: consensus.DecodeHeader, Verifier: key.NewCache(4),
+		Verifier: key.NewCache(4),
 	}
 	var err error
 	if l.follower, err = New(cfg, nil); err != nil {

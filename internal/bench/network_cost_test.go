@@ -63,7 +63,7 @@ func measureAgreement(b *testing.B, delegates int) consensusCost {
 	a := &engineCluster{b: b, cost: consensusCost{delegates: delegates}}
 	for i, k := range keys {
 		engine, err := dpos.New(dpos.Config{
-			Genesis: g, Read: consensus.DecodeHeader, Verifier: key.NewCache(2 * delegates), Signer: k, Chains: hashchain.FixedChains(chains[i]),
+			Genesis: g, Verifier: key.NewCache(2 * delegates), Signer: k, Chains: hashchain.FixedChains(chains[i]),
 		}, nil)
 		if err != nil {
 			b.Fatal(err)
@@ -93,7 +93,7 @@ func (a *engineCluster) deliver() {
 	for len(a.inFlight) > 0 {
 		next := a.inFlight[0]
 		a.inFlight = a.inFlight[1:]
-		m, err := consensus.DecodeMessage(consensus.DecodeHeader, next.data)
+		m, err := consensus.DecodeMessage(next.data)
 		if err != nil {
 			a.b.Fatal(err)
 		}

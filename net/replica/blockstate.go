@@ -29,7 +29,7 @@ func (n *Node) replay(e journalEntry) error {
 	if data == nil || err != nil {
 		return err
 	}
-	b, err := consensus.DecodeBlock(consensus.DecodeHeader, data)
+	b, err := consensus.DecodeBlock(data)
 	if err != nil {
 		return err
 	}

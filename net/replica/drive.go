@@ -84,7 +84,7 @@ func (n *Node) newEntry(r consensus.Record) journalEntry {
 	if err != nil || data == nil {
 		return e
 	}
-	b, err := consensus.DecodeBlock(consensus.DecodeHeader, data)
+	b, err := consensus.DecodeBlock(data)
 	if err != nil {
 		return e
 	}

@@ -14,7 +14,7 @@ func someEntries() []journalEntry { return []journalEntry{entryNamed("a"), entry
 // FuzzMessage decodes messages of other nodes.
 func FuzzMessage(f *testing.F) {
 	header := &consensus.Header{Height: 1, Slot: 1}
-	block, err := consensus.NewBlock(consensus.DecodeHeader, header.Encode(), [64]byte{}, nil)
+	block, err := consensus.NewBlock(header.Encode(), [64]byte{}, nil)
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -25,7 +25,7 @@ func FuzzMessage(f *testing.F) {
 	}))
 	f.Add(busyMessage(9))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		m, err := readMessage(consensus.DecodeHeader, data)
+		m, err := readMessage(data)
 		if err != nil {
 			return
 		}

@@ -60,7 +60,7 @@ func (l *liar) tamper(m *member, message []byte) []byte {
 	if l.lie == nil && len(l.forged) == 0 {
 		return message
 	}
-	heard, err := readMessage(consensus.DecodeHeader, message)
+	heard, err := readMessage(message)
 	if err != nil {
 		return message
 	}
@@ -104,7 +104,7 @@ func (l *liar) forgeBlock(m *member, b *consensus.Block) {
 	h := b.Header
 	h.Content, h.Operations = object.Sum(x.data), consensus.HashBody(body)
 	raw := h.Encode()
-	bent, err := consensus.NewBlock(consensus.DecodeHeader, raw, m.key.Sign(key.DomainBlock, h.Lineage, object.Sum(raw)), body)
+	bent, err := consensus.NewBlock(raw, m.key.Sign(key.DomainBlock, h.Lineage, object.Sum(raw)), body)
 	must.Do(m.w.t, err)
 	if l.forged == nil {
 		l.forged, l.data = map[object.Hash]*consensus.Block{}, map[object.Hash][]byte{}

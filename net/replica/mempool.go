@@ -3,7 +3,6 @@ package replica
 import (
 	"sync"
 
-	"aergo/consensus"
 	"aergo/net/gossip"
 	"aergo/net/peer"
 	"aergo/ops/mempool"
@@ -63,7 +62,7 @@ func (p *changePool) take() []repo.Submission {
 
 // Receive implements gossip.Handler.
 func (n *Node) Receive(from peer.ID, message []byte) gossip.Verdict {
-	m, err := readMessage(consensus.DecodeHeader, message)
+	m, err := readMessage(message)
 	if err != nil {
 		n.log.Debug("invalid message", "peer", string(from), "error", err)
 		return gossip.Bad

@@ -194,7 +194,7 @@ func holdsBlock(r consensus.Record, id object.Hash) bool {
 	if err != nil || data == nil {
 		return false
 	}
-	b, err := consensus.DecodeBlock(consensus.DecodeHeader, data)
+	b, err := consensus.DecodeBlock(data)
 	return err == nil && b.ID == id
 }
 

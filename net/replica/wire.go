@@ -114,13 +114,13 @@ func submissionsMessage(all []repo.Submission) []byte {
 }
 
 // readMessage decodes a message. The result retains data. The error wraps object.ErrMalformed.
-func readMessage(read consensus.HeaderDecoder, data []byte) (*peerMessage, error) {
-	return readInEpoch(read, data, 0)
+func readMessage(data []byte) (*peerMessage, error) {
+	return readInEpoch(data, 0)
 }
 
 // readInEpoch decodes a message from a peer. If height is not 0, data is the inner message of a wrapper that
 // addresses the epoch that began at that height. If height is 0, data is a top-level message.
-func readInEpoch(read consensus.HeaderDecoder, data []byte, height uint64) (*peerMessage, error) {
+func readInEpoch(data []byte, height uint64) (*peerMessage, error) {
 	if len(data) > maxMessageBytes {
 		return nil, fmt.Errorf("%w: message of %d bytes", object.ErrMalformed, len(data))
 	}
@@ -135,7 +135,7 @@ func readInEpoch(read consensus.HeaderDecoder, data []byte, height uint64) (*pee
 		m.contents = readByteStrings(r, consensus.MaxRun, directorytree.MaxContentBytes)
 		if r.Err() == nil {
 			var err error
-			m.consensus, err = consensus.DecodeMessage(read, inner)
+			m.consensus, err = consensus.DecodeMessage(inner)
 			if err != nil {
 				return nil, err
 			}
@@ -155,7 +155,7 @@ func readInEpoch(read consensus.HeaderDecoder, data []byte, height uint64) (*pee
 			r.Fail("no epoch")
 		}
 		if r.End() == nil && len(inner) > 0 {
-			return readInEpoch(read, inner, m.epoch)
+			return readInEpoch(inner, m.epoch)
 		}
 	case msgType == msgSubmissions && items == 3:
 		m.submissions = readSubmissions(r)

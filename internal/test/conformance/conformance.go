@@ -429,7 +429,7 @@ func (c Cluster) checkDriverMethods(t *testing.T) {
 		for _, r := range records[1:] {
 			data, err := r.Block()
 			if err == nil && data != nil {
-				_, err = consensus.DecodeBlock(consensus.DecodeHeader, data)
+				_, err = consensus.DecodeBlock(data)
 			}
 			if err != nil {
 				t.Errorf("node %d has a record of kind %d whose block cannot be read: %v", i, r.Kind, err)

@@ -36,7 +36,7 @@ func (c *cluster) validate(_ *world, _ int, b *consensus.Block) bool { return c.
 func (c *cluster) start(_ *world, host int, records []consensus.Record) (consensus.Engine, error) {
 	d := c.of(host)
 	return dpos.New(dpos.Config{
-		Genesis: c.genesis, Read: consensus.DecodeHeader, Verifier: verifier{}, Signer: d.signer, Chains: hashchain.FixedChains(d.chain),
+		Genesis: c.genesis, Verifier: verifier{}, Signer: d.signer, Chains: hashchain.FixedChains(d.chain),
 	}, records)
 }
 

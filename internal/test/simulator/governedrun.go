@@ -100,7 +100,7 @@ type simulatedDPoS struct {
 }
 
 func (p simulatedDPoS) VerifyEvidence(e consensus.Evidence) (key.Public, error) {
-	return dpos.VerifyEvidence(e, p.genesis, consensus.DecodeHeader, verifier{})
+	return dpos.VerifyEvidence(e, p.genesis, verifier{})
 }
 
 // awaitTerms keeps the cluster busy after the network has healed, until more terms have ended, the right

@@ -99,7 +99,7 @@ func (h *host) handleOutput(out consensus.Output) {
 	case consensus.Produce:
 		w.addTrace('p', h.index, out.Header.Slot)
 		if built := w.build(w, h.index, out); built != nil {
-			if b, err := consensus.NewBlock(consensus.DecodeHeader, built.Raw, [64]byte{}, built.Body); err == nil {
+			if b, err := consensus.NewBlock(built.Raw, [64]byte{}, built.Body); err == nil {
 				w.blocks[b.ID] = b
 			}
 			w.schedule(1+w.rng.Uint64N(w.slotMillis/20), h.index, h.incarnation, *built)

@@ -154,7 +154,7 @@ func diskHasBlock(disk []consensus.Record, b *consensus.Block) bool {
 		promised = promised || record.Kind == consensus.RecordVoteState
 
 		data, _ := record.Block() // data is nil on an error
-		if kept, err := consensus.DecodeBlock(consensus.DecodeHeader, data); err == nil && kept.ID == b.ID {
+		if kept, err := consensus.DecodeBlock(data); err == nil && kept.ID == b.ID {
 			return true
 		}
 	}

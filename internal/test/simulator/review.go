@@ -95,7 +95,7 @@ func (c *cluster) reviewCertificates(w *world, o *oracle) {
 			continue
 		}
 		var err error
-		light, err = light.Accept(w.blocks[cert.ID].Raw, cert, sets[cert.Delegates], consensus.DecodeHeader, verifier{})
+		light, err = light.Accept(w.blocks[cert.ID].Raw, cert, sets[cert.Delegates], verifier{})
 		if err != nil {
 			w.failf("certificate at height %d: %v", height, err)
 		}

@@ -14,7 +14,7 @@ type soloRules struct{ owner signer }
 func (p soloRules) start(_ *world, host int, records []consensus.Record) (consensus.Engine, error) {
 	cfg := solo.Config{
 		Genesis: consensus.Genesis{ID: object.Sum([]byte("genesis")), TimeMillis: genesisAt, SlotMillis: slotMillis},
-		Leader:  p.owner.public, CertifyEvery: 1, Read: consensus.DecodeHeader, Verifier: verifier{},
+		Leader:  p.owner.public, CertifyEvery: 1, Verifier: verifier{},
 	}
 	if host == 0 {
 		cfg.Signer = p.owner
