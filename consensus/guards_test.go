@@ -21,14 +21,14 @@ func wantRefusal(t *testing.T, name string, err, sentinel error, words string) {
 
 func TestBlockSizeLimits(t *testing.T) {
 	open := func(rawBytes, bodyBytes int) error {
-		body := make([]byte, bodyBytes)
-		read := func([]byte) (*consensus.Header, error) {
-			return &consensus.Header{Operations: consensus.HashBody(body)}, nil
-		}
-		_, err := consensus.NewBlock(make([]byte, rawBytes), key.Signature{}, body)
+		_, err := consensus.NewBlock(make([]byte, rawBytes), key.Signature{}, make([]byte, bodyBytes))
 		return err
 	}
-	must.Do(t, open(consensus.MaxRawBytes, consensus.MaxBodyBytes))
+	h, _ := sample()
+	body := make([]byte, consensus.MaxBodyBytes)
+	h.Operations, h.Extra = consensus.HashBody(body), make([]byte, consensus.MaxExtraBytes)
+	_, err := consensus.NewBlock(h.Encode(), key.Signature{}, body)
+	must.Do(t, err)
 	wantRefusal(t, "long header", open(consensus.MaxRawBytes+1, 0), object.ErrMalformed, "block of")
 	wantRefusal(t, "long body", open(1, consensus.MaxBodyBytes+1), object.ErrMalformed, "block of")
 }

@@ -152,7 +152,8 @@ func (n *Node) fetchAndExecute(
 }
 
 // followErasures applies the erasures that peers made while this node was offline. Until it has, it cannot
-// fetch the blocks that contained the erased values.
+// fetch the blocks that contained the erased values. The erasures' tags are then ahead of the final tree, and
+// are retained.
 func (n *Node) followErasures(ctx context.Context, from []peer.ID) {
 	for _, id := range from {
 		other, err := n.remotes.open(ctx, id, n.opts.Remote)
