@@ -29,12 +29,12 @@ const (
 // maxRecordItems bounds the number of elements in the encoding of a RecordVoteState or RecordState.
 const maxRecordItems = 64
 
-// Block returns the encoded block in r, or nil if there is none. For every engine, the last element of a
+// Block returns the block in r, or nil if there is none. For every engine, the last element of a
 // RecordVoteState or RecordOwn is a block or an empty byte string. The error wraps object.ErrMalformed.
-func (r Record) Block() ([]byte, error) {
+func (r Record) Block() (*Block, error) {
 	switch r.Kind {
 	case RecordBlock:
-		return r.Data, nil
+		return DecodeBlock(r.Data)
 	case RecordState:
 		return nil, nil
 	}
@@ -49,7 +49,7 @@ func (r Record) Block() ([]byte, error) {
 	if len(block) == 0 {
 		return nil, nil
 	}
-	return block, nil
+	return DecodeBlock(block)
 }
 
 // StateOf returns the ID and height of the block after which a RecordState was taken. For every engine, a

@@ -69,19 +69,29 @@ func TestCommonElementsAreReadFromAnyRecord(t *testing.T) {
 		b = object.AppendUint(object.AppendArray(b, 1), 7)
 		return object.AppendBytes(object.AppendText(b, "what it likes"), block)
 	}
+	h, body := sample()
+	sealed, err := consensus.NewBlock(h.Encode(), key.Signature{7}, body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	block := sealed.Encode()
 	for _, test := range []struct {
 		record consensus.Record
 		want   string
 		fails  bool
 	}{
-		{record: consensus.Record{Kind: consensus.RecordBlock, Data: []byte("block")}, want: "block"},
-		{record: consensus.Record{Kind: consensus.RecordVoteState, Data: promise([]byte("block"))}, want: "block"},
+		{record: consensus.Record{Kind: consensus.RecordBlock, Data: block}, want: string(block)},
+		{record: consensus.Record{Kind: consensus.RecordVoteState, Data: promise(block)}, want: string(block)},
 		{record: consensus.Record{Kind: consensus.RecordVoteState, Data: promise(nil)}},
 		{record: consensus.Record{Kind: consensus.RecordState, Data: []byte("state")}},
 		{record: consensus.Record{Kind: consensus.RecordVoteState, Data: []byte("rubbish")}, fails: true},
 		{record: consensus.Record{Kind: consensus.RecordVoteState}, fails: true},
 	} {
-		got, err := test.record.Block()
+		var got []byte
+		b, err := test.record.Block()
+		if b != nil {
+			got = b.Encode()
+		}
 		if string(got) != test.want || (err != nil) != test.fails || err != nil && !errors.Is(err, object.ErrMalformed) {
 			t.Errorf("%d %q: %q, %v", test.record.Kind, test.record.Data, got, err)
 		}

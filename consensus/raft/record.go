@@ -54,21 +54,15 @@ func (p durableState) record() consensus.Record {
 	return consensus.Record{Kind: consensus.RecordVoteState, Data: object.AppendBytes(b, block)}
 }
 
-// blocksIn returns the block in a record as a slice of one, or nil if the record has no block.
-func blocksIn(record consensus.Record) ([]*consensus.Block, error) {
-	data, err := record.Block()
-	if data == nil {
-		return nil, err
-	}
-	b, err := consensus.DecodeBlock(data)
-	return []*consensus.Block{b}, err
-}
-
 // decodeDurableState decodes a durable state. The error wraps object.ErrMalformed.
 func decodeDurableState(record consensus.Record) (durableState, error) {
-	blocks, err := blocksIn(record)
+	b, err := record.Block()
 	if err != nil {
 		return durableState{}, err
+	}
+	var blocks []*consensus.Block
+	if b != nil {
+		blocks = append(blocks, b)
 	}
 
 	r := object.NewReader(record.Data)

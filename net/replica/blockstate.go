@@ -25,12 +25,8 @@ func baseState(genesis consensus.Genesis, base *journalBase, entries []journalEn
 
 // replay recomputes the state after the block in a journal entry.
 func (n *Node) replay(e journalEntry) error {
-	data, err := e.Block()
-	if data == nil || err != nil {
-		return err
-	}
-	b, err := consensus.DecodeBlock(data)
-	if err != nil {
+	b, err := e.Block()
+	if b == nil {
 		return err
 	}
 	parent := n.states[b.Parent]

@@ -80,12 +80,8 @@ func (n *Node) handleOutputs(all []consensus.Output) {
 // block.
 func (n *Node) newEntry(r consensus.Record) journalEntry {
 	e := journalEntry{Record: r}
-	data, err := r.Block()
-	if err != nil || data == nil {
-		return e
-	}
-	b, err := consensus.DecodeBlock(data)
-	if err != nil {
+	b, _ := r.Block() // b is nil on an error
+	if b == nil {
 		return e
 	}
 

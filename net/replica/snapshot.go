@@ -190,12 +190,8 @@ func (n *Node) restoreSnapshots(records []consensus.Record, final *blockState) e
 
 // holdsBlock reports whether r is a record of the block with the given ID.
 func holdsBlock(r consensus.Record, id object.Hash) bool {
-	data, err := r.Block()
-	if err != nil || data == nil {
-		return false
-	}
-	b, err := consensus.DecodeBlock(data)
-	return err == nil && b.ID == id
+	b, _ := r.Block() // b is nil on an error
+	return b != nil && b.ID == id
 }
 
 // baseAt returns the [journalBase], the starting state, for a journal that begins after the block m. The

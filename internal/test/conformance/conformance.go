@@ -427,11 +427,7 @@ func (c Cluster) checkDriverMethods(t *testing.T) {
 			t.Errorf("the first record of node %d is of kind %d, %v", i, records[0].Kind, err)
 		}
 		for _, r := range records[1:] {
-			data, err := r.Block()
-			if err == nil && data != nil {
-				_, err = consensus.DecodeBlock(data)
-			}
-			if err != nil {
+			if _, err := r.Block(); err != nil {
 				t.Errorf("node %d has a record of kind %d whose block cannot be read: %v", i, r.Kind, err)
 			}
 		}

@@ -153,8 +153,7 @@ func diskHasBlock(disk []consensus.Record, b *consensus.Block) bool {
 		}
 		promised = promised || record.Kind == consensus.RecordVoteState
 
-		data, _ := record.Block() // data is nil on an error
-		if kept, err := consensus.DecodeBlock(data); err == nil && kept.ID == b.ID {
+		if kept, _ := record.Block(); kept != nil && kept.ID == b.ID { // kept is nil on an error
 			return true
 		}
 	}
