@@ -224,15 +224,18 @@ func (c *Charter) CheckBlocks(ctx context.Context, l *branch.Ledger, from, to br
 	if err != nil || len(modified) == 0 {
 		return err
 	}
-	entries, hasAdministrator, err := c.readWriterEntries(ctx, l, from, to)
+	entries, err := readEntries(ctx, l, from, to)
 	if err != nil {
 		return err
 	}
+	entries = slices.DeleteFunc(entries, func(e blockEntry) bool { return e.batch.IsSystem() })
+	isAdministrators := func(e blockEntry) bool { return c.Directory.Administers(e.batch.Author.Key) }
+	hasAdministrator := slices.ContainsFunc(entries, isAdministrators)
 	if !hasAdministrator && !slices.ContainsFunc(modified, func(in input) bool { return in.IsOpen }) {
 		return nil
 	}
 
-	for _, e := range entries {
+	for _, e := range slices.DeleteFunc(entries, isAdministrators) {
 		if err := e.check(ctx, l, modified); err != nil {
 			return err
 		}
@@ -240,41 +243,32 @@ func (c *Charter) CheckBlocks(ctx context.Context, l *branch.Ledger, from, to br
 	return nil
 }
 
-// writerEntry holds the transactions that a block takes from one batch, if that batch is signed by neither an
-// administrator nor the network.
-type writerEntry struct {
+// blockEntry holds the transactions that a block takes from one batch.
+type blockEntry struct {
 	batch branch.Batch
 	runs  []object.Run
 }
 
-// readWriterEntries returns the entries of the batches that ordinary writers have signed, in the blocks that
-// follow the block from, up to and including the block to. hasAdministrator reports whether an administrator
-// has also signed a batch in these blocks.
-func (c *Charter) readWriterEntries(
-	ctx context.Context, l *branch.Ledger, from, to branch.Block,
-) (entries []writerEntry, hasAdministrator bool, err error) {
+// readEntries returns the entries of the blocks that follow the block from, up to and including the block to.
+func readEntries(ctx context.Context, l *branch.Ledger, from, to branch.Block) ([]blockEntry, error) {
+	var entries []blockEntry
 	for block := to; block.Height > from.Height; {
 		body, err := l.Body(ctx, block)
 		if err != nil {
-			return nil, false, err
+			return nil, err
 		}
 		for _, entry := range body.Entries {
 			batch, err := l.Batch(ctx, entry.Batch)
-			switch {
-			case err != nil:
-				return nil, false, err
-			case batch.IsSystem():
-			case c.Directory.Administers(batch.Author.Key):
-				hasAdministrator = true
-			default:
-				entries = append(entries, writerEntry{batch, entry.Runs})
+			if err != nil {
+				return nil, err
 			}
+			entries = append(entries, blockEntry{batch, entry.Runs})
 		}
 		if block, err = l.Block(ctx, block.Parent); err != nil {
-			return nil, false, err
+			return nil, err
 		}
 	}
-	return entries, hasAdministrator, nil
+	return entries, nil
 }
 
 // findModified returns the contracts and tables that differ between two states and on which a governor
@@ -303,7 +297,7 @@ func (c *Charter) findModified(ctx context.Context, before, after state.Tree, no
 
 // check returns an error if an applied transaction of the block entry e may have changed one of the inputs in
 // modified. An input is a contract or table on which a governor's answers depend.
-func (e writerEntry) check(ctx context.Context, l *branch.Ledger, modified []input) error {
+func (e blockEntry) check(ctx context.Context, l *branch.Ledger, modified []input) error {
 	for _, run := range e.runs {
 		if !run.Verdict.Applied() {
 			continue

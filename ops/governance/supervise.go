@@ -120,23 +120,14 @@ func (c *Charter) CheckPowers(ctx context.Context, l *branch.Ledger, from, to br
 	if !c.Directory.Network().Supervised {
 		return nil
 	}
+	entries, err := readEntries(ctx, l, from, to)
+	if err != nil {
+		return err
+	}
 	var batches []branch.Batch
-	for block := to; block.Height > from.Height; {
-		body, err := l.Body(ctx, block)
-		if err != nil {
-			return err
-		}
-		for _, entry := range body.Entries {
-			batch, err := l.Batch(ctx, entry.Batch)
-			if err != nil {
-				return err
-			}
-			if c.isSupervised(batch) {
-				batches = append(batches, batch)
-			}
-		}
-		if block, err = l.Block(ctx, block.Parent); err != nil {
-			return err
+	for _, e := range entries {
+		if c.isSupervised(e.batch) {
+			batches = append(batches, e.batch)
 		}
 	}
 	slices.SortFunc(batches, func(a, b branch.Batch) int { return a.ID.Compare(b.ID) })
