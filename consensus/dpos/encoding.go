@@ -97,11 +97,8 @@ func (r *schedule) append(b []byte) []byte {
 		for _, h := range [...]object.Hash{s.anchor, s.in, s.signature} {
 			b = object.AppendHash(b, h)
 		}
-		revealed := uint64(0)
-		if s.revealed {
-			revealed = 1
-		}
-		for _, n := range [...]uint64{revealed, s.lost, s.missed, s.failures, s.excludedUntil} {
+		b = object.AppendBool(b, s.revealed)
+		for _, n := range [...]uint64{s.lost, s.missed, s.failures, s.excludedUntil} {
 			b = object.AppendUint(b, n)
 		}
 	}

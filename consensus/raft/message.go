@@ -73,12 +73,7 @@ func (l *message) encode(g *consensus.Genesis) []byte {
 		b = object.AppendUint(b, n)
 	}
 	b = object.AppendUint(l.at.appendTo(b), l.commit)
-
-	refuses := uint64(0)
-	if l.reject {
-		refuses = 1
-	}
-	b = object.AppendUint(object.AppendUint(b, refuses), l.hint)
+	b = object.AppendUint(object.AppendBool(b, l.reject), l.hint)
 	return appendEntries(b, l.entries)
 }
 

@@ -20,32 +20,26 @@ func (r *Roll) Encode() []byte {
 	}
 
 	b := object.AppendArray(make([]byte, 0, 128+96*len(r.Records)), rollItems)
-	for _, n := range [...]uint64{consensus.Version, r.Length, flag(r.BySlot), r.Term, r.End} {
-		b = object.AppendUint(b, n)
-	}
+	b = object.AppendUint(b, consensus.Version)
+	b = object.AppendBool(object.AppendUint(b, r.Length), r.BySlot)
+	b = object.AppendUint(object.AppendUint(b, r.Term), r.End)
 	b = appendRecords(b, r.Records)
 	b = object.AppendHash(object.AppendUint(b, r.Ended.Term), r.Ended.Seed)
 	b = appendRecords(b, r.Ended.Records)
 
 	b = object.AppendList(b, r.Ranking, object.AppendText)
-	b = object.AppendUint(object.AppendUint(b, uint64(r.Seats)), flag(r.Elected))
+	b = object.AppendBool(object.AppendUint(b, uint64(r.Seats)), r.Elected)
 	return consensus.AppendKeys(consensus.AppendKeys(consensus.AppendKeys(b, r.Seated), r.Convicted), r.Unreported)
-}
-
-func flag(isSet bool) uint64 {
-	if isSet {
-		return 1
-	}
-	return 0
 }
 
 func appendRecords(b []byte, all []Record) []byte {
 	b = object.AppendArray(b, len(all))
 	for _, r := range all {
 		b = object.AppendBytes(object.AppendArray(b, 5), r.Key[:])
-		for _, n := range [...]uint64{r.Made, r.Missed, r.Originated, flag(r.Convicted)} {
+		for _, n := range [...]uint64{r.Made, r.Missed, r.Originated} {
 			b = object.AppendUint(b, n)
 		}
+		b = object.AppendBool(b, r.Convicted)
 	}
 	return b
 }
