@@ -21,7 +21,11 @@ func (r *Runner) applyRuling(ops []Op, ruling *execution.Ruling, view execution.
 
 	for i := range ruling.Effects {
 		e := &ruling.Effects[i]
-		op := &ops[slices.IndexFunc(ops, func(op Op) bool { return bytes.Equal(op.Key, e.Key) })]
+		at := e.Op // any operation on the row will do, and a search for each would be quadratic
+		if at >= uint64(len(ops)) || !bytes.Equal(ops[at].Key, e.Key) {
+			at = uint64(slices.IndexFunc(ops, func(op Op) bool { return bytes.Equal(op.Key, e.Key) }))
+		}
+		op := &ops[at]
 		fail, err := r.checkEffect(op, e, ruling.AllowsMisfits)
 		if err != nil {
 			return err

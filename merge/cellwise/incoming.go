@@ -28,7 +28,8 @@ type incomingTx struct {
 	// transaction is not in effect on the source either, if it was dropped, or if its author's key is
 	// revoked.
 	isOmitted bool
-	ops       []operation.Op // nil unless the transaction's rows are contested
+	ops       []operation.Op   // nil unless the transaction's rows are contested
+	byRow     map[string][]int // cache of opsOn
 	// isCall is set for a call, and for a revert that merges like a call; see callreverts.go.
 	isCall bool
 	// followsCall is set, from edition 3 on, if the merge runs a call before this transaction.
@@ -44,6 +45,22 @@ func (t *incomingTx) rowKeys() []string {
 		}
 	}
 	return keys
+}
+
+// opsOn returns the indexes of the transaction's operations on a row. An UPDATE can have thousands of rows,
+// so it does not search them for each.
+func (t *incomingTx) opsOn(row string) []int {
+	if len(t.ops) == 1 && string(t.ops[0].Key) == row { // the usual case needs no map
+		return []int{0}
+	}
+	if t.byRow == nil && t.ops != nil {
+		t.byRow = map[string][]int{}
+		for i := range t.ops {
+			k := string(t.ops[i].Key)
+			t.byRow[k] = append(t.byRow[k], i)
+		}
+	}
+	return t.byRow[row]
 }
 
 // overwritesInGroup reports whether t has several operations, and may overwrite row, which is one of its own.

@@ -17,6 +17,7 @@ import (
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/cellmerge"
+	"aergo/table/migration"
 	"aergo/table/operation"
 	"aergo/table/rowcodec"
 	"aergo/table/value"
@@ -166,6 +167,17 @@ type Change struct {
 	Position cellmerge.Position // where it was first applied
 	IsAtomic bool               // also for a member of a group, which only holds keep whole
 	ByMerge  bool               // a merge has made it
+
+	recordsVersion *bool // nil until it is needed
+}
+
+// RecordsVersion reports whether c writes to a migration tool's table of versions.
+func (c *Change) RecordsVersion() bool {
+	if c.recordsVersion == nil { // callers ask once for each row
+		isRecord := func(op operation.Op) bool { return op.Code != operation.Define && migration.RecordsVersions(op.Table) }
+		c.recordsVersion = new(slices.ContainsFunc(c.Ops, isRecord))
+	}
+	return *c.recordsVersion
 }
 
 // InOrder sorts changes so that each follows those that its author had seen, and removes duplicates.

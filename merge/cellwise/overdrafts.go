@@ -169,18 +169,17 @@ func checkedRow(x *object.Exclusion) string {
 }
 
 func (t *incomingTx) fieldsOn(row string) (fields []operation.Arg) {
-	for i := range t.ops {
-		if string(t.ops[i].Key) == row {
-			fields = append(fields, t.ops[i].Fields...)
-		}
+	for _, i := range t.opsOn(row) {
+		fields = append(fields, t.ops[i].Fields...)
 	}
 	return fields
 }
 
 // incrementsOn returns the effect of the transaction's increments on a row.
 func (t *incomingTx) incrementsOn(row string) (effects []execution.Effect) {
-	for i, op := range t.ops {
-		if string(op.Key) != row || op.Code != operation.Incr {
+	for _, i := range t.opsOn(row) {
+		op := t.ops[i]
+		if op.Code != operation.Incr {
 			continue
 		}
 		if effects != nil { // a ruling has one effect for each row

@@ -92,7 +92,7 @@ func (s *rowSplit) divide(mayCreate bool) {
 	}
 	for _, t := range s.txs {
 		if e := s.shares[t]; e != nil {
-			e.Ensure = mayCreate || slices.ContainsFunc(t.ops, func(op operation.Op) bool { return string(op.Key) == s.key && makesRow(&op) })
+			e.Ensure = mayCreate || slices.ContainsFunc(t.opsOn(s.key), func(i int) bool { return makesRow(&t.ops[i]) })
 		}
 	}
 	if s.rest != nil {
@@ -111,7 +111,10 @@ func (s *rowSplit) shareOf(t *incomingTx) *execution.Effect {
 		return s.rest
 	}
 	if s.shares[t] == nil {
-		at := slices.IndexFunc(t.ops, func(op operation.Op) bool { return string(op.Key) == s.key })
+		at := -1
+		if all := t.opsOn(s.key); all != nil {
+			at = all[0]
+		}
 		s.shares[t] = &execution.Effect{Key: []byte(s.key), Op: uint64(at)}
 	}
 	return s.shares[t]
@@ -125,7 +128,7 @@ func (s *rowSplit) shareDeletion() {
 	}
 	by := s.carrier
 	for _, t := range s.txs {
-		if slices.ContainsFunc(t.ops, func(op operation.Op) bool { return string(op.Key) == s.key && op.Code == operation.Del }) {
+		if slices.ContainsFunc(t.opsOn(s.key), func(i int) bool { return t.ops[i].Code == operation.Del }) {
 			by = t
 		}
 	}
@@ -141,11 +144,8 @@ func (s *rowSplit) steps(fields map[string][]byte) map[string][]step {
 		if s.merged.IsOnRival(t.Tx) {
 			continue
 		}
-		for i := range t.ops {
+		for _, i := range t.opsOn(s.key) {
 			op := &t.ops[i]
-			if string(op.Key) != s.key {
-				continue
-			}
 			named := map[string]bool{}
 			for j := range op.Fields {
 				f := &op.Fields[j]

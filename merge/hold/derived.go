@@ -43,4 +43,4 @@ func listDerived(s step) []operation.Arg {
 }
 
 // isDerived is false for a migration, which counts once if both sides have run it.
-func isDerived(c *change) bool { return c.Body.IsDerived() && !c.Body.IsTied() && !recordsVersion(c) }
+func isDerived(c *change) bool { return c.Body.IsDerived() && !c.Body.IsTied() && !c.RecordsVersion() }

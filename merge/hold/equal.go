@@ -209,7 +209,7 @@ func (f equalFinder) isRepeat(field string, c step) bool {
 }
 
 func isMigration(c *change) bool {
-	return c.Body.IsTied() || recordsVersion(c) || migration.ReadRecord(c.Body.Extensions) != nil
+	return c.Body.IsTied() || c.RecordsVersion() || migration.ReadRecord(c.Body.Extensions) != nil
 }
 
 // haveOneCause reports whether two transactions are imports or reverts, or replace waiting ones.

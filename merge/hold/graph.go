@@ -195,7 +195,7 @@ func (g *graph) findLink(c *change) (best link) {
 		}
 	}
 	try(reverts, "", g.families[originalOf(c)])
-	if g.migrations != nil && recordsVersion(c) {
+	if g.migrations != nil && c.RecordsVersion() {
 		try(followsMigration, "", g.migrations)
 	}
 	for i := range c.Ops {

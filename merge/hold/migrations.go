@@ -46,7 +46,7 @@ func splitWhere(changes []*change, continues func(last, c *change) bool) iter.Se
 			unit := changes[starts[len(starts)-1]:start]
 			own := Measure(unit)
 			isWanted := own.Records > 0 && wanted.Records > 0 || own.Ops > 0 && wanted.Ops > 0
-			if !isWanted || unit[0].ByMerge || slices.ContainsFunc(unit, recordsVersion) {
+			if !isWanted || unit[0].ByMerge || slices.ContainsFunc(unit, (*change).RecordsVersion) {
 				break
 			}
 			wanted.Records, wanted.Ops, start = wanted.Records-own.Records, wanted.Ops-own.Ops, start-len(unit)
@@ -87,10 +87,6 @@ func Measure(changes []*change) (e migration.Extent) {
 
 func isDefinition(op operation.Op) bool { return op.Code == operation.Define }
 
-func recordsVersion(c *change) bool {
-	return slices.ContainsFunc(c.Ops, func(op operation.Op) bool { return !isDefinition(op) && migration.RecordsVersions(op.Table) })
-}
-
 // setsType reports whether c declares a type of Postgres, whose note would not fit without the rest of c.
 func setsType(c *change) bool {
 	isType := func(f operation.Arg) bool { return strings.HasPrefix(f.Name, table.NoteField("type.")) }
@@ -105,7 +101,7 @@ func (r *round) isReplacedMigration(unit []*change) bool {
 	if r.IsReplaced == nil || r.Status(c.Tx).Said != cellmerge.GivenUp {
 		return false
 	}
-	isMigration := len(unit) > 1 && !isPart(unit[len(unit)-1]) || recordsVersion(c) || migration.ReadRecord(c.Body.Extensions) != nil
+	isMigration := len(unit) > 1 && !isPart(unit[len(unit)-1]) || c.RecordsVersion() || migration.ReadRecord(c.Body.Extensions) != nil
 	return isMigration && r.IsReplaced(r.Outcome, c.Tx)
 }
 
@@ -124,7 +120,7 @@ func (g *graph) findUnitLink(unit []*change) link {
 // addUnit is add for a unit. It returns the first, on which the others depend.
 func (g *graph) addUnit(unit []*change, l link) (first *member) {
 	record := migration.ReadRecord(unit[0].Body.Extensions)
-	hasDataStep := record.HasDataStep() || record == nil && slices.ContainsFunc(unit, recordsVersion) ||
+	hasDataStep := record.HasDataStep() || record == nil && slices.ContainsFunc(unit, (*change).RecordsVersion) ||
 		recordOf(unit[len(unit)-1]).Tables != nil
 	for _, c := range unit {
 		m := g.add(c, l)
@@ -156,7 +152,7 @@ func (r *round) findLostParts(changes []*change) (lost []cellmerge.Tx) {
 	units := splitUnits(changes)
 	scripts := r.indexScripts(units)
 	for unit := range units {
-		isRecord := slices.ContainsFunc(unit, recordsVersion)
+		isRecord := slices.ContainsFunc(unit, (*change).RecordsVersion)
 		switch {
 		case scripts[unit[0].Tx].findInWhole(unit, stays) != nil:
 			if slices.ContainsFunc(unit, func(c *change) bool { return slices.ContainsFunc(c.Ops, isDefinition) }) {
@@ -187,7 +183,7 @@ func FindIndivisible(
 		return nil, err
 	}
 	incoming := r.incoming(nil)
-	versions := slices.DeleteFunc(slices.Clone(incoming), func(c *change) bool { return !recordsVersion(c) })
+	versions := slices.DeleteFunc(slices.Clone(incoming), func(c *change) bool { return !c.RecordsVersion() })
 	var found []cellmerge.Tx
 	units := splitUnits(incoming)
 	scripts := r.indexScripts(units)

@@ -55,7 +55,7 @@ func FindScripts(past cellmerge.History, units iter.Seq[[]*change]) (scripts [][
 	for unit := range units {
 		c := unit[0]
 		_, isRevert := c.Body.Revert()
-		isEnd := isRevert || slices.ContainsFunc(unit, recordsVersion)
+		isEnd := isRevert || slices.ContainsFunc(unit, (*change).RecordsVersion)
 		isStep := !isEnd && migration.ReadRecord(c.Body.Extensions) != nil
 		if open != nil {
 			last := open[len(open)-1].Changes[0]
