@@ -4,12 +4,11 @@ import (
 	"context"
 	"slices"
 
-	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
+	"aergo/sql/builtin"
 	"aergo/sql/pgscript"
-	"aergo/sql/pgtable"
 	"aergo/sql/sqledit"
 	"aergo/sql/sqlquery"
 	"aergo/table"
@@ -72,7 +71,7 @@ type (
 	// QueryColumn is a column of an answer.
 	QueryColumn = sqlquery.Column
 	// QueryView is the part of a repository that a query may see.
-	QueryView = sqlquery.View
+	QueryView = builtin.Scope
 	// ExecuteRequest is a script of SQL statements, among which some may change rows and tables.
 	ExecuteRequest = sqledit.Request
 	// ExecuteResult describes the changes that a script of SQL statements made.
@@ -229,21 +228,13 @@ func (r *Repo) Schedule(ctx context.Context, rev string) (Schedule, error) {
 
 // Query answers SELECT statements about tables at any revision, and about their history.
 func (r *Repo) Query(ctx context.Context, req QueryRequest, fn func(QueryRow) error) error {
-	if isPostgres(req.Dialect) {
-		return pgscript.Query(ctx, querySource{r}, req, fn)
-	}
-	return sqlquery.Query(ctx, querySource{r}, req, fn)
+	return pgscript.Query(ctx, builtin.Source{Repo: r.in}, req, fn)
 }
 
 // QueryWithin answers one SELECT statement about a part of the repository.
 func (r *Repo) QueryWithin(ctx context.Context, view QueryView, req QueryRequest, fn func(QueryRow) error) error {
-	if isPostgres(req.Dialect) {
-		return pgscript.QueryView(ctx, querySource{r}, view, req, fn)
-	}
-	return sqlquery.QueryView(ctx, querySource{r}, view, req, fn)
+	return pgscript.Query(ctx, builtin.Source{Repo: r.in, Scope: &view}, req, fn)
 }
-
-func isPostgres(dialect string) bool { return dialect == "" || dialect == sqlquery.PostgresDialect }
 
 // IsQuery reports whether a script is read-only or invalid. Such a script can be passed to Query, which waits
 // for no lock.
@@ -252,39 +243,7 @@ func IsQuery(sql string) bool { return pgscript.IsQuery(sql) }
 // Execute runs SQL statements. It answers the queries, and records the changes as uncommitted transactions.
 // Either all changes are recorded or none.
 func (r *Repo) Execute(ctx context.Context, req ExecuteRequest, fn func(QueryRow) error) (ExecuteResult, error) {
-	if isPostgres(req.Dialect) {
-		return pgscript.Execute(ctx, r.in, querySource{r}, req, fn)
-	}
-	read := QueryRequest{SQL: req.SQL, At: req.At, Dialect: req.Dialect, Params: req.Params, LeftOut: req.LeftOut, Stale: req.Stale}
-	return ExecuteResult{}, r.Query(ctx, read, fn)
-}
-
-// querySource adapts a Repo to sqlquery.Source.
-type querySource struct{ *Repo }
-
-func sourceOf(in *plumbing.Repository) sqlquery.Source { return querySource{Over(in)} }
-
-// Reader implements sqlquery.Source.
-func (s querySource) Reader() *query.Reader { return query.NewReader(s.in) }
-
-// PostgresView implements sqlquery.Source.
-func (querySource) PostgresView(ctx context.Context, req sqlquery.ViewRequest) (*sqlquery.Builtin, error) {
-	return pgtable.ReadView(ctx, req)
-}
-
-// History implements sqlquery.Source.
-func (s querySource) History(ctx context.Context, tableName, key, at string, fn func(query.Change) error) error {
-	return query.History(ctx, s.in, tableName, key, at, fn)
-}
-
-// Uncommitted implements sqlquery.Source.
-func (s querySource) Uncommitted(ctx context.Context, rev string, fn func(query.Difference) error) error {
-	return sqlquery.DiffUncommitted(ctx, s.in, rev, fn)
-}
-
-// Changes implements sqlquery.Source.
-func (s querySource) Changes(ctx context.Context, req query.ChangesRequest, fn func(query.RowChange) error) error {
-	return query.Changes(ctx, s.in, req, fn)
+	return pgscript.Execute(ctx, r.in, req, fn)
 }
 
 // DistanceBlocks is the largest number of blocks that Distances counts.

@@ -136,8 +136,8 @@ func (o Options) plumbingOptions() plumbing.Options {
 		Note: o.Note, Progress: o.Progress, DerivedPath: o.DerivedPath, Dial: o.Dial, Who: o.Who, Args: o.Args,
 		Limits: o.Limits, Packs: o.Packs, Changed: o.Changed, CheckQuota: o.Room, Indexes: index.ForContracts,
 		Objects: blobstore.OpenObjects, Command: o.Command, Daemon: o.Daemon, Encrypt: o.Encrypt, Recipients: o.Recipients,
-		Actor: access.LocalUser(), Forms: display.DescribeFormConflict, Constraints: pgcheck.Constraints{Source: sourceOf},
-		Repeater: pgscript.Repeater{Source: sourceOf},
+		Actor: access.LocalUser(), Forms: display.DescribeFormConflict, Constraints: pgcheck.Constraints{},
+		Repeater: pgscript.Repeater{},
 	}
 	if o.OpenPath != nil {
 		in.OpenPath = func(ctx context.Context, path string) (*plumbing.Repository, error) {

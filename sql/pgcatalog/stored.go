@@ -2,18 +2,16 @@ package pgcatalog
 
 import (
 	"cmp"
-	"encoding/json"
 	"slices"
 	"strings"
 
+	"aergo/sql/builtin"
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
 	"aergo/sql/pgschema"
 	"aergo/sql/pgtable"
 	"aergo/sql/pgtype"
-	"aergo/sql/sqlquery"
-	"aergo/table/value"
 )
 
 // inferColumns returns the columns that a query finds in a view, or in a table without declared columns.
@@ -35,12 +33,6 @@ func (d *Database) inferColumns(name string) (columns []column, err error) {
 	return columns, nil
 }
 
-// text decodes an encoded string. It returns "" for NULL.
-func text(enc []byte) string {
-	s, _ := value.AsText(enc)
-	return string(s)
-}
-
 // function is a contract function that queries may call. Its name has the form CONTRACT.FUNCTION.
 type function struct {
 	oid           int64
@@ -54,22 +46,21 @@ func (d *Database) contractFunctions() []function {
 		return d.contractFuncs
 	}
 	d.contractFuncs = []function{}
-	const sql = "SELECT contract || '.' || name, comment, returns, parameters FROM aergo.aergo_functions"
-	d.fail(d.workspace.Query(d.ctx, sql, func(found sqlquery.Row) error {
-		if found.Values == nil {
-			return nil
-		}
-		f := function{name: text(found.Values[0]), comment: text(found.Values[1]), result: pgtype.OfName(text(found.Values[2]))}
+	contracts, err := builtin.ContractsAt(d.ctx, d.definitions.Reader(), "")
+	if err != nil {
+		d.fail(err)
+		return nil
+	}
+	all, err := contracts.All()
+	d.fail(err)
+	for _, found := range all {
+		f := function{name: found.Contract + "." + found.Name, comment: found.Comment, result: pgtype.OfName(cmp.Or(found.Returns, "any"))}
 		f.oid = pgschema.OID(f.name, "()")
-
-		var parameters [][2]string
-		_ = json.Unmarshal(value.AppendPlain(nil, found.Values[3]), &parameters) // NULL if there are no parameters
-		for _, p := range parameters {
-			f.parameters = append(f.parameters, column{name: p[0], typ: pgtype.OfName(p[1])})
+		for _, p := range found.Parameters {
+			f.parameters = append(f.parameters, column{name: p.Name, typ: pgtype.OfName(p.Type)})
 		}
 		d.contractFuncs = append(d.contractFuncs, f)
-		return nil
-	}))
+	}
 	return d.contractFuncs
 }
 

@@ -11,8 +11,8 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
+	"aergo/sql/builtin"
 	"aergo/sql/pgschema"
-	"aergo/sql/sqlquery"
 	"aergo/table"
 )
 
@@ -99,7 +99,7 @@ func (x *comparison) listRedefinitions() ([]redefinition, error) {
 		x.redefinitions = append(x.redefinitions, d)
 		return err
 	}
-	objects, views := rowkey.TablePrefix(pgschema.ObjectTable), rowkey.TablePrefix(sqlquery.ViewTable)
+	objects, views := rowkey.TablePrefix(pgschema.ObjectTable), rowkey.TablePrefix(builtin.ViewTable)
 	for _, prefix := range [][]byte{{byte(rowkey.KindSchema)}, objects, views} {
 		keys := state.Span{From: prefix, To: rowkey.PrefixEnd(prefix)}
 		if err := state.DiffWithin(x.after.ctx, x.before.tree, x.after.tree, keys, add); err != nil {

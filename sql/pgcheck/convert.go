@@ -9,6 +9,7 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/repo/ref"
 	"aergo/repo/state"
+	"aergo/sql/builtin"
 	"aergo/sql/pgschema"
 	"aergo/sql/pgtype"
 	"aergo/table/migration"
@@ -18,7 +19,7 @@ import (
 func (c Constraints) NewConverter(
 	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, tree state.Tree, name ref.Name,
 ) plumbing.Converter {
-	in := open(ctx, c.Source(r), l, tree)
+	in := open(ctx, builtin.Source{Repo: r}, l, tree)
 	in.definitions.SetBranch(string(name))
 	return converter{in, map[*migration.Conversion]*conversion{}}
 }

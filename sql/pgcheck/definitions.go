@@ -7,11 +7,11 @@ import (
 
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
+	"aergo/sql/builtin"
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
 	"aergo/sql/pgschema"
-	"aergo/sql/sqlquery"
 )
 
 // checkDefinitions fails if definitions no longer fit together, as when one branch drops a sequence from
@@ -187,7 +187,7 @@ func (t *relation) inspectDefault(at int) error {
 // inspectView looks for the tables and columns of a view. Other errors, and missing system tables, may only
 // mean that the view needs the catalog of a connection.
 func (v *survey) inspectView(view pgschema.View) {
-	if view.Dialect != sqlquery.PostgresDialect {
+	if view.Dialect != builtin.PostgresDialect {
 		return
 	}
 	v.claim(view.Name, owner{kind: "view", name: view.Name})

@@ -13,6 +13,7 @@ import (
 	"aergo/repo/ref"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
+	"aergo/sql/builtin"
 	"aergo/sql/pgschema"
 	"aergo/sql/pgtype"
 	"aergo/table"
@@ -24,7 +25,7 @@ func (c Constraints) NewFiller(
 	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, tree state.Tree, name ref.Name,
 ) plumbing.Filler {
 	return &filler{computes: map[*table.Schema]bool{}, open: func() *snapshot {
-		s := open(ctx, c.Source(r), l, tree)
+		s := open(ctx, builtin.Source{Repo: r}, l, tree)
 		s.definitions.SetBranch(string(name))
 		return s
 	}}

@@ -19,15 +19,13 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
+	"aergo/sql/builtin"
 	"aergo/sql/pgschema"
-	"aergo/sql/sqlquery"
 	"aergo/table"
 )
 
 // Constraints implements [plumbing.Constraints].
-type Constraints struct {
-	Source func(*plumbing.Repository) sqlquery.Source
-}
+type Constraints struct{}
 
 // IsDefinition implements [plumbing.Constraints].
 func (Constraints) IsDefinition(field []byte) bool {
@@ -87,7 +85,7 @@ type comparison struct {
 }
 
 func (c Constraints) compare(ctx context.Context, r *plumbing.Repository, t plumbing.Transition, fn func(*comparison) error) error {
-	source := c.Source(r)
+	source := builtin.Source{Repo: r}
 	x := &comparison{before: open(ctx, source, t.Ledger, t.Before), after: open(ctx, source, t.Ledger, t.After), transition: t}
 	defer x.before.close()
 	defer x.after.close()
@@ -114,7 +112,7 @@ func (x *comparison) findChanged() error {
 	if err := x.addChangedTables(ids, rowkey.KindRow); err != nil {
 		return err
 	}
-	x.redefines = x.redefines || ids[pgschema.ObjectTable] || ids[sqlquery.ViewTable]
+	x.redefines = x.redefines || ids[pgschema.ObjectTable] || ids[builtin.ViewTable]
 
 	if ids[pgschema.ObjectTable] { // an enum type may have lost a label
 		all, err := x.after.definitions.Tables()

@@ -8,12 +8,12 @@ import (
 	"aergo/branch"
 	"aergo/ops/query"
 	"aergo/repo/state"
+	"aergo/sql/builtin"
 	"aergo/sql/pgquery"
 	"aergo/sql/pgschema"
 	"aergo/sql/pgtable"
 	"aergo/sql/pgtype"
 	"aergo/sql/sqledit"
-	"aergo/sql/sqlquery"
 	"aergo/table"
 )
 
@@ -31,7 +31,7 @@ type snapshot struct {
 // memoryBytes bounds the expressions of a snapshot.
 const memoryBytes = 128 << 20
 
-func open(ctx context.Context, source sqlquery.Source, l *branch.Ledger, tree state.Tree) *snapshot {
+func open(ctx context.Context, source builtin.Source, l *branch.Ledger, tree state.Tree) *snapshot {
 	ctx = query.WithCurrentState(ctx, func() (query.Snapshot, error) { return query.Snapshot{Ledger: l, Tree: tree}, nil })
 	s := &snapshot{ctx: ctx, tree: tree, definitions: pgschema.Open(ctx, source), tables: map[string]*relation{}}
 	r := s.definitions.Reader().Repository()

@@ -5,12 +5,12 @@ import (
 	"strings"
 
 	rowkey "aergo/repo/state/key"
+	"aergo/sql/builtin"
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
 	"aergo/sql/pgschema"
 	"aergo/sql/pgtable"
-	"aergo/sql/sqlquery"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -42,7 +42,7 @@ func (r *runner) writeView(name, query string) {
 }
 
 func (r *runner) storeView(v pgschema.View) {
-	r.writeRecord(sqlquery.ViewTable, sqlquery.ViewField, sqlquery.StoredView(v).Definition(), rowkey.Text(v.Name))
+	r.writeRecord(builtin.ViewTable, builtin.ViewField, builtin.StoredView(v).Definition(), rowkey.Text(v.Name))
 }
 
 func (r *runner) setComment(kind pgschema.ObjectKind, name, text string) {
@@ -197,7 +197,7 @@ func (r *runner) createView(c *pgparse.CreateView) {
 			fail(codeBadTable, "cannot drop or change the columns of view %q", c.Name.Name)
 		}
 	}
-	r.storeView(pgschema.View{Name: name, Query: query, Dialect: sqlquery.PostgresDialect})
+	r.storeView(pgschema.View{Name: name, Query: query, Dialect: builtin.PostgresDialect})
 }
 
 func (r *runner) dropView(name string, cascades bool) {

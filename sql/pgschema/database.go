@@ -11,16 +11,16 @@ import (
 	"aergo/ops/display"
 	"aergo/ops/query"
 	rowkey "aergo/repo/state/key"
+	"aergo/sql/builtin"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
-	"aergo/sql/sqlquery"
 )
 
 // Objects that belong to no table are rows of ObjectTable, so they are signed, merged and cloned like all
 // data. The key is an ObjectKind and a name.
 const (
 	ObjectTable = "aergo.objects"
-	ObjectField = "definition"
+	ObjectField = builtin.ViewField
 )
 
 // ObjectKind is the kind of an object that belongs to no table.
@@ -93,7 +93,7 @@ type Database struct {
 
 // Open returns a Database for the current state, which is the state that source reads under ctx when no
 // revision is given. Definitions are read on demand.
-func Open(ctx context.Context, source sqlquery.Source) *Database {
+func Open(ctx context.Context, source builtin.Source) *Database {
 	reader := source.Reader()
 	return &Database{ctx: ctx, shared: cacheOf(reader.Repository()), reader: reader, tables: map[string]*Table{}}
 }
@@ -263,7 +263,7 @@ func (d *Database) readObjects() error {
 		return nil
 	}
 	objects := []Object{}
-	err := d.eachRecord(ObjectTable, ObjectField, func(key []rowkey.Component, text string) {
+	err := builtin.EachRecord(d.ctx, d.reader, "", ObjectTable, func(key []rowkey.Component, text string) {
 		if len(key) == 2 {
 			objects = append(objects, Object{Kind: ObjectKind(key[0].String()), Name: key[1].String(), Definition: text})
 		}

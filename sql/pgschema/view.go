@@ -2,65 +2,24 @@ package pgschema
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 	"strings"
 
-	"aergo/ops/query"
 	rowkey "aergo/repo/state/key"
+	"aergo/sql/builtin"
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
-	"aergo/sql/sqlquery"
-	"aergo/table"
-	"aergo/table/value"
 )
 
 // View is a stored query.
-type View sqlquery.StoredView
+type View builtin.StoredView
 
 // Views returns all views, sorted by name.
 func (d *Database) Views() (all []View, err error) {
-	err = d.eachRecord(sqlquery.ViewTable, sqlquery.ViewField, func(key []rowkey.Component, text string) {
-		all = append(all, View(sqlquery.ParseView(key[0].String(), text)))
+	err = builtin.EachRecord(d.ctx, d.reader, "", builtin.ViewTable, func(key []rowkey.Component, text string) {
+		all = append(all, View(builtin.ParseView(key[0].String(), text)))
 	})
 	return all, err
-}
-
-// eachRecord calls fn with the key and a text field of each row of an internal table. It skips malformed
-// rows, which any writer can create.
-func (d *Database) eachRecord(tableName, field string, fn func(key []rowkey.Component, text string)) error {
-	if d.reader.Repository().CheckCanRead(tableName) != nil {
-		return nil //nolint:nilerr // a filtered clone lacks the table
-	}
-	count, err := d.CountRows(tableName)
-	if err != nil {
-		return err
-	}
-	if count == 0 { // looking for a missing table would read all schemas
-		return nil
-	}
-	stored, err := d.reader.Table(d.ctx, tableName, "")
-	if errors.Is(err, query.ErrNoTable) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-
-	rows := stored.Rows(d.ctx)
-	for ok := rows.Seek(nil, nil); ok; ok = rows.Next() {
-		key, err := rowkey.Decode(rows.Tuple())
-		enc, found := table.Lookup(rows.Data(), field)
-		if err != nil || len(key) == 0 || !found {
-			continue
-		}
-		if enc, err = d.reader.ReadValue(d.ctx, enc); err != nil {
-			return err
-		}
-		text, _ := value.AsText(enc)
-		fn(key, string(text))
-	}
-	return rows.Err()
 }
 
 // Tables returns the stored names of the tables and views that the view reads.

@@ -7,6 +7,7 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/ops/spill"
+	"aergo/sql/builtin"
 	"aergo/sql/sqledit"
 	"aergo/sql/sqlquery"
 )
@@ -18,9 +19,15 @@ const writeBytes, scriptWriteBytes = 256 << 20, 64 << 20
 // Execute runs the statements of a script. It calls fn with the results of queries, and leaves all changes
 // uncommitted. If a statement fails, nothing changes. A script with only queries takes no lock.
 func Execute(
-	ctx context.Context, in *plumbing.Repository, source sqlquery.Source, req sqledit.Request, fn func(sqlquery.Row) error,
+	ctx context.Context, in *plumbing.Repository, req sqledit.Request, fn func(sqlquery.Row) error,
 ) (out sqledit.Result, err error) {
-	if req.SQL, req.Params, err = NumberParameters(req.SQL, req.Params); err != nil {
+	source := builtin.Source{Repo: in, At: req.At}
+	read := sqlquery.Request{SQL: req.SQL, At: req.At, Dialect: req.Dialect, Params: req.Params, LeftOut: req.LeftOut, Stale: req.Stale}
+	if req.Dialect != "" && req.Dialect != builtin.PostgresDialect {
+		return out, Query(ctx, source, read, fn)
+	}
+
+	if read.SQL, read.Params, err = NumberParameters(req.SQL, req.Params); err != nil {
 		return out, err
 	}
 	before, err := parse(req.Before)
@@ -30,13 +37,12 @@ func Execute(
 	for _, st := range before {
 		st.isRepeated = true
 	}
-	script, err := parse(req.SQL)
+	script, err := parse(read.SQL)
 	if err != nil {
 		return out, err
 	}
 	script = append(before, script...)
 
-	read := sqlquery.Request{SQL: req.SQL, At: req.At, Params: req.Params, LeftOut: req.LeftOut, Stale: req.Stale}
 	switch first := slices.IndexFunc(script, (*statement).isWrite); {
 	case first < 0:
 		return out, answer(ctx, &sqledit.Workspace{Source: source, MemoryBytes: memoryBytes}, in.Opts.Identity, script, read, fn)

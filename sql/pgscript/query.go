@@ -4,42 +4,42 @@ import (
 	"context"
 	"slices"
 
+	"aergo/sql/builtin"
 	"aergo/sql/dialect"
+	"aergo/sql/pgtable"
 	"aergo/sql/sqledit"
 	"aergo/sql/sqlquery"
 )
 
-// memoryBytes bounds a statement, unless a view has a limit of its own.
+// memoryBytes bounds a statement, unless its scope has a limit of its own.
 const memoryBytes = 512 << 20
 
-// Query answers the statements of a script in order. It refuses a script that may write.
-func Query(ctx context.Context, source sqlquery.Source, req sqlquery.Request, fn func(sqlquery.Row) error) error {
-	script, err := parseRequest(&req)
-	if err != nil {
+// Query answers the statements of a script in order, in the dialect that req names. It refuses a script that
+// may write. Within a scope, the script must be one query.
+func Query(ctx context.Context, source builtin.Source, req sqlquery.Request, fn func(sqlquery.Row) error) (err error) {
+	if err := builtin.CheckDialect(req.Dialect); err != nil {
 		return err
 	}
-	user := source.Reader().Repository().Opts.Identity
-	return answer(ctx, &sqledit.Workspace{Source: source, MemoryBytes: memoryBytes}, user, script, req, fn)
-}
+	source.At = req.At
+	w, user := &sqledit.Workspace{Source: source, MemoryBytes: memoryBytes}, source.Repo.Opts.Identity
+	if source.Scope != nil {
+		w.MemoryBytes, user = source.Scope.MemoryBytes, "reader"
+	}
+	if req.Dialect == builtin.AergoDialect {
+		return pgtable.AergoEngine(source, w.MemoryBytes).Query(ctx, req, fn)
+	}
 
-// QueryView answers one statement about a part of the repository.
-func QueryView(ctx context.Context, source sqlquery.Source, view sqlquery.View, req sqlquery.Request, fn func(sqlquery.Row) error) error {
-	script, err := parseRequest(&req)
+	if req.SQL, req.Params, err = NumberParameters(req.SQL, req.Params); err != nil {
+		return err
+	}
+	script, err := parse(req.SQL)
 	if err != nil {
 		return err
 	}
-	if len(script) != 1 || script[0].kind == setsZone {
+	if source.Scope != nil && (len(script) != 1 || script[0].kind == setsZone) {
 		return dialect.ErrorAt(req.SQL, 0, "send a single SELECT", "there are %d statements, and one query is needed", len(script))
 	}
-	return answer(ctx, &sqledit.Workspace{Source: sqlquery.Confine(source, view), MemoryBytes: view.MemoryBytes}, "reader", script, req, fn)
-}
-
-// parseRequest parses the script of req, whose named parameters become numbered ones.
-func parseRequest(req *sqlquery.Request) (_ []*statement, err error) {
-	if req.SQL, req.Params, err = NumberParameters(req.SQL, req.Params); err != nil {
-		return nil, err
-	}
-	return parse(req.SQL)
+	return answer(ctx, w, user, script, req, fn)
 }
 
 func answer(
@@ -51,9 +51,6 @@ func answer(
 	r, err := newRunner(w.Source, user, script, req, fn)
 	if err != nil {
 		return err
-	}
-	if req.At != "" {
-		w.Source = sqlquery.AtRevision(w.Source, req.At)
 	}
 
 	for _, st := range script {

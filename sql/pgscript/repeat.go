@@ -10,6 +10,7 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/ops/spill"
 	"aergo/repo/object"
+	"aergo/sql/builtin"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
 	"aergo/sql/sqledit"
@@ -18,9 +19,7 @@ import (
 )
 
 // Repeater implements [plumbing.Repeater].
-type Repeater struct {
-	Source func(*plumbing.Repository) sqlquery.Source
-}
+type Repeater struct{}
 
 // maxRepeatTime keeps another person's statements from stopping a merge for good.
 const maxRepeatTime = 15 * time.Minute
@@ -32,7 +31,7 @@ var errNotRecorded = errors.New("a migration that runs again can use only its ow
 
 // Repeat implements [plumbing.Repeater]. The statements are another person's, so they see only the state at
 // req.Head, and write only to a draft of bounded size.
-func (x Repeater) Repeat(ctx context.Context, in *plumbing.Repository, req plumbing.RepeatRequest) (out plumbing.Repetition, _ error) {
+func (Repeater) Repeat(ctx context.Context, in *plumbing.Repository, req plumbing.RepeatRequest) (out plumbing.Repetition, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, maxRepeatTime)
 	defer cancel()
 
@@ -43,7 +42,7 @@ func (x Repeater) Repeat(ctx context.Context, in *plumbing.Repository, req plumb
 		return "", nil
 	}
 	none := func(context.Context, string) (string, error) { return "", errNotRecorded }
-	source := sqlquery.WithResolver(sqlquery.Confine(x.Source(in), sqlquery.View{Resolve: present}), none, present)
+	source := builtin.Source{Repo: in, Block: none, Scope: &builtin.Scope{Resolve: present}}
 	file := spill.NewFile(in.Cipher())
 	defer file.Close()
 	tx, err := sqledit.Begin(ctx, sqledit.Options{

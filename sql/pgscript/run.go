@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/sql/builtin"
 	"aergo/sql/param"
 	"aergo/sql/pgcatalog"
 	"aergo/sql/pgdefine"
@@ -46,9 +47,9 @@ type runner struct {
 }
 
 func newRunner(
-	source sqlquery.Source, user string, script []*statement, req sqlquery.Request, fn func(sqlquery.Row) error,
+	source builtin.Source, user string, script []*statement, req sqlquery.Request, fn func(sqlquery.Row) error,
 ) (_ *runner, err error) {
-	r := &runner{req: req, fn: fn, now: time.UnixMilli(int64(source.Reader().Repository().Now())), zone: time.UTC}
+	r := &runner{req: req, fn: fn, now: time.UnixMilli(int64(source.Repo.Now())), zone: time.UTC}
 	r.openCatalog(user, !slices.ContainsFunc(script, (*statement).isWrite))
 	r.params, err = bind(script, req.Params)
 	return r, err

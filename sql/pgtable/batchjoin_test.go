@@ -11,13 +11,12 @@ import (
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 	"aergo/internal/test/tier"
-	"aergo/ops/query"
 	"aergo/repo"
+	"aergo/sql/builtin"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtable"
 	"aergo/sql/pgtype"
 	"aergo/sql/sqledit"
-	"aergo/sql/sqlquery"
 )
 
 // shop makes random tables and joins. Its values come from small ranges, so that conditions often match.
@@ -106,17 +105,10 @@ func answer(t *testing.T, r *repo.Repo, sql string) (rows []string, leftOut int)
 	return append(rows, fmt.Sprint(err)), leftOut
 }
 
-type source struct {
-	sqlquery.Source
-	repo *repo.Repo
-}
-
-func (s source) Reader() *query.Reader { return query.NewReader(s.repo.Inside()) }
-
 func isBatchJoin(t *testing.T, r *repo.Repo, sql string) bool {
 	tree, err := pgparse.Parse(sql)
 	must.Do(t, err)
-	db := pgtable.Open(t.Context(), &sqledit.Workspace{Source: source{repo: r}, MemoryBytes: 64 << 20}, pgtable.Options{Env: &pgtype.Env{}})
+	db := pgtable.Open(t.Context(), &sqledit.Workspace{Source: builtin.Source{Repo: r.Inside()}, MemoryBytes: 64 << 20}, pgtable.Options{Env: &pgtype.Env{}})
 	defer db.Close()
 	plan, err := db.Compile(tree, nil)
 	must.Do(t, err)

@@ -16,6 +16,7 @@ import (
 	"aergo/ops/index"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/sql/builtin"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
 	"aergo/sql/pgschema"
@@ -59,7 +60,8 @@ type Database struct {
 	opts      Options
 	reader    *query.Reader
 	quotes    *query.QuoteLog
-	session   *sqlquery.Session // nil until it is needed
+	catalog   *builtin.Catalog  // nil until it is needed
+	sqlite    *sqlquery.Session // nil until one of its functions is called
 	indexes   index.Finder
 	pending   *pendingWork
 	unchanged uint64 // the rows that an UPDATE has found and left as they were
@@ -70,7 +72,7 @@ type Database struct {
 	remainingSteps int64          // the step budget for contract functions
 
 	reservedBytes int64
-	hasSQLite     bool         // memory is reserved for SQLite's functions
+	depth         int          // how often the views around the statement have changed to aergo's dialect
 	isFallback    bool         // the statement reads a view that has no dialect, and has failed in aergo's
 	inViews       sqlquery.Row // the warnings of views in aergo's dialect
 }
@@ -81,7 +83,7 @@ func Open(ctx context.Context, w *sqledit.Workspace, opts Options) *Database {
 	ctx, quotes := query.WithQuoteLog(ctx)
 	return &Database{
 		ctx: ctx, workspace: w, opts: opts, reader: w.Source.Reader(), quotes: quotes,
-		remainingSteps: sqlquery.StatementSteps, pending: &pendingWork{},
+		remainingSteps: builtin.StatementSteps, pending: &pendingWork{},
 	}
 }
 
@@ -91,8 +93,8 @@ func (db *Database) Close() {
 		_ = db.reserve(-db.reservedBytes) // releasing memory cannot fail
 	}
 	db.indexes.Close()
-	if db.session != nil {
-		db.session.Close()
+	if db.sqlite != nil {
+		db.sqlite.Close()
 	}
 }
 
@@ -110,13 +112,16 @@ func (db *Database) reserve(moreBytes int64) error {
 }
 
 // IsUsed reports whether a statement has referred to anything in the repository.
-func (db *Database) IsUsed() bool { return db.isUsed || db.session != nil || db.tables != nil }
+func (db *Database) IsUsed() bool {
+	return db.isUsed || db.catalog != nil || db.sqlite != nil || db.tables != nil
+}
 
-func (db *Database) builtins() *sqlquery.Session {
-	if db.session == nil {
-		db.session = sqlquery.NewSession(db.ctx, db.workspace.Source, map[string]bool{})
+func (db *Database) builtins() *builtin.Catalog {
+	if db.catalog == nil {
+		w := db.workspace
+		db.catalog = builtin.NewCatalog(db.ctx, w.Source, db.reader, aergoEngine(w.Source, w.MemoryBytes, db.depth).DescribeView)
 	}
-	return db.session
+	return db.catalog
 }
 
 func (db *Database) queryOptions(params []pgtype.Type) pgquery.Options {
@@ -261,7 +266,7 @@ func (db *Database) findTable(name, revision string) (*storedTable, error) {
 }
 
 func (db *Database) findTableIgnoringCase(name, revision string) (*storedTable, error) {
-	other, err := sqlquery.FindTable(db.ctx, db.workspace.Source, name, revision)
+	other, err := db.builtins().FindTable(name, revision)
 	if errors.Is(err, query.ErrNoTable) || other == name {
 		return nil, nil
 	}

@@ -3,15 +3,12 @@ package pgtable
 import (
 	"errors"
 	"math"
-	"slices"
 	"strings"
-	"time"
 
-	"aergo/ops/plumbing"
+	"aergo/sql/builtin"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
 	"aergo/sql/pgtype"
-	"aergo/sql/sqlquery"
 	"aergo/table/value"
 )
 
@@ -33,79 +30,18 @@ func (s store) Functions(contract, name, revision string) ([]*pgtype.Function, e
 	case pgtype.SQLiteResult(name) != 0:
 		return []*pgtype.Function{s.sqliteFunction(name)}, nil
 	case strings.HasPrefix(name, "aergo_"):
-		if b := s.builtins().Builtin(name); b != nil {
-			return []*pgtype.Function{s.builtinTable(name, b, revision)}, nil
+		if b := s.builtins().Table(name); b != nil {
+			f, err := s.builtinFunction(name, b, revision)
+			return []*pgtype.Function{f}, err
 		}
 	}
 	return nil, nil
 }
 
-// builtinTable returns a set-returning function for a built-in table such as aergo_log. revision is the
-// default for its REVISION argument.
-func (db *Database) builtinTable(name string, b *sqlquery.Builtin, revision string) *pgtype.Function {
-	f := &pgtype.Function{Name: name, Result: pgtype.RecordType, Optional: len(b.Arguments) - b.Needs, TakesNull: true}
-	f.AnyColumns, f.ReadsRevision = b.AnyColumns, slices.Contains(b.Arguments, "REVISION")
-	for range b.Arguments {
-		f.Args = append(f.Args, pgtype.Any)
-	}
-	columns := ColumnsOf(b.Columns)
-	for _, c := range columns {
-		f.Columns = append(f.Columns, pgtype.Field{Name: c.Name, Type: c.Type})
-	}
-
-	f.Rows = func(call *pgtype.Call, args []pgtype.Value, yield func([]pgtype.Value) bool) error {
-		texts := make([]string, len(b.Arguments))
-		for i, argument := range b.Arguments {
-			switch {
-			case i < len(args) && args[i] != nil:
-				texts[i] = pgtype.Show(db.opts.Env, call.Args[i], args[i])
-			case i < b.Needs:
-				return nil
-			case argument == "REVISION":
-				texts[i] = revision
-			}
-		}
-
-		row := make([]pgtype.Value, len(columns))
-		return plumbing.Ignore(b.Rows(texts, func(cells ...any) (err error) {
-			clear(row)
-			for i, cell := range cells {
-				if row[i], err = db.valueOfCell(columns[i], cell); err != nil {
-					return err
-				}
-			}
-			if !yield(row) {
-				return errStop
-			}
-			return nil
-		}), errStop)
-	}
-	return f
-}
-
-// valueOfCell converts a cell of a sqlquery.Builtin.
-func (db *Database) valueOfCell(c pgquery.Column, cell any) (pgtype.Value, error) {
-	switch cell := cell.(type) {
-	case string:
-		return pgtype.Parse(db.opts.Env, c.Type, cell)
-	case int:
-		return int64(cell), nil
-	case uint64:
-		return int64(cell), nil
-	case time.Time:
-		return cell.UTC().Format(time.DateTime), nil
-	case []byte:
-		enc, err := db.loadValue(cell)
-		v, _ := decode(c.Type, enc) // the column is of type text, so decoding cannot fail
-		return v, err
-	}
-	return cell, nil
-}
-
 // routine returns the named function of a contract, as of revision, as an SQL function that queries can call.
 func (db *Database) routine(contract, name, revision string) (*pgtype.Function, error) {
 	db.isUsed = true
-	contracts, err := sqlquery.ContractsAt(db.ctx, db.reader, revision)
+	contracts, err := builtin.ContractsAt(db.ctx, db.reader, revision)
 	if err != nil {
 		return nil, err
 	}
@@ -156,11 +92,11 @@ func fitArgument(enc []byte, typeName string) []byte {
 }
 
 func explainCall(err error) error {
-	if refusal := new(sqlquery.CallError); errors.As(err, &refusal) {
+	if refusal := new(builtin.CallError); errors.As(err, &refusal) {
 		return pgparse.Errorf(codeUndefinedFunction, "%s", refusal.Words).WithHint(refusal.Help)
 	}
-	if errors.Is(err, sqlquery.ErrStepBudget) {
-		return pgparse.Errorf(pgparse.CodeLimit, "the contract functions take more than %d steps", sqlquery.StatementSteps).
+	if errors.Is(err, builtin.ErrStepBudget) {
+		return pgparse.Errorf(pgparse.CodeLimit, "the contract functions take more than %d steps", builtin.StatementSteps).
 			WithHint("call the functions on fewer rows: narrow the query with WHERE or LIMIT")
 	}
 	return err

@@ -68,11 +68,11 @@ func (db *Database) jsonTree(call *pgtype.Call, args []pgtype.Value, yield func(
 
 // callSQLite returns the rows of a query that consists of prefix and a call.
 func (db *Database) callSQLite(prefix string, call *pgtype.Call, args []pgtype.Value) ([][][]byte, error) {
-	if !db.hasSQLite {
+	if db.sqlite == nil {
 		if err := db.reserve(nativeQueryBytes); err != nil {
 			return nil, err
 		}
-		db.hasSQLite = true
+		db.sqlite = sqlquery.NewCaller(db.ctx)
 	}
 
 	name := call.Function.Name
@@ -89,7 +89,7 @@ func (db *Database) callSQLite(prefix string, call *pgtype.Call, args []pgtype.V
 		name = "num_typeof"
 	}
 
-	rows, err := db.builtins().Call(prefix+name+"("+strings.TrimSuffix(strings.Repeat("?,", len(encoded)), ",")+")", encoded)
+	rows, err := db.sqlite.Call(prefix+name+"("+strings.TrimSuffix(strings.Repeat("?,", len(encoded)), ",")+")", encoded)
 	if err == nil || errors.Is(err, sqlquery.ErrLimit) {
 		return rows, err
 	}

@@ -8,6 +8,7 @@ import (
 
 	"aergo/ops/plumbing"
 	rowkey "aergo/repo/state/key"
+	"aergo/sql/builtin"
 	"aergo/sql/dialect"
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
@@ -34,7 +35,7 @@ func (db *Database) findView(name, revision string) (*pgquery.Relation, error) {
 	if stored.Name == "" {
 		return nil, err
 	}
-	if stored.Dialect == sqlquery.AergoDialect || stored.Dialect == "" && db.opts.PrefersAergoViews {
+	if stored.Dialect == builtin.AergoDialect || stored.Dialect == "" && db.opts.PrefersAergoViews {
 		return db.nativeView(stored.Name, revision)
 	}
 	view := &pgquery.View{Name: stored.Name, Query: stored.Query, Revision: revision}
@@ -59,24 +60,34 @@ func (s store) NewName(schema, name, revision string) string {
 	return ""
 }
 
-// nestedSource is the source of a view in aergo's dialect. Neither engine sees a cycle that passes through
-// the other, so the source counts the changes of engine.
-type nestedSource struct {
-	sqlquery.Source
-	depth int
-}
-
+// maxNestedEngines limits the changes of engine, since neither sees a cycle that passes through the other.
 const maxNestedEngines = 3
 
-// ReadView implements sqlquery.Source.PostgresView.
-func ReadView(ctx context.Context, req sqlquery.ViewRequest) (*sqlquery.Builtin, error) {
-	now := time.UnixMilli(int64(req.Source.Reader().Repository().Now()))
-	env := &pgtype.Env{Transaction: now, Statement: now, Catalog: pgschema.Open(ctx, req.Source).Types()}
+// AergoEngine returns the engine of aergo's dialect, which reads the views of Postgres' through this package.
+func AergoEngine(source builtin.Source, memoryBytes int64) sqlquery.Engine {
+	return aergoEngine(source, memoryBytes, 0)
+}
+
+// aergoEngine is AergoEngine for a query inside depth views in aergo's dialect.
+func aergoEngine(source builtin.Source, memoryBytes int64, depth int) sqlquery.Engine {
+	reader := viewReader{&sqledit.Workspace{Source: source, MemoryBytes: memoryBytes}, depth}
+	return sqlquery.Engine{Source: source, MemoryBytes: memoryBytes, PostgresView: reader.read}
+}
+
+// viewReader evaluates views in Postgres' dialect for a query in aergo's.
+type viewReader struct {
+	workspace *sqledit.Workspace
+	depth     int
+}
+
+func (r viewReader) read(ctx context.Context, v builtin.StoredView, revision string, warnings *sqlquery.Row) (*builtin.Table, error) {
+	now := time.UnixMilli(int64(r.workspace.Source.Repo.Now()))
+	env := &pgtype.Env{Transaction: now, Statement: now, Catalog: pgschema.Open(ctx, r.workspace.Source).Types()}
 	withPlan := func(fn func(plan *Plan) error) error {
-		db := Open(ctx, &sqledit.Workspace{Source: req.Source, MemoryBytes: req.MemoryBytes}, Options{Env: env})
+		db := Open(ctx, r.workspace, Options{Env: env})
 		defer db.Close()
-		db.isFallback = req.View.Dialect == ""
-		st, err := pgparse.Parse(selectAll(req.View.Name, req.Revision))
+		db.isFallback, db.depth = v.Dialect == "", r.depth
+		st, err := pgparse.Parse(selectAll(v.Name, revision))
 		if err != nil {
 			return err
 		}
@@ -87,25 +98,21 @@ func ReadView(ctx context.Context, req sqlquery.ViewRequest) (*sqlquery.Builtin,
 		return fn(plan)
 	}
 
-	b := &sqlquery.Builtin{}
-	err := withPlan(func(plan *Plan) error {
-		for _, c := range plan.Columns {
-			b.Columns = append(b.Columns, sqlquery.Column{Name: c.Name, Type: c.Type.Storage()})
-		}
-		return nil
-	})
-	if err != nil {
-		return nil, inView(req.View.Name, err)
-	}
-	b.Rows = func(_ []string, yield func(cells ...any) error) error {
-		return inView(req.View.Name, withPlan(func(plan *Plan) error {
-			_, stopped := plan.Run(nil, func(row []pgtype.Value) error { return yield(cellsOf(env, plan.Columns, row)...) })
+	b := &builtin.Table{}
+	b.Rows = func(_ []string, yield builtin.Yield) error {
+		return inView(v.Name, withPlan(func(plan *Plan) error {
+			_, stopped := plan.RunEncoded(nil, func(cells [][]byte) error { return yield(cells...) })
 			exceptions, stale, err := plan.db.LeftOut()
-			req.Warnings.AddWarnings(sqlquery.Row{LeftOut: exceptions, Stale: stale})
+			warnings.AddWarnings(sqlquery.Row{LeftOut: exceptions, Stale: stale})
 			return cmp.Or(stopped, err)
 		}))
 	}
-	return b, nil
+	return b, inView(v.Name, withPlan(func(plan *Plan) error {
+		for _, c := range plan.Columns {
+			b.Columns = append(b.Columns, builtin.Column{Name: c.Name, Type: c.Type.Storage()})
+		}
+		return nil
+	}))
 }
 
 // inView converts the error of a view in Postgres' dialect to an error of aergo's.
@@ -117,15 +124,6 @@ func inView(name string, err error) error {
 	out := dialect.ErrorAt("", 0, coded.Help, "in view %s: %s", name, coded.Message)
 	out.Err = errors.Join(dialect.ErrStatement, coded)
 	return out
-}
-
-// cellsOf converts a row to the cells of a sqlquery.Builtin.
-func cellsOf(env *pgtype.Env, columns []pgquery.Column, row []pgtype.Value) []any {
-	cells := make([]any, len(row))
-	for i, v := range row {
-		cells[i] = EncodeResult(nil, env, columns[i].Type, v)
-	}
-	return cells
 }
 
 // EncodeResult appends v as a value of aergo's type t.Storage(). A value that aergo cannot store becomes
@@ -152,17 +150,15 @@ func selectAll(name, revision string) string {
 
 // nativeView returns a relation that evaluates a view in aergo's own SQL.
 func (db *Database) nativeView(name, revision string) (*pgquery.Relation, error) {
-	w := *db.workspace
-	outer, _ := w.Source.(nestedSource)
-	if outer.depth == maxNestedEngines {
+	if db.depth == maxNestedEngines {
 		return nil, pgparse.Errorf(pgparse.CodeLimit, "view %q refers to itself, or nested views change their dialect too often", name).
 			WithHint("write the views in one dialect, with CREATE OR REPLACE VIEW")
 	}
-	w.Source = nestedSource{w.Source, outer.depth + 1}
+	engine := aergoEngine(db.workspace.Source, db.workspace.MemoryBytes, db.depth+1)
 
 	sql := selectAll(name, revision)
 	r := &pgquery.Relation{OID: oidAt(name, revision)}
-	err := w.Query(db.ctx, sql+" LIMIT 0", func(row sqlquery.Row) error {
+	err := engine.ReadView(db.ctx, sql+" LIMIT 0", func(row sqlquery.Row) error {
 		r.Columns = append(r.Columns, ColumnsOf(row.Columns)...)
 		return nil
 	})
@@ -173,7 +169,7 @@ func (db *Database) nativeView(name, revision string) (*pgquery.Relation, error)
 		}
 		defer func() { _ = db.reserve(-nativeQueryBytes) }() // releasing memory cannot fail
 		number := int64(0)
-		return plumbing.Ignore(w.Query(db.ctx, sql, func(row sqlquery.Row) error {
+		return plumbing.Ignore(engine.ReadView(db.ctx, sql, func(row sqlquery.Row) error {
 			if row.Values == nil {
 				db.inViews.AddWarnings(row)
 				return nil

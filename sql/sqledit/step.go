@@ -5,7 +5,7 @@ import (
 	"hash/maphash"
 
 	"aergo/ops/edit"
-	"aergo/sql/sqlquery"
+	"aergo/sql/builtin"
 	"aergo/table"
 	"aergo/table/migration"
 )
@@ -34,7 +34,7 @@ type Step struct {
 type Workspace struct {
 	// Source reads the repository. If a read is made with the [Step]'s context.Context and names no revision,
 	// it sees the state at the start of that Step.
-	Source sqlquery.Source
+	Source builtin.Source
 	// Script holds the transaction's changes. It is nil for a [Step] that only reads.
 	Script *edit.Script
 	// IsReplay is set if this [Step] of the SQL transaction has run before, so the client already has its

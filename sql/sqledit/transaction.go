@@ -14,7 +14,7 @@ import (
 	"aergo/ops/query"
 	"aergo/ops/spill"
 	"aergo/repo/state"
-	"aergo/sql/sqlquery"
+	"aergo/sql/builtin"
 	"aergo/table"
 	"aergo/table/migration"
 	"aergo/table/value"
@@ -27,10 +27,9 @@ var ErrOvertaken = hint.With(errors.New("others have changed rows since the tran
 // Options configures the repository and the resource limits of a transaction.
 type Options struct {
 	Repo   *plumbing.Repository
-	Source sqlquery.Source // resolves the empty revision from the context; see query.WithCurrentState
+	Source builtin.Source // resolves the empty revision from the context; see query.WithCurrentState
 	Base   edit.Base
-	Spare  *sqlquery.SessionCache // shared by one client's successive transactions
-	Trail  *Trail                 // likewise; may be nil
+	Trail  *Trail // likewise; may be nil
 	// IsCommit is set if the transaction will be a commit of its own, as on a daemon.
 	IsCommit bool
 	// ReportsProgress is set if a person waits for the statements.

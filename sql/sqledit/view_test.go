@@ -9,7 +9,7 @@ import (
 
 	"aergo/internal/test/repotest"
 	"aergo/repo"
-	"aergo/sql/sqlquery"
+	"aergo/sql/builtin"
 )
 
 const priced = "CREATE TABLE t (id INT PRIMARY KEY, price DECIMAL); INSERT INTO t VALUES (1, 9.50), (2, 10.25), (3, 0.10)"
@@ -73,7 +73,7 @@ func TestViewsThatNoStatementMakes(t *testing.T) {
 	r := repotest.New(t)
 	var ops []string
 	put := func(name, definition string) {
-		definition = sqlquery.StoredView{Query: definition, Dialect: sqlquery.AergoDialect}.Definition()
+		definition = builtin.StoredView{Query: definition, Dialect: builtin.AergoDialect}.Definition()
 		ops = append(ops, fmt.Sprintf(`{"op":"put","table":"aergo.views","key":%q,"fields":{"definition":%q}}`, name, definition))
 	}
 	put("a", "SELECT * FROM b")

@@ -1,6 +1,7 @@
 package sqlquery
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
@@ -17,9 +18,15 @@ const (
 	callCellBytes   = 32 // the overhead of a value in the result
 )
 
+// NewCaller returns a session for Call.
+func NewCaller(ctx context.Context) *Session {
+	s := Engine{MemoryBytes: callMemoryBytes, valueBytes: callResultBytes}.newSession(ctx, nil)
+	s.calls = map[string]*sqlite3.Stmt{}
+	return s
+}
+
 // Call lets another engine use SQLite's functions. It runs sql, which is in SQLite's own syntax and reads no
-// table, and returns its rows. The arguments and results are encoded values. The session must not also answer
-// queries.
+// table, and returns its rows. The arguments and results are encoded values.
 func (s *Session) Call(sql string, args [][]byte) (rows [][][]byte, err error) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -60,7 +67,7 @@ func errLargeResult() error {
 
 func (s *Session) prepareCall(sql string) (*sqlite3.Stmt, error) {
 	if s.conn == nil {
-		s.memoryBytes, s.valueBytes, s.calls = callMemoryBytes, callResultBytes, map[string]*sqlite3.Stmt{}
+		clear(s.calls) // they belong to a connection that has failed
 	}
 	if err := s.open(); err != nil || s.calls[sql] != nil {
 		return s.calls[sql], err

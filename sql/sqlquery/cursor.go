@@ -9,6 +9,7 @@ import (
 	"aergo/ops/columnar"
 	"aergo/ops/query"
 	"aergo/repo/state/key"
+	"aergo/sql/builtin"
 )
 
 // Open implements sqlite3.VTab.
@@ -149,19 +150,19 @@ func (c *rowsCursor) Column(to sqlite3.Context, n int) error {
 	}
 
 	col := &t.columns[n]
-	if col.key >= 0 {
+	if col.Key >= 0 {
 		return c.keyColumn(to, col)
 	}
 	pos := c.plan.positions[n]
 	if pos < 0 {
-		return t.session.fail(fmt.Errorf("sqlite: column %s is read but was not in the plan", col.name))
+		return t.session.fail(fmt.Errorf("sqlite: column %s is read but was not in the plan", col.Name))
 	}
 	enc, err := t.session.loadLongValue(c.batch.Columns[pos].At(c.row))
-	if err == nil && c.batch.IsIrregular(c.plan.fields, pos, c.row) && col.declared.IsException(enc) {
+	if err == nil && c.batch.IsIrregular(c.plan.fields, pos, c.row) && col.Declared.IsException(enc) {
 		return c.setExceptionResult(to, col, enc)
 	}
 	if err == nil && !col.setResult(to, enc, &c.scratch) {
-		err = t.session.retryWithInferredTypes(t.ref.name)
+		err = t.session.retryWithInferredTypes(builtin.Misfit{Table: t.ref.name})
 	}
 	return err
 }
@@ -174,8 +175,8 @@ func (c *rowsCursor) keyColumn(to sqlite3.Context, col *column) error {
 		}
 		c.key = comps
 	}
-	if col.key < len(c.key) && !col.setKeyResult(to, c.key[col.key]) {
-		return c.table.session.retryWithInferredTypes(keyMisfitName(c.table.ref.name))
+	if col.Key < len(c.key) && !col.setKeyResult(to, c.key[col.Key]) {
+		return c.table.session.retryWithInferredTypes(builtin.Misfit{Table: c.table.ref.name, InKey: true})
 	}
 	return nil
 }

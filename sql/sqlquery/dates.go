@@ -25,24 +25,24 @@ func (c *column) dateComponent(text []byte) (key.Component, bool) {
 		return key.Text(string(text)), len(text) <= len("2024-03-01")
 	}
 	at = at.UTC()
-	if (t == value.TypeTime) != (c.typ == value.TypeTime) || at.Year() < 1 || at.Year() > 9999 {
+	if (t == value.TypeTime) != (c.Type == value.TypeTime) || at.Year() < 1 || at.Year() > 9999 {
 		return key.Component{}, false
 	}
-	return key.Text(string(value.AppendDate(nil, c.typ, at))), true
+	return key.Text(string(value.AppendDate(nil, c.Type, at))), true
 }
 
 // isCanonical reports whether text is a date in the canonical form for the column's type.
 func (c *column) isCanonical(text string) bool {
 	var buf [columnar.MaxDateBytes]byte
-	canonical, ok := value.CanonicalDate(buf[:0], c.typ, []byte(text))
+	canonical, ok := value.CanonicalDate(buf[:0], c.Type, []byte(text))
 	return ok && string(canonical) == text
 }
 
 // setDateResult passes a value of a date column to SQLite. In a timestamp column, a plain date is expanded so
 // that all values have the same form.
 func (c *column) setDateResult(to sqlite3.Context, text []byte, scratch *[]byte) {
-	if c.typ == value.TypeTimestamp && len(text) == len("2024-03-01") {
-		*scratch, _ = value.CanonicalDate((*scratch)[:0], c.typ, text)
+	if c.Type == value.TypeTimestamp && len(text) == len("2024-03-01") {
+		*scratch, _ = value.CanonicalDate((*scratch)[:0], c.Type, text)
 		text = *scratch
 	}
 	to.ResultRawText(text)

@@ -1,4 +1,4 @@
-// Package sqlquery answers SELECT statements in aergo's dialect, and supplies the history tables of both.
+// Package sqlquery answers SELECT statements in aergo's dialect, in which earlier releases stored views.
 //
 // SQLite runs the statements in memory, over virtual tables: one for each table of the repository that a
 // statement names, and several for its history. Package dialect rewrites the statements so that numbers stay

@@ -50,7 +50,7 @@ func (c *rowsCursor) setExceptionResult(to sqlite3.Context, col *column, enc []b
 	s, name := c.table.session, c.table.ref.name
 	if col.exceptions == nil {
 		s.exceptionColumns = append(s.exceptionColumns, &exceptionColumn{
-			table: name, column: table.Column{Name: col.field, Type: col.declared}, prefix: exceptionMark +
+			table: name, column: table.Column{Name: col.Field, Type: col.Declared}, prefix: exceptionMark +
 				strconv.Itoa(len(s.exceptionColumns)) + exceptionMark,
 			read: map[string]string{}, leftOut: map[string]bool{},
 		})
@@ -88,13 +88,13 @@ func (s *Session) skipException(marked []byte) bool {
 	return true
 }
 
-// ReportLeftOut calls fn with one row of warnings, if there are any. The row lists the values that were
+// reportLeftOut calls fn with one row of warnings, if there are any. The row lists the values that were
 // skipped since the last call because they do not fit their column's type. It also lists the out-of-date
 // formula results that were read, and the reads of another ledger's tables that lack a proof
 // ([query.UnprovenRead]).
-func (s *Session) ReportLeftOut(fn func(Row) error) error {
-	last, err := s.TakeWarnings()
-	if unproven := s.quotes.Take(); s.ReportsStale {
+func (s *Session) reportLeftOut(fn func(Row) error) error {
+	last, err := s.takeWarnings()
+	if unproven := s.quotes.Take(); s.reportsStale {
 		last.Unproven = unproven
 	}
 	if err != nil || !last.HasWarnings() {
@@ -103,9 +103,9 @@ func (s *Session) ReportLeftOut(fn func(Row) error) error {
 	return fn(last)
 }
 
-// TakeWarnings returns the values that the current statement has left out, and the stale results that it has
+// takeWarnings returns the values that the current statement has left out, and the stale results that it has
 // read.
-func (s *Session) TakeWarnings() (Row, error) {
+func (s *Session) takeWarnings() (Row, error) {
 	var out []table.Exceptions
 	for _, o := range s.exceptionColumns {
 		for _, tuple := range slices.Sorted(maps.Keys(o.read)) {
@@ -118,7 +118,7 @@ func (s *Session) TakeWarnings() (Row, error) {
 	}
 	stale, err := s.findStale()
 	last := Row{LeftOut: append(out, s.inViews.LeftOut...), Stale: stale}
-	if s.ReportsStale {
+	if s.reportsStale {
 		last.Stale = append(last.Stale, s.inViews.Stale...)
 	}
 	s.inViews = Row{}

@@ -24,7 +24,7 @@ func (t *rowsTable) canGroup(info *sqlite3.IndexInfo, fixed int) bool {
 		return false
 	}
 	c := &t.columns[n]
-	return c.key < 0 && (c.kind == dialect.Text || c.kind == dialect.Date && c.exceptions == nil)
+	return c.Key < 0 && (c.kind == dialect.Text || c.kind == dialect.Date && c.exceptions == nil)
 }
 
 // sortForGrouping sorts rows stably by their text in a column, with NULL first.
@@ -45,7 +45,7 @@ func (s *Session) sortForGrouping(rows []int32, by *columnar.Vector) error {
 		group := groups[string(name)]
 		if group == nil {
 			size += int64(len(name)) + groupBytes
-			if size > s.memoryBytes {
+			if size > s.MemoryBytes {
 				return s.errTooMuchToSort()
 			}
 			group = new([]int32)
@@ -65,5 +65,5 @@ func (s *Session) sortForGrouping(rows []int32, by *columnar.Vector) error {
 const groupBytes = 128
 
 func (s *Session) errTooMuchToSort() error {
-	return fmt.Errorf("%w: sorting or grouping needs more than %d MB", ErrLimit, s.memoryBytes>>20)
+	return fmt.Errorf("%w: sorting or grouping needs more than %d MB", ErrLimit, s.MemoryBytes>>20)
 }

@@ -3,47 +3,29 @@ package sqlquery
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"iter"
+	"slices"
+	"strconv"
 	"strings"
-	"time"
 
 	"github.com/ncruces/go-sqlite3"
 
-	"aergo/ops/exchange"
+	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/sql/builtin"
 	"aergo/sql/dialect"
 	"aergo/sql/lexer"
 	"aergo/table/decimal"
-	"aergo/table/keytext"
 )
 
-// historyTable is a virtual table whose rows are generated as they are read, such as the log or a diff.
+// historyTable presents a built-in table, or a view in Postgres' dialect, as an SQLite virtual table.
 type historyTable struct {
-	session   *Session
-	name      string
-	columns   []dialect.Column
-	arguments []string // the names of the arguments
-	required  int      // the number of required arguments
-	rows      func(arguments []string, yield func(cells ...any) error) error
-
-	hasKeyTexts    bool // the column key has keys of any type, as texts
+	*builtin.Table
+	session        *Session
+	name           string
+	columns        []dialect.Column
 	widensIntegers bool // an integer beyond 64 bits makes the query run again with exact numbers
-}
-
-// columnsOfKinds parses a column list of the form "name kind, name kind". The default kind is text.
-func columnsOfKinds(list string) []dialect.Column {
-	kinds := map[string]dialect.Kind{
-		"": dialect.Text, "integer": dialect.Integer, "bool": dialect.Bool, "any": dialect.Any, "list": dialect.JSON,
-		"instant": dialect.TimestampZ,
-	}
-	var columns []dialect.Column
-	for c := range strings.SplitSeq(list, ", ") {
-		name, kind, _ := strings.Cut(c, " ")
-		columns = append(columns, dialect.Column{Name: name, Kind: kinds[kind]})
-	}
-	return columns
 }
 
 // keyCollation is the name of compareKeyTexts in SQLite.
@@ -54,14 +36,14 @@ func compareKeyTexts(a, b []byte) int { return cmp.Or(decimal.Compare(a, b), byt
 
 func (h *historyTable) declaration() string {
 	var columns []string
-	for _, c := range h.columns {
+	for i, c := range h.columns {
 		declared := declarations[c.Kind]
-		if h.hasKeyTexts && c.Name == "key" {
+		if h.Columns[i].IsKeyText {
 			declared = "TEXT COLLATE " + keyCollation
 		}
 		columns = append(columns, lexer.Quote(c.Name)+" "+declared)
 	}
-	for _, a := range h.arguments {
+	for _, a := range h.Arguments {
 		columns = append(columns, lexer.Quote("of "+a)+" HIDDEN")
 	}
 	return "CREATE TABLE x (" + strings.Join(columns, ", ") + ")"
@@ -91,9 +73,9 @@ func (h *historyTable) Open() (sqlite3.VTabCursor, error) { return &historyCurso
 
 type historyCursor struct {
 	table *historyTable
-	next  func() ([]any, error, bool)
+	next  func() ([][]byte, error, bool)
 	stop  func()
-	row   []any
+	row   [][]byte
 	n     int64
 	ok    bool
 }
@@ -101,7 +83,7 @@ type historyCursor struct {
 // Filter implements sqlite3.VTabCursor.
 func (c *historyCursor) Filter(_ int, plan string, args ...sqlite3.Value) error {
 	h := c.table
-	arguments := make([]string, len(h.arguments))
+	arguments := make([]string, len(h.Arguments))
 	given := 0
 	for i, a := range args {
 		arguments[plan[i]-'0'] = a.Text()
@@ -109,14 +91,14 @@ func (c *historyCursor) Filter(_ int, plan string, args ...sqlite3.Value) error 
 			given++
 		}
 	}
-	if given < h.required {
+	if given < h.Required {
 		return h.session.fail(dialect.ErrorAt("", 0, "aergo_changes('TABLE') has the history of all rows",
-			"%s needs arguments: %s('%s')", h.name, h.name, strings.Join(h.arguments, "', '")))
+			"%s needs arguments: %s('%s')", h.name, h.name, strings.Join(h.Arguments, "', '")))
 	}
 	_ = c.Close()
 	c.n = 0
-	c.next, c.stop = iter.Pull2(func(yield func([]any, error) bool) {
-		err := h.rows(arguments, func(cells ...any) error {
+	c.next, c.stop = iter.Pull2(func(yield func([][]byte, error) bool) {
+		err := h.Rows(arguments, func(cells ...[]byte) error {
 			if !yield(cells, nil) {
 				return errRetry // only stops the iteration, and is never reported
 			}
@@ -159,261 +141,123 @@ func (c *historyCursor) Column(to sqlite3.Context, n int) error {
 	if n >= len(c.row) {
 		return nil
 	}
-	switch v := c.row[n].(type) {
-	case string:
-		to.ResultText(v)
-	case uint64:
-		to.ResultInt64(int64(v))
-	case int:
-		to.ResultInt64(int64(v))
-	case bool:
-		to.ResultBool(v)
-	case time.Time: // in the format that SQLite's date functions accept
-		to.ResultText(v.UTC().Format(time.DateTime))
-	case []byte: // an encoded value
-		v, err := c.table.session.loadLongValue(v)
-		if err != nil {
-			return err
-		}
-		typed := column{kind: c.table.columns[n].Kind}
-		if s := c.table.session; !typed.setResult(to, v, new([]byte)) && c.table.widensIntegers && !s.bigIntegers {
-			s.needsRetry, s.bigIntegers = true, true
-			return errRetry
-		}
+	s := c.table.session
+	enc, err := s.loadLongValue(c.row[n])
+	if err != nil {
+		return err
+	}
+	typed := column{kind: c.table.columns[n].Kind}
+	if !typed.setResult(to, enc, new([]byte)) && c.table.widensIntegers && !s.bigIntegers {
+		s.needsRetry, s.bigIntegers = true, true
+		return errRetry
 	}
 	return nil
 }
 
-// historyTables returns the built-in tables, which describe the history and the contents of the repository.
-func (s *Session) historyTables() []*historyTable {
-	all := []*historyTable{
-		{
-			name: "aergo_log", columns: columnsOfKinds("block, height integer, time, author, message, applied integer, excluded integer, producer"),
-			arguments: []string{"REVISION"}, rows: s.logRows,
-		},
-		{
-			name: "aergo_diff", columns: columnsOfKinds("table_name, key, kind, field, before any, after any"),
-			arguments: []string{"TABLE", "FROM", "TO"}, rows: s.diffRows,
-		},
-		{
-			name: "aergo_history", columns: columnsOfKinds("block, height integer, time, author, message, field, before any, after any, commit_hash"),
-			arguments: []string{"TABLE", "KEY", "REVISION"}, required: 2, rows: s.historyRows,
-		},
-		{
-			name: "aergo_changes", arguments: []string{"TABLE", "REVISION"}, rows: s.changeRows,
-			columns: columnsOfKinds(
-				"commit_hash, block, height integer, time, author, message, table_name, key, kind, field, before any, after any"),
-		},
-		{
-			name: "aergo_blame", columns: columnsOfKinds("field, value any, block, height integer, time, author, message, commit_hash"),
-			arguments: []string{"TABLE", "KEY", "REVISION"}, required: 2, rows: s.blameRows,
-		},
-		{name: "aergo_branches", columns: columnsOfKinds("name, head, parent, current bool"), rows: s.branchRows},
-		{name: "aergo_tags", columns: columnsOfKinds("name, block"), rows: s.tagRows},
-		{name: "aergo_tables", columns: columnsOfKinds("name, row_count integer"), arguments: []string{"REVISION"}, rows: s.tableRows},
-		{
-			name: "aergo_columns", columns: columnsOfKinds("table_name, name, type, in_key bool"),
-			arguments: []string{"REVISION"}, rows: s.columnRows,
-		},
-		{name: "aergo_views", columns: columnsOfKinds("name, definition"), arguments: []string{"REVISION"}, rows: s.viewRows},
-		{
-			name: "aergo_functions", columns: columnsOfKinds("contract, name, parameters list, returns, comment"),
-			arguments: []string{"REVISION"}, rows: s.routineRows,
-		},
-		{
-			name: "aergo_indexes", columns: columnsOfKinds("table_name, name, columns list, is_unique bool, origin"),
-			arguments: []string{"REVISION"}, rows: s.indexRows,
-		},
-		{
-			name: "aergo_excluded", columns: columnsOfKinds("tx, reason, table_name, key, field, words, partial bool, decided bool"),
-			arguments: []string{"REVISION"}, rows: s.excludedRows,
-		},
-		{
-			name: "aergo_status", arguments: []string{"REVISION"}, rows: s.statusRows,
-			columns: columnsOfKinds("table_name, added integer, changed integer, removed integer, schema_changed bool, conflicts integer"),
-		},
-		{
-			name: "aergo_conflicts", columns: columnsOfKinds("table_name, key, field, ours any, theirs any, author, tx, summary"),
-			arguments: []string{"REVISION"}, rows: s.conflictRows,
-		},
+// History implements dialect.Catalogue.
+func (s *Session) History(name string, arguments []string, revision string) (*dialect.Table, error) {
+	name, isQualified := cutBuiltinSchema(name)
+	if !builtin.IsRowHistory(name) {
+		return nil, nil
 	}
-	for _, h := range all {
-		h.session, h.hasKeyTexts = s, true
+	if !isQualified && len(arguments) < 2 { // the one argument of a user's table would be its revision
+		at := revision
+		if len(arguments) == 1 && !strings.Contains(arguments[0], "..") {
+			at = cmp.Or(arguments[0], at)
+		}
+		if isOwn, err := s.isUsersName(name, at); isOwn {
+			return nil, nil
+		} else if err != nil {
+			return nil, err
+		}
 	}
-	return all
+	found, err := s.catalog.RowHistory(builtin.RowHistoryRequest{Name: name, Arguments: arguments, At: revision, LeftOut: &s.inViews.LeftOut})
+	if found == nil {
+		return nil, err
+	}
+	if len(found.Columns) > maxColumns {
+		return nil, fmt.Errorf("%w: %s has more than %d columns", ErrLimit, name, maxColumns)
+	}
+
+	h := &historyTable{Table: found, name: "aergo_rows_" + strconv.Itoa(len(s.histories)), widensIntegers: true}
+	err = s.declareHistory(h)
+	return s.histories[h.name], err
 }
 
-// revision returns given, or the query's default revision if given is empty.
-func (s *Session) revision(given string) string { return cmp.Or(given, s.at) }
-
-func (s *Session) logRows(arguments []string, yield func(...any) error) error {
-	req := query.LogRequest{Rev: cmp.Or(s.revision(arguments[0]), "HEAD")}
-	if from, to, ok := cutRange(req.Rev); ok {
-		req = query.LogRequest{Without: from, Rev: to}
-	}
-	return s.source.SearchLog(s.ctx, req, func(b query.Block) error {
-		author, message := b.Producer.Name, ""
-		if len(b.Batches) > 0 {
-			author, message = b.Batches[0].Author.Name, b.Batches[0].Message
-		}
-		if len(b.Orders) > 0 && (b.Orders[0].Message != "" || len(b.Batches) != 1 || len(b.Parents) > 1) { // skip an admission-only order
-			author, message = b.Orders[0].Signer.Name, b.Orders[0].Message
-		}
-		return yield(b.ID.String(), b.Height, b.Time, author, message, b.Applied, len(b.Excluded), b.Producer.Name)
-	})
-}
-
-// findTableArgument returns the table that an argument names at one of the revisions, ignoring case, and
-// false if there is none.
-func (s *Session) findTableArgument(name string, revisions ...string) (string, bool) {
-	for _, rev := range revisions {
-		if _, err := s.reader.Table(s.ctx, name, rev); !errors.Is(err, query.ErrNoTable) {
-			return name, true // any other error will recur when the table is read
-		}
-		if other, err := FindTable(s.ctx, s.source, name, rev); err == nil {
-			return other, true
-		}
+func cutBuiltinSchema(name string) (rest string, isQualified bool) {
+	if schema, rest, ok := strings.Cut(name, "."); ok && strings.EqualFold(schema, builtin.Schema) {
+		return rest, true
 	}
 	return name, false
 }
 
-func (s *Session) diffRows(arguments []string, yield func(...any) error) error {
-	from, to := arguments[1], s.revision(arguments[2])
-	if start, end, ok := cutRange(from); ok {
-		if arguments[2] != "" {
-			return dialect.ErrorAt("", 0, "write aergo_diff('TABLE', 'FROM..TO')", "aergo_diff takes a range or two revisions, not both")
-		}
-		from, to = start, end
+// isUsersName reports whether a table or a view has the name.
+func (s *Session) isUsersName(name, revision string) (bool, error) {
+	t, err := s.catalog.OpenTable(name, revision)
+	if err := plumbing.Ignore(err, query.ErrNoTable); err != nil {
+		return false, err
 	}
-	name := arguments[0]
-	if name != "" {
-		var ok bool
-		if name, ok = s.findTableArgument(name, to, cmp.Or(from, "HEAD")); !ok && (from != "" || to == "") {
-			return fmt.Errorf("table %q: %w", name, query.ErrNoTable)
-		}
-	}
-	return s.source.Diff(s.ctx, from, to, name, func(d query.Difference) error {
-		if d.Schema {
-			return nil
-		}
-		for _, f := range d.Fields {
-			if err := yield(d.Table, keytext.Format(d.Key), string(d.Kind), f.Name, f.Old, f.New); err != nil {
-				return err
-			}
-		}
-		if len(d.Fields) == 0 { // a row without fields was added or removed
-			return yield(d.Table, keytext.Format(d.Key), string(d.Kind))
-		}
-		return nil
-	})
+	v, err := s.catalog.View(name, revision)
+	return t != nil || v.Name != "", err
 }
 
-func (s *Session) historyRows(arguments []string, yield func(...any) error) error {
-	rev := s.revision(arguments[2])
-	name, _ := s.findTableArgument(arguments[0], rev)
-	return s.source.History(s.ctx, name, arguments[1], rev, func(c query.Change) error {
-		return yield(c.Block.String(), c.Height, c.Time, c.Author.Name, c.Note, c.Field, c.Before, c.Value, c.Commit.String())
-	})
+// Function implements dialect.Catalogue.
+func (s *Session) Function(name string) (*dialect.Table, error) {
+	if name == "json_each" || name == "json_tree" {
+		return jsonTable(name), nil
+	}
+	name = strings.TrimPrefix(name, builtin.Schema+".")
+	if t := s.histories[name]; t != nil {
+		return t, nil
+	}
+	t := s.catalog.Table(name)
+	if t == nil {
+		return nil, nil
+	}
+	err := s.declareHistory(&historyTable{Table: t, name: name})
+	return s.histories[name], err
 }
 
-func (s *Session) changeRows(arguments []string, yield func(...any) error) error {
-	req := query.ChangesRequest{Table: arguments[0], Rev: s.revision(arguments[1])}
-	if from, to, ok := cutRange(req.Rev); ok {
-		req.Without, req.Rev = from, to
+// IsHidden implements dialect.Catalogue. A user's table may be older than a built-in name, and then must keep
+// answering. Only the names that came with SQL itself have never meant anything else. Never add to them.
+func (s *Session) IsHidden(name, revision string) (bool, error) {
+	switch strings.ToLower(name) {
+	case "aergo_blame", "aergo_branches", "aergo_columns", "aergo_diff", "aergo_excluded", "aergo_history", "aergo_log", "aergo_tables",
+		"aergo_tags", "json_each", "json_tree":
+		return false, nil
 	}
-	if req.Table != "" {
-		req.Table, _ = s.findTableArgument(req.Table, req.Rev)
-	}
-	return s.source.Changes(s.ctx, req, func(c query.RowChange) error {
-		cells := []any{
-			c.Commit.String(), c.Block.String(), c.Height, c.Time, c.Author.Name, c.Note, c.Table, keytext.Format(c.Key), string(c.Kind),
-		}
-		if c.Field != "" {
-			cells = append(cells, c.Field, c.Before, c.Value)
-		}
-		return yield(cells...)
-	})
+	tables, err := s.reader.Tables(s.ctx, revision)
+	return slices.ContainsFunc(tables, func(t query.ListedTable) bool { return strings.EqualFold(t.Name, name) }), err
 }
 
-func (s *Session) blameRows(arguments []string, yield func(...any) error) error {
-	rev := s.revision(arguments[2])
-	name, _ := s.findTableArgument(arguments[0], rev)
-	fields, err := s.source.Blame(s.ctx, name, arguments[1], rev)
-	for _, f := range fields {
-		cells := []any{f.Field, f.Value, f.Block.String(), f.Height, f.Time, f.Author.Name, f.Note}
-		if !f.IsCutOff {
-			cells = append(cells, f.Commit.String())
+// declareHistory registers the virtual table h with SQLite, and records it so that [Session.Function] finds
+// it.
+func (s *Session) declareHistory(h *historyTable) error {
+	h.session = s
+	for _, c := range h.Columns {
+		kind := kindsOfTypes[c.Type]
+		if kind == dialect.Integer && h.widensIntegers && s.bigIntegers {
+			kind = dialect.Number
 		}
-		if err := yield(cells...); err != nil {
-			return err
-		}
+		h.columns = append(h.columns, dialect.Column{Name: c.Name, Kind: kind})
+	}
+
+	connect := func(db *sqlite3.Conn, _, _, _ string, _ ...string) (*historyTable, error) {
+		return h, db.DeclareVTab(h.declaration())
+	}
+	err := sqlite3.CreateModule(s.conn, h.name, nil, connect) //nolint:staticcheck // as in declare
+	if err == nil {
+		takesAsOf := slices.Equal(h.Arguments, []string{"REVISION"})
+		s.histories[h.name] = &dialect.Table{Name: h.name, Columns: h.columns, Takes: true, TakesAsOf: takesAsOf}
 	}
 	return err
 }
 
-func (s *Session) branchRows(_ []string, yield func(...any) error) error {
-	all, current, err := s.source.Branches(s.ctx)
-	for _, b := range all {
-		if err := yield(string(b.Name), b.Head.String(), string(b.Parent), b.Name == current); err != nil {
-			return err
-		}
+// jsonTable describes SQLite's table-valued functions json_each and json_tree.
+func jsonTable(name string) *dialect.Table {
+	t := &dialect.Table{Name: name, Takes: true}
+	for _, c := range [...]string{"key", "value", "type", "atom", "id", "parent", "fullkey", "path"} {
+		t.Columns = append(t.Columns, dialect.Column{Name: c})
 	}
-	return err
-}
-
-func (s *Session) tagRows(_ []string, yield func(...any) error) error {
-	all, err := s.source.Tags(s.ctx)
-	for _, t := range all {
-		if err := yield(string(t.Name), t.Block.String()); err != nil {
-			return err
-		}
-	}
-	return err
-}
-
-func (s *Session) tableRows(arguments []string, yield func(...any) error) error {
-	all, err := s.source.Tables(s.ctx, s.revision(arguments[0]))
-	for _, t := range all {
-		if err := yield(t.Name, t.Rows); err != nil {
-			return err
-		}
-	}
-	if err != nil {
-		return err
-	}
-	return s.viewRows(arguments, func(view ...any) error { return yield(view[0]) })
-}
-
-func (s *Session) columnRows(arguments []string, yield func(...any) error) error {
-	rev := s.revision(arguments[0])
-	all, err := s.source.Tables(s.ctx, rev)
-	if err != nil {
-		return err
-	}
-	for _, t := range all {
-		rows, err := s.reader.Table(s.ctx, t.Name, rev)
-		if err != nil {
-			return err
-		}
-		columns, err := s.columnsOf(t.Name, rows)
-		if err != nil {
-			return err
-		}
-		for _, c := range columns {
-			if err := yield(t.Name, c.name, c.typ.String(), c.key >= 0); err != nil {
-				return err
-			}
-		}
-	}
-	return s.viewColumnRows(rev, yield)
-}
-
-func (s *Session) excludedRows(arguments []string, yield func(...any) error) error {
-	return s.source.Excluded(s.ctx, s.revision(arguments[0]), func(x exchange.Exclusion) error {
-		var key any
-		if len(x.Key) > 0 {
-			key = keytext.Format(x.Key)
-		}
-		return yield(x.Transaction.String(), x.Reason.String(), x.Table, key, x.Field, x.Words, x.Partial, x.Decided)
-	})
+	return t
 }

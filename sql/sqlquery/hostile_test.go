@@ -10,7 +10,6 @@ import (
 
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
-	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/sql/dialect"
 	"aergo/sql/sqlquery"
@@ -47,11 +46,6 @@ func TestStatementsThatAreRefused(t *testing.T) {
 	}
 }
 
-// emptySource is a Source for queries that read no table.
-type emptySource struct{ sqlquery.Source }
-
-func (emptySource) Reader() *query.Reader { return nil }
-
 // TestQueriesAreBounded checks that limits stop queries that would otherwise run forever or exhaust memory.
 func TestQueriesAreBounded(t *testing.T) {
 	none := func(sqlquery.Row) error { return nil }
@@ -62,20 +56,20 @@ func TestQueriesAreBounded(t *testing.T) {
 		endless + "x FROM c ORDER BY hex(zeroblob(100)), x",
 		"WITH RECURSIVE c(x) AS (SELECT 3.5 UNION ALL SELECT x * x FROM c) SELECT max(x) FROM c",
 	} {
-		err := sqlquery.QueryWithin(t.Context(), 16<<20, 1<<20, emptySource{}, sql, none)
+		err := sqlquery.QueryWithin(t.Context(), 16<<20, 1<<20, sql, none)
 		if !errors.Is(err, sqlquery.ErrLimit) && !errors.Is(err, sqlquery.ErrStatement) {
 			t.Errorf("%s: %v", sql, err)
 		}
 	}
 	for _, sql := range []string{endless + "count(*) FROM c", endless + "x FROM c ORDER BY x", endless + "x FROM c WHERE x < 0"} {
 		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
-		if err := sqlquery.QueryWithin(ctx, 256<<20, 1<<20, emptySource{}, sql, none); !errors.Is(err, context.DeadlineExceeded) {
+		if err := sqlquery.QueryWithin(ctx, 256<<20, 1<<20, sql, none); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("%s: %v", sql, err)
 		}
 		cancel()
 	}
 	enough, n := errors.New("enough"), 0
-	err := sqlquery.QueryWithin(t.Context(), 16<<20, 1<<20, emptySource{}, endless+"x FROM c", func(sqlquery.Row) error {
+	err := sqlquery.QueryWithin(t.Context(), 16<<20, 1<<20, endless+"x FROM c", func(sqlquery.Row) error {
 		n++
 		if n == 5_000 {
 			return enough
@@ -106,7 +100,7 @@ func TestQueryEndsWithItsContextAtAnyMoment(t *testing.T) {
 	for asked := range int64(20) {
 		ctx := countdownContext{t.Context(), new(atomic.Int64)}
 		ctx.left.Store(asked)
-		err := sqlquery.QueryWithin(ctx, 16<<20, 1<<20, emptySource{}, endless+"count(*) FROM c", func(sqlquery.Row) error { return nil })
+		err := sqlquery.QueryWithin(ctx, 16<<20, 1<<20, endless+"count(*) FROM c", func(sqlquery.Row) error { return nil })
 		if !errors.Is(err, context.Canceled) {
 			t.Errorf("after %d looks at the context: %v", asked, err)
 		}

@@ -90,7 +90,7 @@ func (c *rowsCursor) makeHash() error {
 		return nil
 	}
 
-	left := int(s.memoryBytes) - s.hashBytes
+	left := int(s.MemoryBytes) - s.hashBytes
 	all, ok, err := c.readRemaining(left / 2) // the other half is for the keys
 	if !ok || err != nil {
 		return err

@@ -21,7 +21,7 @@ func (s *Session) Narrow(described *dialect.Table, want dialect.ScanRequest) (*d
 	t := *base
 	t.measures, t.columns = want.Measures, nil
 	for i, m := range want.Measures { // measures come first, where SQLite's mask of used columns has a bit for each
-		t.columns = append(t.columns, column{name: dialect.MeasureColumn(i), typ: typeOf(m.Kind), kind: m.Kind, key: -1})
+		t.columns = append(t.columns, column{Name: dialect.MeasureColumn(i), Type: typeOf(m.Kind), Key: -1, kind: m.Kind})
 	}
 	t.columns = append(t.columns, base.columns...)
 	t.keys = keysAmong(t.columns)
@@ -48,7 +48,7 @@ func (s *Session) Narrow(described *dialect.Table, want dialect.ScanRequest) (*d
 
 // columnIndex returns the position of the named column, or -1.
 func (t *rowsTable) columnIndex(name string) int {
-	return slices.IndexFunc(t.columns, func(c column) bool { return c.name == name })
+	return slices.IndexFunc(t.columns, func(c column) bool { return c.Name == name })
 }
 
 // columnIndexes returns the positions of columns, given their names in the schema. The position is -1 for a
@@ -56,7 +56,7 @@ func (t *rowsTable) columnIndex(name string) int {
 func (t *rowsTable) columnIndexes(fields []string) []int {
 	positions := make([]int, len(fields))
 	for i, field := range fields {
-		positions[i] = slices.IndexFunc(t.columns, func(c column) bool { return c.field == field })
+		positions[i] = slices.IndexFunc(t.columns, func(c column) bool { return c.Field == field })
 	}
 	return positions
 }

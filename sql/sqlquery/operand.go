@@ -93,7 +93,7 @@ func (c *column) comparesBy(collation string, op columnar.Operator) bool {
 
 // isOrdered reports whether package columnar orders the column's values as SQLite does. That is not so for
 // booleans that SQLite receives as text.
-func (c *column) isOrdered() bool { return c.read.Type != value.TypeBool || c.typ == value.TypeBool }
+func (c *column) isOrdered() bool { return c.read.Type != value.TypeBool || c.Type == value.TypeBool }
 
 // floatDigits is the number of decimal digits that a float64 holds exactly.
 const floatDigits = 15
@@ -119,7 +119,7 @@ func (c *column) appendKey(dst []byte, o operand) ([]byte, bool) {
 
 // findsBy reports whether a search by key finds the same rows as a comparison with the given collation.
 func (c *column) findsBy(collation string, op columnar.Operator) bool {
-	if c.typ.IsDate() {
+	if c.Type.IsDate() {
 		return collation == dialect.DateCollation || collation == "BINARY" && op == columnar.Equal
 	}
 	return c.kind == dialect.Integer || collation == "BINARY"
@@ -135,7 +135,7 @@ func (c *column) keyComponent(o operand) (key.Component, bool) {
 		}
 		return key.Text(strconv.FormatInt(o.integer, 10)), c.kind == dialect.Text
 	case sqlite3.TEXT:
-		if c.typ.IsDate() {
+		if c.Type.IsDate() {
 			return c.dateComponent(o.bytes)
 		}
 		return c.parseKeyComponent(string(o.bytes))

@@ -216,10 +216,10 @@ func (p *plan) chooseFields(used uint64) {
 	p.positions = slices.Repeat([]int{-1}, len(t.columns))
 	for n := len(t.measures); n < len(t.columns); n++ {
 		c := &t.columns[n]
-		switch isUsed := used&(1<<min(n, 63)) != 0 && (n < 63 || t.session.query.MayName(c.name)); {
+		switch isUsed := used&(1<<min(n, 63)) != 0 && (n < 63 || t.session.query.MayName(c.Name)); {
 		case isUsed && t.measures != nil:
 			p.groupFields = append(p.groupFields, p.addField(n))
-		case isUsed && c.key < 0:
+		case isUsed && c.Key < 0:
 			p.addField(n)
 		}
 	}
@@ -322,4 +322,14 @@ func (p *plan) indexedRows() float64 {
 		return estimateRows(float64(t.count)/float64(smaller), terms[1:])
 	}
 	return estimateRows(float64(t.count), terms)
+}
+
+// hasIndexes reports whether a table that the script has named has an index.
+func (s *Session) hasIndexes() bool {
+	for _, t := range s.tables {
+		if t.indexes != nil {
+			return true
+		}
+	}
+	return false
 }

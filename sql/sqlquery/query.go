@@ -1,6 +1,7 @@
 package sqlquery
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/ncruces/go-sqlite3"
 
+	"aergo/sql/builtin"
 	"aergo/sql/dialect"
 )
 
@@ -18,36 +20,43 @@ var (
 	ErrLimit = dialect.ErrLimit
 )
 
-// Query answers the statements of a script in order. It checks all of them before it runs the first.
-func Query(ctx context.Context, source Source, req Request, fn func(Row) error) error {
-	return queryWithLimits(ctx, limitsOf(memoryBytes), source, req, fn)
+// Engine answers queries in aergo's dialect.
+type Engine struct {
+	Source      builtin.Source
+	MemoryBytes int64 // for SQLite, with the same amount again for sorting and grouping
+	// PostgresView returns the rows of a view as evaluated in Postgres' dialect. It adds the warnings about
+	// the rows that are read to warnings.
+	PostgresView func(ctx context.Context, v builtin.StoredView, revision string, warnings *Row) (*builtin.Table, error)
+
+	valueBytes int   // the maximum size of a value or a row in SQLite; 0 for the default
+	steps      int64 // the step budget for contract functions per statement; 0 for the default
 }
 
-func queryWithLimits(ctx context.Context, lim limits, source Source, req Request, fn func(Row) error) error {
-	if err := CheckDialect(req.Dialect); err != nil {
-		return err
-	}
+// Query answers the statements of a script in order. It checks all of them before it runs the first.
+func (e Engine) Query(ctx context.Context, req Request, fn func(Row) error) error {
 	script, words, err := dialect.Parse(req.SQL)
-	if err != nil {
+	switch {
+	case err != nil:
 		return err
-	}
-	if len(req.Params) > 0 {
+	case e.Source.Scope != nil && len(script) != 1:
+		return dialect.ErrorAt(req.SQL, 0, "send a single SELECT", "there are %d statements", len(script))
+	case len(req.Params) > 0:
 		return dialect.ErrorAt("", 0, "leave out --dialect aergo", "aergo's dialect takes no parameters")
 	}
-	s := newSession(ctx, lim, source, req.At, words)
-	s.ReportsStale = req.Stale
+	s := e.newSession(ctx, words)
+	s.reportsStale = req.Stale
 	defer s.Close()
 	if len(script) > 1 {
 		for _, st := range script {
-			if _, err := s.Describe(st); err != nil {
+			if err := s.tryStatement(st, func(*sqlite3.Stmt, *dialect.Query) error { return nil }); err != nil {
 				return err
 			}
 		}
 	}
 	for _, st := range script {
-		err := NoteCut(fn, func(fn func(Row) error) error { return s.Answer(st, fn) })
+		err := NoteCut(fn, func(fn func(Row) error) error { return s.answer(st, fn) })
 		if err == nil && req.LeftOut {
-			err = s.ReportLeftOut(fn)
+			err = s.reportLeftOut(fn)
 		}
 		if err != nil {
 			return err
@@ -56,10 +65,26 @@ func queryWithLimits(ctx context.Context, lim limits, source Source, req Request
 	return nil
 }
 
-// Answer calls fn with the result of a query. It first assumes that all integers fit in 64 bits and that all
-// values fit their column's type, which is fast and nearly always true. If an assumption fails, Answer
+// ReadView answers one query of a stored view. The last row has the warnings about left out and stale values,
+// also if fn has stopped the query.
+func (e Engine) ReadView(ctx context.Context, sql string, fn func(Row) error) error {
+	script, words, err := dialect.Parse(sql)
+	if err != nil {
+		return err
+	}
+	s := e.newSession(ctx, words)
+	s.reportsStale = true
+	defer s.Close()
+
+	stopped := s.answer(script[0], fn)
+	warnings, err := s.takeWarnings()
+	return cmp.Or(stopped, err, fn(warnings))
+}
+
+// answer calls fn with the result of a query. It first assumes that all integers fit in 64 bits and that all
+// values fit their column's type, which is fast and nearly always true. If an assumption fails, answer
 // retries the query without it, and skips the rows that fn has already received.
-func (s *Session) Answer(st *dialect.Statement, fn func(Row) error) error {
+func (s *Session) answer(st *dialect.Statement, fn func(Row) error) error {
 	p := &progress{fn: fn}
 	defer clear(s.rowByRow)
 	for {
@@ -69,17 +94,6 @@ func (s *Session) Answer(st *dialect.Statement, fn func(Row) error) error {
 		}
 		s.needsRetry = false
 	}
-}
-
-// Describe returns the columns of the answer to a query without running it.
-func (s *Session) Describe(st *dialect.Statement) (columns []Column, err error) {
-	err = s.tryStatement(st, func(prepared *sqlite3.Stmt, q *dialect.Query) error {
-		for i, kind := range kindsOf(prepared, q) {
-			columns = append(columns, Column{Name: prepared.ColumnName(i), Type: TypeOf(kind)})
-		}
-		return nil
-	})
-	return columns, err
 }
 
 // kindsOf returns the kinds of the result columns. They are all unknown if SQLite finds a different number of
@@ -132,7 +146,7 @@ func (s *Session) recoverPanic(st *sqlite3.Stmt, cause any) error {
 	if text := fmt.Sprint(cause); !strings.Contains(text, "out of memory") {
 		return fmt.Errorf("sqlite: %s", text)
 	}
-	return fmt.Errorf("%w: it needs more than %d MB of memory", ErrLimit, s.memoryBytes>>20)
+	return fmt.Errorf("%w: it needs more than %d MB of memory", ErrLimit, s.MemoryBytes>>20)
 }
 
 // errRetry ends an attempt at a query. Session.needsRetry is set along with it.

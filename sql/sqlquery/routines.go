@@ -1,14 +1,13 @@
 package sqlquery
 
 import (
-	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 
 	"github.com/ncruces/go-sqlite3"
 
 	"aergo/internal/hint"
+	"aergo/sql/builtin"
 	"aergo/sql/dialect"
 	"aergo/table/value"
 )
@@ -16,7 +15,7 @@ import (
 // Routine implements dialect.Catalogue. The Number field of the result identifies the function only during
 // the current attempt at a query.
 func (s *Session) Routine(contract, name, revision string) (dialect.Routine, error) {
-	contracts, err := ContractsAt(s.ctx, s.reader, s.revision(revision))
+	contracts, err := builtin.ContractsAt(s.ctx, s.reader, revision)
 	if err != nil {
 		return dialect.Routine{}, err
 	}
@@ -25,7 +24,7 @@ func (s *Session) Routine(contract, name, revision string) (dialect.Routine, err
 		return dialect.Routine{}, callErrorWithHint(err)
 	}
 
-	out := dialect.Routine{Number: len(s.routines), Result: KindOf(typeByName(f.Returns))}
+	out := dialect.Routine{Number: len(s.routines), Result: kindsOfTypes[typeByName(f.Returns)]}
 	if out.Result == dialect.Integer {
 		out.Result = dialect.Number // integers in contracts are unbounded
 	}
@@ -36,7 +35,7 @@ func (s *Session) Routine(contract, name, revision string) (dialect.Routine, err
 
 // callErrorWithHint turns a refusal to call a function into an error about the statement.
 func callErrorWithHint(err error) error {
-	if refusal := new(CallError); errors.As(err, &refusal) {
+	if refusal := new(builtin.CallError); errors.As(err, &refusal) {
 		return &dialect.Error{Detail: refusal.Words, Help: refusal.Help, Mistake: refusal.Mistake}
 	}
 	return err
@@ -59,7 +58,7 @@ func (s *Session) callRoutine(to sqlite3.Context, args ...sqlite3.Value) {
 	}
 
 	answer, err := f.Call(values, &s.leftSteps)
-	if errors.Is(err, ErrStepBudget) {
+	if errors.Is(err, builtin.ErrStepBudget) {
 		err = hint.With(fmt.Errorf("%w: the contract functions take more than %d steps", ErrLimit, s.steps),
 			"call the functions on fewer rows: narrow the query with WHERE or LIMIT")
 	}
@@ -108,24 +107,4 @@ func argumentOf(v sqlite3.Value, kind dialect.Kind, typ value.Type) []byte {
 		}
 	}
 	return enc
-}
-
-// routineRows yields the rows of aergo_functions.
-func (s *Session) routineRows(arguments []string, yield func(...any) error) error {
-	contracts, err := ContractsAt(s.ctx, s.reader, s.revision(arguments[0]))
-	if err != nil {
-		return err
-	}
-	all, err := contracts.All()
-	for _, f := range all {
-		parameters := [][2]string{}
-		for _, p := range f.Parameters {
-			parameters = append(parameters, [2]string{p.Name, p.Type})
-		}
-		list, _ := json.Marshal(parameters) // marshaling strings cannot fail
-		if err := yield(f.Contract, f.Name, string(list), cmp.Or(f.Returns, value.TypeAny.String()), f.Comment); err != nil {
-			return err
-		}
-	}
-	return err
 }

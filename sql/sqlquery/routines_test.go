@@ -8,8 +8,8 @@ import (
 
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
-	"aergo/ops/query"
 	"aergo/repo"
+	"aergo/sql/builtin"
 	"aergo/sql/sqlquery"
 )
 
@@ -54,16 +54,8 @@ func TestFunctionsOfContracts(t *testing.T) {
 	cases{{"SELECT bank.balanceOf('bo')", "9"}}.check(t, r, "HEAD")
 }
 
-// readOnlyRepo is a Source that supports only reading tables and contracts.
-type readOnlyRepo struct {
-	sqlquery.Source
-	r *repo.Repo
-}
-
-func (s readOnlyRepo) Reader() *query.Reader { return query.NewReader(s.r.Inside()) }
-
 func TestCallsOfAQueryAreBounded(t *testing.T) {
-	source, none := readOnlyRepo{r: withBank(t)}, func(sqlquery.Row) error { return nil }
+	source, none := builtin.Source{Repo: withBank(t).Inside()}, func(sqlquery.Row) error { return nil }
 	const sql = endless + "sum(bank.same(x)) FROM c"
 	if err := sqlquery.QueryInSteps(t.Context(), 100, source, sql, none); !errors.Is(err, sqlquery.ErrLimit) {
 		t.Errorf("without steps left: %v", err)
@@ -71,7 +63,7 @@ func TestCallsOfAQueryAreBounded(t *testing.T) {
 
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
-	if err := sqlquery.Query(ctx, source, sqlquery.Request{SQL: sql}, none); !errors.Is(err, context.DeadlineExceeded) {
+	if err := sqlquery.QueryInSteps(ctx, 0, source, sql, none); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("without time left: %v", err)
 	}
 }

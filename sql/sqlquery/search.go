@@ -50,7 +50,7 @@ func (c *rowsCursor) search(p *plan, args []sqlite3.Value) error {
 	}
 
 	s := c.table.session
-	all, ok, err := c.readRemaining(int(s.memoryBytes))
+	all, ok, err := c.readRemaining(int(s.MemoryBytes))
 	if err != nil {
 		return err
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -14,40 +13,27 @@ import (
 
 	"aergo/ops/index"
 	"aergo/ops/query"
+	"aergo/sql/builtin"
 	"aergo/sql/dialect"
 	"aergo/table/value"
 )
 
-// limits bounds the resources that a script may use.
-type limits struct {
-	memoryBytes int64 // for SQLite, with the same amount again for sorting and grouping
-	valueBytes  int   // the maximum size of a value or a row in SQLite
-	steps       int64 // the step budget for contract functions per statement; 0 for the default
-}
-
 const (
-	memoryBytes = 512 << 20
-	valueBytes  = value.MaxLongBytes + 1<<10
-	maxColumns  = 1_900 // per virtual table; SQLite's limit is 2,000
+	valueBytes = value.MaxLongBytes + 1<<10
+	maxColumns = 1_900 // per virtual table; SQLite's limit is 2,000
 )
-
-// limitsOf returns the default limits for the given memory limit.
-func limitsOf(memoryBytes int64) limits {
-	return limits{memoryBytes: memoryBytes, valueBytes: min(valueBytes, int(memoryBytes))}
-}
 
 // Session answers queries one at a time, on a state that may change between them. It wraps an SQLite
 // connection in which the repository's tables are declared, and implements dialect.Catalogue. It is not safe
 // for concurrent use.
 type Session struct {
-	// ReportsStale makes ReportLeftOut also report out-of-date formula results, and reads of another ledger's
+	// reportsStale makes reportLeftOut also report out-of-date formula results, and reads of another ledger's
 	// tables that lack a proof.
-	ReportsStale bool
+	reportsStale bool
 
-	limits
+	Engine
 	ctx     context.Context
-	source  Source
-	at      string
+	catalog *builtin.Catalog
 	reader  *query.Reader
 	quotes  *query.QuoteLog
 	conn    *sqlite3.Conn
@@ -60,7 +46,6 @@ type Session struct {
 
 	bigIntegers      bool            // integers may have more than 64 bits
 	words            map[string]bool // names in the script, in lower case
-	misfits          map[string]bool // the tables and keys with values that do not fit their column's type
 	exceptionColumns []*exceptionColumn
 	inViews          Row           // the warnings of the views in Postgres' dialect that the current statement has read
 	read             []columnsRead // the columns that the current statement has read
@@ -72,7 +57,7 @@ type Session struct {
 	attempt
 }
 
-// attempt holds the state of one run of a query. [Session.Answer] may run a query several times.
+// attempt holds the state of one run of a query. [Session.answer] may run a query several times.
 type attempt struct {
 	query       *dialect.Query
 	narrowed    int                  // the number of tables that Narrow has made
@@ -80,12 +65,8 @@ type attempt struct {
 	cursors     map[*rowsCursor]bool // the open cursors
 	hashBytes   int
 	medianBytes int64
-	routines    []ContractFunction // indexed by dialect.Routine.Number
-	leftSteps   int64              // the remaining step budget for routines
-}
-
-func (l limits) newAttempt() attempt {
-	return attempt{cursors: map[*rowsCursor]bool{}, leftSteps: l.steps}
+	routines    []builtin.ContractFunction // indexed by dialect.Routine.Number
+	leftSteps   int64                      // the remaining step budget for routines
 }
 
 // endAttempt frees the resources of one attempt at running a query, even if SQLite crashed during that
@@ -94,7 +75,7 @@ func (s *Session) endAttempt() {
 	for c := range s.cursors {
 		c.stop()
 	}
-	s.attempt = s.newAttempt()
+	s.attempt = attempt{cursors: map[*rowsCursor]bool{}, leftSteps: s.steps}
 }
 
 // tableRef is a table as a statement names it.
@@ -103,21 +84,18 @@ type tableRef struct {
 	revisionVaries bool
 }
 
-// NewSession returns a session for a script in which the given lower-case names occur. ctx applies to the
+// newSession returns a session for a script in which the given lower-case names occur. ctx applies to the
 // whole session.
-func NewSession(ctx context.Context, source Source, names map[string]bool) *Session {
-	return newSession(ctx, limitsOf(memoryBytes), source, "", names)
-}
-
-func newSession(ctx context.Context, lim limits, source Source, at string, names map[string]bool) *Session {
-	lim.steps = cmp.Or(lim.steps, StatementSteps)
-	ctx, quotes := query.WithQuoteLog(ctx)
-	return &Session{
-		ctx: ctx, limits: lim, source: source, at: at, reader: source.Reader(), quotes: quotes,
-		tables: map[tableRef]*rowsTable{}, modules: map[string]*rowsTable{},
-		histories: map[string]*dialect.Table{}, words: names, misfits: map[string]bool{}, rowByRow: map[string]bool{},
-		attempt: lim.newAttempt(),
+func (e Engine) newSession(ctx context.Context, names map[string]bool) *Session {
+	e.steps, e.valueBytes = cmp.Or(e.steps, builtin.StatementSteps), cmp.Or(e.valueBytes, min(valueBytes, int(e.MemoryBytes)))
+	s := &Session{
+		Engine: e, reader: e.Source.Reader(), tables: map[tableRef]*rowsTable{}, modules: map[string]*rowsTable{},
+		histories: map[string]*dialect.Table{}, words: names, rowByRow: map[string]bool{},
 	}
+	s.ctx, s.quotes = query.WithQuoteLog(ctx)
+	s.catalog = builtin.NewCatalog(s.ctx, e.Source, s.reader, e.DescribeView)
+	s.endAttempt()
+	return s
 }
 
 func (s *Session) open() error {
@@ -125,8 +103,8 @@ func (s *Session) open() error {
 		return nil
 	}
 	s.vfsName = fmt.Sprintf("query-%p", s)
-	vfs.Register(s.vfsName, &scratchVFS{leftBytes: s.memoryBytes})
-	conn, err := sqlite3.OpenContext(sqlite3.WithMaxMemory(s.ctx, s.memoryBytes), "file:query?mode=memory&vfs="+s.vfsName)
+	vfs.Register(s.vfsName, &scratchVFS{leftBytes: s.MemoryBytes})
+	conn, err := sqlite3.OpenContext(sqlite3.WithMaxMemory(s.ctx, s.MemoryBytes), "file:query?mode=memory&vfs="+s.vfsName)
 	if err != nil {
 		return err
 	}
@@ -194,15 +172,15 @@ func (s *Session) fail(err error) error {
 
 // retryWithInferredTypes ends an attempt, and makes the next one derive the types of a table's columns from
 // their values.
-func (s *Session) retryWithInferredTypes(name string) error {
-	s.needsRetry, s.bigIntegers, s.misfits[name] = true, true, true
+func (s *Session) retryWithInferredTypes(of builtin.Misfit) error {
+	s.needsRetry, s.bigIntegers, s.catalog.Misfits[of] = true, true, true
 	clear(s.tables)
 	return errRetry
 }
 
 // Table implements dialect.Catalogue.
 func (s *Session) Table(name, revision string, each bool) (*dialect.Table, error) {
-	ref := tableRef{name, s.revision(revision), each}
+	ref := tableRef{name, s.Source.Revision(revision), each}
 	if t := s.tables[ref]; t != nil {
 		return t.describe(), nil
 	}
@@ -224,59 +202,6 @@ func (s *Session) declare(t *rowsTable) error {
 		return t, db.DeclareVTab(t.declaration())
 	}
 	return sqlite3.CreateModule(s.conn, t.module, nil, connect) //nolint:staticcheck // its method wants a later Go
-}
-
-// Function implements dialect.Catalogue.
-func (s *Session) Function(name string) (*dialect.Table, error) {
-	if name == "json_each" || name == "json_tree" {
-		return jsonTable(name), nil
-	}
-	name = strings.TrimPrefix(name, BuiltinSchema+".")
-	if t := s.histories[name]; t != nil {
-		return t, nil
-	}
-	for _, h := range s.historyTables() {
-		if h.name == name {
-			err := s.declareHistory(h)
-			return s.histories[name], err
-		}
-	}
-	return nil, nil
-}
-
-// IsHidden implements dialect.Catalogue. A user's table may be older than a built-in name, and then must keep
-// answering. Only the names that came with SQL itself have never meant anything else. Never add to them.
-func (s *Session) IsHidden(name, revision string) (bool, error) {
-	switch strings.ToLower(name) {
-	case "aergo_blame", "aergo_branches", "aergo_columns", "aergo_diff", "aergo_excluded", "aergo_history", "aergo_log", "aergo_tables",
-		"aergo_tags", "json_each", "json_tree":
-		return false, nil
-	}
-	tables, err := s.reader.Tables(s.ctx, s.revision(revision))
-	return slices.ContainsFunc(tables, func(t query.ListedTable) bool { return strings.EqualFold(t.Name, name) }), err
-}
-
-// declareHistory registers the virtual table h with SQLite, and records it so that [Session.Function] finds
-// it.
-func (s *Session) declareHistory(h *historyTable) error {
-	connect := func(db *sqlite3.Conn, _, _, _ string, _ ...string) (*historyTable, error) {
-		return h, db.DeclareVTab(h.declaration())
-	}
-	err := sqlite3.CreateModule(s.conn, h.name, nil, connect) //nolint:staticcheck // as in declare
-	if err == nil {
-		takesAsOf := slices.Equal(h.arguments, []string{"REVISION"})
-		s.histories[h.name] = &dialect.Table{Name: h.name, Columns: h.columns, Takes: true, TakesAsOf: takesAsOf}
-	}
-	return err
-}
-
-// jsonTable describes SQLite's table-valued functions json_each and json_tree.
-func jsonTable(name string) *dialect.Table {
-	t := &dialect.Table{Name: name, Takes: true}
-	for _, c := range [...]string{"key", "value", "type", "atom", "id", "parent", "fullkey", "path"} {
-		t.Columns = append(t.Columns, dialect.Column{Name: c})
-	}
-	return t
 }
 
 // Count implements dialect.Catalogue.

@@ -14,7 +14,7 @@ type columnsRead struct {
 
 // noteRead records the columns that a plan reads at a revision.
 func (s *Session) noteRead(p *plan, revision string) {
-	if !s.ReportsStale {
+	if !s.reportsStale {
 		return
 	}
 	name := p.table.ref.name
@@ -24,8 +24,8 @@ func (s *Session) noteRead(p *plan, revision string) {
 		s.read = append(s.read, columnsRead{table: name, revision: revision})
 	}
 	for n, c := range p.table.columns {
-		if p.positions[n] >= 0 && !slices.Contains(s.read[i].names, c.field) {
-			s.read[i].names = append(s.read[i].names, c.field)
+		if p.positions[n] >= 0 && !slices.Contains(s.read[i].names, c.Field) {
+			s.read[i].names = append(s.read[i].names, c.Field)
 		}
 	}
 }

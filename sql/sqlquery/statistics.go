@@ -118,7 +118,7 @@ func (m *median) Step(to sqlite3.Context, args ...sqlite3.Value) {
 		return
 	}
 	m.chargeMemory(args[0], 1)
-	if m.session.medianBytes > m.session.memoryBytes {
+	if m.session.medianBytes > m.session.MemoryBytes {
 		to.ResultError(m.session.fail(m.session.errTooMuchToSort()))
 		return
 	}

@@ -27,7 +27,7 @@ func TestStatisticsComputeMedianVarianceAndStandardDeviation(t *testing.T) {
 		{"SELECT stddev('many')", "error: line 1, column 1: 'many' is not a number"},
 	}.check(t, r, "")
 
-	err := sqlquery.QueryWithin(t.Context(), 4<<20, 1<<20, emptySource{}, endless+"median(x) FROM c", func(sqlquery.Row) error { return nil })
+	err := sqlquery.QueryWithin(t.Context(), 4<<20, 1<<20, endless+"median(x) FROM c", func(sqlquery.Row) error { return nil })
 	if !errors.Is(err, sqlquery.ErrLimit) {
 		t.Errorf("a median of numbers without end: %v", err)
 	}

@@ -1,9 +1,6 @@
 package sqlquery
 
 import (
-	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -13,6 +10,7 @@ import (
 	"aergo/ops/index"
 	"aergo/ops/query"
 	"aergo/repo/state/key"
+	"aergo/sql/builtin"
 	"aergo/sql/dialect"
 	"aergo/sql/lexer"
 	"aergo/table/decimal"
@@ -40,41 +38,37 @@ type rowsTable struct {
 }
 
 func (s *Session) newTable(ref tableRef) (*rowsTable, error) {
-	rows, err := s.reader.Table(s.ctx, ref.name, ref.revision)
-	if errors.Is(err, query.ErrNoTable) {
-		if name, err := FindTable(s.ctx, s.source, ref.name, ref.revision); err == nil && name != ref.name {
-			ref.name = name
-			return s.newTable(ref)
-		}
-	}
+	rows, err := s.catalog.OpenTable(ref.name, ref.revision)
 	if err != nil {
 		return nil, err
 	}
+	ref.name = rows.Name
 	t := &rowsTable{session: s, ref: ref, rows: rows}
-	if t.columns, err = s.columnsOf(ref.name, rows); err != nil {
+	if t.columns, err = s.columnsOf(rows); err != nil {
 		return nil, err
 	}
 	if len(t.columns) > maxColumns {
 		t.isPartial = true
-		t.columns = slices.DeleteFunc(t.columns, func(c column) bool { return c.key < 0 && !s.isMentioned(c.name) })
+		t.columns = slices.DeleteFunc(t.columns, func(c column) bool { return c.Key < 0 && !s.isMentioned(c.Name) })
 	}
 	t.keys = keysAmong(t.columns)
-	if !s.misfits[keyMisfitName(ref.name)] && len(t.keys) > 0 {
+	inKey := builtin.Misfit{Table: ref.name, InKey: true}
+	if !s.catalog.Misfits[inKey] && len(t.keys) > 0 {
 		// In key order, texts and integers occupy separate ranges. Use that to check that the first component
 		// of every key has the kind of the first key column.
 		from, to := []byte(nil), []byte{firstInteger}
-		if first := &t.columns[t.keys[0]]; first.kind == dialect.Text || first.typ.IsDate() {
+		if first := &t.columns[t.keys[0]]; first.kind == dialect.Text || first.Type.IsDate() {
 			from, to = to, nil
 		}
 		if n, err := rows.Count(s.ctx, from, to); err != nil {
 			return nil, err
 		} else if n > 0 && t.columns[t.keys[0]].isKeyed() && t.columns[t.keys[0]].kind != dialect.Bytes {
-			s.misfits[keyMisfitName(ref.name)] = true
+			s.catalog.Misfits[inKey] = true
 			return s.newTable(ref)
 		}
 	}
 
-	t.readsByName = ref.revisionVaries || slices.ContainsFunc(t.columns, func(c column) bool { return c.key < 0 && c.id == "" })
+	t.readsByName = ref.revisionVaries || slices.ContainsFunc(t.columns, func(c column) bool { return c.Key < 0 && c.ID == "" })
 	for i := range t.columns {
 		t.columns[i].read = t.columns[i].asField(t.readsByName)
 		t.columns[i].read.IsCell = !t.readsByName && rows.Schema.IsCell(t.columns[i].read.Name)
@@ -90,33 +84,11 @@ func (s *Session) newTable(ref tableRef) (*rowsTable, error) {
 // keysAmong returns the positions of the columns that are parts of the key.
 func keysAmong(columns []column) (keys []int) {
 	for i, c := range columns {
-		if c.key >= 0 {
+		if c.Key >= 0 {
 			keys = append(keys, i)
 		}
 	}
 	return keys
-}
-
-// FindTable returns the name of the table that a statement means at a revision. Case is ignored, unless that
-// is ambiguous. The error wraps query.ErrNoTable if there is no such table.
-func FindTable(ctx context.Context, source Source, name, revision string) (string, error) {
-	all, err := source.Tables(ctx, revision)
-	if err != nil {
-		return "", err
-	}
-
-	var similar []string
-	for _, t := range all {
-		if t.Name == name {
-			return name, nil
-		} else if strings.EqualFold(t.Name, name) {
-			similar = append(similar, t.Name)
-		}
-	}
-	if len(similar) != 1 {
-		return "", fmt.Errorf("table %q: %w", name, query.ErrNoTable)
-	}
-	return similar[0], nil
 }
 
 // firstInteger is a key byte that sorts after all encoded texts and before all encoded integers (see package
@@ -136,10 +108,10 @@ func (s *Session) isMentioned(name string) bool {
 func (t *rowsTable) describe() *dialect.Table {
 	out := &dialect.Table{Name: t.module, Takes: t.ref.revisionVaries, Part: t.isPartial, Rows: t.count}
 	for _, c := range t.columns {
-		if c.key >= 0 {
-			out.Key = append(out.Key, c.name)
+		if c.Key >= 0 {
+			out.Key = append(out.Key, c.Name)
 		}
-		out.Columns = append(out.Columns, dialect.Column{Name: c.name, Kind: c.kind, Odd: c.exceptions != nil})
+		out.Columns = append(out.Columns, dialect.Column{Name: c.Name, Kind: c.kind, Odd: c.exceptions != nil})
 	}
 	return out
 }
@@ -154,16 +126,16 @@ func (t *rowsTable) declaration() string {
 			declared, _, _ = strings.Cut(declared, " ")
 			declared += " HIDDEN"
 		}
-		columns = append(columns, lexer.Quote(c.name)+" "+declared)
-		if c.key >= 0 {
-			keys = append(keys, lexer.Quote(c.name))
+		columns = append(columns, lexer.Quote(c.Name)+" "+declared)
+		if c.Key >= 0 {
+			keys = append(keys, lexer.Quote(c.Name))
 		}
 	}
 	if t.measures != nil { // otherwise SQLite would report all key columns as used
 		keys = []string{lexer.Quote(dialect.KeyColumn)}
 	}
 	revision := "revision"
-	for slices.ContainsFunc(t.columns, func(c column) bool { return strings.EqualFold(c.name, revision) }) {
+	for slices.ContainsFunc(t.columns, func(c column) bool { return strings.EqualFold(c.Name, revision) }) {
 		revision += "~"
 	}
 	return "CREATE TABLE x (" + strings.Join(columns, ", ") + ", " + lexer.Quote(revision) + " HIDDEN, " +
@@ -173,7 +145,7 @@ func (t *rowsTable) declaration() string {
 // isKeyed reports whether the values of c, a key column, are stored in the same order in which SQLite sorts
 // them.
 func (c *column) isKeyed() bool {
-	return c.kind == dialect.Integer || c.kind == dialect.Text || c.kind == dialect.Bytes || c.typ.IsDate() && c.kind != dialect.TimestampZ
+	return c.kind == dialect.Integer || c.kind == dialect.Text || c.kind == dialect.Bytes || c.Type.IsDate() && c.kind != dialect.TimestampZ
 }
 
 // isSorted reports whether reading the table forwards or backwards gives the requested order. fixed is the
@@ -219,7 +191,7 @@ func (t *rowsTable) keysOf(all []dialect.Condition) (from, to []byte, ok bool) {
 			return nil, ""
 		}
 		c := &t.columns[t.keys[part]]
-		i := slices.IndexFunc(all, func(k dialect.Condition) bool { return k.Column == c.name && slices.Contains(operators, k.Operator) })
+		i := slices.IndexFunc(all, func(k dialect.Condition) bool { return k.Column == c.Name && slices.Contains(operators, k.Operator) })
 		if i < 0 {
 			return nil, ""
 		}

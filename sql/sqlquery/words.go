@@ -80,7 +80,7 @@ func (t *rowsTable) wordSearch(want *dialect.WordSearch) func() ([][]byte, bool,
 
 	var fields []columnar.Field
 	for _, c := range t.columns {
-		if c.kind.HasWords() && (len(want.Columns) > 1 || slices.Contains(want.Columns, c.name)) {
+		if c.kind.HasWords() && (len(want.Columns) > 1 || slices.Contains(want.Columns, c.Name)) {
 			fields = append(fields, c.read)
 		}
 	}

@@ -8,9 +8,9 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/repo"
+	"aergo/sql/builtin"
 	"aergo/sql/param"
 	"aergo/sql/sqledit"
-	"aergo/sql/sqlquery"
 )
 
 const about = `Run statements in the SQL of PostgreSQL, separated by semicolons. Without
@@ -59,14 +59,14 @@ func Command(a *cli.App) *cobra.Command {
 				return cli.Usagef("a client chooses that with SET aergo.row_by_row = on", "--serve cannot be combined with --row-by-row")
 			}
 			if serves {
-				if req.At != "" || req.DryRun || format != "" || params != nil || req.Dialect != "" && req.Dialect != sqlquery.PostgresDialect {
+				if req.At != "" || req.DryRun || format != "" || params != nil || req.Dialect != "" && req.Dialect != builtin.PostgresDialect {
 					return cli.Usagef("run aergo sql --serve alone; to read a revision, a client connects to the database NAME@REV",
 						"--serve cannot be combined with other options of aergo sql")
 				}
 				return serve(c.Context(), a, cli.Arg(args, 0))
 			}
-			req.Dialect = cmp.Or(req.Dialect, a.Env.Getenv("AERGO_SQL_DIALECT"), sqlquery.PostgresDialect)
-			if err := sqlquery.CheckDialect(req.Dialect); err != nil {
+			req.Dialect = cmp.Or(req.Dialect, a.Env.Getenv("AERGO_SQL_DIALECT"), builtin.PostgresDialect)
+			if err := builtin.CheckDialect(req.Dialect); err != nil {
 				return cli.Usagef("set --dialect or AERGO_SQL_DIALECT to postgres or aergo", "%v", err)
 			}
 			for _, arg := range params {

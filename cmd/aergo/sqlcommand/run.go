@@ -13,8 +13,8 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/repo/shape"
+	"aergo/sql/builtin"
 	"aergo/sql/procedure"
-	"aergo/sql/sqlquery"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -25,7 +25,7 @@ import (
 // Procedures are called from here rather than by Execute, so that they use the same code path as the commands
 // of the same names. On a delegate, that path goes through the network.
 func run(ctx context.Context, r committer, to *ui.Streams, format string, req repo.ExecuteRequest) error {
-	if req.Dialect == sqlquery.AergoDialect {
+	if req.Dialect == builtin.AergoDialect {
 		return runStatements(ctx, r.API, to, format, req)
 	}
 	parts, err := procedure.Split(req.SQL, req.Params)
@@ -64,7 +64,7 @@ func onlyReads(req repo.ExecuteRequest) bool {
 }
 
 func isQuery(req repo.ExecuteRequest) bool {
-	return req.Dialect == sqlquery.AergoDialect || repo.IsQuery(req.SQL)
+	return req.Dialect == builtin.AergoDialect || repo.IsQuery(req.SQL)
 }
 
 func openResults(to *ui.Streams, format string) (*ui.Results, error) {

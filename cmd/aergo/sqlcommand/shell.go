@@ -17,8 +17,8 @@ import (
 	"aergo/cmd/aergo/sqlshell"
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
+	"aergo/sql/builtin"
 	"aergo/sql/lexer"
-	"aergo/sql/sqlquery"
 )
 
 // runShell runs the interactive prompt on the terminal until the user quits. req has the options of
@@ -38,7 +38,7 @@ func runShell(ctx context.Context, a *cli.App, r repo.API, req repo.ExecuteReque
 	}
 
 	syntax := lexer.Postgres
-	if req.Dialect == sqlquery.AergoDialect {
+	if req.Dialect == builtin.AergoDialect {
 		syntax = lexer.SQLite
 	}
 	at := *a.UI

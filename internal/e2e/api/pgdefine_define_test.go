@@ -10,36 +10,17 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/ops/edit"
-	"aergo/ops/query"
 	"aergo/repo"
+	"aergo/sql/builtin"
 	"aergo/sql/pgdefine"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtable"
 	"aergo/sql/pgtype"
 	"aergo/sql/sqledit"
-	"aergo/sql/sqlquery"
 )
 
-// source adapts a repository to the interface through which SQL statements read it.
+// source is a repository on which statements run without a script.
 type source struct{ *repo.Repo }
-
-func (s source) Reader() *query.Reader { return query.NewReader(s.Inside()) }
-
-func (s source) Uncommitted(ctx context.Context, rev string, fn func(query.Difference) error) error {
-	return sqlquery.DiffUncommitted(ctx, s.Inside(), rev, fn)
-}
-
-func (s source) Changes(ctx context.Context, req query.ChangesRequest, fn func(query.RowChange) error) error {
-	return query.Changes(ctx, s.Inside(), req, fn)
-}
-
-func (s source) History(ctx context.Context, tableName, key, at string, fn func(query.Change) error) error {
-	return query.History(ctx, s.Inside(), tableName, key, at, fn)
-}
-
-func (source) PostgresView(ctx context.Context, req sqlquery.ViewRequest) (*sqlquery.Builtin, error) {
-	return pgtable.ReadView(ctx, req)
-}
 
 func options(context.Context, *sqledit.Workspace) pgtable.Options {
 	return pgtable.Options{Env: &pgtype.Env{}}
@@ -71,14 +52,12 @@ func runStatement(ctx context.Context, w *sqledit.Workspace, sql string) error {
 // unless dryRun is set.
 func (s source) run(ctx context.Context, script string, dryRun bool) error {
 	_, err := edit.RunScript(ctx, s.Inside(), "sql", dryRun, func(to *edit.Script) error {
-		var spare sqlquery.SessionCache
-		defer spare.Close()
 		on, err := to.Base()
 		if err != nil {
 			return err
 		}
 		tx, err := sqledit.Begin(ctx, sqledit.Options{
-			Repo: s.Inside(), Source: s, Base: on, Spare: &spare, MayWrite: func(context.Context) error { return nil },
+			Repo: s.Inside(), Source: builtin.Source{Repo: s.Inside()}, Base: on, MayWrite: func(context.Context) error { return nil },
 			MemoryBytes: 64 << 20, WriteBytes: 64 << 20,
 		})
 		if err != nil {

@@ -13,8 +13,8 @@ import (
 	"aergo/ops/edit"
 	"aergo/repo"
 	rowkey "aergo/repo/state/key"
+	"aergo/sql/builtin"
 	"aergo/sql/lexer"
-	"aergo/sql/sqlquery"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -79,7 +79,7 @@ func findAction(ctx context.Context, r repo.API, sql string, fn func(repo.QueryR
 	}
 	if strings.HasPrefix(sql, "SELECT") {
 		return func() error {
-			return r.Query(ctx, repo.QueryRequest{SQL: sql, Dialect: sqlquery.AergoDialect, LeftOut: true}, fn)
+			return r.Query(ctx, repo.QueryRequest{SQL: sql, Dialect: builtin.AergoDialect, LeftOut: true}, fn)
 		}
 	}
 	return nil
@@ -126,9 +126,9 @@ func define(ctx context.Context, r repo.API, definition string, isNew bool) erro
 
 // StoreView stores a view in aergo's dialect, as releases up to 0.7 did.
 func StoreView(ctx context.Context, r repo.API, name, query string) error {
-	definition := sqlquery.StoredView{Query: query, Dialect: sqlquery.AergoDialect}.Definition()
-	fields := []value.Field{{Name: sqlquery.ViewField, Enc: value.AppendText(nil, definition)}}
-	_, err := r.Apply(ctx, "sql", [][]table.Spec{{{Code: table.Put, Table: sqlquery.ViewTable, Key: RowKey(name), Fields: fields}}})
+	definition := builtin.StoredView{Query: query, Dialect: builtin.AergoDialect}.Definition()
+	fields := []value.Field{{Name: builtin.ViewField, Enc: value.AppendText(nil, definition)}}
+	_, err := r.Apply(ctx, "sql", [][]table.Spec{{{Code: table.Put, Table: builtin.ViewTable, Key: RowKey(name), Fields: fields}}})
 	return err
 }
 
@@ -138,7 +138,7 @@ func put(ctx context.Context, r repo.API, name string, columns []string, query s
 		return err
 	}
 	var all [][]table.Spec
-	err = r.Query(ctx, repo.QueryRequest{SQL: query, Dialect: sqlquery.AergoDialect}, func(row repo.QueryRow) error {
+	err = r.Query(ctx, repo.QueryRequest{SQL: query, Dialect: builtin.AergoDialect}, func(row repo.QueryRow) error {
 		spec := table.Spec{Code: table.Put, Table: name, Key: make([]rowkey.Component, len(schema.Key))}
 		for i, enc := range row.Values {
 			c, _ := schema.Column(columns[i])

@@ -17,8 +17,8 @@ import (
 	"aergo/ops/spill"
 	"aergo/repo"
 	"aergo/repo/ref"
+	"aergo/sql/builtin"
 	"aergo/sql/sqledit"
-	"aergo/sql/sqlquery"
 	"aergo/table"
 )
 
@@ -93,7 +93,6 @@ type Database struct {
 	// Reserve is passed on to transactions: see sqledit.Options.
 	Reserve func(moreBytes int64) error
 
-	spare  sqlquery.SessionCache
 	trail  sqledit.Trail // on the branch handleBranch
 	opened *Name         // the name before the first aergo_switch; nil if there was none
 	// checkout is the repository's HEAD at the first transaction. A later aergo checkout moves no connection.
@@ -121,7 +120,6 @@ func (db *Database) switchTo(name Name) {
 
 // Close frees the resources that are kept between transactions.
 func (db *Database) Close() {
-	db.spare.Close()
 	db.endServing()
 }
 
@@ -231,9 +229,10 @@ func (t *Transaction) begin(ctx context.Context) (err error) {
 	if db.Spills {
 		t.spill = spill.NewFile(t.repo.Inside().Cipher())
 	}
+	source := builtin.Source{Repo: t.repo.Inside(), State: at.state, Block: at.resolve, Branch: t.branch, HidesOtherWork: !db.IsOwn}
 	t.Transaction, err = sqledit.Begin(ctx, sqledit.Options{
-		Repo: t.repo.Inside(), Base: now.Base, Source: sqlquery.WithResolver(source{t.repo, t.branch, db.IsOwn}, at.resolve, at.state),
-		Spare: &db.spare, MayWrite: t.MayWrite, MemoryBytes: db.MemoryBytes, WriteBytes: db.WriteBytes, Reserve: db.Reserve,
+		Repo: t.repo.Inside(), Base: now.Base, Source: source,
+		MayWrite: t.MayWrite, MemoryBytes: db.MemoryBytes, WriteBytes: db.WriteBytes, Reserve: db.Reserve,
 		Spill: t.spill,
 		Trail: &db.trail, IsCommit: !t.hasPool,
 	})

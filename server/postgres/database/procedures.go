@@ -58,7 +58,8 @@ func operateOnCurrentBranch[T any](ctx context.Context, o operator, op func(r *r
 func onBranch(r *repo.Repo, name ref.Name) *repo.Repo { return repo.Over(r.Inside().OnBranch(name)) }
 
 func (o operator) Branches(ctx context.Context) ([]ref.Branch, ref.Name, error) {
-	return source{o.t.repo, o.t.branch, o.t.db.IsOwn}.Branches(ctx)
+	all, _, err := o.t.repo.Branches(ctx)
+	return all, o.t.branch, err
 }
 
 func (o operator) Schema(ctx context.Context, name, _ string) (*table.Schema, error) {

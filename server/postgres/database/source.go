@@ -9,8 +9,6 @@ import (
 	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/ref"
-	"aergo/sql/pgtable"
-	"aergo/sql/sqlquery"
 )
 
 // revisionResolver resolves revisions for one transaction. A revision keeps the block that it first resolved
@@ -98,44 +96,4 @@ func (s *revisionResolver) state(ctx context.Context, rev string) (string, error
 		return "", nil
 	}
 	return s.resolve(ctx, rev)
-}
-
-// source is a repository as a sqlquery.Source. Its current branch is that of the database, which need not be
-// the one that is checked out.
-type source struct {
-	*repo.Repo
-	branch ref.Name
-	isOwn  bool
-}
-
-// Reader implements sqlquery.Source.
-func (s source) Reader() *query.Reader { return query.NewReader(s.Inside()) }
-
-// PostgresView implements sqlquery.Source.
-func (source) PostgresView(ctx context.Context, req sqlquery.ViewRequest) (*sqlquery.Builtin, error) {
-	return pgtable.ReadView(ctx, req)
-}
-
-// History implements sqlquery.Source.
-func (s source) History(ctx context.Context, tableName, key, at string, fn func(query.Change) error) error {
-	return query.History(ctx, s.Inside(), tableName, key, at, fn)
-}
-
-// Uncommitted implements sqlquery.Source.
-func (s source) Uncommitted(ctx context.Context, rev string, fn func(query.Difference) error) error {
-	if !s.isOwn {
-		return nil
-	}
-	return sqlquery.DiffUncommitted(ctx, s.Inside(), rev, fn)
-}
-
-// Changes implements sqlquery.Source.
-func (s source) Changes(ctx context.Context, req query.ChangesRequest, fn func(query.RowChange) error) error {
-	return query.Changes(ctx, s.Inside(), req, fn)
-}
-
-// Branches implements sqlquery.Source.
-func (s source) Branches(ctx context.Context) ([]ref.Branch, ref.Name, error) {
-	all, _, err := s.Repo.Branches(ctx)
-	return all, s.branch, err
 }

@@ -1,8 +1,10 @@
-package sqlquery
+package builtin
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -189,4 +191,24 @@ func (f ContractFunction) Call(args [][]byte, leftSteps *int64) ([]byte, error) 
 		return nil, ErrStepBudget
 	}
 	return out.Result, nil
+}
+
+// routineRows yields the rows of aergo_functions.
+func (cat *Catalog) routineRows(arguments []string, yield Yield) error {
+	contracts, err := ContractsAt(cat.ctx, cat.reader, arguments[0])
+	if err != nil {
+		return err
+	}
+	all, err := contracts.All()
+	for _, f := range all {
+		parameters := [][2]string{}
+		for _, p := range f.Parameters {
+			parameters = append(parameters, [2]string{p.Name, p.Type})
+		}
+		list, _ := json.Marshal(parameters) // marshaling strings cannot fail
+		if err := yield(text(f.Contract), text(f.Name), text(string(list)), text(cmp.Or(f.Returns, "any")), text(f.Comment)); err != nil {
+			return err
+		}
+	}
+	return err
 }

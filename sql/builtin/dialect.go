@@ -1,4 +1,4 @@
-package sqlquery
+package builtin
 
 import "aergo/internal/problem"
 

@@ -1,49 +1,15 @@
 package sqlquery
 
 import (
-	"context"
 	"slices"
 
-	"aergo/ops/exchange"
-	"aergo/ops/explain"
 	"aergo/ops/query"
-	"aergo/repo/ref"
 	"aergo/sql/dialect"
 	"aergo/sql/param"
 	"aergo/table"
 	"aergo/table/derived"
 	"aergo/table/value"
 )
-
-// Source is the part of a repository that queries need. Revisions are written as in package repo; the empty
-// revision includes uncommitted changes.
-type Source interface {
-	Reader() *query.Reader
-	Tables(ctx context.Context, at string) ([]query.Table, error)
-	SearchLog(ctx context.Context, req query.LogRequest, fn func(query.Block) error) error
-	Diff(ctx context.Context, from, to, tableName string, fn func(query.Difference) error) error
-	// Uncommitted lists the uncommitted changes of the branch that rev names, if the caller may see them.
-	// Other revisions have none.
-	Uncommitted(ctx context.Context, rev string, fn func(query.Difference) error) error
-	History(ctx context.Context, tableName, key, at string, fn func(query.Change) error) error
-	Changes(ctx context.Context, req query.ChangesRequest, fn func(query.RowChange) error) error
-	Blame(ctx context.Context, tableName, key, at string) ([]query.FieldBlame, error)
-	Excluded(ctx context.Context, rev string, fn func(exchange.Exclusion) error) error
-	OpenCells(ctx context.Context, req explain.OpenCellsRequest, fn func(exchange.OpenCell) error) error
-	Branches(ctx context.Context) (all []ref.Branch, current ref.Name, err error)
-	Tags(ctx context.Context) ([]ref.Tag, error)
-	// PostgresView returns the rows of a view as evaluated in Postgres' dialect.
-	PostgresView(ctx context.Context, req ViewRequest) (*Builtin, error)
-}
-
-// ViewRequest names a view to read.
-type ViewRequest struct {
-	Source      Source // supplies the view's tables, with the limits of the query that reads it
-	View        StoredView
-	Revision    string
-	MemoryBytes int64
-	Warnings    *Row // collects the warnings about the rows that are read
-}
 
 // MaxBytes bounds the size of a script.
 const MaxBytes = dialect.MaxScriptBytes

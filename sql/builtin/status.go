@@ -1,4 +1,4 @@
-package sqlquery
+package builtin
 
 import (
 	"cmp"
@@ -12,19 +12,12 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/filetext"
-	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/ops/resolve"
 	"aergo/repo/ref"
 	"aergo/table"
-	"aergo/table/keytext"
 	"aergo/table/value"
 )
-
-// cutRange splits a revision range FROM..TO. An omitted end is HEAD.
-func cutRange(revision string) (from, to string, isRange bool) {
-	from, to, isRange = strings.Cut(revision, "..")
-	return cmp.Or(from, "HEAD"), cmp.Or(to, "HEAD"), isRange
-}
 
 // tableStatus is a row of aergo_status.
 type tableStatus struct {
@@ -34,8 +27,8 @@ type tableStatus struct {
 }
 
 // statusRows yields a row for each table with uncommitted changes or conflicts.
-func (s *Session) statusRows(arguments []string, yield func(...any) error) error {
-	rev := s.revision(arguments[0])
+func (cat *Catalog) statusRows(arguments []string, yield Yield) error {
+	rev := cat.source.Revision(arguments[0])
 	tables := map[string]*tableStatus{}
 	of := func(name string) *tableStatus {
 		if tables[name] == nil {
@@ -44,7 +37,7 @@ func (s *Session) statusRows(arguments []string, yield func(...any) error) error
 		return tables[name]
 	}
 
-	err := s.source.Uncommitted(s.ctx, rev, func(d query.Difference) error {
+	err := cat.source.uncommitted(cat.ctx, rev, func(d query.Difference) error {
 		switch {
 		case query.IsHidden(d.Table): // bookkeeping
 		case d.Schema:
@@ -57,7 +50,7 @@ func (s *Session) statusRows(arguments []string, yield func(...any) error) error
 	if err != nil {
 		return err
 	}
-	err = s.eachConflict(rev, func(c exchange.OpenCell) error {
+	err = cat.eachConflict(rev, func(c exchange.OpenCell) error {
 		of(c.Table).conflicts++
 		return nil
 	})
@@ -67,7 +60,8 @@ func (s *Session) statusRows(arguments []string, yield func(...any) error) error
 
 	for _, name := range slices.Sorted(maps.Keys(tables)) {
 		t := tables[name]
-		err := yield(orNull(name), t.rows[query.Added], t.rows[query.Changed], t.rows[query.Removed], t.schemaChanged, t.conflicts)
+		err := yield(orNull(name), integer(t.rows[query.Added]), integer(t.rows[query.Changed]), integer(t.rows[query.Removed]),
+			truth(t.schemaChanged), integer(t.conflicts))
 		if err != nil {
 			return err
 		}
@@ -75,16 +69,22 @@ func (s *Session) statusRows(arguments []string, yield func(...any) error) error
 	return nil
 }
 
-// DiffUncommitted implements Source.Uncommitted for the owner of a repository.
-func DiffUncommitted(ctx context.Context, r *plumbing.Repository, rev string, fn func(query.Difference) error) error {
-	if isCurrent(rev) {
-		return query.Diff(ctx, r, "", "", "", fn)
+// uncommitted lists the uncommitted changes of the branch that rev names, if the caller may see them. Other
+// revisions have none.
+func (s Source) uncommitted(ctx context.Context, rev string, fn func(query.Difference) error) error {
+	if s.Scope == nil && (rev == "" || rev == "HEAD") {
+		s.At = ""
+		return s.diff(ctx, "", "", "", fn)
 	}
-	if _, err := r.Resolve(ctx, rev); err != nil {
+	block, err := s.block(ctx, rev)
+	if err != nil {
 		return err
 	}
-	name := ref.Name(rev)
-	if name.Check() != nil {
+	r, name := s.Repo, ref.Name(rev)
+	if _, err := r.Resolve(ctx, block); err != nil {
+		return err
+	}
+	if s.Scope != nil || s.HidesOtherWork || name.Check() != nil { // a scope has only commits
 		return nil //nolint:nilerr // a revision such as master~1 is no branch
 	}
 	if _, err := r.Refs.Branch(ctx, name); errors.Is(err, ref.ErrNotFound) {
@@ -102,24 +102,17 @@ func DiffUncommitted(ctx context.Context, r *plumbing.Repository, rev string, fn
 	return query.Diff(ctx, r, tip.Head.ID.String(), "", "", fn)
 }
 
-// isCurrent reports whether a revision names the branch that a query runs on.
-func isCurrent(rev string) bool { return rev == "" || rev == "HEAD" }
-
 // conflictRows yields the open merge conflicts. Each row pairs the value that the branch currently shows with
 // one competing value.
-func (s *Session) conflictRows(arguments []string, yield func(...any) error) error {
-	return s.eachConflict(s.revision(arguments[0]), func(c exchange.OpenCell) error {
-		var key any
-		if len(c.Key) > 0 {
-			key = keytext.Format(c.Key)
-		}
+func (cat *Catalog) conflictRows(arguments []string, yield Yield) error {
+	return cat.eachConflict(cat.source.Revision(arguments[0]), func(c exchange.OpenCell) error {
 		for _, claim := range c.Others {
-			var author, tx any
+			var author, tx []byte
 			if claim.By != nil {
-				author, tx = claim.By.Author.Name, claim.By.Transaction.String()
+				author, tx = text(claim.By.Author.Name), printed(claim.By.Transaction)
 			}
 			summary := orNull(cmp.Or(c.Summary, claim.Cause))
-			err := yield(orNull(c.Table), key, orNull(c.Field), contentOf(c.Ours), offerOf(c, claim), author, tx, summary)
+			err := yield(orNull(c.Table), keyText(c.Key), orNull(c.Field), contentOf(c.Ours), offerOf(c, claim), author, tx, summary)
 			if err != nil {
 				return err
 			}
@@ -130,15 +123,19 @@ func (s *Session) conflictRows(arguments []string, yield func(...any) error) err
 
 // eachConflict calls fn for the cells in conflict, and then for the conflicts of workbooks. These have one
 // claim of which nothing is known.
-func (s *Session) eachConflict(rev string, fn func(exchange.OpenCell) error) error {
-	if err := s.source.OpenCells(s.ctx, explain.OpenCellsRequest{At: rev}, fn); err != nil {
-		return err
-	}
-	state, err := s.reader.State(s.ctx, rev)
+func (cat *Catalog) eachConflict(rev string, fn func(exchange.OpenCell) error) error {
+	block, err := cat.source.block(cat.ctx, rev)
 	if err != nil {
 		return err
 	}
-	books, err := filetext.FindConflicts(s.ctx, filetext.Ledger{Ledger: state.Ledger, Present: state.Tree}, "", "")
+	if err := resolve.OpenCells(cat.ctx, cat.source.Repo, explain.OpenCellsRequest{At: block}, fn); err != nil {
+		return err
+	}
+	state, err := cat.reader.State(cat.ctx, rev)
+	if err != nil {
+		return err
+	}
+	books, err := filetext.FindConflicts(cat.ctx, filetext.Ledger{Ledger: state.Ledger, Present: state.Tree}, "", "")
 	if err != nil {
 		return err
 	}
@@ -155,7 +152,7 @@ func (s *Session) eachConflict(rev string, fn func(exchange.OpenCell) error) err
 
 // offerOf returns a competing value. For a waiting transaction, that is the value which it would leave in the
 // cell.
-func offerOf(c exchange.OpenCell, claim exchange.Claim) any {
+func offerOf(c exchange.OpenCell, claim exchange.Claim) []byte {
 	if !claim.Waits {
 		return contentOf(claim.Version)
 	}
@@ -183,22 +180,15 @@ func offerOf(c exchange.OpenCell, claim exchange.Claim) any {
 }
 
 // contentOf returns one side of a conflict as a cell: a value, a whole row as a record, or nil.
-func contentOf(v exchange.Version) any {
+func contentOf(v exchange.Version) []byte {
 	switch {
 	case !v.Known || !v.Exists:
 		return nil
 	case v.Words != "":
-		return v.Words
+		return text(v.Words)
 	case v.Value != nil:
 		return v.Value
 	}
 	fields := slices.SortedFunc(slices.Values(v.Fields), func(a, b value.Field) int { return strings.Compare(a.Name, b.Name) })
 	return value.AppendRecord(nil, fields)
-}
-
-func orNull(text string) any {
-	if text == "" {
-		return nil
-	}
-	return text
 }

@@ -1,14 +1,13 @@
-package sqlquery
+package builtin
 
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"aergo/format"
+	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/state/key"
 	"aergo/sql/dialect"
@@ -25,23 +24,9 @@ const (
 	historyPrefix = "aergo_history_"
 )
 
-// RowHistory is the diff or the history of one table. The cells of its Rows have the types of their columns.
-type RowHistory struct {
-	Builtin
-	Origins []Origin // by column
-	// Skip returns a function that reports a value of the current row as left out, since it does not fit.
-	Skip func(column Origin, as value.Type) func(enc []byte)
-}
-
-// Origin is the column of a user's table whose values a column of a RowHistory shows.
-type Origin struct {
-	Table  *query.TableReader // nil if the column describes the change itself
-	Column string
-}
-
-// rowColumn is a column of a RowHistory that has values of the table.
+// rowColumn is a column of a diff or a history that has values of the table.
 type rowColumn struct {
-	column
+	StoredColumn
 	table *query.TableReader
 	title string
 	side  side
@@ -56,35 +41,36 @@ const (
 	eitherSide // the new row, or the old one if it was removed
 )
 
-// rowHistory produces the rows of a RowHistory.
+// rowHistory produces the rows of the diff or the history of one table. Their cells have the types of
+// their columns.
 type rowHistory struct {
-	session  *Session
-	table    *query.TableReader
-	at       string // the default revision
-	columns  []rowColumn
-	warnings *Row
-	key      []key.Component // of the current row
+	catalog *Catalog
+	table   *query.TableReader
+	at      string // the default revision
+	columns []rowColumn
+	leftOut *[]table.Exceptions
+	key     []key.Component // of the current row
 
 	keepsExceptions bool
 }
 
-// RowHistoryRequest names a RowHistory.
+// RowHistoryRequest names the diff or the history of a table.
 type RowHistoryRequest struct {
 	Name string
 	// Arguments are the revisions that the statement gives. One that is not known before the statement runs
 	// is empty. The known ones decide the types of the columns.
 	Arguments []string
 	At        string // the default revision
-	// Warnings collects the values that are NULL in the result, because they do not fit their column's type.
-	Warnings *Row
+	// LeftOut collects the values that are NULL in the result, because they do not fit their column's type.
+	LeftOut *[]table.Exceptions
 	// KeepsExceptions gives the values that do not fit their columns as they are stored, and not as NULL.
 	KeepsExceptions bool
 }
 
 // RowHistory returns a built-in table such as aergo_diff_orders, or nil if there is none of the name.
-func (s *Session) RowHistory(req RowHistoryRequest) (*RowHistory, error) {
-	h, out := &rowHistory{session: s, at: s.revision(req.At), warnings: req.Warnings, keepsExceptions: req.KeepsExceptions}, &RowHistory{}
-	out.Skip = h.skip
+func (cat *Catalog) RowHistory(req RowHistoryRequest) (*Table, error) {
+	h := &rowHistory{catalog: cat, at: cat.source.Revision(req.At), leftOut: req.LeftOut, keepsExceptions: req.KeepsExceptions}
+	out := &Table{Skip: h.skip}
 	var name, own string
 	switch lower := strings.ToLower(req.Name); {
 	case strings.HasPrefix(lower, diffPrefix):
@@ -116,12 +102,10 @@ func (s *Session) RowHistory(req RowHistoryRequest) (*RowHistory, error) {
 		return nil, nil
 	}
 
-	for _, c := range columnsOfKinds(own) {
-		out.Columns, out.Origins = append(out.Columns, Column{c.Name, TypeOf(c.Kind)}), append(out.Origins, Origin{})
-	}
+	out.Columns = parseColumns(own)
 	h.dropAmbiguousKeys(out.Columns)
 	for _, c := range h.columns {
-		out.Columns, out.Origins = append(out.Columns, Column{c.title, c.typ}), append(out.Origins, Origin{c.table, c.field})
+		out.Columns = append(out.Columns, Column{Name: c.title, Type: c.Type, Origin: Origin{c.table, c.Field}})
 	}
 	return out, nil
 }
@@ -141,31 +125,32 @@ func diffEnds(first, second, at string) (from, to string, err error) {
 // findColumns sets h.table and h.columns, unless neither revision has the table. If hasOldTypes is set, the
 // old values have the types of the revision from.
 func (h *rowHistory) findColumns(name, from, to string, hasOldTypes bool) error {
-	s := h.session
-	newer, err := s.openTable(name, to)
-	if err != nil {
+	cat := h.catalog
+	newer, err := cat.OpenTable(name, to)
+	if err := plumbing.Ignore(err, query.ErrNoTable); err != nil {
 		return err
 	}
 	var older *query.TableReader
 	if newer == nil || hasOldTypes {
 		if newer != nil {
-			then, err := s.reader.State(s.ctx, from)
+			then, err := cat.reader.State(cat.ctx, from)
 			if err != nil {
 				return err
 			}
-			name = then.Schemas(s.ctx).TableName(newer.ID())
+			name = then.Schemas(cat.ctx).TableName(newer.ID())
 		}
-		if older, err = s.openTable(name, from); err != nil {
+		older, err = cat.OpenTable(name, from)
+		if err := plumbing.Ignore(err, query.ErrNoTable); err != nil {
 			return err
 		}
 	}
 
 	h.table = cmp.Or(newer, older)
-	news, err := s.rowColumnsOf(newer)
+	news, err := cat.rowColumnsOf(newer)
 	if err != nil {
 		return err
 	}
-	olds, err := s.rowColumnsOf(older)
+	olds, err := cat.rowColumnsOf(older)
 	if err != nil {
 		return err
 	}
@@ -173,31 +158,17 @@ func (h *rowHistory) findColumns(name, from, to string, hasOldTypes bool) error 
 	return nil
 }
 
-// openTable returns a table, ignoring case, or nil if there is none.
-func (s *Session) openTable(name, revision string) (*query.TableReader, error) {
-	t, err := s.reader.Table(s.ctx, name, revision)
-	if errors.Is(err, query.ErrNoTable) {
-		if name, err = FindTable(s.ctx, s.source, name, revision); err == nil {
-			t, err = s.reader.Table(s.ctx, name, revision)
-		}
-	}
-	if errors.Is(err, query.ErrNoTable) {
-		return nil, nil
-	}
-	return t, err
-}
-
-func (s *Session) rowColumnsOf(t *query.TableReader) (all []rowColumn, err error) {
+func (cat *Catalog) rowColumnsOf(t *query.TableReader) (all []rowColumn, err error) {
 	if t == nil {
 		return nil, nil
 	}
-	columns, err := s.columnsOf(t.Name, t)
+	columns, err := cat.Columns(t)
 	for _, c := range columns {
-		if stated, ok := t.Schema.Column(c.field); ok {
-			c.id = stated.Field()
+		if stated, ok := t.Schema.Column(c.Field); ok {
+			c.ID = stated.Field()
 		}
-		c.id = cmp.Or(c.id, c.field)
-		all = append(all, rowColumn{column: c, table: t})
+		c.ID = cmp.Or(c.ID, c.Field)
+		all = append(all, rowColumn{StoredColumn: c, table: t})
 	}
 	return all, err
 }
@@ -206,7 +177,7 @@ func (s *Session) rowColumnsOf(t *query.TableReader) (all []rowColumn, err error
 func (h *rowHistory) pairColumns(olds, news []rowColumn) {
 	all := slices.Clone(news)
 	for _, old := range olds {
-		if !slices.ContainsFunc(news, func(c rowColumn) bool { return c.id == old.id || strings.EqualFold(c.name, old.name) }) {
+		if !slices.ContainsFunc(news, func(c rowColumn) bool { return c.ID == old.ID || strings.EqualFold(c.Name, old.Name) }) {
 			all = append(all, old)
 		}
 	}
@@ -216,24 +187,24 @@ func (h *rowHistory) pairColumns(olds, news []rowColumn) {
 	}
 
 	for _, c := range all {
-		if c.key >= 0 && c.table == h.table {
-			add(c, c.name, eitherSide)
+		if c.Key >= 0 && c.table == h.table {
+			add(c, c.Name, eitherSide)
 		}
 	}
 	for _, c := range all {
-		if c.name == hiddenkey.Column {
+		if c.Name == hiddenkey.Column {
 			continue
 		}
-		at := slices.IndexFunc(olds, func(old rowColumn) bool { return old.id == c.id })
+		at := slices.IndexFunc(olds, func(old rowColumn) bool { return old.ID == c.ID })
 		if at < 0 { // the column may have been dropped and added again
-			at = slices.IndexFunc(olds, func(old rowColumn) bool { return old.name == c.name })
+			at = slices.IndexFunc(olds, func(old rowColumn) bool { return old.Name == c.Name })
 		}
 		old := c
 		if at >= 0 {
 			old = olds[at]
 		}
-		add(old, "from_"+c.name, fromSide)
-		add(c, "to_"+c.name, toSide)
+		add(old, "from_"+c.Name, fromSide)
+		add(c, "to_"+c.Name, toSide)
 	}
 }
 
@@ -251,20 +222,20 @@ func (h *rowHistory) dropAmbiguousKeys(own []Column) {
 	h.columns = slices.DeleteFunc(h.columns, func(c rowColumn) bool { return c.side == eitherSide && isTaken[strings.ToLower(c.title)] })
 }
 
-func (h *rowHistory) diffRows(arguments []string, yield func(...any) error) error {
+func (h *rowHistory) diffRows(arguments []string, yield Yield) error {
 	from, to, err := diffEnds(arguments[0], arguments[1], h.at)
 	if err != nil {
 		return err
 	}
-	s := h.session
-	return s.reader.DiffTable(s.ctx, h.table.ID(), from, to, func(k []key.Component, old, new query.RowVersion) error {
+	cat := h.catalog
+	return cat.reader.DiffTable(cat.ctx, h.table.ID(), from, to, func(k []key.Component, old, new query.RowVersion) error {
 		kind := query.Changed
 		if old.Stored == nil {
 			kind = query.Added
 		} else if new.Stored == nil {
 			kind = query.Removed
 		}
-		cells, err := h.appendCells([]any{string(kind)}, k, old, new)
+		cells, err := h.appendCells([][]byte{text(kind)}, k, old, new)
 		if err != nil {
 			return err
 		}
@@ -272,20 +243,17 @@ func (h *rowHistory) diffRows(arguments []string, yield func(...any) error) erro
 	})
 }
 
-func (h *rowHistory) historyRows(arguments []string, yield func(...any) error) error {
-	s := h.session
+func (h *rowHistory) historyRows(arguments []string, yield Yield) error {
+	cat := h.catalog
 	req := query.ChangesRequest{Rev: cmp.Or(arguments[0], h.at), WithRows: true}
-	if from, to, ok := cutRange(req.Rev); ok {
-		req.Without, req.Rev = from, to
-	}
-	head, err := s.reader.State(s.ctx, cmp.Or(req.Rev, "HEAD"))
+	head, err := cat.reader.State(cat.ctx, cmp.Or(endOf(req.Rev), "HEAD"))
 	if err != nil {
 		return err
 	}
-	req.Table = head.Schemas(s.ctx).TableName(h.table.ID())
+	req.Table = head.Schemas(cat.ctx).TableName(h.table.ID())
 
 	var ofRow []query.RowChange // the changes of one row in one block
-	err = s.source.Changes(s.ctx, req, func(c query.RowChange) error {
+	err = cat.source.changes(cat.ctx, req, func(c query.RowChange) error {
 		if len(ofRow) > 0 && !isSameStep(ofRow[0], c) {
 			if err := h.yieldCommits(ofRow, yield); err != nil {
 				return err
@@ -312,7 +280,7 @@ func isSameStep(a, b query.RowChange) bool {
 // yieldCommits yields a row for each commit among the changes that one block has made to one row. The old
 // values differ from the new ones only where that commit has changed them. So the rest of a merge, which is
 // listed with other commits, does not count twice in a sum of to_price - from_price.
-func (h *rowHistory) yieldCommits(changes []query.RowChange, yield func(...any) error) error {
+func (h *rowHistory) yieldCommits(changes []query.RowChange, yield Yield) error {
 	for i, c := range changes {
 		isOfCommit := func(other query.RowChange) bool { return other.Commit == c.Commit }
 		if i > 0 && (c.Kind != query.Changed || slices.ContainsFunc(changes[:i], isOfCommit)) {
@@ -332,7 +300,8 @@ func (h *rowHistory) yieldCommits(changes []query.RowChange, yield func(...any) 
 			}
 		}
 
-		own := []any{c.Commit.String(), c.Block.String(), c.Height, dateCell(c), c.Author.Name, c.Note, string(c.Kind)}
+		at := text(string(value.AppendDate(nil, value.TypeTimestampZ, c.Time.UTC())))
+		own := [][]byte{printed(c.Commit), printed(c.Block), integer(c.Height), at, text(c.Author.Name), text(c.Note), text(c.Kind)}
 		cells, err := h.appendCells(own, c.Key, old, c.New)
 		if err != nil {
 			return err
@@ -342,10 +311,6 @@ func (h *rowHistory) yieldCommits(changes []query.RowChange, yield func(...any) 
 		}
 	}
 	return nil
-}
-
-func dateCell(c query.RowChange) []byte {
-	return value.AppendText(nil, string(value.AppendDate(nil, value.TypeTimestampZ, c.Time.UTC())))
 }
 
 // withField sets a field in a list that is sorted by name, or removes it if enc is nil.
@@ -360,7 +325,7 @@ func withField(fields []value.Field, name string, enc []byte) []value.Field {
 	return slices.Insert(fields, at, value.Field{Name: name, Enc: enc})
 }
 
-func (h *rowHistory) appendCells(cells []any, k []key.Component, old, new query.RowVersion) ([]any, error) {
+func (h *rowHistory) appendCells(cells [][]byte, k []key.Component, old, new query.RowVersion) ([][]byte, error) {
 	h.key = k
 	for i := range h.columns {
 		c, row := &h.columns[i], new
@@ -371,11 +336,7 @@ func (h *rowHistory) appendCells(cells []any, k []key.Component, old, new query.
 		if err != nil {
 			return nil, err
 		}
-		if enc == nil {
-			cells = append(cells, nil)
-		} else {
-			cells = append(cells, enc)
-		}
+		cells = append(cells, enc)
 	}
 	return cells, nil
 }
@@ -385,14 +346,14 @@ func (h *rowHistory) valueOf(c *rowColumn, k []key.Component, row query.RowVersi
 	if row.Stored == nil {
 		return nil, nil
 	}
-	enc, part := row.Field(c.id)
-	if c.key >= 0 && enc == nil && (row.Schema == nil || len(row.Schema.Key) == 0) {
-		part = c.key
+	enc, part := row.Field(c.ID)
+	if c.Key >= 0 && enc == nil && (row.Schema == nil || len(row.Schema.Key) == 0) {
+		part = c.Key
 	}
 	if part >= 0 && part < len(k) {
 		enc, err = format.ValueOf(nil, k[part])
-	} else if enc != nil {
-		enc, err = h.session.loadLongValue(enc)
+	} else if value.IsLong(enc) {
+		enc, err = h.catalog.reader.ReadValue(h.catalog.ctx, enc)
 	}
 	if err != nil {
 		return nil, err
@@ -401,77 +362,28 @@ func (h *rowHistory) valueOf(c *rowColumn, k []key.Component, row query.RowVersi
 	if enc == nil || value.KindOf(enc) == value.KindNull {
 		return nil, nil
 	}
-	if c.typ.Fits(enc) {
+	if c.Type.Fits(enc) {
 		return enc, nil
 	}
-	if fitting, err := value.ParsePlain(nil, c.typ, value.AppendPlain(nil, enc)); err == nil {
+	if fitting, err := value.ParsePlain(nil, c.Type, value.AppendPlain(nil, enc)); err == nil {
 		return fitting, nil
 	}
 	if h.keepsExceptions {
 		return enc, nil
 	}
-	h.skip(Origin{c.table, c.field}, c.typ)(enc)
+	h.skip(Origin{c.table, c.Field}, c.Type)(enc)
 	return nil, nil
 }
 
 func (h *rowHistory) skip(column Origin, as value.Type) func(enc []byte) {
 	c, row := &table.Column{Name: column.Column, Type: as}, key.Append(nil, h.key...)
 	return func(enc []byte) {
-		h.warnings.LeftOut = table.AddException(h.warnings.LeftOut, h.table.Name, c, row, enc)
+		*h.leftOut = table.AddException(*h.leftOut, h.table.Name, c, row, enc)
 	}
 }
 
-// History implements dialect.Catalogue.
-func (s *Session) History(name string, arguments []string, revision string) (*dialect.Table, error) {
-	name, isQualified := cutBuiltinSchema(name)
-	if lower := strings.ToLower(name); !strings.HasPrefix(lower, diffPrefix) && !strings.HasPrefix(lower, historyPrefix) {
-		return nil, nil
-	}
-	if !isQualified && len(arguments) < 2 { // the one argument of a user's table would be its revision
-		at := s.revision(revision)
-		if len(arguments) == 1 && !strings.Contains(arguments[0], "..") {
-			at = cmp.Or(arguments[0], at)
-		}
-		if isOwn, err := s.isUsersName(name, at); isOwn {
-			return nil, nil
-		} else if err != nil {
-			return nil, err
-		}
-	}
-	found, err := s.RowHistory(RowHistoryRequest{Name: name, Arguments: arguments, At: revision, Warnings: &s.inViews})
-	if found == nil {
-		return nil, err
-	}
-	if len(found.Columns) > maxColumns {
-		return nil, fmt.Errorf("%w: %s has more than %d columns", ErrLimit, name, maxColumns)
-	}
-
-	h := &historyTable{session: s, name: "aergo_rows_" + strconv.Itoa(len(s.histories)), arguments: found.Arguments, rows: found.Rows}
-	for _, c := range found.Columns {
-		kind := KindOf(c.Type)
-		if kind == dialect.Integer && s.bigIntegers {
-			kind = dialect.Number
-		}
-		h.columns = append(h.columns, dialect.Column{Name: c.Name, Kind: kind})
-	}
-	h.widensIntegers = true
-	err = s.declareHistory(h)
-	return s.histories[h.name], err
-}
-
-func cutBuiltinSchema(name string) (rest string, isQualified bool) {
-	if schema, rest, ok := strings.Cut(name, "."); ok && strings.EqualFold(schema, BuiltinSchema) {
-		return rest, true
-	}
-	return name, false
-}
-
-// isUsersName reports whether a table or a view has the name.
-func (s *Session) isUsersName(name, revision string) (bool, error) {
-	t, err := s.openTable(name, revision)
-	if err != nil {
-		return false, err
-	}
-	v, err := s.View(name, revision)
-	return t != nil || v.Name != "", err
+// IsRowHistory reports whether a name has the form of a diff's or a history's.
+func IsRowHistory(name string) bool {
+	name = strings.ToLower(name)
+	return strings.HasPrefix(name, diffPrefix) || strings.HasPrefix(name, historyPrefix)
 }
