@@ -150,3 +150,14 @@ func keyText(k []key.Component) []byte {
 	}
 	return text(keytext.Format(k))
 }
+
+// convert returns a value in the form of a type. If there is none, it returns enc and false.
+func convert(enc []byte, to value.Type) (_ []byte, fits bool) {
+	if to.Fits(enc) {
+		return enc, true
+	}
+	if fitting, err := value.ParsePlain(nil, to, value.AppendPlain(nil, enc)); err == nil {
+		return fitting, true
+	}
+	return enc, false
+}

@@ -20,6 +20,7 @@ import (
 	"aergo/repo/state/key"
 	"aergo/sql/dialect"
 	"aergo/table"
+	"aergo/table/value"
 )
 
 // This file lets queries call read-only contract functions, on the state that the query reads.
@@ -170,14 +171,20 @@ func (f ContractFunction) refuseWriting() error {
 		strings.Join(command, " ") + " calls it", dialect.OtherMistake}
 }
 
-// Call calls the function with encoded arguments, and subtracts its steps from leftSteps. The error wraps
-// edit.ErrRefused if the function refuses, and is a *CallError if it turns out to write.
+// Call converts encoded arguments to the types of the parameters, calls the function, and subtracts its steps
+// from leftSteps. The error wraps edit.ErrRefused if the function refuses, and is a *CallError if it turns
+// out to write.
 func (f ContractFunction) Call(args [][]byte, leftSteps *int64) ([]byte, error) {
 	c := f.contracts
 	if err := c.ctx.Err(); err != nil {
 		return nil, err
 	}
 
+	for i, enc := range args {
+		if value.KindOf(enc) != value.KindNull {
+			args[i], _ = convert(enc, TypeByName(f.Parameters[i].Type)) // the function rejects what does not fit
+		}
+	}
 	var nobody [object.PublicSize]byte
 	out, err := edit.TryCall(c.ctx, c.repo, c.state, &table.Call{Contract: f.Contract, Function: f.Name, Args: args}, &nobody)
 	if err != nil {
@@ -211,4 +218,12 @@ func (cat *Catalog) routineRows(arguments []string, yield Yield) error {
 		}
 	}
 	return err
+}
+
+// TypeByName returns the value type with the given name, or TypeAny if the name is not that of a type.
+func TypeByName(name string) value.Type {
+	if typ, err := value.ParseType(name); err == nil {
+		return typ
+	}
+	return value.TypeAny
 }

@@ -362,14 +362,8 @@ func (h *rowHistory) valueOf(c *rowColumn, k []key.Component, row query.RowVersi
 	if enc == nil || value.KindOf(enc) == value.KindNull {
 		return nil, nil
 	}
-	if c.Type.Fits(enc) {
-		return enc, nil
-	}
-	if fitting, err := value.ParsePlain(nil, c.Type, value.AppendPlain(nil, enc)); err == nil {
+	if fitting, fits := convert(enc, c.Type); fits || h.keepsExceptions {
 		return fitting, nil
-	}
-	if h.keepsExceptions {
-		return enc, nil
 	}
 	h.skip(Origin{c.table, c.Field}, c.Type)(enc)
 	return nil, nil

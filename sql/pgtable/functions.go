@@ -9,7 +9,6 @@ import (
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
 	"aergo/sql/pgtype"
-	"aergo/table/value"
 )
 
 const codeUndefinedFunction = "42883"
@@ -60,11 +59,10 @@ func (db *Database) routine(contract, name, revision string) (*pgtype.Function, 
 	f.Eval = func(call *pgtype.Call, args []pgtype.Value) (pgtype.Value, error) {
 		encoded := make([][]byte, len(args))
 		for i, v := range args {
-			enc, err := pgtype.Encode(nil, call.Args[i], v)
-			if err != nil {
+			var err error
+			if encoded[i], err = pgtype.Encode(nil, call.Args[i], v); err != nil {
 				return nil, err
 			}
-			encoded[i] = fitArgument(enc, found.Parameters[i].Type)
 		}
 		enc, err := found.Call(encoded, &db.remainingSteps)
 		if err != nil {
@@ -77,18 +75,6 @@ func (db *Database) routine(contract, name, revision string) (*pgtype.Function, 
 		return v, nil
 	}
 	return f, nil
-}
-
-// fitArgument converts a value to a parameter's type. A value that cannot be converted is returned unchanged,
-// for the function to reject.
-func fitArgument(enc []byte, typeName string) []byte {
-	t, _ := value.ParseType(typeName) // an unknown name gives TypeAny
-	if !t.Fits(enc) {
-		if fitting, err := value.ParsePlain(nil, t, value.AppendPlain(nil, enc)); err == nil {
-			return fitting
-		}
-	}
-	return enc
 }
 
 func explainCall(err error) error {

@@ -24,7 +24,7 @@ func (s *Session) Routine(contract, name, revision string) (dialect.Routine, err
 		return dialect.Routine{}, callErrorWithHint(err)
 	}
 
-	out := dialect.Routine{Number: len(s.routines), Result: kindsOfTypes[typeByName(f.Returns)]}
+	out := dialect.Routine{Number: len(s.routines), Result: kindsOfTypes[builtin.TypeByName(f.Returns)]}
 	if out.Result == dialect.Integer {
 		out.Result = dialect.Number // integers in contracts are unbounded
 	}
@@ -41,20 +41,12 @@ func callErrorWithHint(err error) error {
 	return err
 }
 
-// typeByName returns the value type with the given name, or TypeAny if the name is not that of a type.
-func typeByName(name string) value.Type {
-	if typ, err := value.ParseType(name); err == nil {
-		return typ
-	}
-	return value.TypeAny
-}
-
 // callRoutine implements dialect.RoutineFunction.
 func (s *Session) callRoutine(to sqlite3.Context, args ...sqlite3.Value) {
 	f := s.routines[args[0].Int()]
 	values := make([][]byte, len(f.Parameters))
 	for i, p := range f.Parameters {
-		values[i] = argumentOf(args[2+2*i], dialect.Kind(args[1+2*i].Int()), typeByName(p.Type))
+		values[i] = argumentOf(args[2+2*i], dialect.Kind(args[1+2*i].Int()), builtin.TypeByName(p.Type))
 	}
 
 	answer, err := f.Call(values, &s.leftSteps)
@@ -81,30 +73,20 @@ func (s *Session) callRoutine(to sqlite3.Context, args ...sqlite3.Value) {
 	as.setResult(to, answer, new([]byte))
 }
 
-// argumentOf encodes a value for a parameter of the given type. A value that cannot be converted is passed on
-// for the function to reject.
+// argumentOf encodes a value for a parameter of the given type.
 func argumentOf(v sqlite3.Value, kind dialect.Kind, typ value.Type) []byte {
-	var enc []byte
 	switch v.Type() {
 	case sqlite3.INTEGER:
-		enc = value.AppendInt(nil, v.Int64())
 		if kind == dialect.Bool || typ == value.TypeBool && v.Int64()&^1 == 0 {
-			enc = value.AppendBool(nil, v.Bool())
+			return value.AppendBool(nil, v.Bool())
 		}
+		return value.AppendInt(nil, v.Int64())
 	case sqlite3.FLOAT:
-		enc = appendFloat(nil, v.Float())
+		return appendFloat(nil, v.Float())
 	case sqlite3.TEXT:
-		enc = appendText(nil, v.RawText(), kind)
+		return appendText(nil, v.RawText(), kind)
 	case sqlite3.BLOB:
-		enc = value.AppendBytes(nil, v.RawBlob())
-	default:
-		return value.AppendNull(nil)
+		return value.AppendBytes(nil, v.RawBlob())
 	}
-
-	if !typ.Fits(enc) {
-		if fitting, err := value.ParsePlain(nil, typ, value.AppendPlain(nil, enc)); err == nil {
-			return fitting
-		}
-	}
-	return enc
+	return value.AppendNull(nil)
 }
