@@ -146,16 +146,8 @@ func codeOfRefusal(text string) string {
 
 // codeOfMistake returns the SQLSTATE for an invalid statement in aergo's dialect.
 func codeOfMistake(err error) string {
-	codes := map[dialect.Mistake]string{
-		dialect.NoColumn:        pgparse.CodeUndefinedColumn,
-		dialect.AmbiguousColumn: "42702",
-		dialect.NoFunction:      "42883",
-		dialect.BadValue:        "22P02",
-		dialect.BadDate:         "22007",
-		dialect.TooComplex:      codeLimit,
-	}
-	if e, ok := errors.AsType[*dialect.Error](err); ok && codes[e.Mistake] != "" {
-		return codes[e.Mistake]
+	if e, ok := errors.AsType[*dialect.Error](err); ok && e.Mistake != dialect.OtherMistake {
+		return string(e.Mistake)
 	}
 	return pgparse.CodeSyntax
 }

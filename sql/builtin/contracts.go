@@ -34,14 +34,6 @@ const StatementSteps = 1_000_000_000
 // ErrStepBudget says that the calls of a statement have used up its steps.
 var ErrStepBudget = errors.New("the contract functions take too many steps")
 
-// CallError says why a query cannot call a function.
-type CallError struct {
-	Words, Help string
-	Mistake     dialect.Mistake
-}
-
-func (r *CallError) Error() string { return r.Words }
-
 // Contracts provides the contracts of one state.
 type Contracts struct {
 	ctx     context.Context
@@ -90,7 +82,7 @@ func (c *Contracts) All() (all []ContractFunction, err error) {
 		for _, declared := range found.Functions {
 			if f, err := c.Find(name, declared.Name); err == nil {
 				all = append(all, f)
-			} else if !errors.As(err, new(*CallError)) {
+			} else if !errors.As(err, new(*dialect.Error)) {
 				return nil, err
 			}
 		}
@@ -112,8 +104,8 @@ func (c *Contracts) names() (names []string, err error) {
 	return names, rows.Err()
 }
 
-// Find returns a function, ignoring the case of the names. The error is a *CallError if queries cannot call
-// it.
+// Find returns a function, ignoring the case of the names. The error is a *dialect.Error if queries cannot
+// call it.
 func (c *Contracts) Find(contract, name string) (ContractFunction, error) {
 	if err := c.repo.CheckCanExecute(); err != nil {
 		return ContractFunction{}, err
@@ -133,7 +125,7 @@ func (c *Contracts) Find(contract, name string) (ContractFunction, error) {
 	}
 	const list = "SELECT * FROM aergo_functions lists the functions that a query can call"
 	if found == nil {
-		return ContractFunction{}, &CallError{"there is no contract " + contract, list, dialect.NoFunction}
+		return ContractFunction{}, &dialect.Error{Detail: "there is no contract " + contract, Help: list, Mistake: dialect.NoFunction}
 	}
 
 	names = nil
@@ -143,7 +135,7 @@ func (c *Contracts) Find(contract, name string) (ContractFunction, error) {
 	at := indexFold(name, names)
 	if at < 0 || found.Functions[at].Private {
 		why := fmt.Sprintf("contract %s has no function %s that others may call", found.Name, name)
-		return ContractFunction{}, &CallError{why, list, dialect.NoFunction}
+		return ContractFunction{}, &dialect.Error{Detail: why, Help: list, Mistake: dialect.NoFunction}
 	}
 
 	f := ContractFunction{Function: found.Functions[at], Contract: found.Name, contracts: c}
@@ -167,13 +159,12 @@ func (f ContractFunction) refuseWriting() error {
 	for _, p := range f.Parameters {
 		command = append(command, strings.ToUpper(p.Name))
 	}
-	return &CallError{fmt.Sprintf("%s.%s changes data, so a query cannot call it", f.Contract, f.Name),
-		strings.Join(command, " ") + " calls it", dialect.OtherMistake}
+	return &dialect.Error{Detail: command[1] + " changes data, so a query cannot call it", Help: strings.Join(command, " ") + " calls it"}
 }
 
 // Call converts encoded arguments to the types of the parameters, calls the function, and subtracts its steps
-// from leftSteps. The error wraps edit.ErrRefused if the function refuses, and is a *CallError if it turns
-// out to write.
+// from leftSteps. The error wraps edit.ErrRefused if the function refuses, and is a *dialect.Error if it
+// turns out to write.
 func (f ContractFunction) Call(args [][]byte, leftSteps *int64) ([]byte, error) {
 	c := f.contracts
 	if err := c.ctx.Err(); err != nil {

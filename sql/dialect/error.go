@@ -10,25 +10,25 @@ import (
 
 // Error is a problem with a statement, and its position.
 type Error struct {
-	Line, Column int // 1-based; Column counts characters
+	Line, Column int // 1-based, or 0 until the position is known; Column counts characters
 	Detail       string
 	Help         string // advice for the user
 	Err          error  // the cause; nil means ErrStatement
 	Mistake      Mistake
 }
 
-// Mistake tells apart the errors that wrap ErrStatement, for clients that have a code for each.
-type Mistake int
+// Mistake tells apart the errors that wrap ErrStatement, by the SQLSTATE that clients of Postgres get.
+type Mistake string
 
 // The mistakes in a statement.
 const (
-	OtherMistake Mistake = iota
-	NoColumn
-	AmbiguousColumn
-	NoFunction
-	BadValue // a text is no value of the type that is needed
-	BadDate
-	TooComplex
+	OtherMistake    Mistake = ""
+	NoColumn        Mistake = "42703"
+	AmbiguousColumn Mistake = "42702"
+	NoFunction      Mistake = "42883"
+	BadValue        Mistake = "22P02" // a text is no value of the type that is needed
+	BadDate         Mistake = "22007"
+	TooComplex      Mistake = "54000"
 )
 
 // Because sets e.Mistake, and returns e.

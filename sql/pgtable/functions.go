@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"aergo/sql/builtin"
+	"aergo/sql/dialect"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
 	"aergo/sql/pgtype"
@@ -78,8 +79,8 @@ func (db *Database) routine(contract, name, revision string) (*pgtype.Function, 
 }
 
 func explainCall(err error) error {
-	if refusal := new(builtin.CallError); errors.As(err, &refusal) {
-		return pgparse.Errorf(codeUndefinedFunction, "%s", refusal.Words).WithHint(refusal.Help)
+	if refusal := new(dialect.Error); errors.As(err, &refusal) {
+		return pgparse.Errorf(codeUndefinedFunction, "%s", refusal.Detail).WithHint(refusal.Help)
 	}
 	if errors.Is(err, builtin.ErrStepBudget) {
 		return pgparse.Errorf(pgparse.CodeLimit, "the contract functions take more than %d steps", builtin.StatementSteps).

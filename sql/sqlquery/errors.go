@@ -10,22 +10,15 @@ import (
 	"aergo/sql/dialect"
 )
 
-// argumentError says why one of our SQL functions rejects a value.
-type argumentError struct {
-	mistake    dialect.Mistake
-	text, help string
-}
-
-func (e *argumentError) Error() string { return e.text }
-
+// badArgument says why one of our SQL functions rejects a value. The error has no position yet.
 func badArgument(mistake dialect.Mistake, help, format string, args ...any) error {
-	return &argumentError{mistake: mistake, text: fmt.Sprintf(format, args...), help: help}
+	return &dialect.Error{Mistake: mistake, Detail: fmt.Sprintf(format, args...), Help: help}
 }
 
-// reject makes err the result of a function. It keeps an *argumentError, of which SQLite would return only
+// reject makes err the result of a function. It keeps a *dialect.Error, of which SQLite would return only
 // the text.
 func (s *Session) reject(to sqlite3.Context, err error) {
-	if _, ok := errors.AsType[*argumentError](err); ok {
+	if _, ok := errors.AsType[*dialect.Error](err); ok {
 		err = s.fail(err)
 	}
 	to.ResultError(err)
@@ -34,14 +27,14 @@ func (s *Session) reject(to sqlite3.Context, err error) {
 // translateError translates an error of SQLite.
 func (s *Session) translateError(q *dialect.Query, err error) error {
 	detail := strings.TrimPrefix(strings.TrimPrefix(err.Error(), "sqlite3: "), "SQL logic error: ")
-	rejected, isRejected := errors.AsType[*argumentError](s.failed)
+	rejected, isRejected := errors.AsType[*dialect.Error](s.failed)
 	switch {
 	case s.ctx.Err() != nil:
 		return s.ctx.Err()
 	case s.needsRetry:
 		return errRetry
-	case isRejected:
-		return q.ErrorAt(0, rejected.help, "%s", rejected.text).Because(rejected.mistake)
+	case isRejected && rejected.Line == 0:
+		return q.ErrorAt(0, rejected.Help, "%s", rejected.Detail).Because(rejected.Mistake)
 	case s.failed != nil:
 		return s.failed
 	case strings.Contains(detail, "integer overflow") && !s.bigIntegers:

@@ -21,7 +21,7 @@ func (s *Session) Routine(contract, name, revision string) (dialect.Routine, err
 	}
 	f, err := contracts.Find(contract, name)
 	if err != nil {
-		return dialect.Routine{}, callErrorWithHint(err)
+		return dialect.Routine{}, err
 	}
 
 	out := dialect.Routine{Number: len(s.routines), Result: kindsOfTypes[builtin.TypeByName(f.Returns)]}
@@ -31,14 +31,6 @@ func (s *Session) Routine(contract, name, revision string) (dialect.Routine, err
 	out.Arguments = len(f.Parameters)
 	s.routines = append(s.routines, f)
 	return out, nil
-}
-
-// callErrorWithHint turns a refusal to call a function into an error about the statement.
-func callErrorWithHint(err error) error {
-	if refusal := new(builtin.CallError); errors.As(err, &refusal) {
-		return &dialect.Error{Detail: refusal.Words, Help: refusal.Help, Mistake: refusal.Mistake}
-	}
-	return err
 }
 
 // callRoutine implements dialect.RoutineFunction.
@@ -53,9 +45,6 @@ func (s *Session) callRoutine(to sqlite3.Context, args ...sqlite3.Value) {
 	if errors.Is(err, builtin.ErrStepBudget) {
 		err = hint.With(fmt.Errorf("%w: the contract functions take more than %d steps", ErrLimit, s.steps),
 			"call the functions on fewer rows: narrow the query with WHERE or LIMIT")
-	}
-	if e := new(dialect.Error); errors.As(callErrorWithHint(err), &e) {
-		err = s.query.ErrorAt(0, e.Help, "%s", e.Detail).Because(e.Mistake)
 	}
 	if err != nil {
 		to.ResultError(s.fail(err))

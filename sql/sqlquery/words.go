@@ -35,7 +35,7 @@ func (s *Session) rankFunction(setResult func(to sqlite3.Context, rank float64))
 	return func(to sqlite3.Context, args ...sqlite3.Value) {
 		last := len(args) - 1
 		if last < 1 {
-			to.ResultError(s.fail(s.query.ErrorAt(0, "write matches(text, 'words')", "a search needs a text and a pattern")))
+			s.reject(to, badArgument(dialect.OtherMistake, "write matches(text, 'words')", "a search needs a text and a pattern"))
 			return
 		}
 		if args[last].Type() == sqlite3.NULL {
