@@ -173,8 +173,6 @@ func (p *parser) parseOperand() *expr {
 		e.op, e.query = opQuery, p.parseSubquery()
 	case p.Is("("):
 		e.op, e.args = opList, parseBracketed(p, p.parseValue)
-	case p.Is("case", "cast", "exists") && slices.Contains([]string{",", ")", "=", "from"}, p.Peek(1).Word):
-		p.refuseKeyword()
 	case p.Accept("case"):
 		p.parseCase(e)
 	case p.Accept("exists"):
@@ -198,7 +196,7 @@ func (p *parser) parseOperand() *expr {
 			e.names = append(e.names, p.Take())
 		}
 	default:
-		p.failExpectedName("an expression")
+		p.failExpected("an expression")
 	}
 	return p.checkDepth(e)
 }
@@ -270,7 +268,7 @@ func (p *parser) parseCall(e *expr) {
 
 // parseOrderBy reads ORDER BY, if it comes next.
 func (p *parser) parseOrderBy() []*term {
-	if !p.acceptBy("order") {
+	if !p.Accept("order", "by") {
 		return nil
 	}
 	return lexer.List(&p.Cursor, func() *term {

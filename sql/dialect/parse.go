@@ -148,7 +148,7 @@ func (p *parser) parseNames() []token { return parseBracketed(p, p.parseIdentifi
 // parseIdentifier reads a name.
 func (p *parser) parseIdentifier() token {
 	if !p.isName() {
-		p.failExpectedName("a name")
+		p.failExpected("a name")
 	}
 	return p.Take()
 }
@@ -169,7 +169,7 @@ func (p *parser) parseSelectCore() *selectCore {
 		c.from = p.parseSources()
 	}
 	c.where = p.parseClause("where")
-	if p.acceptBy("group") {
+	if p.Accept("group", "by") {
 		c.group = p.parseExprList()
 	}
 	c.having = p.parseClause("having")

@@ -30,10 +30,8 @@ func newParser(source string, part lexer.Span) *parser {
 			p.refuseAt(t, "close it with */", "the comment is not closed")
 		case t.Kind == lexer.OpenQuote:
 			p.refuseAt(t, "put text in 'single quotes', and write '' for a quote inside it", "the closing quote is missing")
-		case t.Kind == lexer.Stray && strings.HasPrefix(source[t.At:], "::"):
-			p.refuseAt(t, "write CAST(x AS TYPE)", ":: is not supported here")
 		case t.Kind == lexer.Stray:
-			p.refuseAt(t, "", "unexpected %q", t.Text[0])
+			p.refuseAt(t, helpPostgres, "unexpected %q", t.Text[0])
 		case t.Kind == lexer.String && (p.Peek(i+1).Word == "." || p.Peek(i-1).Word == "."):
 			p.Tokens[i].Kind = lexer.Name // as in SQLite: 'accounts'.* and accounts.'id' can mean nothing else
 		}
@@ -56,7 +54,7 @@ func (p *parser) failExpected(expected string) {
 }
 
 // fail fails at the next token.
-func (p *parser) fail(format string, args ...any) { p.refuse("", format, args...) }
+func (p *parser) fail(format string, args ...any) { p.refuse(helpPostgres, format, args...) }
 
 // refuseComplexity is like fail, for a statement that exceeds a limit of the parser.
 func (p *parser) refuseComplexity(format string, limit int) {
@@ -89,19 +87,6 @@ func (p *parser) enter() {
 }
 
 func (p *parser) leave() { p.depth-- }
-
-// acceptBy consumes ORDER BY or GROUP BY if it comes next. If the keyword is followed by a sign, another
-// keyword or the end, it was probably meant as a name, and the error says so.
-func (p *parser) acceptBy(word string) bool {
-	if after := p.Peek(1); p.Is(word) && (after.Kind == lexer.Sign || after.Kind == lexer.End || isReserved(after.Word)) {
-		p.refuseKeyword()
-	}
-	if !p.Accept(word) {
-		return false
-	}
-	p.expect("by")
-	return true
-}
 
 // atEnd reports whether the statement ends here.
 func (p *parser) atEnd() bool { return p.Next().Kind == lexer.End || p.Is(";") }

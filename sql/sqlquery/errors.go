@@ -54,8 +54,6 @@ func (s *Session) translateError(q *dialect.Query, err error) error {
 		help, mistake = "use one of SQLite's functions", dialect.NoFunction
 	} else if strings.HasPrefix(detail, "ambiguous column") {
 		mistake = dialect.AmbiguousColumn
-	} else if word, ok := strings.CutSuffix(strings.TrimPrefix(detail, `near "`), `": syntax error`); ok && s.words[strings.ToLower(word)] {
-		help = dialect.KeywordHelp(word)
 	}
 	at := 0
 	if e := new(sqlite3.Error); errors.As(err, &e) && e.SQL() != "" {
