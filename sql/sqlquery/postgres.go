@@ -15,7 +15,8 @@ import (
 )
 
 // registerPostgres gives SQLite the date and text functions that Postgres tools use. Each returns NULL if
-// an argument is NULL.
+// an argument is NULL. The Postgres port of aergo 0.3 stored views that call date_add, like_as_glob and the
+// like. These are not the functions of package pgtype, which keeps only microseconds and reads more patterns.
 func (s *Session) registerPostgres() (err error) {
 	add := func(name string, arguments int, do func(args []sqlite3.Value) (any, error)) {
 		if err == nil {
