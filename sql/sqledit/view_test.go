@@ -7,9 +7,11 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
 	"aergo/sql/builtin"
+	"aergo/table/value"
 )
 
 const priced = "CREATE TABLE t (id INT PRIMARY KEY, price DECIMAL); INSERT INTO t VALUES (1, 9.50), (2, 10.25), (3, 0.10)"
@@ -93,6 +95,42 @@ func TestViewsThatNoStatementMakes(t *testing.T) {
 	} {
 		if got := run(t, r, "SELECT * FROM "+name); !strings.HasSuffix(got, want) {
 			t.Errorf("%s: got %s, want %s", name, got, want)
+		}
+	}
+}
+
+func TestDefaultRevisionHoldsForTheLogAndOpensNoOther(t *testing.T) {
+	r := repotest.New(t)
+	run(t, r, priced)
+	repotest.Commit(t, r, "first")
+	run(t, r, "DELETE FROM t")
+	repotest.Commit(t, r, "second")
+
+	hidden := errors.New("not for this reader")
+	only := repo.QueryView{MemoryBytes: 16 << 20, Resolve: func(_ context.Context, rev string) (string, error) {
+		if rev != "HEAD~1" {
+			return "", hidden
+		}
+		return rev, nil
+	}}
+	for _, dialect := range []string{builtin.PostgresDialect, builtin.AergoDialect} {
+		var last string
+		ask := func(sql, at string) error {
+			return r.QueryWithin(t.Context(), only, repo.QueryRequest{SQL: sql, At: at, Dialect: dialect}, func(row repo.QueryRow) error {
+				if row.Values != nil {
+					last = string(value.AppendPlain(nil, row.Values[0]))
+				}
+				return nil
+			})
+		}
+		must.Do(t, ask("SELECT message FROM aergo_log LIMIT 1", "HEAD~1"))
+		if last != "first" {
+			t.Errorf("%s: the log begins with %q", dialect, last)
+		}
+		for sql, at := range map[string]string{"SELECT * FROM t": "HEAD", "SELECT * FROM t AS OF 'HEAD'": "HEAD~1"} {
+			if err := ask(sql, at); !errors.Is(err, hidden) {
+				t.Errorf("%s: %s at %s: %v", dialect, sql, at, err)
+			}
 		}
 	}
 }
