@@ -172,9 +172,7 @@ func (f ContractFunction) Call(args [][]byte, leftSteps *int64) ([]byte, error) 
 	}
 
 	for i, enc := range args {
-		if value.KindOf(enc) != value.KindNull {
-			args[i], _ = convert(enc, TypeByName(f.Parameters[i].Type)) // the function rejects what does not fit
-		}
+		args[i], _ = convert(enc, TypeByName(f.Parameters[i].Type)) // the function rejects what does not fit
 	}
 	var nobody [object.PublicSize]byte
 	out, err := edit.TryCall(c.ctx, c.repo, c.state, &table.Call{Contract: f.Contract, Function: f.Name, Args: args}, &nobody)
