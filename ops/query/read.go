@@ -51,7 +51,7 @@ type Snapshot struct {
 // lookups holds what the readers of one state would each work out again.
 type lookups struct {
 	root  object.Hash
-	nodes *state.Cache
+	nodes *state.Cache // may be nil
 	files fileTables
 
 	mu      sync.Mutex
@@ -61,9 +61,16 @@ type lookups struct {
 // lookupCacheBytes holds the nodes with the schemas of some thousand tables.
 const lookupCacheBytes = 4 << 20
 
+// Shared returns a copy of s whose readers work out only once which tables are renamed or have files. Each
+// would otherwise read all schemas to learn that a name is no table's.
+func (s Snapshot) Shared() Snapshot {
+	s.lookups = &lookups{root: s.Tree.Root()}
+	return s
+}
+
 // forLookups returns a tree for reading single keys, with the decoded nodes that s has.
 func (s Snapshot) forLookups(tree state.Tree) state.Tree {
-	if s.lookups == nil {
+	if s.lookups == nil || s.lookups.nodes == nil {
 		return tree
 	}
 	return tree.Cached(s.lookups.nodes)

@@ -120,11 +120,13 @@ func (d *Database) describeAll() {
 		d.describeColumns(r)
 	}
 	d.addSequences()
+	byID := map[string]*relation{}
 	for _, r := range tables {
 		d.describeConstraints(r)
+		byID[r.definition.ID] = r
 	}
 	for _, r := range tables {
-		d.linkReferences(r, tables)
+		d.linkReferences(r, byID)
 	}
 	for _, r := range ofKind(d.tables, viewKind) {
 		r.columns, _ = d.inferColumns(r.stored) // a view of a dropped table has no columns
@@ -304,13 +306,13 @@ func (d *Database) addIndex(r *relation, name string, keys []int64, record pgsch
 
 // linkReferences resolves the referenced columns of a table's foreign keys. It drops foreign keys to tables
 // that are not visible.
-func (d *Database) linkReferences(r *relation, tables []*relation) {
+func (d *Database) linkReferences(r *relation, byID map[string]*relation) {
 	r.constraints = slices.DeleteFunc(r.constraints, func(c *constraint) bool {
 		if c.Kind != pgschema.ForeignKey {
 			return false
 		}
-		at := slices.IndexFunc(tables, func(other *relation) bool { return other.definition.ID == c.Table })
-		if at >= 0 && c.link(tables[at]) {
+		other := byID[c.Table]
+		if other != nil && c.link(other) {
 			return false
 		}
 		delete(d.objects, c.oid)

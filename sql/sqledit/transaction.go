@@ -84,7 +84,7 @@ func Begin(ctx context.Context, opts Options) (_ *Transaction, err error) {
 		return nil, err
 	}
 	return &Transaction{
-		ctx: ctx, opts: opts, initial: opts.Base.State(),
+		ctx: ctx, opts: opts, initial: opts.Base.State().Shared(),
 		history: history{seed: maphash.MakeSeed()}, share: &memoryShare{Reservation: Reservation{Reserve: opts.Reserve}},
 	}, nil
 }
