@@ -17,6 +17,6 @@ func TestTextsBesidePointsAreNames(t *testing.T) {
 		{`SELECT 'accounts', 'id' FROM accounts LIMIT 1`, `"accounts"|"id"`},
 		{`SELECT 'others'.* FROM accounts`, `error: line 1, column 1: no such table: others`},
 		{`SELECT x'00'.* FROM accounts`, `error: line 1, column 8: a name is missing before x'00'`},
-		{`SELECT from.*`, `error: line 1, column 8: an expression is missing before from`},
+		{`SELECT from.*`, `error: line 1, column 8: a name is missing before from`},
 	}.check(t, r, "")
 }
