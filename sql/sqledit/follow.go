@@ -22,7 +22,7 @@ func (t *Transaction) Follow(on edit.Base, isWritten func(key []byte) bool) erro
 		}
 		t.hasFollowed = true
 	}
-	t.opts.Base, t.initial = on, on.State()
+	t.opts.Base, t.initial = on, on.State().Shared()
 	return nil
 }
 
