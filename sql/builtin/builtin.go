@@ -1,5 +1,6 @@
 // Package builtin holds what both dialects of SQL read from a repository besides its rows: aergo's own tables
-// such as aergo_log, the stored views, the functions of contracts, and the columns of tables that declare none.
+// such as aergo_log, the stored views, the functions of contracts, and the columns of tables that declare
+// none.
 package builtin
 
 import (

@@ -84,7 +84,8 @@ func (cat *Catalog) RowHistory(req RowHistoryRequest) (*Table, error) {
 		return nil, nil
 	}
 	if len(req.Arguments) > len(out.Arguments) {
-		return nil, dialect.ErrorAt("", 0, "write "+req.Name+"('"+strings.Join(out.Arguments, "', '")+"')", "%s has too many arguments", req.Name)
+		help := "write " + req.Name + "('" + strings.Join(out.Arguments, "', '") + "')"
+		return nil, dialect.ErrorAt("", 0, help, "%s has too many arguments", req.Name)
 	}
 
 	given := append(slices.Clone(req.Arguments), "", "")
