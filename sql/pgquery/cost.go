@@ -28,12 +28,15 @@ func (j *join) estimate(s *step, a *access, rowsBefore float64) {
 		a.rowsEach, a.cost = 1, rowsBefore*unknownRows
 		return
 	}
-	all := sizeOf(s.frame)
-	a.Rows = all
+	a.Rows = unknownRows
 	if s.table != nil {
 		a.Access = s.table.Estimate(a.terms)
 		a.isLookup = slices.ContainsFunc(a.Terms, func(i int) bool { return !a.args[i].isStable() })
 	}
+	if len(j.steps) == 1 && len(a.keys) == 0 { // there is nothing to choose
+		return
+	}
+	all := sizeOf(s.frame)
 
 	// own and joined are the shares of the rows that pass the tests on s alone, and the equalities with other
 	// tables.

@@ -98,6 +98,8 @@ func (s *step) setCacheBudget(j *join, varying frames, isFirst bool) {
 		}
 	case s.table == nil:
 		s.budget = 0 // run a subquery only once, because it may be volatile
+	case !s.isLookup && s.Rows <= 1:
+		s.budget = 1
 	default:
 		rows := float64(must(s.table.Count()))
 		isTooLarge := rows*cachedRowBytes > float64(c.memory.maxBytes)/2

@@ -84,10 +84,14 @@ type access struct {
 }
 
 func (t *storedTable) chooseAccess(terms []pgquery.Term) access {
+	a := access{key: t.prefixOf(terms, t.sorted), words: -1, rows: 1}
+	isPoint := len(a.key.equal) == len(t.Table.Key)
+	if isPoint && !slices.ContainsFunc(a.key.equal, func(i int) bool { return terms[i].Operator == "in" }) {
+		return a // counting the table would cost more than reading the row
+	}
+
 	count, _ := t.Count() // an error will recur when the rows are read
 	all := float64(max(count, 1))
-	a := access{key: t.prefixOf(terms, t.sorted), words: -1}
-	isPoint := len(a.key.equal) == len(t.Table.Key)
 	a.rows = a.key.estimateRows(all, terms, isPoint)
 	for i := range t.indexes {
 		d := &t.indexes[i]
