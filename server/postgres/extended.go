@@ -15,6 +15,7 @@ const (
 	maxStatements     = 10_000
 	maxStatementBytes = 64 << 20
 	maxPortals        = 64
+	maxParsedBytes    = 16 << 10 // of the statements that keep their trees, which then take about freeKeptBytes
 )
 
 // parse answers a Parse message.
@@ -56,9 +57,12 @@ func (s *session) prepareNamed(name, sql string, stated []uint32) error {
 		return err
 	}
 
-	st.tree = nil
 	s.statements[name] = st
 	s.statementBytes += st.sizeBytes(name)
+	st.keepsTree = name != "" && s.statementBytes <= maxParsedBytes
+	if !st.keepsTree {
+		st.tree = nil
+	}
 	return nil
 }
 
@@ -85,6 +89,7 @@ func (st *statement) sizeBytes(name string) int {
 func (s *session) deallocate(name string) {
 	if st := s.statements[name]; st != nil {
 		s.statementBytes -= st.sizeBytes(name)
+		st.tree = nil // the steps of a transaction may retain st
 		delete(s.statements, name)
 	}
 }

@@ -99,7 +99,9 @@ func (s *session) runLocked(ctx context.Context, step sqledit.Step, in *stepInpu
 		}
 
 		knowsRows = err == nil && !l.isTableStale && len(b.writeLocks) < maxWriteLocks && !l.isWritten(moveLock, "", locks.Exclusive)
-		attempt.TakeBack()
+		if err := attempt.TakeBack(); err != nil {
+			return err
+		}
 		b.isCurrent = false
 		if err := s.follow(); err != nil {
 			return err

@@ -208,12 +208,13 @@ func (s *settings) all() map[string]string {
 // unreported returns the changed settings that have not been reported to the client yet.
 func (s *settings) unreported() iter.Seq2[string, string] {
 	return func(yield func(name, value string) bool) {
-		for _, k := range knownSettings {
-			reported, wasReported := s.reported[k.name]
-			if !k.isReported || wasReported && k.isFixed {
+		isFirst := len(s.reported) == 0
+		for i := range knownSettings {
+			k := &knownSettings[i]
+			if !k.isReported || k.isFixed && !isFirst {
 				continue
 			}
-			if current, _ := s.get(k.name); !wasReported || current != reported {
+			if current, _ := s.get(k.name); isFirst || current != s.reported[k.name] {
 				s.reported[k.name] = current
 				if !yield(k.name, current) {
 					return

@@ -9,6 +9,7 @@ import (
 
 	"aergo/internal/hint"
 	"aergo/server/postgres/command"
+	"aergo/server/postgres/database"
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
@@ -38,7 +39,8 @@ type statement struct {
 	tokens  int          // number of tokens that are parsed at a time when it runs
 	batches []lexer.Span // batches of a long INSERT's rows; see lexer.Outline
 	// tree is kept only until the statement runs, since it is about fifty times larger than the text.
-	tree *pgparse.Statement
+	tree      *pgparse.Statement
+	keepsTree bool // tree stays after a run; see maxParsedBytes
 
 	changes      bool
 	footprint    sqledit.Footprint
@@ -109,15 +111,14 @@ func (s *session) describeSQL(ctx context.Context, st *statement) error {
 	if err := s.checkSearchPath(ctx); err != nil {
 		return err
 	}
-	outline := lexer.Postgres.Outline(st.sql, 0)
-	st.tokens, st.batches = outline.Tokens, outline.Batches
-
-	return st.addPosition(s.withTokens(ctx, st.tokens, func() error {
-		return tx.Inspect(ctx, func(ctx context.Context, w *sqledit.Workspace) error { return s.describeTree(ctx, w, st) })
-	}))
+	if len(st.sql) > freeTokens { // a shorter one has no batches, and its tokens do not count
+		outline := lexer.Postgres.Outline(st.sql, 0)
+		st.tokens, st.batches = outline.Tokens, outline.Batches
+	}
+	return st.addPosition(s.withTokens(ctx, st.tokens, func() error { return s.describeTree(ctx, tx, st) }))
 }
 
-func (s *session) describeTree(ctx context.Context, w *sqledit.Workspace, st *statement) error {
+func (s *session) describeTree(ctx context.Context, tx *database.Transaction, st *statement) error {
 	if !st.isInner && pgparse.IsDefinition(st.sql) {
 		return st.describeDefinition()
 	}
@@ -134,7 +135,7 @@ func (s *session) describeTree(ctx context.Context, w *sqledit.Workspace, st *st
 			st.describesLate, st.isTracked = true, true
 			return nil
 		}
-		return s.describeColumns(ctx, w, st, tree)
+		return tx.Inspect(ctx, func(ctx context.Context, w *sqledit.Workspace) error { return s.describeColumns(ctx, w, st, tree) })
 	}
 	return nil
 }
@@ -173,7 +174,9 @@ func (st *statement) describe(tree *pgparse.Statement) {
 func (st *statement) trees() iter.Seq2[*pgparse.Statement, error] {
 	return func(yield func(*pgparse.Statement, error) bool) {
 		if tree := st.tree; tree != nil {
-			st.tree = nil
+			if !st.keepsTree {
+				st.tree = nil
+			}
 			yield(tree, nil)
 			return
 		}

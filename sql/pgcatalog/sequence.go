@@ -278,7 +278,7 @@ func (d *Database) countedSequenceRow(r *relation) row {
 
 // mayBeSequence reports whether a name in FROM is worth looking for among the sequences.
 func (d *Database) mayBeSequence(stored string) bool {
-	if strings.HasPrefix(stored, "aergo_") {
+	if strings.HasPrefix(stored, "aergo_") || d.workspace.IsKnownTable(d.ctx, stored) {
 		return false
 	}
 	t, err := d.definitions.Table(stored)

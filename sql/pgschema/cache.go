@@ -45,17 +45,17 @@ func listingOf(stored *query.TableReader) query.ListedTable {
 	return query.ListedTable{ID: stored.ID(), Name: stored.Name, Schema: stored.Schema}
 }
 
-// Read is like Of, for a table of a repository. The caller may modify the result.
+// Read is like Of, for a table of a repository. Only LinkEnums may modify the result.
 func Read(stored *query.TableReader) *Table {
 	t := cacheOf(stored.Repository()).describe(listingOf(stored))
-	if t == nil {
-		return nil
+	if t == nil || !t.hasEnums {
+		return t
 	}
-	return t.clone()
+	return t.Clone()
 }
 
-// clone returns a copy of t that a definition can modify.
-func (t *Table) clone() *Table {
+// Clone returns a copy of t that a definition can modify.
+func (t *Table) Clone() *Table {
 	out := *t
 	out.Columns, out.Key, out.Constraints, out.Indexes = slices.Clone(t.Columns), slices.Clone(t.Key), nil, nil
 	for i, c := range out.Columns {

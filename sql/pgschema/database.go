@@ -146,7 +146,7 @@ func (d *Database) describe(stored query.ListedTable) (*Table, error) {
 	if !t.hasEnums {
 		return t, nil
 	}
-	t = t.clone()
+	t = t.Clone()
 	return t, t.LinkEnums(d.Enum)
 }
 

@@ -184,7 +184,7 @@ func (db *Database) Definition(name string) (*pgschema.Table, error) {
 	if t == nil {
 		return nil, err
 	}
-	return t.Table, nil
+	return t.Clone(), nil
 }
 
 // LeftOut returns the exceptions that the statement has read as NULL, which are stored values that do not fit
@@ -250,7 +250,7 @@ func (db *Database) findTable(name, revision string) (*storedTable, error) {
 		}
 	}
 
-	rows, err := db.reader.Table(db.ctx, name, revision)
+	rows, err := db.workspace.Table(db.ctx, db.reader, name, revision)
 	if errors.Is(err, query.ErrNoTable) {
 		return db.findTableIgnoringCase(name, revision)
 	}

@@ -264,9 +264,8 @@ func (t *storedTable) misfit(column int, enc []byte) error {
 func (t *storedTable) widen() {
 	for i, c := range t.Columns {
 		if t.db.opts.Wide[WideColumn{t.Name, c.Name}] {
-			copied := *t.Table
-			copied.Columns = slices.Clone(t.Columns)
-			copied.Columns[i].Type, t.Table = pgtype.Numeric, &copied
+			t.Table = t.Clone()
+			t.Columns[i].Type = pgtype.Numeric
 		}
 	}
 }

@@ -57,6 +57,7 @@ func (w *Workspace) Convert(tableName string, puts *edit.Conversion) error {
 
 // ChangeSchema changes the schema of a table, even if the current statement has already changed rows.
 func (w *Workspace) ChangeSchema(req edit.SchemaChange) error {
+	w.tx.changesAll = true
 	w.tx.draft.Savepoint()
 	_, err := w.Script.ChangeSchema(req)
 	return err
@@ -66,6 +67,7 @@ func (w *Workspace) ChangeSchema(req edit.SchemaChange) error {
 func (w *Workspace) Try(fn func() error) error {
 	savepoint := w.tx.draft.Savepoint()
 	err := fn()
+	w.tx.point = point{}
 	if err != nil {
 		w.tx.draft.RollbackTo(savepoint)
 	}

@@ -17,6 +17,7 @@ func (t *Transaction) Snapshot() query.Snapshot { return t.initial }
 // Replay, it runs no statement again. See [edit.Draft.Rebase] for isWritten and the errors.
 func (t *Transaction) Follow(on edit.Base, isWritten func(key []byte) bool) error {
 	if t.draft != nil && !t.IsOn(on) {
+		t.point = point{}
 		if err := t.draft.Rebase(on, isWritten); err != nil {
 			return err
 		}
@@ -29,7 +30,7 @@ func (t *Transaction) Follow(on edit.Base, isWritten func(key []byte) bool) erro
 // An Attempt is a run of a Step that can be taken back.
 type Attempt struct {
 	tx           *Transaction
-	mark         edit.Mark
+	from         point
 	steps        int
 	writtenBytes int64
 }
@@ -43,16 +44,19 @@ func (t *Transaction) BeginAttempt(ctx context.Context, s *Step) (Attempt, error
 	if s.drawn == nil {
 		s.drawn = map[string][]int64{}
 	}
-	mark, err := t.draft.Mark()
-	return Attempt{tx: t, mark: mark, steps: len(t.history.steps), writtenBytes: t.writtenBytes}, err
+	t.changesAll = t.changesAll || s.Defines // so that Tables lists no earlier writes
+	from, err := t.present()
+	return Attempt{tx: t, from: from, steps: len(t.history.steps), writtenBytes: t.writtenBytes}, err
 }
 
-// Tables returns the sorted names of the tables that the step has written or defined.
-func (a Attempt) Tables() []string { return a.tx.draft.TablesSince(a.mark) }
+// Tables returns the sorted names of the tables that a step which Defines has written or defined.
+func (a Attempt) Tables() []string { return a.tx.draft.TablesSince(a.from.hashed.mark) }
 
 // TakeBack discards the step and its changes.
-func (a Attempt) TakeBack() {
-	a.tx.draft.Rewind(a.mark)
+func (a Attempt) TakeBack() error {
+	a.tx.draft.Rewind(a.from.hashed.mark)
+	a.tx.point = point{}
 	a.tx.history.truncate(a.steps)
 	a.tx.writtenBytes = a.writtenBytes
+	return a.from.repeat(a.tx.draft)
 }

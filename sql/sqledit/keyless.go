@@ -3,6 +3,7 @@ package sqledit
 import (
 	"bytes"
 	"context"
+	"slices"
 
 	rowkey "aergo/repo/state/key"
 )
@@ -10,9 +11,12 @@ import (
 // lastKey returns the highest key of a table that begins with a digit, as generated keys do, or "" if there
 // is none.
 func (w *Workspace) lastKey(ctx context.Context, tableID string) (string, error) {
-	now, err := w.Script.State()
-	if err != nil {
-		return "", err
+	now := w.tx.initial
+	if w.tx.changesAll || slices.Contains(w.tx.changed, tableID) {
+		var err error
+		if now, err = w.Script.State(); err != nil {
+			return "", err
+		}
 	}
 	prefix, cursor := rowkey.TablePrefix(tableID), now.Tree.Cursor(ctx)
 	cursor.Seek(rowkey.Append(bytes.Clone(prefix), rowkey.Text(string('9'+1))))

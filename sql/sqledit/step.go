@@ -55,6 +55,7 @@ func (t *Transaction) RunStep(ctx context.Context, s Step) error { return t.runS
 
 func (t *Transaction) runStep(ctx context.Context, s Step, isReplay bool) error {
 	changes := s.Changes || s.Defines
+	t.changesAll = t.changesAll || s.Defines
 	w := t.newWorkspace()
 	w.IsReplay = isReplay
 	if changes {
@@ -108,11 +109,18 @@ func (w *Workspace) Write(specs ...table.Spec) error {
 	if err := w.tx.countWrite(specs); err != nil {
 		return err
 	}
-	return w.Script.Write(specs)
+	if err := w.Script.Write(specs); err != nil {
+		return err
+	}
+	w.tx.keep(write{specs: specs})
+	return nil
 }
 
 // NoteRewrite makes the transaction depend on a row as if it had changed the row.
-func (w *Workspace) NoteRewrite(r edit.Rewrite) { w.tx.draft.NoteRewrite(r) }
+func (w *Workspace) NoteRewrite(r edit.Rewrite) {
+	w.tx.draft.NoteRewrite(r)
+	w.tx.keep(write{rewrite: r})
+}
 
 // Observe records part of the result of the current [Step]. If the Step gives a different result when it is
 // replayed on a newer state, the commit fails with ErrOvertaken.

@@ -29,7 +29,8 @@ type Options struct {
 	Repo   *plumbing.Repository
 	Source builtin.Source // resolves the empty revision from the context; see query.WithCurrentState
 	Base   edit.Base
-	Trail  *Trail // likewise; may be nil
+	Trail  *Trail      // shared by one client's successive transactions; may be nil
+	Tables *TableCache // likewise
 	// IsCommit is set if the transaction will be a commit of its own, as on a daemon.
 	IsCommit bool
 	// ReportsProgress is set if a person waits for the statements.
@@ -60,6 +61,10 @@ type Transaction struct {
 	draft   *edit.Draft // nil before the first change
 	history history
 	share   *memoryShare
+
+	point      point    // the draft's current one
+	changed    []string // the IDs of the tables that have been written
+	changesAll bool     // any table may differ from its initial state
 
 	writes                 uint64 // the rows that were written
 	scanned                uint64 // the position in its table of the row that was last reported
@@ -95,19 +100,6 @@ func (t *Transaction) Close() {
 	t.share.Release()
 }
 
-// Context returns a context under which a read that names no revision sees the transaction's snapshot
-// together with its changes so far.
-func (t *Transaction) Context(ctx context.Context) (context.Context, error) {
-	now := t.initial
-	if t.draft != nil {
-		var err error
-		if now, err = t.draft.State(); err != nil {
-			return nil, err
-		}
-	}
-	return query.WithCurrentState(ctx, func() (query.Snapshot, error) { return now, nil }), nil
-}
-
 // openDraft creates the [edit.Draft] that keeps the transaction's changes in memory, if it does not exist
 // yet.
 func (t *Transaction) openDraft(ctx context.Context) error {
@@ -138,7 +130,7 @@ type Savepoint struct{ mark, steps int }
 func (t *Transaction) Save() Savepoint {
 	at := Savepoint{steps: len(t.history.steps)}
 	if t.draft != nil {
-		at.mark = t.draft.Savepoint()
+		at.mark, t.point = t.draft.Savepoint(), point{}
 	}
 	return at
 }
@@ -147,6 +139,7 @@ func (t *Transaction) Save() Savepoint {
 // become invalid.
 func (t *Transaction) RollbackTo(to Savepoint) {
 	t.history.truncate(to.steps)
+	t.point = point{}
 	if t.draft != nil {
 		t.draft.RollbackTo(max(to.mark, 1))
 	}
@@ -154,6 +147,7 @@ func (t *Transaction) RollbackTo(to Savepoint) {
 
 // Release frees all savepoints after the given one.
 func (t *Transaction) Release(after Savepoint) {
+	t.point = point{}
 	if t.draft != nil {
 		t.draft.ReleaseAfter(max(after.mark, 1))
 	}
@@ -190,6 +184,7 @@ func (t *Transaction) WrittenKeys() [][]byte {
 
 // countWrite adds the operations on one row to the changes so far, and fails if these exceed the limit.
 func (t *Transaction) countWrite(specs []table.Spec) error {
+	t.noteChanged(specs)
 	t.writtenBytes += edit.WriteBytes(specs)
 	if t.writtenBytes > t.maxBytes {
 		return hint.With(fmt.Errorf("%w: a transaction's changes are limited to %d MiB here", plumbing.ErrTooLarge, t.maxBytes>>20),

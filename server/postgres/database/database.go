@@ -93,6 +93,7 @@ type Database struct {
 	// Reserve is passed on to transactions: see sqledit.Options.
 	Reserve func(moreBytes int64) error
 
+	tables sqledit.TableCache
 	trail  sqledit.Trail // on the branch handleBranch
 	opened *Name         // the name before the first aergo_switch; nil if there was none
 	// checkout is the repository's HEAD at the first transaction. A later aergo checkout moves no connection.
@@ -233,8 +234,7 @@ func (t *Transaction) begin(ctx context.Context) (err error) {
 	t.Transaction, err = sqledit.Begin(ctx, sqledit.Options{
 		Repo: t.repo.Inside(), Base: now.Base, Source: source,
 		MayWrite: t.MayWrite, MemoryBytes: db.MemoryBytes, WriteBytes: db.WriteBytes, Reserve: db.Reserve,
-		Spill: t.spill,
-		Trail: &db.trail, IsCommit: !t.hasPool,
+		Spill: t.spill, Tables: &db.tables, Trail: &db.trail, IsCommit: !t.hasPool,
 	})
 	return err
 }
