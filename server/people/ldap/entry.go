@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/hex"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -19,7 +20,7 @@ func (s Server) attributes() []string {
 		s.NameAttribute, "mail", "entryUUID", "objectGUID", "nsUniqueId", "ipaUniqueID", "createTimestamp",
 		"userAccountControl", "msDS-User-Account-Control-Computed", "accountExpires", "lockoutTime", // Active Directory
 		"nsAccountLock", "krbPrincipalExpiration", // 389 Directory Server and FreeIPA
-		"pwdAccountLockedTime", "pwdEndTime", "shadowExpire", // OpenLDAP
+		"pwdAccountLockedTime", "pwdFailureTime", "pwdEndTime", "shadowExpire", // OpenLDAP
 	}
 }
 
@@ -62,13 +63,19 @@ func hasEnded(person *client.Entry, now time.Time) bool {
 		ticks > 0 && ticks/1e7-secondsSince1601 <= now.Unix() || days > 0 && days <= now.Unix()/(24*60*60)
 }
 
-// isLockedOut reports whether wrong passwords have locked an account. The time of a lockout stays in the
+// isLockedOut reports whether an account is locked at the server. The time of a lockout stays in the
 // entry until the next sign-in, so Active Directory's computed flag comes first.
+//
+// OpenLDAP has no such flag, and an entry does not say how long a lockout lasts. So a lock that bears the
+// time of a wrong password does not count there, while one that an administrator has set does.
 func isLockedOut(person *client.Entry) bool {
 	const computed, lockoutFlag = "msDS-User-Account-Control-Computed", 0x10
 	if person.GetEqualFoldAttributeValue(computed) != "" {
 		return numberOf(person, computed)&lockoutFlag != 0
 	}
+
+	locked := strings.TrimSuffix(person.GetEqualFoldAttributeValue("pwdAccountLockedTime"), "Z")
+	isCause := func(failure string) bool { return strings.HasPrefix(failure, locked) } // a failure has microseconds too
 	return numberOf(person, "lockoutTime") > 0 || numberOf(person, "userAccountControl")&lockoutFlag != 0 ||
-		person.GetEqualFoldAttributeValue("pwdAccountLockedTime") != ""
+		locked != "" && !slices.ContainsFunc(person.GetEqualFoldAttributeValues("pwdFailureTime"), isCause)
 }

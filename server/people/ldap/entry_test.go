@@ -29,10 +29,14 @@ func TestExpiredAndLockedEntriesAreRecognized(t *testing.T) {
 			"userAccountControl=514", "accountExpires=133000000000000000", "shadowExpire=1", "nsAccountLock=TRUE",
 			"krbPrincipalExpiration=20250101000000Z", "pwdEndTime=20250101000000.5+0100", "pwdAccountLockedTime=000001010000Z",
 			"pwdAccountLockedTime=20251231000000Z", "lockoutTime=5", "msDS-User-Account-Control-Computed=16",
+			"pwdAccountLockedTime=20251231000000Z pwdFailureTime=20251230101500.000123Z",
+			"pwdAccountLockedTime=000001010000Z pwdFailureTime=20251230101500.000123Z",
 		},
 		false: {
 			"userAccountControl=512", "accountExpires=0", "accountExpires=9223372036854775807", "shadowExpire=-1", "shadowExpire=99999",
 			"pwdEndTime=20270101000000Z", "lockoutTime=0", "lockoutTime=5 msDS-User-Account-Control-Computed=0",
+			"pwdAccountLockedTime=20251230101500Z pwdFailureTime=20251230101500.000123Z",
+			"pwdAccountLockedTime=20251230101500Z pwdFailureTime=20251230101500Z",
 		},
 	} {
 		for _, text := range entries {
