@@ -3,10 +3,12 @@ package review
 import (
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 
 	"aergo/branch/approval"
+	"aergo/consensus/directory"
 	"aergo/ops/access"
 	"aergo/ops/plumbing"
 	"aergo/ops/proposal"
@@ -49,11 +51,27 @@ type listView struct {
 	Proposals []proposal.Proposal
 	All       bool
 	Before    uint64
-	Rules     []string
+	Rules     map[string]*ruleView // by branch
 	Home      ref.Name
 	Main      ref.Name
 	Branches  []ref.Name
 	May       rights
+}
+
+// ruleView is the protection of a branch, as the page and its form show it.
+type ruleView struct {
+	Text, From string
+	Approvals  uint64
+}
+
+func readRules(v *gateway.Visit) (map[string]*ruleView, error) {
+	rules, err := v.Repository().Rules(v.Context(), "")
+	views := map[string]*ruleView{}
+	for _, p := range rules {
+		from := strings.ReplaceAll(strings.Join(p.From, " "), directory.RolePrefix, "@")
+		views[p.Branch] = &ruleView{p.Branch + " requires " + approval.DescribeRule(&p), from, p.Approvals}
+	}
+	return views, err
 }
 
 func listPage(v *gateway.Visit) (_ gateway.Answer, err error) {
@@ -66,12 +84,8 @@ func listPage(v *gateway.Visit) (_ gateway.Answer, err error) {
 		return gateway.Answer{}, err
 	}
 
-	rules, err := v.Repository().Rules(v.Context(), "")
-	if err != nil {
+	if m.Rules, err = readRules(v); err != nil {
 		return gateway.Answer{}, err
-	}
-	for i := range rules {
-		m.Rules = append(m.Rules, rules[i].Branch+" requires "+approval.DescribeRule(&rules[i]))
 	}
 	for _, b := range v.Branches() {
 		if b.Name != proposal.Branch {
@@ -193,6 +207,14 @@ func (s server) ruleForm(v *gateway.Visit) (_ gateway.Answer, err error) {
 	rule := shape.Protection{Branch: f.Get("branch"), From: strings.Fields(strings.ReplaceAll(f.Get("from"), ",", " "))}
 	if f.Get("approvals") == "" {
 		return gateway.Answer{}, usageError("approvals must be a number")
+	}
+
+	rules, err := readRules(v)
+	if err != nil {
+		return gateway.Answer{}, err
+	}
+	if present := rules[rule.Branch]; present != nil && present.Text != f.Get("was") { // its sender has not seen this rule
+		return gateway.Answer{}, gateway.NewError(http.StatusConflict, "exists", present.Text+" already", "reload the page, and change that rule")
 	}
 
 	if rule.Approvals, err = parseNumber("approvals", f.Get("approvals")); err == nil {

@@ -37,6 +37,23 @@ func newShop(t *testing.T, rows int) (h *hosttest.Host, head string) {
 	return h, head
 }
 
+func TestTheFormShowsThePresentRuleAndDropsNoneUnseen(t *testing.T) {
+	t.Parallel()
+	h, _ := newShop(t, 1)
+	h.Grant("shop", "role:leads", directory.Admin)
+	lea := h.Hire("lea", "leads", "finance")
+
+	const to = "/r/shop/-/protections"
+	shown := lea.Wants(200, `name="from" value="@finance"`, to, url.Values{"branch": {"master"}, "approvals": {"2"}, "from": {"@finance"}})
+	if !strings.Contains(shown, `max="16" value="2"`) {
+		t.Errorf("the form lacks the number of approvals: %s", shown)
+	}
+	form := url.Values{"branch": {"master"}, "approvals": {"1"}}
+	lea.Wants(409, "master requires 2 approvals", to, form)
+	form.Set("was", "master requires 2 approvals, from @finance among them")
+	lea.Wants(200, "master requires 1 approval.", to, form)
+}
+
 func TestAProposalFromOpeningToMerge(t *testing.T) {
 	t.Parallel()
 	h, head := newShop(t, 1)
