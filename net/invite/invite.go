@@ -57,7 +57,7 @@ type Request struct {
 	Name    string `json:"name,omitempty"`
 	May     string `json:"may,omitempty"` // a permission in Repository; the default is write
 	IsAdmin bool   `json:"admin,omitempty"`
-	// IsSamePerson confirms that Name is the person whom the repository already knows under that name.
+	// IsSamePerson confirms that Name is the person whom the host or the repository knows by that name.
 	IsSamePerson bool  `json:"same_person,omitempty"`
 	Seconds      int64 `json:"seconds,omitempty"` // the link's lifetime; 0 is the default
 	// Origin is the scheme and host by which the caller reaches the host's pages, if it knows them.

@@ -170,7 +170,7 @@ func TestRealHostingGuideWorksFromSetupToRestoredBackup(t *testing.T) {
 	for _, command := range []string{"aergo init", "aergo add", "aergo commit", "aergo create"} {
 		m.runLine(command, "")
 	}
-	ada.Wants(200, "@finance", pages+"access", url.Values{"who": {"@finance"}, "may": {"propose"}})
+	ada.Wants(200, "@finance", pages+"access", url.Values{"who": {"@finance"}, "may": {"propose"}, "confirmed": {"yes"}})
 	ada.Wants(200, "1 approval", pages+"protections", url.Values{"branch": {"master"}, "approvals": {"1"}})
 
 	ben := m.browser(site)

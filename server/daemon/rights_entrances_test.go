@@ -103,7 +103,7 @@ var entrances = []struct {
 		byPost(stockPage+"proposals", "kind=open&from=$id&into=$branch", openProposal),
 		byPost(stockPage+"proposals/$proposal", "kind=$act&head=$head&text=Why", proposalActs...),
 		byPost(stockPage+"protections", "branch=$branch&approvals=1", protectBranch),
-		byPost(stockPage+"access", "who=reader&may=write&branches=$branch", grantAccess),
+		byPost(stockPage+"access", "who=reader&may=write&branches=$branch*&confirmed=yes", grantAccess),
 		byPost("/new", "name=$id", createRepository),
 	)},
 

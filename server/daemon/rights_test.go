@@ -216,6 +216,7 @@ var unchanging = []string{
 	"page commit", "page sync", // only in aergo web
 	"api people", "page people", "api hooks", "page hooks", "api watch", "page watch", // the host's own records
 	"page join", "page withdraw", "page signout", // these need a link or a sign-in, and no right in a repository
+	"page handover", // is for the host's administrators, and only where no role can administer the repository
 }
 
 // checkTableIsComplete fails for a route, procedure or way that the table leaves out, and for a row that

@@ -57,7 +57,8 @@ func TestRealBrowserSignsInWithOpenIDAndLDAP(t *testing.T) {
 	step("All people", chromedp.Click(`a[href="/people"]`))
 	step("has not signed in yet", chromedp.SendKeys(`[name=person]`, "ben"), press("/people/add"))
 	step("as the owner", chromedp.Navigate(host+"/r/shop/-/access"))
-	step("@choir", unfold(".further"), chromedp.SendKeys(`[list=teams]`, "@choir"), press("/r/shop/-/access"))
+	step("may be mistyped", unfold(".further"), chromedp.SendKeys(`[list=teams]`, "@choir"), chromedp.Click("#grant-form > button"))
+	step("@choir", chromedp.Click("#question [name=confirmed]"))
 	step("Sign out", chromedp.Click(`a[href="/account"]`))
 	step("Sign in", unfold("#sign-out"), press("/people/sign-out"))
 

@@ -108,6 +108,8 @@ func (v *Visit) explainError(err error) Problem {
 	switch {
 	case own == errNoPage && v.route.Page:
 		p.Hint = "check the address, or go back"
+	case v.route.Page && p.Status == http.StatusForbidden && MentionsCommand(p.Hint):
+		p.Hint = "ask an administrator"
 	case p.Code == "usage" && p.Hint == "":
 		p.Hint = v.paramsHint()
 	}

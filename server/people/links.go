@@ -57,6 +57,9 @@ func (s *state) applyLink(e Entry) {
 	case RemoveLink:
 		maps.DeleteFunc(s.links, func(_ string, l Link) bool { return l.ID == e.Link.ID })
 	default:
+		maps.DeleteFunc(s.links, func(_ string, l Link) bool { // a spare link would only let the person back in
+			return !l.isUsed && l.Repository != "" && l.Repository == e.Link.Repository && strings.EqualFold(l.Name, e.Link.Name)
+		})
 		used := *e.Link
 		used.isUsed, used.usedBy = true, e.Key
 		s.links[e.Hash] = used

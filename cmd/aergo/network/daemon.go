@@ -410,3 +410,22 @@ func writeReady(path string, out DaemonJSON) error {
 		return json.NewEncoder(f).Encode(out)
 	})
 }
+
+// HostAbove returns the root of the daemon that serves the repository whose folder is at path, and the
+// repository's name there. Both are empty if there is none.
+func HostAbove(path string) (root, name string) {
+	folder := filepath.Dir(path)
+	for at, root := folder, filepath.Dir(folder); root != at; at, root = root, filepath.Dir(root) {
+		if IsRoot(root) {
+			name, _ = filepath.Rel(root, folder) // cannot fail for a folder below the root
+			return root, filepath.ToSlash(name)
+		}
+	}
+	return "", ""
+}
+
+// IsRoot reports whether a daemon has served a folder.
+func IsRoot(folder string) bool {
+	_, err := os.Stat(daemon.IdentityPath(folder))
+	return err == nil
+}

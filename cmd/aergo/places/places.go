@@ -6,6 +6,7 @@
 package places
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,6 +52,23 @@ func (s Source) inside() *plumbing.Repository { return s.repo.Inside() }
 func IsHost(address string) bool {
 	scheme, _, _ := strings.Cut(address, "://")
 	return scheme == "aergo" || scheme == "https" || scheme == "http"
+}
+
+// FindOrigin returns the address of the named remote, or of origin. It is empty if the repository has no
+// origin, or is itself the shared one.
+func FindOrigin(ctx context.Context, a *cli.App, name string) (address string, isShared bool, err error) {
+	err = a.WithFolder(ctx, func(r *repo.Repo) error {
+		c := r.Inside().Config()
+		isShared = c.Shared && name == ""
+		if !isShared {
+			address = c.Remotes[cmp.Or(ref.Name(name), repo.DefaultRemote)]
+		}
+		if address == "" && name != "" {
+			return fmt.Errorf("remote %q: %w", name, repo.ErrNoRemote)
+		}
+		return nil
+	})
+	return address, isShared, err
 }
 
 // Resolve returns the address of a place that the user typed, which may be a remote of this repository.

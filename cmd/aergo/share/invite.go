@@ -1,7 +1,6 @@
 package share
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,11 +9,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/network"
 	"aergo/cmd/aergo/places"
 	"aergo/consensus/directory"
 	"aergo/net/invite"
 	"aergo/repo"
-	"aergo/repo/ref"
 )
 
 const aboutInvite = `Let a colleague in, or another computer of your own. Without arguments, list the
@@ -23,7 +22,7 @@ invitations or requests that are open.
 If origin is on a host, this prints a link. Whoever opens it in a browser, or
 gives it to aergo clone, is signed in as NAME until they are removed. It works
 once, and lasts a week; a link for your own device lasts an hour. You must
-administer the repository. A person who has an account gets access at once.
+administer the repository. With --same-person, an account gets access at once.
 
 If origin is a shared folder, an object store or a git remote, the newcomer
 clones it, runs aergo invite --request, and tells you the code that it prints.
@@ -76,7 +75,7 @@ func (a Commands) Invite() *cobra.Command {
 	f.StringVar(&o.withdraw, "withdraw", "", "end the invitation with `ID`, or the request with that code")
 	f.DurationVar(&o.lifetime, "expires", 0, "let the link last for `DURATION`, at most 720h")
 	f.BoolVar(&o.isAdmin, "admin", false, "let the person manage the host's people")
-	f.BoolVar(&o.isSamePerson, "same-person", false, "confirm that NAME is the person whom the repository knows by that name")
+	f.BoolVar(&o.isSamePerson, "same-person", false, "confirm that NAME is the person who is known by that name")
 	f.StringVar(&o.remote, "remote", "", "invite to the remote `NAME` (default: origin)")
 	f.StringVar(&o.repository, "repository", "", "with --root, give access to the repository `NAME`")
 	cli.HostFlags(&o.config, &o.root, c)
@@ -103,7 +102,7 @@ func (a Commands) invite(ctx context.Context, o *inviteOptions) error {
 	if err != nil {
 		return err
 	}
-	address, isShared, err := a.findOrigin(ctx, o.remote)
+	address, isShared, err := places.FindOrigin(ctx, a.App, o.remote)
 	switch {
 	case err != nil:
 		return err
@@ -112,27 +111,10 @@ func (a Commands) invite(ctx context.Context, o *inviteOptions) error {
 	case address != "" || isShared:
 		return a.inviteToFolder(ctx, o)
 	}
-	o.root, o.repository = hostAbove(path)
+	o.root, o.repository = network.HostAbove(path)
 	if o.root != "" {
 		return a.inviteAsOperator(ctx, o, nil)
 	}
 	return cli.WithHint("share it first: aergo share FOLDER, or aergo create https://HOST/NAME",
 		fmt.Errorf("invite: %w: this repository is only on your computer", repo.ErrNoRemote))
-}
-
-// findOrigin returns the address of the named remote, or of origin. It is empty if the repository has no
-// origin, or is itself the shared one.
-func (a Commands) findOrigin(ctx context.Context, name string) (address string, isShared bool, err error) {
-	err = a.WithFolder(ctx, func(r *repo.Repo) error {
-		c := r.Inside().Config()
-		isShared = c.Shared && name == ""
-		if !isShared {
-			address = c.Remotes[cmp.Or(ref.Name(name), repo.DefaultRemote)]
-		}
-		if address == "" && name != "" {
-			return fmt.Errorf("remote %q: %w", name, repo.ErrNoRemote)
-		}
-		return nil
-	})
-	return address, isShared, err
 }

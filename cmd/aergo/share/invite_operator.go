@@ -15,28 +15,9 @@ import (
 	"aergo/consensus/directory"
 	"aergo/net/invite"
 	"aergo/repo"
-	"aergo/server/daemon"
 	"aergo/server/people"
+	"aergo/server/people/dirsync"
 )
-
-// hostAbove returns the root of the daemon that serves the repository whose folder is at path, and the
-// repository's name there. Both are empty if there is none.
-func hostAbove(path string) (root, name string) {
-	folder := filepath.Dir(path)
-	for at, root := folder, filepath.Dir(folder); root != at; at, root = root, filepath.Dir(root) {
-		if isRoot(root) {
-			name, _ = filepath.Rel(root, folder) // cannot fail for a folder below the root
-			return root, filepath.ToSlash(name)
-		}
-	}
-	return "", ""
-}
-
-// isRoot reports whether a daemon has served a folder.
-func isRoot(folder string) bool {
-	_, err := os.Stat(daemon.IdentityPath(folder))
-	return err == nil
-}
 
 // inviteAsOperator makes, lists or withdraws links on the host's own machine. notFound is the error of
 // looking for a repository, if the options name no host.
@@ -45,10 +26,10 @@ func (a Commands) inviteAsOperator(ctx context.Context, o *inviteOptions, notFou
 	if err != nil {
 		return err
 	}
-	if !isRoot(root) && o.root+o.config == "" && notFound != nil {
+	if !network.IsRoot(root) && o.root+o.config == "" && notFound != nil {
 		return cli.WithHint("run this in a clone; on the host, name the daemon's folder: aergo invite --root DIR", notFound)
 	}
-	if !isRoot(root) {
+	if !network.IsRoot(root) {
 		return cli.WithHint("start the daemon first: aergo daemon --gateway IP:PORT --root "+cli.ShellWord(root),
 			fmt.Errorf("no daemon has served %s: %w", root, os.ErrNotExist))
 	}
@@ -101,6 +82,9 @@ func (a Commands) operatorsLink(ctx context.Context, registry *people.Registry, 
 	if err != nil {
 		return l, err
 	}
+	if known != nil && !o.isSamePerson && (o.repository != "" || o.name != known.Name) { // the link would sign in as that person
+		return l, dirsync.UnconfirmedError(known.Name, "this host has an account of that name")
+	}
 	if known != nil {
 		l.Kind, l.Name = invite.Device, known.Name
 	}
@@ -122,8 +106,7 @@ func (a Commands) operatorsLink(ctx context.Context, registry *people.Registry, 
 		}
 		l.Name = who.Name
 		if !o.isSamePerson {
-			return l, cli.WithHint("if it is the same person, add --same-person; otherwise choose another name",
-				fmt.Errorf("%s: %w: the repository knows someone of that name", who.Name, directory.ErrNameTaken))
+			return l, dirsync.UnconfirmedError(who.Name, "the repository knows someone of that name")
 		}
 	}
 	return l, nil

@@ -33,9 +33,7 @@ func linkOn(t *testing.T, page string) string {
 // makeLink posts a form that makes a link, and returns the link.
 func makeLink(t *testing.T, v *hosttest.Visitor, to, form string) string {
 	t.Helper()
-	values, err := url.ParseQuery(form)
-	must.Do(t, err)
-	return linkOn(t, v.Wants(200, "is not shown again", to, values))
+	return linkOn(t, v.Wants(200, "is not shown again", to, formOf(t, form)))
 }
 
 func accepting(link string) url.Values { return url.Values{"link": {link}, "accept": {"yes"}} }
@@ -98,8 +96,8 @@ func TestALinkSurvivesPreviewsAndStartsALastingSignIn(t *testing.T) {
 	zoe.Wants(401, "", accountAPI, nil)
 
 	hosttest.Followed(t, h.People)
-	tess.Wants(200, "No link is needed", invitePage, url.Values{"name": {"Zoe_ONeill"}})
-	join(h, makeLink(t, tess, "/invite", "name=Zoe_ONeill")).Wants(200, "from shop", hosttest.ShopAPI+"rows?table=t", nil)
+	tess.Wants(200, "No link is needed", invitePage, url.Values{"name": {"Zoe_ONeill"}, "same": {"yes"}})
+	join(h, makeLink(t, tess, "/invite", "name=Zoe_ONeill&same=yes")).Wants(200, "from shop", hosttest.ShopAPI+"rows?table=t", nil)
 	tess.Wants(200, "Sign in", "/signout", url.Values{})
 	tess.Wants(401, "", accountAPI, nil)
 }
@@ -117,15 +115,15 @@ func TestALinkGivesNoMoreThanItsMakerHas(t *testing.T) {
 	lea.Wants(403, "not an administrator", invitePage, url.Values{"name": {"eve"}, "admin": {"on"}})
 	lea.Wants(409, "already taken", invitePage, url.Values{"name": {hosttest.Owner}})
 	tess.Wants(409, "the host itself", "/invite", url.Values{"name": {"ADA"}, "new": {"yes"}})
-	tess.Wants(409, "has an account already", "/invite", url.Values{"name": {"ben"}, "new": {"yes"}})
-	form := url.Values{"name": {"tess"}, "may": {"admin"}}
+	tess.Wants(409, "has an account of that name", "/invite", url.Values{"name": {"ben"}, "new": {"yes"}})
+	form := url.Values{"name": {"tess"}, "may": {"admin"}, "same": {"yes"}}
 	if page := lea.Wants(200, "No link is needed", invitePage, form); strings.Contains(page, "/join#") {
 		t.Error("lea has got a link that signs in as tess")
 	}
 	h.Hire("job", "finance").Wants(403, "a token cannot", "/invite", url.Values{"device": {"yes"}})
 
 	// The rights count when the link is accepted.
-	late, recovery := makeLink(t, lea, invitePage, "name=eve&may=admin"), makeLink(t, tess, "/invite", "name=ben")
+	late, recovery := makeLink(t, lea, invitePage, "name=eve&may=admin"), makeLink(t, tess, "/invite", "name=ben&same=yes")
 	h.Grant("shop", "lea", directory.Write)
 	h.Init("wages")
 	p, err := h.People.ByName("ben")
@@ -135,10 +133,10 @@ func TestALinkGivesNoMoreThanItsMakerHas(t *testing.T) {
 	for _, link := range []string{late, recovery} {
 		h.Visitor().Wants(403, "no longer works", "/join", accepting(link))
 	}
-	tess.Wants(403, "that you do not administer", "/invite", url.Values{"name": {"ben"}})
+	tess.Wants(403, "that you do not administer", "/invite", url.Values{"name": {"ben"}, "same": {"yes"}})
 
 	// A link of an administrator signs the person's other browsers out.
-	again := join(h, makeLink(t, tess, "/invite", "name=lea"))
+	again := join(h, makeLink(t, tess, "/invite", "name=lea&same=yes"))
 	again.Wants(200, `"name":"lea"`, accountAPI, nil)
 	lea.Wants(401, "", accountAPI, nil)
 }
@@ -170,7 +168,7 @@ func TestALinkIsNoWayAroundAProvider(t *testing.T) {
 	_, err := h.People.Admit(t.Context(), people.Account{ID: "ldap:lea", Name: "lea"})
 	must.Do(t, err)
 	lea.Wants(401, "", accountAPI, nil)
-	tess.Wants(403, "signs in at a provider", "/invite", url.Values{"name": {"lea"}})
+	tess.Wants(403, "signs in at a provider", "/invite", url.Values{"name": {"lea"}, "same": {"yes"}})
 }
 
 func TestALinkJoinsAKnownIdentityOnlyWhenTold(t *testing.T) {

@@ -34,9 +34,15 @@ const (
 	retryAfter = 30 * time.Second
 )
 
-// ErrUnconfirmed is wrapped if a repository has an identity of a person's name, and nobody has said whether
-// that is the same person.
-var ErrUnconfirmed = errors.New("this repository knows someone of that name")
+// ErrUnconfirmed is wrapped if a host or a repository knows someone of a person's name, and nobody has said
+// whether that is the same person.
+var ErrUnconfirmed = errors.New("it may be another person")
+
+// UnconfirmedError returns an error that wraps ErrUnconfirmed. known says who knows the name.
+func UnconfirmedError(name, known string) error {
+	return hint.With(fmt.Errorf("%s: %w: %s; %w", name, directory.ErrNameTaken, known, ErrUnconfirmed),
+		"if it is the same person, add --same-person; otherwise choose another name")
+}
 
 // Follower keeps the Directories of a host in step with its registry of people. It is safe for concurrent
 // use.
@@ -200,8 +206,7 @@ func (f *Follower) Enroll(ctx context.Context, r *repo.Repo, p *people.Person, i
 	}
 	isLeftover := holder == nil && d.IsKept(known.Key) // from a crash while the person was being added
 	if !isSame && !isLeftover && !d.wasKeptFor(p) {
-		return nil, hint.With(fmt.Errorf("%s: %w: %w", p.Name, directory.ErrNameTaken, ErrUnconfirmed),
-			"if it is the same person, add --same-person; otherwise choose another name")
+		return nil, UnconfirmedError(p.Name, "this repository knows someone of that name")
 	}
 	return admin.Enroll(d.Directory, p.Name, p.Key, p.Kept).Changes, nil
 }

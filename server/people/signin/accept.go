@@ -5,7 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"aergo/consensus/directory"
 	"aergo/net/invite"
 	"aergo/repo"
 	"aergo/repo/key"
@@ -67,7 +66,7 @@ func (s *Service) accept(ctx context.Context, a people.Acceptance) (invite.Answe
 		defer cancel()
 		err := s.admit(ctx, l, p)
 		if errors.Is(err, repo.ErrNotPermitted) || errors.Is(err, repo.ErrNoRepository) {
-			return people.LinkError("no longer works, because its repository is gone, or "+l.By+" may no longer invite you",
+			return people.LinkError("no longer works: its repository is gone, you were removed from it, or "+l.By+" may no longer invite you",
 				"ask an administrator for a new one")
 		}
 		return err
@@ -103,22 +102,14 @@ func (s *Service) admit(ctx context.Context, l people.Link, p *people.Person) (e
 	if l.Repository == "" {
 		return nil
 	}
-	return s.giveAccess(ctx, maker, l, p, true)
+	return s.giveAccess(ctx, maker, l, p)
 }
 
 // handOver makes the first administrator of a host an administrator of the repositories that it has already.
 func (s *Service) handOver(ctx context.Context, p *people.Person) {
 	names, err := s.host.Names()
 	for _, name := range names {
-		l := people.Link{Invitation: invite.Invitation{Repository: name, May: directory.Admin.String()}, IsSamePerson: true}
-		failed := s.useAsAdmin(ctx, nil, name, func(_ *repo.Repo, d *directory.Directory) error {
-			l.Directory = d.Genesis
-			return nil
-		})
-		if failed == nil {
-			failed = s.giveAccess(ctx, nil, l, p, true)
-		}
-		err = errors.Join(err, failed)
+		err = errors.Join(err, s.appoint(ctx, name, p))
 	}
 	if err != nil {
 		s.host.Log().Warn("the first administrator has not got every repository", "reason", err.Error())

@@ -18,6 +18,12 @@ type accessView struct {
 	Teams   []people.TeamJSON // the teams that an administrator can choose from
 	// MayInvite is set for an administrator with an account, and ManagesPeople for one of the host.
 	MayInvite, ManagesPeople bool
+
+	Person string      // the person whom the address asks about
+	Ways   []grantJSON // the grants by which Person has access
+
+	Question string // why the grant Asked has to be confirmed
+	Asked    grantJSON
 }
 
 // member is a grant, with what the host knows of its person.
@@ -26,13 +32,16 @@ type member struct {
 	IsOwn      bool
 	HasAccount bool
 	NeedsLink  bool // the person has a key here, but no account with which to use a browser
+
+	Ways   []grantJSON           // all grants by which a person has access
+	InTeam []*directory.Identity // the members of a team
 }
 
 func (s *Service) accessPage(v *gateway.Visit) (gateway.Answer, error) {
-	return s.renderAccess(v, outcome{})
+	return s.renderAccess(v, accessView{Person: v.Param("person")})
 }
 
-func (s *Service) renderAccess(v *gateway.Visit, done outcome) (gateway.Answer, error) {
+func (s *Service) renderAccess(v *gateway.Visit, view accessView) (gateway.Answer, error) {
 	d, isAdmin, err := s.directoryOf(v)
 	if err != nil {
 		return gateway.Answer{}, err
@@ -41,7 +50,7 @@ func (s *Service) renderAccess(v *gateway.Visit, done outcome) (gateway.Answer, 
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-	view := accessView{outcome: done, Owner: d.Owner.Name, IsAdmin: isAdmin}
+	view.Owner, view.IsAdmin, view.Ways = d.Owner.Name, isAdmin, waysOf(d, view.Person)
 	if host, err := s.host.Owner(v.Context()); err == nil {
 		view.IsHost = owner == nil && host.Key == d.Owner.Key
 	}
@@ -71,9 +80,12 @@ func (s *Service) renderAccess(v *gateway.Visit, done outcome) (gateway.Answer, 
 // membersOf returns the grants of a Directory that still give somebody a right, apart from those of the
 // owner's other keys.
 func (s *Service) membersOf(d *directory.Directory, viewer string) (all []member, err error) {
-	for _, g := range listGrants(d) {
-		m := member{grantJSON: g, IsOwn: g.Who == viewer}
-		if known := d.Identity(g.Who); known != nil {
+	for _, g := range d.Grants() {
+		m := member{grantJSON: describeGrant(g), IsOwn: g.Subject == viewer, Ways: waysOf(d, g.Subject)}
+		if m.Who != g.Subject {
+			m.InTeam = reachedBy(d, g)
+		}
+		if known := d.Identity(g.Subject); known != nil {
 			p, err := s.registry.ByKey(known.Key)
 			if err != nil {
 				return nil, err
@@ -81,20 +93,11 @@ func (s *Service) membersOf(d *directory.Directory, viewer string) (all []member
 			if known.Key == (directory.Key{}) || p != nil && (p.Left || p.Name == d.Owner.Name) {
 				continue
 			}
-			m.HasAccount = s.hasAccount(d, g.Who)
-			m.NeedsLink = !m.HasAccount && known.Kind == directory.Client
+			namesake, _ := s.registry.ByName(g.Subject) // the button for a link would give this account the identity
+			m.HasAccount = namesake != nil && d.PersonOf(namesake.Key) == g.Subject
+			m.NeedsLink = p == nil && namesake == nil && known.Kind == directory.Client
 		}
 		all = append(all, m)
 	}
 	return all, nil
-}
-
-// hasAccount reports whether a key of the named identity belongs to one of the host's people.
-func (s *Service) hasAccount(d *directory.Directory, name string) bool {
-	for _, record := range d.Keys(name) {
-		if p, _ := s.registry.ByKey(record.Key); p != nil { // the caller has just read the registry
-			return true
-		}
-	}
-	return false
 }

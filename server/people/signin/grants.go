@@ -3,6 +3,8 @@ package signin
 import (
 	"cmp"
 	"net/http"
+	"path"
+	"slices"
 	"strings"
 
 	"aergo/consensus/directory"
@@ -10,6 +12,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/personname"
+	"aergo/repo/ref"
 	"aergo/server/gateway"
 )
 
@@ -31,7 +34,7 @@ func (s *Service) grantRoutes() []gateway.Route {
 	return []gateway.Route{
 		{Name: "grants", Handle: s.grants},
 		{Name: "grants", Post: true, Handle: s.grant},
-		{Name: "access", Page: true, Handle: s.requireSignIn(s.accessPage)},
+		{Name: "access", Page: true, Handle: s.requireSignIn(s.accessPage), Params: []string{"person"}},
 		{Name: "access", Page: true, Post: true, Handle: s.grantByForm},
 	}
 }
@@ -65,16 +68,11 @@ func errNotRepositoryAdmin(name string) error {
 	return forbidden(name+" is not an administrator of this repository", hint)
 }
 
-func listGrants(d *directory.Directory) []grantJSON {
-	all := []grantJSON{}
-	for _, g := range d.Grants() {
-		who := g.Subject
-		if team, isTeam := strings.CutPrefix(who, directory.RolePrefix); isTeam {
-			who = "@" + team
-		}
-		all = append(all, grantJSON{who, g.May.String(), g.Pattern})
+func describeGrant(g directory.Grant) grantJSON {
+	if team, isTeam := strings.CutPrefix(g.Subject, directory.RolePrefix); isTeam {
+		g.Subject = "@" + team
 	}
-	return all
+	return grantJSON{g.Subject, g.May.String(), g.Pattern}
 }
 
 func (s *Service) grants(v *gateway.Visit) (gateway.Answer, error) {
@@ -82,7 +80,11 @@ func (s *Service) grants(v *gateway.Visit) (gateway.Answer, error) {
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-	return gateway.JSON(grantsJSON{Owner: d.Owner.Name, Grants: listGrants(d), Admin: isAdmin}), nil
+	out := grantsJSON{Owner: d.Owner.Name, Grants: []grantJSON{}, Admin: isAdmin}
+	for _, g := range d.Grants() {
+		out.Grants = append(out.Grants, describeGrant(g))
+	}
+	return gateway.JSON(out), nil
 }
 
 func (s *Service) grant(v *gateway.Visit) (gateway.Answer, error) {
@@ -90,19 +92,59 @@ func (s *Service) grant(v *gateway.Visit) (gateway.Answer, error) {
 	if err := v.Decode(&g); err != nil {
 		return gateway.Answer{}, err
 	}
-	block, err := s.applyGrant(v, g)
+	block, err := s.applyGrant(v, g, false)
 	return gateway.JSON(map[string]any{"block": block}), err
 }
 
 func (s *Service) grantByForm(v *gateway.Visit) (gateway.Answer, error) {
 	form := v.Request().PostForm
 	who := personname.Identity(strings.TrimSpace(form.Get("who")))
-	_, err := s.applyGrant(v, grantJSON{who, form.Get("may"), strings.TrimSpace(form.Get("branches"))})
+	req := grantJSON{who, form.Get("may"), strings.TrimSpace(form.Get("branches"))}
+	_, err := s.applyGrant(v, req, true)
+	if err != nil && v.Explain(err).Code == unconfirmed {
+		return s.renderAccess(v, accessView{Question: err.Error(), Asked: req})
+	}
+	if req.May == directory.None.String() { // show the access that is left
+		return gateway.SeeOther(gateway.Link(v.Name(), "access", "person", cmp.Or(form.Get("person"), who))), err
+	}
 	return gateway.SeeOther(gateway.Link(v.Name(), "access")), err
 }
 
-// applyGrant makes a grant, signed by the caller, and returns the block of the Directory that has it.
-func (s *Service) applyGrant(v *gateway.Visit, req grantJSON) (object.Hash, error) {
+// unconfirmed is the code of an error that the form's sender can overrule.
+const unconfirmed = "unconfirmed"
+
+// checkTyped refuses a grant from a form that names a team or a branch which does not exist. It wants a
+// confirmation if that may yet come, and for a grant to anyone.
+func (s *Service) checkTyped(v *gateway.Visit, d *directory.Directory, g directory.Grant) error {
+	team, isTeam := strings.CutPrefix(g.Subject, directory.RolePrefix)
+	isNew := !slices.ContainsFunc(d.Grants(), func(old directory.Grant) bool { return old.Subject == g.Subject && old.Pattern == g.Pattern })
+	lacksTeam := isNew && isTeam && !s.registry.IsTeam(team) && len(reachedBy(d, g)) == 0
+	lacksBranch := isNew && !slices.ContainsFunc(v.Branches(), func(b ref.Branch) bool {
+		matches, _ := path.Match(g.Pattern, string(b.Name)) // the Directory refuses a bad pattern
+		return matches
+	})
+	question := func(text string) error { return gateway.NewError(http.StatusConflict, unconfirmed, text, "") }
+
+	switch {
+	case lacksTeam && !s.hasProvider():
+		return gateway.NewError(http.StatusBadRequest, "usage", "there is no team @"+team, "go back, and choose a team from the list")
+	case lacksBranch && !strings.ContainsAny(g.Pattern, "*?["):
+		return gateway.NewError(http.StatusBadRequest, "usage", "there is no branch "+g.Pattern, "go back, and correct the name")
+	case v.Request().PostForm.Has("confirmed"):
+		return nil
+	case g.Subject == directory.Anyone:
+		return question("This makes the repository public: everybody who can reach this host gets that access, also without an account")
+	case lacksTeam:
+		return question("Nobody in @" + team + " has signed in yet, so the name may be mistyped")
+	case lacksBranch:
+		return question("No branch matches " + g.Pattern + " yet")
+	}
+	return nil
+}
+
+// applyGrant makes a grant, signed by the caller, and returns the block of the Directory that has it. isTyped
+// says that it comes from a form.
+func (s *Service) applyGrant(v *gateway.Visit, req grantJSON, isTyped bool) (object.Hash, error) {
 	d, isAdmin, err := s.directoryOf(v)
 	if err != nil {
 		return object.Hash{}, err
@@ -119,6 +161,16 @@ func (s *Service) applyGrant(v *gateway.Visit, req grantJSON) (object.Hash, erro
 	g := directory.Grant{Subject: req.Who, Pattern: cmp.Or(req.Branches, "*"), May: may}
 	if team, isTeam := strings.CutPrefix(req.Who, "@"); isTeam && d.Identity(req.Who) == nil {
 		g.Subject = directory.RolePrefix + team
+	}
+
+	if isTyped && may != directory.None {
+		if err := s.checkTyped(v, d, g); err != nil {
+			return object.Hash{}, err
+		}
+	}
+	if v.Who().Key != d.Owner.Key && !s.isAdministered(d, g) {
+		return object.Hash{}, gateway.NewError(http.StatusConflict, "refused", "nobody could administer this repository any more",
+			"make somebody else an administrator first")
 	}
 
 	changes := []directory.Change{{Grant: &g}}

@@ -19,6 +19,7 @@ import (
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/server/people"
+	"aergo/server/people/dirsync"
 )
 
 // A link gives no more than its maker has. checkMaker is the one place that decides so, and runs twice: when
@@ -94,7 +95,7 @@ func (s *Service) create(ctx context.Context, by inviter, req invite.Request) (i
 		return invite.Answer{}, err
 	}
 	if invitee != nil && l.Repository != "" {
-		return invite.Answer{Invitation: l.Invitation}, s.giveAccess(ctx, by.Person, l, invitee, false)
+		return invite.Answer{Invitation: l.Invitation}, s.giveAccess(ctx, by.Person, l, invitee)
 	}
 	if err := s.checkMaker(ctx, by.Person, l); err != nil {
 		return invite.Answer{}, err
@@ -135,6 +136,8 @@ func (s *Service) draftLink(ctx context.Context, by inviter, req invite.Request)
 		return l, nil, problem.Usagef("to sign in on another device, use your Account page, or leave the name out", "%s is your own name", by.Name)
 	case l.IsAdmin:
 		return l, nil, problem.Usagef("add them to @"+people.Admins+" on the People page", "%s has an account already", invitee.Name)
+	case req.Repository == "" && by.In(people.Admins) && !l.IsSamePerson: // the link would sign in as that person
+		return l, nil, dirsync.UnconfirmedError(invitee.Name, "this host has an account of that name")
 	case req.Repository == "":
 		l.Kind, l.Name = invite.Recovery, invitee.Name
 	default:
@@ -154,11 +157,8 @@ func (s *Service) addRepository(ctx context.Context, by *people.Person, l *peopl
 	}
 	return s.useAsAdmin(ctx, by, req.Repository, func(r *repo.Repo, d *directory.Directory) error {
 		l.Repository, l.Directory, l.May = req.Repository, d.Genesis, may.String()
-		if invitee != nil && !invitee.IsActive() {
-			return people.InactiveError(invitee)
-		}
 		if invitee != nil {
-			return nil
+			return s.checkKnownInvitee(ctx, r, d, *l, invitee)
 		}
 
 		l.Name = cmp.Or(admin.FindName(d, l.Name), l.Name)
@@ -169,6 +169,26 @@ func (s *Service) addRepository(ctx context.Context, by *people.Person, l *peopl
 		_, err = s.follower.Enroll(ctx, r, &people.Person{Name: l.Name, Key: standIn.Public(), Kept: true}, l.IsSamePerson)
 		return err
 	})
+}
+
+// checkKnownInvitee returns an error unless the account of p is to get the permission of l at once. A new
+// colleague may have the same name, so the inviter has to say that they mean this person.
+func (s *Service) checkKnownInvitee(ctx context.Context, r *repo.Repo, d *directory.Directory, l people.Link, p *people.Person) error {
+	if !p.IsActive() {
+		return people.InactiveError(p)
+	}
+	if !l.IsSamePerson {
+		known := "this host has an account of that name"
+		if _, err := s.follower.Enroll(ctx, r, p, false); errors.Is(err, dirsync.ErrUnconfirmed) {
+			known += ", and this repository knows someone of that name by another key"
+		}
+		return dirsync.UnconfirmedError(p.Name, known)
+	}
+	if may, _ := directory.ParsePermission(l.May); grantedTo(d, p.Name) > may {
+		return problem.WithHint("an invitation takes no right away; to give less, change the permission on the host's Access page",
+			fmt.Errorf("%w: %s has %s access already", repo.ErrNothing, p.Name, grantedTo(d, p.Name)))
+	}
+	return nil
 }
 
 // checkMaker returns an error unless a person has all that a link would give, apart from its repository.
@@ -249,22 +269,24 @@ func (s *Service) useAsAdmin(ctx context.Context, p *people.Person, name string,
 	})
 }
 
-// giveAccess gives p the permission of a link, signed by its maker, who is nil for the operator. With
-// keepsMore, a person who has more keeps it.
-func (s *Service) giveAccess(ctx context.Context, maker *people.Person, l people.Link, p *people.Person, keepsMore bool) error {
+// giveAccess gives p the permission of a link, signed by its maker, who is nil for the operator. A person
+// who has more keeps it.
+func (s *Service) giveAccess(ctx context.Context, maker *people.Person, l people.Link, p *people.Person) error {
 	may, _ := directory.ParsePermission(l.May)
 	var changes []directory.Change
 	err := s.useAsAdmin(ctx, maker, l.Repository, func(r *repo.Repo, d *directory.Directory) (err error) {
-		if d.Genesis != l.Directory {
+		if l.ID != "" && d.Genesis != l.Directory { // only a stored link can outlast its repository
 			return repo.ErrNoRepository
 		}
 		if changes, err = s.follower.Enroll(ctx, r, p, l.IsSamePerson); err != nil {
 			return err
 		}
-		hasMore := slices.ContainsFunc(d.Grants(), func(g directory.Grant) bool {
-			return g.Subject == p.Name && g.Pattern == admin.EveryBranch && g.May > may
-		})
-		if p.Name != d.Owner.Name && (!hasMore || !keepsMore) {
+		// A newcomer's link is older than the account, and so than the loss of any access that it has had.
+		isRemoved := d.KeyState(p.Key) != directory.Unknown && !access.Allows(d, p.Key, access.Read, access.AllBranches, r.Inside().Now())
+		if l.Kind == invite.Newcomer && l.ID != "" && isRemoved {
+			return repo.ErrNotPermitted
+		}
+		if p.Name != d.Owner.Name && grantedTo(d, p.Name) <= may {
 			changes = append(changes, directory.Change{Grant: &directory.Grant{Subject: p.Name, Pattern: admin.EveryBranch, May: may}})
 		}
 		return nil

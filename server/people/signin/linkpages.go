@@ -74,46 +74,19 @@ func (s *Service) inviteToRepository(v *gateway.Visit) (gateway.Answer, error) {
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-	return done.answerWith(s.renderAccess(v, done))
+	return done.answerWith(s.renderAccess(v, accessView{outcome: done}))
 }
 
 // inviteToHost handles the forms of the People page, and those of an Account page, which name their person.
 func (s *Service) inviteToHost(v *gateway.Visit) (gateway.Answer, error) {
-	form := v.Request().PostForm
-	if name := form.Get("name"); form.Has("new") {
-		if err := s.checkIsNew(v, name); err != nil {
-			return outcome{Problem: new(v.Explain(err))}.showOnPeople(s, v)
-		}
-	}
 	done, err := s.inviteByForm(v)
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-	if form.Has("new") {
-		return done.showOnPeople(s, v)
+	if v.Request().PostForm.Has("new") {
+		return done.answerWith(s.renderPeople(v, done))
 	}
 	return done.answerWith(s.renderAccount(v, done.Typed.Name, accountView{outcome: done}))
-}
-
-func (o outcome) showOnPeople(s *Service, v *gateway.Visit) (gateway.Answer, error) {
-	return o.answerWith(s.renderPeople(v, o))
-}
-
-// checkIsNew keeps the form for a new person from making a link that signs in as a known one.
-func (s *Service) checkIsNew(v *gateway.Visit, typed string) error {
-	if err := s.checkAdmin(v); err != nil {
-		return err
-	}
-	name, err := people.NameFor(typed)
-	if err != nil {
-		return err
-	}
-	p, err := s.registry.ByName(name)
-	if err != nil || p == nil {
-		return err
-	}
-	return gateway.NewError(http.StatusConflict, "exists", p.Name+" has an account already",
-		"choose another name; if they can no longer sign in, open their account below")
 }
 
 func (s *Service) withdraw(v *gateway.Visit) (gateway.Answer, error) {

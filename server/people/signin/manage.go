@@ -27,6 +27,7 @@ func (s *Service) peopleRoutes() []gateway.Route {
 
 		{Name: "account", Host: true, Page: true, Handle: s.requireSignIn(s.accountPage), Params: []string{"name", "done"}},
 		{Name: "people", Host: true, Page: true, Handle: s.requireSignIn(s.listPage), Params: []string{"team"}},
+		{Name: "handover", Host: true, Page: true, Post: true, Handle: s.handOverByForm},
 		{Name: "people", Host: true, Page: true, Post: true, Rest: true, Handle: s.changeByForm},
 	}
 }

@@ -50,10 +50,11 @@ type accountView struct {
 	IsOwn, IsAdmin bool // the viewer is this person; the viewer is an administrator
 	MayAdd         bool // the viewer may add tokens and keys
 	HasProvider    bool
-	UsesToken      bool                // the viewer has signed in with a token
-	HasSignedOut   bool                // the viewer has just signed their other browsers out
-	Open           []invite.Invitation // the links that sign in as this person
-	Secret         string              // a token that has just been made
+	UsesToken      bool                        // the viewer has signed in with a token
+	HasSignedOut   bool                        // the viewer has just signed their other browsers out
+	Open           []invite.Invitation         // the links that sign in as this person
+	Heirs          map[string][]*people.Person // see findHeirs
+	Secret         string                      // a token that has just been made
 }
 
 func (s *Service) accountPage(v *gateway.Visit) (gateway.Answer, error) {
@@ -71,6 +72,9 @@ func (s *Service) renderAccount(v *gateway.Visit, name string, view accountView)
 		return gateway.Answer{}, err
 	}
 
+	if view.Heirs, err = s.findHeirs(v.Context(), p); err != nil {
+		return gateway.Answer{}, err
+	}
 	view.Person, view.IsOwn, view.IsAdmin = p, p.Name == caller.Name, caller.In(people.Admins)
 	view.MayAdd, view.HasProvider, view.UsesToken = view.IsOwn || p.IsProgram(), s.hasProvider(), v.Token() != ""
 	for _, l := range links {
