@@ -54,7 +54,8 @@ their own entries.
 
 A clone has its own Directory, but contracts there use the names from the
 original repository. With --of, the commands act on the Directory of another
-repository, which can be on another machine, and your key signs the change.`,
+repository, and your key signs the change. In a clone of a host, add, grant,
+revoke and rotate act on origin.`,
 		Example: "  aergo directory key\n  aergo directory add ben --key 4f0c...\n  aergo directory grant ben write 'release-*'\n" +
 			"  aergo directory grant anyone read\n  aergo directory revoke ben\n  aergo directory grant cyd propose --of origin",
 		Args: cli.ExpectArgs(0, 0),
@@ -69,9 +70,13 @@ repository, which can be on another machine, and your key signs the change.`,
 			Use: "export", Short: "Write the whole Directory as JSON", Args: cli.ExpectArgs(0, 0),
 			RunE: func(c *cobra.Command, _ []string) error { return a.exportDirectory(c.Context()) },
 		},
-		newDirectoryAdd(a), newDirectoryAdopt(a), newDirectoryGrant(a), newDirectoryRevoke(a), newDirectoryRotate(a), newDirectoryLimit(a),
+		newDirectoryAdopt(a), newDirectoryLimit(a),
 		newDirectoryAllot(a), newDirectoryVote(a), newDirectoryStake(a), newDirectoryCandidate(a), newDirectoryResign(a), newDirectoryName(a),
 		newDirectoryVolume(a), newDirectoryFounding(a),
+	}
+	for _, aboutRights := range []*cobra.Command{newDirectoryAdd(a), newDirectoryGrant(a), newDirectoryRevoke(a), newDirectoryRotate(a)} {
+		aboutRights.PreRunE = a.preferHost
+		aboutAny = append(aboutAny, aboutRights)
 	}
 	a.addOfFlag(aboutAny...)
 	c.AddCommand(aboutAny...)
@@ -274,7 +279,7 @@ func (a Commands) changeDirectoryOf(ctx context.Context, r directoryAPI, req rep
 	if err != nil {
 		return err
 	}
-	if own, ok := r.(repo.API); ok && a.UI.ErrIsTerminal {
+	if own, ok := r.(repo.API); ok && a.UI.ErrIsTerminal && a.DirectoryOf == "" {
 		a.noteOwnDirectory(ctx, own)
 	}
 	return a.UI.Result(DirectoryChangedShape(out),

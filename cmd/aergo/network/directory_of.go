@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/cmd/aergo/places"
 	"aergo/consensus/directory"
 	"aergo/repo"
 )
@@ -24,13 +25,45 @@ type directoryAPI interface {
 // addOfFlag adds the option --of, which selects the Directory of another repository, to the given commands.
 func (a Commands) addOfFlag(all ...*cobra.Command) {
 	for _, c := range all {
-		c.Flags().StringVar(&a.DirectoryOf, "of", "", "act on the Directory of `REMOTE`, a remote's name or an address")
+		c.Flags().StringVar(&a.DirectoryOf, "of", "", "act on the Directory of `REMOTE`, a remote's name or an address; . is this repository")
 	}
+}
+
+// preferHost makes a command about rights act on origin in a clone of a host, unless --of is given. Nobody
+// asks the Directory of such a clone, unless others use the clone too. If that may be so, or the change would
+// open the host's repository to anyone, the user has to choose.
+func (a Commands) preferHost(c *cobra.Command, args []string) error {
+	if a.DirectoryOf != "" || c.Flags().Changed("to") { // a key of one's own is for one's own repository
+		return nil
+	}
+	path, err := a.Find()
+	if err != nil {
+		return err
+	}
+	if root, _ := HostAbove(path); root != "" {
+		return nil
+	}
+	address, _, err := places.FindOrigin(c.Context(), a.App, "")
+	if !places.IsHost(address) {
+		return err
+	}
+
+	return a.withDirectoryInfo(c.Context(), func(_ directoryAPI, d repo.DirectoryInfo) error {
+		if d.Network != nil { // all nodes share one Directory
+			return nil
+		}
+		if len(d.Identities)+len(d.Grants) > 0 || args[0] == directory.Anyone && !slices.Contains(args, directory.None.String()) {
+			return cli.Usagef("add --of origin for the host, or --of . for this clone", "%s: it is unclear whose Directory to change", c.Name())
+		}
+		a.DirectoryOf = string(repo.DefaultRemote)
+		a.UI.Note("this acts on origin, which decides who has access")
+		return nil
+	})
 }
 
 // withDirectory runs fn on the Directory of the current repository, or of the repository that --of names.
 func (a Commands) withDirectory(ctx context.Context, fn func(d directoryAPI) error) error {
-	if a.DirectoryOf == "" {
+	if a.DirectoryOf == "" || a.DirectoryOf == "." {
 		return a.WithRepository(ctx, func(r repo.API) error { return withCloneHint(ctx, r, fn(r)) })
 	}
 	address, err := a.remoteAddress(ctx, a.DirectoryOf)

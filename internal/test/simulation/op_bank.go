@@ -305,7 +305,7 @@ func (a *actor) closeOrOpenContract() bool {
 	defer a.suspendCrash()()
 	writer := a.newWord("writer")
 	a.setVariable("key", a.assignments(writer)+" aergo directory key", a.executeAs(writer, "directory key").output)
-	if !a.must("directory add " + writer + " --key $key --grant write") {
+	if !a.must("directory add " + writer + " --key $key --grant write --of .") {
 		return false
 	}
 	a.runAs(writer, "contract open bank") // changes nothing if the contract is open

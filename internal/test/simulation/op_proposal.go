@@ -24,7 +24,7 @@ func proposalFamily() family {
 		{"checkout-proposal", 1, after((*actor).proposeWrite, (*actor).checkOutProposal)},
 		{"merge-proposal", 5, after((*actor).proposeWrite, (*actor).mergeProposal)},
 		{"protect", 3, func(a *actor) bool { return a.hubOwner().toggleProtection() }},
-		{"grant", 1, func(a *actor) bool { return a.grant("") }},
+		{"grant", 1, func(a *actor) bool { return a.grant(" --of .") }},
 		{"grant-in-hub", 1, func(a *actor) bool { return a.hubOwner().grant(" --of origin") }},
 		{"revoke-guest", 1, func(a *actor) bool { return a.hubOwner().admitAndRevokeGuest() }},
 	}}
@@ -165,7 +165,7 @@ func (a *actor) grant(where string) bool {
 // admitAndRevokeGuest adds an identity to a Directory, replaces its key, and revokes it. The guest signs
 // nothing, so the work of everybody else must stay as it is.
 func (a *actor) admitAndRevokeGuest() bool {
-	name, where := a.newWord("guest"), a.oneOf("", " --of origin")
+	name, where := a.newWord("guest"), a.oneOf(" --of .", " --of origin")
 	return a.run(fmt.Sprintf("directory add %s --key %s --grant write%s", name, repotest.Key(name).Public(), where)) &&
 		a.run(fmt.Sprintf("directory rotate %s --key %s%s", name, repotest.Key(name+" again").Public(), where)) &&
 		a.run("directory revoke "+name+where)
