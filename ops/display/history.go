@@ -13,7 +13,7 @@ import (
 
 // RowEdit is the change that one commit made to a row.
 type RowEdit struct {
-	Block   object.Hash // as in query.FieldBlame
+	Block   object.Hash // has the new values; see query.Change.Version
 	Commit  object.Hash
 	Author  string
 	Time    time.Time
@@ -31,19 +31,20 @@ func (r *Revision) RowHistory(ctx context.Context, tableName, key, column string
 		return nil, false, err
 	}
 
-	positions := map[object.Hash]int{} // by commit
+	positions := map[[2]object.Hash]int{} // by commit and version
 	err = query.History(ctx, r.reader.Repository(), tableName, key, r.rev, func(c query.Change) error {
 		if column != "" && c.Field != column || IsBlank(c.Before) && IsBlank(c.Value) {
 			return nil
 		}
-		at, ok := positions[c.Commit]
+		id := [2]object.Hash{c.Commit, c.Version}
+		at, ok := positions[id]
 		if !ok && len(edits) == limit {
 			more = true
 			return errEnough
 		}
 		if !ok {
-			at, positions[c.Commit] = len(edits), len(edits)
-			edits = append(edits, RowEdit{Block: c.Block, Commit: c.Commit, Author: c.Author.Name, Time: c.Time, Message: c.Note})
+			at, positions[id] = len(edits), len(edits)
+			edits = append(edits, RowEdit{Block: c.Version, Commit: c.Commit, Author: c.Author.Name, Time: c.Time, Message: c.Note})
 		}
 		edits[at].Fields = append(edits[at].Fields, query.FieldDifference{Name: c.Field, Old: slices.Clone(c.Before), New: slices.Clone(c.Value)})
 		return nil

@@ -21,6 +21,8 @@ import (
 type Change struct {
 	FieldBlame        // Value is the new value; nil if the field was removed
 	Before     []byte // the old value, encoded; nil if the field did not exist
+	// Version is the block whose state has Value. Unlike Block, it may be one that a merge has brought.
+	Version object.Hash
 }
 
 // A RowChange is a Change with its row. Field is empty if a row without fields was added or removed.
@@ -240,7 +242,7 @@ func (h *history) compare(ctx context.Context, parents []branch.Block, k, old, n
 		})
 	}
 	for _, d := range differences {
-		row.changes = append(row.changes, Change{FieldBlame{Field: d.Name, Value: d.New}, d.Old})
+		row.changes = append(row.changes, Change{FieldBlame: FieldBlame{Field: d.Name, Value: d.New}, Before: d.Old})
 	}
 	return row, nil
 }
@@ -298,7 +300,7 @@ func (h *history) listRows(
 			}
 			out.Change, out.Kind, out.FieldID = c, row.kind, c.Field
 			out.Before, out.Value = schema.ShowCell(c.Field, c.Before), schema.ShowCell(c.Field, c.Value)
-			out.Field = presentName(schema, c.Field)
+			out.Field, out.Version = presentName(schema, c.Field), a.ID
 			if err := fn(out); err != nil {
 				return err
 			}
