@@ -92,6 +92,11 @@ func (t *Table) Differs(column string) bool {
 	return t != nil && (t.differs[column] || t.differs == nil && t.unknown[column].State != "")
 }
 
+// IsStale reports whether any column may have results that are not Saved.
+func (t *Table) IsStale() bool {
+	return t != nil && (t.IsPending || len(t.differs) > 0 || t.differs == nil && len(t.unknown) > 0)
+}
+
 // Edit is an uncommitted change of a row.
 type Edit struct {
 	Table    string

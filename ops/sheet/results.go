@@ -39,7 +39,7 @@ func (b *windowBuilder) loadResults(ctx context.Context, wantsLists bool) (err e
 	if !b.isInWorkbook() {
 		return nil
 	}
-	wait := cmp.Or(b.session.cache.resultsWait, resultsWait)
+	wait := cmp.Or(b.session.cache.resultsWait, b.session.resultsWait, resultsWait)
 	b.results, err = b.readResults(ctx, recalc.Request{Edits: b.ownEdits(), Wait: wait, WantsLists: wantsLists})
 	for _, c := range b.columns {
 		c.Formula = b.results.Formula(c.Name)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"aergo/branch"
 	"aergo/ops/display"
@@ -54,6 +55,8 @@ type Session struct {
 	reader   *query.Reader
 	grids    map[string]*grid
 	states   map[object.Hash]state.Tree // by block: the states in which authors saw rows
+
+	resultsWait time.Duration // replaces the constant, unless it is zero
 }
 
 // Open returns a session at the head of a branch.

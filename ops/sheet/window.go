@@ -168,18 +168,19 @@ func (d *Session) Window(ctx context.Context, req Request) (Window, error) {
 	return w, nil
 }
 
-// Keys returns the encoded keys of the committed rows in a view, in its order.
-func (d *Session) Keys(ctx context.Context, tableName string, v View, limit int) (tuples [][]byte, err error) {
+// Keys returns the encoded keys of the committed rows in a view, in its order, and their formulas' results.
+func (d *Session) Keys(ctx context.Context, tableName string, v View, limit int) (tuples [][]byte, _ *recalc.Table, err error) {
+	d.resultsWait = formulasWait // a file cannot ask again
 	b, ids, err := d.selectAll(ctx, Request{Table: tableName, View: v, Count: limit})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	for _, id := range ids {
 		if tuple, err := tupleOf(id); err == nil && !slices.Contains(b.tail, id) {
 			tuples = append(tuples, tuple)
 		}
 	}
-	return tuples, nil
+	return tuples, b.results, nil
 }
 
 // selectAll returns the IDs of the first req.Count committed rows of a view, followed by the other rows that

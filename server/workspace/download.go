@@ -1,6 +1,8 @@
 package workspace
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"mime"
@@ -11,12 +13,15 @@ import (
 
 	"aergo/branch"
 	"aergo/ops/importer"
+	"aergo/ops/recalc"
 	"aergo/ops/sheet"
 	"aergo/repo"
 	"aergo/repo/words"
 	"aergo/server/gateway"
 	"aergo/server/sheets"
 	"aergo/sql/lexer"
+	"aergo/table"
+	"aergo/table/value"
 	"aergo/worktree"
 	"aergo/worktree/upload"
 )
@@ -47,11 +52,12 @@ func (s *server) download(v *gateway.Visit) (gateway.Answer, error) {
 		return gateway.Answer{}, err
 	}
 	var file worktree.File
+	isView := view.Search+view.Sort != "" || len(view.Filters) > 0
 	err = s.transfer(v, func() (err error) {
-		if view.Search+view.Sort != "" || len(view.Filters) > 0 {
+		if isView {
 			file, err = s.downloadView(v, name, at, view)
 		} else {
-			file, err = worktree.Download(v.Context(), v.Repository(), name, at, format)
+			file, err = s.downloadTable(v, name, at, format)
 		}
 		return err
 	})
@@ -66,8 +72,8 @@ func (s *server) download(v *gateway.Visit) (gateway.Answer, error) {
 
 	if v.Request().Method == http.MethodGet {
 		for _, table := range file.Tables {
-			list, x := versionsOf(v, table), version{Commit: at.ID, IsPlain: file.IsPlain, IsPart: file.Copy != nil, Stamp: file.Stamp}
-			if x.IsPart {
+			list, x := versionsOf(v, table), version{Commit: at.ID, IsPlain: file.IsPlain, IsPart: isView, Stamp: file.Stamp}
+			if file.Copy != nil {
 				x.Copy = list.storeCopy(&upload.Copy{Imported: map[string]*importer.Copy{file.Tables[0]: file.Copy}}, at.ID)
 			}
 			list.add(x, nil)
@@ -84,7 +90,7 @@ func (s *server) downloadView(v *gateway.Visit, table string, at branch.Block, v
 	if err != nil {
 		return worktree.File{}, err
 	}
-	tuples, err := d.Keys(v.Context(), table, view, maxDownloadRows)
+	tuples, results, err := d.Keys(v.Context(), table, view, maxDownloadRows)
 	if err != nil {
 		return worktree.File{}, err
 	}
@@ -95,7 +101,49 @@ func (s *server) downloadView(v *gateway.Visit, table string, at branch.Block, v
 		}
 		return ""
 	}}
-	return worktree.DownloadRows(v.Context(), v.Repository(), table, at, v.Param("format"), rows)
+	return worktree.DownloadRows(v.Context(), shownResults{v.Repository(), results, formats.Schema}, table, at, v.Param("format"), rows)
+}
+
+// downloadTable returns all rows of a table. Its own workbook has the formulas, and any other file gets
+// their results. That file differs from the commit, so an upload needs a copy of it, as for a view.
+func (s *server) downloadTable(v *gateway.Visit, name string, at branch.Block, format string) (worktree.File, error) {
+	file, err := worktree.Download(v.Context(), v.Repository(), name, at, format)
+	if err == nil && file.IsPlain && v.Rows(at.ID.String()).Results(name).IsStale() {
+		file, err = s.downloadView(v, name, at, sheet.View{})
+		file.Name = name + "." + cmp.Or(format, "csv")
+	}
+	return file, err
+}
+
+// shownResults presents a table with the results of formulas that its sheet shows.
+type shownResults struct {
+	repo.API
+	results *recalc.Table
+	schema  *table.Schema
+}
+
+func (s shownResults) Rows(ctx context.Context, name, at string, fn func(repo.Row) error) error {
+	if !s.results.IsStale() {
+		return s.API.Rows(ctx, name, at, fn)
+	}
+	return s.API.Rows(ctx, name, at, func(row repo.Row) (err error) {
+		fields := table.FieldList(row.Data)
+		for _, c := range s.schema.Columns {
+			r := s.results.Result(row.Tuple, c.Name)
+			if r.State == recalc.Outdated { // a file cannot grey it out, and an empty cell would pass for 0
+				r.Value = value.AppendText(nil, "#N/A")
+			}
+			if r.Value != nil {
+				fields = slices.DeleteFunc(fields, func(f value.Field) bool { return f.Name == c.Name })
+				fields = append(fields, value.Field{Name: c.Name, Enc: r.Value})
+			}
+		}
+		slices.SortFunc(fields, func(a, b value.Field) int { return strings.Compare(a.Name, b.Name) })
+		if row.Data, err = table.AppendRow(nil, fields); err != nil {
+			return err
+		}
+		return fn(row)
+	})
 }
 
 func checkDownload(tables []repo.Table, name string) error {

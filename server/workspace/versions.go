@@ -45,7 +45,7 @@ func (x version) class() versionClass {
 		return versionClass{"replaced", 5} // for an undo, or an older copy
 	case x.Upload != "":
 		return versionClass{"uploads", 5}
-	case x.IsPart:
+	case !x.Copy.IsZero():
 		return versionClass{"parts", 5}
 	}
 	return versionClass{"downloads", 100} // they take no space
