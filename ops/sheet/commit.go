@@ -146,7 +146,7 @@ func (d *Session) sign(ctx context.Context, f *draft.Draft, message string) (_ m
 	if err := d.refresh(ctx); err != nil {
 		return mempool.Submission{}, 0, err
 	}
-	changes, err := d.orderedChanges(ctx, f)
+	changes, err := d.orderedChanges(ctx, f, nil)
 	if err != nil {
 		return mempool.Submission{}, 0, err
 	}
@@ -159,16 +159,19 @@ func (d *Session) sign(ctx context.Context, f *draft.Draft, message string) (_ m
 	req := mempool.SubmitRequest{Branch: d.Branch, Message: message, Author: d.Who.Name}
 	s, _, err := mempool.SignLines(ctx, d.r, d.ledger, on, bytes.NewReader(lines), req)
 	if at, ok := errors.AsType[*mempool.LineError](err); ok && at.Line <= len(changes) {
-		c := changes[at.Line-1]
-		err = fmt.Errorf("row %s of %s: %w", inputerr.Abbreviate(c.Name), c.Table, at.Err)
+		err = changes[at.Line-1].wrapError(at.Err)
 	}
 	return s, len(changes), err
 }
 
+func (c *Change) wrapError(err error) error {
+	return fmt.Errorf("row %s of %s: %w", inputerr.Abbreviate(c.Name), c.Table, err)
+}
+
 // orderedChanges returns the changes of a draft in the order in which they must be applied. It fails if a
 // change has a problem or a conflict that its author must review first. It marks the rows of missing tables
-// as Unsent, so that they stay in the draft.
-func (d *Session) orderedChanges(ctx context.Context, f *draft.Draft) ([]*Change, error) {
+// as Unsent, so that they stay in the draft. keyless are the tables that are about to lose their keys.
+func (d *Session) orderedChanges(ctx context.Context, f *draft.Draft, keyless []string) ([]*Change, error) {
 	changes, err := d.diffDraft(ctx, f)
 	if err != nil {
 		return nil, err
@@ -187,7 +190,7 @@ func (d *Session) orderedChanges(ctx context.Context, f *draft.Draft) ([]*Change
 
 	added := map[[2]string]*Change{}
 	for i, c := range changes {
-		if c.RemovesKey { // the caller has not removed the key
+		if c.RemovesKey && !slices.Contains(keyless, c.Table) { // the caller has not removed the key
 			c.Problem = KeyTaken
 		}
 		if c.IsBlocked() {
@@ -251,10 +254,8 @@ func (d *Session) checkLocal(ctx context.Context, changes []*Change) error {
 	return nil
 }
 
-// encodeLines encodes changes as the JSON lines that aergo apply reads: a line for each change, and then
-// the changes of layouts.
-func (d *Session) encodeLines(ctx context.Context, changes []*Change) ([]byte, error) {
-	var out []byte
+// transactionsOf returns a transaction for each change.
+func (d *Session) transactionsOf(ctx context.Context, changes []*Change) (all [][]table.Spec, _ error) {
 	nextKey := map[string]func() string{} // key generators for keyless tables
 	for _, c := range changes {
 		key, err := rowkey.Decode(c.tuple)
@@ -282,17 +283,27 @@ func (d *Session) encodeLines(ctx context.Context, changes []*Change) ([]byte, e
 				return nil, err
 			}
 		}
-		out = appendLine(out, tx)
+		all = append(all, tx)
 	}
+	return all, nil
+}
 
+// encodeLines encodes changes as the JSON lines that aergo apply reads: a line for each change, and then
+// the changes of layouts.
+func (d *Session) encodeLines(ctx context.Context, changes []*Change) (out []byte, _ error) {
+	all, err := d.transactionsOf(ctx, changes)
+	if err != nil {
+		return nil, err
+	}
 	for _, name := range slices.Sorted(maps.Keys(d.grids)) {
 		transactions, err := d.grids[name].keepPlaces(ctx, changes)
 		if err != nil {
 			return nil, err
 		}
-		for _, tx := range transactions {
-			out = appendLine(out, tx)
-		}
+		all = append(all, transactions...)
+	}
+	for _, tx := range all {
+		out = appendLine(out, tx)
 	}
 	return out, nil
 }

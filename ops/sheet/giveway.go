@@ -2,9 +2,12 @@ package sheet
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"aergo/ops/edit"
+	"aergo/ops/importer"
+	"aergo/ops/importer/change"
 	"aergo/ops/query"
 	"aergo/repo/object"
 	"aergo/table"
@@ -85,4 +88,50 @@ func (d *Session) DisprovedKeys(ctx context.Context) (tables []string, err error
 		}
 	}
 	return tables, err
+}
+
+// TryWithoutKeys returns the error that would refuse the user's draft. The tables have got hidden keys in the
+// uncommitted state of api, which the caller discards after an error. The session is of no further use.
+func (d *Session) TryWithoutKeys(ctx context.Context, api importer.API, tables []string) error {
+	d.Local = false // the only uncommitted change is that of the keys
+	f, err := d.loadDraft(ctx, d.ownDraftName())
+	if err != nil {
+		return err
+	}
+	changes, err := d.orderedChanges(ctx, f, tables)
+	if err != nil {
+		return err
+	}
+	for _, name := range tables {
+		if err := d.grids[name].useHiddenKeys(ctx, api, changes); err != nil {
+			return err
+		}
+	}
+	transactions, err := d.transactionsOf(ctx, changes)
+	if err != nil {
+		return err
+	}
+
+	err = api.CheckApply(ctx, transactions)
+	if at, ok := errors.AsType[*edit.ApplyError](err); ok && at.Index < len(changes) {
+		return changes[at.Index].wrapError(at.Err)
+	}
+	return err
+}
+
+// useHiddenKeys makes the grid keyless, and gives its changes the hidden keys that their rows have in api.
+func (g *grid) useHiddenKeys(ctx context.Context, api importer.API, changes []*Change) error {
+	key := g.columns[slices.IndexFunc(g.columns, func(c *Column) bool { return c.Key })] // a guess has one
+	hidden := map[string][]byte{}
+	err := api.Rows(ctx, g.Name, "", func(r query.Row) error {
+		hidden[change.PlainText(cellOf(key.Name, nil, nil, r.Data))] = slices.Clone(r.Tuple)
+		return nil
+	})
+	for _, c := range changes {
+		if c.Table == g.Name {
+			c.tuple, c.newKey = hidden[change.PlainText(cellOf(key.Name, g.Schema.Key, c.tuple, nil))], nil
+		}
+	}
+	g.keyless, key.Key = true, false
+	return err
 }

@@ -243,7 +243,8 @@ func (s *server) replace(v *gateway.Visit) (gateway.Answer, error) {
 	return gateway.JSON(out), err
 }
 
-// removeKeys commits the removal of each guessed key that the caller's draft disproves.
+// removeKeys commits the removal of each guessed key that the caller's draft disproves, unless the draft
+// would be refused even then.
 func (s *server) removeKeys(v *gateway.Visit, viewer sheet.Viewer) error {
 	if !viewer.MayRemoveKeys {
 		return nil
@@ -256,13 +257,11 @@ func (s *server) removeKeys(v *gateway.Visit, viewer sheet.Viewer) error {
 	if err != nil {
 		return err
 	}
-	b, _ := v.Branch(string(viewer.Branch)) // the viewer is on it
-	for _, table := range tables {
-		if err := s.Keys.RemoveKey(v, b, table); err != nil {
-			return err
-		}
+	if len(tables) == 0 {
+		return nil
 	}
-	return nil
+	b, _ := v.Branch(string(viewer.Branch)) // the viewer is on it
+	return s.Keys.RemoveKeys(v, b, tables, func(api repo.API) error { return d.TryWithoutKeys(v.Context(), api, tables) })
 }
 
 func (s *server) drop(v *gateway.Visit) (gateway.Answer, error) {
@@ -302,7 +301,7 @@ func (s *server) commit(v *gateway.Visit) (gateway.Answer, error) {
 	if err == nil {
 		err = v.Decode(&in)
 	}
-	if err == nil {
+	if err == nil && len(in.Message) <= object.MaxMessageBytes { // or else Commit refuses
 		err = s.removeKeys(v, viewer)
 	}
 	if err != nil {

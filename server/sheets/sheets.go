@@ -43,7 +43,7 @@ type Options struct {
 // A KeyRemover gives tables hidden keys.
 type KeyRemover interface {
 	MayRemoveKey(v *gateway.Visit, b ref.Branch) bool
-	RemoveKey(v *gateway.Visit, b ref.Branch, table string) error
+	RemoveKeys(v *gateway.Visit, b ref.Branch, tables []string, check func(repo.API) error) error
 }
 
 type server struct {

@@ -154,8 +154,15 @@ func (Options) MayRemoveKey(v *gateway.Visit, b ref.Branch) bool {
 	return checkRight(v, Change, b) == nil
 }
 
-// RemoveKey commits hidden keys for a table.
-func (s Options) RemoveKey(v *gateway.Visit, b ref.Branch, table string) error {
-	_, err := s.commitSchema(v, b, func(v *gateway.Visit, api repo.API) (string, error) { return stageNoKey(v, api, table) })
+// RemoveKeys commits hidden keys for some tables, if check accepts the uncommitted result.
+func (s Options) RemoveKeys(v *gateway.Visit, b ref.Branch, tables []string, check func(repo.API) error) error {
+	_, err := s.commitSchema(v, b, func(v *gateway.Visit, api repo.API) (string, error) {
+		for _, table := range tables {
+			if _, err := stageNoKey(v, api, table); err != nil {
+				return "", err
+			}
+		}
+		return "Remove the key of " + strings.Join(tables, ", "), check(api)
+	})
 	return err
 }
