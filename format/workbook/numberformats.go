@@ -11,6 +11,7 @@ import (
 
 // ColumnFormat holds the number formats of a table's column. It is safe for concurrent use.
 type ColumnFormat struct {
+	Column int // its number on the sheet
 	// Usual is the format of most cells, and of new rows. It is nil for General.
 	Usual *numfmt.Format
 	// TextDates is the layout of the column's dates, if the cells hold them as texts.
@@ -116,7 +117,7 @@ func (r *formatReader) readTable(g *Gap) (map[string]*ColumnFormat, error) {
 			votes.Add(f)
 		}
 		c := &ColumnFormat{TextDates: g.TextDates[numbers[i]], byMark: map[string]*numfmt.Format{}, byKey: map[string]*numfmt.Format{}}
-		c.texts = map[string]bool{}
+		c.Column, c.texts = numbers[i], map[string]bool{}
 		c.Usual, _ = votes.Most()
 		for row, f := range cells[i] {
 			if g.Traits[rows[row]][numbers[i]].Text {

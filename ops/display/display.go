@@ -10,6 +10,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 
 	"aergo/format/form"
@@ -157,8 +158,8 @@ func (t *Table) useLayout(l form.Layout) {
 // Column holds the formats of a column's cells. The zero value shows them plain. It is safe for concurrent
 // use.
 type Column struct {
-	// Position orders the columns as their CSV file does. For a table without a CSV file, it is the same for
-	// all columns.
+	// Position orders the columns as their CSV file or workbook does. For a table without one, it is the same
+	// for all columns.
 	Position int
 
 	notation locale.Style
@@ -174,6 +175,9 @@ func (t *Table) Column(name string) Column {
 	}
 	field := stated.Field()
 	c := Column{Position: t.positions[field], notation: t.notations[field], numbers: t.numbers[field]}
+	if c.numbers != nil {
+		c.Position = math.MinInt32 + c.numbers.Column // negative, like positions
+	}
 	if t.hasComma && c.notation == (locale.Style{}) && stated.Type.IsNumber() {
 		c.notation.Decimal = ","
 	}
