@@ -77,6 +77,9 @@ func (s *server) resolve(v *gateway.Visit) (gateway.Answer, error) {
 	return gateway.SeeOther(gateway.Link(v.Name(), "conflicts", "rev", b.Name, "skip", v.Param("skip"), "done", commit)), err
 }
 
+// emptyChoice is the value of the button that ends a conflict by emptying its cell.
+const emptyChoice = "empty"
+
 func (s *server) parseChoice(v *gateway.Visit, name ref.Name, id conflictID) (req repo.ResolveRequest, err error) {
 	req = repo.ResolveRequest{Table: id.Table, Schema: len(id.Tuple) == 0, Field: id.Field, RowOnly: id.Field == "", Seen: id.Seen}
 	subject := "the columns of " + id.Table
@@ -93,7 +96,13 @@ func (s *server) parseChoice(v *gateway.Visit, name ref.Name, id conflictID) (re
 	}
 	req.Message = s.signedMessage(v, "Resolve "+subject)
 
-	choice := field(v, "choice")
+	choice, text := field(v, "choice"), htmlform.PostedText(field(v, "value"))
+	if choice == choices.SetValueID && strings.TrimSpace(text) == "" {
+		return req, usageError("no value was typed, so the conflict stays", "type a value, or press Empty the cell")
+	}
+	if choice == emptyChoice {
+		choice, text = choices.SetValueID, ""
+	}
 	choices.Select(&req, choice)
 	switch choice {
 	case "":
@@ -101,7 +110,7 @@ func (s *server) parseChoice(v *gateway.Visit, name ref.Name, id conflictID) (re
 	case choices.KeepBothID:
 		req.NewKey = strings.TrimSpace(field(v, "key"))
 	case choices.SetValueID:
-		err = s.parseTyped(v, name, id, &req)
+		err = s.parseTyped(v, name, id, text, &req)
 	}
 	return req, err
 }
@@ -118,7 +127,7 @@ func (s *server) signedMessage(v *gateway.Visit, message string) string {
 
 // parseTyped parses the new value that the user has typed for a cell, and stores it in req. Like the browser
 // sheet, it accepts the notation that the table's file uses.
-func (s *server) parseTyped(v *gateway.Visit, name ref.Name, id conflictID, req *repo.ResolveRequest) error {
+func (s *server) parseTyped(v *gateway.Visit, name ref.Name, id conflictID, text string, req *repo.ResolveRequest) error {
 	if req.Schema || id.Field == "" {
 		return errBadForm
 	}
@@ -126,7 +135,7 @@ func (s *server) parseTyped(v *gateway.Visit, name ref.Name, id conflictID, req 
 	if err != nil {
 		return err
 	}
-	typed := sheet.Decision{Row: hex.EncodeToString(id.Tuple), Column: id.Field, Text: htmlform.PostedText(field(v, "value"))}
+	typed := sheet.Decision{Row: hex.EncodeToString(id.Tuple), Column: id.Field, Text: text}
 	parsed, err := session.Request(v.Context(), id.Table, typed)
 	req.Set = parsed.Set
 	return err
