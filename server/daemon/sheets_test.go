@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"encoding/json"
+	"net/url"
 	"os"
 	"strings"
 	"testing"
@@ -55,4 +56,24 @@ func TestAHostComputesFormulasAndOffersLists(t *testing.T) {
 		t.Errorf("the new row is in %s", window)
 	}
 	ben.Wants(200, `"sent"`, shopAPI+"sheet-choices?table=orders&column=Status", nil)
+}
+
+func TestAHostRestoresOnTheBranchThatItShows(t *testing.T) {
+	t.Parallel()
+	c := newCompany(t, nil)
+	ben := c.hire("ben", "finance")
+	commit := func(branch, row, key string) {
+		t.Helper()
+		ben.Wants(200, `"undo"`, shopAPI+"draft?table=t&branch="+branch,
+			`{"edits":[{"do":"set","row":"`+row+`","column":"key","text":"`+key+`"}]}`)
+		ben.Wants(200, `"rows":1`, shopAPI+"draft-commit?branch="+branch, `{"message":"Add"}`)
+	}
+	ben.Wants(303, "", "/r/shop/-/branches", url.Values{"do": {"create"}, "name": {"winter"}})
+	commit("winter", "new-1", "sled")
+	commit("winter", "new-2", "skate")
+
+	ben.Wants(200, "branch=winter", "/r/shop/-/sheet?table=t&branch=winter~1", nil)
+	ben.Wants(200, "in a new commit on winter", "/r/shop/-/restore?table=t&rev=winter~1", nil)
+	ben.Wants(409, "not in the history of master", "/r/shop/-/restore?table=t&rev=winter~1&branch=master", nil)
+	ben.Wants(200, "<option selected>winter<", "/r/shop/-/proposals?branch=winter", nil)
 }

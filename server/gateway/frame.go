@@ -17,13 +17,14 @@ import (
 // pageFrame is the data of layout.html, which surrounds every page. A handler sets the first group of fields,
 // and the render method sets the second group.
 type pageFrame struct {
-	Title string
-	Page  string // the page whose tab is open, if that is not the template's name
-	At    string // the revision that the page shows, if one was named
-	Query string // the text in the search box
-	Main  any
+	Title  string
+	Page   string // the page whose tab is open, if that is not the template's name
+	At     string // the revision that the page shows, if one was named
+	Commit string // the commit that the page describes, while its tabs lead to the head of the branch
+	Query  string // the text in the search box
+	Main   any
 
-	Repository string
+	Repository *Place   // nil on a page of the host
 	Who        string   // empty for an anonymous caller
 	Branch     ref.Name // the branch shown; empty at a tag or an old commit
 	Names      []refChoice
@@ -98,7 +99,7 @@ func allTabs(parts []Part) []Tab {
 // render executes a page's template within the layout.
 func (v *Visit) render(a Answer, name string, f pageFrame) (Answer, error) {
 	f.Page = cmp.Or(f.Page, name)
-	f.Repository, f.Who = v.visibleName, v.who.Name
+	f.Who = v.who.Name
 	if v.visibleName != "" {
 		v.frameRepository(&f)
 	}
@@ -111,25 +112,26 @@ func (v *Visit) render(a Answer, name string, f pageFrame) (Answer, error) {
 
 // frameRepository fills in the fields that only a repository's pages have.
 func (v *Visit) frameRepository(f *pageFrame) {
-	f.Edit = v.MayEdit()
-	f.Names = v.refChoices(f.At)
-
 	// Ignore errors: a page without the counts on its tabs is better than no page, and the error page uses
 	// this layout too.
+	f.Repository, _ = v.Locate(cmp.Or(f.Commit, f.At), "")
+	if f.At == "" {
+		f.At, f.Repository.IsOld = string(f.Repository.On), false
+	}
 	v.shown, _ = v.resolveBlock(f.At)
 	b, _ := v.branchOrHome(f.At)
-	f.Branch = b.Name
+	f.Branch, f.Edit, f.Names = b.Name, v.MayEdit(), v.refChoices(f.At)
 
 	bar := v.bar()
 	if bar != nil {
-		f.Bar = bar(v, f.Branch)
+		f.Bar = bar(v, f.Repository)
 	}
 }
 
 // bar returns the function that supplies the controls beside the tabs of each page ([Part.Bar]). It takes the
 // function from the first of the gateway's extensions ([Part]) that has such a function, and returns nil if
 // none has.
-func (v *Visit) bar() func(*Visit, ref.Name) any {
+func (v *Visit) bar() func(*Visit, *Place) any {
 	for _, p := range v.g.opts.Parts {
 		if p.Bar != nil {
 			return p.Bar
@@ -169,11 +171,14 @@ func (v *Visit) linkTab(t Tab, f *pageFrame) tabLink {
 	if page == "overview" {
 		page = ""
 	}
+	if t.Param == "branch" {
+		at = string(f.Repository.Branch)
+	}
 	home, _ := v.homeBranch()
 	if t.Param == "" || at == string(home.Name) {
 		at = ""
 	}
-	link.Link = Link(v.visibleName, page, t.Param, at)
+	link.Link = f.Repository.Link(page, t.Param, at)
 
 	if t.Count != nil && !v.shown.ID.IsZero() {
 		link.Count = t.Count(v, v.shown)

@@ -80,7 +80,7 @@ func (v *Visit) blockPage() (Answer, error) {
 	if m.Schedule, m.Tree, err = v.readTree(at); err != nil && !plumbing.IsLacking(err) {
 		return Answer{}, err
 	}
-	return v.render(Answer{}, "block", pageFrame{Title: commitTitle(m.Block), Page: "history", Main: m})
+	return v.render(Answer{}, "block", pageFrame{Title: commitTitle(m.Block), Page: "history", Commit: at, Main: m})
 }
 
 // findReverted returns the commit that the default message of a revert names, or nil.

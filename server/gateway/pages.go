@@ -36,7 +36,7 @@ func newPages(parts []Part) (*render.Pages, error) {
 		}
 	}
 	return render.New(trees, staticPrefix, template.FuncMap{
-		"link": Link, "subject": messageOf, "author": authorOf, "selectAll": selectAll, "warning": linkWarning,
+		"link": linkFrom, "subject": messageOf, "author": authorOf, "selectAll": selectAll, "warning": linkWarning,
 	})
 }
 

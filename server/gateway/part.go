@@ -21,11 +21,10 @@ type Part struct {
 	Routes []Route
 	Tabs   []Tab
 	// Bar returns the template data for the controls that appear beside the tabs on every page of a
-	// repository, or nil to show no controls. branch is the branch that the page shows, and is empty at a tag
-	// or an old commit. The field Files must define the template "bar", which finds the data as .Bar, and may
-	// define "bar-head" for styles and scripts. Pages with these controls are not cached. Only one [Part] of
-	// a gateway sets Bar.
-	Bar func(v *Visit, branch ref.Name) any
+	// repository, or nil to show no controls. The field Files must define the template "bar", which finds the
+	// data as .Bar, and may define "bar-head" for styles and scripts. Pages with these controls are not
+	// cached. Only one [Part] of a gateway sets Bar.
+	Bar func(v *Visit, at *Place) any
 	// SignIn returns the page that tells an anonymous browser how to sign in, instead of an error. Only one
 	// [Part] of a gateway sets it.
 	SignIn func(v *Visit) (Answer, error)
@@ -62,7 +61,7 @@ type Route struct {
 type Tab struct {
 	Title, Page string
 	Host        bool
-	Param       string              // the parameter that passes the current revision on to the page, if any
+	Param       string              // the parameter that passes the revision on; "branch" passes its branch
 	Shown       func(v *Visit) bool // nil means always shown
 	// Count returns the number that is displayed beside the tab's title, for the block that the page shows.
 	// It is called for every page, so it must be cheap. It may be nil.

@@ -83,7 +83,7 @@ func (v *Visit) readQuery() error {
 	v.query = map[string]string{}
 	for name, list := range values {
 		switch {
-		case !slices.Contains(v.route.Params, name):
+		case !slices.Contains(v.route.Params, name) && (name != branchParam || !v.route.Page || v.route.Host):
 			return usageError("unknown parameter " + quoteUntrusted(name))
 		case len(list) != 1:
 			return usageError("parameter " + name + " is given more than once")

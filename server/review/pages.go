@@ -92,7 +92,7 @@ func listPage(v *gateway.Visit) (_ gateway.Answer, err error) {
 			m.Branches = append(m.Branches, b.Name)
 		}
 	}
-	return v.Render(gateway.Page{Template: "proposals", Title: "Proposals", Main: m})
+	return v.Render(gateway.Page{Template: "proposals", Title: "Proposals", At: v.Param("branch"), Main: m})
 }
 
 // maxShownRows limits the changed rows on one page.
@@ -193,6 +193,11 @@ func (s server) actForm(v *gateway.Visit) (gateway.Answer, error) {
 		Kind: proposal.Kind(f.Get("kind")), Head: f.Get("head"), Text: htmlform.PostedText(f.Get("text")),
 		Table: f.Get("table"), Row: f.Get("row"), Field: f.Get("field"), From: ref.Name(f.Get("from")),
 		Into: ref.Name(f.Get("into")), Title: f.Get("title"),
+	}
+	home, _ := v.Branch("")
+	if f.Has("current") && f.Get("current") != string(home.Name) { // a clone proposes its HEAD
+		return gateway.Answer{}, gateway.NewError(http.StatusConflict, "changed",
+			"another branch has been checked out since the page was shown", "reload the page, and check the branch's name")
 	}
 	if d.Kind == proposal.Comment || d.Kind == proposal.Reopen {
 		d.Head = "" // skip the head check, so that a push cannot lose the user's text

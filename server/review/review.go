@@ -32,10 +32,10 @@ func Part(act ActFunc) gateway.Part {
 	s := server{act}
 	return gateway.Part{
 		Files: files,
-		Tabs:  []gateway.Tab{{Title: "Proposals", Page: "proposals", Shown: hasProposals, Count: newOpenCounter().count}},
+		Tabs:  []gateway.Tab{{Title: "Proposals", Page: "proposals", Param: "branch", Shown: hasProposals, Count: newOpenCounter().count}},
 		Routes: []gateway.Route{
 			{
-				Name: "proposals", Page: true, Rest: true, Params: []string{"all", "before", "skip", "table", "row", "field"},
+				Name: "proposals", Page: true, Rest: true, Params: []string{"branch", "all", "before", "skip", "table", "row", "field"},
 				Handle: readHandler(listPage, proposalPage),
 			},
 			{Name: "proposals", Page: true, Rest: true, Post: true, Handle: s.actForm},

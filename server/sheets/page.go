@@ -112,14 +112,13 @@ func (s *server) uncommittedTables(v *gateway.Visit, b ref.Branch, committed []r
 // becomes a search.
 func redirectTable(v *gateway.Visit) (gateway.Answer, error) {
 	table := v.Param("table")
-	b, err := v.Block(v.Param("at"))
+	at, err := v.Locate(v.Param("at"), "")
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-	if _, err := query.NewReader(v.Repository().Inside()).Table(v.Context(), table, b.ID.String()); err != nil {
+	if _, err := query.NewReader(v.Repository().Inside()).Table(v.Context(), table, at.Version.String()); err != nil {
 		return gateway.Answer{}, err
 	}
 
-	to := gateway.Link(v.Name(), "sheet", "table", table, "branch", v.Param("at"), "search", v.Param("from"))
-	return gateway.SeeOther(to), nil
+	return gateway.SeeOther(at.Link("sheet", "table", table, "branch", v.Param("at"), "search", v.Param("from"))), nil
 }

@@ -23,7 +23,7 @@ type bar struct {
 	IsOwner   bool
 	IsNode    bool // the repository is a network's node, which shares every commit
 	IsCurrent bool // the branch is checked out
-	MayChange bool // the caller may change tables and columns on this branch
+	MayChange bool // the caller may change tables and columns on the branch of the page's Place
 	MayBranch bool
 	MayInvite bool // the Access page can let others in, or this computer
 
@@ -35,7 +35,11 @@ type bar struct {
 // maxListedBranches limits the branches in the menu. The Branches page lists the rest.
 const maxListedBranches = 12
 
-func (s *server) bar(v *gateway.Visit, name ref.Name) any {
+func (s *server) bar(v *gateway.Visit, at *gateway.Place) any {
+	name := at.Branch
+	if at.IsOld {
+		name = ""
+	}
 	m := &bar{Branch: name, IsOwner: s.isOwner(v), IsCurrent: isCurrent(v, name)}
 	m.IsNode = v.Repository().Inside().Capabilities().AwaitsFinality
 	for _, b := range v.ListedBranches() {
@@ -43,12 +47,12 @@ func (s *server) bar(v *gateway.Visit, name ref.Name) any {
 			m.Branches = append(m.Branches, b.Name)
 		}
 	}
-	b, err := findBranch(v, string(name)) // at an old commit, this is the default branch
+	b, err := findBranch(v, string(at.Branch)) // the default branch, if none has the version
 	if err != nil || v.RequireSignIn() != nil {
 		return m
 	}
 
-	m.MayChange = checkRight(v, Change, b) == nil
+	m.MayChange = at.Branch != "" && checkRight(v, Change, b) == nil
 	m.MayBranch = mayBranch(v)
 	m.Draft, _ = s.draftOf(v, b.Name)
 	if m.IsOwner {

@@ -1,6 +1,7 @@
 package workspace
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,6 +22,25 @@ func findBranch(v *gateway.Visit, name string) (ref.Branch, error) {
 		return b, gateway.NewError(http.StatusNotFound, "no-revision", "there is no such branch", "choose one from the list of branches")
 	}
 	return b, nil
+}
+
+// findVersion returns the commit in the parameter "rev", and the branch that an action on it changes. That
+// branch has the commit in its history, or the action would bring in changes that nobody has merged.
+func findVersion(v *gateway.Visit) (b ref.Branch, version object.Hash, err error) {
+	rev, err := v.RequireParam("rev")
+	if err != nil {
+		return b, version, err
+	}
+	at, err := v.Locate(rev, v.Param("branch"))
+	if err != nil {
+		return b, version, err
+	}
+	b, err = findBranch(v, cmp.Or(v.Param("branch"), string(at.Branch)))
+	if err == nil && b.Name != at.Branch {
+		err = gateway.NewError(http.StatusConflict, "refused", "this commit is not in the history of "+string(b.Name),
+			"open it from the history of its own branch")
+	}
+	return b, at.Version, err
 }
 
 // isOwner reports whether the caller owns the clone, and so may use its remotes, working files and HEAD.

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"strings"
 
-	"aergo/branch"
 	"aergo/ops/display"
 	"aergo/ops/sheet"
 	"aergo/repo"
@@ -28,6 +27,7 @@ const (
 type restoreTarget struct {
 	Table, Key string
 	Branch     ref.Branch
+	Rev        object.Hash // the version to restore; zero until one is chosen
 }
 
 type versionsView struct {
@@ -41,7 +41,6 @@ type restoreView struct {
 	notice
 	restoreTarget
 	Version         repo.Block
-	Rev             object.Hash
 	Changes         []cells.TableDiff
 	Rows            uint64 // the number of rows that change, up to restoredRows
 	HasMore         bool
@@ -58,7 +57,11 @@ func readRestoreTarget(v *gateway.Visit) (t restoreTarget, err error) {
 		return t, usageError("this table is maintained automatically, and cannot be restored", "choose one of your own tables")
 	}
 	t.Key = v.Param("key")
-	t.Branch, err = findBranch(v, v.Param("branch"))
+	if v.Param("rev") == "" {
+		t.Branch, err = findBranch(v, v.Param("branch"))
+		return t, err
+	}
+	t.Branch, t.Rev, err = findVersion(v)
 	return t, err
 }
 
@@ -69,19 +72,15 @@ func (s *server) restorePage(v *gateway.Visit, n notice) (gateway.Answer, error)
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-	if v.Param("rev") == "" {
+	if t.Rev.IsZero() {
 		return versionsPage(v, t)
 	}
-	then, err := v.Block(v.Param("rev"))
-	if err != nil {
-		return gateway.Answer{}, err
-	}
 
-	m := restoreView{notice: n, restoreTarget: t, Rev: then.ID}
-	if m.Version, err = v.Commit(then.ID.String()); err != nil {
+	m := restoreView{notice: n, restoreTarget: t}
+	if m.Version, err = v.Commit(t.Rev.String()); err != nil {
 		return gateway.Answer{}, err
 	}
-	if err := m.readChanges(v, then); err != nil {
+	if err := m.readChanges(v); err != nil {
 		return gateway.Answer{}, err
 	}
 	m.Message = cmp.Or(field(v, "message"), t.describe(m.Version))
@@ -115,9 +114,9 @@ func versionsPage(v *gateway.Visit, t restoreTarget) (gateway.Answer, error) {
 }
 
 // readChanges compares the branch's head with the version to restore.
-func (m *restoreView) readChanges(v *gateway.Visit, then branch.Block) error {
+func (m *restoreView) readChanges(v *gateway.Visit) error {
 	var list []repo.Difference
-	plan, err := m.plan(v.Context(), v.Repository(), then.ID, m.Branch.Head)
+	plan, err := m.plan(v.Context(), v.Repository(), m.Rev, m.Branch.Head)
 	if err != nil {
 		return err
 	}
@@ -133,7 +132,7 @@ func (m *restoreView) readChanges(v *gateway.Visit, then branch.Block) error {
 		return err
 	}
 
-	shown := then.ID
+	shown := m.Rev
 	if plan.hasOtherColumns || len(plan.dropped) > 0 {
 		shown = m.Branch.Head
 	}
@@ -161,15 +160,10 @@ func (s *server) restore(v *gateway.Visit) (gateway.Answer, error) {
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-	rev, err := v.RequireParam("rev")
-	if err != nil {
+	if _, err := v.RequireParam("rev"); err != nil {
 		return gateway.Answer{}, err
 	}
-	then, err := v.Block(rev)
-	if err != nil {
-		return gateway.Answer{}, err
-	}
-	version, err := v.Commit(then.ID.String())
+	version, err := v.Commit(t.Rev.String())
 	if err != nil {
 		return gateway.Answer{}, err
 	}
@@ -180,7 +174,7 @@ func (s *server) restore(v *gateway.Visit) (gateway.Answer, error) {
 			if err := t.checkUnchanged(v, api); err != nil {
 				return "", err
 			}
-			return cmp.Or(strings.TrimSpace(field(v, "message")), t.describe(version)), t.stage(v.Context(), api, then.ID)
+			return cmp.Or(strings.TrimSpace(field(v, "message")), t.describe(version)), t.stage(v.Context(), api, t.Rev)
 		})
 		return err
 	})

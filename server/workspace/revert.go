@@ -36,14 +36,11 @@ func (s *server) revertPage(v *gateway.Visit, n notice) (gateway.Answer, error) 
 }
 
 func revertTarget(v *gateway.Visit) (b ref.Branch, target repo.Block, err error) {
-	rev, err := v.RequireParam("rev")
+	b, version, err := findVersion(v)
 	if err != nil {
 		return b, target, err
 	}
-	if b, err = findBranch(v, v.Param("branch")); err != nil {
-		return b, target, err
-	}
-	target, err = v.Show(rev)
+	target, err = v.Show(version.String())
 	return b, target, err
 }
 

@@ -89,7 +89,7 @@ func Part(opts Options) gateway.Part {
 
 	tabs := []gateway.Tab{
 		{Title: "Conflicts", Page: "conflicts", Param: "rev", Count: gateway.CountConflicts},
-		{Title: "Branches", Page: "branches"},
+		{Title: "Branches", Page: "branches", Param: "branch"},
 	}
 	if s.Clone != nil { // a host has its own page for this
 		routes = append(routes, form{"access", []string{"after"}, s.teamPage, s.changeTeam}.routes()...)

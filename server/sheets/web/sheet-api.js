@@ -13,8 +13,8 @@ export class Refusal extends Error {
 export class Api {
   held = []; // the rows that keep their positions in the view
 
-  constructor({ repository, table, branch }) {
-    Object.assign(this, { repository, table, branch });
+  constructor({ repository, table, branch, on }) {
+    Object.assign(this, { repository, table, branch, on });
   }
 
   rows(view, from, limit, signal) {
@@ -68,8 +68,9 @@ export class Api {
     return this.#request("draft-drop", of ? { of } : {}, {});
   }
 
-  // page returns the address of another page of the repository.
+  // page returns the address of another page of the repository, which stays on the sheet's branch.
   page(name, parameters) {
+    if (this.on) parameters = { ...parameters, on: this.on };
     return `/r/${this.repository}/-/${name}` + (parameters ? `?${new URLSearchParams(parameters)}` : "");
   }
 
