@@ -68,7 +68,7 @@ func TestAHostRestoresOnTheBranchThatItShows(t *testing.T) {
 			`{"edits":[{"do":"set","row":"`+row+`","column":"key","text":"`+key+`"}]}`)
 		ben.Wants(200, `"rows":1`, shopAPI+"draft-commit?branch="+branch, `{"message":"Add"}`)
 	}
-	ben.Wants(303, "", "/r/shop/-/branches", url.Values{"do": {"create"}, "name": {"winter"}})
+	ben.Wants(200, "winter", "/r/shop/-/branches", url.Values{"do": {"create"}, "name": {"winter"}})
 	commit("winter", "new-1", "sled")
 	commit("winter", "new-2", "skate")
 

@@ -189,7 +189,7 @@ func TestDownloadsHaveTheShownResults(t *testing.T) {
 		}
 	}
 	all := ann.download("table=orders&format=csv")
-	if got := column(all, 9); got != "Interest #N/A 3.31 1.1 #N/A" {
+	if got := column(all, 9); got != `Interest "#N/A" 3.31 1.1 "#N/A"` {
 		t.Errorf("the results that aergo cannot compute are %s", got)
 	}
 
@@ -221,7 +221,7 @@ func TestARefusedDraftLeavesTheGuessedKey(t *testing.T) {
 		if ann.head() != before {
 			t.Fatalf("%v: a refused draft has made a commit", c)
 		}
-		ann.page("commit", "", http.StatusOK, "Nothing to commit")
+		ann.page("columns?table=parts", "do=rule&column=price&is=max&value=99", http.StatusOK) // nothing is left uncommitted
 		ann.wantFile("parts.csv", asCSV(partsRows))
 
 		ann.commitDraft(http.StatusOK)
