@@ -26,10 +26,10 @@ const (
 	insideLines = 27
 
 	// Return at the first error, in an if of its own.
-	errorsOrElse = 1654
+	errorsOrElse = 1646
 
 	// Say why nothing happens.
-	silentCases = 359
+	silentCases = 354
 )
 
 // A limit bounds the number of places in the program, without its tests, that find returns.
