@@ -101,6 +101,8 @@ type Options struct {
 	// DerivedPath is a folder on disk for data that can be recomputed, or empty for none. It is opened on
 	// first use.
 	DerivedPath string
+	// FindRowLocks, if not nil, makes changes respect the row locks of aergo sql --serve. Package local sets it.
+	FindRowLocks func(derivedPath string) plumbing.RowLocks
 	// OpenPath opens another repository on this machine, given the path of its folder or of its working
 	// folder. The caller closes the result. If OpenPath is nil, no local repository can be opened.
 	OpenPath func(ctx context.Context, path string) (*Repo, error)
@@ -134,7 +136,8 @@ func (o Options) plumbingOptions() plumbing.Options {
 		Keys: o.Keys, Identity: o.Identity, Clock: o.Clock, Random: o.Random,
 		Workers: o.Workers, Offloader: o.Offloader, Lock: o.Lock, MempoolLock: o.Intake, Waiting: o.Waiting,
 		Note: o.Note, Progress: o.Progress, DerivedPath: o.DerivedPath, Dial: o.Dial, Who: o.Who, Args: o.Args,
-		Limits: o.Limits, Packs: o.Packs, Changed: o.Changed, CheckQuota: o.Room, Indexes: index.ForContracts,
+		FindRowLocks: o.FindRowLocks,
+		Limits:       o.Limits, Packs: o.Packs, Changed: o.Changed, CheckQuota: o.Room, Indexes: index.ForContracts,
 		Objects: blobstore.OpenObjects, Command: o.Command, Daemon: o.Daemon, Encrypt: o.Encrypt, Recipients: o.Recipients,
 		Actor: access.LocalUser(), Forms: display.DescribeFormConflict, Constraints: pgcheck.Constraints{},
 		Repeater: pgscript.Repeater{},

@@ -108,6 +108,8 @@ func (c Caller) Options(path string, notes Notes) repo.Options {
 		Progress:    notes.Progress,
 		Note:        notes.Note,
 		DerivedPath: filepath.Join(path, derivedFolder),
+
+		FindRowLocks: findRowLocks,
 	}
 }
 

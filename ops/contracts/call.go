@@ -72,6 +72,7 @@ func (v Service) call(ctx context.Context, s query.Snapshot, c *vm.Contract, req
 		}
 	}
 	prepared, err := edit.RunScript(ctx, v.repo, "call", false, func(s *edit.Script) (err error) {
+		s.SetRepeatable(true)
 		out, err = s.Call(&req.Call)
 		return err
 	})

@@ -47,7 +47,10 @@ type PendingSummary struct {
 // is an *ApplyError. Edits of counters become additions; see CounterWriter.
 func Apply(ctx context.Context, r *plumbing.Repository, op string, transactions [][]table.Spec) (PendingSummary, error) {
 	var out PendingSummary
-	err := r.Update(ctx, op, func(c *plumbing.Change) error { return applyTo(ctx, c, transactions, &out) })
+	err := r.Update(ctx, op, func(c *plumbing.Change) error {
+		c.Repeatable = true
+		return applyTo(ctx, c, transactions, &out)
+	})
 	return out, err
 }
 
@@ -114,6 +117,7 @@ func UpdatePending(
 		return err
 	}
 
+	*out = PendingSummary{} // of an earlier attempt
 	p := plumbing.ClonePending(plumbing.PendingOrNew(contents, head))
 	before := p.Count()
 	if err := fn(l, p, head); err != nil {

@@ -96,6 +96,7 @@ func Commit(ctx context.Context, r *plumbing.Repository, req CommitRequest) (Com
 	var out CommitResult
 	cancels := false
 	err := r.Update(ctx, "commit", func(c *plumbing.Change) error {
+		c.Repeatable = true
 		on, err := ReadCurrent(ctx, c)
 		if err != nil {
 			return err

@@ -67,6 +67,9 @@ func newScript(ctx context.Context, c *plumbing.Change, on Base, out *PendingSum
 	return &Script{ctx: ctx, repo: c.Repo, change: c, ledger: on.Ledger, head: on.Head, levels: []*level{first}}
 }
 
+// SetRepeatable sets [plumbing.Change.Repeatable] for the function of RunScript.
+func (s *Script) SetRepeatable(is bool) { s.change.Repeatable = is }
+
 func (s *Script) top() *level { return s.levels[len(s.levels)-1] }
 
 // State returns the state that includes all writes so far.

@@ -28,6 +28,7 @@ import (
 func Merge(ctx context.Context, r *plumbing.Repository, req Request) (exchange.MergeResult, error) {
 	var out exchange.MergeResult
 	err := r.Update(ctx, "merge", func(c *plumbing.Change) error {
+		c.Repeatable = true
 		if err := edit.CheckIdentity(ctx, r); err != nil {
 			return err
 		}

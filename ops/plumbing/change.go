@@ -51,6 +51,10 @@ type Change struct {
 	// intent is not synced. A power failure may then leave the whole change without its line in the log. A
 	// client's transaction may do without both; see resident.go.
 	AppendsOnly bool
+	// Repeatable declares that the function which prepares the change may be called again, after others have
+	// written: it uses up no input, resets its results, and its request still means the same. Only such a
+	// change waits for a locked row; see rowlocks.go.
+	Repeatable bool
 
 	firsts    []*Change // see CommitFirst
 	notes     []string  // for the user, if the change succeeds
@@ -59,6 +63,7 @@ type Change struct {
 	committed bool      // Writer has committed its objects to the store
 
 	resumed *clientRun // nil unless UpdateResident has found its run open
+	guard   *rowGuard  // nil if no client can have locked a row
 
 	baseBoundary map[object.Hash]bool // set by SetBoundary in an overlay
 }
@@ -88,9 +93,10 @@ type PoolEdit struct {
 // Update takes the repository lock, calls fn to prepare a change, and applies it. The change is recorded in
 // the operation log under the name op, such as "commit". If Update fails, nothing has changed.
 //
-// If the change meets a row that a Postgres client has locked, Update waits and calls fn again.
+// If the change meets a row that a Postgres client has locked, Update fails with ErrRowLocked. If the change
+// is Repeatable, it first waits for the row, and calls fn again.
 func (r *Repository) Update(ctx context.Context, op string, fn func(c *Change) error) error {
-	return r.RespectRowLocks(ctx, op, fn, func(fn func(*Change) error) error {
+	return r.RespectRowLocks(ctx, fn, func(fn func(*Change) error) error {
 		unlock, err := r.Acquire(ctx)
 		if err != nil {
 			return err
@@ -141,6 +147,9 @@ func (c *Change) run(ctx context.Context, op string, fn func(c *Change) error) (
 	}
 	c.joinFirsts()
 	if err := c.checkAcknowledged(ctx, op); err != nil {
+		return err
+	}
+	if err := c.lockRows(ctx, op); err != nil {
 		return err
 	}
 	if err := c.apply(ctx, op); err != nil {

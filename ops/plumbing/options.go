@@ -40,6 +40,12 @@ type Options struct {
 	// MempoolLock serializes the acceptance of submissions across processes. The default locks only within
 	// this process. It must differ from Lock.
 	MempoolLock lock.Lock
+	// FindRowLocks, if not nil, returns the row locks of the processes that run aergo sql --serve on the
+	// repository with a DerivedPath, or nil if there are none.
+	FindRowLocks func(derivedPath string) RowLocks
+	// CallerLocks, if not nil, takes the rows of a change that a Postgres client has called for. Unlike the
+	// other row locks, it does not wait for that client.
+	CallerLocks RowLocks
 	// Waiting is called once when another process holds the lock, with a description of that
 	// process.
 	Waiting func(holder string)

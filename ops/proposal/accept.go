@@ -37,6 +37,7 @@ func Accept(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (
 
 	out := mempool.SubmitResult{Branch: s.Branch, Batch: act.id(), State: mempool.SubmissionSealed}
 	err = r.Update(ctx, "proposal", func(c *plumbing.Change) error {
+		c.Repeatable = true
 		block, err := accept(ctx, c, act)
 		out.Block = block.ID
 		return err

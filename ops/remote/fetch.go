@@ -513,6 +513,7 @@ func Pull(ctx context.Context, r *plumbing.Repository, req PullRequest) (PullRes
 	mergeReq := merging.Request{Mode: req.Mode, Strict: req.Strict, Message: req.Message, Forward: req.Forward, HoldsFailed: req.HoldsFailed}
 	route := merging.FromRemote
 	err = r.Update(ctx, "pull", func(c *plumbing.Change) (err error) {
+		c.Repeatable, route = true, merging.FromRemote
 		if target, err = pullTarget(ctx, c, out.Fetched.Branches[0].Head, req.Forward); err != nil {
 			return err
 		}

@@ -22,7 +22,7 @@ func isReceiving(fs billy.Filesystem) (bool, error) {
 // UpdateReceived is like Repository.Update, for an operation that receives objects. It first cleans up after
 // an interrupted transfer.
 func UpdateReceived(ctx context.Context, r *plumbing.Repository, op string, fn func(c *plumbing.Change) error) error {
-	return r.RespectRowLocks(ctx, op, fn, func(fn func(*plumbing.Change) error) error { return updateReceived(ctx, r, op, fn) })
+	return r.RespectRowLocks(ctx, fn, func(fn func(*plumbing.Change) error) error { return updateReceived(ctx, r, op, fn) })
 }
 
 func updateReceived(ctx context.Context, r *plumbing.Repository, op string, fn func(c *plumbing.Change) error) error {

@@ -36,6 +36,7 @@ func isPeer(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, sourc
 func takeConflicts(ctx context.Context, r *plumbing.Repository, home exchange.Home, pushed ref.Branch, out *PushResult) error {
 	var pulled exchange.MergeResult
 	err := r.Update(ctx, "push", func(c *plumbing.Change) error {
+		c.Repeatable, pulled = true, exchange.MergeResult{}
 		l, _, err := c.Begin(ctx)
 		if err != nil || !isOrigin(ctx, l, out.Remote, home) {
 			return err

@@ -382,6 +382,7 @@ func fetchPushResult(
 		return false, err
 	}
 	err = receiveFrom(ctx, r, from, "push", func(c *plumbing.Change, rc *Receiver) (err error) {
+		c.Repeatable = true
 		if err := Admit(ctx, r, c, rc, theirs.Head); err != nil {
 			return err
 		}

@@ -64,6 +64,7 @@ func Receive(
 		return out, err
 	}
 	err = receiveWithFiles(ctx, r, from, req.Head, func(c *plumbing.Change, rc *Receiver) error {
+		c.Repeatable, out = len(erased.Fresh) == 0, exchange.RemoteMergeResult{} // an attempt uses up its erasures
 		if err := admitPushed(ctx, c, rc, req, erased); err != nil {
 			return err
 		}

@@ -58,6 +58,7 @@ func (v Service) update(ctx context.Context, operation, message string, fn func(
 	}
 
 	err := v.repo.Update(ctx, operation, func(c *plumbing.Change) error {
+		c.Repeatable = true
 		if err := edit.CheckIdentity(ctx, v.repo); err != nil {
 			return err
 		}

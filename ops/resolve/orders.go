@@ -27,12 +27,15 @@ import (
 // excluded on this branch, nothing changes and the error is ErrConflict. The report then names the row or
 // field in conflict and, if a bounded search finds it, the missing transaction that wrote it.
 func (v Service) CherryPick(ctx context.Context, name, message string) (exchange.MergeResult, error) {
+	var named []object.Selection // selected once, since a branch may move before another attempt
 	return v.runOrder(ctx, "cherry-pick", cmp.Or(message, "Cherry-pick "+name),
-		object.OrderPick, func(d *decisionBuilder) ([]object.Selection, error) {
-			items, err := explain.Select(ctx, v.repo, d.ledger, name)
-			if err == nil {
-				items, err = edit.WithGroup(ctx, d.ledger, items)
+		object.OrderPick, func(d *decisionBuilder) (_ []object.Selection, err error) {
+			if named == nil {
+				if named, err = explain.Select(ctx, v.repo, d.ledger, name); err != nil {
+					return nil, err
+				}
 			}
+			items, err := edit.WithGroup(ctx, d.ledger, slices.Clone(named))
 			if err != nil {
 				return nil, err
 			}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -51,7 +52,9 @@ func (v Service) Restore(ctx context.Context, req RestoreRequest) (RestoreResult
 	if err != nil {
 		return out, err
 	}
+	known := uint64(math.MaxUint64) // the clients' transactions at the first attempt
 	err = r.Update(ctx, "restore", func(c *plumbing.Change) error {
+		c.Repeatable = true
 		on, err := edit.ReadCurrent(ctx, c)
 		if err != nil {
 			return err
@@ -78,7 +81,8 @@ func (v Service) Restore(ctx context.Context, req RestoreRequest) (RestoreResult
 		if p.Count() == left.Count() {
 			return fmt.Errorf("restore: %w: there are no uncommitted changes to %s", plumbing.ErrNothing, req)
 		}
-		c.DiscardsAcknowledged = true
+		known = min(known, p.CountAcknowledged())
+		c.DiscardsAcknowledged = req.OnlyDrafts || p.CountAcknowledged() == known // nobody has asked to discard later ones
 		return setPending(ctx, c, on, left, on.Head)
 	})
 	return out, err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"aergo/branch"
@@ -71,16 +72,20 @@ func (u *reverter) checkMigrations(ctx context.Context, r *plumbing.Repository, 
 
 // revert skips transactions only if kept is not nil.
 func revert(ctx context.Context, r *plumbing.Repository, name, message string, kept keptTables) (out RevertResult, err error) {
+	var named []object.Selection // selected once, since HEAD may be a client's commit at another attempt
 	err = r.Update(ctx, "revert", func(c *plumbing.Change) error {
+		c.Repeatable = true
 		b, head, err := edit.OnCommittedBranch(ctx, c)
 		if err != nil {
 			return err
 		}
 		l, w := c.Ledger, c.Writer
-		items, err := explain.Select(ctx, r, l, name)
-		if err == nil {
-			items, err = edit.WithGroup(ctx, l, items)
+		if named == nil {
+			if named, err = explain.Select(ctx, r, l, name); err != nil {
+				return err
+			}
 		}
+		items, err := edit.WithGroup(ctx, l, slices.Clone(named))
 		if err != nil {
 			return err
 		}

@@ -22,13 +22,16 @@ import (
 // key. It fails with edit.ErrColumns if a table has other columns there.
 func (v Service) RestoreFrom(ctx context.Context, source string, tables []string, key string) (out edit.PendingSummary, err error) {
 	r := v.repo
-	err = r.Update(ctx, "restore", func(c *plumbing.Change) error {
+	var then query.Snapshot // read once, since source may name another commit at another attempt
+	err = r.Update(ctx, "restore", func(c *plumbing.Change) (err error) {
+		c.Repeatable = true
 		if err := query.CheckOneReading(ctx, r, source); err != nil {
 			return err
 		}
-		then, err := query.StateAt(ctx, r, plumbing.RevisionOrHead(source))
-		if err != nil {
-			return err
+		if then.Ledger == nil {
+			if then, err = query.StateAt(ctx, r, plumbing.RevisionOrHead(source)); err != nil {
+				return err
+			}
 		}
 		return edit.UpdatePending(ctx, r, c, &out, func(l *branch.Ledger, p *branch.PendingBatch, head branch.Block) (err error) {
 			job := restoreJob{repo: r, source: source, then: then, now: query.Snapshot{Ledger: l}}

@@ -79,6 +79,7 @@ func (v Service) Stashes(ctx context.Context) ([]Stash, error) {
 func (v Service) StashPending(ctx context.Context) (Stash, error) {
 	var out Stash
 	err := v.repo.Update(ctx, "stash", func(c *plumbing.Change) error {
+		c.Repeatable = true
 		on, err := edit.ReadCurrent(ctx, c)
 		if err != nil {
 			return err
@@ -126,6 +127,7 @@ func (v Service) nextStash(ctx context.Context) (Stash, error) {
 func (v Service) PopStash(ctx context.Context, n uint64) (Stash, error) {
 	var blockingRows string
 	out, err := v.consumeStash(ctx, n, func(c *plumbing.Change, s Stash, stashed *branch.PendingBatch) (left *branch.PendingBatch, err error) {
+		blockingRows = "" // of an earlier attempt
 		on, err := edit.ReadCurrent(ctx, c)
 		if err != nil {
 			return nil, err
@@ -266,6 +268,7 @@ func (v Service) consumeStash(
 ) (Stash, error) {
 	var out Stash
 	err := v.repo.Update(ctx, "stash", func(c *plumbing.Change) (err error) {
+		c.Repeatable = true
 		var contents journal.Contents
 		if out, contents, err = v.loadStash(ctx, n); err != nil {
 			return err

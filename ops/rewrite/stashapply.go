@@ -20,6 +20,7 @@ import (
 func (v Service) ApplyStash(ctx context.Context, n uint64) (Stash, error) {
 	var out Stash
 	err := v.repo.Update(ctx, "stash", func(c *plumbing.Change) error {
+		c.Repeatable = true
 		s, contents, err := v.loadStash(ctx, n)
 		if err != nil {
 			return err

@@ -35,7 +35,7 @@ type TableCommitRequest struct {
 // others pending. It fails with ErrShared if the two groups cannot be separated.
 func (v Service) CommitTables(ctx context.Context, req TableCommitRequest) (out edit.CommitResult, err error) {
 	err = v.repo.Update(ctx, "commit", func(c *plumbing.Change) error {
-		c.Force = req.Force
+		c.Force, c.Repeatable = req.Force, !req.Amends // by then the last commit may be a client's
 		on, err := edit.ReadCurrent(ctx, c)
 		if err != nil {
 			return err

@@ -164,6 +164,7 @@ func mergeBranch(ctx context.Context, r *repo.Repo, j job, from repo.FetchedBran
 // merge merges from into the branch named into, as a pull does, and returns that branch's new head.
 func merge(ctx context.Context, r *plumbing.Repository, j job, from repo.FetchedBranch, into ref.Name) (head object.Hash, err error) {
 	err = r.Update(ctx, "merge", func(c *plumbing.Change) error {
+		c.Repeatable = true
 		l, _, err := c.Begin(ctx)
 		if err != nil {
 			return err

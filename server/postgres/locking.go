@@ -16,7 +16,7 @@ import (
 	"aergo/sql/sqledit"
 )
 
-// Locks never decide whether a commit is correct: a commit always checks its rows, since other processes do
+// Locks never decide whether a commit is correct: a commit always checks its rows, since other servers do
 // not see these locks. Locks only serialize connections and other writers, so that the check finds no
 // conflict. This file has those that a client asks for, and readcommitted.go those that a statement takes.
 
@@ -203,16 +203,25 @@ func (s *session) lockWrittenRows(ctx context.Context) error {
 	return err
 }
 
-// rowLocksOf returns the locks of a repository's rows for the writers that are not connections. These share a
+// RowLocks returns the locks of a repository's rows for the writers that are not connections. These share a
 // lock, and queue behind the connections that wait for it.
-func (v *Server) rowLocksOf(repository string) plumbing.RowLocks {
+func (v *Server) RowLocks(repository string) plumbing.RowLocks {
+	return v.rowLocksFor(repository, nil)
+}
+
+// rowLocksFor is like RowLocks. If caller is not nil, the locks are that session's, and do not queue, since
+// those who wait may be waiting for it.
+func (v *Server) rowLocksFor(repository string, caller *session) plumbing.RowLocks {
 	return func(ctx context.Context, name ref.Name, keys [][]byte, patience time.Duration) (func(), error) {
 		ctx, cancel := context.WithTimeoutCause(ctx, patience, plumbing.ErrRowLocked)
 		defer cancel()
 		owner, scope := locks.Owner(v.submissions.Add(1)|(maxSessionID+1)), database.ScopeOf(repository, name)
+		if caller != nil {
+			owner = locks.Owner(caller.id)
+		}
 		all := make([]locks.Request, len(keys))
 		for i, key := range keys {
-			all[i] = locks.Request{Name: lockNameIn(scope, rowLock, string(key)), Mode: locks.Commit, Queues: true}
+			all[i] = locks.Request{Name: lockNameIn(scope, rowLock, string(key)), Mode: locks.Commit, Queues: caller == nil}
 		}
 		if err := v.locks.AcquireAll(ctx, owner, all); err != nil {
 			return nil, err
@@ -221,7 +230,12 @@ func (v *Server) rowLocksOf(repository string) plumbing.RowLocks {
 			v.locks.ReleaseAll(owner, all)
 			return nil, err
 		}
-		return func() { v.locks.ReleaseAll(owner, all) }, nil
+		return func() {
+			if v.scratch != nil { // a daemon's connections compare the rows instead; see AwaitSubmissions
+				v.writes.AddCommand(scope, keys)
+			}
+			v.locks.ReleaseAll(owner, all)
+		}, nil
 	}
 }
 

@@ -21,7 +21,7 @@ import (
 // seen the work of everybody it waited for. If two connections add 1 to a 7, the second computes 8 after its
 // wait, finds the lock stale, and runs again to get 9.
 //
-// Other processes ignore the locks. If they change a locked row, the transaction stays where it is,
+// Other servers ignore the locks. If they change a locked row, the transaction stays where it is,
 // and its commit replays it as at the other levels.
 
 const (

@@ -82,7 +82,8 @@ func (s *session) logIn(end context.CancelCauseFunc) error {
 	if s.db, err = s.server.opts.Connect(s.ctx, login); err != nil {
 		return err
 	}
-	s.db.Log, s.db.LocksOf = &s.server.writes, s.server.rowLocksOf
+	s.db.Log, s.db.LocksOf = &s.server.writes, s.server.RowLocks
+	s.db.CallerLocks = s.server.rowLocksFor(s.db.Repository, s)
 	s.db.Reserve = s.reserveQuery
 	_, _ = rand.Read(s.secret[:]) // rand.Read never fails
 	if err := s.server.register(s); err != nil {

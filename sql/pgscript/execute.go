@@ -54,20 +54,25 @@ func Execute(
 	if err != nil {
 		return out, err
 	}
-	r, err := newRunner(source, in.Opts.Identity, script, read, fn)
-	if err != nil {
-		return out, err
-	}
-	r.isDryRun, r.willRepeat, r.isRowByRow = req.DryRun, req.DryRun && before != nil, req.RowByRow
 
 	opts := sqledit.Options{
 		Repo: in, Source: source, MayWrite: func(context.Context) error { return nil }, MemoryBytes: memoryBytes, WriteBytes: scriptWriteBytes,
 		ReportsProgress: true,
 	}
-	if len(groups) > 1 {
-		opts.Trail = &sqledit.Trail{}
-	}
 	out.PendingSummary, err = edit.RunScript(ctx, in, "sql", req.DryRun, func(s *edit.Script) error {
+		s.SetRepeatable(true)
+		r, err := newRunner(source, in.Opts.Identity, script, read, func(row sqlquery.Row) error {
+			s.SetRepeatable(false) // the caller would get the row twice
+			return fn(row)
+		})
+		if err != nil {
+			return err
+		}
+		r.isDryRun, r.willRepeat, r.isRowByRow = req.DryRun, req.DryRun && before != nil, req.RowByRow
+		if len(groups) > 1 {
+			opts.Trail = &sqledit.Trail{}
+		}
+		defer func() { out.Effects = r.effects }()
 		for _, group := range groups {
 			if err := r.runGroup(ctx, s, opts, group); err != nil {
 				return err
@@ -75,7 +80,6 @@ func Execute(
 		}
 		return nil
 	})
-	out.Effects = r.effects
 	return out, err
 }
 

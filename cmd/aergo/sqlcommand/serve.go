@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/net/rpc"
 	"aergo/repo"
 	"aergo/repo/ref"
 	"aergo/server/postgres"
@@ -58,7 +59,7 @@ func serve(ctx context.Context, a *cli.App, typed string) error {
 	own.Commit = func(ctx context.Context, r repo.API, req repo.CommitRequest) (repo.CommitResult, error) {
 		return committer{r, a}.Commit(ctx, req)
 	}
-	return listen(ctx, a, own, at, filepath.Dir(path))
+	return listen(ctx, a, own, at, path)
 }
 
 // parseLoopback reads PORT or HOST:PORT, which has to be on this machine.
@@ -81,7 +82,7 @@ func parseLoopback(typed string) (netip.AddrPort, error) {
 	return at, nil
 }
 
-func listen(ctx context.Context, a *cli.App, own postgres.LocalRepository, at netip.AddrPort, folder string) error {
+func listen(ctx context.Context, a *cli.App, own postgres.LocalRepository, at netip.AddrPort, path string) error {
 	l, err := net.Listen("tcp", at.String())
 	if err != nil {
 		return cli.Usagef("without an address, aergo sql --serve picks a free port", "%v", err)
@@ -92,8 +93,13 @@ func listen(ctx context.Context, a *cli.App, own postgres.LocalRepository, at ne
 	if err != nil {
 		return err
 	}
+	if stop, err := rpc.ServeRowLocks(ctx, path, server.RowLocks(own.Name)); err == nil {
+		defer stop()
+	} else { // clients may still read a folder that cannot be written
+		a.UI.Note("commands will not wait for the row locks of this server: %v", err)
+	}
 
-	if err := cmp.Or(a.UI.Result(ServeJSON{URL: address, Repository: folder}, "%s\n", address), a.UI.Flush()); err != nil {
+	if err := cmp.Or(a.UI.Result(ServeJSON{URL: address, Repository: filepath.Dir(path)}, "%s\n", address), a.UI.Flush()); err != nil {
 		return err
 	}
 	a.UI.Note("changes are kept, and enter the history with aergo commit or aergo merge; Ctrl-C stops the server")

@@ -80,6 +80,8 @@ type Database struct {
 	Log *WriteLog
 	// LocksOf, unless nil, returns the server's row locks of a repository, for its other writers.
 	LocksOf func(repository string) plumbing.RowLocks
+	// CallerLocks takes the rows that the connection's procedures change, beside the locks that it has.
+	CallerLocks plumbing.RowLocks
 	// IsOwn is set if the user owns the repository. Such a user also sees uncommitted changes, the states
 	// before earlier operations, and remote branches.
 	IsOwn bool
@@ -200,9 +202,7 @@ func (t *Transaction) begin(ctx context.Context) (err error) {
 		t.branch = cmp.Or(db.Branch, db.checkout.Branch)
 	}
 	t.scope = ScopeOf(db.Repository, t.branch)
-	if db.LocksOf != nil && !db.IsOwn { // a daemon's other writers take the same locks
-		t.repo.Inside().SetRowLocks(db.LocksOf(db.Repository))
-	}
+	t.bindWriters()
 
 	t.hasPool = db.IsOwn && t.branch != "" && (db.IsPinned || db.IsSwitched() || t.branch == db.checkout.Branch)
 	if t.branch != "" { // the connection works there as if it were checked out
@@ -210,7 +210,7 @@ func (t *Transaction) begin(ctx context.Context) (err error) {
 			db.trail = sqledit.Trail{}
 		}
 		if db.parent != t.repo || db.handleBranch != t.branch {
-			db.handle, db.parent, db.handleBranch = onBranch(t.repo, t.branch), t.repo, t.branch
+			db.handle, db.parent, db.handleBranch = t.onBranch(t.repo), t.repo, t.branch
 		}
 		t.repo = db.handle
 	}

@@ -52,10 +52,15 @@ func operateOnCurrentBranch[T any](ctx context.Context, o operator, op func(r *r
 		var nothing T
 		return nothing, err
 	}
-	return operate(ctx, o, o.t.branch, func(r *repo.Repo) (T, error) { return op(onBranch(r, o.t.branch)) })
+	return operate(ctx, o, o.t.branch, func(r *repo.Repo) (T, error) { return op(o.t.onBranch(r)) })
 }
 
-func onBranch(r *repo.Repo, name ref.Name) *repo.Repo { return repo.Over(r.Inside().OnBranch(name)) }
+// onBranch returns a handle of r that works on the database's branch, and does not wait for the connection.
+func (t *Transaction) onBranch(r *repo.Repo) *repo.Repo {
+	in := r.Inside().OnBranch(t.branch)
+	in.Opts.CallerLocks = t.db.CallerLocks
+	return repo.Over(in)
+}
 
 func (o operator) Branches(ctx context.Context) ([]ref.Branch, ref.Name, error) {
 	all, _, err := o.t.repo.Branches(ctx)
@@ -196,5 +201,5 @@ func (o operator) Review(ctx context.Context, req proposal.Request) (proposal.Pr
 	if o.t.branch == "" {
 		return proposal.Proposal{}, o.t.MayWrite(ctx)
 	}
-	return operate(ctx, o, "", func(r *repo.Repo) (proposal.Proposal, error) { return onBranch(r, o.t.branch).Review(ctx, req) })
+	return operate(ctx, o, "", func(r *repo.Repo) (proposal.Proposal, error) { return o.t.onBranch(r).Review(ctx, req) })
 }

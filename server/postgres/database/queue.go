@@ -207,7 +207,7 @@ func (l *WriteLog) AwaitQueued(ctx context.Context, scope string, keys [][]byte)
 	var queued []*loggedCommit
 	l.mu.Lock()
 	l.anyWriter(scope, keys, func(c *loggedCommit) bool {
-		if c.isQueued {
+		if c.isQueued && c.end == 0 { // a finished commit must not fail a caller without patience
 			queued = append(queued, c)
 		}
 		return false

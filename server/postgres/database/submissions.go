@@ -13,6 +13,13 @@ import (
 // submissionWait limits the wait for a block of submissions. After that the commit's judge decides.
 const submissionWait = 10 * time.Second
 
+// bindWriters makes the other writers of a daemon's repository take the server's row locks.
+func (t *Transaction) bindWriters() {
+	if t.db.LocksOf != nil && !t.db.IsOwn {
+		t.repo.Inside().SetRowLocks(t.db.LocksOf(t.db.Repository))
+	}
+}
+
 // AwaitSubmissions is for a transaction that has just locked some rows. It reports whether writers that the
 // WriteLog does not know have changed any of them since its state. Newest then has their changes.
 func (t *Transaction) AwaitSubmissions(ctx context.Context, keys [][]byte) (isWritten bool, err error) {

@@ -153,6 +153,13 @@ func (l *WriteLog) finish(c *loggedCommit, isKept bool) {
 	close(c.done)
 }
 
+// AddCommand records that another process may have written rows, whose locks it still holds.
+func (l *WriteLog) AddCommand(scope string, keys [][]byte) {
+	c := l.newCommit(scope, nil)
+	l.add(c, keys)
+	l.finish(c, true)
+}
+
 // AddForeign records a batch that another server has passed on. Call it before a block can hold the batch.
 func (l *WriteLog) AddForeign(batch object.Hash) {
 	l.mu.Lock()
