@@ -101,7 +101,7 @@ type Options struct {
 	// DerivedPath is a folder on disk for data that can be recomputed, or empty for none. It is opened on
 	// first use.
 	DerivedPath string
-	// FindRowLocks, if not nil, makes changes respect the row locks of aergo sql --serve. Package local sets it.
+	// FindRowLocks, if not nil, finds the row locks of aergo sql --serve. Package local sets it.
 	FindRowLocks func(derivedPath string) plumbing.RowLocks
 	// OpenPath opens another repository on this machine, given the path of its folder or of its working
 	// folder. The caller closes the result. If OpenPath is nil, no local repository can be opened.

@@ -16,7 +16,7 @@ import (
 )
 
 // Commands run beside aergo sql --serve, and ask it for the locks of their rows through a socket. Each server
-// listens in the first free one of the numbered folders in rowLocksFolder. A connection carries a lockRequest,
+// listens in the first free one of the numbered folders in rowLocksFolder. A connection carries a request,
 // and the answer whether it is granted. The locks last until the command sends anything more, or dies.
 
 const rowLocksFolder = "locks" // in derivedFolder
@@ -108,8 +108,8 @@ func findRowLocks(derivedPath string) plumbing.RowLocks {
 	}
 }
 
-// requestLocks returns the connection that holds the locks. A server that does not answer holds up no command,
-// since its COMMITs check their rows anyway; the connection is then nil.
+// requestLocks returns the connection that holds the locks. It is nil if the server does not answer, which
+// stops no command: COMMITs check their rows anyway.
 func requestLocks(ctx context.Context, socket string, req lockRequest) (net.Conn, error) {
 	conn, err := connect(ctx, socket)
 	if err != nil {

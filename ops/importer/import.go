@@ -17,7 +17,6 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
-	"aergo/ops/spill"
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/keyguess"
@@ -40,14 +39,15 @@ func Run(ctx context.Context, r *plumbing.Repository, in io.Reader, req Request)
 	if err := r.CheckCanExecute(); err != nil {
 		return im.out, err
 	}
-	input := &input{rest: in, kept: spill.NewFile(r.Cipher())}
-	defer input.kept.Close()
+	var open func() io.Reader
 	err := r.Update(ctx, "import", func(c *plumbing.Change) (err error) {
-		if c.Repeatable = c.LocksPendingRows(); c.Repeatable {
-			im = &importer{req: req, repo: r, restyled: autoconvert.Tally{}}
-			if in, err = input.rewind(); err != nil {
+		if open == nil && c.LocksPendingRows() {
+			if open, err = makeRereadable(in, r.Cipher() != nil); err != nil {
 				return err
 			}
+		}
+		if open != nil {
+			c.Repeatable, in, im = true, open(), &importer{req: req, repo: r, restyled: autoconvert.Tally{}}
 		}
 		if im.req.Table, err = findTableID(ctx, r, req); err != nil {
 			return err

@@ -170,7 +170,8 @@ func (c *Change) listChangedRows(ctx context.Context, name ref.Name) (keys [][]b
 	errEnough := errors.New("enough rows")
 	rows := state.Span{From: []byte{byte(rowkey.KindRow)}, To: []byte{byte(rowkey.KindRow) + 1}}
 	err = state.DiffOnce(ctx, before, after, rows, func(key, _, _ []byte) error {
-		if keys = append(keys, bytes.Clone(key)); len(keys) == maxLockedRows {
+		keys = append(keys, bytes.Clone(key))
+		if len(keys) == maxLockedRows {
 			return errEnough
 		}
 		return nil

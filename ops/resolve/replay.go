@@ -40,8 +40,8 @@ type ReplayResult struct {
 func (v Service) Replay(ctx context.Context, req ReplayRequest) (ReplayResult, error) {
 	var out ReplayResult
 	err := v.update(ctx, "excluded replay", cmp.Or(req.Message, "Apply waiting changes"), func(d *decisionBuilder) error {
-		d.isDryRun = req.DryRun
-		out = ReplayResult{MergeResult: exchange.MergeResult{Target: d.branch.Name, Block: d.head.ID, Height: d.head.Height, DryRun: req.DryRun}}
+		d.isDryRun, out = req.DryRun, ReplayResult{}
+		out.MergeResult = exchange.MergeResult{Target: d.branch.Name, Block: d.head.ID, Height: d.head.Height, DryRun: req.DryRun}
 		items, err := d.selectExcluded(ctx, object.OrderReplay, req.Name)
 		if err != nil {
 			return err

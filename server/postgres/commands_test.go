@@ -23,7 +23,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// besideServer is a world whose repository takes the server's row locks through the socket, as a command does.
+// besideServer is a world whose repository takes the server's row locks through the socket, like a command.
 type besideServer struct {
 	*world
 	clone *repo.Repo
@@ -94,7 +94,8 @@ func wantOne(count uint64, err error) error {
 func importing(open func(csv string) io.Reader) func(*besideServer) func() error {
 	return func(w *besideServer) func() error {
 		return func() error {
-			done, err := w.repo.Import(w.t.Context(), open("id,balance\n1,11\n2,5.50\n"), repo.ImportRequest{Table: "accounts", Format: "csv"})
+			in := open("id,balance\n1,11\n2,5.50\n")
+			done, err := w.repo.Import(w.t.Context(), in, repo.ImportRequest{Table: "accounts", Format: "csv"})
 			return wantOne(done.Unchanged, wantOne(done.Changed, err))
 		}
 	}
@@ -184,20 +185,20 @@ func TestCommandsWaitForARowLock(t *testing.T) {
 			t.Parallel()
 			w := newBesideServer(t)
 			write, c := prepare(w), w.connect("shop")
-			c.check(lockAda, "[1]")
+			c.check(lockAda, "BEGIN; 1")
 			head, pending := repotest.Head(t, w.repo), w.pending()
 			if err := write(); !errors.Is(err, lock.ErrBusy) || repotest.Head(t, w.repo) != head || w.pending() != pending {
 				t.Fatalf("a command that gives up: %v", err)
 			}
 
 			w.onWait = func() {
-				c.check("UPDATE accounts SET owner = 'Eve' WHERE id = 1; COMMIT", "COMMIT")
+				c.check("UPDATE accounts SET owner = 'Eve' WHERE id = 1; COMMIT", "UPDATE 1; COMMIT")
 				if name != "restore" { // HEAD is now another commit than the user has meant
 					w.commit()
 				}
 			}
 			must.Do(t, write())
-			c.check("SELECT owner, balance::int FROM accounts WHERE id = 1 FOR UPDATE NOWAIT", "[Eve 11]")
+			c.check("SELECT owner, balance::int FROM accounts WHERE id = 1 FOR UPDATE NOWAIT", "Eve|11")
 			repotest.Verify(t, w.repo)
 		})
 	}
@@ -209,7 +210,7 @@ func TestCommandsThatCannotRunAgainFailAtOnce(t *testing.T) {
 	repotest.Script(t, w.repo, addToAda)
 	w.commit()
 	c := w.connect("shop")
-	c.check(lockAda, "[1]")
+	c.check(lockAda, "BEGIN; 1")
 	w.onWait = func() { t.Fatal("a command has waited") }
 
 	if _, err := w.repo.Reset(t.Context(), repo.ResetRequest{To: "HEAD~1", Hard: true, Force: true}); !errors.Is(err, lock.ErrBusy) {
@@ -218,7 +219,7 @@ func TestCommandsThatCannotRunAgainFailAtOnce(t *testing.T) {
 	if _, err := w.execute(addToAda+" RETURNING id", func(repo.QueryRow) error { return nil }); !errors.Is(err, lock.ErrBusy) {
 		t.Errorf("a script that has returned rows: %v", err)
 	}
-	c.check("COMMIT; SELECT balance::int FROM accounts WHERE id = 1", "[11]")
+	c.check("COMMIT; SELECT balance::int FROM accounts WHERE id = 1", "COMMIT; 11")
 }
 
 func TestRestoreSparesWhatAClientCommitsDuringItsWait(t *testing.T) {
@@ -226,12 +227,12 @@ func TestRestoreSparesWhatAClientCommitsDuringItsWait(t *testing.T) {
 	w := newBesideServer(t)
 	repotest.Script(t, w.repo, addToAda)
 	c := w.connect("shop")
-	c.check(lockAda, "[1]")
-	w.onWait = func() { c.check(addToAda+"; COMMIT", "COMMIT") }
+	c.check(lockAda, "BEGIN; 1")
+	w.onWait = func() { c.check(addToAda+"; COMMIT", "UPDATE 1; COMMIT") }
 	if _, err := w.repo.Restore(t.Context(), repo.RestoreRequest{}); !errors.Is(err, plumbing.ErrAcknowledged) {
 		t.Errorf("restore: %v", err)
 	}
-	c.check("SELECT balance::int FROM accounts WHERE id = 1", "[12]")
+	c.check("SELECT balance::int FROM accounts WHERE id = 1", "12")
 }
 
 func TestCommandsPassTheLocksOfOtherRows(t *testing.T) {
@@ -239,10 +240,10 @@ func TestCommandsPassTheLocksOfOtherRows(t *testing.T) {
 	w := newBesideServer(t)
 	repotest.Script(t, w.repo, addToAda)
 	c := w.connect("shop")
-	c.check(lockAda, "[1]")
+	c.check(lockAda, "BEGIN; 1")
 	repotest.Script(t, w.repo, "UPDATE accounts SET balance = 6 WHERE id = 2")
 	w.commit() // clients see the same rows before and after it
-	c.check(addToAda+"; COMMIT; SELECT sum(balance)::int FROM accounts", "[18]")
+	c.check(addToAda+"; COMMIT; SELECT sum(balance)::int FROM accounts", "UPDATE 1; COMMIT; 18")
 }
 
 // A lock of a row whose last commit has ended is free, even for a command that cannot wait.
@@ -254,16 +255,16 @@ func TestCommandsPassFinishedCommits(t *testing.T) {
 		c.check(addToAda, "UPDATE 1")
 		must.Do(t, onlyError(w.execute(addToAda+" RETURNING id", func(repo.QueryRow) error { return nil })))
 	}
-	c.check("SELECT balance::int FROM accounts WHERE id = 1", "[50]")
+	c.check("SELECT balance::int FROM accounts WHERE id = 1", "50")
 }
 
 func TestAClientThatLocksARowAfterACommandSeesItsChange(t *testing.T) {
 	t.Parallel()
 	w := newBesideServer(t)
 	c := w.connect("shop")
-	c.check("BEGIN; UPDATE accounts SET balance = 6 WHERE id = 2", "UPDATE 1")
+	c.check("BEGIN; UPDATE accounts SET balance = 6 WHERE id = 2", "BEGIN; UPDATE 1")
 	repotest.Script(t, w.repo, addToAda)
-	c.check("SELECT balance::int FROM accounts WHERE id = 1 FOR UPDATE", "[11]", "COMMIT", "COMMIT")
+	c.check("SELECT balance::int FROM accounts WHERE id = 1 FOR UPDATE", "11", "COMMIT", "COMMIT")
 }
 
 func TestProceduresDoNotWaitForTheirCaller(t *testing.T) {
@@ -271,7 +272,9 @@ func TestProceduresDoNotWaitForTheirCaller(t *testing.T) {
 	w := newBesideServer(t)
 	w.commitOnGift(addToAda)
 	c := w.connect("shop")
-	c.run("BEGIN", "SELECT id FROM accounts WHERE id = 1 FOR UPDATE", "SELECT aergo_merge('gift')")
-	c.run(addToAda, "SELECT aergo_commit('More')", "COMMIT")
-	c.check("SELECT balance::int FROM accounts WHERE id = 1 FOR UPDATE NOWAIT", "[12]")
+	c.check(lockAda, "BEGIN; 1", addToAda, "UPDATE 1")
+	c.run("SELECT aergo_commit('One more')", "SELECT aergo_merge('gift')") // the transaction keeps its lock
+	w.connect("shop").check("SELECT id FROM accounts WHERE id = 1 FOR UPDATE NOWAIT", "55P03")
+	c.run("COMMIT")
+	w.connect("shop").check("SELECT balance::int FROM accounts WHERE id = 1 FOR UPDATE NOWAIT", "12")
 }
