@@ -272,7 +272,7 @@ func TestProceduresDoNotWaitForTheirCaller(t *testing.T) {
 	w := newBesideServer(t)
 	w.commitOnGift(addToAda)
 	c := w.connect("shop")
-	c.check(lockAda, "BEGIN; 1", addToAda, "UPDATE 1")
+	c.run("BEGIN ISOLATION LEVEL REPEATABLE READ", "SELECT id FROM accounts WHERE id = 1 FOR UPDATE", addToAda)
 	c.run("SELECT aergo_commit('One more')", "SELECT aergo_merge('gift')") // the transaction keeps its lock
 	w.connect("shop").check("SELECT id FROM accounts WHERE id = 1 FOR UPDATE NOWAIT", "55P03")
 	c.run("COMMIT")
