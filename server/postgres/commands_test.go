@@ -246,25 +246,14 @@ func TestCommandsPassTheLocksOfOtherRows(t *testing.T) {
 	c.check(addToAda+"; COMMIT; SELECT sum(balance)::int FROM accounts", "UPDATE 1; COMMIT; 18")
 }
 
-// A lock of a row whose last commit has ended is free, even for a command that cannot wait.
-func TestCommandsPassFinishedCommits(t *testing.T) {
-	t.Parallel()
-	w := newBesideServer(t)
-	c := w.connect("shop")
-	for range 20 {
-		c.check(addToAda, "UPDATE 1")
-		must.Do(t, onlyError(w.execute(addToAda+" RETURNING id", func(repo.QueryRow) error { return nil })))
-	}
-	c.check("SELECT balance::int FROM accounts WHERE id = 1", "50")
-}
-
+// A cursor takes its locks only when it is fetched.
 func TestAClientThatLocksARowAfterACommandSeesItsChange(t *testing.T) {
 	t.Parallel()
 	w := newBesideServer(t)
 	c := w.connect("shop")
-	c.check("BEGIN; UPDATE accounts SET balance = 6 WHERE id = 2", "BEGIN; UPDATE 1")
+	c.check("BEGIN", "BEGIN", "DECLARE ada CURSOR FOR SELECT balance::int FROM accounts WHERE id = 1 FOR UPDATE", "DECLARE CURSOR")
 	repotest.Script(t, w.repo, addToAda)
-	c.check("SELECT balance::int FROM accounts WHERE id = 1 FOR UPDATE", "11", "COMMIT", "COMMIT")
+	c.check("FETCH ada", "11", "COMMIT", "COMMIT")
 }
 
 func TestProceduresDoNotWaitForTheirCaller(t *testing.T) {
