@@ -46,7 +46,7 @@ func (cat *Catalog) findTableArgument(name string, revisions ...string) (string,
 }
 
 func (cat *Catalog) diffRows(arguments []string, yield Yield) error {
-	from, to := arguments[1], cat.source.Revision(arguments[2])
+	from, to := cat.source.Revision(arguments[1]), cat.source.Revision(arguments[2])
 	if start, end, ok := cutRange(from); ok {
 		if arguments[2] != "" {
 			return dialect.ErrorAt("", 0, "write aergo_diff('TABLE', 'FROM..TO')", "aergo_diff takes a range or two revisions, not both")

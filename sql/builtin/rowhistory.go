@@ -116,7 +116,7 @@ func diffEnds(first, second, at string) (from, to string, err error) {
 	from, to, isRange := cutRange(first)
 	switch {
 	case !isRange:
-		return cmp.Or(first, "HEAD"), cmp.Or(second, at), nil
+		return cmp.Or(first, at, "HEAD"), cmp.Or(second, at), nil
 	case second != "":
 		return "", "", dialect.ErrorAt("", 0, "leave out the second argument", "a diff takes a range or two revisions, not both")
 	}
