@@ -40,7 +40,7 @@ var (
 	errEqual      = errors.New("another change has led to the same number, and only a merge asks whether both count")
 )
 
-// FindPickFault returns the transactions that edit another row than their author saw, or else those that
+// FindPickFault returns the transactions that miss the row that their author saw, or else those that
 // change a number differently than a merge would. It returns nil if there are none.
 func FindPickFault(ctx context.Context, l *branch.Ledger, p lineage.Pick, policy hold.Policy) (*PickFault, error) {
 	found, err := p.FindMisdirected(ctx, l)
@@ -49,6 +49,12 @@ func FindPickFault(ctx context.Context, l *branch.Ledger, p lineage.Pick, policy
 	}
 	if len(found) > 0 {
 		return &PickFault{found, lineage.ErrOtherRow}, nil
+	}
+	if found, err = p.FindMissedDeletions(ctx, l); err != nil {
+		return nil, err
+	}
+	if len(found) > 0 {
+		return &PickFault{found, lineage.ErrMoved}, nil
 	}
 	found, err = hold.FindMiscounted(ctx, l, p)
 	if err != nil {

@@ -165,6 +165,9 @@ func (u *reverter) revertAll(applied []branch.TxTrace, w store.Writer, skipChang
 	}
 
 	switch isEmpty := u.pending.Count() == 0 || hasRows && u.pending.Count() == u.savedCount; {
+	case len(applied) == 0 && isEmpty:
+		return nil, hint.With(fmt.Errorf("revert: %w: it has changed nothing on this branch", plumbing.ErrNothing),
+			"if its changes wait, aergo conflicts lists them, and aergo resolve can discard them")
 	case allLookUndone && isEmpty:
 		return nil, fmt.Errorf("revert: %w: its changes have already been undone, or offset by later ones", plumbing.ErrNothing)
 	case isEmpty:
@@ -340,7 +343,10 @@ func (u *reverter) invertEffect(inv *inverse, t *branch.TxTrace, i int) error {
 	case inv.isOfContract || kind == rowkey.KindRow && (hasNumber(before) || hasNumber(after)):
 		inv.addCoincidence(name, tuple, "")
 	}
-	return nil
+	if kind != rowkey.KindRow || current != nil {
+		return nil
+	}
+	return u.checkNotRekeyed(t, name, tuple)
 }
 
 func hasNumber(row []byte) bool {

@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/merge/lineage"
+	"aergo/ops/plumbing"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/execution"
@@ -38,4 +40,20 @@ func (u *reverter) revertWithKey(applied []branch.TxTrace, refusal error) error 
 		return err
 	}
 	return refusal
+}
+
+// checkNotRekeyed refuses to take a row of t for deleted, if its table has got another key since.
+func (u *reverter) checkNotRekeyed(t *branch.TxTrace, tableID string, tuple []byte) error {
+	seen, err := u.ledger.Block(u.ctx, t.Batch.Mark.Block)
+	if err != nil {
+		return plumbing.IgnoreLacking(err)
+	}
+	isRekeyed, err := lineage.HasOtherKey(u.ctx, u.ledger.State(seen), u.head, tableID)
+	if err != nil {
+		return plumbing.IgnoreLacking(err)
+	}
+	if isRekeyed {
+		return newChangedError(tableID, tuple, "")
+	}
+	return nil
 }
