@@ -21,8 +21,8 @@ type Source struct {
 	// for reading history. Each may be nil.
 	State, Block Resolver
 
-	Branch         ref.Name // the current branch; empty for the one that is checked out
-	HidesOtherWork bool     // the caller may not see the uncommitted changes of other branches
+	Branch         *ref.Name // the current branch, which may be none; nil for the one that is checked out
+	HidesOtherWork bool      // the caller may not see the uncommitted changes of other branches
 }
 
 // Resolver maps a revision that a query names to the revision that is actually read. It returns an error if
@@ -120,7 +120,7 @@ func (s Source) branches(ctx context.Context) (all []ref.Branch, current ref.Nam
 		return s.Scope.Branches, s.Scope.Current, nil
 	}
 	all, current, err = refedit.Branches(ctx, s.Repo)
-	return all, cmp.Or(s.Branch, current), err
+	return all, *cmp.Or(s.Branch, &current), err
 }
 
 func (s Source) tags(ctx context.Context) ([]ref.Tag, error) {

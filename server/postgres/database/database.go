@@ -230,7 +230,7 @@ func (t *Transaction) begin(ctx context.Context) (err error) {
 	if db.Spills {
 		t.spill = spill.NewFile(t.repo.Inside().Cipher())
 	}
-	source := builtin.Source{Repo: t.repo.Inside(), State: at.state, Block: at.resolve, Branch: t.branch, HidesOtherWork: !db.IsOwn}
+	source := builtin.Source{Repo: t.repo.Inside(), State: at.state, Block: at.resolve, Branch: &t.branch, HidesOtherWork: !db.IsOwn}
 	t.Transaction, err = sqledit.Begin(ctx, sqledit.Options{
 		Repo: t.repo.Inside(), Base: now.Base, Source: source,
 		MayWrite: t.MayWrite, MemoryBytes: db.MemoryBytes, WriteBytes: db.WriteBytes, Reserve: db.Reserve,
