@@ -40,7 +40,7 @@ func optionGroups() map[string][]optionGroup {
 			{"Workers:", "workers worker-secret worker-*"},
 		},
 		"export": {{"Values that the format would change:", "for-spreadsheet as-is as-text lossy"}},
-		"import": {{"Reading the file:", "format sheet header-row last-row delimiter encoding dates decimal null trim type"}},
+		"import": {{"Reading the file:", "format sheet header-row last-row delimiter encoding dates decimal null trim type hidden"}},
 		"invite": {
 			{"Asking and answering:", "request accept same-person withdraw"},
 			{"On the host itself:", "root config repository admin"},
