@@ -215,7 +215,7 @@ func TestQueriesReportSkippedValues(t *testing.T) {
 			t.Errorf("%s answers %s, want %s", path, body, want)
 		}
 	}
-	for format, want := range map[string]string{"csv": "x\n6\n\n", "jsonl": "{\"x\":6}\n{\"x\":null}\n"} {
+	for format, want := range map[string]string{"csv": "x\n6\n\"\"\n", "jsonl": "{\"x\":6}\n{\"x\":null}\n"} {
 		out := tryGet(t, g, "ada", queryURL("odd", "SELECT n + 1 AS x FROM t", "")+"&format="+format)
 		if count := out.Header().Get("Aergo-Left-Out"); count != "1" || out.Body.String() != want {
 			t.Errorf("%s leaves out %q and answers %q, want 1 and %q", format, count, out.Body, want)

@@ -161,7 +161,7 @@ func TestDiffTellsRevisionsFromATable(t *testing.T) {
 
 	d := &tablesAPI{}
 	m := tablesTerminal(t, d)
-	m.Prints("TABLE     ADDED  REMOVED  CHANGED\naccounts      1        0        0\n", "diff v1 v2 --stat")
+	m.Prints("TABLE     ADDED  REMOVED  CHANGED  COLUMNS\naccounts      1        0        0\n", "diff v1 v2 --stat")
 	m.Ends(problem.ExitNo, "accounts", "diff v1 v2 --stat --exit-code -t accounts")
 	if d.diffed != "v1|v2|accounts" {
 		t.Errorf("compared %q", d.diffed)
