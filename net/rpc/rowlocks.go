@@ -60,7 +60,7 @@ func acceptWriters(ctx context.Context, l net.Listener, locks plumbing.RowLocks)
 }
 
 func grantLocks(ctx context.Context, conn net.Conn, locks plumbing.RowLocks) {
-	defer conn.Close()
+	defer func() { _ = conn.Close() }()
 	var req lockRequest
 	from := json.NewDecoder(conn)
 	if from.Decode(&req) != nil {
@@ -134,7 +134,7 @@ func requestLocks(ctx context.Context, socket string, req lockRequest) (net.Conn
 
 // releaseLocks waits for the server, so that a client that comes after the command finds the rows free.
 func releaseLocks(conn net.Conn) {
-	defer conn.Close() // which releases them too, if a step fails
+	defer func() { _ = conn.Close() }() // which releases them too, if a step fails
 	_ = conn.SetDeadline(time.Now().Add(connectTimeout))
 	_ = json.NewEncoder(conn).Encode(true)
 	_, _ = io.Copy(io.Discard, conn)

@@ -73,85 +73,90 @@ func (u *reverter) checkMigrations(ctx context.Context, r *plumbing.Repository, 
 // revert skips transactions only if kept is not nil.
 func revert(ctx context.Context, r *plumbing.Repository, name, message string, kept keptTables) (out RevertResult, err error) {
 	var named []object.Selection // selected once, since HEAD may be a client's commit at another attempt
-	err = r.Update(ctx, "revert", func(c *plumbing.Change) error {
-		c.Repeatable = true
-		b, head, err := edit.OnCommittedBranch(ctx, c)
-		if err != nil {
-			return err
-		}
-		l, w := c.Ledger, c.Writer
-		if named == nil {
-			if named, err = explain.Select(ctx, r, l, name); err != nil {
-				return err
-			}
-		}
-		items, err := edit.WithGroup(ctx, l, slices.Clone(named))
-		if err != nil {
-			return err
-		}
-		if message == "" {
-			if message, err = revertMessage(ctx, r, l, name, items[0].Batch); err != nil {
-				return err
-			}
-		}
-		replaced, err := findReplaced(ctx, r, l, head, items)
-		if err != nil {
-			return err
-		}
-		if len(replaced) > 0 && kept == nil {
-			return replaced[0].refusal(name)
-		}
-
-		u, applied, err := newReverter(ctx, l, head, items)
-		if err != nil {
-			return err
-		}
-		if err := u.checkMigrations(ctx, r, applied, name); err != nil {
-			return err
-		}
-		var block branch.Block
-		var batch branch.Batch
-		commit := func(drops map[string]*drop) (err error) {
-			if err := u.begin(head, applied, kept, drops); err != nil {
-				return err
-			}
-			if out.Kept, err = u.revertWhole(applied, w, kept != nil); err != nil {
-				return err
-			}
-			on := edit.Current{Branch: b, Head: head, Pending: u.pending}
-			block, batch, err = edit.CommitPending(ctx, c, on, edit.CommitRequest{Message: message})
-			return err
-		}
-
-		// The plain inverse shows whether the revert is whole, and which definitions it removes. See [drop].
-		drops, err := findDropped(ctx, l, head, applied)
-		if err != nil {
-			return err
-		}
-		if err := commit(drops); err != nil {
-			return adviseOnMigration(err, applied)
-		}
-		if err := u.reviewSchemas(edit.WithWriter(l, w), head, block, name); err != nil {
-			return adviseOnMigration(err, applied)
-		}
-		removes, err := addRemoved(ctx, edit.WithWriter(l, w), head, block, drops)
-		if err == nil && removes {
-			err = commit(drops)
-		}
-		if err != nil {
-			return err
-		}
-		for _, x := range replaced {
-			out.Kept = append(out.Kept, x.skipped())
-		}
-		out.CommitResult = edit.CommittedAs(b.Name, block, batch)
-		out.CommitResult.Transactions = plumbing.CountChanges(ctx, branch.Chain{Objects: w}, batch)(0, batch.Count)
-		if block, err = edit.EnforceOnHead(ctx, c, b, block, c.Repo.Sealer); err != nil {
-			return err
-		}
-		return edit.Advance(ctx, c, b, block.ID)
-	})
+	err = r.Update(ctx, "revert", func(c *plumbing.Change) error { return out.prepare(ctx, c, &named, name, message, kept) })
 	return out, err
+}
+
+// prepare adds one attempt at a revert to c, and describes it in out.
+func (out *RevertResult) prepare(
+	ctx context.Context, c *plumbing.Change, named *[]object.Selection, name, message string, kept keptTables,
+) error {
+	c.Repeatable = true
+	b, head, err := edit.OnCommittedBranch(ctx, c)
+	if err != nil {
+		return err
+	}
+	r, l, w := c.Repo, c.Ledger, c.Writer
+	if *named == nil {
+		if *named, err = explain.Select(ctx, r, l, name); err != nil {
+			return err
+		}
+	}
+	items, err := edit.WithGroup(ctx, l, slices.Clone(*named))
+	if err != nil {
+		return err
+	}
+	if message == "" {
+		if message, err = revertMessage(ctx, r, l, name, items[0].Batch); err != nil {
+			return err
+		}
+	}
+	replaced, err := findReplaced(ctx, r, l, head, items)
+	if err != nil {
+		return err
+	}
+	if len(replaced) > 0 && kept == nil {
+		return replaced[0].refusal(name)
+	}
+
+	u, applied, err := newReverter(ctx, l, head, items)
+	if err != nil {
+		return err
+	}
+	if err := u.checkMigrations(ctx, r, applied, name); err != nil {
+		return err
+	}
+	var block branch.Block
+	var batch branch.Batch
+	commit := func(drops map[string]*drop) (err error) {
+		if err := u.begin(head, applied, kept, drops); err != nil {
+			return err
+		}
+		if out.Kept, err = u.revertWhole(applied, w, kept != nil); err != nil {
+			return err
+		}
+		on := edit.Current{Branch: b, Head: head, Pending: u.pending}
+		block, batch, err = edit.CommitPending(ctx, c, on, edit.CommitRequest{Message: message})
+		return err
+	}
+
+	// The plain inverse shows whether the revert is whole, and which definitions it removes. See [drop].
+	drops, err := findDropped(ctx, l, head, applied)
+	if err != nil {
+		return err
+	}
+	if err := commit(drops); err != nil {
+		return adviseOnMigration(err, applied)
+	}
+	if err := u.reviewSchemas(edit.WithWriter(l, w), head, block, name); err != nil {
+		return adviseOnMigration(err, applied)
+	}
+	removes, err := addRemoved(ctx, edit.WithWriter(l, w), head, block, drops)
+	if err == nil && removes {
+		err = commit(drops)
+	}
+	if err != nil {
+		return err
+	}
+	for _, x := range replaced {
+		out.Kept = append(out.Kept, x.skipped())
+	}
+	out.CommitResult = edit.CommittedAs(b.Name, block, batch)
+	out.CommitResult.Transactions = plumbing.CountChanges(ctx, branch.Chain{Objects: w}, batch)(0, batch.Count)
+	if block, err = edit.EnforceOnHead(ctx, c, b, block, c.Repo.Sealer); err != nil {
+		return err
+	}
+	return edit.Advance(ctx, c, b, block.ID)
 }
 
 func newSkippedTx(t *branch.TxTrace, why error) SkippedTx {

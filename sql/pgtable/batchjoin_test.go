@@ -108,7 +108,8 @@ func answer(t *testing.T, r *repo.Repo, sql string) (rows []string, leftOut int)
 func isBatchJoin(t *testing.T, r *repo.Repo, sql string) bool {
 	tree, err := pgparse.Parse(sql)
 	must.Do(t, err)
-	db := pgtable.Open(t.Context(), &sqledit.Workspace{Source: builtin.Source{Repo: r.Inside()}, MemoryBytes: 64 << 20}, pgtable.Options{Env: &pgtype.Env{}})
+	w := &sqledit.Workspace{Source: builtin.Source{Repo: r.Inside()}, MemoryBytes: 64 << 20}
+	db := pgtable.Open(t.Context(), w, pgtable.Options{Env: &pgtype.Env{}})
 	defer db.Close()
 	plan, err := db.Compile(tree, nil)
 	must.Do(t, err)

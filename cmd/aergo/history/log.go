@@ -152,11 +152,7 @@ func (a Commands) log(ctx context.Context, args []string, o logOptions) error {
 			return err
 		}
 		if (o.graph || o.excluded) && (o.hasFilters() || o.search.Without != "") {
-			option := "--excluded"
-			if o.graph {
-				option = "--graph"
-			}
-			return cli.Usagef("leave out "+option, "log: %s cannot be combined with a range or a filter", option)
+			return cli.Usagef("leave out one of them", "log: --graph and --excluded cannot be combined with a range or a filter")
 		}
 		if (o.decorate || o.pretty.usesLabels()) && !a.UI.JSON {
 			var err error

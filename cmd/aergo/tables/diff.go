@@ -239,9 +239,9 @@ func (a Commands) DiffStat(
 	right := func(title string, style ui.Style) ui.Column {
 		return ui.Column{Title: title, Right: true, Style: style}
 	}
-	columns := []ui.Column{{Title: "TABLE"}, right("ADDED", ui.Green), right("REMOVED", ui.Red), right("CHANGED", ui.Yellow), {Title: "COLUMNS"}}
+	heads := []ui.Column{{Title: "TABLE"}, right("ADDED", ui.Green), right("REMOVED", ui.Red), right("CHANGED", ui.Yellow), {Title: "COLUMNS"}}
 	if m := a.UI.Markdown; m != nil {
-		m.Begin("", columns...)
+		m.Begin("", heads...)
 		for _, c := range counts {
 			m.Row(cli.TableTitle(c.Table), cli.Number(c.Added), cli.Number(c.Removed), cli.Number(c.Changed), ColumnsChanged(c))
 		}
@@ -254,7 +254,7 @@ func (a Commands) DiffStat(
 		}
 		return len(counts) > 0, nil
 	}
-	t := a.UI.Table(columns...)
+	t := a.UI.Table(heads...)
 	for _, c := range counts {
 		t.Item(c, cli.TableTitle(c.Table), cli.Number(c.Added), cli.Number(c.Removed), cli.Number(c.Changed), ColumnsChanged(c))
 	}
