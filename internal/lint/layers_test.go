@@ -37,6 +37,7 @@ var importers = map[string][]string{
 	"github.com/tetratelabs/wazero":   {"internal/test"},
 	"github.com/ethereum/go-ethereum": {"cmd/aergo-evm"},
 	"google.golang.org/grpc":          {"cmd/aergo-fabric"},
+	"github.com/hyperledger/":         {"cmd/aergo-fabric"},
 	"github.com/syndtr/goleveldb":     {"repo/store/derived"},
 	"github.com/spf13/cobra":          {"cmd"},
 }

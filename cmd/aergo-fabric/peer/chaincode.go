@@ -7,11 +7,10 @@ import (
 	"sync"
 	"time"
 
+	pb "github.com/hyperledger/fabric-protos-go-apiv2/peer"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/status"
-
-	"aergo/cmd/aergo-fabric/wire"
 )
 
 // maxRunTime bounds one run of chaincode, as Fabric does by default.
@@ -30,30 +29,31 @@ type chaincode struct {
 
 // invoke runs the chaincode for prop, a Fabric transaction proposal. sim answers the requests that the
 // chaincode makes meanwhile. It returns the chaincode's final message.
-func (c *chaincode) invoke(ctx context.Context, prop *proposal, sim *simulation) (wire.Message, error) {
+func (c *chaincode) invoke(ctx context.Context, prop *proposal, sim *simulation) (*pb.ChaincodeMessage, error) {
 	ctx, cancel := context.WithTimeout(ctx, maxRunTime)
 	defer cancel()
 	s, err := c.start(ctx)
 	if err != nil {
-		return wire.Message{}, c.unavailable(err)
+		return nil, c.unavailable(err)
 	}
 
-	id := prop.header.Channel.TxID
-	r := &run{messages: make(chan wire.Message), abandoned: ctx.Done()}
+	id := prop.id
+	r := &run{messages: make(chan *pb.ChaincodeMessage), abandoned: ctx.Done()}
 	if _, isRunning := s.running.LoadOrStore(id, r); isRunning {
-		return wire.Message{}, status.Errorf(codes.AlreadyExists, "transaction %s is already running", id)
+		return nil, status.Errorf(codes.AlreadyExists, "transaction %s is already running", id)
 	}
-	s.trace("invoke %.8s %.80q", id, prop.input.Args[0])
-	go s.send(wire.Message{
-		Type: wire.Invoke, TxID: id, Channel: prop.header.Channel.Channel, Payload: wire.Marshal(prop.input), Proposal: &prop.signed,
+	s.trace("invoke %.8s %.80q", id, prop.args[0])
+	go s.send(&pb.ChaincodeMessage{
+		Type: pb.ChaincodeMessage_TRANSACTION, Txid: id, ChannelId: prop.channel, Proposal: prop.signed,
+		Payload: encode(&pb.ChaincodeInput{Args: prop.args}),
 	})
 
 	for {
 		select {
 		case <-ctx.Done():
-			return wire.Message{}, status.Errorf(status.FromContextError(ctx.Err()).Code(), "chaincode %s has not answered in time", c.name)
+			return nil, status.Errorf(status.FromContextError(ctx.Err()).Code(), "chaincode %s has not answered in time", c.name)
 		case <-s.ctx.Done():
-			return wire.Message{}, c.unavailable(context.Cause(s.ctx))
+			return nil, c.unavailable(context.Cause(s.ctx))
 		case m := <-r.messages:
 			if isLast(m) {
 				return m, nil

@@ -10,7 +10,10 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"aergo/cmd/aergo-fabric/wire"
+	"github.com/hyperledger/fabric-protos-go-apiv2/common"
+	"github.com/hyperledger/fabric-protos-go-apiv2/ledger/queryresult"
+	"github.com/hyperledger/fabric-protos-go-apiv2/msp"
+	pb "github.com/hyperledger/fabric-protos-go-apiv2/peer"
 )
 
 // This file is the test chaincode in Go, and testdata/node/chaincode.js is the same chaincode on Fabric's own
@@ -36,48 +39,50 @@ func (s *stub) invoke(args [][]byte) (string, error) {
 func (s *stub) execute(command string, args []string) (string, error) {
 	switch command {
 	case "get":
-		return s.request(wire.GetState, wire.KeyRequest{Key: args[0]})
+		return s.request(pb.ChaincodeMessage_GET_STATE, &pb.GetState{Key: args[0]})
 	case "getMany":
 		values, err := s.getMultiple(args)
 		return strings.Join(values, ","), err
 	case "batch":
-		s.isBatching = s.peer.HasWriteBatch
+		s.isBatching = s.peer.UseWriteBatch
 		return "", nil
 	case "put":
-		return "", s.write(wire.Write{Type: wire.PutState, Key: args[0], Value: []byte(args[1])})
+		return "", s.write(&pb.WriteRecord{Type: pb.WriteRecord_PUT_STATE, Key: args[0], Value: []byte(args[1])})
 	case "putHex":
 		data, _ := hex.DecodeString(args[1])
 		return s.execute("put", []string{args[0], string(data)})
 	case "delete":
-		return "", s.write(wire.Write{Type: wire.DeleteState, Key: args[0]})
+		return "", s.write(&pb.WriteRecord{Type: pb.WriteRecord_DEL_STATE, Key: args[0]})
 	case "index":
 		return s.execute("put", []string{compositeKey(args), "x"})
 	case "range":
-		rows, _, err := s.list(wire.GetRange, wire.RangeRequest{Start: max(args[0], "\x01"), Stop: args[1]}, formatRow)
+		request := &pb.GetStateByRange{StartKey: max(args[0], "\x01"), EndKey: args[1]}
+		rows, _, err := s.list(pb.ChaincodeMessage_GET_STATE_BY_RANGE, request, formatRow)
 		return rows, err
 	case "lookup":
 		prefix := compositeKey(args)
-		rows, _, err := s.list(wire.GetRange, wire.RangeRequest{Start: prefix, Stop: prefix + string(utf8.MaxRune)}, formatRow)
+		request := &pb.GetStateByRange{StartKey: prefix, EndKey: prefix + string(utf8.MaxRune)}
+		rows, _, err := s.list(pb.ChaincodeMessage_GET_STATE_BY_RANGE, request, formatRow)
 		return rows, err
 	case "page":
 		size, _ := strconv.Atoi(args[0])
-		request := wire.RangeRequest{Start: "\x01", Page: wire.Page{Size: int32(size), Bookmark: args[1]}}
-		rows, page, err := s.list(wire.GetRange, request, formatRow)
+		request := &pb.GetStateByRange{StartKey: "\x01", Metadata: encode(&pb.QueryMetadata{PageSize: int32(size), Bookmark: args[1]})}
+		rows, page, err := s.list(pb.ChaincodeMessage_GET_STATE_BY_RANGE, request, formatRow)
 		if err != nil {
 			return "", err
 		}
-		return fmt.Sprintf("%s (%d, next %s)", rows, page.Size, page.Bookmark), nil
+		return fmt.Sprintf("%s (%d, next %s)", rows, page.FetchedRecordsCount, page.Bookmark), nil
 	case "query":
-		rows, _, err := s.list(wire.GetQueryResult, wire.QueryRequest{Query: args[0]}, formatRow)
+		rows, _, err := s.list(pb.ChaincodeMessage_GET_QUERY_RESULT, &pb.GetQueryResult{Query: args[0]}, formatRow)
 		return rows, err
 	case "queryPages":
 		size, _ := strconv.Atoi(args[1])
 		return s.queryPages(args[0], int32(size))
 	case "history":
-		changes, _, err := s.list(wire.GetHistory, wire.KeyRequest{Key: args[0]}, formatChange)
+		changes, _, err := s.list(pb.ChaincodeMessage_GET_HISTORY_FOR_KEY, &pb.GetHistoryForKey{Key: args[0]}, formatChange)
 		return changes, err
 	case "event":
-		s.event = &wire.Event{Name: args[0], Payload: []byte(args[1])}
+		s.event = &pb.ChaincodeEvent{EventName: args[0], Payload: []byte(args[1])}
 		return "", nil
 	case "call":
 		return s.call(args[0], args[1:])
@@ -89,8 +94,8 @@ func (s *stub) execute(command string, args []string) (string, error) {
 func (s *stub) executeProbe(command string, args []string) (string, error) {
 	switch command {
 	case "creator":
-		proposal := parse[wire.Proposal](s.invocation.Proposal.Message)
-		return parse[wire.Identity](proposal.Header.Signature.Creator).MSP, nil
+		h := parse[common.Header](parse[pb.Proposal](s.invocation.Proposal.ProposalBytes).Header)
+		return parse[msp.SerializedIdentity](parse[common.SignatureHeader](h.SignatureHeader).Creator).Mspid, nil
 	case "service":
 		return s.service, nil
 	case "sign":
@@ -106,47 +111,47 @@ func (s *stub) executeProbe(command string, args []string) (string, error) {
 	case "exit":
 		os.Exit(1)
 	case "queryPrivate":
-		rows, _, err := s.list(wire.GetQueryResult, wire.QueryRequest{Query: args[0], Collection: "secrets"}, formatRow)
+		rows, _, err := s.list(pb.ChaincodeMessage_GET_QUERY_RESULT, &pb.GetQueryResult{Query: args[0], Collection: "secrets"}, formatRow)
 		return rows, err
 	case "getPrivate":
-		return s.request(wire.GetState, wire.KeyRequest{Key: args[0], Collection: "secrets"})
+		return s.request(pb.ChaincodeMessage_GET_STATE, &pb.GetState{Key: args[0], Collection: "secrets"})
 	case "putPrivate":
-		return "", s.write(wire.Write{Type: wire.PutState, Key: args[0], Value: []byte("x"), Collection: "secrets"})
+		return "", s.write(&pb.WriteRecord{Type: pb.WriteRecord_PUT_STATE, Key: args[0], Value: []byte("x"), Collection: "secrets"})
 	case "restrict":
-		return "", s.write(wire.Write{Type: wire.PutMetadata, Key: args[0]})
+		return "", s.write(&pb.WriteRecord{Type: pb.WriteRecord_PUT_STATE_METADATA, Key: args[0]})
 	case "ignore":
 		s.execute(args[0], args[1:])
 		return "", nil
 	case "getTooMany": // this and the next are only in Go, since Fabric's shim sends no bad messages
-		return s.request(wire.GetMultiple, wire.KeysRequest{Keys: make([]string, s.peer.MaxGetMultiple+1)})
+		return s.request(pb.ChaincodeMessage_GET_STATE_MULTIPLE, &pb.GetStateMultiple{Keys: make([]string, s.peer.MaxSizeGetMultipleKeys+1)})
 	case "send":
 		kind, _ := strconv.Atoi(args[0])
-		return s.request(wire.MessageType(kind), wire.IteratorRequest{ID: args[1]})
+		return s.request(pb.ChaincodeMessage_Type(kind), &pb.QueryStateNext{Id: args[1]})
 	}
 	return "", errors.New("no command " + command)
 }
 
 func (s *stub) call(contract string, args []string) (string, error) {
-	spec := wire.ChaincodeSpec{Chaincode: wire.ChaincodeID{Name: contract}}
+	spec := &pb.ChaincodeSpec{ChaincodeId: &pb.ChaincodeID{Name: contract}, Input: &pb.ChaincodeInput{}}
 	for _, arg := range args {
 		spec.Input.Args = append(spec.Input.Args, []byte(arg))
 	}
-	reply, err := s.request(wire.InvokeChaincode, spec)
-	response := parse[wire.Response](parse[wire.Message]([]byte(reply)).Payload)
+	reply, err := s.request(pb.ChaincodeMessage_INVOKE_CHAINCODE, spec)
+	response := parse[pb.Response](parse[pb.ChaincodeMessage]([]byte(reply)).Payload)
 	return fmt.Sprintf("%d %s%s", response.Status, response.Message, response.Payload), err
 }
 
 // queryPages returns the pages of a query, until one is not full.
 func (s *stub) queryPages(query string, size int32) (string, error) {
 	var pages []string
-	request := wire.QueryRequest{Query: query, Page: wire.Page{Size: size}}
+	request := &pb.GetQueryResult{Query: query, Metadata: encode(&pb.QueryMetadata{PageSize: size})}
 	for {
-		rows, page, err := s.list(wire.GetQueryResult, request, formatRow)
+		rows, page, err := s.list(pb.ChaincodeMessage_GET_QUERY_RESULT, request, formatRow)
 		pages = append(pages, rows)
-		if err != nil || page.Size < size {
+		if err != nil || page.FetchedRecordsCount < size {
 			return strings.Join(pages, " | "), err
 		}
-		request.Page.Bookmark = page.Bookmark
+		request.Metadata = encode(&pb.QueryMetadata{PageSize: size, Bookmark: page.Bookmark})
 	}
 }
 
@@ -166,12 +171,12 @@ func listInterfaces() (string, error) {
 func compositeKey(parts []string) string { return "\x00" + strings.Join(parts, "\x00") + "\x00" }
 
 func formatRow(data []byte) string {
-	row := parse[wire.KeyValue](data)
+	row := parse[queryresult.KV](data)
 	return strings.ReplaceAll(row.Key, "\x00", "/") + "=" + string(row.Value)
 }
 
 func formatChange(data []byte) string {
-	change := parse[wire.KeyChange](data)
+	change := parse[queryresult.KeyModification](data)
 	if change.IsDelete {
 		return "deleted"
 	}

@@ -11,13 +11,15 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hyperledger/fabric-protos-go-apiv2/common"
+	"github.com/hyperledger/fabric-protos-go-apiv2/gateway"
+	pb "github.com/hyperledger/fabric-protos-go-apiv2/peer"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/anypb"
 
-	"aergo/cmd/aergo-fabric/wire"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -35,13 +37,13 @@ const (
 type execution struct {
 	*simulation
 	proposal *proposal
-	response wire.Response
-	event    *wire.Event
+	response pb.Response
+	event    *pb.ChaincodeEvent
 }
 
 // execute runs a proposal at the branch's head.
 func (p *Peer) execute(ctx context.Context, prop *proposal) (*execution, error) {
-	c, err := p.openChannel(ctx, prop.header.Channel.Channel, prop.chaincode)
+	c, err := p.openChannel(ctx, prop.channel, prop.chaincode)
 	if err != nil {
 		return nil, err
 	}
@@ -51,53 +53,54 @@ func (p *Peer) execute(ctx context.Context, prop *proposal) (*execution, error) 
 		return nil, err
 	}
 
-	e.event = last.Event
-	if last.Type == wire.Error {
+	e.event = last.ChaincodeEvent
+	if last.Type == pb.ChaincodeMessage_ERROR {
 		return nil, fmt.Errorf("chaincode has failed: %s", last.Payload)
 	}
-	if err := wire.Unmarshal(last.Payload, &e.response); err != nil {
+	if err := unmarshal(last.Payload, &e.response); err != nil {
 		return nil, err
 	}
-	if e.response.Status >= wire.StatusRefused {
+	if e.response.Status >= int32(common.Status_BAD_REQUEST) {
 		return nil, fmt.Errorf("chaincode response %d, %s", e.response.Status, e.response.Message)
 	}
 	return e, e.failure
 }
 
 // sign returns this peer's endorsement of an execution, and the hash that it has signed.
-func (p *Peer) sign(ctx context.Context, e *execution) (wire.ProposalResponse, object.Hash, error) {
+func (p *Peer) sign(ctx context.Context, e *execution) (*pb.ProposalResponse, object.Hash, error) {
 	records, err := e.records(ctx, e.event)
 	if err != nil {
-		return wire.ProposalResponse{}, object.Hash{}, err
+		return nil, object.Hash{}, err
 	}
 	prop := e.proposal
-	function := strings.ToValidUTF8(fmt.Sprintf("%.200s", prop.input.Args[0]), "?")
-	header := []string{prop.header.Channel.TxID, prop.creator, function, prop.time.Format(time.RFC3339Nano)}
+	function := strings.ToValidUTF8(fmt.Sprintf("%.200s", prop.args[0]), "?")
+	header := []string{prop.id, prop.creator, function, prop.time.Format(time.RFC3339Nano)}
 	tx := transaction{Header: header, Records: records}
 	digest, err := e.contract.digest(ctx, tx)
 	if err != nil {
-		return wire.ProposalResponse{}, digest, err
+		return nil, digest, err
 	}
 
 	results, _ := json.Marshal(tx) // cannot fail on strings
 	public, signature := p.config.Key.Public(), p.config.Key.Sign(endorsementDomain, e.contract.scope, digest)
-	return wire.ProposalResponse{
-		Response:    e.response,
-		Payload:     wire.ResponsePayload{Action: wire.ChaincodeAction{Results: results, Response: e.response}},
-		Endorsement: wire.Endorsement{Endorser: public[:], Signature: signature[:]},
+	action := &pb.ChaincodeAction{Results: results, Response: &e.response}
+	return &pb.ProposalResponse{
+		Response:    &e.response,
+		Payload:     encode(&pb.ProposalResponsePayload{Extension: encode(action)}),
+		Endorsement: &pb.Endorsement{Endorser: public[:], Signature: signature[:]},
 	}, digest, nil
 }
 
-// processProposal endorses a proposal for another peer's gateway.
-func (p *Peer) processProposal(ctx context.Context, signed wire.SignedMessage) (wire.ProposalResponse, error) {
+// ProcessProposal endorses a proposal for another peer's gateway.
+func (p *Peer) ProcessProposal(ctx context.Context, signed *pb.SignedProposal) (*pb.ProposalResponse, error) {
 	prop, err := p.readProposal(signed)
 	if err != nil {
-		return wire.ProposalResponse{}, err
+		return nil, err
 	}
 	p.catchUp(ctx)
 	e, err := p.execute(ctx, prop)
 	if err != nil {
-		return wire.ProposalResponse{}, err
+		return nil, err
 	}
 	response, _, err := p.sign(ctx, e)
 	return response, err
@@ -116,72 +119,72 @@ func (p *Peer) catchUp(ctx context.Context) {
 	}
 }
 
-// evaluate returns the result of a proposal, and changes nothing.
-func (p *Peer) evaluate(ctx context.Context, r wire.Request) (wire.EvaluateResponse, error) {
-	prop, err := p.readProposal(r.Signed)
+// Evaluate returns the result of a proposal, and changes nothing.
+func (p *Peer) Evaluate(ctx context.Context, r *gateway.EvaluateRequest) (*gateway.EvaluateResponse, error) {
+	prop, err := p.readProposal(r.ProposedTransaction)
 	if err != nil {
-		return wire.EvaluateResponse{}, err
+		return nil, err
 	}
 	e, err := p.execute(ctx, prop)
 	if err != nil {
-		return wire.EvaluateResponse{}, withStatusCode(codes.Unknown, err)
+		return nil, withStatusCode(codes.Unknown, err)
 	}
-	return wire.EvaluateResponse{Result: e.response}, nil
+	return &gateway.EvaluateResponse{Result: &e.response}, nil
 }
 
-// endorse runs a proposal, collects enough endorsements, and returns a transaction for the client to sign.
-func (p *Peer) endorse(ctx context.Context, r wire.Request) (wire.EndorseResponse, error) {
-	prop, err := p.readProposal(r.Signed)
+// Endorse runs a proposal, collects enough endorsements, and returns a transaction for the client to sign.
+func (p *Peer) Endorse(ctx context.Context, r *gateway.EndorseRequest) (*gateway.EndorseResponse, error) {
+	prop, err := p.readProposal(r.ProposedTransaction)
 	if err != nil {
-		return wire.EndorseResponse{}, err
+		return nil, err
 	}
 	// A client lists organizations so that no other organization sees the proposal's transient data. The list
 	// therefore must not be ignored.
-	if len(r.Organizations) > 0 && len(p.endorsers) > 0 {
-		return wire.EndorseResponse{}, status.Error(codes.Unimplemented, "a proposal cannot choose its endorsing organizations")
+	if len(r.EndorsingOrganizations) > 0 && len(p.endorsers) > 0 {
+		return nil, status.Error(codes.Unimplemented, "a proposal cannot choose its endorsing organizations")
 	}
 
 	e, err := p.execute(ctx, prop)
 	if err != nil {
-		return wire.EndorseResponse{}, withStatusCode(codes.Aborted, err)
+		return nil, withStatusCode(codes.Aborted, err)
 	}
 	own, digest, err := p.sign(ctx, e)
 	if err != nil {
-		return wire.EndorseResponse{}, withStatusCode(codes.Aborted, err)
+		return nil, withStatusCode(codes.Aborted, err)
 	}
 	endorsements, err := p.collect(ctx, e, own, digest)
 	if err != nil {
-		return wire.EndorseResponse{}, err
+		return nil, err
 	}
 
-	endorsed := wire.EndorsedAction{Payload: own.Payload, Endorsements: endorsements}
-	action := wire.TransactionAction{Payload: wire.ActionPayload{Action: endorsed}}
-	payload := wire.Payload{Header: prop.header, Transaction: wire.Transaction{Actions: []wire.TransactionAction{action}}}
-	return wire.EndorseResponse{Prepared: wire.SignedMessage{Message: wire.Marshal(payload)}}, nil
+	endorsed := &pb.ChaincodeEndorsedAction{ProposalResponsePayload: own.Payload, Endorsements: endorsements}
+	tx := &pb.Transaction{Actions: []*pb.TransactionAction{{Payload: encode(&pb.ChaincodeActionPayload{Action: endorsed})}}}
+	payload := &common.Payload{Header: prop.encodedHeader, Data: encode(tx)}
+	return &gateway.EndorseResponse{PreparedTransaction: &common.Envelope{Payload: encode(payload)}}, nil
 }
 
 // collect asks the other peers in turn, until enough endorsers agree with this peer's response. The returned
 // endorsements identify their endorsers by name rather than by key.
-func (p *Peer) collect(ctx context.Context, e *execution, own wire.ProposalResponse, digest object.Hash) ([]wire.Endorsement, error) {
-	var endorsements []wire.Endorsement
-	add := func(r wire.ProposalResponse) error {
-		if !bytes.Equal(wire.Marshal(r.Payload), wire.Marshal(own.Payload)) {
+func (p *Peer) collect(ctx context.Context, e *execution, own *pb.ProposalResponse, digest object.Hash) ([]*pb.Endorsement, error) {
+	var endorsements []*pb.Endorsement
+	add := func(r *pb.ProposalResponse) error {
+		if !bytes.Equal(r.Payload, own.Payload) {
 			return errors.New("its result differs from the gateway's")
 		}
 		name, err := e.contract.verify(r.Endorsement, digest)
 		if err != nil {
 			return err
 		}
-		if slices.ContainsFunc(endorsements, func(earlier wire.Endorsement) bool { return string(earlier.Endorser) == name }) {
+		if slices.ContainsFunc(endorsements, func(earlier *pb.Endorsement) bool { return string(earlier.Endorser) == name }) {
 			return fmt.Errorf("%s has already endorsed", name)
 		}
-		endorsements = append(endorsements, wire.Endorsement{Endorser: []byte(name), Signature: r.Endorsement.Signature})
+		endorsements = append(endorsements, &pb.Endorsement{Endorser: []byte(name), Signature: r.Endorsement.Signature})
 		return nil
 	}
 
-	var failures []wire.ErrorDetail
+	var failures []*gateway.ErrorDetail
 	if err := add(own); err != nil {
-		failures = append(failures, wire.ErrorDetail{Address: "gateway", Message: err.Error()})
+		failures = append(failures, &gateway.ErrorDetail{Address: "gateway", Message: err.Error()})
 	}
 	for _, conn := range p.endorsers {
 		if len(endorsements) >= e.contract.needed {
@@ -192,7 +195,8 @@ func (p *Peer) collect(ctx context.Context, e *execution, own wire.ProposalRespo
 			err = add(response)
 		}
 		if err != nil {
-			failures = append(failures, wire.ErrorDetail{Address: conn.Target(), Message: status.Convert(err).Message()})
+			message := strings.ToValidUTF8(status.Convert(err).Message(), "?")
+			failures = append(failures, &gateway.ErrorDetail{Address: conn.Target(), Message: message})
 		}
 	}
 
@@ -206,17 +210,16 @@ func (p *Peer) collect(ctx context.Context, e *execution, own wire.ProposalRespo
 	return endorsements, nil
 }
 
-func askEndorser(ctx context.Context, conn *grpc.ClientConn, e *execution) (response wire.ProposalResponse, err error) {
+func askEndorser(ctx context.Context, conn *grpc.ClientConn, e *execution) (*pb.ProposalResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, maxEndorserWait)
 	defer cancel()
 	ctx = metadata.AppendToOutgoingContext(ctx, heightHeader, strconv.FormatUint(e.contract.height, 10))
-	err = conn.Invoke(ctx, "/protos.Endorser/ProcessProposal", e.proposal.signed, &response)
-	return response, err
+	return pb.NewEndorserClient(conn).ProcessProposal(ctx, e.proposal.signed)
 }
 
 // verify checks an endorsement of digest against the policy, and returns the endorser's name.
-func (p policy) verify(e wire.Endorsement, digest object.Hash) (string, error) {
-	public, err := key.PublicFromBytes(e.Endorser)
+func (p policy) verify(e *pb.Endorsement, digest object.Hash) (string, error) {
+	public, err := key.PublicFromBytes(e.GetEndorser())
 	if err != nil {
 		return "", err
 	}
@@ -237,14 +240,14 @@ func withStatusCode(code codes.Code, err error) error {
 		return err
 	}
 	message := strings.ToValidUTF8(err.Error(), "?")
-	return detailedError(code, message, wire.ErrorDetail{Address: "gateway", Message: message})
+	return detailedError(code, message, &gateway.ErrorDetail{Address: "gateway", Message: message})
 }
 
 // detailedError returns a gRPC error with ErrorDetails, where Fabric's applications look for the causes.
-func detailedError(code codes.Code, message string, details ...wire.ErrorDetail) error {
+func detailedError(code codes.Code, message string, details ...*gateway.ErrorDetail) error {
 	s := status.New(code, message).Proto()
 	for _, d := range details {
-		s.Details = append(s.Details, &anypb.Any{TypeUrl: "type.googleapis.com/gateway.ErrorDetail", Value: wire.Marshal(d)})
+		s.Details = append(s.Details, &anypb.Any{TypeUrl: "type.googleapis.com/gateway.ErrorDetail", Value: encode(d)})
 	}
 	return status.ErrorProto(s)
 }

@@ -5,36 +5,33 @@ import (
 	"errors"
 	"fmt"
 
-	"google.golang.org/grpc"
+	"github.com/hyperledger/fabric-protos-go-apiv2/gateway"
+	"github.com/hyperledger/fabric-protos-go-apiv2/orderer"
+	pb "github.com/hyperledger/fabric-protos-go-apiv2/peer"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"aergo/cmd/aergo-fabric/wire"
 	"aergo/ops/contracts"
 	"aergo/repo"
 )
 
-// streamEvents sends the events of chaincode from a block on, until the client leaves.
-func (p *Peer) streamEvents(_ any, stream grpc.ServerStream) error {
+// ChaincodeEvents sends the events of chaincode from a block on, until the client leaves.
+func (p *Peer) ChaincodeEvents(signed *gateway.SignedChaincodeEventsRequest, stream gateway.Gateway_ChaincodeEventsServer) error {
 	ctx := stream.Context()
-	var signed wire.SignedMessage
-	if err := stream.RecvMsg(&signed); err != nil {
+	var r gateway.ChaincodeEventsRequest
+	if err := decode(signed.Request, &r); err != nil {
 		return err
 	}
-	var r wire.EventsRequest
-	if err := decode(signed.Message, &r); err != nil {
+	if _, err := p.authenticate(r.Identity, signed.Request, signed.Signature); err != nil {
 		return err
 	}
-	if _, err := p.authenticate(r.Identity, signed); err != nil {
-		return err
-	}
-	c, err := p.openChannel(ctx, r.Channel, r.Chaincode)
+	c, err := p.openChannel(ctx, r.ChannelId, r.ChaincodeId)
 	if err != nil {
 		return err
 	}
 
-	start := startHeight(r.Start, c.height)
-	if err := c.checkCheckpoint(ctx, r.AfterTx, start); err != nil {
+	start := startHeight(r.StartPosition, c.height)
+	if err := c.checkCheckpoint(ctx, r.AfterTransactionId, start); err != nil {
 		return err
 	}
 	before, err := p.config.Repository.Resolve(ctx, fmt.Sprintf("%s~%d", c.block, c.height-min(max(start, 1)-1, c.height)))
@@ -45,18 +42,18 @@ func (p *Peer) streamEvents(_ any, stream grpc.ServerStream) error {
 		return err
 	}
 
-	isSkipping := r.AfterTx != "" // skip the first block's events through that transaction
-	return p.followEvents(ctx, c.name, before.ID.String(), func(e wire.Event, height uint64) error {
+	isSkipping := r.AfterTransactionId != "" // skip the first block's events through that transaction
+	return p.followEvents(ctx, c.name, before.ID.String(), func(e *pb.ChaincodeEvent, height uint64) error {
 		// Filter by height only if the stream starts above the next block. Otherwise send every new event,
 		// since a pull can bring events at lower heights.
 		if start > c.height+1 && height < start {
 			return nil
 		}
 		if height == start && isSkipping {
-			isSkipping = e.TxID != r.AfterTx
+			isSkipping = e.TxId != r.AfterTransactionId
 			return nil
 		}
-		return stream.SendMsg(wire.EventsResponse{Events: []wire.Event{e}, Height: height})
+		return stream.Send(&gateway.ChaincodeEventsResponse{Events: []*pb.ChaincodeEvent{e}, BlockNumber: height})
 	})
 }
 
@@ -73,20 +70,20 @@ func (c *contract) checkCheckpoint(ctx context.Context, id string, height uint64
 	return err
 }
 
-func startHeight(position wire.Position, head uint64) uint64 {
+func startHeight(position *orderer.SeekPosition, head uint64) uint64 {
 	switch {
-	case position.Specified != nil:
-		return position.Specified.Number
-	case position.Oldest != nil:
+	case position.GetSpecified() != nil:
+		return position.GetSpecified().Number
+	case position.GetOldest() != nil:
 		return 0
-	case position.Newest != nil:
+	case position.GetNewest() != nil:
 		return head
 	}
 	return head + 1
 }
 
 // followEvents calls send for each event of chaincode after a block, until there is an error.
-func (p *Peer) followEvents(ctx context.Context, name, after string, send func(e wire.Event, height uint64) error) error {
+func (p *Peer) followEvents(ctx context.Context, name, after string, send func(e *pb.ChaincodeEvent, height uint64) error) error {
 	for {
 		head, err := p.config.Repository.Resolve(ctx, string(p.config.Branch))
 		if err != nil {
@@ -99,8 +96,9 @@ func (p *Peer) followEvents(ctx context.Context, name, after string, send func(e
 				if len(e.Values) != 3 {
 					return fmt.Errorf("contract %s is not from the template chaincode", name)
 				}
-				return send(wire.Event{
-					Chaincode: name, TxID: string(contentOf(e.Values[0])), Name: string(contentOf(e.Values[1])), Payload: contentOf(e.Values[2]),
+				return send(&pb.ChaincodeEvent{
+					ChaincodeId: name, TxId: string(contentOf(e.Values[0])), EventName: string(contentOf(e.Values[1])),
+					Payload: contentOf(e.Values[2]),
 				}, e.Height)
 			})
 			if errors.Is(err, contracts.ErrPosition) {

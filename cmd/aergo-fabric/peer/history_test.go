@@ -5,9 +5,10 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/hyperledger/fabric-protos-go-apiv2/gateway"
+	pb "github.com/hyperledger/fabric-protos-go-apiv2/peer"
 	"google.golang.org/grpc/codes"
 
-	"aergo/cmd/aergo-fabric/wire"
 	"aergo/consensus/directory"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
@@ -21,10 +22,10 @@ import (
 func errorOf[T any](_ T, err error) error { return err }
 
 // wantStatus checks the outcome of a transaction that was submitted before.
-func (c *client) wantStatus(tx wire.Payload, want wire.ValidationCode) {
+func (c *client) wantStatus(tx transaction, want pb.TxValidationCode) {
 	c.t.Helper()
-	if got, err := c.status(tx); got.Code != want || err != nil {
-		c.t.Errorf("the validation code is %d, %v; want %d", got.Code, err, want)
+	if got, err := c.status(tx); got.GetResult() != want || err != nil {
+		c.t.Errorf("the validation code is %d, %v; want %d", got.GetResult(), err, want)
 	}
 }
 
@@ -56,15 +57,15 @@ func TestTransactionIsTakenBack(t *testing.T) {
 			c.commit("put a 1")
 			before := c.endorse("get a", "put b before")
 			tx := c.endorse("get a", "put a 2")
-			c.submit(tx, wire.Valid)
+			c.submit(tx, pb.TxValidationCode_VALID)
 			after := c.endorse("get a", "put b after")
 
 			must.Do(t, takeBack(t.Context(), l))
 			c.want("history a", "1")
-			c.wantStatus(tx, wire.InvalidOtherwise)
-			c.submit(after, wire.ReadConflict)
-			c.submit(before, wire.Valid)
-			c.submit(tx, wire.Valid)
+			c.wantStatus(tx, pb.TxValidationCode_INVALID_OTHER_REASON)
+			c.submit(after, pb.TxValidationCode_MVCC_READ_CONFLICT)
+			c.submit(before, pb.TxValidationCode_VALID)
+			c.submit(tx, pb.TxValidationCode_VALID)
 			c.want("range _ _", "a=2 b=before")
 			repotest.Sound(t, l.Repo)
 		})
@@ -76,12 +77,12 @@ func TestAmendKeepsTransaction(t *testing.T) {
 	c := l.start()
 	repotest.Apply(t, l.Repo, repotest.PutLine("note", 1)) // an uncommitted change does not hold up the peer
 	tx := c.endorse("put a 1")
-	c.submit(tx, wire.Valid)
+	c.submit(tx, pb.TxValidationCode_VALID)
 	next := c.endorse("get a", "put a 2")
 
 	must.Do(t, errorOf(l.Amend(t.Context(), repo.CommitRequest{Message: "With a note"}, false)))
-	c.wantStatus(tx, wire.Valid)
-	c.submit(next, wire.Valid)
+	c.wantStatus(tx, pb.TxValidationCode_VALID)
+	c.submit(next, pb.TxValidationCode_VALID)
 	c.want("history a", "2 1")
 	repotest.WantField(t, l.Repo, "note", "n", "1")
 	repotest.Sound(t, l.Repo)
@@ -90,20 +91,20 @@ func TestAmendKeepsTransaction(t *testing.T) {
 func TestEventsThatAreTakenBack(t *testing.T) {
 	l := newGoLedger(t)
 	c := l.start()
-	stream := c.openEvents(wire.EventsRequest{})
+	stream := c.openEvents(&gateway.ChaincodeEventsRequest{})
 	dropped := c.endorse("event dropped 1")
-	at := wire.Position{Specified: &wire.Height{Number: c.submit(dropped, wire.Valid)}}
+	at := atHeight(c.submit(dropped, pb.TxValidationCode_VALID))
 	wantEvents(t, stream, "dropped 1")
 
 	must.Do(t, errorOf(l.Reset(t.Context(), repo.ResetRequest{To: "master~1", Hard: true})))
 	c.commit("event other 2")
 	c.commit("event next 3")
-	wantError(t, stream.RecvMsg(&wire.EventsResponse{}), codes.Aborted, "no longer has block")
+	wantError(t, stream.RecvMsg(&gateway.ChaincodeEventsResponse{}), codes.Aborted, "no longer has block")
 
 	// The checkpoint must not hide the other event, which has the same height.
-	resumed := c.openEvents(wire.EventsRequest{Start: at, AfterTx: dropped.Header.Channel.TxID})
-	wantError(t, resumed.RecvMsg(&wire.EventsResponse{}), codes.FailedPrecondition, "checkpoint")
-	wantEvents(t, c.openEvents(wire.EventsRequest{Start: at}), "other 2", "next 3")
+	resumed := c.openEvents(&gateway.ChaincodeEventsRequest{StartPosition: at, AfterTransactionId: dropped.channel.TxId})
+	wantError(t, resumed.RecvMsg(&gateway.ChaincodeEventsResponse{}), codes.FailedPrecondition, "checkpoint")
+	wantEvents(t, c.openEvents(&gateway.ChaincodeEventsRequest{StartPosition: at}), "other 2", "next 3")
 }
 
 func TestMergeOfBranches(t *testing.T) {
@@ -114,21 +115,21 @@ func TestMergeOfBranches(t *testing.T) {
 	side.identity = c.identity
 
 	shared := c.endorse("put shared 1")
-	c.submit(shared, wire.Valid)
-	side.submit(shared, wire.Valid)
+	c.submit(shared, pb.TxValidationCode_VALID)
+	side.submit(shared, pb.TxValidationCode_VALID)
 	c.commit("get a", "put a ours", "put b ours", "delete r1")
 	side.commit("get a", "put a theirs", "put c 1", "event lost 1")
 	side.commit("get c", "put dependent 1")
 	side.commit("range r s", "put phantom 1")
 	blind := side.endorse("put b theirs", "event merged 1")
-	side.submit(blind, wire.Valid)
+	side.submit(blind, pb.TxValidationCode_VALID)
 
-	stream := c.openEvents(wire.EventsRequest{})
+	stream := c.openEvents(&gateway.ChaincodeEventsRequest{})
 	must.Do(t, errorOf(l.Merge(t.Context(), repo.MergeRequest{Source: "side"})))
 	c.want("range _ _", "a=ours b=theirs shared=1")
 	c.want("history b", "theirs ours 1")
 	c.want("history shared", "1")
-	c.wantStatus(blind, wire.Valid)
+	c.wantStatus(blind, pb.TxValidationCode_VALID)
 	wantEvents(t, stream, "merged 1")
 	repotest.Sound(t, l.Repo)
 }
@@ -148,7 +149,7 @@ func TestPushAndPull(t *testing.T) {
 
 	origin.commit("get a", "put a 2", "event origin 1")
 	c.commit("put b 1", "event clone 1")
-	atOrigin, atClone := origin.openEvents(wire.EventsRequest{}), c.openEvents(wire.EventsRequest{})
+	atOrigin, atClone := origin.openEvents(&gateway.ChaincodeEventsRequest{}), c.openEvents(&gateway.ChaincodeEventsRequest{})
 	exchange()
 	for _, each := range []*client{origin, c} {
 		each.want("range _ _", "a=2 b=1")

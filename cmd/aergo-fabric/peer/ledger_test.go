@@ -18,13 +18,18 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hyperledger/fabric-protos-go-apiv2/common"
+	"github.com/hyperledger/fabric-protos-go-apiv2/gateway"
+	"github.com/hyperledger/fabric-protos-go-apiv2/msp"
+	"github.com/hyperledger/fabric-protos-go-apiv2/orderer"
+	pb "github.com/hyperledger/fabric-protos-go-apiv2/peer"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"aergo/cmd/aergo-fabric/peer"
-	"aergo/cmd/aergo-fabric/wire"
 	"aergo/contract/templates"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
@@ -106,11 +111,10 @@ func (l *ledger) start(endorsers ...string) *client {
 }
 
 func (l *ledger) connect(address string) *client {
-	conn, err := grpc.NewClient(address,
-		grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithDefaultCallOptions(grpc.ForceCodec(wire.Codec{})))
+	conn, err := grpc.NewClient(address, grpc.WithTransportCredentials(insecure.NewCredentials()))
 	must.Do(l.t, err)
 	l.t.Cleanup(func() { conn.Close() })
-	return &client{t: l.t, conn: conn, identity: newIdentity(l.t, "eve", &l.authority)}
+	return &client{t: l.t, conn: conn, gateway: gateway.NewGatewayClient(conn), identity: newIdentity(l.t, "eve", &l.authority)}
 }
 
 func listen(t *testing.T) net.Listener {
@@ -176,24 +180,30 @@ func (i identity) pem() []byte {
 }
 
 func (i identity) creator() []byte {
-	return wire.Marshal(wire.Identity{MSP: "Org1", Certificate: i.pem()})
+	return encode(&msp.SerializedIdentity{Mspid: "Org1", IdBytes: i.pem()})
 }
 
 // client is an application that connects to a peer's gateway service.
 type client struct {
-	t    *testing.T
-	conn *grpc.ClientConn
+	t       *testing.T
+	conn    *grpc.ClientConn
+	gateway gateway.GatewayClient
 	identity
 }
 
-func (c *client) sign(message []byte) wire.SignedMessage {
+func (c *client) sign(message []byte) []byte {
 	var hash crypto.Hash
 	if _, ok := c.key.(*ecdsa.PrivateKey); ok {
 		hash = crypto.SHA256
 	}
 	signature, err := crypto.SignMessage(c.key, rand.Reader, message, hash)
 	must.Do(c.t, err)
-	return wire.SignedMessage{Message: message, Signature: signature}
+	return signature
+}
+
+func (c *client) signProposal(p draft) *pb.SignedProposal {
+	message := p.encode()
+	return &pb.SignedProposal{ProposalBytes: message, Signature: c.sign(message)}
 }
 
 // context ends a request that would otherwise hang until the test program's timeout.
@@ -203,34 +213,27 @@ func (c *client) context() context.Context {
 	return ctx
 }
 
-func (c *client) invoke(method string, request, response any) error {
-	return c.conn.Invoke(c.context(), "/gateway.Gateway/"+method, request, response)
-}
-
 // propose returns a proposal to run the commands of the test chaincode.
-func (c *client) propose(commands ...string) wire.Proposal {
-	var p wire.Proposal
-	p.Header.Channel = wire.ChannelHeader{Type: wire.EndorserTransaction, Time: wire.Timestamp{Seconds: time.Now().Unix()}, Channel: "trade"}
-	p.Header.Channel.Extension.Chaincode.Name = "assets"
+func (c *client) propose(commands ...string) draft {
+	p := draft{header: header{chaincode: "assets"}, input: &pb.ChaincodeInput{}}
+	p.channel = &common.ChannelHeader{Type: int32(common.HeaderType_ENDORSER_TRANSACTION), Timestamp: timestamppb.Now(), ChannelId: "trade"}
 	setCreator(&p, c.creator())
 
-	input := &p.Payload.Invocation.Spec.Input
 	for _, arg := range append([]string{"run"}, commands...) {
-		input.Args = append(input.Args, []byte(arg))
+		p.input.Args = append(p.input.Args, []byte(arg))
 	}
 	return p
 }
 
-func setCreator(p *wire.Proposal, creator []byte) {
-	p.Header.Signature = wire.SignatureHeader{Creator: creator, Nonce: []byte(rand.Text())}
-	id := sha256.Sum256(slices.Concat(p.Header.Signature.Nonce, creator))
-	p.Header.Channel.TxID = hex.EncodeToString(id[:])
+func setCreator(p *draft, creator []byte) {
+	p.sender = &common.SignatureHeader{Creator: creator, Nonce: []byte(rand.Text())}
+	id := sha256.Sum256(slices.Concat(p.sender.Nonce, creator))
+	p.channel.TxId = hex.EncodeToString(id[:])
 }
 
-func (c *client) tryEvaluate(p wire.Proposal) (string, error) {
-	var response wire.EvaluateResponse
-	err := c.invoke("Evaluate", wire.Request{Signed: c.sign(wire.Marshal(p))}, &response)
-	return string(response.Result.Payload), err
+func (c *client) tryEvaluate(p draft) (string, error) {
+	response, err := c.gateway.Evaluate(c.context(), &gateway.EvaluateRequest{ProposedTransaction: c.signProposal(p)})
+	return string(response.GetResult().GetPayload()), err
 }
 
 // want evaluates a command, and checks its output.
@@ -241,61 +244,63 @@ func (c *client) want(command, want string) {
 	}
 }
 
-func (c *client) tryEndorse(commands ...string) (wire.Payload, error) {
-	var response wire.EndorseResponse
-	if err := c.invoke("Endorse", wire.Request{Signed: c.sign(wire.Marshal(c.propose(commands...)))}, &response); err != nil {
-		return wire.Payload{}, err
+func (c *client) tryEndorse(commands ...string) (transaction, error) {
+	response, err := c.gateway.Endorse(c.context(), &gateway.EndorseRequest{ProposedTransaction: c.signProposal(c.propose(commands...))})
+	if err != nil {
+		return transaction{}, err
 	}
-	var tx wire.Payload
-	err := wire.Unmarshal(response.Prepared.Message, &tx)
-	return tx, err
+	return parseTransaction(response.PreparedTransaction.Payload), nil
 }
 
-func (c *client) endorse(commands ...string) wire.Payload {
+func (c *client) endorse(commands ...string) transaction {
 	c.t.Helper()
 	tx, err := c.tryEndorse(commands...)
 	must.Do(c.t, err)
 	return tx
 }
 
-func (c *client) trySubmit(tx wire.Payload) error {
-	return c.invoke("Submit", wire.Request{Signed: c.sign(wire.Marshal(tx))}, &wire.Empty{})
+func (c *client) trySubmit(tx transaction) error {
+	payload := tx.encode()
+	envelope := &common.Envelope{Payload: payload, Signature: c.sign(payload)}
+	_, err := c.gateway.Submit(c.context(), &gateway.SubmitRequest{PreparedTransaction: envelope})
+	return err
 }
 
-func (c *client) status(tx wire.Payload) (response wire.CommitStatusResponse, err error) {
-	request := wire.CommitStatusRequest{TxID: tx.Header.Channel.TxID, Channel: tx.Header.Channel.Channel, Identity: c.creator()}
-	err = c.invoke("CommitStatus", c.sign(wire.Marshal(request)), &response)
-	return response, err
+func (c *client) status(tx transaction) (*gateway.CommitStatusResponse, error) {
+	request := encode(&gateway.CommitStatusRequest{TransactionId: tx.channel.TxId, ChannelId: tx.channel.ChannelId, Identity: c.creator()})
+	return c.gateway.CommitStatus(c.context(), &gateway.SignedCommitStatusRequest{Request: request, Signature: c.sign(request)})
 }
 
 // submit submits a transaction, checks its outcome, and returns the height of its block.
-func (c *client) submit(tx wire.Payload, want wire.ValidationCode) uint64 {
+func (c *client) submit(tx transaction, want pb.TxValidationCode) uint64 {
 	c.t.Helper()
 	must.Do(c.t, c.trySubmit(tx))
 	got, err := c.status(tx)
-	if got.Code != want || err != nil {
-		c.t.Fatalf("the validation code is %d, %v; want %d", got.Code, err, want)
+	if got.GetResult() != want || err != nil {
+		c.t.Fatalf("the validation code is %d, %v; want %d", got.GetResult(), err, want)
 	}
-	return got.Height
+	return got.BlockNumber
 }
 
 // commit endorses and submits commands, and returns their output.
 func (c *client) commit(commands ...string) string {
 	c.t.Helper()
 	tx := c.endorse(commands...)
-	c.submit(tx, wire.Valid)
-	return string(actionOf(tx).Payload.Action.Response.Payload)
+	c.submit(tx, pb.TxValidationCode_VALID)
+	return string(tx.actions[0].Response.Payload)
 }
 
-func actionOf(tx wire.Payload) *wire.EndorsedAction { return &tx.Transaction.Actions[0].Payload.Action }
+func atHeight(height uint64) *orderer.SeekPosition {
+	return &orderer.SeekPosition{Type: &orderer.SeekPosition_Specified{Specified: &orderer.SeekSpecified{Number: height}}}
+}
 
 // openEvents opens a stream of chaincode events. It returns once the peer has fixed the stream's start
 // position, or the stream has failed.
-func (c *client) openEvents(request wire.EventsRequest) grpc.ClientStream {
-	request.Channel, request.Chaincode, request.Identity = "trade", "assets", c.creator()
-	stream, err := c.conn.NewStream(c.context(), &grpc.StreamDesc{ServerStreams: true}, "/gateway.Gateway/ChaincodeEvents")
+func (c *client) openEvents(request *gateway.ChaincodeEventsRequest) grpc.ClientStream {
+	request.ChannelId, request.ChaincodeId, request.Identity = "trade", "assets", c.creator()
+	message := encode(request)
+	stream, err := c.gateway.ChaincodeEvents(c.context(), &gateway.SignedChaincodeEventsRequest{Request: message, Signature: c.sign(message)})
 	must.Do(c.t, err)
-	must.Do(c.t, stream.SendMsg(c.sign(wire.Marshal(request))))
 	_, err = stream.Header()
 	must.Do(c.t, err)
 	return stream
@@ -306,9 +311,9 @@ func (c *client) openEvents(request wire.EventsRequest) grpc.ClientStream {
 func wantEvents(t *testing.T, stream grpc.ClientStream, events ...string) {
 	t.Helper()
 	for _, want := range events {
-		var r wire.EventsResponse
+		var r gateway.ChaincodeEventsResponse
 		must.Do(t, stream.RecvMsg(&r))
-		if got := r.Events[0].Name + " " + string(r.Events[0].Payload); got != want {
+		if got := r.Events[0].EventName + " " + string(r.Events[0].Payload); got != want {
 			t.Errorf("the event is %q, want %q", got, want)
 		}
 	}

@@ -10,8 +10,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hyperledger/fabric-protos-go-apiv2/gateway"
+	pb "github.com/hyperledger/fabric-protos-go-apiv2/peer"
+
 	"aergo/cmd/aergo-fabric/peer"
-	"aergo/cmd/aergo-fabric/wire"
 	"aergo/internal/test/loopback"
 	"aergo/internal/test/must"
 	"aergo/repo/local"
@@ -101,7 +103,7 @@ func TestLongNetworkCommitsOnlyOneOfTwoConflictingUpdates(t *testing.T) {
 	bob.Endorsers = []string{startPeer(t, ada)}
 	ada.Endorsers = []string{startPeer(t, bob)}
 	atAda, atBob := l.connect(startPeer(t, ada)), l.connect(ada.Endorsers[0])
-	events := atBob.openEvents(wire.EventsRequest{})
+	events := atBob.openEvents(&gateway.ChaincodeEventsRequest{})
 
 	// Of two updates through different nodes, the first in the network's order wins.
 	first, second := atAda.endorse("get a", "put a 1", "event put 1"), atBob.endorse("get a", "put a 1", "event put 1")
@@ -111,8 +113,8 @@ func TestLongNetworkCommitsOnlyOneOfTwoConflictingUpdates(t *testing.T) {
 	must.Do(t, err)
 	other, err := atBob.status(second)
 	must.Do(t, err)
-	if min(one.Code, other.Code) != wire.Valid || max(one.Code, other.Code) != wire.ReadConflict {
-		t.Errorf("the validation codes are %d and %d", one.Code, other.Code)
+	if min(one.Result, other.Result) != pb.TxValidationCode_VALID || max(one.Result, other.Result) != pb.TxValidationCode_MVCC_READ_CONFLICT {
+		t.Errorf("the validation codes are %d and %d", one.Result, other.Result)
 	}
 	wantEvents(t, events, "put 1")
 

@@ -16,14 +16,14 @@ import (
 	"time"
 
 	lru "github.com/hashicorp/golang-lru/v2"
+	"github.com/hyperledger/fabric-protos-go-apiv2/gateway"
+	pb "github.com/hyperledger/fabric-protos-go-apiv2/peer"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/status"
 
-	"aergo/cmd/aergo-fabric/wire"
 	"aergo/internal/backoff"
 	"aergo/internal/hint"
 	"aergo/repo"
@@ -89,18 +89,10 @@ func Serve(ctx context.Context, listener net.Listener, config Config) error {
 		return err
 	}
 
-	server := grpc.NewServer(grpc.ForceServerCodec(wire.Codec{}), grpc.Creds(config.ServerTLS), grpc.WaitForHandlers(true),
+	server := grpc.NewServer(grpc.ForceServerCodec(codec{}), grpc.Creds(config.ServerTLS), grpc.WaitForHandlers(true),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: minPingInterval, PermitWithoutStream: true}))
-	server.RegisterService(&grpc.ServiceDesc{
-		ServiceName: "gateway.Gateway",
-		Methods: []grpc.MethodDesc{
-			method("Evaluate", p.evaluate), method("Endorse", p.endorse), method("Submit", p.submit), method("CommitStatus", p.commitStatus),
-		},
-		Streams: []grpc.StreamDesc{{StreamName: "ChaincodeEvents", ServerStreams: true, Handler: p.streamEvents}},
-	}, nil)
-	server.RegisterService(&grpc.ServiceDesc{
-		ServiceName: "protos.Endorser", Methods: []grpc.MethodDesc{method("ProcessProposal", p.processProposal)},
-	}, nil)
+	gateway.RegisterGatewayServer(server, p)
+	pb.RegisterEndorserServer(server, p)
 
 	config.Ready()
 	defer server.Stop()
@@ -166,29 +158,7 @@ func dial(address string, security credentials.TransportCredentials) (*grpc.Clie
 	retry.Backoff.MaxDelay = time.Second
 
 	return grpc.NewClient(address, grpc.WithTransportCredentials(security), grpc.WithConnectParams(retry),
-		grpc.WithDisableServiceConfig(), grpc.WithDefaultCallOptions(grpc.ForceCodec(wire.Codec{}), grpc.MaxCallRecvMsgSize(maxMessageBytes)))
-}
-
-// method returns the gRPC descriptor of a unary method that serve implements.
-func method[Request, Response any](name string, serve func(context.Context, Request) (Response, error)) grpc.MethodDesc {
-	return grpc.MethodDesc{
-		MethodName: name,
-		Handler: func(_ any, ctx context.Context, decode func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
-			var request Request
-			if err := decode(&request); err != nil {
-				return nil, err
-			}
-			return serve(ctx, request)
-		},
-	}
-}
-
-// decode is like wire.Unmarshal, but returns an InvalidArgument error for the client.
-func decode(data []byte, message any) error {
-	if err := wire.Unmarshal(data, message); err != nil {
-		return status.Error(codes.InvalidArgument, err.Error())
-	}
-	return nil
+		grpc.WithDisableServiceConfig(), grpc.WithDefaultCallOptions(grpc.ForceCodec(codec{}), grpc.MaxCallRecvMsgSize(maxMessageBytes)))
 }
 
 // pause waits for pollInterval, or until ctx ends.

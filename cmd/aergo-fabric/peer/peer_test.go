@@ -15,11 +15,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hyperledger/fabric-protos-go-apiv2/common"
+	"github.com/hyperledger/fabric-protos-go-apiv2/gateway"
+	"github.com/hyperledger/fabric-protos-go-apiv2/msp"
+	pb "github.com/hyperledger/fabric-protos-go-apiv2/peer"
 	"google.golang.org/grpc/codes"
 
 	"aergo/branch"
 	"aergo/cmd/aergo-fabric/peer"
-	"aergo/cmd/aergo-fabric/wire"
 	"aergo/internal/test/must"
 	"aergo/repo"
 )
@@ -47,9 +50,9 @@ func TestClientsAreAuthenticated(t *testing.T) {
 		wantError(t, err, codes.PermissionDenied, want)
 		_, err = c.status(tx)
 		wantError(t, err, codes.PermissionDenied, want)
-		err = c.conn.Invoke(t.Context(), "/protos.Endorser/ProcessProposal", c.sign(wire.Marshal(c.propose())), &wire.Empty{})
+		_, err = pb.NewEndorserClient(c.conn).ProcessProposal(t.Context(), c.signProposal(c.propose()))
 		wantError(t, err, codes.PermissionDenied, want)
-		wantError(t, c.openEvents(wire.EventsRequest{}).RecvMsg(&wire.Empty{}), codes.PermissionDenied, want)
+		wantError(t, c.openEvents(&gateway.ChaincodeEventsRequest{}).RecvMsg(&gateway.ChaincodeEventsResponse{}), codes.PermissionDenied, want)
 		wantError(t, c.trySubmit(tx), codes.PermissionDenied, "signature is not valid")
 	}
 	l.wantValue("a", "")
@@ -57,32 +60,49 @@ func TestClientsAreAuthenticated(t *testing.T) {
 
 func TestEvaluateRejectsBadProposals(t *testing.T) {
 	c := newGoLedger(t).start()
-	as := func(msp string, certificate []byte) func(*wire.Proposal) {
-		return func(p *wire.Proposal) { setCreator(p, wire.Marshal(wire.Identity{MSP: msp, Certificate: certificate})) }
+	as := func(id string, certificate []byte) func(*draft) {
+		return func(p *draft) { setCreator(p, encode(&msp.SerializedIdentity{Mspid: id, IdBytes: certificate})) }
 	}
 	for _, test := range []struct {
-		change func(*wire.Proposal)
+		change func(*draft)
 		code   codes.Code
 		want   string
 	}{
 		{as("Org2", c.pem()), codes.PermissionDenied, "unknown MSP"},
 		{as("Org1", nil), codes.PermissionDenied, "one certificate"},
 		{as("Org1", slices.Concat(c.pem(), c.pem())), codes.PermissionDenied, "one certificate"},
-		{func(p *wire.Proposal) { setCreator(p, []byte{0xff}) }, codes.InvalidArgument, "malformed"},
-		{func(p *wire.Proposal) { p.Header.Signature.Nonce = nil }, codes.InvalidArgument, "not the hash"},
-		{func(p *wire.Proposal) { p.Header.Channel.Type = 1 }, codes.InvalidArgument, "only transactions"},
-		{func(p *wire.Proposal) { p.Header.Channel.Time.Seconds += 3600 }, codes.InvalidArgument, "clock"},
-		{func(p *wire.Proposal) { p.Header.Channel.Time.Seconds -= 3600 }, codes.InvalidArgument, "clock"},
-		{func(p *wire.Proposal) { p.Header.Channel.Channel = "other" }, codes.FailedPrecondition, "not on channel"},
-		{func(p *wire.Proposal) { p.Header.Channel.Extension.Chaincode.Name = "x" }, codes.FailedPrecondition, "does not run"},
-		{func(p *wire.Proposal) { p.Payload.Invocation.Spec.Input.Args = nil }, codes.InvalidArgument, "no function"},
-		{func(p *wire.Proposal) { p.Payload.Invocation.Spec.Input.IsInit = true }, codes.Unimplemented, "Init"},
+		{func(p *draft) { setCreator(p, []byte{0xff}) }, codes.InvalidArgument, "malformed"},
+		{func(p *draft) { p.sender.Nonce = nil }, codes.InvalidArgument, "not the hash"},
+		{func(p *draft) { p.channel.Type = 1 }, codes.InvalidArgument, "only transactions"},
+		{func(p *draft) { p.channel.Timestamp.Seconds += 3600 }, codes.InvalidArgument, "clock"},
+		{func(p *draft) { p.channel.Timestamp.Seconds -= 3600 }, codes.InvalidArgument, "clock"},
+		{func(p *draft) { p.channel.ChannelId = "other" }, codes.FailedPrecondition, "not on channel"},
+		{func(p *draft) { p.chaincode = "x" }, codes.FailedPrecondition, "does not run"},
+		{func(p *draft) { p.input.Args = nil }, codes.InvalidArgument, "no function"},
+		{func(p *draft) { p.input.IsInit = true }, codes.Unimplemented, "Init"},
 	} {
 		p := c.propose("get a")
 		test.change(&p)
 		_, err := c.tryEvaluate(p)
 		wantError(t, err, test.code, test.want)
 	}
+}
+
+// TestRequestsWithoutTheirParts leaves out each message that the protocol nests in another.
+func TestRequestsWithoutTheirParts(t *testing.T) {
+	c := newGoLedger(t).start()
+	wantError(t, errorOf(c.gateway.Evaluate(c.context(), &gateway.EvaluateRequest{})), codes.InvalidArgument, "only transactions")
+	wantError(t, errorOf(c.gateway.Submit(c.context(), &gateway.SubmitRequest{})), codes.InvalidArgument, "only transactions")
+
+	p := c.propose()
+	p.input = nil
+	wantError(t, errorOf(c.tryEvaluate(p)), codes.InvalidArgument, "no function")
+	p.channel.Timestamp = nil
+	wantError(t, errorOf(c.tryEvaluate(p)), codes.InvalidArgument, "clock")
+
+	payload := encode(&common.Payload{Header: p.message(), Data: encode(&pb.Transaction{Actions: []*pb.TransactionAction{{}}})})
+	request := &gateway.SubmitRequest{PreparedTransaction: &common.Envelope{Payload: payload, Signature: c.sign(payload)}}
+	wantError(t, errorOf(c.gateway.Submit(c.context(), request)), codes.InvalidArgument, "not those that Endorse returns")
 }
 
 func TestBadRequestsOfChaincode(t *testing.T) {
@@ -112,25 +132,25 @@ func TestChangedTransactionsAreInvalid(t *testing.T) {
 	l := newGoLedger(t)
 	l.configure("2", "ada", "bob", "carol")
 	c := l.start(startPeer(t, l.config("bob")))
-	for _, change := range []func(*wire.EndorsedAction){
-		func(a *wire.EndorsedAction) { a.Endorsements = a.Endorsements[:1] },
-		func(a *wire.EndorsedAction) { a.Endorsements[1] = a.Endorsements[0] },
-		func(a *wire.EndorsedAction) { a.Endorsements[1].Endorser = []byte("carol") },
-		func(a *wire.EndorsedAction) {
-			a.Payload.Action.Results = bytes.Replace(a.Payload.Action.Results, []byte(`"little"`), []byte(`"much"`), 1)
+	for _, change := range []func(*action){
+		func(a *action) { a.endorsements = a.endorsements[:1] },
+		func(a *action) { a.endorsements[1] = a.endorsements[0] },
+		func(a *action) { a.endorsements[1].Endorser = []byte("carol") },
+		func(a *action) {
+			a.Results = bytes.Replace(a.Results, []byte(`"little"`), []byte(`"much"`), 1)
 		},
 	} {
 		tx := c.endorse("put a little")
-		change(actionOf(tx))
-		c.submit(tx, wire.PolicyFailure)
+		change(tx.actions[0])
+		c.submit(tx, pb.TxValidationCode_ENDORSEMENT_POLICY_FAILURE)
 	}
 
 	tx, other := c.endorse("put a 1"), c.endorse("put a 2")
-	other.Transaction = tx.Transaction
+	other.actions = tx.actions
 	wantError(t, c.trySubmit(other), codes.InvalidArgument, "not those that Endorse returns")
-	other.Transaction.Actions = nil
+	other.actions = nil
 	wantError(t, c.trySubmit(other), codes.InvalidArgument, "exactly one action")
-	other.Header.Channel.Channel = "other"
+	other.channel.ChannelId = "other"
 	_, err := c.status(other)
 	wantError(t, err, codes.FailedPrecondition, "there is no channel")
 
@@ -142,11 +162,11 @@ func TestChangedTransactionsAreInvalid(t *testing.T) {
 	both := l.connect(startPeer(t, config))
 	both.identity = c.identity
 	other = tx
-	other.Header.Channel.Extension.Chaincode.Name = "copy"
-	both.submit(other, wire.PolicyFailure)
+	other.chaincode = "copy"
+	both.submit(other, pb.TxValidationCode_ENDORSEMENT_POLICY_FAILURE)
 
 	l.configure("2", "ada", "carol")
-	c.submit(tx, wire.PolicyFailure)
+	c.submit(tx, pb.TxValidationCode_ENDORSEMENT_POLICY_FAILURE)
 	l.wantValue("a", "")
 }
 
@@ -167,7 +187,8 @@ func TestEndorsersAreAskedUntilEnoughAgree(t *testing.T) {
 func TestProposalForSomeOrganizationsIsNotPassedOn(t *testing.T) {
 	l := newGoLedger(t)
 	endorse := func(c *client) error {
-		return c.invoke("Endorse", wire.Request{Signed: c.sign(wire.Marshal(c.propose())), Organizations: []string{"Org1"}}, &wire.Empty{})
+		request := &gateway.EndorseRequest{ProposedTransaction: c.signProposal(c.propose()), EndorsingOrganizations: []string{"Org1"}}
+		return errorOf(c.gateway.Endorse(c.context(), request))
 	}
 	must.Do(t, endorse(l.start()))
 	wantError(t, endorse(l.start(startPeer(t, l.config("bob")))), codes.Unimplemented, "cannot choose")
@@ -223,7 +244,7 @@ func TestConflictAfterSigning(t *testing.T) {
 	config.Repository = slowRepository{l.Repo, func() error { return fast.trySubmit(winner) }}
 	slow := l.connect(startPeer(t, config))
 
-	slow.submit(slow.endorse("range a c", "put x 1"), wire.PhantomRead)
+	slow.submit(slow.endorse("range a c", "put x 1"), pb.TxValidationCode_PHANTOM_READ_CONFLICT)
 	l.wantValue("x", "")
 }
 
@@ -232,10 +253,10 @@ func TestRepeatedSubmissionCountsOnce(t *testing.T) {
 	c, other := l.start(), l.start()
 	other.identity = c.identity
 	tx := c.endorse("put a 1")
-	height := c.submit(tx, wire.Valid)
+	height := c.submit(tx, pb.TxValidationCode_VALID)
 
 	c.commit("put a 2")
-	if c.submit(tx, wire.Valid) != height || other.submit(tx, wire.Valid) != height {
+	if c.submit(tx, pb.TxValidationCode_VALID) != height || other.submit(tx, pb.TxValidationCode_VALID) != height {
 		t.Error("a repeated transaction has another height")
 	}
 	c.want("history a", "2 1")
@@ -249,7 +270,7 @@ func TestOneOfConcurrentUpdatesWins(t *testing.T) {
 	t.Cleanup(sealer.Wait)
 
 	var endorsed, done sync.WaitGroup
-	outcomes := make([]wire.ValidationCode, 8)
+	outcomes := make([]pb.TxValidationCode, 8)
 	endorsed.Add(len(outcomes))
 	for i := range outcomes {
 		done.Go(func() {
@@ -264,14 +285,14 @@ func TestOneOfConcurrentUpdatesWins(t *testing.T) {
 			if err != nil {
 				t.Error(err)
 			}
-			outcomes[i] = outcome.Code
+			outcomes[i] = outcome.GetResult()
 		})
 	}
 	done.Wait()
 
-	l.wantValue("a", fmt.Sprintf(`"%d"`, slices.Index(outcomes, wire.Valid)))
+	l.wantValue("a", fmt.Sprintf(`"%d"`, slices.Index(outcomes, pb.TxValidationCode_VALID)))
 	slices.Sort(outcomes)
-	if outcomes[1] != wire.ReadConflict || outcomes[7] != wire.ReadConflict {
+	if outcomes[1] != pb.TxValidationCode_MVCC_READ_CONFLICT || outcomes[7] != pb.TxValidationCode_MVCC_READ_CONFLICT {
 		t.Errorf("the outcomes are %v", outcomes)
 	}
 }

@@ -3,19 +3,25 @@ package peer
 import (
 	"context"
 
+	pb "github.com/hyperledger/fabric-protos-go-apiv2/peer"
+	"google.golang.org/protobuf/proto"
+
 	"aergo/cmd/aergo-fabric/mango"
-	"aergo/cmd/aergo-fabric/wire"
 )
 
 // openQuery answers a rich query. As in Fabric, the rows that it returns join the transaction's read set, but
 // a row that starts to match the query before the commit does not cause a conflict.
-func (s *simulation) openQuery(ctx context.Context, r wire.QueryRequest) ([]byte, error) {
-	query, err := mango.Parse(r.Query, max(int(r.Page.Size), 0), r.Page.Bookmark)
+func (s *simulation) openQuery(ctx context.Context, r *pb.GetQueryResult) ([]byte, error) {
+	var page pb.QueryMetadata
+	if err := unmarshal(r.Metadata, &page); err != nil {
+		return nil, err
+	}
+	query, err := mango.Parse(r.Query, max(int(page.PageSize), 0), page.Bookmark)
 	if err != nil {
 		return nil, err
 	}
 	if r.Collection != "" {
-		return wire.Marshal(wire.QueryResponse{}), nil
+		return proto.Marshal(&pb.QueryResponse{})
 	}
 	if err := s.contract.search(ctx, query); err != nil {
 		return nil, err

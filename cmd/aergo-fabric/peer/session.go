@@ -8,10 +8,9 @@ import (
 	"sync"
 	"time"
 
+	pb "github.com/hyperledger/fabric-protos-go-apiv2/peer"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/status"
-
-	"aergo/cmd/aergo-fabric/wire"
 )
 
 // maxBatchKeys bounds the keys in a batch of writes or reads. With values of maxValueBytes, such a batch
@@ -24,7 +23,7 @@ const maxBatchKeys = 500
 // The peer never sends KEEPALIVE, which is optional, because the shim for Node.js exits when it receives one.
 type session struct {
 	conn   *grpc.ClientConn
-	stream grpc.ClientStream
+	stream pb.Chaincode_ConnectClient
 	ctx    context.Context // ends when the session stops
 	cancel context.CancelCauseFunc
 
@@ -40,7 +39,7 @@ type session struct {
 
 // run is a transaction that chaincode is working on.
 type run struct {
-	messages  chan wire.Message
+	messages  chan *pb.ChaincodeMessage
 	abandoned <-chan struct{}
 }
 
@@ -73,21 +72,21 @@ func (s *session) stop(cause error) {
 
 // register opens the stream, and waits for chaincode to introduce itself.
 func (s *session) register() (err error) {
-	s.stream, err = s.conn.NewStream(s.ctx, &grpc.StreamDesc{ServerStreams: true, ClientStreams: true}, "/protos.Chaincode/Connect")
+	s.stream, err = pb.NewChaincodeClient(s.conn).Connect(s.ctx)
 	if err != nil {
 		return err
 	}
-	var m wire.Message
-	if err := s.stream.RecvMsg(&m); err != nil {
+	m, err := s.stream.Recv()
+	if err != nil {
 		return err
 	}
-	if m.Type != wire.Register {
+	if m.Type != pb.ChaincodeMessage_REGISTER {
 		return fmt.Errorf("its first message has type %d, and not REGISTER", m.Type)
 	}
 
-	s.send(wire.Message{Type: wire.Registered})
-	s.send(wire.Message{Type: wire.Ready, Payload: wire.Marshal(wire.Capabilities{
-		HasWriteBatch: true, MaxWriteBatch: maxBatchKeys, HasGetMultiple: true, MaxGetMultiple: maxBatchKeys,
+	s.send(&pb.ChaincodeMessage{Type: pb.ChaincodeMessage_REGISTERED})
+	s.send(&pb.ChaincodeMessage{Type: pb.ChaincodeMessage_READY, Payload: encode(&pb.ChaincodeAdditionalParams{
+		UseWriteBatch: true, MaxSizeWriteBatch: maxBatchKeys, UseGetMultipleKeys: true, MaxSizeGetMultipleKeys: maxBatchKeys,
 	})})
 	return nil
 }
@@ -96,27 +95,27 @@ func (s *session) register() (err error) {
 // transaction ([run]) that it belongs to.
 func (s *session) receive() {
 	for {
-		var m wire.Message
-		if err := s.stream.RecvMsg(&m); err != nil {
+		m, err := s.stream.Recv()
+		if err != nil {
 			s.stop(err)
 			return
 		}
 		if isLast(m) {
-			s.trace("complete %.8s %s", m.TxID, outcomeOf(m))
+			s.trace("complete %.8s %s", m.Txid, outcomeOf(m))
 		}
-		if !s.deliver(m) && !isLast(m) && m.Type != wire.KeepAlive {
+		if !s.deliver(m) && !isLast(m) && m.Type != pb.ChaincodeMessage_KEEPALIVE {
 			s.reply(m, nil, errors.New("the transaction has ended"))
 		}
 	}
 }
 
 // deliver passes a message to the run of its transaction, and reports whether the run received it.
-func (s *session) deliver(m wire.Message) bool {
+func (s *session) deliver(m *pb.ChaincodeMessage) bool {
 	find := s.running.Load
 	if isLast(m) {
 		find = s.running.LoadAndDelete
 	}
-	found, _ := find(m.TxID)
+	found, _ := find(m.Txid)
 	r, ok := found.(*run)
 	if !ok {
 		return false
@@ -130,10 +129,10 @@ func (s *session) deliver(m wire.Message) bool {
 	}
 }
 
-func (s *session) reply(request wire.Message, payload []byte, err error) {
-	m := wire.Message{Type: wire.Reply, TxID: request.TxID, Channel: request.Channel, Payload: payload}
+func (s *session) reply(request *pb.ChaincodeMessage, payload []byte, err error) {
+	m := &pb.ChaincodeMessage{Type: pb.ChaincodeMessage_RESPONSE, Txid: request.Txid, ChannelId: request.ChannelId, Payload: payload}
 	if err != nil {
-		m.Type = wire.Error
+		m.Type = pb.ChaincodeMessage_ERROR
 		m.Payload = []byte(err.Error())
 	}
 	s.send(m)
@@ -141,24 +140,26 @@ func (s *session) reply(request wire.Message, payload []byte, err error) {
 
 // send sends a message to chaincode. It blocks while chaincode does not read, so a client's request calls it
 // in a goroutine. It stops the session if sending takes too long, or if the stream fails.
-func (s *session) send(m wire.Message) {
+func (s *session) send(m *pb.ChaincodeMessage) {
 	s.sendMu.Lock()
 	defer s.sendMu.Unlock()
 	defer time.AfterFunc(maxRunTime, func() { s.stop(errors.New("it does not read its messages")) }).Stop()
 
 	// io.EOF says only that the stream has ended. The method receive gets the error that says why.
-	if err := s.stream.SendMsg(m); err != nil && !errors.Is(err, io.EOF) {
+	if err := s.stream.Send(m); err != nil && !errors.Is(err, io.EOF) {
 		s.stop(err)
 	}
 }
 
 // isLast reports whether m is the message with which chaincode ends a transaction.
-func isLast(m wire.Message) bool { return m.Type == wire.Completed || m.Type == wire.Error }
+func isLast(m *pb.ChaincodeMessage) bool {
+	return m.Type == pb.ChaincodeMessage_COMPLETED || m.Type == pb.ChaincodeMessage_ERROR
+}
 
 // outcomeOf describes the last message of a transaction, without its result, which may be confidential.
-func outcomeOf(last wire.Message) string {
-	var response wire.Response
-	if last.Type == wire.Error || wire.Unmarshal(last.Payload, &response) != nil {
+func outcomeOf(last *pb.ChaincodeMessage) string {
+	var response pb.Response
+	if last.Type == pb.ChaincodeMessage_ERROR || unmarshal(last.Payload, &response) != nil {
 		return "error"
 	}
 	return fmt.Sprint(response.Status)

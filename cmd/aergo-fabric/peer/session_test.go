@@ -9,11 +9,10 @@ import (
 	"strings"
 	"testing"
 
+	pb "github.com/hyperledger/fabric-protos-go-apiv2/peer"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
-
-	"aergo/cmd/aergo-fabric/wire"
 )
 
 // startTraced starts a peer, and returns its client, its trace, and a function that stops it.
@@ -40,14 +39,14 @@ func wantTrace(t *testing.T, lines <-chan string, want ...string) {
 // scriptedSession returns a session that registers, and lets a function handle the first transaction.
 func scriptedSession(handle func(stream grpc.ServerStream, id string) error) func(grpc.ServerStream) error {
 	return func(stream grpc.ServerStream) error {
-		var m wire.Message
+		var m pb.ChaincodeMessage
 		if _, err := register(stream, "scripted"); err != nil {
 			return err
 		}
 		if err := stream.RecvMsg(&m); err != nil {
 			return err
 		}
-		return handle(stream, m.TxID)
+		return handle(stream, m.Txid)
 	}
 }
 
@@ -57,10 +56,13 @@ func scriptedSession(handle func(stream grpc.ServerStream, id string) error) fun
 func TestEachStartedChaincodeIsStopped(t *testing.T) {
 	closed := make(chan struct{})
 	sessions := make(chan func(grpc.ServerStream) error, 3)
-	sessions <- func(stream grpc.ServerStream) error { return stream.SendMsg(wire.Message{Type: wire.Ready}) }
+	sessions <- func(stream grpc.ServerStream) error {
+		return stream.SendMsg(&pb.ChaincodeMessage{Type: pb.ChaincodeMessage_READY})
+	}
 	sessions <- scriptedSession(func(stream grpc.ServerStream, id string) error {
-		stream.SendMsg(wire.Message{Type: wire.PutState, TxID: id, Payload: wire.Marshal(wire.Write{Key: "a", Value: []byte("1")})})
-		stream.RecvMsg(&wire.Message{})
+		put := &pb.PutState{Key: "a", Value: []byte("1")}
+		stream.SendMsg(&pb.ChaincodeMessage{Type: pb.ChaincodeMessage_PUT_STATE, Txid: id, Payload: encode(put)})
+		stream.RecvMsg(&pb.ChaincodeMessage{})
 		return errors.New("out of memory")
 	})
 	sessions <- func(stream grpc.ServerStream) error {
@@ -115,8 +117,8 @@ func TestRunningTransactionKeepsItsID(t *testing.T) {
 	c, lines, _ := startTraced(t, serveStream(t, scriptedSession(func(stream grpc.ServerStream, id string) error {
 		close(running)
 		<-release
-		stream.SendMsg(wire.Message{Type: wire.Error, TxID: id, Payload: []byte("panic")})
-		return stream.RecvMsg(&wire.Message{})
+		stream.SendMsg(&pb.ChaincodeMessage{Type: pb.ChaincodeMessage_ERROR, Txid: id, Payload: []byte("panic")})
+		return stream.RecvMsg(&pb.ChaincodeMessage{})
 	})))
 	p := c.propose()
 

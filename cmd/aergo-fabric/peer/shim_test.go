@@ -10,9 +10,9 @@ import (
 	"sync"
 	"testing"
 
+	pb "github.com/hyperledger/fabric-protos-go-apiv2/peer"
 	"google.golang.org/grpc"
-
-	"aergo/cmd/aergo-fabric/wire"
+	"google.golang.org/protobuf/proto"
 )
 
 // This file is a small shim for chaincode in Go, written from Fabric's protocol definitions. It is strict: it
@@ -20,7 +20,7 @@ import (
 // uses the batches that the peer offers, which the shim for Node.js does not.
 
 func newChaincodeServer(connect func(grpc.ServerStream) error, options ...grpc.ServerOption) *grpc.Server {
-	server := grpc.NewServer(append(options, grpc.ForceServerCodec(wire.Codec{}))...)
+	server := grpc.NewServer(options...)
 	server.RegisterService(&grpc.ServiceDesc{ServiceName: "protos.Chaincode", Streams: []grpc.StreamDesc{{
 		StreamName: "Connect", ServerStreams: true, ClientStreams: true,
 		Handler: func(_ any, stream grpc.ServerStream) error { return connect(stream) },
@@ -51,16 +51,16 @@ func serveChaincode(name, address string) error {
 }
 
 // register introduces chaincode to the peer, and returns the peer's capabilities.
-func register(stream grpc.ServerStream, name string) (wire.Capabilities, error) {
-	stream.SendMsg(wire.Message{Type: wire.Register, Payload: wire.Marshal(wire.ChaincodeID{Name: name})})
-	var registered, ready wire.Message
+func register(stream grpc.ServerStream, name string) (*pb.ChaincodeAdditionalParams, error) {
+	stream.SendMsg(&pb.ChaincodeMessage{Type: pb.ChaincodeMessage_REGISTER, Payload: encode(&pb.ChaincodeID{Name: name})})
+	var registered, ready pb.ChaincodeMessage
 	if err := cmp.Or(stream.RecvMsg(&registered), stream.RecvMsg(&ready)); err != nil {
-		return wire.Capabilities{}, err
+		return nil, err
 	}
-	if registered.Type != wire.Registered || ready.Type != wire.Ready {
-		return wire.Capabilities{}, fmt.Errorf("the peer begins with the types %d and %d", registered.Type, ready.Type)
+	if registered.Type != pb.ChaincodeMessage_REGISTERED || ready.Type != pb.ChaincodeMessage_READY {
+		return nil, fmt.Errorf("the peer begins with the types %d and %d", registered.Type, ready.Type)
 	}
-	return parse[wire.Capabilities](ready.Payload), nil
+	return parse[pb.ChaincodeAdditionalParams](ready.Payload), nil
 }
 
 type shim struct{ name string }
@@ -71,25 +71,27 @@ func (s shim) connect(stream grpc.ServerStream) error {
 		return err
 	}
 	var sending sync.Mutex
-	send := func(m wire.Message) {
+	send := func(m *pb.ChaincodeMessage) {
 		sending.Lock()
 		defer sending.Unlock()
 		stream.SendMsg(m)
 	}
-	send(wire.Message{Type: wire.KeepAlive}) // which has no reply
+	send(&pb.ChaincodeMessage{Type: pb.ChaincodeMessage_KEEPALIVE}) // which has no reply
 
 	stubs := map[string]*stub{}
 	for {
-		var m wire.Message
-		if err := stream.RecvMsg(&m); err != nil {
+		m := &pb.ChaincodeMessage{}
+		if err := stream.RecvMsg(m); err != nil {
 			return err
 		}
-		id := m.Channel + "/" + m.TxID
+		id := m.ChannelId + "/" + m.Txid
 		switch {
-		case m.Type == wire.Invoke:
-			stubs[id] = &stub{service: s.name, peer: capabilities, invocation: m, send: send, replies: make(chan wire.Message, 1)}
+		case m.Type == pb.ChaincodeMessage_TRANSACTION:
+			stubs[id] = &stub{
+				service: s.name, peer: capabilities, invocation: m, send: send, replies: make(chan *pb.ChaincodeMessage, 1),
+			}
 			go stubs[id].run()
-		case (m.Type == wire.Reply || m.Type == wire.Error) && stubs[id] != nil:
+		case (m.Type == pb.ChaincodeMessage_RESPONSE || m.Type == pb.ChaincodeMessage_ERROR) && stubs[id] != nil:
 			stubs[id].replies <- m
 		default:
 			return fmt.Errorf("unexpected message of type %d for %s", m.Type, id)
@@ -100,63 +102,57 @@ func (s shim) connect(stream grpc.ServerStream) error {
 // stub is the chaincode's side of one running transaction.
 type stub struct {
 	service    string
-	peer       wire.Capabilities
-	invocation wire.Message
-	send       func(wire.Message)
-	replies    chan wire.Message
-	event      *wire.Event
+	peer       *pb.ChaincodeAdditionalParams
+	invocation *pb.ChaincodeMessage
+	send       func(*pb.ChaincodeMessage)
+	replies    chan *pb.ChaincodeMessage
+	event      *pb.ChaincodeEvent
 	isBatching bool
-	batch      []wire.Write
-}
-
-// parse decodes a message from the peer, and panics if it is malformed.
-func parse[Message any](data []byte) (m Message) {
-	if err := wire.Unmarshal(data, &m); err != nil {
-		panic(err)
-	}
-	return m
+	batch      []*pb.WriteRecord
 }
 
 func (s *stub) run() {
-	result, err := s.invoke(parse[wire.Input](s.invocation.Payload).Args)
+	result, err := s.invoke(parse[pb.ChaincodeInput](s.invocation.Payload).Args)
 	if err == nil {
 		err = s.flush()
 	}
-	response := wire.Response{Status: wire.StatusOK, Payload: []byte(result)}
+	response := &pb.Response{Status: 200, Payload: []byte(result)}
 	if err != nil {
-		response = wire.Response{Status: wire.StatusError, Message: err.Error()}
+		response = &pb.Response{Status: 500, Message: err.Error()}
 	}
-	s.send(s.message(wire.Completed, response, s.event))
+	s.send(s.message(pb.ChaincodeMessage_COMPLETED, response, s.event))
 }
 
-func (s *stub) message(kind wire.MessageType, payload any, event *wire.Event) wire.Message {
-	return wire.Message{Type: kind, Channel: s.invocation.Channel, TxID: s.invocation.TxID, Payload: wire.Marshal(payload), Event: event}
+func (s *stub) message(kind pb.ChaincodeMessage_Type, payload proto.Message, event *pb.ChaincodeEvent) *pb.ChaincodeMessage {
+	return &pb.ChaincodeMessage{
+		Type: kind, ChannelId: s.invocation.ChannelId, Txid: s.invocation.Txid, Payload: encode(payload), ChaincodeEvent: event,
+	}
 }
 
-func (s *stub) request(kind wire.MessageType, request any) (string, error) {
+func (s *stub) request(kind pb.ChaincodeMessage_Type, request proto.Message) (string, error) {
 	s.send(s.message(kind, request, nil))
 	reply := <-s.replies
-	if reply.Type == wire.Error {
+	if reply.Type == pb.ChaincodeMessage_ERROR {
 		return "", errors.New(string(reply.Payload))
 	}
 	return string(reply.Payload), nil
 }
 
-func (s *stub) write(w wire.Write) (err error) {
+func (s *stub) write(w *pb.WriteRecord) (err error) {
 	switch {
 	case s.isBatching:
 		s.batch = append(s.batch, w)
-	case w.Type == wire.PutState:
-		_, err = s.request(w.Type, wire.Write{Key: w.Key, Value: w.Value, Collection: w.Collection})
+	case w.Type == pb.WriteRecord_PUT_STATE:
+		_, err = s.request(pb.ChaincodeMessage_PUT_STATE, &pb.PutState{Key: w.Key, Value: w.Value, Collection: w.Collection})
 	default:
-		_, err = s.request(w.Type, wire.KeyRequest{Key: w.Key, Collection: w.Collection})
+		_, err = s.request(pb.ChaincodeMessage_Type(w.Type), &pb.DelState{Key: w.Key, Collection: w.Collection})
 	}
 	return err
 }
 
 func (s *stub) flush() error {
-	for writes := range slices.Chunk(s.batch, int(s.peer.MaxWriteBatch)) {
-		if _, err := s.request(wire.WriteBatch, wire.BatchRequest{Writes: writes}); err != nil {
+	for writes := range slices.Chunk(s.batch, int(s.peer.MaxSizeWriteBatch)) {
+		if _, err := s.request(pb.ChaincodeMessage_WRITE_BATCH_STATE, &pb.WriteBatchState{Rec: writes}); err != nil {
 			return err
 		}
 	}
@@ -164,36 +160,42 @@ func (s *stub) flush() error {
 }
 
 func (s *stub) getMultiple(all []string) (values []string, err error) {
-	if !s.peer.HasWriteBatch || !s.peer.HasGetMultiple {
+	if !s.peer.UseWriteBatch || !s.peer.UseGetMultipleKeys {
 		return nil, errors.New("the peer offers no batches")
 	}
-	for keys := range slices.Chunk(all, int(s.peer.MaxGetMultiple)) {
-		reply, err := s.request(wire.GetMultiple, wire.KeysRequest{Keys: keys})
+	for keys := range slices.Chunk(all, int(s.peer.MaxSizeGetMultipleKeys)) {
+		reply, err := s.request(pb.ChaincodeMessage_GET_STATE_MULTIPLE, &pb.GetStateMultiple{Keys: keys})
 		if err != nil {
 			return nil, err
 		}
-		for _, data := range parse[wire.KeysResponse]([]byte(reply)).Values {
+		for _, data := range parse[pb.GetStateMultipleResult]([]byte(reply)).Values {
 			values = append(values, string(data))
 		}
 	}
 	return values, nil
 }
 
-// list reads an iterator to its end, and closes it. The page is that of the first reply.
-func (s *stub) list(kind wire.MessageType, request any, format func([]byte) string) (string, *wire.Page, error) {
+// list reads an iterator to its end, and closes it. The page is that of the first reply. As for the
+// Node.js shim, it is missing if it has no bytes.
+func (s *stub) list(
+	kind pb.ChaincodeMessage_Type, request proto.Message, format func([]byte) string,
+) (_ string, page *pb.QueryResponseMetadata, _ error) {
 	reply, err := s.request(kind, request)
-	first := parse[wire.QueryResponse]([]byte(reply))
+	first := parse[pb.QueryResponse]([]byte(reply))
 
 	var results []string
-	for r := first; err == nil; r = parse[wire.QueryResponse]([]byte(reply)) {
+	for r := first; err == nil; r = parse[pb.QueryResponse]([]byte(reply)) {
 		for _, result := range r.Results {
-			results = append(results, format(result.Data))
+			results = append(results, format(result.ResultBytes))
 		}
 		if !r.HasMore {
-			_, err = s.request(wire.QueryClose, wire.IteratorRequest{ID: r.ID})
+			_, err = s.request(pb.ChaincodeMessage_QUERY_STATE_CLOSE, &pb.QueryStateClose{Id: r.Id})
 			break
 		}
-		reply, err = s.request(wire.QueryNext, wire.IteratorRequest{ID: r.ID})
+		reply, err = s.request(pb.ChaincodeMessage_QUERY_STATE_NEXT, &pb.QueryStateNext{Id: r.Id})
 	}
-	return strings.Join(results, " "), first.Page, err
+	if len(first.Metadata) > 0 {
+		page = parse[pb.QueryResponseMetadata](first.Metadata)
+	}
+	return strings.Join(results, " "), page, err
 }

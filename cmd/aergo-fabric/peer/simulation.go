@@ -10,7 +10,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"aergo/cmd/aergo-fabric/wire"
+	"github.com/hyperledger/fabric-protos-go-apiv2/common"
+	pb "github.com/hyperledger/fabric-protos-go-apiv2/peer"
+	"google.golang.org/protobuf/proto"
 )
 
 // These limits keep a transaction within the limits of a contract call.
@@ -53,31 +55,31 @@ func newSimulation(c *contract) *simulation {
 }
 
 // answer returns the payload of the reply to a request.
-func (s *simulation) answer(ctx context.Context, m wire.Message) (payload []byte, err error) {
+func (s *simulation) answer(ctx context.Context, m *pb.ChaincodeMessage) (payload []byte, err error) {
 	switch m.Type {
-	case wire.GetState:
+	case pb.ChaincodeMessage_GET_STATE:
 		payload, err = handle(ctx, m, s.get)
-	case wire.GetMultiple:
+	case pb.ChaincodeMessage_GET_STATE_MULTIPLE:
 		payload, err = handle(ctx, m, s.getMultiple)
-	case wire.PutState:
+	case pb.ChaincodeMessage_PUT_STATE:
 		payload, err = handle(ctx, m, s.put)
-	case wire.DeleteState:
+	case pb.ChaincodeMessage_DEL_STATE:
 		payload, err = handle(ctx, m, s.delete)
-	case wire.WriteBatch:
+	case pb.ChaincodeMessage_WRITE_BATCH_STATE:
 		payload, err = handle(ctx, m, s.writeBatch)
-	case wire.GetRange:
+	case pb.ChaincodeMessage_GET_STATE_BY_RANGE:
 		payload, err = handle(ctx, m, s.openRange)
-	case wire.GetQueryResult:
+	case pb.ChaincodeMessage_GET_QUERY_RESULT:
 		payload, err = handle(ctx, m, s.openQuery)
-	case wire.GetHistory:
+	case pb.ChaincodeMessage_GET_HISTORY_FOR_KEY:
 		payload, err = handle(ctx, m, s.openHistory)
-	case wire.QueryNext:
+	case pb.ChaincodeMessage_QUERY_STATE_NEXT:
 		payload, err = handle(ctx, m, s.nextBatch)
-	case wire.QueryClose:
+	case pb.ChaincodeMessage_QUERY_STATE_CLOSE:
 		payload, err = handle(ctx, m, s.closeIterator)
-	case wire.InvokeChaincode:
+	case pb.ChaincodeMessage_INVOKE_CHAINCODE:
 		payload, err = handle(ctx, m, s.callContract)
-	case wire.GetMetadata, wire.GetPrivateHash: // no key has metadata or private data
+	case pb.ChaincodeMessage_GET_STATE_METADATA, pb.ChaincodeMessage_GET_PRIVATE_DATA_HASH: // no key has metadata or private data
 	default:
 		err = unsupported(m.Type)
 	}
@@ -88,25 +90,29 @@ func (s *simulation) answer(ctx context.Context, m wire.Message) (payload []byte
 }
 
 // unsupported returns the error for a kind of request that the peer does not serve.
-func unsupported(kind wire.MessageType) error {
+func unsupported(kind pb.ChaincodeMessage_Type) error {
 	switch kind {
-	case wire.PutMetadata:
+	case pb.ChaincodeMessage_PUT_STATE_METADATA:
 		return errors.New("endorsement policies of single keys are not supported")
-	case wire.PurgePrivate:
+	case pb.ChaincodeMessage_PURGE_PRIVATE_DATA:
 		return errPrivateData
 	}
 	return fmt.Errorf("messages of type %d are not supported", kind)
 }
 
-func handle[Request any](ctx context.Context, m wire.Message, serve func(context.Context, Request) ([]byte, error)) ([]byte, error) {
-	var request Request
-	if err := wire.Unmarshal(m.Payload, &request); err != nil {
+// handle decodes the payload of m as the kind of request that serve takes.
+func handle[Request any, Pointer interface {
+	*Request
+	proto.Message
+}](ctx context.Context, m *pb.ChaincodeMessage, serve func(context.Context, Pointer) ([]byte, error)) ([]byte, error) {
+	request := Pointer(new(Request))
+	if err := unmarshal(m.Payload, request); err != nil {
 		return nil, err
 	}
 	return serve(ctx, request)
 }
 
-func (s *simulation) get(ctx context.Context, r wire.KeyRequest) ([]byte, error) {
+func (s *simulation) get(ctx context.Context, r *pb.GetState) ([]byte, error) {
 	if r.Collection != "" || checkKey(r.Key) != nil {
 		return nil, nil // such a key cannot be written
 	}
@@ -122,22 +128,22 @@ func (s *simulation) get(ctx context.Context, r wire.KeyRequest) ([]byte, error)
 	return row.value, nil
 }
 
-func (s *simulation) getMultiple(ctx context.Context, r wire.KeysRequest) ([]byte, error) {
+func (s *simulation) getMultiple(ctx context.Context, r *pb.GetStateMultiple) ([]byte, error) {
 	if len(r.Keys) > maxBatchKeys {
 		return nil, fmt.Errorf("a request has %d keys; the limit is %d", len(r.Keys), maxBatchKeys)
 	}
-	var response wire.KeysResponse
+	var response pb.GetStateMultipleResult
 	for _, key := range r.Keys {
-		data, err := s.get(ctx, wire.KeyRequest{Key: key, Collection: r.Collection})
+		data, err := s.get(ctx, &pb.GetState{Key: key, Collection: r.Collection})
 		if err != nil {
 			return nil, err
 		}
 		response.Values = append(response.Values, data)
 	}
-	return wire.Marshal(response), nil
+	return proto.Marshal(&response)
 }
 
-func (s *simulation) put(_ context.Context, r wire.Write) ([]byte, error) {
+func (s *simulation) put(_ context.Context, r *pb.PutState) ([]byte, error) {
 	if r.Collection != "" {
 		return nil, errPrivateData
 	}
@@ -151,19 +157,19 @@ func (s *simulation) put(_ context.Context, r wire.Write) ([]byte, error) {
 	return nil, nil
 }
 
-func (s *simulation) delete(ctx context.Context, r wire.KeyRequest) ([]byte, error) {
-	return s.put(ctx, wire.Write{Key: r.Key, Collection: r.Collection})
+func (s *simulation) delete(ctx context.Context, r *pb.DelState) ([]byte, error) {
+	return s.put(ctx, &pb.PutState{Key: r.Key, Collection: r.Collection})
 }
 
-func (s *simulation) writeBatch(ctx context.Context, r wire.BatchRequest) (_ []byte, err error) {
-	for _, w := range r.Writes {
+func (s *simulation) writeBatch(ctx context.Context, r *pb.WriteBatchState) (_ []byte, err error) {
+	for _, w := range r.Rec {
 		switch w.Type {
-		case wire.PutState:
-			_, err = s.put(ctx, w)
-		case wire.DeleteState:
-			_, err = s.delete(ctx, wire.KeyRequest{Key: w.Key, Collection: w.Collection})
+		case pb.WriteRecord_PUT_STATE:
+			_, err = s.put(ctx, &pb.PutState{Key: w.Key, Value: w.Value, Collection: w.Collection})
+		case pb.WriteRecord_DEL_STATE:
+			_, err = s.delete(ctx, &pb.DelState{Key: w.Key, Collection: w.Collection})
 		default:
-			err = unsupported(w.Type)
+			err = unsupported(pb.ChaincodeMessage_Type(w.Type)) // the two kinds of types have the same numbers
 		}
 		if err != nil {
 			return nil, err
@@ -184,12 +190,12 @@ func successor(key string) string { return key + "\x00" }
 
 // callContract calls a contract of the ledger. It reruns the transaction's earlier calls, so that the new
 // call sees their effects.
-func (s *simulation) callContract(ctx context.Context, r wire.ChaincodeSpec) ([]byte, error) {
-	name, channel, hasChannel := strings.Cut(r.Chaincode.Name, "/")
+func (s *simulation) callContract(ctx context.Context, r *pb.ChaincodeSpec) ([]byte, error) {
+	name, channel, hasChannel := strings.Cut(r.ChaincodeId.GetName(), "/")
 	if hasChannel && channel != s.contract.channel {
 		return nil, errors.New("calls to other channels are not supported")
 	}
-	if len(r.Input.Args) == 0 || slices.ContainsFunc(r.Input.Args, func(arg []byte) bool { return !utf8.Valid(arg) }) {
+	if len(r.Input.GetArgs()) == 0 || slices.ContainsFunc(r.Input.Args, func(arg []byte) bool { return !utf8.Valid(arg) }) {
 		return nil, errors.New("a call needs a function's name, and arguments in UTF-8")
 	}
 
@@ -205,16 +211,16 @@ func (s *simulation) callContract(ctx context.Context, r wire.ChaincodeSpec) ([]
 	record[1] = string(contentOf(outcome))
 
 	verdict, result, _ := strings.Cut(record[1], ":")
-	response := wire.Response{Status: wire.StatusOK, Payload: []byte(result)}
+	response := &pb.Response{Status: int32(common.Status_SUCCESS), Payload: []byte(result)}
 	if verdict != "ok" {
-		response = wire.Response{Status: wire.StatusError, Message: result}
+		response = &pb.Response{Status: int32(common.Status_INTERNAL_SERVER_ERROR), Message: result}
 	}
-	return wire.Marshal(wire.Message{Type: wire.Completed, Payload: wire.Marshal(response)}), nil
+	return proto.Marshal(&pb.ChaincodeMessage{Type: pb.ChaincodeMessage_COMPLETED, Payload: encode(response)})
 }
 
 // records returns the reads and effects in an order on which all endorsers agree. Writes come last, so that
 // validators find the state that chaincode has seen. The event may be nil.
-func (s *simulation) records(ctx context.Context, event *wire.Event) ([][]string, error) {
+func (s *simulation) records(ctx context.Context, event *pb.ChaincodeEvent) ([][]string, error) {
 	var records [][]string
 	for key, version := range s.reads {
 		records = append(records, []string{"read", key, version})
@@ -236,7 +242,7 @@ func (s *simulation) records(ctx context.Context, event *wire.Event) ([][]string
 		if len(event.Payload) > maxValueBytes {
 			return nil, fmt.Errorf("the event has %d bytes; the limit is %d", len(event.Payload), maxValueBytes)
 		}
-		records = append(records, dataRecord("event", event.Name, event.Payload))
+		records = append(records, dataRecord("event", event.EventName, event.Payload))
 	}
 
 	if size := len(encodeRecords(records)); size > maxTransactionBytes {

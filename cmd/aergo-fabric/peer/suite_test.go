@@ -6,9 +6,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hyperledger/fabric-protos-go-apiv2/gateway"
+	"github.com/hyperledger/fabric-protos-go-apiv2/orderer"
+	pb "github.com/hyperledger/fabric-protos-go-apiv2/peer"
 	"google.golang.org/grpc/codes"
 
-	"aergo/cmd/aergo-fabric/wire"
 	"aergo/internal/test/modules"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
@@ -53,11 +55,11 @@ func testState(t *testing.T, l *ledger, c *client) {
 	c.want("getPrivate a", "")
 
 	tx := c.endorse("delete a", "put b _")
-	if height := c.submit(tx, wire.Valid); height != 4 {
+	if height := c.submit(tx, pb.TxValidationCode_VALID); height != 4 {
 		t.Errorf("the height is %d, want 4", height)
 	}
 	c.want("range _ _", "c=\xff\x00")
-	if got := repotest.Field(t, l.Repo, "assets_transactions", tx.Header.Channel.TxID, "creator"); got != `"Org1/eve"` {
+	if got := repotest.Field(t, l.Repo, "assets_transactions", tx.channel.TxId, "creator"); got != `"Org1/eve"` {
 		t.Errorf("the creator is %s", got)
 	}
 }
@@ -94,7 +96,7 @@ func testBatches(t *testing.T, _ *ledger, c *client) {
 
 	stale := c.endorse("getMany a b", "put c 3")
 	c.commit("put a 1")
-	c.submit(stale, wire.ReadConflict)
+	c.submit(stale, pb.TxValidationCode_MVCC_READ_CONFLICT)
 
 	for command, want := range map[string]string{"put _ 1": "invalid key", "putPrivate a": "private data", "restrict a": "single keys"} {
 		_, err := c.tryEndorse("batch", "put c 3", command)
@@ -120,8 +122,10 @@ func testQueries(_ *testing.T, _ *ledger, c *client) {
 	c.want(`queryPrivate {"selector":{}}`, "")
 
 	// Only the rows that a query returns are preconditions.
-	for meanwhile, want := range map[string]wire.ValidationCode{
-		`put k007 {"n":7}`: wire.ReadConflict, `put k008 {"n":8}`: wire.Valid, `put new {"n":7}`: wire.Valid,
+	for meanwhile, want := range map[string]pb.TxValidationCode{
+		`put k007 {"n":7}`: pb.TxValidationCode_MVCC_READ_CONFLICT,
+		`put k008 {"n":8}`: pb.TxValidationCode_VALID,
+		`put new {"n":7}`:  pb.TxValidationCode_VALID,
 	} {
 		tx := c.endorse(`query {"selector":{"n":7}}`, "put z 1")
 		c.commit(meanwhile)
@@ -138,7 +142,7 @@ func testCrash(t *testing.T, chaincode program) {
 		_, err := c.tryEndorse("put lost 1", "exit")
 		wantError(t, err, codes.Unavailable, "chaincode assets at "+l.service+" is unavailable")
 	}
-	c.submit(endorsed, wire.Valid)
+	c.submit(endorsed, pb.TxValidationCode_VALID)
 
 	must.Do(t, os.Remove(strings.TrimPrefix(l.service, "unix:")))
 	chaincode.start(t, "again", l.service)
@@ -174,19 +178,19 @@ func testHistory(_ *testing.T, _ *ledger, c *client) {
 func testEvents(t *testing.T, _ *ledger, c *client) {
 	c.commit("event first 1")
 	second := c.endorse("event replaced 0", "event second 2")
-	height := c.submit(second, wire.Valid)
+	height := c.submit(second, pb.TxValidationCode_VALID)
 
-	at := wire.Position{Specified: &wire.Height{Number: height}}
-	oldest := c.openEvents(wire.EventsRequest{Start: wire.Position{Oldest: &wire.Empty{}}})
-	newest := c.openEvents(wire.EventsRequest{Start: wire.Position{Newest: &wire.Empty{}}})
-	specified := c.openEvents(wire.EventsRequest{Start: at})
-	resumed := c.openEvents(wire.EventsRequest{Start: at, AfterTx: second.Header.Channel.TxID})
-	next := c.openEvents(wire.EventsRequest{})
-	later := c.openEvents(wire.EventsRequest{Start: wire.Position{Specified: &wire.Height{Number: height + 2}}})
+	at := atHeight(height)
+	oldest := c.openEvents(&gateway.ChaincodeEventsRequest{StartPosition: &orderer.SeekPosition{Type: &orderer.SeekPosition_Oldest{}}})
+	newest := c.openEvents(&gateway.ChaincodeEventsRequest{StartPosition: &orderer.SeekPosition{Type: &orderer.SeekPosition_Newest{}}})
+	specified := c.openEvents(&gateway.ChaincodeEventsRequest{StartPosition: at})
+	resumed := c.openEvents(&gateway.ChaincodeEventsRequest{StartPosition: at, AfterTransactionId: second.channel.TxId})
+	next := c.openEvents(&gateway.ChaincodeEventsRequest{})
+	later := c.openEvents(&gateway.ChaincodeEventsRequest{StartPosition: atHeight(height + 2)})
 
 	stale := c.endorse("get a", "event stale 0")
 	c.commit("put a 1", "event third 3")
-	c.submit(stale, wire.ReadConflict)
+	c.submit(stale, pb.TxValidationCode_MVCC_READ_CONFLICT)
 	c.commit("event fourth 4")
 
 	wantEvents(t, oldest, "first 1", "second 2", "third 3", "fourth 4")
@@ -224,25 +228,25 @@ func testConflicts(t *testing.T, l *ledger, c *client) {
 	c.commit("put a 1", "put c 3", "put e 5")
 	for i, test := range []struct {
 		read, meanwhile string
-		want            wire.ValidationCode
+		want            pb.TxValidationCode
 	}{
-		{"get a", "put a 1", wire.ReadConflict},
-		{"get f", "put f 6", wire.ReadConflict},
-		{"get f", "delete f", wire.ReadConflict},
-		{"get a", "put c 4", wire.Valid},
-		{"range a d", "put b 2", wire.PhantomRead},
-		{"range a d", "put cc 2", wire.PhantomRead},
-		{"range a d", "delete cc", wire.PhantomRead},
-		{"range a d", "put c 5", wire.PhantomRead},
-		{"range a d", "put d 4", wire.Valid},
-		{"page 1 _", "put aa 1", wire.PhantomRead},
-		{"page 1 _", "put e 6", wire.Valid},
+		{"get a", "put a 1", pb.TxValidationCode_MVCC_READ_CONFLICT},
+		{"get f", "put f 6", pb.TxValidationCode_MVCC_READ_CONFLICT},
+		{"get f", "delete f", pb.TxValidationCode_MVCC_READ_CONFLICT},
+		{"get a", "put c 4", pb.TxValidationCode_VALID},
+		{"range a d", "put b 2", pb.TxValidationCode_PHANTOM_READ_CONFLICT},
+		{"range a d", "put cc 2", pb.TxValidationCode_PHANTOM_READ_CONFLICT},
+		{"range a d", "delete cc", pb.TxValidationCode_PHANTOM_READ_CONFLICT},
+		{"range a d", "put c 5", pb.TxValidationCode_PHANTOM_READ_CONFLICT},
+		{"range a d", "put d 4", pb.TxValidationCode_VALID},
+		{"page 1 _", "put aa 1", pb.TxValidationCode_PHANTOM_READ_CONFLICT},
+		{"page 1 _", "put e 6", pb.TxValidationCode_VALID},
 	} {
 		key := fmt.Sprint("z", i)
 		tx := c.endorse(test.read, "put "+key+" done")
 		c.commit(test.meanwhile)
 		c.submit(tx, test.want)
-		if got := repotest.Field(t, l.Repo, "assets_state", key, "value"); (got != "") != (test.want == wire.Valid) {
+		if got := repotest.Field(t, l.Repo, "assets_state", key, "value"); (got != "") != (test.want == pb.TxValidationCode_VALID) {
 			t.Errorf("%s, and meanwhile %s: the written value is %q", test.read, test.meanwhile, got)
 		}
 	}
@@ -287,7 +291,7 @@ func testAERGOSQL(t *testing.T, l *ledger, c *client) {
 	// The transfer to carol leaves too few coins for this payment, so the payment's write is discarded too.
 	second := c.endorse("call coin transfer bob 5", "put paid 9")
 	c.commit("call coin transfer carol 2")
-	c.submit(second, wire.ReadConflict)
+	c.submit(second, pb.TxValidationCode_MVCC_READ_CONFLICT)
 
 	l.set("reader", "CREATE FUNCTION read(k TEXT) AS LET v = CALL assets.get(k); RETURN v; END;")
 	if got := l.call("reader.read", "paid"); got != `"4"` {
