@@ -14,29 +14,15 @@ import (
 	"aergo/table/value"
 )
 
-// columnPrefix begins the names of the schema fields that describe a column. Their value is [type, position,
-// further attributes].
-const columnPrefix = "col."
-
-// schemaColumn is the description of a column in a schema.
-type schemaColumn struct {
-	typeName string
-	position int
-	name     string
-	dropped  bool
-	counter  bool
-}
-
 // ColumnNames returns the old and the new name of the column that a field of a schema describes, or nil for
 // any other field.
 func ColumnNames(f query.FieldDifference) (names []string) {
 	if id, isType := strings.CutPrefix(f.Name, table.NoteField("type.")); isType {
 		return []string{id}
 	}
-	first, isColumn := strings.CutPrefix(f.Name, columnPrefix)
 	for _, enc := range [...][]byte{f.Old, f.New} {
-		if c := parseColumn(first, enc); isColumn && c != nil {
-			names = append(names, c.name)
+		if c, ok := table.ParseColumn(f.Name, enc); ok {
+			names = append(names, c.Name)
 		}
 	}
 	return names
@@ -44,8 +30,8 @@ func ColumnNames(f query.FieldDifference) (names []string) {
 
 // DescribeSchemaField puts the change of a column, or of another field of a schema, into words.
 func DescribeSchemaField(f query.FieldDifference) string {
-	first, isColumn := strings.CutPrefix(f.Name, columnPrefix)
-	was, now := parseColumn(first, f.Old), parseColumn(first, f.New)
+	was, wasColumn := table.ParseColumn(f.Name, f.Old)
+	now, isColumn := table.ParseColumn(f.Name, f.New)
 	if text := cmp.Or(describeMigrationNote(f), describeRule(f)); text != "" {
 		return text
 	}
@@ -62,38 +48,39 @@ func DescribeSchemaField(f query.FieldDifference) string {
 		return ruled + ": conflicts are listed again"
 	case f.Name == table.NameField && len(f.New) > 0:
 		return "renamed to " + plainText(f.New)
-	case !isColumn || was == nil && now == nil:
+	case !wasColumn && !isColumn:
 		if len(f.Old) == 0 {
 			return f.Name + ": " + formatList(f.New)
 		}
 		return fmt.Sprintf("%s: %s, was %s", f.Name, cmp.Or(formatList(f.New), "nothing"), formatList(f.Old))
-	case now == nil || now.dropped && !(was != nil && was.dropped):
-		return "dropped " + first
-	case was == nil || was.dropped && !now.dropped:
-		if now.counter {
-			now.typeName += ", counter"
+	case !isColumn || now.Dropped && !was.Dropped:
+		return "dropped " + cmp.Or(was.Field(), now.Field())
+	case !wasColumn || was.Dropped && !now.Dropped:
+		text := "new column " + now.Name + ", " + now.Type.String()
+		if now.Counter {
+			text += ", counter"
 		}
-		return "new column " + now.name + ", " + now.typeName
+		return text
 	}
 	var changes []string
-	if was.name != now.name {
-		changes = append(changes, "renamed to "+now.name)
+	if was.Name != now.Name {
+		changes = append(changes, "renamed to "+now.Name)
 	}
-	if was.typeName != now.typeName {
-		changes = append(changes, now.typeName+" instead of "+was.typeName)
+	if was.Type != now.Type {
+		changes = append(changes, now.Type.String()+" instead of "+was.Type.String())
 	}
-	if now.counter && !was.counter {
+	if now.Counter && !was.Counter {
 		changes = append(changes, "now a counter")
-	} else if was.counter && !now.counter {
+	} else if was.Counter && !now.Counter {
 		changes = append(changes, "no longer a counter")
 	}
-	if was.position != now.position {
-		changes = append(changes, fmt.Sprintf("column %d instead of %d", now.position+1, was.position+1))
+	if was.Position != now.Position {
+		changes = append(changes, fmt.Sprintf("column %d instead of %d", now.Position+1, was.Position+1))
 	}
 	if len(changes) == 0 {
 		changes = append(changes, "type now declared instead of inferred")
 	}
-	return was.name + ": " + strings.Join(changes, ", ")
+	return was.Name + ": " + strings.Join(changes, ", ")
 }
 
 // describeRule puts a new or dropped rule into words. It returns "" for any other change.
@@ -111,28 +98,6 @@ func describeRule(f query.FieldDifference) string {
 		return ""
 	}
 	return verb + r.Describe(new(table.Schema))
-}
-
-// parseColumn decodes enc, the schema field that describes a column. The parameter first is the column's
-// original name. It returns nil if enc is missing or malformed.
-func parseColumn(first string, enc []byte) *schemaColumn {
-	var parts []json.RawMessage
-	if enc == nil || json.Unmarshal([]byte(plainText(enc)), &parts) != nil || len(parts) < 2 {
-		return nil
-	}
-	c := &schemaColumn{name: first}
-	var more struct {
-		Name    string `json:"name"`
-		Dropped bool   `json:"dropped"`
-		Counter bool   `json:"counter"`
-	}
-	if json.Unmarshal(parts[0], &c.typeName) != nil || json.Unmarshal(parts[1], &c.position) != nil {
-		return nil
-	}
-	if len(parts) > 2 && json.Unmarshal(parts[2], &more) == nil {
-		c.name, c.dropped, c.counter = cmp.Or(more.Name, first), more.Dropped, more.Counter
-	}
-	return c
 }
 
 // formatList formats an encoded list of names with commas between them. Any other value is returned as plain
