@@ -8,12 +8,8 @@ import (
 	"aergo/ops/importer/change"
 	"aergo/ops/importer/copies"
 	"aergo/worktree/book"
-	"aergo/worktree/contents"
-	"aergo/worktree/disk"
 	"aergo/worktree/journal"
-	"aergo/worktree/owner"
 	"aergo/worktree/record"
-	"aergo/worktree/tracking"
 )
 
 // edits are the user's changes to a file since aergo last wrote it or recorded its edits. Copy (the stored
@@ -61,12 +57,7 @@ type edits struct {
 
 // A comparer finds the edits of the files with rows, and caches them.
 type comparer struct {
-	api      *journal.Journal
-	disk     *disk.Folder
-	contents *contents.Store
-	record   *record.Record
-	owner    *owner.Guard
-	tracking *tracking.Files
+	*clone
 
 	cache      map[string]*edits // by name
 	comparedAt *journal.Position // where cache was filled; nil unless the next update may reuse it

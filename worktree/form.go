@@ -12,16 +12,13 @@ import (
 	"aergo/ops/importer"
 	"aergo/table"
 	"aergo/worktree/filename"
-	"aergo/worktree/journal"
 	"aergo/worktree/record"
 	"aergo/worktree/tracking"
 )
 
 // A formPlanner adds to a plan what a file shares besides its rows: its form, frame, layout and results.
 type formPlanner struct {
-	api      *journal.Journal
-	record   *record.Record
-	tracking *tracking.Files
+	*clone
 	comparer *comparer
 }
 

@@ -3,8 +3,6 @@ package worktree
 import (
 	"aergo/format/arena"
 	"aergo/format/formats"
-	"aergo/worktree/contents"
-	"aergo/worktree/disk"
 	"aergo/worktree/filename"
 )
 
@@ -13,8 +11,7 @@ import (
 // files, like most of their parsed rows. Parsing CSV copies the cells, so only the tree's caches can still
 // refer to these bytes when the staging ends.
 type newTexts struct {
-	disk     *disk.Folder
-	contents *contents.Store
+	*clone
 	comparer *comparer
 
 	isOpen bool

@@ -10,12 +10,7 @@ import (
 	"aergo/ops/importer/change"
 	"aergo/repo/state/key"
 	"aergo/worktree/contents"
-	"aergo/worktree/disk"
-	"aergo/worktree/journal"
 	"aergo/worktree/linetable"
-	"aergo/worktree/owner"
-	"aergo/worktree/record"
-	"aergo/worktree/tracking"
 )
 
 // A plain file, such as README.md, has no rows of its own. Its lines are a table (package linetable), which
@@ -23,14 +18,7 @@ import (
 // user's edits and the table's changes are merged by line.
 
 // plainFiles compares, stages and writes the plain files.
-type plainFiles struct {
-	api      *journal.Journal
-	disk     *disk.Folder
-	contents *contents.Store
-	record   *record.Record
-	owner    *owner.Guard
-	tracking *tracking.Files
-}
+type plainFiles struct{ *clone }
 
 // PlainEdit returns a plain file as it was last added or written, and as it is now.
 func (t *Tree) PlainEdit(name string) (before, after []byte, err error) { return t.plain.read(name) }

@@ -8,12 +8,8 @@ import (
 	"aergo/ops/importer"
 	"aergo/table"
 	"aergo/table/value"
-	"aergo/worktree/contents"
-	"aergo/worktree/disk"
 	"aergo/worktree/filename"
-	"aergo/worktree/owner"
 	"aergo/worktree/record"
-	"aergo/worktree/tracking"
 )
 
 // A rename of a working file travels like an edit. Say that Ada renames a.csv to b.csv:
@@ -28,11 +24,7 @@ import (
 
 // A finder looks through the folder for renamed files, new files and conflicted copies.
 type finder struct {
-	disk     *disk.Folder
-	contents *contents.Store
-	record   *record.Record
-	owner    *owner.Guard
-	tracking *tracking.Files
+	*clone
 	comparer *comparer
 }
 

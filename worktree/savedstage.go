@@ -17,18 +17,13 @@ import (
 	"aergo/worktree/draft"
 	"aergo/worktree/filename"
 	"aergo/worktree/journal"
-	"aergo/worktree/owner"
 	"aergo/worktree/record"
 	"aergo/worktree/tracking"
 )
 
 // A saver stores the bytes of the files that a clone could not rebuild from their tables.
 type saver struct {
-	api      *journal.Journal
-	contents *contents.Store
-	record   *record.Record
-	owner    *owner.Guard
-	tracking *tracking.Files
+	*clone
 	drafts   *draft.Builder
 	comparer *comparer
 	forms    *formPlanner

@@ -13,8 +13,6 @@ import (
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
 	"aergo/worktree/book"
-	"aergo/worktree/contents"
-	"aergo/worktree/disk"
 	"aergo/worktree/draft"
 	"aergo/worktree/filename"
 	"aergo/worktree/record"
@@ -24,11 +22,9 @@ import (
 // changes like any other, which records them for an editor that has it open (steps.go). If it has no edits,
 // it is then replaced by the bytes that follow from the repository alone, and that a new clone gets too.
 type savedWrite struct {
-	disk     *disk.Folder
-	contents *contents.Store
-	record   *record.Record
-	file     *draft.Saved
-	merge    *book.Merge
+	*clone
+	file  *draft.Saved
+	merge *book.Merge
 
 	headMoved  bool         // as in Cause
 	wasCurrent bool         // before this write, the copy followed from the same versions
@@ -45,7 +41,7 @@ func (wr *writer) newSavedWrite(name, tableName string, versions []filetext.Vers
 		file.Book = wr.drafts.OpenBook(name, tableName, versions)
 	}
 	merge := book.NewMerge(wr.api, wr.disk, wr.contents, wr.record, wr.tracking, file)
-	return &savedWrite{disk: wr.disk, contents: wr.contents, record: wr.record, file: file, merge: merge, headMoved: wr.cause.HeadMoved}
+	return &savedWrite{clone: wr.clone, file: file, merge: merge, headMoved: wr.cause.HeadMoved}
 }
 
 // beginSavedWrite reads a file's versions, and records what has become of those that the file had.

@@ -43,20 +43,25 @@ var (
 // ReadSettings holds the settings for reading a file.
 type ReadSettings = importer.ReadSettings
 
-// Tree manages the working files of one repository. It is not safe for concurrent use. Several processes may
-// use the same files, and wait for each other.
-type Tree struct {
-	// Sharing applies to all workbooks that the tree stages.
-	Sharing Sharing
-
+// A clone gives each part of a [Tree] the repository, the folder, and what is known of the files in it.
+type clone struct {
 	api      *journal.Journal
 	disk     *disk.Folder
 	contents *contents.Store
 	record   *record.Record
 	owner    *owner.Guard
 	tracking *tracking.Files
-	git      *gitfiles.Followed
-	drafts   *draft.Builder
+}
+
+// Tree manages the working files of one repository. It is not safe for concurrent use. Several processes may
+// use the same files, and wait for each other.
+type Tree struct {
+	// Sharing applies to all workbooks that the tree stages.
+	Sharing Sharing
+
+	*clone
+	git    *gitfiles.Followed
+	drafts *draft.Builder
 
 	comparer *comparer
 	finder   *finder
@@ -108,20 +113,20 @@ func openTree(api repo.API, repository, command string, isRepairing bool) (*Tree
 }
 
 func newTree(api repo.API, folder *disk.Folder, store *contents.Store, repository, command string) *Tree {
-	t := &Tree{api: journal.New(api), disk: folder, contents: store, comparer: &comparer{}, release: func() {}}
-	t.record = record.New(folder, store, t.comparer, repository, command)
-	t.owner = owner.New(t.api, folder, t.record)
-	t.tracking = tracking.New(t.api, t.record)
-	t.git = gitfiles.New(t.api, folder, t.record, t.tracking, t.update)
-	t.drafts = draft.New(t.api, store, t.record, t.tracking)
-
-	*t.comparer = comparer{api: t.api, disk: folder, contents: store, record: t.record, owner: t.owner, tracking: t.tracking}
+	c := &clone{api: journal.New(api), disk: folder, contents: store}
+	t := &Tree{clone: c, comparer: &comparer{clone: c}, release: func() {}}
 	t.comparer.DropAll()
-	t.newTexts = newTexts{disk: folder, contents: store, comparer: t.comparer}
-	t.finder = &finder{folder, store, t.record, t.owner, t.tracking, t.comparer}
-	t.plain = &plainFiles{t.api, folder, store, t.record, t.owner, t.tracking}
-	t.forms = &formPlanner{t.api, t.record, t.tracking, t.comparer}
-	t.saver = &saver{t.api, store, t.record, t.owner, t.tracking, t.drafts, t.comparer, t.forms, false}
+	c.record = record.New(folder, store, t.comparer, repository, command)
+	c.owner = owner.New(c.api, folder, c.record)
+	c.tracking = tracking.New(c.api, c.record)
+
+	t.git = gitfiles.New(c.api, folder, c.record, c.tracking, t.update)
+	t.drafts = draft.New(c.api, store, c.record, c.tracking)
+	t.newTexts = newTexts{clone: c, comparer: t.comparer}
+	t.finder = &finder{c, t.comparer}
+	t.plain = &plainFiles{c}
+	t.forms = &formPlanner{c, t.comparer}
+	t.saver = &saver{clone: c, drafts: t.drafts, comparer: t.comparer, forms: t.forms}
 	return t
 }
 

@@ -16,11 +16,8 @@ import (
 	"aergo/ops/importer/copies"
 	"aergo/repo"
 	"aergo/worktree/contents"
-	"aergo/worktree/disk"
 	"aergo/worktree/draft"
 	"aergo/worktree/filename"
-	"aergo/worktree/journal"
-	"aergo/worktree/owner"
 	"aergo/worktree/record"
 	"aergo/worktree/tracking"
 )
@@ -51,12 +48,7 @@ type WriteResult struct {
 
 // A writer gives the files with rows their tables' changes, for one cause.
 type writer struct {
-	api      *journal.Journal
-	disk     *disk.Folder
-	contents *contents.Store
-	record   *record.Record
-	owner    *owner.Guard
-	tracking *tracking.Files
+	*clone
 	drafts   *draft.Builder
 	comparer *comparer
 
@@ -65,7 +57,7 @@ type writer struct {
 }
 
 func (t *Tree) newWriter(cause Cause) *writer {
-	return &writer{t.api, t.disk, t.contents, t.record, t.owner, t.tracking, t.drafts, t.comparer, cause, changedTables{}}
+	return &writer{clone: t.clone, drafts: t.drafts, comparer: t.comparer, cause: cause}
 }
 
 // writeAll updates the files to match their tables, preserving unstaged edits. It returns the files that it
