@@ -136,11 +136,11 @@ func (h *History) joinsTexts(ctx context.Context, b branch.Block, hasSameVersion
 	}
 	var digests [2]string
 	for i, id := range [...]object.Hash{b.Parent, b.ID} {
-		layouts, err := importer.ReadLayouts(ctx, pinned{h, id.String()})
+		l, err := importer.ReadLayout(ctx, pinned{h, id.String()}, h.File.Table, h.File.First)
 		if err != nil {
 			return false, err
 		}
-		digests[i] = layouts.Of(h.File.Table, h.File.First).Digest()
+		digests[i] = l.Digest()
 	}
 	return digests[0] != digests[1], nil
 }
@@ -303,21 +303,26 @@ func (h *History) rebuild(ctx context.Context, at branch.Block) (Text, error) {
 			return Text{}, err
 		}
 		if _, isShown := shown.Schema.Column(hiddenkey.Column); !isShown || hiddenkey.Is(shown.Schema.Key) {
-			layouts, err := importer.ReadLayouts(ctx, then)
-			if err != nil {
-				return Text{}, err
-			}
-			text, err := file.Rebuild(ctx, h, shown, layouts.Of(file.Table, file.First))
-			if err != nil { // the table does not fit the form
-				return Text{}, cmp.Or(ctx.Err(), fmt.Errorf("%w: %w", ErrNoText, err))
-			}
-			return text, nil
+			return file.rebuildIn(ctx, then, shown)
 		}
 		if at, err = h.Resolve(ctx, at.Parent.String()); err != nil {
 			return Text{}, err
 		}
 	}
 	return Text{}, ErrNoText
+}
+
+// rebuildIn is Rebuild with the layout in r. It fails with ErrNoText if the table does not fit the form.
+func (f File) rebuildIn(ctx context.Context, r importer.Reader, shown *importer.Table) (Text, error) {
+	layout, err := importer.ReadLayout(ctx, r, f.Table, f.First)
+	if err != nil {
+		return Text{}, err
+	}
+	text, err := f.Rebuild(ctx, r, shown, layout)
+	if err != nil {
+		return Text{}, cmp.Or(ctx.Err(), fmt.Errorf("%w: %w", ErrNoText, err))
+	}
+	return text, nil
 }
 
 // ReadWithRows is like [History.At], but gives the text the rows that its table has at the commit.

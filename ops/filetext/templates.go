@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -154,13 +153,5 @@ func (t changedTemplate) readIncoming(ctx context.Context, l Ledger) (Text, erro
 	if err != nil {
 		return Text{}, err
 	}
-	layout, err := importer.ReadLayout(ctx, l, t.Table, t.First)
-	if err != nil {
-		return Text{}, err
-	}
-	text, err := t.Rebuild(ctx, l, shown, layout)
-	if err != nil { // the table does not fit the form
-		return Text{}, cmp.Or(ctx.Err(), fmt.Errorf("%w: %w", ErrNoText, err))
-	}
-	return text, nil
+	return t.rebuildIn(ctx, l, shown)
 }

@@ -38,7 +38,7 @@ func (s *Saved) buildMerged(ctx context.Context) (*Draft, error) {
 		}
 		d.isMerged, d.OverridesAliases = true, len(d.Patched) > 0 && filetext.OverridesAlias(file.Format, text.Data, d.Data())
 		added, _, _ := d.Patched.Count()
-		keepsOrder := func(int) bool { return text.IsByLine && added == 0 }
+		keepsOrder := text.IsByLine && added == 0
 		d.Share(s.tracking.FormDigest(s.Name), nil)
 		return d, s.arrangeDraft(ctx, d, text.HasConflicts || !text.IsByLine && formats.IsSeparated(filename.Format(s.Name)), keepsOrder)
 	}

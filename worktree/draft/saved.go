@@ -141,27 +141,25 @@ func (s *Saved) patch(ctx context.Context, v filetext.Version) (*Draft, error) {
 	}
 
 	d.Share(shared, nil)
-	isPatched := !bytes.Equal(d.Data(), data)
-	keepsOrder := func(i int) bool { return !isPatched && view.Tables[i].Layout == s.layoutOf(d.Tables[i]).Digest() }
+	keepsOrder := bytes.Equal(d.Data(), data) && view.Tables[0].Layout == s.layoutOf(d.Tables[0]).Digest()
 	return d, s.arrangeDraft(ctx, d, isNewForm, keepsOrder)
 }
 
-// arrangeDraft gives a draft the shared frame, and the shared order in the tables that do not keep theirs.
+// arrangeDraft gives the draft of a text file the shared frame, and the shared order unless it keeps its own.
 // With isNewForm it also gets the shared columns and comments.
-func (s *Saved) arrangeDraft(ctx context.Context, d *Draft, isNewForm bool, keepsOrder func(table int) bool) (err error) {
-	for i := range d.Tables {
-		part := d.Tables[i]
-		req := importer.ArrangeRequest{IsNewForm: isNewForm, KeepsSpelling: true, KeepsOrder: keepsOrder(i)}
-		data, _, err := s.Arrange(ctx, part, s.layoutOf(part), req, false) // the user never had that version
-		if err != nil {
-			return err
-		}
-		if err := d.Replace(data); err != nil {
-			return err
-		}
+func (s *Saved) arrangeDraft(ctx context.Context, d *Draft, isNewForm, keepsOrder bool) error {
+	main := d.Tables[0]
+	req := importer.ArrangeRequest{IsNewForm: isNewForm, KeepsSpelling: true, KeepsOrder: keepsOrder}
+	data, _, err := s.Arrange(ctx, main, s.layoutOf(main), req, false) // the user never had that version
+	if err != nil {
+		return err
 	}
+	if err := d.Replace(data); err != nil {
+		return err
+	}
+
 	if isNewForm {
-		d.Tables[0].File, err = filetext.WithComments(ctx, s.api, s.tracking.Rows[s.Name], d.Tables[0].File)
+		main.File, err = filetext.WithComments(ctx, s.api, s.tracking.Rows[s.Name], main.File)
 	}
 	return err
 }
