@@ -47,6 +47,15 @@ func (c Chain) Block(ctx context.Context, id object.Hash) (Block, error) {
 	return Block{ID: id, Header: h}, nil
 }
 
+// BlockPair loads two headers, such as the sides of a merge, or a head before and after a change.
+func (c Chain) BlockPair(ctx context.Context, a, b object.Hash) (first, second Block, err error) {
+	if first, err = c.Block(ctx, a); err != nil {
+		return Block{}, Block{}, err
+	}
+	second, err = c.Block(ctx, b)
+	return first, second, err
+}
+
 // Mark returns the block's ID and height, by which a batch or an order states that it was signed on top of
 // the block.
 func (b Block) Mark() object.Mark { return object.Mark{Block: b.ID, Height: b.Height} }

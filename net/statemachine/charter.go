@@ -104,11 +104,7 @@ func (s *Sandbox) checkGovernorInputs(ctx context.Context, before, after *direct
 	if err != nil {
 		return err
 	}
-	from, err := l.Block(ctx, old.Head)
-	if err != nil {
-		return err
-	}
-	to, err := l.Block(ctx, moved.Head)
+	from, to, err := l.BlockPair(ctx, old.Head, moved.Head)
 	if err != nil {
 		return err
 	}

@@ -200,12 +200,8 @@ func isBelow(ctx context.Context, r *plumbing.Repository, id, final object.Hash)
 	if err != nil {
 		return false, err
 	}
-	b, err := l.Block(ctx, id)
-	if err != nil {
-		return false, err
-	}
-	last, err := l.Block(ctx, final)
-	return b.Height < last.Height, err
+	b, last, err := l.BlockPair(ctx, id, final)
+	return err == nil && b.Height < last.Height, err
 }
 
 // moveBranch moves a branch to a new head, and keeps the branch's pending transactions that still apply

@@ -290,11 +290,7 @@ func ReportPush(ctx context.Context, r *plumbing.Repository, head object.Hash, h
 	if err != nil {
 		return
 	}
-	after, err := l.Block(ctx, m.Block)
-	if err != nil {
-		return
-	}
-	pushed, err := l.Block(ctx, head)
+	after, pushed, err := l.BlockPair(ctx, m.Block, head)
 	if err != nil {
 		return
 	}

@@ -26,10 +26,7 @@ func ListSettled(ctx context.Context, l *branch.Ledger, commit object.Hash) ([]e
 		return nil, nil
 	}
 	g := MergeBlocks{After: after}
-	if g.Before, err = l.Block(ctx, after.Parent); err != nil {
-		return nil, ignoreMissing(err)
-	}
-	if g.Source, err = l.Block(ctx, after.Absorbed); err != nil {
+	if g.Before, g.Source, err = l.BlockPair(ctx, after.Parent, after.Absorbed); err != nil {
 		return nil, ignoreMissing(err)
 	}
 

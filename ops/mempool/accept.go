@@ -259,12 +259,11 @@ func haveSameRules(ctx context.Context, older, newer *branch.Ledger) bool {
 		return true
 	}
 
-	before, err := newer.Block(ctx, older.Directory.ID)
+	before, now, err := newer.BlockPair(ctx, older.Directory.ID, newer.Directory.ID)
 	if err != nil {
 		return false // executing everything again is always safe
 	}
-	now, err := newer.Block(ctx, newer.Directory.ID)
-	return err == nil && before.Header.State == now.Header.State && newer.Directory.Upstream == nil
+	return before.Header.State == now.Header.State && newer.Directory.Upstream == nil
 }
 
 func batchesOf(all []*branch.AcceptedBatch) []branch.Batch {

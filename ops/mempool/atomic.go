@@ -196,11 +196,7 @@ func (b WholeBatch) checkStale(ctx context.Context, l *branch.Ledger, a *branch.
 	if after.Height > b.LastHeight {
 		return fmt.Errorf("%w: it was valid up to commit #%d", errNotWhole, b.LastHeight)
 	}
-	before, err := l.Block(ctx, after.Parent)
-	if err != nil {
-		return err
-	}
-	seen, err := l.Block(ctx, a.Batch.Mark.Block)
+	before, seen, err := l.BlockPair(ctx, after.Parent, a.Batch.Mark.Block)
 	if err != nil {
 		return err
 	}

@@ -191,11 +191,7 @@ func (r *Repository) IsAncestor(ctx context.Context, block, head object.Hash) (b
 	if known, err := l.Objects.Has(ctx, block); err != nil || !known {
 		return false, err
 	}
-	a, err := l.Block(ctx, block)
-	if err != nil {
-		return false, err
-	}
-	b, err := l.Block(ctx, head)
+	a, b, err := l.BlockPair(ctx, block, head)
 	if err != nil {
 		return false, err
 	}

@@ -27,11 +27,7 @@ func (c *Change) checkMergeLogic(ctx context.Context, op string) error {
 			l.Chain = branch.Chain{Objects: c.Repo.Reader(c.Writer)}
 			l.Nodes = nil
 		}
-		from, err := l.Block(ctx, e.Old.Head)
-		if err != nil {
-			return err
-		}
-		to, err := l.Block(ctx, e.New.Head)
+		from, to, err := l.BlockPair(ctx, e.Old.Head, e.New.Head)
 		if err != nil {
 			return err
 		}

@@ -57,11 +57,7 @@ func StaysApart(ctx context.Context, r *plumbing.Repository, ours, theirs object
 	if err != nil || ours == theirs {
 		return false, err
 	}
-	a, err := l.Block(ctx, ours)
-	if err != nil {
-		return false, err
-	}
-	b, err := l.Block(ctx, theirs)
+	a, b, err := l.BlockPair(ctx, ours, theirs)
 	if err != nil {
 		return false, err
 	}

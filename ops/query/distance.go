@@ -97,11 +97,7 @@ func (d *Distance) count(ctx context.Context, r *plumbing.Repository, ours, thei
 }
 
 func (d *Distance) dropEmptyMerges(ctx context.Context, l *branch.Ledger, ourID, theirID object.Hash) error {
-	ours, err := l.Block(ctx, ourID)
-	if err != nil {
-		return err
-	}
-	theirs, err := l.Block(ctx, theirID)
+	ours, theirs, err := l.BlockPair(ctx, ourID, theirID)
 	if err != nil {
 		return err
 	}

@@ -559,11 +559,7 @@ func haveSameVerdicts(ctx context.Context, r *plumbing.Repository, a, b object.H
 	if err != nil {
 		return false, err
 	}
-	first, err := chain.Block(ctx, a)
-	if err != nil {
-		return false, err
-	}
-	second, err := chain.Block(ctx, b)
+	first, second, err := chain.BlockPair(ctx, a, b)
 	return err == nil && first.Header.Account == second.Header.Account, err
 }
 

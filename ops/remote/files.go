@@ -233,11 +233,7 @@ func SpreadMerged(ctx context.Context, r *plumbing.Repository, source object.Has
 	if err != nil {
 		return err
 	}
-	target, err := l.Block(ctx, b.Head)
-	if err != nil {
-		return err
-	}
-	from, err := l.Block(ctx, source)
+	target, from, err := l.BlockPair(ctx, b.Head, source)
 	if err != nil {
 		return err
 	}

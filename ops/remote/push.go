@@ -429,11 +429,7 @@ func followRemote(
 		return false, plumbing.Ignore(err, ref.ErrNotFound)
 	}
 	to := answer.Branch.Head
-	head, err := rc.Ledger.Block(ctx, to)
-	if err != nil {
-		return false, err
-	}
-	ours, err := rc.Ledger.Block(ctx, b.Head)
+	head, ours, err := rc.Ledger.BlockPair(ctx, to, b.Head)
 	if err != nil {
 		return false, err
 	}

@@ -179,11 +179,7 @@ func canForward(
 	if err := l.ProtectionChecker().CheckHead(ctx, l.Directory, rule, b.ID, to); err != nil {
 		return false, plumbing.Ignore(err, branch.ErrInvalid)
 	}
-	old, err := l.Block(ctx, b.Head)
-	if err != nil {
-		return false, err
-	}
-	head, err := l.Block(ctx, to)
+	old, head, err := l.BlockPair(ctx, b.Head, to)
 	if err != nil {
 		return false, err
 	}

@@ -125,11 +125,7 @@ func Rewind(ctx context.Context, c *plumbing.Change, name ref.Name, id object.Ha
 	}
 
 	l := c.Repo.Loaded()
-	head, err := l.Block(ctx, b.Head)
-	if err != nil {
-		return err
-	}
-	to, err := l.Block(ctx, id)
+	head, to, err := l.BlockPair(ctx, b.Head, id)
 	if err != nil {
 		return err
 	}

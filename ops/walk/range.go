@@ -271,11 +271,7 @@ func comparedBlocks(ctx context.Context, chain branch.Chain, b branch.Block) ([]
 	if err != nil || !rules.ComparesStates || rules.CellMerge || b.Absorbed.IsZero() || b.Parent.IsZero() {
 		return nil, err
 	}
-	target, err := chain.Block(ctx, b.Parent)
-	if err != nil {
-		return nil, err
-	}
-	source, err := chain.Block(ctx, b.Absorbed)
+	target, source, err := chain.BlockPair(ctx, b.Parent, b.Absorbed)
 	if err != nil {
 		return nil, err
 	}
