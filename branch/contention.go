@@ -100,18 +100,13 @@ func (s *stage) flushTo(counter *contention.Counter) error {
 // transactions, and transactions that the source of a merge had already excluded, are marked Decided, so they
 // declare no accesses.
 func (l *Ledger) spansOf(ctx context.Context, b Block) ([]Span, error) {
-	body, err := l.Body(ctx, b)
+	batches, body, err := l.Batches(ctx, b)
 	if err != nil {
 		return nil, err
 	}
 	var spans []Span
-	for i := range body.Entries {
-		e := &body.Entries[i]
-		batch, err := l.Batch(ctx, e.Batch)
-		if err != nil {
-			return nil, err
-		}
-		spans = append(spans, entrySpans(batch, e)...)
+	for i, batch := range batches {
+		spans = append(spans, entrySpans(batch, &body.Entries[i])...)
 	}
 	return spans, nil
 }

@@ -89,6 +89,30 @@ func (c Chain) Body(ctx context.Context, b Block) (*object.Body, error) {
 	return body, nil
 }
 
+// BodyOf loads the body of the block named id.
+func (c Chain) BodyOf(ctx context.Context, id object.Hash) (*object.Body, error) {
+	b, err := c.Block(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	return c.Body(ctx, b)
+}
+
+// Batches loads the body of b, and the batch of each of its entries.
+func (c Chain) Batches(ctx context.Context, b Block) ([]Batch, *object.Body, error) {
+	body, err := c.Body(ctx, b)
+	if err != nil {
+		return nil, nil, err
+	}
+	batches := make([]Batch, len(body.Entries))
+	for i, entry := range body.Entries {
+		if batches[i], err = c.Batch(ctx, entry.Batch); err != nil {
+			return nil, nil, err
+		}
+	}
+	return batches, body, nil
+}
+
 // Batch loads the batch named id.
 func (c Chain) Batch(ctx context.Context, id object.Hash) (Batch, error) {
 	data, err := c.Objects.Get(ctx, id)

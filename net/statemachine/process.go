@@ -134,11 +134,7 @@ func putRelayed(ctx context.Context, c *plumbing.Change, from exchange.Source, b
 		if has, err := c.Writer.Has(ctx, b.Head); has || err != nil {
 			continue
 		}
-		head, err := chain.Block(ctx, b.Head)
-		if err != nil {
-			continue
-		}
-		body, err := chain.Body(ctx, head)
+		body, err := chain.BodyOf(ctx, b.Head)
 		if err != nil {
 			continue
 		}

@@ -109,7 +109,7 @@ func authorize(
 // addObjects adds the state of a block, its access lists, its tree and the chunks of its batches to a set.
 func addObjects(ctx context.Context, c branch.Chain, b branch.Block, to map[object.Hash]bool) error {
 	to[b.Header.State], to[b.Header.Access], to[b.Header.Tree] = true, true, true
-	batches, _, err := readBatches(ctx, c, b)
+	batches, _, err := c.Batches(ctx, b)
 	for _, batch := range batches {
 		for _, chunk := range batch.Chunks {
 			to[chunk.Hash] = true

@@ -138,7 +138,7 @@ func (d *redaction) tryCalls(ctx context.Context, b branch.Block) error {
 // noteArguments records the arguments in b that have a known erased value, and reports whether b has calls to
 // try. The signer tries them all, since a value that was overwritten in the same block is in no state.
 func (d *redaction) noteArguments(ctx context.Context, b branch.Block, isCovered bool) (needsTrials bool, err error) {
-	batches, body, err := readBatches(ctx, d.ledger.Chain, b)
+	batches, body, err := d.ledger.Batches(ctx, b)
 	if err != nil {
 		return false, err
 	}

@@ -139,21 +139,6 @@ func readHistory(ctx context.Context, r *plumbing.Repository, c branch.Chain, fu
 	return blocks, err
 }
 
-// readBatches returns the batch of each entry of a block.
-func readBatches(ctx context.Context, c branch.Chain, b branch.Block) ([]branch.Batch, *object.Body, error) {
-	body, err := c.Body(ctx, b)
-	if err != nil {
-		return nil, nil, err
-	}
-	batches := make([]branch.Batch, len(body.Entries))
-	for i, entry := range body.Entries {
-		if batches[i], err = c.Batch(ctx, entry.Batch); err != nil {
-			return nil, nil, err
-		}
-	}
-	return batches, body, nil
-}
-
 func newRedaction(l *branch.Ledger, w store.Writer, known *erasure.Set, want Target) *redaction {
 	return &redaction{
 		ledger: l, writer: w, erased: known, Target: want, key: rowkey.RowFromEncoded(want.Table, want.Tuple),
@@ -336,7 +321,7 @@ func (d *redaction) replacementHash(seen []byte) []byte {
 // rewriteTransactions removes the erased values from the transactions in a block's batches. If the block can
 // then no longer be executed, it lists the block in the erasure's record.
 func (d *redaction) rewriteTransactions(ctx context.Context, b branch.Block) error {
-	batches, _, err := readBatches(ctx, d.ledger.Chain, b)
+	batches, _, err := d.ledger.Batches(ctx, b)
 	if err != nil {
 		return plumbing.IgnoreLacking(err)
 	}

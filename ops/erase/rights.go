@@ -94,7 +94,7 @@ func DescribeUnconfirmed(e erasure.SignedRecord) string {
 func Listed(ctx context.Context, l *branch.Ledger, d *directory.Directory, above uint64) map[object.Hash]bool {
 	listed := map[object.Hash]bool{}
 	for b, err := l.Block(ctx, d.ID); err == nil && b.Height > above; b, err = l.Block(ctx, b.Parent) {
-		batches, _, _ := readBatches(ctx, l.Chain, b)
+		batches, _, _ := l.Batches(ctx, b)
 		for _, batch := range batches {
 			if !strings.Contains(batch.Message, listPrefix) {
 				continue

@@ -109,7 +109,7 @@ func (d *redaction) schemasAt(ctx context.Context, b branch.Block) *query.Schema
 }
 
 func eachChunk(ctx context.Context, l *branch.Ledger, b branch.Block, fn func(*object.Chunk) error) error {
-	batches, _, err := readBatches(ctx, l.Chain, b)
+	batches, _, err := l.Batches(ctx, b)
 	for _, batch := range batches {
 		for i := range batch.Chunks {
 			chunk, err := l.Chunk(ctx, batch, i)

@@ -179,7 +179,7 @@ func (f *finder) searchState(ctx context.Context) error {
 }
 
 func (f *finder) searchBody(ctx context.Context) error {
-	batches, body, err := readBatches(ctx, f.ledger.Chain, f.block)
+	batches, body, err := f.ledger.Batches(ctx, f.block)
 	if err != nil {
 		return err
 	}

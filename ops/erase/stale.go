@@ -35,7 +35,7 @@ func (x *recommit) isStale(ctx context.Context, id object.Hash) (bool, error) {
 	if err != nil || b.Branch.IsZero() {
 		return false, err
 	}
-	batches, body, err := readBatches(ctx, x.ledger.Chain, b)
+	batches, body, err := x.ledger.Batches(ctx, b)
 	if err != nil {
 		return false, plumbing.IgnoreLacking(err)
 	}

@@ -101,7 +101,7 @@ func setsField(ctx context.Context, l *branch.Ledger, b branch.Block, key []byte
 		return nil
 	}
 
-	batches, _, err := readBatches(ctx, l.Chain, b)
+	batches, _, err := l.Batches(ctx, b)
 	for _, batch := range batches {
 		if err := l.Transactions(ctx, batch, 0, batch.Count, branch.WithNames(l.Runtime, visit)); err != nil {
 			return false, err

@@ -129,7 +129,7 @@ func MarkPartial(ctx context.Context, r *plumbing.Repository, m *exchange.MergeR
 	if err != nil {
 		return
 	}
-	body, err := bodyOf(ctx, l, m.Block)
+	body, err := l.BodyOf(ctx, m.Block)
 	if err != nil {
 		return
 	}
@@ -243,7 +243,7 @@ func describeExclusion(
 	}
 	e := exchange.ExclusionOf(id.Batch, x)
 	if x.Reason == object.ReasonInherited {
-		body, err := bodyOf(ctx, l, x.Block)
+		body, err := l.BodyOf(ctx, x.Block)
 		if err != nil && !plumbing.IsLacking(err) {
 			return e, err
 		}
@@ -255,19 +255,6 @@ func describeExclusion(
 	e.Block = cmp.Or(e.Block, b.ID)
 	e.Decided = editions.Of(edition).RevisitsExclusions && e.Table != ""
 	return e, nil
-}
-
-// bodyOf returns the body of a block. On error it returns an empty body, not nil.
-func bodyOf(ctx context.Context, l *branch.Ledger, id object.Hash) (*object.Body, error) {
-	b, err := l.Block(ctx, id)
-	if err != nil {
-		return &object.Body{}, err
-	}
-	body, err := l.Body(ctx, b)
-	if err != nil {
-		return &object.Body{}, err
-	}
-	return body, nil
 }
 
 // exclusionIn returns the record in a block's body of why a transaction was excluded, or nil if there is no

@@ -253,16 +253,12 @@ type blockEntry struct {
 func readEntries(ctx context.Context, l *branch.Ledger, from, to branch.Block) ([]blockEntry, error) {
 	var entries []blockEntry
 	for block := to; block.Height > from.Height; {
-		body, err := l.Body(ctx, block)
+		batches, body, err := l.Batches(ctx, block)
 		if err != nil {
 			return nil, err
 		}
-		for _, entry := range body.Entries {
-			batch, err := l.Batch(ctx, entry.Batch)
-			if err != nil {
-				return nil, err
-			}
-			entries = append(entries, blockEntry{batch, entry.Runs})
+		for i, batch := range batches {
+			entries = append(entries, blockEntry{batch, body.Entries[i].Runs})
 		}
 		if block, err = l.Block(ctx, block.Parent); err != nil {
 			return nil, err

@@ -226,11 +226,7 @@ func (s *eventSearch) run(ctx context.Context, r *plumbing.Repository, l *branch
 }
 
 func (s *eventSearch) searchCommit(ctx context.Context, l *branch.Ledger, id object.Hash) error {
-	block, err := l.Block(ctx, id)
-	if err != nil {
-		return err
-	}
-	body, err := l.Body(ctx, block)
+	body, err := l.BodyOf(ctx, id)
 	if err != nil || len(body.Entries) == 0 {
 		return err
 	}

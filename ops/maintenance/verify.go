@@ -157,11 +157,7 @@ func withVerifyProgress(ctx context.Context, r *plumbing.Repository, l *branch.L
 // transactionsIn returns the number of transactions in a block, or 0 if the block cannot be read. Reporting
 // an unreadable block is left to the validator.
 func transactionsIn(ctx context.Context, l *branch.Ledger, id object.Hash) uint64 {
-	b, err := l.Block(ctx, id)
-	if err != nil {
-		return 0
-	}
-	body, err := l.Body(ctx, b)
+	body, err := l.BodyOf(ctx, id)
 	if err != nil {
 		return 0
 	}

@@ -79,15 +79,11 @@ func (p Preview) inspect(ctx context.Context, m *job, trial *Trial) error {
 	if err != nil {
 		return err
 	}
-	body, err := l.Body(ctx, made)
+	batches, _, err := l.Batches(ctx, made)
 	if err != nil {
 		return err
 	}
-	for i := range body.Entries {
-		batch, err := l.Batch(ctx, body.Entries[i].Batch)
-		if err != nil {
-			return err
-		}
+	for _, batch := range batches {
 		trial.Signers = append(trial.Signers, batch.Actor())
 	}
 

@@ -354,15 +354,11 @@ func (g *rewindGuard) findDuplicate(ctx context.Context, w rewind, dropped []bra
 		return branch.Block{}, "", err
 	}
 	for _, b := range dropped {
-		body, err := g.chain.Body(ctx, b)
+		batches, _, err := g.chain.Batches(ctx, b)
 		if err != nil {
 			return b, "", err
 		}
-		for i := range body.Entries {
-			batch, err := g.chain.Batch(ctx, body.Entries[i].Batch)
-			if err != nil {
-				return b, "", err
-			}
+		for _, batch := range batches {
 			kept, err := g.hasBatch(ctx, head, batch)
 			if err != nil {
 				return b, "", err

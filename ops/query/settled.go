@@ -62,11 +62,7 @@ func (r ExclusionReader) In(ctx context.Context, block object.Hash) (map[exchang
 	if all, isRead := r.byBlock[block]; isRead {
 		return all, nil
 	}
-	b, err := r.ledger.Block(ctx, block)
-	if err != nil {
-		return nil, err
-	}
-	body, err := r.ledger.Body(ctx, b)
+	body, err := r.ledger.BodyOf(ctx, block)
 	if err != nil {
 		return nil, err
 	}

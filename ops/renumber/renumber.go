@@ -259,11 +259,7 @@ func (j *job) hasNewRow(from, to branch.Block, isWanted func(row string) bool) (
 // commitOf returns id if it names an ordinary commit, which aergo log lists by that hash. Otherwise it
 // returns zero.
 func (j *job) commitOf(id object.Hash) object.Hash {
-	b, err := j.Ledger.Block(j.ctx, id)
-	if err != nil {
-		return object.Hash{}
-	}
-	if body, err := j.Ledger.Body(j.ctx, b); err != nil || len(body.Entries) != 1 || len(body.Orders) > 0 {
+	if body, err := j.Ledger.BodyOf(j.ctx, id); err != nil || len(body.Entries) != 1 || len(body.Orders) > 0 {
 		return object.Hash{}
 	}
 	return id
