@@ -266,11 +266,7 @@ func (v Service) FoundBranch(ctx context.Context, name ref.Name, at, logic strin
 		if b, err = refedit.PrepareBranch(ctx, r, name, at); err != nil {
 			return err
 		}
-		l, w, err := c.Begin(ctx)
-		if err != nil {
-			return err
-		}
-		parent, err := l.Block(ctx, b.Head)
+		l, w, parent, err := c.BeginOn(ctx, b.Head)
 		if err != nil {
 			return err
 		}
@@ -305,11 +301,7 @@ func MergeLogicOf(ctx context.Context, r *plumbing.Repository, name ref.Name) (*
 	if err != nil || b.Head == b.Root && b.Parent != "" { // a branch with merge logic has a founding block
 		return nil, err
 	}
-	l, err := r.Ledger(ctx)
-	if err != nil {
-		return nil, err
-	}
-	head, err := l.Block(ctx, b.Head)
+	l, head, err := r.LedgerAndBlock(ctx, b.Head)
 	if err != nil {
 		return nil, err
 	}

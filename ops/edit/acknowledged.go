@@ -77,11 +77,7 @@ func OnCommittedBranch(ctx context.Context, c *plumbing.Change) (ref.Branch, bra
 	if b, err = CommitAcknowledged(ctx, c, b); err != nil {
 		return b, branch.Block{}, err
 	}
-	l, _, err := c.Begin(ctx)
-	if err != nil {
-		return b, branch.Block{}, err
-	}
-	head, err := l.Block(ctx, b.Head)
+	_, _, head, err := c.BeginOn(ctx, b.Head)
 	return b, head, err
 }
 

@@ -104,11 +104,7 @@ func UpdatePending(
 	if err != nil {
 		return err
 	}
-	l, err := r.Ledger(ctx)
-	if err != nil {
-		return err
-	}
-	head, err := l.Block(ctx, b.Head)
+	l, head, err := r.LedgerAndBlock(ctx, b.Head)
 	if err != nil {
 		return err
 	}

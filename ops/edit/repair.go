@@ -41,11 +41,7 @@ func RepairTables(ctx context.Context, c *plumbing.Change, name ref.Name) ([]Tab
 	if err != nil {
 		return nil, err
 	}
-	l, w, err := c.Begin(ctx)
-	if err != nil {
-		return nil, err
-	}
-	head, err := l.Block(ctx, b.Head)
+	l, w, head, err := c.BeginOn(ctx, b.Head)
 	if err != nil {
 		return nil, err
 	}

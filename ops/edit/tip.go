@@ -75,13 +75,11 @@ func (c *tipCache) load(ctx context.Context, r *plumbing.Repository, name ref.Na
 		return nil, err
 	}
 
-	l, err := r.Ledger(ctx)
+	l, head, err := r.LedgerAndBlock(ctx, b.Head)
 	if err != nil {
 		return nil, err
 	}
-	if t.head, err = l.Block(ctx, b.Head); err != nil {
-		return nil, err
-	}
+	t.head = head
 	t.state.cache = c.nodeCache(r, b.Head)
 	if old, _ := c.tips.Get(name); old != nil && old.isSameAs(t) { // as after the end of a run
 		t.state = old.state

@@ -327,11 +327,7 @@ func (rj *repairJob) takeBack(ctx context.Context, s *eventSearch, repeated []oc
 // removeEvents drops the uncommitted events from the pool of b, and commits the opposites of the others. A
 // revert would not do, since it deletes the rows that increments have created.
 func removeEvents(ctx context.Context, c *plumbing.Change, b ref.Branch, events []occurrence) error {
-	l, w, err := c.Begin(ctx)
-	if err != nil {
-		return err
-	}
-	head, err := l.Block(ctx, b.Head)
+	l, w, head, err := c.BeginOn(ctx, b.Head)
 	if err != nil {
 		return err
 	}

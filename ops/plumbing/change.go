@@ -198,6 +198,16 @@ func (c *Change) Begin(ctx context.Context) (*branch.Ledger, store.Writer, error
 	return l, w, nil
 }
 
+// BeginOn is like Begin, and also loads the block named id, on which the change builds or which it merges.
+func (c *Change) BeginOn(ctx context.Context, id object.Hash) (*branch.Ledger, store.Writer, branch.Block, error) {
+	l, w, err := c.Begin(ctx)
+	if err != nil {
+		return nil, nil, branch.Block{}, err
+	}
+	b, err := l.Block(ctx, id)
+	return l, w, b, err
+}
+
 // OnCurrentBranch calls Begin for a change that adds a block to the checked-out branch. It returns that
 // branch and its head block.
 func (c *Change) OnCurrentBranch(ctx context.Context) (ref.Branch, branch.Block, error) {
@@ -208,10 +218,7 @@ func (c *Change) OnCurrentBranch(ctx context.Context) (ref.Branch, branch.Block,
 	if err != nil {
 		return ref.Branch{}, branch.Block{}, err
 	}
-	if _, _, err = c.Begin(ctx); err != nil {
-		return ref.Branch{}, branch.Block{}, err
-	}
-	head, err := c.Ledger.Block(ctx, b.Head)
+	_, _, head, err := c.BeginOn(ctx, b.Head)
 	return b, head, err
 }
 

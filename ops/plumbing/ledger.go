@@ -120,6 +120,16 @@ func (r *Repository) Ledger(ctx context.Context) (*branch.Ledger, error) {
 	return l, nil
 }
 
+// LedgerAndBlock returns the result of Ledger, and the block named id.
+func (r *Repository) LedgerAndBlock(ctx context.Context, id object.Hash) (*branch.Ledger, branch.Block, error) {
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return nil, branch.Block{}, err
+	}
+	b, err := l.Block(ctx, id)
+	return l, b, err
+}
+
 // hasCurrentEdition reports whether the cached ledger l has the edition that Ledger would give it now.
 func (r *Repository) hasCurrentEdition(l *branch.Ledger) bool {
 	return l.Edition == r.EditionUnder(l.Directory) || r.isLedgerAhead.Load()

@@ -220,14 +220,9 @@ func (v Proofs) SignProof(ctx context.Context, proof []byte) ([]byte, error) {
 	if err := v.repo.CheckCanRead(p.Table); err != nil {
 		return nil, err
 	}
-	l, err := v.repo.Ledger(ctx)
-	if err != nil {
-		return nil, err
-	}
-
 	// A stored block is not necessarily valid. Accept the block that the proof names only if this repository
 	// could make a proof for that block itself.
-	b, err := l.Block(ctx, object.Sum(p.Headers[len(p.Headers)-1]))
+	l, b, err := v.repo.LedgerAndBlock(ctx, object.Sum(p.Headers[len(p.Headers)-1]))
 	if err != nil {
 		return nil, err
 	}

@@ -517,11 +517,7 @@ func Pull(ctx context.Context, r *plumbing.Repository, req PullRequest) (PullRes
 		if target, err = pullTarget(ctx, c, out.Fetched.Branches[0].Head, req.Forward); err != nil {
 			return err
 		}
-		l, _, err := c.Begin(ctx)
-		if err != nil {
-			return err
-		}
-		source, err := l.Block(ctx, out.Fetched.Branches[0].Head)
+		l, _, source, err := c.BeginOn(ctx, out.Fetched.Branches[0].Head)
 		if err != nil {
 			return err
 		}

@@ -316,11 +316,7 @@ func requestSignedMerge(
 	}
 
 	signErr := r.Update(ctx, "push", func(c *plumbing.Change) error {
-		l, w, err := c.Begin(ctx)
-		if err != nil {
-			return err
-		}
-		head, err := l.Block(ctx, b.Head)
+		l, w, head, err := c.BeginOn(ctx, b.Head)
 		if err != nil {
 			return err
 		}

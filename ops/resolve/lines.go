@@ -74,11 +74,7 @@ func endRewrittenConflicts(ctx context.Context, r *plumbing.Repository, commit o
 // listPlainFiles returns the tables of a commit's plain files, by path. It returns none if the commit has no
 // conflicts.
 func listPlainFiles(ctx context.Context, r *plumbing.Repository, commit object.Hash) (map[string]string, error) {
-	l, err := r.Ledger(ctx)
-	if err != nil {
-		return nil, err
-	}
-	b, err := l.Block(ctx, commit)
+	l, b, err := r.LedgerAndBlock(ctx, commit)
 	if err != nil {
 		return nil, err
 	}

@@ -165,11 +165,7 @@ func mergeBranch(ctx context.Context, r *repo.Repo, j job, from repo.FetchedBran
 func merge(ctx context.Context, r *plumbing.Repository, j job, from repo.FetchedBranch, into ref.Name) (head object.Hash, err error) {
 	err = r.Update(ctx, "merge", func(c *plumbing.Change) error {
 		c.Repeatable = true
-		l, _, err := c.Begin(ctx)
-		if err != nil {
-			return err
-		}
-		source, err := l.Block(ctx, from.Head)
+		_, _, source, err := c.BeginOn(ctx, from.Head)
 		if err != nil {
 			return err
 		}
