@@ -132,11 +132,7 @@ func firstKeyedTable(ctx context.Context, ledger *links.Ledger) (found string, e
 
 // checkMessages tests whether the other ledger can run this repository's messages and record their outcomes.
 func (k *checker) checkMessages(ctx context.Context, l *link.Link, ledger *links.Ledger) (Result, string, error) {
-	raw, err := ledger.Remote.Objects().Get(ctx, ledger.Block().ID)
-	if err != nil {
-		return Failed, "", err
-	}
-	header, err := object.DecodeHeader(raw)
+	header, err := object.GetHeader(ctx, ledger.Remote.Objects(), ledger.Block().ID)
 	if err != nil {
 		return Failed, "", err
 	}

@@ -120,11 +120,7 @@ func (s *Set) LastCited(ctx context.Context, objects store.Reader, h *object.Hea
 			return nil, nil
 		}
 
-		data, err := objects.Get(ctx, h.Parent)
-		if err != nil {
-			return nil, err
-		}
-		if h, err = object.DecodeHeader(data); err != nil {
+		if h, err = object.GetHeader(ctx, objects, h.Parent); err != nil {
 			return nil, err
 		}
 	}

@@ -198,11 +198,7 @@ func (s *Set) loadGenesis(ctx context.Context, objects store.Reader, id object.H
 
 // loadHeader loads the header of a Directory block.
 func loadHeader(ctx context.Context, objects store.Reader, id object.Hash) (*object.Header, error) {
-	data, err := objects.Get(ctx, id)
-	if err != nil {
-		return nil, err
-	}
-	h, err := object.DecodeHeader(data)
+	h, err := object.GetHeader(ctx, objects, id)
 	if err != nil {
 		return nil, err
 	}

@@ -47,11 +47,7 @@ func (c *Client) Ancestor(ctx context.Context, block object.Hash, height uint64)
 // ancestor answers an ancestor request by following parent links down to the requested height.
 func (s *Server) ancestor(ctx context.Context, w *wire, from repo.Source, m *ancestor) error {
 	for id, steps := m.Block, 0; ; steps++ {
-		raw, err := from.Get(ctx, id)
-		if err != nil {
-			return err
-		}
-		h, err := object.DecodeHeader(raw)
+		h, err := object.GetHeader(ctx, from, id)
 		if err != nil {
 			return err
 		}

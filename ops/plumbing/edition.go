@@ -73,11 +73,7 @@ func NewestEdition(ctx context.Context, from object.Getter, blocks []object.Hash
 		if id.IsZero() {
 			continue
 		}
-		data, err := from.Get(ctx, id)
-		if err != nil {
-			continue
-		}
-		h, err := object.DecodeHeader(data)
+		h, err := object.GetHeader(ctx, from, id)
 		if err != nil {
 			continue
 		}

@@ -61,6 +61,15 @@ type Getter interface {
 	Get(ctx context.Context, h Hash) ([]byte, error)
 }
 
+// GetHeader loads the header named h. Errors are the Getter's or those of DecodeHeader.
+func GetHeader(ctx context.Context, from Getter, h Hash) (*Header, error) {
+	data, err := from.Get(ctx, h)
+	if err != nil {
+		return nil, err
+	}
+	return DecodeHeader(data)
+}
+
 // Join is the inverse of Split: it returns the encoded record named h, if it has at most maxBytes. The caller
 // must not modify the result. To resist a forged size, Join reads every piece before it allocates the result.
 // Errors are the Getter's or wrap ErrMalformed.
