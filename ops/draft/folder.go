@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -115,10 +114,7 @@ func (f Folder) Lock(ctx context.Context, name Name) (unlock func(), err error) 
 		return func() {}, nil
 	}
 	file := filepath.Join(f.locks, filepath.FromSlash(string(name))+".lock")
-	if err := os.MkdirAll(filepath.Dir(file), 0o777); err != nil {
-		return nil, err
-	}
-	return lock.NewFile(file, "a sheet").Acquire(ctx, nil)
+	return lock.AcquireFile(ctx, file, "a sheet", 0o777)
 }
 
 // Write makes a draft durable, or removes it if it is empty. The caller holds its lock.

@@ -392,10 +392,7 @@ func (c *Counters) read(id string) (*counter, bool, error) {
 // update calls change on the [counter] with the given ID, and makes the result durable.
 func (c *Counters) update(ctx context.Context, id string, change func(n *counter, exists bool) error) error {
 	if c.folder != "" {
-		if err := os.MkdirAll(c.folder, 0o777); err != nil {
-			return err
-		}
-		unlock, err := lock.NewFile(filepath.Join(c.folder, "lock"), "a sequence").Acquire(ctx, nil)
+		unlock, err := lock.AcquireFile(ctx, filepath.Join(c.folder, "lock"), "a sequence", 0o777)
 		if err != nil {
 			return err
 		}

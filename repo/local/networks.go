@@ -71,10 +71,7 @@ func (n *Networks) Remove(name string) {
 // ChangeNetworks changes the named networks in home atomically, under a lock. Processes that wait for the
 // lock are shown the description who.
 func ChangeNetworks(ctx context.Context, home, who string, change func(n *Networks) error) error {
-	if err := os.MkdirAll(home, 0o700); err != nil {
-		return err
-	}
-	unlock, err := lock.NewFile(filepath.Join(home, networksFile+".lock"), who).Acquire(ctx, nil)
+	unlock, err := lock.AcquireFile(ctx, filepath.Join(home, networksFile+".lock"), who, 0o700)
 	if err != nil {
 		return err
 	}

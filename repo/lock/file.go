@@ -28,6 +28,15 @@ func NewFileFor(path, command string, process int) *File {
 	return &File{path: path, local: NewMemory(fmt.Sprintf("%s (process %d)", command, process))}
 }
 
+// AcquireFile takes the lock on the file at path, as NewFile and Acquire do. It first creates the file's folder
+// with the permissions perm, if that is missing.
+func AcquireFile(ctx context.Context, path, command string, perm os.FileMode) (func(), error) {
+	if err := os.MkdirAll(filepath.Dir(path), perm); err != nil {
+		return nil, err
+	}
+	return NewFile(path, command).Acquire(ctx, nil)
+}
+
 // holderMaxBytes bounds the description of the holder that is read.
 const holderMaxBytes = 200
 

@@ -55,10 +55,7 @@ type Backup struct {
 // repository's last intact copy, if it has such a copy. In that case no backup is removed, and the error
 // names the repository.
 func Make(ctx context.Context, h Host, into string, keep int, now time.Time) (Backup, error) {
-	if err := os.MkdirAll(into, 0o700); err != nil {
-		return Backup{}, err
-	}
-	unlock, err := lock.NewFile(filepath.Join(into, "lock"), "aergo daemon backup").Acquire(ctx, nil)
+	unlock, err := lock.AcquireFile(ctx, filepath.Join(into, "lock"), "aergo daemon backup", 0o700)
 	if err != nil {
 		return Backup{}, err
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -122,10 +121,7 @@ func (s Source) BackUpToSeries(ctx context.Context, path string, keep int) (Resu
 	if err := CheckOutside(path); err != nil {
 		return Result{}, err
 	}
-	if err := os.MkdirAll(path, 0o700); err != nil {
-		return Result{}, err
-	}
-	unlock, err := lock.NewFile(filepath.Join(path, "lock"), "aergo backup").Acquire(ctx, nil)
+	unlock, err := lock.AcquireFile(ctx, filepath.Join(path, "lock"), "aergo backup", 0o700)
 	if err != nil {
 		return Result{}, err
 	}

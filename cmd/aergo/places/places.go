@@ -104,10 +104,7 @@ func withScratch(ctx context.Context, a *cli.App, address string, fn func(files 
 	}
 	// The name is fixed, so that the next copy removes what a killed one has left.
 	scratch := filepath.Join(home, scratchFolder, object.Sum([]byte(address)).Short())
-	if err := os.MkdirAll(filepath.Dir(scratch), 0o700); err != nil {
-		return err
-	}
-	unlock, err := lock.NewFile(scratch+".lock", "aergo copy").Acquire(ctx, nil)
+	unlock, err := lock.AcquireFile(ctx, scratch+".lock", "aergo copy", 0o700)
 	if err != nil {
 		return err
 	}

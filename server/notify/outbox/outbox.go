@@ -104,10 +104,7 @@ func (b *Box) readJSON(path string, into any) error {
 // fails, nothing has changed.
 func (b *Box) Change(ctx context.Context, repository string, fn func(*State) error) (*State, error) {
 	folder := filepath.Join(b.folder, folderName(repository))
-	if err := os.MkdirAll(folder, 0o700); err != nil {
-		return nil, err
-	}
-	unlock, err := lock.NewFile(filepath.Join(folder, "lock"), "aergo hooks").Acquire(ctx, nil)
+	unlock, err := lock.AcquireFile(ctx, filepath.Join(folder, "lock"), "aergo hooks", 0o700)
 	if err != nil {
 		return nil, err
 	}
