@@ -36,7 +36,7 @@ func Merge(ctx context.Context, r *plumbing.Repository, req Request) (exchange.M
 		if err != nil {
 			return err
 		}
-		target, err := targetBranch(ctx, r, req.Into)
+		target, err := r.BranchOrCurrent(ctx, req.Into)
 		if err != nil {
 			return err
 		}
@@ -55,14 +55,6 @@ func Merge(ctx context.Context, r *plumbing.Repository, req Request) (exchange.M
 	}
 	err = explain.CountOpen(ctx, r, &out)
 	return out, err
-}
-
-// targetBranch returns the named branch, or the checked-out branch if into is empty.
-func targetBranch(ctx context.Context, r *plumbing.Repository, into ref.Name) (ref.Branch, error) {
-	if into == "" {
-		return r.CurrentBranch(ctx)
-	}
-	return r.Refs.Branch(ctx, into)
 }
 
 // job holds the state of one merge.

@@ -93,6 +93,14 @@ func (r *Repository) CurrentBranch(ctx context.Context) (ref.Branch, error) {
 	return b, err
 }
 
+// BranchOrCurrent returns the named branch, or the checked-out branch if name is empty.
+func (r *Repository) BranchOrCurrent(ctx context.Context, name ref.Name) (ref.Branch, error) {
+	if name == "" {
+		return r.CurrentBranch(ctx)
+	}
+	return r.Refs.Branch(ctx, name)
+}
+
 // PreviousHead returns the branch or tag that was checked out before the current branch or tag.
 func (r *Repository) PreviousHead(ctx context.Context) (ref.Name, error) {
 	for entry, err := range r.Log.List(ctx) {

@@ -55,11 +55,7 @@ type PushRequest struct {
 
 // LocalBranch returns the branch that the push sends.
 func (req *PushRequest) LocalBranch(ctx context.Context, r *plumbing.Repository) (ref.Branch, error) {
-	if req.From == "" {
-		return r.CurrentBranch(ctx)
-	}
-
-	return r.Refs.Branch(ctx, req.From)
+	return r.BranchOrCurrent(ctx, req.From)
 }
 
 // PushResult is the result of a push. MergeResult describes the remote's merge: Target is the remote's

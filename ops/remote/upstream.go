@@ -32,12 +32,7 @@ func listTrackers(ctx context.Context, r *plumbing.Repository, c plumbing.Config
 // REMOTE/BRANCH. With an empty upstream it tracks the branch of its own name on origin again.
 func SetUpstream(ctx context.Context, r *plumbing.Repository, name ref.Name, upstream string) (b ref.Branch, _ error) {
 	err := r.Update(ctx, "branch", func(c *plumbing.Change) (err error) {
-		if name == "" {
-			b, err = r.CurrentBranch(ctx)
-		} else {
-			b, err = r.Refs.Branch(ctx, name)
-		}
-		if err != nil {
+		if b, err = r.BranchOrCurrent(ctx, name); err != nil {
 			return err
 		}
 		next, err := r.FreshConfig()
