@@ -88,11 +88,7 @@ func (r *seenDelegates) update(n *repo.NetworkInfo, now time.Time) error {
 		return nil
 	}
 
-	data, err := json.Marshal(r)
-	if err != nil {
-		return err
-	}
-	return durable.Replace(r.folder, seenFile, data, 0o600)
+	return durable.ReplaceJSON(r.folder, seenFile, r, 0o600)
 }
 
 // hasSat reports whether a candidate has ever been seen online with a seat.

@@ -35,11 +35,7 @@ func WriteUnsent(r *plumbing.Repository, all []Unsent) error {
 	if len(all) == 0 {
 		return plumbing.Ignore(r.FS.Remove(unsentFile), os.ErrNotExist)
 	}
-	data, err := json.Marshal(all)
-	if err != nil {
-		return err
-	}
-	return durable.Replace(r.FS, unsentFile, data, 0o666)
+	return durable.ReplaceJSON(r.FS, unsentFile, all, 0o666)
 }
 
 // IsAt reports whether another repository serves the file's content. The topmost piece is stored last, so it
