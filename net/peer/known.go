@@ -79,15 +79,10 @@ const maxKnownBytes = 4 << 20
 // read returns the first entry for each HOST:PORT, and the total length of the complete lines. It ignores a
 // last line without a line feed, which is still being written or was interrupted.
 func (k *KnownPeers) read() (all []knownEntry, validBytes int64, err error) {
-	f, err := k.fs.Open(k.name)
+	text, err := durable.ReadFile(k.fs, k.name, maxKnownBytes+1)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, 0, nil
 	}
-	if err != nil {
-		return nil, 0, fmt.Errorf("known peers: %w", err)
-	}
-	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, maxKnownBytes+1))
 	if err != nil {
 		return nil, 0, fmt.Errorf("known peers: %w", err)
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"slices"
 	"time"
@@ -315,15 +314,10 @@ func (n *Node) saveFinality(ctx context.Context, s *snapshot, blocks []object.Ha
 
 // loadSnapshot returns the saved snapshot, and nil if there is none.
 func loadSnapshot(folder billy.Filesystem) (*snapshot, error) {
-	f, err := folder.Open(snapshotFile)
+	data, err := durable.ReadFile(folder, snapshotFile, maxSnapshotBytes)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	}
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, maxSnapshotBytes))
 	if err != nil {
 		return nil, err
 	}

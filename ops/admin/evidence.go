@@ -72,7 +72,7 @@ func Evidence(ctx context.Context, r *plumbing.Repository) ([]Contradiction, err
 		if strings.Trim(f.Name(), "0123456789abcdef") != "" { // skip files of other programs
 			continue
 		}
-		data, err := plumbing.ReadFile(r.FS, path.Join(evidenceFolder, f.Name()), 1<<20)
+		data, err := durable.ReadFile(r.FS, path.Join(evidenceFolder, f.Name()), 1<<20)
 		if err != nil {
 			return nil, err
 		}

@@ -30,7 +30,7 @@ const maxFormerKeys = 4
 func NodeKeys(
 	ctx context.Context, r *plumbing.Repository, d *directory.Directory, voters []key.Public, isOwn func(*directory.Identity) bool,
 ) (keys []key.Private, err error) {
-	text, err := plumbing.ReadFile(r.FS, formerKeysFile, 4<<10)
+	text, err := durable.ReadFile(r.FS, formerKeysFile, 4<<10)
 	if err := plumbing.Ignore(err, os.ErrNotExist); err != nil {
 		return nil, err
 	}

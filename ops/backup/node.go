@@ -17,7 +17,7 @@ const DelegateWarning = "start it only if the original never runs again; a backu
 // RestoreMark returns the time of the backup from which a network node was restored, or "" if it has run
 // since or was not restored.
 func RestoreMark(r *plumbing.Repository) (made string, _ error) {
-	text, err := plumbing.ReadFile(crypt.Stored(r.FS), plumbing.RestoredFile, 64)
+	text, err := durable.ReadFile(crypt.Stored(r.FS), plumbing.RestoredFile, 64)
 	return string(text), plumbing.Ignore(err, os.ErrNotExist)
 }
 

@@ -42,7 +42,7 @@ var ErrCollected = problem.New("contents.collected", "garbage collection removed
 const collectedFile = plumbing.ContentsFolder + "/collected"
 
 func readGCMarker(r *plumbing.Repository) (string, error) {
-	text, err := plumbing.ReadFile(r.FS, collectedFile, 64)
+	text, err := durable.ReadFile(r.FS, collectedFile, 64)
 	if errors.Is(err, crypt.ErrSegment) {
 		return "damaged", nil // only a change matters, and the next collection replaces the file
 	}

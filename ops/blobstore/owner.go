@@ -47,7 +47,7 @@ func claimFile(location string) string {
 // claimedSuffix returns the suffix in the name of the folder that holds the repository's volume at location.
 // The suffix is usually empty.
 func claimedSuffix(r *plumbing.Repository, location string) (suffix string, err error) {
-	text, err := plumbing.ReadFile(crypt.Stored(r.FS), claimFile(location), 64)
+	text, err := durable.ReadFile(crypt.Stored(r.FS), claimFile(location), 64)
 	if errors.Is(err, os.ErrNotExist) {
 		return "", nil
 	}
@@ -104,7 +104,7 @@ func accessTo(r *plumbing.Repository, v *volume) (volumeAccess, error) {
 	if v.location == OwnLocation {
 		return mayFree, nil
 	}
-	text, err := plumbing.ReadFile(crypt.Stored(v.fs), volumeFile, 1<<16)
+	text, err := durable.ReadFile(crypt.Stored(v.fs), volumeFile, 1<<16)
 	if err != nil {
 		v.recordResponse(err)
 		return mayRead, err

@@ -23,7 +23,7 @@ type Unsent struct {
 
 // ReadUnsent returns the unsent files. A damaged list counts as empty, and fsck reports it.
 func ReadUnsent(r *plumbing.Repository) (all []Unsent) {
-	data, err := plumbing.ReadFile(r.FS, unsentFile, 256<<20)
+	data, err := durable.ReadFile(r.FS, unsentFile, 256<<20)
 	if err != nil || json.Unmarshal(data, &all) != nil {
 		return nil
 	}

@@ -412,7 +412,7 @@ func (v *volume) recordLastObject(h object.Hash) error {
 // namedIn implements store.Options.Named.
 func namedIn(fs billy.Filesystem) func(context.Context, *store.Tail) (string, error) {
 	return func(_ context.Context, t *store.Tail) (string, error) {
-		text, err := plumbing.ReadFile(fs, lastFile, 2*object.HashSize)
+		text, err := durable.ReadFile(fs, lastFile, 2*object.HashSize)
 		if err != nil && !errors.Is(err, crypt.ErrSegment) { // a torn note names nothing
 			return "", plumbing.Ignore(err, os.ErrNotExist)
 		}

@@ -175,7 +175,7 @@ func prepare(ctx context.Context, r *plumbing.Repository, next *crypt.Cipher) er
 		return err
 	}
 
-	config, err := plumbing.ReadFile(r.FS, plumbing.ConfigFile, 1<<20)
+	config, err := durable.ReadFile(r.FS, plumbing.ConfigFile, 1<<20)
 	if err != nil {
 		return err
 	}

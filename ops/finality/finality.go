@@ -172,7 +172,7 @@ func Newest(_ context.Context, r *plumbing.Repository) (*lightclient.Finality, e
 
 // Read reads a lightclient.Finality from a file, nil if there is no such file.
 func Read(fs billy.Filesystem, name string) (*lightclient.Finality, error) {
-	data, err := plumbing.ReadFile(fs, name, lightclient.MaxFinalityBytes)
+	data, err := durable.ReadFile(fs, name, lightclient.MaxFinalityBytes)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	}

@@ -187,7 +187,7 @@ const lostConfigHint = "run aergo fsck --repair to restore it from the operation
 // there is none, and with ErrEncrypted if the folder needs Unlock.
 func ReadConfig(fs billy.Filesystem) (Config, error) {
 	stamp := durable.StampOf(fs, ConfigFile)
-	data, err := ReadFile(fs, ConfigFile, 1<<20)
+	data, err := durable.ReadFile(fs, ConfigFile, 1<<20)
 	if errors.Is(err, os.ErrNotExist) {
 		if _, err := fs.Stat(OperationsFile); err == nil {
 			return Config{}, hint.With(fmt.Errorf("%s is missing: %w", ConfigFile, ErrNoRepository), lostConfigHint)

@@ -1,11 +1,8 @@
 package plumbing
 
 import (
-	"io"
 	"path"
 	"strings"
-
-	"github.com/go-git/go-billy/v5"
 
 	"aergo/repo/oplog"
 	"aergo/repo/ref"
@@ -61,16 +58,6 @@ func RefFile(recorded string) string {
 // suffix such as .tmp has no special meaning there.
 func HasRefName(file string) bool {
 	return strings.HasPrefix(file, RefsFolder+"/") || path.Dir(file) == PoolsFolder || path.Dir(file) == InboxesFolder
-}
-
-// ReadFile reads up to maxBytes of a file, and ignores the rest.
-func ReadFile(fs billy.Filesystem, name string, maxBytes int64) ([]byte, error) {
-	f, err := fs.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	return io.ReadAll(io.LimitReader(f, maxBytes))
 }
 
 // IncomingFile exists while a repository receives objects, or removes pruned ones.

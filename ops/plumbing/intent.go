@@ -106,7 +106,7 @@ func (r *Repository) readIntent(ctx context.Context) (intent, last *oplog.Entry,
 	if err != nil || info.Size() == 0 {
 		return nil, nil, Ignore(err, os.ErrNotExist)
 	}
-	data, err := ReadFile(r.FS, IntentFile, maxIntentBytes)
+	data, err := durable.ReadFile(r.FS, IntentFile, maxIntentBytes)
 	if err != nil {
 		return nil, nil, Ignore(err, crypt.ErrSegment) // a torn write, as below
 	}

@@ -29,7 +29,7 @@ type Sighting struct {
 }
 
 func (r *Repository) readSightings() (map[ref.Name][]Sighting, error) {
-	data, err := ReadFile(r.FS, SightingsFile, 64<<20)
+	data, err := durable.ReadFile(r.FS, SightingsFile, 64<<20)
 	if err := Ignore(err, os.ErrNotExist); err != nil {
 		return nil, err
 	}

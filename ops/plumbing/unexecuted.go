@@ -32,7 +32,7 @@ type UnexecutedBlocks struct {
 
 // Unexecuted returns the blocks that the clone has not executed yet, or nil if there are none.
 func (r *Repository) Unexecuted() (*UnexecutedBlocks, error) {
-	data, err := ReadFile(r.FS, UnexecutedFile, 64<<20)
+	data, err := durable.ReadFile(r.FS, UnexecutedFile, 64<<20)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	}

@@ -26,7 +26,7 @@ type remoteTags map[string]map[object.Hash]bool
 
 func readRemoteTags(r *plumbing.Repository) remoteTags {
 	var known remoteTags
-	data, err := plumbing.ReadFile(r.FS, remoteTagsFile, 256<<20)
+	data, err := durable.ReadFile(r.FS, remoteTagsFile, 256<<20)
 	if err != nil || json.Unmarshal(data, &known) != nil || known == nil {
 		return remoteTags{}
 	}

@@ -137,7 +137,7 @@ func (p *People) Requests() ([]Request, error) {
 
 // readRequest reads a file, and reports whether it is a request that still waits.
 func (p *People) readRequest(name string) (_ Request, ok bool, err error) {
-	text, err := plumbing.ReadFile(p.folder.FS, name, maxRequestBytes)
+	text, err := durable.ReadFile(p.folder.FS, name, maxRequestBytes)
 	if err != nil {
 		return Request{}, false, plumbing.Ignore(plumbing.Ignore(err, fs.ErrNotExist), crypt.ErrSegment)
 	}

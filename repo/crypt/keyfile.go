@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"path"
 
@@ -87,15 +86,10 @@ func (c *Cipher) Save(stored billy.Filesystem, state State) error {
 var ErrLater = errors.New("unknown format of encryption")
 
 func readKeyFile(stored billy.Filesystem, name string) (*sealedKeys, error) {
-	f, err := stored.Open(name)
+	data, err := durable.ReadFile(stored, name, maxKeyFileBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%w: %w", ErrPlain, err)
 	}
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, maxKeyFileBytes))
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path"
 	"syscall"
@@ -54,6 +55,16 @@ func Close(f billy.File, err error) error {
 		err = File(f)
 	}
 	return errors.Join(err, f.Close())
+}
+
+// ReadFile reads up to maxBytes of a file, and ignores the rest.
+func ReadFile(fs billy.Filesystem, name string, maxBytes int64) ([]byte, error) {
+	f, err := fs.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return io.ReadAll(io.LimitReader(f, maxBytes))
 }
 
 // Replace writes a file as a whole, so that a crash leaves the old one or the new one.

@@ -3,7 +3,6 @@ package durable
 import (
 	"encoding/binary"
 	"hash/crc32"
-	"io"
 	"os"
 
 	"github.com/go-git/go-billy/v5"
@@ -34,12 +33,7 @@ func Note(fs billy.Filesystem, name string, number uint64, lengthBytes int64) {
 // item in an append-only file, and that file's durable length. It returns zeros if the named file is missing
 // or invalid.
 func Noted(fs billy.Filesystem, name string) (number uint64, lengthBytes int64) {
-	f, err := fs.Open(name)
-	if err != nil {
-		return 0, 0
-	}
-	defer f.Close()
-	note, err := io.ReadAll(io.LimitReader(f, noteBytes))
+	note, err := ReadFile(fs, name, noteBytes)
 	if err != nil || len(note) < noteBytes || noteSum(note[:16]) != binary.BigEndian.Uint32(note[16:]) {
 		return 0, 0
 	}

@@ -4,7 +4,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path"
 
@@ -27,12 +26,7 @@ func (s *Store) read(path string) ([]byte, error) {
 	if !durable.IsFile(info) {
 		return nil, fmt.Errorf("%s is %w: not a regular file", path, ErrDamaged)
 	}
-	f, err := s.fs.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, recordMaxBytes+1))
+	text, err := durable.ReadFile(s.fs, path, recordMaxBytes+1)
 	if errors.Is(err, crypt.ErrSegment) {
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
