@@ -147,11 +147,7 @@ func (p Pick) findReplaced(
 // findEdited returns those of some keys under which two states have rows that differ.
 func findEdited(ctx context.Context, a, b state.Tree, keys [][]byte) (map[string]bool, error) {
 	keys = slices.CompactFunc(slices.SortedFunc(slices.Values(keys), bytes.Compare), bytes.Equal)
-	inA, err := a.GetAll(ctx, keys, 1)
-	if err != nil {
-		return nil, err
-	}
-	inB, err := b.GetAll(ctx, keys, 1)
+	inA, inB, err := state.GetBoth(ctx, a, b, keys, 1)
 	if err != nil {
 		return nil, err
 	}

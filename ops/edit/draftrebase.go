@@ -55,11 +55,7 @@ func (d *Draft) CheckDisjoint(now Base) error {
 // compareRows returns ErrOverlap unless each row of some writes is alike in now and in the draft's base.
 func (d *Draft) compareRows(now Base, writes [][]table.Spec, isAlike func(was, is []byte) bool) error {
 	keys, workers := rowKeys(writes), d.repo.Workers.Workers()
-	was, err := d.base.tree().GetAll(d.ctx, keys, workers)
-	if err != nil {
-		return err
-	}
-	is, err := now.state.tree().GetAll(d.ctx, keys, workers)
+	was, is, err := state.GetBoth(d.ctx, d.base.tree(), now.state.tree(), keys, workers)
 	if err == nil && (d.rewriteCount > maxRewrites || !slices.EqualFunc(was, is, isAlike)) {
 		return ErrOverlap
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/roweffect"
@@ -91,11 +92,7 @@ func (d *Draft) KeepsWrittenRow() (bool, error) {
 	keys := d.WrittenKeys()
 	slices.SortFunc(keys, bytes.Compare)
 	keys = slices.CompactFunc(keys, bytes.Equal)
-	was, err := d.base.tree().GetAll(d.ctx, keys, 1)
-	if err != nil {
-		return false, err
-	}
-	is, err := now.Tree.GetAll(d.ctx, keys, 1)
+	was, is, err := state.GetBoth(d.ctx, d.base.tree(), now.Tree, keys, 1)
 	if err != nil {
 		return false, err
 	}

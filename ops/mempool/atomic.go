@@ -221,11 +221,7 @@ var errOverlap = fmt.Errorf("%w: others have changed the same rows or a schema",
 
 // checkSameRows returns errOverlap unless two states agree on the rows with some sorted keys.
 func checkSameRows(ctx context.Context, a, b state.Tree, keys [][]byte) error {
-	inA, err := a.GetAll(ctx, keys, 1)
-	if err != nil {
-		return err
-	}
-	inB, err := b.GetAll(ctx, keys, 1)
+	inA, inB, err := state.GetBoth(ctx, a, b, keys, 1)
 	if err != nil {
 		return err
 	}

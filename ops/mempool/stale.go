@@ -12,6 +12,7 @@ import (
 	"aergo/merge/lineage"
 	"aergo/ops/edit"
 	"aergo/repo/object"
+	"aergo/repo/state"
 	"aergo/table"
 	"aergo/table/cellmerge"
 	"aergo/table/operation"
@@ -107,11 +108,7 @@ func selectChangedElsewhere(
 	for _, row := range slices.Sorted(maps.Keys(fields)) {
 		keys = append(keys, []byte(row))
 	}
-	was, err := l.State(seen).GetAll(ctx, keys, 1)
-	if err != nil {
-		return nil, err
-	}
-	is, err := l.State(head).GetAll(ctx, keys, 1)
+	was, is, err := state.GetBoth(ctx, l.State(seen), l.State(head), keys, 1)
 	if err != nil {
 		return nil, err
 	}

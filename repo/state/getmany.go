@@ -56,6 +56,15 @@ func (t Tree) GetAll(ctx context.Context, keys [][]byte, workers int) ([][]byte,
 	return values, err
 }
 
+// GetBoth returns the values that the keys have in two trees, as GetAll does.
+func GetBoth(ctx context.Context, a, b Tree, keys [][]byte, workers int) (inA, inB [][]byte, err error) {
+	if inA, err = a.GetAll(ctx, keys, workers); err != nil {
+		return nil, nil, err
+	}
+	inB, err = b.GetAll(ctx, keys, workers)
+	return inA, inB, err
+}
+
 type multiGet struct {
 	tree Tree
 	keys [][]byte
