@@ -14,7 +14,7 @@ import (
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
-	rowkey "aergo/repo/state/key"
+	"aergo/table/migration"
 )
 
 // minDelegates is the size of the smallest network that tolerates a dishonest delegate.
@@ -115,11 +115,9 @@ func (k *checker) checkRows(ctx context.Context, l *link.Link, ledger *links.Led
 func firstKeyedTable(ctx context.Context, ledger *links.Ledger) (found string, err error) {
 	const cacheBytes = 1 << 20
 	tree := state.New(state.NewCache(ledger.Remote.Objects(), cacheBytes), ledger.Block().State)
-	schemas := []byte{byte(rowkey.KindSchema)}
-	err = tree.Range(ctx, schemas, rowkey.PrefixEnd(schemas), func(k, _ []byte) error {
-		_, name, _, err := rowkey.Split(k)
-		if err != nil || strings.HasPrefix(name, "aergo.") {
-			return err
+	err = migration.EachSchema(ctx, tree, func(name string, _, _ []byte) error {
+		if strings.HasPrefix(name, "aergo.") {
+			return nil
 		}
 		if _, err := ledger.Table(ctx, name); errors.Is(err, links.ErrNoKey) {
 			return nil

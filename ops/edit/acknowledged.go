@@ -9,7 +9,7 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/repo/ref"
 	"aergo/repo/state"
-	rowkey "aergo/repo/state/key"
+	"aergo/table/migration"
 )
 
 // acknowledgedMessage is the message of a commit that CommitAcknowledged makes.
@@ -88,8 +88,7 @@ func checkKeepsSchemas(ctx context.Context, l *branch.Ledger, p *branch.PendingB
 	if err != nil {
 		return err
 	}
-	schemas := state.Span{From: []byte{byte(rowkey.KindSchema)}, To: []byte{byte(rowkey.KindSchema) + 1}}
-	return state.DiffWithin(ctx, l.State(from), l.State(to), schemas, func(_, before, _ []byte) error {
+	return state.DiffWithin(ctx, l.State(from), l.State(to), migration.SchemaSpan(), func(_, before, _ []byte) error {
 		if before == nil {
 			return nil
 		}

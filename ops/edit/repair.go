@@ -10,9 +10,9 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/repo/ref"
 	"aergo/repo/state"
-	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
 	"aergo/table"
+	"aergo/table/migration"
 )
 
 // TableDefect is a defect that a merge by an earlier release has left in the schema of a table.
@@ -24,12 +24,11 @@ type TableDefect struct {
 // FindTableDefects returns the defects of all schemas in tree.
 func FindTableDefects(ctx context.Context, tree state.Tree) ([]TableDefect, error) {
 	var defects []TableDefect
-	err := tree.Range(ctx, []byte{byte(rowkey.KindSchema)}, []byte{byte(rowkey.KindSchema) + 1}, func(k, row []byte) error {
-		_, name, _, err := rowkey.Split(k)
+	err := migration.EachSchema(ctx, tree, func(name string, _, row []byte) error {
 		for _, d := range table.FindSchemaDefects(row) {
 			defects = append(defects, TableDefect{name, d})
 		}
-		return err
+		return nil
 	})
 	return defects, err
 }

@@ -16,7 +16,6 @@ import (
 	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state"
-	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/migration"
 	"aergo/table/operation"
@@ -129,11 +128,7 @@ func (v *Review) listOldTables(ctx context.Context, seen branch.Block) (ids []st
 	}
 
 	base, before := l.State(bases[0]), l.State(v.Before)
-	err = before.Range(ctx, []byte{byte(key.KindSchema)}, []byte{byte(key.KindSchema) + 1}, func(k, _ []byte) error {
-		_, id, _, err := key.Split(k)
-		if err != nil {
-			return err
-		}
+	err = migration.EachSchema(ctx, before, func(id string, k, _ []byte) error {
 		now, _, err := l.State(v.After).Get(ctx, k)
 		if err != nil || !migration.IsDeclared(table.ReadStoredSchema(now)) {
 			return err

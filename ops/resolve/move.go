@@ -27,6 +27,7 @@ import (
 	"aergo/table/cellmerge"
 	"aergo/table/freekey"
 	"aergo/table/keytext"
+	"aergo/table/migration"
 	"aergo/table/value"
 )
 
@@ -58,12 +59,7 @@ func (d *decisionBuilder) newRowMover(ctx context.Context) (*rowMover, error) {
 		decisionBuilder: d, tree: d.ledger.State(d.head), rules: map[string]*rule.Set{},
 		marks: map[int][]object.Extension{}, done: map[string]bool{}, lastNumber: map[string]*big.Int{},
 	}
-	prefix := []byte{byte(rowkey.KindSchema)}
-	return m, m.tree.Range(ctx, prefix, rowkey.PrefixEnd(prefix), func(k, row []byte) error {
-		_, name, _, err := rowkey.Split(k)
-		if err != nil {
-			return err
-		}
+	return m, migration.EachSchema(ctx, m.tree, func(name string, _, row []byte) error {
 		schema, err := table.ParseSchema(bytes.Clone(row))
 		if set := rule.Of(name, schema); set != nil {
 			m.rules[name] = set

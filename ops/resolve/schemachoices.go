@@ -17,6 +17,7 @@ import (
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/cellmerge"
+	"aergo/table/migration"
 	"aergo/table/value"
 )
 
@@ -327,15 +328,13 @@ func (c *choiceCompleter) checkParents(ctx context.Context) error {
 // These are the rows and references that the conflict resolution has not written yet: they are not part of
 // the conflict, because they were added or edited after the conflict arose.
 func (c *choiceCompleter) dropRemainder(ctx context.Context, tableID string) error {
-	schemas := []byte{byte(rowkey.KindSchema)}
-	err := c.tree.Range(ctx, schemas, rowkey.PrefixEnd(schemas), func(k, row []byte) error {
-		_, from, _, err := rowkey.Split(k)
+	err := migration.EachSchema(ctx, c.tree, func(from string, k, row []byte) error {
 		for _, f := range table.FieldList(row) {
 			if from != tableID && table.ReferencedTable(f.Name, f.Enc) == tableID && !c.written[[2]string{string(k), f.Name}] {
 				c.define(from, f.Name, nil)
 			}
 		}
-		return err
+		return nil
 	})
 	if err != nil {
 		return err

@@ -10,8 +10,8 @@ import (
 	"aergo/internal/hint"
 	"aergo/ops/edit"
 	"aergo/ops/explain"
-	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/migration"
 )
 
 // followTableName is called after a conflict about a table's name is decided, and decides related conflicts
@@ -73,11 +73,10 @@ func (c *choiceCompleter) checkTableNames(ctx context.Context) error {
 
 // readSchemasAfter returns all schemas by table ID, as the given operations would leave them.
 func (c *choiceCompleter) readSchemasAfter(ctx context.Context, defines []table.Spec) (map[string]table.StoredSchema, error) {
-	schemas, prefix := map[string]table.StoredSchema{}, []byte{byte(rowkey.KindSchema)}
-	err := c.tree.Range(ctx, prefix, rowkey.PrefixEnd(prefix), func(k, row []byte) error {
-		_, id, _, err := rowkey.Split(k)
+	schemas := map[string]table.StoredSchema{}
+	err := migration.EachSchema(ctx, c.tree, func(id string, _, row []byte) error {
 		schemas[id] = table.ReadStoredSchema(slices.Clone(row))
-		return err
+		return nil
 	})
 	for _, s := range defines {
 		if schemas[s.Table] == nil {

@@ -11,7 +11,6 @@ import (
 	"aergo/ops/query"
 	"aergo/repo/object"
 	"aergo/repo/state"
-	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/migration"
 	"aergo/table/value"
@@ -84,8 +83,7 @@ func (t *Transaction) isPlainDrop(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	isPlain, base := true, t.opts.Base
-	schemas := state.Span{From: []byte{byte(rowkey.KindSchema)}, To: []byte{byte(rowkey.KindSchema) + 1}}
-	err := state.DiffWithin(ctx, base.Ledger.State(base.Head), t.initial.Tree, schemas, func(_, old, _ []byte) error {
+	err := state.DiffWithin(ctx, base.Ledger.State(base.Head), t.initial.Tree, migration.SchemaSpan(), func(_, old, _ []byte) error {
 		isPlain = isPlain && old != nil // a new table may be the copy that replaces the dropped one
 		return nil
 	})

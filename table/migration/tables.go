@@ -25,15 +25,26 @@ func RowSpan(tableID string) state.Span {
 	return state.Span{From: prefix, To: key.PrefixEnd(prefix)}
 }
 
+// EachSchema calls fn with the ID of each table that has a schema in a state, and with the key and the row of
+// that schema. They are valid only during the call.
+func EachSchema(ctx context.Context, tree state.Tree, fn func(id string, k, row []byte) error) error {
+	return tree.Range(ctx, SchemaSpan().From, SchemaSpan().To, func(k, row []byte) error {
+		_, id, _, err := key.Split(k)
+		if err != nil {
+			return err
+		}
+		return fn(id, k, row)
+	})
+}
+
 // ReadSchemas returns the Schemas of a state.
 func ReadSchemas(ctx context.Context, tree state.Tree) (Schemas, error) {
 	schemas := Schemas{}
-	err := tree.Range(ctx, SchemaSpan().From, SchemaSpan().To, func(k, row []byte) error {
-		_, id, _, err := key.Split(k)
+	err := EachSchema(ctx, tree, func(id string, _, row []byte) error {
 		if schema := table.ReadStoredSchema(bytes.Clone(row)); IsDeclared(schema) && !RecordsVersions(id) {
 			schemas[id] = schema
 		}
-		return err
+		return nil
 	})
 	return schemas, err
 }
@@ -95,11 +106,7 @@ func MayLieBetween(ctx context.Context, a, b state.Tree) (bool, error) {
 		return nil
 	})
 	if err == nil {
-		err = b.Range(ctx, SchemaSpan().From, SchemaSpan().To, func(k, _ []byte) error {
-			_, id, _, err := key.Split(k)
-			if err != nil {
-				return err
-			}
+		err = EachSchema(ctx, b, func(id string, _, _ []byte) error {
 			if !RecordsVersions(id) {
 				return nil
 			}
