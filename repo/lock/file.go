@@ -28,8 +28,8 @@ func NewFileFor(path, command string, process int) *File {
 	return &File{path: path, local: NewMemory(fmt.Sprintf("%s (process %d)", command, process))}
 }
 
-// AcquireFile takes the lock on the file at path, as NewFile and Acquire do. It first creates the file's folder
-// with the permissions perm, if that is missing.
+// AcquireFile takes the lock on the file at path, as NewFile and Acquire do. It first creates the file's
+// folder, if that is missing, with the permissions perm.
 func AcquireFile(ctx context.Context, path, command string, perm os.FileMode) (func(), error) {
 	if err := os.MkdirAll(filepath.Dir(path), perm); err != nil {
 		return nil, err
