@@ -47,8 +47,8 @@ type Event struct {
 
 // Filter selects events. The zero value selects all events.
 type Filter struct {
-	Who          string // the actor or the subject, ignoring case
-	Repository   string // a pattern for path.Match
+	Who          string // a pattern for the actor or the subject, or their name as it was typed
+	Repository   string // a pattern; see fits
 	Kind         Kind
 	Verb         string
 	Since, Until time.Time // Since is inclusive, Until exclusive
@@ -67,14 +67,33 @@ func (f Filter) check() error {
 
 func (f Filter) wants(k Kind) bool { return f.Kind == "" || f.Kind == k }
 
-func (f Filter) covers(repository string) bool {
-	fits, _ := path.Match(f.Repository, repository)
-	return f.Repository == "" || fits && repository != ""
+func (f Filter) covers(repository string) bool { return fits(f.Repository, repository) }
+
+// fits reports whether a name matches a pattern for path.Match, in which * also matches a slash or nothing at
+// all. It ignores case. The empty pattern matches every name.
+func fits(pattern, name string) bool {
+	fold := func(text string) string { return strings.ReplaceAll(strings.ToLower(text), "/", "\x00") }
+	matches, _ := path.Match(fold(strings.TrimSpace(pattern)), fold(name)) // a bad pattern can still be a name
+	return pattern == "" || matches || strings.EqualFold(pattern, name)
 }
 
-func (f Filter) matches(e Event) bool {
-	return f.wants(e.Kind) && (f.Verb == "" || f.Verb == e.Verb) &&
-		(f.Who == "" || strings.EqualFold(f.Who, e.Who) || strings.EqualFold(f.Who, e.Subject))
+func (g *collector) matches(e Event) bool {
+	isAbout := func(who string) bool { return fits(who, e.Who) || fits(who, e.Subject) }
+	return g.wants(e.Kind) && fits(g.Verb, e.Verb) && slices.ContainsFunc(g.names, isAbout)
+}
+
+// namesFor returns what a filter's Who may mean: itself, the name that an invitation makes of it, and the
+// person whom a provider knows by it.
+func namesFor(registry *people.Registry, typed string) ([]string, error) {
+	names := []string{typed}
+	if name, err := people.NameFor(typed); err == nil && !strings.ContainsAny(typed, "*?[") {
+		names = append(names, name)
+	}
+	p, err := registry.ByUserName(typed)
+	if p != nil {
+		names = append(names, p.Name)
+	}
+	return names, err
 }
 
 // Trail is the list of audit events that Read returns.
@@ -89,7 +108,11 @@ func Read(ctx context.Context, registry *people.Registry, from service.Repositor
 	if err := f.check(); err != nil {
 		return Trail{}, err
 	}
-	g := &collector{Filter: f, Trail: Trail{Events: []Event{}}}
+	who, err := namesFor(registry, f.Who)
+	if err != nil {
+		return Trail{}, err
+	}
+	g := &collector{Filter: f, Trail: Trail{Events: []Event{}}, names: who}
 	if err := g.collectPeople(registry); err != nil {
 		return Trail{}, err
 	}
@@ -118,6 +141,7 @@ func Read(ctx context.Context, registry *people.Registry, from service.Repositor
 type collector struct {
 	Filter
 	Trail
+	names  []string  // see namesFor
 	oldest time.Time // older events fall outside the limit
 }
 

@@ -16,6 +16,7 @@ import (
 	"aergo/repo"
 	"aergo/server/audit"
 	"aergo/server/people"
+	"aergo/server/people/signin"
 	"aergo/server/quota"
 )
 
@@ -81,6 +82,36 @@ func TestAuditListsFiltersAndExportsEventsForAdminsOnly(t *testing.T) {
 	if rows, err := csv.NewReader(strings.NewReader(file)).ReadAll(); err != nil ||
 		len(rows) != len(all)+1 || !strings.Contains(file, "a;'=1+1") {
 		t.Errorf("the file is %s: %v", file, err)
+	}
+}
+
+func TestAuditFindsPeopleAsTheyAreTyped(t *testing.T) {
+	t.Parallel()
+	h, tess := newInvitingHost(t, signin.New())
+	h.Start(signin.New(), &audit.Service{})
+	h.Init("finance/2027/wages")
+	events := func(query string) []audit.Event {
+		return decoded[struct{ Items []audit.Event }](t, tess.Wants(200, "", "/api/v1/audit?"+formOf(t, query).Encode(), nil)).Items
+	}
+
+	for typed, name := range map[string]string{"李明": "u--2hvs1a", "Ada Lovelace": "Ada_Lovelace", "Zoë Müller": "Zoe_Muller"} {
+		join(h, makeLink(t, tess, invitePage, "name="+typed))
+		hosttest.Followed(t, h.People)
+		if got, want := events("who="+typed), events("who="+name); len(want) < 4 || !slices.Equal(got, want) {
+			t.Errorf("%s has the events %v, and %s has %v", typed, got, name, want)
+		}
+	}
+	all := events("")
+	for _, query := range []string{"who=*", "repository=*", "verb=*"} {
+		if got := events(query); !slices.Equal(got, all) {
+			t.Errorf("%s has %d events of %d", query, len(got), len(all))
+		}
+	}
+	if got := events("repository=Finance/*"); len(got) == 0 || !slices.Equal(got, events("repository=finance/2027/wages")) {
+		t.Errorf("the group has the events %v", got)
+	}
+	if got := events("who=Zoe"); len(got) != 0 {
+		t.Errorf("nobody has the events %v", got)
 	}
 }
 
