@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/go-git/go-billy/v5"
+	"golang.org/x/text/unicode/norm"
 
 	"aergo/internal/atomicfile"
 	"aergo/net/peer"
@@ -41,7 +42,7 @@ func (h *serviceHost) Owner(ctx context.Context) (object.Identity, error) {
 
 // Create implements service.Host.
 func (h *serviceHost) Create(ctx context.Context, name string, fill func(billy.Filesystem, repo.Options) error) error {
-	if err := h.d.repositories.checkVacant(name); err != nil {
+	if err := h.d.repositories.checkVacant(name, ""); err != nil {
 		return err
 	}
 	return h.Replace(ctx, name, fill, func() error { return nil })
@@ -95,8 +96,9 @@ func (h *serviceHost) Replace(
 }
 
 // checkVacant returns nil if a new repository can have the name: nothing exists at its path, and none of its
-// parent folders is a repository.
-func (r *Repositories) checkVacant(name string) error {
+// parent folders is a repository. Nor may the name differ from another one only in case, unless that one is
+// the folder moving, which is about to get the name.
+func (r *Repositories) checkVacant(name, moving string) error {
 	if err := transfer.CheckRepository(name); err != nil {
 		return err
 	}
@@ -109,7 +111,7 @@ func (r *Repositories) checkVacant(name string) error {
 		above = path.Join(above, part)
 		info, err := os.Lstat(filepath.Join(r.root, filepath.FromSlash(above)))
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil
+			return r.checkNoTwin(above, moving)
 		}
 		if err != nil {
 			return err
@@ -121,12 +123,28 @@ func (r *Repositories) checkVacant(name string) error {
 	return fmt.Errorf("%q %w", above, transfer.ErrTaken)
 }
 
+// checkNoTwin returns an error if a folder beside name, other than moving, differs from it only in case or in
+// the encoding of its accents. People would confuse the two, and so would the disk that a backup goes to.
+func (r *Repositories) checkNoTwin(name, moving string) error {
+	parent := filepath.Join(r.root, filepath.FromSlash(path.Dir(name)))
+	entries, err := os.ReadDir(parent)
+	if err != nil {
+		return err
+	}
+	for _, e := range entries {
+		if strings.EqualFold(norm.NFC.String(e.Name()), norm.NFC.String(path.Base(name))) && filepath.Join(parent, e.Name()) != moving {
+			return fmt.Errorf("%q %w", path.Join(path.Dir(name), e.Name()), transfer.ErrTaken)
+		}
+	}
+	return nil
+}
+
 // moveIntoPlace renames the folder staged to the path of name below the root, which makes it a served
 // repository, and syncs the parent folders.
 func (r *Repositories) moveIntoPlace(name, staged string) error {
 	r.moveMu.Lock()
 	defer r.moveMu.Unlock()
-	if err := r.checkVacant(name); err != nil {
+	if err := r.checkVacant(name, staged); err != nil {
 		return err
 	}
 

@@ -122,7 +122,7 @@ func (h *serviceHost) checkMovable(name, folder, newName string) error {
 	if slices.ContainsFunc(names, func(other string) bool { return strings.HasPrefix(other, name+"/") }) {
 		return fmt.Errorf("%s: %w: its folder holds other repositories", name, rewrite.ErrShared)
 	}
-	return h.d.repositories.checkVacant(newName)
+	return h.d.repositories.checkVacant(newName, filepath.Dir(folder))
 }
 
 // closeTimeout is how long whileClosed waits until a repository is no longer in use.

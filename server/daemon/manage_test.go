@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"errors"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -93,6 +94,45 @@ func TestDeleteAndRenameByHTTP(t *testing.T) {
 		t.Errorf("the folder stays: %v", err)
 	}
 	wantAudit("lea rename: lea renamed the repository to team/store", "lea delete: lea deleted the repository")
+}
+
+func TestDeleteAndRenameByPage(t *testing.T) {
+	t.Parallel()
+	c := newCompany(t, nil)
+	c.grant("shop", "role:leads", directory.Admin)
+	ben, lea := c.hire("ben", "finance"), c.hire("lea", "leads")
+
+	ben.Wants(403, "not an administrator", "/r/shop/-/settings", nil)
+	lea.Wants(200, `href="/r/shop/-/settings"`, "/r/shop", nil)
+	lea.Wants(200, "To confirm, type shop", "/r/shop/-/settings", nil)
+	lea.Wants(200, "Shop-stock", "/repository-rename", url.Values{"name": {"shop"}, "to": {"Shop stock"}})
+
+	remove := url.Values{"name": {"Shop-stock"}, "confirmed": {"shop"}}
+	lea.Wants(400, "nothing was deleted", "/repository-delete", remove)
+	remove.Set("confirmed", "Shop-stock")
+	lea.Wants(200, "", "/api/v1/repositories/Shop-stock/-/protections", map[string]any{"branch": "master", "approvals": 1})
+	lea.Wants(409, "first remove the protection", "/repository-delete", remove)
+	lea.Wants(200, "", "/api/v1/repositories/Shop-stock/-/protections", map[string]any{"branch": "master", "approvals": 0})
+	lea.Wants(200, "", "/repository-delete", remove)
+	lea.Wants(404, "", "/r/Shop-stock", nil)
+}
+
+func TestNoTwoRepositoriesDifferOnlyInCase(t *testing.T) {
+	t.Parallel()
+	c := newCompany(t, nil)
+	ben := c.hire("ben", "finance")
+	type body = map[string]string
+	for _, name := range []string{"Shop-stock", "Team/caf\u00e9", "mine"} {
+		ben.Wants(201, "", "/api/v1/repositories", body{"name": name})
+	}
+
+	for _, name := range []string{"shop-stock", "SHOP-STOCK/inner", "team/other", "Team/CAF\u00c9"} {
+		ben.Wants(409, "already exists", "/new", url.Values{"name": {name}})
+		ben.Wants(409, "already exists", "/api/v1/repositories", body{"name": name})
+		ben.Wants(409, "already exists", "/api/v1/repository-rename", body{"name": "mine", "to": name})
+	}
+	ben.Wants(200, "", "/api/v1/repository-rename", body{"name": "Shop-stock", "to": "shop-stock"})
+	ben.Wants(201, "", "/api/v1/repositories", body{"name": "Team/other"})
 }
 
 func TestARepositoryInUseIsNotMoved(t *testing.T) {

@@ -105,6 +105,8 @@ var entrances = []struct {
 		byPost(stockPage+"protections", "branch=$branch&approvals=1", protectBranch),
 		byPost(stockPage+"access", "who=reader&may=write&branches=$branch*&confirmed=yes", grantAccess),
 		byPost("/new", "name=$id", createRepository),
+		byPost("/repository-rename", "name=$id&to=${id}x", renameRepository),
+		byPost("/repository-delete", "name=$id&confirmed=$id", deleteRepository),
 	)},
 
 	{"invitations", startHostWithAccounts, byPost(stockPage+"invite", "name=$id&may=admin", invitePerson)},

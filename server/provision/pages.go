@@ -28,8 +28,14 @@ func (s *Service) part() gateway.Part {
 			{Name: "repositories", Host: true, Post: true, Handle: s.post},
 			{Name: "new", Host: true, Page: true, Handle: s.showForm},
 			{Name: "new", Host: true, Page: true, Post: true, Handle: s.submitForm},
+			{Name: "settings", Page: true, Handle: s.showSettings},
+			{Name: "repository-rename", Host: true, Page: true, Post: true, Handle: s.renameByForm},
+			{Name: "repository-delete", Host: true, Page: true, Post: true, Handle: s.deleteByForm},
 		}...),
-		Tabs:  []gateway.Tab{{Title: "New repository", Page: "new", Host: true, Shown: func(v *gateway.Visit) bool { return s.allow(v) == nil }}},
+		Tabs: []gateway.Tab{
+			{Title: "New repository", Page: "new", Host: true, Shown: func(v *gateway.Visit) bool { return s.allow(v) == nil }},
+			{Title: "Settings", Page: "settings", Shown: func(v *gateway.Visit) bool { return s.people.CheckRepositoryAdmin(v) == nil }},
+		},
 		Files: files,
 	}
 }
@@ -87,4 +93,32 @@ func render(v *gateway.Visit, f form, status int) (gateway.Answer, error) {
 	a, err := v.Render(gateway.Page{Template: "new", Title: "New repository", Main: f})
 	a.Status = status
 	return a, err
+}
+
+func (s *Service) showSettings(v *gateway.Visit) (gateway.Answer, error) {
+	if err := s.people.CheckRepositoryAdmin(v); err != nil {
+		return gateway.Answer{}, err
+	}
+	return v.Render(gateway.Page{Template: "settings", Title: "Settings"})
+}
+
+func (s *Service) renameByForm(v *gateway.Visit) (gateway.Answer, error) {
+	if err := v.RequireSignIn(); err != nil {
+		return gateway.Answer{}, err
+	}
+	sent := v.Request().PostForm
+	name := string(ref.FromTitle(strings.TrimSpace(sent.Get("to"))))
+	return gateway.SeeOther(gateway.Link(name, "")), s.Rename(v.Context(), v.Who(), sent.Get("name"), name)
+}
+
+func (s *Service) deleteByForm(v *gateway.Visit) (gateway.Answer, error) {
+	if err := v.RequireSignIn(); err != nil {
+		return gateway.Answer{}, err
+	}
+	sent := v.Request().PostForm
+	if strings.TrimSpace(sent.Get("confirmed")) != sent.Get("name") {
+		return gateway.Answer{}, gateway.NewError(http.StatusBadRequest, "usage",
+			"that is not the repository's name, so nothing was deleted", "go back, and type its name exactly")
+	}
+	return gateway.SeeOther("/"), s.Delete(v.Context(), v.Who(), sent.Get("name"))
 }

@@ -36,6 +36,7 @@ type Service struct {
 	Creators []string // each is NAME=KEY
 
 	host     service.Host
+	people   *signin.Service
 	registry *people.Registry
 }
 
@@ -67,7 +68,8 @@ func parseCreator(typed string) (object.Identity, error) {
 
 // Start implements service.Service.
 func (s *Service) Start(host service.Host) error {
-	s.host, s.registry = host, service.Find[*signin.Service](host.Services()).Registry()
+	s.host, s.people = host, service.Find[*signin.Service](host.Services())
+	s.registry = s.people.Registry()
 	host.Show(s.part())
 	return nil
 }
