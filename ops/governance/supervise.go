@@ -62,7 +62,8 @@ func checkPermit(d *directory.Directory, powers []directory.Power, advice string
 	if len(powers) == 0 || d.Permits(permitFor(powers)) {
 		return nil
 	}
-	err := fmt.Errorf("%w: %w, by a vote on aergo network change --allow %s", plumbing.ErrNotPermitted, ErrNeedsVote, permitFor(powers))
+	err := fmt.Errorf("%w: %w; ask for their vote with aergo network change --allow %s",
+		plumbing.ErrNotPermitted, ErrNeedsVote, permitFor(powers))
 	return hint.With(err, advice)
 }
 

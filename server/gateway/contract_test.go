@@ -152,7 +152,10 @@ func TestContractsAreCalled(t *testing.T) {
 			w, s := newFarmWorld(t)
 			g := w.gateway(func(o *Options) { options(w, o) })
 			form := formFor(t, g, "ada", "mint", "a", manyCoins)
-			if form.Get("form") == "" || formFor(t, g, "bob", "mint").Has("form") || formFor(t, g, "ada", "balance").Has("form") {
+			countCalls := func(who string) int {
+				return strings.Count(get(t, g, who, farmPages+"contract?name=coin").Body.String(), "Sign and call")
+			}
+			if countCalls("ada") != 1 || countCalls("bob") != 0 {
 				t.Error("forms call for others than ada, or where they only ask")
 			}
 			wantPage(t, sendCall(g, "ada", "call", "cross-site", form), http.StatusForbidden, "another site")
@@ -162,6 +165,8 @@ func TestContractsAreCalled(t *testing.T) {
 
 			out := sendCall(g, "ada", "call", "same-origin", form)
 			wantPage(t, out, http.StatusSeeOther)
+			wantPage(t, sendCall(g, "ada", "call", "same-origin", form), http.StatusSeeOther)
+			form["arg"][1] = "1"
 			wantPage(t, sendCall(g, "ada", "call", "same-origin", form), http.StatusConflict, "twice")
 			if got := repotest.Field(t, s.r, "coins", "a", "amount"); got != manyCoins {
 				t.Errorf("a has %s", got)

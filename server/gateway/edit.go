@@ -24,17 +24,6 @@ func (v *Visit) MayEdit() bool {
 	return v.g.opts.Edit != nil && v.who != (object.Identity{}) && v.g.opts.Access.Allow(v.ctx, v.who, v.name, Edit, "") == nil
 }
 
-// readTrustedForm parses a posted form, and refuses it unless it comes from one of the gateway's own pages.
-func (v *Visit) readTrustedForm() error {
-	if err := v.checkOrigin(); err != nil {
-		return err
-	}
-	if !v.MayEdit() {
-		return v.errNotAllowed("change anything here")
-	}
-	return v.readForm()
-}
-
 func (v *Visit) checkOrigin() error {
 	if v.bearer && v.g.opts.Origins.Has(v.req) { // browsers never add a bearer token on their own
 		return nil
@@ -67,8 +56,8 @@ func (v *Visit) readForm() error {
 // editRow sets the fields of a row that were changed in a form. The change is signed and committed
 // immediately; other uncommitted changes are not affected.
 func (v *Visit) editRow() (Answer, error) {
-	if err := v.readTrustedForm(); err != nil {
-		return Answer{}, err
+	if !v.MayEdit() {
+		return Answer{}, v.errNotAllowed("change anything here")
 	}
 	f := v.req.PostForm
 	name, key, branch := f.Get("table"), f.Get("key"), ref.Name(f.Get("branch"))
@@ -96,11 +85,6 @@ func (v *Visit) editRow() (Answer, error) {
 			return &requestError{http.StatusBadRequest, "usage", err.Error(), "go back, and type another value"}
 		case len(fields) == 0:
 			return nil
-		case len(saw) > 0 && !v.g.sentForms.Take(f.Get("form")):
-			return &requestError{
-				http.StatusConflict, "changed", "this form was already saved, and saving it again would count twice",
-				"reload the page to see the new value",
-			}
 		}
 		line := fmt.Appendf(nil, `{"op":"put","table":%s,"key":`, value.AppendJSON(nil, value.AppendText(nil, name)))
 		line = append(keytext.AppendJSON(line, row.Key), `,"fields":`...)
@@ -108,9 +92,6 @@ func (v *Visit) editRow() (Answer, error) {
 		line = append(value.AppendExactJSONObject(line, saw), "}\n"...)
 		out, err := r.SubmitLines(v.ctx, bytes.NewReader(line),
 			repo.SubmitRequest{Branch: branch, Message: htmlform.PostedText(f.Get("message"))})
-		if errors.Is(err, repo.ErrRefused) {
-			v.g.sentForms.Forget(f.Get("form"))
-		}
 		if list := out.Exclusions(); err == nil && len(list) > 0 {
 			err = &requestError{
 				http.StatusConflict, "excluded", "the row was changed in the meantime: " + list[0].Reason.String(),

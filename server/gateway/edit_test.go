@@ -96,6 +96,7 @@ func TestCellsAreEdited(t *testing.T) {
 	if st.Pending != 1 {
 		t.Errorf("%d transactions are pending", st.Pending)
 	}
+	form.Set("form", "of another tab")
 	if out := sendForm(g, "ada", "same-origin", "/r/mine/-/edit", form); out.Code != http.StatusConflict ||
 		!strings.Contains(out.Body.String(), "has been changed since") {
 		t.Errorf("an old page: %d %s", out.Code, out.Body)
@@ -177,7 +178,7 @@ func TestTypedCellsKeepTheirColumns(t *testing.T) {
 }
 
 // TestCountersAddWhatWasTyped submits the forms of two pages that both showed a counter at 100. Each form
-// adds its difference, and a form that is submitted twice is refused.
+// adds its difference, and a form that is submitted twice counts once.
 func TestCountersAddWhatWasTyped(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -201,7 +202,8 @@ func TestCountersAddWhatWasTyped(t *testing.T) {
 		typed, want  string
 	}{
 		{0, http.StatusSeeOther, "95", "95"},
-		{0, http.StatusConflict, "95", "95"},
+		{0, http.StatusSeeOther, "95", "95"},
+		{0, http.StatusConflict, "90", "95"},
 		{1, http.StatusConflict, "", "95"}, // emptying is not a difference, and the cell has changed
 		{1, http.StatusSeeOther, "95", "90"},
 	} {

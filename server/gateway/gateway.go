@@ -15,7 +15,6 @@ import (
 	"aergo/ops/display"
 	"aergo/ops/recalc"
 	"aergo/repo/object"
-	"aergo/server/gateway/htmlform"
 	"aergo/server/gateway/render"
 )
 
@@ -112,7 +111,7 @@ type Gateway struct {
 	reach     cache.LRU[string, map[object.Hash]bool] // keyed by the concatenated hashes of the heads
 	formats   display.Cache
 	workbooks recalc.Cache
-	sentForms htmlform.ReplayGuard // forms that have added to counters, or called a contract
+	forms     sentForms
 }
 
 // New returns a gateway.
@@ -129,6 +128,9 @@ func New(opts Options) (*Gateway, error) {
 		opts: opts, pages: pages, routes: map[routeKey]Route{}, gate: NewThrottle(opts.MaxRequests, opts.MaxPerClient, opts.limits.wait),
 		queryGate: NewThrottle(opts.limits.queries, opts.limits.clientQueries, opts.limits.wait),
 		reach:     cache.NewLRU[string, map[object.Hash]bool](opts.limits.reaches),
+		forms: sentForms{
+			posts: cache.NewLRU[object.Hash, *formPost](maxSentForms), answers: cache.NewLRU[*formPost, formAnswer](maxKeptAnswers),
+		},
 	}
 	for _, rt := range slices.Concat(apiRoutes(), pageRoutes(), partRoutes(opts.Parts)) {
 		if rt.submission && !opts.Submissions || rt.edit && opts.Edit == nil {
@@ -279,6 +281,9 @@ func (v *Visit) answer(w http.ResponseWriter) (Answer, error) {
 	}
 	if rt.Slow {
 		v.extendTimeout(w)
+	}
+	if rt.Post && rt.Page {
+		return v.answerForm()
 	}
 	return rt.Handle(v)
 }

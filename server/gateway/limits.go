@@ -42,6 +42,9 @@ type limits struct {
 	chartRows     int
 	trendCommits  int // commits at which one page runs a query
 
+	// answerLifetime is how long a repeated form gets its first answer, which may have a secret.
+	answerLifetime time.Duration
+
 	wait    time.Duration // for a request's turn
 	reaches int           // sets of heads whose reachable blocks are cached
 }
@@ -57,6 +60,7 @@ func (l limits) withDefaults() limits {
 		queries: cmp.Or(l.queries, 4), clientQueries: cmp.Or(l.clientQueries, 2), queryTime: cmp.Or(l.queryTime, 10*time.Second),
 		queryMemory: cmp.Or(l.queryMemory, 64<<20), queryRows: cmp.Or(l.queryRows, 1_000_000), defaultRows: cmp.Or(l.defaultRows, 1000),
 		chartRows: cmp.Or(l.chartRows, 2000), trendCommits: cmp.Or(l.trendCommits, 100),
-		foundCells: cmp.Or(l.foundCells, 20), searchTime: cmp.Or(l.searchTime, 3*time.Second), wait: cmp.Or(l.wait, 15*time.Second),
+		answerLifetime: cmp.Or(l.answerLifetime, time.Minute),
+		foundCells:     cmp.Or(l.foundCells, 20), searchTime: cmp.Or(l.searchTime, 3*time.Second), wait: cmp.Or(l.wait, 15*time.Second),
 	}
 }

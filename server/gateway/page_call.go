@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -56,9 +55,6 @@ func (v *Visit) previewCallPage() (Answer, error) {
 // previewForm reads a form and dry-runs its call. Invalid arguments and refusals are returned in m.Problem,
 // not as an error.
 func (v *Visit) previewForm() (m callPreviewView, err error) {
-	if err := v.readForm(); err != nil {
-		return m, err
-	}
 	sent := v.req.PostForm
 	b, err := v.resolveBlock(sent.Get("at"))
 	if err != nil {
@@ -116,38 +112,20 @@ func (v *Visit) renderCallPreview(m callPreviewView) (Answer, error) {
 // postCall signs the contract call that a submitted HTML form describes, waits until the call is in a block,
 // and redirects to the page of its transaction. Other uncommitted transactions are not affected.
 func (v *Visit) postCall() (Answer, error) {
-	if err := v.checkOrigin(); err != nil {
-		return Answer{}, err
-	}
-	if err := v.readForm(); err != nil {
-		return Answer{}, err
-	}
 	branch, mayCall := v.branchToCall(v.req.PostForm.Get("at"))
 	if !mayCall {
 		return Answer{}, v.errNotAllowed("have this server sign calls")
 	}
 
-	id := v.req.PostForm.Get("form")
-	if !v.g.sentForms.Take(id) {
-		return Answer{}, &requestError{
-			http.StatusConflict, "changed", "this form was already sent, and sending it again would call the function twice",
-			"the history shows the first call",
-		}
-	}
 	m, err := v.previewForm()
 	if err != nil {
-		v.g.sentForms.Forget(id)
 		return Answer{}, err
 	}
 	if m.Problem != nil {
-		v.g.sentForms.Forget(id)
 		return v.renderCallPreview(m)
 	}
 
 	batch, err := v.submitCall(branch, m.call)
-	if errors.Is(err, repo.ErrRefused) {
-		v.g.sentForms.Forget(id)
-	}
 	return SeeOther(Link(v.name, "tx", "tx", shape.TxID(repo.TxID{Batch: batch}))), err
 }
 

@@ -9,7 +9,6 @@ import (
 	"aergo/repo/shape"
 	"aergo/server/gateway/callform"
 	"aergo/server/gateway/cells"
-	"aergo/server/gateway/htmlform"
 )
 
 // The number of events that a contract's page shows, and the number of blocks that it searches for them.
@@ -93,9 +92,7 @@ func (v *Visit) contractPage() (Answer, error) {
 
 func formOf(contract string, f shape.Function, mayCall bool) callform.Form {
 	out := callform.NewForm(contract, f)
-	if mayCall && !f.OnlyAnswers {
-		out.ID = htmlform.NewID()
-	}
+	out.MayCall = mayCall && !f.OnlyAnswers
 	return out
 }
 

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"context"
 	"errors"
 	"maps"
 	"slices"
@@ -28,6 +29,9 @@ type homeItem struct {
 type homeView struct {
 	Items []homeItem
 	Next  string // the parameter after for the next page; empty on the last page
+
+	Farewell string   // see Options.Farewell
+	Lost     []string // for a caller who sees no repository, those that they were removed from
 }
 
 func (v *Visit) homePage() (Answer, error) {
@@ -43,7 +47,31 @@ func (v *Visit) homePage() (Answer, error) {
 	if err != nil && !errors.Is(err, errFull) {
 		return Answer{}, err
 	}
+	m.Farewell = v.farewell()
+	if len(m.Items) == 0 && v.query["after"] == "" && v.RequireSignIn() == nil {
+		if m.Lost, err = v.listKnowing(); err != nil {
+			return Answer{}, err
+		}
+	}
 	return v.render(Answer{}, "home", pageFrame{Title: "Repositories", Main: m})
+}
+
+// listKnowing returns the repositories whose Directory has or had the caller's key.
+func (v *Visit) listKnowing() ([]string, error) {
+	ctx, cancel := context.WithTimeout(v.ctx, v.g.opts.limits.searchTime) // a large host must still greet a newcomer
+	defer cancel()
+	names, err := v.g.opts.Repositories.Names(ctx)
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		if ctx.Err() != nil {
+			return true
+		}
+		r, release, err := v.g.opts.Repositories.Open(ctx, v.who, name)
+		if err != nil {
+			return true
+		}
+		defer release()
+		return !v.isKnownTo(r)
+	}), err
 }
 
 // homeItem summarizes a repository. An error is stored in the item, so that a damaged repository does not

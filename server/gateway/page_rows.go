@@ -28,7 +28,6 @@ type rowView struct {
 	HasOlder       bool             // the row has older edits than are listed
 	Branch         string           // the branch that the edit form changes; empty if there is no form
 	Inputs         []htmlform.Field // the fields of the edit form
-	Form           string           // single-use ID of a form with counters
 }
 
 type blameItem struct {
@@ -145,9 +144,6 @@ func (v *Visit) rowPage() (Answer, error) {
 	m.Inputs = slices.DeleteFunc(m.Inputs, func(in htmlform.Field) bool {
 		return slices.ContainsFunc(m.Fields, func(f blameItem) bool { return f.Field == in.Name && f.Cell.Formula != "" })
 	})
-	if slices.ContainsFunc(m.Inputs, func(f htmlform.Field) bool { return f.Counts }) {
-		m.Form = htmlform.NewID()
-	}
-	return v.render(Answer{transient: m.Form != ""}, "row",
+	return v.render(Answer{transient: len(m.Inputs) > 0}, "row",
 		pageFrame{Title: name + " / " + cmp.Or(m.Title.Name, cells.Line(m.Key)), At: m.At, Page: "overview", Main: m})
 }

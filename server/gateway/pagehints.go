@@ -1,29 +1,45 @@
 package gateway
 
 import (
+	"cmp"
+	"regexp"
+	"slices"
 	"strings"
 
 	"aergo/internal/problem"
 )
 
-// MentionsCommand reports whether text mentions an aergo command or a command-line option.
-func MentionsCommand(text string) bool {
-	return strings.Contains(" "+text, " aergo ") || strings.Contains(" "+text, " --")
+// mentionsCommand reports whether text mentions an aergo command, an option or a variable of the environment.
+func mentionsCommand(text string) bool {
+	return strings.Contains(" "+text, " aergo ") || strings.Contains(" "+text, " --") || strings.Contains(text, "AERGO_")
 }
 
-// pageHint returns a hint that a person can follow in the browser. The usual hints name commands, and are
-// kept only for errors that need a terminal, such as damage.
+// WithoutCommands returns a text without the clauses that are meant for a terminal.
+func WithoutCommands(text string) string {
+	return strings.Join(slices.DeleteFunc(strings.Split(text, "; "), mentionsCommand), "; ")
+}
+
+// pageMessage returns a message without its last clauses if they name a command. A quotation may be a user's
+// text, and stays.
+func pageMessage(message string) string {
+	return regexp.MustCompile(`;[^;"]* (aergo |--)[a-z][^"]*$`).ReplaceAllString(message, "")
+}
+
+// pageHint returns a hint that a person can follow in the browser. It never names a command.
 func pageHint(k problem.Kind) string {
-	if k.Hint != "" && !MentionsCommand(k.Hint) {
+	if k.Hint != "" && !mentionsCommand(k.Hint) {
 		return k.Hint
 	}
-	if hint := hintByID(k.ID); hint != "" {
-		return hint
+	// Only the one who is to be asked can help, unless the matter is a right in a repository.
+	ask, command, _ := strings.Cut(k.Hint, " to run aergo ")
+	if mentionsCommand(ask) || strings.HasPrefix(command, "directory") {
+		ask = ""
 	}
-	if hint := hintByCode(k.Code); hint != "" {
-		return hint
+	fallback := "if you cannot correct this here, ask an administrator of the repository"
+	if k.Exit == problem.ExitUsage {
+		fallback = "correct the input, and try again"
 	}
-	return k.Hint
+	return cmp.Or(ask, hintByID(k.ID), hintByCode(k.Code), WithoutCommands(k.Hint), fallback)
 }
 
 func hintByID(id string) string {
@@ -107,6 +123,8 @@ func hintByCode(code string) string {
 		return "correct the input, and try again"
 	case "unreachable", "cut", "timeout":
 		return "check your connection and the remote's address, and try again"
+	case "needs-upgrade":
+		return "ask the repository's owner to upgrade it"
 	case "read-only":
 		return "switch to a branch first"
 	case "busy":

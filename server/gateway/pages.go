@@ -16,7 +16,9 @@ import (
 
 	"aergo/net/invite"
 	"aergo/repo/object"
+	"aergo/repo/personname"
 	"aergo/repo/ref"
+	"aergo/repo/words"
 	"aergo/server/gateway/commitgraph"
 	"aergo/server/gateway/render"
 )
@@ -30,13 +32,18 @@ var webFiles embed.FS
 // to the gateway.
 func newPages(parts []Part) (*render.Pages, error) {
 	trees := []fs.FS{webFiles}
+	personName := personname.Show
 	for _, p := range parts {
 		if p.Files != nil {
 			trees = append(trees, p.Files)
 		}
+		if p.PersonName != nil {
+			personName = p.PersonName
+		}
 	}
 	return render.New(trees, staticPrefix, template.FuncMap{
 		"link": linkFrom, "subject": messageOf, "author": authorOf, "selectAll": selectAll, "warning": linkWarning,
+		"person": func(identity string) string { return words.Clean(personName(identity)) },
 	})
 }
 
@@ -83,7 +90,7 @@ func pageRoutes() []Route {
 		page("tree", withCaching((*Visit).treePage), "rev", "workers"),
 		page("table", (*Visit).redirectTable, "table", "at", "from", "columns", "cursor").requiring("table"),
 		page("row", withCaching((*Visit).rowPage), "table", "key", "at").requiring("table", "key"),
-		{Name: "edit", Page: true, Post: true, edit: true, Handle: (*Visit).editRow},
+		{Name: "edit", Page: true, Post: true, edit: true, adds: true, Handle: (*Visit).editRow},
 		page("value", (*Visit).serveValue, "table", "key", "field", "at").requiring("field", "table", "key"),
 		page("files", withCaching((*Visit).filesPage), "path", "table", "at", "after"),
 		page("file", (*Visit).serveFile, "path", "table", "at").requiring("path"),
@@ -92,8 +99,8 @@ func pageRoutes() []Route {
 		page("contracts", withCaching((*Visit).contractsPage), "at", "after"),
 		page("contract", (*Visit).contractPage, "name", "at").requiring("name"),
 		page("events", withCaching((*Visit).eventsPage), "contract", "at", "cursor").requiring("contract"),
-		{Name: "try", Page: true, Post: true, Handle: (*Visit).previewCallPage},
-		{Name: "call", Page: true, Post: true, Handle: (*Visit).postCall},
+		{Name: "try", Page: true, Post: true, dryRun: true, Handle: (*Visit).previewCallPage},
+		{Name: "call", Page: true, Post: true, adds: true, Handle: (*Visit).postCall},
 		page("search", withCaching((*Visit).searchPage), "q", "at"),
 		page("query", (*Visit).queryPage, "sql", "dialect", "at", "over", "chart", "x", "y"),
 	}

@@ -28,6 +28,9 @@ type Part struct {
 	// SignIn returns the page that tells an anonymous browser how to sign in, instead of an error. Only one
 	// [Part] of a gateway sets it.
 	SignIn func(v *Visit) (Answer, error)
+	// PersonName returns the name of an identity as its person writes it, for the template function "person".
+	// Only one [Part] of a gateway sets it.
+	PersonName func(identity string) string
 	// Files holds templates, scripts and styles, in the layout that render.New expects. It may be nil. A page
 	// defines "main", and may define "head".
 	Files fs.FS
@@ -53,6 +56,8 @@ type Route struct {
 	put        bool     // the method is PUT instead of POST
 	submission bool     // exists only with Options.Submissions
 	edit       bool     // exists only with Options.Edit
+	dryRun     bool     // its form changes nothing, so it runs each time
+	adds       bool     // its form may add to a counter, so it runs once even with other input
 	required   []string // the parameters that must be given, checked before the caller is
 }
 
@@ -230,13 +235,8 @@ func partRoutes(parts []Part) []Route {
 }
 
 func (rt Route) answer(v *Visit) (Answer, error) {
-	if rt.Post {
+	if rt.Post && !rt.Page { // answerForm has checked a form
 		if err := v.checkOrigin(); err != nil {
-			return Answer{}, err
-		}
-	}
-	if rt.Post && rt.Page {
-		if err := v.readForm(); err != nil {
 			return Answer{}, err
 		}
 	}

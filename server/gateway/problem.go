@@ -43,15 +43,18 @@ var listRouteByCode = map[string]string{
 	"no-contract": "contracts", "no-function": "contract?name=NAME", "type": "schema?table=TABLE",
 }
 
+// isBrowser reports whether a person will read the answer on a page. A page's own script sends its cookie.
+func (v *Visit) isBrowser() bool { return v.route.Page || v.req.Header.Get("Cookie") != "" }
+
 // apiHint returns a hint for programs and browsers, which have no command line.
 func (v *Visit) apiHint(k problem.Kind) string {
-	if v.route.Page || v.req.Header.Get("Cookie") != "" { // a page's own script sends its cookie
+	if v.isBrowser() {
 		return pageHint(k)
 	}
-	if k.ID == "format.encoding" && MentionsCommand(k.Hint) {
+	if k.ID == "format.encoding" && mentionsCommand(k.Hint) {
 		return "send the file as UTF-8; an upload also takes its encoding, as in encoding=windows-1252"
 	}
-	if k.ID == "format.refused" && !MentionsCommand(k.Hint) { // no name is wrong
+	if k.ID == "format.refused" && !mentionsCommand(k.Hint) { // no name is wrong
 		return k.Hint
 	}
 	if to := listRouteByCode[k.Code]; to != "" && v.name != "" {
@@ -97,10 +100,15 @@ func (v *Visit) explainError(err error) Problem {
 	default:
 		k := problem.Of(v.ctx, err)
 		p := Problem{k.HTTP(), k.Code, v.nameRows(k.Message(err)), v.apiHint(k)}
+		isFailure := p.Status >= http.StatusInternalServerError && p.Status != http.StatusServiceUnavailable
 		isOwner := v.route.Page && v.visibleName != "" && v.MayEdit()
-		if p.Status >= http.StatusInternalServerError && p.Status != http.StatusServiceUnavailable && !isOwner {
-			// The details of an internal error may name files, so they go only to the log.
+		switch {
+		case isFailure && !isOwner: // the details of an internal error may name files, so they go only to the log
 			p.Message, p.Hint = "the server failed to answer the request", "try again later, or ask its operator to check the daemon's log"
+		case k.Exit == problem.ExitIntegrity && isOwner: // no refusal: only a command repairs damage, and the owner has a terminal
+			p.Hint = k.Hint
+		case v.isBrowser():
+			p.Message = pageMessage(p.Message)
 		}
 		return p
 	}
@@ -108,8 +116,8 @@ func (v *Visit) explainError(err error) Problem {
 	switch {
 	case own == errNoPage && v.route.Page:
 		p.Hint = "check the address, or go back"
-	case v.route.Page && p.Status == http.StatusForbidden && MentionsCommand(p.Hint):
-		p.Hint = "ask an administrator"
+	case v.isBrowser() && mentionsCommand(p.Hint):
+		p.Hint = pageHint(problem.Kind{Code: p.Code, Hint: p.Hint})
 	case p.Code == "usage" && p.Hint == "":
 		p.Hint = v.paramsHint()
 	}
@@ -159,17 +167,20 @@ func (v *Visit) farewell() string {
 		}
 		return v.g.opts.Farewell(v.req)
 	}
-	if v.repo == nil {
-		return ""
-	}
-	d, err := v.repo.Inside().CurrentDirectory(v.ctx)
-	if err != nil {
-		return ""
-	}
-	if _, isKnown := d.Record(v.who.Key); !isKnown {
+	if v.repo == nil || !v.isKnownTo(v.repo) {
 		return ""
 	}
 	return "you no longer have access to this repository"
+}
+
+// isKnownTo reports whether a repository's Directory has or had the caller's key.
+func (v *Visit) isKnownTo(r Repository) bool {
+	d, err := r.Inside().CurrentDirectory(v.ctx)
+	if err != nil {
+		return false
+	}
+	_, isKnown := d.Record(v.who.Key)
+	return isKnown
 }
 
 // problemJSON is the JSON form of an error.

@@ -35,7 +35,8 @@ func (m *member) follow(page, text string) string {
 // confirm posts the form of a page that restores or reverts.
 func (m *member) confirm(page string) {
 	m.t.Helper()
-	form := regexp.MustCompile(`action="/r/shop/-/(re[^"]+)"[^>]*>\s*(?:<input type="hidden" name="head" value="(\w+)")?`)
+	form := regexp.MustCompile(`action="/r/shop/-/(re[^"]+)"[^>]*><input [^>]*name="form"[^>]*>` +
+		`\s*(?:<input type="hidden" name="head" value="(\w+)")?`)
 	found := form.FindStringSubmatch(page)
 	if found == nil {
 		m.t.Fatalf("no form in\n%s", page)

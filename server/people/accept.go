@@ -124,7 +124,10 @@ func (r *Registry) acceptanceEntries(ctx context.Context, l Link, name string, a
 	}
 
 	if p == nil {
-		added := Entry{Verb: Add, Person: name, Label: "invited by " + l.By}
+		added := Entry{Verb: Add, Person: name, Typed: l.Typed, Label: "invited by " + l.By}
+		if l.Name == "" {
+			added.Typed = strings.TrimSpace(a.Name)
+		}
 		if err := r.assignKey(ctx, &added, l.IsByOperator()); err != nil {
 			return nil, err
 		}

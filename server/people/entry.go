@@ -67,6 +67,7 @@ type Entry struct {
 	Own     bool       `json:"own,omitempty"` // Key is in the keyring of the daemon's user
 	Invited bool       `json:"invited,omitempty"`
 	Login   string     `json:"login,omitempty"`
+	Typed   string     `json:"typed,omitempty"` // the name of an added person, as it was typed
 	Account string     `json:"account,omitempty"`
 	Email   string     `json:"email,omitempty"`
 	Token   string     `json:"token,omitempty"` // the token's ID
@@ -164,6 +165,7 @@ type state struct {
 
 	groups    map[string]Group  // by ID
 	userNames map[string]string // names of people, by foldLogin of their Login and their SCIM userName
+	spellings map[string]string // see recordSpelling
 	children  map[string]bool   // names of people who have had a key or token with a parent
 }
 
@@ -174,7 +176,7 @@ func newState() state {
 	return state{
 		people: map[string]*Person{}, keys: map[key.Public]string{}, accounts: map[string]string{},
 		tokens: map[string]tokenRef{}, links: map[string]Link{}, teams: map[string]bool{Everyone: true},
-		groups: map[string]Group{}, userNames: map[string]string{}, children: map[string]bool{},
+		groups: map[string]Group{}, userNames: map[string]string{}, spellings: map[string]string{}, children: map[string]bool{},
 	}
 }
 
@@ -203,6 +205,7 @@ func (s *state) apply(e Entry) error {
 		return fmt.Errorf("it refers to %q, who was never added", e.Person)
 	case known == nil:
 		known = &Person{Name: e.Person, Login: e.Login, Key: e.Key, Kept: !e.Own}
+		s.recordSpelling(e.Person, cmp.Or(e.Typed, e.Login))
 	}
 
 	p := *known

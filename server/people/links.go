@@ -38,6 +38,10 @@ type Link struct {
 	invite.Invitation
 	// Directory is the genesis of the repository's Directory, since another repository may get its name.
 	Directory object.Hash `json:"directory,omitzero"`
+	// Height is that of the Directory when the link was made. A later loss of access ends the link.
+	Height uint64 `json:"height,omitempty"`
+	// Typed is the person's name as the maker has typed it.
+	Typed string `json:"typed,omitempty"`
 	// IsSamePerson says that the maker has vouched for the person as the repository's identity of that name.
 	IsSamePerson bool `json:"same_person,omitempty"`
 
@@ -54,6 +58,9 @@ func (s *state) applyLink(e Entry) {
 	switch e.Verb {
 	case AddLink:
 		s.links[e.Hash] = *e.Link
+		if s.person(e.Link.Name) == nil {
+			s.recordSpelling(e.Link.Name, e.Link.Typed)
+		}
 	case RemoveLink:
 		maps.DeleteFunc(s.links, func(_ string, l Link) bool { return l.ID == e.Link.ID })
 	default:

@@ -35,18 +35,38 @@ func plainName(login string) string {
 		return encoded
 	}
 
-	spelled := strings.NewReplacer("'", "", "’", "", "ß", "ss", "æ", "ae", "Æ", "Ae",
-		"ø", "o", "Ø", "O", "ł", "l", "Ł", "L", "đ", "d", "ı", "i")
 	name := strings.Map(func(c rune) rune {
-		switch {
-		case unicode.IsMark(c):
-			return -1
-		case c < unicode.MaxASCII && (unicode.IsLetter(c) || unicode.IsDigit(c) || strings.ContainsRune(".-@", c)):
+		if c < unicode.MaxASCII && (unicode.IsLetter(c) || unicode.IsDigit(c) || strings.ContainsRune(".-@", c)) {
 			return c
 		}
 		return '_'
-	}, spelled.Replace(norm.NFD.String(login)))
+	}, withoutAccents(login))
 	return cmp.Or(strings.Trim(name[:min(len(name), maxStemBytes)], "_.-@"), anonymousStem)
+}
+
+// withoutAccents spells the Latin letters of a name in ASCII, as far as it can, and drops apostrophes.
+func withoutAccents(name string) string {
+	spelled := strings.NewReplacer("'", "", "’", "", "ß", "ss", "æ", "ae", "Æ", "Ae",
+		"ø", "o", "Ø", "O", "ł", "l", "Ł", "L", "đ", "d", "ı", "i")
+	return strings.Join(strings.FieldsFunc(spelled.Replace(norm.NFD.String(name)), unicode.IsMark), "")
+}
+
+// recordSpelling notes how the name of a person, who is added or invited, was typed. It must read like the
+// name: with a letter that plainName has dropped, or without the name's number, it could pass for another.
+func (s *state) recordSpelling(name, typed string) {
+	delete(s.spellings, name)
+	isLost := func(c rune) bool { return c >= unicode.MaxASCII }
+	if typed != name && plainName(typed) == name && name != anonymousStem && !strings.ContainsFunc(withoutAccents(typed), isLost) {
+		s.spellings[name] = typed
+	}
+}
+
+// ShowName returns a person's name as it was typed, such as "Zoë Müller" for Zoe_Muller. It does not read
+// new journal entries.
+func (r *Registry) ShowName(name string) string {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return cmp.Or(r.state.spellings[name], personname.Show(name))
 }
 
 // newPerson returns a person with an unused name, for a login that ByUserName does not know. Two logins never

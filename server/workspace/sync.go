@@ -238,14 +238,9 @@ func countChanges(n uint64) string { return words.Count(int64(min(n, 1<<62)), "c
 // withoutCommands returns notes without the clauses that mention commands, which are meant for a terminal.
 func withoutCommands(notes []string) (out []string) {
 	for _, note := range notes {
-		var clauses []string
-		for clause := range strings.SplitSeq(note, "; ") {
-			if !gateway.MentionsCommand(clause) {
-				clauses = append(clauses, clause)
-			}
-		}
-		if len(clauses) > 0 {
-			out = append(out, strings.Join(clauses, "; "))
+		note = gateway.WithoutCommands(note)
+		if note != "" {
+			out = append(out, note)
 		}
 	}
 	return out

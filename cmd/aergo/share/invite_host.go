@@ -84,6 +84,7 @@ func (a Commands) printInvitations(verb invite.Verb, out invite.Answer) error {
 	case verb == invite.Withdraw:
 		return a.UI.Result(shape, "Withdrew the link for %s\n", ui.Clean(i.Purpose()))
 	case out.Link == "":
+		a.UI.Note("if they can no longer sign in, an administrator of the host can make them a link, on the People page")
 		return a.UI.Result(shape, "Gave %s %s access; they have an account on the host, and need no link\n", ui.Clean(i.Name), ui.Clean(i.May))
 	}
 

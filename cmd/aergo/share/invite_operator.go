@@ -71,7 +71,7 @@ func (a Commands) inviteAsOperator(ctx context.Context, o *inviteOptions, notFou
 
 // operatorsLink returns the link that the options ask for.
 func (a Commands) operatorsLink(ctx context.Context, registry *people.Registry, o *inviteOptions, root string) (l people.Link, err error) {
-	l.Kind, l.IsAdmin, l.IsSamePerson = invite.Newcomer, o.isAdmin, o.isSamePerson
+	l.Kind, l.IsAdmin, l.IsSamePerson, l.Typed = invite.Newcomer, o.isAdmin, o.isSamePerson, strings.TrimSpace(o.name)
 	if o.name == "" {
 		return l, nil
 	}
@@ -99,7 +99,7 @@ func (a Commands) operatorsLink(ctx context.Context, registry *people.Registry, 
 	if err != nil {
 		return l, fmt.Errorf("%s: %w", o.repository, err)
 	}
-	l.Repository, l.Directory, l.May = o.repository, d.Genesis, cmp.Or(o.grant, directory.Write.String())
+	l.Repository, l.Directory, l.Height, l.May = o.repository, d.Genesis, d.Height, cmp.Or(o.grant, directory.Write.String())
 	for _, who := range d.Identities {
 		if known != nil || !strings.EqualFold(who.Name, l.Name) {
 			continue

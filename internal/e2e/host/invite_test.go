@@ -96,7 +96,7 @@ func TestALinkSurvivesPreviewsAndStartsALastingSignIn(t *testing.T) {
 	zoe.Wants(401, "", accountAPI, nil)
 
 	hosttest.Followed(t, h.People)
-	tess.Wants(200, "No link is needed", invitePage, url.Values{"name": {"Zoe_ONeill"}, "same": {"yes"}})
+	tess.Wants(200, "has an account on this host, and now has", invitePage, url.Values{"name": {"Zoe_ONeill"}, "same": {"yes"}})
 	join(h, makeLink(t, tess, "/invite", "name=Zoe_ONeill&same=yes")).Wants(200, "from shop", hosttest.ShopAPI+"rows?table=t", nil)
 	tess.Wants(200, "Sign in", "/signout", url.Values{})
 	tess.Wants(401, "", accountAPI, nil)
@@ -117,7 +117,7 @@ func TestALinkGivesNoMoreThanItsMakerHas(t *testing.T) {
 	tess.Wants(409, "the host itself", "/invite", url.Values{"name": {"ADA"}, "new": {"yes"}})
 	tess.Wants(409, "has an account of that name", "/invite", url.Values{"name": {"ben"}, "new": {"yes"}})
 	form := url.Values{"name": {"tess"}, "may": {"admin"}, "same": {"yes"}}
-	if page := lea.Wants(200, "No link is needed", invitePage, form); strings.Contains(page, "/join#") {
+	if page := lea.Wants(200, "has an account on this host, and now has", invitePage, form); strings.Contains(page, "/join#") {
 		t.Error("lea has got a link that signs in as tess")
 	}
 	h.Hire("job", "finance").Wants(403, "a token cannot", "/invite", url.Values{"device": {"yes"}})

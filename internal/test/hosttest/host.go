@@ -114,6 +114,7 @@ func (h *Host) Start(services ...service.Service) {
 
 	pages, err := gateway.New(gateway.Options{
 		Repositories: gatewayHost{h}, Access: gatewayHost{h}, Parts: h.parts, Session: gatewayHost{h}.session,
+		Farewell: h.people.Farewell,
 	})
 	must.Do(h.t, err)
 	h.server = httptest.NewServer(pages)

@@ -23,7 +23,7 @@ type Form struct {
 	shape.Function
 	Contract string
 	Inputs   []Input
-	ID       string // identifies this rendering, so that it is submitted only once; empty for a dry run
+	MayCall  bool // the form can sign the call, and not only try it
 }
 
 // Input is a parameter in a form.

@@ -1,6 +1,7 @@
 package render
 
 import (
+	"crypto/rand"
 	"fmt"
 	"html/template"
 	"time"
@@ -21,6 +22,7 @@ func templateFuncs() template.FuncMap {
 		"count":  func(n uint64, one, many string) string { return words.Count(int64(min(n, 1<<62)), one, many) },
 		"clean":  func(text string) string { return words.Clean(personname.Show(text)) },
 		"first":  func(message string) string { return words.Clean(personname.Show(words.FirstLine(message))) },
+		"formID": rand.Text,
 		"lines":  cells.Lines,
 		"cell":   cells.Of,
 		"reason": shape.Rule,

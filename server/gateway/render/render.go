@@ -9,11 +9,15 @@ import (
 	"html/template"
 	"io/fs"
 	"path"
+	"regexp"
 	"strings"
 )
 
 // layout is the template that wraps every page.
 const layout = "layout.html"
+
+// FormField is the hidden field that New adds to each form which posts. Its value is new in each rendering.
+const FormField = "form"
 
 // Pages holds parsed templates and static files. It is safe for concurrent use.
 type Pages struct {
@@ -38,14 +42,18 @@ func New(trees []fs.FS, prefix string, funcs template.FuncMap) (*Pages, error) {
 	asset := func(name string) string { return prefix + digest + "/" + name }
 	common := template.New("").Funcs(templateFuncs()).Funcs(funcs).Funcs(template.FuncMap{"asset": asset})
 	pages := map[string]string{}
+	postingForm := regexp.MustCompile(`(?i)<form\b[^>]*\bmethod="?post\b[^>]*>`)
+	withIDs := func(text []byte) string {
+		return postingForm.ReplaceAllString(string(text), `$0<input type="hidden" name="`+FormField+`" value="{{formID}}">`)
+	}
 	for name, data := range files {
 		switch {
 		case path.Ext(name) != ".html":
 			p.Static[name] = data
 		case name != layout && !strings.HasSuffix(name, ".part.html"):
-			pages[name] = string(data)
+			pages[name] = withIDs(data)
 		default:
-			if _, err := common.New(name).Parse(string(data)); err != nil {
+			if _, err := common.New(name).Parse(withIDs(data)); err != nil {
 				return nil, err
 			}
 		}

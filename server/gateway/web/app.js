@@ -53,6 +53,12 @@ if (back && history.length > 1) {
   back.addEventListener("click", () => history.back());
 }
 
+// A form runs once for each ID. Whoever comes back to a page means to send its forms anew, unless they would count twice.
+addEventListener("pageshow", (event) => {
+  if (!event.persisted) return;
+  for (const id of document.querySelectorAll("form:not([data-adds]) > input[name=form]")) id.value += "+";
+});
+
 // A keyboard can scroll only the boxes that it can focus.
 for (const box of document.querySelectorAll(".scroll, pre.preview")) box.tabIndex = 0;
 

@@ -1,8 +1,14 @@
 package signin
 
 import (
+	"slices"
+
 	"aergo/consensus/directory"
 	"aergo/net/invite"
+	"aergo/ops/access"
+	"aergo/ops/admin"
+	"aergo/repo"
+	"aergo/repo/object"
 	"aergo/server/gateway"
 	"aergo/server/people"
 )
@@ -16,11 +22,13 @@ type accessView struct {
 	Members []member
 	Open    []invite.Invitation
 	Teams   []people.TeamJSON // the teams that an administrator can choose from
-	// MayInvite is set for an administrator with an account, and ManagesPeople for one of the host.
-	MayInvite, ManagesPeople bool
+	// MayInvite is set for an administrator with an account.
+	MayInvite bool
 
-	Person string      // the person whom the address asks about
-	Ways   []grantJSON // the grants by which Person has access
+	Rights     []rightsView // of everybody who has access
+	IsReadable bool         // anybody can read, by a grant or by the host's settings
+	Person     string       // the person whom the address asks about
+	Joined     []string     // those teams of Person, each with its @, that no provider manages
 
 	Question string // why the grant Asked has to be confirmed
 	Asked    grantJSON
@@ -32,9 +40,12 @@ type member struct {
 	IsOwn      bool
 	HasAccount bool
 	NeedsLink  bool // the person has a key here, but no account with which to use a browser
+}
 
-	Ways   []grantJSON           // all grants by which a person has access
-	InTeam []*directory.Identity // the members of a team
+// rightsView is access.Rights, with the grants as the page writes them.
+type rightsView struct {
+	access.Rights
+	Ways []grantJSON
 }
 
 func (s *Service) accessPage(v *gateway.Visit) (gateway.Answer, error) {
@@ -50,9 +61,12 @@ func (s *Service) renderAccess(v *gateway.Visit, view accessView) (gateway.Answe
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-	view.Owner, view.IsAdmin, view.Ways = d.Owner.Name, isAdmin, waysOf(d, view.Person)
+	view.Owner, view.IsAdmin = d.Owner.Name, isAdmin
 	if host, err := s.host.Owner(v.Context()); err == nil {
 		view.IsHost = owner == nil && host.Key == d.Owner.Key
+	}
+	if err := s.explainRights(v, d, &view); err != nil {
+		return gateway.Answer{}, err
 	}
 	if view.Members, err = s.membersOf(d, v.Who().Name); err != nil {
 		return gateway.Answer{}, err
@@ -77,14 +91,62 @@ func (s *Service) renderAccess(v *gateway.Visit, view accessView) (gateway.Answe
 	return v.Render(gateway.Page{Template: "access", Title: "Access", Main: view})
 }
 
+// explainRights adds to a view who can do what, and why.
+func (s *Service) explainRights(v *gateway.Visit, d *directory.Directory, view *accessView) error {
+	for _, r := range s.activeRights(d, v.Repository().Inside().Now()) {
+		shown := rightsView{Rights: r}
+		for _, g := range r.Grants {
+			shown.Ways = append(shown.Ways, describeGrant(g))
+		}
+		if !r.IsOwner || !view.IsHost {
+			view.Rights = append(view.Rights, shown)
+		}
+	}
+
+	p, err := s.registry.ByName(view.Person)
+	if err != nil {
+		return err
+	}
+	if p != nil {
+		for _, team := range p.Joined {
+			view.Joined = append(view.Joined, "@"+team)
+		}
+	}
+	return s.host.Use(v.Context(), v.Name(), func(r *repo.Repo) (err error) {
+		view.IsReadable, err = s.host.MayRead(v.Context(), object.Identity{}, v.Name(), r)
+		return err
+	})
+}
+
+// activeRights returns the rights in a repository, without those of people who have left or are suspended.
+// The registry says who has, since the Directory follows later.
+func (s *Service) activeRights(d *directory.Directory, atMillis uint64) []access.Rights {
+	return slices.DeleteFunc(access.ListRights(d, atMillis), func(r access.Rights) bool {
+		p, _ := s.registry.ByKey(r.Key) // the caller has read the registry
+		return p != nil && !p.IsActive()
+	})
+}
+
+// isAdministered reports whether somebody besides the host itself can administer a repository, once the grant
+// next has taken the place of its like.
+func (s *Service) isAdministered(d *directory.Directory, next directory.Grant, atMillis uint64) bool {
+	return slices.ContainsFunc(s.activeRights(d, atMillis), func(r access.Rights) bool {
+		if r.IsOwner {
+			p, _ := s.registry.ByKey(r.Key)
+			return p != nil
+		}
+		return slices.ContainsFunc(append(r.Grants, next), func(g directory.Grant) bool {
+			isReplaced := g != next && g.Subject == next.Subject && g.Pattern == next.Pattern
+			return !isReplaced && g.May == directory.Admin && g.Pattern == admin.EveryBranch && access.Reaches(g, d.Identity(r.Name))
+		})
+	})
+}
+
 // membersOf returns the grants of a Directory that still give somebody a right, apart from those of the
 // owner's other keys.
 func (s *Service) membersOf(d *directory.Directory, viewer string) (all []member, err error) {
 	for _, g := range d.Grants() {
-		m := member{grantJSON: describeGrant(g), IsOwn: g.Subject == viewer, Ways: waysOf(d, g.Subject)}
-		if m.Who != g.Subject {
-			m.InTeam = reachedBy(d, g)
-		}
+		m := member{grantJSON: describeGrant(g), IsOwn: g.Subject == viewer}
 		if known := d.Identity(g.Subject); known != nil {
 			p, err := s.registry.ByKey(known.Key)
 			if err != nil {

@@ -11,9 +11,9 @@ import (
 	"aergo/ops/access"
 	"aergo/repo"
 	"aergo/repo/object"
-	"aergo/repo/personname"
 	"aergo/repo/ref"
 	"aergo/server/gateway"
+	"aergo/server/people"
 )
 
 // grantJSON is a grant of a repository's Directory.
@@ -98,7 +98,10 @@ func (s *Service) grant(v *gateway.Visit) (gateway.Answer, error) {
 
 func (s *Service) grantByForm(v *gateway.Visit) (gateway.Answer, error) {
 	form := v.Request().PostForm
-	who := personname.Identity(strings.TrimSpace(form.Get("who")))
+	who := strings.TrimSpace(form.Get("who"))
+	if name, err := people.NameFor(who); err == nil { // a person's name, as the pages show it
+		who = name
+	}
 	req := grantJSON{who, form.Get("may"), strings.TrimSpace(form.Get("branches"))}
 	_, err := s.applyGrant(v, req, true)
 	if err != nil && v.Explain(err).Code == unconfirmed {
@@ -118,7 +121,8 @@ const unconfirmed = "unconfirmed"
 func (s *Service) checkTyped(v *gateway.Visit, d *directory.Directory, g directory.Grant) error {
 	team, isTeam := strings.CutPrefix(g.Subject, directory.RolePrefix)
 	isNew := !slices.ContainsFunc(d.Grants(), func(old directory.Grant) bool { return old.Subject == g.Subject && old.Pattern == g.Pattern })
-	lacksTeam := isNew && isTeam && !s.registry.IsTeam(team) && len(reachedBy(d, g)) == 0
+	isMember := func(who *directory.Identity) bool { return access.Reaches(g, who) }
+	lacksTeam := isNew && isTeam && !s.registry.IsTeam(team) && !slices.ContainsFunc(d.Identities(), isMember)
 	lacksBranch := isNew && !slices.ContainsFunc(v.Branches(), func(b ref.Branch) bool {
 		matches, _ := path.Match(g.Pattern, string(b.Name)) // the Directory refuses a bad pattern
 		return matches
@@ -168,7 +172,7 @@ func (s *Service) applyGrant(v *gateway.Visit, req grantJSON, isTyped bool) (obj
 			return object.Hash{}, err
 		}
 	}
-	if v.Who().Key != d.Owner.Key && !s.isAdministered(d, g) {
+	if v.Who().Key != d.Owner.Key && !s.isAdministered(d, g, v.Repository().Inside().Now()) {
 		return object.Hash{}, gateway.NewError(http.StatusConflict, "refused", "nobody could administer this repository any more",
 			"make somebody else an administrator first")
 	}

@@ -73,7 +73,7 @@ func (s *Service) answer(ctx context.Context, by inviter, req invite.Request) (o
 func (s *Service) openLinks(ctx context.Context, p *people.Person, repository string) (open []invite.Invitation, err error) {
 	all, err := s.registry.Links()
 	for _, l := range all {
-		if (repository == "" || l.Repository == repository || l.Name == p.Name) && s.mayManage(ctx, p, l) {
+		if (repository == "" || l.Repository == repository || l.Name == p.Name) && s.mayManage(ctx, p, l) && !s.isOutdated(ctx, l) {
 			open = append(open, l.Invitation)
 		}
 	}
@@ -123,7 +123,7 @@ func (s *Service) draftLink(ctx context.Context, by inviter, req invite.Request)
 		return l, by.Person, nil
 	}
 
-	l.Kind, l.IsAdmin, l.IsSamePerson = invite.Newcomer, req.IsAdmin, req.IsSamePerson
+	l.Kind, l.IsAdmin, l.IsSamePerson, l.Typed = invite.Newcomer, req.IsAdmin, req.IsSamePerson, strings.TrimSpace(req.Name)
 	if l.Name, err = people.NameFor(req.Name); err != nil {
 		return l, nil, err
 	}
@@ -156,7 +156,7 @@ func (s *Service) addRepository(ctx context.Context, by *people.Person, l *peopl
 		return problem.Usagef("use read, propose, write or admin", "%.20q is not a permission", req.May)
 	}
 	return s.useAsAdmin(ctx, by, req.Repository, func(r *repo.Repo, d *directory.Directory) error {
-		l.Repository, l.Directory, l.May = req.Repository, d.Genesis, may.String()
+		l.Repository, l.Directory, l.Height, l.May = req.Repository, d.Genesis, d.Height, may.String()
 		if invitee != nil {
 			return s.checkKnownInvitee(ctx, r, d, *l, invitee)
 		}
@@ -184,9 +184,9 @@ func (s *Service) checkKnownInvitee(ctx context.Context, r *repo.Repo, d *direct
 		}
 		return dirsync.UnconfirmedError(p.Name, known)
 	}
-	if may, _ := directory.ParsePermission(l.May); grantedTo(d, p.Name) > may {
+	if may, _ := directory.ParsePermission(l.May); access.GrantedTo(d, p.Name) > may {
 		return problem.WithHint("an invitation takes no right away; to give less, change the permission on the host's Access page",
-			fmt.Errorf("%w: %s has %s access already", repo.ErrNothing, p.Name, grantedTo(d, p.Name)))
+			fmt.Errorf("%w: %s has %s access already", repo.ErrNothing, p.Name, access.GrantedTo(d, p.Name)))
 	}
 	return nil
 }
@@ -220,7 +220,8 @@ func (s *Service) inviters() string {
 
 // checkCovers returns an error unless maker would gain nothing by signing in as the named person.
 func (s *Service) checkCovers(ctx context.Context, maker *people.Person, name string) error {
-	hint := "ask the operator to run aergo invite " + name + " on the host"
+	hint := name + " can make a link under Account, on a device that is still signed in; otherwise, for a link, " +
+		"ask the host's operator to run aergo invite " + name
 	p, err := s.registry.ByName(name)
 	if err != nil {
 		return err
@@ -239,7 +240,7 @@ func (s *Service) checkCovers(ctx context.Context, maker *people.Person, name st
 			now := r.Inside().Now()
 			isMember := slices.ContainsFunc(p.Keys(), func(k key.Public) bool { return d.Holder(k, now) != nil || k == d.Owner.Key })
 			if isMember && !access.Allows(d, maker.Key, access.Administer, access.AllBranches, now) {
-				return refuse(hint, "%s has access to a repository that you do not administer", name)
+				return refuse(hint, "a link would sign in as %s, who has access to a repository that you do not administer", name)
 			}
 			return nil
 		}))
@@ -275,18 +276,15 @@ func (s *Service) giveAccess(ctx context.Context, maker *people.Person, l people
 	may, _ := directory.ParsePermission(l.May)
 	var changes []directory.Change
 	err := s.useAsAdmin(ctx, maker, l.Repository, func(r *repo.Repo, d *directory.Directory) (err error) {
-		if l.ID != "" && d.Genesis != l.Directory { // only a stored link can outlast its repository
-			return repo.ErrNoRepository
+		if l.ID != "" { // only a stored link can be outdated
+			if err := checkCurrent(ctx, r, l); err != nil {
+				return err
+			}
 		}
 		if changes, err = s.follower.Enroll(ctx, r, p, l.IsSamePerson); err != nil {
 			return err
 		}
-		// A newcomer's link is older than the account, and so than the loss of any access that it has had.
-		isRemoved := d.KeyState(p.Key) != directory.Unknown && !access.Allows(d, p.Key, access.Read, access.AllBranches, r.Inside().Now())
-		if l.Kind == invite.Newcomer && l.ID != "" && isRemoved {
-			return repo.ErrNotPermitted
-		}
-		if p.Name != d.Owner.Name && grantedTo(d, p.Name) <= may {
+		if p.Name != d.Owner.Name && access.GrantedTo(d, p.Name) <= may {
 			changes = append(changes, directory.Change{Grant: &directory.Grant{Subject: p.Name, Pattern: admin.EveryBranch, May: may}})
 		}
 		return nil
@@ -301,6 +299,46 @@ func (s *Service) giveAccess(ctx context.Context, maker *people.Person, l people
 	}
 	_, err = s.host.Govern(ctx, signer, l.Repository, repo.DirectoryChange{Changes: changes, Message: "Let " + p.Name + " in"})
 	return plumbing.Ignore(err, repo.ErrNothing)
+}
+
+// checkCurrent returns an error if a link was made for another repository of the same name, or if its person
+// has lost a right there since. The Directory's history tells, so it does not matter how they were removed.
+func checkCurrent(ctx context.Context, r *repo.Repo, l people.Link) error {
+	chain, err := admin.RefreshedLedger(ctx, r.Inside())
+	if err != nil {
+		return err
+	}
+	if chain.Directory.Genesis != l.Directory {
+		return repo.ErrNoRepository
+	}
+
+	name, later := admin.FindName(chain.Directory, l.Name), &chain.Directory.View
+	block, err := chain.Block(ctx, chain.Directory.ID)
+	if err != nil {
+		return err
+	}
+	for block.Height > l.Height && later.Identity(name) != nil {
+		if block, err = chain.Block(ctx, block.Parent); err != nil {
+			return err
+		}
+		earlier, err := directory.ReadView(ctx, chain.State(block))
+		if err != nil {
+			return err
+		}
+		if access.HasLost(&earlier, later, name) {
+			return repo.ErrNotPermitted
+		}
+		later = &earlier
+	}
+	return nil
+}
+
+// isOutdated reports whether checkCurrent has ended a link.
+func (s *Service) isOutdated(ctx context.Context, l people.Link) bool {
+	if l.Repository == "" {
+		return false
+	}
+	return errors.Is(s.host.Peek(ctx, l.Repository, func(r *repo.Repo) error { return checkCurrent(ctx, r, l) }), repo.ErrNotPermitted)
 }
 
 // SetPages tells the service the address at which other machines reach the gateway, as far as the daemon

@@ -29,6 +29,8 @@ type outcome struct {
 	Typed   invite.Request
 	// NeedsConfirmation is set if the form has to be sent again, to say that the person is the known one.
 	NeedsConfirmation bool
+	// ManagesPeople is set if the viewer is an administrator of the host.
+	ManagesPeople bool
 }
 
 // inviteByForm makes the link that a form asks for. It returns an error only if the page cannot show it.
@@ -38,7 +40,7 @@ func (s *Service) inviteByForm(v *gateway.Visit) (outcome, error) {
 		return outcome{}, err
 	}
 	form := v.Request().PostForm
-	out := outcome{Typed: invite.Request{
+	out := outcome{ManagesPeople: caller.In(people.Admins), Typed: invite.Request{
 		Verb: invite.Create, Repository: v.Name(), Name: strings.TrimSpace(form.Get("name")), May: form.Get("may"),
 		IsAdmin: form.Has("admin"), IsSamePerson: form.Has("same"), Origin: gateway.OriginOf(v.Request()),
 	}}
@@ -52,7 +54,7 @@ func (s *Service) inviteByForm(v *gateway.Visit) (outcome, error) {
 		return out, nil
 	}
 	out.Problem, out.NeedsConfirmation = new(v.Explain(err)), errors.Is(err, dirsync.ErrUnconfirmed)
-	if out.Problem.Status >= http.StatusInternalServerError || out.Problem.Status == http.StatusForbidden {
+	if out.Problem.Status >= http.StatusInternalServerError {
 		return out, err
 	}
 	return out, nil

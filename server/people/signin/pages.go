@@ -28,14 +28,14 @@ func (s *Service) renderPeople(v *gateway.Visit, done outcome) (gateway.Answer, 
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-	links, err := s.registry.Links()
+	caller, err := s.Caller(v)
 	if err != nil {
 		return gateway.Answer{}, err
 	}
 
 	view := listView{listJSON: all, outcome: done, Team: v.Param("team"), HasProvider: s.hasProvider()}
-	for _, l := range links {
-		view.Open = append(view.Open, l.Invitation)
+	if view.Open, err = s.openLinks(v.Context(), caller, ""); err != nil {
+		return gateway.Answer{}, err
 	}
 	if view.Team != "" {
 		view.People = slices.DeleteFunc(view.People, func(p people.PersonJSON) bool { return !slices.Contains(p.Teams, view.Team) })
@@ -78,11 +78,11 @@ func (s *Service) renderAccount(v *gateway.Visit, name string, view accountView)
 	view.Person, view.IsOwn, view.IsAdmin = p, p.Name == caller.Name, caller.In(people.Admins)
 	view.MayAdd, view.HasProvider, view.UsesToken = view.IsOwn || p.IsProgram(), s.hasProvider(), v.Token() != ""
 	for _, l := range links {
-		if l.Name == p.Name && l.Kind != invite.Newcomer {
+		if l.Name == p.Name && l.Kind != invite.Newcomer && !s.isOutdated(v.Context(), l) {
 			view.Open = append(view.Open, l.Invitation)
 		}
 	}
-	page := gateway.Page{Template: "account", Title: p.Name, Main: view}
+	page := gateway.Page{Template: "account", Title: s.registry.ShowName(p.Name), Main: view}
 	if !view.IsOwn {
 		page.Tab = "people"
 	}

@@ -61,7 +61,7 @@ func (s *Service) Start(host service.Host) error {
 		return err
 	}
 	routes := slices.Concat(s.signInRoutes(), s.peopleRoutes(), s.grantRoutes(), s.linkRoutes())
-	host.Show(gateway.Part{Routes: routes, Tabs: s.tabs(), Files: files, SignIn: s.askToSignIn})
+	host.Show(gateway.Part{Routes: routes, Tabs: s.tabs(), Files: files, SignIn: s.askToSignIn, PersonName: s.registry.ShowName})
 
 	s.follower = dirsync.New(s.registry, host)
 	host.Go(s.follower.Run)

@@ -103,7 +103,9 @@ export class Pending {
   // #sync posts the form of the Sync button without leaving the sheet, and shows the problems that its page reports.
   async #sync({ rows, block }) {
     const { api, status } = this.#parts;
-    const answer = await fetch(location.origin + api.page("sync"), { method: "POST", body: new URLSearchParams(new FormData(this.#syncForm)) });
+    const body = new URLSearchParams(new FormData(this.#syncForm));
+    body.delete("form"); // with its ID, the form would run only once
+    const answer = await fetch(location.origin + api.page("sync"), { method: "POST", body });
     const page = new DOMParser().parseFromString(await answer.text(), "text/html");
     const isSynced = answer.ok && !page.querySelector("[role=alert]");
     if (isSynced) status.announce(`${counted(rows, "row")} committed and synced.`, api.page("block", { rev: block }));
