@@ -60,11 +60,9 @@ type runner struct {
 	knownRoot object.Hash        // its state
 }
 
-type bailout struct{ err error }
-
 func check(err error) {
 	if err != nil {
-		panic(bailout{err})
+		panic(pgparse.Failure{Err: err})
 	}
 }
 
@@ -77,15 +75,7 @@ func fail(code, format string, args ...any) { check(pgparse.Errorf(code, format,
 
 // catchFailure calls fn, and returns the error with which fn panics through check, or nil.
 func catchFailure(fn func()) (err error) {
-	defer func() {
-		switch cause := recover().(type) {
-		case nil:
-		case bailout:
-			err = cause.err
-		default:
-			panic(cause)
-		}
-	}()
+	defer pgparse.Catch(&err)
 	fn()
 	return nil
 }

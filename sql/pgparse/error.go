@@ -57,13 +57,18 @@ func (e *Error) SQLState() string { return e.Code }
 // Hint returns advice for the user, or "".
 func (e *Error) Hint() string { return e.Help }
 
-// Catch recovers a panic with an *Error and stores it in err. It re-raises other panics. Recursive code
-// panics at its first error, and the exported function that calls it defers Catch.
+// Failure carries any other error than an *Error through a panic.
+type Failure struct{ Err error }
+
+// Catch recovers a panic with an *Error or a Failure, and stores the error in err. It re-raises other panics.
+// Recursive code panics at its first error, and the exported function that calls it defers Catch.
 func Catch(err *error) {
 	switch cause := recover().(type) {
 	case nil:
 	case *Error:
 		*err = cause
+	case Failure:
+		*err = cause.Err
 	default:
 		panic(cause)
 	}

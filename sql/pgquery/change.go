@@ -167,7 +167,7 @@ func (ch *change) assign(x *expr, column int) *expr {
 		if isTrue(differs.eval()) {
 			shown := pgtype.Show(c.Env, x.typ, x.eval())
 			err := pgparse.Errorf(pgparse.CodeInvalidText, "column %q holds integers, and %s is not one", to.Name, shown)
-			panic(failure{err.WithHint("use round(), or change the column's type to numeric with ALTER TABLE")})
+			panic(err.WithHint("use round(), or change the column's type to numeric with ALTER TABLE"))
 		}
 		return rounded.eval()
 	}, x)

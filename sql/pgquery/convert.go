@@ -69,7 +69,7 @@ func (c *compiler) resolveUnknown(x *expr) *expr {
 func (c *compiler) assign(x *expr, to Column) *expr {
 	if x.typ != pgtype.Unknown && !pgtype.CanCast(x.typ, to.Type, pgtype.Assignment) {
 		err := pgparse.Errorf(pgparse.CodeTypeMismatch, "column %q is of type %s but expression is of type %s", to.Name, to.Type, x.typ)
-		panic(failure{err.WithHint("cast the expression, as in CAST(x AS " + to.Type.String() + ")")})
+		panic(err.WithHint("cast the expression, as in CAST(x AS " + to.Type.String() + ")"))
 	}
 	return c.convert(x, to.Type, modOf(to), pgtype.Assignment)
 }
@@ -100,7 +100,7 @@ func (c *compiler) lookupType(named *pgparse.Type) (pgtype.Type, pgtype.Mod) {
 	case err == nil && named.Schema == "":
 		return t, mod
 	case c.Env.Catalog == nil || named.Modifiers != nil:
-		panic(failure{cmp.Or[error](err, pgparse.Errorf(pgparse.CodeUndefinedObject, "type %s.%s does not exist", named.Schema, named.Name))})
+		panic(cmp.Or[error](err, pgparse.Errorf(pgparse.CodeUndefinedObject, "type %s.%s does not exist", named.Schema, named.Name)))
 	}
 
 	name := lexer.Quote(named.Name)
@@ -110,7 +110,7 @@ func (c *compiler) lookupType(named *pgparse.Type) (pgtype.Type, pgtype.Mod) {
 	oid, missing := c.Env.Catalog.Find(pgtype.RegType, name)
 	switch {
 	case missing != nil:
-		panic(failure{cmp.Or(err, missing)})
+		panic(pgparse.Failure{Err: cmp.Or(err, missing)})
 	case named.IsArray:
 		return arrayOf(pgtype.Type(oid)), pgtype.NoMod
 	}

@@ -174,7 +174,7 @@ func (c *compiler) expr(e *pgparse.Expr, sc *scope) *expr {
 	case pgparse.Default:
 		panic(errorf(pgparse.CodeSyntax, "DEFAULT is not allowed in this context"))
 	case pgparse.Bits:
-		panic(failure{pgparse.Unsupported("bit strings").WithHint(`write bytes as '\x00ff'::bytea`)})
+		panic(pgparse.Unsupported("bit strings").WithHint(`write bytes as '\x00ff'::bytea`))
 	}
 	return c.predicate(e, sc)
 }

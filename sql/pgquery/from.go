@@ -48,7 +48,7 @@ func (c *compiler) source(j *join, s *pgparse.Source, at fromContext) names {
 	}
 	if s.Call != nil && !c.isTableCall(s) {
 		if s.Revision != nil && isBuiltinName(s) {
-			panic(failure{errNoAsOf(s)})
+			panic(errNoAsOf(s))
 		}
 		added := c.addRows(j, c.tableFunction(s, at.lateral("functions in FROM")), s, at)
 		added.tables[0].isScalar = len(added.columns) == 1
@@ -148,7 +148,7 @@ func (c *compiler) builtinTable(s *pgparse.Source, revision string, isComputed b
 	if c.Store != nil && (s.Schema == "" || s.Schema == "public" || s.Schema == "aergo") {
 		for _, f := range must(c.Store.Functions("", s.Name, revision)) {
 			if f.Rows != nil && s.Revision != nil && (isComputed || !f.ReadsRevision) {
-				panic(failure{errNoAsOf(s)})
+				panic(errNoAsOf(s))
 			}
 			if f.Rows != nil {
 				return c.callRows(must(pgtype.FindFunction(s.Name, nil, f)), nil)
@@ -158,7 +158,7 @@ func (c *compiler) builtinTable(s *pgparse.Source, revision string, isComputed b
 	if s.Schema == "" && strings.HasPrefix(s.Name, "pg_") {
 		panic(unsupported("the table %s of the catalog", s.Name))
 	}
-	panic(failure{MissingRelation(s.Schema, s.Name, s.At)})
+	panic(MissingRelation(s.Schema, s.Name, s.At))
 }
 
 // MissingRelation returns the error for a table that does not exist. at is the position in the statement, as
@@ -223,7 +223,7 @@ func (c *compiler) expandView(v *View, id string) (r *relation, err error) {
 			c.constants, c.joins = outer.constants, outer.joins
 		}
 	}()
-	defer catch(&err)
+	defer pgparse.Catch(&err)
 
 	c.views, c.revision = append(c.views, id), v.Revision
 	st := must(pgparse.Parse(v.Query))

@@ -47,7 +47,7 @@ func (c *compiler) history(s *pgparse.Source, at fromContext) *relation {
 		return nil
 	}
 	if s.Revision != nil && (s.Call != nil || !h.TakesAsOf) {
-		panic(failure{errNoAsOf(s)})
+		panic(errNoAsOf(s))
 	}
 	args := c.exprs(given, at.lateral("functions in FROM"))
 	for i, x := range args {

@@ -180,7 +180,7 @@ func (ch *change) upsert(st *pgparse.Change, sc *scope) func(row []value) bool {
 // Insert adds rows to a table, as COPY does. Each row has a value for each named column, in that column's
 // type.
 func Insert(ctx context.Context, table *pgparse.Source, names []string, rows [][]pgtype.Value, opts Options) (err error) {
-	defer catch(&err)
+	defer pgparse.Catch(&err)
 
 	c := newCompiler(ctx, opts)
 	defer c.memory.close()

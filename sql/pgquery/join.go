@@ -195,7 +195,7 @@ type Read struct {
 
 // Explain describes the tables that the statement reads. The tables of one join are listed in loop order.
 func (p *Plan) Explain(params []pgtype.Value) (all []Read, err error) {
-	defer catch(&err)
+	defer pgparse.Catch(&err)
 	p.compiler.Values = params
 	for _, j := range p.compiler.joins {
 		if len(j.steps) == 0 { // the join may have been merged into another

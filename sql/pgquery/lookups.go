@@ -3,6 +3,7 @@ package pgquery
 import (
 	"slices"
 
+	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
 )
 
@@ -31,7 +32,7 @@ type Lookup struct {
 
 // Lookups returns the query in that form, or nil if it has another.
 func (p *Plan) Lookups(params []pgtype.Value) (_ *Lookups, err error) {
-	defer catch(&err)
+	defer pgparse.Catch(&err)
 
 	c, s := p.compiler, p.result.simple
 	if s == nil || c.changes != nil || len(params) < len(c.Params) {

@@ -27,7 +27,7 @@ func (m *memory) charge(n int64) {
 	m.usedBytes += n
 	if m.usedBytes-m.extraBytes > m.maxBytes {
 		err := pgparse.Errorf(codeNoMemory, "the statement needs more than %d MiB of memory", m.maxBytes>>20)
-		panic(failure{err.WithHint("sort, group or join fewer rows: narrow the query with WHERE or LIMIT")})
+		panic(err.WithHint("sort, group or join fewer rows: narrow the query with WHERE or LIMIT"))
 	}
 	if missing := m.usedBytes - m.reservedBytes - reserveStepBytes; missing > 0 && m.reserve != nil {
 		check(m.reserve(missing + reserveStepBytes))

@@ -84,12 +84,9 @@ type compiler struct {
 	ticks  uint
 }
 
-// failure carries an error through a panic.
-type failure struct{ err error }
-
 func check(err error) {
 	if err != nil {
-		panic(failure{err})
+		panic(pgparse.Failure{Err: err})
 	}
 }
 
@@ -98,27 +95,9 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-func errorf(code, format string, args ...any) failure {
-	return failure{pgparse.Errorf(code, format, args...)}
-}
+func errorf(code, format string, args ...any) error { return pgparse.Errorf(code, format, args...) }
 
-func unsupported(format string, args ...any) failure {
-	return failure{pgparse.Unsupported(format, args...)}
-}
-
-// catch recovers a panic that carries a statement error, and stores the error in *err. Other panics are
-// raised again.
-func catch(err *error) {
-	switch cause := recover().(type) {
-	case nil:
-	case failure:
-		*err = cause.err
-	case *pgparse.Error:
-		*err = cause
-	default:
-		panic(cause)
-	}
-}
+func unsupported(format string, args ...any) error { return pgparse.Unsupported(format, args...) }
 
 func newCompiler(ctx context.Context, opts Options) *compiler {
 	c := &compiler{Options: opts, ctx: ctx}
@@ -129,7 +108,7 @@ func newCompiler(ctx context.Context, opts Options) *compiler {
 
 // Compile resolves the names and types of a statement. Canceling ctx also stops the plan's execution.
 func Compile(ctx context.Context, st *pgparse.Statement, opts Options) (p *Plan, err error) {
-	defer catch(&err)
+	defer pgparse.Catch(&err)
 
 	c := newCompiler(ctx, opts)
 	c.isStatement, c.sources = true, st.Tables
@@ -169,7 +148,7 @@ func (p *Plan) Run(params []pgtype.Value, fn func(row []pgtype.Value) error) (co
 	c := p.compiler
 	defer c.memory.close()
 	defer c.stopQueries()
-	defer catch(&err)
+	defer pgparse.Catch(&err)
 
 	if len(params) < len(c.Params) {
 		return 0, pgparse.Errorf(pgparse.CodeNoParameter, "there is no parameter $%d", len(params)+1)
@@ -199,7 +178,7 @@ func (p *Plan) Run(params []pgtype.Value, fn func(row []pgtype.Value) error) (co
 func CompileExpr(
 	ctx context.Context, e *pgparse.Expr, columns []Column, as Column, opts Options,
 ) (f func(row []pgtype.Value) (pgtype.Value, error), err error) {
-	defer catch(&err)
+	defer pgparse.Catch(&err)
 
 	c := newCompiler(ctx, opts)
 	in := newFrame(len(columns))
@@ -208,7 +187,7 @@ func CompileExpr(
 		x = c.assign(x, as)
 	}
 	return func(row []value) (v value, err error) {
-		defer catch(&err)
+		defer pgparse.Catch(&err)
 		in.row = row
 		return x.eval(), nil
 	}, nil

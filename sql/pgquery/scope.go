@@ -217,7 +217,7 @@ func (c *compiler) columnRef(e *pgparse.Expr, sc *scope) *expr {
 		err.Help = "the columns of " + sc.tables[0].name + " are " + strings.Join(all, ", ")
 	}
 	err.At = e.At
-	panic(failure{err})
+	panic(err)
 }
 
 func missingTable(name string) *pgparse.Error {
@@ -243,7 +243,7 @@ func (c *compiler) expandStar(e *pgparse.Expr, sc *scope) (items []pgparse.Item)
 		var t *rangeVar
 		t, at = sc.findTable(e.Names[len(e.Names)-1])
 		if t == nil {
-			panic(failure{missingTable(e.Names[len(e.Names)-1])})
+			panic(missingTable(e.Names[len(e.Names)-1]))
 		}
 		columns = t.columns
 	} else if len(sc.tables) == 0 {
