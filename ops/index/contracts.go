@@ -136,7 +136,7 @@ func (open *tableIndexes) find(ctx context.Context, t *query.TableReader, plans 
 	return nil, false
 }
 
-// findInBlock is like Lookup.Find, for a search by a block that is being executed. The reader of the state
+// findInBlock is like Lookup.search, for a search by a block that is being executed. The reader of the state
 // tree's nodes then belongs to that block, and is invalid afterwards. So an index that stays open keeps only
 // the root hash of its state, without a reader. The next search reads the index's state through that search's
 // own reader. This works if the state was stored, or is an earlier state of the same block or transfer.
@@ -150,7 +150,7 @@ func findInBlock(ctx context.Context, l *Lookup, s Search, most int) ([][]byte, 
 		}
 	}
 
-	tuples, ok, err := l.Find(ctx, s, most)
+	tuples, ok, err := l.search(ctx, s, most)
 	if x := l.finder.open[l.folder.id]; x != nil {
 		x.tree = state.New(nil, x.tree.Root())
 	}

@@ -75,6 +75,8 @@ type Lookup struct {
 	table  *query.TableReader
 	def    *Definition
 	folder folder
+
+	isUnavailable bool // a search has met ErrUnavailable
 }
 
 // In returns a [Lookup] that searches the table t by the index d. d must be a result of the function Of or
@@ -121,10 +123,34 @@ func (l *Lookup) close() {
 	delete(l.finder.open, l.folder.id)
 }
 
-// Find returns the encoded keys of the rows that may match a search, in ascending order. The parameter most
-// limits the number of keys, and ok is false if there are more. Rows with a value that does not fit the type
-// of its column are always included.
+// A row found through an index costs as much as RowCost rows read sequentially, because a whole compressed
+// section of a pack file must be read for that one row. So if an index finds many rows, the table is scanned
+// instead.
+const (
+	RowCost      = 256
+	fewFoundRows = 64
+)
+
+// MostRows returns how many rows are worth finding by an index, in a table with the given number of rows.
+func MostRows(count uint64) int { return int(fewFoundRows + count/RowCost) }
+
+// Find returns the encoded keys of the rows that may match a search, in ascending order. Rows with a value
+// that does not fit the type of its column are always included. ok is false if the table has to be read
+// instead: there are more keys than most, or the index is not available.
 func (l *Lookup) Find(ctx context.Context, s Search, most int) (tuples [][]byte, ok bool, err error) {
+	if l.isUnavailable {
+		return nil, false, nil
+	}
+	tuples, ok, err = l.search(ctx, s, most)
+	if errors.Is(err, ErrUnavailable) {
+		l.isUnavailable = true
+		return nil, false, ctx.Err()
+	}
+	return tuples, ok, err
+}
+
+// search is like Find, but fails if the index is not available.
+func (l *Lookup) search(ctx context.Context, s Search, most int) (tuples [][]byte, ok bool, err error) {
 	for range 2 {
 		x, err := l.index(ctx)
 		if err != nil {

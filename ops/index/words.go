@@ -49,12 +49,19 @@ func (d *Definition) wordEntries(b *columnar.Batch, row int) (all [][]byte) {
 	return slices.CompactFunc(all, bytes.Equal)
 }
 
-// FindWords is like Find, but returns the rows that may match a pattern, in a full-text index from OfWords. A
-// word that occurs in more rows than the limit most does not narrow the search, as long as another word is
-// rarer.
-func (l *Lookup) FindWords(ctx context.Context, p *fulltext.Pattern, most int) (tuples [][]byte, ok bool, err error) {
+// A full-text index is built for tables with at least MinWordRows rows. It is used unless it finds more than
+// about 1/WordRowsShare of the rows.
+const (
+	MinWordRows   = 256
+	WordRowsShare = 16
+)
+
+// FindWords is like Find, but returns the rows that may match a pattern, in a full-text index from OfWords.
+// count is the table's number of rows. A word that occurs in too many of them does not narrow the search, as
+// long as another word is rarer.
+func (l *Lookup) FindWords(ctx context.Context, p *fulltext.Pattern, count uint64) (tuples [][]byte, ok bool, err error) {
 	for _, phrases := range p.Alternatives {
-		found, ok, err := l.findAll(ctx, phrases, most)
+		found, ok, err := l.findAll(ctx, phrases, int(fewFoundRows+count/WordRowsShare))
 		if !ok {
 			return nil, false, err
 		}

@@ -101,8 +101,8 @@ func (t *storedTable) chooseAccess(terms []pgquery.Term) access {
 			a.index, a.indexed, a.rows = d, p, rows
 		}
 	}
-	if at := slices.IndexFunc(terms, isWordSearch); at >= 0 && a.rows > all/wordRowsShare && t.canIndexWords() {
-		a.index, a.words, a.rows = nil, at, all/wordRowsShare
+	if at := slices.IndexFunc(terms, isWordSearch); at >= 0 && a.rows > all/index.WordRowsShare && t.canIndexWords() {
+		a.index, a.words, a.rows = nil, at, all/index.WordRowsShare
 	}
 	return a
 }

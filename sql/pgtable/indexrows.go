@@ -9,7 +9,6 @@ import (
 
 	"aergo/ops/columnar"
 	"aergo/ops/index"
-	"aergo/ops/plumbing"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
 	"aergo/sql/pgschema"
@@ -167,8 +166,7 @@ func (x *indexRows) search(keys ...string) (ids [][]byte, ok bool, _ error) {
 	for i, key := range keys {
 		digests[i] = digestOf(key)
 	}
-	ids, ok, err = t.db.finder().In(t.rows, x.definition()).Find(t.db.ctx, index.Search{Equal: [][][]byte{digests}}, int(count))
-	return ids, ok, plumbing.Ignore(err, index.ErrUnavailable)
+	return t.db.finder().In(t.rows, x.definition()).Find(t.db.ctx, index.Search{Equal: [][][]byte{digests}}, int(count))
 }
 
 func digestOf(key string) []byte {

@@ -255,13 +255,6 @@ func (s *search) conditions(operands [][][]byte) (where []columnar.Condition, ke
 	return where, keys
 }
 
-// Fetching a row through an index costs as much as reading indexedRowCost rows sequentially. So if an index
-// finds many rows, the table is scanned instead.
-const (
-	indexedRowCost = 256
-	fewIndexedRows = 64
-)
-
 // searchIndex uses an index to return the keys of the rows that may match. ok is false if the table must be
 // scanned instead.
 func (s *search) searchIndex(keys [][][]byte) (tuples [][]byte, ok bool, err error) {
@@ -290,12 +283,7 @@ func (s *search) searchIndex(keys [][][]byte) (tuples [][]byte, ok bool, err err
 	if s.lookup == nil {
 		s.lookup = t.db.finder().In(t.rows, &s.index.Definition)
 	}
-	tuples, ok, err = s.lookup.Find(t.db.ctx, want, int(fewIndexedRows+count/indexedRowCost))
-	if errors.Is(err, index.ErrUnavailable) {
-		s.index = nil
-		return nil, false, t.db.ctx.Err()
-	}
-	return tuples, ok, err
+	return s.lookup.Find(t.db.ctx, want, index.MostRows(count))
 }
 
 func (s *search) readKeys(tuples [][]byte, where []columnar.Condition, yield func([]pgtype.Value) bool) error {

@@ -1,7 +1,6 @@
 package pgtable
 
 import (
-	"errors"
 	"slices"
 
 	"aergo/ops/columnar"
@@ -50,20 +49,13 @@ func searchFunction(name string, result pgtype.Type, fromRank func(rank float64)
 	return []*pgtype.Function{f}
 }
 
-// A full-text index is built for tables with at least minWordIndexRows rows. It is used unless it finds more
-// than about 1/wordRowsShare of the rows.
-const (
-	minWordIndexRows = 256
-	wordRowsShare    = 16
-)
-
 func isWordSearch(term pgquery.Term) bool {
 	return term.Operator == "matches" || term.Operator == "any matches"
 }
 
 func (t *storedTable) canIndexWords() bool {
 	count, _ := t.Count() // an error will recur when the rows are read
-	return count >= minWordIndexRows && !t.hasInferredColumns && index.IsSupported(t.rows.Repository())
+	return count >= index.MinWordRows && !t.hasInferredColumns && index.IsSupported(t.rows.Repository())
 }
 
 // searchWords uses a full-text index to return the keys of the rows that may match a pattern. ok is false if
@@ -87,9 +79,5 @@ func (s *search) searchWords(patternValue pgtype.Value) (tuples [][]byte, ok boo
 		}
 		s.lookup = t.db.finder().In(t.rows, index.OfWords(t.Name, fields))
 	}
-	tuples, ok, err = s.lookup.FindWords(t.db.ctx, pattern, int(fewIndexedRows+*t.count/wordRowsShare))
-	if errors.Is(err, index.ErrUnavailable) {
-		return nil, false, t.db.ctx.Err()
-	}
-	return tuples, ok, err
+	return s.lookup.FindWords(t.db.ctx, pattern, *t.count)
 }

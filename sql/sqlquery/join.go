@@ -16,8 +16,7 @@ type hashJoin struct {
 	searches int
 	work     uint64 // the cost so far, in rows read sequentially
 
-	lookup           *index.Lookup
-	indexUnavailable bool
+	lookup *index.Lookup
 
 	hash       *columnar.Hash
 	by         []term // the terms of the hash key; nil for the table's whole key

@@ -157,25 +157,17 @@ func (c *rowsCursor) keyRange(args []sqlite3.Value) (from, to []byte, isPoint bo
 	return from, to, false
 }
 
-// A row found through an index costs as much as indexedRowWork rows read sequentially, because a whole
-// compressed section of a pack file must be read for that one row. So if an index finds many rows, the table
-// is scanned instead.
-const (
-	indexedRowWork = 256
-	fewIndexedRows = 64
-)
-
 // searchIndex uses an index to return the keys of the rows that may satisfy the conditions. ok is false if
 // the table must be scanned instead.
 func (c *rowsCursor) searchIndex(terms []term, where []columnar.Condition) (tuples [][]byte, ok bool, err error) {
 	p, t := c.plan, c.table
 	if t.candidateKeys != nil {
 		if tuples, ok, err = t.candidateKeys(); ok || err != nil {
-			p.work += uint64(1+len(tuples)) * indexedRowWork
+			p.work += uint64(1+len(tuples)) * index.RowCost
 			return slices.Clone(tuples), ok, err
 		}
 	}
-	if p.index == nil || p.indexUnavailable {
+	if p.index == nil {
 		return nil, false, nil
 	}
 	terms, _ = prefixTerms(terms, t.columnIndexes(p.index.Columns))
@@ -198,11 +190,7 @@ func (c *rowsCursor) searchIndex(terms []term, where []columnar.Condition) (tupl
 	if p.lookup == nil {
 		p.lookup = t.session.indexes.In(t.rows, p.index)
 	}
-	tuples, ok, err = p.lookup.Find(t.session.ctx, search, int(fewIndexedRows+t.count/indexedRowWork))
-	if errors.Is(err, index.ErrUnavailable) {
-		p.indexUnavailable = true
-		return nil, false, t.session.ctx.Err()
-	}
-	p.work += uint64(1+len(tuples)) * indexedRowWork
+	tuples, ok, err = p.lookup.Find(t.session.ctx, search, index.MostRows(t.count))
+	p.work += uint64(1+len(tuples)) * index.RowCost
 	return tuples, ok, err
 }

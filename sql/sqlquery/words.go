@@ -62,19 +62,12 @@ func (s *Session) rankFunction(setResult func(to sqlite3.Context, rank float64))
 	}
 }
 
-// A full-text index is built for tables with at least minWordIndexRows rows. It is used unless it finds more
-// than about 1/wordRowsShare of the rows.
-const (
-	minWordIndexRows = 256
-	wordRowsShare    = 16
-)
-
 // wordSearch returns a function that finds the keys of the rows that may match a full-text search, or nil if
 // the table must be scanned. There is one index per column and one for all columns together, which limits how
 // many indexes queries can create.
 func (t *rowsTable) wordSearch(want *dialect.WordSearch) func() ([][]byte, bool, error) {
 	pattern, err := fulltext.Parse(want.Pattern)
-	if err != nil || t.readsByName || t.isPartial || t.count < minWordIndexRows || !index.IsSupported(t.rows.Repository()) {
+	if err != nil || t.readsByName || t.isPartial || t.count < index.MinWordRows || !index.IsSupported(t.rows.Repository()) {
 		return nil
 	}
 
@@ -88,11 +81,7 @@ func (t *rowsTable) wordSearch(want *dialect.WordSearch) func() ([][]byte, bool,
 	s := t.session
 	var tuples [][]byte
 	find := sync.OnceValues(func() (ok bool, err error) {
-		tuples, ok, err = s.indexes.In(t.rows, index.OfWords(t.ref.name, fields)).FindWords(s.ctx,
-			pattern, int(fewIndexedRows+t.count/wordRowsShare))
-		if errors.Is(err, index.ErrUnavailable) {
-			return false, s.ctx.Err()
-		}
+		tuples, ok, err = s.indexes.In(t.rows, index.OfWords(t.ref.name, fields)).FindWords(s.ctx, pattern, t.count)
 		return ok, err
 	})
 	return func() ([][]byte, bool, error) {
