@@ -27,7 +27,7 @@ func Execute(
 		return out, Query(ctx, source, read, fn)
 	}
 
-	if read.SQL, read.Params, err = NumberParameters(req.SQL, req.Params); err != nil {
+	if read.SQL, read.Params, err = numberParameters(req.SQL, req.Params); err != nil {
 		return out, err
 	}
 	before, err := parse(req.Before)

@@ -20,8 +20,8 @@ type namedParameter struct {
 	number, at int
 }
 
-// NumberParameters returns the script and its parameters with numbers in place of names.
-func NumberParameters(script string, given []param.Param) (string, []param.Param, error) {
+// numberParameters returns the script and its parameters with numbers in place of names.
+func numberParameters(script string, given []param.Param) (string, []param.Param, error) {
 	numbered, names := numberNames(script)
 	params := slices.Clone(given)
 	for _, n := range names {

@@ -29,7 +29,7 @@ func Query(ctx context.Context, source builtin.Source, req sqlquery.Request, fn 
 		return pgtable.AergoEngine(source, w.MemoryBytes).Query(ctx, req, fn)
 	}
 
-	if req.SQL, req.Params, err = NumberParameters(req.SQL, req.Params); err != nil {
+	if req.SQL, req.Params, err = numberParameters(req.SQL, req.Params); err != nil {
 		return err
 	}
 	script, err := parse(req.SQL)

@@ -13,6 +13,7 @@ import (
 	"aergo/sql/dialect"
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
+	"aergo/sql/procedure"
 	"aergo/sql/sqledit"
 	"aergo/sql/sqlquery"
 	"aergo/table/migration"
@@ -38,8 +39,9 @@ type statement struct {
 	at          int // the offset of sql in script
 	batches     []lexer.Span
 	kind        kind
-	params      []int  // the n of each $n
-	zone        string // for setsZone
+	params      []int           // the n of each $n
+	zone        string          // for setsZone
+	call        *procedure.Call // set only by Split
 	footprint   sqledit.Footprint
 	recorded    *migration.Statement // nil unless it is from a migration that runs again
 	isRepeated  bool                 // it has run in an earlier request, and gives no results now
@@ -56,13 +58,9 @@ func IsQuery(sql string) bool {
 	return err != nil || !slices.ContainsFunc(script, (*statement).isWrite)
 }
 
-// Check returns the first syntax error of a script.
-func Check(sql string) error {
-	_, err := parse(sql)
-	return err
-}
+func parse(script string) ([]*statement, error) { return parseWith(script, (*statement).classify) }
 
-func parse(script string) (all []*statement, err error) {
+func parseWith(script string, classify func(*statement) error) (all []*statement, err error) {
 	if len(script) > sqlquery.MaxBytes {
 		return nil, fmt.Errorf("%w: the script has more than %d MiB", sqlquery.ErrLimit, sqlquery.MaxBytes>>20)
 	}
@@ -79,7 +77,7 @@ func parse(script string) (all []*statement, err error) {
 		for _, batch := range o.Batches {
 			st.batches = append(st.batches, lexer.Span{From: batch.From - o.From, To: batch.To - o.From})
 		}
-		if err := st.classify(); err != nil {
+		if err := classify(st); err != nil {
 			return nil, st.explain(err)
 		}
 		all = append(all, st)
@@ -115,6 +113,12 @@ func (st *statement) classify() error {
 			st.kind = changes
 		}
 	}
+	st.scanTokens()
+	return nil
+}
+
+// scanTokens sets the parameters of a statement, and marks it as a change if it advances a sequence.
+func (st *statement) scanTokens() {
 	previous := ""
 	for t := range lexer.Postgres.Tokens(st.sql) {
 		if t.Kind == lexer.Parameter {
@@ -126,7 +130,6 @@ func (st *statement) classify() error {
 		}
 		previous = t.Word
 	}
-	return nil
 }
 
 // parseCommand reads a statement about the transaction or the connection.

@@ -1,6 +1,7 @@
 package procedure
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -107,34 +108,44 @@ func Parse(source string, statement lexer.Span) (*Call, error) {
 		return nil, nil
 	}
 
-	p := &parser{source: source, next: lexer.Postgres.Scan(source, statement.From)}
+	tokens, ok := lexer.Postgres.Cursor(source, statement)
+	if !ok {
+		return nil, misplaced(source, mention)
+	}
+	p := &parser{tokens}
 	c := &Call{definition: lookup(mention.Word), constants: arguments{}, bound: map[string]string{}}
 	c.Columns = c.definition.columns
-	isCall := p.accept("call")
-	isSelect := !isCall && p.accept("select")
-	isScalar := isSelect && !p.accept("*")
-	if !isCall && !isSelect || isSelect && !isScalar && !p.accept("from") || p.next.At != mention.At {
-		return nil, p.misplaced(mention)
+	isCall := p.Accept("call")
+	isSelect := !isCall && p.Accept("select")
+	isScalar := isSelect && !p.Accept("*")
+	if !isCall && !isSelect || isSelect && !isScalar && !p.Accept("from") || p.Next().At != mention.At {
+		return nil, misplaced(source, mention)
 	}
-	p.take()
-	p.take() // the opening parenthesis
+	p.Take()
+	p.Take() // the opening parenthesis
 	if err := p.readArguments(c); err != nil {
 		return nil, err
 	}
 
 	if isScalar {
 		c.Columns = []sqlquery.Column{{Name: c.Name(), Type: c.Columns[0].Type}}
-		if p.accept("as") {
-			if p.next.Kind != lexer.Word && p.next.Kind != lexer.Name {
+		if p.Accept("as") {
+			if p.Next().Kind != lexer.Word && p.Next().Kind != lexer.Name {
 				return nil, p.unexpected()
 			}
 			c.Columns[0].Name = p.takeName()
 		}
 	}
-	if p.next.Kind != lexer.End {
-		return nil, p.misplaced(mention)
+	if p.Next().Kind != lexer.End {
+		return nil, misplaced(source, mention)
 	}
 	return c, nil
+}
+
+// IsMentioned reports whether a script has the name of a procedure before an opening parenthesis.
+func IsMentioned(script string) bool {
+	_, found := findMention(script, 0)
+	return found
 }
 
 // findMention returns the first procedure name that is followed by an opening parenthesis.
@@ -166,45 +177,24 @@ func mayMention(text string) bool {
 	}
 }
 
-// parser reads one token at a time, so that its memory does not grow with the statement.
-type parser struct {
-	source string
-	next   lexer.Token
-}
-
-func (p *parser) take() lexer.Token {
-	t := p.next
-	p.next = lexer.Postgres.Scan(p.source, t.After())
-	return t
-}
-
-func (p *parser) accept(word string) bool {
-	ok := p.next.Word == word
-	if ok {
-		p.take()
-	}
-	return ok
-}
+type parser struct{ lexer.Cursor }
 
 func (p *parser) takeName() string {
-	t := p.take()
-	if t.Kind == lexer.Name {
-		return strings.Clone(t.Unquoted())
-	}
-	return strings.Clone(t.Word)
+	t := p.Take()
+	return strings.Clone(cmp.Or(t.Word, t.Unquoted()))
 }
 
 func (p *parser) unexpected() error {
 	const help = "an argument is a text in quotes, a number, TRUE, FALSE, NULL or a parameter"
-	if p.next.Kind == lexer.End {
-		return dialect.ErrorAt(p.source, p.next.At, help, "unexpected end of statement")
+	if p.Next().Kind == lexer.End {
+		return dialect.ErrorAt(p.Source, p.Next().At, help, "unexpected end of statement")
 	}
-	return dialect.ErrorAt(p.source, p.next.At, help, "%.40s is not expected here", p.next.Text)
+	return dialect.ErrorAt(p.Source, p.Next().At, help, "%.40s is not expected here", p.Next().Text)
 }
 
-func (p *parser) misplaced(name lexer.Token) error {
+func misplaced(source string, name lexer.Token) error {
 	help := fmt.Sprintf("write SELECT %[1]s(...) or SELECT * FROM %[1]s(...), and nothing else", name.Word)
-	return dialect.ErrorAt(p.source, name.At, help, "%s changes the repository, so it must be a statement of its own", name.Word)
+	return dialect.ErrorAt(source, name.At, help, "%s changes the repository, so it must be a statement of its own", name.Word)
 }
 
 // readArguments reads up to the closing parenthesis: first positional arguments, then named arguments.
@@ -212,22 +202,20 @@ func (p *parser) readArguments(c *Call) error {
 	d := c.definition
 	var given []string
 	hasNamed := false
-	for !p.accept(")") {
-		if len(given) > 0 && !p.accept(",") {
+	for !p.Accept(")") {
+		if len(given) > 0 && !p.Accept(",") {
 			return p.unexpected()
 		}
 
-		start, name := *p, ""
-		if word := p.takeName(); start.next.Kind == lexer.Word && p.accept("=>") {
-			name, hasNamed = word, true
-		} else {
-			*p = start
-			if !hasNamed && len(given) < len(d.parameters) {
-				name = d.parameters[len(given)]
-			}
+		start, name := p.Next(), ""
+		if start.Kind == lexer.Word && p.Peek(1).Word == "=>" {
+			name, hasNamed = p.takeName(), true
+			p.Take()
+		} else if !hasNamed && len(given) < len(d.parameters) {
+			name = d.parameters[len(given)]
 		}
 		if !slices.Contains(d.parameters, name) || slices.Contains(given, name) {
-			return dialect.ErrorAt(p.source, start.next.At, d.usage(), "%s does not take this argument", d.name)
+			return dialect.ErrorAt(p.Source, start.At, d.usage(), "%s does not take this argument", d.name)
 		}
 		given = append(given, name)
 		if err := p.readValue(c, name); err != nil {
@@ -239,10 +227,10 @@ func (p *parser) readArguments(c *Call) error {
 
 func (p *parser) readValue(c *Call, name string) error {
 	sign := ""
-	if p.next.Word == "-" && lexer.Postgres.Scan(p.source, p.next.After()).Kind == lexer.Number {
-		sign = p.take().Text
+	if p.Next().Word == "-" && p.Peek(1).Kind == lexer.Number {
+		sign = p.Take().Text
 	}
-	switch t := p.next; {
+	switch t := p.Next(); {
 	case t.Kind == lexer.String:
 		c.constants[name] = strings.Clone(t.Unquoted())
 	case t.Kind == lexer.Number:
@@ -250,20 +238,17 @@ func (p *parser) readValue(c *Call, name string) error {
 	case t.Word == "true" || t.Word == "false":
 		c.constants[name] = strings.Clone(t.Word)
 	case t.Kind == lexer.Parameter:
-		c.bound[name] = parameterName(t)
+		c.bound[name] = strings.Clone(strings.TrimLeft(t.Text, "$0"))
 		c.Parameters = append(c.Parameters, c.bound[name])
 	case t.Word != "null":
 		return p.unexpected()
 	}
-	p.take()
+	p.Take()
 
 	// Accept an optional cast to text or varchar, since some database drivers add such a cast to every string
 	// that they send.
-	if p.accept("::") && !p.accept("text") && !p.accept("varchar") {
+	if p.Accept("::") && !p.Accept("text") && !p.Accept("varchar") {
 		return p.unexpected()
 	}
 	return nil
 }
-
-// parameterName returns the number of a parameter, in the form that package param uses.
-func parameterName(t lexer.Token) string { return strings.Clone(strings.TrimLeft(t.Text, "$0")) }

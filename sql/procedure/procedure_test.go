@@ -3,12 +3,9 @@ package procedure
 import (
 	"errors"
 	"fmt"
-	"strings"
 	"testing"
 
-	"aergo/sql/dialect"
 	"aergo/sql/lexer"
-	"aergo/sql/param"
 )
 
 func parse(sql string) (*Call, error) { return Parse(sql, lexer.Span{To: len(sql)}) }
@@ -35,37 +32,6 @@ func TestOtherStatementsAreNoCalls(t *testing.T) {
 		c, err := parse(sql)
 		if c != nil || err != nil {
 			t.Errorf("%s: %v, %v", sql, c, err)
-		}
-	}
-}
-
-func TestScriptsAreRefusedBeforeTheyRun(t *testing.T) {
-	one, _ := param.Of("x")
-	for _, c := range []struct {
-		sql, want string
-		params    []param.Param
-	}{
-		{sql: `SELECT 1, aergo_tag('a')`, want: "statement of its own"},
-		{sql: `SELECT aergo_tag('a') FROM t`, want: "statement of its own"},
-		{sql: `EXPLAIN SELECT aergo_tag('a')`, want: "statement of its own"},
-		{sql: `SELECT aergo_tag('a') AS 1`, want: "1 is not expected"},
-		{sql: `CALL aergo_tag(name)`, want: "name is not expected"},
-		{sql: `CALL aergo_tag('a' 'b')`, want: "'b' is not expected"},
-		{sql: `CALL aergo_tag('1'::int)`, want: "int is not expected"},
-		{sql: `CALL aergo_tag(`, want: "unexpected end"},
-		{sql: `CALL aergo_switch('a', 'b')`, want: "does not take"},
-		{sql: `CALL aergo_tag('a', name => 'b')`, want: "does not take"},
-		{sql: `CALL aergo_tag(at => 'a', 'b')`, want: "does not take"},
-		{sql: `BEGIN; CALL aergo_tag('a'); COMMIT`, want: "inside a transaction"},
-		{sql: "CALL aergo_tag('a');\n CALL aergo_tag('b'); SELECT (", want: "line 2, column 31"},
-		{sql: `CALL aergo_tag($1); SELECT $2`, want: "$2 has no value", params: one},
-		{sql: `CALL aergo_tag($1); SELECT :other`, want: ":other has no value", params: one},
-		{sql: `CALL aergo_tag($1)`, want: "two values", params: append(one, one...)},
-		{sql: `CALL aergo_tag('a')`, want: "no statement uses", params: one},
-	} {
-		_, err := Split(c.sql, c.params)
-		if !errors.Is(err, dialect.ErrStatement) || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: %v", c.sql, err)
 		}
 	}
 }

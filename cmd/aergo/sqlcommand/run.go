@@ -14,7 +14,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/shape"
 	"aergo/sql/builtin"
-	"aergo/sql/procedure"
+	"aergo/sql/pgscript"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -28,7 +28,7 @@ func run(ctx context.Context, r committer, to *ui.Streams, format string, req re
 	if req.Dialect == builtin.AergoDialect {
 		return runStatements(ctx, r.API, to, format, req)
 	}
-	parts, err := procedure.Split(req.SQL, req.Params)
+	parts, err := pgscript.Split(req.SQL, req.Params)
 	if err != nil {
 		return err
 	}
@@ -36,9 +36,9 @@ func run(ctx context.Context, r committer, to *ui.Streams, format string, req re
 		return runStatements(ctx, r.API, to, format, req)
 	}
 
-	first := parts[slices.IndexFunc(parts, func(p procedure.Part) bool { return p.Call != nil })].Call
+	first := parts[slices.IndexFunc(parts, func(p pgscript.Part) bool { return p.Call != nil })].Call
 	if req.Before != "" {
-		return procedure.InTransactionError(req.SQL, 0, first)
+		return pgscript.InTransactionError(req.SQL, 0, first)
 	}
 	if req.DryRun || req.At != "" {
 		return cli.Usagef("leave out --dry-run and --at", "%s always changes the current branch", first.Name())
@@ -59,7 +59,7 @@ func run(ctx context.Context, r committer, to *ui.Streams, format string, req re
 
 // onlyReads reports whether a script is known, before it runs, to change nothing.
 func onlyReads(req repo.ExecuteRequest) bool {
-	parts, _ := procedure.Split(req.SQL, req.Params) // run reports the error
+	parts, _ := pgscript.Split(req.SQL, req.Params) // run reports the error
 	return parts == nil && isQuery(req)
 }
 
@@ -75,7 +75,7 @@ func openResults(to *ui.Streams, format string) (*ui.Results, error) {
 	return out, nil
 }
 
-func runCall(ctx context.Context, r repo.API, to *ui.Streams, format string, part procedure.Part) error {
+func runCall(ctx context.Context, r repo.API, to *ui.Streams, format string, part pgscript.Part) error {
 	if format == "csv" { // the call takes effect first, so its answer must not be refused
 		format = "spreadsheet"
 	}
