@@ -1,8 +1,10 @@
 package columnar
 
 import (
-	"container/list"
+	"math"
 	"sync"
+
+	"github.com/hashicorp/golang-lru/v2/simplelru"
 
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
@@ -17,17 +19,19 @@ type sharedCache struct {
 	maxBytes int
 
 	mu        sync.Mutex
-	entries   map[sharedCacheKey]*list.Element
-	byUse     list.List // of *cacheEntry, with the last used in front
+	entries   simplelru.LRUCache[sharedCacheKey, Vector]
 	sizeBytes int
 }
 
-type cacheEntry struct {
-	key    sharedCacheKey
-	column Vector
+func newSharedCache(maxBytes int) *sharedCache {
+	s := &sharedCache{maxBytes: maxBytes}
+	s.entries, _ = simplelru.NewLRU(math.MaxInt, func(_ sharedCacheKey, v Vector) { // fails only for a size below 1
+		s.sizeBytes -= v.SizeBytes() + cacheOverheadBytes
+	})
+	return s
 }
 
-var processCache = sharedCache{maxBytes: CacheBytes}
+var processCache = sync.OnceValue(func() *sharedCache { return newSharedCache(CacheBytes) })
 
 type sharedCacheKey struct {
 	owner *cache
@@ -55,7 +59,7 @@ type cacheKey struct {
 const cacheOverheadBytes = 384
 
 func cacheOf(r *plumbing.Repository) *cache {
-	return plumbing.Shared(r, func(*plumbing.Repository) *cache { return &cache{shared: &processCache} })
+	return plumbing.Shared(r, func(*plumbing.Repository) *cache { return &cache{shared: processCache()} })
 }
 
 // DropCache drops the cached columns of an open repository.
@@ -70,9 +74,14 @@ func (c *cache) Close() error {
 }
 
 func (c *cache) drop() {
-	if c.isUsed {
-		c.shared.drop(c)
-		c.isUsed = false
+	if !c.isUsed {
+		return
+	}
+	c.isUsed = false
+	for _, k := range c.shared.entries.Keys() {
+		if k.owner == c {
+			c.shared.entries.Remove(k)
+		}
 	}
 }
 
@@ -85,54 +94,22 @@ func (c *cache) get(k cacheKey, version object.Hash) (Vector, bool) {
 		c.drop()
 		c.version = version
 	}
-	return c.shared.get(sharedCacheKey{c, k})
+	return c.shared.entries.Get(sharedCacheKey{c, k})
 }
 
 // put caches a column, which must not be modified afterwards.
 func (c *cache) put(k cacheKey, v Vector, version object.Hash) {
-	c.shared.mu.Lock()
-	defer c.shared.mu.Unlock()
-	if _, has := c.shared.entries[sharedCacheKey{c, k}]; !has && c.version == version {
-		c.shared.add(sharedCacheKey{c, k}, v)
-		c.isUsed = true
-	}
-}
-
-func (s *sharedCache) get(k sharedCacheKey) (Vector, bool) {
-	e := s.entries[k]
-	if e == nil {
-		return Vector{}, false
-	}
-	s.byUse.MoveToFront(e)
-	return e.Value.(*cacheEntry).column, true
-}
-
-func (s *sharedCache) add(k sharedCacheKey, v Vector) {
-	size := v.SizeBytes() + cacheOverheadBytes
-	if size > s.maxBytes/2 {
+	s, size := c.shared, v.SizeBytes()+cacheOverheadBytes
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.entries.Contains(sharedCacheKey{c, k}) || c.version != version || size > s.maxBytes/2 {
 		return
 	}
+
 	for s.sizeBytes+size > s.maxBytes {
-		s.remove(s.byUse.Back())
+		s.entries.RemoveOldest()
 	}
-	if s.entries == nil {
-		s.entries = map[sharedCacheKey]*list.Element{}
-	}
-	s.entries[k] = s.byUse.PushFront(&cacheEntry{k, v})
+	s.entries.Add(sharedCacheKey{c, k}, v)
 	s.sizeBytes += size
-}
-
-func (s *sharedCache) remove(e *list.Element) {
-	entry := s.byUse.Remove(e).(*cacheEntry)
-	delete(s.entries, entry.key)
-	s.sizeBytes -= entry.column.SizeBytes() + cacheOverheadBytes
-}
-
-// drop removes all columns that belong to owner.
-func (s *sharedCache) drop(owner *cache) {
-	for k, e := range s.entries {
-		if k.owner == owner {
-			s.remove(e)
-		}
-	}
+	c.isUsed = true
 }

@@ -43,7 +43,7 @@ func TestKeysSortAsValues(t *testing.T) {
 }
 
 func TestCacheIsBounded(t *testing.T) {
-	all := &sharedCache{maxBytes: 100 << 10}
+	all := newSharedCache(100 << 10)
 	c, other := &cache{shared: all}, &cache{shared: all}
 	keyOf := func(i int) cacheKey { return cacheKey{part: object.Sum(fmt.Append(nil, i))} }
 	for i := range 1000 {
@@ -53,7 +53,7 @@ func TestCacheIsBounded(t *testing.T) {
 			t.Fatal("a column that is in use was dropped")
 		}
 	}
-	if held := len(all.entries) * (1<<10 + cacheOverheadBytes); held > all.maxBytes {
+	if held := all.entries.Len() * (1<<10 + cacheOverheadBytes); held > all.maxBytes {
 		t.Errorf("two repositories hold %d bytes", held)
 	}
 	if _, ok := other.get(keyOf(0), object.Hash{}); ok {
@@ -65,7 +65,7 @@ func TestCacheIsBounded(t *testing.T) {
 	if _, ok := other.get(keyOf(-1000), object.Hash{}); !ok {
 		t.Error("an erasure has cost another repository its columns")
 	}
-	if err := other.Close(); err != nil || len(all.entries)+all.sizeBytes > 0 {
+	if err := other.Close(); err != nil || all.entries.Len()+all.sizeBytes > 0 {
 		t.Errorf("%d bytes outlive their repositories: %v", all.sizeBytes, err)
 	}
 }

@@ -5,9 +5,9 @@ import (
 	"cmp"
 	"context"
 	"encoding/binary"
-	"slices"
-	"sync"
+	"runtime"
 
+	"aergo/internal/parallel"
 	"aergo/ops/columnar"
 	"aergo/ops/query"
 	"aergo/repo/object"
@@ -98,24 +98,18 @@ func (s *sorter) all() entryIterator {
 	return mergeAllRuns(runs)
 }
 
-// sorted returns an iterator over the in-memory entries, in ascending order. It sorts the two halves
-// concurrently.
+// sorted returns an iterator over the in-memory entries, in ascending order.
 func (s *sorter) sorted() entryIterator {
-	var sorting sync.WaitGroup
-	var halves []entryIterator
-	for _, half := range [][]entryOffset{s.offsets[:len(s.offsets)/2], s.offsets[len(s.offsets)/2:]} {
-		sorting.Go(func() { slices.SortFunc(half, s.compare) })
-		halves = append(halves, func() (entry, error) {
-			if len(half) == 0 {
-				return entry{}, nil
-			}
-			p := half[0]
-			half = half[1:]
-			return entry{bytes: s.data[p.from:p.to]}, nil
-		})
+	parallel.Sort(runtime.GOMAXPROCS(0), s.offsets, s.compare)
+	rest := s.offsets
+	return func() (entry, error) {
+		if len(rest) == 0 {
+			return entry{}, nil
+		}
+		p := rest[0]
+		rest = rest[1:]
+		return entry{bytes: s.data[p.from:p.to]}, nil
 	}
-	sorting.Wait()
-	return mergeAllRuns(halves)
 }
 
 func (s *sorter) compare(a, b entryOffset) int {

@@ -9,9 +9,9 @@ import (
 
 // commitCount counts the sessions that have begun a commit, and have not sent its answer yet.
 type commitCount struct {
-	mu       sync.Mutex
-	sessions int
-	idle     chan struct{} // nil until the server drains; closed once no session counts
+	mu         sync.Mutex
+	isDraining bool // no further session is counted
+	sessions   sync.WaitGroup
 }
 
 // Drain refuses further commits, and waits until the clients have the answers to those under way, or ctx is
@@ -19,22 +19,15 @@ type commitCount struct {
 func (v *Server) Drain(ctx context.Context) {
 	c := &v.commits
 	c.mu.Lock()
-	if c.idle == nil {
-		c.idle = make(chan struct{})
-		c.closeIfIdle()
-	}
+	c.isDraining = true
 	c.mu.Unlock()
 
-	select {
-	case <-c.idle:
-	case <-ctx.Done():
-	}
-}
-
-func (c *commitCount) closeIfIdle() {
-	if c.idle != nil && c.sessions == 0 {
-		close(c.idle)
-	}
+	ctx, stop := context.WithCancel(ctx)
+	go func() {
+		c.sessions.Wait()
+		stop()
+	}()
+	<-ctx.Done()
 }
 
 // beginCommit makes Drain wait for the session's next ReadyForQuery. It fails if the server drains.
@@ -42,25 +35,20 @@ func (s *session) beginCommit() error {
 	c := &s.server.commits
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.idle != nil {
+	if c.isDraining {
 		return problem.WithHint("nothing of the transaction was kept; run it again at another node, or after the restart", problem.ErrStopping)
 	}
 	if !s.owesAnswer {
 		s.owesAnswer = true
-		c.sessions++
+		c.sessions.Add(1)
 	}
 	return nil
 }
 
 // endCommit undoes beginCommit, if that was called.
 func (s *session) endCommit() {
-	if !s.owesAnswer {
-		return
+	if s.owesAnswer {
+		s.owesAnswer = false
+		s.server.commits.sessions.Done()
 	}
-	c := &s.server.commits
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	s.owesAnswer = false
-	c.sessions--
-	c.closeIfIdle()
 }
