@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strconv"
 
-	"aergo/format"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgschema"
 	"aergo/sql/pgtype"
@@ -216,24 +215,14 @@ func (d *Database) describeColumns(r *relation) {
 
 // describeOpenTable infers the columns of a table without declared columns from its rows.
 func (d *Database) describeOpenTable(r *relation) {
-	found, err := d.inferColumns(r.stored)
+	db := d.openTables()
+	defer db.Close()
+	described, err := db.Definition(r.stored)
 	d.fail(err)
-	schema := r.definition.Schema
-
-	var columns []format.Column
-	for i, c := range found {
-		isKey := i == 0 || found[0].name == "key1" && c.name == "key"+strconv.Itoa(i+1)
-		if schema != nil && len(schema.Key) > 0 {
-			isKey = slices.Contains(schema.Key, c.name)
-		}
-		columns = append(columns, format.Column{Name: c.name, Type: c.typ.Storage(), Key: isKey})
+	if described != nil {
+		described.ID = r.definition.ID
+		r.definition = described
 	}
-	described := pgschema.OfColumns(r.stored, schema, columns)
-	for i, c := range found {
-		described.Columns[described.Column(c.name)].Type = found[i].typ
-	}
-	described.ID = r.definition.ID
-	r.definition = described
 }
 
 // numbers maps column indexes in a table's definition to the catalog's column numbers. A column that the

@@ -14,15 +14,15 @@ import (
 	"aergo/sql/pgtype"
 )
 
-// inferColumns returns the columns that a query finds in a view, or in a table without declared columns.
+func (d *Database) openTables() *pgtable.Database {
+	return pgtable.Open(d.ctx, d.workspace, pgtable.Options{Env: &pgtype.Env{Catalog: d}, Catalogs: []pgquery.Catalog{d}})
+}
+
+// inferColumns returns the columns that a query finds in a view.
 func (d *Database) inferColumns(name string) (columns []column, err error) {
-	st, err := pgparse.Parse("SELECT * FROM " + lexer.Quote(name))
-	if err != nil {
-		return nil, err
-	}
-	db := pgtable.Open(d.ctx, d.workspace, pgtable.Options{Env: &pgtype.Env{Catalog: d}, Catalogs: []pgquery.Catalog{d}})
+	db := d.openTables()
 	defer db.Close()
-	plan, err := db.Compile(st, nil)
+	plan, err := db.CompileSQL("SELECT * FROM " + lexer.Quote(name))
 	if err != nil {
 		return nil, err
 	}

@@ -191,10 +191,7 @@ func (v *survey) inspectView(view pgschema.View) {
 		return
 	}
 	v.claim(view.Name, owner{kind: "view", name: view.Name})
-	st, err := pgparse.Parse("SELECT * FROM " + lexer.Quote(view.Name))
-	if err == nil {
-		_, err = v.engine.Compile(st, nil)
-	}
+	_, err := v.engine.CompileSQL("SELECT * FROM " + lexer.Quote(view.Name))
 	coded, ok := errors.AsType[*pgparse.Error](err)
 	if !ok || strings.HasPrefix(coded.Missing, "pg_") || strings.HasPrefix(coded.Missing, "information_schema.") {
 		return

@@ -177,7 +177,7 @@ func (r *runner) withRows(fn func(db *pgtable.Database)) {
 // query runs a statement, and calls fn with each row of its result.
 func (r *runner) query(sql string, fn func(row []pgtype.Value)) {
 	r.withRows(func(db *pgtable.Database) {
-		must(must(db.Compile(must(pgparse.Parse(sql)), nil)).Run(nil, func(row []pgtype.Value) error {
+		must(must(db.CompileSQL(sql)).Run(nil, func(row []pgtype.Value) error {
 			return catchFailure(func() { fn(row) })
 		}))
 	})

@@ -140,7 +140,7 @@ type describedView struct {
 
 func (r *runner) viewColumns(name string) (columns []pgquery.Column) {
 	r.withRows(func(db *pgtable.Database) {
-		if plan, err := db.Compile(must(pgparse.Parse("SELECT * FROM "+lexer.Quote(name))), nil); err == nil {
+		if plan, err := db.CompileSQL("SELECT * FROM " + lexer.Quote(name)); err == nil {
 			columns = plan.Columns
 		}
 	})

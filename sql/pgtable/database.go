@@ -148,6 +148,15 @@ func (db *Database) Compile(st *pgparse.Statement, params []pgtype.Type) (*Plan,
 	return &Plan{p, db, st.Writes}, nil
 }
 
+// CompileSQL parses and compiles a statement without parameters.
+func (db *Database) CompileSQL(sql string) (*Plan, error) {
+	st, err := pgparse.Parse(sql)
+	if err != nil {
+		return nil, err
+	}
+	return db.Compile(st, nil)
+}
+
 // Run is like pgquery.Plan.Run. If the statement changes or locks rows, the Script field of the database's
 // workspace must be set.
 func (p *Plan) Run(params []pgtype.Value, fn func(row []pgtype.Value) error) (count uint64, err error) {

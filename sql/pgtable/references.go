@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"aergo/sql/lexer"
-	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
 	"aergo/sql/pgschema"
 	"aergo/sql/pgtype"
@@ -204,10 +203,6 @@ func (changedKeys) Functions(string) []*pgtype.Function { return nil }
 // runLatest runs a statement that sees all writes so far, and returns the last row of its result. keys, if
 // not nil, is an additional table of changed foreign key values that the statement can read.
 func (db *Database) runLatest(sql string, keys *pgquery.Relation) (last []pgtype.Value, err error) {
-	st, err := pgparse.Parse(sql)
-	if err != nil {
-		return nil, err
-	}
 	ctx, err := db.workspace.Latest(db.ctx)
 	if err != nil {
 		return nil, err
@@ -218,7 +213,7 @@ func (db *Database) runLatest(sql string, keys *pgquery.Relation) (last []pgtype
 	defer inner.Close()
 	inner.pending = db.pending
 
-	plan, err := inner.Compile(st, nil)
+	plan, err := inner.CompileSQL(sql)
 	if err != nil {
 		return nil, err
 	}

@@ -87,11 +87,7 @@ func (r viewReader) read(ctx context.Context, v builtin.StoredView, revision str
 		db := Open(ctx, r.workspace, Options{Env: env})
 		defer db.Close()
 		db.isFallback, db.depth = v.Dialect == "", r.depth
-		st, err := pgparse.Parse(selectAll(v.Name, revision))
-		if err != nil {
-			return err
-		}
-		plan, err := db.Compile(st, nil)
+		plan, err := db.CompileSQL(selectAll(v.Name, revision))
 		if err != nil {
 			return err
 		}
