@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"aergo/sql/pgparse"
+	"aergo/sql/pgquery"
+	"aergo/sql/pgtype"
 )
 
 // Contains reports whether x or a part of it satisfies test.
@@ -38,4 +40,40 @@ func DrawnSequence(x *pgparse.Expr) (*pgparse.ObjectName, error) {
 	}
 	last := len(names) - 1
 	return &pgparse.ObjectName{Schema: strings.Join(names[:last], "."), Name: names[last]}, nil
+}
+
+// An Evaluator computes an expression from a row.
+type Evaluator = func(row []pgtype.Value) (pgtype.Value, error)
+
+// CompileChecks returns a function that refuses a row which breaks a CHECK in Postgres' dialect. It tests a
+// constraint even if a rule of the table enforces it too, so that errors come in the same order as in
+// Postgres, which tests CHECK constraints by their names, and before it looks for duplicate keys.
+func (t *Table) CompileChecks(
+	env *pgtype.Env, compile func(e *pgparse.Expr, over []pgquery.Column, as pgquery.Column) (Evaluator, error),
+) (func(row []pgtype.Value) error, error) {
+	checks := slices.DeleteFunc(slices.Clone(t.Constraints), func(c *Constraint) bool { return c.Kind != Check || !c.IsDeclared })
+	slices.SortFunc(checks, func(a, b *Constraint) int { return strings.Compare(a.Name, b.Name) })
+	tests := make([]Evaluator, len(checks))
+	for i, c := range checks {
+		e, err := pgparse.ParseExpr(c.Check)
+		if err != nil {
+			return nil, err
+		}
+		if tests[i], err = compile(e, t.QueryColumns(), pgquery.Column{Name: c.Name, Type: pgtype.Bool}); err != nil {
+			return nil, err
+		}
+	}
+
+	return func(row []pgtype.Value) error {
+		for i, test := range tests {
+			holds, err := test(row)
+			if err != nil {
+				return err
+			}
+			if holds == false {
+				return t.Violation(env, checks[i], row)
+			}
+		}
+		return nil
+	}, nil
 }

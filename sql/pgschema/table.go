@@ -88,6 +88,17 @@ func (t *Table) QueryColumns() (all []pgquery.Column) {
 	return all
 }
 
+// ColumnRules says how each column gets a value that a statement does not give.
+func (t *Table) ColumnRules() (all []pgquery.ColumnRule) {
+	for _, c := range t.Columns {
+		all = append(all, pgquery.ColumnRule{
+			Default: c.Default, Generated: c.Generated, IsIdentity: c.Identity != NoIdentity, IsAlways: c.Identity == IdentityAlways,
+			NeverRounds: !c.IsDeclared, // no other way of writing to such a column rounds
+		})
+	}
+	return all
+}
+
 // Of returns the definition of a table, or nil if its schema does not state its columns and key.
 func Of(name string, s *table.Schema) *Table {
 	if s.IsOpen() || len(s.Key) == 0 {
@@ -191,31 +202,27 @@ func (t *Table) Constraint(name string) *Constraint {
 }
 
 // Arbiters returns the unique constraints that an ON CONFLICT clause selects: the constraints on exactly the
-// given columns, the named constraint, or all unique constraints if neither is given.
-func (t *Table) Arbiters(columns []int, constraint string) ([]*Constraint, error) {
+// given columns, the named constraint, or all unique constraints if neither is given. columns is nil if the
+// clause lists an expression, which no constraint has.
+func (t *Table) Arbiters(columns []int, on *pgparse.Conflict) ([]*Constraint, error) {
 	var found []*Constraint
 	for _, c := range t.Constraints {
 		switch {
 		case !c.IsUnique():
-		case constraint != "" && c.Name != constraint:
-		case len(columns) > 0 && !SameColumns(c.Columns, columns):
+		case on.Constraint != "" && c.Name != on.Constraint:
+		case on.Elements != nil && !SameColumns(c.Columns, columns):
 		default:
 			found = append(found, c)
 		}
 	}
 
 	switch {
-	case found != nil || constraint == "" && len(columns) == 0:
+	case found != nil || on.Constraint == "" && on.Elements == nil:
 		return found, nil
-	case constraint != "":
-		return nil, pgparse.Errorf(pgparse.CodeUndefinedObject, "constraint %q for table %q does not exist", constraint, t.Name)
+	case on.Constraint != "":
+		return nil, pgparse.Errorf(pgparse.CodeUndefinedObject, "constraint %q for table %q does not exist", on.Constraint, t.Name)
 	}
-	return nil, NoArbiter()
-}
-
-// NoArbiter returns the error for an ON CONFLICT that selects no constraint.
-func NoArbiter() error {
-	return pgparse.Errorf(CodeColumnReference, "there is no unique or exclusion constraint matching the ON CONFLICT specification")
+	return nil, pgparse.Errorf(CodeColumnReference, "there is no unique or exclusion constraint matching the ON CONFLICT specification")
 }
 
 // SameColumns reports whether two lists have the same columns, in any order.

@@ -21,11 +21,7 @@ func (t *target) arbiters(columns []int, on *pgparse.Conflict) (constraints []*p
 		}
 	}
 
-	if len(columns) == len(on.Elements) {
-		constraints, err = t.Arbiters(columns, on.Constraint)
-	} else {
-		err = pgschema.NoArbiter()
-	}
+	constraints, err = t.Arbiters(columns, on)
 	switch {
 	case indexes != nil:
 		return constraints, indexes, nil

@@ -20,7 +20,7 @@ import (
 // target is a table that a statement changes. It implements pgquery.Writer.
 type target struct {
 	*storedTable
-	checks   []rowCheck
+	checks   func(row []pgtype.Value) error
 	keys     *sqledit.HiddenKeys // nil until it is needed
 	uniques  []*uniqueRows       // lookups for unique constraints, updated on each write
 	indexed  []*indexRows        // lookups for unique indexes, updated on each write
@@ -33,14 +33,6 @@ type target struct {
 
 	outgoing, incoming []*keyChanges // see findKeys
 	foundKeys, defers  bool          // whether findKeys has run, and whether references were deferred at that time
-}
-
-// rowCheck is a CHECK constraint written in Postgres' dialect. This package tests it even if a rule of the
-// table enforces it too, so that errors come in the same order as in Postgres, which tests CHECK constraints
-// before it looks for duplicate keys.
-type rowCheck struct {
-	constraint *pgschema.Constraint
-	test       func(row []pgtype.Value) (pgtype.Value, error)
 }
 
 // Target implements pgquery.Store.
@@ -71,20 +63,8 @@ func (s store) Target(schema, name string, columns []string) (*pgquery.Target, e
 		return nil, err
 	}
 	out := &pgquery.Target{Name: t.Name, Relation: pgquery.Relation{Columns: t.columns, Table: found}, Writer: t, HasSoftKey: t.HasSoftKey}
-	out.OID = pgschema.OID(t.Name)
-	for _, c := range t.Columns {
-		out.Rules = append(out.Rules, RuleOf(c))
-	}
+	out.OID, out.Rules = pgschema.OID(t.Name), t.ColumnRules()
 	return out, nil
-}
-
-// RuleOf says how a column gets a value that a statement does not give.
-func RuleOf(c pgschema.Column) pgquery.ColumnRule {
-	return pgquery.ColumnRule{
-		Default: c.Default, Generated: c.Generated,
-		IsIdentity: c.Identity != pgschema.NoIdentity, IsAlways: c.Identity == pgschema.IdentityAlways,
-		NeverRounds: !c.IsDeclared, // no other way of writing to such a column rounds
-	}
 }
 
 // withColumns returns a copy of a table that declares no columns, extended by the named columns, which accept
@@ -102,23 +82,12 @@ func (t *storedTable) withColumns(names []string) *storedTable {
 }
 
 func (db *Database) newTarget(stored *storedTable) (*target, error) {
-	t := &target{storedTable: stored}
-	for _, c := range t.Constraints {
-		if c.Kind != pgschema.Check || !c.IsDeclared {
-			continue
-		}
-		e, err := pgparse.ParseExpr(c.Check)
-		if err != nil {
-			return nil, err
-		}
-		test, err := db.CompileExpr(e, t.columns, pgquery.Column{Name: c.Name, Type: pgtype.Bool})
-		if err != nil {
-			return nil, err
-		}
-		t.checks = append(t.checks, rowCheck{c, test})
+	checks, err := stored.CompileChecks(db.opts.Env, db.CompileExpr)
+	if err != nil {
+		return nil, err
 	}
-	slices.SortFunc(t.checks, func(a, b rowCheck) int { return strings.Compare(a.constraint.Name, b.constraint.Name) })
 
+	t := &target{storedTable: stored, checks: checks}
 	if t.hasLooseKey() {
 		t.keyRows = t.newUniqueRows(t.Constraints[0])
 		t.uniques = append(t.uniques, t.keyRows)
@@ -158,16 +127,7 @@ func (t *target) checkRow(row []pgtype.Value) error {
 			return t.CheckNotNull(env, row)
 		}
 	}
-	for _, c := range t.checks {
-		holds, err := c.test(row)
-		if err != nil {
-			return err
-		}
-		if holds == false {
-			return t.Violation(env, c.constraint, row)
-		}
-	}
-	return nil
+	return t.checks(row)
 }
 
 // encode returns the stored encoding of a column's value. Clients see a column of the type any as text, so in

@@ -34,7 +34,11 @@ func (s *Statement) extend(t *tempTable, columns []*pgparse.ColumnDefinition, co
 		if c.Generated != "" {
 			over = described
 		}
-		compute, err := s.compile(cmp.Or(c.Generated, c.Default, "NULL"), over, described[first+i])
+		e, err := pgparse.ParseExpr(cmp.Or(c.Generated, c.Default, "NULL"))
+		if err != nil {
+			return err
+		}
+		compute, err := s.compile(e, over, described[first+i])
 		if err != nil {
 			return err
 		}

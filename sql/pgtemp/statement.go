@@ -83,11 +83,7 @@ func (s *Statement) Relation(schema, name string) (*pgquery.Relation, error) {
 	r := &pgquery.Relation{Columns: t.QueryColumns(), Table: reader{t, s.env}}
 	r.Target = func() (*pgquery.Target, error) {
 		w, err := s.newWriter(s.edit(name))
-		out := &pgquery.Target{Name: pgparse.TemporarySchema + "." + name, Relation: *r, Writer: w}
-		for _, c := range t.Columns {
-			out.Rules = append(out.Rules, pgtable.RuleOf(c))
-		}
-		return out, err
+		return &pgquery.Target{Name: pgparse.TemporarySchema + "." + name, Relation: *r, Rules: t.ColumnRules(), Writer: w}, err
 	}
 	return r, nil
 }

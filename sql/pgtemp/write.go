@@ -15,27 +15,15 @@ import (
 type writer struct {
 	reader
 	statement *Statement
-	checks    map[*pgschema.Constraint]func(row []pgtype.Value) (pgtype.Value, error)
+	checks    func(row []pgtype.Value) error
 }
 
-func (s *Statement) newWriter(t *tempTable) (_ *writer, err error) {
-	w := &writer{reader{t, s.env}, s, map[*pgschema.Constraint]func([]pgtype.Value) (pgtype.Value, error){}}
-	for _, c := range t.Constraints {
-		if c.Kind != pgschema.Check {
-			continue
-		}
-		if w.checks[c], err = s.compile(c.Check, t.QueryColumns(), pgquery.Column{Name: c.Name, Type: pgtype.Bool}); err != nil {
-			return nil, err
-		}
-	}
-	return w, nil
+func (s *Statement) newWriter(t *tempTable) (*writer, error) {
+	checks, err := t.CompileChecks(s.env, s.compile)
+	return &writer{reader{t, s.env}, s, checks}, err
 }
 
-func (s *Statement) compile(text string, over []pgquery.Column, as pgquery.Column) (func([]pgtype.Value) (pgtype.Value, error), error) {
-	e, err := pgparse.ParseExpr(text)
-	if err != nil {
-		return nil, err
-	}
+func (s *Statement) compile(e *pgparse.Expr, over []pgquery.Column, as pgquery.Column) (pgschema.Evaluator, error) {
 	return pgquery.CompileExpr(s.ctx, e, over, as, pgquery.Options{Env: s.env, Catalogs: s.catalogs, MemoryBytes: s.Workspace.MemoryBytes})
 }
 
@@ -45,14 +33,8 @@ func (w *writer) prepare(row []pgtype.Value) ([]pgtype.Value, error) {
 	if err := w.CheckNotNull(w.env, values); err != nil {
 		return nil, err
 	}
-	for _, c := range w.Constraints {
-		if c.Kind != pgschema.Check {
-			continue
-		}
-		holds, err := w.checks[c](values)
-		if err != nil || holds == false {
-			return nil, cmp.Or(err, w.Violation(w.env, c, values))
-		}
+	if err := w.checks(values); err != nil {
+		return nil, err
 	}
 
 	stored := slices.Concat(values, row[len(row)-1:])
@@ -125,10 +107,7 @@ func (*writer) Claim([]pgtype.Value, bool) (bool, error) { return true, nil }
 func (*writer) Reload([]pgtype.Value) error { return nil }
 
 func (w *writer) Conflicts(columns []int, on *pgparse.Conflict, _ bool) (func([]pgtype.Value) ([]pgtype.Value, error), error) {
-	if len(columns) != len(on.Elements) {
-		return nil, pgschema.NoArbiter()
-	}
-	arbiters, err := w.Arbiters(columns, on.Constraint)
+	arbiters, err := w.Arbiters(columns, on)
 	return func(row []pgtype.Value) ([]pgtype.Value, error) {
 		stored, err := w.prepare(row)
 		if err != nil {
