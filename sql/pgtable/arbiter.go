@@ -9,14 +9,10 @@ import (
 
 // arbiters returns the unique constraints that an ON CONFLICT clause selects, and the selected unique indexes
 // that are partial or on expressions. columns lists the conflict target if that has no expressions.
-func (t *target) arbiters(columns []int, on *pgparse.Conflict) (constraints []*pgschema.Constraint, indexes []*pgschema.Index, err error) {
-	hasOthers := false
-	for _, x := range t.Indexes {
-		if !x.IsUnique || on.Constraint != "" {
-			continue
-		}
-		hasOthers = true
-		if on.Elements == nil || isInferred(x, on) {
+func (t *target) arbiters(columns []int, on *pgparse.Conflict) (constraints []*pgschema.Constraint, indexes []*indexRows, err error) {
+	hasOthers := t.uniqueIndexes != nil && on.Constraint == ""
+	for _, x := range t.uniqueIndexes {
+		if hasOthers && (on.Elements == nil || isInferred(x.index, on)) {
 			indexes = append(indexes, x)
 		}
 	}

@@ -28,12 +28,8 @@ func (t *target) Conflicts(columns []int, on *pgparse.Conflict, updates bool) (r
 		u := t.newUniqueRows(c)
 		t.uniques, finders = append(t.uniques, u), append(finders, u.find)
 	}
-	for _, index := range indexes {
-		x, err := t.newIndexRows(index)
-		if err != nil {
-			return nil, err
-		}
-		t.indexed, finders = append(t.indexed, x), append(finders, x.find)
+	for _, x := range indexes {
+		x.isArbiter, finders = true, append(finders, x.find)
 	}
 
 	return func(row []pgtype.Value) ([]pgtype.Value, error) {

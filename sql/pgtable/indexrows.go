@@ -25,6 +25,9 @@ type indexRows struct {
 	ids      map[string]pgtype.Value
 	isLoaded bool // ids also has the rows from before the statement
 
+	isArbiter bool     // ON CONFLICT searches the index, so ids has to follow the writes
+	added     []string // the keys that the statement has written
+
 	text     string // the expression of entry
 	inputs   []int  // the columns that it reads
 	searches int

@@ -114,7 +114,7 @@ func (t *target) lockWrite(old, next []pgtype.Value) error {
 			return err
 		}
 	}
-	for _, x := range t.lockedIndexes {
+	for _, x := range t.uniqueIndexes {
 		if err := x.lock(old, next); err != nil {
 			return err
 		}
@@ -223,24 +223,6 @@ func (x *indexRows) lock(old, next []pgtype.Value) (err error) {
 		}
 	}
 	return nil
-}
-
-// lockTable announces that the statement writes the table, and prepares the locks of its unique indexes.
-func (t *target) lockTable() error {
-	if t.db.opts.Locks == nil {
-		return nil
-	}
-	for _, index := range t.Indexes {
-		if !index.IsUnique {
-			continue
-		}
-		x, err := t.newIndexRows(index)
-		if err != nil {
-			return err
-		}
-		t.lockedIndexes = append(t.lockedIndexes, x)
-	}
-	return t.db.lock(WritesTable, t.Name)
 }
 
 // Lock implements pgquery.Table. A row of an earlier revision cannot change.

@@ -38,7 +38,7 @@ type keyChanges struct {
 // add.
 type pendingWork struct {
 	keys      []*keyChanges
-	unique    []*newEntries
+	unique    []*indexRows
 	aside     map[string]*asideRows // by table
 	isRunning bool
 }
@@ -94,8 +94,7 @@ func (t *target) findKeys() (outgoing, incoming []*keyChanges, err error) {
 	return outgoing, incoming, err
 }
 
-// noteWrite records the foreign key and uniqueness checks that a changed row needs at the end of the
-// statement.
+// noteWrite records the foreign key checks that a changed row needs at the end of the statement.
 func (t *target) noteWrite(old, next []pgtype.Value) (err error) {
 	pending, defers := t.db.pending, t.db.workspace.DefersReferences()
 	if !t.foundKeys || t.defers != defers {
@@ -104,16 +103,6 @@ func (t *target) noteWrite(old, next []pgtype.Value) (err error) {
 		}
 		t.foundKeys, t.defers = true, defers
 		pending.keys = slices.Concat(pending.keys, t.outgoing, t.incoming)
-	}
-	if next != nil && t.entries == nil {
-		if err := t.watchIndexes(); err != nil {
-			return err
-		}
-	}
-	for _, e := range t.entries {
-		if err := e.add(next); err != nil {
-			return err
-		}
 	}
 
 	for _, k := range t.outgoing {

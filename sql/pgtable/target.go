@@ -23,13 +23,11 @@ type target struct {
 	checks   func(row []pgtype.Value) error
 	keys     *sqledit.HiddenKeys // nil until it is needed
 	uniques  []*uniqueRows       // lookups for unique constraints, updated on each write
-	indexed  []*indexRows        // lookups for unique indexes, updated on each write
 	tableID  string              // empty until the first insertion
 	replaced *state.Tree         // see keepDigits; nil until it is needed
 	keyRows  *uniqueRows         // one of uniques; nil unless hasLooseKey
 
-	entries       []*newEntries // see watchIndexes
-	lockedIndexes []*indexRows  // the unique indexes, if the statement takes locks
+	uniqueIndexes []*indexRows // those that are partial or on expressions
 
 	outgoing, incoming []*keyChanges // see findKeys
 	foundKeys, defers  bool          // whether findKeys has run, and whether references were deferred at that time
@@ -59,7 +57,7 @@ func (s store) Target(schema, name string, columns []string) (*pgquery.Target, e
 		return nil, err
 	}
 	s.relations++
-	if err := t.lockTable(); err != nil {
+	if err := s.lock(WritesTable, t.Name); err != nil {
 		return nil, err
 	}
 	out := &pgquery.Target{Name: t.Name, Relation: pgquery.Relation{Columns: t.columns, Table: found}, Writer: t, HasSoftKey: t.HasSoftKey}
@@ -88,6 +86,16 @@ func (db *Database) newTarget(stored *storedTable) (*target, error) {
 	}
 
 	t := &target{storedTable: stored, checks: checks}
+	for _, index := range t.Indexes {
+		if !index.IsUnique {
+			continue
+		}
+		x, err := t.newIndexRows(index)
+		if err != nil {
+			return nil, err
+		}
+		t.uniqueIndexes = append(t.uniqueIndexes, x)
+	}
 	if t.hasLooseKey() {
 		t.keyRows = t.newUniqueRows(t.Constraints[0])
 		t.uniques = append(t.uniques, t.keyRows)
@@ -233,8 +241,8 @@ func (t *target) write(old, next []pgtype.Value, specs ...table.Spec) error {
 		for _, u := range t.uniques {
 			u.add(next)
 		}
-		for _, x := range t.indexed {
-			if err := x.add(next); err != nil {
+		for _, x := range t.uniqueIndexes {
+			if err := x.noteWritten(next); err != nil {
 				return err
 			}
 		}

@@ -11,45 +11,24 @@ import (
 	"aergo/sql/pgtype"
 )
 
-// newEntries holds the keys that a statement has added to a unique index.
-type newEntries struct {
-	rows *indexRows
-	keys []string
-}
-
-// watchIndexes makes t collect the new entries of its unique indexes, for the end of the statement.
-func (t *target) watchIndexes() error {
-	for _, x := range t.Indexes {
-		if !x.IsUnique {
-			continue
-		}
-		rows, err := t.newIndexRows(x)
-		if err != nil {
-			return err
-		}
-		t.entries = append(t.entries, &newEntries{rows: rows})
+// noteWritten records the entry of a written row, for ON CONFLICT and for the end of the statement.
+func (x *indexRows) noteWritten(row []pgtype.Value) error {
+	key, err := x.keyOf(row)
+	if key == "" {
+		return err
 	}
-	t.db.pending.unique = append(t.db.pending.unique, t.entries...)
-	return nil
-}
-
-// add notes the entry of a written row, which may be nil.
-func (e *newEntries) add(next []pgtype.Value) error {
-	if next == nil {
+	if pending := x.target.db.pending; x.added == nil {
+		pending.unique = append(pending.unique, x)
+	}
+	x.added = append(x.added, key)
+	if !x.isArbiter {
 		return nil
 	}
-	key, err := e.rows.keyOf(next)
-	if key != "" {
-		e.keys = append(e.keys, key)
-	}
-	return err
+	return x.add(row)
 }
 
-// checkEntries fails if two rows now have one of the keys in e.
-func (db *Database) checkEntries(e *newEntries) error {
-	if e.keys == nil {
-		return nil
-	}
+// checkEntries fails if two rows now have one of the keys that the statement has added to e.
+func (db *Database) checkEntries(e *indexRows) error {
 	db.workspace.DependOnReads()
 	ctx, err := db.workspace.Latest(db.ctx)
 	if err != nil {
@@ -57,15 +36,15 @@ func (db *Database) checkEntries(e *newEntries) error {
 	}
 	latest := Open(ctx, db.workspace, db.opts)
 	defer latest.Close()
-	t, err := latest.findTable(e.rows.target.Name, "")
+	t, err := latest.findTable(e.target.Name, "")
 	if t == nil {
 		return err
 	}
-	x, err := (&target{storedTable: t}).newIndexRows(e.rows.index)
+	x, err := (&target{storedTable: t}).newIndexRows(e.index)
 	if err != nil {
 		return err
 	}
-	ids, ok, err := x.search(e.keys...)
+	ids, ok, err := x.search(e.added...)
 	if err != nil {
 		return err
 	}
