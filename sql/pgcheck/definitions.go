@@ -124,16 +124,8 @@ func (v *survey) claimNames(t *pgschema.Table) {
 	v.claim(t.Name, owner{kind: "table", name: t.Name})
 	schema, _, err := v.definitions.SplitName(t.Name)
 	v.note("", err)
-	claimIndex := func(name string) {
+	for _, name := range t.IndexNames() {
 		v.claim(pgschema.StoredName(schema, name), owner{"index", name, t.Name})
-	}
-	for _, c := range t.Constraints {
-		if c.IsUnique() {
-			claimIndex(c.Name)
-		}
-	}
-	for _, x := range t.Indexes {
-		claimIndex(x.Name)
 	}
 }
 

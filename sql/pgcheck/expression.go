@@ -25,15 +25,12 @@ type expression struct {
 func (t *relation) newExpression(text string, as pgquery.Column) *expression {
 	e := &expression{table: t, text: text, as: as}
 	e.stored, e.inputs = t.StoreExpression(text)
-	tree, _ := pgparse.ParseExpr(text)                   // compile reports the error
-	pgschema.Contains(tree, func(n *pgparse.Expr) bool { // StoreExpression misses keywords, and other cases
-		for at, c := range t.Columns {
-			if n.Op == pgparse.Column && strings.EqualFold(n.Names[len(n.Names)-1], c.Name) && !slices.Contains(e.inputs, at) {
-				e.inputs = append(e.inputs, at)
-			}
+	tree, _ := pgparse.ParseExpr(text)  // compile reports the error
+	for _, at := range t.Inputs(tree) { // StoreExpression misses keywords, and other cases
+		if !slices.Contains(e.inputs, at) {
+			e.inputs = append(e.inputs, at)
 		}
-		return false
-	})
+	}
 	return e
 }
 

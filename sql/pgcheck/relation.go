@@ -31,12 +31,8 @@ type relation struct {
 func newRelation(in *snapshot, definition *pgschema.Table) *relation {
 	t := &relation{Table: definition, in: in}
 	for at, c := range t.Columns {
-		field := columnar.Field{Name: c.ID, Type: c.Storage, IsCell: t.Schema.IsCell(c.ID)}
-		if part := slices.Index(t.Key, at); part >= 0 {
-			field = columnar.Field{InKey: true, Part: part, Type: c.Storage}
-		}
 		fit, _ := pgtype.FindCast(c.Type, c.Type, c.Mod, pgtype.Assignment) // every type converts to itself
-		t.fields, t.fit = append(t.fields, field), append(t.fit, fit)
+		t.fields, t.fit = append(t.fields, t.Field(at)), append(t.fit, fit)
 		t.columns = append(t.columns, c.ForQuery())
 	}
 	return t
@@ -106,12 +102,7 @@ func (t *relation) decode(at int, enc []byte) (v pgtype.Value, err error) {
 		return nil, pgparse.Errorf(pgparse.CodeEncoding, "a text cannot contain a zero byte")
 	}
 
-	var fits bool
-	if c.Enum != nil {
-		v, fits = c.Enum.Decode(enc, !c.Type.IsEnum())
-	} else {
-		v, fits = pgtype.Decode(c.Type, enc)
-	}
+	v, fits := c.Decode(enc)
 	if !fits {
 		plain := string(value.AppendPlain(nil, enc))
 		v, err = pgtype.Parse(t.in.env, c.Type, plain)

@@ -105,14 +105,8 @@ func (e *tableEdit) fillColumn(c pgschema.Column) {
 // describeConversion returns the conversion that computes a column from the table's present columns.
 func (e *tableEdit) describeConversion(to pgschema.Column, source string) migration.Conversion {
 	c := migration.Conversion{To: e.t.RecordColumn(to), Using: "(" + source + ")::" + to.TypeName()}
-	x := parseExpression(source).Expr
-	for _, column := range e.t.Columns {
-		isRead := func(n *pgparse.Expr) bool {
-			return n.Op == pgparse.Column && strings.EqualFold(n.Names[len(n.Names)-1], column.Name)
-		}
-		if pgschema.Contains(x, isRead) {
-			c.Inputs = append(c.Inputs, e.t.RecordColumn(column))
-		}
+	for _, at := range e.t.Inputs(parseExpression(source).Expr) {
+		c.Inputs = append(c.Inputs, e.t.RecordColumn(e.t.Columns[at]))
 	}
 	if env := e.Options(e.ctx, e.w).Env; env != nil && env.Zone != nil {
 		c.Zone = env.Zone.String()

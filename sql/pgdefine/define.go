@@ -218,13 +218,8 @@ func (r *runner) eachRelation(fn func(string, relation)) {
 	for _, t := range must(d.Tables()) {
 		schema, _, err := d.SplitName(t.Name)
 		check(err)
-		for _, c := range t.Constraints {
-			if c.IsUnique() {
-				fn(pgschema.StoredName(schema, c.Name), relation{indexKind, t})
-			}
-		}
-		for _, x := range t.Indexes {
-			fn(pgschema.StoredName(schema, x.Name), relation{indexKind, t})
+		for _, name := range t.IndexNames() {
+			fn(pgschema.StoredName(schema, name), relation{indexKind, t})
 		}
 	}
 	for _, s := range must(d.Sequences()) {

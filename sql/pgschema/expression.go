@@ -77,3 +77,16 @@ func (t *Table) CompileChecks(
 		return nil
 	}, nil
 }
+
+// Inputs returns the columns that an expression may read.
+func (t *Table) Inputs(x *pgparse.Expr) (columns []int) {
+	for at, c := range t.Columns {
+		isRead := func(n *pgparse.Expr) bool {
+			return n.Op == pgparse.Column && strings.EqualFold(n.Names[len(n.Names)-1], c.Name)
+		}
+		if Contains(x, isRead) {
+			columns = append(columns, at)
+		}
+	}
+	return columns
+}

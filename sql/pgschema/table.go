@@ -14,6 +14,7 @@ import (
 	"slices"
 
 	"aergo/format"
+	"aergo/ops/columnar"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
 	"aergo/sql/pgtype"
@@ -78,6 +79,36 @@ func (c *Column) ForQuery() pgquery.Column {
 	return pgquery.Column{
 		Name: c.Name, Type: c.Type, Mod: c.Mod, IsHidden: c.IsHidden, IgnoresCase: !c.IsDeclared, IsGenerated: c.Generated != "",
 	}
+}
+
+// Decode is like pgtype.Decode for a cell of the column, and also knows the labels of enums.
+func (c *Column) Decode(enc []byte) (v pgtype.Value, fits bool) {
+	if c.Enum == nil || enc == nil {
+		return pgtype.Decode(c.Type, enc)
+	}
+	return c.Enum.Decode(enc, !c.Type.IsEnum())
+}
+
+// Field returns the field by which package columnar reads a column.
+func (t *Table) Field(column int) columnar.Field {
+	c := &t.Columns[column]
+	if part := slices.Index(t.Key, column); part >= 0 {
+		return columnar.Field{InKey: true, Part: part, Type: c.Storage}
+	}
+	return columnar.Field{Name: c.ID, Type: c.Storage, IsCell: t.Schema.IsCell(c.ID)}
+}
+
+// IndexNames returns the names that the table's indexes and unique constraints take in its schema.
+func (t *Table) IndexNames() (names []string) {
+	for _, c := range t.Constraints {
+		if c.IsUnique() {
+			names = append(names, c.Name)
+		}
+	}
+	for _, x := range t.Indexes {
+		names = append(names, x.Name)
+	}
+	return names
 }
 
 // QueryColumns returns the columns as package pgquery knows them.

@@ -126,10 +126,7 @@ func (db *Database) builtinValue(b *builtin.Table, origin builtin.Origin, c *pgs
 	if err != nil {
 		return nil, err
 	}
-	v, ok := decode(c.Type, enc)
-	if c.Enum != nil && enc != nil {
-		v, ok = c.Enum.Decode(enc, !c.Type.IsEnum())
-	}
+	v, ok := c.Decode(enc)
 	switch {
 	case ok:
 		return v, nil

@@ -69,7 +69,7 @@ func (db *Database) routine(contract, name, revision string) (*pgtype.Function, 
 		if err != nil {
 			return nil, explainCall(err)
 		}
-		v, ok := decode(f.Result, enc)
+		v, ok := pgtype.Decode(f.Result, enc)
 		if !ok {
 			return nil, errMisfit(pgquery.Column{Name: f.Name, Type: f.Result}, enc)
 		}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"aergo/ops/columnar"
 	"aergo/ops/index"
@@ -49,17 +48,8 @@ func (t *target) newIndexRows(x *pgschema.Index) (*indexRows, error) {
 	if err != nil {
 		return nil, err
 	}
-	var inputs []int
-	for at, c := range t.Columns {
-		isColumn := func(n *pgparse.Expr) bool {
-			return n.Op == pgparse.Column && strings.EqualFold(n.Names[len(n.Names)-1], c.Name)
-		}
-		if pgschema.Contains(e, isColumn) {
-			inputs = append(inputs, at)
-		}
-	}
 	entry, err := t.db.CompileExpr(e, t.columns, pgquery.Column{})
-	return &indexRows{target: t, index: x, entry: entry, ids: map[string]pgtype.Value{}, text: text, inputs: inputs}, err
+	return &indexRows{target: t, index: x, entry: entry, ids: map[string]pgtype.Value{}, text: text, inputs: t.Inputs(e)}, err
 }
 
 // keyOf returns the key of a row in the index, or "" if the row can collide with no other.

@@ -43,7 +43,7 @@ func (db *Database) sqliteFunction(name string) *pgtype.Function {
 		if n, ok := value.AsUint(enc); ok && as.Type == pgtype.Bool {
 			return n != 0, nil
 		}
-		v, ok := decode(as.Type, enc)
+		v, ok := pgtype.Decode(as.Type, enc)
 		if !ok {
 			return nil, errMisfit(as, enc)
 		}
@@ -57,7 +57,7 @@ func (db *Database) jsonTree(call *pgtype.Call, args []pgtype.Value, yield func(
 	for _, cells := range rows {
 		row := make([]pgtype.Value, len(cells))
 		for i, enc := range cells {
-			row[i], _ = decode(pgtype.Text, enc) // every value fits
+			row[i], _ = pgtype.Decode(pgtype.Text, enc) // every value fits
 		}
 		if !yield(row) {
 			break

@@ -83,7 +83,7 @@ func (t *storedTable) Summarize(r pgquery.Summary, values []pgtype.Value, yield 
 		for m, typ := range types {
 			enc := b.Columns[len(s.fields)+m].At(i)
 			var ok bool
-			if results[m], ok = decode(typ, enc); !ok {
+			if results[m], ok = pgtype.Decode(typ, enc); !ok {
 				return false, t.misfit(r.Measures[m].Of.Column, enc)
 			}
 		}

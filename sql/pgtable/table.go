@@ -165,14 +165,11 @@ func (t *storedTable) Key() []int {
 // field returns the columnar field for reading a column. If byName is set, the field is found by the column's
 // name instead of its ID.
 func (t *storedTable) field(column int, byName bool) columnar.Field {
-	c := &t.Columns[column]
-	switch part := slices.Index(t.Table.Key, column); {
-	case part >= 0:
-		return columnar.Field{InKey: true, Part: part, Type: c.Storage}
-	case byName:
-		return columnar.Field{Name: c.Name, Type: c.Storage}
+	f := t.Field(column)
+	if byName && !f.InKey {
+		f.Name, f.IsCell = t.Columns[column].Name, false
 	}
-	return columnar.Field{Name: c.ID, Type: c.Storage, IsCell: t.rows.Schema.IsCell(c.ID)}
+	return f
 }
 
 // loadValue returns enc, or the content of the long value that enc refers to. Rows hold only references to
@@ -182,15 +179,6 @@ func (db *Database) loadValue(enc []byte) ([]byte, error) {
 		return enc, nil
 	}
 	return db.reader.ReadValue(db.ctx, enc)
-}
-
-// decode decodes a stored value as type t, and reports whether it fits. Every value fits a text type.
-func decode(t pgtype.Type, enc []byte) (pgtype.Value, bool) {
-	v, ok := pgtype.Decode(t, enc)
-	if !ok && isText(t) {
-		return string(value.AppendPlain(nil, enc)), true
-	}
-	return v, ok
 }
 
 func errMisfit(c pgquery.Column, enc []byte) error {
@@ -208,12 +196,7 @@ func (t *storedTable) decodeSlow(row []pgtype.Value, column int, enc, tuple []by
 	}
 	c := &t.Columns[column]
 	var ok bool
-	if c.Enum != nil {
-		row[column], ok = c.Enum.Decode(enc, !c.Type.IsEnum())
-	} else {
-		row[column], ok = decode(c.Type, enc)
-	}
-	if ok {
+	if row[column], ok = c.Decode(enc); ok {
 		return nil
 	}
 

@@ -186,7 +186,7 @@ func (db *Database) decodeViewRow(view string, columns []pgquery.Column, number 
 	values := make([]pgtype.Value, len(columns))
 	for i, c := range columns[:min(len(columns), len(row))] {
 		var ok bool
-		if values[i], ok = decode(c.Type, row[i]); ok {
+		if values[i], ok = pgtype.Decode(c.Type, row[i]); ok {
 			continue
 		}
 		values[i], err = db.exception(row[i], func(enc []byte) error {
@@ -219,7 +219,7 @@ func ColumnsOf(all []sqlquery.Column) (columns []pgquery.Column) {
 func ValuesOf(columns []pgquery.Column, row [][]byte) []pgtype.Value {
 	values := make([]pgtype.Value, len(columns))
 	for i, c := range columns {
-		values[i], _ = decode(c.Type, row[i])
+		values[i], _ = pgtype.Decode(c.Type, row[i])
 	}
 	return values
 }
