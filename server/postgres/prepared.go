@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"aergo/server/postgres/command"
 	"aergo/sql/pgparse"
@@ -19,7 +20,7 @@ import (
 func (s *session) runPrepare(c command.Prepare) error {
 	var stated []uint32
 	for _, name := range c.Types {
-		t, _, err := pgtype.ParseType(name)
+		t, _, err := pgtype.ParseType(strings.TrimPrefix(strings.ToLower(name), "pg_catalog."))
 		if err != nil {
 			return err
 		}

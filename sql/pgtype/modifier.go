@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -38,12 +39,23 @@ var (
 const missingTypes = " cidr macaddr macaddr8 tsvector tsquery point line lseg box path polygon circle jsonpath int4range int8range " +
 	"numrange tsrange tstzrange daterange tid cid xid8 regconfig regoper regoperator regcollation txid_snapshot pg_snapshot refcursor "
 
-// Lookup returns the type that a statement names, by the parts of a [pgparse.Type].
+// Lookup returns the type that a statement names, by its name in pg_type or in standard SQL.
 func Lookup(name string, mods []int, isArray bool) (t Type, mod Mod, err error) {
 	defer pgparse.Catch(&err)
 	fields, isInterval := strings.CutPrefix(name, "interval ")
-	if isInterval {
+	switch {
+	case isInterval:
 		name = "interval"
+	case name == "int":
+		name = "int4"
+	case name == "decimal" || name == "dec":
+		name = "numeric"
+	case name == "float" && len(mods) == 1 && mods[0] <= 24:
+		name, mods = "float4", nil
+	case name == "float":
+		name, mods = "float8", nil
+	case name == "character" && len(mods) == 0:
+		mods = []int{1}
 	}
 
 	for _, b := range builtin {
@@ -161,14 +173,25 @@ func (t Type) Format(mod Mod) string {
 
 // ParseType reads the name of a type with its modifier, such as "character varying(20)[]".
 func ParseType(text string) (Type, Mod, error) {
-	named, err := pgparse.ParseType(strings.ToLower(text))
-	if err != nil {
-		return 0, NoMod, err
+	name, isArray := strings.CutSuffix(strings.TrimSpace(text), "[]")
+	var mods []int
+	if before, rest, ok := strings.Cut(name, "("); ok {
+		list, after, _ := strings.Cut(rest, ")")
+		name = before + " " + after
+		for _, part := range strings.SplitN(list, ",", 3) {
+			n, err := strconv.Atoi(strings.TrimSpace(part))
+			if err != nil {
+				return 0, NoMod, pgparse.Errorf(pgparse.CodeSyntax, "invalid type name %.80q", text)
+			}
+			mods = append(mods, n)
+		}
 	}
-	if named.Schema != "" {
-		return 0, NoMod, pgparse.Errorf(pgparse.CodeUndefinedObject, "type %q does not exist", named.Schema+"."+named.Name)
+
+	name = strings.TrimPrefix(strings.Join(strings.Fields(strings.ToLower(name)), " "), "pg_catalog.")
+	if name == "char" {
+		name = "character"
 	}
-	return Lookup(named.Name, named.Modifiers, named.IsArray)
+	return Lookup(strings.Trim(name, `"`), mods, isArray)
 }
 
 // modConversion returns the conversion that makes a value of type t conform to a modifier, or nil if none is
