@@ -124,7 +124,7 @@ func (v *survey) claimNames(t *pgschema.Table) {
 	v.claim(t.Name, owner{kind: "table", name: t.Name})
 	schema, _, err := v.definitions.SplitName(t.Name)
 	v.note("", err)
-	for _, name := range t.IndexNames() {
+	for name := range t.IndexNames {
 		v.claim(pgschema.StoredName(schema, name), owner{"index", name, t.Name})
 	}
 }

@@ -218,7 +218,7 @@ func (r *runner) eachRelation(fn func(string, relation)) {
 	for _, t := range must(d.Tables()) {
 		schema, _, err := d.SplitName(t.Name)
 		check(err)
-		for _, name := range t.IndexNames() {
+		for name := range t.IndexNames {
 			fn(pgschema.StoredName(schema, name), relation{indexKind, t})
 		}
 	}

@@ -98,17 +98,18 @@ func (t *Table) Field(column int) columnar.Field {
 	return columnar.Field{Name: c.ID, Type: c.Storage, IsCell: t.Schema.IsCell(c.ID)}
 }
 
-// IndexNames returns the names that the table's indexes and unique constraints take in its schema.
-func (t *Table) IndexNames() (names []string) {
+// IndexNames yields the names that the table's indexes and unique constraints take in its schema.
+func (t *Table) IndexNames(yield func(string) bool) {
 	for _, c := range t.Constraints {
-		if c.IsUnique() {
-			names = append(names, c.Name)
+		if c.IsUnique() && !yield(c.Name) {
+			return
 		}
 	}
 	for _, x := range t.Indexes {
-		names = append(names, x.Name)
+		if !yield(x.Name) {
+			return
+		}
 	}
-	return names
 }
 
 // QueryColumns returns the columns as package pgquery knows them.
