@@ -23,15 +23,18 @@ type sharedCache struct {
 	sizeBytes int
 }
 
-func newSharedCache(maxBytes int) *sharedCache {
-	s := &sharedCache{maxBytes: maxBytes}
+// lock locks mu, and makes entries on first use.
+func (s *sharedCache) lock() {
+	s.mu.Lock()
+	if s.entries != nil {
+		return
+	}
 	s.entries, _ = simplelru.NewLRU(math.MaxInt, func(_ sharedCacheKey, v Vector) { // fails only for a size below 1
 		s.sizeBytes -= v.SizeBytes() + cacheOverheadBytes
 	})
-	return s
 }
 
-var processCache = sync.OnceValue(func() *sharedCache { return newSharedCache(CacheBytes) })
+var processCache = sharedCache{maxBytes: CacheBytes}
 
 type sharedCacheKey struct {
 	owner *cache
@@ -59,7 +62,7 @@ type cacheKey struct {
 const cacheOverheadBytes = 384
 
 func cacheOf(r *plumbing.Repository) *cache {
-	return plumbing.Shared(r, func(*plumbing.Repository) *cache { return &cache{shared: processCache()} })
+	return plumbing.Shared(r, func(*plumbing.Repository) *cache { return &cache{shared: &processCache} })
 }
 
 // DropCache drops the cached columns of an open repository.
@@ -67,7 +70,7 @@ func DropCache(r *plumbing.Repository) { _ = cacheOf(r).Close() }
 
 // Close drops all columns. The repository calls it when it is closed. It never fails.
 func (c *cache) Close() error {
-	c.shared.mu.Lock()
+	c.shared.lock()
 	defer c.shared.mu.Unlock()
 	c.drop()
 	return nil
@@ -88,7 +91,7 @@ func (c *cache) drop() {
 // get returns a cached column. If the repository's ContentVersion has changed since the columns were read,
 // get first drops them all.
 func (c *cache) get(k cacheKey, version object.Hash) (Vector, bool) {
-	c.shared.mu.Lock()
+	c.shared.lock()
 	defer c.shared.mu.Unlock()
 	if c.version != version {
 		c.drop()
@@ -100,7 +103,7 @@ func (c *cache) get(k cacheKey, version object.Hash) (Vector, bool) {
 // put caches a column, which must not be modified afterwards.
 func (c *cache) put(k cacheKey, v Vector, version object.Hash) {
 	s, size := c.shared, v.SizeBytes()+cacheOverheadBytes
-	s.mu.Lock()
+	s.lock()
 	defer s.mu.Unlock()
 	if s.entries.Contains(sharedCacheKey{c, k}) || c.version != version || size > s.maxBytes/2 {
 		return

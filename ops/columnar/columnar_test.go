@@ -43,7 +43,7 @@ func TestKeysSortAsValues(t *testing.T) {
 }
 
 func TestCacheIsBounded(t *testing.T) {
-	all := newSharedCache(100 << 10)
+	all := &sharedCache{maxBytes: 100 << 10}
 	c, other := &cache{shared: all}, &cache{shared: all}
 	keyOf := func(i int) cacheKey { return cacheKey{part: object.Sum(fmt.Append(nil, i))} }
 	for i := range 1000 {
