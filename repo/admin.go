@@ -6,7 +6,6 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/consensus"
-	"aergo/consensus/directory"
 	"aergo/ops/admin"
 	"aergo/ops/remote"
 	"aergo/repo/object"
@@ -52,24 +51,9 @@ type (
 // network, cannot be parsed.
 var ErrBadTicket = admin.ErrBadTicket
 
-// Directory describes the present Directory.
-func (r *Repo) Directory(ctx context.Context) (DirectoryInfo, error) {
-	return admin.Directory(ctx, r.in)
-}
-
 // ChangeDirectory makes a new block of the Directory that applies the changes in req.
 func (r *Repo) ChangeDirectory(ctx context.Context, req DirectoryChange) (DirectoryChangeResult, error) {
 	return admin.ChangeDirectoryAndFound(ctx, r.in, req)
-}
-
-// MayRead returns nil if the holder of a key may read the repository.
-func (r *Repo) MayRead(ctx context.Context, k directory.Key) error {
-	return admin.CheckCanRead(ctx, r.in, k)
-}
-
-// MayPush returns nil if the holder of a key may push to a branch.
-func (r *Repo) MayPush(ctx context.Context, k directory.Key, branchName string) error {
-	return admin.CheckCanPush(ctx, r.in, k, branchName)
 }
 
 // Upgrade brings the repository to the newest edition, and a shared or hosted origin of which the caller is
@@ -79,26 +63,8 @@ func (r *Repo) Upgrade(ctx context.Context, req UpgradeRequest) (UpgradeResult, 
 	return remote.Upgrade(ctx, r.in, req)
 }
 
-// EditionToAnnounce returns the Directory change by which this node, as a candidate for delegate, announces
-// the edition that it is ready for. The announcement needs no explicit vote. needed is false if that edition
-// is already announced, or if this node's identity is not a candidate.
-func (r *Repo) EditionToAnnounce(ctx context.Context) (req DirectoryChange, needed bool, err error) {
-	return admin.EditionAnnouncement(ctx, r.in)
-}
-
-// Evidence returns the stored evidence against delegates, by their keys, after verifying it again.
-func (r *Repo) Evidence(ctx context.Context) ([]Contradiction, error) {
-	return admin.Evidence(ctx, r.in)
-}
-
 // ParseTicket reads the text form of a ticket.
 func ParseTicket(s string) (Ticket, error) { return admin.ParseTicket(s) }
-
-// TicketOf returns the [Ticket] with which signer applies to become a delegate. The ticket is valid for any
-// network that runs this repository or one of its clones.
-func (r *Repo) TicketOf(ctx context.Context, name string, signer consensus.Signer, address string) (Ticket, error) {
-	return admin.TicketOf(ctx, r.in, name, signer, address)
-}
 
 // NewTicket returns the [Ticket] with which signer applies to become a delegate. The ticket is valid for any
 // network that runs a repository of the given lineage.
@@ -106,54 +72,8 @@ func NewTicket(lineage object.Hash, name string, signer consensus.Signer, addres
 	return admin.NewTicket(lineage, name, signer, address)
 }
 
-// FoundNetwork hands a repository over to a network of delegates, with the owner as one of them.
-func (r *Repo) FoundNetwork(ctx context.Context, req FoundRequest) (DirectoryChangeResult, error) {
-	return admin.FoundNetwork(ctx, r.in, req)
-}
-
-// SignDirectory signs a change on top of the newest known Directory, without applying it. The result is to be
-// sent to the producer of the Directory's next block.
-func (r *Repo) SignDirectory(ctx context.Context, req DirectoryChange) (Submission, error) {
-	return admin.SignDirectory(ctx, r.in, req)
-}
-
-// DirectoryDecided returns the final Directory block that holds the signed change s. It returns false if
-// there is no such block yet.
-func (r *Repo) DirectoryDecided(ctx context.Context, s Submission) (DirectoryChangeResult, bool, error) {
-	return admin.DirectoryDecided(ctx, r.in, s)
-}
-
-// Govern applies a signed change to the Directory of a repository that its owner runs without a network.
-func (r *Repo) Govern(ctx context.Context, s Submission) (DirectoryChangeResult, error) {
-	return admin.Govern(ctx, r.in, s)
-}
-
-// HandOver signs the pending transactions of the checked out branch, as Commit does, and submits them to the
-// repository's delegates.
-func (r *Repo) HandOver(ctx context.Context, req CommitRequest) (SubmitResult, uint64, error) {
-	return admin.HandOver(ctx, r.in, req)
-}
-
-// NetworkFolder returns the folder for the files of the repository's network node.
-func (r *Repo) NetworkFolder() (billy.Filesystem, error) {
-	return admin.NetworkFolder(r.in)
-}
-
-// IsDelegated reports whether the delegates of a network run the repository.
-func (r *Repo) IsDelegated() bool { return admin.IsDelegated(r.in) }
-
 // IsDelegatedAt is IsDelegated for the repository in a folder, without opening it.
 func IsDelegatedAt(fs billy.Filesystem) (bool, error) { return admin.IsDelegatedAt(fs) }
 
-// Protocol returns the consensus protocol of the repository's network.
-func (r *Repo) Protocol(ctx context.Context) (consensus.Protocol, error) {
-	return admin.Protocol(ctx, r.in)
-}
-
 // CheckUpgraded fails if the repository has an edition that is no longer written; see [Repo.Upgrade].
 func (r *Repo) CheckUpgraded(ctx context.Context) error { return r.in.CheckUpgraded(ctx) }
-
-// Network returns the state of the repository's network as recorded in the repository's files.
-func (r *Repo) Network(ctx context.Context) (NetworkInfo, error) {
-	return admin.Network(ctx, r.in)
-}

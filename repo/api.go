@@ -17,7 +17,8 @@ import (
 )
 
 // API has all operations of a repository. Repo implements it in this process, and a daemon's client over a
-// socket, so a command need not know where its repository is open. Repo documents the methods.
+// socket, so a command need not know where its repository is open. Repo documents the methods, or the service
+// that it embeds for them.
 type API interface {
 	Reader
 	Editor

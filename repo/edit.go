@@ -9,7 +9,6 @@ import (
 	"aergo/ops/merging"
 	"aergo/ops/refedit"
 	"aergo/ops/resolve"
-	"aergo/repo/ref"
 	"aergo/table"
 	"aergo/table/execution"
 )
@@ -120,46 +119,6 @@ func (r *Repo) Import(ctx context.Context, in io.Reader, req ImportRequest) (Imp
 // Merge brings the transactions of a source to a target branch, and reports on each of them.
 func (r *Repo) Merge(ctx context.Context, req MergeRequest) (MergeResult, error) {
 	return merging.Merge(ctx, r.in, req)
-}
-
-// Branches returns all branches, sorted by name, and the name of the checked-out branch.
-func (r *Repo) Branches(ctx context.Context) (all []ref.Branch, current ref.Name, err error) {
-	return refedit.Branches(ctx, r.in)
-}
-
-// CreateBranch creates a branch that starts at the revision at, or at the checked-out head if at is empty.
-func (r *Repo) CreateBranch(ctx context.Context, name ref.Name, at string) (ref.Branch, error) {
-	return refedit.CreateBranch(ctx, r.in, name, at)
-}
-
-// DeleteBranch deletes a branch.
-func (r *Repo) DeleteBranch(ctx context.Context, name ref.Name, force bool) (ref.Branch, error) {
-	return refedit.DeleteBranch(ctx, r.in, name, force)
-}
-
-// Tags returns all tags, sorted by name.
-func (r *Repo) Tags(ctx context.Context) ([]ref.Tag, error) {
-	return refedit.Tags(ctx, r.in)
-}
-
-// CreateTag tags the block that a revision names, with a record signed by the caller's identity.
-func (r *Repo) CreateTag(ctx context.Context, name ref.Name, at, message string) (ref.Tag, error) {
-	return refedit.CreateTag(ctx, r.in, name, at, message)
-}
-
-// DeleteTag deletes a tag.
-func (r *Repo) DeleteTag(ctx context.Context, name ref.Name) (ref.Tag, error) {
-	return refedit.DeleteTag(ctx, r.in, name)
-}
-
-// Checkout checks out a branch or, for reading only, a tag.
-func (r *Repo) Checkout(ctx context.Context, name ref.Name) (Checkout, error) {
-	return refedit.CheckOut(ctx, r.in, name)
-}
-
-// CheckoutNew makes a branch and checks it out.
-func (r *Repo) CheckoutNew(ctx context.Context, name ref.Name, at string) (Checkout, error) {
-	return refedit.CheckoutNew(ctx, r.in, name, at)
 }
 
 // Apply adds pending transactions to the checked out branch.

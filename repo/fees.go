@@ -1,8 +1,6 @@
 package repo
 
 import (
-	"context"
-
 	"aergo/ops/admin"
 	"aergo/ops/governance"
 	"aergo/ops/mempool"
@@ -19,8 +17,3 @@ type (
 	// Price is the fee that a batch would cost now.
 	Price = mempool.Price
 )
-
-// Price returns the fee that a network would charge for a batch now. It changes nothing.
-func (r *Repo) Price(ctx context.Context, req PriceRequest) (Price, error) {
-	return admin.Price(ctx, r.in, req)
-}

@@ -37,36 +37,8 @@ type (
 	EraseResult = erase.Result
 )
 
-// Fsck reads every stored byte, and reports damaged packs, refs, pools and logs, and missing objects.
-func (r *Repo) Fsck(ctx context.Context) (FsckReport, error) {
-	return maintenance.Fsck(ctx, r.in)
-}
-
-// RepairStorage repairs a damaged repository, with missing objects from its remotes or from the given paths.
-func (r *Repo) RepairStorage(ctx context.Context, from ...string) (StorageRepairReport, error) {
-	return maintenance.Repair(ctx, r.in, from...)
-}
-
-// GC removes unreachable objects, except for objects that an undo of the newest operations would need.
-func (r *Repo) GC(ctx context.Context) (GCReport, error) {
-	return maintenance.GC(ctx, r.in)
-}
-
 // ParseRetention reads an age such as 12h, 90d, 4w or 7y, or a number of commits.
 func ParseRetention(text string) (Retention, error) { return maintenance.ParseRetention(text) }
-
-// Prune removes the transactions and states of old blocks, and collects garbage while others go on writing.
-// The repository becomes shallow, and earlier operations can no longer be undone.
-func (r *Repo) Prune(ctx context.Context, req PruneRequest) (PruneReport, error) {
-	return maintenance.Prune(ctx, r.in, req)
-}
-
-// MoveValues moves the long values of tables, which are stored outside their rows. It moves them to the
-// volumes (separate folders or object stores) if toVolumes is set, and otherwise back to the storage that
-// holds the rows.
-func (r *Repo) MoveValues(ctx context.Context, toVolumes bool) (GCReport, error) {
-	return maintenance.MoveValues(ctx, r.in, toVolumes)
-}
 
 // ErrRemains is returned by Erase, beside a result whose Places say where.
 var ErrRemains = erase.ErrRemains
@@ -75,9 +47,4 @@ var ErrRemains = erase.ErrRemains
 // It fails with ErrRemains if a copy is left that it cannot remove.
 func (r *Repo) Erase(ctx context.Context, req EraseRequest) (EraseResult, error) {
 	return erase.Erase(ctx, r.in, req)
-}
-
-// Verify executes every block again, oldest first, and checks signatures, rights, orders, verdicts and roots.
-func (r *Repo) Verify(ctx context.Context, req VerifyRequest) (VerifyResult, error) {
-	return maintenance.Verify(ctx, r.in, req)
 }

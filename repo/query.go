@@ -6,12 +6,10 @@ import (
 
 	"aergo/ops/query"
 	"aergo/repo/object"
-	rowkey "aergo/repo/state/key"
 	"aergo/sql/builtin"
 	"aergo/sql/pgscript"
 	"aergo/sql/sqledit"
 	"aergo/sql/sqlquery"
-	"aergo/table"
 	"aergo/table/derived"
 )
 
@@ -99,25 +97,6 @@ var (
 	ErrStatement = sqlquery.ErrStatement
 )
 
-// Log calls fn for the blocks from a revision back to the root, at most limit of them if that is positive.
-func (r *Repo) Log(ctx context.Context, rev string, limit int, fn func(Block) error) error {
-	return query.Log(ctx, r.in, rev, limit, fn)
-}
-
-// Distances returns how far the checked-out branch is from its upstream, and from the branches of its name on
-// other remotes, if they differ from it.
-func (r *Repo) Distances(ctx context.Context) ([]Distance, error) { return query.Distances(ctx, r.in) }
-
-// SearchLog calls fn for the blocks that match a request, newest first.
-func (r *Repo) SearchLog(ctx context.Context, req LogRequest, fn func(Block) error) error {
-	return query.SearchLog(ctx, r.in, req, fn)
-}
-
-// Show describes the block that a revision names.
-func (r *Repo) Show(ctx context.Context, rev string) (Block, error) {
-	return query.Show(ctx, r.in, rev)
-}
-
 // FindCommit returns the hash by which aergo log lists a block.
 func (r *Repo) FindCommit(ctx context.Context, block object.Hash) (object.Hash, error) {
 	b, err := r.in.Resolve(ctx, block.String())
@@ -128,11 +107,6 @@ func (r *Repo) FindCommit(ctx context.Context, block object.Hash) (object.Hash, 
 	return shown.ID, err
 }
 
-// CommitsOf returns, for each batch, the hash by which aergo log lists it.
-func (r *Repo) CommitsOf(ctx context.Context, batches []object.Hash) ([]object.Hash, error) {
-	return query.CommitsOf(ctx, r.in, batches)
-}
-
 // Diff calls fn for every row that differs between two revisions, in the order of keys.
 func (r *Repo) Diff(ctx context.Context, from, to, tableName string, fn func(Difference) error) error {
 	return query.Diff(ctx, r.in, from, to, tableName, func(d Difference) error {
@@ -141,31 +115,6 @@ func (r *Repo) Diff(ctx context.Context, from, to, tableName string, fn func(Dif
 		}
 		return fn(d)
 	})
-}
-
-// Statements returns the recorded statements that the revision to has and from lacks, oldest first.
-func (r *Repo) Statements(ctx context.Context, from, to string) ([]RecordedStatement, error) {
-	return query.Statements(ctx, r.in, from, to)
-}
-
-// BlameTable calls fn for every row of a table at a revision, with the commit that last changed it.
-func (r *Repo) BlameTable(ctx context.Context, tableName, at string, fn func(RowBlame) error) error {
-	return query.BlameTable(ctx, r.in, tableName, at, fn)
-}
-
-// Blame finds, for every field of a row, the commit that set the value it has at a revision.
-func (r *Repo) Blame(ctx context.Context, tableName, key, at string) ([]FieldBlame, error) {
-	return query.Blame(ctx, r.in, tableName, key, at)
-}
-
-// Get returns one row.
-func (r *Repo) Get(ctx context.Context, tableName, key, at string) (Row, error) {
-	return query.Get(ctx, r.in, tableName, key, at)
-}
-
-// ReadValue returns the encoding of a value in full. Rows only refer to their long values.
-func (r *Repo) ReadValue(ctx context.Context, enc []byte) ([]byte, error) {
-	return query.ReadValue(ctx, r.in, enc)
 }
 
 // WholeRow returns a row with its long values read in full.
@@ -183,47 +132,10 @@ func WholeDifferences(ctx context.Context, from query.ValueReader, fn func(Diffe
 	return query.ExpandDifferences(ctx, from, fn)
 }
 
-// DoubledKeys returns the keys that occur in two rows of a table with different spellings, such as 1 and 1.0.
-func (r *Repo) DoubledKeys(ctx context.Context, tableName, at string) ([][]rowkey.Component, error) {
-	return query.DoubledKeys(ctx, r.in, tableName, at)
-}
-
-// StaleResults returns the columns of a table in which results of a workbook's formulas are out of date.
-func (r *Repo) StaleResults(ctx context.Context, tableName, at string) ([]StaleResults, error) {
-	return query.StaleResults(ctx, r.in, tableName, at)
-}
-
-// ParseKey parses the text form of a key into its components, using the table's current schema.
-func (r *Repo) ParseKey(ctx context.Context, tableName, key string) ([]rowkey.Component, error) {
-	return query.ParseKey(ctx, r.in, tableName, key)
-}
-
-// Schema returns a table's schema at a revision; nil if the table has none.
-func (r *Repo) Schema(ctx context.Context, tableName, at string) (*table.Schema, error) {
-	return query.Schema(ctx, r.in, tableName, at)
-}
-
 // Tables returns the tables at a revision, sorted by name.
 func (r *Repo) Tables(ctx context.Context, at string) ([]Table, error) {
 	all, err := query.Tables(ctx, r.in, at)
 	return slices.DeleteFunc(all, func(t Table) bool { return query.IsHidden(t.Name) }), err
-}
-
-// Rows calls fn for every row of a table at a revision, in the order of keys.
-func (r *Repo) Rows(ctx context.Context, tableName, at string, fn func(Row) error) error {
-	return query.Rows(ctx, r.in, tableName, at, fn)
-}
-
-// RowsFrom is like Rows, but starts at the key tuple, which is encoded like Row.Tuple. No row needs to have
-// that key.
-func (r *Repo) RowsFrom(ctx context.Context, tableName, at string, tuple []byte, fn func(Row) error) error {
-	return query.RowsFrom(ctx, r.in, tableName, at, tuple, fn)
-}
-
-// Schedule returns the transaction tree of the block that a revision names, with the transactions' costs as
-// the block's receipts record them.
-func (r *Repo) Schedule(ctx context.Context, rev string) (Schedule, error) {
-	return query.ReadSchedule(ctx, r.in, rev)
 }
 
 // Query answers SELECT statements about tables at any revision, and about their history.

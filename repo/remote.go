@@ -7,7 +7,6 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/ops/exchange"
-	"aergo/ops/maintenance"
 	"aergo/ops/proposal"
 	"aergo/ops/remote"
 	"aergo/ops/sharing"
@@ -67,18 +66,6 @@ var (
 	// ErrRemoteExists says that a remote has this name already.
 	ErrRemoteExists = remote.ErrRemoteExists
 )
-
-// Fetch downloads a remote's tags and branches, or only the given branch. If local objects are damaged, it
-// first restores them from the remote, provided that the remote has all of them.
-func (r *Repo) Fetch(ctx context.Context, remoteName string, branch ref.Name) (FetchResult, error) {
-	return maintenance.Fetch(ctx, r.in, remoteName, branch)
-}
-
-// Pull fetches a branch and merges it into the checked-out branch. Like Fetch, it first restores damaged
-// objects.
-func (r *Repo) Pull(ctx context.Context, req PullRequest) (PullResult, error) {
-	return maintenance.Pull(ctx, r.in, req)
-}
 
 // ResolveName asks a network, by the path or address of its repository, to look up IDENTITY/NAME.
 func ResolveName(ctx context.Context, scratch billy.Filesystem, opts Options, network, name string) (_ NameResolution, err error) {

@@ -13,12 +13,16 @@ import (
 	"aergo/ops/blobstore"
 	"aergo/ops/contracts"
 	"aergo/ops/display"
+	"aergo/ops/explain"
 	"aergo/ops/finality"
 	"aergo/ops/index"
+	"aergo/ops/maintenance"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
 	"aergo/ops/proposal"
 	"aergo/ops/prover"
+	"aergo/ops/query"
+	"aergo/ops/refedit"
 	"aergo/ops/remote"
 	"aergo/ops/resolve"
 	"aergo/ops/rewrite"
@@ -33,6 +37,11 @@ import (
 // Repo is an open repository as one caller sees it. It is safe for concurrent use; changes are serialized.
 type Repo struct {
 	in *plumbing.Repository
+	queryService
+	explainService
+	refService
+	adminService
+	maintenanceService
 	rewriteService
 	resolveService
 	contractService
@@ -43,16 +52,22 @@ type Repo struct {
 }
 
 type (
-	fileService     = remote.Files
-	proofService    = prover.Proofs
-	proposalService = proposal.Service
+	queryService       = query.Service
+	explainService     = explain.Service
+	refService         = refedit.Service
+	adminService       = admin.Service
+	maintenanceService = maintenance.Service
+	fileService        = remote.Files
+	proofService       = prover.Proofs
+	proposalService    = proposal.Service
 )
 
 // Over returns a Repo for a repository that was opened through package plumbing.
 func Over(in *plumbing.Repository) *Repo {
 	mempool.Of(in) // create the mempool now, so that Close shuts it down
 	return &Repo{
-		in, rewrite.Of(in), resolve.Of(in), contracts.Of(in), finality.Of(in), remote.FilesOf(in), prover.ProofsOf(in), proposal.Of(in),
+		in, query.Of(in), explain.Of(in), refedit.Of(in), admin.Of(in), maintenance.Of(in),
+		rewrite.Of(in), resolve.Of(in), contracts.Of(in), finality.Of(in), remote.FilesOf(in), prover.ProofsOf(in), proposal.Of(in),
 	}
 }
 

@@ -39,7 +39,7 @@ func charterOf(ctx context.Context, r *plumbing.Repository, t *directorytree.Tre
 // Enact puts into effect an amendment that is due according to the Directory in s. It returns the resulting
 // Tree of Life, for this node's delegate to propose. The proposal contains no other change.
 func (s *Sandbox) Enact(ctx context.Context, amendment uint64) (*directorytree.Tree, error) {
-	signed, err := admin.SignDirectory(ctx, s.repo, admin.DirectoryChange{
+	signed, err := admin.Of(s.repo).SignDirectory(ctx, admin.DirectoryChange{
 		As: s.repo.Config().Owner, Message: fmt.Sprintf("Change %d", amendment), Changes: []directory.Change{{Enact: amendment}},
 	})
 	if err != nil {

@@ -487,7 +487,7 @@ func TestPushesAndSubmissionsShareATurn(t *testing.T) {
 func (x *testNetwork) govern(author string, c directory.Change) (*directorytree.Tree, error) {
 	x.t.Helper()
 	ctx := x.t.Context()
-	s, err := admin.SignDirectory(ctx, x.ada.Inside(), admin.DirectoryChange{As: author, Changes: []directory.Change{c}})
+	s, err := admin.Of(x.ada.Inside()).SignDirectory(ctx, admin.DirectoryChange{As: author, Changes: []directory.Change{c}})
 	must.Do(x.t, err)
 	next, err := x.sandbox().PrepareProposal(ctx, []repo.Submission{s}, time.Minute)
 	must.Do(x.t, err)
@@ -584,7 +584,7 @@ func TestFreeChangesAreBounded(t *testing.T) {
 		x.finalize(next)
 	}
 	sign := func(message string, changes ...directory.Change) repo.Submission {
-		s, err := admin.SignDirectory(ctx, x.ada.Inside(), admin.DirectoryChange{Changes: changes, Message: message})
+		s, err := admin.Of(x.ada.Inside()).SignDirectory(ctx, admin.DirectoryChange{Changes: changes, Message: message})
 		must.Do(t, err)
 		return s
 	}

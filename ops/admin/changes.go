@@ -32,11 +32,11 @@ type Governor interface {
 
 // SignDirectory signs a change on top of the newest Directory known locally, to be sent to the producer of
 // the next block. It does not modify the repository. It returns the same errors as ChangeDirectory.
-func SignDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryChange) (mempool.Submission, error) {
+func (v Service) SignDirectory(ctx context.Context, req DirectoryChange) (mempool.Submission, error) {
 	if err := edit.CheckMessage(req.Message); err != nil {
 		return mempool.Submission{}, err
 	}
-	l, head, err := directoryHead(ctx, r)
+	l, head, err := directoryHead(ctx, v.repo)
 	if err != nil {
 		return mempool.Submission{}, err
 	}
@@ -47,12 +47,12 @@ func SignDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryCha
 		return mempool.Submission{}, hint.With(fmt.Errorf("directory: %w: it already has a later edition", plumbing.ErrNothing),
 			"no action is needed: the repository has already been upgraded further than this change asks")
 	}
-	author, err := r.Signer(ctx, cmp.Or(req.As, r.Opts.Identity))
+	author, err := v.repo.Signer(ctx, cmp.Or(req.As, v.repo.Opts.Identity))
 	if err != nil {
 		return mempool.Submission{}, err
 	}
 	commit := branch.CommitRequest{Head: head, Author: author}
-	p, err := prepareChange(ctx, r, l, req, &commit)
+	p, err := prepareChange(ctx, v.repo, l, req, &commit)
 	if err != nil {
 		return mempool.Submission{}, err
 	}
@@ -215,12 +215,12 @@ func loadSubmission(ctx context.Context, from store.Reader, batch branch.Batch) 
 
 // DirectoryDecided returns the final block of the Directory that holds a signed change, or false if there is
 // none yet.
-func DirectoryDecided(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (DirectoryChangeResult, bool, error) {
+func (v Service) DirectoryDecided(ctx context.Context, s mempool.Submission) (DirectoryChangeResult, bool, error) {
 	record, err := object.DecodeBatch(s.Batch)
 	if err != nil {
 		return DirectoryChangeResult{}, false, err
 	}
-	l, head, err := directoryHead(ctx, r)
+	l, head, err := directoryHead(ctx, v.repo)
 	if err != nil {
 		return DirectoryChangeResult{}, false, err
 	}
@@ -268,7 +268,8 @@ func SealDirectory(ctx context.Context, c *plumbing.Change, all []*branch.Accept
 
 // Govern applies a signed change in an owner-run repository. It refuses to change the owner's key or to found
 // a network: the owner must do that in the repository's own folder.
-func Govern(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (DirectoryChangeResult, error) {
+func (v Service) Govern(ctx context.Context, s mempool.Submission) (DirectoryChangeResult, error) {
+	r := v.repo
 	a, err := mempool.ReadBatch(ctx, r, s)
 	if err != nil {
 		return DirectoryChangeResult{}, fmt.Errorf("directory: %w", err)
@@ -280,7 +281,7 @@ func Govern(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (
 		return DirectoryChangeResult{}, plumbing.ErrDelegated
 	}
 	err = r.Update(ctx, plumbing.DirectoryOp, func(c *plumbing.Change) error {
-		if _, done, err := DirectoryDecided(ctx, r, s); done || err != nil {
+		if _, done, err := v.DirectoryDecided(ctx, s); done || err != nil {
 			return err // a retry after the first response was lost
 		}
 		refused, err := SealDirectory(ctx, c, []*branch.AcceptedBatch{a})
@@ -311,6 +312,6 @@ func Govern(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (
 	if err != nil {
 		return DirectoryChangeResult{}, err
 	}
-	out, _, err := DirectoryDecided(ctx, r, s)
+	out, _, err := v.DirectoryDecided(ctx, s)
 	return out, err
 }

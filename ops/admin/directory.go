@@ -82,8 +82,8 @@ type DirectoryChangeResult struct {
 }
 
 // Directory describes the current Directory.
-func Directory(ctx context.Context, r *plumbing.Repository) (DirectoryInfo, error) {
-	l, head, err := directoryHead(ctx, r)
+func (v Service) Directory(ctx context.Context) (DirectoryInfo, error) {
+	l, head, err := directoryHead(ctx, v.repo)
 	if err != nil {
 		return DirectoryInfo{}, err
 	}
@@ -112,7 +112,7 @@ func Directory(ctx context.Context, r *plumbing.Repository) (DirectoryInfo, erro
 	out.Volumes = d.VolumeLister().Volumes()
 	out.Settings = d.Settings
 	out.FoundingFile = d.FoundingFile()
-	out.Elector, err = askElector(ctx, r, d)
+	out.Elector, err = askElector(ctx, v.repo, d)
 	return out, err
 }
 
@@ -362,36 +362,36 @@ func hintTeam(d *directory.Directory, changes []directory.Change, err error) err
 	return err
 }
 
-// CheckCanRead returns nil if the holder of a key may read the repository. Otherwise it returns
+// MayRead returns nil if the holder of a key may read the repository. Otherwise it returns
 // ErrNoRepository, which does not reveal that the repository exists.
-func CheckCanRead(ctx context.Context, r *plumbing.Repository, k directory.Key) error {
-	d, err := r.CurrentDirectory(ctx)
+func (v Service) MayRead(ctx context.Context, k directory.Key) error {
+	d, err := v.repo.CurrentDirectory(ctx)
 	if err != nil {
 		return err
 	}
-	if !access.Allows(d, k, access.Read, access.AllBranches, r.Now()) {
+	if !access.Allows(d, k, access.Read, access.AllBranches, v.repo.Now()) {
 		return plumbing.ErrNoRepository
 	}
 
-	mayReceive, err := governance.MayReceiveBlocks(ctx, r, d, k)
+	mayReceive, err := governance.MayReceiveBlocks(ctx, v.repo, d, k)
 	if err == nil && !mayReceive {
 		err = plumbing.ErrNoRepository
 	}
 	return err
 }
 
-// CheckCanPush returns nil if the holder of a key may push to a branch. Otherwise the error wraps
+// MayPush returns nil if the holder of a key may push to a branch. Otherwise the error wraps
 // ErrNotPermitted, or ErrNoRepository if the holder may not read the repository either.
-func CheckCanPush(ctx context.Context, r *plumbing.Repository, k directory.Key, branchName string) error {
-	if err := CheckCanRead(ctx, r, k); err != nil {
+func (v Service) MayPush(ctx context.Context, k directory.Key, branchName string) error {
+	if err := v.MayRead(ctx, k); err != nil {
 		return err
 	}
-	d, err := r.CurrentDirectory(ctx)
+	d, err := v.repo.CurrentDirectory(ctx)
 	if err != nil {
 		return err
 	}
-	if err := access.Authorize(d, access.HolderOf(k), access.Push, ref.Name(branchName), r.Now); err != nil {
+	if err := access.Authorize(d, access.HolderOf(k), access.Push, ref.Name(branchName), v.repo.Now); err != nil {
 		return err
 	}
-	return access.Authorize(d, access.HolderOf(k), access.Sign, access.AllBranches, r.Now)
+	return access.Authorize(d, access.HolderOf(k), access.Sign, access.AllBranches, v.repo.Now)
 }

@@ -9,3 +9,11 @@
 // [HealthOf] assesses a network from the view of one node, for /readyz, the metrics, the log, doctor, network
 // status and the Network page alike. It reads no clock or file; package net/monitor collects its input.
 package admin
+
+import "aergo/ops/plumbing"
+
+// Service provides the operations of this package for one repository.
+type Service struct{ repo *plumbing.Repository }
+
+// Of returns the operations for a repository.
+func Of(r *plumbing.Repository) Service { return Service{r} }

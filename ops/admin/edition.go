@@ -13,23 +13,23 @@ import (
 	"aergo/repo/key"
 )
 
-// EditionAnnouncement returns the Directory change with which this node's candidate automatically announces
+// EditionToAnnounce returns the Directory change with which this node's candidate automatically announces
 // that it is ready for the network's current edition. needed is false if that edition has already been
 // announced, or if the local identity is not a candidate. Nor is it under a governor, which may charge the
 // owner for it: the Directory of such a network keeps its edition without announcements.
-func EditionAnnouncement(ctx context.Context, r *plumbing.Repository) (req DirectoryChange, needed bool, err error) {
-	l, err := RefreshedLedger(ctx, r)
+func (v Service) EditionToAnnounce(ctx context.Context) (req DirectoryChange, needed bool, err error) {
+	l, err := RefreshedLedger(ctx, v.repo)
 	if err != nil {
 		return req, false, err
 	}
-	name, err := localCandidate(ctx, r, l.Directory)
+	name, err := localCandidate(ctx, v.repo, l.Directory)
 	if err != nil {
 		return req, false, plumbing.Ignore(err, plumbing.ErrNotPermitted)
 	}
 	if n := l.Directory.Network(); n != nil && n.Governor != "" || l.Directory.EditionOf(name) >= l.Edition {
 		return req, false, nil
 	}
-	return editionChange(r, name, l.Edition), true, nil
+	return editionChange(v.repo, name, l.Edition), true, nil
 }
 
 // editionChange returns the change with which this node's candidate announces that it is ready for an

@@ -51,8 +51,8 @@ func StoreEvidence(_ context.Context, r *plumbing.Repository, delegate key.Publi
 }
 
 // Evidence verifies and returns the stored evidence against delegates, sorted by key.
-func Evidence(ctx context.Context, r *plumbing.Repository) ([]Contradiction, error) {
-	l, err := RefreshedLedger(ctx, r)
+func (v Service) Evidence(ctx context.Context) ([]Contradiction, error) {
+	l, err := RefreshedLedger(ctx, v.repo)
 	if err != nil {
 		return nil, err
 	}
@@ -63,7 +63,7 @@ func Evidence(ctx context.Context, r *plumbing.Repository) ([]Contradiction, err
 	if err != nil {
 		return nil, err
 	}
-	files, err := durable.List(r.FS, evidenceFolder)
+	files, err := durable.List(v.repo.FS, evidenceFolder)
 	if err != nil {
 		return nil, plumbing.Ignore(err, os.ErrNotExist)
 	}
@@ -72,7 +72,7 @@ func Evidence(ctx context.Context, r *plumbing.Repository) ([]Contradiction, err
 		if strings.Trim(f.Name(), "0123456789abcdef") != "" { // skip files of other programs
 			continue
 		}
-		data, err := durable.ReadFile(r.FS, path.Join(evidenceFolder, f.Name()), 1<<20)
+		data, err := durable.ReadFile(v.repo.FS, path.Join(evidenceFolder, f.Name()), 1<<20)
 		if err != nil {
 			return nil, err
 		}

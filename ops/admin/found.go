@@ -10,7 +10,6 @@ import (
 	"aergo/consensus/directory"
 	"aergo/consensus/hashchain"
 	"aergo/internal/problem"
-	"aergo/ops/plumbing"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -58,8 +57,8 @@ func ParseTicket(s string) (Ticket, error) {
 
 // TicketOf returns the [Ticket] of a key: the details that a future delegate gives to a network's founder. It
 // is valid for any network that is founded from this repository or its clones.
-func TicketOf(ctx context.Context, r *plumbing.Repository, name string, signer consensus.Signer, address string) (Ticket, error) {
-	d, err := r.CurrentDirectory(ctx)
+func (v Service) TicketOf(ctx context.Context, name string, signer consensus.Signer, address string) (Ticket, error) {
+	d, err := v.repo.CurrentDirectory(ctx)
 	if err != nil {
 		return Ticket{}, err
 	}

@@ -19,14 +19,14 @@ var ErrPending = problem.New("founding.pending", "there are uncommitted changes"
 
 // FoundNetwork hands a repository over to a network of delegates, with the owner as one of them. From then on
 // only blocks of the delegates' daemons change its branches.
-func FoundNetwork(ctx context.Context, r *plumbing.Repository, req FoundRequest) (DirectoryChangeResult, error) {
-	d, err := r.CurrentDirectory(ctx)
+func (v Service) FoundNetwork(ctx context.Context, req FoundRequest) (DirectoryChangeResult, error) {
+	d, err := v.repo.CurrentDirectory(ctx)
 	if err != nil {
 		return DirectoryChangeResult{}, err
 	}
 	change := req.Change(OwnerOf(d))
-	change.As = r.Config().Owner // only the owner's key can make the anchor of the owner's candidacy
-	return ChangeDirectoryAndFound(ctx, r, change)
+	change.As = v.repo.Config().Owner // only the owner's key can make the anchor of the owner's candidacy
+	return ChangeDirectoryAndFound(ctx, v.repo, change)
 }
 
 // ChangeDirectoryAndFound is like ChangeDirectory. For a change that founds a network, it also checks the

@@ -19,7 +19,8 @@ import (
 // repository's delegates. It returns the receipt and the number of transactions, and leaves nothing pending.
 // If an earlier call was interrupted after its submission, that submission is reused. HandOver returns the
 // same errors as Commit and Submit.
-func HandOver(ctx context.Context, r *plumbing.Repository, req edit.CommitRequest) (mempool.SubmitResult, uint64, error) {
+func (v Service) HandOver(ctx context.Context, req edit.CommitRequest) (mempool.SubmitResult, uint64, error) {
+	r := v.repo
 	b, err := r.CurrentBranch(ctx)
 	if err != nil {
 		return mempool.SubmitResult{}, 0, err

@@ -14,16 +14,16 @@ import (
 )
 
 // NetworkFolder returns the folder for the files of the repository's network node.
-func NetworkFolder(r *plumbing.Repository) (billy.Filesystem, error) {
-	if err := r.FS.MkdirAll(plumbing.NetworkFolder, 0o700); err != nil {
+func (v Service) NetworkFolder() (billy.Filesystem, error) {
+	if err := v.repo.FS.MkdirAll(plumbing.NetworkFolder, 0o700); err != nil {
 		return nil, err
 	}
-	return r.FS.Chroot(plumbing.NetworkFolder)
+	return v.repo.FS.Chroot(plumbing.NetworkFolder)
 }
 
 // IsDelegated reports whether the delegates of a network run the repository. Then only their blocks change
 // its branches, tags and Directory.
-func IsDelegated(r *plumbing.Repository) bool { return !r.Capabilities().DecidesAlone }
+func (v Service) IsDelegated() bool { return !v.repo.Capabilities().DecidesAlone }
 
 // IsDelegatedAt is IsDelegated for the repository in a folder, without opening it.
 func IsDelegatedAt(fs billy.Filesystem) (bool, error) {
@@ -33,8 +33,8 @@ func IsDelegatedAt(fs billy.Filesystem) (bool, error) {
 
 // Protocol returns the consensus protocol with which the repository's network was founded. The error wraps
 // directory.ErrNoNetwork if the owner runs the repository alone.
-func Protocol(ctx context.Context, r *plumbing.Repository) (consensus.Protocol, error) {
-	l, err := r.Ledger(ctx)
+func (v Service) Protocol(ctx context.Context) (consensus.Protocol, error) {
+	l, err := v.repo.Ledger(ctx)
 	if err != nil {
 		return nil, err
 	}

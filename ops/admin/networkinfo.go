@@ -209,7 +209,8 @@ func ReportingNodes(n NetworkInfo) (nodes []NetworkPeer) {
 // Network returns the state of the repository's network that is recorded in the repository's files. A daemon
 // that runs a node of the network knows more. The error wraps directory.ErrNoNetwork if the owner runs the
 // repository alone.
-func Network(ctx context.Context, r *plumbing.Repository) (NetworkInfo, error) {
+func (v Service) Network(ctx context.Context) (NetworkInfo, error) {
+	r := v.repo
 	var out NetworkInfo
 	l, err := RefreshedLedger(ctx, r)
 	if err != nil {

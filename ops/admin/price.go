@@ -23,7 +23,8 @@ type PriceRequest struct {
 }
 
 // Price returns the fee that a network would charge for a batch now. It changes nothing.
-func Price(ctx context.Context, r *plumbing.Repository, req PriceRequest) (mempool.Price, error) {
+func (v Service) Price(ctx context.Context, req PriceRequest) (mempool.Price, error) {
+	r := v.repo
 	if req.Signed != nil {
 		return mempool.PriceOf(ctx, r, *req.Signed, governance.Usage{})
 	}

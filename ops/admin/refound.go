@@ -209,7 +209,7 @@ func forgetNetwork(ctx context.Context, c *plumbing.Change) error {
 		c.SetRemote(b, ref.RemoteBranch{})
 	}
 
-	folder, err := NetworkFolder(r)
+	folder, err := Of(r).NetworkFolder()
 	if err != nil {
 		return err
 	}

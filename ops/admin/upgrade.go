@@ -54,7 +54,7 @@ func Upgrade(ctx context.Context, r *plumbing.Repository, req UpgradeRequest) (U
 	if err := r.RefreshConfig(); err != nil {
 		return UpgradeResult{}, err
 	}
-	if IsDelegated(r) {
+	if Of(r).IsDelegated() {
 		return VoteForEdition(ctx, r, req, func(context.Context, DirectoryChange) (DirectoryChangeResult, error) {
 			return DirectoryChangeResult{}, hint.With(fmt.Errorf("upgrade: %w", plumbing.ErrDelegated),
 				"voting needs this node's daemon: start aergo daemon, then run aergo upgrade again")

@@ -201,7 +201,7 @@ func findProgram(ctx context.Context, s query.Snapshot, name string) (c *vm.Cont
 }
 
 func readContract(ctx context.Context, r *plumbing.Repository, name, at string) (Contract, error) {
-	row, err := query.Get(ctx, r, contractTable, name, at)
+	row, err := query.Of(r).Get(ctx, contractTable, name, at)
 	if errors.Is(err, query.ErrNoRow) || errors.Is(err, query.ErrNoTable) {
 		return Contract{}, fmt.Errorf("contract %q: %w", name, ErrNoContract)
 	}
@@ -237,7 +237,7 @@ func (v Service) Contracts(ctx context.Context, at string, fn func(Contract) err
 	if err != nil {
 		return err
 	}
-	err = query.Rows(ctx, v.repo, contractTable, at, func(row query.Row) error {
+	err = query.Of(v.repo).Rows(ctx, contractTable, at, func(row query.Row) error {
 		components, err := rowkey.Decode(row.Tuple)
 		if err != nil {
 			return err

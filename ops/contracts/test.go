@@ -46,7 +46,7 @@ type repoSurroundings struct{ Service }
 
 // Schema implements Surroundings.
 func (s repoSurroundings) Schema(ctx context.Context, tableName, at string) (*table.Schema, error) {
-	return query.Schema(ctx, s.repo, tableName, at)
+	return query.Of(s.repo).Schema(ctx, tableName, at)
 }
 
 // Test compiles a contract and runs its test cases. If in is not nil, the cases can call the repository's

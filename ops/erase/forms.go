@@ -27,12 +27,12 @@ func (j *job) eraseFromForms(ctx context.Context, erased followUp) error {
 	// A Target passes over a value that it cannot read. The follow-up then stays, so that a retry finds it.
 	var readErr error
 	readValue := func(enc []byte) ([]byte, error) {
-		whole, err := query.ReadValue(ctx, r, enc)
+		whole, err := query.Of(r).ReadValue(ctx, enc)
 		readErr = cmp.Or(readErr, walk.IgnoreAbsent(err))
 		return whole, err
 	}
 	var targets []Target
-	err := query.Rows(ctx, r, query.TrackedFilesTable, "HEAD", func(row query.Row) error {
+	err := query.Of(r).Rows(ctx, query.TrackedFilesTable, "HEAD", func(row query.Row) error {
 		enc, _ := table.Lookup(row.Data, query.TrackedTableField)
 		main, _ := value.AsText(enc)
 		path, _ := rowkey.Decode(row.Tuple)
@@ -80,7 +80,7 @@ func (m *matcher) inField(ctx context.Context, r *plumbing.Repository, tableID, 
 	if tableID != query.TrackedFilesTable || field == form.WorkbookField || form.IsDetail(field) {
 		return m.inValue(ctx, r, enc)
 	}
-	enc, err := query.ReadValue(ctx, r, enc)
+	enc, err := query.Of(r).ReadValue(ctx, enc)
 	if err != nil {
 		return false, plumbing.IgnoreLacking(walk.IgnoreAbsent(err))
 	}

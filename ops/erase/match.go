@@ -90,7 +90,7 @@ func (m *matcher) inValue(ctx context.Context, r *plumbing.Repository, enc []byt
 		return m.inFile(ctx, r, file)
 	}
 	if value.IsLong(enc) {
-		whole, err := query.ReadValue(ctx, r, enc)
+		whole, err := query.Of(r).ReadValue(ctx, enc)
 		if err != nil {
 			return false, plumbing.IgnoreLacking(walk.IgnoreAbsent(err))
 		}

@@ -62,7 +62,8 @@ const maxConflictGroup = 1 << 14
 // Conflicts calls fn with the conflict of every transaction that is excluded at a revision, the most recent
 // exclusion first. If a merge has taken over an exclusion from its source, the conflict is described as of
 // the block that first excluded the transaction.
-func Conflicts(ctx context.Context, r *plumbing.Repository, rev string, fn func(Conflict) error) error {
+func (v Service) Conflicts(ctx context.Context, rev string, fn func(Conflict) error) error {
+	r := v.repo
 	names := fieldNamerAt(ctx, r, rev)
 	head, err := r.Resolve(ctx, plumbing.RevisionOrHead(rev))
 	if err != nil {
@@ -90,7 +91,7 @@ func Conflicts(ctx context.Context, r *plumbing.Repository, rev string, fn func(
 		}
 		return err
 	}
-	err = Excluded(ctx, r, rev, func(x exchange.Exclusion) error {
+	err = v.Excluded(ctx, rev, func(x exchange.Exclusion) error {
 		if n := len(group); n > 0 && group[n-1].Transaction == x.Transaction {
 			return nil // another cell of the previous conflict
 		}
@@ -111,12 +112,12 @@ func Conflicts(ctx context.Context, r *plumbing.Repository, rev string, fn func(
 // InTheWay returns the conflicts of the first excluded transactions of a merge, at most limit of them. It is
 // cheaper than Conflicts: each conflict has at most one cell, in which only the branch's own value (Ours) and
 // its writer are set. After a dry run it compares with the head of the target.
-func InTheWay(ctx context.Context, r *plumbing.Repository, m exchange.MergeResult, limit int) ([]Conflict, error) {
-	l, err := r.Ledger(ctx)
+func (v Service) InTheWay(ctx context.Context, m exchange.MergeResult, limit int) ([]Conflict, error) {
+	l, err := v.repo.Ledger(ctx)
 	if err != nil {
 		return nil, err
 	}
-	names := fieldNamerAt(ctx, r, string(m.Target))
+	names := fieldNamerAt(ctx, v.repo, string(m.Target))
 	list, err := conflictsOf(ctx, l, m.Block, m.Excluded[:min(max(limit, 0), len(m.Excluded))], false)
 	for i := range list {
 		names.renameConflict(&list[i])

@@ -17,12 +17,12 @@ import (
 )
 
 // CountConflicts counts the conflicts that OpenCells would list, by table and column.
-func CountConflicts(ctx context.Context, r *plumbing.Repository, req OpenCellsRequest) ([]exchange.ConflictCount, error) {
-	head, err := r.Resolve(ctx, plumbing.RevisionOrHead(req.At))
+func (v Service) CountConflicts(ctx context.Context, req OpenCellsRequest) ([]exchange.ConflictCount, error) {
+	head, err := v.repo.Resolve(ctx, plumbing.RevisionOrHead(req.At))
 	if err != nil {
 		return nil, err
 	}
-	l, err := r.Ledger(ctx)
+	l, err := v.repo.Ledger(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -3,3 +3,11 @@
 //
 // It only reads. Package resolve has the operations that decide a conflict.
 package explain
+
+import "aergo/ops/plumbing"
+
+// Service provides the operations of this package for one repository.
+type Service struct{ repo *plumbing.Repository }
+
+// Of returns the operations for a repository.
+func Of(r *plumbing.Repository) Service { return Service{r} }

@@ -18,7 +18,8 @@ import (
 
 // Excluded calls fn for every transaction that is excluded at a revision, with the reason that the deciding
 // block gives. The latest decision comes first.
-func Excluded(ctx context.Context, r *plumbing.Repository, rev string, fn func(exchange.Exclusion) error) error {
+func (v Service) Excluded(ctx context.Context, rev string, fn func(exchange.Exclusion) error) error {
+	r := v.repo
 	b, err := r.Resolve(ctx, plumbing.RevisionOrHead(rev))
 	if err != nil {
 		return err

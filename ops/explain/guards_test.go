@@ -93,7 +93,7 @@ func TestTransactionRefusesANameOfSeveral(t *testing.T) {
 		double.Batch.String(): plumbing.ErrNoRevision,
 		"master~2..master":    plumbing.ErrNoRevision,
 	} {
-		if _, err := explain.Transaction(t.Context(), r, name); !hasError(err, want, "name one transaction") {
+		if _, err := explain.Of(r).Transaction(t.Context(), name); !hasError(err, want, "name one transaction") {
 			t.Errorf("%s: got %v, want %v", name, err, want)
 		}
 	}
@@ -101,7 +101,7 @@ func TestTransactionRefusesANameOfSeveral(t *testing.T) {
 
 func TestWhyNeedsNoReceipt(t *testing.T) {
 	r := newRepository(t)
-	story, err := explain.Why(t.Context(), r, commit(t, r, putA).Batch.String()+".0")
+	story, err := explain.Of(r).Why(t.Context(), commit(t, r, putA).Batch.String()+".0")
 	must.Do(t, err)
 	if len(story.Fates) != 1 || story.Fates[0].Verdict != object.VerdictApplied {
 		t.Errorf("got %+v, want the transaction applied on one branch", story.Fates)
@@ -110,7 +110,7 @@ func TestWhyNeedsNoReceipt(t *testing.T) {
 
 func TestStatusNamesAMissingHead(t *testing.T) {
 	r := newRepository(t)
-	_, err := explain.Status(t.Context(), r)
+	_, err := explain.Of(r).Status(t.Context())
 	must.Do(t, err)
 
 	master, err := r.Refs.Branch(t.Context(), "master")
@@ -118,7 +118,7 @@ func TestStatusNamesAMissingHead(t *testing.T) {
 	moved := master
 	moved.Head = object.Hash{1}
 	must.Do(t, r.Refs.SetBranch(t.Context(), master, moved))
-	if _, err := explain.Status(t.Context(), r); !errors.Is(err, explain.ErrNewest) {
+	if _, err := explain.Of(r).Status(t.Context()); !errors.Is(err, explain.ErrNewest) {
 		t.Errorf("got %v, want %v", err, explain.ErrNewest)
 	}
 }

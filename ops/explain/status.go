@@ -19,7 +19,8 @@ var ErrNewest = problem.New("repo.newest", "the head of")
 // Status returns the state of the checked out branch or tag: its head, pending transactions and open
 // disputes. It reads refs, pools and a few objects, so that its cost hardly depends on the size of the
 // repository.
-func Status(ctx context.Context, r *plumbing.Repository) (query.Status, error) {
+func (v Service) Status(ctx context.Context) (query.Status, error) {
+	r := v.repo
 	var st query.Status
 	err := r.ReadConsistent(ctx, func() (err error) {
 		st, err = tryStatus(ctx, r)
@@ -107,10 +108,10 @@ func tryStatus(ctx context.Context, r *plumbing.Repository) (query.Status, error
 }
 
 // Position returns the position of the checked out branch or tag. Unlike Status it reads no other branch.
-func Position(ctx context.Context, r *plumbing.Repository) (at query.Position, err error) {
-	at, err = plumbing.Recall(r, func() (now query.Position, err error) {
-		err = r.ReadConsistent(ctx, func() (err error) {
-			now, err = tryPosition(ctx, r)
+func (v Service) Position(ctx context.Context) (at query.Position, err error) {
+	at, err = plumbing.Recall(v.repo, func() (now query.Position, err error) {
+		err = v.repo.ReadConsistent(ctx, func() (err error) {
+			now, err = tryPosition(ctx, v.repo)
 			return err
 		})
 		return now, err
@@ -118,7 +119,7 @@ func Position(ctx context.Context, r *plumbing.Repository) (at query.Position, e
 	if err != nil {
 		return at, err
 	}
-	return at, r.CheckVanishedOnce(ctx)
+	return at, v.repo.CheckVanishedOnce(ctx)
 }
 
 func tryPosition(ctx context.Context, r *plumbing.Repository) (query.Position, error) {

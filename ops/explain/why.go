@@ -111,7 +111,7 @@ func batchByPrefix(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 
 // batchOfCommit returns the only batch that a person has written in a commit.
 func batchOfCommit(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, rev string) (branch.Batch, error) {
-	b, err := query.Show(ctx, r, rev)
+	b, err := query.Of(r).Show(ctx, rev)
 	if err != nil {
 		return branch.Batch{}, err
 	}
@@ -302,7 +302,8 @@ type Story struct {
 }
 
 // Why describes a transaction with its verdict on every branch, the deciding blocks, and the reasons.
-func Why(ctx context.Context, r *plumbing.Repository, name string) (Story, error) {
+func (v Service) Why(ctx context.Context, name string) (Story, error) {
+	r := v.repo
 	s, batch, err := FindTransaction(ctx, r, name)
 	if err != nil {
 		return Story{}, err
@@ -414,15 +415,15 @@ func (f *Fate) fillFromBlock(b branch.Block, body *object.Body, tx exchange.TxID
 }
 
 // Transaction returns a transaction's author, message and operations, without its verdicts on the branches.
-func Transaction(ctx context.Context, r *plumbing.Repository, name string) (Story, error) {
-	s, _, err := FindTransaction(ctx, r, name)
+func (v Service) Transaction(ctx context.Context, name string) (Story, error) {
+	s, _, err := FindTransaction(ctx, v.repo, name)
 	if err == nil {
-		fieldNamerAt(ctx, r, "").renameOperations(s.Operations)
+		fieldNamerAt(ctx, v.repo, "").renameOperations(s.Operations)
 	}
 	return s, err
 }
 
-// FindTransaction is like the function [Transaction], but also returns the batch that holds the transaction.
+// FindTransaction is like [Service.Transaction], but also returns the batch that holds the transaction.
 func FindTransaction(ctx context.Context, r *plumbing.Repository, name string) (Story, branch.Batch, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {

@@ -288,12 +288,12 @@ func (v Verbs) storeForReaders(ctx context.Context, tableName string, files []Fi
 // tableAt returns the name of a table, and the columns that it has at a revision or would be created with.
 func tableAt(ctx context.Context, r *plumbing.Repository, name, at string) (string, fileColumns, error) {
 	name = cmp.Or(name, DefaultTable)
-	schema, err := query.Schema(ctx, r, name, at)
+	schema, err := query.Of(r).Schema(ctx, name, at)
 	if err != nil {
 		return name, fileColumns{}, err
 	}
 	if schema == nil { // a table without a schema may have rows of any kind
-		err := query.Rows(ctx, r, name, at, func(query.Row) error { return errStop })
+		err := query.Of(r).Rows(ctx, name, at, func(query.Row) error { return errStop })
 		if errors.Is(err, errStop) {
 			schema = &table.Schema{}
 		} else if err := plumbing.Ignore(err, query.ErrNoTable); err != nil {

@@ -94,7 +94,7 @@ func eachNamed(ctx context.Context, r *plumbing.Repository, req ListRequest, fn 
 // eachFile calls fn for the file at req.Path or, if that is a folder, for each file in it. If the predicate
 // matches is not nil, eachFile instead calls fn for each file of the table whose path the predicate accepts.
 func eachFile(ctx context.Context, r *plumbing.Repository, req ListRequest, matches func(string) bool, fn func(File) error) error {
-	schema, err := query.Schema(ctx, r, req.Table, req.At)
+	schema, err := query.Of(r).Schema(ctx, req.Table, req.At)
 	if err != nil {
 		return err
 	}
@@ -114,7 +114,7 @@ func eachFile(ctx context.Context, r *plumbing.Repository, req ListRequest, matc
 	if folder := strings.TrimSuffix(req.Path, "/"); folder != "" && matches == nil {
 		err = eachWithin(ctx, r, req, folder, visit)
 	} else {
-		err = query.RowsFrom(ctx, r, req.Table, req.At, tupleOf(req.After), visit)
+		err = query.Of(r).RowsFrom(ctx, req.Table, req.At, tupleOf(req.After), visit)
 	}
 	if errors.Is(err, query.ErrNoTable) && req.Table == DefaultTable {
 		err = nil
@@ -128,7 +128,7 @@ func eachFile(ctx context.Context, r *plumbing.Repository, req ListRequest, matc
 // eachWithin calls fn for the row whose path equals folder, and for the rows of all files in that folder.
 func eachWithin(ctx context.Context, r *plumbing.Repository, req ListRequest, folder string, fn func(query.Row) error) error {
 	for _, from := range [...]string{folder, folder + "/"} {
-		err := query.RowsFrom(ctx, r, req.Table, req.At, tupleOf(max(from, req.After)), func(row query.Row) error {
+		err := query.Of(r).RowsFrom(ctx, req.Table, req.At, tupleOf(max(from, req.After)), func(row query.Row) error {
 			comps, err := rowkey.Decode(row.Tuple)
 			if err != nil {
 				return err

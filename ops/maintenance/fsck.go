@@ -52,7 +52,8 @@ type FsckReport struct {
 //
 // Other processes may write and collect garbage meanwhile. If they did, and something seems wrong, Fsck
 // checks again with the locks held.
-func Fsck(ctx context.Context, r *plumbing.Repository) (FsckReport, error) {
+func (v Service) Fsck(ctx context.Context) (FsckReport, error) {
+	r := v.repo
 	before := writeStamp(r)
 	report, err := fsckOnce(ctx, r)
 	if err == nil && len(report.Problems) == 0 || ctx.Err() != nil || writeStamp(r) == before {

@@ -21,7 +21,8 @@ import (
 // operations. These operations can still be undone afterwards. GC fails, and removes nothing, if a reachable
 // object is missing. A crash loses no reachable object, and the next GC finishes the work. Memory grows with
 // the number of objects that stay. Other writers continue meanwhile.
-func GC(ctx context.Context, r *plumbing.Repository) (walk.GCReport, error) {
+func (v Service) GC(ctx context.Context) (walk.GCReport, error) {
+	r := v.repo
 	if err := finishErasing(ctx, r); err != nil {
 		return walk.GCReport{}, err
 	}

@@ -77,7 +77,8 @@ type Hold struct {
 // also keeps the whole branch of proposals.
 //
 // Moving the boundary is one atomic change. If a crash interrupts the collection, the next one finishes it.
-func Prune(ctx context.Context, r *plumbing.Repository, req PruneRequest) (out PruneReport, err error) {
+func (v Service) Prune(ctx context.Context, req PruneRequest) (out PruneReport, err error) {
+	r := v.repo
 	if req.Keep.Age < 0 || req.Keep == (Retention{}) {
 		return out, problem.Usagef(hintRetention, "prune: say how much history to keep")
 	}

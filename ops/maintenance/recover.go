@@ -17,27 +17,27 @@ import (
 
 // Fetch is like remote.Fetch. If the fetch fails because local objects are damaged, and the remote has all of
 // them, it repairs them and retries.
-func Fetch(ctx context.Context, r *plumbing.Repository, remoteName string, branch ref.Name) (remote.FetchResult, error) {
-	out, err := remote.Fetch(ctx, r, remoteName, branch)
-	repaired := recoverFromDamage(ctx, r, remoteName, err)
+func (v Service) Fetch(ctx context.Context, remoteName string, branch ref.Name) (remote.FetchResult, error) {
+	out, err := remote.Fetch(ctx, v.repo, remoteName, branch)
+	repaired := recoverFromDamage(ctx, v.repo, remoteName, err)
 	if len(repaired) == 0 {
 		return out, err
 	}
-	out, err = remote.Fetch(ctx, r, remoteName, branch)
+	out, err = remote.Fetch(ctx, v.repo, remoteName, branch)
 	out.Repaired = repaired
-	return out, errors.Join(err, finishErasing(ctx, r))
+	return out, errors.Join(err, finishErasing(ctx, v.repo))
 }
 
 // Pull is like remote.Pull, but repairs damaged objects as Fetch does.
-func Pull(ctx context.Context, r *plumbing.Repository, req remote.PullRequest) (remote.PullResult, error) {
-	out, err := remote.Pull(ctx, r, req)
-	repaired := recoverFromDamage(ctx, r, req.Remote, err)
+func (v Service) Pull(ctx context.Context, req remote.PullRequest) (remote.PullResult, error) {
+	out, err := remote.Pull(ctx, v.repo, req)
+	repaired := recoverFromDamage(ctx, v.repo, req.Remote, err)
 	if len(repaired) == 0 {
 		return out, err
 	}
-	out, err = remote.Pull(ctx, r, req)
+	out, err = remote.Pull(ctx, v.repo, req)
 	out.Fetched.Repaired = repaired
-	return out, errors.Join(err, finishErasing(ctx, r))
+	return out, errors.Join(err, finishErasing(ctx, v.repo))
 }
 
 // finishErasing completes an interrupted erasure, if there is one.

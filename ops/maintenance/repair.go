@@ -32,14 +32,15 @@ type RepairReport struct {
 	Left     FsckReport
 }
 
-// Repair repairs a damaged repository. It first salvages the readable parts of damaged files, then restores
-// lost refs from the operation log, and then fetches missing objects from the remotes or from the
+// RepairStorage repairs a damaged repository. It first salvages the readable parts of damaged files, then
+// restores lost refs from the operation log, and then fetches missing objects from the remotes or from the
 // repositories at the paths in from. Backups in from also restore lost pending work and stashes. Finally,
 // each branch with a damaged schema gets a commit that repairs it.
 //
 // Everything received is verified. A file that could not be read in full is kept, with the suffix .damaged. A
-// crash loses nothing: the next Repair continues the work.
-func Repair(ctx context.Context, r *plumbing.Repository, from ...string) (RepairReport, error) {
+// crash loses nothing: the next repair continues the work.
+func (v Service) RepairStorage(ctx context.Context, from ...string) (RepairReport, error) {
+	r := v.repo
 	m := repairJob{repo: r, from: from, truncatedPools: map[string]bool{}}
 	if r.Config().Values == plumbing.InVolumes { // first, since damaged values may have to be fetched
 		if err := plumbing.Ignore(m.repairVolumes(ctx), blobstore.ErrVolume); err != nil {
@@ -59,7 +60,7 @@ func Repair(ctx context.Context, r *plumbing.Repository, from ...string) (Repair
 	if err := erase.FinishForms(ctx, r); err != nil {
 		m.reportf("erasing: %v", err)
 	}
-	m.out.Left, err = Fsck(ctx, r)
+	m.out.Left, err = v.Fsck(ctx)
 	return m.out, err
 }
 

@@ -15,8 +15,8 @@ import (
 // volumes if toVolumes is set, and otherwise into the repository's own store, with the rows. New values are
 // always written to the repository's own store first, and each GC moves them to the volumes if they belong
 // there. A crash loses nothing, and the next GC continues the move.
-func MoveValues(ctx context.Context, r *plumbing.Repository, toVolumes bool) (walk.GCReport, error) {
-	err := r.Update(ctx, "store", func(c *plumbing.Change) error {
+func (v Service) MoveValues(ctx context.Context, toVolumes bool) (walk.GCReport, error) {
+	err := v.repo.Update(ctx, "store", func(c *plumbing.Change) error {
 		if toVolumes {
 			return scheduleMoveToVolumes(c)
 		}
@@ -25,7 +25,7 @@ func MoveValues(ctx context.Context, r *plumbing.Repository, toVolumes bool) (wa
 	if err != nil {
 		return walk.GCReport{}, err
 	}
-	report, err := GC(ctx, r)
+	report, err := v.GC(ctx)
 	if err != nil {
 		err = hint.With(fmt.Errorf("saved where to keep long values (of rows above 63 KiB), but could not move them: %w", err),
 			"fix the cause above, then run aergo gc to finish moving them")

@@ -46,52 +46,53 @@ const UnexecutedFile = plumbing.UnexecutedFile
 //
 // A shallow clone is executed from its boundary, whose states are trusted if they match the headers. In a
 // filtered clone nothing is executed: the rows are only checked against the headers.
-func Verify(ctx context.Context, r *plumbing.Repository, req VerifyRequest) (VerifyResult, error) {
-	v := verification{repo: r}
+func (v Service) Verify(ctx context.Context, req VerifyRequest) (VerifyResult, error) {
+	r := v.repo
+	run := verification{repo: r}
 	l, err := r.Ledger(ctx)
 	if err != nil {
-		return v.out, err
+		return run.out, err
 	}
 	r.RefreshErasures(ctx)
 	r.Store.Forget() // drop caches, so that the data on disk is verified
-	heads, err := v.startBlocks(ctx, req)
+	heads, err := run.startBlocks(ctx, req)
 	if err != nil {
-		return v.out, err
+		return run.out, err
 	}
 	unexecuted, err := r.Unexecuted()
 	if err != nil {
-		return v.out, err
+		return run.out, err
 	}
 	if unexecuted != nil { // the first Verify executes all blocks that the clone took on trust
 		all, err := walk.Heads(ctx, r)
 		if err != nil {
-			return v.out, err
+			return run.out, err
 		}
 		heads = append(heads, all...)
 	}
 	ids, err := walk.Ancestors(ctx, l.Chain, heads)
 	if err != nil {
-		return v.out, err
+		return run.out, err
 	}
 	counting, step := withVerifyProgress(ctx, r, r.WithoutIndexes(l), ids)
-	v.validator = walk.NewFullValidator(counting)
-	if err := v.setLimits(ctx); err != nil {
-		return v.out, err
+	run.validator = walk.NewFullValidator(counting)
+	if err := run.setLimits(ctx); err != nil {
+		return run.out, err
 	}
-	err = v.validator.CheckAll(ctx, ids, func(b walk.ClassifiedBlock) error {
+	err = run.validator.CheckAll(ctx, ids, func(b walk.ClassifiedBlock) error {
 		step()
-		return v.countBlock(ctx, b)
+		return run.countBlock(ctx, b)
 	})
 	if err != nil {
-		return v.out, walk.WrapUnexecuted(ctx, unexecuted, err)
+		return run.out, walk.WrapUnexecuted(ctx, unexecuted, err)
 	}
 	if err := checkProtectedHeads(ctx, r, l); err != nil {
-		return v.out, err
+		return run.out, err
 	}
 	if err := checkErasures(ctx, r, l, ids, heads); err != nil {
-		return v.out, err
+		return run.out, err
 	}
-	return v.out, walk.MarkExecuted(ctx, r, ids)
+	return run.out, walk.MarkExecuted(ctx, r, ids)
 }
 
 // checkErasures checks the signers of the erasures, and says which of the verified blocks rest on their

@@ -114,7 +114,7 @@ func (v Service) Proposal(ctx context.Context, remote string, number uint64) (De
 		e := &out.Events[i]
 		e.Signed = e.signed().verify(at.ledger.Keys, at.ledger.Directory.Lineage) == nil
 	}
-	out.Statements, err = query.Statements(ctx, v.in, p.Base.String(), p.Head.String())
+	out.Statements, err = query.Of(v.in).Statements(ctx, p.Base.String(), p.Head.String())
 	if err != nil && !errors.Is(err, plumbing.ErrNoRevision) && !plumbing.IsLacking(err) { // its commits may be gone
 		return Details{}, err
 	}

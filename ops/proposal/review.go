@@ -198,7 +198,7 @@ func (v Service) findCellAt(ctx context.Context, block object.Hash, c Cell) (Cel
 		return c, err
 	}
 
-	row, err := query.Get(ctx, v.in, c.Table, c.Row, block.String())
+	row, err := query.Of(v.in).Get(ctx, c.Table, c.Row, block.String())
 	if err != nil {
 		return c, err
 	}

@@ -44,12 +44,13 @@ type RowBlame struct {
 }
 
 // Blame finds, for every field of a row, the commit that set its value as of revision at.
-func Blame(ctx context.Context, r *plumbing.Repository, tableName, key, at string) ([]FieldBlame, error) {
+func (v Service) Blame(ctx context.Context, tableName, key, at string) ([]FieldBlame, error) {
+	r := v.repo
 	head, err := r.Resolve(ctx, at)
 	if err != nil {
 		return nil, err
 	}
-	row, err := Get(ctx, r, tableName, key, head.ID.String())
+	row, err := v.Get(ctx, tableName, key, head.ID.String())
 	if errors.Is(err, ErrNoRow) {
 		return nil, explainDeletion(ctx, r, tableName, key, at, err)
 	}
@@ -76,20 +77,20 @@ func Blame(ctx context.Context, r *plumbing.Repository, tableName, key, at strin
 	return out, newTracer(ctx, r, head, rowScope(k)).blame(ctx, head, id, cells)
 }
 
-// BlameTable calls fn for every row of a table at a revision, in the order of keys.
-func BlameTable(ctx context.Context, r *plumbing.Repository, tableName, at string, fn func(RowBlame) error) error {
-	head, err := r.Resolve(ctx, at)
+// BlameTable calls fn for every row of a table at a revision, in key order, with its last commit.
+func (v Service) BlameTable(ctx context.Context, tableName, at string, fn func(RowBlame) error) error {
+	head, err := v.repo.Resolve(ctx, at)
 	if err != nil {
 		return err
 	}
-	id, _, err := findTableAt(ctx, r, head, tableName)
+	id, _, err := findTableAt(ctx, v.repo, head, tableName)
 	if err != nil {
 		return err
 	}
 
 	var rows []*RowBlame
 	cells := suspects{}
-	err = Rows(ctx, r, tableName, head.ID.String(), func(row Row) (err error) {
+	err = v.Rows(ctx, tableName, head.ID.String(), func(row Row) (err error) {
 		blamed := &RowBlame{}
 		rows, cells[string(rowkey.RowFromEncoded(id, row.Tuple))] = append(rows, blamed), []suspect{{"", &blamed.FieldBlame}}
 		blamed.Key, err = rowkey.Decode(slices.Clone(row.Tuple))
@@ -98,7 +99,7 @@ func BlameTable(ctx context.Context, r *plumbing.Repository, tableName, at strin
 	if err != nil {
 		return err
 	}
-	if err := newTracer(ctx, r, head, tableScope(id)).blame(ctx, head, id, cells); err != nil {
+	if err := newTracer(ctx, v.repo, head, tableScope(id)).blame(ctx, head, id, cells); err != nil {
 		return err
 	}
 	for _, row := range rows {

@@ -76,7 +76,8 @@ type Order struct {
 }
 
 // Show describes the block that a revision names.
-func Show(ctx context.Context, r *plumbing.Repository, rev string) (Block, error) {
+func (v Service) Show(ctx context.Context, rev string) (Block, error) {
+	r := v.repo
 	b, err := r.Resolve(ctx, rev)
 	if err != nil {
 		return Block{}, err

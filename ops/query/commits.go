@@ -163,8 +163,8 @@ func lacksBody(ctx context.Context, l *branch.Ledger, id object.Hash) (bool, err
 
 // CommitsOf returns, for each batch, the hash by which the history of a branch here or of a remote lists it.
 // Where none does, that is the batch's own hash.
-func CommitsOf(ctx context.Context, r *plumbing.Repository, ids []object.Hash) ([]object.Hash, error) {
-	l, err := r.Ledger(ctx)
+func (v Service) CommitsOf(ctx context.Context, ids []object.Hash) ([]object.Hash, error) {
+	l, err := v.repo.Ledger(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -174,7 +174,7 @@ func CommitsOf(ctx context.Context, r *plumbing.Repository, ids []object.Hash) (
 			batches[id] = batch
 		}
 	}
-	heads, err := allHeads(ctx, r)
+	heads, err := allHeads(ctx, v.repo)
 	if err != nil {
 		return nil, err
 	}
@@ -189,7 +189,7 @@ func CommitsOf(ctx context.Context, r *plumbing.Repository, ids []object.Hash) (
 
 // ChangeName returns the name by which people know a transaction: its commit, and its number there.
 func ChangeName(ctx context.Context, r *plumbing.Repository, tx exchange.TxID) string {
-	if commits, err := CommitsOf(ctx, r, []object.Hash{tx.Batch}); err == nil { // commands also take the batch
+	if commits, err := Of(r).CommitsOf(ctx, []object.Hash{tx.Batch}); err == nil { // commands also take the batch
 		tx.Batch = commits[0]
 	}
 	return tx.String()

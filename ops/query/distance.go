@@ -28,7 +28,8 @@ const DistanceBlocks = 100
 
 // Distances compares the checked out branch with its upstream, and with the branch of the same name of each
 // other remote. It returns a Distance for each that differs.
-func Distances(ctx context.Context, r *plumbing.Repository) ([]Distance, error) {
+func (v Service) Distances(ctx context.Context) ([]Distance, error) {
+	r := v.repo
 	current, err := r.CurrentBranch(ctx)
 	if err != nil {
 		return nil, plumbing.Ignore(err, plumbing.ErrDetached)

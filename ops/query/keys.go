@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"aergo/branch"
-	"aergo/ops/plumbing"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -136,11 +135,11 @@ const maxDoubledKeys = 10
 
 // DoubledKeys returns the first few keys that occur twice in a table, once as a text and once as an integer.
 // It reads no row unless the table has keys of both types.
-func DoubledKeys(ctx context.Context, r *plumbing.Repository, tableName, at string) ([][]rowkey.Component, error) {
-	if err := CheckCanRead(ctx, r, tableName, at); err != nil {
+func (v Service) DoubledKeys(ctx context.Context, tableName, at string) ([][]rowkey.Component, error) {
+	if err := CheckCanRead(ctx, v.repo, tableName, at); err != nil {
 		return nil, err
 	}
-	s, err := StateAt(ctx, r, at)
+	s, err := StateAt(ctx, v.repo, at)
 	if err != nil {
 		return nil, err
 	}

@@ -45,13 +45,13 @@ var errStopWalk = errors.New("enough")
 // Log calls fn for the blocks of a chain from rev back to the root, at most limit of them if limit is
 // positive. Merged blocks are not part of the chain. In a shallow clone the log ends at the boundary, with a
 // block whose parent is not stored.
-func Log(ctx context.Context, r *plumbing.Repository, rev string, limit int, fn func(Block) error) error {
-	return SearchLog(ctx, r, LogRequest{Rev: rev, Limit: limit}, fn)
+func (v Service) Log(ctx context.Context, rev string, limit int, fn func(Block) error) error {
+	return v.SearchLog(ctx, LogRequest{Rev: rev, Limit: limit}, fn)
 }
 
 // SearchLog calls fn for the blocks that match a request, newest first.
-func SearchLog(ctx context.Context, r *plumbing.Repository, req LogRequest, fn func(Block) error) error {
-	s, err := newLogSearch(ctx, r, req)
+func (v Service) SearchLog(ctx context.Context, req LogRequest, fn func(Block) error) error {
+	s, err := newLogSearch(ctx, v.repo, req)
 	if err != nil {
 		return err
 	}
@@ -78,7 +78,7 @@ func SearchLog(ctx context.Context, r *plumbing.Repository, req LogRequest, fn f
 // CommitsBetween returns the newest blocks that a history shows for head and not for without, which may be
 // empty. It returns at most DistanceBlocks.
 func CommitsBetween(ctx context.Context, r *plumbing.Repository, without, head string) (commits []Block, err error) {
-	err = SearchLog(ctx, r, LogRequest{Rev: head, Without: without, Merged: true}, func(b Block) error {
+	err = Of(r).SearchLog(ctx, LogRequest{Rev: head, Without: without, Merged: true}, func(b Block) error {
 		if b.StandsFor.IsZero() {
 			commits = append(commits, b)
 		}

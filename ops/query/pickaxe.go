@@ -217,7 +217,7 @@ func (p *pickaxe) countInRow(ctx context.Context, schemas *Schemas, id string, t
 }
 
 func (p *pickaxe) appendCell(ctx context.Context, enc []byte) error {
-	enc, err := ReadValue(ctx, p.repo, enc)
+	enc, err := Of(p.repo).ReadValue(ctx, enc)
 	if value.KindOf(enc) != value.KindNull {
 		p.line = value.AppendPlain(p.line, enc)
 	}

@@ -169,11 +169,11 @@ func ViewOf(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b bra
 }
 
 // Get returns one row. The key is in the text form of keytext.Parse.
-func Get(ctx context.Context, r *plumbing.Repository, tableName, key, at string) (Row, error) {
-	if err := CheckCanRead(ctx, r, tableName, at); err != nil {
+func (v Service) Get(ctx context.Context, tableName, key, at string) (Row, error) {
+	if err := CheckCanRead(ctx, v.repo, tableName, at); err != nil {
 		return Row{}, err
 	}
-	s, err := StateAt(ctx, r, at)
+	s, err := StateAt(ctx, v.repo, at)
 	if err != nil {
 		return Row{}, err
 	}
@@ -231,9 +231,9 @@ func ParseKeyAt(ctx context.Context, s Snapshot, tableName, key string) ([]byte,
 	return k, comps, err
 }
 
-// ParseKey is ParseKeyAt for the present state.
-func ParseKey(ctx context.Context, r *plumbing.Repository, tableName, key string) ([]rowkey.Component, error) {
-	s, err := StateAt(ctx, r, "")
+// ParseKey parses the text form of a key into its components, using the table's current schema.
+func (v Service) ParseKey(ctx context.Context, tableName, key string) ([]rowkey.Component, error) {
+	s, err := StateAt(ctx, v.repo, "")
 	if err != nil {
 		return nil, err
 	}
@@ -246,11 +246,11 @@ func ParseKey(ctx context.Context, r *plumbing.Repository, tableName, key string
 
 // Schema returns a table's schema at a revision; nil if the table has none. The empty revision includes
 // pending transactions.
-func Schema(ctx context.Context, r *plumbing.Repository, tableName, at string) (*table.Schema, error) {
-	if err := CheckCanRead(ctx, r, tableName, at); err != nil {
+func (v Service) Schema(ctx context.Context, tableName, at string) (*table.Schema, error) {
+	if err := CheckCanRead(ctx, v.repo, tableName, at); err != nil {
 		return nil, err
 	}
-	s, err := SchemasAt(ctx, r, at)
+	s, err := SchemasAt(ctx, v.repo, at)
 	if err != nil {
 		return nil, err
 	}
@@ -260,13 +260,14 @@ func Schema(ctx context.Context, r *plumbing.Repository, tableName, at string) (
 
 // Rows calls fn for every row of a table at a revision, in the order of keys. Only Table, Tuple and Data are
 // set, and they are valid until fn returns.
-func Rows(ctx context.Context, r *plumbing.Repository, tableName, at string, fn func(Row) error) error {
-	return RowsFrom(ctx, r, tableName, at, nil, fn)
+func (v Service) Rows(ctx context.Context, tableName, at string, fn func(Row) error) error {
+	return v.RowsFrom(ctx, tableName, at, nil, fn)
 }
 
 // RowsFrom is like Rows, but starts at the key tuple, which is encoded as in Row.Tuple and need not exist. It
 // does not read the earlier rows.
-func RowsFrom(ctx context.Context, r *plumbing.Repository, tableName, at string, tuple []byte, fn func(Row) error) error {
+func (v Service) RowsFrom(ctx context.Context, tableName, at string, tuple []byte, fn func(Row) error) error {
+	r := v.repo
 	s, err := StateAt(ctx, r, at)
 	if err != nil {
 		return err

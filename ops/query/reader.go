@@ -98,7 +98,7 @@ func (q *Reader) Repository() *plumbing.Repository { return q.r }
 
 // ReadValue implements ValueReader.
 func (q *Reader) ReadValue(ctx context.Context, enc []byte) ([]byte, error) {
-	return ReadValue(ctx, q.r, enc)
+	return Of(q.r).ReadValue(ctx, enc)
 }
 
 // TableReader is a table at a revision.

@@ -68,18 +68,18 @@ type HotRow struct {
 // one node of the transaction tree.
 const maxNodeHotRows = 3
 
-// ReadSchedule returns the transaction tree of the block that a revision names, annotated with the
+// Schedule returns the transaction tree of the block that a revision names, annotated with the
 // transactions' costs as the block's receipts record them.
-func ReadSchedule(ctx context.Context, r *plumbing.Repository, rev string) (Schedule, error) {
-	b, err := r.Resolve(ctx, plumbing.RevisionOrHead(rev))
+func (v Service) Schedule(ctx context.Context, rev string) (Schedule, error) {
+	b, err := v.repo.Resolve(ctx, plumbing.RevisionOrHead(rev))
 	if err != nil {
 		return Schedule{}, err
 	}
-	tree, err := r.Loaded().TreeToRun(ctx, b)
+	tree, err := v.repo.Loaded().TreeToRun(ctx, b)
 	if err != nil {
 		return Schedule{}, err
 	}
-	receipts, err := r.Loaded().Receipts(ctx, b)
+	receipts, err := v.repo.Loaded().Receipts(ctx, b)
 	if err != nil {
 		return Schedule{}, err
 	}
@@ -92,7 +92,7 @@ func ReadSchedule(ctx context.Context, r *plumbing.Repository, rev string) (Sche
 			costs = append(costs, uint32(min(max(run.Receipt.Cost, 1), 1<<31)))
 		}
 	}
-	hot, err := r.Loaded().Contention(ctx, b, tree, maxNodeHotRows)
+	hot, err := v.repo.Loaded().Contention(ctx, b, tree, maxNodeHotRows)
 	if err != nil {
 		return Schedule{}, err
 	}

@@ -15,8 +15,8 @@ import (
 )
 
 // StaleResults returns the columns of a table whose formula results are stale at a revision.
-func StaleResults(ctx context.Context, r *plumbing.Repository, tableName, at string) ([]derived.Stale, error) {
-	t, err := NewReader(r).Table(ctx, tableName, at)
+func (v Service) StaleResults(ctx context.Context, tableName, at string) ([]derived.Stale, error) {
+	t, err := NewReader(v.repo).Table(ctx, tableName, at)
 	if err != nil {
 		return nil, err
 	}

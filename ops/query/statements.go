@@ -62,23 +62,23 @@ const maxStatementBlocks = 1000
 
 // Statements returns the recorded statements that the revision to has and from lacks, oldest first. The
 // revisions are as in [Diff]. It passes over what a partial clone lacks.
-func Statements(ctx context.Context, r *plumbing.Repository, from, to string) (all []RecordedStatement, _ error) {
-	a, err := r.Resolve(ctx, plumbing.RevisionOrHead(from))
+func (v Service) Statements(ctx context.Context, from, to string) (all []RecordedStatement, _ error) {
+	a, err := v.repo.Resolve(ctx, plumbing.RevisionOrHead(from))
 	if err != nil {
 		return nil, err
 	}
-	b, err := r.Resolve(ctx, plumbing.RevisionOrHead(to))
+	b, err := v.repo.Resolve(ctx, plumbing.RevisionOrHead(to))
 	if err != nil {
 		return nil, err
 	}
-	l := r.Loaded()
+	l := v.repo.Loaded()
 	chunks, err := listNewChunks(ctx, l, a, b)
 	if plumbing.IgnoreLacking(err) != nil {
 		return nil, err
 	}
 	pending := branch.NewPendingBatch(b)
 	if to == "" {
-		if pending, err = readPending(ctx, r, b); err != nil {
+		if pending, err = readPending(ctx, v.repo, b); err != nil {
 			return nil, err
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"aergo/ops/plumbing"
 	"aergo/table"
 	"aergo/table/largevalue"
 	"aergo/table/value"
@@ -16,12 +15,12 @@ type ValueReader interface {
 	ReadValue(ctx context.Context, enc []byte) ([]byte, error)
 }
 
-// ReadValue implements ValueReader.ReadValue for a repository.
-func ReadValue(ctx context.Context, r *plumbing.Repository, enc []byte) ([]byte, error) {
+// ReadValue returns the encoding of a value in full. Rows only refer to their long values.
+func (v Service) ReadValue(ctx context.Context, enc []byte) ([]byte, error) {
 	if !value.IsLong(enc) {
 		return enc, nil
 	}
-	l, err := r.Ledger(ctx)
+	l, err := v.repo.Ledger(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -25,13 +25,13 @@ var (
 )
 
 // Branches returns all branches sorted by name, and the name of the checked-out branch.
-func Branches(ctx context.Context, r *plumbing.Repository) (all []ref.Branch, current ref.Name, err error) {
-	err = r.ReadConsistent(ctx, func() error {
-		all, err = r.Refs.Branches(ctx)
+func (v Service) Branches(ctx context.Context) (all []ref.Branch, current ref.Name, err error) {
+	err = v.repo.ReadConsistent(ctx, func() error {
+		all, err = v.repo.Refs.Branches(ctx)
 		if err != nil {
 			return err
 		}
-		h, err := r.Refs.Head(ctx)
+		h, err := v.repo.Refs.Head(ctx)
 		current = h.Branch
 		return err
 	})
@@ -40,10 +40,10 @@ func Branches(ctx context.Context, r *plumbing.Repository) (all []ref.Branch, cu
 
 // CreateBranch creates a branch at a revision, or at HEAD if at is empty. The cost does not depend on the
 // size of the tables.
-func CreateBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, at string) (ref.Branch, error) {
+func (v Service) CreateBranch(ctx context.Context, name ref.Name, at string) (ref.Branch, error) {
 	var b ref.Branch
-	err := r.Update(ctx, "branch", func(c *plumbing.Change) (err error) {
-		b, err = newBranch(ctx, r, c, name, at)
+	err := v.repo.Update(ctx, "branch", func(c *plumbing.Change) (err error) {
+		b, err = newBranch(ctx, v.repo, c, name, at)
 		return err
 	})
 	return b, err
@@ -116,7 +116,8 @@ func resolveStart(ctx context.Context, r *plumbing.Repository, at string) (start
 
 // DeleteBranch deletes a branch. Unless force is set, it fails with ErrUnmerged if the branch has pending
 // transactions, waiting submissions, or blocks that no other branch or tag contains.
-func DeleteBranch(ctx context.Context, r *plumbing.Repository, name ref.Name, force bool) (ref.Branch, error) {
+func (v Service) DeleteBranch(ctx context.Context, name ref.Name, force bool) (ref.Branch, error) {
+	r := v.repo
 	var b ref.Branch
 	err := r.Update(ctx, "branch", func(c *plumbing.Change) (err error) {
 		if err := edit.CheckIdentity(ctx, r); err != nil {
@@ -195,10 +196,11 @@ func isMergedElsewhere(ctx context.Context, r *plumbing.Repository, b ref.Branch
 }
 
 // Tags returns all tags sorted by name.
-func Tags(ctx context.Context, r *plumbing.Repository) ([]ref.Tag, error) { return r.Refs.Tags(ctx) }
+func (v Service) Tags(ctx context.Context) ([]ref.Tag, error) { return v.repo.Refs.Tags(ctx) }
 
 // CreateTag tags the block that a revision names. The tag is signed by the default identity.
-func CreateTag(ctx context.Context, r *plumbing.Repository, name ref.Name, at, message string) (ref.Tag, error) {
+func (v Service) CreateTag(ctx context.Context, name ref.Name, at, message string) (ref.Tag, error) {
+	r := v.repo
 	var t ref.Tag
 	err := r.Update(ctx, "tag", func(c *plumbing.Change) error {
 		if err := checkNameFree(ctx, r, name); err != nil {
@@ -249,17 +251,17 @@ func CreateTag(ctx context.Context, r *plumbing.Repository, name ref.Name, at, m
 }
 
 // DeleteTag deletes a tag.
-func DeleteTag(ctx context.Context, r *plumbing.Repository, name ref.Name) (ref.Tag, error) {
+func (v Service) DeleteTag(ctx context.Context, name ref.Name) (ref.Tag, error) {
 	var t ref.Tag
-	err := r.Update(ctx, "tag", func(c *plumbing.Change) (err error) {
-		if err := edit.CheckIdentity(ctx, r); err != nil {
+	err := v.repo.Update(ctx, "tag", func(c *plumbing.Change) (err error) {
+		if err := edit.CheckIdentity(ctx, v.repo); err != nil {
 			return err
 		}
-		t, err = r.Refs.Tag(ctx, name)
+		t, err = v.repo.Refs.Tag(ctx, name)
 		if err != nil {
 			return err
 		}
-		if h, err := r.Refs.Head(ctx); err == nil && h.Tag == name {
+		if h, err := v.repo.Refs.Head(ctx); err == nil && h.Tag == name {
 			return fmt.Errorf("tag %s: %w", name, ErrCurrent)
 		}
 		c.SetTag(t, ref.Tag{})
@@ -281,8 +283,9 @@ type Checkout struct {
 // Previous is the name that CheckOut takes for the previously checked-out branch or tag.
 const Previous ref.Name = "-"
 
-// CheckOut checks out a branch, or a tag for reading. Pending transactions stay on their branch.
-func CheckOut(ctx context.Context, r *plumbing.Repository, name ref.Name) (Checkout, error) {
+// Checkout checks out a branch, or a tag for reading. Pending transactions stay on their branch.
+func (v Service) Checkout(ctx context.Context, name ref.Name) (Checkout, error) {
+	r := v.repo
 	var out Checkout
 	err := r.Update(ctx, "checkout", func(c *plumbing.Change) error {
 		h, err := r.Refs.Head(ctx)
@@ -338,7 +341,8 @@ func CheckOut(ctx context.Context, r *plumbing.Repository, name ref.Name) (Check
 
 // CheckoutNew creates a branch and checks it out. If it starts at the head of the previous branch, the
 // pending transactions move to the new branch, unless [MarkServed] or [MarkPinned] keeps them.
-func CheckoutNew(ctx context.Context, r *plumbing.Repository, name ref.Name, at string) (Checkout, error) {
+func (v Service) CheckoutNew(ctx context.Context, name ref.Name, at string) (Checkout, error) {
+	r := v.repo
 	var out Checkout
 	err := r.Update(ctx, "checkout", func(c *plumbing.Change) error {
 		h, err := r.Refs.Head(ctx)

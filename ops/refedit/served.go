@@ -24,8 +24,8 @@ type servedBranches struct {
 	unlock  map[ref.Name]func()
 }
 
-// MarkServed records that a client relies on a branch's pending transactions, so that [CheckoutNew] leaves
-// them there. The mark lasts until unmark is called, or the repository is closed.
+// MarkServed records that a client relies on a branch's pending transactions, so that [Service.CheckoutNew]
+// leaves them there. The mark lasts until unmark is called, or the repository is closed.
 func MarkServed(r *plumbing.Repository, name ref.Name) (unmark func()) {
 	s := plumbing.Shared(r, func(*plumbing.Repository) *servedBranches {
 		return &servedBranches{clients: map[ref.Name]int{}, unlock: map[ref.Name]func(){}}
@@ -93,7 +93,7 @@ func markPath(r *plumbing.Repository, name ref.Name, n int) string {
 }
 
 // MarkPinned records for good that a client has named a branch in its address. Such a client comes back after
-// the server has stopped, so [CheckoutNew] leaves acknowledged transactions on that branch.
+// the server has stopped, so [Service.CheckoutNew] leaves acknowledged transactions on that branch.
 func MarkPinned(r *plumbing.Repository, name ref.Name) {
 	if r.Opts.DerivedPath != "" && !isPinned(r, name) {
 		_ = os.WriteFile(pinPath(r, name), nil, 0o600) // clients may still read a folder that cannot be written

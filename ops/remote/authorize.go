@@ -68,7 +68,7 @@ func admitToSharedFolder(ctx context.Context, r *plumbing.Repository, to ref.Nam
 		return nil, err
 	}
 	k, _ := r.Opts.Actor.Key()
-	if err := admin.CheckCanPush(ctx, r, k, string(to)); err != nil {
+	if err := admin.Of(r).MayPush(ctx, k, string(to)); err != nil {
 		return nil, pushDeniedError(d, k, err)
 	}
 	return r, nil

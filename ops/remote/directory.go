@@ -117,7 +117,7 @@ func (d *Directory) Folder() *plumbing.Repository { return FolderOf(d.peer.remot
 
 // Directory returns a description of the Directory.
 func (d *Directory) Directory(ctx context.Context) (admin.DirectoryInfo, error) {
-	return admin.Directory(ctx, d.scratch)
+	return admin.Of(d.scratch).Directory(ctx)
 }
 
 // ChangeDirectory signs changes locally, and submits them to the repository. It returns the errors of
@@ -181,7 +181,7 @@ func (d *Directory) sign(ctx context.Context, req admin.DirectoryChange) (mempoo
 		return mempool.Submission{}, err
 	}
 	req.Message = erase.List(ctx, l, branch.CommitRequest{Author: author, Message: req.Message, Now: d.scratch.Now()}, accepted, nil)
-	return admin.SignDirectory(ctx, d.scratch, req)
+	return admin.Of(d.scratch).SignDirectory(ctx, req)
 }
 
 // signAndSubmit signs a change and submits it. It retries as long as concurrent changes conflict with it.

@@ -176,7 +176,7 @@ func wantedFiles(ctx context.Context, r *plumbing.Repository) (blobstore.Set, er
 			return nil, err
 		}
 		for _, t := range tables {
-			schema, err := query.Schema(ctx, r, t.Name, at)
+			schema, err := query.Of(r).Schema(ctx, t.Name, at)
 			if err != nil {
 				return nil, err
 			}

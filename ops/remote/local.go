@@ -138,7 +138,7 @@ func (l localRemote) NoteLink(ctx context.Context, name ref.Name) (exchange.Role
 
 // Govern implements Governor.
 func (l localRemote) Govern(ctx context.Context, s mempool.Submission) (admin.DirectoryChangeResult, error) {
-	return change(ctx, l, func(r *plumbing.Repository) (admin.DirectoryChangeResult, error) { return admin.Govern(ctx, r, s) })
+	return change(ctx, l, func(r *plumbing.Repository) (admin.DirectoryChangeResult, error) { return admin.Of(r).Govern(ctx, s) })
 }
 
 // Reinstate implements Reinstater.

@@ -30,7 +30,7 @@ func Upgrade(ctx context.Context, r *plumbing.Repository, req admin.UpgradeReque
 		return admin.UpgradeResult{}, err
 	}
 	address, hasOrigin := config.Remotes[DefaultName]
-	if req.Here || !hasOrigin || admin.IsDelegated(r) {
+	if req.Here || !hasOrigin || admin.Of(r).IsDelegated() {
 		return admin.Upgrade(ctx, r, req)
 	}
 

@@ -99,7 +99,7 @@ func findRivalsOfRewrites(ctx context.Context, r *plumbing.Repository, tableID s
 		if c.Ours.By == nil || c.Ours.By.Block != commit {
 			return nil
 		}
-		own, err := explain.Transaction(ctx, r, c.Ours.By.Transaction.String())
+		own, err := explain.Of(r).Transaction(ctx, c.Ours.By.Transaction.String())
 		if !slices.ContainsFunc(own.Operations, func(op exchange.Operation) bool { return op.Code == table.Del }) {
 			return err
 		}

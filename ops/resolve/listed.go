@@ -110,7 +110,7 @@ func (o orderStep) chooseListed(ctx context.Context, records *explain.Records, l
 func (d *decisionBuilder) repairListed(
 	ctx context.Context, cells []*explain.OpenRecord, tx exchange.TxID, set []RowChange,
 ) (*branch.PendingBatch, error) {
-	original, err := explain.Transaction(ctx, d.change.Repo, fmt.Sprintf("%s.%d", tx.Batch, tx.Index))
+	original, err := explain.Of(d.change.Repo).Transaction(ctx, fmt.Sprintf("%s.%d", tx.Batch, tx.Index))
 	if err != nil {
 		return nil, err
 	}

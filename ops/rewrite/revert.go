@@ -180,7 +180,7 @@ func revertMessage(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 	if err != nil {
 		return "", err
 	}
-	commits, err := query.CommitsOf(ctx, r, []object.Hash{id})
+	commits, err := query.Of(r).CommitsOf(ctx, []object.Hash{id})
 	if err != nil {
 		return "", err
 	}

@@ -100,7 +100,7 @@ func checkNotCompletion(ctx context.Context, r *plumbing.Repository, applied []b
 		if applied[len(applied)-1].Batch.ID != batch.ID { // a merge has brought it with other work
 			return nil
 		}
-		commits, err := query.CommitsOf(ctx, r, []object.Hash{batch.ID})
+		commits, err := query.Of(r).CommitsOf(ctx, []object.Hash{batch.ID})
 		if err != nil {
 			return err
 		}

@@ -56,7 +56,7 @@ func findReplaced(
 			replaced, batches, isListed[x.Original] = append(replaced, replacedTx{tx: x.Original}), append(batches, x.By.Batch), true
 		}
 	}
-	commits, err := query.CommitsOf(ctx, r, batches)
+	commits, err := query.Of(r).CommitsOf(ctx, batches)
 	for i, commit := range commits {
 		replaced[i].commit = commit
 	}

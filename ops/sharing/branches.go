@@ -101,7 +101,7 @@ func ApplyBranchEdit(ctx context.Context, r *plumbing.Repository, req exchange.B
 	if req.NewName != "" {
 		return rewrite.Of(r).RenameBranch(ctx, req.Branch, req.NewName)
 	}
-	return refedit.DeleteBranch(ctx, r, req.Branch, req.Force)
+	return refedit.Of(r).DeleteBranch(ctx, req.Branch, req.Force)
 }
 
 func checkRights(ctx context.Context, r *plumbing.Repository, req exchange.BranchEdit) error {

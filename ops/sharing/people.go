@@ -41,7 +41,7 @@ func Open(ctx context.Context, r *plumbing.Repository, name ref.Name) (*People, 
 		if err != nil {
 			return nil, err
 		}
-		info, err := admin.Directory(ctx, r)
+		info, err := admin.Of(r).Directory(ctx)
 		change := func(ctx context.Context, req admin.DirectoryChange) (admin.DirectoryChangeResult, error) {
 			return admin.ChangeDirectory(ctx, r, req)
 		}

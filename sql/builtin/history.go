@@ -18,7 +18,7 @@ func (cat *Catalog) logRows(arguments []string, yield Yield) error {
 	if err != nil {
 		return err
 	}
-	return query.SearchLog(cat.ctx, cat.source.Repo, query.LogRequest{Without: from, Rev: to}, func(b query.Block) error {
+	return query.Of(cat.source.Repo).SearchLog(cat.ctx, query.LogRequest{Without: from, Rev: to}, func(b query.Block) error {
 		author, message := b.Producer.Name, ""
 		if len(b.Batches) > 0 {
 			author, message = b.Batches[0].Author.Name, b.Batches[0].Message
@@ -111,7 +111,7 @@ func (cat *Catalog) blameRows(arguments []string, yield Yield) error {
 	if err != nil {
 		return err
 	}
-	fields, err := query.Blame(cat.ctx, cat.source.Repo, name, arguments[1], rev)
+	fields, err := query.Of(cat.source.Repo).Blame(cat.ctx, name, arguments[1], rev)
 	for _, f := range fields {
 		cells := [][]byte{text(f.Field), f.Value, printed(f.Block), integer(f.Height), clock(f.Time), text(f.Author.Name), text(f.Note)}
 		if !f.IsCutOff {
@@ -149,7 +149,7 @@ func (cat *Catalog) excludedRows(arguments []string, yield Yield) error {
 	if err != nil {
 		return err
 	}
-	return explain.Excluded(cat.ctx, cat.source.Repo, rev, func(x exchange.Exclusion) error {
+	return explain.Of(cat.source.Repo).Excluded(cat.ctx, rev, func(x exchange.Exclusion) error {
 		return yield(printed(x.Transaction), printed(x.Reason), text(x.Table), keyText(x.Key), text(x.Field), text(x.Words),
 			truth(x.Partial), truth(x.Decided))
 	})

@@ -119,7 +119,7 @@ func (s Source) branches(ctx context.Context) (all []ref.Branch, current ref.Nam
 	if s.Scope != nil {
 		return s.Scope.Branches, s.Scope.Current, nil
 	}
-	all, current, err = refedit.Branches(ctx, s.Repo)
+	all, current, err = refedit.Of(s.Repo).Branches(ctx)
 	return all, *cmp.Or(s.Branch, &current), err
 }
 
@@ -127,5 +127,5 @@ func (s Source) tags(ctx context.Context) ([]ref.Tag, error) {
 	if s.Scope != nil {
 		return s.Scope.Tags, nil
 	}
-	return refedit.Tags(ctx, s.Repo)
+	return refedit.Of(s.Repo).Tags(ctx)
 }

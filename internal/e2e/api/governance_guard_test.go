@@ -38,7 +38,7 @@ const (
 // checkVote signs the Directory change c as the identity as, and returns the error with which a node would
 // refuse it, or nil.
 func (n network) checkVote(as string, c directory.Change) error {
-	signed, err := admin.SignDirectory(n.t.Context(), n.Inside(), admin.DirectoryChange{As: as, Changes: []directory.Change{c}})
+	signed, err := admin.Of(n.Inside()).SignDirectory(n.t.Context(), admin.DirectoryChange{As: as, Changes: []directory.Change{c}})
 	must.Do(n.t, err)
 	return admin.CheckSigned(n.t.Context(), n.Inside(), signed)
 }

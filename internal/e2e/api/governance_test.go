@@ -77,7 +77,7 @@ func newGovernedNetwork(t *testing.T, engine, council string) network {
 func (n network) change(as string, c directory.Change) {
 	n.t.Helper()
 	ctx, r := n.t.Context(), n.Inside()
-	signed, err := admin.SignDirectory(ctx, r, admin.DirectoryChange{As: as, Changes: []directory.Change{c}})
+	signed, err := admin.Of(r).SignDirectory(ctx, admin.DirectoryChange{As: as, Changes: []directory.Change{c}})
 	must.Do(n.t, err)
 	batch, err := mempool.ReadBatch(ctx, r, signed)
 	must.Do(n.t, err)
