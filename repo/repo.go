@@ -3,8 +3,6 @@ package repo
 import (
 	"context"
 	"errors"
-	"io"
-	"time"
 
 	"github.com/go-git/go-billy/v5"
 
@@ -28,8 +26,6 @@ import (
 	"aergo/ops/rewrite"
 	"aergo/ops/sharing"
 	"aergo/repo/key"
-	"aergo/repo/lock"
-	"aergo/repo/store"
 	"aergo/sql/pgcheck"
 	"aergo/sql/pgscript"
 )
@@ -81,82 +77,22 @@ func wrap(in *plumbing.Repository, err error) (*Repo, error) {
 	return Over(in), nil
 }
 
-// Options are the keys, clock, locks and callbacks with which a repository is opened.
+// Options are the keys, clock, locks and callbacks with which a repository is opened. This package sets the
+// fields Actor, Indexes, Constraints, Repeater, Forms and Objects itself.
 type Options struct {
-	// Keys holds the identities that can sign.
-	Keys *key.Keyring
-	// Identity names the identity in Keys that signs, unless a request names another.
-	Identity string
-	// Clock returns the current time; nil means the system clock.
-	Clock func() time.Time
-	// Random is the source of nonces; nil means the system's random source.
-	Random io.Reader
-	// Workers is the number of processors to use; 0 means all.
-	Workers int
-	// Offloader is set by a daemon that has worker processes. Other programs leave it nil. [Repo.As] ignores
-	// it.
-	Offloader plumbing.Offloader
-	// Lock serializes changes across processes; nil means a lock that works only within this process.
-	Lock lock.Lock
-	// Intake serializes the accepting of submissions across processes; nil means a lock that works only
-	// within this process. It must not be the same as Lock.
-	Intake lock.Lock
-	// Waiting is called once, with a description of the holder, when another process holds the lock.
-	Waiting func(holder string)
-	// Note is called with a line that the caller should see; it may be nil.
-	Note func(line string)
-	// Changed is called after each change by any caller, and must not block; it may be nil. [Repo.As] ignores
-	// it.
-	Changed func()
-	// Room returns an error if the repository may not grow by moreBytes; nil means no quota. [Repo.As]
-	// ignores it.
-	Room func(moreBytes int64) error
-	// Progress is called periodically during long operations; it may be nil.
-	Progress func(Progress)
-	// DerivedPath is a folder on disk for data that can be recomputed, or empty for none. It is opened on
-	// first use.
-	DerivedPath string
-	// FindRowLocks, if not nil, finds the row locks of aergo sql --serve. Package local sets it.
-	FindRowLocks func(derivedPath string) plumbing.RowLocks
-	// OpenPath opens another repository on this machine, given the path of its folder or of its working
-	// folder. The caller closes the result. If OpenPath is nil, no local repository can be opened.
+	plumbing.Options
+
+	// OpenPath takes the place of the embedded field, and opens a Repo.
 	OpenPath func(ctx context.Context, path string) (*Repo, error)
-	// Dial connects to a remote repository, given an address with a scheme, such as aergo://host:port/name.
-	// The caller closes the result. If Dial is nil, no remote repository can be reached.
-	Dial func(ctx context.Context, address string) (Remote, error)
-	// Encrypt makes Init, Clone and Replicate encrypt the new repository, for the encryption key in Keys and
-	// for the public keys in Recipients.
-	Encrypt    bool
-	Recipients []string
-	// Who and Args describe the command in the operation log.
-	Who  string
-	Args []string
-	// Command, if it is not empty, names the command that has opened the repository. All changes until Close
-	// then count as one operation, which Undo takes back as a whole.
-	Command string
-	// Daemon marks the changes as the work of a daemon, which Undo refuses to take back.
-	Daemon bool
-	// Packs says how objects are stored. The zero value suits most uses.
-	Packs store.Options
-	// Limits bound the storage and work that other parties can demand of the repository. Only tests need a
-	// value other than zero.
-	Limits Limits
 }
 
 // Limits bound the storage and work that other parties can demand of a repository.
 type Limits = plumbing.Limits
 
 func (o Options) plumbingOptions() plumbing.Options {
-	in := plumbing.Options{
-		Keys: o.Keys, Identity: o.Identity, Clock: o.Clock, Random: o.Random,
-		Workers: o.Workers, Offloader: o.Offloader, Lock: o.Lock, MempoolLock: o.Intake, Waiting: o.Waiting,
-		Note: o.Note, Progress: o.Progress, DerivedPath: o.DerivedPath, Dial: o.Dial, Who: o.Who, Args: o.Args,
-		FindRowLocks: o.FindRowLocks,
-		Limits:       o.Limits, Packs: o.Packs, Changed: o.Changed, CheckQuota: o.Room, Indexes: index.ForContracts,
-		Objects: blobstore.OpenObjects, Command: o.Command, Daemon: o.Daemon, Encrypt: o.Encrypt, Recipients: o.Recipients,
-		Actor: access.LocalUser(), Forms: display.DescribeFormConflict, Constraints: pgcheck.Constraints{},
-		Repeater: pgscript.Repeater{},
-	}
+	in := o.Options
+	in.Actor, in.Objects, in.Indexes = access.LocalUser(), blobstore.OpenObjects, index.ForContracts
+	in.Constraints, in.Repeater, in.Forms = pgcheck.Constraints{}, pgscript.Repeater{}, display.DescribeFormConflict
 	if o.OpenPath != nil {
 		in.OpenPath = func(ctx context.Context, path string) (*plumbing.Repository, error) {
 			r, err := o.OpenPath(ctx, path)

@@ -93,7 +93,7 @@ func (s *repositorySource) snapshotLocked(ctx context.Context, put putFunc) ([]o
 	unlock, err := r.Acquire(ctx)
 	if err == nil {
 		defer unlock()
-		if unlock, err = r.Opts.MempoolLock.Acquire(ctx, r.Opts.Waiting); err == nil {
+		if unlock, err = r.Opts.Intake.Acquire(ctx, r.Opts.Waiting); err == nil {
 			defer unlock()
 		}
 	}

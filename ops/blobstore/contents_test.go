@@ -267,7 +267,7 @@ func TestFetchStoresNoWrongBytes(t *testing.T) {
 func TestFetchAsksForRoomFirst(t *testing.T) {
 	r := create(t, faultfs.New())
 	from, small := newSource(t, []byte("small"))
-	r.Opts.CheckQuota = func(moreBytes int64) error {
+	r.Opts.Room = func(moreBytes int64) error {
 		if moreBytes > 100 {
 			return plumbing.ErrQuota
 		}

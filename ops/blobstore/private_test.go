@@ -120,7 +120,7 @@ func TestANodeStoresNoPiecesOfOthers(t *testing.T) {
 	from.objects[forged.Ref().Hash] = forged.Encode()
 
 	opts := options()
-	opts.CheckQuota = func(moreBytes int64) error {
+	opts.Room = func(moreBytes int64) error {
 		if moreBytes > severalPieces {
 			return plumbing.ErrQuota
 		}

@@ -47,7 +47,7 @@ func localFolder(r *plumbing.Repository) string {
 
 // lockAll takes every lock under which files of the repository change, in the order that commands do.
 func lockAll(ctx context.Context, r *plumbing.Repository) (func(), error) {
-	locks := []lock.Lock{r.Opts.Lock, r.Opts.MempoolLock}
+	locks := []lock.Lock{r.Opts.Lock, r.Opts.Intake}
 	if local := localFolder(r); local != "" {
 		if _, err := os.Stat(filepath.Join(local, copiesFolder)); err == nil {
 			locks = slices.Insert(locks, 0, lock.Lock(lock.NewFile(filepath.Join(local, copiesLock), "aergo encryption")))

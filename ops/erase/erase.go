@@ -349,7 +349,7 @@ func AcquireAll(ctx context.Context, r *plumbing.Repository) (unlock func(), err
 	if err != nil {
 		return nil, err
 	}
-	unlockMempool, err := r.Opts.MempoolLock.Acquire(ctx, r.Opts.Waiting)
+	unlockMempool, err := r.Opts.Intake.Acquire(ctx, r.Opts.Waiting)
 	if err != nil {
 		unlockRepo()
 		return nil, err

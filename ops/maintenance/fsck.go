@@ -59,7 +59,7 @@ func (v Service) Fsck(ctx context.Context) (FsckReport, error) {
 	if err == nil && len(report.Problems) == 0 || ctx.Err() != nil || writeStamp(r) == before {
 		return report, err
 	}
-	for _, l := range [...]lock.Lock{r.Opts.Lock, r.Opts.MempoolLock} {
+	for _, l := range [...]lock.Lock{r.Opts.Lock, r.Opts.Intake} {
 		unlock, lockErr := l.Acquire(ctx, r.Opts.Waiting)
 		if lockErr != nil {
 			return report, err

@@ -59,7 +59,7 @@ func Of(r *plumbing.Repository) *Pool { return plumbing.Shared(r, newPool) }
 
 func newPool(home *plumbing.Repository) *Pool {
 	return &Pool{
-		lock: home.Opts.MempoolLock, home: home, maxGroup: home.Opts.Limits.Together, gate: Gate{clock: time.Now}, queues: map[ref.Name]*queue{},
+		lock: home.Opts.Intake, home: home, maxGroup: home.Opts.Limits.Together, gate: Gate{clock: time.Now}, queues: map[ref.Name]*queue{},
 		accepted: make(chan struct{}, 1), unrelayedIn: make(chan struct{}, 1),
 		relayNow: make(chan struct{}, 1), token: make(chan struct{}, 1),
 	}

@@ -37,9 +37,9 @@ type Options struct {
 	Offloader Offloader
 	// Lock serializes changes across processes. The default locks only within this process.
 	Lock lock.Lock
-	// MempoolLock serializes the acceptance of submissions across processes. The default locks only within
+	// Intake serializes the acceptance of submissions across processes. The default locks only within
 	// this process. It must differ from Lock.
-	MempoolLock lock.Lock
+	Intake lock.Lock
 	// FindRowLocks, if not nil, returns the row locks of the processes that run aergo sql --serve on the
 	// repository with a DerivedPath, or nil if there are none.
 	FindRowLocks func(derivedPath string) RowLocks
@@ -54,10 +54,10 @@ type Options struct {
 	// Changed, if not nil, is called after each operation that changed refs, pending transactions or the
 	// Directory, through any handle. It must not block. Repository.As ignores it.
 	Changed func()
-	// CheckQuota, if not nil, enforces a quota. It is called before the repository grows, with the number of
+	// Room, if not nil, enforces a quota. It is called before the repository grows, with the number of
 	// bytes that are not in its folder yet, and refuses with an error that wraps ErrQuota. Repository.As
 	// ignores it.
-	CheckQuota func(moreBytes int64) error
+	Room func(moreBytes int64) error
 	// Progress, if not nil, is called periodically during long operations.
 	Progress func(Progress)
 	// DerivedPath is an optional operating system folder for data that can be rebuilt, such as indexes. It is
@@ -117,8 +117,8 @@ func (o Options) withDefaults() Options {
 	if o.Lock == nil {
 		o.Lock = lock.NewMemory(o.Who)
 	}
-	if o.MempoolLock == nil {
-		o.MempoolLock = lock.NewMemory(o.Who)
+	if o.Intake == nil {
+		o.Intake = lock.NewMemory(o.Who)
 	}
 	o.Packs.CacheBytes = cmp.Or(o.Packs.CacheBytes, packsCacheBytes)
 	o.Packs.FrameBytes = cmp.Or(o.Packs.FrameBytes, packsFrameBytes)

@@ -51,7 +51,7 @@ func (r *Repository) Overlay(
 	}}
 	out.opener = out
 	out.nodeCache.Store(r.nodeCache.Load())
-	out.Opts.MempoolLock = lock.NewMemory("") // no other process submits to an overlay
+	out.Opts.Intake = lock.NewMemory("") // no other process submits to an overlay
 	c := r.Config()
 	c.Remotes = nil
 	out.SetConfig(c)

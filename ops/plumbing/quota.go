@@ -13,14 +13,14 @@ var ErrQuota = problem.New("repo.quota", "storage quota exceeded")
 // CheckQuota fails with ErrQuota if the repository may not grow by moreBytes. Passing 0 measures the folder
 // again. An overlay has no quota, since the delegates decide which blocks are stored.
 func (r *Repository) CheckQuota(moreBytes int64) error {
-	if check := r.opener.Opts.CheckQuota; check != nil && r.Capabilities().Persists {
+	if check := r.opener.Opts.Room; check != nil && r.Capabilities().Persists {
 		return check(moreBytes)
 	}
 	return nil
 }
 
 // HasQuota reports whether a host limits the repository's size.
-func (r *Repository) HasQuota() bool { return r.opener.Opts.CheckQuota != nil }
+func (r *Repository) HasQuota() bool { return r.opener.Opts.Room != nil }
 
 // checkQuota fails if the change makes the repository exceed its quota. The new objects are already in the
 // folder and so are measured; the rollback removes them.

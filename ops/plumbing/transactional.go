@@ -25,7 +25,7 @@ type transactionalFS interface {
 	Passing(path string)
 }
 
-// The names of the cross-machine locks that extend Options.Lock and Options.MempoolLock.
+// The names of the cross-machine locks that extend Options.Lock and Options.Intake.
 const (
 	changeLock     = "change"
 	submissionLock = "submissions"
@@ -37,7 +37,7 @@ func (o Options) withSharedLocks(fs billy.Filesystem) Options {
 		t.Apart(InboxesFolder, submissionLock) // submissions must not wait for a block
 		t.Passing(ContentsFolder)
 		o.Lock = t.Lock(changeLock, o.Lock)
-		o.MempoolLock = t.Lock(submissionLock, o.MempoolLock)
+		o.Intake = t.Lock(submissionLock, o.Intake)
 	}
 	return o
 }

@@ -96,7 +96,7 @@ func Move(ctx context.Context, r *plumbing.Repository, to Destination) error {
 	}
 
 	opts := r.Opts
-	opts.Lock, opts.MempoolLock, opts.DerivedPath = to.Lock, nil, ""
+	opts.Lock, opts.Intake, opts.DerivedPath = to.Lock, nil, ""
 	if to.IsFork {
 		return plumbing.Batch(ctx, to.Files, func() error {
 			fork, err := remote.Fork(ctx, to.Files, opts, r, to.Branches[0])

@@ -52,7 +52,7 @@ func serveWithAPI(t *testing.T, r *repo.Repo, api repo.API, guests ...string) *S
 	// Share the repository's locks. With separate locks, a reader would mistake another request's unfinished
 	// change for that of a crashed process, and roll it back.
 	opts := repotest.Options(t)
-	opts.Lock, opts.Intake = r.Inside().Opts.Lock, r.Inside().Opts.MempoolLock
+	opts.Lock, opts.Intake = r.Inside().Opts.Lock, r.Inside().Opts.Intake
 	opts.Keys = r.Inside().Opts.Keys // has the keys of earlier guests
 	s, err := Listen(t.Context(), Options{
 		Guests: guests, GuestsAt: "127.0.0.1",
