@@ -74,20 +74,14 @@ func findMissedStep(ctx context.Context, l *branch.Ledger, was branch.Batch, see
 	return nil, nil
 }
 
-var errNewRow = errors.New("a row is new")
-
 // findMissedUpdate is findMissedStep for computed UPDATE statements.
 func findMissedUpdate(
 	ctx context.Context, l *branch.Ledger, work pendingWork, seen branch.Block, m branch.PendingMove,
 ) (*PickFault, error) {
 	for _, id := range slices.Sorted(maps.Keys(work.updated)) {
-		err := state.DiffWithin(ctx, l.State(seen), l.State(m.Head), migration.RowSpan(id), func(_, was, _ []byte) error {
-			if was == nil {
-				return errNewRow
-			}
-			return nil
-		})
-		if errors.Is(err, errNewRow) {
+		isNew := func(_, was, _ []byte) bool { return was == nil }
+		hasNewRow, err := state.Differs(ctx, l.State(seen), l.State(m.Head), migration.RowSpan(id), isNew)
+		if hasNewRow {
 			return &PickFault{[]object.Exclusion{work.updated[id]}, errMissedUpdate}, nil
 		}
 		if err != nil {

@@ -2,7 +2,6 @@ package governance
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -271,15 +270,13 @@ func readEntries(ctx context.Context, l *branch.Ledger, from, to branch.Block) (
 // depends. It considers only governors that are in force or can still come into force.
 func (c *Charter) findModified(ctx context.Context, before, after state.Tree, nowMillis uint64) ([]input, error) {
 	var modified []input
-	errDiffers := errors.New("differs")
 	for _, in := range c.inputs {
 		if !in.isGuarded(nowMillis) {
 			continue
 		}
 		for _, prefix := range in.Prefixes() {
-			within := state.Span{From: prefix, To: key.PrefixEnd(prefix)}
-			err := state.DiffWithin(ctx, before, after, within, func(_, _, _ []byte) error { return errDiffers })
-			if errors.Is(err, errDiffers) {
+			differs, err := state.Differs(ctx, before, after, state.Span{From: prefix, To: key.PrefixEnd(prefix)}, nil)
+			if differs {
 				modified = append(modified, in)
 				break
 			}

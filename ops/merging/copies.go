@@ -2,7 +2,6 @@ package merging
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -101,11 +100,5 @@ func findReplaced(ctx context.Context, base, side, other state.Tree) (ids []stri
 }
 
 func hasLostRows(ctx context.Context, id string, before, now state.Tree) (bool, error) {
-	err := state.DiffWithin(ctx, before, now, migration.RowSpan(id), func(_, _, row []byte) error {
-		if row == nil {
-			return errStop
-		}
-		return nil
-	})
-	return errors.Is(err, errStop), plumbing.Ignore(err, errStop)
+	return state.Differs(ctx, before, now, migration.RowSpan(id), func(_, _, row []byte) bool { return row == nil })
 }

@@ -113,13 +113,13 @@ func (m *job) checkIfTablesChange(ctx context.Context, res *merge.Result) error 
 	l := edit.WithWriter(m.ledger, m.writer)
 	for _, kind := range [...]key.Kind{key.KindSchema, key.KindRow} {
 		span := state.Span{From: []byte{byte(kind)}, To: []byte{byte(kind) + 1}}
-		err := state.DiffWithin(ctx, l.State(m.plan.Target), l.State(res.Block), span, func(_, _, _ []byte) error { return errStop })
-		if errors.Is(err, errStop) {
-			m.moves = nil
-			return m.newReview(res.Block, res).Check(ctx, mergeBlock|mergedHead)
-		}
+		differs, err := state.Differs(ctx, l.State(m.plan.Target), l.State(res.Block), span, nil)
 		if err != nil {
 			return err
+		}
+		if differs {
+			m.moves = nil
+			return m.newReview(res.Block, res).Check(ctx, mergeBlock|mergedHead)
 		}
 	}
 	return nil

@@ -175,13 +175,9 @@ func (m *job) checkUnedited(ctx context.Context, t *keyChange) error {
 	if t.oursRekeyed && !t.theirsRekeyed {
 		old = m.plan.Source
 	}
-	err := state.DiffWithin(ctx, m.ledger.State(t.shared), m.ledger.State(old), migration.RowSpan(t.table), func(_, was, _ []byte) error {
-		if was != nil {
-			return errStop
-		}
-		return nil
-	})
-	if !errors.Is(err, errStop) {
+	isEdit := func(_, was, _ []byte) bool { return was != nil }
+	isEdited, err := state.Differs(ctx, m.ledger.State(t.shared), m.ledger.State(old), migration.RowSpan(t.table), isEdit)
+	if !isEdited {
 		return err
 	}
 	m.repo.Opts.Note("the new key of " + t.name() + " waits beside edited rows; run its migration on the branch where it waits, and merge again")

@@ -17,8 +17,8 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/state"
-	rowkey "aergo/repo/state/key"
 	"aergo/repo/store"
+	"aergo/table/migration"
 )
 
 // This file has the one rule that protects shared history: no change drops a published block from a branch.
@@ -526,18 +526,14 @@ func (g *rewindGuard) findExchange(ctx context.Context, b branch.Block) (string,
 // the first table that differs, it returns a phrase that says how the other ledger is involved, such as that
 // a message is sent. It returns "" if no table differs.
 func (g *rewindGuard) describeExchange(ctx context.Context, before, after object.Hash) (string, error) {
-	errDiffers := errors.New("the tables differ")
 	for _, t := range [...]struct{ table, description string }{
 		{handover.Table, handsOverRows},
 		{message.Inbox, deliversMessage},
 		{message.Outbox, sendsMessage},
 		{message.Sent, sendsMessage},
 	} {
-		prefix := rowkey.TablePrefix(t.table)
-		rows := state.Span{From: prefix, To: rowkey.PrefixEnd(prefix)}
-		err := state.DiffWithin(ctx, state.New(g.chain.Objects, before), state.New(g.chain.Objects, after), rows,
-			func(_, _, _ []byte) error { return errDiffers })
-		if errors.Is(err, errDiffers) {
+		differs, err := migration.RowsDiffer(ctx, t.table, state.New(g.chain.Objects, before), state.New(g.chain.Objects, after))
+		if differs {
 			return t.description, nil
 		}
 		if err != nil && !isAbsent(err) {

@@ -27,6 +27,7 @@ import (
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/table/keytext"
+	"aergo/table/migration"
 )
 
 // ErrOtherRow is wrapped by every [Error].
@@ -238,15 +239,10 @@ func anyRow(string) bool { return true }
 // hasNewRow reports whether to has a wanted row that from lacks, in a table that calls write.
 func (j *job) hasNewRow(from, to branch.Block, isWanted func(row string) bool) (bool, error) {
 	for _, name := range j.tables {
-		prefix := rowkey.TablePrefix(name)
-		rows := state.Span{From: prefix, To: rowkey.PrefixEnd(prefix)}
-		err := state.DiffWithin(j.ctx, j.Ledger.State(from), j.Ledger.State(to), rows, func(k, before, _ []byte) error {
-			if before == nil && isWanted(string(k)) {
-				return errFound
-			}
-			return nil
+		has, err := state.Differs(j.ctx, j.Ledger.State(from), j.Ledger.State(to), migration.RowSpan(name), func(k, before, _ []byte) bool {
+			return before == nil && isWanted(string(k))
 		})
-		if errors.Is(err, errFound) {
+		if has {
 			return true, nil
 		}
 		if j.noteGap(err) != nil {

@@ -3,6 +3,7 @@ package state
 import (
 	"bytes"
 	"context"
+	"errors"
 )
 
 // Diff calls fn, in key order, for each key whose value differs between a and b. For an added key old is nil;
@@ -27,6 +28,22 @@ func DiffOnce(ctx context.Context, a, b Tree, within Span, fn func(key, old, new
 	d := differ{trees: [2]Tree{a, b}, isOnce: true}
 	return d.start(ctx, within, fn)
 }
+
+// Differs reports whether DiffWithin finds a difference that counts. If counts is nil, any does.
+func Differs(ctx context.Context, a, b Tree, within Span, counts func(key, old, new []byte) bool) (bool, error) {
+	err := DiffWithin(ctx, a, b, within, func(key, old, new []byte) error {
+		if counts == nil || counts(key, old, new) {
+			return errDiffers
+		}
+		return nil
+	})
+	if errors.Is(err, errDiffers) {
+		return true, nil
+	}
+	return false, err
+}
+
+var errDiffers = errors.New("the states differ")
 
 func (d *differ) start(ctx context.Context, within Span, fn func(key, old, new []byte) error) error {
 	if d.trees[0].root == d.trees[1].root {

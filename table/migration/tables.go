@@ -73,11 +73,7 @@ var errDiffers = errors.New("the states differ")
 
 // RowsDiffer reports whether a table has other rows in two states.
 func RowsDiffer(ctx context.Context, tableID string, a, b state.Tree) (bool, error) {
-	err := state.DiffWithin(ctx, a, b, RowSpan(tableID), func(_, _, _ []byte) error { return errDiffers })
-	if errors.Is(err, errDiffers) {
-		return true, nil
-	}
-	return false, err
+	return state.Differs(ctx, a, b, RowSpan(tableID), nil)
 }
 
 // ListChangedTables returns the IDs of the tables that have other rows in two states.
