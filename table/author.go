@@ -55,6 +55,15 @@ type Spec struct {
 	Call *Call `json:",omitempty"`
 }
 
+// SetField adds a field to s.Fields, or to s.Unset if enc is nil or absent.
+func (s *Spec) SetField(name string, enc []byte) {
+	if value.Absent(enc) {
+		s.Unset = append(s.Unset, name)
+		return
+	}
+	s.Fields = append(s.Fields, value.Field{Name: name, Enc: enc})
+}
+
 // Call is a call of a contract's function.
 type Call struct {
 	Contract, Function string

@@ -334,11 +334,7 @@ func (f *follower) specsOf(ctx context.Context, to *shard, edits []*Edit) (all [
 		for _, op := range e.ops {
 			spec := table.Spec{Code: op.Code, Table: op.Table, Key: op.Key, Flags: op.Flags &^ table.Create}
 			for _, field := range op.Fields {
-				if value.KindOf(field.Enc) == value.KindAbsent {
-					spec.Unset = append(spec.Unset, field.Name)
-				} else {
-					spec.Fields = append(spec.Fields, field)
-				}
+				spec.SetField(field.Name, field.Enc)
 			}
 			if err := from.copyValues(ctx, spec.Fields, to.API); err != nil {
 				return nil, err

@@ -46,7 +46,11 @@ func CommitSchemaEdits(
 		if len(effect.Fields) == 0 {
 			continue
 		}
-		payload, err := author.AppendUntried(nil, view, []table.Spec{defineSpec(name, effect)})
+		spec := table.Spec{Code: table.Define, Table: name}
+		for _, f := range effect.Fields {
+			spec.SetField(f.Name, f.Value)
+		}
+		payload, err := author.AppendUntried(nil, view, []table.Spec{spec})
 		if err != nil {
 			return c.Head, err
 		}
@@ -59,19 +63,6 @@ func CommitSchemaEdits(
 	c.Authored = c.Now
 	block, _, err := l.Commit(ctx, w, p, c)
 	return block, err
-}
-
-// defineSpec returns the Define operation that changes the schema row of the named table as effect describes.
-func defineSpec(name string, effect execution.Effect) table.Spec {
-	spec := table.Spec{Code: table.Define, Table: name}
-	for _, f := range effect.Fields {
-		if f.Kind == execution.FieldUnset {
-			spec.Unset = append(spec.Unset, f.Name)
-		} else {
-			spec.Fields = append(spec.Fields, value.Field{Name: f.Name, Enc: f.Value})
-		}
-	}
-	return spec
 }
 
 // schemaEffect returns the row change that sets the given fields of a table's schema row. A value that

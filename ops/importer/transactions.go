@@ -85,11 +85,7 @@ func (t *Table) specOf(c *format.Change, add change.Counters) (spec table.Spec, 
 		if add.Columns[f.Name] && f.Before != nil {
 			spec.Saw = append(spec.Saw, value.Field{Name: f.Name, Enc: f.Before})
 		}
-		if f.After == nil {
-			spec.Unset = append(spec.Unset, f.Name)
-		} else {
-			spec.Fields = append(spec.Fields, value.Field{Name: f.Name, Enc: f.After})
-		}
+		spec.SetField(f.Name, f.After)
 	}
 	return spec, err
 }

@@ -134,10 +134,8 @@ func (m *job) listRestatements(d *merge.Draft, cells []ruledCell) ([]table.Spec,
 		if err != nil {
 			return nil, err
 		}
-		spec := table.Spec{Code: table.Put, Table: name, Fields: []value.Field{{Name: c.field, Enc: theirs}}}
-		if theirs == nil {
-			spec.Fields, spec.Unset = nil, []string{c.field}
-		}
+		spec := table.Spec{Code: table.Put, Table: name}
+		spec.SetField(c.field, theirs)
 		if spec.Key, err = key.Decode(tuple); err != nil {
 			return nil, err
 		}

@@ -121,11 +121,7 @@ func (t *keyChange) newSpec(code table.Code, tuple []byte, fields []value.Field)
 	key, _ := rowkey.Decode(tuple) // it is the key of a stored row
 	s := table.Spec{Code: code, Table: t.table, Key: key, Whole: code == table.Insert || code == table.Replace, Literal: true}
 	for _, f := range fields {
-		if f.Enc == nil {
-			s.Unset = append(s.Unset, f.Name)
-		} else {
-			s.Fields = append(s.Fields, f)
-		}
+		s.SetField(f.Name, f.Enc)
 	}
 	return s
 }

@@ -242,10 +242,8 @@ func (s *rowResolver) rewrite(t explain.AskedTx, described []exchange.Operation,
 			case added != nil && (s.Both || !t.IsShared):
 				sum.Fields = append(sum.Fields, value.Field{Name: arg.Name, Enc: added})
 			case added != nil || kept[at] && op.Code == table.Put: // the branch has the right value
-			case value.Absent(arg.Value):
-				rest.Unset = append(rest.Unset, arg.Name)
 			default:
-				rest.Fields = append(rest.Fields, value.Field{Name: arg.Name, Enc: arg.Value})
+				rest.SetField(arg.Name, arg.Value)
 			}
 		}
 		if op.Code != table.Put || !op.SawRow || len(rest.Fields)+len(rest.Unset) > 0 {

@@ -91,12 +91,8 @@ func rowSpecs(choices []choice) ([]table.Spec, error) {
 		out = append(out, whole)
 	}
 	for _, c := range choices {
-		switch {
-		case c.cell.Field == cellmerge.Existence:
-		case c.Value == nil:
-			s.Unset = append(s.Unset, c.cell.Field)
-		default:
-			s.Fields = append(s.Fields, value.Field{Name: c.cell.Field, Enc: c.Value})
+		if c.cell.Field != cellmerge.Existence {
+			s.SetField(c.cell.Field, c.Value)
 		}
 	}
 	if len(out) == 0 || len(s.Fields)+len(s.Unset) > 0 {

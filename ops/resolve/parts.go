@@ -11,7 +11,6 @@ import (
 	"aergo/ops/query"
 	"aergo/repo/object"
 	"aergo/table"
-	"aergo/table/value"
 )
 
 // A merge can apply a transaction except for some cells. Such a transaction counts as applied, so it cannot
@@ -145,13 +144,9 @@ func (p *openPart) keepSpec(row []byte) (table.Spec, error) {
 		return s, nil
 	}
 	for _, cell := range p.cells {
-		v, ok := table.Lookup(row, cell.Field)
-		switch {
-		case cell.Field == "":
-		case ok && !value.Absent(v):
-			s.Fields = append(s.Fields, value.Field{Name: cell.Field, Enc: v})
-		default:
-			s.Unset = append(s.Unset, cell.Field)
+		if cell.Field != "" {
+			v, _ := table.Lookup(row, cell.Field)
+			s.SetField(cell.Field, v)
 		}
 	}
 	return s, nil

@@ -251,11 +251,7 @@ func adaptSpecs(ops []exchange.Operation, exists func(i int) (bool, error)) (spe
 		}
 		s := table.Spec{Code: o.Code, Table: o.Table, Key: o.Key, Flags: o.Flags}
 		for _, f := range o.Fields {
-			if value.Absent(f.Enc) {
-				s.Unset = append(s.Unset, f.Name)
-				continue
-			}
-			s.Fields = append(s.Fields, f)
+			s.SetField(f.Name, f.Enc)
 		}
 		switch {
 		case o.Code == table.Insert && is:

@@ -142,10 +142,8 @@ func (c *choiceCompleter) addSpec(s table.Spec) error {
 
 // define adds an operation that sets a field of a table's schema row, or removes it if v is nil.
 func (c *choiceCompleter) define(tableID, field string, v []byte) {
-	s := table.Spec{Code: table.Define, Table: tableID, Literal: true, Unset: []string{field}}
-	if v != nil {
-		s.Fields, s.Unset = []value.Field{{Name: field, Enc: v}}, nil
-	}
+	s := table.Spec{Code: table.Define, Table: tableID, Literal: true}
+	s.SetField(field, v)
 	stage := table.StageOfChoice(field, v)
 	c.stages[stage] = append(c.stages[stage], s)
 }

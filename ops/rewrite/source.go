@@ -14,7 +14,6 @@ import (
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
-	"aergo/table/value"
 )
 
 // RestoreFrom adds the pending transactions that give tables the rows that they have at the revision source,
@@ -112,11 +111,7 @@ func (j *restoreJob) addRows(ctx context.Context, name string, rows state.Span) 
 			return nil
 		}
 		for _, f := range d.Fields {
-			if f.New == nil {
-				spec.Unset = append(spec.Unset, f.Name)
-			} else {
-				spec.Fields = append(spec.Fields, value.Field{Name: f.Name, Enc: f.New})
-			}
+			spec.SetField(f.Name, f.New)
 		}
 		j.puts = append(j.puts, []table.Spec{spec})
 		return nil

@@ -13,7 +13,6 @@ import (
 	"aergo/server/gateway"
 	"aergo/table"
 	"aergo/table/keytext"
-	"aergo/table/value"
 )
 
 // rowHistory reads the versions of tables.
@@ -142,11 +141,7 @@ func (t restoreTarget) stage(ctx context.Context, api repo.API, then object.Hash
 			return nil
 		}
 		for _, f := range d.Fields {
-			if f.New == nil {
-				spec.Unset = append(spec.Unset, f.Name)
-			} else {
-				spec.Fields = append(spec.Fields, value.Field{Name: f.Name, Enc: f.New})
-			}
+			spec.SetField(f.Name, f.New)
 		}
 		puts = append(puts, []table.Spec{spec})
 		return nil
