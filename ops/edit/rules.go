@@ -243,10 +243,8 @@ func reasonOf(x *object.Exclusion) string {
 
 // describeRow returns the table and row of an exclusion as text, or "" if it has no row.
 func describeRow(x *object.Exclusion) string {
-	if _, name, tuple, err := rowkey.Split(x.Key); err == nil {
-		if comps, err := rowkey.Decode(tuple); err == nil && len(comps) > 0 {
-			return "table " + name + ", row " + keytext.Format(comps)
-		}
+	if name, comps, err := rowkey.Parse(x.Key); err == nil && len(comps) > 0 {
+		return "table " + name + ", row " + keytext.Format(comps)
 	}
 	return ""
 }

@@ -169,10 +169,7 @@ type Exclusion struct {
 // ExclusionOf decodes an exclusion as a block records it.
 func ExclusionOf(batch object.Hash, x object.Exclusion) Exclusion {
 	out := Exclusion{Transaction: TxID{batch, x.Index}, Reason: x.Reason, Op: x.Op, Field: x.Field, Block: x.Block}
-	if _, name, tuple, err := rowkey.Split(x.Key); err == nil {
-		out.Table = name
-		out.Key, _ = rowkey.Decode(tuple)
-	}
+	out.Table, out.Key, _ = rowkey.Parse(x.Key) // some exclusions have no row
 	if x.Reason.HasWords() {
 		out.Words = string(x.Found)
 	}

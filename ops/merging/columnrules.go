@@ -130,15 +130,12 @@ func (m *job) listRestatements(d *merge.Draft, cells []ruledCell) ([]table.Spec,
 		if !isNeeded {
 			continue
 		}
-		_, name, tuple, err := key.Split([]byte(c.row))
+		name, components, err := key.Parse([]byte(c.row))
 		if err != nil {
 			return nil, err
 		}
-		spec := table.Spec{Code: table.Put, Table: name}
+		spec := table.Spec{Code: table.Put, Table: name, Key: components}
 		spec.SetField(c.field, theirs)
-		if spec.Key, err = key.Decode(tuple); err != nil {
-			return nil, err
-		}
 		specs = append(specs, spec)
 	}
 	return specs, d.Sides.Err()

@@ -10,6 +10,7 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/migrating"
 	"aergo/ops/plumbing"
+	"aergo/table/keytext"
 )
 
 // Nothing says whether a computed UPDATE outside a migration is meant for the other side's rows too. If it
@@ -72,6 +73,6 @@ func (v *Review) checkPickedUpdates(ctx context.Context) error {
 	if gaps == nil {
 		return nil
 	}
-	refusal := fmt.Errorf("%w: an UPDATE of %s has missed %s", edit.ErrRefused, gaps[0].Column, migrating.NameRow(gaps[0].Rows[0].Key))
+	refusal := fmt.Errorf("%w: an UPDATE of %s has missed %s", edit.ErrRefused, gaps[0].Column, keytext.NameRow(gaps[0].Rows[0].Key))
 	return hint.With(refusal, "nothing was changed; make the change again on this branch, or merge, which asks about such rows")
 }

@@ -52,14 +52,7 @@ type RowError struct {
 }
 
 func (e *RowError) Error() string {
-	return fmt.Sprintf("column %s is converted, but %s %s", e.Conversion.To.Name, NameRow(e.Row), e.Problem)
-}
-
-// NameRow returns the table and the key of a row of a state, for a message.
-func NameRow(row string) string {
-	_, name, tuple, _ := key.Split([]byte(row)) // the key is from a state
-	components, _ := key.Decode(tuple)
-	return name + "/" + keytext.Format(components)
+	return fmt.Sprintf("column %s is converted, but %s %s", e.Conversion.To.Name, keytext.NameRow(e.Row), e.Problem)
 }
 
 const (

@@ -119,10 +119,7 @@ func scheduleRows(rows []contention.HotRow) []ScheduleRow {
 		out[i].Fields = row.Fields
 		out[i].IsOfRule = len(row.Key) > 0 && rowkey.Kind(row.Key[0]) == rowkey.KindSystem
 		// A key without a table stands for the whole state.
-		if _, name, tuple, err := rowkey.Split(row.Key); err == nil {
-			out[i].Table = name
-			out[i].Key, _ = rowkey.Decode(tuple)
-		}
+		out[i].Table, out[i].Key, _ = rowkey.Parse(row.Key)
 	}
 	return out
 }

@@ -264,8 +264,7 @@ func (j *job) namesComputedKey(u use) (bool, error) {
 
 // listComputed returns the components of a row's key that hold a number, and are not among the chosen ones.
 func listComputed(row string, chosen []rowkey.Component) []rowkey.Component {
-	_, _, tuple, _ := rowkey.Split([]byte(row)) // the runtime has made the key
-	components, _ := rowkey.Decode(tuple)
+	_, components, _ := rowkey.Parse([]byte(row)) // the runtime has made the key
 	return slices.DeleteFunc(components, func(c rowkey.Component) bool {
 		return !strings.ContainsAny(c.String(), "0123456789") || slices.Contains(chosen, c)
 	})

@@ -25,7 +25,6 @@ import (
 	"aergo/internal/problem"
 	"aergo/repo/object"
 	"aergo/repo/state"
-	rowkey "aergo/repo/state/key"
 	"aergo/table/keytext"
 	"aergo/table/migration"
 )
@@ -53,18 +52,12 @@ func (e *Error) Unwrap() error { return ErrOtherRow }
 
 func (e *Error) describeKeys() string {
 	if e.isUnknown {
-		return "uses " + formatRow(e.was) + ", which differs here, and the commits that would identify that row are missing or erased"
+		return "uses " + keytext.NameRow(e.was) + ", which differs here, and the commits that would identify that row are missing or erased"
 	}
 	if e.now == "" {
-		return "uses " + formatRow(e.was) + ", but the call that created that row does not create it here"
+		return "uses " + keytext.NameRow(e.was) + ", but the call that created that row does not create it here"
 	}
-	return "uses " + formatRow(e.was) + ", but that row becomes " + formatRow(e.now)
-}
-
-func formatRow(row string) string {
-	_, name, tuple, _ := rowkey.Split([]byte(row)) // the runtime has made the key
-	components, _ := rowkey.Decode(tuple)
-	return name + "/" + keytext.Format(components)
+	return "uses " + keytext.NameRow(e.was) + ", but that row becomes " + keytext.NameRow(e.now)
 }
 
 // Row returns the state key by which the transaction's author knew the row.

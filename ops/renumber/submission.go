@@ -11,6 +11,7 @@ import (
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table/execution"
+	"aergo/table/keytext"
 )
 
 // GuardSubmission returns a runtime for writing one submission. It fails with ErrOtherRow for a transaction
@@ -65,7 +66,7 @@ func (g *submissionGuard) Run(
 	}
 	if len(used) > 0 {
 		return hint.With(fmt.Errorf("%w: it uses %s, but an earlier call of this submission creates that row, and may get another key",
-			ErrOtherRow, formatRow(slices.Min(used))), "submit the lines before this one with aergo submit; "+
+			ErrOtherRow, keytext.NameRow(slices.Min(used))), "submit the lines before this one with aergo submit; "+
 			"then run aergo fetch, look up the new key, and submit the rest")
 	}
 	if isCall {

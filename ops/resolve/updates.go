@@ -11,11 +11,11 @@ import (
 	"aergo/internal/hint"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
-	"aergo/ops/migrating"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/table"
 	"aergo/table/execution"
+	"aergo/table/keytext"
 	"aergo/table/migration"
 )
 
@@ -127,7 +127,8 @@ func (d *decisionBuilder) findMissedValues(ctx context.Context, before branch.Bl
 				row.Doubt = "it has missed another UPDATE too, and the order may matter"
 			}
 			if row.Doubt != "" {
-				return nil, hint.With(fmt.Errorf("%s: %w: the UPDATE cannot run again: %s", migrating.NameRow(row.Key), edit.ErrRefused, row.Doubt),
+				err := fmt.Errorf("%s: %w: the UPDATE cannot run again: %s", keytext.NameRow(row.Key), edit.ErrRefused, row.Doubt)
+				return nil, hint.With(err,
 					"nothing was changed; use --take-other, and then give such rows their values yourself")
 			}
 			effects, isWritten[row.Key] = append(effects, row.Effects...), true

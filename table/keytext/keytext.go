@@ -100,6 +100,12 @@ func Format(comps []key.Component) string {
 	return string(AppendJSON(nil, comps))
 }
 
+// NameRow returns the table and the key of a row, for a message. row is a well-formed state key.
+func NameRow(row string) string {
+	name, comps, _ := key.Parse([]byte(row))
+	return name + "/" + Format(comps)
+}
+
 // AppendJSON appends a key as JSON: a string, or an array of strings if there are several components.
 // Integers are written in digits, bytes as {"$bytes":"base64"}.
 func AppendJSON(dst []byte, comps []key.Component) []byte {

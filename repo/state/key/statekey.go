@@ -179,6 +179,16 @@ func Split(stateKey []byte) (kind Kind, table string, tuple []byte, err error) {
 	return kind, table, tuple, nil
 }
 
+// Parse is like Split, and decodes the tuple. It returns the table even if only the tuple is malformed.
+func Parse(stateKey []byte) (table string, comps []Component, err error) {
+	_, table, tuple, err := Split(stateKey)
+	if err != nil {
+		return "", nil, err
+	}
+	comps, err = Decode(tuple)
+	return table, comps, err
+}
+
 func appendHead(dst []byte, kind Kind, table string) []byte {
 	dst = append(dst, byte(kind), tagText)
 	return append(append(dst, table...), 0)
