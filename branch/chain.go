@@ -15,6 +15,8 @@ type (
 	Chain = chain.Chain
 	// ChunkReader reads successive ranges of transactions from the chunks in which their batches store them.
 	ChunkReader = chain.ChunkReader
+	// StoredTx is a transaction with its place in a batch.
+	StoredTx = chain.StoredTx
 	// Block is a header with its ID.
 	Block = chain.Block
 	// Batch is a batch with its ID.

@@ -33,14 +33,14 @@ func (m *orderBuilder) checkRevertsKept(ctx context.Context, source branch.Block
 	revertedSince := map[object.Hash]map[branch.TxID]bool{}               // by the block that a revert was signed on
 	var faults []hold.Fault
 	check := func(r callRevert) error {
-		runs, err := m.ledger.Verdicts(source).Runs(ctx, r.batch.Mark.Height, r.batch.ID)
-		if verdict, _ := runset.VerdictOf(runs, r.index); err != nil || verdict != object.VerdictApplied {
+		runs, err := m.ledger.Verdicts(source).Runs(ctx, r.Batch.Mark.Height, r.Batch.ID)
+		if verdict, _ := runset.VerdictOf(runs, r.Index); err != nil || verdict != object.VerdictApplied {
 			return err
 		}
 		if status, err := conflicts.StatusOf(ctx, m.draft.Run.State(), r.call); err != nil || status.IsAbsent {
 			return err
 		}
-		signedOn := r.batch.Mark.Block
+		signedOn := r.Batch.Mark.Block
 		if revertedSince[signedOn] == nil {
 			revertedSince[signedOn], err = findRevertedCalls(ctx, m.ledger, signedOn, m.target)
 		}
@@ -78,14 +78,14 @@ func findRevertedCalls(ctx context.Context, l *branch.Ledger, since object.Hash,
 
 // callRevert is a transaction that reverts a call.
 type callRevert struct {
-	storedTx
+	branch.StoredTx
 	call branch.TxID
 }
 
 // eachCallRevert calls fn for the reverts of calls among some runs of a batch.
 func eachCallRevert(ctx context.Context, chunks *branch.ChunkReader, id object.Hash, runs []object.Run, fn func(callRevert) error) error {
-	return eachTransaction(ctx, chunks, id, runs, func(t storedTx) error {
-		if of, at, ok := t.tx.RevertedCall(); ok {
+	return chunks.Each(ctx, id, runs, func(t branch.StoredTx) error {
+		if of, at, ok := t.Tx.RevertedCall(); ok {
 			return fn(callRevert{t, branch.TxID{Batch: of, Index: at}})
 		}
 		return nil
@@ -95,10 +95,10 @@ func eachCallRevert(ctx context.Context, chunks *branch.ChunkReader, id object.H
 // describeLostRevert returns the fault of a lost revert, in the first row that it writes.
 func (m *orderBuilder) describeLostRevert(r callRevert) hold.Fault {
 	f := hold.Fault{
-		Txs:   []branch.TxID{{Batch: r.batch.ID, Index: r.index}},
+		Txs:   []branch.TxID{{Batch: r.Batch.ID, Index: r.Index}},
 		Words: "it reverts a call, but would have no effect, because other changes happen to leave the same values",
 	}
-	m.ledger.Runtime.Operations(r.tx, m.ledger.Runtime.Prepare(r.chunk.Names), func(ops []operation.Op) {
+	m.ledger.Runtime.Operations(r.Tx, m.ledger.Runtime.Prepare(r.Chunk.Names), func(ops []operation.Op) {
 		if len(ops) > 0 {
 			f.Rows = []string{string(ops[0].Key)}
 		}

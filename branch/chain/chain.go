@@ -174,6 +174,7 @@ type ChunkReader struct {
 	Chain Chain
 	last  object.Hash
 	chunk *object.Chunk
+	batch Batch // the last that Each has loaded
 }
 
 // chunkRead is a background read of a chunk. The other fields are valid once done is closed.
@@ -181,6 +182,28 @@ type chunkRead struct {
 	chunk *object.Chunk
 	err   error
 	done  chan struct{}
+}
+
+// StoredTx is a transaction with its place in a batch.
+type StoredTx struct {
+	Batch Batch
+	Index uint64
+	Tx    *object.Transaction
+	Chunk *object.Chunk
+}
+
+// Each calls fn for the transactions in some runs of the batch id. It loads nothing if there are no runs.
+func (r *ChunkReader) Each(ctx context.Context, id object.Hash, runs []object.Run, fn func(StoredTx) error) (err error) {
+	visit := func(index uint64, tx *object.Transaction, c *object.Chunk) error {
+		return fn(StoredTx{r.batch, index, tx, c})
+	}
+	if len(runs) > 0 && (r.batch.Batch == nil || r.batch.ID != id) {
+		r.batch, err = r.Chain.Batch(ctx, id)
+	}
+	for i := 0; i < len(runs) && err == nil; i++ {
+		err = r.Transactions(ctx, r.batch, runs[i].First, runs[i].Count, visit)
+	}
+	return err
 }
 
 // Transactions is like Chain.Transactions.

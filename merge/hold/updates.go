@@ -64,21 +64,15 @@ func FindUpdatedTables(ctx context.Context, l *branch.Ledger, past *cellwise.Out
 	}
 
 	tables, chunks := map[string]bool{}, branch.ChunkReader{Chain: l.Chain}
-	note := func(_ uint64, tx *object.Transaction, _ *object.Chunk) error {
-		for _, u := range migration.ReadUpdates(tx.Extensions) {
+	note := func(t branch.StoredTx) error {
+		for _, u := range migration.ReadUpdates(t.Tx.Extensions) {
 			tables[u.Table] = true
 		}
 		return nil
 	}
 	for _, id := range slices.SortedFunc(maps.Keys(runs), object.Hash.Compare) {
-		batch, err := l.Batch(ctx, id)
-		if err != nil {
+		if err := chunks.Each(ctx, id, runs[id], note); err != nil {
 			return nil, err
-		}
-		for _, run := range runs[id] {
-			if err := chunks.Transactions(ctx, batch, run.First, run.Count, note); err != nil {
-				return nil, err
-			}
 		}
 	}
 	return tables, past.Err()

@@ -44,12 +44,8 @@ func (f *repeatedRevertFinder) isRepeated(ctx context.Context, tx exchange.TxID)
 // eachMark calls fn for each revert in run, a range of transactions of the batch id. It passes the
 // [object.Revert] that identifies the undone transaction. It skips a batch that a shallow clone lacks.
 func (f *repeatedRevertFinder) eachMark(ctx context.Context, id object.Hash, run object.Run, fn func(object.Revert)) error {
-	batch, err := f.chunks.Chain.Batch(ctx, id)
-	if err != nil {
-		return ignoreMissing(err)
-	}
-	err = f.chunks.Transactions(ctx, batch, run.First, run.Count, func(_ uint64, tx *object.Transaction, c *object.Chunk) error {
-		if mark, ok := tx.Revert(); ok && !edition3.HasBlankReverts(c) {
+	err := f.chunks.Each(ctx, id, []object.Run{run}, func(t branch.StoredTx) error {
+		if mark, ok := t.Tx.Revert(); ok && !edition3.HasBlankReverts(t.Chunk) {
 			fn(mark)
 		}
 		return nil

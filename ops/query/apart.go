@@ -142,12 +142,8 @@ func FindCalls(
 	}
 	chunks := branch.ChunkReader{Chain: l.Chain}
 	for _, id := range txs {
-		batch, err := l.Batch(ctx, id.Batch)
-		if err != nil {
-			return nil, err
-		}
-		err = chunks.Transactions(ctx, batch, id.Index, 1, func(_ uint64, tx *object.Transaction, _ *object.Chunk) error {
-			if tx.Kind == object.TransactionCall {
+		err := chunks.Each(ctx, id.Batch, []object.Run{{First: id.Index, Count: 1}}, func(t branch.StoredTx) error {
+			if t.Tx.Kind == object.TransactionCall {
 				calls = append(calls, id)
 			}
 			return nil

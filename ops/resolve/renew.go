@@ -57,28 +57,22 @@ func excludedCalls(ctx context.Context, l *branch.Ledger, at branch.Block) (map[
 
 	calls := map[object.Hash][]excludedCall{}
 	chunks := branch.ChunkReader{Chain: l.Chain}
-	var batch branch.Batch
+	note := func(t branch.StoredTx) error {
+		if t.Tx.Kind != object.TransactionCall {
+			return nil
+		}
+		// Skip a call that names a caller other than the author of its batch: that author never made the call
+		// in their own name.
+		if c, err := vm.ReadCall(t.Tx, l.Runtime.Prepare(t.Chunk.Names)); err == nil && c.Caller == t.Batch.Author.Key {
+			calls[t.Batch.ID] = append(calls[t.Batch.ID], excludedCall{c, originalTx{t.Batch, t.Index}, t.Tx.CostLimit})
+		}
+		return nil
+	}
 	for _, id := range slices.SortedFunc(maps.Keys(excluded), exchange.TxID.Compare) {
-		if batch.ID != id.Batch {
-			batch, err = l.Batch(ctx, id.Batch)
-		}
-		if err == nil {
-			err = chunks.Transactions(ctx, batch, id.Index, 1, func(_ uint64, tx *object.Transaction, chunk *object.Chunk) error {
-				if tx.Kind != object.TransactionCall {
-					return nil
-				}
-				// Skip a call that names a caller other than the author of its batch: that author never made
-				// the call in their own name.
-				if c, err := vm.ReadCall(tx, l.Runtime.Prepare(chunk.Names)); err == nil && c.Caller == batch.Author.Key {
-					calls[id.Batch] = append(calls[id.Batch], excludedCall{c, originalTx{batch, id.Index}, tx.CostLimit})
-				}
-				return nil
-			})
-		}
-		if err != nil && !plumbing.IsLacking(err) { // a shallow clone may lack old excluded transactions
+		err := chunks.Each(ctx, id.Batch, []object.Run{{First: id.Index, Count: 1}}, note)
+		if plumbing.IgnoreLacking(err) != nil { // a shallow clone may lack old excluded transactions
 			return nil, err
 		}
-		err = nil
 	}
 	return calls, nil
 }

@@ -139,13 +139,9 @@ func removeReached(
 func findReverts(ctx context.Context, l *branch.Ledger, items []object.Selection) (found []markedTx, err error) {
 	chunks := branch.ChunkReader{Chain: l.Chain}
 	for _, item := range items {
-		batch, err := l.Batch(ctx, item.Batch)
-		if err != nil {
-			return nil, err
-		}
-		err = chunks.Transactions(ctx, batch, item.First, item.Count, func(index uint64, tx *object.Transaction, c *object.Chunk) error {
-			if r, ok := tx.Revert(); ok && !edition3.HasBlankReverts(c) {
-				found = append(found, markedTx{branch.TxID{Batch: item.Batch, Index: index}, r})
+		err := chunks.Each(ctx, item.Batch, []object.Run{{First: item.First, Count: item.Count}}, func(t branch.StoredTx) error {
+			if r, ok := t.Tx.Revert(); ok && !edition3.HasBlankReverts(t.Chunk) {
+				found = append(found, markedTx{branch.TxID{Batch: item.Batch, Index: t.Index}, r})
 			}
 			return nil
 		})
