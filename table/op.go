@@ -1,6 +1,7 @@
 package table
 
 import (
+	"aergo/repo/object"
 	"aergo/table/operation"
 	"aergo/table/roweffect"
 )
@@ -68,6 +69,24 @@ func NewDict(names []string) *Dict { return operation.NewDict(names) }
 
 // NewDecoder returns a decoder for payloads that refer to table and field names by their indices in dict.
 func NewDecoder(dict *Dict) *Decoder { return operation.NewDecoder(dict) }
+
+// A ChunkDecoder decodes the transactions of one chunk after another. The zero value is ready for use.
+type ChunkDecoder struct {
+	chunk   *object.Chunk
+	decoder *Decoder
+}
+
+// Decode returns the operations of a transaction of a chunk, which are valid until the next call. A contract
+// call has none.
+func (d *ChunkDecoder) Decode(tx *object.Transaction, in *object.Chunk) ([]Op, error) {
+	if tx.Kind != object.TransactionOperations {
+		return nil, nil
+	}
+	if in != d.chunk {
+		d.chunk, d.decoder = in, NewDecoder(NewDict(in.Names))
+	}
+	return d.decoder.Decode(tx.Payload)
+}
 
 // NewBuilder returns a builder of payloads that refer to table and field names by their indices in names.
 func NewBuilder(names Namer) *Builder { return operation.NewBuilder(names) }

@@ -87,17 +87,10 @@ func CancelsOut(ctx context.Context, l *branch.Ledger, on Current, req CommitReq
 		return false
 	}
 
-	var last *object.Chunk
-	var decoder *table.Decoder
+	var decoder table.ChunkDecoder
 	err := EachPending(ctx, l, p, func(_ uint64, tx *object.Transaction, in *object.Chunk) error {
-		if tx.Kind != object.TransactionOperations {
-			return errEvent
-		}
-		if in != last {
-			last, decoder = in, table.NewDecoder(table.NewDict(in.Names))
-		}
-		ops, err := decoder.Decode(tx.Payload)
-		if slices.ContainsFunc(ops, func(op table.Op) bool { return op.Code == table.Incr }) {
+		ops, err := decoder.Decode(tx, in)
+		if IsEvent(tx, ops) {
 			return errEvent
 		}
 		return err
@@ -107,6 +100,11 @@ func CancelsOut(ctx context.Context, l *branch.Ledger, on Current, req CommitReq
 	}
 	after, err := l.PendingState(ctx, p, on.Head)
 	return err == nil && after.Root() == before
+}
+
+// IsEvent reports whether a transaction is a call, or adds to a number.
+func IsEvent(tx *object.Transaction, ops []table.Op) bool {
+	return tx.Kind != object.TransactionOperations || slices.ContainsFunc(ops, func(op table.Op) bool { return op.Code == table.Incr })
 }
 
 var errEvent = errors.New("a call or an addition is pending")

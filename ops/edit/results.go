@@ -24,8 +24,7 @@ import (
 type resultFinder struct {
 	records    *derived.Records
 	candidates map[uint64][]table.Op
-	chunk      *object.Chunk
-	decoder    *table.Decoder
+	decoder    table.ChunkDecoder
 }
 
 func newResultFinder(ctx context.Context, tree state.Tree, candidates []uint64) *resultFinder {
@@ -40,13 +39,9 @@ func (f *resultFinder) observe(index uint64, tx *object.Transaction, in *object.
 	if tx.Kind == object.TransactionCall {
 		return nil
 	}
-	_, isCandidate := f.candidates[index]
-	if in != f.chunk || isCandidate { // a decoder reuses its memory
-		f.chunk, f.decoder = in, table.NewDecoder(table.NewDict(in.Names))
-	}
-	ops, err := f.decoder.Decode(tx.Payload)
-	if isCandidate {
-		f.candidates[index], f.chunk = ops, nil
+	ops, err := f.decoder.Decode(tx, in)
+	if _, isCandidate := f.candidates[index]; isCandidate {
+		f.candidates[index], f.decoder = ops, table.ChunkDecoder{} // a decoder reuses its memory
 	}
 	f.records.Observe(ops)
 	return err

@@ -180,16 +180,9 @@ const manyTransactions = 10_000
 // eachOperations is like EachPending, and also passes the operations of each transaction. They are valid
 // until fn returns, and lack the dropped fields.
 func (s *squasher) eachOperations(ctx context.Context, fn func(uint64, *object.Transaction, *object.Chunk, []table.Op) error) error {
-	var last *object.Chunk
-	var decoder *table.Decoder
+	var decoder table.ChunkDecoder
 	return EachPending(ctx, s.ledger, s.pending, func(n uint64, tx *object.Transaction, in *object.Chunk) error {
-		if in != last {
-			last, decoder = in, table.NewDecoder(table.NewDict(in.Names))
-		}
-		var ops []table.Op
-		if tx.Kind == object.TransactionOperations {
-			ops, _ = decoder.Decode(tx.Payload) // the commit refuses an undecodable transaction
-		}
+		ops, _ := decoder.Decode(tx, in) // the commit refuses an undecodable transaction
 		for i, op := range ops {
 			if dropped := s.dropped[op.Table]; dropped != nil && op.Code != table.Define && tx.IsOrdinary() {
 				ops[i].Fields = slices.DeleteFunc(op.Fields, func(a table.Arg) bool { return slices.Contains(dropped, a.Name) })

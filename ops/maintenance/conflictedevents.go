@@ -161,17 +161,13 @@ func (rj *repairJob) readEvents(ctx context.Context, l *branch.Ledger, end poolE
 // withOperations returns a visitor of transactions that decodes them for fn. content is empty unless the
 // transaction is an event, and does not depend on the chunk. ops is valid until fn returns.
 func withOperations(fn func(index uint64, content string, ops []table.Op)) func(uint64, *object.Transaction, *object.Chunk) error {
-	var last *object.Chunk
-	var decoder *table.Decoder
+	var decoder table.ChunkDecoder
 	return func(index uint64, tx *object.Transaction, in *object.Chunk) error {
 		if tx.Kind != object.TransactionOperations {
 			fn(index, string(tx.Payload), nil)
 			return nil
 		}
-		if in != last {
-			last, decoder = in, table.NewDecoder(table.NewDict(in.Names))
-		}
-		ops, err := decoder.Decode(tx.Payload)
+		ops, err := decoder.Decode(tx, in)
 		if err != nil {
 			return err
 		}

@@ -59,12 +59,9 @@ func savedIn(chunk *object.Chunk, first uint64) (indices []uint64) {
 	if chunk == nil || !slices.ContainsFunc(chunk.Names, saved.IsTable) {
 		return nil
 	}
-	decoder := table.NewDecoder(table.NewDict(chunk.Names))
-	for i, tx := range chunk.Transactions {
-		if tx.Kind != object.TransactionOperations {
-			continue
-		}
-		if ops, _ := decoder.Decode(tx.Payload); len(ops) == 1 && saved.IsTable(ops[0].Table) {
+	var decoder table.ChunkDecoder
+	for i := range chunk.Transactions {
+		if ops, _ := decoder.Decode(&chunk.Transactions[i], chunk); len(ops) == 1 && saved.IsTable(ops[0].Table) {
 			indices = append(indices, first+uint64(i))
 		}
 	}

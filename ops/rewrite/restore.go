@@ -148,21 +148,17 @@ func dropMatching(
 		return nil, err
 	}
 	view := branch.NewOverlay(ctx, c.Ledger.Runtime, tree)
-	var last *object.Chunk
-	var decoder *table.Decoder
+	var decoder table.ChunkDecoder
 	dropsVersion := false // the last saved version goes, and with it the deletions of those that it replaced
 	return edit.FilterPending(ctx, c.Ledger, c.Writer, p, func(n uint64, tx *object.Transaction, in *object.Chunk) (bool, error) {
 		if req.OnlyDrafts && runset.Has(p.Acknowledged, n) {
 			return true, nil
 		}
-		if in != last {
-			last, decoder = in, table.NewDecoder(table.NewDict(in.Names))
-		}
 		if tx.Kind == object.TransactionCall {
 			goes, err := dropsCall(c.Ledger, view, req, tx, in.Names)
 			return !goes, err
 		}
-		ops, err := decoder.Decode(tx.Payload)
+		ops, err := decoder.Decode(tx, in)
 		if err != nil {
 			return false, err
 		}

@@ -92,19 +92,12 @@ func mayHaveApplied(ctx context.Context, r *plumbing.Repository, s Stash) (bool,
 // number.
 func listEvents(ctx context.Context, c *plumbing.Change, p *branch.PendingBatch) (map[object.Hash]bool, error) {
 	events := map[object.Hash]bool{}
-	var last *object.Chunk
-	var decoder *table.Decoder
+	var decoder table.ChunkDecoder
 	return events, edit.EachPending(ctx, c.Ledger, p, func(_ uint64, tx *object.Transaction, in *object.Chunk) error {
-		if tx.Kind == object.TransactionOperations {
-			if in != last {
-				last, decoder = in, table.NewDecoder(table.NewDict(in.Names))
-			}
-			ops, err := decoder.Decode(tx.Payload)
-			if err != nil || !slices.ContainsFunc(ops, func(op table.Op) bool { return op.Code == table.Incr }) {
-				return err
-			}
+		ops, err := decoder.Decode(tx, in)
+		if edit.IsEvent(tx, ops) {
+			events[object.Sum(tx.Payload)] = true
 		}
-		events[object.Sum(tx.Payload)] = true
-		return nil
+		return err
 	})
 }

@@ -129,8 +129,7 @@ type tableSet struct {
 	// the versions of workbooks with several tables.
 	files map[string]bool
 
-	chunk   *object.Chunk
-	decoder *table.Decoder
+	decoder table.ChunkDecoder
 }
 
 func newTableSet(ctx context.Context, l *branch.Ledger, names []string, before, after state.Tree) (*tableSet, error) {
@@ -185,10 +184,7 @@ func (s *tableSet) hasTransaction(tx *object.Transaction, in *object.Chunk) (boo
 	if tx.Kind == object.TransactionCall {
 		return s.hasCall(tx, in.Names)
 	}
-	if in != s.chunk {
-		s.chunk, s.decoder = in, table.NewDecoder(table.NewDict(in.Names))
-	}
-	ops, err := s.decoder.Decode(tx.Payload)
+	ops, err := s.decoder.Decode(tx, in)
 	if err != nil {
 		return false, err
 	}
