@@ -108,11 +108,7 @@ func ReviewPick(ctx context.Context, l *branch.Ledger, target branch.Block, pick
 // Work on the target is unknown to the picked author if it is neither in the block that they saw, nor in that
 // block's merge bases. Compared with their block alone, their own unpicked changes would look like such work.
 func checkUnseenWork(ctx context.Context, l *branch.Ledger, target branch.Block, picked *Result) error {
-	first, err := l.Batch(ctx, picked.Entries[0].Batch)
-	if err != nil {
-		return err
-	}
-	seen, err := l.Block(ctx, first.Mark.Block)
+	seen, err := l.SignedOn(ctx, picked.Entries[0].Batch)
 	if err != nil {
 		return err
 	}
@@ -163,11 +159,7 @@ func checkTablesExist(ctx context.Context, m cellwise.Move) error {
 // signer has converted the rows of the others.
 func checkUnits(ctx context.Context, l *branch.Ledger, target branch.Block, picked *Result) error {
 	for _, e := range picked.Entries {
-		batch, err := l.Batch(ctx, e.Batch)
-		if err != nil {
-			return err
-		}
-		seen, err := l.Block(ctx, batch.Mark.Block)
+		seen, err := l.SignedOn(ctx, e.Batch)
 		if err != nil {
 			return err
 		}

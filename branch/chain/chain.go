@@ -126,6 +126,15 @@ func (c Chain) Batch(ctx context.Context, id object.Hash) (Batch, error) {
 	return Batch{ID: id, Batch: b}, nil
 }
 
+// SignedOn loads the block on which the batch id was signed.
+func (c Chain) SignedOn(ctx context.Context, id object.Hash) (Block, error) {
+	batch, err := c.Batch(ctx, id)
+	if err != nil {
+		return Block{}, err
+	}
+	return c.Block(ctx, batch.Mark.Block)
+}
+
 // Order loads the order named id.
 func (c Chain) Order(ctx context.Context, id object.Hash) (*object.Order, error) {
 	data, err := c.Objects.Get(ctx, id)

@@ -23,7 +23,7 @@ import (
 func (o orderStep) repickBesideHeadings(
 	ctx context.Context, items []object.Selection, before branch.Block, blank exchange.MergeResult,
 ) (isDone bool, _ error) {
-	seen, err := o.readSeen(ctx, items)
+	seen, err := o.ledger.SignedOn(ctx, items[0].Batch)
 	if err != nil {
 		return false, plumbing.IgnoreLacking(err)
 	}

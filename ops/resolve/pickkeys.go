@@ -76,20 +76,11 @@ func (o orderStep) findBaseOfMerge(ctx context.Context, items []object.Selection
 	if !needsMerge && !errors.Is(refusal, migrating.ErrMissed) && !slices.ContainsFunc(o.out.Excluded, isRuled) {
 		return base, false, nil
 	}
-	seen, err := o.readSeen(ctx, items)
+	seen, err := o.ledger.SignedOn(ctx, items[0].Batch)
 	if err != nil {
 		return base, false, err
 	}
 	return o.findSharedBase(ctx, seen)
-}
-
-// readSeen returns the block on which items were made.
-func (o orderStep) readSeen(ctx context.Context, items []object.Selection) (branch.Block, error) {
-	batch, err := o.ledger.Batch(ctx, items[0].Batch)
-	if err != nil {
-		return branch.Block{}, err
-	}
-	return o.ledger.Block(ctx, batch.Mark.Block)
 }
 
 // findSharedBase returns the only merge base of seen and the branch, unless the branch is still there.

@@ -37,7 +37,7 @@ func (o orderStep) pickWithTemplates(ctx context.Context, items []object.Selecti
 
 func (o orderStep) pickBesideTemplates(ctx context.Context, items []object.Selection) error {
 	present := func() filetext.Ledger { return filetext.Ledger{Ledger: o.ledger, Present: o.ledger.State(o.head)} }
-	seen, err := o.readSeen(ctx, items)
+	seen, err := o.ledger.SignedOn(ctx, items[0].Batch)
 	if err != nil {
 		return err
 	}
