@@ -121,3 +121,14 @@ func WithWriter(l *branch.Ledger, w store.Writer) *branch.Ledger {
 	with.Nodes = nil
 	return &with
 }
+
+// NewScratch returns a writer to memory, for trial blocks, and a copy of l that knows them as such.
+func NewScratch(ctx context.Context, l *branch.Ledger) (*branch.Ledger, store.Writer, error) {
+	scratch, stored := *l, l.Objects
+	scratch.IsScratch = func(ctx context.Context, id object.Hash) bool {
+		isStored, err := stored.Has(ctx, id)
+		return err == nil && !isStored // in doubt, the block is checked in full
+	}
+	w, err := store.NewScratch(ctx, stored)
+	return &scratch, w, err
+}

@@ -203,7 +203,7 @@ func (m *job) repeatsLastMerge() bool {
 
 // run makes the planned merge, checks it, and fills in m.out. It moves no branch. Every merge, dry run and
 // preview goes through it.
-func (m *job) run(ctx context.Context) error {
+func (m *job) run(ctx context.Context) (err error) {
 	out, plan := m.out, m.plan
 	out.UpToDate = plan.UpToDate
 	if out.UpToDate {
@@ -218,7 +218,7 @@ func (m *job) run(ctx context.Context) error {
 		return err
 	}
 	if m.DryRun {
-		if err := m.useScratch(ctx); err != nil {
+		if m.ledger, m.writer, err = edit.NewScratch(ctx, m.ledger); err != nil {
 			return err
 		}
 	}

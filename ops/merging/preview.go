@@ -13,7 +13,6 @@ import (
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
-	"aergo/repo/store"
 )
 
 // Preview is the merge of a proposal that is only tried out.
@@ -91,18 +90,6 @@ func (p Preview) inspect(ctx context.Context, m *job, trial *Trial) error {
 		blocks := explain.MergeBlocks{Before: m.plan.Target, Source: m.plan.Source, After: made, Forms: p.Repo.Opts.Forms}
 		trial.Discarded, err = blocks.FindDiscarded(ctx, l, m.out, WithoutChoice)
 	}
-	return err
-}
-
-// useScratch makes the merge write to memory.
-func (m *job) useScratch(ctx context.Context) (err error) {
-	l, stored := *m.ledger, m.ledger.Objects
-	l.IsScratch = func(ctx context.Context, id object.Hash) bool {
-		isStored, err := stored.Has(ctx, id)
-		return err == nil && !isStored // in doubt, the block is checked in full
-	}
-	m.ledger = &l
-	m.writer, err = store.NewScratch(ctx, l.Objects)
 	return err
 }
 

@@ -19,7 +19,6 @@ import (
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
-	"aergo/repo/store"
 	"aergo/table/keytext"
 )
 
@@ -235,17 +234,12 @@ func (a *Adviser) try(ctx context.Context, cell *exchange.OpenCell, c *exchange.
 }
 
 func (a *Adviser) newTrial(ctx context.Context, author object.Identity) (*decisionBuilder, error) {
-	d, stored := a.at, a.at.ledger.Objects
-	w, err := store.NewScratch(ctx, stored)
+	d := a.at
+	l, w, err := edit.NewScratch(ctx, d.ledger)
 	if err != nil {
 		return nil, err
 	}
-	l := *d.ledger
-	l.IsScratch = func(ctx context.Context, id object.Hash) bool {
-		isStored, err := stored.Has(ctx, id)
-		return err == nil && !isStored // in doubt, the block is checked in full
-	}
-	d.ledger = edit.WithWriter(&l, w)
+	d.ledger = edit.WithWriter(l, w)
 	d.change = &plumbing.Change{Repo: d.change.Repo, Ledger: d.ledger, Writer: w}
 	d.branch.ID = cmp.Or(d.branch.ID, d.head.Branch)
 
