@@ -60,3 +60,16 @@ func WithNames(
 		return fn(index, tx, dict)
 	}
 }
+
+// WithOperations adapts fn to be the callback of ChunkReader.Each. The operations are valid until fn returns.
+func WithOperations(runtime Runtime, fn func(StoredTx, []operation.Op)) func(StoredTx) error {
+	var last *object.Chunk
+	var dict any
+	return func(t StoredTx) error {
+		if t.Chunk != last {
+			last, dict = t.Chunk, runtime.Prepare(t.Chunk.Names)
+		}
+		runtime.Operations(t.Tx, dict, func(ops []operation.Op) { fn(t, ops) })
+		return nil
+	}
+}

@@ -108,22 +108,14 @@ func (s Site) NeedsMerge(ctx context.Context, head state.Tree, items []object.Se
 }
 
 func (s Site) eachOperation(ctx context.Context, items []object.Selection, fn func(*object.Transaction, *operation.Op)) error {
-	l := s.Ledger
-	chunks := branch.ChunkReader{Chain: l.Chain}
-	each := branch.WithNames(l.Runtime, func(_ uint64, tx *object.Transaction, dict any) error {
-		l.Runtime.Operations(tx, dict, func(ops []operation.Op) {
-			for i := range ops {
-				fn(tx, &ops[i])
-			}
-		})
-		return nil
+	chunks := branch.ChunkReader{Chain: s.Ledger.Chain}
+	each := branch.WithOperations(s.Ledger.Runtime, func(t branch.StoredTx, ops []operation.Op) {
+		for i := range ops {
+			fn(t.Tx, &ops[i])
+		}
 	})
 	for _, item := range items {
-		batch, err := l.Batch(ctx, item.Batch)
-		if err != nil {
-			return err
-		}
-		if err := chunks.Transactions(ctx, batch, item.First, item.Count, each); err != nil {
+		if err := chunks.Each(ctx, item.Batch, []object.Run{{First: item.First, Count: item.Count}}, each); err != nil {
 			return err
 		}
 	}

@@ -136,17 +136,15 @@ func traceAuthors(
 ) (map[branch.TxID]branch.TxTrace, error) {
 	traces := map[branch.TxID]branch.TxTrace{}
 	isDefinition := func(op table.Op) bool { return op.Code == table.Define }
+	chunks := branch.ChunkReader{Chain: l.Chain}
 	for id, runs := range runset.ByBatch(chosen) {
-		batch, err := l.Batch(ctx, id)
-		if err != nil {
-			return nil, err
-		}
+		var batch branch.Batch
 		isWanted := map[uint64]bool{}
-		err = readOperations(ctx, l, batch, runs, func(index uint64, tx *object.Transaction, ops []table.Op) {
-			if matches(ops) && !tx.RevertsCall() && !slices.ContainsFunc(ops, isDefinition) {
-				isWanted[index] = true
+		err := chunks.Each(ctx, id, runs, branch.WithOperations(l.Runtime, func(t branch.StoredTx, ops []table.Op) {
+			if matches(ops) && !t.Tx.RevertsCall() && !slices.ContainsFunc(ops, isDefinition) {
+				batch, isWanted[t.Index] = t.Batch, true
 			}
-		})
+		}))
 		if err != nil {
 			return nil, err
 		}
@@ -164,23 +162,6 @@ func traceAuthors(
 		}
 	}
 	return traces, nil
-}
-
-// readOperations calls fn for some transactions of a batch. Its arguments are valid only during the call.
-func readOperations(
-	ctx context.Context, l *branch.Ledger, batch branch.Batch, runs []object.Run, fn func(uint64, *object.Transaction, []table.Op),
-) error {
-	chunks := branch.ChunkReader{Chain: l.Chain}
-	visit := branch.WithNames(l.Runtime, func(index uint64, tx *object.Transaction, dict any) error {
-		l.Runtime.Operations(tx, dict, func(ops []table.Op) { fn(index, tx, ops) })
-		return nil
-	})
-	for _, run := range runs {
-		if err := chunks.Transactions(ctx, batch, run.First, run.Count, visit); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // tally holds by how much each number has changed, unless by 0. A row's existence counts as 1.

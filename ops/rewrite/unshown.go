@@ -118,16 +118,17 @@ func (f writeFinder) each(areChosen bool, fn func(batch *branch.Batch, index uin
 		if batch.ByMerge() || batch.IsSystem() {
 			continue
 		}
-		err = readOperations(f.ctx, f.ledger, batch, runs, func(index uint64, _ *object.Transaction, ops []table.Op) {
-			if len(ops) > 1 && runset.Has(excluded, index) {
+		chunks := branch.ChunkReader{Chain: f.ledger.Chain}
+		err = chunks.Each(f.ctx, e.Batch, runs, branch.WithOperations(f.ledger.Runtime, func(t branch.StoredTx, ops []table.Op) {
+			if len(ops) > 1 && runset.Has(excluded, t.Index) {
 				return
 			}
 			for i := range ops {
 				if ops[i].Code != table.Define && !display.IsInternal(ops[i].Table) {
-					fn(&batch, index, &ops[i])
+					fn(&batch, t.Index, &ops[i])
 				}
 			}
-		})
+		}))
 		if err != nil {
 			return err
 		}
