@@ -75,27 +75,23 @@ func (c *Certificate) Verify(lineage object.Hash, delegates []key.Public, verifi
 	return nil
 }
 
+func (c *Certificate) layout(code *object.Coder) {
+	code.Versioned(6, Version)
+	code.Hash(&c.Branch)
+	code.Uint(&c.Height)
+	code.Hash(&c.ID)
+	code.Hash(&c.Delegates)
+	code.Field(&c.Signed, AppendSigned, ReadSigned)
+}
+
 // Encode returns the canonical encoding of c.
 func (c *Certificate) Encode() []byte {
-	b := object.AppendArray(make([]byte, 0, 160+100*len(c.Signed)), 6)
-	b = object.AppendUint(b, Version)
-	b = object.AppendHash(b, c.Branch)
-	b = object.AppendUint(b, c.Height)
-	b = object.AppendHash(b, c.ID)
-	b = object.AppendHash(b, c.Delegates)
-	return AppendSigned(b, c.Signed)
+	return object.Encode(make([]byte, 0, 160+100*len(c.Signed)), c.layout)
 }
 
 // DecodeCertificate decodes a certificate without verifying it. The error wraps object.ErrMalformed.
 func DecodeCertificate(data []byte) (*Certificate, error) {
-	r := object.NewReader(data)
-	r.ArrayOf(6)
-	ReadVersion(r)
-	c := &Certificate{Branch: r.Hash(), Height: r.Uint(), ID: r.Hash(), Delegates: r.Hash(), Signed: ReadSigned(r)}
-	if err := r.End(); err != nil {
-		return nil, err
-	}
-	return c, nil
+	return object.DecodeNew(data, (*Certificate).layout)
 }
 
 // AppendSigned appends a list of signatures.

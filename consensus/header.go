@@ -69,21 +69,22 @@ func HashBody(body []byte) object.Hash {
 	return object.Sum(body)
 }
 
-// Encode returns the canonical encoding of h.
-func (h *Header) Encode() []byte {
-	b := object.AppendArray(make([]byte, 0, 384+len(h.Extra)), headerItems)
-	b = object.AppendUint(b, Version)
-	b = object.AppendHash(b, h.Lineage)
-	b = object.AppendHash(b, h.Branch)
-	b = object.AppendUint(b, h.Height)
-	b = object.AppendUint(b, h.Slot)
-	b = object.AppendUint(b, h.TimeMillis)
-	for _, hash := range [...]object.Hash{h.Parent, h.Content, h.Operations, h.Delegates, h.NextDelegates} {
-		b = object.AppendHash(b, hash)
+func (h *Header) layout(c *object.Coder) {
+	c.Versioned(headerItems, Version)
+	c.Hash(&h.Lineage)
+	c.Hash(&h.Branch)
+	c.Uint(&h.Height)
+	c.Uint(&h.Slot)
+	c.Uint(&h.TimeMillis)
+	for _, hash := range [...]*object.Hash{&h.Parent, &h.Content, &h.Operations, &h.Delegates, &h.NextDelegates} {
+		c.Hash(hash)
 	}
-	b = object.AppendBytes(b, h.Producer[:])
-	return object.AppendBytes(b, h.Extra)
+	c.Key(&h.Producer)
+	c.Bytes(&h.Extra, MaxExtraBytes)
 }
+
+// Encode returns the canonical encoding of h.
+func (h *Header) Encode() []byte { return object.Encode(make([]byte, 0, 384+len(h.Extra)), h.layout) }
 
 // Equal reports whether two headers have the same fields.
 func (h *Header) Equal(other *Header) bool {
@@ -94,40 +95,27 @@ func (h *Header) Equal(other *Header) bool {
 }
 
 // DecodeHeader decodes a header written by Header.Encode. The error wraps object.ErrMalformed.
-func DecodeHeader(raw []byte) (*Header, error) {
-	r := object.NewReader(raw)
-	r.ArrayOf(headerItems)
-	ReadVersion(r)
-	h := &Header{
-		Lineage: r.Hash(), Branch: r.Hash(), Height: r.Uint(), Slot: r.Uint(), TimeMillis: r.Uint(),
-		Parent: r.Hash(), Content: r.Hash(), Operations: r.Hash(), Delegates: r.Hash(), NextDelegates: r.Hash(),
-		Producer: ReadKey(r), Extra: r.Bytes(MaxExtraBytes),
-	}
-	if err := r.End(); err != nil {
-		return nil, err
-	}
-	return h, nil
+func DecodeHeader(raw []byte) (*Header, error) { return object.DecodeNew(raw, (*Header).layout) }
+
+func (b *Block) layout(c *object.Coder) {
+	c.Versioned(4, Version)
+	c.Bytes(&b.Raw, MaxRawBytes)
+	c.Signature(&b.Seal)
+	c.Bytes(&b.Body, MaxBodyBytes)
 }
 
 // Encode returns the canonical encoding of b: raw header, seal and body.
 func (b *Block) Encode() []byte {
-	out := object.AppendArray(make([]byte, 0, len(b.Raw)+len(b.Body)+96), 4)
-	out = object.AppendUint(out, Version)
-	out = object.AppendBytes(out, b.Raw)
-	out = object.AppendBytes(out, b.Seal[:])
-	return object.AppendBytes(out, b.Body)
+	return object.Encode(make([]byte, 0, len(b.Raw)+len(b.Body)+96), b.layout)
 }
 
 // DecodeBlock decodes a block written by Block.Encode. It does not verify the seal.
 func DecodeBlock(data []byte) (*Block, error) {
-	r := object.NewReader(data)
-	r.ArrayOf(4)
-	ReadVersion(r)
-	raw, seal, body := r.Bytes(MaxRawBytes), ReadSignature(r), r.Bytes(MaxBodyBytes)
-	if err := r.End(); err != nil {
+	b, err := object.Decode(data, (*Block).layout)
+	if err != nil {
 		return nil, err
 	}
-	return NewBlock(raw, seal, body)
+	return NewBlock(b.Raw, b.Seal, b.Body)
 }
 
 // ReadVersion reads and checks the version number at the beginning of a record.
@@ -136,27 +124,15 @@ func ReadVersion(r *object.Reader) {
 }
 
 // ReadKey reads a public key. It does not check that the key is a point of the curve.
-func ReadKey(r *object.Reader) key.Public {
-	b := r.Bytes(key.PublicSize)
-	if r.Err() == nil && len(b) != key.PublicSize {
-		r.Fail("key of %d bytes", len(b))
-	}
-	if r.Err() != nil {
-		return key.Public{}
-	}
-	return key.Public(b)
+func ReadKey(r *object.Reader) (k key.Public) {
+	r.Coder().Key(&k)
+	return k
 }
 
 // ReadSignature reads a signature without verifying it.
-func ReadSignature(r *object.Reader) key.Signature {
-	b := r.Bytes(key.SignatureSize)
-	if r.Err() == nil && len(b) != key.SignatureSize {
-		r.Fail("signature of %d bytes", len(b))
-	}
-	if r.Err() != nil {
-		return key.Signature{}
-	}
-	return key.Signature(b)
+func ReadSignature(r *object.Reader) (s key.Signature) {
+	r.Coder().Signature(&s)
+	return s
 }
 
 // malformedBlock wraps err with an explanation for users: the error is about a block from the network, and

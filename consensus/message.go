@@ -1,6 +1,8 @@
 package consensus
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 
 	"aergo/repo/object"
@@ -22,52 +24,31 @@ const (
 	numberNote        = 6
 )
 
+// itemsOf returns the length of a message's array, which begins with the version and the number.
+func itemsOf(number uint64) int {
+	return [...]int{numberAnnounce: 3, numberWant: 4, numberPeerStatus: 5, numberAttestation: 7, numberAccuse: 6, numberNote: 6}[number]
+}
+
 // EncodeMessage returns the canonical encoding of a message, and nil for types of other packages.
 func EncodeMessage(m Message) []byte {
-	begin := func(items, number int) []byte {
-		b := object.AppendArray(nil, items+2)
-		b = object.AppendUint(b, Version)
-		return object.AppendUint(b, uint64(number))
+	begin := func(number uint64) []byte {
+		return object.AppendUint(object.AppendUint(object.AppendArray(nil, itemsOf(number)), Version), number)
 	}
 	switch m := m.(type) {
 	case Announce:
-		return appendBlocks(begin(1, numberAnnounce), m.Blocks)
+		return object.Encode(begin(numberAnnounce), m.layout)
 	case Note:
-		b := appendBlocks(object.AppendBytes(begin(4, numberNote), m.Data), m.Blocks)
-		return object.AppendBytes(object.AppendBytes(b, m.Signer[:]), m.Signature[:])
+		return object.Encode(begin(numberNote), m.layout)
 	case Want:
-		b := object.AppendHash(begin(2, numberWant), m.ID)
-		return object.AppendList(b, m.Have, object.AppendHash)
+		return object.Encode(begin(numberWant), m.layout)
 	case PeerStatus:
-		b := object.AppendHash(begin(3, numberPeerStatus), m.Head)
-		b = object.AppendUint(b, m.Final)
-		if m.Vote == nil {
-			return object.AppendBytes(b, nil)
-		}
-		return object.AppendBytes(b, EncodeMessage(*m.Vote))
+		return object.Encode(begin(numberPeerStatus), m.layout)
 	case Attestation:
-		b := object.AppendUint(begin(5, numberAttestation), m.Height)
-		b = object.AppendHash(b, m.ID)
-		b = object.AppendHash(b, m.Delegates)
-		b = object.AppendBytes(b, m.Signer[:])
-		return object.AppendBytes(b, m.Signature[:])
+		return object.Encode(begin(numberAttestation), m.layout)
 	case Accuse:
-		b := begin(4, numberAccuse)
-		for _, s := range [...]SealedHeader{m.Evidence.A, m.Evidence.B} {
-			b = object.AppendBytes(b, s.Raw)
-			b = object.AppendBytes(b, s.Seal[:])
-		}
-		return b
+		return object.Encode(begin(numberAccuse), m.Evidence.codeHeaders)
 	}
 	return nil
-}
-
-func appendBlocks(b []byte, blocks []*Block) []byte {
-	b = object.AppendArray(b, len(blocks))
-	for _, block := range blocks {
-		b = object.AppendBytes(b, block.Encode())
-	}
-	return b
 }
 
 // DecodeMessage decodes a message of at most MaxMessageBytes. The result retains data. The error wraps
@@ -83,27 +64,24 @@ func DecodeMessage(data []byte) (Message, error) {
 	number := r.UintMax(numberNote)
 
 	var m Message
-	want := 0
 	switch number {
 	case numberAnnounce:
-		m, want = readAnnounce(r), 3
+		m = r.Record((*Announce).layout)
 	case numberNote:
-		m, want = Note{Data: r.Bytes(MaxNoteBytes), Blocks: readBlocks(r), Signer: ReadKey(r), Signature: ReadSignature(r)}, 6
+		m = r.Record((*Note).layout)
 	case numberWant:
-		m, want = readWant(r), 4
+		m = r.Record((*Want).layout)
 	case numberPeerStatus:
-		m, want = readPeerStatus(r), 5
+		m = r.Record((*PeerStatus).layout)
 	case numberAttestation:
-		m, want = readAttestation(r), 7
+		m = r.Record((*Attestation).layout)
 	case numberAccuse:
-		m, want = Accuse{Evidence: Evidence{
-			A: SealedHeader{Raw: r.Bytes(MaxRawBytes), Seal: ReadSignature(r)}, B: SealedHeader{Raw: r.Bytes(MaxRawBytes), Seal: ReadSignature(r)},
-		}}, 6
+		m = Accuse{Evidence: r.Record((*Evidence).codeHeaders)}
 	default:
 		r.Fail("message %d", number)
 	}
 
-	if items != want {
+	if items != itemsOf(number) {
 		r.Fail("message %d with %d items", number, items)
 	}
 	if err := r.End(); err != nil {
@@ -112,57 +90,47 @@ func DecodeMessage(data []byte) (Message, error) {
 	return m, nil
 }
 
-func readAnnounce(r *object.Reader) Announce {
-	a := Announce{Blocks: readBlocks(r)}
+func (a *Announce) layout(c *object.Coder) {
+	codeBlocks(c, &a.Blocks)
 	if len(a.Blocks) == 0 {
-		r.Fail("no blocks")
+		c.Fail("no blocks")
 	}
-	return a
 }
 
-func readBlocks(r *object.Reader) []*Block {
-	var blocks []*Block
-	for range r.Array(MaxRun) {
-		data := r.Bytes(MaxBlockBytes)
-		if r.Err() != nil {
-			break
-		}
-		b, err := DecodeBlock(data)
-		if err != nil {
-			r.Fail("%v", err)
-			break
-		}
-		blocks = append(blocks, b)
-	}
-	return blocks
+func (n *Note) layout(c *object.Coder) {
+	c.Bytes(&n.Data, MaxNoteBytes)
+	codeBlocks(c, &n.Blocks)
+	c.Key(&n.Signer)
+	c.Signature(&n.Signature)
 }
 
-func readWant(r *object.Reader) Want {
-	w := Want{ID: r.Hash()}
-	for range r.Array(MaxRun) {
-		w.Have = append(w.Have, r.Hash())
-	}
-	return w
+func codeBlocks(c *object.Coder, blocks *[]*Block) {
+	c.List(blocks, MaxRun, func(b **Block) { c.Nested(b, MaxBlockBytes, (*Block).Encode, DecodeBlock) })
 }
 
-func readPeerStatus(r *object.Reader) PeerStatus {
-	s := PeerStatus{Head: r.Hash(), Final: r.Uint()}
-	data := r.Bytes(512)
-	if r.Err() != nil || len(data) == 0 {
-		return s
-	}
-	inner := object.NewReader(data)
-	inner.ArrayOf(7)
-	ReadVersion(inner)
-	number := inner.Uint()
-	vote := readAttestation(inner)
-	if err := inner.End(); err != nil || number != numberAttestation {
-		r.Fail("no attestation: %v", err)
-	}
-	s.Vote = &vote
-	return s
+func (w *Want) layout(c *object.Coder) {
+	c.Hash(&w.ID)
+	c.List(&w.Have, MaxRun, c.Hash)
 }
 
-func readAttestation(r *object.Reader) Attestation {
-	return Attestation{Height: r.Uint(), ID: r.Hash(), Delegates: r.Hash(), Signer: ReadKey(r), Signature: ReadSignature(r)}
+func (s *PeerStatus) layout(c *object.Coder) {
+	c.Hash(&s.Head)
+	c.Uint(&s.Final)
+	c.OptionalNested(&s.Vote, 512, func(vote *Attestation) []byte { return EncodeMessage(*vote) }, decodeAttestation)
+}
+
+func decodeAttestation(data []byte) (*Attestation, error) {
+	m, err := DecodeMessage(data)
+	if vote, ok := m.(Attestation); ok {
+		return &vote, nil
+	}
+	return nil, cmp.Or(err, errors.New("no attestation"))
+}
+
+func (a *Attestation) layout(c *object.Coder) {
+	c.Uint(&a.Height)
+	c.Hash(&a.ID)
+	c.Hash(&a.Delegates)
+	c.Key(&a.Signer)
+	c.Signature(&a.Signature)
 }

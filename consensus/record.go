@@ -109,29 +109,20 @@ type SealedHeader struct {
 // MaxEvidenceBytes bounds encoded evidence: two headers with their seals.
 const MaxEvidenceBytes = 2*MaxRawBytes + 256
 
-// EncodeEvidence returns the canonical encoding of evidence.
-func EncodeEvidence(e Evidence) []byte {
-	b := object.AppendArray(nil, 5)
-	b = object.AppendUint(b, Version)
-	for _, s := range [...]SealedHeader{e.A, e.B} {
-		b = object.AppendBytes(b, s.Raw)
-		b = object.AppendBytes(b, s.Seal[:])
-	}
-	return b
+func (e *Evidence) layout(c *object.Coder) {
+	c.Versioned(5, Version)
+	e.codeHeaders(c)
 }
 
-// DecodeEvidence decodes evidence without verifying it. The error wraps object.ErrMalformed.
-func DecodeEvidence(data []byte) (Evidence, error) {
-	r := object.NewReader(data)
-	r.ArrayOf(5)
-	ReadVersion(r)
-	var e Evidence
-	for _, s := range []*SealedHeader{&e.A, &e.B} {
-		s.Raw = r.Bytes(MaxRawBytes)
-		s.Seal = ReadSignature(r)
+func (e *Evidence) codeHeaders(c *object.Coder) {
+	for _, s := range [...]*SealedHeader{&e.A, &e.B} {
+		c.Bytes(&s.Raw, MaxRawBytes)
+		c.Signature(&s.Seal)
 	}
-	if err := r.End(); err != nil {
-		return Evidence{}, err
-	}
-	return e, nil
 }
+
+// EncodeEvidence returns the canonical encoding of evidence.
+func EncodeEvidence(e Evidence) []byte { return object.Encode(nil, e.layout) }
+
+// DecodeEvidence decodes evidence without verifying it. The error wraps object.ErrMalformed.
+func DecodeEvidence(data []byte) (Evidence, error) { return object.Decode(data, (*Evidence).layout) }

@@ -58,15 +58,22 @@ type HeaderField struct {
 	Mandatory   bool
 }
 
+func (s *GenesisSettings) layout(c *object.Coder) {
+	c.Array(5)
+	c.Hash(&s.File)
+	for _, contract := range c.Elements(&s.Contracts, MaxFoundingContracts) {
+		c.Array(2)
+		c.Text(&contract.Name, object.MaxNameBytes)
+		c.Hash(&contract.Hash)
+	}
+	c.Text(&s.Governor, maxSettingBytes)
+	c.UintMax(&s.IntervalMillis, MaxIntervalMillis)
+	codeFields(&s.Fields, c)
+}
+
 // Extension encodes the settings as an extension of the genesis header.
 func (s *GenesisSettings) Extension() object.Extension {
-	b := object.AppendHash(object.AppendArray(nil, 5), s.File)
-	b = object.AppendArray(b, len(s.Contracts))
-	for _, c := range s.Contracts {
-		b = object.AppendHash(object.AppendText(object.AppendArray(b, 2), c.Name), c.Hash)
-	}
-	b = object.AppendUint(object.AppendText(b, s.Governor), s.IntervalMillis)
-	return object.Extension{ID: object.ExtensionGenesisSettings, Critical: true, Data: appendFields(b, s.Fields)}
+	return object.Extension{ID: object.ExtensionGenesisSettings, Critical: true, Data: object.Encode(nil, s.layout)}
 }
 
 // readGenesisSettings returns the settings in h, the header of a ledger's first block, or nil if h has none.
@@ -76,45 +83,27 @@ func readGenesisSettings(h *object.Header) (*GenesisSettings, error) {
 		return nil, nil
 	}
 
-	r := object.NewReader(data)
-	r.ArrayOf(5)
-	s := &GenesisSettings{File: r.Hash()}
-	for range r.Array(MaxFoundingContracts) {
-		r.ArrayOf(2)
-		s.Contracts = append(s.Contracts, ContractHash{r.Text(object.MaxNameBytes), r.Hash()})
-	}
-	s.Governor = r.Text(maxSettingBytes)
-	s.IntervalMillis = r.UintMax(MaxIntervalMillis)
-	s.Fields = readFields(r)
-	if err := r.End(); err != nil {
+	s, err := object.DecodeNew(data, (*GenesisSettings).layout)
+	if err != nil {
 		return nil, fmt.Errorf("%w: the settings in its genesis: %w", ErrInvalid, err)
 	}
 	return s, nil
 }
 
-func appendFields(b []byte, fields []HeaderField) []byte {
-	b = object.AppendArray(b, len(fields))
-	for _, f := range fields {
-		mandatory := uint64(0)
-		if f.Mandatory {
-			mandatory = 1
-		}
-		b = object.AppendUint(object.AppendText(object.AppendText(object.AppendArray(b, 3), f.Name), f.Value), mandatory)
-	}
-	return b
+func encodeFields(fields []HeaderField) []byte {
+	return object.Encode(nil, func(c *object.Coder) { codeFields(&fields, c) })
 }
 
-func readFields(r *object.Reader) []HeaderField {
-	var fields []HeaderField
-	for i := range r.Array(MaxHeaderFields) {
-		r.ArrayOf(3)
-		f := HeaderField{r.Text(MaxHeaderFieldBytes), r.Text(MaxHeaderFieldBytes), r.UintMax(1) == 1}
-		if i > 0 && fields[i-1].Name >= f.Name {
-			r.Fail("field %q is out of order", f.Name)
+func codeFields(fields *[]HeaderField, c *object.Coder) {
+	for i, f := range c.Elements(fields, MaxHeaderFields) {
+		c.Array(3)
+		c.Text(&f.Name, MaxHeaderFieldBytes)
+		c.Text(&f.Value, MaxHeaderFieldBytes)
+		c.Bool(&f.Mandatory)
+		if i > 0 && (*fields)[i-1].Name >= f.Name {
+			c.Fail("field %q is out of order", f.Name)
 		}
-		fields = append(fields, f)
 	}
-	return fields
 }
 
 // HeaderFieldsOf returns the extra fields of a header. The error wraps object.ErrMalformed.
@@ -123,9 +112,7 @@ func HeaderFieldsOf(h *object.Header) ([]HeaderField, error) {
 	if !found {
 		return nil, nil
 	}
-	r := object.NewReader(data)
-	fields := readFields(r)
-	return fields, r.End()
+	return object.Decode(data, codeFields)
 }
 
 // AppendHeaderFields appends the extension with the ledger's extra header fields, if it has any.
@@ -133,7 +120,7 @@ func (d *Directory) AppendHeaderFields(extensions []object.Extension) []object.E
 	if d.Settings == nil || len(d.Settings.Fields) == 0 {
 		return extensions
 	}
-	return append(extensions, object.Extension{ID: object.ExtensionFields, Critical: true, Data: appendFields(nil, d.Settings.Fields)})
+	return append(extensions, object.Extension{ID: object.ExtensionFields, Critical: true, Data: encodeFields(d.Settings.Fields)})
 }
 
 // CheckHeaderFields returns an error unless the header of a branch's block has exactly the ledger's

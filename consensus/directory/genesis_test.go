@@ -55,7 +55,7 @@ func TestMandatoryHeaderFields(t *testing.T) {
 		"none":                       {nil, false},
 		"out of order":               {[]HeaderField{{"zone", "1", false}, region}, false},
 	} {
-		h := &object.Header{Extensions: []object.Extension{{ID: object.ExtensionFields, Data: appendFields(nil, test.fields)}}}
+		h := &object.Header{Extensions: []object.Extension{{ID: object.ExtensionFields, Data: encodeFields(test.fields)}}}
 		if err := d.CheckHeaderFields(h); (err == nil) != test.isValid {
 			t.Errorf("%s: %v", name, err)
 		}

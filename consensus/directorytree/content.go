@@ -111,47 +111,29 @@ func sameChange(a, b *Change) bool {
 		slices.Equal(a.Tags, b.Tags) && slices.Equal(a.Removed, b.Removed)
 }
 
-// Encode returns the canonical encoding of c.
-func (c *Content) Encode() []byte {
-	b := object.AppendArray(make([]byte, 0, 256), 9)
-	b = object.AppendUint(b, version)
-	b = object.AppendHash(b, c.Tree)
-	b = object.AppendHash(b, c.Engine)
-	b = object.AppendHash(b, c.History)
-	b = object.AppendHash(b, c.Change.Service)
-	b = object.AppendText(b, string(c.Change.Default))
-	b = appendBranches(b, len(c.Change.Branches), slices.Values(c.Change.Branches))
-	b = appendTags(b, len(c.Change.Tags), slices.Values(c.Change.Tags))
-	b = object.AppendArray(b, len(c.Change.Removed))
-	for _, name := range c.Change.Removed {
-		b = object.AppendText(b, string(name))
+func (c *Content) layout(code *object.Coder) {
+	code.Versioned(9, version)
+	code.Hash(&c.Tree)
+	code.Hash(&c.Engine)
+	code.Hash(&c.History)
+	code.Hash(&c.Change.Service)
+	codeOptionalName(code, &c.Change.Default)
+	c.Change.codeRefs(code)
+	for i, name := range code.Elements(&c.Change.Removed, MaxBranches+MaxTags) {
+		codeName(code, name)
+		if i > 0 && c.Change.Removed[i-1] >= *name {
+			code.Fail("%q is out of order", *name)
+		}
 	}
-	return b
 }
+
+// Encode returns the canonical encoding of c.
+func (c *Content) Encode() []byte { return object.Encode(make([]byte, 0, 256), c.layout) }
 
 // DecodeContent decodes the [Content] of a consensus block. The error wraps object.ErrMalformed.
 func DecodeContent(data []byte) (*Content, error) {
 	if len(data) > MaxContentBytes {
 		return nil, fmt.Errorf("%w: content of %d bytes", object.ErrMalformed, len(data))
 	}
-	r := object.NewReader(data)
-	r.ArrayOf(9)
-	r.Version(version)
-	c := &Content{Tree: r.Hash(), Engine: r.Hash(), History: r.Hash(), Change: Change{
-		Service: r.Hash(), Default: readOptionalName(r), Branches: readBranches(r), Tags: readTags(r),
-	}}
-	for range r.Array(MaxBranches + MaxTags) {
-		name := readName(r)
-		if n := len(c.Change.Removed); n > 0 && c.Change.Removed[n-1] >= name {
-			r.Fail("%q is out of order", name)
-		}
-		if r.Err() != nil {
-			break
-		}
-		c.Change.Removed = append(c.Change.Removed, name)
-	}
-	if err := r.End(); err != nil {
-		return nil, err
-	}
-	return c, nil
+	return object.DecodeNew(data, (*Content).layout)
 }

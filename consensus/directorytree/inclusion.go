@@ -31,10 +31,12 @@ type pathStep struct {
 func (t *Tree) Prove(name ref.Name) (InclusionProof, bool) {
 	top := pathStep{hash: leafHash(t.encodeTop())}
 	if b, known := t.Branch(name); known {
-		return InclusionProof{appendBranch(nil, &b), append(t.branches.path(name), pathStep{side: 1, hash: t.tags.root()}, top)}, true
+		record := object.Encode(nil, func(c *object.Coder) { codeBranch(&b, c) })
+		return InclusionProof{record, append(t.branches.path(name), pathStep{side: 1, hash: t.tags.root()}, top)}, true
 	}
 	if g, known := t.Tag(name); known {
-		return InclusionProof{appendTag(nil, &g), append(t.tags.path(name), pathStep{hash: t.branches.root()}, top)}, true
+		record := object.Encode(nil, func(c *object.Coder) { codeTag(&g, c) })
+		return InclusionProof{record, append(t.tags.path(name), pathStep{hash: t.branches.root()}, top)}, true
 	}
 	return InclusionProof{}, false
 }
@@ -65,41 +67,37 @@ func (p InclusionProof) Tree() object.Hash {
 // Head returns the name of the branch or tag, and its block. The error wraps object.ErrMalformed.
 func (p InclusionProof) Head() (ref.Name, object.Hash, error) {
 	r := object.NewReader(p.record)
-	var name ref.Name
-	var block object.Hash
-	switch n := r.Array(7); n {
-	case 3:
-		t := readTag(r)
-		name, block = t.Name, t.Block
-	case 7:
-		b := readBranch(r)
-		name, block = b.Name, b.Head
+	switch n := r.Array(branchItems); n {
+	case tagItems:
+		t, err := object.Decode(p.record, codeTag)
+		return t.Name, t.Block, err
+	case branchItems:
+		b, err := object.Decode(p.record, codeBranch)
+		return b.Name, b.Head, err
 	default:
 		r.Fail("neither a branch nor a tag has %d elements", n)
+		return "", object.Hash{}, r.Err()
 	}
-	return name, block, r.End()
 }
 
 // Branch returns the branch that p proves. It returns false if p proves a tag or is malformed.
 func (p InclusionProof) Branch() (ref.Branch, bool) {
-	r := object.NewReader(p.record)
-	r.ArrayOf(7)
-	b := readBranch(r)
-	return b, r.End() == nil
+	b, err := object.Decode(p.record, codeBranch)
+	return b, err == nil
+}
+
+func (p *InclusionProof) layout(c *object.Coder) {
+	c.Array(2)
+	c.Bytes(&p.record, 1<<10)
+	for _, s := range c.Elements(&p.path, maxSteps) {
+		c.Array(2)
+		c.UintMax(&s.side, 1)
+		c.Hash(&s.hash)
+	}
 }
 
 // Encode returns the canonical encoding of p.
-func (p InclusionProof) Encode() []byte {
-	b := object.AppendArray(nil, 2)
-	b = object.AppendBytes(b, p.record)
-	b = object.AppendArray(b, len(p.path))
-	for _, s := range p.path {
-		b = object.AppendArray(b, 2)
-		b = object.AppendUint(b, uint64(s.side))
-		b = object.AppendHash(b, s.hash)
-	}
-	return b
-}
+func (p InclusionProof) Encode() []byte { return object.Encode(nil, p.layout) }
 
 // DecodeInclusionProof decodes an inclusion proof. The caller compares Tree with the hash that it knows. The
 // error wraps object.ErrMalformed.
@@ -107,15 +105,5 @@ func DecodeInclusionProof(data []byte) (InclusionProof, error) {
 	if len(data) > MaxProofBytes {
 		return InclusionProof{}, fmt.Errorf("%w: place of %d bytes", object.ErrMalformed, len(data))
 	}
-	r := object.NewReader(data)
-	r.ArrayOf(2)
-	p := InclusionProof{record: r.Bytes(1 << 10)}
-	for range r.Array(maxSteps) {
-		r.ArrayOf(2)
-		p.path = append(p.path, pathStep{side: int(r.UintMax(1)), hash: r.Hash()})
-		if r.Err() != nil {
-			break
-		}
-	}
-	return p, r.End()
+	return object.Decode(data, (*InclusionProof).layout)
 }

@@ -45,7 +45,7 @@ func trieOfBranches(sorted []ref.Branch) *trie {
 	leaves := make([]*trie, len(sorted))
 	var data []byte
 	for i := range sorted {
-		data = appendBranch(data[:0], &sorted[i])
+		data = object.Encode(data[:0], func(c *object.Coder) { codeBranch(&sorted[i], c) })
 		leaves[i] = newLeaf(sorted[i].Name, record{branch: &sorted[i]}, data)
 	}
 	return buildTrie(leaves)
@@ -55,7 +55,7 @@ func trieOfTags(sorted []ref.Tag) *trie {
 	leaves := make([]*trie, len(sorted))
 	var data []byte
 	for i := range sorted {
-		data = appendTag(data[:0], &sorted[i])
+		data = object.Encode(data[:0], func(c *object.Coder) { codeTag(&sorted[i], c) })
 		leaves[i] = newLeaf(sorted[i].Name, record{tag: &sorted[i]}, data)
 	}
 	return buildTrie(leaves)
@@ -106,12 +106,12 @@ func (t *Tree) encodeTop() []byte {
 
 // Encode returns the canonical encoding of t.
 func (t *Tree) Encode() []byte {
-	b := object.AppendArray(make([]byte, 0, 64+192*t.branches.len()+128*t.tags.len()), 5)
-	b = object.AppendUint(b, version)
-	b = object.AppendHash(b, t.Service)
-	b = object.AppendText(b, string(t.Default))
-	b = appendBranches(b, t.branches.len(), t.Branches())
-	return appendTags(b, t.tags.len(), t.Tags())
+	all := Change{
+		Service: t.Service, Default: t.Default,
+		Branches: slices.AppendSeq(make([]ref.Branch, 0, t.branches.len()), t.Branches()),
+		Tags:     slices.AppendSeq(make([]ref.Tag, 0, t.tags.len()), t.Tags()),
+	}
+	return object.Encode(make([]byte, 0, 64+192*len(all.Branches)+128*len(all.Tags)), all.treeLayout)
 }
 
 // DecodeTree decodes a tree. The error wraps object.ErrMalformed.
@@ -119,112 +119,72 @@ func DecodeTree(data []byte) (*Tree, error) {
 	if len(data) > MaxTreeBytes {
 		return nil, fmt.Errorf("%w: tree of %d bytes", object.ErrMalformed, len(data))
 	}
-	r := object.NewReader(data)
-	r.ArrayOf(5)
-	r.Version(version)
-	service, defaultBranch, branches, tags := r.Hash(), readName(r), readBranches(r), readTags(r)
-	if err := r.End(); err != nil {
+	all, err := object.Decode(data, (*Change).treeLayout)
+	if err != nil {
 		return nil, err
 	}
-	return NewTree(service, defaultBranch, branches, tags), nil
+	return NewTree(all.Service, all.Default, all.Branches, all.Tags), nil
 }
 
-func appendBranches(b []byte, size int, all iter.Seq[ref.Branch]) []byte {
-	b = object.AppendArray(b, size)
-	for x := range all {
-		b = appendBranch(b, &x)
-	}
-	return b
+// treeLayout describes a whole tree, given as the change that makes it from nothing.
+func (c *Change) treeLayout(code *object.Coder) {
+	code.Versioned(5, version)
+	code.Hash(&c.Service)
+	codeName(code, &c.Default)
+	c.codeRefs(code)
 }
 
-func appendBranch(b []byte, x *ref.Branch) []byte {
-	b = object.AppendArray(b, 7)
-	b = object.AppendText(b, string(x.Name))
-	b = object.AppendHash(b, x.ID)
-	b = object.AppendHash(b, x.Root)
-	b = object.AppendHash(b, x.Head)
-	b = object.AppendUint(b, x.Nonce)
-	b = object.AppendText(b, string(x.Parent))
-	return object.AppendHash(b, x.Logic)
-}
-
-func readBranches(r *object.Reader) []ref.Branch {
-	var list []ref.Branch
-	for range r.Array(MaxBranches) {
-		r.ArrayOf(7)
-		b := readBranch(r)
-		if n := len(list); n > 0 && list[n-1].Name >= b.Name {
-			r.Fail("branch %q is out of order", b.Name)
+func (c *Change) codeRefs(code *object.Coder) {
+	for i, b := range code.Elements(&c.Branches, MaxBranches) {
+		codeBranch(b, code)
+		if i > 0 && c.Branches[i-1].Name >= b.Name {
+			code.Fail("branch %q is out of order", b.Name)
 		}
-		if r.Err() != nil {
-			return nil
+	}
+	for i, t := range code.Elements(&c.Tags, MaxTags) {
+		codeTag(t, code)
+		if i > 0 && c.Tags[i-1].Name >= t.Name {
+			code.Fail("tag %q is out of order", t.Name)
 		}
-		list = append(list, b)
-	}
-	return list
-}
-
-// readBranch decodes a branch from the elements of its CBOR array. The caller has already read the array's
-// header.
-func readBranch(r *object.Reader) ref.Branch {
-	return ref.Branch{
-		Name: readName(r), ID: r.Hash(), Root: r.Hash(), Head: r.Hash(), Nonce: r.Uint(), Parent: readOptionalName(r), Logic: r.Hash(),
 	}
 }
 
-func appendTags(b []byte, size int, all iter.Seq[ref.Tag]) []byte {
-	b = object.AppendArray(b, size)
-	for x := range all {
-		b = appendTag(b, &x)
-	}
-	return b
+// The lengths of the arrays that encode a branch and a tag.
+const branchItems, tagItems = 7, 3
+
+func codeBranch(b *ref.Branch, c *object.Coder) {
+	c.Array(branchItems)
+	codeName(c, &b.Name)
+	c.Hash(&b.ID)
+	c.Hash(&b.Root)
+	c.Hash(&b.Head)
+	c.Uint(&b.Nonce)
+	codeOptionalName(c, &b.Parent)
+	c.Hash(&b.Logic)
 }
 
-func appendTag(b []byte, x *ref.Tag) []byte {
-	b = object.AppendArray(b, 3)
-	b = object.AppendText(b, string(x.Name))
-	b = object.AppendHash(b, x.Object)
-	return object.AppendHash(b, x.Block)
-}
-
-func readTags(r *object.Reader) []ref.Tag {
-	var list []ref.Tag
-	for range r.Array(MaxTags) {
-		r.ArrayOf(3)
-		t := readTag(r)
-		if n := len(list); n > 0 && list[n-1].Name >= t.Name {
-			r.Fail("tag %q is out of order", t.Name)
-		}
-		if r.Err() != nil {
-			return nil
-		}
-		list = append(list, t)
-	}
-	return list
-}
-
-// readTag reads the elements of a tag, after the head of its array.
-func readTag(r *object.Reader) ref.Tag {
-	return ref.Tag{Name: readName(r), Object: r.Hash(), Block: r.Hash()}
+func codeTag(t *ref.Tag, c *object.Coder) {
+	c.Array(tagItems)
+	codeName(c, &t.Name)
+	c.Hash(&t.Object)
+	c.Hash(&t.Block)
 }
 
 // maxNameBytes bounds an encoded name. ref.Name.Check has a lower limit.
 const maxNameBytes = 256
 
-func readName(r *object.Reader) ref.Name {
-	name := readOptionalName(r)
-	if r.Err() == nil && name == "" {
-		r.Fail("%v", name.Check())
+func codeName(c *object.Coder, name *ref.Name) {
+	codeOptionalName(c, name)
+	if *name == "" {
+		c.Fail("%v", name.Check())
 	}
-	return name
 }
 
-func readOptionalName(r *object.Reader) ref.Name {
-	name := ref.Name(r.Text(maxNameBytes))
-	if r.Err() == nil && name != "" {
+func codeOptionalName(c *object.Coder, name *ref.Name) {
+	c.Text(name, maxNameBytes)
+	if c.IsDecoding() && *name != "" {
 		if err := name.Check(); err != nil {
-			r.Fail("%v", err)
+			c.Fail("%v", err)
 		}
 	}
-	return name
 }

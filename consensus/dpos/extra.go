@@ -21,25 +21,18 @@ const extraItems = 7
 
 func (x *Extra) rank() rank { return rank{era: x.Era, prevoted: x.MaxPrevoted} }
 
-// Encode returns the canonical encoding of x.
-func (x *Extra) Encode() []byte {
-	b := object.AppendArray(make([]byte, 0, 100), extraItems)
-	b = object.AppendUint(b, consensus.Version)
-	b = object.AppendUint(b, x.Round)
-	b = object.AppendOptionalHash(b, x.In)
-	b = object.AppendOptionalHash(b, x.Signature)
-	b = object.AppendUint(b, x.MaxProduced)
-	b = object.AppendUint(b, x.Era)
-	return object.AppendUint(b, x.MaxPrevoted)
+func (x *Extra) layout(c *object.Coder) {
+	c.Versioned(extraItems, consensus.Version)
+	c.Uint(&x.Round)
+	c.OptionalHash(&x.In)
+	c.OptionalHash(&x.Signature)
+	c.Uint(&x.MaxProduced)
+	c.Uint(&x.Era)
+	c.Uint(&x.MaxPrevoted)
 }
 
+// Encode returns the canonical encoding of x.
+func (x *Extra) Encode() []byte { return object.Encode(make([]byte, 0, 100), x.layout) }
+
 // DecodeExtra reads an Extra. The error wraps object.ErrMalformed.
-func DecodeExtra(data []byte) (Extra, error) {
-	r := object.NewReader(data)
-	r.ArrayOf(extraItems)
-	consensus.ReadVersion(r)
-	x := Extra{
-		Round: r.Uint(), In: r.OptionalHash(), Signature: r.OptionalHash(), MaxProduced: r.Uint(), Era: r.Uint(), MaxPrevoted: r.Uint(),
-	}
-	return x, r.End()
-}
+func DecodeExtra(data []byte) (Extra, error) { return object.Decode(data, (*Extra).layout) }

@@ -45,31 +45,7 @@ func EncodeOperations(ops []Operation) []byte {
 	if len(ops) == 0 {
 		return nil
 	}
-	b := object.AppendArray(nil, len(ops))
-	for _, op := range ops {
-		head := func(items int) {
-			b = object.AppendArray(b, items)
-			b = object.AppendUint(b, uint64(op.Kind))
-			b = object.AppendBytes(b, op.Key[:])
-		}
-		switch op.Kind {
-		case OpRegister:
-			head(3)
-			b = object.AppendHash(b, op.Anchor)
-		case OpResign, OpSeat:
-			head(2)
-		case OpStake, OpUnstake:
-			head(3)
-			b = object.AppendUint(b, op.Amount)
-		case OpVote:
-			head(3)
-			b = object.AppendBytes(b, op.Candidate[:])
-		case OpConvict:
-			head(3)
-			b = object.AppendBytes(b, consensus.EncodeEvidence(*op.Evidence))
-		}
-	}
-	return b
+	return object.Encode(nil, func(c *object.Coder) { codeOperations(&ops, c) })
 }
 
 // DecodeOperations decodes a block body. The error wraps object.ErrMalformed.
@@ -77,50 +53,47 @@ func DecodeOperations(body []byte) ([]Operation, error) {
 	if len(body) == 0 {
 		return nil, nil
 	}
-	r := object.NewReader(body)
-	n := r.Array(MaxOperations)
-	if n == 0 {
-		r.Fail("an empty list must be encoded as zero bytes")
-	}
-	var ops []Operation
-	for range n {
-		if r.Err() != nil {
-			break
-		}
-		ops = append(ops, readOperation(r))
-	}
-	if err := r.End(); err != nil {
-		return nil, err
-	}
-	return ops, nil
+	return object.Decode(body, codeOperations)
 }
 
-func readOperation(r *object.Reader) Operation {
-	items := r.Array(3)
-	op := Operation{Kind: OpKind(r.UintMax(uint64(OpSeat))), Key: consensus.ReadKey(r)}
-	want := 3
+func codeOperations(ops *[]Operation, c *object.Coder) {
+	c.List(ops, MaxOperations, func(op *Operation) { op.layout(c) })
+	if len(*ops) == 0 {
+		c.Fail("an empty list must be encoded as zero bytes")
+	}
+}
+
+// items returns the length of the array that encodes op.
+func (op *Operation) items() int {
+	if op.Kind == OpResign || op.Kind == OpSeat {
+		return 2
+	}
+	return 3
+}
+
+func (op *Operation) layout(c *object.Coder) {
+	items := c.Length(op.items(), 3)
+	c.UintMax(&op.Kind, OpSeat)
+	c.Key(&op.Key)
 	switch op.Kind {
 	case OpRegister:
-		op.Anchor = r.Hash()
-	case OpResign, OpSeat:
-		want = 2
+		c.Hash(&op.Anchor)
+	case OpResign, OpSeat: // the key says it all
 	case OpStake, OpUnstake:
-		op.Amount = r.Uint()
+		c.Uint(&op.Amount)
 	case OpVote:
-		op.Candidate = consensus.ReadKey(r)
+		c.Key(&op.Candidate)
 	case OpConvict:
-		e, err := consensus.DecodeEvidence(r.Bytes(consensus.MaxEvidenceBytes))
-		if err != nil {
-			r.Fail("%v", err)
+		if c.IsDecoding() {
+			op.Evidence = &consensus.Evidence{}
 		}
-		op.Evidence = &e
+		c.Nested(op.Evidence, consensus.MaxEvidenceBytes, consensus.EncodeEvidence, consensus.DecodeEvidence)
 	default:
-		r.Fail("operation of kind %d", op.Kind)
+		c.Fail("operation of kind %d", op.Kind)
 	}
-	if items != want {
-		r.Fail("operation of kind %d with %d items", op.Kind, items)
+	if items != op.items() {
+		c.Fail("operation of kind %d with %d items", op.Kind, items)
 	}
-	return op
 }
 
 // headerVote holds the fields of a header that the producer's other headers must not contradict.

@@ -18,21 +18,16 @@ type VoteState struct {
 
 func (p VoteState) rank() rank { return rank{era: p.Era, prevoted: p.Prevoted} }
 
-// Encode returns the canonical encoding of p.
-func (p VoteState) Encode() []byte {
-	b := object.AppendArray(make([]byte, 0, len(p.Block)+32), 5)
-	b = object.AppendUint(b, consensus.Version)
-	b = object.AppendUint(b, p.Slot)
-	b = object.AppendUint(b, p.Era)
-	b = object.AppendUint(b, p.Prevoted)
-	return object.AppendBytes(b, p.Block)
+func (p *VoteState) layout(c *object.Coder) {
+	c.Versioned(5, consensus.Version)
+	c.Uint(&p.Slot)
+	c.Uint(&p.Era)
+	c.Uint(&p.Prevoted)
+	c.Bytes(&p.Block, consensus.MaxBlockBytes)
 }
 
+// Encode returns the canonical encoding of p.
+func (p VoteState) Encode() []byte { return object.Encode(make([]byte, 0, len(p.Block)+32), p.layout) }
+
 // DecodeVoteState reads a VoteState. The error wraps object.ErrMalformed.
-func DecodeVoteState(data []byte) (VoteState, error) {
-	r := object.NewReader(data)
-	r.ArrayOf(5)
-	consensus.ReadVersion(r)
-	p := VoteState{Slot: r.Uint(), Era: r.Uint(), Prevoted: r.Uint(), Block: r.Bytes(consensus.MaxBlockBytes)}
-	return p, r.End()
-}
+func DecodeVoteState(data []byte) (VoteState, error) { return object.Decode(data, (*VoteState).layout) }

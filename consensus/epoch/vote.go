@@ -16,28 +16,18 @@ type Vote struct {
 	Set []key.Public // certifying delegates, ascending, for nodes that know only their hash
 }
 
-// Encode returns the canonical encoding of v.
-func (v *Vote) Encode() []byte {
-	b := object.AppendUint(object.AppendArray(nil, 4), consensus.Version)
-	b = object.AppendBytes(b, v.Key[:])
-	b = object.AppendBytes(b, v.Signature[:])
-	return consensus.AppendKeys(b, v.Set)
+func (v *Vote) layout(c *object.Coder) {
+	c.Versioned(4, consensus.Version)
+	c.Key(&v.Key)
+	c.Signature(&v.Signature)
+	c.List(&v.Set, consensus.MaxDelegates, c.Key)
 }
 
+// Encode returns the canonical encoding of v.
+func (v *Vote) Encode() []byte { return object.Encode(nil, v.layout) }
+
 // DecodeVote decodes a vote without verifying it. The error wraps object.ErrMalformed.
-func DecodeVote(data []byte) (*Vote, error) {
-	r := object.NewReader(data)
-	r.ArrayOf(4)
-	consensus.ReadVersion(r)
-	v := &Vote{
-		consensus.DelegateSignature{Key: consensus.ReadKey(r), Signature: consensus.ReadSignature(r)},
-		consensus.ReadKeys(r, consensus.MaxDelegates),
-	}
-	if err := r.End(); err != nil {
-		return nil, err
-	}
-	return v, nil
-}
+func DecodeVote(data []byte) (*Vote, error) { return object.DecodeNew(data, (*Vote).layout) }
 
 // Tally collects the delegates' votes for an [OpeningBlock]. It is not safe for concurrent use.
 //

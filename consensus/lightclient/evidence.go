@@ -46,13 +46,20 @@ func (e *Evidence) Verify(t Trust) (before, after Final, err error) {
 		"no action is needed: the two histories agree, so this is no evidence of misconduct")
 }
 
-// Encode returns the canonical encoding of e.
-func (e *Evidence) Encode() []byte {
-	b := object.AppendText(object.AppendArray(nil, 4), evidenceMark)
-	b = object.AppendBytes(b, e.Old.Encode())
-	b = object.AppendBytes(b, e.New.Encode())
-	return e.Then.Append(b)
+func (e *Evidence) layout(c *object.Coder) {
+	c.Array(4)
+	mark := evidenceMark
+	c.Text(&mark, len(evidenceMark))
+	if mark != evidenceMark {
+		c.Fail("it begins with %q", mark)
+	}
+	c.Nested(&e.Old, MaxFinalityBytes, (*Finality).Encode, DecodeFinality)
+	c.Nested(&e.New, MaxFinalityBytes, (*Finality).Encode, DecodeFinality)
+	e.Then.Layout(c)
 }
+
+// Encode returns the canonical encoding of e.
+func (e *Evidence) Encode() []byte { return object.Encode(nil, e.layout) }
 
 // DecodeEvidence decodes evidence without verifying it. The result retains data. The error wraps
 // object.ErrMalformed.
@@ -60,15 +67,8 @@ func DecodeEvidence(data []byte) (*Evidence, error) {
 	if len(data) > MaxProofBytes {
 		return nil, fmt.Errorf("%w: evidence of %d bytes", object.ErrMalformed, len(data))
 	}
-	r := object.NewReader(data)
-	r.ArrayOf(4)
-	if mark := r.Text(len(evidenceMark)); r.Err() == nil && mark != evidenceMark {
-		r.Fail("it begins with %q", mark)
-	}
-	e := &Evidence{
-		Old: readNested(r, MaxFinalityBytes, DecodeFinality), New: readNested(r, MaxFinalityBytes, DecodeFinality), Then: ReadConsistency(r),
-	}
-	if err := r.End(); err != nil {
+	e, err := object.DecodeNew(data, (*Evidence).layout)
+	if err != nil {
 		return nil, fmt.Errorf("evidence: %w", err)
 	}
 	return e, nil

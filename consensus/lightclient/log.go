@@ -148,25 +148,12 @@ func (l leafReader) root() tlog.Hash {
 	return tlog.NodeHash(l[:len(l)/2].root(), l[len(l)/2:].root())
 }
 
-// Append appends the encoding of c.
-func (c Consistency) Append(b []byte) []byte {
-	b = object.AppendArray(b, 3)
-	b = object.AppendUint(b, c.Then.Size)
-	b = object.AppendHash(b, c.Then.Root)
-	return object.AppendList(b, c.Path, object.AppendHash)
-}
-
-// ReadConsistency decodes the output of Consistency.Append.
-func ReadConsistency(r *object.Reader) Consistency {
-	r.ArrayOf(3)
-	c := Consistency{Then: LogHead{Size: r.Uint(), Root: r.Hash()}}
-	for range r.Array(maxPath) {
-		c.Path = append(c.Path, r.Hash())
-		if r.Err() != nil {
-			break
-		}
-	}
-	return c
+// Layout encodes or decodes c.
+func (c *Consistency) Layout(code *object.Coder) {
+	code.Array(3)
+	code.Uint(&c.Then.Size)
+	code.Hash(&c.Then.Root)
+	code.List(&c.Path, maxPath, code.Hash)
 }
 
 // inconsistent adds an explanation for users to the error of a failed consistency proof.

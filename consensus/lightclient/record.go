@@ -1,7 +1,6 @@
 package lightclient
 
 import (
-	"bytes"
 	"fmt"
 
 	"aergo/consensus"
@@ -16,22 +15,7 @@ import (
 const maxCertificateBytes = 256 + consensus.MaxDelegates*(key.PublicSize+key.SignatureSize+8)
 
 // Encode returns the canonical encoding of f.
-func (f *Finality) Encode() []byte {
-	b := object.AppendArray(nil, 7)
-	b = object.AppendUint(b, version)
-	b = object.AppendBytes(b, f.Genesis)
-	b = object.AppendArray(b, len(f.Changes))
-	for _, c := range f.Changes {
-		b = c.append(b)
-	}
-	b = f.Last.append(b)
-	b = object.AppendBytes(b, f.Content.Encode())
-	b = object.AppendBytes(b, f.History.Encode())
-	if f.Tree == nil {
-		return object.AppendBytes(b, nil)
-	}
-	return object.AppendBytes(b, f.Tree.Encode())
-}
+func (f *Finality) Encode() []byte { return object.Encode(nil, f.layout) }
 
 // DecodeFinality decodes a [Finality], the proof that a block is final, without verifying it. The result
 // retains data. The error wraps object.ErrMalformed.
@@ -39,75 +23,37 @@ func DecodeFinality(data []byte) (*Finality, error) {
 	if len(data) > MaxFinalityBytes {
 		return nil, fmt.Errorf("%w: finality of %d bytes", object.ErrMalformed, len(data))
 	}
-	r := object.NewReader(data)
-	r.ArrayOf(7)
-	r.Version(version)
-	f := &Finality{Genesis: r.Bytes(object.MaxSizeBytes)}
-	for range r.Array(MaxChanges) {
-		c := readCertified(r)
-		if n := len(f.Changes); n > 0 && r.Err() == nil && f.Changes[n-1].Certificate.Height >= c.Certificate.Height {
-			r.Fail("change of delegates at height %d is out of order", c.Certificate.Height)
-		}
-		if r.Err() != nil {
-			break
-		}
-		f.Changes = append(f.Changes, c)
-	}
-	f.Last = readCertified(r)
-	f.Content = readNested(r, directorytree.MaxContentBytes, directorytree.DecodeContent)
-	f.History = readNested(r, 4<<10, directorytree.DecodeHistory)
-	f.Tree = readNested(r, directorytree.MaxTreeBytes, optional(directorytree.DecodeTree))
-	if err := r.End(); err != nil {
+	f, err := object.DecodeNew(data, (*Finality).layout)
+	if err != nil {
 		return nil, fmt.Errorf("finality: %w", err)
 	}
 	return f, nil
 }
 
-func (c *CertifiedHeader) append(b []byte) []byte {
-	b = object.AppendArray(b, 3)
-	b = object.AppendBytes(b, c.Raw)
-	b = object.AppendBytes(b, c.Certificate.Encode())
-	return consensus.AppendKeys(b, c.Keys)
+func (f *Finality) layout(c *object.Coder) {
+	c.Versioned(7, version)
+	c.Bytes(&f.Genesis, object.MaxSizeBytes)
+	for i, h := range c.Elements(&f.Changes, MaxChanges) {
+		codeCertified(c, h)
+		if i > 0 && h.Certificate != nil && f.Changes[i-1].Certificate.Height >= h.Certificate.Height {
+			c.Fail("change of delegates at height %d is out of order", h.Certificate.Height)
+		}
+	}
+	codeCertified(c, &f.Last)
+	c.Nested(&f.Content, directorytree.MaxContentBytes, (*directorytree.Content).Encode, directorytree.DecodeContent)
+	c.Nested(&f.History, 4<<10, directorytree.History.Encode, directorytree.DecodeHistory)
+	c.OptionalNested(&f.Tree, directorytree.MaxTreeBytes, (*directorytree.Tree).Encode, directorytree.DecodeTree)
 }
 
-func readCertified(r *object.Reader) CertifiedHeader {
-	r.ArrayOf(3)
-	c := CertifiedHeader{Raw: r.Bytes(consensus.MaxRawBytes), Certificate: readNested(r, maxCertificateBytes, consensus.DecodeCertificate)}
-	for range r.Array(consensus.MaxDelegates) {
-		k := consensus.ReadKey(r)
-		if n := len(c.Keys); n > 0 && bytes.Compare(c.Keys[n-1][:], k[:]) >= 0 {
-			r.Fail("key %s is out of order", k.Short())
+func codeCertified(c *object.Coder, h *CertifiedHeader) {
+	c.Array(3)
+	c.Bytes(&h.Raw, consensus.MaxRawBytes)
+	c.Nested(&h.Certificate, maxCertificateBytes, (*consensus.Certificate).Encode, consensus.DecodeCertificate)
+	for i, k := range c.Elements(&h.Keys, consensus.MaxDelegates) {
+		c.Key(k)
+		if i > 0 && consensus.CompareKeys(h.Keys[i-1], *k) >= 0 {
+			c.Fail("key %s is out of order", k.Short())
 		}
-		if r.Err() != nil {
-			break
-		}
-		c.Keys = append(c.Keys, k)
-	}
-	return c
-}
-
-// readNested reads a byte string that contains another record.
-func readNested[T any](r *object.Reader, maxBytes int, decode func([]byte) (T, error)) T {
-	var none T
-	data := r.Bytes(maxBytes)
-	if r.Err() != nil {
-		return none
-	}
-	out, err := decode(data)
-	if err != nil {
-		r.Fail("%v", err)
-		return none
-	}
-	return out
-}
-
-// optional wraps decode so that an empty byte string decodes to nil.
-func optional[T any](decode func([]byte) (*T, error)) func([]byte) (*T, error) {
-	return func(data []byte) (*T, error) {
-		if len(data) == 0 {
-			return nil, nil
-		}
-		return decode(data)
 	}
 }
 
@@ -130,7 +76,7 @@ func DecodeProof(data []byte) (*Proof, error) {
 	}
 	p := &Proof{}
 	if r.Peek() == object.ItemBytes {
-		p.Finality = readNested(r, MaxFinalityBytes, DecodeFinality)
+		p.Finality = r.Nested(MaxFinalityBytes, DecodeFinality)
 	} else {
 		r.ArrayOf(5)
 		p.Owner = &Ownership{
@@ -145,7 +91,7 @@ func DecodeProof(data []byte) (*Proof, error) {
 		}
 	}
 	if p.Finality != nil {
-		p.Inclusion = readNested(r, directorytree.MaxProofBytes, directorytree.DecodeInclusionProof)
+		p.Inclusion = r.Nested(directorytree.MaxProofBytes, directorytree.DecodeInclusionProof)
 	} else {
 		r.Bytes(0)
 	}
@@ -161,9 +107,9 @@ func DecodeProof(data []byte) (*Proof, error) {
 	}
 	p.Table, p.Key = r.Text(object.MaxNameBytes), r.Bytes(object.MaxStateKeyBytes)
 	if p.Table == "" && len(p.Key) == 0 {
-		p.Call = readNested(r, MaxProofBytes, DecodeCallProof)
+		p.Call = r.Nested(MaxProofBytes, DecodeCallProof)
 	} else {
-		p.State = readNested(r, state.MaxProofBytes, state.DecodeProof)
+		p.State = r.Nested(state.MaxProofBytes, state.DecodeProof)
 	}
 	if elements == allElements {
 		p.readSelectionAndTrail(r)

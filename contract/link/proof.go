@@ -42,7 +42,7 @@ func (p *Proof) Encode() []byte {
 		b = object.AppendBytes(b, p.Seal[:])
 	default:
 		b = object.AppendBytes(object.AppendArray(b, 3), p.Finality.Encode())
-		b = p.Then.Append(object.AppendBytes(b, p.Inclusion.Encode()))
+		b = object.Encode(object.AppendBytes(b, p.Inclusion.Encode()), p.Then.Layout)
 	}
 
 	b = p.Contents.Append(object.AppendList(b, p.Headers, object.AppendBytes))
@@ -104,5 +104,5 @@ func (p *Proof) readFinality(r *object.Reader) {
 	if p.Inclusion, err = directorytree.DecodeInclusionProof(r.Bytes(directorytree.MaxProofBytes)); err != nil {
 		r.Fail("%v", err)
 	}
-	p.Then = lightclient.ReadConsistency(r)
+	p.Then.Layout(r.Coder())
 }

@@ -57,48 +57,20 @@ func (s *snapshot) height() uint64 {
 	return heightOf(s.finality)
 }
 
-func (o *offer) encode() []byte {
-	parts := make([][]byte, 4)
-	parts[0] = o.tree.Encode()
-	if o.finality != nil {
-		parts[1] = o.finality.Encode()
-	}
-	if o.snapshot != nil {
-		parts[2] = o.snapshot.encode()
-	}
-	if o.vote != nil {
-		parts[3] = o.vote.Encode()
-	}
-	b := object.AppendUint(object.AppendArray(nil, 3), wireVersion)
-	return object.AppendList(object.AppendHash(b, o.opening), parts, object.AppendBytes)
+func (o *offer) layout(c *object.Coder) {
+	c.Versioned(3, wireVersion)
+	c.Hash(&o.opening)
+	c.Array(4)
+	c.Nested(&o.tree, maxSnapshotBytes, (*directorytree.Tree).Encode, directorytree.DecodeTree)
+	c.OptionalNested(&o.finality, maxSnapshotBytes, (*lightclient.Finality).Encode, lightclient.DecodeFinality)
+	c.OptionalNested(&o.snapshot, maxSnapshotBytes, (*snapshot).encode, readSnapshot)
+	c.OptionalNested(&o.vote, maxSnapshotBytes, (*epoch.Vote).Encode, epoch.DecodeVote)
 }
+
+func (o *offer) encode() []byte { return object.Encode(nil, o.layout) }
 
 // readOffer decodes an offer without verifying it.
-func readOffer(data []byte) (o *offer, err error) {
-	r := object.NewReader(data)
-	r.ArrayOf(3)
-	r.Version(wireVersion)
-	o = &offer{opening: r.Hash()}
-	parts := readByteStrings(r, 4, maxSnapshotBytes)
-	if r.Err() == nil && len(parts) != 4 {
-		r.Fail("offer of %d parts", len(parts))
-	}
-	if err := r.End(); err != nil {
-		return nil, err
-	}
-
-	o.tree, err = directorytree.DecodeTree(parts[0])
-	if err == nil && len(parts[1]) > 0 {
-		o.finality, err = lightclient.DecodeFinality(parts[1])
-	}
-	if err == nil && len(parts[2]) > 0 {
-		o.snapshot, err = readSnapshot(parts[2])
-	}
-	if err == nil && len(parts[3]) > 0 {
-		o.vote, err = epoch.DecodeVote(parts[3])
-	}
-	return o, err
-}
+func readOffer(data []byte) (*offer, error) { return object.DecodeNew(data, (*offer).layout) }
 
 // recovery is a restored node's progress towards a new epoch.
 type recovery struct {

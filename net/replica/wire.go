@@ -9,7 +9,6 @@ import (
 	"aergo/consensus/term"
 	"aergo/repo"
 	"aergo/repo/object"
-	"aergo/repo/ref"
 )
 
 const wireVersion = 1
@@ -54,7 +53,7 @@ type peerMessage struct {
 	epoch       uint64 // height of the opening of the sender's epoch
 }
 
-// appendHead appends the beginning of a message or request, which is an array of the given number of items.
+// appendHead appends the beginning of a message, which is an array of the given number of items.
 func appendHead(b []byte, items int, kind uint64) []byte {
 	return object.AppendUint(object.AppendUint(object.AppendArray(b, items), wireVersion), kind)
 }
@@ -101,16 +100,17 @@ func submissionsMessage(all []repo.Submission) []byte {
 		size += headBytes + len(all[i].Branch) + len(all[i].Seal) + all[i].SizeBytes()
 	}
 
-	b := appendHead(make([]byte, 0, size), 3, msgSubmissions)
-	b = object.AppendArray(b, len(all))
-	for _, s := range all {
-		b = object.AppendArray(b, 4)
-		b = object.AppendText(b, string(s.Branch))
-		b = object.AppendBytes(b, s.Batch)
-		b = object.AppendBytes(b, s.Seal)
-		b = object.AppendList(b, s.Chunks, object.AppendBytes)
+	return object.Encode(appendHead(make([]byte, 0, size), 3, msgSubmissions), func(c *object.Coder) { codeSubmissions(&all, c) })
+}
+
+func codeSubmissions(all *[]repo.Submission, c *object.Coder) {
+	for _, s := range c.Elements(all, maxSubmissions) {
+		c.Array(4)
+		c.Text(&s.Branch, 256)
+		c.Bytes(&s.Batch, object.MaxSizeBytes)
+		c.Bytes(&s.Seal, object.SealSize)
+		c.ByteStrings(&s.Chunks, object.MaxChunks, object.MaxSizeBytes)
 	}
-	return b
 }
 
 // readMessage decodes a message. The result retains data. The error wraps object.ErrMalformed.
@@ -132,7 +132,7 @@ func readInEpoch(data []byte, height uint64) (*peerMessage, error) {
 	case r.Err() != nil:
 	case msgType == msgConsensus && items == 4:
 		inner := r.Bytes(consensus.MaxMessageBytes)
-		m.contents = readByteStrings(r, consensus.MaxRun, directorytree.MaxContentBytes)
+		m.contents = r.Record(codeContents)
 		if r.Err() == nil {
 			var err error
 			m.consensus, err = consensus.DecodeMessage(inner)
@@ -158,7 +158,7 @@ func readInEpoch(data []byte, height uint64) (*peerMessage, error) {
 			return readInEpoch(inner, m.epoch)
 		}
 	case msgType == msgSubmissions && items == 3:
-		m.submissions = readSubmissions(r)
+		m.submissions = r.Record(codeSubmissions)
 	case msgType == msgPresence && items == 3:
 		presence := term.ReadPresence(r)
 		m.presence = &presence
@@ -176,34 +176,6 @@ func readInEpoch(data []byte, height uint64) (*peerMessage, error) {
 	return m, nil
 }
 
-func readSubmissions(r *object.Reader) []repo.Submission {
-	var all []repo.Submission
-	for range r.Array(maxSubmissions) {
-		r.ArrayOf(4)
-		s := repo.Submission{
-			Branch: ref.Name(r.Text(256)), Batch: r.Bytes(object.MaxSizeBytes), Seal: r.Bytes(object.SealSize),
-			Chunks: readByteStrings(r, object.MaxChunks, object.MaxSizeBytes),
-		}
-		if r.Err() != nil {
-			return nil
-		}
-		all = append(all, s)
-	}
-	return all
-}
-
-func readByteStrings(r *object.Reader, most, maxBytes int) [][]byte {
-	var list [][]byte
-	for range r.Array(most) {
-		x := r.Bytes(maxBytes)
-		if r.Err() != nil {
-			return nil
-		}
-		list = append(list, x)
-	}
-	return list
-}
-
 // request is a request to another node.
 type request struct {
 	kind   uint64
@@ -211,24 +183,17 @@ type request struct {
 	height uint64        // for reqBlocks
 }
 
-func (q *request) encode() []byte {
-	b := appendHead(nil, 4, q.kind)
-	b = object.AppendList(b, q.hashes, object.AppendHash)
-	return object.AppendUint(b, q.height)
+func (q *request) layout(c *object.Coder) {
+	c.Versioned(4, wireVersion)
+	c.UintMax(&q.kind, reqFinal)
+	c.List(&q.hashes, consensus.MaxRun, c.Hash)
+	c.Uint(&q.height)
 }
 
+func (q *request) encode() []byte { return object.Encode(nil, q.layout) }
+
 // readRequest decodes a request. The error wraps object.ErrMalformed.
-func readRequest(data []byte) (*request, error) {
-	r := object.NewReader(data)
-	r.ArrayOf(4)
-	r.Version(wireVersion)
-	q := &request{kind: r.UintMax(reqFinal)}
-	for range r.Array(consensus.MaxRun) {
-		q.hashes = append(q.hashes, r.Hash())
-	}
-	q.height = r.Uint()
-	return q, r.End()
-}
+func readRequest(data []byte) (*request, error) { return object.DecodeNew(data, (*request).layout) }
 
 // blocksAnswer encodes IDs of blocks, lowest first.
 func blocksAnswer(ids []object.Hash) []byte {
@@ -236,12 +201,7 @@ func blocksAnswer(ids []object.Hash) []byte {
 }
 
 func readBlocksAnswer(data []byte) ([]object.Hash, error) {
-	r := object.NewReader(data)
-	var ids []object.Hash
-	for range r.Array(maxBlockIDs) {
-		ids = append(ids, r.Hash())
-	}
-	return ids, r.End()
+	return object.Decode(data, func(ids *[]object.Hash, c *object.Coder) { c.List(ids, maxBlockIDs, c.Hash) })
 }
 
 // contentsAnswer encodes the answer to a peer's request for block contents. The contents may be in any order.
@@ -249,8 +209,8 @@ func contentsAnswer(contents [][]byte) []byte {
 	return object.AppendList(nil, contents, object.AppendBytes)
 }
 
-func readContentsAnswer(data []byte) ([][]byte, error) {
-	r := object.NewReader(data)
-	list := readByteStrings(r, consensus.MaxRun, directorytree.MaxContentBytes)
-	return list, r.End()
+func readContentsAnswer(data []byte) ([][]byte, error) { return object.Decode(data, codeContents) }
+
+func codeContents(contents *[][]byte, c *object.Coder) {
+	c.ByteStrings(contents, consensus.MaxRun, directorytree.MaxContentBytes)
 }

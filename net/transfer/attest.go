@@ -6,6 +6,7 @@ import (
 
 	"aergo/consensus/lightclient"
 	"aergo/repo"
+	"aergo/repo/object"
 )
 
 // attest is the message that requests the finality proof of the network that runs a repository. It is
@@ -28,7 +29,8 @@ func (m *attest) fields(c *coder) {
 func (m *attestReply) fields(c *coder) {
 	c.begin(numberAttested, 3)
 	c.bytes(&m.Finality, lightclient.MaxFinalityBytes)
-	c.item(&m.Then, func(b []byte, then lightclient.Consistency) []byte { return then.Append(b) }, lightclient.ReadConsistency)
+	write := func(b []byte, then lightclient.Consistency) []byte { return object.Encode(b, then.Layout) }
+	c.item(&m.Then, write, func(r *object.Reader) lightclient.Consistency { return r.Record((*lightclient.Consistency).Layout) })
 }
 
 // Attest implements repo.Attester.
