@@ -29,36 +29,36 @@ func (m *merge) fields(c *coder) {
 		number = numberHoldingMerge
 	}
 	c.begin(number, 8)
-	c.fixed(m.Nonce[:])
+	c.Fixed(m.Nonce[:], "nonce")
 	c.name(&m.Branch)
-	c.hash(&m.Head)
-	c.list(&m.Tags, maxRefs, c.tag)
-	c.uintMax(&m.Mode, object.ModeResolve)
-	c.bool(&m.Strict)
-	c.text(&m.Message, object.MaxMessageBytes)
+	c.Hash(&m.Head)
+	c.List(&m.Tags, maxRefs, c.tag)
+	c.UintMax(&m.Mode, object.ModeResolve)
+	c.Bool(&m.Strict)
+	c.Text(&m.Message, object.MaxMessageBytes)
 }
 
 func (m *mergeReply) fields(c *coder) {
 	c.begin(numberMerged, 10)
 	c.refusal(&m.Failed)
 	c.mergeReport(&m.Merged)
-	c.list(&m.Merged.Excluded, maxExclusions, c.exclusion)
+	c.List(&m.Merged.Excluded, maxExclusions, c.exclusion)
 	// A failed merge may have no branch to report.
 	if c.optional(m.Branch.Name != "") {
 		c.branch(&m.Branch)
 	}
-	c.bool(&m.Created)
-	c.list(&m.Tags, maxRefs, c.tag)
-	c.list(&m.Refused, maxRefs, func(t *repo.TagConflict) {
-		c.array(3)
+	c.Bool(&m.Created)
+	c.List(&m.Tags, maxRefs, c.tag)
+	c.List(&m.Refused, maxRefs, func(t *repo.TagConflict) {
+		c.Array(3)
 		c.name(&t.Name)
-		c.hash(&t.Ours)
-		c.hash(&t.Theirs)
+		c.Hash(&t.Ours)
+		c.Hash(&t.Theirs)
 	})
-	c.array(3)
-	c.uint(&m.Transfer.Objects)
-	c.uint(&m.Transfer.Bytes)
-	c.uint(&m.Transfer.Blocks)
+	c.Array(3)
+	c.Uint(&m.Transfer.Objects)
+	c.Uint(&m.Transfer.Bytes)
+	c.Uint(&m.Transfer.Blocks)
 }
 
 const (
@@ -67,17 +67,17 @@ const (
 )
 
 func (c *coder) mergeReport(m *repo.MergeResult) {
-	c.array(14)
+	c.Array(14)
 	c.optionalName(&m.Target)
-	c.hash(&m.Source)
+	c.Hash(&m.Source)
 	c.hashes(&m.Bases, maxBases)
-	c.hash(&m.Block)
-	c.uint(&m.Height)
+	c.Hash(&m.Block)
+	c.Uint(&m.Height)
 	for _, yes := range [...]*bool{&m.UpToDate, &m.FastForward, &m.DryRun} {
-		c.bool(yes)
+		c.Bool(yes)
 	}
 	for _, n := range [...]*uint64{&m.Applied, &m.Noop, &m.Resolved, &m.Inherited, &m.Dropped, &m.Already, &m.Forced} {
-		c.uint(n)
+		c.Uint(n)
 	}
 }
 
@@ -86,23 +86,23 @@ func (c *coder) exclusion(x *repo.Exclusion) {
 	if x.Words != "" {
 		parts++
 	}
-	parts = c.length(parts, 9)
+	parts = c.Length(parts, 9)
 	c.check(parts >= 8, "exclusion of %d parts", parts)
-	c.hash(&x.Transaction.Batch)
-	c.uint(&x.Transaction.Index)
-	c.uintMax(&x.Reason, 255)
-	c.uint(&x.Op)
-	c.text(&x.Table, object.MaxNameBytes)
+	c.Hash(&x.Transaction.Batch)
+	c.Uint(&x.Transaction.Index)
+	c.UintMax(&x.Reason, 255)
+	c.Uint(&x.Op)
+	c.Text(&x.Table, object.MaxNameBytes)
 	tuple := rowkey.Append(nil, x.Key...)
-	c.bytes(&tuple, object.MaxStateKeyBytes)
-	if c.isDecoding() && len(tuple) > 0 {
+	c.copiedBytes(&tuple, object.MaxStateKeyBytes)
+	if c.IsDecoding() && len(tuple) > 0 {
 		key, err := rowkey.Decode(tuple)
 		c.check(err == nil, "%v", err)
 		x.Key = key
 	}
-	c.text(&x.Field, object.MaxNameBytes)
-	c.hash(&x.Block)
+	c.Text(&x.Field, object.MaxNameBytes)
+	c.Hash(&x.Block)
 	if parts > 8 {
-		c.text(&x.Words, object.MaxReasonBytes)
+		c.Text(&x.Words, object.MaxReasonBytes)
 	}
 }

@@ -20,8 +20,8 @@ type ancestor struct {
 
 func (m *ancestor) fields(c *coder) {
 	c.begin(numberAncestor, 3)
-	c.hash(&m.Block)
-	c.uint(&m.Height)
+	c.Hash(&m.Block)
+	c.Uint(&m.Height)
 }
 
 // Ancestor returns the ancestor of block at the given height, following parent links. The server's answer is

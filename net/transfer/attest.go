@@ -6,7 +6,6 @@ import (
 
 	"aergo/consensus/lightclient"
 	"aergo/repo"
-	"aergo/repo/object"
 )
 
 // attest is the message that requests the finality proof of the network that runs a repository. It is
@@ -22,15 +21,14 @@ type attestReply struct {
 
 func (m *attest) fields(c *coder) {
 	c.begin(numberAttest, 3)
-	c.uint(&m.Changes)
-	c.uint(&m.Size)
+	c.Uint(&m.Changes)
+	c.Uint(&m.Size)
 }
 
 func (m *attestReply) fields(c *coder) {
 	c.begin(numberAttested, 3)
-	c.bytes(&m.Finality, lightclient.MaxFinalityBytes)
-	write := func(b []byte, then lightclient.Consistency) []byte { return object.Encode(b, then.Layout) }
-	c.item(&m.Then, write, func(r *object.Reader) lightclient.Consistency { return r.Record((*lightclient.Consistency).Layout) })
+	c.copiedBytes(&m.Finality, lightclient.MaxFinalityBytes)
+	m.Then.Layout(c.Coder)
 }
 
 // Attest implements repo.Attester.

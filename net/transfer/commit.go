@@ -22,9 +22,9 @@ type commit struct{ mempool.WholeBatch }
 func (m *commit) fields(c *coder) {
 	c.begin(numberCommit, 5)
 	c.name(&m.Branch)
-	c.bytes(&m.Batch, object.MaxSizeBytes)
-	c.bytes(&m.Seal, object.SealSize)
-	c.uint(&m.LastHeight)
+	c.copiedBytes(&m.Batch, object.MaxSizeBytes)
+	c.copiedBytes(&m.Seal, object.SealSize)
+	c.Uint(&m.LastHeight)
 }
 
 // Commit implements Committer.

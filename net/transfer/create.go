@@ -34,15 +34,15 @@ type createReply struct{ Failed refusal } // Code is empty on success
 
 func (m *create) fields(c *coder) {
 	c.begin(numberCreate, 4)
-	c.uint(&m.Version)
-	c.text(&m.Repository, maxPathBytes)
-	c.bool(&m.Empty)
+	c.Uint(&m.Version)
+	c.Text(&m.Repository, maxPathBytes)
+	c.Bool(&m.Empty)
 }
 
 func (m *succeed) fields(c *coder) {
 	c.begin(numberSucceed, 3)
-	c.uint(&m.Version)
-	c.text(&m.Repository, maxPathBytes)
+	c.Uint(&m.Version)
+	c.Text(&m.Repository, maxPathBytes)
 }
 
 func (m *createReply) fields(c *coder) {

@@ -37,10 +37,10 @@ func (d *Details) hasSubkind(target error) bool {
 
 func (d *Details) fields(c *coder) {
 	c.begin(numberDetails, 4)
-	c.list(&d.Subkinds, maxSubkinds, func(id *string) { c.text(id, maxCodeBytes) })
+	c.List(&d.Subkinds, maxSubkinds, func(id *string) { c.Text(id, maxCodeBytes) })
 	millis := uint64(d.RetryAfter.Milliseconds())
-	c.uintMax(&millis, uint64(maxRetryAfter.Milliseconds()))
-	if c.isDecoding() {
+	c.UintMax(&millis, uint64(maxRetryAfter.Milliseconds()))
+	if c.IsDecoding() {
 		d.RetryAfter = time.Duration(millis) * time.Millisecond
 	}
 	c.sentence(&d.BusyReason)

@@ -12,8 +12,8 @@ type download struct {
 func (m *download) fields(c *coder) {
 	c.begin(numberDownload, 4)
 	c.hashes(&m.Heads, maxDownloadHeads)
-	c.uint(&m.FromBytes)
-	c.uint(&m.Skip)
+	c.Uint(&m.FromBytes)
+	c.Uint(&m.Skip)
 }
 
 // noFrames is the message that answers a [download] with an empty list of pack frames.
@@ -21,5 +21,5 @@ type noFrames struct{}
 
 func (m *noFrames) fields(c *coder) {
 	c.begin(numberFrames, 2)
-	c.array(0)
+	c.Array(0)
 }

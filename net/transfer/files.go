@@ -22,9 +22,9 @@ type bringReply struct{ Failed refusal } // Code is empty on success
 func (m *bring) fields(c *coder) {
 	c.begin(numberBring, 3)
 	c.optionalName(&m.Branch)
-	c.list(&m.Files, maxFiles, func(f *object.FileRef) {
-		c.array(2)
-		c.item(f, object.AppendFileRef, (*object.Reader).FileRef)
+	c.List(&m.Files, maxFiles, func(f *object.FileRef) {
+		c.Array(2)
+		c.Field(f, object.AppendFileRef, (*object.Reader).FileRef)
 	})
 }
 

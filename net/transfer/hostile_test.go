@@ -48,7 +48,9 @@ func singleFrame(m message) []byte {
 // strayMessage is a message that encodes to arbitrary bytes.
 type strayMessage []byte
 
-func (m strayMessage) fields(c *coder) { c.out = append(c.out, m...) }
+func (m strayMessage) fields(c *coder) {
+	c.Field(&m, func(b []byte, m strayMessage) []byte { return append(b, m...) }, nil)
+}
 
 // badFrames returns, by name, inputs that are either malformed or valid messages that are out of place.
 func badFrames() map[string][]byte {

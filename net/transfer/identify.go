@@ -49,8 +49,8 @@ func (m *identify) fields(c *coder) { c.begin(numberIdentify, 1) }
 
 func (m *identity) fields(c *coder) {
 	c.begin(numberIdentity, 3)
-	c.fixed(m.Key[:])
-	c.fixed(m.Signature[:])
+	c.Key(&m.Key)
+	c.Signature(&m.Signature)
 }
 
 // sourceFor returns a Source with the data that the server at the other end of w may read. If the argument

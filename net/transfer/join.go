@@ -29,17 +29,17 @@ type join struct{ Token joinToken }
 
 func (m *invite) fields(c *coder) {
 	c.begin(numberInvite, 2)
-	c.fixed(m.Token[:])
+	c.Fixed(m.Token[:], "token")
 }
 
 func (m *inviteReply) fields(c *coder) {
 	c.begin(numberInvited, 2)
-	c.uintMax(&m.Streams, maxStreams-1)
+	c.UintMax(&m.Streams, maxStreams-1)
 }
 
 func (m *join) fields(c *coder) {
 	c.begin(numberJoin, 2)
-	c.fixed(m.Token[:])
+	c.Fixed(m.Token[:], "token")
 }
 
 // invitationKey identifies an invitation to add further streams to a transfer. It includes the peer, so that

@@ -21,7 +21,7 @@ func (m *linkNote) fields(c *coder) {
 
 func (m *linkReply) fields(c *coder) {
 	c.begin(numberLinked, 2)
-	c.uintMax(&m.Role, exchange.RoleClone)
+	c.UintMax(&m.Role, exchange.RoleClone)
 }
 
 // NoteLink implements exchange.Linkable.

@@ -29,9 +29,9 @@ type manage struct {
 
 func (m *manage) fields(c *coder) {
 	c.begin(numberManage, 4)
-	c.uintMax(&m.Action, renameRepository)
+	c.UintMax(&m.Action, renameRepository)
 	c.optionalName(&m.Branch)
-	c.text(&m.NewName, maxPathBytes)
+	c.Text(&m.NewName, maxPathBytes)
 	renames := m.Action == renameBranch || m.Action == renameRepository
 	c.check((m.Branch != "") == (m.Action <= renameBranch) && (m.NewName != "") == renames, "names that do not fit action %d", m.Action)
 }

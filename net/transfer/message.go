@@ -201,9 +201,9 @@ func decode(b []byte) (message, error) {
 		return nil, fmt.Errorf("message: %w", err)
 	}
 
-	c := &coder{in: object.NewReader(b)}
-	m.fields(c)
-	if err := c.in.End(); err != nil {
+	r := object.NewReader(b)
+	m.fields(&coder{r.Coder()})
+	if err := r.End(); err != nil {
 		return nil, fmt.Errorf("message: %w", err)
 	}
 	return m, nil
@@ -211,25 +211,23 @@ func decode(b []byte) (message, error) {
 
 // appendMessage appends the encoding of m to b.
 func appendMessage(b []byte, m message) []byte {
-	c := &coder{out: b}
-	m.fields(c)
-	return c.out
+	return object.Encode(b, func(c *object.Coder) { m.fields(&coder{c}) })
 }
 
 func (m *hello) fields(c *coder) {
 	c.begin(numberHello, 5)
-	c.uint(&m.Min)
-	c.uint(&m.Max)
-	c.text(&m.Repository, maxPathBytes)
-	c.hash(&m.Lineage)
+	c.Uint(&m.Min)
+	c.Uint(&m.Max)
+	c.Text(&m.Repository, maxPathBytes)
+	c.Hash(&m.Lineage)
 	c.check(m.Min <= m.Max, "versions %d to %d", m.Min, m.Max)
 }
 
 func (m *welcome) fields(c *coder) {
 	c.begin(numberWelcome, 4)
-	c.uint(&m.Version)
-	c.hash(&m.Lineage)
-	c.hash(&m.Directory)
+	c.Uint(&m.Version)
+	c.Hash(&m.Lineage)
+	c.Hash(&m.Directory)
 }
 
 func (m *refusal) fields(c *coder) {
@@ -244,8 +242,8 @@ func (c *coder) refusal(m *refusal) {
 	if m.Fault != "" {
 		joined += "/" + string(m.Fault)
 	}
-	c.text(&joined, maxCodeBytes)
-	if c.isDecoding() {
+	c.Text(&joined, maxCodeBytes)
+	if c.IsDecoding() {
 		code, fault, hasFault := strings.Cut(joined, "/")
 		c.check(!hasFault || code != "" && fault != "", "half of a code")
 		m.Code, m.Fault = Code(code), branch.Fault(fault)
@@ -258,7 +256,7 @@ func (m *list) fields(c *coder) { c.begin(numberList, 1) }
 func (m *history) fields(c *coder) {
 	c.begin(numberHistory, 3)
 	c.hashes(&m.Heads, maxHeads)
-	c.uintMax(&m.Limit, maxHistory)
+	c.UintMax(&m.Limit, maxHistory)
 }
 
 func (m *blocks) fields(c *coder) {

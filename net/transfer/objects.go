@@ -5,7 +5,6 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"aergo/repo/object"
 	"aergo/repo/store"
 	"aergo/repo/store/compress"
 )
@@ -53,7 +52,7 @@ type objects struct {
 
 func (m *objects) fields(c *coder) {
 	c.begin(numberObjects, 5)
-	c.list(&m.Sizes, 2*maxWant, c.uint)
+	c.List(&m.Sizes, 2*maxWant, c.Uint)
 	c.check(len(m.Sizes) > 0 && len(m.Sizes)%2 == 0, "%d sizes", len(m.Sizes))
 	total := uint64(0)
 	for i, size := range m.Sizes {
@@ -68,9 +67,9 @@ func (m *objects) fields(c *coder) {
 		total += size
 	}
 
-	c.uintMax(&m.Codec, codecColumns)
-	c.uintMax(&m.PlainBytes, maxPartBytes)
-	c.item(&m.Stored, object.AppendBytes, func(r *object.Reader) []byte { return r.Bytes(maxPartBytes) })
+	c.UintMax(&m.Codec, codecColumns)
+	c.UintMax(&m.PlainBytes, maxPartBytes)
+	c.Bytes(&m.Stored, maxPartBytes)
 	c.check(total == m.PlainBytes, "sizes account for %d of %d plain bytes", total, m.PlainBytes)
 	stored := uint64(len(m.Stored))
 	fits := m.Codec == codecPlain && stored == m.PlainBytes || m.Codec != codecPlain && stored < m.PlainBytes

@@ -29,32 +29,32 @@ func (m *description) fields(c *coder) {
 		number = numberEncryptedDescription
 	}
 	c.begin(number, 10)
-	c.hash(&m.Directory)
-	c.hash(&m.Lineage)
+	c.Hash(&m.Directory)
+	c.Hash(&m.Lineage)
 	c.optionalName(&m.Head.Branch)
 	c.optionalName(&m.Head.Tag)
 	c.check((m.Head.Branch == "") != (m.Head.Tag == ""), "HEAD must name either a branch or a tag")
-	c.list(&m.Branches, maxRefs, c.branch)
-	c.list(&m.Tags, maxRefs, c.tag)
+	c.List(&m.Branches, maxRefs, c.branch)
+	c.List(&m.Tags, maxRefs, c.tag)
 	c.hashes(&m.Boundary, maxBoundary)
-	c.text(&m.Isolation, maxCodeBytes)
-	c.text(&m.dialect, maxCodeBytes)
+	c.Text(&m.Isolation, maxCodeBytes)
+	c.Text(&m.dialect, maxCodeBytes)
 }
 
 func (c *coder) branch(b *ref.Branch) {
-	c.array(7)
+	c.Array(7)
 	c.name(&b.Name)
-	c.hash(&b.ID)
-	c.hash(&b.Root)
-	c.hash(&b.Head)
-	c.uint(&b.Nonce)
+	c.Hash(&b.ID)
+	c.Hash(&b.Root)
+	c.Hash(&b.Head)
+	c.Uint(&b.Nonce)
 	c.optionalName(&b.Parent)
-	c.hash(&b.Logic)
+	c.Hash(&b.Logic)
 }
 
 func (c *coder) tag(t *ref.Tag) {
-	c.array(3)
+	c.Array(3)
 	c.name(&t.Name)
-	c.hash(&t.Object)
-	c.hash(&t.Block)
+	c.Hash(&t.Object)
+	c.Hash(&t.Block)
 }

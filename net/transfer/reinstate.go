@@ -16,7 +16,7 @@ type reinstate struct{ exchange.Reinstatement }
 
 func (m *reinstate) fields(c *coder) {
 	c.begin(numberReinstate, 3)
-	c.hash(&m.Directory)
+	c.Hash(&m.Directory)
 	c.hashes(&m.Heads, maxReinstatedHeads)
 }
 

@@ -40,18 +40,18 @@ func states() []repo.SubmissionState {
 func (m *submit) fields(c *coder) {
 	c.begin(numberSubmit, 5)
 	c.optionalName(&m.Branch)
-	c.bytes(&m.Batch, object.MaxSizeBytes)
-	c.bytes(&m.Seal, object.SealSize)
-	c.list(&m.Chunks, object.MaxChunks, func(chunk *[]byte) { c.bytes(chunk, object.MaxSizeBytes) })
+	c.copiedBytes(&m.Batch, object.MaxSizeBytes)
+	c.copiedBytes(&m.Seal, object.SealSize)
+	c.List(&m.Chunks, object.MaxChunks, func(chunk *[]byte) { c.copiedBytes(chunk, object.MaxSizeBytes) })
 }
 
 func (m *follow) fields(c *coder) {
 	c.begin(numberFollow, 4)
 	c.name(&m.Branch)
-	c.hash(&m.Batch)
+	c.Hash(&m.Batch)
 	stage := m.Wait.Stage()
-	c.uintMax(&stage, mempool.MaxStage)
-	if c.isDecoding() {
+	c.UintMax(&stage, mempool.MaxStage)
+	if c.IsDecoding() {
 		m.Wait = mempool.UntilStage(stage)
 	}
 }
@@ -60,27 +60,27 @@ func (m *submitReply) fields(c *coder) {
 	c.begin(numberSubmitted, 13)
 	c.refusal(&m.Failed)
 	c.optionalName(&m.Branch)
-	c.hash(&m.Batch)
+	c.Hash(&m.Batch)
 	state := max(0, slices.Index(states(), m.State))
-	c.uintMax(&state, len(states())-1)
-	if c.isDecoding() {
+	c.UintMax(&state, len(states())-1)
+	if c.IsDecoding() {
 		m.State = states()[state]
 	}
 	if c.optional(m.Receipt != nil) {
-		c.array(2)
-		c.item(&m.Receipt, appendReceipt, readReceipt)
+		c.Array(2)
+		c.Field(&m.Receipt, appendReceipt, readReceipt)
 	}
-	c.hash(&m.Block)
-	c.uint(&m.Height)
-	c.item(&m.Runs, object.AppendRuns, (*object.Reader).Runs)
-	c.item(&m.Excluded, object.AppendExclusions, func(r *object.Reader) []object.Exclusion {
+	c.Hash(&m.Block)
+	c.Uint(&m.Height)
+	c.Field(&m.Runs, object.AppendRuns, (*object.Reader).Runs)
+	c.Field(&m.Excluded, object.AppendExclusions, func(r *object.Reader) []object.Exclusion {
 		all := r.Exclusions(m.Runs)
 		for i := range all {
 			all[i].Key, all[i].Found = slices.Clone(all[i].Key), slices.Clone(all[i].Found)
 		}
 		return all
 	})
-	c.bool(&m.Changed)
+	c.Bool(&m.Changed)
 	c.sentence(&m.Refusal)
 }
 

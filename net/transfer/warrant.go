@@ -32,10 +32,10 @@ type Warrant struct {
 
 func (m *Warrant) fields(c *coder) {
 	c.begin(numberWarrant, 5)
-	c.fixed(m.Key[:])
-	c.hash(&m.Directory)
-	c.uint(&m.UntilMillis)
-	c.fixed(m.Signature[:])
+	c.Key(&m.Key)
+	c.Hash(&m.Directory)
+	c.Uint(&m.UntilMillis)
+	c.Signature(&m.Signature)
 }
 
 // digest returns the hash that the pusher signs: of the merge request, the Directory and the expiry.

@@ -18,7 +18,7 @@ type watch struct{ Changes uint64 }
 
 func (m *watch) fields(c *coder) {
 	c.begin(numberWatch, 2)
-	c.uint(&m.Changes)
+	c.Uint(&m.Changes)
 }
 
 // Watch implements exchange.Watcher.
