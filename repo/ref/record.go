@@ -49,7 +49,7 @@ type Head struct {
 }
 
 // record is the content of one ref file. The zero value of each type means that the ref does not exist.
-type record interface {
+type record[R any] interface {
 	comparable
 	// kind is the word on the file's second line.
 	kind() string
@@ -59,8 +59,8 @@ type record interface {
 	path() string
 	// label names the ref in a message, as in "branch master".
 	label() string
-	// fields appends the record's lines to w.
-	fields(w *writer)
+	// fields passes the record's fields to c, one for each line. It returns the record that c has read.
+	fields(c *coder) R
 }
 
 func (Branch) kind() string       { return "branch" }
@@ -116,58 +116,33 @@ const fileHeader = "aergo-ref 1"
 
 const version = 1
 
-// writer builds the text of a record.
-type writer struct{ text []byte }
-
-func (w *writer) line(key, value string) {
-	value = cmp.Or(value, "-")
-	w.text = fmt.Appendf(w.text, "%s %s\n", key, value)
-}
-
-func (w *writer) name(key string, n Name) { w.line(key, string(n)) }
-
-func (w *writer) hash(key string, h object.Hash) {
-	if h.IsZero() {
-		w.line(key, "")
-		return
+func (b Branch) fields(c *coder) Branch {
+	return Branch{
+		Name: c.name("name", b.Name), ID: c.hash("id", b.ID), Root: c.hash("root", b.Root), Head: c.hash("head", b.Head),
+		Nonce: c.number("nonce", b.Nonce), Parent: c.name("parent", b.Parent), Logic: c.hash("logic", b.Logic),
 	}
-	w.line(key, h.String())
 }
 
-func (b Branch) fields(w *writer) {
-	w.name("name", b.Name)
-	w.hash("id", b.ID)
-	w.hash("root", b.Root)
-	w.hash("head", b.Head)
-	w.line("nonce", strconv.FormatUint(b.Nonce, 10))
-	w.name("parent", b.Parent)
-	w.hash("logic", b.Logic)
+func (t Tag) fields(c *coder) Tag {
+	return Tag{Name: c.name("name", t.Name), Object: c.hash("object", t.Object), Block: c.hash("block", t.Block)}
 }
 
-func (t Tag) fields(w *writer) {
-	w.name("name", t.Name)
-	w.hash("object", t.Object)
-	w.hash("block", t.Block)
+func (r RemoteBranch) fields(c *coder) RemoteBranch {
+	return RemoteBranch{
+		Remote: c.name("remote", r.Remote), Name: c.name("name", r.Name),
+		Head: c.hash("head", r.Head), ID: c.hash("id", r.ID), Root: c.hash("root", r.Root),
+	}
 }
 
-func (r RemoteBranch) fields(w *writer) {
-	w.name("remote", r.Remote)
-	w.name("name", r.Name)
-	w.hash("head", r.Head)
-	w.hash("id", r.ID)
-	w.hash("root", r.Root)
-}
-
-func (h Head) fields(w *writer) {
-	w.name("branch", h.Branch)
-	w.name("tag", h.Tag)
+func (h Head) fields(c *coder) Head {
+	return Head{Branch: c.name("branch", h.Branch), Tag: c.name("tag", h.Tag)}
 }
 
 // encode returns the file content for a record that has passed its check method.
-func encode[R record](r R) []byte {
-	w := writer{text: fmt.Appendf(nil, "%s\nkind %s\n", fileHeader, r.kind())}
-	r.fields(&w)
-	return fmt.Appendf(w.text, "crc %08x\n", checksum(w.text))
+func encode[R record[R]](r R) []byte {
+	c := coder{written: fmt.Appendf(nil, "%s\nkind %s\n", fileHeader, r.kind())}
+	r.fields(&c)
+	return fmt.Appendf(c.written, "crc %08x\n", checksum(c.written))
 }
 
 // checksum returns the CRC-32C of text. It detects damage, but not forgery: a forger can write to the folder
@@ -176,93 +151,104 @@ func checksum(text []byte) uint32 {
 	return crc32.Checksum(text, crc32.MakeTable(crc32.Castagnoli))
 }
 
-// reader parses the lines of a record one by one. The first error is sticky.
-type reader struct {
-	rest string
-	line int
-	err  error
+// coder writes or parses the lines of a record one by one. Each method takes the value to write, and returns
+// the value that was read. The first error is sticky.
+type coder struct {
+	written []byte // nil while reading
+	rest    string
+	line    int
+	err     error
 }
 
-func (r *reader) fail(format string, args ...any) {
-	if r.err == nil {
-		r.err = fmt.Errorf("line %d: %s", r.line, fmt.Sprintf(format, args...))
+func (c *coder) fail(format string, args ...any) {
+	if c.err == nil {
+		c.err = fmt.Errorf("line %d: %s", c.line, fmt.Sprintf(format, args...))
 	}
 }
 
-func (r *reader) value(key string) string {
-	r.line++
-	if r.err != nil {
+func (c *coder) value(key, toWrite string) string {
+	if c.written != nil {
+		c.written = fmt.Appendf(c.written, "%s %s\n", key, cmp.Or(toWrite, "-"))
+		return "-"
+	}
+
+	c.line++
+	if c.err != nil {
 		return ""
 	}
-	line, rest, ok := strings.Cut(r.rest, "\n")
+	line, rest, ok := strings.Cut(c.rest, "\n")
 	if !ok {
-		r.fail("the file is truncated")
+		c.fail("the file is truncated")
 		return ""
 	}
 	value, ok := strings.CutPrefix(line, key+" ")
 	if !ok || value == "" {
-		r.fail("want %q and a value", key)
+		c.fail("want %q and a value", key)
 		return ""
 	}
-	r.rest = rest
+	c.rest = rest
 	return value
 }
 
-func (r *reader) name(key string) Name {
-	value := r.value(key)
-	if r.err != nil || value == "-" {
+func (c *coder) name(key string, toWrite Name) Name {
+	value := c.value(key, string(toWrite))
+	if c.err != nil || value == "-" {
 		return ""
 	}
 	name, err := ParseName(value)
 	if err != nil {
-		r.fail("%v", err)
+		c.fail("%v", err)
 	}
 	return name
 }
 
-func (r *reader) hash(key string) object.Hash {
-	value := r.value(key)
-	if r.err != nil || value == "-" {
+func (c *coder) hash(key string, toWrite object.Hash) object.Hash {
+	var digits string
+	if !toWrite.IsZero() {
+		digits = toWrite.String()
+	}
+	value := c.value(key, digits)
+	if c.err != nil || value == "-" {
 		return object.Hash{}
 	}
 	h, err := object.ParseHash(value)
 	if err != nil {
-		r.fail("%v", err)
+		c.fail("%v", err)
 	}
 	return h
 }
 
-func (r *reader) number(key string) uint64 {
-	value := r.value(key)
-	if r.err != nil {
+func (c *coder) number(key string, toWrite uint64) uint64 {
+	value := c.value(key, strconv.FormatUint(toWrite, 10))
+	if c.err != nil || c.written != nil {
 		return 0
 	}
 	n, err := strconv.ParseUint(value, 10, 64)
 	if err != nil || strconv.FormatUint(n, 10) != value {
-		r.fail("%q is not a decimal number", value)
+		c.fail("%q is not a decimal number", value)
 	}
 	return n
 }
 
 // decode is the inverse of encode. It accepts nothing that encode would not write.
-func decode[R record](text []byte, parse func(*reader) R) (R, error) {
+func decode[R record[R]](text []byte) (R, error) {
 	var none R
 	if len(text) > recordMaxBytes {
 		return none, errors.New("file is too long")
 	}
-	r := reader{rest: string(text)}
-	if got := r.number("aergo-ref"); r.err == nil && got != version {
+	r := coder{rest: string(text)}
+	if got := r.number("aergo-ref", 0); r.err == nil && got != version {
 		if got > version && (hasValidChecksum(text) || !hasFlippedVersion(text, got)) {
 			return none, fmt.Errorf("%w: version %d, this program reads version %d", object.ErrLater, got, version)
 		}
 		r.fail("version %d is not known", got)
 	}
-	if got := r.value("kind"); r.err == nil && got != none.kind() {
+	if got := r.value("kind", ""); r.err == nil && got != none.kind() {
 		r.fail("kind %q, want %q", got, none.kind())
 	}
-	rec := parse(&r)
+	rec := none.fields(&r)
 	covered := text[:len(text)-len(r.rest)]
-	if got := r.value("crc"); r.err == nil && got != fmt.Sprintf("%08x", checksum(covered)) {
+	if got := r.value("crc", ""); r.err == nil && got != fmt.Sprintf("%08x", checksum(covered)) {
 		r.fail("checksum does not match")
 	}
 	if r.err == nil && r.rest != "" {
@@ -295,19 +281,3 @@ func hasFlippedVersion(text []byte, claimed uint64) bool {
 	return claimed < 10 && bits.OnesCount64(claimed^version) == 1 &&
 		hasValidChecksum(bytes.Replace(text, fmt.Appendf(nil, "aergo-ref %d", claimed), []byte(fileHeader), 1))
 }
-
-func parseBranch(r *reader) Branch {
-	return Branch{Name: r.name("name"), ID: r.hash("id"), Root: r.hash("root"), Head: r.hash("head"),
-		Nonce: r.number("nonce"), Parent: r.name("parent"), Logic: r.hash("logic")}
-}
-
-func parseTag(r *reader) Tag {
-	return Tag{Name: r.name("name"), Object: r.hash("object"), Block: r.hash("block")}
-}
-
-func parseRemote(r *reader) RemoteBranch {
-	return RemoteBranch{Remote: r.name("remote"), Name: r.name("name"), Head: r.hash("head"),
-		ID: r.hash("id"), Root: r.hash("root")}
-}
-
-func parseHead(r *reader) Head { return Head{Branch: r.name("branch"), Tag: r.name("tag")} }

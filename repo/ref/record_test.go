@@ -36,9 +36,9 @@ func TestFormatIsFixed(t *testing.T) {
 	}
 }
 
-func fuzzDecode[R record](t *testing.T, text []byte, parse func(*reader) R) {
+func fuzzDecode[R record[R]](t *testing.T, text []byte) {
 	t.Helper()
-	rec, err := decode(text, parse)
+	rec, err := decode[R](text)
 	if err == nil && string(encode(rec)) != string(text) {
 		t.Fatalf("%q comes back as %q", text, encode(rec))
 	}
@@ -56,10 +56,10 @@ func FuzzDecode(f *testing.F) {
 		body, _, _ := strings.Cut(text, "crc ")
 		repaired := fmt.Sprintf("%scrc %08x\n", body, checksum([]byte(body)))
 		for _, in := range []string{text, repaired} {
-			fuzzDecode(t, []byte(in), parseBranch)
-			fuzzDecode(t, []byte(in), parseTag)
-			fuzzDecode(t, []byte(in), parseRemote)
-			fuzzDecode(t, []byte(in), parseHead)
+			fuzzDecode[Branch](t, []byte(in))
+			fuzzDecode[Tag](t, []byte(in))
+			fuzzDecode[RemoteBranch](t, []byte(in))
+			fuzzDecode[Head](t, []byte(in))
 		}
 	})
 }
@@ -90,7 +90,7 @@ func BenchmarkSetBranch(b *testing.B) {
 func TestLaterVersionsAreToldFromDamage(t *testing.T) {
 	text := string(encode(Head{Branch: "master"}))
 	for version, later := range map[string]bool{"2": true, "3": false, "7": true, "12": true} {
-		_, err := decode([]byte(strings.Replace(text, "aergo-ref 1", "aergo-ref "+version, 1)), parseHead)
+		_, err := decode[Head]([]byte(strings.Replace(text, "aergo-ref 1", "aergo-ref "+version, 1)))
 		if err == nil || errors.Is(err, object.ErrLater) != later {
 			t.Errorf("version %s: %v", version, err)
 		}

@@ -75,17 +75,17 @@ func repairBit(file string, text []byte) bool {
 func check(file string, text []byte) error {
 	switch folderOf(file) {
 	case ".":
-		return checkRecord(file, text, parseHead)
+		return checkRecord[Head](file, text)
 	case branchesFolder:
-		return checkRecord(file, text, parseBranch)
+		return checkRecord[Branch](file, text)
 	case tagsFolder:
-		return checkRecord(file, text, parseTag)
+		return checkRecord[Tag](file, text)
 	}
-	return checkRecord(file, text, parseRemote)
+	return checkRecord[RemoteBranch](file, text)
 }
 
-func checkRecord[R record](file string, text []byte, parse func(*reader) R) error {
-	r, err := decode(text, parse)
+func checkRecord[R record[R]](file string, text []byte) error {
+	r, err := decode[R](text)
 	if err == nil && r.path() != unescape(file) {
 		return ErrDamaged
 	}

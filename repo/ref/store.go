@@ -85,47 +85,47 @@ func (s *Store) markEdited(path string) {
 
 // Branch returns a branch, or an error that wraps ErrNotFound, ErrBadName or ErrDamaged.
 func (s *Store) Branch(ctx context.Context, name Name) (Branch, error) {
-	return get(ctx, s, Branch{Name: name}, parseBranch)
+	return get(ctx, s, Branch{Name: name})
 }
 
 // Branches returns all branches, sorted by name. A damaged file does not hide the others: the result holds
 // every intact branch, and the error names every damaged file.
 func (s *Store) Branches(ctx context.Context) ([]Branch, error) {
-	return list(ctx, s, branchesFolder, parseBranch, func(n Name) Branch { return Branch{Name: n} })
+	return list(ctx, s, branchesFolder, func(n Name) Branch { return Branch{Name: n} })
 }
 
 // SetBranch replaces old by new; see Store.
 func (s *Store) SetBranch(ctx context.Context, old, new Branch) error {
-	return set(ctx, s, old, new, parseBranch)
+	return set(ctx, s, old, new)
 }
 
 // DeleteBranch removes a branch that must be exactly old.
 func (s *Store) DeleteBranch(ctx context.Context, old Branch) error {
-	return remove(ctx, s, old, parseBranch)
+	return remove(ctx, s, old)
 }
 
 // Tag returns a tag, or an error that wraps ErrNotFound, ErrBadName or ErrDamaged.
 func (s *Store) Tag(ctx context.Context, name Name) (Tag, error) {
-	return get(ctx, s, Tag{Name: name}, parseTag)
+	return get(ctx, s, Tag{Name: name})
 }
 
 // Tags returns all tags, sorted by name. It treats damaged files as Branches does.
 func (s *Store) Tags(ctx context.Context) ([]Tag, error) {
-	return list(ctx, s, tagsFolder, parseTag, func(n Name) Tag { return Tag{Name: n} })
+	return list(ctx, s, tagsFolder, func(n Name) Tag { return Tag{Name: n} })
 }
 
 // SetTag replaces the tag old with the tag new. See [Store] for the conditions of such an update.
 func (s *Store) SetTag(ctx context.Context, old, new Tag) error {
-	return set(ctx, s, old, new, parseTag)
+	return set(ctx, s, old, new)
 }
 
 // DeleteTag removes a tag that must be exactly old.
-func (s *Store) DeleteTag(ctx context.Context, old Tag) error { return remove(ctx, s, old, parseTag) }
+func (s *Store) DeleteTag(ctx context.Context, old Tag) error { return remove(ctx, s, old) }
 
 // RemoteBranch returns a branch of a remote, or an error that wraps ErrNotFound,
 // ErrBadName or ErrDamaged.
 func (s *Store) RemoteBranch(ctx context.Context, remote, name Name) (RemoteBranch, error) {
-	return get(ctx, s, RemoteBranch{Remote: remote, Name: name}, parseRemote)
+	return get(ctx, s, RemoteBranch{Remote: remote, Name: name})
 }
 
 // RemoteBranches returns all branches of one remote, sorted by name. It treats damaged files as Branches
@@ -134,7 +134,7 @@ func (s *Store) RemoteBranches(ctx context.Context, remote Name) ([]RemoteBranch
 	if err := remote.CheckPart(); err != nil {
 		return nil, err
 	}
-	return list(ctx, s, s.locate(remotesFolder+"/"+string(remote)), parseRemote,
+	return list(ctx, s, s.locate(remotesFolder+"/"+string(remote)),
 		func(n Name) RemoteBranch { return RemoteBranch{Remote: remote, Name: n} })
 }
 
@@ -172,23 +172,23 @@ func (s *Store) Remotes(ctx context.Context) ([]Name, error) {
 // SetRemoteBranch changes a remote-tracking branch from the value old to the value new. See [Store] for the
 // rules of such a change.
 func (s *Store) SetRemoteBranch(ctx context.Context, old, new RemoteBranch) error {
-	return set(ctx, s, old, new, parseRemote)
+	return set(ctx, s, old, new)
 }
 
 // ShowRemoteBranch is like SetRemoteBranch, but syncs once instead of twice, so a crash may bring back the
 // old record. It is for a caller that sets the ref again after a crash.
 func (s *Store) ShowRemoteBranch(ctx context.Context, old, new RemoteBranch) error {
-	return setBy(ctx, s, s.replaceUnsynced, old, new, parseRemote)
+	return setBy(ctx, s, s.replaceUnsynced, old, new)
 }
 
 // DeleteRemoteBranch removes a remote-tracking branch, provided that its current value equals old.
 func (s *Store) DeleteRemoteBranch(ctx context.Context, old RemoteBranch) error {
-	return remove(ctx, s, old, parseRemote)
+	return remove(ctx, s, old)
 }
 
 // Head returns the checked-out branch or tag. The error wraps ErrNotFound in a new repository, or ErrDamaged.
 func (s *Store) Head(ctx context.Context) (Head, error) {
-	h, err := get(ctx, s, Head{}, parseHead)
+	h, err := get(ctx, s, Head{})
 	if errors.Is(err, ErrNotFound) {
 		err = hint.With(err, "run aergo fsck --repair to restore it from the operation log")
 	}
@@ -197,7 +197,7 @@ func (s *Store) Head(ctx context.Context) (Head, error) {
 
 // SetHead changes HEAD from old to new. It fails unless HEAD currently equals old; see [Store].
 func (s *Store) SetHead(ctx context.Context, old, new Head) error {
-	return set(ctx, s, old, new, parseHead)
+	return set(ctx, s, old, new)
 }
 
 // Clean removes the temporary files of interrupted changes, and returns their number. The caller holds the
@@ -240,7 +240,7 @@ func (s *Store) folders(ctx context.Context) ([]string, error) {
 }
 
 // get reads the stored ref that has the same name as the record want.
-func get[R record](ctx context.Context, s *Store, want R, parse func(*reader) R) (R, error) {
+func get[R record[R]](ctx context.Context, s *Store, want R) (R, error) {
 	var none R
 	// Callers pass the zero Head to read HEAD, so accept it although it is not a valid record.
 	if err := want.check(); err != nil && want.path() != headFile {
@@ -249,17 +249,17 @@ func get[R record](ctx context.Context, s *Store, want R, parse func(*reader) R)
 	if err := ctx.Err(); err != nil {
 		return none, fmt.Errorf("%s: %w", want.label(), err)
 	}
-	rec, err := getAt(s, want.path(), want, parse)
+	rec, err := getAt(s, want.path(), want)
 	if err != nil {
 		if file := s.locate(want.path()); file != want.path() {
-			return getAt(s, file, want, parse)
+			return getAt(s, file, want)
 		}
 	}
 	return rec, err
 }
 
 // getAt is get for the file in which the ref is expected.
-func getAt[R record](s *Store, file string, want R, parse func(*reader) R) (R, error) {
+func getAt[R record[R]](s *Store, file string, want R) (R, error) {
 	var none R
 	text, err := s.read(file)
 	if errors.Is(err, os.ErrNotExist) {
@@ -268,7 +268,7 @@ func getAt[R record](s *Store, file string, want R, parse func(*reader) R) (R, e
 	if err != nil {
 		return none, fmt.Errorf("%s: %w", want.label(), err)
 	}
-	rec, err := decode(text, parse)
+	rec, err := decode[R](text)
 	if err == nil && rec.path() != want.path() {
 		err = fmt.Errorf("it holds %s", rec.label()) // the file is a copy of another ref
 	}
@@ -282,7 +282,7 @@ func getAt[R record](s *Store, file string, want R, parse func(*reader) R) (R, e
 }
 
 // list reads all refs in a folder. It skips refs that were deleted after the folder was read.
-func list[R record](ctx context.Context, s *Store, folder string, parse func(*reader) R, named func(Name) R) ([]R, error) {
+func list[R record[R]](ctx context.Context, s *Store, folder string, named func(Name) R) ([]R, error) {
 	files, err := s.entries(ctx, folder)
 	if err != nil {
 		return nil, err
@@ -293,7 +293,7 @@ func list[R record](ctx context.Context, s *Store, folder string, parse func(*re
 		var rec R
 		name, err := OfFile(file)
 		if err == nil {
-			rec, err = get(ctx, s, named(name), parse)
+			rec, err = get(ctx, s, named(name))
 		}
 		switch {
 		case err == nil:
@@ -333,19 +333,19 @@ func (s *Store) entries(ctx context.Context, folder string) ([]string, error) {
 }
 
 // set calls setBy with a durable write.
-func set[R record](ctx context.Context, s *Store, old, new R, parse func(*reader) R) error {
-	return setBy(ctx, s, s.replace, old, new, parse)
+func set[R record[R]](ctx context.Context, s *Store, old, new R) error {
+	return setBy(ctx, s, s.replace, old, new)
 }
 
 // setBy replaces the record old with new, provided that the stored record still equals old (compare-and-set).
 // Every change of a stored value goes through setBy. The function write replaces the content of a file.
-func setBy[R record](ctx context.Context, s *Store, write func(path string, data []byte) error, old, new R, parse func(*reader) R) error {
+func setBy[R record[R]](ctx context.Context, s *Store, write func(path string, data []byte) error, old, new R) error {
 	if err := new.check(); err != nil {
 		return err
 	}
 	s.change.Lock()
 	defer s.change.Unlock()
-	if err := expect(ctx, s, old, new, parse); err != nil {
+	if err := expect(ctx, s, old, new); err != nil {
 		return err
 	}
 	s.markEdited(new.path())
@@ -356,13 +356,13 @@ func setBy[R record](ctx context.Context, s *Store, write func(path string, data
 }
 
 // remove deletes a ref if it has the value old.
-func remove[R record](ctx context.Context, s *Store, old R, parse func(*reader) R) error {
+func remove[R record[R]](ctx context.Context, s *Store, old R) error {
 	if err := old.check(); err != nil {
 		return err
 	}
 	s.change.Lock()
 	defer s.change.Unlock()
-	if err := expect(ctx, s, old, old, parse); err != nil {
+	if err := expect(ctx, s, old, old); err != nil {
 		return err
 	}
 	s.markEdited(old.path())
@@ -374,12 +374,12 @@ func remove[R record](ctx context.Context, s *Store, old R, parse func(*reader) 
 
 // expect checks the precondition for replacing the record old by new. It returns nil if the stored ref with
 // the name of new equals old, or if there is no such ref and old is zero.
-func expect[R record](ctx context.Context, s *Store, old, new R, parse func(*reader) R) error {
+func expect[R record[R]](ctx context.Context, s *Store, old, new R) error {
 	var none R
 	if old != none && old.path() != new.path() {
 		return fmt.Errorf("%s: %w: expected %s", new.label(), ErrConflict, old.label())
 	}
-	current, err := get(ctx, s, new, parse)
+	current, err := get(ctx, s, new)
 	switch {
 	case old == none && errors.Is(err, ErrNotFound):
 		return nil

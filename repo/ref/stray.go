@@ -77,10 +77,10 @@ func (s *Store) FindOriginal(file string) (name Name, block object.Hash, _ error
 	if _, err := OfFile(path.Base(file)); err == nil && !isCopy(folderOf(file), path.Base(file), text) {
 		return "", block, nil
 	}
-	if b, err := decode(text, parseBranch); err == nil {
+	if b, err := decode[Branch](text); err == nil {
 		return b.Name, b.Head, nil
 	}
-	if t, err := decode(text, parseTag); err == nil {
+	if t, err := decode[Tag](text); err == nil {
 		return t.Name, t.Block, nil
 	}
 	return "", block, nil
