@@ -7,16 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"path"
-	"runtime"
 	"strings"
 
 	"github.com/go-git/go-billy/v5"
 	"github.com/libp2p/go-libp2p/core/crypto"
 	libp2p "github.com/libp2p/go-libp2p/core/peer"
 
-	"aergo/internal/atomicfile"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo/durable"
@@ -106,30 +102,19 @@ func (i Identity) String() string { return string(i.id) }
 const (
 	identityHeader   = "aergo-peer 1"
 	identityMaxBytes = 512
-	identityMode     = 0o600
 )
+
+var identityFiles = durable.KeyFiles{
+	Name: "identity file", ErrMissing: ErrNoIdentity, ErrExists: ErrIdentityExists,
+	ErrNotFile: ErrBadIdentity, ErrPermissions: ErrBadIdentity,
+}
 
 // ReadIdentity reads an identity file. The error wraps ErrNoIdentity if the file does not exist, and
 // ErrBadIdentity if it is damaged or accessible to anyone but its owner.
 func ReadIdentity(fs billy.Filesystem, name string) (Identity, error) {
-	f, err := fs.Open(name)
-	if errors.Is(err, os.ErrNotExist) {
-		return Identity{}, fmt.Errorf("%s: %w", name, ErrNoIdentity)
-	}
+	text, err := identityFiles.Read(fs, name, identityMaxBytes)
 	if err != nil {
-		return Identity{}, fmt.Errorf("open identity file: %w", err)
-	}
-	defer f.Close()
-	info, err := durable.StatOpen(fs, f, name)
-	if err != nil {
-		return Identity{}, fmt.Errorf("identity file %s: %w", name, err)
-	}
-	if mode := info.Mode().Perm(); mode&0o077 != 0 && runtime.GOOS != "windows" {
-		return Identity{}, fmt.Errorf("%s: %w: mode is %04o, want %04o", name, ErrBadIdentity, mode, identityMode)
-	}
-	text, err := io.ReadAll(io.LimitReader(f, identityMaxBytes+1))
-	if err != nil {
-		return Identity{}, fmt.Errorf("read identity file %s: %w", name, err)
+		return Identity{}, err
 	}
 	i, err := decodeIdentity(string(text))
 	if err != nil {
@@ -181,21 +166,7 @@ func WriteIdentity(fs billy.Filesystem, name string, i Identity) error {
 	if err != nil {
 		return err
 	}
-	temp := name + ".new"
-	f, err := fs.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, identityMode)
-	if errors.Is(err, os.ErrExist) {
-		return hint.With(fmt.Errorf("%s: %w: another process is creating it, or was interrupted", temp, ErrIdentityExists),
-			"wait for that process; if none is running, remove the file")
-	}
-	if err != nil {
-		return fmt.Errorf("create identity file: %w", err)
-	}
-	_, err = f.Write(text)
-	err = durable.Close(f, err)
-	if err := atomicfile.CommitNew(fs, temp, name, ErrIdentityExists, err); err != nil {
-		return fmt.Errorf("write identity file %s: %w", name, err)
-	}
-	return durable.Folder(fs, path.Dir(name))
+	return identityFiles.Create(fs, name, text)
 }
 
 // LoadIdentity reads an identity file, and makes a new one if there is none.

@@ -53,7 +53,7 @@ func (k *Keyring) readEncryptionFile() ([]byte, error) {
 	if k == nil {
 		return nil, errNoEncryptionKey
 	}
-	text, err := readPrivate(k.fs, EncryptionFile, encryptionMaxBytes)
+	text, err := keyFiles.Read(k.fs, EncryptionFile, encryptionMaxBytes)
 	if errors.Is(err, ErrNoKey) {
 		return nil, errNoEncryptionKey
 	}
@@ -136,7 +136,7 @@ func (k *Keyring) createEncryptionFile(ids *crypt.Identities, passphrase string)
 	if err := k.fs.MkdirAll(".", 0o700); err != nil {
 		return fmt.Errorf("create keyring: %w", err)
 	}
-	return createPrivate(k.fs, EncryptionFile, text)
+	return keyFiles.Create(k.fs, EncryptionFile, text)
 }
 
 func (k *Keyring) replaceEncryptionFile(ids *crypt.Identities, passphrase string) error {
@@ -148,7 +148,7 @@ func (k *Keyring) replaceEncryptionFile(ids *crypt.Identities, passphrase string
 	if err != nil {
 		return err
 	}
-	return durable.Replace(k.fs, EncryptionFile, text, fileMode)
+	return durable.Replace(k.fs, EncryptionFile, text, durable.SecretMode)
 }
 
 // SetPassphrase protects the encryption key, which it creates if necessary, and all signing keys. The empty
@@ -205,7 +205,7 @@ func (k *Keyring) rewriteKeys(ctx context.Context, ids *crypt.Identities, isSeal
 			text, keyErr = encodeFor(name, priv, recipients)
 		}
 		if keyErr == nil {
-			keyErr = durable.Replace(k.fs, name+keySuffix, text, fileMode)
+			keyErr = durable.Replace(k.fs, name+keySuffix, text, durable.SecretMode)
 		}
 		err = errors.Join(err, keyErr)
 	}

@@ -2,19 +2,12 @@ package key
 
 import (
 	"encoding/hex"
-	"errors"
 	"fmt"
-	"io"
-	"os"
-	slashpath "path"
-	"runtime"
 	"strconv"
 	"strings"
 
 	"github.com/go-git/go-billy/v5"
 
-	"aergo/internal/atomicfile"
-	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/repo/crypt"
 	"aergo/repo/durable"
@@ -50,37 +43,10 @@ const (
 	fileKind     = "aergo-key "
 	fileHeader   = fileKind + "1"
 	fileMaxBytes = 1 << 10
-	fileMode     = 0o600
-	openToOthers = 0o077
 )
 
-// createPrivate writes text to a new file at path, readable by its owner only, and returns when it is
-// durable. An existing file is never modified: the error wraps ErrExists.
-//
-// The file appears atomically. It is first written as path + ".new", and creating that temporary file claims
-// path, so two processes cannot both consider path free. A process that dies in between leaves the temporary
-// file behind, and later calls name it in an ErrExists.
-func createPrivate(fs billy.Filesystem, path string, text []byte) error {
-	temp := path + ".new"
-	f, err := fs.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
-	if errors.Is(err, os.ErrExist) {
-		return hint.With(fmt.Errorf("%s: %w: another process is creating this key, or was interrupted", temp, ErrExists),
-			"wait for that process; if none is running, remove the file")
-	}
-	if err != nil {
-		return fmt.Errorf("create key file: %w", err)
-	}
-	_, err = f.Write(text)
-	err = durable.Close(f, err)
-	if err := atomicfile.CommitNew(fs, temp, path, ErrExists, err); err != nil {
-		return fmt.Errorf("write key file %s: %w", path, err)
-	}
-	if err := durable.Folder(fs, slashpath.Dir(path)); err != nil {
-		// The file is not durable, so a crash could lose the key. Remove the file, so that the key is never
-		// used.
-		return errors.Join(err, fs.Remove(path))
-	}
-	return nil
+var keyFiles = durable.KeyFiles{
+	Name: "key file", ErrMissing: ErrNoKey, ErrExists: ErrExists, ErrNotFile: ErrBadKeyFile, ErrPermissions: ErrPermissions,
 }
 
 // ReadFile reads the key file at path and returns the name in it and the key. The error wraps ErrNoKey,
@@ -91,7 +57,7 @@ func ReadFile(fs billy.Filesystem, path string) (name string, priv Private, err 
 }
 
 func readFileWith(fs billy.Filesystem, path string, identities func() (*crypt.Identities, error)) (name string, priv Private, err error) {
-	text, err := readPrivate(fs, path, sealedMaxBytes)
+	text, err := keyFiles.Read(fs, path, sealedMaxBytes)
 	if err != nil {
 		return "", Private{}, err
 	}
@@ -109,41 +75,6 @@ func readFileWith(fs billy.Filesystem, path string, identities func() (*crypt.Id
 		return "", Private{}, fmt.Errorf("%s:%w", path, err)
 	}
 	return name, priv, nil
-}
-
-// readPrivate reads a file that only its owner may access. It stops one byte after maxBytes.
-func readPrivate(fs billy.Filesystem, path string, maxBytes int64) ([]byte, error) {
-	f, err := fs.Open(path)
-	if errors.Is(err, os.ErrNotExist) {
-		return nil, fmt.Errorf("%s: %w", path, ErrNoKey)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("open key file: %w", err)
-	}
-	defer f.Close()
-	if err := checkMode(fs, f, path); err != nil {
-		return nil, err
-	}
-	text, err := io.ReadAll(io.LimitReader(f, maxBytes+1))
-	if err != nil {
-		return nil, fmt.Errorf("read key file %s: %w", path, err)
-	}
-	return text, nil
-}
-
-// checkMode returns an error unless f is a regular file that only its owner can access.
-func checkMode(fs billy.Filesystem, f billy.File, path string) error {
-	info, err := durable.StatOpen(fs, f, path)
-	if err != nil {
-		return fmt.Errorf("key file %s: %w", path, err)
-	}
-	if !durable.IsFile(info) {
-		return fmt.Errorf("%s: %w: not a regular file", path, ErrBadKeyFile)
-	}
-	if mode := info.Mode().Perm(); mode&openToOthers != 0 && runtime.GOOS != "windows" {
-		return fmt.Errorf("%s: %w: mode is %04o, want %04o", path, ErrPermissions, mode, fileMode)
-	}
-	return nil
 }
 
 func encodeFile(name string, priv Private) []byte {

@@ -118,7 +118,7 @@ func (k *Keyring) Add(ctx context.Context, name string, priv Private) error {
 	if err != nil {
 		return err
 	}
-	return createPrivate(k.fs, name+keySuffix, text)
+	return keyFiles.Create(k.fs, name+keySuffix, text)
 }
 
 // Load returns the key of an identity. The error wraps ErrBadName, ErrNoKey,
@@ -139,7 +139,7 @@ func (k *Keyring) Load(ctx context.Context, name string) (Private, error) {
 // Public is like Load, but returns only the public key, and so needs no passphrase.
 func (k *Keyring) Public(ctx context.Context, name string) (Public, error) {
 	if CheckName(name) == nil && name != k.guest {
-		text, _ := readPrivate(k.fs, name+keySuffix, sealedMaxBytes) // Load reports a failure
+		text, _ := keyFiles.Read(k.fs, name+keySuffix, sealedMaxBytes) // Load reports a failure
 		if sealed, err := decodeSealed(text); err == nil && sealed.name == name {
 			return sealed.public, nil
 		}
