@@ -96,3 +96,20 @@ func Cut(text string, maxBytes int) string {
 	}
 	return strings.ToValidUTF8(text[:maxBytes], "") + "..."
 }
+
+// Distinct returns the name of each item, such as a column of a result. It appends a number to a name that is
+// taken, as in "a:2", since programs look values up by name.
+func Distinct[T any](items []T, nameOf func(T) string) []string {
+	names := make([]string, len(items))
+	lastNumber := map[string]int{} // by name; 0 while it is free
+	for i, item := range items {
+		name := nameOf(item)
+		names[i] = name
+		for lastNumber[names[i]] > 0 {
+			lastNumber[name]++
+			names[i] = name + ":" + strconv.Itoa(lastNumber[name])
+		}
+		lastNumber[names[i]] = 1
+	}
+	return names
+}

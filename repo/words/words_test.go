@@ -34,3 +34,15 @@ func TestNumbersCountsAndFirstLinesAreFormattedForReading(t *testing.T) {
 		}
 	}
 }
+
+func TestRepeatedNamesGetTheFirstFreeNumber(t *testing.T) {
+	for names, want := range map[string]string{
+		"a b a a":   "a b a:2 a:3",
+		"a a a:2":   "a a:2 a:2:2",
+		"a:2 a a a": "a:2 a a:3 a:4",
+	} {
+		if got := strings.Join(Distinct(strings.Fields(names), strings.Clone), " "); got != want {
+			t.Errorf("%s gives %s, want %s", names, got, want)
+		}
+	}
+}

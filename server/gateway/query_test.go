@@ -39,6 +39,7 @@ func TestQueriesAnswerInEachFormatAndExplainErrors(t *testing.T) {
 			"&limit=1", 200, `{"columns":[{"name":"code","type":"text"},{"name":"name","type":"text"}],"rows":[["0x00","identity"]],"more":true}`,
 		},
 		{"SELECT 1 AS a, NULL AS a, 0.10 AS b", "&format=jsonl", 200, `{"a":1,"a:2":null,"b":0.10}`},
+		{`SELECT 1 AS a, 2 AS a, 3 AS "a:2"`, "&format=jsonl", 200, `{"a":1,"a:2":2,"a:2:2":3}`},
 		{"SELECT 1 AS a, NULL AS b, 'x, y' AS c", "&format=csv", 200, "a,b,c\n1,,\"x, y\""},
 		{"SELECT 1 WHERE false", "", 200, `{"columns":[{"name":"?column?","type":"integer"}],"rows":[],"more":false}`},
 		{"SELECT nme FROM codecs", "", 400, "the columns of codecs are"},

@@ -1,14 +1,16 @@
 package ui
 
 import (
-	"aergo/format"
-	"aergo/format/formulaguard"
-	"aergo/internal/hint"
 	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
+
+	"aergo/format"
+	"aergo/format/formulaguard"
+	"aergo/internal/hint"
+	"aergo/repo/words"
 )
 
 // Results prints a sequence of query results as tables, CSV, JSON lines or Markdown.
@@ -96,7 +98,7 @@ func (r *Results) Begin(columns []Column) error {
 		r.line = append(r.line, '\n') // a blank line separates results
 	}
 	r.begun, r.columns, r.names, r.rows = true, columns, nil, 0
-	names := uniqueNames(columns)
+	names := words.Distinct(columns, func(c Column) string { return c.Title })
 	switch r.format {
 	case "markdown":
 		r.markdown.Begin("", columns...)
@@ -123,20 +125,6 @@ func (r *Results) Begin(columns []Column) error {
 		r.table = r.streams.DataTable(columns...)
 	}
 	return nil
-}
-
-// uniqueNames returns the titles of columns, with a number appended to each repeated title, since programs
-// look values up by name.
-func uniqueNames(columns []Column) []string {
-	var names []string
-	for _, c := range columns {
-		name := c.Title
-		for n := 2; slices.Contains(names, name); n++ {
-			name = fmt.Sprintf("%s:%d", c.Title, n)
-		}
-		names = append(names, name)
-	}
-	return names
 }
 
 // Row adds a row to the current result. It does not retain cells.

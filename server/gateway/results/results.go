@@ -16,6 +16,7 @@ import (
 	"aergo/internal/plainjson"
 	"aergo/repo"
 	"aergo/repo/shape"
+	"aergo/repo/words"
 	"aergo/table/value"
 )
 
@@ -190,13 +191,7 @@ func WriteJSON(w io.Writer, q *Answer) error {
 // WriteLines writes an object for each row, as aergo sql --json does.
 func WriteLines(w io.Writer, q *Answer) error {
 	names := make([][]byte, len(q.Columns))
-	seen := map[string]int{}
-	for i, c := range q.Columns {
-		name := c.Name
-		seen[c.Name]++
-		if seen[c.Name] > 1 {
-			name = fmt.Sprintf("%s:%d", c.Name, seen[c.Name])
-		}
+	for i, name := range words.Distinct(q.Columns, func(c repo.QueryColumn) string { return c.Name }) {
 		names[i] = encodeLine(name)
 	}
 	var buf []byte
