@@ -60,15 +60,12 @@ func CutFile(from io.Reader, put PutBlob) (FileRef, error) { return NewFileCutte
 // Cut reads a file to its end, splits it into objects of KindBlob, and returns its reference. Unless put is
 // nil, it is called for each object, children before parents, and may retain the bytes.
 func (f *FileCutter) Cut(from io.Reader, put PutBlob) (FileRef, error) {
-	return f.cut(from, fileTree{put: put}, maxFilePieceBytes)
+	return f.cut(from, blobTree{put: put}, maxFilePieceBytes)
 }
 
 // cut splits a file into pieces of at most maxBytes each, which become the leaves of the tree c.
-func (f *FileCutter) cut(from io.Reader, c fileTree, maxBytes int) (FileRef, error) {
+func (f *FileCutter) cut(from io.Reader, c blobTree, maxBytes int) (FileRef, error) {
 	c.memory = f.Memory
-	if c.memory == nil {
-		c.memory = func(sizeBytes int) []byte { return make([]byte, 0, sizeBytes) }
-	}
 	buffer := f.buffer[:0]
 	for end := false; !end || len(buffer) > 0; {
 		for !end && len(buffer) < maxFilePieceBytes {
@@ -95,11 +92,13 @@ func (f *FileCutter) cut(from io.Reader, c fileTree, maxBytes int) (FileRef, err
 			rest = rest[n:]
 		}
 	}
-	return c.finish()
+	root, err := c.finish()
+	return FileRef{SizeBytes: root.SizeBytes, Hash: root.Hash}, err
 }
 
-// fileTree builds the tree of a file bottom-up, holding only the unfinished node of each level.
-type fileTree struct {
+// blobTree builds the tree of a file or a long value bottom-up, holding only the unfinished node of each
+// level.
+type blobTree struct {
 	put       PutBlob
 	memory    func(sizeBytes int) []byte
 	wrapper   []byte      // precedes each object of a private file
@@ -108,17 +107,21 @@ type fileTree struct {
 	bytes     uint64
 }
 
-func (c *fileTree) addLeaf(data []byte) error {
+func (c *blobTree) addLeaf(data []byte) error {
 	c.bytes += uint64(len(data))
 	if c.bytes > MaxFileBytes {
 		return fmt.Errorf("file: %w: more than %d bytes", ErrMalformed, uint64(MaxFileBytes))
+	}
+	if c.memory == nil {
+		c.memory = func(sizeBytes int) []byte { return make([]byte, 0, sizeBytes) }
 	}
 	out := append(c.memory(len(c.wrapper)+len(data)+blobHeadBytes), c.wrapper...)
 	return c.add(BlobRef{SizeBytes: uint64(len(data))}, (&Blob{Data: data}).appendTo(out))
 }
 
-// add stores an object, and then its parent if the object completes that node.
-func (c *fileTree) add(ref BlobRef, data []byte) error {
+// add stores an object, and then its parent if the object completes that node. A node takes at least two
+// children if it can, so that each level has fewer nodes than the level below.
+func (c *blobTree) add(ref BlobRef, data []byte) error {
 	ref.Hash = Sum(data)
 	if c.put != nil {
 		if err := c.put(ref.Hash, data); err != nil {
@@ -137,9 +140,8 @@ func (c *fileTree) add(ref BlobRef, data []byte) error {
 	return nil
 }
 
-// finishNode stores a new node of the file's tree as the parent of the objects at the given level that have
-// no parent yet.
-func (c *fileTree) finishNode(level int) error {
+// finishNode stores a new node as the parent of the objects at the given level that have no parent yet.
+func (c *blobTree) finishNode(level int) error {
 	children := c.pending[level]
 	above := BlobRef{Level: uint8(level) + 1}
 	for _, child := range children {
@@ -150,22 +152,21 @@ func (c *fileTree) finishNode(level int) error {
 	return c.add(above, slices.Concat(c.wrapper, encodeBlobNode(children)))
 }
 
-// finish completes the unfinished nodes at every level of the file's tree, and returns a reference to the
-// tree's root.
-func (c *fileTree) finish() (FileRef, error) {
+// finish completes the unfinished nodes at every level, and returns a reference to the root.
+func (c *blobTree) finish() (BlobRef, error) {
 	if len(c.pending) == 0 {
 		if err := c.addLeaf(nil); err != nil {
-			return FileRef{}, err
+			return BlobRef{}, err
 		}
 	}
 	for level := 0; ; level++ {
 		left := c.pending[level]
 		if len(left) == 1 && !c.hasParent[level] {
-			return FileRef{SizeBytes: left[0].SizeBytes, Hash: left[0].Hash}, nil
+			return left[0], nil
 		}
 		if len(left) > 0 {
 			if err := c.finishNode(level); err != nil {
-				return FileRef{}, err
+				return BlobRef{}, err
 			}
 		}
 	}
@@ -312,11 +313,6 @@ func NameStored(names []string) bool { return slices.ContainsFunc(names, IsStore
 // NamedFiles returns the files that the dictionary of an encoded chunk names. It does not read the
 // transactions.
 func NamedFiles(chunk []byte) ([]FileRef, error) {
-	r := ReaderOf(chunk)
-	r.recordHeader(KindChunk, 2)
-	names := r.names()
-	if r.err != nil {
-		return nil, fmt.Errorf("%s: %w", KindChunk, r.err)
-	}
-	return FilesIn(names), nil
+	names, err := namesOf(chunk)
+	return FilesIn(names), err
 }

@@ -132,7 +132,7 @@ func (f *FileCutter) CutPrivate(from io.Reader, label Label, put PutBlob) (FileR
 	}
 
 	wrapper := AppendText(appendRecord(nil, KindPrivate, privatePieceFields), label.Readers)
-	content, err := f.cut(from, fileTree{put: put, wrapper: AppendBytes(wrapper, label.Salt[:])}, maxPrivatePieceBytes)
+	content, err := f.cut(from, blobTree{put: put, wrapper: AppendBytes(wrapper, label.Salt[:])}, maxPrivatePieceBytes)
 	if err != nil {
 		return FileRef{}, err
 	}

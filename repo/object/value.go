@@ -68,50 +68,15 @@ func CutValue(data []byte, put PutBlob) (BlobRef, error) {
 	if len(data) == 0 || len(data) > MaxValueBytes {
 		return BlobRef{}, fmt.Errorf("value of %d bytes: %w: want 1 to %d", len(data), ErrMalformed, MaxValueBytes)
 	}
-	if put == nil {
-		put = func(Hash, []byte) error { return nil }
-	}
-	gear := newGear()
-	var refs []BlobRef
+	gear, tree := newGear(), blobTree{put: put}
 	for len(data) > 0 {
 		n := gear.cut(data)
-		leaf := (&Blob{Data: data[:n]}).Encode()
-		ref := BlobRef{SizeBytes: uint64(n), Hash: Sum(leaf)}
-		if err := put(ref.Hash, leaf); err != nil {
+		if err := tree.addLeaf(data[:n]); err != nil {
 			return BlobRef{}, err
 		}
-		refs = append(refs, ref)
 		data = data[n:]
 	}
-	for len(refs) > 1 {
-		above := refs[:0:0]
-		for len(refs) > 0 {
-			n := nodeEnd(refs)
-			node := encodeBlobNode(refs[:n])
-			ref := BlobRef{Level: refs[0].Level + 1, Hash: Sum(node)}
-			for _, child := range refs[:n] {
-				ref.SizeBytes += child.SizeBytes
-			}
-			if err := put(ref.Hash, node); err != nil {
-				return BlobRef{}, err
-			}
-			above = append(above, ref)
-			refs = refs[n:]
-		}
-		refs = above
-	}
-	return refs[0], nil
-}
-
-// nodeEnd returns how many of the leading refs become children of the next node of a long value's tree. It
-// takes at least two if it can, so that each level of the tree has fewer nodes than the level below.
-func nodeEnd(refs []BlobRef) int {
-	for i := 1; i < min(len(refs), maxNodeChildren); i++ {
-		if refs[i].Hash[HashSize-1]&nodeEndMask == 0 {
-			return i + 1
-		}
-	}
-	return min(len(refs), maxNodeChildren)
+	return tree.finish()
 }
 
 func encodeBlobNode(children []BlobRef) []byte {
@@ -259,13 +224,19 @@ func ValuesIn(names []string) []BlobRef {
 // NamedValues returns the long values that an encoded [Chunk] of transactions refers to. It reads only the
 // chunk's list of names, not the transactions.
 func NamedValues(chunk []byte) ([]BlobRef, error) {
+	names, err := namesOf(chunk)
+	return ValuesIn(names), err
+}
+
+// namesOf reads the dictionary of an encoded chunk.
+func namesOf(chunk []byte) ([]string, error) {
 	r := ReaderOf(chunk)
 	r.recordHeader(KindChunk, 2)
 	names := r.names()
 	if r.err != nil {
 		return nil, fmt.Errorf("%s: %w", KindChunk, r.err)
 	}
-	return ValuesIn(names), nil
+	return names, nil
 }
 
 // HideValues blanks the entries of a chunk's dictionary that refer to long values or files. Other names keep
