@@ -75,21 +75,31 @@ const (
 	minValueBytes, minPairBytes = 37, 69
 )
 
-// Extensions returns the record as extensions of a tag.
-func (r *Record) Extensions() []object.Extension {
-	b := object.AppendUint(object.AppendArray(nil, 5), version)
-	b = object.AppendArray(b, len(r.Values))
-	for _, v := range r.Values {
-		b = object.AppendText(object.AppendBytes(object.AppendText(object.AppendArray(b, 5), v.Table), []byte(v.Key)), v.Field)
-		b = object.AppendBool(object.AppendHash(b, v.Hash), v.Empty)
+// layout describes the encoding of the record. A decoder bounds the lists by the size of its input.
+func (r *Record) layout(c *object.Coder, sizeBytes int) {
+	c.Versioned(5, version)
+	for _, v := range c.Elements(&r.Values, sizeBytes/minValueBytes) {
+		c.Array(5)
+		c.Text(&v.Table, object.MaxNameBytes)
+		c.Field(&v.Key, func(b []byte, key string) []byte { return object.AppendBytes(b, []byte(key)) },
+			func(r *object.Reader) string { return string(r.Bytes(object.MaxStateKeyBytes)) })
+		c.Text(&v.Field, object.MaxNameBytes)
+		c.Hash(&v.Hash)
+		c.Bool(&v.Empty)
 	}
-	for _, list := range [...][]Replacement{r.States, r.Chunks} {
-		b = object.AppendArray(b, len(list))
-		for _, p := range list {
-			b = object.AppendHash(object.AppendHash(object.AppendArray(b, 2), p.Object), p.By)
+	for _, list := range [...]*[]Replacement{&r.States, &r.Chunks} {
+		for _, p := range c.Elements(list, sizeBytes/minPairBytes) {
+			c.Array(2)
+			c.Hash(&p.Object)
+			c.Hash(&p.By)
 		}
 	}
-	b = object.AppendList(b, r.Blocks, object.AppendHash)
+	c.List(&r.Blocks, sizeBytes/object.HashSize, c.Hash)
+}
+
+// Extensions returns the record as extensions of a tag.
+func (r *Record) Extensions() []object.Extension {
+	b := object.Encode(nil, func(c *object.Coder) { r.layout(c, 0) })
 	var out []object.Extension
 	for piece := range slices.Chunk(b, object.MaxExtensionBytes) {
 		out = append(out, object.Extension{ID: uint64(len(out) + 1), Data: piece})
@@ -110,31 +120,8 @@ func Of(t *object.Tag) (*Record, error) {
 		data = append(data, e.Data...)
 	}
 	r := object.ReaderOf(data)
-	r.ArrayOf(5)
-	r.Version(version)
 	out := &Record{}
-	for n := r.Array(len(data) / minValueBytes); n > 0 && r.Err() == nil; n-- {
-		r.ArrayOf(5)
-		v := Value{
-			Table: r.Text(object.MaxNameBytes), Key: string(r.Bytes(object.MaxStateKeyBytes)), Field: r.Text(object.MaxNameBytes), Hash: r.Hash(),
-		}
-		switch n := r.Uint(); n {
-		case 0, 1:
-			v.Empty = n == 1
-		default:
-			r.Fail("expected a value, found %d", n)
-		}
-		out.Values = append(out.Values, v)
-	}
-	for _, list := range [...]*[]Replacement{&out.States, &out.Chunks} {
-		for n := r.Array(len(data) / minPairBytes); n > 0 && r.Err() == nil; n-- {
-			r.ArrayOf(2)
-			*list = append(*list, Replacement{r.Hash(), r.Hash()})
-		}
-	}
-	for n := r.Array(len(data) / object.HashSize); n > 0 && r.Err() == nil; n-- {
-		out.Blocks = append(out.Blocks, r.Hash())
-	}
+	out.layout(r.Coder(), len(data))
 	if err := r.End(); err != nil {
 		return nil, fmt.Errorf("erasure %s: %w", t.Name, err)
 	}

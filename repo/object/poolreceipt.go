@@ -19,47 +19,34 @@ type PoolReceipt struct {
 
 // Encode returns the canonical encoding of p.
 func (p *PoolReceipt) Encode() []byte {
-	out := appendRecord(nil, KindPoolReceipt, 11)
-	out = AppendHash(out, p.Lineage)
-	out = AppendHash(out, p.Branch)
-	out = appendMark(out, p.Base)
-	out = AppendUint(out, p.Position)
-	out = AppendOptionalHash(out, p.Previous)
-	out = AppendHash(out, p.Batch)
-	out = AppendRuns(out, p.Runs)
-	out = AppendExclusions(out, p.Excluded)
-	out = AppendUint(out, p.TimeMillis)
-	out = appendIdentity(out, p.Producer)
-	return appendExtensions(out, p.Extensions)
+	return Encode(appendRecord(nil, KindPoolReceipt, 11), p.layout)
 }
 
 // DecodePoolReceipt reads a pool receipt.
 func DecodePoolReceipt(data []byte) (*PoolReceipt, error) {
-	r := NewReader(data)
-	r.recordHeader(KindPoolReceipt, 11)
-	p := &PoolReceipt{
-		Lineage:  r.Hash(),
-		Branch:   r.Hash(),
-		Base:     r.mark(),
-		Position: r.Uint(),
-		Previous: r.OptionalHash(),
-		Batch:    r.Hash(),
-		Runs:     r.Runs(),
+	return decodeRecord(data, KindPoolReceipt, 11, (*PoolReceipt).layout)
+}
+
+func (p *PoolReceipt) layout(c *Coder) {
+	c.Hash(&p.Lineage)
+	c.Hash(&p.Branch)
+	c.Field(&p.Base, appendMark, (*Reader).mark)
+	c.Uint(&p.Position)
+	c.OptionalHash(&p.Previous)
+	c.Hash(&p.Batch)
+
+	c.Field(&p.Runs, AppendRuns, (*Reader).Runs)
+	if len(p.Runs) == 0 {
+		c.Fail("it promises nothing")
 	}
-	if r.err == nil && len(p.Runs) == 0 {
-		r.Fail("it promises nothing")
-	}
-	for i := 1; i < len(p.Runs) && r.err == nil; i++ {
+	for i := 1; i < len(p.Runs); i++ {
 		if p.Runs[i].First < p.Runs[i-1].First+p.Runs[i-1].Count {
-			r.Fail("run %d does not ascend", i)
+			c.Fail("run %d does not ascend", i)
 		}
 	}
-	p.Excluded = r.Exclusions(p.Runs)
-	p.TimeMillis = r.Uint()
-	p.Producer = r.identity()
-	p.Extensions = r.extensions()
-	if err := r.finish(KindPoolReceipt); err != nil {
-		return nil, err
-	}
-	return p, nil
+	c.Field(&p.Excluded, AppendExclusions, func(r *Reader) []Exclusion { return r.Exclusions(p.Runs) })
+
+	c.Uint(&p.TimeMillis)
+	c.Field(&p.Producer, appendIdentity, (*Reader).identity)
+	c.Field(&p.Extensions, appendExtensions, (*Reader).extensions)
 }

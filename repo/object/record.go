@@ -80,6 +80,17 @@ func (r *Reader) finish(kind Kind) error {
 	return nil
 }
 
+// decodeRecord decodes a record of the given kind, whose fields layout describes.
+func decodeRecord[T any](data []byte, kind Kind, fields int, layout func(*T, *Coder)) (*T, error) {
+	r := NewReader(data)
+	r.recordHeader(kind, fields)
+	v := r.Record(layout)
+	if err := r.finish(kind); err != nil {
+		return nil, err
+	}
+	return &v, nil
+}
+
 func appendIdentity(b []byte, id Identity) []byte {
 	b = AppendArray(b, 2)
 	b = AppendBytes(b, id.Key[:])

@@ -12,32 +12,17 @@ type Tag struct {
 }
 
 // Encode returns the canonical encoding of t.
-func (t *Tag) Encode() []byte {
-	out := appendRecord(nil, KindTag, 7)
-	out = AppendHash(out, t.Lineage)
-	out = AppendText(out, t.Name)
-	out = AppendHash(out, t.Block)
-	out = appendIdentity(out, t.Tagger)
-	out = AppendText(out, t.Message)
-	out = AppendUint(out, t.TimeMillis)
-	return appendExtensions(out, t.Extensions)
-}
+func (t *Tag) Encode() []byte { return Encode(appendRecord(nil, KindTag, 7), t.layout) }
 
 // DecodeTag reads the record of a tag.
-func DecodeTag(data []byte) (*Tag, error) {
-	r := NewReader(data)
-	r.recordHeader(KindTag, 7)
-	t := &Tag{
-		Lineage:    r.Hash(),
-		Name:       r.Text(MaxNameBytes),
-		Block:      r.Hash(),
-		Tagger:     r.identity(),
-		Message:    r.Text(MaxMessageBytes),
-		TimeMillis: r.Uint(),
-		Extensions: r.extensions(),
-	}
-	if err := r.finish(KindTag); err != nil {
-		return nil, err
-	}
-	return t, nil
+func DecodeTag(data []byte) (*Tag, error) { return decodeRecord(data, KindTag, 7, (*Tag).layout) }
+
+func (t *Tag) layout(c *Coder) {
+	c.Hash(&t.Lineage)
+	c.Text(&t.Name, MaxNameBytes)
+	c.Hash(&t.Block)
+	c.Field(&t.Tagger, appendIdentity, (*Reader).identity)
+	c.Text(&t.Message, MaxMessageBytes)
+	c.Uint(&t.TimeMillis)
+	c.Field(&t.Extensions, appendExtensions, (*Reader).extensions)
 }
