@@ -37,8 +37,8 @@ func TestMalformedRecordsAreRefused(t *testing.T) {
 		{"too few elements", "of 1 elements", appendRecords(nil, wal.Record(1, recordAccepted))},
 		{"another batch's chunk", "received a different chunk", accepted(func(a *branch.AcceptedBatch) { a.Data = all[1].Data })},
 		{"another batch's receipt", "for a different batch", accepted(func(a *branch.AcceptedBatch) { a.Receipt = all[1].Receipt })},
-		{"short block ID", "block hash of 1 bytes", decidedBy([]byte{1})},
-		{"zero block ID", "or all zeros", decidedBy(make([]byte, object.HashSize))},
+		{"short block ID", "neither empty nor a hash", decidedBy([]byte{1})},
+		{"zero block ID", "neither empty nor a hash", decidedBy(make([]byte, object.HashSize))},
 	} {
 		_, err := parseInbox(1, test.frame)
 		switch {

@@ -352,15 +352,7 @@ func (c *Contents) applyAccepted(r *object.Reader) {
 }
 
 func readOutcome(r *object.Reader) Outcome {
-	s := Outcome{Receipt: readReceipt(r)}
-	if block := r.Bytes(object.HashSize); len(block) > 0 && r.Err() == nil {
-		h, err := object.HashFromBytes(block)
-		if err != nil || h.IsZero() {
-			r.Fail("block hash of %d bytes, or all zeros", len(block))
-		}
-		s.Block = h
-	}
-	s.Height, s.Runs = r.Uint(), r.Runs()
+	s := Outcome{Receipt: readReceipt(r), Block: r.OptionalHash(), Height: r.Uint(), Runs: r.Runs()}
 	s.Excluded = r.Exclusions(s.Runs)
 	s.Refusal = r.Text(object.MaxMessageBytes)
 	return s

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"sort"
+	"strings"
 
 	"aergo/internal/hint"
 	"aergo/repo/object"
@@ -365,26 +366,12 @@ func PrefixRange(hexPrefix string) (low, high object.Hash, err error) {
 	if len(hexPrefix) > 2*object.HashSize {
 		return low, high, fmt.Errorf("prefix of %d digits: %w", len(hexPrefix), object.ErrBadHash)
 	}
-	for i := range high {
-		high[i] = 0xff
-	}
-	for i := range len(hexPrefix) {
-		var digit byte
-		switch c := hexPrefix[i]; {
-		case '0' <= c && c <= '9':
-			digit = c - '0'
-		case 'a' <= c && c <= 'f':
-			digit = c - 'a' + 10
-		default:
-			return low, high, hint.With(fmt.Errorf("prefix %q: %w: want lower-case hex", hexPrefix, object.ErrBadHash),
-				"write the hash with only 0-9 and a-f, as aergo log shows it")
-		}
-		if i%2 == 0 {
-			low[i/2], high[i/2] = digit<<4, digit<<4|0x0f
-		} else {
-			low[i/2] |= digit
-			high[i/2] = high[i/2]&0xf0 | digit
-		}
+	missing := 2*object.HashSize - len(hexPrefix)
+	low, errLow := object.ParseHash(hexPrefix + strings.Repeat("0", missing))
+	high, errHigh := object.ParseHash(hexPrefix + strings.Repeat("f", missing))
+	if errLow != nil || errHigh != nil {
+		return low, high, hint.With(fmt.Errorf("prefix %q: %w: want lower-case hex", hexPrefix, object.ErrBadHash),
+			"write the hash with only 0-9 and a-f, as aergo log shows it")
 	}
 	return low, high, nil
 }
