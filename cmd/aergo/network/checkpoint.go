@@ -143,15 +143,20 @@ func (a Commands) checkpoint(ctx context.Context, output, since string, request 
 			data = q.ForWitness()
 		}
 		out := CheckpointJSON{Lineage: c.Lineage, Size: c.Log.Size, Root: c.Log.Root}
-		if a.UI.JSON && output == "" {
-			out.Note = string(data)
-			return a.UI.PrintJSON(out)
-		}
-		if out.File, err = a.writeOutput(output, data); err != nil || out.File == "" {
-			return err
-		}
-		return a.UI.Result(out, "Wrote a checkpoint of %s to %s\n", cli.Count(c.Log.Size, "block", ""), output)
+		return a.writeCheckpoint(out, data, output, cli.Count(c.Log.Size, "block", ""))
 	})
+}
+
+// writeCheckpoint writes data, a checkpoint of what covered says, to the file output or to standard output.
+func (a Commands) writeCheckpoint(out CheckpointJSON, data []byte, output, covered string) (err error) {
+	if a.UI.JSON && output == "" {
+		out.Note = string(data)
+		return a.UI.PrintJSON(out)
+	}
+	if out.File, err = a.writeOutput(output, data); err != nil || out.File == "" {
+		return err
+	}
+	return a.UI.Result(out, "Wrote a checkpoint of %s to %s\n", covered, output)
 }
 
 func (a Commands) readCheckpoint(file string) (*lightclient.Request, *lightclient.Checkpoint, error) {

@@ -45,14 +45,7 @@ func (a Commands) writeRefsCheckpoint(data []byte, output string, isRequest bool
 	}
 
 	out := CheckpointJSON{Lineage: c.Lineage, Size: c.Size, Root: c.Tree}
-	if a.UI.JSON && output == "" {
-		out.Note = string(data)
-		return a.UI.PrintJSON(out)
-	}
-	if out.File, err = a.writeOutput(output, data); err != nil || out.File == "" {
-		return err
-	}
-	return a.UI.Result(out, "Wrote a checkpoint of %s to %s\n", cli.Count(c.Size, "branch or tag", "branches and tags"), output)
+	return a.writeCheckpoint(out, data, output, cli.Count(c.Size, "branch or tag", "branches and tags"))
 }
 
 func (a Commands) verifyRefsCheckpoint(file string, data []byte, trust lightclient.Trust) error {
