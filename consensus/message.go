@@ -1,7 +1,6 @@
 package consensus
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 
@@ -121,10 +120,14 @@ func (s *PeerStatus) layout(c *object.Coder) {
 
 func decodeAttestation(data []byte) (*Attestation, error) {
 	m, err := DecodeMessage(data)
-	if vote, ok := m.(Attestation); ok {
-		return &vote, nil
+	if err != nil {
+		return nil, fmt.Errorf("no attestation: %w", err)
 	}
-	return nil, cmp.Or(err, errors.New("no attestation"))
+	vote, ok := m.(Attestation)
+	if !ok {
+		return nil, errors.New("no attestation")
+	}
+	return &vote, nil
 }
 
 func (a *Attestation) layout(c *object.Coder) {
