@@ -103,7 +103,7 @@ func (r *Repo) FindCommit(ctx context.Context, block object.Hash) (object.Hash, 
 	if err != nil {
 		return object.Hash{}, err
 	}
-	shown, err := query.FindCommit(ctx, r.in, b)
+	shown, err := r.in.FindCommit(ctx, b)
 	return shown.ID, err
 }
 

@@ -12,7 +12,6 @@ import (
 	"aergo/internal/hint"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
-	"aergo/ops/query"
 	"aergo/repo/editions"
 	"aergo/repo/store"
 )
@@ -42,7 +41,7 @@ func countOpen(ctx context.Context, r *plumbing.Repository, m *exchange.MergeRes
 		return err
 	}
 
-	shown, err := query.FindCommit(ctx, r, b)
+	shown, err := r.FindCommit(ctx, b)
 	if err != nil {
 		return err
 	}

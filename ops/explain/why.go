@@ -125,12 +125,12 @@ func batchOfCommit(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 
 // selectBlock returns all transactions that the block of a revision has applied.
 func selectBlock(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name string) ([]object.Selection, error) {
-	b, err := query.ResolveForChange(ctx, r, name)
+	b, err := r.Resolve(ctx, name)
 	if err != nil {
 		return nil, err
 	}
 	if !plumbing.IsHashPrefix(name) { // HEAD is the commit that the log shows there, not all that its push has brought
-		shown, err := query.FindCommit(ctx, r, b)
+		shown, err := r.FindCommit(ctx, b)
 		if err != nil {
 			return nil, err
 		}
@@ -205,11 +205,11 @@ func readMoveTime(ctx context.Context, l *branch.Ledger, b branch.Block, inMerge
 // selectRange returns, oldest first, the transactions that were applied in the revision range from..to,
 // following only first parents. An empty revision is the checked-out head.
 func selectRange(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, from, to string) ([]object.Selection, error) {
-	base, err := query.ResolveForChange(ctx, r, from)
+	base, err := r.Resolve(ctx, from)
 	if err != nil {
 		return nil, err
 	}
-	b, err := query.ResolveForChange(ctx, r, to)
+	b, err := r.Resolve(ctx, to)
 	if err != nil {
 		return nil, err
 	}
@@ -260,7 +260,7 @@ func findRangeStep(ctx context.Context, r *plumbing.Repository, base, b branch.B
 	if isEarlier {
 		return b, nil
 	}
-	return query.FindCommit(ctx, r, b)
+	return r.FindCommit(ctx, b)
 }
 
 func selectApplied(ctx context.Context, l *branch.Ledger, b branch.Block) ([]object.Selection, error) {

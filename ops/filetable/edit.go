@@ -228,9 +228,6 @@ func (v Verbs) CopyFiles(ctx context.Context, req CopyRequest) (ChangeResult, er
 			return out, err
 		}
 	}
-	if err := query.CheckOneReading(ctx, v.in, req.At); err != nil {
-		return out, err
-	}
 	var copies []File
 	err = eachFile(ctx, v.in, ListRequest{Table: name, Path: from, At: req.At}, nil, func(f File) error {
 		if into && f.Path == from {

@@ -144,7 +144,7 @@ func (s *baseSearch) withHistory(ctx context.Context, handouts []tableVersion, o
 	}
 	req := query.LogRequest{Rev: "HEAD", Table: s.table.Name, Merged: true, Limit: maxPastVersions}
 	if at.Height > maxPastCommits {
-		req.Without = fmt.Sprint("HEAD~", maxPastCommits)
+		req.Without = fmt.Sprint("HEAD@", at.Height-maxPastCommits)
 	}
 
 	var commits []tableVersion

@@ -15,7 +15,6 @@ import (
 	"aergo/ops/explain"
 	"aergo/ops/filetext"
 	"aergo/ops/plumbing"
-	"aergo/ops/query"
 	"aergo/ops/spill"
 	"aergo/ops/walk"
 	"aergo/repo/object"
@@ -32,7 +31,7 @@ func Merge(ctx context.Context, r *plumbing.Repository, req Request) (exchange.M
 		if err := edit.CheckIdentity(ctx, r); err != nil {
 			return err
 		}
-		source, err := query.ResolveForChange(ctx, r, req.Source)
+		source, err := r.Resolve(ctx, req.Source)
 		if err != nil {
 			return err
 		}

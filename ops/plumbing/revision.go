@@ -56,7 +56,7 @@ func RevisionOrHead(rev string) string { return cmp.Or(rev, "HEAD") }
 //	master@{2}, @{2}           the head before the last 2 operations that moved the branch
 //	master...side              the newest block that both have; a missing side is HEAD
 //
-// Each form may be followed by ~n to go back n parents, or by ^ to go back to the parent.
+// Each form may be followed by ~n to go back n commits, or by ^ to go back one; see commits.go.
 func (r *Repository) Resolve(ctx context.Context, rev string) (branch.Block, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -73,7 +73,10 @@ func (r *Repository) Resolve(ctx context.Context, rev string) (branch.Block, err
 	if err != nil {
 		return branch.Block{}, err
 	}
-	b, err = l.Back(ctx, b, back)
+	if back == 0 {
+		return b, nil
+	}
+	b, err = r.goBack(ctx, b, back, base != "" && strings.HasPrefix(b.ID.String(), base))
 	if errors.Is(err, store.ErrNotFound) {
 		return branch.Block{}, hint.With(fmt.Errorf("%q: %w: the history does not go back that far", rev, ErrNoRevision),
 			"go back fewer commits; aergo log lists them")

@@ -13,7 +13,6 @@ import (
 	"aergo/consensus/directory"
 	"aergo/merge"
 	"aergo/ops/plumbing"
-	"aergo/ops/query"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
@@ -289,7 +288,7 @@ func (o *origin) standsFor(ctx context.Context, head object.Hash) object.Hash {
 	if err != nil { // the block's own hash names it too
 		return object.Hash{}
 	}
-	shown, err := query.FindCommit(ctx, o.repo, b)
+	shown, err := o.repo.FindCommit(ctx, b)
 	if err == nil && shown.ID != head && shown.Header.State == b.Header.State {
 		return shown.ID
 	}

@@ -43,7 +43,8 @@ type Block struct {
 	Final    *bool // whether the network has made the block final; nil in a repository that its owner runs alone
 	// Upgrade is the new edition if the block is the empty block that upgrades its branch, and otherwise 0.
 	Upgrade uint64
-	// StandsFor is the commit that a history shows in place of this block, or zero. See [FindCommit].
+	// StandsFor is the commit that a history shows in place of this block, or zero.
+	// See [plumbing.Repository.FindCommit].
 	StandsFor object.Hash `json:",omitzero"`
 	// LacksMerged is set for a merge whose second parent a shallow clone cannot describe.
 	LacksMerged bool `json:",omitzero"`
@@ -87,7 +88,7 @@ func (v Service) Show(ctx context.Context, rev string) (Block, error) {
 		return Block{}, err
 	}
 	if b.Absorbed.IsZero() && !described.StandsFor.IsZero() {
-		shown, err := FindCommit(ctx, r, b)
+		shown, err := r.FindCommit(ctx, b)
 		if err != nil {
 			return Block{}, err
 		}
@@ -141,13 +142,13 @@ func describeBlock(ctx context.Context, r *plumbing.Repository, b branch.Block) 
 		return out, err
 	}
 	if b.Absorbed.IsZero() {
-		is, err := isBookkeeping(ctx, r.Loaded(), b)
+		is, err := plumbing.IsBookkeeping(ctx, r.Loaded(), b)
 		if is {
 			out.StandsFor = b.Parent
 		}
 		return out, err
 	}
-	shown, err := FindCommit(ctx, r, b)
+	shown, err := r.FindCommit(ctx, b)
 	if shown.ID != b.ID {
 		out.StandsFor = shown.ID
 	}
@@ -188,7 +189,7 @@ func outlineBody(ctx context.Context, l *branch.Ledger, b branch.Block, body *ob
 		}
 	}
 	if !b.Absorbed.IsZero() {
-		if out.LacksMerged, err = lacksBody(ctx, l, b.Absorbed); err != nil {
+		if out.LacksMerged, err = plumbing.LacksBody(ctx, l, b.Absorbed); err != nil {
 			return Block{}, err
 		}
 	}

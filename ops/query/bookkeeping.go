@@ -19,33 +19,6 @@ const (
 	bookkeepingTransactions = 100_000
 )
 
-// isGoverned reports whether a governor runs the ledger, or the ledger that it was cloned from.
-func isGoverned(l *branch.Ledger) bool {
-	for d := l.Directory; d != nil; d = d.Source() {
-		if n := d.Network(); n != nil {
-			return n.Governor != ""
-		}
-	}
-	return false
-}
-
-// isBookkeeping reports whether a block has nothing but bookkeeping.
-func isBookkeeping(ctx context.Context, l *branch.Ledger, b branch.Block) (bool, error) {
-	if !b.Absorbed.IsZero() || !isGoverned(l) {
-		return false, nil
-	}
-	body, err := l.Body(ctx, b)
-	if err != nil || len(body.Orders) > 0 {
-		return false, plumbing.IgnoreLacking(err)
-	}
-	for i := range body.Entries {
-		if batch, err := l.Batch(ctx, body.Entries[i].Batch); err != nil || !batch.IsSystem() {
-			return false, plumbing.IgnoreLacking(err)
-		}
-	}
-	return len(body.Entries) > 0, nil
-}
-
 // authoredTables is the set of the tables, by ID, that people have changed. If it is nil, they may have
 // changed any.
 type authoredTables map[string]bool
@@ -55,7 +28,7 @@ func (t authoredTables) has(id string) bool { return t == nil || t[id] }
 // findAuthoredTables returns the tables that people have changed between two blocks. Any other table differs
 // only by bookkeeping. A merge lists all that it brings, so the first parents are enough.
 func findAuthoredTables(ctx context.Context, l *branch.Ledger, a, b branch.Block) (authoredTables, error) {
-	if !isGoverned(l) || a.ID == b.ID {
+	if !plumbing.IsGoverned(l) || a.ID == b.ID {
 		return nil, nil
 	}
 	tables, transactions := authoredTables{}, uint64(0)

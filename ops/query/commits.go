@@ -18,8 +18,7 @@ import (
 // People read a history of commits, while a branch is a chain of blocks. The two differ in four ways:
 //
 //   - The commits that a merge has brought are not on the chain, but behind its second parent.
-//   - A repository seals its own chain, so it makes a merge even where git would fast-forward: for a push, or
-//     for a pull from a colleague. Such a merge is a forward. A history skips it.
+//   - A history skips the merges that stand in place of a fast-forward; see [plumbing.Repository.FindCommit].
 //   - A block may hold the commits of several people, which are then named by the hashes of their batches.
 //   - A history skips the blocks that have only a network's bookkeeping.
 
@@ -76,66 +75,6 @@ func (b Block) IsRoutineMerge() bool {
 	return plumbing.IsRoutineMessage(b.Orders[0].Message)
 }
 
-// FindCommit returns the block that a history shows in place of b. That is b itself, unless b has only
-// bookkeeping or is a forward: a routine merge that has the state of one parent, apart from bookkeeping,
-// whose history has all commits of the other.
-func FindCommit(ctx context.Context, r *plumbing.Repository, b branch.Block) (branch.Block, error) {
-	for b.Absorbed.IsZero() {
-		isSkipped, err := isBookkeeping(ctx, r.Loaded(), b)
-		if err != nil || !isSkipped {
-			return b, err
-		}
-		parent, err := r.Loaded().Block(ctx, b.Parent)
-		if err != nil {
-			return b, plumbing.IgnoreLacking(err)
-		}
-		if lacks, err := lacksBody(ctx, r.Loaded(), parent.ID); err != nil || lacks {
-			return b, err
-		}
-		b = parent
-	}
-	for _, ids := range [...][2]object.Hash{{b.Absorbed, b.Parent}, {b.Parent, b.Absorbed}} {
-		parent, err := r.Loaded().Block(ctx, ids[0])
-		if err != nil {
-			return b, err
-		}
-		if parent.Header.State != b.Header.State && !isGoverned(r.Loaded()) {
-			continue
-		}
-		is, err := isForward(ctx, r, b, ids[0], ids[1])
-		if err != nil {
-			return b, plumbing.IgnoreLacking(err)
-		}
-		if is {
-			return FindCommit(ctx, r, parent)
-		}
-	}
-	return b, nil
-}
-
-// isForward reports whether the merge b is a forward to one of its parents.
-func isForward(ctx context.Context, r *plumbing.Repository, b branch.Block, to, other object.Hash) (bool, error) {
-	if isMissing, err := lacksBody(ctx, r.Loaded(), to); err != nil || isMissing {
-		return false, err
-	}
-	if described, err := describeBody(ctx, r.Loaded(), b); err != nil || !described.IsRoutineMerge() {
-		return false, err
-	}
-	if has, err := r.IsAncestor(ctx, other, to); err != nil || has {
-		return has, err
-	}
-
-	block, err := r.Loaded().Block(ctx, other)
-	if err != nil {
-		return false, err
-	}
-	shown, err := FindCommit(ctx, r, block)
-	if err != nil || shown.ID == other {
-		return false, err
-	}
-	return r.IsAncestor(ctx, shown.ID, to)
-}
-
 // isCutOff reports whether a block lies at or before the boundary of a shallow clone.
 func isCutOff(ctx context.Context, r *plumbing.Repository, id object.Hash) (bool, error) {
 	cuts := r.Boundary()
@@ -147,17 +86,6 @@ func isCutOff(ctx context.Context, r *plumbing.Repository, id object.Hash) (bool
 		return false, err
 	}
 	has, err := r.Loaded().Objects.Has(ctx, b.Header.State)
-	return !has, err
-}
-
-// lacksBody reports whether a shallow clone has only the header of a block. It has the bodies of the commits
-// that its merges have brought, even if it lacks their states.
-func lacksBody(ctx context.Context, l *branch.Ledger, id object.Hash) (bool, error) {
-	b, err := l.Block(ctx, id)
-	if err != nil {
-		return false, err
-	}
-	has, err := l.Objects.Has(ctx, b.Header.Entries)
 	return !has, err
 }
 

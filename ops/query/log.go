@@ -220,7 +220,7 @@ func (s *logSearch) visit(ctx context.Context, a *ancestor) (b Block, matches bo
 // endsAt reports whether a and its history are left out, by the request or by a shallow clone.
 func (s *logSearch) endsAt(ctx context.Context, a *ancestor) (bool, error) {
 	if cuts := s.repo.Boundary(); cuts != nil && a.ID != s.head {
-		if lacks, err := lacksBody(ctx, s.repo.Loaded(), a.ID); err != nil || lacks || cuts[a.ID] && a.isOnChain() {
+		if lacks, err := plumbing.LacksBody(ctx, s.repo.Loaded(), a.ID); err != nil || lacks || cuts[a.ID] && a.isOnChain() {
 			return true, err
 		}
 	}

@@ -52,7 +52,7 @@ func newPickaxe(r *plumbing.Repository, req LogRequest, only *scope) *pickaxe {
 // since it may be the one.
 func (p *pickaxe) findTables(ctx context.Context, a *ancestor) ([]string, error) {
 	if p.skipsMerges && !a.Absorbed.IsZero() {
-		if isAlone, err := lacksBody(ctx, p.repo.Loaded(), a.Absorbed); err != nil || !isAlone {
+		if isAlone, err := plumbing.LacksBody(ctx, p.repo.Loaded(), a.Absorbed); err != nil || !isAlone {
 			return nil, err
 		}
 	}

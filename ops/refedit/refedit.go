@@ -10,7 +10,6 @@ import (
 	"aergo/internal/problem"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
-	"aergo/ops/query"
 	"aergo/ops/walk"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -100,7 +99,7 @@ func checkNameFree(ctx context.Context, r *plumbing.Repository, name ref.Name) e
 // refs.
 func resolveStart(ctx context.Context, r *plumbing.Repository, at string) (start object.Hash, parent ref.Name, err error) {
 	if at != "" {
-		b, err := query.ResolveForChange(ctx, r, at)
+		b, err := r.Resolve(ctx, at)
 		if err == nil {
 			err = walk.CheckWithin(ctx, r, b)
 		}
@@ -209,7 +208,7 @@ func (v Service) CreateTag(ctx context.Context, name ref.Name, at, message strin
 		if err := edit.CheckMessage(message); err != nil {
 			return err
 		}
-		block, err := query.ResolveForChange(ctx, r, at)
+		block, err := r.Resolve(ctx, at)
 		if err == nil {
 			err = walk.CheckWithin(ctx, r, block)
 		}

@@ -13,7 +13,6 @@ import (
 	"aergo/internal/problem"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
-	"aergo/ops/query"
 	"aergo/ops/walk"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -54,7 +53,7 @@ func (v Service) Reset(ctx context.Context, req ResetRequest) (ResetResult, erro
 		if err != nil {
 			return err
 		}
-		to, err := query.ResolveForChange(ctx, r, req.To)
+		to, err := r.Resolve(ctx, req.To)
 		if err != nil {
 			return err
 		}

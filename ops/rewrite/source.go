@@ -24,9 +24,6 @@ func (v Service) RestoreFrom(ctx context.Context, source string, tables []string
 	var then query.Snapshot // read once, since source may name another commit at another attempt
 	err = r.Update(ctx, "restore", func(c *plumbing.Change) (err error) {
 		c.Repeatable = true
-		if err := query.CheckOneReading(ctx, r, source); err != nil {
-			return err
-		}
 		if then.Ledger == nil {
 			if then, err = query.StateAt(ctx, r, plumbing.RevisionOrHead(source)); err != nil {
 				return err

@@ -13,7 +13,6 @@ import (
 	"aergo/ops/erase"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
-	"aergo/ops/query"
 	"aergo/ops/remote"
 	"aergo/ops/resolve"
 	"aergo/repo"
@@ -119,7 +118,7 @@ func (d *delegatedRepo) Merge(ctx context.Context, req repo.MergeRequest) (repo.
 	if req.DryRun {
 		return dryRun(ctx, d, func(r *repo.Repo) (repo.MergeResult, error) { return r.Merge(ctx, req) })
 	}
-	source, err := query.ResolveForChange(ctx, d.Inside(), req.Source)
+	source, err := d.Inside().Resolve(ctx, req.Source)
 	if err != nil {
 		return repo.MergeResult{}, err
 	}

@@ -10,7 +10,6 @@ import (
 
 	"aergo/ops/display"
 	"aergo/ops/plumbing"
-	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/server/gateway/commitgraph"
@@ -182,7 +181,7 @@ func (v *Visit) forwardLabels(labels map[object.Hash][]commitgraph.Label) {
 		if err != nil {
 			continue // drawing the graph reports it
 		}
-		if shown, err := query.FindCommit(v.ctx, v.repo.Inside(), b); err == nil && shown.ID != id {
+		if shown, err := v.repo.Inside().FindCommit(v.ctx, b); err == nil && shown.ID != id {
 			labels[shown.ID] = append(labels[id], labels[shown.ID]...)
 			delete(labels, id)
 		}

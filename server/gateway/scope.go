@@ -115,7 +115,7 @@ func (v *Visit) resolveBlock(rev string) (branch.Block, error) {
 		if !known {
 			return branch.Block{}, missing
 		}
-		resolvable = head.String() + rest
+		resolvable = plumbing.ExtendHead(head.String(), rest)
 	}
 	b, err := v.repo.Resolve(v.ctx, resolvable)
 	if v.readsAll || err != nil && !errors.Is(err, repo.ErrNoRevision) && !errors.Is(err, repo.ErrAmbiguous) {

@@ -211,7 +211,7 @@ func TestValueAmendsAWaitingRowWithGeneratedColumns(t *testing.T) {
 	c.check("SELECT n, twice FROM t JOIN child ON child.t = id", "8|16")
 }
 
-func TestFunctionsRefuseARevisionWithTwoReadings(t *testing.T) {
+func TestFunctionsCountTheCommitsThatTheLogShows(t *testing.T) {
 	w := newWorld(t)
 	c := w.connect("shop")
 	for _, sql := range []string{
@@ -224,9 +224,9 @@ func TestFunctionsRefuseARevisionWithTwoReadings(t *testing.T) {
 	must.Do(t, err)
 
 	c = w.connect("shop")
-	for _, call := range []string{"aergo_branch('old', 'HEAD~1')", "aergo_tag('v1', at => 'master^')", "aergo_merge('HEAD~1')"} {
-		if _, err := c.Exec(t.Context(), "SELECT "+call); err == nil || !strings.Contains(err.Error(), "is ambiguous") {
-			t.Errorf("%s: %v", call, err)
-		}
+	c.do("SELECT aergo_branch('old', 'HEAD~1')")
+	c.do("SELECT aergo_tag('v1', at => 'master^')")
+	for _, at := range []string{"old", "v1"} {
+		w.connect("shop@"+at).check("SELECT DISTINCT balance FROM accounts", "1")
 	}
 }

@@ -34,7 +34,7 @@ func (p *Peer) ChaincodeEvents(signed *gateway.SignedChaincodeEventsRequest, str
 	if err := c.checkCheckpoint(ctx, r.AfterTransactionId, start); err != nil {
 		return err
 	}
-	before, err := p.config.Repository.Resolve(ctx, fmt.Sprintf("%s~%d", c.block, c.height-min(max(start, 1)-1, c.height)))
+	before, err := p.config.Repository.Resolve(ctx, fmt.Sprintf("%s@%d", c.block, min(max(start, 1)-1, c.height)))
 	if err != nil {
 		return err
 	}

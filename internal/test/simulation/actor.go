@@ -8,6 +8,7 @@ import (
 	ledger "aergo/branch"
 	"aergo/cmd/aergo/cli"
 	"aergo/internal/problem"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 )
 
@@ -179,10 +180,18 @@ func (a *actor) versionAt(revision string) (edits set, known bool) {
 	return edits, known
 }
 
-// blockAt returns the block that a revision names in the actor's repository.
+// blockAt returns the block that a revision names in the actor's repository. It counts ~ on the chain, since
+// the model knows the versions of those blocks.
 func (a *actor) blockAt(revision string) (block ledger.Block, exists bool) {
-	err := a.inspect(a.site, func(r *repo.Repo) (err error) {
-		block, err = r.Resolve(a.ctx, revision)
+	err := a.inspect(a.site, func(r *repo.Repo) error {
+		base, back, err := plumbing.SplitAncestor(revision)
+		if err != nil {
+			return err
+		}
+		if block, err = r.Resolve(a.ctx, base); err != nil {
+			return err
+		}
+		block, err = r.Inside().Loaded().Back(a.ctx, block, back)
 		return err
 	})
 	return block, err == nil

@@ -1,13 +1,12 @@
 package simulation
 
 import (
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 
-	"aergo/ops/query"
+	ledger "aergo/branch"
 	"aergo/repo"
 )
 
@@ -134,17 +133,21 @@ func (a *actor) portableName(revision string) string {
 			return revision
 		}
 		if strings.HasPrefix(block.ID.String(), revision) {
-			return name
+			return a.unambiguousName(name)
 		}
 	}
 }
 
-// unambiguousName returns a revision such as HEAD~2, or names its block by height if commands would refuse
-// it for having two readings.
+// unambiguousName returns a revision such as HEAD~2, or names its block by height if commands would take it
+// for another block than [actor.blockAt] does.
 func (a *actor) unambiguousName(revision string) string {
-	err := a.inspect(a.site, func(r *repo.Repo) error { return query.CheckOneReading(a.ctx, r.Inside(), revision) })
+	var meant ledger.Block
+	err := a.inspect(a.site, func(r *repo.Repo) (err error) {
+		meant, err = r.Resolve(a.ctx, revision)
+		return err
+	})
 	block, exists := a.blockAt(revision)
-	if !exists || !errors.Is(err, repo.ErrAmbiguous) {
+	if !exists || err == nil && meant.ID == block.ID {
 		return revision
 	}
 	base, _, _ := strings.Cut(revision, "~")

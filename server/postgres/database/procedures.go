@@ -79,7 +79,7 @@ func (o operator) Remotes(ctx context.Context) ([]repo.RemoteInfo, error) {
 }
 
 func (o operator) CreateBranch(ctx context.Context, name ref.Name, at string) (ref.Branch, error) {
-	start, err := o.t.revisions.resolveForChange(ctx, at)
+	start, err := o.t.revisions.resolve(ctx, at)
 	if err != nil {
 		return ref.Branch{}, err
 	}
@@ -99,7 +99,7 @@ func (o operator) DeleteBranch(ctx context.Context, name ref.Name, force bool) (
 }
 
 func (o operator) CreateTag(ctx context.Context, name ref.Name, at, message string) (ref.Tag, error) {
-	block, err := o.t.revisions.resolveForChange(ctx, at)
+	block, err := o.t.revisions.resolve(ctx, at)
 	if err != nil {
 		return ref.Tag{}, err
 	}
@@ -152,7 +152,7 @@ func (o operator) Commit(ctx context.Context, req repo.CommitRequest) (repo.Comm
 
 func (o operator) Merge(ctx context.Context, req repo.MergeRequest) (out repo.MergeResult, err error) {
 	req.Message = cmp.Or(req.Message, "Merge "+req.Source)
-	block, err := o.t.revisions.resolveForChange(ctx, req.Source)
+	block, err := o.t.revisions.resolve(ctx, req.Source)
 	if err != nil {
 		return out, err
 	}

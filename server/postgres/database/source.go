@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"aergo/ops/query"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/ref"
 )
@@ -35,7 +35,7 @@ func (s *revisionResolver) resolve(ctx context.Context, rev string) (string, err
 	case isOperation && !s.isOwn:
 		return "", fmt.Errorf("%q: %w", rev, repo.ErrNoRevision)
 	case (name == "" || name == "HEAD") && s.head != "" && !isOperation:
-		name = s.head
+		name, rest = plumbing.ExtendHead(s.head, rest), ""
 	case beginsWithDate(name) && s.head != "" && !s.hasRef(ctx, ref.Name(name)): // a date is relative to the database's branch
 		name = s.head + "@" + name
 	case strings.Contains(name, "/") && !s.isOwn && !s.hasRef(ctx, ref.Name(name)): // hide the branches of remotes
@@ -48,26 +48,6 @@ func (s *revisionResolver) resolve(ctx context.Context, rev string) (string, err
 	}
 	s.blocks[rev] = b.ID.String()
 	return s.blocks[rev], nil
-}
-
-// resolveForChange is like resolve, with the check of [query.ResolveForChange].
-func (s *revisionResolver) resolveForChange(ctx context.Context, rev string) (string, error) {
-	block, err := s.resolve(ctx, rev)
-	if err != nil {
-		return "", err
-	}
-	at := strings.IndexAny(rev, "~^")
-	if at < 0 {
-		return block, nil
-	}
-	base, err := s.resolve(ctx, rev[:at])
-	if err != nil {
-		return "", err
-	}
-	if at == 0 || !strings.HasPrefix(base, rev[:at]) {
-		base += "@{0}" // the same block, but not named by its hash
-	}
-	return block, query.CheckOneReading(ctx, s.repo.Inside(), base+rev[at:])
 }
 
 func beginsWithDate(text string) bool {
