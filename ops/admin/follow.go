@@ -100,6 +100,52 @@ func ForkDirectory(r *plumbing.Repository, w store.Writer, owner branch.Signer, 
 	return branch.PutGenesis(w, owner, nonce, r.Now(), upstream)
 }
 
+// Refork gives the repository a new Directory that is forked from upstream, and has the people and grants of
+// the present one. If it cannot have them all, as with a key that was revoked or replaced, the repository keeps
+// the present one.
+func Refork(ctx context.Context, c *plumbing.Change, owner branch.Signer, upstream *directory.Directory) error {
+	r, old := c.Repo, c.Ledger.Directory
+	var changes []directory.Change
+	for _, who := range old.Identities() {
+		if keys := old.Keys(who.Name); len(keys) != 1 || keys[0].State != directory.Current {
+			return nil
+		}
+		changes = append(changes, directory.Change{Add: who, Kept: old.IsKept(who.Key)})
+	}
+	for _, g := range old.Grants() {
+		changes = append(changes, directory.Change{Grant: &g})
+	}
+
+	genesis, err := ForkDirectory(r, c.Writer, owner, upstream)
+	if err != nil {
+		return err
+	}
+	var head branch.Block
+	if len(changes) > 0 {
+		l := *edit.WithWriter(c.Ledger, c.Writer)
+		if l.Directory, err = r.Directories.At(ctx, c.Writer, genesis.ID); err != nil {
+			return err
+		}
+		p, err := pendingDirectoryChanges(ctx, &l, genesis, changes)
+		if errors.Is(err, directory.ErrNameTaken) || errors.Is(err, directory.ErrKeyTaken) || errors.Is(err, directory.ErrBadChange) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		now := r.Now()
+		commit := branch.CommitRequest{Head: genesis, Author: owner, Sealer: owner, Message: "Keep the people and grants", Authored: now, Now: now}
+		if head, _, err = l.CommitDirectory(ctx, c.Writer, p, commit); err != nil {
+			return err
+		}
+	}
+	if err := setDirectoryHead(c, head.ID); err != nil {
+		return err
+	}
+	c.Config.Directory = genesis.ID
+	return nil
+}
+
 func setDirectoryHead(c *plumbing.Change, id object.Hash) error {
 	if c.Config == nil {
 		next, err := c.Repo.FreshConfig()

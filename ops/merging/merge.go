@@ -139,7 +139,11 @@ func MergeBlock(ctx context.Context, c *plumbing.Change, target ref.Branch, sour
 		return out, err
 	}
 
+	m.Orderer = cmp.Or(m.Orderer, m.ordererForCaller(ctx))
 	err = m.run(ctx)
+	if err == nil && !req.DryRun {
+		err = m.dropEmptyMerges(ctx, c)
+	}
 	if err == nil && req.DryRun && !out.UpToDate {
 		err = edit.CheckPending(ctx, c, m.writer, target, out.Block)
 	}
@@ -151,6 +155,22 @@ func MergeBlock(ctx context.Context, c *plumbing.Change, target ref.Branch, sour
 		return out, nil
 	}
 	return out, edit.Advance(ctx, c, target, out.Block)
+}
+
+// ordererForCaller returns the signer of an order that a host makes for a person: it has the host's key and
+// the person's name, so that the history credits them. It returns nil for any other merge.
+func (m *job) ordererForCaller(ctx context.Context) *branch.Signer {
+	k, isServed := m.repo.Opts.Actor.Key()
+	record, isKnown := m.ledger.Directory.Record(k)
+	if !isServed || !isKnown || !m.decidesAlone || m.plan.UpToDate {
+		return nil
+	}
+	signer, err := m.sealer(ctx, m.ledger)
+	if err != nil { // the merge reports it if it needs a block
+		return nil
+	}
+	signer.Identity.Name = record.Identity
+	return &signer
 }
 
 // makePlan determines which transactions the merge brings.
@@ -204,7 +224,7 @@ func (m *job) repeatsLastMerge() bool {
 // preview goes through it.
 func (m *job) run(ctx context.Context) (err error) {
 	out, plan := m.out, m.plan
-	out.UpToDate = plan.UpToDate
+	out.UpToDate = plan.UpToDate || m.isEmptyPush()
 	if out.UpToDate {
 		return m.finishReport(ctx)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"aergo/branch"
+	"aergo/branch/ancestry"
 	"aergo/merge"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
@@ -186,6 +187,52 @@ func findRefused(ctx context.Context, l *branch.Ledger, ours, theirs branch.Bloc
 		return nil, err
 	}
 	return explain.ExclusionsOf(ctx, l, theirs, back.Overruled)
+}
+
+// isEmptyPush reports whether a protected branch is pushed only commits that it would not need a block for,
+// such as the merges of a pull. That is no reason to refuse the push, and its tags.
+func (m *job) isEmptyPush() bool {
+	return m.from == FromPush && m.isProtected && len(m.plan.Spans) == 0 && !m.choosesSide() && !m.KeepsEmpty
+}
+
+// dropEmptyMerges ends a pull of a protected branch on the origin's head, if the target has only added merges,
+// to the same effect. No push could bring these merges there, so each later pull would add another.
+func (m *job) dropEmptyMerges(ctx context.Context, c *plumbing.Change) error {
+	l, source, origin := edit.WithWriter(m.ledger, m.writer), m.plan.Source, m.ledger.Directory.Source()
+	if m.from != FromOrigin || origin == nil || origin.ProtectionOf(source.Branch) == nil {
+		return nil
+	}
+	if m.out.Block == source.ID || m.Forward.Never || m.repo.IsLinked(m.target) {
+		return nil
+	}
+	head, err := l.Block(ctx, m.out.Block)
+	if err != nil {
+		return err
+	}
+	if head.Header.State != source.Header.State || head.Header.Account != source.Header.Account {
+		return nil
+	}
+	if only, err := addsOnlyMerges(ctx, l, head, source); err != nil || !only {
+		return plumbing.IgnoreLacking(err)
+	}
+	if can, err := m.canAdopt(ctx, source); err != nil || !can {
+		return err
+	}
+
+	c.Force = true // whoever has the dropped merges has no transaction that the branch now lacks
+	m.out.UpToDate, m.out.FastForward, m.out.Block, m.out.Height = false, true, source.ID, source.Height
+	return nil
+}
+
+// addsOnlyMerges reports whether all blocks that head has and source lacks are merges.
+func addsOnlyMerges(ctx context.Context, l *branch.Ledger, head, source branch.Block) (bool, error) {
+	_, added, err := ancestry.Common(ctx, l.Node, ancestry.Head{Block: source.Node()}, ancestry.Head{Block: head.Node()})
+	for _, b := range added {
+		if b.Absorbed.IsZero() {
+			return false, err
+		}
+	}
+	return err == nil, err
 }
 
 // pusherMustFollow reports whether a push that brings no transaction needs a merge block all the same,

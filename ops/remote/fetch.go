@@ -108,6 +108,7 @@ type fetchJob struct {
 	branches         []ref.Branch  // the branches of refs to fetch
 	heads            []object.Hash // the blocks whose history to fetch
 	followsDirectory bool          // heads includes the remote's Directory
+	joinsHost        bool          // see isCreatedHost
 	erased           *incomingErasures
 	out              FetchResult
 }
@@ -165,6 +166,7 @@ func (f *fetchJob) fetchChecked(ctx context.Context, other exchange.Remote) erro
 		return err
 	}
 
+	f.joinsHost = FolderOf(other) == nil && f.isCreatedHost(rights.now)
 	if err := f.selectHeads(); err != nil {
 		return err
 	}
@@ -261,7 +263,7 @@ func (f *fetchJob) transfer(ctx context.Context, from exchange.Source) (err erro
 	if f.followsTags {
 		f.heads = append(f.heads, blocksOf(f.refs.Tags)...)
 	}
-	f.followsDirectory = admin.CanFollow(l, f.refs.Directory)
+	f.followsDirectory = f.joinsHost || admin.CanFollow(l, f.refs.Directory)
 	if f.followsDirectory {
 		f.heads = append(f.heads, f.refs.Directory)
 	}

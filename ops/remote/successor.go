@@ -10,11 +10,13 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directory"
+	"aergo/ops/access"
 	"aergo/ops/admin"
 	"aergo/ops/blobstore"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
+	"aergo/repo/editions"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -92,14 +94,16 @@ func (j *originJob) Fill(ctx context.Context, r *plumbing.Repository, w store.Wr
 // If the remote has succeeded the clone's source, its blocks cite a Directory that is not upstream of the
 // clone's. The clone could take them only by merging, and a protected branch would refuse these merges. So
 // the clone forks the successor's Directory anew. Its branches stay valid: the old source is upstream of the
-// successor, and the blocks of its owner count in any of that owner's clones.
+// successor, and the blocks of its owner count in any of that owner's clones. The same makes a clone of the
+// repository from which a host's was created.
 func (f *fetchJob) followDirectory(ctx context.Context, c *plumbing.Change) error {
 	r, l := c.Repo, c.Ledger
 	theirs, err := r.Directories.At(ctx, c.Writer, f.refs.Directory)
 	if err != nil {
 		return err
 	}
-	if f.out.Remote == "" || !isSuccessor(theirs, l.Directory.Upstream, f.refs.Branches) || !hasPlainDirectory(r, l.Directory) {
+	succeeds := f.out.Remote != "" && isSuccessor(theirs, l.Directory.Upstream, f.refs.Branches) && hasPlainDirectory(r, l.Directory)
+	if !succeeds && !f.joinsHost {
 		var fetched []admin.Advance
 		if f.isTrusted() && !r.IsFiltered() {
 			for _, b := range f.out.Branches {
@@ -116,19 +120,23 @@ func (f *fetchJob) followDirectory(ctx context.Context, c *plumbing.Change) erro
 	if err != nil {
 		return err
 	}
-	genesis, err := admin.ForkDirectory(r, c.Writer, owner, theirs)
-	if err != nil {
-		return err
+	return admin.Refork(ctx, c, owner, theirs)
+}
+
+// isCreatedHost reports whether the host with the Directory theirs, which may be nil, has its repository from
+// this one, and decides for it from now on. A shared folder stays as it is, and so does a repository whose
+// Directory has more than people and grants.
+func (f *fetchJob) isCreatedHost(theirs *directory.Directory) bool {
+	r, l := f.repo, f.repo.Loaded()
+	if theirs == nil || l.Edition < editions.OldestWritten || r.Capabilities().ManyUsers {
+		return false
 	}
-	if c.Config == nil {
-		next, err := r.FreshConfig()
-		if err != nil {
-			return err
-		}
-		c.Config = &next
+	d, copied := l.Directory, theirs.Upstream.Answers(l.Directory.Genesis)
+	if copied == nil || d.Limits() != copied.Limits() || len(d.Protections())+len(d.Volumes())+len(r.Config().Volumes) > 0 {
+		return false
 	}
-	c.Config.Directory, c.Config.Head = genesis.ID, object.Hash{}
-	return nil
+	isFounder := theirs.Owner.Key != d.Owner.Key && access.Allows(theirs, d.Owner.Key, access.Administer, access.AllBranches, r.Now())
+	return f.out.Remote == DefaultName || isFounder && len(r.Config().Remotes) == 1
 }
 
 // isSuccessor reports whether the repository with the Directory d and the given branches has taken the place
