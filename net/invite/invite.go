@@ -38,19 +38,21 @@ type Invitation struct {
 // Verb is the action of a request.
 type Verb string
 
-// The verbs. Show and Accept need only the secret of a link; the others need a person of the host.
+// The verbs. Show and Accept need only the secret of a link, and Prepare an administrator of the repository;
+// the others need a person of the host.
 const (
 	Create   Verb = "create"
 	List     Verb = "list"
 	Withdraw Verb = "withdraw"
 	Show     Verb = "show"
 	Accept   Verb = "accept"
+	Prepare  Verb = "prepare" // checks a grant to Name on Branches, which the caller is about to sign
 )
 
 // Request asks a host to do something with invitations.
 type Request struct {
 	Verb       Verb   `json:"verb"`
-	Repository string `json:"repository,omitempty"` // for Create and List
+	Repository string `json:"repository,omitempty"` // for Create, List and Prepare
 
 	// For Create, Name is the person to invite; without it, the link is for another device of the caller. For
 	// Accept, it is the name that a first administrator has chosen.
@@ -63,8 +65,9 @@ type Request struct {
 	// Origin is the scheme and host by which the caller reaches the host's pages, if it knows them.
 	Origin string `json:"origin,omitempty"`
 
-	ID     string `json:"id,omitempty"`     // for Withdraw
-	Secret string `json:"secret,omitempty"` // for Show and Accept
+	Branches string `json:"branches,omitempty"` // for Prepare
+	ID       string `json:"id,omitempty"`       // for Withdraw
+	Secret   string `json:"secret,omitempty"`   // for Show and Accept
 }
 
 // Answer is the result of a request.
@@ -79,6 +82,12 @@ type Answer struct {
 	// Repositories is set by Show and Accept to the invitation's repository, or else to some that its person
 	// can read.
 	Repositories []string `json:"repositories,omitempty"`
+
+	// Prepare sets Key if the grant names a person of the host whom the repository does not know yet. IsKept
+	// says that the host stores that key.
+	Key       string `json:"key,omitempty"`
+	IsKept    bool   `json:"kept,omitempty"`
+	LacksTeam bool   `json:"lacks_team,omitempty"` // the grant is for a team without members
 }
 
 // Maker returns the name of the person who has made the invitation, without the mark of an operator.

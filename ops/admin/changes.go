@@ -300,6 +300,9 @@ func (v Service) Govern(ctx context.Context, s mempool.Submission) (DirectoryCha
 		if err != nil {
 			return err
 		}
+		if err := checkAdministered(ctx, c, a.Batch.Author.Key); err != nil {
+			return err
+		}
 		if _, _, before := before.SharedAddress(); before {
 			return nil
 		}

@@ -237,6 +237,9 @@ func changeDirectory(ctx context.Context, r *plumbing.Repository, op string, req
 		next.Owner = cmp.Or(req.Owner, next.Owner)
 		c.Config = &next
 		out = DirectoryChangeResult{Block: block.ID, Height: block.Height, Batch: batch.ID}
+		if err := checkAdministered(ctx, c, author.Identity.Key); err != nil {
+			return err
+		}
 		return fenceRevokedSealers(ctx, c, sealer)
 	})
 	return out, err

@@ -250,7 +250,7 @@ func (d *delegatedRepo) CheckoutNew(ctx context.Context, name ref.Name, at strin
 // ChangeDirectory implements repo.API. It does not wait for this node's turn, because any delegate can
 // include the change.
 func (d *delegatedRepo) ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (done repo.DirectoryChangeResult, err error) {
-	if req.Changes, err = d.daemon.people.Follower().Introduce(ctx, d.Repo, req.Changes); err != nil {
+	if req.Changes, err = d.daemon.people.CompleteGrants(ctx, d.Repo, req.Changes); err != nil {
 		return done, err
 	}
 	done, err = d.member.node.Govern(ctx, d.Repo, req)

@@ -39,7 +39,7 @@ func (d *Daemon) allowByName(ctx context.Context, req Request) error {
 // ChangeDirectory implements repo.API. A grant may name one of the host's people whom the Directory does not
 // list yet.
 func (d *socketRepo) ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (out repo.DirectoryChangeResult, err error) {
-	if req.Changes, err = d.daemon.people.Follower().Introduce(ctx, d.Repo, req.Changes); err != nil {
+	if req.Changes, err = d.daemon.people.CompleteGrants(ctx, d.Repo, req.Changes); err != nil {
 		return out, err
 	}
 	return d.Repo.ChangeDirectory(ctx, req)

@@ -54,20 +54,20 @@ their own entries.
 
 A clone has its own Directory, but contracts there use the names from the
 original repository. With --of, the commands act on the Directory of another
-repository, and your key signs the change. In a clone of a host, add, grant,
-revoke and rotate act on origin.`,
+repository, and your key signs the change. In a clone of a host, show, export,
+add, grant, revoke and rotate act on origin.`,
 		Example: "  aergo directory key\n  aergo directory add ben --key 4f0c...\n  aergo directory grant ben write 'release-*'\n" +
 			"  aergo directory grant anyone read\n  aergo directory revoke ben\n  aergo directory grant cyd propose --of origin",
-		Args: cli.ExpectArgs(0, 0),
+		Args: cli.ExpectArgs(0, 0), PreRunE: a.preferHost,
 		RunE: func(c *cobra.Command, _ []string) error { return a.showDirectory(c.Context()) },
 	}
 	a.addOfFlag(c)
 	aboutAny := []*cobra.Command{
 		{
-			Use: "show", Short: "Show identities and grants", Args: cli.ExpectArgs(0, 0), RunE: c.RunE,
+			Use: "show", Short: "Show identities and grants", Args: cli.ExpectArgs(0, 0), PreRunE: a.preferHost, RunE: c.RunE,
 		},
 		{
-			Use: "export", Short: "Write the whole Directory as JSON", Args: cli.ExpectArgs(0, 0),
+			Use: "export", Short: "Write the whole Directory as JSON", Args: cli.ExpectArgs(0, 0), PreRunE: a.preferHost,
 			RunE: func(c *cobra.Command, _ []string) error { return a.exportDirectory(c.Context()) },
 		},
 		newDirectoryAdopt(a), newDirectoryLimit(a),
@@ -94,7 +94,7 @@ func newDirectoryGrant(a Commands) *cobra.Command {
 		Long: `Grant a permission on branches. WHO is an identity's name, @NAME or role:NAME
 for a team or role, or anyone. A daemon that serves the repository adds the
 members of its teams, and any of its people that you name here, to the Directory
-automatically; see aergo people.
+automatically, and refuses a mistyped team or branch; see aergo people.
 
 PERMISSION is read, propose, write or admin; none withdraws an earlier grant on
 the same branches. BRANCHES is a pattern with * and ?, and defaults to all
@@ -119,7 +119,12 @@ no BRANCHES.`,
 				if g.Subject, err = subjectOf(c.Context(), r, g.Subject); err != nil {
 					return err
 				}
-				return a.changeDirectoryOf(c.Context(), r, repo.DirectoryChange{Changes: []directory.Change{{Grant: &g}}, Message: message}, done)
+				changes, err := a.prepareGrant(c.Context(), r, g)
+				if err != nil {
+					return err
+				}
+				changes = append(changes, directory.Change{Grant: &g})
+				return a.changeDirectoryOf(c.Context(), r, repo.DirectoryChange{Changes: changes, Message: message}, done)
 			})
 		},
 	}

@@ -55,7 +55,7 @@ setting, as in --until= or --role=.`,
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&publicKey, "key", "", "the public `KEY`, from aergo directory key; optional for a known identity")
+	f.StringVar(&publicKey, "key", "", "the public `KEY`, from aergo directory key; optional for a known identity, or a host's person")
 	f.BoolVar(&server, "server", false, "register a server instead of a client")
 	f.StringSliceVar(&i.Roles, "role", nil, "assign `ROLE` (repeatable)")
 	f.StringSliceVar(&i.Addresses, "address", nil, "register a server's `ADDRESS`, or a known one's new HOST:PORT (repeatable)")
@@ -124,6 +124,15 @@ func (a Commands) addIdentity(c *cobra.Command, r directoryAPI, d repo.Directory
 	}
 	if err := completeAddresses(i.Addresses, known); err != nil {
 		return err
+	}
+	if at < 0 && i.Key == (directory.Key{}) && i.Kind == directory.Client {
+		found, err := a.prepareGrant(c.Context(), r, directory.Grant{Subject: i.Name, Pattern: "*", May: directory.Read})
+		if err != nil {
+			return err
+		}
+		for _, person := range found {
+			i.Key, req.Changes[0].Kept = person.Add.Key, person.Kept
+		}
 	}
 	if at < 0 {
 		return a.changeDirectoryOf(c.Context(), r, req, "Added "+i.Name+access)

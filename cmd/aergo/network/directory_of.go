@@ -11,8 +11,12 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/places"
+	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
+	"aergo/net/invite"
 	"aergo/repo"
+	"aergo/repo/key"
+	"aergo/repo/personname"
 )
 
 // directoryAPI is a Directory that a command reads and changes: that of the local repository or of a remote
@@ -30,8 +34,8 @@ func (a Commands) addOfFlag(all ...*cobra.Command) {
 }
 
 // preferHost makes a command about rights act on origin in a clone of a host, unless --of is given. Nobody
-// asks the Directory of such a clone, unless others use the clone too. If that may be so, or the change would
-// open the host's repository to anyone, the user has to choose.
+// asks the Directory of such a clone, unless others use the clone too. If that may be so, or a change would
+// open the host's repository to anyone, the user has to choose where to make it. A listing has no arguments.
 func (a Commands) preferHost(c *cobra.Command, args []string) error {
 	if a.DirectoryOf != "" || c.Flags().Changed("to") { // a key of one's own is for one's own repository
 		return nil
@@ -52,11 +56,12 @@ func (a Commands) preferHost(c *cobra.Command, args []string) error {
 		if d.Network != nil { // all nodes share one Directory
 			return nil
 		}
-		if len(d.Identities)+len(d.Grants) > 0 || args[0] == directory.Anyone && !slices.Contains(args, directory.None.String()) {
+		isListing := len(args) == 0
+		if !isListing && (len(d.Identities)+len(d.Grants) > 0 || args[0] == directory.Anyone && !slices.Contains(args, directory.None.String())) {
 			return cli.Usagef("add --of origin for the host, or --of . for this clone", "%s: it is unclear whose Directory to change", c.Name())
 		}
 		a.DirectoryOf = string(repo.DefaultRemote)
-		a.UI.Note("this acts on origin, which decides who has access")
+		a.UI.Note("this acts on origin, which decides who has access; --of . is for this clone")
 		return nil
 	})
 }
@@ -80,7 +85,7 @@ func (a Commands) withDirectory(ctx context.Context, fn func(d directoryAPI) err
 			return err
 		}
 		defer func() { err = errors.Join(err, d.Close()) }()
-		watched.directoryAPI = d
+		watched.directoryAPI, watched.address = d, address
 		return fn(&watched)
 	})
 	if watched.isChanged {
@@ -113,6 +118,7 @@ func (a Commands) withNetwork(ctx context.Context, fn func(r directoryAPI, d rep
 // watchedDirectory notes whether a command has changed a Directory.
 type watchedDirectory struct {
 	directoryAPI
+	address   string
 	isChanged bool
 }
 
@@ -122,12 +128,34 @@ func (w *watchedDirectory) ChangeDirectory(ctx context.Context, req repo.Directo
 	return out, err
 }
 
+// prepareGrant has a host check a grant, and returns the change that adds its subject, if that is one of the
+// host's people whom the Directory lacks. The host's own folder does both by itself.
+func (a Commands) prepareGrant(ctx context.Context, r directoryAPI, g directory.Grant) ([]directory.Change, error) {
+	remote, isRemote := r.(*watchedDirectory)
+	if !isRemote || !places.IsHost(remote.address) || g.May == directory.None {
+		return nil, nil
+	}
+	// Whoever gets another refusal, as from a host of an earlier release, learns more from the change itself.
+	answer, err := a.AskHost(ctx, remote.address, invite.Request{Verb: invite.Prepare, Name: g.Subject, Branches: g.Pattern})
+	if errors.Is(err, directory.ErrBadChange) {
+		return nil, err
+	}
+	if answer.LacksTeam {
+		a.UI.Warn("the host has no team @%s yet, so this gives nobody access", ui.Clean(strings.TrimPrefix(g.Subject, directory.RolePrefix)))
+	}
+	if answer.Key == "" {
+		return nil, nil
+	}
+	k, err := key.ParsePublic(answer.Key)
+	return []directory.Change{{Add: &directory.Identity{Name: g.Subject, Kind: directory.Client, Key: k}, Kept: answer.IsKept}}, err
+}
+
 // subjectOf returns the Directory's name for the subject of a grant. @NAME is a role, unless an identity has
 // exactly that name.
 func subjectOf(ctx context.Context, r directoryAPI, typed string) (string, error) {
 	team, isTeam := strings.CutPrefix(typed, "@")
 	if !isTeam {
-		return typed, nil
+		return personname.Identity(typed), nil
 	}
 
 	d, err := r.Directory(ctx)

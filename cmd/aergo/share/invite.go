@@ -76,7 +76,7 @@ func (a Commands) Invite() *cobra.Command {
 	f.DurationVar(&o.lifetime, "expires", 0, "let the link last for `DURATION`, at most 720h")
 	f.BoolVar(&o.isAdmin, "admin", false, "let the person manage the host's people")
 	f.BoolVar(&o.isSamePerson, "same-person", false, "confirm that NAME is the person who is known by that name")
-	f.StringVar(&o.remote, "remote", "", "invite to the remote `NAME` (default: origin)")
+	f.StringVar(&o.remote, "remote", "", "invite to `REMOTE`, a name or a host's address (default: origin)")
 	f.StringVar(&o.repository, "repository", "", "with --root, give access to the repository `NAME`")
 	cli.HostFlags(&o.config, &o.root, c)
 	c.MarkFlagsMutuallyExclusive("device", "request", "accept", "withdraw", "admin")
@@ -93,6 +93,9 @@ func (a Commands) invite(ctx context.Context, o *inviteOptions) error {
 	}
 	if link, ok := invite.ParseLink(o.accept); ok {
 		return a.acceptAndReport(ctx, link, o.name)
+	}
+	if places.IsHost(o.remote) {
+		return a.inviteToHost(ctx, o, o.remote)
 	}
 
 	path, err := a.Find()

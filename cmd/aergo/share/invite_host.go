@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/url"
 	"os"
 	"path"
 	"path/filepath"
@@ -15,7 +14,6 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/net/invite"
-	"aergo/net/tunnel"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/local"
@@ -26,27 +24,6 @@ type InvitedJSON struct {
 	invite.Invitation
 	Link         string   `json:"link,omitempty"`
 	Repositories []string `json:"repositories,omitempty"` // the addresses to clone, after --accept
-}
-
-// AskHost sends a request about invitations to the host of the repository at address.
-func (a Commands) AskHost(ctx context.Context, address string, req invite.Request) (invite.Answer, error) {
-	user, err := a.SilentUser()
-	if err != nil {
-		return invite.Answer{}, err
-	}
-	stream, name, err := local.OpenStream(ctx, address, invite.Protocol, user)
-	if err != nil {
-		return invite.Answer{}, err
-	}
-	defer stream.Close()
-
-	if req.Name != "" || req.Verb == invite.List {
-		req.Repository = name
-	}
-	if u, err := url.Parse(address); err == nil && tunnel.IsAddress(address) {
-		req.Origin = u.Scheme + "://" + u.Host
-	}
-	return invite.Ask(ctx, stream, req)
 }
 
 func (a Commands) inviteToHost(ctx context.Context, o *inviteOptions, address string) error {

@@ -1,6 +1,10 @@
 package ui
 
-import "strings"
+import (
+	"strings"
+
+	"aergo/internal/spelling"
+)
 
 // suggestMaxRunes is the maximum length of the words that are compared, since the cost is the product of
 // their lengths.
@@ -20,7 +24,7 @@ func Suggest(word string, candidates []string) (string, bool) {
 		if len(r) == 0 || len(r) > suggestMaxRunes || c == word {
 			continue
 		}
-		if d := editDistance(w, r); d < bestDistance && d < len(r) {
+		if d := spelling.Distance(w, r); d < bestDistance && d < len(r) {
 			best, bestDistance = c, d
 		}
 	}
@@ -33,28 +37,4 @@ func Suggest(word string, candidates []string) (string, bool) {
 		}
 	}
 	return "", false
-}
-
-// editDistance counts the insertions, deletions, substitutions and swaps of neighbours
-// that turn a into b (optimal string alignment: nothing is edited twice).
-func editDistance(a, b []rune) int {
-	before, above, row := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range a {
-		before, above, row = above, row, before
-		row[0] = i + 1
-		for j := range b {
-			substitute := above[j]
-			if a[i] != b[j] {
-				substitute++
-			}
-			row[j+1] = min(substitute, above[j+1]+1, row[j]+1)
-			if i > 0 && j > 0 && a[i] == b[j-1] && a[i-1] == b[j] {
-				row[j+1] = min(row[j+1], before[j-1]+1)
-			}
-		}
-	}
-	return row[len(b)]
 }

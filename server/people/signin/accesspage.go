@@ -127,18 +127,14 @@ func (s *Service) activeRights(d *directory.Directory, atMillis uint64) []access
 	})
 }
 
-// isAdministered reports whether somebody besides the host itself can administer a repository, once the grant
-// next has taken the place of its like.
-func (s *Service) isAdministered(d *directory.Directory, next directory.Grant, atMillis uint64) bool {
+// isAdministered reports whether somebody besides the host itself can administer a repository.
+func (s *Service) isAdministered(d *directory.Directory, atMillis uint64) bool {
 	return slices.ContainsFunc(s.activeRights(d, atMillis), func(r access.Rights) bool {
 		if r.IsOwner {
 			p, _ := s.registry.ByKey(r.Key)
 			return p != nil
 		}
-		return slices.ContainsFunc(append(r.Grants, next), func(g directory.Grant) bool {
-			isReplaced := g != next && g.Subject == next.Subject && g.Pattern == next.Pattern
-			return !isReplaced && g.May == directory.Admin && g.Pattern == admin.EveryBranch && access.Reaches(g, d.Identity(r.Name))
-		})
+		return slices.ContainsFunc(r.Grants, func(g directory.Grant) bool { return g.May == directory.Admin && g.Pattern == admin.EveryBranch })
 	})
 }
 

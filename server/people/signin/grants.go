@@ -116,13 +116,12 @@ func (s *Service) grantByForm(v *gateway.Visit) (gateway.Answer, error) {
 // unconfirmed is the code of an error that the form's sender can overrule.
 const unconfirmed = "unconfirmed"
 
-// checkTyped refuses a grant from a form that names a team or a branch which does not exist. It wants a
-// confirmation if that may yet come, and for a grant to anyone.
+// checkTyped refuses a grant from a form for a team that the form does not list. It wants a confirmation if the
+// team or branch may yet come, and for a grant to anyone.
 func (s *Service) checkTyped(v *gateway.Visit, d *directory.Directory, g directory.Grant) error {
-	team, isTeam := strings.CutPrefix(g.Subject, directory.RolePrefix)
+	team, isUnknown := s.lacksTeam(d, g)
 	isNew := !slices.ContainsFunc(d.Grants(), func(old directory.Grant) bool { return old.Subject == g.Subject && old.Pattern == g.Pattern })
-	isMember := func(who *directory.Identity) bool { return access.Reaches(g, who) }
-	lacksTeam := isNew && isTeam && !s.registry.IsTeam(team) && !slices.ContainsFunc(d.Identities(), isMember)
+	lacksTeam := isNew && isUnknown
 	lacksBranch := isNew && !slices.ContainsFunc(v.Branches(), func(b ref.Branch) bool {
 		matches, _ := path.Match(g.Pattern, string(b.Name)) // the Directory refuses a bad pattern
 		return matches
@@ -132,8 +131,6 @@ func (s *Service) checkTyped(v *gateway.Visit, d *directory.Directory, g directo
 	switch {
 	case lacksTeam && !s.hasProvider():
 		return gateway.NewError(http.StatusBadRequest, "usage", "there is no team @"+team, "go back, and choose a team from the list")
-	case lacksBranch && !strings.ContainsAny(g.Pattern, "*?["):
-		return gateway.NewError(http.StatusBadRequest, "usage", "there is no branch "+g.Pattern, "go back, and correct the name")
 	case v.Request().PostForm.Has("confirmed"):
 		return nil
 	case g.Subject == directory.Anyone:
@@ -167,23 +164,18 @@ func (s *Service) applyGrant(v *gateway.Visit, req grantJSON, isTyped bool) (obj
 		g.Subject = directory.RolePrefix + team
 	}
 
-	if isTyped && may != directory.None {
-		if err := s.checkTyped(v, d, g); err != nil {
-			return object.Hash{}, err
-		}
-	}
-	if v.Who().Key != d.Owner.Key && !s.isAdministered(d, g, v.Repository().Inside().Now()) {
-		return object.Hash{}, gateway.NewError(http.StatusConflict, "refused", "nobody could administer this repository any more",
-			"make somebody else an administrator first")
-	}
-
 	changes := []directory.Change{{Grant: &g}}
 	err = s.host.Use(v.Context(), v.Name(), func(r *repo.Repo) error {
-		changes, err = s.Follower().Introduce(v.Context(), r, changes)
+		changes, err = s.CompleteGrants(v.Context(), r, changes)
 		return err
 	})
 	if err != nil {
 		return object.Hash{}, err
+	}
+	if isTyped && may != directory.None {
+		if err := s.checkTyped(v, d, g); err != nil {
+			return object.Hash{}, err
+		}
 	}
 
 	done, err := s.host.Govern(v.Context(), v.Who(), v.Name(), repo.DirectoryChange{Changes: changes})

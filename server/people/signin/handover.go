@@ -30,7 +30,7 @@ func (s *Service) findHeirs(ctx context.Context, leaver *people.Person) (map[str
 				return err
 			}
 			hadAdmin := slices.ContainsFunc(d.Grants(), func(g directory.Grant) bool { return g.May == directory.Admin })
-			if d.Identity(leaver.Name) == nil || !hadAdmin || s.isAdministered(d, directory.Grant{}, r.Inside().Now()) {
+			if d.Identity(leaver.Name) == nil || !hadAdmin || s.isAdministered(d, r.Inside().Now()) {
 				return nil
 			}
 			heirs[name] = nil

@@ -40,6 +40,8 @@ func (s *Service) AnswerPeer(ctx context.Context, k key.Public, req invite.Reque
 	case invite.Accept:
 		out, _, err := s.accept(ctx, people.Acceptance{Secret: req.Secret, Name: req.Name, Key: k})
 		return out, err
+	case invite.Prepare:
+		return s.prepareGrant(ctx, k, req)
 	}
 
 	p, err := s.registry.ByKey(k)

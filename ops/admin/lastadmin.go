@@ -1,0 +1,36 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"aergo/consensus/directory"
+	"aergo/internal/hint"
+	"aergo/ops/access"
+	"aergo/ops/edit"
+	"aergo/ops/plumbing"
+)
+
+// checkAdministered refuses a change, which c has sealed, by which a served repository loses its last
+// administrator. Its owner does not count, being the host, but may make that change: a person who leaves is
+// revoked at once.
+func checkAdministered(ctx context.Context, c *plumbing.Change, author directory.Key) error {
+	r := c.Repo
+	if _, isServed := r.Opts.Actor.Key(); !isServed || author == c.Ledger.Directory.Owner.Key {
+		return nil
+	}
+	after, err := r.Directories.At(ctx, c.Writer, c.Config.Head)
+	if err != nil {
+		return err
+	}
+	administers := func(who *directory.Identity) bool {
+		return who.Key != after.Owner.Key && after.Holder(who.Key, r.Now()) != nil &&
+			access.Allows(after, who.Key, access.Administer, access.AllBranches, r.Now())
+	}
+	if after.Network() != nil || slices.ContainsFunc(after.Identities(), administers) {
+		return nil
+	}
+	return hint.With(fmt.Errorf("%w: nobody could administer this repository any more", edit.ErrRefused),
+		"make somebody else an administrator first")
+}
