@@ -97,6 +97,23 @@ func (r *Repository) FindCommit(ctx context.Context, b branch.Block) (branch.Blo
 	return b, nil
 }
 
+// CommitID returns the hash by which a history lists the data of a block. That is id itself unless it is a
+// forward, and also if that cannot be told, since a block's own hash names it too.
+func (r *Repository) CommitID(ctx context.Context, id object.Hash) object.Hash {
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return id
+	}
+	b, err := l.Block(ctx, id)
+	if err != nil {
+		return id
+	}
+	if shown, err := r.FindCommit(ctx, b); err == nil && shown.Header.State == b.Header.State {
+		return shown.ID
+	}
+	return id
+}
+
 // IsForward reports whether the merge b is a forward to one of its parents.
 func (r *Repository) IsForward(ctx context.Context, b branch.Block, to, other object.Hash) (bool, error) {
 	if isMissing, err := LacksBody(ctx, r.Loaded(), to); err != nil || isMissing {

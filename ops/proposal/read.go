@@ -284,13 +284,8 @@ func (o *origin) readProposal(ctx context.Context, number uint64) (*proposalStat
 // standsFor returns the commit with the same data that a history lists in place of a head, or zero. A remote
 // wraps a pushed commit in a merge of its own, which people never see.
 func (o *origin) standsFor(ctx context.Context, head object.Hash) object.Hash {
-	b, err := o.repo.Loaded().Block(ctx, head)
-	if err != nil { // the block's own hash names it too
-		return object.Hash{}
-	}
-	shown, err := o.repo.FindCommit(ctx, b)
-	if err == nil && shown.ID != head && shown.Header.State == b.Header.State {
-		return shown.ID
+	if shown := o.repo.CommitID(ctx, head); shown != head {
+		return shown
 	}
 	return object.Hash{}
 }

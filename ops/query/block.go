@@ -76,6 +76,11 @@ type Order struct {
 	Time    time.Time
 }
 
+// IsOnBehalf reports whether the producer of b has signed one of its orders in another person's name.
+func (b Block) IsOnBehalf(o Order) bool {
+	return o.Signer.Key == b.Producer.Key && o.Signer.Name != b.Producer.Name && b.Imported.Author == ""
+}
+
 // Show describes the block that a revision names.
 func (v Service) Show(ctx context.Context, rev string) (Block, error) {
 	r := v.repo

@@ -115,6 +115,45 @@ func (v Service) CommitsOf(ctx context.Context, ids []object.Hash) ([]object.Has
 	return commits, err
 }
 
+// CommitsIn returns the commit of each batch in a block, or the batch's own hash if it was picked from
+// elsewhere.
+func CommitsIn(ctx context.Context, r *plumbing.Repository, b *Block) (map[object.Hash]object.Hash, error) {
+	l, err := r.Ledger(ctx)
+	if err != nil {
+		return nil, err
+	}
+	head, err := l.Block(ctx, b.ID)
+	if err != nil {
+		return nil, err
+	}
+	batches, commits := map[object.Hash]branch.Batch{}, map[object.Hash]object.Hash{}
+	for i := range b.Batches {
+		id := b.Batches[i].ID
+		commits[id] = id
+		if batch, err := l.Batch(ctx, id); err == nil { // a partial clone may lack it
+			batches[id] = batch
+		}
+	}
+	found, err := FindCommits(ctx, l, batches, head)
+	maps.Copy(commits, found)
+	return commits, err
+}
+
+// BlocksIn returns, for each of b.Batches, the block in which its author has committed it, or else b.
+func BlocksIn(ctx context.Context, r *plumbing.Repository, b *Block) []object.Hash {
+	blocks := slices.Repeat([]object.Hash{b.ID}, len(b.Batches))
+	if len(b.Parents) < 2 {
+		return blocks
+	}
+	commits, _ := CommitsIn(ctx, r, b) // b has the batches too
+	for i, x := range b.Batches {
+		if commit, isFound := commits[x.ID]; isFound && commit != x.ID {
+			blocks[i] = commit
+		}
+	}
+	return blocks
+}
+
 // ChangeName returns the name by which people know a transaction: its commit, and its number there.
 func ChangeName(ctx context.Context, r *plumbing.Repository, tx exchange.TxID) string {
 	if commits, err := Of(r).CommitsOf(ctx, []object.Hash{tx.Batch}); err == nil { // commands also take the batch

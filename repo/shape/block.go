@@ -15,6 +15,7 @@ type Status struct {
 	Branch  string              `json:"branch"` // empty if a tag is checked out
 	Tag     string              `json:"tag,omitempty"`
 	Head    object.Hash         `json:"head"`
+	Commit  object.Hash         `json:"commit,omitzero"` // set if aergo log lists Head by another hash
 	Height  uint64              `json:"height"`
 	Pending uint64              `json:"pending"`
 	Others  map[ref.Name]uint64 `json:"others,omitempty"`
@@ -43,11 +44,20 @@ type Upgrade struct {
 type Name struct {
 	Name    string      `json:"name"`
 	Block   object.Hash `json:"block"`
+	Commit  object.Hash `json:"commit,omitzero"` // set if aergo log lists Block by another hash
 	Current bool        `json:"current"`
 	Deleted bool        `json:"deleted,omitempty"`
 	Logic   *Logic      `json:"merge_logic,omitempty"`
 	// Upstream is the REMOTE/BRANCH that a branch tracks, unless that is the branch of its name on origin.
 	Upstream string `json:"upstream,omitempty"`
+}
+
+// StandIn returns the value of a field Commit for a block: zero, unless aergo log lists it by another hash.
+func StandIn(ctx context.Context, r repo.API, block object.Hash) object.Hash {
+	if shown, err := r.FindCommit(ctx, block); err == nil && shown != block { // a shallow clone may lack its parents
+		return shown
+	}
+	return object.Hash{}
 }
 
 // Logic is the merge logic of a branch.
@@ -104,6 +114,7 @@ type Order struct {
 // Block is a block as the log command prints it, on one line.
 type Block struct {
 	Block    object.Hash   `json:"block"`
+	Commit   object.Hash   `json:"commit,omitzero"` // set if aergo log lists Block by another hash
 	Height   uint64        `json:"height"`
 	Parents  []object.Hash `json:"parents"`
 	Time     time.Time     `json:"time"`
@@ -116,7 +127,7 @@ type Block struct {
 // OfBlock returns the JSON form of a block in a log.
 func OfBlock(b repo.Block) Block {
 	return Block{
-		Block: b.ID, Height: b.Height, Parents: cloneNonNil(b.Parents), Time: b.Time, Producer: b.Producer.Name,
+		Block: b.ID, Commit: b.StandsFor, Height: b.Height, Parents: cloneNonNil(b.Parents), Time: b.Time, Producer: b.Producer.Name,
 		Orders: mapSlice(b.Orders, OfOrder), Batches: mapSlice(b.Batches, ofBatch), Final: b.Final,
 	}
 }

@@ -22,6 +22,7 @@ type Proposal struct {
 	From     ref.Name       `json:"from"`
 	Into     ref.Name       `json:"into"`
 	Head     object.Hash    `json:"head"`
+	Commit   object.Hash    `json:"commit,omitzero"` // set if aergo log lists Head by another hash
 	Base     object.Hash    `json:"base"`
 	Block    object.Hash    `json:"block,omitzero"`
 	Opened   time.Time      `json:"opened"`
@@ -40,7 +41,7 @@ func OfProposal(p proposal.Proposal) Proposal {
 	return Proposal{
 		Number: p.Number, Title: p.Title, Author: p.Author, State: p.State, From: p.From, Into: p.Into, Head: p.Head, Base: p.Base,
 		Block: p.Block, Opened: p.Opened, Changed: p.Changed, Comments: p.Comments, Needed: p.Needed, Waits: p.Waits,
-		Approved: cloneNonNil(p.Approved), Lacking: cloneNonNil(p.Lacking), Objecting: cloneNonNil(p.Objecting),
+		Approved: cloneNonNil(p.Approved), Lacking: cloneNonNil(p.Lacking), Objecting: cloneNonNil(p.Objecting), Commit: p.StandsFor,
 	}
 }
 

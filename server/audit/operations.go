@@ -10,6 +10,7 @@ import (
 
 	"aergo/ops/plumbing"
 	"aergo/ops/proposal"
+	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/oplog"
@@ -66,7 +67,7 @@ func (l repoCollector) collectChange(ctx context.Context, op oplog.Entry, c oplo
 		return l.collectBranch(ctx, e, before.Head, after.Head)
 	case "tags":
 		before, after, err := statesOf[ref.Tag](c)
-		l.add(describeMove(e, "tag", before.Block, after.Block))
+		l.add(l.describeMove(ctx, e, "tag", before.Block, after.Block))
 		return err
 	}
 	return nil
@@ -84,7 +85,8 @@ func statesOf[T any](c oplog.Change) (before, after T, err error) {
 
 // describeMove completes the event for a ref that moved from one block to another. A zero hash means that the
 // ref was created or deleted.
-func describeMove(e Event, kind string, from, to object.Hash) Event {
+func (l repoCollector) describeMove(ctx context.Context, e Event, kind string, from, to object.Hash) Event {
+	from, to = l.repo.Inside().CommitID(ctx, from), l.repo.Inside().CommitID(ctx, to)
 	e.Block = cmp.Or(to, from).String()
 	switch {
 	case from.IsZero():
@@ -118,7 +120,7 @@ func (l repoCollector) collectBranch(ctx context.Context, e Event, from, to obje
 		return nil
 	}
 	if e.Verb != "commit" && e.Verb != "seal" || from.IsZero() || to.IsZero() { // otherwise the batches' events suffice
-		l.add(describeMove(e, "branch", from, to))
+		l.add(l.describeMove(ctx, e, "branch", from, to))
 	}
 	if from.IsZero() || to.IsZero() {
 		return nil
@@ -130,8 +132,8 @@ func (l repoCollector) collectBranch(ctx context.Context, e Event, from, to obje
 			if b.Height <= was.Height {
 				return errReached
 			}
-			for _, batch := range b.Batches {
-				l.add(describeCommit(e, b.ID, batch))
+			for i, block := range query.BlocksIn(ctx, l.repo.Inside(), &b) {
+				l.add(describeCommit(e, block, b.Batches[i]))
 			}
 			return nil
 		})
@@ -140,7 +142,7 @@ func (l repoCollector) collectBranch(ctx context.Context, e Event, from, to obje
 	// The blocks of a deleted branch may have been removed by gc, but its moves are still reported.
 	if errors.Is(err, repo.ErrNoRevision) || errors.Is(err, store.ErrNotFound) {
 		if e.Verb == "commit" || e.Verb == "seal" {
-			l.add(describeMove(e, "branch", from, to))
+			l.add(l.describeMove(ctx, e, "branch", from, to))
 		}
 		return nil
 	}
@@ -157,7 +159,7 @@ func (l repoCollector) collectReviews(ctx context.Context, e Event, from, to obj
 	for _, act := range acts {
 		e.Who, e.Kind, e.Verb, e.Block = act.Name, Review, string(act.Kind), to.String()
 		e.Subject = fmt.Sprintf("proposal %d", act.Number)
-		e.What = fmt.Sprintf("%s: %s at %s", e.Subject, act.Kind, act.Head.Short())
+		e.What = fmt.Sprintf("%s: %s at %s", e.Subject, act.Kind, l.repo.Inside().CommitID(ctx, act.Head).Short())
 		if act.Kind == proposal.Open {
 			e.What = fmt.Sprintf("%s was opened to merge %s into %s: %s", e.Subject, act.From, act.Into, act.Title)
 		}

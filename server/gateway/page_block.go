@@ -2,10 +2,8 @@ package gateway
 
 import (
 	"html/template"
-	"maps"
 	"strings"
 
-	"aergo/branch"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo"
@@ -55,6 +53,12 @@ func (v *Visit) blockPage() (Answer, error) {
 	if m.Block, err = v.repo.Show(v.ctx, at); err != nil {
 		return Answer{}, err
 	}
+	for i, parent := range m.Parents {
+		m.Parents[i] = v.repo.Inside().CommitID(v.ctx, parent)
+	}
+	for i, o := range m.Orders {
+		m.Orders[i].Source = v.repo.Inside().CommitID(v.ctx, o.Source)
+	}
 	m.Labels, m.Author, m.Message = v.blockLabels()[b.ID], authorOf(m.Block), messageOf(m.Block)
 	_, body, _ := strings.Cut(m.Message, "\n")
 	m.Body = strings.TrimSpace(body)
@@ -64,7 +68,7 @@ func (v *Visit) blockPage() (Answer, error) {
 		m.Shown = append(m.Shown, exclusionItem{x, rows.Title(v.ctx, x.Table, x.Key, nil)})
 	}
 	m.More = len(m.Block.Excluded) - len(m.Shown)
-	if m.Commits, err = v.findCommits(&m.Block); err != nil && !plumbing.IsLacking(err) {
+	if m.Commits, err = query.CommitsIn(v.ctx, v.repo.Inside(), &m.Block); err != nil && !plumbing.IsLacking(err) {
 		return Answer{}, err
 	}
 	if !b.Parent.IsZero() {
@@ -94,30 +98,6 @@ func (v *Visit) findReverted(body string) *repo.Block {
 		return nil
 	}
 	return &commit
-}
-
-// findCommits returns the commit of each batch in a block, or the batch's own hash if it was picked from
-// elsewhere.
-func (v *Visit) findCommits(b *repo.Block) (map[object.Hash]object.Hash, error) {
-	l, err := v.repo.Inside().Ledger(v.ctx)
-	if err != nil {
-		return nil, err
-	}
-	head, err := l.Block(v.ctx, b.ID)
-	if err != nil {
-		return nil, err
-	}
-	batches, commits := map[object.Hash]branch.Batch{}, map[object.Hash]object.Hash{}
-	for i := range b.Batches {
-		id := b.Batches[i].ID
-		commits[id] = id
-		if batch, err := l.Batch(v.ctx, id); err == nil { // a partial clone may lack it
-			batches[id] = batch
-		}
-	}
-	found, err := query.FindCommits(v.ctx, l, batches, head)
-	maps.Copy(commits, found)
-	return commits, err
 }
 
 // readTree returns the transaction tree of a block, and its picture unless the block is empty.

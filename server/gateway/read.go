@@ -94,7 +94,9 @@ func (v *Visit) showStatus() (Answer, error) {
 	}
 	st.Pending, st.Others = 0, nil // uncommitted changes are private to the folder's users
 	a, err := v.beginAtRefs()
-	a.Body = encode(shape.OfStatus(st))
+	out := shape.OfStatus(st)
+	out.Commit = shape.StandIn(v.ctx, v.repo, st.Head)
+	a.Body = encode(out)
 	return a, err
 }
 
@@ -109,7 +111,7 @@ func (v *Visit) listBranches() (Answer, error) {
 		if err != nil {
 			return Answer{}, err
 		}
-		item := shape.Name{Name: string(b.Name), Block: b.Head, Current: v.isHome(b), Logic: logic}
+		item := shape.Name{Name: string(b.Name), Block: b.Head, Commit: shape.StandIn(v.ctx, v.repo, b.Head), Current: v.isHome(b), Logic: logic}
 		l.items = append(l.items, encodeLine(item))
 	}
 	return v.answerList(a, l, nil)
@@ -120,7 +122,9 @@ func (v *Visit) listTags() (Answer, error) {
 	if err != nil {
 		return a, err
 	}
-	return answerAll(v, a, v.tags, nil, func(t ref.Tag) shape.Name { return shape.Name{Name: string(t.Name), Block: t.Block} })
+	return answerAll(v, a, v.tags, nil, func(t ref.Tag) shape.Name {
+		return shape.Name{Name: string(t.Name), Block: t.Block, Commit: shape.StandIn(v.ctx, v.repo, t.Block)}
+	})
 }
 
 // resolvedJSON is the block that a revision names.

@@ -11,6 +11,7 @@ import (
 
 	"aergo/ops/explain"
 	"aergo/ops/proposal"
+	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -50,9 +51,11 @@ func EventsBetween(ctx context.Context, r *repo.Repo, before, after Heads, now t
 
 	var events []Event
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		d := Data{Branch: name, Before: before[name], After: after[name]}
+		if before[name] == after[name] || name == proposal.Branch {
+			continue
+		}
+		d := Data{Branch: name, Before: r.Inside().CommitID(ctx, before[name]), After: r.Inside().CommitID(ctx, after[name])}
 		switch {
-		case d.Before == d.After || name == proposal.Branch:
 		case d.Before.IsZero():
 			d.Summary = fmt.Sprintf("Branch %s was created at %s", name, d.After.Short())
 			events = append(events, Event{Type: BranchCreated, Time: now, Data: d})
@@ -60,7 +63,7 @@ func EventsBetween(ctx context.Context, r *repo.Repo, before, after Heads, now t
 			d.Summary = fmt.Sprintf("Branch %s was deleted", name)
 			events = append(events, Event{Type: BranchDeleted, Time: now, Data: d})
 		default:
-			m := branchMove{Data: d}
+			m := branchMove{Data: d, from: before[name], to: after[name]}
 			if err := m.read(ctx, r); err != nil {
 				return nil, fmt.Errorf("branch %s: %w", name, err)
 			}
@@ -75,14 +78,15 @@ func EventsBetween(ctx context.Context, r *repo.Repo, before, after Heads, now t
 // branchMove summarizes the blocks between two heads of a branch.
 type branchMove struct {
 	Data
-	broken, conflicts Data // only Count and LeftOut are collected
+	from, to          object.Hash // the heads, which Before and After may name by other hashes
+	broken, conflicts Data        // only Count and LeftOut are collected
 }
 
 // errReached ends a walk through the log.
 var errReached = errors.New("the earlier head is reached")
 
 func (m *branchMove) read(ctx context.Context, r *repo.Repo) error {
-	descends, err := r.Inside().IsAncestor(ctx, m.Before, m.After)
+	descends, err := r.Inside().IsAncestor(ctx, m.from, m.to)
 	m.Rewound = !descends
 	if err != nil || m.Rewound {
 		return err
@@ -90,12 +94,12 @@ func (m *branchMove) read(ctx context.Context, r *repo.Repo) error {
 
 	// Stop at any ancestor of the earlier head. The log can miss the earlier head itself, if the branch has
 	// fast-forwarded to a commit that merged that head.
-	err = r.Log(ctx, m.After.String(), 0, func(b repo.Block) error {
-		known, err := r.Inside().IsAncestor(ctx, b.ID, m.Before)
+	err = r.Log(ctx, m.to.String(), 0, func(b repo.Block) error {
+		known, err := r.Inside().IsAncestor(ctx, b.ID, m.from)
 		if err != nil || known {
 			return cmp.Or(err, errReached)
 		}
-		m.add(b)
+		m.add(ctx, r, b)
 		return nil
 	})
 	if err != nil && !errors.Is(err, errReached) {
@@ -105,7 +109,7 @@ func (m *branchMove) read(ctx context.Context, r *repo.Repo) error {
 	// The number of conflicts that was counted in the new blocks can be too high, because a conflict that one
 	// side has won needs no decision. It can also be too low, because a conflict inherited from the merged
 	// branch appears in none of the new blocks. So correct it by the number of open conflicts.
-	before, after := repo.MergeResult{Block: m.Before}, repo.MergeResult{Block: m.After}
+	before, after := repo.MergeResult{Block: m.from}, repo.MergeResult{Block: m.to}
 	if err := errors.Join(explain.CountOpen(ctx, r.Inside(), &before), explain.CountOpen(ctx, r.Inside(), &after)); err != nil {
 		return err
 	}
@@ -113,11 +117,12 @@ func (m *branchMove) read(ctx context.Context, r *repo.Repo) error {
 	return nil
 }
 
-func (m *branchMove) add(b repo.Block) {
+func (m *branchMove) add(ctx context.Context, r *repo.Repo, b repo.Block) {
 	m.Blocks++
-	for _, batch := range slices.Backward(b.Batches) {
+	blocks := query.BlocksIn(ctx, r.Inside(), &b)
+	for i, batch := range slices.Backward(b.Batches) {
 		if len(m.Commits) < maxListed {
-			m.Commits = append(m.Commits, Commit{b.ID, batch.Author.Name, words.Cut(words.FirstLine(batch.Message), maxLineBytes)})
+			m.Commits = append(m.Commits, Commit{blocks[i], batch.Author.Name, words.Cut(words.FirstLine(batch.Message), maxLineBytes)})
 		}
 	}
 

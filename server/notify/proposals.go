@@ -38,6 +38,7 @@ func proposalEvents(ctx context.Context, r *repo.Repo, before, after object.Hash
 				return nil, err
 			}
 		}
+		act.Head, act.Block = r.Inside().CommitID(ctx, act.Head), r.Inside().CommitID(ctx, act.Block)
 		events = append(events, actEvent(act, p.Proposal, concerned))
 	}
 

@@ -296,6 +296,7 @@ func (a Commands) printNames(ctx context.Context, r repo.API, list []shape.Name)
 		if n.Upstream != "" {
 			notes = append(notes, "tracks "+n.Upstream)
 		}
+		n.Commit = shape.StandIn(ctx, r, n.Block)
 		t.Item(n, mark, n.Name, cli.CommitName(ctx, r, n.Block), strings.Join(notes, ", "))
 	}
 	t.Close()

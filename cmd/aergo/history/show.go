@@ -14,6 +14,7 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/repo/personname"
 	"aergo/repo/shape"
 )
 
@@ -139,6 +140,9 @@ func (a Commands) printBlock(ctx context.Context, r repo.API, b repo.Block) {
 		}
 		if o.Mode != object.ModeExclude {
 			what += " (" + o.Mode.String() + ")"
+		}
+		if b.IsOnBehalf(o) {
+			what, o.Signer = what+" by "+ui.Clean(personname.Show(o.Signer.Name))+", signed", b.Producer
 		}
 		a.PrintSigned(what, o.Signer, o.Time, o.Message)
 	}

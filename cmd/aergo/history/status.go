@@ -117,6 +117,7 @@ func (a Commands) status(ctx context.Context, r repo.API) error {
 		out.Stale = stale.Error()
 	}
 	if a.UI.JSON {
+		out.Commit = shape.StandIn(ctx, r, st.Head)
 		return a.UI.PrintJSON(out)
 	}
 	a.printStatus(st, cli.CommitName(ctx, r, st.Head), out)

@@ -24,7 +24,8 @@ import (
 // MergedJSON is the report of a merge.
 type MergedJSON struct {
 	Block       object.Hash       `json:"block"`
-	Applied     uint64            `json:"applied"` // includes no-ops and resolved transactions
+	Commit      object.Hash       `json:"commit,omitzero"` // set if aergo log lists Block by another hash
+	Applied     uint64            `json:"applied"`         // includes no-ops and resolved transactions
 	Excluded    []shape.Exclusion `json:"excluded"`
 	Already     uint64            `json:"already"`
 	Inherited   uint64            `json:"inherited"`
@@ -68,7 +69,7 @@ func mergedShape(m repo.MergeResult) MergedJSON {
 		Block: m.Block, Applied: m.Applied, Excluded: shape.OfExclusions(m.Excluded), Already: m.Already, Inherited: m.Inherited,
 		Resolved: m.Resolved, FastForward: m.FastForward, Target: string(m.Target), Height: m.Height, Noop: m.Noop,
 		Dropped: m.Dropped, Forced: m.Forced, UpToDate: m.UpToDate, DryRun: m.DryRun, Overruled: shape.OfExclusions(m.Overruled),
-		Open: m.Open, CellReportJSON: cellReportShape(m), Unlisted: m.Unlisted, Needs: needShapes(m.Needs),
+		Open: m.Open, CellReportJSON: cellReportShape(m), Unlisted: m.Unlisted, Needs: needShapes(m.Needs), Commit: m.StandsFor,
 	}
 	for _, run := range m.Incoming {
 		out.Incoming = append(out.Incoming, IncomingJSON{shape.TxID(run.First), run.Count, run.Verdict.String(), run.Author.Name, run.Message})

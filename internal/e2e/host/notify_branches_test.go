@@ -8,6 +8,7 @@ import (
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
+	"aergo/repo/object"
 	"aergo/server/notify"
 )
 
@@ -72,4 +73,30 @@ func TestBranchChangesEmitEvents(t *testing.T) {
 		_, err := r.DeleteBranch(ctx, "other", true)
 		must.Do(t, err)
 	}, notify.BranchDeleted)
+}
+
+// TestEventsNameCommitsAsTheLogDoes makes the merge that a host makes of a push, which the log skips.
+func TestEventsNameCommitsAsTheLogDoes(t *testing.T) {
+	r := repotest.New(t)
+	ctx := t.Context()
+	before, err := notify.HeadsOf(ctx, r)
+	must.Do(t, err)
+	repotest.CheckoutNew(t, r, "ben/master")
+	var pushed []object.Hash
+	for _, sql := range []string{"CREATE TABLE a (id TEXT PRIMARY KEY)", "INSERT INTO a VALUES ('x')"} {
+		_, err := r.Execute(ctx, repo.ExecuteRequest{SQL: sql}, func(repo.QueryRow) error { return nil })
+		must.Do(t, err)
+		repotest.Commit(t, r, sql)
+		pushed = append(pushed, repotest.Head(t, r))
+	}
+	repotest.Checkout(t, r, "master")
+	merged, err := r.Merge(ctx, repo.MergeRequest{Source: "ben/master", Forward: repo.Forwarding{Never: true}})
+	must.Do(t, err)
+
+	events, err := notify.EventsBetween(ctx, r, before, notify.Heads{"master": merged.Block}, time.Time{})
+	must.Do(t, err)
+	d := events[0].Data
+	if d.After != pushed[1] || len(d.Commits) != 2 || d.Commits[0].Block != pushed[1] || d.Commits[1].Block != pushed[0] {
+		t.Errorf("the commits %v are told as %+v", pushed, d)
+	}
 }
