@@ -101,8 +101,8 @@ func ForkDirectory(r *plumbing.Repository, w store.Writer, owner branch.Signer, 
 }
 
 // Refork gives the repository a new Directory that is forked from upstream, and has the people and grants of
-// the present one. If it cannot have them all, as with a key that was revoked or replaced, the repository keeps
-// the present one.
+// the present one. If it cannot have them all, as with a key that was revoked or replaced, the repository
+// keeps the present one.
 func Refork(ctx context.Context, c *plumbing.Change, owner branch.Signer, upstream *directory.Directory) error {
 	r, old := c.Repo, c.Ledger.Directory
 	var changes []directory.Change

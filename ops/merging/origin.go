@@ -195,8 +195,8 @@ func (m *job) isEmptyPush() bool {
 	return m.from == FromPush && m.isProtected && len(m.plan.Spans) == 0 && !m.choosesSide() && !m.KeepsEmpty
 }
 
-// dropEmptyMerges ends a pull of a protected branch on the origin's head, if the target has only added merges,
-// to the same effect. No push could bring these merges there, so each later pull would add another.
+// dropEmptyMerges ends a pull of a protected branch on the origin's head, if the target has only added
+// merges, to the same effect. No push could bring these there, so each later pull would add another.
 func (m *job) dropEmptyMerges(ctx context.Context, c *plumbing.Change) error {
 	l, source, origin := edit.WithWriter(m.ledger, m.writer), m.plan.Source, m.ledger.Directory.Source()
 	if m.from != FromOrigin || origin == nil || origin.ProtectionOf(source.Branch) == nil {
@@ -212,27 +212,22 @@ func (m *job) dropEmptyMerges(ctx context.Context, c *plumbing.Change) error {
 	if head.Header.State != source.Header.State || head.Header.Account != source.Header.Account {
 		return nil
 	}
-	if only, err := addsOnlyMerges(ctx, l, head, source); err != nil || !only {
+	_, added, err := ancestry.Common(ctx, l.Node, ancestry.Head{Block: source.Node()}, ancestry.Head{Block: head.Node()})
+	if err != nil {
 		return plumbing.IgnoreLacking(err)
 	}
-	if can, err := m.canAdopt(ctx, source); err != nil || !can {
-		return err
-	}
-
-	c.Force = true // whoever has the dropped merges has no transaction that the branch now lacks
-	m.out.UpToDate, m.out.FastForward, m.out.Block, m.out.Height = false, true, source.ID, source.Height
-	return nil
-}
-
-// addsOnlyMerges reports whether all blocks that head has and source lacks are merges.
-func addsOnlyMerges(ctx context.Context, l *branch.Ledger, head, source branch.Block) (bool, error) {
-	_, added, err := ancestry.Common(ctx, l.Node, ancestry.Head{Block: source.Node()}, ancestry.Head{Block: head.Node()})
 	for _, b := range added {
 		if b.Absorbed.IsZero() {
-			return false, err
+			return nil
 		}
 	}
-	return err == nil, err
+
+	can, err := m.canAdopt(ctx, source)
+	if can {
+		c.Force = true // whoever has the dropped merges has no transaction that the branch now lacks
+		m.out.UpToDate, m.out.FastForward, m.out.Block, m.out.Height = false, true, source.ID, source.Height
+	}
+	return err
 }
 
 // pusherMustFollow reports whether a push that brings no transaction needs a merge block all the same,

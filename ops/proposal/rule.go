@@ -28,8 +28,8 @@ type RuleRequest struct {
 
 // Rules returns the branch protections of this repository or, if remote is not empty, of that remote. It
 // contacts the remote, because a fetch does not always bring the remote's Directory: it does so only if
-// this repository is a clone of the remote. If the remote does not answer, Rules returns the protections as of
-// the last fetch.
+// this repository is a clone of the remote. If the remote does not answer, Rules returns the protections as
+// of the last fetch.
 func (v Service) Rules(ctx context.Context, remote string) ([]directory.Protection, error) {
 	if remote != "" {
 		if theirs, err := v.openRemoteDirectory(ctx, remote); err == nil {

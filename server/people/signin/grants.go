@@ -116,8 +116,8 @@ func (s *Service) grantByForm(v *gateway.Visit) (gateway.Answer, error) {
 // unconfirmed is the code of an error that the form's sender can overrule.
 const unconfirmed = "unconfirmed"
 
-// checkTyped refuses a grant from a form for a team that the form does not list. It wants a confirmation if the
-// team or branch may yet come, and for a grant to anyone.
+// checkTyped refuses a grant from a form for a team that the form does not list. It wants a confirmation if
+// the team or branch may yet come, and for a grant to anyone.
 func (s *Service) checkTyped(v *gateway.Visit, d *directory.Directory, g directory.Grant) error {
 	team, isUnknown := s.lacksTeam(d, g)
 	isNew := !slices.ContainsFunc(d.Grants(), func(old directory.Grant) bool { return old.Subject == g.Subject && old.Pattern == g.Pattern })

@@ -17,8 +17,8 @@ import (
 	"aergo/server/people"
 )
 
-// CompleteGrants prepares changes that a person has typed, on a page, to the API or as a command. It refuses a
-// new grant with a mistyped team or branch, and adds the host's people whom the grants name.
+// CompleteGrants prepares changes that a person has typed, on a page, to the API or as a command. It refuses
+// a new grant with a mistyped team or branch, and adds the host's people whom the grants name.
 func (s *Service) CompleteGrants(ctx context.Context, r *repo.Repo, changes []directory.Change) ([]directory.Change, error) {
 	d, err := r.Inside().CurrentDirectory(ctx)
 	if err != nil {
