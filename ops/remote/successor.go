@@ -102,8 +102,9 @@ func (f *fetchJob) followDirectory(ctx context.Context, c *plumbing.Change) erro
 	if err != nil {
 		return err
 	}
-	succeeds := f.out.Remote != "" && isSuccessor(theirs, l.Directory.Upstream, f.refs.Branches) && hasPlainDirectory(r, l.Directory)
-	if !succeeds && !f.joinsHost {
+	forks := f.joinsHost || // otherwise this is a clone
+		f.out.Remote != "" && isSuccessor(theirs, l.Directory.Upstream, f.refs.Branches) && hasPlainDirectory(r, l.Directory)
+	if !forks {
 		var fetched []admin.Advance
 		if f.isTrusted() && !r.IsFiltered() {
 			for _, b := range f.out.Branches {
