@@ -44,8 +44,8 @@ const (
   @{u}, master@{u}    the remote's branch that a branch tracks, as last fetched
   HEAD@{2}            the head before the last 2 commands that moved the branch
 
-~ and ^ follow the first parents that aergo show prints. Only clone --at counts
-a whole push as one step.
+~ and ^ follow a commit's first parent. Only aergo clone --at counts a whole
+push as one step.
 
 A new branch or tag cannot be named like the first 6 or more digits of a
 commit's hash, and 8 or more digits mean the commit even if a branch or tag has
