@@ -49,6 +49,9 @@ func (v *Visit) blockPage() (Answer, error) {
 		return Answer{}, err
 	}
 	at := b.ID.String()
+	if shown := v.repo.Inside().CommitID(v.ctx, b.ID); shown != b.ID && (v.query["rev"] == "" || !strings.HasPrefix(at, v.query["rev"])) {
+		return SeeOther(Link(v.Name(), "block", "rev", shown)), nil
+	}
 	m := blockView{}
 	if m.Block, err = v.repo.Show(v.ctx, at); err != nil {
 		return Answer{}, err
