@@ -8,6 +8,7 @@ import (
 	"aergo/branch"
 	"aergo/internal/problem"
 	merges "aergo/merge"
+	"aergo/ops/admin"
 	"aergo/ops/blobstore"
 	"aergo/ops/erase"
 	"aergo/ops/governance"
@@ -238,6 +239,8 @@ func (e *RemoteError) Hint() string {
 		return governance.HintGovernorInput
 	case e.Is(governance.ErrNeedsVote):
 		return governance.HintVote
+	case e.Is(admin.ErrLastAdministrator):
+		return admin.HintLastAdministrator
 	}
 
 	for _, m := range codeMappings() {

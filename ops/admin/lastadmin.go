@@ -7,10 +7,17 @@ import (
 
 	"aergo/consensus/directory"
 	"aergo/internal/hint"
+	"aergo/internal/problem"
 	"aergo/ops/access"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 )
+
+// ErrLastAdministrator is wrapped, beside edit.ErrRefused, if a change would remove a host's last one.
+var ErrLastAdministrator = problem.NewSubkind("directory.last-administrator", "nobody could administer this repository any more")
+
+// HintLastAdministrator is the hint for ErrLastAdministrator.
+const HintLastAdministrator = "make somebody else an administrator first"
 
 // checkAdministered refuses a change, which c has sealed, by which a served repository loses its last
 // administrator. Its owner does not count, being the host, but may make that change: a person who leaves is
@@ -31,6 +38,5 @@ func checkAdministered(ctx context.Context, c *plumbing.Change, author directory
 	if after.Network() != nil || slices.ContainsFunc(after.Identities(), administers) {
 		return nil
 	}
-	return hint.With(fmt.Errorf("%w: nobody could administer this repository any more", edit.ErrRefused),
-		"make somebody else an administrator first")
+	return hint.With(fmt.Errorf("%w: %w", edit.ErrRefused, ErrLastAdministrator), HintLastAdministrator)
 }

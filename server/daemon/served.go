@@ -17,6 +17,7 @@ import (
 	"aergo/net/replica"
 	"aergo/net/statemachine"
 	"aergo/net/transfer"
+	"aergo/ops/admin"
 	"aergo/ops/exchange"
 	"aergo/ops/mempool"
 	"aergo/ops/proposal"
@@ -177,8 +178,8 @@ func (s servedRepo) receive(ctx context.Context, r *repo.Repo, from repo.Source,
 	return out, explainNodeError(err)
 }
 
-// explainNodeError wraps an error from a stopping daemon or a network node in the transfer error that a
-// client understands.
+// explainNodeError wraps an error from a stopping daemon, a network node or the Directory in the transfer
+// error that a client understands.
 func explainNodeError(err error) error {
 	switch {
 	case errors.Is(err, replica.ErrStopped), errors.Is(err, repo.ErrDelegated), // the node is not running
@@ -186,6 +187,8 @@ func explainNodeError(err error) error {
 		return fmt.Errorf("%w: %w", transfer.ErrBusy, err)
 	case errors.Is(err, replica.ErrNoSeat):
 		return problem.Mark(fmt.Errorf("%w: %w", transfer.ErrDenied, err), transfer.ErrNoSeat)
+	case errors.Is(err, admin.ErrLastAdministrator):
+		return problem.Mark(err, transfer.ErrDenied)
 	}
 	return err
 }
