@@ -134,7 +134,7 @@ func Refork(ctx context.Context, c *plumbing.Change, owner branch.Signer, upstre
 			return err
 		}
 		now := r.Now()
-		commit := branch.CommitRequest{Head: genesis, Author: owner, Sealer: owner, Message: "Keep the people and grants", Authored: now, Now: now}
+		commit := branch.CommitRequest{Head: genesis, Author: owner, Sealer: owner, Message: "Keep the people", Authored: now, Now: now}
 		if head, _, err = l.CommitDirectory(ctx, c.Writer, p, commit); err != nil {
 			return err
 		}

@@ -111,7 +111,8 @@ func (v *Visit) listBranches() (Answer, error) {
 		if err != nil {
 			return Answer{}, err
 		}
-		item := shape.Name{Name: string(b.Name), Block: b.Head, Commit: shape.StandIn(v.ctx, v.repo, b.Head), Current: v.isHome(b), Logic: logic}
+		item := shape.Name{Name: string(b.Name), Block: b.Head, Current: v.isHome(b), Logic: logic}
+		item.Commit = shape.StandIn(v.ctx, v.repo, b.Head)
 		l.items = append(l.items, encodeLine(item))
 	}
 	return v.answerList(a, l, nil)

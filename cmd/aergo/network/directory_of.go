@@ -56,8 +56,8 @@ func (a Commands) preferHost(c *cobra.Command, args []string) error {
 		if d.Network != nil { // all nodes share one Directory
 			return nil
 		}
-		isListing := len(args) == 0
-		if !isListing && (len(d.Identities)+len(d.Grants) > 0 || args[0] == directory.Anyone && !slices.Contains(args, directory.None.String())) {
+		isListing, isUsed := len(args) == 0, len(d.Identities)+len(d.Grants) > 0
+		if !isListing && (isUsed || args[0] == directory.Anyone && !slices.Contains(args, directory.None.String())) {
 			return cli.Usagef("add --of origin for the host, or --of . for this clone", "%s: it is unclear whose Directory to change", c.Name())
 		}
 		a.DirectoryOf = string(repo.DefaultRemote)
