@@ -129,6 +129,10 @@ func (j *copyJob) writeFiles(ctx context.Context, to billy.Filesystem) error {
 		if err := durable.Replace(to, plumbing.RestoredFile, []byte(j.Made.Format(time.RFC3339)), 0o644); err != nil {
 			return err
 		}
+	} else if _, isRestore := j.from.(archiveSource); isRestore { // a node gets the later proposals from the others
+		if err := durable.Replace(to, plumbing.SkipsNumbersFile, nil, 0o666); err != nil {
+			return err
+		}
 	}
 	for folder := range folders {
 		if err := durable.Folder(to, folder); err != nil {

@@ -66,6 +66,7 @@ var list = [...]struct {
 	{"unsent-files.json", Whole | JSON},
 	{"remote-tags.json", Whole | JSON},
 	{plumbing.SightingsFile, Whole | JSON},
+	{plumbing.SkipsNumbersFile, Plain | Local},
 	{"maker", Plain},
 	{"store", Plain},
 	{"*.shared", Plain},

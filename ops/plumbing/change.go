@@ -35,8 +35,8 @@ type Change struct {
 
 	Delegated bool // the network's delegates have agreed on the change
 	Proposing bool // the change may move ProposalsBranch
-	// Reinstates declares that the change brings back lost blocks of the Directory, and that the protected
-	// branches have been checked against these.
+	// Reinstates declares that the change brings back lost blocks, of the Directory or of protected branches,
+	// and that these branches have been checked.
 	Reinstates bool
 
 	// Discards declares that the transactions of the blocks that the change removes from a branch are thrown

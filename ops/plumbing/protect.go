@@ -46,7 +46,7 @@ func proposalsBranchError() error {
 func (c *Change) checkProtections(ctx context.Context, op string) error {
 	r := c.Repo
 	moves := false
-	if c.Delegated || c.Reinstates {
+	if c.Delegated {
 		return nil
 	}
 	for _, e := range c.Branches {
@@ -56,7 +56,7 @@ func (c *Change) checkProtections(ctx context.Context, op string) error {
 		moves = moves || e.Old.Name != ""
 	}
 	changesDirectory := c.Config != nil && c.Config.DirectoryHead() != r.Config().DirectoryHead()
-	if !moves && !changesDirectory {
+	if c.Reinstates || !moves && !changesDirectory {
 		return nil
 	}
 

@@ -16,6 +16,7 @@ import (
 	"aergo/ops/mempool"
 	"aergo/ops/merging"
 	"aergo/ops/plumbing"
+	"aergo/repo/crypt"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
@@ -42,6 +43,9 @@ func Accept(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (
 		out.Block = block.ID
 		return err
 	})
+	if err == nil && act.Kind == Open && !out.Block.IsZero() {
+		_ = crypt.Stored(r.FS).Remove(plumbing.SkipsNumbersFile) // mostly there is none; one that stays only skips again
+	}
 	return out, err
 }
 
@@ -108,6 +112,10 @@ func refusedf(number uint64, format string, args ...any) error {
 		fmt.Sprintf("aergo proposals show %d shows its state, and what to do next", number))
 }
 
+// skippedNumbers is how many numbers the first proposal after a restore leaves out. They may have been issued
+// since the backup, and mail and commit messages still name them.
+const skippedNumbers = 1000
+
 // openProposal creates a new proposal, and returns its target branch.
 func (a *acceptJob) openProposal(ctx context.Context) (ref.Branch, error) {
 	e := &a.event
@@ -118,6 +126,9 @@ func (a *acceptJob) openProposal(ctx context.Context) (ref.Branch, error) {
 
 	last, err := a.log.readNumber(ctx, tableLast, rowkey.Text(lastKey))
 	e.Number = last + 1
+	if _, missing := crypt.Stored(a.repo.FS).Stat(plumbing.SkipsNumbersFile); missing == nil {
+		e.Number += skippedNumbers
+	}
 	a.transactions = append(a.transactions, appendEventSpecs(e, 0, e.From))
 	return target, err
 }

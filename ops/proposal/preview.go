@@ -33,6 +33,8 @@ func (o *origin) previewMerge(ctx context.Context, p *proposalState, out *Detail
 	out.Settled, out.Workbooks = merged.Settled, merged.Workbooks
 	reason, remedy := p.describeRefusal(merged, err)
 	switch {
+	case o.findRevoked(p) != "": // its changes are excluded, but nothing conflicts
+		out.Conflicts, out.Cells = 0, nil
 	case out.Conflicts > 0:
 		out.Remedy, out.AwaitsRules = MergeTarget, o.awaitsRules(ctx, p)
 	case errors.Is(err, merging.ErrHolds):

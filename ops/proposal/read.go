@@ -13,6 +13,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/merge"
 	"aergo/ops/plumbing"
+	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
@@ -81,6 +82,9 @@ func (v Service) Proposals(ctx context.Context, q Query) ([]Proposal, error) {
 			continue
 		}
 		p, err := at.readProposal(ctx, n)
+		if errors.Is(err, ErrNotFound) { // see skippedNumbers
+			continue
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -430,9 +434,12 @@ func (o *origin) countReviews(p *proposalState) {
 	}
 
 	p.Needed, p.Approved, p.Lacking, p.Strangers = p.tally.Needed, p.tally.Approved, p.tally.Lacking, p.tally.Strangers
-	switch {
+	switch revoked := o.findRevoked(p); {
 	case p.plan.UpToDate:
 		p.Waits = "it has no changes to merge"
+	case revoked != "":
+		p.Waits = fmt.Sprintf("the key of %s is revoked, so no merge applies their changes; "+
+			"close it, and propose those that you trust in your own name", revoked)
 	case p.overtaker != "":
 		p.Waits = fmt.Sprintf("it lacks the newest commits of branch %s; %s must propose that branch again", p.overtaker, p.Author)
 	case len(p.Objecting) > 0:
@@ -443,6 +450,54 @@ func (o *origin) countReviews(p *proposalState) {
 	case !p.tally.Met():
 		p.Waits = p.tally.String()
 	}
+}
+
+// listSigners returns the keys whose transactions the merge of p would apply.
+func (p *proposalState) listSigners() (signers []directory.Key) {
+	for _, s := range p.plan.Spans {
+		if !s.Decided {
+			signers = append(signers, s.Batch.Actor())
+		}
+	}
+	return signers
+}
+
+// findRevoked returns the holder of a revoked key that has signed changes of p, or "".
+func (o *origin) findRevoked(p *proposalState) string {
+	for _, k := range p.listSigners() {
+		if o.directory.KeyState(k) == directory.Revoked {
+			return o.directory.PersonOf(k)
+		}
+	}
+	return ""
+}
+
+// FindSigners returns the keys that have signed the changes of open proposals, each with the number of one.
+// Such a proposal cannot be merged once the key is revoked.
+func FindSigners(ctx context.Context, r *plumbing.Repository) (map[key.Public]uint64, error) {
+	at, err := originOf(ctx, r, "")
+	if err != nil {
+		return nil, err
+	}
+	numbers, err := at.log.openNumbers(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	signers := map[key.Public]uint64{}
+	for _, number := range numbers {
+		p, err := at.readProposal(ctx, number)
+		if err != nil {
+			return nil, err
+		}
+		if p.plan == nil {
+			continue
+		}
+		for _, k := range p.listSigners() {
+			signers[k] = number
+		}
+	}
+	return signers, nil
 }
 
 // verifyEvent reports whether the signatures of an event are valid. For an approval it checks only the

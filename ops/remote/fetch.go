@@ -343,6 +343,12 @@ func (f *fetchJob) record(ctx context.Context, c *plumbing.Change, rc *Receiver)
 		f.out.Branches = append(f.out.Branches, fetched)
 	}
 
+	if _, missing := branchNamed(f.refs, plumbing.ProposalsBranch); missing != nil && f.out.Remote != "" {
+		if lost, err := f.repo.Refs.RemoteBranch(ctx, f.out.Remote, plumbing.ProposalsBranch); err == nil {
+			c.SetRemote(lost, ref.RemoteBranch{}) // a restored remote has none of these proposals
+		}
+	}
+
 	if f.followsDirectory {
 		if err := f.followDirectory(ctx, c); err != nil {
 			return err

@@ -169,7 +169,7 @@ func recordPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exc
 			return err
 		}
 	}
-	if err := mergeReceived(ctx, r, c, out, head, req); err != nil {
+	if err := mergePushed(ctx, c, rc, out, head, req); err != nil {
 		return err
 	}
 

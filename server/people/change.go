@@ -30,6 +30,7 @@ type Request struct {
 	Person string     `json:"person"`
 	Teams  []string   `json:"teams"`  // for Add, Join and Leave; each may begin with @
 	Invite bool       `json:"invite"` // for Add
+	Stolen bool       `json:"stolen"` // for Revoke: not even the person's open proposals can be merged
 	Key    string     `json:"key"`    // for AddKey: from NewKeyProof; for RemoveKey: a public key or its prefix
 	Token  string     `json:"token"`  // for RemoveToken: the token's ID
 	Email  string     `json:"email"`  // for SetMail
@@ -134,6 +135,7 @@ func checkPresence(p *Person, req Request) error {
 		return UnknownError(req.Person)
 	case req.Verb == Restore && p.IsActive():
 		return errNoChange("%s is not revoked", p.Name)
+	case req.Verb == Revoke && req.Stolen && len(p.LastKeys) > 0: // a theft may come to light later
 	case req.Verb != Restore && p.Left:
 		return problem.WithHint("if the same person is back, run aergo people restore "+p.Name,
 			fmt.Errorf("%w: %s is revoked", repo.ErrNothing, p.Name))
@@ -212,7 +214,9 @@ func (r *Registry) completeEntry(ctx context.Context, e *Entry, p *Person, req R
 		if mailer.CheckAddress(req.Email) != nil {
 			err = problem.Usagef("give an address such as ben@example.org", "%.80q is not a mail address", req.Email)
 		}
-	case SignOut, Revoke:
+	case Revoke:
+		e.Stolen = req.Stolen
+	case SignOut: // it needs only the person
 	default:
 		err = problem.Usagef("docs/operating/hosting.md lists the actions", "unknown action %.40q", req.Verb)
 	}

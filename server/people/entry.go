@@ -66,6 +66,7 @@ type Entry struct {
 	Key     key.Public `json:"key,omitzero"`
 	Own     bool       `json:"own,omitempty"` // Key is in the keyring of the daemon's user
 	Invited bool       `json:"invited,omitempty"`
+	Stolen  bool       `json:"stolen,omitempty"`
 	Login   string     `json:"login,omitempty"`
 	Typed   string     `json:"typed,omitempty"` // the name of an added person, as it was typed
 	Account string     `json:"account,omitempty"`
@@ -133,6 +134,9 @@ func (e Entry) Words() string {
 		text = "signed out in one browser"
 	case Revoke:
 		text = "was revoked"
+		if e.Stolen {
+			text += ", with stolen keys"
+		}
 	case Restore:
 		text = "was restored"
 	case Suspend:
@@ -301,10 +305,13 @@ func (p *Person) apply(e Entry) bool {
 	case Revoke:
 		*p = Person{
 			Name: p.Name, Login: p.Login, Email: p.Email, Accounts: p.Accounts, Holders: p.Holders, UsesLinks: p.UsesLinks,
-			Left: true, Former: with(p.Former, p.Keys()...), Sessions: e.N,
+			Left: true, Former: with(p.Former, p.Keys()...), LastKeys: p.Keys(), Sessions: e.N,
+		}
+		if e.Stolen {
+			p.LastKeys = nil
 		}
 	case Restore:
-		p.Left, p.Key, p.Kept = false, e.Key, !e.Own
+		p.Left, p.Key, p.Kept, p.LastKeys = false, e.Key, !e.Own, nil
 		p.Former = without(p.Former, func(k key.Public) bool { return k == e.Key })
 	default:
 		return false

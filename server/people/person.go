@@ -46,6 +46,9 @@ type Person struct {
 	Kept     bool       // Key is stored in the registry's folder, not in the keyring of the daemon's user
 	Machines []Machine
 	Former   []key.Public // keys that are revoked or removed
+	// LastKeys are those of Former with which the person has left, unless they were stolen. A Directory keeps
+	// them for as long as they sign an open proposal.
+	LastKeys []key.Public
 	Tokens   []Token
 	// Holders are the sorted names of the other people who could sign as this person: everyone who has ever
 	// added a token or key for this person, and the Holders of each of them. Names are never removed, since

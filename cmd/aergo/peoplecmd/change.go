@@ -119,7 +119,10 @@ func (a *commands) revoke() *cobra.Command {
 this host at once, they cannot sign in again, and their open downloads, streams
 and connections are closed. The command then waits until the daemon has revoked
 their keys in all repositories, and reports any failure. Their name and their
-commits stay.`,
+commits stay.
+
+A key that has signed an open proposal loses its rights, and is revoked once
+that is merged or closed. --stolen revokes such keys at once, also later on.`,
 		Example: "  aergo people revoke ben -m 'has left the company'",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -127,6 +130,7 @@ commits stay.`,
 			return a.revokeAndWait(c.Context(), req)
 		},
 	}
+	c.Flags().BoolVar(&req.Stolen, "stolen", false, "let none of their open proposals be merged")
 	c.Flags().StringVarP(&req.Label, "message", "m", "", "record `REASON` with the change")
 	return c
 }

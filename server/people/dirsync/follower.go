@@ -66,6 +66,7 @@ type syncResult struct {
 	block    object.Hash // the Directory's head
 	subjects []string    // see planner.subjects
 	problems []string
+	awaits   bool      // the end of a proposal will allow a revocation
 	failed   time.Time // time of the last retryable failure; zero if there was none
 }
 
@@ -98,7 +99,7 @@ func (f *Follower) newPlanner(ctx context.Context, r *repo.Repo) (*planner, erro
 	if err != nil {
 		return nil, err
 	}
-	return &planner{l.Directory, l.Edition, grantedTeams(l.Directory), f.registry.IsTeam}, nil
+	return &planner{Directory: l.Directory, edition: l.Edition, granted: grantedTeams(l.Directory), isTeam: f.registry.IsTeam}, nil
 }
 
 // Admit must be called before a repository's Directory is used to authorize the key k. It returns an error
@@ -227,7 +228,7 @@ func (f *Follower) follow(ctx context.Context, name string, r *repo.Repo) (*plan
 		return nil, err
 	}
 	d, err := f.newPlanner(ctx, r)
-	if err != nil || f.registry.IsEmpty() || before.entry == last && before.block == d.ID && !before.isDue() {
+	if err != nil || f.registry.IsEmpty() || before.entry == last && before.block == d.ID && !before.isDue() && !before.awaits {
 		return d, err
 	}
 
@@ -264,13 +265,14 @@ func (f *Follower) catchUp(ctx context.Context, name string, r *repo.Repo, snaps
 		if err != nil {
 			return nil, syncResult{}, err
 		}
+		d.awaited = d.findAwaited(ctx, r, snapshot.People)
 		steps, troubles := d.plan(snapshot, refused)
 		if len(steps) > 0 && round < maxRounds && refused[""] == nil {
 			f.applySteps(limited, name, steps, snapshot.Last, refused)
 			continue
 		}
 
-		o := syncResult{entry: snapshot.Last, block: d.ID, subjects: d.subjects(), problems: troubles}
+		o := syncResult{entry: snapshot.Last, block: d.ID, subjects: d.subjects(), problems: troubles, awaits: len(d.awaited) > 0}
 		if len(steps) > 0 {
 			o.failed = time.Now()
 			o.problems = append(o.problems, fmt.Sprintf("its users and permissions cannot be changed now: %v", refused[""]))

@@ -8,13 +8,17 @@
 package dirsync
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"aergo/consensus/directory"
 	"aergo/ops/admin"
+	"aergo/ops/proposal"
+	"aergo/repo"
 	"aergo/repo/editions"
 	"aergo/repo/key"
 	"aergo/server/people"
@@ -26,6 +30,7 @@ type planner struct {
 	edition uint64 // edition of the Directory's next block
 	granted []string
 	isTeam  func(role string) bool
+	awaited map[key.Public]uint64 // see findAwaited
 }
 
 // step holds the next Directory changes for one person. Applying a step may make another step possible.
@@ -75,6 +80,8 @@ func (d *planner) next(p *people.Person) step {
 		} else if slices.Contains(p.Keys(), d.Owner.Key) {
 			s.changes = d.enrollOwnersKey(p)
 		}
+	case slices.ContainsFunc(p.LastKeys, d.awaits):
+		return d.suspend(s, p, *known)
 	case p.Left:
 		if known != nil && known.Key != (directory.Key{}) {
 			s.trouble = fmt.Errorf("%s is revoked, but its Directory has this name with another key; run aergo directory revoke %[1]s", p.Name)
@@ -90,6 +97,40 @@ func (d *planner) next(p *people.Person) step {
 		return d.addIfAllowed(s, d.admissionChange(p, d.granted))
 	}
 	return s
+}
+
+// findAwaited returns the keys of leavers that have signed open proposals, each with the number of one. No
+// block applies the transactions of a revoked key, so these stay until the proposals end.
+func (d *planner) findAwaited(ctx context.Context, r *repo.Repo, all []*people.Person) map[key.Public]uint64 {
+	var last []key.Public
+	for _, p := range all {
+		for _, k := range p.LastKeys {
+			if record, _ := d.Record(k); record.State == directory.Current && record.Identity == p.Name && p.Name != d.Owner.Name {
+				last = append(last, k)
+			}
+		}
+	}
+	if len(last) == 0 {
+		return nil
+	}
+
+	signers, _ := proposal.FindSigners(ctx, r.Inside()) // unreadable proposals must not hold up a revocation
+	maps.DeleteFunc(signers, func(k key.Public, _ uint64) bool { return !slices.Contains(last, k) })
+	return signers
+}
+
+func (d *planner) awaits(k key.Public) bool { return d.awaited[k] > 0 }
+
+// suspend takes all rights from a leaver whose key is awaited.
+func (d *planner) suspend(s step, p *people.Person, known directory.Identity) step {
+	number := d.awaited[p.LastKeys[slices.IndexFunc(p.LastKeys, d.awaits)]]
+	s.trouble = fmt.Errorf("the key of %s has no rights, and is revoked once proposal %d is merged or closed; "+
+		"if it was stolen, run aergo people revoke %[1]s --stolen", p.Name, number)
+	if known.Since == sinceOf(p, known.Since) {
+		return s
+	}
+	known.Roles, known.Since = rolesOf(p, slices.DeleteFunc(slices.Clone(known.Roles), d.isTeam), nil), sinceOf(p, known.Since)
+	return d.addIfAllowed(s, directory.Change{Add: &known})
 }
 
 // admissionChange returns the change that makes a person known to a Directory. If the repository comes from
@@ -162,7 +203,7 @@ func (d *planner) addIfAllowed(s step, c directory.Change) step {
 func (d *planner) retire(p *people.Person) (directory.Change, bool) {
 	for _, k := range p.Former {
 		record, known := d.Record(k)
-		if !known || record.Identity == d.Owner.Name {
+		if !known || record.Identity == d.Owner.Name || d.awaits(k) {
 			continue
 		}
 		// Skip keys that are no longer current in the Directory. The exception is a key that the host kept
@@ -173,9 +214,9 @@ func (d *planner) retire(p *people.Person) (directory.Change, bool) {
 		}
 
 		stays := func(other directory.KeyRecord) bool {
-			return other.State == directory.Current && !slices.Contains(p.Former, other.Key)
+			return d.awaits(other.Key) || other.State == directory.Current && !p.Left && !slices.Contains(p.Former, other.Key)
 		}
-		if p.Left || !slices.ContainsFunc(d.Keys(record.Identity), stays) {
+		if record.State != directory.Current || !slices.ContainsFunc(d.Keys(record.Identity), stays) {
 			return directory.Change{Revoke: record.Identity}, true
 		}
 		return directory.Change{Detach: &directory.KeyOf{Name: record.Identity, Key: k}}, true
