@@ -78,10 +78,10 @@ func storyParams(t *testing.T, served bool) testscript.Params {
 			return err
 		},
 		Condition: func(cond string) (bool, error) {
-			if cond != "served" {
+			if cond != "served" && cond != "protected" {
 				return false, fmt.Errorf("no condition is called %q", cond)
 			}
-			return served, nil
+			return served && cond == "served", nil // TestStoriesProtected sets the other
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"small-pieces": cmdSmallPieces,
@@ -95,7 +95,7 @@ func storyParams(t *testing.T, served bool) testscript.Params {
 			"git-host": cmdGitHost,
 			"certify":  cmdCertify, "found": cmdFound, "await": cmdAwait, "visit": cmdVisit, "unpack": cmdUnpack,
 			"await-page": cmdAwaitPage, "work": cmdWork, "distant": cmdDistant, "forge-erasure": cmdForgeErasure,
-			"sign-twice": cmdSignTwice,
+			"sign-twice": cmdSignTwice, "protect": cmdProtect, "land": cmdLand,
 		},
 	}
 }
@@ -104,13 +104,14 @@ type storyKey struct{}
 
 // story is the state that the script commands keep while a story runs.
 type story struct {
-	t         testing.TB
-	ctx       context.Context
-	locks     map[string]func()
-	snapshots map[string]string
-	services  map[string]*service
-	chains    map[object.Hash]*chains.Chain // by the Directory's block
-	browser   http.Client                   // the client of the command visit
+	t           testing.TB
+	ctx         context.Context
+	locks       map[string]func()
+	snapshots   map[string]string
+	services    map[string]*service
+	chains      map[object.Hash]*chains.Chain // by the Directory's block
+	isProtected bool                          // see cmdProtect
+	browser     http.Client                   // the client of the command visit
 }
 
 func storyOf(ts *testscript.TestScript) *story { return ts.Value(storyKey{}).(*story) }
