@@ -153,6 +153,7 @@ func mergePushed(
 	if len(rest.Spans) > 0 {
 		return refusal
 	}
-	out.Branch, out.Merged = b, exchange.MergeResult{Target: b.Name, Source: head.ID, Block: b.Head, Height: target.Height, FastForward: true}
+	out.Branch = b
+	out.Merged = exchange.MergeResult{Target: b.Name, Source: head.ID, Block: b.Head, Height: target.Height, FastForward: true}
 	return nil
 }
