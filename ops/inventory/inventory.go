@@ -69,6 +69,7 @@ var list = [...]struct {
 	{plumbing.SkipsNumbersFile, Plain | Local},
 	{"maker", Plain},
 	{"store", Plain},
+	{"token-signer", Plain},
 	{"*.shared", Plain},
 	{"lock", Plain | Local},
 	{"intake", Plain | Local},

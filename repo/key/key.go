@@ -2,7 +2,9 @@ package key
 
 import (
 	"bytes"
+	"crypto/hkdf"
 	"crypto/rand"
+	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -176,6 +178,16 @@ func Generate(random io.Reader) (Private, error) {
 func FromSeed(seed [SeedSize]byte) Private {
 	secret := [ed25519.PrivateKeySize]byte(ed25519.NewKeyFromSeed(seed[:]))
 	return Private{secret: func() *[ed25519.PrivateKeySize]byte { return &secret }}
+}
+
+// OfToken returns the signing key of a host's token. Whoever has the token has the key, so a job needs no
+// second secret. The SHA-256 of the token, which a host stores, does not reveal it.
+func OfToken(token string) (Private, error) {
+	seed, err := hkdf.Key(sha256.New, []byte(token), nil, "aergo/token-key/v1", SeedSize)
+	if err != nil {
+		return Private{}, err
+	}
+	return FromSeed([SeedSize]byte(seed)), nil
 }
 
 // Public returns the public half.

@@ -68,6 +68,9 @@ func (c *connector) open(ctx context.Context, to transport, extra transfer.Diale
 		return nil, err
 	}
 	signer, err := c.keys.Load(ctx, c.user.Identity)
+	if web, ok := to.(webTransport); ok && web.token != "" { // a push is signed by whoever has signed in
+		signer, err = key.OfToken(web.token)
+	}
 	if err != nil && !errors.Is(err, key.ErrNoKey) {
 		return nil, err
 	}

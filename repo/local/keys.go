@@ -33,6 +33,9 @@ func (u User) Keys() *key.Keyring {
 		secrets.Passphrase = func() (string, error) { return ReadPassphrase(file) }
 	}
 	keys := key.NewKeyring(durable.Disk(filepath.Join(u.Home, rpc.KeysFolder))).WithSecrets(secrets)
+	if !u.tokenKey.IsZero() {
+		return keys.With(u.tokenIdentity, u.tokenKey)
+	}
 	if name, private, _ := KeyFromEnvironment(u.getenv); name != "" { // withDefaults reports a bad key
 		return keys.With(name, private)
 	}

@@ -150,6 +150,7 @@ func join(ctx context.Context, at bucket.Address, dir string, by User, mayMake b
 func Clone(ctx context.Context, folder string, by User, req repo.CloneRequest) (repo.API, repo.CloneResult, error) {
 	var made *repo.Repo
 	var cloned repo.CloneResult
+	by.Source = req.From
 	_, err := Make(ctx, folder, by, func(path string, opts repo.Options) (err error) {
 		made, cloned, err = repo.Clone(ctx, durable.Disk(path), opts, req)
 		return err
@@ -167,6 +168,9 @@ func Make(ctx context.Context, folder string, by User, fn func(path string, opts
 	by, err := by.withDefaults()
 	if err != nil {
 		return "", err
+	}
+	if by.getenv(keyVariable) == "" {
+		by = by.withTokenKey(by.Identity, by.Source)
 	}
 	path := filepath.Join(by.absPath(folder), rpc.RepositoryFolder)
 	return path, inNewFolder(path, func() error {
@@ -194,6 +198,9 @@ func Make(ctx context.Context, folder string, by User, fn func(path string, opts
 			return err
 		}
 		HideFromGit(path)
+		if !by.tokenKey.IsZero() {
+			return durable.Replace(durable.Disk(path), signerFile, []byte(by.Identity+" "+by.Source+"\n"), 0o666)
+		}
 		return nil
 	})
 }

@@ -79,10 +79,15 @@ type User struct {
 	Encrypt bool
 	// Decrypts lets CreateFrom give an encrypted repository to a host.
 	Decrypts bool
+	// Source is the address that Make is to clone, if any. A token for it takes the place of a key file.
+	Source string
 
 	// Clock and Random are as in repo.Options. A daemon uses its own values.
 	Clock  func() time.Time
 	Random io.Reader
+
+	tokenIdentity string      // the name under which the keyring has tokenKey
+	tokenKey      key.Private // zero unless the user signs with a token
 }
 
 // withDefaults returns u with defaults in its unset fields.
@@ -202,6 +207,7 @@ func identityOfLogin(login string) string {
 // Options returns the options for opening a repository as the user u. path is the absolute path of the
 // repository's folder. All fields of u that have defaults must be set.
 func (u User) Options(path string) repo.Options {
+	u = u.withTokenKey(TokenSigner(path))
 	opts := u.options(path)
 	opts.OpenPath = func(ctx context.Context, typed string) (*repo.Repo, error) {
 		other := u

@@ -27,7 +27,8 @@ const (
 // webTransport connects over HTTP, through any proxies.
 type webTransport struct {
 	*tunnel.Client
-	to tunnel.Address
+	to    tunnel.Address
+	token string // empty if the user signs in with their key
 }
 
 func (u User) newWebTransport(typed string, private key.Private) (transport, error) {
@@ -43,7 +44,7 @@ func (u User) newWebTransport(typed string, private key.Private) (transport, err
 	if opts.Authorities, err = u.certPool(); err != nil {
 		return nil, err
 	}
-	return webTransport{tunnel.NewClient(to, opts), to}, nil
+	return webTransport{tunnel.NewClient(to, opts), to, opts.Token}, nil
 }
 
 func (w webTransport) open(ctx context.Context, protocol string) (transfer.Stream, string, error) {

@@ -3,8 +3,8 @@
 // cannot disagree with them: the registry of people, each repository's operation log, and the blocks of its
 // branches and its Directory.
 //
-// It stores nothing, so removing a repository removes its record. It reports changes but not reads, and shows
-// neither cells nor the arguments of commands.
+// It stores nothing, so removing a repository removes its record. It reports reads and refusals only of
+// tokens, and shows neither cells nor the arguments of commands.
 package audit
 
 import (
@@ -112,8 +112,9 @@ func Read(ctx context.Context, registry *people.Registry, from service.Repositor
 	if err != nil {
 		return Trail{}, err
 	}
-	g := &collector{Filter: f, Trail: Trail{Events: []Event{}}, names: who}
-	if err := g.collectPeople(registry); err != nil {
+	g := &collector{Filter: f, Trail: Trail{Events: []Event{}}, names: who, registry: registry}
+	_, unread := registry.Last() // loads the keys of tokens
+	if err := cmp.Or(unread, g.collectPeople(registry), g.collectPeople(registry.Uses())); err != nil {
 		return Trail{}, err
 	}
 	names, err := from.Names()
@@ -141,8 +142,9 @@ func Read(ctx context.Context, registry *people.Registry, from service.Repositor
 type collector struct {
 	Filter
 	Trail
-	names  []string  // see namesFor
-	oldest time.Time // older events fall outside the limit
+	names    []string  // see namesFor
+	oldest   time.Time // older events fall outside the limit
+	registry *people.Registry
 }
 
 // isTooOld reports whether all events at or before t are outside the filter or the limit.
@@ -188,7 +190,7 @@ func (g *collector) collectPeople(registry *people.Registry) error {
 	})
 	for _, e := range slices.Backward(all) { // newest first; the stable sort keeps this order within a second
 		event := Event{Time: e.Time, Who: e.By, Kind: Access, Verb: string(e.Verb), Repository: e.Repository, Subject: e.Person, What: e.Words()}
-		if e.Repository != "" {
+		if e.Repository != "" || e.Act != "" {
 			event.Verb, event.Subject = cmp.Or(e.Act, "webhook"), ""
 		}
 		if g.covers(e.Repository) {

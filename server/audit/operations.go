@@ -12,6 +12,7 @@ import (
 	"aergo/ops/proposal"
 	"aergo/ops/query"
 	"aergo/repo"
+	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/oplog"
 	"aergo/repo/ref"
@@ -110,6 +111,14 @@ func describeCommit(e Event, block object.Hash, batch repo.Batch) Event {
 	return e
 }
 
+// addSigned adds an event whose author has signed with the key k. It says so if that is a token's key.
+func (g *collector) addSigned(e Event, k key.Public) {
+	if t := g.registry.TokenOfKey(k); t.Token != "" {
+		e.Who, e.What = t.Person, "with the token "+t.Token+": "+e.What
+	}
+	g.add(e)
+}
+
 // errReached ends a walk back through blocks.
 var errReached = errors.New("reached the earlier head")
 
@@ -133,7 +142,7 @@ func (l repoCollector) collectBranch(ctx context.Context, e Event, from, to obje
 				return errReached
 			}
 			for i, block := range query.BlocksIn(ctx, l.repo.Inside(), &b) {
-				l.add(describeCommit(e, block, b.Batches[i]))
+				l.addSigned(describeCommit(e, block, b.Batches[i]), b.Batches[i].Author.Key)
 			}
 			return nil
 		})
@@ -163,7 +172,7 @@ func (l repoCollector) collectReviews(ctx context.Context, e Event, from, to obj
 		if act.Kind == proposal.Open {
 			e.What = fmt.Sprintf("%s was opened to merge %s into %s: %s", e.Subject, act.From, act.Into, act.Title)
 		}
-		l.add(e)
+		l.addSigned(e, act.By)
 	}
 	return err
 }

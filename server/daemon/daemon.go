@@ -98,6 +98,7 @@ type Daemon struct {
 	workers      *worker.Pool // nil without workers
 	conns        connTracker
 	loggedReads  readLog
+	recentUses   recentUses
 	cipher       *crypt.Cipher // encrypts the daemon's own files; nil unless the host is encrypted
 	fingerprint  string        // see Fingerprint
 	unlock       func()

@@ -37,7 +37,8 @@ func (s servedRepo) TakeWarrant(ctx context.Context, by *transfer.Warrant) (tran
 func (s servedRepo) checkForwarded(ctx context.Context, warrant *transfer.Warrant) error {
 	m := s.d.networks.lookup(s.name)
 	if !m.isMember(s.peer) {
-		return fmt.Errorf("%w: only a node of the network can pass on a push", transfer.ErrDenied)
+		return fmt.Errorf("%w: only a node of the network can pass on a push, and only a token from aergo people token can sign one",
+			transfer.ErrDenied)
 	}
 	if uint64(time.Now().UnixMilli()) > warrant.UntilMillis {
 		return fmt.Errorf("%w: the push was signed too long ago, or your clock is slow", transfer.ErrDenied)

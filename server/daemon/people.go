@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"aergo/consensus/directory"
 	"aergo/net/transfer"
 	"aergo/repo"
 	"aergo/repo/key"
@@ -28,7 +30,24 @@ func (d *Daemon) allow(ctx context.Context, r *repo.Repo, req Request) error {
 	if err := d.people.Follower().Admit(ctx, req.Repository, r, req.Who, req.Action == transfer.Write); err != nil {
 		return asDenial(err)
 	}
+	if req.Action == transfer.Read {
+		req.Who = d.findReader(ctx, r, req.Who)
+	}
 	return d.opts.Access.Allow(ctx, r, req)
+}
+
+// findReader returns the key whose right to read counts for k. That is k, unless k is the key of a token and
+// the repository could not list it, as in a network that the daemon does not administer.
+func (d *Daemon) findReader(ctx context.Context, r *repo.Repo, k key.Public) key.Public {
+	registry := d.people.Registry()
+	if registry.TokenOfKey(k).Token == "" {
+		return k
+	}
+	dir, unreadable := r.Inside().CurrentDirectory(ctx)
+	if p, _ := registry.ByKey(k); p != nil && unreadable == nil && dir.KeyState(k) == directory.Unknown {
+		return p.Key
+	}
+	return k
 }
 
 // allowByName authorizes a request as allow does, but first opens the repository that the request names.
@@ -87,7 +106,7 @@ func (d *Daemon) isRevoked(k key.Public) bool {
 }
 
 // authenticate is like identifyToken, and also arranges for the request or connection of ctx to be cut when
-// the token becomes invalid.
+// the token becomes invalid. It records the attempt for the audit, unless the token was never valid.
 func (d *Daemon) authenticate(ctx context.Context, token string) (object.Identity, error) {
 	who, err := d.identifyToken(token)
 	if err == nil {
@@ -96,6 +115,12 @@ func (d *Daemon) authenticate(ctx context.Context, token string) (object.Identit
 			return err == nil
 		})
 	}
+
+	use := tokenUse{token: people.Parent{Person: who.Name, Token: people.TokenID(token)}, what: "sign in"}
+	if errors.Is(err, gateway.ErrBadToken) {
+		use.token.Person, use.refusal = cmp.Or(who.Name, d.people.Registry().OwnerOfToken(token)), "ended"
+	}
+	d.recordUse(ctx, use, nil)
 	return who, err
 }
 

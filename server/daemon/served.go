@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/go-git/go-billy/v5"
@@ -70,6 +71,9 @@ func (h transferHost) Allow(ctx context.Context, from, name string, action trans
 		err = hint.With(fmt.Errorf("%w: there is no such repository", transfer.ErrDenied),
 			"check the repository's name in the address, or ask the host's operator to create it")
 	}
+	if action == transfer.Read || errors.Is(err, transfer.ErrDenied) { // a permitted write is recorded with its outcome
+		h.d.recordKeyUse(ctx, who, name, strings.TrimSpace(fmt.Sprintf("%s %.100s", action, branch)), err)
+	}
 	if errors.Is(err, transfer.ErrDenied) {
 		h.d.metrics.denials.WithLabelValues(string(action)).Inc()
 		h.d.log.Warn("denied", "peer", from, "key", who.Short(), "repository", name,
@@ -122,6 +126,7 @@ func asPeer[T any](ctx context.Context, s servedRepo, args []string, fn func(*re
 			out, err = fn(as)
 			return err
 		})
+		s.d.recordKeyUse(ctx, s.who, s.name, fmt.Sprintf("%.110s", strings.Join(args, " ")), err)
 		return out, err
 	})
 }
@@ -238,6 +243,7 @@ func (s servedRepo) Submit(ctx context.Context, submission repo.Submission) (out
 			"repository", s.name, "branch", string(submission.Branch), "error", err)
 	}
 	s.reportPeerRefusal(ctx, submission.Branch, err)
+	s.d.recordKeyUse(ctx, s.who, s.name, "submit", err)
 	s.d.metrics.submissions.WithLabelValues(outcomeLabel(err)).Observe(time.Since(began).Seconds())
 	return out, err
 }

@@ -3,6 +3,7 @@ package daemon
 import (
 	"context"
 	"errors"
+	"syscall"
 
 	"aergo/net/invite"
 	"aergo/net/peer"
@@ -32,7 +33,8 @@ func (d *Daemon) newTunnel() *tunnel.Server {
 	})
 }
 
-// keyOfToken returns the key whose rights apply to the bearer of a token.
+// keyOfToken returns the key whose rights apply to the bearer of a token. For one of the host's people that
+// is the token's own key, with which the bearer can also sign.
 func (d *Daemon) keyOfToken(ctx context.Context, token string) (key.Public, error) {
 	who, err := gatewayRepos{d}.Authenticate(ctx, token)
 	if errors.Is(err, gateway.ErrBadToken) {
@@ -41,6 +43,16 @@ func (d *Daemon) keyOfToken(ctx context.Context, token string) (key.Public, erro
 	}
 	if err != nil {
 		d.log.Error("token", "error", err)
+		return key.Public{}, err
 	}
-	return key.Public(who.Key), err
+
+	p, err := d.people.Registry().ByToken(token)
+	if p == nil { // a token from aergo daemon token may name a key that only its owner is to sign with
+		return key.Public(who.Key), err
+	}
+	own, err := d.people.Registry().EnrollToken(ctx, p, token)
+	if errors.Is(err, syscall.ENOSPC) { // the bearer can still read
+		return p.Key, nil
+	}
+	return own, err
 }

@@ -141,6 +141,7 @@ func (s Settings) hosts() []string {
 func (d *Daemon) reportRequest(r gateway.Report) {
 	d.metrics.requests.WithLabelValues(r.Route, strconv.Itoa(r.Status)).Observe(r.Elapsed.Seconds())
 	d.reportRequestRefusal(r)
+	d.recordRequestUse(r)
 
 	level, message := slog.LevelInfo, "request"
 	switch {

@@ -86,6 +86,7 @@ type Report struct {
 	Path     string // the requested URL path
 	Table    string // the table named in the request, if any
 	IsDenied bool   // the caller lacks a valid token or a right
+	Token    string // see Visit.Token; it must not be logged
 }
 
 func (o Options) withDefaults() Options {
@@ -192,7 +193,7 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	status, size, writeErr := v.write(w, a)
 	report := Report{
 		Who: v.who, Client: g.clientOf(r), Method: r.Method, Route: v.route.Name, Repository: v.visibleName, Status: status, SizeBytes: size,
-		Elapsed: time.Since(began), Path: r.URL.Path, Table: v.query["table"],
+		Elapsed: time.Since(began), Path: r.URL.Path, Table: v.query["table"], Token: v.Token(),
 		IsDenied: v.isDenied || status == http.StatusUnauthorized || status == http.StatusForbidden,
 	}
 	if v.route.Page {

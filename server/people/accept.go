@@ -137,7 +137,7 @@ func (r *Registry) acceptanceEntries(ctx context.Context, l Link, name string, a
 		entries = append(entries, Entry{Verb: Join, Person: p.Name, Teams: []string{Admins}})
 	}
 	if !a.Key.IsZero() && !p.Has(a.Key) {
-		if len(p.Machines) >= MaxMachines {
+		if !p.hasRoomForMachine() {
 			return entries, errTooMany(p.Name, "keys", MaxMachines, "remove one on your Account page")
 		}
 		entries = append(entries, Entry{Verb: AddKey, Person: p.Name, Key: a.Key, Label: "cloned with a link"})

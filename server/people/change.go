@@ -326,7 +326,7 @@ func errTooMany(name, what string, limit int, hint string) error {
 }
 
 func (r *Registry) checkNewMachine(p *Person, req Request) (key.Public, error) {
-	if len(p.Machines) >= MaxMachines {
+	if !p.hasRoomForMachine() {
 		return key.Public{}, errTooMany(p.Name, "keys", MaxMachines, "aergo people key "+p.Name+" --remove KEY")
 	}
 	k, err := readProof(p.Name, req.Key, req.ByOperator)

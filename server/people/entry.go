@@ -71,7 +71,7 @@ type Entry struct {
 	Typed   string     `json:"typed,omitempty"` // the name of an added person, as it was typed
 	Account string     `json:"account,omitempty"`
 	Email   string     `json:"email,omitempty"`
-	Token   string     `json:"token,omitempty"` // the token's ID
+	Token   string     `json:"token,omitempty"` // the token's ID; for AddKey, if the key is that token's
 	Hash    string     `json:"hash,omitempty"`  // the hash of a token or link; omitted by History
 	Until   time.Time  `json:"until,omitzero"`
 	Label   string     `json:"label,omitempty"` // label of a key or token; otherwise the reason
@@ -162,6 +162,7 @@ type state struct {
 	last     uint64
 	people   map[string]*Person    // by the name in lower case
 	keys     map[key.Public]string // name of each key's current or former owner
+	ofTokens map[key.Public]Parent // the token of each key that is derived from one
 	accounts map[string]string
 	tokens   map[string]tokenRef // by hash, including removed tokens
 	links    map[string]Link     // by hash, including those that are used or have expired
@@ -181,6 +182,7 @@ func newState() state {
 		people: map[string]*Person{}, keys: map[key.Public]string{}, accounts: map[string]string{},
 		tokens: map[string]tokenRef{}, links: map[string]Link{}, teams: map[string]bool{Everyone: true},
 		groups: map[string]Group{}, userNames: map[string]string{}, spellings: map[string]string{}, children: map[string]bool{},
+		ofTokens: map[key.Public]Parent{},
 	}
 }
 
@@ -240,6 +242,9 @@ func (s *state) apply(e Entry) error {
 	if !e.Key.IsZero() {
 		s.keys[e.Key] = p.Name
 	}
+	if e.Verb == AddKey && e.Token != "" {
+		s.ofTokens[e.Key] = e.Parent
+	}
 	if e.Account != "" {
 		s.accounts[e.Account] = p.Name
 	}
@@ -291,7 +296,7 @@ func (p *Person) apply(e Entry) bool {
 	case Leave:
 		p.Joined = without(p.Joined, func(team string) bool { return slices.Contains(e.Teams, team) })
 	case AddKey:
-		p.Machines = with(p.Machines, Machine{e.Key, e.Label, e.Time, e.Parent})
+		p.Machines = with(p.Machines, Machine{e.Key, e.Label, e.Time, e.Parent, e.Token != ""})
 	case RemoveKey:
 		p.Machines, p.Former = without(p.Machines, func(m Machine) bool { return m.Key == e.Key }), with(p.Former, e.Key)
 	case AddToken:

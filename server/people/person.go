@@ -74,6 +74,8 @@ type Machine struct {
 	Added time.Time  `json:"added"`
 
 	Parent Parent `json:"parent,omitzero"`
+	// IsOfToken says that the key is derived from its Parent. Such a key does not count towards MaxMachines.
+	IsOfToken bool `json:"of_token,omitempty"`
 }
 
 // Token is the metadata of a token. The secret itself is not stored.
@@ -151,6 +153,10 @@ func (p *Person) Keys() []key.Public {
 // Has reports whether k is a current key of the person, and the person is active.
 func (p *Person) Has(k key.Public) bool {
 	return p.IsActive() && (k == p.Key || slices.ContainsFunc(p.Machines, func(m Machine) bool { return m.Key == k }))
+}
+
+func (p *Person) hasRoomForMachine() bool {
+	return len(without(p.Machines, func(m Machine) bool { return m.IsOfToken })) < MaxMachines
 }
 
 func (p *Person) tokenIndex(id string) int {

@@ -42,6 +42,9 @@ type Registry struct {
 	allocate        func(f *os.File, offset, sizeBytes int64) error
 	limit           atomic.Pointer[tokenLimit] // nil until it is read or set
 
+	// Uses returns a second journal, whose notes say how tokens were used. No other command has to read them.
+	Uses func() *Registry
+
 	mu     sync.RWMutex
 	state  state
 	file   fs.FileInfo // the journal that state was read from; nil while there is none
@@ -57,11 +60,17 @@ func Open(root string, opts Options) *Registry {
 	}
 
 	folder := filepath.Join(root, ".daemon", "people")
-	return &Registry{
+	r := &Registry{
 		opts: opts, folder: folder, journal: filepath.Join(folder, "journal"), state: newState(), allocate: allocate,
 		root: root,
 		lock: lock.NewFile(filepath.Join(folder, "lock"), "aergo people"),
 	}
+	r.Uses = sync.OnceValue(func() *Registry {
+		uses := Open(root, opts)
+		uses.journal = filepath.Join(folder, "token-uses")
+		return uses
+	})
+	return r
 }
 
 // Folder returns the path of the registry's folder, which exists once the registry has an entry.

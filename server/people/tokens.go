@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"aergo/repo/durable"
+	"aergo/repo/key"
 )
 
 // DefaultTokenDays is the maximum age of a token, unless the daemon sets another.
@@ -109,6 +110,48 @@ func (r *Registry) ByToken(token string) (*Person, error) {
 	})
 }
 
+// TokenID returns the name by which a token is listed, which is no secret.
+func TokenID(token string) string { return HashToken(token)[:tokenIDDigits] }
+
+// OwnerOfToken returns the name of the person who has or had a token, or "" if there is none.
+func (r *Registry) OwnerOfToken(token string) string {
+	name, _ := viewState(r, func(s *state) string { return s.tokens[HashToken(token)].person }) // "" after an error
+	return name
+}
+
+// TokenOfKey returns the token, valid or not, from which a key is derived, or else the zero Parent. It does
+// not read new journal entries.
+func (r *Registry) TokenOfKey(k key.Public) Parent {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return r.state.ofTokens[k]
+}
+
+// EnrollToken returns the key with which the holder of p's token signs ([key.OfToken]). The first call makes
+// it one of p's keys, which ends with the token. A key that was removed stays removed.
+func (r *Registry) EnrollToken(ctx context.Context, p *Person, token string) (key.Public, error) {
+	private, err := key.OfToken(token)
+	if err != nil {
+		return key.Public{}, err
+	}
+	k := private.Public()
+	if r.TokenOfKey(k).Person == p.Name {
+		return k, nil
+	}
+
+	_, err = r.writeAll(ctx, p.Name, func() ([]Entry, error) {
+		if r.TokenOfKey(k).Person == p.Name { // a parallel job was faster
+			return nil, nil
+		}
+		e := Entry{Verb: AddKey, Person: p.Name, Key: k, Token: TokenID(token), Label: "of the token " + TokenID(token)}
+		if err := r.inherit(&e, token); err != nil {
+			return nil, err
+		}
+		return []Entry{e}, r.checkKeyUnused(k, "")
+	})
+	return k, err
+}
+
 // RemoveOrphans removes the keys and tokens that have lost their [Parent], the token with which they were
 // added. ByToken rejects such a token even before its removal, but such a key stays valid until it is
 // removed.
@@ -153,7 +196,7 @@ func (r *Registry) inherit(e *Entry, token string) error {
 		return errForeignToken()
 	}
 
-	e.Parent = Parent{maker.Name, HashToken(token)[:tokenIDDigits]}
+	e.Parent = Parent{maker.Name, TokenID(token)}
 	e.Until = earlier(e.Until, maker.Tokens[maker.tokenIndex(e.Parent.Token)].Until)
 	return nil
 }

@@ -7,8 +7,10 @@ import (
 	"testing"
 	"time"
 
+	"aergo/consensus/directory"
 	"aergo/internal/test/must"
 	"aergo/repo"
+	"aergo/repo/key"
 )
 
 func isValid(t *testing.T, b *Registry, made Result) bool {
@@ -75,4 +77,54 @@ func TestOnlyRevocationsUseTheReserve(t *testing.T) {
 		t.Errorf("error is %v", err)
 	}
 	do(t, b, Request{Verb: Revoke, Person: "ben"})
+}
+
+func TestTheKeyOfATokenEndsWithIt(t *testing.T) {
+	t.Parallel()
+	root, now := t.TempDir(), time.Now()
+	b := Open(root, Options{Clock: func() time.Time { return now }})
+	do(t, b, Request{Verb: Add, Person: "job"})
+	enroll := func(days int) (Result, key.Public) {
+		made := do(t, b, Request{Verb: AddToken, Person: "job", Days: days})
+		k, err := b.EnrollToken(t.Context(), mustFind(t, b, "job"), made.Secret)
+		must.Do(t, err)
+		return made, k
+	}
+	_, expiring := enroll(1)
+	removed, removedKey := enroll(9)
+	detached, detachedKey := enroll(9)
+	_, lasting := enroll(9)
+	for n := range MaxMachines { // the keys of tokens leave room for all
+		do(t, b, Request{Verb: AddKey, Person: "job", Key: NewKeyProof("job", machineKey(n))})
+	}
+
+	do(t, b, Request{Verb: RemoveToken, Person: "job", Token: removed.Token})
+	do(t, b, Request{Verb: RemoveKey, Person: "job", Key: detachedKey.String()})
+	_, err := b.EnrollToken(t.Context(), mustFind(t, b, "job"), detached.Secret)
+	must.Do(t, err)
+	now = now.AddDate(0, 0, 1)
+	must.Do(t, b.RemoveOrphans(t.Context()))
+
+	p := mustFind(t, b, "job")
+	if p.Has(expiring) || p.Has(removedKey) || p.Has(detachedKey) || !p.Has(lasting) {
+		t.Errorf("the keys are %v", p.Machines)
+	}
+	if got := b.TokenOfKey(removedKey); got != (Parent{"job", removed.Token}) {
+		t.Errorf("the audit would take the key for that of %v", got)
+	}
+}
+
+func TestATokenNeverStandsForAnotherPersonsKey(t *testing.T) {
+	t.Parallel()
+	b := Open(t.TempDir(), Options{})
+	do(t, b, Request{Verb: Add, Person: "ben"})
+	do(t, b, Request{Verb: Add, Person: "job"})
+	made := do(t, b, Request{Verb: AddToken, Person: "job"})
+	private, err := key.OfToken(made.Secret)
+	must.Do(t, err)
+	do(t, b, Request{Verb: AddKey, Person: "ben", Key: NewKeyProof("ben", private)})
+
+	if _, err := b.EnrollToken(t.Context(), mustFind(t, b, "job"), made.Secret); !errors.Is(err, directory.ErrKeyTaken) {
+		t.Errorf("error is %v", err)
+	}
 }

@@ -43,6 +43,7 @@ type App struct {
 	DirectoryOf string // --of, for commands about a Directory
 	Encrypt     bool   // --encrypt, for commands that make a repository
 	Decrypt     bool   // --decrypt, for commands that give a repository to a host
+	Source      string // the address that aergo clone copies
 
 	Files FileRule
 	After func(ctx context.Context, a *App, r repo.API) error // runs after each successful WithRepository callback
@@ -72,6 +73,9 @@ func (a *App) WithRepository(ctx context.Context, fn func(r repo.API) error) err
 		err = a.After(ctx, a, r)
 	}
 	if err != nil {
+		if _, address := local.TokenSigner(path); address != "" && LacksKey(err) {
+			err = WithHint("this clone signs with the token that made it; set AERGO_TOKENS as for cloning "+address, err)
+		}
 		err = WithCompleted(ctx, r, withRowNames(ctx, r, explainMissingKey(ctx, r, user, err)))
 	}
 	return cmp.Or(err, r.Close())
@@ -208,7 +212,7 @@ func (a *App) User() (u local.User, done func(), err error) {
 	bars := a.UI.Bars()
 	u = a.Env.User(local.User{
 		Home: home, Identity: identity, Folder: folder, Program: "aergo " + Version(), Verb: a.CommandName, Args: a.Args,
-		Whole: !a.Interactive && !a.Daemon, Daemon: a.Daemon, Encrypt: a.Encrypt, Decrypts: a.Decrypt,
+		Whole: !a.Interactive && !a.Daemon, Daemon: a.Daemon, Encrypt: a.Encrypt, Decrypts: a.Decrypt, Source: a.Source,
 		Waiting:  func(holder string) { a.UI.Note("waiting for %s", holder) },
 		Progress: func(p repo.Progress) { bars.Show(p.Phase, p.Done, p.Total) },
 		Note:     func(line string) { a.UI.Note("%s", line) },

@@ -35,7 +35,7 @@ In the repository itself, it proposes the current branch, or an existing BRANCH.
 		Args:    cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			req.From = ref.Name(cli.Arg(args, 0))
-			req.IsJob = a.Env.Getenv("AERGO_KEY") != ""
+			req.IsJob = a.Env.Getenv("AERGO_KEY") != "" || a.Env.Getenv("AERGO_TOKENS") != ""
 			title, text, _ := strings.Cut(strings.TrimSpace(req.Text), "\n")
 			req.Title, req.Text = strings.TrimSpace(title), strings.TrimSpace(text)
 			return a.review(c.Context(), w, req)

@@ -167,6 +167,7 @@ func (a Commands) clone(ctx context.Context, from, dir string, req repo.CloneReq
 	}
 	var made repo.CloneResult
 	var commit string
+	a.Source = req.From
 	path, err := a.InNewRepository(ctx, dir, func(path string, opts repo.Options) error {
 		if isLink { // only now, so that a folder in the way does not use the link up
 			if _, err := a.acceptLink(ctx, link, ""); err != nil {

@@ -26,7 +26,7 @@ const (
 	maxBlockChanges = 1000
 	// maxRounds exceeds the number of successive changes to the Directory that one person can need: one for
 	// each key, and a few more.
-	maxRounds = 2*people.MaxMachines + 8
+	maxRounds = 2*(people.MaxMachines+people.MaxTokens) + 8
 	// syncTimeout limits the time spent on one repository, whose lock may be held, or whose delegates may be
 	// offline.
 	syncTimeout = 10 * time.Second
