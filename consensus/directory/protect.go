@@ -37,6 +37,8 @@ type Protection struct {
 	Head      object.Hash // the branch's head when the rule was set
 	Approvals uint64      // number of approvals required; in a Change, 0 lifts the protection
 	From      []string    // identities and roles that must each approve, named as in grants, ascending
+	// Statuses must have passed, too. A Directory does not store them; package proposal fills them in.
+	Statuses []string `json:",omitempty"`
 }
 
 // Equal reports whether two protections are equal in all fields. It is false if either is nil.

@@ -1,6 +1,7 @@
 package proposal
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -81,8 +82,11 @@ func accept(ctx context.Context, c *plumbing.Change, act Act) (branch.Block, err
 
 	a := &acceptJob{origin: at, change: c, event: Event{Act: act, Name: who.Name, Time: exchange.TimeOf(c.Repo.Now())}}
 	do := a.addToProposal
-	if act.Kind == Open {
+	switch act.Kind {
+	case Open:
 		do = a.openProposal
+	case Require:
+		do = a.require
 	}
 	target, err := do(ctx)
 	if err != nil {
@@ -200,6 +204,8 @@ func (a *acceptJob) addToProposal(ctx context.Context) (ref.Branch, error) {
 		err = a.merge(ctx, p)
 	case e.Kind == Approve && p.tally.Weigh(e.By) == approval.Own:
 		err = refusedf(e.Number, "%s proposed it or wrote part of it, in person or as a program, and so cannot approve it", e.Name)
+	case e.Kind.IsStatus() && p.tally.Weigh(e.By) != approval.Counts: // like an approval, it can let a merge through
+		err = cmp.Or(a.authorize(access.Write, p.Into), refusedf(e.Number, "%s is one of its authors, and so cannot report its status", e.Name))
 	}
 
 	a.transactions = append(a.transactions, appendEventSpecs(e, len(p.events), p.From))

@@ -28,6 +28,13 @@ const (
 	Close          Kind = "close"
 	Reopen         Kind = "reopen"
 	Merge          Kind = "merge"
+
+	// The reports of a [Status].
+	Pass    Kind = "pass"
+	Fail    Kind = "fail"
+	Pending Kind = "pending"
+	// Require belongs to no proposal. Its Text lists the statuses that the branch Into requires.
+	Require Kind = "require"
 )
 
 // Limits on the signed actions on a proposal, such as comments and approvals.
@@ -57,7 +64,7 @@ type Act struct {
 	Target     object.Hash // ID of the target branch, which also identifies the repository
 	Into, From ref.Name    // target and source branch; set only in the opening act
 	Head       object.Hash // the head of From that the signer saw
-	Title      string      // set only in the opening act
+	Title      string      // set in the opening act, and to the name of a status
 	Text       string
 	Cell       Cell
 	By         key.Public
@@ -151,18 +158,22 @@ func (a *Act) check() error {
 		return hint.With(fmt.Errorf("%w: the limits are %d bytes for a title, %d for a text and %d for a key",
 			plumbing.ErrTooLarge, MaxTitleBytes, MaxTextBytes, maxCellBytes),
 			"shorten the title or the text, and try again; nothing was changed")
-	case !slices.Contains([]Kind{Open, Comment, Approve, RequestChanges, Close, Reopen, Merge}, a.Kind):
+	case a.Kind == Require && a.Number == 0 && a.From == "" && a.Title == "" && c == Cell{}:
+		return checkStatusNames(strings.Fields(a.Text)...)
+	case !slices.Contains([]Kind{Open, Comment, Approve, RequestChanges, Close, Reopen, Merge, Pass, Fail, Pending}, a.Kind):
 		return bad(fmt.Sprintf("unknown action %q", a.Kind))
 	case slices.ContainsFunc([]string{a.Title, a.Text, c.Table, c.Row, c.Field}, isInvalid):
 		return bad("the text is not valid UTF-8")
 	case opens && (strings.TrimSpace(a.Title) == "" || strings.ContainsFunc(a.Title, unicode.IsControl)):
 		return bad("the title must be one line of text")
-	case opens != (a.Number == 0), !opens && (a.Into != "" || a.From != "" || a.Title != ""):
+	case opens != (a.Number == 0), !opens && (a.Into != "" || a.From != "" || a.Title != "" && !a.Kind.IsStatus()):
 		return bad("a new proposal needs a title and branches; any other action needs only the proposal's number")
 	case (a.Kind == Comment || a.Kind == RequestChanges) && strings.TrimSpace(a.Text) == "":
 		return bad("the text is empty")
 	case c != Cell{} && (a.Kind != Comment || c.Table == "" || c.Row == "" && c.Field != ""):
 		return bad("only a comment can refer to a cell, and it must give the table, row and field")
+	case a.Kind.IsStatus():
+		return a.checkStatus()
 	}
 	return nil
 }

@@ -176,8 +176,8 @@ func (o *origin) groupDiscards(ctx context.Context, discarded explain.Discarded)
 }
 
 // Between returns the events that were added to the branch of proposals between its heads from and to,
-// ordered by proposal and position. from is zero if the branch is new. It is for programs that watch
-// branches.
+// ordered by proposal and position, after those of the kind Require. from is zero if the branch is new. It is
+// for programs that watch branches.
 func Between(ctx context.Context, r *plumbing.Repository, from, to object.Hash) ([]Event, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -187,17 +187,25 @@ func Between(ctx context.Context, r *plumbing.Repository, from, to object.Hash) 
 	if err != nil {
 		return nil, err
 	}
+	var base branch.Block
 	if from.IsZero() {
-		root, err := l.AtHeight(ctx, head, 0)
-		if err != nil {
-			return nil, err
-		}
-		from = root.ID
+		base, err = l.AtHeight(ctx, head, 0)
+	} else {
+		base, err = l.Block(ctx, from)
+	}
+	if err != nil {
+		return nil, err
 	}
 
-	var out, all []Event
 	tree := l.State(head)
-	err = query.Diff(ctx, r, from.String(), to.String(), tableActs, func(d query.Difference) (err error) {
+	out, err := diffEvents(ctx, tableRequired, l.State(base), tree)
+	if err != nil {
+		return nil, err
+	}
+	out = slices.DeleteFunc(out, func(e Event) bool { return e.Kind != Require }) // a row has gone, as by an undo
+
+	var all []Event
+	err = query.Diff(ctx, r, base.ID.String(), to.String(), tableActs, func(d query.Difference) (err error) {
 		if d.Kind != query.Added || len(d.Key) != 2 {
 			return nil
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -61,3 +62,6 @@ func RecordAgain(
 
 // Sign signs an event's act.
 func (e *Event) Sign(lineage object.Hash, by key.Private) { e.sign(lineage, by) }
+
+// Submission returns the event's act as it travels between machines.
+func (e *Event) Submission() mempool.Submission { return e.submission() }

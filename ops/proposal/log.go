@@ -30,6 +30,8 @@ const (
 	tableLast    = "last"    // one row, for the newest proposal
 	fieldNumber  = "number"
 	lastKey      = "proposal"
+
+	tableRequired = "required" // the last act of the kind Require, keyed by the ID of its branch
 )
 
 // Event is an [Act], a signed action on a proposal such as opening or approving it, as the repository has
@@ -180,10 +182,7 @@ func (l eventLog) events(ctx context.Context, number uint64) (all []Event, err e
 // appendEventSpecs returns the operations that store e at a position in its proposal's events, and update the
 // index tables. from is the proposal's source branch.
 func appendEventSpecs(e *Event, position int, from ref.Name) []table.Spec {
-	set := func(name string, k rowkey.Component) table.Spec {
-		fields := []value.Field{{Name: fieldNumber, Enc: value.AppendUint(nil, e.Number)}}
-		return table.Spec{Code: table.Replace, Table: name, Key: []rowkey.Component{k}, Fields: fields}
-	}
+	set := func(name string, k rowkey.Component) table.Spec { return indexSpec(name, k, e.Number) }
 
 	id := e.signed().id()
 	specs := []table.Spec{
@@ -199,6 +198,11 @@ func appendEventSpecs(e *Event, position int, from ref.Name) []table.Spec {
 		specs = append(specs, table.Spec{Code: table.Del, Table: tableWaiting, Key: []rowkey.Component{source}})
 	}
 	return specs
+}
+
+func indexSpec(name string, k rowkey.Component, number uint64) table.Spec {
+	fields := []value.Field{{Name: fieldNumber, Enc: value.AppendUint(nil, number)}}
+	return table.Spec{Code: table.Replace, Table: name, Key: []rowkey.Component{k}, Fields: fields}
 }
 
 // appendBlock adds a block of transactions to the branch that stores proposals. The parameter beside is an

@@ -42,6 +42,7 @@ type Proposal struct {
 	StandsFor       object.Hash // set if a history lists Head by another hash; see Commit
 	Opened, Changed time.Time
 	Comments        int
+	Statuses        []Status `json:",omitempty"` // of Head, sorted by name
 
 	// The remaining fields are set while the proposal is open.
 
@@ -252,6 +253,7 @@ type proposalState struct {
 	plan      *merge.Plan // nil if target is zero
 	tally     *approval.Tally
 	approvals []approval.Approval // the approvals that count
+	required  []string            // the statuses that target requires
 	overtaker ref.Name            // see findOvertaker
 	// decided has the signers of all batches that the merge would decide, once it has been tried. Beyond
 	// those of the plan, these are the batches of the target that it would discard or apply again.
@@ -353,6 +355,9 @@ func (o *origin) updateHeads(ctx context.Context, p *proposalState) error {
 	if pushed := time.UnixMilli(int64(p.plan.Source.TimeMillis)); pushed.After(p.Changed) {
 		p.Changed = pushed.UTC()
 	}
+	if p.required, err = o.readRequired(ctx, o.directory.ProtectionOf(target.ID)); err != nil {
+		return err
+	}
 	p.overtaker, err = o.findOvertaker(ctx, p)
 	return err
 }
@@ -396,6 +401,7 @@ func (o *origin) countReviews(p *proposalState) {
 		}
 	}
 	if p.plan == nil {
+		o.listStatuses(p)
 		return
 	}
 
@@ -450,6 +456,7 @@ func (o *origin) countReviews(p *proposalState) {
 	case !p.tally.Met():
 		p.Waits = p.tally.String()
 	}
+	o.listStatuses(p)
 }
 
 // listSigners returns the keys whose transactions the merge of p would apply.

@@ -30,7 +30,7 @@ func ReadEvent(ctx context.Context, l *branch.Ledger, b branch.Block) (*Event, e
 		return nil, err
 	}
 	before, after := l.CachedState(parent), l.CachedState(b)
-	events, err := diffEvents(ctx, before, after)
+	events, err := diffEvents(ctx, tableActs, before, after)
 	if err != nil || len(events) != 1 {
 		return nil, err
 	}
@@ -73,9 +73,9 @@ func measureRecord(ctx context.Context, l *branch.Ledger, b branch.Block) (int, 
 	return len(batch.Encode()) + len(data), nil
 }
 
-// diffEvents returns the events in the rows that differ between two states.
-func diffEvents(ctx context.Context, before, after state.Tree) (events []Event, err error) {
-	prefix := rowkey.TablePrefix(tableActs)
+// diffEvents returns the events in the rows of a table that differ between two states.
+func diffEvents(ctx context.Context, name string, before, after state.Tree) (events []Event, err error) {
+	prefix := rowkey.TablePrefix(name)
 	err = state.DiffWithin(ctx, before, after, state.Span{From: prefix, To: rowkey.PrefixEnd(prefix)}, func(k, _, row []byte) error {
 		var number int64
 		if parts, err := rowkey.Decode(k[len(prefix):]); err == nil && len(parts) > 0 {

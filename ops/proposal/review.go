@@ -36,7 +36,7 @@ type Request struct {
 	// is used; for a remote, as of the last fetch.
 	Head string
 
-	// The remaining fields are for opening a proposal.
+	// The remaining fields are for opening a proposal. A status also has a Title, and Require an Into.
 
 	From  ref.Name // empty for the checked-out branch, which a clone pushes first
 	Into  ref.Name // empty for the remote's protected branch with the source's name, or else the main branch
@@ -59,12 +59,15 @@ func (v Service) Review(ctx context.Context, req Request) (Proposal, error) {
 	act := Act{Kind: req.Kind, Number: req.Number, Title: req.Title, Text: req.Text, Cell: req.Cell, By: signer.Private.Public()}
 
 	var into ref.Name
-	if req.Kind == Open {
+	switch req.Kind {
+	case Open:
 		var isOpen bool
 		if isOpen, err = v.completeOpenAct(ctx, req, &act); err == nil && isOpen {
 			return v.reload(ctx, req.Remote, tableWaiting, rowkey.Text(string(act.From)))
 		}
-	} else {
+	case Require:
+		err = v.completeRequireAct(ctx, req, &act)
+	default:
 		into, err = v.completeAct(ctx, req, &act)
 	}
 	if err == nil {
@@ -82,6 +85,9 @@ func (v Service) Review(ctx context.Context, req Request) (Proposal, error) {
 	act.sign(l.Directory.Lineage, signer.Private)
 	if err := v.deliver(ctx, req.Remote, into, act.submission()); err != nil {
 		return Proposal{}, err
+	}
+	if req.Kind == Require {
+		return Proposal{}, nil
 	}
 	id := act.id()
 	return v.reload(ctx, req.Remote, tableSeen, rowkey.Bytes(id[:]))

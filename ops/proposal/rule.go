@@ -31,24 +31,28 @@ type RuleRequest struct {
 // this repository is a clone of the remote. If the remote does not answer, Rules returns the protections as
 // of the last fetch.
 func (v Service) Rules(ctx context.Context, remote string) ([]directory.Protection, error) {
-	if remote != "" {
-		if theirs, err := v.openRemoteDirectory(ctx, remote); err == nil {
-			return listProtections(theirs.Newest), theirs.Close()
-		}
-	}
-
 	at, err := originOf(ctx, v.in, remote)
 	if err != nil {
 		return nil, err
 	}
-	return listProtections(at.directory), nil
+	if remote != "" {
+		if theirs, err := v.openRemoteDirectory(ctx, remote); err == nil {
+			rules, err := at.listRules(ctx, theirs.Newest)
+			return rules, errors.Join(err, theirs.Close())
+		}
+	}
+	return at.listRules(ctx, at.directory)
 }
 
-func listProtections(d *directory.Directory) (out []directory.Protection) {
+func (o *origin) listRules(ctx context.Context, d *directory.Directory) (out []directory.Protection, err error) {
 	for _, p := range d.Protections() {
-		out = append(out, *p)
+		rule := *p
+		if rule.Statuses, err = o.readRequired(ctx, p); err != nil && !plumbing.IsLacking(err) { // a partial clone lacks the table
+			return nil, err
+		}
+		out = append(out, rule)
 	}
-	return out
+	return out, nil
 }
 
 func (v Service) openRemoteDirectory(ctx context.Context, name string) (*remote.Directory, error) {

@@ -27,8 +27,17 @@ func (p *Proposal) Standing() string {
 // Mergeable reports whether the proposal can be merged now.
 func (d *Details) Mergeable() bool { return d.State == IsOpen && d.Waits == "" && d.Conflicts == 0 }
 
+// Words describes a status, as in "the status tests has failed".
+func (s Status) Words() string {
+	states := map[Kind]string{Pass: "has passed", Fail: "has failed", Pending: "is pending", Missing: "is missing"}
+	return "the status " + s.Name + " " + states[s.State]
+}
+
 // Deed describes the signer's action in words that follow their name, such as "approved".
 func (e *Event) Deed() string {
+	if e.Kind.IsStatus() {
+		return "reported that " + Status{Name: e.Title, State: e.Kind}.Words()
+	}
 	deed := map[Kind]string{
 		Open: "proposed", Comment: "commented", Approve: "approved", RequestChanges: "requested changes",
 		Close: "closed it", Reopen: "reopened it", Merge: "merged it",

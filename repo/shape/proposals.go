@@ -1,6 +1,7 @@
 package shape
 
 import (
+	"strings"
 	"time"
 
 	"aergo/branch/approval"
@@ -34,6 +35,8 @@ type Proposal struct {
 	Lacking   []string `json:"approvals_lacking"`
 	Objecting []string `json:"changes_requested_by"`
 	Waits     string   `json:"waits,omitempty"`
+
+	Statuses []proposal.Status `json:"statuses,omitempty"`
 }
 
 // OfProposal returns the JSON form of a proposal.
@@ -41,7 +44,8 @@ func OfProposal(p proposal.Proposal) Proposal {
 	return Proposal{
 		Number: p.Number, Title: p.Title, Author: p.Author, State: p.State, From: p.From, Into: p.Into, Head: p.Head, Base: p.Base,
 		Block: p.Block, Opened: p.Opened, Changed: p.Changed, Comments: p.Comments, Needed: p.Needed, Waits: p.Waits,
-		Approved: cloneNonNil(p.Approved), Lacking: cloneNonNil(p.Lacking), Objecting: cloneNonNil(p.Objecting), Commit: p.StandsFor,
+		Approved: cloneNonNil(p.Approved), Lacking: cloneNonNil(p.Lacking), Objecting: cloneNonNil(p.Objecting), Statuses: p.Statuses,
+		Commit: p.StandsFor,
 	}
 }
 
@@ -90,6 +94,7 @@ type ProposalAct struct {
 	Key    string          `json:"key"`
 	Time   time.Time       `json:"time"`
 	Head   object.Hash     `json:"head"`
+	Title  string          `json:"title,omitempty"`
 	Text   string          `json:"text,omitempty"`
 	Table  string          `json:"table,omitempty"`
 	Row    string          `json:"row,omitempty"`
@@ -118,7 +123,7 @@ func OfProposalDetails(d proposal.Details) ProposalDetails {
 	for i := range d.Events {
 		e := &d.Events[i]
 		out.Acts = append(out.Acts, ProposalAct{
-			Kind: e.Kind, By: e.Name, Key: e.By.String(), Time: e.Time, Head: e.Head, Text: e.Text,
+			Kind: e.Kind, By: e.Name, Key: e.By.String(), Time: e.Time, Head: e.Head, Title: e.Title, Text: e.Text,
 			Table: e.Cell.Table, Row: e.Cell.Row, Field: e.Cell.Field, Signed: e.Signed, Stale: e.Stale, Weight: e.Weight,
 		})
 	}
@@ -140,15 +145,19 @@ type Protection struct {
 	Branch    string   `json:"branch"`
 	Approvals uint64   `json:"approvals"`
 	From      []string `json:"from"`
+	Statuses  []string `json:"statuses,omitempty"`
 }
 
 // String describes the rule in a sentence.
 func (p Protection) String() string {
-	return p.Branch + " can only be changed by proposals, with " + approval.DescribeRule(&directory.Protection{Approvals: p.Approvals,
-		From: p.From})
+	needs := approval.DescribeRule(&directory.Protection{Approvals: p.Approvals, From: p.From})
+	if len(p.Statuses) > 0 {
+		needs += ", and a pass of " + strings.Join(p.Statuses, " and ")
+	}
+	return p.Branch + " can only be changed by proposals, with " + needs
 }
 
 // OfProtection returns the JSON form of a rule.
 func OfProtection(p directory.Protection) Protection {
-	return Protection{p.Branch, p.Approvals, cloneNonNil(p.From)}
+	return Protection{p.Branch, p.Approvals, cloneNonNil(p.From), p.Statuses}
 }

@@ -169,7 +169,12 @@ func (l repoCollector) collectReviews(ctx context.Context, e Event, from, to obj
 		e.Who, e.Kind, e.Verb, e.Block = act.Name, Review, string(act.Kind), to.String()
 		e.Subject = fmt.Sprintf("proposal %d", act.Number)
 		e.What = fmt.Sprintf("%s: %s at %s", e.Subject, act.Kind, l.repo.Inside().CommitID(ctx, act.Head).Short())
-		if act.Kind == proposal.Open {
+		switch {
+		case act.Kind.IsStatus():
+			e.What += ", for the status " + act.Title
+		case act.Kind == proposal.Require:
+			e.Subject, e.What = string(act.Into), fmt.Sprintf("%s requires the statuses: %s", act.Into, cmp.Or(act.Text, "none"))
+		case act.Kind == proposal.Open:
 			e.What = fmt.Sprintf("%s was opened to merge %s into %s: %s", e.Subject, act.From, act.Into, act.Title)
 		}
 		l.addSigned(e, act.By)

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"aergo/consensus/directory"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/ops/proposal"
@@ -96,4 +97,27 @@ func TestPostgresDoesNotGoRoundARule(t *testing.T) {
 	if after := p.cyd.Wants(200, "", shopAPI+"get?table=t&key=from+shop", nil); after != before {
 		t.Errorf("the row is %s", after)
 	}
+}
+
+func TestAJobReportsAStatusOverHTTP(t *testing.T) {
+	p := newProposalFixture(t)
+	p.grant("shop", "role:heads", directory.Admin)
+	boss := p.hire("boss", "heads")
+	rule := map[string]any{"branch": "master", "approvals": 1, "statuses": []string{"tests"}}
+	p.cyd.Wants(403, "", shopAPI+"protections", rule)
+	boss.Wants(200, `"statuses":["tests"]`, shopAPI+"protections", rule)
+	boss.Wants(200, `"statuses":["tests"]`, shopAPI+"protections", map[string]any{"branch": "master", "approvals": 1, "from": []string{"fay"}})
+	p.act(p.fay, "approve", 200, `{"name":"tests","state":"missing","required":true}`)
+	p.act(p.fay, "merge", 409, "the status tests is missing")
+
+	report := func(v *visitor, head, link string, status int, says string) {
+		t.Helper()
+		v.Wants(status, says, shopAPI+"proposals/1", map[string]string{"kind": "pass", "status": "tests", "head": head, "link": link})
+	}
+	report(p.cyd, "", "", 400, "head is missing")
+	report(p.cyd, p.head, "javascript:alert(1)", 400, "not a web address")
+	report(p.ben, p.head, "", 409, "cannot report its status")
+	report(p.cyd, p.head, "https://ci.example.org/1?a=1&b=2", 200, `"approved_by":["fay"]`)
+	p.fay.Wants(200, `<a href="https://ci.example.org/1?a=1&amp;b=2"`, "/r/shop/-/proposals/1", nil)
+	p.act(p.fay, "merge", 200, `"state":"merged"`)
 }

@@ -30,6 +30,9 @@ func proposalEvents(ctx context.Context, r *repo.Repo, before, after object.Hash
 	var p proposal.Details
 	var concerned []string
 	for _, act := range acts {
+		if act.Kind.IsStatus() || act.Kind == proposal.Require { // a job that a webhook starts must not start itself
+			continue
+		}
 		if p.Number != act.Number {
 			if p, err = r.Proposal(ctx, "", act.Number); err != nil {
 				return nil, err

@@ -48,7 +48,8 @@ func (s server) ruleJSON(v *gateway.Visit) (gateway.Answer, error) {
 
 func (s server) setRule(v *gateway.Visit, rule shape.Protection) (rules []directory.Protection, err error) {
 	err = s.withSigner(v, func(api repo.API) (err error) {
-		rules, err = api.SetRule(v.Context(), proposal.RuleRequest{Branch: rule.Branch, Approvals: rule.Approvals, From: rule.From})
+		req := proposal.RuleRequest{Branch: rule.Branch, Approvals: rule.Approvals, From: rule.From}
+		rules, err = proposal.ChangeRule(v.Context(), api, req, rule.Statuses)
 		return err
 	})
 	return rules, err

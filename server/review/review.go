@@ -127,6 +127,9 @@ type actRequest struct {
 	From  ref.Name      `json:"from"`
 	Into  ref.Name      `json:"into"`
 	Title string        `json:"title"`
+
+	Status string `json:"status"` // the name of a status that is reported
+	Link   string `json:"link"`
 }
 
 // do opens a proposal, or acts on the proposal that the URL names.
@@ -134,6 +137,9 @@ func (s server) do(v *gateway.Visit, d actRequest) (p proposal.Proposal, err err
 	req := proposal.Request{
 		Remote: remoteOf(v), Kind: d.Kind, Head: d.Head, Text: d.Text, From: d.From, Into: d.Into, Title: d.Title,
 		Cell: proposal.Cell{Table: d.Table, Row: d.Row, Field: d.Field},
+	}
+	if d.Kind.IsStatus() {
+		req.Title, req.Text = d.Status, d.Link
 	}
 	if req.Number, err = parseNumber("the proposal in the address", v.Rest()); err != nil {
 		return p, err
@@ -146,7 +152,7 @@ func (s server) do(v *gateway.Visit, d actRequest) (p proposal.Proposal, err err
 		req.Kind = proposal.Open
 	case d.Kind == proposal.Open:
 		return p, usageError("this proposal is already open")
-	case d.Head == "" && (d.Kind == proposal.Approve || d.Kind == proposal.Merge):
+	case d.Head == "" && (d.Kind == proposal.Approve || d.Kind == proposal.Merge || d.Kind.IsStatus()):
 		return p, usageError("head is missing: give the hash of the commit that you reviewed")
 	}
 

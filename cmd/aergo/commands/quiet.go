@@ -19,8 +19,8 @@ hooks watch, import, import-git, incr, init, link add, link follow, link remove,
 merge, network admit, network approve, network change, network init, network join, network known add, network known rm,
 network reject, network replace, people add, people invite, people join, people key, people leave, people mail,
 people restore, people revoke, people sign-out, proposals approve, proposals checkout, proposals close, proposals comment,
-proposals merge, proposals reopen, proposals request-changes, propose, pull, push, put, quote, relay, remote add, remote rm,
-remote set-url, reset, resolve, restore, revert, share add, share remove, split, stash, stash apply, stash drop, stash pop,
+proposals merge, proposals reopen, proposals request-changes, proposals status, propose, pull, push, put, quote, relay, remote add,
+remote rm, remote set-url, reset, resolve, restore, revert, share add, share remove, split, stash, stash apply, stash drop, stash pop,
 stash push, store add, store check, store extend, store remove, store repair, store values, switch, sync, undo, upgrade, verify`
 
 // onlyReports reports whether a command, with these arguments and options, prints only messages about the

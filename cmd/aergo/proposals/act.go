@@ -82,6 +82,32 @@ func (a Commands) actCommand(kind proposal.Kind, short string) *cobra.Command {
 	return c
 }
 
+func (a Commands) status() *cobra.Command {
+	var w remoteFlags
+	var req proposal.Request
+	c := &cobra.Command{
+		Use: "status NUMBER NAME STATE", Short: "Report a job's result for a proposal: pass, fail or pending", Args: cli.ExpectArgs(3, 3),
+		Example: "  aergo proposals status 3 tests pass --link https://ci.example.org/runs/12",
+		RunE: func(c *cobra.Command, args []string) (err error) {
+			if req.Number, err = parseNumber(args[0]); err != nil {
+				return err
+			}
+			req.Title, req.Kind = args[1], proposal.Kind(args[2])
+			if !req.Kind.IsStatus() {
+				return cli.Usagef("use pass, fail or pending", "%q is not the state of a status", args[2])
+			}
+			w.offline = req.Head == "" // as for an approval
+			return a.review(c.Context(), w, req)
+		},
+	}
+
+	w.add(c)
+	c.Flags().StringVar(&req.Text, "link", "", "link to the job's results at `URL`")
+	c.Flags().StringVar(&req.Head, "head", "", "fail unless the proposal's head is `BLOCK`, the commit that was checked")
+	c.Flags().StringVar(&req.As, "as", "", "sign as the identity `NAME`")
+	return c
+}
+
 func (a Commands) review(ctx context.Context, w remoteFlags, req proposal.Request) error {
 	return a.withProposals(ctx, w, func(r repo.API, remote string) error {
 		req.Remote = remote
@@ -99,7 +125,7 @@ func (a Commands) review(ctx context.Context, w remoteFlags, req proposal.Reques
 		if err != nil {
 			return err
 		}
-		if req.Title != "" && req.Title != p.Title {
+		if req.Kind == proposal.Open && req.Title != "" && req.Title != p.Title {
 			a.UI.Note("proposal %d is open already, and keeps its title; to add to it, run aergo proposals comment %d -m TEXT", p.Number, p.Number)
 		}
 		outcome := describeOutcome(req, &p)
@@ -120,9 +146,9 @@ func isVerdict(kind proposal.Kind) bool {
 	return kind == proposal.Approve || kind == proposal.RequestChanges
 }
 
-// act carries out req. An approval that names no head is for the only one that the proposal has had.
+// act carries out req. An approval or status without a head is for the only one that the proposal has had.
 func act(ctx context.Context, r repo.API, req proposal.Request) (_ proposal.Proposal, err error) {
-	if req.Kind == proposal.Approve && req.Head == "" {
+	if (req.Kind == proposal.Approve || req.Kind.IsStatus()) && req.Head == "" {
 		if req.Head, err = onlyHead(ctx, r, req); err != nil {
 			return proposal.Proposal{}, err
 		}
@@ -171,6 +197,8 @@ func describeOutcome(req proposal.Request, p *proposal.Proposal) string {
 		return fmt.Sprintf("Approved proposal %d at %s: %s", p.Number, p.Commit().Short(), p.Standing())
 	case proposal.RequestChanges:
 		return fmt.Sprintf("Requested changes to proposal %d at %s", p.Number, p.Commit().Short())
+	case proposal.Pass, proposal.Fail, proposal.Pending:
+		return fmt.Sprintf("Reported %s for %s on proposal %d at %s: %s", req.Kind, req.Title, p.Number, p.Commit().Short(), p.Standing())
 	case proposal.Close:
 		return fmt.Sprintf("Closed proposal %d, from branch %s", p.Number, p.From)
 	case proposal.Reopen:

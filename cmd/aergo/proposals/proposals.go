@@ -113,7 +113,7 @@ either, show and diff take the proposal of the current branch.`
 		a.actCommand(proposal.Merge, "Merge a proposal that has its approvals and no conflicts"),
 		a.actCommand(proposal.Close, "Close a proposal without merging it"),
 		a.actCommand(proposal.Reopen, "Reopen a closed proposal"),
-		a.rule(),
+		a.status(), a.rule(),
 	)
 	return c
 }

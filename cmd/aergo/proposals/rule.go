@@ -16,6 +16,7 @@ import (
 func (a Commands) rule() *cobra.Command {
 	var w remoteFlags
 	var req proposal.RuleRequest
+	var statuses []string
 	c := &cobra.Command{
 		Use:   "rule [BRANCH]",
 		Short: "Show or set the approvals that a branch requires",
@@ -25,16 +26,17 @@ You need the admin permission. Without options, show the rules.
 
 An approval counts if its signer may write to the branch or is named by --from,
 and wrote none of the merged changes. --approvals 0 removes the protection.
-An option that you leave out keeps its value; --from= removes the names.`,
+An option that you leave out keeps its value; --from= and --status= clear it.`,
 		Example: "  aergo proposals rule master --approvals 2 --from @finance\n  aergo proposals rule",
 		Args:    cli.ExpectArgs(0, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			req.Branch = cli.Arg(args, 0)
-			sets := c.Flags().Changed("approvals") || c.Flags().Changed("from")
+			sets := c.Flags().Changed("approvals") || c.Flags().Changed("from") || statuses != nil
 			if sets && req.Branch == "" {
 				return cli.Usagef("for example: aergo proposals rule master --approvals 1", "name the branch that gets the rule")
 			}
 
+			statuses = slices.DeleteFunc(statuses, func(name string) bool { return name == "" })
 			return a.withProposals(c.Context(), w, func(r repo.API, remote string) error {
 				req.Remote = remote
 				rules, err := r.Rules(c.Context(), remote)
@@ -43,7 +45,7 @@ An option that you leave out keeps its value; --from= removes the names.`,
 				}
 				if sets {
 					req = completeRule(req, rules, c.Flags().Changed)
-					if rules, err = r.SetRule(c.Context(), req); err != nil {
+					if rules, err = proposal.ChangeRule(c.Context(), r, req, statuses); err != nil {
 						return err
 					}
 				}
@@ -55,6 +57,7 @@ An option that you leave out keeps its value; --from= removes the names.`,
 	w.add(c)
 	c.Flags().Uint64Var(&req.Approvals, "approvals", 0, "require `N` approvals")
 	c.Flags().StringArrayVar(&req.From, "from", nil, "require an approval from `WHO`: a name, or a team such as @finance (repeatable)")
+	c.Flags().StringArrayVar(&statuses, "status", nil, "require a pass of the status `NAME` from a job (repeatable)")
 	c.Flags().StringVar(&req.As, "as", "", "sign as the identity `NAME`")
 	return c
 }

@@ -108,10 +108,11 @@ func (a *actor) updateProposals(pushed string) {
 	}
 }
 
-// discussProposal comments on a proposal or requests changes, and then closes and reopens it.
+// discussProposal comments, requests changes or reports a status, and then closes and reopens the proposal.
 func (a *actor) discussProposal() bool {
 	p := pick(a.random, a.proposals...)
-	return p.number != "" && a.run(fmt.Sprintf("proposals %s %s -m Why", a.oneOf("comment", "comment", "request-changes"), p.number)) &&
+	act := a.oneOf("comment %s -m Why", "status %s tests pass", "request-changes %s -m Why")
+	return p.number != "" && a.run("proposals "+fmt.Sprintf(act, p.number)) &&
 		a.run("proposals close "+p.number) && a.run("proposals reopen "+p.number)
 }
 
