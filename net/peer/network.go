@@ -80,15 +80,7 @@ func newConnections(opts Options) (_ *connections, err error) {
 	if err := errors.Join(peers.AddPrivKey(self, private), peers.AddPubKey(self, private.GetPublic())); err != nil {
 		return nil, err
 	}
-	swarmOptions := []swarm.Option{
-		swarm.WithResourceManager(resources), swarm.WithDialTimeout(opts.DialTimeout), swarm.WithDialTimeoutLocal(opts.DialTimeout),
-	}
-	if opts.HolePunching {
-		// Turn off libp2p's detection of blocked UDP. Otherwise failed attempts at hole punching would make
-		// libp2p stop dialling over UDP.
-		swarmOptions = append(swarmOptions, swarm.WithUDPBlackHoleSuccessCounter(nil))
-	}
-	n.Swarm, err = swarm.NewSwarm(self, peers, eventbus.NewBus(), swarmOptions...)
+	n.Swarm, err = swarm.NewSwarm(self, peers, eventbus.NewBus(), swarmOptions(resources, opts.DialTimeout)...)
 	if err != nil {
 		return nil, err
 	}
@@ -99,6 +91,16 @@ func newConnections(opts Options) (_ *connections, err error) {
 		return nil, err
 	}
 	return n, n.addQUIC(private, resources)
+}
+
+// swarmOptions turns off libp2p's detection of black holes. It takes 100 failed dials for a sign that IPv6 or
+// UDP is blocked, and then refuses 99 of 100 dials to all public addresses of that kind. But our dials fail
+// that often whenever one member of a network is away, or a hole cannot be punched.
+func swarmOptions(resources network.ResourceManager, dialTimeout time.Duration) []swarm.Option {
+	return []swarm.Option{
+		swarm.WithResourceManager(resources), swarm.WithDialTimeout(dialTimeout), swarm.WithDialTimeoutLocal(dialTimeout),
+		swarm.WithIPv6BlackHoleSuccessCounter(nil), swarm.WithUDPBlackHoleSuccessCounter(nil),
+	}
 }
 
 // forgetPeer removes a disconnected peer from the peerstore, which would otherwise grow without bound.
