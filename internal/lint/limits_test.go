@@ -26,10 +26,10 @@ const (
 	insideLines = 27
 
 	// Return at the first error, in an if of its own.
-	errorsOrElse = 1646
+	errorsOrElse = 1640
 
 	// Say why nothing happens.
-	silentCases = 354
+	silentCases = 348
 )
 
 // A limit bounds the number of places in the program, without its tests, that find returns.
