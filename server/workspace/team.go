@@ -143,7 +143,7 @@ func (s *server) changeTeam(v *gateway.Visit) (gateway.Answer, error) {
 		return back, withPeople(v, func(p *sharing.People) error { return changeFolder(v, p) })
 	}
 
-	req := invite.Request{Verb: invite.Create, May: field(v, "may"), IsSamePerson: field(v, "same") != ""}
+	req := invite.Request{Verb: invite.Create, May: field(v, "may"), IsSamePerson: field(v, "same") != "", IsFromPage: true}
 	var err error
 	switch field(v, "do") {
 	case "invite":

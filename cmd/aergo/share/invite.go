@@ -22,7 +22,7 @@ invitations or requests that are open.
 If origin is on a host, this prints a link. Whoever opens it in a browser, or
 gives it to aergo clone, is signed in as NAME until they are removed. It works
 once, and lasts a week; a link for your own device lasts an hour. You must
-administer the repository. With --same-person, an account gets access at once.
+administer the repository. An account of that exact name gets access at once.
 
 If origin is a shared folder, an object store or a git remote, the newcomer
 clones it, runs aergo invite --request, and tells you the code that it prints.

@@ -160,7 +160,7 @@ func (s *Service) addRepository(ctx context.Context, by *people.Person, l *peopl
 	return s.useAsAdmin(ctx, by, req.Repository, func(r *repo.Repo, d *directory.Directory) error {
 		l.Repository, l.Directory, l.Height, l.May = req.Repository, d.Genesis, d.Height, may.String()
 		if invitee != nil {
-			return s.checkKnownInvitee(ctx, r, d, *l, invitee)
+			return s.checkKnownInvitee(ctx, r, d, *l, invitee, !req.IsFromPage && l.Typed == invitee.Name)
 		}
 
 		l.Name = cmp.Or(admin.FindName(d, l.Name), l.Name)
@@ -174,17 +174,22 @@ func (s *Service) addRepository(ctx context.Context, by *people.Person, l *peopl
 }
 
 // checkKnownInvitee returns an error unless the account of p is to get the permission of l at once. A new
-// colleague may have the same name, so the inviter has to say that they mean this person.
-func (s *Service) checkKnownInvitee(ctx context.Context, r *repo.Repo, d *directory.Directory, l people.Link, p *people.Person) error {
+// colleague may have the same name, so the inviter has to say that they mean this person. A command does so
+// by spelling the account's name exactly.
+func (s *Service) checkKnownInvitee(
+	ctx context.Context, r *repo.Repo, d *directory.Directory, l people.Link, p *people.Person, isExact bool,
+) error {
 	if !p.IsActive() {
 		return people.InactiveError(p)
 	}
 	if !l.IsSamePerson {
-		known := "this host has an account of that name"
+		const known = "this host has an account of that name"
 		if _, err := s.follower.Enroll(ctx, r, p, false); errors.Is(err, dirsync.ErrUnconfirmed) {
-			known += ", and this repository knows someone of that name by another key"
+			return dirsync.UnconfirmedError(p.Name, known+", and this repository knows someone of that name by another key")
 		}
-		return dirsync.UnconfirmedError(p.Name, known)
+		if !isExact {
+			return dirsync.UnconfirmedError(p.Name, known)
+		}
 	}
 	if may, _ := directory.ParsePermission(l.May); access.GrantedTo(d, p.Name) > may {
 		return problem.WithHint("an invitation takes no right away; to give less, change the permission on the host's Access page",

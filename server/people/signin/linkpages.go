@@ -42,7 +42,7 @@ func (s *Service) inviteByForm(v *gateway.Visit) (outcome, error) {
 	form := v.Request().PostForm
 	out := outcome{ManagesPeople: caller.In(people.Admins), Typed: invite.Request{
 		Verb: invite.Create, Repository: v.Name(), Name: strings.TrimSpace(form.Get("name")), May: form.Get("may"),
-		IsAdmin: form.Has("admin"), IsSamePerson: form.Has("same"), Origin: gateway.OriginOf(v.Request()),
+		IsAdmin: form.Has("admin"), IsSamePerson: form.Has("same"), IsFromPage: true, Origin: gateway.OriginOf(v.Request()),
 	}}
 	if out.Typed.Name == "" && !form.Has("device") {
 		return out, gateway.NewError(http.StatusBadRequest, "usage", "the name is missing", "go back, and type the name of the person")
