@@ -61,7 +61,7 @@ type Request struct {
 	IsAdmin bool   `json:"admin,omitempty"`
 	// IsSamePerson confirms that Name is the person whom the host or the repository knows by that name.
 	IsSamePerson bool `json:"same_person,omitempty"`
-	// IsFromPage says that the sender may not know the host's accounts, so even an exact name confirms nothing.
+	// IsFromPage says that the sender may not know the accounts, so even an exact name confirms nothing.
 	IsFromPage bool  `json:"from_page,omitempty"`
 	Seconds    int64 `json:"seconds,omitempty"` // the link's lifetime; 0 is the default
 	// Origin is the scheme and host by which the caller reaches the host's pages, if it knows them.
