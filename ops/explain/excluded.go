@@ -245,7 +245,9 @@ func describeExclusion(
 	e := exchange.ExclusionOf(id.Batch, x)
 	if x.Reason == object.ReasonInherited {
 		body, err := l.BodyOf(ctx, x.Block)
-		if err != nil && !plumbing.IsLacking(err) {
+		if plumbing.IsLacking(err) {
+			body = new(object.Body)
+		} else if err != nil {
 			return e, err
 		}
 		if first, _ := exclusionIn(body, id); first != nil {
