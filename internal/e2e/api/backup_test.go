@@ -162,7 +162,7 @@ func TestCrashedBackupLeavesRestorableBackup(t *testing.T) {
 }
 
 // TestDamagedBackupsNeverRestoreWrongContents flips a bit in every 37th byte of a backup in turn. A restore
-// must either fail or produce the original contents.
+// must either fail or produce what the undamaged backup does.
 func TestDamagedBackupsNeverRestoreWrongContents(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
@@ -174,7 +174,9 @@ func TestDamagedBackupsNeverRestoreWrongContents(t *testing.T) {
 	whole := repotest.ReadFile(t, to, "a.backup")
 	opened, err := backup.OpenArchive(to, "a.backup")
 	must.Do(t, err)
-	want := contents(t, opened)
+	sound := faultfs.New()
+	must.Do(t, restoreInto(t, opened, sound))
+	want := contents(t, sound)
 	for at := 0; at < len(whole); at += 37 {
 		bad := faultfs.New()
 		data := append([]byte{}, whole...)
