@@ -88,7 +88,7 @@ var (
 	protectBranch = &operation{"protect a branch", (*attempt).needBranch, func(a *attempt) bool {
 		return a.directory().ProtectionOf(repotest.Branch(a.t, a.repo, a.branch).ID) != nil
 	}}
-	grantAccess = &operation{"grant access", func(*attempt) {}, func(a *attempt) bool {
+	grantAccess = &operation{"grant access", (*attempt).needBranch, func(a *attempt) bool {
 		return a.directory().MayPush(repotest.Key("reader").Public(), string(a.branch), a.repo.Inside().Now())
 	}}
 
