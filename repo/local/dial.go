@@ -55,7 +55,7 @@ func (c *connector) dial(ctx context.Context, typed string) (repo.Remote, error)
 		}
 		return nil, err
 	}
-	return &daemonRemote{Client: client, transport: way, user: c.user, spool: c.spoolFolder()}, nil
+	return &daemonRemote{Client: client, transport: way, user: c.user, spool: c.spoolFolder(), path: c.repository}, nil
 }
 
 // open connects to a repository over a transport.
@@ -145,6 +145,16 @@ type daemonRemote struct {
 	transport transport
 	user      User
 	spool     string
+	path      string // of the local repository's folder
+}
+
+// Merge implements repo.Remote. A clone that has lost its token sends nothing: the host would leave out the
+// commits of an ended token, and the clone could not merge the result.
+func (d *daemonRemote) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge) (repo.RemoteMergeResult, error) {
+	if err := d.user.CheckToken(d.path); err != nil {
+		return repo.RemoteMergeResult{}, err
+	}
+	return d.Client.Merge(ctx, from, req)
 }
 
 // Close implements repo.Remote.

@@ -199,7 +199,7 @@ func Make(ctx context.Context, folder string, by User, fn func(path string, opts
 		}
 		HideFromGit(path)
 		if !by.tokenKey.IsZero() {
-			return durable.Replace(durable.Disk(path), signerFile, []byte(by.Identity+" "+by.Source+"\n"), 0o666)
+			return durable.Replace(durable.Disk(path), signerFile, fmt.Appendln(nil, by.Identity, by.tokenKey.Public(), by.Source), 0o666)
 		}
 		return nil
 	})

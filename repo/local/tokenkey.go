@@ -1,25 +1,40 @@
 package local
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 
+	"aergo/internal/hint"
 	"aergo/net/tunnel"
+	"aergo/repo"
 	"aergo/repo/key"
 )
 
 // signerFile marks a clone that was made with a token, and so belongs to the token's key ([key.OfToken]). It
-// has the owner's identity, a blank, and the address. The key is never stored, so neither a job's home nor
-// its clone gives access without the token.
+// has the owner's identity, the public key and the address, between blanks. The private key is never stored,
+// so neither a job's home nor its clone gives access without the token.
 const signerFile = "token-signer"
 
-// TokenSigner returns the identity that signs with a token in the repository whose folder is at path, and the
-// address that the token is for. Both are usually empty. It is only for aergo's own commands, and may change.
-func TokenSigner(path string) (identity, address string) {
+// readSigner returns the fields of signerFile in the repository whose folder is at path. Usually it has none.
+func readSigner(path string) (identity, public, address string) {
 	text, _ := os.ReadFile(filepath.Join(path, signerFile)) // without it, a command that signs finds no key
-	identity, address, _ = strings.Cut(strings.TrimSpace(string(text)), " ")
-	return identity, address
+	identity, rest, _ := strings.Cut(strings.TrimSpace(string(text)), " ")
+	public, address, _ = strings.Cut(rest, " ")
+	return identity, public, address
+}
+
+// CheckToken fails if the repository whose folder is at path was cloned with a token that u does not have.
+// It is only for aergo's own commands, and may change.
+func (u User) CheckToken(path string) error {
+	identity, public, address := readSigner(path)
+	if address == "" || u.withTokenKey(identity, address).tokenKey.Public().String() == public {
+		return nil
+	}
+	return hint.With(fmt.Errorf("%w: this clone was made with a token that you no longer use", repo.ErrNotPermitted),
+		"this clone signs with the token that made it; set AERGO_TOKENS as for cloning "+address+
+			", or, if that token has ended, clone again and repeat your unpushed changes there")
 }
 
 // withTokenKey returns a user whose keyring has, under a name, the key of their token for an address, if any.

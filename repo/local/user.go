@@ -207,7 +207,8 @@ func identityOfLogin(login string) string {
 // Options returns the options for opening a repository as the user u. path is the absolute path of the
 // repository's folder. All fields of u that have defaults must be set.
 func (u User) Options(path string) repo.Options {
-	u = u.withTokenKey(TokenSigner(path))
+	identity, _, address := readSigner(path)
+	u = u.withTokenKey(identity, address)
 	opts := u.options(path)
 	opts.OpenPath = func(ctx context.Context, typed string) (*repo.Repo, error) {
 		other := u

@@ -13,6 +13,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/problem"
 	"aergo/net/rpc"
 	"aergo/repo"
 	"aergo/repo/key"
@@ -73,8 +74,8 @@ func (a *App) WithRepository(ctx context.Context, fn func(r repo.API) error) err
 		err = a.After(ctx, a, r)
 	}
 	if err != nil {
-		if _, address := local.TokenSigner(path); address != "" && LacksKey(err) {
-			err = WithHint("this clone signs with the token that made it; set AERGO_TOKENS as for cloning "+address, err)
+		if lost := user.CheckToken(path); lost != nil && (LacksKey(err) || errors.Is(err, repo.ErrNotPermitted)) {
+			err = WithHint(problem.HintOf(lost), err)
 		}
 		err = WithCompleted(ctx, r, withRowNames(ctx, r, explainMissingKey(ctx, r, user, err)))
 	}
