@@ -75,7 +75,10 @@ func (o *origin) listStatuses(p *proposalState) {
 			continue
 		}
 		delete(last, e.Title)
-		if e.checkStatus() == nil && o.verifyEvent(e) && (p.tally == nil || p.tally.Weigh(e.By) == approval.Counts) {
+		if p.tally != nil {
+			e.Weight = p.tally.Weigh(e.By)
+		}
+		if e.checkStatus() == nil && o.verifyEvent(e) && (p.tally == nil || e.Weight == approval.Counts) {
 			last[e.Title] = Status{Name: e.Title, State: e.Kind, Link: e.Text, By: e.Name}
 		}
 	}
