@@ -146,6 +146,15 @@ func decodeAct(s mempool.Submission) (Act, error) {
 	return a, a.check()
 }
 
+// SignerOf returns the key that a submitted act or batch names as its signer, or zero if it is malformed.
+func SignerOf(s mempool.Submission) key.Public {
+	if batch, err := object.DecodeBatch(s.Batch); err == nil {
+		return batch.Author.Key
+	}
+	a, _ := decodeAct(s) // Accept reports the error
+	return a.By
+}
+
 // check validates the fields of a, without looking at the proposal that a refers to. The error wraps
 // ErrBadAct or plumbing.ErrTooLarge.
 func (a *Act) check() error {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
 	"aergo/ops/plumbing"
 	"aergo/ops/proposal"
 	"aergo/repo/object"
@@ -76,5 +77,14 @@ func TestARecordedStatusIsCheckedAgain(t *testing.T) {
 		if got := o.details(number).Statuses; len(got) > 0 {
 			t.Errorf("with a bad %s, the statuses are %v", name, got)
 		}
+	}
+}
+
+func TestASubmittedActNamesItsSigner(t *testing.T) {
+	dan := repotest.Key("dan")
+	e := proposal.Event{Act: proposal.Act{Kind: proposal.Pass, Number: 1, Title: "tests"}}
+	e.Sign(object.Hash{1}, dan)
+	if got := proposal.SignerOf(e.Submission()); got != dan.Public() {
+		t.Errorf("the signer is %v", got)
 	}
 }

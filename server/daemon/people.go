@@ -11,6 +11,7 @@ import (
 
 	"aergo/consensus/directory"
 	"aergo/net/transfer"
+	"aergo/ops/proposal"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -105,6 +106,15 @@ func (d *Daemon) isRevoked(k key.Public) bool {
 	return err != nil || p != nil && !p.Has(k)
 }
 
+// checkTokenKey refuses what the key of an ended token has signed, whoever brings it. A Directory still gives
+// that key its person's rights while it signs an open proposal.
+func (d *Daemon) checkTokenKey(s repo.Submission) error {
+	if k := proposal.SignerOf(s); d.isRevoked(k) && d.people.Registry().TokenOfKey(k).Token != "" {
+		return fmt.Errorf("%w: the token that has signed this is no longer valid", repo.ErrNotPermitted)
+	}
+	return nil
+}
+
 // authenticate is like identifyToken, and also arranges for the request or connection of ctx to be cut when
 // the token becomes invalid. It records the attempt for the audit, unless the token was never valid.
 func (d *Daemon) authenticate(ctx context.Context, token string) (object.Identity, error) {
@@ -159,7 +169,7 @@ func (d *Daemon) keysFor(ctx context.Context, who object.Identity, repository st
 	if err != nil {
 		return nil, err
 	}
-	if isHostHeldKey(p, who) {
+	if p != nil && p.Kept && p.Identity() == who { // the registry has the key
 		private, err := d.people.Registry().PrivateKey(ctx, p)
 		return own.With(who.Name, private), err
 	}
@@ -172,10 +182,6 @@ func (d *Daemon) keysFor(ctx context.Context, who object.Identity, repository st
 	}
 	private, err := d.loadNewKey(ctx, who, repository, own)
 	return own.With(who.Name, private), err
-}
-
-func isHostHeldKey(p *people.Person, who object.Identity) bool {
-	return p != nil && p.Kept && p.Identity() == who
 }
 
 // Keys implements service.Host.

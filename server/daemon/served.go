@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -216,7 +217,7 @@ func peerName(ctx context.Context, r *repo.Repo, k key.Public) (string, error) {
 
 // Submit implements repo.Submitter.
 func (s servedRepo) Submit(ctx context.Context, submission repo.Submission) (out repo.SubmitResult, err error) {
-	if err := s.d.syncDirectory(ctx, s.name); err != nil {
+	if err := cmp.Or(s.d.checkTokenKey(submission), s.d.syncDirectory(ctx, s.name)); err != nil {
 		return out, explainNodeError(err)
 	}
 	if submission.Branch == proposal.Branch {
@@ -260,6 +261,9 @@ func (s servedRepo) TakeFiles(ctx context.Context, from repo.Source, branch ref.
 
 // Govern implements repo.Governor.
 func (s servedRepo) Govern(ctx context.Context, submission repo.Submission) (out repo.DirectoryChangeResult, err error) {
+	if err := s.d.checkTokenKey(submission); err != nil {
+		return out, err
+	}
 	if m := s.d.networks.await(ctx, s.name); m != nil {
 		out, err = withRepo(ctx, s, func(*repo.Repo) (repo.DirectoryChangeResult, error) { return m.node.GovernSigned(ctx, submission) })
 	} else if err = s.d.syncDirectory(ctx, s.name); err == nil {

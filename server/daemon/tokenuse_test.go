@@ -3,18 +3,24 @@ package daemon
 import (
 	"context"
 	"encoding/hex"
+	"errors"
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
 	"aergo/consensus/directory"
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
 	"aergo/net/transfer"
 	"aergo/net/tunnel"
+	"aergo/ops/proposal"
+	"aergo/repo"
 	"aergo/repo/key"
+	"aergo/repo/object"
 	"aergo/server/people"
 )
 
@@ -113,4 +119,64 @@ func TestUsesOfATokenAreRecordedWithinBounds(t *testing.T) {
 	if !recent.add(tokenUse{token: read.token, what: "read", refusal: "denied"}, now) || !recent.add(read, now.Add(time.Hour)) {
 		t.Error("the limit hides a refusal, or the next hour")
 	}
+}
+
+func TestTheKeyOfAnEndedTokenWaitsOnlyForItsProposal(t *testing.T) {
+	t.Parallel()
+	for _, theft := range []people.Request{
+		{Verb: people.Revoke, Person: "job", Stolen: true},
+		{Verb: people.Revoke, Person: "adam", Stolen: true}, // who has made the token
+		{Verb: people.RemoveKey, Person: "job"},
+	} {
+		t.Run(string(theft.Verb)+" "+theft.Person, func(t *testing.T) {
+			t.Parallel()
+			c := newCompany(t, nil)
+			token := c.addProgram(c.hire("adam", people.Admins), "job").Token
+			k := c.readWithToken(token)
+			c.proposeWithToken("job", token)
+			c.do(people.Request{Verb: people.RemoveToken, Person: "job", Token: people.TokenID(token)})
+			c.awaitDirectorySync()
+			if state := c.directory("shop").KeyState(k); state != directory.Current {
+				t.Fatalf("after its token has ended, the key is %v", state)
+			}
+
+			batch := object.Batch{Author: object.Identity{Name: "job", Key: k}}
+			late, served := repo.Submission{Branch: "master", Batch: batch.Encode()}, servedRepo{d: c.d, name: "shop"}
+			_, submitted := served.Submit(t.Context(), late)
+			_, governed := served.Govern(t.Context(), late)
+			for _, err := range []error{submitted, governed} {
+				if !errors.Is(err, repo.ErrNotPermitted) || !strings.Contains(err.Error(), "no longer valid") {
+					t.Errorf("error is %v", err)
+				}
+			}
+
+			theft.Key = k.Short()
+			c.do(theft)
+			c.awaitDirectorySync()
+			if state := c.directory("shop").KeyState(k); state != directory.Revoked {
+				t.Errorf("the stolen key is %v", state)
+			}
+		})
+	}
+}
+
+// proposeWithToken opens a proposal of a commit that the key of a person's token has signed.
+func (c *company) proposeWithToken(name, token string) {
+	c.t.Helper()
+	ctx := c.t.Context()
+	private, err := key.OfToken(token)
+	must.Do(c.t, err)
+	opts, err := c.d.optionsByName("shop", "propose")
+	must.Do(c.t, err)
+	opts.Keys, opts.Identity = opts.Keys.With(name, private), name
+
+	must.Do(c.t, c.d.hosting.Use(ctx, "shop", func(r *repo.Repo) error {
+		_, err := r.CreateBranch(ctx, "stable", "master")
+		must.Do(c.t, err)
+		return actAs(ctx, r, opts, func(as *repo.Repo) error {
+			repotest.Put(c.t, as, "a", "n", 2)
+			_, err := as.Review(ctx, proposal.Request{Kind: proposal.Open, From: "master", Into: "stable"})
+			return err
+		})
+	}))
 }

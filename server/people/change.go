@@ -336,14 +336,14 @@ func (r *Registry) checkNewMachine(p *Person, req Request) (key.Public, error) {
 	return k, r.checkKeyUnused(k, "")
 }
 
-// findMachineKey returns the key of p's machine that begins with digits. The prefix must be unique, and at
-// least 8 digits long.
+// findMachineKey returns the key of p's machine or ended token that begins with digits. The prefix must be
+// unique, and at least 8 digits long.
 func findMachineKey(p *Person, digits string) (key.Public, error) {
-	found := without(p.Machines, func(m Machine) bool { return !strings.HasPrefix(m.Key.String(), digits) })
+	found := without(with(p.Keys()[1:], p.LastKeys...), func(k key.Public) bool { return !strings.HasPrefix(k.String(), digits) })
 	if len(digits) < 8 || len(found) != 1 {
 		return key.Public{}, errNoChange("no machine of %s has the key %.70q", p.Name, digits)
 	}
-	return found[0].Key, nil
+	return found[0], nil
 }
 
 func (r *Registry) newToken(e *Entry, p *Person, days int) (string, error) {

@@ -71,7 +71,7 @@ type Entry struct {
 	Typed   string     `json:"typed,omitempty"` // the name of an added person, as it was typed
 	Account string     `json:"account,omitempty"`
 	Email   string     `json:"email,omitempty"`
-	Token   string     `json:"token,omitempty"` // the token's ID; for AddKey, if the key is that token's
+	Token   string     `json:"token,omitempty"` // the token's ID; with a Key, if that comes or ends with it
 	Hash    string     `json:"hash,omitempty"`  // the hash of a token or link; omitted by History
 	Until   time.Time  `json:"until,omitzero"`
 	Label   string     `json:"label,omitempty"` // label of a key or token; otherwise the reason
@@ -164,9 +164,9 @@ type state struct {
 	keys     map[key.Public]string // name of each key's current or former owner
 	ofTokens map[key.Public]Parent // the token of each key that is derived from one
 	accounts map[string]string
-	tokens   map[string]tokenRef // by hash, including removed tokens
-	links    map[string]Link     // by hash, including those that are used or have expired
-	teams    map[string]bool     // every team that has ever been used
+	tokens   map[string]Parent // by hash, including removed tokens
+	links    map[string]Link   // by hash, including those that are used or have expired
+	teams    map[string]bool   // every team that has ever been used
 
 	groups    map[string]Group  // by ID
 	userNames map[string]string // names of people, by foldLogin of their Login and their SCIM userName
@@ -174,13 +174,10 @@ type state struct {
 	children  map[string]bool   // names of people who have had a key or token with a parent
 }
 
-// tokenRef identifies a token by its owner and ID.
-type tokenRef struct{ person, id string }
-
 func newState() state {
 	return state{
 		people: map[string]*Person{}, keys: map[key.Public]string{}, accounts: map[string]string{},
-		tokens: map[string]tokenRef{}, links: map[string]Link{}, teams: map[string]bool{Everyone: true},
+		tokens: map[string]Parent{}, links: map[string]Link{}, teams: map[string]bool{Everyone: true},
 		groups: map[string]Group{}, userNames: map[string]string{}, spellings: map[string]string{}, children: map[string]bool{},
 		ofTokens: map[key.Public]Parent{},
 	}
@@ -225,6 +222,7 @@ func (s *state) apply(e Entry) error {
 	if e.Verb == JoinGroup || e.Verb == LeaveGroup {
 		p.Provisioned = s.teamsOfGroups(p.Memberships)
 	}
+	p.Lost = with(p.Lost, without(known.Teams(), func(team string) bool { return p.In(team) || slices.Contains(p.Lost, team) })...)
 	if known.Profile != nil {
 		delete(s.userNames, foldLogin(known.Profile.UserName))
 	}
@@ -251,7 +249,7 @@ func (s *state) apply(e Entry) error {
 	if e.Verb == UseLink {
 		s.applyLink(e)
 	} else if e.Hash != "" {
-		s.tokens[e.Hash] = tokenRef{p.Name, e.Token}
+		s.tokens[e.Hash] = Parent{p.Name, e.Token}
 	}
 	if p.Sessions != known.Sessions {
 		s.dropLinksOf(p.Name)
@@ -299,6 +297,10 @@ func (p *Person) apply(e Entry) bool {
 		p.Machines = with(p.Machines, Machine{e.Key, e.Label, e.Time, e.Parent, e.Token != ""})
 	case RemoveKey:
 		p.Machines, p.Former = without(p.Machines, func(m Machine) bool { return m.Key == e.Key }), with(p.Former, e.Key)
+		p.LastKeys = without(p.LastKeys, func(k key.Public) bool { return k == e.Key })
+		if e.Token != "" {
+			p.LastKeys = with(p.LastKeys, e.Key)
+		}
 	case AddToken:
 		p.Tokens = with(p.unexpiredTokens(e.Time), Token{e.Token, e.Label, e.Time, e.Until, e.Parent})
 	case RemoveToken:
@@ -310,7 +312,7 @@ func (p *Person) apply(e Entry) bool {
 	case Revoke:
 		*p = Person{
 			Name: p.Name, Login: p.Login, Email: p.Email, Accounts: p.Accounts, Holders: p.Holders, UsesLinks: p.UsesLinks,
-			Left: true, Former: with(p.Former, p.Keys()...), LastKeys: p.Keys(), Sessions: e.N,
+			Left: true, Former: with(p.Former, p.Keys()...), LastKeys: with(p.LastKeys, p.Keys()...), Sessions: e.N,
 		}
 		if e.Stolen {
 			p.LastKeys = nil

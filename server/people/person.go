@@ -46,8 +46,8 @@ type Person struct {
 	Kept     bool       // Key is stored in the registry's folder, not in the keyring of the daemon's user
 	Machines []Machine
 	Former   []key.Public // keys that are revoked or removed
-	// LastKeys are those of Former with which the person has left, unless they were stolen. A Directory keeps
-	// them for as long as they sign an open proposal.
+	// LastKeys are those of Former with which the person has left, or whose tokens have ended, unless they
+	// were stolen. A Directory keeps them for as long as they sign an open proposal.
 	LastKeys []key.Public
 	Tokens   []Token
 	// Holders are the sorted names of the other people who could sign as this person: everyone who has ever
@@ -57,6 +57,7 @@ type Person struct {
 
 	Joined []string // teams assigned by an administrator, sorted
 	Groups []string // teams from the last sign-in, sorted
+	Lost   []string // teams that the person has been taken out of at some time
 
 	Memberships []string // IDs of the SCIM groups that the person is in
 	Provisioned []string // teams that Memberships map to, sorted

@@ -103,7 +103,7 @@ func (r *Registry) ByToken(token string) (*Person, error) {
 	hash := HashToken(token)
 	return viewState(r, func(s *state) *Person {
 		ref := s.tokens[hash]
-		if p := s.person(ref.person); p != nil && p.IsActive() && !r.hasEnded(s, p, ref.id) {
+		if p := s.person(ref.Person); p != nil && p.IsActive() && !r.hasEnded(s, p, ref.Token) {
 			return p
 		}
 		return nil
@@ -115,7 +115,7 @@ func TokenID(token string) string { return HashToken(token)[:tokenIDDigits] }
 
 // OwnerOfToken returns the name of the person who has or had a token, or "" if there is none.
 func (r *Registry) OwnerOfToken(token string) string {
-	name, _ := viewState(r, func(s *state) string { return s.tokens[HashToken(token)].person }) // "" after an error
+	name, _ := viewState(r, func(s *state) string { return s.tokens[HashToken(token)].Person }) // "" after an error
 	return name
 }
 
@@ -175,7 +175,7 @@ func (r *Registry) findOrphans(s *state) (removals []Entry) {
 		}
 		for _, m := range p.Machines {
 			if r.isOrphan(s, p, m.Parent) {
-				removals = append(removals, Entry{Verb: RemoveKey, Person: name, Key: m.Key, Label: why})
+				removals = append(removals, Entry{Verb: RemoveKey, Person: name, Key: m.Key, Token: s.ofTokens[m.Key].Token, Label: why})
 			}
 		}
 	}

@@ -3,6 +3,7 @@ package people
 import (
 	"errors"
 	"os"
+	"slices"
 	"syscall"
 	"testing"
 	"time"
@@ -108,6 +109,9 @@ func TestTheKeyOfATokenEndsWithIt(t *testing.T) {
 	p := mustFind(t, b, "job")
 	if p.Has(expiring) || p.Has(removedKey) || p.Has(detachedKey) || !p.Has(lasting) {
 		t.Errorf("the keys are %v", p.Machines)
+	}
+	if !slices.Equal(p.LastKeys, []key.Public{removedKey, expiring}) {
+		t.Errorf("the keys that wait for their proposals are %v", p.LastKeys)
 	}
 	if got := b.TokenOfKey(removedKey); got != (Parent{"job", removed.Token}) {
 		t.Errorf("the audit would take the key for that of %v", got)

@@ -88,7 +88,8 @@ func (a *commands) token() *cobra.Command {
 		Long: `Create a token for a person or a program. It works for HTTP requests, as the
 Postgres password, and in AERGO_TOKENS: a job then needs no key to clone, commit
 and push over HTTPS, or to propose and review. It is printed once, and the host
-stores only its hash. People can also do this on their Account page.`,
+stores only its hash. People can also do this on their Account page. An open
+proposal outlasts its token; aergo people says what to run if that was stolen.`,
 		Example: "  aergo people token nightly --days 90 --label prices\n  aergo people token nightly --remove 3fa1c09b77d2",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -111,6 +111,24 @@ func TestTheLastAdministratorHasASuccessor(t *testing.T) {
 	root.Wants(403, "cannot be handed over", "/handover", toBen)
 }
 
+func TestTheLastAdministratorLeavesTheTeam(t *testing.T) {
+	t.Parallel()
+	h := hosttest.NewShop(t, signin.New())
+	h.Grant("shop", "role:leads", directory.Admin)
+	root, lea, ben := h.Hire("root", people.Admins), h.Hire("lea", "leads", "finance"), h.Hire("ben", "finance")
+	h.Hire("max", "leads")
+	h.Hire("cyd", "finance")
+	hosttest.Followed(t, h.People)
+
+	lacks(t, root.Wants(200, "", "/people/leave", formOf(t, "person=max&teams=leads")), "Nobody can administer")
+	root.Wants(200, "Nobody can administer shop", "/people/leave", formOf(t, "person=lea&teams=leads"))
+	lacks(t, root.Wants(200, "", "/people/leave", formOf(t, "person=cyd&teams=finance")), "Nobody can administer")
+
+	lea.Wants(403, "cannot be handed over", "/handover", formOf(t, "person=lea&repository=shop&heir=lea"))
+	lacks(t, root.Wants(200, "", "/handover", formOf(t, "person=lea&repository=shop&heir=ben")), "Nobody can administer")
+	ben.Wants(200, `"admin":true`, hosttest.ShopAPI+"grants", nil)
+}
+
 func TestTheAccessPageGivesNothingByMistake(t *testing.T) {
 	t.Parallel()
 	h, tess := newInvitingHost(t, signin.New())

@@ -67,7 +67,7 @@ func (d *planner) subjects() []string {
 // next returns the next step for a person. The step has no changes if the Directory is as up to date about
 // the person as it can be.
 func (d *planner) next(p *people.Person) step {
-	s := step{person: p.Name}
+	s := step{person: p.Name, trouble: d.explainAwaited(p)}
 	if c, found := d.retire(p); found {
 		return d.addIfAllowed(s, c)
 	}
@@ -80,8 +80,8 @@ func (d *planner) next(p *people.Person) step {
 		} else if slices.Contains(p.Keys(), d.Owner.Key) {
 			s.changes = d.enrollOwnersKey(p)
 		}
-	case slices.ContainsFunc(p.LastKeys, d.awaits):
-		return d.suspend(s, p, *known)
+	case p.Left && slices.ContainsFunc(p.LastKeys, d.awaits):
+		return d.update(s, p, *known)
 	case p.Left:
 		if known != nil && known.Key != (directory.Key{}) {
 			s.trouble = fmt.Errorf("%s is revoked, but its Directory has this name with another key; run aergo directory revoke %[1]s", p.Name)
@@ -99,11 +99,16 @@ func (d *planner) next(p *people.Person) step {
 	return s
 }
 
-// findAwaited returns the keys of leavers that have signed open proposals, each with the number of one. No
-// block applies the transactions of a revoked key, so these stay until the proposals end.
+// findAwaited returns the keys of leavers and of ended tokens that have signed open proposals, each with the
+// number of one. No block applies the transactions of a revoked key, so these stay until the proposals end,
+// unless they are those of a program that a thief could sign as.
 func (d *planner) findAwaited(ctx context.Context, r *repo.Repo, all []*people.Person) map[key.Public]uint64 {
 	var last []key.Public
+	stolen := slices.DeleteFunc(slices.Clone(all), func(p *people.Person) bool { return !p.Left || len(p.LastKeys) > 0 })
 	for _, p := range all {
+		if slices.ContainsFunc(stolen, func(q *people.Person) bool { return slices.Contains(p.Holders, q.Name) }) {
+			continue
+		}
 		for _, k := range p.LastKeys {
 			if record, _ := d.Record(k); record.State == directory.Current && record.Identity == p.Name && p.Name != d.Owner.Name {
 				last = append(last, k)
@@ -121,16 +126,18 @@ func (d *planner) findAwaited(ctx context.Context, r *repo.Repo, all []*people.P
 
 func (d *planner) awaits(k key.Public) bool { return d.awaited[k] > 0 }
 
-// suspend takes all rights from a leaver whose key is awaited.
-func (d *planner) suspend(s step, p *people.Person, known directory.Identity) step {
-	number := d.awaited[p.LastKeys[slices.IndexFunc(p.LastKeys, d.awaits)]]
-	s.trouble = fmt.Errorf("the key of %s has no rights, and is revoked once proposal %d is merged or closed; "+
-		"if it was stolen, run aergo people revoke %[1]s --stolen", p.Name, number)
-	if known.Since == sinceOf(p, known.Since) {
-		return s
+// explainAwaited says which key of p is not revoked yet, if any.
+func (d *planner) explainAwaited(p *people.Person) error {
+	at := slices.IndexFunc(p.LastKeys, d.awaits)
+	if at < 0 {
+		return nil
 	}
-	known.Roles, known.Since = rolesOf(p, slices.DeleteFunc(slices.Clone(known.Roles), d.isTeam), nil), sinceOf(p, known.Since)
-	return d.addIfAllowed(s, directory.Change{Add: &known})
+	what, command := "the key of "+p.Name+" has no rights", "revoke "+p.Name+" --stolen"
+	if !p.Left {
+		what, command = "the key of an ended token of "+p.Name+" is refused", "key "+p.Name+" "+p.LastKeys[at].Short()+" --remove"
+	}
+	return fmt.Errorf("%s, and is revoked once proposal %d is merged or closed; if it was stolen, run aergo people %s",
+		what, d.awaited[p.LastKeys[at]], command)
 }
 
 // admissionChange returns the change that makes a person known to a Directory. If the repository comes from
@@ -233,9 +240,9 @@ func (d *planner) isSamePerson(p *people.Person) bool {
 	})
 }
 
-// update gives an identity the teams, validity and keys of its person.
+// update gives an identity the teams, validity and keys of its person. That takes all rights from a leaver.
 func (d *planner) update(s step, p *people.Person, known directory.Identity) step {
-	if known.Kind != directory.Client {
+	if known.Kind != directory.Client && !p.Left {
 		return s
 	}
 

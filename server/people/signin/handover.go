@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/url"
 	"slices"
+	"strings"
 
 	"aergo/consensus/directory"
 	"aergo/net/invite"
@@ -12,24 +13,28 @@ import (
 	"aergo/server/people"
 )
 
-// Removing a person never waits for a successor. Instead, their account page offers to hand over the
-// repositories that are left without an administrator.
+// Removing a person, from the host or from a team, never waits for a successor. Instead, their account page
+// offers the host's administrators to hand over the repositories that are left without an administrator.
 
 // findHeirs returns, for each repository that has lost its last administrator and knows the leaver, the
 // people who have access to it. Only they can take it over, so a handover shows its tables to nobody new.
-func (s *Service) findHeirs(ctx context.Context, leaver *people.Person) (map[string][]*people.Person, error) {
-	if leaver.IsActive() {
+func (s *Service) findHeirs(ctx context.Context, caller, leaver *people.Person) (map[string][]*people.Person, error) {
+	if !caller.In(people.Admins) || leaver.IsActive() && len(leaver.Lost) == 0 {
 		return nil, nil
 	}
 	heirs := map[string][]*people.Person{}
 	names, err := s.host.Names()
 	for _, name := range names {
 		_ = s.host.Peek(ctx, name, func(r *repo.Repo) error { // one that cannot be opened is left out
+			_ = s.follower.Sync(ctx, name, r) // the leaver's teams may have changed just now; Run logs a failure
 			d, err := r.Inside().CurrentDirectory(ctx)
 			if err != nil {
 				return err
 			}
-			hadAdmin := slices.ContainsFunc(d.Grants(), func(g directory.Grant) bool { return g.May == directory.Admin })
+			hadAdmin := slices.ContainsFunc(d.Grants(), func(g directory.Grant) bool {
+				team, isTeam := strings.CutPrefix(g.Subject, directory.RolePrefix)
+				return g.May == directory.Admin && (!leaver.IsActive() || isTeam && slices.Contains(leaver.Lost, team))
+			})
 			if d.Identity(leaver.Name) == nil || !hadAdmin || s.isAdministered(d, r.Inside().Now()) {
 				return nil
 			}
@@ -47,11 +52,11 @@ func (s *Service) findHeirs(ctx context.Context, leaver *people.Person) (map[str
 
 func (s *Service) handOverByForm(v *gateway.Visit) (gateway.Answer, error) {
 	form := v.Request().PostForm
-	_, leaver, err := s.targetPerson(v, form.Get("person"))
+	caller, leaver, err := s.targetPerson(v, form.Get("person"))
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-	heirs, err := s.findHeirs(v.Context(), leaver)
+	heirs, err := s.findHeirs(v.Context(), caller, leaver)
 	if err != nil {
 		return gateway.Answer{}, err
 	}

@@ -72,7 +72,7 @@ func (s *Service) renderAccount(v *gateway.Visit, name string, view accountView)
 		return gateway.Answer{}, err
 	}
 
-	if view.Heirs, err = s.findHeirs(v.Context(), p); err != nil {
+	if view.Heirs, err = s.findHeirs(v.Context(), caller, p); err != nil {
 		return gateway.Answer{}, err
 	}
 	view.Person, view.IsOwn, view.IsAdmin = p, p.Name == caller.Name, caller.In(people.Admins)
