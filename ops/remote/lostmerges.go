@@ -100,7 +100,12 @@ func repeatMerge(ctx context.Context, c *plumbing.Change, b ref.Branch, lost bra
 	if err != nil {
 		return b.Head, err
 	}
-	req := merging.Request{Message: order.Message, Strict: true}
+	signer, err := c.Repo.Sealer(ctx, l)
+	if err != nil {
+		return b.Head, err
+	}
+	signer.Identity.Name = order.Signer.Name // the credit stays with whoever has merged it
+	req := merging.Request{Message: order.Message, Strict: true, Orderer: &signer}
 	if req.Approvals, err = approval.Of(order); err != nil {
 		return b.Head, err
 	}
