@@ -119,11 +119,16 @@ func (m *branchMove) read(ctx context.Context, r *repo.Repo) error {
 
 func (m *branchMove) add(ctx context.Context, r *repo.Repo, b repo.Block) {
 	m.Blocks++
-	blocks := query.BlocksIn(ctx, r.Inside(), &b)
-	for i, batch := range slices.Backward(b.Batches) {
+	list := func(id object.Hash, author, message string) {
 		if len(m.Commits) < maxListed {
-			m.Commits = append(m.Commits, Commit{blocks[i], batch.Author.Name, words.Cut(words.FirstLine(batch.Message), maxLineBytes)})
+			m.Commits = append(m.Commits, Commit{id, author, words.Cut(words.FirstLine(message), maxLineBytes)})
 		}
+	}
+	if len(b.Parents) > 1 && len(b.Orders) > 0 && !b.IsRoutineMerge() {
+		list(b.ID, b.Orders[0].Signer.Name, b.Orders[0].Message)
+	}
+	for i, block := range slices.Backward(query.BlocksIn(ctx, r.Inside(), &b)) {
+		list(block, b.Batches[i].Author.Name, b.Batches[i].Message)
 	}
 
 	for _, x := range b.Excluded {

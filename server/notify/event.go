@@ -109,7 +109,7 @@ const (
 	maxLineBytes = 500
 )
 
-// Commit describes a batch that was added to a branch.
+// Commit describes a batch or a merge that was added to a branch.
 type Commit struct {
 	Block   object.Hash `json:"block"`
 	Author  string      `json:"author"`

@@ -2,6 +2,7 @@ package host_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -55,6 +56,9 @@ func TestBranchChangesEmitEvents(t *testing.T) {
 		_, err := r.Merge(ctx, repo.MergeRequest{Source: "other"})
 		must.Do(t, err)
 	}, notify.BranchMoved, notify.RuleBroken, notify.MergeConflicts)
+	if d := merged[0].Data; d.Commits[0].Block != d.After || len(d.Commits) != 3 || !strings.Contains(d.Summary, ": Merge other") {
+		t.Errorf("a merge is told as %+v", d)
+	}
 	for i, key := range []string{"full", "disputed"} {
 		if d := merged[i+1].Data; d.Count != 1 || len(d.LeftOut) != 1 || d.LeftOut[0].Key != key {
 			t.Errorf("%s is told as %+v", key, d)
