@@ -14,7 +14,6 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/object"
-	"aergo/repo/personname"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -155,7 +154,7 @@ func (d *Session) StoredDrafts(ctx context.Context) ([]Draft, error) {
 		if len(f.Rows) == 0 {
 			continue
 		}
-		out := Draft{Name: personname.Show(f.Who.Name), Mine: f.Who.Key == d.Who.Key, Who: f.Who}
+		out := Draft{Name: d.ShowName(f.Who.Name), Mine: f.Who.Key == d.Who.Key, Who: f.Who}
 		if out.Changes, err = d.diffDraft(ctx, f); err != nil {
 			return nil, err
 		}

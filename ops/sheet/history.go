@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"aergo/repo/object"
-	"aergo/repo/personname"
 )
 
 // History lists the commits that changed a row or a cell, newest first.
@@ -52,7 +51,7 @@ func (d *Session) History(ctx context.Context, tableName, rowID, column string) 
 	h := History{Name: g.label(tuple, row), Commits: []HistoryCommit{}, More: more}
 	h.Title = g.title(h.Name, row)
 	for _, e := range edits {
-		commit := HistoryCommit{Block: e.Block, Commit: e.Commit, Author: personname.Show(e.Author), Time: e.Time, Message: e.Message}
+		commit := HistoryCommit{Block: e.Block, Commit: e.Commit, Author: d.ShowName(e.Author), Time: e.Time, Message: e.Message}
 		for _, f := range e.Fields {
 			c := &Column{Name: f.Name} // fallback for a column that has since been dropped
 			at := slices.IndexFunc(g.columns, func(c *Column) bool { return !c.Key && c.Name == f.Name })

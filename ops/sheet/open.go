@@ -14,7 +14,6 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/ops/resolve"
-	"aergo/repo/personname"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/cellmerge"
@@ -92,9 +91,9 @@ func (g *grid) markOpen(ctx context.Context, row *Row, cells []*explain.OpenReco
 		at := slices.IndexFunc(g.columns, func(c *Column) bool { return !c.Key && c.field == o.Field })
 		switch {
 		case o.Field == cellmerge.Existence || o.IsHidden && row.Open == nil:
-			row.Open = cellOptions(described[i], nil, nil)
+			row.Open = g.session.cellOptions(described[i], nil, nil)
 		case at >= 0 && !o.IsHidden:
-			row.mark(at).Open = cellOptions(described[i], g.columns[at], rowkey.Append(nil, described[i].Key...))
+			row.mark(at).Open = g.session.cellOptions(described[i], g.columns[at], rowkey.Append(nil, described[i].Key...))
 		}
 	}
 	return nil
@@ -102,7 +101,7 @@ func (g *grid) markOpen(ctx context.Context, row *Row, cells []*explain.OpenReco
 
 // cellOptions returns the choices of a conflict that need no typing, starting with the value that the table
 // shows. c is nil if the conflict is about the row's existence.
-func cellOptions(cell exchange.OpenCell, c *Column, tuple []byte) (out []Option) {
+func (d *Session) cellOptions(cell exchange.OpenCell, c *Column, tuple []byte) (out []Option) {
 	conflict := choices.Of(cell)
 	shown := map[*choices.Side]string{}
 	if c != nil {
@@ -118,7 +117,7 @@ func cellOptions(cell exchange.OpenCell, c *Column, tuple []byte) (out []Option)
 	for _, choice := range conflict.Choices {
 		o, side := Option{Text: choice.Words, Of: choice.ID, Size: choice.Size}, choice.Side
 		if side != nil && side.By != nil {
-			o.By = personname.Show(side.By.Author.Name)
+			o.By = d.ShowName(side.By.Author.Name)
 		}
 		if choice.Action == choices.Take {
 			o.Of = cmp.Or(side.TransactionID(), o.Of) // so that it cannot mean a value that arrives later

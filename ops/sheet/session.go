@@ -14,6 +14,7 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/object"
+	"aergo/repo/personname"
 	"aergo/repo/ref"
 	"aergo/repo/state"
 )
@@ -46,6 +47,8 @@ type Viewer struct {
 // Session is one user's snapshot of a branch. It serves one request, and is not safe for concurrent use.
 type Session struct {
 	Viewer
+	ShowName func(identity string) string // returns the name to show for an author; a caller may replace it
+
 	r        *plumbing.Repository
 	folder   draft.Folder
 	cache    *Cache
@@ -62,6 +65,7 @@ type Session struct {
 // Open returns a session at the head of a branch.
 func Open(ctx context.Context, r *plumbing.Repository, cache *Cache, viewer Viewer) (*Session, error) {
 	d := &Session{Viewer: viewer, r: r, folder: draft.Of(r), cache: cache, reader: query.NewReader(r), states: map[object.Hash]state.Tree{}}
+	d.ShowName = personname.Show
 	return d, d.refresh(ctx)
 }
 

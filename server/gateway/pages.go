@@ -32,20 +32,27 @@ var webFiles embed.FS
 // to the gateway.
 func newPages(parts []Part) (*render.Pages, error) {
 	trees := []fs.FS{webFiles}
-	personName := personname.Show
 	for _, p := range parts {
 		if p.Files != nil {
 			trees = append(trees, p.Files)
 		}
-		if p.PersonName != nil {
-			personName = p.PersonName
-		}
 	}
 	return render.New(trees, staticPrefix, template.FuncMap{
 		"link": linkFrom, "subject": messageOf, "author": authorOf, "selectAll": selectAll, "warning": linkWarning,
-		"person": func(identity string) string { return words.Clean(personName(identity)) },
+		"person": func(identity string) string { return words.Clean(personName(parts, identity)) },
 	})
 }
+
+// personName calls [Part.PersonName] if a part has it.
+func personName(parts []Part, text string) string {
+	if i := slices.IndexFunc(parts, func(p Part) bool { return p.PersonName != nil }); i >= 0 {
+		return parts[i].PersonName(text)
+	}
+	return personname.Show(text)
+}
+
+// PersonName returns the name of an identity as its person writes it.
+func (v *Visit) PersonName(identity string) string { return personName(v.g.opts.Parts, identity) }
 
 // linkWarning returns the warning about an invitation's link, or "".
 func linkWarning(address string) string {

@@ -28,9 +28,9 @@ type Part struct {
 	// SignIn returns the page that tells an anonymous browser how to sign in, instead of an error. Only one
 	// [Part] of a gateway sets it.
 	SignIn func(v *Visit) (Answer, error)
-	// PersonName returns the name of an identity as its person writes it, for the template function "person".
+	// PersonName writes the identities in a text as their people do, for the template function "person".
 	// Only one [Part] of a gateway sets it.
-	PersonName func(identity string) string
+	PersonName func(text string) string
 	// Files holds templates, scripts and styles, in the layout that render.New expects. It may be nil. A page
 	// defines "main", and may define "head".
 	Files fs.FS

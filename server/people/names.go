@@ -61,12 +61,17 @@ func (s *state) recordSpelling(name, typed string) {
 	}
 }
 
-// ShowName returns a person's name as it was typed, such as "Zoë Müller" for Zoe_Muller. It does not read
-// new journal entries.
-func (r *Registry) ShowName(name string) string {
+// ShowName returns a name or a sentence with each person as they were typed, such as "Zoë Müller" for
+// Zoe_Muller. It does not read new journal entries.
+func (r *Registry) ShowName(text string) string {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	return cmp.Or(r.state.spellings[name], personname.Show(name))
+	words := strings.Split(text, " ")
+	for i, word := range words {
+		name := strings.TrimRight(word, ",.:;")
+		words[i] = cmp.Or(r.state.spellings[name], personname.Show(name)) + word[len(name):]
+	}
+	return strings.Join(words, " ")
 }
 
 // newPerson returns a person with an unused name, for a login that ByUserName does not know. Two logins never

@@ -4,7 +4,6 @@ import (
 	"aergo/ops/display"
 	"aergo/ops/query"
 	"aergo/repo/object"
-	"aergo/repo/personname"
 	"aergo/repo/words"
 	"aergo/server/gateway"
 )
@@ -32,7 +31,7 @@ func news(v *gateway.Visit) (gateway.Answer, error) {
 	for _, block := range blocks {
 		for _, c := range block.Commits() {
 			if c.Author != v.Who().Name && !block.IsRoutineMerge() {
-				items = append(items, newsJSON{c.ID, personname.Show(c.Author), words.FirstLine(display.DescribeMerge(c.Message, block.Batches))})
+				items = append(items, newsJSON{c.ID, v.PersonName(c.Author), words.FirstLine(display.DescribeMerge(c.Message, block.Batches))})
 			}
 		}
 	}

@@ -64,7 +64,7 @@ func (s *server) openReadableSession(v *gateway.Visit) (d *sheet.Session, readOn
 		return nil, "", err
 	}
 
-	d, err = sheet.Open(v.Context(), v.Repository().Inside(), &s.cache, viewer)
+	d, err = s.open(v, viewer)
 	return d, readOnly, err
 }
 
@@ -249,7 +249,7 @@ func (s *server) removeKeys(v *gateway.Visit, viewer sheet.Viewer) error {
 	if !viewer.MayRemoveKeys {
 		return nil
 	}
-	d, err := sheet.Open(v.Context(), v.Repository().Inside(), &s.cache, viewer)
+	d, err := s.open(v, viewer)
 	if err != nil {
 		return err
 	}

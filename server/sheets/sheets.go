@@ -133,5 +133,11 @@ func (s *server) openSession(v *gateway.Visit) (*sheet.Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	return sheet.Open(v.Context(), v.Repository().Inside(), &s.cache, viewer)
+	return s.open(v, viewer)
+}
+
+func (s *server) open(v *gateway.Visit, viewer sheet.Viewer) (*sheet.Session, error) {
+	d, err := sheet.Open(v.Context(), v.Repository().Inside(), &s.cache, viewer)
+	d.ShowName = v.PersonName
+	return d, err
 }

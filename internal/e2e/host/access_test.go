@@ -12,9 +12,11 @@ import (
 	"aergo/internal/test/repotest"
 	"aergo/net/invite"
 	"aergo/repo"
+	"aergo/server/audit"
 	"aergo/server/people"
 	"aergo/server/people/signin"
 	"aergo/server/provision"
+	"aergo/server/sheets"
 )
 
 // formOf returns the fields of a form that is written as a query.
@@ -271,12 +273,15 @@ func TestANameIsShownAsItWasTyped(t *testing.T) {
 		return nil
 	}))
 
-	h.Start(signin.New())
+	h.Start(signin.New(), &audit.Service{}, sheets.Service{})
 	zoe.Wants(200, `<span class="who">Zoë Müller`, "/", nil)
 	for _, page := range []string{accessPage, "/people", "/account?name=Zoe_Muller", "/r/shop/-/history", "/r/shop/-/row?table=t&key=a"} {
 		lacks(t, tess.Wants(200, "Zoë Müller", page, nil), ">Zoe_Muller")
 	}
 	tess.Wants(200, "", accessPage, formOf(t, "who=Zoë Müller&may=admin"))
+	lacks(t, tess.Wants(200, "Zoë Müller", "/audit", nil), "Zoe_Muller")
+	zoe.Wants(200, `"undo"`, hosttest.ShopAPI+"draft?table=t", addPen)
+	tess.Wants(200, `"name":"Zoë Müller"`, hosttest.ShopAPI+"drafts", nil)
 	zoe.Wants(200, `"admin":true`, hosttest.ShopAPI+"grants", nil)
 
 	// With a Cyrillic e, the name would pass for another one.
