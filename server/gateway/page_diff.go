@@ -168,8 +168,10 @@ func (v *Visit) readDiff(m *diffView, skip int) error {
 }
 
 func (v *Visit) recentCommits() (recent []repo.Block, err error) {
-	err = v.repo.Log(v.ctx, v.homeRevision(), pickedCommits, func(b repo.Block) error {
-		recent = append(recent, b)
+	err = v.repo.SearchLog(v.ctx, query.LogRequest{Rev: v.homeRevision(), Limit: pickedCommits, Merged: true}, func(b repo.Block) error {
+		if b.StandsFor.IsZero() {
+			recent = append(recent, b)
+		}
 		return nil
 	})
 	return recent, plumbing.IgnoreLacking(err)

@@ -79,7 +79,7 @@ func (cat *Catalog) Table(name string) *Table {
 
 	switch name {
 	case "aergo_log":
-		return describe(cat.logRows, commit+", applied integer, excluded integer, producer", 0, "REVISION")
+		return describe(cat.logRows, commit+", applied integer, excluded integer, producer, commit_hash", 0, "REVISION")
 	case "aergo_diff":
 		return describe(cat.diffRows, "table_name, key, kind, "+change, 0, "TABLE", "FROM", "TO")
 	case "aergo_history":
@@ -89,9 +89,9 @@ func (cat *Catalog) Table(name string) *Table {
 	case "aergo_blame":
 		return describe(cat.blameRows, "field, value any, "+commit+", commit_hash", 2, "TABLE", "KEY", "REVISION")
 	case "aergo_branches":
-		return describe(cat.branchRows, "name, head, parent, current bool", 0)
+		return describe(cat.branchRows, "name, head, parent, current bool, commit_hash", 0)
 	case "aergo_tags":
-		return describe(cat.tagRows, "name, block", 0)
+		return describe(cat.tagRows, "name, block, commit_hash", 0)
 	case "aergo_tables":
 		return describe(cat.tableRows, "name, row_count integer", 0, "REVISION")
 	case "aergo_columns":

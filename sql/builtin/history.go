@@ -27,7 +27,7 @@ func (cat *Catalog) logRows(arguments []string, yield Yield) error {
 			author, message = b.Orders[0].Signer.Name, b.Orders[0].Message
 		}
 		return yield(printed(b.ID), integer(b.Height), clock(b.Time), text(author), text(message),
-			integer(b.Applied), integer(len(b.Excluded)), text(b.Producer.Name))
+			integer(b.Applied), integer(len(b.Excluded)), text(b.Producer.Name), printed(cmp.Or(b.StandsFor, b.ID)))
 	})
 }
 
@@ -127,7 +127,8 @@ func (cat *Catalog) blameRows(arguments []string, yield Yield) error {
 func (cat *Catalog) branchRows(_ []string, yield Yield) error {
 	all, current, err := cat.source.branches(cat.ctx)
 	for _, b := range all {
-		if err := yield(text(b.Name), printed(b.Head), text(b.Parent), truth(b.Name == current)); err != nil {
+		commit := cat.source.Repo.CommitID(cat.ctx, b.Head)
+		if err := yield(text(b.Name), printed(b.Head), text(b.Parent), truth(b.Name == current), printed(commit)); err != nil {
 			return err
 		}
 	}
@@ -137,7 +138,7 @@ func (cat *Catalog) branchRows(_ []string, yield Yield) error {
 func (cat *Catalog) tagRows(_ []string, yield Yield) error {
 	all, err := cat.source.tags(cat.ctx)
 	for _, t := range all {
-		if err := yield(text(t.Name), printed(t.Block)); err != nil {
+		if err := yield(text(t.Name), printed(t.Block), printed(cat.source.Repo.CommitID(cat.ctx, t.Block))); err != nil {
 			return err
 		}
 	}
