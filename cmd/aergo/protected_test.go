@@ -67,6 +67,15 @@ func cmdLand(ts *testscript.TestScript, neg bool, args []string) {
 	cmdAergo(ts, false, []string{"-C", args[0], "sync"})
 }
 
+// cmdKeepNumber stores the number of the proposal that propose has just printed: keep-number VARIABLE
+func cmdKeepNumber(ts *testscript.TestScript, neg bool, args []string) {
+	found := regexp.MustCompile(`roposal (\d+)`).FindStringSubmatch(ts.ReadFile("stdout"))
+	if neg || len(args) != 1 || found == nil {
+		ts.Fatalf("usage: keep-number VARIABLE, after aergo propose")
+	}
+	ts.Setenv(args[0], found[1])
+}
+
 func runAsReviewer(ts *testscript.TestScript, args ...string) string {
 	own := map[string]string{"AERGO_HOME": ts.MkAbs(ts.Getenv("WORK") + "/reviewer.home"), "AERGO_IDENTITY": "reviewer"}
 	return mustRun(ts, func(name string) string {

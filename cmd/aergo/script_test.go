@@ -95,7 +95,7 @@ func storyParams(t *testing.T, served bool) testscript.Params {
 			"git-host": cmdGitHost,
 			"certify":  cmdCertify, "found": cmdFound, "await": cmdAwait, "visit": cmdVisit, "unpack": cmdUnpack,
 			"await-page": cmdAwaitPage, "work": cmdWork, "distant": cmdDistant, "forge-erasure": cmdForgeErasure,
-			"sign-twice": cmdSignTwice, "protect": cmdProtect, "land": cmdLand,
+			"sign-twice": cmdSignTwice, "protect": cmdProtect, "land": cmdLand, "keep-number": cmdKeepNumber,
 		},
 	}
 }

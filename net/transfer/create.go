@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"aergo/internal/hint"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/store"
@@ -23,11 +24,16 @@ type create struct {
 type succeed struct {
 	Version    uint64
 	Repository string
+	IsRestore  bool   // it is the message restore, which also has the next field
+	BackedUp   uint64 // see [Origin]; in Unix seconds
 }
 
 // Origin is a repository whose copy on a host is to take its place, with its proposals, people, grants and
 // protections. Create offers it as such, and the server passes it to its Creator.
-type Origin struct{ repo.Remote }
+type Origin struct {
+	repo.Remote
+	BackedUp time.Time // the time of the backup from which it is restored, or zero
+}
 
 // createReply reports whether the repository was created.
 type createReply struct{ Failed refusal } // Code is empty on success
@@ -40,7 +46,12 @@ func (m *create) fields(c *coder) {
 }
 
 func (m *succeed) fields(c *coder) {
-	c.begin(numberSucceed, 3)
+	if m.IsRestore {
+		c.begin(numberRestore, 4)
+		c.Uint(&m.BackedUp)
+	} else {
+		c.begin(numberSucceed, 3)
+	}
 	c.Uint(&m.Version)
 	c.Text(&m.Repository, maxPathBytes)
 }
@@ -76,14 +87,18 @@ func Create(ctx context.Context, s Stream, name string, from repo.Remote, opts C
 	defer w.guard(ctx)()
 
 	var request message = &create{Version: Version, Repository: name, Empty: from == nil}
-	if _, ok := from.(Origin); ok {
-		request = &succeed{Version: Version, Repository: name}
+	o, isOrigin := from.(Origin)
+	if isOrigin {
+		request = &succeed{Version: Version, Repository: name, IsRestore: !o.BackedUp.IsZero(), BackedUp: uint64(o.BackedUp.Unix())}
 	}
 	if err := w.send(request); err != nil {
 		return interrupted(ctx, err)
 	}
 
 	out, err := expect[*createReply](c.offer(ctx, w, from))
+	if errors.Is(err, ErrVersion) && !o.BackedUp.IsZero() {
+		return hint.With(fmt.Errorf("%w: a restore needs a host of aergo 0.8", ErrVersion), "upgrade the host")
+	}
 	if err != nil {
 		return interrupted(ctx, err)
 	}
@@ -132,7 +147,7 @@ func (noObjects) Get(context.Context, object.Hash) ([]byte, error)  { return nil
 func (noObjects) Seal(context.Context, object.Hash) ([]byte, error) { return nil, store.ErrNotFound }
 
 // create handles a create or succeed request: it has the host create a repository from the client's objects.
-func (s *Server) create(ctx context.Context, w *wire, peer string, m *create, isOrigin bool) error {
+func (s *Server) create(ctx context.Context, w *wire, peer string, m *create, origin *succeed) error {
 	if err := checkVersions("client", 0, m.Version); err != nil {
 		return err
 	}
@@ -148,8 +163,10 @@ func (s *Server) create(ctx context.Context, w *wire, peer string, m *create, is
 		switch {
 		case m.Empty:
 			return creator.Create(ctx, peer, m.Repository, nil)
-		case isOrigin:
-			return creator.Create(ctx, peer, m.Repository, Origin{&offeredRepository{source: from}})
+		case origin != nil && origin.IsRestore:
+			return creator.Create(ctx, peer, m.Repository, Origin{&offeredRepository{source: from}, time.Unix(int64(origin.BackedUp), 0)})
+		case origin != nil:
+			return creator.Create(ctx, peer, m.Repository, Origin{Remote: &offeredRepository{source: from}})
 		}
 		return creator.Create(ctx, peer, m.Repository, &offeredRepository{source: from})
 	})

@@ -81,6 +81,7 @@ const (
 	numberReinstate    = 42
 
 	numberEncryptedDescription = 43
+	numberRestore              = 44
 )
 
 // message is implemented by a pointer to each message type of the protocol.
@@ -186,6 +187,7 @@ var kinds = [...]func() message{
 	numberHoldingMerge: func() message { return &merge{RemoteMerge: repo.RemoteMerge{HoldsFailed: true}} },
 
 	numberEncryptedDescription: func() message { return &description{RemoteRefs: repo.RemoteRefs{IsEncrypted: true}} },
+	numberRestore:              func() message { return &succeed{IsRestore: true} },
 }
 
 // decode decodes a message. It accepts only the canonical encoding.

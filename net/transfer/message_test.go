@@ -106,6 +106,7 @@ func samples() []message {
 		&inviteReply{Streams: 3},
 		&join{Token: joinToken{2}},
 		&succeed{Version: 11, Repository: "team/a"},
+		&succeed{Version: 12, Repository: "a", IsRestore: true, BackedUp: 7},
 		&commit{mempool.WholeBatch{Submission: repo.Submission{Branch: "master", Batch: []byte{1}, Seal: []byte{2}}, LastHeight: 3}},
 		&reinstate{exchange.Reinstatement{Directory: object.Hash{1}, Heads: []object.Hash{{2}}}},
 		&describe{},
@@ -173,6 +174,12 @@ func TestFormatIsFixed(t *testing.T) {
 			want[2] = 43 // after the head of the array, and the first byte of the number
 			if got := appendMessage(nil, d); string(got) != string(want) {
 				t.Errorf("an encrypted description is %x, want %x", got, want)
+			}
+			continue
+		}
+		if s, ok := m.(*succeed); ok && s.IsRestore {
+			if got := appendMessage(nil, s); string(got) != "\x84\x18\x2c\x07\x0c\x61a" {
+				t.Errorf("a restore is %x", got)
 			}
 			continue
 		}

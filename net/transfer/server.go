@@ -163,9 +163,9 @@ func (s *Server) converse(ctx context.Context, w *wire, peer string, report *Rep
 	}
 	switch m := opening.(type) {
 	case *create:
-		return s.create(ctx, w, peer, m, false)
+		return s.create(ctx, w, peer, m, nil)
 	case *succeed:
-		return s.create(ctx, w, peer, &create{Version: m.Version, Repository: m.Repository}, true)
+		return s.create(ctx, w, peer, &create{Version: m.Version, Repository: m.Repository}, m)
 	case *join:
 		s.join(w, peer, m)
 		return nil

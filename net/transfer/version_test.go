@@ -58,7 +58,7 @@ func TestClientRefusesAnOlderServer(t *testing.T) {
 
 func TestCreateRefusesAnOlderServer(t *testing.T) {
 	w := newWorld(t)
-	from := Origin{repo.AsRemote(w.init("up", "ada"))}
+	from := Origin{Remote: repo.AsRemote(w.init("up", "ada"))}
 	for release, answer := range map[string]message{"0.5": &list{}, "0.6": refuse(ErrProtocol)} {
 		w.scriptServer(func(s *wire, _ Stream) {
 			_ = s.send(answer)
@@ -68,6 +68,18 @@ func TestCreateRefusesAnOlderServer(t *testing.T) {
 		must.Do(t, err)
 		wantVersionError(t, Create(t.Context(), s, "new", from, ClientOptions{}), "the server runs aergo "+release, "0.7 or later")
 		s.Close()
+	}
+}
+
+func TestRestoreNamesTheReleaseThatItNeeds(t *testing.T) {
+	w := newWorld(t)
+	w.scriptServer(func(s *wire, _ Stream) { s.refuse(ErrProtocol) })
+	s, err := w.dial("bob")(t.Context())
+	must.Do(t, err)
+	defer s.Close()
+	err = Create(t.Context(), s, "new", Origin{repo.AsRemote(w.init("up", "ada")), time.Unix(1, 0)}, ClientOptions{})
+	if !errors.Is(err, ErrVersion) || !strings.Contains(err.Error(), "aergo 0.8") {
+		t.Errorf("an older host gives %v", err)
 	}
 }
 

@@ -17,7 +17,7 @@ func FromArchive(a *ArchiveFolder) Source { return archiveSource{a} }
 type archiveSource struct{ archive *ArchiveFolder }
 
 func (s archiveSource) describe() (description, error) {
-	d := description{Manifest: s.archive.Manifest, note: func(string) {}}
+	d := description{Manifest: s.archive.Manifest, backedUp: s.archive.Manifest.Made, note: func(string) {}}
 	d.Files = nil
 	c, err := plumbing.ReadConfig(s.archive) // earlier releases wrote less into the manifest
 	switch {

@@ -38,7 +38,8 @@ type Destination interface {
 
 // description is what a destination needs to know of a repository, and could not read without its key.
 type description struct {
-	Manifest    // without the files
+	Manifest              // without the files
+	backedUp    time.Time // zero unless the copy is a restore
 	isEncrypted bool
 	keys        *key.Keyring // may be nil
 	note        func(line string)

@@ -129,10 +129,9 @@ func (j *copyJob) writeFiles(ctx context.Context, to billy.Filesystem) error {
 		if err := durable.Replace(to, plumbing.RestoredFile, []byte(j.Made.Format(time.RFC3339)), 0o644); err != nil {
 			return err
 		}
-	} else if _, isRestore := j.from.(archiveSource); isRestore { // a node gets the later proposals from the others
-		if err := durable.Replace(to, plumbing.SkipsNumbersFile, nil, 0o666); err != nil {
-			return err
-		}
+	}
+	if err := MarkRestore(to, j.backedUp); err != nil {
+		return err
 	}
 	for folder := range folders {
 		if err := durable.Folder(to, folder); err != nil {
@@ -143,6 +142,15 @@ func (j *copyJob) writeFiles(ctx context.Context, to billy.Filesystem) error {
 		return err
 	}
 	return j.check(ctx, to)
+}
+
+// MarkRestore makes the next proposal of the repository in a folder skip the numbers that may have been
+// issued since the time of its backup. That time is zero for a copy that is no restore.
+func MarkRestore(to billy.Filesystem, backedUp time.Time) error {
+	if backedUp.IsZero() {
+		return nil
+	}
+	return durable.Replace(to, plumbing.SkipsNumbersFile, []byte(backedUp.UTC().Format(time.RFC3339)), 0o666)
 }
 
 // storedName returns the path of a file on a disk that may not tell the tags Q1 and q1 apart.

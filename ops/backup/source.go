@@ -9,6 +9,7 @@ import (
 	"path"
 	"slices"
 	"syscall"
+	"time"
 
 	"github.com/go-git/go-billy/v5"
 	"github.com/go-git/go-billy/v5/memfs"
@@ -30,9 +31,9 @@ func FromRepository(r *plumbing.Repository) Source {
 }
 
 // FromSuccessor is FromRepository for a successor that was made only to be copied. Its backups count as those
-// of the repository at address, whose Directory has the given genesis.
-func FromSuccessor(r *plumbing.Repository, genesis object.Hash, address string) Source {
-	return &repositorySource{repo: r, origin: Origin{ID: OriginID(plumbing.Config{Directory: genesis}), Path: address}}
+// of the repository at address, whose Directory has the given genesis. For backedUp see [MarkRestore].
+func FromSuccessor(r *plumbing.Repository, genesis object.Hash, address string, backedUp time.Time) Source {
+	return &repositorySource{repo: r, origin: Origin{ID: OriginID(plumbing.Config{Directory: genesis}), Path: address}, backedUp: backedUp}
 }
 
 // IsStandIn reports whether a backup, whose repository has the configuration c, was made by FromSuccessor.
@@ -44,6 +45,7 @@ func IsStandIn(a *ArchiveFolder, c plumbing.Config) bool {
 type repositorySource struct {
 	repo     *plumbing.Repository
 	origin   Origin
+	backedUp time.Time
 	lastPack string            // the pack that may still grow
 	progress plumbing.Progress // of copying the packs
 }
@@ -56,7 +58,7 @@ func (s *repositorySource) describe() (description, error) {
 			Kind: Kind, Made: r.Opts.Clock(), IsNode: can.AwaitsFinality, IsShared: can.ManyUsers, IsInStore: !r.IsDurableWhenSynced(),
 			Origin: s.origin,
 		},
-		isEncrypted: r.Cipher() != nil, keys: r.Opts.Keys, note: r.Opts.Note,
+		isEncrypted: r.Cipher() != nil, keys: r.Opts.Keys, note: r.Opts.Note, backedUp: s.backedUp,
 	}, nil
 }
 

@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"strings"
+	"time"
 
 	"aergo/branch"
 	"aergo/branch/approval"
@@ -18,6 +20,7 @@ import (
 	"aergo/ops/merging"
 	"aergo/ops/plumbing"
 	"aergo/repo/crypt"
+	"aergo/repo/durable"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
@@ -44,7 +47,7 @@ func Accept(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (
 		out.Block = block.ID
 		return err
 	})
-	if err == nil && act.Kind == Open && !out.Block.IsZero() {
+	if err == nil && act.Kind == Open && !out.Block.IsZero() && !r.Capabilities().AwaitsFinality {
 		_ = crypt.Stored(r.FS).Remove(plumbing.SkipsNumbersFile) // mostly there is none; one that stays only skips again
 	}
 	return out, err
@@ -116,9 +119,26 @@ func refusedf(number uint64, format string, args ...any) error {
 		fmt.Sprintf("aergo proposals show %d shows its state, and what to do next", number))
 }
 
-// skippedNumbers is how many numbers the first proposal after a restore leaves out. They may have been issued
-// since the backup, and mail and commit messages still name them.
-const skippedNumbers = 1000
+// countSkipped returns how many numbers the proposal after last leaves out. The first after a restore skips
+// those that may have been issued since the backup, which mail and commit messages still name. Nothing
+// remembers earlier restores, so the count grows faster than proposals are made: by one in each second.
+func (a *acceptJob) countSkipped(ctx context.Context, last uint64) (uint64, error) {
+	text, err := durable.ReadFile(crypt.Stored(a.repo.Base().FS), plumbing.SkipsNumbersFile, 64)
+	if err != nil {
+		return 0, plumbing.Ignore(err, fs.ErrNotExist)
+	}
+	made, err := time.Parse(time.RFC3339, string(text))
+	if err != nil {
+		return 0, hint.With(fmt.Errorf("%s: %w", plumbing.SkipsNumbersFile, err), "remove that file from the repository's folder")
+	}
+
+	// A node keeps the file, since its block may be rejected. Any node's later proposal has ended the gap.
+	events, err := a.log.events(ctx, last)
+	if err == nil && a.repo.Capabilities().AwaitsFinality && events[0].Time.Sub(made) >= time.Second {
+		return 0, nil
+	}
+	return 1000 + uint64(max(0, a.event.Time.Sub(made)/time.Second)), plumbing.Ignore(err, ErrNotFound)
+}
 
 // openProposal creates a new proposal, and returns its target branch.
 func (a *acceptJob) openProposal(ctx context.Context) (ref.Branch, error) {
@@ -129,10 +149,11 @@ func (a *acceptJob) openProposal(ctx context.Context) (ref.Branch, error) {
 	}
 
 	last, err := a.log.readNumber(ctx, tableLast, rowkey.Text(lastKey))
-	e.Number = last + 1
-	if _, missing := crypt.Stored(a.repo.FS).Stat(plumbing.SkipsNumbersFile); missing == nil {
-		e.Number += skippedNumbers
+	if err != nil {
+		return target, err
 	}
+	skipped, err := a.countSkipped(ctx, last)
+	e.Number = last + skipped + 1
 	a.transactions = append(a.transactions, appendEventSpecs(e, 0, e.From))
 	return target, err
 }
@@ -195,7 +216,7 @@ func (a *acceptJob) addToProposal(ctx context.Context) (ref.Branch, error) {
 	case p.State != IsOpen:
 		err = refusedf(e.Number, "it is %s", p.State)
 	case e.Head != p.Head:
-		err = refusedf(e.Number, "it is now at commit %s, not %s; review it again", p.Head.Short(), e.Head.Short())
+		err = refusedf(e.Number, "it is now at commit %s, not %s; review it again", p.Commit().Short(), a.repo.CommitID(ctx, e.Head).Short())
 	case e.Kind == Close:
 		e.Base, err = p.Base, a.checkCanClose(p)
 	case p.plan == nil:

@@ -113,6 +113,9 @@ func (v Service) Proposal(ctx context.Context, remote string, number uint64) (De
 	for i := range out.Events {
 		e := &out.Events[i]
 		e.Signed = e.signed().verify(at.ledger.Keys, at.ledger.Directory.Lineage) == nil
+		if e.Stale {
+			e.StandsFor = at.standsFor(ctx, e.Head)
+		}
 	}
 	out.Statements, err = query.Of(v.in).Statements(ctx, p.Base.String(), p.Head.String())
 	if err != nil && !errors.Is(err, plumbing.ErrNoRevision) && !plumbing.IsLacking(err) { // its commits may be gone
@@ -197,26 +200,11 @@ func Between(ctx context.Context, r *plumbing.Repository, from, to object.Hash) 
 		return nil, err
 	}
 
-	tree := l.State(head)
-	out, err := diffEvents(ctx, tableRequired, l.State(base), tree)
+	required, err := diffEvents(ctx, tableRequired, l.State(base), l.State(head), false)
 	if err != nil {
 		return nil, err
 	}
-	out = slices.DeleteFunc(out, func(e Event) bool { return e.Kind != Require }) // a row has gone, as by an undo
-
-	var all []Event
-	err = query.Diff(ctx, r, base.ID.String(), to.String(), tableActs, func(d query.Difference) (err error) {
-		if d.Kind != query.Added || len(d.Key) != 2 {
-			return nil
-		}
-		number, _ := d.Key[0].Int()
-		if len(all) == 0 || all[0].Number != uint64(number) {
-			all, err = eventLog{&tree}.events(ctx, uint64(number))
-		}
-		if position, _ := d.Key[1].Int(); err == nil && position >= 0 && int(position) < len(all) {
-			out = append(out, all[position])
-		}
-		return err
-	})
-	return slices.Clip(out), err
+	required = slices.DeleteFunc(required, func(e Event) bool { return e.Kind != Require }) // a row has gone, as by an undo
+	acts, err := diffEvents(ctx, tableActs, l.State(base), l.State(head), true)
+	return slices.Concat(required, acts), err
 }

@@ -1,7 +1,6 @@
 package proposal
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -95,7 +94,7 @@ func divertToProposal(ctx context.Context, r *plumbing.Repository, req remote.Pu
 	}
 	show := fmt.Sprintf("aergo proposals show %d shows what it still needs", p.Number)
 	if head != p.Head {
-		head = cmp.Or(at.standsFor(ctx, head), head)
+		head = r.CommitID(ctx, head)
 		return hint.With(fmt.Errorf("%w; your commits went to proposal %d instead, which is now at %s", refusal, p.Number, head.Short()), show)
 	}
 	return hint.With(fmt.Errorf("%w; your commits are in proposal %d", refusal, p.Number), show)
@@ -119,17 +118,13 @@ func findContinued(
 	if err != nil {
 		return nil, nil, err
 	}
-	numbers, err := at.log.openNumbers(ctx)
+	open, err := at.listOpen(ctx, func(e *Event) bool { return e.Into == pushed.Branch })
 	if err != nil {
 		return nil, nil, err
 	}
 
-	for _, number := range numbers {
-		p, err := at.readProposal(ctx, number)
-		if err != nil {
-			return nil, nil, err
-		}
-		if p.State != IsOpen || p.Into != pushed.Branch || !p.IsCopyOf(local.Name) || p.Author != at.directory.PersonOf(signer.Identity.Key) {
+	for _, p := range open {
+		if !p.IsCopyOf(local.Name) || p.Author != at.directory.PersonOf(signer.Identity.Key) {
 			continue
 		}
 		continues, err := at.continuesProposal(ctx, p, local)
@@ -173,12 +168,9 @@ func updateProposals(
 	if err != nil {
 		return nil, err
 	}
-	numbers, err := at.listConcerned(ctx, local.Name, pushed)
-	if err != nil {
+	isConcerned := func(opened *Event) bool { return concerns(opened, local.Name, pushed) }
+	if known, err := at.listOpen(ctx, isConcerned); len(known) == 0 {
 		return nil, err
-	}
-	if len(numbers) == 0 {
-		return nil, nil
 	}
 
 	if _, err := remote.Fetch(ctx, r, string(pushed.Remote), ""); err != nil { // they may have ended
@@ -187,16 +179,12 @@ func updateProposals(
 	if at, err = originOf(ctx, r, string(pushed.Remote)); err != nil {
 		return nil, err
 	}
-	for _, number := range numbers {
-		p, err := at.readProposal(ctx, number)
-		if err != nil {
-			return updated, err
-		}
-		if p.State != IsOpen {
-			continue
-		}
-
-		u := remote.UpdatedProposal{Number: number, Branch: p.From, Head: p.Head}
+	open, err := at.listOpen(ctx, isConcerned)
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range open {
+		u := remote.UpdatedProposal{Number: p.Number, Branch: p.From, Head: p.Head}
 		if p.From != pushed.Branch {
 			if u.Head, err = at.updateCopy(ctx, p, local); err != nil {
 				u.Failure = err.Error()
@@ -210,28 +198,13 @@ func updateProposals(
 	return updated, nil
 }
 
-// listConcerned returns the proposals whose source a push of the branch local has moved, or may have left
+// concerns reports whether a push of the branch local has moved the source of a proposal, or may have left it
 // behind.
-func (o *origin) listConcerned(ctx context.Context, local ref.Name, pushed *remote.PushResult) (concerned []uint64, _ error) {
-	numbers, err := o.log.openNumbers(ctx)
-	if err != nil {
-		return nil, err
-	}
-
-	for _, number := range numbers {
-		events, err := o.log.events(ctx, number)
-		if err != nil {
-			return nil, err
-		}
-		opened := &events[0]
-		originals := originalsOf(opened.From, opened.Name)
-		isCopy := slices.Contains(originals, pushed.Branch) || slices.Contains(originals, local)
-		isLeftBehind := isCopy && opened.From != pushed.Branch && opened.Into != pushed.Branch && opened.Into != local
-		if isLeftBehind || opened.From == pushed.Branch && !pushed.UpToDate {
-			concerned = append(concerned, number)
-		}
-	}
-	return concerned, nil
+func concerns(opened *Event, local ref.Name, pushed *remote.PushResult) bool {
+	originals := originalsOf(opened.From, opened.Name)
+	isCopy := slices.Contains(originals, pushed.Branch) || slices.Contains(originals, local)
+	isLeftBehind := isCopy && opened.From != pushed.Branch && opened.Into != pushed.Branch && opened.Into != local
+	return isLeftBehind || opened.From == pushed.Branch && !pushed.UpToDate
 }
 
 // updateCopy pushes local to the personal branch of p if it continues that proposal, and returns the

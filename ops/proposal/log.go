@@ -2,9 +2,11 @@ package proposal
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -50,7 +52,8 @@ type Event struct {
 	Weight approval.Weight // empty if the review is stale, or the proposal is not open
 	// IsAffected is set if an approval has the weight approval.Own only because the merge would discard work
 	// of its signer, or apply it again.
-	IsAffected bool `json:",omitempty"`
+	IsAffected bool        `json:",omitempty"`
+	StandsFor  object.Hash `json:",omitzero"` // set if it is stale, and a history lists Head by another hash
 }
 
 // signed returns the event's [Act] in the form in which its author signed it. The act that opens a proposal
@@ -120,6 +123,15 @@ func decodeEvent(number uint64, row []byte) Event {
 	return e
 }
 
+// decodeEventAt is decodeEvent for the row with a key, which lacks the table's prefix.
+func decodeEventAt(k, row []byte) Event {
+	var number int64
+	if parts, err := rowkey.Decode(k); err == nil && len(parts) > 0 {
+		number, _ = parts[0].Int() // a wrong number makes the signature invalid
+	}
+	return decodeEvent(uint64(number), row)
+}
+
 // eventLog reads the tables of proposals at one block. The zero value represents a repository without
 // proposals.
 type eventLog struct{ tree *state.Tree }
@@ -163,6 +175,26 @@ func (l eventLog) openNumbers(ctx context.Context) (numbers []uint64, err error)
 	slices.Sort(numbers)
 	slices.Reverse(numbers)
 	return numbers, err
+}
+
+// listNumbers returns the numbers of the proposals that q may select, newest first. A restore leaves gaps
+// between them.
+func (l eventLog) listNumbers(ctx context.Context, q Query) (numbers []uint64, _ error) {
+	if !q.All || l.tree == nil {
+		return l.openNumbers(ctx)
+	}
+	end, err := rowkey.Row(tableActs, rowkey.Uint(cmp.Or(q.Before, math.MaxInt64)))
+	if err != nil {
+		return nil, err
+	}
+
+	c, prefix := l.tree.Cursor(ctx), rowkey.TablePrefix(tableActs)
+	for c.Seek(end); (q.Limit == 0 || len(numbers) < q.Limit) && c.Prev() && bytes.HasPrefix(c.Key(), prefix); {
+		if e := decodeEventAt(c.Key()[len(prefix):], c.Value()); e.Kind == Open {
+			numbers = append(numbers, e.Number)
+		}
+	}
+	return numbers, c.Err()
 }
 
 // events returns the events of a proposal in order, without verifying them. The first is the opening event.

@@ -16,7 +16,6 @@ import (
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
-	rowkey "aergo/repo/state/key"
 )
 
 // State is the stage of a proposal's life cycle.
@@ -72,7 +71,7 @@ func (v Service) Proposals(ctx context.Context, q Query) ([]Proposal, error) {
 	if err != nil {
 		return nil, err
 	}
-	numbers, err := at.listNumbers(ctx, q.All)
+	numbers, err := at.log.listNumbers(ctx, q)
 	if err != nil {
 		return nil, err
 	}
@@ -83,9 +82,6 @@ func (v Service) Proposals(ctx context.Context, q Query) ([]Proposal, error) {
 			continue
 		}
 		p, err := at.readProposal(ctx, n)
-		if errors.Is(err, ErrNotFound) { // see skippedNumbers
-			continue
-		}
 		if err != nil {
 			return nil, err
 		}
@@ -114,29 +110,38 @@ func FindOpen(ctx context.Context, r *plumbing.Repository, name ref.Name) (uint6
 
 // findOpen is like FindOpen, but ignores the proposal with the number except.
 func (o *origin) findOpen(ctx context.Context, name ref.Name, except uint64) (uint64, error) {
-	numbers, err := o.listNumbers(ctx, false)
-	if err != nil {
+	open, err := o.listOpen(ctx, func(e *Event) bool { return e.Number != except && (e.From == name || e.Into == name) })
+	if len(open) == 0 {
 		return 0, err
+	}
+	return open[0].Number, nil
+}
+
+// listOpen returns the open proposals whose opening event is wanted, newest first.
+func (o *origin) listOpen(ctx context.Context, isWanted func(opened *Event) bool) (open []*proposalState, _ error) {
+	numbers, err := o.log.openNumbers(ctx)
+	if err != nil {
+		return nil, err
 	}
 
 	for _, number := range numbers {
 		events, err := o.log.events(ctx, number)
 		if err != nil {
-			return 0, err
+			return nil, err
 		}
-		if number == except || events[0].From != name && events[0].Into != name {
+		if !isWanted(&events[0]) {
 			continue
 		}
 
 		p, err := o.readProposal(ctx, number) // its branch may have been merged by other means
 		if err != nil {
-			return 0, err
+			return nil, err
 		}
 		if p.State == IsOpen {
-			return number, nil
+			open = append(open, p)
 		}
 	}
-	return 0, nil
+	return open, nil
 }
 
 // origin is a local view of the repository that holds the proposals: this repository itself, or a remote.
@@ -209,27 +214,6 @@ func (o *origin) requireBranch(ctx context.Context, name ref.Name) (ref.Branch, 
 	}
 	return b, err
 }
-
-// listNumbers returns the numbers of the proposals, newest first. Unless all is set, it omits the proposals
-// that an [Act] has closed or merged.
-func (o *origin) listNumbers(ctx context.Context, all bool) (numbers []uint64, err error) {
-	if !all {
-		return o.log.openNumbers(ctx)
-	}
-
-	last, err := o.log.readNumber(ctx, tableLast, rowkey.Text(lastKey))
-	if _, missing := o.log.events(ctx, last); err == nil && last > 0 && missing != nil {
-		return nil, missing
-	}
-	for n := min(last, maxListed); n > 0; n-- {
-		numbers = append(numbers, last-min(last, maxListed)+n)
-	}
-	return numbers, err
-}
-
-// maxListed limits how many proposals are listed. The number of proposals in a remote's table is untrusted,
-// and must not make a clone allocate unlimited memory.
-const maxListed = 1 << 20
 
 // planMerge returns the plan for merging the head source into the head target.
 func (o *origin) planMerge(ctx context.Context, target, source object.Hash) (*merge.Plan, error) {
@@ -486,25 +470,17 @@ func FindSigners(ctx context.Context, r *plumbing.Repository) (map[key.Public]ui
 	if err != nil {
 		return nil, err
 	}
-	numbers, err := at.log.openNumbers(ctx)
-	if err != nil {
-		return nil, err
-	}
-
+	open, err := at.listOpen(ctx, func(*Event) bool { return true })
 	signers := map[key.Public]uint64{}
-	for _, number := range numbers {
-		p, err := at.readProposal(ctx, number)
-		if err != nil {
-			return nil, err
-		}
+	for _, p := range open {
 		if p.plan == nil {
 			continue
 		}
 		for _, k := range p.listSigners() {
-			signers[k] = number
+			signers[k] = p.Number
 		}
 	}
-	return signers, nil
+	return signers, err
 }
 
 // verifyEvent reports whether the signatures of an event are valid. For an approval it checks only the

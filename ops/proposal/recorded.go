@@ -30,7 +30,7 @@ func ReadEvent(ctx context.Context, l *branch.Ledger, b branch.Block) (*Event, e
 		return nil, err
 	}
 	before, after := l.CachedState(parent), l.CachedState(b)
-	events, err := diffEvents(ctx, tableActs, before, after)
+	events, err := diffEvents(ctx, tableActs, before, after, false)
 	if err != nil || len(events) != 1 {
 		return nil, err
 	}
@@ -74,14 +74,12 @@ func measureRecord(ctx context.Context, l *branch.Ledger, b branch.Block) (int, 
 }
 
 // diffEvents returns the events in the rows of a table that differ between two states.
-func diffEvents(ctx context.Context, name string, before, after state.Tree) (events []Event, err error) {
+func diffEvents(ctx context.Context, name string, before, after state.Tree, onlyAdded bool) (events []Event, err error) {
 	prefix := rowkey.TablePrefix(name)
-	err = state.DiffWithin(ctx, before, after, state.Span{From: prefix, To: rowkey.PrefixEnd(prefix)}, func(k, _, row []byte) error {
-		var number int64
-		if parts, err := rowkey.Decode(k[len(prefix):]); err == nil && len(parts) > 0 {
-			number, _ = parts[0].Int() // a wrong number makes the signature invalid
+	err = state.DiffWithin(ctx, before, after, state.Span{From: prefix, To: rowkey.PrefixEnd(prefix)}, func(k, old, row []byte) error {
+		if !onlyAdded || old == nil {
+			events = append(events, decodeEventAt(k[len(prefix):], row))
 		}
-		events = append(events, decodeEvent(uint64(number), row))
 		return nil
 	})
 	return events, err

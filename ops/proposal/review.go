@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"aergo/consensus/directory"
 	"aergo/internal/hint"
 	"aergo/merge"
 	"aergo/ops/mempool"
@@ -164,10 +165,14 @@ func (v Service) completeAct(ctx context.Context, req Request, act *Act) (into r
 		}
 		act.Head = source.Head
 	}
-	listed := cmp.Or(at.standsFor(ctx, act.Head), act.Head)
+	listed := v.in.CommitID(ctx, act.Head)
 	isNamed := strings.HasPrefix(act.Head.String(), req.Head) || strings.HasPrefix(listed.String(), req.Head)
 	if req.Head != "" && (len(req.Head) < minHeadDigits || !isNamed) {
-		return "", refusedf(p.Number, "it is now at commit %s, not %s; review it again", listed.Short(), words.Clean(req.Head))
+		named := words.Clean(req.Head)
+		if id, err := object.ParseHash(req.Head); err == nil { // as a page sends it
+			named = v.in.CommitID(ctx, id).Short()
+		}
+		return "", refusedf(p.Number, "it is now at commit %s, not %s; review it again", listed.Short(), named)
 	}
 
 	if act.Cell.Table != "" {
@@ -360,22 +365,18 @@ func (o *origin) acceptsPush(ctx context.Context, name ref.Name, source, target 
 		return err == nil, isOpen, err
 	}
 
-	var brings [2]map[object.Hash]bool // the batches of b that target and source lack
+	var brings [2]map[object.Hash]directory.Key // the batches of b that target and source lack
 	for i, known := range [...]object.Hash{target.Head, source.Head} {
-		plan, err := o.planMerge(ctx, known, b.Head)
+		brings[i], err = o.listBrought(ctx, known, b.Head)
 		if plumbing.IsLacking(err) { // a shallow clone has its own commits in full
 			return false, false, nil
 		}
-		if err != nil || len(plan.Spans) == 0 {
+		if err != nil || len(brings[i]) == 0 {
 			return err == nil, isOpen, err
-		}
-		brings[i] = map[object.Hash]bool{}
-		for j := range plan.Spans {
-			brings[i][plan.Spans[j].Batch.ID] = true
 		}
 	}
 	for batch := range brings[0] {
-		if isOpen && !brings[1][batch] {
+		if _, lacks := brings[1][batch]; isOpen && !lacks {
 			return true, true, nil
 		}
 	}

@@ -53,7 +53,7 @@ func (e *Event) Deed() string {
 func (e *Event) Caveat() string {
 	switch {
 	case e.Stale:
-		return "outdated: it is for commit " + e.Head.Short()
+		return "outdated: it is for commit " + cmp.Or(e.StandsFor, e.Head).Short()
 	case e.IsAffected:
 		return "does not count: the merge would discard or restore the signer's own work"
 	case e.Weight == approval.Own:

@@ -17,6 +17,7 @@ import (
 
 	"aergo/internal/hint"
 	"aergo/net/transfer"
+	"aergo/ops/backup"
 	"aergo/ops/blobstore"
 	"aergo/ops/plumbing"
 	"aergo/ops/remote"
@@ -176,13 +177,13 @@ func (s *Service) populate(
 ) (err error) {
 	opts.Who, opts.Args = who.Name, []string{sharing.CreateCommand}
 	isKept := s.holdsKey(who.Key)
-	if _, ok := from.(transfer.Origin); ok {
+	if origin, ok := from.(transfer.Origin); ok {
 		how := repo.Succession{KeepsOwner: true, Administrator: who, IsKept: isKept, IsTeam: s.registry.IsTeam}
 		r, err := repo.Succeed(ctx, folder, opts, from, how)
 		if err != nil {
 			return err
 		}
-		return r.Close()
+		return errors.Join(backup.MarkRestore(folder, origin.BackedUp), r.Close())
 	}
 
 	var r *repo.Repo

@@ -83,7 +83,7 @@ func (s Source) files() backup.Source {
 	case s.archive != nil:
 		return backup.FromArchive(s.archive)
 	case s.succeeds != nil:
-		return backup.FromSuccessor(s.inside(), s.succeeds.Genesis, s.address)
+		return backup.FromSuccessor(s.inside(), s.succeeds.Genesis, s.address, s.backedUp)
 	}
 	return backup.FromRepository(s.inside())
 }
@@ -162,7 +162,7 @@ func (s Source) copyToHost(ctx context.Context, address string) (out Result, err
 	defer done()
 	r := s.inside()
 	out.Place, out.Made = address, r.Opts.Clock()
-	err = local.CreateFrom(ctx, address, user, transfer.Origin{Remote: repo.AsRemote(s.repo)})
+	err = local.CreateFrom(ctx, address, user, transfer.Origin{Remote: repo.AsRemote(s.repo), BackedUp: s.backedUp})
 	if err != nil {
 		return out, err
 	}

@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -36,6 +37,7 @@ type Source struct {
 	archive *backup.ArchiveFolder // nil unless it is a backup
 	// succeeds is the Directory on a host of which repo is the successor, or nil.
 	succeeds *directory.Directory
+	backedUp time.Time // the time of the backup from which repo is being restored, or zero
 }
 
 // Of returns an open repository as a Source.

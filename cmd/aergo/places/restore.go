@@ -28,6 +28,7 @@ func (s Source) restoreTo(ctx context.Context, address string, group int) (out R
 	}
 
 	copyOn := func(from Source) (err error) {
+		from.backedUp = s.archive.Manifest.Made
 		out, err = from.CopyTo(ctx, address, group)
 		return err
 	}

@@ -128,7 +128,7 @@ func (a Commands) review(ctx context.Context, w remoteFlags, req proposal.Reques
 		if req.Kind == proposal.Open && req.Title != "" && req.Title != p.Title {
 			a.UI.Note("proposal %d is open already, and keeps its title; to add to it, run aergo proposals comment %d -m TEXT", p.Number, p.Number)
 		}
-		outcome := describeOutcome(req, &p)
+		outcome := describeOutcome(ctx, r, req, &p)
 		if req.Kind == proposal.Merge && remote != "" {
 			outcome += "; run " + pullAdvice(ctx, r, place{w, remote}, p.Into) + " to get it"
 		}
@@ -189,7 +189,7 @@ func (a Commands) notePending(ctx context.Context, r repo.API) {
 }
 
 // describeOutcome returns the message that reports the result of req.
-func describeOutcome(req proposal.Request, p *proposal.Proposal) string {
+func describeOutcome(ctx context.Context, r repo.API, req proposal.Request, p *proposal.Proposal) string {
 	switch req.Kind {
 	case proposal.Open:
 		return fmt.Sprintf("Proposal %d, %q, is at %s on %s, for %s: %s", p.Number, p.Title, p.Commit().Short(), p.From, p.Into, p.Standing())
@@ -204,7 +204,7 @@ func describeOutcome(req proposal.Request, p *proposal.Proposal) string {
 	case proposal.Reopen:
 		return fmt.Sprintf("Reopened proposal %d: %s", p.Number, p.Standing())
 	case proposal.Merge:
-		return fmt.Sprintf("Merged proposal %d into %s as %s", p.Number, p.Into, p.Block.Short())
+		return fmt.Sprintf("Merged proposal %d into %s as %s", p.Number, p.Into, cli.CommitName(ctx, r, p.Block))
 	}
 	return fmt.Sprintf("Commented on proposal %d", p.Number)
 }
