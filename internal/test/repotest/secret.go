@@ -18,7 +18,7 @@ import (
 // mayBePlain matches the files of repositories, volumes and backups that hold no user data, and so need not
 // be encrypted.
 const mayBePlain = `(^|/)(config\.json|keys\.json|manifest\.json|\.gitignore|lock|intake|maker|store|volume|volumes/\w+|[^/]*\.lock|` +
-	`derived/(CURRENT|CURRENT\.bak|LOG|LOG\.old|sequences/.*))$`
+	`skips-numbers|derived/(CURRENT|CURRENT\.bak|LOG|LOG\.old|sequences/.*))$`
 
 // Leaks returns the files below a folder that contain a text, or that are not encrypted. Compression alone
 // would hide most texts, so searching is not enough. Backups and bundles are checked file by file.
