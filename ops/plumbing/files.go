@@ -33,7 +33,7 @@ const (
 	// RestoredFile exists from the time that a node is restored from a backup until a daemon starts the node.
 	// It is never encrypted, since a restore needs no key.
 	RestoredFile = NetworkFolder + "/restored"
-	// SkipsNumbersFile is empty, and exists from a restore until the next proposal. It is never encrypted.
+	// SkipsNumbersFile has the backup's time, from a restore until the next proposal. It is never encrypted.
 	SkipsNumbersFile = "skips-numbers"
 	// GitIgnoreFile keeps git from listing the folder, which may lie among the files of a git repository.
 	// It is never encrypted or backed up, and may be missing.
