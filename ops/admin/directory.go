@@ -228,14 +228,11 @@ func changeDirectory(ctx context.Context, r *plumbing.Repository, op string, req
 		if err != nil {
 			return permissionError(err, author.Identity)
 		}
-		next, err := r.FreshConfig()
-		if err != nil {
+		if err := setDirectoryHead(c, block.ID); err != nil {
 			return err
 		}
-		next.Head = block.ID
-		next.Network = next.Network || slices.ContainsFunc(req.Changes, func(c directory.Change) bool { return c.Found != nil })
-		next.Owner = cmp.Or(req.Owner, next.Owner)
-		c.Config = &next
+		c.Config.Network = c.Config.Network || slices.ContainsFunc(req.Changes, func(c directory.Change) bool { return c.Found != nil })
+		c.Config.Owner = cmp.Or(req.Owner, c.Config.Owner)
 		out = DirectoryChangeResult{Block: block.ID, Height: block.Height, Batch: batch.ID}
 		if err := checkAdministered(ctx, c, author.Identity.Key); err != nil {
 			return err

@@ -104,7 +104,7 @@ func ForkDirectory(r *plumbing.Repository, w store.Writer, owner branch.Signer, 
 // the present one. If it cannot have them all, as with a key that was revoked or replaced, the repository
 // keeps the present one.
 func Refork(ctx context.Context, c *plumbing.Change, owner branch.Signer, upstream *directory.Directory) error {
-	r, old := c.Repo, c.Ledger.Directory
+	old := c.Ledger.Directory
 	var changes []directory.Change
 	for _, who := range old.Identities() {
 		if keys := old.Keys(who.Name); len(keys) != 1 || keys[0].State != directory.Current {
@@ -116,25 +116,30 @@ func Refork(ctx context.Context, c *plumbing.Change, owner branch.Signer, upstre
 		changes = append(changes, directory.Change{Grant: &g})
 	}
 
-	genesis, err := ForkDirectory(r, c.Writer, owner, upstream)
+	err := Fork(ctx, c, owner, upstream, DirectoryChange{Changes: changes, Message: "Keep the people"})
+	if errors.Is(err, directory.ErrNameTaken) || errors.Is(err, directory.ErrKeyTaken) || errors.Is(err, directory.ErrBadChange) {
+		return nil
+	}
+	return err
+}
+
+// Fork has c give the repository a new Directory that is forked from upstream, and begins with first.
+func Fork(ctx context.Context, c *plumbing.Change, owner branch.Signer, upstream *directory.Directory, first DirectoryChange) error {
+	genesis, err := ForkDirectory(c.Repo, c.Writer, owner, upstream)
 	if err != nil {
 		return err
 	}
 	var head branch.Block
-	if len(changes) > 0 {
+	if len(first.Changes) > 0 {
 		l := *edit.WithWriter(c.Ledger, c.Writer)
-		if l.Directory, err = r.Directories.At(ctx, c.Writer, genesis.ID); err != nil {
+		if l.Directory, err = c.Repo.Directories.At(ctx, c.Writer, genesis.ID); err != nil {
 			return err
 		}
-		p, err := pendingDirectoryChanges(ctx, &l, genesis, changes)
-		if errors.Is(err, directory.ErrNameTaken) || errors.Is(err, directory.ErrKeyTaken) || errors.Is(err, directory.ErrBadChange) {
-			return nil
-		}
+		commit := branch.CommitRequest{Head: genesis, Author: owner, Sealer: owner}
+		p, err := prepareChange(ctx, c.Repo, &l, first, &commit)
 		if err != nil {
 			return err
 		}
-		now := r.Now()
-		commit := branch.CommitRequest{Head: genesis, Author: owner, Sealer: owner, Message: "Keep the people", Authored: now, Now: now}
 		if head, _, err = l.CommitDirectory(ctx, c.Writer, p, commit); err != nil {
 			return err
 		}

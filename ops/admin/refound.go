@@ -34,7 +34,7 @@ type RefoundRequest struct {
 // returns the survivors, and refuses if they still have a quorum, or if one of the others answers.
 func Refound(ctx context.Context, r *plumbing.Repository, req RefoundRequest) (survivors []string, _ error) {
 	err := r.Update(ctx, "network", func(c *plumbing.Change) error {
-		l, w, err := c.Begin(ctx)
+		l, _, err := c.Begin(ctx)
 		if err != nil {
 			return err
 		}
@@ -58,32 +58,11 @@ func Refound(ctx context.Context, r *plumbing.Repository, req RefoundRequest) (s
 			return err
 		}
 
-		genesis, err := ForkDirectory(r, w, owner, old)
-		if err != nil {
+		first := DirectoryChange{Changes: changes, Message: "Found the network anew without " + strings.Join(req.Gone, ", ")}
+		if err := Fork(ctx, c, owner, old, first); err != nil {
 			return err
 		}
-		fork := *l
-		fork.Chain = branch.Chain{Objects: w}
-		if fork.Directory, err = r.Directories.At(ctx, w, genesis.ID); err != nil {
-			return err
-		}
-		commit := branch.CommitRequest{Head: genesis, Author: owner, Sealer: owner}
-		change := DirectoryChange{Changes: changes, Message: "Found the network anew without " + strings.Join(req.Gone, ", ")}
-		p, err := prepareChange(ctx, r, &fork, change, &commit)
-		if err != nil {
-			return err
-		}
-		founding, _, err := fork.CommitDirectory(ctx, w, p, commit)
-		if err != nil {
-			return err
-		}
-
-		next, err := r.FreshConfig()
-		if err != nil {
-			return err
-		}
-		next.Directory, next.Head = genesis.ID, founding.ID
-		c.Config, c.Delegated = &next, true
+		c.Delegated = true
 		return forgetNetwork(ctx, c)
 	})
 	return survivors, err

@@ -18,7 +18,6 @@ import (
 	"aergo/ops/remote"
 	"aergo/repo/durable"
 	"aergo/repo/lock"
-	"aergo/repo/object"
 	"aergo/repo/ref"
 )
 
@@ -108,7 +107,7 @@ func Move(ctx context.Context, r *plumbing.Repository, to Destination) error {
 	}
 
 	if len(to.Branches) > 0 {
-		to.Branches = append(slices.Clip(to.Branches), plumbing.ProposalsBranch) // see deleteProposals
+		to.Branches = append(slices.Clip(to.Branches), plumbing.ProposalsBranch) // see GiveUpDirectory
 	}
 	var shared *plumbing.Repository
 	release := func() {
@@ -143,50 +142,45 @@ func Move(ctx context.Context, r *plumbing.Repository, to Destination) error {
 // The current Directory belongs to the shared copy from now on, so the repository gets a fork of that
 // Directory. And the shared copy is added as a remote.
 func becomeClone(ctx context.Context, c *plumbing.Change, shared *plumbing.Repository, to Destination) error {
-	r := c.Repo
-	next, err := r.FreshConfig()
-	if err != nil {
+	if err := GiveUpDirectory(ctx, c); err != nil {
 		return err
 	}
-	if there := shared.Config(); !there.Shared || there.DirectoryHead() != next.DirectoryHead() {
+	if there := shared.Config(); !there.Shared || there.DirectoryHead() != c.Ledger.Directory.ID {
 		return hint.With(fmt.Errorf("%s: %w", to.Address, plumbing.ErrExists),
 			"choose a new folder, or use the existing repository: aergo clone "+to.Address)
 	}
-
-	l, w, err := c.Begin(ctx)
-	if err != nil {
-		return err
-	}
-	owner, err := r.Delegate(ctx, l)
-	if err != nil {
-		return err
-	}
-	genesis, err := admin.ForkDirectory(r, w, owner, l.Directory)
-	if err != nil {
-		return err
-	}
+	c.Config.Remotes[to.Remote] = to.Address
 
 	branches, err := shared.Refs.Branches(ctx)
 	if err != nil {
 		return err
 	}
 	for _, b := range branches {
-		if has, err := w.Has(ctx, b.Head); err != nil {
+		if has, err := c.Writer.Has(ctx, b.Head); err != nil {
 			return err
 		} else if has { // otherwise it was pushed after an interrupted Move, and the next fetch gets it
 			c.SetRemote(ref.RemoteBranch{}, ref.RemoteBranch{Remote: to.Remote, Name: b.Name, Head: b.Head, ID: b.ID, Root: b.Root})
 		}
 	}
-
-	next.Directory, next.Head, next.Remotes[to.Remote] = genesis.ID, object.Hash{}, to.Address
-	c.Config = &next
-	return deleteProposals(ctx, c)
+	return nil
 }
 
-// deleteProposals adds the deletion of the proposals branch to c, since the proposals are kept in the shared
-// folder from now on. A clone with its own proposals branch would show these stale proposals, and would merge
+// GiveUpDirectory gives the repository a fork of its Directory, and deletes its proposals, since a copy keeps
+// both from now on. A clone with its own proposals branch would show these stale proposals, and would merge
 // them without enforcing any branch protection.
-func deleteProposals(ctx context.Context, c *plumbing.Change) error {
+func GiveUpDirectory(ctx context.Context, c *plumbing.Change) error {
+	l, _, err := c.Begin(ctx)
+	if err != nil {
+		return err
+	}
+	owner, err := c.Repo.Delegate(ctx, l)
+	if err != nil {
+		return err
+	}
+	if err := admin.Fork(ctx, c, owner, l.Directory, admin.DirectoryChange{}); err != nil {
+		return err
+	}
+
 	b, err := c.Repo.Refs.Branch(ctx, plumbing.ProposalsBranch)
 	if err == nil {
 		c.Proposing = true

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/go-git/go-billy/v5/memfs"
 
@@ -32,11 +31,14 @@ type People struct {
 	close     func() error
 }
 
+// Here stands for the repository itself, in place of a remote's name.
+const Here ref.Name = "."
+
 // Open reads the Directory of the named remote. If name is empty, it reads the repository's own Directory if
 // the repository is shared, and otherwise the Directory of the default remote.
 func Open(ctx context.Context, r *plumbing.Repository, name ref.Name) (*People, error) {
 	c := r.Config()
-	if name == "" && c.Shared {
+	if name == Here || name == "" && c.Shared {
 		d, err := r.CurrentDirectory(ctx)
 		if err != nil {
 			return nil, err
@@ -137,8 +139,7 @@ func (p *People) applyChanges(ctx context.Context, message string, changes ...di
 // through a role, as grants to its name.
 func (p *People) GrantsOf(who directory.Identity) (all []directory.Grant) {
 	for _, g := range p.Grants {
-		role, isRole := strings.CutPrefix(g.Subject, directory.RolePrefix)
-		if g.Subject != who.Name && (!isRole || !slices.Contains(who.Roles, role)) {
+		if len(who.Among([]string{g.Subject})) == 0 {
 			continue
 		}
 		g.Subject = who.Name

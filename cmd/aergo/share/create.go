@@ -34,10 +34,10 @@ one, and remember it as the remote origin. Uncommitted changes stay here. With
 --empty, create an empty repository that you then clone or push to.
 
 The host's daemon owns the new repository and signs its commits. You are its
-administrator, and let others in with aergo invite. If you administer a shared
-folder that is this repository's origin, its people, permissions, proposals and
-protections move along, as by aergo copy. The host's operator decides who may
-create repositories.`
+administrator, and let others in with aergo invite. If this repository protects
+a branch, or its origin is a shared folder that you administer, the people,
+permissions, proposals and protections move along, as by aergo copy. The host's
+operator decides who may create repositories.`
 
 // Create returns the command aergo create.
 func (a Commands) Create() *cobra.Command {
@@ -66,7 +66,7 @@ func (a Commands) Create() *cobra.Command {
 	}
 	c.Flags().StringVarP(&origin, "origin", "o", "origin", "name the remote `NAME`")
 	c.Flags().BoolVar(&empty, "empty", false, "create an empty repository; no local repository is needed")
-	c.Flags().BoolVar(&noPeople, "no-people", false, "leave your shared folder's people, proposals and protections behind")
+	c.Flags().BoolVar(&noPeople, "no-people", false, "leave the people, proposals and protections behind")
 	places.DecryptFlag(c, a.App)
 	return c
 }
@@ -134,30 +134,39 @@ func (a Commands) createFromHere(ctx context.Context, address string, origin ref
 
 	text := fmt.Sprintf("Created %s from this repository, as the remote %s\n", ui.Clean(address), origin)
 	if len(carried) > 0 {
-		text += "Gave the same access as in the shared folder to " + strings.Join(carried, ", ") + "\n"
+		text += "Gave the same access as before to " + strings.Join(carried, ", ") + "\n"
 		defer a.UI.Note("their keys work there; for a browser, each needs a link: aergo invite NAME --same-person --remote %s", origin)
 	}
 	return a.UI.Result(CreatedJSON{Address: address, Remote: string(origin), People: carried}, "%s", text)
 }
 
 // moveSharedOrigin copies the shared folder that r is, or that is its origin, to a host, and returns the
-// names of its other people. isMoved is false if the caller administers no such folder, or the host is old.
+// names of its other people. isMoved is false if the caller administers no such folder. A repository with
+// protections of its own and no other origin moves likewise, since only a copy has them, and becomes a clone.
 func (a Commands) moveSharedOrigin(ctx context.Context, r *repo.Repo, address string) (others []string, isMoved bool, _ error) {
 	in := r.Inside()
 	origin := in.Config().Remotes[repo.DefaultRemote]
+	d, err := in.CurrentDirectory(ctx)
+	if err != nil {
+		return nil, false, err
+	}
+	var from ref.Name
 	if !in.Capabilities().ManyUsers && (origin == "" || places.IsHost(origin)) {
-		return nil, false, nil
+		if len(d.Protections()) == 0 || d.Network() != nil || origin != "" && origin != address {
+			return nil, false, nil
+		}
+		from = sharing.Here
 	}
 	caller, err := in.Signer(ctx, in.Opts.Identity)
 	if err != nil {
 		return nil, false, err
 	}
-	p, err := sharing.Open(ctx, in, "")
+	p, err := sharing.Open(ctx, in, from)
 	if err != nil {
 		a.UI.Warn("the people, proposals and protections of origin stay behind: %v", err)
 		return nil, false, ctx.Err()
 	}
-	isOwn := p.TakesRequests() && p.IsAdministrator(caller.Identity.Key, in.Now())
+	isOwn := (from == sharing.Here || p.TakesRequests()) && p.IsAdministrator(caller.Identity.Key, in.Now())
 	for _, who := range p.Identities {
 		if who.Key != (directory.Key{}) && who.Key != caller.Identity.Key && len(p.GrantsOf(who)) > 0 {
 			others = append(others, who.Name)
@@ -179,7 +188,10 @@ func (a Commands) moveSharedOrigin(ctx context.Context, r *repo.Repo, address st
 	if err != nil {
 		return nil, false, fmt.Errorf("create: %w", err)
 	}
-	return others, true, nil
+	if from == sharing.Here && len(in.Config().Volumes) == 0 { // volumes know a repository by its Directory
+		err = in.Update(ctx, "create", func(c *plumbing.Change) error { return sharing.GiveUpDirectory(ctx, c) })
+	}
+	return others, true, err
 }
 
 // pushOwnWork sends a host the commits and tags that the shared folder lacked. The host has the repository by
