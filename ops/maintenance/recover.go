@@ -8,6 +8,7 @@ import (
 	"aergo/branch/wal"
 	"aergo/ops/erase"
 	"aergo/ops/plumbing"
+	"aergo/ops/proposal"
 	"aergo/ops/remote"
 	"aergo/ops/walk"
 	"aergo/repo/object"
@@ -18,6 +19,7 @@ import (
 // Fetch is like remote.Fetch. If the fetch fails because local objects are damaged, and the remote has all of
 // them, it repairs them and retries.
 func (v Service) Fetch(ctx context.Context, remoteName string, branch ref.Name) (remote.FetchResult, error) {
+	proposal.RestoreRequired(ctx, v.repo, remoteName)
 	out, err := remote.Fetch(ctx, v.repo, remoteName, branch)
 	repaired := recoverFromDamage(ctx, v.repo, remoteName, err)
 	if len(repaired) == 0 {
@@ -30,6 +32,7 @@ func (v Service) Fetch(ctx context.Context, remoteName string, branch ref.Name) 
 
 // Pull is like remote.Pull, but repairs damaged objects as Fetch does.
 func (v Service) Pull(ctx context.Context, req remote.PullRequest) (remote.PullResult, error) {
+	proposal.RestoreRequired(ctx, v.repo, req.Remote)
 	out, err := remote.Pull(ctx, v.repo, req)
 	repaired := recoverFromDamage(ctx, v.repo, req.Remote, err)
 	if len(repaired) == 0 {

@@ -54,6 +54,7 @@ func originalsOf(from ref.Name, author string) (names []ref.Name) {
 // If the remote refuses the branch because it takes only proposals, the commits go to the open proposal of
 // that branch, if there is one. The push still fails, and its error says so.
 func Push(ctx context.Context, r *plumbing.Repository, req remote.PushRequest) (remote.PushResult, error) {
+	RestoreRequired(ctx, r, req.Remote)
 	out, err := remote.Push(ctx, r, req)
 	if out.Remote != "" && (errors.Is(err, plumbing.ErrProtected) || errors.Is(err, plumbing.ErrNotPermitted)) {
 		return out, divertToProposal(ctx, r, req, &out, err)

@@ -136,13 +136,19 @@ func decodeEventAt(k, row []byte) Event {
 // proposals.
 type eventLog struct{ tree *state.Tree }
 
-// readNumber returns the proposal number in a row of an index table, or 0 if there is no such row.
-func (l eventLog) readNumber(ctx context.Context, name string, k rowkey.Component) (uint64, error) {
+// readRow returns a row of a table, or nil if there is none.
+func (l eventLog) readRow(ctx context.Context, name string, k rowkey.Component) ([]byte, error) {
 	stateKey, err := rowkey.Row(name, k)
 	if err != nil || l.tree == nil {
-		return 0, err
+		return nil, err
 	}
 	row, _, err := l.tree.Get(ctx, stateKey)
+	return row, err
+}
+
+// readNumber returns the proposal number in a row of an index table, or 0 if there is no such row.
+func (l eventLog) readNumber(ctx context.Context, name string, k rowkey.Component) (uint64, error) {
+	row, err := l.readRow(ctx, name, k)
 	return numberIn(row), err
 }
 

@@ -59,6 +59,10 @@ func (v Service) Review(ctx context.Context, req Request) (Proposal, error) {
 	}
 	act := Act{Kind: req.Kind, Number: req.Number, Title: req.Title, Text: req.Text, Cell: req.Cell, By: signer.Private.Public()}
 
+	if req.Remote != "" {
+		RestoreRequired(ctx, r, req.Remote)
+	}
+
 	var into ref.Name
 	switch req.Kind {
 	case Open:

@@ -15,6 +15,7 @@ import (
 	"aergo/internal/hint"
 	"aergo/ops/access"
 	"aergo/ops/plumbing"
+	"aergo/ops/remote"
 	"aergo/repo/ref"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -97,15 +98,64 @@ func (o *origin) listStatuses(p *proposalState) {
 
 // readRequired returns the statuses that a rule requires. The rule is nil for an unprotected branch.
 func (o *origin) readRequired(ctx context.Context, rule *directory.Protection) ([]string, error) {
-	if o.log.tree == nil || rule == nil {
+	if rule == nil {
 		return nil, nil
 	}
-	k, err := rowkey.Row(tableRequired, rowkey.Bytes(rule.ID[:]))
+	row, err := o.log.readRow(ctx, tableRequired, rowkey.Bytes(rule.ID[:]))
+	return strings.Fields(decodeEvent(0, row).Text), err
+}
+
+// RestoreRequired sends a remote the acts of the kind Require that it had at the last fetch, and has lost, as
+// by a restore. It runs before an exchange, which would make the clone forget them. Each act is signed by an
+// administrator, so anybody can repeat it. If the remote cannot be read, the exchange will say why.
+func RestoreRequired(ctx context.Context, r *plumbing.Repository, name string) {
+	name = cmp.Or(name, string(remote.DefaultName))
+	lost, _ := findLostRequired(ctx, r, name)
+	for _, e := range lost {
+		what := fmt.Sprintf("the statuses that %s requires (%s)", e.Into, cmp.Or(e.Text, "none"))
+		if err := Of(r).deliver(ctx, name, "", e.submission()); err != nil {
+			r.Opts.Note(fmt.Sprintf("%s has lost %s, which aergo proposals rule sets again: %v", name, what, err))
+			continue
+		}
+		r.Opts.Note(fmt.Sprintf("%s had lost %s, and has them back", name, what))
+	}
+}
+
+// findLostRequired returns the acts for RestoreRequired. What an administrator has decided later stays.
+func findLostRequired(ctx context.Context, r *plumbing.Repository, name string) ([]Event, error) {
+	at, err := originOf(ctx, r, name)
 	if err != nil {
 		return nil, err
 	}
-	row, _, err := o.log.tree.Get(ctx, k)
-	return strings.Fields(decodeEvent(0, row).Text), err
+	var seen []Event
+	err = at.log.eachRow(ctx, rowkey.TablePrefix(tableRequired), func(row []byte) { seen = append(seen, decodeEvent(0, row)) })
+	if len(seen) == 0 {
+		return nil, err
+	}
+
+	other, _, err := remote.Dial(ctx, r, name)
+	if err != nil {
+		return nil, err
+	}
+	defer other.Close()
+	refs, err := other.Refs(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var present eventLog
+	if i := slices.IndexFunc(refs.Branches, func(b ref.Branch) bool { return b.Name == Branch }); i >= 0 {
+		theirs := remote.ReadThrough(at.ledger, other)
+		head, err := theirs.Block(ctx, refs.Branches[i].Head)
+		if err != nil {
+			return nil, err
+		}
+		present.tree = new(theirs.State(head))
+	}
+	return slices.DeleteFunc(seen, func(e Event) bool {
+		row, err := present.readRow(ctx, tableRequired, rowkey.Bytes(e.Target[:]))
+		hasBranch := slices.ContainsFunc(refs.Branches, func(b ref.Branch) bool { return b.ID == e.Target })
+		return err != nil || !hasBranch || decodeEvent(0, row).TimeMillis >= e.TimeMillis
+	}), nil
 }
 
 // ChangeRule is like API.SetRule, and also replaces the statuses that the branch requires, unless statuses is

@@ -238,9 +238,7 @@ func (c *rightsCheck) listWrites(ctx context.Context, l loss) error {
 	if err := c.listBranches(ctx); err != nil {
 		return err
 	}
-	// The blocks are not validated, so the Directories that they cite stay out of the repository's cache.
-	theirs := withObjects(c.ledger, walk.SourceReader{Source: localFirst{c.ledger.Objects, CheckedSource{From: c.remote.Objects()}}})
-	theirs.Directories = directory.NewSet()
+	theirs := ReadThrough(c.ledger, c.remote)
 	c.addWrites(l.DirectoryWrites())
 	for _, b := range c.refs.Branches {
 		found, err := l.BranchWrites(ctx, theirs, b, l.Heads[b.Name])
@@ -250,6 +248,14 @@ func (c *rightsCheck) listWrites(ctx context.Context, l loss) error {
 		c.addWrites(found)
 	}
 	return nil
+}
+
+// ReadThrough returns a copy of l that also reads a remote's blocks. They are not validated, so the
+// Directories that they cite stay out of the repository's cache.
+func ReadThrough(l *branch.Ledger, other exchange.Remote) *branch.Ledger {
+	theirs := withObjects(l, walk.SourceReader{Source: localFirst{l.Objects, CheckedSource{From: other.Objects()}}})
+	theirs.Directories = directory.NewSet()
+	return theirs
 }
 
 // listFetchedWrites is listWrites for a remote that has got its rights back from another clone.
