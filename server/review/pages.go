@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"aergo/branch/approval"
 	"aergo/consensus/directory"
 	"aergo/ops/access"
 	"aergo/ops/plumbing"
@@ -69,7 +68,7 @@ func readRules(v *gateway.Visit) (map[string]*ruleView, error) {
 	views := map[string]*ruleView{}
 	for _, p := range rules {
 		from := strings.ReplaceAll(strings.Join(p.From, " "), directory.RolePrefix, "@")
-		views[p.Branch] = &ruleView{p.Branch + " requires " + approval.DescribeRule(&p), from, p.Approvals}
+		views[p.Branch] = &ruleView{shape.OfProtection(p).String(), from, p.Approvals}
 	}
 	return views, err
 }

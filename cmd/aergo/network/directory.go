@@ -18,6 +18,7 @@ import (
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/shape"
+	"aergo/server/people/dirsync"
 )
 
 // DirectoryChangedJSON describes the block that a change of the Directory has made.
@@ -59,7 +60,7 @@ add, grant, revoke and rotate act on origin.`,
 		Example: "  aergo directory key\n  aergo directory add ben --key 4f0c...\n  aergo directory grant ben write 'release-*'\n" +
 			"  aergo directory grant anyone read\n  aergo directory revoke ben\n  aergo directory grant cyd propose --of origin",
 		Args: cli.ExpectArgs(0, 0), PreRunE: a.preferHost,
-		RunE: func(c *cobra.Command, _ []string) error { return a.showDirectory(c.Context()) },
+		RunE: func(c *cobra.Command, _ []string) error { return a.showDirectory(c.Context(), a.UI.JSON) },
 	}
 	a.addOfFlag(c)
 	aboutAny := []*cobra.Command{
@@ -68,7 +69,7 @@ add, grant, revoke and rotate act on origin.`,
 		},
 		{
 			Use: "export", Short: "Write the whole Directory as JSON", Args: cli.ExpectArgs(0, 0), PreRunE: a.preferHost,
-			RunE: func(c *cobra.Command, _ []string) error { return a.exportDirectory(c.Context()) },
+			RunE: func(c *cobra.Command, _ []string) error { return a.showDirectory(c.Context(), true) },
 		},
 		newDirectoryAdopt(a), newDirectoryLimit(a),
 		newDirectoryAllot(a), newDirectoryVote(a), newDirectoryStake(a), newDirectoryCandidate(a), newDirectoryResign(a), newDirectoryName(a),
@@ -107,11 +108,14 @@ no BRANCHES.`,
 			if len(args) == 3 {
 				pattern = args[2]
 			}
-			g, err := parseGrant(args[0], args[1], pattern)
+			g, err := parseGrant(identityOf(args[0]), args[1], pattern)
 			if err != nil {
 				return err
 			}
 			done := g.Subject + " may " + g.May.String() + " on " + g.Pattern
+			if g.Subject == directory.Anyone {
+				done += ", which makes the repository public wherever it is served"
+			}
 			if g.May == directory.None {
 				done = "Nothing is granted to " + g.Subject + " on " + g.Pattern + " any more"
 			}
@@ -144,8 +148,9 @@ same person returns, or the key was stolen, aergo directory rotate gives the
 name a new key.`,
 		Args: cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return a.changeDirectory(c.Context(), repo.DirectoryChange{Changes: []directory.Change{{Revoke: args[0]}}, Message: message},
-				"Revoked the key of "+args[0])
+			name := identityOf(args[0])
+			return a.changeDirectory(c.Context(), repo.DirectoryChange{Changes: []directory.Change{{Revoke: name}}, Message: message},
+				"Revoked the key of "+name)
 		},
 	}
 	c.Flags().StringVarP(&message, "message", "m", "", "describe the change with `MESSAGE`")
@@ -181,9 +186,23 @@ A delegate's node hands its seat over by itself if it has the new key.`,
 	return c
 }
 
-func (a Commands) showDirectory(ctx context.Context) error {
-	return a.withDirectoryInfo(ctx, func(_ directoryAPI, d repo.DirectoryInfo) error {
-		if a.UI.JSON {
+func (a Commands) showDirectory(ctx context.Context, isJSON bool) error {
+	return a.withDirectoryInfo(ctx, func(api directoryAPI, d repo.DirectoryInfo) error {
+		// Required statuses are stored with the proposals, which a clone has from its last fetch.
+		addStatuses := func(r repo.API) error {
+			rules, err := r.Rules(ctx, strings.TrimPrefix(a.DirectoryOf, "."))
+			if err == nil {
+				d.Protections = rules
+			}
+			return err
+		}
+		if own, isOwn := api.(repo.API); isOwn && len(d.Protections) > 0 {
+			_ = addStatuses(own) // the Directory must show even if the proposals are damaged
+		} else if a.DirectoryOf == string(repo.DefaultRemote) && len(d.Protections) > 0 {
+			_ = a.WithRepository(ctx, addStatuses)
+		}
+
+		if isJSON {
 			return a.UI.PrintJSON(shape.OfDirectory(d))
 		}
 		a.printDirectory(d)
@@ -202,7 +221,7 @@ func (a Commands) printDirectory(d repo.DirectoryInfo) {
 		t.Row(ui.Clean(i.Name), keyWord(i), ui.Clean(strings.Join(describeIdentity(i, d.Owner), ", ")))
 	}
 	t.Close()
-	a.printGrants(d.Grants)
+	a.printGrants(d.Grants, d.Identities)
 	a.printProtections(d.Protections)
 	a.printLimits(d.Limits)
 	a.printFounding(d)
@@ -210,7 +229,7 @@ func (a Commands) printDirectory(d repo.DirectoryInfo) {
 	a.printNetwork(d)
 }
 
-func (a Commands) printGrants(grants []directory.Grant) {
+func (a Commands) printGrants(grants []directory.Grant, known []directory.Identity) {
 	if len(grants) == 0 {
 		a.UI.Note("no permissions are granted: only the owner may use the repository")
 		return
@@ -218,7 +237,13 @@ func (a Commands) printGrants(grants []directory.Grant) {
 	a.UI.Printf("\n")
 	t := a.UI.Table(ui.Column{}, ui.Column{}, ui.Column{})
 	for _, g := range grants {
-		t.Row(ui.Clean(g.Subject), "may "+g.May.String(), "on "+ui.Clean(g.Pattern))
+		verb := "may "
+		if slices.ContainsFunc(known, func(i directory.Identity) bool {
+			return i.Name == g.Subject && (i.Key == directory.Key{} || dirsync.IsSuspended(i))
+		}) {
+			verb = "may no longer "
+		}
+		t.Row(ui.Clean(g.Subject), verb+g.May.String(), "on "+ui.Clean(g.Pattern))
 	}
 	t.Close()
 }
@@ -255,19 +280,15 @@ func describeIdentity(i directory.Identity, owner object.Identity) []string {
 		out = append(out, directory.RolePrefix+r)
 	}
 	out = append(out, i.Addresses...)
-	if i.Since != 0 {
+	if dirsync.IsSuspended(i) {
+		out = append(out, "suspended, or has left")
+	} else if i.Since != 0 {
 		out = append(out, "from "+time.UnixMilli(int64(i.Since)).UTC().Format(time.DateTime))
 	}
 	if i.Until != 0 {
 		out = append(out, "until "+time.UnixMilli(int64(i.Until)).UTC().Format(time.DateTime))
 	}
 	return out
-}
-
-func (a Commands) exportDirectory(ctx context.Context) error {
-	return a.withDirectoryInfo(ctx, func(_ directoryAPI, d repo.DirectoryInfo) error {
-		return a.UI.PrintJSON(shape.OfDirectory(d))
-	})
 }
 
 // changeDirectory applies req to the selected Directory, and prints the message in done together with the

@@ -16,7 +16,7 @@ import (
 	"aergo/net/invite"
 	"aergo/repo"
 	"aergo/repo/key"
-	"aergo/repo/personname"
+	"aergo/server/people"
 )
 
 // directoryAPI is a Directory that a command reads and changes: that of the local repository or of a remote
@@ -150,12 +150,20 @@ func (a Commands) prepareGrant(ctx context.Context, r directoryAPI, g directory.
 	return []directory.Change{{Add: &directory.Identity{Name: g.Subject, Kind: directory.Client, Key: k}, Kept: answer.IsKept}}, err
 }
 
+// identityOf returns the identity of a person's name as the pages show it, and any other text as it is.
+func identityOf(typed string) string {
+	if name, err := people.NameFor(typed); err == nil && !strings.ContainsAny(typed, ":*?,") {
+		return name
+	}
+	return typed
+}
+
 // subjectOf returns the Directory's name for the subject of a grant. @NAME is a role, unless an identity has
 // exactly that name.
 func subjectOf(ctx context.Context, r directoryAPI, typed string) (string, error) {
 	team, isTeam := strings.CutPrefix(typed, "@")
 	if !isTeam {
-		return personname.Identity(typed), nil
+		return typed, nil
 	}
 
 	d, err := r.Directory(ctx)
@@ -191,18 +199,8 @@ func (a Commands) noteOwnDirectory(ctx context.Context, r repo.API) {
 // remoteAddress resolves typed to the location of a repository. typed may be the name of a remote, the name
 // of a known network, an address or a path.
 func (a Commands) remoteAddress(ctx context.Context, typed string) (string, error) {
-	if _, err := a.Find(); err == nil {
-		found := ""
-		err := a.WithRepository(ctx, func(r repo.API) error {
-			all, err := r.Remotes(ctx)
-			for _, known := range all {
-				if string(known.Name) == typed {
-					found = known.URL
-				}
-			}
-			return err
-		})
-		if found != "" || err != nil {
+	if _, err := a.Find(); err == nil && typed != "" {
+		if found, _, err := places.FindOrigin(ctx, a.App, typed); !errors.Is(err, repo.ErrNoRemote) {
 			return found, err
 		}
 	}

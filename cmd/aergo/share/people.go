@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -15,12 +14,14 @@ import (
 	"aergo/cmd/aergo/places"
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
+	"aergo/ops/access"
 	"aergo/ops/sharing"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/ref"
 	"aergo/repo/shape"
 	"aergo/repo/store/backend"
+	"aergo/server/people/dirsync"
 )
 
 func (a Commands) addPerson(remote *string) *cobra.Command {
@@ -144,10 +145,12 @@ func (a Commands) showPeople(ctx context.Context, remote ref.Name) error {
 
 // grantsOf lists the permissions that an identity has by name, through a role, or through a grant to anyone.
 func grantsOf(who directory.Identity, grants []directory.Grant) string {
+	if dirsync.IsSuspended(who) {
+		return "has no access: suspended, or has left"
+	}
 	var all []string
 	for _, g := range grants {
-		role, isRole := strings.CutPrefix(g.Subject, directory.RolePrefix)
-		if g.Subject != who.Name && g.Subject != directory.Anyone && (!isRole || !slices.Contains(who.Roles, role)) {
+		if !access.Reaches(g, &who) {
 			continue
 		}
 

@@ -49,9 +49,9 @@ func TestTheFormShowsThePresentRuleAndDropsNoneUnseen(t *testing.T) {
 		t.Errorf("the form lacks the number of approvals: %s", shown)
 	}
 	form := url.Values{"branch": {"master"}, "approvals": {"1"}}
-	lea.Wants(409, "master requires 2 approvals", to, form)
-	form.Set("was", "master requires 2 approvals, from @finance among them")
-	lea.Wants(200, "master requires 1 approval.", to, form)
+	lea.Wants(409, "master can only be changed by proposals, with 2 approvals", to, form)
+	form.Set("was", "master can only be changed by proposals, with 2 approvals, from @finance among them")
+	lea.Wants(200, "master can only be changed by proposals, with 1 approval.", to, form)
 }
 
 func TestAProposalFromOpeningToMerge(t *testing.T) {
@@ -61,7 +61,7 @@ func TestAProposalFromOpeningToMerge(t *testing.T) {
 	lea, ben := h.Hire("lea", "leads"), h.Hire("ben", "finance")
 
 	ben.Wants(403, "not-permitted", hosttest.ShopAPI+"protections", fields{"branch": "master", "approvals": 1})
-	lea.Wants(200, "master requires", "/r/shop/-/protections", url.Values{"branch": {"master"}, "approvals": {"1"}})
+	lea.Wants(200, "master can only be changed", "/r/shop/-/protections", url.Values{"branch": {"master"}, "approvals": {"1"}})
 	ben.Wants(200, `"number":1`, proposals, fields{"from": "dearer", "title": "<b>Dearer"})
 	if shown := ben.Wants(200, "&lt;b&gt;Dearer", page, nil); strings.Contains(shown, `value="approve"`) {
 		t.Error("the author is offered to approve")

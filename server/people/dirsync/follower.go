@@ -146,7 +146,7 @@ func (f *Follower) Sync(ctx context.Context, name string, r *repo.Repo) error {
 }
 
 // Introduce returns changes, preceded by an Add change for each person who is granted a right by name and is
-// not yet in the Directory.
+// not yet in the Directory. It refuses a grant to a revoked identity, which would give nothing.
 func (f *Follower) Introduce(ctx context.Context, r *repo.Repo, changes []directory.Change) ([]directory.Change, error) {
 	d, err := f.newPlanner(ctx, r)
 	if err != nil {
@@ -159,8 +159,15 @@ func (f *Follower) Introduce(ctx context.Context, r *repo.Repo, changes []direct
 			continue
 		}
 		name := c.Grant.Subject
-		adds := func(c directory.Change) bool { return c.Add != nil && c.Add.Name == name }
-		if d.Identity(name) != nil || name == d.Owner.Name || name == directory.Anyone || slices.ContainsFunc(all, adds) {
+		adds := func(c directory.Change) bool {
+			return c.Add != nil && c.Add.Name == name || c.Rotate != nil && c.Rotate.Name == name
+		}
+		if name == d.Owner.Name || name == directory.Anyone || slices.ContainsFunc(all, adds) {
+			continue
+		}
+		if known := d.Identity(name); known != nil && known.Key == (directory.Key{}) {
+			return nil, revokedError(name)
+		} else if known != nil {
 			continue
 		}
 
@@ -173,6 +180,11 @@ func (f *Follower) Introduce(ctx context.Context, r *repo.Repo, changes []direct
 		}
 	}
 	return all, nil
+}
+
+func revokedError(name string) error {
+	return hint.With(fmt.Errorf("%w: %s is revoked in this repository, and needs a new key", directory.ErrBadChange, name),
+		"have the host's operator revoke and restore the account, unless that is done, and then invite "+name+" as the same person")
 }
 
 // Enroll returns the changes that make a person known to a repository. isSame confirms that an identity
@@ -201,6 +213,9 @@ func (f *Follower) Enroll(ctx context.Context, r *repo.Repo, p *people.Person, i
 			"choose another name")
 	}
 
+	if d.KeyState(p.Key) == directory.Revoked {
+		return nil, revokedError(p.Name)
+	}
 	holder, err := f.registry.ByKey(known.Key)
 	if err != nil {
 		return nil, err

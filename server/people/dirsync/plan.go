@@ -184,6 +184,9 @@ func rolesOf(p *people.Person, localRoles, granted []string) []string {
 // preserves a start time that an administrator has set.
 const suspensionMillis = 1 << 47
 
+// IsSuspended reports whether a host has suspended an identity, as it does for a leaver with a proposal.
+func IsSuspended(who directory.Identity) bool { return who.Since&suspensionMillis != 0 }
+
 // sinceOf returns the time from which a person's identity is to be valid. That is sinceMillis with the bit
 // suspensionMillis cleared if the person is active. For an inactive person the bit is set, which suspends the
 // identity.

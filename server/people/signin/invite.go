@@ -191,11 +191,16 @@ func (s *Service) checkKnownInvitee(
 			return dirsync.UnconfirmedError(p.Name, known)
 		}
 	}
-	if may, _ := directory.ParsePermission(l.May); access.GrantedTo(d, p.Name) > may {
+	if may, _ := directory.ParsePermission(l.May); keepsMore(d, p.Name, may) {
 		return problem.WithHint("an invitation takes no right away; to give less, change the permission on the host's Access page",
 			fmt.Errorf("%w: %s has %s access already", repo.ErrNothing, p.Name, access.GrantedTo(d, p.Name)))
 	}
 	return nil
+}
+
+// keepsMore reports whether more than may is granted to a name. A revoked identity keeps nothing.
+func keepsMore(d *directory.Directory, name string, may directory.Permission) bool {
+	return access.GrantedTo(d, name) > may && access.Reaches(directory.Grant{Subject: name}, d.Identity(name))
 }
 
 // checkMaker returns an error unless a person has all that a link would give, apart from its repository.
@@ -291,7 +296,7 @@ func (s *Service) giveAccess(ctx context.Context, maker *people.Person, l people
 		if changes, err = s.follower.Enroll(ctx, r, p, l.IsSamePerson); err != nil {
 			return err
 		}
-		if p.Name != d.Owner.Name && access.GrantedTo(d, p.Name) <= may {
+		if p.Name != d.Owner.Name && !keepsMore(d, p.Name, may) {
 			changes = append(changes, directory.Change{Grant: &directory.Grant{Subject: p.Name, Pattern: admin.EveryBranch, May: may}})
 		}
 		return nil
