@@ -86,16 +86,12 @@ func (v Service) SetRule(ctx context.Context, req RuleRequest) ([]directory.Prot
 
 // changeRemote changes the Directory of a remote, and then fetches from that remote.
 func (v Service) changeRemote(ctx context.Context, name string, change admin.DirectoryChange) error {
-	config, err := v.in.FreshConfig()
-	if err != nil {
-		return err
-	}
 	theirs, err := v.openRemoteDirectory(ctx, name)
 	if err != nil {
 		return err
 	}
 
-	if err = theirs.AssumeEdition(config.Edition); err == nil {
+	if err = theirs.AssumeEdition(v.in.Config().Edition); err == nil {
 		_, err = theirs.ChangeDirectory(ctx, change)
 	}
 	if err = errors.Join(err, theirs.Close()); err == nil {

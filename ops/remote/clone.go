@@ -276,11 +276,16 @@ type cloneJob struct {
 	out     CloneResult
 	files   blobstore.Set      // the files that the received blocks refer to
 	shared  *store.SharedPacks // packs that can be hard-linked instead of copied
+
+	nameOwner func(*directory.Directory, branch.Signer) (string, error) // nil unless CloneAsOrigin has set it
 }
 
 // Genesis implements plumbing.Initializer. It forks the remote's Directory.
 func (cl *cloneJob) Genesis(ctx context.Context, r *plumbing.Repository, w store.Writer, owner branch.Signer) (branch.Block, error) {
 	upstream, err := cl.fetchDirectory(ctx, r, w)
+	if err == nil && cl.nameOwner != nil {
+		owner.Identity.Name, err = cl.nameOwner(upstream, owner)
+	}
 	if err != nil {
 		return branch.Block{}, err
 	}

@@ -230,14 +230,18 @@ func (e *incomingErasures) finish(ctx context.Context, failure error, received .
 // withoutErasures separates the tags that record erasures which r does not have from the other tags. It
 // returns the former as tag conflicts.
 func withoutErasures(r *plumbing.Repository, tags []ref.Tag) (others []ref.Tag, erasures []exchange.TagConflict) {
+	return refuseTags(tags, func(t ref.Tag) bool { return isErasure(t) && !r.Erasures().Contains(t.Object) })
+}
+
+func refuseTags(tags []ref.Tag, isRefused func(ref.Tag) bool) (others []ref.Tag, refused []exchange.TagConflict) {
 	for _, t := range tags {
-		if isErasure(t) && !r.Erasures().Contains(t.Object) {
-			erasures = append(erasures, exchange.TagConflict{Name: t.Name, Theirs: t.Block})
+		if isRefused(t) {
+			refused = append(refused, exchange.TagConflict{Name: t.Name, Theirs: t.Block})
 		} else {
 			others = append(others, t)
 		}
 	}
-	return others, erasures
+	return others, refused
 }
 
 // FollowErasures applies the new erasures from another node of the same network, and reports whether there

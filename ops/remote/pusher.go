@@ -37,13 +37,7 @@ func withoutUnauthorized(
 	}
 
 	unauthorized := erasure.SetOf(fresh...)
-	for _, t := range tags {
-		if unauthorized.Contains(t.Object) {
-			refused = append(refused, exchange.TagConflict{Name: t.Name, Theirs: t.Block})
-		} else {
-			others = append(others, t)
-		}
-	}
+	others, refused = refuseTags(tags, func(t ref.Tag) bool { return unauthorized.Contains(t.Object) })
 	return others, refused, checkNoneErased(ctx, l, from, heads, unauthorized)
 }
 

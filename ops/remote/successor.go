@@ -37,7 +37,7 @@ func CloneAsOrigin(
 	if err := prepareFolder(ctx, fs, opts); err != nil {
 		return nil, err
 	}
-	j := &originJob{cloneJob{peer: &peer{remote: from, refs: refs}, req: CloneRequest{Remote: DefaultName}}, isShared, name}
+	j := &originJob{cloneJob{peer: &peer{remote: from, refs: refs}, req: CloneRequest{Remote: DefaultName}, nameOwner: name}, isShared}
 	r, _, err := j.create(ctx, fs, opts, j)
 	if err == nil { // as in Duplicate
 		_ = r.Publish(ctx, func() ([]ref.Branch, error) { return r.Refs.Branches(ctx) })
@@ -49,19 +49,6 @@ func CloneAsOrigin(
 type originJob struct {
 	cloneJob
 	isShared bool
-	name     func(*directory.Directory, branch.Signer) (string, error)
-}
-
-// Genesis implements plumbing.Initializer.
-func (j *originJob) Genesis(ctx context.Context, r *plumbing.Repository, w store.Writer, owner branch.Signer) (branch.Block, error) {
-	upstream, err := j.fetchDirectory(ctx, r, w)
-	if err != nil {
-		return branch.Block{}, err
-	}
-	if owner.Identity.Name, err = j.name(upstream, owner); err != nil {
-		return branch.Block{}, err
-	}
-	return admin.ForkDirectory(r, w, owner, upstream)
 }
 
 // Fill implements plumbing.Initializer.

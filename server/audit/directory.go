@@ -161,8 +161,5 @@ func grantDifferences(emit emitFunc, before, after []directory.Grant) {
 
 // formatRole formats a role as a team, @NAME, and returns any other subject unchanged.
 func formatRole(subject string) string {
-	if team, ok := strings.CutPrefix(subject, directory.RolePrefix); ok {
-		return "@" + team
-	}
-	return subject
+	return strings.Replace(subject, directory.RolePrefix, "@", 1) // no name contains the prefix
 }

@@ -297,21 +297,14 @@ func (a Commands) verifyBundle(ctx context.Context, typed string) error {
 	if err != nil {
 		return err
 	}
-	opts, done, err := a.Options(path)
-	if err != nil {
-		return err
-	}
-	defer done()
-	r, err := opts.OpenPath(ctx, path)
-	if err != nil {
-		return err
-	}
-	f, err := r.Fsck(ctx)
-	if err == nil && len(f.Problems) > 0 {
-		err = errors.Join(a.printFsck(f), damagedError(len(f.Problems)))
-	}
-	if err == nil {
-		err = a.verifyIn(ctx, r, repo.VerifyRequest{All: true})
-	}
-	return errors.Join(err, r.Close())
+	return places.WithRepository(ctx, a.App, path, func(r *repo.Repo) error {
+		f, err := r.Fsck(ctx)
+		if err != nil {
+			return err
+		}
+		if len(f.Problems) > 0 {
+			return errors.Join(a.printFsck(f), damagedError(len(f.Problems)))
+		}
+		return a.verifyIn(ctx, r, repo.VerifyRequest{All: true})
+	})
 }

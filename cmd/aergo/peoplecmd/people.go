@@ -80,11 +80,10 @@ web pages.`,
 // Open returns the user store of the host at root, and the operator name under which this process records its
 // changes.
 func Open(a *cli.App, root string) (users *people.Registry, by string, err error) {
-	user, done, err := a.User()
+	user, err := a.SilentUser()
 	if err != nil {
 		return nil, "", err
 	}
-	done()
 
 	own := user.Options(root).Keys
 	return people.Open(root, people.Options{Own: own, Clock: a.Env.Clock}), invite.OperatorPrefix + user.Identity, nil

@@ -76,10 +76,8 @@ func FindOrigin(ctx context.Context, a *cli.App, name string) (address string, i
 // Resolve returns the address of a place that the user typed, which may be a remote of this repository.
 func Resolve(ctx context.Context, a *cli.App, typed string) (address string, err error) {
 	if _, err := a.Find(); err == nil && ref.Name(typed).CheckPart() == nil {
-		err := a.WithFolder(ctx, func(r *repo.Repo) error {
-			address = r.Inside().Config().Remotes[ref.Name(typed)]
-			return nil
-		})
+		address, _, err := FindOrigin(ctx, a, typed)
+		err = plumbing.Ignore(err, repo.ErrNoRemote)
 		if _, missing := a.Stat(typed); address != "" || err != nil && missing != nil {
 			return address, err
 		}
@@ -141,10 +139,11 @@ func withPath(ctx context.Context, a *cli.App, path string, fn func(Source) erro
 			return fn(OfArchive(a, path, archive))
 		}
 	}
-	return withRepository(ctx, a, path, func(r *repo.Repo) error { return fn(Source{app: a, address: path, repo: r}) })
+	return WithRepository(ctx, a, path, func(r *repo.Repo) error { return fn(Source{app: a, address: path, repo: r}) })
 }
 
-func withRepository(ctx context.Context, a *cli.App, path string, fn func(*repo.Repo) error) error {
+// WithRepository opens the repository or bundle at a path, and calls fn.
+func WithRepository(ctx context.Context, a *cli.App, path string, fn func(*repo.Repo) error) error {
 	opts, done, err := a.Options(path)
 	if err != nil {
 		return err

@@ -32,7 +32,7 @@ func (s Source) restoreTo(ctx context.Context, address string, group int) (out R
 		out, err = from.CopyTo(ctx, address, group)
 		return err
 	}
-	err = withRepository(ctx, s.app, s.address, func(r *repo.Repo) error {
+	err = WithRepository(ctx, s.app, s.address, func(r *repo.Repo) error {
 		opened := Source{app: s.app, address: s.address, repo: r}
 		in := opened.inside()
 		d, err := in.CurrentDirectory(ctx)

@@ -152,13 +152,17 @@ func (a Commands) listRemotes(ctx context.Context, r repo.API, _ []string) error
 }
 
 func (a Commands) printAddress(ctx context.Context, r repo.API, args []string) error {
+	return a.printRemote(ctx, r, args[0], "")
+}
+
+func (a Commands) printRemote(ctx context.Context, r repo.API, name, prefix string) error {
 	all, err := r.Remotes(ctx)
 	for _, x := range all {
-		if string(x.Name) == args[0] {
-			return a.UI.Result(remoteShape(x), "%s\n", ui.Clean(x.URL))
+		if string(x.Name) == name {
+			return a.UI.Result(remoteShape(x), "%s%s\n", prefix, ui.Clean(x.URL))
 		}
 	}
-	return cmp.Or(err, fmt.Errorf("remote %q: %w", args[0], repo.ErrNoRemote))
+	return cmp.Or(err, fmt.Errorf("remote %q: %w", name, repo.ErrNoRemote))
 }
 
 func (a Commands) completeRemoteThenPath(c *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
@@ -179,13 +183,7 @@ func (a Commands) setAddress(ctx context.Context, r repo.API, args []string) err
 	if err := r.SetRemoteURL(ctx, ref.Name(args[0]), url); err != nil {
 		return err
 	}
-	all, err := r.Remotes(ctx)
-	for _, x := range all {
-		if string(x.Name) == args[0] {
-			return a.UI.Result(remoteShape(x), "Remote %s is now at %s\n", x.Name, ui.Clean(x.URL))
-		}
-	}
-	return err
+	return a.printRemote(ctx, r, args[0], "Remote "+args[0]+" is now at ")
 }
 
 func remoteShape(x repo.RemoteInfo) RemoteJSON {

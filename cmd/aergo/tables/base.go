@@ -162,11 +162,10 @@ func (a Commands) chooseBase(ctx context.Context, r repo.API, t *worktree.Tree, 
 	if err != nil {
 		return "", err
 	}
-	user, done, err := a.User()
+	user, err := a.SilentUser()
 	if err != nil {
 		return "", err
 	}
-	done()
 	bases, err := importer.FindBases(ctx, r, importer.Returning{
 		Name: f.name, Read: f.read, Request: o.ImportRequest, Stamp: stamp, Handouts: t.Handouts(f.path, o.Table), User: user.Identity,
 	})

@@ -69,10 +69,7 @@ func errNotRepositoryAdmin(name string) error {
 }
 
 func describeGrant(g directory.Grant) grantJSON {
-	if team, isTeam := strings.CutPrefix(g.Subject, directory.RolePrefix); isTeam {
-		g.Subject = "@" + team
-	}
-	return grantJSON{g.Subject, g.May.String(), g.Pattern}
+	return grantJSON{strings.Replace(g.Subject, directory.RolePrefix, "@", 1), g.May.String(), g.Pattern}
 }
 
 func (s *Service) grants(v *gateway.Visit) (gateway.Answer, error) {
