@@ -23,7 +23,7 @@ const (
 	deprecatedNames = 0
 
 	// Commands go through the API.
-	insideLines = 27
+	insideLines = 26
 
 	// Return at the first error, in an if of its own.
 	errorsOrElse = 1640
