@@ -13,7 +13,6 @@ import (
 	"aergo/ops/importer/copies"
 	"aergo/repo"
 	"aergo/repo/object"
-	"aergo/repo/personname"
 	"aergo/server/gateway"
 	"aergo/worktree"
 	"aergo/worktree/upload"
@@ -182,7 +181,7 @@ func (j *uploadJob) offerVersion(x version) {
 	if commit != nil && !slices.ContainsFunc(j.out.Versions, func(other versionJSON) bool { return other.Base == x.base() }) {
 		j.out.Versions = append(j.out.Versions, versionJSON{
 			Commit: x.Commit, Time: commit.Time, Base: x.base(), Upload: x.Upload, IsPart: x.IsPart,
-			Of: personname.Show(x.owner),
+			Of: j.visit.PersonName(x.owner),
 		})
 	}
 }

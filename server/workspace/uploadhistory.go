@@ -13,7 +13,6 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/object"
-	"aergo/repo/personname"
 	rowkey "aergo/repo/state/key"
 	"aergo/server/gateway/cells"
 	"aergo/table/hiddenkey"
@@ -96,7 +95,7 @@ func (j *uploadJob) describeConflict(c upload.Conflict, past *tablePast) conflic
 		out.InFile, out.InTable = c.Cell.File, c.Cell.Table
 	}
 	if last := past.newest[cellID{string(c.Tuple), c.Cell.Field}]; last != nil {
-		out.By, out.Time = personname.Show(last.Author.Name), last.Time
+		out.By, out.Time = j.visit.PersonName(last.Author.Name), last.Time
 	}
 	return out
 }
@@ -117,9 +116,9 @@ func (j *uploadJob) describeReturns(past *tablePast) {
 				continue
 			}
 			out := past.describe(c.Tuple, nameChangedRow(j.visit, j.out.Head, past.table, c), f)
-			out.By, out.Time = personname.Show(by.Author.Name), by.Time
+			out.By, out.Time = j.visit.PersonName(by.Author.Name), by.Time
 			if names := past.authors[cellID{string(c.Tuple), f.Name}]; names != nil {
-				out.By = personname.Show(strings.Join(names, ", "))
+				out.By = j.visit.PersonName(strings.Join(names, ", "))
 			}
 			if c.Added {
 				out.InFile, out.InTable = "there", "deleted"
