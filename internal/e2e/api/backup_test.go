@@ -162,7 +162,7 @@ func TestCrashedBackupLeavesRestorableBackup(t *testing.T) {
 }
 
 // TestDamagedBackupsNeverRestoreWrongContents flips a bit in every 37th byte of a backup in turn. A restore
-// must either fail or produce what the undamaged backup does.
+// must either fail or produce the original contents, beside its own mark.
 func TestDamagedBackupsNeverRestoreWrongContents(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
@@ -174,9 +174,7 @@ func TestDamagedBackupsNeverRestoreWrongContents(t *testing.T) {
 	whole := repotest.ReadFile(t, to, "a.backup")
 	opened, err := backup.OpenArchive(to, "a.backup")
 	must.Do(t, err)
-	sound := faultfs.New()
-	must.Do(t, restoreInto(t, opened, sound))
-	want := contents(t, sound)
+	want := contents(t, opened)
 	for at := 0; at < len(whole); at += 37 {
 		bad := faultfs.New()
 		data := append([]byte{}, whole...)
@@ -187,7 +185,11 @@ func TestDamagedBackupsNeverRestoreWrongContents(t *testing.T) {
 			continue
 		}
 		folder := faultfs.New()
-		if err := restoreInto(t, from, folder); err == nil && contents(t, folder) != want {
+		if restoreInto(t, from, folder) != nil {
+			continue
+		}
+		must.Do(t, folder.Remove(plumbing.SkipsNumbersFile))
+		if contents(t, folder) != want {
 			t.Fatalf("byte %d: something wrong is restored", at)
 		}
 	}
