@@ -93,7 +93,7 @@ func TestBrowserTwoPeopleNeedNoTerminal(t *testing.T) {
 	h.waitFor(`$("#cell-0-2") !== null`, "true") // the menu moves when the rows arrive
 	h.do(chromedp.Click(chromedp.CSS(".table-menu summary")))
 	h.activate(`.table-menu a[href*="/columns"]:first-child`)
-	h.fill("#add-column input", "note")
+	h.fill("#add-column input:not([type=hidden])", "note")
 	wantContains(t, h.activate("#add-column button"), "Add column note", "price >= 0")
 	h.screenshotAndAudit("columns")
 	h.activate(`nav a[href*="/proposals"]`)

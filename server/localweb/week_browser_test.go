@@ -232,7 +232,7 @@ func (w *week) addSecondComputer() {
 	w.look(w.ben, "account", "Your devices")
 	w.ben.activate("#add-device")
 	w.look(w.ben, "device-link", "on your other device")
-	laptop.fill("#paste-link input", w.ben.shownLink())
+	laptop.fill("#paste-link input:not([type=hidden])", w.ben.shownLink())
 	wantContains(w.t, laptop.activate("#paste-link button"), "Sign in as ben")
 	laptop.activate("#join button")
 	laptop.openProducts()
