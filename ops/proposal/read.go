@@ -443,21 +443,14 @@ func (o *origin) countReviews(p *proposalState) {
 	o.listStatuses(p)
 }
 
-// listSigners returns the keys whose transactions the merge of p would apply.
-func (p *proposalState) listSigners() (signers []directory.Key) {
-	for _, s := range p.plan.Spans {
-		if !s.Decided {
-			signers = append(signers, s.Batch.Actor())
-		}
-	}
-	return signers
-}
-
-// findRevoked returns the holder of a revoked key that has signed changes of p, or "".
+// findRevoked returns the holder of a revoked key that has signed changes of p, or "". If they were pushed
+// after the revocation, the proposal's branch has excluded them already. They block the merge all the same,
+// and their proposer's clone has no conflict to resolve.
 func (o *origin) findRevoked(p *proposalState) string {
-	for _, k := range p.listSigners() {
-		if o.directory.KeyState(k) == directory.Revoked {
-			return o.directory.PersonOf(k)
+	for _, s := range p.plan.Spans {
+		isUnsettled := !s.Decided || s.Verdict == object.VerdictExcluded
+		if isUnsettled && o.directory.KeyState(s.Batch.Actor()) == directory.Revoked {
+			return o.directory.PersonOf(s.Batch.Actor())
 		}
 	}
 	return ""
@@ -476,8 +469,10 @@ func FindSigners(ctx context.Context, r *plumbing.Repository) (map[key.Public]ui
 		if p.plan == nil {
 			continue
 		}
-		for _, k := range p.listSigners() {
-			signers[k] = p.Number
+		for _, s := range p.plan.Spans {
+			if !s.Decided {
+				signers[s.Batch.Actor()] = p.Number
+			}
 		}
 	}
 	return signers, err
