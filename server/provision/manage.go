@@ -97,7 +97,9 @@ func (s *Service) checkMove(ctx context.Context, who object.Identity, repository
 	case d.Network() != nil:
 		return fmt.Errorf("%s: %w: delegates run it, and only the host's operator can remove this node", repository, rewrite.ErrShared)
 	case deletes && len(d.Protections()) > 0:
-		return hint.With(fmt.Errorf("%s: %w: its branch %s is protected", repository, rewrite.ErrShared, d.Protections()[0].Branch),
+		// The message names the way out, since a client on another machine gets no hint.
+		const text = "%s: %w: its branch %s is protected, until its rule for proposals requires 0 approvals"
+		return hint.With(fmt.Errorf(text, repository, rewrite.ErrShared, d.Protections()[0].Branch),
 			"first remove the protection: on the repository's Proposals page, require 0 approvals")
 	}
 	return nil
