@@ -162,17 +162,23 @@ func cmdAergo(ts *testscript.TestScript, neg bool, args []string) {
 
 // storyRun runs an aergo command, and passes its output to the story's stdout and stderr.
 func storyRun(ts *testscript.TestScript, args []string) (code int) {
+	code, out, errs := runChecked(ts, args)
+	_, _ = ts.Stdout().Write(out)
+	_, _ = ts.Stderr().Write(errs)
+	return code
+}
+
+// runChecked is like runInProcess, and makes the checks that every command of a story must pass.
+func runChecked(ts *testscript.TestScript, args []string) (code int, out, errs []byte) {
 	if n := len(args); n > 0 && strings.HasPrefix(args[n-1], "&") {
 		ts.Fatalf("in the background: exec aergo")
 	}
 	checkFiles := watchFiles(ts, args)
-	code, out, errs := runInProcess(ts, ts.Getenv, args)
-	_, _ = ts.Stdout().Write(out)
-	_, _ = ts.Stderr().Write(errs)
+	code, out, errs = runInProcess(ts, ts.Getenv, args)
 	checkWords(ts, args, out, errs)
 	checkOptions(ts, args, out, errs)
 	checkFiles(errs)
-	return code
+	return code, out, errs
 }
 
 // runInProcess runs an aergo command in the story's folder, and returns its exit code and output.

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"encoding/json"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -12,32 +14,92 @@ import (
 	"aergo/internal/test/must"
 )
 
+// neverProtected names the stories that start a daemon and cannot run with master protected, each with its
+// reason.
+var neverProtected = map[string]string{
+	"daemon":             "it checks how a host merges a push to master",
+	"revoked_daemon":     "it checks how a host merges a push to master; proposals_revoked has the proposal",
+	"sync_numbered_rows": "it checks how a host merges a push to master",
+	"merge_entrances":    "it merges into master by every entrance",
+	"ci":                 "its jobs push to master at the same moment",
+	"daemon_submit":      "it submits to master, and a submission has no approvals",
+	"sync_daemon":        "it submits to master, and a submission has no approvals",
+	"agent":              "its agents write to master without a review",
+
+	"links_daemon":   "the daemon advances a link on master, without a review",
+	"topology":       "the daemon advances a link on master, without a review",
+	"witness_daemon": "the daemon advances a link on master, without a review",
+	"private_sale":   "the daemon advances a link on master, without a review",
+
+	"commit_replaced_node": "delegates run its repository; long/proposals_network protects one",
+	"network_free_start":   "delegates run its repository; long/proposals_network protects one",
+	"network_schemas":      "delegates run its repository; long/proposals_network protects one",
+
+	"outdated_unasked":   "its repository awaits an upgrade, and takes no rule",
+	"upgrade_team":       "its repository awaits an upgrade, and takes no rule",
+	"clone_old_settings": "the host lacks the key of the repository's owner",
+	"slashes":            "one of its repositories has no master",
+	"daemon_init":        "its host has no repository",
+	"release_people":     "its host has no repository",
+}
+
+var (
+	startsDaemon   = regexp.MustCompile(`(?m)^serve `)
+	protectsItself = regexp.MustCompile(`(?m)^\[protected\] (protect |.* proposals rule master --approvals [1-9])`)
+	protectsAlways = regexp.MustCompile(`(?m)^(aergo .*proposals rule master --approvals [1-9]|visit .*/-/protections )`)
+)
+
 // TestStoriesProtected runs the stories about hosts again with master protected, which must lead to no dead
-// end. A story takes part if it has a line that begins with [protected].
+// end. Every story that starts a daemon takes part, unless neverProtected names it, or it protects master in
+// its first run already.
+//
+// A story may say when master is protected, in a line that begins with [protected], and which work needs a
+// proposal, with the command land. In the other stories, the harness sees to both: see withProtectedHosts.
 func TestStoriesProtected(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob(filepath.Join(storyFolder, "*.txtar"))
 	must.Do(t, err)
 
-	params, takesPart := storyParams(t, false), regexp.MustCompile(`(?m)^\[protected\] `)
-	params.Dir = ""
+	explicit, implicit := protectedParams(t), withProtectedHosts(protectedParams(t))
+	unmatched := maps.Clone(neverProtected)
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		must.Do(t, err)
-		if takesPart.Match(text) {
-			params.Files = append(params.Files, file)
+
+		name := strings.TrimSuffix(filepath.Base(file), ".txtar")
+		switch {
+		case protectsItself.Match(text):
+			explicit.Files = append(explicit.Files, file)
+		case !startsDaemon.Match(text): // it has no host
+		case protectsAlways.Match(text): // TestStories has run it protected
+		case neverProtected[name] == "":
+			implicit.Files = append(implicit.Files, file)
+		default:
+			delete(unmatched, name)
 		}
 	}
+	for name := range unmatched {
+		t.Errorf("neverProtected names %s, which is no story that would run", name)
+	}
+
+	testscript.Run(t, explicit)
+	testscript.Run(t, implicit)
+}
+
+// protectedParams returns the parameters for stories in which the condition [protected] holds.
+func protectedParams(t *testing.T) testscript.Params {
+	params := storyParams(t, false)
+	params.Dir, params.UpdateScripts = "", false
+	params.Setup = withInventoryCheck(params.Setup)
 
 	others := params.Condition
-	params.Setup = withInventoryCheck(params.Setup)
 	params.Condition = func(cond string) (bool, error) {
 		if cond == "protected" {
 			return true, nil
 		}
 		return others(cond)
 	}
-	testscript.Run(t, params)
+	return params
 }
 
 // cmdProtect makes the master of a clone's origin need one approval, and lets a reviewer in: protect CLONE
@@ -58,13 +120,26 @@ func cmdLand(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Fatalf("usage: land CLONE")
 	}
 	if storyOf(ts).isProtected {
-		number := regexp.MustCompile(`"number":(\d+)`).FindStringSubmatch(mustRun(ts, ts.Getenv, "-C", args[0], "propose", "--json"))[1]
-		folder := storyOf(ts).t.TempDir()
-		runAsReviewer(ts, "clone", mustRun(ts, ts.Getenv, "-C", args[0], "remote", "get-url", "origin"), folder)
-		runAsReviewer(ts, "-C", folder, "proposals", "approve", number)
-		runAsReviewer(ts, "-C", folder, "proposals", "merge", number)
+		mergeByProposal(ts, args[0], "origin")
 	}
 	cmdAergo(ts, false, []string{"-C", args[0], "sync"})
+}
+
+// mergeByProposal proposes a clone's commits for the master of a remote. The reviewer approves and merges
+// them.
+func mergeByProposal(ts *testscript.TestScript, clone, remote string) {
+	number := propose(ts, "-C", clone, "--remote", remote, "--into", "master")
+	folder := storyOf(ts).t.TempDir()
+	runAsReviewer(ts, "clone", mustRun(ts, ts.Getenv, "-C", clone, "remote", "get-url", remote), folder)
+	runAsReviewer(ts, "-C", folder, "proposals", "approve", number)
+	runAsReviewer(ts, "-C", folder, "proposals", "merge", number)
+}
+
+// propose opens a proposal, and returns its number.
+func propose(ts *testscript.TestScript, args ...string) string {
+	var opened struct{ Number json.Number }
+	ts.Check(json.Unmarshal([]byte(mustRun(ts, ts.Getenv, append([]string{"propose", "--json"}, args...)...)), &opened))
+	return opened.Number.String()
 }
 
 // cmdKeepNumber stores the number of the proposal that propose has just printed: keep-number VARIABLE
@@ -77,13 +152,21 @@ func cmdKeepNumber(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 func runAsReviewer(ts *testscript.TestScript, args ...string) string {
-	own := map[string]string{"AERGO_HOME": ts.MkAbs(ts.Getenv("WORK") + "/reviewer.home"), "AERGO_IDENTITY": "reviewer"}
-	return mustRun(ts, func(name string) string {
+	return mustRun(ts, withVariables(ts, reviewerVariables(ts)), args...)
+}
+
+func reviewerVariables(ts *testscript.TestScript) map[string]string {
+	return map[string]string{"AERGO_HOME": ts.Getenv("WORK") + "/reviewer.home", "AERGO_IDENTITY": "reviewer", "AERGO_TOKENS": ""}
+}
+
+// withVariables returns the story's environment with some variables replaced.
+func withVariables(ts *testscript.TestScript, own map[string]string) (getenv func(string) string) {
+	return func(name string) string {
 		if value, isOwn := own[name]; isOwn {
 			return value
 		}
 		return ts.Getenv(name)
-	}, args...)
+	}
 }
 
 // mustRun returns the output of an aergo command, and ends the story if that fails.

@@ -269,7 +269,7 @@ func TestANameIsShownAsItWasTyped(t *testing.T) {
 	p, err := h.People.ByName("Zoe_Muller")
 	must.Do(t, err)
 	must.Do(t, h.UseAs(t.Context(), p.Identity(), "shop", "commit", func(r *repo.Repo) error {
-		repotest.Put(t, r, "a", "n", 1)
+		h.OnMaster(r, func() { repotest.Put(t, r, "a", "n", 1) })
 		return nil
 	}))
 

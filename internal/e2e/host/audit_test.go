@@ -35,7 +35,7 @@ func TestAuditListsFiltersAndExportsEventsForAdminsOnly(t *testing.T) {
 	ben, err := h.People.ByName("ben")
 	must.Do(t, err)
 	must.Do(t, h.UseAs(t.Context(), ben.Identity(), "shop", "commit", func(r *repo.Repo) error {
-		repotest.Put(t, r, "a", "n", 1)
+		h.OnMaster(r, func() { repotest.Put(t, r, "a", "n", 1) })
 		return nil
 	}))
 	must.Do(t, quota.RecordCreator(h.Init("own").Inside().FS, "ben"))
@@ -72,7 +72,11 @@ func TestAuditListsFiltersAndExportsEventsForAdminsOnly(t *testing.T) {
 	if !slices.Equal(paged, all) {
 		t.Errorf("the pages have\n%v\nand all is\n%v", paged, all)
 	}
-	if got := decoded[list](t, cyd.Wants(200, "", "/api/v1/audit?who=BEN&repository=sh*&kind=data", nil)).Items; len(got) != 1 {
+	deeds := 1
+	if *hosttest.Protected {
+		deeds = 4 // a new branch, the commit there, its arrival on master, and the merge
+	}
+	if got := decoded[list](t, cyd.Wants(200, "", "/api/v1/audit?who=BEN&repository=sh*&kind=data", nil)).Items; len(got) != deeds {
 		t.Errorf("ben's work in shop is %v", got)
 	}
 

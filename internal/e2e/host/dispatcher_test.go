@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"net/textproto"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -33,6 +34,18 @@ import (
 // newLocalDispatcher returns a service whose webhooks may reach the test's receivers on the loopback address.
 func newLocalDispatcher() *dispatcher.Service {
 	return &dispatcher.Service{Allowed: []string{"127.0.0.1"}}
+}
+
+// hookTo returns a webhook for some events, or for all. If master is protected, it leaves out the branches and
+// proposals by which the set-up gets there, unless it is for proposals.
+func hookTo(url string, events ...string) outbox.HookConfig {
+	switch {
+	case !*hosttest.Protected || slices.Contains(events, "proposal"):
+		return outbox.HookConfig{URL: url, Events: events}
+	case len(events) == 0:
+		events = []string{"branch", "merge", "rule", "schedule"}
+	}
+	return outbox.HookConfig{URL: url, Events: events, Branch: "master"}
 }
 
 // receiver is an HTTP server that records the posts of one webhook.
@@ -60,7 +73,7 @@ func newReceiver(t *testing.T, admin *hosttest.Visitor, events ...string) *recei
 	}))
 	t.Cleanup(server.Close)
 
-	added := admin.Wants(200, "whsec_", hosttest.ShopAPI+"hooks/add", outbox.HookConfig{URL: server.URL + "/its-token", Events: events})
+	added := admin.Wants(200, "whsec_", hosttest.ShopAPI+"hooks/add", hookTo(server.URL+"/its-token", events...))
 	must.Do(t, json.Unmarshal([]byte(added), &r.hook))
 	return r
 }
@@ -90,7 +103,7 @@ func TestWebhooksOutlastADeadReceiverAndARestart(t *testing.T) {
 
 	var events []notify.Event
 	for _, row := range []string{"a", "b", "c"} {
-		head := repotest.Put(t, h.Repository("shop"), row, "n", 1)
+		head := h.Put("shop", row, 1)
 		events = append(events, live.wantEvent(notify.BranchMoved))
 		if events[len(events)-1].Data.After != head {
 			t.Errorf("%s is told as %+v", head, events)

@@ -94,7 +94,7 @@ func TestTheBackupsThatAreKeptStayWhole(t *testing.T) {
 	var made []hostbackup.Backup
 	var heads []object.Hash
 	for n := range 3 {
-		heads = append(heads, repotest.Put(t, h.Repository("shop"), "a", "n", n))
+		heads = append(heads, h.Put("shop", "a", n))
 		made = append(made, backUp(t, copied, backups, 2))
 	}
 
@@ -123,7 +123,7 @@ func TestADamagedRepositoryKeepsItsLastCopy(t *testing.T) {
 	h, copied := newHost(t)
 	backups := t.TempDir()
 	backUp(t, copied, backups, 1)
-	stock := repotest.Put(t, h.Repository("team/stock"), "a", "n", 1)
+	stock := h.Put("team/stock", "a", 1)
 
 	copied.Repositories = damagedShopHost{h}
 	made, err := hostbackup.Make(t.Context(), copied, backups, 1, time.Now())
@@ -209,7 +209,7 @@ func TestDamageCostsOnlyItsRepository(t *testing.T) {
 	h, host := newHost(t)
 	backups := t.TempDir()
 	backUp(t, host, backups, 0)
-	repotest.Put(t, h.Repository("shop"), "a", "n", 1)
+	h.Put("shop", "a", 1)
 	backUp(t, host, backups, 0)
 	corruptBackupPack(t, backups, "shop")
 
@@ -253,7 +253,7 @@ func TestAnInterruptedRestoreContinues(t *testing.T) {
 	h, host := newHost(t)
 	backups, root, home := t.TempDir(), t.TempDir(), t.TempDir()
 	first := backUp(t, host, backups, 0)
-	head := repotest.Put(t, h.Repository("shop"), "a", "n", 1)
+	head := h.Put("shop", "a", 1)
 	backUp(t, host, backups, 0)
 	interrupt := func(ctx context.Context, from string) {
 		t.Helper()

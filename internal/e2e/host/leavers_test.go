@@ -14,7 +14,6 @@ import (
 	"aergo/internal/test/accounts"
 	"aergo/internal/test/hosttest"
 	"aergo/internal/test/must"
-	"aergo/internal/test/repotest"
 	"aergo/server/audit"
 	"aergo/server/notify"
 	"aergo/server/notify/outbox"
@@ -243,10 +242,10 @@ func TestWebhooksThatAreDisabledAndRotated(t *testing.T) {
 	}))
 	t.Cleanup(server.Close)
 
-	lea.Wants(200, "whsec_", hosttest.ShopAPI+"hooks/add", outbox.HookConfig{URL: server.URL + "/its-token"})
-	repotest.Put(t, h.Repository("shop"), "a", "n", 1)
+	lea.Wants(200, "whsec_", hosttest.ShopAPI+"hooks/add", hookTo(server.URL+"/its-token"))
+	h.Put("shop", "a", 1)
 	shows(`"given-up"`)
-	repotest.Put(t, h.Repository("shop"), "b", "n", 1)
+	h.Put("shop", "b", 1)
 	shows(`"waiting":1`)
 	lea.Wants(400, "410 Gone", hosttest.ShopAPI+"hooks/test", outbox.Request{Hook: 1})
 	lea.Wants(200, "whsec_", hosttest.ShopAPI+"hooks/rotate", outbox.Request{Hook: 1})

@@ -15,7 +15,6 @@ import (
 	"aergo/internal/test/accounts"
 	"aergo/internal/test/hosttest"
 	"aergo/internal/test/must"
-	"aergo/internal/test/repotest"
 	"aergo/server/notify/mailer"
 	"aergo/server/people"
 )
@@ -131,7 +130,7 @@ func TestMailGoesOverTLSAfterALogin(t *testing.T) {
 		h.Hire("ben", "finance").Wants(200, "", hosttest.ShopAPI+"watch", map[string]string{"level": "all"})
 		h.Do(people.Request{Verb: people.SetMail, Person: "ben", Email: "ben@example.org"})
 		hosttest.Followed(t, h.People)
-		repotest.Put(t, h.Repository("shop"), "bolt", "n", 2)
+		h.Put("shop", "bolt", 2)
 
 		must.Become(t, "a letter", func() bool {
 			_, text := server.received()

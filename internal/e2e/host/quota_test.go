@@ -113,7 +113,7 @@ func TestDeletingABranchFreesItsQuota(t *testing.T) {
 	h.Room = func(moreBytes int64) error { return s.SpaceCheck("shop")(moreBytes) }
 	h.Start(s)
 	r := h.Init("shop")
-	repotest.Put(t, r, "a", "n", 1)
+	h.Put("shop", "a", 1)
 	_, err := r.CreateBranch(t.Context(), "big", "")
 	must.Do(t, err)
 

@@ -16,7 +16,6 @@ import (
 	"aergo/consensus/directory"
 	"aergo/internal/test/hosttest"
 	"aergo/internal/test/must"
-	"aergo/internal/test/repotest"
 	"aergo/server/notify/outbox"
 )
 
@@ -43,7 +42,7 @@ func TestAFailedPostIsRepeatedAndAGoneReceiverGetsNoMore(t *testing.T) {
 	}))
 	t.Cleanup(server.Close)
 	var hook outbox.HookJSON
-	must.Do(t, json.Unmarshal([]byte(lea.Wants(200, "whsec_", hosttest.ShopAPI+"hooks/add", outbox.HookConfig{URL: server.URL})), &hook))
+	must.Do(t, json.Unmarshal([]byte(lea.Wants(200, "whsec_", hosttest.ShopAPI+"hooks/add", hookTo(server.URL))), &hook))
 	next := func() post {
 		t.Helper()
 		must.Become(t, "a post", func() bool { return len(posts) > 0 })
@@ -54,9 +53,9 @@ func TestAFailedPostIsRepeatedAndAGoneReceiverGetsNoMore(t *testing.T) {
 		return p
 	}
 
-	repotest.Put(t, h.Repository("shop"), "a", "n", 1)
+	h.Put("shop", "a", 1)
 	failed := next()
-	repotest.Put(t, h.Repository("shop"), "b", "n", 1) // it must wait for the first
+	h.Put("shop", "b", 1) // it must wait for the first
 	repeated, gone := next(), next()
 	same := func(a, b post, header string) bool { return a.header.Get(header) == b.header.Get(header) }
 	if !same(failed, repeated, "Webhook-Id") || string(failed.body) != string(repeated.body) || same(failed, repeated, "Webhook-Timestamp") {
@@ -71,7 +70,7 @@ func TestAFailedPostIsRepeatedAndAGoneReceiverGetsNoMore(t *testing.T) {
 		must.Become(t, what, func() bool { return strings.Contains(lea.Wants(200, "", hosttest.ShopAPI+"hooks", nil), what) })
 	}
 	shows(`"given-up"`)
-	repotest.Put(t, h.Repository("shop"), "c", "n", 1)
+	h.Put("shop", "c", 1)
 	shows(`"waiting":1`)
 	h.Stop()
 	if len(posts) > 0 {

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/go-git/go-billy/v5"
@@ -52,6 +53,8 @@ type Host struct {
 	ring *key.Keyring
 	log  *slog.Logger
 
+	drafts atomic.Int32 // the number of branches that OnMaster has made
+
 	// These fields are replaced by each call of Start.
 	services []service.Service
 	people   *signin.Service
@@ -70,7 +73,7 @@ type Host struct {
 
 // New returns a host that has no repository yet, and runs no service.
 func New(t testing.TB) *Host {
-	h := &Host{t: t, root: t.TempDir(), ring: repotest.Keyring(t, Owner), open: map[string]*repo.Repo{}}
+	h := &Host{t: t, root: t.TempDir(), ring: repotest.Keyring(t, Owner, reviewer), open: map[string]*repo.Repo{}}
 	h.People = people.Open(h.root, people.Options{Own: h.ring})
 	h.log = slog.New(slog.NewTextHandler(logWriter{h}, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	t.Cleanup(func() {

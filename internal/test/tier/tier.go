@@ -109,13 +109,13 @@ func leaveOutOfShort(tests []func(*testing.T)) {
 	if !testing.Short() || run.String() != "" || skip.String() != "" {
 		return
 	}
-	if err := skip.Set(pattern(tests)); err != nil {
+	if err := skip.Set(Pattern(tests)); err != nil {
 		panic(err)
 	}
 }
 
-// pattern returns a regular expression that matches exactly the names of the tests.
-func pattern(tests []func(*testing.T)) string {
+// Pattern returns a regular expression that matches exactly the names of the tests.
+func Pattern(tests []func(*testing.T)) string {
 	var names []string
 	for _, test := range tests {
 		qualified := runtime.FuncForPC(reflect.ValueOf(test).Pointer()).Name() // such as aergo/repo_test.TestInit

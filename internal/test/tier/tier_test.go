@@ -57,7 +57,7 @@ func TestFlagOverridesTheTier(t *testing.T) {
 
 func TestPatternListsExactlyTheGivenTestNames(t *testing.T) {
 	const want = "^(TestRoundsAndStrideDependOnTheTier|TestFlagOverridesTheTier)$"
-	if got := pattern([]func(*testing.T){TestRoundsAndStrideDependOnTheTier, TestFlagOverridesTheTier}); got != want {
+	if got := Pattern([]func(*testing.T){TestRoundsAndStrideDependOnTheTier, TestFlagOverridesTheTier}); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
