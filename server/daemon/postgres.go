@@ -53,6 +53,7 @@ func (d *Daemon) reportStatement(r postgres.Report) {
 		level = slog.LevelError
 	case slices.Contains([]string{"28P01", "28000", "3D000", "42501", "25006"}, r.Code): // a token or a right is missing
 		level = slog.LevelWarn
+		d.recordStatementRefusal(r)
 	case r.Verb == postgres.VerbConnect, d.loggedReads.isDue(r):
 		level = slog.LevelInfo
 	}

@@ -51,11 +51,18 @@ func (d *Daemon) reportStatementRefusal(r postgres.Report) {
 	if !isRuleViolation(r.Err) {
 		return
 	}
-	for _, name := range database.ParseName(r.Database) {
+	if name := d.findDatabase(r.Database); name.Repository != "" {
+		service.Report(d.hosting,
+			service.Trouble{Kind: service.Refused, Repository: name.Repository, Branch: name.Branch, Who: r.User, Err: r.Err})
+	}
+}
+
+// findDatabase returns the reading of a database's name whose repository exists, or the zero Name.
+func (d *Daemon) findDatabase(typed string) database.Name {
+	for _, name := range database.ParseName(typed) {
 		if d.repositories.Check(name.Repository) == nil {
-			service.Report(d.hosting,
-				service.Trouble{Kind: service.Refused, Repository: name.Repository, Branch: name.Branch, Who: r.User, Err: r.Err})
-			return
+			return name
 		}
 	}
+	return database.Name{}
 }

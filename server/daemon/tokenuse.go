@@ -11,6 +11,7 @@ import (
 	"aergo/repo/key"
 	"aergo/server/gateway"
 	"aergo/server/people"
+	"aergo/server/postgres"
 )
 
 // tokenUse is a request by a token's holder. A read or a refusal leaves no trace in a ledger, so the daemon
@@ -86,5 +87,14 @@ func (d *Daemon) recordRequestUse(r gateway.Report) {
 	if r.Token != "" && (r.IsDenied || r.Method == http.MethodPost || r.Method == http.MethodPut) {
 		token := people.Parent{Person: r.Who.Name, Token: people.TokenID(r.Token)}
 		d.recordUse(context.Background(), tokenUse{token: token, repository: r.Repository, what: "HTTP " + r.Route}, r.Err)
+	}
+}
+
+// recordStatementRefusal is like recordUse for a Postgres client that lacks a right.
+func (d *Daemon) recordStatementRefusal(r postgres.Report) {
+	if who, err := d.identifyToken(r.Password); err == nil { // authenticate records a token that has ended
+		token, name := people.Parent{Person: who.Name, Token: people.TokenID(r.Password)}, d.findDatabase(r.Database)
+		use := tokenUse{token: token, repository: name.Repository, what: "Postgres " + r.Verb, refusal: r.Code}
+		d.recordUse(context.Background(), use, nil)
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgconn"
+
 	"aergo/consensus/directory"
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
@@ -179,4 +181,51 @@ func (c *company) proposeWithToken(name, token string) {
 			return err
 		})
 	}))
+}
+
+func TestRefusalsAtThePostgresPortAreRecorded(t *testing.T) {
+	t.Parallel()
+	c := newCompany(t, nil)
+	c.grant("shop", "role:readers", directory.Read)
+	must.Do(t, c.d.hosting.Use(t.Context(), "shop", func(r *repo.Repo) error {
+		_, err := r.SetRule(t.Context(), proposal.RuleRequest{Branch: "master", Approvals: 1})
+		return err
+	}))
+
+	var want []string
+	for _, login := range []struct{ name, team, statement, code, words string }{
+		{"stranger", "guests", "SELECT 1", "3D000", "Postgres CONNECT (3D000)"},
+		{"reader", "readers", "CREATE TABLE notes (id int PRIMARY KEY)", "25006", "Postgres CREATE TABLE (25006)"},
+		{"writer", "finance", "CREATE TABLE notes (id int PRIMARY KEY)", "42501", "Postgres COMMIT (42501)"},
+		{"clumsy", "finance", "SELECT nothing", "42703", ""},
+	} {
+		token := c.hire(login.name, login.team).Token
+		config, err := pgconn.ParseConfig(c.d.PostgresURL() + "/shop?sslmode=disable")
+		must.Do(t, err)
+		config.User, config.Password = login.name, token
+
+		client := &sqlClient{}
+		client.conn, client.err = pgconn.ConnectConfig(t.Context(), config)
+		client.check(t, login.statement, login.code)
+		if client.err == nil {
+			must.Do(t, client.conn.Close(t.Context()))
+		}
+		if login.words != "" {
+			want = append(want, "shop: "+login.name+" was refused with the token "+people.TokenID(token)+": "+login.words)
+		}
+	}
+	c.d.postgres.Load().stop() // waits until the statements are reported
+
+	var got []string
+	must.Do(t, c.registry.Uses().History(0, func(e people.Entry) error {
+		if strings.Contains(e.Words(), "refused") {
+			got = append(got, e.Repository+": "+e.Words())
+		}
+		return nil
+	}))
+	slices.Sort(got)
+	slices.Sort(want)
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
 }

@@ -57,6 +57,7 @@ const (
 // Report is the outcome of a login or a statement.
 type Report struct {
 	Client, User, Database string
+	Password               string // a secret, which must not be logged
 	Verb                   string // SELECT, COMMIT and so on
 	Elapsed                time.Duration
 	Code                   string // SQLSTATE; empty without an error

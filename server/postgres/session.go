@@ -39,6 +39,7 @@ type session struct {
 	work         workReservation          // taken from memoryLimits.work
 
 	dbName    string // as the client wrote it
+	password  string
 	loginName string // likewise
 	db        *database.Database
 	catalog   *pgcatalog.Catalog
@@ -256,7 +257,7 @@ func (s *session) interrupt() {
 }
 
 func (s *session) report(verb string, began time.Time, err error) {
-	r := Report{Client: s.conn.RemoteAddr().String(), Database: s.dbName, Verb: verb, Elapsed: time.Since(began), Err: err}
+	r := Report{Client: s.conn.RemoteAddr().String(), Database: s.dbName, Password: s.password, Verb: verb, Elapsed: time.Since(began), Err: err}
 	if s.db != nil {
 		r.User = s.db.User
 	}

@@ -73,13 +73,12 @@ func (s *session) logIn(end context.CancelCauseFunc) error {
 
 	s.loginName = hello.Parameters["user"]
 	s.dbName = cmp.Or(hello.Parameters["database"], s.loginName)
-	login := Login{Database: s.dbName, End: end}
 	if hello.Parameters["user"] != Anybody {
-		if login.Password, err = s.askPassword(); err != nil {
+		if s.password, err = s.askPassword(); err != nil {
 			return err
 		}
 	}
-	if s.db, err = s.server.opts.Connect(s.ctx, login); err != nil {
+	if s.db, err = s.server.opts.Connect(s.ctx, Login{Database: s.dbName, Password: s.password, End: end}); err != nil {
 		return err
 	}
 	s.db.Log, s.db.LocksOf = &s.server.writes, s.server.RowLocks
