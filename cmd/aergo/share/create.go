@@ -109,10 +109,8 @@ func (a Commands) createFromHere(ctx context.Context, address string, origin ref
 			return err
 		}
 
-		isMoved := false
-		if carries {
-			carried, isMoved, err = a.moveSharedOrigin(ctx, r, address)
-		}
+		var isMoved bool
+		carried, isMoved, err = a.moveSharedOrigin(ctx, r, address, carries)
 		if err == nil && !isMoved {
 			err = a.createAt(ctx, address, repo.AsRemote(r))
 		}
@@ -143,7 +141,8 @@ func (a Commands) createFromHere(ctx context.Context, address string, origin ref
 // moveSharedOrigin copies the shared folder that r is, or that is its origin, to a host, and returns the
 // names of its other people. isMoved is false if the caller administers no such folder. A repository with
 // protections of its own and no other origin moves likewise, since only a copy has them, and becomes a clone.
-func (a Commands) moveSharedOrigin(ctx context.Context, r *repo.Repo, address string) (others []string, isMoved bool, _ error) {
+// Unless carries is set, only that repository moves, without people: its protections would refuse pulls.
+func (a Commands) moveSharedOrigin(ctx context.Context, r *repo.Repo, address string, carries bool) (others []string, isMoved bool, _ error) {
 	in := r.Inside()
 	origin := in.Config().Remotes[repo.DefaultRemote]
 	d, err := in.CurrentDirectory(ctx)
@@ -156,6 +155,8 @@ func (a Commands) moveSharedOrigin(ctx context.Context, r *repo.Repo, address st
 			return nil, false, nil
 		}
 		from = sharing.Here
+	} else if !carries {
+		return nil, false, nil
 	}
 	caller, err := in.Signer(ctx, in.Opts.Identity)
 	if err != nil {
@@ -180,9 +181,16 @@ func (a Commands) moveSharedOrigin(ctx context.Context, r *repo.Repo, address st
 		_, err := s.CopyTo(ctx, address, durable.KeepGroup)
 		return err
 	}
-	if p.Address == "" {
+	switch {
+	case !carries:
+		if err := a.createAt(ctx, address, repo.AsRemote(r)); err != nil {
+			return nil, false, err
+		}
+		others = nil
+		a.UI.Note("this folder follows the host now, and gives up its own protections and proposals")
+	case p.Address == "":
 		err = move(places.Of(a.App, r))
-	} else {
+	default:
 		err = places.With(ctx, a.App, p.Address, move)
 	}
 	if err != nil {
