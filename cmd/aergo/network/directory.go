@@ -108,7 +108,7 @@ no BRANCHES.`,
 			if len(args) == 3 {
 				pattern = args[2]
 			}
-			g, err := parseGrant(identityOf(args[0]), args[1], pattern)
+			g, err := parseGrant(IdentityOf(args[0]), args[1], pattern)
 			if err != nil {
 				return err
 			}
@@ -148,7 +148,7 @@ same person returns, or the key was stolen, aergo directory rotate gives the
 name a new key.`,
 		Args: cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
-			name := identityOf(args[0])
+			name := IdentityOf(args[0])
 			return a.changeDirectory(c.Context(), repo.DirectoryChange{Changes: []directory.Change{{Revoke: name}}, Message: message},
 				"Revoked the key of "+name)
 		},

@@ -150,8 +150,8 @@ func (a Commands) prepareGrant(ctx context.Context, r directoryAPI, g directory.
 	return []directory.Change{{Add: &directory.Identity{Name: g.Subject, Kind: directory.Client, Key: k}, Kept: answer.IsKept}}, err
 }
 
-// identityOf returns the identity of a person's name as the pages show it, and any other text as it is.
-func identityOf(typed string) string {
+// IdentityOf returns the identity of a person's name as the pages show it, and any other text as it is.
+func IdentityOf(typed string) string {
 	if name, err := people.NameFor(typed); err == nil && !strings.ContainsAny(typed, ":*?,") {
 		return name
 	}

@@ -53,7 +53,7 @@ can merge.`,
 
 			done := func(string) string { return "Gave " + args[0] + " " + may.String() + " access" }
 			return a.changePeople(c.Context(), *remote, done, func(p *sharing.People) (repo.DirectoryChangeResult, error) {
-				out, err := p.Add(c.Context(), args[0], k, may)
+				out, err := p.Add(c.Context(), network.IdentityOf(args[0]), k, may)
 				if k.IsZero() && errors.Is(err, directory.ErrBadChange) {
 					err = cli.WithHint("ask them for the output of aergo directory key, and run aergo share add NAME KEY", err)
 				}
@@ -77,7 +77,7 @@ can still read or damage the folder as long as they are in its Unix group.`,
 		RunE: func(c *cobra.Command, args []string) error {
 			done := func(address string) string { return "Revoked the key of " + args[0] + remainingAccess(address) }
 			return a.changePeople(c.Context(), *remote, done, func(p *sharing.People) (repo.DirectoryChangeResult, error) {
-				return p.Remove(c.Context(), args[0])
+				return p.Remove(c.Context(), network.IdentityOf(args[0]))
 			})
 		},
 	}
