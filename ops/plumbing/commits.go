@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"aergo/branch"
 	"aergo/repo/object"
@@ -27,12 +28,15 @@ func ExtendHead(hash, suffix string) string {
 	return hash + "@{0}" + suffix
 }
 
-// goBack returns the commit n steps before b in its history. Only if isExact is set is b itself meant even if
-// it is a forward.
-func (r *Repository) goBack(ctx context.Context, b branch.Block, n uint64, isExact bool) (_ branch.Block, err error) {
-	l, shown := r.Loaded(), b
-	if !isExact {
-		if shown, err = r.FindCommit(ctx, b); err != nil {
+// GoBack returns the commit n steps before b in its history. base is the revision that named b: only its hash
+// means b itself even if it is a forward.
+func GoBack(ctx context.Context, l *branch.Ledger, b branch.Block, n uint64, base string) (_ branch.Block, err error) {
+	if n == 0 {
+		return b, nil
+	}
+	shown := b
+	if base == "" || !strings.HasPrefix(b.ID.String(), base) {
+		if shown, err = findCommit(ctx, l, b); err != nil {
 			return shown, err
 		}
 	}
@@ -40,7 +44,7 @@ func (r *Repository) goBack(ctx context.Context, b branch.Block, n uint64, isExa
 		if shown, err = l.Back(ctx, shown, 1); err != nil {
 			return shown, err
 		}
-		if shown, err = r.FindCommit(ctx, shown); err != nil {
+		if shown, err = findCommit(ctx, l, shown); err != nil {
 			return shown, err
 		}
 	}
@@ -53,7 +57,7 @@ func (r *Repository) goBack(ctx context.Context, b branch.Block, n uint64, isExa
 	if err != nil {
 		return shown, err
 	}
-	listed, err := r.FindCommit(ctx, onChain)
+	listed, err := findCommit(ctx, l, onChain)
 	if listed.ID == shown.ID {
 		return onChain, err
 	}
@@ -64,34 +68,38 @@ func (r *Repository) goBack(ctx context.Context, b branch.Block, n uint64, isExa
 // bookkeeping or is a forward: a routine merge that has the state of one parent, apart from bookkeeping,
 // whose history has all commits of the other.
 func (r *Repository) FindCommit(ctx context.Context, b branch.Block) (branch.Block, error) {
+	return findCommit(ctx, r.Loaded(), b)
+}
+
+func findCommit(ctx context.Context, l *branch.Ledger, b branch.Block) (branch.Block, error) {
 	for b.Absorbed.IsZero() {
-		isSkipped, err := IsBookkeeping(ctx, r.Loaded(), b)
+		isSkipped, err := IsBookkeeping(ctx, l, b)
 		if err != nil || !isSkipped {
 			return b, err
 		}
-		parent, err := r.Loaded().Block(ctx, b.Parent)
+		parent, err := l.Block(ctx, b.Parent)
 		if err != nil {
 			return b, IgnoreLacking(err)
 		}
-		if lacks, err := LacksBody(ctx, r.Loaded(), parent.ID); err != nil || lacks {
+		if lacks, err := LacksBody(ctx, l, parent.ID); err != nil || lacks {
 			return b, err
 		}
 		b = parent
 	}
 	for _, ids := range [...][2]object.Hash{{b.Absorbed, b.Parent}, {b.Parent, b.Absorbed}} {
-		parent, err := r.Loaded().Block(ctx, ids[0])
+		parent, err := l.Block(ctx, ids[0])
 		if err != nil {
 			return b, IgnoreLacking(err)
 		}
-		if parent.Header.State != b.Header.State && !IsGoverned(r.Loaded()) {
+		if parent.Header.State != b.Header.State && !IsGoverned(l) {
 			continue
 		}
-		is, err := r.IsForward(ctx, b, ids[0], ids[1])
+		is, err := IsForward(ctx, l, b, ids[0], ids[1])
 		if err != nil {
 			return b, IgnoreLacking(err)
 		}
 		if is {
-			return r.FindCommit(ctx, parent)
+			return findCommit(ctx, l, parent)
 		}
 	}
 	return b, nil
@@ -115,26 +123,26 @@ func (r *Repository) CommitID(ctx context.Context, id object.Hash) object.Hash {
 }
 
 // IsForward reports whether the merge b is a forward to one of its parents.
-func (r *Repository) IsForward(ctx context.Context, b branch.Block, to, other object.Hash) (bool, error) {
-	if isMissing, err := LacksBody(ctx, r.Loaded(), to); err != nil || isMissing {
+func IsForward(ctx context.Context, l *branch.Ledger, b branch.Block, to, other object.Hash) (bool, error) {
+	if isMissing, err := LacksBody(ctx, l, to); err != nil || isMissing {
 		return false, err
 	}
-	if is, err := isRoutineMerge(ctx, r.Loaded(), b); err != nil || !is {
+	if is, err := isRoutineMerge(ctx, l, b); err != nil || !is {
 		return false, err
 	}
-	if has, err := r.IsAncestor(ctx, other, to); err != nil || has {
+	if has, err := IsAncestor(ctx, l, other, to); err != nil || has {
 		return has, err
 	}
 
-	block, err := r.Loaded().Block(ctx, other)
+	block, err := l.Block(ctx, other)
 	if err != nil {
 		return false, err
 	}
-	shown, err := r.FindCommit(ctx, block)
+	shown, err := findCommit(ctx, l, block)
 	if err != nil || shown.ID == other {
 		return false, err
 	}
-	return r.IsAncestor(ctx, shown.ID, to)
+	return IsAncestor(ctx, l, shown.ID, to)
 }
 
 // isRoutineMerge reports whether the merge b only joins two copies of a branch, and leaves no conflict.

@@ -196,6 +196,11 @@ func (r *Repository) IsAncestor(ctx context.Context, block, head object.Hash) (b
 	if err != nil {
 		return false, err
 	}
+	return IsAncestor(ctx, l, block, head)
+}
+
+// IsAncestor is like [Repository.IsAncestor] for any ledger.
+func IsAncestor(ctx context.Context, l *branch.Ledger, block, head object.Hash) (bool, error) {
 	if known, err := l.Objects.Has(ctx, block); err != nil || !known {
 		return false, err
 	}

@@ -73,10 +73,7 @@ func (r *Repository) Resolve(ctx context.Context, rev string) (branch.Block, err
 	if err != nil {
 		return branch.Block{}, err
 	}
-	if back == 0 {
-		return b, nil
-	}
-	b, err = r.goBack(ctx, b, back, base != "" && strings.HasPrefix(b.ID.String(), base))
+	b, err = GoBack(ctx, l, b, back, base)
 	if errors.Is(err, store.ErrNotFound) {
 		return branch.Block{}, hint.With(fmt.Errorf("%q: %w: the history does not go back that far", rev, ErrNoRevision),
 			"go back fewer commits; aergo log lists them")

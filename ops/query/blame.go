@@ -318,7 +318,7 @@ func (t *tracer) isFromSource(ctx context.Context, tableID string, merge, target
 	if is, err := differs(target); err != nil || is || source.Header.State != merge.Header.State {
 		return is, err
 	}
-	return t.repo.IsForward(ctx, merge, source.ID, target.ID)
+	return plumbing.IsForward(ctx, t.repo.Loaded(), merge, source.ID, target.ID)
 }
 
 // takeChanged removes from cells those whose values differ between two blocks, and returns them.

@@ -9,7 +9,6 @@ import (
 
 	"aergo/branch"
 	"aergo/internal/hint"
-	"aergo/merge"
 	"aergo/ops/access"
 	"aergo/ops/blobstore"
 	"aergo/ops/edit"
@@ -356,11 +355,7 @@ func isOnBranch(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b
 		return false, err
 	}
 	for _, on := range branches {
-		head, err := l.Block(ctx, on.Head)
-		if err != nil {
-			return false, err
-		}
-		if has, err := merge.IsAncestor(ctx, l.Chain, b, head); err != nil || has {
+		if has, err := plumbing.IsAncestor(ctx, l, b.ID, on.Head); err != nil || has {
 			return has, err
 		}
 	}

@@ -28,7 +28,7 @@ func (cl *cloneJob) resolveAt(ctx context.Context, rc *Receiver) (ref.Branch, er
 	if err != nil {
 		return ref.Branch{}, err
 	}
-	start, err = rc.chain().Back(ctx, start, back)
+	start, err = plumbing.GoBack(ctx, &branch.Ledger{Chain: rc.chain(), Directory: rc.Ledger.Directory}, start, back, base)
 	if errors.Is(err, store.ErrNotFound) {
 		err = hint.With(fmt.Errorf("%q: %w: the history does not go back that far", cl.req.At, plumbing.ErrNoRevision),
 			"go back fewer commits, or clone without --at and list them with aergo log")
