@@ -73,7 +73,7 @@ func TestAuditListsFiltersAndExportsEventsForAdminsOnly(t *testing.T) {
 		t.Errorf("the pages have\n%v\nand all is\n%v", paged, all)
 	}
 	deeds := 1
-	if *hosttest.Protected {
+	if hosttest.IsProtected() {
 		deeds = 4 // a new branch, the commit there, its arrival on master, and the merge
 	}
 	if got := decoded[list](t, cyd.Wants(200, "", "/api/v1/audit?who=BEN&repository=sh*&kind=data", nil)).Items; len(got) != deeds {

@@ -36,11 +36,11 @@ func newLocalDispatcher() *dispatcher.Service {
 	return &dispatcher.Service{Allowed: []string{"127.0.0.1"}}
 }
 
-// hookTo returns a webhook for some events, or for all. If master is protected, it leaves out the branches and
-// proposals by which the set-up gets there, unless it is for proposals.
+// hookTo returns a webhook for some events, or for all. If master is protected, it leaves out the branches
+// and proposals by which the set-up gets there, unless it is for proposals.
 func hookTo(url string, events ...string) outbox.HookConfig {
 	switch {
-	case !*hosttest.Protected || slices.Contains(events, "proposal"):
+	case !hosttest.IsProtected() || slices.Contains(events, "proposal"):
 		return outbox.HookConfig{URL: url, Events: events}
 	case len(events) == 0:
 		events = []string{"branch", "merge", "rule", "schedule"}

@@ -38,10 +38,10 @@ var neverProtected = map[string][]func(*testing.T){
 // TestProtected runs the other tests again with master protected, which must lead to no dead end. They run in
 // a process of their own, so that a new test takes part without being named. To repeat one of them:
 //
-//	go test ./internal/e2e/host -run NAME -protected
+//	AERGO_PROTECTED=1 go test ./internal/e2e/host -run NAME
 func TestProtected(t *testing.T) {
 	t.Parallel()
-	if *hosttest.Protected {
+	if hosttest.IsProtected() {
 		return // this is the second run
 	}
 
@@ -51,12 +51,14 @@ func TestProtected(t *testing.T) {
 	}
 	self, err := os.Executable()
 	must.Do(t, err)
-	args := []string{"-protected", "-test.skip=" + tier.Pattern(leftOut)}
+	args := []string{"-test.skip=" + tier.Pattern(leftOut)}
 	for _, name := range []string{"test.short", "test.timeout"} {
 		args = append(args, "-"+name+"="+flag.Lookup(name).Value.String())
 	}
 
-	if out, err := exec.CommandContext(t.Context(), self, args...).CombinedOutput(); err != nil {
-		t.Errorf("with -protected: %v\n%s", err, out)
+	again := exec.CommandContext(t.Context(), self, args...)
+	again.Env = append(os.Environ(), "AERGO_PROTECTED=1")
+	if out, err := again.CombinedOutput(); err != nil {
+		t.Errorf("with AERGO_PROTECTED=1: %v\n%s", err, out)
 	}
 }

@@ -18,7 +18,7 @@ import (
 
 // This file has the actions of an operator on the host's machine. Each ends the test if it fails.
 
-// Init makes a repository with one row in the table t. Its master is protected if [Protected] is set.
+// Init makes a repository with one row in the table t. Its master is protected if [IsProtected].
 func (h *Host) Init(name string) *repo.Repo {
 	h.t.Helper()
 	must.Do(h.t, h.Create(h.t.Context(), name, func(folder billy.Filesystem, opts repo.Options) error {
@@ -29,7 +29,7 @@ func (h *Host) Init(name string) *repo.Repo {
 		repotest.Put(h.t, r, "from "+name, "n", 1)
 		return r.Close()
 	}))
-	if *Protected {
+	if IsProtected() {
 		h.protect(name)
 	}
 	return h.Repository(name)

@@ -1,8 +1,8 @@
 package hosttest
 
 import (
-	"flag"
 	"fmt"
+	"os"
 
 	"aergo/consensus/directory"
 	"aergo/internal/test/must"
@@ -13,8 +13,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// Protected says whether Init protects master, which then changes only through OnMaster.
-var Protected = flag.Bool("protected", false, "protect master in the repositories of hosttest")
+// IsProtected reports whether Init protects master, which then changes only through OnMaster.
+func IsProtected() bool { return os.Getenv("AERGO_PROTECTED") != "" }
 
 // reviewer is the identity that approves the proposals of OnMaster.
 const reviewer = "reviewer"
@@ -31,7 +31,7 @@ func (h *Host) protect(name string) {
 // master is protected, the commits go to a new branch, which the reviewer approves and r merges.
 func (h *Host) OnMaster(r *repo.Repo, commit func()) object.Hash {
 	h.t.Helper()
-	if !*Protected {
+	if !IsProtected() {
 		commit()
 		return repotest.Head(h.t, r)
 	}
