@@ -257,7 +257,8 @@ func (s *session) interrupt() {
 }
 
 func (s *session) report(verb string, began time.Time, err error) {
-	r := Report{Client: s.conn.RemoteAddr().String(), Database: s.dbName, Password: s.password, Verb: verb, Elapsed: time.Since(began), Err: err}
+	r := Report{Client: s.conn.RemoteAddr().String(), Database: s.dbName, Password: s.password, Verb: verb, Err: err}
+	r.Elapsed = time.Since(began)
 	if s.db != nil {
 		r.User = s.db.User
 	}

@@ -110,7 +110,7 @@ func (a Commands) createFromHere(ctx context.Context, address string, origin ref
 		}
 
 		var isMoved bool
-		carried, isMoved, err = a.moveSharedOrigin(ctx, r, address, carries)
+		carried, isMoved, err = a.moveOrigin(ctx, r, address, carries)
 		if err == nil && !isMoved {
 			err = a.createAt(ctx, address, repo.AsRemote(r))
 		}
@@ -138,11 +138,11 @@ func (a Commands) createFromHere(ctx context.Context, address string, origin ref
 	return a.UI.Result(CreatedJSON{Address: address, Remote: string(origin), People: carried}, "%s", text)
 }
 
-// moveSharedOrigin copies the shared folder that r is, or that is its origin, to a host, and returns the
+// moveOrigin copies the shared folder that r is, or that is its origin, to a host, and returns the
 // names of its other people. isMoved is false if the caller administers no such folder. A repository with
 // protections of its own and no other origin moves likewise, since only a copy has them, and becomes a clone.
 // Unless carries is set, only that repository moves, without people: its protections would refuse pulls.
-func (a Commands) moveSharedOrigin(ctx context.Context, r *repo.Repo, address string, carries bool) (others []string, isMoved bool, _ error) {
+func (a Commands) moveOrigin(ctx context.Context, r *repo.Repo, address string, carries bool) (others []string, isMoved bool, _ error) {
 	in := r.Inside()
 	origin := in.Config().Remotes[repo.DefaultRemote]
 	d, err := in.CurrentDirectory(ctx)
@@ -187,7 +187,7 @@ func (a Commands) moveSharedOrigin(ctx context.Context, r *repo.Repo, address st
 			return nil, false, err
 		}
 		others = nil
-		a.UI.Note("this folder follows the host now, and gives up its own protections and proposals")
+		a.UI.Note("this folder follows the host now, and gives up its own protections and proposals; aergo undo brings them back")
 	case p.Address == "":
 		err = move(places.Of(a.App, r))
 	default:
