@@ -137,7 +137,9 @@ func hasCommits(ts *testscript.TestScript, root hostRoot, folder string) bool {
 
 // protect protects a repository's master, and lets the reviewer in. A rule that master has already stays.
 func (h *protectedHosts) protect(ts *testscript.TestScript, root hostRoot, folder string) {
-	operate := func(args ...string) string { return mustRun(ts, root.operator, append([]string{"-C", folder}, args...)...) }
+	operate := func(args ...string) string {
+		return mustRun(ts, root.operator, append([]string{"-C", folder}, args...)...)
+	}
 	h.seen[folder] = true
 	h.protections++
 

@@ -13,6 +13,7 @@ import (
 	"aergo/internal/test/hosttest"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/internal/test/tier"
 	"aergo/repo"
 	"aergo/server/audit"
 	"aergo/server/people"
@@ -73,7 +74,7 @@ func TestAuditListsFiltersAndExportsEventsForAdminsOnly(t *testing.T) {
 		t.Errorf("the pages have\n%v\nand all is\n%v", paged, all)
 	}
 	deeds := 1
-	if hosttest.IsProtected() {
+	if tier.IsProtected() {
 		deeds = 4 // a new branch, the commit there, its arrival on master, and the merge
 	}
 	if got := decoded[list](t, cyd.Wants(200, "", "/api/v1/audit?who=BEN&repository=sh*&kind=data", nil)).Items; len(got) != deeds {

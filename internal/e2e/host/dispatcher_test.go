@@ -21,6 +21,7 @@ import (
 	"aergo/internal/test/hosttest"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/internal/test/tier"
 	"aergo/ops/plumbing"
 	"aergo/ops/proposal"
 	"aergo/server/daemon/service"
@@ -40,7 +41,7 @@ func newLocalDispatcher() *dispatcher.Service {
 // and proposals by which the set-up gets there, unless it is for proposals.
 func hookTo(url string, events ...string) outbox.HookConfig {
 	switch {
-	case !hosttest.IsProtected() || slices.Contains(events, "proposal"):
+	case !tier.IsProtected() || slices.Contains(events, "proposal"):
 		return outbox.HookConfig{URL: url, Events: events}
 	case len(events) == 0:
 		events = []string{"branch", "merge", "rule", "schedule"}

@@ -6,7 +6,6 @@ import (
 	"os/exec"
 	"testing"
 
-	"aergo/internal/test/hosttest"
 	"aergo/internal/test/must"
 	"aergo/internal/test/tier"
 )
@@ -41,7 +40,7 @@ var neverProtected = map[string][]func(*testing.T){
 //	AERGO_PROTECTED=1 go test ./internal/e2e/host -run NAME
 func TestProtected(t *testing.T) {
 	t.Parallel()
-	if hosttest.IsProtected() {
+	if tier.IsProtected() {
 		return // this is the second run
 	}
 

@@ -10,6 +10,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/internal/test/tier"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/server/people"
@@ -18,7 +19,7 @@ import (
 
 // This file has the actions of an operator on the host's machine. Each ends the test if it fails.
 
-// Init makes a repository with one row in the table t. Its master is protected if [IsProtected].
+// Init makes a repository with one row in the table t. Its master is protected if [tier.IsProtected].
 func (h *Host) Init(name string) *repo.Repo {
 	h.t.Helper()
 	must.Do(h.t, h.Create(h.t.Context(), name, func(folder billy.Filesystem, opts repo.Options) error {
@@ -29,7 +30,7 @@ func (h *Host) Init(name string) *repo.Repo {
 		repotest.Put(h.t, r, "from "+name, "n", 1)
 		return r.Close()
 	}))
-	if IsProtected() {
+	if tier.IsProtected() {
 		h.protect(name)
 	}
 	return h.Repository(name)

@@ -2,19 +2,16 @@ package hosttest
 
 import (
 	"fmt"
-	"os"
 
 	"aergo/consensus/directory"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
+	"aergo/internal/test/tier"
 	"aergo/ops/proposal"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
-
-// IsProtected reports whether Init protects master, which then changes only through OnMaster.
-func IsProtected() bool { return os.Getenv("AERGO_PROTECTED") != "" }
 
 // reviewer is the identity that approves the proposals of OnMaster.
 const reviewer = "reviewer"
@@ -31,7 +28,7 @@ func (h *Host) protect(name string) {
 // master is protected, the commits go to a new branch, which the reviewer approves and r merges.
 func (h *Host) OnMaster(r *repo.Repo, commit func()) object.Hash {
 	h.t.Helper()
-	if !IsProtected() {
+	if !tier.IsProtected() {
 		commit()
 		return repotest.Head(h.t, r)
 	}

@@ -44,6 +44,10 @@ func Rounds(t testing.TB, all int) int {
 	return (all + stride - 1) / stride
 }
 
+// IsProtected reports whether this is the second run of the tests of hosting, in which package hosttest
+// protects master. AERGO_PROTECTED=1 selects it.
+func IsProtected() bool { return os.Getenv("AERGO_PROTECTED") != "" }
+
 // Count is the number of rounds that a test runs, which a command-line flag can override.
 type Count struct {
 	rounds int
