@@ -173,12 +173,8 @@ func (r *Repository) RefreshConfig() error {
 	if r.Config().stamp.Holds(r.FS, ConfigFile) {
 		return nil
 	}
-	c, err := ReadConfig(r.FS)
-	if err != nil {
-		return err
-	}
-	r.SetConfig(c)
-	return nil
+	_, err := r.FreshConfig()
+	return err
 }
 
 const lostConfigHint = "run aergo fsck --repair to restore it from the operation log, or add --from BACKUP to use a backup"
@@ -237,11 +233,14 @@ func WriteConfig(fs billy.Filesystem, c Config) error {
 // FreshConfig reloads the configuration, and returns a copy whose fields and Remotes map the caller may
 // modify.
 func (r *Repository) FreshConfig() (Config, error) {
+	was := r.config.Load()
 	c, err := ReadConfig(r.FS)
 	if err != nil {
 		return Config{}, err
 	}
-	r.SetConfig(c)
+	if !r.config.CompareAndSwap(was, new(c)) { // a writer may have stored a newer one meanwhile
+		return r.FreshConfig()
+	}
 	c.Remotes = maps.Clone(c.Remotes)
 	if c.Remotes == nil {
 		c.Remotes = map[ref.Name]string{}
