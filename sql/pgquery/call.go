@@ -61,14 +61,20 @@ func (c *compiler) applyNamed(e *pgparse.Expr, call *pgtype.Call, args []*expr) 
 }
 
 // wordSearch converts a full-text search, matches(columns..., pattern), to a comparison that a table can use
-// to find its rows. It returns nil unless all the searched arguments are text columns of one table.
+// to find its rows. It returns nil unless all the searched arguments are text columns of one table, or its row.
 func wordSearch(args []*expr) *comparison {
-	texts, pattern := args[:len(args)-1], args[len(args)-1]
-	if slices.ContainsFunc(texts, func(x *expr) bool { return x.frame == nil || x.frame != texts[0].frame || !isText(x.typ) }) {
+	columns, pattern := args[:len(args)-1], args[len(args)-1]
+	isRow := len(columns) == 1 && columns[0].isRow
+	if isRow {
+		columns = columns[0].args
+	}
+	first := slices.IndexFunc(columns, func(x *expr) bool { return isText(x.typ) })
+	isOther := func(x *expr) bool { return x.frame == nil || x.frame != columns[first].frame || !isRow && !isText(x.typ) }
+	if first < 0 || slices.ContainsFunc(columns, isOther) {
 		return nil
 	}
-	k := &comparison{operator: "matches", left: texts[0], right: pattern}
-	if len(texts) > 1 {
+	k := &comparison{operator: "matches", left: columns[first], right: pattern}
+	if len(columns) > 1 {
 		k.operator = "any matches"
 	}
 	return k

@@ -25,6 +25,7 @@ type expr struct {
 	isLiteral   bool   // the expression consists only of literals
 	isLoose     bool   // a computed text that takes its type from its context; see additions.go
 	isAny       bool   // a loose text that stands for a stored value of any type; see anyvalues.go
+	isRow       bool   // a record whose fields are args
 	ignoresCase bool   // see Column.IgnoresCase
 	param       int    // n for a parameter $n whose type is unknown; otherwise 0
 
@@ -408,7 +409,7 @@ func (c *compiler) recordOf(fields []pgtype.Field, members []*expr) *expr {
 	x := derive(pgtype.RecordType, func() value {
 		return pgtype.Record{Fields: fields, Values: evalAll(make([]value, 0, len(members)), members)}
 	}, members...)
-	x.fields = fields
+	x.fields, x.isRow = fields, true
 	return c.chargeResults(x)
 }
 
