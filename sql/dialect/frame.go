@@ -50,7 +50,7 @@ func (r *resolver) resolveRange(w *window, sc *scope) {
 		if t.Kind != lexer.Number {
 			continue
 		}
-		n, isNumber := (&expr{token: t}).number()
+		n, isNumber := decimal.ParseLenient([]byte(strings.ReplaceAll(t.Text, "_", "")))
 		units, fits := RangeUnits(n)
 		if !isNumber || !fits {
 			r.refuse(t, "round the offset, or use ROWS", "the offset of RANGE can have at most 12 digits and %d decimal places", RangePlaces)

@@ -29,7 +29,6 @@ func (r *resolver) resolveCall(e *expr, sc *scope) {
 		r.resolveWindow(e.call.over, sc)
 	}
 	native := commonKind(Bool, kindOf(e.args...)).isNative() && !r.wide
-	r.isRandom = r.isRandom || e.word == "random" || e.word == "randomblob"
 	switch e.word {
 	case "sum", "abs":
 		e.kind = Integer

@@ -15,7 +15,7 @@ func (fakeCatalogue) Table(name, _ string, each bool) (*Table, error) {
 	if name == "missing" {
 		return nil, errors.New("no such table")
 	}
-	return &Table{Name: name, Takes: each, Part: name == "wide", Key: []string{"id"}, Columns: []Column{
+	return &Table{Name: name, Takes: each, Part: name == "wide", Columns: []Column{
 		{Name: "id", Kind: Integer}, {Name: "price", Kind: Number, Odd: true}, {Name: "name", Kind: Text}, {Name: "paid", Kind: Bool},
 		{Name: "tags", Kind: JSON}, {Name: "home.city", Kind: Any},
 		{Name: "day", Kind: Date, Odd: true}, {Name: "at", Kind: TimestampZ},
@@ -32,12 +32,6 @@ func (fakeCatalogue) Function(name string) (*Table, error) {
 func (fakeCatalogue) History(string, []string, string) (*Table, error) { return nil, nil }
 
 func (fakeCatalogue) IsHidden(_, _ string) (bool, error) { return false, nil }
-
-func (fakeCatalogue) Count(_ *Table, all []Condition) (uint64, bool, error) {
-	return 2, len(all) < 2, nil
-}
-
-func (fakeCatalogue) Narrow(t *Table, _ ScanRequest) (*Table, error) { return t, nil }
 
 func (fakeCatalogue) Routine(_, _, _ string) (Routine, error) {
 	return Routine{Arguments: 1, Result: Number}, nil

@@ -101,16 +101,10 @@ func (r *resolver) resolveExpr(e *expr, sc *scope) {
 	}
 	r.height--
 
-	r.mixesKinds = r.mixesKinds || e.op == opCollate || e.op == opIn && e.query != nil && !e.isInOwnKind()
 	e.convertOperands()
 	r.resolveOperation(e, sc)
 	e.guardOperands()
 	r.checkDates(e)
-}
-
-// isInOwnKind reports whether the subquery of an IN returns values of the same kind as its left side.
-func (e *expr) isInOwnKind() bool {
-	return len(e.query.columns) == 1 && e.query.columns[0].Kind == e.args[0].kind
 }
 
 // resolveOperation resolves an expression whose operands are resolved.

@@ -9,9 +9,6 @@ import (
 type Query struct {
 	Text    string
 	Columns []Column // the result columns
-	// MixesKinds is true if an IN may compare by a collation other than that of its left side. SQLite does
-	// not report that collation to a virtual table.
-	MixesKinds bool
 
 	names  map[string]bool // lower-case column names in Text; nil if it may use any column
 	source string
@@ -72,10 +69,7 @@ func (s *Statement) Write(c Catalogue, wide bool) (_ *Query, err error) {
 	w := &writer{marks: []offsetMapping{{0, s.query.at}}, named: map[string]bool{}}
 	w.writeQuery(s.query)
 
-	q := &Query{
-		Text: w.text.String(), Columns: s.query.columns, MixesKinds: r.mixesKinds,
-		source: s.source, marks: w.marks, tables: r.tables,
-	}
+	q := &Query{Text: w.text.String(), Columns: s.query.columns, source: s.source, marks: w.marks, tables: r.tables}
 	if !w.namesAll {
 		q.names = w.named
 	}

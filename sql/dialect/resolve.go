@@ -19,22 +19,6 @@ type Table struct {
 	// Fallback is set only for a view that does not record its dialect. It returns a query to use if View is
 	// not valid in this dialect, or "" if there is none.
 	Fallback func() (string, error)
-
-	// The remaining fields are set only for a table of the repository.
-	Key  []string // the columns of its key
-	Rows uint64
-}
-
-// KeyColumn is the name of a hidden column in each table of the repository, which holds the encoded key of
-// the row.
-const KeyColumn = "\x01key" // no column can have this name
-
-// Condition compares a column with a text or number literal.
-type Condition struct {
-	Column   string
-	Operator string // =, <, <=, > or >=
-	Value    string
-	Kind     Kind // the kind of Value: Text, Integer or Number
 }
 
 // Catalogue looks up the tables and functions of a repository.
@@ -50,11 +34,6 @@ type Catalogue interface {
 	History(name string, arguments []string, revision string) (*Table, error)
 	// IsHidden reports whether the table function of that name gives way to a table that exists at revision.
 	IsHidden(name, revision string) (bool, error)
-	// Count returns how many rows of a table satisfy all conditions, if that is known without reading them.
-	Count(t *Table, all []Condition) (n uint64, known bool, err error)
-	// Narrow returns a version of t that serves only the rows or groups that want describes, or nil if it
-	// cannot.
-	Narrow(t *Table, want ScanRequest) (*Table, error)
 	// Routine returns the named function of a contract as of revision, or as of the script's default revision
 	// if revision is empty.
 	Routine(contract, name, revision string) (Routine, error)
@@ -72,9 +51,6 @@ type resolver struct {
 
 	spentBytes int // see chargeMemory
 	height     int // current nesting depth of expressions
-
-	isRandom   bool // the statement calls a random function
-	mixesKinds bool // see Query.MixesKinds
 }
 
 // sourceText is the text that a resolver is currently resolving: a script, or the query of a view.
@@ -144,7 +120,6 @@ func (r *resolver) resolveQuery(q *query, outer *scope, onFirstPart func([]Colum
 		}
 	}
 	r.resolveValues(sc, q.limit...)
-	r.pushDown(q)
 }
 
 // unify converts a column of one part of a compound query, such as a UNION, to kind, which is the column's
@@ -252,7 +227,6 @@ func (r *resolver) resolveCore(p *selectCore, outer *scope) ([]Column, *scope) {
 	for _, w := range p.windows {
 		r.resolveWindow(w, sc)
 	}
-	r.precomputeCount(p)
 	return columns, sc
 }
 
@@ -284,7 +258,7 @@ func (r *resolver) resolveSource(s *source, sc *scope) {
 		return
 	}
 
-	s.table, s.view, s.columns, s.isCorrelated = nil, nil, nil, false
+	s.table, s.view, s.columns = nil, nil, nil
 	switch c := sc.findCommonTable(s.name.Unquoted()); {
 	case s.query != nil:
 		r.resolveQuery(s.query, sc.outer, nil)
@@ -432,7 +406,7 @@ func hasColumn(columns []Column, name string) bool {
 func (sc *scope) resolveColumn(e *expr) {
 	parts := e.nameParts()
 	whole := strings.Join(parts, ".")
-	for own := sc; sc != nil; sc = sc.outer {
+	for ; sc != nil; sc = sc.outer {
 		for _, s := range sc.sources {
 			name := whole
 			if len(parts) > 1 && strings.EqualFold(parts[0], s.visibleName()) {
@@ -440,7 +414,6 @@ func (sc *scope) resolveColumn(e *expr) {
 			}
 			if i := slices.IndexFunc(s.columns, func(c Column) bool { return strings.EqualFold(c.Name, name) }); i >= 0 {
 				e.kind, e.odd, e.source, e.as = s.columns[i].Kind, s.columns[i].Odd, s, s.columns[i].Name
-				s.isCorrelated = s.isCorrelated || sc != own
 				return
 			}
 		}

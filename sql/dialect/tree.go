@@ -69,7 +69,6 @@ type selectCore struct {
 	group    []*expr
 	having   *expr
 	windows  []*window
-	count    string // the precomputed value of count(*), or "" if rows must be read
 }
 
 // item is a result column of a SELECT, or a star.
@@ -95,10 +94,9 @@ type source struct {
 	on        *expr
 	using     []token
 
-	isCorrelated bool   // a subquery refers to one of its columns
-	table        *Table // nil unless it is a table or a table function
-	view         *query // the view's query, if it is a view
-	columns      []Column
+	table   *Table // nil unless it is a table or a table function
+	view    *query // the view's query, if it is a view
+	columns []Column
 }
 
 // term is an expression to sort by.

@@ -83,10 +83,7 @@ func (w *writer) writeCore(p *selectCore) {
 		if i > 0 {
 			w.put(",")
 		}
-		w.writeItem(it, p.count)
-	}
-	if p.count != "" {
-		return
+		w.writeItem(it)
 	}
 	if p.from != nil {
 		w.put("FROM")
@@ -111,7 +108,7 @@ func (w *writer) writeClause(word string, e *expr) {
 	}
 }
 
-func (w *writer) writeItem(i *item, count string) {
+func (w *writer) writeItem(i *item) {
 	w.namesAll = w.namesAll || i.star
 	switch {
 	case i.of != nil:
@@ -120,11 +117,8 @@ func (w *writer) writeItem(i *item, count string) {
 	case i.star:
 		w.put("*")
 		return
-	case count != "":
-		w.writeToken(i.value.token, count)
-	default:
-		w.writeExpr(i.value)
 	}
+	w.writeExpr(i.value)
 	if i.alias != nil || i.value.op != opColumn || i.value.wrap != wrapNone || i.value.conversion != "" {
 		w.put("AS", lexer.Quote(i.name()))
 	}
@@ -369,7 +363,11 @@ func (w *writer) writeCall(e *expr) {
 	w.writeList(e.args)
 	w.writeOrderBy(e.call.order)
 	w.put(")")
-	w.writeFilter(e.call.filter)
+	if e.call.filter != nil {
+		w.put("FILTER ( WHERE")
+		w.writeExpr(e.call.filter)
+		w.put(")")
+	}
 	if over := e.call.over; over != nil {
 		w.put("OVER")
 		if over.plain {
@@ -377,13 +375,5 @@ func (w *writer) writeCall(e *expr) {
 		} else {
 			w.writeWindow(over)
 		}
-	}
-}
-
-func (w *writer) writeFilter(condition *expr) {
-	if condition != nil {
-		w.put("FILTER ( WHERE")
-		w.writeExpr(condition)
-		w.put(")")
 	}
 }

@@ -92,18 +92,6 @@ func (c *rowsCursor) fetch() (err error) {
 	return nil
 }
 
-// startBatch makes b the current batch, and advances to the first row listed in c.order. If the plan groups
-// rows, it first sorts c.order by the grouping column.
-func (c *rowsCursor) startBatch(b *columnar.Batch) error {
-	if p := c.plan; p.groupBy >= 0 {
-		if err := c.table.session.sortForGrouping(c.order, &b.Columns[p.positions[p.groupBy]]); err != nil {
-			return err
-		}
-	}
-	c.batch, c.at = b, -1
-	return c.Next()
-}
-
 // Next implements sqlite3.VTabCursor.
 func (c *rowsCursor) Next() error {
 	c.key = c.key[:0]
@@ -135,17 +123,7 @@ func (c *rowsCursor) tuple() []byte { return c.batch.Keys.At(c.row) }
 // Column implements sqlite3.VTabCursor.
 func (c *rowsCursor) Column(to sqlite3.Context, n int) error {
 	t := c.table
-	switch {
-	case n > len(t.columns): // dialect.KeyColumn
-		to.ResultBlob(c.tuple())
-		return nil
-	case n == len(t.columns):
-		return nil
-	case n < len(t.measures):
-		if !t.columns[n].setResult(to, c.batch.Columns[len(c.plan.fields)+n].At(c.row), &c.scratch) {
-			t.session.needsRetry, t.session.bigIntegers = true, true
-			return errRetry
-		}
+	if n == len(t.columns) { // the revision
 		return nil
 	}
 

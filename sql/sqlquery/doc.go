@@ -5,6 +5,8 @@
 // exact. A query changes nothing, waits for no lock and gives SQLite no access to files. Its memory is
 // bounded, and its context cancels it.
 //
+// A table is searched by key, or scanned, and a join hashes it. Indexes serve only Postgres' dialect.
+//
 // A query first runs on optimistic assumptions, such as that integers fit in 64 bits and that columns have no
 // exceptions. If an assumption fails, that attempt ends and the query is retried without it, skipping the
 // rows that were already returned.

@@ -61,3 +61,7 @@ func (s *Session) translateError(q *dialect.Query, err error) error {
 	}
 	return q.ErrorAt(at, help, "%s", detail).Because(mistake)
 }
+
+func (s *Session) errTooMuchToSort() error {
+	return fmt.Errorf("%w: sorting or grouping needs more than %d MB", ErrLimit, s.MemoryBytes>>20)
+}

@@ -245,7 +245,7 @@ func (s *Session) declareHistory(h *historyTable) error {
 	connect := func(db *sqlite3.Conn, _, _, _ string, _ ...string) (*historyTable, error) {
 		return h, db.DeclareVTab(h.declaration())
 	}
-	err := sqlite3.CreateModule(s.conn, h.name, nil, connect) //nolint:staticcheck // as in declare
+	err := sqlite3.CreateModule(s.conn, h.name, nil, connect) //nolint:staticcheck // as in Table
 	if err == nil {
 		takesAsOf := slices.Equal(h.Arguments, []string{"REVISION"})
 		s.histories[h.name] = &dialect.Table{Name: h.name, Columns: h.columns, Takes: true, TakesAsOf: takesAsOf}

@@ -1,18 +1,9 @@
 package sqlquery_test
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
-	"maps"
-	"os"
-	"path/filepath"
-	"slices"
-	"strings"
-	"sync"
 	"testing"
 
-	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/repo"
@@ -31,23 +22,6 @@ func newPeopleRepo(t *testing.T) (*repo.Repo, string) {
 	execute(t, r, "CREATE INDEX by_mail ON people (mail)")
 	repotest.Commit(t, r, "an index")
 	return r, derived
-}
-
-var findsMail = cases{{"SELECT id FROM people WHERE mail = 'p7@example.org'", "7"}}
-
-// indexFiles returns the contents of all files below the folder derived, keyed by path.
-func indexFiles(t *testing.T, derived string) map[string]string {
-	t.Helper()
-	files := map[string]string{}
-	must.Do(t, filepath.WalkDir(derived, func(path string, e fs.DirEntry, err error) error {
-		if err != nil || e.IsDir() {
-			return err
-		}
-		data, err := os.ReadFile(path)
-		files[path] = string(data)
-		return err
-	}))
-	return files
 }
 
 func TestIndexesAreDeclared(t *testing.T) {
@@ -108,121 +82,6 @@ func TestIndexMeetsTheDropOfItsColumn(t *testing.T) {
 	cases{{"SELECT name, columns FROM aergo_indexes", `"i"|["b"]`}}.check(t, r, "")
 	if s, err := r.Schema(t.Context(), "t", ""); err != nil || len(s.Indexes) != 1 {
 		t.Errorf("%+v, %v", s, err)
-	}
-}
-
-func TestIndexFilesFollowTheChange(t *testing.T) {
-	r, derived := newPeopleRepo(t)
-	findsMail.check(t, r, "")
-	before := indexFiles(t, derived)
-
-	for i := range 10 {
-		execute(t, r, fmt.Sprintf("UPDATE people SET mail = 'new%d' WHERE id = 8", i))
-		repotest.Commit(t, r, "a change")
-		cases{{"SELECT mail FROM people WHERE mail BETWEEN 'new' AND 'new9'", fmt.Sprintf(`"new%d"`, i)}}.check(t, r, "")
-	}
-	after := indexFiles(t, derived)
-	for path, data := range after {
-		if _, had := before[path]; !had && len(data) > 200 {
-			t.Errorf("one row has cost a file of %d bytes", len(data))
-		}
-	}
-	if len(after) != 9 {
-		t.Errorf("there are %d files, want those of eight states and their base", len(after))
-	}
-
-	execute(t, r, "DROP INDEX by_mail")
-	for _, want := range []int{9, 0} { // the index stays until its removal is committed
-		_, err := r.GC(t.Context())
-		must.Do(t, err)
-		if len(indexFiles(t, derived)) != want {
-			t.Errorf("gc has left %d files, want %d", len(indexFiles(t, derived)), want)
-		}
-		if want > 0 {
-			repotest.Commit(t, r, "no index")
-		}
-	}
-}
-
-func TestDamagedIndexFilesAreRebuilt(t *testing.T) {
-	r, derived := newPeopleRepo(t)
-	findsMail.check(t, r, "")
-	must.Do(t, os.RemoveAll(derived))
-	findsMail.check(t, r, "")
-	files := indexFiles(t, derived)
-	if len(files) != 1 {
-		t.Fatalf("there are %d files", len(files))
-	}
-	path := slices.Collect(maps.Keys(files))[0]
-	intact := files[path]
-
-	flipBit := func(at int) string { return intact[:at] + string([]byte{intact[at] ^ 1}) + intact[at+1:] }
-	for name, data := range map[string]string{
-		"empty": "", "torn": intact[:len(intact)/2], "zeros": strings.Repeat("\x00", len(intact)),
-		"block": flipBit(100), "directory": flipBit(len(intact) - 55), "count": flipBit(len(intact) - 13), "length": flipBit(len(intact) - 12),
-	} {
-		must.Do(t, os.WriteFile(path, []byte(data), 0o644))
-		cases{{"SELECT id FROM people WHERE mail IN ('p0@example.org', 'p7@example.org')", "0; 7"}}.check(t, r, "")
-		if indexFiles(t, derived)[path] != intact {
-			t.Errorf("%s: the file was not made anew", name)
-		}
-	}
-
-	// If the folder for indexes cannot be created, the query scans the table.
-	must.Do(t, errors.Join(os.RemoveAll(derived), os.WriteFile(derived, nil, 0o644)))
-	findsMail.check(t, r, "")
-}
-
-// The repository is opened twice, to simulate two processes that use an index concurrently.
-func TestManyAskAnIndexAtOnce(t *testing.T) {
-	folder, opts := faultfs.New(), repotest.Options(t)
-	opts.DerivedPath = t.TempDir()
-	writer := repotest.Init(t, folder, opts)
-	execute(t, writer, "CREATE TABLE t (id INT PRIMARY KEY, n INT); CREATE INDEX ON t (n); INSERT INTO t VALUES (0, 0), (1, 1)")
-	repotest.Commit(t, writer, "t")
-	other, err := repo.Open(folder, opts)
-	must.Do(t, err)
-	defer other.Close()
-
-	for i := 1; i < 12; i++ {
-		var asking sync.WaitGroup
-		for _, r := range []*repo.Repo{writer, writer, other, other} {
-			asking.Go(func() { cases{{"SELECT n FROM t WHERE n > 0", fmt.Sprint(i)}}.check(t, r, "HEAD") })
-		}
-		if i%3 == 0 {
-			asking.Go(func() { _ = os.RemoveAll(opts.DerivedPath) })
-		}
-		asking.Wait()
-		execute(t, writer, "UPDATE t SET n = n + 1 WHERE id = 1")
-		repotest.Commit(t, writer, "more")
-	}
-}
-
-func TestNoIndexKeepsWhatIsErased(t *testing.T) {
-	r, derived := newPeopleRepo(t)
-	execute(t, r, "UPDATE people SET mail = 'secret' WHERE id = 700")
-	repotest.Commit(t, r, "an address")
-	execute(t, r, "DELETE FROM people WHERE id = 700")
-	repotest.Commit(t, r, "removed")
-	indexHasSecret := func() bool { return strings.Contains(fmt.Sprint(indexFiles(t, derived)), "secret") }
-	ask := func(want string) {
-		t.Helper()
-		cases{{"SELECT id FROM people WHERE mail = 'secret'", want}, {"SELECT id FROM people WHERE mail LIKE 's%'", want}}.check(t, r, "HEAD~1")
-	}
-	ask("700")
-	if !indexHasSecret() {
-		t.Fatal("the index does not have the value")
-	}
-
-	_, err := r.Erase(t.Context(), repo.EraseRequest{Table: "people", Key: "700", Fields: []string{"mail"}, Reason: "asked"})
-	must.Do(t, err)
-	if indexHasSecret() {
-		t.Error("a file has the value still")
-	}
-	ask("")
-	cases{{"SELECT id FROM people WHERE mail = 'erased: asked'", "700"}}.check(t, r, "HEAD~1")
-	if indexHasSecret() {
-		t.Error("a file has the value again")
 	}
 }
 

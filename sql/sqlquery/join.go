@@ -6,7 +6,6 @@ import (
 	"github.com/ncruces/go-sqlite3"
 
 	"aergo/ops/columnar"
-	"aergo/ops/index"
 )
 
 // hashJoin is the state that all searches of one table under one query plan share. SQLite joins by searching
@@ -16,8 +15,6 @@ type hashJoin struct {
 	searches int
 	work     uint64 // the cost so far, in rows read sequentially
 
-	lookup *index.Lookup
-
 	hash       *columnar.Hash
 	by         []term // the terms of the hash key; nil for the table's whole key
 	cannotHash bool   // building a hash has failed or would not help
@@ -25,11 +22,11 @@ type hashJoin struct {
 
 // hashTerms returns the equality conditions on which to build a hash join, or nil if it would not help.
 func (p *plan) hashTerms() (by []term) {
-	if p.hasVaryingKey() || p.table.ref.revisionVaries {
+	if slices.ContainsFunc(p.keyed, func(k term) bool { return k.varies }) || p.table.ref.revisionVaries {
 		return nil
 	}
 	for _, k := range p.filters {
-		if k.operator == columnar.Equal && !k.isLiteral() && !k.isList {
+		if k.operator == columnar.Equal {
 			by = append(by, k)
 		}
 	}
@@ -55,7 +52,11 @@ func (c *rowsCursor) searchHash(args []sqlite3.Value) (bool, error) {
 		return false, nil
 	}
 	c.order = p.hash.AppendRows(c.order, key)
-	return true, c.startBatch(p.hash.Batch)
+	if p.backwards {
+		slices.Reverse(c.order)
+	}
+	c.batch, c.at = p.hash.Batch, -1
+	return true, c.Next()
 }
 
 // hashKey returns the hash key that a search looks for, and false if it cannot be determined.
@@ -66,7 +67,7 @@ func (c *rowsCursor) hashKey(args []sqlite3.Value) (key []byte, ok bool) {
 	}
 	c.prefix = c.prefix[:0]
 	for _, k := range c.plan.by {
-		if c.prefix, ok = c.table.columns[k.column].appendKey(c.prefix, k.operand(args)); !ok {
+		if c.prefix, ok = c.table.columns[k.column].appendKey(c.prefix, args[k.argument]); !ok {
 			return nil, false
 		}
 	}
@@ -77,20 +78,14 @@ func (c *rowsCursor) hashKey(args []sqlite3.Value) (key []byte, ok bool) {
 // statement's remaining memory.
 func (c *rowsCursor) makeHash() error {
 	p, s := c.plan, c.table.session
-	switch p.by, p.cannotHash = p.hashTerms(), true; {
-	case p.by != nil:
-		given := slices.DeleteFunc(slices.Clone(p.filters), func(k term) bool { return !k.isLiteral() })
-		if err := c.start(given, nil); err != nil {
-			return err
-		}
-	case p.isPoint() && p.hasVaryingKey() && p.measures == nil && !c.table.ref.revisionVaries:
-		c.reader.Range(nil, nil, false, nil)
-	default:
+	p.by, p.cannotHash = p.hashTerms(), true
+	if p.by == nil && (!p.isPoint() || c.table.ref.revisionVaries) {
 		return nil
 	}
 
+	c.reader.Range(nil, nil, false, nil)
 	left := int(s.MemoryBytes) - s.hashBytes
-	all, ok, err := c.readRemaining(left / 2) // the other half is for the keys
+	all, ok, err := c.reader.All(left / 2) // the other half is for the keys
 	if !ok || err != nil {
 		return err
 	}

@@ -86,7 +86,6 @@ func (e Engine) ReadView(ctx context.Context, sql string, fn func(Row) error) er
 // retries the query without it, and skips the rows that fn has already received.
 func (s *Session) answer(st *dialect.Statement, fn func(Row) error) error {
 	p := &progress{fn: fn}
-	defer clear(s.rowByRow)
 	for {
 		err := s.tryStatement(st, func(prepared *sqlite3.Stmt, q *dialect.Query) error { return s.run(prepared, q, p) })
 		if !s.needsRetry {

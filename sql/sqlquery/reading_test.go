@@ -249,3 +249,9 @@ func TestBareColumnBesideNullExtremeComesFromLastRow(t *testing.T) {
 		compareAccessPaths(t, r, r, "", "SELECT name, "+extreme+" FROM $t GROUP BY n", true)
 	}
 }
+
+func TestHashedSearchKeepsADescendingOrder(t *testing.T) {
+	r := repotest.New(t)
+	execute(t, r, "CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t SELECT i, i % 3 FROM generate_series(1, 2000) i")
+	cases{{"SELECT DISTINCT (SELECT t.id FROM t WHERE t.n = u.n ORDER BY id DESC LIMIT 1) FROM t u", "1999; 2000; 1998"}}.check(t, r, "")
+}

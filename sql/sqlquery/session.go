@@ -11,7 +11,6 @@ import (
 	"github.com/ncruces/go-sqlite3"
 	"github.com/ncruces/go-sqlite3/vfs"
 
-	"aergo/ops/index"
 	"aergo/ops/query"
 	"aergo/sql/builtin"
 	"aergo/sql/dialect"
@@ -41,7 +40,7 @@ type Session struct {
 	vfsName string                   // the name of the session's scratchVFS
 
 	tables    map[tableRef]*rowsTable
-	modules   map[string]*rowsTable     // the tables, by their names in SQLite
+	modules   int                       // the number of tables declared to SQLite
 	histories map[string]*dialect.Table // the history tables declared to SQLite
 
 	bigIntegers      bool            // integers may have more than 64 bits
@@ -52,15 +51,12 @@ type Session struct {
 	needsRetry       bool          // the attempt has found an assumption to be false
 	failed           error         // the first error that a callback returned to SQLite
 
-	indexes  index.Finder
-	rowByRow map[string]bool // the tables that the current statement cannot aggregate in advance
 	attempt
 }
 
 // attempt holds the state of one run of a query. [Session.answer] may run a query several times.
 type attempt struct {
 	query       *dialect.Query
-	narrowed    int                  // the number of tables that Narrow has made
 	plans       []*plan              // indexed by the IdxNum given to SQLite
 	cursors     map[*rowsCursor]bool // the open cursors
 	hashBytes   int
@@ -89,8 +85,8 @@ type tableRef struct {
 func (e Engine) newSession(ctx context.Context, names map[string]bool) *Session {
 	e.steps, e.valueBytes = cmp.Or(e.steps, builtin.StatementSteps), cmp.Or(e.valueBytes, min(valueBytes, int(e.MemoryBytes)))
 	s := &Session{
-		Engine: e, reader: e.Source.Reader(), tables: map[tableRef]*rowsTable{}, modules: map[string]*rowsTable{},
-		histories: map[string]*dialect.Table{}, words: names, rowByRow: map[string]bool{},
+		Engine: e, reader: e.Source.Reader(), tables: map[tableRef]*rowsTable{},
+		histories: map[string]*dialect.Table{}, words: names,
 	}
 	s.ctx, s.quotes = query.WithQuoteLog(ctx)
 	s.catalog = builtin.NewCatalog(s.ctx, e.Source, s.reader, e.DescribeView)
@@ -134,7 +130,6 @@ func (s *Session) open() error {
 // Close ends the session.
 func (s *Session) Close() {
 	vfs.Unregister(s.vfsName)
-	s.indexes.Close()
 	if s.conn == nil {
 		return
 	}
@@ -191,29 +186,12 @@ func (s *Session) Table(name, revision string, each bool) (*dialect.Table, error
 	if err != nil {
 		return nil, err
 	}
-	t.module = "t" + strconv.Itoa(len(s.modules))
-	s.tables[ref], s.modules[t.module] = t, t
-	return t.describe(), s.declare(t)
-}
+	t.module = "t" + strconv.Itoa(s.modules)
+	s.tables[ref] = t
+	s.modules++
 
-// declare registers a table with SQLite, replacing any table with the same module name.
-func (s *Session) declare(t *rowsTable) error {
 	connect := func(db *sqlite3.Conn, _, _, _ string, _ ...string) (*rowsTable, error) {
 		return t, db.DeclareVTab(t.declaration())
 	}
-	return sqlite3.CreateModule(s.conn, t.module, nil, connect) //nolint:staticcheck // its method wants a later Go
-}
-
-// Count implements dialect.Catalogue.
-func (s *Session) Count(described *dialect.Table, all []dialect.Condition) (n uint64, known bool, err error) {
-	t := s.modules[described.Name]
-	if t == nil || t.ref.revisionVaries {
-		return 0, false, nil
-	}
-	from, to, known := t.keysOf(all)
-	if !known || t.rows.CheckQuotes(s.ctx, from, to) != nil { // the search reports the refusal
-		return 0, false, nil
-	}
-	n, err = t.rows.Count(s.ctx, from, to)
-	return n, err == nil, err
+	return t.describe(), sqlite3.CreateModule(s.conn, t.module, nil, connect) //nolint:staticcheck // its method wants a later Go
 }

@@ -7,8 +7,6 @@ import (
 	"github.com/ncruces/go-sqlite3"
 
 	"aergo/ops/columnar"
-	"aergo/ops/index"
-	"aergo/ops/query"
 	"aergo/repo/state/key"
 	"aergo/sql/builtin"
 	"aergo/sql/dialect"
@@ -21,20 +19,13 @@ type rowsTable struct {
 	session   *Session
 	ref       tableRef
 	module    string // the table's name in SQLite
-	rows      *query.TableReader
 	columns   []column
 	keys      []int // the column of each part of the key
 	count     uint64
 	isPartial bool // the table is too wide for SQLite, so columns has only the key and the columns that the script names
 
 	data        *columnar.Table
-	readsByName bool               // fields are read by column name rather than by ID
-	indexes     []index.Definition // the usable indexes
-
-	// These fields are set in a table that Narrow has specialized for one reference in a statement.
-	literalTerms  []term
-	measures      []dialect.Measure                            // the measures are the table's first columns
-	candidateKeys func() (tuples [][]byte, ok bool, err error) // returns ascending keys; nil or !ok means all rows
+	readsByName bool // fields are read by column name rather than by ID
 }
 
 func (s *Session) newTable(ref tableRef) (*rowsTable, error) {
@@ -43,7 +34,7 @@ func (s *Session) newTable(ref tableRef) (*rowsTable, error) {
 		return nil, err
 	}
 	ref.name = rows.Name
-	t := &rowsTable{session: s, ref: ref, rows: rows}
+	t := &rowsTable{session: s, ref: ref}
 	if t.columns, err = s.columnsOf(rows); err != nil {
 		return nil, err
 	}
@@ -51,7 +42,11 @@ func (s *Session) newTable(ref tableRef) (*rowsTable, error) {
 		t.isPartial = true
 		t.columns = slices.DeleteFunc(t.columns, func(c column) bool { return c.Key < 0 && !s.isMentioned(c.Name) })
 	}
-	t.keys = keysAmong(t.columns)
+	for i, c := range t.columns {
+		if c.Key >= 0 {
+			t.keys = append(t.keys, i)
+		}
+	}
 	inKey := builtin.Misfit{Table: ref.name, InKey: true}
 	if !s.catalog.Misfits[inKey] && len(t.keys) > 0 {
 		// In key order, texts and integers occupy separate ranges. Use that to check that the first component
@@ -74,21 +69,8 @@ func (s *Session) newTable(ref tableRef) (*rowsTable, error) {
 		t.columns[i].read.IsCell = !t.readsByName && rows.Schema.IsCell(t.columns[i].read.Name)
 	}
 	t.data = columnar.NewTable(rows, t.readsByName)
-	if !t.readsByName && index.IsSupported(rows.Repository()) {
-		t.indexes = index.Of(ref.name, rows.Schema)
-	}
 	t.count, _, err = rows.EstimateRows(s.ctx)
 	return t, err
-}
-
-// keysAmong returns the positions of the columns that are parts of the key.
-func keysAmong(columns []column) (keys []int) {
-	for i, c := range columns {
-		if c.Key >= 0 {
-			keys = append(keys, i)
-		}
-	}
-	return keys
 }
 
 // firstInteger is a key byte that sorts after all encoded texts and before all encoded integers (see package
@@ -106,11 +88,8 @@ func (s *Session) isMentioned(name string) bool {
 }
 
 func (t *rowsTable) describe() *dialect.Table {
-	out := &dialect.Table{Name: t.module, Takes: t.ref.revisionVaries, Part: t.isPartial, Rows: t.count}
+	out := &dialect.Table{Name: t.module, Takes: t.ref.revisionVaries, Part: t.isPartial}
 	for _, c := range t.columns {
-		if c.Key >= 0 {
-			out.Key = append(out.Key, c.Name)
-		}
 		out.Columns = append(out.Columns, dialect.Column{Name: c.Name, Kind: c.kind, Odd: c.exceptions != nil})
 	}
 	return out
@@ -120,26 +99,18 @@ func (t *rowsTable) describe() *dialect.Table {
 // place of a rowid.
 func (t *rowsTable) declaration() string {
 	var columns, keys []string
-	for i, c := range t.columns {
-		declared := declarations[c.kind]
-		if i < len(t.measures) { // SQLite loses the collation of a hidden column
-			declared, _, _ = strings.Cut(declared, " ")
-			declared += " HIDDEN"
-		}
-		columns = append(columns, lexer.Quote(c.Name)+" "+declared)
+	for _, c := range t.columns {
+		columns = append(columns, lexer.Quote(c.Name)+" "+declarations[c.kind])
 		if c.Key >= 0 {
 			keys = append(keys, lexer.Quote(c.Name))
 		}
-	}
-	if t.measures != nil { // otherwise SQLite would report all key columns as used
-		keys = []string{lexer.Quote(dialect.KeyColumn)}
 	}
 	revision := "revision"
 	for slices.ContainsFunc(t.columns, func(c column) bool { return strings.EqualFold(c.Name, revision) }) {
 		revision += "~"
 	}
 	return "CREATE TABLE x (" + strings.Join(columns, ", ") + ", " + lexer.Quote(revision) + " HIDDEN, " +
-		lexer.Quote(dialect.KeyColumn) + " HIDDEN, PRIMARY KEY (" + strings.Join(keys, ", ") + ")) WITHOUT ROWID"
+		"PRIMARY KEY (" + strings.Join(keys, ", ") + ")) WITHOUT ROWID"
 }
 
 // isKeyed reports whether the values of c, a key column, are stored in the same order in which SQLite sorts
@@ -179,53 +150,4 @@ func (c *column) parseKeyComponent(text string) (key.Component, bool) {
 		}
 	}
 	return key.Component{}, false
-}
-
-// keysOf returns the range of encoded keys that satisfy all conditions, and false if no range matches them
-// exactly.
-func (t *rowsTable) keysOf(all []dialect.Condition) (from, to []byte, ok bool) {
-	var prefix []byte
-	part := 0
-	next := func(operators ...string) (found []byte, operator string) {
-		if part == len(t.keys) {
-			return nil, ""
-		}
-		c := &t.columns[t.keys[part]]
-		i := slices.IndexFunc(all, func(k dialect.Condition) bool { return k.Column == c.Name && slices.Contains(operators, k.Operator) })
-		if i < 0 {
-			return nil, ""
-		}
-		k, fits := c.parseKeyComponent(all[i].Value)
-		if !fits {
-			return nil, ""
-		}
-		operator = all[i].Operator
-		all = slices.Delete(slices.Clone(all), i, i+1)
-		return key.Append(slices.Clone(prefix), k), operator
-	}
-	for {
-		fixed, _ := next("=")
-		if fixed == nil {
-			break
-		}
-		prefix = fixed
-		part++
-	}
-	from, to = prefix, key.PrefixEnd(prefix)
-	if low, operator := next(">", ">="); low != nil {
-		from = low
-		if operator == ">" {
-			from = key.PrefixEnd(low)
-		}
-	}
-	if high, operator := next("<", "<="); high != nil {
-		to = high
-		if operator == "<=" {
-			to = key.PrefixEnd(high)
-		}
-	}
-	if to != nil && string(from) > string(to) {
-		from = to
-	}
-	return from, to, len(all) == 0
 }

@@ -9,7 +9,6 @@ import (
 func TestMain(m *testing.M) {
 	tier.NotShort(
 		TestAllWaysOfReadingAgree,
-		TestIndexesOfWordsAreRightAtEveryRevision,
 		TestQueriesAgreeWithSQLite,
 		TestScriptsAreBounded,
 	)

@@ -3,14 +3,10 @@ package sqlquery
 import (
 	"errors"
 	"math"
-	"slices"
-	"sync"
 
 	"github.com/ncruces/go-sqlite3"
 
-	"aergo/ops/columnar"
 	"aergo/ops/fulltext"
-	"aergo/ops/index"
 	"aergo/sql/dialect"
 )
 
@@ -59,33 +55,5 @@ func (s *Session) rankFunction(setResult func(to sqlite3.Context, rank float64))
 			texts = append(texts, a.RawText())
 		}
 		setResult(to, pattern.Rank(texts...))
-	}
-}
-
-// wordSearch returns a function that finds the keys of the rows that may match a full-text search, or nil if
-// the table must be scanned. There is one index per column and one for all columns together, which limits how
-// many indexes queries can create.
-func (t *rowsTable) wordSearch(want *dialect.WordSearch) func() ([][]byte, bool, error) {
-	pattern, err := fulltext.Parse(want.Pattern)
-	if err != nil || t.readsByName || t.isPartial || t.count < index.MinWordRows || !index.IsSupported(t.rows.Repository()) {
-		return nil
-	}
-
-	var fields []columnar.Field
-	for _, c := range t.columns {
-		if c.kind.HasWords() && (len(want.Columns) > 1 || slices.Contains(want.Columns, c.Name)) {
-			fields = append(fields, c.read)
-		}
-	}
-
-	s := t.session
-	var tuples [][]byte
-	find := sync.OnceValues(func() (ok bool, err error) {
-		tuples, ok, err = s.indexes.In(t.rows, index.OfWords(t.ref.name, fields)).FindWords(s.ctx, pattern, t.count)
-		return ok, err
-	})
-	return func() ([][]byte, bool, error) {
-		ok, err := find()
-		return tuples, ok, err
 	}
 }

@@ -1,12 +1,8 @@
 package sqlquery_test
 
 import (
-	"fmt"
-	"maps"
-	"strings"
 	"testing"
 
-	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 )
 
@@ -27,51 +23,4 @@ func TestWordsAreFound(t *testing.T) {
 		{`SELECT id FROM notes WHERE body MATCH '"red'`, "error: line 1, column 1: a phrase in the pattern has no closing quote"},
 		{"SELECT matches('a')", "error: line 1, column 1: a search needs a text and a pattern"},
 	}.check(t, r, "")
-}
-
-// TestIndexesOfWordsAreRightAtEveryRevision runs each full-text search twice and compares the results: with a
-// literal pattern, which uses the index, and with a computed pattern, which cannot.
-func TestIndexesOfWordsAreRightAtEveryRevision(t *testing.T) {
-	r, derived := newIndexedRepo(t)
-	rng := random.New(t)
-	word := func() string { return []string{"É", "e", "w"}[rng.IntN(3)] + fmt.Sprint(rng.IntN(40)) }
-	text := func() string { return word() + " all " + word() }
-	endless := strings.Repeat("x", 200)
-
-	csv := "name,title,body\nlong," + endless + "a," + strings.Repeat("far ", 50_000) + "e7\n"
-	for id := range 400 {
-		csv += fmt.Sprintf("n%d,%s,%s\n", id, word(), text())
-	}
-	load(t, r, map[string]string{"t": csv})
-	repotest.Commit(t, r, "rows")
-
-	ask := func(at string) {
-		t.Helper()
-		for _, pattern := range []string{
-			word(), word() + " all", word() + "*", word() + " OR n7", `"all ` + word() + `"`,
-			"all", "far", endless + "a", endless + "b", endless + "*",
-		} {
-			for _, sql := range []string{
-				"SELECT name FROM t WHERE body MATCH %s", "SELECT name FROM t WHERE t MATCH %s AND name > 'l' ORDER BY name DESC",
-			} {
-				sql += " LIMIT 50"
-				got, want := answer(t, r, at, fmt.Sprintf(sql, "'"+pattern+"'")), answer(t, r, at, fmt.Sprintf(sql, "'"+pattern+"' || ''"))
-				if got != want || strings.HasPrefix(got, "error") {
-					t.Fatalf("%s for %s at %q:\n got %s\nwant %s", sql, pattern, at, got, want)
-				}
-			}
-		}
-	}
-	ask("")
-	made := indexFiles(t, derived)
-	answer(t, r, "", "SELECT name FROM t WHERE body MATCH 'e7'")
-	if len(made) != 2 || !maps.Equal(made, indexFiles(t, derived)) {
-		t.Errorf("%d files for two indexes, or they are made again", len(made))
-	}
-
-	execute(t, r, "UPDATE t SET body = title || ' all "+text()+"' WHERE name LIKE '%3'; DELETE FROM t WHERE t MATCH 'w1* OR far'")
-	ask("")
-	repotest.Commit(t, r, "changes")
-	ask("HEAD")
-	ask("HEAD~1")
 }
