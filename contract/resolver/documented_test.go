@@ -47,13 +47,13 @@ func TestDocumentedExamplesGiveTheirStatedAnswers(t *testing.T) {
 }
 
 // TestEveryRuleFunctionIsNamedInDocumentation checks that every function available to rules is named in
-// RESOLVERS.md or in upgrading.md.
+// RESOLVERS.md or in CHANGELOG.md.
 func TestEveryRuleFunctionIsNamedInDocumentation(t *testing.T) {
 	text, err := os.ReadFile("RESOLVERS.md")
 	must.Do(t, err)
-	upgrading, err := os.ReadFile("../../docs/operating/upgrading.md") // lists the functions of the SQLite language
+	changelog, err := os.ReadFile("../../CHANGELOG.md") // lists the functions of the SQLite language
 	must.Do(t, err)
-	text = append(text, upgrading...)
+	text = append(text, changelog...)
 
 	names := append([]string(nil), nativeFunctions[:]...)
 	for _, f := range ownFunctions {
@@ -61,7 +61,7 @@ func TestEveryRuleFunctionIsNamedInDocumentation(t *testing.T) {
 	}
 	for _, name := range names {
 		if !regexp.MustCompile("[` \n]" + regexp.QuoteMeta(name) + "[`( \n]").Match(text) {
-			t.Errorf("%s is in neither RESOLVERS.md nor upgrading.md", name)
+			t.Errorf("%s is in neither RESOLVERS.md nor CHANGELOG.md", name)
 		}
 	}
 }

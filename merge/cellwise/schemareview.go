@@ -18,7 +18,7 @@ import (
 
 // From edition 3 on, each attribute of a column is a cell (table/parts.go), so two changes of the same
 // attribute conflict like any two writes. This file finds the conflicts between different cells, and
-// schemaamend.go turns them into open cells. docs/spec/edition3.md specifies both.
+// schemaamend.go turns them into open cells. docs/spec/merge-rules.md specifies both.
 //
 // Work on a column or table that the other side has dropped is an objection to the drop. It counts as a write
 // of the value "not dropped", by the transaction that did the work:

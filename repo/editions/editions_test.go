@@ -52,12 +52,12 @@ func TestEachEditionHasItsBehaviours(t *testing.T) {
 	}
 }
 
-func TestEdition3IsSpecified(t *testing.T) {
-	page, err := os.ReadFile("../../docs/spec/edition3.md")
+func TestLaterRulesAreSpecified(t *testing.T) {
+	page, err := os.ReadFile("../../docs/spec/editions.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range introduced[Edition3] {
+	for _, name := range append(introduced[Edition3], introduced[Edition4]...) {
 		if !strings.Contains(string(page), "`"+name+"`") {
 			t.Errorf("the specification does not name %s", name)
 		}

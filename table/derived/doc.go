@@ -12,5 +12,5 @@
 // A fact never becomes false, so rows of [Table] are written once under random keys, and may only be deleted
 // later. Branches merge to their union without a conflict. From edition 3 on a merge reads the facts, so that
 // a calculated result yields to the other side's value. The hashes in facts are therefore part of the format:
-// docs/spec/edition3.md specifies them.
+// docs/spec/merge-rules.md specifies them.
 package derived

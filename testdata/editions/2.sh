@@ -4,7 +4,7 @@
 #	go build -o /tmp/third/ ./cmd/aergo ./cmd/aergo-evm
 #	PATH=/tmp/third:$PATH testdata/editions/2.sh
 #
-# Each folder in them is a repository, and together they have every kind of thing that docs/spec/edition2.md lists.
+# Each folder in them is a repository, and together they have every kind of thing that edition 2 adds.
 # They are not made again: what these blocks meant then, they must mean for ever. The script needs sqlite3.
 set -eu
 here=$(dirname "$(realpath "$0")")

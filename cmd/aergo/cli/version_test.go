@@ -32,9 +32,9 @@ func TestVersionsAreNumbers(t *testing.T) {
 }
 
 func TestTheNextVersionIsDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/operating/upgrading.md")
-	row := regexp.MustCompile(`\| ` + strings.TrimSuffix(nextVersion, ".0") + ` \| (in development|this release) \|`)
-	if err != nil || !row.Match(page) {
-		t.Errorf("docs/operating/upgrading.md has no row %s: %v", row, err)
+	page, err := os.ReadFile("../../../CHANGELOG.md")
+	heading := regexp.MustCompile(`\A# Changelog\n[^#]*## ` + regexp.QuoteMeta(strings.TrimSuffix(nextVersion, ".0")) + `\b`)
+	if err != nil || !heading.Match(page) {
+		t.Errorf("the first release in CHANGELOG.md is not %s: %v", nextVersion, err)
 	}
 }
