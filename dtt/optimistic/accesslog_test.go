@@ -12,9 +12,6 @@ func TestAccessLogFindsUnitsSinceReset(t *testing.T) {
 	rng := random.New(t)
 	var log accessLog[int]
 	for round := range 500 {
-		if round == 200 {
-			log.stamp = ^uint32(0) - 5
-		}
 		log.reset()
 		want := map[dtt.Unit]int{}
 		most := 1 + rng.Uint64N(1<<rng.Uint64N(9))

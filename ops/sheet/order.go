@@ -107,7 +107,6 @@ type sorter struct {
 	selected   []int
 	texts      [][]byte
 	rankBuffer []byte
-	items      []sortItem
 }
 
 func (g *grid) newSorter(v View) (*sorter, error) {
@@ -238,8 +237,7 @@ func (s *sorter) scan(ctx context.Context, limit int) error {
 // keepFirst sorts the rows, and drops all but the first n from rows and data.
 func (s *sorter) keepFirst(n int) {
 	if s.sortColumn >= 0 || s.grid.fileOrder != nil {
-		s.items = slices.Grow(s.items[:0], 2*len(s.rows))
-		s.sortByRank(s.items[:2*len(s.rows)], s.descending)
+		slices.SortFunc(s.rows, s.compare)
 	}
 	if len(s.rows) <= n {
 		return
