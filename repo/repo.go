@@ -45,6 +45,7 @@ type Repo struct {
 	fileService
 	proofService
 	proposalService
+	remoteService
 }
 
 type (
@@ -56,6 +57,7 @@ type (
 	fileService        = remote.Files
 	proofService       = prover.Proofs
 	proposalService    = proposal.Service
+	remoteService      = remote.Service
 )
 
 // Over returns a Repo for a repository that was opened through package plumbing.
@@ -64,6 +66,7 @@ func Over(in *plumbing.Repository) *Repo {
 	return &Repo{
 		in, query.Of(in), explain.Of(in), refedit.Of(in), admin.Of(in), maintenance.Of(in),
 		rewrite.Of(in), resolve.Of(in), contracts.Of(in), finality.Of(in), remote.FilesOf(in), prover.ProofsOf(in), proposal.Of(in),
+		remote.Of(in),
 	}
 }
 

@@ -305,7 +305,7 @@ func (rj *repairJob) fetchMissingObjects(ctx context.Context) error {
 	}
 	from := rj.from
 	if len(from) == 0 {
-		remotes, err := remote.List(ctx, r)
+		remotes, err := remote.Of(r).Remotes(ctx)
 		if err != nil {
 			return err
 		}

@@ -79,7 +79,7 @@ func Fork(
 	if err != nil {
 		return nil, err
 	}
-	if _, err := Remove(ctx, r, DefaultName); err != nil {
+	if _, err := Of(r).RemoveRemote(ctx, DefaultName); err != nil {
 		return nil, errors.Join(err, discardClone(r, fs))
 	}
 	_ = r.Publish(ctx, func() ([]ref.Branch, error) { return r.Refs.Branches(ctx) }) // as in Duplicate

@@ -437,9 +437,9 @@ func track(ctx context.Context, c *plumbing.Change, remote ref.Name, b ref.Branc
 	return old.Head, nil
 }
 
-// Prune removes the remote-tracking branches whose branches a remote no longer has, and returns them.
-func Prune(ctx context.Context, r *plumbing.Repository, remote string) (gone []ref.RemoteBranch, _ error) {
-	other, name, err := dial(ctx, r, remote)
+// PruneRemote removes the remote-tracking branches whose branches a remote no longer has, and returns them.
+func (v Service) PruneRemote(ctx context.Context, remote string) (gone []ref.RemoteBranch, _ error) {
+	other, name, err := dial(ctx, v.repo, remote)
 	if err != nil {
 		return nil, err
 	}
@@ -447,13 +447,13 @@ func Prune(ctx context.Context, r *plumbing.Repository, remote string) (gone []r
 	if name == "" { // a path has no such branches
 		return nil, nil
 	}
-	refs, err := remoteRefs(ctx, r, other)
+	refs, err := remoteRefs(ctx, v.repo, other)
 	if err != nil {
 		return nil, err
 	}
 
-	err = r.Update(ctx, "fetch", func(c *plumbing.Change) (err error) {
-		gone, err = r.Refs.RemoteBranches(ctx, name)
+	err = v.repo.Update(ctx, "fetch", func(c *plumbing.Change) (err error) {
+		gone, err = v.repo.Refs.RemoteBranches(ctx, name)
 		gone = slices.DeleteFunc(gone, func(b ref.RemoteBranch) bool {
 			return slices.ContainsFunc(refs.Branches, func(there ref.Branch) bool { return there.Name == b.Name })
 		})

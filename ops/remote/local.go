@@ -44,7 +44,7 @@ var (
 
 // Home implements Remote.
 func (l localRemote) Home(ctx context.Context) (exchange.Home, error) {
-	return readAnew(l.repo, func() (exchange.Home, error) { return Home(ctx, l.repo) })
+	return readAnew(l.repo, func() (exchange.Home, error) { return Of(l.repo).Home(ctx) })
 }
 
 // readAnew calls read, and once more without the cache if it has found damage in a repository that has one.
@@ -72,7 +72,7 @@ func change[T any](ctx context.Context, l localRemote, fn func(*plumbing.Reposit
 
 // Refs implements Remote.
 func (l localRemote) Refs(ctx context.Context) (exchange.RemoteRefs, error) {
-	return readAnew(l.repo, func() (exchange.RemoteRefs, error) { return Offer(ctx, l.repo) })
+	return readAnew(l.repo, func() (exchange.RemoteRefs, error) { return Of(l.repo).Offer(ctx) })
 }
 
 // Objects implements Remote.
@@ -84,7 +84,7 @@ func (l localRemote) Merge(ctx context.Context, from exchange.Source, req exchan
 	return change(ctx, l, func(r *plumbing.Repository) (exchange.RemoteMergeResult, error) {
 		own := req
 		own.Tags = slices.Clone(req.Tags) // Receive filters them in place
-		return Receive(ctx, r, from, own)
+		return Of(r).Receive(ctx, from, own)
 	})
 }
 

@@ -15,24 +15,24 @@ import (
 
 // PreviewPush returns the result that Push would have, and changes neither repository. It downloads the
 // remote's branch and tries the merge locally, so it does not learn whether the remote would permit the push.
-func PreviewPush(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushResult, error) {
-	b, err := req.prepare(ctx, r)
+func (v Service) PreviewPush(ctx context.Context, req PushRequest) (PushResult, error) {
+	b, err := req.prepare(ctx, v.repo)
 	if err != nil {
 		return PushResult{}, err
 	}
 
-	other, name, err := dial(ctx, r, req.Remote)
+	other, name, err := dial(ctx, v.repo, req.Remote)
 	if err != nil {
 		return PushResult{}, err
 	}
 	defer other.Close()
-	refs, err := remoteRefs(ctx, r, other)
+	refs, err := remoteRefs(ctx, v.repo, other)
 	if err != nil {
 		return PushResult{}, err
 	}
 
 	out := PushResult{Remote: name, Branch: req.Branch}
-	out.Tags, out.Conflicts, err = previewTags(ctx, r, name, refs, b.Head)
+	out.Tags, out.Conflicts, err = previewTags(ctx, v.repo, name, refs, b.Head)
 	if err != nil {
 		return out, err
 	}
@@ -43,8 +43,8 @@ func PreviewPush(ctx context.Context, r *plumbing.Repository, req PushRequest) (
 		return out, nil
 	}
 	merge := merging.Request{Mode: req.Mode, Strict: req.Strict, Message: req.Message, HoldsFailed: req.HoldsFailed}
-	out.MergeResult, err = tryMerge(ctx, r, other.Objects(), b.Head, theirs, merge)
-	return out, advisePusher(ctx, r, req.Remote, err)
+	out.MergeResult, err = tryMerge(ctx, v.repo, other.Objects(), b.Head, theirs, merge)
+	return out, advisePusher(ctx, v.repo, req.Remote, err)
 }
 
 // previewTags returns the local tags that a push of head would create on a remote, and the tags that name a

@@ -25,44 +25,42 @@ import (
 // Receive is the remote's side of Push. It receives and validates the history of req.Head as Fetch does, and
 // merges it into req.Branch, which it creates if needed. The merge block is sealed by the repository's owner
 // or by the caller; see plumbing.Repository.Sealer.
-func Receive(
-	ctx context.Context, r *plumbing.Repository, from exchange.Source, req exchange.RemoteMerge,
-) (out exchange.RemoteMergeResult, err error) {
-	if !r.Capabilities().MovesRefs {
+func (v Service) Receive(ctx context.Context, from exchange.Source, req exchange.RemoteMerge) (out exchange.RemoteMergeResult, err error) {
+	if !v.repo.Capabilities().MovesRefs {
 		return out, hint.With(fmt.Errorf("%w: push to a daemon's address, not to its folder", plumbing.ErrDelegated),
 			"aergo network status lists the addresses; set one with aergo remote add NAME ADDRESS")
 	}
-	forbidden, err := authorizePush(ctx, r, &req)
+	forbidden, err := authorizePush(ctx, v.repo, &req)
 	if err != nil {
 		return out, err
 	}
-	if err := walk.EnsureExecuted(ctx, r); err != nil { // the merge builds on the local history
+	if err := walk.EnsureExecuted(ctx, v.repo); err != nil { // the merge builds on the local history
 		return out, err
 	}
-	own, err := r.Ledger(ctx)
+	own, err := v.repo.Ledger(ctx)
 	if err != nil {
 		return out, err
 	}
 
 	var left []exchange.TagConflict
-	if r.Capabilities().Persists {
-		req.Tags, left, err = withoutUnauthorized(ctx, r, from, req.Tags, req.Head)
+	if v.repo.Capabilities().Persists {
+		req.Tags, left, err = withoutUnauthorized(ctx, v.repo, from, req.Tags, req.Head)
 	} else { // a network erases only by agreement, on a delegate's proposal
-		req.Tags, left = withoutErasures(r, req.Tags)
+		req.Tags, left = withoutErasures(v.repo, req.Tags)
 	}
 	if err != nil {
 		return out, err
 	}
-	erased, err := readIncomingErasures(ctx, r, own, from, req.Tags)
+	erased, err := readIncomingErasures(ctx, v.repo, own, from, req.Tags)
 	if err != nil {
 		return out, err
 	}
 	defer func() { err = explainRefusedErasure(erased.finish(ctx, err), left) }()
 
-	if err := PrefetchChecked(ctx, r, from, req.Head); err != nil {
+	if err := PrefetchChecked(ctx, v.repo, from, req.Head); err != nil {
 		return out, err
 	}
-	err = receiveWithFiles(ctx, r, from, req.Head, func(c *plumbing.Change, rc *Receiver) error {
+	err = receiveWithFiles(ctx, v.repo, from, req.Head, func(c *plumbing.Change, rc *Receiver) error {
 		c.Repeatable, out = len(erased.Fresh) == 0, exchange.RemoteMergeResult{} // an attempt uses up its erasures
 		if err := admitPushed(ctx, c, rc, req, erased); err != nil {
 			return err
@@ -73,8 +71,8 @@ func Receive(
 	if err == nil && out.Left == "" {
 		// The pusher learns the new head from the answer, so record that head as published. The push has
 		// succeeded even if recording fails.
-		_ = r.Publish(ctx, func() ([]ref.Branch, error) {
-			b, err := r.Refs.Branch(ctx, req.Branch)
+		_ = v.repo.Publish(ctx, func() ([]ref.Branch, error) {
+			b, err := v.repo.Refs.Branch(ctx, req.Branch)
 			return []ref.Branch{b}, err
 		})
 	}

@@ -41,19 +41,25 @@ type Info struct {
 // Fetch, Pull and Push.
 const DefaultName = plumbing.DefaultRemote
 
-// List returns the remotes, sorted by name.
-func List(ctx context.Context, r *plumbing.Repository) ([]Info, error) {
-	c, err := plumbing.ReadConfig(r.FS)
+// Service has the operations on one repository's remotes.
+type Service struct{ repo *plumbing.Repository }
+
+// Of returns the operations on the remotes of r.
+func Of(r *plumbing.Repository) Service { return Service{r} }
+
+// Remotes returns the remotes, sorted by name.
+func (v Service) Remotes(ctx context.Context) ([]Info, error) {
+	c, err := plumbing.ReadConfig(v.repo.FS)
 	if err != nil {
 		return nil, err
 	}
 	var all []Info
 	for _, name := range slices.Sorted(maps.Keys(c.Remotes)) {
-		branches, err := r.Refs.RemoteBranches(ctx, name)
+		branches, err := v.repo.Refs.RemoteBranches(ctx, name)
 		if err != nil {
 			return nil, err
 		}
-		trackers, err := listTrackers(ctx, r, c, name)
+		trackers, err := listTrackers(ctx, v.repo, c, name)
 		if err != nil {
 			return nil, err
 		}
@@ -62,29 +68,29 @@ func List(ctx context.Context, r *plumbing.Repository) ([]Info, error) {
 	return all, nil
 }
 
-// Add configures a remote. The repository at url need not exist yet.
-func Add(ctx context.Context, r *plumbing.Repository, name ref.Name, url string) error {
+// AddRemote configures a remote. The repository at url need not exist yet.
+func (v Service) AddRemote(ctx context.Context, name ref.Name, url string) error {
 	if err := name.CheckPart(); err != nil {
 		return err
 	}
 	if err := checkAddress(name, url); err != nil {
 		return err
 	}
-	return r.Update(ctx, "remote", func(c *plumbing.Change) error {
-		next, err := r.FreshConfig()
+	return v.repo.Update(ctx, "remote", func(c *plumbing.Change) error {
+		next, err := v.repo.FreshConfig()
 		if err != nil {
 			return err
 		}
 		if _, taken := next.Remotes[name]; taken {
 			return fmt.Errorf("remote %s: %w", name, ErrRemoteExists)
 		}
-		if err := checkPrefix(ctx, r, name); err != nil {
+		if err := checkPrefix(ctx, v.repo, name); err != nil {
 			return err
 		}
-		if err := removeFinality(r, name); err != nil {
+		if err := removeFinality(v.repo, name); err != nil {
 			return err
 		}
-		if err := r.SetSightings(name, nil); err != nil {
+		if err := v.repo.SetSightings(name, nil); err != nil {
 			return err
 		}
 		next.Remotes[name] = url
@@ -101,14 +107,14 @@ func checkAddress(name ref.Name, url string) error {
 	return nil
 }
 
-// SetURL gives a remote another address. It stays the same remote: it keeps its remote-tracking branches,
-// the rights that it has had, and the proof of finality behind which no fetch from it goes back.
-func SetURL(ctx context.Context, r *plumbing.Repository, name ref.Name, url string) error {
+// SetRemoteURL gives a remote another address. It stays the same remote: it keeps its remote-tracking
+// branches, the rights that it has had, and the proof of finality behind which no fetch from it goes back.
+func (v Service) SetRemoteURL(ctx context.Context, name ref.Name, url string) error {
 	if err := checkAddress(name, url); err != nil {
 		return err
 	}
-	return r.Update(ctx, "remote", func(c *plumbing.Change) error {
-		next, err := r.FreshConfig()
+	return v.repo.Update(ctx, "remote", func(c *plumbing.Change) error {
+		next, err := v.repo.FreshConfig()
 		if err != nil {
 			return err
 		}
@@ -146,11 +152,11 @@ func checkPrefix(ctx context.Context, r *plumbing.Repository, remote ref.Name) e
 	return nil
 }
 
-// Remove removes a remote and its remote-tracking branches, and returns a description of the removed remote.
-func Remove(ctx context.Context, r *plumbing.Repository, name ref.Name) (Info, error) {
+// RemoveRemote removes a remote and its remote-tracking branches, and returns its description.
+func (v Service) RemoveRemote(ctx context.Context, name ref.Name) (Info, error) {
 	var out Info
-	err := r.Update(ctx, "remote", func(c *plumbing.Change) error {
-		next, err := r.FreshConfig()
+	err := v.repo.Update(ctx, "remote", func(c *plumbing.Change) error {
+		next, err := v.repo.FreshConfig()
 		if err != nil {
 			return err
 		}
@@ -159,7 +165,7 @@ func Remove(ctx context.Context, r *plumbing.Repository, name ref.Name) (Info, e
 			return fmt.Errorf("remote %q: %w", name, ErrNoRemote)
 		}
 		out = Info{Name: name, URL: url}
-		out.Branches, err = r.Refs.RemoteBranches(ctx, name)
+		out.Branches, err = v.repo.Refs.RemoteBranches(ctx, name)
 		if err != nil {
 			return err
 		}
@@ -249,18 +255,18 @@ func openRemote(ctx context.Context, opts plumbing.Options, url string) (exchang
 	return localRemote{other, governance.CallerGate(ctx, other)}, nil
 }
 
-// Home returns the Directory and lineage that identify r to another repository.
-func Home(ctx context.Context, r *plumbing.Repository) (exchange.Home, error) {
-	l, err := r.Ledger(ctx)
+// Home returns the Directory and lineage that identify this repository to another.
+func (v Service) Home(ctx context.Context) (exchange.Home, error) {
+	l, err := v.repo.Ledger(ctx)
 	if err != nil {
 		return exchange.Home{}, err
 	}
 	return exchange.Home{Directory: l.Directory.ID, Lineage: l.Directory.Lineage}, nil
 }
 
-// Offer returns the branches and tags of r for another repository, and records the branches as published.
-func Offer(ctx context.Context, r *plumbing.Repository) (exchange.RemoteRefs, error) {
-	return offer(ctx, r, nil)
+// Offer returns the branches and tags for another repository, and records the branches as published.
+func (v Service) Offer(ctx context.Context) (exchange.RemoteRefs, error) {
+	return offer(ctx, v.repo, nil)
 }
 
 // offer is like Offer, but leaves out the branches that only does not name, unless that is empty.
@@ -268,7 +274,7 @@ func offer(ctx context.Context, r *plumbing.Repository, only []ref.Name) (out ex
 	if err := walk.EnsureExecuted(ctx, r); err != nil {
 		return exchange.RemoteRefs{}, err
 	}
-	out.Home, err = Home(ctx, r)
+	out.Home, err = Of(r).Home(ctx)
 	if err != nil {
 		return exchange.RemoteRefs{}, err
 	}

@@ -392,15 +392,15 @@ func (d *Directory) Remember(ctx context.Context, r *plumbing.Repository, name r
 
 // RememberRights is like Directory.Remember for a change that was made in another way. It does nothing if
 // remote is neither the name nor the address of a remote.
-func RememberRights(ctx context.Context, r *plumbing.Repository, remote string) {
-	if name, _, _ := lookUp(r, remote); name == "" {
+func (v Service) RememberRights(ctx context.Context, remote string) {
+	if name, _, _ := lookUp(v.repo, remote); name == "" {
 		return
 	}
-	other, name, err := dial(ctx, r, remote)
+	other, name, err := dial(ctx, v.repo, remote)
 	if err == nil {
-		err = errors.Join(rememberRights(ctx, r, name, other), other.Close())
+		err = errors.Join(rememberRights(ctx, v.repo, name, other), other.Close())
 	}
-	noteUnremembered(r, err)
+	noteUnremembered(v.repo, err)
 }
 
 func rememberRights(ctx context.Context, r *plumbing.Repository, name ref.Name, other exchange.Remote) error {

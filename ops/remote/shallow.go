@@ -30,11 +30,11 @@ type DeepenRequest struct {
 //
 // If the remote has pruned blocks that the clone has never received, any depth other than Unshallow skips
 // them. The clone then trusts the states at the remote's boundary.
-func Deepen(ctx context.Context, r *plumbing.Repository, req DeepenRequest) (FetchResult, error) {
+func (v Service) Deepen(ctx context.Context, req DeepenRequest) (FetchResult, error) {
 	if req.Depth == 0 {
 		return FetchResult{}, fmt.Errorf("depth 0: %w", plumbing.ErrDepth)
 	}
-	return (&fetchJob{repo: r, depth: req.Depth}).run(ctx, req.Remote)
+	return (&fetchJob{repo: v.repo, depth: req.Depth}).run(ctx, req.Remote)
 }
 
 // receiveWithin receives in full the blocks within depth of a head, and all blocks that are new since the

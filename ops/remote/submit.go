@@ -22,36 +22,36 @@ import (
 )
 
 // SubmitLines reads operations as JSON lines, like edit.ApplyLines, signs them as one batch, and submits the
-// batch to a branch of a remote or of r. The operations are based on the remote's branch as of the last
-// fetch, or on the local branch with all batches that it has accepted. Nothing changes locally unless the
-// branch is local.
+// batch to a branch of a remote or of this repository. The operations are based on the remote's branch as of
+// the last fetch, or on the local branch with all batches that it has accepted. Nothing changes locally
+// unless the branch is local.
 //
 // The result holds the verified receipt. If no process is making blocks for the branch, the batch is put into
 // a block immediately.
-func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req mempool.SubmitRequest) (mempool.SubmittedLines, error) {
+func (v Service) SubmitLines(ctx context.Context, in io.Reader, req mempool.SubmitRequest) (mempool.SubmittedLines, error) {
 	var out mempool.SubmittedLines
 	if err := edit.CheckMessage(req.Message); err != nil {
 		return out, err
 	}
 	if req.Branch == "" {
-		b, err := r.CurrentBranch(ctx)
+		b, err := v.repo.CurrentBranch(ctx)
 		if err != nil {
 			return out, err
 		}
 		req.Branch = b.Name
 	}
 
-	l, err := r.Ledger(ctx)
+	l, err := v.repo.Ledger(ctx)
 	if err != nil {
 		return out, err
 	}
-	to, on, done, err := openSubmitTarget(ctx, r, l, req.Remote, req.Branch)
+	to, on, done, err := openSubmitTarget(ctx, v.repo, l, req.Remote, req.Branch)
 	if err != nil {
 		return out, err
 	}
 	defer done()
 
-	s, out, release, err := signUnderLocks(ctx, r, l, on, in, req)
+	s, out, release, err := signUnderLocks(ctx, v.repo, l, on, in, req)
 	defer release()
 	if req.Each && errors.Is(err, plumbing.ErrNothing) {
 		return out, nil
@@ -64,12 +64,12 @@ func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req 
 		return out, nil
 	}
 
-	if err := sendFiles(ctx, r, to, s); err != nil {
+	if err := sendFiles(ctx, v.repo, to, s); err != nil {
 		return out, err
 	}
 
 	onBusy := func(busy *mempool.BusyError) {
-		r.Opts.Note(fmt.Sprintf("waiting, because %v: %s", mempool.ErrBusy, words.Clean(busy.Reason)))
+		v.repo.Opts.Note(fmt.Sprintf("waiting, because %v: %s", mempool.ErrBusy, words.Clean(busy.Reason)))
 	}
 	err = mempool.Retry(ctx, req.Patience, onBusy, func() (err error) {
 		out.SubmitResult, err = to.Submit(ctx, s)
@@ -142,19 +142,19 @@ func sendFiles(ctx context.Context, r *plumbing.Repository, to mempool.Submitter
 	return taker.TakeFiles(ctx, localSource{repo: r}, s.Branch, slices.Collect(maps.Keys(files)))
 }
 
-// Submission returns the status of a batch that was submitted to a branch of a remote, or of r if remote is
-// empty. It waits for the batch to reach the stage that until names.
-func Submission(
-	ctx context.Context, r *plumbing.Repository, remote string, name ref.Name, batch object.Hash, until mempool.Until,
+// Followed returns the status of a batch that was submitted to a branch of a remote, or of this repository if
+// remote is empty. It waits for the batch to reach the stage that until names.
+func (v Service) Followed(
+	ctx context.Context, remote string, name ref.Name, batch object.Hash, until mempool.Until,
 ) (mempool.SubmitResult, error) {
 	if name == "" {
-		b, err := r.CurrentBranch(ctx)
+		b, err := v.repo.CurrentBranch(ctx)
 		if err != nil {
 			return mempool.SubmitResult{}, err
 		}
 		name = b.Name
 	}
-	to, done, err := dialSubmitter(ctx, r, remote)
+	to, done, err := dialSubmitter(ctx, v.repo, remote)
 	if err != nil {
 		return mempool.SubmitResult{}, err
 	}

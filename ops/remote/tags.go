@@ -77,20 +77,20 @@ type TagPushResult struct {
 }
 
 // PushTags sends one tag, or all new tags if only is empty, and no commit. Erasures travel with Push.
-func PushTags(ctx context.Context, r *plumbing.Repository, remote string, only ref.Name) (out TagPushResult, _ error) {
-	other, name, err := dial(ctx, r, remote)
+func (v Service) PushTags(ctx context.Context, remote string, only ref.Name) (out TagPushResult, _ error) {
+	other, name, err := dial(ctx, v.repo, remote)
 	if err != nil {
 		return out, err
 	}
 	defer other.Close()
 	out.Remote = name
-	refs, err := remoteRefs(ctx, r, other)
+	refs, err := remoteRefs(ctx, v.repo, other)
 	if err != nil {
 		return out, err
 	}
-	tags, err := listUnsentTags(ctx, r, name)
+	tags, err := listUnsentTags(ctx, v.repo, name)
 	if only != "" { // even if the remote has deleted it
-		tags, err = r.Refs.Tags(ctx)
+		tags, err = v.repo.Refs.Tags(ctx)
 	}
 	theirs := indexTags(refs.Tags)
 	tags = slices.DeleteFunc(tags, func(t ref.Tag) bool {
@@ -105,11 +105,11 @@ func PushTags(ctx context.Context, r *plumbing.Repository, remote string, only r
 	if err != nil {
 		return out, err
 	}
-	answer, err := other.Merge(ctx, localSource{repo: r}, exchange.RemoteMerge{Branch: b.Name, Head: b.Head, Tags: tags})
+	answer, err := other.Merge(ctx, localSource{repo: v.repo}, exchange.RemoteMerge{Branch: b.Name, Head: b.Head, Tags: tags})
 	if err != nil {
-		return out, fmt.Errorf("remote: %w", advisePusher(ctx, r, remote, err))
+		return out, fmt.Errorf("remote: %w", advisePusher(ctx, v.repo, remote, err))
 	}
-	RememberTags(r, r.Config().Remotes[name], answer.Tags)
+	RememberTags(v.repo, v.repo.Config().Remotes[name], answer.Tags)
 	out.Tags, out.Conflicts = answer.Tags, answer.Refused
 	out.Unsent = slices.DeleteFunc(tags, func(t ref.Tag) bool {
 		isRefused := slices.ContainsFunc(out.Conflicts, func(c exchange.TagConflict) bool { return c.Name == t.Name })

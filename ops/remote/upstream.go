@@ -30,19 +30,19 @@ func listTrackers(ctx context.Context, r *plumbing.Repository, c plumbing.Config
 
 // SetUpstream makes a branch, or the checked-out one if name is empty, track the fetched branch
 // REMOTE/BRANCH. With an empty upstream it tracks the branch of its own name on origin again.
-func SetUpstream(ctx context.Context, r *plumbing.Repository, name ref.Name, upstream string) (b ref.Branch, _ error) {
-	err := r.Update(ctx, "branch", func(c *plumbing.Change) (err error) {
-		if b, err = r.BranchOrCurrent(ctx, name); err != nil {
+func (v Service) SetUpstream(ctx context.Context, name ref.Name, upstream string) (b ref.Branch, _ error) {
+	err := v.repo.Update(ctx, "branch", func(c *plumbing.Change) (err error) {
+		if b, err = v.repo.BranchOrCurrent(ctx, name); err != nil {
 			return err
 		}
-		next, err := r.FreshConfig()
+		next, err := v.repo.FreshConfig()
 		if err != nil {
 			return err
 		}
 
 		u := plumbing.DefaultUpstream(b.Name)
 		if upstream != "" {
-			if u, err = findUpstream(ctx, r, upstream); err != nil {
+			if u, err = findUpstream(ctx, v.repo, upstream); err != nil {
 				return err
 			}
 		}
@@ -51,7 +51,7 @@ func SetUpstream(ctx context.Context, r *plumbing.Repository, name ref.Name, ups
 		}
 		next.SetUpstream(b, u)
 		c.Config = &next
-		return forgetDeleted(ctx, r, next.Upstreams)
+		return forgetDeleted(ctx, v.repo, next.Upstreams)
 	})
 	return b, err
 }

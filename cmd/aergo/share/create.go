@@ -223,7 +223,7 @@ func (a Commands) pushOwnWork(ctx context.Context, r *repo.Repo, to ref.Name) er
 			a.UI.Warn("your newer commits on %s stay here: %v; aergo push %s says how to send them", b.Name, err, to)
 		}
 	}
-	if _, err := remote.PushTags(ctx, in, string(to), ""); err != nil {
+	if _, err := remote.Of(in).PushTags(ctx, string(to), ""); err != nil {
 		a.UI.Warn("your newer tags stay here: %v", err)
 	}
 	return ctx.Err()
