@@ -125,7 +125,7 @@ func checkNoneExcluded(entries []object.Entry) error {
 func nextDelegate(
 	ctx context.Context, d *directory.Directory, edition, atMillis uint64, after state.Tree, producer object.Identity,
 ) (object.Identity, error) {
-	view, err := directory.ReadView(ctx, after)
+	view, err := d.ViewAfter(ctx, after)
 	if err != nil {
 		return object.Identity{}, FaultDirectoryRows.Of(err)
 	}

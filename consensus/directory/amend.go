@@ -147,11 +147,7 @@ func isEnactmentRow(stateKey []byte) bool {
 // parseRowKey returns the table of a state key, and the first component of the row's key if that is a text.
 // Both are empty if stateKey is not the key of a row.
 func parseRowKey(stateKey []byte) (table, first string) {
-	kind, name, tuple, err := rowkey.Split(stateKey)
-	if err != nil || kind != rowkey.KindRow {
-		return "", ""
-	}
-	comps, err := rowkey.Decode(tuple)
+	name, comps, err := rowkey.Parse(stateKey)
 	if err != nil || len(comps) == 0 {
 		return "", ""
 	}

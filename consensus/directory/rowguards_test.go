@@ -51,7 +51,12 @@ func encodeField(v any) []byte {
 
 func (r sampleRow) addTo(t *testing.T, v *View) error {
 	t.Helper()
-	var parts []rowkey.Component
+	parts, data := r.encode(t)
+	return v.readRow(r.table, parts, row{data})
+}
+
+func (r sampleRow) encode(t *testing.T) (parts []rowkey.Component, data []byte) {
+	t.Helper()
 	for _, part := range r.key {
 		switch part := part.(type) {
 		case string:
@@ -69,7 +74,7 @@ func (r sampleRow) addTo(t *testing.T, v *View) error {
 	}
 	data, err := table.AppendRow(nil, fields)
 	must.Do(t, err)
-	return v.readRow(r.table, parts, row{data})
+	return parts, data
 }
 
 func TestViewRefusesMalformedRows(t *testing.T) {

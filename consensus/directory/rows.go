@@ -1,8 +1,10 @@
 package directory
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -70,20 +72,68 @@ func newView() View {
 
 // ReadView reads the rows of a state. The error wraps ErrInvalid if they do not form a valid Directory.
 func ReadView(ctx context.Context, tree state.Tree) (View, error) {
+	return readView(ctx, tree, newView(), false)
+}
+
+// ViewAfter is like ReadView for a later state of d, but decodes only the people who differ. Each person adds
+// blocks, so a clone that read all people at each block would cost the square of their number.
+func (d *Directory) ViewAfter(ctx context.Context, tree state.Tree) (View, error) {
+	if d.root.IsZero() {
+		return ReadView(ctx, tree)
+	}
 	v := newView()
+	v.identities, v.keys, v.grants = maps.Clone(d.identities), maps.Clone(d.keys), slices.Clone(d.grants)
+	err := state.Diff(ctx, state.New(tree.Reader(), d.root), tree, func(k, old, new []byte) error {
+		_, name, _, err := rowkey.Split(k)
+		switch {
+		case err != nil || !isOfPeople(name):
+			return err
+		case name == tableGrants && old != nil:
+			var was View
+			if err := was.readEntry(k, old); err != nil {
+				return err
+			}
+			at, _ := slices.BinarySearchFunc(d.grants, was.grants[0], compareGrants)
+			v.grants[at].May = None
+		case new == nil:
+			return ErrInvalid // no key or identity is ever removed
+		}
+		if new == nil {
+			return nil
+		}
+		return v.readEntry(k, new)
+	})
+	if err != nil { // the nodes of d may be missing, and only a full read can judge the state
+		return ReadView(ctx, tree)
+	}
+	v.grants = slices.DeleteFunc(v.grants, func(g Grant) bool { return g.May == None })
+	slices.SortFunc(v.grants, compareGrants)
+	return readView(ctx, tree, v, true)
+}
+
+// isOfPeople reports whether a table has rows for each person.
+func isOfPeople(name string) bool {
+	return name == tableIdentities || name == tableKeys || name == tableGrants
+}
+
+// compareGrants orders grants like the keys of their rows.
+func compareGrants(a, b Grant) int {
+	return cmp.Or(cmp.Compare(a.Subject, b.Subject), cmp.Compare(a.Pattern, b.Pattern))
+}
+
+// readView adds the rows of a state to v, and checks the result. If hasPeople is set, v has their rows.
+func readView(ctx context.Context, tree state.Tree, v View, hasPeople bool) (View, error) {
+	v.root = tree.Root()
 	c := tree.Cursor(ctx)
-	for ok := c.Seek(nil); ok; ok = c.Next() {
-		kind, name, tuple, err := rowkey.Split(c.Key())
-		if err != nil || kind != rowkey.KindRow {
-			return View{}, fmt.Errorf("%w: it contains an entry that is not a row", ErrInvalid)
+	for ok := c.Seek(nil); ok; {
+		if _, name, _, err := rowkey.Split(c.Key()); err == nil && hasPeople && isOfPeople(name) {
+			ok = c.Seek(rowkey.PrefixEnd(rowkey.TablePrefix(name)))
+			continue
 		}
-		comps, err := rowkey.Decode(tuple)
-		if err != nil {
-			return View{}, fmt.Errorf("%w: %w", ErrInvalid, err)
+		if err := v.readEntry(c.Key(), c.Value()); err != nil {
+			return View{}, err
 		}
-		if err := v.readRow(name, comps, row{c.Value()}); err != nil {
-			return View{}, fmt.Errorf("%w: table %s: %w", ErrInvalid, name, err)
-		}
+		ok = c.Next()
 	}
 	if err := c.Err(); err != nil {
 		return View{}, err
@@ -92,6 +142,21 @@ func ReadView(ctx context.Context, tree state.Tree) (View, error) {
 		return View{}, fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
 	return v, nil
+}
+
+func (v *View) readEntry(stateKey, data []byte) error {
+	kind, name, tuple, err := rowkey.Split(stateKey)
+	if err != nil || kind != rowkey.KindRow {
+		return fmt.Errorf("%w: it contains an entry that is not a row", ErrInvalid)
+	}
+	comps, err := rowkey.Decode(tuple)
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrInvalid, err)
+	}
+	if err := v.readRow(name, comps, row{data}); err != nil {
+		return fmt.Errorf("%w: table %s: %w", ErrInvalid, name, err)
+	}
+	return nil
 }
 
 func (v *View) readRow(name string, comps []rowkey.Component, r row) error {

@@ -75,7 +75,7 @@ func (s *Set) load(ctx context.Context, objects store.Reader, id object.Hash, fo
 			return nil, err
 		}
 	}
-	if d.View, err = ReadView(ctx, state.New(objects, h.State)); err != nil {
+	if d.View, err = base.ViewAfter(ctx, state.New(objects, h.State)); err != nil {
 		return nil, err
 	}
 	d.Owner = d.View.Owner(d.Founder)

@@ -110,6 +110,7 @@ type Grant struct {
 // View holds the decoded rows of a Directory. The zero View describes a Directory at its first block, the
 // genesis.
 type View struct {
+	root       object.Hash // of the state that was read
 	identities map[string]*Identity
 	keys       map[Key]*KeyRecord
 	grants     []Grant
