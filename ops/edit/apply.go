@@ -426,9 +426,11 @@ func (w *specWriter) writeTried(i int, specs []table.Spec) (changed bool, err er
 	return true, w.closeFullChunk()
 }
 
-// closeFullChunk closes the open chunk of pending transactions if it has reached the target size.
+// closeFullChunk closes the open chunk of pending transactions if it has reached the target size. One whose
+// transactions each bring a name, of a table or a file, closes early: each new name has all prepared again.
 func (w *specWriter) closeFullChunk() error {
-	if w.pending.Open.SizeBytes() < object.ChunkTargetBytes {
+	const crowdedChunk = 256
+	if open := w.pending.Open; open.SizeBytes() < object.ChunkTargetBytes && min(open.Count(), len(open.Names())) < crowdedChunk {
 		return nil
 	}
 	w.author = nil
