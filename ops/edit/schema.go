@@ -146,7 +146,7 @@ func changeSchema(ctx context.Context, c *plumbing.Change, on Base, tree state.T
 		return err
 	}
 	schemas := query.NewSchemas(ctx, overlay).SharedIn(c.Repo)
-	req.Table, err = schemas.TableID(req.Table)
+	req.Table, err = query.Snapshot{Ledger: on.Ledger, Tree: tree}.Schemas(ctx).SharedIn(c.Repo).TableID(req.Table)
 	if err != nil {
 		return err
 	}

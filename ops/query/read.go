@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 
 	"aergo/branch"
 	"aergo/internal/hint"
@@ -50,12 +49,10 @@ type Snapshot struct {
 
 // lookups holds what the readers of one state would each work out again.
 type lookups struct {
-	root  object.Hash
-	nodes *state.Cache // may be nil
-	files fileTables
-
-	mu      sync.Mutex
-	renamed []schemaRow // nil until it is read
+	root    object.Hash
+	nodes   *state.Cache // may be nil
+	files   fileTables
+	renamed *NameIndex
 }
 
 // lookupCacheBytes holds the nodes with the schemas of some thousand tables.
@@ -64,7 +61,7 @@ const lookupCacheBytes = 4 << 20
 // Shared returns a copy of s whose readers work out only once which tables are renamed or have files. Each
 // would otherwise read all schemas to learn that a name is no table's.
 func (s Snapshot) Shared() Snapshot {
-	s.lookups = &lookups{root: s.Tree.Root()}
+	s.lookups = &lookups{root: s.Tree.Root(), renamed: newRenamedIndex(nil)}
 	return s
 }
 
@@ -127,7 +124,7 @@ func stateAt(ctx context.Context, r *plumbing.Repository, rev string, millis uin
 	}
 	return plumbing.Recall(r, func() (Snapshot, error) {
 		s, err := checkedOutState(ctx, r, l, 0)
-		s.lookups = &lookups{root: s.Tree.Root(), nodes: state.NewCache(nil, lookupCacheBytes)}
+		s.lookups = &lookups{root: s.Tree.Root(), nodes: state.NewCache(nil, lookupCacheBytes), renamed: newRenamedIndex(nil)}
 		return s, err
 	})
 }

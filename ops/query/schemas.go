@@ -5,6 +5,7 @@ import (
 
 	"aergo/branch"
 	"aergo/ops/plumbing"
+	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/value"
@@ -19,7 +20,8 @@ type Schemas struct {
 	parse func(row []byte) (*table.Schema, error)
 
 	files   *fileTables // nil until Shown needs it
-	lookups *lookups    // nil unless view is a Snapshot that has them
+	tree    state.Tree  // zero unless view is a Snapshot, and so never changes
+	renamed *NameIndex  // may be nil
 }
 
 // NewSchemas returns the schemas in a view of a state. ctx bounds all reading.
@@ -30,6 +32,9 @@ func NewSchemas(ctx context.Context, view *branch.Overlay) *Schemas {
 // SharedIn makes s share its parsed schemas with the other readers of r, so they must not be modified.
 func (s *Schemas) SharedIn(r *plumbing.Repository) *Schemas {
 	s.parse = SchemaParser(r)
+	if !s.tree.Root().IsZero() {
+		s.renamed = plumbing.Shared(r, newRenamedIndex)
+	}
 	return s
 }
 

@@ -6,12 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 
 	"aergo/branch"
 	"aergo/contract/lang"
 	"aergo/contract/rule"
 	"aergo/internal/hint"
 	"aergo/ops/plumbing"
+	"aergo/repo/object"
+	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/value"
@@ -43,40 +46,71 @@ func (s *Schemas) TableID(name string) (string, error) {
 	return id, err
 }
 
-type schemaRow struct{ key, row []byte }
+// A NameIndex finds tables by names that their schemas define, such as those of indexes. It reads only the
+// schemas that have changed since its last use, so a script that creates many tables reads each once. It is
+// safe for concurrent use.
+type NameIndex struct {
+	// NamesOf returns the names in the schema row of a table.
+	NamesOf func(id string, row []byte) []string
+
+	mu   sync.Mutex
+	root object.Hash         // ids covers all schemas of this state
+	ids  map[string][]string // ascending
+}
+
+// Find returns the ascending IDs of the tables that define a name in a state. The caller must check each,
+// since those that did in another state are among them.
+func (x *NameIndex) Find(ctx context.Context, tree state.Tree, name string) ([]string, error) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	schemas := state.Span{From: []byte{byte(rowkey.KindSchema)}, To: []byte{byte(rowkey.KindSchema) + 1}}
+	add := func(k, row []byte) error {
+		_, id, _, err := rowkey.Split(k)
+		for _, name := range x.NamesOf(id, row) {
+			if at, has := slices.BinarySearch(x.ids[name], id); !has {
+				x.ids[name] = slices.Insert(x.ids[name], at, id)
+			}
+		}
+		return err
+	}
+	addNew := func(k, _, row []byte) error { return add(k, row) }
+
+	// A diff fails if the last state was only in memory.
+	if x.root.IsZero() || state.DiffWithin(ctx, state.New(tree.Reader(), x.root), tree, schemas, addNew) != nil {
+		x.root, x.ids = object.Hash{}, map[string][]string{}
+		if err := tree.Range(ctx, schemas.From, schemas.To, add); err != nil {
+			return nil, err
+		}
+	}
+	x.root = tree.Root()
+	return slices.Clone(x.ids[name]), nil
+}
+
+// newRenamedIndex returns an index of the names that tables were given later.
+func newRenamedIndex(*plumbing.Repository) *NameIndex {
+	return &NameIndex{NamesOf: func(_ string, row []byte) []string {
+		given, _ := table.Lookup(row, table.NameField)
+		if name, ok := value.AsText(given); ok {
+			return []string{string(name)}
+		}
+		return nil
+	}}
+}
 
 // eachRenamed calls fn, in order, for the schemas of the tables that were given a name, and perhaps others.
-func (s *Schemas) eachRenamed(fn func(k, row []byte) (more bool, err error)) error {
-	prefix, l := []byte{byte(rowkey.KindSchema)}, s.lookups
-	if l == nil {
-		return s.view.Rows(prefix, fn)
+func (s *Schemas) eachRenamed(name string, fn func(k, row []byte) (more bool, err error)) error {
+	if s.renamed == nil {
+		return s.view.Rows([]byte{byte(rowkey.KindSchema)}, fn)
 	}
-
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.renamed == nil {
-		all := []schemaRow{}
-		err := s.view.Rows(prefix, func(k, row []byte) (bool, error) {
-			if _, ok := table.Lookup(row, table.NameField); ok {
-				all = append(all, schemaRow{bytes.Clone(k), bytes.Clone(row)})
-			}
-			return true, nil
-		})
-		if err != nil {
-			return err
-		}
-		l.renamed = all
-	}
-	for _, r := range l.renamed {
-		more, err := fn(r.key, r.row)
-		if err != nil {
-			return err
-		}
-		if !more {
-			break
+	ids, err := s.renamed.Find(s.ctx, s.tree, name)
+	for more := true; len(ids) > 0 && more && err == nil; ids = ids[1:] {
+		var row []byte
+		k, _ := rowkey.Schema(ids[0]) // it comes from such a key
+		if row, _, err = s.view.Row(k); err == nil {
+			more, err = fn(k, row)
 		}
 	}
-	return nil
+	return err
 }
 
 func (s *Schemas) findTable(name string) (string, error) {
@@ -92,7 +126,7 @@ func (s *Schemas) findTable(name string) (string, error) {
 	}
 
 	id, wanted := name, value.AppendText(nil, name)
-	err = s.eachRenamed(func(k, row []byte) (more bool, err error) {
+	err = s.eachRenamed(name, func(k, row []byte) (more bool, err error) {
 		if !bytes.Contains(row, []byte(name)) { // much faster than reading the fields
 			return true, nil
 		}
@@ -193,8 +227,9 @@ func (s *Schemas) NameReferences(schema *table.Schema) *table.Schema {
 // Schemas returns the schemas of the state. ctx bounds all reading.
 func (s Snapshot) Schemas(ctx context.Context) *Schemas {
 	schemas := NewSchemas(ctx, branch.NewOverlay(ctx, s.Ledger.Runtime, s.forLookups(s.Tree)))
+	schemas.tree = s.forLookups(s.Tree)
 	if s.lookups != nil && s.lookups.root == s.Tree.Root() {
-		schemas.lookups, schemas.files = s.lookups, &s.lookups.files
+		schemas.renamed, schemas.files = s.lookups.renamed, &s.lookups.files
 	}
 	return schemas
 }

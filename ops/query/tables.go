@@ -140,12 +140,8 @@ func tablesWithRows(ctx context.Context, tree state.Tree) ([]string, error) {
 
 // hasDeclaredColumns reports whether a table has a schema with a column or a key. The schema of a dropped
 // table has neither.
-func hasDeclaredColumns(ctx context.Context, tree state.Tree, name string) (bool, error) {
-	k, err := rowkey.Schema(name)
-	if err != nil {
-		return false, nil
-	}
-	row, ok, err := tree.Get(ctx, k)
+func hasDeclaredColumns(ctx context.Context, tree state.Tree, schemaKey []byte) (bool, error) {
+	row, ok, err := tree.Get(ctx, schemaKey)
 	if err != nil || !ok {
 		return false, err
 	}
@@ -155,8 +151,8 @@ func hasDeclaredColumns(ctx context.Context, tree state.Tree, name string) (bool
 
 // CheckTable fails with ErrNoTable if a table has neither a schema nor rows.
 func CheckTable(ctx context.Context, tree state.Tree, name string) error {
-	if rowkey.CheckTable(name) == nil {
-		if stated, err := hasDeclaredColumns(ctx, tree, name); err != nil || stated {
+	if k, err := rowkey.Schema(name); err == nil {
+		if stated, err := hasDeclaredColumns(ctx, tree, k); err != nil || stated {
 			return err
 		}
 		if n, err := countRows(ctx, tree, name); err != nil || n > 0 {

@@ -212,9 +212,8 @@ type relation struct {
 	table *pgschema.Table // the table of an index
 }
 
-// eachRelation calls fn with all relations and their stored names.
-func (r *runner) eachRelation(fn func(string, relation)) {
-	d := r.definitions()
+// eachRelation calls fn with all relations of d and their stored names.
+func eachRelation(d *pgschema.Database, fn func(string, relation)) {
 	for _, t := range must(d.Tables()) {
 		schema, _, err := d.SplitName(t.Name)
 		check(err)
@@ -235,7 +234,7 @@ func (r *runner) eachRelation(fn func(string, relation)) {
 
 // relation returns the relation with a stored name. Its kind is empty if there is none.
 func (r *runner) relation(stored string) (found relation) {
-	r.eachRelation(func(name string, each relation) {
+	eachRelation(must(r.definitions().Naming(stored)), func(name string, each relation) {
 		if name == stored {
 			found = each
 		}

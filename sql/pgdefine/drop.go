@@ -92,7 +92,7 @@ func (r *runner) dropObject(c *pgparse.Drop, name string) {
 func (r *runner) emptySchema(schema string, cascades bool) {
 	for _, kind := range []string{viewKind, tableKind, sequenceKind} {
 		all := map[string]relation{}
-		r.eachRelation(func(name string, each relation) { all[name] = each })
+		eachRelation(r.definitions(), func(name string, each relation) { all[name] = each })
 		maps.DeleteFunc(all, func(stored string, o relation) bool { return o.kind != kind || r.splitName(stored).Schema != schema })
 		names := slices.Sorted(maps.Keys(all))
 		if names != nil {

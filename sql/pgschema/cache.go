@@ -1,6 +1,7 @@
 package pgschema
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -12,15 +13,42 @@ import (
 // tableCache holds the results of Of, by the schemas that the readers of a repository share.
 type tableCache struct {
 	tables cache.Bounded[query.ListedTable, *Table]
+	names  query.NameIndex
 }
 
 const cachedColumns = 1 << 15
 
 func cacheOf(r *plumbing.Repository) *tableCache {
-	return plumbing.Shared(r, func(*plumbing.Repository) *tableCache {
-		return &tableCache{cache.NewBounded[query.ListedTable, *Table](cachedColumns)}
+	return plumbing.Shared(r, func(r *plumbing.Repository) *tableCache {
+		c := &tableCache{tables: cache.NewBounded[query.ListedTable, *Table](cachedColumns)}
+		c.names.NamesOf = func(id string, row []byte) []string { return c.namesOf(r, id, row) }
+		return c
 	})
 }
+
+// namesOf returns the last words of the names of a table, its indexes and its sequences. Some derive from the
+// table's name, which is its ID unless it holds the one that its schema states.
+func (c *tableCache) namesOf(r *plumbing.Repository, id string, row []byte) (names []string) {
+	schema, err := query.SchemaParser(r)(row)
+	if err != nil { // a statement on that table reports the damage
+		return nil
+	}
+	for _, name := range []string{id, cmp.Or(schema.Name, id)} {
+		names = append(names, lastWord(name))
+		if t := c.describe(query.ListedTable{ID: id, Name: name, Schema: schema}); t != nil {
+			for index := range t.IndexNames {
+				names = append(names, lastWord(index))
+			}
+			for _, s := range t.sequences() {
+				names = append(names, lastWord(s.Name))
+			}
+		}
+	}
+	return names
+}
+
+// lastWord returns the part of a name that is the same with and without its schema.
+func lastWord(name string) string { return name[strings.LastIndexByte(name, '.')+1:] }
 
 // describe is like Of, and decodes the notes of a schema only once. The result must not be modified.
 func (c *tableCache) describe(stored query.ListedTable) *Table {

@@ -193,6 +193,24 @@ func (d *Database) Tables() ([]*Table, error) {
 	return all, nil
 }
 
+// Naming returns a Database like d, whose Tables may be only those that have a stored name, or an index or a
+// sequence with that name.
+func (d *Database) Naming(stored string) (*Database, error) {
+	now, err := d.reader.State(d.ctx, "")
+	if err != nil || d.reader.Repository().IsFiltered() {
+		return d, err
+	}
+	ids, err := d.shared.names.Find(d.ctx, now.Tree, lastWord(stored))
+	few := &Database{ctx: d.ctx, shared: d.shared, reader: d.reader, tables: d.tables, all: []*Table{}}
+	for ids = append(ids, stored); len(ids) > 0 && err == nil; ids = ids[1:] {
+		var t *Table
+		if t, err = d.TableByID(ids[0]); t != nil && !display.IsInternal(t.Name) {
+			few.all = append(few.all, t)
+		}
+	}
+	return few, err
+}
+
 // CountRows returns the number of rows in the table with the given ID.
 func (d *Database) CountRows(id string) (uint64, error) {
 	now, err := d.reader.State(d.ctx, "")
