@@ -33,12 +33,10 @@ type Outcome struct {
 // TryForward returns the Outcome of moving target to its descendant source. It has no Reconciliation, and
 // answers only questions about statuses and history.
 func TryForward(ctx context.Context, l *branch.Ledger, target, source branch.Block) (*Outcome, error) {
-	p, err := newPlanner(ctx, l, editions.Of(l.Edition), branch.Sides{Target: target, Source: source, Nodes: l.Objects})
+	nodes := conflicts.Cached(l.State(target)).Reader()
+	p, err := newPlanner(ctx, l, editions.Of(l.Edition), branch.Sides{Target: target, Source: source, Nodes: nodes})
 	if err != nil {
 		return nil, err
-	}
-	if len(p.lackedBy(p.ours, p.theirs)) > 0 {
-		p.findDecided()
 	}
 	p.conflicts, err = conflicts.Open(ctx, p.theirs.state)
 	return &Outcome{p: p}, err
@@ -73,7 +71,12 @@ func (o *Outcome) LackedBy(b, other cellmerge.Block) []cellmerge.Tx {
 }
 
 // Decided returns the transactions on which the sides have different decisions.
-func (o *Outcome) Decided() []cellmerge.DecidedTx { return o.p.decided }
+func (o *Outcome) Decided() []cellmerge.DecidedTx {
+	if p := o.p; o.Reconciliation == nil && p.decided == nil && len(p.lackedBy(p.ours, p.theirs)) > 0 { // see TryForward
+		p.findDecided()
+	}
+	return o.p.decided
+}
 
 // Loses reports whether the merge leaves out a transaction that is in effect on a side.
 func (o *Outcome) Loses(side cellmerge.Block) bool {

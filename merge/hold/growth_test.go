@@ -1,17 +1,22 @@
 package hold_test
 
 import (
+	"context"
 	"flag"
 	"fmt"
 	"runtime"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"aergo/branch"
 	"aergo/internal/test/must"
+	"aergo/merge/cellwise"
 	"aergo/merge/hold"
 	"aergo/repo/editions"
 	"aergo/repo/object"
+	"aergo/repo/store"
 	"aergo/table"
 )
 
@@ -102,5 +107,59 @@ func TestDependentsCostLinearWork(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+// counted counts the reads of objects, and the dictionaries that are prepared to decode transactions.
+type counted struct {
+	store.Reader
+	branch.Runtime
+	reads, decodes atomic.Int64
+}
+
+func (c *counted) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+	c.reads.Add(1)
+	return c.Reader.Get(ctx, h)
+}
+
+func (c *counted) Prepare(names []string) any {
+	c.decodes.Add(1)
+	return c.Runtime.Prepare(names)
+}
+
+func TestWaitingTransactionsAreNotReadAgainAndAgain(t *testing.T) {
+	const n = 600
+	w := newWorld(t, editions.Latest, accounts())
+	var rows []table.Spec
+	for i := range n {
+		rows = append(rows, put(fmt.Sprint("sale/k", i), "paid", 9)...)
+	}
+	w.commit(0, rows)
+	w.heads[1] = w.heads[0]
+	for person := range 2 {
+		var txs [][]table.Spec
+		for i := range n {
+			txs = append(txs, append(put(fmt.Sprint("sale/k", i), "paid", int64(person)), put(fmt.Sprint("sale/", person, "k", i), "paid", 1)...))
+		}
+		w.commit(person, txs...)
+	}
+	_, err := w.merge(0, 1, object.ModeExclude, hold.Policy{})
+	must.Do(t, err)
+	before, c := w.heads[0], &counted{Reader: w.Objects, Runtime: w.Runtime}
+	w.Runtime = c
+	_, err = w.order(0, object.OrderReplay, slices.Concat(w.waiting(0)...)...)
+	must.Do(t, err)
+	t.Log("replay", c.decodes.Load())
+	if got := c.decodes.Load(); got > 6*n {
+		t.Errorf("the replay of %d transactions decodes %d one by one", n, got)
+	}
+
+	w.Objects = c
+	c.decodes.Store(0)
+	sides, err := cellwise.TryForward(t.Context(), w.Ledger, before, w.heads[0])
+	must.Do(t, err)
+	lacked := sides.LackedBy(before.ID, w.heads[0].ID)
+	if len(lacked) != n || c.reads.Load() > n || c.decodes.Load() > 0 {
+		t.Errorf("listing %d of %d transactions takes %d reads, and decodes %d", len(lacked), n, c.reads.Load(), c.decodes.Load())
 	}
 }

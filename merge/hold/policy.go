@@ -73,6 +73,7 @@ type job struct {
 	guard        cellwise.LoopGuard                  // watches the list since the last addition to stays
 	tracer       *lineage.Tracer                     // keeps what the rounds have found out
 	outlines     map[object.Hash]map[string]*outline // by batch and group
+	decoded      map[cellmerge.Tx]*change            // by readAll, which most checks of a replay call
 
 	ctx    context.Context
 	ledger *branch.Ledger
@@ -81,7 +82,7 @@ type job struct {
 func (p Policy) newJob(ctx context.Context, l *branch.Ledger, sides branch.Sides) *job {
 	return &job{
 		Policy: p, sides: sides, list: newList(), stays: map[cellmerge.Tx]bool{}, outlines: map[object.Hash]map[string]*outline{},
-		ctx: ctx, ledger: l,
+		decoded: map[cellmerge.Tx]*change{}, ctx: ctx, ledger: l,
 	}
 }
 

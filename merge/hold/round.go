@@ -81,7 +81,10 @@ func (r *round) areConcurrent(a, b cellmerge.Tx) bool {
 
 func (r *round) readAll(txs []cellmerge.Tx) (changes []*change) {
 	for _, tx := range slices.SortedFunc(slices.Values(txs), cellmerge.Tx.Compare) { // so that each chunk is read once
-		if c := r.Read(tx); c != nil {
+		if r.decoded[tx] == nil {
+			r.decoded[tx] = r.Read(tx)
+		}
+		if c := r.decoded[tx]; c != nil {
 			changes = append(changes, c)
 		}
 	}
