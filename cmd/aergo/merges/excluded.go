@@ -93,21 +93,22 @@ func (a Commands) listExcluded(ctx context.Context, r repo.API, at string, all b
 		}
 		var list []repo.Exclusion
 		err := r.Excluded(ctx, at, func(x repo.Exclusion) error {
-			if x.Decided && !all {
-				return nil
+			if all || !x.Decided {
+				list = append(list, x)
 			}
-			one := []repo.Exclusion{x}
-			shape.NameFields(ctx, r, one)
-			if a.UI.JSON {
-				return a.UI.PrintJSON(shape.OfExclusions(one)[0])
-			}
-			list = append(list, one...)
 			return nil
 		})
 		if err != nil {
 			return err
 		}
-		if len(list) == 0 && !a.UI.JSON {
+		shape.NameFields(ctx, r, list)
+		if a.UI.JSON {
+			for _, x := range shape.OfExclusions(list) {
+				_ = a.UI.PrintJSON(x) // Failed returns the first error
+			}
+			return a.UI.Failed()
+		}
+		if len(list) == 0 {
 			a.UI.Note("no changes are excluded")
 		}
 		names := cli.NewChangeNames(ctx, r)
