@@ -86,7 +86,7 @@ func (d *Directory) ViewAfter(ctx context.Context, tree state.Tree) (View, error
 	err := state.Diff(ctx, state.New(tree.Reader(), d.root), tree, func(k, old, new []byte) error {
 		_, name, _, err := rowkey.Split(k)
 		switch {
-		case err != nil || !isOfPeople(name):
+		case !isOfPeople(name): // a malformed key has no name
 			return err
 		case name == tableGrants && old != nil:
 			var was View

@@ -149,7 +149,6 @@ func TestWaitingTransactionsAreNotReadAgainAndAgain(t *testing.T) {
 	w.Runtime = c
 	_, err = w.order(0, object.OrderReplay, slices.Concat(w.waiting(0)...)...)
 	must.Do(t, err)
-	t.Log("replay", c.decodes.Load())
 	if got := c.decodes.Load(); got > 6*n {
 		t.Errorf("the replay of %d transactions decodes %d one by one", n, got)
 	}

@@ -88,7 +88,6 @@ func TestCreatingTablesCostsLinearWork(t *testing.T) {
 		return countBytes(t, repotest.New(t), script.String())
 	}
 	ratio := measure(1000) / measure(250)
-	t.Log(ratio)
 	if ratio > 4.8 {
 		t.Errorf("4 times as many tables cost %.1f times as much", ratio)
 	}
