@@ -207,6 +207,8 @@ func (a *acceptJob) addToProposal(ctx context.Context) (ref.Branch, error) {
 	switch ends := e.Kind == Close || e.Kind == Merge; {
 	case e.Target != p.events[0].Target:
 		err = refusedf(e.Number, "the request was signed for another repository")
+	case e.Kind == RemoveComment: // possible at the limit too, since each comment is removed only once
+		err = a.checkCanRemove(p)
 	case len(p.events) >= MaxActs && !ends:
 		err = hint.With(fmt.Errorf("proposal %d: %w: it has %d comments and other events", e.Number, plumbing.ErrTooLarge, MaxActs),
 			fmt.Sprintf("close it with aergo proposals close %d, and run aergo propose again", e.Number))
@@ -240,6 +242,18 @@ func (a *acceptJob) checkCanClose(p *proposalState) error {
 		return nil
 	}
 	return a.authorize(access.Write, p.Into)
+}
+
+// checkCanRemove fails unless the signer has written the comment that they remove, or is an administrator.
+func (a *acceptJob) checkCanRemove(p *proposalState) error {
+	comment := p.findComment(a.event.Title)
+	if comment == nil {
+		return refusedf(p.Number, "it has no such comment, or that is removed already")
+	}
+	if comment.Name == a.event.Name {
+		return nil
+	}
+	return a.authorize(access.Administer, p.Into)
 }
 
 func (a *acceptJob) reopen(ctx context.Context, p *proposalState) error {

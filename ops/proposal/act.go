@@ -28,6 +28,8 @@ const (
 	Close          Kind = "close"
 	Reopen         Kind = "reopen"
 	Merge          Kind = "merge"
+	// RemoveComment hides a comment from all readers. Its Title is the comment's place among the events.
+	RemoveComment Kind = "remove-comment"
 
 	// The reports of a [Status].
 	Pass    Kind = "pass"
@@ -64,7 +66,7 @@ type Act struct {
 	Target     object.Hash // ID of the target branch, which also identifies the repository
 	Into, From ref.Name    // target and source branch; set only in the opening act
 	Head       object.Hash // the head of From that the signer saw
-	Title      string      // set in the opening act, and to the name of a status
+	Title      string      // set in the opening act and by RemoveComment, and to the name of a status
 	Text       string
 	Cell       Cell
 	By         key.Public
@@ -169,16 +171,18 @@ func (a *Act) check() error {
 			"shorten the title or the text, and try again; nothing was changed")
 	case a.Kind == Require && a.Number == 0 && a.From == "" && a.Title == "" && c == Cell{}:
 		return checkStatusNames(strings.Fields(a.Text)...)
-	case !slices.Contains([]Kind{Open, Comment, Approve, RequestChanges, Close, Reopen, Merge, Pass, Fail, Pending}, a.Kind):
+	case !slices.Contains([]Kind{Open, Comment, Approve, RequestChanges, Close, Reopen, Merge, RemoveComment, Pass, Fail, Pending}, a.Kind):
 		return bad(fmt.Sprintf("unknown action %q", a.Kind))
 	case slices.ContainsFunc([]string{a.Title, a.Text, c.Table, c.Row, c.Field}, isInvalid):
 		return bad("the text is not valid UTF-8")
 	case opens && (strings.TrimSpace(a.Title) == "" || strings.ContainsFunc(a.Title, unicode.IsControl)):
 		return bad("the title must be one line of text")
-	case opens != (a.Number == 0), !opens && (a.Into != "" || a.From != "" || a.Title != "" && !a.Kind.IsStatus()):
+	case opens != (a.Number == 0), !opens && (a.Into != "" || a.From != "" || a.Title != "" && !a.Kind.IsStatus() && a.Kind != RemoveComment):
 		return bad("a new proposal needs a title and branches; any other action needs only the proposal's number")
 	case (a.Kind == Comment || a.Kind == RequestChanges) && strings.TrimSpace(a.Text) == "":
 		return bad("the text is empty")
+	case a.Kind == RemoveComment && a.Text != "":
+		return bad("the removal of a comment has no text")
 	case c != Cell{} && (a.Kind != Comment || c.Table == "" || c.Row == "" && c.Field != ""):
 		return bad("only a comment can refer to a cell, and it must give the table, row and field")
 	case a.Kind.IsStatus():

@@ -116,6 +116,9 @@ func (v Service) Proposal(ctx context.Context, remote string, number uint64) (De
 		if e.Stale {
 			e.StandsFor = at.standsFor(ctx, e.Head)
 		}
+		if e.IsRemoved {
+			e.Text, e.Cell = "", Cell{}
+		}
 	}
 	out.Statements, err = query.Of(v.in).Statements(ctx, p.Base.String(), p.Head.String())
 	if err != nil && !errors.Is(err, plumbing.ErrNoRevision) && !plumbing.IsLacking(err) { // its commits may be gone

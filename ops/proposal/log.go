@@ -45,6 +45,8 @@ type Event struct {
 	Base   object.Hash // the merge base of Head, in the acts that open, close or merge
 	Block  object.Hash // the block that the merge produced
 	Signed bool        // the signatures are valid; false if a text has been erased
+	// IsRemoved is set if a later act has removed this comment. [Details] then lacks its text and its cell.
+	IsRemoved bool `json:",omitempty"`
 
 	// These fields are set for reviews, which approve or request changes. Only each person's last review has
 	// a Weight.

@@ -88,6 +88,21 @@ func (o *origin) confirmApprovals(ctx context.Context, p *proposalState) error {
 	return ctx.Err()
 }
 
+// confirmReady is like confirmApprovals, and also sets p.Waits if the merge would be refused.
+func (o *origin) confirmReady(ctx context.Context, p *proposalState) error {
+	var d Details
+	err := o.previewMerge(ctx, p, &d)
+	switch {
+	case err != nil: // the other proposals can still be listed, and its preview says why
+		p.Waits = "its merge cannot be tried"
+	case d.Conflicts > 0:
+		p.Waits = "it conflicts with " + string(p.Into)
+	default:
+		p.Waits = d.Waits
+	}
+	return ctx.Err()
+}
+
 // countRefused returns the number of conflicts that a merge's error lists.
 func countRefused(err error) uint64 {
 	if schemas, ok := errors.AsType[*merge.SchemaConflictError](err); ok {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"aergo/branch"
@@ -62,6 +63,8 @@ type Query struct {
 	All    bool   // include merged and closed proposals
 	Before uint64 // list only lower numbers; 0 for no limit
 	Limit  int    // 0 for no limit
+	// TriesMerges tries the merge of each proposal that seems ready, so that Waits also names its conflicts.
+	TriesMerges bool `json:",omitempty"`
 }
 
 // Proposals lists proposals, newest first. Its cost is proportional to the number listed, and to the changes
@@ -85,7 +88,11 @@ func (v Service) Proposals(ctx context.Context, q Query) ([]Proposal, error) {
 		if err != nil {
 			return nil, err
 		}
-		if err := at.confirmApprovals(ctx, p); err != nil {
+		confirm := at.confirmApprovals
+		if q.TriesMerges && p.plan != nil && p.Waits == "" {
+			confirm = at.confirmReady
+		}
+		if err := confirm(ctx, p); err != nil {
 			return nil, err
 		}
 		if q.All || p.State == IsOpen {
@@ -232,7 +239,6 @@ func (o *origin) planMerge(ctx context.Context, target, source object.Hash) (*me
 type proposalState struct {
 	Proposal
 	events    []Event
-	ended     bool        // an act has closed or merged the proposal
 	target    ref.Branch  // zero unless the proposal is open and both branches exist
 	plan      *merge.Plan // nil if target is zero
 	tally     *approval.Tally
@@ -258,8 +264,7 @@ func (o *origin) readProposal(ctx context.Context, number uint64) (*proposalStat
 	for i := range events {
 		p.applyEvent(&events[i])
 	}
-	p.ended = p.State != IsOpen
-	if !p.ended {
+	if p.State == IsOpen {
 		err = o.updateHeads(ctx, p)
 	}
 	if err != nil {
@@ -286,6 +291,11 @@ func (p *proposalState) applyEvent(e *Event) {
 	switch e.Kind {
 	case Comment:
 		p.Comments++
+	case RemoveComment:
+		if removed := p.findComment(e.Title); removed != nil {
+			removed.IsRemoved = true
+			p.Comments--
+		}
 	case Open, Reopen:
 		p.State, p.Head, p.Base = IsOpen, e.Head, e.Base
 	case Close:
@@ -293,6 +303,15 @@ func (p *proposalState) applyEvent(e *Event) {
 	case Merge:
 		p.State, p.Head, p.Base, p.Block = IsMerged, e.Head, e.Base, e.Block
 	}
+}
+
+// findComment returns the comment at a place among the events, or nil if there is none or it was removed.
+func (p *proposalState) findComment(place string) *Event {
+	i, err := strconv.Atoi(place)
+	if err != nil || i < 0 || i >= len(p.events) || p.events[i].Kind != Comment || p.events[i].IsRemoved {
+		return nil
+	}
+	return &p.events[i]
 }
 
 // updateHeads updates a proposal from the current heads of its branches. It is for proposals that no [Act]

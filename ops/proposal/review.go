@@ -37,7 +37,8 @@ type Request struct {
 	// is used; for a remote, as of the last fetch.
 	Head string
 
-	// The remaining fields are for opening a proposal. A status also has a Title, and Require an Into.
+	// The remaining fields are for opening a proposal. A status and RemoveComment also have a Title, and
+	// Require an Into.
 
 	From  ref.Name // empty for the checked-out branch, which a clone pushes first
 	Into  ref.Name // empty for the remote's protected branch with the source's name, or else the main branch

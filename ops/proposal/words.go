@@ -11,7 +11,7 @@ import (
 
 // This file has the wording that the command line and the web pages share.
 
-// Standing returns a short description of a proposal's status, ignoring conflicts.
+// Standing returns a short description of a proposal's status, ignoring conflicts that Waits does not name.
 func (p *Proposal) Standing() string {
 	switch {
 	case p.State != IsOpen:
@@ -40,7 +40,7 @@ func (e *Event) Deed() string {
 	}
 	deed := map[Kind]string{
 		Open: "proposed", Comment: "commented", Approve: "approved", RequestChanges: "requested changes",
-		Close: "closed it", Reopen: "reopened it", Merge: "merged it",
+		Close: "closed it", Reopen: "reopened it", Merge: "merged it", RemoveComment: "removed a comment",
 	}[e.Kind]
 	if e.Cell.Table != "" {
 		deed += " on " + e.Cell.String()
@@ -52,6 +52,8 @@ func (e *Event) Deed() string {
 // reason.
 func (e *Event) Caveat() string {
 	switch {
+	case e.IsRemoved:
+		return "removed"
 	case e.Stale:
 		return "outdated: it is for commit " + cmp.Or(e.StandsFor, e.Head).Short()
 	case e.IsAffected:

@@ -30,7 +30,8 @@ func proposalEvents(ctx context.Context, r *repo.Repo, before, after object.Hash
 	var p proposal.Details
 	var concerned []string
 	for _, act := range acts {
-		if act.Kind.IsStatus() || act.Kind == proposal.Require { // a job that a webhook starts must not start itself
+		// A job that a webhook starts must not start itself, and news would draw attention to a removed comment.
+		if act.Kind.IsStatus() || act.Kind == proposal.Require || act.Kind == proposal.RemoveComment {
 			continue
 		}
 		if p.Number != act.Number {

@@ -129,6 +129,7 @@ func (a Commands) list(use string) *cobra.Command {
 			}
 			return a.withProposals(c.Context(), w, func(r repo.API, remote string) error {
 				q.Remote = remote
+				q.TriesMerges = true
 				all, err := r.Proposals(c.Context(), q)
 				if err != nil {
 					return err
