@@ -68,6 +68,15 @@ func (g *grid) openRows(ctx context.Context) (map[string][]*explain.OpenRecord, 
 	return rows, nil
 }
 
+// countConflicts counts the conflicts that merges have left, as their list does, and the rows of the user's
+// draft that must be reviewed.
+func (b *windowBuilder) countConflicts() (n int) {
+	for _, id := range b.conflicts() {
+		n += max(len(b.open[id]), 1)
+	}
+	return n
+}
+
 // markOpen adds to row, for each of its unresolved conflicts in cells, the values among which the user can
 // choose.
 func (g *grid) markOpen(ctx context.Context, row *Row, cells []*explain.OpenRecord) error {

@@ -35,7 +35,7 @@ type Window struct {
 	Total     int         `json:"total"` // rows in the view; the draft's new rows come last
 	Rows      []*Row      `json:"rows"`
 	Pending   []Tally     `json:"pending"`   // rows per draft, counted over all tables
-	Conflicts int         `json:"conflicts"` // rows of this table with unresolved conflicts
+	Conflicts int         `json:"conflicts"` // unresolved conflicts in this table
 	// IsCalculating is set while formulas are being computed. Their results are outdated until then.
 	IsCalculating bool `json:"calculating,omitempty"`
 }
@@ -240,7 +240,7 @@ func (g *grid) newWindowBuilder(ctx context.Context, w *Window) (*windowBuilder,
 			p.tail = append(p.tail, id)
 		}
 	}
-	w.Conflicts = len(p.conflicts())
+	w.Conflicts = p.countConflicts()
 	return p, nil
 }
 

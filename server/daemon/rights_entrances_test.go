@@ -96,6 +96,8 @@ var entrances = []struct {
 		byPost(stockPage+"new-table?branch=$branch", "name=$id&key=id&type=text", addTable),
 		byPost(stockPage+"call", "at=$branch&contract=log&function=note&digest=$digest&arg=$id", callContract),
 		byPost(stockPage+"branches", "do=create&name=$branch", createBranch),
+		byPost(stockPage+"branches", "do=delete&name=$old&force=$force&head=$head", deleteBranch, deleteUnmerged),
+		byPost(stockPage+"branches", "do=rename&name=$old&to=$new", renameBranch, renameAway, renameOnto),
 		byPost(stockPage+"branches?branch=$branch", "do=merge&name=$id", mergeBranch),
 		byPost(stockPage+"revert?branch=$branch&rev=$head", "", revertCommit),
 		byPost(stockPage+"restore?branch=$branch&table=t&rev=$head~1", "head=$head", revertCommit),

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/ops/choices"
 	"aergo/ops/display"
-	"aergo/ops/explain"
 	"aergo/ops/filetable"
 	"aergo/ops/plumbing"
 	"aergo/repo"
@@ -49,12 +49,6 @@ type refChoice struct {
 	Chosen bool
 }
 
-// Titles of the tabs whose counts are repeated on a repository's overview page.
-const (
-	conflictsTab = "Conflicts"
-	proposalsTab = "Proposals"
-)
-
 // Tab returns the page's main tab that has the given title, or the zero tabLink if there is no such tab.
 func (f pageFrame) Tab(title string) tabLink {
 	for _, t := range f.Tabs {
@@ -69,9 +63,9 @@ func (f pageFrame) Tab(title string) tabLink {
 func mainTabs() []Tab {
 	return []Tab{
 		{Title: "Tables", Page: "overview", Param: "at", Count: countTables},
-		{Title: conflictsTab, Page: "excluded", Param: "rev", Count: CountConflicts},
+		{Title: "Conflicts", Page: "excluded", Param: "rev", Count: CountConflicts},
 		{Title: "History", Page: "history", Param: "rev"},
-		{Title: proposalsTab, Shown: func(*Visit) bool { return false }}, // reserves the position for a part's tab
+		{Title: "Proposals", Shown: func(*Visit) bool { return false }}, // reserves the position for a part's tab
 		{Title: "Query", Page: "query", Param: "at"},
 	}
 }
@@ -79,7 +73,7 @@ func mainTabs() []Tab {
 // allTabs returns the main tabs, followed by the gateway's other tabs and the tabs that each [Part] adds.
 func allTabs(parts []Part) []Tab {
 	tabs := append(mainTabs(),
-		Tab{Title: "Compare", Page: "diff"},
+		Tab{Title: "Compare", Page: "diff", Param: "to"},
 		Tab{Title: "Files", Page: "files", Param: "at", Shown: func(v *Visit) bool { return v.hasFiles() }},
 		Tab{Title: "Contracts", Page: "contracts", Param: "at", Shown: func(v *Visit) bool { return v.hasContracts() }},
 	)
@@ -122,22 +116,9 @@ func (v *Visit) frameRepository(f *pageFrame) {
 	b, _ := v.branchOrHome(f.At)
 	f.Branch, f.Edit, f.Names = b.Name, v.MayEdit(), v.refChoices(f.At)
 
-	bar := v.bar()
-	if bar != nil {
-		f.Bar = bar(v, f.Repository)
+	if v.g.bar != nil {
+		f.Bar = v.g.bar(v, f.Repository)
 	}
-}
-
-// bar returns the function that supplies the controls beside the tabs of each page ([Part.Bar]). It takes the
-// function from the first of the gateway's extensions ([Part]) that has such a function, and returns nil if
-// none has.
-func (v *Visit) bar() func(*Visit, *Place) any {
-	for _, p := range v.g.opts.Parts {
-		if p.Bar != nil {
-			return p.Bar
-		}
-	}
-	return nil
 }
 
 func (v *Visit) addTabs(f *pageFrame) {
@@ -191,15 +172,18 @@ func countTables(v *Visit, at branch.Block) int {
 	return len(listedTables(tables))
 }
 
-// CountConflicts is a function for [Tab.Count] on a tab that lists conflicts. It returns the number of
-// conflicts that aergo status prints.
+// CountConflicts is a function for [Tab.Count] on a tab that lists conflicts. It counts them as the list
+// does: a change of three cells may have three. That reads them all, so the count is cached.
 func CountConflicts(v *Visit, at branch.Block) int {
-	chain, err := v.Repository().Inside().Chain()
-	if err != nil {
-		return 0
+	if n, isCached := v.g.conflicts.Get(at.ID); isCached {
+		return n
 	}
-	n, _ := explain.CountUndecided(v.Context(), chain, at)
-	return int(min(n, 1<<30))
+	counts, err := v.repo.CountConflicts(v.ctx, repo.OpenCellsRequest{At: at.ID.String()})
+	n := int(min(choices.Total(counts), 1<<30))
+	if err == nil {
+		v.g.conflicts.Add(at.ID, n)
+	}
+	return n
 }
 
 func (v *Visit) hasFiles() bool {

@@ -106,10 +106,12 @@ type Gateway struct {
 	opts      Options
 	pages     *render.Pages
 	routes    map[routeKey]Route
+	bar       func(*Visit, *Place) any // see Part.Bar
 	gate      *Throttle
 	queryGate *Throttle // limits concurrent SQL queries
 	// reach caches the blocks that are reachable from heads, for callers who may not read every branch.
 	reach     cache.LRU[string, map[object.Hash]bool] // keyed by the concatenated hashes of the heads
+	conflicts cache.LRU[object.Hash, int]             // see CountConflicts
 	formats   display.Cache
 	workbooks recalc.Cache
 	forms     sentForms
@@ -129,9 +131,13 @@ func New(opts Options) (*Gateway, error) {
 		opts: opts, pages: pages, routes: map[routeKey]Route{}, gate: NewThrottle(opts.MaxRequests, opts.MaxPerClient, opts.limits.wait),
 		queryGate: NewThrottle(opts.limits.queries, opts.limits.clientQueries, opts.limits.wait),
 		reach:     cache.NewLRU[string, map[object.Hash]bool](opts.limits.reaches),
+		conflicts: cache.NewLRU[object.Hash, int](1024),
 		forms: sentForms{
 			posts: cache.NewLRU[object.Hash, *formPost](maxSentForms), answers: cache.NewLRU[*formPost, formAnswer](maxKeptAnswers),
 		},
+	}
+	if i := slices.IndexFunc(opts.Parts, func(p Part) bool { return p.Bar != nil }); i >= 0 {
+		g.bar = opts.Parts[i].Bar
 	}
 	for _, rt := range slices.Concat(apiRoutes(), pageRoutes(), partRoutes(opts.Parts)) {
 		if rt.submission && !opts.Submissions || rt.edit && opts.Edit == nil {

@@ -11,12 +11,6 @@ import (
 	"aergo/server/gateway/txview"
 )
 
-// redirectExcluded redirects to a query that lists the excluded transactions. It is the fallback if no other
-// package adds a page of conflicts to the gateway (see [Part]).
-func (v *Visit) redirectExcluded() (Answer, error) {
-	return SeeOther(Link(v.visibleName, "query", "sql", "SELECT * FROM aergo_excluded", "at", v.query["rev"])), nil
-}
-
 type txView struct {
 	repo.Story
 	ID         string

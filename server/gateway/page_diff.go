@@ -66,6 +66,12 @@ func (v *Visit) Changes(from, to, tableName string, skip, limit int) (tables []c
 		return nil, false, err
 	}
 	tables, err = v.Diffs(list, to)
+	reader := query.NewReader(v.repo.Inside())
+	for i, t := range tables {
+		_, before := reader.Table(v.ctx, t.Table, from)
+		_, after := reader.Table(v.ctx, t.Table, to)
+		tables[i].IsNew, tables[i].IsGone = errors.Is(before, repo.ErrNoTable), errors.Is(after, repo.ErrNoTable)
+	}
 	return tables, more, err
 }
 
@@ -98,7 +104,7 @@ type revisionGroup struct {
 type revisionOption struct{ Value, Title string }
 
 // pickedCommits is the number of recent commits in the menus from which a user picks the revisions to
-// compare.
+// compare. The history offers all others.
 const pickedCommits = 30
 
 func (v *Visit) diffPage() (Answer, error) {
@@ -106,7 +112,9 @@ func (v *Visit) diffPage() (Answer, error) {
 	if err != nil {
 		return Answer{}, err
 	}
-	recent, err := v.recentCommits()
+	place, _ := v.Locate(v.query["to"], "") // readDiff reports the error
+	shown, _ := v.branchOrHome(string(place.Branch))
+	recent, err := v.recentCommits(shown.Head)
 	if err != nil {
 		return Answer{}, err
 	}
@@ -123,7 +131,7 @@ func (v *Visit) diffPage() (Answer, error) {
 	if err := v.readDiff(&m, skip); err != nil {
 		return Answer{}, err
 	}
-	return v.render(Answer{}, "diff", pageFrame{Title: "Changes", Main: m})
+	return v.render(Answer{}, "diff", pageFrame{Title: "Changes", Commit: m.To.Chosen, Main: m})
 }
 
 func (v *Visit) readDiff(m *diffView, skip int) error {
@@ -167,8 +175,8 @@ func (v *Visit) readDiff(m *diffView, skip int) error {
 	return err
 }
 
-func (v *Visit) recentCommits() (recent []repo.Block, err error) {
-	err = v.repo.SearchLog(v.ctx, query.LogRequest{Rev: v.homeRevision(), Limit: pickedCommits, Merged: true}, func(b repo.Block) error {
+func (v *Visit) recentCommits(head object.Hash) (recent []repo.Block, err error) {
+	err = v.repo.SearchLog(v.ctx, query.LogRequest{Rev: head.String(), Limit: pickedCommits, Merged: true}, func(b repo.Block) error {
 		if b.StandsFor.IsZero() {
 			recent = append(recent, b)
 		}

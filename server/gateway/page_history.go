@@ -196,6 +196,8 @@ type historyView struct {
 	Left   int    // number of graph lines that are omitted
 	Folded uint64 // number of folded merges
 
+	Against *repo.Block // if not nil, the user is choosing a commit to compare with this one
+
 	Cursor, Merges string // as given in the URL
 }
 
@@ -204,6 +206,13 @@ func (v *Visit) historyPage() (Answer, error) {
 	h, err := v.requestedHistory()
 	if err != nil {
 		return Answer{}, err
+	}
+	if rev := v.query["against"]; rev != "" {
+		against, err := v.Show(rev)
+		if err != nil {
+			return Answer{}, err
+		}
+		m.Against = &against
 	}
 	steps, below, more, err := v.labelledGraph(h, v.g.opts.limits.blocks)
 	if err != nil {

@@ -94,6 +94,10 @@ func (v *Visit) queryPage() (Answer, error) {
 		err = v.answerQuery(&m)
 	}
 
+	if m.Trend != nil && v.query["format"] == "spreadsheet" {
+		return m.Trend.download()
+	}
+
 	a := Answer{transient: true}
 	if err != nil {
 		p := v.explainError(err)
@@ -202,12 +206,6 @@ func (v *Visit) queryExamples(tables []repo.Table, at string) []queryExample {
 
 // selectAll returns the query for all rows of a table.
 func selectAll(tableName string) string { return "SELECT * FROM " + lexer.Quote(tableName) }
-
-// redirectTable redirects to a query for all rows of a table. Package sheets replaces this route, and shows
-// the table as a sheet.
-func (v *Visit) redirectTable() (Answer, error) {
-	return SeeOther(Link(v.visibleName, "query", "sql", selectAll(v.query["table"]), "at", v.query["at"])), nil
-}
 
 // setWarnings copies the warnings of a result row to the view.
 func (m *queryView) setWarnings(row repo.QueryRow) {

@@ -25,7 +25,7 @@ type rowView struct {
 	IsDeleted      bool
 	Fields         []blameItem
 	Edits          []editItem
-	HasOlder       bool             // the row has older edits than are listed
+	Skip, Next     int              // how many newer edits this page leaves out, and the next; Next is 0 on the last
 	Branch         string           // the branch that the edit form changes; empty if there is no form
 	Inputs         []htmlform.Field // the fields of the edit form
 }
@@ -56,13 +56,16 @@ func (v *Visit) readRow(m *rowView) (row repo.Row, err error) {
 	if err != nil {
 		return row, err
 	}
-	var edits []display.RowEdit
-	if edits, m.HasOlder, err = revision.RowHistory(v.ctx, m.Table, m.Key, "", rowEdits); err != nil && !plumbing.IsLacking(err) {
+	edits, hasOlder, err := revision.RowHistory(v.ctx, m.Table, m.Key, "", m.Skip+rowEdits)
+	if err != nil && !plumbing.IsLacking(err) {
 		return row, err
+	}
+	if hasOlder {
+		m.Next = len(edits)
 	}
 
 	tuple := rowkey.Append(nil, row.Key...)
-	for _, e := range edits {
+	for _, e := range edits[min(m.Skip, len(edits)):] {
 		item := editItem{RowEdit: e}
 		for _, f := range e.Fields {
 			item.Cells = append(item.Cells, cells.FieldDiffOf(formats.Column(f.Name).Format(tuple), f))
@@ -120,6 +123,9 @@ func (v *Visit) rowPage() (Answer, error) {
 		return Answer{}, err
 	}
 	m := rowView{Table: name, Key: v.query["key"], At: v.query["at"], Block: id}
+	if m.Skip, err = v.numberParam("skip", 0, 1<<30); err != nil {
+		return Answer{}, err
+	}
 	row, err := v.readRow(&m)
 	if err != nil {
 		return Answer{}, err

@@ -1,15 +1,20 @@
 package gateway
 
 import (
+	"bytes"
 	"context"
+	"encoding/csv"
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
+	"aergo/format/formulaguard"
 	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/repo/words"
 	"aergo/server/gateway/cells"
 )
 
@@ -177,6 +182,28 @@ func (s resultSample) series(hasLabels bool) (names []string, numbers []cells.Ce
 		}
 	}
 	return names, numbers, nil
+}
+
+// download returns the points as a CSV file for a spreadsheet, newest first.
+func (t *trend) download() (Answer, error) {
+	guard := func(text string) string { return string(formulaguard.Add([]byte(text))) }
+	lines := [][]string{{"time", "commit", "author", "message"}}
+	for _, name := range t.Series {
+		lines[0] = append(lines[0], guard(name))
+	}
+	for _, p := range t.Points {
+		b := p.Commit
+		line := []string{b.Time.UTC().Format(time.DateTime), b.ID.String(), guard(authorOf(b)), guard(words.FirstLine(messageOf(b)))}
+		for _, c := range p.Cells {
+			line = append(line, strings.TrimSuffix(c.Text, "null")) // any other cell is a number
+		}
+		lines = append(lines, line)
+	}
+
+	file := bytes.NewBufferString("\ufeff") // without this mark, Excel garbles accents
+	err := csv.NewWriter(file).WriteAll(lines)
+	header := [][2]string{{"Content-Disposition", `attachment; filename="history.csv"`}}
+	return Answer{transient: true, Type: csvType, Header: header, Body: file.Bytes()}, err
 }
 
 // finish trims each point's cells to one for each data series that was found. It returns the chart of the

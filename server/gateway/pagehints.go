@@ -90,11 +90,15 @@ func hintByID(id string) string {
 		return "check the name; a team's name begins with @"
 	case "key.bad-name":
 		return "use letters, digits and . _ - in the name"
+	case "repo.unmerged":
+		return "merge or commit that work first, or tick the box to lose it"
+	case "repo.current":
+		return "switch to another branch first"
 	case "proposal.refused":
 		return "open the proposal again to see what it needs"
 	}
 	if strings.HasPrefix(id, "format.") {
-		return "correct the file, or change how it is read"
+		return "correct the value or the file, or change how the file is read"
 	}
 	return ""
 }

@@ -80,7 +80,7 @@ func Link(repository, page string, pairs ...any) string {
 	return address.String()
 }
 
-// pageRoutes returns the routes of the HTML pages.
+// pageRoutes returns the routes of the HTML pages. They link to "table" and "excluded", which parts add.
 func pageRoutes() []Route {
 	page := func(name string, handle handler, params ...string) Route {
 		return Route{Name: name, Page: true, Handle: handle, Params: params}
@@ -91,17 +91,15 @@ func pageRoutes() []Route {
 		{Name: "home", Page: true, Host: true, Handle: (*Visit).homePage, Params: []string{"after"}},
 		{Name: "signin", Page: true, Host: true, Handle: (*Visit).signIn},
 		page("overview", withCaching((*Visit).overviewPage), "at"),
-		page("history", withCaching((*Visit).historyPage), "rev", "cursor", "merges"),
+		page("history", withCaching((*Visit).historyPage), "rev", "cursor", "merges", "against"),
 		page("block", withCaching((*Visit).blockPage), "rev"),
 		page("diff", withCaching((*Visit).diffPage), "from", "to", "table", "cursor"),
 		page("tree", withCaching((*Visit).treePage), "rev", "workers"),
-		page("table", (*Visit).redirectTable, "table", "at", "from", "columns", "cursor").requiring("table"),
-		page("row", withCaching((*Visit).rowPage), "table", "key", "at").requiring("table", "key"),
+		page("row", withCaching((*Visit).rowPage), "table", "key", "at", "skip").requiring("table", "key"),
 		{Name: "edit", Page: true, Post: true, edit: true, adds: true, Handle: (*Visit).editRow},
 		page("value", (*Visit).serveValue, "table", "key", "field", "at").requiring("field", "table", "key"),
 		page("files", withCaching((*Visit).filesPage), "path", "table", "at", "after"),
 		page("file", (*Visit).serveFile, "path", "table", "at").requiring("path"),
-		page("excluded", (*Visit).redirectExcluded, "rev", "cursor"),
 		page("tx", withCaching((*Visit).txPage), "tx").requiring("tx"),
 		page("contracts", withCaching((*Visit).contractsPage), "at", "after"),
 		page("contract", (*Visit).contractPage, "name", "at").requiring("name"),
@@ -109,7 +107,7 @@ func pageRoutes() []Route {
 		{Name: "try", Page: true, Post: true, dryRun: true, Handle: (*Visit).previewCallPage},
 		{Name: "call", Page: true, Post: true, adds: true, Handle: (*Visit).postCall},
 		page("search", withCaching((*Visit).searchPage), "q", "at"),
-		page("query", (*Visit).queryPage, "sql", "dialect", "at", "over", "chart", "x", "y"),
+		page("query", (*Visit).queryPage, "sql", "dialect", "at", "over", "chart", "x", "y", "format"),
 	}
 }
 
@@ -128,7 +126,7 @@ func (v *Visit) beginPage() (Answer, error) {
 // its answer as transient, and the answer then does not get that ETag.
 func withCaching(page handler) handler {
 	return func(v *Visit) (Answer, error) {
-		if v.MayEdit() || v.bar() != nil {
+		if v.MayEdit() || v.g.bar != nil {
 			return page(v) // the page also shows uncommitted changes and remotes, which no ref covers
 		}
 
@@ -143,12 +141,6 @@ func withCaching(page handler) handler {
 		}
 		return a, err
 	}
-}
-
-// errorPage renders an error as an HTML page.
-func (v *Visit) errorPage(p Problem) ([]byte, error) {
-	a, err := v.render(Answer{}, "error", pageFrame{Title: errorTitle(p.Status), Main: p, Page: "error"})
-	return a.Body, err
 }
 
 // errorTitle says in plain words what an HTTP status means for the person who has asked.

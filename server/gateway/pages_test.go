@@ -283,7 +283,7 @@ func TestPagesContainTheirMainInformation(t *testing.T) {
 	for target, wants := range map[string][]string{
 		"/":                              {"codecs", "Merge spring", "5 branches", "1 tag"},
 		"/r/codecs":                      {"master", "shop", "merges by stock", "june-2019", "accounts", "Rules for the stock"},
-		"/r/codecs/-/history":            {"Add JSON", "Merge messagepack", "1 conflict", `class="lanes"`, "<path"},
+		"/r/codecs/-/history":            {"Add JSON", "Merge messagepack", "had conflicts", `class="lanes"`, "<path"},
 		"/r/codecs/-/history?rev=spring": {"Correct what was counted"},
 		"/r/codecs/-/block?rev=master@9": {
 			"Merge spring", "Merged from", "both sides changed this field", "<del>", "<ins>", "counted again",

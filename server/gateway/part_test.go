@@ -49,7 +49,7 @@ func TestAPartHasTheRightsAndTheLayoutOfTheGateway(t *testing.T) {
 		{"GET", "ada", "/r/secret/-/notes", "", 200, g.pages.Digest + "/notes.js"},
 		{"GET", "ada", "/r/secret/-/notes", "", 200, `aria-current="page">Notes</a>`},
 		{"GET", "bob", "/r/secret/-/notes", "", 404, "<h1>Not found</h1>"},
-		{"GET", "ada", "/r/secret/-/notes?other=1", "", 400, "this address takes say"},
+		{"GET", "ada", "/r/secret/-/notes?other=1", "", 400, "check the address"},
 		{"GET", "", staticPrefix + g.pages.Digest + "/notes.js", "", 200, "// nothing"},
 		{"POST", "ada", "/r/codecs/-/notes", "same-origin", 303, ""},
 		{"POST", "ada", "/r/codecs/-/notes", "cross-site", 403, "another site"},

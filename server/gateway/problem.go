@@ -114,7 +114,7 @@ func (v *Visit) explainError(err error) Problem {
 	}
 	p := Problem(*own)
 	switch {
-	case own == errNoPage && v.route.Page:
+	case v.route.Page && (own == errNoPage || p.Code == "usage" && p.Hint == ""):
 		p.Hint = "check the address, or go back"
 	case v.isBrowser() && mentionsCommand(p.Hint):
 		p.Hint = pageHint(problem.Kind{Code: p.Code, Hint: p.Hint})
@@ -197,6 +197,10 @@ type problemJSON struct {
 
 // answerError returns the response for an error: HTML for a page, and JSON for the API.
 func (v *Visit) answerError(err error) Answer {
+	if v.req.Header.Get("Sec-Fetch-Dest") == "document" { // a person has followed a link to the API, such as a download
+		v = new(*v) // the report still names the API's route
+		v.route.Page = true
+	}
 	p := v.explainError(err)
 	if page, ok := v.signInPage(err, p); ok {
 		return page
@@ -222,9 +226,8 @@ func (v *Visit) answerError(err error) Answer {
 		a.Header = [][2]string{{"Retry-After", strconv.Itoa(int(math.Ceil(wait.Seconds())))}}
 	}
 	if v.route.Page {
-		if body, err := v.errorPage(p); err == nil {
-			a.Type, a.Body = pageType, body
-			return a
+		if page, err := v.render(a, "error", pageFrame{Title: errorTitle(p.Status), Main: p}); err == nil {
+			return page
 		}
 	}
 	var shape problemJSON

@@ -238,11 +238,24 @@ func (w *world) gateway(change ...func(o *Options)) *Gateway {
 	for _, c := range change {
 		c(&o)
 	}
+	o.Parts = append(o.Parts, queriesPart())
 	g, err := New(o)
 	if err != nil {
 		w.t.Fatal(err)
 	}
 	return g
+}
+
+// queriesPart stands in for the sheets and the list of conflicts, by queries for the same rows.
+func queriesPart() Part {
+	return Part{Routes: []Route{
+		{Name: "table", Page: true, Params: []string{"table", "at", "from"}, Required: "table", Handle: func(v *Visit) (Answer, error) {
+			return SeeOther(Link(v.Name(), "query", "sql", selectAll(v.Param("table")), "at", v.Param("at"))), nil
+		}},
+		{Name: "excluded", Page: true, Params: []string{"rev"}, Handle: func(v *Visit) (Answer, error) {
+			return SeeOther(Link(v.Name(), "query", "sql", selectAll("aergo_excluded"), "at", v.Param("rev"))), nil
+		}},
+	}}
 }
 
 // tryGet sends a GET request with the token of who, or without a token if who is empty, and follows

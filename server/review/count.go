@@ -20,10 +20,7 @@ type openCounter struct {
 	counts cache.LRU[[sha256.Size]byte, int] // by a digest of the branches
 }
 
-func newOpenCounter() openCounter {
-	counts := cache.NewLRU[[sha256.Size]byte, int](256)
-	return openCounter{counts}
-}
+func newOpenCounter() openCounter { return openCounter{cache.NewLRU[[sha256.Size]byte, int](256)} }
 
 func (c openCounter) count(v *gateway.Visit, _ branch.Block) int {
 	if v.Allow(gateway.Read, "") != nil {

@@ -19,14 +19,9 @@ import (
 	"aergo/server/gateway/htmlform"
 )
 
-// proposalURL returns the URL of a proposal's page.
-func proposalURL(repository string, number uint64) string {
-	return gateway.Link(repository, fmt.Sprint("proposals/", number))
-}
-
 // rights are the caller's rights on a branch. They only select the buttons to show, and enforce nothing.
 type rights struct {
-	name                  string
+	Name                  string
 	Speak, Propose, Write bool
 	Admin                 bool
 }
@@ -141,10 +136,10 @@ func proposalPage(v *gateway.Visit, d proposal.Details) (_ gateway.Answer, err e
 		return gateway.Answer{}, err
 	}
 
-	isByViewer := func(c proposal.Commit) bool { return c.Signer == m.May.name }
-	m.IsOwn = m.May.name == d.Author || slices.ContainsFunc(d.Commits, isByViewer)
-	m.MayEnd = m.May.name == d.Author || m.May.Write
-	m.MayEdit = m.May.name == d.Author && d.State == proposal.IsOpen && remoteOf(v) == ""
+	isByViewer := func(c proposal.Commit) bool { return c.Signer == m.May.Name }
+	m.IsOwn = m.May.Name == d.Author || slices.ContainsFunc(d.Commits, isByViewer)
+	m.MayEnd = m.May.Name == d.Author || m.May.Write
+	m.MayEdit = m.May.Name == d.Author && d.State == proposal.IsOpen && remoteOf(v) == ""
 	for i := range d.Cells {
 		if c := &d.Cells[i]; c.Table != "" {
 			m.InTheWay = append(m.InTheWay, namedCell{c.Table, c.Field, v.Rows(m.Head.String()).Title(v.Context(), c.Table, c.Key, nil)})
@@ -203,7 +198,7 @@ func (s server) actForm(v *gateway.Visit) (gateway.Answer, error) {
 	}
 
 	p, err := s.do(v, d)
-	return gateway.SeeOther(proposalURL(v.Name(), p.Number)), err
+	return gateway.SeeOther(gateway.Link(v.Name(), fmt.Sprint("proposals/", p.Number))), err
 }
 
 func (s server) ruleForm(v *gateway.Visit) (_ gateway.Answer, err error) {

@@ -32,7 +32,7 @@ func Part(act ActFunc) gateway.Part {
 	s := server{act}
 	return gateway.Part{
 		Files: files,
-		Tabs:  []gateway.Tab{{Title: "Proposals", Page: "proposals", Param: "branch", Shown: hasProposals, Count: newOpenCounter().count}},
+		Tabs:  []gateway.Tab{{Title: "Proposals", Page: "proposals", Param: "branch", Count: newOpenCounter().count}},
 		Routes: []gateway.Route{
 			{
 				Name: "proposals", Page: true, Rest: true, Params: []string{"branch", "all", "before", "skip", "table", "row", "field"},
@@ -47,8 +47,6 @@ func Part(act ActFunc) gateway.Part {
 		},
 	}
 }
-
-func hasProposals(v *gateway.Visit) bool { return v.Repository() != nil }
 
 // remoteOf returns the remote whose proposals the caller works on, or "" for this repository's own. Only the
 // owner of a clone uses a remote.
@@ -105,7 +103,7 @@ const pageSize = 50
 // listProposals returns the page of proposals that the URL asks for. next is the value of the URL parameter
 // "before" that selects the next page, or 0 if there is no next page.
 func listProposals(v *gateway.Visit) (all []proposal.Proposal, next uint64, err error) {
-	q := proposal.Query{Remote: remoteOf(v), All: v.Param("all") == "true", Limit: pageSize + 1}
+	q := proposal.Query{Remote: remoteOf(v), All: v.Param("all") == "true", Limit: pageSize + 1, TriesMerges: true}
 	if q.Before, err = parseNumber("before", v.Param("before")); err != nil {
 		return nil, 0, err
 	}

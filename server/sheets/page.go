@@ -19,6 +19,7 @@ import (
 // pageView is the data of the sheet's page. Its scripts fetch the rows.
 type pageView struct {
 	Table       string
+	Missing     string      // instead of Table, if this version lacks it
 	Branch      string      // a branch name, or another revision
 	Commit      object.Hash // the commit if Branch is not a branch; zero otherwise
 	Version     *repo.Block // describes Commit
@@ -60,6 +61,8 @@ func (s *server) page(v *gateway.Visit) (gateway.Answer, error) {
 	title := cmp.Or(m.Table, "Tables")
 	if slices.Contains(m.Uncommitted, m.Table) {
 		m.Table = ""
+	} else if !slices.ContainsFunc(m.Tables, func(t repo.Table) bool { return t.Name == m.Table }) {
+		m.Table, m.Missing = "", m.Table
 	}
 	return v.Render(gateway.Page{Template: "sheet", Title: title, Tab: "overview", At: m.Branch, Fetches: true, Main: m})
 }

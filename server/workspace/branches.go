@@ -27,7 +27,9 @@ type branchItem struct {
 	IsRemote    bool
 	IsProtected bool
 	IsMerged    bool // the shown branch has all its commits
+	MayEdit     bool // the caller may try to rename or delete it
 	Head        *repo.Block
+	HeadID      object.Hash
 }
 
 // maxBranchItems limits the branches on the page.
@@ -52,6 +54,7 @@ func (s *server) branchesPage(v *gateway.Visit, n notice) (gateway.Answer, error
 			m.More++
 			return
 		}
+		item.HeadID = head
 		if commit, err := v.Commit(head.String()); err == nil { // a shallow clone may lack it
 			item.Head = &commit
 		}
@@ -59,7 +62,8 @@ func (s *server) branchesPage(v *gateway.Visit, n notice) (gateway.Answer, error
 		m.Branches = append(m.Branches, item)
 	}
 	for _, b := range v.ListedBranches() {
-		add(branchItem{Name: string(b.Name), Local: b.Name, IsProtected: l.Directory.ProtectionOf(b.ID) != nil}, b.Head)
+		isProtected, mayEdit := l.Directory.ProtectionOf(b.ID) != nil, len(m.Branches) < maxBranchItems && checkEditable(v, b) == nil
+		add(branchItem{Name: string(b.Name), Local: b.Name, IsProtected: isProtected, MayEdit: mayEdit}, b.Head)
 	}
 	for _, b := range s.remoteBranches(v) {
 		item := branchItem{Name: remoteName(b), IsRemote: true}
@@ -107,6 +111,8 @@ func (s *server) changeBranch(v *gateway.Visit) (gateway.Answer, error) {
 		err = s.switchBranch(v, name)
 	case "merge":
 		return s.mergeBranch(v, name, shown)
+	case "rename", "delete":
+		return s.editBranch(v, name, shown)
 	default:
 		err = errBadForm
 	}

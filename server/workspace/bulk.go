@@ -1,9 +1,12 @@
 package workspace
 
 import (
+	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 
+	"aergo/contract/resolver"
 	"aergo/ops/choices"
 	"aergo/ops/exchange"
 	"aergo/repo"
@@ -30,6 +33,8 @@ func (id pileID) Title() string {
 	return id.Table + " / " + id.Column
 }
 
+func (id pileID) oneLine() string { return strings.Join(strings.Fields(id.Title()), " ") }
+
 // summaryView counts the conflicts, and offers one choice for many of them.
 type summaryView struct {
 	Total   uint64
@@ -38,7 +43,7 @@ type summaryView struct {
 	Authors []string
 	Choices []bulkChoice
 	// Unruled lists the columns of times in which conflicts pile up.
-	Unruled []exchange.ConflictCount
+	Unruled []pileID
 }
 
 type bulkChoice struct{ ID, Words string }
@@ -66,7 +71,7 @@ func summarize(counts []exchange.ConflictCount) *summaryView {
 		m.Authors = append(m.Authors, c.Authors...)
 		hasNewRows, hasRule, hasEqual = hasNewRows || c.NewRows > 0, hasRule || c.Rule != "", hasEqual || c.Equal > 0
 		if choices.LacksRule(c) {
-			m.Unruled = append(m.Unruled, c)
+			m.Unruled = append(m.Unruled, pileID{c.Table, c.Column})
 		}
 	}
 	slices.Sort(m.Authors)
@@ -104,7 +109,7 @@ func (s *server) resolveMany(v *gateway.Visit, b ref.Branch) (gateway.Answer, er
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-	req.Message = s.signedMessage(v, "Resolve the conflicts in "+strings.Join(strings.Fields(pileID{req.Table, req.Column}.Title()), " "))
+	req.Message = s.signedMessage(v, "Resolve the conflicts in "+pileID{req.Table, req.Column}.oneLine())
 	var done repo.BulkDecision
 	err = s.change(v, sheets.Decide, b, "resolve", func(api repo.API) (err error) {
 		done, err = api.DecideAll(v.Context(), req)
@@ -119,6 +124,40 @@ func (s *server) resolveMany(v *gateway.Visit, b ref.Branch) (gateway.Answer, er
 
 	m := previewView{done, done.Count(), choices.DescribeBulk(&done), field(v, "pile"), req.Author, field(v, "choice")}
 	return v.Render(gateway.Page{Template: "resolve-many", Title: "Resolve conflicts", Tab: "conflicts", At: string(b.Name), Main: m})
+}
+
+// letLaterTimeWin gives a column of times the rule max, and then ends its open conflicts by that rule.
+func (s *server) letLaterTimeWin(v *gateway.Visit, b ref.Branch) (gateway.Answer, error) {
+	var id pileID
+	if !decodeID(field(v, "later"), &id) {
+		return gateway.Answer{}, errBadForm
+	}
+	ctx := v.Context()
+	var done repo.BulkDecision
+	err := s.change(v, Change, b, "resolve", func(api repo.API) error {
+		counts, err := api.CountConflicts(ctx, repo.OpenCellsRequest{Table: id.Table})
+		if err != nil {
+			return err
+		}
+		if !slices.ContainsFunc(counts, func(c exchange.ConflictCount) bool { return pileID{c.Table, c.Column} == id && choices.LacksRule(c) }) {
+			return gateway.NewError(http.StatusConflict, "changed", "the conflicts or the rule of this column have changed since they were shown",
+				"nothing was changed; look at the present conflicts")
+		}
+
+		_, err = commitChanges(ctx, api, func() (string, error) {
+			_, err := api.ChangeSchema(ctx, repo.SchemaChange{Table: id.Table, OnConflict: map[string]resolver.ColumnRule{id.Column: resolver.Max}})
+			return "Let the later time win in " + id.oneLine(), err
+		})
+		if err != nil {
+			return err
+		}
+		message := s.signedMessage(v, "Resolve the conflicts in "+id.oneLine())
+		if done, err = api.DecideAll(ctx, repo.BulkRequest{Table: id.Table, Column: id.Column, ByRule: true, Message: message}); err != nil {
+			return fmt.Errorf("the rule is set for later merges, but the present conflicts stay: %w", err)
+		}
+		return nil
+	})
+	return gateway.SeeOther(gateway.Link(v.Name(), "conflicts", "rev", b.Name, "done", done.Block)), err
 }
 
 func parseBulkChoice(v *gateway.Visit) (req repo.BulkRequest, _ error) {

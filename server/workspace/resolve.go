@@ -55,6 +55,9 @@ func (s *server) resolve(v *gateway.Visit) (gateway.Answer, error) {
 	if field(v, "pile") != "" {
 		return s.resolveMany(v, b)
 	}
+	if field(v, "later") != "" {
+		return s.letLaterTimeWin(v, b)
+	}
 	var id conflictID
 	if !decodeID(field(v, "conflict"), &id) || id.Seen == "" {
 		return gateway.Answer{}, errBadForm

@@ -32,6 +32,8 @@ const Change gateway.Action = "change tables and branches"
 type Options struct {
 	// As calls fn with an API that signs for the caller. command names the change in the operation log.
 	As func(v *gateway.Visit, command string, fn func(repo.API) error) error
+	// Host is the daemon that serves the pages, if Clone is nil.
+	Host service.Host
 	// Clone describes the repository if the pages are served on its owner's machine. It is nil if a daemon
 	// serves them.
 	Clone *Clone
@@ -109,7 +111,7 @@ func (s *Service) Start(host service.Host) error {
 
 // Options returns the options of a daemon's pages.
 func (s *Service) Options(host service.Host) Options {
-	return Options{Locks: &s.locks, As: func(v *gateway.Visit, command string, fn func(repo.API) error) error {
+	return Options{Host: host, Locks: &s.locks, As: func(v *gateway.Visit, command string, fn func(repo.API) error) error {
 		return host.UseAPIAs(v.Context(), v.Who(), v.Name(), command, func(_ *repo.Repo, api repo.API) error { return fn(api) })
 	}}
 }

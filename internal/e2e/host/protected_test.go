@@ -13,8 +13,11 @@ import (
 // neverProtected lists the tests that cannot run with master protected, by their reason.
 var neverProtected = map[string][]func(*testing.T){
 	"they protect master themselves": {
+		TestAHostKeepsTheBranchesThatOthersNeed,
 		TestAProposalFromOpeningToMerge,
 		TestAProtectedBranchRefusesAnAtomicSubmissionForGood,
+		TestCommentsAreRemovedByTheirAuthorOrAnAdministrator,
+		TestEveryLinkOfAHostLeadsOn,
 		TestTheFormShowsThePresentRuleAndDropsNoneUnseen,
 	},
 	"they check what uploads, merges and sheets do to master at once, which protection forbids": {

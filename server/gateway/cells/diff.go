@@ -24,6 +24,8 @@ type TableDiff struct {
 	Rows    []RowDiff
 	Schema  []string // changes of its columns and rules, in words
 	Wide    bool     // more columns have changed than are shown
+	// IsNew and IsGone say that the earlier or the later version has no table of this name to link to.
+	IsNew, IsGone bool
 	// Notes describe changes to internal tables. If there are any, the other fields are empty.
 	Notes []Note
 }

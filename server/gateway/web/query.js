@@ -9,6 +9,7 @@
   const result = JSON.parse(section.dataset.result);
   const [kind, ySelect, xSelect] = ["chart", "y", "x"].map((name) => section.querySelector(`[name=${name}]`));
   const canvas = section.querySelector("canvas");
+  const save = section.querySelector("button");
 
   const positions = result.columns.map((_, i) => i);
   const valuesOf = (column) => result.rows.map((row) => row[column]);
@@ -81,8 +82,8 @@
       stepped: result.history, // a value holds until the next commit
     }));
 
-    const x = isToScale
-      ? { type: "linear", ticks: { format: { useGrouping: false } } } // no thousands separators, since the numbers may be years
+    const x = isToScale // the numbers may be years, which have no thousands separators and no halves
+      ? { type: "linear", ticks: { format: { useGrouping: false }, ...(xs.every(Number.isInteger) && { precision: 0 }) } }
       : { type: "category", grid: { display: false }, ticks: { callback: (i) => shorten(labelOf(xs[i])), ...(result.history && { maxRotation: 0, autoSkipPadding: 24 }) } };
     const areWhole = series.every(({ data }) => data.every((n) => Number.isInteger(n ?? 0)));
     return { data: { labels: isToScale ? [] : xs.map(labelOf), datasets }, scales: { x, y: { ticks: areWhole ? { precision: 0 } : {} } } };
@@ -95,6 +96,7 @@
     const isPie = kind.value === "pie";
     canvas.parentElement.hidden = ySelect.parentElement.hidden = !isShown && kind.value === "none";
     xSelect.parentElement.hidden = !isShown || result.history;
+    save.hidden = !isShown;
 
     const notes = [
       result.cut && `The chart shows only the first ${result.rows.length.toLocaleString()} rows.`,
@@ -125,6 +127,16 @@
       },
     });
   }
+
+  // The canvas is transparent, so the picture gets the page's background, without which its labels may be unreadable.
+  save.addEventListener("click", () => {
+    const picture = Object.assign(document.createElement("canvas"), { width: canvas.width, height: canvas.height });
+    const pen = picture.getContext("2d");
+    pen.fillStyle = getComputedStyle(section).getPropertyValue("--paper");
+    pen.fillRect(0, 0, picture.width, picture.height);
+    pen.drawImage(canvas, 0, 0);
+    Object.assign(document.createElement("a"), { href: picture.toDataURL(), download: "chart.png" }).click();
+  });
 
   section.addEventListener("change", () => {
     const address = new URLSearchParams(location.search);

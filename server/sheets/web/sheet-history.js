@@ -61,7 +61,7 @@ export class History {
     try {
       const { name, title, commits, more } = await api.history(row.id, column, signal);
       const heading = (title ? `${title} (${name})` : name) + (column && ` · ${column}`);
-      const note = commits.length === 0 ? "No commit has changed this value." : more ? "Older commits are not shown." : "";
+      const note = commits.length === 0 ? "No commit has changed this value." : more ? "The row's page has the older commits." : "";
       this.#show(heading, note, commits.map((commit, i) => this.#entry(commit, column, i > 0)));
     } catch (error) {
       if (!signal.aborted) this.#show("History", error.message);
