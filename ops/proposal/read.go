@@ -307,8 +307,8 @@ func (p *proposalState) applyEvent(e *Event) {
 
 // findComment returns the comment at a place among the events, or nil if there is none or it was removed.
 func (p *proposalState) findComment(place string) *Event {
-	i, err := strconv.Atoi(place)
-	if err != nil || i < 0 || i >= len(p.events) || p.events[i].Kind != Comment || p.events[i].IsRemoved {
+	i, _ := strconv.ParseUint(place, 10, 31) // a bad place gives 0, the opening event, or one beyond the last
+	if int(i) >= len(p.events) || p.events[i].Kind != Comment || p.events[i].IsRemoved {
 		return nil
 	}
 	return &p.events[i]

@@ -161,7 +161,7 @@ func TestAnyCommitsCanBeCompared(t *testing.T) {
 		t.Errorf("the swapped comparison is\n%s", text)
 	}
 
-	// The row's history goes on to its first commit, and the newest version on the second page can be restored.
+	// The row's history has a second page, whose newest version can be restored.
 	first := ann.page("row?table=parts&key=2", "", http.StatusOK, ">Raise 5<")
 	wantNone(t, first, ">Raise 4<")
 	second := ann.follow(first, "Older commits")

@@ -30,7 +30,7 @@ func proposalEvents(ctx context.Context, r *repo.Repo, before, after object.Hash
 	var p proposal.Details
 	var concerned []string
 	for _, act := range acts {
-		// A job that a webhook starts must not start itself, and news would draw attention to a removed comment.
+		// A job that a webhook starts must not start itself, and a removal should draw no attention.
 		if act.Kind.IsStatus() || act.Kind == proposal.Require || act.Kind == proposal.RemoveComment {
 			continue
 		}

@@ -19,11 +19,11 @@ type Get func(path string) (status int, body string)
 // perKind limits the pages of one kind that are read. Their number grows with the square of the commits.
 const perKind = 4
 
-var (
-	link   = regexp.MustCompile(`<a [^>]*href="(/[^"]*)`)
-	markup = regexp.MustCompile(`<[^>]*>`)
+const (
+	link   = `<a [^>]*href="(/[^"]*)`
+	markup = `<[^>]*>`
 	// internals matches what only a programmer or a terminal can use.
-	internals = regexp.MustCompile(`aergo [a-z]+ | --[a-z]|/api/|address takes|%!|<nil>|strconv|json:|encoding/|\b[0-9a-f]{20,}|\b[a-z]+\.[A-Z]`)
+	internals = `aergo [a-z]+ | --[a-z]|/api/|address takes|%!|<nil>|strconv|json:|encoding/|\b[0-9a-f]{20,}|\b[a-z]+\.[A-Z]`
 )
 
 // Links reads the pages at starts and those that they lead to. Each must be answered with 200, or say why
@@ -55,7 +55,7 @@ func Links(t testing.TB, get Get, starts ...string) (samples []*url.URL) {
 		if status != http.StatusOK && (status != http.StatusConflict || !isExplained(body)) {
 			t.Errorf("%s links to %s, which answers %d: %s", s.from, s.to, status, mainText(body))
 		}
-		for _, found := range link.FindAllStringSubmatch(body, -1) {
+		for _, found := range regexp.MustCompile(link).FindAllStringSubmatch(body, -1) {
 			address, _, _ := strings.Cut(html.UnescapeString(found[1]), "#")
 			queue = append(queue, step{s.to, address})
 		}
@@ -89,7 +89,7 @@ func Mistakes(t testing.TB, get Get, samples []*url.URL) {
 
 // isExplained reports whether an error is a page without internals. It may quote the mistaken hash.
 func isExplained(body string) bool {
-	return strings.Contains(body, "<main") && !internals.MatchString(strings.ReplaceAll(mainText(body), "abab", ""))
+	return strings.Contains(body, "<main") && !regexp.MustCompile(internals).MatchString(strings.ReplaceAll(mainText(body), "abab", ""))
 }
 
 // mainText returns the words of a page's content.
@@ -97,5 +97,5 @@ func mainText(body string) string {
 	if _, main, ok := strings.Cut(body, "<main"); ok {
 		body = "<main" + main
 	}
-	return strings.Join(strings.Fields(html.UnescapeString(markup.ReplaceAllString(body, " "))), " ")
+	return strings.Join(strings.Fields(html.UnescapeString(regexp.MustCompile(markup).ReplaceAllString(body, " "))), " ")
 }
