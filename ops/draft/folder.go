@@ -45,7 +45,7 @@ type Name string
 
 const fileSuffix = ".draft"
 
-// NameOf returns the name of a person's draft on a branch. It uses the branch's ID, which survives a rename.
+// NameOf returns the name of a person's draft on the branch with an ID.
 func NameOf(branch object.Hash, who object.Identity) Name {
 	return Name(prefixOf(branch) + hex.EncodeToString(who.Key[:16]) + fileSuffix)
 }

@@ -7,6 +7,7 @@ import (
 
 	"aergo/internal/hint"
 	"aergo/ops/contracts"
+	"aergo/ops/draft"
 	"aergo/ops/plumbing"
 	"aergo/ops/refedit"
 	"aergo/repo/object"
@@ -43,7 +44,7 @@ func (v Service) rename(ctx context.Context, old, name ref.Name, replaces bool) 
 			out = was
 			return nil
 		}
-		if err := checkRenamable(ctx, r, old, name); err != nil {
+		if err := cmp.Or(checkRenamable(ctx, r, old, name), checkNoDrafts(r, was)); err != nil {
 			return err
 		}
 
@@ -84,6 +85,29 @@ func keepUpstream(c *plumbing.Change, was, now ref.Branch) {
 		next.SetUpstream(now, u)
 		c.Config = &next
 	}
+}
+
+// checkNoDrafts fails if somebody has edits in a sheet on b, since drafts are found by their branch's ID.
+func checkNoDrafts(r *plumbing.Repository, b ref.Branch) error {
+	drafts := draft.Of(r)
+	names, err := drafts.Names(b.ID)
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		d, err := drafts.Read(name)
+		if err != nil {
+			return err
+		}
+		if !d.Sent.IsZero() {
+			d.DropSent()
+		}
+		if len(d.Rows) > 0 {
+			return hint.With(fmt.Errorf("branch %s: %w: %s has uncommitted edits in the browser", b.Name, ErrShared, d.Who.Name),
+				fmt.Sprintf("commit or drop them first; aergo drafts --branch %s shows them", b.Name))
+		}
+	}
+	return nil
 }
 
 // checkRenamable fails if the branch old has merge logic or waiting submissions, which are tied to its name.
