@@ -108,16 +108,16 @@ func (c *collector) addPlain(ctx context.Context, p *portion) (taken int, err er
 }
 
 // addSchema adds the schema with state key k to the [plainTail], which holds the transactions that need no
-// access lists. It returns nil if the block may have added rules to the table, because the table's
-// transactions then need access lists.
+// access lists. It returns nil if the block may have changed what the table's rules read,
+// because its transactions then need access lists.
 func (c *collector) addSchema(ctx context.Context, k []byte) (*schemaRow, error) {
+	read := execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Read, Premise: c.in.plain.PlainPremise(k)}
 	if c.checksUnseen {
-		read := execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Read, Premise: execution.DependsOnRules}
 		if err := c.x.checkUnseenDependencies(ctx, []execution.Access{read}); err != nil {
 			return nil, err
 		}
 	}
-	if c.x.dependencies[string(k)]&execution.DependsOnRules != 0 {
+	if c.x.dependencies[string(k)]&read.Premise != 0 {
 		return nil, nil
 	}
 

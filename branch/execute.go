@@ -252,7 +252,7 @@ func ownTree(int) (*dtt.Tree, error) { return nil, nil }
 // all earlier transactions and before all later transactions. So does a transaction whose declaration an
 // earlier transaction may have made stale (see trackDependencies).
 //
-// Single operations on distinct rows of tables without rules skip the declarations; see plain.go.
+// Most single operations on distinct rows skip the declarations; see plain.go.
 //
 // Stage boundaries are counted from the start of the block, not of the call, so a block that is produced in
 // several calls is cut at the same positions as when a validator runs it in a single call.

@@ -56,8 +56,8 @@ type portion struct {
 	err      error
 	done     chan struct{}
 
-	// isPlain is set if each transaction is a single operation on a table without rules (see plain.go). The
-	// field rows is then filled in instead of accesses.
+	// isPlain is set if each transaction is plain (see plain.go). The field rows is then filled in instead
+	// of accesses.
 	isPlain bool
 	rows    []namedRow
 }
@@ -204,8 +204,7 @@ func (f *feed) newPortion() (*portion, error) {
 }
 
 // read decodes the transactions of p from their stored chunks, and determines their access lists. It skips
-// the access lists if the parameter plain is not nil and each transaction is a single operation on a table
-// without rules.
+// the access lists if the parameter plain is not nil and each transaction is plain.
 func (p *portion) read(ctx context.Context, f *feed, plain execution.PlainDeclarer) error {
 	if err := p.readChunks(ctx, f); err != nil {
 		return err
@@ -253,9 +252,8 @@ func (p *portion) readChunks(ctx context.Context, f *feed) (err error) {
 	return nil
 }
 
-// findRows reports whether each transaction is a single operation on a table without rules (see plain.go),
-// and if so fills p.rows. The row changes that a merge has precomputed for a transaction do not matter here,
-// since they affect only rows that the transaction names.
+// findRows reports whether each transaction is plain, and if so fills p.rows. The row changes that a merge
+// has precomputed for a transaction do not matter here, since they affect only rows that it names.
 func (p *portion) findRows(f *feed, plain execution.PlainDeclarer) bool {
 	var k, plainSchema []byte
 	p.rows = slices.Grow(p.rows[:0], len(p.txs))
@@ -267,7 +265,7 @@ func (p *portion) findRows(f *feed, plain execution.PlainDeclarer) bool {
 
 		var schema []byte
 		k, schema = plain.AppendRowKey(k[:0], it.tx, it.dict)
-		if schema == nil || !bytes.Equal(schema, plainSchema) && !plain.IsPlainTable(schema) {
+		if schema == nil || !bytes.Equal(schema, plainSchema) && plain.PlainPremise(schema) == 0 {
 			return false
 		}
 		plainSchema = schema

@@ -15,7 +15,7 @@ import (
 )
 
 // The fast path for plain transactions. Most transactions of a large block are plain: each is a single
-// operation on a row of a table without rules, so it touches only that row, and reads the table's schema (see
+// operation on a row that no rule ties to others, so it touches only that row, and reads its schema (see
 // execution.PlainDeclarer). Plain transactions on distinct rows cannot conflict. They need no locks, and no
 // [slot] for their rows. They need not be declared either, that is, have their access lists computed: these
 // lists are empty once the rows that cannot cause a conflict are omitted, and every transaction tree is valid
@@ -50,9 +50,8 @@ type plainTail struct {
 	hashes map[uint64]struct{}
 	seed   maphash.Seed
 
-	order  []int32  // indexes of rows, by ascending key
-	sorted [][]byte // the rows' keys, ascending
-	edits  []state.Edit
+	order []int32 // indexes of rows, by ascending key
+	edits []state.Edit
 }
 
 // plainRow is the row that a plain transaction touches.
@@ -136,10 +135,6 @@ func (t *plainTail) prepare(ctx context.Context, tree state.Tree, workers int) (
 	if !t.isAscending() {
 		parallel.Sort(workers, t.order, func(a, b int32) int { return bytes.Compare(t.rows[a].key, t.rows[b].key) })
 	}
-	t.sorted = slices.Grow(t.sorted[:0], len(t.rows))
-	for _, i := range t.order {
-		t.sorted = append(t.sorted, t.rows[i].key)
-	}
 	return nil
 }
 
@@ -153,26 +148,30 @@ const minSweepTransactions = 512
 
 // sweepLength returns the number of transactions in each sweep of the tail.
 func (x *Executor) sweepLength(ctx context.Context) (int, error) {
-	keys := x.stage.tail.sorted
+	rows, order := x.stage.tail.rows, x.stage.tail.order
 	least := min(minSweepTransactions, x.sweepRows)
-	if x.sweepRows == 0 || len(keys) < 2*least {
-		return len(keys), nil
+	if x.sweepRows == 0 || len(rows) < 2*least {
+		return len(rows), nil
 	}
-	stored, err := x.tree.CountRange(ctx, keys[0], keys[len(keys)-1])
+	stored, err := x.tree.CountRange(ctx, rows[order[0]].key, rows[order[len(rows)-1]].key)
 	if err != nil {
 		return 0, err
 	}
 	sweeps := int(stored/uint64(x.sweepRows)) + 1
-	return max((len(keys)+sweeps-1)/sweeps, least), nil
+	return max((len(rows)+sweeps-1)/sweeps, least), nil
 }
 
-// load reads from tree the rows of t.order[from:to].
-func (t *plainTail) load(ctx context.Context, tree state.Tree, from, to, workers int) error {
-	return tree.GetMany(ctx, t.sorted[from:to], workers, func(i int, value []byte, ok bool) error {
-		if ok {
-			row := &t.rows[t.order[from+i]]
-			row.data, row.exists = value, true
+// loadTail reads from tree the rows of some transactions of the tail, which come in key order. It skips those
+// for which a merge has ruled that nothing changes.
+func (s *stage) loadTail(ctx context.Context, tree state.Tree, spans []Span, txs []int32, workers int) error {
+	keys, rows := make([][]byte, 0, len(txs)), make([]*plainRow, 0, len(txs))
+	for _, i := range txs {
+		if ruling := spans[s.txs[i].span].ruling(s.txs[i].index); ruling == nil || len(ruling.Effects) > 0 {
+			keys, rows = append(keys, s.tail.rows[i].key), append(rows, &s.tail.rows[i])
 		}
+	}
+	return tree.GetMany(ctx, keys, workers, func(i int, value []byte, ok bool) error {
+		rows[i].data, rows[i].exists = value, ok
 		return nil
 	})
 }
@@ -286,14 +285,13 @@ func (x *Executor) runTail(ctx context.Context, spans []Span, given *dtt.Tree) e
 // sweep runs the transactions tail.order[from:to], and returns their changes. tree is that of the whole tail.
 // Since any tree is valid for plain transactions, a part of the tail runs by an even one.
 func (x *Executor) sweep(ctx context.Context, spans []Span, tree dtt.Tree, from, to int) ([]state.Edit, error) {
-	s := x.stage
-	if err := s.tail.load(ctx, x.tree, from, to, x.pool.Workers()); err != nil {
+	s, txs := x.stage, x.stage.tail.order[from:to]
+	if err := s.loadTail(ctx, x.tree, spans, txs, x.pool.Workers()); err != nil {
 		return nil, err
 	}
 	for i := range s.workers {
 		s.workers[i].rows.reset()
 	}
-	txs := s.tail.order[from:to]
 	if !s.tail.isAscending() {
 		txs = slices.Sorted(slices.Values(txs))
 	}

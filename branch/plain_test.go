@@ -40,7 +40,8 @@ func (c *pathCounter) Run(tx *object.Transaction, dict any, v execution.View, m 
 }
 
 // pathComparer runs blocks with and without the short path. Its table "typed" is plain and has a schema, and
-// "free" is plain without one. Table "child" has a unique column, and refers to table "parent".
+// "free" is plain without one. Table "child" has a unique column, and refers to table "parent". Table "ruled"
+// requires a column, and is plain too.
 type pathComparer struct {
 	*testLedger
 	counter   *pathCounter
@@ -58,6 +59,7 @@ func newPathComparer(t *testing.T, edition uint64) *pathComparer {
 	index := table.Index{Name: "by_a", Columns: []string{"a"}}
 	w.advance(w.batchOf([][]table.Spec{
 		defineTable("typed", index.Field()),
+		defineTable("ruled", ruleField(rule.Rule{ID: "needed", Kind: lang.RuleRequired, Columns: []string{"b"}})),
 		defineTable("parent", ruleField(rule.Rule{ID: "referenced", Kind: rule.Referenced})),
 		defineTable("child",
 			ruleField(rule.Rule{ID: "one", Kind: lang.RuleUnique, Columns: []string{"a"}}),
@@ -202,7 +204,7 @@ func randomIrregularTx(rng *rand.Rand, rows int) []table.Spec {
 	switch rng.IntN(8) {
 	case 0:
 		column := table.Column{Name: "added", Type: []value.Type{value.TypeInteger, value.TypeList}[rng.IntN(2)], Position: 5}
-		return []table.Spec{{Code: table.Define, Table: "typed", Fields: []value.Field{column.Cell()}}}
+		return []table.Spec{{Code: table.Define, Table: []string{"typed", "ruled"}[rng.IntN(2)], Fields: []value.Field{column.Cell()}}}
 	case 1:
 		return defineTable("free", ruleField(rule.Rule{ID: "needed", Kind: lang.RuleRequired, Columns: []string{"a"}}))
 	case 2:
@@ -220,7 +222,7 @@ func randomIrregularTx(rng *rand.Rand, rows int) []table.Spec {
 func randomTransactions(rng *rand.Rand) (txs [][]table.Spec) {
 	const rows = 1000
 	ids, isSorted := rng.Perm(rows), rng.IntN(2) == 0
-	names := []string{"typed", "free"}[:1+rng.IntN(2)]
+	names := []string{"typed", "ruled", "free"}[:1+rng.IntN(3)]
 	for i := range 700 + rng.IntN(rows-700) {
 		if !isSorted {
 			i = ids[i]
@@ -317,24 +319,28 @@ func TestWhichTransactionsTakeTheShortPath(t *testing.T) {
 	}
 	putRow := func(id int) []table.Spec { return []table.Spec{rowOp(table.Put, "typed", id, num("b", 1))} }
 	required := ruleField(rule.Rule{ID: "needed", Kind: lang.RuleRequired, Columns: []string{"b"}})
+	column := table.Column{Name: "added", Type: value.TypeInteger, Position: 5}
+	newColumn := []table.Spec{{Code: table.Define, Table: "ruled", Fields: []value.Field{column.Cell()}}}
 
 	w := newPathComparer(t, editions.Latest)
 	for name, test := range map[string]struct {
 		txs  [][]table.Spec
 		want int
 	}{
-		"a single row":                    {insertRows("typed", 0, 1), 1},
-		"two tables":                      {append(rows("typed"), insertRows("free", 0, 9)...), n + 9},
-		"behind a new table":              {then(defineTable("new"), rows("new")), minParallelTransactions},
-		"too few behind a new table":      {then(defineTable("new"), rows("new")[:n-1]), 0},
-		"behind a new rule":               {then(defineTable("new", required), rows("new")), 0},
-		"before a new table":              {append(rows("typed"), defineTable("new")), 0},
-		"a table with rules":              {insertRows("child", 0, 9), 0},
-		"a table that another refers to":  {insertRows("parent", 0, 9), 0},
-		"contracts":                       {insertRows(vm.ContractTable, 0, 9), 0},
-		"the last row again":              {append(insertRows("typed", 0, 9), putRow(8)), 0},
-		"an earlier row again":            {append(rows("typed"), putRow(3)), 0},
-		"a row of a declared transaction": {then(append(putRow(n-1), putRow(n)...), rows("typed")), 0},
+		"a single row":                        {insertRows("typed", 0, 1), 1},
+		"two tables":                          {append(rows("typed"), insertRows("free", 0, 9)...), n + 9},
+		"behind a new table":                  {then(defineTable("new"), rows("new")), minParallelTransactions},
+		"too few behind a new table":          {then(defineTable("new"), rows("new")[:n-1]), 0},
+		"behind a new rule":                   {then(defineTable("new", required), rows("new")), 0},
+		"before a new table":                  {append(rows("typed"), defineTable("new")), 0},
+		"a required column":                   {rows("ruled"), n},
+		"a required column, behind a new one": {then(newColumn, rows("ruled")), 0},
+		"a unique column":                     {insertRows("child", 0, 9), 0},
+		"a table that another refers to":      {insertRows("parent", 0, 9), 0},
+		"contracts":                           {insertRows(vm.ContractTable, 0, 9), 0},
+		"the last row again":                  {append(insertRows("typed", 0, 9), putRow(8)), 0},
+		"an earlier row again":                {append(rows("typed"), putRow(3)), 0},
+		"a row of a declared transaction":     {then(append(putRow(n-1), putRow(n)...), rows("typed")), 0},
 	} {
 		spans := w.batchOf(test.txs)
 		count := CountTransactions(spans)

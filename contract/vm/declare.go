@@ -138,15 +138,20 @@ func (*declarer) AppendRowKey(dst []byte, tx *object.Transaction, dict any) (key
 	return table.AppendRowKey(dst, tx, dict)
 }
 
-// IsPlainTable implements execution.PlainDeclarer: it reports whether a table has no rules and is not the
-// table of contracts. It returns false if the rules cannot be read, so that Declare reports the error.
-func (d *declarer) IsPlainTable(schemaKey []byte) bool {
+// PlainPremise implements execution.PlainDeclarer. A table is plain if its rules concern one row at a time,
+// and it is not the table of contracts. Unreadable rules are left to Declare, which reports the error.
+func (d *declarer) PlainPremise(schemaKey []byte) execution.Dependency {
 	_, name, _, err := key.Split(schemaKey)
 	if err != nil || name == ContractTable {
-		return false
+		return 0
 	}
-	rules, err := d.ruleSet(schemaKey)
-	return err == nil && rules == nil
+	switch rules, err := d.ruleSet(schemaKey); {
+	case err == nil && rules == nil:
+		return execution.DependsOnRules
+	case err == nil && !rules.AffectsEntries(nil) && !rules.Referenced && rules.By == "" && len(rules.Handovers) == 0:
+		return execution.DependsOnAll
+	}
+	return 0
 }
 
 // declareRules declares the accesses that enforcing the rules of tables adds to ops.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"hash/maphash"
+	"maps"
 	"slices"
 	"strings"
 
@@ -43,8 +44,7 @@ const maxNamedRows = 1024
 // they had on the source; see [branch.Adoption].
 type adopter struct {
 	*planner
-	base   *blockView
-	tables execution.PlainDeclarer
+	base *blockView
 	branch.Adoption
 
 	first, last []byte   // the least and the greatest key so far
@@ -52,7 +52,6 @@ type adopter struct {
 	rows        []string // all keys, unless there are more than maxNamedRows
 	seed        maphash.Seed
 	isUnordered bool
-	table       string // the last table that was found to be plain
 	doubtful    []doubtfulTx
 }
 
@@ -71,10 +70,6 @@ func (p *planner) adopt(spans []branch.Span) bool {
 		return false
 	}
 	a := adopter{planner: p, base: p.view(p.common[0].ID), seed: maphash.MakeSeed()}
-	a.tables, _ = branch.NewDeclarer(p.ctx, p.ledger.Runtime, p.ours.state, p.Directory).(execution.PlainDeclarer)
-	if a.tables == nil {
-		return false
-	}
 	if err := a.examine(spans); errors.Is(err, errNotAdoptable) || p.fail(err) {
 		return false
 	}
@@ -90,19 +85,8 @@ func (p *planner) adopt(spans []branch.Span) bool {
 // mayAdopt reports whether the source is a linear chain of applied transactions on top of the merge base, and
 // neither side has a conflict, or a change that comparing values would miss.
 func (p *planner) mayAdopt(spans []branch.Span) bool {
-	if p.hasNoShortPath || len(spans) == 0 || p.Mode != object.ModeExclude || len(p.common) != 1 || p.err != nil ||
-		len(p.ledger.Erased.Now().Replaced())+len(p.Holds) > 0 {
+	if p.hasNoShortPath || len(spans) == 0 || p.Mode != object.ModeExclude || !p.hasCleanSides() {
 		return false
-	}
-	for _, b := range [...]*blockView{p.ours, p.theirs, p.view(p.common[0].ID)} {
-		if b.anyOpen || b.hasIndex || len(b.statuses)+len(b.converted) > 0 {
-			return false
-		}
-	}
-	for id, b := range p.sourceOnly {
-		if edition, err := branch.EditionOf(p.header(id)); err != nil || edition != p.ledger.Edition || !b.Absorbed.IsZero() {
-			return false
-		}
 	}
 	sawBase := p.descendantsOfBase()
 	if slices.ContainsFunc(spans, func(s branch.Span) bool {
@@ -112,6 +96,33 @@ func (p *planner) mayAdopt(spans []branch.Span) bool {
 	}
 	earlier, err := conflictsv1.Removal(p.ctx, p.ours.state)
 	return !p.fail(err) && len(earlier) == 0
+}
+
+// hasCleanSides reports whether the source is a line of commits on the only merge base, and nothing is in
+// conflict, held or erased.
+func (p *planner) hasCleanSides() bool {
+	if len(p.common) != 1 || p.err != nil || len(p.ledger.Erased.Now().Replaced())+len(p.Holds) > 0 {
+		return false
+	}
+	return p.ours.isClean() && p.theirs.isClean() && p.view(p.common[0].ID).isClean() &&
+		!slices.ContainsFunc(slices.Collect(maps.Keys(p.sourceOnly)), func(id object.Hash) bool { return !p.isCommit(p.header(id)) })
+}
+
+// isCommit reports whether b is no merge, and has the edition of this one.
+func (p *planner) isCommit(b branch.Block) bool {
+	edition, err := branch.EditionOf(b)
+	return err == nil && edition == p.ledger.Edition && b.Absorbed.IsZero()
+}
+
+// isPlainTable reports whether both sides have the same schema of a table, and the outcome of an operation
+// there depends on that schema and its own row alone.
+func (p *planner) isPlainTable(name string) bool {
+	if _, isKnown := p.plainTables[name]; !isKnown {
+		tables, ok := branch.NewDeclarer(p.ctx, p.ledger.Runtime, p.ours.state, p.Directory).(execution.PlainDeclarer)
+		k, _ := key.Schema(name) // the decoder has checked the name
+		p.plainTables[name] = ok && tables.PlainPremise(k) != 0 && bytes.Equal(p.schemaRow(p.ours, name), p.schemaRow(p.theirs, name))
+	}
+	return p.plainTables[name]
 }
 
 // examine returns errNotAdoptable unless the merge can take the results of the transactions in spans from the
@@ -187,22 +198,10 @@ func (a *adopter) addTx(_ uint64, tx *object.Transaction, dict any) error {
 	return nil
 }
 
-// isPlainEdit reports whether op does nothing but set or increment fields of a table without rules.
+// isPlainEdit reports whether op does nothing but set or increment fields of a plain table.
 func (a *adopter) isPlainEdit(op *operation.Op) bool {
-	if op.Flags != 0 || op.Code != operation.Put && op.Code != operation.Insert && op.Code != operation.Incr {
-		return false
-	}
-	if op.Table == a.table {
-		return true
-	}
-	schemaKey, err := key.Schema(op.Table)
-	if err != nil || op.Table == table.ContractTable || !a.tables.IsPlainTable(schemaKey) {
-		return false
-	}
-	row := a.schemaRow(a.ours, op.Table)
-	schema, err := table.ParseSchema(row)
-	a.table = op.Table
-	return row == nil || err == nil && !schema.HasRules()
+	isEdit := op.Code == operation.Put || op.Code == operation.Insert || op.Code == operation.Incr
+	return isEdit && op.Flags == 0 && a.isPlainTable(op.Table)
 }
 
 // addEdit records a transaction that consists of one operation.

@@ -9,10 +9,8 @@ import (
 
 	"aergo/branch"
 	"aergo/repo/object"
-	"aergo/repo/state"
 	"aergo/repo/state/key"
 	"aergo/table/cellmerge"
-	"aergo/table/operation"
 )
 
 // An Attempt is an Outcome that still has the incoming transactions and their rows, which take much memory.
@@ -90,30 +88,18 @@ func (a *Attempt) CountOverwrites() (count uint64) {
 // the target's new transactions.
 func (a *Attempt) OverwrittenRows() map[string]bool {
 	p, rows := a.p, map[string]bool{}
-	ours := p.surveyOnlyOnTarget(nil)
-	findShared := func(in *planner, keys state.Span) map[*touchedRow]bool {
-		isShared := map[*touchedRow]bool{}
-		p.eachWithin(ours, keys, func(_ *piece, _ *incomingTx, ops []operation.Op) {
-			for i := range ops {
-				isShared[in.touched[string(ops[i].Key)]] = true
-			}
-		})
-		return isShared
+	add := func(row *touchedRow) {
+		if row.ours != nil {
+			rows[row.key] = true
+		}
 	}
-	add := func(in *planner, isShared map[*touchedRow]bool) {
-		in.eachOverwrite(func(row *touchedRow) {
-			if isShared[row] {
-				rows[row.key] = true
-			}
-		})
-	}
-
-	add(p, findShared(p, state.Span{}))
+	p.readTarget()
+	p.eachOverwrite(add)
 	p.eachPassedWindow(func(w *window) {
-		isShared := findShared(w.planner, w.keys)
-		w.keepIf(func(row *touchedRow) bool { return !isShared[row] })
+		w.meetTarget(p.targetPieces)
+		w.keepIf(func(row *touchedRow) bool { return row.ours == nil })
 		w.load()
-		add(w.planner, isShared)
+		w.eachOverwrite(add)
 	})
 	return rows
 }
@@ -170,8 +156,9 @@ func (p *planner) eachCommonRow(isWanted func(table string) bool, fn func(table,
 		if kind != key.KindRow || !isWanted(name) {
 			continue
 		}
+		p.readRows(rows, true)
 		for i, theirs := range p.rowsOnSource(rows) {
-			if row := rows[i]; p.contested[row.key] || row.clash != nil || !bytes.Equal(row.current, theirs) {
+			if row := rows[i]; p.contested[row.key] || !bytes.Equal(row.current, theirs) {
 				fn(name, row.key, row.onTarget, theirs)
 			}
 		}

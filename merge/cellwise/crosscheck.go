@@ -2,6 +2,7 @@ package cellwise
 
 import (
 	"context"
+	"slices"
 
 	"aergo/branch"
 	"aergo/repo/editions"
@@ -55,14 +56,10 @@ func (a *Attempt) CountSifted() (read, passed int) {
 // WithoutShortPath returns a Merger that reads all transactions, and leaves all contested rows to cellmerge.
 func WithoutShortPath(rules editions.Rules) Merger { return Merger{Rules: rules, hasNoShortPath: true} }
 
-// CountClashes returns the number of rows that a merge decides by the short path.
-func CountClashes(ctx context.Context, l *branch.Ledger, sides branch.Sides) (int, error) {
-	p, err := newPlanner(ctx, l, editions.Of(l.Edition), sides)
-	if err != nil {
-		return 0, err
+// CountShortCuts counts the cells in simple conflicts, and the rows classified without their leaves.
+func (a *Attempt) CountShortCuts() (clashes, unread int) {
+	for _, records := range a.p.clashRecords {
+		clashes += len(records) / 2
 	}
-	p.readIncoming(p.findIncoming())
-	p.findContested()
-	p.findClashes()
-	return len(p.clashes), p.err
+	return clashes, len(slices.DeleteFunc(slices.Clone(a.p.sortedRows), func(row *touchedRow) bool { return !row.isUnread }))
 }

@@ -32,6 +32,7 @@ type history struct {
 	bases          map[[2]cellmerge.Block][]cellmerge.Block
 	chunks         branch.ChunkReader
 	origins        originIndex
+	plainTables    map[string]bool                  // cache of planner.isPlainTable
 	lines          map[cellmerge.Block]line         // cache of planner.lineOf
 	reverts        map[object.Hash][]revertTx       // by batch; see loadReverts
 	marks          map[cellmerge.Tx]object.Revert   // marks of the reverts whose cell operations have been loaded
@@ -56,6 +57,12 @@ type blockView struct {
 	converted    map[string]cellmerge.Row // open conflicts of edition 1; see convertEdition1
 }
 
+// hasDecisions reports whether a transaction waits or has waited at b, or edition 1 has left a conflict.
+func (b *blockView) hasDecisions() bool { return b.hasIndex || len(b.statuses)+len(b.converted) > 0 }
+
+// isClean reports whether b has no record of any conflict.
+func (b *blockView) isClean() bool { return !b.anyOpen && !b.hasDecisions() }
+
 // difference describes the history that one block has and another block lacks: its cell operations, by row,
 // and its latest contract call.
 type difference struct {
@@ -68,6 +75,7 @@ func newHistory(ctx context.Context, l *branch.Ledger, rules editions.Rules, m b
 		ctx: ctx, ledger: l, rules: rules, nodes: m.Nodes, chunks: branch.ChunkReader{Chain: l.Chain},
 		blocks: map[object.Hash]*blockView{}, batches: map[object.Hash]branch.Batch{}, bases: map[[2]cellmerge.Block][]cellmerge.Block{},
 		reverts: map[object.Hash][]revertTx{}, marks: map[cellmerge.Tx]object.Revert{}, lines: map[cellmerge.Block]line{},
+		plainTables: map[string]bool{},
 	}
 	h.setWantedRows(nil)
 	h.origins.init([]branch.Block{m.Target, m.Source})

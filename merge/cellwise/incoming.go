@@ -34,6 +34,14 @@ type incomingTx struct {
 	isCall bool
 	// followsCall is set, from edition 3 on, if the merge runs a call before this transaction.
 	followsCall bool
+	// needsNoTrial is set if no rule can refuse the transaction, and no other one reads what it changes.
+	needsNoTrial bool
+}
+
+// isAlone reports whether the source has applied t, which is the only incoming operation on a table's row.
+func (t *incomingTx) isAlone() bool {
+	isApplied := !t.isOmitted && t.span.Verdict == object.VerdictApplied
+	return isApplied && len(t.rows) == 1 && t.rows[0].opCount == 1 && !isSchemaKey(t.rows[0].key)
 }
 
 // rowKeys returns the distinct state keys of the transaction's rows, in the order of its operations.
@@ -80,9 +88,10 @@ type touchedRow struct {
 	needsBase bool
 	// isWritten is set if an incoming operation on the row is not an incr, append or remove.
 	isWritten bool
-	isDeleted bool     // deleted by a plain deletion
-	added     []string // fields that the operations increment
-	clash     *clash   // nil unless the row may be a simple conflict
+	isDeleted bool        // deleted by a plain deletion
+	added     []string    // fields that the operations increment
+	isUnread  bool        // classified without onTarget and current; see join.go
+	ours      *targetEdit // nil if the target has not named the row, or before planner.readTarget
 }
 
 // findIncoming returns the transactions that the merge brings to the target. They are in the order in which

@@ -46,12 +46,11 @@ func (p *planner) findContested() {
 // values that its author saw.
 func (p *planner) applyPlain() {
 	slices.SortFunc(p.sortedRows, func(a, b *touchedRow) int { return strings.Compare(a.key, b.key) })
-	rows := p.rowsAt(p.ours.state, p.sortedRows)
+	p.readRows(p.sortedRows, false)
 	if p.err != nil {
 		return
 	}
-	for i, row := range p.sortedRows {
-		row.onTarget, row.current = rows[i], rows[i]
+	for _, row := range p.sortedRows {
 		if p.conflicts.Row(row.key).Open != nil {
 			p.contested[row.key] = true
 		}
@@ -62,6 +61,9 @@ func (p *planner) applyPlain() {
 	sawBase := p.descendantsOfBase()
 	for i := range p.txs {
 		t := &p.txs[i]
+		if t.isAlone() && t.rows[0].isUnread {
+			continue
+		}
 		isPlain := len(p.common) == 1 && t.span.Verdict == object.VerdictApplied && !t.isOmitted && !p.Lacks(p.ours.ID, t.Tx)
 		p.withOperations(t.tx, t.dict, func(ops []operation.Op) {
 			for j := range ops {
@@ -75,6 +77,14 @@ func (p *planner) applyPlain() {
 				}
 			}
 		})
+	}
+}
+
+// readRows reads from the target those of some ascending rows whose field isUnread has the given value.
+func (p *planner) readRows(rows []*touchedRow, isUnread bool) {
+	rows = slices.DeleteFunc(slices.Clone(rows), func(row *touchedRow) bool { return row.isUnread != isUnread })
+	for i, stored := range p.rowsAt(p.ours.state, rows) {
+		rows[i].onTarget, rows[i].current = stored, stored
 	}
 }
 
@@ -184,26 +194,17 @@ func (p *planner) batchesOf(blocks []ancestry.Block) []branch.Batch {
 
 // rowsAt reads the given ascending rows of a state in one pass.
 func (p *planner) rowsAt(tree state.Tree, rows []*touchedRow) [][]byte {
-	return p.valuesAt(tree, keysOf(rows))
+	keys := make([][]byte, len(rows))
+	for i, row := range rows {
+		keys[i] = []byte(row.key)
+	}
+	return p.valuesAt(tree, keys)
 }
 
 func (p *planner) valuesAt(tree state.Tree, keys [][]byte) [][]byte {
 	values, err := tree.GetAll(p.ctx, keys, p.ledger.Workers.Workers())
 	p.fail(err)
 	return values
-}
-
-func keysOf(rows []*touchedRow) [][]byte {
-	size := 0
-	for _, row := range rows {
-		size += len(row.key)
-	}
-	keys, memory := make([][]byte, len(rows)), make([]byte, 0, size)
-	for i, row := range rows {
-		memory = append(memory, row.key...)
-		keys[i] = memory[len(memory)-len(row.key):]
-	}
-	return keys
 }
 
 // contestOutdated examines the rows that incoming transactions delete, or that have transactions older than

@@ -38,7 +38,8 @@ type Merger struct {
 //  2. Classify their rows. On a plain row each transaction finds the values that its author saw, and needs no
 //     special treatment. All other rows are contested (plain.go). From edition 3 on, so are the rows
 //     that a change of a schema conflicts with (schemareview.go). The simplest conflicts are recorded at
-//     once (clashes.go). A large merge first sets most plain transactions aside (sieve.go).
+//     once (clashes.go). A large merge first sets most plain transactions aside (sieve.go), and classifies
+//     most rows without reading them (join.go).
 //  3. Have package cellmerge merge the contested rows cell by cell, and divide each row's change among its
 //     transactions as rulings (rulings.go).
 //  4. Run the result in memory, since a rule or contract may reject a transaction (trial.go). A rejected
@@ -87,6 +88,8 @@ type planner struct {
 	clashes        map[branch.TxID]*execution.Ruling
 	clashRecords   [][]state.Edit // not in conflicts, which has no records of these rows
 	hasNoShortPath bool
+	targetPieces   []piece // the target's new transactions, once readTarget has read them
+	targetHasCalls bool
 
 	changesContractTwice bool // txs have several operations on one contract
 
@@ -135,7 +138,7 @@ func (merger Merger) plan(ctx context.Context, l *branch.Ledger, m branch.Sides)
 			p.found.HorizonMillis = p.horizonMillis
 			return p, p.err
 		}
-		if p.sieve == nil {
+		if p.sieve == nil && (p.err == nil || sifting.window == 0) {
 			return p.complete()
 		}
 		if p.err == nil && p.contestsPassedRow() {
@@ -176,6 +179,9 @@ func (merger Merger) classify(ctx context.Context, l *branch.Ledger, m branch.Si
 	}
 	p.sieve = p.sift(spans, sifting)
 	p.readIncoming(spans)
+	if p.mayJoin(len(p.txs), sifting.window) {
+		p.joinSides(nil)
+	}
 	p.findContested()
 	p.findDecided()
 	p.readHolds()
@@ -295,7 +301,7 @@ func (p *planner) mergeContested(t *trial) {
 			p.merge.Left[in.Tx] = true
 		case in.isOmitted: // dropped by edition 1, so the transaction counts as seen
 		case p.merge.Left[in.Tx] || p.isInherited(in) || p.hasOriginal(in):
-		case in.ops != nil || t.includesPlain:
+		case in.ops != nil || t.includesPlain && !in.needsNoTrial:
 			t.byTx[in.Tx] = in
 			all = append(all, cellmerge.IncomingTx{Tx: in.Tx})
 			if p.needsRuling(in) {

@@ -99,6 +99,7 @@ type sieve struct {
 	opaque  []piece                  // the target's batches that may hide a change; see planner.opaqueBlocks
 	windows []state.Span             // they cover all keys
 	isHeld  map[cellmerge.Tx]bool
+	joins   bool // the windows call joinSides
 
 	// These describe all incoming transactions.
 	tables       map[string]bool // the tables of their operations
@@ -142,10 +143,12 @@ func (p *planner) sift(spans []branch.Span, m *mesh) *sieve {
 	s.surveyTarget(p)
 	s.surveyTables(p)
 	s.chooseWindows(samples, min(m.window, samplesPerWindow))
+	s.joins = !s.hasCalls && p.mayJoin(operations, m.window) && s.rereadsAtMost(maxRereads/2, p.targetPieces)
 
 	for i := 0; i < len(s.windows) && p.err == nil; i++ {
 		s.siftWindow(p, s.windows[i])
 	}
+	p.targetPieces = nil // the rows that are kept have yet to meet them
 	s.spreadKept(p)
 	return s
 }
@@ -339,19 +342,24 @@ func (s *sieve) chooseWindows(samples [][]byte, step int) {
 				s.windows = append(s.windows, state.Span{From: samples[i]})
 			}
 		}
-		var count, reads uint64
-		for _, c := range slices.Concat(s.pieces, s.opaque) {
-			count += c.count
-			for _, keys := range s.windows {
-				if c.overlaps(keys) {
-					reads += c.count
-				}
-			}
-		}
-		if reads <= maxRereads*count {
+		if s.rereadsAtMost(maxRereads, slices.Concat(s.pieces, s.opaque)) {
 			return
 		}
 	}
+}
+
+// rereadsAtMost reports whether the windows read the transactions of pieces at most so often on average.
+func (s *sieve) rereadsAtMost(times uint64, pieces []piece) bool {
+	var count, reads uint64
+	for _, c := range pieces {
+		count += c.count
+		for _, keys := range s.windows {
+			if c.overlaps(keys) {
+				reads += c.count
+			}
+		}
+	}
+	return reads <= times*count
 }
 
 // eachWithin calls fn for the transactions of the pieces that may have an operation on one of keys.
@@ -451,7 +459,7 @@ func (s *sieve) isVoid() bool { return s != nil && s.isTooCoarse }
 // refine changes m for the next attempt, after the one of p has lacked something.
 func (m *mesh) refine(p *planner) {
 	m.attempts++
-	if m.attempts == maxSiftings || !p.sieve.isTooCoarse { // an error may concern data that only the sieve reads
+	if m.attempts == maxSiftings || !p.sieve.isVoid() { // an error may concern data that only the short paths read
 		*m = mesh{}
 		return
 	}

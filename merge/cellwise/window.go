@@ -81,6 +81,10 @@ func (s *sieve) siftWindow(p *planner, keys state.Span) {
 		w.keepIf(func(row *touchedRow) bool { return s.kept[row.key] })
 	}
 	w.contestReplacedRows()
+	if s.joins {
+		w.meetTarget(p.targetPieces)
+		w.joinSides(s.defined)
+	}
 	w.applyPlain()
 	if s.hasCalls { // see deleteIfPlain
 		w.keepIf(func(row *touchedRow) bool { return row.isDeleted })
@@ -191,6 +195,9 @@ func (w *window) try() {
 	for i := 0; i < len(w.txs) && w.err == nil; i++ {
 		in := &w.txs[i]
 		row := in.rows[0]
+		if in.needsNoTrial {
+			continue
+		}
 		if len(w.sieve.tried) == 0 || isShared[row] || !w.sieve.tried[tableOf(row.key)] {
 			*w.from[i].markOf(in.Tx) |= markUntried
 			continue

@@ -172,16 +172,16 @@ type CallDeclarer interface {
 }
 
 // PlainDeclarer is a Declarer that can recognize plain transactions without decoding them fully. A
-// transaction is plain if it touches a single row, and otherwise only reads the schema of the row's table, a
-// read that is declared as DependsOnRules. A plain transaction may be malformed, and then touches nothing.
+// transaction is plain if it touches a single row, and otherwise only reads the schema of the row's table. A
+// plain transaction may be malformed, and then touches nothing.
 type PlainDeclarer interface {
 	Declarer
 	// AppendRowKey appends to dst the state key of the only row that tx names. It also returns the state key
 	// of that row's schema, which is immutable. If tx names no row or several, schemaKey is nil.
 	AppendRowKey(dst []byte, tx *object.Transaction, dict any) (keys, schemaKey []byte)
-	// IsPlainTable reports whether the transactions for which AppendRowKey returns schemaKey are plain: they
-	// touch a single row, and otherwise only read the schema of its table.
-	IsPlainTable(schemaKey []byte) bool
+	// PlainPremise returns the Premise with which the transactions for which AppendRowKey returns schemaKey
+	// read that schema. It returns zero unless they are plain.
+	PlainPremise(schemaKey []byte) Dependency
 }
 
 // EffectKind is the kind of change that an Effect makes.

@@ -74,12 +74,17 @@ func TestAMergeAdoptsRowsOnlyIfTheSidesWorkApart(t *testing.T) {
 	}
 }
 
-func TestAMergeAdoptsNoRowsOfATableWithRules(t *testing.T) {
-	p := newRepoSubject(t)
-	_, err := p.r.SetContract(t.Context(), "c", []byte("CREATE TABLE t (id TEXT PRIMARY KEY, a INTEGER CHECK (a > 0), b INTEGER);"))
-	p.must(err)
-	if p.mergeSides(9, putLines(0, 1, `"a":2`), putLines(5, 6, `"a":2`)) {
-		t.Error("the rows were adopted")
+func TestAMergeAdoptsNoRowsThatARuleTiesToOthers(t *testing.T) {
+	for columns, want := range map[string]bool{
+		"a INTEGER CHECK (a > 0), b INTEGER NOT NULL": true,
+		"a INTEGER, b INTEGER, c INTEGER UNIQUE":      false,
+	} {
+		p := newRepoSubject(t)
+		_, err := p.r.SetContract(t.Context(), "c", []byte("CREATE TABLE t (id TEXT PRIMARY KEY, "+columns+");"))
+		p.must(err)
+		if got := p.mergeSides(9, putLines(0, 1, `"a":2`), putLines(5, 6, `"a":2`)); got != want {
+			t.Errorf("%s: adopted is %v, want %v", columns, got, want)
+		}
 	}
 }
 

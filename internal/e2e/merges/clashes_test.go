@@ -29,7 +29,9 @@ func (p *repoSubject) comparePathsOf(sides branch.Sides) {
 	p.t.Helper()
 	rules := editions.Of(p.ledger.Edition)
 	var found []branch.Reconciliation
-	for _, merger := range []cellwise.Merger{{Rules: rules}, cellwise.WithoutShortPath(rules), cellwise.InWindowsOf(rules, 1)} {
+	for _, merger := range []cellwise.Merger{
+		{Rules: rules}, cellwise.WithoutShortPath(rules), cellwise.InWindowsOf(rules, 1), cellwise.InWindowsOf(rules, joiningWindow),
+	} {
 		r, err := merger.Reconcile(p.t.Context(), p.ledger, sides)
 		p.must(err)
 		for i := range r.Spans {
@@ -45,6 +47,18 @@ func (p *repoSubject) comparePathsOf(sides branch.Sides) {
 	if !reflect.DeepEqual(found[0], found[2]) {
 		p.t.Fatalf("a single window gives\n%+v\nand many windows give\n%+v", found[0], found[2])
 	}
+	if !reflect.DeepEqual(found[0], found[3]) {
+		p.t.Fatalf("the leaves give\n%+v\nand the join of the operations gives\n%+v", found[0], found[3])
+	}
+}
+
+// joiningWindow holds most merges of the tests whole, but is so small that even they join their sides.
+const joiningWindow = 127
+
+func (p *repoSubject) countShortCuts(sides branch.Sides) (clashes, unread int) {
+	attempt, err := cellwise.InWindowsOf(editions.Of(p.ledger.Edition), joiningWindow).Try(p.t.Context(), p.ledger, sides)
+	p.must(err)
+	return attempt.CountShortCuts()
 }
 
 var randomValues = []string{`1`, `2`, `3`, `4`, `5`, `6`, `7`, `1.0`, `2.00`, `"x"`, `null`, `[1,2]`, `[0,1]`, `[1]`}
@@ -106,8 +120,7 @@ func TestTheShortPathForConflictsAgreesWithCellmerge(t *testing.T) {
 		}
 
 		p.comparePaths(heads[0], heads[1])
-		count, err := cellwise.CountClashes(ctx, p.ledger, p.sides(heads[0], heads[1]))
-		p.must(err)
+		count, _ := p.countShortCuts(p.sides(heads[0], heads[1]))
 		clashes += count
 	}
 	t.Logf("%d rows of %d merges took the short path", clashes, merges)
@@ -116,7 +129,7 @@ func TestTheShortPathForConflictsAgreesWithCellmerge(t *testing.T) {
 	}
 }
 
-// The short path confirms its rows on several goroutines, a thousand at a time.
+// The short path confirms its rows on several goroutines.
 func TestTheShortPathAgreesWithCellmergeOnThousandsOfRows(t *testing.T) {
 	const rows = 2400
 	p, ctx := newRepoSubject(t), t.Context()
@@ -140,9 +153,7 @@ func TestTheShortPathAgreesWithCellmergeOnThousandsOfRows(t *testing.T) {
 	})
 
 	p.comparePaths(target, source)
-	count, err := cellwise.CountClashes(ctx, p.ledger, p.sides(target, source))
-	p.must(err)
-	if count != rows*3/4 {
+	if count, _ := p.countShortCuts(p.sides(target, source)); count != rows*3/4 {
 		t.Errorf("%d rows took the short path, want %d", count, rows*3/4)
 	}
 }

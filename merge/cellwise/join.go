@@ -1,0 +1,108 @@
+package cellwise
+
+import (
+	"slices"
+
+	"aergo/repo/object"
+	"aergo/table/cellmerge"
+	"aergo/table/operation"
+)
+
+// Most of the time of a large merge goes into reading leaves. But if each side is a line of ordinary commits
+// without calls, a row changes only by the operations that name it. Joining the two sides' operations by key
+// then tells, for a row whose only incoming operation is a put, what its leaf would:
+//
+//	ours:   t1: put ada city=Bergen
+//	theirs: t2: put ada city=Paris   which saw Oslo
+//	        t3: put bob city=Milan   which saw Rome
+//
+// Row ada is contested, since t1 has written another value than t2 saw. The target does not name bob, so t3
+// finds the very row on which the source has applied it. It is plain, and no rule about that row alone can
+// refuse it. The invariant is that of the sieve: the planner gives the same Reconciliation, horizon included.
+
+// A targetEdit stands for the target's new operations on a row.
+type targetEdit struct {
+	cellmerge.Tx
+	fields []operation.Arg // nil unless there is only one, a put that is in no group
+}
+
+// valueOf returns the value that the put gives a field, or nil.
+func (e *targetEdit) valueOf(field string) []byte {
+	return (&operation.Op{Fields: e.fields}).ValueOf(field)
+}
+
+// readTarget calls noteTargetEdit for the target's new transactions, unless it has done so before.
+func (p *planner) readTarget() {
+	if p.targetPieces == nil {
+		p.targetPieces = p.surveyOnlyOnTarget(p.noteTargetEdit)
+	}
+}
+
+// noteTargetEdit is a visitor that sets the field ours in the rows of one of the target's transactions.
+func (p *planner) noteTargetEdit(_ *piece, id cellmerge.Tx, tx *object.Transaction, ops []operation.Op) {
+	p.targetHasCalls = p.targetHasCalls || p.runsAgain(tx)
+	for i := range ops {
+		row := p.touched[string(ops[i].Key)]
+		if row == nil {
+			continue
+		}
+		edit := &targetEdit{Tx: id}
+		if row.ours == nil && len(ops) == 1 && tx.Group() == "" && isPlainPut(&ops[i]) {
+			edit.fields = slices.Clone(ops[i].Fields)
+		}
+		row.ours = edit
+	}
+}
+
+// meetTarget is readTarget for a window.
+func (w *window) meetTarget(pieces []piece) {
+	w.eachWithin(pieces, w.keys, func(c *piece, in *incomingTx, ops []operation.Op) { w.noteTargetEdit(c, in.Tx, in.tx, ops) })
+}
+
+// mayJoin reads the target's transactions if that costs less than the leaves for so many incoming ones, and
+// reports whether joinSides may be called. A merge that hardly fills a window has nothing to gain.
+func (p *planner) mayJoin(incoming, window int) bool {
+	if window == 0 || incoming < window/128 || p.hasCalls || !p.hasCleanSides() {
+		return false
+	}
+	rows, err := p.ours.state.Count(p.ctx)
+	limit := min(2*uint64(incoming), rows/4) // of the target's transactions
+	for b := p.ours.Block; !p.fail(err) && b.ID != p.common[0].ID; b = p.header(b.Parent) {
+		if !p.isCommit(b) {
+			return false
+		}
+		body, err := p.ledger.Body(p.ctx, b)
+		if p.fail(err) || len(body.Orders) > 0 || body.Transactions() > limit {
+			return false
+		}
+		limit -= body.Transactions()
+	}
+	p.readTarget()
+	return !p.targetHasCalls && p.err == nil
+}
+
+// joinSides classifies the rows that need no leaf, and finds the transactions that need no trial. defined
+// has the tables whose schemas change by incoming transactions that p.txs lacks.
+func (p *planner) joinSides(defined map[string]bool) {
+	sawBase := p.descendantsOfBase()
+	for i := range p.txs {
+		in := &p.txs[i]
+		if !in.isAlone() || !in.tx.IsOrdinary() || !sawBase[in.span.Batch.Mark.Block] || p.contested[in.rows[0].key] {
+			continue
+		}
+		p.withOperations(in.tx, in.dict, func(ops []operation.Op) {
+			op, row := &ops[0], in.rows[0]
+			isOverwritten := func(f operation.Arg) bool {
+				ours := row.ours.valueOf(f.Name)
+				return ours != nil && !operation.SeenMatches(f.Seen, ours)
+			}
+			if isPlainPut(op) && row.ours == nil {
+				in.needsNoTrial = p.isPlainTable(op.Table) && !defined[op.Table] && p.touched[string(op.SchemaKey())] == nil
+				// A put of several fields is applied even if some have their new values already.
+				row.isUnread, row.isWritten = in.needsNoTrial && len(op.Fields) == 1, true
+			} else if isPlainPut(op) && slices.ContainsFunc(op.Fields, isOverwritten) {
+				row.isUnread, p.contested[row.key] = true, true
+			}
+		})
+	}
+}
