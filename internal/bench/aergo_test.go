@@ -38,7 +38,8 @@ func (t *tableBench) aergoExports(folder string) {
 func aergoVerbs() verbs {
 	return verbs{
 		data: ".aergo", commit: []string{"commit", "-m", "A commit"}, diff: []string{"diff", "HEAD~1", "HEAD"},
-		change: func(t *tableBench, _ string, changes rows.Changes) []string { return []string{"apply", t.ops(changes)} },
+		addRules: []string{"sql", "--dialect", "postgres", "ALTER TABLE t ALTER name SET NOT NULL; ALTER TABLE t ADD CHECK (amount >= 0)"},
+		change:   func(t *tableBench, _ string, changes rows.Changes) []string { return []string{"apply", t.ops(changes)} },
 		merge: func(kind mergeKind) ([]string, int) {
 			if kind == conflictingSides {
 				return []string{"merge", "side0"}, 0

@@ -117,6 +117,7 @@ func (t *tableBench) measureCommands() (method string) {
 		}
 		for _, kind := range []mergeKind{contiguous, scattered, conflictingSides} {
 			t.measureMerges(c.tool, c.base, kind, many)
+			t.measureRuledMerges(c.tool, c.base, kind, many)
 		}
 	}
 

@@ -21,6 +21,7 @@ func (t *tableBench) measureLarge() (method string) {
 		large.measureChanges(c.tool, c.base, 1000)
 		changed := large.measureMerges(c.tool, c.base, ascending, large.n/10)
 		large.add(c.name, "make and commit one such side", changed)
+		large.measureRuledMerges(c.tool, c.base, ascending, large.n/10)
 		large.remove(c.base)
 	}
 	large.measureAdd()

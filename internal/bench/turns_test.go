@@ -16,6 +16,7 @@ type verbs struct {
 	afterCopy []string // the command to run in a copied repository; nil for none
 	commit    []string
 	diff      []string // shows the last commit
+	addRules  []string // makes the name NOT NULL, and adds a CHECK of the amount; nil if the tool has no rules
 	// change writes changes to a file, and returns the command that applies them.
 	change func(t *tableBench, folder string, changes rows.Changes) []string
 	// merge returns the command that merges side0, and the highest exit code to accept from it.
@@ -76,7 +77,19 @@ func (t *tableBench) measureChanges(with tool, base string, count int) {
 // measureMerges measures the merge of two branches that each change count rows. It returns the costs of these
 // changes.
 func (t *tableBench) measureMerges(with tool, base string, kind mergeKind, count int) (changed []cost) {
+	return t.measureMergesIn(with, t.copyOf(with, base), kind, count, mergeName(kind, count))
+}
+
+// measureRuledMerges is like measureMerges, for the table with rules.
+func (t *tableBench) measureRuledMerges(with tool, base string, kind mergeKind, count int) {
 	folder := t.copyOf(with, base)
+	t.run(with, folder, with.addRules...)
+	t.run(with, folder, with.commit...)
+	t.measureMergesIn(with, folder, kind, count, mergeName(kind, count)+", with NOT NULL and a CHECK")
+}
+
+// measureMergesIn makes the two branches in folder, measures their merge as job, and removes the folder.
+func (t *tableBench) measureMergesIn(with tool, folder string, kind mergeKind, count int, job string) (changed []cost) {
 	for i, side := range kind.sides(t.n, count) {
 		t.run(with, folder, "checkout", "master")
 		t.run(with, folder, "checkout", "-b", fmt.Sprint("side", i))
@@ -90,7 +103,7 @@ func (t *tableBench) measureMerges(with tool, base string, kind mergeKind, count
 		merged = append(merged, t.runUpTo(with, worst, at, args...))
 		t.remove(at)
 	}
-	t.add(with.name, mergeName(kind, count), merged)
+	t.add(with.name, job, merged)
 	t.remove(folder)
 	return changed
 }
