@@ -5,10 +5,7 @@
 // get their permissions from their folder: see durable.Replace.
 package atomicfile
 
-import (
-	"errors"
-	"os"
-)
+import "os"
 
 // FS is a file system that can rename and remove files. A billy.Filesystem and an *os.Root implement it.
 type FS interface {
@@ -43,26 +40,4 @@ func Commit(fs FS, temp, name string, err error) error {
 		_ = Remove(fs, temp) // the first error is the more useful one
 	}
 	return err
-}
-
-// LstatFS is an FS that can look at a name without following a symbolic link.
-type LstatFS interface {
-	FS
-	Lstat(name string) (os.FileInfo, error)
-}
-
-// CommitNew is like Commit, but fails with errExists if name is taken. The check and the rename are two
-// steps, so all writers of name must create the same temp with os.O_EXCL, which lets only one of them get
-// this far.
-func CommitNew(fs LstatFS, temp, name string, errExists, err error) error {
-	if err == nil {
-		_, err = fs.Lstat(name)
-		switch {
-		case err == nil:
-			err = errExists
-		case errors.Is(err, os.ErrNotExist):
-			err = nil
-		}
-	}
-	return Commit(fs, temp, name, err)
 }

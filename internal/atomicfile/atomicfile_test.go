@@ -10,19 +10,15 @@ import (
 )
 
 func TestTheTemporaryFileIsRenamedOrRemoved(t *testing.T) {
-	errWrite, errExists := errors.New("write failed"), errors.New("exists")
+	errWrite := errors.New("write failed")
 	for _, c := range []struct {
 		name, target      string
-		mustBeNew         bool
 		writeErr, wantErr error
 		want              string // content of the target afterwards; empty if there is none
 	}{
 		{name: "replace", target: "taken", want: "new"},
 		{name: "failed write", target: "taken", writeErr: errWrite, wantErr: errWrite, want: "old"},
 		{name: "failed rename", target: "missing/file", wantErr: os.ErrNotExist},
-		{name: "create", target: "free", mustBeNew: true, want: "new"},
-		{name: "create over a file", target: "taken", mustBeNew: true, wantErr: errExists, want: "old"},
-		{name: "create after a failed write", target: "free", mustBeNew: true, writeErr: errWrite, wantErr: errWrite},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			root, err := os.OpenRoot(t.TempDir())
@@ -31,11 +27,7 @@ func TestTheTemporaryFileIsRenamedOrRemoved(t *testing.T) {
 			must.Do(t, root.WriteFile("taken", []byte("old"), 0o644))
 			must.Do(t, root.WriteFile("temp", []byte("new"), 0o644))
 
-			if c.mustBeNew {
-				err = atomicfile.CommitNew(root, "temp", c.target, errExists, c.writeErr)
-			} else {
-				err = atomicfile.Commit(root, "temp", c.target, c.writeErr)
-			}
+			err = atomicfile.Commit(root, "temp", c.target, c.writeErr)
 			if !errors.Is(err, c.wantErr) {
 				t.Errorf("got %v, want %v", err, c.wantErr)
 			}

@@ -12,7 +12,8 @@ import (
 
 // Folder is an *os.Root or [OS].
 type Folder interface {
-	LstatFS
+	FS
+	Lstat(name string) (os.FileInfo, error)
 	OpenFile(name string, flag int, perm os.FileMode) (*os.File, error)
 }
 

@@ -53,15 +53,11 @@ func TestIdentityIsMadeOnce(t *testing.T) {
 	var all sync.WaitGroup
 	for i := range ids {
 		all.Go(func() {
-			for ids[i] == "" {
-				// Retry while another goroutine is still creating the file.
-				if one, err := LoadIdentity(fs, "peer"); err == nil {
-					ids[i] = one.ID()
-				} else if !errors.Is(err, ErrNoIdentity) && !errors.Is(err, ErrIdentityExists) {
-					t.Error(err)
-					return
-				}
+			one, err := LoadIdentity(fs, "peer")
+			if err != nil {
+				t.Error(err)
 			}
+			ids[i] = one.ID()
 		})
 	}
 	all.Wait()

@@ -1,17 +1,20 @@
 package durable
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	slashpath "path"
 	"runtime"
+	"time"
 
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/internal/atomicfile"
 	"aergo/internal/hint"
+	"aergo/internal/problem"
 )
 
 // SecretMode is the mode of a file that only its owner may access.
@@ -28,13 +31,13 @@ type KeyFiles struct {
 // existing file is never modified: the error wraps k.ErrExists.
 //
 // The file appears atomically. It is first written as path + ".new", and creating that temporary file claims
-// path, so two processes cannot both consider path free. A process that dies in between leaves the temporary
-// file behind, and later calls name it in an ErrExists.
+// path, so two processes cannot both consider path free. The slower one waits, and so can read the file after
+// its ErrExists. A process that dies in between leaves the temporary file behind, and later calls name it.
 func (k KeyFiles) Create(fs billy.Filesystem, path string, text []byte) error {
 	temp := path + ".new"
-	f, err := fs.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, SecretMode)
+	f, err := claim(fs, temp)
 	if errors.Is(err, os.ErrExist) {
-		return hint.With(fmt.Errorf("%s: %w: another process is creating this key, or was interrupted", temp, k.ErrExists),
+		return hint.With(fmt.Errorf("%s: %w: another process is creating this key, or was interrupted", temp, problem.ErrInUse),
 			"wait for that process; if none is running, remove the file")
 	}
 	if err != nil {
@@ -42,7 +45,10 @@ func (k KeyFiles) Create(fs billy.Filesystem, path string, text []byte) error {
 	}
 	_, err = f.Write(text)
 	err = Close(f, err)
-	if err := atomicfile.CommitNew(fs, temp, path, k.ErrExists, err); err != nil {
+	if _, taken := fs.Lstat(path); !errors.Is(taken, os.ErrNotExist) {
+		err = cmp.Or(err, taken, k.ErrExists)
+	}
+	if err := atomicfile.Commit(fs, temp, path, err); err != nil {
 		return fmt.Errorf("write %s %s: %w", k.Name, path, err)
 	}
 	if err := Folder(fs, slashpath.Dir(path)); err != nil {
@@ -51,6 +57,17 @@ func (k KeyFiles) Create(fs billy.Filesystem, path string, text []byte) error {
 		return errors.Join(err, fs.Remove(path))
 	}
 	return nil
+}
+
+// claim creates a secret file. If one has that name, it waits a few seconds for it to go.
+func claim(fs billy.Filesystem, name string) (billy.File, error) {
+	const patience, pause = 5 * time.Second, 5 * time.Millisecond
+	for began := time.Now(); ; time.Sleep(pause) {
+		f, err := fs.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, SecretMode)
+		if !errors.Is(err, os.ErrExist) || time.Since(began) > patience {
+			return f, err
+		}
+	}
 }
 
 // Read reads a regular file that only its owner may access. It stops one byte after maxBytes. Permissions are

@@ -171,6 +171,37 @@ func TestOneOfManyCreatorsWins(t *testing.T) {
 	}
 }
 
+// claimedFS calls onClaimed when a file that is to be created exists.
+type claimedFS struct {
+	billy.Filesystem
+	onClaimed func()
+}
+
+func (c claimedFS) OpenFile(name string, flag int, perm os.FileMode) (billy.File, error) {
+	f, err := c.Filesystem.OpenFile(name, flag, perm)
+	if errors.Is(err, os.ErrExist) {
+		c.onClaimed()
+	}
+	return f, err
+}
+
+func TestSlowerCreatorWaitsUntilTheKeyCanBeRead(t *testing.T) {
+	disk, looks := memfs.New(), 0
+	put(t, disk, "alice.key.new", string(encodeFile("alice", testKey(1))), 0o600)
+	ring := NewKeyring(claimedFS{disk, func() {
+		looks++
+		if looks == 3 {
+			must.Do(t, disk.Rename("alice.key.new", "alice.key"))
+		}
+	}})
+	if _, err := ring.Create(t.Context(), "alice", nil); !errors.Is(err, ErrExists) {
+		t.Errorf("Create: %v", err)
+	}
+	if priv, err := ring.Load(t.Context(), "alice"); err != nil || priv.Public() != testKey(1).Public() {
+		t.Errorf("Load gives %v, %v", priv, err)
+	}
+}
+
 // brokenFS fails one modifying operation, counted across all files by left. If dead is set, all later ones
 // fail too, as if the process had been killed.
 type brokenFS struct {

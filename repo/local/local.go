@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 	"aergo/repo"
 	"aergo/repo/crypt"
 	"aergo/repo/durable"
+	"aergo/repo/lock"
 	"aergo/repo/store/backend"
 	"aergo/repo/store/bucket"
 )
@@ -173,6 +175,15 @@ func Make(ctx context.Context, folder string, by User, fn func(path string, opts
 		by = by.withTokenKey(by.Identity, by.Source)
 	}
 	path := filepath.Join(by.absPath(folder), rpc.RepositoryFolder)
+
+	// Two commands that create one folder take turns, or the one that fails would remove the other's work.
+	// The lock lies in the home, since the folder comes and goes. An account need not have a home.
+	turn := filepath.Join(by.Home, fmt.Sprintf("creating-%08x.lock", crc32.ChecksumIEEE([]byte(path))))
+	_ = os.MkdirAll(by.Home, 0o700)
+	if release, err := lock.NewFile(turn, "a command that creates this repository").Acquire(ctx, by.Waiting); err == nil {
+		defer os.Remove(turn)
+		defer release()
+	}
 	return path, inNewFolder(path, func() error {
 		_, missing := by.Keys().Public(ctx, by.Identity)
 		if _, err := by.Key(ctx); err != nil {
@@ -234,7 +245,7 @@ func inNewFolder(path string, fn func() error) error {
 	if err == nil {
 		err = fn()
 	}
-	if err != nil && len(made) > 0 && !errors.Is(err, plumbing.ErrExists) { // another command may have been faster
+	if err != nil && len(made) > 0 && !errors.Is(err, plumbing.ErrExists) { // another account may have been faster
 		_ = removeAllExcept(path, repo.SpoolFolder)
 		for _, at := range made[1:] {
 			_ = os.Remove(at) // fails if another process has put files there

@@ -177,8 +177,9 @@ func TestCloneOrNothing(t *testing.T) {
 func TestSlowerInitLeavesTheRepositoryOfTheFaster(t *testing.T) {
 	ledger, ada := newLedger(t)
 	folder := ledger + "-2"
+	ben := local.User{Home: t.TempDir(), Identity: "ben"} // the commands of one account take turns
 	initialize := func() error {
-		r, err := local.Init(t.Context(), folder, ada)
+		r, err := local.Init(t.Context(), folder, ben)
 		if err != nil {
 			return err
 		}
@@ -192,6 +193,37 @@ func TestSlowerInitLeavesTheRepositoryOfTheFaster(t *testing.T) {
 	})
 	if !errors.Is(err, repo.ErrExists) {
 		t.Errorf("the slower init: %v", err)
+	}
+	r, err := local.Open(t.Context(), folder, ada)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+}
+
+func TestFailingCloneLeavesARepositoryThatIsMadeMeanwhile(t *testing.T) {
+	ledger, ada := newLedger(t)
+	folder, unreachable := ledger+"-2", errors.New("the host does not answer")
+	waits, made := make(chan struct{}), make(chan error, 1)
+	_, err := local.Make(t.Context(), folder, ada, func(string, repo.Options) error {
+		second := ada
+		second.Waiting = func(string) { close(waits) }
+		go func() {
+			r, err := local.Init(t.Context(), folder, second)
+			if err == nil {
+				err = r.Close()
+			}
+			made <- err
+		}()
+		select {
+		case <-waits:
+		case err := <-made:
+			made <- err
+		}
+		return unreachable
+	})
+	if second := <-made; second != nil || !errors.Is(err, unreachable) {
+		t.Fatalf("the first command: %v; the second: %v", err, second)
 	}
 	r, err := local.Open(t.Context(), folder, ada)
 	if err != nil {
