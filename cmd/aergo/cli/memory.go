@@ -34,7 +34,7 @@ func WatchMemory(giveUp func(error)) *Memory {
 		if live < minWatchedBytes || m.isSteady.Load() {
 			return math.MaxInt64
 		}
-		most := memoryCeiling("/", int64(readMetric("/memory/classes/total:bytes")))
+		most := memoryCeiling("/", cgroupLimit(), int64(readMetric("/memory/classes/total:bytes")))
 		if err := checkRoom(int64(live), most); err != nil {
 			giveUp(err)
 		}

@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"math"
 	"os"
-	"strconv"
 	"strings"
+	"sync"
 	"syscall"
+
+	"github.com/KimMachineGun/automemlimit/memlimit"
 
 	"aergo/cmd/aergo/ui"
 )
@@ -22,7 +24,7 @@ const reservedBytes = 128 << 20
 // CheckFitsMemory fails with ENOMEM if there is too little free memory to import files of the given total
 // size. Running out of memory later would end the process without any advice.
 func CheckFitsMemory(fileBytes int64) error {
-	needed, free := importBytes(fileBytes), memoryFree("/")
+	needed, free := importBytes(fileBytes), memoryFree("/", cgroupLimit())
 	if addresses := addressesFree("/"); addresses < math.MaxInt64 {
 		needed, free = needed+fileBytes+reservedBytes, min(free, addresses)
 	}
@@ -34,13 +36,12 @@ func CheckFitsMemory(fileBytes int64) error {
 }
 
 // memoryCeiling returns the most memory that Go's runtime can hold, given that it has mapped so many bytes.
-// It returns math.MaxInt64 if the files under root give no bound.
-func memoryCeiling(root string, mappedBytes int64) int64 {
+// It returns math.MaxInt64 if its limit and the files under root give no bound.
+func memoryCeiling(root string, limit, mappedBytes int64) int64 {
 	const spareBytes = 16 << 20 // for what the runtime does not count
 	most := int64(math.MaxInt64)
-	if free := memoryFree(root); free < math.MaxInt64 {
-		own := parseFields(readText(root + "proc/self/status"))
-		most = (own["RssAnon"]+own["VmSwap"])<<10 + max(0, free-spareBytes)
+	if free := memoryFree(root, limit); free < math.MaxInt64 {
+		most = readStatus(root, "RssAnon:") + readStatus(root, "VmSwap:") + max(0, free-spareBytes)
 	}
 	if addresses := addressesFree(root); addresses < math.MaxInt64 {
 		most = min(most, mappedBytes+max(0, addresses-reservedBytes))
@@ -58,67 +59,44 @@ func checkRoom(liveBytes, ceilingBytes int64) error {
 		fmt.Errorf("the command needs more than the %s of memory that it can get: %w", ui.Bytes(ceilingBytes), syscall.ENOMEM))
 }
 
-// memoryFree returns the number of bytes that this process may still allocate, according to Linux's meminfo
-// and cgroup files under root. It returns math.MaxInt64 if they give no bound.
-func memoryFree(root string) int64 {
-	read := func(name string) string { return readText(root + name) }
-	free := int64(math.MaxInt64)
-	machine := parseFields(read("proc/meminfo"))
-	if available, ok := machine["MemAvailable"]; ok {
-		free = (available + machine["SwapFree"]) << 10
+// cgroupLimit returns the memory limit of the process's cgroup, which containers and systemd's MemoryMax set.
+var cgroupLimit = sync.OnceValue(func() int64 {
+	limit, err := memlimit.FromCgroup()
+	if err != nil { // there is no limit, or the system does not show it
+		return math.MaxInt64
 	}
-	if most, err := strconv.ParseInt(strings.TrimSpace(read("sys/fs/cgroup/memory.max")), 10, 64); err == nil {
-		if taken, err := strconv.ParseInt(strings.TrimSpace(read("sys/fs/cgroup/memory.current")), 10, 64); err == nil {
-			cached := parseNumbers(read("sys/fs/cgroup/memory.stat"))["file"]
-			free = min(free, max(0, most-taken+cached)+swapFree(root, machine["SwapFree"]<<10))
-		}
+	return int64(min(limit, math.MaxInt64))
+})
+
+// memoryFree returns the number of bytes that this process may still allocate, according to its limit and to
+// Linux's proc files under root. It returns math.MaxInt64 if they give no bound.
+func memoryFree(root string, limit int64) int64 {
+	free := int64(math.MaxInt64)
+	if available := readNumber(root+"proc/meminfo", "MemAvailable:"); available > 0 {
+		free = (available + readNumber(root+"proc/meminfo", "SwapFree:")) << 10
+	}
+	if limit < math.MaxInt64 {
+		free = min(free, max(0, limit-readStatus(root, "RssAnon:")))
 	}
 	return free
-}
-
-// swapFree returns how much of the machine's free swap space the process's cgroup may use.
-func swapFree(root string, machineBytes int64) int64 {
-	limit := strings.TrimSpace(readText(root + "sys/fs/cgroup/memory.swap.max"))
-	if limit == "max" {
-		return machineBytes
-	}
-	most, _ := strconv.ParseInt(limit, 10, 64)                                                                  // or none
-	taken, _ := strconv.ParseInt(strings.TrimSpace(readText(root+"sys/fs/cgroup/memory.swap.current")), 10, 64) // or none
-	return min(machineBytes, max(0, most-taken))
 }
 
 // addressesFree returns the address space that remains under ulimit -v, according to the proc files under
 // root. It returns math.MaxInt64 if there is no limit.
 func addressesFree(root string) int64 {
-	_, line, _ := strings.Cut(readText(root+"proc/self/limits"), "Max address space")
-	if limit := strings.Fields(line); len(limit) > 0 {
-		if most, err := strconv.ParseInt(limit[0], 10, 64); err == nil {
-			return max(0, most-parseFields(readText(root + "proc/self/status"))["VmSize"]<<10)
-		}
+	if most := readNumber(root+"proc/self/limits", "Max address space"); most > 0 {
+		return max(0, most-readStatus(root, "VmSize:"))
 	}
 	return math.MaxInt64
 }
 
-// readText returns the content of a file, or "" if it cannot be read, as on systems without /proc.
-func readText(name string) string {
-	text, _ := os.ReadFile(name)
-	return string(text)
-}
+// readStatus returns one of the process's sizes in bytes.
+func readStatus(root, label string) int64 { return readNumber(root+"proc/self/status", label) << 10 }
 
-// parseFields reads lines such as "MemAvailable:   12345 kB".
-func parseFields(text string) map[string]int64 {
-	return parseNumbers(strings.ReplaceAll(text, ":", " "))
-}
-
-// parseNumbers reads lines of a name and a number.
-func parseNumbers(text string) map[string]int64 {
-	out := map[string]int64{}
-	for line := range strings.Lines(text) {
-		if words := strings.Fields(line); len(words) > 1 {
-			if n, err := strconv.ParseInt(words[1], 10, 64); err == nil {
-				out[words[0]] = n
-			}
-		}
-	}
-	return out
+// readNumber returns the number after a label in a file, or 0 if there is none, as on systems without /proc.
+func readNumber(file, label string) (n int64) {
+	text, _ := os.ReadFile(file)
+	_, rest, _ := strings.Cut(string(text), label)
+	_, _ = fmt.Sscan(rest, &n)
+	return n
 }

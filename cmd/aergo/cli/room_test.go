@@ -18,9 +18,10 @@ func TestMemoryFreeRespectsMachineAndCgroupLimits(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	limit := int64(math.MaxInt64)
 	check := func(what string, want int64) {
 		t.Helper()
-		if got := memoryFree(root); got != want {
+		if got := memoryFree(root, limit); got != want {
 			t.Errorf("%s: %d bytes are free, not %d", what, got, want)
 		}
 	}
@@ -30,12 +31,9 @@ func TestMemoryFreeRespectsMachineAndCgroupLimits(t *testing.T) {
 	}
 	write("proc/meminfo", "MemTotal:  9000000 kB\nMemAvailable:  4000 kB\nSwapFree:  1000 kB\n")
 	check("the machine", 5000<<10)
-	write("sys/fs/cgroup/memory.max", "max\n")
-	write("sys/fs/cgroup/memory.current", "2000000\n")
-	check("a group without a limit", 5000<<10)
-	write("sys/fs/cgroup/memory.max", "3000000\n")
-	write("sys/fs/cgroup/memory.stat", "anon 5\nfile 500000\n")
-	check("a group with a limit", 1500000)
+	write("proc/self/status", "RssAnon:\t     100 kB\n")
+	limit = 3000 << 10
+	check("a group with a limit", 2900<<10)
 	write("proc/self/limits", "Max cpu time              unlimited            unlimited            seconds\nMax address space         1024000              unlimited            bytes\n")
 	write("proc/self/status", "Name:\taergo\nVmSize:\t     900 kB\n")
 	if got := addressesFree(root); got != 1024000-900<<10 {
