@@ -243,6 +243,12 @@ func (p *parser) between(left *Expr) *Expr {
 	p.expect("and")
 	high := p.expression(levelLike)
 
+	// Each BETWEEN uses its operands twice, so nesting doubles the work of whoever walks the tree.
+	p.height += maxHeight / (maxBetween + 1)
+	if p.height > maxHeight {
+		panic(Errorf(CodeLimit, "more than %d levels of BETWEEN are nested", maxBetween))
+	}
+
 	e := &Expr{Op: Between, Args: []*Expr{left, low, high}}
 	if isSymmetric {
 		return operation("or", e, &Expr{Op: Between, Args: []*Expr{left, high, low}})

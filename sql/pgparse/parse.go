@@ -15,6 +15,7 @@ const (
 	maxDepth   = 200  // nesting of brackets and queries
 	maxChain   = 900  // chained operators, joins or unions
 	maxHeight  = 5000 // height of the tree, including nested chains
+	maxBetween = 10   // nesting of BETWEEN
 	maxParams  = 65535
 	maxColumns = 2000 // columns in a result or an ORDER BY
 )

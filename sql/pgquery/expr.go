@@ -130,7 +130,7 @@ func typesOf(all []*expr) []pgtype.Type {
 
 // expr compiles an expression.
 func (c *compiler) expr(e *pgparse.Expr, sc *scope) *expr {
-	c.countNode()
+	c.countNode(len(e.Args))
 	if sc.output != nil && e.Op != pgparse.Column {
 		if x := c.groupKey(e, sc); x != nil {
 			return x

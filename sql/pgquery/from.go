@@ -31,7 +31,7 @@ func (c *compiler) from(j *join, sources []*pgparse.Source, at fromContext) name
 }
 
 func (c *compiler) source(j *join, s *pgparse.Source, at fromContext) names {
-	c.countNode()
+	c.countNode(1)
 	name := cmp.Or(s.Alias, s.Name)
 	switch {
 	case s.Join != "":

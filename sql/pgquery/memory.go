@@ -12,20 +12,20 @@ const (
 	reserveStepBytes   = 1 << 20 // the unit of reservations from the server; the first is free
 	sliceBytes         = 24
 	valueBytes         = 16
-	nodeBytes          = 128 // per node of a compiled statement
+	nodeBytes          = 256 // per node of a compiled statement
+	operandBytes       = 256 // per operand of such a node, for its closures and conversions
 	entryBytes         = 64  // per map entry, excluding the key
 )
 
 // memory is the budget of a statement.
 type memory struct {
 	usedBytes, maxBytes, reservedBytes int64
-	extraBytes                         int64                       // the part of usedBytes charged by chargeExtra
 	reserve                            func(moreBytes int64) error // may be nil
 }
 
 func (m *memory) charge(n int64) {
 	m.usedBytes += n
-	if m.usedBytes-m.extraBytes > m.maxBytes {
+	if m.usedBytes > m.maxBytes {
 		err := pgparse.Errorf(codeNoMemory, "the statement needs more than %d MiB of memory", m.maxBytes>>20)
 		panic(err.WithHint("sort, group or join fewer rows: narrow the query with WHERE or LIMIT"))
 	}
@@ -33,13 +33,6 @@ func (m *memory) charge(n int64) {
 		check(m.reserve(missing + reserveStepBytes))
 		m.reservedBytes += missing + reserveStepBytes
 	}
-}
-
-// chargeExtra charges n bytes of memory whose size is limited elsewhere. These bytes count towards the
-// server's memory limit but not the statement's.
-func (m *memory) chargeExtra(n int64) {
-	m.extraBytes += n
-	m.charge(n)
 }
 
 // chargeResults makes x charge the memory budget for the largest value that x has computed. This is needed

@@ -69,7 +69,6 @@ type compiler struct {
 	used        frames   // the frames read by the query being compiled; see trackFrames
 	volatile    int      // the number of volatile function calls compiled so far
 	guarded     int      // depth of constructs such as CASE, which may skip their operands
-	nodes       int      // the number of expressions and tables compiled so far
 
 	sources   []*pgparse.Source         // the tables that the statement names
 	bound     map[*pgparse.Expr]binding // the columns that stars have been expanded to
@@ -201,16 +200,12 @@ func (c *compiler) tick() {
 	}
 }
 
-// maxNodes limits the size of a compiled statement. Views and BETWEEN can make that much larger than the
-// statement's text.
+// maxNodes limits the operations that one evaluation of an expression runs.
 const maxNodes = 1 << 21
 
-// countNode counts one node of the compiled statement against the memory budget, and enforces maxNodes.
-func (c *compiler) countNode() {
+// countNode charges one node of the compiled statement to the memory budget. Views and BETWEEN can make that
+// much larger than the statement's text.
+func (c *compiler) countNode(operands int) {
 	c.tick()
-	c.nodes++
-	c.memory.chargeExtra(nodeBytes)
-	if c.nodes > maxNodes {
-		panic(errorf(pgparse.CodeLimit, "the statement has more than %d parts, counting those of its views", maxNodes))
-	}
+	c.memory.charge(nodeBytes + operandBytes*int64(min(operands, 2))) // a list of values needs no more
 }

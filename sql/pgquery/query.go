@@ -110,7 +110,7 @@ func (c *compiler) query(q *pgparse.Query, outer *scope) *relation { return c.qu
 // queryAt is like query. isTop says that q is the statement's outermost query; only that query may have an
 // INSERT, UPDATE or DELETE in its WITH clause.
 func (c *compiler) queryAt(q *pgparse.Query, outer *scope, isTop bool) (r *relation) {
-	c.countNode()
+	c.countNode(1)
 	volatile := c.volatile
 	uses := c.trackFrames(func() frames {
 		reset := c.with(q.With, outer, isTop)

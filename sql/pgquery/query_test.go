@@ -112,6 +112,25 @@ func TestCostFollowsTheQuery(t *testing.T) {
 	}
 }
 
+func TestACompiledStatementCountsTowardsMemory(t *testing.T) {
+	opts := newStore(t).options()
+	opts.MemoryBytes = 1 << 20
+	nested := func(between string, n int) string {
+		return "SELECT " + strings.Repeat("(", n) + "true" + strings.Repeat(" "+between+" false AND true)", n)
+	}
+	for sql, want := range map[string]string{
+		nested("BETWEEN", 5): "t", nested("BETWEEN SYMMETRIC", 10): "ERROR 53200",
+		"SELECT true" + strings.Repeat(" AND 1 BETWEEN 0 AND 2", 100): "t",
+	} {
+		if got := queryLines(t, sql, opts); got[len(got)-1] != want {
+			t.Errorf("%.60s: %s", sql, got)
+		}
+	}
+	if _, err := pgparse.Parse(nested("BETWEEN", 11)); err == nil || !strings.Contains(err.Error(), "10 levels of BETWEEN") {
+		t.Errorf("eleven levels: %v", err)
+	}
+}
+
 func TestMemoryIsBounded(t *testing.T) {
 	const series = " FROM generate_series(1, 40000) n"
 	opts := newStore(t).options()
