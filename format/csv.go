@@ -12,7 +12,6 @@ import (
 	"aergo/format/formulaguard"
 	"aergo/format/jsonscan"
 	"aergo/repo/object"
-	"aergo/table"
 	"aergo/table/inputerr"
 	"aergo/table/value"
 )
@@ -87,10 +86,14 @@ type csvReader struct {
 	headings []string // the header's names, before unnamed columns got theirs
 	observed []csvColumn
 	scratch  []byte
+	padding  Expansion // the empty cells that rows have been given
 }
 
 // readHeader takes the columns' names from the current record.
 func (c *csvReader) readHeader() error {
+	if err := c.scanner.checkWidth(len(c.scanner.cells)); err != nil {
+		return err
+	}
 	cells := c.headerNames(c.opt.Types)
 	names := c.opt.canonicalNames(cells)
 	c.noteNewNames(cells)
@@ -110,9 +113,6 @@ func (c *csvReader) readHeader() error {
 		if err := checkColumn(name, i, first); err != nil {
 			return &Error{Line: c.scanner.line, Column: i + 1, Name: name, Err: err}
 		}
-	}
-	if len(names) > table.MaxFields {
-		return &Error{Line: c.scanner.line, Err: NewError(ErrLimit, "%d columns exceed the limit of %d", len(names), table.MaxFields)}
 	}
 	c.scanner.names, c.headings, c.width = names, slices.Clone(names), len(names)
 	var err error
@@ -235,6 +235,7 @@ func (c *csvReader) storeRow() error {
 	for i := range s.cells {
 		sizeBytes += len(s.cells[i].data)
 	}
+	c.padding.FileBytes += int64(sizeBytes) + 1
 	if c.t.keys == 0 && sizeBytes == 0 { // spreadsheets write empty rows as empty cells
 		return nil
 	}
@@ -271,6 +272,16 @@ func (c *csvReader) storeRow() error {
 	}
 	c.t.rows.Commit(dst)
 	return nil
+}
+
+// padRow appends empty cells to a record that is shorter than the header.
+func (c *csvReader) padRow() error {
+	s := c.scanner
+	missing := max(c.width-len(s.cells), 0)
+	for range missing {
+		s.cells = append(s.cells, cell{isEmpty: s.isSheet})
+	}
+	return c.padding.Add(int64(missing), 0)
 }
 
 // fitToHeader checks the current record against the header, after dropping surplus blank cells at its end. It

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"aergo/table"
 	"aergo/table/value"
 )
 
@@ -14,6 +15,9 @@ const (
 	MaxCellBytes = value.MaxLongBytes
 	// MaxRecordBytes is the maximum length of a CSV row, including quotes and line ends.
 	MaxRecordBytes = 192 << 20
+	// maxSplitCells is the number of cells after which a record is refused unseen. It is above the number of
+	// columns, since a record may end in empty cells.
+	maxSplitCells = layoutBytes
 )
 
 // cell is one cell of a record. data is valid until the scanner's next record.
@@ -177,6 +181,9 @@ func (s *csvScanner) split(raw []byte) error {
 		if i < 0 {
 			break
 		}
+		if len(s.cells) == maxSplitCells {
+			return s.checkWidth(len(s.cells))
+		}
 		s.cells = append(s.cells, cell{data: raw[:i]})
 		raw = raw[i+1:]
 	}
@@ -218,6 +225,9 @@ func (s *csvScanner) splitQuoted(raw []byte) error {
 		s.cells = append(s.cells, c)
 		if end == len(raw) {
 			return s.checkSizes()
+		}
+		if len(s.cells) == maxSplitCells {
+			return s.checkWidth(len(s.cells))
 		}
 		pos = end
 	}
@@ -299,6 +309,14 @@ func (s *csvScanner) name(i int) string {
 		return s.names[i]
 	}
 	return ""
+}
+
+// checkWidth refuses more columns than a table can have.
+func (s *csvScanner) checkWidth(columns int) error {
+	if columns > table.MaxFields {
+		return &Error{Line: s.line, Err: NewError(ErrLimit, "row exceeds the limit of %d columns", table.MaxFields)}
+	}
+	return nil
 }
 
 func (s *csvScanner) checkSizes() error {

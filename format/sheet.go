@@ -77,8 +77,8 @@ func (s *Sheet) Add(number int, cells []SheetCell) (more bool, err error) {
 			s.formulas[i]++
 		}
 	}
-	for len(scanner.cells) < s.c.width {
-		scanner.cells = append(scanner.cells, cell{isEmpty: true})
+	if err := s.c.padRow(); err != nil {
+		return false, err
 	}
 	return true, s.c.storeRow()
 }

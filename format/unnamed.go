@@ -68,19 +68,16 @@ func (c *csvReader) fitLeniently() error {
 			return err
 		}
 	}
-	for len(s.cells) < c.width {
-		s.cells = append(s.cells, cell{isEmpty: s.isSheet})
-	}
-	return nil
+	return c.padRow()
 }
 
 // addUnnamed makes columns of the wanted positions without a heading, among the first width positions.
 func (c *csvReader) addUnnamed(width int, isWanted func(position int, name string) bool) error {
-	if width > table.MaxFields {
-		return &Error{Line: c.scanner.line, Err: NewError(ErrLimit, "%d columns exceed the limit of %d", width, table.MaxFields)}
+	if err := c.scanner.checkWidth(width); err != nil {
+		return err
 	}
 	names := append(slices.Clone(c.scanner.names), make([]string, width-c.width)...)
-	taken, number := map[string]bool{}, 0
+	taken, number, index := map[string]bool{}, 0, indexName(c.headings)
 	for _, name := range c.headings {
 		taken[name] = true
 	}
@@ -88,7 +85,7 @@ func (c *csvReader) addUnnamed(width int, isWanted func(position int, name strin
 		if i < len(c.headings) && c.headings[i] != "" {
 			continue
 		}
-		name := indexName(c.headings)
+		name := index
 		if c.scanner.isSheet {
 			number = max(number, i)
 		}
@@ -121,6 +118,9 @@ func (c *csvReader) addUnnamed(width int, isWanted func(position int, name strin
 func (c *csvReader) widenRows() error {
 	old, observed := c.t, c.observed
 	if err := c.orderCells(c.scanner.names); err != nil {
+		return err
+	}
+	if err := c.padding.Add(int64(old.Len())*int64(len(c.t.columns)), 0); err != nil {
 		return err
 	}
 	isOld, next := make([]bool, len(c.t.columns)), 0

@@ -6,8 +6,6 @@
 package docversion
 
 import (
-	"archive/zip"
-	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -43,20 +41,12 @@ const (
 var errIncomplete = hint.With(errors.New("the workbook's file list or properties are missing"),
 	"the workbook is damaged; open it in a spreadsheet program, save it, and try again")
 
-func open(file []byte) (*zipedit.Archive, error) {
-	z, err := zip.NewReader(bytes.NewReader(file), int64(len(file)))
-	if err != nil {
-		return nil, err
-	}
-	return zipedit.New(z.File, func(err error) error { return err }), nil
-}
-
 // Read returns the version of an XLSX or ODS file. It returns "" if the file has no version or is not a
 // workbook.
 func Read(file []byte) string { return readProperty(file, Property) }
 
 func readProperty(file []byte, name string) string {
-	a, err := open(file)
+	a, err := zipedit.OpenBytes(file)
 	if err != nil {
 		return ""
 	}
@@ -91,7 +81,7 @@ func Renew(file []byte) ([]byte, error) {
 }
 
 func setProperty(file []byte, name, text string) ([]byte, error) {
-	a, err := open(file)
+	a, err := zipedit.OpenBytes(file)
 	if err != nil {
 		return nil, err
 	}

@@ -1,7 +1,7 @@
 package ods
 
 import (
-	"archive/zip"
+	"bytes"
 	"errors"
 	"io"
 	"strings"
@@ -51,15 +51,13 @@ const (
 
 // openDocument finds the sheets.
 func openDocument(in *io.SectionReader) (*document, error) {
-	z, err := zip.NewReader(in, in.Size())
+	archive, err := zipedit.Open(in, in.Size(), damagedError)
 	if err != nil {
-		return nil, damagedError(err)
+		return nil, err
 	}
-	b := &document{Archive: zipedit.New(z.File, damagedError)}
-	if manifest := b.File(manifestPart); manifest != nil {
-		if err := checkUnencrypted(manifest); err != nil {
-			return nil, err
-		}
+	b := &document{Archive: archive}
+	if bytes.Contains(b.Part(manifestPart), []byte("encryption-data")) {
+		return nil, &format.Error{Err: format.NewError(format.ErrForeign, "spreadsheet is password-protected; save it without a password")}
 	}
 	if err := b.locateSheets(); err != nil {
 		return nil, err
@@ -67,27 +65,7 @@ func openDocument(in *io.SectionReader) (*document, error) {
 	if len(b.sheets) == 0 {
 		return nil, damagedError(errors.New("it has no sheets"))
 	}
-	return b, nil
-}
-
-// maxManifestBytes limits how much of the manifest is read.
-const maxManifestBytes = 1 << 20
-
-// checkUnencrypted refuses a spreadsheet that needs a password.
-func checkUnencrypted(manifest *zip.File) error {
-	r, err := manifest.Open()
-	if err != nil {
-		return damagedError(err)
-	}
-	defer r.Close()
-	text, err := io.ReadAll(io.LimitReader(r, maxManifestBytes))
-	if err != nil {
-		return damagedError(err)
-	}
-	if strings.Contains(string(text), "encryption-data") {
-		return &format.Error{Err: format.NewError(format.ErrForeign, "spreadsheet is password-protected; save it without a password")}
-	}
-	return nil
+	return b, b.Err()
 }
 
 func damagedError(err error) error {
@@ -98,7 +76,7 @@ func damagedError(err error) error {
 // locateSheets lists the sheets. It leaves their rows until a sheet is read.
 func (b *document) locateSheets() error {
 	hidden := map[string]bool{} // styles of hidden sheets
-	style := ""
+	style, spaces := "", format.Expansion{FileBytes: b.Size()}
 	return b.Tags(contentPart, rowLines.name(), func(t xmledit.Tag, open, inner []byte) (bool, error) {
 		switch {
 		case !utf8.Valid(open) || !utf8.Valid(inner):
@@ -111,12 +89,25 @@ func (b *document) locateSheets() error {
 			sheet := len(b.sheets)
 			b.sheets = append(b.sheets, workbook.Sheet{
 				Name: xmledit.Get(open, "name"), Hidden: hidden[xmledit.Get(open, "style-name")],
-				Each:        func(fn workbook.Row) error { return b.readRows(sheet, fn) },
+				Each:        func(fn workbook.Row) error { return b.readRows(sheet, workbook.LimitRows(b.Size(), fn)) },
 				HiddenLines: func() ([]workbook.HiddenLines, error) { return b.hiddenLines(sheet) },
 			})
 		}
-		return true, nil
+		return true, spaces.Add(0, countSpaces(open)+countSpaces(inner))
 	})
+}
+
+// countSpaces returns the number of spaces that the elements <text:s text:c="N"/> in some XML stand for.
+func countSpaces(text []byte) (spaces int64) {
+	if !bytes.Contains(text, []byte("s ")) { // this test is much cheaper than parsing
+		return 0
+	}
+	for t, ok := xmledit.Next(text, 0); ok; t, ok = xmledit.Next(text, t.To) {
+		if t.Opens("s") {
+			spaces += int64(min(repeats(&xmledit.Node{Raw: text[t.From:t.To]}, "c"), maxSpaces))
+		}
+	}
+	return spaces
 }
 
 // eachLine streams the columns and rows of a sheet, until fn returns false. line has no children, and cells

@@ -1,6 +1,7 @@
 package parquet
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -59,7 +60,10 @@ func (j *joiner) read(whole *io.SectionReader, part Part) (err error) {
 	if err != nil {
 		return damagedError(err)
 	}
-	r := reader{joiner: j, footer: readFooter(file)}
+	if err := checkStatedSize(file); err != nil {
+		return err
+	}
+	r := reader{joiner: j, footer: readFooter(file), expansion: format.Expansion{FileBytes: whole.Size()}}
 	if err := r.readSchema(file); err != nil {
 		return err
 	}
@@ -69,6 +73,22 @@ func (j *joiner) read(whole *io.SectionReader, part Part) (err error) {
 	for _, group := range file.RowGroups() {
 		if err := r.readGroup(group.Rows()); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// checkStatedSize refuses a file whose footer shows that it expands to too much. Pages and lists are decoded
+// whole, before their values can be counted.
+func checkStatedSize(file *parquet.File) error {
+	const elementCells = 8 // an element of a list is in memory several times
+	stated := format.Expansion{FileBytes: file.Size()}
+	for _, group := range file.Metadata().RowGroups {
+		for i := range group.Columns {
+			chunk := &group.Columns[i].MetaData
+			if err := stated.Add(chunk.NumValues+elementCells*max(chunk.NumValues-group.NumRows, 0), chunk.TotalUncompressedSize); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -84,6 +104,7 @@ type reader struct {
 	byName      []int         // column indexes, sorted by name
 	hasMaps     bool
 	number      int
+	expansion   format.Expansion
 
 	nested     []*nestedColumn
 	mapEntries map[*parquet.Column]bool
@@ -306,7 +327,7 @@ func (r *reader) addRow(row parquet.Row) error {
 	if err := r.sortFields(); err != nil {
 		return err
 	}
-	return r.rows.Add(r.number, r.fields)
+	return cmp.Or(r.rows.Add(r.number, r.fields), r.expansion.Add(int64(len(row)), 0))
 }
 
 func (r *reader) add(name string, enc []byte) {
@@ -359,7 +380,7 @@ func (r *reader) encodeValue(c *column, v parquet.Value) (_ []byte, err error) {
 		return nil, err
 	}
 	if kind == value.TypeBytes {
-		return value.AppendBytes(nil, v.ByteArray()), nil
+		return value.AppendBytes(nil, v.ByteArray()), r.expansion.Add(0, int64(len(v.ByteArray())))
 	}
 	if c.isDated || c.meaning.kind == instant {
 		text = strings.Replace(text, " ", "T", 1)
@@ -371,5 +392,5 @@ func (r *reader) encodeValue(c *column, v parquet.Value) (_ []byte, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("%.40q: %w", text, err)
 	}
-	return enc, nil
+	return enc, r.expansion.Add(0, int64(len(enc))) // a dictionary may store it once for many rows
 }

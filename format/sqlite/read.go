@@ -206,6 +206,14 @@ func read(db *sqlite3.Conn, logged bool, opt format.Options) (*format.Table, err
 		byName[i] = i
 	}
 	slices.SortFunc(byName, func(a, b int) int { return strings.Compare(names[a], names[b]) })
+	var expansion format.Expansion // defaults and generated columns take no room in the file
+	err = query(db, "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size", func(st *sqlite3.Stmt) error {
+		expansion.FileBytes = st.ColumnInt64(0)
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
 	floats := typed.Floats{Null: opt.Null}
 	number, fields := 0, make([]value.Field, 0, len(columns))
 	err = query(db, "SELECT "+strings.Join(quoted, ", ")+" FROM "+sqlite3.QuoteIdentifier(table), func(st *sqlite3.Stmt) error {
@@ -215,6 +223,9 @@ func read(db *sqlite3.Conn, logged bool, opt format.Options) (*format.Table, err
 			enc, err := valueOf(st, i, columns[i], &floats)
 			if err != nil {
 				return &format.Error{Line: number, Column: i + 1, Name: names[i], Err: err}
+			}
+			if err := expansion.Add(1, int64(len(enc))); err != nil {
+				return err
 			}
 			fields = append(fields, value.Field{Name: names[i], Enc: enc})
 		}

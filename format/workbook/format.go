@@ -30,6 +30,7 @@ type Kind interface {
 // Book is an open workbook. It can be changed, but can be written out only once.
 type Book interface {
 	// These methods access the files in the workbook's archive; see zipedit.Archive.
+	AllNames() []string
 	Part(name string) []byte
 	Put(name string, text []byte)
 	Write(out io.Writer) error

@@ -1,7 +1,6 @@
 package workbook
 
 import (
-	"archive/zip"
 	"bytes"
 	"cmp"
 	"encoding/json"
@@ -73,11 +72,10 @@ func takeGap(b Book) (*Gap, error) {
 
 func openIndex(form []byte) (*zipedit.Archive, gapIndex, error) {
 	var index gapIndex
-	z, err := zip.NewReader(bytes.NewReader(form), int64(len(form)))
+	a, err := zipedit.Open(bytes.NewReader(form), int64(len(form)), func(error) error { return ErrForm })
 	if err != nil {
-		return nil, index, ErrForm
+		return nil, index, err
 	}
-	a := zipedit.New(z.File, func(error) error { return ErrForm })
 	err = json.Unmarshal(a.Part(GapPart), &index)
 	if err != nil || index.Gap == nil || len(index.Tables) > len(index.Gaps) {
 		return nil, index, ErrForm

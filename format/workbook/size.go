@@ -4,6 +4,8 @@ import (
 	"archive/zip"
 	"bytes"
 	"io"
+
+	"aergo/format"
 )
 
 // What a cell may take of a workbook's XML on average. A few kilobytes can inflate to gigabytes, also outside
@@ -11,11 +13,33 @@ import (
 const (
 	bytesPerCell = 80
 	tagsPerCell  = 3
+	textPerCell  = 48 // a text that is stored once counts in each cell that has it
 )
 
-// HasMoreCells reports whether a workbook has more than limit cells, or as much XML as such a workbook. Empty
-// cells count if they are stored, or lie to the left of others. It needs little memory, and leaves errors to
-// whoever reads the file.
+// LimitRows returns fn for one pass over a sheet, but fails once the rows are too many for the size of the
+// file; see format.Expansion.
+func LimitRows(fileBytes int64, fn Row) Row {
+	const wideCells = 1024 // wider rows are slower per cell, and mostly the gap before a stray value
+	seen := format.Expansion{FileBytes: fileBytes}
+	return func(number int, cells []Cell) (bool, error) {
+		weight := 1 + len(cells)/wideCells
+		if err := seen.Add(int64(len(cells)*weight), countText(cells)); err != nil {
+			return false, err
+		}
+		return fn(number, cells)
+	}
+}
+
+func countText(cells []Cell) (n int64) {
+	for i := range cells {
+		n += int64(len(cells[i].Text) + len(cells[i].Formula))
+	}
+	return n
+}
+
+// HasMoreCells reports whether a workbook has more than limit cells, or as much XML or text as such a
+// workbook. Empty cells count if they are stored, or lie to the left of others. It needs little memory, and
+// leaves errors to whoever reads the file.
 func (f Format) HasMoreCells(file []byte, limit int) bool {
 	z, err := zip.NewReader(bytes.NewReader(file), int64(len(file)))
 	if err != nil {
@@ -41,16 +65,17 @@ func (f Format) HasMoreCells(file []byte, limit int) bool {
 	if err != nil {
 		return false
 	}
-	total := 0
+	total, textRoom := 0, int64(limit)*textPerCell
 	for _, s := range b.Sheets() {
 		rows, width := 0, 0
 		_ = s.Each(func(_ int, cells []Cell) (bool, error) {
 			rows, width = rows+1, max(width, len(cells))
-			return total+rows*width <= limit, nil
+			textRoom -= countText(cells)
+			return total+rows*width <= limit && textRoom >= 0, nil
 		})
 		total += rows * width
 	}
-	return total > limit
+	return total > limit || textRoom < 0
 }
 
 // xmlCounter counts the tags that are written to it, and those that begin a cell of XLSX. It may miss a cell

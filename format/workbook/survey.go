@@ -1,8 +1,6 @@
 package workbook
 
 import (
-	"archive/zip"
-	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
@@ -51,12 +49,8 @@ func (f Format) Survey(file []byte) (*Survey, error) {
 	if err != nil {
 		return nil, err
 	}
-	archive, err := zip.NewReader(bytes.NewReader(file), int64(len(file)))
-	if err != nil {
-		return nil, err
-	}
 	has := func(folder string) bool {
-		return slices.ContainsFunc(archive.File, func(f *zip.File) bool { return strings.HasPrefix(f.Name, folder) })
+		return slices.ContainsFunc(b.AllNames(), func(name string) bool { return strings.HasPrefix(name, folder) })
 	}
 
 	s := &Survey{Sheets: b.Sheets(), hasLinks: has("xl/externalLinks/")}

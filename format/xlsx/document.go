@@ -1,13 +1,10 @@
 package xlsx
 
 import (
-	"archive/zip"
 	"cmp"
 	"errors"
 	"io"
 	"strings"
-
-	"github.com/klauspost/compress/flate"
 
 	"aergo/format"
 	"aergo/format/formula"
@@ -25,7 +22,7 @@ type document struct {
 	// zeroIsPlaceholder is set if the program that wrote the workbook stores 0 as the result of a formula
 	// that it has not calculated.
 	zeroIsPlaceholder bool
-	texts             []string
+	texts             []string // the shared strings, which cells refer to by index
 	styles            []style
 	addedStyles       map[styleVariant]int // index of each added style
 	padded            map[int]string       // an example of a number shown with leading zeros, by column from 0
@@ -39,12 +36,11 @@ type sheet struct {
 
 // openDocument reads a workbook except for the contents of its sheets.
 func openDocument(in *io.SectionReader) (*document, error) {
-	z, err := zip.NewReader(in, in.Size())
+	archive, err := zipedit.Open(in, in.Size(), damagedError)
 	if err != nil {
-		return nil, damagedError(err)
+		return nil, err
 	}
-	z.RegisterDecompressor(zip.Deflate, flate.NewReader) // faster than the standard library's
-	b := &document{Archive: zipedit.New(z.File, damagedError), padded: map[int]string{}}
+	b := &document{Archive: archive, padded: map[int]string{}}
 	if b.File(bookPart) == nil {
 		what := "an archive without a workbook"
 		if b.File("xl/workbook.bin") != nil {
@@ -71,7 +67,7 @@ func openDocument(in *io.SectionReader) (*document, error) {
 	}
 
 	b.readStyles()
-	b.readTexts()
+	b.eachText(func(_ int, _, inner []byte) { b.texts = append(b.texts, richText(inner)) })
 	return b, b.Err()
 }
 
@@ -80,15 +76,6 @@ func isTrue(attribute string) bool { return attribute == "1" || attribute == "tr
 func damagedError(err error) error {
 	return &format.Error{Err: hint.With(format.NewError(format.ErrFormat, "workbook cannot be read: %v", err),
 		"open the file in a spreadsheet program, save it as .xlsx, and try again; aergo import --format reads another format")}
-}
-
-// readTexts reads the shared strings, which cells refer to by index.
-func (b *document) readTexts() {
-	if f := b.File(textsPart); f != nil && f.UncompressedSize64 > zipedit.MaxBytes {
-		b.Fail(format.NewError(format.ErrLimit, "the workbook's text exceeds the limit of %d bytes", zipedit.MaxBytes))
-		return
-	}
-	b.eachText(func(_ int, _, inner []byte) { b.texts = append(b.texts, richText(inner)) })
 }
 
 // eachText calls fn with the index, the start tag and the content of each shared string.
@@ -127,7 +114,7 @@ func (b *document) Sheets() []workbook.Sheet {
 	for i, s := range b.sheets {
 		all[i] = workbook.Sheet{
 			Name: s.name, Hidden: s.hidden,
-			Each:  func(fn workbook.Row) error { return b.rows(s, fn) },
+			Each:  func(fn workbook.Row) error { return b.rows(s, workbook.LimitRows(b.Size(), fn)) },
 			Notes: func() ([]string, error) { return b.notesOnZeros(s) },
 
 			HiddenLines: func() ([]workbook.HiddenLines, error) { return b.hiddenLines(s) },

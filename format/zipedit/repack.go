@@ -19,7 +19,7 @@ func Inflate(archive []byte) ([]byte, error) { return repack(archive, zip.Store)
 func Deflate(archive []byte) ([]byte, error) { return repack(archive, zip.Deflate) }
 
 func repack(archive []byte, method uint16) ([]byte, error) {
-	r, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
+	a, err := OpenBytes(archive)
 	if err != nil {
 		return nil, err
 	}
@@ -32,7 +32,7 @@ func repack(archive []byte, method uint16) ([]byte, error) {
 	})
 
 	room := uint64(MaxBytes)
-	for _, f := range r.File {
+	for _, f := range a.order {
 		if max(f.UncompressedSize64, f.CompressedSize64) > room {
 			return nil, format.NewError(format.ErrLimit, "the files in the workbook exceed the limit of %d bytes", MaxBytes)
 		}

@@ -31,6 +31,8 @@ type Archive struct {
 	trees   map[string]tree
 	err     error
 	damaged func(error) error
+
+	parsed format.Expansion // the memory of the trees
 }
 
 // tree is a file that has been parsed, and may be changed.
@@ -49,6 +51,42 @@ func New(files []*zip.File, damaged func(error) error) *Archive {
 	return a
 }
 
+// Open is like New for an archive in a file. It refuses one that unpacks to too much; see format.Expansion.
+// Package zip reads no more of a file than its stated size.
+func Open(in io.ReaderAt, size int64, damaged func(error) error) (*Archive, error) {
+	z, err := zip.NewReader(in, size)
+	if err != nil {
+		return nil, damaged(err)
+	}
+	z.RegisterDecompressor(zip.Deflate, flate.NewReader) // faster than the standard library's
+	unpacked := format.Expansion{FileBytes: size}
+	for _, f := range z.File {
+		if err := unpacked.Add(0, int64(f.UncompressedSize64)); err != nil {
+			return nil, err
+		}
+	}
+
+	a := New(z.File, damaged)
+	a.parsed.FileBytes = size
+	return a, nil
+}
+
+// OpenBytes is like Open for an archive in memory, and leaves read errors as they are.
+func OpenBytes(file []byte) (*Archive, error) {
+	return Open(bytes.NewReader(file), int64(len(file)), func(err error) error { return err })
+}
+
+// mayParse reports whether a tree of the XML fits beside the trees that have been counted, and records the
+// error if not. A tag of four bytes becomes a whole node.
+func (a *Archive) mayParse(text []byte, counted *format.Expansion) bool {
+	const nodeBytes = 64
+	err := counted.Add(0, nodeBytes*int64(bytes.Count(text, []byte("<"))-bytes.Count(text, []byte("</"))))
+	if err != nil { // only then, since sheets may be read at once
+		a.Fail(err)
+	}
+	return err == nil
+}
+
 // nameOf returns the name of a file, normalized to forward slashes and no leading slash. Not all programs
 // write names in that form.
 func nameOf(f *zip.File) string { return strings.TrimPrefix(strings.ReplaceAll(f.Name, `\`, "/"), "/") }
@@ -62,6 +100,9 @@ func (a *Archive) Fail(err error) {
 
 // Err returns the first error that occurred while reading a file or was passed to Fail.
 func (a *Archive) Err() error { return a.err }
+
+// Size returns the size of the archive as it was opened.
+func (a *Archive) Size() int64 { return a.parsed.FileBytes }
 
 // File returns the named file of the original archive, or nil if there was none.
 func (a *Archive) File(name string) *zip.File { return a.files[name] }
@@ -113,8 +154,7 @@ func (a *Archive) Part(name string) []byte {
 		return nil
 	}
 	var text bytes.Buffer
-	const maxRatio = 100 // limits the allocation if the stated size is corrupt
-	text.Grow(int(min(f.UncompressedSize64, min(f.CompressedSize64, largeBytes)*maxRatio)) + bytes.MinRead)
+	text.Grow(int(f.UncompressedSize64) + bytes.MinRead)
 	_, err = text.ReadFrom(r)
 	if err = errors.Join(err, r.Close()); err != nil {
 		a.Fail(a.damaged(err))
@@ -130,7 +170,7 @@ func (a *Archive) Tree(name string) *xmledit.Node {
 		return t.root
 	}
 	text := a.Part(name)
-	if text == nil {
+	if text == nil || a.changed[name] == nil && !a.mayParse(text, &a.parsed) { // a changed file has been counted
 		return nil
 	}
 	root, err := xmledit.Parse(text)
@@ -150,7 +190,11 @@ func (a *Archive) Peek(name string) *xmledit.Node {
 	if ext := path.Ext(name); ext != ".xml" && ext != ".vml" {
 		return nil
 	}
-	root, _ := xmledit.Parse(a.Part(name)) // nil on an error
+	text := a.Part(name)
+	if !a.mayParse(text, &format.Expansion{FileBytes: a.Size()}) {
+		return nil
+	}
+	root, _ := xmledit.Parse(text) // nil on an error
 	return root
 }
 
@@ -265,6 +309,9 @@ func (a *Archive) Tags(file, name string, fn func(t xmledit.Tag, open, inner []b
 			return a.damaged(err)
 		}
 		text = text[:len(text)+n]
+		if len(text) > largeBytes && !a.mayParse(text, &format.Expansion{FileBytes: a.Size()}) { // fn may parse it
+			return a.err
+		}
 
 		at := 0
 		for t, ok := xmledit.Next(text, 0); ok; t, ok = xmledit.Next(text, at) {
