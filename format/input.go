@@ -2,7 +2,6 @@ package format
 
 import (
 	"bytes"
-	"fmt"
 	"io"
 )
 
@@ -45,25 +44,12 @@ func (in *input) fill() error {
 		in.to = copy(in.buf, buf[in.from:in.to])
 		in.from = 0
 	}
-	// Give up on a reader that keeps returning neither bytes nor an error.
-	for range 100 {
-		n, err := in.r.Read(in.buf[in.to:])
-		if n < 0 || n > len(in.buf)-in.to {
-			return fmt.Errorf("reader returned %d bytes for a buffer of %d", n, len(in.buf)-in.to)
-		}
-		in.to += n
-		if err == io.EOF {
-			in.eof = true
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		if n > 0 {
-			return nil
-		}
+	n, err := io.ReadAtLeast(in.r, in.buf[in.to:], 1)
+	in.to, in.eof = in.to+n, err == io.EOF
+	if in.eof {
+		return nil
 	}
-	return io.ErrNoProgress
+	return err
 }
 
 // sample returns the unconsumed bytes without consuming them, after buffering at least n unless the input is
