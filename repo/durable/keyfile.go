@@ -35,7 +35,12 @@ type KeyFiles struct {
 // its ErrExists. A process that dies in between leaves the temporary file behind, and later calls name it.
 func (k KeyFiles) Create(fs billy.Filesystem, path string, text []byte) error {
 	temp := path + ".new"
-	f, err := claim(fs, temp)
+	const flags, patience, pause = os.O_WRONLY | os.O_CREATE | os.O_EXCL, 5 * time.Second, 5 * time.Millisecond
+	f, err := fs.OpenFile(temp, flags, SecretMode)
+	for began := time.Now(); errors.Is(err, os.ErrExist) && time.Since(began) < patience; {
+		time.Sleep(pause)
+		f, err = fs.OpenFile(temp, flags, SecretMode)
+	}
 	if errors.Is(err, os.ErrExist) {
 		return hint.With(fmt.Errorf("%s: %w: another process is creating this key, or was interrupted", temp, problem.ErrInUse),
 			"wait for that process; if none is running, remove the file")
@@ -57,17 +62,6 @@ func (k KeyFiles) Create(fs billy.Filesystem, path string, text []byte) error {
 		return errors.Join(err, fs.Remove(path))
 	}
 	return nil
-}
-
-// claim creates a secret file. If one has that name, it waits a few seconds for it to go.
-func claim(fs billy.Filesystem, name string) (billy.File, error) {
-	const patience, pause = 5 * time.Second, 5 * time.Millisecond
-	for began := time.Now(); ; time.Sleep(pause) {
-		f, err := fs.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, SecretMode)
-		if !errors.Is(err, os.ErrExist) || time.Since(began) > patience {
-			return f, err
-		}
-	}
 }
 
 // Read reads a regular file that only its owner may access. It stops one byte after maxBytes. Permissions are

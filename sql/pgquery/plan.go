@@ -38,7 +38,7 @@ type Options struct {
 	// Values holds the values of the parameters, if they are already known. Only AS OF needs them at compile
 	// time.
 	Values []pgtype.Value
-	// MemoryBytes limits the memory for the rows that the statement buffers. 0 means 256 MiB.
+	// MemoryBytes limits the memory for the compiled statement and the rows that it buffers. 0 means 256 MiB.
 	MemoryBytes int64
 	// Reserve, if not nil, is called before the statement uses more memory, and with a negative amount when
 	// the statement releases memory.
