@@ -6,6 +6,7 @@ import (
 	"errors"
 	"testing"
 
+	"aergo/format/zipedit"
 	"aergo/internal/test/must"
 )
 
@@ -43,7 +44,7 @@ func TestRenewReplacesTheVersionAlone(t *testing.T) {
 			}
 			file = next
 		}
-		a, err := open(file)
+		a, err := zipedit.OpenBytes(file)
 		must.Do(t, err)
 		if bytes.Count(a.Part(c.part), []byte(c.kept)) != 1 {
 			t.Errorf("%s: want %s once in %s", name, c.kept, a.Part(c.part))
