@@ -85,7 +85,7 @@ func BenchmarkMatrix(b *testing.B) {
 	}
 }
 
-// printMatrix prints the days of one size side by side, and returns their cells. The first day is the plain one.
+// printMatrix prints the days of one size side by side, and returns their cells. The first is plain.
 func printMatrix(b *testing.B, days []*matrixDay) (cells []matrixCell) {
 	plain, w := days[0], tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
 	head := []string{fmt.Sprintf("\n%d rows", plain.rows)}

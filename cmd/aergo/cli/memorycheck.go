@@ -5,7 +5,6 @@ import (
 	"math"
 	"os"
 	"strings"
-	"sync"
 	"syscall"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
@@ -60,13 +59,13 @@ func checkRoom(liveBytes, ceilingBytes int64) error {
 }
 
 // cgroupLimit returns the memory limit of the process's cgroup, which containers and systemd's MemoryMax set.
-var cgroupLimit = sync.OnceValue(func() int64 {
+func cgroupLimit() int64 {
 	limit, err := memlimit.FromCgroup()
 	if err != nil { // there is no limit, or the system does not show it
 		return math.MaxInt64
 	}
 	return int64(min(limit, math.MaxInt64))
-})
+}
 
 // memoryFree returns the number of bytes that this process may still allocate, according to its limit and to
 // Linux's proc files under root. It returns math.MaxInt64 if they give no bound.
