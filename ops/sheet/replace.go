@@ -19,8 +19,7 @@ import (
 type Replacement struct {
 	Find string `json:"find"`
 	With string `json:"with"`
-	// Column is the only column to look in. Without it, keys stay as they are, and a number or a date must
-	// match as a whole.
+	// Column is the only column to look in. Without it, a number or a date must match as a whole.
 	Column      string `json:"column,omitempty"`
 	MatchesCase bool   `json:"match_case,omitempty"`
 	IsWhole     bool   `json:"whole_cell,omitempty"`
@@ -104,7 +103,7 @@ func (s *replacer) replaceInRow(ctx context.Context, id string) error {
 
 	tuple, _ := hex.DecodeString(id) // a new row's ID is not a key
 	for i, c := range s.columns {
-		if s.Column != c.Name && (s.Column != "" || c.Key) || !isTypable(values[i]) {
+		if s.Column != "" && s.Column != c.Name || !isTypable(values[i]) {
 			continue
 		}
 		isText := value.KindOf(values[i]) == value.KindText && !(c.declared.Type.IsDate() && c.declared.Type.Fits(values[i]))
@@ -132,9 +131,9 @@ func (s *replacer) replace(text string, isWhole bool) string {
 	return text
 }
 
-// hasConflict reports whether a merge has left a conflict about a cell or its row.
+// hasConflict reports whether a merge has left a conflict about a cell or its row. A key stands for the row.
 func (s *replacer) hasConflict(id string, c *Column) bool {
 	return slices.ContainsFunc(s.open[id], func(open *explain.OpenRecord) bool {
-		return open.Field == c.field || open.Field == cellmerge.Existence || open.IsHidden
+		return c.Key || open.Field == c.field || open.Field == cellmerge.Existence || open.IsHidden
 	})
 }
