@@ -1,8 +1,10 @@
 package importer
 
 import (
+	"bytes"
 	"slices"
 
+	"aergo/format"
 	"aergo/ops/importer/change"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -23,6 +25,12 @@ func (e *Edits) RowName(tuple []byte, omitted string) rowname.Name {
 		}
 		for i := range fields {
 			fields[i].Name = f.Names[fields[i].Name]
+		}
+	}
+	i, isChanged := slices.BinarySearchFunc(e.Changes, tuple, func(c format.Change, t []byte) int { return bytes.Compare(c.Tuple, t) })
+	if fields == nil && isChanged && e.Changes[i].Removed { // there is no copy that has it
+		for _, f := range e.Changes[i].Fields {
+			fields = append(fields, value.Field{Name: f.Name, Enc: f.Before})
 		}
 	}
 	fields = slices.DeleteFunc(fields, func(f value.Field) bool { return f.Name == "" || f.Name == omitted && len(fields) > 1 })

@@ -175,7 +175,7 @@ func (s *baseSearch) search(ctx context.Context) (out Bases, _ error) {
 	q := verdict.Ask(s.Name)
 	out.Question, out.Older = q, s.versions[verdict.Older.ID].base()
 	q.Base, q.Answers = out.Older.Commit, []copies.Answer{copies.Before, copies.After}
-	q.Cells = (&Edits{Table: s.table, File: s.file}).NameRows(q.Cells)
+	q.Cells = (&Edits{Table: s.table, File: s.file, Changes: verdict.Doubted}).NameRows(q.Cells)
 	q.Authors, _, err = AuthorsSince(ctx, s.api, s.table.Name, q.Base, s.User)
 	return out, err
 }
