@@ -13,6 +13,7 @@ import (
 	"aergo/repo/ref"
 	"aergo/server/gateway"
 	"aergo/worktree"
+	"aergo/worktree/filename"
 )
 
 // bar is the data of the controls beside the tabs. A control whose data cannot be read is left out, since
@@ -29,6 +30,7 @@ type bar struct {
 
 	Draft       []*sheet.Change // the changes in the caller's draft
 	Uncommitted int             // edited working files and changes from the command line; only for the owner
+	Behind      []string        // working files that lack committed changes, as while a spreadsheet has them open
 	Remote      *remoteStatus   // nil without a remote, and for all but the owner
 }
 
@@ -56,7 +58,7 @@ func (s *server) bar(v *gateway.Visit, at *gateway.Place) any {
 	m.MayBranch = mayBranch(v)
 	m.Draft, _ = s.draftOf(v, b.Name)
 	if m.IsOwner {
-		m.Uncommitted = s.countUncommitted(v)
+		m.Uncommitted, m.Behind = s.examineFiles(v)
 		m.Remote, _ = readRemote(v)
 	}
 	m.MayInvite = m.Remote != nil || s.Clone == nil && isAdmin(v)
@@ -88,18 +90,22 @@ func (s *server) draftOf(v *gateway.Visit, name ref.Name) ([]*sheet.Change, erro
 	return nil, err
 }
 
-// countUncommitted counts the uncommitted transactions and the modified working files. It does not read the
-// files, so it also counts a file that was saved without an edit.
-func (s *server) countUncommitted(v *gateway.Visit) (n int) {
+// examineFiles counts the uncommitted transactions and the modified working files, and lists the files that
+// are behind. It does not read the files, so it also counts a file that was saved without an edit.
+func (s *server) examineFiles(v *gateway.Visit) (n int, behind []string) {
 	now, err := v.Repository().Inside().CheckoutState(v.Context())
 	if err == nil && now.Pending != nil {
 		n = int(min(now.Pending.Count(), 1<<30))
 	}
 	_ = s.withFiles(v, func(t *worktree.Tree) error {
 		n += len(t.Touched())
-		return nil
+		stale, err := t.StaleFiles(v.Context())
+		for _, f := range stale {
+			behind = append(behind, filename.Path(f.Path))
+		}
+		return err
 	})
-	return n
+	return n, slices.Compact(behind)
 }
 
 func (s *server) withFiles(v *gateway.Visit, fn func(t *worktree.Tree) error) error {
