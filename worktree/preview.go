@@ -34,13 +34,16 @@ func (t *Tree) Preview(ctx context.Context, names []string, req Request) (out []
 				return err
 			}
 			clear(t.Sharing.private) // planning would record that
-			plans, err = t.planAll(ctx, names, req)
-			return cmp.Or(err, errPreviewed)
+			if plans, err = t.planAll(ctx, names, req); err != nil {
+				return err
+			}
+			return cmp.Or(listBadRows(plans, t.api.CheckApply(ctx, transactionsOf(plans))), errPreviewed)
 		})
 	})
 	for i := range plans {
 		p := &plans[i]
 		p.noteOtherChanges()
+		p.Added, p.Changed, p.Removed = p.rows.Count() // as listed: with new columns, and without results of formulas
 		out = append(out, Preview{StageResult: p.StageResult, IsEdited: p.edits != nil})
 		if p.edits != nil {
 			out[i].Changes = p.edits.UnderNewNames(p.rows[:min(len(p.rows), MaxPreviewRows)])

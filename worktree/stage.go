@@ -377,8 +377,8 @@ func (t *Tree) finish(ctx context.Context, p *plan, req Request) (err error) {
 	return err
 }
 
-// apply adds the transactions in plans to the branch's uncommitted transactions.
-func (t *Tree) apply(ctx context.Context, plans []plan) error {
+// transactionsOf returns the transactions of all plans, in an order that their references allow.
+func transactionsOf(plans []plan) [][]table.Spec {
 	tables := make([]importer.TableEdits, len(plans))
 	for i := range plans {
 		tables[i].Transactions = plans[i].transactions
@@ -386,7 +386,22 @@ func (t *Tree) apply(ctx context.Context, plans []plan) error {
 			tables[i].Table, tables[i].Changes = e.Table, plans[i].rows
 		}
 	}
-	transactions := importer.OrderByReferences(tables)
+	return importer.OrderByReferences(tables)
+}
+
+// listBadRows extends the refusal of the plans' transactions, if any, by the lines that break rules.
+func listBadRows(plans []plan, refusal error) error {
+	for i := range plans {
+		if p := &plans[i]; p.edits != nil {
+			refusal = p.edits.ListBadRows(refusal, p.Path+": ")
+		}
+	}
+	return refusal
+}
+
+// apply adds the transactions in plans to the branch's uncommitted transactions.
+func (t *Tree) apply(ctx context.Context, plans []plan) error {
+	transactions := transactionsOf(plans)
 	if len(transactions) == 0 {
 		return nil
 	}
@@ -412,13 +427,9 @@ func (t *Tree) apply(ctx context.Context, plans []plan) error {
 	}
 	done, err := t.api.Apply(ctx, record.AddOperation, transactions)
 	for i := range plans {
-		p := &plans[i]
-		p.addSummary(done)
-		if p.edits != nil {
-			err = p.edits.ListBadRows(err, p.Path+": ")
-		}
+		plans[i].addSummary(done)
 	}
-	return err
+	return listBadRows(plans, err)
 }
 
 // addSummary records the table's widened columns and the outcome for its counters, from the summary of an

@@ -27,9 +27,9 @@ type Edits struct {
 
 	Changes change.List // changes from the copy to the file
 	Results change.List // changes in the formula cells of a working file
-	// ForTable is set by Merge. It is what the edits do to the table, which others may have changed
-	// meanwhile.
-	ForTable change.List
+	// Theirs and ForTable are set by Merge. They are what others have done to the table meanwhile, and what
+	// the edits do to it.
+	Theirs, ForTable change.List
 	// Deleted lists rows that were deleted from the table, but stay in File because the user had edited them.
 	// Each entry has the row's values before the deletion.
 	Deleted change.List
@@ -272,7 +272,7 @@ func (e *Edits) Merge(ctx context.Context, since TableChanges, add change.Counte
 	m := e.MergeChanges(e.Changes, theirs, add)
 	m.Disputed = e.Disputes(m, theirs)
 	err = e.mergeHiddenRows(ctx, &m, e.KeptRows(theirs), add)
-	e.ForTable = m.ForTable
+	e.Theirs, e.ForTable = theirs, m.ForTable
 	return m, err
 }
 

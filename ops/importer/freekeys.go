@@ -24,7 +24,7 @@ func (e *Edits) MoveToFreeKeys(mine, theirs change.List) (edits, moved change.Li
 		if !copies.IsClash(&row, rivals[string(row.Tuple)]) {
 			continue
 		}
-		tuple, err := e.findFreeKey(row.Tuple, taken)
+		tuple, err := e.FindFreeKey(row.Tuple, taken)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -35,8 +35,8 @@ func (e *Edits) MoveToFreeKeys(mine, theirs change.List) (edits, moved change.Li
 	return mine.Then(moved), moved, nil
 }
 
-// findFreeKey returns the next key after tuple that neither the file nor its copy has.
-func (e *Edits) findFreeKey(tuple []byte, taken map[string]bool) ([]byte, error) {
+// FindFreeKey returns the next key after tuple that is not taken, and that neither the file nor its copy has.
+func (e *Edits) FindFreeKey(tuple []byte, taken map[string]bool) ([]byte, error) {
 	parts, err := key.Decode(tuple)
 	if err != nil {
 		return nil, err

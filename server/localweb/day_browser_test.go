@@ -66,6 +66,7 @@ func TestBrowserTwoPeopleNeedNoTerminal(t *testing.T) {
 	h.dropFile("stock.csv", "id,name,price\n1,Ink,50\n2,Pen,20\n")
 	wantContains(t, h.evaluate("document.body.innerText"), "New table stock", "Ink")
 	h.do(chromedp.Click(chromedp.CSS(`[aria-label="Not negative: price"]`)))
+	h.wait(`!document.querySelector("[name=commit]").disabled`)
 	h.screenshotAndAudit("upload")
 	h.activate("button[name=commit]")
 	wantContains(t, h.activate("#sync"), "Pushed")

@@ -64,6 +64,7 @@ func TestBrowserShowsDay(t *testing.T) {
 	for _, box := range []string{"Counter", "Not negative"} {
 		h.do(chromedp.Click(chromedp.CSS(`[aria-label="` + box + `: left"]`)))
 	}
+	h.wait(`!document.querySelector("[name=commit]").disabled`)
 	h.evaluate(`document.querySelector("#summary").scrollIntoView(), scrollBy(0, -12), ""`)
 	h.screenshotAndAudit("upload")
 	h.activate("button[name=commit]")

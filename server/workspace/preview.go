@@ -10,7 +10,6 @@ import (
 	"aergo/format/formats"
 	"aergo/format/workbook"
 	"aergo/ops/display"
-	"aergo/ops/importer"
 	"aergo/repo"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
@@ -187,7 +186,7 @@ func describePreview(v *gateway.Visit, head object.Hash, t *worktree.StageResult
 	}
 	schema, _ := v.Repository().Schema(v.Context(), t.Table, head.String()) // a new table has none
 	isHidden := schema != nil && slices.Contains(schema.Key, hiddenkey.Column)
-	for _, c := range p.Changes[:min(len(p.Changes), importer.SampleRows)] {
+	for _, c := range p.Changes[:min(len(p.Changes), maxListed)] {
 		row := sampleOf(c, t.Key)
 		if schema != nil {
 			row.Name = cells.Line(nameChangedRow(v, head, t.Table, c).Title)

@@ -9,6 +9,7 @@ import (
 	"aergo/format/workbook"
 	"aergo/internal/hint"
 	"aergo/ops/display"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -184,6 +185,9 @@ func (j *uploadJob) preview(api repo.API) error {
 	done, err := j.plan.Preview(ctx, api)
 	if err == nil && done.Unchosen == nil {
 		err = j.plan.PreviewLooks(ctx, api, &done)
+	}
+	if r, isOpen := api.(*repo.Repo); isOpen && err == nil && done.Unchosen == nil && j.rules != nil {
+		err = r.Inside().Try(ctx, func(trial *plumbing.Repository) error { return j.tryRules(repo.Over(trial)) })
 	}
 	j.out.describeResult(j.visit, done)
 	if failed := j.describeHistory(done); failed != nil {

@@ -23,7 +23,7 @@ import (
 	"aergo/worktree/upload"
 )
 
-// maxListed limits the conflicts, and the values that are put back, in the answer to an upload.
+// maxListed limits the changed rows, the conflicts, and the values that are put back, in a preview.
 const maxListed = 200
 
 // clashJSON is a cell or a row that an upload changes after somebody else has.
@@ -44,6 +44,7 @@ type conflictJSON struct {
 	Side tracking.Side `json:"side,omitempty"`
 	clashJSON
 	Deleted string       `json:"deleted,omitempty"` // the side that lacks the row: "file" or "table"
+	FreeKey string       `json:"free_key,omitempty"`
 	Form    string       `json:"form,omitempty"`
 	Scope   upload.Scope `json:"scope,omitempty"`
 }
@@ -83,7 +84,7 @@ func (j *uploadJob) describeHistory(done upload.Result) error {
 }
 
 func (j *uploadJob) describeConflict(c upload.Conflict, past *tablePast) conflictJSON {
-	out := conflictJSON{ID: c.ID, Side: c.Side, Form: c.Form, Scope: c.Scope, Deleted: c.Cell.Deleted}
+	out := conflictJSON{ID: c.ID, Side: c.Side, Form: c.Form, Scope: c.Scope, Deleted: c.Cell.Deleted, FreeKey: c.FreeKey}
 	if past == nil {
 		return out
 	}

@@ -21,7 +21,7 @@ import (
 
 var uploadParams = []string{
 	"name", "branch", "table", "key", "types", "sheet", "header_row", "dates", "decimal", "encoding", "base", "force", "head", "message",
-	"counters", "rules", "more", "delete", "mine", "theirs", "others", "match", "only_update", "update_all", "share", "hidden",
+	"counters", "rules", "more", "delete", "mine", "theirs", "both", "others", "match", "only_update", "update_all", "share", "hidden",
 }
 
 // maxSheets limits the tables that one upload creates.
@@ -82,7 +82,8 @@ func (c tableChoice) parse(v *gateway.Visit) (t upload.Target, err error) {
 
 func readConflictChoices(v *gateway.Visit) (upload.Choices, error) {
 	c := upload.Choices{
-		Mine: strings.Fields(v.Param("mine")), Theirs: strings.Fields(v.Param("theirs")), Others: tracking.Side(v.Param("others")),
+		Mine: strings.Fields(v.Param("mine")), Theirs: strings.Fields(v.Param("theirs")), Both: strings.Fields(v.Param("both")),
+		Others: tracking.Side(v.Param("others")),
 	}
 	if c.Others != "" && c.Others != tracking.Mine && c.Others != tracking.Theirs {
 		return c, usageError("others must be mine or theirs", "leave it out to settle each conflict by its id")

@@ -21,6 +21,7 @@ import (
 type Copy struct {
 	record.Bundle                           // of a file that has taken the place of a working file
 	Imported      map[string]*importer.Copy `json:"imported,omitempty"` // any other file, by table
+	Moved         []MovedRow                `json:"moved,omitempty"`    // by this upload and the earlier ones
 }
 
 // Encode returns the bytes that DecodeCopy reads.

@@ -1,6 +1,7 @@
 package upload
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
@@ -9,7 +10,9 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/format"
 	"aergo/internal/problem"
+	"aergo/ops/edit"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
 	"aergo/ops/importer/copies"
@@ -31,6 +34,8 @@ type Conflict struct {
 	Name            rowname.Name
 	Cell            change.Cell
 	InFile, InTable []byte // the encoded values of a cell
+	// FreeKey is set if both sides have added the row. It is the key that Both gives to the file's.
+	FreeKey string
 
 	// Form describes a conflict outside the tables. The fields above it, from Table on, are empty then.
 	Form  string
@@ -50,6 +55,7 @@ const (
 // Choices says which side wins each conflict of an upload.
 type Choices struct {
 	Mine, Theirs []string      // the IDs of the conflicts that the file wins, and that the table wins
+	Both         []string      // the IDs of the conflicts whose rows both stay
 	Others       tracking.Side // wins the other conflicts; empty if they are not settled
 }
 
@@ -67,13 +73,17 @@ func (c Choices) sideOf(id string) tracking.Side {
 // that is not settled, as if the table had won it, so that it finds those of all tables.
 type settlement struct {
 	*Plan
-	isPreview bool
-	tableName func(id string) string
-	conflicts []Conflict
+	isPreview    bool
+	tableName    func(id string) string
+	isReferenced func(table string) bool
+	conflicts    []Conflict
+	moved        []MovedRow // by this upload
 }
 
 func (p *Plan) newSettlement(ctx context.Context, api repo.API, isPreview bool) *settlement {
-	return &settlement{Plan: p, isPreview: isPreview, tableName: func(id string) string { return journal.PresentName(ctx, api, id) }}
+	s := &settlement{Plan: p, isPreview: isPreview, tableName: func(id string) string { return journal.PresentName(ctx, api, id) }}
+	s.isReferenced = func(table string) bool { return edit.IsReferenced(ctx, api, s.tableName(table), "") }
+	return s
 }
 
 // sideOf returns the side that wins a conflict about a cell or about formatting.
@@ -93,12 +103,17 @@ func conflictID(parts ...string) string {
 func (s *settlement) settleRows(e *importer.Edits, changes change.List, disputed change.Cells) (change.List, error) {
 	tableName := s.tableName(e.Table.Name)
 	s.conflicts = slices.DeleteFunc(s.conflicts, func(c Conflict) bool { return c.Table == tableName }) // of an earlier attempt
+	if err := s.checkMoved(e); err != nil {
+		return nil, err
+	}
 	if len(disputed) == 0 {
 		return changes, nil
 	}
 
+	disputed, moved := s.joinNewRows(e, disputed)
 	rows, repeats := changes.ByKeyText(), map[string]int{}
 	var kept change.Cells
+	var added change.List
 	for _, cell := range e.NameRows(disputed) {
 		row := rows[cell.Key]
 		if row == nil { // the file leaves the row as the table has it
@@ -115,6 +130,13 @@ func (s *settlement) settleRows(e *importer.Edits, changes change.List, disputed
 		repeats[id]++
 		c.ID = conflictID(id, fmt.Sprint(repeats[id]))
 		c.Side = s.sideOf(c.ID)
+		if free, ok := moved[cell.Key]; ok {
+			c.FreeKey = change.KeyText(free.Tuple)
+			if slices.Contains(s.Choices.Both, c.ID) {
+				c.Side, added = Both, append(added, free)
+				s.moved = append(s.moved, MovedRow{tableName, cell.Key, c.FreeKey})
+			}
+		}
 		if c.Side != tracking.Mine {
 			kept = append(kept, cell)
 		}
@@ -123,7 +145,9 @@ func (s *settlement) settleRows(e *importer.Edits, changes change.List, disputed
 	if err := s.unsettledError(); err != nil && !s.isPreview {
 		return nil, err
 	}
-	return changes.Without(kept), nil
+	e.Results = e.Results.Without(kept) // they are not those of the row that the table keeps
+	slices.SortFunc(added, func(a, b format.Change) int { return bytes.Compare(a.Tuple, b.Tuple) })
+	return changes.Without(kept).Then(added), nil
 }
 
 // settleDetail is a Request.settleDetail.

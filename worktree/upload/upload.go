@@ -336,6 +336,9 @@ func (p *Plan) Stage(ctx context.Context, api repo.API) (out Result, err error) 
 		out, err = p.importAll(ctx, api, s)
 	}
 	out.Conflicts = s.conflicts
+	if out.Copy != nil {
+		out.Copy.Moved = slices.Concat(cmp.Or(p.Copy, new(Copy)).Moved, s.moved)
+	}
 	return out, err
 }
 

@@ -8,7 +8,7 @@ const quoted = (text) => (text ? `“${text}”` : "empty");
 const author = ({ by, time }) => (by ? `${by}, ${new Date(time).toLocaleString([], { dateStyle: "medium", timeStyle: "short" })}` : "");
 const place = ({ table, row, column }) => [table, row, column].filter(Boolean).join(" / ");
 
-// Choices holds the side that wins each conflict: "mine" or "theirs".
+// Choices holds the side that wins each conflict: "mine", "theirs" or "both".
 export class Choices {
   #sides = new Map(); // by the conflict's ID
   #others; // the side for all other conflicts, and the head for which the user has chosen it
@@ -23,6 +23,11 @@ export class Choices {
     this.#others = { side, head };
   }
 
+  // keepBoth keeps both rows in each of the conflicts that offers that.
+  keepBoth(conflicts) {
+    for (const { id, free_key } of conflicts) if (free_key) this.#sides.set(id, "both");
+  }
+
   // follow forgets a choice for all conflicts if someone has committed since, and reports whether it has.
   follow(head) {
     const isOutdated = Boolean(head && this.#others && this.#others.head !== head);
@@ -31,7 +36,7 @@ export class Choices {
   }
 
   addTo(query) {
-    for (const side of ["mine", "theirs"]) {
+    for (const side of ["mine", "theirs", "both"]) {
       const ids = [...this.#sides].filter(([, chosen]) => chosen === side).map(([id]) => id);
       if (ids.length > 0) query.set(side, ids.join(" "));
     }
@@ -46,6 +51,7 @@ export class Choices {
     section.hidden = conflicts.length === 0;
     section.firstElementChild.textContent = unsettled > 0 ? `${unsettled.toLocaleString()} conflict${unsettled === 1 ? "" : "s"} to settle` : "All conflicts are settled";
     section.querySelector(".inline").hidden = conflicts.length < 2;
+    section.querySelector("button[value=both]").hidden = !conflicts.some(({ free_key }) => free_key);
     list.replaceChildren(...conflicts.map((conflict) => this.#question(conflict)));
     if (unlisted > 0) list.append(make("p", `${unlisted.toLocaleString()} more are not listed. Choose a side for all, and then change single ones.`));
     list.scrollTop = scrollTop;
@@ -59,7 +65,8 @@ export class Choices {
       return make("label", radio, " ", make("b", text), " ", Object.assign(make("span", note), { className: "note" }));
     };
     const [mine, theirs] = answers(conflict);
-    return make("fieldset", make("legend", conflict.form ?? place(conflict)), answer("mine", mine), answer("theirs", theirs));
+    const both = conflict.free_key && answer("both", ["Keep both", `your row becomes ${conflict.free_key}`]);
+    return make("fieldset", make("legend", conflict.form ?? place(conflict)), both, answer("mine", mine), answer("theirs", theirs));
   }
 }
 

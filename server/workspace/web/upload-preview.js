@@ -52,11 +52,13 @@ export function showNewTable(table, part, { columns = [], sample = [] }) {
   controls.find((control) => control.ariaLabel === focused)?.focus();
 }
 
-// showChanges fills an HTML table with the first changes to a table that exists.
-export function showChanges(table, { sample = [] }) {
+// showChanges fills an HTML table with the changes to a table that exists, and counts those that it leaves out.
+export function showChanges(table, { sample = [] }, { added, changed, removed }) {
   const cell = ({ column, was, now }) => make("p", column + " ", was && make("del", was), now && make("ins", now));
   const line = (row) => make("tr", make("td", row.key && row.name ? `${row.key} (${row.name})` : row.key || row.name), make("td", row.kind), make("td", ...row.cells.map(cell), row.rest && note(row.rest)));
-  table.replaceChildren(make("thead", make("tr", make("th", "First rows"), make("th", "Change"), make("th", "Cells"))), make("tbody", ...sample.map(line)));
+  table.replaceChildren(make("thead", make("tr", make("th", "Row"), make("th", "Change"), make("th", "Cells"))), make("tbody", ...sample.map(line)));
+  const more = added + changed + removed - sample.length;
+  if (more > 0) table.append(make("tfoot", make("tr", Object.assign(make("td", `and ${more.toLocaleString()} more`), { colSpan: 3 }))));
 }
 
 function heading(part, { name, type, key: isKey }, columns) {
@@ -78,7 +80,7 @@ function optionBox(part, column, { title, rule }) {
   const ariaLabel = `${title}: ${column}`;
   const box = Object.assign(make("input"), { type: "checkbox", checked: part.options.has(ariaLabel), ariaLabel });
   box.addEventListener("change", (event) => {
-    event.stopPropagation(); // the preview does not depend on it
+    if (!rule) event.stopPropagation(); // the preview does not depend on a counter
     if (box.checked) part.options.set(ariaLabel, { column, rule });
     else part.options.delete(ariaLabel);
   });

@@ -256,7 +256,7 @@ function showPreview(part, rows) {
   byId("preview").hidden = Boolean(last.error) || !(part ? rows?.columns : rows?.sample);
   byId("about-rules").hidden = byId("about-key").hidden = !part || byId("preview").hidden;
   if (byId("preview").hidden) return;
-  if (!part) return showChanges(table, rows);
+  if (!part) return showChanges(table, rows, last.tables.find((t) => t.table === shown));
 
   showNewTable(table, part, rows);
   byId("about-key").textContent = rows.columns.some((column) => column.key)
@@ -298,7 +298,8 @@ byId("fits").lastElementChild.addEventListener("click", () => {
 
 for (const button of byId("conflicts").querySelectorAll("button")) {
   button.addEventListener("click", () => {
-    choices.chooseAll(button.value, last.head);
+    if (button.value === "both") choices.keepBoth(last.conflicts);
+    else choices.chooseAll(button.value, last.head);
     preview();
   });
 }
