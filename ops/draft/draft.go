@@ -32,7 +32,7 @@ const NewPrefix = "new-"
 
 // Row holds the edits to one row.
 type Row struct {
-	Table   string
+	Table   string      // in a file, the ID of the table
 	ID      string      // the encoded key in hex, or NewPrefix and any word
 	Key     []byte      // for a new row, its encoded key once that is complete
 	Deleted object.Hash // for a deleted row, the block in which the author saw it

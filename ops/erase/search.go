@@ -426,7 +426,7 @@ func (f *finder) searchEdits(ctx context.Context) error {
 		}
 		for _, row := range d.Rows {
 			for _, c := range row.Cells {
-				p := Place{Kind: InDraft, Table: row.Table, Field: c.Field, Name: d.Who.Name}
+				p := Place{Kind: InDraft, Table: f.schemas.TableName(row.Table), Field: c.Field, Name: d.Who.Name}
 				if err := f.addIfInValues(ctx, p, c.Value); err != nil {
 					return err
 				}

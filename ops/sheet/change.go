@@ -44,7 +44,7 @@ const (
 	KeyTaken  Problem = "another row has this key"
 	// NoTable is a problem that does not prevent committing the rest of the draft. The affected row just
 	// stays in the draft.
-	NoTable Problem = "the table was renamed or deleted, so this row will not be committed"
+	NoTable Problem = "the table was deleted, so this row will not be committed"
 )
 
 // Change is a draft's change to one row, relative to the branch's head.
@@ -247,8 +247,7 @@ func (g *grid) describeAdded(r *draft.Row) *Change {
 func (d *Session) checkKeys(ctx context.Context, changes []*Change) error {
 	tree := d.ledger.State(d.head)
 	view := branch.NewOverlay(ctx, d.ledger.Runtime, tree)
-	schemas := query.NewSchemas(ctx, view)
-	keys := query.NewKeyFinder(ctx, tree, view, schemas)
+	keys := query.NewKeyFinder(ctx, tree, view, d.schemas)
 
 	type row struct{ table, key string }
 	deleted, added := map[row]bool{}, map[row]bool{}
@@ -271,10 +270,7 @@ func (d *Session) checkKeys(ctx context.Context, changes []*Change) error {
 			continue
 		}
 
-		id, err := schemas.TableID(c.Table)
-		if err != nil {
-			return err
-		}
+		id := d.grids[c.Table].ID()
 		key, exists, err := keys.Find(id, key)
 		if err != nil {
 			return err

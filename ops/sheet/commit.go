@@ -13,7 +13,6 @@ import (
 	"aergo/ops/edit"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
-	"aergo/ops/query"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -132,7 +131,7 @@ func (d *Session) submit(ctx context.Context, to API, f *draft.Draft, message st
 		}
 		f.SentTo = s.Branch
 	}
-	if err := d.folder.Write(d.ownDraftName(), f); err != nil {
+	if err := d.saveDraft(f); err != nil {
 		return status, 0, err
 	}
 
@@ -161,6 +160,9 @@ func (d *Session) sign(ctx context.Context, f *draft.Draft, message string) (_ m
 	if at, ok := errors.AsType[*mempool.LineError](err); ok && at.Line <= len(changes) {
 		err = changes[at.Line-1].wrapError(at.Err)
 	}
+	if errors.Is(err, edit.ErrRefused) {
+		err = d.findBadCells(ctx, changes, err)
+	}
 	return s, len(changes), err
 }
 
@@ -182,7 +184,7 @@ func (d *Session) orderedChanges(ctx context.Context, f *draft.Draft, keyless []
 
 	changes = slices.DeleteFunc(changes, func(c *Change) bool { return c.Problem == NoTable || c.Kind == Added && len(c.Cells) == 0 })
 	if at := slices.IndexFunc(f.Rows, func(r *draft.Row) bool { return r.Unsent }); at >= 0 && len(changes) == 0 {
-		return nil, userErrorf("aergo drafts shows your edits", "table %s was renamed or deleted", f.Rows[at].Table)
+		return nil, userErrorf("aergo drafts shows your edits", "table %s was deleted", f.Rows[at].Table)
 	}
 	if len(changes) == 0 {
 		return nil, userError{plumbing.ErrNothing, d.Who.Name + " has no uncommitted edits", "aergo drafts lists all drafts"}
@@ -222,12 +224,8 @@ func (d *Session) checkLocal(ctx context.Context, changes []*Change) error {
 		return err
 	}
 
-	schemas := query.Snapshot{Ledger: d.ledger, Tree: d.ledger.State(d.head)}.Schemas(ctx)
 	for _, c := range changes {
-		id, err := schemas.TableID(c.Table)
-		if err != nil {
-			return err
-		}
+		id := d.grids[c.Table].ID()
 		row, _, err := pending.Get(ctx, rowkey.RowFromEncoded(id, c.tuple))
 		if err != nil {
 			return err

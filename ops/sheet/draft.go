@@ -23,6 +23,9 @@ func (d *Session) visibleDrafts() ([]draft.Name, error) {
 	if d.Who == (object.Identity{}) {
 		return nil, nil
 	}
+	if d.SeesOnlyOwn {
+		return []draft.Name{d.ownDraftName()}, nil
+	}
 	return d.folder.Names(d.branchID)
 }
 
@@ -32,6 +35,9 @@ func (d *Session) loadDraft(ctx context.Context, name draft.Name) (*draft.Draft,
 	f, err := d.folder.Read(name)
 	if err != nil {
 		return nil, err
+	}
+	for _, r := range f.Rows {
+		r.Table = d.schemas.TableName(r.Table)
 	}
 	if err := d.followKeys(ctx, f); err != nil {
 		return nil, err
@@ -46,6 +52,19 @@ func (d *Session) loadDraft(ctx context.Context, name draft.Name) (*draft.Draft,
 	}
 	f.Sent, f.SentTo = object.Hash{}, ""
 	return f, err
+}
+
+// saveDraft writes the user's draft. The file has the IDs of tables, so that its rows follow a renamed table.
+func (d *Session) saveDraft(f *draft.Draft) (err error) {
+	stored := *f
+	stored.Rows = slices.Clone(f.Rows)
+	for i, r := range f.Rows {
+		stored.Rows[i] = new(*r)
+		if stored.Rows[i].Table, err = d.schemas.TableID(r.Table); err != nil {
+			return err
+		}
+	}
+	return d.folder.Write(d.ownDraftName(), &stored)
 }
 
 // recentProposals is the number of recent proposals in which hasArrived looks for the batch of a draft whose
@@ -88,7 +107,7 @@ func (d *Session) updateDraft(ctx context.Context, fn func(f *draft.Draft) error
 	if err := fn(f); err != nil {
 		return err
 	}
-	return d.folder.Write(name, f)
+	return d.saveDraft(f)
 }
 
 // Drop discards the user's draft.

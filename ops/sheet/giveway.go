@@ -114,7 +114,10 @@ func (d *Session) TryWithoutKeys(ctx context.Context, api importer.API, tables [
 
 	err = api.CheckApply(ctx, transactions)
 	if at, ok := errors.AsType[*edit.ApplyError](err); ok && at.Index < len(changes) {
-		return changes[at.Index].wrapError(at.Err)
+		err = changes[at.Index].wrapError(at.Err)
+	}
+	if errors.Is(err, edit.ErrRefused) {
+		return &BadCellsError{err, d.listBadCells(changes, transactions, err)}
 	}
 	return err
 }

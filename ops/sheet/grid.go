@@ -43,7 +43,9 @@ type grid struct {
 	adviser    *resolve.Adviser // set by markOpen
 }
 
+// openGrid opens a table by its name or its ID. An open page uses the ID, which outlasts a rename.
 func (d *Session) openGrid(ctx context.Context, name string) (*grid, error) {
+	name = d.schemas.TableName(name)
 	if g, known := d.grids[name]; known {
 		return g, nil
 	}

@@ -84,32 +84,29 @@ type keyChange struct {
 
 // findKeyChange returns nil if a table has the same key as in the block at, or if that is unknown.
 func (d *Session) findKeyChange(ctx context.Context, tableName string, at object.Hash) (*keyChange, error) {
-	isUnknown := func(err error) bool {
-		return errors.Is(err, query.ErrNoTable) || errors.Is(err, plumbing.ErrNoRevision) || plumbing.IsLacking(err)
+	g, err := d.openGrid(ctx, tableName)
+	var then query.Snapshot
+	if err == nil {
+		then, err = d.reader.State(ctx, at.String())
 	}
-	var keys [2][]string
-	for i, block := range []object.Hash{at, d.head.ID} {
-		t, err := d.reader.Table(ctx, tableName, block.String())
-		if isUnknown(err) {
-			return nil, nil
-		}
-		if err != nil {
-			return nil, err
-		}
-		keys[i] = t.Schema.KeyFields()
+	var old *table.Schema
+	if err == nil {
+		old, err = then.Schemas(ctx).Of(g.ID())
 	}
-	if len(keys[0]) == 0 || slices.Equal(keys[0], keys[1]) {
+	if errors.Is(err, query.ErrNoTable) || errors.Is(err, plumbing.ErrNoRevision) || plumbing.IsLacking(err) {
 		return nil, nil
 	}
-
-	g, err := d.openGrid(ctx, tableName)
 	if err != nil {
 		return nil, err
 	}
-	k := &keyChange{grid: g, oldKey: keys[0], newKeys: map[string][]byte{}}
+	if old == nil || len(old.Key) == 0 || slices.Equal(old.KeyFields(), g.Schema.KeyFields()) {
+		return nil, nil
+	}
+
+	k := &keyChange{grid: g, oldKey: old.KeyFields(), newKeys: map[string][]byte{}}
 	c := g.Rows(ctx)
 	for ok := c.Seek(nil, nil); ok; ok = c.Next() {
-		text, tuple := k.describeKey(keys[1], c.Tuple(), c.Stored()), slices.Clone(c.Tuple())
+		text, tuple := k.describeKey(g.Schema.KeyFields(), c.Tuple(), c.Stored()), slices.Clone(c.Tuple())
 		if _, isRepeated := k.newKeys[text]; isRepeated {
 			tuple = nil
 		}

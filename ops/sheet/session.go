@@ -36,6 +36,8 @@ type Viewer struct {
 	// Who is the user, who has a draft and sees the drafts of other users. The zero identity sees only
 	// committed rows.
 	Who object.Identity
+	// SeesOnlyOwn hides the drafts of other users, for a user who may no longer edit.
+	SeesOnlyOwn bool
 	// Local makes the sheet show the uncommitted transactions that were made on the command line, as one more
 	// draft.
 	Local bool
@@ -55,6 +57,7 @@ type Session struct {
 	branchID object.Hash
 	ledger   *branch.Ledger
 	head     branch.Block
+	schemas  *query.Schemas // at head
 	reader   *query.Reader
 	grids    map[string]*grid
 	states   map[object.Hash]state.Tree // by block: the states in which authors saw rows
@@ -80,8 +83,11 @@ func (d *Session) refresh(ctx context.Context) error {
 	}
 
 	d.branchID, d.grids = b.ID, map[string]*grid{}
-	d.head, err = d.ledger.Block(ctx, cmp.Or(d.At, b.Head))
-	return err
+	if d.head, err = d.ledger.Block(ctx, cmp.Or(d.At, b.Head)); err != nil {
+		return err
+	}
+	d.schemas = query.Snapshot{Ledger: d.ledger, Tree: d.ledger.State(d.head)}.Schemas(ctx)
+	return nil
 }
 
 // IsReserved reports whether a table is internal to aergo, and so cannot be edited in a sheet.

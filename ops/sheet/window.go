@@ -30,6 +30,8 @@ type Request struct {
 
 // Window is a range of a sheet's rows: the table at the head, with the user's draft applied.
 type Window struct {
+	Table     string      `json:"table"`
+	TableID   string      `json:"table_id"`
 	Block     object.Hash `json:"block"`
 	Columns   []*Column   `json:"columns"`
 	Total     int         `json:"total"` // rows in the view; the draft's new rows come last
@@ -131,7 +133,7 @@ func (d *Session) Window(ctx context.Context, req Request) (Window, error) {
 	if err != nil {
 		return Window{}, err
 	}
-	w := Window{Block: d.head.ID, Columns: g.columns, Rows: []*Row{}}
+	w := Window{Table: g.Name, TableID: g.ID(), Block: d.head.ID, Columns: g.columns, Rows: []*Row{}}
 	p, err := g.newWindowBuilder(ctx, &w)
 	if err != nil {
 		return w, err

@@ -3,6 +3,7 @@ package sheets
 import (
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"slices"
 	"strconv"
@@ -46,8 +47,7 @@ func (s *server) window(v *gateway.Visit) (gateway.Answer, error) {
 	return gateway.JSON(out), err
 }
 
-// openReadableSession is like openSession, but also admits callers who cannot edit. They see only committed
-// data, and readOnly says why they cannot edit.
+// openReadableSession also admits callers who cannot edit, and says why. They see no draft but their own.
 func (s *server) openReadableSession(v *gateway.Visit) (d *sheet.Session, readOnly string, err error) {
 	viewer, err := s.viewer(v)
 	switch {
@@ -59,7 +59,7 @@ func (s *server) openReadableSession(v *gateway.Visit) (d *sheet.Session, readOn
 	case v.Who() == object.Identity{}:
 		viewer, readOnly = sheet.Viewer{Branch: viewer.Branch}, "sign in to edit"
 	case gateway.IsDenial(err):
-		viewer, readOnly = sheet.Viewer{Branch: viewer.Branch}, err.Error()
+		viewer, readOnly = sheet.Viewer{Branch: viewer.Branch, Who: v.Who(), SeesOnlyOwn: true}, err.Error()
 	case err != nil:
 		return nil, "", err
 	}
@@ -137,22 +137,20 @@ func (s *server) sum(v *gateway.Visit) (gateway.Answer, error) {
 }
 
 func (s *server) history(v *gateway.Visit) (gateway.Answer, error) {
-	table := v.Param("table")
 	d, _, err := s.openReadableSession(v)
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-	h, err := d.History(v.Context(), table, v.Param("row"), v.Param("column"))
+	h, err := d.History(v.Context(), v.Param("table"), v.Param("row"), v.Param("column"))
 	return gateway.JSON(h), err
 }
 
 func (s *server) choices(v *gateway.Visit) (gateway.Answer, error) {
-	table := v.Param("table")
 	d, _, err := s.openReadableSession(v)
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-	choices, err := d.Choices(v.Context(), table, v.Param("column"), v.Param("search"))
+	choices, err := d.Choices(v.Context(), v.Param("table"), v.Param("column"), v.Param("search"))
 	return gateway.JSON(choices), err
 }
 
@@ -165,12 +163,16 @@ func (s *server) stamp(v *gateway.Visit) (gateway.Answer, error) {
 	return gateway.JSON(map[string]string{"stamp": stamp}), err
 }
 
+// drafts lists the drafts. A caller who may no longer edit still gets their own, so that they can save it.
 func (s *server) drafts(v *gateway.Visit) (gateway.Answer, error) {
-	d, err := s.openSession(v)
+	d, readOnly, err := s.openReadableSession(v)
 	if err != nil {
 		return gateway.Answer{}, err
 	}
 	drafts, err := d.Drafts(v.Context())
+	if err == nil && readOnly != "" && len(drafts) == 0 {
+		_, err = s.viewer(v)
+	}
 	for i := range drafts {
 		s.offerToDiscard(v, d, &drafts[i])
 	}
@@ -195,7 +197,6 @@ func (s *server) offerToDiscard(v *gateway.Visit, d *sheet.Session, f *sheet.Dra
 }
 
 func (s *server) edit(v *gateway.Visit) (gateway.Answer, error) {
-	table := v.Param("table")
 	d, err := s.openSession(v)
 	if err != nil {
 		return gateway.Answer{}, err
@@ -222,7 +223,7 @@ func (s *server) edit(v *gateway.Visit) (gateway.Answer, error) {
 		}
 	}
 
-	undo, err := d.Edit(v.Context(), table, in.Edits)
+	undo, err := d.Edit(v.Context(), v.Param("table"), in.Edits)
 	return gateway.JSON(map[string]any{"undo": undo}), err
 }
 
@@ -304,18 +305,23 @@ func (s *server) commit(v *gateway.Visit) (gateway.Answer, error) {
 	if err == nil && len(in.Message) <= object.MaxMessageBytes { // or else Commit refuses
 		err = s.removeKeys(v, viewer)
 	}
-	if err != nil {
-		return gateway.Answer{}, err
-	}
 
 	var out sheet.CommitResult
-	err = s.As(v, "commit", func(signing *plumbing.Repository, api repo.API) error {
-		d, err := sheet.Open(v.Context(), signing, &s.cache, viewer)
-		if err != nil {
+	if err == nil {
+		err = s.As(v, "commit", func(signing *plumbing.Repository, api repo.API) error {
+			d, err := sheet.Open(v.Context(), signing, &s.cache, viewer)
+			if err != nil {
+				return err
+			}
+			out, err = d.Commit(v.Context(), api, in.Message)
 			return err
-		}
-		out, err = d.Commit(v.Context(), api, in.Message)
-		return err
-	})
+		})
+	}
+	if bad, ok := errors.AsType[*sheet.BadCellsError](err); ok && len(bad.Cells) > 0 {
+		p := v.Explain(err)
+		a := gateway.JSON(map[string]any{"error": p, "bad": bad.Cells})
+		a.Status = p.Status
+		return a, nil
+	}
 	return gateway.JSON(out), err
 }

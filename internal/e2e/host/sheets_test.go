@@ -8,6 +8,8 @@ import (
 	"aergo/consensus/directory"
 	"aergo/internal/test/hosttest"
 	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
 	"aergo/server/sheets"
 )
 
@@ -64,4 +66,38 @@ func TestBadRequestsForAWindow(t *testing.T) {
 		bob.Wants(http.StatusBadRequest, `"usage"`, hosttest.ShopAPI+"sheet?"+bad, nil)
 	}
 	bob.Wants(http.StatusNotFound, "no-revision", hosttest.ShopAPI+"sheet?table=t&branch=none", nil)
+}
+
+func TestADraftOutlastsTheRightToWrite(t *testing.T) {
+	t.Parallel()
+	h := hosttest.NewShop(t, sheets.Service{})
+	h.Grant("shop", "role:temps", directory.Write)
+	bob, tim := h.Hire("bob", "finance"), h.Hire("tim", "temps")
+	bob.Wants(http.StatusOK, `"undo"`, hosttest.ShopAPI+"draft?table=t", strings.ReplaceAll(addPen, "4711", "815"))
+	tim.Wants(http.StatusOK, `"undo"`, hosttest.ShopAPI+"draft?table=t", addPen)
+	h.Grant("shop", "role:temps", directory.Read)
+
+	for _, route := range []string{"sheet?table=t", "drafts"} {
+		if answer := tim.Wants(http.StatusOK, `"4711"`, hosttest.ShopAPI+route, nil); strings.Contains(answer, "bob") {
+			t.Errorf("%s shows another draft to a reader: %s", route, answer)
+		}
+	}
+	tim.Wants(http.StatusForbidden, "not-permitted", hosttest.ShopAPI+"draft-commit", `{"message":"Pens"}`)
+}
+
+func TestBadCellsAreNamedOnAHost(t *testing.T) {
+	t.Parallel()
+	h := hosttest.NewShop(t, sheets.Service{})
+	r := h.Repository("shop")
+	h.OnMaster(r, func() {
+		_, err := r.Execute(t.Context(), repo.ExecuteRequest{SQL: `CREATE TABLE u ("key" TEXT PRIMARY KEY, n INTEGER UNIQUE)`}, nil)
+		must.Do(t, err)
+		repotest.Commit(t, r, "A rule")
+	})
+	h.Grant("shop", "role:temps", directory.Propose)
+	for _, who := range []*hosttest.Visitor{h.Hire("bob", "finance"), h.Hire("ben", "temps")} {
+		who.Wants(http.StatusOK, `"undo"`, hosttest.ShopAPI+"draft?table=u", addPen)
+		who.Wants(http.StatusOK, `"undo"`, hosttest.ShopAPI+"draft?table=u", strings.NewReplacer("pen", "ink", "new-1", "new-2").Replace(addPen))
+		who.Wants(http.StatusConflict, `"row":"new-2","column":"n"`, hosttest.ShopAPI+"draft-commit", `{"message":"Pens"}`)
+	}
 }

@@ -3,9 +3,10 @@
 // Refusal is an error with which the server has rejected a request. Any other error means that the server was busy or
 // unreachable, so the request can be retried.
 export class Refusal extends Error {
-  constructor({ message, hint, code }) {
+  constructor({ message, hint, code }, bad = []) {
     super(message + (hint ? ` (${hint})` : "") + "."); // not capitalized, since it may begin with a column's name
     this.reason = message;
+    this.bad = bad; // the cells that break rules
     this.isLockedOut = code === "no-repository" || code === "unauthenticated";
   }
 }
@@ -15,10 +16,11 @@ export class Api {
 
   constructor({ repository, table, branch, on }) {
     Object.assign(this, { repository, table, branch, on });
+    this.tableId = table; // the first rows bring the real one, which outlasts a rename
   }
 
   rows(view, from, limit, signal) {
-    return this.#request("sheet", { ...view, ...this.#hold, formatted: true, table: this.table, from, limit }, undefined, signal);
+    return this.#request("sheet", { ...view, ...this.#hold, formatted: true, table: this.tableId, from, limit }, undefined, signal);
   }
 
   sum(view, area, signal) {
@@ -48,11 +50,11 @@ export class Api {
 
   // edit applies edits to the user's draft, and returns the edits that undo them.
   async edit(edits) {
-    return (await this.#request("draft", { table: this.table }, { edits })).undo;
+    return (await this.#request("draft", { table: this.tableId }, { edits })).undo;
   }
 
   replace(view, replacement) {
-    return this.#request("draft-replace", { ...view, formatted: true, table: this.table }, replacement);
+    return this.#request("draft-replace", { ...view, formatted: true, table: this.tableId }, replacement);
   }
 
   decide(decision) {
@@ -86,8 +88,8 @@ export class Api {
     const answer = await fetch(`${location.origin}/api/v1/repositories/${this.repository}/-/${route}?${query}`, { ...post, signal });
     if (answer.ok) return answer.json();
 
-    const { error } = await answer.json().catch(() => ({}));
+    const { error, bad } = await answer.json().catch(() => ({}));
     if (answer.status === 429 || (answer.status >= 502 && error?.code !== "timeout")) throw new Error("The server is busy or cannot be reached.");
-    throw new Refusal(error ?? { message: `the server returned status ${answer.status}`, hint: "sign in again" });
+    throw new Refusal(error ?? { message: `the server returned status ${answer.status}`, hint: "sign in again" }, bad);
   }
 }

@@ -80,7 +80,7 @@ export class Card {
       const isLocked = !!actions.obstacle(row, column);
       input.parentElement.classList.toggle("typed", mark.was !== undefined || rows.unsaved(row, column) !== undefined);
       input.parentElement.classList.toggle("outdated", mark.formula === "outdated");
-      input.ariaInvalid = String(!!error);
+      input.ariaInvalid = String(!!(error || rows.brokenRule(row, column)));
       note.textContent = error ?? status.describeCell(row, column);
       if (input.type === "checkbox") return void Object.assign(input, { checked: !!rows.checked(row, column), disabled: isLocked });
 

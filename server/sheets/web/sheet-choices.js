@@ -79,6 +79,13 @@ export class Choices {
       return { text: "Someone changed this row after you deleted it.", answers };
     }
 
+    if (row.problem && row.new_id) {
+      const key = rows.columns.findIndex(({ next }) => next);
+      const answers = [{ text: row.kind === "added" ? "Discard my row" : "Discard my changes of this row", choose: edit({ do: "revert", row }) }];
+      if (key >= 0 && row.kind === "added") answers.unshift({ text: "Keep both", by: "yours gets the next number", choose: edit({ do: "revert", row, column: key }, { do: "number", row }) });
+      return column === undefined || rows.columns[column].key ? { text: "Another row has this key.", answers, typable: true } : undefined;
+    }
+
     if (row.problem && row.kind === "changed") {
       const again = () => {
         const fresh = rows.fresh();

@@ -272,7 +272,7 @@ export class Grid extends EventTarget {
     const [line, row] = [this.#line(index, columns, "gridcell"), rows.at(index)];
     const isBlank = rows.isBlank(row);
     line.style.top = `${y}px`;
-    line.className = classes({ loading: !row, [row?.kind]: row?.kind && !isBlank, deleted: row?.hidden || row?.kind === "deleted", problem: row?.problem || row?.open });
+    line.className = classes({ loading: !row, [row?.kind]: row?.kind && !isBlank, deleted: row?.hidden || row?.kind === "deleted", problem: row && (row.problem || row.open || rows.brokenRule(row)) });
     line.firstChild.className = classes({ gutter: true, frozen: true, others: row?.deleter });
     setText(line.firstChild, isBlank ? "+" : String(index + 1));
 
@@ -293,7 +293,7 @@ export class Grid extends EventTarget {
         cursor: isCursor,
         typed: mark.was !== undefined,
         unsaved: row && rows.unsaved(row, column) !== undefined,
-        disputed: mark.clash || mark.open,
+        disputed: mark.clash || mark.open || (row && rows.brokenRule(row, column)) || (row?.problem && row.new_id && rows.columns[column].key),
         others: mark.others,
         formula,
         outdated: formula === "outdated",

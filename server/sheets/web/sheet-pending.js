@@ -8,6 +8,7 @@ export class Pending {
   #dialog;
   #form;
   #parts;
+  #mine; // the user's draft, as last listed
   #suggested = ""; // the message that the server has suggested last
 
   constructor(dialog, parts) {
@@ -15,19 +16,21 @@ export class Pending {
     this.#form = dialog.querySelector("form");
     this.#parts = parts;
 
-    const { close, drop } = this.#form.elements;
+    const { close, drop, save } = this.#form.elements;
     this.#form.addEventListener("submit", (event) => (event.preventDefault(), this.#commit(event.submitter?.name !== "only")));
     close.addEventListener("click", () => dialog.close());
     drop.addEventListener("click", () => this.#drop());
+    save.addEventListener("click", () => saveAsFile(this.#mine.changes));
   }
 
   async open() {
     const { api, rows, grid, editor } = this.#parts;
-    if (rows.readOnly || this.#dialog.open) return;
+    if ((rows.readOnly && !rows.pending.some(({ mine }) => mine)) || this.#dialog.open) return;
     editor.close();
 
-    this.#showError("");
-    this.#form.elements.commit.disabled = false; // the user may submit before the list has loaded
+    this.#showError(rows.readOnly ? `Your edits cannot be committed: ${rows.readOnly}.` : "");
+    this.#form.elements.save.disabled = true;
+    this.#form.elements.commit.disabled = !!rows.readOnly; // the user may submit before the list has loaded
     this.#form.elements.commit.textContent = rows.proposes ? "Propose" : this.#syncForm ? "Commit and sync" : "Commit";
     Object.assign(this.#form.elements.only, { hidden: !this.#syncForm, disabled: false });
     this.#form.elements.drop.textContent = "Discard my changes";
@@ -58,10 +61,14 @@ export class Pending {
     return !rows.proposes && form?.elements.branch.value === api.branch ? form : undefined;
   }
 
-  #list(drafts) {
+  #list(drafts, bad = []) {
     const mine = drafts.find((draft) => draft.mine);
     const others = drafts.filter((draft) => !draft.mine);
-    this.#form.elements.commit.disabled = this.#form.elements.only.disabled = this.#form.elements.drop.disabled = !mine;
+    this.#form.elements.commit.disabled = this.#form.elements.only.disabled = this.#form.elements.drop.disabled = !mine || !!this.#parts.rows.readOnly;
+    this.#form.elements.save.disabled = !mine;
+    this.#mine = mine;
+    const reasons = Map.groupBy(bad, ({ table, row }) => `${row} ${table}`);
+    for (const change of mine?.changes ?? []) change.bad = reasons.get(`${change.row} ${change.table}`);
     this.#dialog.lastElementChild.replaceChildren(...(mine ? section(mine) : [make("h3", "You have no uncommitted changes.")]), ...others.flatMap((draft) => section(draft, draft.discard && this.#discardButton(draft))));
   }
 
@@ -85,7 +92,10 @@ export class Pending {
     const { message, commit, only } = this.#form.elements;
     let done;
     commit.disabled = only.disabled = true;
-    const succeeded = await this.#step(async () => (done = await rows.holdInPlace(() => api.commit(message.value.trim() || this.#suggested))));
+    const succeeded = await this.#step(async () => {
+      rows.markBad([]);
+      done = await rows.holdInPlace(() => api.commit(message.value.trim() || this.#suggested)).catch((error) => this.#showBad(error));
+    });
     commit.disabled = only.disabled = false;
     if (!succeeded) return;
 
@@ -98,6 +108,15 @@ export class Pending {
     if (rows.view.only) this.#parts.view.only("");
     if (maySync && this.#syncForm) await rows.step(() => this.#sync(done));
     document.dispatchEvent(new Event("committed"));
+  }
+
+  // #showBad marks the cells for which a commit was refused, in the list and in the sheet, and throws the error again.
+  async #showBad(error) {
+    if (error.bad?.length > 0) {
+      this.#parts.rows.markBad(error.bad);
+      this.#list((await this.#parts.api.drafts()).items, error.bad);
+    }
+    throw error;
   }
 
   // #sync posts the form of the Sync button without leaving the sheet, and shows the problems that its page reports.
@@ -137,13 +156,23 @@ export class Pending {
   }
 }
 
+// saveAsFile downloads a draft as CSV, with a line for each edited cell.
+function saveAsFile(changes) {
+  const lines = changes.flatMap(({ table, name, kind, cells = [{}] }) => cells.map(({ column, was, now }) => [table, name, kind, column, was, now]));
+  const isFormula = (text) => /^\s*[=+\-@]/.test(text) && !/^-[\d.,]+$/.test(text);
+  const field = (text = "") => `"${isFormula(text) ? "'" : ""}${text.replaceAll('"', '""')}"`;
+  const text = [["table", "row", "change", "column", "was", "now"], ...lines].map((line) => line.map(field).join(",") + "\r\n").join("");
+  const href = URL.createObjectURL(new Blob(["\ufeff", text], { type: "text/csv" })); // without the mark, Excel misreads accents
+  Object.assign(make("a"), { href, download: "my edits.csv" }).click();
+}
+
 function section({ name, mine, left, changes }, action) {
-  const list = make("ul", ...changes.slice(0, MAX_LISTED_ROWS).map(line));
+  const list = make("ul", ...changes.toSorted((a, b) => !a.bad - !b.bad).slice(0, MAX_LISTED_ROWS).map(line));
   if (changes.length > MAX_LISTED_ROWS) list.append(make("li", `and ${counted(changes.length - MAX_LISTED_ROWS, "more row")}`));
   return [make("h3", `${mine ? "You" : name} · ${counted(changes.length, "row")}${left ? " · no longer has access" : ""}`), list, ...(action ? [action] : [])];
 }
 
-function line({ table, name, title, kind, cells = [], problem, removes_key }) {
+function line({ table, name, title, kind, cells = [], problem, removes_key, bad = [] }) {
   const item = make("li", make("b", `${table} / ${title ? `${title} (${short(name)})` : short(name)}`));
   if (kind !== "changed") item.append(make("em", kind));
 
@@ -151,6 +180,7 @@ function line({ table, name, title, kind, cells = [], problem, removes_key }) {
   const clash = cells.find((cell) => cell.clash);
   const why = problem ?? (clash && (clash.both ? "someone committed the same change" : "someone committed a different value"));
   if (why) item.appendChild(make("strong", why)).className = "bad";
+  for (const { reason } of bad) item.appendChild(make("strong", reason)).className = "bad";
   if (removes_key) item.append(make("strong", "the table's key was only a guess, and goes away with this row"));
   return item;
 }

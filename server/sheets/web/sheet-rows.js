@@ -21,6 +21,7 @@ export class Rows extends EventTarget {
   busy = false; // whether another view is loading
   calculating = false; // whether the server is still computing formulas
   offline = false;
+  table; // the present name of the table
   undone = [];
   done = []; // for each step, the edits that undo it
 
@@ -36,6 +37,7 @@ export class Rows extends EventTarget {
   #blank; // the empty row after the last one; typing into it adds a row
   #unsaved = new Map(); // texts that are not stored yet, by row ID and column name
   #news = new Set(); // the cells that other people have changed in view, named like those of #unsaved
+  #bad = new Map(); // by row ID: the cells for which the last commit was refused
   #wanted = [0, 0];
   #loading = false;
   #isLockedOut = false;
@@ -132,6 +134,16 @@ export class Rows extends EventTarget {
     this.#emit("change");
   }
 
+  // markBad marks the cells that break rules, until they are edited.
+  markBad(cells) {
+    this.#bad = Map.groupBy(cells.filter(({ table }) => table === this.table), ({ row }) => row);
+  }
+
+  // brokenRule returns the rule that a cell has broken, or without a column a row as a whole.
+  brokenRule(row, column) {
+    return row.kind && this.#bad.get(row.id)?.find((cell) => cell.column === this.columns[column]?.name)?.reason;
+  }
+
   // checked reports whether the check box of a cell is ticked. It returns undefined if the cell has no check box.
   checked(row, column) {
     const state = this.columns[column].checkbox?.indexOf(this.text(row, column));
@@ -223,6 +235,7 @@ export class Rows extends EventTarget {
     const added = this.columns.some(({ next }) => next) ? new Set(edits.map(({ row }) => row).filter((row) => row.isLocal)) : [];
     for (const row of added) sent.push({ do: "number", row: row.id });
     for (const { row } of edits) this.#adopt(row);
+    for (const e of sent) this.#bad.set(e.row, this.#bad.get(e.row)?.filter(({ column }) => column && e.column && column !== e.column));
     for (const e of sent) if (e.do === "set" && e.column) this.#unsaved.set(`${e.row} ${e.column}`, e.text);
 
     return this.step(async () => this.remember(await this.#store(sent)), failed);
@@ -326,6 +339,8 @@ export class Rows extends EventTarget {
     this.calculating = !!part.calculating;
     Object.assign(this, { columns: part.columns ?? [], pending: part.pending, conflicts: part.conflicts, readOnly: part.read_only });
     this.proposes = !!part.proposes;
+    this.table = part.table;
+    this.#api.tableId = part.table_id;
     this.#loadedView = this.view;
     this.#stamp = part.stamp;
     this.#total = part.total;

@@ -43,7 +43,8 @@ export class Status {
 
     const mine = rows.pending.find((each) => each.mine);
     const verb = rows.proposes ? "Propose" : "Commit";
-    byId("review").textContent = mine ? `${verb} ${counted(mine.rows, "row")}` : verb;
+    byId("review").textContent = mine ? `${rows.readOnly ? "Save" : verb} ${counted(mine.rows, "row")}` : verb;
+    byId("review").classList.toggle("edits", !mine); // a draft can be saved as a file by someone who may no longer edit
     this.#chip("conflicts", rows.conflicts > 0, counted(rows.conflicts, "conflict"));
     this.#chip("pending", rows.pending.length > 0, rows.pending.map(describeDraft).join("; ") || "No uncommitted edits");
     const leftOut = byId("left-out");
@@ -77,11 +78,13 @@ export class Status {
 
   describeRow(row) {
     const { readOnly, offline } = this.#parts.rows;
+    const broken = this.#parts.rows.brokenRule(row);
     return [
       offline && "The server cannot be reached. Keep this page open.",
       readOnly && `Read-only: ${readOnly}.`,
       row.open && !readOnly && "Conflict: choose whether this row stays.",
       row.problem && `${row.problem[0].toUpperCase()}${row.problem.slice(1)}.`,
+      broken && `Refused: ${broken}.`,
       row.removes_key && "This row's key is repeated, empty or of another type. The key was only a guess, so a commit removes it.",
       row.kind === "deleted" && "You deleted this row.",
       row.deleter && `Uncommitted deletion by ${row.deleter}.`,
@@ -96,6 +99,7 @@ export class Status {
     const quoted = (text) => (text ? `“${text.slice(0, 200)}”` : "empty");
     const isOutdated = mark.formula === "outdated";
     return [
+      rows.brokenRule(row, column) && `Refused: ${rows.brokenRule(row, column)}.`,
       rows.referred(row, column) && `${rows.referred(row, column)}.`,
       (mark.open || mark.clash) && !rows.readOnly && "Conflict: choose a value, or type another.",
       mark.text && `This is kept as a text, since it is no ${rows.columns[column].checkbox ? "yes or no" : /^(date|time)/.test(rows.columns[column].type) ? "date or time" : "number"}.`,

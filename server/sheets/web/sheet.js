@@ -39,6 +39,14 @@ listen(parts);
 const { actions, card, editor, pending, view } = parts;
 rows.addEventListener("trouble", ({ detail }) => alert.show(detail.message));
 
+// The page follows its table to a new name, once nothing that the user has typed can be lost.
+let isLeaving = false;
+grid.addEventListener("draw", () => {
+  if (isLeaving || !rows.table || rows.table === api.table || rows.isSaving || editor.isOpen || document.querySelector("dialog[open]")) return;
+  isLeaving = true;
+  location.replace(api.page("sheet", { table: rows.table, branch: api.branch, ...rows.view }));
+});
+
 async function addRow() {
   if (rows.view.only) await view.only("");
   grid.moveTo(rows.length - 1, Math.max(0, rows.columns.findIndex(({ next, formula }) => !next && !formula)));
