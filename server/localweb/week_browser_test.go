@@ -165,8 +165,7 @@ func (w *week) uploadEditedDownload() {
 	w.ben.goHome()
 	w.ben.activate(`main a[href*="/upload"]`)
 	w.ben.chooseFile(w.download)
-	w.ben.do(chromedp.Click(chromedp.CSS("[name=commit]")))
-	w.ben.wait(`!document.querySelector("#problem").hidden`)
+	w.ben.wait(`!document.querySelector("#problem").hidden && document.querySelector("[name=commit]").disabled`)
 	w.look(w.ben, "oversold-file", "stock was 10 when you got the file and is 4 now, so your edit would make it -3")
 
 	editInLibreOffice(w.t, w.download, "Products set D2 7")

@@ -25,7 +25,7 @@ func openArticles(t *testing.T) (*member, *sheetDriver) {
 
 func TestBrowserMarksBadCellsAndFollowsARename(t *testing.T) {
 	ann, h := openArticles(t)
-	const marked = `[...document.querySelectorAll("#grid .disputed")].map((cell) => cell.id).sort()`
+	const marked = `[...document.querySelectorAll("#grid .refused")].map((cell) => cell.id).sort()`
 	h.press("End", "-1", "Enter", "-2", "Enter")
 	h.waitForText("#review", "Commit 2 rows")
 	h.press("Ctrl+s")

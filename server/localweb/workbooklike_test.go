@@ -226,10 +226,10 @@ func TestARowThatIsKeptGetsNoResultsOfTheOther(t *testing.T) {
 	const query = "base=detect&name=orders.xlsx"
 	ann.mustUpload(query+"&both="+ann.preview(query, mine).Conflicts[0].ID, mine)
 	ann.useRepo(func(r repo.API) error {
-		row, err := r.Get(t.Context(), "orders", "77", "")
-		if len(row.Fields) != 1 || repotest.Field(t, r, "orders", "78", "Qty") != "1" {
-			t.Errorf("the row from the sheet is %+v", row.Fields)
+		field := func(key, column string) string { return repotest.Field(t, r, "orders", key, column) }
+		if got := field("77", "Qty") + " " + field("77", "Total") + " " + field("78", "Qty"); got != "9 null 1" {
+			t.Errorf("the quantity and total of 77, and the quantity of 78, are %s", got)
 		}
-		return err
+		return nil
 	})
 }
