@@ -127,6 +127,7 @@ type Table struct {
 	parts    []Part      // the source files, if the table was joined from several
 	objects  objects
 
+	sumLine        int            // see SetTotalsLine
 	labelLine      int            // see findTotalsLabel
 	endsWithNumber bool           // likewise
 	doubts         []CenturyDoubt // see CenturyDoubts

@@ -2,6 +2,7 @@ package format
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 
 	"aergo/format/arena"
@@ -33,11 +34,14 @@ func (t *Table) findTotalsLabel() {
 // HasTotalsLabel reports whether the last row of a CSV file or a sheet has a label like "Total".
 func (t *Table) HasTotalsLabel() bool { return t.labelLine > 0 }
 
-// TotalsLine returns the line of a totals row at the end of a CSV file or a sheet, or 0. Such a row has a
-// label, and a number that is the sum of those above it.
+// SetTotalsLine records the line of a sheet on which, by their formulas, the totals begin.
+func (t *Table) SetTotalsLine(line int) { t.sumLine = line }
+
+// TotalsLine returns the first line of the totals at the end of a CSV file or a sheet, or 0. Unless formulas
+// tell, that is a last row with a label, and a number that is the sum of those above it.
 func (t *Table) TotalsLine() int {
-	if t.labelLine == 0 {
-		return 0
+	if t.sumLine > 0 || t.labelLine == 0 {
+		return t.sumLine
 	}
 	sums, totals := map[string]decimal.Number{}, map[string]decimal.Number{}
 	_ = t.Each(func(i int, _, row []byte) error { // whoever takes the rows reports an error
@@ -60,11 +64,13 @@ func (t *Table) TotalsLine() int {
 	return 0
 }
 
-// CheckNoTotals refuses a last row that has a label and a number, whatever the column's sum is.
+// CheckNoTotals refuses formulas of totals, and a last row that has a label and a number, whatever the
+// column's sum is.
 func (t *Table) CheckNoTotals() error {
-	if t.labelLine == 0 || !t.endsWithNumber {
+	line := cmp.Or(t.sumLine, t.labelLine)
+	if t.sumLine == 0 && (t.labelLine == 0 || !t.endsWithNumber) {
 		return nil
 	}
-	return hint.With(&Error{Line: t.labelLine, Err: NewError(ErrLayout, "this looks like a totals row")},
-		fmt.Sprintf("to leave it out, add --last-row %d; to take it as a row, --last-row %d", t.labelLine-1, t.labelLine))
+	return hint.With(&Error{Line: line, Err: NewError(ErrLayout, "this looks like a totals row")},
+		fmt.Sprintf("to leave it out, add --last-row %d; to take it as a row, --last-row %d", line-1, line))
 }

@@ -241,9 +241,13 @@ func (r *reader) read() (*format.Table, error) {
 	}
 
 	var row []format.SheetCell
+	var totals totalsFinder
 	outside, err := r.rows(func(n int, cells []Cell) (bool, error) {
 		if r.uncalculated == nil && r.Header > 0 && n > r.Header && slices.ContainsFunc(cells, func(c Cell) bool { return c.NoResult }) {
 			return false, ErrNoResult
+		}
+		if n > r.Header {
+			totals.add(n, cells)
 		}
 		for _, column := range r.uncalculated {
 			if column <= len(cells) && n >= r.Header {
@@ -281,7 +285,11 @@ func (r *reader) read() (*format.Table, error) {
 			table.Note(n)
 		}
 	}
-	return table.Table()
+	t, err := table.Table()
+	if err == nil {
+		t.SetTotalsLine(totals.start)
+	}
+	return t, err
 }
 
 // findUncalculated finds the columns with formulas that have no result.

@@ -67,7 +67,7 @@ func (e *Edits) readToEnd(v *View, r ReadSettings, data []byte) (File, error) {
 		if whole, err := read(0); err == nil { // otherwise text is still below the table
 			lastRow = e.findEndWithoutFooter(v, f, whole)
 		}
-	case r.Below == 0 && (fault != nil || f.Rows.HasTotalsLabel()):
+	case r.Below == 0 && (fault != nil || f.Rows.HasTotalsLabel() || f.Rows.TotalsLine() > 0):
 		if e.Copy.IsExcerpt() { // the sums need all rows
 			return f, cmp.Or(fault, ErrExcerpt)
 		}
@@ -89,7 +89,7 @@ func (e *Edits) readToEnd(v *View, r ReadSettings, data []byte) (File, error) {
 // findEndAboveTotals returns the table's last line if the user has added totals below it, or else 0. It reads
 // data without a key, since totals have none.
 func (e *Edits) findEndAboveTotals(data []byte) int {
-	if e.Copy.Rows.HasTotalsLabel() { // they are a row already
+	if e.Copy.Rows.HasTotalsLabel() || e.Copy.Rows.TotalsLine() > 0 { // they are a row already
 		return 0
 	}
 	opt := e.Copy.Options
