@@ -1,6 +1,7 @@
 package numfmt
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -18,6 +19,7 @@ func parseDate(tokens []token) (elements []token, ok bool) {
 	for i, t := range tokens {
 		pick := func(bySize ...string) token { return token{text: bySize[min(len(t.text), len(bySize))-1]} }
 		switch symbol := t.symbol(); {
+		case t.isElapsed(): // package time has no element for it
 		case symbol == 'y':
 			t = pick("06", "06", "2006")
 		case symbol == 'm' && len(t.text) <= 2 && isMinute(tokens, i):
@@ -70,10 +72,14 @@ func (f *Format) hasYear() bool  { return f.has("06", "2006") }
 func (f *Format) hasMonth() bool { return f.has("1", "01", "Jan", "January") }
 func (f *Format) hasDay() bool   { return f.has("2", "02") }
 
-// AppendDate appends a date or time, given in ISO 8601, as a spreadsheet shows it. That may leave parts out.
-// Any other text stays as it is, and so does a time with a zone.
+// AppendDate appends a duration, or a date or time in ISO 8601, as a spreadsheet shows it. That may leave
+// parts out. Any other text stays as it is, and so does a time with a zone.
 func (f *Format) AppendDate(dst, iso []byte) []byte {
 	at, t, ok := value.ParseDate(iso)
+	length, isLength := ParseDuration(string(iso))
+	if f.IsDuration() {
+		at, t, ok = time.Time{}.Add(length), value.TypeTime, isLength
+	}
 	if !ok || !f.IsDate() || t == value.TypeTimestampZ || t == value.TypeTime && (f.hasYear() || f.hasMonth() || f.hasDay()) {
 		return append(dst, iso...)
 	}
@@ -81,6 +87,9 @@ func (f *Format) AppendDate(dst, iso []byte) []byte {
 		switch {
 		case e.isLiteral:
 			dst = append(dst, e.text...)
+		case e.isElapsed():
+			unit, _ := time.ParseDuration("1" + e.text[:1])
+			dst = fmt.Appendf(dst, "%0*d", len(e.text)-len(elapsedMark), int64(length/unit))
 		case e.text == bareHour:
 			dst = append(dst, strings.TrimPrefix(at.Format("15"), "0")...)
 		default:
@@ -94,6 +103,9 @@ func (f *Format) AppendDate(dst, iso []byte) []byte {
 // that ReadDate could not parse the text into the same date.
 func (f *Format) AppendExactDate(dst, iso []byte) []byte {
 	shown := f.AppendDate(nil, iso)
+	if read, ok := f.ReadDuration(string(shown)); ok && read == string(iso) {
+		return append(dst, shown...)
+	}
 	want, _, _ := value.ParseDate(iso)
 	read, isRead := f.ReadDate(strings.TrimSpace(string(shown))) // as typed text is trimmed
 	if got, _, ok := value.ParseDate([]byte(read)); isRead && ok && got.Equal(want) {

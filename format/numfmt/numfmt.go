@@ -2,8 +2,8 @@
 // d mmm yyyy, and reads them back. It works on decimal digits, so no value passes through a float.
 //
 // A workbook does not say which language its reader speaks, so the decimal mark is a point and months have
-// English names. Colors are ignored. Conditions, fractions, exponents, durations and text between digits are
-// not supported.
+// English names. Colors are ignored. Conditions, fractions, exponents and text between digits are not
+// supported.
 package numfmt
 
 import (
@@ -116,13 +116,17 @@ func nextToken(code string) (t token, rest string, ok bool) {
 	return token{first, true}, rest, true
 }
 
-// bracketToken reads a currency such as $€-407, or a color. It returns false for a condition or a duration.
+// bracketToken reads a currency such as $€-407, a duration's unit, or a color. It returns false for a
+// condition.
 func bracketToken(inside string) (token, bool) {
 	if currency, ok := strings.CutPrefix(inside, "$"); ok {
 		currency, _, _ = strings.Cut(currency, "-")
 		return token{currency, true}, true
 	}
-	return token{}, !strings.ContainsAny(inside, "<>=") && strings.Trim(strings.ToLower(inside), "hms") != ""
+	if unit := strings.ToLower(inside); unit != "" && strings.Trim(unit, "hms") == "" {
+		return token{text: unit + elapsedMark}, true
+	}
+	return token{}, !strings.ContainsAny(inside, "<>=")
 }
 
 // symbol returns the first character of t if t is a format code such as "yyyy" or "00", and 0 if t is literal

@@ -61,6 +61,11 @@ func TestDatesFormatInShownAndExactForms(t *testing.T) {
 		{`yyyy"年"m"月"d"日"`, "2024-03-01", "2024年3月1日", "2024年3月1日"},
 		{"h:mm", "00:05:00", "0:05", "0:05"},
 		{"mm:ss.0", "01:02:03.5", "02:03.5", "01:02:03.5"},
+		{"[h]:mm", "39:00:00", "39:00", "39:00"},
+		{"[h]:mm", "01:30:45", "1:30", "01:30:45"},
+		{"[mm]:ss", "01:30:45", "90:45", "90:45"},
+		{"[hh]:mm:ss", "100:02:03", "100:02:03", "100:02:03"},
+		{"[h]:mm", "2024-01-03", "2024-01-03", "2024-01-03"},
 		{"d/m/yy", "n/a", "n/a", "n/a"},
 	} {
 		f := Parse(c.code)
@@ -73,7 +78,7 @@ func TestDatesFormatInShownAndExactForms(t *testing.T) {
 
 func TestUnsupportedFormatsAreNil(t *testing.T) {
 	for _, code := range []string{
-		"", "General", "@", "0.00E+00", "# ?/?", "[h]:mm", "[>100]0;0.0", "000-00-0000", `"open`, "[Red", `"none"`, ";;;",
+		"", "General", "@", "0.00E+00", "# ?/?", "[>100]0;0.0", "000-00-0000", `"open`, "[Red", `"none"`, ";;;",
 		strings.Repeat("0", maxCodeBytes+1), "General.0", "0." + strings.Repeat("0", maxRequiredDecimals+1),
 	} {
 		if f := Parse(code); f != nil {

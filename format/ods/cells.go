@@ -2,13 +2,13 @@ package ods
 
 import (
 	"bytes"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"aergo/format"
 	"aergo/format/formula"
+	"aergo/format/numfmt"
 	"aergo/format/workbook"
 	"aergo/format/xmledit"
 )
@@ -182,8 +182,7 @@ func formatDuration(iso, shown string) string {
 	if !strings.ContainsAny(shown, ".,") {
 		length = length.Round(time.Second)
 	}
-	milli := length.Round(time.Millisecond).Milliseconds()
-	return fmt.Sprintf("%02d", milli/3_600_000) + time.UnixMilli(milli).UTC().Format(":04:05.999")
+	return numfmt.FormatDuration(length.Round(time.Millisecond))
 }
 
 // readText returns a cell's text, with one line per paragraph, skipping notes and drawings. It also returns

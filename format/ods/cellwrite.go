@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"aergo/format"
+	"aergo/format/numfmt"
 	"aergo/format/workbook"
 	"aergo/format/xmledit"
 	"aergo/table/value"
@@ -64,7 +65,7 @@ func contentOf(enc []byte, dates bool, numbers string) content {
 		v.moment = m.Type
 		return v
 	}
-	if length, ok := workbook.AsDuration(plain); dates && ok && length >= 24*time.Hour {
+	if length, ok := numfmt.ParseDuration(plain); dates && ok && length >= 24*time.Hour {
 		return typed("time", "time-value", "PT"+strings.ToUpper(length.String()), plain)
 	}
 	v := content{attributes: ` office:value-type="string"`}

@@ -93,12 +93,13 @@ func (s *styleSet) dataStyleCode(style *xmledit.Node) string {
 // sectionCode returns the number format code, such as 0.00, for an ODF data style. It ignores the style's map
 // elements, which select other styles by condition.
 func sectionCode(style *xmledit.Node) string {
-	if style.Get("truncate-on-overflow") == "false" {
-		return "[h]" // a duration
-	}
 	var code strings.Builder
 	for _, e := range style.Elements() {
-		code.WriteString(partCode(e, style.Name == "percentage-style"))
+		part := partCode(e, style.Name == "percentage-style")
+		if code.Len() == 0 && part != "" && style.Get("truncate-on-overflow") == "false" { // a duration
+			part = "[" + part + "]"
+		}
+		code.WriteString(part)
 	}
 	return code.String()
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/format/formula"
+	"aergo/format/numfmt"
 	"aergo/format/workbook"
 	"aergo/format/xmledit"
 	"aergo/table/value"
@@ -20,7 +21,7 @@ type patch struct {
 	rows         map[int]*xmledit.Node
 	pattern      pattern
 	arrays       []formulaCell // array formulas on the table's sheet
-	numberStyles *styleSet     // set by asNumber
+	numberStyles *styleSet     // set by formatCode
 }
 
 // contents is an editable copy of content.xml, the part of an ODS file that holds the sheets.
@@ -215,7 +216,7 @@ func (p *patch) setCell(row, column int, enc []byte) {
 	}
 	if kind := like.Get("office:value-type"); row > p.Header {
 		enc, dates = p.FormatValue(column, enc)
-		dates = dates || kind == "date" || kind == "time"
+		dates = dates || kind == "date" || kind == "time" || p.isDuration(c, column, enc)
 	}
 	if number, ok := p.asNumber(c, column, row, enc); ok {
 		enc = number
@@ -226,17 +227,29 @@ func (p *patch) setCell(row, column int, enc []byte) {
 	p.Touched.Add(p.SheetName, column, row)
 }
 
+// formatCode returns the code of a cell's number format.
+func (p *patch) formatCode(c *xmledit.Node, column int) string {
+	if p.numberStyles == nil {
+		p.numberStyles = newStyleSet(p.book.Tree(stylesPart).Find("styles"), p.root.Find("automatic-styles"))
+	}
+	return p.numberStyles.codeOf(styleOf(p.sheet, c, column))
+}
+
+// isDuration reports whether a value is a duration, and its cell has a format for durations.
+func (p *patch) isDuration(c *xmledit.Node, column int, enc []byte) bool {
+	text, _ := value.AsText(enc)
+	_, ok := numfmt.ParseDuration(string(text))
+	return ok && numfmt.Parse(p.formatCode(c, column)).IsDuration()
+}
+
 // asNumber returns a value of a column of texts as a number, if it is one and its cell is meant for numbers.
 func (p *patch) asNumber(c *xmledit.Node, column, row int, enc []byte) (number []byte, ok bool) {
 	text, isText := value.AsText(enc)
 	if !isText || row <= p.Header || p.Columns[column].Type != value.TypeText || !workbook.IsPlainNumber(string(text)) {
 		return nil, false
 	}
-	if p.numberStyles == nil {
-		p.numberStyles = newStyleSet(p.book.Tree(stylesPart).Find("styles"), p.root.Find("automatic-styles"))
-	}
 	kind := c.Get("office:value-type")
-	showsNumbers := workbook.ShowsNumbers(p.numberStyles.codeOf(styleOf(p.sheet, c, column))) && !isNumberAsText(c)
+	showsNumbers := workbook.ShowsNumbers(p.formatCode(c, column)) && !isNumberAsText(c)
 	if !showsNumbers && kind != "float" && kind != "percentage" && kind != "currency" {
 		return nil, false
 	}

@@ -5,7 +5,6 @@ import (
 	"math"
 	"strconv"
 	"strings"
-	"time"
 
 	"aergo/table/value"
 )
@@ -82,15 +81,4 @@ func (c *Cell) Holds(enc []byte) bool {
 		return ok && isDate && has.Equal(want) && a.Join(b).IsDate()
 	}
 	return c.Text == plain
-}
-
-// AsDuration parses hours, minutes and seconds such as 36:00:00, which is how a cell with a duration format
-// is read.
-func AsDuration(text string) (time.Duration, bool) {
-	parts := strings.SplitN(text, ":", 4)
-	if len(parts) != 3 {
-		return 0, false
-	}
-	length, err := time.ParseDuration(parts[0] + "h" + parts[1] + "m" + parts[2] + "s")
-	return length, err == nil && length >= 0
 }

@@ -9,6 +9,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/formula"
+	"aergo/format/numfmt"
 	"aergo/format/workbook"
 	"aergo/format/xmledit"
 	"aergo/table/value"
@@ -49,7 +50,7 @@ func (b *document) contentOf(enc []byte, style int, dates bool) (content, int) {
 	m, isMoment := workbook.AsMoment(enc)
 	days, ok := b.daysOf(m)
 	ok = ok && isMoment
-	if length, isLength := workbook.AsDuration(plain); isLength && !ok {
+	if length, isLength := numfmt.ParseDuration(plain); isLength && !ok {
 		days, ok, dates = length.Hours()/24, true, false
 	}
 	switch {

@@ -291,7 +291,8 @@ func (c formulaColumn) compute(g *grid, e *eval.Evaluator) {
 		case err != nil:
 			results[string(at.tuple)] = Result{State: Outdated, Why: err.Error()}
 		default:
-			results[string(at.tuple)] = Result{State: Computed, Value: encodeResult(v, resultType(c.Type, g.cell(at.Place)))}
+			earlier := cmp.Or(g.cell(at.Place).text, g.cell(c.cells[0].Place).text) // a new row has none
+			results[string(at.tuple)] = Result{State: Computed, Value: encodeResult(v, resultType(c.Type, earlier))}
 		}
 	}
 	c.table.results[c.Name] = results

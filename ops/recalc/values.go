@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"aergo/format/formula/eval"
+	"aergo/format/numfmt"
 	"aergo/format/workbook"
 	"aergo/table/value"
 )
@@ -37,7 +38,7 @@ func valueOf(c *workbook.Cell) eval.Value {
 
 // daysOf returns the number by which a spreadsheet stores a date, a time or a duration.
 func daysOf(text string) (float64, bool) {
-	if length, ok := workbook.AsDuration(text); ok {
+	if length, ok := numfmt.ParseDuration(text); ok {
 		return length.Hours() / 24, true
 	}
 	at, _, ok := value.ParseDate([]byte(text))
@@ -45,13 +46,19 @@ func daysOf(text string) (float64, bool) {
 }
 
 // resultType returns the type of a cell's result in a column of type t. A column of mixed values may have
-// dates, which only their earlier results tell from numbers.
-func resultType(t value.Type, c *cell) value.Type {
-	if _, found, isDate := value.ParseDate([]byte(c.text)); isDate && !t.IsDate() {
+// dates and durations, which only an earlier result tells from numbers.
+func resultType(t value.Type, earlier string) value.Type {
+	if _, found, isDate := value.ParseDate([]byte(earlier)); isDate && !t.IsDate() {
 		return found
+	}
+	if _, ok := numfmt.ParseDuration(earlier); ok {
+		return value.TypeTime
 	}
 	return t
 }
+
+// maxDurationDays is about the most that a time.Duration holds.
+const maxDurationDays = 100_000
 
 // encodeResult returns a result as a value of a column of type t.
 func encodeResult(v eval.Value, t value.Type) []byte {
@@ -66,9 +73,9 @@ func encodeResult(v eval.Value, t value.Type) []byte {
 	}
 
 	switch at, ok := eval.Time(v.Number); {
-	case !ok || !t.IsDate() || (t == value.TypeTime) != (v.Number < 1):
-	case t == value.TypeTime:
-		return value.AppendText(nil, at.Format(time.TimeOnly))
+	case t == value.TypeTime && v.Number >= 0 && v.Number < maxDurationDays:
+		return value.AppendText(nil, numfmt.FormatDuration(time.Duration(v.Number*float64(24*time.Hour)).Round(time.Second)))
+	case !ok || !t.IsDate() || t == value.TypeTime || v.Number < 1: // it stays a number
 	case t == value.TypeDate && v.Number == math.Trunc(v.Number):
 		return value.AppendText(nil, at.Format(time.DateOnly))
 	default:

@@ -72,6 +72,9 @@ func (c *Column) typingFormat(tuple []byte, isFormatted bool) display.Format {
 
 // parse converts input text to the value that replaces before. A guessed type takes any other text as it is.
 func (c *Column) parse(f display.Format, text string, before []byte) ([]byte, error) {
+	if length, ok := f.Number.ReadDuration(strings.TrimSpace(text)); ok {
+		text = length
+	}
 	enc, err := c.parseTyped(f, text, before)
 	text = strings.TrimSpace(text)
 	if !errors.As(err, new(misfitError)) || c.givesWay == nil || c.isMistypedNumber(text) {

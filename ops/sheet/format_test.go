@@ -142,7 +142,7 @@ func TestEditingNeverRounds(t *testing.T) {
 func TestExactTextsReadBackInRandomFormats(t *testing.T) {
 	tokens := [][]string{
 		strings.Fields(`0 0 0.00 #,##0 00 #.# General ; ; ; - ( ) % "%" "g" "5" "-1" "." "," , $ € + "e" [Red] _) "Rs."`),
-		strings.Fields(`d dd ddd m mm mmm mmmm yy yyyy yyyy h mm ss AM/PM .0 / - - . : "T" "n/a" ;`),
+		strings.Fields(`d dd ddd m mm mmm mmmm yy yyyy yyyy h mm ss AM/PM .0 / - - . : "T" "n/a" ; [h]`),
 	}
 	texts := []string{
 		"0", "5", "(1)", "-15", "-0.5", "1,234", "-1234567.125", "15%", "1e-62", "1e76", "1e78%", "1e152", "1e155%",
