@@ -98,10 +98,8 @@ func (d *digester) addFormatExceptions(t *placedTable, looks workbook.ColumnTrai
 		return rest
 	}
 	isStyled := map[int]bool{}
-	for col := range t.tableGrid.root.Find("cols").All("col") {
-		for column := max(col.Int("min"), t.Left); column <= min(col.Int("max"), t.Right); column++ {
-			isStyled[column] = col.Int("style") != 0
-		}
+	for column := range most {
+		isStyled[column] = t.tableGrid.columnStyle(column) != 0
 	}
 
 	for _, r := range t.tableGrid.between(t.Header+1, t.Last) {

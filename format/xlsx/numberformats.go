@@ -6,18 +6,15 @@ import (
 
 	"aergo/format/workbook"
 	"aergo/format/xmledit"
+	"aergo/table/value"
 )
 
 // NumberFormats implements workbook.Book.
 func (b *document) NumberFormats(sheet int, rows, columns []int, fn func(codes []string)) {
 	g, byStyle := b.readGrid(b.sheets[sheet]), b.formatCodes()
 	inherited := make([]int, len(columns)) // column styles, for omitted cells
-	for col := range g.root.Find("cols").All("col") {
-		for i, column := range columns {
-			if col.Int("min") <= column && column <= col.Int("max") {
-				inherited[i] = col.Int("style")
-			}
-		}
+	for i, column := range columns {
+		inherited[i] = g.columnStyle(column)
 	}
 
 	codes := make([]string, len(columns))
@@ -66,6 +63,7 @@ func (b *document) NumberFormatOf(detail string) string {
 func builtInFormat(id int) string {
 	return map[int]string{
 		1: "0", 2: "0.00", 3: "#,##0", 4: "#,##0.00", 9: "0%", 10: "0.00%",
+		46: "[h]:mm:ss", 47: "mm:ss.0",
 		5: "$#,##0;($#,##0)", 6: "$#,##0;($#,##0)", 7: "$#,##0.00;($#,##0.00)", 8: "$#,##0.00;($#,##0.00)",
 		15: "d-mmm-yy", 16: "d-mmm", 17: "mmm-yy", 18: "h:mm AM/PM", 19: "h:mm:ss AM/PM", 20: "h:mm", 21: "h:mm:ss", 45: "mm:ss",
 		37: "#,##0;(#,##0)", 38: "#,##0;(#,##0)", 39: "#,##0.00;(#,##0.00)", 40: "#,##0.00;(#,##0.00)",
@@ -77,9 +75,9 @@ func builtInFormat(id int) string {
 // does not fit.
 const formattedWidth = "16"
 
-// SetNumberFormats returns a newly written workbook with number formats for the numbers below its header,
-// also for those among texts. codeOf gets the index of a row below the header, and a heading. It returns ""
-// to leave that cell alone.
+// SetNumberFormats returns a newly written workbook with number formats for the numbers and dates below its
+// header, also for those among texts. codeOf gets the index of a row below the header, and a heading. It
+// returns "" to leave that cell alone.
 func SetNumberFormats(file []byte, codeOf func(row int, heading string) string) ([]byte, error) {
 	b, err := readDocument(file)
 	if err != nil {
@@ -99,11 +97,16 @@ func SetNumberFormats(file []byte, codeOf func(row int, heading string) string) 
 				continue
 			}
 			code := codeOf(r.number-2, headings[c.column])
-			if !workbook.ShowsNumbers(code) || !workbook.IsPlainNumber(read.Text) {
+			isDate := read.IsText && parseTimeFormat(code) != noMoment
+			if !isDate && (!workbook.IsPlainNumber(read.Text) || !workbook.ShowsNumbers(code)) {
 				continue
 			}
-			c.setRaw("n", read.Text)
 			c.open, isFormatted[c.column] = xmledit.Set(c.open, "s", strconv.Itoa(b.styleWith(0, code))), true
+			if !isDate {
+				c.setRaw("n", read.Text)
+			} else if !read.IsMoment { // a duration, or a date among texts
+				b.setCellValue(c, value.AppendText(nil, read.Text), false)
+			}
 		}
 		g.pack(r)
 	}

@@ -276,13 +276,7 @@ func (p *patch) setRow(number int, values workbook.Values) {
 
 // renameColumn writes the header cell of a column. A new header cell gets the style of its left neighbor.
 func (p *patch) renameColumn(column int) {
-	// Some programs read nothing outside the sheet's declared dimension.
-	size := p.tableGrid.root.Find("dimension")
-	if area, ok := formula.Parse(size.Get("ref")); ok && area.Right.N < column {
-		area.Right.N = column
-		size.Set("ref", area.String())
-	}
-
+	p.tableGrid.extendDimension(column, p.Header)
 	r := p.tableGrid.row(p.Header)
 	style := 0
 	for _, c := range r.cells {

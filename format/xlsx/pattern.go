@@ -72,22 +72,21 @@ func (p *patch) commonStyle(column int, cells []rowCell) columnStyle {
 	for _, c := range cells {
 		styles.Add(c.style())
 	}
-	var l columnStyle
-	var n int
-	l.style, n = styles.Most()
-	if n > 1 || n == 1 && len(cells) == p.Last-p.Header {
-		return l
+	style, n := styles.Most()
+	if n > 1 || n == 1 && (len(cells) == p.Last-p.Header || p.book.styleAt(style).moment != noMoment) {
+		return columnStyle{style: style}
 	}
-	if n == 1 && p.book.styleAt(l.style).moment != noMoment {
-		return l
-	}
-	l.style = 0
-	for col := range p.tableGrid.root.Find("cols").All("col") {
+	return columnStyle{style: p.tableGrid.columnStyle(column)}
+}
+
+// columnStyle returns the style of a whole column, which its omitted cells have.
+func (g *grid) columnStyle(column int) (style int) {
+	for col := range g.root.Find("cols").All("col") {
 		if col.Int("min") <= column && column <= col.Int("max") {
-			l.style = col.Int("style")
+			style = col.Int("style")
 		}
 	}
-	return l
+	return style
 }
 
 // findFormula stores the column's formula in l. That is the formula of which most of the column's cells are

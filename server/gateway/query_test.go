@@ -50,7 +50,7 @@ func TestQueriesAnswerInEachFormatAndExplainErrors(t *testing.T) {
 		{"SELECT 'x' AS a UNION ALL SELECT '=A1'", "&format=csv&limit=1", 200, "a\nx"},
 		{`SELECT 1 AS "=A1"`, "&format=csv", 400, "the header"},
 		{"SELECT '=A1' AS a", "&format=csv-as-is", 200, "a\n=A1"},
-		{"SELECT '=A1' AS a", "&format=spreadsheet", 200, "a\n'=A1"},
+		{"SELECT '=A1' AS a", "&format=spreadsheet", 200, "\ufeffa\n'=A1"},
 		{"SELECT sum(name) FROM codecs", "&format=csv", 400, "sum(text) does not exist"},
 		{"SELECT code, median(2.5) AS left FROM codecs WHERE codecs MATCH 'IDENT*' GROUP BY 1", "&format=csv", 200, "code,left\n0x00,2.5"},
 		{"CREATE VIEW v AS SELECT 1", "", 400, "CREATE is not allowed here"},

@@ -1,6 +1,7 @@
 package workspace
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -10,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"aergo/branch"
 	"aergo/ops/importer"
@@ -79,8 +81,20 @@ func (s *server) download(v *gateway.Visit) (gateway.Answer, error) {
 			list.add(x, nil)
 		}
 	}
+	if format == "csv" || file.IsPlain && format == "" {
+		file.Data = markUTF8(file.Data)
+	}
 	header := [][2]string{{"Content-Disposition", attachment(file.Name)}}
 	return gateway.Answer{Type: "application/octet-stream", Header: header, Body: file.Data}, nil
+}
+
+// markUTF8 puts a byte order mark before a text in UTF-8 that has accents, which Excel garbles without it.
+func markUTF8(text []byte) []byte {
+	const mark = "\ufeff"
+	if !utf8.Valid(text) || utf8.RuneCount(text) == len(text) {
+		return text
+	}
+	return append([]byte(mark), bytes.TrimPrefix(text, []byte(mark))...)
 }
 
 // downloadView returns the committed rows that a sheet shows in a view.

@@ -215,8 +215,14 @@ func WriteCSV(w io.Writer, q *Answer) error {
 	return writeCSV(w, q, func(text []byte) []byte { return text })
 }
 
-// WriteSpreadsheetCSV is like WriteCSV, but guards the texts that a spreadsheet would run as formulas.
-func WriteSpreadsheetCSV(w io.Writer, q *Answer) error { return writeCSV(w, q, formulaguard.Add) }
+// WriteSpreadsheetCSV is like WriteCSV, but guards the texts that a spreadsheet would run as formulas. It
+// begins with a byte order mark, without which Excel garbles accents.
+func WriteSpreadsheetCSV(w io.Writer, q *Answer) error {
+	if _, err := io.WriteString(w, "\ufeff"); err != nil {
+		return err
+	}
+	return writeCSV(w, q, formulaguard.Add)
+}
 
 func writeCSV(w io.Writer, q *Answer, escape func(text []byte) []byte) error {
 	out := csv.NewWriter(w)
