@@ -15,9 +15,11 @@ import (
 	"aergo/contract/rule"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
+	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
+	"aergo/table/derived"
 	"aergo/table/execution"
 	"aergo/table/keytext"
 	"aergo/table/value"
@@ -90,6 +92,9 @@ func (ch *schemaChanger) addRule(want Rule) error {
 	if err != nil {
 		return fmt.Errorf("table %s: %w: %w", ch.req.Table, ErrRule, err)
 	}
+	if err := ch.checkReadsNoFormula(r); err != nil {
+		return err
+	}
 	switch {
 	case r.Kind != lang.RuleReferences:
 	case r.Table == ch.req.Table:
@@ -103,6 +108,22 @@ func (ch *schemaChanger) addRule(want Rule) error {
 		}
 	}
 	ch.setRule(r)
+	return nil
+}
+
+// checkReadsNoFormula refuses a rule on a column that formulas fill. It would judge the result that a
+// spreadsheet has last saved, and let every edit of the inputs pass.
+func (ch *schemaChanger) checkReadsNoFormula(r *rule.Rule) error {
+	record := derived.NewRecord(ch.req.Table)
+	if err := record.Load(ch.ctx, ch.tree); err != nil && !plumbing.IsLacking(err) {
+		return err
+	}
+	for _, c := range ch.next.Columns {
+		if f, _ := record.Formula(c.Field()); f.IsCommon && slices.Contains(r.Columns, c.Field()) {
+			return hint.With(fmt.Errorf("table %s: %w: a formula of its workbook computes %s", ch.req.Table, ErrRule, c.Name),
+				"write the rule for the columns that the formula reads, as in the check Qty * Price <= 1000")
+		}
+	}
 	return nil
 }
 
