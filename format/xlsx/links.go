@@ -20,8 +20,8 @@ func (g *grid) linkTargets() map[string]*xmledit.Node {
 }
 
 // rewriteLinks replaces the texts of each link in the table's rows from first to last with the result of fn,
-// which also receives the values of the link's row. A link is removed if fn returns false. Targets that no
-// link uses are removed too.
+// which also receives the values of the link's row. If fn returns false, the text is removed, and with an
+// address the whole link. Targets that no link uses are removed too.
 func (p *patch) rewriteLinks(first, last int, fn func(text string, values map[int]string) (string, bool)) {
 	targets, used := p.tableGrid.linkTargets(), map[string]bool{}
 	p.tableGrid.root.Remove(func(e *xmledit.Node, emptied bool) bool {
@@ -32,11 +32,12 @@ func (p *patch) rewriteLinks(first, last int, fn func(text string, values map[in
 		if at.Top.N >= first && at.Top.N <= last && p.Within(at.Left.N) {
 			values := p.valuesIn(at.Top.N)
 			for attribute, owner := range map[string]*xmledit.Node{"Target": targets[e.Get("id")], "display": e, "tooltip": e} {
-				text, ok := fn(owner.Get(attribute), values)
-				if !ok {
+				switch text, ok := fn(owner.Get(attribute), values); {
+				case !ok && owner != e:
 					return true
-				}
-				if text != "" {
+				case !ok:
+					e.Raw = xmledit.Without(e.Raw, attribute)
+				case text != "":
 					owner.Set(attribute, text)
 				}
 			}
