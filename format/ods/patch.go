@@ -186,11 +186,13 @@ func (p *patch) splitMerges() (areas []formula.Ref) {
 // renameColumn writes a column's name into the header. A new column's header is formatted like its left
 // neighbour.
 func (p *patch) renameColumn(column int) {
-	c, style := cellAt(p.rows[p.Header], column), peekCell(p.rows[p.Header], column-1).Get("style-name")
+	row := p.HeadingRow(column)
+	maps.Copy(p.rows, rowLines.split(p.sheet, row, row))
+	c, style := cellAt(p.rows[row], column), peekCell(p.rows[row], column-1).Get("style-name")
 	if isBlank(c) && style != "" {
 		c.Set("table:style-name", style)
 	}
-	p.setCell(p.Header, column, p.Heading(column))
+	p.setCell(row, column, p.Heading(column))
 }
 
 func (p *patch) setRow(number int, values workbook.Values) {

@@ -22,6 +22,8 @@ type Location struct {
 	// left, right and end are the bounds of Own, the spreadsheet program's native table. Columns with numbers
 	// below left or above right lie beside that table. Rows with numbers from end on lie below it.
 	left, right, end int
+	// isUpper is not nil if the header includes the row above Header. It has the columns named there.
+	isUpper map[int]bool
 }
 
 // Column returns the number of the named column, or 0 if there is no such column.
@@ -35,21 +37,26 @@ func locateHeader(all []Sheet, chosen int, opt format.Options, rows int) (*Locat
 		return nil, err
 	}
 	p, declared := &Location{Sheet: chosen, left: 1, right: MaxColumns, end: MaxRows + 1}, all[chosen].declaredHeader()
+	texts := map[int][]string{} // by row, down to the row below the header
 	err = all[chosen].Each(func(n int, cells []Cell) (bool, error) {
-		if p.Header > 0 && n != declared {
-			return n < declared, nil
+		texts[n] = trimmedTexts(cells)
+		if p.Header > 0 && (n != declared || opt.HeaderRow > 0) {
+			return n < declared && opt.HeaderRow == 0, nil
 		}
 		if n < opt.HeaderRow || n > opt.HeaderRow && !probe.HasKey(appendSheetCells(nil, cells)) {
 			return n <= max(rows, opt.HeaderRow), nil
 		}
-		names := format.ColumnNames(trimmedTexts(cells))
+		names := format.ColumnNames(texts[n])
 		if known := countKnown(p.Names, opt); p.Header == 0 || known == 0 || known < countKnown(names, opt) {
 			p.Header, p.Names = n, names
 		}
-		return n < declared && opt.HeaderRow == 0, nil
+		return true, nil
 	})
 	if err == nil && p.Header > 0 {
 		p.findNativeTable(all[chosen].Tables, opt)
+		if p.Own == nil {
+			p.joinHeaderRows(texts, opt)
+		}
 	}
 	return p, err
 }
@@ -229,7 +236,7 @@ func (r *reader) read() (*format.Table, error) {
 	if opt.Heads != nil && r.Header > 0 { // with columns skipped, the header would not be recognized
 		opt.Heads = func(byte, []string) bool { return number == r.Header }
 	}
-	if r.Own != nil { // a row above it may name the key too
+	if r.Own != nil || r.isUpper != nil { // a row above it may name the key too
 		opt.HeaderRow = r.Header
 	}
 	table, err := format.NewSheet(opt)
@@ -245,6 +252,12 @@ func (r *reader) read() (*format.Table, error) {
 	outside, err := r.rows(func(n int, cells []Cell) (bool, error) {
 		if r.uncalculated == nil && r.Header > 0 && n > r.Header && slices.ContainsFunc(cells, func(c Cell) bool { return c.NoResult }) {
 			return false, ErrNoResult
+		}
+		if n == r.Header && r.isUpper != nil {
+			cells = make([]Cell, len(r.Names))
+			for i, name := range r.Names {
+				cells[i].SheetCell = format.SheetCell{Text: name, IsText: true, IsEmpty: name == ""}
+			}
 		}
 		if n > r.Header {
 			totals.add(n, cells)

@@ -42,3 +42,27 @@ func TestTotalsAreFoundByTheirFormulas(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAHeaderOfTwoRowsIsJoined(t *testing.T) {
+	for _, c := range []struct {
+		upper, lower string
+		header       int
+		known, want  string
+	}{
+		{"Name|Score", "|Math|Art", 1, "", "Name|Math|Art"},
+		{"Name|Score", "|Math|Art", 2, "", "Name|Math|Art"},
+		{"Name|Score", "|Math", 1, "Name Math", "Name|Math"},
+		{"Name|Score", "|Math|Art", 1, "Name Score", "Name|Score"},
+		{"Name|Score", "|Math|Art", 2, "index Math Art", "|Math|Art"},
+		{"Title", "|Math|Art", 2, "", "|Math|Art"},
+		{"Title|||Today", "Name|Math|Art", 2, "", "Name|Math|Art"},
+		{"Name|Math|Art", "|1|2|remark", 1, "", "Name|Math|Art"},
+	} {
+		rows := map[int][]string{1: strings.Split(c.upper, "|"), 2: strings.Split(c.lower, "|")}
+		p := Location{Header: c.header, Names: rows[c.header]}
+		p.joinHeaderRows(rows, format.Options{Key: strings.Fields(c.known)})
+		if got := strings.Join(p.Names, "|"); got != c.want {
+			t.Errorf("%+v: the names are %s", c, got)
+		}
+	}
+}

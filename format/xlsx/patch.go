@@ -277,7 +277,7 @@ func (p *patch) setRow(number int, values workbook.Values) {
 // renameColumn writes the header cell of a column. A new header cell gets the style of its left neighbor.
 func (p *patch) renameColumn(column int) {
 	p.tableGrid.extendDimension(column, p.Header)
-	r := p.tableGrid.row(p.Header)
+	r := p.tableGrid.row(p.HeadingRow(column))
 	style := 0
 	for _, c := range r.cells {
 		if c.column == column-1 {
@@ -285,7 +285,7 @@ func (p *patch) renameColumn(column int) {
 		}
 	}
 	if c := p.tableGrid.cell(r, column, style); c.isFormula() {
-		p.Wishes = append(p.Wishes, workbook.PendingValue{Column: column, Row: p.Header, Enc: p.Heading(column)})
+		p.Wishes = append(p.Wishes, workbook.PendingValue{Column: column, Row: r.number, Enc: p.Heading(column)})
 	} else {
 		p.book.setCellValue(c, p.Heading(column), false)
 	}

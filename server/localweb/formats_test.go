@@ -110,6 +110,24 @@ func TestDurationsAreTypedAndAddedUp(t *testing.T) {
 	}
 }
 
+func TestAHeaderOfTwoRowsNamesTheColumns(t *testing.T) {
+	t.Parallel()
+	for _, header := range []string{"Name|Q1||Q2 |Plan|Done|Goal|Sold", "Name|Score||Goal|Sold |Plan|Done"} {
+		ann, _ := newTeam(t)
+		book := editBook(t, "", "S set A1 "+header+" Ann|1|2|3|4 Bo|5|6|7|8")
+		ann.signIn(ann.server.URL()).mustUpload("name=book.xlsx", book)
+		ann.wantRows("book", "Name,Plan,Done,Goal,Sold Ann,1,2,3,4 Bo,5,6,7,8")
+
+		ann.typeInto("book", 0, "Done", "9", http.StatusOK)
+		ann.commitDraft(http.StatusOK)
+		ann.page("columns?table=book", "do=rename&column=Name&name=Who", http.StatusOK)
+		wantInBook(t, ann.download("table=book"), strings.Replace(header, "Name", "Who", 1)+" Ann|1|9|3|4")
+		ann.page("columns?table=book", "do=drop&column=Done", http.StatusOK)
+		ann.mustUpload("name=book.xlsx", editBook(t, ann.download("table=book"), "S set B4 50"))
+		ann.wantRows("book", "Who,Plan,Goal,Sold Ann,1,3,4 Bo,50,7,8")
+	}
+}
+
 func TestAnEditKeepsALinkThatOnlyDisplaysTheOldValue(t *testing.T) {
 	t.Parallel()
 	f, err := excelize.OpenReader(strings.NewReader(editBook(t, "", "S set A1 id|name 1|Charlie 2|Bo")))
