@@ -13,7 +13,7 @@ import (
 // parseDate turns the tokens of a date format into elements of time.Time.Format, and literals. It returns
 // false if they are not a date format.
 func parseDate(tokens []token) (elements []token, ok bool) {
-	if !hasSymbol(tokens, "ymdhs") || hasSymbol(tokens, "#?@%eg") {
+	if !hasSymbol(tokens, "ymdhs") || hasSymbol(tokens, "#?@%eg<>=") {
 		return nil, false
 	}
 	for i, t := range tokens {

@@ -2,7 +2,9 @@ package numfmt
 
 import (
 	"bytes"
+	"fmt"
 	"math"
+	"strconv"
 	"strings"
 
 	"aergo/format/locale"
@@ -13,7 +15,12 @@ import (
 type section struct {
 	before, after string
 	hasDigits     bool
+	between       map[int]string // literals among the digits, by the number of places before them
+	condition     string         // such as <=100
+	denominator   string         // of a fraction, such as ?? or 16
+	exponent      string         // its sign and digits, such as +00
 
+	places                   int // number of digits that the code has before the point
 	minWhole                 int // minimum number of digits before the point
 	minDecimals, maxDecimals int
 	groups                   bool // separate thousands
@@ -25,15 +32,13 @@ const (
 	maxRequiredDecimals = 30            // with many more zeros, an exact text could not be stored as a number
 )
 
-func generalSection() section { return section{hasDigits: true, minWhole: 1, maxDecimals: allDecimals} }
-
 func parseSection(tokens []token) (s section, ok bool) {
 	commas, inDecimals := 0, false
 	for _, t := range tokens {
 		n := len(t.text)
 		switch symbol := t.symbol(); symbol {
 		case '0', '#', '?':
-			if s.after != "" || s.maxDecimals == allDecimals {
+			if s.after != "" && inDecimals || s.maxDecimals == allDecimals || s.denominator+s.exponent != "" {
 				return s, false
 			}
 			s.hasDigits, s.groups, commas = true, s.groups || commas > 0, 0
@@ -52,6 +57,17 @@ func parseSection(tokens []token) (s section, ok bool) {
 		case '%':
 			s.shift += 2 * n
 			s.addLiteral(t.text)
+		case '<', '>', '=':
+			s.condition = t.text
+		case '/', 'e':
+			if n == 1 || s.places == 0 || n > 1+maxDenominatorDigits {
+				return s, false
+			}
+			if symbol == 'e' {
+				s.exponent = t.text[1:]
+			} else {
+				s.denominator = t.text[1:]
+			}
 		case 0:
 			s.addLiteral(t.text)
 		default:
@@ -65,6 +81,12 @@ func parseSection(tokens []token) (s section, ok bool) {
 }
 
 func (s *section) addDigits(n int, areRequired, areDecimals bool) {
+	if s.after != "" {
+		if s.between == nil {
+			s.between = map[int]string{}
+		}
+		s.between[s.places], s.after = s.after, ""
+	}
 	switch {
 	case areDecimals && areRequired:
 		s.maxDecimals += n
@@ -73,6 +95,9 @@ func (s *section) addDigits(n int, areRequired, areDecimals bool) {
 		s.maxDecimals += n
 	case areRequired:
 		s.minWhole += n
+		fallthrough
+	default:
+		s.places += n
 	}
 }
 
@@ -96,6 +121,13 @@ func (f *Format) AppendNumber(dst, plain []byte) []byte {
 	}
 	digits, isNegative := bytes.CutPrefix(plain, []byte("-"))
 	switch {
+	case f.sections[0].condition != "":
+		for _, s := range f.sections {
+			if s.appliesTo(plain) {
+				return s.append(dst, digits, isNegative && !s.hasSign())
+			}
+		}
+		return append(dst, plain...)
 	case len(f.sections) > 2 && isZero(digits):
 		return f.sections[2].append(dst, digits, false)
 	case len(f.sections) > 1 && isNegative:
@@ -104,6 +136,14 @@ func (f *Format) AppendNumber(dst, plain []byte) []byte {
 		return f.sections[1].append(dst, digits, f.sections[1].hasDigits && !f.sections[1].hasSign())
 	}
 	return f.sections[0].append(dst, digits, isNegative)
+}
+
+// appliesTo reports whether a number meets the section's condition, if it has one.
+func (s *section) appliesTo(plain []byte) bool {
+	n, _ := strconv.ParseFloat(string(plain), 64)
+	bound, _ := strconv.ParseFloat(strings.Trim(s.condition, "<>= "), 64)
+	has := func(operator string) bool { return strings.Contains(s.condition, operator) }
+	return s.condition == "" || n < bound && has("<") || n == bound && has("=") || n > bound && has(">")
 }
 
 // AppendExactNumber is like AppendNumber, but keeps all digits, so that StripNumber leads back to the number.
@@ -122,7 +162,8 @@ func (f *Format) AppendExactNumber(dst, plain []byte) []byte {
 // as "M" for millions, or could be taken for a part of the number.
 func (s *section) isReadable() bool {
 	isPercent := s.shift == 2 && strings.Contains(s.after, "%")
-	return (s.shift == 0 || isPercent) && !s.hasLiteralDigit() && !s.hasSign()
+	isDecimal := s.between == nil && s.condition+s.denominator+s.exponent == ""
+	return isDecimal && (s.shift == 0 || isPercent) && !s.hasLiteralDigit() && !s.hasSign()
 }
 
 func (s *section) hasLiteralDigit() bool { return strings.ContainsAny(s.before+s.after, "0123456789") }
@@ -134,39 +175,64 @@ func (s *section) append(dst, unsigned []byte, withMinus bool) []byte {
 		return append(dst, strings.TrimRight(s.before, " ")...)
 	}
 	var buf [48]byte
-	digits, point := s.round(buf[:0], unsigned)
-	if withMinus && !isZero(digits) {
+	power := s.power(unsigned)
+	digits, point := s.round(buf[:0], unsigned, s.shift-power)
+	if withMinus && (!isZero(digits) || s.denominator != "") {
 		dst = append(dst, '-')
+	}
+	dst = append(dst, s.before...)
+	if s.denominator != "" {
+		return append(s.appendFraction(dst, unsigned), s.after...)
 	}
 
 	whole, decimals := bytes.TrimLeft(digits[:point], "0"), bytes.TrimRight(digits[point:], "0")
-	dst = append(dst, s.before...)
 	width := max(len(whole), s.minWhole)
-	for left := width; left > 0; left-- {
+	for left := max(width, s.places); left > 0; left-- {
+		dst = append(dst, s.between[s.places-left]...)
 		if s.groups && left%3 == 0 && left < width {
 			dst = append(dst, ',')
 		}
-		if left > len(whole) {
-			dst = append(dst, '0')
-		} else {
+		if left <= len(whole) {
 			dst = append(dst, whole[len(whole)-left])
+		} else if left <= width {
+			dst = append(dst, '0')
 		}
 	}
 
 	if len(decimals) > 0 || s.minDecimals > 0 {
 		dst = appendZeros(append(append(dst, '.'), decimals...), s.minDecimals-len(decimals))
 	}
+	if s.exponent != "" && (power < 0 || s.exponent[0] == '+') {
+		dst = fmt.Appendf(dst, "E%+0*d", len(s.exponent), power)
+	} else if s.exponent != "" {
+		dst = fmt.Appendf(dst, "E%0*d", len(s.exponent)-1, power)
+	}
 	return append(dst, s.after...)
 }
 
-// round scales a number as the section requires, such as by 100 for a percentage, and rounds it half up. It
+// power returns the exponent with which the section shows a number. It is a multiple of the places before the
+// point, so that ##0.0E+0 counts in thousands.
+func (s *section) power(unsigned []byte) int {
+	if s.exponent == "" || isZero(unsigned) {
+		return 0
+	}
+	whole, decimals, _ := bytes.Cut(unsigned, []byte("."))
+	power := len(bytes.TrimLeft(append(whole[:len(whole):len(whole)], decimals...), "0")) - len(decimals) - 1
+	power -= (power%s.places + s.places) % s.places
+	if digits, point := s.round(nil, unsigned, -power); len(bytes.TrimLeft(digits[:point], "0")) > s.places { // 9.99 became 10.0
+		power += s.places
+	}
+	return power
+}
+
+// round moves the point of a number by shift places, such as 2 for a percentage, and rounds it half up. It
 // returns the digits and the position of the decimal point among them. The digits begin with a spare zero,
 // which takes the carry when a number such as 9.99 is rounded.
-func (s *section) round(buf, unsigned []byte) (digits []byte, point int) {
+func (s *section) round(buf, unsigned []byte, shift int) (digits []byte, point int) {
 	whole, decimals, _ := bytes.Cut(unsigned, []byte("."))
-	digits = append(appendZeros(buf, 1+max(0, -s.shift)), whole...)
-	point = len(digits) + s.shift
-	digits = appendZeros(append(digits, decimals...), s.shift-len(decimals))
+	digits = append(appendZeros(buf, 1+max(0, -shift)), whole...)
+	point = len(digits) + shift
+	digits = appendZeros(append(digits, decimals...), shift-len(decimals))
 	if len(digits)-point <= s.maxDecimals {
 		return digits, point
 	}
@@ -200,6 +266,9 @@ func (f *Format) StripNumber(text string) (string, locale.Style) {
 	style.Before = strings.ReplaceAll(first.before+first.after, "%", "")
 	if first.groups {
 		style.Group = ","
+	}
+	if first.denominator != "" {
+		return readFraction(text), style
 	}
 	if !first.isReadable() {
 		return text, style

@@ -1,9 +1,8 @@
 // Package numfmt shows numbers and dates in the number formats of spreadsheets, such as "$"#,##0.00, 0.0% or
-// d mmm yyyy, and reads them back. It works on decimal digits, so no value passes through a float.
+// d mmm yyyy, and reads them back. It works on decimal digits; only fractions and conditions use floats.
 //
 // A workbook does not say which language its reader speaks, so the decimal mark is a point and months have
-// English names. Colors are ignored. Conditions, fractions, exponents and text between digits are not
-// supported.
+// English names. Colors are ignored.
 package numfmt
 
 import (
@@ -15,7 +14,8 @@ import (
 // Format is a parsed number format. It is safe for concurrent use.
 type Format struct {
 	code string
-	// Either sections or date is set. The sections are for positive numbers, negative numbers and zero.
+	// Either sections or date is set. The sections are for positive numbers, negative numbers and zero,
+	// unless they have conditions.
 	sections []section
 	date     []token
 }
@@ -47,7 +47,11 @@ func Parse(code string) *Format {
 		}
 		f.sections = append(f.sections, s)
 	}
-	if len(f.sections) == 0 || !f.sections[0].hasDigits || len(f.sections) == 1 && f.sections[0] == generalSection() {
+	if len(f.sections) == 0 {
+		return nil
+	}
+	first := f.sections[0]
+	if !first.hasDigits || len(f.sections) == 1 && first.maxDecimals == allDecimals && first.before+first.after == "" {
 		return nil
 	}
 	return f
@@ -101,32 +105,39 @@ func nextToken(code string) (t token, rest string, ok bool) {
 		return token{t.text, true}, rest, ok
 	case first == "[":
 		inside, rest, closed := strings.Cut(rest, "]")
-		t, ok = bracketToken(inside)
-		return t, rest, ok && closed
+		return bracketToken(inside), rest, closed
 	case first == `\`:
 		return token{rest[:next], true}, rest[next:], true
 	case first == "*": // repeats a character to fill the cell
 		return token{" ", true}, rest[next:], true
 	case first == "_": // adds a space as wide as the next character
 		return token{}, rest[next:], true
-	case strings.Contains("0#?.,%@/ymdhse", symbol):
+	case first == "/", symbol == "e" && strings.ContainsAny(rest[:next], "+-"): // a denominator or an exponent
+		if first != "/" {
+			rest = rest[next:]
+		}
+		rest = strings.TrimLeft(rest, "0123456789#?")
+		return token{text: strings.ToLower(code[:len(code)-len(rest)])}, rest, true
+	case strings.Contains("0#?.,%@ymdhse", symbol):
 		rest = strings.TrimLeft(code, symbol+strings.ToUpper(symbol))
 		return token{text: strings.Repeat(symbol, len(code)-len(rest))}, rest, true
 	}
 	return token{first, true}, rest, true
 }
 
-// bracketToken reads a currency such as $€-407, a duration's unit, or a color. It returns false for a
-// condition.
-func bracketToken(inside string) (token, bool) {
+// bracketToken reads a currency such as $€-407, a condition, the unit of a duration, or a color.
+func bracketToken(inside string) token {
 	if currency, ok := strings.CutPrefix(inside, "$"); ok {
 		currency, _, _ = strings.Cut(currency, "-")
-		return token{currency, true}, true
+		return token{currency, true}
 	}
 	if unit := strings.ToLower(inside); unit != "" && strings.Trim(unit, "hms") == "" {
-		return token{text: unit + elapsedMark}, true
+		return token{text: unit + elapsedMark}
 	}
-	return token{}, !strings.ContainsAny(inside, "<>=")
+	if strings.IndexAny(inside, "<>=") == 0 {
+		return token{text: inside}
+	}
+	return token{}
 }
 
 // symbol returns the first character of t if t is a format code such as "yyyy" or "00", and 0 if t is literal

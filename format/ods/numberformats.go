@@ -2,6 +2,7 @@ package ods
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"aergo/format/xmledit"
@@ -83,11 +84,12 @@ func (s *styleSet) dataStyleCode(style *xmledit.Node) string {
 		conditions = append(conditions, strings.TrimPrefix(m.Get("condition"), "value()"))
 		sections = append(sections, sectionCode(s.byName[m.Get("apply-style-name")]))
 	}
-	switch strings.Join(conditions, "") {
-	case "", ">=0", ">0<0", ">0<0=0":
-		return strings.Join(append(sections, sectionCode(style)), ";")
+	if isBySign := slices.Contains([]string{">=0", ">0<0", ">0<0=0"}, strings.Join(conditions, "")); !isBySign {
+		for i, condition := range conditions {
+			sections[i] = "[" + strings.Replace(condition, "!=", "<>", 1) + "]" + sections[i]
+		}
 	}
-	return ""
+	return strings.Join(append(sections, sectionCode(style)), ";")
 }
 
 // sectionCode returns the number format code, such as 0.00, for an ODF data style. It ignores the style's map
@@ -113,13 +115,21 @@ func partCode(e *xmledit.Node, isPercentage bool) string {
 	}
 	switch e.Name {
 	case "text", "currency-symbol":
-		quoted := `"` + strings.ReplaceAll(e.Text(), `"`, `"\""`) + `"`
 		if isPercentage {
-			return strings.Replace(quoted, "%", `"%"`, 1)
+			return strings.Replace(literalCode(e), "%", `"%"`, 1)
 		}
-		return quoted
+		return literalCode(e)
 	case "number":
 		return numberCode(e)
+	case "scientific-number":
+		return digitsCode("#", e.Int("exponent-interval")-1) + "0" + decimalsCode(e) + "E+" + digitsCode("0", e.Int("min-exponent-digits"))
+	case "fraction":
+		places := max(e.Int("min-denominator-digits"), len(e.Get("max-denominator-value")))
+		code := "?/" + cmp.Or(e.Get("denominator-value"), digitsCode("?", places))
+		if e.Get("min-integer-digits") != "" {
+			return "# " + code
+		}
+		return code
 	case "year":
 		return pick("yy", "yyyy")
 	case "month":
@@ -136,7 +146,7 @@ func partCode(e *xmledit.Node, isPercentage bool) string {
 	case "minutes":
 		return pick("m", "mm")
 	case "seconds":
-		return pick("s", "ss") + decimalsCode(e.Int("decimal-places"), e.Int("decimal-places"))
+		return pick("s", "ss") + decimalsCode(e)
 	case "am-pm":
 		return "AM/PM"
 	case "fill-character":
@@ -150,27 +160,36 @@ func partCode(e *xmledit.Node, isPercentage bool) string {
 // maxDigits bounds the digits that a style can ask for.
 const maxDigits = 40
 
+func digitsCode(symbol string, n int) string {
+	return strings.Repeat(symbol, min(max(n, 0), maxDigits))
+}
+
+func literalCode(e *xmledit.Node) string {
+	return `"` + strings.ReplaceAll(e.Text(), `"`, `"\""`) + `"`
+}
+
 func numberCode(e *xmledit.Node) string {
-	if e.Get("decimal-places") == "" && e.Get("grouping") != "true" || e.Find("embedded-text") != nil {
+	if e.Get("decimal-places") == "" && e.Get("grouping") != "true" {
 		return "General"
+	}
+	places := strings.Split(digitsCode("#", maxDigits)+digitsCode("0", e.Int("min-integer-digits")), "")
+	for text := range e.All("embedded-text") {
+		if at := len(places) - 1 - text.Int("position"); at >= 0 && at < len(places) {
+			places[at] += literalCode(text)
+		}
 	}
 	code := "#"
 	if e.Get("grouping") == "true" {
 		code = "#,#"
 	}
-	required := e.Int("decimal-places")
-	if e.Get("min-decimal-places") != "" {
-		required = e.Int("min-decimal-places")
-	}
-	code += strings.Repeat("0", min(max(e.Int("min-integer-digits"), 0), maxDigits)) + decimalsCode(required, e.Int("decimal-places"))
-	return code + strings.Repeat(",", strings.Count(e.Get("display-factor"), "000"))
+	return code + strings.TrimLeft(strings.Join(places, ""), "#") + decimalsCode(e) + strings.Repeat(",", strings.Count(e.Get("display-factor"), "000"))
 }
 
-func decimalsCode(required, total int) string {
-	total = min(total, maxDigits)
-	if total <= 0 {
-		return ""
+func decimalsCode(e *xmledit.Node) string {
+	total := e.Int("decimal-places")
+	required := total
+	if e.Get("min-decimal-places") != "" {
+		required = min(e.Int("min-decimal-places"), total)
 	}
-	required = min(max(required, 0), total)
-	return "." + strings.Repeat("0", required) + strings.Repeat("#", total-required)
+	return strings.TrimSuffix("."+digitsCode("0", required)+digitsCode("#", total-required), ".")
 }

@@ -141,7 +141,7 @@ func TestEditingNeverRounds(t *testing.T) {
 // The fuzzer seldom builds a format of several sections, so these are put together from whole tokens.
 func TestExactTextsReadBackInRandomFormats(t *testing.T) {
 	tokens := [][]string{
-		strings.Fields(`0 0 0.00 #,##0 00 #.# General ; ; ; - ( ) % "%" "g" "5" "-1" "." "," , $ € + "e" [Red] _) "Rs."`),
+		strings.Fields(`0 0 0.00 #,##0 00 #.# General ; ; ; - ( ) % "%" "g" "5" "-1" "." "," , $ € + "e" [Red] _) "Rs." ?/? /8 E+00 [<5]`),
 		strings.Fields(`d dd ddd m mm mmm mmmm yy yyyy yyyy h mm ss AM/PM .0 / - - . : "T" "n/a" ; [h]`),
 	}
 	texts := []string{
