@@ -40,8 +40,6 @@ func (s *Session) translateError(q *dialect.Query, err error) error {
 	case strings.Contains(detail, "integer overflow") && !s.bigIntegers:
 		s.needsRetry, s.bigIntegers = true, true
 		return errRetry
-	case errors.Is(err, sqlite3.FULL):
-		return s.errTooMuchToSort()
 	case errors.Is(err, sqlite3.TOOBIG):
 		return fmt.Errorf("%w: a value is larger than %d MB", ErrLimit, s.valueBytes>>20)
 	}
@@ -60,8 +58,4 @@ func (s *Session) translateError(q *dialect.Query, err error) error {
 		at = len(q.Text) - len(e.SQL())
 	}
 	return q.ErrorAt(at, help, "%s", detail).Because(mistake)
-}
-
-func (s *Session) errTooMuchToSort() error {
-	return fmt.Errorf("%w: sorting or grouping needs more than %d MB", ErrLimit, s.MemoryBytes>>20)
 }

@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"strconv"
 	"strings"
 
 	"github.com/ncruces/go-sqlite3"
-	"github.com/ncruces/go-sqlite3/vfs"
 
 	"aergo/ops/query"
 	"aergo/sql/builtin"
@@ -37,7 +35,6 @@ type Session struct {
 	quotes  *query.QuoteLog
 	conn    *sqlite3.Conn
 	calls   map[string]*sqlite3.Stmt // the statements of Call, by their texts
-	vfsName string                   // the name of the session's scratchVFS
 
 	tables    map[tableRef]*rowsTable
 	modules   int                       // the number of tables declared to SQLite
@@ -98,9 +95,7 @@ func (s *Session) open() error {
 	if s.conn != nil {
 		return nil
 	}
-	s.vfsName = fmt.Sprintf("query-%p", s)
-	vfs.Register(s.vfsName, &scratchVFS{leftBytes: s.MemoryBytes})
-	conn, err := sqlite3.OpenContext(sqlite3.WithMaxMemory(s.ctx, s.MemoryBytes), "file:query?mode=memory&vfs="+s.vfsName)
+	conn, err := sqlite3.OpenContext(sqlite3.WithMaxMemory(s.ctx, 2*s.MemoryBytes), ":memory:")
 	if err != nil {
 		return err
 	}
@@ -109,6 +104,7 @@ func (s *Session) open() error {
 	conn.Limit(sqlite3.LIMIT_ATTACHED, 0)
 	conn.Limit(sqlite3.LIMIT_WORKER_THREADS, 0)
 	conn.Limit(sqlite3.LIMIT_TRIGGER_DEPTH, 0)
+	err = conn.Exec("PRAGMA temp_store = MEMORY")
 	for _, c := range []struct {
 		option sqlite3.DBConfig
 		on     bool
@@ -129,7 +125,6 @@ func (s *Session) open() error {
 
 // Close ends the session.
 func (s *Session) Close() {
-	vfs.Unregister(s.vfsName)
 	if s.conn == nil {
 		return
 	}

@@ -3,6 +3,7 @@ package sqlquery
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"math/big"
 	"slices"
 
@@ -119,7 +120,7 @@ func (m *median) Step(to sqlite3.Context, args ...sqlite3.Value) {
 	}
 	m.chargeMemory(args[0], 1)
 	if m.session.medianBytes > m.session.MemoryBytes {
-		to.ResultError(m.session.fail(m.session.errTooMuchToSort()))
+		to.ResultError(m.session.fail(fmt.Errorf("%w: a median needs more than %d MB", ErrLimit, m.session.MemoryBytes>>20)))
 		return
 	}
 
