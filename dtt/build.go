@@ -36,27 +36,10 @@ func (o *Options) minLeaf() uint64 {
 func (o *Options) tooSmall(costs []uint32, n int) bool {
 	least := 2 * o.minLeaf()
 	sum := uint64(max(n-len(costs), 0))
-	for part := range slices.Chunk(costs[:min(len(costs), n)], 64) {
-		if sum >= least {
-			return false
-		}
-		sum += sumCosts(part)
+	for i := 0; i < min(len(costs), n) && sum < least; i++ {
+		sum += uint64(costs[i])
 	}
 	return sum < least
-}
-
-// sumCosts adds up costs. Two independent accumulators make the loop twice as fast.
-func sumCosts(costs []uint32) uint64 {
-	even, odd := uint64(0), uint64(0)
-	for len(costs) >= 2 {
-		even += uint64(costs[0])
-		odd += uint64(costs[1])
-		costs = costs[2:]
-	}
-	for _, cost := range costs {
-		even += uint64(cost)
-	}
-	return even + odd
 }
 
 const (

@@ -201,19 +201,9 @@ func (s *sorter) compareTo(rank, tuple []byte, b span) int {
 // kept is then a bound: a row that sorts after it can never be among the first rows, and is only counted.
 func (s *sorter) scan(ctx context.Context, limit int) error {
 	s.rowOrder = &rowOrder{}
-	count, err := s.grid.Count(ctx, nil, nil)
-	if err != nil {
-		return err
-	}
-
-	scanned, isBounded := 0, false
-	err = s.grid.eachSegment(ctx, s.filter.reads, func(in *segment) error {
+	isBounded := false
+	err := s.grid.eachSegment(ctx, s.filter.reads, func(in *segment) error {
 		rows := s.selectRows(in)
-		if limit == math.MaxInt {
-			s.rows = reserve(s.rows, len(rows), scanned, int(count))
-			s.data = reserve(s.data, in.keys.SizeBytes()+maxSortBytes*len(rows), scanned, int(count))
-		}
-		scanned += in.keys.Len()
 		s.total += len(rows)
 
 		for _, row := range rows {
@@ -249,17 +239,6 @@ func (s *sorter) keepFirst(n int) {
 		s.rows[i] = first.appendRow(s.rank(row), s.tuple(row))
 	}
 	s.data = first.data
-}
-
-// reserve grows list to hold n more elements. total is the number of the table's rows, and scanned is how
-// many of them have been read to build the list. From these numbers reserve extrapolates the capacity for the
-// remaining rows, since growing a list of millions step by step costs as much as filling it.
-func reserve[T any](list []T, n, scanned, total int) []T {
-	if cap(list)-len(list) >= n {
-		return list
-	}
-	expected := len(list) * (total - scanned) / max(scanned, 1)
-	return slices.Grow(list, n+min(expected+expected/8, 32*len(list), max(len(list), maxOrderBytes/16)))
 }
 
 // updateOrder computes the sort order of the rows incrementally. It starts from old, the sort order for
