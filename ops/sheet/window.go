@@ -392,7 +392,8 @@ func (b *windowBuilder) buildRow(ctx context.Context, id string) (*Row, error) {
 		for _, x := range c.Cells {
 			m := row.mark(slices.Index(b.columns, x.column))
 			m.Was, m.WasShown, m.Clash, m.Both = &x.Was, x.WasShown, x.Clash, x.Both
-			m.IsText = x.column.declared.Type.IsException(x.value)
+			_, isDuration := x.column.formats.Format(nil).Number.ReadDuration(x.Now)
+			m.IsText = !isDuration && x.column.declared.Type.IsException(x.value)
 		}
 	}
 	for _, c := range b.others[id] {
