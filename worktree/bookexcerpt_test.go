@@ -27,7 +27,10 @@ const bookRows = 400
 
 // largeWorkbook creates and edits a workbook with shared strings, styles, hyperlinks, and formulas on a
 // second sheet.
-type largeWorkbook struct{ t *testing.T }
+type largeWorkbook struct {
+	t        *testing.T
+	isFilled bool // the table has a column of formulas, of which some are shared and one reads other rows
+}
 
 func (b largeWorkbook) bytesOf(f *excelize.File) []byte {
 	out, err := f.WriteToBuffer()
@@ -49,12 +52,26 @@ func (b largeWorkbook) file(r *rand.Rand) []byte {
 		must.Do(b.t, err)
 		must.Do(b.t, f.SetCellHyperLink("Sheet1", fmt.Sprint("B", row), "https://example.org/"+name, "External"))
 	}
+	if b.isFilled {
+		b.fillColumn(f)
+	}
 	_, err = f.NewSheet("Sums")
 	must.Do(b.t, err)
 	must.Do(b.t, f.SetCellStr("Sums", "A1", "Total"))
 	must.Do(b.t, f.SetCellFormula("Sums", "B1", "SUM(Sheet1!C:C)"))
 	must.Do(b.t, f.SetCellFormula("Sums", "B2", "Sheet1!C250"))
 	return b.bytesOf(f)
+}
+
+func (b largeWorkbook) fillColumn(f *excelize.File) {
+	must.Do(b.t, f.SetCellStr("Sheet1", "D1", "twice"))
+	for row := 2; row <= bookRows+1; row++ {
+		must.Do(b.t, f.SetCellValue("Sheet1", fmt.Sprint("D", row), row))
+		must.Do(b.t, f.SetCellFormula("Sheet1", fmt.Sprint("D", row), fmt.Sprintf("C%d*2", row)))
+	}
+	kind, area := excelize.STCellFormulaTypeShared, "D230:D320"
+	must.Do(b.t, f.SetCellFormula("Sheet1", "D230", "C230*2", excelize.FormulaOpts{Type: &kind, Ref: &area}))
+	must.Do(b.t, f.SetCellFormula("Sheet1", "D350", "SUM(C2:C350)"))
 }
 
 func (b largeWorkbook) edit(r *rand.Rand, data []byte, isMild bool) (edited []byte, how string) {
@@ -159,7 +176,7 @@ func (b largeWorkbook) show(data []byte) string {
 func TestExcerptsOfWorkbooksGiveTheResultsOfWholeFiles(t *testing.T) {
 	excerpts, rounds := 0, tier.Rounds(t, 7)
 	random.Each(t, rounds, func(t *testing.T, seed uint64) {
-		r, b := rand.New(rand.NewPCG(seed, 0)), largeWorkbook{t}
+		r, b := rand.New(rand.NewPCG(seed, 0)), largeWorkbook{t: t}
 		data, p := b.file(r), &ledgerPair{t: t}
 		p.excerpted = newLedger(t, "t.xlsx", smallPieces, data, worktree.Request{})
 		p.whole = newLedger(t, "t.xlsx", noPieces, data, worktree.Request{})
@@ -170,4 +187,14 @@ func TestExcerptsOfWorkbooksGiveTheResultsOfWholeFiles(t *testing.T) {
 	if excerpts < rounds {
 		t.Errorf("only %d comparisons in %d rounds have read excerpts", excerpts, rounds)
 	}
+}
+
+func TestExcerptsOfFilledColumnsGiveTheResultsOfWholeFiles(t *testing.T) {
+	random.Each(t, tier.Rounds(t, 7), func(t *testing.T, seed uint64) {
+		r, b := rand.New(rand.NewPCG(seed, 0)), largeWorkbook{t: t, isFilled: true}
+		data, p := b.file(r), &ledgerPair{t: t}
+		p.excerpted = newLedger(t, "t.xlsx", smallPieces, data, worktree.Request{})
+		p.whole = newLedger(t, "t.xlsx", noPieces, data, worktree.Request{})
+		p.runRandomSteps(r, b)
+	})
 }

@@ -85,6 +85,19 @@ func (d *Dependent) ReadName(n Name, names map[string]Ref) {
 	}
 }
 
+// ReadsOwnRow reports whether a formula reads only cells of its own row, and so do its copies in other rows.
+// It also returns the formula without its references.
+func ReadsOwnRow(text string, row int) (bare string, is bool) {
+	var d Dependent
+	bare = Scan(text, d.Read, func(n Name) {
+		if !strings.Contains(n.Parts, "[#This Row]") {
+			d.ReadName(n, nil)
+		}
+	})
+	isOther := func(r Ref) bool { return r.Sheet != "" || r.Top.N != row || r.Top.Fixed || r.Bottom != r.Top }
+	return bare, !d.readsUnknown && !slices.ContainsFunc(d.reads, isOther)
+}
+
 const (
 	// maxPasses is the number of passes over the formulas after which all remaining formulas count as stale.
 	maxPasses = 50

@@ -144,7 +144,7 @@ func (x *alignment) pairSimilar(old, now []int, _ bool) {
 		x.pair(old[len(old)-1], now[len(now)-1])
 		old, now = old[:len(old)-1], now[:len(now)-1]
 	}
-	if len(old)*len(now) > maxComparisons {
+	if len(old)*len(now) > maxComparisons || !slices.ContainsFunc(old, func(i int) bool { return len(x.before[i]) > 0 }) {
 		return
 	}
 

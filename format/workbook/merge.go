@@ -79,24 +79,8 @@ func (f Format) MergeFormulas(merged []byte, m Merge) (MergeResult, error) {
 	if err != nil {
 		return out, err
 	}
-	changes := Changes{}
-	for _, a := range g.formulaAddresses() {
-		var text string
-		var ok, isChanged bool
-		if a.Aspect.IsObject() {
-			text, ok = g.mergeObject(a)
-			a, isChanged = g.merged.objects[a], text != ""
-		} else {
-			text, ok = g.mergeCell(a)
-			isChanged = !isSameFormula(text, g.merged.Details[a].Text)
-		}
-		if !ok {
-			out.Conflicts = append(out.Conflicts, a)
-		} else if isChanged {
-			changes[a] = text
-		}
-	}
-	g.restoreTypes(changes)
+	changes, conflicts := g.merge()
+	out.Conflicts = conflicts
 	if len(changes) == 0 {
 		return out, nil
 	}
@@ -108,6 +92,29 @@ func (f Format) MergeFormulas(merged []byte, m Merge) (MergeResult, error) {
 	out.Conflicts = append(out.Conflicts, b.SetDetails(nil, changes)...)
 	out.Data, err = b.Bytes()
 	return out, err
+}
+
+// merge returns the corrections that the merged workbook needs, and its conflicts.
+func (g *merger) merge() (changes Changes, conflicts []Address) {
+	changes = Changes{}
+	for _, a := range g.formulaAddresses() {
+		var text string
+		var ok, isChanged bool
+		if a.Aspect.IsObject() {
+			text, ok = g.mergeObject(a)
+			a, isChanged = g.merged.objects[a], text != ""
+		} else {
+			text, ok = g.mergeCell(a)
+			isChanged = !isSameFormula(text, g.merged.Details[a].Text)
+		}
+		if !ok {
+			conflicts = append(conflicts, a)
+		} else if isChanged {
+			changes[a] = text
+		}
+	}
+	g.restoreTypes(changes)
+	return changes, conflicts
 }
 
 type merger struct {

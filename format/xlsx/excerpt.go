@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"aergo/format/formula"
 	"aergo/format/workbook"
 	"aergo/format/xmledit"
 	"aergo/format/zipedit"
@@ -51,16 +52,13 @@ func (Kind) CutExcerpts(old, now []byte, req workbook.ExcerptRequest) (before, a
 	if err != nil {
 		return before, after, err
 	}
-	if a.calculatesRows(req) {
-		return before, after, errNoExcerpt
-	}
 	b := a
 	if !bytes.Equal(old, now) {
 		if b, err = openVersion(now, req.Sheet); err != nil {
 			return before, after, err
 		}
 	}
-	c := &versionPair{a: a, b: b, hasSameTexts: slices.EqualFunc(a.items, b.items, bytes.Equal)}
+	c := newVersionPair(a, b)
 	isKept, ok := c.selectRows(req)
 	if !ok || a != b && !c.hasSameOtherParts(req.Sheet) {
 		return before, after, errNoExcerpt
@@ -71,6 +69,36 @@ func (Kind) CutExcerpts(old, now []byte, req workbook.ExcerptRequest) (before, a
 	}
 	after, err = b.excerpt(req.Sheet, isKept)
 	return before, after, err
+}
+
+// CutCommonRows implements workbook.Excerpter.
+func (Kind) CutCommonRows(files [][]byte, sheet int) (cut [][]byte, err error) {
+	all := make([]*version, len(files))
+	for i, file := range files {
+		if all[i], err = openVersion(file, sheet); err != nil {
+			return nil, err
+		}
+	}
+	isKept := all[0].table.findFormulas(false)
+	for _, v := range all[1:] {
+		a, b, c := &all[0].table, &v.table, newVersionPair(all[0], v)
+		if len(a.rows) != len(b.rows) {
+			return nil, errNoExcerpt
+		}
+		for j, r := range a.rows {
+			other := b.rows[j]
+			isKept[j] = isKept[j] || r.number <= workbook.TitleRows || other.number != r.number ||
+				!c.isSameRow(a.prefix, a.text[r.cells:r.to], b.text[other.cells:other.to])
+		}
+	}
+	for _, v := range all {
+		x, err := v.excerpt(sheet, isKept)
+		if err != nil {
+			return nil, err
+		}
+		cut = append(cut, x.Data)
+	}
+	return cut, nil
 }
 
 func readDocument(file []byte) (*document, error) {
@@ -223,16 +251,19 @@ type versionPair struct {
 	resolved     [2][]byte
 }
 
-// isSameRow reports whether row i is equal in both sheets, apart from the indexes of shared strings, which
-// spreadsheets reassign when they save.
-func (c *versionPair) isSameRow(a, b *sheetText, i int) bool {
+func newVersionPair(a, b *version) *versionPair {
+	return &versionPair{a: a, b: b, hasSameTexts: slices.EqualFunc(a.items, b.items, bytes.Equal)}
+}
+
+// isSameRow reports whether the XML of a row is equal in both versions, apart from the indexes of shared
+// strings, which spreadsheets reassign when they save.
+func (c *versionPair) isSameRow(prefix string, a, b []byte) bool {
 	if c.hasSameTexts {
-		return bytes.Equal(a.of(a.rows[i]), b.of(b.rows[i]))
+		return bytes.Equal(a, b)
 	}
-	for side, s := range []*sheetText{a, b} {
-		row, items, out, done := s.of(s.rows[i]), []*version{c.a, c.b}[side].items, c.resolved[side][:0], 0
-		isWhole := true
-		ok := textReferences(row, s.prefix, func(from, to, number int) {
+	for side, row := range [][]byte{a, b} {
+		items, out, done, isWhole := []*version{c.a, c.b}[side].items, c.resolved[side][:0], 0, true
+		ok := textReferences(row, prefix, func(from, to, number int) {
 			isWhole = isWhole && number < len(items)
 			if isWhole {
 				out = append(append(out, row[done:from]...), items[number]...)
@@ -277,7 +308,7 @@ func (c *versionPair) changedRows(a, b *sheetText) (isChanged []bool, ok bool) {
 	}
 	isChanged = make([]bool, len(a.rows))
 	for i := 0; i < len(a.rows) && a != b; i++ {
-		isChanged[i] = !c.isSameRow(a, b, i)
+		isChanged[i] = !c.isSameRow(a.prefix, a.of(a.rows[i]), b.of(b.rows[i]))
 	}
 	return isChanged, true
 }
@@ -344,12 +375,12 @@ func (c *versionPair) selectRows(req workbook.ExcerptRequest) (isKept []bool, ok
 	if !ok {
 		return nil, false
 	}
-	isKept = slices.Clone(isChanged)
+	isKept = s.findFormulas(true)
 	var cells []cell
 	kept := 0
 	for i, r := range s.rows {
 		_, isListed := slices.BinarySearch(req.Rows, r.number)
-		isKept[i] = isKept[i] || isListed || r.number <= req.From || r.number >= req.To
+		isKept[i] = isKept[i] || isChanged[i] || isListed || r.number <= req.From || r.number >= req.To
 		if !isKept[i] && len(req.Keys) > 0 {
 			cells, _ = s.cellsOf(r, slices.Max(req.KeyColumns), cells[:0]) // a damaged row matches no key
 			isKept[i] = req.Keys[c.a.keyIn(cells, req.KeyColumns)]
@@ -363,19 +394,37 @@ func (c *versionPair) selectRows(req workbook.ExcerptRequest) (isKept []bool, ok
 	return isKept, 2*kept <= req.To-req.From+1 && differOnlyInValues(s, &c.b.table, isChanged)
 }
 
-// calculatesRows reports whether a formula fills a cell in the rows that a shortened copy of the workbook (an
-// excerpt) may omit. An array formula can do so from a row above them.
-func (v *version) calculatesRows(req workbook.ExcerptRequest) bool {
-	for _, r := range v.table.rows {
-		if r.number >= req.To || !mayHaveFormula(v.table.of(r)) {
-			continue
+// findFormulas reports for each row whether an excerpt needs it for its formulas. A column that is filled
+// down needs only its ends, which also say how far a shared formula reaches. With keepsReaders, all
+// formulas that read other rows are needed, since an edit of these makes their results stale.
+func (s *sheetText) findFormulas(keepsReaders bool) (isNeeded []bool) {
+	isNeeded = make([]bool, len(s.rows))
+	isReader := map[string]bool{} // by group of shared formulas
+	start, above, arrayEnd := []byte("<"+s.prefix+"f"), "", 0
+	for i, r := range s.rows {
+		shape := ""
+		for at := range indexes(s.of(r), start) {
+			c := cell{open: []byte("<c>"), body: s.of(r)[at:]}
+			c.takeFormula(r.number)
+			if c.f == nil {
+				continue
+			}
+			group := xmledit.Get(c.f.open, "si")
+			bare, isOwn := formula.ReadsOwnRow(c.f.text, r.number)
+			if c.f.text != "" {
+				isReader[group] = keepsReaders && !isOwn
+			}
+			if c.f.isArray() {
+				arrayEnd = max(arrayEnd, c.f.area.Bottom.N)
+			}
+			shape, isNeeded[i] = shape+string(c.f.open)+bare, isNeeded[i] || isReader[group]
 		}
-		cells, err := v.table.cellsOf(r, 0, nil)
-		if err != nil || slices.ContainsFunc(cells, func(c cell) bool { return c.f != nil && c.f.area.Bottom.N > req.From }) {
-			return true
+		if r.number <= arrayEnd || shape != above {
+			isNeeded[max(i-1, 0)], isNeeded[i] = true, true
 		}
+		above = shape
 	}
-	return false
+	return isNeeded
 }
 
 // keyIn returns the key of a row in the format of workbook.ExcerptRequest.Keys.

@@ -62,6 +62,15 @@ func secondColumn(t *testing.T, file []byte) (texts []string) {
 	return texts
 }
 
+// fillRows returns the edits that give some rows of excerptParts a formula, with a verb for the row.
+func fillRows(first, last int, formula string) (edits [][3]string) {
+	for n := first; n <= last; n++ {
+		cell := fmt.Sprintf(`<c r="A%d">`, n)
+		edits = append(edits, [3]string{tableSheet, cell, cell + fmt.Sprintf(formula, n)})
+	}
+	return edits
+}
+
 func TestExcerptsHaveTheChangedRowsOrAreRefused(t *testing.T) {
 	const row9, refused = `<row r="9">`, ""
 	for _, c := range []struct {
@@ -86,8 +95,13 @@ func TestExcerptsHaveTheChangedRowsOrAreRefused(t *testing.T) {
 		{name: "a link", edits: [][3]string{{tableSheet, "</worksheet>", "<hyperlinks/></worksheet>"}}, want: refused},
 		{name: "another formula", edits: [][3]string{{otherSheet, "T!A9", "T!A8"}}, want: refused},
 		{name: "another calendar", edits: [][3]string{{"xl/workbook.xml", "<sheets>", `<workbookPr date1904="1"/><sheets>`}}, want: refused},
-		{name: "a formula in a row", edits: [][3]string{{tableSheet, "<v>9</v></c><c", "<f>1+A1</f><v>9</v></c><c"}}, isBoth: true},
-		{name: "an array from above", edits: [][3]string{{tableSheet, "<v>2</v></c><c", `<f t="array" ref="A2:A9">X</f></c><c`}}, isBoth: true},
+		{name: "a formula in a row", edits: [][3]string{{tableSheet, "<v>9</v></c><c", "<f>1+A1</f><v>9</v></c><c"}}, isBoth: true,
+			want: "1 2 5 8 9 10 12 19 20"},
+		{name: "filled down", edits: fillRows(7, 11, "<f>B%d*2</f>"), isBoth: true, want: "1 2 5 6 7 11 12 19 20"},
+		{name: "running totals", edits: fillRows(7, 11, "<f>SUM(B$1:B%d)</f>"), isBoth: true, want: "1 2 5 6 7 8 9 10 11 12 19 20"},
+		{name: "too many readers", edits: fillRows(3, 18, "<f>U!A%d</f>"), isBoth: true, want: refused},
+		{name: "an array from above", edits: [][3]string{{tableSheet, "<v>2</v></c><c", `<f t="array" ref="A2:A9">X</f></c><c`}}, isBoth: true,
+			want: "1 2 3 4 5 6 7 8 9 12 19 20"},
 		{name: "a row in a comment", edits: [][3]string{{tableSheet, row9, row9 + "<!-- </row> -->"}}, isBoth: true},
 		{name: "CDATA", edits: [][3]string{{tableSheet, row9, row9 + "<![CDATA[x]]>"}}, isBoth: true},
 		{name: "a row without a number", edits: [][3]string{{tableSheet, row9, "<row>"}}, isBoth: true},

@@ -57,7 +57,7 @@ func openBook(ctx context.Context, r *watchedReader, f File, rev string) *Book {
 func (b *Book) findConflict(ctx context.Context) exchange.WorkbookConflict {
 	view, _ := b.CarriedConflicts(ctx)
 	if b.IsMerged() {
-		_, formulas, _ := b.MergeFormulas(ctx, func() (*Draft, error) { return b.Build(ctx) })
+		_, formulas, _ := b.MergeFormulas(ctx, nil, func() (*Draft, error) { return b.Build(ctx) })
 		choice, _ := b.ChooseSide(ctx)
 		view.Conflicts, view.Parts = append(view.Conflicts, formulas...), append(view.Parts, choice.Conflicts...)
 	}

@@ -21,9 +21,9 @@ var ErrNoBase = errors.New("it was merged, and this clone lacks the version from
 
 // MergeFormulas checks the formulas of a merged workbook against its sides. It returns the corrected
 // workbook, which is nil if none was needed, and the formulas in conflict. It calls build for the workbook
-// only if there is something to check.
-func (b *Book) MergeFormulas(ctx context.Context, build func() (*Draft, error)) (*Draft, []workbook.Address, error) {
-	sides, rev, err := b.readMerge(ctx)
+// only if there is something to check. merged has its bytes, or is nil if only the conflicts matter.
+func (b *Book) MergeFormulas(ctx context.Context, merged []byte, build func() (*Draft, error)) (*Draft, []workbook.Address, error) {
+	sides, err := b.readMerge(ctx, merged)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -34,7 +34,7 @@ func (b *Book) MergeFormulas(ctx context.Context, build func() (*Draft, error)) 
 	if err != nil {
 		return nil, nil, err
 	}
-	if sides.Edited, err = b.locateEditsSince(ctx, d.Outline, rev); err != nil {
+	if sides.Edited, err = b.locateEditsSince(ctx, d.Outline, b.choice.baseRevision); err != nil {
 		return nil, nil, err
 	}
 	view := View{Outline: d.Outline}
@@ -89,32 +89,37 @@ func (p Part) markUncalculated(data []byte) ([]byte, error) {
 	return data, err
 }
 
-// readMerge reads the sides, oldest first, and their base with a commit that has it. It leaves out the base
-// if there is nothing to check.
-func (b *Book) readMerge(ctx context.Context) (sides workbook.Merge, rev string, err error) {
-	sides.Keys = map[string][]string{}
-	for _, v := range slices.Backward(b.Versions) {
-		data, err := v.Read(ctx)
-		if err != nil {
-			return sides, "", err
-		}
-		earlier, _ := ReadVersions(ctx, b, b.File.Name, v.Revision()) // findBase reports the error
-		sides.Sides = append(sides.Sides, workbook.Side{Data: data, IsPatched: slices.ContainsFunc(earlier, b.has)})
+// readMerge returns the sides, oldest first, and their base. It leaves out the base if there is nothing to
+// check. merged is as for MergeFormulas.
+func (b *Book) readMerge(ctx context.Context, merged []byte) (m workbook.Merge, _ error) {
+	choice, err := b.ChooseSide(ctx)
+	if err := cmp.Or(err, choice.failure); err != nil {
+		return m, err
 	}
-	hasFormulas := slices.ContainsFunc(sides.Sides, func(side workbook.Side) bool { return b.File.kind().HasFormulas(side.Data) })
-	if !hasFormulas && isLargeBook(ctx, sides.Sides[0].Data) {
-		return sides, "", nil
+	for _, side := range slices.Backward(choice.sides) {
+		earlier, _ := ReadVersions(ctx, b, b.File.Name, side.Revision()) // the base is missing then
+		m.Sides = append(m.Sides, workbook.Side{Data: side.data, IsPatched: slices.ContainsFunc(earlier, b.has)})
+	}
+	isLarge := isLargeBook(ctx, m.Sides[0].Data)
+	hasFormulas := slices.ContainsFunc(m.Sides, func(side workbook.Side) bool { return b.File.kind().HasFormulas(side.Data) })
+	if !hasFormulas && (isLarge || choice.base == nil) {
+		return m, ctx.Err()
+	}
+	if choice.base == nil {
+		return m, cmp.Or(ctx.Err(), ErrNoBase)
 	}
 
-	base, rev, err := b.findBase(ctx)
-	if err != nil && !hasFormulas {
-		return sides, "", ctx.Err()
+	var key []string
+	for _, t := range choice.sides[0].view.Tables {
+		if shown, err := b.Open(ctx, t.Table); err == nil { // building the workbook reports the error
+			key = append(key, shown.Schema.Key...)
+		}
 	}
-	if err != nil {
-		return sides, "", cmp.Or(ctx.Err(), ErrNoBase)
+	m.Base, m.Keys = choice.base.data, map[string][]string{}
+	if isLarge && b.File.kind().IsSettled(merged, m, key) {
+		m.Base = nil
 	}
-	sides.Base, err = base.Read(ctx)
-	return sides, rev, err
+	return m, nil
 }
 
 func (b *Book) has(v Version) bool { return slices.ContainsFunc(b.Versions, v.Is) }

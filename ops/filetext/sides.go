@@ -54,6 +54,10 @@ type Choice struct {
 	Notes     []string
 	Conflicts []string // what differs between the sides
 	Settled   []string // likewise, if an upload has chosen between them
+
+	base         *savedSide // from which the sides have parted; nil if the clone lacks it
+	baseRevision string     // a commit that has it
+	failure      error      // why the sides cannot be read
 }
 
 // ChooseSide returns the choice among the versions, which it makes once.
@@ -67,6 +71,7 @@ func (b *Book) ChooseSide(ctx context.Context) (*Choice, error) {
 	}
 	sides, err := b.compareSides(ctx)
 	if err != nil {
+		b.choice.failure = err
 		return b.choice, ctx.Err() // patching reports a version that cannot be read
 	}
 
@@ -185,7 +190,7 @@ func (b *Book) compareSides(ctx context.Context) (sides []*savedSide, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		storedBefore = DigestForm(row)
+		b.choice.base, b.choice.baseRevision, storedBefore = base, rev, DigestForm(row)
 		b.choice.newer, gone = form.CompareDetails(then, details)
 	}
 

@@ -143,7 +143,7 @@ func (m *Merge) Check(ctx context.Context, out *Report) error {
 
 // mergeFormulas writes the workbook old with the formulas of its sides, and returns those in conflict.
 func (m *Merge) mergeFormulas(ctx context.Context, w *record.File, old []byte) ([]workbook.Address, error) {
-	corrected, conflicts, err := m.file.Book.MergeFormulas(ctx, func() (*filetext.Draft, error) { return m.readCopy(ctx, w) })
+	corrected, conflicts, err := m.file.Book.MergeFormulas(ctx, old, func() (*filetext.Draft, error) { return m.readCopy(ctx, w) })
 	if err != nil {
 		return nil, err
 	}
