@@ -14,6 +14,7 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/oplog"
 	"aergo/repo/ref"
+	"aergo/repo/store"
 )
 
 // overlayBase is the repository on top of which an overlay was made.
@@ -74,20 +75,47 @@ func (r *Repository) OverlayBranch(ctx context.Context, b ref.Branch) (*Reposito
 	return draft, draft.SetFirstBranch(ctx, b)
 }
 
-// Try calls fn with an overlay at the head of the current branch. What fn changes there leaves no trace in
-// the pools and the operation log of r.
+// Try calls fn with an overlay at the head of the current branch. Its new objects stay in memory, so what fn
+// changes there needs no lock of r, and leaves no trace in it.
 func (r *Repository) Try(ctx context.Context, fn func(*Repository) error) error {
-	return r.Update(ctx, "try", func(*Change) error {
-		b, err := r.CurrentBranch(ctx)
-		if err != nil {
-			return err
-		}
-		draft, err := r.OverlayBranch(ctx, b)
-		if err != nil {
-			return err
-		}
-		return fn(draft)
-	})
+	b, err := r.CurrentBranch(ctx)
+	if err != nil {
+		return err
+	}
+	draft, err := r.OverlayBranch(ctx, b)
+	if err != nil {
+		return err
+	}
+	added, err := store.NewScratch(ctx, draft.Store)
+	if err != nil {
+		return err
+	}
+	draft.Store = scratchStore{added, lowerStore{draft.Store}}
+	draft.nodeCache.Store(nil) // r must not find nodes that it has not stored
+	return fn(draft)
+}
+
+// scratchStore adds objects in memory to a Store, and is its own writer.
+type scratchStore struct {
+	*store.Scratch
+	lowerStore
+}
+
+// lowerStore embeds a Store one level deeper, so that the methods of the scratch take precedence.
+type lowerStore struct{ Store }
+
+func (s scratchStore) Begin(context.Context) (store.Writer, error) { return s, nil }
+
+// Rollback keeps the objects. Every change ends with it, and the next one builds on them.
+func (scratchStore) Rollback() error { return nil }
+
+func (s scratchStore) Stat(ctx context.Context, h object.Hash) (store.Info, error) {
+	data, ok := s.Held(h)
+	if !ok {
+		return s.Store.Stat(ctx, h)
+	}
+	kind, err := object.KindOf(data)
+	return store.Info{Hash: h, Kind: kind}, err
 }
 
 // overlayRefs records the refs that were set in the views that [Repository.Overlay] makes for trying out
@@ -106,7 +134,7 @@ func overlayRefsOf(r *Repository) *overlayRefs {
 // repositories store their objects in the same place.
 func (c *Change) notifyBase(ctx context.Context) error {
 	base := c.Repo.Lower
-	if base == nil {
+	if _, isScratch := c.Repo.Store.(scratchStore); base == nil || isScratch {
 		return nil
 	}
 
