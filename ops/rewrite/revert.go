@@ -9,6 +9,7 @@ import (
 
 	"aergo/branch"
 	"aergo/merge/cellwise"
+	"aergo/ops/display"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
@@ -16,6 +17,7 @@ import (
 	"aergo/ops/query"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
+	"aergo/repo/words"
 )
 
 // RevertResult describes the outcome of RevertUnchanged.
@@ -97,7 +99,7 @@ func (out *RevertResult) prepare(
 		return err
 	}
 	if message == "" {
-		if message, err = revertMessage(ctx, r, l, name, items[0].Batch); err != nil {
+		if message, err = revertMessage(ctx, r, l, name, items); err != nil {
 			return err
 		}
 	}
@@ -171,23 +173,29 @@ func newSkippedTx(t *branch.TxTrace, why error) SkippedTx {
 }
 
 // revertMessage returns the default commit message, which names a range, or quotes the first line of the
-// reverted batch's message.
-func revertMessage(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name string, id object.Hash) (string, error) {
+// reverted batch's message. A merge of several batches goes by its own message.
+func revertMessage(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name string, items []object.Selection) (string, error) {
 	if strings.Contains(name, "..") {
 		return "Revert " + name, nil
 	}
-	batch, err := l.Batch(ctx, id)
+	batch, err := l.Batch(ctx, items[0].Batch)
 	if err != nil {
 		return "", err
 	}
-	commits, err := query.Of(r).CommitsOf(ctx, []object.Hash{id})
+	commits, err := query.Of(r).CommitsOf(ctx, []object.Hash{batch.ID})
 	if err != nil {
 		return "", err
 	}
-	line, _, _ := strings.Cut(batch.Message, "\n")
-	line = strings.TrimSpace(line)
+	id, message := commits[0], batch.Message
+	if slices.ContainsFunc(items, func(s object.Selection) bool { return s.Batch != batch.ID }) {
+		if b, err := query.Of(r).Show(ctx, name); err == nil && len(b.Parents) > 1 { // name may also be that of a batch
+			id, message = b.ID, display.DescribeMerge(b.Commits()[0].Message, b.Batches)
+		}
+	}
+
+	line := strings.TrimSpace(words.FirstLine(message))
 	if line == "" || len(line) > object.MaxMessageBytes/2 {
-		return "Revert " + commits[0].Short(), nil
+		return "Revert " + id.Short(), nil
 	}
-	return fmt.Sprintf("Revert \"%s\"\n\nThis reverts commit %s.", line, commits[0].Short()), nil
+	return fmt.Sprintf("Revert \"%s\"\n\nThis reverts commit %s.", line, id.Short()), nil
 }
