@@ -100,6 +100,9 @@ func (v *Visit) render(a Answer, name string, f pageFrame) (Answer, error) {
 	v.addTabs(&f)
 
 	body, err := v.g.pages.Render(name, f)
+	if f.Repository != nil {
+		body = f.Repository.addToForms(body)
+	}
 	a.Type, a.Body = pageType, body
 	return a, err
 }

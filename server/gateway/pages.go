@@ -203,8 +203,9 @@ func (v *Visit) homeBranch() (ref.Branch, bool) {
 }
 
 // branchOrHome returns the named branch, if the caller may read it. If name is empty, it returns the branch
-// that pages show by default.
+// of the posted form's page, or else the branch that pages show by default.
 func (v *Visit) branchOrHome(name string) (ref.Branch, bool) {
+	name = cmp.Or(name, string(v.Seen().Branch))
 	if name == "" {
 		return v.homeBranch()
 	}

@@ -3,16 +3,23 @@ package gateway
 import (
 	"cmp"
 	"fmt"
+	"html"
+	"net/http"
+	"regexp"
 	"slices"
 
+	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/server/gateway/render"
 )
 
 // Place is what a page shows: a version of a repository, and the branch that the page's actions change.
 //
 // A hash does not tell its branch, since a commit may be in the history of several. So templates make their
 // links from the page's Place, which adds the parameter "on" to each link that has a hash.
+//
+// Every form that posts carries the Place of its page, without a word in its template. See [Visit.Seen].
 type Place struct {
 	Branch  ref.Name    // has Version in its history; empty if no readable branch has
 	Version object.Hash // zero if the page's revision does not exist
@@ -22,8 +29,34 @@ type Place struct {
 	repository string
 }
 
-// branchParam is the parameter by which any page of a repository learns the branch that the user came from.
-const branchParam = "on"
+// The parameter by which any page of a repository learns the branch that the user came from. A form has a
+// field of that name, and one for the version.
+const branchParam, versionField = "on", "version"
+
+// formStart matches the field that package render puts first in each form that posts.
+var formStart = regexp.MustCompile(`<input type="hidden" name="` + render.FormField + `" value="\w+">`)
+
+// addToForms adds the place to the forms of a rendered page.
+func (p *Place) addToForms(page []byte) []byte {
+	const hidden = `<input type="hidden" name="%s" value="%s">`
+	fields := fmt.Appendf(nil, hidden+hidden, branchParam, html.EscapeString(string(p.Branch)), versionField, p.Version)
+	return formStart.ReplaceAllFunc(page, func(start []byte) []byte { return slices.Concat(start, fields) })
+}
+
+// Seen returns the branch and the version that the page of the posted form has shown. They are zero if the
+// request comes from no page. The branch is the default of the request, in place of the one that is checked
+// out by now. Pass the version to [Visit.Block] before reading it.
+func (v *Visit) Seen() Place {
+	version, _ := object.ParseHash(v.req.PostForm.Get(versionField))
+	return Place{Branch: ref.Name(v.req.PostForm.Get(branchParam)), Version: version}
+}
+
+// Reading returns a copy of v that reads from r, a scratch copy of the repository.
+func (v *Visit) Reading(r Repository) *Visit {
+	other := *v
+	other.repo = r
+	return &other
+}
 
 // String returns the name of the repository.
 func (p *Place) String() string { return p.repository }
@@ -74,4 +107,18 @@ func linkFrom(from any, page string, pairs ...any) string {
 		return p.Link(page, pairs...)
 	}
 	return Link(fmt.Sprint(from), page, pairs...)
+}
+
+// OnBranch returns an API that acts on a branch in place of the one that is checked out. It fails if api
+// forwards changes to another process or to a network, which can change only that one.
+func (v *Visit) OnBranch(api repo.API, name ref.Name) (repo.API, error) {
+	if r, ok := api.(*repo.Repo); ok {
+		return repo.Over(r.Inside().OnBranch(name)), nil
+	}
+	_, current, err := api.Branches(v.ctx)
+	if err == nil && current != name {
+		err = NewError(http.StatusConflict, "not-checked-out", fmt.Sprintf("branch %s is not checked out", name),
+			"switch to it first, or change it in a clone")
+	}
+	return api, err
 }

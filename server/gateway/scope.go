@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -91,10 +92,11 @@ func (g *Gateway) narrowScope(ctx context.Context, who object.Identity, name str
 	return nil
 }
 
-// resolveBlock returns the block of a revision; the empty revision means the home branch. A block that the
-// caller may not read is reported as missing, and so are revisions that refer to the operation log or to
-// remotes.
+// resolveBlock returns the block of a revision; the empty revision means the branch of branchOrHome. A block
+// that the caller may not read is reported as missing, and so are revisions that refer to the operation log
+// or to remotes.
 func (v *Visit) resolveBlock(rev string) (branch.Block, error) {
+	rev = cmp.Or(rev, string(v.Seen().Branch))
 	missing := fmt.Errorf("%s: %w", quoteUntrusted(rev), repo.ErrNoRevision)
 	if strings.Contains(rev, "@{") {
 		return branch.Block{}, missing

@@ -188,11 +188,6 @@ func (s server) actForm(v *gateway.Visit) (gateway.Answer, error) {
 		Table: f.Get("table"), Row: f.Get("row"), Field: f.Get("field"), From: ref.Name(f.Get("from")),
 		Into: ref.Name(f.Get("into")), Title: f.Get("title"),
 	}
-	home, _ := v.Branch("")
-	if f.Has("current") && f.Get("current") != string(home.Name) { // a clone proposes its HEAD
-		return gateway.Answer{}, gateway.NewError(http.StatusConflict, "changed",
-			"another branch has been checked out since the page was shown", "reload the page, and check the branch's name")
-	}
 	if d.Kind == proposal.Comment || d.Kind == proposal.Reopen {
 		d.Head = "" // skip the head check, so that a push cannot lose the user's text
 	}

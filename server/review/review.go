@@ -155,6 +155,11 @@ func (s server) do(v *gateway.Visit, d actRequest) (p proposal.Proposal, err err
 	}
 
 	err = s.withSigner(v, func(api repo.API) (err error) {
+		if shown := v.Seen().Branch; req.Kind == proposal.Open && req.From == "" && shown != "" { // a clone pushes it first
+			if api, err = v.OnBranch(api, shown); err != nil {
+				return err
+			}
+		}
 		p, err = api.Review(v.Context(), req)
 		return err
 	})

@@ -40,10 +40,11 @@ func (s *server) decide(v *gateway.Visit) (gateway.Answer, error) {
 
 	var out repo.Decision
 	err = s.As(v, "resolve", func(signing *plumbing.Repository, api repo.API) error {
-		if r, ok := api.(*repo.Repo); ok { // a network or another process changes only the checked out branch
-			signing, api = signing.OnBranch(viewer.Branch), repo.Over(r.Inside().OnBranch(viewer.Branch))
+		api, err := v.OnBranch(api, viewer.Branch)
+		if err != nil {
+			return err
 		}
-		d, err := sheet.Open(v.Context(), signing, &s.cache, viewer)
+		d, err := sheet.Open(v.Context(), signing.OnBranch(viewer.Branch), &s.cache, viewer)
 		if err != nil {
 			return err
 		}

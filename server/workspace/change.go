@@ -88,19 +88,9 @@ func (s Options) change(v *gateway.Visit, action gateway.Action, b ref.Branch, c
 	defer lock.(*sync.Mutex).Unlock()
 
 	return s.As(v, command, func(api repo.API) error {
-		if r, ok := api.(*repo.Repo); ok {
-			return fn(repo.Over(r.Inside().OnBranch(b.Name)))
-		}
-
-		// This API forwards the change to another process or to a network. Either of these can change only
-		// the branch that is checked out.
-		_, current, err := api.Branches(v.Context())
+		api, err := v.OnBranch(api, b.Name)
 		if err != nil {
 			return err
-		}
-		if current != b.Name {
-			return gateway.NewError(http.StatusConflict, "not-checked-out",
-				fmt.Sprintf("branch %s is not checked out", b.Name), "switch to it first, or change it in a clone")
 		}
 		return fn(api)
 	})
