@@ -10,8 +10,6 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
-	"aergo/repo/key"
-	"aergo/repo/object"
 	"aergo/repo/ref"
 )
 
@@ -48,7 +46,7 @@ func (p Preview) Run(ctx context.Context) (Trial, error) {
 	m := &job{
 		Request: Request{DryRun: true, Approvals: p.Approvals, Forward: p.Forward},
 		repo:    p.Repo, ledger: plumbing.AsUpgraded(p.Ledger), target: p.Target, out: &out,
-		sealer:       p.scratchSealer,
+		sealer:       p.Repo.ScratchSealer,
 		decidesAlone: p.Directory.Network() == nil,
 		isProtected:  isProtected,
 		isProposed:   true,
@@ -91,20 +89,4 @@ func (p Preview) inspect(ctx context.Context, m *job, trial *Trial) error {
 		trial.Discarded, err = blocks.FindDiscarded(ctx, l, m.out, WithoutChoice)
 	}
 	return err
-}
-
-// scratchSealer implements [edit.Sealer] without a key. It names someone who may seal blocks.
-func (p Preview) scratchSealer(_ context.Context, l *branch.Ledger) (branch.Signer, error) {
-	d := l.Directory
-	for _, c := range d.Candidates() {
-		if who := d.Identity(c.Name); who != nil && d.Produces(who.Key, p.Repo.Now()) {
-			return scratchSigner(object.Identity{Name: who.Name, Key: who.Key}), nil
-		}
-	}
-	return scratchSigner(d.Owner), nil
-}
-
-// scratchSigner signs blocks that are never stored or published. Their signatures are not valid.
-func scratchSigner(as object.Identity) branch.Signer {
-	return branch.Signer{Identity: as, Private: key.FromSeed([key.SeedSize]byte{1})}
 }

@@ -151,7 +151,7 @@ func WithoutChoice(ctx context.Context, l *branch.Ledger, w store.Writer, g expl
 	if err != nil {
 		return branch.Block{}, err
 	}
-	signer := scratchSigner(g.After.Producer)
+	signer := plumbing.ScratchSigner(g.After.Producer)
 	made, err := merge.Merge(ctx, l, w, plan, merge.Request{Branch: g.After.Branch, Now: g.After.TimeMillis, Signer: signer})
 	if errors.Is(err, merge.ErrNothing) || errors.Is(err, merge.ErrSchemaConflict) {
 		return g.Before, nil

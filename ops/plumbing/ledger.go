@@ -264,6 +264,9 @@ func (r *Repository) Sealer(ctx context.Context, l *branch.Ledger) (branch.Signe
 		return branch.Signer{}, err
 	}
 	s, err := r.Delegate(ctx, l)
+	if _, isScratch := r.Store.(scratchStore); isScratch && err != nil && l.Directory.Network() != nil {
+		return r.ScratchSealer(ctx, l) // any node can try what it would submit to the delegates
+	}
 	if l.Directory.Network() != nil || !errors.Is(err, key.ErrNoKey) && !errors.Is(err, ErrNotPermitted) {
 		return s, err
 	}
@@ -273,6 +276,22 @@ func (r *Repository) Sealer(ctx context.Context, l *branch.Ledger) (branch.Signe
 		return own, nil
 	}
 	return s, err
+}
+
+// ScratchSealer is like Sealer, but needs no key. It names someone who may seal blocks.
+func (r *Repository) ScratchSealer(_ context.Context, l *branch.Ledger) (branch.Signer, error) {
+	d := l.Directory
+	for _, c := range d.Candidates() {
+		if who := d.Identity(c.Name); who != nil && d.Produces(who.Key, r.Now()) {
+			return ScratchSigner(object.Identity{Name: who.Name, Key: who.Key}), nil
+		}
+	}
+	return ScratchSigner(d.Owner), nil
+}
+
+// ScratchSigner signs blocks that are never stored or published. Their signatures are not valid.
+func ScratchSigner(as object.Identity) branch.Signer {
+	return branch.Signer{Identity: as, Private: key.FromSeed([key.SeedSize]byte{1})}
 }
 
 // Delegate loads the key that may seal any block, including blocks of the Directory: the owner's key or, in a
