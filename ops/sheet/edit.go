@@ -10,6 +10,7 @@ import (
 
 	"aergo/ops/display"
 	"aergo/ops/draft"
+	"aergo/ops/explain"
 	"aergo/ops/plumbing"
 	"aergo/ops/recalc"
 	"aergo/repo/object"
@@ -281,6 +282,11 @@ func (e *editor) recall(ctx context.Context, r *draft.Row, edit Edit) error {
 		return userErrorf("choose another version", "the row did not exist in that version")
 	}
 
+	open, err := e.openRows(ctx)
+	if err != nil {
+		return err
+	}
+
 	e.setDeleted(r, object.Hash{})
 	for _, c := range columns {
 		seen, name, err := e.cellAt(ctx, r, c, edit.At)
@@ -297,6 +303,8 @@ func (e *editor) recall(ctx context.Context, r *draft.Row, edit Edit) error {
 		case e.hasFormula(r, c) && edit.Column != "":
 			return formulaError(c)
 		case e.hasFormula(r, c): // its result follows from the row's other cells
+		case slices.ContainsFunc(open[r.ID], func(o *explain.OpenRecord) bool { return o.Field == c.field }): // a commit would end it unseen
+			return userErrorf("resolve the conflict first", "%s: %s has an open conflict", name, c.Name)
 		case !isTypable(enc) || !isTypable(seen):
 			return userErrorf("open the row, and restore it there", "%s: %s is too large to restore here", name, c.Name)
 		case !display.IsBlank(enc) && !c.declared.Type.Fits(enc) && !c.declared.Found:

@@ -100,7 +100,7 @@ var entrances = []struct {
 		byPost(stockPage+"branches", "do=rename&name=$old&to=$new", renameBranch, renameAway, renameOnto),
 		byPost(stockPage+"branches?branch=$branch", "do=merge&name=$id", mergeBranch),
 		byPost(stockPage+"revert?branch=$branch&rev=$head", "", revertCommit),
-		byPost(stockPage+"restore?branch=$branch&table=t&rev=$head~1", "head=$head", revertCommit),
+		byPost(stockPage+"restore?branch=$branch&table=t&rev=$head~1", "version=$head", revertCommit),
 		byPost(stockPage+"conflicts?rev=$branch", "conflict=$conflict&choice=theirs", resolveConflict),
 		byPost(stockPage+"proposals", "kind=open&from=$id&into=$branch", openProposal),
 		byPost(stockPage+"proposals/$proposal", "kind=$act&head=$head&text=Why", proposalActs...),

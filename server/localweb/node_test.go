@@ -65,4 +65,6 @@ func TestPagesOfANode(t *testing.T) {
 	ann.pageWithout("sync", "only on this computer", "nothing to sync")
 	ann.pageWithout("sheet?table=stock", `id="share"`)
 	ann.pageWithout("network", string(plumbing.ProposalsBranch), "master")
+	ann.page("columns?table=stock", "do=drop&column=name", http.StatusOK, "Drop column name of stock?")
+	ann.page("revert?rev=draft", "", http.StatusOK, "This changes 1 row")
 }

@@ -117,12 +117,12 @@ func TestARestoreTakesBackOnlyWhatItHasShown(t *testing.T) {
 	ann.page(row, "", http.StatusOK, "This changes 1 row")
 
 	now := ann.commitLines("Wednesday", `{"op":"put","table":"stock","key":3,"fields":{"name":"Pad","price":5}}`)
-	ann.page(table, "head="+seen, http.StatusConflict, "someone has changed stock", "This changes 3 rows")
+	ann.page(table, "version="+seen, http.StatusConflict, "someone has committed", "This changes 3 rows")
 	ann.page(table, "message=x", http.StatusBadRequest)
-	ann.page("restore?table=aergo-files&rev="+then, "head="+now, http.StatusBadRequest)
-	ann.page(row, "head="+now, http.StatusOK, "Restore a row of stock as of “Monday”")
+	ann.page("restore?table=aergo-files&rev="+then, "version="+now, http.StatusBadRequest)
+	ann.page(row, "version="+now, http.StatusOK, "Restore a row of stock as of “Monday”")
 	ann.wantFile("stock.csv", "id;name;price\n2;Pen;20\n1;Ink;52\n3;Pad;5\n")
-	ann.page(table, "head=master", http.StatusOK)
+	ann.page(table, "version="+ann.head().String(), http.StatusOK)
 	ann.wantFile("stock.csv", "id;name;price\n2;Pen;20\n1;Ink;51\n")
 
 	// A column that is newer than the version keeps its values.
@@ -131,11 +131,11 @@ func TestARestoreTakesBackOnlyWhatItHasShown(t *testing.T) {
 	ann.page("columns?table=stock", "do=rename&column=price&name=cost", http.StatusOK)
 	ann.commitLines("Friday", `{"op":"del","table":"stock","key":2}`, `{"op":"put","table":"stock","key":4,"fields":{"cost":1}}`)
 	ann.page(table, "", http.StatusOK, "had other columns", "This changes 3 rows")
-	ann.page(table, "head=master", http.StatusOK)
+	ann.page(table, "version="+ann.head().String(), http.StatusOK)
 	ann.wantFile("stock.csv", "id;name;cost;note\n2;Pen;20;\n1;Ink;51;blue\n")
 
 	ann.page("columns?table=stock", "do=key&column=name", http.StatusOK)
-	ann.page(table, "head=master", http.StatusConflict, "another key")
+	ann.page(table, "version="+ann.head().String(), http.StatusConflict, "another key")
 }
 
 func TestAPageAsksOriginForNewsWithoutFetching(t *testing.T) {

@@ -181,9 +181,9 @@ func TestARestoreBringsBackADroppedColumn(t *testing.T) {
 			var at repo.Position
 			ann.useRepo(func(r repo.API) (err error) { at, err = r.Position(t.Context()); return err })
 			ann.page("restore?table=lab&rev="+rev, "", http.StatusOK, wants...)
-			ann.page("restore?table=lab&rev="+rev, "head="+at.Head.String(), http.StatusOK)
+			ann.page("restore?table=lab&rev="+rev, "version="+at.Head.String(), http.StatusOK)
 		}
-		ann.page("columns?table=lab", "do=drop&column=price", http.StatusOK)
+		ann.page("columns?table=lab", "do=drop&column=price&sure=true", http.StatusOK)
 		restore("master~2", "brings back the dropped column <b>price</b>")
 		ann.wantRows("lab", labRows)
 		if stored == "xlsx" {
@@ -191,7 +191,7 @@ func TestARestoreBringsBackADroppedColumn(t *testing.T) {
 		}
 
 		// A newer column has taken the name.
-		ann.page("columns?table=lab", "do=drop&column=price", http.StatusOK)
+		ann.page("columns?table=lab", "do=drop&column=price&sure=true", http.StatusOK)
 		ann.page("columns?table=lab", "do=add&name=price&type=text", http.StatusOK)
 		ann.runSQL(`DELETE FROM lab WHERE compound = 'Benzene'`)
 		restore("master~3", "price (restored)", "changes 1 row")

@@ -35,13 +35,7 @@ func (m *member) follow(page, text string) string {
 // confirm posts the form of a page that restores or reverts.
 func (m *member) confirm(page string) {
 	m.t.Helper()
-	form := regexp.MustCompile(`action="/r/shop/-/(re[^"]+)"[^>]*><input [^>]*name="form"[^>]*>` +
-		`\s*(?:<input type="hidden" name="head" value="(\w+)")?`)
-	found := form.FindStringSubmatch(page)
-	if found == nil {
-		m.t.Fatalf("no form in\n%s", page)
-	}
-	m.page(found[1], "head="+found[2], http.StatusOK)
+	m.submit(page, `action="/r/shop/-/re`, "", http.StatusOK)
 }
 
 func (m *member) head() (head object.Hash) {
@@ -116,7 +110,7 @@ func TestActionsRefuseACommitThatTheBranchLacks(t *testing.T) {
 	t.Parallel()
 	ann := newSeasons(t)
 	for _, page := range []string{"revert?rev=winter~1&branch=master", "restore?table=parts&rev=winter~1&branch=master"} {
-		ann.page(page, "head="+ann.head().String(), http.StatusConflict, "not in the history of master")
+		ann.page(page, "version="+ann.head().String(), http.StatusConflict, "not in the history of master")
 	}
 	ann.page("block?rev=winter~1&on=summer", "", http.StatusOK, `&branch=winter&on=winter">Revert`)
 	ann.wantParts("master", partsRows)
@@ -151,7 +145,6 @@ func TestAMergedVersionOfACellIsRestored(t *testing.T) {
 func TestProposingStartsFromTheShownBranch(t *testing.T) {
 	t.Parallel()
 	ann := newSeasons(t)
-	ann.page("proposals", "current=winter", http.StatusConflict, "another branch has been checked out")
 	ann.useRepo(func(r repo.API) error { _, err := r.RemoveRemote(t.Context(), repo.DefaultRemote); return err })
 	for _, links := range []string{"Proposals", "Branches|Propose", "Price 31|Proposals|Include merged and closed proposals"} {
 		page := ann.page("history?rev=winter", "", http.StatusOK)

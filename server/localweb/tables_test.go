@@ -77,7 +77,7 @@ func TestTablesAreCreatedRenamedAndDeleted(t *testing.T) {
 	ann.page("new-table", "name=x&key=x&type=list", http.StatusBadRequest)
 	odd := url.QueryEscape(`x"; DROP TABLE "stock`)
 	ann.page("new-table", "key=n&type=integer&name="+odd, http.StatusOK, "Create table x")
-	ann.page("columns?table="+odd, "do=delete-table", http.StatusBadRequest, "to confirm")
+	ann.page("columns?table="+odd, "do=delete-table", http.StatusOK, "This deletes 0 rows")
 	ann.page("columns?table="+odd, "do=delete-table&sure=on", http.StatusOK, "Delete table x")
 	ann.page("columns?table="+odd, "", http.StatusNotFound)
 

@@ -306,7 +306,7 @@ func TestConflictsAreResolvedAsShown(t *testing.T) {
 
 	ann.page("columns?table=stock", "do=add&name=net&type=text", http.StatusConflict, "already has a column")
 	ann.page("columns?table=stock", "do=drop&column=price", http.StatusConflict, "has no column")
-	ann.page("columns?table=stock", "do=drop&column=net", http.StatusOK)
+	ann.page("columns?table=stock", "do=drop&column=net&sure=true", http.StatusOK)
 	ann.page("revert?rev=side", "message=Back", http.StatusOK, "Back", "Only on this computer")
 	ann.page("download?table=stock", "", http.StatusOK, "id;name;net", "Pen;16")
 }

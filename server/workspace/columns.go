@@ -125,8 +125,8 @@ func (s *server) changeColumn(v *gateway.Visit) (gateway.Answer, error) {
 		return gateway.Answer{}, err
 	}
 
-	name, stage := v.Param("table"), stageColumn
-	switch field(v, "do") {
+	do, name, stage := field(v, "do"), v.Param("table"), stageColumn
+	switch do {
 	case "rule", "drop-rule":
 		stage = stageRule
 	case "key":
@@ -136,24 +136,31 @@ func (s *server) changeColumn(v *gateway.Visit) (gateway.Answer, error) {
 	case "rename-table":
 		name, stage = strings.TrimSpace(field(v, "name")), stageTableName
 	case "delete-table":
-		commit, err := s.commitSchema(v, b, stageDeletion)
-		return gateway.SeeOther(gateway.Link(v.Name(), "block", "rev", commit)), err
+		name, stage = "", stageDeletion
 	}
-	commit, err := s.commitSchema(v, b, stage)
-	return gateway.SeeOther(gateway.Link(v.Name(), "columns", "table", name, "branch", b.Name, "done", hashParam(commit))), err
+	a := newAction(v, b, "schema", stage)
+	a.table = name
+	if field(v, "sure") != "" || do != "drop" && do != "delete-table" {
+		return s.perform(v, a)
+	}
+
+	m := confirmView{Table: v.Param("table"), Typed: v.Request().PostForm}
+	m.Column, _ = url.QueryUnescape(field(v, "column")) // the trial refuses a bad name
+	if m.Effect, err = s.try(v, a, b.Head); err != nil {
+		return gateway.Answer{}, err
+	}
+	return v.Render(gateway.Page{Template: "confirm", Title: "Columns of " + m.Table, Tab: "overview", At: string(b.Name), Main: m})
+}
+
+// confirmView asks before a column or a table is dropped.
+type confirmView struct {
+	Table, Column string
+	Typed         url.Values
+	Effect        *effect
 }
 
 // stageFunc makes the uncommitted changes that a form asks for, and returns their commit message.
 type stageFunc func(v *gateway.Visit, api repo.API) (message string, err error)
-
-// commitSchema commits the changes of stage to a branch, if the caller may change it.
-func (s Options) commitSchema(v *gateway.Visit, b ref.Branch, stage stageFunc) (commit object.Hash, err error) {
-	err = s.change(v, Change, b, "schema", func(api repo.API) (err error) {
-		commit, err = commitChanges(v.Context(), api, func() (string, error) { return stage(v, api) })
-		return err
-	})
-	return commit, err
-}
 
 func stageColumn(v *gateway.Visit, api repo.API) (string, error) {
 	schema, err := api.Schema(v.Context(), v.Param("table"), "")

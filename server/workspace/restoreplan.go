@@ -15,63 +15,55 @@ import (
 	"aergo/table/keytext"
 )
 
-// rowHistory reads the versions of tables.
-type rowHistory interface {
-	Schema(ctx context.Context, tableName, at string) (*table.Schema, error)
-	Get(ctx context.Context, tableName, key, at string) (repo.Row, error)
-	Diff(ctx context.Context, from, to, tableName string, fn func(repo.Difference) error) error
+// tableVersions is one table at two commits.
+type tableVersions struct {
+	id            string
+	Name, OldName string
+	then, now     *table.Schema // nil without a schema
 }
 
-// restorePlan leads from the present rows of a table to those of an earlier version, in the present columns.
-type restorePlan struct {
-	restoreTarget
-	history         rowHistory
-	then, now       string
-	newColumns      []string // those that the version lacks
-	hasOtherColumns bool
-	dropped         []repo.ColumnRename // the columns of the version that come back
-}
-
-func (t restoreTarget) plan(ctx context.Context, history rowHistory, then, now object.Hash) (*restorePlan, error) {
-	p := &restorePlan{restoreTarget: t, history: history, then: then.String(), now: now.String()}
-	if row, err := history.Get(ctx, t.Table, t.Key, p.then); t.Key != "" && err == nil {
-		p.Key = keytext.Format(row.Key) // the key may have another spelling
-	}
-	present, err := history.Schema(ctx, t.Table, p.now)
-	if err != nil || present == nil {
-		return p, err
-	}
-	old, err := history.Schema(ctx, t.Table, p.then)
-	if err != nil && !errors.Is(err, repo.ErrNoTable) {
-		return nil, err
-	}
-	if old == nil || !slices.Equal(old.KeyFields(), present.KeyFields()) {
-		return nil, gateway.NewError(http.StatusConflict, "changed", t.Table+" had another key or name in that version, or did not exist",
-			"choose a later version, or revert the commit that changed the table on the History tab")
-	}
-
-	if t.Key == "" {
-		p.dropped = findDropped(old, present)
-	}
-	p.hasOtherColumns = len(old.Columns) != len(present.Columns)+len(p.dropped)
-	for _, c := range present.Columns {
-		i := slices.IndexFunc(old.Columns, func(other table.Column) bool { return other.Field() == c.Field() })
-		if i < 0 {
-			p.newColumns = append(p.newColumns, c.Name)
+// compareTable finds a table by the name that it has at either commit.
+func compareTable(v *gateway.Visit, name string, then, now object.Hash) (t tableVersions, err error) {
+	var schemas [2]*query.Schemas
+	for i, commit := range []object.Hash{now, then} {
+		state, err := query.StateAt(v.Context(), v.Repository().Inside(), commit.String())
+		if err != nil {
+			return t, err
 		}
-		p.hasOtherColumns = p.hasOtherColumns || i < 0 || old.Columns[i].Name != c.Name
+		schemas[i] = state.Schemas(v.Context())
 	}
-	return p, nil
+	for i := 0; i < len(schemas) && t.then == nil; i++ {
+		if t.id, err = schemas[i].TableID(name); err != nil {
+			return t, err
+		}
+		if t.then, err = schemas[1].Of(t.id); err != nil {
+			return t, err
+		}
+	}
+	t.Name, t.OldName = schemas[0].TableName(t.id), schemas[1].TableName(t.id)
+	t.now, err = schemas[0].Of(t.id)
+	return t, err
 }
 
-// findDropped returns the fields of the columns that a table has dropped since it had the schema old, with
-// names that are free.
-func findDropped(old, present *table.Schema) (dropped []repo.ColumnRename) {
+// IsDeleted reports whether the table has been dropped.
+func (t tableVersions) IsDeleted() bool { return t.now != nil && t.now.IsDropped }
+
+// HasOtherColumns reports whether the table has columns or names of columns that it did not have then.
+func (t tableVersions) HasOtherColumns() bool {
+	return t.then != nil && t.now != nil && slices.ContainsFunc(t.now.Columns, func(c table.Column) bool {
+		old, ok := t.then.Column(c.Name)
+		return !ok || old.Field() != c.Field()
+	})
+}
+
+// Dropped returns the fields of the columns that the table has dropped since, with names that are free.
+func (t tableVersions) Dropped() (dropped []repo.ColumnRename) {
+	present := t.now.Copy()
 	isTaken := func(name string) bool {
 		_, ok := present.Column(name)
 		return ok || slices.ContainsFunc(dropped, func(c repo.ColumnRename) bool { return c.To == name })
 	}
-	for _, c := range old.Columns {
+	for _, c := range t.then.Copy().Columns {
 		if !slices.ContainsFunc(present.Dropped, func(d table.Column) bool { return d.Field() == c.Field() }) {
 			continue
 		}
@@ -84,66 +76,71 @@ func findDropped(old, present *table.Schema) (dropped []repo.ColumnRename) {
 	return dropped
 }
 
-// each calls fn with the change of each row.
-func (p *restorePlan) each(ctx context.Context, fn func(repo.Difference) error) error {
-	// A diff names columns as its later revision does, so it is read forwards and turned round.
-	return p.history.Diff(ctx, p.then, p.now, p.Table, func(d repo.Difference) error {
-		if d.Schema || d.Table != p.Table || p.Key != "" && keytext.Format(d.Key) != p.Key {
-			return nil
+// stage makes the uncommitted changes that restore a version. A deleted table comes back under the name that
+// it had in that version.
+func (t restoreTarget) stage(v *gateway.Visit, api repo.API) (message string, err error) {
+	if t.IsDeleted() {
+		undrop := table.Spec{Code: table.Define, Table: t.id, Unset: []string{table.DroppedField, table.NameField}}
+		if _, err := api.Apply(v.Context(), "restore", [][]table.Spec{{undrop}}); err != nil {
+			return "", err
 		}
-		switch d.Kind {
-		case repo.Added:
-			d.Kind = repo.Removed
-		case repo.Removed:
-			d.Kind = repo.Added
-		}
-		var fields []repo.FieldDifference
-		for _, f := range d.Fields {
-			if d.Kind == repo.Removed || !slices.Contains(p.newColumns, f.Name) {
-				fields = append(fields, repo.FieldDifference{Name: f.Name, Old: f.New, New: f.Old})
-			}
-		}
-		if d.Kind == repo.Changed && len(fields) == 0 {
-			return nil
-		}
-		d.Fields = fields
-		return fn(d)
-	})
+	}
+	if err = t.stageTable(v.Context(), api); err == nil && t.IsDeleted() && t.OldName != t.id {
+		_, err = api.ChangeSchema(v.Context(), repo.SchemaChange{Table: t.id, RenameTo: t.OldName})
+	}
+	return t.message(v), err
 }
 
-// stage makes the uncommitted changes that restore a version. RestoreFrom also restores the order of the
-// file, but refuses a table whose columns have changed. The page has said what happens to these.
-func (t restoreTarget) stage(ctx context.Context, api repo.API, then object.Hash) error {
-	now, err := api.Position(ctx)
-	if err != nil {
+// stageTable restores the dropped columns and the rows of a table. RestoreFrom also restores the order of the
+// file, but refuses a table whose columns have changed.
+func (t restoreTarget) stageTable(ctx context.Context, api repo.API) (err error) {
+	if t.now, err = api.Schema(ctx, t.Name, ""); err != nil && !errors.Is(err, repo.ErrNoTable) {
 		return err
 	}
-	p, err := t.plan(ctx, api, then, now.Head)
-	if err != nil {
-		return err
+	if t.now != nil && (t.then == nil || !slices.Equal(t.then.KeyFields(), t.now.KeyFields())) {
+		return gateway.NewError(http.StatusConflict, "changed", t.Name+" had another key in that version, or did not exist",
+			"choose a later version, or revert the commit that changed the table on the History tab")
 	}
-	if len(p.dropped) > 0 {
-		if _, err := api.ChangeSchema(ctx, repo.SchemaChange{Table: t.Table, Undrop: p.dropped}); err != nil {
+	if dropped := t.Dropped(); len(dropped) > 0 && t.Key == "" {
+		if _, err := api.ChangeSchema(ctx, repo.SchemaChange{Table: t.Name, Undrop: dropped}); err != nil {
 			return err
 		}
-		p.now = "" // the uncommitted state shows these columns
 	}
-	if _, err := api.RestoreFrom(ctx, p.then, []string{t.Table}, t.Key); !errors.Is(err, edit.ErrColumns) {
+	if _, err := api.RestoreFrom(ctx, t.Rev.String(), []string{t.Name}, t.Key); !errors.Is(err, edit.ErrColumns) {
 		return err
 	}
+	return t.stageRows(ctx, api)
+}
 
+// stageRows restores the rows of a table in its present columns. Newer columns keep their values.
+func (t restoreTarget) stageRows(ctx context.Context, api repo.API) error {
+	if row, err := api.Get(ctx, t.OldName, t.Key, t.Rev.String()); t.Key != "" && err == nil {
+		t.Key = keytext.Format(row.Key) // the key may have another spelling
+	}
+	present := t.now.Copy()
+	isNewer := func(name string) bool {
+		c, ok := present.Column(name)
+		return ok && !slices.ContainsFunc(t.then.Columns, func(old table.Column) bool { return old.Field() == c.Field() })
+	}
+
+	// A diff names columns as its later revision does, so it is read forwards and taken back.
 	var deletions, puts [][]table.Spec
-	err = p.each(ctx, query.ExpandDifferences(ctx, api, func(d repo.Difference) error {
-		spec := table.Spec{Code: table.Put, Table: t.Table, Key: d.Key, Literal: d.Kind == repo.Added}
-		if d.Kind == repo.Removed {
-			spec.Code = table.Del
-			deletions = append(deletions, []table.Spec{spec})
+	err := api.Diff(ctx, t.Rev.String(), "", t.Name, query.ExpandDifferences(ctx, api, func(d repo.Difference) error {
+		if d.Schema || d.Table != t.Name || t.Key != "" && keytext.Format(d.Key) != t.Key {
 			return nil
 		}
-		for _, f := range d.Fields {
-			spec.SetField(f.Name, f.New)
+		if d.Kind == repo.Added {
+			deletions = append(deletions, []table.Spec{{Code: table.Del, Table: t.Name, Key: d.Key}})
+			return nil
 		}
-		puts = append(puts, []table.Spec{spec})
+		spec := table.Spec{Code: table.Put, Table: t.Name, Key: d.Key, Literal: d.Kind == repo.Removed}
+		older := slices.DeleteFunc(slices.Clone(d.Fields), func(f repo.FieldDifference) bool { return isNewer(f.Name) })
+		for _, f := range older {
+			spec.SetField(f.Name, f.Old)
+		}
+		if d.Kind == repo.Removed || len(older) > 0 {
+			puts = append(puts, []table.Spec{spec})
+		}
 		return nil
 	}))
 	if err != nil || len(deletions)+len(puts) == 0 {

@@ -1,9 +1,12 @@
 package workspace
 
 import (
+	"errors"
 	"strings"
 
+	"aergo/ops/rewrite"
 	"aergo/repo"
+	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/server/gateway"
 )
@@ -13,52 +16,52 @@ type revertView struct {
 	Target  repo.Block
 	Branch  ref.Name
 	Message string
-	// MayKeep is set after a revert has failed because later commits changed some of its cells. The page then
-	// offers to keep these changes and revert the rest.
+	Effect  *effect
+	// MayKeep is set if later commits have changed some of the cells, so that the commit cannot be reverted
+	// whole. The page then offers to keep these changes and revert the rest.
 	MayKeep bool
 }
 
 func (s *server) revertPage(v *gateway.Visit, n notice) (gateway.Answer, error) {
-	b, target, err := revertTarget(v)
+	b, version, err := findVersion(v)
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-
-	m := revertView{notice: n, Target: target, Branch: b.Name, Message: field(v, "message")}
-	if len(n.Problems) > 0 && n.Problems[0].Code == "conflict" {
-		m.MayKeep = true
-		n.Problems[0].Hint = "revert only the changes that nobody has touched since, or edit the cells in the table"
+	m := revertView{notice: n, Branch: b.Name, Message: field(v, "message")}
+	if m.Target, err = v.Show(version.String()); err != nil {
+		return gateway.Answer{}, err
 	}
-	if err := checkRight(v, Change, b); err != nil && len(n.Problems) == 0 {
-		m.Problems = []gateway.Problem{v.Explain(err)}
+
+	m.Effect, err = s.try(v, newRevert(v, b, version, false), b.Head)
+	m.addProblem(v, err)
+	if errors.As(err, new(*rewrite.ChangedError)) {
+		m.Problems[0].Message = "later commits have changed some of the same cells"
+	}
+	if err != nil && v.Explain(err).Code == "conflict" {
+		m.Effect, err = s.try(v, newRevert(v, b, version, true), b.Head)
+		m.MayKeep, m.Problems[0].Hint = err == nil, "what has changed since can only be edited in the table"
 	}
 	return v.Render(gateway.Page{Template: "revert", Title: "Revert a commit", Tab: "history", At: string(b.Name), Main: m})
 }
 
-func revertTarget(v *gateway.Visit) (b ref.Branch, target repo.Block, err error) {
-	b, version, err := findVersion(v)
-	if err != nil {
-		return b, target, err
-	}
-	target, err = v.Show(version.String())
-	return b, target, err
+// newRevert returns the action that reverts a commit. If keeps is set, it leaves the cells alone that have
+// changed since.
+func newRevert(v *gateway.Visit, b ref.Branch, commit object.Hash, keeps bool) action {
+	message := strings.TrimSpace(field(v, "message"))
+	return action{branch: b, command: "revert", run: func(api repo.API) (object.Hash, error) {
+		if keeps {
+			done, err := api.RevertUnchanged(v.Context(), commit.String(), message)
+			return done.Block, err
+		}
+		done, err := api.Revert(v.Context(), commit.String(), message)
+		return done.Block, err
+	}}
 }
 
 func (s *server) revert(v *gateway.Visit) (gateway.Answer, error) {
-	b, target, err := revertTarget(v)
+	b, version, err := findVersion(v)
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-
-	var done repo.RevertResult
-	message := strings.TrimSpace(field(v, "message"))
-	err = s.change(v, Change, b, "revert", func(api repo.API) (err error) {
-		if field(v, "keep") != "" {
-			done, err = api.RevertUnchanged(v.Context(), target.ID.String(), message)
-		} else {
-			done.CommitResult, err = api.Revert(v.Context(), target.ID.String(), message)
-		}
-		return err
-	})
-	return gateway.SeeOther(gateway.Link(v.Name(), "block", "rev", done.Block)), err
+	return s.perform(v, newRevert(v, b, version, field(v, "keep") != ""))
 }

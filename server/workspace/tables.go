@@ -31,9 +31,7 @@ func (s *server) newTablePage(v *gateway.Visit, n notice) (gateway.Answer, error
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-	if err := checkRight(v, Change, b); err != nil {
-		n.Problems = []gateway.Problem{v.Explain(err)}
-	}
+	n.addProblem(v, checkRight(v, Change, b))
 	m := newTableView{notice: n, Branch: b.Name, Types: keyChoices(), Typed: v.Request().PostForm}
 	return v.Render(gateway.Page{Template: "new-table", Title: "New table", Tab: "overview", At: string(b.Name), Main: m})
 }
@@ -49,9 +47,9 @@ func (s *server) createTable(v *gateway.Visit) (gateway.Answer, error) {
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-	commit, err := s.commitSchema(v, b, stageNewTable)
-	name := strings.TrimSpace(field(v, "name"))
-	return gateway.SeeOther(gateway.Link(v.Name(), "columns", "table", name, "branch", b.Name, "done", hashParam(commit))), err
+	a := newAction(v, b, "schema", stageNewTable)
+	a.table = strings.TrimSpace(field(v, "name"))
+	return s.perform(v, a)
 }
 
 func stageNewTable(v *gateway.Visit, api repo.API) (string, error) {
@@ -98,9 +96,6 @@ func stageTableName(v *gateway.Visit, api repo.API) (string, error) {
 
 func stageDeletion(v *gateway.Visit, api repo.API) (string, error) {
 	name := v.Param("table")
-	if field(v, "sure") == "" {
-		return "", usageError("the table was not deleted", "tick the box to confirm")
-	}
 	_, err := api.Execute(v.Context(), repo.ExecuteRequest{SQL: "DROP TABLE " + lexer.Quote(name)}, func(repo.QueryRow) error { return nil })
 	return "Delete table " + name, err
 }
@@ -156,7 +151,7 @@ func (Options) MayRemoveKey(v *gateway.Visit, b ref.Branch) bool {
 
 // RemoveKeys commits hidden keys for some tables, if check accepts the uncommitted result.
 func (s Options) RemoveKeys(v *gateway.Visit, b ref.Branch, tables []string, check func(repo.API) error) error {
-	_, err := s.commitSchema(v, b, func(v *gateway.Visit, api repo.API) (string, error) {
+	a := newAction(v, b, "schema", func(v *gateway.Visit, api repo.API) (string, error) {
 		for _, table := range tables {
 			if _, err := stageNoKey(v, api, table); err != nil {
 				return "", err
@@ -164,5 +159,8 @@ func (s Options) RemoveKeys(v *gateway.Visit, b ref.Branch, tables []string, che
 		}
 		return "Remove the key of " + strings.Join(tables, ", "), check(api)
 	})
-	return err
+	return s.change(v, Change, b, a.command, func(api repo.API) error {
+		_, err := a.run(api)
+		return err
+	})
 }
