@@ -64,7 +64,10 @@ func editInLibreOffice(t *testing.T, path string, commands ...string) {
 }
 
 // colleague is a person's browser on a host with the repository shop.
-type colleague struct{ *sheetDriver }
+type colleague struct {
+	*sheetDriver
+	week *week
+}
 
 // openLink opens an invitation, whose page at once loads another, and waits for an element of the second.
 func (c *colleague) openLink(link, selector string) {
@@ -85,8 +88,7 @@ func (c *colleague) goToHost(path string) {
 
 func (c *colleague) goHome() {
 	c.t.Helper()
-	c.goToHost("/")
-	c.activate(`main a[href="/r/shop"]`)
+	c.openRepository("shop")
 }
 
 func (c *colleague) openProducts() {

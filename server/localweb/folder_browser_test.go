@@ -20,7 +20,7 @@ func TestBrowserNewcomersAskAtASharedFolder(t *testing.T) {
 		t.Run(fmt.Sprint(width), func(t *testing.T) {
 			w := &week{t: t, width: width, step: 50}
 			start := func(person string) *colleague {
-				return &colleague{newBrowser(t).openWindow(width, startAtTerminal(t, program, person, "web", "--no-browser"))}
+				return &colleague{newBrowser(t).openWindow(width, startAtTerminal(t, program, person, "web", "--no-browser")), new(week)}
 			}
 			folder := filepath.Join(t.TempDir(), "shop")
 			w.ann = start("ann")

@@ -249,10 +249,18 @@ func (h *sheetDriver) audit(name string) {
 	}
 }
 
+// listWidths returns the widths at which a scenario is played. One will do when the tests run again.
+func listWidths(t *testing.T) []int64 {
+	if readSetting(t) != onMaster {
+		return []int64{desktop}
+	}
+	return []int64{desktop, phone}
+}
+
 // atBothWidths runs scenario at the width of a desktop and then of a phone, in the same browser.
 func atBothWidths(t *testing.T, scenario func(w *browser, width int64)) {
 	w := newBrowser(t)
-	for _, width := range []int64{desktop, phone} {
+	for _, width := range listWidths(t) {
 		scenario(w, width)
 	}
 }

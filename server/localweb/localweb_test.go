@@ -49,6 +49,8 @@ func serveTo(t *testing.T, r *repo.Repo, guests ...string) *Server {
 // serveWithAPI is like serveTo, but makes changes through api.
 func serveWithAPI(t *testing.T, r *repo.Repo, api repo.API, guests ...string) *Server {
 	t.Helper()
+	arrange(t, r)
+
 	// Share the repository's locks. With separate locks, a reader would mistake another request's unfinished
 	// change for that of a crashed process, and roll it back.
 	opts := repotest.Options(t)

@@ -34,13 +34,15 @@ type secondWeek struct {
 func TestBrowserAWorkbookWithoutAKeyHasASecondWeek(t *testing.T) {
 	program, err := benchrun.Build(t.TempDir())
 	must.Do(t, err)
-	for _, width := range []int64{desktop, phone} {
+	for _, width := range listWidths(t) {
 		t.Run(fmt.Sprint(width), func(t *testing.T) {
 			w := &secondWeek{week: week{t: t, width: width, step: 50}, old: filepath.Join(t.TempDir(), "lab.xlsx")}
 			editInLibreOffice(t, w.old, "Lab set A1 compound|room|purity|amount Acetone|A|99|10 Acetone|B|99|10 Benzene|A|95|20 "+
 				"Toluene|A|90|30 Toluene|B|90|30 Xylene|B|95|20")
 			w.start(program, w.old)
+			w.leaveMaster()
 			w.uploadTwice()
+			w.mergeIntoMaster()
 			w.settleUpload()
 			w.uploadOldCopy()
 			w.matchList()
@@ -49,6 +51,7 @@ func TestBrowserAWorkbookWithoutAKeyHasASecondWeek(t *testing.T) {
 			w.changeKey()
 			w.restoreColumn()
 			w.passDownloadOn()
+			w.wantMasterUnchanged()
 			w.removeColleague()
 		})
 	}
@@ -77,10 +80,7 @@ func (w *secondWeek) start(program, book string) {
 	w.li.activate("#join button")
 }
 
-func (w *secondWeek) goHome(c *colleague) {
-	c.goToHost("/")
-	c.activate(`main a[href="/r/Anns-lab-2027"]`)
-}
+func (w *secondWeek) goHome(c *colleague) { c.openRepository("Anns-lab-2027") }
 
 func (w *secondWeek) openTable(c *colleague) {
 	w.goHome(c)
@@ -237,6 +237,8 @@ func (w *secondWeek) changeKey() {
 func (w *secondWeek) restoreColumn() {
 	w.ann.do(chromedp.Click(chromedp.CSS("main .items li:nth-child(3) summary")))
 	w.ann.activate("main .items li:nth-child(3) [value=drop]")
+	w.look(w.ann, "drop-column", "Drop column purity")
+	w.ann.activate("#confirm")
 	w.openTable(w.ann)
 	w.ann.waitForRow(0, "Acetone|A|10")
 	w.ann.openTableMenu("#versions")

@@ -31,24 +31,30 @@ type week struct {
 	ann, ben, cy *colleague
 	download     string // Ben's copy of the workbook
 	step         int
+	branch       string // where the team works, unless that is master
+	master       string // the address of master's commit when that branch began
 }
 
 func TestBrowserThreePeopleWorkForAWeek(t *testing.T) {
 	program, err := benchrun.Build(t.TempDir())
 	must.Do(t, err)
-	for _, width := range []int64{desktop, phone} {
+	for _, width := range listWidths(t) {
 		t.Run(fmt.Sprint(width), func(t *testing.T) {
 			w := &week{t: t, width: width}
 			w.uploadWorkbook(startAtTerminal(t, program, "host", "daemon", "--root", ".",
 				"--listen", "127.0.0.1:0", "--gateway", "127.0.0.1:0", "--gateway-names", chromium.Host))
-			w.inviteColleagues()
+			w.leaveMaster()
+			w.ben, w.cy = w.invite("ben", w.width), w.invite("cy", phone)
 			w.editTogether()
+			w.mergeIntoMaster()
 			w.takeSuppliersList()
 			w.uploadEditedDownload()
 			w.settleOversoldArticle()
 			w.restoreYesterday()
 			w.addSecondComputer()
 			w.removeColleague()
+			w.wantMasterUnchanged()
+			w.proposeAndRevert()
 		})
 	}
 }
@@ -69,7 +75,7 @@ func (w *week) look(c *colleague, name string, wants ...string) {
 func (w *week) join(link string, width int64, name string, wants ...string) *colleague {
 	w.t.Helper()
 	origin, _, _ := strings.Cut(link, "/join")
-	c := &colleague{newBrowser(w.t).openWindow(width, origin)}
+	c := &colleague{newBrowser(w.t).openWindow(width, origin), w}
 	c.openLink(link, "#join")
 	w.look(c, name, append(wants, "does not use HTTPS")...)
 	return c
@@ -100,22 +106,19 @@ func (w *week) uploadWorkbook(link string) {
 	w.ann = ann
 }
 
-func (w *week) inviteColleagues() {
-	invite := func(name string, width int64) *colleague {
-		w.ann.goHome()
-		w.ann.activate("#invite")
-		w.ann.fill("#invite-form [name=name]", name)
-		w.ann.activate("#invite-form button")
-		w.look(w.ann, "invite-"+name, "Send this link to "+name)
-		link := w.ann.shownLink()
+func (w *week) invite(name string, width int64) *colleague {
+	w.ann.goHome()
+	w.ann.activate("#invite")
+	w.ann.fill("#invite-form [name=name]", name)
+	w.ann.activate("#invite-form button")
+	w.look(w.ann, "invite-"+name, "Send this link to "+name)
+	link := w.ann.shownLink()
 
-		c := w.join(link, width, "welcome-"+name, "ann invites you to shop")
-		wantContains(w.t, c.activate("#join button"), "Products")
-		w.ann.openLink(link, "[role=alert]")
-		w.look(w.ann, "used-link", "has been used")
-		return c
-	}
-	w.ben, w.cy = invite("ben", w.width), invite("cy", phone)
+	c := w.join(link, width, "welcome-"+name, "ann invites you to shop")
+	wantContains(w.t, c.activate("#join button"), "Products")
+	w.ann.openLink(link, "[role=alert]")
+	w.look(w.ann, "used-link", "has been used")
+	return c
 }
 
 func (w *week) editTogether() {
@@ -158,6 +161,7 @@ func (w *week) takeSuppliersList() {
 
 // uploadEditedDownload has Ben sell more tea than is left, since his copy lacks Cy's last sale.
 func (w *week) uploadEditedDownload() {
+	w.cy.openProducts()
 	w.cy.typeInto(0, stockColumn, "stock", "-6")
 	w.cy.commit()
 
@@ -224,7 +228,7 @@ func (w *week) restoreYesterday() {
 }
 
 func (w *week) addSecondComputer() {
-	laptop := &colleague{newBrowser(w.t).openWindow(w.width, w.ben.evaluate("location.href"))}
+	laptop := &colleague{newBrowser(w.t).openWindow(w.width, w.ben.evaluate("location.href")), w}
 	w.look(laptop, "not-signed-in", "Sign in another device")
 
 	w.ben.goToHost("/account")
