@@ -251,3 +251,25 @@ func TestASheetResolvesOnNoOtherBranchThroughADaemon(t *testing.T) {
 	ada.callSheet("decide?table=stock&branch=master", body, http.StatusOK)
 	wantCount(t, r, "10")
 }
+
+func TestTheVersionsOfATableIncludeMergedOnes(t *testing.T) {
+	t.Parallel()
+	ann := newSeasons(t)
+	ann.page("branches", "do=merge&name=winter", http.StatusOK)
+	ann.page("branches", "do=switch&name=summer", http.StatusOK)
+	ann.setPrice(1, "11")
+	ann.page("branches", "do=merge&name=master", http.StatusOK)
+	_, older, _ := strings.Cut(ann.page("restore?table=parts", "", http.StatusOK, "Price 31"), "Price 31")
+	ann.confirm(ann.follow(older, "Restore this version"))
+	ann.wantParts("summer", "id,item,price 3,pin,31 1,nut,10 2,bolt,20")
+
+	for i := range 45 {
+		ann.commitLines("Later", fmt.Sprintf(`{"op":"put","table":"parts","key":1,"fields":{"price":%d}}`, 100+i))
+	}
+	first := ann.page("restore?table=parts", "", http.StatusOK)
+	both := first + ann.follow(first, "Older versions")
+	if versions, current := strings.Count(both, `<li class="spread">`), strings.Count(both, ">Current<"); versions != 53 || current != 1 {
+		t.Errorf("the pages list %d versions, of which %d are current", versions, current)
+	}
+	ann.page("restore?table=parts&older=x", "", http.StatusBadRequest)
+}

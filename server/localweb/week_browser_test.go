@@ -52,9 +52,9 @@ func TestBrowserThreePeopleWorkForAWeek(t *testing.T) {
 			w.settleOversoldArticle()
 			w.restoreYesterday()
 			w.addSecondComputer()
-			w.removeColleague()
 			w.wantMasterUnchanged()
 			w.proposeAndRevert()
+			w.removeColleague()
 		})
 	}
 }

@@ -55,7 +55,8 @@ func readEffect(v *gateway.Visit, version, commit object.Hash, proposes bool) (*
 		if !display.IsInternal(d.Table) {
 			e.Rows++
 		}
-		if e.HasMore = len(listed) >= maxEffectRows; !e.HasMore {
+		e.HasMore = len(listed) >= maxEffectRows
+		if !e.HasMore {
 			listed = append(listed, d)
 		}
 		return nil

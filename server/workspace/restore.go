@@ -3,6 +3,7 @@ package workspace
 import (
 	"cmp"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"aergo/ops/display"
@@ -30,13 +31,13 @@ type restoreTarget struct {
 type versionsView struct {
 	restoreTarget
 	Versions []versionItem
-	Older    object.Hash // the first version of the next page, if any
-	IsFirst  bool
+	Older    int // the number of versions before the next page; 0 if there is none
 }
 
 type versionItem struct {
 	repo.Block
-	Table string // its name in that version
+	Table     string // its name in that version
+	IsCurrent bool   // the branch has the same table now
 }
 
 type restoreView struct {
@@ -85,26 +86,29 @@ func (s *server) restorePage(v *gateway.Visit, n notice) (gateway.Answer, error)
 	return v.Render(gateway.Page{Template: "restore", Title: "Restore " + t.Table, Tab: "history", At: string(t.Branch.Name), Main: m})
 }
 
+// versionsPage lists the commits that have changed a table, also those that merges have brought.
 func versionsPage(v *gateway.Visit, t restoreTarget) (gateway.Answer, error) {
-	newest, err := v.Block(cmp.Or(v.Param("older"), t.Branch.Head.String()))
+	skip, err := strconv.ParseUint(cmp.Or(v.Param("older"), "0"), 10, 30)
 	if err != nil {
-		return gateway.Answer{}, err
+		return gateway.Answer{}, usageError("older must be a number", "leave it out for the first page")
 	}
-	m := versionsView{restoreTarget: t, IsFirst: v.Param("older") == ""}
-	req := repo.LogRequest{Rev: newest.ID.String(), Table: t.Table, Key: t.Key, Limit: versionsPerPage + 1}
+	m, seen := versionsView{restoreTarget: t}, 0
+	req := repo.LogRequest{Rev: t.Branch.Head.String(), Table: t.Table, Key: t.Key, Merged: true, Limit: int(skip) + versionsPerPage + 1}
 	err = v.Repository().SearchLog(v.Context(), req, func(b repo.Block) error {
-		if len(m.Versions) == versionsPerPage {
-			m.Older = b.ID
+		seen++
+		if seen == req.Limit {
+			m.Older = seen - 1
+		}
+		if seen <= int(skip) || seen == req.Limit {
 			return nil
 		}
 		named, err := compareTable(v, t.Table, b.ID, t.Branch.Head)
 		if err != nil {
 			return err
 		}
-		shown, err := v.Commit(b.ID.String())
-		shown.ID = b.ID // the version that the branch had, under the name that the history gives it
-		m.Versions = append(m.Versions, versionItem{shown, named.OldName})
-		return err
+		differs := v.Repository().Diff(v.Context(), b.ID.String(), req.Rev, t.Table, func(repo.Difference) error { return errEnough })
+		m.Versions = append(m.Versions, versionItem{b, named.OldName, differs == nil})
+		return nil
 	})
 	if err != nil {
 		return gateway.Answer{}, err
