@@ -33,13 +33,11 @@ type Place struct {
 // field of that name, and one for the version.
 const branchParam, versionField = "on", "version"
 
-// formStart matches the field that package render puts first in each form that posts.
-var formStart = regexp.MustCompile(`<input type="hidden" name="` + render.FormField + `" value="\w+">`)
-
-// addToForms adds the place to the forms of a rendered page.
+// addToForms adds the place to the forms of a rendered page, after the field that package render has added.
 func (p *Place) addToForms(page []byte) []byte {
 	const hidden = `<input type="hidden" name="%s" value="%s">`
 	fields := fmt.Appendf(nil, hidden+hidden, branchParam, html.EscapeString(string(p.Branch)), versionField, p.Version)
+	formStart := regexp.MustCompile(fmt.Sprintf(hidden, render.FormField, `\w+`))
 	return formStart.ReplaceAllFunc(page, func(start []byte) []byte { return slices.Concat(start, fields) })
 }
 

@@ -109,8 +109,11 @@ var errOtherEffect = gateway.NewError(http.StatusConflict, "changed",
 func (s *server) checkEffect(v *gateway.Visit, a action, api repo.API) error {
 	seen := v.Seen().Version
 	now, err := api.Position(v.Context())
-	if err != nil || seen.IsZero() || seen == now.Head {
+	if err != nil {
 		return err
+	}
+	if seen.IsZero() || seen == now.Head {
+		return nil
 	}
 	present, err := s.try(v, a, now.Head)
 	if err != nil {
@@ -133,8 +136,11 @@ func (s *server) propose(v *gateway.Visit, a action) (gateway.Answer, error) {
 	if err != nil {
 		return gateway.Answer{}, err
 	}
+	if name == "" { // the branch takes the change itself by now
+		return gateway.Answer{}, errOtherEffect
+	}
 	seen, err := v.Block(v.Seen().Version.String())
-	if err != nil || name == "" {
+	if err != nil {
 		return gateway.Answer{}, errOtherEffect
 	}
 	var own ref.Branch

@@ -71,15 +71,15 @@ func readEffect(v *gateway.Visit, version, commit object.Hash, proposes bool) (*
 // addFormulas notes the formulas of a table that read a column which the commit drops.
 func (e *effect) addFormulas(v *gateway.Visit, before state.Tree, name string, version, commit object.Hash) error {
 	t, err := compareTable(v, name, version, commit)
-	dropped := t.Dropped()
-	if err != nil || len(dropped) == 0 {
+	if err != nil {
 		return err
 	}
+	dropped := t.Dropped()
 	record := derived.NewRecord(t.id)
 	if err := record.Load(v.Context(), before); err != nil {
 		return err
 	}
-	for _, c := range t.now.Columns {
+	for _, c := range t.now.Copy().Columns {
 		f, _ := record.Formula(c.Field())
 		inputs := slices.Concat(f.Inputs, f.Ranges)
 		if slices.ContainsFunc(dropped, func(d repo.ColumnRename) bool { return slices.Contains(inputs, d.From) }) {
