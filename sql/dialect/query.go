@@ -10,7 +10,6 @@ type Query struct {
 	Text    string
 	Columns []Column // the result columns
 
-	names  map[string]bool // lower-case column names in Text; nil if it may use any column
 	source string
 	marks  []offsetMapping
 	tables []*source
@@ -18,11 +17,6 @@ type Query struct {
 
 // HasSeveralTables reports whether the statement has more than one table reference.
 func (q *Query) HasSeveralTables() bool { return len(q.tables) > 1 }
-
-// MayName reports whether the text may refer to a column of this name.
-func (q *Query) MayName(column string) bool {
-	return q.names == nil || q.names[strings.ToLower(column)]
-}
 
 // Help returns a hint for a column that does not exist, which usually lists the existing columns.
 func (q *Query) Help(name string) string {
@@ -66,12 +60,8 @@ func (s *Statement) Write(c Catalogue, wide bool) (_ *Query, err error) {
 	if err := r.resolve(s.query); err != nil {
 		return nil, err
 	}
-	w := &writer{marks: []offsetMapping{{0, s.query.at}}, named: map[string]bool{}}
+	w := &writer{marks: []offsetMapping{{0, s.query.at}}}
 	w.writeQuery(s.query)
 
-	q := &Query{Text: w.text.String(), Columns: s.query.columns, source: s.source, marks: w.marks, tables: r.tables}
-	if !w.namesAll {
-		q.names = w.named
-	}
-	return q, nil
+	return &Query{Text: w.text.String(), Columns: s.query.columns, source: s.source, marks: w.marks, tables: r.tables}, nil
 }

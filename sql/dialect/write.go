@@ -11,9 +11,6 @@ import (
 type writer struct {
 	text  strings.Builder
 	marks []offsetMapping
-
-	named    map[string]bool // lower-case names of the columns written so far
-	namesAll bool            // a star or a natural join may use any column
 }
 
 func (w *writer) put(words ...string) {
@@ -62,7 +59,6 @@ func (w *writer) writeNames(names []token) {
 	for i, t := range names {
 		w.put([]string{"(", ","}[min(i, 1)])
 		w.writeToken(t, lexer.Quote(t.Unquoted()))
-		w.named[strings.ToLower(t.Unquoted())] = true
 	}
 	if len(names) > 0 {
 		w.put(")")
@@ -109,7 +105,6 @@ func (w *writer) writeClause(word string, e *expr) {
 }
 
 func (w *writer) writeItem(i *item) {
-	w.namesAll = w.namesAll || i.star
 	switch {
 	case i.of != nil:
 		w.writeToken(*i.of, lexer.Quote(i.of.Unquoted())+".*")
@@ -127,7 +122,6 @@ func (w *writer) writeItem(i *item) {
 func (w *writer) writeSources(all []*source) {
 	for _, s := range all {
 		w.put(s.join)
-		w.namesAll = w.namesAll || strings.Contains(s.join, "NATURAL") || s.inner != nil
 		switch {
 		case s.inner != nil:
 			w.put("(")
@@ -281,11 +275,9 @@ func (w *writer) writeColumn(e *expr) {
 				w.put(".")
 			}
 			w.writeToken(t, t.Text)
-			w.named[strings.ToLower(t.Unquoted())] = true
 		}
 		return
 	}
-	w.named[strings.ToLower(e.as)] = true
 	name := lexer.Quote(e.as)
 	if len(e.names) > 1 {
 		name = lexer.Quote(e.source.visibleName()) + "." + name

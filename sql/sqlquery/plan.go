@@ -139,7 +139,7 @@ func (p *plan) chooseFields(used uint64) {
 	t := p.table
 	p.positions = slices.Repeat([]int{-1}, len(t.columns))
 	for n, c := range t.columns {
-		if c.Key < 0 && used&(1<<min(n, 63)) != 0 && (n < 63 || t.session.query.MayName(c.Name)) {
+		if c.Key < 0 && used&(1<<min(n, 63)) != 0 {
 			p.addField(n)
 		}
 	}
