@@ -64,8 +64,6 @@ type ExceptionFinder struct {
 
 	table   string
 	columns map[string]*table.Column // the columns that can have exceptions
-	// digests marks the digest of each name in columns. It saves the map lookup for most fields.
-	digests [256]bool
 }
 
 // NewExceptionFinder returns a finder for a table, whose schema may be nil.
@@ -75,17 +73,9 @@ func NewExceptionFinder(tableName string, s *table.Schema) *ExceptionFinder {
 	for i, c := range s.Columns {
 		if c.Type.HasExceptions() && !slices.Contains(s.Key, c.Name) {
 			f.columns[c.Name] = &s.Columns[i]
-			f.digests[digestOf([]byte(c.Name))] = true
 		}
 	}
 	return f
-}
-
-func digestOf(name []byte) byte {
-	if len(name) == 0 {
-		return 0
-	}
-	return name[len(name)-1] + name[0]*31
 }
 
 // See records the exceptions in a row. It does not retain the row.
@@ -98,9 +88,6 @@ func (f *ExceptionFinder) See(row repo.Row) {
 // SeeField is like See, for one field of the row whose encoded key is tuple. It is for a caller that iterates
 // over the fields anyway.
 func (f *ExceptionFinder) SeeField(tuple, name, enc []byte) {
-	if !f.digests[digestOf(name)] {
-		return
-	}
 	if kind := value.KindOf(enc); kind != value.KindText && kind != value.KindLong {
 		return
 	}
