@@ -9,7 +9,6 @@ import (
 	"aergo/ops/merging"
 	"aergo/ops/refedit"
 	"aergo/ops/resolve"
-	"aergo/table"
 	"aergo/table/execution"
 )
 
@@ -106,11 +105,6 @@ func (r *Repo) afterCommit(ctx context.Context, done CommitResult, err error) (C
 	return done, err
 }
 
-// ChangeSchema changes the columns of a table, and updates its rows where necessary.
-func (r *Repo) ChangeSchema(ctx context.Context, req SchemaChange) (SchemaChangeResult, error) {
-	return edit.ChangeSchema(ctx, r.in, req)
-}
-
 // Import changes a table to the content of a file.
 func (r *Repo) Import(ctx context.Context, in io.Reader, req ImportRequest) (ImportResult, error) {
 	return importer.Run(ctx, r.in, in, req)
@@ -119,19 +113,4 @@ func (r *Repo) Import(ctx context.Context, in io.Reader, req ImportRequest) (Imp
 // Merge brings the transactions of a source to a target branch, and reports on each of them.
 func (r *Repo) Merge(ctx context.Context, req MergeRequest) (MergeResult, error) {
 	return merging.Merge(ctx, r.in, req)
-}
-
-// Apply adds pending transactions to the checked out branch.
-func (r *Repo) Apply(ctx context.Context, operation string, transactions [][]table.Spec) (PendingSummary, error) {
-	return edit.Apply(ctx, r.in, operation, transactions)
-}
-
-// CheckApply returns the error with which Apply would refuse the transactions, and changes nothing.
-func (r *Repo) CheckApply(ctx context.Context, transactions [][]table.Spec) error {
-	return edit.CheckApply(ctx, r.in, transactions)
-}
-
-// ApplyLines is Apply for operations in the form of JSON lines.
-func (r *Repo) ApplyLines(ctx context.Context, in io.Reader) (PendingSummary, error) {
-	return edit.ApplyLines(ctx, r.in, in)
 }

@@ -11,6 +11,7 @@ import (
 	"aergo/ops/blobstore"
 	"aergo/ops/contracts"
 	"aergo/ops/display"
+	"aergo/ops/edit"
 	"aergo/ops/explain"
 	"aergo/ops/finality"
 	"aergo/ops/index"
@@ -46,6 +47,7 @@ type Repo struct {
 	proofService
 	proposalService
 	remoteService
+	editService
 }
 
 type (
@@ -58,6 +60,7 @@ type (
 	proofService       = prover.Proofs
 	proposalService    = proposal.Service
 	remoteService      = remote.Service
+	editService        = edit.Service
 )
 
 // Over returns a Repo for a repository that was opened through package plumbing.
@@ -66,7 +69,7 @@ func Over(in *plumbing.Repository) *Repo {
 	return &Repo{
 		in, query.Of(in), explain.Of(in), refedit.Of(in), admin.Of(in), maintenance.Of(in),
 		rewrite.Of(in), resolve.Of(in), contracts.Of(in), finality.Of(in), remote.FilesOf(in), prover.ProofsOf(in), proposal.Of(in),
-		remote.Of(in),
+		remote.Of(in), edit.Of(in),
 	}
 }
 

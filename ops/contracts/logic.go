@@ -146,7 +146,7 @@ func (v Service) SetContractWith(ctx context.Context, name string, source []byte
 	}
 	row := contractRow(name, kindResolver, value.Field{Name: contractSource, Enc: value.AppendText(nil, string(source))})
 	row.Fields = append(row.Fields, value.Field{Name: rulesLanguage, Enc: value.AppendUint(nil, resolver.LanguageExact)})
-	return edit.Apply(ctx, v.repo, "contract", [][]table.Spec{{row}})
+	return edit.Of(v.repo).Apply(ctx, "contract", [][]table.Spec{{row}})
 }
 
 // contractRow returns the operation that stores a contract's row.

@@ -42,12 +42,18 @@ type PendingSummary struct {
 	Counters table.Tallies `json:",omitempty"`
 }
 
+// Service has the operations that add pending transactions to one repository.
+type Service struct{ repo *plumbing.Repository }
+
+// Of returns these operations for r.
+func Of(r *plumbing.Repository) Service { return Service{r} }
+
 // Apply adds pending transactions to the checked-out branch, and logs the operation under the name op. Each
 // transaction is atomic and sees the ones before it. If one cannot be applied, none is added, and the error
 // is an *ApplyError. Edits of counters become additions; see CounterWriter.
-func Apply(ctx context.Context, r *plumbing.Repository, op string, transactions [][]table.Spec) (PendingSummary, error) {
+func (v Service) Apply(ctx context.Context, op string, transactions [][]table.Spec) (PendingSummary, error) {
 	var out PendingSummary
-	err := r.Update(ctx, op, func(c *plumbing.Change) error {
+	err := v.repo.Update(ctx, op, func(c *plumbing.Change) error {
 		c.Repeatable = true
 		return applyTo(ctx, c, transactions, &out)
 	})
@@ -55,8 +61,8 @@ func Apply(ctx context.Context, r *plumbing.Repository, op string, transactions 
 }
 
 // CheckApply returns the error with which Apply would refuse the transactions, and changes nothing.
-func CheckApply(ctx context.Context, r *plumbing.Repository, transactions [][]table.Spec) error {
-	err := r.Update(ctx, "apply", func(c *plumbing.Change) error {
+func (v Service) CheckApply(ctx context.Context, transactions [][]table.Spec) error {
+	err := v.repo.Update(ctx, "apply", func(c *plumbing.Change) error {
 		return cmp.Or(applyTo(ctx, c, transactions, new(PendingSummary)), errDryRun)
 	})
 	return plumbing.Ignore(err, errDryRun)
@@ -502,8 +508,8 @@ func rowKeys(transactions [][]table.Spec) [][]byte {
 }
 
 // ApplyLines is like Apply, but reads the operations as JSON lines.
-func ApplyLines(ctx context.Context, r *plumbing.Repository, in io.Reader) (PendingSummary, error) {
-	schemas, err := query.SchemasAt(ctx, r, "")
+func (v Service) ApplyLines(ctx context.Context, in io.Reader) (PendingSummary, error) {
+	schemas, err := query.SchemasAt(ctx, v.repo, "")
 	if err != nil {
 		return PendingSummary{}, err
 	}
@@ -517,7 +523,7 @@ func ApplyLines(ctx context.Context, r *plumbing.Repository, in io.Reader) (Pend
 	if err != nil {
 		return PendingSummary{}, err
 	}
-	out, err := Apply(ctx, r, "apply", transactions)
+	out, err := v.Apply(ctx, "apply", transactions)
 	if at, ok := errors.AsType[*ApplyError](err); ok {
 		err = fmt.Errorf("line %d: %w", lines[at.Index], at.Err)
 	}

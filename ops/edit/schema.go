@@ -107,15 +107,15 @@ type KeyMove struct{ From, To []byte }
 
 // ChangeSchema adds pending transactions to the checked-out branch that change a table's schema and convert
 // its rows. It is atomic. If rows do not fit, the error wraps ErrColumns and names them.
-func ChangeSchema(ctx context.Context, r *plumbing.Repository, req SchemaChange) (SchemaChangeResult, error) {
+func (v Service) ChangeSchema(ctx context.Context, req SchemaChange) (SchemaChangeResult, error) {
 	if len(req.Key) > 0 && !hiddenkey.Is(req.Key) { // the key is stated from now on
 		notes := map[string]string{keyguess.Note: ""}
 		maps.Copy(notes, req.Notes)
 		req.Notes = notes
 	}
 	var out SchemaChangeResult
-	err := r.Update(ctx, "schema", func(c *plumbing.Change) error {
-		return UpdatePending(ctx, r, c, &out.PendingSummary, func(l *branch.Ledger, p *branch.PendingBatch, head branch.Block) error {
+	err := v.repo.Update(ctx, "schema", func(c *plumbing.Change) error {
+		return UpdatePending(ctx, v.repo, c, &out.PendingSummary, func(l *branch.Ledger, p *branch.PendingBatch, head branch.Block) error {
 			tree, err := l.PendingState(ctx, p, head)
 			if err != nil {
 				return err

@@ -45,7 +45,7 @@ func ledgerOf(t *testing.T, r *plumbing.Repository) *branch.Ledger {
 func commit(t *testing.T, r *plumbing.Repository, lines ...string) edit.CommitResult {
 	t.Helper()
 	if len(lines) > 0 {
-		_, err := edit.ApplyLines(t.Context(), r, strings.NewReader(strings.Join(lines, "\n")))
+		_, err := edit.Of(r).ApplyLines(t.Context(), strings.NewReader(strings.Join(lines, "\n")))
 		must.Do(t, err)
 	}
 	c, err := edit.Commit(t.Context(), r, edit.CommitRequest{Message: "edit", AllowEmpty: true})

@@ -86,7 +86,7 @@ func (t *currentTable) ReadValue(ctx context.Context, enc []byte) ([]byte, error
 	return enc, nil
 }
 
-// ingest adds transactions that each change a different row of one table. Unlike edit.Apply it neither
+// ingest adds transactions that each change a different row of one table. Unlike Apply it neither
 // retains nor pre-executes them: they run while the next ones are built, so memory does not grow with their
 // number.
 type ingest struct {

@@ -21,7 +21,7 @@ import (
 	"aergo/repo/words"
 )
 
-// SubmitLines reads operations as JSON lines, like edit.ApplyLines, signs them as one batch, and submits the
+// SubmitLines reads operations as JSON lines, like ApplyLines, signs them as one batch, and submits the
 // batch to a branch of a remote or of this repository. The operations are based on the remote's branch as of
 // the last fetch, or on the local branch with all batches that it has accepted. Nothing changes locally
 // unless the branch is local.

@@ -37,7 +37,7 @@ func (d *Session) findBadCells(ctx context.Context, changes []*Change, refusal e
 	if err != nil {
 		return err
 	}
-	err = d.r.OnBranch(d.Branch).Try(ctx, func(trial *plumbing.Repository) error { return edit.CheckApply(ctx, trial, transactions) })
+	err = d.r.OnBranch(d.Branch).Try(ctx, func(trial *plumbing.Repository) error { return edit.Of(trial).CheckApply(ctx, transactions) })
 	return &BadCellsError{refusal, d.listBadCells(changes, transactions, err)}
 }
 
