@@ -122,7 +122,7 @@ func TestAHeaderOfTwoRowsNamesTheColumns(t *testing.T) {
 		ann.commitDraft(http.StatusOK)
 		ann.page("columns?table=book", "do=rename&column=Name&name=Who", http.StatusOK)
 		wantInBook(t, ann.download("table=book"), strings.Replace(header, "Name", "Who", 1)+" Ann|1|9|3|4")
-		ann.page("columns?table=book", "do=drop&column=Done", http.StatusOK)
+		ann.page("columns?table=book", "do=drop&sure=true&column=Done", http.StatusOK)
 		ann.mustUpload("name=book.xlsx", editBook(t, ann.download("table=book"), "S set B4 50"))
 		ann.wantRows("book", "Who,Plan,Goal,Sold Ann,1,3,4 Bo,50,7,8")
 	}
