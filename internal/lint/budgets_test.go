@@ -39,7 +39,7 @@ var parts = [...]part{
 	}},
 	{"reference", 27_900, []string{"reference/"}},
 	{"start and guides", 16_800, []string{"start/", "guides/"}},
-	{"specifications and other pages", 29_100, []string{""}},
+	{"specifications and other pages", 28_100, []string{""}},
 }
 
 // wordsStep is the unit of a part's limit, so that mending a sentence need not change it.

@@ -26,10 +26,10 @@ const (
 	insideLines = 26
 
 	// Return at the first error, in an if of its own.
-	errorsOrElse = 1640
+	errorsOrElse = 1636
 
 	// Say why nothing happens.
-	silentCases = 348
+	silentCases = 346
 )
 
 // A limit bounds the number of places in the program, without its tests, that find returns.

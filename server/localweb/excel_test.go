@@ -119,8 +119,8 @@ func partsOf(book []byte) map[string]string {
 	return parts
 }
 
-// describeBook returns all properties of a workbook by their names. It leaves out the copies that a spreadsheet
-// makes again, such as results and a link's text, and the document's properties with the version.
+// describeBook returns all properties of a workbook by their names. It leaves out the copies that a
+// spreadsheet makes again, such as results and a link's text, and the document's properties with the version.
 func describeBook(t *testing.T, book []byte) map[string]string {
 	t.Helper()
 	all := map[string]string{}

@@ -61,7 +61,8 @@ func (c *compiler) applyNamed(e *pgparse.Expr, call *pgtype.Call, args []*expr) 
 }
 
 // wordSearch converts a full-text search, matches(columns..., pattern), to a comparison that a table can use
-// to find its rows. It returns nil unless all the searched arguments are text columns of one table, or its row.
+// to find its rows. It returns nil unless all the searched arguments are text columns of one table, or its
+// row.
 func wordSearch(args []*expr) *comparison {
 	columns, pattern := args[:len(args)-1], args[len(args)-1]
 	isRow := len(columns) == 1 && columns[0].isRow

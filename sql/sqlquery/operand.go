@@ -34,8 +34,8 @@ func (c *column) isOrdered() bool { return c.read.Type != value.TypeBool || c.Ty
 // floatDigits is the number of decimal digits that a float64 holds exactly.
 const floatDigits = 15
 
-// appendKey appends the sort key of an SQLite value for comparison with the column's values. It returns false if
-// SQLite might compare them differently, as it does when it converts text to numbers.
+// appendKey appends the sort key of an SQLite value for comparison with the column's values. It returns false
+// if SQLite might compare them differently, as it does when it converts text to numbers.
 func (c *column) appendKey(dst []byte, o sqlite3.Value) ([]byte, bool) {
 	var buf [16]byte
 	switch {

@@ -1,4 +1,4 @@
-package index_test
+package indexes_test
 
 import (
 	"errors"
