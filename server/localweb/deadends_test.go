@@ -185,6 +185,16 @@ func TestAChartOverHistoryIsDownloaded(t *testing.T) {
 	}
 }
 
+func TestAMergeTakesTheBranchThatItsPageHasShown(t *testing.T) {
+	t.Parallel()
+	ann := newSeasons(t)
+	form := regexp.MustCompile(`name="head" value="(\w+)"><button name="name" value="winter">`)
+	head := form.FindStringSubmatch(ann.page("branches", "", http.StatusOK))[1]
+	ann.page("branches", "do=merge&name=winter&head="+ann.head().String(), http.StatusConflict, "winter has changed since")
+	ann.page("branches", "do=merge&name=winter&head="+head, http.StatusOK)
+	ann.wantParts("master", winterRows)
+}
+
 func TestBranchesAreRenamedAndDeleted(t *testing.T) {
 	t.Parallel()
 	ann := newSeasons(t)

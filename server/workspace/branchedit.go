@@ -9,6 +9,7 @@ import (
 	"aergo/ops/proposal"
 	"aergo/ops/sheet"
 	"aergo/repo"
+	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/server/gateway"
 )
@@ -67,11 +68,19 @@ func parseBranchEdit(v *gateway.Visit, b ref.Branch) (req repo.BranchEdit, err e
 		return req, err
 	}
 	req.Force = field(v, "force") == "true"
-	if req.Force && field(v, "head") != b.Head.String() { // nobody has agreed to lose the new commits
-		err = gateway.NewError(http.StatusConflict, "changed", fmt.Sprintf("%s has changed since the page was shown", b.Name),
-			"look at its newest commit, and try again")
+	if req.Force { // nobody has agreed to lose newer commits
+		err = checkShownHead(v, b.Name, b.Head)
 	}
 	return req, err
+}
+
+// checkShownHead fails if a branch has moved since the page of the posted form has shown it.
+func checkShownHead(v *gateway.Visit, name ref.Name, head object.Hash) error {
+	if field(v, "head") == head.String() {
+		return nil
+	}
+	return gateway.NewError(http.StatusConflict, "changed", fmt.Sprintf("%s has changed since the page was shown", name),
+		"look at its newest commit, and try again")
 }
 
 // checkUnused fails if a proposal needs the branch, or if a draft would be lost unasked. A renamed branch has

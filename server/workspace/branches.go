@@ -170,13 +170,21 @@ func (s *server) switchBranch(v *gateway.Visit, name ref.Name) error {
 // mergeBranch merges a branch. It redirects to the conflicts if there are any, to a notice of those in
 // workbooks and those that rules have settled, or else to the history.
 func (s *server) mergeBranch(v *gateway.Visit, source ref.Name, target ref.Branch) (gateway.Answer, error) {
-	isRemote := slices.ContainsFunc(s.remoteBranches(v), func(b ref.RemoteBranch) bool { return remoteName(b) == string(source) })
-	if _, err := findBranch(v, string(source)); err != nil && !isRemote {
+	from, err := findBranch(v, string(source))
+	for _, b := range s.remoteBranches(v) {
+		if err != nil && remoteName(b) == string(source) {
+			from.Head, err = b.Head, nil
+		}
+	}
+	if err == nil && field(v, "head") != "" {
+		err = checkShownHead(v, source, from.Head)
+	}
+	if err != nil {
 		return gateway.Answer{}, err
 	}
 
 	next := gateway.Link(v.Name(), "history", "rev", target.Name)
-	err := s.change(v, Change, target, "merge", func(api repo.API) error {
+	err = s.change(v, Change, target, "merge", func(api repo.API) error {
 		merged, err := api.Merge(v.Context(), repo.MergeRequest{Source: string(source)})
 		if err != nil && !errors.Is(err, repo.ErrNothing) {
 			return err
