@@ -137,12 +137,9 @@ func (w *Walker) visitRowLeaf(ctx context.Context, h object.Hash) error {
 
 // inSpans reports whether a key is in one of the spans.
 func inSpans(spans []state.Span, k []byte) bool {
-	for _, s := range spans {
-		if string(k) >= string(s.From) && (s.To == nil || string(k) < string(s.To)) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(spans, func(s state.Span) bool {
+		return string(k) >= string(s.From) && (s.To == nil || string(k) < string(s.To))
+	})
 }
 
 // Files returns all files that the repository refers to, including files that an undo could restore.

@@ -3,9 +3,12 @@ package simulation
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"aergo/internal/test/repotest"
+	proposals "aergo/ops/proposal"
+	"aergo/repo"
 )
 
 // proposal is an open proposal in the repository that all simulated people share.
@@ -108,12 +111,31 @@ func (a *actor) updateProposals(pushed string) {
 	}
 }
 
-// discussProposal comments, requests changes or reports a status, and then closes and reopens the proposal.
+// discussProposal comments and removes the comment, requests changes or reports a status. It then closes and
+// reopens the proposal.
 func (a *actor) discussProposal() bool {
 	p := pick(a.random, a.proposals...)
 	act := a.oneOf("comment %s -m Why", "status %s tests pass", "request-changes %s -m Why")
 	return p.number != "" && a.run("proposals "+fmt.Sprintf(act, p.number)) &&
+		(!strings.HasPrefix(act, "comment") || a.removeComment(p)) &&
 		a.run("proposals close "+p.number) && a.run("proposals reopen "+p.number)
+}
+
+// removeComment removes the last event of a proposal, which is the actor's comment, as its page does.
+func (a *actor) removeComment(p proposal) bool {
+	return a.call("proposals show "+p.number+" # only the simulation also removes the comment", func(api repo.API) error {
+		number, _ := strconv.ParseUint(p.number, 10, 64) // aergo has printed it
+		before, err := api.Proposal(a.ctx, a.remote, number)
+		if err != nil {
+			return err
+		}
+		last := strconv.Itoa(len(before.Events) - 1)
+		after, err := api.Review(a.ctx, proposals.Request{Remote: a.remote, Kind: proposals.RemoveComment, Number: number, Title: last})
+		if err == nil && after.Comments != before.Comments-1 {
+			a.report(violationf("proposal", "", "%s: proposal %d still has %d comments", a.name, number, after.Comments))
+		}
+		return err
+	})
 }
 
 // checkOutProposal looks at a proposal on a new branch, and returns to the current one.
