@@ -173,6 +173,21 @@ func TestFilteredRowsAreDownloadedAndComeBack(t *testing.T) {
 	})
 }
 
+func TestAFilteredFileIsNotTakenForOneThatDeletesRows(t *testing.T) {
+	t.Parallel()
+	ann, _ := newTeam(t)
+	whole := "id,name,n\n"
+	for i := 1; i <= 30; i++ {
+		whole += fmt.Sprintf("%d,name%[1]d,%[1]d\n", i)
+	}
+	ann.signIn(ann.server.URL()).mustUpload("name=t.csv", whole)
+	ann.download("table=t")
+	part := ann.download("table=t&format=csv&filter=" + url.QueryEscape(`[{"column":"n","is":"<=","text":"15"}]`))
+
+	edited := strings.Replace(part, "name2,2\n", "name2,99\n", 1)
+	wantNone(t, ann.wantPreview("base=detect&name=t.csv&table=t", edited, `"added":0,"changed":1,"removed":0`), `"question"`)
+}
+
 func TestARestoreBringsBackADroppedColumn(t *testing.T) {
 	t.Parallel()
 	for _, stored := range []string{"csv", "xlsx"} {

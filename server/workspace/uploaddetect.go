@@ -46,6 +46,10 @@ func (j *uploadJob) detectBase(api repo.API, current, replaced []version) error 
 			j.offerVersion(j.versionOf(b, versions))
 		}
 		j.offerVersion(older)
+		if newest.IsPart && !older.IsPart && bases.Older.LosesRows { // its filter has hidden rows, and no commit has
+			j.base = &newest
+			return j.ask(nil, "", "")
+		}
 		j.base = &older
 		return j.ask(bases.Question, older.base(), newest.base())
 	}
