@@ -270,7 +270,11 @@ func (f *Format) StripNumber(text string) (string, locale.Style) {
 	if first.denominator != "" {
 		return readFraction(text), style
 	}
-	if !first.isReadable() {
+	if !first.isReadable() { // but digits that it shows exactly as typed, like a phone number, are that number
+		digits := strings.TrimLeft(strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r < '0' || r > '9' }), ""), "0")
+		if digits != "" && string(f.AppendNumber(nil, []byte(digits))) == text {
+			return digits, style
+		}
 		return text, style
 	}
 	if first.shift == 2 {

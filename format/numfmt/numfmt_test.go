@@ -62,6 +62,9 @@ func TestStripNumberTakesNoDigitForALiteral(t *testing.T) {
 		{"# ?/?", "3/8", "0.375"},
 		{"# ?/?", "1/2/2024", "1/2/2024"},
 		{"# ?/?", "1/0", "1/0"},
+		{"(000) 000-0000", "(555) 000-1111", "5550001111"},
+		{"000-00-0000", "001-23-4567", "1234567"},
+		{"(000) 000-0000", "555 or 1111", "555 or 1111"},
 	} {
 		if got, _ := Parse(c.code).StripNumber(c.typed); got != c.want {
 			t.Errorf("%q in %s is %q, want %q", c.typed, c.code, got, c.want)
