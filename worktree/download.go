@@ -80,6 +80,7 @@ func Download(ctx context.Context, api repo.API, tableName string, at branch.Blo
 }
 
 func plainDownload(ctx context.Context, shown *importer.Table, formatName string) (File, error) {
+	shown.IsInFileOrder = true
 	data, _, err := shown.Show(ctx, formatName, form.Form{})
 	return File{Name: shown.Name + "." + formatName, Data: data, Tables: []string{shown.Name}, IsPlain: true}, err
 }

@@ -56,6 +56,8 @@ type Table struct {
 	Name   string
 	Schema *table.Schema      // as it was when the table was opened
 	Cache  *format.ParseCache // for reading the table's files; may be nil
+	// IsInFileOrder makes Show leave the key where the file of the table has it.
+	IsInFileOrder bool
 
 	from      rowReader
 	conflicts conflictReader
@@ -128,6 +130,9 @@ func (t *Table) Show(ctx context.Context, as string, f form.Form) (data []byte, 
 	}
 
 	columns, complete := format.SchemaColumns(t.Schema), func(row []byte) []byte { return row }
+	if t.IsInFileOrder {
+		columns = format.ShownColumns(t.Schema)
+	}
 	if !formats.IsSeparated(written) {
 		complete = fillNulls(columns)
 	}

@@ -92,6 +92,18 @@ func TestADownloadMarksItsAccents(t *testing.T) {
 	}
 }
 
+func TestADownloadHasTheColumnsInTheOrderOfTheSheet(t *testing.T) {
+	t.Parallel()
+	ann, _ := newTeam(t)
+	ann.signIn(ann.server.URL()).mustUpload("name=book.xlsx", editBook(t, "", "S set A1 Item|Id|Qty Tea|A-1|3 Tea|A-2|4"))
+	for _, view := range []string{"", "&search=tea"} {
+		if got := ann.download("table=book&format=csv" + view); got != asCSV("Item,Id,Qty Tea,A-1,3 Tea,A-2,4") {
+			t.Errorf("the download%s is %q", view, got)
+		}
+	}
+	wantInBook(t, ann.download("table=book&format=xlsx&search=tea"), "Item|Id|Qty Tea|A-1|3")
+}
+
 func TestDurationsAreTypedAndAddedUp(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"hours.xlsx", "hours.ods"} {
