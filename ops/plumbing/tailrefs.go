@@ -108,20 +108,9 @@ func (r *Repository) findTailInPools(_ context.Context, t *store.Tail) (string, 
 }
 
 func poolRefersTo(p *branch.PendingBatch, t *store.Tail) bool {
-	if t.MayHold(p.Base) || p.Done.Count > 0 && t.MayHold(p.Done.State) {
-		return true
-	}
-	for _, chunk := range p.Closed {
-		if t.MayHold(chunk.Hash) {
-			return true
-		}
-	}
-	for _, v := range object.ValuesIn(p.Open.Names()) {
-		if t.MayHold(v.Hash) {
-			return true
-		}
-	}
-	return false
+	return t.MayHold(p.Base) || p.Done.Count > 0 && t.MayHold(p.Done.State) ||
+		slices.ContainsFunc(p.Closed, func(c object.ChunkRef) bool { return t.MayHold(c.Hash) }) ||
+		slices.ContainsFunc(object.ValuesIn(p.Open.Names()), func(v object.BlobRef) bool { return t.MayHold(v.Hash) })
 }
 
 // findTailInLog looks for an operation that refers to an object in t, the data after the store's last commit.
