@@ -3,6 +3,7 @@ package transfer
 import (
 	"errors"
 	"io"
+	"maps"
 )
 
 // pass calls fn, and then discards the objects that were added to the temporary file during the call. If fn
@@ -23,11 +24,7 @@ func (s *spool) pass(fn func() error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	own := uint64(len(s.files)-1) << 48
-	for h, location := range s.index {
-		if location >= own+uint64(mark) {
-			delete(s.index, h)
-		}
-	}
+	maps.DeleteFunc(s.index, func(_, location uint64) bool { return location >= own+uint64(mark) })
 	s.bytes = bytes
 	if mark >= s.start {
 		s.buf = s.buf[:mark-s.start]

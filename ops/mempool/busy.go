@@ -44,8 +44,8 @@ func Retry(ctx context.Context, patience time.Duration, onWait func(*BusyError),
 	for {
 		err := submit()
 
-		var busy *BusyError
-		if !errors.As(err, &busy) || busy.RetryAfter > patience-time.Since(began) {
+		busy, ok := errors.AsType[*BusyError](err)
+		if !ok || busy.RetryAfter > patience-time.Since(began) {
 			return err
 		}
 		if onWait != nil {

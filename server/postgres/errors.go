@@ -193,8 +193,8 @@ func withPosition(err error, sql string) error {
 	if coded := new(pgparse.Error); errors.As(err, &coded) && coded.At > 0 && coded.At <= len(sql)+1 {
 		return &positionError{error: err, position: utf8.RuneCountInString(sql[:coded.At-1]) + 1}
 	}
-	var at *dialect.Error
-	if !errors.As(err, &at) {
+	at, ok := errors.AsType[*dialect.Error](err)
+	if !ok {
 		return err
 	}
 	lines := strings.SplitAfterN(sql, "\n", at.Line)
