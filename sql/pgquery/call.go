@@ -70,7 +70,9 @@ func wordSearch(args []*expr) *comparison {
 		columns = columns[0].args
 	}
 	first := slices.IndexFunc(columns, func(x *expr) bool { return isText(x.typ) })
-	isOther := func(x *expr) bool { return x.frame == nil || x.frame != columns[first].frame || !isRow && !isText(x.typ) }
+	isOther := func(x *expr) bool {
+		return x.frame == nil || x.frame != columns[first].frame || !isRow && !isText(x.typ)
+	}
 	if first < 0 || slices.ContainsFunc(columns, isOther) {
 		return nil
 	}
