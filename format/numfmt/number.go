@@ -272,7 +272,7 @@ func (f *Format) StripNumber(text string) (string, locale.Style) {
 	}
 	if !first.isReadable() { // but digits that it shows exactly as typed, like a phone number, are that number
 		digits := strings.TrimLeft(strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r < '0' || r > '9' }), ""), "0")
-		if digits != "" && string(f.AppendNumber(nil, []byte(digits))) == text {
+		if digits != "" && !isDigits(strings.TrimPrefix(text, "-")) && string(f.AppendNumber(nil, []byte(digits))) == text {
 			return digits, style
 		}
 		return text, style
