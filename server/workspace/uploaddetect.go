@@ -46,7 +46,7 @@ func (j *uploadJob) detectBase(api repo.API, current, replaced []version) error 
 			j.offerVersion(j.versionOf(b, versions))
 		}
 		j.offerVersion(older)
-		if newest.IsPart && !older.IsPart && bases.Older.LosesRows { // its filter has hidden rows, and no commit has
+		if newest.IsPart && !older.IsPart && older.Commit == newest.Commit { // only a filter lies between them
 			j.base = &newest
 			return j.ask(nil, "", "")
 		}
