@@ -216,8 +216,8 @@ func (s *section) power(unsigned []byte) int {
 	if s.exponent == "" || isZero(unsigned) {
 		return 0
 	}
-	whole, decimals, _ := bytes.Cut(unsigned, []byte("."))
-	power := len(bytes.TrimLeft(append(whole[:len(whole):len(whole)], decimals...), "0")) - len(decimals) - 1
+	_, decimals, _ := bytes.Cut(unsigned, []byte("."))
+	power := len(bytes.TrimLeft(bytes.Replace(unsigned, []byte("."), nil, 1), "0")) - len(decimals) - 1
 	power -= (power%s.places + s.places) % s.places
 	if digits, point := s.round(nil, unsigned, -power); len(bytes.TrimLeft(digits[:point], "0")) > s.places { // 9.99 became 10.0
 		power += s.places

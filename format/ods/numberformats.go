@@ -178,11 +178,11 @@ func numberCode(e *xmledit.Node) string {
 			places[at] += literalCode(text)
 		}
 	}
-	code := "#"
+	code, thousands := "#", strings.Count(e.Get("display-factor"), "000")
 	if e.Get("grouping") == "true" {
 		code = "#,#"
 	}
-	return code + strings.TrimLeft(strings.Join(places, ""), "#") + decimalsCode(e) + strings.Repeat(",", strings.Count(e.Get("display-factor"), "000"))
+	return code + strings.TrimLeft(strings.Join(places, ""), "#") + decimalsCode(e) + strings.Repeat(",", thousands)
 }
 
 func decimalsCode(e *xmledit.Node) string {

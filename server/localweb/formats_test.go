@@ -114,7 +114,8 @@ func TestDurationsAreTypedAndAddedUp(t *testing.T) {
 			ann.typeInto("book", -1, column, text, http.StatusOK)
 		}
 		ann.commitDraft(http.StatusOK)
-		ann.wantShown("", "1|39:00|1:00|1 Mar 2024|40:00", "2|30:00|39:30|2 Mar 2024|69:30", "3|45:00|3:00|3 Mar 2024|48:00", "4|25:00|0:15||25:15")
+		ann.wantShown("", "1|39:00|1:00|1 Mar 2024|40:00", "2|30:00|39:30|2 Mar 2024|69:30",
+			"3|45:00|3:00|3 Mar 2024|48:00", "4|25:00|0:15||25:15")
 
 		filtered := ann.download("table=book&format=xlsx&search=Mar")
 		wantInBook(t, filtered, "1|39:00|1:00|1 Mar 2024|40:00 2|30:00|39:30|2 Mar 2024|69:30")

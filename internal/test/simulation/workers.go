@@ -7,7 +7,11 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/internal/test/workertest"
+	"aergo/ops/columnar"
+	"aergo/ops/plumbing"
+	"aergo/ops/query"
 	"aergo/repo"
+	"aergo/table/value"
 )
 
 // In a simulation with workers, every open repository hands all its calls and aggregates to two workers, as a
@@ -84,8 +88,8 @@ func (w *world) checkAggregate(r *repo.Repo, v *view) error {
 	}
 
 	sum := fmt.Sprintf("SELECT coalesce(sum(%s), 0) FROM %s", sold, t.name)
-	for _, query := range []repo.QueryRequest{{SQL: sum}, {SQL: sum, Dialect: "aergo"}} {
-		err := r.Query(w.ctx, query, func(row repo.QueryRow) error {
+	for _, req := range []repo.QueryRequest{{SQL: sum}, {SQL: sum, Dialect: "aergo"}} {
+		err := r.Query(w.ctx, req, func(row repo.QueryRow) error {
 			if row.Values != nil && plain(row.Values[0]) != strconv.FormatInt(want, 10) {
 				return fmt.Errorf("%s returns %s, but the rows add up to %d", sum, plain(row.Values[0]), want)
 			}
@@ -95,5 +99,34 @@ func (w *world) checkAggregate(r *repo.Repo, v *view) error {
 			return err
 		}
 	}
-	return nil
+
+	got, err := w.sumColumn(r, t.name, sold)
+	if err == nil && got != strconv.FormatInt(want, 10) {
+		err = fmt.Errorf("the workers sum %s.%s to %s, but the rows add up to %d", t.name, sold, got, want)
+	}
+	return plumbing.Ignore(err, columnar.ErrNoSummary)
+}
+
+// sumColumn adds up a column in the way of a query over a large table. Those of the simulation are too small
+// for a query to ask the workers.
+func (w *world) sumColumn(r *repo.Repo, tableName, column string) (string, error) {
+	rows, err := query.NewReader(r.Inside()).Table(w.ctx, tableName, "")
+	if err != nil {
+		return "", err
+	}
+	field := columnar.Field{Name: column, Type: value.TypeInteger}
+	if c, ok := rows.Schema.Column(column); ok {
+		field.Name = c.Field()
+	}
+	reader := columnar.NewTable(rows, false).NewReader(w.ctx, []columnar.Field{field})
+	defer reader.Stop()
+	reader.Range(nil, nil, false, nil)
+	groups, err := reader.Summary(nil, []columnar.Measure{{Function: columnar.Sum, Of: &columnar.Formula{}}}, 1<<20)
+	if err != nil {
+		return "", err
+	}
+	if groups.Len() == 0 || columnar.IsNull(groups.Columns[1].At(0)) {
+		return "0", nil
+	}
+	return plain(groups.Columns[1].At(0)), nil
 }
