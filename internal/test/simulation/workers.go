@@ -8,7 +8,6 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/internal/test/workertest"
 	"aergo/ops/columnar"
-	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/table/value"
@@ -101,10 +100,13 @@ func (w *world) checkAggregate(r *repo.Repo, v *view) error {
 	}
 
 	got, err := w.sumColumn(r, t.name, sold)
-	if err == nil && got != strconv.FormatInt(want, 10) {
-		err = fmt.Errorf("the workers sum %s.%s to %s, but the rows add up to %d", t.name, sold, got, want)
+	if err != nil {
+		return err
 	}
-	return plumbing.Ignore(err, columnar.ErrNoSummary)
+	if got != strconv.FormatInt(want, 10) {
+		return fmt.Errorf("the workers sum %s.%s to %s, but the rows add up to %d", t.name, sold, got, want)
+	}
+	return nil
 }
 
 // sumColumn adds up a column in the way of a query over a large table. Those of the simulation are too small
