@@ -28,6 +28,7 @@ import (
 	"encoding/json"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -44,7 +45,7 @@ import (
 	"aergo/worktree/gitimport"
 )
 
-// shapes maps each heading of docs/reference/json.md to a value of the type that it documents.
+// shapes maps each heading of commands/JSON.md to a value of the type that it documents.
 func shapes() map[string]any {
 	return map[string]any{
 		"error": &struct {
@@ -109,7 +110,7 @@ func shapes() map[string]any {
 		"relay":                        &ledgers.RelayedJSON{},
 		"messages":                     &ledgers.MessageJSON{},
 		"events":                       &shape.TracedEvent{},
-		"checkout":                     &history.CheckoutJSON{},
+		"checkout, switch":             &history.CheckoutJSON{},
 		"merge, cherry-pick, excluded replay, excluded drop": &merges.MergedJSON{},
 		"conflicts":                           &shape.ConflictWithChoices{},
 		"conflicts --summary":                 &exchange.ConflictCount{},
@@ -155,7 +156,7 @@ func shapes() map[string]any {
 		"submit":                              &shape.SubmittedLines{},
 		"submit --each":                       &share.LineJSON{},
 		"submit --status":                     &shape.SubmitResult{},
-		"proposals":                           &shape.Proposal{},
+		"proposals, propose":                  &shape.Proposal{},
 		"proposals show":                      &shape.ProposalDetails{},
 		"proposals rule":                      &shape.Protection{},
 		"verify":                              &maintenancecmd.VerifiedJSON{},
@@ -203,7 +204,7 @@ func shapes() map[string]any {
 // TestDocumentedJSONShapesMatchPrintedTypes decodes each example into the type that the program prints, and
 // checks that it encodes back to the same bytes. So the example has exactly the type's members, in order.
 func TestDocumentedJSONShapesMatchPrintedTypes(t *testing.T) {
-	text, err := os.ReadFile("../../docs/reference/json.md")
+	text, err := os.ReadFile("commands/JSON.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -245,5 +246,28 @@ func TestDocumentedJSONShapesMatchPrintedTypes(t *testing.T) {
 	}
 	for heading := range open {
 		t.Errorf("%s: not documented", heading)
+	}
+}
+
+// TestHelpExplainsTheJSONOfEveryCommand also checks that a subcommand without a section gets its parent's.
+func TestHelpExplainsTheJSONOfEveryCommand(t *testing.T) {
+	d := newRunner(t)
+	for _, c := range commands.NewRoot(&cli.App{UI: &ui.Streams{}}).Commands() {
+		if !c.Runnable() || slices.Contains([]string{"completion", "demo", "help"}, c.Name()) || c.Hidden {
+			continue
+		}
+		if out := d.must("help", "json", c.Name()); !strings.Contains(out, "\n{\"") || strings.Contains(out, "```") {
+			t.Errorf("help json %s: %q", c.Name(), out)
+		}
+	}
+	const want = "backup restore\n\n" + `{"path":"/srv/ledger/.aergo","made":"2026-01-02T03:04:05Z"}` + "\n"
+	if got := d.must("help", "json", "backup", "restore"); got != want {
+		t.Errorf("help json backup restore: %q, want %q", got, want)
+	}
+	if out := d.must("help", "json", "proposals", "approve"); !strings.HasPrefix(out, "proposals, propose\n") {
+		t.Errorf("help json proposals approve: %q", out)
+	}
+	if code := d.run(t.Context(), "help", "json", "nonsense"); code != 2 {
+		t.Errorf("help json nonsense: exit code %d", code)
 	}
 }

@@ -1,8 +1,8 @@
 // Command aergo is version control for tables that several people change.
 //
 // Each command is a thin layer in one of the packages below this one. It turns its arguments into a call of
-// the API in package aergo/repo, and prints the result as text or JSON. docs/reference/json.md describes the
-// output that scripts may rely on.
+// the API in package aergo/repo, and prints the result as text or JSON. docs/reference/json.md says what
+// scripts may rely on.
 //
 // Commands change a repository only through that API. They reach the standard streams, the clock and the
 // environment only through the values that commands.Run receives, so that tests can supply their own.

@@ -34,11 +34,11 @@ type part struct {
 var parts = [...]part{
 	{"upgrading", 700, []string{"operating/upgrading"}},
 	{"hosting", 6_600, []string{"operating/clusters", "operating/daemon", "operating/hosting", "operating/storage"}},
-	{"networks and contracts", 21_500, []string{
+	{"networks and contracts", 21_900, []string{
 		"operating/", "reference/aergosql", "reference/contracts", "reference/languages", "reference/templates",
 	}},
-	{"reference", 27_900, []string{"reference/"}},
-	{"start and guides", 16_800, []string{"start/", "guides/"}},
+	{"reference", 18_000, []string{"reference/"}},
+	{"start and guides", 15_000, []string{"start/", "guides/"}},
 	{"specifications and other pages", 28_100, []string{""}},
 }
 

@@ -1,6 +1,6 @@
 // Package shape defines the JSON form of results about rows and history, so that aergo --json and the HTTP
 // gateway produce the same output. These types are a stable interface: they are documented in
-// docs/reference/json.md and only ever gain fields.
+// cmd/aergo/commands/JSON.md and only ever gain fields.
 //
 // The package converts the results of package repo, and does no I/O. The results of most commands that modify
 // a repository are defined in cmd/aergo.

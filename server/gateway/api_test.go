@@ -98,7 +98,7 @@ func TestDocumentedExamplesMatchAPIResponses(t *testing.T) {
 	}
 }
 
-// TestRoutesAnswerWithDocumentedJSON decodes each route's response into its type from docs/reference/json.md,
+// TestRoutesAnswerWithDocumentedJSON decodes each route's response into its type from the commands' JSON.md,
 // and checks that it encodes back to the same bytes.
 func TestRoutesAnswerWithDocumentedJSON(t *testing.T) {
 	t.Parallel()

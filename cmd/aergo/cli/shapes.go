@@ -8,7 +8,7 @@ import (
 )
 
 // The JSON results that several commands share. They are a public interface, documented in
-// docs/reference/json.md, so fields may only be added.
+// cmd/aergo/commands/JSON.md, so fields may only be added.
 
 // InitialisedJSON describes the repository that init or clone has created.
 type InitialisedJSON struct {

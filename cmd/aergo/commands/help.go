@@ -60,6 +60,10 @@ commands. aergo help all lists all commands and topics.`,
 				return nil
 			}
 
+			if len(args) > 1 && args[0] == "json" {
+				return printJSONHelp(root, args[1:])
+			}
+
 			c, rest, err := root.Find(args)
 			if err != nil || len(rest) > 0 {
 				return cli.UnknownCommand(c, rest[0])

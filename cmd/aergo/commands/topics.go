@@ -11,6 +11,7 @@ import (
 func topics() []*cobra.Command {
 	return []*cobra.Command{
 		{Use: "revisions", Short: "How to name a commit", Long: aboutRevisions},
+		{Use: "json", Short: "The output of --json", Long: aboutJSON},
 		{Use: "log-formats", Short: "Formats and placeholders for log and show", Long: aboutLogFormats},
 		{Use: "object-stores", Short: "Repositories in object stores such as S3", Long: aboutObjectStores},
 		{Use: "ethereum", Short: "Solidity contracts and Ethereum tools", Long: aboutEthereum},
