@@ -33,7 +33,7 @@ type part struct {
 // parts covers docs. A page belongs to the first part that lists it.
 var parts = [...]part{
 	{"upgrading", 700, []string{"operating/upgrading"}},
-	{"hosting", 6_600, []string{"operating/clusters", "operating/daemon", "operating/hosting", "operating/storage"}},
+	{"hosting", 6_000, []string{"operating/clusters", "operating/daemon", "operating/hosting", "operating/storage"}},
 	{"networks and contracts", 21_900, []string{
 		"operating/", "reference/aergosql", "reference/contracts", "reference/languages", "reference/templates",
 	}},
