@@ -41,7 +41,7 @@ parameter of type FILE, write @PATH; the file's content is stored with the call.
 				return cli.Usagef("write aergo call CONTRACT.FUNCTION; aergo contract lists the contracts", "%q is not of the form CONTRACT.FUNCTION", args[0])
 			}
 			req.Call, req.Words = table.Call{Contract: contract, Function: function, Steps: req.Steps}, args[1:]
-			return a.call(c.Context(), req, quotes, showsNeighbours)
+			return a.WithRepository(c.Context(), func(r repo.API) error { return a.call(c.Context(), r, req, quotes, showsNeighbours) })
 		},
 	}
 	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "only show what the call would do")
@@ -55,38 +55,36 @@ parameter of type FILE, write @PATH; the file's content is stored with the call.
 	return c
 }
 
-func (a Commands) call(ctx context.Context, req repo.CallRequest, quotes, showsNeighbours bool) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		isHistorical := req.At != "" && !req.DryRun
-		if isHistorical && !isReadOnly(ctx, r, req) {
-			return errPast()
-		}
-		if err := a.storeFiles(ctx, r, &req); err != nil {
+func (a Commands) call(ctx context.Context, r repo.API, req repo.CallRequest, quotes, showsNeighbours bool) error {
+	isHistorical := req.At != "" && !req.DryRun
+	if isHistorical && !isReadOnly(ctx, r, req) {
+		return errPast()
+	}
+	if err := a.storeFiles(ctx, r, &req); err != nil {
+		return err
+	}
+	if quotes {
+		if err := ledgers.New(a.App).Supply(ctx, r, req, showsNeighbours); err != nil {
 			return err
 		}
-		if quotes {
-			if err := ledgers.New(a.App).Supply(ctx, r, req, showsNeighbours); err != nil {
-				return err
-			}
-		}
-		effective := req
-		effective.DryRun = req.DryRun || req.At != ""
-		effective.Trace = req.DryRun
-		done, err := r.Call(ctx, effective)
-		if done.Refusal != "" {
-			return a.printRefusal(ctx, r, req, done)
-		}
-		if isHistorical && err == nil && !done.IsAnswer { // the function called another contract, which writes
-			return errPast()
-		}
-		if errors.Is(err, edit.ErrNoFunction) {
-			return suggestFunction(ctx, r, req, err)
-		}
-		if err != nil {
-			return err
-		}
-		return a.printCalled(req, done)
-	})
+	}
+	effective := req
+	effective.DryRun = req.DryRun || req.At != ""
+	effective.Trace = req.DryRun
+	done, err := r.Call(ctx, effective)
+	if done.Refusal != "" {
+		return a.printRefusal(ctx, r, req, done)
+	}
+	if isHistorical && err == nil && !done.IsAnswer { // the function called another contract, which writes
+		return errPast()
+	}
+	if errors.Is(err, edit.ErrNoFunction) {
+		return suggestFunction(ctx, r, req, err)
+	}
+	if err != nil {
+		return err
+	}
+	return a.printCalled(req, done)
 }
 
 // suggestFunction adds a hint to err if the contract has a public function whose name is like the called one.

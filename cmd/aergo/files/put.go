@@ -49,7 +49,7 @@ private files gets their readers. If they are unclear, the command is refused.`,
 			if err != nil {
 				return err
 			}
-			return a.putAll(c.Context(), sources, o)
+			return a.WithRepository(c.Context(), func(r repo.API) error { return a.putAll(c.Context(), r, sources, o) })
 		},
 	}
 	a.tableFlag(c, &o.table)
@@ -110,35 +110,33 @@ func (a Commands) listSources(args []string, o putOptions) ([]source, error) {
 	return all, nil
 }
 
-func (a Commands) putAll(ctx context.Context, sources []source, o putOptions) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		req := filetable.PutRequest{Table: o.table, Readers: o.readers}
-		if o.mirror {
-			req.Mirror = &sources[0].to
+func (a Commands) putAll(ctx context.Context, r repo.API, sources []source, o putOptions) error {
+	req := filetable.PutRequest{Table: o.table, Readers: o.readers}
+	if o.mirror {
+		req.Mirror = &sources[0].to
+	}
+	in, out := io.Pipe()
+	packed := make(chan struct{})
+	go func() {
+		defer close(packed)
+		p := filetable.NewPacker(out)
+		err := a.pack(ctx, p, sources)
+		if err == nil {
+			err = p.Close()
 		}
-		in, out := io.Pipe()
-		packed := make(chan struct{})
-		go func() {
-			defer close(packed)
-			p := filetable.NewPacker(out)
-			err := a.pack(ctx, p, sources)
-			if err == nil {
-				err = p.Close()
-			}
-			out.CloseWithError(err)
-		}()
-		done, err := r.PutFiles(ctx, in, req)
-		in.Close()
-		<-packed
-		if err != nil {
-			return err
-		}
-		what := "Stored " + cli.Count(done.Files, "file", "files")
-		if done.Removed > 0 {
-			what += " and removed " + cli.Number(done.Removed)
-		}
-		return a.printChanged(done, what)
-	})
+		out.CloseWithError(err)
+	}()
+	done, err := r.PutFiles(ctx, in, req)
+	in.Close()
+	<-packed
+	if err != nil {
+		return err
+	}
+	what := "Stored " + cli.Count(done.Files, "file", "files")
+	if done.Removed > 0 {
+		what += " and removed " + cli.Number(done.Removed)
+	}
+	return a.printChanged(done, what)
 }
 
 // pack writes all sources into a stream.

@@ -83,21 +83,21 @@ func (a Commands) branch(ctx context.Context, args []string, o branchOptions) er
 		if len(args) > 0 || o != (branchOptions{showsCurrent: true}) {
 			return cli.Usagef("usage: aergo branch --show-current", "branch: --show-current takes no other arguments")
 		}
-		return a.showCurrentBranch(ctx)
+		return a.WithRepository(ctx, func(r repo.API) error { return a.showCurrentBranch(ctx, r) })
 	case o.upstream != "" || o.unsetsUpstream:
 		if len(args) > 1 || o != (branchOptions{upstream: o.upstream, unsetsUpstream: o.unsetsUpstream}) {
 			return cli.Usagef("usage: aergo branch -u REMOTE/BRANCH [NAME]", "branch: the upstream is set for one branch, with no other option")
 		}
-		return a.setUpstream(ctx, ref.Name(cli.Arg(args, 0)), o.upstream)
+		return a.WithRepository(ctx, func(r repo.API) error { return a.setUpstream(ctx, r, ref.Name(cli.Arg(args, 0)), o.upstream) })
 	case o == listing && (len(args) == 0 || o.filter.isSet()):
-		return a.listBranches(ctx, o, args)
+		return a.WithRepository(ctx, func(r repo.API) error { return a.listBranches(ctx, r, o, args) })
 	case listing != branchOptions{}:
 		return cli.Usagef("usage: aergo branch -a", "branch: -a, -r and --list take no other arguments")
 	case o.rename || o.replace:
 		if len(args) == 0 || o != (branchOptions{rename: o.rename, replace: o.replace}) {
 			return cli.Usagef("usage: aergo branch -m [OLD] NEW", "branch: -m takes one or two names, and no other option")
 		}
-		return a.renameBranch(ctx, args, o.replace)
+		return a.WithRepository(ctx, func(r repo.API) error { return a.renameBranch(ctx, r, args, o.replace) })
 	case o.copies:
 		if len(args) == 0 || o != (branchOptions{copies: true}) {
 			return cli.Usagef("usage: aergo branch -c [OLD] NEW", "branch: -c takes one or two names, and no other option")
@@ -117,39 +117,35 @@ func (a Commands) branch(ctx context.Context, args []string, o branchOptions) er
 }
 
 // showCurrentBranch prints the name of the current branch, and nothing if a tag is checked out.
-func (a Commands) showCurrentBranch(ctx context.Context) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		st, err := r.Status(ctx)
-		if err != nil || st.Branch == "" {
-			return err
-		}
-		return a.UI.Result(shape.Name{Name: string(st.Branch), Block: st.Head, Current: true}, "%s\n", st.Branch)
-	})
+func (a Commands) showCurrentBranch(ctx context.Context, r repo.API) error {
+	st, err := r.Status(ctx)
+	if err != nil || st.Branch == "" {
+		return err
+	}
+	return a.UI.Result(shape.Name{Name: string(st.Branch), Block: st.Head, Current: true}, "%s\n", st.Branch)
 }
 
 // setUpstream chooses the upstream of a branch, or takes that choice back if upstream is empty.
-func (a Commands) setUpstream(ctx context.Context, name ref.Name, upstream string) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		b, err := r.SetUpstream(ctx, name, upstream)
-		if err != nil {
-			return cli.SuggestName(ctx, r, string(name), cli.BranchNames, err)
-		}
-		u, err := share.FindUpstream(ctx, r, b.Name)
-		if err != nil {
-			return err
-		}
-		_, current, err := r.Branches(ctx)
-		if err != nil {
-			return err
-		}
+func (a Commands) setUpstream(ctx context.Context, r repo.API, name ref.Name, upstream string) error {
+	b, err := r.SetUpstream(ctx, name, upstream)
+	if err != nil {
+		return cli.SuggestName(ctx, r, string(name), cli.BranchNames, err)
+	}
+	u, err := share.FindUpstream(ctx, r, b.Name)
+	if err != nil {
+		return err
+	}
+	_, current, err := r.Branches(ctx)
+	if err != nil {
+		return err
+	}
 
-		out := shape.Name{Name: string(b.Name), Block: b.Head, Current: b.Name == current}
-		if u.IsDefault() {
-			return a.UI.Result(out, "Branch %s tracks %s, the default\n", b.Name, u)
-		}
-		out.Upstream = u.String()
-		return a.UI.Result(out, "Branch %s tracks %s\n", b.Name, u)
-	})
+	out := shape.Name{Name: string(b.Name), Block: b.Head, Current: b.Name == current}
+	if u.IsDefault() {
+		return a.UI.Result(out, "Branch %s tracks %s, the default\n", b.Name, u)
+	}
+	out.Upstream = u.String()
+	return a.UI.Result(out, "Branch %s tracks %s\n", b.Name, u)
 }
 
 // withName opens the repository, and calls fn with the name of a branch or tag, if that is valid.
@@ -190,30 +186,28 @@ func (a Commands) foundBranch(ctx context.Context, r repo.API, name ref.Name, at
 }
 
 // renameBranch renames a branch. args is either OLD NEW, or only NEW for the current branch.
-func (a Commands) renameBranch(ctx context.Context, args []string, replaces bool) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		names := make([]ref.Name, len(args))
-		for i, arg := range args {
-			var err error
-			if names[i], err = ref.ParseName(arg); err != nil {
-				return err
-			}
+func (a Commands) renameBranch(ctx context.Context, r repo.API, args []string, replaces bool) error {
+	names := make([]ref.Name, len(args))
+	for i, arg := range args {
+		var err error
+		if names[i], err = ref.ParseName(arg); err != nil {
+			return err
 		}
-		old, name := ref.Name(""), names[len(names)-1]
-		if len(names) == 2 {
-			old = names[0]
-		}
-		rename := r.RenameBranch
-		if replaces {
-			rename = r.ReplaceBranch
-		}
-		b, err := rename(ctx, old, name)
-		if err != nil {
-			return cli.SuggestName(ctx, r, string(old), cli.BranchNames, err)
-		}
-		return a.UI.Result(shape.Name{Name: string(b.Name), Block: b.Head},
-			"Renamed the branch to %s, at %s\n", b.Name, cli.CommitName(ctx, r, b.Head))
-	})
+	}
+	old, name := ref.Name(""), names[len(names)-1]
+	if len(names) == 2 {
+		old = names[0]
+	}
+	rename := r.RenameBranch
+	if replaces {
+		rename = r.ReplaceBranch
+	}
+	b, err := rename(ctx, old, name)
+	if err != nil {
+		return cli.SuggestName(ctx, r, string(old), cli.BranchNames, err)
+	}
+	return a.UI.Result(shape.Name{Name: string(b.Name), Block: b.Head},
+		"Renamed the branch to %s, at %s\n", b.Name, cli.CommitName(ctx, r, b.Head))
 }
 
 func (a Commands) deleteBranch(ctx context.Context, name string, anyway bool) error {
@@ -227,30 +221,28 @@ func (a Commands) deleteBranch(ctx context.Context, name string, anyway bool) er
 	})
 }
 
-func (a Commands) listBranches(ctx context.Context, o branchOptions, args []string) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		var list []shape.Name
-		if !o.remotes || o.all {
-			var err error
-			if list, err = ownBranches(ctx, r); err != nil {
-				return err
+func (a Commands) listBranches(ctx context.Context, r repo.API, o branchOptions, args []string) error {
+	var list []shape.Name
+	if !o.remotes || o.all {
+		var err error
+		if list, err = ownBranches(ctx, r); err != nil {
+			return err
+		}
+	}
+	if o.remotes || o.all {
+		all, err := r.Remotes(ctx)
+		if err != nil {
+			return err
+		}
+		for _, remote := range all {
+			for _, b := range remote.Branches {
+				list = append(list, shape.Name{Name: string(remote.Name + "/" + b.Name), Block: b.Head})
 			}
 		}
-		if o.remotes || o.all {
-			all, err := r.Remotes(ctx)
-			if err != nil {
-				return err
-			}
-			for _, remote := range all {
-				for _, b := range remote.Branches {
-					list = append(list, shape.Name{Name: string(remote.Name + "/" + b.Name), Block: b.Head})
-				}
-			}
-		}
-		list, err := o.filter.apply(ctx, r, list, args)
-		a.printNames(ctx, r, list)
-		return err
-	})
+	}
+	list, err := o.filter.apply(ctx, r, list, args)
+	a.printNames(ctx, r, list)
+	return err
 }
 
 func ownBranches(ctx context.Context, r repo.API) ([]shape.Name, error) {

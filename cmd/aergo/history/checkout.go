@@ -57,13 +57,13 @@ branch. If only one remote has a branch of that name, it is created from there.`
 			target := cli.Arg(args, 0)
 			switch {
 			case tracks:
-				return a.checkoutTracking(c.Context(), create, target)
+				return a.WithRepository(c.Context(), func(r repo.API) error { return a.checkoutTracking(c.Context(), r, create, target) })
 			case create != "":
 				return a.checkoutNew(c.Context(), create, target)
 			case target == "":
 				return cli.Usagef("usage: "+c.UseLine(), "checkout: the branch or tag is missing")
 			}
-			return a.checkout(c.Context(), target)
+			return a.WithRepository(c.Context(), func(r repo.API) error { return a.checkout(c.Context(), r, target) })
 		},
 	}
 	c.Flags().StringVarP(&create, "branch", "b", "", "create the branch `NEW` and switch to it")
@@ -92,38 +92,36 @@ func (a Commands) Switch() *cobra.Command {
 	return c
 }
 
-func (a Commands) checkout(ctx context.Context, name string) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		var done repo.Checkout
-		parsed, err := ref.ParseName(name)
-		if name == string(repo.Previous) {
-			parsed, err = repo.Previous, nil
+func (a Commands) checkout(ctx context.Context, r repo.API, name string) error {
+	var done repo.Checkout
+	parsed, err := ref.ParseName(name)
+	if name == string(repo.Previous) {
+		parsed, err = repo.Previous, nil
+	}
+	if err == nil {
+		done, err = r.Checkout(ctx, parsed)
+	}
+	if errors.Is(err, repo.ErrNoRevision) {
+		done, err = a.checkoutFromRemote(ctx, r, parsed, err)
+	}
+	if err == nil {
+		return a.PrintCheckout(ctx, r, done)
+	}
+	if errors.Is(err, repo.ErrNoRevision) || errors.Is(err, ref.ErrBadName) {
+		if _, resolveErr := r.Resolve(ctx, name); resolveErr == nil {
+			return cli.Usagef("to start a branch there, run aergo checkout -b NAME "+name, "%q is a commit, not a branch or tag", name)
 		}
-		if err == nil {
-			done, err = r.Checkout(ctx, parsed)
+	}
+	if shown, fault := tables.New(a.App).TableOf(ctx, r, name); fault == nil && shown != name {
+		return cli.WithHint("to discard your edits to the file, run aergo restore "+ui.Clean(cli.ShellWord(name)), err)
+	}
+	if name == "." {
+		if st, fault := r.Status(ctx); fault == nil && st.Acknowledged > 0 {
+			return cli.WithHint("Postgres clients have committed changes here; aergo status lists the tables and files", err)
 		}
-		if errors.Is(err, repo.ErrNoRevision) {
-			done, err = a.checkoutFromRemote(ctx, r, parsed, err)
-		}
-		if err == nil {
-			return a.PrintCheckout(ctx, r, done)
-		}
-		if errors.Is(err, repo.ErrNoRevision) || errors.Is(err, ref.ErrBadName) {
-			if _, resolveErr := r.Resolve(ctx, name); resolveErr == nil {
-				return cli.Usagef("to start a branch there, run aergo checkout -b NAME "+name, "%q is a commit, not a branch or tag", name)
-			}
-		}
-		if shown, fault := tables.New(a.App).TableOf(ctx, r, name); fault == nil && shown != name {
-			return cli.WithHint("to discard your edits to the file, run aergo restore "+ui.Clean(cli.ShellWord(name)), err)
-		}
-		if name == "." {
-			if st, fault := r.Status(ctx); fault == nil && st.Acknowledged > 0 {
-				return cli.WithHint("Postgres clients have committed changes here; aergo status lists the tables and files", err)
-			}
-			return cli.WithHint("to discard all uncommitted changes, run aergo restore", err)
-		}
-		return hintFetch(ctx, r, cli.SuggestName(ctx, r, name, cli.RevisionNames, err))
-	})
+		return cli.WithHint("to discard all uncommitted changes, run aergo restore", err)
+	}
+	return hintFetch(ctx, r, cli.SuggestName(ctx, r, name, cli.RevisionNames, err))
 }
 
 // hintFetch adds a hint to an error about an unknown branch if a remote may have it, because pull fetches
@@ -171,26 +169,24 @@ func (a Commands) checkoutNew(ctx context.Context, name, at string) error {
 }
 
 // checkoutTracking creates and checks out a branch at REMOTE/BRANCH. Its name defaults to BRANCH.
-func (a Commands) checkoutTracking(ctx context.Context, name, upstream string) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		remote, tracked, _ := strings.Cut(upstream, "/")
-		if _, err := r.Resolve(ctx, upstream); err != nil && tracked != "" {
-			return hintFetch(ctx, r, err)
-		}
-		if !slices.Contains(share.RemoteBranchNames(ctx, r), upstream) {
-			return cli.Usagef("for example: aergo checkout --track origin/feature", "checkout: --track takes a branch of a remote")
-		}
-		local, err := ref.ParseName(cmp.Or(name, tracked))
-		if err != nil {
-			return err
-		}
-		done, err := r.CheckoutNew(ctx, local, upstream)
-		if err != nil {
-			return err
-		}
-		share.SuggestTracking(ctx, a.UI, r, share.Upstream{Local: local, Remote: ref.Name(remote), Branch: ref.Name(tracked)})
-		return a.PrintCheckout(ctx, r, done)
-	})
+func (a Commands) checkoutTracking(ctx context.Context, r repo.API, name, upstream string) error {
+	remote, tracked, _ := strings.Cut(upstream, "/")
+	if _, err := r.Resolve(ctx, upstream); err != nil && tracked != "" {
+		return hintFetch(ctx, r, err)
+	}
+	if !slices.Contains(share.RemoteBranchNames(ctx, r), upstream) {
+		return cli.Usagef("for example: aergo checkout --track origin/feature", "checkout: --track takes a branch of a remote")
+	}
+	local, err := ref.ParseName(cmp.Or(name, tracked))
+	if err != nil {
+		return err
+	}
+	done, err := r.CheckoutNew(ctx, local, upstream)
+	if err != nil {
+		return err
+	}
+	share.SuggestTracking(ctx, a.UI, r, share.Upstream{Local: local, Remote: ref.Name(remote), Branch: ref.Name(tracked)})
+	return a.PrintCheckout(ctx, r, done)
 }
 
 // PrintCheckout reports a checkout.

@@ -40,7 +40,7 @@ that dependent transactions can start early.
 				return cli.Usagef("for example: aergo dtt --svg tree.svg --workers 4",
 					"--workers: %d is not between 1 and %d", workers, diagram.WorkersMax)
 			}
-			return a.dtt(c.Context(), cli.Arg(args, 0), svg, workers)
+			return a.WithRepository(c.Context(), func(r repo.API) error { return a.dtt(c.Context(), r, cli.Arg(args, 0), svg, workers) })
 		},
 	}
 	c.Flags().StringVar(&svg, "svg", "", "draw the tree into `FILE`")
@@ -48,33 +48,31 @@ that dependent transactions can start early.
 	return c
 }
 
-func (a Commands) dtt(ctx context.Context, rev, svg string, workers int) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		s, err := r.Schedule(ctx, rev)
+func (a Commands) dtt(ctx context.Context, r repo.API, rev, svg string, workers int) error {
+	s, err := r.Schedule(ctx, rev)
+	if err != nil {
+		return err
+	}
+	if err := tables.New(a.App).CheckOutput(ctx, r, svg); err != nil {
+		return err
+	}
+	if svg != "" {
+		path, err := a.Path(svg)
 		if err != nil {
 			return err
 		}
-		if err := tables.New(a.App).CheckOutput(ctx, r, svg); err != nil {
+		if err := cli.WriteFile(path, func(w io.Writer) error { return diagram.Draw(w, s, workers) }); err != nil {
 			return err
 		}
-		if svg != "" {
-			path, err := a.Path(svg)
-			if err != nil {
-				return err
-			}
-			if err := cli.WriteFile(path, func(w io.Writer) error { return diagram.Draw(w, s, workers) }); err != nil {
-				return err
-			}
-		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(shape.OfSchedule(s))
-		}
-		a.printSchedule(s)
-		if svg != "" {
-			a.UI.Printf("Wrote the drawing to %s\n", ui.Clean(svg))
-		}
-		return nil
-	})
+	}
+	if a.UI.JSON {
+		return a.UI.PrintJSON(shape.OfSchedule(s))
+	}
+	a.printSchedule(s)
+	if svg != "" {
+		a.UI.Printf("Wrote the drawing to %s\n", ui.Clean(svg))
+	}
+	return nil
 }
 
 func (a Commands) printSchedule(s repo.Schedule) {

@@ -13,16 +13,13 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/repo"
 	"aergo/table/hiddenkey"
-	"aergo/worktree"
 	"aergo/worktree/gitimport"
 )
 
 // ImportGit returns the command aergo import-git.
 func (a Commands) ImportGit() *cobra.Command {
 	var keys []string
-	var keepsBoth bool
-	var encoding string
-	var sharing worktree.Sharing
+	var req gitimport.Request
 	c := &cobra.Command{
 		Use:   "import-git PATH [FILE...]",
 		Short: "Import a git repository of data files, with its history",
@@ -44,8 +41,7 @@ revision that is not Unicode ends the run, unless you give --encoding.`,
 		Args:        cli.ExpectArgs(1, -1),
 		Annotations: cli.RefreshesFiles.Annotations(),
 		RunE: func(c *cobra.Command, args []string) error {
-			req := gitimport.Request{Folder: args[0], Files: args[1:], Keys: map[string][]string{}, Environment: os.Environ()}
-			req.KeepsBoth, req.Encoding, req.Sharing = keepsBoth, encoding, sharing
+			req.Folder, req.Files, req.Keys, req.Environment = args[0], args[1:], map[string][]string{}, os.Environ()
 			for _, k := range keys {
 				file, columns, found := strings.Cut(k, "=")
 				if !found {
@@ -56,38 +52,35 @@ revision that is not Unicode ends the run, unless you give --encoding.`,
 			if local, err := a.Path(args[0]); err == nil && !strings.Contains(args[0], ":") {
 				req.Folder = local
 			}
-			return a.importGit(c.Context(), req)
+			return a.WithRepository(c.Context(), func(r repo.API) error { return a.importGit(c.Context(), r, req) })
 		},
 	}
 	c.Flags().StringArrayVarP(&keys, "key", "k", nil, "set a file's key as `FILE=COLUMN[+COLUMN]` (repeatable)")
-	c.Flags().StringVar(&encoding, "encoding", "", "read the revisions that are not Unicode in `ENCODING`, such as windows-1252")
-	c.Flags().StringVar((*string)(&sharing.Share), "share", "", "say `WHAT` a workbook with hidden or other sheets gives: workbook or sheets")
-	c.Flags().BoolVar(&sharing.TakesHidden, "hidden", false, "with --share sheets, take hidden rows and columns too")
-	c.Flags().BoolVar(&keepsBoth, "keep-both", false, "count git's changes beside similar ones that were made here")
+	c.Flags().StringVar(&req.Encoding, "encoding", "", "read the revisions that are not Unicode in `ENCODING`, such as windows-1252")
+	c.Flags().StringVar((*string)(&req.Sharing.Share), "share", "", "say `WHAT` a workbook with hidden or other sheets gives: workbook or sheets")
+	c.Flags().BoolVar(&req.Sharing.TakesHidden, "hidden", false, "with --share sheets, take hidden rows and columns too")
+	c.Flags().BoolVar(&req.KeepsBoth, "keep-both", false, "count git's changes beside similar ones that were made here")
 	return c
 }
 
-func (a Commands) importGit(ctx context.Context, req gitimport.Request) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		var err error
-		if req.Repository, err = a.Find(); err != nil {
-			return err
-		}
-		if req.Here, err = a.Path("."); err != nil {
-			return err
-		}
-		bars := a.UI.Bars()
-		req.Progress = func(done, total int) { bars.Show("importing commits", uint64(done), uint64(total)) }
-		done, err := gitimport.Import(ctx, r, req)
-		bars.Done()
-		if err != nil {
-			return err
-		}
-		if err := a.printImported(done); err != nil {
-			return err
-		}
-		return done.CheckCurrent()
-	})
+func (a Commands) importGit(ctx context.Context, r repo.API, req gitimport.Request) (err error) {
+	if req.Repository, err = a.Find(); err != nil {
+		return err
+	}
+	if req.Here, err = a.Path("."); err != nil {
+		return err
+	}
+	bars := a.UI.Bars()
+	req.Progress = func(done, total int) { bars.Show("importing commits", uint64(done), uint64(total)) }
+	done, err := gitimport.Import(ctx, r, req)
+	bars.Done()
+	if err != nil {
+		return err
+	}
+	if err := a.printImported(done); err != nil {
+		return err
+	}
+	return done.CheckCurrent()
 }
 
 func (a Commands) printImported(done *gitimport.Result) error {

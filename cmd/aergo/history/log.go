@@ -90,7 +90,7 @@ accepted but that are not yet final are on network/BRANCH.`,
 			if !c.Flags().Changed("decorate") {
 				o.decorate = a.UI.IsTerminal
 			}
-			return a.log(c.Context(), args, o)
+			return a.WithRepository(c.Context(), func(r repo.API) error { return a.log(c.Context(), r, args, o) })
 		},
 	}
 	c.Flags().StringVar(&since, "since", "", "list only commits since `TIME`: 2026-01-31, 12h, 2 weeks ago")
@@ -146,31 +146,29 @@ func (o *logOptions) addFlags(c *cobra.Command) {
 	c.MarkFlagsMutuallyExclusive("graph", "first-parent")
 }
 
-func (a Commands) log(ctx context.Context, args []string, o logOptions) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		if err := o.parseArgs(ctx, r, args); err != nil {
+func (a Commands) log(ctx context.Context, r repo.API, args []string, o logOptions) error {
+	if err := o.parseArgs(ctx, r, args); err != nil {
+		return err
+	}
+	if (o.graph || o.excluded) && (o.hasFilters() || o.search.Without != "") {
+		return cli.Usagef("leave out one of them", "log: --graph and --excluded cannot be combined with a range or a filter")
+	}
+	if (o.decorate || o.pretty.usesLabels()) && !a.UI.JSON {
+		var err error
+		if o.labels, err = loadLabels(ctx, r, o.skipsForwards); err != nil {
 			return err
 		}
-		if (o.graph || o.excluded) && (o.hasFilters() || o.search.Without != "") {
-			return cli.Usagef("leave out one of them", "log: --graph and --excluded cannot be combined with a range or a filter")
+	}
+	err := a.Paged(ctx, func() error {
+		switch {
+		case o.excluded:
+			return a.logExcluded(ctx, r, o)
+		case o.patch || o.stat:
+			return a.logChanges(ctx, r, o)
 		}
-		if (o.decorate || o.pretty.usesLabels()) && !a.UI.JSON {
-			var err error
-			if o.labels, err = loadLabels(ctx, r, o.skipsForwards); err != nil {
-				return err
-			}
-		}
-		err := a.Paged(ctx, func() error {
-			switch {
-			case o.excluded:
-				return a.logExcluded(ctx, r, o)
-			case o.patch || o.stat:
-				return a.logChanges(ctx, r, o)
-			}
-			return a.logChain(ctx, r, o)
-		})
-		return cli.SuggestName(ctx, r, o.search.Rev, cli.RevisionNames, err)
+		return a.logChain(ctx, r, o)
 	})
+	return cli.SuggestName(ctx, r, o.search.Rev, cli.RevisionNames, err)
 }
 
 // parseArgs reads the arguments, of which the first may be a revision or a table.

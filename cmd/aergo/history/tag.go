@@ -40,7 +40,7 @@ func (a Commands) Tag() *cobra.Command {
 			case block != "" || message != "":
 				return cli.Usagef("usage: aergo tag NAME --block=HASH", "tag: the name is missing")
 			}
-			return a.listTags(c.Context(), filter, args)
+			return a.WithRepository(c.Context(), func(r repo.API) error { return a.listTags(c.Context(), r, filter, args) })
 		},
 	}
 	f := c.Flags()
@@ -74,22 +74,20 @@ func (a Commands) deleteTag(ctx context.Context, name string) error {
 	})
 }
 
-func (a Commands) listTags(ctx context.Context, filter nameFilter, args []string) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		all, err := r.Tags(ctx)
-		if err != nil {
-			return err
-		}
-		st, err := r.Status(ctx)
-		if err != nil {
-			return err
-		}
-		var list []shape.Name
-		for _, t := range all {
-			list = append(list, shape.Name{Name: string(t.Name), Block: t.Block, Current: t.Name == st.Tag})
-		}
-		list, err = filter.apply(ctx, r, list, args)
-		a.printNames(ctx, r, list)
+func (a Commands) listTags(ctx context.Context, r repo.API, filter nameFilter, args []string) error {
+	all, err := r.Tags(ctx)
+	if err != nil {
 		return err
-	})
+	}
+	st, err := r.Status(ctx)
+	if err != nil {
+		return err
+	}
+	var list []shape.Name
+	for _, t := range all {
+		list = append(list, shape.Name{Name: string(t.Name), Block: t.Block, Current: t.Name == st.Tag})
+	}
+	list, err = filter.apply(ctx, r, list, args)
+	a.printNames(ctx, r, list)
+	return err
 }

@@ -76,7 +76,7 @@ command that reverses the change.`,
 			case given && len(args) > 0:
 				return cli.Usagef("give only one: aergo undo N, or aergo undo --to NUMBER", "undo: N and --to cannot be used together")
 			case len(args) == 0 && !given:
-				return a.undo(c.Context())
+				return a.WithRepository(c.Context(), func(r repo.API) error { return a.undo(c.Context(), r) })
 			case len(args) > 0:
 				n, err := strconv.ParseUint(args[0], 10, 32)
 				if err != nil || n == 0 {
@@ -84,31 +84,27 @@ command that reverses the change.`,
 				}
 				req.Count = n
 			}
-			return a.undoMany(c.Context(), req)
+			return a.WithRepository(c.Context(), func(r repo.API) error { return a.undoMany(c.Context(), r, req) })
 		},
 	}
 	c.Flags().Uint64Var(&to, "to", 0, "return to the state after operation `OP` of aergo op log")
 	return c
 }
 
-func (a Commands) undo(ctx context.Context) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		e, err := r.Undo(ctx)
-		if err != nil {
-			return err
-		}
-		return a.printUndone([]oplog.Entry{e})
-	})
+func (a Commands) undo(ctx context.Context, r repo.API) error {
+	e, err := r.Undo(ctx)
+	if err != nil {
+		return err
+	}
+	return a.printUndone([]oplog.Entry{e})
 }
 
-func (a Commands) undoMany(ctx context.Context, req repo.UndoRequest) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		undone, err := r.UndoMany(ctx, req)
-		if err != nil {
-			return err
-		}
-		return a.printUndone(undone)
-	})
+func (a Commands) undoMany(ctx context.Context, r repo.API, req repo.UndoRequest) error {
+	undone, err := r.UndoMany(ctx, req)
+	if err != nil {
+		return err
+	}
+	return a.printUndone(undone)
 }
 
 func (a Commands) printUndone(undone []oplog.Entry) error {

@@ -54,16 +54,12 @@ and the rows are checked by proofs.`,
 			if req.All && req.Rev != "" {
 				return cli.Usagef("run either aergo verify --all or aergo verify REV", "verify: --all takes no revision")
 			}
-			return a.verify(c.Context(), req)
+			a.CollectSteadily() // little outlives a block
+			return a.WithRepository(c.Context(), func(r repo.API) error { return a.verifyIn(c.Context(), r, req) })
 		},
 	}
 	c.Flags().BoolVar(&req.All, "all", false, "verify all branches and tags")
 	return c
-}
-
-func (a Commands) verify(ctx context.Context, req repo.VerifyRequest) error {
-	a.CollectSteadily() // little outlives a block
-	return a.WithRepository(ctx, func(r repo.API) error { return a.verifyIn(ctx, r, req) })
 }
 
 func (a Commands) verifyIn(ctx context.Context, r repo.API, req repo.VerifyRequest) error {
@@ -141,7 +137,7 @@ damaged one, --repair adds a commit that makes the table readable again.`,
 			if len(from) > 0 {
 				return cli.Usagef("for example: aergo fsck --repair --from "+from[0], "fsck: --from needs --repair")
 			}
-			return a.fsck(c.Context())
+			return a.WithRepository(c.Context(), func(r repo.API) error { return a.fsck(c.Context(), r) })
 		},
 	}
 	c.Flags().BoolVar(&repair, "repair", false, "repair the damage")
@@ -150,17 +146,15 @@ damaged one, --repair adds a commit that makes the table readable again.`,
 	return c
 }
 
-func (a Commands) fsck(ctx context.Context) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		f, err := a.fsckWithCopies(ctx, r)
-		if err != nil {
-			return err
-		}
-		if err := a.printFsck(f); err != nil || len(f.Problems) == 0 {
-			return err
-		}
-		return cli.WithHint("aergo fsck --repair repairs what it can, and fetches the rest from the remotes", damagedError(len(f.Problems)))
-	})
+func (a Commands) fsck(ctx context.Context, r repo.API) error {
+	f, err := a.fsckWithCopies(ctx, r)
+	if err != nil {
+		return err
+	}
+	if err := a.printFsck(f); err != nil || len(f.Problems) == 0 {
+		return err
+	}
+	return cli.WithHint("aergo fsck --repair repairs what it can, and fetches the rest from the remotes", damagedError(len(f.Problems)))
 }
 
 // damagedError is the error of a check that found damage.

@@ -79,25 +79,23 @@ type ResolvedAllJSON struct {
 	Open            uint64                   `json:"open,omitempty"`
 }
 
-func (a Commands) resolveAll(ctx context.Context, req repo.BulkRequest) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		done, err := r.DecideAll(ctx, req)
-		if err != nil {
-			return err
-		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(ResolvedAllJSON{
-				string(done.Branch), done.Block, done.Height, done.DryRun, done.Count(), done.Resolved, done.Left, done.Why,
-				done.Values, done.Discarded, done.Applied, done.TakenBack, done.Moved, movesShape(done.Moves), splitShape(done.Split), done.Open,
-			})
-		}
-		a.printResolvedAll(&done)
-		if !done.TakenBack.IsZero() && done.Open > done.Left {
-			a.UI.Note("changes that were taken back now wait; --apply-rest keeps their other rows; to preview discarding them, run %s",
-				choices.BulkCommand(exchange.ConflictCount{Table: req.Table, Column: req.Column}, "--keep-local --dry-run"))
-		}
-		return nil
-	})
+func (a Commands) resolveAll(ctx context.Context, r repo.API, req repo.BulkRequest) error {
+	done, err := r.DecideAll(ctx, req)
+	if err != nil {
+		return err
+	}
+	if a.UI.JSON {
+		return a.UI.PrintJSON(ResolvedAllJSON{
+			string(done.Branch), done.Block, done.Height, done.DryRun, done.Count(), done.Resolved, done.Left, done.Why,
+			done.Values, done.Discarded, done.Applied, done.TakenBack, done.Moved, movesShape(done.Moves), splitShape(done.Split), done.Open,
+		})
+	}
+	a.printResolvedAll(&done)
+	if !done.TakenBack.IsZero() && done.Open > done.Left {
+		a.UI.Note("changes that were taken back now wait; --apply-rest keeps their other rows; to preview discarding them, run %s",
+			choices.BulkCommand(exchange.ConflictCount{Table: req.Table, Column: req.Column}, "--keep-local --dry-run"))
+	}
+	return nil
 }
 
 func (a Commands) printResolvedAll(done *repo.BulkDecision) {

@@ -167,7 +167,7 @@ func (a Commands) Resolve() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return a.resolveAll(c.Context(), all)
+				return a.WithRepository(c.Context(), func(r repo.API) error { return a.resolveAll(c.Context(), r, all) })
 			}
 			if namesChange(args, req) {
 				return a.resolveChange(c.Context(), args[0], args[1:], req)

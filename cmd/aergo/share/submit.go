@@ -153,7 +153,7 @@ func (a Commands) Submit() *cobra.Command {
 			if f.status != "" {
 				return a.followSubmission(c.Context(), f)
 			}
-			return a.submit(c.Context(), args[0], f)
+			return a.WithRepository(c.Context(), func(r repo.API) error { return a.submit(c.Context(), r, args[0], f) })
 		},
 	}
 	f.add(c)
@@ -162,19 +162,17 @@ func (a Commands) Submit() *cobra.Command {
 	return c
 }
 
-func (a Commands) submit(ctx context.Context, file string, f submitFlags) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		in, err := a.Input(file)
-		if err != nil {
-			return err
-		}
-		defer in.Close()
+func (a Commands) submit(ctx context.Context, r repo.API, file string, f submitFlags) error {
+	in, err := a.Input(file)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
 
-		if f.each {
-			return a.submitEach(ctx, r, in, f)
-		}
-		return a.submitAll(ctx, r, in, file, f)
-	})
+	if f.each {
+		return a.submitEach(ctx, r, in, f)
+	}
+	return a.submitAll(ctx, r, in, file, f)
 }
 
 // submitAll submits all lines of a file as one batch.

@@ -29,33 +29,31 @@ number in "saw":{FIELD:NUMBER}. With "exact":true it sets the number instead.`,
 		Example:     "  aergo apply changes.jsonl\n  generate | aergo apply -",
 		Args:        cli.ExpectArgs(1, 1),
 		Annotations: cli.LeavesFiles.Annotations(),
-		RunE:        func(c *cobra.Command, args []string) error { return a.apply(c.Context(), args[0]) },
+		RunE:        a.InRepository(func(ctx context.Context, r repo.API, args []string) error { return a.apply(ctx, r, args[0]) }),
 	}
 }
 
-func (a Commands) apply(ctx context.Context, file string) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		in, err := a.Input(file)
-		if err != nil {
-			return err
-		}
-		defer in.Close()
-		a.SetGCPercent(cli.LavishGCPercent)
-		p, err := r.ApplyLines(ctx, in)
-		if err != nil {
-			return cli.InFile(file, err)
-		}
-		if a.UI.JSON {
-			return a.UI.PrintJSON(shape.OfPendingSummary(p))
-		}
-		cli.NoteWidened(a.UI, p.Grown)
-		cli.NoteExceptions(a.UI, p.Exceptions)
-		unchanged := ""
-		if p.Unchanged > 0 {
-			unchanged = ", " + cli.Number(p.Unchanged) + " would change nothing"
-		}
-		a.UI.Printf("Applied %s to %s%s (%s)\n%s",
-			cli.Changes(p.Transactions), p.Branch, unchanged, cli.Uncommitted(p.Pending), cli.CounterLines(p.Counters))
-		return nil
-	})
+func (a Commands) apply(ctx context.Context, r repo.API, file string) error {
+	in, err := a.Input(file)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	a.SetGCPercent(cli.LavishGCPercent)
+	p, err := r.ApplyLines(ctx, in)
+	if err != nil {
+		return cli.InFile(file, err)
+	}
+	if a.UI.JSON {
+		return a.UI.PrintJSON(shape.OfPendingSummary(p))
+	}
+	cli.NoteWidened(a.UI, p.Grown)
+	cli.NoteExceptions(a.UI, p.Exceptions)
+	unchanged := ""
+	if p.Unchanged > 0 {
+		unchanged = ", " + cli.Number(p.Unchanged) + " would change nothing"
+	}
+	a.UI.Printf("Applied %s to %s%s (%s)\n%s",
+		cli.Changes(p.Transactions), p.Branch, unchanged, cli.Uncommitted(p.Pending), cli.CounterLines(p.Counters))
+	return nil
 }

@@ -91,7 +91,7 @@ required and unique columns, and references to other tables.`,
 			changes := len(o.columns) + len(o.key) + len(o.drop) + len(o.rename) + len(o.order) + len(o.counter) + len(o.plain)
 			changes += len(o.ruled) + len(o.unruled) + len(o.equal)
 			if changes == 0 && !c.Flags().Changed("rename-to") && !o.merge && o.rules.isEmpty() {
-				return a.showSchema(c.Context(), o.table, o.at)
+				return a.WithRepository(c.Context(), func(r repo.API) error { return a.showSchema(c.Context(), r, o.table, o.at) })
 			}
 			if o.at != "" {
 				return cli.Usagef("leave out --at to change columns", "schema: the schema of an earlier revision cannot be changed")
@@ -143,61 +143,59 @@ func columnType(word string) (value.Type, error) {
 // the column's type.
 const listedExceptions = 10
 
-func (a Commands) showSchema(ctx context.Context, tableName, at string) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		s, err := r.Schema(ctx, tableName, at)
-		if err != nil {
-			return err
-		}
-		if s == nil {
-			if err := checkTableExists(ctx, r, tableName, at); err != nil {
-				return err
-			}
-			s = &table.Schema{}
-		}
-		exceptions, err := shape.FindExceptions(ctx, r, tableName, at, s)
-		if err != nil {
-			return err
-		}
-		shown, err := shape.Definition(ctx, r, tableName, at, s)
-		if err != nil {
-			return err
-		}
-		shown.Exceptions = shape.OfExceptions(exceptions)
-		if a.UI.JSON {
-			return a.UI.PrintJSON(shown)
-		}
-		if len(s.Columns)+len(s.Key) == 0 {
-			a.UI.Note("table %s has no declared columns, so its rows may have any fields", tableName)
-		}
-		t := a.UI.Table(ui.Column{Title: "COLUMN", Whole: true}, ui.Column{Title: "TYPE"}, ui.Column{Title: "KEY"})
-		for _, c := range shown.Columns {
-			place := ""
-			if c.Key {
-				place = fmt.Sprint(slices.Index(s.Key, c.Name) + 1)
-			}
-			if c.Counter {
-				c.Type += ", counter"
-			}
-			if c.OnConflict != "" {
-				c.Type += ", on conflict " + c.OnConflict
-			}
-			if c.Equal != "" {
-				c.Type += ", equal changes count " + c.Equal
-			}
-			t.Row(c.Name, c.Type, place)
-		}
-		t.Close()
-		a.printRules(shown)
-		for _, e := range exceptions {
-			a.UI.Note("column %s has %s: %s", e.Column, cli.Count(e.Count, "exception", ""), shape.ExceptionWords(e, listedExceptions))
-		}
-		notes, err := shape.SchemaNotes(ctx, r, tableName, at, s)
-		for _, note := range notes {
-			a.UI.Note("%s", note)
-		}
+func (a Commands) showSchema(ctx context.Context, r repo.API, tableName, at string) error {
+	s, err := r.Schema(ctx, tableName, at)
+	if err != nil {
 		return err
-	})
+	}
+	if s == nil {
+		if err := checkTableExists(ctx, r, tableName, at); err != nil {
+			return err
+		}
+		s = &table.Schema{}
+	}
+	exceptions, err := shape.FindExceptions(ctx, r, tableName, at, s)
+	if err != nil {
+		return err
+	}
+	shown, err := shape.Definition(ctx, r, tableName, at, s)
+	if err != nil {
+		return err
+	}
+	shown.Exceptions = shape.OfExceptions(exceptions)
+	if a.UI.JSON {
+		return a.UI.PrintJSON(shown)
+	}
+	if len(s.Columns)+len(s.Key) == 0 {
+		a.UI.Note("table %s has no declared columns, so its rows may have any fields", tableName)
+	}
+	t := a.UI.Table(ui.Column{Title: "COLUMN", Whole: true}, ui.Column{Title: "TYPE"}, ui.Column{Title: "KEY"})
+	for _, c := range shown.Columns {
+		place := ""
+		if c.Key {
+			place = fmt.Sprint(slices.Index(s.Key, c.Name) + 1)
+		}
+		if c.Counter {
+			c.Type += ", counter"
+		}
+		if c.OnConflict != "" {
+			c.Type += ", on conflict " + c.OnConflict
+		}
+		if c.Equal != "" {
+			c.Type += ", equal changes count " + c.Equal
+		}
+		t.Row(c.Name, c.Type, place)
+	}
+	t.Close()
+	a.printRules(shown)
+	for _, e := range exceptions {
+		a.UI.Note("column %s has %s: %s", e.Column, cli.Count(e.Count, "exception", ""), shape.ExceptionWords(e, listedExceptions))
+	}
+	notes, err := shape.SchemaNotes(ctx, r, tableName, at, s)
+	for _, note := range notes {
+		a.UI.Note("%s", note)
+	}
+	return err
 }
 
 // printRules prints what a schema says besides its columns' names and types.
