@@ -7,6 +7,7 @@ import (
 
 	"aergo/consensus/directory"
 	"aergo/ops/access"
+	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/ref"
 )
@@ -48,8 +49,5 @@ func (d *delegatedRepo) abandon(ctx context.Context, name ref.Name) error {
 	}
 	changes := []directory.Change{directory.Abandon(b.Head)}
 	_, err = d.ChangeDirectory(ctx, repo.DirectoryChange{Message: "Abandon " + string(name), Changes: changes})
-	if errors.Is(err, repo.ErrNothing) { // an earlier attempt got this far
-		return nil
-	}
-	return err
+	return plumbing.Ignore(err, repo.ErrNothing) // an earlier attempt got this far
 }

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -122,9 +123,7 @@ func (d *delegatedRepo) Merge(ctx context.Context, req repo.MergeRequest) (repo.
 	if err != nil {
 		return repo.MergeResult{}, err
 	}
-	if req.Message == "" {
-		req.Message = "Merge " + req.Source
-	}
+	req.Message = cmp.Or(req.Message, "Merge "+req.Source)
 	if err := remote.SpreadMerged(ctx, d.Inside(), source.ID); err != nil {
 		return repo.MergeResult{}, err
 	}

@@ -3,6 +3,7 @@ package daemon
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"aergo/consensus/directory"
@@ -118,13 +119,7 @@ func (m *membership) peerIDOf(k key.Public) (peer.ID, bool) {
 func (m *membership) otherPeers() []peer.ID {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	var all []peer.ID
-	for id := range m.members {
-		if id != m.d.peers.ID() {
-			all = append(all, id)
-		}
-	}
-	return all
+	return slices.DeleteFunc(slices.Collect(maps.Keys(m.members)), func(id peer.ID) bool { return id == m.d.peers.ID() })
 }
 
 // peersOf returns the daemons that an identity's addresses name.

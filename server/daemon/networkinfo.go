@@ -22,11 +22,9 @@ func (n *networkSet) info(ctx context.Context, name string, r *repo.Repo) (repo.
 
 // observeSubmission shows a peer's submission to the monitor of the repository's network, if there is one.
 func (s servedRepo) observeSubmission(ctx context.Context, r *repo.Repo, what repo.Submission, wasRefused bool) {
-	m := s.d.networks.monitorOf(s.name)
-	if m == nil || s.peer == "" {
-		return
+	if m := s.d.networks.monitorOf(s.name); m != nil && s.peer != "" {
+		m.ObserveSubmission(ctx, r, s.who, what, wasRefused)
 	}
-	m.ObserveSubmission(ctx, r, s.who, what, wasRefused)
 }
 
 // monitorOf returns the monitor of a repository's network, or nil if the daemon is not one of its nodes.

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -50,10 +51,8 @@ func TokensOf(root string) Tokens {
 func (t Tokens) find(token string) (tokenLine, bool, error) {
 	want := people.HashToken(token)
 	all, err := t.read()
-	for _, line := range all {
-		if line.hash == want {
-			return line, true, err
-		}
+	if i := slices.IndexFunc(all, func(line tokenLine) bool { return line.hash == want }); i >= 0 {
+		return all[i], true, err
 	}
 	return tokenLine{}, false, err
 }

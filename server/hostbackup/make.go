@@ -359,8 +359,7 @@ func (c *backupJob) copyRepository(ctx context.Context, name string) (entry Repo
 }
 
 // syncUpTo syncs each directory from the parent of below up to top, so that the path to below is durable.
-func syncUpTo(top, below string) error {
-	var err error
+func syncUpTo(top, below string) (err error) {
 	for at := below; at != top && at != filepath.Dir(at); {
 		at = filepath.Dir(at)
 		err = errors.Join(err, durable.Folder(durable.Disk(at), "."))

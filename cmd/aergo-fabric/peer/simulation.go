@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -83,9 +84,7 @@ func (s *simulation) answer(ctx context.Context, m *pb.ChaincodeMessage) (payloa
 	default:
 		err = unsupported(m.Type)
 	}
-	if s.failure == nil {
-		s.failure = err
-	}
+	s.failure = cmp.Or(s.failure, err)
 	return payload, err
 }
 

@@ -134,7 +134,7 @@ func NewRoot(a *cli.App) *cobra.Command {
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
 		// If the user types an unknown command, the root command parses the options that follow it, and fails
 		// on them. Report the unknown command instead of the options.
-		if word := firstWord(a.Args); c == root && word != "" {
+		if word := cli.Arg(a.Args, 0); c == root && word != "" && word[0] != '-' {
 			return cli.UnknownCommand(root, word)
 		}
 		return cli.FlagError(c, err)
@@ -308,12 +308,4 @@ func skipFolderFlags(args []string) []string {
 // commandName returns the path of a command without the leading "aergo".
 func commandName(c *cobra.Command) string {
 	return strings.TrimPrefix(c.CommandPath(), c.Root().Name()+" ")
-}
-
-// firstWord returns the first argument, or "" if it is missing or an option.
-func firstWord(args []string) string {
-	if len(args) == 0 || strings.HasPrefix(args[0], "-") {
-		return ""
-	}
-	return args[0]
 }

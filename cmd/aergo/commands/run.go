@@ -61,18 +61,19 @@ func commandWords(args []string) []string {
 // which cobra can parse.
 func expandCountFlags(args []string) []string {
 	out := append([]string{}, args...)
-	if !slices.Contains(out, "log") {
+	at := slices.Index(out, "log")
+	if at < 0 {
 		return out
 	}
-	for i, arg := range out[slices.Index(out, "log"):] {
+	for i, arg := range out[at:] {
 		if arg == "--" {
 			break
 		}
-		if i > 0 && slices.Contains([]string{"-S", "--search", "--grep"}, out[slices.Index(out, "log")+i-1]) {
+		if i > 0 && slices.Contains([]string{"-S", "--search", "--grep"}, out[at+i-1]) {
 			continue // a negative number to search for
 		}
 		if number, found := strings.CutPrefix(arg, "-"); found && number != "" && strings.Trim(number, "0123456789") == "" {
-			out[slices.Index(out, "log")+i] = "-n" + number
+			out[at+i] = "-n" + number
 		}
 	}
 	return out
@@ -80,13 +81,6 @@ func expandCountFlags(args []string) []string {
 
 // wantsJSON reports whether --json is among arguments that could not be parsed.
 func wantsJSON(args []string) bool {
-	for _, arg := range args {
-		switch arg {
-		case "--":
-			return false
-		case "--json", "--json=true":
-			return true
-		}
-	}
-	return false
+	at := slices.IndexFunc(args, func(arg string) bool { return arg == "--" || arg == "--json" || arg == "--json=true" })
+	return at >= 0 && args[at] != "--"
 }

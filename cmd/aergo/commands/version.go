@@ -24,15 +24,11 @@ func newVersion(a *cli.App) *cobra.Command {
 hash of the source commit for any other build.`,
 		Args: cli.ExpectArgs(0, 0),
 		RunE: func(*cobra.Command, []string) error {
-			if a.UI.JSON {
-				out := VersionJSON{Version: cli.Version(), Format: repo.FormatVersion}
-				if info, ok := debug.ReadBuildInfo(); ok {
-					out.Go = info.GoVersion
-				}
-				return a.UI.PrintJSON(out)
+			out := VersionJSON{Version: cli.Version(), Format: repo.FormatVersion}
+			if info, ok := debug.ReadBuildInfo(); ok {
+				out.Go = info.GoVersion
 			}
-			a.UI.Printf("aergo %s\n", cli.Version())
-			return nil
+			return a.UI.Result(out, "aergo %s\n", out.Version)
 		},
 	}
 }

@@ -187,16 +187,13 @@ func (a Commands) foundBranch(ctx context.Context, r repo.API, name ref.Name, at
 
 // renameBranch renames a branch. args is either OLD NEW, or only NEW for the current branch.
 func (a Commands) renameBranch(ctx context.Context, r repo.API, args []string, replaces bool) error {
-	names := make([]ref.Name, len(args))
-	for i, arg := range args {
-		var err error
-		if names[i], err = ref.ParseName(arg); err != nil {
+	var old, name ref.Name
+	for _, arg := range args {
+		parsed, err := ref.ParseName(arg)
+		if err != nil {
 			return err
 		}
-	}
-	old, name := ref.Name(""), names[len(names)-1]
-	if len(names) == 2 {
-		old = names[0]
+		old, name = name, parsed
 	}
 	rename := r.RenameBranch
 	if replaces {
@@ -221,10 +218,9 @@ func (a Commands) deleteBranch(ctx context.Context, name string, anyway bool) er
 	})
 }
 
-func (a Commands) listBranches(ctx context.Context, r repo.API, o branchOptions, args []string) error {
+func (a Commands) listBranches(ctx context.Context, r repo.API, o branchOptions, args []string) (err error) {
 	var list []shape.Name
 	if !o.remotes || o.all {
-		var err error
 		if list, err = ownBranches(ctx, r); err != nil {
 			return err
 		}

@@ -58,10 +58,9 @@ it, so that several machines can work in it. See aergo help object-stores.`,
 		Example: "  aergo init\n  aergo init ledger && cd ledger\n  aergo init --store s3://ledgers/prices prices\n" +
 			"  aergo init --settings public --print >ours.toml\n  aergo init --settings ours.toml ledger",
 		Args: cli.ExpectArgs(0, 1),
-		RunE: func(c *cobra.Command, args []string) error {
+		RunE: func(c *cobra.Command, args []string) (err error) {
 			var file *admin.FoundingFile
 			if c.Flags().Changed("settings") {
-				var err error
 				if file, err = a.LoadFoundingFile(settings); err != nil {
 					return err
 				}

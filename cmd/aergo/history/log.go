@@ -68,11 +68,10 @@ accepted but that are not yet final are on network/BRANCH.`,
   aergo log --graph -n 20`,
 		Args:              cli.ExpectArgs(0, 3),
 		ValidArgsFunction: a.Complete(cli.RevisionNames, cli.TableNames),
-		RunE: func(c *cobra.Command, args []string) error {
+		RunE: func(c *cobra.Command, args []string) (err error) {
 			if o.search.Limit < 0 {
 				return cli.Usagef("give a number of commits, as in aergo log -n 5", "log: -n %d is negative", o.search.Limit)
 			}
-			var err error
 			if o.search.Since, err = a.ParseTime(since); err != nil {
 				return err
 			}

@@ -104,10 +104,9 @@ func (a Commands) stashCommand(use, short, done string, call func(repo.API, cont
 		Args:  cli.ExpectArgs(0, 1),
 
 		ValidArgsFunction: a.Complete(stashNumbers),
-		RunE: func(c *cobra.Command, args []string) error {
+		RunE: func(c *cobra.Command, args []string) (err error) {
 			n := uint64(0)
 			if len(args) == 1 && args[0] != "stash@{0}" { // git's name for the newest
-				var err error
 				if n, err = strconv.ParseUint(strings.TrimSuffix(strings.TrimPrefix(args[0], "stash@{"), "}"), 10, 32); err != nil || n == 0 {
 					return cli.Usagef("aergo stash list shows the numbers", "%q is not the number of a stash", args[0])
 				}

@@ -18,6 +18,7 @@ import (
 	"aergo/contract/link"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/repo/words"
 )
 
 // quoteOptions holds the arguments and flags of aergo quote.
@@ -214,12 +215,8 @@ const maxNamed = 5
 // noteQuoted prints the caveats of a quote: absent, moved and superseded rows, omitted fields, and
 // neighbouring rows that the proof reveals.
 func (a Commands) noteQuoted(q QuotedJSON) {
-	if n := len(q.Absent); n > 0 {
-		keys := strings.Join(q.Absent[:min(n, maxNamed)], ", ")
-		if n > maxNamed {
-			keys += fmt.Sprintf(" and %d more", n-maxNamed)
-		}
-		a.UI.Note("it is proven that %s has no row %s in %s", q.Link, keys, q.Table)
+	if len(q.Absent) > 0 {
+		a.UI.Note("it is proven that %s has no row %s in %s", q.Link, words.Some(q.Absent, maxNamed), q.Table)
 	}
 	for _, s := range q.Splits {
 		a.UI.Note("%s, so the quote does not show whether such rows exist", ui.Clean(link.Split(s).Describe(q.Link+"."+q.Table)))

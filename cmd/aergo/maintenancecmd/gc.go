@@ -84,13 +84,9 @@ func (a Commands) gc(ctx context.Context, r repo.API) error {
 	if err != nil {
 		return err
 	}
-	if a.UI.JSON {
-		return a.UI.PrintJSON(gcShape(g))
-	}
 	gone := g.ObjectsBefore - min(g.ObjectsAfter, g.ObjectsBefore)
-	a.UI.Printf("Removed %s; %s before, %s now\n",
+	return a.UI.Result(gcShape(g), "Removed %s; %s before, %s now\n",
 		cli.Count(gone, "object", ""), ui.Bytes(int64(g.BytesBefore)), ui.Bytes(int64(g.BytesAfter)))
-	return nil
 }
 
 func (a Commands) prune(ctx context.Context, r repo.API, req repo.PruneRequest) error {

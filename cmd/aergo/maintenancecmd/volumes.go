@@ -151,10 +151,9 @@ repository is a copy of another, the original's volume is not touched, and the
 copy gets its own folder there.`,
 		Example: "  aergo store repair\n  aergo store repair /mnt/b",
 		Args:    cli.ExpectArgs(0, 1),
-		RunE: func(c *cobra.Command, args []string) error {
+		RunE: func(c *cobra.Command, args []string) (err error) {
 			place := ""
 			if len(args) > 0 {
-				var err error
 				if place, err = a.resolveLocation(args[0]); err != nil {
 					return err
 				}

@@ -2,6 +2,7 @@ package merges
 
 import (
 	"context"
+	"slices"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
@@ -14,15 +15,7 @@ func isRevoked(x repo.Exclusion) bool { return x.Reason == object.ReasonRevoked 
 
 // revokedIn returns the transactions that the merge m leaves out because their author's key is revoked.
 func revokedIn(m repo.MergeResult) []repo.Exclusion {
-	var revoked []repo.Exclusion
-	for _, list := range [...][]repo.Exclusion{m.Excluded, m.Overruled} {
-		for _, x := range list {
-			if isRevoked(x) {
-				revoked = append(revoked, x)
-			}
-		}
-	}
-	return revoked
+	return slices.DeleteFunc(slices.Concat(m.Excluded, m.Overruled), func(x repo.Exclusion) bool { return !isRevoked(x) })
 }
 
 // printRevoked explains why a merge or push has left out the changes of a revoked key, and how to get them

@@ -420,7 +420,7 @@ func (a Commands) push(ctx context.Context, r repo.API, o pushOptions, req repo.
 			mergedShape(p.MergeResult), string(p.Remote), p.Created, p.LocalMoved, cli.TagShapes(p.Tags),
 			share.ConflictShapes(p.Conflicts), cli.TransferShape(p.Transfer), p.Left, shape.OfUpdatedProposals(p.Proposals), p.Rights,
 		}
-		return cmp.Or(a.UI.PrintJSON(out), cmp.Or(err, pushWaitingError(p, formatTarget(args))))
+		return cmp.Or(a.UI.PrintJSON(out), err, pushWaitingError(p, formatTarget(args)))
 	}
 	for _, c := range p.Conflicts {
 		a.UI.Note("%s", describePushedTag(c))

@@ -66,14 +66,13 @@ func (a Commands) Clone() *cobra.Command {
   aergo clone ../ledger some --filter table=accounts,rates`,
 		Args:              cli.ExpectArgs(1, 2),
 		ValidArgsFunction: network.New(a.App).CompleteNetworkName,
-		RunE: func(c *cobra.Command, args []string) error {
+		RunE: func(c *cobra.Command, args []string) (err error) {
 			if c.Flags().Changed("depth") && req.Depth == 0 {
 				return cli.Usagef("aergo clone --depth 1 fetches only the newest commit", "clone: --depth must be at least 1")
 			}
 			if c.Flags().Changed("at") && req.At == "" {
 				return cli.Usagef("aergo clone --at v1 ends the clone at the tag v1", "clone: --at needs a revision, but is empty")
 			}
-			var err error
 			if req.Tables, err = filteredTables(filter); err != nil {
 				return err
 			}

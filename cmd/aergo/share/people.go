@@ -37,7 +37,7 @@ push to their own branches (NAME and NAME+...), which someone with write access
 can merge.`,
 		Example: "  aergo share add ben 4f0c...\n  aergo share add cyd 90ab... --grant propose",
 		Args:    cli.ExpectArgs(1, 2),
-		RunE: func(c *cobra.Command, args []string) error {
+		RunE: func(c *cobra.Command, args []string) (err error) {
 			may, ok := directory.ParsePermission(grant)
 			if !ok {
 				return cli.Usagef("use read, propose, write or admin", "%q is not a permission", grant)
@@ -45,7 +45,6 @@ can merge.`,
 
 			var k key.Public
 			if len(args) == 2 {
-				var err error
 				if k, err = key.ParsePublic(args[1]); err != nil {
 					return cli.Usagef("aergo directory key prints the key of the person who runs it", "%v", err)
 				}

@@ -132,13 +132,12 @@ func fileFormat(asked, file, otherwise string) (string, error) {
 	return asked, nil
 }
 
-func (a Commands) export(ctx context.Context, o exportOptions) error {
+func (a Commands) export(ctx context.Context, o exportOptions) (err error) {
 	// With --json, rows come as lines of JSON unless another format is asked for.
 	usual := "csv"
 	if a.UI.JSON && o.output == "" {
 		usual = "jsonl"
 	}
-	var err error
 	if o.format, err = fileFormat(o.format, withoutOptions(o.output), usual); err != nil {
 		return err
 	}

@@ -72,8 +72,7 @@ func (a Commands) CheckOutput(ctx context.Context, r repo.API, typed string) err
 	if typed == "" || typed == "-" || !cli.Replaceable(path) {
 		return nil
 	}
-	err = overwrite.CheckUnlocked(path)
-	if err != nil {
+	if err := overwrite.CheckUnlocked(path); err != nil {
 		return fmt.Errorf("%s: %w", typed, err)
 	}
 	err = a.withFiles(r, func(t *worktree.Tree) error { return overwrite.CheckOther(ctx, t, path) })

@@ -11,7 +11,7 @@ import (
 )
 
 // exportSeries writes several tables into one file, or all if none is named.
-func (a Commands) exportSeries(ctx context.Context, names []string, o exportOptions) error {
+func (a Commands) exportSeries(ctx context.Context, names []string, o exportOptions) (err error) {
 	const hint = "aergo export TABLE TABLE -o FILE.sqlite, or one table at a time"
 	if o.output == "" && len(names) == 2 && filename.HasFormat(names[1]) {
 		return cli.Usagef("run aergo export "+ui.Clean(cli.ShellWord(names[0])+" -o "+cli.ShellWord(names[1])),
@@ -29,7 +29,6 @@ func (a Commands) exportSeries(ctx context.Context, names []string, o exportOpti
 	if o.sheet != "" {
 		return cli.Usagef("leave --sheet out: each table keeps its name", "export: --sheet is for one table")
 	}
-	var err error
 	if o.format, err = fileFormat(o.format, o.output, ""); err != nil {
 		return err
 	}

@@ -70,12 +70,11 @@ func (a Commands) get(ctx context.Context, r repo.API, tableName, key, field, at
 }
 
 // printField prints the value of one field. It is unescaped, for scripts, unless the output is a terminal.
-func (a Commands) printField(ctx context.Context, r repo.API, row repo.Row, name string) error {
+func (a Commands) printField(ctx context.Context, r repo.API, row repo.Row, name string) (err error) {
 	for _, f := range row.Fields {
 		if f.Name != name {
 			continue
 		}
-		var err error
 		if f.Enc, err = r.ReadValue(ctx, f.Enc); err != nil {
 			return err
 		}

@@ -85,7 +85,7 @@ as by aergo add, unless you give --key.`,
   aergo export accounts --at v1 --format jsonl | aergo import - --format jsonl --table old --key id`,
 		Args:        cli.ExpectArgs(1, -1),
 		Annotations: cli.LeavesFiles.Annotations(),
-		RunE: func(c *cobra.Command, args []string) error {
+		RunE: func(c *cobra.Command, args []string) (err error) {
 			o.files, o.RefusesHidden = args, !takesHidden
 			if o.Table == "" {
 				return noTableError(c, args)
@@ -95,7 +95,6 @@ as by aergo add, unless you give --key.`,
 			}
 			o.generated = readGenerated(c)
 			o.asIs = o.asIs || o.generated != nil && *o.generated
-			var err error
 			if o.Types, err = parseColumnTypes(types); err != nil {
 				return err
 			}

@@ -96,8 +96,7 @@ func (a Commands) put(ctx context.Context, o putOptions) error {
 
 // changeRow adds a pending transaction with a single operation on one row, and prints the result.
 func (a Commands) changeRow(ctx context.Context, tableName, key string, fields []string, spec table.Spec) error {
-	return a.WithRepository(ctx, func(r repo.API) error {
-		var err error
+	return a.WithRepository(ctx, func(r repo.API) (err error) {
 		spec.Table = tableName
 		if spec.Key, err = r.ParseKey(ctx, tableName, key); err != nil {
 			return err

@@ -311,8 +311,7 @@ func (a Commands) setSchema(ctx context.Context, o schemaOptions) error {
 	if req.Equal, err = o.equalAnswers(); err != nil {
 		return err
 	}
-	return a.WithRepository(ctx, func(r repo.API) error {
-		var err error
+	return a.WithRepository(ctx, func(r repo.API) (err error) {
 		if req.Rules, err = o.rules.rules(ctx, r, o); err != nil {
 			return err
 		}

@@ -1,8 +1,11 @@
 package ui
 
 import (
+	"context"
 	"sync"
 	"time"
+
+	"aergo/internal/backoff"
 )
 
 // waitingEvery is the interval at which Waiting updates the elapsed time.
@@ -15,21 +18,15 @@ func (s *Streams) Waiting(label string) (done func()) {
 	if p.streams == nil {
 		return p.Done
 	}
-	over, drawing := make(chan struct{}), sync.WaitGroup{}
+	ctx, stop := context.WithCancel(context.Background())
+	var drawing sync.WaitGroup
 	drawing.Go(func() {
-		tick := time.NewTicker(waitingEvery)
-		defer tick.Stop()
-		for {
-			select {
-			case <-tick.C:
-				p.Add(0)
-			case <-over:
-				return
-			}
+		for backoff.Sleep(ctx, waitingEvery) == nil {
+			p.Add(0)
 		}
 	})
 	return func() {
-		close(over)
+		stop()
 		drawing.Wait()
 		p.Done()
 	}

@@ -1,6 +1,7 @@
 package dirsync
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -151,10 +152,7 @@ func changedSubjects(before, after people.Snapshot) (changed map[string]bool, en
 
 	changed = map[string]bool{}
 	for _, p := range after.People {
-		was := earlier[p.Name]
-		if was == nil {
-			was = &people.Person{Left: true}
-		}
+		was := cmp.Or(earlier[p.Name], &people.Person{Left: true})
 		if was == p || was.IsActive() == p.IsActive() && len(was.Holders) == len(p.Holders) &&
 			slices.Equal(was.Teams(), p.Teams()) && slices.Equal(was.Keys(), p.Keys()) && len(was.Former) == len(p.Former) {
 			continue
