@@ -153,7 +153,7 @@ func Start(ctx context.Context, opts Options) (*Daemon, error) {
 	}
 	d.sealLeftovers(ctx, names)
 	d.ready.Store(true)
-	d.hosting.startBackground()
+	close(d.hosting.ready) // lets the background work of the services begin
 	d.notifyManager(stateReady)
 	d.log.Info("ready", "root", opts.Settings.Root, "peer", string(d.peers.ID()), "repositories", len(names))
 	return d, nil

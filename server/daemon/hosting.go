@@ -59,9 +59,6 @@ func (h *serviceHost) start() error {
 	return nil
 }
 
-// startBackground lets the background work of the services begin.
-func (h *serviceHost) startBackground() { close(h.ready) }
-
 // stop cancels the background work of the services, and waits for it.
 func (h *serviceHost) stop() {
 	h.mu.Lock()

@@ -58,40 +58,38 @@ func byToken(token string, named, nameless http.Handler) http.HandlerFunc {
 	}
 }
 
-func (d *Daemon) readiness(showsNames bool) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) { d.handleReady(w, r, showsNames) }
-}
-
-// handleReady responds with whether the daemon is serving and all its networks are healthy. With
+// readiness responds with whether the daemon is serving and all its networks are healthy. With
 // ?repository=NAME, only that network counts. With showsNames, one line for each network follows the first.
-func (d *Daemon) handleReady(w http.ResponseWriter, r *http.Request, showsNames bool) {
-	if !d.Ready() {
-		http.Error(w, "stopping", http.StatusServiceUnavailable)
-		return
-	}
-
-	samples := d.networkSamples()
-	names := slices.Sorted(maps.Keys(samples))
-	if only := r.URL.Query().Get("repository"); only != "" {
-		if _, known := samples[only]; !known {
-			http.Error(w, "this daemon is not a node of a repository with that name", http.StatusNotFound)
+func (d *Daemon) readiness(showsNames bool) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if !d.Ready() {
+			http.Error(w, "stopping", http.StatusServiceUnavailable)
 			return
 		}
-		names = []string{only}
-	}
 
-	status, lines := http.StatusOK, []string{"ready"}
-	for _, name := range names {
-		v := admin.HealthOf(samples[name].Info)
-		if !v.Green() {
-			status, lines[0] = http.StatusServiceUnavailable, "not ready"
+		samples := d.networkSamples()
+		names := slices.Sorted(maps.Keys(samples))
+		if only := r.URL.Query().Get("repository"); only != "" {
+			if _, known := samples[only]; !known {
+				http.Error(w, "this daemon is not a node of a repository with that name", http.StatusNotFound)
+				return
+			}
+			names = []string{only}
 		}
-		if showsNames {
-			lines = append(lines, name+": "+v.Details())
-		}
-	}
 
-	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	w.WriteHeader(status)
-	_, _ = fmt.Fprintln(w, strings.Join(lines, "\n"))
+		status, lines := http.StatusOK, []string{"ready"}
+		for _, name := range names {
+			v := admin.HealthOf(samples[name].Info)
+			if !v.Green() {
+				status, lines[0] = http.StatusServiceUnavailable, "not ready"
+			}
+			if showsNames {
+				lines = append(lines, name+": "+v.Details())
+			}
+		}
+
+		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+		w.WriteHeader(status)
+		_, _ = fmt.Fprintln(w, strings.Join(lines, "\n"))
+	}
 }

@@ -36,7 +36,7 @@ func (d *Daemon) newTunnel() *tunnel.Server {
 // keyOfToken returns the key whose rights apply to the bearer of a token. For one of the host's people that
 // is the token's own key, with which the bearer can also sign.
 func (d *Daemon) keyOfToken(ctx context.Context, token string) (key.Public, error) {
-	who, err := gatewayRepos{d}.Authenticate(ctx, token)
+	who, err := d.authenticate(ctx, token)
 	if errors.Is(err, gateway.ErrBadToken) {
 		d.log.Warn("denied", "reason", "rejected a connection with an unknown token")
 		return key.Public{}, tunnel.ErrToken

@@ -27,8 +27,7 @@ HTTP. A client gets an error if the function has changed since it was generated.
 			}
 			p, err := found.Describe()
 			if err != nil {
-				return cli.Usagef("name a contract that has functions; aergo contract list shows the contracts and their kinds",
-					"contract %s is a merge resolver, and has no functions to call", args[0])
+				return notCallableError(args[0])
 			}
 			text, ok := codegen.Write(codegen.Contract{Name: found.Name, Hash: found.Hash.String(), Program: p}, language)
 			if !ok {

@@ -25,25 +25,24 @@ line.`,
 			if err != nil {
 				return err
 			}
-			return a.printInterface(found)
+			offered, err := shape.OfInterface(found)
+			if err != nil {
+				return notCallableError(found.Name)
+			}
+
+			enc := json.NewEncoder(a.UI.Out)
+			enc.SetEscapeHTML(false)
+			if !a.UI.JSON {
+				enc.SetIndent("", "  ")
+			}
+			return enc.Encode(offered)
 		}),
 	}
 	a.RevisionFlag(c, &at, "read the contract at `REV`")
 	return c
 }
 
-func (a Commands) printInterface(c repo.Contract) error {
-	offered, err := shape.OfInterface(c)
-	if err != nil {
-		return cli.Usagef("name a contract that has functions; aergo contract list shows the contracts and their kinds",
-			"contract %s is a merge resolver, and has no functions to call", c.Name)
-	}
-	if a.UI.JSON {
-		return a.UI.PrintJSON(offered)
-	}
-
-	enc := json.NewEncoder(a.UI.Out)
-	enc.SetEscapeHTML(false)
-	enc.SetIndent("", "  ")
-	return enc.Encode(offered)
+func notCallableError(name string) error {
+	return cli.Usagef("name a contract that has functions; aergo contract list shows the contracts and their kinds",
+		"contract %s is a merge resolver, and has no functions to call", name)
 }

@@ -164,7 +164,11 @@ func (a Commands) addLink(ctx context.Context, c *links.Client, req *addOptions)
 
 	t, otherKind := link.ParseTrust(l.Trust)
 	if otherKind == nil && req.trust.key == "" && req.trust.delegates == "" {
-		a.UI.Note("%s claims that %s; check that with a source that you trust", l.Name, describeTrust(t.Key, req.founders))
+		claim := "its owner has the key " + t.Key.String()
+		if t.Key.IsZero() {
+			claim = "its founding delegates are " + req.founders.String()
+		}
+		a.UI.Note("%s claims that %s; check that with a source that you trust", l.Name, claim)
 	}
 	if !t.Directory.IsZero() && !req.trust.writers {
 		a.UI.Note("the writers of %s sign its commits, so the link trusts each of them too", l.Name)
@@ -206,13 +210,6 @@ func (a Commands) fillTrust(ctx context.Context, c *links.Client, req *addOption
 		wanted.Delegates = req.founders
 	}
 	return c.Discover(ctx, &req.Link, wanted)
-}
-
-func describeTrust(owner key.Public, founders object.Hash) string {
-	if owner.IsZero() {
-		return "its founding delegates are " + founders.String()
-	}
-	return "its owner has the key " + owner.String()
 }
 
 // formatPosition returns a phrase for the end of a message, which names the latest block of the other ledger

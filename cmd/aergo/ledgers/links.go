@@ -164,7 +164,6 @@ func (a Commands) list(ctx context.Context, c *links.Client, offline bool) error
 	}
 	if len(shown) == 0 {
 		a.UI.Note("there are no links; add one with aergo link add NAME ADDRESS")
-		return nil
 	}
 	a.printList(shown)
 	return nil
