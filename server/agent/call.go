@@ -9,6 +9,7 @@ import (
 
 	"aergo/contract/lang"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/table/value"
 )
 
@@ -76,10 +77,7 @@ func (c *call) resolve(iface *lang.Interface) (*lang.Function, error) {
 		return f, nil
 	}
 
-	var names []string
-	for _, p := range f.Parameters {
-		names = append(names, p.Name)
-	}
+	names := lists.Map(f.Parameters, func(p lang.Column) string { return p.Name })
 	return nil, hint.With(fmt.Errorf("wrong number of arguments; the function is %s(%s)", c, strings.Join(names, ", ")),
 		"correct the call in the agent's file; aergo contract show NAME lists the functions")
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/internal/ownaddress"
 	"aergo/internal/problem"
 	"aergo/repo/durable"
@@ -74,10 +75,7 @@ func (d *Daemon) readCertificate(path, keyPath string) (tls.Certificate, error) 
 // certifiedHosts returns the names or addresses by which clients reach the daemon's HTTP ports. The status
 // port adds none, since the address of a container changes with each start, and so would the certificate.
 func (s Settings) certifiedHosts() []string {
-	var hosts []string
-	for _, name := range s.GatewayNames {
-		hosts = append(hosts, strings.Trim(name, "[]"))
-	}
+	hosts := lists.Map(s.GatewayNames, func(name string) string { return strings.Trim(name, "[]") })
 	if len(hosts) > 0 {
 		return hosts
 	}

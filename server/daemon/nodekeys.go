@@ -8,6 +8,7 @@ import (
 	"aergo/consensus"
 	"aergo/consensus/directory"
 	"aergo/consensus/hashchain"
+	"aergo/internal/lists"
 	"aergo/net/replica"
 	"aergo/ops/admin"
 	"aergo/repo"
@@ -26,10 +27,7 @@ func (m *membership) loadKeys(ctx context.Context, d *directory.Directory, voter
 		return err
 	}
 
-	signers := make([]consensus.Signer, len(own))
-	for i, k := range own {
-		signers[i] = k
-	}
+	signers := lists.Map(own, func(k key.Private) consensus.Signer { return k })
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.signers = signers

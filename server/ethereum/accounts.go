@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch"
 	"aergo/contract/evm/wire"
+	"aergo/internal/lists"
 	"aergo/server/ethereum/jsonrpc"
 	"aergo/server/ethereum/receipts"
 	"aergo/server/ethereum/wallet"
@@ -17,11 +18,7 @@ import (
 // impersonated accounts, for which it sends without a signature.
 
 func (v *visit) accounts(jsonrpc.Params) (any, error) {
-	var all []wire.Address
-	for _, a := range v.dev.accounts {
-		all = append(all, a.Address)
-	}
-	return all, nil
+	return lists.Map(v.dev.accounts, func(a wire.Account) wire.Address { return a.Address }), nil
 }
 
 func (v *visit) signer(address wire.Address) (wire.Account, error) {

@@ -6,6 +6,7 @@ import (
 
 	"aergo/branch"
 	"aergo/contract/evm/wire"
+	"aergo/internal/lists"
 	"aergo/server/ethereum/jsonrpc"
 	"aergo/server/ethereum/receipts"
 )
@@ -67,11 +68,7 @@ func blockMethod(fn func(all []*receipts.Receipt) any) method {
 func countOf(all []*receipts.Receipt) any { return wire.Uint(len(all)) }
 
 func receiptsOf(all []*receipts.Receipt) any {
-	out := make([]any, len(all))
-	for i, r := range all {
-		out[i] = receiptOf(r)
-	}
-	return out
+	return lists.Map(all, receiptOf)
 }
 
 func (v *visit) getTransactionByIndex(p jsonrpc.Params) (any, error) {

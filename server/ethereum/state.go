@@ -6,6 +6,7 @@ import (
 	"aergo/branch"
 	"aergo/contract/evm"
 	"aergo/contract/evm/wire"
+	"aergo/internal/lists"
 	"aergo/ops/mempool"
 	"aergo/ops/query"
 	rowkey "aergo/repo/state/key"
@@ -101,11 +102,7 @@ func saturatingAdd(a, b wire.Big) wire.Big {
 
 // read returns the values of the given columns in a row, with nil for each missing value.
 func (s *state) read(tableName string, key []string, columns ...string) ([][]byte, error) {
-	var parts []rowkey.Component
-	for _, text := range key {
-		parts = append(parts, rowkey.Text(text))
-	}
-	k, err := rowkey.Row(tableName, parts...)
+	k, err := rowkey.Row(tableName, lists.Map(key, rowkey.Text)...)
 	if err != nil {
 		return nil, err
 	}

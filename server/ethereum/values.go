@@ -10,6 +10,7 @@ import (
 	"aergo/contract/evm"
 	"aergo/contract/evm/wire"
 	"aergo/contract/lang"
+	"aergo/internal/lists"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -19,11 +20,7 @@ import (
 
 // callOf returns a call of a function of the EVM contract.
 func callOf(function string, args ...any) *table.Call {
-	c := &table.Call{Contract: evm.Name, Function: function}
-	for _, arg := range args {
-		c.Args = append(c.Args, encode(arg))
-	}
-	return c
+	return &table.Call{Contract: evm.Name, Function: function, Args: lists.Map(args, encode)}
 }
 
 // withGas raises a call's step limit if the default limit does not cover its gas.

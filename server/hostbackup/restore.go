@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"aergo/internal/atomicfile"
+	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/net/transfer"
 	"aergo/ops/backup"
@@ -81,10 +82,7 @@ func (r *RestoreResult) damageError() error {
 	if len(r.Damaged) == 0 {
 		return nil
 	}
-	var names []string
-	for _, d := range r.Damaged {
-		names = append(names, d.Name)
-	}
+	names := lists.Map(r.Damaged, func(d DamagedCopy) string { return d.Name })
 	what := "restored the host without " + strings.Join(names, ", ")
 	return problem.Explain(fmt.Errorf("%s: %w", what, backup.ErrDamaged), "the backup is damaged",
 		"restore each from another copy: aergo backup restore BACKUP "+filepath.Join(r.Root, "NAME"))

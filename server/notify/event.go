@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/words"
@@ -52,11 +53,8 @@ func Types() []Type {
 
 // Topics returns the categories, such as "branch" and "proposal", of the event types that a webhook can
 // subscribe to.
-func Topics() (all []string) {
-	for _, t := range Types() {
-		all = append(all, t.Topic())
-	}
-	return slices.Compact(all)
+func Topics() []string {
+	return slices.Compact(lists.Map(Types(), Type.Topic))
 }
 
 // Topic returns "branch", "proposal" and so on.

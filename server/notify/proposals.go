@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/ops/proposal"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -53,9 +54,7 @@ func proposalEvents(ctx context.Context, r *repo.Repo, before, after object.Hash
 // participants returns the identities that have acted on a proposal, and the identities and roles whose
 // approval its target branch requires.
 func participants(ctx context.Context, r *repo.Repo, p proposal.Details) (subjects []string, err error) {
-	for _, e := range p.Events {
-		subjects = append(subjects, e.Name)
-	}
+	subjects = lists.Map(p.Events, func(e proposal.Event) string { return e.Name })
 
 	rules, err := r.Rules(ctx, "")
 	for _, rule := range rules {

@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"aergo/consensus/directory"
+	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/repo"
 	"aergo/repo/key"
@@ -274,11 +275,7 @@ func (r *Registry) checkKeyUnused(k key.Public, except string) error {
 
 // teamNames strips the leading @ from team names, and returns them as a sorted set.
 func teamNames(typed []string) []string {
-	names := make([]string, len(typed))
-	for i, team := range typed {
-		names[i] = strings.TrimPrefix(team, "@")
-	}
-	return sortedSet(names)
+	return sortedSet(lists.Map(typed, func(team string) string { return strings.TrimPrefix(team, "@") }))
 }
 
 // newTeams validates the typed team names, and returns the teams that p has not joined yet.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"aergo/consensus/directory"
+	"aergo/internal/lists"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
@@ -103,11 +104,7 @@ func (p *Person) Teams() []string {
 // HolderRoles returns a Directory role for each name in p.Holders. With these roles a Directory records who
 // else can sign as p.
 func (p *Person) HolderRoles() []string {
-	roles := make([]string, len(p.Holders))
-	for i, name := range p.Holders {
-		roles[i] = directory.HolderPrefix + name
-	}
-	return roles
+	return lists.Map(p.Holders, func(name string) string { return directory.HolderPrefix + name })
 }
 
 // holdersWith returns the value that p.Holders, the other people who could sign as p, has after the person

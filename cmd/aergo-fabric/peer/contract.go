@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -174,9 +175,5 @@ func encodeTexts(texts []string) []byte { return encodeList(texts, encodeText) }
 func encodeRecords(records [][]string) []byte { return encodeList(records, encodeTexts) }
 
 func encodeList[E any](elements []E, encode func(E) []byte) []byte {
-	encoded := make([][]byte, len(elements))
-	for i, e := range elements {
-		encoded[i] = encode(e)
-	}
-	return value.AppendList(nil, encoded...)
+	return value.AppendList(nil, lists.Map(elements, encode)...)
 }

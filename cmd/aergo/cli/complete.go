@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/repo/ref"
 )
@@ -33,22 +34,14 @@ func (a *App) Complete(completers ...completer) cobra.CompletionFunc {
 
 // BranchNames completes the names of branches.
 func BranchNames(ctx context.Context, r repo.API) []string {
-	var names []string
 	all, _, _ := r.Branches(ctx)
-	for _, b := range all {
-		names = append(names, string(b.Name))
-	}
-	return names
+	return lists.Map(all, func(b ref.Branch) string { return string(b.Name) })
 }
 
 // TagNames completes the names of tags.
 func TagNames(ctx context.Context, r repo.API) []string {
-	var names []string
 	all, _ := r.Tags(ctx)
-	for _, t := range all {
-		names = append(names, string(t.Name))
-	}
-	return names
+	return lists.Map(all, func(t ref.Tag) string { return string(t.Name) })
 }
 
 // RevisionNames completes the names of branches and tags.
@@ -58,12 +51,8 @@ func RevisionNames(ctx context.Context, r repo.API) []string {
 
 // TableNames completes the names of tables.
 func TableNames(ctx context.Context, r repo.API) []string {
-	var names []string
 	all, _ := r.Tables(ctx, "")
-	for _, t := range all {
-		names = append(names, t.Name)
-	}
-	return names
+	return lists.Map(all, func(t repo.Table) string { return t.Name })
 }
 
 // SuggestName suggests a similar name as the hint of an error about an unknown revision or table.

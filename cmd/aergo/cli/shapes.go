@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -69,11 +70,7 @@ type TransferJSON struct {
 
 // TagShapes returns the JSON form of tags.
 func TagShapes(list []ref.Tag) []shape.Name {
-	out := make([]shape.Name, 0, len(list))
-	for _, t := range list {
-		out = append(out, shape.Name{Name: string(t.Name), Block: t.Block})
-	}
-	return out
+	return lists.Map(list, func(t ref.Tag) shape.Name { return shape.Name{Name: string(t.Name), Block: t.Block} })
 }
 
 // TransferShape returns the JSON form of the size of a transfer.

@@ -15,6 +15,7 @@ import (
 	"aergo/contract/cases"
 	"aergo/contract/lang"
 	"aergo/contract/wasm"
+	"aergo/internal/lists"
 	"aergo/ops/contracts"
 	"aergo/repo"
 )
@@ -145,10 +146,7 @@ func (a Commands) noteCoverage(source include.Source, tested contracts.TestResul
 		return
 	}
 
-	var places []string
-	for _, line := range tested.Missed[:min(len(tested.Missed), namedLines)] {
-		places = append(places, source.DescribeLine(line))
-	}
+	places := lists.Map(tested.Missed[:min(len(tested.Missed), namedLines)], source.DescribeLine)
 	missed := ""
 	if len(places) > 0 {
 		missed = ", and not " + strings.ReplaceAll(strings.Join(places, "; "), "; line ", ", ")

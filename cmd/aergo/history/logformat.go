@@ -8,6 +8,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/personname"
@@ -77,10 +78,7 @@ func (a Commands) formatLabels(labels []label) ui.Styled {
 	if len(labels) == 0 {
 		return ""
 	}
-	names := make([]string, len(labels))
-	for i, l := range labels {
-		names[i] = string(a.UI.Paint(l.style, l.text))
-	}
+	names := lists.Map(labels, func(l label) string { return string(a.UI.Paint(l.style, l.text)) })
 	return ui.Styled("(" + strings.Join(names, ", ") + ")")
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/repo/object"
 )
@@ -286,10 +287,7 @@ func (a Commands) valueOf(name string, p *prettyFormat, c prettyCommit) string {
 	case "p":
 		return joinHashes(c.parents(), object.Hash.Short)
 	case "d", "D":
-		var names []string
-		for _, l := range c.labels {
-			names = append(names, ui.Clean(l.text))
-		}
+		names := lists.Map(c.labels, func(l label) string { return ui.Clean(l.text) })
 		if name == "d" && len(names) > 0 {
 			return " (" + strings.Join(names, ", ") + ")"
 		}
@@ -322,11 +320,7 @@ func (a Commands) valueOf(name string, p *prettyFormat, c prettyCommit) string {
 }
 
 func joinHashes(all []object.Hash, format func(object.Hash) string) string {
-	texts := make([]string, len(all))
-	for i, h := range all {
-		texts[i] = format(h)
-	}
-	return strings.Join(texts, " ")
+	return strings.Join(lists.Map(all, format), " ")
 }
 
 // partOfMessage returns the value of a placeholder for the message. As in git, the subject is its whole

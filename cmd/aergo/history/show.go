@@ -12,6 +12,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/personname"
@@ -113,10 +114,7 @@ func (a Commands) printBlockJSON(ctx context.Context, r repo.API, b repo.Block) 
 
 // printBlock prints the head of a commit. Only -v adds what a validator checks.
 func (a Commands) printBlock(ctx context.Context, r repo.API, b repo.Block) {
-	var parents []string
-	for _, p := range b.Parents {
-		parents = append(parents, cli.CommitName(ctx, r, p))
-	}
+	parents := lists.Map(b.Parents, func(p object.Hash) string { return cli.CommitName(ctx, r, p) })
 	t := a.UI.Table(ui.Column{}, ui.Column{})
 	t.Row("commit", b.ID.String())
 	t.Row("number", cli.Number(b.Height))

@@ -13,6 +13,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -116,12 +117,9 @@ func (a Commands) stashCommand(use, short, done string, call func(repo.API, cont
 	}
 }
 
-func stashNumbers(ctx context.Context, r repo.API) (words []string) {
+func stashNumbers(ctx context.Context, r repo.API) []string {
 	all, _ := r.Stashes(ctx) // completion cannot report errors
-	for _, s := range all {
-		words = append(words, strconv.FormatUint(s.N, 10))
-	}
-	return words
+	return lists.Map(all, func(s repo.Stash) string { return strconv.FormatUint(s.N, 10) })
 }
 
 func (a Commands) changeStash(ctx context.Context, done string, call func(context.Context, repo.API) (repo.Stash, error)) error {

@@ -17,6 +17,7 @@ import (
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
+	"aergo/internal/lists"
 	"aergo/ops/remote"
 	"aergo/repo"
 	"aergo/repo/ref"
@@ -322,9 +323,6 @@ func (a Commands) printPendingElsewhere(others map[ref.Name]uint64) {
 	if len(others) == 0 {
 		return
 	}
-	var names []string
-	for _, name := range slices.Sorted(maps.Keys(others)) {
-		names = append(names, string(name))
-	}
+	names := lists.Map(slices.Sorted(maps.Keys(others)), ref.Name.String)
 	a.UI.PrintWrapped("", ui.Plain, "Uncommitted changes on other branches: "+strings.Join(names, ", "))
 }

@@ -13,6 +13,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/repo/oplog"
 )
@@ -181,11 +182,7 @@ func commandLine(e oplog.Entry) string {
 		return ui.Clean(action) + " (in the browser)"
 	}
 
-	words := make([]string, len(e.Args))
-	for i, arg := range e.Args {
-		words[i] = cli.ShellWord(arg)
-	}
-	return ui.Clean(strings.Join(words, " "))
+	return ui.Clean(strings.Join(lists.Map(e.Args, cli.ShellWord), " "))
 }
 
 // commandWord returns the first argument that is neither a global option nor the value of one.

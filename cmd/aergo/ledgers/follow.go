@@ -12,7 +12,9 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/contract/link"
+	"aergo/contract/link/message"
 	"aergo/contract/link/witness"
+	"aergo/internal/lists"
 )
 
 func (a Commands) follow() *cobra.Command {
@@ -142,12 +144,8 @@ func (a Commands) resumeLink(ctx context.Context, c *links.Client, l *link.Link,
 		return err
 	}
 	out := ResumedJSON{LinkJSON: shown}
-	for _, row := range dropped.Deliveries {
-		out.DroppedDeliveries = append(out.DroppedDeliveries, messageShape(l.Name, row, true))
-	}
-	for _, row := range dropped.Answers {
-		out.DroppedAnswers = append(out.DroppedAnswers, messageShape(l.Name, row, false))
-	}
+	out.DroppedDeliveries = lists.Map(dropped.Deliveries, func(row message.Row) MessageJSON { return messageShape(l.Name, row, true) })
+	out.DroppedAnswers = lists.Map(dropped.Answers, func(row message.Row) MessageJSON { return messageShape(l.Name, row, false) })
 
 	if shown.Dropped > 0 {
 		a.UI.Note("%s marked as dropped; aergo quote %s fetches the current rows", cli.Count(shown.Dropped, "quote is", "quotes are"), l.Name)

@@ -9,6 +9,7 @@ import (
 
 	"aergo/bridge/links"
 	"aergo/contract/link"
+	"aergo/internal/lists"
 )
 
 // treeFlags are the options that place a new link in a tree of ledgers: --via, --called and --index.
@@ -32,11 +33,8 @@ func (f *treeFlags) add(c *cobra.Command) {
 
 // routes returns the --via routes, each extended by the ledger's name: the value of --called, or name by
 // default.
-func (f *treeFlags) routes(name string) (all []string) {
-	for _, route := range f.via {
-		all = append(all, strings.TrimSuffix(route, "/")+"/"+cmp.Or(f.called, name))
-	}
-	return all
+func (f *treeFlags) routes(name string) []string {
+	return lists.Map(f.via, func(route string) string { return strings.TrimSuffix(route, "/") + "/" + cmp.Or(f.called, name) })
 }
 
 // applyToIndex submits an application to an index contract, whose voters can then admit the link.

@@ -13,6 +13,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/contract/link"
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/repo/ref"
 )
@@ -211,10 +212,7 @@ func (a Commands) pullBeforeErasing(ctx context.Context, r repo.API) error {
 }
 
 func (a Commands) printErased(e repo.EraseResult, req repo.EraseRequest) error {
-	out := ErasedJSON{[]string{}, e.Values, e.Blocks, e.Here, e.Places}
-	for _, name := range e.Tags {
-		out.Tags = append(out.Tags, string(name))
-	}
+	out := ErasedJSON{lists.Map(e.Tags, ref.Name.String), e.Values, e.Blocks, e.Here, e.Places}
 	values, commits := cli.Count(e.Values, "value", ""), cli.Count(e.Blocks, "commit", "")
 	switch {
 	case a.UI.JSON:

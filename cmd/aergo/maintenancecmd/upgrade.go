@@ -9,6 +9,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/repo/ref"
 )
@@ -158,10 +159,7 @@ func describeVote(u repo.UpgradeResult) []string {
 // listFirstFew joins the first five names, and adds the number of the remaining ones.
 func listFirstFew(names []ref.Name) string {
 	const few = 5
-	var words []string
-	for _, name := range names[:min(len(names), few)] {
-		words = append(words, string(name))
-	}
+	words := lists.Map(names[:min(len(names), few)], ref.Name.String)
 	if len(names) > few {
 		return strings.Join(words, ", ") + " and " + cli.Number(len(names)-few) + " more"
 	}

@@ -13,6 +13,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/lists"
 	"aergo/ops/exchange"
 	"aergo/ops/query"
 	"aergo/repo"
@@ -78,9 +79,7 @@ func mergedShape(m repo.MergeResult) MergedJSON {
 		out.Doubled = append(out.Doubled, shape.RowKey{Table: d.Table, Key: shape.Key(d.Key)})
 	}
 	out.Backfills, out.Settled, out.Workbooks = m.Backfills, m.Settled, m.Workbooks
-	for _, tx := range m.ChangedAnswers {
-		out.ChangedAnswers = append(out.ChangedAnswers, shape.TxID(tx))
-	}
+	out.ChangedAnswers = lists.Map(m.ChangedAnswers, shape.TxID)
 	out.Source = shape.Optional(m.Source)
 	return out
 }

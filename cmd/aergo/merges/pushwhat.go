@@ -12,6 +12,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/share"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/lists"
 	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/ref"
@@ -90,10 +91,7 @@ func chooseBranchToPush(ctx context.Context, r repo.API, repository, typed strin
 
 // noBranchToPushError refuses the push of a branch that is not among all, and suggests the nearest.
 func noBranchToPushError(all []ref.Branch, repository string, typed ref.Name) error {
-	var names []string
-	for _, b := range all {
-		names = append(names, string(b.Name))
-	}
+	names := lists.Map(all, func(b ref.Branch) string { return string(b.Name) })
 	advice := "to send the current branch under that name, run aergo push " + ui.Clean(cli.ShellWord(repository+":"+string(typed)))
 	if meant, ok := ui.Suggest(string(typed), names); ok {
 		advice = "did you mean " + meant + "?"

@@ -10,6 +10,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/shape"
@@ -47,10 +48,7 @@ func replayedShape(done repo.ReplayResult) ReplayedJSON {
 	for _, c := range done.Calls {
 		one := RenewalJSON{
 			Original: shape.TxID(c.Original), Author: shape.Person{Name: c.Author.Name, Key: shape.PublicKey(c.Author)},
-			Call: c.Call.Contract + "." + c.Call.Function, Args: []json.RawMessage{}, Why: c.Why,
-		}
-		for _, arg := range c.Call.Args {
-			one.Args = append(one.Args, shape.Value(arg))
+			Call: c.Call.Contract + "." + c.Call.Function, Args: lists.Map(c.Call.Args, shape.Value), Why: c.Why,
 		}
 		if c.Why == "" {
 			did := shape.OfCallResult(c.Did)

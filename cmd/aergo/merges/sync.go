@@ -13,6 +13,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/share"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/lists"
 	"aergo/ops/governance"
 	"aergo/ops/remote"
 	"aergo/repo"
@@ -203,10 +204,7 @@ func describeTagConflict(c repo.TagConflict) string {
 
 // formatTags returns the number and the names of tags, as in "2 tags: v1, v2".
 func formatTags(tags []ref.Tag) string {
-	names := make([]string, len(tags))
-	for i, t := range tags {
-		names[i] = string(t.Name)
-	}
+	names := lists.Map(tags, func(t ref.Tag) string { return string(t.Name) })
 	return cli.Count(len(names), "tag", "") + ": " + strings.Join(names, ", ")
 }
 

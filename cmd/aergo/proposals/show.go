@@ -10,6 +10,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/tables"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/lists"
 	"aergo/ops/choices"
 	"aergo/ops/proposal"
 	"aergo/repo"
@@ -99,10 +100,7 @@ func changeLines(ctx context.Context, r repo.API, d *proposal.Details) (lines []
 	if _, err := r.Resolve(ctx, d.Head.String()); err != nil {
 		return []string{"Its commits are not in this clone: " + err.Error()}, ctx.Err()
 	}
-	var batches []object.Hash
-	for _, c := range d.Commits {
-		batches = append(batches, c.Batch)
-	}
+	batches := lists.Map(d.Commits, func(c proposal.Commit) object.Hash { return c.Batch })
 	commits, err := r.CommitsOf(ctx, batches)
 	if err != nil {
 		return nil, err
@@ -131,10 +129,7 @@ func discardLines(ctx context.Context, r repo.API, d *proposal.Details) ([]strin
 	if len(d.Discards) == 0 {
 		return nil, nil
 	}
-	var batches []object.Hash
-	for _, x := range d.Discards {
-		batches = append(batches, x.Batch)
-	}
+	batches := lists.Map(d.Discards, func(x proposal.Discard) object.Hash { return x.Batch })
 	commits, err := r.CommitsOf(ctx, batches)
 	if err != nil {
 		return nil, err

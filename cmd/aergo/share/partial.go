@@ -5,6 +5,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/lists"
 	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -51,11 +52,7 @@ func formatBlocks(all []object.Hash) string {
 	if len(all) == 1 {
 		return "commit " + all[0].Short()
 	}
-	var names []string
-	for _, id := range all {
-		names = append(names, id.Short())
-	}
-	return "commits " + words.Some(names, most)
+	return "commits " + words.Some(lists.Map(all, object.Hash.Short), most)
 }
 
 // Boundary tracks the blocks that a log has listed, to detect a log that ends before the root block, as in a

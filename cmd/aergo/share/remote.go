@@ -10,6 +10,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -34,11 +35,7 @@ type ConflictJSON struct {
 
 // ConflictShapes returns the JSON form of tags that differ between two repositories.
 func ConflictShapes(list []repo.TagConflict) []ConflictJSON {
-	out := make([]ConflictJSON, 0, len(list))
-	for _, c := range list {
-		out = append(out, ConflictJSON{string(c.Name), c.Ours, c.Theirs})
-	}
-	return out
+	return lists.Map(list, func(c repo.TagConflict) ConflictJSON { return ConflictJSON{string(c.Name), c.Ours, c.Theirs} })
 }
 
 // RemoteAndBranch splits REPOSITORY:BRANCH. Either part may be missing, and a colon inside a path or an
@@ -130,12 +127,8 @@ func (a Commands) Remote() *cobra.Command {
 
 // RemoteNames completes the names of remotes.
 func RemoteNames(ctx context.Context, r repo.API) []string {
-	var names []string
 	all, _ := r.Remotes(ctx)
-	for _, x := range all {
-		names = append(names, string(x.Name))
-	}
-	return names
+	return lists.Map(all, func(x repo.RemoteInfo) string { return string(x.Name) })
 }
 
 func (a Commands) listRemotes(ctx context.Context, r repo.API, _ []string) error {

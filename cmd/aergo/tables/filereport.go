@@ -7,6 +7,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/worktree"
 	"aergo/worktree/book"
@@ -81,10 +82,7 @@ const InGitAdvice = "to bring in edits of git's files, run git commit, and then 
 
 func nameGitFiles(files []gitfiles.File) string {
 	const most = 3
-	var names []string
-	for _, f := range files[:min(len(files), most)] {
-		names = append(names, ui.Clean(f.Path))
-	}
+	names := lists.Map(files[:min(len(files), most)], func(f gitfiles.File) string { return ui.Clean(f.Path) })
 	if len(files) > most {
 		return strings.Join(names, ", ") + " and " + cli.Count(len(files)-most, "more file", "")
 	}

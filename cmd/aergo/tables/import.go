@@ -19,6 +19,7 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/format"
 	"aergo/format/formats"
+	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/ops/importer"
 	"aergo/repo"
@@ -316,10 +317,7 @@ func explainImport(o importOptions, err error) error {
 	case o.Strict && errors.Is(err, repo.ErrColumns) && problem.HintOf(err) != "":
 		return err
 	case errors.Is(err, repo.ErrColumns) && len(o.Types) > 0:
-		var words []string
-		for _, name := range slices.Sorted(maps.Keys(o.Types)) {
-			words = append(words, name+"="+o.Types[name].String())
-		}
+		words := lists.Map(slices.Sorted(maps.Keys(o.Types)), func(name string) string { return name + "=" + o.Types[name].String() })
 		return cli.WithHint("change the type of the existing column first: aergo schema "+o.Table+" "+strings.Join(words, " "), err)
 	case errors.Is(err, worktree.ErrDisputed):
 		return cli.WithHint("make the file and the table agree, by editing the file or with aergo put, and import again; --as-is imports the file as it is, and undoes others' changes", err)

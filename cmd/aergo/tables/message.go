@@ -8,6 +8,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/repo/shape"
 	"aergo/worktree"
@@ -105,10 +106,7 @@ func describeDifference(ctx context.Context, order *ColumnOrder, d repo.Differen
 	}
 
 	slices.SortStableFunc(row.Fields, func(x, y ui.FieldDiff) int { return order.Compare(ctx, d.Table, x.Name, y.Name) })
-	var fields []string
-	for _, f := range row.Fields[:min(len(row.Fields), messageFields)] {
-		fields = append(fields, f.Name)
-	}
+	fields := lists.Map(row.Fields[:min(len(row.Fields), messageFields)], func(f ui.FieldDiff) string { return f.Name })
 	if more := len(row.Fields) - messageFields; more > 0 {
 		fields = append(fields, "and "+cli.Number(more)+" more")
 	}

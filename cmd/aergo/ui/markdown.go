@@ -5,6 +5,7 @@ import (
 	"strings"
 	"unicode"
 
+	"aergo/internal/lists"
 	"aergo/repo/words"
 )
 
@@ -38,11 +39,7 @@ func (m *Markdown) Begin(title string, columns ...Column) {
 
 // Row adds a row of untrusted texts.
 func (m *Markdown) Row(cells ...string) {
-	escaped := make([]string, len(cells))
-	for i, text := range cells {
-		escaped[i] = markdownText(text)
-	}
-	m.print(markdownRow(escaped...))
+	m.print(markdownRow(lists.Map(cells, markdownText)...))
 }
 
 // RowDiff adds a changed row, with a line for each of its cells, below the name of its table.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"aergo/internal/lists"
 	"aergo/internal/problem"
 )
 
@@ -70,11 +71,7 @@ func (s Setting) String() string {
 	case string:
 		return strconv.Quote(v)
 	case []string:
-		quoted := make([]string, len(v))
-		for i, x := range v {
-			quoted[i] = strconv.Quote(x)
-		}
-		return "[" + strings.Join(quoted, ", ") + "]"
+		return "[" + strings.Join(lists.Map(v, strconv.Quote), ", ") + "]"
 	default:
 		return fmt.Sprint(v)
 	}

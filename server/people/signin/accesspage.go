@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"aergo/consensus/directory"
+	"aergo/internal/lists"
 	"aergo/net/invite"
 	"aergo/ops/access"
 	"aergo/ops/admin"
@@ -94,10 +95,7 @@ func (s *Service) renderAccess(v *gateway.Visit, view accessView) (gateway.Answe
 // explainRights adds to a view who can do what, and why.
 func (s *Service) explainRights(v *gateway.Visit, d *directory.Directory, view *accessView) error {
 	for _, r := range s.activeRights(d, v.Repository().Inside().Now()) {
-		shown := rightsView{Rights: r}
-		for _, g := range r.Grants {
-			shown.Ways = append(shown.Ways, describeGrant(g))
-		}
+		shown := rightsView{Rights: r, Ways: lists.Map(r.Grants, describeGrant)}
 		if !r.IsOwner || !view.IsHost {
 			view.Rights = append(view.Rights, shown)
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"aergo/consensus/directory"
+	"aergo/internal/lists"
 	"aergo/ops/access"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -77,11 +78,7 @@ func (s *Service) grants(v *gateway.Visit) (gateway.Answer, error) {
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-	out := grantsJSON{Owner: d.Owner.Name, Grants: []grantJSON{}, Admin: isAdmin}
-	for _, g := range d.Grants() {
-		out.Grants = append(out.Grants, describeGrant(g))
-	}
-	return gateway.JSON(out), nil
+	return gateway.JSON(grantsJSON{Owner: d.Owner.Name, Grants: lists.Map(d.Grants(), describeGrant), Admin: isAdmin}), nil
 }
 
 func (s *Service) grant(v *gateway.Visit) (gateway.Answer, error) {
