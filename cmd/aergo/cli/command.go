@@ -55,13 +55,6 @@ func (a *App) RevisionFlag(c *cobra.Command, at *string, usage string) {
 	_ = c.RegisterFlagCompletionFunc("at", a.Complete(RevisionNames))
 }
 
-// HideFlags leaves options out of a command's help.
-func HideFlags(c *cobra.Command, names ...string) {
-	for _, name := range names {
-		c.Flags().Lookup(name).Hidden = true
-	}
-}
-
 // AtUsage describes the option --at of a command that reads rows.
 const AtUsage = "read the data at `REV` (default: with uncommitted changes)"
 

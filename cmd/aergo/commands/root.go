@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/contracts"
@@ -293,6 +294,8 @@ func addCommands(root *cobra.Command, a *cli.App) {
 		root.AddCommand(c)
 		for _, each := range append(c.Commands(), c) {
 			each.DisableFlagsInUseLine = true
+			// Options that exist only because git has them have no description, and help leaves them out.
+			each.Flags().VisitAll(func(f *pflag.Flag) { f.Hidden = f.Hidden || f.Usage == "" })
 		}
 	}
 }

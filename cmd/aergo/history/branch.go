@@ -68,7 +68,6 @@ verifies a merge runs it.`,
 	f.BoolVarP(&o.replace, "move-anyway", "M", false, "")
 	f.BoolVarP(&o.copies, "copy", "c", false, "")
 	f.BoolVar(&o.showsCurrent, "show-current", false, "")
-	cli.HideFlags(c, "move-anyway", "copy", "show-current")
 	o.filter.add(c)
 	for _, flag := range []string{"delete", "delete-anyway"} {
 		_ = c.RegisterFlagCompletionFunc(flag, a.Complete(cli.BranchNames))

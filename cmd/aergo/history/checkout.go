@@ -68,7 +68,6 @@ branch. If only one remote has a branch of that name, it is created from there.`
 	}
 	c.Flags().StringVarP(&create, "branch", "b", "", "create the branch `NEW` and switch to it")
 	c.Flags().BoolVarP(&tracks, "track", "t", false, "")
-	cli.HideFlags(c, "track")
 	return c
 }
 

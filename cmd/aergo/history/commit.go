@@ -83,7 +83,6 @@ func (a Commands) Commit() *cobra.Command {
 	f.StringVar(&o.As, "as", "", "sign as `NAME`, an identity whose key you have")
 	f.StringVar(&o.date, "date", "", "use `TIME` as the author date (default: now)")
 	f.StringVarP(&o.messageFile, "file", "F", "", "")
-	cli.HideFlags(c, "file")
 	c.MarkFlagsMutuallyExclusive("message", "file")
 	cli.AddOfferFlags(c, &o.Offer, &o.showsPrice)
 	c.MarkFlagsMutuallyExclusive("price", "all")

@@ -132,7 +132,6 @@ func (o *logOptions) addFlags(c *cobra.Command) {
 	f.BoolVar(&o.noMerges, "no-merges", false, "list no merges")
 	f.BoolVar(&o.merges, "merges", false, "")
 	f.BoolVarP(&o.search.IgnoresCase, "regexp-ignore-case", "i", false, "")
-	cli.HideFlags(c, "merges", "regexp-ignore-case")
 	f.BoolVar(&o.firstParent, "first-parent", false, "list merges instead of the commits that they brought")
 	f.BoolVar(&o.search.AllRefs, "all", false, "list the commits of all branches and tags")
 	f.BoolVar(&o.decorate, "decorate", false, "name the branches and tags at each commit (default: on a terminal)")

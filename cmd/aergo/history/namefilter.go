@@ -24,7 +24,6 @@ func (f *nameFilter) add(c *cobra.Command) {
 	c.Flags().BoolVar(&f.merged, "merged", false, "")
 	c.Flags().BoolVar(&f.unmerged, "no-merged", false, "")
 	c.Flags().BoolVar(&f.contains, "contains", false, "")
-	cli.HideFlags(c, "list", "merged", "no-merged", "contains")
 	c.MarkFlagsMutuallyExclusive("list", "merged", "no-merged", "contains")
 }
 

@@ -34,7 +34,6 @@ func (f *prettyFlags) add(c *cobra.Command) {
 	c.Flags().Func("pretty", "", set)
 	c.Flags().Lookup("pretty").NoOptDefVal = "medium"
 	c.Flags().StringVar(&f.date, "date", "", "")
-	cli.HideFlags(c, "pretty", "date")
 	names := cobra.FixedCompletions([]string{"oneline", "short", "medium", "full", "fuller", "reference"}, cobra.ShellCompDirectiveNoFileComp)
 	_ = c.RegisterFlagCompletionFunc("format", names)
 	_ = c.RegisterFlagCompletionFunc("pretty", names)

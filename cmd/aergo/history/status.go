@@ -46,7 +46,6 @@ func (a Commands) Status() *cobra.Command {
 	}
 	c.Flags().BoolVar(&short, "short", false, "print one line for each changed file or table, as git does")
 	c.Flags().BoolVarP(&withBranch, "branch", "b", false, "")
-	cli.HideFlags(c, "branch")
 	return c
 }
 

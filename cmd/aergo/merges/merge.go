@@ -112,7 +112,6 @@ func (m *mergeFlags) add(c *cobra.Command, other string) {
 func (m *mergeFlags) addForward(c *cobra.Command) {
 	c.Flags().BoolVar(&m.forward.Never, "no-ff", false, "")
 	c.Flags().BoolVar(&m.forward.Only, "ff-only", false, "")
-	cli.HideFlags(c, "no-ff", "ff-only")
 	c.MarkFlagsMutuallyExclusive("no-ff", "ff-only")
 }
 

@@ -3,7 +3,6 @@ package merges
 import (
 	"github.com/spf13/cobra"
 
-	"aergo/cmd/aergo/cli"
 	"aergo/ops/choices"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -35,7 +34,6 @@ func (s *sideFlags) add(c *cobra.Command, localUsage, otherUsage string, rivals 
 	f.BoolVar(&s.other, takeOther, false, otherUsage)
 	f.BoolVar(&s.ours, "ours", false, "")
 	f.BoolVar(&s.theirs, "theirs", false, "")
-	cli.HideFlags(c, "ours", "theirs")
 	c.MarkFlagsMutuallyExclusive(append([]string{keepLocal, takeOther, "ours", "theirs"}, rivals...)...)
 }
 

@@ -110,7 +110,6 @@ remote has pruned commits that you never fetched, --depth skips them.`,
 	c.Flags().BoolVarP(&prunes, "prune", "p", false, "forget the branches that the remote has deleted")
 	c.Flags().BoolVar(&everyRemote, "all", false, "")
 	c.Flags().BoolVarP(&withTags, "tags", "t", false, "")
-	cli.HideFlags(c, "all", "tags")
 	c.MarkFlagsMutuallyExclusive("depth", "unshallow")
 	return c
 }
@@ -370,10 +369,8 @@ use --delete-anyway on a branch that is not their own.`,
 	edits.add(c)
 	c.Flags().BoolVarP(&o.dryRun, "dry-run", "n", false, "show what would happen, and send nothing")
 	c.Flags().BoolVarP(&o.tracks, "set-upstream", "u", false, "")
-	cli.HideFlags(c, "set-upstream")
 	c.Flags().BoolVar(&o.all, "all", false, "")
 	c.Flags().BoolVar(&o.tags, "tags", false, "")
-	cli.HideFlags(c, "all", "tags")
 	c.MarkFlagsMutuallyExclusive("tags", "all")
 	c.MarkFlagsMutuallyExclusive("tags", "dry-run")
 	return c

@@ -78,7 +78,6 @@ func (a Commands) show() *cobra.Command {
 		})
 	c.Aliases = []string{"view"}
 	c.Flags().BoolP("comments", "c", false, "") // gh needs it for the discussion
-	cli.HideFlags(c, "comments")
 	return c
 }
 

@@ -50,7 +50,6 @@ func (a Commands) AddViewFlags(c *cobra.Command, v *DiffView) {
 	f.BoolVar(&v.NamesAndStatus, "name-status", false, "")
 	f.BoolVarP(&v.None, "no-patch", "s", false, "")
 	f.StringSliceVar(&v.Ignored, "ignore-column", nil, "leave out `COLUMN`, or TABLE.COLUMN, and the rows that differ only there; repeatable")
-	cli.HideFlags(c, "name-status", "no-patch")
 	c.MarkFlagsMutuallyExclusive("stat", "statements", "name-only", "name-status", "no-patch")
 	_ = c.RegisterFlagCompletionFunc("ignore-column", a.Complete(columnNames))
 }

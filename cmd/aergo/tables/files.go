@@ -95,7 +95,6 @@ deleted.`,
 	f.BoolVar(&sharing.TakesHidden, "hidden", false, "take hidden rows and columns too, if a workbook shares only rows")
 	f.BoolVarP(&all, "all", "A", false, "")
 	f.BoolVarP(&tracked, "update", "u", false, "")
-	cli.HideFlags(c, "all", "update")
 	addReadingFlags(f, &reading)
 	base.add(c, &req)
 	for _, other := range []string{"table", "key", "untrack"} {
