@@ -235,7 +235,7 @@ func (a Commands) listBranches(ctx context.Context, r repo.API, o branchOptions,
 			}
 		}
 	}
-	list, err := o.filter.apply(ctx, r, list, args)
+	list, err = o.filter.apply(ctx, r, list, args)
 	a.printNames(ctx, r, list)
 	return err
 }

@@ -57,7 +57,8 @@ revision that is not Unicode ends the run, unless you give --encoding.`,
 	}
 	c.Flags().StringArrayVarP(&keys, "key", "k", nil, "set a file's key as `FILE=COLUMN[+COLUMN]` (repeatable)")
 	c.Flags().StringVar(&req.Encoding, "encoding", "", "read the revisions that are not Unicode in `ENCODING`, such as windows-1252")
-	c.Flags().StringVar((*string)(&req.Sharing.Share), "share", "", "say `WHAT` a workbook with hidden or other sheets gives: workbook or sheets")
+	c.Flags().StringVar((*string)(&req.Sharing.Share), "share", "",
+		"say `WHAT` a workbook with hidden or other sheets gives: workbook or sheets")
 	c.Flags().BoolVar(&req.Sharing.TakesHidden, "hidden", false, "with --share sheets, take hidden rows and columns too")
 	c.Flags().BoolVar(&req.KeepsBoth, "keep-both", false, "count git's changes beside similar ones that were made here")
 	return c
