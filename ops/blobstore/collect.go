@@ -28,10 +28,7 @@ func SetOf(files ...object.FileRef) Set {
 }
 
 // Add adds a file.
-func (s Set) Add(ref object.FileRef) error {
-	s[ref] = struct{}{}
-	return nil
-}
+func (s Set) Add(ref object.FileRef) { s[ref] = struct{}{} }
 
 // ErrCollected is returned if a garbage collection removed objects that were still being stored, and that
 // nothing referred to yet.

@@ -14,6 +14,7 @@ import (
 	"aergo/internal/hint"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
+	"aergo/ops/walk"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/store"
@@ -100,7 +101,7 @@ func (a *Arrival) Recompute(ctx context.Context, w store.Writer, from object.Get
 		}
 	}
 
-	stored, err := selectStored(ctx, a.ledger.Objects, slices.Collect(maps.Keys(a.covered.Replaced())))
+	stored, err := walk.SelectStored(ctx, a.ledger.Objects, slices.Collect(maps.Keys(a.covered.Replaced())))
 	if err != nil {
 		return err
 	}
@@ -228,7 +229,7 @@ func (a *Arrival) applyToBlocks(ctx context.Context, c *plumbing.Change, work *r
 // skip.
 func (a *Arrival) extend(ctx context.Context, c *plumbing.Change, l *branch.Ledger, skip map[object.Hash]bool) error {
 	for _, s := range a.steps {
-		named, err := selectStored(ctx, a.ledger.Objects, s.Record.Blocks)
+		named, err := walk.SelectStored(ctx, a.ledger.Objects, s.Record.Blocks)
 		if err != nil {
 			return err
 		}

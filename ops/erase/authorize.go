@@ -10,6 +10,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/internal/hint"
 	"aergo/ops/plumbing"
+	"aergo/ops/walk"
 	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -50,7 +51,7 @@ func authorize(
 		}
 		return known[b.Directory]
 	}
-	stored, err := selectStored(ctx, l.Objects, e.Record.Blocks)
+	stored, err := walk.SelectStored(ctx, l.Objects, e.Record.Blocks)
 	if err != nil {
 		return err
 	}

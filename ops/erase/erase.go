@@ -497,10 +497,8 @@ func targetOfRow(ctx context.Context, r *plumbing.Repository, req Request, k []b
 	}
 	named := map[string]bool{}
 	for _, name := range req.Fields {
-		if sc != nil {
-			if col, ok := sc.Column(name); ok {
-				name = col.Field()
-			}
+		if col, ok := sc.Column(name); ok {
+			name = col.Field()
 		}
 		named[name] = true
 	}

@@ -59,7 +59,7 @@ func newRecommit(ctx context.Context, c *plumbing.Change, erased *erasure.Set, r
 	}
 	x.readBy(erased)
 
-	stored, err := selectStored(ctx, c.Writer, from.Heads)
+	stored, err := walk.SelectStored(ctx, c.Writer, from.Heads)
 	if err != nil {
 		return nil, err
 	}

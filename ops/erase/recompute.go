@@ -10,6 +10,7 @@ import (
 	"aergo/branch/erasure"
 	"aergo/internal/hint"
 	"aergo/ops/plumbing"
+	"aergo/ops/walk"
 	"aergo/repo/object"
 	"aergo/repo/store"
 )
@@ -61,7 +62,7 @@ func (x *recomputation) rewrite(ctx context.Context, e erasure.SignedRecord) (fo
 	d := newRedaction(l, w, x.applied, targetOf(e))
 	d.covered = x.covered
 	// A stored block may have no ref, as after a fetch by address.
-	if d.Heads, err = selectStored(ctx, x.ledger.Objects, e.Record.Blocks); err != nil {
+	if d.Heads, err = walk.SelectStored(ctx, x.ledger.Objects, e.Record.Blocks); err != nil {
 		return found, err
 	}
 	if err := d.rewriteHistory(ctx, x.repo); err != nil {
@@ -112,19 +113,6 @@ func (d *redaction) rewriteListed(ctx context.Context, listed *erasure.Record) e
 		}
 	}
 	return nil
-}
-
-func selectStored(ctx context.Context, in store.Reader, all []object.Hash) (stored []object.Hash, err error) {
-	for _, h := range all {
-		has, err := in.Has(ctx, h)
-		if err != nil {
-			return nil, err
-		}
-		if has {
-			stored = append(stored, h)
-		}
-	}
-	return stored, nil
 }
 
 // confirm checks claimed replacements of stored objects that differ from those computed first. known are the

@@ -185,7 +185,7 @@ func wantedFiles(ctx context.Context, r *plumbing.Repository) (blobstore.Set, er
 			}
 			err = filetable.List(ctx, r, filetable.ListRequest{Table: t.Name, At: at}, func(f filetable.File) error {
 				if filetable.Matches(pattern, f.Path) {
-					return out.Add(f.Ref())
+					out.Add(f.Ref())
 				}
 				return nil
 			})

@@ -208,16 +208,23 @@ func (roots *Roots) addSightings(ctx context.Context, r *plumbing.Repository) er
 	if err != nil {
 		return err
 	}
-	for _, id := range blocks {
-		has, err := r.Store.Has(ctx, id)
+	stored, err := SelectStored(ctx, r.Store, blocks)
+	roots.Blocks = append(roots.Blocks, stored...)
+	return err
+}
+
+// SelectStored returns the hashes of those objects that a store has.
+func SelectStored(ctx context.Context, in store.Reader, all []object.Hash) (stored []object.Hash, err error) {
+	for _, h := range all {
+		has, err := in.Has(ctx, h)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if has {
-			roots.Blocks = append(roots.Blocks, id)
+			stored = append(stored, h)
 		}
 	}
-	return nil
+	return stored, nil
 }
 
 // addPools adds the pools of all branches and stashes.

@@ -113,6 +113,5 @@ func checkStored(ctx context.Context, r *plumbing.Repository) error {
 	if _, err := r.Store.Fsck(ctx, func(damage *store.CorruptError) error { return damage }); err != nil {
 		return err
 	}
-	_, err := findReachable(ctx, r)
-	return err
+	return CheckComplete(ctx, r)
 }

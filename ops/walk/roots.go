@@ -238,9 +238,7 @@ func (w *Walker) visitPool(ctx context.Context, p journal.References) error {
 	if err := w.handleFault(w.visitValues(ctx, object.ValuesIn(p.Names))); err != nil {
 		return err
 	}
-	if err := w.handleFault(w.reportFiles(object.FilesIn(p.Names))); err != nil {
-		return err
-	}
+	w.reportFiles(object.FilesIn(p.Names))
 	for _, root := range p.States {
 		if err := w.handleFault(w.visitTree(ctx, root)); err != nil {
 			return err

@@ -97,22 +97,20 @@ func (v *Validator) onOwnChain(ctx context.Context, b branch.Block) (bool, error
 		return true, nil
 	}
 	left := v.heads[:0]
+heads:
 	for _, at := range v.heads {
-		ended := false
-		for at.TimeMillis >= b.TimeMillis && !ended {
+		for at.TimeMillis >= b.TimeMillis {
 			// If the walk back from another head has already reached this block, end this walk here.
-			ended = v.onChain[at.ID]
-			if ended {
-				break
+			if v.onChain[at.ID] {
+				continue heads
 			}
 			v.onChain[at.ID] = true
 			block, err := v.Ledger.Block(ctx, at.ID)
 			if err != nil {
 				return false, err
 			}
-			ended = block.Parent.IsZero()
-			if ended {
-				break
+			if block.Parent.IsZero() {
+				continue heads
 			}
 			next, err := v.Ledger.Block(ctx, block.Parent)
 			if err != nil {
@@ -120,9 +118,7 @@ func (v *Validator) onOwnChain(ctx context.Context, b branch.Block) (bool, error
 			}
 			at = plumbing.DatedBlock{ID: next.ID, TimeMillis: next.TimeMillis}
 		}
-		if !ended {
-			left = append(left, at)
-		}
+		left = append(left, at)
 	}
 	v.heads = left
 	return v.onChain[b.ID], nil

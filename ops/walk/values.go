@@ -48,20 +48,18 @@ func (w *Walker) reportChunkFiles(chunk []byte) error {
 	if err != nil {
 		return err
 	}
-	return w.reportFiles(refs)
+	w.reportFiles(refs)
+	return nil
 }
 
 // reportFiles calls w.File, if it is set, for each file.
-func (w *Walker) reportFiles(refs []object.FileRef) error {
-	for _, ref := range refs {
-		if w.File == nil {
-			break
-		}
-		if err := w.File(ref); err != nil {
-			return err
-		}
+func (w *Walker) reportFiles(refs []object.FileRef) {
+	if w.File == nil {
+		return
 	}
-	return nil
+	for _, ref := range refs {
+		w.File(ref)
+	}
 }
 
 // ValuesOf visits the long values that an encoded chunk names.
@@ -126,12 +124,10 @@ func (w *Walker) visitRowLeaf(ctx context.Context, h object.Hash) error {
 	if err == nil {
 		err = w.visitValues(ctx, refs)
 	}
-	if err == nil {
-		err = w.reportFiles(files)
-	}
 	if err != nil {
 		return nodeFault(err)
 	}
+	w.reportFiles(files)
 	return w.Found(ctx, object.KindStateNode, h)
 }
 

@@ -40,9 +40,9 @@ type Walker struct {
 	// does not apply to Directory blocks.
 	Rebuilt bool
 
-	File      func(ref object.FileRef) error // called for each file met, perhaps several times; may be nil
-	Value     func(h object.Hash)            // called after each object of a long value is found; may be nil
-	scansRows bool                           // find long values by scanning rows, since their batches may not be in the walk
+	File      func(ref object.FileRef) // called for each file met, perhaps several times; may be nil
+	Value     func(h object.Hash)      // called after each object of a long value is found; may be nil
+	scansRows bool                     // find long values by scanning rows, since their batches may not be in the walk
 
 	found map[object.Hash]bool // the blocks that visitShallowBlocks has finished
 }
