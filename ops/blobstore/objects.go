@@ -120,12 +120,13 @@ func (s *searchedVolumes) offline() (all []string) {
 	return all
 }
 
-// readWithFallback reads an object from the volumes after reading it from the packs has failed. The parameter
-// failed is the error of that read; unless it means that the object was not found, it is returned as is. If
-// reopen is set and the cached volumes lack the object, the volumes are opened again.
-func readWithFallback[T any](
-	o *objectStore, h object.Hash, failed error, reopen bool, read func(disk *store.Disk) (T, error),
-) (out T, err error) {
+// readWithFallback reads an object from the packs or, if they lack it, from the volumes. If reopen is set and
+// the cached volumes lack the object, the volumes are opened again.
+func readWithFallback[T any](o *objectStore, h object.Hash, reopen bool, read func(disk *store.Disk) (T, error)) (out T, err error) {
+	packed, failed := read(o.Disk)
+	if failed == nil {
+		return packed, nil
+	}
 	if !errors.Is(failed, store.ErrNotFound) {
 		return out, failed
 	}
@@ -175,29 +176,17 @@ func readFromVolumes[T any](o *objectStore, h object.Hash, missing error, reopen
 
 // Get implements store.Reader.
 func (o *objectStore) Get(ctx context.Context, h object.Hash) ([]byte, error) {
-	data, err := o.Disk.Get(ctx, h)
-	if err == nil {
-		return data, nil
-	}
-	return readWithFallback(o, h, err, true, func(disk *store.Disk) ([]byte, error) { return disk.Get(ctx, h) })
+	return readWithFallback(o, h, true, func(disk *store.Disk) ([]byte, error) { return disk.Get(ctx, h) })
 }
 
 // Seal implements store.Reader.
 func (o *objectStore) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
-	seal, err := o.Disk.Seal(ctx, h)
-	if err == nil {
-		return seal, nil
-	}
-	return readWithFallback(o, h, err, true, func(disk *store.Disk) ([]byte, error) { return disk.Seal(ctx, h) })
+	return readWithFallback(o, h, true, func(disk *store.Disk) ([]byte, error) { return disk.Seal(ctx, h) })
 }
 
 // Stat implements store.Store.
 func (o *objectStore) Stat(ctx context.Context, h object.Hash) (store.Info, error) {
-	info, err := o.Disk.Stat(ctx, h)
-	if err == nil {
-		return info, nil
-	}
-	return readWithFallback(o, h, err, false, func(disk *store.Disk) (store.Info, error) { return disk.Stat(ctx, h) })
+	return readWithFallback(o, h, false, func(disk *store.Disk) (store.Info, error) { return disk.Stat(ctx, h) })
 }
 
 // Has implements store.Reader. An object that may be in an offline volume counts as missing.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"sync"
+	"sync/atomic"
 
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
@@ -12,8 +12,7 @@ import (
 
 // spreader holds the function that sends files to the other delegates of a repository.
 type spreader struct {
-	mu sync.Mutex
-	fn func(ctx context.Context, files []object.FileRef) error
+	fn atomic.Pointer[func(ctx context.Context, files []object.FileRef) error]
 }
 
 func spreaderOf(r *plumbing.Repository) *spreader {
@@ -24,27 +23,19 @@ func spreaderOf(r *plumbing.Repository) *spreader {
 // Calling the returned function end removes fn.
 func SetSpreader(r *plumbing.Repository, fn func(ctx context.Context, files []object.FileRef) error) (end func()) {
 	s := spreaderOf(r)
-	set := func(fn func(context.Context, []object.FileRef) error) {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.fn = fn
-	}
-	set(fn)
-	return func() { set(nil) }
+	s.fn.Store(&fn)
+	return func() { s.fn.Store(nil) }
 }
 
 // Spread blocks until enough delegates have the contents of the files, which must be stored locally, to
 // survive the loss of a few delegates. Code that accepts files for a network calls it before a transaction
 // that refers to them can enter a block. It does nothing in an owner-run repository.
 func Spread(ctx context.Context, r *plumbing.Repository, files Set) error {
-	s := spreaderOf(r)
-	s.mu.Lock()
-	fn := s.fn
-	s.mu.Unlock()
+	fn := spreaderOf(r).fn.Load()
 	if fn == nil || len(files) == 0 {
 		return nil
 	}
-	return fn(ctx, slices.Collect(maps.Keys(files)))
+	return (*fn)(ctx, slices.Collect(maps.Keys(files)))
 }
 
 // FindAbsent returns the files in a set that are entirely missing.
