@@ -12,6 +12,7 @@ import (
 
 	"aergo/internal/hint"
 	"aergo/ops/erase"
+	"aergo/ops/inventory"
 	"aergo/ops/plumbing"
 	"aergo/ops/refedit"
 	"aergo/ops/synced"
@@ -53,7 +54,7 @@ func (rj *repairJob) absorbPackCopies(ctx context.Context) error {
 			return err
 		}
 		for _, name := range names {
-			if path.Ext(synced.OriginalOf(strings.TrimSuffix(name, damagedSuffix))) != ".aergo" {
+			if path.Ext(synced.OriginalOf(strings.TrimSuffix(name, inventory.DamagedSuffix))) != ".aergo" {
 				continue
 			}
 			if err := rj.absorbPack(ctx, folder, name); err != nil {
@@ -256,7 +257,7 @@ func (rj *repairJob) setCopiesAside(copies []synced.Copy) error {
 		if strings.HasPrefix(c.File, plumbing.RefsFolder+"/") {
 			err = files.Remove(c.File)
 		} else {
-			err = files.Rename(c.File, c.File+damagedSuffix)
+			err = files.Rename(c.File, c.File+inventory.DamagedSuffix)
 		}
 		if err != nil {
 			return err

@@ -99,41 +99,24 @@ func (rj *repairJob) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := rj.restorePoolFiles(ctx); err != nil {
-		return err
+	steps := []func(context.Context) error{
+		rj.restorePoolFiles,
+		func(context.Context) error { return rj.repairPools() },
+		rj.repairPacks,
+		rj.absorbPackCopies,
+		r.Recover,
+		rj.restoreLostWork,
+		func(ctx context.Context) error { return rj.restoreRefs(ctx, lost) },
+		rj.repairSmallFiles,
+		rj.fetchMissingObjects,
+		rj.rewindLostHeads,
+		rj.recoverFromCopies,
+		rj.recordVanished,
 	}
-	if err := rj.repairPools(); err != nil {
-		return err
-	}
-	if err := rj.repairPacks(ctx); err != nil {
-		return err
-	}
-	if err := rj.absorbPackCopies(ctx); err != nil {
-		return err
-	}
-	if err := r.Recover(ctx); err != nil {
-		return err
-	}
-	if err := rj.restoreLostWork(ctx); err != nil {
-		return err
-	}
-	if err := rj.restoreRefs(ctx, lost); err != nil {
-		return err
-	}
-	if err := rj.repairSmallFiles(ctx); err != nil {
-		return err
-	}
-	if err := rj.fetchMissingObjects(ctx); err != nil {
-		return err
-	}
-	if err := rj.rewindLostHeads(ctx); err != nil {
-		return err
-	}
-	if err := rj.recoverFromCopies(ctx); err != nil {
-		return err
-	}
-	if err := rj.recordVanished(ctx); err != nil {
-		return err
+	for _, step := range steps {
+		if err := step(ctx); err != nil {
+			return err
+		}
 	}
 	isErasing, err := erase.IsInterrupted(r)
 	if err != nil {

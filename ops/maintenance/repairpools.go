@@ -14,6 +14,7 @@ import (
 
 	"aergo/branch/journal"
 	"aergo/branch/wal"
+	"aergo/ops/inventory"
 	"aergo/ops/plumbing"
 	"aergo/repo/crypt"
 	"aergo/repo/durable"
@@ -159,9 +160,6 @@ func (b *poolBackup) describePending(t *poolHistory) string {
 
 func countTransactions(n uint64) string { return words.Count(int64(n), "transaction", "") }
 
-// damagedSuffix is appended to the name of a file that a repair has discarded.
-const damagedSuffix = ".damaged"
-
 // patchFromBackups returns the longest version of a pool file that any backup can restore: the backup's
 // prefix, followed by the rest of the local file.
 func (rj *repairJob) patchFromBackups(ctx context.Context, t *poolHistory, steps []poolWrite) (best patchedFile, err error) {
@@ -169,7 +167,7 @@ func (rj *repairJob) patchFromBackups(ctx context.Context, t *poolHistory, steps
 	name := rj.repo.PendingJournal(t.name).Name(at.File)
 	local, err := crypt.SalvageFile(rj.repo.FS, name)
 	if errors.Is(err, os.ErrNotExist) {
-		local, err = crypt.SalvageFile(rj.repo.FS, name+damagedSuffix)
+		local, err = crypt.SalvageFile(rj.repo.FS, name+inventory.DamagedSuffix)
 	}
 	if err := plumbing.Ignore(err, os.ErrNotExist); err != nil {
 		return best, err
