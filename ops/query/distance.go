@@ -156,12 +156,8 @@ func countNews(ctx context.Context, l *branch.Ledger, head, other branch.Block, 
 // hasOtherRows reports whether the rows or schemas of b differ from those of any of the other blocks.
 func hasOtherRows(ctx context.Context, l *branch.Ledger, b branch.Block, others ...branch.Block) (bool, error) {
 	for _, other := range others {
-		err := state.DiffWithin(ctx, l.State(b), l.State(other), tablesSpan(), func(_, _, _ []byte) error { return errStopWalk })
-		if errors.Is(err, errStopWalk) {
-			return true, nil
-		}
-		if err != nil {
-			return false, err
+		if differs, err := state.Differs(ctx, l.State(b), l.State(other), tablesSpan(), nil); err != nil || differs {
+			return differs, err
 		}
 	}
 	return false, nil

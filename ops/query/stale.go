@@ -2,11 +2,12 @@ package query
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"slices"
-	"sync"
 
+	"aergo/internal/cache"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/store"
@@ -26,8 +27,7 @@ func (v Service) StaleResults(ctx context.Context, tableName, at string) ([]deri
 // staleCache holds the latest result of StaleResults for each table, so that a server scans a table once per
 // state instead of once per query.
 type staleCache struct {
-	mu      sync.Mutex
-	byTable map[string]staleEntry
+	byTable cache.Map[staleEntry]
 }
 
 // staleEntry caches, for one table in one state, which fields are calculated by spreadsheet formulas and
@@ -36,18 +36,6 @@ type staleEntry struct {
 	state  object.Hash
 	fields []string
 	stale  map[string]derived.Stale
-}
-
-func (c *staleCache) get(tableID string) staleEntry {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.byTable[tableID]
-}
-
-func (c *staleCache) put(tableID string, a staleEntry) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.byTable[tableID] = a
 }
 
 // StaleResults returns, for the columns whose names isWanted accepts, the stored results of spreadsheet
@@ -62,13 +50,13 @@ func (t *TableReader) StaleResults(ctx context.Context, isWanted func(column str
 		return slices.ContainsFunc(wanted, func(c table.Column) bool { return slices.Contains(fields, c.Field()) })
 	}
 
-	cache := plumbing.Shared(t.repo, func(*plumbing.Repository) *staleCache { return &staleCache{byTable: map[string]staleEntry{}} })
-	answer := cache.get(t.id)
+	cached := plumbing.Shared(t.repo, func(*plumbing.Repository) *staleCache { return &staleCache{cache.NewMap[staleEntry]()} })
+	answer := *cmp.Or(cached.byTable.Load(t.id), &staleEntry{})
 	if answer.state != t.tree.Root() || answer.stale == nil && needsRows(answer.fields) {
 		if answer, err = t.findStale(ctx, needsRows); err != nil {
 			return nil, err
 		}
-		cache.put(t.id, answer)
+		cached.byTable.Store(t.id, new(answer))
 	}
 	for _, c := range wanted {
 		s := answer.stale[c.Field()]
