@@ -43,9 +43,8 @@ func fillDefaults(d *directory.Directory, author branch.Signer, atMillis uint64,
 		c := &out[i]
 		switch {
 		case c.Found != nil && c.Found.Anchor.IsZero() && name == d.Owner.Name:
-			f := *c.Found
-			f.Anchor = hashchain.AnchorOf(author.Private, d.Lineage, 0)
-			c.Found = &f
+			c.Found = new(*c.Found)
+			c.Found.Anchor = hashchain.AnchorOf(author.Private, d.Lineage, 0)
 		case c.Candidate != nil:
 			candidate := *c.Candidate
 			candidate.Name = cmp.Or(candidate.Name, name)
@@ -54,21 +53,17 @@ func fillDefaults(d *directory.Directory, author branch.Signer, atMillis uint64,
 			}
 			c.Candidate = &candidate
 		case c.Vote != nil:
-			v := *c.Vote
-			v.Name = cmp.Or(v.Name, name)
-			c.Vote = &v
+			c.Vote = new(*c.Vote)
+			c.Vote.Name = cmp.Or(c.Vote.Name, name)
 		case c.Name != nil:
-			n := *c.Name
-			n.Identity = cmp.Or(n.Identity, name)
-			c.Name = &n
+			c.Name = new(*c.Name)
+			c.Name.Identity = cmp.Or(c.Name.Identity, name)
 		case c.Propose != nil:
-			p := *c.Propose
-			p.By = name
-			c.Propose = &p
+			c.Propose = new(*c.Propose)
+			c.Propose.By = name
 		case c.Ballot != nil:
-			b := *c.Ballot
-			b.Name = name
-			c.Ballot = &b
+			c.Ballot = new(*c.Ballot)
+			c.Ballot.Name = name
 		}
 	}
 	if d.NeedsChains(atMillis) {

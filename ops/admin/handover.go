@@ -103,12 +103,8 @@ func signPending(
 		}
 	}
 	now := r.Now()
-	authored := now
-	if !req.Date.IsZero() {
-		authored = uint64(max(req.Date.UnixMilli(), 0))
-	}
 	batch, err := l.SignPending(scratch, p, branch.CommitRequest{
-		Head: head, Author: author, Message: req.Message, Authored: authored, Now: now, Offer: req.Offer,
+		Head: head, Author: author, Message: req.Message, Authored: req.TimeMillis(now), Now: now, Offer: req.Offer,
 	}, object.Hash{}) // no branch, as merges may carry the batch elsewhere
 	if err != nil {
 		return mempool.Submission{}, 0, err

@@ -181,11 +181,7 @@ func (i fileInfo) Mode() fs.FileMode {
 // Filter returns a view of the folder with only the files for which keep returns true.
 func (f *ArchiveFolder) Filter(keep func(name string) bool) *ArchiveFolder {
 	out := *f.archiveData
-	out.files = map[string]fileLocation{}
-	for name, at := range f.files {
-		if keep(name) {
-			out.files[name] = at
-		}
-	}
+	out.files = maps.Clone(f.files)
+	maps.DeleteFunc(out.files, func(name string, _ fileLocation) bool { return !keep(name) })
 	return &ArchiveFolder{archiveData: &out, base: f.base}
 }

@@ -103,11 +103,6 @@ func (o opener) update(ctx context.Context, t *query.TableReader) (*index, error
 		}
 	}
 
-	return o.build(ctx, t)
-}
-
-// build returns the index of a stored state, for which it reads the table.
-func (o opener) build(ctx context.Context, t *query.TableReader) (*index, error) {
 	if err := build(ctx, o.folder, o.def, t); err != nil {
 		return nil, err
 	}

@@ -143,7 +143,7 @@ func findOverwritten(ctx context.Context, l *branch.Ledger, since []object.Hash,
 	}
 
 	added, overwritten := map[string][]string{}, map[cell]bool{} // added has the fields of each row
-	record := func(t branch.TxTrace) {
+	record := func(t branch.TxTrace) error {
 		for _, e := range t.Effects {
 			row := string(e.Key)
 			if isSelected[branch.TxID{Batch: t.Batch.ID, Index: t.Index}] {
@@ -161,6 +161,7 @@ func findOverwritten(ctx context.Context, l *branch.Ledger, since []object.Hash,
 				}
 			}
 		}
+		return nil
 	}
 
 	for _, id := range slices.Backward(since) {
@@ -168,11 +169,7 @@ func findOverwritten(ctx context.Context, l *branch.Ledger, since []object.Hash,
 		if err != nil {
 			return nil, err
 		}
-		err = l.Trace(ctx, b, func(t branch.TxTrace) error {
-			record(t)
-			return nil
-		})
-		if err != nil {
+		if err := l.Trace(ctx, b, record); err != nil {
 			return nil, err
 		}
 	}
