@@ -248,7 +248,7 @@ func (e *expr) isComputedNumber() bool {
 
 // writeConverted writes a subquery with the conversions of its columns.
 func (w *writer) writeConverted(q *query) {
-	if !slices.ContainsFunc(q.outputs, func(e *expr) bool { return e.conversion != "" || e.wrap != wrapNone }) {
+	if !slices.ContainsFunc(q.outputs, func(e *expr) bool { return e.conversion != "" || e.wrap != nil }) {
 		w.writeQuery(q)
 		return
 	}

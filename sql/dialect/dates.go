@@ -33,7 +33,7 @@ func makeDatesComparable(all ...*expr) {
 // collateAsDate gives an expression the date collation, unless it already has a COLLATE clause or e.wrap is
 // already set.
 func (e *expr) collateAsDate() {
-	if e.wrap == wrapNone && e.op != opCollate {
+	if e.wrap == nil && e.op != opCollate {
 		e.wrap = wrapDates
 	}
 }

@@ -51,7 +51,7 @@ func (e *expr) guardBy(g guard) {
 		return
 	}
 	e.guard = g
-	if e.wrap == wrapNone {
+	if e.wrap == nil {
 		e.setResultKind(e.kind)
 	}
 }
@@ -170,16 +170,4 @@ func (t *term) findBools(p *selectCore, results []Column) {
 	if by.odd && by.kind == Bool {
 		t.bools = by
 	}
-}
-
-// writeGuarded writes the expression e. If e has a [guard], the SQL function that handles values which do not
-// fit their column's type, it writes e as the argument of that function.
-func (w *writer) writeGuarded(e *expr) {
-	if e.guard == "" {
-		w.writeBare(e)
-		return
-	}
-	w.put(string(e.guard), "(")
-	w.writeBare(e)
-	w.put(")")
 }

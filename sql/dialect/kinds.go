@@ -83,8 +83,8 @@ func (r *resolver) resolveWindow(w *window, sc *scope) {
 
 // resolveExpr infers the kind of an expression, and how it has to be written for that kind.
 func (r *resolver) resolveExpr(e *expr, sc *scope) {
-	e.kind, e.source, e.as, e.wrap = Unknown, nil, "", wrapNone
-	e.odd, e.guard, e.conversion, e.override = false, "", "", nil
+	e.kind, e.source, e.as, e.wrap = Unknown, nil, "", nil
+	e.odd, e.guard, e.conversion = false, "", ""
 	if e.isSearch() {
 		before := len(e.args)
 		e.expandSearchColumns(sc)

@@ -52,7 +52,7 @@ func (p *parser) parseStatement() *Statement {
 
 	common := p.parseWith()
 	if !p.Is("select", "values", "with") {
-		p.refuse(helpPostgres, "aergo's dialect has only queries, and %s begins none", p.describeNext())
+		p.fail("aergo's dialect has only queries, and %s begins none", p.describeNext())
 	}
 	s.query = p.parseQuery()
 	s.query.common = append(common, s.query.common...)

@@ -54,16 +54,13 @@ func (p *parser) failExpected(expected string) {
 }
 
 // fail fails at the next token.
-func (p *parser) fail(format string, args ...any) { p.refuse(helpPostgres, format, args...) }
+func (p *parser) fail(format string, args ...any) {
+	p.refuseAt(p.Next(), helpPostgres, format, args...)
+}
 
 // refuseComplexity is like fail, for a statement that exceeds a limit of the parser.
 func (p *parser) refuseComplexity(format string, limit int) {
 	check(ErrorAt(p.Source, p.Next().At, "", format, limit).Because(TooComplex))
-}
-
-// refuse fails at the next token, with a hint.
-func (p *parser) refuse(help, format string, args ...any) {
-	p.refuseAt(p.Next(), help, format, args...)
 }
 
 func (p *parser) refuseAt(t token, help, format string, args ...any) {

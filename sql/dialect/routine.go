@@ -28,12 +28,14 @@ func (r *resolver) resolveRoutine(e *expr) {
 	}
 
 	e.setResultKind(f.Result)
-	e.override = func(w *writer) {
-		w.writeToken(e.token, lexer.Quote(RoutineFunction)+" ( "+strconv.Itoa(f.Number))
-		for _, a := range e.args {
-			w.put(",", strconv.Itoa(int(a.kind)), ",")
-			w.writeExpr(a)
-		}
-		w.put(")")
+	e.routine = f.Number
+}
+
+func (w *writer) writeRoutine(e *expr) {
+	w.writeToken(e.token, lexer.Quote(RoutineFunction)+" ( "+strconv.Itoa(e.routine))
+	for _, a := range e.args {
+		w.put(",", strconv.Itoa(int(a.kind)), ",")
+		w.writeExpr(a)
 	}
+	w.put(")")
 }

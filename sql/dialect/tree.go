@@ -154,12 +154,12 @@ type expr struct {
 	kind   Kind
 	source *source // the source of a column
 	as     string  // the column's name, or the function that implements the operation
-	wrap   wrapper
+	wrap   *wrapper
 	odd    bool  // its value may be an exception
 	guard  guard // written inside wrap
 
-	conversion Conversion    // written around wrap
-	override   func(*writer) // replaces the normal output, inside guard
+	conversion Conversion // written around wrap
+	routine    int        // the Number of the contract's function that it calls
 }
 
 // isString reports whether the expression is a string literal.
@@ -175,15 +175,15 @@ func (e *expr) nameParts() (parts []string) {
 	return parts
 }
 
-// wrapper selects the SQL that is written around an expression.
-type wrapper uint8
+// wrapper is the SQL that is written around an expression.
+type wrapper struct{ before, after string }
 
-const (
-	wrapNone    wrapper = iota
-	wrapExact           // a CAST and a collation, so that SQLite compares, sorts and groups numerically, also in outer queries
-	wrapJSON            // json(), which turns digits into a JSON number
-	wrapInteger         // a function that accepts only integers
-	wrapDates           // the collation of dates
+var (
+	// wrapExact makes SQLite compare, sort and group numerically, also in outer queries.
+	wrapExact   = &wrapper{"( CAST (", "AS TEXT ) COLLATE exact )"}
+	wrapJSON    = &wrapper{"json (", ")"}      // turns digits into a JSON number
+	wrapInteger = &wrapper{"int_whole (", ")"} // accepts only integers
+	wrapDates   = &wrapper{"( (", ") COLLATE " + DateCollation + " )"}
 )
 
 // call holds the clauses of a function call, other than its arguments.

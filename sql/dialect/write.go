@@ -114,7 +114,7 @@ func (w *writer) writeItem(i *item) {
 		return
 	}
 	w.writeExpr(i.value)
-	if i.alias != nil || i.value.op != opColumn || i.value.wrap != wrapNone || i.value.conversion != "" {
+	if i.alias != nil || i.value.op != opColumn || i.value.wrap != nil || i.value.conversion != "" {
 		w.put("AS", lexer.Quote(i.name()))
 	}
 }
@@ -208,33 +208,31 @@ func (w *writer) writeWindow(win *window) {
 	w.put(")")
 }
 
-// wrappers holds, for each [wrapper], the SQL that is written before and after the expression.
-var wrappers = [...][2]string{
-	wrapExact:   {"( CAST (", "AS TEXT ) COLLATE exact )"},
-	wrapJSON:    {"json (", ")"},
-	wrapInteger: {"int_whole (", ")"},
-	wrapDates:   {"( (", ") COLLATE " + DateCollation + " )"},
-}
-
+// writeExpr writes an expression inside its conversion, its [wrapper] and its [guard].
 func (w *writer) writeExpr(e *expr) {
 	if e.conversion != "" {
 		w.put(string(e.conversion), "(")
 	}
-	w.put(wrappers[e.wrap][0])
-	w.writeGuarded(e)
-	w.put(wrappers[e.wrap][1])
+	if e.wrap != nil {
+		w.put(e.wrap.before)
+	}
+	if e.guard != "" {
+		w.put(string(e.guard), "(")
+	}
+	w.writeBare(e)
+	if e.guard != "" {
+		w.put(")")
+	}
+	if e.wrap != nil {
+		w.put(e.wrap.after)
+	}
 	if e.conversion != "" {
 		w.put(")")
 	}
 }
 
-// writeBare writes an expression without the SQL that may surround it: its [wrapper] and its [guard]
-// function.
+// writeBare writes an expression without the SQL that may surround it.
 func (w *writer) writeBare(e *expr) {
-	if e.override != nil {
-		e.override(w)
-		return
-	}
 	switch e.op {
 	case opLiteral:
 		w.writeToken(e.token, cmp.Or(e.as, e.token.Text))
@@ -345,6 +343,10 @@ func (w *writer) writeCase(e *expr) {
 }
 
 func (w *writer) writeCall(e *expr) {
+	if e.names != nil {
+		w.writeRoutine(e)
+		return
+	}
 	w.writeToken(e.token, cmp.Or(e.as, e.token.Text)+" (")
 	if e.call.distinct {
 		w.put("DISTINCT")
