@@ -90,10 +90,7 @@ func (s *Session) loadLongValue(enc []byte) ([]byte, error) {
 		return enc, nil
 	}
 	enc, err := s.reader.ReadValue(s.ctx, enc)
-	if err != nil {
-		return nil, s.fail(err)
-	}
-	return enc, nil
+	return enc, s.fail(err)
 }
 
 // setResult passes a value to SQLite. It returns false if the value does not fit the column.
@@ -129,7 +126,7 @@ func (c *column) setResult(to sqlite3.Context, enc []byte, scratch *[]byte) bool
 			return true
 		}
 	}
-	if k := value.KindOf(enc); k == value.KindNull || k == value.KindAbsent || k == value.KindInvalid {
+	if columnar.IsNull(enc) {
 		return true // a result is NULL unless it is set
 	}
 	if c.kind == dialect.Integer || c.kind == dialect.Bool {

@@ -86,10 +86,8 @@ func (c *rowsCursor) Close() error {
 // fetch advances to the first row of the reader's next batch.
 func (c *rowsCursor) fetch() (err error) {
 	c.row, c.key = 0, c.key[:0]
-	if c.batch, err = c.reader.Next(); err != nil {
-		return c.table.session.fail(err)
-	}
-	return nil
+	c.batch, err = c.reader.Next()
+	return c.table.session.fail(err)
 }
 
 // Next implements sqlite3.VTabCursor.

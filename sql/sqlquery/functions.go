@@ -79,13 +79,6 @@ func (s *Session) register() error {
 	add(dialect.RangeFunction, 1, s.rangeUnits)
 	add("upper", 1, changeCase(bytes.ToUpper))
 	add("lower", 1, changeCase(bytes.ToLower))
-	for _, name := range [...]string{"sum", "avg", "total"} {
-		if err == nil {
-			err = s.conn.CreateWindowFunction("num_"+name, 1, pure, func() sqlite3.AggregateFunction {
-				return &sumAggregate{session: s, name: name}
-			})
-		}
-	}
 	return err
 }
 
@@ -286,38 +279,5 @@ func (s *Session) wholeNumber(to sqlite3.Context, args ...sqlite3.Value) {
 	} else {
 		s.reject(to, badArgument(dialect.OtherMistake, "use whole numbers that fit in 64 bits, or exclude such rows with WHERE",
 			"%s is not a 64-bit integer, which bitwise operators need", n.Append(nil)))
-	}
-}
-
-// sumAggregate adds up numbers, for sum, avg and total.
-type sumAggregate struct {
-	session *Session
-	name    string
-	sum     decimal.Number
-	count   int64
-}
-
-// Step implements sqlite3.AggregateFunction.
-func (a *sumAggregate) Step(to sqlite3.Context, args ...sqlite3.Value) {
-	if n, ok := a.session.numberArg(to, args[0]); ok {
-		a.count, a.sum = a.count+1, a.sum.Add(n)
-	}
-}
-
-// Inverse implements sqlite3.WindowFunction.
-func (a *sumAggregate) Inverse(to sqlite3.Context, args ...sqlite3.Value) {
-	if n, ok := a.session.numberArg(to, args[0]); ok {
-		a.count, a.sum = a.count-1, a.sum.Sub(n)
-	}
-}
-
-// Value implements sqlite3.AggregateFunction.
-func (a *sumAggregate) Value(to sqlite3.Context) {
-	switch {
-	case a.count == 0 && a.name != "total": // NULL
-	case a.name == "avg":
-		a.session.setNumberResult(to, a.sum.Quo(decimal.Int(a.count)), nil)
-	default:
-		a.session.setNumberResult(to, a.sum, nil)
 	}
 }

@@ -116,10 +116,7 @@ func (c *historyCursor) Next() error {
 	row, err, ok := c.next()
 	c.row, c.ok = row, ok && err == nil
 	c.n++
-	if err != nil {
-		return c.table.session.fail(err)
-	}
-	return nil
+	return c.table.session.fail(err)
 }
 
 // Close implements io.Closer.

@@ -77,7 +77,12 @@ func (c *column) keyComponent(o sqlite3.Value) (key.Component, bool) {
 		if c.Type.IsDate() {
 			return c.dateComponent(o.RawText())
 		}
-		return c.parseKeyComponent(string(o.RawText()))
+		if c.kind != dialect.Integer {
+			return key.Text(o.Text()), c.kind == dialect.Text
+		}
+		n, ok := decimal.Parse(o.RawText())
+		small, fits := n.Int64()
+		return key.Int(small), ok && fits
 	case sqlite3.BLOB:
 		return key.Bytes(o.RawBlob()), c.kind == dialect.Bytes
 	}

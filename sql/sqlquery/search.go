@@ -12,11 +12,7 @@ import (
 // Filter implements sqlite3.VTabCursor. SQLite checks every row again, so a search may find too many but
 // never too few.
 func (c *rowsCursor) Filter(number int, _ string, args ...sqlite3.Value) error {
-	s := c.table.session
-	if err := c.search(s.plans[number], args); err != nil {
-		return s.fail(err)
-	}
-	return nil
+	return c.table.session.fail(c.search(c.table.session.plans[number], args))
 }
 
 func (c *rowsCursor) search(p *plan, args []sqlite3.Value) error {

@@ -105,13 +105,11 @@ func (s *Session) open() error {
 	conn.Limit(sqlite3.LIMIT_WORKER_THREADS, 0)
 	conn.Limit(sqlite3.LIMIT_TRIGGER_DEPTH, 0)
 	err = conn.Exec("PRAGMA temp_store = MEMORY")
-	for _, c := range []struct {
-		option sqlite3.DBConfig
-		on     bool
-	}{{sqlite3.DBCONFIG_DEFENSIVE, true}, {sqlite3.DBCONFIG_DQS_DML, false}} { // "x" is always a name, never a string
-		if err == nil {
-			_, err = conn.Config(c.option, c.on)
-		}
+	if err == nil {
+		_, err = conn.Config(sqlite3.DBCONFIG_DEFENSIVE, true)
+	}
+	if err == nil {
+		_, err = conn.Config(sqlite3.DBCONFIG_DQS_DML, false) // "x" is always a name, never a string
 	}
 	if err == nil {
 		err = s.register()
@@ -152,7 +150,8 @@ func authorise(action sqlite3.AuthorizerActionCode, name, function, _, _ string)
 	return sqlite3.AUTH_DENY
 }
 
-// fail records an error that a callback returns to SQLite, which would keep only its text. It returns err.
+// fail records an error that a callback returns to SQLite, which would keep only its text. It returns err,
+// which may be nil.
 func (s *Session) fail(err error) error {
 	if s.failed == nil {
 		s.failed = err

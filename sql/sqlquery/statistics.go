@@ -12,11 +12,13 @@ import (
 	"aergo/table/decimal"
 )
 
-// registerStatistics registers the aggregates for the median, variance and standard deviation.
+// registerStatistics registers the aggregates of exact numbers.
 func (s *Session) registerStatistics() error {
 	err := s.conn.CreateWindowFunction("num_median", 1, pure, func() sqlite3.AggregateFunction { return &median{session: s} })
-	for name, kind := range map[string]variance{
-		"num_var_pop": {}, "num_var_samp": {isSample: true}, "num_stddev_pop": {isRoot: true}, "num_stddev_samp": {isSample: true, isRoot: true},
+	for name, kind := range map[string]sums{
+		"num_total": {}, "num_sum": {minCount: 1}, "num_avg": {minCount: 1, isMean: true},
+		"num_var_pop": {minCount: 1, isVariance: true}, "num_stddev_pop": {minCount: 1, isVariance: true, isRoot: true},
+		"num_var_samp": {minCount: 2, isVariance: true}, "num_stddev_samp": {minCount: 2, isVariance: true, isRoot: true},
 	} {
 		kind.session = s
 		err = errors.Join(err, s.conn.CreateWindowFunction(name, 1, pure, func() sqlite3.AggregateFunction { return new(kind) }))
@@ -24,47 +26,60 @@ func (s *Session) registerStatistics() error {
 	return err
 }
 
-// variance computes a variance or a standard deviation. Its sums are exact, so no precision is lost when the
-// numbers are large and close together.
-type variance struct {
-	session          *Session
-	isSample, isRoot bool
+// sums computes a sum, a mean, a variance or a standard deviation. It is exact, so no precision is lost when
+// the numbers are large and close together.
+type sums struct {
+	session                    *Session
+	minCount                   int64 // the result of fewer numbers is NULL; 2 for the variance of a sample
+	isMean, isVariance, isRoot bool
 
 	count        int64
 	sum, squares decimal.Number
 }
 
 // Step implements sqlite3.AggregateFunction.
-func (v *variance) Step(to sqlite3.Context, args ...sqlite3.Value) {
-	if n, ok := v.session.numberArg(to, args[0]); ok {
-		v.count, v.sum, v.squares = v.count+1, v.sum.Add(n), v.squares.Add(n.Mul(n))
-	}
+func (a *sums) Step(to sqlite3.Context, args ...sqlite3.Value) {
+	a.update(to, args[0], 1, decimal.Number.Add)
 }
 
 // Inverse implements sqlite3.WindowFunction.
-func (v *variance) Inverse(to sqlite3.Context, args ...sqlite3.Value) {
-	if n, ok := v.session.numberArg(to, args[0]); ok {
-		v.count, v.sum, v.squares = v.count-1, v.sum.Sub(n), v.squares.Sub(n.Mul(n))
+func (a *sums) Inverse(to sqlite3.Context, args ...sqlite3.Value) {
+	a.update(to, args[0], -1, decimal.Number.Sub)
+}
+
+func (a *sums) update(to sqlite3.Context, v sqlite3.Value, sign int64, apply func(sum, n decimal.Number) decimal.Number) {
+	n, ok := a.session.numberArg(to, v)
+	if !ok {
+		return
+	}
+	a.count, a.sum = a.count+sign, apply(a.sum, n)
+	if a.isVariance {
+		a.squares = apply(a.squares, n.Mul(n))
 	}
 }
 
 // Value implements sqlite3.AggregateFunction.
-func (v *variance) Value(to sqlite3.Context) {
-	degrees := v.count
-	if v.isSample {
-		degrees--
+func (a *sums) Value(to sqlite3.Context) {
+	if a.count >= a.minCount {
+		a.session.setNumberResult(to, a.result(), nil)
 	}
-	if degrees < 1 {
-		return // NULL
+}
+
+func (a *sums) result() decimal.Number {
+	count := decimal.Int(a.count)
+	switch {
+	case a.isMean:
+		return a.sum.Quo(count)
+	case !a.isVariance:
+		return a.sum
 	}
 
-	count := decimal.Int(v.count)
-	numerator, denominator := count.Mul(v.squares).Sub(v.sum.Mul(v.sum)), count.Mul(decimal.Int(degrees))
-	if v.isRoot {
-		v.session.setNumberResult(to, rootOfQuotient(numerator, denominator, v.sum.Scale()), nil)
-	} else {
-		v.session.setNumberResult(to, numerator.Quo(denominator), nil)
+	degrees := decimal.Int(a.count - a.minCount + 1)
+	numerator, denominator := count.Mul(a.squares).Sub(a.sum.Mul(a.sum)), count.Mul(degrees)
+	if a.isRoot {
+		return rootOfQuotient(numerator, denominator, a.sum.Scale())
 	}
+	return numerator.Quo(denominator)
 }
 
 // rootDigits is how many more decimal places a standard deviation may have than its inputs. A quotient gets

@@ -7,11 +7,9 @@ import (
 	"github.com/ncruces/go-sqlite3"
 
 	"aergo/ops/columnar"
-	"aergo/repo/state/key"
 	"aergo/sql/builtin"
 	"aergo/sql/dialect"
 	"aergo/sql/lexer"
-	"aergo/table/decimal"
 )
 
 // rowsTable presents a table of the repository as an SQLite virtual table.
@@ -133,21 +131,4 @@ func (t *rowsTable) isSorted(by []sqlite3.IndexOrderBy, fixed int) bool {
 		part++
 	}
 	return len(by) > 0
-}
-
-// parseKeyComponent returns the key component that equals a text or a number written in digits. It returns
-// false if other components might equal it too.
-func (c *column) parseKeyComponent(text string) (key.Component, bool) {
-	switch c.kind {
-	case dialect.Text:
-		return key.Text(text), true
-	case dialect.Date, dialect.Time, dialect.Timestamp:
-		return key.Text(text), c.isCanonical(text)
-	case dialect.Integer:
-		n, ok := decimal.Parse([]byte(text))
-		if small, fits := n.Int64(); ok && fits {
-			return key.Int(small), true
-		}
-	}
-	return key.Component{}, false
 }
