@@ -119,10 +119,7 @@ func (c *Column) DefaultText(enc []byte) string {
 // IDs in place of names. It also returns the columns that the expression refers to.
 func (t *Table) StoreExpression(text string) (stored string, columns []int) {
 	stored = replaceNames(text, func(token lexer.Token) (string, bool) {
-		name := token.Word
-		if token.Kind == lexer.Name {
-			name = token.Unquoted()
-		}
+		name := nameOf(token)
 		at := t.Column(name)
 		if at < 0 || token.Kind == lexer.Word && pgparse.Identifier(name) != name {
 			return "", false

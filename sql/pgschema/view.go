@@ -117,18 +117,13 @@ func commonTables(c lexer.Cursor) (names []string) {
 // isInCall reports whether the FROM that comes next separates arguments, as in EXTRACT(year FROM day).
 func isInCall(c lexer.Cursor) bool {
 	for depth := 0; c.Pos > 0; c.Pos-- {
-		switch c.Next().Word {
-		case ")":
+		switch word := c.Next().Word; {
+		case depth == 0 && (word == "(" || word == "select"):
+			return word == "("
+		case word == ")":
 			depth++
-		case "(":
-			if depth == 0 {
-				return true
-			}
+		case word == "(":
 			depth--
-		case "select":
-			if depth == 0 {
-				return false
-			}
 		}
 	}
 	return false

@@ -17,16 +17,15 @@ func (t *target) Conflicts(columns []int, on *pgparse.Conflict, updates bool) (r
 	}
 	var finders []rowFinder
 	for _, c := range arbiters {
-		if slices.Equal(c.Columns, t.Table.Key) && t.keyRows != nil {
+		switch {
+		case !slices.Equal(c.Columns, t.Table.Key):
+			u := t.newUniqueRows(c)
+			t.uniques, finders = append(t.uniques, u), append(finders, u.find)
+		case t.keyRows != nil:
 			finders = append(finders, t.keyRows.find)
-			continue
-		}
-		if slices.Equal(c.Columns, t.Table.Key) {
+		default:
 			finders = append(finders, t.findByKey)
-			continue
 		}
-		u := t.newUniqueRows(c)
-		t.uniques, finders = append(t.uniques, u), append(finders, u.find)
 	}
 	for _, x := range indexes {
 		x.isArbiter, finders = true, append(finders, x.find)

@@ -24,9 +24,9 @@ func (s store) Functions(contract, name, revision string) ([]*pgtype.Function, e
 		f, err := s.routine(contract, name, revision)
 		return []*pgtype.Function{f}, err
 	case name == "matches":
-		return searchFunction(name, pgtype.Bool, func(rank float64) (pgtype.Value, error) { return rank > 0, nil }), nil
+		return searchFunction(name, pgtype.Bool, func(rank float64) pgtype.Value { return rank > 0 }), nil
 	case name == "match_rank":
-		return searchFunction(name, pgtype.Float8, func(rank float64) (pgtype.Value, error) { return math.Ceil(rank*1e6) / 1e6, nil }), nil
+		return searchFunction(name, pgtype.Float8, func(rank float64) pgtype.Value { return math.Ceil(rank*1e6) / 1e6 }), nil
 	case pgtype.SQLiteResult(name) != 0:
 		return []*pgtype.Function{s.sqliteFunction(name)}, nil
 	case strings.HasPrefix(name, "aergo_"):

@@ -1,6 +1,7 @@
 package pgtable
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"maps"
@@ -36,14 +37,11 @@ type indexRows struct {
 const entryBytes = 64
 
 func (t *target) newIndexRows(x *pgschema.Index) (*indexRows, error) {
-	list, condition := "", "true"
+	list := ""
 	for _, element := range x.Elements {
 		list += ", (" + element.Value + ")"
 	}
-	if x.Where != "" {
-		condition = x.Where
-	}
-	text := "CASE WHEN " + condition + " THEN ROW(" + list[2:] + ") END"
+	text := "CASE WHEN " + cmp.Or(x.Where, "true") + " THEN ROW(" + list[2:] + ") END"
 	e, err := pgparse.ParseExpr(text)
 	if err != nil {
 		return nil, err
@@ -87,10 +85,7 @@ func (x *indexRows) loadExisting() (err error) {
 		err = x.add(row)
 		return err == nil
 	})
-	if failed != nil {
-		return failed
-	}
-	return err
+	return cmp.Or(failed, err)
 }
 
 func (x *indexRows) find(row []pgtype.Value) ([]pgtype.Value, error) {

@@ -14,7 +14,7 @@ import (
 
 // searchFunction returns a full-text search function, which takes texts followed by a pattern. fromRank
 // converts the rank of the match to the function's result.
-func searchFunction(name string, result pgtype.Type, fromRank func(rank float64) (pgtype.Value, error)) []*pgtype.Function {
+func searchFunction(name string, result pgtype.Type, fromRank func(rank float64) pgtype.Value) []*pgtype.Function {
 	var lastText string
 	var pattern *fulltext.Pattern
 	f := &pgtype.Function{Name: name, Args: []pgtype.Type{pgtype.Any, pgtype.Any}, IsVariadic: true, TakesNull: true, Result: result}
@@ -44,7 +44,7 @@ func searchFunction(name string, result pgtype.Type, fromRank func(rank float64)
 				texts = append(texts, pgtype.AppendText(nil, call.Env, call.Args[i], v))
 			}
 		}
-		return fromRank(pattern.Rank(texts...))
+		return fromRank(pattern.Rank(texts...)), nil
 	}
 	return []*pgtype.Function{f}
 }
