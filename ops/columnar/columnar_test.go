@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"aergo/internal/codec"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
 	"aergo/repo/object"
@@ -142,5 +143,17 @@ func TestScanCachesOnlyTheBeginningOfTooManyRows(t *testing.T) {
 		if cached != want {
 			t.Errorf("%d of %d parts are cached, want %d", cached, parts, want)
 		}
+	}
+}
+
+// Without the bound, a worker would sum products for which the daemon alone reports an overflow.
+func TestWorkerGetsTheBoundOfAFormula(t *testing.T) {
+	const bound = 1<<31 - 1
+	sent := &Formula{Operator: '*', Left: &Formula{}, Right: &Formula{Column: 1}, MaxInteger: bound}
+	var got *Formula
+	data := codec.Encode(func(c *codec.Codec) { layoutFormula(c, &sent) })
+	must.Do(t, codec.Decode(data, func(c *codec.Codec) { layoutFormula(c, &got) }))
+	if got.MaxInteger != bound {
+		t.Errorf("the bound is %d, want %d", got.MaxInteger, bound)
 	}
 }

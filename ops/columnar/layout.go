@@ -91,6 +91,7 @@ func layoutFormula(c *codec.Codec, p **Formula) {
 		layoutFormula(c, &f.Right)
 		codec.Int(c, &f.Column)
 		layoutNumber(c, &f.Number)
+		codec.Int(c, &f.MaxInteger)
 	})
 }
 
