@@ -5,22 +5,16 @@ import (
 	"slices"
 
 	"aergo/repo/state"
+	"aergo/table/cellmerge"
 )
 
 // OpenRows returns the state keys of the rows with open cells, ascending. Unlike Set.Rows, it retains no
 // values.
 func OpenRows(ctx context.Context, tree state.Tree) ([]string, error) {
 	var rows []string
-	var a alternative
-	err := each(ctx, tree, cellPrefix, func(_, record []byte) (err error) {
-		a, err = decodeAfter(&a, record)
-		if len(rows) == 0 || rows[len(rows)-1] != a.row {
-			rows = append(rows, a.row)
-		}
-		return err
-	})
+	err := EachCell(ctx, tree, func(row, _ string, _ cellmerge.Cell) { rows = append(rows, row) })
 	slices.Sort(rows)
-	return rows, err
+	return slices.Compact(rows), err
 }
 
 // Differs reports whether the conflict records of one row differ between the states a and b.

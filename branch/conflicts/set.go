@@ -117,13 +117,11 @@ func (k *Set) readAll() {
 	k.isComplete = true
 
 	open := map[string]map[string]cellmerge.Cell{}
-	k.fail(each(k.ctx, k.tree, cellPrefix, func(_, record []byte) error {
-		a, err := decodeAlternative(record)
-		if open[a.row] == nil {
-			open[a.row] = map[string]cellmerge.Cell{}
+	k.fail(EachCell(k.ctx, k.tree, func(row, field string, cell cellmerge.Cell) {
+		if open[row] == nil {
+			open[row] = map[string]cellmerge.Cell{}
 		}
-		open[a.row][a.field] = append(open[a.row][a.field], a.Alternative)
-		return err
+		open[row][field] = append(open[row][field], cell...)
 	}))
 	for row, cells := range open {
 		if _, known := k.rows[row]; known {

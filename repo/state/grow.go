@@ -12,11 +12,11 @@ func (p *planner) grow(ctx context.Context, r *region) error {
 		case right && p.farRight(r):
 			r.cutRight = true
 		case right:
-			err = p.growRight(ctx, r)
+			err = p.extend(ctx, r, toRight)
 		case left && p.farLeft(r):
 			r.cutLeft = true
 		case left:
-			err = p.growLeft(ctx, r)
+			err = p.extend(ctx, r, toLeft)
 		default:
 			return nil
 		}
@@ -142,20 +142,15 @@ func (p *planner) leftIsolation(r *region, least uint64) isolation {
 	return weaklyIsolated
 }
 
-// growRight extends the [region] r by the next tree node on its right.
-func (p *planner) growRight(ctx context.Context, r *region) error {
-	s, err := p.tree.next(ctx, r.last().nodePath)
-	if err == nil {
-		p.add(r, s, false)
+// extend adds an adjacent tree node to the [region] r.
+func (p *planner) extend(ctx context.Context, r *region, to direction) error {
+	end := r.last()
+	if to == toLeft {
+		end = r.first()
 	}
-	return err
-}
-
-// growLeft extends the [region] r by the tree node that precedes r's first node.
-func (p *planner) growLeft(ctx context.Context, r *region) error {
-	s, err := p.tree.prev(ctx, r.first().nodePath)
+	s, err := p.tree.neighbour(ctx, end.nodePath, to)
 	if err == nil {
-		p.add(r, s, true)
+		p.add(r, s, to == toLeft)
 	}
 	return err
 }

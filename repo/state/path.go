@@ -54,33 +54,25 @@ func (t Tree) seek(ctx context.Context, s *nodePath, level int, key []byte) (*no
 	return s, nil
 }
 
-// prev returns the previous node on the same level, or nil.
+// A direction is the step from a node to one of its neighbours.
+type direction int
 
-func (t Tree) prev(ctx context.Context, s *nodePath) (*nodePath, error) {
+const toLeft, toRight direction = -1, 1
+
+// neighbour returns the adjacent node on the same level, or nil.
+func (t Tree) neighbour(ctx context.Context, s *nodePath, to direction) (*nodePath, error) {
 	if s.parent == nil {
 		return nil, nil
 	}
-	if s.idx > 0 {
-		return t.descend(ctx, s.parent, s.idx-1)
+	if i := s.idx + int(to); i >= 0 && i < s.parent.n.len() {
+		return t.descend(ctx, s.parent, i)
 	}
-	up, err := t.prev(ctx, s.parent)
+	up, err := t.neighbour(ctx, s.parent, to)
 	if up == nil || err != nil {
 		return nil, err
 	}
-	return t.descend(ctx, up, up.n.len()-1)
-}
-
-// next returns the next node on the same level, or nil.
-func (t Tree) next(ctx context.Context, s *nodePath) (*nodePath, error) {
-	if s.parent == nil {
-		return nil, nil
-	}
-	if s.idx+1 < s.parent.n.len() {
-		return t.descend(ctx, s.parent, s.idx+1)
-	}
-	up, err := t.next(ctx, s.parent)
-	if up == nil || err != nil {
-		return nil, err
+	if to == toLeft {
+		return t.descend(ctx, up, up.lastItem())
 	}
 	return t.descend(ctx, up, 0)
 }

@@ -137,12 +137,12 @@ func (p *planner) join(ctx context.Context, regions []*region, r *region) ([]*re
 		}
 		regions = regions[:len(regions)-1]
 		for compareParts(before.first(), r.first()) < 0 {
-			if err := p.growLeft(ctx, r); err != nil {
+			if err := p.extend(ctx, r, toLeft); err != nil {
 				return nil, err
 			}
 		}
 		for compareParts(before.last(), r.last()) > 0 {
-			if err := p.growRight(ctx, r); err != nil {
+			if err := p.extend(ctx, r, toRight); err != nil {
 				return nil, err
 			}
 		}
