@@ -87,10 +87,9 @@ func (c *cache) has(name string) bool {
 // saveAll writes data to the cache on disk, in blocks of blockBytes. data is the content of the named object,
 // starting at its block n.
 func (c *cache) saveAll(object string, n int64, data []byte) {
-	for ; len(data) > 0; n++ {
-		size := min(len(data), blockBytes)
-		c.save(blockName(object, n), data[:size])
-		data = data[size:]
+	for block := range slices.Chunk(data, blockBytes) {
+		c.save(blockName(object, n), block)
+		n++
 	}
 }
 

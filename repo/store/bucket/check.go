@@ -99,7 +99,7 @@ func race(ctx context.Context, objects Objects, name, tag string) (string, error
 	if won.Load() > 1 {
 		return "", fmt.Errorf("%w: %d of %d writers replaced the same version", ErrUnreliable, won.Load(), checkWriters)
 	}
-	data, now, err := loadConsistent(ctx, objects, name)
+	data, now, err := loadConsistent(ctx, objects, name, "")
 	if err == nil && !bytes.Contains(data, []byte(round)) {
 		err = fmt.Errorf("%w: a read did not return the data just written", ErrUnreliable)
 	}
@@ -112,14 +112,17 @@ func race(ctx context.Context, objects Objects, name, tag string) (string, error
 	return now, nil
 }
 
-// loadConsistent reads an object repeatedly until its ETag matches its content. An ETag that is not an MD5
-// sum of the content is accepted after two identical responses.
-func loadConsistent(ctx context.Context, objects Objects, name string) (data []byte, tag string, err error) {
+// loadConsistent is like Objects.Load, but reads again until the ETag matches the content. During a
+// concurrent write, a server may send the ETag of one version with the bytes of another version. But some
+// ETags only look like MD5 sums, so one that does not match is accepted after two identical responses.
+func loadConsistent(ctx context.Context, objects Objects, name, known string) (data []byte, tag string, err error) {
 	for range maxRootReads {
 		before, beforeTag := data, tag
-		if data, tag, err = objects.Load(ctx, name, ""); err != nil || tagMatches(tag, data) || tag == beforeTag && bytes.Equal(data, before) {
+		data, tag, err = objects.Load(ctx, name, known)
+		if err != nil || tagMatches(tag, data) || tag == beforeTag && bytes.Equal(data, before) {
 			return data, tag, err
 		}
+		known = ""
 	}
 	return nil, "", fmt.Errorf("%s: %w: the checksum that the server reports (ETag) never matches its content", name, ErrDamaged)
 }
@@ -127,7 +130,7 @@ func loadConsistent(ctx context.Context, objects Objects, name string) (data []b
 // incrementConcurrently makes each writer increment a shared counter the given number of times, and returns
 // the counter's final value.
 func incrementConcurrently(ctx context.Context, objects Objects, name string, writers, times int) (int, error) {
-	_, tag, err := loadConsistent(ctx, objects, name)
+	_, tag, err := loadConsistent(ctx, objects, name, "")
 	if err == nil {
 		_, err = objects.Replace(ctx, name, tag, numbered(0, "count"))
 	}
@@ -136,7 +139,7 @@ func incrementConcurrently(ctx context.Context, objects Objects, name string, wr
 	}
 	err = forEachWriter(writers, func(writer int) error {
 		for added, busyAt := 0, ""; added < times; {
-			data, tag, err := loadConsistent(ctx, objects, name)
+			data, tag, err := loadConsistent(ctx, objects, name, "")
 			if err != nil {
 				return err
 			}
@@ -159,7 +162,7 @@ func incrementConcurrently(ctx context.Context, objects Objects, name string, wr
 	if err != nil {
 		return 0, err
 	}
-	data, _, err := loadConsistent(ctx, objects, name)
+	data, _, err := loadConsistent(ctx, objects, name, "")
 	if err != nil {
 		return 0, err
 	}

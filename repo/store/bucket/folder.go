@@ -177,16 +177,17 @@ func (f *Folder) Apart(path, lock string) {
 func (f *Folder) Passing(path string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	path = "/" + clean(path)
-	if f.streaming != path { // skip repeated calls, as in Apart
-		f.streaming = path
-	}
+	f.streaming = "/" + clean(path)
 }
 
 // ReadOn declares that a long file is about to be read to its end, so that requests to the object store are
 // large from the start. It applies to the files in the subfolder that was given to the method
 // [Folder.Passing].
-func (f *Folder) ReadOn() { f.reader.readOn() }
+func (f *Folder) ReadOn() {
+	f.reader.mu.Lock()
+	defer f.reader.mu.Unlock()
+	f.reader.scanCredit = scanRequests
+}
 
 // isStreaming reports whether a file is in the subfolder that [Folder.Passing] has declared to hold large
 // files that are rarely read twice. The caller holds mu.
@@ -309,25 +310,14 @@ func (f *Folder) load(ctx context.Context, tag string) (*view, error) {
 
 // loadHome is like load, but does not follow a redirect to another location.
 func (f *Folder) loadHome(ctx context.Context, tag string) (*view, error) {
-	before, beforeTag := "", ""
-	for range maxRootReads {
-		data, now, err := f.stores.withRoot().Load(ctx, rootName, tag)
-		if errors.Is(err, ErrNotExist) {
-			return &view{root: &root{}}, nil
-		}
-		if err != nil {
-			return nil, err
-		}
-		// During a concurrent write, a server may send the ETag of one version with the bytes of another
-		// version. But some ETags only look like MD5 sums, so an ETag that does not match the bytes is
-		// accepted if a second read gives the same response.
-		if !tagMatches(now, data) && (now != beforeTag || string(data) != before) {
-			before, beforeTag, tag = string(data), now, ""
-			continue
-		}
-		return f.decode(ctx, data, now)
+	data, now, err := loadConsistent(ctx, f.stores.withRoot(), rootName, tag)
+	if errors.Is(err, ErrNotExist) {
+		return &view{root: &root{}}, nil
 	}
-	return nil, fmt.Errorf("%s: %w: the checksum that the server reports (ETag) never matches its content", rootName, ErrDamaged)
+	if err != nil {
+		return nil, err
+	}
+	return f.decode(ctx, data, now)
 }
 
 // tagMatches reports whether tag may be the entity tag of data.

@@ -375,17 +375,7 @@ func (f *Folder) shrinkRoot(ctx context.Context, next *view) error {
 	if !many {
 		return nil
 	}
-	table := maps.Clone(next.table)
-	if table == nil {
-		table = map[string]*file{}
-	}
-	for path, now := range next.root.Files {
-		if now == nil {
-			delete(table, path)
-		} else {
-			table[path] = now
-		}
-	}
+	table := next.files()
 	data, err := pack(table, gzip.BestSpeed)
 	if err != nil {
 		return err

@@ -271,13 +271,6 @@ func (r *reader) cacheWritten(object string, data []byte) {
 	r.cache.saveAll(object, 0, data)
 }
 
-// readOn implements Folder.ReadOn.
-func (r *reader) readOn() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.scanCredit = scanRequests
-}
-
 // retain empties the memory cache. From the disk cache it removes the blocks of every object that is not
 // listed in the argument objects, since these blocks may hold erased data.
 func (r *reader) retain(objects map[string]bool) {

@@ -126,15 +126,11 @@ func (f *file) cut(n int64) []part {
 // next returns the next version of r. The parameter change is the ID of the change that makes this version,
 // and is appended to the list of recent change IDs.
 func (r *root) next(change string) *root {
-	out := &root{Number: r.Number + 1, Locks: maps.Clone(r.Locks), Table: r.Table, Files: maps.Clone(r.Files), Stores: r.Stores}
+	out := &root{Number: r.Number + 1, Locks: map[string]holder{}, Table: r.Table, Files: map[string]*file{}, Stores: r.Stores}
 	out.Purged = r.Purged
 	out.Changes = append(slices.Clone(r.Changes[max(0, len(r.Changes)-rootChanges+1):]), change)
-	if out.Locks == nil {
-		out.Locks = map[string]holder{}
-	}
-	if out.Files == nil {
-		out.Files = map[string]*file{}
-	}
+	maps.Copy(out.Locks, r.Locks)
+	maps.Copy(out.Files, r.Files)
 	return out
 }
 
