@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"aergo/repo/object"
-	"aergo/repo/store/packfile"
 )
 
 // Compact removes the objects for which keep returns false, and frees their space. A pack is rewritten if it
@@ -105,12 +104,12 @@ func (d *Disk) planCompaction(packs []*pack, keep func(object.Hash) bool, shrink
 func (d *Disk) isSmall(p *pack) bool { return p.size < min(d.opt.SealPackBytes/2, 8<<20) }
 
 func allLive(p *pack, others []*pack, keep func(object.Hash) bool) bool {
-	live := true
-	p.each(func(h object.Hash, _ packfile.Entry) bool {
-		live = keep(h) && !holds(others, h)
-		return live
-	})
-	return live
+	for h := range p.each {
+		if !keep(h) || holds(others, h) {
+			return false
+		}
+	}
+	return true
 }
 
 // wouldShrink reports whether a pack is worth rewriting even if it has no garbage.

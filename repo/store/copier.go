@@ -24,13 +24,12 @@ type copier struct {
 // frames that would gain little from being compressed again.
 func (c *copier) add(ctx context.Context, p *pack, keep func(object.Hash) bool, verbatim *diskWriter) error {
 	byFrame := make([][]*item, p.slots.len())
-	p.each(func(h object.Hash, e packfile.Entry) bool {
+	for h, e := range p.each {
 		if int(e.Frame) < len(byFrame) && keep(h) && !holds(c.added, h) {
 			entry := packfile.DirEntry{Hash: h, Kind: e.Kind, Size: e.Size, SealBytes: e.SealBytes}
 			byFrame[e.Frame] = append(byFrame[e.Frame], &item{DirEntry: entry, from: p, frame: e.Frame, pos: e.Pos})
 		}
-		return true
-	})
+	}
 	c.added = append(c.added, p)
 
 	for i, items := range byFrame {

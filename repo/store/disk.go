@@ -373,10 +373,7 @@ func (d *Disk) frame(at location, h object.Hash) (*packfile.Frame, error) {
 		}
 		f = d.cache.add(at.slot, f)
 	}
-	if err := at.checkHash(f, h); err != nil {
-		return nil, err
-	}
-	return f, nil
+	return f, at.checkHash(f, h)
 }
 
 // checkHash returns an error unless the frame f lists an object with the hash h at this location.
@@ -419,10 +416,7 @@ func (d *Disk) verifiedFrame(at location, h object.Hash) (*packfile.Frame, error
 	if err != nil {
 		return nil, err
 	}
-	if err := at.check(f, h); err != nil {
-		return nil, err
-	}
-	return f, nil
+	return f, at.check(f, h)
 }
 
 // fetch finds h and reads its frame with read. It returns the frame and the position of h in it. If the read

@@ -114,14 +114,13 @@ func (e *evacuation) nearlyLive(keep func(object.Hash) bool) (all []Garbage) {
 		}
 		var dead []Info
 		var total, deadBytes int64
-		p.each(func(h object.Hash, entry packfile.Entry) bool {
+		for h, entry := range p.each {
 			total += int64(entry.Size)
 			if !keep(h) {
 				dead = append(dead, Info{Hash: h, Kind: entry.Kind, SizeBytes: int(entry.Size)})
 				deadBytes += int64(entry.Size)
 			}
-			return true
-		})
+		}
 		if len(dead) > 0 && deadBytes <= total/8 {
 			all = append(all, Garbage{dead, total / 8})
 		}

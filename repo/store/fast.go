@@ -106,12 +106,11 @@ func (w *diskWriter) useLightCompression(e packfile.DirEntry) bool {
 // Like wasCompressedFast, it ignores damage.
 func (d *Disk) wasCompressedLightly(p *pack) bool {
 	var frames []int
-	p.each(func(_ object.Hash, e packfile.Entry) bool {
+	for _, e := range p.each {
 		if isLargeChunk(e.Kind, e.Size) {
 			frames = append(frames, int(e.Frame))
 		}
-		return true
-	})
+	}
 	slices.Sort(frames)
 
 	isLight := func(i int) bool {

@@ -135,7 +135,7 @@ func (d *Disk) wantedFrames(p *pack, wanted func(object.Hash) bool) (slots, []wa
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	found := make([]wantedFrame, p.slots.len())
-	p.each(func(h object.Hash, e packfile.Entry) bool {
+	for h, e := range p.each {
 		switch {
 		case int(e.Frame) >= len(found):
 		case wanted(h):
@@ -143,8 +143,7 @@ func (d *Disk) wantedFrames(p *pack, wanted func(object.Hash) bool) (slots, []wa
 		default:
 			found[e.Frame].others = true
 		}
-		return true
-	})
+	}
 	return p.slots, found
 }
 
@@ -200,13 +199,11 @@ func (w *diskWriter) PutFrame(b []byte) (objects, sizeBytes int, err error) {
 		}
 	}
 	head, _ := packfile.DecodeFrameHeader(b) // cannot fail: the frame was decoded above
-	full, err := w.addFrame(f, head, b)
+	isAdded, err := w.putDecoded(f, head, b)
 	if err != nil {
 		return 0, 0, err
 	}
-	if full != nil {
-		defer w.sending.Done()
-		w.jobs <- full
+	if isAdded {
 		return len(f.Objects), head.PlainBytes, nil
 	}
 	for i := range f.Objects { // the frame cannot be stored as it is, so repack its objects
@@ -218,8 +215,8 @@ func (w *diskWriter) PutFrame(b []byte) (objects, sizeBytes int, err error) {
 	return len(f.Objects), head.PlainBytes, nil
 }
 
-// addFrame is like addWhole, for a frame f that has been decompressed from b.
-func (w *diskWriter) addFrame(f *packfile.Frame, head packfile.FrameHeader, b []byte) (*pendingFrame, error) {
+// putDecoded is like putWhole, for a frame f that has been decompressed from b.
+func (w *diskWriter) putDecoded(f *packfile.Frame, head packfile.FrameHeader, b []byte) (bool, error) {
 	entries := make([]packfile.DirEntry, len(f.Objects))
 	sealsAt := 0
 	for i := range f.Objects {
@@ -231,7 +228,7 @@ func (w *diskWriter) addFrame(f *packfile.Frame, head packfile.FrameHeader, b []
 	if head.Codec != packfile.CodecRaw {
 		out.codec, out.stored = head.Codec, payloadOf(head, b)
 	}
-	return w.addWhole(out)
+	return w.putWhole(out)
 }
 
 // addWhole adds an already compressed frame to the pack as it is. It returns nil if this store does not use

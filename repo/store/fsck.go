@@ -220,8 +220,7 @@ func (c *checker) checkIndex(p *pack, s *scanner) (*packfile.Table, error) {
 	}
 	p.index, p.salt = &packfile.LazyIndex{}, s.salt
 	p.applyScan(s)
-	if built := packfile.NewTable(p.number, p.salt, p.end, extentsOf(p.slots.made),
-		p.index.(*packfile.LazyIndex).Whole().All()); !bytes.Equal(built.Raw, raw) {
+	if !bytes.Equal(p.newTable().Raw, raw) {
 		return t, c.reportProblem(&CorruptError{File: name, Reason: "index does not match its pack"})
 	}
 	return t, nil

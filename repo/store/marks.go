@@ -1,6 +1,7 @@
 package store
 
 import (
+	"slices"
 	"sync/atomic"
 
 	"aergo/repo/object"
@@ -25,12 +26,8 @@ func (p markedPack) isMarked(at int) bool { return p.bits[at/64].Load()&(1<<(at%
 // NewMarks returns the empty subset of the objects of s, be they in linked or in copied packs.
 func (s *SharedPacks) NewMarks() *Marks {
 	m := &Marks{}
-	add := func(t *packfile.Table) { m.packs = append(m.packs, markedPack{t, make([]atomic.Uint64, (t.N+63)/64)}) }
-	for _, p := range s.packs {
-		add(p.table)
-	}
-	for _, p := range s.rest {
-		add(p.table)
+	for _, p := range slices.Concat(s.packs, s.rest) {
+		m.packs = append(m.packs, markedPack{p.table, make([]atomic.Uint64, (p.table.N+63)/64)})
 	}
 	return m
 }

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 
 	"aergo/repo/object"
@@ -60,16 +61,9 @@ func (o Options) withDefaults() Options {
 			o.SealPackBytes = 256 << 20 // each pack is synced before the next is begun
 		}
 	}
-	if o.FrameBytes <= 0 {
-		o.FrameBytes = 16 << 10
-	}
-	if o.CacheBytes <= 0 {
-		o.CacheBytes = 32 << 20
-	}
-	if o.bufferBytes <= 0 {
-		o.bufferBytes = 256 << 10
-	}
 	o.SealPackBytes = min(o.SealPackBytes, 1<<30)
-	o.FrameBytes = min(o.FrameBytes, 1<<20)
+	o.FrameBytes = min(cmp.Or(max(o.FrameBytes, 0), 16<<10), 1<<20)
+	o.CacheBytes = cmp.Or(max(o.CacheBytes, 0), 32<<20)
+	o.bufferBytes = cmp.Or(o.bufferBytes, 256<<10)
 	return o
 }

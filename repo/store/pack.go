@@ -278,11 +278,16 @@ func addFrames(objects *packfile.LazyIndex, slots *[]*slot, frames []scannedFram
 // seal marks a pack as complete, and converts its index to the final, sorted form. Cached frames stay in the
 // cache.
 func (p *pack) seal() {
-	if objects, ok := p.index.(*packfile.LazyIndex); ok {
-		p.index = packfile.NewTable(p.number, p.salt, p.end, extentsOf(p.slots.made), objects.Whole().All())
+	if _, ok := p.index.(*packfile.LazyIndex); ok {
+		p.index = p.newTable()
 		p.wantsIndex = true
 	}
 	p.sealed = true
+}
+
+// newTable returns the sorted form of an index that a scan or a writer has built.
+func (p *pack) newTable() *packfile.Table {
+	return packfile.NewTable(p.number, p.salt, p.end, extentsOf(p.slots.made), p.index.(*packfile.LazyIndex).Whole().All())
 }
 
 // extentsOf returns the position and size in the pack file of each frame (a group of objects that are
@@ -304,12 +309,7 @@ func (p *pack) table() *packfile.Table {
 	case *sparseIndex:
 		return index.all()
 	}
-	objects := make([]packfile.IndexedObject, 0, p.index.Count())
-	p.each(func(h object.Hash, e packfile.Entry) bool {
-		objects = append(objects, packfile.IndexedObject{Hash: h, Entry: e})
-		return true
-	})
-	return packfile.NewTable(p.number, p.salt, p.end, extentsOf(p.slots.made), objects)
+	return p.newTable()
 }
 
 // each calls fn for the objects of the pack, in no defined order, until it returns false.

@@ -28,13 +28,11 @@ func (w *diskWriter) Has(ctx context.Context, h object.Hash) (bool, error) {
 		return false, err
 	}
 	w.mu.Lock()
-	err := w.checkUsable()
-	has := false
-	if err == nil {
-		has, err = w.holds(w.d.replacementOf(h))
+	defer w.mu.Unlock()
+	if err := w.checkUsable(); err != nil {
+		return false, err
 	}
-	w.mu.Unlock()
-	return has, err
+	return w.holds(w.d.replacementOf(h))
 }
 
 func (w *diskWriter) read(ctx context.Context, h object.Hash) (data, seal []byte, err error) {

@@ -8,6 +8,7 @@ import (
 
 	"aergo/internal/parallel"
 	"aergo/repo/object"
+	"aergo/repo/store/packfile"
 )
 
 // A preparedFrame is a frame of a compaction that was sorted and compressed without the repository's lock.
@@ -53,14 +54,10 @@ func (d *Disk) compressWhole(f *pendingFrame, scratch []byte) error {
 
 // usableFrames returns the frames whose objects are all live, and were read from packs that are among from.
 func usableFrames(frames []preparedFrame, from []*pack, live func(object.Hash) bool) []preparedFrame {
+	isDead := func(e packfile.DirEntry) bool { return !live(e.Hash) }
 	isGone := func(h *packHandle) bool { return !hasHandle(from, h) }
 	return slices.DeleteFunc(frames, func(f preparedFrame) bool {
-		for _, e := range f.entries {
-			if !live(e.Hash) {
-				return true
-			}
-		}
-		return slices.ContainsFunc(f.sources, isGone)
+		return slices.ContainsFunc(f.entries, isDead) || slices.ContainsFunc(f.sources, isGone)
 	})
 }
 

@@ -166,12 +166,11 @@ func (d *Disk) infos(p *pack, before []*pack) []Info {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	infos := make([]Info, 0, p.index.Count())
-	p.each(func(h object.Hash, e packfile.Entry) bool {
+	for h, e := range p.each {
 		if !holds(before, h) {
 			infos = append(infos, infoOf(h, e))
 		}
-		return true
-	})
+	}
 	return infos
 }
 

@@ -201,18 +201,8 @@ func (w *window) nextFrame(at int64) (next int64, skipped bool, err error) {
 	if b, err := w.at(at, len(packfile.CommitMagic)); err != nil || string(b) == packfile.CommitMagic {
 		return at + packfile.CommitBytes, false, err // do not search: the next frame's magic may have a flipped bit
 	}
-	for next = at + 1; next < w.size; {
-		b, err := w.rest(next)
-		if err != nil {
-			return 0, false, err
-		}
-		if i := bytes.Index(b, []byte(packfile.FrameMagic)); i >= 0 {
-			next += int64(i)
-			return next, next-at != packfile.CommitBytes, nil
-		}
-		next += int64(max(1, len(b)-len(packfile.FrameMagic)+1))
-	}
-	return w.size, w.size-at != packfile.CommitBytes, nil
+	next, err = w.find(at+1, packfile.FrameMagic)
+	return next, next-at != packfile.CommitBytes, err
 }
 
 // maxFrameBytes is the size of the largest frame.

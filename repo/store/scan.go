@@ -109,6 +109,21 @@ func (w *window) rest(offset int64) ([]byte, error) {
 	return w.buf[offset-w.start:], nil
 }
 
+// find returns the first offset, starting at from, at which the file has magic, or else the file's size.
+func (w *window) find(from int64, magic string) (int64, error) {
+	for from < w.size {
+		b, err := w.rest(from)
+		if err != nil {
+			return 0, err
+		}
+		if i := bytes.Index(b, []byte(magic)); i >= 0 {
+			return from + int64(i), nil
+		}
+		from += int64(max(1, len(b)-len(magic)+1))
+	}
+	return w.size, nil
+}
+
 // scanner is the state of a scan.
 type scanner struct {
 	window
@@ -293,26 +308,19 @@ func (s *scanner) markCorrupt(offset int64, reason string) {
 // findLaterGroup searches the pack for the commit record of a group of frames that begins after offset, where
 // a group is the frames of one commit. It returns the start of that group, or 0 if there is none.
 func (s *scanner) findLaterGroup(offset int64) (int64, error) {
-	for at := offset; at+packfile.CommitBytes <= s.size; {
-		b, err := s.rest(at)
-		if err != nil {
+	for at := offset; ; at++ {
+		var err error
+		if at, err = s.find(at, packfile.CommitMagic); err != nil || at == s.size {
 			return 0, err
 		}
-		i := bytes.Index(b, []byte(packfile.CommitMagic))
-		if i < 0 {
-			at += int64(len(b) - len(packfile.CommitMagic) + 1)
-			continue
-		}
-		at += int64(i)
-		if b, err = s.at(at, packfile.CommitBytes); err != nil {
+		b, err := s.at(at, packfile.CommitBytes)
+		if err != nil {
 			return 0, err
 		}
 		if c, err := packfile.DecodeCommit(b, at, s.salt); err == nil && c.GroupStart > max(offset, s.group.start) {
 			return c.GroupStart, nil
 		}
-		at++
 	}
-	return 0, nil
 }
 
 // finish ends the scan of a pack file that is still open for appends. Each completed write to a pack is a

@@ -16,21 +16,15 @@ import (
 // to the shared file.
 type SharedPacks struct {
 	from  *Disk
-	packs []sharedPack
-	rest  []copiedPack
+	packs []sharedPack // their files are hard-linked
+	rest  []sharedPack // their frames are copied instead
 }
 
-// sharedPack is a pack whose file is hard-linked.
+// sharedPack is a pack with its frames and its verified index, as of the snapshot.
 type sharedPack struct {
 	*pack
-	table *packfile.Table // its verified index
-}
-
-// copiedPack is a pack whose frames are copied instead of shared.
-type copiedPack struct {
-	*pack
-	slots slots           // as of the snapshot
-	table *packfile.Table // likewise
+	slots slots
+	table *packfile.Table
 }
 
 // Sharer is a Reader that can share its packs.
@@ -76,13 +70,13 @@ func (d *Disk) Share() (*SharedPacks, error) {
 			return nil, p.corrupt(0, "index is unreadable")
 		}
 		if p.sealed && p.size >= d.opt.tailBytes() {
-			s.packs = append(s.packs, sharedPack{p, table})
+			s.packs = append(s.packs, sharedPack{p, p.slots, table})
 			continue
 		}
 		if _, err := p.open(&d.dir); err != nil { // a join may remove the file before it is read
 			return nil, err
 		}
-		s.rest = append(s.rest, copiedPack{p, p.slots, table})
+		s.rest = append(s.rest, sharedPack{p, p.slots, table})
 	}
 	return s, nil
 }

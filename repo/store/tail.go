@@ -1,7 +1,6 @@
 package store
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 
@@ -54,27 +53,20 @@ func (s *scanner) markBroken(offset int64, reason string, hidden bool) {
 // readTailFrames searches the rest of a pack for readable frames. It is used after a bad record, if no later
 // commit follows the commit that contains the record.
 func (s *scanner) readTailFrames() error {
-	for at := s.pos + 1; at+packfile.FrameHeaderBytes <= s.size; {
-		b, err := s.rest(at)
-		if err != nil {
+	s.pos++
+	for {
+		var err error
+		if s.pos, err = s.find(s.pos, packfile.FrameMagic); err != nil || s.pos == s.size {
 			return err
 		}
-		i := bytes.Index(b, []byte(packfile.FrameMagic))
-		if i < 0 {
-			at += int64(max(1, len(b)-len(packfile.FrameMagic)+1))
-			continue
-		}
-		s.pos = at + int64(i)
-		at = s.pos + 1
 		bad, err := s.readRecord()
 		if err != nil {
 			return err
 		}
-		if bad == nil {
-			at = s.pos
+		if bad != nil {
+			s.pos++
 		}
 	}
-	return nil
 }
 
 // findTail looks up an object in the [Tail], the data after the last commit of the last pack. The object's

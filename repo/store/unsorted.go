@@ -15,11 +15,10 @@ const smallCommitBytes = 256 << 10
 // a node, which arrange never makes.
 func (p *pack) unsortedBytes() (plain int64) {
 	kinds := map[int]uint{}
-	p.each(func(_ object.Hash, e packfile.Entry) bool {
+	for _, e := range p.each {
 		kinds[int(e.Frame)] |= 1 << e.Kind
 		plain += int64(e.Size)
-		return true
-	})
+	}
 
 	const both = 1<<object.KindHeader | 1<<object.KindStateNode
 	mixedFrames, recordBytes := int64(0), p.end-packfile.PackHeaderBytes

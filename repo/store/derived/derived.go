@@ -127,7 +127,7 @@ func (x *Index) withDB(fn func(*leveldb.DB) error) error {
 	db := x.db
 	x.mu.RUnlock()
 	err := fn(db)
-	if err == nil || errors.Is(err, errOwner) {
+	if _, isOwners := errors.AsType[ownerError](err); err == nil || isOwners {
 		return err
 	}
 	x.mu.Lock()
@@ -154,14 +154,8 @@ func (x *Index) recreate() error {
 	return x.open()
 }
 
-// errOwner marks errors that come from a caller's callback, and so say nothing about the database.
-var errOwner = errors.New("stopped by the caller")
-
-type ownerError struct{ err error }
-
-func (e ownerError) Error() string        { return e.err.Error() }
-func (e ownerError) Unwrap() error        { return e.err }
-func (e ownerError) Is(target error) bool { return target == errOwner }
+// ownerError marks an error that comes from a caller's callback, and so says nothing about the database.
+type ownerError struct{ error }
 
 func entryKey(key []byte) []byte { return append([]byte{prefixEntry}, key...) }
 
@@ -232,7 +226,7 @@ func (x *Index) Range(ctx context.Context, prefix, from []byte, fn func(key, val
 		return it.Error()
 	})
 	if owner, ok := errors.AsType[ownerError](err); ok {
-		return owner.err
+		return owner.error
 	}
 	return err
 }
