@@ -122,15 +122,12 @@ func decodeFile(text []byte) (name string, priv Private, err error) {
 	if err != nil {
 		return fail(3, err.Error())
 	}
-	var seed [SeedSize]byte
 	// The seed is secret, so error messages must not include it.
-	if len(values[3]) != 2*SeedSize || strings.ToLower(values[3]) != values[3] {
+	seed, err := hex.DecodeString(values[3])
+	if err != nil || len(seed) != SeedSize || strings.ToLower(values[3]) != values[3] {
 		return fail(4, "seed is not 64 lower-case hex digits")
 	}
-	if _, err := hex.Decode(seed[:], []byte(values[3])); err != nil {
-		return fail(4, "seed is not 64 lower-case hex digits")
-	}
-	priv = FromSeed(seed)
+	priv = FromSeed([SeedSize]byte(seed))
 	if priv.Public() != public {
 		return fail(4, "the seed does not match the public key")
 	}
