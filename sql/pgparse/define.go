@@ -153,10 +153,7 @@ func (p *parser) isPair(from, to int) bool {
 }
 
 func (p *parser) inBrackets() *Expression {
-	p.expect("(")
-	e := p.withSource(p.value)
-	p.expect(")")
-	return e
+	return enclosed(p, func() *Expression { return p.withSource(p.value) })
 }
 
 // cascades reads an optional CASCADE or RESTRICT, and reports whether it was CASCADE.

@@ -147,9 +147,8 @@ func (p *parser) identity() *Identity {
 		p.expect("by", "default")
 	}
 	p.expect("as", "identity")
-	if p.Accept("(") {
-		id.SequenceOptions = p.sequenceOptions()
-		p.expect(")")
+	if p.Is("(") {
+		id.SequenceOptions = enclosed(p, p.sequenceOptions)
 	}
 	return id
 }

@@ -406,10 +406,8 @@ func (p *parser) keyword() *Expr {
 		e := &Expr{Op: Array, Args: p.expressions()}
 		p.expect("]")
 		return e
-	case p.Accept("row", "("):
-		e := &Expr{Op: Row, Args: p.expressions()}
-		p.expect(")")
-		return e
+	case p.Has("row", "(") && p.Accept("row"):
+		return &Expr{Op: Row, Args: enclosed(p, p.expressions)}
 	case p.Is("left", "right", "current_schema") && p.Peek(1).Word == "(":
 		return p.call(p.text())
 	case isNiladic(word):
@@ -425,12 +423,10 @@ func (p *parser) keyword() *Expr {
 func (p *parser) niladic() *Expr {
 	e := callOf(p.text())
 	types := map[string]string{"current_timestamp": "timestamptz", "localtimestamp": "timestamp", "localtime": "time"}
-	if types[e.Text] == "" || !p.Accept("(") {
+	if types[e.Text] == "" || !p.Is("(") {
 		return e
 	}
-	e = &Expr{Op: Cast, Args: []*Expr{e}, Type: &Type{Name: types[e.Text], Modifiers: []int{p.integer()}}}
-	p.expect(")")
-	return e
+	return &Expr{Op: Cast, Args: []*Expr{e}, Type: &Type{Name: types[e.Text], Modifiers: []int{enclosed(p, p.integer)}}}
 }
 
 // isNiladic reports whether a word is a call without brackets.

@@ -134,9 +134,8 @@ func (p *parser) intervalFields(t *Type) {
 		}
 		t.Name += " to " + p.text()
 	}
-	if strings.HasSuffix(t.Name, "second") && p.Accept("(") {
-		t.Modifiers = []int{p.integer()}
-		p.expect(")")
+	if strings.HasSuffix(t.Name, "second") && p.Is("(") {
+		t.Modifiers = []int{enclosed(p, p.integer)}
 	}
 }
 

@@ -100,6 +100,14 @@ func (p *parser) expect(words ...string) {
 	}
 }
 
+// enclosed calls read between an opening and a closing bracket.
+func enclosed[T any](p *parser, read func() T) T {
+	p.expect("(")
+	inner := read()
+	p.expect(")")
+	return inner
+}
+
 // fail panics with a syntax error. The argument missing describes the text that was expected before the next
 // token.
 func (p *parser) fail(missing string) {

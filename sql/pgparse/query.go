@@ -23,12 +23,7 @@ func (p *parser) query() *Query {
 }
 
 // subquery reads a query in brackets.
-func (p *parser) subquery() *Query {
-	p.expect("(")
-	q := p.query()
-	p.expect(")")
-	return q
-}
+func (p *parser) subquery() *Query { return enclosed(p, p.query) }
 
 // queryWith reads a query after its WITH.
 func (p *parser) queryWith(common []*CommonTable) *Query {
@@ -193,13 +188,7 @@ func (p *parser) operand() *Query {
 	case p.Is("("):
 		return p.subquery()
 	case p.Accept("values"):
-		q := &Query{}
-		for more := true; more; more = p.Accept(",") {
-			p.expect("(")
-			q.Values = append(q.Values, p.expressions())
-			p.expect(")")
-		}
-		return q
+		return &Query{Values: lexer.List(&p.Cursor, func() []*Expr { return enclosed(p, p.expressions) })}
 	case p.Accept("table"):
 		return &Query{Select: &Select{Items: []Item{{Value: &Expr{Op: Star}}}, From: []*Source{p.fromItem()}}}
 	}
