@@ -60,10 +60,7 @@ func (l library) addOwnAggregates() {
 		case numeric.Number:
 			return v
 		case bool:
-			if v {
-				return numeric.Int(1)
-			}
-			return numeric.Int(0)
+			return numeric.Int(boolToInt(v))
 		}
 		return parse(c.Env, Numeric, showLoosely(c, 0, v)).(numeric.Number)
 	}

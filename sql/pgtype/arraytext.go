@@ -88,10 +88,7 @@ func appendArray(dst []byte, env *Env, t Type, a Array) []byte {
 	element := t.Element()
 	if t.isVector() {
 		for i, v := range a.Elements {
-			if i > 0 {
-				dst = append(dst, ' ')
-			}
-			dst = AppendText(dst, env, element, v)
+			dst = AppendText(appendSeparator(dst, i, " "), env, element, v)
 		}
 		return dst
 	}
@@ -101,9 +98,7 @@ func appendArray(dst []byte, env *Env, t Type, a Array) []byte {
 	}
 	dst = append(dst, '{')
 	for i, v := range a.Elements {
-		if i > 0 {
-			dst = append(dst, ',')
-		}
+		dst = appendSeparator(dst, i, ",")
 		text := Show(env, element, v)
 		switch {
 		case v == nil:
@@ -122,9 +117,7 @@ func appendArray(dst []byte, env *Env, t Type, a Array) []byte {
 func appendRecord(dst []byte, env *Env, r Record) []byte {
 	dst = append(dst, '(')
 	for i, v := range r.Values {
-		if i > 0 {
-			dst = append(dst, ',')
-		}
+		dst = appendSeparator(dst, i, ",")
 		text := Show(env, r.Fields[i].Type, v)
 		checkTextBytes(len(text))
 		if v != nil && (text == "" || strings.ContainsAny(text, `(),"\`+spaces)) {

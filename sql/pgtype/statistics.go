@@ -36,12 +36,10 @@ func addMoments(a *accumulator[moments], v []Value) {
 }
 
 func (l library) addStatistics() {
-	for names, correction := range map[string]int64{"var_pop": 0, "var_samp variance": 1} {
-		l.addVariance(names, correction, false)
-	}
-	for names, correction := range map[string]int64{"stddev_pop": 0, "stddev_samp stddev": 1} {
-		l.addVariance(names, correction, true)
-	}
+	l.addVariance("var_pop", 0, false)
+	l.addVariance("var_samp variance", 1, false)
+	l.addVariance("stddev_pop", 0, true)
+	l.addVariance("stddev_samp stddev", 1, true)
 
 	for name, result := range map[string]func(m moments) (float64, bool){
 		"covar_pop":      func(m moments) (float64, bool) { return m.xy / m.n, true },

@@ -64,10 +64,7 @@ func Decode(t Type, enc []byte) (v Value, ok bool) {
 		return nil, true
 	}
 	v = decode(t, kind, enc)
-	if v == nil {
-		return nil, false
-	}
-	return v, true
+	return v, v != nil
 }
 
 // decode returns nil, or panics, if the value does not fit.
@@ -92,10 +89,7 @@ func decode(t Type, kind value.Kind, enc []byte) Value {
 	case Date, Time, Timestamp, TimestampZ:
 		return decodeDate(t, text)
 	case Bool:
-		if truth, ok := value.AsBool(enc); ok {
-			return truth
-		}
-		return nil
+		return orNull(value.AsBool(enc))
 	}
 
 	n, scale, isSmall := value.AsSmall(enc)

@@ -18,10 +18,7 @@ import (
 	"aergo/sql/pgtype/pgjson"
 )
 
-const (
-	spaces       = " \t\n\r\v\f"
-	maxNameBytes = 63
-)
+const spaces = " \t\n\r\v\f"
 
 // Parse reads the text format of a value.
 func Parse(env *Env, t Type, text string) (v Value, err error) {
@@ -44,9 +41,7 @@ func ParseNumber(literal string) (Value, Type, error) {
 }
 
 func checkEncoding(text string) string {
-	if err := pgparse.CheckEncoding(text); err != nil {
-		panic(err)
-	}
+	check(pgparse.CheckEncoding(text))
 	return text
 }
 
@@ -67,7 +62,7 @@ func parse(env *Env, t Type, text string) Value {
 	case Text, Varchar, BPChar, Unknown, NodeTree, ACLItem, Void:
 		return text
 	case Name:
-		return strings.ToValidUTF8(text[:min(len(text), maxNameBytes)], "")
+		return strings.ToValidUTF8(text[:min(len(text), pgparse.MaxNameBytes)], "")
 	case Char:
 		if text != "" && text[0] >= utf8.RuneSelf {
 			panic(pgparse.Unsupported(`a "char" beyond ASCII`))
