@@ -162,26 +162,21 @@ func (c *compiler) groupingCall(e *pgparse.Expr, sc *scope) *expr {
 		panic(errorf(pgparse.CodeGrouping, "grouping operations are not allowed in %s", sc.clause))
 	}
 	g := sc.output.grouping
-	bits := make([]value, len(g.sets))
-	for n, set := range g.sets {
-		mask := int64(0)
-		for _, arg := range e.Args {
-			at := slices.IndexFunc(g.keys, func(k groupKey) bool { return c.isSame(k.source, arg, sc) })
-			if at < 0 {
-				bits = nil
-			}
-			mask <<= 1
-			if !slices.Contains(set, at) {
-				mask++
-			}
-		}
-		if bits == nil {
-			break
-		}
-		bits[n] = mask
+	keys := make([]int, len(e.Args))
+	for i, arg := range e.Args {
+		keys[i] = slices.IndexFunc(g.keys, func(k groupKey) bool { return c.isSame(k.source, arg, sc) })
 	}
-	if len(bits) == 0 || len(e.Args) > 31 {
+	if len(g.sets) == 0 || slices.Contains(keys, -1) || len(keys) > 31 {
 		panic(errorf(pgparse.CodeGrouping, "arguments to GROUPING must be at most 31 grouping expressions of the associated query level"))
+	}
+	bits := make([]int64, len(g.sets))
+	for n, set := range g.sets {
+		for _, at := range keys {
+			bits[n] <<= 1
+			if !slices.Contains(set, at) {
+				bits[n]++
+			}
+		}
 	}
 	number := slot(g.frame, len(g.keys), Column{})
 	c.use(number.uses)

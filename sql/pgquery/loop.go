@@ -103,17 +103,15 @@ func (s *step) setCacheBudget(j *join, varying frames, isFirst bool) {
 	default:
 		rows := float64(must(s.table.Count()))
 		isTooLarge := rows*cachedRowBytes > float64(c.memory.maxBytes)/2
-		s.budget = 1
-		if s.isLookup {
-			s.budget = rows * hashedRowCost
-		}
-		if s.isLookup && s.prefersHash { // a few lookups first, in case a LIMIT ends the query early
-			s.budget /= 16
-		} else if s.isLookup {
-			s.budget *= 2
-		}
-		if s.isLookup && (len(s.keys) == 0 || isTooLarge) || len(s.keys) == 0 && isTooLarge {
+		switch {
+		case s.isLookup && (len(s.keys) == 0 || isTooLarge) || len(s.keys) == 0 && isTooLarge:
 			s.budget = -1
+		case !s.isLookup:
+			s.budget = 1
+		case s.prefersHash: // a few lookups first, in case a LIMIT ends the query early
+			s.budget = rows * hashedRowCost / 16
+		default:
+			s.budget = rows * hashedRowCost * 2
 		}
 	}
 }

@@ -299,9 +299,7 @@ func (c *compiler) inList(e *pgparse.Expr, sc *scope) *expr {
 	isFixed := func(x *expr) bool { return len(x.uses) == 0 && !left.isLoose }
 	fixed := slices.DeleteFunc(slices.Clone(items), func(x *expr) bool { return !isFixed(x) })
 	t, err := pgtype.CommonType("IN", append([]pgtype.Type{left.typ}, typesOf(fixed)...)...)
-	isConvertible := func(x *expr) bool { return x.typ == pgtype.Unknown || pgtype.CanCast(x.typ, t, pgtype.Implicit) }
-	if len(fixed) > 1 && err == nil && t.Array() != 0 && t != pgtype.RecordType && isConvertible(left) &&
-		!slices.ContainsFunc(fixed, func(x *expr) bool { return !isConvertible(x) }) {
+	if len(fixed) > 1 && err == nil && t.Array() != 0 && t != pgtype.RecordType {
 		for i, x := range fixed {
 			fixed[i] = c.implicit(x, t)
 		}

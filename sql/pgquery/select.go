@@ -81,12 +81,9 @@ func (c *compiler) project(s *selection, q *pgparse.Query, outer *scope) *relati
 			s.outputs[i] = c.withExceptions(s.outputs[i])
 		}
 	}
-	if s.grouping.aggregates != nil {
-		for _, step := range s.from.steps {
-			if step.rows != nil && step.rows.isWorkingTable {
-				panic(errorf(codeRecursion, "aggregate functions are not allowed in a recursive query's recursive term"))
-			}
-		}
+	isRecursion := func(st *step) bool { return st.rows != nil && st.rows.isWorkingTable }
+	if s.grouping.aggregates != nil && slices.ContainsFunc(s.from.steps, isRecursion) {
+		panic(errorf(codeRecursion, "aggregate functions are not allowed in a recursive query's recursive term"))
 	}
 
 	window := c.rowLimit(q, outer, keys)
