@@ -9,9 +9,6 @@ import (
 // submitEach submits the request's operations, batched with the same caller's other requests, and responds
 // with a result for each line.
 func (v *Visit) submitEach(name ref.Name, until repo.Until) (Answer, error) {
-	if v.g.opts.Lines == nil {
-		return Answer{}, v.errNotAllowed("have this server sign changes")
-	}
 	ticket, err := v.g.opts.Lines.GatherLines(v.ctx, v.who, v.name, name, v.req.Body)
 	if err != nil {
 		return Answer{}, err

@@ -48,7 +48,7 @@ func OriginOf(r *http.Request) string {
 func (v *Visit) readForm() error {
 	err := v.req.ParseForm()
 	if err != nil && !isTooLarge(err) {
-		return usageError("the form cannot be read")
+		return UsageError("the form cannot be read")
 	}
 	return err
 }
@@ -63,7 +63,7 @@ func (v *Visit) editRow() (Answer, error) {
 	name, key, branch := f.Get("table"), f.Get("key"), ref.Name(f.Get("branch"))
 	at, known := v.branchNamed(branch)
 	if !known {
-		return Answer{}, usageError("there is no branch " + quoteUntrusted(string(branch)))
+		return Answer{}, UsageError("there is no branch " + quoteUntrusted(string(branch)))
 	}
 	if n := len(f["field"]); name == "" || key == "" || n != len(f["was"]) || n != len(f["value"]) {
 		return Answer{}, errIncompleteForm

@@ -46,7 +46,7 @@ func (v *Visit) previewCall() (Answer, error) {
 	var call *table.Call
 	err := oplines.Read(strings.NewReader(text), nil, func(_ int, specs []table.Spec) error {
 		if call != nil || len(specs) != 1 || specs[0].Call == nil {
-			return usageError("the parameter line must be one call: {\"call\":\"CONTRACT.FUNCTION\",\"args\":[...]}")
+			return UsageError("the parameter line must be one call: {\"call\":\"CONTRACT.FUNCTION\",\"args\":[...]}")
 		}
 		call = specs[0].Call
 		return nil
@@ -55,7 +55,7 @@ func (v *Visit) previewCall() (Answer, error) {
 		return Answer{}, err
 	}
 	if call == nil {
-		return Answer{}, usageError("the parameter line must be one call: {\"call\":\"CONTRACT.FUNCTION\",\"args\":[...]}")
+		return Answer{}, UsageError("the parameter line must be one call: {\"call\":\"CONTRACT.FUNCTION\",\"args\":[...]}")
 	}
 	_, at, err := v.resolveAt("at")
 	if err != nil {

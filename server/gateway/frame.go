@@ -115,8 +115,8 @@ func (v *Visit) frameRepository(f *pageFrame) {
 	if f.At == "" {
 		f.At, f.Repository.IsOld = string(f.Repository.On), false
 	}
-	v.shown, _ = v.resolveBlock(f.At)
-	b, _ := v.branchOrHome(f.At)
+	v.shown, _ = v.Block(f.At)
+	b, _ := v.Branch(f.At)
 	f.Branch, f.Edit, f.Names = b.Name, v.MayEdit(), v.refChoices(f.At)
 
 	if v.g.bar != nil {

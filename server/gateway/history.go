@@ -55,7 +55,7 @@ func (v *Visit) drawSchedule() (Answer, error) {
 	if err != nil {
 		return Answer{}, err
 	}
-	b, err := v.resolveBlock(v.query["rev"])
+	b, err := v.Block(v.query["rev"])
 	if err != nil {
 		return Answer{}, err
 	}
@@ -108,7 +108,7 @@ func (v *Visit) interfaceOf(name, at string) (shape.Interface, error) {
 func (v *Visit) serveObject() (Answer, error) {
 	h, err := object.ParseHash(v.rest)
 	if err != nil || !isHash(v.rest) {
-		return Answer{}, usageError("an object's hash must have 64 hex digits")
+		return Answer{}, UsageError("an object's hash must have 64 hex digits")
 	}
 	if !v.readsAll {
 		return Answer{}, fmt.Errorf("object %s: %w", h, repo.ErrNoObject)

@@ -25,7 +25,7 @@ func (c cursor) String() string {
 	return base64.RawURLEncoding.EncodeToString(data)
 }
 
-var errBadCursor = usageError("the cursor does not belong to this list; start again without it")
+var errBadCursor = UsageError("the cursor does not belong to this list; start again without it")
 
 // readCursor returns the request's pagination [cursor]. The parameter blocks is the number of block IDs that
 // the cursor must contain. ok is false if the request has no cursor.

@@ -45,7 +45,7 @@ func TestAFormRunsOnce(t *testing.T) {
 		"other input":     {nil, 0, "ada", "form=1&text=b", 2, http.StatusSeeOther},
 		"another page":    {nil, 0, "ada", "form=2&text=a", 2, http.StatusSeeOther},
 		"another person":  {nil, 0, "bob", "form=1&text=a", 2, http.StatusSeeOther},
-		"after a refusal": {usageError("no"), 0, "ada", "form=1&text=a", 2, http.StatusBadRequest},
+		"after a refusal": {UsageError("no"), 0, "ada", "form=1&text=a", 2, http.StatusBadRequest},
 		"after a wait":    {lock.ErrBusy, 0, "ada", "form=1&text=a", 2, http.StatusServiceUnavailable},
 		"after a timeout": {context.DeadlineExceeded, 0, "ada", "form=1&text=a", 1, http.StatusServiceUnavailable},
 	} {

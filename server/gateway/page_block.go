@@ -44,7 +44,7 @@ type exclusionItem struct {
 }
 
 func (v *Visit) blockPage() (Answer, error) {
-	b, err := v.resolveBlock(v.query["rev"])
+	b, err := v.Block(v.query["rev"])
 	if err != nil {
 		return Answer{}, err
 	}
@@ -65,7 +65,9 @@ func (v *Visit) blockPage() (Answer, error) {
 	m.Labels, m.Author, m.Message = v.blockLabels()[b.ID], authorOf(m.Block), messageOf(m.Block)
 	_, body, _ := strings.Cut(m.Message, "\n")
 	m.Body = strings.TrimSpace(body)
-	m.Reverted = v.findReverted(m.Body)
+	if rev, isRevert := strings.CutPrefix(m.Body, "This reverts commit "); isRevert {
+		m.Reverted = v.FindCommit(strings.TrimSuffix(rev, "."))
+	}
 	rows := v.Rows(at)
 	for _, x := range m.Block.Excluded[:min(len(m.Block.Excluded), blockExclusions)] {
 		m.Shown = append(m.Shown, exclusionItem{x, rows.Title(v.ctx, x.Table, x.Key, nil)})
@@ -88,19 +90,6 @@ func (v *Visit) blockPage() (Answer, error) {
 		return Answer{}, err
 	}
 	return v.render(Answer{}, "block", pageFrame{Title: commitTitle(m.Block), Page: "history", Commit: at, Main: m})
-}
-
-// findReverted returns the commit that the default message of a revert names, or nil.
-func (v *Visit) findReverted(body string) *repo.Block {
-	rev, isRevert := strings.CutPrefix(body, "This reverts commit ")
-	if !isRevert {
-		return nil
-	}
-	commit, err := v.Show(strings.TrimSuffix(rev, "."))
-	if err != nil {
-		return nil
-	}
-	return &commit
 }
 
 // readTree returns the transaction tree of a block, and its picture unless the block is empty.
@@ -138,7 +127,7 @@ func (v *Visit) treePage() (Answer, error) {
 	if err != nil {
 		return Answer{}, err
 	}
-	b, err := v.resolveBlock(v.query["rev"])
+	b, err := v.Block(v.query["rev"])
 	if err != nil {
 		return Answer{}, err
 	}

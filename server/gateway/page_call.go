@@ -32,7 +32,7 @@ type callPreviewView struct {
 // branchToCall returns the branch that a page's revision names, and whether the caller may call contracts on
 // it.
 func (v *Visit) branchToCall(rev string) (ref.Name, bool) {
-	b, known := v.branchOrHome(rev)
+	b, known := v.Branch(rev)
 	if !known || v.who == (object.Identity{}) {
 		return "", false
 	}
@@ -56,7 +56,7 @@ func (v *Visit) previewCallPage() (Answer, error) {
 // not as an error.
 func (v *Visit) previewForm() (m callPreviewView, err error) {
 	sent := v.req.PostForm
-	b, err := v.resolveBlock(sent.Get("at"))
+	b, err := v.Block(sent.Get("at"))
 	if err != nil {
 		return m, err
 	}

@@ -130,7 +130,7 @@ func (v *Visit) eventsFrom(head object.Hash) (callform.Position, error) {
 	if err != nil || !hasCursor {
 		return callform.Position{Block: head}, err
 	}
-	b, err := v.resolveBlock(c.Blocks[0])
+	b, err := v.Block(c.Blocks[0])
 	if err != nil {
 		return callform.Position{}, err
 	}

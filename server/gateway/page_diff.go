@@ -113,7 +113,7 @@ func (v *Visit) diffPage() (Answer, error) {
 		return Answer{}, err
 	}
 	place, _ := v.Locate(v.query["to"], "") // readDiff reports the error
-	shown, _ := v.branchOrHome(string(place.Branch))
+	shown, _ := v.Branch(string(place.Branch))
 	recent, err := v.recentCommits(shown.Head)
 	if err != nil {
 		return Answer{}, err

@@ -55,27 +55,25 @@ func (v *Visit) filesPage() (Answer, error) {
 			m.Parents = append(m.Parents, folderItem{part, above})
 		}
 	}
-	if m.Path != "" {
-		f, err := v.fileAt(m.Table, m.Path, at)
-		if err == nil {
-			if err := v.showFile(&m, f); err != nil {
-				return Answer{}, err
-			}
-			return v.render(Answer{}, "files", pageFrame{Title: f.Path, At: m.At, Page: "files", Main: m})
-		}
-		if !errors.Is(err, filetable.ErrNoFile) {
-			return Answer{}, err
-		}
-	}
-	if err := v.showFolder(&m, at); err != nil {
+	if err := v.showPath(&m, at); err != nil {
 		return Answer{}, err
 	}
 	return v.render(Answer{}, "files", pageFrame{Title: cmp.Or(m.Path, "Files"), At: m.At, Page: "files", Main: m})
 }
 
-// showFile fills in the view of one file. It includes the beginning of the content if the file has a text
-// type, or looks like text.
-func (v *Visit) showFile(m *filesView, f filetable.File) error {
+// showPath fills in the view of a folder or a file. It includes the beginning of the content if the file has
+// a text type, or looks like text.
+func (v *Visit) showPath(m *filesView, at string) error {
+	if m.Path == "" {
+		return v.showFolder(m, at)
+	}
+	f, err := v.fileAt(m.Table, m.Path, at)
+	if errors.Is(err, filetable.ErrNoFile) {
+		return v.showFolder(m, at)
+	}
+	if err != nil {
+		return err
+	}
 	item := newFileItem(f)
 	m.File = &item
 	if item.Image || !item.Here {

@@ -239,7 +239,7 @@ func (v *Visit) requestedHistory() (h commitgraph.History, err error) {
 		if v.query["rev"] == "" {
 			return v.allBranchesHistory(), nil
 		}
-		b, err := v.resolveBlock(v.query["rev"])
+		b, err := v.Block(v.query["rev"])
 		return commitgraph.History{Heads: []object.Hash{b.ID}}, err
 	}
 	h, ok := commitgraph.Parse(text)
@@ -250,7 +250,7 @@ func (v *Visit) requestedHistory() (h commitgraph.History, err error) {
 		if id.IsZero() {
 			continue // a free lane
 		}
-		if _, err := v.resolveBlock(id.String()); err != nil { // the caller may have lost access
+		if _, err := v.Block(id.String()); err != nil { // the caller may have lost access
 			return h, err
 		}
 	}

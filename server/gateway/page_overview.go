@@ -56,7 +56,7 @@ type branchItem struct {
 
 func (v *Visit) overviewPage() (Answer, error) {
 	var err error
-	if v.shown, err = v.resolveBlock(v.query["at"]); err != nil {
+	if v.shown, err = v.Block(v.query["at"]); err != nil {
 		return Answer{}, err
 	}
 

@@ -73,7 +73,7 @@ const maxChartBytes = 1 << 20
 func (v *Visit) queryPage() (Answer, error) {
 	m := queryView{SQL: v.query["sql"], Dialect: v.query["dialect"], At: v.query["at"], OverHistory: v.query["over"] == "history"}
 	if !m.OverHistory && v.query["over"] != "" {
-		return Answer{}, usageError("the parameter over must be history")
+		return Answer{}, UsageError("the parameter over must be history")
 	}
 	_, at, err := v.resolveAt("at")
 	if err != nil {

@@ -130,7 +130,7 @@ func (v *Visit) rowPage() (Answer, error) {
 	if err != nil {
 		return Answer{}, err
 	}
-	b, isBranch := v.branchOrHome(m.At)
+	b, isBranch := v.Branch(m.At)
 	m.IsOld = !isBranch
 	if isBranch && v.MayEdit() && !m.IsDeleted {
 		m.Branch = string(b.Name)

@@ -46,7 +46,7 @@ const maxSearchBytes = 1 << 10
 func (v *Visit) searchPage() (Answer, error) {
 	q := strings.TrimSpace(v.query["q"])
 	if len(q) > maxSearchBytes {
-		return Answer{}, usageError("the search text is too long")
+		return Answer{}, UsageError("the search text is too long")
 	}
 	m := searchView{Query: q, limit: v.g.opts.limits.found}
 	if q != "" {
@@ -79,7 +79,7 @@ func (v *Visit) searchNames(m *searchView) error {
 		return err
 	}
 	if len(lower) >= 4 && strings.Trim(lower, "0123456789abcdef") == "" {
-		b, err := v.resolveBlock(lower)
+		b, err := v.Block(lower)
 		if err == nil {
 			shownBlock, err := v.repo.Show(v.ctx, b.ID.String())
 			if err != nil {

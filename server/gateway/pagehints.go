@@ -43,64 +43,42 @@ func pageHint(k problem.Kind) string {
 }
 
 func hintByID(id string) string {
-	switch id {
-	case "files.path":
-		return "rename the file, or save it as XLSX, ODS, CSV or JSON"
-	case "files.disputed":
-		return "upload the file, and choose a value for each of these cells"
-	case "files.edited":
-		return "commit those edits first, then download the table again"
-	case "files.unchosen":
-		return "upload the file, and choose how much of it to share"
-	case "files.most-rows":
-		return "if you meant to delete them, upload the file and accept it as it is"
-	case "files.zeros":
-		return "format the column as text in your spreadsheet and type the zeros again, or upload the file and accept it as it is"
-	case "files.damage":
-		return "download the table again and repeat your edits, or upload the file and accept it as it is"
-	case "files.unseen-column":
-		return "download the table again and repeat your edits; to drop the column, upload the file and accept it as it is"
-	case "files.form":
-		return "download the table again, and repeat your changes to its layout"
-	case "files.open":
-		return "close the file in your spreadsheet, and sync again"
-	case "files.cut":
-		return "save the file again"
-	case "files.untied":
-		return "move that file out of the repository's folder, and sync again"
-	case "files.key", "format.duplicate":
-		return "choose key columns whose values differ in every row, or correct the file"
-	case "format.encoding":
-		return "choose the file's encoding, or save the whole file as UTF-8"
-	case "repo.rule":
-		return "check the rule's columns, table and spelling"
-	case "repo.breaks-rule":
-		return "nothing was changed; correct the row or the rule, and try again"
-	case "resolve.changed":
-		return "your choice was not applied; look at the present values, and choose again"
-	case "remote.waits":
-		return "ask the repository's owner to merge it, or to give you write access"
-	case "repo.no-repository", "repo.no-remote":
-		return "check the path or address of the remote"
-	case "branch.foreign":
-		return "only a clone can sync with a repository; create a new shared repository instead"
-	case "ref.bad-name":
-		return "use letters, digits, dashes and dots, without spaces"
-	case "directory.unknown":
-		return "check the name; a team's name begins with @"
-	case "key.bad-name":
-		return "use letters, digits and . _ - in the name"
-	case "repo.unmerged":
-		return "merge or commit that work first, or tick the box to lose it"
-	case "repo.current":
-		return "switch to another branch first"
-	case "proposal.refused":
-		return "open the proposal again to see what it needs"
-	}
 	if strings.HasPrefix(id, "format.") {
-		return "correct the value or the file, or change how the file is read"
+		return cmp.Or(pageHints[id], "correct the value or the file, or change how the file is read")
 	}
-	return ""
+	return pageHints[id]
+}
+
+// pageHints has the hints of pages, by the ID of the problem.
+var pageHints = map[string]string{
+	"files.path":          "rename the file, or save it as XLSX, ODS, CSV or JSON",
+	"files.disputed":      "upload the file, and choose a value for each of these cells",
+	"files.edited":        "commit those edits first, then download the table again",
+	"files.unchosen":      "upload the file, and choose how much of it to share",
+	"files.most-rows":     "if you meant to delete them, upload the file and accept it as it is",
+	"files.zeros":         "format the column as text in your spreadsheet and type the zeros again, or upload the file and accept it as it is",
+	"files.damage":        "download the table again and repeat your edits, or upload the file and accept it as it is",
+	"files.unseen-column": "download the table again and repeat your edits; to drop the column, upload the file and accept it as it is",
+	"files.form":          "download the table again, and repeat your changes to its layout",
+	"files.open":          "close the file in your spreadsheet, and sync again",
+	"files.cut":           "save the file again",
+	"files.untied":        "move that file out of the repository's folder, and sync again",
+	"files.key":           "choose key columns whose values differ in every row, or correct the file",
+	"format.duplicate":    "choose key columns whose values differ in every row, or correct the file",
+	"format.encoding":     "choose the file's encoding, or save the whole file as UTF-8",
+	"repo.rule":           "check the rule's columns, table and spelling",
+	"repo.breaks-rule":    "nothing was changed; correct the row or the rule, and try again",
+	"resolve.changed":     "your choice was not applied; look at the present values, and choose again",
+	"remote.waits":        "ask the repository's owner to merge it, or to give you write access",
+	"repo.no-repository":  "check the path or address of the remote",
+	"repo.no-remote":      "check the path or address of the remote",
+	"branch.foreign":      "only a clone can sync with a repository; create a new shared repository instead",
+	"ref.bad-name":        "use letters, digits, dashes and dots, without spaces",
+	"directory.unknown":   "check the name; a team's name begins with @",
+	"key.bad-name":        "use letters, digits and . _ - in the name",
+	"repo.unmerged":       "merge or commit that work first, or tick the box to lose it",
+	"repo.current":        "switch to another branch first",
+	"proposal.refused":    "open the proposal again to see what it needs",
 }
 
 func hintByCode(code string) string {

@@ -202,9 +202,9 @@ func (v *Visit) homeBranch() (ref.Branch, bool) {
 	return v.branches[max(slices.IndexFunc(v.branches, v.isHome), 0)], true
 }
 
-// branchOrHome returns the named branch, if the caller may read it. If name is empty, it returns the branch
-// of the posted form's page, or else the branch that pages show by default.
-func (v *Visit) branchOrHome(name string) (ref.Branch, bool) {
+// Branch returns the named branch, and reports whether the caller may read it. If name is empty, it returns
+// the branch of the posted form's page, or else the branch that pages show by default.
+func (v *Visit) Branch(name string) (ref.Branch, bool) {
 	name = cmp.Or(name, string(v.Seen().Branch))
 	if name == "" {
 		return v.homeBranch()

@@ -146,10 +146,6 @@ func (v *Visit) Name() string { return v.visibleName }
 // only blocks and branches that the caller may read.
 func (v *Visit) Repository() Repository { return v.repo }
 
-// Block resolves a revision among the blocks that the caller may read. The empty revision is the head of the
-// home branch.
-func (v *Visit) Block(rev string) (branch.Block, error) { return v.resolveBlock(rev) }
-
 // Show describes the block of a revision, which it resolves as Block does.
 func (v *Visit) Show(rev string) (repo.Block, error) {
 	b, err := v.Block(rev)
@@ -159,9 +155,15 @@ func (v *Visit) Show(rev string) (repo.Block, error) {
 	return v.repo.Show(v.ctx, b.ID.String())
 }
 
-// Branch returns the named branch, and reports whether the caller may read it. The empty name means the
-// branch that pages show by default.
-func (v *Visit) Branch(name string) (ref.Branch, bool) { return v.branchOrHome(name) }
+// FindCommit is like Show, but returns nil if the caller may not read the commit or it does not exist, as
+// after an undo.
+func (v *Visit) FindCommit(rev string) *repo.Block {
+	commit, err := v.Show(rev)
+	if err != nil {
+		return nil
+	}
+	return &commit
+}
 
 // Branches returns the branches that the caller may read.
 func (v *Visit) Branches() []ref.Branch { return v.branches }

@@ -62,7 +62,7 @@ func (p *Place) String() string { return p.repository }
 // Locate returns the place of a revision, which is empty for the head of the branch on. The branch of a tag
 // or a commit is one whose history has it: if possible on, which may be empty, or else the default branch.
 func (v *Visit) Locate(rev, on string) (*Place, error) {
-	wanted, _ := v.branchOrHome(cmp.Or(on, v.query[branchParam]))
+	wanted, _ := v.Branch(cmp.Or(on, v.query[branchParam]))
 	if named, ok := v.branchNamed(ref.Name(rev)); ok && on == "" {
 		wanted = named
 	}
@@ -70,7 +70,7 @@ func (v *Visit) Locate(rev, on string) (*Place, error) {
 	if !p.IsOld {
 		rev = wanted.Head.String() // the branch may have moved since the request began
 	}
-	shown, err := v.resolveBlock(rev)
+	shown, err := v.Block(rev)
 	if err != nil {
 		return p, err
 	}

@@ -23,9 +23,9 @@ type requestError Problem
 
 func (e *requestError) Error() string { return e.Message }
 
-// usageError returns an error about a malformed request. Its hint lists the route's parameters: see
+// UsageError returns an error about a malformed request. Its hint lists the route's parameters: see
 // visit.paramsHint.
-func usageError(message string) error {
+func UsageError(message string) error {
 	return &requestError{http.StatusBadRequest, "usage", message, ""}
 }
 
@@ -152,7 +152,7 @@ func (v *Visit) nameRows(message string) string {
 		return message
 	}
 	revs := []string{v.scope.home}
-	if b, err := v.resolveBlock(v.query["branch"]); err == nil && v.query["branch"] != "" {
+	if b, err := v.Block(v.query["branch"]); err == nil && v.query["branch"] != "" {
 		revs = []string{b.ID.String()}
 	}
 	return new(display.Cache).NameRows(v.ctx, v.repo, message, revs...)

@@ -70,7 +70,7 @@ func (v *Visit) parsePutTarget() (filetable.Placement, error) {
 	unless := h.Get("If-None-Match")
 	if cmp.Or(h.Get("If-Match"), h.Get("If-Unmodified-Since"), h.Get("Content-Range"), h.Get("Content-Encoding")) != "" ||
 		unless != "" && unless != "*" {
-		return filetable.Placement{}, usageError("a file must be sent whole and unencoded, and the only supported condition is If-None-Match: *")
+		return filetable.Placement{}, UsageError("a file must be sent whole and unencoded, and the only supported condition is If-None-Match: *")
 	}
 
 	kind, _, _ := mime.ParseMediaType(h.Get("Content-Type"))

@@ -22,7 +22,7 @@ const csvType = "text/csv; charset=utf-8"
 func (v *Visit) beginQuery(sql, dialect string, maxRows int) (*results.Answer, error) {
 	params, err := param.ParseJSON(v.query["params"])
 	if err != nil {
-		return nil, usageError(err.Error())
+		return nil, UsageError(err.Error())
 	}
 	ctx, err := v.admitQuery()
 	if err != nil {
@@ -63,7 +63,7 @@ func (v *Visit) readableView(at string) repo.QueryView {
 	home, _ := v.homeBranch()
 	return repo.QueryView{
 		Resolve: func(_ context.Context, rev string) (string, error) {
-			b, err := v.resolveBlock(cmp.Or(rev, at))
+			b, err := v.Block(cmp.Or(rev, at))
 			return b.ID.String(), err
 		},
 		Branches: v.branches, Tags: v.tags, Current: home.Name, MemoryBytes: v.g.opts.limits.queryMemory,
@@ -82,7 +82,7 @@ func (v *Visit) runQuery() (Answer, error) {
 		"spreadsheet": results.WriteSpreadsheetCSV, "csv-as-is": results.WriteCSV,
 	}[format]
 	if write == nil {
-		return Answer{}, usageError("format must be json, jsonl, csv, spreadsheet or csv-as-is")
+		return Answer{}, UsageError("format must be json, jsonl, csv, spreadsheet or csv-as-is")
 	}
 
 	limits := v.g.opts.limits

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -86,7 +87,7 @@ func (v *Visit) showStatus() (Answer, error) {
 	}
 	if !v.readsAll {
 		b, _ := v.branchNamed(v.homeName)
-		head, err := v.resolveBlock(b.Head.String())
+		head, err := v.Block(b.Head.String())
 		if err != nil {
 			return Answer{}, err
 		}
@@ -135,7 +136,7 @@ type resolvedJSON struct {
 }
 
 func (v *Visit) resolveRevision() (Answer, error) {
-	b, err := v.resolveBlock(v.query["rev"])
+	b, err := v.Block(v.query["rev"])
 	if err != nil {
 		return Answer{}, err
 	}
@@ -146,7 +147,7 @@ func (v *Visit) resolveRevision() (Answer, error) {
 
 func (v *Visit) listLog() (Answer, error) {
 	if !slices.Contains([]string{"", "false", "true"}, v.query["excluded"]) {
-		return Answer{}, usageError("the parameter excluded must be true or false")
+		return Answer{}, UsageError("the parameter excluded must be true or false")
 	}
 	onlyExcluded := v.query["excluded"] == "true"
 	a, l, at, place, err := v.beginList("rev")
@@ -158,7 +159,7 @@ func (v *Visit) listLog() (Answer, error) {
 		if !isHash(place) {
 			return Answer{}, errBadCursor
 		}
-		b, err := v.resolveBlock(place)
+		b, err := v.Block(place)
 		if err != nil {
 			return Answer{}, err
 		}
@@ -191,18 +192,15 @@ func (v *Visit) showBlock() (Answer, error) {
 
 // diffEndpoints resolves the query parameters "from" and "to". The default for "from" is the parent of "to".
 func (v *Visit) diffEndpoints() (from, to string, err error) {
-	b, err := v.resolveBlock(v.query["to"])
+	b, err := v.Block(v.query["to"])
 	if err != nil {
 		return "", "", err
 	}
 	to = b.ID.String()
 	if v.query["from"] == "" {
-		if b.Parent.IsZero() {
-			return to, to, nil
-		}
-		return b.Parent.String(), to, nil
+		return cmp.Or(b.Parent, b.ID).String(), to, nil
 	}
-	a, err := v.resolveBlock(v.query["from"])
+	a, err := v.Block(v.query["from"])
 	return a.ID.String(), to, err
 }
 
@@ -281,7 +279,7 @@ func (v *Visit) numberParam(name string, fallback, limit int) (int, error) {
 	}
 	n, err := strconv.Atoi(v.query[name])
 	if err != nil || n < 1 || n > limit {
-		return 0, usageError(fmt.Sprintf("%s must be a number from 1 to %d", name, limit))
+		return 0, UsageError(fmt.Sprintf("%s must be a number from 1 to %d", name, limit))
 	}
 	return n, nil
 }

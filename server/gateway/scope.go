@@ -92,10 +92,10 @@ func (g *Gateway) narrowScope(ctx context.Context, who object.Identity, name str
 	return nil
 }
 
-// resolveBlock returns the block of a revision; the empty revision means the branch of branchOrHome. A block
-// that the caller may not read is reported as missing, and so are revisions that refer to the operation log
-// or to remotes.
-func (v *Visit) resolveBlock(rev string) (branch.Block, error) {
+// Block returns the block of a revision; the empty revision means the default of [Visit.Branch]. A block that
+// the caller may not read is reported as missing, and so are revisions that refer to the operation log or to
+// remotes.
+func (v *Visit) Block(rev string) (branch.Block, error) {
 	rev = cmp.Or(rev, string(v.Seen().Branch))
 	missing := fmt.Errorf("%s: %w", quoteUntrusted(rev), repo.ErrNoRevision)
 	if strings.Contains(rev, "@{") {
@@ -152,7 +152,7 @@ func (v *Visit) headOf(name ref.Name) (object.Hash, bool) {
 // resolveAt resolves the revision in the parameter param, and returns the block's ID as a hash and as a
 // string.
 func (v *Visit) resolveAt(param string) (object.Hash, string, error) {
-	b, err := v.resolveBlock(v.query[param])
+	b, err := v.Block(v.query[param])
 	return b.ID, b.ID.String(), err
 }
 

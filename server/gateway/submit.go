@@ -86,7 +86,7 @@ func (v *Visit) waitMode(byDefault repo.Until) (repo.Until, error) {
 	case "final":
 		return repo.UntilFinal, nil
 	}
-	return repo.UntilNow, usageError("wait must be receipt, block or final")
+	return repo.UntilNow, UsageError("wait must be receipt, block or final")
 }
 
 // submit accepts a signed batch, or operations to sign as a batch. The token must belong to the batch's
@@ -101,37 +101,34 @@ func (v *Visit) submit() (Answer, error) {
 		return Answer{}, err
 	}
 	media, _, _ := mime.ParseMediaType(v.req.Header.Get("Content-Type"))
-	if each := v.query["each"]; each == "true" && media == "application/x-ndjson" {
-		return v.submitEach(name, until)
-	} else if each != "" && each != "false" {
-		return Answer{}, usageError("each must be true or false, and needs operations sent as application/x-ndjson")
-	}
-	switch media {
-	case "application/json":
+	each, isLines := v.query["each"], media == "application/x-ndjson"
+	switch {
+	case each != "" && each != "false" && (each != "true" || !isLines):
+		return Answer{}, UsageError("each must be true or false, and needs operations sent as application/x-ndjson")
+	case media == "application/json":
 		return v.submitBatch(name, until)
-	case "application/x-ndjson":
-		return v.submitLines(name, until)
+	case !isLines:
+		return Answer{}, &requestError{
+			http.StatusUnsupportedMediaType, "media-type", "a submission must be application/json or application/x-ndjson",
+			"send the header Content-Type: application/x-ndjson with operations, one on each line",
+		}
+	case v.g.opts.Lines == nil:
+		return Answer{}, v.errNotAllowed("have this server sign changes")
+	case each == "true":
+		return v.submitEach(name, until)
 	}
-	return Answer{}, &requestError{
-		http.StatusUnsupportedMediaType, "media-type", "a submission must be application/json or application/x-ndjson",
-		"send the header Content-Type: application/x-ndjson with operations, one on each line",
-	}
+	return v.submitLines(name, until)
 }
 
 // submitLines signs operations with the key of the caller.
 func (v *Visit) submitLines(name ref.Name, until repo.Until) (Answer, error) {
-	if v.g.opts.Lines == nil {
-		return Answer{}, v.errNotAllowed("have this server sign changes")
-	}
 	out, err := v.g.opts.Lines.SubmitLines(v.ctx, v.who, v.name, name, v.req.Body)
 	if err == nil && !out.Reached(until, true) {
 		if out.SubmitResult, err = v.repo.Submission(v.ctx, name, out.Batch, until); err != nil {
 			return Answer{}, errOnlyAccepted()
 		}
 	}
-	a := submissionAnswer(out.SubmitResult)
-	a.Body = encode(shape.OfSubmittedLines(out))
-	return a, err
+	return Answer{Type: jsonType, Body: encode(shape.OfSubmittedLines(out)), transient: true}, err
 }
 
 // readBatch reads a batch for a branch from the request. The caller has to be its author.
@@ -142,10 +139,10 @@ func (v *Visit) readBatch(name ref.Name) (s repo.Submission, err error) {
 	}
 	var in submissionJSON
 	if err := json.Unmarshal(data, &in); err != nil {
-		return s, usageError("a submission must be a JSON object with batch, seal and chunks")
+		return s, UsageError("a submission must be a JSON object with batch, seal and chunks")
 	}
 	if s, err = in.decode(name); err != nil {
-		return s, usageError("batch, seal and chunks must be hexadecimal")
+		return s, UsageError("batch, seal and chunks must be hexadecimal")
 	}
 	batch, err := object.DecodeBatch(s.Batch)
 	if err != nil {
@@ -207,7 +204,7 @@ func (v *Visit) showSubmission() (Answer, error) {
 	}
 	id, err := object.ParseHash(v.query["batch"])
 	if err != nil {
-		return Answer{}, usageError("a batch's hash must have 64 hex digits")
+		return Answer{}, UsageError("a batch's hash must have 64 hex digits")
 	}
 	out, err := v.repo.Submission(v.ctx, name, id, until)
 	return submissionAnswer(out), err

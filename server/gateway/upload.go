@@ -20,7 +20,7 @@ func (v *Visit) upload() (Answer, error) { return v.store(v.req.Body) }
 func (v *Visit) joinUploads() (Answer, error) {
 	var parts []uploadedJSON
 	if err := json.NewDecoder(v.req.Body).Decode(&parts); err != nil || len(parts) == 0 {
-		return Answer{}, usageError("the body must be a JSON array of the answers from upload")
+		return Answer{}, UsageError("the body must be a JSON array of the answers from upload")
 	}
 	readers := make([]io.Reader, len(parts))
 	for i, p := range parts {

@@ -78,17 +78,17 @@ func (v *Visit) readQuery() error {
 	}
 	values, err := url.ParseQuery(v.req.URL.RawQuery)
 	if err != nil {
-		return usageError("the parameters cannot be read")
+		return UsageError("the parameters cannot be read")
 	}
 	v.query = map[string]string{}
 	for name, list := range values {
 		switch {
 		case !slices.Contains(v.route.Params, name) && (name != branchParam || !v.route.Page || v.route.Host):
-			return usageError("unknown parameter " + quoteUntrusted(name))
+			return UsageError("unknown parameter " + quoteUntrusted(name))
 		case len(list) != 1:
-			return usageError("parameter " + name + " is given more than once")
+			return UsageError("parameter " + name + " is given more than once")
 		case !utf8.ValidString(list[0]):
-			return usageError("parameter " + name + " is not UTF-8")
+			return UsageError("parameter " + name + " is not UTF-8")
 		}
 		v.query[name] = list[0]
 	}
@@ -138,7 +138,7 @@ func (v *Visit) findDoubt() string {
 func (v *Visit) RequireParam(name string) (string, error) {
 	text, isPresent := v.query[name]
 	if text == "" && !(isPresent && name == "key") {
-		return "", usageError("parameter " + name + " is missing")
+		return "", UsageError("parameter " + name + " is missing")
 	}
 	return text, nil
 }

@@ -200,7 +200,7 @@ func (s server) ruleForm(v *gateway.Visit) (_ gateway.Answer, err error) {
 	f := v.Request().PostForm
 	rule := shape.Protection{Branch: f.Get("branch"), From: strings.Fields(strings.ReplaceAll(f.Get("from"), ",", " "))}
 	if f.Get("approvals") == "" {
-		return gateway.Answer{}, usageError("approvals must be a number")
+		return gateway.Answer{}, gateway.UsageError("approvals must be a number")
 	}
 
 	rules, err := readRules(v)

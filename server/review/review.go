@@ -8,7 +8,6 @@ package review
 
 import (
 	"embed"
-	"net/http"
 	"strconv"
 
 	"aergo/ops/proposal"
@@ -84,15 +83,11 @@ func readHandler(
 	}
 }
 
-func usageError(message string) error {
-	return gateway.NewError(http.StatusBadRequest, "usage", message, "")
-}
-
 // parseNumber parses a non-negative number. An empty text is 0. name identifies the input in the error.
 func parseNumber(name, text string) (uint64, error) {
 	n, err := strconv.ParseUint(text, 10, 31)
 	if err != nil && text != "" {
-		return 0, usageError(name + " must be a number")
+		return 0, gateway.UsageError(name + " must be a number")
 	}
 	return n, nil
 }
@@ -145,13 +140,13 @@ func (s server) do(v *gateway.Visit, d actRequest) (p proposal.Proposal, err err
 
 	switch opens := v.Rest() == ""; {
 	case opens && (d.From == "" && req.Remote == "" || d.Kind != "" && d.Kind != proposal.Open):
-		return p, usageError("a new proposal needs from, the branch to merge, and its kind must be open")
+		return p, gateway.UsageError("a new proposal needs from, the branch to merge, and its kind must be open")
 	case opens:
 		req.Kind = proposal.Open
 	case d.Kind == proposal.Open:
-		return p, usageError("this proposal is already open")
+		return p, gateway.UsageError("this proposal is already open")
 	case d.Head == "" && (d.Kind == proposal.Approve || d.Kind == proposal.Merge || d.Kind.IsStatus()):
-		return p, usageError("head is missing: give the hash of the commit that you reviewed")
+		return p, gateway.UsageError("head is missing: give the hash of the commit that you reviewed")
 	}
 
 	err = s.withSigner(v, func(api repo.API) (err error) {

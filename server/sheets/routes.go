@@ -77,7 +77,7 @@ func ParseView(v *gateway.Visit) (view sheet.View, _ error) {
 		return view, gateway.NewError(http.StatusBadRequest, "usage", "order must be ascending or descending", "leave it out for ascending")
 	}
 	if text := v.Param("filter"); text != "" && json.Unmarshal([]byte(text), &view.Filters) != nil {
-		return view, usageError(`filter must be a list like [{"column":"price","is":">","text":"5"}]`)
+		return view, gateway.UsageError(`filter must be a list like [{"column":"price","is":">","text":"5"}]`)
 	}
 	return view, nil
 }
@@ -88,11 +88,11 @@ func parseRequest(v *gateway.Visit) (req sheet.Request, err error) {
 		return req, err
 	}
 	if text := v.Param("hold"); text != "" && json.Unmarshal([]byte(text), &req.Held) != nil {
-		return req, usageError(`hold must be a list like [{"row":"...","position":5}]`)
+		return req, gateway.UsageError(`hold must be a list like [{"row":"...","position":5}]`)
 	}
 
 	if !req.Formatted && v.Param("formatted") != "" && v.Param("formatted") != "false" {
-		return req, usageError("formatted must be true or false")
+		return req, gateway.UsageError("formatted must be true or false")
 	}
 	req.Count = defaultRows
 	return req, parseNumbers(v, map[string]*int{"from": &req.From, "limit": &req.Count})
@@ -108,15 +108,11 @@ func parseNumbers(v *gateway.Visit, params map[string]*int) error {
 		}
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 0 {
-			return usageError(name + " must be a number, 0 or more")
+			return gateway.UsageError(name + " must be a number, 0 or more")
 		}
 		*into = n
 	}
 	return nil
-}
-
-func usageError(message string) error {
-	return gateway.NewError(http.StatusBadRequest, "usage", message, "")
 }
 
 func (s *server) sum(v *gateway.Visit) (gateway.Answer, error) {

@@ -177,11 +177,7 @@ func (m *remoteStatus) head(name ref.Name) (object.Hash, bool) {
 // commitsBetween returns the newest commits that are reachable from head but not from base, which may be
 // zero.
 func commitsBetween(v *gateway.Visit, base, head object.Hash) ([]repo.Block, error) {
-	without := ""
-	if !base.IsZero() {
-		without = base.String()
-	}
-	return query.CommitsBetween(v.Context(), v.Repository().Inside(), without, head.String())
+	return query.CommitsBetween(v.Context(), v.Repository().Inside(), hashParam(base), head.String())
 }
 
 // IsLocal reports whether a commit of the current branch is on no branch of origin.

@@ -8,7 +8,6 @@ import (
 	"aergo/ops/choices"
 	"aergo/ops/exchange"
 	"aergo/ops/filetext"
-	"aergo/ops/query"
 	"aergo/ops/resolve"
 	"aergo/repo"
 	"aergo/repo/ref"
@@ -30,7 +29,7 @@ type conflictsView struct {
 	ReadOnly   *gateway.Problem // why the caller cannot resolve conflicts on the branch
 }
 
-func (s *server) conflictsPage(v *gateway.Visit, n notice) (gateway.Answer, error) {
+func conflictsPage(v *gateway.Visit, n notice) (gateway.Answer, error) {
 	m := conflictsView{notice: n, Rev: v.Param("rev")}
 	at, err := v.Block(m.Rev)
 	if err != nil {
@@ -75,7 +74,6 @@ func (s *server) conflictsPage(v *gateway.Visit, n notice) (gateway.Answer, erro
 		return gateway.Answer{}, err
 	}
 
-	formats := s.formats.At(query.NewReader(v.Repository().Inside()), at.ID.String())
 	adviser, err := resolve.NewAdviser(v.Context(), v.Repository().Inside(), at.ID.String())
 	if err != nil {
 		return gateway.Answer{}, err
@@ -84,7 +82,7 @@ func (s *server) conflictsPage(v *gateway.Visit, n notice) (gateway.Answer, erro
 		if err := adviser.Advise(v.Context(), &c); err != nil {
 			return gateway.Answer{}, err
 		}
-		item, err := describeConflict(v, formats, at.ID, choices.Of(c))
+		item, err := describeConflict(v, at.ID, choices.Of(c))
 		if err != nil {
 			return gateway.Answer{}, err
 		}

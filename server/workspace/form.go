@@ -46,7 +46,7 @@ func (f form) routes() []gateway.Route {
 func (f form) handleGet(v *gateway.Visit) (gateway.Answer, error) {
 	var n notice
 	if done := v.Param("done"); done != "" {
-		n.Commit = findCommit(v, done)
+		n.Commit = v.FindCommit(done)
 	}
 	if n.Commit != nil {
 		l, err := v.Repository().Inside().Ledger(v.Context())
@@ -83,16 +83,6 @@ func (n *notice) addWorkbooks(all []exchange.WorkbookConflict) {
 	for _, c := range all {
 		n.Lines = append(n.Lines, c.String()+". Correct the workbook, and commit it.")
 	}
-}
-
-// findCommit returns the commit that rev names, or nil if the caller may not read it or it does not exist, as
-// after an undo.
-func findCommit(v *gateway.Visit, rev string) *repo.Block {
-	commit, err := v.Show(rev)
-	if err != nil {
-		return nil
-	}
-	return &commit
 }
 
 func (f form) handlePost(v *gateway.Visit) (gateway.Answer, error) {

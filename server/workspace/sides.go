@@ -59,7 +59,7 @@ const (
 	maxSideFields = 30
 )
 
-func describeConflict(v *gateway.Visit, formats *display.Revision, at object.Hash, c *choices.Conflict) (conflict, error) {
+func describeConflict(v *gateway.Visit, at object.Hash, c *choices.Conflict) (conflict, error) {
 	item := conflict{ID: idOf(&c.OpenCell), Table: c.Table, Key: txview.KeyText(c.Key), Field: c.Field, Summary: c.Explanation(), Kind: c.Kind}
 	isEditable := c.Kind == choices.InCell && !sheet.IsReserved(c.Table)
 	if isEditable {
@@ -74,7 +74,7 @@ func describeConflict(v *gateway.Visit, formats *display.Revision, at object.Has
 	d.describeOperations = func(ops []repo.Operation) []txview.Operation { return txview.Operations(v.Context(), rows, ops) }
 	if c.Table != "" {
 		var err error
-		if d.formats, err = formats.Table(v.Context(), c.Table); err != nil {
+		if d.formats, err = rows.Formats.Table(v.Context(), c.Table); err != nil {
 			return item, err
 		}
 		d.schema, _ = v.Repository().Schema(v.Context(), c.Table, at.String()) // the table may have been dropped

@@ -170,14 +170,14 @@ func (j *uploadJob) leaveWorkingFile() error {
 }
 
 func (j *uploadJob) offerWorkingFile() {
-	if commit := findCommit(j.visit, j.branch.Head.String()); commit != nil {
+	if commit := j.visit.FindCommit(j.branch.Head.String()); commit != nil {
 		j.out.Versions = append(j.out.Versions, versionJSON{Commit: j.branch.Head, Time: commit.Time, Base: workingBase})
 	}
 }
 
 // offerVersion adds a version to those among which the user can choose.
 func (j *uploadJob) offerVersion(x version) {
-	commit := findCommit(j.visit, x.Commit.String())
+	commit := j.visit.FindCommit(x.Commit.String())
 	if commit != nil && !slices.ContainsFunc(j.out.Versions, func(other versionJSON) bool { return other.Base == x.base() }) {
 		j.out.Versions = append(j.out.Versions, versionJSON{
 			Commit: x.Commit, Time: commit.Time, Base: x.base(), Upload: x.Upload, IsPart: x.IsPart,

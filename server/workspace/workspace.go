@@ -13,7 +13,6 @@ import (
 	"sync"
 
 	"aergo/net/invite"
-	"aergo/ops/display"
 	"aergo/ops/sheet"
 	"aergo/repo"
 	"aergo/server/daemon/service"
@@ -57,7 +56,6 @@ type Clone struct {
 type server struct {
 	Options
 	sheets    sheet.Cache
-	formats   display.Cache
 	transfers chan struct{} // a semaphore for uploads and downloads, which hold whole files in memory
 }
 
@@ -77,7 +75,7 @@ func Part(opts Options) gateway.Part {
 		{Name: "excluded", Page: true, Params: []string{"rev", "cursor"}, Handle: redirectExcluded},
 	}
 	for _, f := range []form{
-		{"conflicts", []string{"rev", "skip", "done"}, s.conflictsPage, s.resolve},
+		{"conflicts", []string{"rev", "skip", "done"}, conflictsPage, s.resolve},
 		{"columns", []string{"table", "branch", "done"}, s.columnsPage, s.changeColumn},
 		{"new-table", []string{"branch"}, s.newTablePage, s.createTable},
 		{"branches", []string{"branch", "done"}, s.branchesPage, s.changeBranch},
