@@ -269,11 +269,8 @@ func (s *Server) signIn(w http.ResponseWriter, r *http.Request, session string, 
 
 // writeRefusal responds with a plain-text message that reveals nothing about the repository.
 func writeRefusal(w http.ResponseWriter, status int, message string) {
-	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.Header().Set("Cache-Control", "no-store")
-	w.Header().Set("X-Content-Type-Options", "nosniff")
-	w.WriteHeader(status)
-	fmt.Fprintln(w, message)
+	http.Error(w, message, status)
 }
 
 // access lets the owner do everything, and guests read and edit sheets. It implements gateway.Access.
