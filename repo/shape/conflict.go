@@ -1,6 +1,7 @@
 package shape
 
 import (
+	"cmp"
 	"encoding/json"
 	"time"
 
@@ -167,48 +168,29 @@ func OfConflict(c repo.Conflict) Dispute {
 }
 
 // Rule returns a readable explanation of the reason for an exclusion.
-func Rule(r object.Reason) string {
-	switch r {
-	case object.ReasonFieldChanged:
-		return "both sides changed this field"
-	case object.ReasonRowGone:
-		return "the row was deleted on this branch"
-	case object.ReasonRowExists:
-		return "both sides added a row with this key"
-	case object.ReasonRowChanged:
-		return "the row was changed on this branch"
-	case object.ReasonRowMissing:
-		return "the row to update does not exist"
-	case object.ReasonType:
-		return "the value or the operation does not match the column's type"
-	case object.ReasonNoColumn:
-		return "the table has no such column"
-	case object.ReasonLimit:
-		return "the row would exceed the size limit"
-	case object.ReasonOurs:
-		return "it conflicted, and the merge kept the target's value"
-	case object.ReasonSuperseded:
-		return "it conflicted, and the merge applied its values as a new change"
-	case object.ReasonInherited:
-		return "it was already in conflict on the source branch"
-	case object.ReasonMalformed:
-		return "the change cannot be read"
-	case object.ReasonBadKey:
-		return "the row's key does not match the table's key columns"
-	case object.ReasonResolver:
-		return "the branch's merge logic rejected it"
-	case object.ReasonRevoked:
-		return "its author's key is revoked"
-	case object.ReasonRule:
-		return "it would break a rule of the table"
-	case object.ReasonContract:
-		return "the contract refused the call"
-	case object.ReasonDependent:
-		return "it builds on a change that was left out"
-	case object.ReasonHeld:
-		return "the merge held it back"
-	}
-	return r.String()
+func Rule(r object.Reason) string { return cmp.Or(ruleByReason[r], r.String()) }
+
+// ruleByReason has the sentence for each reason.
+var ruleByReason = map[object.Reason]string{
+	object.ReasonFieldChanged: "both sides changed this field",
+	object.ReasonRowGone:      "the row was deleted on this branch",
+	object.ReasonRowExists:    "both sides added a row with this key",
+	object.ReasonRowChanged:   "the row was changed on this branch",
+	object.ReasonRowMissing:   "the row to update does not exist",
+	object.ReasonType:         "the value or the operation does not match the column's type",
+	object.ReasonNoColumn:     "the table has no such column",
+	object.ReasonLimit:        "the row would exceed the size limit",
+	object.ReasonOurs:         "it conflicted, and the merge kept the target's value",
+	object.ReasonSuperseded:   "it conflicted, and the merge applied its values as a new change",
+	object.ReasonInherited:    "it was already in conflict on the source branch",
+	object.ReasonMalformed:    "the change cannot be read",
+	object.ReasonBadKey:       "the row's key does not match the table's key columns",
+	object.ReasonResolver:     "the branch's merge logic rejected it",
+	object.ReasonRevoked:      "its author's key is revoked",
+	object.ReasonRule:         "it would break a rule of the table",
+	object.ReasonContract:     "the contract refused the call",
+	object.ReasonDependent:    "it builds on a change that was left out",
+	object.ReasonHeld:         "the merge held it back",
 }
 
 // Fate says whether one branch has applied, excluded or dropped a transaction.

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 
 	"aergo/table"
-	"aergo/table/value"
 )
 
 // Counter summarizes the edits of a counter column.
@@ -18,13 +17,11 @@ type Counter struct {
 
 // OfCounters returns the JSON form of the edits of counter columns.
 func OfCounters(all table.Tallies) []Counter {
-	var out []Counter
-	for _, t := range all {
+	return mapOrNil(all, func(t table.Tally) Counter {
 		c := Counter{Table: t.Table, Column: t.Column, Added: t.Added, Set: t.Set}
 		if len(t.By) > 0 {
-			c.By = value.AppendJSON(nil, t.By)
+			c.By = Value(t.By)
 		}
-		out = append(out, c)
-	}
-	return out
+		return c
+	})
 }

@@ -139,6 +139,5 @@ func optionalTime(millis uint64) *time.Time {
 	if millis == 0 {
 		return nil
 	}
-	t := time.UnixMilli(int64(min(millis, 1<<62))).UTC()
-	return &t
+	return new(time.UnixMilli(int64(min(millis, 1<<62))).UTC())
 }

@@ -31,16 +31,14 @@ type Exception struct {
 
 // OfExceptions returns the JSON form of exceptions, or nil if there are none.
 func OfExceptions(list []table.Exceptions) []Exceptions {
-	var out []Exceptions
-	for _, e := range list {
-		one := Exceptions{Table: e.Table, Column: e.Column, Type: e.Type.String(), Count: e.Count, Cells: []Exception{}}
+	return mapOrNil(list, func(e table.Exceptions) Exceptions {
+		out := Exceptions{Table: e.Table, Column: e.Column, Type: e.Type.String(), Count: e.Count, Cells: []Exception{}}
 		for _, cell := range e.First {
 			comps, _ := rowkey.Decode(cell.Tuple) // cannot fail on the key of a stored row
-			one.Cells = append(one.Cells, Exception{Key(comps), cell.Text})
+			out.Cells = append(out.Cells, Exception{Key(comps), cell.Text})
 		}
-		out = append(out, one)
-	}
-	return out
+		return out
+	})
 }
 
 // FindExceptions returns the cells of a table, at a revision, whose text does not fit their column's type. It
