@@ -63,12 +63,8 @@ func ChooseByQuery(ctx context.Context, in *repo.Repo, table, sql string) Choice
 
 // keyPositions returns the positions of a table's key columns in a query's result.
 func keyPositions(t *lang.Table, head repo.QueryRow) (positions []int, err error) {
-	var names []string
-	for _, c := range head.Columns {
-		names = append(names, c.Name)
-	}
 	for _, column := range t.Key {
-		at := slices.Index(names, column)
+		at := slices.IndexFunc(head.Columns, func(c repo.QueryColumn) bool { return c.Name == column })
 		if at < 0 {
 			return nil, hint.With(fmt.Errorf("%w: its result lacks %s, which is a key column of %s", ErrSelect, column, t.Name),
 				"add "+column+" to the columns after SELECT")
