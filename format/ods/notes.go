@@ -29,6 +29,10 @@ func (d *digester) addNote(at workbook.Address, note *xmledit.Node) {
 	own, o := note.Copy(), workbook.NewNote(text)
 	own.Raw = xmledit.Without(own.Raw, "x", "y", "caption-point-x", "caption-point-y", "xml:id", "draw:id") // these count from A1
 	o.Data, o.Look = d.exportXML(own), d.describe(own, "p", "@text-style-name", "@width", "@height")
+	for p := range own.All("p") { // o has the words, and spans follow below
+		rest := slices.DeleteFunc(slices.Collect(p.All()), func(e *xmledit.Node) bool { return e.Name == "span" })
+		o.Look += d.describe(&xmledit.Node{Name: p.Name, Raw: p.Raw, Children: rest})
+	}
 	o.Across = []int{millimeters(own.Get("width")), millimeters(own.Get("height"))}
 	for span := range own.All("span") { // saving wraps plain text in a span too
 		if font := d.portableFormat(span.Get("style-name")); font.Look != d.portableFormat("").Look {
