@@ -70,6 +70,15 @@ func eachLinkID(anchor *xmledit.Node, fn func(id string) string) {
 	}
 }
 
+// linkIDs returns the relationship IDs in anchor.
+func linkIDs(anchor *xmledit.Node) (ids []string) {
+	eachLinkID(anchor, func(id string) string {
+		ids = append(ids, id)
+		return id
+	})
+	return ids
+}
+
 // shiftAnchor moves a drawing by the given numbers of columns and rows. anchor is the XML element that holds
 // the positions of the drawing's corners.
 func shiftAnchor(anchor *xmledit.Node, columns, rows int) {
@@ -163,14 +172,10 @@ func (d *digester) readPart(file string, root *xmledit.Node, o *workbook.Object,
 	}
 
 	links := d.book.Tree(linksOf(file)).Find("Relationships").Elements()
-	used := map[string]bool{}
-	eachLinkID(root, func(id string) string {
-		used[id] = true
-		return id
-	})
+	used := linkIDs(root)
 	ok = true
 	for i, l := range d.book.links(file) {
-		if depth == 0 && !used[l.id] || i >= len(links) {
+		if depth == 0 && !slices.Contains(used, l.id) || i >= len(links) {
 			continue
 		}
 		linked, isKnown := d.readLinkedPart(l, o, depth+1)
@@ -275,10 +280,7 @@ func (d *digester) removeDrawings(g *grid, a workbook.Address) {
 				ids, list.Children = &gone, slices.DeleteFunc(list.Children, func(e *xmledit.Node) bool { return e == anchor })
 			}
 		}
-		eachLinkID(anchor, func(id string) string {
-			*ids = append(*ids, id)
-			return id
-		})
+		*ids = append(*ids, linkIDs(anchor)...)
 	}
 	d.book.removeLinks(file, slices.DeleteFunc(gone, func(id string) bool { return slices.Contains(used, id) })...)
 }

@@ -56,10 +56,7 @@ func (g *graft) replace(topic string, from, to *xmledit.Node, order []string) {
 	var gone []string
 	for _, e := range to.Elements() {
 		if topicOf(e.Name) == topic {
-			eachLinkID(&xmledit.Node{Children: []*xmledit.Node{e}}, func(id string) string {
-				gone = append(gone, id)
-				return id
-			})
+			gone = append(gone, linkIDs(&xmledit.Node{Children: []*xmledit.Node{e}})...)
 			to.Children = slices.DeleteFunc(to.Children, func(c *xmledit.Node) bool { return c == e })
 		}
 	}

@@ -244,10 +244,9 @@ func (p *patch) moveNotes() {
 // movePivots moves the pivot tables of the sheet, and the ranges that pivot tables read.
 func (p *patch) movePivots() {
 	for _, pivot := range p.book.linked(p.tableGrid.file, "pivotTable") {
-		if e := pivot.Find("location"); e != nil {
-			if r, ok := formula.Parse(e.Get("ref")); ok {
-				e.Set("ref", p.nearestRef(r, p.tableGrid.name).String())
-			}
+		e := pivot.Find("location")
+		if r, ok := formula.Parse(e.Get("ref")); ok {
+			e.Set("ref", p.nearestRef(r, p.tableGrid.name).String())
 		}
 	}
 	for _, name := range p.book.Names("xl/pivotCache/pivotCacheDefinition") {
