@@ -182,10 +182,6 @@ func Reshape(syntax Syntax, text []byte, s format.Shape, opt format.Options) ([]
 	if err != nil {
 		return nil, err
 	}
-	return f.reshape(s)
-}
-
-func (f *file) reshape(s format.Shape) ([]byte, error) {
 	if len(s.Drop)+len(s.Names) == 0 {
 		return f.text, nil
 	}

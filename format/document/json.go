@@ -79,18 +79,15 @@ func (p *jsonParser) parseValue(depth int) (*node, error) {
 	_, end, err := p.next()
 	n.to = end.to
 	if n.kind == mapping {
-		n.entries = lastOfEachName(n.entries)
+		n.dropOverridden()
 	}
 	return n, err
 }
 
-// lastOfEachName removes the members that a later one overrides. Their text stays in the file.
-func lastOfEachName(members []*entry) []*entry {
-	last := make(map[string]*entry, len(members))
-	for _, e := range members {
-		last[e.name] = e
-	}
-	return slices.DeleteFunc(members, func(e *entry) bool { return last[e.name] != e })
+// dropOverridden removes the members that a later one overrides. Their text stays in the file.
+func (n *node) dropOverridden() {
+	last := n.byName()
+	n.entries = slices.DeleteFunc(n.entries, func(e *entry) bool { return last[e.name] != e })
 }
 
 func (p *jsonParser) parseEntry(in kind, depth int) (e *entry, err error) {
