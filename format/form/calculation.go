@@ -10,24 +10,16 @@ func (file File) IsWorkbook() bool { return formats.HasForm(file.Format) }
 
 // Calculations returns the columns of a workbook's table that have formulas. It returns nil for other files.
 func (file File) Calculations() ([]workbook.Calculation, error) {
-	if !file.IsWorkbook() {
-		return nil, nil
+	if kind, err := formats.Workbook(file.Format); err == nil {
+		return kind.Calculations(file.Data, file.Rows, file.workbookOptions())
 	}
-	kind, err := formats.Workbook(file.Format)
-	if err != nil {
-		return nil, err
-	}
-	return kind.Calculations(file.Data, file.Rows, file.workbookOptions())
+	return nil, nil
 }
 
 // Uncalculated returns the columns that a workbook has, and its rows lack for want of results.
 func (file File) Uncalculated() ([]string, error) {
-	if !file.IsWorkbook() {
-		return nil, nil
+	if kind, err := formats.Workbook(file.Format); err == nil {
+		return kind.Uncalculated(file.Data, file.Rows, file.workbookOptions())
 	}
-	kind, err := formats.Workbook(file.Format)
-	if err != nil {
-		return nil, err
-	}
-	return kind.Uncalculated(file.Data, file.Rows, file.workbookOptions())
+	return nil, nil
 }
