@@ -206,14 +206,11 @@ func read(db *sqlite3.Conn, logged bool, opt format.Options) (*format.Table, err
 		byName[i] = i
 	}
 	slices.SortFunc(byName, func(a, b int) int { return strings.Compare(names[a], names[b]) })
-	var expansion format.Expansion // defaults and generated columns take no room in the file
-	err = query(db, "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size", func(st *sqlite3.Stmt) error {
-		expansion.FileBytes = st.ColumnInt64(0)
-		return nil
-	})
+	size, err := queryInt(db, "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size")
 	if err != nil {
-		return nil, err
+		return nil, damagedError(err)
 	}
+	expansion := format.Expansion{FileBytes: size} // defaults and generated columns take no room in the file
 	floats := typed.Floats{Null: opt.Null}
 	number, fields := 0, make([]value.Field, 0, len(columns))
 	err = query(db, "SELECT "+strings.Join(quoted, ", ")+" FROM "+sqlite3.QuoteIdentifier(table), func(st *sqlite3.Stmt) error {
