@@ -25,8 +25,7 @@ type csvDocument struct {
 
 // NewCSVDocument parses a file into a document. t must be the sorted result of ReadCSV for that file.
 func NewCSVDocument(file []byte, t *Table, names spelling.Names) (spelling.Document, error) {
-	d := &csvDocument{csvEditor: csvEditor{t: t}, file: file, names: names, columns: t.Columns()}
-	d.decode(file)
+	d := &csvDocument{csvEditor: newCSVEditor(file, t), file: file, names: names, columns: t.Columns()}
 	var err error
 	if d.sample, err = t.Sample(); err != nil {
 		return nil, err

@@ -16,8 +16,8 @@ import (
 // result of ReadCSV for file. A new row is inserted in key order if the file is sorted by key, and otherwise
 // appended. If the file's encoding lacks a character, the whole file becomes UTF-8; see [Coding.Holding].
 func EditCSV(file []byte, t *Table, changes []Change) ([]byte, error) {
-	e := csvEditor{t: t, sortedByKey: slices.IsSorted(t.rows.Starts)}
-	e.decode(file)
+	e := newCSVEditor(file, t)
+	e.sortedByKey = slices.IsSorted(t.rows.Starts)
 	e.findRecords()
 
 	header := e.headerRecord()
@@ -45,8 +45,7 @@ func (s *Shape) IsNone() bool { return len(s.Names)+len(s.Drop)+len(s.Add) == 0 
 
 // ReshapeCSV is like EditCSV, but changes the file's columns.
 func ReshapeCSV(file []byte, t *Table, s Shape) ([]byte, error) {
-	e := csvEditor{t: t}
-	e.decode(file)
+	e := newCSVEditor(file, t)
 	e.findRecords()
 
 	e.reshape(e.headerRecord(), s)
@@ -79,9 +78,9 @@ type edit struct {
 	with []byte
 }
 
-func (e *csvEditor) decode(file []byte) {
-	s := e.t.dialect.newScanner()
-	e.text, e.comma, e.lineEnd = e.t.dialect.Coding().Decode(file), s.comma, s.lineEnd
+func newCSVEditor(file []byte, t *Table) csvEditor {
+	s := t.dialect.newScanner()
+	return csvEditor{t: t, text: t.dialect.Coding().Decode(file), comma: s.comma, lineEnd: s.lineEnd}
 }
 
 func (e *csvEditor) encode() []byte {
@@ -115,13 +114,11 @@ func (e *csvEditor) headerRecord() span { return e.record(e.header.from) }
 
 // record returns the record that begins at an offset, with its line end.
 func (e *csvEditor) record(from int) span {
-	for length := 0; ; {
-		to := e.cellEnd(from + length)
-		length = to + 1 - from
-		if to == len(e.text) || e.text[to] == e.lineEnd {
-			return span{from, min(to+1, len(e.text))}
-		}
+	to := e.cellEnd(from)
+	for to != len(e.text) && e.text[to] != e.lineEnd {
+		to = e.cellEnd(to + 1)
 	}
+	return span{from, min(to+1, len(e.text))}
 }
 
 func (e *csvEditor) cellEnd(at int) int {

@@ -27,9 +27,7 @@ func FormulaError(place string, text []byte) error {
 // GuardCalls returns a CSV file in which no cell can call a function or a program, except for the cells that
 // the reader's own version of the file has too. t is the result of ReadCSV for file.
 func GuardCalls(file []byte, t *Table, own []byte) ([]byte, error) {
-	e, mine := csvEditor{t: t}, csvEditor{t: t}
-	e.decode(file)
-	mine.decode(own)
+	e, mine := newCSVEditor(file, t), newCSVEditor(own, t)
 	isOwn := map[string]bool{}
 	mine.eachGuard(formulaguard.AddToCalls, func(x edit) { isOwn[string(x.with)] = true })
 	e.eachGuard(formulaguard.AddToCalls, func(x edit) {
@@ -45,8 +43,7 @@ func GuardCalls(file []byte, t *Table, own []byte) ([]byte, error) {
 
 // LacksGuard reports whether a CSV file has a cell that aergo would write with a guard.
 func LacksGuard(file []byte, t *Table) bool {
-	e := csvEditor{t: t}
-	e.decode(file)
+	e := newCSVEditor(file, t)
 	lacks := false
 	e.eachGuard(formulaguard.Add, func(x edit) { lacks = lacks || formulaguard.IsFormula(x.at.of(e.text)) })
 	return lacks

@@ -212,12 +212,11 @@ func (s *csvScanner) splitQuoted(raw []byte) error {
 				return s.unclosedQuoteError(raw[:from], raw[from:end])
 			}
 		} else {
+			end = len(raw)
 			if i := bytes.IndexByte(raw[pos:], s.comma); i >= 0 {
 				end = pos + i
-			} else {
-				end = len(raw)
 			}
-			c = (cell{data: raw[pos:end]})
+			c = cell{data: raw[pos:end]}
 			if isTextFormula(c.data) {
 				c = cell{data: c.data[2 : len(c.data)-1], quoted: true, isText: true}
 			}

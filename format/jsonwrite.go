@@ -120,10 +120,8 @@ func (j *jsonWriter) Close() error {
 		if j.rows == 0 {
 			end = "[]\n"
 		}
-		if _, j.err = j.w.WriteString(end); j.err != nil {
-			return j.err
-		}
-		j.array = false // Close may be called again
+		_, _ = j.w.WriteString(end) // Flush reports an error
+		j.array = false             // Close may be called again
 	}
 	j.err = j.w.Flush()
 	return j.err

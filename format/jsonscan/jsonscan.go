@@ -152,9 +152,7 @@ func RoundTiny(text []byte) (rounded []byte, first string) {
 		}
 		word := text[i : i+n]
 		if number, ok := locale.ReadNumeral(word, '.'); ok && number.Cut {
-			if first == "" {
-				first = string(word)
-			}
+			first = cmp.Or(first, string(word))
 			word = number.AppendPlain(nil)
 		}
 		rounded, i = append(rounded, word...), i+n
