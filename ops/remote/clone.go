@@ -155,6 +155,16 @@ func findTableIDs(ctx context.Context, r *plumbing.Repository, names []string) (
 	return slices.Compact(ids), nil
 }
 
+// run is like create, but first prepares the folder.
+func (cl *cloneJob) run(
+	ctx context.Context, fs billy.Filesystem, opts plumbing.Options, initializer plumbing.Initializer,
+) (*plumbing.Repository, CloneResult, error) {
+	if err := prepareFolder(ctx, fs, opts); err != nil {
+		return nil, CloneResult{}, err
+	}
+	return cl.create(ctx, fs, opts, initializer)
+}
+
 // create creates the repository in a prepared folder, and then fetches its file contents. initializer is cl
 // itself, or a type that embeds it.
 func (cl *cloneJob) create(
@@ -198,8 +208,7 @@ func (req *CloneRequest) check() error {
 	if _, err := path.Match(req.Files, ""); err != nil {
 		return fmt.Errorf("%w: pattern %q", filetable.ErrPath, req.Files)
 	}
-	req.Tables = slices.Clone(req.Tables)
-	slices.Sort(req.Tables)
+	req.Tables = slices.Sorted(slices.Values(req.Tables))
 	return plumbing.CheckTables(req.Tables)
 }
 
@@ -308,11 +317,8 @@ func (cl *cloneJob) fetchDirectory(ctx context.Context, r *plumbing.Repository, 
 		return nil, err
 	}
 	d, rc, err := receiveDirectory(ctx, r, w, cl.peer)
-	if err != nil {
-		return nil, err
-	}
 	cl.out.Transfer = rc.Transfer
-	return d, nil
+	return d, err
 }
 
 // receiveDirectory receives the newest Directory of another repository, and validates all its blocks. They

@@ -28,8 +28,8 @@ func Duplicate(
 
 	opts.Identity = of.Config().Owner // the copy keeps the name of the owner's key
 	opts.Recipients = of.Cipher().Recipients()
-	rp := replicaJob{cloneJob: cloneJob{peer: &peer{remote: from, refs: refs}}, isShared: true}
-	r, cloned, err := rp.run(ctx, fs, opts)
+	rp := &replicaJob{cloneJob: cloneJob{peer: &peer{remote: from, refs: refs}}, isShared: true}
+	r, cloned, err := rp.run(ctx, fs, opts, rp)
 	if err == nil {
 		// Mark the blocks as published, since the original has them too. They would otherwise count as local
 		// and unshared.
@@ -69,13 +69,9 @@ func Fork(
 	if err != nil {
 		return nil, err
 	}
-	if err := prepareFolder(ctx, fs, opts); err != nil {
-		return nil, err
-	}
-
 	opts.Identity, opts.Recipients = of.Config().Owner, of.Cipher().Recipients()
 	cl := &cloneJob{peer: &peer{remote: Local(of), refs: refs, address: "."}, req: CloneRequest{Remote: DefaultName}}
-	r, _, err := cl.create(ctx, fs, opts, cl)
+	r, _, err := cl.run(ctx, fs, opts, cl)
 	if err != nil {
 		return nil, err
 	}

@@ -135,7 +135,7 @@ func (f *fetchJob) run(ctx context.Context, remote string) (FetchResult, error) 
 		err = f.explainErased(err)
 	}
 	if errors.Is(err, plumbing.ErrRemotePartial) && len(f.refs.Boundary) > 0 {
-		err = gapError{cmp.Or(string(name), remote), err}
+		err = gapError(cmp.Or(string(name), remote), err)
 		if f.depth == Unshallow { // skipping them is no way on
 			err = hint.With(err, hintArchive)
 		}
@@ -204,22 +204,11 @@ func (f *fetchJob) isOlderThanBoundary(ctx context.Context, from exchange.Source
 	return false
 }
 
-// gapError is the error of a fetch that needs commits from before the boundary of a pruned or shallow remote.
-type gapError struct {
-	remote string // a name or a path
-	cause  error
-}
-
-func (e gapError) Error() string {
-	return "this repository needs older commits that " + e.remote + " has pruned or never had"
-}
-
-func (e gapError) Unwrap() error { return e.cause }
-
-// Hint names both ways to get past the gap.
-func (e gapError) Hint() string {
-	return "fetch them from a clone or a backup that has them; to skip them and trust the remote's rows, run aergo fetch " +
-		e.remote + " --depth 1"
+// gapError explains a fetch that needs commits from before the boundary of a pruned or shallow remote, which
+// is a name or a path.
+func gapError(remote string, cause error) error {
+	return hint.With(fmt.Errorf("this repository needs older commits that %s has pruned or never had%.0w", remote, cause),
+		"fetch them from a clone or a backup that has them; to skip them and trust the remote's rows, run aergo fetch "+remote+" --depth 1")
 }
 
 // skipsPruned reports whether the fetch has a limited depth, and so may omit the blocks that the remote has

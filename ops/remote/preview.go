@@ -58,16 +58,13 @@ func previewTags(
 	}
 
 	heads := append(headsOf(refs.Branches), head)
-	remoteBlocks := make(map[ref.Name]object.Hash, len(refs.Tags))
-	for _, t := range refs.Tags {
-		remoteBlocks[t.Name] = t.Block
-	}
+	byName := indexTags(refs.Tags)
 	for _, t := range tags {
-		block, isTaken := remoteBlocks[t.Name]
+		theirs, isTaken := byName[t.Name]
 		switch {
-		case block == t.Block, !isErasure(t) && !isBehind(ctx, r, t.Block, heads):
+		case theirs.Block == t.Block, !isErasure(t) && !isBehind(ctx, r, t.Block, heads):
 		case isTaken:
-			conflicts = append(conflicts, exchange.TagConflict{Name: t.Name, Ours: block, Theirs: t.Block})
+			conflicts = append(conflicts, exchange.TagConflict{Name: t.Name, Ours: theirs.Block, Theirs: t.Block})
 		default:
 			created = append(created, t)
 		}

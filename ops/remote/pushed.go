@@ -170,15 +170,10 @@ func recordPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exc
 		return err
 	}
 
-	var tags []ref.Tag
-	var hiding []exchange.TagConflict // new tags whose names would hide a block's hash
-	for _, t := range req.Tags {
-		if _, err := r.Refs.Tag(ctx, t.Name); !errors.Is(err, ref.ErrNotFound) || r.CheckNotHash(ctx, t.Name) == nil {
-			tags = append(tags, t)
-		} else {
-			hiding = append(hiding, exchange.TagConflict{Name: t.Name, Theirs: t.Block})
-		}
-	}
+	tags, hiding := refuseTags(req.Tags, func(t ref.Tag) bool { // a new tag whose name would hide a block's hash
+		_, err := r.Refs.Tag(ctx, t.Name)
+		return errors.Is(err, ref.ErrNotFound) && r.CheckNotHash(ctx, t.Name) != nil
+	})
 	out.Tags, out.Refused, err = rc.setTags(ctx, c, tags)
 	out.Refused = append(out.Refused, hiding...)
 	if err != nil {
@@ -228,9 +223,7 @@ func mergeReceived(
 	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, out *exchange.RemoteMergeResult,
 	head branch.Block, req exchange.RemoteMerge,
 ) error {
-	if req.Message == "" {
-		req.Message = fmt.Sprintf("Merge %s into %s", head.ID.Short(), req.Branch)
-	}
+	req.Message = cmp.Or(req.Message, fmt.Sprintf("Merge %s into %s", head.ID.Short(), req.Branch))
 	target := out.Branch
 	var err error
 	mergeReq := merging.Request{Mode: req.Mode, Strict: req.Strict, Message: req.Message, HoldsFailed: req.HoldsFailed}

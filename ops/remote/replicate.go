@@ -31,8 +31,8 @@ func Replicate(
 	if err != nil {
 		return nil, CloneResult{}, fmt.Errorf("remote: %w", err)
 	}
-	rp := replicaJob{cloneJob: cloneJob{peer: &peer{address: from, remote: other, refs: refs}, req: CloneRequest{Depth: depth}}}
-	return rp.run(ctx, fs, opts)
+	rp := &replicaJob{cloneJob: cloneJob{peer: &peer{address: from, remote: other, refs: refs}, req: CloneRequest{Depth: depth}}}
+	return rp.run(ctx, fs, opts, rp)
 }
 
 // replicaJob is the plumbing.Initializer of a replica. Unlike a clone, it adopts the remote's Directory and
@@ -40,14 +40,6 @@ func Replicate(
 type replicaJob struct {
 	cloneJob
 	isShared bool // create a shared folder that replaces the original, not a node of a network
-}
-
-// run creates the repository in an empty folder.
-func (rp *replicaJob) run(ctx context.Context, fs billy.Filesystem, opts plumbing.Options) (*plumbing.Repository, CloneResult, error) {
-	if err := prepareFolder(ctx, fs, opts); err != nil {
-		return nil, CloneResult{}, err
-	}
-	return rp.create(ctx, fs, opts, rp)
 }
 
 // Genesis implements plumbing.Initializer. It returns the genesis of the remote's Directory.

@@ -34,11 +34,8 @@ func CloneAsOrigin(
 	if err != nil {
 		return nil, fmt.Errorf("remote: %w", err)
 	}
-	if err := prepareFolder(ctx, fs, opts); err != nil {
-		return nil, err
-	}
 	j := &originJob{cloneJob{peer: &peer{remote: from, refs: refs}, req: CloneRequest{Remote: DefaultName}, nameOwner: name}, isShared}
-	r, _, err := j.create(ctx, fs, opts, j)
+	r, _, err := j.run(ctx, fs, opts, j)
 	if err == nil { // as in Duplicate
 		_ = r.Publish(ctx, func() ([]ref.Branch, error) { return r.Refs.Branches(ctx) })
 	}
