@@ -93,9 +93,12 @@ func PutFetching(
 		}
 		received[h.Path] = true
 		f := &File{Path: h.Path, Type: h.Type, Executable: h.Executable}
-		err := w.store(ctx, f, &progressReader{from: from, report: func(n uint64) {
-			v.in.Opts.Progress(plumbing.Progress{Phase: "storing files", Done: (out.SizeBytes + n) >> 20})
-		}})
+		readBytes := out.SizeBytes
+		err := w.store(ctx, f, io.TeeReader(from, partWriter(func(part []byte) error {
+			readBytes += uint64(len(part))
+			v.in.Opts.Progress(plumbing.Progress{Phase: "storing files", Done: readBytes >> 20})
+			return nil
+		})))
 		if err != nil {
 			return fmt.Errorf("%s: %w", h.Path, err)
 		}
@@ -144,23 +147,6 @@ func (v Verbs) StoreFile(ctx context.Context, in io.Reader) (object.FileRef, err
 	}
 	blobstore.Hold(v.in, ref)
 	return ref, w.Flush()
-}
-
-// progressReader is an io.Reader that reports the total number of bytes read so far.
-type progressReader struct {
-	from   io.Reader
-	n      uint64
-	report func(n uint64)
-}
-
-// Read implements io.Reader.
-func (r *progressReader) Read(p []byte) (int, error) {
-	n, err := r.from.Read(p)
-	r.n += uint64(n)
-	if n > 0 {
-		r.report(r.n)
-	}
-	return n, err
 }
 
 // Selection names files of a table.

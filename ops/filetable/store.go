@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"sync"
 
 	"aergo/internal/hint"
 	"aergo/ops/blobstore"
@@ -245,12 +246,9 @@ func (w *contentWriter) resalt(ctx context.Context, ref object.FileRef, readers 
 // withContent calls fn with the content of a stored file.
 func (w *contentWriter) withContent(ctx context.Context, ref object.FileRef, fn func(io.Reader) error) error {
 	in, out := io.Pipe()
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		out.CloseWithError(w.stored.Copy(ctx, out, ref, 0, ref.SizeBytes))
-	}()
-	defer func() { <-done }()
+	var copier sync.WaitGroup
+	copier.Go(func() { out.CloseWithError(w.stored.Copy(ctx, out, ref, 0, ref.SizeBytes)) })
+	defer copier.Wait()
 	defer in.Close()
 	return fn(in)
 }
