@@ -72,11 +72,7 @@ func (d *Session) Choices(ctx context.Context, tableName, column, search string)
 // listChoices returns the values of a workbook's drop-down list. A value that equals search comes first, and
 // then those that begin with it.
 func (g *grid) listChoices(ctx context.Context, c *Column, search string) (Choices, error) {
-	b, err := g.newWindowBuilder(ctx, &Window{})
-	if err != nil {
-		return Choices{}, err
-	}
-	if err := b.loadResults(ctx, true); err != nil {
+	if _, err := g.withResults(ctx, true); err != nil {
 		return Choices{}, err
 	}
 
@@ -108,7 +104,7 @@ func (d *Session) referenceChoices(ctx context.Context, tableName, search string
 	key := slices.IndexFunc(g.columns, func(c *Column) bool { return c.Key })
 	title := slices.IndexFunc(g.columns, func(c *Column) bool { return c.Title })
 
-	b, err := g.newWindowBuilder(ctx, &Window{})
+	b, err := g.newWindowBuilder(ctx)
 	if err != nil {
 		return out, err
 	}

@@ -326,9 +326,5 @@ func (g *grid) lastKey(ctx context.Context) string {
 	if !c.SeekBack(nil, nil) {
 		return ""
 	}
-	key, err := rowkey.Decode(c.Tuple())
-	if err != nil {
-		return ""
-	}
-	return key[0].String()
+	return firstComponent(c.Tuple())
 }

@@ -39,7 +39,7 @@ type grid struct {
 	mayLoseKey bool             // the key is a guess that the user's draft can disprove
 	counters   change.Counters  // by field name
 	fileOrder  fileOrder        // set by newWindowBuilder
-	results    *recalc.Table    // set by loadResults, and for edits
+	results    *recalc.Table    // set by withResults, and for edits
 	adviser    *resolve.Adviser // set by markOpen
 }
 

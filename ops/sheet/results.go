@@ -33,11 +33,15 @@ func (g *grid) readResults(ctx context.Context, req recalc.Request) (*recalc.Tab
 
 func (g *grid) isInWorkbook() bool { return g.formats.File != nil && g.formats.File.IsWorkbook }
 
-// loadResults gets the formulas and drop-down lists of the table's workbook, with the user's draft applied,
-// and describes them in the columns.
-func (b *windowBuilder) loadResults(ctx context.Context, wantsLists bool) (err error) {
+// withResults is like newWindowBuilder. It also gets the formulas and drop-down lists of the table's
+// workbook, with the user's draft applied, and describes them in the columns.
+func (g *grid) withResults(ctx context.Context, wantsLists bool) (*windowBuilder, error) {
+	b, err := g.newWindowBuilder(ctx)
+	if err != nil {
+		return nil, err
+	}
 	if !b.isInWorkbook() {
-		return nil
+		return b, nil
 	}
 	wait := cmp.Or(b.session.cache.resultsWait, b.session.resultsWait, resultsWait)
 	b.results, err = b.readResults(ctx, recalc.Request{Edits: b.ownEdits(), Wait: wait, WantsLists: wantsLists})
@@ -47,7 +51,7 @@ func (b *windowBuilder) loadResults(ctx context.Context, wantsLists bool) (err e
 			c.List = map[bool]string{true: "only", false: "open"}[list.IsStrict]
 		}
 	}
-	return err
+	return b, err
 }
 
 // ownEdits returns the changes of the user's draft that a workbook could hold, and sets b.newTuples.

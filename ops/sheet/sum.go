@@ -34,11 +34,8 @@ func (d *Session) Summarize(ctx context.Context, req Request, left, right int) (
 	if req.From < 0 || req.Count < 0 || left < 0 || left > right || right >= len(g.columns) {
 		return Summary{}, userErrorf("select the cells again", "the selection is outside table %s", req.Table)
 	}
-	b, err := g.newWindowBuilder(ctx, &Window{})
+	b, err := g.withResults(ctx, false)
 	if err != nil {
-		return Summary{}, err
-	}
-	if err := b.loadResults(ctx, false); err != nil {
 		return Summary{}, err
 	}
 

@@ -134,13 +134,14 @@ func (d *Session) Window(ctx context.Context, req Request) (Window, error) {
 		return Window{}, err
 	}
 	w := Window{Table: g.Name, TableID: g.ID(), Block: d.head.ID, Columns: g.columns, Rows: []*Row{}}
-	p, err := g.newWindowBuilder(ctx, &w)
+	p, err := g.withResults(ctx, false)
 	if err != nil {
 		return w, err
 	}
 
-	if err := p.loadResults(ctx, false); err != nil {
-		return w, err
+	w.Pending, w.Conflicts = []Tally{}, p.countConflicts()
+	for _, f := range p.drafts {
+		w.Pending = append(w.Pending, Tally{f.Name, f.Mine, len(f.Changes)})
 	}
 	w.IsCalculating = g.results != nil && g.results.IsPending
 	numbers, err := g.findSeries(ctx, p.drafts)
@@ -192,19 +193,16 @@ func (d *Session) selectAll(ctx context.Context, req Request) (*windowBuilder, [
 	if err != nil {
 		return nil, nil, err
 	}
-	b, err := g.newWindowBuilder(ctx, &Window{})
+	b, err := g.withResults(ctx, false)
 	if err != nil {
-		return nil, nil, err
-	}
-	if err := b.loadResults(ctx, false); err != nil {
 		return nil, nil, err
 	}
 	ids, _, err := b.selectRows(ctx, req)
 	return b, append(ids, b.tail...), err
 }
 
-// newWindowBuilder loads the drafts and open conflicts of the table, and stores their counts in w.
-func (g *grid) newWindowBuilder(ctx context.Context, w *Window) (*windowBuilder, error) {
+// newWindowBuilder loads the drafts and open conflicts of the table.
+func (g *grid) newWindowBuilder(ctx context.Context) (*windowBuilder, error) {
 	drafts, err := g.session.Drafts(ctx)
 	if err != nil {
 		return nil, err
@@ -223,9 +221,7 @@ func (g *grid) newWindowBuilder(ctx context.Context, w *Window) (*windowBuilder,
 		}
 	}
 
-	w.Pending = []Tally{}
 	for _, f := range drafts {
-		w.Pending = append(w.Pending, Tally{f.Name, f.Mine, len(f.Changes)})
 		for _, c := range f.Changes {
 			switch {
 			case c.Table != g.Name:
@@ -242,7 +238,6 @@ func (g *grid) newWindowBuilder(ctx context.Context, w *Window) (*windowBuilder,
 			p.tail = append(p.tail, id)
 		}
 	}
-	w.Conflicts = p.countConflicts()
 	return p, nil
 }
 
