@@ -154,12 +154,9 @@ func (l eventLog) readNumber(ctx context.Context, name string, k rowkey.Componen
 	return numberIn(row), err
 }
 
-func numberIn(row []byte) (n uint64) {
-	for name, enc := range table.Fields(row) {
-		if string(name) == fieldNumber {
-			n, _ = value.AsUint(enc)
-		}
-	}
+func numberIn(row []byte) uint64 {
+	enc, _ := table.Lookup(row, fieldNumber)
+	n, _ := value.AsUint(enc)
 	return n
 }
 
