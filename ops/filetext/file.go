@@ -108,12 +108,7 @@ func DigestForm(row []byte) string {
 	sum := sha256.Sum256(slices.Concat(layout, workbook, template))
 	digest := hex.EncodeToString(sum[:16])
 
-	var amendments []byte
-	for field, enc := range table.Fields(row) {
-		if form.IsAmendment(string(field)) {
-			amendments = append(append(amendments, field...), enc...)
-		}
-	}
+	amendments := JoinFields(row, form.IsAmendment)
 	if amendments == nil {
 		return digest
 	}
@@ -139,13 +134,16 @@ func WithoutAmendments(digest string) string {
 }
 
 // HasAmendments reports whether a row of the table of tracked files has amendments of its form.
-func HasAmendments(row []byte) bool {
-	for field := range table.Fields(row) {
-		if form.IsAmendment(string(field)) {
-			return true
+func HasAmendments(row []byte) bool { return JoinFields(row, form.IsAmendment) != nil }
+
+// JoinFields returns the names and values of some fields of a row, for a hash. It is nil if there are none.
+func JoinFields(row []byte, isWanted func(field string) bool) (all []byte) {
+	for field, enc := range table.Fields(row) {
+		if isWanted(string(field)) {
+			all = append(append(all, field...), enc...)
 		}
 	}
-	return false
+	return all
 }
 
 // ColumnsIn returns a schema whose columns have the names that they have in the file.

@@ -12,7 +12,6 @@ import (
 	"aergo/ops/filetext"
 	"aergo/ops/importer"
 	"aergo/repo"
-	"aergo/table"
 	"aergo/worktree/contents"
 	"aergo/worktree/filename"
 	"aergo/worktree/record"
@@ -82,12 +81,7 @@ func (t *Files) Frame(ctx context.Context, name string) (frame.Frame, error) {
 // FrameDigest returns a text that changes whenever the named file's shared frame changes. The frame is the
 // content around the rows, as stored for all clones. The text is empty if no frame is stored.
 func (t *Files) FrameDigest(name string) string {
-	var all []byte
-	for field, enc := range table.Fields(t.Rows[name]) {
-		if frame.IsField(string(field)) {
-			all = append(append(all, field...), enc...)
-		}
-	}
+	all := filetext.JoinFields(t.Rows[name], frame.IsField)
 	if all == nil {
 		return ""
 	}
