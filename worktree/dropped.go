@@ -73,7 +73,10 @@ func (cp *comparer) droppedTable(name string) *DroppedError {
 // listRestored returns the columns that the file and its table have, and the copy lacks. The file may have
 // kept them over a drop that a colleague has undone since.
 func (e *edits) listRestored() (columns []string) {
-	inCopy := columnSet(e.Copy)
+	inCopy := map[string]bool{}
+	for _, k := range e.Copy.Rows.Columns() {
+		inCopy[k.Name] = true
+	}
 	for _, k := range e.File.Rows.Columns() {
 		if e.File.Names[k.Name] == k.Name && !inCopy[k.Name] && !slices.Contains(e.Fresh, k.Name) {
 			columns = append(columns, k.Name)
@@ -82,19 +85,11 @@ func (e *edits) listRestored() (columns []string) {
 	return columns
 }
 
-func columnSet(f importer.File) map[string]bool {
-	names := map[string]bool{}
-	for _, k := range f.Rows.Columns() {
-		names[k.Name] = true
-	}
-	return names
-}
-
 // rebaseRestored limits the edits in a restored column to the cells that the user has changed. Against the
 // copy, each old value would be an edit, and overwrite the colleague's. then is a version from before the
 // drop, and since leads from it to the file. The result is false if then lacks the column.
 func (e *edits) rebaseRestored(column string, then importer.File, since change.List) bool {
-	if !columnSet(then)[column] {
+	if format.ColumnIndex(then.Rows.Columns(), column) < 0 {
 		return false
 	}
 	edited := since.ByKey()

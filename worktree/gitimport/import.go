@@ -350,8 +350,5 @@ func authorOf(name string) string {
 		}
 		return r
 	}, strings.ToValidUTF8(name, "\uFFFD")))
-	if len(name) > maxAuthorBytes {
-		name = strings.ToValidUTF8(name[:maxAuthorBytes], "")
-	}
-	return name
+	return strings.ToValidUTF8(name[:min(len(name), maxAuthorBytes)], "")
 }

@@ -123,14 +123,11 @@ func (r *Record) LoadChanges(name string, e *importer.Edits) (change.List, error
 
 // MergeSteps combines two of aergo's recorded writes to a file into one: w.Since[i] and the next older write.
 func (r *Record) MergeSteps(w *File, e *importer.Edits, i int) error {
-	later, err := r.LoadStep(w.Since[i], e)
+	pair, err := r.LoadSteps(w.Since[i:i+2], e)
 	if err != nil {
 		return err
 	}
-	both, err := r.LoadStep(w.Since[i+1], e)
-	if err != nil {
-		return err
-	}
+	later, both := pair[0], pair[1]
 	both.Changes = both.Changes.Then(later.Changes)
 	both.Kept = append(both.Kept, later.Kept...)
 	both.Local, both.IsDeliberate = both.Local && later.Local, both.IsDeliberate && later.IsDeliberate
