@@ -32,6 +32,7 @@ type call struct {
 	by       *repo.Repo // nil for [Node.Commit]
 	fn       func(*repo.Repo) error
 	alone    bool            // the call needs a block to itself
+	isLent   bool            // the call must come first in its turn, since its borrower has only the parent's heads
 	isUrgent bool            // the call fails if the node loses its turns, since another node can take it
 	ctx      context.Context // the caller's context
 	attempts []attempt       // oldest first
@@ -76,9 +77,7 @@ func (n *Node) submitCall(ctx context.Context, c *call) error {
 	}
 	c.ctx = ctx
 	c.done = make(chan error, 1)
-	n.calls.mu.Lock()
-	n.calls.waiting = append(n.calls.waiting, c)
-	n.calls.mu.Unlock()
+	n.calls.add(c)
 	n.notifyWork()
 
 	var cause error
@@ -109,6 +108,17 @@ func (n *Node) Try(ctx context.Context, by *repo.Repo, fn func(r *repo.Repo) err
 	}
 	refusal, err := sandbox.Execute(ctx, by, fn)
 	return errors.Join(refusal, err)
+}
+
+// add queues a call. A lent one goes ahead, unless that would cost the first call its turn.
+func (q *callQueue) add(c *call) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	at := len(q.waiting)
+	if c.isLent && at > 0 && !q.waiting[0].isLent && !q.waiting[0].alone {
+		at = 0
+	}
+	q.waiting = slices.Insert(q.waiting, at, c)
 }
 
 // take removes and returns the calls that wait for this node's turn to make a block.
@@ -260,7 +270,7 @@ func (q *callQueue) run(
 ) (executed []*call, err error) {
 	began := time.Now()
 	for i, c := range all {
-		if i > 0 && time.Since(began) > limit || len(executed) > 0 && (c.alone || executed[len(executed)-1].alone) {
+		if i > 0 && time.Since(began) > limit || len(executed) > 0 && (c.alone || c.isLent || executed[len(executed)-1].alone) {
 			q.requeue(all[i:])
 			return executed, nil
 		}
@@ -275,6 +285,9 @@ func (q *callQueue) run(
 		if err = errors.Join(err, ctx.Err()); err != nil {
 			q.requeue(all[i:])
 			return executed, err
+		}
+		if c.isLent { // or a slow borrower could use up every turn
+			began = time.Now()
 		}
 		c.result = refusal
 		// ErrNothing holds only once the state that the call saw is final.

@@ -47,7 +47,7 @@ type commit struct {
 	place  uint64
 	gone   <-chan struct{} // closed when the caller stops waiting
 	lent   chan mempool.BaseState
-	signed chan mempool.WholeBatch
+	signed chan []mempool.WholeBatch
 	passed chan struct{} // closed if the turn goes on without the batch
 }
 
@@ -62,8 +62,20 @@ type commit struct {
 // ever hold the batch. An error of sign is returned once the state that caused it is decided, so that the
 // caller can read that state.
 func (n *Node) Commit(ctx context.Context, name ref.Name, place uint64, sign SignFunc) (repo.SubmitResult, error) {
+	return n.commitIn(ctx, groupKind{branch: name}, place, sign)
+}
+
+func (n *Node) commitIn(ctx context.Context, kind groupKind, place uint64, sign SignFunc) (repo.SubmitResult, error) {
 	for isAlone := false; ; {
-		out, err := n.tryCommit(ctx, name, place, sign, isAlone)
+		isEmpty := false
+		out, err := n.tryCommit(ctx, kind, place, isAlone, func(on mempool.BaseState) ([]mempool.WholeBatch, error) {
+			b, err := sign(on)
+			isEmpty = b.Batch == nil
+			if isEmpty {
+				return nil, err
+			}
+			return []mempool.WholeBatch{b}, err
+		})
 		switch {
 		case errors.Is(err, errGroupFailed):
 			isAlone = true
@@ -71,6 +83,9 @@ func (n *Node) Commit(ctx context.Context, name ref.Name, place uint64, sign Sig
 			if err := backoff.Sleep(ctx, n.tickInterval()); err != nil {
 				return repo.SubmitResult{}, err
 			}
+		case isEmpty && out.Held():
+			out.Block = object.Hash{}
+			return out, nil
 		case !errors.Is(err, errPostponed):
 			return out, err
 		}
@@ -79,16 +94,19 @@ func (n *Node) Commit(ctx context.Context, name ref.Name, place uint64, sign Sig
 
 // CommitSigned is like Commit, for a batch that another node has signed on an earlier state.
 func (n *Node) CommitSigned(ctx context.Context, b mempool.WholeBatch) (repo.SubmitResult, error) {
-	return n.tryCommit(ctx, b.Branch, 0, func(mempool.BaseState) (mempool.WholeBatch, error) { return b, nil }, true)
+	sign := func(mempool.BaseState) ([]mempool.WholeBatch, error) { return []mempool.WholeBatch{b}, nil }
+	return n.tryCommit(ctx, groupKind{branch: b.Branch}, 0, true, sign)
 }
 
-func (n *Node) tryCommit(ctx context.Context, name ref.Name, place uint64, sign SignFunc, isAlone bool) (none repo.SubmitResult, _ error) {
+func (n *Node) tryCommit(
+	ctx context.Context, kind groupKind, place uint64, isAlone bool, sign func(mempool.BaseState) ([]mempool.WholeBatch, error),
+) (none repo.SubmitResult, _ error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // releases the turn if sign panics
 	c := &commit{
-		place: place, gone: ctx.Done(), lent: make(chan mempool.BaseState), signed: make(chan mempool.WholeBatch), passed: make(chan struct{}),
+		place: place, gone: ctx.Done(), lent: make(chan mempool.BaseState), signed: make(chan []mempool.WholeBatch), passed: make(chan struct{}),
 	}
-	g := n.joinGroup(name, c, isAlone)
+	g := n.joinGroup(kind, c, isAlone)
 	defer n.groups.leave(g)
 
 	var base mempool.BaseState
@@ -102,12 +120,12 @@ func (n *Node) tryCommit(ctx context.Context, name ref.Name, place uint64, sign 
 		return none, ctx.Err()
 	}
 
-	batch, signErr := sign(base)
+	batches, signErr := sign(base)
 	if signErr != nil {
-		batch = mempool.WholeBatch{}
+		batches = nil
 	}
 	select {
-	case c.signed <- batch:
+	case c.signed <- batches:
 	case <-c.passed:
 		return none, cmp.Or(signErr, ctx.Err(), errSignedLate)
 	}
@@ -116,11 +134,8 @@ func (n *Node) tryCommit(ctx context.Context, name ref.Name, place uint64, sign 
 	}
 
 	out, err := c.await(g)
-	switch {
-	case signErr != nil:
+	if signErr != nil {
 		return none, signErr
-	case batch.Batch == nil && out.Held():
-		out.Block = object.Hash{}
 	}
 	return out, err
 }
@@ -144,9 +159,9 @@ func (c *commit) await(g *commitGroup) (repo.SubmitResult, error) {
 	return g.outcome, g.err
 }
 
-// signIn lends the state of a series to the commit's caller, and adds the batch. It reports whether the
+// signIn lends the state of a series to the commit's caller, and adds the batches. It reports whether the
 // caller's answer now depends on the series.
-func (c *commit) signIn(s *mempool.Series) (bool, error) {
+func (c *commit) signIn(s *mempool.Series, wait time.Duration) (bool, error) {
 	base, err := s.State()
 	if err != nil {
 		return false, err
@@ -157,10 +172,10 @@ func (c *commit) signIn(s *mempool.Series) (bool, error) {
 		return false, nil
 	}
 	select {
-	case b := <-c.signed:
-		return b.Batch == nil || s.Add(b), nil
+	case batches := <-c.signed:
+		return s.Add(batches...), nil
 	case <-c.gone:
-	case <-time.After(signWait):
+	case <-time.After(wait):
 	}
 	return false, nil
 }

@@ -44,10 +44,11 @@ func (m *member) signLines(as string, lines ...string) SignFunc {
 }
 
 // TestCommitsKeepTheirAnswersThroughPartitions has clients at all nodes commit pairs of rows while the
-// network splits and heals. Every answer must be true in the end.
+// network splits and heals. Every third borrows a turn. Every answer must be true in the end.
 func TestCommitsKeepTheirAnswersThroughPartitions(t *testing.T) {
 	onEachEngine(t, func(t *testing.T, engine string) {
 		w, rng := newWorldWithEngine(t, engine, 4), random.New(t)
+		w.lends = true
 		w.startAll()
 		var clients sync.WaitGroup
 		answers := make([]repo.SubmitResult, tier.Rounds(t, 420))
@@ -58,7 +59,12 @@ func TestCommitsKeepTheirAnswersThroughPartitions(t *testing.T) {
 				defer cancel()
 				sign := m.signLines("d0", repotest.PutLine(fmt.Sprint("a", i), 1), repotest.PutLine(fmt.Sprint("b", i), 1))
 				var err error
-				answers[i], err = m.node.Commit(ctx, "master", 0, sign)
+				if i%3 == 2 && m.node.AwaitCurrent(ctx) == nil {
+					answers[i], err = m.node.CommitBorrowing(ctx, "master", 0, sign)
+				}
+				if answers[i].State == "" { // as a daemon does after an error, which says that nothing is kept
+					answers[i], err = m.node.Commit(ctx, "master", 0, sign)
+				}
 				if patience == time.Hour && (err != nil && !errors.Is(err, ErrNoSeat) || !answers[i].Settled()) {
 					t.Errorf("a patient client gets %q, %v", answers[i].State, err)
 				}

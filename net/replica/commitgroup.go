@@ -22,7 +22,7 @@ const maxGroupCommits = 64
 // its fate. If that block is refused, each tries again alone, so that the error reaches the one that caused
 // it.
 type commitGroup struct {
-	branch ref.Name
+	groupKind
 	cancel context.CancelFunc
 
 	// commitGroups.mu guards these fields. commits grows only while the group is open.
@@ -39,29 +39,36 @@ type commitGroup struct {
 	err     error
 }
 
-// commitGroups holds, for each branch, the group that takes further commits.
-type commitGroups struct {
-	mu   sync.Mutex
-	open map[ref.Name]*commitGroup
+// groupKind says which turn a commitGroup needs; see borrow.go.
+type groupKind struct {
+	branch      ref.Name
+	isBorrowing bool // that of another delegate
+	isLent      bool // this node's, for a borrower
 }
 
-// joinGroup adds a commit to the open group of a branch, or to a new one. The caller must leave it.
-func (n *Node) joinGroup(name ref.Name, c *commit, isAlone bool) *commitGroup {
+// commitGroups holds, for each kind, the group that takes further commits.
+type commitGroups struct {
+	mu   sync.Mutex
+	open map[groupKind]*commitGroup
+}
+
+// joinGroup adds a commit to the open group of a kind, or to a new one. The caller must leave it.
+func (n *Node) joinGroup(kind groupKind, c *commit, isAlone bool) *commitGroup {
 	all := &n.groups
 	all.mu.Lock()
 	defer all.mu.Unlock()
 
-	g := all.open[name]
+	g := all.open[kind]
 	if g == nil || isAlone || len(g.commits) == maxGroupCommits || g.waiting == 0 {
 		ctx, cancel := context.WithCancel(context.Background())
-		g = &commitGroup{branch: name, cancel: cancel, done: make(chan struct{})}
+		g = &commitGroup{groupKind: kind, cancel: cancel, done: make(chan struct{})}
 		go func() {
 			defer close(g.done)
 			g.outcome, g.err = n.decideGroup(ctx, g)
 		}()
 	}
 	if !isAlone {
-		all.open[name] = g
+		all.open[kind] = g
 	}
 	g.commits = append(g.commits, c)
 	g.waiting++
@@ -82,15 +89,19 @@ func (all *commitGroups) leave(g *commitGroup) {
 func (all *commitGroups) close(g *commitGroup) []*commit {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	if all.open[g.branch] == g {
-		delete(all.open, g.branch)
+	if all.open[g.groupKind] == g {
+		delete(all.open, g.groupKind)
 	}
 	return g.commits
 }
 
-// decideGroup takes a group through this node's turns.
-func (n *Node) decideGroup(ctx context.Context, g *commitGroup) (repo.SubmitResult, error) {
-	err := n.submitCall(ctx, &call{isUrgent: n.HasTurns(), fn: func(sandbox *repo.Repo) error { return n.runGroup(ctx, g, sandbox) }})
+// decideGroup takes a group through this node's turns, or through a borrowed one.
+func (n *Node) decideGroup(ctx context.Context, g *commitGroup) (_ repo.SubmitResult, err error) {
+	if g.isBorrowing {
+		err = n.borrowTurn(ctx, g)
+	} else {
+		err = n.submitCall(ctx, &call{isLent: g.isLent, isUrgent: n.HasTurns(), fn: func(r *repo.Repo) error { return n.runGroup(ctx, g, r) }})
+	}
 	isShared := len(n.groups.close(g)) > 1
 	if err != nil && isShared && !errors.Is(err, ErrUndecided) && !errors.Is(err, ErrNoSeat) {
 		return repo.SubmitResult{}, errGroupFailed
@@ -117,11 +128,15 @@ func (n *Node) decideGroup(ctx context.Context, g *commitGroup) (repo.SubmitResu
 // final.
 func (n *Node) runGroup(ctx context.Context, g *commitGroup, sandbox *repo.Repo) (err error) {
 	if g.series == nil {
+		if !g.isLent { // receipts come first, but a borrower could not see their block
+			if _, err := mempool.SealSubmissions(ctx, sandbox.Inside(), g.branch); err != nil {
+				return err
+			}
+		}
 		if g.series, err = mempool.NewSeries(ctx, sandbox.Inside(), g.branch); err != nil {
 			return err
 		}
-		commits := slices.SortedStableFunc(slices.Values(n.groups.close(g)), func(a, b *commit) int { return cmp.Compare(a.place, b.place) })
-		if err := signAll(commits, g.series, n.submissionTime()); err != nil {
+		if err := n.signAll(g); err != nil {
 			return err
 		}
 	}
@@ -139,13 +154,18 @@ func (n *Node) runGroup(ctx context.Context, g *commitGroup, sandbox *repo.Repo)
 	return err
 }
 
-// signAll adds commits to a series until it is full or the time is up, and passes over the others.
-func signAll(commits []*commit, s *mempool.Series, limit time.Duration) (err error) {
-	began := time.Now()
+// signAll closes a group, and adds its commits to its series until that is full or the time is up. It passes
+// over the others.
+func (n *Node) signAll(g *commitGroup) (err error) {
+	began, wait := time.Now(), signWait
+	if g.isLent {
+		wait = lendWait
+	}
+	commits := slices.SortedStableFunc(slices.Values(n.groups.close(g)), func(a, b *commit) int { return cmp.Compare(a.place, b.place) })
 	for i, c := range commits {
 		isIn := false
-		if i == 0 || err == nil && !s.IsFull() && time.Since(began) < limit {
-			isIn, err = c.signIn(s)
+		if i == 0 || err == nil && !g.series.IsFull() && time.Since(began) < n.submissionTime() {
+			isIn, err = c.signIn(g.series, wait)
 		}
 		if !isIn {
 			close(c.passed)

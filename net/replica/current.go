@@ -134,9 +134,6 @@ func (n *Node) AwaitKnown(ctx context.Context) {
 	})
 }
 
-// RefsMoved returns a channel that is closed when the repository's refs next move, or earlier.
-func (n *Node) RefsMoved() <-chan struct{} { return n.heights.changed.Next() }
-
 // awaitQuorum waits until the repository has the final block at a height, and judge accepts the reports of a
 // quorum of the delegates. This node's delegate needs no report.
 func (n *Node) awaitQuorum(ctx context.Context, height uint64, judge func(peer.ID, heightReport) (agrees, asks bool)) error {

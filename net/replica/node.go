@@ -29,7 +29,6 @@ import (
 	"aergo/repo"
 	"aergo/repo/key"
 	"aergo/repo/object"
-	"aergo/repo/ref"
 )
 
 // Peers sends messages to other nodes. *gossip.Net implements it.
@@ -223,7 +222,7 @@ func New(o Options) (*Node, error) {
 		farBehind: farBehind, compactBytes: compactBytes, pacemaker: pacemaker{limit: pauseLimit}, yield: func(string) {},
 	}
 	n.heights.byPeer = map[peer.ID]heightReport{}
-	n.groups.open = map[ref.Name]*commitGroup{}
+	n.groups.open = map[groupKind]*commitGroup{}
 	n.rules.Store(newEpochRules(o.Protocol))
 	return n, nil
 }

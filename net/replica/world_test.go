@@ -47,6 +47,7 @@ type world struct {
 	names    []string
 	protocol consensus.Protocol
 	first    *directorytree.Tree
+	lends    bool // remotes lend their nodes' turns
 
 	mu    sync.Mutex
 	nodes map[peer.ID]*member
@@ -280,6 +281,9 @@ func (m *member) remote(ctx context.Context, at peer.ID) (repo.Remote, error) {
 	r, err := other.repo.As(ctx, other.options())
 	if err != nil {
 		return nil, err
+	}
+	if m.w.lends {
+		return lendingRemote{repo.AsRemote(r), node}, nil
 	}
 	return other.lies.remote(m.name, repo.AsRemote(r)), nil
 }

@@ -6,6 +6,7 @@ import (
 	"aergo/ops/mempool"
 	"aergo/repo"
 	"aergo/repo/object"
+	"aergo/repo/ref"
 )
 
 // Committer is a [Repository] that a delegate of a network serves.
@@ -13,6 +14,9 @@ type Committer interface {
 	// Commit applies a batch as a whole, and takes its chunks and long values from a source. The result is
 	// final or refused, or accepted if the outcome is unknown. After an error, no block will hold the batch.
 	Commit(ctx context.Context, from repo.Source, b mempool.WholeBatch) (repo.SubmitResult, error)
+	// Lend calls sign in the delegate's next turn, and applies all of its batches or none. The results are
+	// those of Commit.
+	Lend(ctx context.Context, name ref.Name, sign mempool.SignSeries) (repo.SubmitResult, error)
 }
 
 // commit is the message for [Committer]. The server requests objects as in a merge, and answers with a

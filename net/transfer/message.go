@@ -76,6 +76,7 @@ const (
 	numberDetails     = 38
 	numberSucceed     = 39
 	numberCommit      = 40
+	numberBorrow      = 47
 
 	numberHoldingMerge = 41
 	numberReinstate    = 42
@@ -183,6 +184,7 @@ var kinds = [...]func() message{
 	numberSucceed:     func() message { return &succeed{} },
 	numberReinstate:   func() message { return &reinstate{} },
 	numberCommit:      func() message { return &commit{} },
+	numberBorrow:      func() message { return &borrow{} },
 
 	numberHoldingMerge: func() message { return &merge{RemoteMerge: repo.RemoteMerge{HoldsFailed: true}} },
 

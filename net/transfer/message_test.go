@@ -108,6 +108,7 @@ func samples() []message {
 		&succeed{Version: 11, Repository: "team/a"},
 		&succeed{Version: 12, Repository: "a", IsRestore: true, BackedUp: 7},
 		&commit{mempool.WholeBatch{Submission: repo.Submission{Branch: "master", Batch: []byte{1}, Seal: []byte{2}}, LastHeight: 3}},
+		&borrow{Branch: "a", Batches: []repo.Submission{{Batch: []byte{1}, Seal: []byte{2}, Chunks: [][]byte{{3}}}}},
 		&reinstate{exchange.Reinstatement{Directory: object.Hash{1}, Heads: []object.Hash{{2}}}},
 		&describe{},
 		&description{repo.RemoteRefs{
@@ -190,6 +191,10 @@ func TestFormatIsFixed(t *testing.T) {
 			succeeding = appendMessage(succeeding, m)
 		case *reinstate:
 			reinstating = appendMessage(reinstating, m)
+		case *borrow:
+			if got := appendMessage(nil, m); string(got) != "\x83\x18\x2f\x61a\x81\x83\x41\x01\x41\x02\x81\x41\x03" {
+				t.Errorf("a borrow is %x", got)
+			}
 		case *commit:
 			committing = appendMessage(committing, m)
 		case *watch, *ancestor:

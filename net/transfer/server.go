@@ -223,6 +223,8 @@ func (s *Server) serveRequests(ctx context.Context, w *wire, r Repository, peer,
 			err = s.merge(ctx, w, r, peer, mergeKeyOf(peer, name, m), m)
 		case *manage:
 			err = s.manage(ctx, w, r, m)
+		case *borrow:
+			err = s.lend(ctx, w, r, m)
 		case *commit:
 			err = s.commit(ctx, w, r, peer, name, m)
 		case *reinstate:

@@ -80,16 +80,13 @@ func (c *sizeCounter) PutSealed(_ object.Kind, _ object.Hash, data, _ []byte) er
 	return nil
 }
 
-// SealAtomically first puts the already accepted batches into a block. It then makes a block of the new
-// batches alone, provided that all of their transactions apply. Otherwise the status is SubmissionRefused,
-// and nothing of them is kept. They get no receipt and never wait in the inbox, so a crash cannot cause them
-// to run on a later state. In a network, r must be a delegate's sandbox.
+// SealAtomically makes a block of some batches alone, provided that all of their transactions apply.
+// Otherwise the status is SubmissionRefused, and nothing of them is kept. They get no receipt and never wait
+// in the inbox, so a crash cannot cause them to run on a later state. In a network, r must be a delegate's
+// sandbox.
 //
 // The batches in more continue the first, as a [Series] makes them, and so apply only on the block they mark.
 func SealAtomically(ctx context.Context, r *plumbing.Repository, first WholeBatch, more ...WholeBatch) (SubmitResult, error) {
-	if _, err := SealSubmissions(ctx, r, first.Branch); err != nil { // the author has seen their effects
-		return SubmitResult{}, fmt.Errorf("submit: %w", err)
-	}
 	return sealBatches(ctx, r, append([]WholeBatch{first}, more...), r.Update)
 }
 

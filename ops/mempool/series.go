@@ -30,9 +30,12 @@ type Series struct {
 	sizeBytes int
 }
 
-// NewSeries returns an empty series on the head of a branch.
+// SignSeries returns the batches of a [Series] on a head.
+type SignSeries func(head object.Hash) ([]Submission, error)
+
+// NewSeries returns an empty series on the newest accepted head of a branch.
 func NewSeries(ctx context.Context, r *plumbing.Repository, name ref.Name) (*Series, error) {
-	base, err := HeadStateOf(ctx, r, name)
+	base, _, err := TipStateOf(ctx, r, name)
 	if err != nil {
 		return nil, err
 	}
@@ -66,14 +69,16 @@ func (s *Series) State() (BaseState, error) {
 	return s.base, nil
 }
 
-// Add appends a batch that was made on State. It returns false if the series has an equal one, since a block
-// would apply the two only once.
-func (s *Series) Add(b WholeBatch) bool {
-	if slices.ContainsFunc(s.Batches, func(other WholeBatch) bool { return bytes.Equal(other.Batch, b.Batch) }) {
-		return false
+// Add appends batches, of which the first was made on State. It adds none, and returns false, if the series
+// has an equal one, since a block would apply the two only once.
+func (s *Series) Add(batches ...WholeBatch) bool {
+	for _, b := range batches {
+		if slices.ContainsFunc(s.Batches, func(other WholeBatch) bool { return bytes.Equal(other.Batch, b.Batch) }) {
+			return false
+		}
+		s.sizeBytes += b.SizeBytes()
 	}
-	s.Batches = append(s.Batches, b)
-	s.sizeBytes += b.SizeBytes()
+	s.Batches = append(s.Batches, batches...)
 	return true
 }
 

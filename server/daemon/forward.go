@@ -108,25 +108,56 @@ func (s servedRepo) forwardWhole(ctx context.Context, r *repo.Repo, b mempool.Wh
 // Commit implements transfer.Committer. A batch is passed on only once.
 func (s servedRepo) Commit(ctx context.Context, from repo.Source, b mempool.WholeBatch) (repo.SubmitResult, error) {
 	defer s.d.beginMerge(ctx)()
-	m := s.d.networks.await(ctx, s.name)
-	if m == nil || !m.node.HasTurns() || !s.d.ready.Load() { // a daemon that stops takes no new work
-		return repo.SubmitResult{}, explainNodeError(replica.ErrNoSeat)
-	}
-	if !m.isMember(s.peer) {
-		err := fmt.Errorf("%w: only a node of the network can pass on a transaction", transfer.ErrDenied)
-		return repo.SubmitResult{}, problem.Mark(err, transfer.ErrNoSeat) // another delegate may know a new node already
+	m, err := s.findNodeWithTurns(ctx)
+	if err != nil {
+		return repo.SubmitResult{}, err
 	}
 	out, err := withRepo(ctx, s, func(r *repo.Repo) (repo.SubmitResult, error) {
 		whole, err := statemachine.Machine{Repo: r}.FetchWhole(ctx, from, b)
 		if err != nil {
 			return repo.SubmitResult{}, err
 		}
-		if port := s.d.postgres.Load(); port != nil {
-			port.server.WriteLog().AddForeign(object.Sum(whole.Batch))
-		}
+		s.noteForeign(whole.Submission)
 		return m.node.CommitSigned(ctx, whole)
 	})
 	return out, explainNodeError(err)
+}
+
+// Lend implements transfer.Committer.
+func (s servedRepo) Lend(ctx context.Context, name ref.Name, sign mempool.SignSeries) (repo.SubmitResult, error) {
+	defer s.d.beginMerge(ctx)()
+	m, err := s.findNodeWithTurns(ctx)
+	if err != nil {
+		return repo.SubmitResult{}, err
+	}
+	out, err := m.node.Lend(ctx, name, func(head object.Hash) ([]repo.Submission, error) {
+		batches, err := sign(head)
+		for _, b := range batches {
+			s.noteForeign(b)
+		}
+		return batches, err
+	})
+	return out, explainNodeError(err)
+}
+
+// findNodeWithTurns returns this daemon's node, if that can take the peer's transactions.
+func (s servedRepo) findNodeWithTurns(ctx context.Context) (*membership, error) {
+	m := s.d.networks.await(ctx, s.name)
+	if m == nil || !m.node.HasTurns() || !s.d.ready.Load() { // a daemon that stops takes no new work
+		return nil, explainNodeError(replica.ErrNoSeat)
+	}
+	if !m.isMember(s.peer) {
+		err := fmt.Errorf("%w: only a node of the network can pass on a transaction", transfer.ErrDenied)
+		return nil, problem.Mark(err, transfer.ErrNoSeat) // another delegate may know a new node already
+	}
+	return m, nil
+}
+
+// noteForeign tells the Postgres port of a batch whose author has not seen its locks.
+func (s servedRepo) noteForeign(b repo.Submission) {
+	if port := s.d.postgres.Load(); port != nil {
+		port.server.WriteLog().AddForeign(object.Sum(b.Batch))
+	}
 }
 
 // isObserver reports whether the daemon runs a node of the repository's network that is not a candidate.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -13,12 +12,13 @@ import (
 	"aergo/repo"
 )
 
-// A transaction reaches a block of a network in one of three ways.
+// A transaction reaches a block of a network in one of four ways.
 //
 //   - It is signed in this node's own turn, on the newest state, so that nothing can come between.
 //   - If another delegate's turn comes sooner, and nothing is likely to come between, it is signed at once
 //     and handed over. If that delegate refuses it, it takes the first way.
 //   - A node without turns forwards it to the next delegate, and tries again after a refusal.
+//   - If it is small, and others are likely to come between, such a node signs it in a borrowed turn instead.
 
 // Postgres clients cannot be told when to retry, so a transaction waits for a network in which nothing can
 // become final.
@@ -99,28 +99,46 @@ func (l *timeLimit) pause() (resume func()) {
 }
 
 // commitAtDelegate commits in this node's turn or in that of another.
-func (t *transaction) commitAtDelegate(ctx context.Context, m *membership) (none repo.SubmitResult, _ error) {
-	first, second := t.commitInOwnTurn, t.forward
+func (t *transaction) commitAtDelegate(ctx context.Context, m *membership) (out repo.SubmitResult, err error) {
+	ways := []way{t.commitInOwnTurn, t.forward}
 	if !m.node.HasTurns() {
-		first, second = second, first
+		ways = []way{t.commitInBorrowedTurn, t.forward, t.commitInOwnTurn}
 	} else if out, isDone, err := t.handOver(ctx, m); isDone {
 		return out, err
 	}
-	out, err := first(ctx, m)
-	if needsOtherDelegate(err) {
-		out, err = second(ctx, m)
+	for _, commit := range ways {
+		if out, err = commit(ctx, m); !needsOtherDelegate(err) {
+			return out, err
+		}
 	}
-	if needsOtherDelegate(err) {
-		return none, &mempool.BusyError{Reason: "no delegate takes the transaction: " + err.Error(), RetryAfter: time.Second}
+	return out, &mempool.BusyError{Reason: "no delegate takes the transaction: " + err.Error(), RetryAfter: time.Second}
+}
+
+// A way commits a transaction, or returns an error for which needsOtherDelegate holds.
+type way func(context.Context, *membership) (repo.SubmitResult, error)
+
+func (t *transaction) commitInOwnTurn(ctx context.Context, m *membership) (repo.SubmitResult, error) {
+	return m.node.Commit(ctx, t.change.Branch, t.change.Place(), t.signFunc(ctx))
+}
+
+func (t *transaction) commitInBorrowedTurn(ctx context.Context, m *membership) (repo.SubmitResult, error) {
+	if !t.change.IsContested() {
+		return repo.SubmitResult{}, replica.ErrNoSeat
+	}
+	out, err := m.node.CommitBorrowing(ctx, t.change.Branch, t.change.Place(), t.signFunc(ctx))
+	if err == nil && !out.Settled() && m.node.AwaitSettled(ctx) == nil { // the lender is lost, but its block may have got out
+		if found, ok := t.findBatch(ctx); ok {
+			return found, nil
+		}
 	}
 	return out, err
 }
 
-func (t *transaction) commitInOwnTurn(ctx context.Context, m *membership) (repo.SubmitResult, error) {
-	return m.node.Commit(ctx, t.change.Branch, t.change.Place(), func(on mempool.BaseState) (mempool.WholeBatch, error) {
+func (t *transaction) signFunc(ctx context.Context) replica.SignFunc {
+	return func(on mempool.BaseState) (mempool.WholeBatch, error) {
 		err := t.sign(ctx, on)
 		return t.batch, err
-	})
+	}
 }
 
 // handOver passes the change to the delegate whose turn comes next. Unless it is done, no block will hold
@@ -160,9 +178,17 @@ func (t *transaction) handOver(ctx context.Context, m *membership) (out repo.Sub
 	return out, out.Held() || !out.Settled(), nil
 }
 
-// forward signs the change and passes it on. It returns replica.ErrNoSeat if no delegate takes it.
+// forward signs the change on the final head, which every delegate has, and passes it on. It returns
+// replica.ErrNoSeat if no delegate takes it.
 func (t *transaction) forward(ctx context.Context, m *membership) (none repo.SubmitResult, _ error) {
-	if err := t.signForOthers(ctx, m); err != nil {
+	if err := t.change.AwaitEarlier(ctx); err != nil {
+		return none, err
+	}
+	base, err := mempool.HeadStateOf(ctx, t.repo.Inside(), t.change.Branch)
+	if err != nil {
+		return none, err
+	}
+	if err := t.sign(ctx, base); err != nil {
 		return none, err
 	}
 	if t.batch.Batch == nil {
@@ -177,38 +203,4 @@ func (t *transaction) forward(ctx context.Context, m *membership) (none repo.Sub
 	others := slices.Clone(nodes)
 	slices.Reverse(others)
 	return t.offerBatch(ctx, m, t.offerTo(nodes), t.offerTo(others))
-}
-
-// signForOthers signs the change on the final head, which every delegate has. If it builds on changes that
-// are not final yet, it is signed on the first accepted head that has them.
-func (t *transaction) signForOthers(ctx context.Context, m *membership) error {
-	for t.change.AwaitsEarlier() {
-		moved := m.node.RefsMoved()
-		base, _, err := mempool.TipStateOf(ctx, t.repo.Inside(), t.change.Branch)
-		if err != nil {
-			return err
-		}
-		err = t.sign(ctx, base)
-		if err == nil && t.batch.Batch != nil {
-			return nil
-		}
-		if !errors.Is(err, mempool.ErrEarly) { // an error, or the lack of a change, is true only of a final state
-			if err := t.change.AwaitEarlier(ctx); err != nil {
-				return err
-			}
-			break
-		}
-		select {
-		case <-moved:
-		case <-time.After(m.node.RoundDuration()): // an earlier change may fail without moving anything
-		case <-ctx.Done():
-			return fmt.Errorf("commit: %w", ctx.Err())
-		}
-	}
-
-	base, err := mempool.HeadStateOf(ctx, t.repo.Inside(), t.change.Branch)
-	if err != nil {
-		return err
-	}
-	return t.sign(ctx, base)
 }

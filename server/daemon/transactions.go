@@ -58,10 +58,7 @@ func (t *transaction) sign(ctx context.Context, on mempool.BaseState) (err error
 // commitAlone commits in a repository whose blocks the daemon makes alone.
 func (t *transaction) commitAlone(ctx context.Context) (repo.SubmitResult, error) {
 	out, err := withRepo(ctx, t.served(), func(r *repo.Repo) (repo.SubmitResult, error) {
-		return mempool.Commit(ctx, r.Inside(), t.change.Branch, func(on mempool.BaseState) (mempool.WholeBatch, error) {
-			err := t.sign(ctx, on)
-			return t.batch, err
-		})
+		return mempool.Commit(ctx, r.Inside(), t.change.Branch, t.signFunc(ctx))
 	})
 	if t.batch.Batch == nil {
 		out.Block = object.Hash{}

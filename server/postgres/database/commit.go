@@ -84,6 +84,7 @@ type commit struct {
 	began  time.Time
 	logged *loggedCommit
 
+	isSmall         bool // see maxQueuedBytes
 	isIndependent   bool // see Change.IsIndependent
 	needsExactState bool // see Change.NeedsExactState
 	attempts        int

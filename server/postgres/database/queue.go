@@ -41,14 +41,18 @@ func (c *commit) enqueue(ctx context.Context) error {
 	if !t.isInNetwork() {
 		return nil
 	}
+	edits, isSmall, err := t.ListEdits(maxQueuedBytes)
+	if err != nil {
+		return err
+	}
+	c.isSmall = isSmall
 	keys := t.WrittenKeys()
 	if isWritten, _ := log.findUnseen(t.seen, t.Scope(), keys, c.logged); isWritten {
 		log.followQueue(c.logged) // if it came first, the queued commits of these rows would be lost
 		return nil
 	}
-	edits, isSmall, err := t.ListEdits(maxQueuedBytes)
 	if !isSmall {
-		return err
+		return nil
 	}
 
 	if err := c.judgeLaterStates(); err != nil {
@@ -93,15 +97,18 @@ func (c Change) IsIndependent() bool {
 // applied to a later state than it was written on.
 func (c Change) NeedsExactState() bool { return c.commit != nil && c.commit.needsExactState }
 
-// AwaitsEarlier reports whether the change builds on one that is not decided yet.
-func (c Change) AwaitsEarlier() bool {
-	return c.commit != nil && c.commit.t.db.Log.awaitsEarlier(c.commit.logged)
+// IsContested reports whether the change is small, and a delegate might well refuse it if it were signed
+// before that delegate's turn.
+func (c Change) IsContested() bool {
+	return c.commit != nil && c.commit.isSmall && (!c.IsIndependent() || c.NeedsExactState())
 }
 
 // AwaitEarlier waits until the changes on which this one builds are decided.
 func (c Change) AwaitEarlier(ctx context.Context) error {
-	_, err := c.commit.t.AwaitEarlier(ctx)
-	return err
+	if c.commit == nil {
+		return nil
+	}
+	return awaitAll(ctx, c.commit.logged.earlier)
 }
 
 // AwaitEarlier waits until the commits on which the transaction builds are decided, and reports whether all
