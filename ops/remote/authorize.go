@@ -82,7 +82,7 @@ func CheckKeyIsCurrent(d *directory.Directory, k directory.Key) error {
 		return nil
 	}
 	err := fmt.Errorf("%w: your key is %s on the remote", plumbing.ErrNotPermitted, record.State)
-	if record.Identity == d.Owner.Name {
+	if record.Identity == d.Owner.Name || record.State == directory.Rotated {
 		return hint.With(err,
 			"choose the identity that has the new key with AERGO_IDENTITY; aergo directory show --of origin lists the current keys")
 	}

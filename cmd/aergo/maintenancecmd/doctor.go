@@ -16,6 +16,7 @@ import (
 	"aergo/cmd/aergo/ledgers"
 	"aergo/cmd/aergo/places"
 	"aergo/cmd/aergo/ui"
+	"aergo/consensus/directory"
 	"aergo/ops/admin"
 	"aergo/ops/blobstore"
 	"aergo/ops/plumbing"
@@ -75,7 +76,7 @@ func (a Commands) doctor(ctx context.Context) error {
 			return err
 		}
 	}
-	for _, check := range [...]func(context.Context) (FindingJSON, bool){a.checkOrigin, a.checkNetwork} {
+	for _, check := range [...]func(context.Context) (FindingJSON, bool){a.checkIdentity, a.checkOrigin, a.checkNetwork} {
 		if f, applies := check(ctx); applies {
 			if err := report(f); err != nil {
 				return err
@@ -118,11 +119,52 @@ func (a Commands) printFinding(f FindingJSON) error {
 	return a.UI.Result(f, "%s\n", strings.Join(lines, "\n       "))
 }
 
+// checkIdentity warns if the repository's own Directory has replaced the user's key. A node goes on with the
+// new key by itself, but the user's commands do not.
+func (a Commands) checkIdentity(ctx context.Context) (f FindingJSON, isReplaced bool) {
+	var replaced error
+	_ = a.WithFolder(ctx, func(r *repo.Repo) error { // the other checks report a repository that cannot be read
+		d, err := r.Inside().CurrentDirectory(ctx)
+		if err == nil {
+			replaced = checkNotReplaced(ctx, r.Inside(), d)
+		}
+		return err
+	})
+	return warningOf(ctx, "your identity", replaced), replaced != nil
+}
+
+// checkNotReplaced fails if d has given the user a new key. The hint names the identity that has it.
+func checkNotReplaced(ctx context.Context, r *plumbing.Repository, d *directory.Directory) error {
+	k, _ := r.Opts.Keys.Public(ctx, r.Opts.Identity) // checkKey reports a failure
+	record, _ := d.Record(k)
+	who := d.Identity(record.Identity)
+	if record.State == directory.Current || who == nil || d.KeyState(who.Key) != directory.Current {
+		return nil
+	}
+
+	advice := "work on the computer that has the new key; if it is lost, an administrator can run aergo directory rotate " + who.Name + " --key KEY"
+	if r.Config().Network {
+		advice = "copy the new key to this computer and restart the daemon; if it is lost, an administrator can run aergo network replace"
+	}
+	if name, _, err := admin.FindKey(ctx, r, who.Key); err == nil {
+		advice = "this computer has the new key: set AERGO_IDENTITY=" + name
+	}
+	return cli.WithHint(advice, fmt.Errorf("the key of %s has been replaced by %x", r.Opts.Identity, who.Key[:4]))
+}
+
+// warningOf is like findingOf, for a problem that does not make doctor fail.
+func warningOf(ctx context.Context, check string, err error) FindingJSON {
+	f := findingOf(ctx, check, err)
+	if f.Sound {
+		return f
+	}
+	return FindingJSON{Check: check, Sound: true, Hint: ui.Clean(f.Hint), Warnings: []string{ui.Clean(f.What)}}
+}
+
 // checkOrigin warns if the origin cannot be reached, no longer accepts the user's key, or has lost rights.
 // None of these keeps a clone from working.
 func (a Commands) checkOrigin(ctx context.Context) (f FindingJSON, hasOrigin bool) {
-	const name = "the origin"
-
+	_, isReported := a.checkIdentity(ctx)
 	var rights *remote.RightsReport
 	err := a.WithFolder(ctx, func(r *repo.Repo) error {
 		in := r.Inside()
@@ -136,15 +178,12 @@ func (a Commands) checkOrigin(ctx context.Context) (f FindingJSON, hasOrigin boo
 			return places.HintMoved(remote.DefaultName, err)
 		}
 		rights, err = d.CheckRights(ctx, in, remote.DefaultName)
-		if user, failed := in.Signer(ctx, in.Opts.Identity); failed == nil && err == nil { // checkKey reports the failure
-			err = remote.CheckKeyIsCurrent(d.Newest, user.Identity.Key)
+		if user, failed := in.Signer(ctx, in.Opts.Identity); failed == nil && err == nil && !isReported { // checkKey reports the failure
+			err = cmp.Or(checkNotReplaced(ctx, in, d.Newest), remote.CheckKeyIsCurrent(d.Newest, user.Identity.Key))
 		}
 		return errors.Join(err, d.Close())
 	})
-	f = findingOf(ctx, name, err)
-	if !f.Sound {
-		f = FindingJSON{Check: name, Sound: true, Hint: ui.Clean(f.Hint), Warnings: []string{ui.Clean(f.What)}}
-	}
+	f = warningOf(ctx, "the origin", err)
 	for _, text := range rights.Lines(string(remote.DefaultName)) {
 		for line := range strings.SplitSeq(text, "\n") {
 			f.Warnings, f.Hint = append(f.Warnings, ui.Clean(line)), remote.HintLostRights
