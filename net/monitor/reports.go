@@ -20,6 +20,7 @@ func addReports(n *repo.NetworkInfo, s *replica.Status) {
 			replica.WrongClock:  admin.SilenceWrongClock,
 			replica.SignedAhead: admin.SilenceSignedAhead,
 			replica.MissesVotes: admin.SilenceUnexplained,
+			replica.Suspended:   admin.SilenceSuspended,
 		}[r.Silence]
 	}
 	n.Time = s.Time

@@ -93,7 +93,10 @@ func readReport(data []byte) (out reading, _ error) {
 	r.ArrayOf(3)
 	out.clock = time.UnixMicro(int64(r.UintMax(1 << 62)))
 	out.voteAge = time.Duration(r.UintMax(1<<42)) * time.Millisecond
-	out.silence = Silence(min(r.Uint(), uint64(MissesVotes)))
+	out.silence = Silence(min(r.Uint(), uint64(Suspended+1)))
+	if out.silence > Suspended {
+		out.silence = MissesVotes
+	}
 	return out, r.End()
 }
 

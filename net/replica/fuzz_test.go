@@ -52,7 +52,7 @@ func FuzzRequest(f *testing.F) {
 		if q, err := readRequest(data); err == nil && string(q.encode()) != string(data) {
 			t.Errorf("a request has two encodings")
 		}
-		if r, err := readReport(data); err == nil && (r.voteAge < 0 || r.silence > MissesVotes) {
+		if r, err := readReport(data); err == nil && (r.voteAge < 0 || r.silence > Suspended) {
 			t.Errorf("a report is out of range: %+v", r)
 		}
 		if all, err := readContentsAnswer(data); err == nil && string(contentsAnswer(all)) != string(data) {

@@ -121,7 +121,7 @@ func (n *Node) updateSeats() {
 	v, own := n.engine.View(), n.opts.Signers()
 	isSeated := slices.ContainsFunc(own, func(s consensus.Signer) bool { return v.HasSeat(s.Public()) })
 	seat := slices.IndexFunc(v.Seats, func(s consensus.Seat) bool { return s.Key == publicOf(n.signer) })
-	silence := n.findSilence(&v, seat >= 0)
+	silence := n.findSilence(&v, seat)
 	n.voting.silence.Store(uint32(silence))
 	n.heights.noteCouncil(seatsOf(v), v.Quorum)
 	clock, _ := n.reports()

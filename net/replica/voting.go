@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"sync/atomic"
 	"time"
 
@@ -16,6 +17,7 @@ const (
 	WrongClock          // most other delegates disagree with its clock
 	SignedAhead         // it has signed a block for a future slot, and must wait for that
 	MissesVotes         // blocks become final without it, for no reason that it knows
+	Suspended           // it has missed two turns in a row, and gets none for a while
 )
 
 // A delegate MissesVotes once the others have made the blocks of missedRounds final over missedTime.
@@ -34,6 +36,10 @@ type voteWatch struct {
 	countsFrom                 time.Time // earlier blocks were made while the node could not vote
 	missed                     uint64    // final blocks since the last vote
 	firstMissed, lastMissed    time.Time // their times
+	// The first suspension since the last vote explains the missed blocks, until the round excusedTo. A second
+	// one shows a fault that does not end by itself.
+	firstSuspension uint64 // its Seat.ExcludeTo; 0 if there was none
+	excusedTo       uint64
 }
 
 // isPaused reports whether the engine must get no input.
@@ -41,7 +47,7 @@ func (v *voteWatch) isPaused() bool { return !v.isClockKnown || v.isClockWrong }
 
 func (v *voteWatch) noteVote() {
 	v.last.Store(new(time.Now()))
-	v.missed = 0
+	v.missed, v.firstSuspension, v.excusedTo = 0, 0, 0
 }
 
 func (v *voteWatch) forgetMissed(now time.Time) { v.countsFrom, v.missed = now, 0 }
@@ -67,17 +73,27 @@ func (n *Node) countVotes(final []*blockState) {
 	}
 }
 
-// findSilence returns why this node does not vote, given its engine's view.
-func (n *Node) findSilence(view *consensus.View, sits bool) Silence {
+// findSilence returns why this node does not vote, given its engine's view and its index among the seats.
+func (n *Node) findSilence(view *consensus.View, seat int) Silence {
 	v, now := &n.voting, n.opts.Clock()
+	if seat >= 0 && view.Seats[seat].Place < 0 && view.Seats[seat].ExcludeTo > view.Round {
+		v.firstSuspension = cmp.Or(v.firstSuspension, view.Seats[seat].ExcludeTo)
+		if v.firstSuspension == view.Seats[seat].ExcludeTo {
+			v.excusedTo = view.Round + missedRounds // its next block has yet to become final
+		}
+	}
+
 	switch {
 	case v.isClockWrong:
 		return WrongClock
-	case !sits:
+	case seat < 0:
 		v.forgetMissed(now)
 	case view.Promised > n.genesis.SlotAt(uint64(now.Add(n.clockLimit()).UnixMilli())):
 		return SignedAhead
 	case v.missed > missedRounds*n.genesis.RoundSlots && v.lastMissed.Sub(v.firstMissed) >= missedTime:
+		if view.Round < v.excusedTo {
+			return Suspended
+		}
 		return MissesVotes
 	}
 	return NotSilent

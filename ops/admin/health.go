@@ -252,6 +252,9 @@ func delegateWarnings(n NetworkInfo) []Warning {
 		case !d.Sits:
 		case d.Jailed:
 			all = append(all, Warning{Code: "convicted", Delegate: name, Text: name + " signed contradictory statements, and loses its seat"})
+		case NodeOf(n, d.Name).Silence == SilenceSuspended:
+			text := name + " was late for two turns in a row, and is suspended; it votes again by itself"
+			all = append(all, Warning{Code: "suspended", Delegate: name, Text: text})
 		case NodeOf(n, d.Name).Silence != "":
 			all = append(all, Warning{Code: warnNotVoting, Delegate: name, Text: name + " does not vote: " + describeSilence(NodeOf(n, d.Name))})
 		case n.Reaches(d):

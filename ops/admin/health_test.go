@@ -81,6 +81,7 @@ func TestHealthOfGivesStateAndDetailsOfEachCondition(t *testing.T) {
 		{func(n *info) { n.Own.Silence = SilenceWrongClock }, WrongClock, false, "ada does not vote: most other delegates disagree with its clock"},
 		{func(n *info) { n.Peers, n.Own.Silence = n.Peers[:2], SilenceSignedAhead }, NoQuorum, false, "that block's time; dee is offline"},
 		{func(n *info) { n.Peers, n.Own.Silence = n.Peers[:2], SilenceUnexplained }, AtRest, true, "check its log; dee is offline"},
+		{func(n *info) { n.Own.Silence = SilenceSuspended }, AtRest, true, "and is suspended; it votes again by itself"},
 		{func(n *info) { n.UnlistedAddress, n.ListedName = "x", "ada" }, AtRest, true, "the Directory has for ada"},
 		{func(n *info) { n.Peers, n.UnlistedAddress, n.ListedName = nil, "x", "ada" }, NoQuorum, false, "the Directory has for ada"},
 		{func(n *info) { *n = info{} }, NoDaemon, false, "the last saved state"},

@@ -133,6 +133,7 @@ func (d NetworkDelegate) Label() string {
 const (
 	SilenceWrongClock  = "wrong-clock"  // most other delegates disagree with its clock
 	SilenceSignedAhead = "signed-ahead" // it has signed a block for a future slot
+	SilenceSuspended   = "suspended"    // it has missed two turns in a row, and gets none for a while
 	SilenceUnexplained = "unexplained"  // blocks become final without it
 )
 
