@@ -142,9 +142,9 @@ func checkNotReplaced(ctx context.Context, r *plumbing.Repository, d *directory.
 		return nil
 	}
 
-	advice := "work on the computer that has the new key; if it is lost, an administrator can run aergo directory rotate " + who.Name + " --key KEY"
+	advice := "work where the new key is; if it is lost, an administrator runs aergo directory rotate " + who.Name + " --key KEY"
 	if r.Config().Network {
-		advice = "copy the new key to this computer and restart the daemon; if it is lost, an administrator can run aergo network replace"
+		advice = "copy the new key to this computer and restart the daemon; if it is lost, an administrator runs aergo network replace"
 	}
 	if name, _, err := admin.FindKey(ctx, r, who.Key); err == nil {
 		advice = "this computer has the new key: set AERGO_IDENTITY=" + name
