@@ -36,11 +36,11 @@ func TestBorrowedTurnSignsItsCommitsInSeries(t *testing.T) {
 		w.awaitSameHead()
 		must.Do(t, m.node.AwaitCurrent(t.Context()))
 
-		const count = 8
+		const count, add = 8, `{"op":"incr","table":"t","key":"first","fields":{"n":1}}`
 		answers := make(chan repo.SubmitResult)
 		for range count {
 			go func() {
-				out, err := m.node.CommitBorrowing(t.Context(), "master", 0, m.signLines("d0", `{"op":"incr","table":"t","key":"first","fields":{"n":1}}`))
+				out, err := m.node.CommitBorrowing(t.Context(), "master", 0, m.signLines("d0", add))
 				if err != nil || !out.Held() {
 					t.Errorf("a commit ends with %q, %v", out.State, err)
 				}

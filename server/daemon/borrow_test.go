@@ -37,7 +37,8 @@ func TestLocksHoldAtANodeWithoutASeatBesideOtherWriters(t *testing.T) {
 	took := make([]time.Duration, clients*commits)
 	for i := range clients {
 		c := l.connectAt("side")
-		script := fmt.Sprintf(beginReadCommitted+"SELECT n FROM hits WHERE id = %d FOR UPDATE; UPDATE hits SET n = n + 1 WHERE id = %[1]d; COMMIT", i%3)
+		script := fmt.Sprintf(beginReadCommitted+`SELECT n FROM hits WHERE id = %d FOR UPDATE;
+			UPDATE hits SET n = n + 1 WHERE id = %[1]d; COMMIT`, i%3)
 		lockers.Go(func() {
 			for k := range commits {
 				began := time.Now()
