@@ -90,9 +90,6 @@ func (s *accumulator) isSmall() bool {
 
 // add takes a row, and reports whether the scan should go on.
 func (b *bulkAggregate) add(row lang.Row) bool {
-	if b.rows == nil {
-		b.rows = make([]lang.Row, 0, rangeRows)
-	}
 	b.rows = append(b.rows, row)
 	if len(b.rows) == rangeRows {
 		b.handOut()
@@ -102,7 +99,7 @@ func (b *bulkAggregate) add(row lang.Row) bool {
 
 func (b *bulkAggregate) handOut() {
 	rows, totals := b.rows, make([]subtotal, len(b.columns))
-	b.rows, b.ranges = nil, append(b.ranges, totals)
+	b.rows, b.ranges = make([]lang.Row, 0, rangeRows), append(b.ranges, totals)
 	b.turns <- struct{}{}
 	b.running.Go(func() {
 		defer func() { <-b.turns }()

@@ -22,7 +22,7 @@ const computedRowCount = bulkAfterRows + 5*rangeRows + 7
 func (l *computedRows) Rows(_ *lang.Table, _ lang.Search, fn func(lang.Row) (bool, error)) error {
 	l.scans++
 	for id := range int64(computedRowCount) {
-		if more, err := fn(&resultRow{[]lang.Value{lang.OfInt(id), l.n(id)}}); err != nil || !more {
+		if more, err := fn(&resultRow{lang.OfInt(id), l.n(id)}); err != nil || !more {
 			return err
 		}
 	}

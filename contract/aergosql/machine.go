@@ -226,9 +226,7 @@ func (m *machine) openTable(name string) (*lang.Table, error) {
 }
 
 // resultRow adapts a row of a query's result to lang.Row, so that a FOR loop can read its columns.
-type resultRow struct {
-	values []lang.Value
-}
+type resultRow []lang.Value
 
 // Value implements Row.
-func (a *resultRow) Value(column int) (lang.Value, error) { return a.values[column], nil }
+func (a *resultRow) Value(column int) (lang.Value, error) { return (*a)[column], nil }

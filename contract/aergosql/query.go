@@ -218,9 +218,12 @@ func (m *machine) evalItems(q *query) ([]lang.Value, error) {
 			values = append(values, v)
 			continue
 		}
-		for s := range m.expandStar(q.Query, it) {
+		for _, s := range m.scopes[len(m.scopes)-len(q.From):] {
+			if it.Star != "" && it.Star != s.name {
+				continue
+			}
 			for c := range s.table.Columns {
-				v, err := m.field(s, c)
+				v, err := m.field(&s, c)
 				if err != nil {
 					return nil, err
 				}
@@ -229,18 +232,6 @@ func (m *machine) evalItems(q *query) ([]lang.Value, error) {
 		}
 	}
 	return values, nil
-}
-
-// expandStar returns an iterator over the tables in FROM ([scope]) whose columns are selected by a * or
-// table.* in the select list.
-func (m *machine) expandStar(q *syntax.Query, it *syntax.Item) func(func(*scope) bool) {
-	return func(yield func(*scope) bool) {
-		for i := len(m.scopes) - len(q.From); i < len(m.scopes); i++ {
-			if s := &m.scopes[i]; (it.Star == "" || it.Star == s.name) && !yield(s) {
-				return
-			}
-		}
-	}
 }
 
 // resultNames returns the columns of a query's result. It opens the query's tables to expand stars.

@@ -190,11 +190,8 @@ func (p *planner) extractKey() {
 	s, t := &p.search, p.tableScan.table
 	for _, name := range t.Key {
 		column := t.ColumnIndex(name)
-		at := 0
-		for at < len(s.Where) && (s.Where[at].Column != column || s.Where[at].Relation != lang.Equal) {
-			at++
-		}
-		if at == len(s.Where) || !s.Where[at].Value.IsKnown() {
+		at := slices.IndexFunc(s.Where, func(c lang.Condition) bool { return c.Column == column && c.Relation == lang.Equal })
+		if at < 0 || !s.Where[at].Value.IsKnown() {
 			break
 		}
 

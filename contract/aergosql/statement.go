@@ -131,7 +131,7 @@ func (m *machine) loopOverRows(b *block) (returns bool, err error) {
 		if len(rows) == maxSorted {
 			return false, lang.Refuse("FOR goes over more than %d rows", maxSorted)
 		}
-		rows = append(rows, resultRow{values})
+		rows = append(rows, values)
 		return true, nil
 	})
 	if err != nil {

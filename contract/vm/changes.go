@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/tidwall/btree"
 
+	"aergo/repo/state/key"
 	"aergo/table/execution"
 	"aergo/table/rowcodec"
 	"aergo/table/value"
@@ -101,15 +101,8 @@ func (c *changeSet) hasChanged(k []byte, first int) bool {
 }
 
 // withPrefix returns the changed rows whose keys begin with a prefix, ascending.
-func (c *changeSet) withPrefix(prefix []byte) (rows []*stagedRow) {
-	c.sorted().Ascend(string(prefix), func(k string, r *stagedRow) bool {
-		if !strings.HasPrefix(k, string(prefix)) {
-			return false
-		}
-		rows = append(rows, r)
-		return true
-	})
-	return rows
+func (c *changeSet) withPrefix(prefix []byte) []*stagedRow {
+	return c.within(keyRange{from: prefix, to: key.PrefixEnd(prefix)})
 }
 
 // within returns the changed rows in a range of keys, in descending order if the range is descending.

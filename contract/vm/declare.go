@@ -2,7 +2,6 @@ package vm
 
 import (
 	"bytes"
-	"encoding/hex"
 	"errors"
 	"sync"
 
@@ -14,10 +13,6 @@ import (
 	"aergo/table"
 	"aergo/table/execution"
 )
-
-// keyName returns the name that contracts see as their caller if the call is signed with a key that belongs
-// to no member of the Directory.
-func keyName(k [object.PublicSize]byte) string { return "key:" + hex.EncodeToString(k[:]) }
 
 // declarer derives the accesses of transactions from the state before their block.
 type declarer struct {

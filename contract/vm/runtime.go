@@ -3,6 +3,7 @@ package vm
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"math"
 	"strings"
 
@@ -167,16 +168,12 @@ func (w *callState) decideRead(tx *object.Transaction, c *Call, out *execution.O
 func (w *callState) decideCall(c *Call, limit int, out *execution.Outcome) error {
 	err := w.call(c, limit, out)
 	if refused, ok := errors.AsType[*lang.Refusal](err); ok {
-		out.Exclude(object.Exclusion{Reason: object.ReasonContract, Found: []byte(refusalText(c, refused.Words))})
+		why := truncateReason(c.Contract + "." + c.Function + ": " + refused.Words)
+		out.Exclude(object.Exclusion{Reason: object.ReasonContract, Found: []byte(why)})
 		out.Place = execution.SourceLine{Contract: cmp.Or(refused.Contract, c.Contract), Line: refused.Line}
 		return nil
 	}
 	return err
-}
-
-// refusalText returns the reason why a call was refused, truncated to fit into an exclusion.
-func refusalText(c *Call, why string) string {
-	return truncateReason(c.Contract + "." + c.Function + ": " + why)
 }
 
 // truncateReason truncates s to the maximum length of an exclusion's reason, and makes it valid UTF-8.
@@ -280,8 +277,8 @@ func (rt *Runtime) callerName(view execution.View, c *Call) (name string, isTime
 			return "", true, lang.Refuse(KeyReplaced)
 		}
 	}
-	if name == "" {
-		name = keyName(c.Caller)
+	if name == "" { // the key belongs to no member of the Directory
+		name = fmt.Sprintf("key:%x", c.Caller)
 	}
 	return name, isTimed, nil
 }

@@ -77,7 +77,7 @@ func (a *asker) ask(e *entry) (answer []byte, ok bool, err error) {
 		b = append(b, name...)
 	case askBearer:
 		name, until := a.view.Bearer([object.PublicSize]byte(e.key))
-		b = appendBearer(b, name, until)
+		b = append(binary.AppendUvarint(b, until), name...)
 	case askAdministers:
 		ok = a.view.Administers()
 	case askBlock:
@@ -98,10 +98,6 @@ func (a *asker) ask(e *entry) (answer []byte, ok bool, err error) {
 }
 
 var errNoQuestion = errors.New("the entry of the transcript is no question")
-
-func appendBearer(dst []byte, name string, until uint64) []byte {
-	return append(binary.AppendUvarint(dst, until), name...)
-}
 
 // appendBlock appends the facts of b that appendCallKey lacks.
 func appendBlock(dst []byte, b execution.Block) []byte {
