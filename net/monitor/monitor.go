@@ -168,7 +168,9 @@ func withNode(n, node repo.NetworkInfo) repo.NetworkInfo {
 
 // takeSample samples the node, logs changes of the health verdict, and adjusts the mempool's admission gate.
 func (m *Monitor) takeSample(ctx context.Context, w *watcher) {
-	status, err := w.queryStatus(ctx)
+	limited, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	status, err := w.node.Status(limited)
 	if ctx.Err() != nil {
 		return
 	}

@@ -61,12 +61,6 @@ func newWatcher(node Node, log *slog.Logger) (*watcher, error) {
 	}, nil
 }
 
-func (w *watcher) queryStatus(ctx context.Context) (replica.Status, error) {
-	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
-	defer cancel()
-	return w.node.Status(ctx)
-}
-
 // sample returns the current state of the network. status is used only if answered is true. The caller holds
 // mu.
 func (w *watcher) sample(ctx context.Context, status replica.Status, answered bool) Sample {

@@ -72,11 +72,10 @@ func errorf(code, hint, format string, args ...any) error {
 
 // protocolViolation turns a failure to read a message into the error for the client.
 func protocolViolation(err error) error {
-	var coded *pgparse.Error
 	var tooLong *pgproto3.ExceededMaxBodyLenErr
 	switch {
-	case errors.As(err, &coded), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, problem.ErrStopping),
-		errors.Is(err, ErrPassword), errors.Is(err, repo.ErrNoRepository):
+	case errors.As(err, new(*pgparse.Error)), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF),
+		errors.Is(err, problem.ErrStopping), errors.Is(err, ErrPassword), errors.Is(err, repo.ErrNoRepository):
 		return err
 	case errors.As(err, &tooLong):
 		return errorf(codeLimit, "send less at a time", "a message has more than %d bytes", tooLong.MaxExpectedBodyLen)

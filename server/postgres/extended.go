@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
@@ -208,12 +209,8 @@ func (s *session) closeObject(msg *pgproto3.Close) {
 type formats []int16
 
 func (f formats) fit(values int) bool {
-	for _, code := range f {
-		if code != pgproto3.TextFormat && code != pgproto3.BinaryFormat {
-			return false
-		}
-	}
-	return len(f) <= 1 || len(f) == values
+	isUnknown := func(code int16) bool { return code != pgproto3.TextFormat && code != pgproto3.BinaryFormat }
+	return !slices.ContainsFunc(f, isUnknown) && (len(f) <= 1 || len(f) == values)
 }
 
 func (f formats) isBinary(i int) bool {

@@ -405,14 +405,11 @@ const (
 	readCommitted    = "read committed"
 )
 
-// chosenIsolation returns the isolation level that the client or the repository has chosen.
-func (s *settings) chosenIsolation() string {
-	return cmp.Or(s.local[isolationSetting], s.local["default_"+isolationSetting], s.session["default_"+isolationSetting],
-		s.defaultIsolation)
-}
-
 // readsCommitted reports whether each statement sees all earlier commits. Otherwise a transaction keeps its
 // snapshot.
-func (s *settings) readsCommitted() bool { return strings.HasPrefix(s.chosenIsolation(), "read ") }
+func (s *settings) readsCommitted() bool {
+	const byDefault = "default_" + isolationSetting
+	return strings.HasPrefix(cmp.Or(s.local[isolationSetting], s.local[byDefault], s.session[byDefault], s.defaultIsolation), "read ")
+}
 
 func (s *settings) wantsReadOnly() bool { return s.modes().ReadOnly == "on" }

@@ -93,9 +93,11 @@ func (s *session) logIn(end context.CancelCauseFunc) error {
 	if err := s.settings.start(hello.Parameters, s.db.User); err != nil {
 		return err
 	}
-	if err := s.finishStartup(); err != nil {
+	if err := s.updateReadOnly(); err != nil {
 		return err
 	}
+	s.catalog = s.newCatalog()
+	s.send(&pgproto3.BackendKeyData{ProcessID: s.id, SecretKey: s.secret[:]})
 	return s.conn.SetReadDeadline(time.Time{})
 }
 
@@ -177,14 +179,4 @@ func (s *session) askPassword() (string, error) {
 		return given.Password, nil
 	}
 	return "", ErrPassword
-}
-
-// finishStartup checks the database, and sends the messages that end the startup.
-func (s *session) finishStartup() error {
-	if err := s.updateReadOnly(); err != nil {
-		return err
-	}
-	s.catalog = s.newCatalog()
-	s.send(&pgproto3.BackendKeyData{ProcessID: s.id, SecretKey: s.secret[:]})
-	return nil
 }

@@ -121,11 +121,6 @@ func (db *Database) switchTo(name Name) {
 	db.Name = name
 }
 
-// Close frees the resources that are kept between transactions.
-func (db *Database) Close() {
-	db.endServing()
-}
-
 // A Change is a transaction that is ready to be written.
 type Change struct {
 	Branch  ref.Name

@@ -36,7 +36,7 @@ func (t *Transaction) markServed() {
 	if db.served == t.branch {
 		return
 	}
-	db.endServing()
+	db.Close()
 	if !t.hasPool {
 		return
 	}
@@ -48,7 +48,8 @@ func (t *Transaction) markServed() {
 	}
 }
 
-func (db *Database) endServing() {
+// Close ends the mark of markServed, which is all that is kept between transactions.
+func (db *Database) Close() {
 	if db.unmark != nil {
 		db.unmark()
 	}

@@ -71,43 +71,30 @@ func (c *commit) enqueue(ctx context.Context) error {
 	return nil
 }
 
+// The following methods are for a network, where every Change comes from Transaction.Commit.
+
 // Elapsed returns the time since the client has asked for the commit.
-func (c Change) Elapsed() time.Duration {
-	if c.commit == nil {
-		return 0
-	}
-	return time.Since(c.commit.began)
-}
+func (c Change) Elapsed() time.Duration { return time.Since(c.commit.began) }
 
 // Place returns a number that is greater than those of the changes on which this one builds.
-func (c Change) Place() uint64 {
-	if c.commit == nil {
-		return 0
-	}
-	return c.commit.logged.place
-}
+func (c Change) Place() uint64 { return c.commit.logged.place }
 
 // IsIndependent reports whether the change is small, has not been written yet, and is unlikely to clash with
 // another one of this server. Any delegate may then apply it.
-func (c Change) IsIndependent() bool {
-	return c.commit != nil && c.commit.isIndependent && c.commit.attempts == 0
-}
+func (c Change) IsIndependent() bool { return c.commit.isIndependent && c.commit.attempts == 0 }
 
 // NeedsExactState reports whether the change relies on more than the rows that it changes, and so must not be
 // applied to a later state than it was written on.
-func (c Change) NeedsExactState() bool { return c.commit != nil && c.commit.needsExactState }
+func (c Change) NeedsExactState() bool { return c.commit.needsExactState }
 
 // IsContested reports whether the change is small, and a delegate might well refuse it if it were signed
 // before that delegate's turn.
 func (c Change) IsContested() bool {
-	return c.commit != nil && c.commit.isSmall && (!c.IsIndependent() || c.NeedsExactState())
+	return c.commit.isSmall && (!c.IsIndependent() || c.NeedsExactState())
 }
 
 // AwaitEarlier waits until the changes on which this one builds are decided.
 func (c Change) AwaitEarlier(ctx context.Context) error {
-	if c.commit == nil {
-		return nil
-	}
 	return awaitAll(ctx, c.commit.logged.earlier)
 }
 
