@@ -100,9 +100,9 @@ func (l *timeLimit) pause() (resume func()) {
 
 // commitAtDelegate commits in this node's turn or in that of another.
 func (t *transaction) commitAtDelegate(ctx context.Context, m *membership) (out repo.SubmitResult, err error) {
-	ways := []way{t.commitInOwnTurn, t.forward}
+	ways := []commitWay{t.commitInOwnTurn, t.forward}
 	if !m.node.HasTurns() {
-		ways = []way{t.commitInBorrowedTurn, t.forward, t.commitInOwnTurn}
+		ways = []commitWay{t.commitInBorrowedTurn, t.forward, t.commitInOwnTurn}
 	} else if out, isDone, err := t.handOver(ctx, m); isDone {
 		return out, err
 	}
@@ -114,8 +114,8 @@ func (t *transaction) commitAtDelegate(ctx context.Context, m *membership) (out 
 	return out, &mempool.BusyError{Reason: "no delegate takes the transaction: " + err.Error(), RetryAfter: time.Second}
 }
 
-// A way commits a transaction, or returns an error for which needsOtherDelegate holds.
-type way func(context.Context, *membership) (repo.SubmitResult, error)
+// A commitWay commits a transaction, or returns an error for which needsOtherDelegate holds.
+type commitWay func(context.Context, *membership) (repo.SubmitResult, error)
 
 func (t *transaction) commitInOwnTurn(ctx context.Context, m *membership) (repo.SubmitResult, error) {
 	return m.node.Commit(ctx, t.change.Branch, t.change.Place(), t.signFunc(ctx))
