@@ -36,8 +36,8 @@ type voteWatch struct {
 	countsFrom                 time.Time // earlier blocks were made while the node could not vote
 	missed                     uint64    // final blocks since the last vote
 	firstMissed, lastMissed    time.Time // their times
-	// The first suspension since the last vote explains the missed blocks, until the round excusedTo. A second
-	// one shows a fault that does not end by itself.
+	// The first suspension since the last vote explains the missed blocks, until the round excusedTo. A
+	// second one shows a fault that does not end by itself.
 	firstSuspension uint64 // its Seat.ExcludeTo; 0 if there was none
 	excusedTo       uint64
 }

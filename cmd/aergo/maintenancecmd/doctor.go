@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/go-git/go-billy/v5/memfs"
@@ -76,14 +77,11 @@ func (a Commands) doctor(ctx context.Context) error {
 			return err
 		}
 	}
-	for _, check := range [...]func(context.Context) (FindingJSON, bool){a.checkIdentity, a.checkOrigin, a.checkNetwork} {
-		if f, applies := check(ctx); applies {
-			if err := report(f); err != nil {
-				return err
-			}
-		}
+	found := a.checkAccess(ctx)
+	if f, isNode := a.checkNetwork(ctx); isNode {
+		found = append(found, f)
 	}
-	for _, f := range append(a.checkLinks(ctx), a.checkWorkbooks(ctx)...) {
+	for _, f := range slices.Concat(found, a.checkLinks(ctx), a.checkWorkbooks(ctx)) {
 		if err := report(f); err != nil {
 			return err
 		}
@@ -119,20 +117,6 @@ func (a Commands) printFinding(f FindingJSON) error {
 	return a.UI.Result(f, "%s\n", strings.Join(lines, "\n       "))
 }
 
-// checkIdentity warns if the repository's own Directory has replaced the user's key. A node goes on with the
-// new key by itself, but the user's commands do not.
-func (a Commands) checkIdentity(ctx context.Context) (f FindingJSON, isReplaced bool) {
-	var replaced error
-	_ = a.WithFolder(ctx, func(r *repo.Repo) error { // the other checks report a repository that cannot be read
-		d, err := r.Inside().CurrentDirectory(ctx)
-		if err == nil {
-			replaced = checkNotReplaced(ctx, r.Inside(), d)
-		}
-		return err
-	})
-	return warningOf(ctx, "your identity", replaced), replaced != nil
-}
-
 // checkNotReplaced fails if d has given the user a new key. The hint names the identity that has it.
 func checkNotReplaced(ctx context.Context, r *plumbing.Repository, d *directory.Directory) error {
 	k, _ := r.Opts.Keys.Public(ctx, r.Opts.Identity) // checkKey reports a failure
@@ -143,7 +127,7 @@ func checkNotReplaced(ctx context.Context, r *plumbing.Repository, d *directory.
 	}
 
 	advice := "work where the new key is; if it is lost, an administrator runs aergo directory rotate " + who.Name + " --key KEY"
-	if r.Config().Network {
+	if r.Capabilities().AwaitsFinality { // it is a node
 		advice = "copy the new key to this computer and restart the daemon; if it is lost, an administrator runs aergo network replace"
 	}
 	if name, _, err := admin.FindKey(ctx, r, who.Key); err == nil {
@@ -161,35 +145,45 @@ func warningOf(ctx context.Context, check string, err error) FindingJSON {
 	return FindingJSON{Check: check, Sound: true, Hint: ui.Clean(f.Hint), Warnings: []string{ui.Clean(f.What)}}
 }
 
-// checkOrigin warns if the origin cannot be reached, no longer accepts the user's key, or has lost rights.
-// None of these keeps a clone from working.
-func (a Commands) checkOrigin(ctx context.Context) (f FindingJSON, hasOrigin bool) {
-	_, isReported := a.checkIdentity(ctx)
-	var rights *remote.RightsReport
-	err := a.WithFolder(ctx, func(r *repo.Repo) error {
+// checkAccess warns if the user's key has been replaced, and of problems at the origin. A node goes on with a
+// new key by itself, but the user's commands do not.
+func (a Commands) checkAccess(ctx context.Context) (found []FindingJSON) {
+	_ = a.WithFolder(ctx, func(r *repo.Repo) error { // the other checks report a repository that cannot be read
 		in := r.Inside()
-		address := in.Config().Remotes[remote.DefaultName]
-		hasOrigin = address != ""
-		if !hasOrigin {
-			return nil
+		if d, err := in.CurrentDirectory(ctx); err == nil {
+			if err := checkNotReplaced(ctx, in, d); err != nil {
+				found = append(found, warningOf(ctx, "your identity", err))
+			}
 		}
-		d, err := remote.OpenDirectory(ctx, memfs.New(), in.Opts, address)
-		if err != nil {
-			return places.HintMoved(remote.DefaultName, err)
+		if address := in.Config().Remotes[remote.DefaultName]; address != "" {
+			found = append(found, checkOrigin(ctx, in, address, found == nil))
 		}
-		rights, err = d.CheckRights(ctx, in, remote.DefaultName)
-		if user, failed := in.Signer(ctx, in.Opts.Identity); failed == nil && err == nil && !isReported { // checkKey reports the failure
-			err = cmp.Or(checkNotReplaced(ctx, in, d.Newest), remote.CheckKeyIsCurrent(d.Newest, user.Identity.Key))
-		}
-		return errors.Join(err, d.Close())
+		return nil
 	})
-	f = warningOf(ctx, "the origin", err)
+	return found
+}
+
+// checkOrigin warns if the origin cannot be reached, has lost rights or, with checksKey, no longer accepts
+// the user's key. None of these keeps a clone from working.
+func checkOrigin(ctx context.Context, r *plumbing.Repository, address string, checksKey bool) FindingJSON {
+	const name = "the origin"
+
+	d, err := remote.OpenDirectory(ctx, memfs.New(), r.Opts, address)
+	if err != nil {
+		return warningOf(ctx, name, places.HintMoved(remote.DefaultName, err))
+	}
+	rights, err := d.CheckRights(ctx, r, remote.DefaultName)
+	if user, failed := r.Signer(ctx, r.Opts.Identity); failed == nil && err == nil && checksKey { // checkKey reports the failure
+		err = cmp.Or(checkNotReplaced(ctx, r, d.Newest), remote.CheckKeyIsCurrent(d.Newest, user.Identity.Key))
+	}
+
+	f := warningOf(ctx, name, errors.Join(err, d.Close()))
 	for _, text := range rights.Lines(string(remote.DefaultName)) {
 		for line := range strings.SplitSeq(text, "\n") {
 			f.Warnings, f.Hint = append(f.Warnings, ui.Clean(line)), remote.HintLostRights
 		}
 	}
-	return f, hasOrigin
+	return f
 }
 
 // checkNetwork reports on the health of the network, if the repository belongs to a network's node.
