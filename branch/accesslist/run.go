@@ -42,7 +42,7 @@ func Run(
 	ctx context.Context, pool *dtt.Pool, base state.Tree, n int, execute func(i int, v *View) error, record func(i int, t *Accesses) error,
 ) (*dirtyrows.Rows, error) {
 	before := &windowBase{ctx: ctx, base: base, rows: &dirtyrows.Rows{}, lengths: []int{0}}
-	engine := optimistic.NewDiscoverer[unit, content](before)
+	engine := optimistic.New[unit, content](before)
 	views := make([]*View, pool.Workers())
 	for i := range views {
 		views[i] = &View{before: before}
@@ -52,7 +52,7 @@ func Run(
 
 	for first, size := 0, firstWindow; first < n; first, size = first+size, min(2*size, largestWindow) {
 		window := make([]Accesses, min(size, n-first))
-		result, err := engine.Run(ctx, pool, len(window), func(_ context.Context, i int, units *optimistic.KeyView[unit, content]) error {
+		err := engine.Run(ctx, pool, len(window), func(_ context.Context, i int, units *optimistic.View[unit, content]) error {
 			v := views[units.Worker()]
 			v.begin(units, &window[i])
 			if err := execute(first+i, v); err != nil {
@@ -78,7 +78,10 @@ func Run(
 			}
 			return nil
 		})
-		before.advance(result, window)
+		if err := engine.Changes(before.apply); err != nil {
+			return nil, err
+		}
+		before.addLengths(window)
 	}
 	return before.rows, recording.Wait()
 }
@@ -128,16 +131,16 @@ type windowBase struct {
 	lengths []int             // prefix lengths that have units, ascending from 0
 }
 
-// advance updates s after a window, a group of consecutive transactions, has run. It applies the window's
-// changes to the rows, and records the lengths of the key prefixes that the window scanned.
-func (s *windowBase) advance(changes []optimistic.Change[unit, content], window []Accesses) {
-	for _, c := range changes {
-		if u := c.Key; !u.isPrefix {
-			s.rows.Set(u.key, c.Value.row)
-			s.indexes.Add([]byte(u.key), c.Value.row)
-		}
+// apply records a change that a window, a group of consecutive transactions, has made.
+func (s *windowBase) apply(u unit, c content) {
+	if !u.isPrefix {
+		s.rows.Set(u.key, c.row)
+		s.indexes.Add([]byte(u.key), c.row)
 	}
+}
 
+// addLengths records the lengths of the key prefixes that a window has scanned.
+func (s *windowBase) addLengths(window []Accesses) {
 	for i := range window {
 		for _, prefix := range window[i].Below {
 			if at, has := slices.BinarySearch(s.lengths, len(prefix)); !has && len(s.lengths) < maxLengths {

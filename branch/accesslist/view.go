@@ -36,7 +36,7 @@ func index(keys []string, k []byte) int {
 	return slices.IndexFunc(keys, func(known string) bool { return known == string(k) })
 }
 
-// unitView is an *optimistic.KeyView[unit, content]. Behind an interface, the generic engine is compiled
+// unitView is an *optimistic.View[unit, content]. Behind an interface, the generic engine is compiled
 // once, and not again in each of the many packages whose types lead to View.
 type unitView interface {
 	Worker() int

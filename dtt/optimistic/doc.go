@@ -17,6 +17,6 @@
 // does not read the unit, so deltas never abort one another. And a read stays valid as long as it would
 // return an equal value, even from a different writer.
 //
-// An [Engine] works on the units of package dtt, and a [Discoverer] on arbitrary keys. Transactions and
-// values are opaque to both. They never modify the underlying state, and a failed block leaves no result.
+// Keys, values and transactions are opaque to an [Engine]. Use strings for byte keys, since keys must not
+// change while a block runs. It never modifies the underlying state, and a failed block leaves no result.
 package optimistic

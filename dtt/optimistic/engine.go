@@ -17,19 +17,20 @@ var ErrNoResult = errors.New("no block has run to its end")
 // reads. It may be called many times for a transaction, on any worker, but never concurrently. The last call
 // counts, so it can store an outcome in a slot indexed by tx. An error fails the whole block; a transaction
 // that is merely rejected should change nothing and return nil.
-type Execute[V any] func(ctx context.Context, tx int, view *View[V]) error
+type Execute[K comparable, V any] func(ctx context.Context, tx int, view *View[K, V]) error
 
 // Engine runs one block at a time. It reuses its memory: about 140 bytes per transaction and 32 per piece of
 // state ([dtt.Unit]), allocated in pages, plus the values read and written.
 //
 // Reading a piece of state takes time proportional to the number of deltas, such as increments, that were
 // applied to it since the last write.
-type Engine[V any] struct {
-	ledger    Ledger[V]
+type Engine[K comparable, V any] struct {
+	state     State[K, V]
+	keys      *keyTable[K]
 	memory    memory[V]
 	scheduler scheduler
 	records   []atomic.Pointer[record[V]] // by transaction: its last incarnation
-	workers   []worker[V]
+	workers   []worker[K, V]
 	ran       int  // transactions whose versions are in memory
 	complete  bool // the last run succeeded
 }
@@ -43,21 +44,23 @@ type record[V any] struct {
 }
 
 // worker is the private state of a worker, padded to avoid false sharing.
-type worker[V any] struct {
-	view    View[V]
+type worker[K comparable, V any] struct {
+	view    View[K, V]
 	reads   arena[read[V]]
 	changes arena[change[V]]
 	records arena[record[V]]
 	_       [64]byte
 }
 
-// New returns an engine for blocks on a ledger.
-func New[V any](ledger Ledger[V]) *Engine[V] { return &Engine[V]{ledger: ledger} }
+// New returns an engine for the given state, which may change between blocks.
+func New[K comparable, V any](state State[K, V]) *Engine[K, V] {
+	return &Engine[K, V]{state: state, keys: newKeyTable[K]()}
+}
 
 // Run runs a block of n transactions on the workers of a pool. If transactions fail, it returns the error of
 // the first in block order, as a serial run would; a panic becomes a *dtt.PanicError. Once ctx is done no
 // execution begins, and the error wraps ctx.Err().
-func (e *Engine[V]) Run(ctx context.Context, pool *dtt.Pool, n int, execute Execute[V]) error {
+func (e *Engine[K, V]) Run(ctx context.Context, pool *dtt.Pool, n int, execute Execute[K, V]) error {
 	e.clear()
 	if n < 0 || n > dtt.MaxTransactions {
 		return fmt.Errorf("block of %d transactions: %w", n, dtt.ErrAccess)
@@ -84,7 +87,7 @@ func (e *Engine[V]) Run(ctx context.Context, pool *dtt.Pool, n int, execute Exec
 }
 
 // clear forgets the last block.
-func (e *Engine[V]) clear() {
+func (e *Engine[K, V]) clear() {
 	for tx := range e.records[:e.ran] {
 		if r := e.records[tx].Swap(nil); r != nil {
 			for i := range r.changes {
@@ -99,29 +102,30 @@ func (e *Engine[V]) clear() {
 		w.records.reset()
 		clear(w.view.deltas)
 	}
+	e.keys.reset()
 	e.ran, e.complete = 0, false
 }
 
-func (e *Engine[V]) begin(n, workers int) {
+func (e *Engine[K, V]) begin(n, workers int) {
 	e.scheduler.begin(n, workers)
 	if len(e.records) < n {
 		e.records = make([]atomic.Pointer[record[V]], n)
 	}
 	if len(e.workers) != workers {
-		e.workers = make([]worker[V], workers)
+		e.workers = make([]worker[K, V], workers)
 	}
 	for i := range e.workers {
 		v := &e.workers[i].view
-		v.memory, v.ledger, v.worker = &e.memory, e.ledger, i
+		v.memory, v.keys, v.state, v.worker = &e.memory, e.keys, e.state, i
 	}
 	e.ran = n
 }
 
 // work performs tasks until the block is finished. If it fails, it stops the other workers too.
-func (e *Engine[V]) work(ctx context.Context, w *worker[V], execute Execute[V]) (err error) {
+func (e *Engine[K, V]) work(ctx context.Context, w *worker[K, V], execute Execute[K, V]) (err error) {
 	t := task{}
 	defer func() {
-		if p := recover(); p != nil { // a method of the Ledger panicked
+		if p := recover(); p != nil { // a method of the State panicked
 			err = newPanicError(t.tx, p)
 		}
 		e.scheduler.finish()
@@ -144,7 +148,7 @@ func (e *Engine[V]) work(ctx context.Context, w *worker[V], execute Execute[V]) 
 
 // execute makes one attempt to run a transaction (an incarnation, in Block-STM's terms). It returns the
 // worker's next task, or the zero task if there is none.
-func (e *Engine[V]) execute(ctx context.Context, w *worker[V], t task, execute Execute[V]) task {
+func (e *Engine[K, V]) execute(ctx context.Context, w *worker[K, V], t task, execute Execute[K, V]) task {
 	v := &w.view
 	for {
 		v.begin(t.tx)
@@ -162,7 +166,7 @@ func (e *Engine[V]) execute(ctx context.Context, w *worker[V], t task, execute E
 }
 
 // call executes a transaction and turns a panic into an error.
-func call[V any](ctx context.Context, execute Execute[V], v *View[V]) (err error) {
+func call[K comparable, V any](ctx context.Context, execute Execute[K, V], v *View[K, V]) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = newPanicError(v.tx, p)
@@ -178,7 +182,7 @@ func newPanicError(tx uint32, value any) error {
 // publish makes the results of the current execution (incarnation) of t's transaction visible, in place of
 // the values and the record from its previous execution. It reports whether the current execution changed a
 // [dtt.Unit] that the previous execution did not. A failed execution publishes no changes.
-func (e *Engine[V]) publish(w *worker[V], t task) (wroteNew bool) {
+func (e *Engine[K, V]) publish(w *worker[K, V], t task) (wroteNew bool) {
 	v := &w.view
 	if v.err != nil {
 		v.changes.reset()
@@ -200,7 +204,7 @@ func (e *Engine[V]) publish(w *worker[V], t task) (wroteNew bool) {
 
 // validate aborts one execution of a transaction (an incarnation) if its reads would now return other values.
 // It returns the worker's next task, which may be the idle task.
-func (e *Engine[V]) validate(w *worker[V], t task) task {
+func (e *Engine[K, V]) validate(w *worker[K, V], t task) task {
 	r := e.records[t.tx].Load()
 	valid := true
 	for i := 0; i < len(r.reads) && valid; i++ {

@@ -28,7 +28,7 @@ func TestRunEqualsSerialRunForAnyWorkerCount(t *testing.T) {
 	for workers := 1; workers <= 16; workers++ {
 		t.Run(fmt.Sprint(workers), func(t *testing.T) {
 			rng := random.New(t)
-			pool, e := newPool(t, workers), New[uint64](sumLedger{})
+			pool, e := newPool(t, workers), New[dtt.Unit, uint64](sumLedger{})
 			for range tier.Rounds(t, 300) {
 				b := randomBlock(rng)
 				s := runSerial(b)
@@ -45,7 +45,7 @@ func FuzzEqualsSerial(f *testing.F) {
 	f.Add(uint64(2), uint8(3))
 	f.Fuzz(func(t *testing.T, seed uint64, workers uint8) {
 		b := randomBlock(rand.New(rand.NewPCG(seed, 2)))
-		e := New[uint64](sumLedger{})
+		e := New[dtt.Unit, uint64](sumLedger{})
 		must.Do(t, e.Run(t.Context(), pools[int(workers)%len(pools)], len(b), b.execute))
 		checkEqualsSerial(t, e, runSerial(b))
 	})
@@ -53,7 +53,7 @@ func FuzzEqualsSerial(f *testing.F) {
 
 func TestFailsAsSerial(t *testing.T) {
 	rng := random.New(t)
-	e, failures := New[uint64](sumLedger{}), 0
+	e, failures := New[dtt.Unit, uint64](sumLedger{}), 0
 	pools := []*dtt.Pool{newPool(t, 1), newPool(t, 2), newPool(t, 5)}
 	for round := range 600 {
 		b := randomBlock(rng)
@@ -79,11 +79,11 @@ func TestFailsAsSerial(t *testing.T) {
 }
 
 // checkNoResult fails unless every accessor of e's result returns ErrNoResult.
-func checkNoResult(t *testing.T, e *Engine[uint64]) {
+func checkNoResult(t *testing.T, e *Engine[dtt.Unit, uint64]) {
 	t.Helper()
 	var b dtt.ListBuilder
 	_, err := e.Lists(&b)
-	err2 := e.Changes(func(dtt.Unit, uint64) error { return nil })
+	err2 := e.Changes(func(dtt.Unit, uint64) {})
 	for _, err := range []error{err, err2} {
 		if !errors.Is(err, ErrNoResult) {
 			t.Errorf("there is a result: %v", err)
@@ -94,11 +94,11 @@ func checkNoResult(t *testing.T, e *Engine[uint64]) {
 // After a run, memory that a transaction writes outside the View holds the values of its last execution.
 func TestOutcomesAreThoseOfTheLastExecution(t *testing.T) {
 	rng := random.New(t)
-	pool, e := newPool(t, 4), New[uint64](sumLedger{})
+	pool, e := newPool(t, 4), New[dtt.Unit, uint64](sumLedger{})
 	for range 300 {
 		b := randomBlock(rng)
 		outcomes := make([]uint64, len(b))
-		err := e.Run(t.Context(), pool, len(b), func(ctx context.Context, tx int, v *View[uint64]) error {
+		err := e.Run(t.Context(), pool, len(b), func(ctx context.Context, tx int, v *View[dtt.Unit, uint64]) error {
 			outcomes[tx]++ // unsynchronized, so the race detector sees overlapping executions
 			if err := b[tx].run(v); err != nil {
 				return err
@@ -122,9 +122,9 @@ func TestOutcomesAreThoseOfTheLastExecution(t *testing.T) {
 // Deltas alone never cause a transaction to be executed again, however hot their unit is.
 func TestDeltasAloneNeverCauseReexecution(t *testing.T) {
 	const n = 2000
-	pool, e := newPool(t, 4), New[uint64](sumLedger{})
+	pool, e := newPool(t, 4), New[dtt.Unit, uint64](sumLedger{})
 	var executions atomic.Int64
-	err := e.Run(t.Context(), pool, n, func(_ context.Context, tx int, v *View[uint64]) error {
+	err := e.Run(t.Context(), pool, n, func(_ context.Context, tx int, v *View[dtt.Unit, uint64]) error {
 		executions.Add(1)
 		v.Delta(5, 1)
 		if tx == n-1 {
@@ -137,11 +137,10 @@ func TestDeltasAloneNeverCauseReexecution(t *testing.T) {
 	if got := executions.Load(); got != n {
 		t.Errorf("%d executions", got)
 	}
-	err = e.Changes(func(u dtt.Unit, value uint64) error {
+	err = e.Changes(func(u dtt.Unit, value uint64) {
 		if before, _ := (sumLedger{}).Load(5); u != 5 || value != before+3*n-2 {
 			t.Errorf("unit %d is %d", u, value)
 		}
-		return nil
 	})
 	if err != nil {
 		t.Error(err)
@@ -150,9 +149,9 @@ func TestDeltasAloneNeverCauseReexecution(t *testing.T) {
 
 // A transaction sees its own changes, and reading them does not count as a read of the state.
 func TestTransactionReadsItsOwnChanges(t *testing.T) {
-	e := New[uint64](sumLedger{})
+	e := New[dtt.Unit, uint64](sumLedger{})
 	var got []uint64
-	err := e.Run(t.Context(), newPool(t, 1), 1, func(_ context.Context, _ int, v *View[uint64]) error {
+	err := e.Run(t.Context(), newPool(t, 1), 1, func(_ context.Context, _ int, v *View[dtt.Unit, uint64]) error {
 		look := func(u dtt.Unit) {
 			value, err := v.Read(u)
 			if err != nil {
@@ -224,29 +223,20 @@ func TestFailedRunReturnsItsCauseAndLeavesNoResult(t *testing.T) {
 		ctx    context.Context
 		ledger brokenLedger
 		n      int
-		tx     func(v *View[uint64])
+		tx     func(v *View[dtt.Unit, uint64])
 		want   func(err error) bool
 	}{
-		{"load", t.Context(), brokenLedger{loads: true}, 4, func(v *View[uint64]) { _, _ = v.Read(2) }, func(err error) bool {
+		{"load", t.Context(), brokenLedger{loads: true}, 4, func(v *View[dtt.Unit, uint64]) { _, _ = v.Read(2) }, func(err error) bool {
 			return errors.Is(err, errDisk)
 		}},
-		{"add", t.Context(), brokenLedger{adds: true}, 4, func(v *View[uint64]) {
+		{"add", t.Context(), brokenLedger{adds: true}, 4, func(v *View[dtt.Unit, uint64]) {
 			v.Delta(2, 1)
 			v.Delta(2, 1)
 		}, func(err error) bool { return errors.As(err, &panics) }},
-		{"write of a large unit", t.Context(), brokenLedger{}, 4, func(v *View[uint64]) {
-			v.Write(dtt.MaxUnits, 1)
-		}, func(err error) bool { return errors.Is(err, dtt.ErrAccess) }},
-		{"delta of a large unit", t.Context(), brokenLedger{}, 4, func(v *View[uint64]) {
-			v.Delta(dtt.MaxUnits, 1)
-		}, func(err error) bool { return errors.Is(err, dtt.ErrAccess) }},
-		{"read of a large unit", t.Context(), brokenLedger{}, 4, func(v *View[uint64]) {
-			_, _ = v.Read(dtt.MaxUnits)
-		}, func(err error) bool { return errors.Is(err, dtt.ErrAccess) }},
-		{"panic", t.Context(), brokenLedger{}, 4, func(*View[uint64]) { panic("no") }, func(err error) bool {
+		{"panic", t.Context(), brokenLedger{}, 4, func(*View[dtt.Unit, uint64]) { panic("no") }, func(err error) bool {
 			return errors.As(err, &panics) && panics.First == 0
 		}},
-		{"canceled", canceled, brokenLedger{}, 4, func(*View[uint64]) { t.Error("it runs") }, func(err error) bool {
+		{"canceled", canceled, brokenLedger{}, 4, func(*View[dtt.Unit, uint64]) { t.Error("it runs") }, func(err error) bool {
 			return errors.Is(err, context.Canceled)
 		}},
 		{"negative", t.Context(), brokenLedger{}, -1, nil, func(err error) bool { return errors.Is(err, dtt.ErrAccess) }},
@@ -254,8 +244,8 @@ func TestFailedRunReturnsItsCauseAndLeavesNoResult(t *testing.T) {
 	}
 	for _, tt := range tests {
 		for workers := 1; workers < 4; workers++ {
-			e := New[uint64](tt.ledger)
-			err := e.Run(tt.ctx, newPool(t, workers), tt.n, func(_ context.Context, _ int, v *View[uint64]) error {
+			e := New[dtt.Unit, uint64](tt.ledger)
+			err := e.Run(tt.ctx, newPool(t, workers), tt.n, func(_ context.Context, _ int, v *View[dtt.Unit, uint64]) error {
 				tt.tx(v)
 				return nil
 			})
@@ -269,8 +259,8 @@ func TestFailedRunReturnsItsCauseAndLeavesNoResult(t *testing.T) {
 
 // A ledger that panics during validation fails the block, and no worker is left waiting.
 func TestPanicInValidation(t *testing.T) {
-	pool, e := newPool(t, 3), New[uint64](brokenLedger{equals: true})
-	err := e.Run(t.Context(), pool, 100, func(_ context.Context, tx int, v *View[uint64]) error {
+	pool, e := newPool(t, 3), New[dtt.Unit, uint64](brokenLedger{equals: true})
+	err := e.Run(t.Context(), pool, 100, func(_ context.Context, tx int, v *View[dtt.Unit, uint64]) error {
 		value, err := v.Read(1)
 		v.Write(1, value+1)
 		return err
@@ -284,11 +274,11 @@ func TestPanicInValidation(t *testing.T) {
 // Cancelling the context stops a run midway, and leaves the engine usable.
 func TestCancelStopsRunAndLeavesEngineUsable(t *testing.T) {
 	rng := random.New(t)
-	pool, e := newPool(t, 3), New[uint64](sumLedger{})
+	pool, e := newPool(t, 3), New[dtt.Unit, uint64](sumLedger{})
 	for range 50 {
 		ctx, cancel := context.WithCancel(t.Context())
 		var calls atomic.Int32
-		err := e.Run(ctx, pool, 500, func(_ context.Context, tx int, v *View[uint64]) error {
+		err := e.Run(ctx, pool, 500, func(_ context.Context, tx int, v *View[dtt.Unit, uint64]) error {
 			if calls.Add(1) == 20 {
 				cancel()
 			}
@@ -306,23 +296,24 @@ func TestCancelStopsRunAndLeavesEngineUsable(t *testing.T) {
 	}
 }
 
-// A Discoverer that is reused for many blocks gives the same result with several workers as with one.
-func TestDiscovererGivesSameResultForAnyWorkerCount(t *testing.T) {
+// An engine that is reused for many blocks gives the same result with several workers as with one.
+func TestChangesAreTheSameForAnyWorkerCount(t *testing.T) {
 	rng := random.New(t)
-	var discoverers []*Discoverer[string, uint64]
+	var engines []*Engine[string, uint64]
 	pools := []*dtt.Pool{newPool(t, 1), newPool(t, 2), newPool(t, 7)}
 	for range pools {
-		discoverers = append(discoverers, NewDiscoverer[string, uint64](keyLengthState{}))
+		engines = append(engines, New[string, uint64](keyLengthState{}))
 	}
 	for range 100 {
 		b := randomBlock(rng)
 		var want string
-		for i, d := range discoverers {
-			found, err := d.Run(t.Context(), pools[i], len(b), func(_ context.Context, tx int, v *KeyView[string, uint64]) error {
+		for i, d := range engines {
+			err := d.Run(t.Context(), pools[i], len(b), func(_ context.Context, tx int, v *View[string, uint64]) error {
 				return b[tx].run(keyViewAdapter{v})
 			})
 			must.Do(t, err)
-			got := fmt.Sprint(found)
+			var got string
+			must.Do(t, d.Changes(func(key string, value uint64) { got += fmt.Sprintln(key, value) }))
 			if i == 0 {
 				want = got
 			}
@@ -332,8 +323,8 @@ func TestDiscovererGivesSameResultForAnyWorkerCount(t *testing.T) {
 		}
 	}
 	failure := errors.New("no such thing")
-	found, err := discoverers[1].Run(t.Context(), pools[1], 3, func(context.Context, int, *KeyView[string, uint64]) error { return failure })
-	if found != nil || !errors.Is(err, failure) {
+	err := engines[1].Run(t.Context(), pools[1], 3, func(context.Context, int, *View[string, uint64]) error { return failure })
+	if found := engines[1].Changes(func(string, uint64) {}); !errors.Is(found, ErrNoResult) || !errors.Is(err, failure) {
 		t.Errorf("got %v, %v", found, err)
 	}
 }
@@ -345,23 +336,23 @@ func (keyLengthState) Load(key string) (uint64, error) { return uint64(len(key))
 func (keyLengthState) Add(a, b uint64) uint64          { return a + b }
 func (keyLengthState) Equal(a, b uint64) bool          { return a == b }
 
-// keyViewAdapter lets a program run on a KeyView, by deriving a key from each unit.
-type keyViewAdapter struct{ *KeyView[string, uint64] }
+// keyViewAdapter lets a program run on a View, by deriving a key from each unit.
+type keyViewAdapter struct{ *View[string, uint64] }
 
 func (n keyViewAdapter) Read(u dtt.Unit) (uint64, error) {
-	return n.KeyView.Read(fmt.Sprint("key ", u))
+	return n.View.Read(fmt.Sprint("key ", u))
 }
 func (n keyViewAdapter) Write(u dtt.Unit, value uint64) {
-	n.KeyView.Write(fmt.Sprint("key ", u), value)
+	n.View.Write(fmt.Sprint("key ", u), value)
 }
 func (n keyViewAdapter) Delta(u dtt.Unit, delta uint64) {
-	n.KeyView.Delta(fmt.Sprint("key ", u), delta)
+	n.View.Delta(fmt.Sprint("key ", u), delta)
 }
 
 // A tree built from the access lists that a run discovers passes dtt.Check.
 func TestListsMakeTrees(t *testing.T) {
 	rng := random.New(t)
-	pool, e := newPool(t, 3), New[uint64](sumLedger{})
+	pool, e := newPool(t, 3), New[dtt.Unit, uint64](sumLedger{})
 	for range 200 {
 		b := randomBlock(rng)
 		must.Do(t, e.Run(t.Context(), pool, len(b), b.execute))

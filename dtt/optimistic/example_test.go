@@ -31,8 +31,8 @@ func Example() {
 
 	pool := dtt.NewPool(2)
 	defer pool.Close()
-	d := optimistic.NewDiscoverer[string, slot](state)
-	found, err := d.Run(context.Background(), pool, len(block), func(_ context.Context, tx int, v *optimistic.KeyView[string, slot]) error {
+	e := optimistic.New[string, slot](state)
+	err := e.Run(context.Background(), pool, len(block), func(_ context.Context, tx int, v *optimistic.View[string, slot]) error {
 		p := block[tx]
 		if p.moveTo != "" {
 			v.Write(p.alias, slot{Alias: p.moveTo})
@@ -45,12 +45,11 @@ func Example() {
 		v.Delta(alias.Alias, slot{Amount: 5})
 		return nil
 	})
+	if err == nil {
+		err = e.Changes(func(key string, value slot) { fmt.Println(key, value) })
+	}
 	if err != nil {
 		fmt.Println(err)
-		return
-	}
-	for _, c := range found {
-		fmt.Println(c.Key, c.Value)
 	}
 	// Output:
 	// ada {5 }

@@ -10,9 +10,9 @@ import (
 
 const keyShards = 64
 
-// Keys assigns a number ([dtt.Unit]) to each key on first use, counting from 0. It is safe for concurrent
+// keyTable assigns a number ([dtt.Unit]) to each key on first use, counting from 0. It is safe for concurrent
 // use. The numbering depends on scheduling, and may include keys that only aborted executions touched.
-type Keys[K comparable] struct {
+type keyTable[K comparable] struct {
 	seed   maphash.Seed
 	shards [keyShards]keyShard[K]
 
@@ -26,17 +26,17 @@ type keyShard[K comparable] struct {
 	_     [32]byte
 }
 
-// NewKeys returns a [Keys] in which no key has been assigned a [dtt.Unit] yet.
-func NewKeys[K comparable]() *Keys[K] {
-	k := &Keys[K]{seed: maphash.MakeSeed()}
+// newKeyTable returns a table in which no key has been assigned a [dtt.Unit] yet.
+func newKeyTable[K comparable]() *keyTable[K] {
+	k := &keyTable[K]{seed: maphash.MakeSeed()}
 	for i := range k.shards {
 		k.shards[i].units = map[K]dtt.Unit{}
 	}
 	return k
 }
 
-// Reset forgets all keys and reuses the memory. It must not run concurrently with other methods.
-func (k *Keys[K]) Reset() {
+// reset forgets all keys and reuses the memory. It must not run concurrently with other methods.
+func (k *keyTable[K]) reset() {
 	for i := range k.shards {
 		clear(k.shards[i].units)
 	}
@@ -44,9 +44,9 @@ func (k *Keys[K]) Reset() {
 	k.keys = k.keys[:0]
 }
 
-// Unit returns the number (a [dtt.Unit]) that stands for key, and assigns the next number if key has none
+// unit returns the number (a [dtt.Unit]) that stands for key, and assigns the next number if key has none
 // yet. It fails with dtt.ErrAccess if all dtt.MaxUnits numbers are taken.
-func (k *Keys[K]) Unit(key K) (dtt.Unit, error) {
+func (k *keyTable[K]) unit(key K) (dtt.Unit, error) {
 	shard := &k.shards[maphash.Comparable(k.seed, key)%keyShards]
 	shard.mu.RLock()
 	u, ok := shard.units[key]
@@ -70,8 +70,8 @@ func (k *Keys[K]) Unit(key K) (dtt.Unit, error) {
 	return u, nil
 }
 
-// Key returns the key to which k has assigned the number u.
-func (k *Keys[K]) Key(u dtt.Unit) K {
+// key returns the key to which k has assigned the number u.
+func (k *keyTable[K]) key(u dtt.Unit) K {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
 	return k.keys[u]

@@ -1,15 +1,12 @@
 package optimistic
 
-import "aergo/dtt"
-
-// Changes calls fn for every piece of state ([dtt.Unit]) that the last block changed, with its value after
-// the block, in the order in which the block first changes them. It fails with the errors of Ledger.Load and
-// of fn.
-func (e *Engine[V]) Changes(fn func(u dtt.Unit, value V) error) error {
+// Changes calls fn for every key that the last block changed, with its value after the block, in the order in
+// which the block first changes them. It fails with the errors of State.Load.
+func (e *Engine[K, V]) Changes(fn func(key K, value V)) error {
 	if !e.complete {
 		return ErrNoResult
 	}
-	v := View[V]{memory: &e.memory, ledger: e.ledger}
+	v := View[K, V]{memory: &e.memory, keys: e.keys, state: e.state}
 	for tx := range e.records[:e.ran] {
 		changes := e.records[tx].Load().changes
 		for i := range changes {
@@ -20,12 +17,10 @@ func (e *Engine[V]) Changes(fn func(u dtt.Unit, value V) error) error {
 			}
 			s := cell.read(noTx, v.deltas)
 			value, err := v.resolve(u, &s)
-			if err == nil {
-				err = fn(u, value)
-			}
 			if err != nil {
 				return err
 			}
+			fn(e.keys.key(u), value)
 		}
 	}
 	return nil

@@ -15,10 +15,10 @@ import (
 // sleep, and wake when it has finished.
 func TestWorkersRunLimitedDistanceAheadOfSlowTransaction(t *testing.T) {
 	const workers, n = 3, 1000
-	e := New[uint64](sumLedger{})
+	e := New[dtt.Unit, uint64](sumLedger{})
 	var ran atomic.Int64
 	woken, once := make(chan struct{}), sync.Once{}
-	err := e.Run(t.Context(), newPool(t, workers), n, func(_ context.Context, tx int, _ *View[uint64]) error {
+	err := e.Run(t.Context(), newPool(t, workers), n, func(_ context.Context, tx int, _ *View[dtt.Unit, uint64]) error {
 		switch tx {
 		case 0:
 			for e.scheduler.sleepers.Load() < workers-1 {
@@ -41,9 +41,9 @@ func TestWorkersRunLimitedDistanceAheadOfSlowTransaction(t *testing.T) {
 // As long as no speculation has failed, the distance that transactions may run ahead grows, up to a bound.
 func TestRunAheadWithTrust(t *testing.T) {
 	const n = 1000
-	e := New[uint64](sumLedger{})
+	e := New[dtt.Unit, uint64](sumLedger{})
 	var ran atomic.Int64
-	err := e.Run(t.Context(), newPool(t, 2), n, func(_ context.Context, tx int, _ *View[uint64]) error {
+	err := e.Run(t.Context(), newPool(t, 2), n, func(_ context.Context, tx int, _ *View[dtt.Unit, uint64]) error {
 		if tx == 300 {
 			// The other worker may still be asleep from earlier. Wait until it has woken, run as far ahead as
 			// it may, and gone to sleep again.
@@ -63,8 +63,8 @@ func TestRunAheadWithTrust(t *testing.T) {
 // Repeated reads of a unit return the same value, and are recorded as one read.
 func TestRepeatedReadsOfUnitAreRecordedOnce(t *testing.T) {
 	for _, units := range []dtt.Unit{3, 3 * maxLinear} {
-		e := New[uint64](sumLedger{})
-		err := e.Run(t.Context(), newPool(t, 1), 1, func(_ context.Context, _ int, v *View[uint64]) error {
+		e := New[dtt.Unit, uint64](sumLedger{})
+		err := e.Run(t.Context(), newPool(t, 1), 1, func(_ context.Context, _ int, v *View[dtt.Unit, uint64]) error {
 			for i := range 4 * units {
 				value, err := v.Read(i % units)
 				if want, _ := (sumLedger{}).Load(i % units); err != nil || value != want {
@@ -83,9 +83,9 @@ func TestRepeatedReadsOfUnitAreRecordedOnce(t *testing.T) {
 // An engine reuses its memory: running a similar block again allocates only the little that the pool needs.
 func TestMemoryIsKept(t *testing.T) {
 	const n = 2000
-	pool, e := newPool(t, 1), New[uint64](sumLedger{})
+	pool, e := newPool(t, 1), New[dtt.Unit, uint64](sumLedger{})
 	run := func() {
-		err := e.Run(t.Context(), pool, n, func(_ context.Context, tx int, v *View[uint64]) error {
+		err := e.Run(t.Context(), pool, n, func(_ context.Context, tx int, v *View[dtt.Unit, uint64]) error {
 			value, err := v.Read(dtt.Unit(tx % 700))
 			v.Write(dtt.Unit(tx%900), value)
 			v.Delta(1000, 1)

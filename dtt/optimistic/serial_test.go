@@ -97,7 +97,9 @@ func randomBlock(rng *rand.Rand) block {
 	return b
 }
 
-func (b block) execute(_ context.Context, tx int, v *View[uint64]) error { return b[tx].run(v) }
+func (b block) execute(_ context.Context, tx int, v *View[dtt.Unit, uint64]) error {
+	return b[tx].run(v)
+}
 
 // serial is the state of a serial run of a block.
 type serial struct {
@@ -157,7 +159,7 @@ func runSerial(b block) *serial {
 }
 
 // checkEqualsSerial fails unless the last run of e has the same access lists and final values as s.
-func checkEqualsSerial(t *testing.T, e *Engine[uint64], s *serial) {
+func checkEqualsSerial(t *testing.T, e *Engine[dtt.Unit, uint64], s *serial) {
 	t.Helper()
 	var b dtt.ListBuilder
 	got, err := e.Lists(&b)
@@ -168,12 +170,11 @@ func checkEqualsSerial(t *testing.T, e *Engine[uint64], s *serial) {
 		t.Fatalf("accesses %v, want %v", rows(got), rows(want))
 	}
 	seen := map[dtt.Unit]bool{}
-	err = e.Changes(func(u dtt.Unit, value uint64) error {
+	err = e.Changes(func(u dtt.Unit, value uint64) {
 		if seen[u] || value != s.get(u) {
 			t.Errorf("unit %d ends as %d, want %d (twice: %v)", u, value, s.values[u], seen[u])
 		}
 		seen[u] = true
-		return nil
 	})
 	if err != nil || len(seen) != len(s.values) {
 		t.Fatalf("%d units changed, want %d; %v", len(seen), len(s.values), err)
@@ -189,7 +190,7 @@ func rows(l *dtt.Lists) [][]dtt.Access {
 }
 
 // Lists resets b, and uses it to build the access lists of the block that e has run most recently.
-func (e *Engine[V]) Lists(b *dtt.ListBuilder) (*dtt.Lists, error) {
+func (e *Engine[K, V]) Lists(b *dtt.ListBuilder) (*dtt.Lists, error) {
 	b.Reset()
 	if !e.complete {
 		return nil, ErrNoResult
@@ -198,14 +199,14 @@ func (e *Engine[V]) Lists(b *dtt.ListBuilder) (*dtt.Lists, error) {
 		r := e.records[tx].Load()
 		b.Begin()
 		for i := range r.reads {
-			b.Add(r.reads[i].unit, dtt.Read)
+			b.Add(any(e.keys.key(r.reads[i].unit)).(dtt.Unit), dtt.Read)
 		}
 		for i := range r.changes {
 			mode := dtt.Write
 			if r.changes[i].kind == kindDelta {
 				mode = dtt.Delta
 			}
-			b.Add(r.changes[i].unit, mode)
+			b.Add(any(e.keys.key(r.changes[i].unit)).(dtt.Unit), mode)
 		}
 	}
 	return b.Lists()

@@ -12,8 +12,18 @@ import (
 // an error.
 var ErrBlocked = errors.New("value is about to change")
 
-// Ledger is a [State] whose keys are the numbers of its pieces of state.
-type Ledger[V any] = State[dtt.Unit, V]
+// State gives the engine the values that a block's transactions access, each identified by a key of type K.
+// Its methods are called concurrently, and must be pure functions while a block runs.
+type State[K comparable, V any] interface {
+	// Load returns the value of a key before the block. The engine never modifies the value.
+	Load(key K) (V, error)
+	// Add returns the result of applying delta, a relative change such as an increment, to value. If value is
+	// itself a delta, the result is the two deltas combined. Add must be associative, and deltas to the same
+	// key must commute.
+	Add(value, delta V) V
+	// Equal reports whether a and b are indistinguishable to every transaction.
+	Equal(a, b V) bool
+}
 
 // read records the value that one execution of a transaction read from a piece of state ([dtt.Unit]), before
 // the execution's own changes are applied.
@@ -36,9 +46,10 @@ type change[V any] struct {
 //
 // A speculative execution can see a combination of values that no serial run produces. Its results, errors
 // and panics are then discarded, but it must still terminate.
-type View[V any] struct {
+type View[K comparable, V any] struct {
 	memory   *memory[V]
-	ledger   Ledger[V]
+	keys     *keyTable[K]
+	state    State[K, V]
 	worker   int
 	tx       uint32
 	reads    accessLog[read[V]]
@@ -48,7 +59,7 @@ type View[V any] struct {
 	err      error // the first error of this execution
 }
 
-func (v *View[V]) begin(tx uint32) {
+func (v *View[K, V]) begin(tx uint32) {
 	v.tx = tx
 	v.blocking = noTx
 	v.err = nil
@@ -58,28 +69,29 @@ func (v *View[V]) begin(tx uint32) {
 
 // Worker returns the number of the worker, below Pool.Workers. No two concurrent executions have the same
 // number, so it can index scratch memory.
-func (v *View[V]) Worker() int { return v.worker }
+func (v *View[K, V]) Worker() int { return v.worker }
 
-// Read returns the value of u, a piece of state such as a field of a row. It fails with ErrBlocked, an error
-// from Ledger.Load, or the view's earlier error.
-func (v *View[V]) Read(u dtt.Unit) (V, error) {
+// Read returns the value of a key. It fails with ErrBlocked, an error from State.Load, or the view's earlier
+// error.
+func (v *View[K, V]) Read(key K) (value V, err error) {
+	u, ok := v.unit(key)
+	if !ok {
+		return value, v.err
+	}
 	i := v.changes.find(u)
-	if i >= 0 && v.changes.entries[i].kind == kindWrite && v.err == nil {
+	if i >= 0 && v.changes.entries[i].kind == kindWrite {
 		return v.changes.entries[i].value, nil
 	}
-	value, err := v.readBelow(u)
+	value, err = v.readBelow(u)
 	if i >= 0 && err == nil {
-		value = v.ledger.Add(value, v.changes.entries[i].value)
+		value = v.state.Add(value, v.changes.entries[i].value)
 	}
 	return value, err
 }
 
 // readBelow returns the value that the piece of state u has after the earlier transactions of the block, and
 // records the read.
-func (v *View[V]) readBelow(u dtt.Unit) (value V, err error) {
-	if !v.valid(u) {
-		return value, v.err
-	}
+func (v *View[K, V]) readBelow(u dtt.Unit) (value V, err error) {
 	if i := v.reads.find(u); i >= 0 {
 		return v.reads.entries[i].value, nil
 	}
@@ -102,30 +114,29 @@ func (s *lookup[V]) fresh() bool { return !s.found && len(s.deltas) == 0 }
 // resolve computes the value of u from the lookup result s. It starts from the value that s has found, or
 // else from the value before the block, and applies the commutative updates (deltas) that s lists. It retains
 // the buffer of deltas for reuse.
-func (v *View[V]) resolve(u dtt.Unit, s *lookup[V]) (value V, err error) {
+func (v *View[K, V]) resolve(u dtt.Unit, s *lookup[V]) (value V, err error) {
 	value = s.value
 	if !s.found {
-		if value, err = v.ledger.Load(u); err != nil {
+		if value, err = v.state.Load(v.keys.key(u)); err != nil {
 			return value, err
 		}
 	}
 	for i := len(s.deltas) - 1; i >= 0; i-- {
-		value = v.ledger.Add(value, s.deltas[i])
+		value = v.state.Add(value, s.deltas[i])
 	}
 	v.deltas = s.deltas
 	return value, nil
 }
 
-// Write sets the value of u, a piece of state such as a field. If the number u is out of range, the
-// transaction fails.
-func (v *View[V]) Write(u dtt.Unit, value V) { v.change(u, kindWrite, value) }
+// Write sets the value of a key.
+func (v *View[K, V]) Write(key K, value V) { v.change(key, kindWrite, value) }
 
-// Delta applies a relative change, such as an increment, to the unit u without reading its value. If u is out
-// of range, the transaction fails.
-func (v *View[V]) Delta(u dtt.Unit, delta V) { v.change(u, kindDelta, delta) }
+// Delta applies a relative change, such as an increment, to a key without reading its value.
+func (v *View[K, V]) Delta(key K, delta V) { v.change(key, kindDelta, delta) }
 
-func (v *View[V]) change(u dtt.Unit, k versionKind, value V) {
-	if !v.valid(u) {
+func (v *View[K, V]) change(key K, k versionKind, value V) {
+	u, ok := v.unit(key)
+	if !ok {
 		return
 	}
 	i := v.changes.find(u)
@@ -135,30 +146,23 @@ func (v *View[V]) change(u dtt.Unit, k versionKind, value V) {
 	}
 	c := &v.changes.entries[i]
 	if k == kindDelta {
-		c.value = v.ledger.Add(c.value, value) // a write stays a write, and a delta a delta
+		c.value = v.state.Add(c.value, value) // a write stays a write, and a delta a delta
 	} else {
 		c.kind, c.value = k, value
 	}
 }
 
-// fail makes the transaction fail, unless it has failed before.
-func (v *View[V]) fail(err error) {
+// unit returns the number of a key, and reports whether the transaction is still without error. It makes the
+// transaction fail with dtt.ErrAccess if the block has more than dtt.MaxUnits keys.
+func (v *View[K, V]) unit(key K) (u dtt.Unit, ok bool) {
 	if v.err == nil {
-		v.err = err
+		u, v.err = v.keys.unit(key)
 	}
-}
-
-// valid makes the transaction fail if the number u is not below dtt.MaxUnits. It reports whether the
-// transaction is still without error.
-func (v *View[V]) valid(u dtt.Unit) bool {
-	if u >= dtt.MaxUnits {
-		v.fail(fmt.Errorf("unit %d is above the limit of %d: %w", u, dtt.MaxUnits-1, dtt.ErrAccess))
-	}
-	return v.err == nil
+	return u, v.err == nil
 }
 
 // isStillValid reports whether a read by transaction tx would return an equal value now.
-func (v *View[V]) isStillValid(tx uint32, r *read[V]) bool {
+func (v *View[K, V]) isStillValid(tx uint32, r *read[V]) bool {
 	s := v.memory.cell(r.unit).read(tx, v.deltas)
 	if s.blocking != noTx {
 		return false
@@ -167,5 +171,5 @@ func (v *View[V]) isStillValid(tx uint32, r *read[V]) bool {
 		return true
 	}
 	value, err := v.resolve(r.unit, &s)
-	return err == nil && v.ledger.Equal(r.value, value)
+	return err == nil && v.state.Equal(r.value, value)
 }

@@ -95,11 +95,11 @@ type engineCache struct {
 	pool    *dtt.Pool
 	planner dtt.Planner
 	checker dtt.Checker
-	engine  *optimistic.Engine[uint64]
+	engine  *optimistic.Engine[dtt.Unit, uint64]
 }
 
 func newEngineCache() *engineCache {
-	return &engineCache{pool: dtt.NewPool(workers), engine: optimistic.New[uint64](initialState{})}
+	return &engineCache{pool: dtt.NewPool(workers), engine: optimistic.New[dtt.Unit, uint64](initialState{})}
 }
 
 // run executes the block b with engine e.
@@ -109,16 +109,13 @@ func (w *engineCache) run(ctx context.Context, e Engine, b *fixture) error {
 		b.runRange(0, b.lists.Len())
 		return nil
 	case Optimistic:
-		err := w.engine.Run(ctx, w.pool, b.lists.Len(), func(_ context.Context, tx int, v *optimistic.View[uint64]) error {
+		err := w.engine.Run(ctx, w.pool, b.lists.Len(), func(_ context.Context, tx int, v *optimistic.View[dtt.Unit, uint64]) error {
 			return b.RunOn(tx, v)
 		})
 		if err != nil {
 			return err
 		}
-		return w.engine.Changes(func(u dtt.Unit, value uint64) error {
-			b.SetValue(u, value)
-			return nil
-		})
+		return w.engine.Changes(b.SetValue)
 	}
 	tree := b.published
 	if e == Tree {
