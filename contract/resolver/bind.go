@@ -27,7 +27,7 @@ func (s *Session) bind(st *sqlite3.Stmt, rule *Rule) error {
 		s.bound = append(s.bound, d)
 	}
 	s.lengthBytes, s.maxSteps = limitsFor(input)
-	s.setLengthLimit(s.lengthBytes)
+	s.conn.Limit(sqlite3.LIMIT_LENGTH, s.lengthBytes)
 	for i, d := range s.bound {
 		if err := bindDatum(st, i+1, d); err != nil {
 			return fmt.Errorf("sqlite: %w", err)

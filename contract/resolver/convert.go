@@ -167,11 +167,8 @@ func convertNumber(d datum, kind value.Kind, sides [3][]byte) ([]byte, error) {
 	if d.typ == sqlite3.INTEGER {
 		return value.AppendInt(nil, d.integer), nil
 	}
-	if d.typ != sqlite3.TEXT {
-		return nil, fmt.Errorf("got %v, but need a value of kind %v", d, kind)
-	}
 	enc, err := value.ParsePlain(nil, value.TypeDecimal, d.bytes)
-	if err != nil {
+	if d.typ != sqlite3.TEXT || err != nil {
 		return nil, fmt.Errorf("got %v, but need a value of kind %v", d, kind)
 	}
 	isDecimal := func(enc []byte) bool { return value.KindOf(enc) == value.KindDecimal }

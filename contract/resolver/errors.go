@@ -1,6 +1,7 @@
 package resolver
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"unicode/utf8"
@@ -60,13 +61,8 @@ func errorAtOffset(offset int, format string, args ...any) error {
 
 // position converts a byte offset in source to a line and a column.
 func position(source []byte, offset int) (line, column int) {
-	line, start := 1, 0
-	for i, c := range source[:min(offset, len(source))] {
-		if c == '\n' {
-			line, start = line+1, i+1
-		}
-	}
-	return line, 1 + utf8.RuneCount(source[start:min(offset, len(source))])
+	before := source[:min(offset, len(source))]
+	return 1 + bytes.Count(before, []byte("\n")), 1 + utf8.RuneCount(before[bytes.LastIndexByte(before, '\n')+1:])
 }
 
 // programError converts an error found during compilation to an *Error that wraps ErrProgram.

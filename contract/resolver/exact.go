@@ -132,18 +132,21 @@ var sqliteFunctionAdvice = map[string]string{
 // Error implements error, so that an earlyAnswer can abort the evaluation of an expression.
 func (e *earlyAnswer) Error() string { return e.reason }
 
-// withReason returns e with the text v as its reason. If v is not a valid reason, it returns an earlyAnswer
-// that reports this instead.
 func withReason(v lang.Value, e earlyAnswer) error {
 	reason, ok := v.AsText()
+	return e.withReason(reason, ok && v.Kind() == lang.Text)
+}
+
+// withReason returns e with a reason. If that is not a valid reason, it returns an earlyAnswer that reports
+// this instead.
+func (e *earlyAnswer) withReason(reason string, isText bool) *earlyAnswer {
 	switch {
-	case !ok || v.Kind() != lang.Text || reason == "":
+	case !isText || reason == "":
 		return &earlyAnswer{err: ErrAnswer, reason: "a reason must be non-empty text"}
 	case len(reason) > maxReasonBytes:
 		return &earlyAnswer{err: ErrSize, reason: fmt.Sprintf("the reason has %d bytes, but the limit is %d", len(reason), maxReasonBytes)}
 	}
-	e.reason = reason
-	return &e
+	return &earlyAnswer{err: e.err, excluded: e.excluded, reason: reason}
 }
 
 // runFormula runs a resolver's rule that is written in the same language as contracts.

@@ -25,8 +25,8 @@ type function struct {
 // conflict being resolved, must not be flagged as deterministic. Otherwise SQLite would call it even in a
 // part of a conditional expression that is not taken.
 var ownFunctions = [...]function{
-	{name: "exclude", from: 1, to: 1, run: runExclude},
-	{name: "fail", from: 1, to: 1, run: runFail},
+	{name: "exclude", from: 1, to: 1, run: endWithReason(earlyAnswer{excluded: true})},
+	{name: "fail", from: 1, to: 1, run: endWithReason(earlyAnswer{err: ErrFailed})},
 	{name: "set_null", run: func(s *Session, ctx sqlite3.Context, _ []datum) {
 		s.end(ctx, earlyAnswer{value: value.AppendNull(nil)})
 	}},
@@ -63,7 +63,8 @@ func (s *Session) register() error {
 	return nil
 }
 
-// call charges for the size of the arguments, and then runs f.
+// call charges for the size of the arguments, and then runs f. A deterministic function returns NULL if
+// any argument is NULL.
 func (s *Session) call(f *function, ctx sqlite3.Context, values []sqlite3.Value) {
 	args := make([]datum, 0, 3)
 	size := 0
@@ -83,7 +84,8 @@ func (s *Session) call(f *function, ctx sqlite3.Context, values []sqlite3.Value)
 		size += len(d.bytes)
 		args = append(args, d)
 	}
-	if s.charge(ctx, 1+size/bytesPerStep) {
+	isNull := f.flags == sqlite3.DETERMINISTIC && hasNull(args)
+	if s.charge(ctx, 1+size/bytesPerStep) && !isNull {
 		f.run(s, ctx, args)
 	}
 }
@@ -110,29 +112,10 @@ func hasNull(args []datum) bool {
 	return slices.ContainsFunc(args, func(d datum) bool { return d.typ == sqlite3.NULL })
 }
 
-// reason validates the argument of exclude or fail, and returns it. If it is invalid, reason ends the run and
-// returns false.
-func (s *Session) reason(ctx sqlite3.Context, d datum) (string, bool) {
-	switch {
-	case d.typ != sqlite3.TEXT || len(d.bytes) == 0 || !utf8.Valid(d.bytes):
-		s.stop(ctx, ErrAnswer, "a reason must be non-empty text")
-	case len(d.bytes) > maxReasonBytes:
-		s.stop(ctx, ErrSize, fmt.Sprintf("the reason has %d bytes, but the limit is %d", len(d.bytes), maxReasonBytes))
-	default:
-		return string(d.bytes), true
-	}
-	return "", false
-}
-
-func runExclude(s *Session, ctx sqlite3.Context, args []datum) {
-	if reason, ok := s.reason(ctx, args[0]); ok {
-		s.end(ctx, earlyAnswer{excluded: true, reason: reason})
-	}
-}
-
-func runFail(s *Session, ctx sqlite3.Context, args []datum) {
-	if reason, ok := s.reason(ctx, args[0]); ok {
-		s.stop(ctx, ErrFailed, reason)
+// endWithReason returns the function that ends the run with e, and with its argument as the reason.
+func endWithReason(e earlyAnswer) func(*Session, sqlite3.Context, []datum) {
+	return func(s *Session, ctx sqlite3.Context, args []datum) {
+		s.end(ctx, *e.withReason(string(args[0].bytes), args[0].typ == sqlite3.TEXT && utf8.Valid(args[0].bytes)))
 	}
 }
 
@@ -191,9 +174,6 @@ func multiplyNumbers(a, b *big.Int, scale int) (*big.Int, int) {
 
 func arithmetic(calculate arithmeticFunc) func(*Session, sqlite3.Context, []datum) {
 	return func(s *Session, ctx sqlite3.Context, args []datum) {
-		if hasNull(args) {
-			return
-		}
 		a, b, scale, ok := s.alignedNumbers(ctx, args)
 		if !ok {
 			return
@@ -224,9 +204,6 @@ func setResult(ctx sqlite3.Context, d datum) {
 }
 
 func runCompare(s *Session, ctx sqlite3.Context, args []datum) {
-	if hasNull(args) {
-		return
-	}
 	if a, b, _, ok := s.alignedNumbers(ctx, args); ok {
 		ctx.ResultInt(a.Cmp(b))
 	}
@@ -236,9 +213,6 @@ func runCompare(s *Session, ctx sqlite3.Context, args []datum) {
 // sign is 1. On a tie it yields the first.
 func minMaxFunc(sign int) func(*Session, sqlite3.Context, []datum) {
 	return func(s *Session, ctx sqlite3.Context, args []datum) {
-		if hasNull(args) {
-			return
-		}
 		if a, b, _, ok := s.alignedNumbers(ctx, args); ok {
 			if b.Cmp(a) == sign {
 				args = args[1:]

@@ -71,7 +71,6 @@ type Session struct {
 	maxSteps    int // the step limit
 	spent       int // steps charged by this package's functions
 	lengthBytes int // the maximum length of a value
-	limitBytes  int // the length limit currently set in SQLite
 	early       *earlyAnswer
 	scratch     []byte
 	bound       []datum
@@ -183,7 +182,6 @@ func (s *Session) open(ctx context.Context) error {
 	} {
 		conn.Limit(l.limit, l.to)
 	}
-	s.limitBytes = -1
 	if err = conn.Exec("PRAGMA temp_store = MEMORY"); err == nil {
 		_, err = conn.Config(sqlite3.DBCONFIG_DEFENSIVE, true)
 	}
@@ -214,7 +212,7 @@ func (s *Session) prepare(rule *Rule) (*sqlite3.Stmt, error) {
 	if st := s.statements[rule.pos]; st != nil {
 		return st, nil
 	}
-	s.setLengthLimit(2 * MaxSourceBytes)
+	s.conn.Limit(sqlite3.LIMIT_LENGTH, 2*MaxSourceBytes)
 	st, rest, err := s.conn.PrepareFlags(rule.text, sqlite3.PREPARE_PERSISTENT)
 	switch {
 	case err != nil:
@@ -279,14 +277,6 @@ func (s *Session) programError(rule *Rule, err error) error {
 // plainError returns the message of an SQLite error, without the library's prefixes.
 func plainError(err error) string {
 	return strings.TrimPrefix(strings.TrimPrefix(err.Error(), "sqlite3: "), "SQL logic error: ")
-}
-
-// setLengthLimit sets SQLite's limit on the length of a value.
-func (s *Session) setLengthLimit(lengthBytes int) {
-	if s.limitBytes != lengthBytes {
-		s.conn.Limit(sqlite3.LIMIT_LENGTH, lengthBytes)
-		s.limitBytes = lengthBytes
-	}
 }
 
 // Resolve decides the [Case] c by the resolver's rule for its cell. It fails with ErrNoRule if no rule

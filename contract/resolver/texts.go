@@ -14,9 +14,6 @@ import (
 // runInstr implements instr: the 1-based position of the second argument in the first, or 0 if it does not
 // occur. Positions count characters, or bytes if both arguments are BLOBs.
 func runInstr(_ *Session, ctx sqlite3.Context, args []datum) {
-	if hasNull(args) {
-		return
-	}
 	if args[0].typ == sqlite3.BLOB && args[1].typ == sqlite3.BLOB {
 		ctx.ResultInt(1 + bytes.Index(args[0].bytes, args[1].bytes))
 		return
@@ -30,9 +27,6 @@ func runInstr(_ *Session, ctx sqlite3.Context, args []datum) {
 }
 
 func runReplace(s *Session, ctx sqlite3.Context, args []datum) {
-	if hasNull(args) {
-		return
-	}
 	text, from, to := args[0].text(), args[1].text(), args[2].text()
 	if from == "" {
 		ctx.ResultText(text)
@@ -48,9 +42,6 @@ func runReplace(s *Session, ctx sqlite3.Context, args []datum) {
 
 func trim(cut func(s, set string) string) func(*Session, sqlite3.Context, []datum) {
 	return func(s *Session, ctx sqlite3.Context, args []datum) {
-		if hasNull(args) {
-			return
-		}
 		set := " "
 		if len(args) > 1 {
 			set = args[1].text()
@@ -67,9 +58,6 @@ func trim(cut func(s, set string) string) func(*Session, sqlite3.Context, []datu
 // runLike implements `text LIKE pattern ESCAPE escape`: % matches any characters, _ matches one, and ASCII
 // letters match in either case. A BLOB matches nothing.
 func runLike(s *Session, ctx sqlite3.Context, args []datum) {
-	if hasNull(args) {
-		return
-	}
 	escape := rune(-1)
 	if len(args) > 2 {
 		e := args[2].text()
