@@ -87,28 +87,6 @@ func (p *Pool) Record(ctx context.Context, t Tree, x Checkpointer) (Tree, error)
 	return filled, nil
 }
 
-// spaces returns the [Space] in which each node runs, or nil if the tree has no cuts.
-func (t Tree) spaces() []Space {
-	if len(t.cuts) == 0 {
-		return nil
-	}
-	spaces := make([]Space, len(t.nodes))
-	for i, cuts := uint32(0), 0; i < uint32(len(t.nodes)); i++ {
-		n := &t.nodes[i]
-		if n.kind == Leaf {
-			continue
-		}
-		for c := i + 1; c < n.end; c = t.nodes[c].end {
-			spaces[c] = spaces[i]
-		}
-		if n.kind == Cut {
-			cuts++
-			spaces[t.nodes[i+1].end] = Space(cuts)
-		}
-	}
-	return spaces
-}
-
 // job describes one execution of a transaction tree. Exactly one of the fields leaf and checkpoints is set.
 type job struct {
 	tree        Tree

@@ -7,15 +7,15 @@ const none = ^uint32(0)
 // each parallel node and cut.
 type plan struct {
 	Tree
-	links  []link
-	kids   []uint32 // the children of every P and cut, one after another
-	spaces []Space  // by node; nil without cuts
+	links []link
+	kids  []uint32 // the children of every P and cut, one after another
 }
 
 type link struct {
 	parent uint32
 	kids   uint32 // for a P or cut, the offset of its children in plan.kids
 	count  uint32
+	space  Space // the version of the state's values that the node's transactions see
 }
 
 func newPlan(t Tree) plan {
@@ -23,6 +23,7 @@ func newPlan(t Tree) plan {
 	if len(t.nodes) > 0 {
 		p.links[0].parent = none
 	}
+	var last Space
 	for i := range t.nodes {
 		n, l := &t.nodes[i], &p.links[i]
 		if n.kind == Leaf {
@@ -30,14 +31,17 @@ func newPlan(t Tree) plan {
 		}
 		l.kids = uint32(len(p.kids))
 		for c := uint32(i) + 1; c < n.end; c = t.nodes[c].end {
-			p.links[c].parent = uint32(i)
+			p.links[c] = link{parent: uint32(i), space: l.space}
 			if n.kind != Series {
 				p.kids = append(p.kids, c)
 			}
 		}
 		l.count = uint32(len(p.kids)) - l.kids
+		if n.kind == Cut {
+			last++
+			p.links[t.nodes[i+1].end].space = last
+		}
 	}
-	p.spaces = t.spaces()
 	return p
 }
 
@@ -45,13 +49,4 @@ func newPlan(t Tree) plan {
 func (p *plan) children(i uint32) []uint32 {
 	l := &p.links[i]
 	return p.kids[l.kids : l.kids+l.count]
-}
-
-// space returns the [Space] in which node i runs, that is, the version of the state's values that the node's
-// transactions see.
-func (p *plan) space(i uint32) Space {
-	if p.spaces == nil {
-		return 0
-	}
-	return p.spaces[i]
 }

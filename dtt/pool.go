@@ -136,11 +136,8 @@ func (p *Pool) runAndRelease(ctx context.Context, j job) error {
 		return ErrClosed
 	}
 	leaves := j.tree.Leaves()
-	if len(p.wake) == 0 || leaves == 1 {
+	if len(p.wake) == 0 || leaves <= 1 {
 		return j.runInline(ctx)
-	}
-	if leaves == 0 {
-		return nil
 	}
 	r := newRun(ctx, j)
 	p.current.Store(r)

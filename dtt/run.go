@@ -100,7 +100,7 @@ func (r *run) runFrom(worker int, i uint32) {
 				i++
 				continue
 			}
-			r.recordFailure(cutMark(r.middle(i)), r.install(r.cutsBefore(i), r.space(i)))
+			r.recordFailure(cutMark(r.middle(i)), r.install(r.cutsBefore(i), r.links[i].space))
 			r.publish(i)
 			i = r.claim(i)
 		case Parallel:
@@ -155,10 +155,10 @@ func (r *run) verifyCut(i uint32, s Space) {
 // finishCut verifies each [Claim] of the [Cut] node i, whose halves are both done, and adopts the results of
 // the right half.
 func (r *run) finishCut(i uint32) {
-	r.verifyCut(i, r.space(i))
+	r.verifyCut(i, r.links[i].space)
 	n := &r.nodes[i]
 	if end := cutMark(n.first + n.count); r.failedAt.Load() >= end && !r.halted.Load() {
-		r.recordFailure(end-1, r.adopt(r.cutsBefore(i), r.space(i)))
+		r.recordFailure(end-1, r.adopt(r.cutsBefore(i), r.links[i].space))
 	}
 }
 
@@ -263,7 +263,7 @@ func (r *run) executeLeaf(worker int, i uint32) {
 		r.halted.Store(true)
 		return
 	}
-	s := r.space(i)
+	s := r.links[i].space
 	if r.record {
 		s = 0
 	}
