@@ -18,6 +18,7 @@ import (
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/rowcodec"
+	"aergo/table/roweffect"
 	"aergo/table/value"
 )
 
@@ -184,7 +185,7 @@ func (c Columns) listTraits(row []byte) []string {
 // findDestination returns the edit whose new row has the most values of e.Old, at least half of them. gain is
 // how many more that is than e.New has.
 func (c Columns) findDestination(e Edit, edits []Edit, arrivals map[string][]int) (to, gain int) {
-	fields := listFields(e.Old)
+	fields := roweffect.FieldNames(e.Old)
 	kept := countEqual(fields, e.Old, e.New)
 	for _, trait := range c.listTraits(e.Old) {
 		for _, i := range arrivals[trait] {
@@ -208,7 +209,7 @@ func (c Columns) isTypedOver(e Edit) bool {
 	if e.Old == nil || e.New == nil || len(names) == 0 || isWord(e.Tuple) {
 		return false
 	}
-	fields, others := slices.DeleteFunc(listFields(e.Old), c.isRuled), slices.DeleteFunc(slices.Clone(c.others), c.isRuled)
+	fields, others := slices.DeleteFunc(roweffect.FieldNames(e.Old), c.isRuled), slices.DeleteFunc(slices.Clone(c.others), c.isRuled)
 	isMostlyNew := len(fields) > 1 && 2*countEqual(fields, e.Old, e.New) < len(fields)
 	hasNewTraits := len(names)+len(others) > 1 && countEqual(others, e.Old, e.New) == 0
 	return (isMostlyNew || hasNewTraits) && !slices.ContainsFunc(names, func(field string) bool {
@@ -230,13 +231,6 @@ func foldText(row []byte, field string) []byte {
 	v, _ := rowcodec.Lookup(row, field)
 	text, _ := value.AsText(v)
 	return bytes.ToLower(text)
-}
-
-func listFields(row []byte) (fields []string) {
-	for name := range rowcodec.Fields(row) {
-		fields = append(fields, string(name))
-	}
-	return fields
 }
 
 // countEqual returns in how many of some ascending fields two rows agree.
