@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -159,19 +160,25 @@ func (g *governor) filterAllowed(
 	return allowed, nil
 }
 
-// priority returns the priority of an identity, or 0 if the governor gives no answer.
-func (g *governor) priority(ctx context.Context, name string) (int64, error) {
-	if !g.hasFunction(priority) {
+// callInteger calls a function that returns an integer no smaller than least, described to users as what. The
+// result is 0 if the function is missing or gives no answer.
+func (g *governor) callInteger(ctx context.Context, function string, least int64, what string, args ...[]byte) (int64, error) {
+	if !g.hasFunction(function) {
 		return 0, nil
 	}
-	answer, err := g.call(ctx, priority, encodeText(name))
+	answer, err := g.call(ctx, function, args...)
 	if err != nil {
 		return 0, err
 	}
-	if n, scale, ok := value.AsSmall(answer); ok && scale == 0 {
+	if n, scale, ok := value.AsSmall(answer); ok && scale == 0 && n >= least {
 		return n, nil
 	}
-	return 0, noAnswerError{priority + " did not return an integer"}
+	return 0, noAnswerError{function + " did not return " + what}
+}
+
+// priority returns the priority of an identity, or 0 if the governor gives no answer.
+func (g *governor) priority(ctx context.Context, name string) (int64, error) {
+	return g.callInteger(ctx, priority, math.MinInt64, "an integer", encodeText(name))
 }
 
 func encodeText(s string) []byte { return value.AppendText(nil, s) }

@@ -78,7 +78,7 @@ func (c *Charter) AskElection(ctx context.Context) (e *term.Election, notices []
 	if len(names) > 0 && len(answered.Ranking) == 0 {
 		rankingErr = noAnswerError{askDelegates + " names no candidate of the Directory"}
 	}
-	seats, seatsErr := c.governor.seats(ctx)
+	seats, seatsErr := c.governor.callInteger(ctx, askSeats, 1, "a positive integer")
 	answered.Seats = int(min(seats, int64(answered.MaxSeats)))
 	_, unseatErr := c.askUnseat(ctx, nil) // called only to get a notice if it fails
 
@@ -156,22 +156,6 @@ func (g *governor) callNames(ctx context.Context, function string, args ...[]byt
 		names = append(names, string(name))
 	}
 	return names, nil
-}
-
-// seats asks the governor for the number of delegates' seats. It returns 0 if the governor does not define
-// the function for that (askSeats).
-func (g *governor) seats(ctx context.Context) (int64, error) {
-	if !g.hasFunction(askSeats) {
-		return 0, nil
-	}
-	answer, err := g.call(ctx, askSeats)
-	if err != nil {
-		return 0, err
-	}
-	if n, scale, ok := value.AsSmall(answer); ok && scale == 0 && n > 0 {
-		return n, nil
-	}
-	return 0, noAnswerError{askSeats + " did not return a positive integer"}
 }
 
 // TermCalls returns the system calls that notify the governor of convictions and of the end of a term. It
