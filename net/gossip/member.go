@@ -99,12 +99,7 @@ func (m *member) isPresent(now time.Time) bool {
 }
 
 // retryNow cuts short the backoff before the next connection attempt.
-func (m *member) retryNow() {
-	select {
-	case m.wake <- struct{}{}:
-	default:
-	}
-}
+func (m *member) retryNow() { signal(m.wake) }
 
 func (m *member) state(now time.Time) State {
 	score, muted := m.limiter.status(now)

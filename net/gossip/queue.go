@@ -24,9 +24,10 @@ type queuedFrame struct {
 
 func newQueue(l Limits) *queue { return &queue{limits: l, ready: make(chan struct{}, 1)} }
 
-func (q *queue) signal() {
+// signal puts a value into c, unless one is waiting there.
+func signal(c chan<- struct{}) {
 	select {
-	case q.ready <- struct{}{}:
+	case c <- struct{}{}:
 	default:
 	}
 }
@@ -40,7 +41,7 @@ func (q *queue) push(f frame, now time.Time) {
 		q.drop()
 	}
 	q.mu.Unlock()
-	q.signal()
+	signal(q.ready)
 }
 
 // drop removes the oldest message. The caller holds the lock.
@@ -58,7 +59,7 @@ func (q *queue) pushUrgent(f frame) bool {
 		return false
 	}
 	q.urgent = append(q.urgent, f)
-	q.signal()
+	signal(q.ready)
 	return true
 }
 
