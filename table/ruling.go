@@ -67,10 +67,7 @@ func (r *Runner) checkEffect(op *Op, e *execution.Effect, allowsMisfits bool) (f
 		return failure{}, nil
 	}
 	schema, err := r.loadSchema(op, &r.base)
-	if e.Kind == execution.EffectDelete {
-		return failure{}, err
-	}
-	if err != nil || schema == nil {
+	if err != nil || schema == nil || e.Kind == execution.EffectDelete {
 		return failure{}, err
 	}
 	if !schema.keyFits(op.Tuple) {

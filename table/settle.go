@@ -36,7 +36,6 @@ type rowChange struct {
 	ops       int
 	isLiteral bool // the row cannot be settled
 
-	begun       bool
 	sawRow      bool   // the row existed before the first operation
 	firstRow    []byte // the row's initial version, if the first operation records it
 	exists      bool   // the row exists after the last operation
@@ -99,8 +98,7 @@ func (c *rowChange) observe(op *Op) {
 	if c.isLiteral {
 		return
 	}
-	if !c.begun {
-		c.begun = true
+	if c.ops == 1 {
 		c.sawRow = op.SawRow || op.Code == Del || op.Code == Replace
 		c.firstRow = bytes.Clone(op.RowSeen)
 		c.whole = !c.sawRow
