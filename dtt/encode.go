@@ -8,12 +8,9 @@ import (
 
 const formatVersion = 1
 
-// The tag is the first element of an encoded inner node. Other values are reserved.
-const (
-	tagSeries   = 0
-	tagParallel = 1
-	tagCut      = 2
-)
+// The first element of an encoded inner node is its tag: 0 for a series, 1 for a parallel node, and tagCut.
+// Other values are reserved.
+const tagCut = 2
 
 // Append appends the tree's record: [1, 9, transactions, root]. A leaf is encoded as its number of
 // transactions. Any other node is an array of a tag for its kind, its children and, for a node made by
@@ -23,52 +20,34 @@ func (t Tree) Append(b []byte) []byte {
 	b = object.AppendUint(b, formatVersion)
 	b = object.AppendUint(b, uint64(object.KindTree))
 	b = object.AppendUint(b, uint64(t.Len()))
-	if len(t.nodes) == 0 {
-		return object.AppendUint(b, 0)
-	}
-	a := encoder{Tree: t, b: b}
-	a.node(0)
-	return a.b
+	return t.Root().append(b)
 }
 
-type encoder struct {
-	Tree
-	b    []byte
-	done int // cuts encoded so far
-}
-
-func (a *encoder) node(i uint32) {
-	n := &a.nodes[i]
-	if n.kind == Leaf {
-		a.b = object.AppendUint(a.b, uint64(n.count))
-		return
+func (n Node) append(b []byte) []byte {
+	if n.Kind() == Leaf {
+		return object.AppendUint(b, uint64(n.Len()))
 	}
-	elements, tag := 1, uint64(tagSeries)
-	for c := i + 1; c < n.end; c = a.nodes[c].end {
+	elements := 1
+	for range n.Children() {
 		elements++
 	}
-	var claims []Claim
-	switch n.kind {
-	case Parallel:
-		tag = tagParallel
-	case Cut:
-		tag, claims = tagCut, a.cuts[a.done].claims
+	if n.Kind() == Cut {
 		elements++
-		a.done++
 	}
-	a.b = object.AppendArray(a.b, elements)
-	a.b = object.AppendUint(a.b, tag)
-	for c := i + 1; c < n.end; c = a.nodes[c].end {
-		a.node(c)
+	b = object.AppendArray(b, elements)
+	b = object.AppendUint(b, uint64(n.Kind()-Series))
+	for child := range n.Children() {
+		b = child.append(b)
 	}
-	if n.kind != Cut {
-		return
+	if n.Kind() != Cut {
+		return b
 	}
-	a.b = object.AppendArray(a.b, 2*len(claims))
-	for _, c := range claims {
-		a.b = object.AppendUint(a.b, uint64(c.Unit))
-		a.b = object.AppendBytes(a.b, c.Value)
+	b = object.AppendArray(b, 2*len(n.Claims()))
+	for _, c := range n.Claims() {
+		b = object.AppendUint(b, uint64(c.Unit))
+		b = object.AppendBytes(b, c.Value)
 	}
+	return b
 }
 
 // Decode parses a tree. It accepts only the canonical encoding that Append produces; errors wrap
