@@ -185,11 +185,7 @@ func (o *origin) groupDiscards(ctx context.Context, discarded explain.Discarded)
 // ordered by proposal and position, after those of the kind Require. from is zero if the branch is new. It is
 // for programs that watch branches.
 func Between(ctx context.Context, r *plumbing.Repository, from, to object.Hash) ([]Event, error) {
-	l, err := r.Ledger(ctx)
-	if err != nil {
-		return nil, err
-	}
-	head, err := l.Block(ctx, to)
+	l, head, err := r.LedgerAndBlock(ctx, to)
 	if err != nil {
 		return nil, err
 	}

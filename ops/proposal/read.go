@@ -224,11 +224,7 @@ func (o *origin) requireBranch(ctx context.Context, name ref.Name) (ref.Branch, 
 
 // planMerge returns the plan for merging the head source into the head target.
 func (o *origin) planMerge(ctx context.Context, target, source object.Hash) (*merge.Plan, error) {
-	into, err := o.ledger.Block(ctx, target)
-	if err != nil {
-		return nil, err
-	}
-	from, err := o.ledger.Block(ctx, source)
+	into, from, err := o.ledger.BlockPair(ctx, target, source)
 	if err != nil {
 		return nil, err
 	}

@@ -44,17 +44,10 @@ func (d *decisionBuilder) findPublished(ctx context.Context, row string, rivals 
 // listPublishedHeads returns the heads of the remotes' branches. A repository that has none is the origin.
 func (d *decisionBuilder) listPublishedHeads(ctx context.Context) (heads []object.Hash, _ error) {
 	remote, err := d.change.Repo.Refs.AllRemoteBranches(ctx)
-	if err != nil {
-		return nil, err
+	if err == nil && len(remote) == 0 {
+		return d.change.Repo.BranchHeads(ctx)
 	}
 	for _, b := range remote {
-		heads = append(heads, b.Head)
-	}
-	if heads != nil {
-		return heads, nil
-	}
-	own, err := d.change.Repo.Refs.Branches(ctx)
-	for _, b := range own {
 		heads = append(heads, b.Head)
 	}
 	return heads, err
