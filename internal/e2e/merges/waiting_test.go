@@ -1,0 +1,63 @@
+package merges_test
+
+import (
+	"fmt"
+	"runtime"
+	"testing"
+
+	"aergo/internal/test/must"
+	"aergo/internal/test/repotest"
+	"aergo/repo"
+)
+
+// allocatedBy returns the bytes that fn allocates. Its test must not run in parallel.
+func allocatedBy(t *testing.T, fn func() error) uint64 {
+	t.Helper()
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	must.Do(t, fn())
+	runtime.ReadMemStats(&after)
+	return after.TotalAlloc - before.TotalAlloc
+}
+
+func TestARowIsExchangedAtItsOwnCostBesideWaitingTransactions(t *testing.T) {
+	const few, many = 300, 3000
+	var costs [2]uint64
+	for i, n := range [...]int{few, many} {
+		w := repotest.NewWorld(t)
+		write := func(r *repo.Repo, side int) {
+			lines := make([]string, n)
+			for key := range lines {
+				lines[key] = fmt.Sprintf(atomicEdit, key, side)
+			}
+			repotest.Apply(t, r, lines...)
+			repotest.Commit(t, r, "Write")
+		}
+		home := w.Init("home", "ada")
+		write(home, 0)
+		clone := w.Clone("home", "clone", "ada")
+		write(home, 1)
+		write(clone, 2)
+		_, err := clone.Push(t.Context(), repo.PushRequest{})
+		must.Do(t, err)
+
+		repotest.Put(t, home, "a", "n", 1)
+		repotest.Put(t, clone, "b", "n", 1)
+		costs[i] = allocatedBy(t, func() error {
+			pulled, err := clone.Pull(t.Context(), repo.PullRequest{})
+			if err == nil && (pulled.Open != uint64(n) || pulled.FastForward) {
+				t.Fatalf("%d of %d wait after the pull, or it is no merge", pulled.Open, n)
+			}
+			return err
+		})
+		repotest.Put(t, home, "c", "n", 1)
+		costs[i] += allocatedBy(t, func() error {
+			_, err := clone.Push(t.Context(), repo.PushRequest{})
+			return err
+		})
+		repotest.WantField(t, home, "b", "n", "1")
+	}
+	if costs[1] > 2*costs[0] {
+		t.Errorf("beside %d a pull and a push allocate %d bytes, and beside %d only %d", many, costs[1], few, costs[0])
+	}
+}
