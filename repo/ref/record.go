@@ -140,7 +140,7 @@ func (h Head) fields(c *coder) Head {
 
 // encode returns the file content for a record that has passed its check method.
 func encode[R record[R]](r R) []byte {
-	c := coder{written: fmt.Appendf(nil, "%s\nkind %s\n", fileHeader, r.kind())}
+	c := coder{written: fmt.Appendf(make([]byte, 0, 512), "%s\nkind %s\n", fileHeader, r.kind())}
 	r.fields(&c)
 	return fmt.Appendf(c.written, "crc %08x\n", checksum(c.written))
 }
@@ -168,7 +168,7 @@ func (c *coder) fail(format string, args ...any) {
 
 func (c *coder) value(key, toWrite string) string {
 	if c.written != nil {
-		c.written = fmt.Appendf(c.written, "%s %s\n", key, cmp.Or(toWrite, "-"))
+		c.written = append(c.written, key+" "+cmp.Or(toWrite, "-")+"\n"...)
 		return "-"
 	}
 

@@ -1,7 +1,6 @@
 package ref
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +14,7 @@ import (
 
 	"aergo/internal/hint"
 	"aergo/internal/problem"
+	"aergo/repo/durable"
 	"aergo/repo/object"
 )
 
@@ -157,11 +157,12 @@ func (s *Store) Remotes(ctx context.Context) ([]Name, error) {
 	}
 	var remotes []Name
 	for _, folder := range folders {
-		files, err := s.entries(ctx, remotesFolder+"/"+folder)
+		files, err := s.names(ctx, remotesFolder+"/"+folder)
 		if err != nil {
 			return nil, err
 		}
-		if name := Name(unescape(folder)); len(files) > 0 && name.CheckPart() == nil {
+		isRef := func(file string) bool { return !s.isStray(remotesFolder+"/"+folder, file) }
+		if name := Name(unescape(folder)); name.CheckPart() == nil && slices.ContainsFunc(files, isRef) {
 			remotes = append(remotes, name)
 		}
 	}
@@ -281,52 +282,52 @@ func getAt[R record[R]](s *Store, file string, want R) (R, error) {
 	return rec, nil
 }
 
-// list reads all refs in a folder. It skips refs that were deleted after the folder was read.
+// list reads all refs in a folder, each file once. It skips refs that were deleted after the folder was read.
 func list[R record[R]](ctx context.Context, s *Store, folder string, named func(Name) R) ([]R, error) {
-	files, err := s.entries(ctx, folder)
+	files, err := s.names(ctx, folder)
 	if err != nil {
 		return nil, err
 	}
-	records := make([]R, 0, len(files))
-	var damaged []error
+	filesOf := make(map[Name][]string, len(files)) // a name may be there escaped, too
 	for _, file := range files {
-		var rec R
-		name, err := OfFile(file)
-		if err == nil {
-			rec, err = get(ctx, s, named(name))
+		if name, err := OfFile(file); err == nil {
+			filesOf[name] = append(filesOf[name], file)
 		}
-		switch {
+	}
+
+	isRef := func(file string) bool { return !s.isStray(folder, file) }
+	records := make([]R, 0, len(filesOf))
+	var damaged []error
+	for _, name := range slices.Sorted(maps.Keys(filesOf)) {
+		switch rec, err := get(ctx, s, named(name)); {
 		case err == nil:
 			records = append(records, rec)
-		case errors.Is(err, ErrNotFound):
+		case errors.Is(err, ErrNotFound), !slices.ContainsFunc(filesOf[name], isRef): // it is no ref, or no longer
 		case errors.Is(err, ErrDamaged):
 			damaged = append(damaged, err)
 		default:
 			return nil, err
 		}
 	}
-	slices.SortFunc(records, func(a, b R) int { return cmp.Compare(a.label(), b.label()) }) // "/" and "~" sort differently
-	return slices.Compact(records), errors.Join(damaged...)
+	return records, errors.Join(damaged...)
 }
 
-// entries returns the sorted names in a folder, without temporary and stray files. It returns nil if the
-// folder does not exist.
+// entries is like names, but leaves out temporary and stray files.
 func (s *Store) entries(ctx context.Context, folder string) ([]string, error) {
+	names, err := s.names(ctx, folder)
+	return slices.DeleteFunc(names, func(file string) bool { return s.isStray(folder, file) }), err
+}
+
+// names returns the sorted names in a folder, or nil if the folder does not exist.
+func (s *Store) names(ctx context.Context, folder string) ([]string, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("list %s: %w", folder, err)
 	}
-	infos, err := s.readDir(folder)
-	if errors.Is(err, os.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
+	s.files.RLock()
+	defer s.files.RUnlock()
+	names, err := durable.Names(s.fs, folder)
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, fmt.Errorf("list %s: %w", folder, err)
-	}
-	names := make([]string, 0, len(infos))
-	for _, info := range infos {
-		if !s.isStray(folder, info) {
-			names = append(names, info.Name())
-		}
 	}
 	slices.Sort(names)
 	return names, nil

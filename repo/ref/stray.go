@@ -18,13 +18,15 @@ import (
 // A ref that is mistaken for a stray file would lose its blocks to the next garbage collection, so an entry
 // that could be a damaged ref is never stray. The file is read only if its name contains a dot, a dash or an
 // underscore.
-func (s *Store) isStray(folder string, info os.FileInfo) bool {
-	file := info.Name()
+func (s *Store) isStray(folder, file string) bool {
 	if _, err := OfFile(file); err != nil {
 		return true
 	}
 	if folder == remotesFolder {
-		return !info.IsDir()
+		s.files.RLock()
+		defer s.files.RUnlock()
+		info, err := s.fs.Lstat(folder + "/" + file)
+		return err == nil && !info.IsDir()
 	}
 	if !strings.ContainsAny(file, ".-_") {
 		return false
