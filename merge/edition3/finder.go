@@ -10,6 +10,7 @@ import (
 	"aergo/branch/runset"
 	"aergo/merge"
 	"aergo/repo/object"
+	"aergo/repo/state"
 	"aergo/table/operation"
 )
 
@@ -30,6 +31,7 @@ type strayFinder struct {
 	ledger   *branch.Ledger
 	merged   branch.Block
 	chunks   branch.ChunkReader
+	nodes    *state.Cache
 	verdicts map[[2]object.Hash][]object.Run                // by block and batch
 	families map[object.Hash]map[object.Original][]relative // by the block that an original was signed on
 	lost     []relative                                     // the reverts that find has seen the merge leave out
@@ -38,7 +40,7 @@ type strayFinder struct {
 
 func newStrayFinder(ctx context.Context, l *branch.Ledger, merged branch.Block) *strayFinder {
 	return &strayFinder{
-		ctx: ctx, ledger: l, merged: merged, chunks: branch.ChunkReader{Chain: l.Chain},
+		ctx: ctx, ledger: l, merged: merged, chunks: branch.ChunkReader{Chain: l.Chain}, nodes: state.NewCache(nil, 16<<20),
 		verdicts: map[[2]object.Hash][]object.Run{}, families: map[object.Hash]map[object.Original][]relative{},
 	}
 }
@@ -200,7 +202,7 @@ func (f *strayFinder) has(b branch.Block, tx branch.TxID) bool {
 }
 
 func (f *strayFinder) status(b branch.Block, tx branch.TxID) conflicts.Status {
-	s, err := conflicts.StatusOf(f.ctx, f.ledger.State(b), tx)
+	s, err := conflicts.StatusOf(f.ctx, f.ledger.State(b).Cached(f.nodes), tx)
 	f.fail(err)
 	return s
 }

@@ -66,14 +66,17 @@ func (d *decisionBuilder) readRivals(ctx context.Context, row string) (rivals []
 // transactions in s.toApply touch. These transactions were waiting for the user to resolve a conflict, and
 // have just been applied.
 func (s *rowResolver) rowsWithRivals(ctx context.Context) (rows []string, err error) {
-	reader := s.newTxReader()
+	reader, tree := s.newTxReader(), conflicts.Cached(s.ledger.State(s.head))
+	if hasAny, err := conflicts.AnyOpen(ctx, tree); !hasAny {
+		return nil, err
+	}
 	for _, tx := range slices.SortedFunc(maps.Keys(s.toApply), exchange.TxID.Compare) {
 		w, err := reader.read(ctx, tx)
 		if err != nil {
 			return nil, err
 		}
 		for _, op := range w.ops {
-			open, err := conflicts.Cells(ctx, s.ledger.State(s.head), string(op.Key))
+			open, err := conflicts.Cells(ctx, tree, string(op.Key))
 			if err != nil {
 				return nil, err
 			}
