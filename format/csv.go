@@ -2,6 +2,7 @@ package format
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -48,7 +49,7 @@ func ReadCSV(r io.Reader, opt Options) (*Table, error) {
 
 	for {
 		more, err := s.scan()
-		if err != nil {
+		if err = cmp.Or(err, opt.Stopped()); err != nil {
 			return nil, c.t.misfits.endWith(err)
 		}
 		if !more || opt.LastRow > 0 && s.line > opt.LastRow {

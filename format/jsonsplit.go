@@ -23,6 +23,7 @@ type jsonSplitter struct {
 	afterElement bool     // an element has been read
 	note         string
 	members      []string // see Table.Members
+	opt          Options
 }
 
 // newJSONLines returns a splitter for JSON lines of at most objectBytes each.
@@ -50,6 +51,7 @@ func newJSONSplitter(r io.Reader, opt Options) (*jsonSplitter, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.opt = opt
 	c, err := s.peek()
 	switch {
 	case err == nil && c == '[':
@@ -64,6 +66,9 @@ func newJSONSplitter(r io.Reader, opt Options) (*jsonSplitter, error) {
 // next returns the text of the next object and its position, or nil at the end. The text is valid until the
 // next call. It has not been validated as JSON, and a line may hold a value that is not an object.
 func (s *jsonSplitter) next() ([]byte, Position, error) {
+	if err := s.opt.Stopped(); err != nil {
+		return nil, s.at, err
+	}
 	if !s.array && !s.stream {
 		return s.nextLine()
 	}

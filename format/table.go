@@ -85,6 +85,16 @@ type Options struct {
 	RecordBytes int
 	// CellBytes is the maximum length of a CSV cell. It defaults to MaxCellBytes.
 	CellBytes int
+	// Stop, which may be nil, is asked between the rows of CSV, JSON and sheets. Its error ends the reading.
+	Stop func() error
+}
+
+// Stopped returns the error of opt.Stop.
+func (opt *Options) Stopped() error {
+	if opt.Stop == nil {
+		return nil
+	}
+	return opt.Stop()
 }
 
 // Column is a column of a table.

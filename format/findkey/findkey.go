@@ -114,7 +114,7 @@ func findInSheet(formatName string, data []byte, opt format.Options, tableName s
 	}
 	for _, name := range listCandidates(t, names, header, tableName) {
 		c, err := surveyColumn(t, name)
-		if err != nil {
+		if err = cmp.Or(err, opt.Stopped()); err != nil {
 			return Result{}, err
 		}
 		rank := rankName(name, tableName)

@@ -221,7 +221,9 @@ type reader struct {
 // key, such as totals.
 func (r *reader) rows(fn Row) (outside string, err error) {
 	return r.eachRow(r.sheet, func(n int, cells []Cell) (bool, error) {
-		switch {
+		switch err := r.opt.Stopped(); {
+		case err != nil:
+			return false, err
 		case r.opt.LastRow > 0 && n > r.opt.LastRow:
 			return false, nil
 		case r.Header > 0 && n > r.Header && r.isFillerRow(cells, r.opt.Key):

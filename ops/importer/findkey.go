@@ -2,6 +2,7 @@ package importer
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"io"
 
@@ -12,14 +13,14 @@ import (
 
 // findKey detects the key column in the file, or in the first of several files, and sets it in the request.
 // It consumes in, and returns a reader of the same bytes.
-func (im *importer) findKey(in io.Reader) (io.Reader, error) {
+func (im *importer) findKey(ctx context.Context, in io.Reader) (io.Reader, error) {
 	req, out, plain := &im.req, &im.out, im.req
 	plain.Types = nil // the requested types may not suit the key
 	opt, err := plain.options(nil)
 	if err != nil {
 		return nil, err
 	}
-	opt.Cache = im.before.Cache
+	opt.Cache, opt.Stop = im.before.Cache, ctx.Err
 	first, head := Part{Format: req.Format}, in
 	if len(req.Parts) > 0 {
 		first, head = req.Parts[0], io.LimitReader(in, req.Parts[0].Bytes)

@@ -99,7 +99,7 @@ type importer struct {
 func (im *importer) read(ctx context.Context, in io.Reader) (err error) {
 	req, t := &im.req, &im.before.Table
 	if len(req.Key) == 0 && !HasKey(t.Schema) {
-		if in, err = im.findKey(in); err != nil {
+		if in, err = im.findKey(ctx, in); err != nil {
 			return err
 		}
 	}
@@ -107,7 +107,7 @@ func (im *importer) read(ctx context.Context, in io.Reader) (err error) {
 	if err != nil {
 		return err
 	}
-	opt.Cache = t.Cache
+	opt.Cache, opt.Stop = t.Cache, ctx.Err
 	// If no schema states the key's type, read it as text when all existing keys of the table are texts.
 	if name := opt.Key[0]; len(opt.Key) == 1 && opt.Types[name] == value.TypeAny &&
 		opt.Found[name] == value.TypeAny && im.before.texts && !im.before.integers {
@@ -132,6 +132,7 @@ func (im *importer) read(ctx context.Context, in io.Reader) (err error) {
 		return err
 	}
 
+	opt.Stop = nil // the file keeps its options
 	if err := checkRowSizes(rows); err != nil {
 		return err
 	}

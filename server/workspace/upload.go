@@ -3,9 +3,11 @@ package workspace
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"net/http"
 	"strings"
 
+	"aergo/format/formats"
 	"aergo/format/workbook"
 	"aergo/internal/hint"
 	"aergo/ops/display"
@@ -138,6 +140,10 @@ func (j *uploadJob) planUpload(u upload.File) (*upload.Plan, error) {
 
 func (j *uploadJob) run(u upload.File, choices []tableChoice) (err error) {
 	v := j.visit
+	if formats.HasMoreCells(u.Name, u.Data, maxCells) { // counting can take seconds, so it is part of the transfer
+		return gateway.NewError(http.StatusRequestEntityTooLarge, "too-large",
+			fmt.Sprintf("the file has more than %d million cells, or as much other content", maxCells/1_000_000), useClone)
+	}
 	if j.plan, err = j.planUpload(u); err != nil {
 		return err
 	}

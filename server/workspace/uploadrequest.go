@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"strings"
 
-	"aergo/format/formats"
 	"aergo/ops/importer"
 	"aergo/server/gateway"
 	"aergo/table/value"
@@ -137,10 +136,6 @@ func readUpload(v *gateway.Visit, choices []tableChoice) (u upload.File, err err
 	if tooLarge, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return u, gateway.NewError(http.StatusRequestEntityTooLarge, "too-large",
 			fmt.Sprintf("the file is larger than %d MiB", tooLarge.Limit>>20), useClone)
-	}
-	if err == nil && formats.HasMoreCells(u.Name, u.Data, maxCells) {
-		return u, gateway.NewError(http.StatusRequestEntityTooLarge, "too-large",
-			fmt.Sprintf("the file has more than %d million cells, or as much other content", maxCells/1_000_000), useClone)
 	}
 	return u, err
 }
