@@ -269,6 +269,9 @@ func (v Service) completeOpenAct(ctx context.Context, req Request, act *Act) (is
 // empty, it returns the main branch of this repository.
 func (v Service) fetchMainBranch(ctx context.Context, from string) (ref.Name, error) {
 	if from == "" {
+		if _, err := v.in.Refs.Branch(ctx, plumbing.DefaultBranch); err == nil { // there may be thousands of others
+			return plumbing.DefaultBranch, nil
+		}
 		branches, err := v.in.Refs.Branches(ctx)
 		return plumbing.MainBranch(branches), err
 	}

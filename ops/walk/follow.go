@@ -70,6 +70,9 @@ func (v *Validator) CheckAdded(ctx context.Context, b branch.Block) error {
 
 // listAdded walks back along the chain of b to held, the first block that is on a local branch's chain.
 func (v *Validator) listAdded(ctx context.Context, b branch.Block) (held branch.Block, added []branch.Block, _ error) {
+	if err := v.readAllHeads(ctx); err != nil {
+		return held, nil, err
+	}
 	for {
 		isHeld, err := v.onOwnChain(ctx, b)
 		if err != nil || isHeld || b.Parent.IsZero() {

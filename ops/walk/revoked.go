@@ -74,6 +74,9 @@ func (v *Validator) appliesRevoked(ctx context.Context, b branch.Block, cited *d
 // appliesNew reports whether runs apply a transaction of batch that no local branch has applied. A clone may
 // well merge the work that this repository accepted before the revocation.
 func (v *Validator) appliesNew(ctx context.Context, batch branch.Batch, runs []object.Run) (bool, error) {
+	if err := v.readAllHeads(ctx); err != nil {
+		return false, err
+	}
 	runs = appliedRuns(runs)
 	for _, tip := range v.tips {
 		head, err := v.Ledger.Block(ctx, tip.ID)

@@ -11,6 +11,7 @@ import (
 	"aergo/ops/plumbing"
 	"aergo/repo/key"
 	"aergo/repo/object"
+	"aergo/repo/ref"
 	"aergo/repo/state"
 )
 
@@ -34,6 +35,8 @@ type Validator struct {
 	tips    []plumbing.DatedBlock // heads of the local branches
 	heads   []plumbing.DatedBlock // current positions of the walks back along the local branches
 	onChain map[object.Hash]bool  // the blocks that these walks have passed
+	unread  *ref.Store            // has the branches, as long as only the main one is known; see confirm
+	asked   int                   // counts the calls of onOwnChain
 }
 
 // executes reports whether the validator checks the block id by executing it again. The answer applies only
@@ -56,19 +59,55 @@ func NewValidator(ctx context.Context, r *plumbing.Repository, l *branch.Ledger)
 		v.tips = slices.Clone(v.heads)
 		return v, err
 	}
-	branches, err := r.Refs.Branches(ctx)
+	v.unread = r.Refs
+	main, err := r.Refs.Branch(ctx, plumbing.DefaultBranch)
 	if err != nil {
-		return nil, err
+		main, err = r.CurrentBranch(ctx)
 	}
+	if err != nil { // listing the branches reports any damage
+		return v, v.readAllHeads(ctx)
+	}
+	return v, v.addHeads(ctx, main)
+}
+
+func (v *Validator) addHeads(ctx context.Context, branches ...ref.Branch) error {
 	for _, b := range branches {
-		head, err := l.Block(ctx, b.Head)
+		head, err := v.Ledger.Block(ctx, b.Head)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		v.heads = append(v.heads, plumbing.DatedBlock{ID: head.ID, TimeMillis: head.TimeMillis})
+		at := plumbing.DatedBlock{ID: head.ID, TimeMillis: head.TimeMillis}
+		v.heads, v.tips = append(v.heads, at), append(v.tips, at)
 	}
-	v.tips = slices.Clone(v.heads)
-	return v, nil
+	return nil
+}
+
+// readAllHeads makes v know all local branches, and not only the main one.
+func (v *Validator) readAllHeads(ctx context.Context) error {
+	if v.unread == nil {
+		return nil
+	}
+	branches, err := v.unread.Branches(ctx)
+	if err != nil {
+		return err
+	}
+	v.unread = nil
+	return v.addHeads(ctx, branches...)
+}
+
+// confirm runs a check of the blocks that a chain would add to the local branches. A host may have thousands
+// of branches, and most chains soon meet the main one. Knowing fewer branches only checks more blocks, so a
+// check is repeated with all of them only if it fails.
+func (v *Validator) confirm(ctx context.Context, check func() (bool, error)) (bool, error) {
+	knowsAll := v.unread == nil
+	if passes, err := check(); passes && err == nil || knowsAll {
+		return passes, err
+	}
+	if err := v.readAllHeads(ctx); err != nil {
+		return false, err
+	}
+	clear(v.own)
+	return check()
 }
 
 // NewFullValidator returns a Validator that checks every block, even if it is already on a branch of this
@@ -90,9 +129,17 @@ func withNodeCache(l *branch.Ledger) *branch.Ledger {
 	return &with
 }
 
-// onOwnChain reports whether b is on the chain of one of this repository's branches. It walks the chains back
-// as far as the time of b.
+// maxAskedOfMain is the number of blocks after which listing the branches may be cheaper than a longer walk.
+const maxAskedOfMain = 64
+
+// onOwnChain reports whether b is on the chain of one of the known branches. It walks the chains back as far
+// as the time of b.
 func (v *Validator) onOwnChain(ctx context.Context, b branch.Block) (bool, error) {
+	if v.asked++; v.asked > maxAskedOfMain {
+		if err := v.readAllHeads(ctx); err != nil {
+			return false, err
+		}
+	}
 	if v.onChain[b.ID] || slices.ContainsFunc(v.heads, func(t plumbing.DatedBlock) bool { return t.ID == b.ID }) {
 		return true, nil
 	}
@@ -127,6 +174,13 @@ heads:
 // IsOwn reports whether b and all its first-parent ancestors may become part of this repository's branches as
 // they are, without a merge; see [Validator].
 func (v *Validator) IsOwn(ctx context.Context, b branch.Block) (bool, error) {
+	if cited, err := v.Ledger.DirectoryAt(ctx, b.Directory); err != nil || !v.Ledger.Directory.Native(cited, b.Header) {
+		return false, err
+	}
+	return v.confirm(ctx, func() (bool, error) { return v.hasOwnChain(ctx, b) })
+}
+
+func (v *Validator) hasOwnChain(ctx context.Context, b branch.Block) (bool, error) {
 	var path []object.Hash
 	var verdict bool
 	for {
@@ -169,7 +223,10 @@ func (v *Validator) CanBeHead(ctx context.Context, b branch.Block, now func() ui
 	if own, err := v.IsOwn(ctx, b); err != nil || !own {
 		return false, err
 	}
+	return v.confirm(ctx, func() (bool, error) { return v.mayAddChain(ctx, b, now) })
+}
 
+func (v *Validator) mayAddChain(ctx context.Context, b branch.Block, now func() uint64) (bool, error) {
 	for {
 		if held, err := v.onOwnChain(ctx, b); err != nil || held {
 			return held, err
