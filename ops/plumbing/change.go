@@ -128,7 +128,7 @@ func (c *Change) commit(ctx context.Context, releases, op string, fn func(c *Cha
 
 func (c *Change) run(ctx context.Context, op string, fn func(c *Change) error) (err error) {
 	r := c.Repo
-	if c.resumed == nil {
+	if c.resumed == nil && r.blockRun() == nil {
 		if err := r.Recover(ctx); err != nil {
 			return err
 		}
@@ -318,6 +318,15 @@ func (c *Change) apply(ctx context.Context, op string) error {
 // writeLogged takes the steps of apply that follow the objects. drops is the result of checkPublished.
 func (c *Change) writeLogged(ctx context.Context, op string, drops bool) error {
 	r := c.Repo
+	if run := r.blockRun(); run != nil {
+		entry, err := c.newLogEntry(ctx, op)
+		if err != nil {
+			return err
+		}
+		if movedBranch(entry).Name == run.branch {
+			return c.appendBlock(ctx, entry, *run)
+		}
+	}
 	if err := r.endRun(ctx); err != nil {
 		return err
 	}
@@ -327,7 +336,7 @@ func (c *Change) writeLogged(ctx context.Context, op string, drops bool) error {
 		return err
 	}
 	run := c.planRun(entry)
-	if err := c.writeIntent(entry, !c.AppendsOnly || run != nil && run.journal != nil); err != nil {
+	if err := c.writeIntent(entry, !c.AppendsOnly || run.isOpen()); err != nil {
 		return err
 	}
 
@@ -442,7 +451,7 @@ func (c *Change) writeFiles(ctx context.Context, entry *oplog.Entry) error {
 			return err
 		}
 	}
-	if err := c.applyRefs(ctx); err != nil {
+	if err := c.applyRefs(ctx, ref.Durable); err != nil {
 		return err
 	}
 	return c.applyPools(entry, true)
@@ -480,38 +489,30 @@ func (c *Change) applyPool(p *PoolEdit) (wal.Position, error) {
 }
 
 // applyRefs writes the refs, HEAD last.
-func (c *Change) applyRefs(ctx context.Context) error {
+func (c *Change) applyRefs(ctx context.Context, how ref.Syncing) error {
 	refs := c.Repo.Refs
-	for _, e := range c.Branches {
-		if err := applyRefEdit(ctx, e, refs.SetBranch, refs.DeleteBranch); err != nil {
-			return err
-		}
+	if err := applyRefEdits(ctx, refs, how, c.Branches); err != nil {
+		return err
 	}
-	for _, e := range c.tags {
-		if err := applyRefEdit(ctx, e, refs.SetTag, refs.DeleteTag); err != nil {
-			return err
-		}
+	if err := applyRefEdits(ctx, refs, how, c.tags); err != nil {
+		return err
 	}
-	for _, e := range c.remotes {
-		if err := applyRefEdit(ctx, e, refs.SetRemoteBranch, refs.DeleteRemoteBranch); err != nil {
-			return err
-		}
+	if err := applyRefEdits(ctx, refs, how, c.remotes); err != nil {
+		return err
 	}
-	if c.head != nil {
-		return refs.SetHead(ctx, c.head.Old, c.head.New)
+	if c.head == nil {
+		return nil
 	}
-	return nil
+	return refs.SetHead(ctx, c.head.Old, c.head.New)
 }
 
-// applyRefEdit sets a ref, or deletes it if the new record is zero.
-func applyRefEdit[T comparable](
-	ctx context.Context, e RefEdit[T], set func(context.Context, T, T) error, remove func(context.Context, T) error,
-) error {
-	var none T
-	if e.New == none {
-		return remove(ctx, e.Old)
+func applyRefEdits[T ref.Record[T]](ctx context.Context, refs *ref.Store, how ref.Syncing, edits []RefEdit[T]) error {
+	for _, e := range edits {
+		if err := ref.Edit(ctx, refs, how, e.Old, e.New); err != nil {
+			return err
+		}
 	}
-	return set(ctx, e.Old, e.New)
+	return nil
 }
 
 // appendChange appends an old and a new value to a log entry's list. A zero value is recorded as absent.

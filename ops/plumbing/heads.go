@@ -50,8 +50,13 @@ func (r *Repository) SetAcceptedHeads(ctx context.Context, edits []RefEdit[ref.R
 	}
 	defer unlock()
 	return r.Atomically(ctx, func() error {
+		run := r.blockRun()
 		for _, e := range edits {
-			if err := applyRefEdit(ctx, e, r.Refs.ShowRemoteBranch, r.Refs.DeleteRemoteBranch); err != nil {
+			how := ref.Intact
+			if run != nil && run.branch == e.New.Name {
+				how = ref.Unsynced
+			}
+			if err := ref.Edit(ctx, r.Refs, how, e.Old, e.New); err != nil {
 				return err
 			}
 		}

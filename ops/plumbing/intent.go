@@ -165,20 +165,15 @@ func (r *Repository) undoIntent(ctx context.Context, entry *oplog.Entry) error {
 // RestoreRef sets a ref, or the configuration, to ch.Before, regardless of its current value. The caller must
 // hold the lock.
 func (r *Repository) RestoreRef(ctx context.Context, ch oplog.Change) error {
-	refs := r.Refs
 	switch kind, _, _ := strings.Cut(ch.Name, "/"); kind {
 	case "branches":
-		return restore(ctx, ch, refs.SetBranch, refs.DeleteBranch, func(b ref.Branch) (ref.Branch, error) {
-			return refs.Branch(ctx, b.Name)
-		})
+		return restore[ref.Branch](ctx, r.Refs, ch)
 	case "tags":
-		return restore(ctx, ch, refs.SetTag, refs.DeleteTag, func(t ref.Tag) (ref.Tag, error) { return refs.Tag(ctx, t.Name) })
+		return restore[ref.Tag](ctx, r.Refs, ch)
 	case "remotes":
-		return restore(ctx, ch, refs.SetRemoteBranch, refs.DeleteRemoteBranch, func(b ref.RemoteBranch) (ref.RemoteBranch, error) {
-			return refs.RemoteBranch(ctx, b.Remote, b.Name)
-		})
+		return restore[ref.RemoteBranch](ctx, r.Refs, ch)
 	case "HEAD":
-		return restore(ctx, ch, refs.SetHead, nil, func(ref.Head) (ref.Head, error) { return refs.Head(ctx) })
+		return restore[ref.Head](ctx, r.Refs, ch)
 	case ConfigFile:
 		var before Config
 		if err := json.Unmarshal(ch.Before, &before); err != nil {
@@ -194,17 +189,16 @@ func (r *Repository) RestoreRef(ctx context.Context, ch oplog.Change) error {
 }
 
 // restore implements RestoreRef for one kind of ref. It writes nothing if the ref already has the old value.
-func restore[T comparable](ctx context.Context, ch oplog.Change,
-	set func(context.Context, T, T) error, remove func(context.Context, T) error, get func(T) (T, error)) error {
+func restore[T ref.Record[T]](ctx context.Context, refs *ref.Store, ch oplog.Change) error {
 	before, after, err := decodeChange[T](ch)
 	if err != nil {
 		return err
 	}
-	now, err := get(cmp.Or(before, after))
+	now, err := ref.Get(ctx, refs, cmp.Or(before, after))
 	if err = Ignore(err, ref.ErrNotFound); err != nil || now == before {
 		return err
 	}
-	return applyRefEdit(ctx, RefEdit[T]{now, before}, set, remove)
+	return ref.Edit(ctx, refs, ref.Durable, now, before)
 }
 
 func (r *Repository) restorePool(ch oplog.Change) error {

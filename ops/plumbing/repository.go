@@ -170,7 +170,7 @@ func (r *Repository) Release() error {
 	if r.borrowed {
 		return nil
 	}
-	if r.ownRun() != nil {
+	if r.clients.Swap(nil).isOpen() {
 		r.awaitEndOfRun(context.Background())
 	}
 	var errs []error

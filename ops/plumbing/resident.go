@@ -28,21 +28,24 @@ import (
 // ErrUndecided means that a change has failed, and could not be taken back.
 var ErrUndecided = errors.New("the disk has failed, and may have kept the transaction")
 
-// runAfter is how many of a server's transactions in a row open a run, which costs three more fsyncs.
+// runAfter is how many transactions or blocks in a row open a run, which costs three or four more fsyncs.
 const runAfter = 3
 
-// A clientRun is the last transactions of this process, as far as they have followed each other on one
-// branch. It is immutable.
+// A clientRun is the last transactions or final blocks of this process, as far as they have followed each
+// other on one branch. It is immutable.
 type clientRun struct {
-	branch ref.Name
-	count  int
-	last   uint64 // the number of their last operation
+	branch   ref.Name
+	isBlocks bool   // see blockrun.go
+	count    int    // at most runAfter
+	last     uint64 // the number of their last operation, until the run is open
 
-	// These fields are set once the run is open.
+	// These fields are set once the run is open. A run of blocks has only the stamp.
 	journal *journal.Journal
 	end     wal.Position
 	stamp   writeStamp
 }
+
+func (run *clientRun) isOpen() bool { return run != nil && run.count == runAfter }
 
 // UpdateResident is like Update, for a server whose changes are mostly [Change.AppendsOnly]. It calls then
 // with the outcome, before it releases the lock.
@@ -68,7 +71,7 @@ func (r *Repository) UpdateResident(ctx context.Context, op string, fn func(c *C
 
 // ownRun returns the run that this process has opened, or nil. Another may have ended it.
 func (r *Repository) ownRun() *clientRun {
-	if run := r.clients.Load(); run != nil && run.journal != nil {
+	if run := r.clients.Load(); run.isOpen() {
 		return run
 	}
 	return nil
@@ -83,7 +86,7 @@ func (r *Repository) isOwnRun(now writeStamp) bool {
 // resumeRun returns the run of this process if nobody has touched it. The caller holds the lock.
 func (r *Repository) resumeRun() *clientRun {
 	run := r.ownRun()
-	if run == nil {
+	if run == nil || run.isBlocks {
 		return nil
 	}
 	now, stampErr := r.currentStamp()
@@ -108,27 +111,33 @@ func (c *Change) fitsRun() bool {
 	return c.AppendsOnly && c.Writer == nil && c.Config == nil && c.Pools[0].clients == clientsAdded && c.Repo.IsDurableWhenSynced()
 }
 
-// planRun returns the transactions in a row, once c is logged as entry. If they open a run, it marks entry.
+// planRun returns the changes in a row, once c is logged as entry. If transactions open a run, it marks
+// entry.
 func (c *Change) planRun(entry *oplog.Entry) *clientRun {
-	if !c.fitsRun() {
+	run := &clientRun{branch: movedBranch(entry).Name, isBlocks: true, count: 1, last: entry.N}
+	if c.fitsRun() {
+		run.branch, run.isBlocks = c.Pools[0].Branch, false
+	}
+	if run.branch == "" || !c.Repo.IsDurableWhenSynced() {
 		return nil
 	}
-	p := c.Pools[0]
-	run := &clientRun{branch: p.Branch, count: 1, last: entry.N}
-	if was := c.Repo.clients.Load(); was != nil && was.journal == nil && was.branch == p.Branch && was.last+1 == entry.N {
+	was := c.Repo.clients.Load()
+	if was != nil && !was.isOpen() && was.branch == run.branch && was.isBlocks == run.isBlocks && was.last+1 == entry.N {
 		run.count += was.count
 	}
-	if run.count == runAfter {
-		run.journal = c.Repo.PendingJournal(p.Branch)
-		entry.Pools[0].After = encode(loggedPool{Position: p.From.Position, OpensRun: true})
+	if run.isOpen() && !run.isBlocks {
+		run.journal = c.Repo.PendingJournal(run.branch)
+		entry.Pools[0].After = encode(loggedPool{Position: c.Pools[0].From.Position, OpensRun: true})
 	}
 	return run
 }
 
-// finishIntent clears the intent of a logged change, unless that opens a run. run may be nil.
+// finishIntent clears the intent of a logged change, unless that is part of an open run. run may be nil.
 func (c *Change) finishIntent(run *clientRun) {
-	if run != nil && run.journal != nil {
-		run.end = c.Pools[0].End
+	if run.isOpen() {
+		if !run.isBlocks {
+			run.end = c.Pools[0].End
+		}
 		run.stamp, _ = c.Repo.currentStamp() // after an error it matches nothing, and the run is ended
 	} else {
 		c.Repo.clearIntent()
@@ -164,10 +173,10 @@ func (c *Change) explainFailure(ctx context.Context, err error) error {
 	return err
 }
 
-// findRun returns the operation that has opened a run, or nil if none is open.
+// findRun returns the last operation of the open run, or nil if none is open.
 func (r *Repository) findRun(ctx context.Context) (*oplog.Entry, error) {
 	intent, last, err := r.readIntent(ctx)
-	if intent == nil || !opensRun(intent, last) {
+	if intent == nil || !opensRun(intent, last) && !opensBlockRun(intent, last) {
 		return nil, err
 	}
 	return last, nil
@@ -183,7 +192,7 @@ func opensRun(intent, last *oplog.Entry) bool {
 // MayGrowUnlogged reports whether a branch's pool can change while the LogStamp stays the same.
 func (r *Repository) MayGrowUnlogged(ctx context.Context, name ref.Name) bool {
 	opening, err := r.findRun(ctx)
-	return err != nil || opening != nil && opening.Pools[0].Name == string(name)
+	return err != nil || opening != nil && len(opening.Pools) > 0 && opening.Pools[0].Name == string(name)
 }
 
 // endRun ends the open run, if there is one. The caller holds the lock.
@@ -192,6 +201,21 @@ func (r *Repository) endRun(ctx context.Context) error {
 	if entry == nil {
 		return err
 	}
+	if b := movedBranch(entry); b.Name != "" {
+		err = r.restoreBranch(ctx, b)
+	} else {
+		err = r.logPool(ctx, entry)
+	}
+	if err != nil {
+		return err
+	}
+	r.clients.Store(nil)
+	r.leavesRuns.Store(!r.clearIntent())
+	return nil
+}
+
+// logPool logs what a pool has gained since entry has opened its run.
+func (r *Repository) logPool(ctx context.Context, entry *oplog.Entry) error {
 	_, logged, err := decodeChange[wal.Position](entry.Pools[0])
 	if err != nil {
 		return err
@@ -202,35 +226,34 @@ func (r *Repository) endRun(ctx context.Context) error {
 		return err
 	}
 
-	if now.Pending != nil {
-		if err := j.Sync(now.Position); err != nil { // the last append, or its removal, may lack its fsync
-			return err
-		}
+	if now.Pending == nil {
+		return nil
 	}
-	if now.Pending != nil && now.Position != logged {
-		entry.Time = r.Opts.Clock().UTC()
-		entry.Pools = []oplog.Change{
-			{Name: entry.Pools[0].Name, Before: encode(logged), After: encode(loggedPool{Position: now.Position, Clients: clientsAdded})},
-		}
-		if _, err := r.Log.Append(ctx, *entry); err != nil {
-			return err
-		}
+	if err := j.Sync(now.Position); err != nil { // the last append, or its removal, may lack its fsync
+		return err
 	}
-	r.clients.Store(nil)
-	r.leavesRuns.Store(!r.clearIntent())
-	return nil
+	if now.Position == logged {
+		return nil
+	}
+	entry.Time = r.Opts.Clock().UTC()
+	entry.Pools = []oplog.Change{
+		{Name: entry.Pools[0].Name, Before: encode(logged), After: encode(loggedPool{Position: now.Position, Clients: clientsAdded})},
+	}
+	_, err = r.Log.Append(ctx, *entry)
+	return err
 }
 
-// tryEndRun is like endRun, for work that can do without the entry, such as freeing space on a full disk.
+// tryEndRun is like endRun, for work that can do without the entry, such as freeing space on a full disk. It
+// leaves this process's run of blocks open.
 func (r *Repository) tryEndRun(ctx context.Context) {
-	if r.endRun(context.WithoutCancel(ctx)) != nil {
+	if r.blockRun() == nil && r.endRun(context.WithoutCancel(ctx)) != nil {
 		r.leavesRuns.Store(true)
 	}
 }
 
 // awaitEndOfRun is like tryEndRun, for a caller that does not hold the lock.
 func (r *Repository) awaitEndOfRun(ctx context.Context) {
-	if opening, _ := r.findRun(ctx); opening != nil && !r.leavesRuns.Load() { // the log's reader meets any error again
+	if opening, _ := r.findRun(ctx); opening != nil && !r.leavesRuns.Load() && r.blockRun() == nil { // the log's reader meets any error
 		limited, cancel := context.WithTimeout(ctx, r.Opts.Limits.Patience)
 		defer cancel()
 		_ = r.waitOrRecover(limited, nil) // then the log only lacks its newest entry

@@ -39,22 +39,24 @@ func (s *Store) readDir(folder string) ([]os.FileInfo, error) {
 	return durable.List(s.fs, folder)
 }
 
-// replace gives path a new content, durably: readers see the old file or the new one.
-func (s *Store) replace(path string, data []byte) error {
-	if err := s.replaceUnsynced(path, data); err != nil {
-		return err
-	}
-	return durable.Folder(s.fs, folderOf(path))
-}
+// Syncing says what a power loss may leave of a new record.
+type Syncing int
 
-// replaceUnsynced is like replace but does not sync the folder, so a crash may leave the old file.
-func (s *Store) replaceUnsynced(path string, data []byte) error {
+// The kinds of Syncing take two syncs, one, and none.
+const (
+	Durable  Syncing = iota // the record
+	Intact                  // the record or an earlier one
+	Unsynced                // also a damaged file, until Overwrite is called
+)
+
+// replace gives path a new content: readers see the old file or the new one.
+func (s *Store) replace(path string, data []byte, how Syncing) error {
 	folder := folderOf(path)
 	if err := s.makeFolder(folder); err != nil {
 		return err
 	}
 	temp := folder + "/" + tempPrefix + rand.Text()
-	err := s.writeNew(temp, data)
+	err := s.writeNew(temp, data, how)
 	if err == nil {
 		s.files.Lock()
 		err = s.fs.Rename(temp, path)
@@ -68,8 +70,12 @@ func (s *Store) replaceUnsynced(path string, data []byte) error {
 		if removeErr != nil && !errors.Is(removeErr, os.ErrNotExist) {
 			err = errors.Join(err, removeErr)
 		}
+		return err
 	}
-	return err
+	if how != Durable {
+		return nil
+	}
+	return durable.Folder(s.fs, folder)
 }
 
 // makeFolder creates a folder and its parents, and makes their names durable before anything is written into
@@ -92,8 +98,8 @@ func (s *Store) makeFolder(folder string) error {
 	return nil
 }
 
-// writeNew makes a file and returns when its content is durable.
-func (s *Store) writeNew(path string, data []byte) error {
+// writeNew makes a file.
+func (s *Store) writeNew(path string, data []byte, how Syncing) error {
 	s.files.Lock() // listing an in-memory folder reads the sizes of its files
 	f, err := s.fs.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
 	if err != nil {
@@ -103,6 +109,9 @@ func (s *Store) writeNew(path string, data []byte) error {
 	_, err = f.Write(data)
 	s.files.Unlock()
 
+	if how == Unsynced {
+		return errors.Join(err, f.Close())
+	}
 	return durable.Close(f, err)
 }
 

@@ -48,8 +48,8 @@ type Head struct {
 	Tag    Name `json:"tag,omitempty"`
 }
 
-// record is the content of one ref file. The zero value of each type means that the ref does not exist.
-type record[R any] interface {
+// Record is the content of one ref file. The zero value of each type means that the ref does not exist.
+type Record[R any] interface {
 	comparable
 	// kind is the word on the file's second line.
 	kind() string
@@ -139,7 +139,7 @@ func (h Head) fields(c *coder) Head {
 }
 
 // encode returns the file content for a record that has passed its check method.
-func encode[R record[R]](r R) []byte {
+func encode[R Record[R]](r R) []byte {
 	c := coder{written: fmt.Appendf(make([]byte, 0, 512), "%s\nkind %s\n", fileHeader, r.kind())}
 	r.fields(&c)
 	return fmt.Appendf(c.written, "crc %08x\n", checksum(c.written))
@@ -231,7 +231,7 @@ func (c *coder) number(key string, toWrite uint64) uint64 {
 }
 
 // decode is the inverse of encode. It accepts nothing that encode would not write.
-func decode[R record[R]](text []byte) (R, error) {
+func decode[R Record[R]](text []byte) (R, error) {
 	var none R
 	if len(text) > recordMaxBytes {
 		return none, errors.New("file is too long")

@@ -36,7 +36,7 @@ func TestFormatIsFixed(t *testing.T) {
 	}
 }
 
-func fuzzDecode[R record[R]](t *testing.T, text []byte) {
+func fuzzDecode[R Record[R]](t *testing.T, text []byte) {
 	t.Helper()
 	rec, err := decode[R](text)
 	if err == nil && string(encode(rec)) != string(text) {

@@ -34,7 +34,7 @@ func (s *Store) Repair(ctx context.Context) (repaired, removed []string, err err
 		case errors.Is(fault, object.ErrLater):
 			return repaired, removed, fmt.Errorf("ref file %s: %w", file, fault)
 		case repairBit(file, text):
-			repaired, err = append(repaired, file), s.replace(file, text)
+			repaired, err = append(repaired, file), s.replace(file, text, Durable)
 		default:
 			removed, err = append(removed, file), s.unlink(file)
 		}
@@ -84,7 +84,7 @@ func check(file string, text []byte) error {
 	return checkRecord[RemoteBranch](file, text)
 }
 
-func checkRecord[R record[R]](file string, text []byte) error {
+func checkRecord[R Record[R]](file string, text []byte) error {
 	r, err := decode[R](text)
 	if err == nil && r.path() != unescape(file) {
 		return ErrDamaged

@@ -85,7 +85,7 @@ func (s *Store) markEdited(path string) {
 
 // Branch returns a branch, or an error that wraps ErrNotFound, ErrBadName or ErrDamaged.
 func (s *Store) Branch(ctx context.Context, name Name) (Branch, error) {
-	return get(ctx, s, Branch{Name: name})
+	return Get(ctx, s, Branch{Name: name})
 }
 
 // Branches returns all branches, sorted by name. A damaged file does not hide the others: the result holds
@@ -96,7 +96,7 @@ func (s *Store) Branches(ctx context.Context) ([]Branch, error) {
 
 // SetBranch replaces old by new; see Store.
 func (s *Store) SetBranch(ctx context.Context, old, new Branch) error {
-	return set(ctx, s, old, new)
+	return set(ctx, s, Durable, old, new)
 }
 
 // DeleteBranch removes a branch that must be exactly old.
@@ -106,7 +106,7 @@ func (s *Store) DeleteBranch(ctx context.Context, old Branch) error {
 
 // Tag returns a tag, or an error that wraps ErrNotFound, ErrBadName or ErrDamaged.
 func (s *Store) Tag(ctx context.Context, name Name) (Tag, error) {
-	return get(ctx, s, Tag{Name: name})
+	return Get(ctx, s, Tag{Name: name})
 }
 
 // Tags returns all tags, sorted by name. It treats damaged files as Branches does.
@@ -116,7 +116,7 @@ func (s *Store) Tags(ctx context.Context) ([]Tag, error) {
 
 // SetTag replaces the tag old with the tag new. See [Store] for the conditions of such an update.
 func (s *Store) SetTag(ctx context.Context, old, new Tag) error {
-	return set(ctx, s, old, new)
+	return set(ctx, s, Durable, old, new)
 }
 
 // DeleteTag removes a tag that must be exactly old.
@@ -125,7 +125,7 @@ func (s *Store) DeleteTag(ctx context.Context, old Tag) error { return remove(ct
 // RemoteBranch returns a branch of a remote, or an error that wraps ErrNotFound,
 // ErrBadName or ErrDamaged.
 func (s *Store) RemoteBranch(ctx context.Context, remote, name Name) (RemoteBranch, error) {
-	return get(ctx, s, RemoteBranch{Remote: remote, Name: name})
+	return Get(ctx, s, RemoteBranch{Remote: remote, Name: name})
 }
 
 // RemoteBranches returns all branches of one remote, sorted by name. It treats damaged files as Branches
@@ -173,13 +173,7 @@ func (s *Store) Remotes(ctx context.Context) ([]Name, error) {
 // SetRemoteBranch changes a remote-tracking branch from the value old to the value new. See [Store] for the
 // rules of such a change.
 func (s *Store) SetRemoteBranch(ctx context.Context, old, new RemoteBranch) error {
-	return set(ctx, s, old, new)
-}
-
-// ShowRemoteBranch is like SetRemoteBranch, but syncs once instead of twice, so a crash may bring back the
-// old record. It is for a caller that sets the ref again after a crash.
-func (s *Store) ShowRemoteBranch(ctx context.Context, old, new RemoteBranch) error {
-	return setBy(ctx, s, s.replaceUnsynced, old, new)
+	return set(ctx, s, Durable, old, new)
 }
 
 // DeleteRemoteBranch removes a remote-tracking branch, provided that its current value equals old.
@@ -189,7 +183,7 @@ func (s *Store) DeleteRemoteBranch(ctx context.Context, old RemoteBranch) error 
 
 // Head returns the checked-out branch or tag. The error wraps ErrNotFound in a new repository, or ErrDamaged.
 func (s *Store) Head(ctx context.Context) (Head, error) {
-	h, err := get(ctx, s, Head{})
+	h, err := Get(ctx, s, Head{})
 	if errors.Is(err, ErrNotFound) {
 		err = hint.With(err, "run aergo fsck --repair to restore it from the operation log")
 	}
@@ -198,7 +192,7 @@ func (s *Store) Head(ctx context.Context) (Head, error) {
 
 // SetHead changes HEAD from old to new. It fails unless HEAD currently equals old; see [Store].
 func (s *Store) SetHead(ctx context.Context, old, new Head) error {
-	return set(ctx, s, old, new)
+	return set(ctx, s, Durable, old, new)
 }
 
 // Clean removes the temporary files of interrupted changes, and returns their number. The caller holds the
@@ -240,8 +234,8 @@ func (s *Store) folders(ctx context.Context) ([]string, error) {
 	return folders, err
 }
 
-// get reads the stored ref that has the same name as the record want.
-func get[R record[R]](ctx context.Context, s *Store, want R) (R, error) {
+// Get reads the stored ref that has the same name as the record want.
+func Get[R Record[R]](ctx context.Context, s *Store, want R) (R, error) {
 	var none R
 	// Callers pass the zero Head to read HEAD, so accept it although it is not a valid record.
 	if err := want.check(); err != nil && want.path() != headFile {
@@ -259,8 +253,8 @@ func get[R record[R]](ctx context.Context, s *Store, want R) (R, error) {
 	return rec, err
 }
 
-// getAt is get for the file in which the ref is expected.
-func getAt[R record[R]](s *Store, file string, want R) (R, error) {
+// getAt is Get for the file in which the ref is expected.
+func getAt[R Record[R]](s *Store, file string, want R) (R, error) {
 	var none R
 	text, err := s.read(file)
 	if errors.Is(err, os.ErrNotExist) {
@@ -283,7 +277,7 @@ func getAt[R record[R]](s *Store, file string, want R) (R, error) {
 }
 
 // list reads all refs in a folder, each file once. It skips refs that were deleted after the folder was read.
-func list[R record[R]](ctx context.Context, s *Store, folder string, named func(Name) R) ([]R, error) {
+func list[R Record[R]](ctx context.Context, s *Store, folder string, named func(Name) R) ([]R, error) {
 	files, err := s.names(ctx, folder)
 	if err != nil {
 		return nil, err
@@ -299,7 +293,7 @@ func list[R record[R]](ctx context.Context, s *Store, folder string, named func(
 	records := make([]R, 0, len(filesOf))
 	var damaged []error
 	for _, name := range slices.Sorted(maps.Keys(filesOf)) {
-		switch rec, err := get(ctx, s, named(name)); {
+		switch rec, err := Get(ctx, s, named(name)); {
 		case err == nil:
 			records = append(records, rec)
 		case errors.Is(err, ErrNotFound), !slices.ContainsFunc(filesOf[name], isRef): // it is no ref, or no longer
@@ -333,14 +327,27 @@ func (s *Store) names(ctx context.Context, folder string) ([]string, error) {
 	return names, nil
 }
 
-// set calls setBy with a durable write.
-func set[R record[R]](ctx context.Context, s *Store, old, new R) error {
-	return setBy(ctx, s, s.replace, old, new)
+// Edit is like the Set methods, with a choice of syncing. If new is zero it deletes the ref, durably.
+func Edit[R Record[R]](ctx context.Context, s *Store, how Syncing, old, new R) error {
+	var none R
+	if new == none {
+		return remove(ctx, s, old)
+	}
+	return set(ctx, s, how, old, new)
 }
 
-// setBy replaces the record old with new, provided that the stored record still equals old (compare-and-set).
-// Every change of a stored value goes through setBy. The function write replaces the content of a file.
-func setBy[R record[R]](ctx context.Context, s *Store, write func(path string, data []byte) error, old, new R) error {
+// Overwrite durably stores a record, whatever its file holds.
+func Overwrite[R Record[R]](s *Store, new R) error {
+	if err := new.check(); err != nil {
+		return err
+	}
+	s.change.Lock()
+	defer s.change.Unlock()
+	return write(s, Durable, new)
+}
+
+// set replaces the record old with new, provided that the stored record still equals old (compare-and-set).
+func set[R Record[R]](ctx context.Context, s *Store, how Syncing, old, new R) error {
 	if err := new.check(); err != nil {
 		return err
 	}
@@ -349,15 +356,20 @@ func setBy[R record[R]](ctx context.Context, s *Store, write func(path string, d
 	if err := expect(ctx, s, old, new); err != nil {
 		return err
 	}
+	return write(s, how, new)
+}
+
+// write stores a valid record. The caller holds s.change.
+func write[R Record[R]](s *Store, how Syncing, new R) error {
 	s.markEdited(new.path())
-	if err := write(s.locate(new.path()), encode(new)); err != nil {
+	if err := s.replace(s.locate(new.path()), encode(new), how); err != nil {
 		return fmt.Errorf("write %s: %w", new.label(), err)
 	}
 	return nil
 }
 
 // remove deletes a ref if it has the value old.
-func remove[R record[R]](ctx context.Context, s *Store, old R) error {
+func remove[R Record[R]](ctx context.Context, s *Store, old R) error {
 	if err := old.check(); err != nil {
 		return err
 	}
@@ -375,12 +387,12 @@ func remove[R record[R]](ctx context.Context, s *Store, old R) error {
 
 // expect checks the precondition for replacing the record old by new. It returns nil if the stored ref with
 // the name of new equals old, or if there is no such ref and old is zero.
-func expect[R record[R]](ctx context.Context, s *Store, old, new R) error {
+func expect[R Record[R]](ctx context.Context, s *Store, old, new R) error {
 	var none R
 	if old != none && old.path() != new.path() {
 		return fmt.Errorf("%s: %w: expected %s", new.label(), ErrConflict, old.label())
 	}
-	current, err := get(ctx, s, new)
+	current, err := Get(ctx, s, new)
 	switch {
 	case old == none && errors.Is(err, ErrNotFound):
 		return nil

@@ -33,7 +33,7 @@ func branch(name Name, head string) Branch {
 
 // kindTest runs the compare-and-set checks on one type of ref, so that all types are held to the same
 // contract.
-type kindTest[R record[R]] struct {
+type kindTest[R Record[R]] struct {
 	name      string
 	a, b      R // two values of the same ref
 	other     R // another ref
