@@ -54,7 +54,7 @@ func receive(
 		return nil, err
 	}
 	rc := remote.NewReceiver(r, l, w, from)
-	rc.Floor = floor
+	rc.Floor, rc.IsComplete = floor, len(floor) == 0 && r.Capabilities().WholeHistory
 	return rc, remote.Admit(ctx, r, c, rc, headsOf(change)...)
 }
 

@@ -34,6 +34,9 @@ type Receiver struct {
 	// Floor, if not empty, holds the boundary blocks of a pruned source. The receiver does not ask for
 	// earlier blocks, and trusts the states of the boundary blocks.
 	Floor []object.Hash
+	// IsComplete declares that the objects need no boundary or erasure, so that a crash after their commit
+	// does no harm. Then only a transfer that fills a pack creates plumbing.IncomingFile.
+	IsComplete bool
 	// isWithin reports whether a stored block lies within a shallow clone's history, so that a ref may point
 	// to it. It is nil unless the clone is shallow.
 	isWithin func(object.Hash) (bool, error)
@@ -251,6 +254,9 @@ func (rc *Receiver) receivePlain(ctx context.Context, kind object.Kind, original
 func (rc *Receiver) beginOnce() error {
 	if rc.Objects > 0 {
 		return nil
+	}
+	if rc.IsComplete {
+		return store.BeforeFullPack(rc.to, rc.begin)
 	}
 	return rc.begin()
 }

@@ -323,8 +323,26 @@ func (w *diskWriter) endGroup() error {
 	return err
 }
 
+// BeforeFullPack makes w call mark before it completes a pack ahead of its commit. Only from then on can a
+// crash leave some of its objects without the others. If w cannot tell, mark is called at once.
+func BeforeFullPack(w Writer, mark func() error) error {
+	disk, ok := w.(*diskWriter)
+	if !ok {
+		return mark()
+	}
+	disk.outMu.Lock()
+	defer disk.outMu.Unlock()
+	disk.beforeFull = mark
+	return nil
+}
+
 // nextPack completes a full pack. The pack is durable before the next pack is created.
 func (w *diskWriter) nextPack() error {
+	if w.beforeFull != nil {
+		if err := w.beforeFull(); err != nil {
+			return err
+		}
+	}
 	if err := w.endGroup(); err != nil {
 		return err
 	}

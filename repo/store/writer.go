@@ -49,8 +49,9 @@ type diskWriter struct {
 	takeMu   sync.Mutex    // held by the worker that waits for a frame
 	prevDone chan struct{} // closed once the last frame taken is appended; guarded by takeMu
 
-	outMu sync.Mutex
-	out   appender
+	outMu      sync.Mutex
+	out        appender
+	beforeFull func() error // see BeforeFullPack; may be nil
 }
 
 // pendingFrame is a frame that is being filled, waits to be compressed, or has been appended
