@@ -3,6 +3,7 @@ package statemachine
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync/atomic"
 
 	"aergo/branch"
@@ -54,7 +55,19 @@ func (m Machine) FinalizeBlock(ctx context.Context, accepted, final *directorytr
 	if err != nil {
 		return err
 	}
-	return moveRefs(ctx, r, now, accepted, final)
+	if err := moveRefs(ctx, r, now, accepted, final); err != nil {
+		return err
+	}
+
+	// A crash may have come between the last move and its outcomes.
+	names, err := mempool.Branches(r)
+	if err != nil {
+		return err
+	}
+	return mempool.RecordFinalOutcomes(ctx, r, slices.DeleteFunc(names, func(name ref.Name) bool {
+		_, isFinal := final.Branch(name)
+		return !isFinal
+	}))
 }
 
 // refTrees holds the two versions of the Tree of Life, accepted and final, to which a repository's refs
@@ -92,7 +105,8 @@ func (m Machine) readRefs(ctx context.Context) (*refTrees, error) {
 // moveRefs updates the repository's refs to match two new Trees of Life, accepted and final. The argument now
 // holds the two trees that the refs match so far. All final refs move in one atomic change.
 func moveRefs(ctx context.Context, r *plumbing.Repository, now *refTrees, accepted, final *directorytree.Tree) error {
-	if change := directorytree.Diff(now.final, final); change.IsEmpty() {
+	change := directorytree.Diff(now.final, final)
+	if change.IsEmpty() {
 		return moveAcceptedRefs(ctx, r, now, &refTrees{accepted, final})
 	}
 	reached, erased := false, false
@@ -109,7 +123,7 @@ func moveRefs(ctx context.Context, r *plumbing.Repository, now *refTrees, accept
 		if reached, err = moveFinal(ctx, r, c, now.final, final); err != nil {
 			return err
 		}
-		if erased, err = erase(ctx, r, c, directorytree.Diff(now.final, final).Tags, final); err != nil {
+		if erased, err = erase(ctx, r, c, change.Tags, final); err != nil {
 			return err
 		}
 		for _, e := range c.Branches {
