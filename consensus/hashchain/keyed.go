@@ -96,6 +96,9 @@ func (s *Chains) At(n int) *Chain {
 
 // Find returns the number of the chain that contains a value, and -1 if none does.
 func (s *Chains) Find(value object.Hash) int {
+	if len(s.all) == 0 && s.spare != nil {
+		go s.spare() // most delegates need both first chains, and their node waits for them when it starts
+	}
 	for n := 0; s.At(n) != nil; n++ {
 		if s.all[n].Remaining(value) >= 0 {
 			return n
