@@ -252,6 +252,7 @@ func (n *Node) compactJournal() {
 	}
 	i := slices.IndexFunc(n.recentFinal, func(m *blockState) bool { return m.id == id })
 	if i < 0 {
+		n.journal.baseBytes = n.journal.sizeBytes
 		return // the journal begins with this state already
 	}
 

@@ -7,7 +7,6 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/consensus"
-	"aergo/repo/crypt"
 	"aergo/repo/durable"
 )
 
@@ -20,11 +19,7 @@ type Damage struct {
 // CheckFolder reads the journal and the snapshot in a node's folder, and returns their damage. It changes
 // nothing, and the node may be running.
 func CheckFolder(folder billy.Filesystem) (found []Damage) {
-	data, err := crypt.SalvageFile(folder, journalFile)
-	if err == nil {
-		_, _, _, err = decodeJournal(data)
-	}
-	if err != nil && !errors.Is(err, os.ErrNotExist) {
+	if _, _, _, err := readJournal(folder); err != nil {
 		found = append(found, Damage{journalFile, err})
 	}
 	if _, err := loadSnapshot(folder); err != nil {

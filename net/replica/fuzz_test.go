@@ -5,6 +5,8 @@ import (
 
 	"aergo/branch/wal"
 	"aergo/consensus"
+	"aergo/internal/test/faultfs"
+	"aergo/internal/test/repotest"
 	"aergo/repo"
 	"aergo/repo/object"
 )
@@ -94,10 +96,16 @@ func FuzzJournal(f *testing.F) {
 			string(encodeEntries(entries)[0][wal.HeadBytes:]) != string(data) {
 			t.Errorf("entries have two encodings")
 		}
-		if _, _, size, err := decodeJournal(data); err == nil {
-			if _, _, again, err := decodeJournal(data[:size]); err != nil || again != size {
+		if _, _, size, err := decodeJournal(t, data); err == nil {
+			if _, _, again, err := decodeJournal(t, data[:size]); err != nil || again != size {
 				t.Errorf("without its torn tail the journal has %d bytes instead of %d: %v", again, size, err)
 			}
 		}
 	})
+}
+
+func decodeJournal(t *testing.T, data []byte) (*journalBase, []journalEntry, int64, error) {
+	folder := faultfs.New()
+	repotest.WriteFile(t, folder, journalFile, data)
+	return readJournal(folder)
 }

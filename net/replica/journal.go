@@ -14,6 +14,7 @@ import (
 	"aergo/consensus/epoch"
 	"aergo/consensus/term"
 	"aergo/internal/problem"
+	"aergo/ops/plumbing"
 	"aergo/repo/crypt"
 	"aergo/repo/durable"
 	"aergo/repo/object"
@@ -29,8 +30,8 @@ const (
 	maxFrameBytes = directorytree.MaxTreeBytes + 1<<20
 	// fullFrameBytes is the size at which the journal ends a frame, and begins the next.
 	fullFrameBytes = 16 << 20
-	// compactBytes is the size at which a journal is compacted.
-	compactBytes = 32 << 20
+	// compactBytes is the size at which a journal is compacted. A start replays all of it.
+	compactBytes = 2 << 20
 )
 
 // journalBase is the starting point on which a journal's records build: a Tree of Life and the history of
@@ -45,7 +46,7 @@ type journalBase struct {
 
 // epoch returns the height of the block that opened the journal's epoch, or 0 in the first epoch. An epoch is
 // a stretch of the chain with one set of network parameters.
-func (base *journalBase) epoch() uint64 {
+func (base journalBase) epoch() uint64 {
 	if base.opening == nil {
 		return 0
 	}
@@ -72,10 +73,10 @@ type journal struct {
 	fs        billy.Filesystem
 	file      billy.File
 	sizeBytes int64
-	baseBytes int64 // size after the last replace
+	baseBytes int64 // size after the last attempt to compact
 }
 
-func (base *journalBase) encode() []byte {
+func (base journalBase) encode() []byte {
 	parts := [][]byte{base.tree.Encode(), base.history.Encode()}
 	var opening []byte
 	if base.opening != nil {
@@ -94,12 +95,11 @@ func (base *journalBase) encode() []byte {
 	return b
 }
 
-func readBase(payload []byte) (*journalBase, error) {
+func readBase(payload []byte) (base journalBase, err error) {
 	r := object.NewReader(payload)
 	items := r.Array(5)
 	r.Version(wireVersion)
 	tree, history := r.Bytes(directorytree.MaxTreeBytes), r.Bytes(4096)
-	base := &journalBase{}
 	var opening []byte
 	if items >= 4 {
 		opening = r.Bytes(consensus.MaxBlockBytes)
@@ -111,12 +111,10 @@ func readBase(payload []byte) (*journalBase, error) {
 		r.Fail("base of %d elements", items)
 	}
 	if err := r.End(); err != nil {
-		return nil, err
+		return base, err
 	}
-	var err error
-	base.tree, err = directorytree.DecodeTree(tree)
-	if err != nil {
-		return nil, err
+	if base.tree, err = directorytree.DecodeTree(tree); err != nil {
+		return base, err
 	}
 	base.history, err = directorytree.DecodeHistory(history)
 	if err == nil && len(opening) > 0 {
@@ -192,41 +190,42 @@ func readEntries(payload []byte) ([]journalEntry, error) {
 // openJournal reads a journal and opens it for appending. It also returns the state on which the journal's
 // entries build, which is nil if there is no journal.
 func openJournal(fs billy.Filesystem) (*journal, *journalBase, []journalEntry, error) {
-	f, err := fs.OpenFile(journalFile, os.O_RDWR, 0o600)
-	if errors.Is(err, os.ErrNotExist) {
-		return &journal{fs: fs}, nil, nil, nil
+	j := &journal{fs: fs}
+	base, entries, sizeBytes, err := readJournal(fs)
+	if err == nil && base != nil {
+		err = j.open(sizeBytes)
 	}
 	if err != nil {
-		return nil, nil, nil, err
-	}
-	j := &journal{fs: fs, file: f}
-	base, entries, err := j.read()
-	if err != nil {
-		return nil, nil, nil, errors.Join(fmt.Errorf("%s: %w", fs.Join(fs.Root(), journalFile), err), f.Close())
+		return nil, nil, nil, errors.Join(fmt.Errorf("%s: %w", fs.Join(fs.Root(), journalFile), err), j.close())
 	}
 	return j, base, entries, nil
 }
 
-// read returns the journal's contents, and cuts off a torn frame at its end.
-func (j *journal) read() (base *journalBase, entries []journalEntry, err error) {
-	data, err := crypt.SalvageFile(j.fs, journalFile)
-	if err == nil {
-		base, entries, j.sizeBytes, err = decodeJournal(data)
+// open opens the file for appending at sizeBytes, and cuts off a torn frame that follows.
+func (j *journal) open(sizeBytes int64) error {
+	f, err := j.fs.OpenFile(journalFile, os.O_RDWR, 0o600)
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		err = j.file.Truncate(j.sizeBytes)
+	j.file, j.sizeBytes = f, sizeBytes
+	if err := f.Truncate(sizeBytes); err != nil {
+		return err
 	}
-	if err == nil {
-		_, err = j.file.Seek(j.sizeBytes, io.SeekStart)
-	}
-	return base, entries, err
+	_, err = f.Seek(sizeBytes, io.SeekStart)
+	return err
 }
 
-// decodeJournal returns the contents of a journal, and its size without a torn frame at the end.
-func decodeJournal(data []byte) (base *journalBase, entries []journalEntry, sizeBytes int64, err error) {
+// readJournal returns the contents of the journal in a folder, and its size without a torn frame at the end.
+// base is nil if there is no journal.
+func readJournal(fs billy.Filesystem) (base *journalBase, entries []journalEntry, sizeBytes int64, err error) {
+	data, err := crypt.SalvageFile(fs, journalFile)
+	if err != nil {
+		return nil, nil, 0, plumbing.Ignore(err, os.ErrNotExist)
+	}
 	sizeBytes, err = wal.EachFrame(data, ErrDamaged, func(payload []byte) (err error) {
 		if base == nil {
-			base, err = readBase(payload)
+			base = new(journalBase)
+			*base, err = readBase(payload)
 			return err
 		}
 		more, err := readEntries(payload)
@@ -256,7 +255,7 @@ func (j *journal) append(entries []journalEntry) error {
 	return nil
 }
 
-// needsCompaction reports whether the journal is larger than a limit, and has doubled since the last replace.
+// needsCompaction reports whether the journal is larger than a limit, and has doubled since the last attempt.
 func (j *journal) needsCompaction(bytes int64) bool { return j.sizeBytes > max(bytes, 2*j.baseBytes) }
 
 // replace atomically replaces the journal's starting state (base) and all its entries.
@@ -268,18 +267,9 @@ func (j *journal) replace(base *journalBase, entries []journalEntry) error {
 	if err := durable.Replace(j.fs, journalFile, b, 0o600); err != nil {
 		return err
 	}
-	if j.file != nil {
-		_ = j.file.Close()
-	}
-	f, err := j.fs.OpenFile(journalFile, os.O_RDWR, 0o600)
-	if err != nil {
-		return err
-	}
-	j.file = f
-	j.sizeBytes = int64(len(b))
+	_ = j.close() // the file has been replaced
 	j.baseBytes = int64(len(b))
-	_, err = f.Seek(j.sizeBytes, io.SeekStart)
-	return err
+	return j.open(j.baseBytes)
 }
 
 func (j *journal) close() error {

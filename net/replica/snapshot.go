@@ -36,37 +36,17 @@ type snapshot struct {
 	journalBase
 }
 
-func (s *snapshot) encode() []byte {
-	b := object.AppendArray(nil, 4)
-	b = object.AppendUint(b, wireVersion)
-	if s.finality == nil {
-		b = object.AppendBytes(b, nil)
-	} else {
-		b = object.AppendBytes(b, s.finality.WithoutTree().Encode()) // the tree follows from base and content
-	}
-	b = object.AppendBytes(b, s.state)
-	return object.AppendBytes(b, s.journalBase.encode())
+func (s *snapshot) layout(c *object.Coder) {
+	withoutTree := func(f *lightclient.Finality) []byte { return f.WithoutTree().Encode() } // it follows from base and content
+	c.Versioned(4, wireVersion)
+	c.OptionalNested(&s.finality, lightclient.MaxFinalityBytes, withoutTree, lightclient.DecodeFinality)
+	c.Bytes(&s.state, maxFrameBytes)
+	c.Nested(&s.journalBase, maxFrameBytes, journalBase.encode, readBase)
 }
 
-func readSnapshot(data []byte) (*snapshot, error) {
-	r := object.NewReader(data)
-	r.ArrayOf(4)
-	r.Version(wireVersion)
-	finality, state, baseData := r.Bytes(lightclient.MaxFinalityBytes), r.Bytes(maxFrameBytes), r.Bytes(maxFrameBytes)
-	if err := r.End(); err != nil {
-		return nil, err
-	}
-	s := &snapshot{state: state}
-	base, err := readBase(baseData)
-	if err != nil {
-		return nil, err
-	}
-	s.journalBase = *base
-	if len(finality) > 0 {
-		s.finality, err = lightclient.DecodeFinality(finality)
-	}
-	return s, err
-}
+func (s *snapshot) encode() []byte { return object.Encode(nil, s.layout) }
+
+func readSnapshot(data []byte) (*snapshot, error) { return object.DecodeNew(data, (*snapshot).layout) }
 
 // isOpening reports whether the snapshot was taken at the first block of an epoch.
 func (s *snapshot) isOpening() bool {
@@ -222,8 +202,8 @@ func (n *Node) scheduleSave() {
 }
 
 // savePauseFactor rate-limits saveFinalityTask: the pause after a save is this multiple of its duration, but
-// at most a slot. Saves share the worker with blocks, of which there may be dozens per second.
-const savePauseFactor = 20
+// at most a slot. A save syncs more often than a block, and there may be dozens of blocks per second.
+const savePauseFactor = 100
 
 // saveFinalityTask saves the newest finality proof and snapshot.
 func (n *Node) saveFinalityTask(ctx context.Context) func() {

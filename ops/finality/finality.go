@@ -122,6 +122,9 @@ func appendBlocks(fs billy.Filesystem, height uint64, ids []object.Hash) (err er
 	if _, err := f.Write(encodeIDs(ids[len(known):])); err != nil {
 		return err
 	}
+	if stored > 0 { // the file's name was synced with its first IDs
+		return durable.File(f)
+	}
 	if err := durable.File(f); err != nil {
 		return err
 	}
