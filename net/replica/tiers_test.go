@@ -20,6 +20,7 @@ func TestMain(m *testing.M) {
 		TestNodeSurvivesLostFilesButStopsOnDamagedJournal,
 		TestHonestDelegatesContinueDespiteLyingDelegate,
 		TestNodesSurviveCrashes,
+		TestOnlyDelegateSurvivesAFaultAtEveryWrite,
 		TestRestartedNodeProvesTheLastWrite,
 		TestNodesAgreeAfterRandomFaults,
 	)
