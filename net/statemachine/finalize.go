@@ -3,7 +3,6 @@ package statemachine
 import (
 	"context"
 	"errors"
-	"slices"
 	"sync/atomic"
 
 	"aergo/branch"
@@ -60,14 +59,11 @@ func (m Machine) FinalizeBlock(ctx context.Context, accepted, final *directorytr
 	}
 
 	// A crash may have come between the last move and its outcomes.
-	names, err := mempool.Branches(r)
-	if err != nil {
-		return err
+	var all []ref.Name
+	for b := range final.Branches() {
+		all = append(all, b.Name)
 	}
-	return mempool.RecordFinalOutcomes(ctx, r, slices.DeleteFunc(names, func(name ref.Name) bool {
-		_, isFinal := final.Branch(name)
-		return !isFinal
-	}))
+	return mempool.RecordFinalOutcomes(ctx, r, all)
 }
 
 // refTrees holds the two versions of the Tree of Life, accepted and final, to which a repository's refs
@@ -106,9 +102,18 @@ func (m Machine) readRefs(ctx context.Context) (*refTrees, error) {
 // holds the two trees that the refs match so far. All final refs move in one atomic change.
 func moveRefs(ctx context.Context, r *plumbing.Repository, now *refTrees, accepted, final *directorytree.Tree) error {
 	change := directorytree.Diff(now.final, final)
-	if change.IsEmpty() {
-		return moveAcceptedRefs(ctx, r, now, &refTrees{accepted, final})
+	if change.IsEmpty() { // only the accepted heads move
+		diff := directorytree.Diff(now.final, accepted)
+		if err := checkPresent(ctx, r, &diff); err != nil {
+			return err
+		}
+		if err := r.SetAcceptedHeads(ctx, acceptedEdits(now.accepted, accepted)); err != nil {
+			return err
+		}
+		knownRefs(r).Store(&refTrees{accepted, final})
+		return nil
 	}
+
 	reached, erased := false, false
 	var moved []ref.Name
 	err := r.Update(ctx, "network", func(c *plumbing.Change) error {
@@ -252,20 +257,6 @@ func moveBranch(ctx context.Context, r *plumbing.Repository, c *plumbing.Change,
 		err = nil
 	}
 	return err
-}
-
-// moveAcceptedRefs moves the remote-tracking branches of NetworkRemote to the heads that the delegates have
-// accepted. It moves no local branch.
-func moveAcceptedRefs(ctx context.Context, r *plumbing.Repository, now, next *refTrees) error {
-	diff := directorytree.Diff(now.final, next.accepted)
-	if err := checkPresent(ctx, r, &diff); err != nil {
-		return err
-	}
-	if err := r.SetAcceptedHeads(ctx, acceptedEdits(now.accepted, next.accepted)); err != nil {
-		return err
-	}
-	knownRefs(r).Store(next)
-	return nil
 }
 
 // acceptedEdits compares two snapshots of the network's branches, now and accepted. It returns the edits that

@@ -32,15 +32,16 @@ const (
 // block.
 var ErrNoFinality = problem.New("repo.no-finality", "not certified by delegates")
 
-// Set replaces the stored proof by f, which proves that a block of the Tree of Life is final, and appends
-// newBlocks to the stored IDs of final blocks. The last of newBlocks must be the block of f. newBlocks may
-// overlap the stored IDs, but must not leave a gap. Both are durable when Set returns.
+// SetFinality replaces the stored proof by f, which proves that a block of the Tree of Life is final, and
+// appends newBlocks to the stored IDs of final blocks. The last of newBlocks must be the block of f.
+// newBlocks may overlap the stored IDs, but must not leave a gap. Both are durable afterwards.
 //
-// The caller must have verified f. If f lacks the Directory's genesis, Set adds it. The error wraps
+// The caller must have verified f. If f lacks the Directory's genesis, that is added. The error wraps
 // lightclient.ErrSplit if a block contradicts a stored block, and lightclient.ErrRolledBack if f is older
-// than the stored proof; nothing changes then. Only the node that runs the repository calls Set, and never
+// than the stored proof; nothing changes then. Only the node that runs the repository calls it, and never
 // concurrently.
-func Set(ctx context.Context, r *plumbing.Repository, f *lightclient.Finality, newBlocks []object.Hash) error {
+func (v Service) SetFinality(ctx context.Context, f *lightclient.Finality, newBlocks []object.Hash) error {
+	r := v.in
 	known, err := Newest(ctx, r)
 	if err != nil {
 		return err
@@ -157,8 +158,7 @@ func encodeIDs(ids []object.Hash) []byte {
 	return out
 }
 
-// proofCache returns the cache of the last proof that Set stored. It holds nil if this process has not called
-// Set.
+// proofCache returns the cache of the last proof that this process has stored, or of nil.
 func proofCache(r *plumbing.Repository) *atomic.Pointer[lightclient.Finality] {
 	return plumbing.Shared(r, func(*plumbing.Repository) *atomic.Pointer[lightclient.Finality] {
 		return &atomic.Pointer[lightclient.Finality]{}

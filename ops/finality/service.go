@@ -5,7 +5,6 @@ import (
 
 	"aergo/consensus/lightclient"
 	"aergo/ops/plumbing"
-	"aergo/repo/object"
 )
 
 // Service provides the operations of this package for one repository.
@@ -13,12 +12,6 @@ type Service struct{ in *plumbing.Repository }
 
 // Of returns a [Service] that runs this package's operations on r.
 func Of(r *plumbing.Repository) Service { return Service{r} }
-
-// SetFinality calls Set on the repository: it stores the proof f, and the IDs of the final blocks up to the
-// block of f.
-func (v Service) SetFinality(ctx context.Context, f *lightclient.Finality, newBlocks []object.Hash) error {
-	return Set(ctx, v.in, f, newBlocks)
-}
 
 // Finality returns the proof that SetFinality has stored last, nil if there is none.
 func (v Service) Finality(ctx context.Context) (*lightclient.Finality, error) {

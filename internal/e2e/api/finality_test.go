@@ -43,7 +43,7 @@ func addFinalBlock(c *chains.Chain) *lightclient.Finality {
 }
 
 func (n *node) setFinality(f *lightclient.Finality, blocks []object.Hash) error {
-	return finality.Set(n.t.Context(), n.r, f, blocks)
+	return finality.Of(n.r).SetFinality(n.t.Context(), f, blocks)
 }
 
 // wantHeight checks that the node has stored the ids of the chain's first height blocks, and the finality
