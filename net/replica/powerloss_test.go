@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"aergo/consensus/directory"
+	"aergo/consensus/finalchain"
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
@@ -77,7 +78,7 @@ func TestSyncsOfABlock(t *testing.T) {
 				if !maps.Equal(syncs, want) {
 					t.Errorf("synced %v, want %v", syncs, want)
 				}
-				if inJournals == 0 || engine != directory.DPoS && inJournals > 16 { // dpos votes by further blocks
+				if inJournals == 0 || engine != directory.DPoS && inJournals > 12 { // dpos votes by further blocks
 					t.Errorf("the journals were synced %d times", inJournals)
 				}
 			})
@@ -98,7 +99,7 @@ func TestOnlyDelegateSurvivesAFaultAtEveryWrite(t *testing.T) {
 		{"encrypted", directory.Instant, powerLoss{isEncrypted: true}},
 		{"after a failed write", directory.Solo, powerLoss{failsFirst: true}},
 		{"at the end of a run", directory.Solo, powerLoss{endsRun: true}},
-		{"while the journal is compacted", directory.Instant, powerLoss{compactBytes: 1}},
+		{"while the journal is compacted", directory.Instant, powerLoss{compacts: true}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			withSimulatedTime(t, func(t *testing.T) { c.fault.atEveryWrite(t, c.engine) })
@@ -108,11 +109,13 @@ func TestOnlyDelegateSurvivesAFaultAtEveryWrite(t *testing.T) {
 
 // powerLoss describes how a node loses power in a run of blocks.
 type powerLoss struct {
-	isEncrypted  bool
-	failsFirst   bool // the write fails, and the power lasts a little longer
-	endsRun      bool // the next block adds a tag
-	compactBytes int64
+	isEncrypted bool
+	failsFirst  bool // the write fails, and the power lasts a little longer
+	endsRun     bool // the next block adds a tag
+	compacts    bool // the journal is compacted within the next compactionWrites writes
 }
+
+const compactionWrites = 14
 
 func (p powerLoss) atEveryWrite(t *testing.T, engine string) {
 	rng, w := random.New(t), newWorldWithEngine(t, engine, 1)
@@ -121,9 +124,11 @@ func (p powerLoss) atEveryWrite(t *testing.T, engine string) {
 		_, err := repo.Encrypt(t.Context(), m.disk, w.options(m.name), repo.EncryptionChange{})
 		must.Do(t, err)
 	}
-	m.compactBytes = p.compactBytes
 	m.start()
 	m.addRows(blocksToOpenRun + 2)
+	for i := 0; p.compacts && i < finalchain.MaxHistory; i++ { // a journal keeps that many blocks
+		m.finalise(fmt.Sprint("old ", i))
+	}
 	m.stop()
 	start, hasUnsyncedRefs := m.disk, false
 
@@ -133,7 +138,7 @@ func (p powerLoss) atEveryWrite(t *testing.T, engine string) {
 		m.addRows(blocksToOpenRun + 1)
 		before, at := m.rows(), m.disk.Ops()+n
 		isAccepted, isFinal := p.interrupt(m, at)
-		isDone = m.disk.Ops() <= at
+		isDone = m.disk.Ops() <= at || p.compacts && n >= compactionWrites
 
 		m.disk.Crash()
 		crashed := m.disk
@@ -164,6 +169,14 @@ func (p powerLoss) atEveryWrite(t *testing.T, engine string) {
 		w.checkIntact() // a block that repeats a batch is invalid
 		m.stop()
 	}
+	if p.compacts {
+		folder, err := m.disk.Chroot(plumbing.NetworkFolder)
+		must.Do(t, err)
+		base, _, _, err := readJournal(folder)
+		if err != nil || base.history.Size() == 0 {
+			t.Errorf("the journal was not compacted: %v", err)
+		}
+	}
 	if !hasUnsyncedRefs {
 		t.Error("the refs were always synced")
 	}
@@ -179,6 +192,9 @@ func (p powerLoss) interrupt(m *member, at int) (isAccepted, isFinal bool) {
 
 	ctx, cancel := context.WithTimeout(m.w.t.Context(), 40*slotMillis*time.Millisecond)
 	defer cancel()
+	if p.compacts {
+		must.Do(m.w.t, m.node.awaitInLoop(ctx, func() { m.node.compactBytes = 1 }))
+	}
 	if p.endsRun {
 		_ = m.node.Do(ctx, m.repo, func(r *repo.Repo) error { // fails if the fault has come
 			_, err := r.CreateTag(ctx, "v1", "master", "")
