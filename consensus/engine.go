@@ -53,6 +53,7 @@ type Turn struct {
 	Elected   []key.Public // the delegates once all handovers up to the block's parent are complete, ascending
 	Missed    []Miss       // turns that were missed between the parent and the block, oldest first
 	Jailed    []key.Public // the delegates that the engine has convicted up to the parent, ascending
+	Credited  key.Public   // the delegate for whom the block counts; zero for its producer
 }
 
 // Miss is a turn in which a delegate produced no block although a block was needed.

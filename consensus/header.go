@@ -87,12 +87,7 @@ func (h *Header) layout(c *object.Coder) {
 func (h *Header) Encode() []byte { return object.Encode(make([]byte, 0, 384+len(h.Extra)), h.layout) }
 
 // Equal reports whether two headers have the same fields.
-func (h *Header) Equal(other *Header) bool {
-	return h.Lineage == other.Lineage && h.Branch == other.Branch && h.Height == other.Height &&
-		h.Slot == other.Slot && h.TimeMillis == other.TimeMillis &&
-		h.Parent == other.Parent && h.Content == other.Content && h.Operations == other.Operations && h.Delegates == other.Delegates &&
-		h.NextDelegates == other.NextDelegates && h.Producer == other.Producer && bytes.Equal(h.Extra, other.Extra)
-}
+func (h *Header) Equal(other *Header) bool { return bytes.Equal(h.Encode(), other.Encode()) }
 
 // DecodeHeader decodes a header written by Header.Encode. The error wraps object.ErrMalformed.
 func DecodeHeader(raw []byte) (*Header, error) { return object.DecodeNew(raw, (*Header).layout) }

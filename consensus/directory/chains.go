@@ -11,14 +11,14 @@ import (
 // delegate that can never sign. The invariant is that no electable candidate has another key's anchor. If the
 // new key's anchor is not known, the candidacy is suspended until that key's node registers it.
 
-// NeedsChains reports whether the network's engine is dpos, or may become it by an amendment.
+// NeedsChains reports whether the network's engine uses hash chains, or may do so after an amendment.
 func (v *View) NeedsChains(atMillis uint64) bool {
 	if v.network == nil {
 		return false
 	}
-	return v.network.EngineName() == DPoS || slices.ContainsFunc(v.Amendments(), func(a Amendment) bool {
+	return v.network.UsesChains() || slices.ContainsFunc(v.Amendments(), func(a Amendment) bool {
 		amended, err := v.network.With(a.Settings...)
-		return err == nil && amended.EngineName() == DPoS && (a.Stage(atMillis) == Open || a.Stage(atMillis) == Adopted)
+		return err == nil && amended.UsesChains() && (a.Stage(atMillis) == Open || a.Stage(atMillis) == Adopted)
 	})
 }
 

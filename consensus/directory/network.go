@@ -19,9 +19,9 @@ const (
 
 // The names of consensus engines: see package engines.
 const (
-	DPoS    = "dpos"    // delegated proof of stake; the default
+	DPoS    = "dpos"    // delegated proof of stake in slots; the engine of a network that names none
 	Solo    = "solo"    // a single block producer
-	Instant = "instant" // one block per height, with immediate finality
+	Instant = "instant" // delegated proof of stake with immediate finality; the default of new networks
 	Raft    = "raft"    // a leader and a majority, for members who trust each other
 )
 
@@ -47,6 +47,8 @@ type Network struct {
 	Supervised bool `json:",omitempty"`
 	// TimedTerms makes a governor's terms count slots with every engine, and not blocks.
 	TimedTerms bool `json:",omitempty"`
+	// RotatingLeaders gives the engine instant the schedule and the convictions of dpos. aergo 0.7 lacks it.
+	RotatingLeaders bool `json:",omitempty"`
 	// PastTerms counts the terms of the network that this one has replaced after a disaster.
 	PastTerms uint64 `json:",omitempty"`
 }
@@ -58,9 +60,15 @@ func (n Network) EngineName() string { return cmp.Or(n.Engine, DPoS) }
 // engines the delegates take turns.
 func (n Network) HasLeader() bool { return n.Engine == Solo || n.Engine == Raft }
 
+// UsesChains reports whether hash chains order the delegates' turns.
+func (n Network) UsesChains() bool {
+	return n.EngineName() == DPoS || n.Engine == Instant && n.RotatingLeaders
+}
+
 // fitsEdition1 reports whether programs that know only editions 0 and 1 understand the parameters.
 func (n Network) fitsEdition1() bool {
-	return (n.Engine == "" || n.Engine == Solo) && n.Governor == "" && !n.Supervised && !n.TimedTerms && n.PastTerms == 0
+	hasOptions := slices.ContainsFunc(n.optionalSettings(), func(s setting) bool { return s.value != 0 })
+	return (n.Engine == "" || n.Engine == Solo) && n.Governor == "" && !hasOptions
 }
 
 // isLarge reports whether the network has more seats than edition 2 allows.
@@ -98,7 +106,10 @@ func (n *Network) numericSettings() []setting {
 // Directory with such a row.
 func (n *Network) optionalSettings() []setting {
 	flags := map[bool]uint64{true: 1}
-	return []setting{{SettingSupervised, flags[n.Supervised]}, {SettingTimedTerms, flags[n.TimedTerms]}, {settingPastTerms, n.PastTerms}}
+	return []setting{
+		{SettingSupervised, flags[n.Supervised]}, {SettingTimedTerms, flags[n.TimedTerms]}, {settingPastTerms, n.PastTerms},
+		{SettingRotating, flags[n.RotatingLeaders]},
+	}
 }
 
 // brokenRule describes the rule that the parameters break, or returns "" if they are valid.
@@ -162,6 +173,7 @@ func (v *View) readNetwork() error {
 		TermRounds: v.settings["term_rounds"], WindowRounds: v.settings["window_rounds"], CertifyEvery: v.settings["certify_every"],
 		Founded: v.settings["founded"], PastTerms: v.settings[settingPastTerms],
 		Supervised: v.settings[SettingSupervised] == 1, TimedTerms: v.settings[SettingTimedTerms] == 1,
+		RotatingLeaders: v.settings[SettingRotating] == 1,
 	}
 	rows := append(n.numericSettings(), slices.DeleteFunc(n.optionalSettings(), func(s setting) bool { return s.value == 0 })...)
 	if len(v.settings) != len(rows) || slices.ContainsFunc(rows, func(s setting) bool { _, has := v.settings[s.name]; return !has }) {

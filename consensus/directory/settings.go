@@ -29,6 +29,7 @@ const (
 
 	SettingSupervised = "admins_under_vote"
 	SettingTimedTerms = "timed_terms"
+	SettingRotating   = "rotating_leaders"
 	// SettingAllow changes no parameter. Its value is a permit for an administrator: see [View.Permits].
 	SettingAllow = "allow"
 )
@@ -77,6 +78,7 @@ func (n Network) Settings() []Setting {
 		{SettingGovernor, n.Governor},
 		{SettingSupervised, strconv.FormatBool(n.Supervised)},
 		{SettingTimedTerms, strconv.FormatBool(n.TimedTerms)},
+		{SettingRotating, strconv.FormatBool(n.RotatingLeaders)},
 	}
 }
 
@@ -123,6 +125,8 @@ func (n *Network) set(s Setting) error {
 		return s.readFlag(&n.Supervised)
 	case SettingTimedTerms:
 		return s.readFlag(&n.TimedTerms)
+	case SettingRotating:
+		return s.readFlag(&n.RotatingLeaders)
 	case SettingAllow:
 		return nil
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"aergo/consensus"
-	"aergo/repo/object"
+	"aergo/repo/key"
 )
 
 // When a contract governs the network, the elections are held by the code that drives the engine (see package
@@ -21,26 +21,25 @@ func (e *Engine) Turn(h *consensus.Header) (consensus.Turn, bool) {
 	}
 
 	s := parent.state.advanceTo(h.Slot)
-	t := consensus.Turn{Delegates: s.sitting.keys(), Elected: cmp.Or(s.ledger.appointed, s.successors, s.votes.next).keys(), Missed: s.misses}
-	for k, c := range s.ledger.candidates {
+	elected := cmp.Or(s.ledger.appointed, s.successors, s.votes.next)
+	return consensus.Turn{Delegates: s.sitting.keys(), Elected: elected.keys(), Missed: s.misses, Jailed: s.ledger.Convicted()}, true
+}
+
+// Convicted returns the keys of all convicted delegates, ascending.
+func (l *Ledger) Convicted() (keys []key.Public) {
+	for k, c := range l.candidates {
 		if c.jailed {
-			t.Jailed = append(t.Jailed, k)
+			keys = append(keys, k)
 		}
 	}
-	slices.SortFunc(t.Jailed, consensus.CompareKeys)
-	return t, true
+	slices.SortFunc(keys, consensus.CompareKeys)
+	return keys
 }
 
 // appoint returns the operations that register the hash chain anchors of the delegates in c.Seated and
 // appoint these delegates. It returns no operations if the same delegates with the same anchors are appointed
 // already.
-func (e *Engine) appoint(parent object.Hash, c consensus.Change) []Operation {
-	n := e.nodes[parent]
-	if n == nil {
-		return nil
-	}
-	l := n.state.ledger
-
+func (l *Ledger) appoint(c consensus.Change) []Operation {
 	var ops []Operation
 	for _, candidate := range c.After.Candidates {
 		known := l.candidates[candidate.Key]

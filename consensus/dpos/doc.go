@@ -13,6 +13,7 @@
 //   - The pacemaker stops block production when there is no work or no quorum: pacemaker.go.
 //   - Delegates sign final blocks, so that clients need not follow the chain: certify.go.
 //   - The Engine chooses among forks, exchanges blocks and produces new blocks: engine.go, tree.go, sync.go.
+//   - The engine instant has the same elections, convictions and order of turns: rotation.go.
 //
 // The package does not decide who may register, stake or vote: these operations are authorized when the
 // block's content is executed. It has no clock, disk or network.

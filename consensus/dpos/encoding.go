@@ -2,8 +2,8 @@ package dpos
 
 import (
 	"bytes"
-	"fmt"
 	"maps"
+	"slices"
 
 	"aergo/consensus"
 	"aergo/repo/key"
@@ -22,29 +22,7 @@ const stateItems = 14
 // encode returns the canonical encoding of a state. It omits fields that can be recomputed. PROTOCOL.md,
 // section 9, specifies the elements.
 func (s *state) encode() []byte {
-	b := object.AppendArray(make([]byte, 0, 1024+192*len(s.schedule.seats)+100*s.votes.tallies.count+len(s.ledger.encode())), stateItems)
-	b = object.AppendUint(b, consensus.Version)
-	b = object.AppendHash(b, s.genesis.Lineage)
-	b = object.AppendHash(b, s.genesis.Branch)
-	b = object.AppendHash(b, s.id)
-	b = object.AppendUint(b, s.height)
-	b = object.AppendUint(b, s.slot)
-	b = object.AppendUint(b, s.lastWorkHeight)
-	b = object.AppendUint(b, s.term)
-	b = s.schedule.append(b)
-	b = s.votes.append(b, s.sitting)
-	b = object.AppendBytes(b, s.ledger.encode())
-	b = object.AppendArray(b, len(s.pastLedgers))
-	last := s.ledger
-	for _, l := range s.pastLedgers {
-		if bytes.Equal(l.encode(), last.encode()) {
-			b = object.AppendBytes(b, nil)
-		} else {
-			b = object.AppendBytes(b, l.encode())
-		}
-		last = l
-	}
-	return b
+	return object.Encode(s.genesis.common().BeginState(stateItems, s.id, s.height), s.layout)
 }
 
 // decodeState decodes a state of the chain that starts at g. The error wraps object.ErrMalformed, or
@@ -53,96 +31,75 @@ func decodeState(g *Genesis, data []byte) (*state, error) {
 	if err := g.Check(); err != nil {
 		return nil, err
 	}
-	r := object.NewReader(data)
-	r.ArrayOf(stateItems)
-	consensus.ReadVersion(r)
-	lineage, branch := r.Hash(), r.Hash()
-	if r.Err() == nil && (lineage != g.Lineage || branch != g.Branch) {
-		return nil, fmt.Errorf("state: %w: it belongs to another chain", consensus.ErrInvalid)
-	}
-	s := &state{genesis: g, id: r.Hash(), height: r.Uint(), slot: r.Uint(), lastWorkHeight: r.Uint(), term: r.Uint()}
-	s.elected = s.term
-	if s.lastWorkHeight > s.height {
-		r.Fail("work of height %d at height %d", s.lastWorkHeight, s.height)
-	}
-	s.schedule = readSchedule(r, s.slot)
-	if s.slot > 0 {
-		s.schedule.round, _ = g.Params.RoundOf(s.slot)
-	}
-	s.sitting = s.schedule.set()
-	s.votes = readVotes(r, s.sitting)
-	if v := &s.votes; r.Err() == nil && (v.final+uint64(v.tallies.count) != s.height ||
-		v.tallies.count > 0 && v.tallies.at(v.tallies.count-1).slot != s.slot) {
-		r.Fail("votes do not reach up to height %d, slot %d", s.height, s.slot)
-	}
-	s.ledger = readLedger(r, nil)
-	r.ArrayOf(len(s.pastLedgers))
-	last := s.ledger
-	for i := range s.pastLedgers {
-		s.pastLedgers[i] = readLedger(r, last)
-		last = s.pastLedgers[i]
-	}
-	if err := r.End(); err != nil {
+	s := &state{genesis: g}
+	err := g.common().DecodeState(data, stateItems, func(r *object.Reader) {
+		s.id, s.height = r.Hash(), r.Uint()
+		s.layout(r.Coder())
+	})
+	if err != nil {
 		return nil, err
 	}
+
+	s.elected, s.schedule.slot = s.term, s.slot
+	s.schedule.round, _ = g.Params.RoundOf(max(s.slot, 1))
 	return s, nil
 }
 
-// append writes the seats, the order of the round, and the delegate that gets a second slot in the round.
-func (r *schedule) append(b []byte) []byte {
-	b = object.AppendArray(b, len(r.seats))
-	for _, s := range r.seats {
-		b = object.AppendArray(b, 9)
-		b = object.AppendBytes(b, s.key[:])
-		for _, h := range [...]object.Hash{s.anchor, s.in, s.signature} {
-			b = object.AppendHash(b, h)
-		}
-		b = object.AppendBool(b, s.revealed)
-		for _, n := range [...]uint64{s.lost, s.missed, s.failures, s.excludedUntil} {
-			b = object.AppendUint(b, n)
-		}
+// layout codes the elements of a state that follow its height.
+func (s *state) layout(c *object.Coder) {
+	c.Uint(&s.slot)
+	c.Uint(&s.lastWorkHeight)
+	c.Uint(&s.term)
+	if s.lastWorkHeight > s.height {
+		c.Fail("work of height %d at height %d", s.lastWorkHeight, s.height)
 	}
-	b = object.AppendArray(b, len(r.order))
-	for _, i := range r.order {
-		b = object.AppendUint(b, uint64(i))
+	s.schedule.layout(c)
+	if c.IsDecoding() {
+		s.sitting = s.schedule.set()
 	}
-	return object.AppendUint(b, uint64(r.extra))
+
+	s.votes.layout(c, s.sitting)
+	if t := &s.votes.tallies; s.votes.final+uint64(t.count) != s.height || t.count > 0 && t.at(t.count-1).slot != s.slot {
+		c.Fail("votes do not reach up to height %d, slot %d", s.height, s.slot)
+	}
+	codeLedger(c, &s.ledger, nil)
+	c.Array(len(s.pastLedgers))
+	codeLedger(c, &s.pastLedgers[0], s.ledger)
+	codeLedger(c, &s.pastLedgers[1], s.pastLedgers[0])
 }
 
-func readSchedule(r *object.Reader, slot uint64) schedule {
-	t := schedule{slot: slot}
-	for range r.Array(consensus.MaxDelegates) {
-		r.ArrayOf(9)
-		s := seat{
-			key: consensus.ReadKey(r), anchor: r.Hash(), in: r.Hash(), signature: r.Hash(), revealed: r.UintMax(1) == 1,
-			lost: r.Uint(), missed: r.UintMax(1), failures: r.Uint(), excludedUntil: r.Uint(),
+// layout codes the seats, the order of the round, and the delegate that gets a second slot in the round.
+func (r *schedule) layout(c *object.Coder) {
+	for i, s := range c.Elements(&r.seats, consensus.MaxDelegates) {
+		c.Array(9)
+		c.Key(&s.key)
+		for _, h := range [...]*object.Hash{&s.anchor, &s.in, &s.signature} {
+			c.Hash(h)
 		}
-		if last := len(t.seats) - 1; last >= 0 && consensus.CompareKeys(t.seats[last].key, s.key) >= 0 {
-			r.Fail("seat of %s out of order", s.key.Short())
+		c.Bool(&s.revealed)
+		c.Uint(&s.lost)
+		c.UintMax(&s.missed, 1)
+		c.Uint(&s.failures)
+		c.Uint(&s.excludedUntil)
+		if i > 0 && consensus.CompareKeys(r.seats[i-1].key, s.key) >= 0 {
+			c.Fail("seat of %s out of order", s.key.Short())
 		}
-		t.seats = append(t.seats, s)
-		t.signatureSum = xor(t.signatureSum, s.signature)
-	}
-	for i := range t.seats {
-		if s := &t.seats[i]; s.revealed {
-			s.nextSignature = t.signatureOf(s.in)
+		if c.IsDecoding() {
+			r.signatureSum = xor(r.signatureSum, s.signature)
 		}
 	}
-	taken := make([]bool, len(t.seats))
-	for range r.Array(len(t.seats)) {
-		i := r.UintMax(uint64(max(len(t.seats), 1) - 1))
-		if r.Err() != nil || taken[i] {
-			r.Fail("one seat is listed twice")
-			break
+
+	last := max(len(r.seats), 1) - 1
+	for i, index := range c.Elements(&r.order, len(r.seats)) {
+		c.UintMax(index, last)
+		if slices.Contains(r.order[:i], *index) {
+			c.Fail("one seat is listed twice")
 		}
-		taken[i] = true
-		t.order = append(t.order, int(i))
 	}
-	t.extra = int(r.UintMax(uint64(max(len(t.seats), 1) - 1)))
-	if len(t.order) == 0 {
-		r.Fail("no delegate is active")
+	c.UintMax(&r.extra, last)
+	if len(r.order) == 0 {
+		c.Fail("no delegate is active")
 	}
-	return t
 }
 
 // set returns the delegates that hold a seat in the schedule r.
@@ -154,62 +111,61 @@ func (r *schedule) set() *Set {
 	return NewSet(members)
 }
 
-// append appends the encoding of v to b. A set of delegates is omitted if it equals the set that was encoded
-// before it: see Set.append.
-func (v *voteCounter) append(b []byte, sitting *Set) []byte {
-	b = object.AppendArray(b, 8)
-	b = object.AppendUint(b, v.final)
-	b = object.AppendUint(b, v.finalSlot)
-	b = object.AppendUint(b, v.rank.era)
-	b = object.AppendUint(b, v.rank.prevoted)
-	b = v.set.append(b, sitting)
-	b = v.next.append(b, v.set)
-	barrier := uint64(0)
-	if v.inHandover() {
-		barrier = v.barrier
+// layout codes the votes. A set of delegates is omitted if it equals the set before it: see Set.append.
+func (v *voteCounter) layout(c *object.Coder, sitting *Set) {
+	c.Array(8)
+	for _, n := range [...]*uint64{&v.final, &v.finalSlot, &v.rank.era, &v.rank.prevoted} {
+		c.Uint(n)
 	}
-	b = object.AppendUint(b, barrier)
-	b = object.AppendArray(b, v.tallies.count)
-	for i := range v.tallies.count {
-		t := v.tallies.at(i)
-		b = object.AppendArray(b, 6)
-		b = object.AppendUint(b, t.slot)
-		b = object.AppendUint(b, t.maxProduced)
-		b = object.AppendBytes(b, t.producer[:])
-		b = v.set.appendVoters(b, t.prevotes)
-		b = v.set.appendVoters(b, t.precommits)
-		b = v.next.appendVoters(b, t.nextPrevotes)
+	codeSet(c, &v.set, sitting)
+	codeSet(c, &v.next, v.set)
+	if c.IsDecoding() || v.inHandover() {
+		c.Uint(&v.barrier)
+	} else {
+		c.Uint(new(uint64))
 	}
-	return b
-}
 
-func readVotes(r *object.Reader, sitting *Set) voteCounter {
-	r.ArrayOf(8)
-	v := voteCounter{final: r.Uint(), finalSlot: r.Uint(), rank: rank{era: r.Uint(), prevoted: r.Uint()}}
-	v.set = readSet(r, sitting)
-	v.next = readSet(r, v.set)
-	v.barrier = r.Uint()
+	var tallies []tally
+	for i := range v.tallies.count {
+		tallies = append(tallies, *v.tallies.at(i))
+	}
 	slot := v.finalSlot
-	for range r.Array(maxTallies) {
-		r.ArrayOf(6)
-		t := tally{
-			slot: r.Uint(), maxProduced: r.Uint(), producer: consensus.ReadKey(r),
-			prevotes: v.set.readVoters(r), precommits: v.set.readVoters(r), nextPrevotes: v.next.readVoters(r),
-		}
+	for _, t := range c.Elements(&tallies, maxTallies) {
+		c.Array(6)
+		c.Uint(&t.slot)
+		c.Uint(&t.maxProduced)
+		c.Key(&t.producer)
+		v.set.codeVoters(c, &t.prevotes)
+		v.set.codeVoters(c, &t.precommits)
+		v.next.codeVoters(c, &t.nextPrevotes)
 		if t.slot <= slot {
-			r.Fail("slot %d after slot %d", t.slot, slot)
-		}
-		if r.Err() != nil {
-			break
+			c.Fail("slot %d after slot %d", t.slot, slot)
 		}
 		slot = t.slot
-		v.tallies.add(t)
+		if c.IsDecoding() {
+			v.tallies.add(*t)
+		}
 	}
+
 	top := v.final + uint64(v.tallies.count)
 	if v.inHandover() != (v.barrier > 0) || v.inHandover() && (v.barrier <= v.final || v.barrier > top) {
-		r.Fail("barrier %d between heights %d and %d", v.barrier, v.final, top)
+		c.Fail("barrier %d between heights %d and %d", v.barrier, v.final, top)
 	}
-	return v
+}
+
+func codeSet(c *object.Coder, s **Set, known *Set) {
+	c.Field(s, func(b []byte, s *Set) []byte { return s.append(b, known) }, func(r *object.Reader) *Set { return readSet(r, known) })
+}
+
+// codeLedger codes a ledger as a byte string, which is empty if the ledger equals last. last may be nil.
+func codeLedger(c *object.Coder, l **Ledger, last *Ledger) {
+	write := func(b []byte, l *Ledger) []byte {
+		if last != nil && bytes.Equal(l.encode(), last.encode()) {
+			return object.AppendBytes(b, nil)
+		}
+		return object.AppendBytes(b, l.encode())
+	}
+	c.Field(l, write, func(r *object.Reader) *Ledger { return readLedger(r, last) })
 }
 
 // append appends the encoding of the set of delegates s to b. If s equals known, a set that the decoder will

@@ -261,8 +261,8 @@ func (e *Engine) propose() {
 	seat := ahead.schedule.seats[findSeat(ahead.schedule.seats, e.self)]
 	x := Extra{Round: ahead.schedule.round, MaxProduced: e.voteState.Slot, Era: at.votes.rank.era, MaxPrevoted: at.votes.rank.prevoted}
 	if !seat.revealed {
-		in, ok := e.nextInValue(seat.in)
-		if !ok {
+		in := at.ledger.NextInValue(e.self, e.Chains, seat.in, &e.out)
+		if in.IsZero() {
 			return
 		}
 		x.In, x.Signature = in, ahead.schedule.signatureOf(in)
@@ -271,28 +271,29 @@ func (e *Engine) propose() {
 
 	e.attemptedSlot = e.slot
 	e.proposal = &h
-	ops := e.evidence.convictions(ahead.ledger)
+	ops := ahead.ledger.Convictions(e.evidence.convicted)
 	e.out.Emit(consensus.Produce{Header: h, Body: EncodeOperations(ops), Rests: len(ops) == 0 && e.maySkipSlot(ahead)})
 }
 
 // renewThreshold is the number of values left in a hash chain at which the next chain is registered.
 const renewThreshold = hashchain.Length / 8
 
-// nextInValue returns the next value to reveal from this delegate's hash chain, which is the preimage of
-// last, or false if the chain is used up. When the chain runs low, it asks the driver to register the next
-// chain.
-func (e *Engine) nextInValue(last object.Hash) (object.Hash, bool) {
-	number := e.Chains.Find(last)
+// NextInValue returns the next value to reveal from the hash chains of the delegate self, which is the
+// preimage of last, or zero if there is none. When the chain runs low, it asks the driver to register the
+// next chain.
+func (l *Ledger) NextInValue(self key.Public, chains *hashchain.Chains, last object.Hash, out *consensus.Outbox) object.Hash {
+	number := chains.Find(last)
 	if number < 0 {
-		return object.Hash{}, false
+		return object.Hash{}
 	}
-	chain := e.Chains.At(number)
-	if chain.Remaining(last) <= renewThreshold && e.head.state.ledger.candidates[e.self].anchor == chain.Anchor() {
-		if next := e.Chains.At(number + 1); next != nil {
-			e.out.Emit(consensus.Renew{Anchor: next.Anchor()})
+	chain := chains.At(number)
+	if chain.Remaining(last) <= renewThreshold && l.candidates[self].anchor == chain.Anchor() {
+		if next := chains.At(number + 1); next != nil {
+			out.Emit(consensus.Renew{Anchor: next.Anchor()})
 		}
 	}
-	return chain.Next(last)
+	in, _ := chain.Next(last) // zero at the end of the chain
+	return in
 }
 
 // sealBuilt seals the block that the driver has built, and records it in the vote state. The block is sent

@@ -1,7 +1,7 @@
 package dpos
 
 import (
-	"maps"
+	"fmt"
 	"slices"
 
 	"aergo/consensus"
@@ -72,7 +72,7 @@ func (e *Engine) raiseVoteState(slot uint64, r rank) {
 // addEvidence verifies evidence and stores it for this node's next block. If broadcast is set, it also sends
 // new evidence to all peers.
 func (e *Engine) addEvidence(evidence consensus.Evidence, broadcast bool) {
-	k, err := VerifyEvidence(evidence, e.Genesis, e.Verifier)
+	k, err := e.judge(evidence)
 	if err != nil {
 		return
 	}
@@ -86,65 +86,85 @@ func (e *Engine) addEvidence(evidence consensus.Evidence, broadcast bool) {
 	}
 }
 
-// convictions returns an OpConvict for each candidate that is proven to have signed contradictory statements,
-// and that l does not list as jailed yet. The operations are sorted by key.
-func (c *evidencePool) convictions(l *Ledger) []Operation {
+// Convictions returns an OpConvict for each candidate against whom there is evidence, and whom l does not
+// list as jailed yet. The operations are sorted by key.
+func (l *Ledger) Convictions(evidence map[key.Public]consensus.Evidence) []Operation {
 	var ops []Operation
-	for _, k := range sortedKeys(maps.Keys(c.convicted)) {
-		if cand, known := l.candidates[k]; known && !cand.jailed {
-			ops = append(ops, Convict(k, c.convicted[k]))
+	for k, e := range evidence {
+		if c, known := l.candidates[k]; known && !c.jailed {
+			ops = append(ops, Convict(k, e))
 		}
 	}
+	slices.SortFunc(ops, func(a, b Operation) int { return consensus.CompareKeys(a.Key, b.Key) })
 	return ops
 }
 
-// convictionsAreValid reports whether all evidence in a block is valid.
-func (e *Engine) convictionsAreValid(b *consensus.Block) bool {
-	ops, err := DecodeOperations(b.EngineBody())
-	return err == nil && !slices.ContainsFunc(ops, e.isUnprovenConviction)
+// Judge returns the delegate that evidence convicts by the rules of an engine, or an error.
+type Judge func(consensus.Evidence) (key.Public, error)
+
+func (e *Engine) judge(evidence consensus.Evidence) (key.Public, error) {
+	return VerifyEvidence(evidence, e.Genesis, e.Verifier)
 }
 
-// isUnprovenConviction reports whether op is a conviction without valid evidence.
-func (e *Engine) isUnprovenConviction(op Operation) bool {
+// isUnproven reports whether op is a conviction without valid evidence.
+func (judge Judge) isUnproven(op Operation) bool {
 	if op.Kind != OpConvict {
 		return false
 	}
 	if op.Evidence == nil {
 		return true
 	}
-	k, err := VerifyEvidence(*op.Evidence, e.Genesis, e.Verifier)
+	k, err := judge(*op.Evidence)
 	return err != nil || k != op.Key
 }
 
-// Body returns the encoded operations of a block on parent: first the convictions for double signing in the
+// ApplyBody returns the ledger after the operations of a block. It fails if a conviction is not proven.
+func (l *Ledger) ApplyBody(body []byte, judge Judge) (*Ledger, error) {
+	ops, err := DecodeOperations(body)
+	if err != nil {
+		return nil, err
+	}
+	if slices.ContainsFunc(ops, judge.isUnproven) {
+		return nil, fmt.Errorf("%w: a conviction is not proven", consensus.ErrInvalid)
+	}
+	return l.Apply(ops)
+}
+
+// Body returns the encoded operations of a block on parent. See consensus.Engine.
+func (e *Engine) Body(parent object.Hash, body []byte, c consensus.Change) []byte {
+	n := e.nodes[parent]
+	if n == nil {
+		return nil
+	}
+	return n.state.ledger.Body(body, c, e.judge)
+}
+
+// Body returns the encoded operations of the next block: first the convictions for double signing in the
 // given body, then the operations that follow from the change c of the electorate. If c appoints the
 // delegates (c.Seated), these operations come before the convictions instead, so that they always fit in the
-// body. See consensus.Engine.
-func (e *Engine) Body(parent object.Hash, body []byte, c consensus.Change) []byte {
+// body.
+func (l *Ledger) Body(body []byte, c consensus.Change, judge Judge) []byte {
 	ops, err := DecodeOperations(body)
 	if err != nil {
 		return nil
 	}
 	ops = slices.DeleteFunc(ops, func(op Operation) bool { return op.Kind != OpConvict })
 	if c.Seated == nil {
-		return EncodeOperations(e.filterAdmissible(parent, append(ops, diffElectorate(c)...), consensus.MaxBodyBytes))
+		return EncodeOperations(l.filterAdmissible(append(ops, diffElectorate(c)...), consensus.MaxBodyBytes, judge))
 	}
-	ops = append(e.appoint(parent, c), ops...)
-	return EncodeOperations(e.filterAdmissible(parent, ops, consensus.MaxBodyBytes-consensus.MaxRiderBytes))
+	return EncodeOperations(l.filterAdmissible(append(l.appoint(c), ops...), consensus.MaxBodyBytes-consensus.MaxRiderBytes, judge))
 }
 
-// filterAdmissible applies ops in order to a copy of the [Ledger] after the block parent, and returns the
-// operations that succeed. It skips an operation that would make the block invalid, or would make the encoded
-// operations larger than maxBytes. It returns nil if the engine does not know the parent.
-func (e *Engine) filterAdmissible(parent object.Hash, ops []Operation, maxBytes int) []Operation {
-	n := e.nodes[parent]
-	if n == nil {
+// filterAdmissible applies ops in order to a copy of l, and returns the operations that succeed. It skips an
+// operation that would make the block invalid, or would make the encoded operations larger than maxBytes.
+func (l *Ledger) filterAdmissible(ops []Operation, maxBytes int, judge Judge) []Operation {
+	if len(ops) == 0 {
 		return nil
 	}
-	next, capacity := n.state.ledger.clone(), maxBytes-16
+	next, capacity := l.clone(), maxBytes-16
 	var admitted []Operation
 	for _, op := range ops {
-		if len(admitted) == MaxOperations || e.isUnprovenConviction(op) {
+		if len(admitted) == MaxOperations || judge.isUnproven(op) {
 			continue
 		}
 		if size := len(EncodeOperations([]Operation{op})); size <= capacity && next.apply(op) == nil {

@@ -93,7 +93,7 @@ func TestNewRefusesMisplacedRecords(t *testing.T) {
 
 func TestLedgerRefusesInvalidOperations(t *testing.T) {
 	honest, jailed, unknown := key.Public{1}, key.Public{2}, key.Public{3}
-	l, err := newLedger([]Registration{{Key: honest, Stake: 10}, {Key: jailed, Stake: 10}})
+	l, err := newLedger([]Registration{{Key: honest, Stake: 10}, {Key: jailed, Stake: 10}}, consensus.Electorate{})
 	must.Do(t, err)
 	l, err = l.Apply([]Operation{{Kind: OpConvict, Key: jailed}})
 	must.Do(t, err)

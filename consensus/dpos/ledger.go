@@ -1,7 +1,6 @@
 package dpos
 
 import (
-	"cmp"
 	"fmt"
 	"iter"
 	"maps"
@@ -35,7 +34,8 @@ type Ledger struct {
 	encoded    []byte // cached result of encode; nil before the first call
 }
 
-func newLedger(first []Registration) (*Ledger, error) {
+// newLedger returns the ledger of a genesis, which has either registrations or an electorate.
+func newLedger(first []Registration, e consensus.Electorate) (*Ledger, error) {
 	l := &Ledger{candidates: map[key.Public]candidate{}, accounts: map[key.Public]account{}}
 	total := uint64(0)
 	for _, c := range first {
@@ -46,7 +46,7 @@ func newLedger(first []Registration) (*Ledger, error) {
 		l.candidates[c.Key] = candidate{anchor: c.Anchor}
 		l.accounts[c.Key] = account{stake: c.Stake, candidate: c.Key}
 	}
-	return l, nil
+	return l.Apply(diffElectorate(consensus.Change{After: e}))
 }
 
 // Jailed reports whether a delegate was convicted of signing contradicting headers.
@@ -154,28 +154,15 @@ func (l *Ledger) total() uint64 {
 	return sum
 }
 
-// weights returns, for each candidate, the total stake of the accounts that vote for it.
-func (l *Ledger) weights() map[key.Public]uint64 {
-	weight := map[key.Public]uint64{}
-	for _, a := range l.accounts {
-		weight[a.candidate] += a.stake
-	}
-	return weight
-}
-
 // ranking returns the electable candidates, sorted by the total stake of their voters, highest first, and
 // then by ascending key.
 func (l *Ledger) ranking() []Delegate {
-	weight := l.weights()
 	var ranked []Delegate
-	for k, c := range l.candidates {
-		if !c.resigned && !c.jailed && weight[k] > 0 {
-			ranked = append(ranked, Delegate{Key: k, Anchor: c.anchor})
+	for _, c := range l.listCandidates(nil) {
+		if !c.Resigned && !c.Jailed && c.Weight > 0 {
+			ranked = append(ranked, Delegate{Key: c.Key, Anchor: c.Anchor})
 		}
 	}
-	slices.SortFunc(ranked, func(a, b Delegate) int {
-		return cmp.Or(cmp.Compare(weight[b.Key], weight[a.Key]), consensus.CompareKeys(a.Key, b.Key))
-	})
 	return ranked
 }
 

@@ -74,18 +74,19 @@ func (g *Genesis) Check() error {
 	return nil
 }
 
-// SlotAt returns the slot at a time, and 0 before the first slot.
-func (g *Genesis) SlotAt(millis uint64) uint64 {
-	if millis < g.TimeMillis {
-		return 0
+// common returns what the genesis of every engine has, except for the first delegates.
+func (g *Genesis) common() consensus.Genesis {
+	return consensus.Genesis{
+		Lineage: g.Lineage, Branch: g.Branch, ID: g.ID, Height: g.Height, TimeMillis: g.TimeMillis,
+		SlotMillis: g.Params.SlotMillis, RoundSlots: uint64(g.Params.Seats) + 1,
 	}
-	return (millis-g.TimeMillis)/g.Params.SlotMillis + 1
 }
 
+// SlotAt returns the slot at a time, and 0 before the first slot.
+func (g *Genesis) SlotAt(millis uint64) uint64 { return g.common().SlotAt(millis) }
+
 // StartOf returns the time at which a slot begins, in milliseconds since 1970. Slots count from 1.
-func (g *Genesis) StartOf(slot uint64) uint64 {
-	return g.TimeMillis + (slot-1)*g.Params.SlotMillis
-}
+func (g *Genesis) StartOf(slot uint64) uint64 { return g.common().StartOf(slot) }
 
 // firstSlotOf returns the first slot of a round.
 func (p Params) firstSlotOf(round uint64) uint64 { return round*(uint64(p.Seats)+1) + 1 }

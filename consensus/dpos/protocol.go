@@ -26,11 +26,9 @@ func NewProtocol(g *Genesis) (*Protocol, error) {
 
 // Genesis implements consensus.Protocol.
 func (p *Protocol) Genesis() consensus.Genesis {
-	g := p.genesis
-	return consensus.Genesis{
-		Lineage: g.Lineage, Branch: g.Branch, ID: g.ID, Height: g.Height, TimeMillis: g.TimeMillis,
-		SlotMillis: g.Params.SlotMillis, RoundSlots: uint64(g.Params.Seats) + 1, Delegates: p.first.Hash(),
-	}
+	g := p.genesis.common()
+	g.Delegates = p.first.Hash()
+	return g
 }
 
 // NewEngine implements consensus.Protocol. The delegate's hash chains are derived from its key.

@@ -133,7 +133,7 @@ func TestRecordsRoundTrip(t *testing.T) {
 
 func TestLedgerRanksCandidatesByVotedStake(t *testing.T) {
 	a, b, who := key.Public{1}, key.Public{2}, key.Public{9}
-	first, err := newLedger([]Registration{{Key: a, Stake: 10}, {Key: b, Stake: 10}})
+	first, err := newLedger([]Registration{{Key: a, Stake: 10}, {Key: b, Stake: 10}}, consensus.Electorate{})
 	must.Do(t, err)
 	names := func(l *Ledger) (keys string) {
 		for _, d := range l.ranking() {

@@ -21,7 +21,6 @@ type seat struct {
 	anchor        object.Hash // anchor of the delegate's hash chain
 	in            object.Hash // last in-value revealed; the anchor before the first
 	signature     object.Hash // signature of the previous round
-	nextSignature object.Hash // signature of this round, once revealed
 	revealed      bool        // the delegate has revealed an in-value in this round
 	lost          uint64      // slots missed since the delegate was elected
 	missed        uint64      // slots missed in a row
@@ -74,6 +73,17 @@ func (r *schedule) producerAt(position, seatsPerRound int) int {
 // not a cryptographic signature: see [seat].
 func (r *schedule) signatureOf(in object.Hash) object.Hash { return xor(in, r.signatureSum) }
 
+// reveal records the in-value of seat i for this round. It reports false if the seat has revealed one
+// already, or has committed to another.
+func (r *schedule) reveal(i int, in object.Hash) bool {
+	s := &r.seats[i]
+	if s.revealed || object.Sum(in[:]) != s.in {
+		return false
+	}
+	s.in, s.revealed = in, true
+	return true
+}
+
 // endRound computes each delegate's random number, seat.signature, for the round that ends. For a delegate
 // that has revealed no value of its hash chain in this round, the number is derived from the value that it
 // revealed last. endRound returns the number of delegates that made a block.
@@ -81,13 +91,10 @@ func (r *schedule) endRound() (active int) {
 	all := object.Hash{}
 	for i := range r.seats {
 		s := &r.seats[i]
+		s.signature = r.signatureOf(s.in)
 		if s.revealed {
-			s.signature = s.nextSignature
 			active++
-		} else {
-			s.signature = xor(s.in, r.signatureSum)
 		}
-		s.nextSignature = object.Hash{}
 		s.revealed = false
 		all = xor(all, s.signature)
 	}

@@ -33,7 +33,7 @@ func scheduleOf(n int, v inValueSource) schedule {
 // revealValue records in as the in-value of delegate i for the current round.
 func (r *schedule) revealValue(i int, in object.Hash) {
 	s := &r.seats[i]
-	s.in, s.nextSignature, s.revealed = in, r.signatureOf(in), true
+	s.in, s.revealed = in, true
 }
 
 // nextRound ends the round and begins the next one with all delegates.

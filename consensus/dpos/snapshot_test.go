@@ -214,17 +214,18 @@ func TestFilterAdmissibleDropsInvalidAndExcessOperations(t *testing.T) {
 		{Kind: OpConvict, Key: a}, bad, {Kind: 99, Key: a},
 	}
 	var got []int
-	for _, op := range s.filterAdmissible(s.Status().Head, ops, consensus.MaxBodyBytes) {
+	for _, op := range s.head.state.ledger.filterAdmissible(ops, consensus.MaxBodyBytes, s.judge) {
 		got = append(got, slices.Index(ops, op))
 	}
 	if want := []int{1, 2, 5, 4}; !slices.Equal(got, want) { // 4 and 6 are the same operation
 		t.Errorf("admitted %v, want %v", got, want)
 	}
-	if s.filterAdmissible(object.Hash{1}, ops, consensus.MaxBodyBytes) != nil {
+	if s.Body(object.Hash{1}, nil, consensus.Change{Seated: []key.Public{a}}) != nil {
 		t.Error("operations on a block that is not in the tree")
 	}
 	many := slices.Repeat([]Operation{{Kind: OpStake, Key: who, Amount: 1}}, 2*MaxOperations)
-	if body := EncodeOperations(s.filterAdmissible(s.Status().Head, many, consensus.MaxBodyBytes)); len(body) > consensus.MaxBodyBytes {
+	body := EncodeOperations(s.head.state.ledger.filterAdmissible(many, consensus.MaxBodyBytes, s.judge))
+	if len(body) > consensus.MaxBodyBytes {
 		t.Errorf("a body of %d bytes", len(body))
 	} else if _, err := DecodeOperations(body); err != nil {
 		t.Error(err)

@@ -38,10 +38,7 @@ func newState(g *Genesis) (*state, error) {
 	if err := g.Check(); err != nil {
 		return nil, err
 	}
-	l, err := newLedger(g.Candidates)
-	if err == nil {
-		l, err = l.Apply(diffElectorate(consensus.Change{After: g.Electorate}))
-	}
+	l, err := newLedger(g.Candidates, g.Electorate)
 	if err != nil {
 		return nil, err
 	}
@@ -141,29 +138,28 @@ func (s *state) beginRound(round uint64) {
 			s.successors = chosen
 		}
 	}
-	s.schedule.arrange(s.scheduledSeats(active), before)
+
+	// Exclusion must never stop the chain, and a network that recovers from a partition needs all its
+	// delegates. So exclusions apply only if a quorum was active and the last final block is recent.
+	finalRound, _ := s.genesis.Params.RoundOf(max(s.votes.finalSlot, 1))
+	healthy := active >= s.sitting.Quorum() && finalRound+2 >= s.schedule.round
+	s.schedule.arrange(s.schedule.scheduledSeats(s.ledger, healthy), before)
 }
 
-// scheduledSeats returns the seats that get a slot in the new round: all except the seats of convicted and
-// excluded delegates. active is the number of delegates that made a block in the last round.
-//
-// Exclusion must never stop the chain, and a network that recovers from a partition needs all its delegates.
-// So exclusions apply only if a quorum was active and the last final block is at most two rounds old, and
-// only as far as they leave a quorum.
-func (s *state) scheduledSeats(active int) []int {
-	seats := s.schedule.seats
+// scheduledSeats returns the seats that get a turn in the new round: all except those of the delegates that l
+// has convicted and, on a healthy chain, of as many excluded ones as leave a quorum.
+func (r *schedule) scheduledSeats(l *Ledger, healthy bool) []int {
+	seats := r.seats
 	isLeftOut := make([]bool, len(seats))
-	spare := len(seats) - s.sitting.Quorum()
+	spare := len(seats) - consensus.Quorum(len(seats))
 	for i := range seats {
-		if s.ledger.Jailed(seats[i].key) {
+		if l.Jailed(seats[i].key) {
 			isLeftOut[i] = true
 			spare--
 		}
 	}
 
-	finalRound, _ := s.genesis.Params.RoundOf(max(s.votes.finalSlot, 1))
-	healthy := active >= s.sitting.Quorum() && finalRound+2 >= s.schedule.round
-	for _, i := range s.excludedSeats() {
+	for _, i := range r.excludedSeats() {
 		if healthy && !isLeftOut[i] && spare > 0 {
 			isLeftOut[i] = true
 			spare--
@@ -184,15 +180,15 @@ func (s *state) scheduledSeats(active int) []int {
 
 // excludedSeats returns the seats of the delegates that are currently excluded from the schedule. The seat
 // whose exclusion ends last comes first, and ties are ordered by key.
-func (s *state) excludedSeats() []int {
+func (r *schedule) excludedSeats() []int {
 	var list []int
-	for i, seat := range s.schedule.seats {
-		if seat.excludedUntil > s.schedule.round {
+	for i, seat := range r.seats {
+		if seat.excludedUntil > r.round {
 			list = append(list, i)
 		}
 	}
 	slices.SortStableFunc(list, func(a, b int) int {
-		x, y := s.schedule.seats[a], s.schedule.seats[b]
+		x, y := r.seats[a], r.seats[b]
 		return cmp.Or(cmp.Compare(y.excludedUntil, x.excludedUntil), consensus.CompareKeys(x.key, y.key))
 	})
 	return list
@@ -269,17 +265,15 @@ func (s *state) apply(b *consensus.Block) (*state, error) {
 // producer's hash chain (the in-value), and the random number derived from it (the signature). A producer
 // reveals both in its first block of each round.
 func (s *state) checkReveal(b *consensus.Block, x Extra) error {
-	seat := &s.schedule.seats[findSeat(s.schedule.seats, b.Producer)]
+	i := findSeat(s.schedule.seats, b.Producer)
+	seat := &s.schedule.seats[i]
 	var in, signature object.Hash
 	if !seat.revealed {
 		in = x.In
 		signature = s.schedule.signatureOf(in)
-		if object.Sum(in[:]) != seat.in {
+		if !s.schedule.reveal(i, in) {
 			return fmt.Errorf("block %s: %w: its in-value does not match the commitment of %s", b.ID.Short(), consensus.ErrInvalid, b.Producer.Short())
 		}
-		seat.in = in
-		seat.nextSignature = signature
-		seat.revealed = true
 	}
 	if x.Round != s.schedule.round || x.In != in || x.Signature != signature {
 		return fmt.Errorf("block %s: %w: wrong round or signature", b.ID.Short(), consensus.ErrInvalid)

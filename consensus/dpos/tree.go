@@ -56,7 +56,10 @@ func (e *Engine) connect(b *consensus.Block) *node {
 		return nil
 	}
 	s, err := parent.state.apply(b)
-	if err != nil || !e.convictionsAreValid(b) {
+	if err == nil {
+		_, err = parent.state.ledger.ApplyBody(b.EngineBody(), e.judge) // apply does not verify evidence
+	}
+	if err != nil {
 		return nil
 	}
 

@@ -19,7 +19,7 @@ func (e *Engine) View() consensus.View {
 		Now: e.slot, Round: s.schedule.round, Term: s.term, Era: s.votes.rank.era % (1 << eraBits),
 		Rests: s.isIdle(), Waits: e.timedOut(s), Promised: max(e.voteState.Slot, s.slot),
 		Handover: s.votes.inHandover(), FinalHeight: s.votes.final, Prevoted: s.votes.rank.prevoted,
-		Candidates: s.candidates(), Quorum: consensus.Quorum(len(s.schedule.seats)),
+		Candidates: s.ledger.listCandidates(s.schedule.seats), Quorum: consensus.Quorum(len(s.schedule.seats)),
 	}
 	for i, seat := range s.schedule.seats {
 		v.Seats = append(v.Seats, consensus.Seat{
@@ -41,13 +41,17 @@ func (e *Engine) View() consensus.View {
 	return v
 }
 
-func (s *state) candidates() []consensus.Candidate {
-	weight := s.ledger.weights()
+// listCandidates returns all candidates by descending weight, and then by ascending key.
+func (l *Ledger) listCandidates(seats []seat) []consensus.Candidate {
+	weight := map[key.Public]uint64{}
+	for _, a := range l.accounts {
+		weight[a.candidate] += a.stake
+	}
 	var list []consensus.Candidate
-	for k, c := range s.ledger.candidates {
+	for k, c := range l.candidates {
 		list = append(list, consensus.Candidate{
-			Key: k, Anchor: c.anchor, Weight: weight[k], Stake: s.ledger.accounts[k].stake, Resigned: c.resigned, Jailed: c.jailed,
-			Sits: s.sitting.index(k) >= 0,
+			Key: k, Anchor: c.anchor, Weight: weight[k], Stake: l.accounts[k].stake, Resigned: c.resigned, Jailed: c.jailed,
+			Sits: findSeat(seats, k) >= 0,
 		})
 	}
 	slices.SortFunc(list, func(a, b consensus.Candidate) int {

@@ -38,28 +38,15 @@ func (s *Set) hasQuorum(v voterBits) bool {
 	return count >= s.Quorum()
 }
 
-// appendVoters encodes v, a bitmap with one bit for each delegate in s. If one word has enough bits for all
-// these delegates, it appends that word as a number. Otherwise it appends an array of all words.
-func (s *Set) appendVoters(b []byte, v voterBits) []byte {
-	if s.Len() <= wordBits {
-		return object.AppendUint(b, v[0])
-	}
-	b = object.AppendArray(b, len(v))
-	for _, word := range v {
-		b = object.AppendUint(b, word)
-	}
-	return b
-}
-
-// readVoters reads a subset of s, and refuses bits that stand for no delegate.
-func (s *Set) readVoters(r *object.Reader) (v voterBits) {
+// codeVoters codes a subset of s: as a number if one word has a bit for each delegate, and otherwise as an
+// array of all words. It refuses bits that stand for no delegate.
+func (s *Set) codeVoters(c *object.Coder, v *voterBits) {
 	words := 1
 	if s.Len() > wordBits {
 		words = len(v)
-		r.ArrayOf(words)
+		c.Array(words)
 	}
 	for i := range words {
-		v[i] = r.UintMax(1<<max(s.Len()-i*wordBits, 0) - 1)
+		c.UintMax(&v[i], uint64(1)<<max(s.Len()-i*wordBits, 0)-1)
 	}
-	return v
 }

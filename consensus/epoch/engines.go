@@ -46,17 +46,9 @@ func NewProtocol(n directory.Network, g consensus.Genesis, e consensus.Electorat
 	case directory.DPoS:
 		return newDPoSProtocol(n, g, e)
 	case directory.Instant:
-		p, err := instant.NewProtocol(g, n.Seats, e)
-		if err != nil {
-			return nil, err
-		}
-		return p, nil
+		return instant.NewProtocol(g, n.Seats, e, n.RotatingLeaders)
 	case directory.Raft:
-		p, err := raft.NewProtocol(g, n.Seats, e)
-		if err != nil {
-			return nil, err
-		}
-		return p, nil
+		return raft.NewProtocol(g, n.Seats, e)
 	case directory.Solo:
 		return &solo.Protocol{Chain: g, Founder: owner, Electorate: e, CertifyEvery: n.CertifyEvery}, nil
 	}
@@ -97,12 +89,7 @@ func newDPoSProtocol(n directory.Network, from consensus.Genesis, e consensus.El
 			g.Candidates = append(g.Candidates, dpos.Registration{Key: c.Key, Anchor: c.Anchor, Stake: ownStake(e, c)})
 		}
 	}
-
-	p, err := dpos.NewProtocol(g)
-	if err != nil {
-		return nil, err
-	}
-	return p, nil
+	return dpos.NewProtocol(g)
 }
 
 // ownStake returns the stake with which a candidate votes for itself. The chain begins without

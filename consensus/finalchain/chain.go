@@ -89,9 +89,8 @@ func readSet(r *object.Reader) Set {
 	return s
 }
 
-// maxBlockBytes bounds the size of a valid block's header and body. The body holds at most a set of delegates
-// and a prefix of extra data, the rider (see [consensus.JoinBody]).
-const maxBlockBytes = 512 + consensus.MaxRiderBytes + consensus.MaxDelegates*(key.PublicSize+2)
+// maxBlockBytes bounds the size of a valid block's header and body.
+const maxBlockBytes = 512 + consensus.MaxBodyBytes
 
 // CopyBlock returns a deep copy of a received block, or nil if the block cannot be valid. Retaining the
 // original would keep its whole message in memory.

@@ -56,7 +56,7 @@ func TestOnlyPlausibleBlocksAreCopied(t *testing.T) {
 	for name, block := range map[string]*consensus.Block{
 		"valid":        b.nextBlock(consensus.AppendKeys(nil, make([]key.Public, consensus.MaxDelegates)), nil),
 		"nil":          nil,
-		"too large":    b.nextBlock(make([]byte, maxBlockBytes), nil),
+		"too large":    b.nextBlock(make([]byte, consensus.MaxBodyBytes), func(h *consensus.Header) { h.Extra = make([]byte, 512) }),
 		"another body": otherBody,
 	} {
 		if copied := CopyBlock(block) != nil; copied != (name == "valid") {

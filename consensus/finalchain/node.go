@@ -84,10 +84,10 @@ func (n *Node[S]) Tick(nowMillis uint64) {
 
 // Produce asks the driver to build this node's block on top of the head. If optional is set, the driver need
 // not build a block unless there is work.
-func (n *Node[S]) Produce(extra []byte, optional bool) {
+func (n *Node[S]) Produce(extra, body []byte, optional bool) {
 	head := n.Head.tip()
 	slot := max(n.Genesis.SlotAt(n.NowMillis), head.Slot, 1)
-	n.Emit(consensus.Produce{Header: head.Template(n.Self, slot, extra), Rests: optional})
+	n.Emit(consensus.Produce{Header: head.Template(n.Self, slot, extra), Body: body, Rests: optional})
 }
 
 // IsSealed reports whether b has a valid seal by its producer.

@@ -48,17 +48,24 @@ func (t Tip) Template(producer key.Public, slot uint64, extra []byte) consensus.
 	}
 }
 
-// After returns the tip of the chain once b, the next block, has been added. It fails unless b's producer is
-// a delegate, and b's header matches the header that [Tip.Template] gives for the argument extra. It also
-// fails unless the body of b is empty or holds the next set of delegates.
-func (t Tip) After(b *consensus.Block, extra []byte) (Tip, error) {
+// AfterHeader returns the tip of the chain once b, the next block, has been added, if b elects nobody. It
+// fails unless b's producer is a delegate, and b's header matches the header that [Tip.Template] gives for
+// the argument extra.
+func (t Tip) AfterHeader(b *consensus.Block, extra []byte) (Tip, error) {
 	due := t.Template(b.Producer, b.Slot, extra)
 	due.Content, due.Operations = b.Content, b.Operations
 	if b.Slot < max(t.Slot, 1) || !t.Delegates.Has(b.Producer) || !bytes.Equal(due.Encode(), b.Raw) {
 		return Tip{}, fmt.Errorf("block %s: %w: not the expected header for height %d", b.ID.Short(), consensus.ErrInvalid, due.Height)
 	}
+	return Tip{chain: t.chain, ID: b.ID, Height: b.Height, Slot: b.Slot, Delegates: t.Next, Next: t.Next}, nil
+}
 
-	after := Tip{chain: t.chain, ID: b.ID, Height: b.Height, Slot: b.Slot, Delegates: t.Next, Next: t.Next}
+// After is like AfterHeader, for a block whose body must be empty or hold the next set of delegates.
+func (t Tip) After(b *consensus.Block, extra []byte) (Tip, error) {
+	after, err := t.AfterHeader(b, extra)
+	if err != nil {
+		return Tip{}, err
+	}
 	if body := b.EngineBody(); len(body) > 0 {
 		r := object.NewReader(body)
 		after.Next = readSet(r)

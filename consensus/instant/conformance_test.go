@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"aergo/consensus"
+	"aergo/consensus/hashchain"
 	"aergo/consensus/instant"
 	"aergo/internal/test/conformance"
 	"aergo/internal/test/must"
@@ -26,18 +27,23 @@ func (r cachingSigner) Sign(d key.Domain, lineage, id object.Hash) key.Signature
 }
 
 func TestConformanceSuitePasses(t *testing.T) {
+	g := consensus.Genesis{Lineage: object.Sum([]byte("lineage")), ID: object.Sum([]byte("genesis")), TimeMillis: 1_000_000, SlotMillis: 1000}
+	chainsOf := func(s consensus.Signer) *hashchain.Chains { return hashchain.NewChains(s, g.Lineage, 64) }
 	var signers []consensus.Signer
 	var e consensus.Electorate
 	for i := range byte(4) {
 		s := key.FromSeed([key.SeedSize]byte{i})
 		signers = append(signers, cachingSigner{s, map[object.Hash]key.Signature{}})
-		e.Candidates = append(e.Candidates, consensus.EligibleCandidate{Key: s.Public()})
+		e.Candidates = append(e.Candidates, consensus.EligibleCandidate{Key: s.Public(), Anchor: chainsOf(s).At(0).Anchor()})
 		e.Accounts = append(e.Accounts, consensus.Account{Key: s.Public(), Stake: 1, For: s.Public()})
 	}
 
-	g := consensus.Genesis{Lineage: object.Sum([]byte("lineage")), ID: object.Sum([]byte("genesis")), TimeMillis: 1_000_000, SlotMillis: 1000}
-	p, err := instant.NewProtocol(g, 4, e)
-	must.Do(t, err)
-	p.Verifier = key.NewCache(1 << 14)
-	conformance.Run(t, conformance.Cluster{Protocol: p, Signers: append(signers, nil), Slots: 3})
+	for name, rotates := range map[string]bool{"rotating": true, "unrotated": false} {
+		t.Run(name, func(t *testing.T) {
+			p, err := instant.NewProtocol(g, 4, e, rotates)
+			must.Do(t, err)
+			p.Verifier, p.Chains = key.NewCache(1<<14), chainsOf
+			conformance.Run(t, conformance.Cluster{Protocol: p, Signers: append(signers, nil), Slots: 3})
+		})
+	}
 }

@@ -5,8 +5,8 @@
 //
 // The engine is safe on any network while fewer than a third of the delegates are faulty, and makes progress
 // while more than two thirds can reach each other. There are no forks, so a block becomes the head only when
-// it is final. A delegate that signs conflicting votes is reported but keeps its seat until voters elect
-// another.
+// it is final. Stakes elect the delegates, hash chains order their turns, and a delegate that signs
+// conflicting votes is convicted, all by the code of package dpos (rotation.go).
 //
 // # Voting and locking
 //

@@ -5,6 +5,7 @@ import (
 
 	"aergo/consensus"
 	"aergo/consensus/finalchain"
+	"aergo/consensus/hashchain"
 	"aergo/repo/key"
 )
 
@@ -21,14 +22,19 @@ type engine struct {
 	unsynced  []ownStatement // signed statements that wait for a write to be synced, oldest first
 	sent      []ownStatement // sent statements that rebroadcast repeats
 
-	misses    map[key.Public]*missCount // only for delegates that have missed a turn
-	convicted map[key.Public]bool
+	misses   map[key.Public]*missCount         // only for delegates that have missed a turn
+	evidence map[key.Public]consensus.Evidence // against each delegate that has signed twice
+
+	chains    *hashchain.Chains // nil unless the leaders rotate and this node signs
+	revealsAt uint64            // slot before which this node reveals no in-value
+	bans      map[key.Public]ban
 }
 
 func newEngine(p *Protocol, signer consensus.Signer) *engine {
 	return &engine{
-		Node:     finalchain.NewNode(state{Tip: p.Origin()}, signer),
-		received: map[uint64]voteSet{}, misses: map[key.Public]*missCount{}, convicted: map[key.Public]bool{},
+		Node:     finalchain.NewNode(state{Tip: p.Origin(), protocol: p, rotation: p.first}, signer),
+		received: map[uint64]voteSet{}, misses: map[key.Public]*missCount{}, evidence: map[key.Public]consensus.Evidence{},
+		bans: map[key.Public]ban{},
 	}
 }
 
@@ -79,8 +85,8 @@ func (e *engine) advance() {
 	e.askForTurn()
 }
 
-// receive handles a message from a peer. It reports whether the message may have changed the votes, so that
-// advance has to run.
+// receive handles a message from a peer. It reports whether the message may have changed the votes or the
+// evidence, so that advance has to run.
 func (e *engine) receive(from consensus.Peer, m consensus.Message) bool {
 	switch m := m.(type) {
 	case consensus.Note:
@@ -98,6 +104,7 @@ func (e *engine) receive(from consensus.Peer, m consensus.Message) bool {
 	case consensus.Accuse:
 		if k, err := verifyEvidence(m.Evidence, e.Genesis.Lineage, e.Verifier); err == nil && e.isDelegate(k) {
 			e.convict(k, m.Evidence)
+			return true
 		}
 	}
 	return false
@@ -130,7 +137,7 @@ func (e *engine) receiveStatement(from consensus.Peer, n consensus.Note) bool {
 			A: consensus.SealedHeader{Raw: earlier.encode(e.Genesis, n.Signer), Seal: earlier.signature},
 			B: consensus.SealedHeader{Raw: slices.Clone(n.Data), Seal: n.Signature},
 		})
-		return false
+		return true
 	}
 
 	e.handleVote(s, n)
@@ -173,10 +180,10 @@ func (e *engine) receiveAttestation(a consensus.Attestation) {
 // convict reports a delegate that has signed conflicting statements to the driver and to all peers, once per
 // delegate.
 func (e *engine) convict(k key.Public, evidence consensus.Evidence) {
-	if e.convicted[k] {
+	if _, isKnown := e.evidence[k]; isKnown {
 		return
 	}
-	e.convicted[k] = true
+	e.evidence[k] = evidence
 	e.Emit(consensus.ConvictionEvent{Evidence: evidence})
 	e.Send(consensus.Everyone, consensus.Accuse{Evidence: evidence})
 }

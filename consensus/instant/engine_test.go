@@ -35,7 +35,7 @@ func newTestNode(t testing.TB) *testNode {
 	slices.SortFunc(b.signers, func(x, y key.Private) int { return consensus.CompareKeys(x.Public(), y.Public()) })
 
 	var err error
-	b.p, err = NewProtocol(consensus.Genesis{Lineage: object.Hash{1}, ID: object.Hash{2}, TimeMillis: 1000, SlotMillis: 1000}, 4, e)
+	b.p, err = NewProtocol(consensus.Genesis{Lineage: object.Hash{1}, ID: object.Hash{2}, TimeMillis: 1000, SlotMillis: 1000}, 4, e, false)
 	must.Do(t, err)
 	b.restart()
 	return b

@@ -38,6 +38,7 @@ func (e *engine) finalizeNext() bool {
 // extend makes a final block the head, and starts round 0 of the next height.
 func (e *engine) extend(d *finalchain.Decision, after state) {
 	e.countMisses(roundOf(d.Block), &after)
+	e.noteFinal(d.Block)
 	e.Extend(d, after)
 
 	delete(e.received, after.Height)
@@ -59,7 +60,7 @@ func (e *engine) Records() []consensus.Record {
 // load restores the engine from the records of an earlier run.
 func (e *engine) load(records []consensus.Record) error {
 	err := e.Load(records, finalchain.Loader[state]{
-		State: decodeState, Extend: e.extend,
+		State: e.Head.protocol.decodeState, Extend: e.extend,
 		Proof: func(r *object.Reader) []byte { return readProof(r).appendTo(nil) },
 		VoteState: func(r consensus.Record) (err error) {
 			e.voteState, err = decodeVoteState(r.Data)

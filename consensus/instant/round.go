@@ -49,8 +49,15 @@ func (e *engine) elapsed() uint64 { return e.Clock - e.began }
 // case once any delegate has signed a [statement] at this height, because that delegate waits for the
 // decision.
 func (e *engine) needsBlock() bool {
-	return e.round > 0 || e.polka != nil || e.Head.HandsOver() || !e.currentVotes().isEmpty(e.Head.Delegates)
+	return e.round > 0 || e.polka != nil || e.Head.HandsOver() || !e.currentVotes().isEmpty(e.Head.Delegates) || e.hasChore()
 }
+
+// hasChore reports whether this node needs a block for the engine's own sake: to convict a delegate, or to
+// end its exclusion.
+func (e *engine) hasChore() bool { return e.canVote() && (e.isReturning() || len(e.convictions()) > 0) }
+
+// hasOwnWork reports whether this node needs a block that it produces itself, and may ask for one.
+func (e *engine) hasOwnWork() bool { return e.work.Own && !e.isBanned(e.Self) || e.isReturning() }
 
 // isIdle reports whether this node knows of no reason to make a block. No timeout runs while it is idle.
 func (e *engine) isIdle() bool { return !(e.work.Waits && e.canVote()) && !e.needsBlock() }

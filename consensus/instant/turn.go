@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"aergo/consensus"
+	"aergo/consensus/dpos"
 	"aergo/consensus/finalchain"
 	"aergo/repo/key"
 	"aergo/repo/object"
@@ -12,9 +13,11 @@ import (
 // proposer returns the delegate that proposes in the current round: the leader, or the delegate to which the
 // leader has handed its turn with a yield statement. Safety does not depend on the choice. Yields count only
 // in round 0, so that a delegate that asks for turns and wastes them cannot stop the chain.
-func (e *engine) proposer() key.Public {
-	leader := e.Head.leader(e.round)
-	if s := e.currentVotes()[leader].find(yield, 0); s != nil && e.round == 0 && e.Head.Delegates.Has(key.Public(s.subject)) {
+func (e *engine) proposer() key.Public { return e.proposerOf(e.round) }
+
+func (e *engine) proposerOf(round uint64) key.Public {
+	leader := e.Head.leader(round)
+	if s := e.currentVotes()[leader].find(yield, 0); s != nil && round == 0 && e.Head.Delegates.Has(key.Public(s.subject)) {
 		return key.Public(s.subject)
 	}
 	return leader
@@ -64,7 +67,7 @@ func (e *engine) takeTurn() {
 	e.blockRequested = true
 	e.blockOptional = !e.needsBlock()
 	e.work = consensus.Work{}
-	e.Produce(object.AppendUint(nil, e.round), e.blockOptional)
+	e.Produce(encodeExtra(e.round, e.nextInValue()), dpos.EncodeOperations(e.convictions()), e.blockOptional)
 }
 
 // nextInLine returns the delegate to which the leader hands its turn: the first delegate that has asked to
@@ -79,7 +82,8 @@ func (e *engine) nextInLine() key.Public {
 	all := e.Head.Delegates
 	last := slices.Index(all, e.Head.producer)
 	for i := range all {
-		if k := all[(last+1+i)%len(all)]; e.currentVotes()[k].find(wish, 0) != nil || k == e.Self && e.work.Own {
+		k := all[(last+1+i)%len(all)]
+		if e.currentVotes()[k].find(wish, 0) != nil && !e.isBanned(k) || k == e.Self && e.hasOwnWork() {
 			return k
 		}
 	}
@@ -113,15 +117,15 @@ func (e *engine) proposeBuilt(in consensus.BuildResult) {
 // propose at the current height is taken. If the work was sent to all delegates, this node asks only after
 // half a timeout has passed without a proposal.
 func (e *engine) askForTurn() {
-	if !e.work.Waits || !e.canVote() {
+	if !e.work.Waits && !e.hasChore() || !e.canVote() {
 		return
 	}
 
 	height, taken := e.Height(), e.round > 0 || e.blockRequested || len(e.Candidates) > 0
 	switch {
-	case e.work.Own && taken:
+	case e.hasOwnWork() && taken:
 		height++
-	case e.work.Own:
+	case e.hasOwnWork():
 	case taken || e.elapsed() < e.roundTimeout()/2:
 		return
 	}

@@ -19,8 +19,7 @@ type missCount struct {
 // countMisses takes the round in which a block became final, and counts a missed turn for the leader of each
 // earlier round at that height.
 func (e *engine) countMisses(round uint64, after *state) {
-	for r := range min(round, uint64(len(e.Head.Delegates))) {
-		k := e.Head.leader(r)
+	for _, k := range e.Head.leaders(0, round) {
 		if e.misses[k] == nil {
 			e.misses[k] = &missCount{}
 		}
@@ -32,11 +31,23 @@ func (e *engine) countMisses(round uint64, after *state) {
 
 // Turn reports a missed turn for the leader of each round that failed before the round of the block h, but at
 // most one missed turn per delegate. See consensus.Engine.
+//
+// With rotating leaders an excluded delegate misses a turn in each cycle, although nobody waits for it. And a
+// block counts for the leader who has yielded it, so that a delegate's record does not depend on whose node
+// has the clients. The exception is the block that ends an exclusion.
 func (e *engine) Turn(h *consensus.Header) (consensus.Turn, bool) {
 	t, ok := e.Node.Turn(h)
 	round := object.NewReader(h.Extra).Uint()
-	for r := range min(round, uint64(len(e.Head.Delegates))) {
-		t.Missed = append(t.Missed, consensus.Miss{Delegate: e.Head.leader(r), Slot: h.Slot})
+	missed := e.Head.leaders(0, round)
+	if r := e.Head.rotation; r != nil {
+		missed = append(slices.DeleteFunc(r.Skipped(), func(k key.Public) bool { return k == h.Producer }), missed...)
+		t.Jailed = r.Ledger.Convicted()
+		if !r.IsExcluded(h.Producer) {
+			t.Credited = r.Leader(round)
+		}
+	}
+	for _, k := range missed {
+		t.Missed = append(t.Missed, consensus.Miss{Delegate: k, Slot: h.Slot})
 	}
 	return t, ok
 }
@@ -51,9 +62,16 @@ func (e *engine) View() consensus.View {
 	v.Rests = e.isIdle()
 	v.Waits = !v.Rests && e.elapsed() > stuckAfter*e.roundTimeout()
 
-	first := slices.Index(s.Delegates, s.leader(e.round))
-	for i, k := range s.Delegates {
-		seat := consensus.Seat{Key: k, Place: (i - first + len(s.Delegates)) % len(s.Delegates)}
+	if s.rotation != nil {
+		v.Candidates = s.rotation.Candidates()
+	}
+
+	order := s.leaders(e.round, uint64(len(s.Delegates)))
+	for _, k := range s.Delegates {
+		if !slices.Contains(order, k) { // it leads no round, but a leader can yield to it
+			order = append(order, k)
+		}
+		seat := consensus.Seat{Key: k, Place: slices.Index(order, k), Jailed: s.rotation != nil && s.rotation.Ledger.Jailed(k)}
 		if m := e.misses[k]; m != nil {
 			seat.Lost = m.total
 			seat.Missed = m.consecutive

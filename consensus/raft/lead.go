@@ -108,7 +108,7 @@ func (e *engine) transferLeadership() {
 func (e *engine) produce() {
 	e.leading.blockRequested, e.leading.hadTurn = true, true
 	e.work.startTurn(e.Clock)
-	e.Produce(e.nextLogPosition().appendTo(nil), !e.needsBlock())
+	e.Produce(e.nextLogPosition().appendTo(nil), nil, !e.needsBlock())
 }
 
 // nextLogPosition returns the position of this leader's next entry.

@@ -1,6 +1,7 @@
 package term
 
 import (
+	"cmp"
 	"slices"
 
 	"aergo/consensus"
@@ -90,7 +91,7 @@ func (r *Roll) clone() *Roll {
 }
 
 // Count returns a copy of r that has been updated with h, the header of the next block. The copy credits that
-// block to its producer, and records a miss for each delegate that has missed its turn before that block.
+// block to a delegate, and records a miss for each delegate that has missed its turn before that block.
 // Count returns nil if r is nil.
 func (r *Roll) Count(h *consensus.Header, t consensus.Turn) *Roll {
 	if r == nil {
@@ -106,7 +107,7 @@ func (r *Roll) Count(h *consensus.Header, t consensus.Turn) *Roll {
 	for _, k := range t.Delegates {
 		next.add(Record{Key: k})
 	}
-	next.add(Record{Key: h.Producer, Made: 1})
+	next.add(Record{Key: cmp.Or(t.Credited, h.Producer), Made: 1})
 
 	for _, k := range t.Jailed {
 		next.convict(k)

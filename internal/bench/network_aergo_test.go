@@ -157,7 +157,7 @@ func (l *cluster) foundNetwork(ctx context.Context) error {
 	defer r.Close()
 	req := repo.FoundRequest{
 		Network: directory.Network{
-			Engine:     l.settings.engine,
+			Engine: l.settings.engine, RotatingLeaders: l.settings.engine == directory.Instant,
 			SlotMillis: l.settings.slotMillis, ToleranceMillis: l.settings.slotMillis / 2,
 			Seats: len(l.nodes), TermRounds: 100, WindowRounds: 10, CertifyEvery: 1,
 		},

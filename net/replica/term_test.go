@@ -107,8 +107,7 @@ func (m *member) submitFinal(author, line string) {
 	})
 }
 
-// maxWrites bounds writeUntil. It exceeds the blocks in a full rotation of four leaders with the engine
-// instant.
+// maxWrites bounds writeUntil.
 const maxWrites = 300
 
 // writeUntil submits one row after another until holds returns true. The writes are needed because terms end

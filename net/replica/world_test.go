@@ -18,6 +18,7 @@ import (
 	"aergo/consensus/directorytree"
 	"aergo/consensus/dpos"
 	"aergo/consensus/hashchain"
+	"aergo/consensus/instant"
 	"aergo/internal/test/faultfs"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
@@ -161,7 +162,7 @@ func (w *world) found(r *repo.Repo, engine string, more []directory.Change) {
 		anchor := hashchain.New(hashchain.Seed(repotest.Key(name), d.Lineage, 0), chainLength).Anchor()
 		if i == 0 {
 			changes = append(changes, directory.Change{Found: &directory.NetworkSpec{Network: directory.Network{
-				Engine: engine, SlotMillis: slotMillis, ToleranceMillis: slotMillis / 2,
+				Engine: engine, SlotMillis: slotMillis, ToleranceMillis: slotMillis / 2, RotatingLeaders: engine == directory.Instant,
 				Seats: len(w.names), TermRounds: 10, WindowRounds: 1, CertifyEvery: 1, Governor: governor,
 			}, Anchor: anchor, Tokens: 100}})
 			continue
@@ -183,8 +184,13 @@ func (w *world) found(r *repo.Repo, engine string, more []directory.Change) {
 }
 
 func shortenChains(of consensus.Protocol) {
-	if p, ok := of.(*dpos.Protocol); ok {
+	switch p := of.(type) {
+	case *dpos.Protocol:
 		p.ChainLength = chainLength
+	case *instant.Protocol:
+		p.Chains = func(s consensus.Signer) *hashchain.Chains {
+			return hashchain.NewChains(s, p.Genesis().Lineage, chainLength)
+		}
 	}
 }
 

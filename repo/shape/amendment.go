@@ -18,12 +18,14 @@ type Settings struct {
 	Governor        string `json:"governor"` // a contract; empty for none
 	AdminsUnderVote bool   `json:"admins_under_vote,omitempty"`
 	TimedTerms      bool   `json:"timed_terms,omitempty"`
+	RotatingLeaders bool   `json:"rotating_leaders,omitempty"`
 }
 
 // OfSettings returns the JSON form of a network's settings.
 func OfSettings(n directory.Network) Settings {
 	return Settings{
 		n.EngineName(), n.SlotMillis, n.ToleranceMillis, n.Seats, n.TermRounds, n.WindowRounds, n.Governor, n.Supervised, n.TimedTerms,
+		n.RotatingLeaders,
 	}
 }
 

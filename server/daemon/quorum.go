@@ -37,6 +37,7 @@ const (
 type council struct {
 	view   *directory.View
 	engine string
+	chains bool // the delegates need hash chains
 	keys   []key.Public
 }
 
@@ -52,7 +53,7 @@ func (m *membership) admitChange(ctx context.Context, s repo.Submission) error {
 		return err
 	}
 
-	sitting := council{after, before.Network().EngineName(), nil}
+	sitting := council{view: after, engine: before.Network().EngineName(), chains: before.Network().UsesChains()}
 	for _, seat := range status.Seats {
 		sitting.keys = append(sitting.keys, seat.Key)
 	}
@@ -69,7 +70,7 @@ func (m *membership) admitChange(ctx context.Context, s repo.Submission) error {
 			return err
 		}
 	}
-	if sitting.differsFrom(council{&before.View, sitting.engine, sitting.keys}) {
+	if sitting.differsFrom(council{&before.View, sitting.engine, sitting.chains, sitting.keys}) {
 		return m.checkQuorum(ctx, before, sitting, false)
 	}
 	return nil
@@ -84,7 +85,7 @@ func nextCouncil(v *directory.View, sitting []key.Public, favourite key.Public, 
 			settings = amended
 		}
 	}
-	c := council{view: v, engine: settings.EngineName()}
+	c := council{view: v, engine: settings.EngineName(), chains: settings.UsesChains()}
 
 	var convicted []key.Public
 	for _, candidate := range status.Candidates {
@@ -125,7 +126,7 @@ func (c council) holderOf(k key.Public) *directory.Identity {
 
 // anchorOf returns the anchor of the hash chain without which a delegate cannot sign, or zero.
 func (c council) anchorOf(name string) object.Hash {
-	if candidate := c.view.Candidate(name); candidate != nil && c.engine == directory.DPoS {
+	if candidate := c.view.Candidate(name); candidate != nil && c.chains {
 		return candidate.Anchor
 	}
 	return object.Hash{}

@@ -146,7 +146,7 @@ func parametersOf(engine string, slotMillis uint64) directory.Network {
 	}
 	return directory.Network{
 		Engine: engine, SlotMillis: slotMillis, ToleranceMillis: min(slotMillis/2, 100),
-		Seats: 7, TermRounds: 10, WindowRounds: 1, CertifyEvery: 1,
+		Seats: 7, TermRounds: 10, WindowRounds: 1, CertifyEvery: 1, RotatingLeaders: engine == directory.Instant,
 	}
 }
 

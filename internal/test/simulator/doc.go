@@ -13,7 +13,8 @@
 // For consensus/dpos, fault.go implements the faulty delegates, and oracle.go independently recomputes the
 // header of every block of the resulting chain. Prompt engines, which are notified of work, get their jobs
 // from prompt.go and have their own checks: instant.go for consensus/instant, including its faulty delegates,
-// promise.go for the state that its delegates must keep over a crash, and raft.go for consensus/raft.
+// promise.go for the state that its delegates must keep over a crash, rotation.go for an oracle of its
+// leaders, convictions and records, and raft.go for consensus/raft.
 //
 // RunGoverned adds a governor contract to dpos or instant. governed.go drives consensus/term as a node does,
 // economy.go runs the templates for stakes, fees and rewards, bill.go charges fees with package governance as

@@ -20,6 +20,17 @@ type cluster struct {
 	digests         map[object.Hash]object.Hash // the hash of the state after each block that was a head
 	hadWork         map[int]bool                // hosts that have had work since the network healed
 	built           int
+	accusations     map[accusation]bool
+
+	// The following fields serve engines that are notified of work.
+	turns       map[object.Hash][]consensus.Turn        // how honest hosts have described the turn of each block
+	electorates map[[2]object.Hash]consensus.Electorate // after each block that changes it, by parent and operations; the first by zeros
+}
+
+// accusation says that one incarnation of a host has evidence against a delegate.
+type accusation struct {
+	host, incarnation int
+	against           key.Public
 }
 
 func (c *cluster) of(host int) *delegate { return &c.delegates[c.hosts[host]] }
@@ -200,6 +211,7 @@ func (c *cluster) observe(w *world, host int, out consensus.Output) {
 			return
 		}
 		c.convicted[h.Producer] = true
+		c.accusations[accusation{host, w.hosts[host].incarnation, h.Producer}] = true
 		for i, d := range c.delegates {
 			if d.signer.public == h.Producer && (d.fault == sound || d.fault == skewed) {
 				w.failf("host %d: convicts delegate %d, who is honest", host, i)

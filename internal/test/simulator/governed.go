@@ -167,7 +167,7 @@ func (g *governed) outcome(s *governedState, h *consensus.Header) term.Outcome {
 func (g *governed) validate(w *world, host int, b *consensus.Block) bool {
 	h := w.hosts[host]
 	s, ok := g.countHeader(h, &b.Header)
-	if !ok || !g.protocol.valid(b) {
+	if !ok || !g.protocol.validate(w, host, b) {
 		return false
 	}
 

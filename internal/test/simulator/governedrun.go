@@ -40,10 +40,26 @@ func RunGoverned(seed uint64, engine string, governors *Governors) (Report, Tall
 	g.awaitTerms(w)
 	if len(w.violations) == 0 {
 		g.economy.audit(w, g.final(w), w.chainTo(w.finals[w.top]))
+		g.reviewRotation(w)
 	}
 	report := c.report(w)
 	report.Plan += ", governor: " + g.economy.flaw.name
 	return report, g.tally(w)
+}
+
+// reviewRotation checks a chain of instant against its oracle.
+func (g *governed) reviewRotation(w *world) {
+	p, isInstant := g.protocol.(*promptCluster)
+	if !isInstant {
+		return
+	}
+	clear(p.electorates) // build has replaced the bodies that would have changed stakes
+	p.rules.(*instantRules).reviewRotation(w, func(b *consensus.Block) []key.Public {
+		if b.Content.IsZero() {
+			return nil
+		}
+		return g.states[b.ID].roll.Seated
+	})
 }
 
 func newGoverned(c *cluster, engine string, governors *Governors) (*governed, error) {
@@ -83,7 +99,7 @@ func (g *governed) useDPoS() error {
 }
 
 func (g *governed) useInstant() error {
-	r, err := newInstantRules(g.cluster)
+	r, err := newInstantRules(g.cluster, true)
 	if err != nil {
 		return err
 	}

@@ -5,14 +5,17 @@ import (
 	"slices"
 
 	"aergo/consensus"
+	"aergo/consensus/dpos"
+	"aergo/consensus/hashchain"
 	"aergo/consensus/instant"
 	"aergo/repo/key"
 	"aergo/repo/object"
 )
 
-// The kinds of signed statement that commit a delegate to a block, numbered as in
-// consensus/instant/PROTOCOL.md.
+// The kinds of signed statement, numbered as in consensus/instant/PROTOCOL.md. All but a yield commit a
+// delegate to a block.
 const (
+	yield     = 2
 	proposal  = 3
 	prevote   = 4
 	precommit = 5
@@ -30,12 +33,14 @@ type vote struct {
 type instantRules struct {
 	*cluster
 	protocol  *instant.Protocol
+	rotates   bool
+	first     consensus.Electorate
 	signers   map[vote][]key.Public        // the signers of every vote that was sent
 	sentVotes map[key.Public][]vote        // the votes of each honest delegate, in order
 	sets      map[object.Hash][]key.Public // every delegate set that was elected, by hash
 }
 
-func newInstantRules(c *cluster) (*instantRules, error) {
+func newInstantRules(c *cluster, rotates bool) (*instantRules, error) {
 	order := make([]int, len(c.delegates))
 	for i := range order {
 		order[i] = i
@@ -43,14 +48,19 @@ func newInstantRules(c *cluster) (*instantRules, error) {
 	e, g := c.electorate(order), c.genesis
 	p, err := instant.NewProtocol(consensus.Genesis{
 		Lineage: g.Lineage, Branch: g.Branch, ID: g.ID, TimeMillis: genesisAt, SlotMillis: slotMillis,
-	}, g.Params.Seats, e)
+	}, g.Params.Seats, e, rotates)
 	if err != nil {
 		return nil, err
 	}
 
 	p.Verifier = verifier{}
+	p.Chains = func(s consensus.Signer) *hashchain.Chains {
+		i := slices.IndexFunc(c.delegates, func(d delegate) bool { return d.signer.public == s.Public() })
+		return hashchain.FixedChains(c.delegates[i].chain)
+	}
+	c.electorates[[2]object.Hash{}] = e
 	return &instantRules{
-		cluster: c, protocol: p, signers: map[vote][]key.Public{}, sentVotes: map[key.Public][]vote{},
+		cluster: c, protocol: p, rotates: rotates, first: e, signers: map[vote][]key.Public{}, sentVotes: map[key.Public][]vote{},
 		sets: map[object.Hash][]key.Public{p.Genesis().Delegates: e.Elect(g.Params.Seats)},
 	}, nil
 }
@@ -85,13 +95,15 @@ func (r *instantRules) filter(w *world, host int, s consensus.Send) []consensus.
 		return nil // a proof would make up for the dropped votes
 	}
 	h, err := consensus.DecodeHeader(n.Data)
-	if !isNote || err != nil || h.Extra[0] < proposal {
+	if !isNote || err != nil || h.Extra[0] < yield {
 		return []consensus.Send{s}
 	}
 
 	v := vote{kind: h.Extra[0], height: h.Height, round: h.Slot, block: h.Content}
 	isNew := r.record(v, n.Signer)
 	switch {
+	case v.kind == yield:
+		return []consensus.Send{s}
 	case r.of(host).fault == lying && v.kind == proposal:
 		r.equivocate(w, host, v, n.Blocks[0])
 		return nil
@@ -209,6 +221,15 @@ const maxRounds = 200
 
 // final checks that a quorum of the right delegates has precommitted a final block in one round.
 func (r *instantRules) final(w *world, host int, b *consensus.Block) {
+	if !r.hasQuorumIn(w, vote{kind: precommit, height: b.Height, block: b.ID}, 0, maxRounds) {
+		w.failf("host %d: block %s at height %d is final without a quorum of precommits", host, b.ID.Short(), b.Height)
+	}
+	if r.rotates { // reviewRotation checks the elections; a set's keys must fit the hash in a header
+		next := w.hosts[host].engine.View().Next
+		r.sets[consensus.HashKeys(next)] = next
+		return
+	}
+
 	due := b.Delegates == r.protocol.Genesis().Delegates && b.NextDelegates == b.Delegates
 	if parent := w.blocks[b.Parent]; parent != nil {
 		next := parent.NextDelegates
@@ -219,9 +240,6 @@ func (r *instantRules) final(w *world, host int, b *consensus.Block) {
 	}
 	if !due {
 		w.failf("host %d: block %s at height %d names other delegates than were elected", host, b.ID.Short(), b.Height)
-	}
-	if !r.hasQuorumIn(w, vote{kind: precommit, height: b.Height, block: b.ID}, 0, maxRounds) {
-		w.failf("host %d: block %s at height %d is final without a quorum of precommits", host, b.ID.Short(), b.Height)
 	}
 
 	var elected []key.Public
@@ -253,10 +271,10 @@ func (r *instantRules) echoVote(w *world, host int, v vote) {
 	}
 }
 
-// equivocate proposes b to some hosts, and to the others a rival block, which may be invalid or dated in the
-// future.
+// equivocate proposes b to some hosts, and to the others a rival block, which may be invalid, be dated in
+// the future, reveal a false in-value or convict anybody.
 func (r *instantRules) equivocate(w *world, host int, v vote, b *consensus.Block) {
-	d, h := r.of(host).signer, b.Header
+	d, h, body := r.of(host).signer, b.Header, b.Body
 	h.Content, h.Producer, h.Extra = object.Sum(fmt.Appendf(nil, "lie %d of host %d", w.sequence, host)),
 		d.public, object.AppendUint(nil, v.round)
 	switch w.rng.IntN(8) {
@@ -266,8 +284,14 @@ func (r *instantRules) equivocate(w *world, host int, v vote, b *consensus.Block
 		h.Slot, h.TimeMillis = h.Slot+100, h.TimeMillis+100*slotMillis
 	case 2:
 		h.NextDelegates = object.Sum([]byte("my friends"))
+	case 3:
+		h.Extra = object.AppendHash(h.Extra, object.Sum([]byte("a better place")))
+	case 4:
+		victim := w.rng.IntN(len(w.hosts))
+		body = dpos.EncodeOperations([]dpos.Operation{dpos.Convict(r.of(victim).signer.public, r.frame(host, victim, v))})
+		h.Operations = consensus.HashBody(body)
 	}
-	rival := &consensus.Block{Header: h, Raw: h.Encode(), Body: b.Body}
+	rival := &consensus.Block{Header: h, Raw: h.Encode(), Body: body}
 	rival.ID = object.Sum(rival.Raw)
 	rival.Seal = d.Sign(key.DomainBlock, h.Lineage, rival.ID)
 	w.blocks[rival.ID] = rival
@@ -294,13 +318,7 @@ func (r *instantRules) forge(w *world, host int, v vote) {
 	case 1: // vote in another delegate's name
 		m = r.inNameOf(victim, own)
 	case 2: // accuse another delegate of equivocating
-		v.block[0]++
-		a, b := r.inNameOf(victim, own), r.inNameOf(victim, r.signVote(host, v))
-		m = consensus.Accuse{
-			Evidence: consensus.Evidence{
-				A: consensus.SealedHeader{Raw: a.Data, Seal: a.Signature}, B: consensus.SealedHeader{Raw: b.Data, Seal: b.Signature},
-			},
-		}
+		m = consensus.Accuse{Evidence: r.frame(host, victim, v)}
 	case 3: // pass off its own vote as a quorum
 		m = r.forgeProof(w, host, v)
 		if m == nil {
@@ -313,6 +331,16 @@ func (r *instantRules) forge(w *world, host int, v vote) {
 		m = a
 	}
 	w.transmit(host, consensus.Send{Message: m})
+}
+
+// frame returns two contradicting statements that a host has signed in the name of its victim.
+func (r *instantRules) frame(host, victim int, v vote) consensus.Evidence {
+	a := r.inNameOf(victim, r.signVote(host, v))
+	v.block[0]++
+	b := r.inNameOf(victim, r.signVote(host, v))
+	return consensus.Evidence{
+		A: consensus.SealedHeader{Raw: a.Data, Seal: a.Signature}, B: consensus.SealedHeader{Raw: b.Data, Seal: b.Signature},
+	}
 }
 
 // inNameOf returns n with the given host as its signer, but with the original signature.

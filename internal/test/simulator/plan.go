@@ -37,7 +37,7 @@ const (
 
 // Options restrict the clusters that are drawn from a seed.
 type Options struct {
-	Engine     string // "dpos", which is the default, "instant" or "raft"
+	Engine     string // "dpos", which is the default, "instant", "unrotated" for instant without rotating leaders, or "raft"
 	Delegates  int    // 0 draws 4 to 7, occasionally up to 21; two fewer for raft
 	Faults     int    // 0 draws up to the tolerated number; negative means none
 	StormSlots uint64 // 0 draws 3 to 12 rounds, occasionally four times as many

@@ -36,7 +36,7 @@ func TestForgottenLockIsFound(t *testing.T) {
 	const clusters = 20
 	for seed := range uint64(clusters) {
 		c := newCluster(newPlan(seed, Options{Engine: "instant", Delegates: 4}))
-		r, err := newInstantRules(c)
+		r, err := newInstantRules(c, true)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -20,6 +20,8 @@ type rules interface {
 	// allowance returns the number of slots within which the chain must make progress after the simulated
 	// faults have ended.
 	allowance(w *world) uint64
+	// settle makes the engine's own checks at the end of a run.
+	settle(w *world)
 }
 
 // promptCluster implements the interface [protocol] for consensus engines that are notified when work is
@@ -130,10 +132,27 @@ func (c *promptCluster) build(w *world, host int, p consensus.Produce) *consensu
 		c.contents[h.Content] = jobs
 	}
 	if len(jobs) > 0 && w.now < w.healAt && w.rng.IntN(8) == 0 {
-		body = w.hosts[host].engine.Body(h.Parent, body, consensus.Change{After: c.electorate(w.rng.Perm(len(c.delegates)))})
+		change := consensus.Change{Before: c.electorateAt(w, h.Parent), After: c.electorate(w.rng.Perm(len(c.delegates)))}
+		body = w.hosts[host].engine.Body(h.Parent, body, change)
+		c.electorates[[2]object.Hash{h.Parent, consensus.HashBody(body)}] = change.After
 	}
 	h.Operations = consensus.HashBody(body)
 	return &consensus.BuildResult{Raw: h.Encode(), Body: body}
+}
+
+// electorateAt returns the electorate after a block.
+func (c *cluster) electorateAt(w *world, id object.Hash) consensus.Electorate {
+	for b := w.blocks[id]; b != nil; b = w.blocks[b.Parent] {
+		if e, isChanged := c.electorates[[2]object.Hash{b.Parent, b.Operations}]; isChanged {
+			return e
+		}
+	}
+	return c.electorates[[2]object.Hash{}]
+}
+
+func (c *promptCluster) validate(w *world, host int, b *consensus.Block) bool {
+	c.noteTurn(w, host, b)
+	return c.valid(b)
 }
 
 // electorate returns an electorate in which the delegates rank in the given order.
@@ -141,9 +160,11 @@ func (p *plan) electorate(order []int) consensus.Electorate {
 	var e consensus.Electorate
 	for rank, i := range order {
 		k := p.delegates[i].signer.public
-		e.Candidates = append(e.Candidates, consensus.EligibleCandidate{Key: k})
+		e.Candidates = append(e.Candidates, consensus.EligibleCandidate{Key: k, Anchor: p.delegates[i].chain.Anchor()})
 		e.Accounts = append(e.Accounts, consensus.Account{Key: k, For: k, Stake: uint64(len(order) - rank)})
 	}
+	slices.SortFunc(e.Candidates, func(a, b consensus.EligibleCandidate) int { return consensus.CompareKeys(a.Key, b.Key) })
+	slices.SortFunc(e.Accounts, func(a, b consensus.Account) int { return consensus.CompareKeys(a.Key, b.Key) })
 	return e
 }
 
@@ -200,6 +221,7 @@ func (c *cluster) runPrompt(r rules) Report {
 	w.await("the jobs of all delegates", uint64(len(w.hosts))*r.allowance(w), func() bool { return p.areJobsDone(w) })
 	p.awaitCertificates(w)
 	p.awaitRest(w)
+	r.settle(w)
 
 	report := c.report(w)
 	report.ResumedSlots = resumed

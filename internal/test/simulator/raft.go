@@ -159,3 +159,6 @@ func diskHasBlock(disk []consensus.Record, b *consensus.Block) bool {
 	}
 	return false
 }
+
+// settle checks nothing, since raft has neither an order of leaders nor convictions.
+func (r *raftRules) settle(*world) {}

@@ -44,8 +44,8 @@ func Run(seed uint64, o Options) Report {
 	switch o.Engine {
 	case "", "dpos":
 		return c.runDPoS(o)
-	case "instant":
-		r, err := newInstantRules(c)
+	case "instant", "unrotated":
+		r, err := newInstantRules(c, o.Engine == "instant")
 		if err != nil {
 			return Report{Seed: seed, Violations: []string{err.Error()}}
 		}
@@ -88,7 +88,8 @@ func (c *cluster) report(w *world) Report {
 func newCluster(p *plan) *cluster {
 	return &cluster{
 		plan: p, invalidContents: map[object.Hash]bool{}, certificates: map[uint64]*consensus.Certificate{}, convicted: map[key.Public]bool{},
-		digests: map[object.Hash]object.Hash{}, hadWork: map[int]bool{},
+		digests: map[object.Hash]object.Hash{}, hadWork: map[int]bool{}, accusations: map[accusation]bool{},
+		turns: map[object.Hash][]consensus.Turn{}, electorates: map[[2]object.Hash]consensus.Electorate{},
 	}
 }
 

@@ -26,7 +26,7 @@ const maxFailures = 5
 // eachEngine runs test for every engine, or only for the engine that the -engine flag names.
 func eachEngine(t *testing.T, test func(t *testing.T, engine string)) {
 	t.Helper()
-	for _, name := range []string{"dpos", "instant", "raft"} {
+	for _, name := range []string{"dpos", "instant", "unrotated", "raft"} {
 		if *engine == "" || *engine == name {
 			t.Run(name, func(t *testing.T) { test(t, name) })
 		}
@@ -93,6 +93,9 @@ func TestRareSeedsThatOnceFailedViolateNoRule(t *testing.T) {
 		if r := simulator.Run(seed, simulator.Options{}); len(r.Violations) > 0 {
 			t.Errorf("%s:\n%s", rule, r)
 		}
+	}
+	if r := simulator.Run(61, simulator.Options{Engine: "instant"}); len(r.Violations) > 0 {
+		t.Errorf("a delegate that wastes the turns that are yielded to it keeps no other from returning:\n%s", r)
 	}
 	if r := simulator.Run(12019435940381478002, simulator.Options{Engine: "raft"}); len(r.Violations) > 0 {
 		t.Errorf("a delegate attests the last block of its era before it can continue from a snapshot:\n%s", r)
