@@ -57,7 +57,7 @@ CREATE UPGRADE FUNCTION setup() AS
   INSERT INTO treasury_settings (name, value, lowest, highest) VALUES
     ('kilostep_price', 10, 0, huge), ('stored_price', 2, 0, huge), ('sent_price', 1, 0, huge), ('allowance', 0, 0, huge),
     ('block_reward', 1000, 0, huge), ('burn_share', 0, 0, 100), ('witness_share', 0, 0, 100), ('parent_share', 0, 0, 100),
-    ('least_remittance', 10000, 1, huge),
+    ('least_remittance', 10000, 1, huge), ('rewarded_blocks', huge, 0, huge),
     ('seats', 7, 1, 128), ('seat_growth', 0, 0, 100), ('tiers', 4, 1, 10), ('least_stake', 1000, 1, huge),
     ('most_commission', 100, 0, 100), ('half_life', 0, 0, 1000000), ('unbonding_terms', 10, 0, 1000000),
     ('penalty_terms', 1000, 0, 1000000), ('absence_slots', 5, 0, 1000000);
@@ -413,6 +413,8 @@ END;
 -- then: balanceOf(self())  answers 24
 -- then: check_supply()  answers true
 -- case: end_term([]) by ada  refuses only the governor
+-- case: configure('rewarded_blocks', 2) by ada
+-- then: end_term([['ben', 2, 1, FALSE, 0], ['cy', 1, 0, FALSE, 0]]) by contract:governor  answers 1836
 -- case: configure('bridges', ['south']) by ada  refuses the bridge south has no witnesses
 CREATE FUNCTION end_term(report LIST) RETURNS INTEGER AS
   REQUIRE caller() = 'contract:governor' ELSE 'only the governor can do that';
@@ -423,6 +425,7 @@ CREATE FUNCTION end_term(report LIST) RETURNS INTEGER AS
     LET blocks = blocks + iif(line[4], 0, line[2]);
     LET voters = voters || iif(line[4], [], [line[1]]);
   END LOOP;
+  LET blocks = least(blocks, (SELECT value FROM treasury_settings WHERE name = 'rewarded_blocks'));
   LET rewards = blocks * (SELECT value FROM treasury_settings WHERE name = 'block_reward');
   LET income = (SELECT fees FROM treasury_about WHERE id = 1);
   CALL credit(self(), income);
