@@ -264,8 +264,7 @@ func TestDemoNetworkFinalizesCommitWithOneDelegateStopped(t *testing.T) {
 	t.Parallel()
 	exit, out, errs := runDemo(t, "network")
 
-	// If the push takes long enough for d4 to miss a slot, the other delegates suspend it for some rounds.
-	stopped := `\n +d4 +(yes|suspended until round \d+) [^\n]* offline `
+	stopped := `\n +d4 +yes [^\n]* offline `
 	want := regexp.MustCompile(`(?s)d4 is stopped.*` + stopped + `.* yes [^\n]* Raise the price\n.*get stock pen price\n +14\n`)
 	if exit != 0 || errs != "" || !want.MatchString(out) {
 		t.Errorf("exit code %d, with %s and\n%s", exit, errs, out)

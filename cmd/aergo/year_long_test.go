@@ -28,7 +28,7 @@ import (
 // network must make a write final, and every node must have all earlier writes and tokens.
 func TestLongOperatorEventsKeepFinalityWritesAndTokens(t *testing.T) {
 	t.Parallel()
-	playYears(t, 1, "dpos", "instant-staked", "raft")
+	playYears(t, 1, "dpos", "instant", "instant-staked", "raft")
 }
 
 func TestMoreOperatorEventsKeepFinalityWritesAndTokens(t *testing.T) {

@@ -9,11 +9,11 @@ import (
 	"aergo/consensus/directory"
 )
 
-// DefaultSlot is the default length of a slot, several times the latency of a message around the world.
-const DefaultSlot = 250 * time.Millisecond
-
-// The defaults of a new network, apart from DefaultSlot.
+// The defaults of a new network.
 const (
+	DefaultEngine = directory.Instant
+	DefaultSlot   = 250 * time.Millisecond // several times the latency of a message around the world
+
 	instantSlot        = 300 * time.Millisecond // the time that a leader of the engine instant has before it is replaced
 	defaultSeats       = 7                      // more delegates can be elected later; each seat makes rounds longer
 	termRounds         = 10
@@ -26,31 +26,46 @@ const (
 // defaults for the rest. slot is the default for every engine except instant. It returns the errors of
 // directory.Network.With.
 func NewNetwork(settings []directory.Setting, slot time.Duration, delegates int) (directory.Network, error) {
-	hasEngine := func(name string) bool {
-		return slices.Contains(settings, directory.Setting{Name: directory.SettingEngine, Value: name})
+	n := directory.Network{
+		Engine: DefaultEngine, Seats: max(defaultSeats, delegates),
+		TermRounds: termRounds, WindowRounds: windowRounds, CertifyEvery: certifyEvery,
 	}
-	if hasEngine(directory.Instant) {
-		slot = instantSlot
+	if i := slices.IndexFunc(settings, func(s directory.Setting) bool { return s.Name == directory.SettingEngine }); i >= 0 {
+		n.Engine = settings[i].Value
+	}
+	if n.Engine == directory.Instant {
+		slot, n.RotatingLeaders = instantSlot, true
 	}
 	// A vote needs more than two thirds, but raft and solo, which are for one owner, go on with fewer. Under
 	// the vote, such a network could never revoke or replace the delegate that it has lost.
-	isSupervised := !hasEngine(directory.Raft) && !hasEngine(directory.Solo)
+	n.Supervised = !n.HasLeader()
 
-	millis := uint64(slot.Milliseconds())
-	return directory.Network{
-		SlotMillis: millis, ToleranceMillis: toleranceOf(millis), Seats: max(defaultSeats, delegates),
-		TermRounds: termRounds, WindowRounds: windowRounds, CertifyEvery: certifyEvery, Supervised: isSupervised,
-	}.With(WithTolerance(settings)...)
+	n.SlotMillis = uint64(slot.Milliseconds())
+	n.ToleranceMillis = toleranceOf(n.SlotMillis)
+	return n.With(WithTolerance(settings)...)
+}
+
+// WithRotation adds rotating leaders to settings that change a network's engine to instant, unless they
+// decide that themselves. The amendment must say it, since stored ones without it keep their meaning.
+func WithRotation(current directory.Network, settings []directory.Setting) []directory.Setting {
+	at, isStated := findSetting(settings, directory.SettingRotating)
+	isInstant := slices.Contains(settings, directory.Setting{Name: directory.SettingEngine, Value: directory.Instant})
+	if isStated || !isInstant || current.Engine == directory.Instant {
+		return settings
+	}
+	return slices.Insert(slices.Clone(settings), at, directory.Setting{Name: directory.SettingRotating, Value: "true"})
+}
+
+// findSetting returns the index at which settings that are sorted by name have a name, or would have it.
+func findSetting(settings []directory.Setting, name string) (int, bool) {
+	return slices.BinarySearchFunc(settings, name, func(s directory.Setting, name string) int { return strings.Compare(s.Name, name) })
 }
 
 // WithTolerance adds the setting for how early a block may arrive, derived from the slot length, to settings
 // that have a slot length but no such tolerance. The settings must be sorted by name, and so is the result.
 func WithTolerance(settings []directory.Setting) []directory.Setting {
-	find := func(name string) (int, bool) {
-		return slices.BinarySearchFunc(settings, name, func(s directory.Setting, name string) int { return strings.Compare(s.Name, name) })
-	}
-	slot, hasSlot := find(directory.SettingSlot)
-	at, hasTolerance := find(directory.SettingTolerance)
+	slot, hasSlot := findSetting(settings, directory.SettingSlot)
+	at, hasTolerance := findSetting(settings, directory.SettingTolerance)
 	if !hasSlot || hasTolerance {
 		return settings
 	}

@@ -24,7 +24,7 @@ args = ["shop", 0, 0]
 
 // StakesFounding returns the demo's founding file, given the text of [StakesPreset]. Its terms last seconds.
 func StakesFounding(preset string) string {
-	return regexp.MustCompile(`term_rounds = \d+`).ReplaceAllString(preset, "term_rounds = 10") + stakesAddition
+	return regexp.MustCompile(`term_rounds = \d+`).ReplaceAllString(preset, "term_rounds = 5") + stakesAddition
 }
 
 // Stakes returns a demo in which a user backs a delegate, earns a first reward, and moves tokens to a linked

@@ -15,6 +15,7 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
 	"aergo/internal/hint"
+	"aergo/ops/admin"
 	"aergo/repo"
 	"aergo/repo/shape"
 )
@@ -82,6 +83,7 @@ have adopted --allow PERMIT, it goes through. Only the newest permit counts.`,
 
 // propose proposes the amendment p, without the settings that are already in force.
 func (a Commands) propose(ctx context.Context, r directoryAPI, d repo.DirectoryInfo, p directory.Amendment, message string) error {
+	p.Settings = admin.WithRotation(*d.Network, p.Settings)
 	if _, err := d.Network.With(p.Settings...); err != nil {
 		return withKnownSettings(err)
 	}

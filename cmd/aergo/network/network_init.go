@@ -49,13 +49,13 @@ delegates are elected. If there are others, give the address at which they can
 reach your daemon. The daemon serves the repository's parent folder, unless
 --root names another.
 
-If an application waits for each commit, use --engine instant. It answers in
-tens of milliseconds between nearby machines. The default, dpos, takes about
-two seconds with four delegates, and suits many or distant ones.
+The default engine, instant, makes a commit final in tens of milliseconds
+between nearby machines. dpos takes about two seconds with four delegates, and
+suits many or distant ones.
 
 If the ledger was created with aergo init --settings, the network gets the
 settings of that file, and its lines with $founder apply to each delegate.`,
-		Example: "  aergo network init\n  aergo network init --address ada.example:7846 --delegate ben,4f0c... --engine instant",
+		Example: "  aergo network init\n  aergo network init --address ada.example:7846 --delegate ben,4f0c...",
 		Args:    cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if len(req.tickets) > 0 && req.reach.isEmpty() {
@@ -69,9 +69,9 @@ settings of that file, and its lines with $founder apply to each delegate.`,
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&options.engine, "engine", directory.DPoS, engineHelp())
+	f.StringVar(&options.engine, "engine", admin.DefaultEngine, engineHelp())
 	f.DurationVar(&options.slot, "slot", 0,
-		"allow `TIME` to produce and distribute each block (default: 250ms; 300ms with instant)")
+		"allow `TIME` to produce and distribute each block (default: 300ms with instant, else 250ms)")
 	f.IntVar(&options.seats, "seats", 0, "elect at most `N` delegates (default: 7, or the number of founders)")
 	f.StringVar(&options.file, "settings", "", settingsHelp)
 	req.reach.add(c)

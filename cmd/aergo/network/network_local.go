@@ -89,8 +89,8 @@ AERGO_HOME=$PWD/.home aergo daemon`,
 	}
 	f := c.Flags()
 	f.IntVarP(&req.nodes, "nodes", "n", req.nodes, "run `N` daemons")
-	f.DurationVar(&options.slot, "slot", 0, "allow `TIME` for each block (default: 150ms; 300ms with instant)")
-	f.StringVar(&options.engine, "engine", directory.DPoS, engineHelp())
+	f.DurationVar(&options.slot, "slot", 0, "allow `TIME` for each block (default: 300ms with instant, else 150ms)")
+	f.StringVar(&options.engine, "engine", admin.DefaultEngine, engineHelp())
 	f.StringVar(&file, "settings", "", "found the ledger from `FILE` or a preset, as aergo init does")
 	f.StringVar(&req.data, "data", req.data, "start with `DATA`: sample (a table of 400 codes) or none")
 	f.StringSliceVar(&req.without, "without", nil, "do not start the node `NAME`, such as d4 (repeatable)")
