@@ -49,7 +49,7 @@ type request struct {
 func (a *objectServer) serve(ctx context.Context, maxBytes int, wait time.Duration) (message, error) {
 	first, err := a.w.receive(maxBytes, wait)
 	switch first.(type) {
-	case *submit, *follow: // these are frequent, and need no read-ahead goroutine
+	case *submit, *submitGroup, *follow: // these are frequent, and need no read-ahead goroutine
 		return first, nil
 	}
 

@@ -79,6 +79,7 @@ type Client struct {
 	spool      *spool
 	source     *source
 	meter      meter
+	submits    submitQueue
 
 	mu        sync.Mutex
 	w         *wire // the main stream; nil after it was lost

@@ -20,7 +20,11 @@ func (c *coder) check(ok bool, format string, args ...any) {
 // begin codes the start of a message, which is an array of size elements. The first is the message's number.
 func (c *coder) begin(number uint64, size int) {
 	c.Array(size)
-	c.Uint(&number)
+	found := number
+	c.Uint(&found)
+	if found != number {
+		c.Fail("message number %d", found)
+	}
 }
 
 // optional codes the head of an array that holds one element or none, and reports whether one follows.

@@ -83,12 +83,14 @@ const (
 
 	numberEncryptedDescription = 43
 	numberRestore              = 44
+
+	numberSubmitGroup = 45
 )
 
 // message is implemented by a pointer to each message type of the protocol.
 type message interface {
 	// fields describes the canonical encoding of the message, from [coder.begin] on. It must not retain a
-	// decoder's input, except in the message type [objects].
+	// decoder's input, except in the message types [objects] and [submitGroup].
 	fields(c *coder)
 }
 
@@ -190,6 +192,8 @@ var kinds = [...]func() message{
 
 	numberEncryptedDescription: func() message { return &description{RemoteRefs: repo.RemoteRefs{IsEncrypted: true}} },
 	numberRestore:              func() message { return &succeed{IsRestore: true} },
+
+	numberSubmitGroup: func() message { return &submitGroup{} },
 }
 
 // decode decodes a message. It accepts only the canonical encoding.
@@ -205,12 +209,20 @@ func decode(b []byte) (message, error) {
 		return nil, fmt.Errorf("message: %w", err)
 	}
 
+	if err := decodeInto(m, b); err != nil {
+		return nil, err
+	}
+	return m, nil
+}
+
+// decodeInto decodes a message that must be of m's kind.
+func decodeInto(m message, b []byte) error {
 	r := object.NewReader(b)
 	m.fields(&coder{r.Coder()})
 	if err := r.End(); err != nil {
-		return nil, fmt.Errorf("message: %w", err)
+		return fmt.Errorf("message: %w", err)
 	}
-	return m, nil
+	return nil
 }
 
 // appendMessage appends the encoding of m to b.

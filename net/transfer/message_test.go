@@ -67,6 +67,7 @@ func samples() []message {
 			Transfer: repo.Transfer{Objects: 1, Bytes: 2, Blocks: 3}}},
 		&mergeReply{Failed: refusal{Code: CodeConflict, Text: "no"}},
 		&submit{repo.Submission{Branch: "x", Batch: []byte("batch"), Seal: make([]byte, 64), Chunks: [][]byte{[]byte("one"), []byte("two")}}},
+		&submitGroup{[][]byte{[]byte("one"), []byte("two")}},
 		&follow{Branch: "x", Batch: h("batch"), Wait: repo.UntilBlock},
 		&submitReply{SubmitResult: repo.SubmitResult{Branch: "x", Batch: h("batch"), State: repo.SubmissionAccepted, Receipt: sampleReceipt()}},
 		&submitReply{SubmitResult: repo.SubmitResult{Branch: "x", Batch: h("batch"),
@@ -187,6 +188,10 @@ func TestFormatIsFixed(t *testing.T) {
 		switch m.(type) {
 		case *create, *createReply:
 			creating = appendMessage(creating, m)
+		case *submitGroup:
+			if got := appendMessage(nil, m); string(got) != "\x82\x18\x2d\x82\x43one\x43two" {
+				t.Errorf("a group is %x", got)
+			}
 		case *succeed:
 			succeeding = appendMessage(succeeding, m)
 		case *reinstate:

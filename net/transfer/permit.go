@@ -38,7 +38,9 @@ func (p *permit) isValid() bool {
 // rights of its author are checked in any case.
 func (s *Server) checkRequest(ctx context.Context, peer, name string, m message, last *permit) error {
 	watcher, watches := s.opts.Host.(RightsWatcher)
-	if _, submits := m.(*submit); !submits || !watches {
+	_, isOne := m.(*submit)
+	_, isGroup := m.(*submitGroup)
+	if !isOne && !isGroup || !watches {
 		return s.mayRead(ctx, peer, name)
 	}
 	if last.isValid() {

@@ -231,14 +231,8 @@ func (s *Server) serveRequests(ctx context.Context, w *wire, r Repository, peer,
 			err = s.reinstate(ctx, w, r, peer, name, m)
 		case *bring:
 			err = s.bring(ctx, w, r, peer, name, m)
-		case *submit:
-			err = s.submit(ctx, w, r, func(ctx context.Context, to repo.Submitter) (repo.SubmitResult, error) {
-				return submitTo(ctx, to, m.Submission)
-			})
-		case *follow:
-			err = s.submit(ctx, w, r, func(ctx context.Context, to repo.Submitter) (repo.SubmitResult, error) {
-				return to.Submission(ctx, m.Branch, m.Batch, m.Wait)
-			})
+		case *submit, *submitGroup, *follow:
+			err = s.submit(ctx, w, r, m)
 		default:
 			err = unexpected(m)
 		}

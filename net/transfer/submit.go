@@ -109,39 +109,37 @@ func submitTo(ctx context.Context, to repo.Submitter, s repo.Submission) (repo.S
 	return repo.SubmitResult{Batch: done.Batch, State: repo.SubmissionFinal, Block: done.Block, Height: done.Height}, err
 }
 
-// submit handles a submit or follow request by calling do. The peer needs only read permission, because the
+// submit handles a submit, a submitGroup or a follow. The peer needs only read permission, because the
 // batch's author is responsible for the batch, not the peer that delivers it.
-func (s *Server) submit(
-	ctx context.Context, w *wire, r Repository, do func(context.Context, repo.Submitter) (repo.SubmitResult, error),
-) error {
+func (s *Server) submit(ctx context.Context, w *wire, r Repository, request message) error {
 	to, ok := r.(repo.Submitter)
 	if !ok {
 		return fmt.Errorf("%w: the repository %w", ErrProtocol, repo.ErrNotSubmittable)
 	}
 
-	var answer submitReply
+	var replies []message
 	err := keepWaiting(ctx, w, func(ctx context.Context) error {
-		out, err := do(ctx, to)
-		answer.Failed = refusalOf(err)
-		if err == nil {
-			answer.SubmitResult = out
+		switch m := request.(type) {
+		case *submit:
+			replies = []message{replyOf(submitTo(ctx, to, m.Submission))}
+		case *submitGroup:
+			replies = submitAll(ctx, to, m.Submits)
+		case *follow:
+			replies = []message{replyOf(to.Submission(ctx, m.Branch, m.Batch, m.Wait))}
 		}
 		return ctx.Err()
 	})
 	if err != nil {
 		return err
 	}
-	return w.send(&answer)
+	return w.send(replies...)
 }
 
-// Submit implements repo.Submitter. A submission that is repeated after a lost connection is accepted only
-// once.
-func (c *Client) Submit(ctx context.Context, s repo.Submission) (repo.SubmitResult, error) {
-	m := &submit{s}
-	if size := len(appendMessage(nil, m)); size > c.opts.limits.requestBytes {
-		return repo.SubmitResult{}, fmt.Errorf("%w: a submission of %d bytes", ErrTooLarge, size)
+func replyOf(out repo.SubmitResult, err error) *submitReply {
+	if err != nil {
+		return &submitReply{Failed: refusalOf(err)}
 	}
-	return c.requestSubmission(ctx, m)
+	return &submitReply{SubmitResult: out}
 }
 
 // Govern implements repo.Governor. A change that is repeated after a lost connection is applied only once.
@@ -156,13 +154,9 @@ func (c *Client) Govern(ctx context.Context, s repo.Submission) (repo.DirectoryC
 
 // Submission implements repo.Submitter.
 func (c *Client) Submission(ctx context.Context, name ref.Name, batch object.Hash, until repo.Until) (repo.SubmitResult, error) {
-	return c.requestSubmission(ctx, &follow{name, batch, until})
-}
-
-func (c *Client) requestSubmission(ctx context.Context, m message) (repo.SubmitResult, error) {
 	var out *submitReply
 	err := c.withStream(ctx, func(w *wire) error {
-		err := w.send(m)
+		err := w.send(&follow{name, batch, until})
 		if err == nil {
 			out, err = await[*submitReply](w)
 		}

@@ -7,11 +7,12 @@ import (
 )
 
 // Version is the newest version of the protocol. A new message raises it.
-const Version = 12
+const Version = 13
 
 const (
 	oldestVersion    = 11 // that of aergo 0.7
 	versionEncrypted = 12 // the first in which a description says that the repository is encrypted
+	versionGroups    = 13 // the first with submitGroup
 )
 
 const hintOlderSide = "install aergo 0.7 or later on the older side; aergo version shows which one that is"

@@ -41,7 +41,7 @@ func TestServerRefusesOtherVersions(t *testing.T) {
 	} {
 		wantVersionError(t, open(first), "the client runs aergo 0.5", "0.7 or later")
 	}
-	wantVersionError(t, open(&hello{Min: 98, Max: 99, Repository: "up"}), "below 98", "none above 12")
+	wantVersionError(t, open(&hello{Min: 98, Max: 99, Repository: "up"}), "below 98", "none above 13")
 }
 
 func TestClientRefusesAnOlderServer(t *testing.T) {

@@ -103,44 +103,54 @@ func (w *wire) abort() {
 // already begun.
 func (w *wire) guard(ctx context.Context) (stop func() bool) { return context.AfterFunc(ctx, w.abort) }
 
-// send sends a message. If that reports a failure, its details go first.
-func (w *wire) send(m message) error {
+// send sends messages, and writes small ones together. If a message reports a failure, its details go first.
+func (w *wire) send(all ...message) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if failed := refusalIn(m); failed != nil && failed.Details != nil {
-		if err := w.writeMessage(failed.Details); err != nil {
-			return err
-		}
-	}
-	return w.writeMessage(m)
-}
-
-// writeMessage writes a message, in as many frames as it takes. The caller holds w.mu.
-func (w *wire) writeMessage(m message) error {
-	w.out = appendMessage(append(w.out[:0], 0, 0, 0, 0), m)
 	defer func() {
+		w.out = w.out[:0]
 		if cap(w.out) > 2*MaxFrameBytes {
 			w.out = nil // do not retain an unusually large buffer
 		}
 	}()
-	for rest := w.out[headBytes:]; ; {
-		n := min(len(rest), MaxFrameBytes)
-		head := uint32(n)
-		if n < len(rest) {
-			head |= moreFlag
+
+	for _, m := range all {
+		if failed := refusalIn(m); failed != nil && failed.Details != nil {
+			if err := w.writeMessage(failed.Details); err != nil {
+				return err
+			}
 		}
-		// Write the frame's length prefix into the buffer just before the frame. The bytes that it overwrites
-		// are no longer needed.
-		frame := w.out[len(w.out)-len(rest)-headBytes:][:headBytes+n]
-		binary.BigEndian.PutUint32(frame, head)
-		if err := w.write(frame); err != nil {
+		if err := w.writeMessage(m); err != nil {
 			return err
 		}
-		rest = rest[n:]
-		if len(rest) == 0 {
-			return nil
-		}
 	}
+	if len(w.out) == 0 {
+		return nil
+	}
+	return w.write(w.out)
+}
+
+// writeMessage adds a message to w.out. If that is then larger than a frame, it writes all of it, and the
+// message in as many frames as it takes. The caller holds w.mu.
+func (w *wire) writeMessage(m message) error {
+	head, written := len(w.out), 0
+	w.out = appendMessage(append(w.out, 0, 0, 0, 0), m)
+	for len(w.out)-head-headBytes > MaxFrameBytes {
+		binary.BigEndian.PutUint32(w.out[head:], MaxFrameBytes|moreFlag)
+		if err := w.write(w.out[written : head+headBytes+MaxFrameBytes]); err != nil {
+			return err
+		}
+		head += MaxFrameBytes // the next head overwrites the end of this frame, which is no longer needed
+		written = head
+	}
+	binary.BigEndian.PutUint32(w.out[head:], uint32(len(w.out)-head-headBytes))
+	if len(w.out) <= MaxFrameBytes {
+		return nil
+	}
+
+	rest := w.out[written:]
+	w.out = w.out[:0]
+	return w.write(rest)
 }
 
 func (w *wire) write(frame []byte) error {

@@ -12,11 +12,11 @@ import (
 	"fmt"
 	"io"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"aergo/branch"
 	"aergo/internal/hint"
+	"aergo/internal/together"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
@@ -187,23 +187,15 @@ func submit(to Target, group []*Ticket, beforeAnswer func()) {
 // send combines the input lines of several callers, each represented by a [Ticket], and submits them as one
 // batch. The submission is canceled once the contexts of all tickets are done.
 func send(to Target, group []*Ticket) (out mempool.SubmittedLines, err error) {
-	ctx, cancel := context.WithCancel(context.WithoutCancel(group[0].ctx))
-	defer cancel()
-
 	var text bytes.Buffer
-	var gone atomic.Int64
+	var callers []context.Context
 	lines := 0
 	for _, t := range group {
 		text.Write(t.text)
-		lines += t.lines
-
-		stop := context.AfterFunc(t.ctx, func() {
-			if gone.Add(1) == int64(len(group)) {
-				cancel()
-			}
-		})
-		defer stop()
+		lines, callers = lines+t.lines, append(callers, t.ctx)
 	}
+	ctx, cancel := together.Context(callers)
+	defer cancel()
 
 	defer func() {
 		if bug := recover(); bug != nil { // no server recovers panics in this goroutine
