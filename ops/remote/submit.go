@@ -8,16 +8,19 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 
 	"aergo/branch"
 	"aergo/internal/hint"
+	"aergo/internal/together"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/mempool"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/repo/store/backend"
 	"aergo/repo/words"
 )
 
@@ -45,7 +48,7 @@ func (v Service) SubmitLines(ctx context.Context, in io.Reader, req mempool.Subm
 	if err != nil {
 		return out, err
 	}
-	to, on, done, err := openSubmitTarget(ctx, v.repo, l, req.Remote, req.Branch)
+	to, on, done, err := openSubmitTarget(ctx, v.repo, l, req)
 	if err != nil {
 		return out, err
 	}
@@ -165,8 +168,9 @@ func (v Service) Followed(
 // openSubmitTarget returns the destination of a batch, the state to base it on, and a function that closes
 // the destination.
 func openSubmitTarget(
-	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, remote string, name ref.Name,
+	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, req mempool.SubmitRequest,
 ) (to mempool.Submitter, on mempool.BaseState, done func(), err error) {
+	remote, name := req.Remote, req.Branch
 	if remote == "" {
 		on, err = mempool.BaseStateOf(ctx, r, name)
 		return localRemote{repo: r}, on, func() {}, err
@@ -195,9 +199,30 @@ func openSubmitTarget(
 	if cited.Network() != nil {
 		on.Origin = mempool.OriginAt(cited, cited.ServerAt(address))
 	}
-	to, done, _, err = dialToChange(ctx, r, remote, name)
+
+	dial := func() (mempool.Submitter, func(), error) {
+		to, done, _, err := dialToChange(ctx, r, remote, name)
+		return to, done, err
+	}
+	// A caller that waits for a block would hold up the others on its connection.
+	if req.Wait != mempool.UntilNow || len(req.FinalAbove) > 0 || !strings.Contains(address, "://") || backend.IsStore(address) {
+		to, done, err = dial()
+		return to, on, done, err
+	}
+	shared := plumbing.Shared(r, func(*plumbing.Repository) *submitters { return &submitters{} })
+	to, done, err = shared.Borrow(ctx, submitTarget{r, address, name}, dial)
 	return to, on, done, err
 }
+
+// submitTarget identifies the calls of SubmitLines that share a connection to a daemon, and thus its
+// requests. Callers with other options, such as another identity, have another Repository.
+type submitTarget struct {
+	caller  *plumbing.Repository
+	address string
+	branch  ref.Name
+}
+
+type submitters = together.Connections[submitTarget, mempool.Submitter]
 
 // dialToChange is like dialSubmitter, but first sends the remote its lost rights, as a push does. on is the
 // branch that the caller is about to change, if any.

@@ -11,6 +11,7 @@ import (
 
 	"aergo/consensus"
 	"aergo/internal/backoff"
+	"aergo/internal/together"
 	"aergo/internal/wake"
 	"aergo/net/gossip"
 	"aergo/net/monitor"
@@ -58,6 +59,8 @@ type membership struct {
 	signers   []consensus.Signer // see loadKeys
 
 	handOvers atomic.Int32 // transactions that wait for another delegate's answer
+
+	forwarders together.Connections[peer.ID, *transfer.Client] // see borrowClient
 
 	changed chan struct{} // signaled when the Directory changes
 	matched key.Public    // the last key for which matchHashChain has succeeded

@@ -217,7 +217,11 @@ func peerName(ctx context.Context, r *repo.Repo, k key.Public) (string, error) {
 
 // Submit implements repo.Submitter.
 func (s servedRepo) Submit(ctx context.Context, submission repo.Submission) (out repo.SubmitResult, err error) {
-	if err := cmp.Or(s.d.checkTokenKey(submission), s.d.syncDirectory(ctx, s.name)); err != nil {
+	err = s.d.syncDirectory(ctx, s.name)
+	if !s.d.people.Registry().IsEmpty() { // syncDirectory has just read it
+		err = cmp.Or(s.d.checkTokenKey(submission), err)
+	}
+	if err != nil {
 		return out, explainNodeError(err)
 	}
 	if submission.Branch == proposal.Branch {
@@ -232,7 +236,9 @@ func (s servedRepo) Submit(ctx context.Context, submission repo.Submission) (out
 	s.d.networks.await(ctx, s.name) // wait for the node, which makes blocks of accepted batches
 	out, err = withRepo(ctx, s, func(r *repo.Repo) (repo.SubmitResult, error) {
 		if s.isObserver(ctx, r) {
-			return s.forwardSubmission(ctx, r, func(to *transfer.Client) (repo.SubmitResult, error) { return to.Submit(ctx, submission) })
+			return s.forwardSubmission(ctx, r, borrowClient, func(to *transfer.Client) (repo.SubmitResult, error) {
+				return to.Submit(ctx, submission)
+			})
 		}
 		out, err := r.Submit(ctx, submission)
 		s.observeSubmission(ctx, r, submission, err != nil)
@@ -291,7 +297,7 @@ func (s servedRepo) Reinstate(ctx context.Context, from repo.Source, req exchang
 func (s servedRepo) Submission(ctx context.Context, name ref.Name, batch object.Hash, until repo.Until) (repo.SubmitResult, error) {
 	out, err := withRepo(ctx, s, func(r *repo.Repo) (repo.SubmitResult, error) {
 		if s.isObserver(ctx, r) {
-			return s.forwardSubmission(ctx, r, func(to *transfer.Client) (repo.SubmitResult, error) {
+			return s.forwardSubmission(ctx, r, openClient, func(to *transfer.Client) (repo.SubmitResult, error) {
 				return to.Submission(ctx, name, batch, until)
 			})
 		}

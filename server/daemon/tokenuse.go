@@ -58,10 +58,13 @@ func (u tokenUse) verb() string {
 
 // recordUse records a request and its outcome, unless it has no token. The request goes on if that fails.
 func (d *Daemon) recordUse(ctx context.Context, u tokenUse, failed error) {
+	if u.token.Person == "" {
+		return
+	}
 	if failed != nil {
 		u.refusal = problem.Of(ctx, failed).Code
 	}
-	if u.token.Person == "" || !d.recentUses.add(u, time.Now()) {
+	if !d.recentUses.add(u, time.Now()) {
 		return
 	}
 	words := "used the token " + u.token.Token + ": " + u.what
