@@ -91,10 +91,13 @@ func acceptGroup(ctx context.Context, r *plumbing.Repository, at branchStatus, q
 	meter := MeterOf(r)
 
 	end := meter.Begin(StageVerify)
-	err := checkSeals(ctx, at.ledger.Keys, at.ledger.Workers.Workers(), group)
+	bad, err := checkSeals(ctx, at.ledger, len(group), func(i int) *branch.AcceptedBatch { return group[i].AcceptedBatch })
 	end()
 	if err != nil {
 		return err
+	}
+	for i, why := range bad {
+		group[i].err = why
 	}
 
 	fresh, err := rehearseGroup(ctx, r, at, q, group)
@@ -128,11 +131,16 @@ func rehearseGroup(
 
 	var fresh []*branch.AcceptedBatch
 	var freshBytes int
+	first := make(map[object.Hash]*request, len(group)) // the request that has brought each batch of fresh
 	for _, req := range group {
 		if req.err != nil {
 			continue
 		}
-		if req.out, req.err = at.earlierAnswer(ctx, q.contents, fresh, req.Batch); req.err != nil || req.out.State != "" {
+		if earlier := first[req.Batch.ID]; earlier != nil {
+			req.out = earlier.out
+			continue
+		}
+		if req.out, req.err = at.earlierAnswer(ctx, q.contents, req.Batch); req.err != nil || req.out.State != "" {
 			continue
 		}
 		if q.contents.OpenBytes+freshBytes+req.SizeBytes() > r.Opts.Limits.PoolBytes {
@@ -156,6 +164,7 @@ func rehearseGroup(
 			continue
 		}
 		fresh, freshBytes = append(fresh, accepted), freshBytes+req.SizeBytes()
+		first[req.Batch.ID] = req
 		req.out = SubmitResult{Branch: b.Name, Batch: req.Batch.ID, State: SubmissionAccepted, Receipt: &accepted.Receipt}
 	}
 	return fresh, nil
@@ -182,16 +191,8 @@ func receiptSigner(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 }
 
 // earlierAnswer returns the status of a batch that was submitted before. The result's State is empty if the
-// batch is new, or may be accepted again. fresh lists the batches that have just been accepted, earlier in
-// the group of requests that is being processed.
-func (t tip) earlierAnswer(
-	ctx context.Context, c *inbox.Contents, fresh []*branch.AcceptedBatch, batch branch.Batch,
-) (SubmitResult, error) {
-	for _, a := range fresh {
-		if a.Batch.ID == batch.ID {
-			return SubmitResult{Branch: t.branch.Name, Batch: batch.ID, State: SubmissionAccepted, Receipt: &a.Receipt}, nil
-		}
-	}
+// batch is new, or may be accepted again.
+func (t tip) earlierAnswer(ctx context.Context, c *inbox.Contents, batch branch.Batch) (SubmitResult, error) {
 	if c.Receipt(batch.ID) == nil {
 		return SubmitResult{}, nil
 	}

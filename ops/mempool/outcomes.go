@@ -6,10 +6,12 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/inbox"
+	"aergo/branch/runset"
 	"aergo/internal/hint"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/ref"
+	"aergo/repo/store"
 )
 
 // RecordFinalOutcomes records the outcomes of locally accepted batches for the branches in moved, whose final
@@ -17,15 +19,11 @@ import (
 // include it. RecordFinalOutcomes also drops the relayed batches that are in the new final blocks.
 func RecordFinalOutcomes(ctx context.Context, r *plumbing.Repository, moved []ref.Name) error {
 	for _, name := range moved {
-		if err := RelayedTo(r).forgetFinal(ctx, r, name); err != nil {
-			return err
-		}
-
 		open, err := Of(r).OpenOn(ctx, name)
 		if err != nil {
 			return err
 		}
-		if len(open) == 0 {
+		if len(open) == 0 && RelayedTo(r).IsEmpty() {
 			continue
 		}
 		settled, err := outcomesOn(ctx, r, name, open)
@@ -45,8 +43,8 @@ func RecordFinalOutcomes(ctx context.Context, r *plumbing.Repository, moved []re
 	return nil
 }
 
-// outcomesOn returns the final outcomes of batches on a branch. It omits the batches that may still enter a
-// block.
+// outcomesOn returns the final outcomes of batches on a branch, and drops the relayed batches of its newest
+// blocks. It omits the batches that may still enter a block.
 func outcomesOn(ctx context.Context, r *plumbing.Repository, name ref.Name, open []*branch.AcceptedBatch) ([]inbox.Outcome, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -64,26 +62,75 @@ func outcomesOn(ctx context.Context, r *plumbing.Repository, name ref.Name, open
 	if err != nil {
 		return nil, err
 	}
-	undecided := map[object.Hash]bool{}
-	for _, a := range left {
-		undecided[a.Batch.ID] = true
-	}
+
 	var out []inbox.Outcome
-	search := &decisionSearch{ledger: l, head: head, maxBlocks: r.Opts.Limits.TurnBlocks}
+	decided := make(map[object.Hash]*branch.AcceptedBatch, len(open))
 	for _, a := range open {
-		if undecided[a.Batch.ID] {
-			if reason := checkEntry(b, head, a); reason != nil {
-				out = append(out, inbox.Outcome{Receipt: a.Receipt, Refusal: reason.Error()})
-			}
+		decided[a.Batch.ID] = a
+	}
+	for _, a := range left {
+		delete(decided, a.Batch.ID)
+		if reason := checkEntry(b, head, a); reason != nil {
+			out = append(out, inbox.Outcome{Receipt: a.Receipt, Refusal: reason.Error()})
+		}
+	}
+
+	found, err := tip{l, b, head}.readOutcomes(ctx, r, decided)
+	if err != nil {
+		return nil, err
+	}
+	for _, a := range open {
+		if decided[a.Batch.ID] == nil {
 			continue
 		}
-		s, err := search.find(ctx, a)
+		s, err := FindDecision(ctx, l, head, a.Batch, &a.Receipt) // slower, for batches decided in parts or long ago
 		if err != nil {
 			return nil, err
 		}
 		out = append(out, s)
 	}
-	return out, nil
+	return append(found, out...), nil
+}
+
+// readOutcomes returns the outcomes of the batches that the newest blocks hold as a whole, and removes these
+// batches from decided and from the relayed ones. It reads each block once, from the head back to the first
+// that has nothing more to give.
+func (t tip) readOutcomes(
+	ctx context.Context, r *plumbing.Repository, decided map[object.Hash]*branch.AcceptedBatch,
+) ([]inbox.Outcome, error) {
+	found, at := make([]inbox.Outcome, 0, len(decided)), t.head
+	for range r.Opts.Limits.TurnBlocks {
+		body, err := t.ledger.Body(ctx, at)
+		if err != nil {
+			return found, plumbing.Ignore(err, store.ErrNotFound) // a node that has joined from a snapshot lacks older blocks
+		}
+		for i := range body.Entries {
+			e := &body.Entries[i]
+			if a := decided[e.Batch]; a != nil && runset.Count(e.Runs) == a.Batch.Count {
+				found = append(found, outcomeOf(at, e, a.Receipt))
+				delete(decided, e.Batch)
+			}
+		}
+
+		hadRelayed := RelayedTo(r).forgetFinal(t.branch.Name, body.Entries)
+		if !hadRelayed && len(decided) == 0 || at.Parent.IsZero() {
+			break
+		}
+		if at, err = t.ledger.Block(ctx, at.Parent); err != nil {
+			return found, plumbing.Ignore(err, store.ErrNotFound)
+		}
+	}
+	return found, nil
+}
+
+// outcomeOf returns the outcome of the batch in a block's entry. It has verdicts only if they differ from the
+// receipt.
+func outcomeOf(block branch.Block, e *object.Entry, receipt branch.PoolReceipt) inbox.Outcome {
+	s := inbox.Outcome{Receipt: receipt, Block: block.ID, Height: block.Height}
+	if !receipt.Kept(e.Runs, e.Excluded) {
+		s.Runs, s.Excluded = e.Runs, e.Excluded
+	}
+	return s
 }
 
 // checkEntry returns nil if a later block of the branch b can still include the batch a. Otherwise it returns
@@ -97,58 +144,3 @@ func checkEntry(b ref.Branch, head branch.Block, a *branch.AcceptedBatch) error 
 
 var errBranchGone = hint.With(errors.New("its branch is gone"),
 	"the submitted change was not committed, since its branch was deleted; submit it to another one: aergo branch lists them")
-
-// decisionSearch finds the blocks that have decided batches. It reads the blocks back from a head once for
-// all batches.
-type decisionSearch struct {
-	ledger    *branch.Ledger
-	head      branch.Block
-	maxBlocks int           // the most blocks to read for one batch
-	at        *branch.Block // the block read last; nil before the first
-	found     map[object.Hash]inbox.Outcome
-}
-
-// find returns the outcome of a batch that the head or a block before it has decided.
-func (d *decisionSearch) find(ctx context.Context, a *branch.AcceptedBatch) (inbox.Outcome, error) {
-	for range d.maxBlocks {
-		if s, known := d.found[a.Batch.ID]; known {
-			s.Receipt = a.Receipt
-			if a.Receipt.Kept(s.Runs, s.Excluded) {
-				s.Runs, s.Excluded = nil, nil
-			}
-			return s, nil
-		}
-		if err := d.next(ctx); err != nil {
-			return inbox.Outcome{}, err
-		}
-		if d.at.Parent.IsZero() {
-			break
-		}
-	}
-	return FindDecision(ctx, d.ledger, d.head, a.Batch, &a.Receipt) // slower, for batches decided in parts or long ago
-}
-
-// next reads the next older block, beginning with the head, and records the outcomes of that block's batches
-// in d.found.
-func (d *decisionSearch) next(ctx context.Context) error {
-	at := d.head
-	if d.at != nil {
-		var err error
-		if at, err = d.ledger.Block(ctx, d.at.Parent); err != nil {
-			return err
-		}
-	} else {
-		d.found = map[object.Hash]inbox.Outcome{}
-	}
-	d.at = &at
-	body, err := d.ledger.Body(ctx, at)
-	if err != nil {
-		return err
-	}
-	for _, e := range joinEntries(body.Entries) {
-		if _, later := d.found[e.Batch]; !later {
-			d.found[e.Batch] = inbox.Outcome{Block: at.ID, Height: at.Height, Runs: e.Runs, Excluded: e.Excluded}
-		}
-	}
-	return nil
-}

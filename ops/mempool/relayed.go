@@ -2,7 +2,6 @@ package mempool
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -30,70 +29,98 @@ type RelayedBatches struct {
 	bytes   int
 }
 
+// relayedBatch is the one record of a batch at a node, until the batch is final.
 type relayedBatch struct {
-	Submission
-	branch.Batch
-	seal     key.Signature
+	// AcceptedBatch is never modified. Unless this node has accepted the batch, it lacks Receipt and Chunks.
+	*branch.AcceptedBatch
+	to       ref.Name
 	verified bool
 	own      bool // this node accepted the batch
 	dropped  bool
 
-	hasChunks bool // the submission's chunks are the ones that the batch names
+	hasChunks bool // Data has the chunks that the batch names
 }
 
 // RelayedTo returns the batches that were relayed to an open repository.
 func RelayedTo(r *plumbing.Repository) *RelayedBatches {
 	return plumbing.Shared(r, func(home *plumbing.Repository) *RelayedBatches {
-		return &RelayedBatches{maxBytes: home.Opts.Limits.RelayedBytes}
+		return newRelayedBatches(home.Opts.Limits.RelayedBytes)
 	})
+}
+
+func newRelayedBatches(maxBytes int) *RelayedBatches {
+	return &RelayedBatches{maxBytes: maxBytes, batches: map[object.Hash]*relayedBatch{}, chunks: map[object.Hash][]byte{}}
 }
 
 // Add adds batches that another node has sent, and retains their bytes. Malformed batches are ignored;
 // signatures are verified later, in bulk. If the size limit is exceeded, the oldest batches are dropped. A
 // batch that is sent again without a seal is withdrawn, and is dropped too.
-func (m *RelayedBatches) Add(all []Submission) { m.add(all, false) }
-
-func (m *RelayedBatches) add(all []Submission, own bool) {
+func (m *RelayedBatches) Add(all []Submission) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.batches == nil {
-		m.batches, m.chunks = map[object.Hash]*relayedBatch{}, map[object.Hash][]byte{}
-	}
+
 	hasWithdrawal := false
 	for _, s := range all {
 		id := object.Sum(s.Batch)
-		if held := m.batches[id]; held != nil {
-			if len(s.Seal) == 0 {
-				m.drop(held)
-				hasWithdrawal = true
-			}
-			continue
-		}
-		record, err := object.DecodeBatch(s.Batch)
-		if err != nil || len(record.Chunks) != len(s.Chunks) || s.Branch.Check() != nil {
-			continue
-		}
-		b := &relayedBatch{Submission: s, Batch: branch.Batch{ID: id, Batch: record}, verified: own, own: own}
-		if b.seal, err = key.SignatureFromBytes(s.Seal); err != nil {
-			continue
-		}
-		if b.SizeBytes() > MaxSubmissionBytes {
-			continue
-		}
-		m.batches[id], m.order, m.bytes = b, append(m.order, b), m.bytes+b.SizeBytes()
-		b.hasChunks = true
-		for i, data := range s.Chunks {
-			kind, _ := object.KindOf(data) // no kind if the data is malformed
-			if kind != object.KindChunk || object.Sum(data) != record.Chunks[i].Hash {
-				b.hasChunks = false
-				continue
-			}
-			m.chunks[record.Chunks[i].Hash] = data
+		if held := m.batches[id]; held == nil {
+			m.insert(readRelayed(id, s))
+		} else if len(s.Seal) == 0 {
+			m.drop(held)
+			hasWithdrawal = true
 		}
 	}
 	if hasWithdrawal {
-		m.order = slices.DeleteFunc(m.order, func(b *relayedBatch) bool { return b.dropped })
+		m.compact()
 	}
+	m.trim()
+}
+
+// readRelayed decodes a batch, but not its chunks. It returns nil if the batch is malformed.
+func readRelayed(id object.Hash, s Submission) *relayedBatch {
+	record, err := object.DecodeBatch(s.Batch)
+	if err != nil || len(record.Chunks) != len(s.Chunks) || s.Branch.Check() != nil || s.SizeBytes() > MaxSubmissionBytes {
+		return nil
+	}
+	a := &branch.AcceptedBatch{Batch: branch.Batch{ID: id, Batch: record}, Record: s.Batch, Data: s.Chunks}
+	if a.Seal, err = key.SignatureFromBytes(s.Seal); err != nil {
+		return nil
+	}
+	isNamed := func(data []byte, named object.ChunkRef) bool {
+		kind, _ := object.KindOf(data) // no kind if the data is malformed
+		return kind == object.KindChunk && object.Sum(data) == named.Hash
+	}
+	return &relayedBatch{AcceptedBatch: a, to: s.Branch, hasChunks: slices.EqualFunc(s.Chunks, record.Chunks, isNamed)}
+}
+
+// addOwn adds batches that this node has accepted, since another delegate may include them in a block first.
+func (m *RelayedBatches) addOwn(to ref.Name, accepted []*branch.AcceptedBatch) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	for _, a := range accepted {
+		m.insert(&relayedBatch{AcceptedBatch: a, to: to, verified: true, own: true, hasChunks: true})
+	}
+	m.trim()
+}
+
+// insert adds a batch, unless it is nil or m has it. The caller holds mu, and calls trim.
+func (m *RelayedBatches) insert(b *relayedBatch) {
+	if b == nil || m.batches[b.Batch.ID] != nil {
+		return
+	}
+	m.batches[b.Batch.ID], m.order, m.bytes = b, append(m.order, b), m.bytes+b.SizeBytes()
+	for i := 0; b.hasChunks && i < len(b.Data); i++ {
+		m.chunks[b.Batch.Chunks[i].Hash] = b.Data[i]
+	}
+}
+
+// compact removes the dropped batches from m.order. The caller holds mu.
+func (m *RelayedBatches) compact() {
+	m.order = slices.DeleteFunc(m.order, func(b *relayedBatch) bool { return b.dropped })
+}
+
+// trim drops the oldest batches until the rest are within the limit. The caller holds mu.
+func (m *RelayedBatches) trim() {
 	for m.bytes > m.maxBytes {
 		m.drop(m.order[0])
 		m.order = m.order[1:]
@@ -120,10 +147,10 @@ func (m *RelayedBatches) IsNewestOpen(ctx context.Context, r *plumbing.Repositor
 	m.mu.Unlock()
 
 	l, err := r.Ledger(ctx)
-	if err != nil || b.Lineage != l.Directory.Lineage || checkSeal(l.Keys, &branch.AcceptedBatch{Batch: b.Batch, Seal: b.seal}) != nil {
+	if err != nil || b.Batch.Lineage != l.Directory.Lineage || checkSeal(l.Keys, b.AcceptedBatch) != nil {
 		return false
 	}
-	on, head, err := SealingHead(ctx, r, l, b.Submission.Branch)
+	on, head, err := SealingHead(ctx, r, l, b.to)
 	if err != nil || on.Name == "" {
 		return false
 	}
@@ -139,17 +166,17 @@ func (m *RelayedBatches) FromOthers() (transactions uint64) {
 
 	for _, b := range m.order {
 		if !b.own {
-			transactions += b.Count
+			transactions += b.Batch.Count
 		}
 	}
 	return transactions
 }
 
 // drop removes a batch from the maps and marks it as dropped. The caller holds mu, and removes the batch from
-// order.
+// m.order.
 func (m *RelayedBatches) drop(b *relayedBatch) {
 	b.dropped = true
-	delete(m.batches, b.ID)
+	delete(m.batches, b.Batch.ID)
 	for _, c := range b.Batch.Chunks {
 		delete(m.chunks, c.Hash)
 	}
@@ -171,36 +198,24 @@ func (m *RelayedBatches) Verify(ctx context.Context, l *branch.Ledger) error {
 		return nil
 	}
 
-	v := key.NewVerifier(l.Keys)
-	v.Grow(len(fresh))
-	for _, b := range fresh {
-		v.Add(key.Public(b.Author.Key), key.DomainBatch, b.Lineage, b.ID, b.seal)
-	}
-	err := v.VerifyAll(ctx, l.Workers.Workers())
-	if err != nil && !errors.Is(err, key.ErrBadSignature) {
+	bad, err := checkSeals(ctx, l, len(fresh), func(i int) *branch.AcceptedBatch { return fresh[i].AcceptedBatch })
+	if err != nil {
 		return err
-	}
-	bad := map[*relayedBatch]bool{}
-	for _, b := range fresh {
-		if b.Lineage != l.Directory.Lineage ||
-			err != nil && l.Keys.Verify(key.Public(b.Author.Key), key.DomainBatch, b.Lineage, b.ID, b.seal) != nil {
-			bad[b] = true
-		}
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, b := range fresh {
+	for i, b := range fresh {
 		b.verified = true
-		if bad[b] && !b.dropped {
+		if (bad[i] != nil || b.Batch.Lineage != l.Directory.Lineage) && !b.dropped {
 			m.drop(b)
 		}
 	}
-	m.order = slices.DeleteFunc(m.order, func(b *relayedBatch) bool { return b.dropped })
+	m.compact()
 	return nil
 }
 
-// Open returns the verified batches by branch, oldest first. They have no receipts, and their chunks are not
-// decoded.
+// Open returns the verified batches by branch, oldest first. Those of other nodes have no receipts, and
+// their chunks are not decoded.
 func (m *RelayedBatches) Open(ctx context.Context, l *branch.Ledger) (map[ref.Name][]*branch.AcceptedBatch, error) {
 	if err := m.Verify(ctx, l); err != nil {
 		return nil, err
@@ -210,8 +225,7 @@ func (m *RelayedBatches) Open(ctx context.Context, l *branch.Ledger) (map[ref.Na
 	out := map[ref.Name][]*branch.AcceptedBatch{}
 	for _, b := range m.order {
 		if b.verified { // an unverified batch was added after Verify
-			out[b.Submission.Branch] = append(out[b.Submission.Branch],
-				&branch.AcceptedBatch{Batch: b.Batch, Record: b.Submission.Batch, Seal: b.seal, Data: b.Submission.Chunks})
+			out[b.to] = append(out[b.to], b.AcceptedBatch)
 		}
 	}
 	return out, nil
@@ -219,71 +233,35 @@ func (m *RelayedBatches) Open(ctx context.Context, l *branch.Ledger) (map[ref.Na
 
 // Forget drops the given batches, except for the batches in postponed.
 func (m *RelayedBatches) Forget(batches, postponed []*branch.AcceptedBatch) {
-	gone := make(map[object.Hash]bool, len(batches))
-	for _, a := range batches {
-		gone[a.Batch.ID] = true
-	}
+	stays := make(map[object.Hash]bool, len(postponed))
 	for _, a := range postponed {
-		delete(gone, a.Batch.ID)
+		stays[a.Batch.ID] = true
 	}
-	m.forget(slices.Collect(maps.Keys(gone)))
+
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, a := range batches {
+		if b := m.batches[a.Batch.ID]; b != nil && !stays[a.Batch.ID] {
+			m.drop(b)
+		}
+	}
+	m.compact()
 }
 
-// forget drops batches by their IDs, and reports whether any of them was present.
-func (m *RelayedBatches) forget(ids []object.Hash) (found bool) {
+// forgetFinal drops the batches of a final block of the branch name, and reports whether it held any. Batches
+// that were submitted to other branches stay, since they still wait for a block there.
+func (m *RelayedBatches) forgetFinal(name ref.Name, entries []object.Entry) (found bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	for _, id := range ids {
-		if b := m.batches[id]; b != nil {
+	for i := range entries {
+		if b := m.batches[entries[i].Batch]; b != nil && b.to == name {
 			m.drop(b)
 			found = true
 		}
 	}
-	m.order = slices.DeleteFunc(m.order, func(b *relayedBatch) bool { return b.dropped })
+	m.compact()
 	return found
-}
-
-// forgetFinal drops the batches that are in the newest final blocks of a branch. It reads blocks backwards
-// from the head, and stops at the first block without a relayed batch.
-func (m *RelayedBatches) forgetFinal(ctx context.Context, r *plumbing.Repository, name ref.Name) error {
-	if m.IsEmpty() {
-		return nil
-	}
-	l, err := r.Ledger(ctx)
-	if err != nil {
-		return err
-	}
-	b, at, err := SealingHead(ctx, r, l, name)
-
-	for err == nil && b.Name != "" {
-		var body *object.Body
-		if body, err = l.Body(ctx, at); err != nil {
-			break
-		}
-
-		ids := m.submittedTo(name, body.Entries)
-		if !m.forget(ids) || at.Parent.IsZero() {
-			break
-		}
-		at, err = l.Block(ctx, at.Parent)
-	}
-	return plumbing.Ignore(err, store.ErrNotFound) // a node that has joined from a snapshot lacks older blocks
-}
-
-// submittedTo returns the IDs of the relayed batches that are among a block's entries and were submitted to
-// the branch name. It omits batches submitted to other branches, since they still wait for a block there.
-func (m *RelayedBatches) submittedTo(name ref.Name, entries []object.Entry) []object.Hash {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-
-	ids := make([]object.Hash, 0, len(entries))
-	for i := range entries {
-		if b := m.batches[entries[i].Batch]; b != nil && b.Submission.Branch == name {
-			ids = append(ids, b.ID)
-		}
-	}
-	return ids
 }
 
 // object returns the bytes and the seal of a batch, or the bytes of a chunk; nil if it is not held.
@@ -291,7 +269,7 @@ func (m *RelayedBatches) object(id object.Hash) (data, seal []byte) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if b := m.batches[id]; b != nil {
-		return b.Submission.Batch, b.Submission.Seal
+		return b.Record, b.Seal[:]
 	}
 	return m.chunks[id], nil
 }
@@ -336,7 +314,7 @@ func (m *RelayedBatches) Put(ctx context.Context, w store.Writer, entries []obje
 	m.mu.Lock()
 	held := make([]*relayedBatch, 0, len(entries))
 	for i := range entries {
-		if b := m.batches[entries[i].Batch]; b != nil && b.verified && b.hasChunks && !b.NamesValues() {
+		if b := m.batches[entries[i].Batch]; b != nil && b.verified && b.hasChunks && !b.Batch.NamesValues() {
 			held = append(held, b)
 		}
 	}
@@ -344,20 +322,19 @@ func (m *RelayedBatches) Put(ctx context.Context, w store.Writer, entries []obje
 
 	hasMark := map[object.Hash]bool{}
 	for _, b := range held {
-		has, known := hasMark[b.Mark.Block]
+		has, known := hasMark[b.Batch.Mark.Block]
 		if !known {
 			var err error
-			if has, err = w.Has(ctx, b.Mark.Block); err != nil {
+			if has, err = w.Has(ctx, b.Batch.Mark.Block); err != nil {
 				return err
 			}
-			hasMark[b.Mark.Block] = has
+			hasMark[b.Batch.Mark.Block] = has
 		}
 		if !has || slices.ContainsFunc(b.Batch.Chunks, func(c object.ChunkRef) bool { return isReplaced(c.Hash) }) {
 			continue
 		}
 
-		a := branch.AcceptedBatch{Batch: b.Batch, Record: b.Submission.Batch, Seal: b.seal, Data: b.Submission.Chunks}
-		if err := a.Put(w); err != nil {
+		if err := b.Put(w); err != nil {
 			return err
 		}
 	}
@@ -427,8 +404,7 @@ const (
 )
 
 // AwaitSubmissions waits until this node accepts batches, and returns all that it has accepted since the last
-// call. It must have a single caller, which sends them to the other nodes. It also adds them to the relayed
-// batches, since another delegate may include them in a block first. It fails only if ctx ends.
+// call. It must have a single caller, which sends them to the other nodes. It fails only if ctx ends.
 func AwaitSubmissions(ctx context.Context, r *plumbing.Repository) ([]Submission, error) {
 	p := Of(r)
 	p.mu.Lock()
@@ -452,7 +428,6 @@ func AwaitSubmissions(ctx context.Context, r *plumbing.Repository) ([]Submission
 	fresh := p.unrelayed
 	p.unrelayed, p.nextRelay = nil, time.Now().Add(min(time.Duration(len(fresh))*relayPause, maxRelayPause))
 	p.mu.Unlock()
-	RelayedTo(r).add(fresh, true)
 	return fresh, nil
 }
 

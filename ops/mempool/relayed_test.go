@@ -56,7 +56,7 @@ func TestPutStoresOnlyValidVerifiedRelayedBatches(t *testing.T) {
 				seal[0] ^= 1
 			}
 
-			m := &RelayedBatches{maxBytes: 1 << 20}
+			m := newRelayedBatches(1 << 20)
 			m.Add([]Submission{{Branch: "master", Batch: record, Seal: seal[:], Chunks: [][]byte{c.chunk}}})
 			if m.IsEmpty() {
 				t.Fatal("the batch is malformed")
@@ -79,12 +79,15 @@ func TestPutStoresOnlyValidVerifiedRelayedBatches(t *testing.T) {
 // A relayed batch stops waiting only when a block of the branch that it was submitted to includes it. A block
 // of another branch does not count.
 func TestRelayedBatchesWaitForTheirBranch(t *testing.T) {
-	b := &relayedBatch{Submission: Submission{Branch: "master"}, Batch: branch.Batch{ID: object.Hash{1}}}
-	m := &RelayedBatches{batches: map[object.Hash]*relayedBatch{b.ID: b}}
-	entries := []object.Entry{{Batch: b.ID}, {Batch: object.Hash{2}}}
+	m := newRelayedBatches(1 << 20)
+	m.addOwn("master", []*branch.AcceptedBatch{{Batch: branch.Batch{ID: object.Hash{1}, Batch: &object.Batch{}}}})
+	entries := []object.Entry{{Batch: object.Hash{1}}, {Batch: object.Hash{2}}}
 
-	if own, other := m.submittedTo("master", entries), m.submittedTo("draft", entries); len(own) != 1 || len(other) != 0 {
-		t.Errorf("of its branch: %v; of another: %v", own, other)
+	if m.forgetFinal("draft", entries) || m.IsEmpty() {
+		t.Error("a block of another branch has dropped the batch")
+	}
+	if !m.forgetFinal("master", entries) || !m.IsEmpty() {
+		t.Error("a block of its branch has not dropped the batch")
 	}
 }
 

@@ -142,7 +142,7 @@ func Seal(
 		default:
 			out.Refused += uint64(len(refused))
 			out.Postponed = uint64(len(open) - count)
-			return out, append(refused, settled...), err
+			return out, append(settled, refused...), err
 		}
 	}
 }
@@ -213,14 +213,14 @@ func sealAllOf(
 		return out, nil, err
 	}
 	out.Block, out.Height = block.ID, block.Height
-	for _, s := range outcomesIn(block, x, open) {
-		if len(s.Runs) > 0 {
+	sealed := outcomesIn(block, x, open)
+	for i := range sealed {
+		if sealed[i].Changed() {
 			out.Changed++
 		}
-		settled = append(settled, s)
-		out.Batches++
 	}
-	return out, settled, nil
+	out.Batches = uint64(len(sealed))
+	return out, append(sealed, settled...), nil
 }
 
 // SealingHead returns a branch and its head. Both are zero if the branch was deleted, in which case the
@@ -234,24 +234,17 @@ func SealingHead(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	return b, head, err
 }
 
-// outcomesIn returns the outcomes of the batches in a new block. An outcome has verdicts only if they differ
-// from the receipt.
+// outcomesIn returns the outcomes of the batches in a new block.
 func outcomesIn(block branch.Block, x *branch.Executor, open []*branch.AcceptedBatch) []inbox.Outcome {
-	receipts := make(map[object.Hash]branch.PoolReceipt, len(open))
+	submitted := make(map[object.Hash]*branch.AcceptedBatch, len(open))
 	for _, a := range open {
-		receipts[a.Batch.ID] = a.Receipt
+		submitted[a.Batch.ID] = a
 	}
-	var out []inbox.Outcome
+	out := make([]inbox.Outcome, 0, len(open))
 	for _, e := range joinEntries(x.Entries()) {
-		receipt, isSubmitted := receipts[e.Batch]
-		if !isSubmitted {
-			continue
+		if a := submitted[e.Batch]; a != nil {
+			out = append(out, outcomeOf(block, &e, a.Receipt))
 		}
-		s := inbox.Outcome{Receipt: receipt, Block: block.ID, Height: block.Height}
-		if !s.Receipt.Kept(e.Runs, e.Excluded) {
-			s.Runs, s.Excluded = e.Runs, e.Excluded
-		}
-		out = append(out, s)
 	}
 	return out
 }
@@ -308,7 +301,7 @@ func findUndeclared(ctx context.Context, l *branch.Ledger, next branch.NextBlock
 // joinEntries joins the entries of each batch into one. A batch has several entries in a block if different
 // [object.Order] records authorized parts of it.
 func joinEntries(entries []object.Entry) []object.Entry {
-	var out []object.Entry
+	out := make([]object.Entry, 0, len(entries))
 	for _, e := range entries {
 		if n := len(out); n > 0 && out[n-1].Batch == e.Batch {
 			out[n-1].Runs = append(slices.Clone(out[n-1].Runs), e.Runs...)

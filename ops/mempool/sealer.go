@@ -115,6 +115,7 @@ func (p *Pool) notifyAccepted(name ref.Name, batches []*branch.AcceptedBatch) {
 	p.mu.Lock()
 	p.unsealed += len(batches)
 	if p.relaying {
+		RelayedTo(p.home).addOwn(name, batches)
 		for _, a := range batches {
 			p.unrelayed = append(p.unrelayed, submissionOf(name, a))
 		}

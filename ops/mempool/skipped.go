@@ -90,6 +90,7 @@ func (p *Pool) relay(s Submission) {
 	if !p.relaying {
 		return
 	}
+	RelayedTo(p.home).Add([]Submission{s})
 	p.unrelayed = append(p.unrelayed, s)
 	putToken(p.unrelayedIn)
 }

@@ -238,22 +238,27 @@ func checkSeal(keys *key.Cache, a *branch.AcceptedBatch) error {
 	return nil
 }
 
-// checkSeals sets the error of each request whose batch has a bad signature. It verifies the group's
+// checkSeals returns the errors of the batches that have a bad signature, by their index. It verifies the
 // signatures in bulk, which takes half as long as one by one.
-func checkSeals(ctx context.Context, keys *key.Cache, workers int, group []*request) error {
-	if len(group) > 1 {
-		v := key.NewVerifier(keys)
-		for _, req := range group {
-			v.Add(key.Public(req.Batch.Author.Key), key.DomainBatch, req.Batch.Lineage, req.Batch.ID, req.Seal)
+func checkSeals(ctx context.Context, l *branch.Ledger, count int, batch func(i int) *branch.AcceptedBatch) (map[int]error, error) {
+	if count > 1 {
+		v := key.NewVerifier(l.Keys)
+		v.Grow(count)
+		for i := range count {
+			a := batch(i)
+			v.Add(key.Public(a.Batch.Author.Key), key.DomainBatch, a.Batch.Lineage, a.Batch.ID, a.Seal)
 		}
-		if err := v.VerifyAll(ctx, workers); !errors.Is(err, key.ErrBadSignature) {
-			return err
+		if err := v.VerifyAll(ctx, l.Workers.Workers()); !errors.Is(err, key.ErrBadSignature) {
+			return nil, err
 		}
 	}
-	for _, req := range group {
-		req.err = checkSeal(keys, req.AcceptedBatch)
+	bad := map[int]error{}
+	for i := range count {
+		if err := checkSeal(l.Keys, batch(i)); err != nil {
+			bad[i] = err
+		}
 	}
-	return nil
+	return bad, nil
 }
 
 // readUnverified is like ReadBatch, but does not verify the signature.
