@@ -30,8 +30,10 @@ type cometSettings struct {
 }
 
 // cometMempoolConfig makes the mempool large enough for all transactions that a load has in flight. A full
-// mempool drops transactions that it has already acknowledged.
+// mempool drops transactions that it has already acknowledged. It also allows larger batches of requests.
 const cometMempoolConfig = `
+[rpc]
+max_request_batch_size = 1000
 [mempool]
 size = 50000
 cache_size = 100000
@@ -44,10 +46,10 @@ func cometDefaults() cometSettings {
 }
 
 // cometTuned returns the fastest settings for CometBFT that were found. A block begins as soon as there are
-// transactions, messages are gossiped without delay and in large packets, and nothing is indexed or stored
-// only for queries. The syncing to disk is unchanged.
+// transactions, messages are gossiped without delay and in large packets, waiting transactions are not
+// checked again, and nothing is indexed or stored only for queries. The syncing to disk is unchanged.
 func cometTuned() cometSettings {
-	return cometSettings{name: "CometBFT, tuned", config: cometMempoolConfig + `
+	return cometSettings{name: "CometBFT, tuned", config: cometMempoolConfig + `recheck = false
 [consensus]
 timeout_commit = "0s"
 skip_timeout_commit = true
@@ -276,15 +278,28 @@ func (c cometClient) Submit(ctx context.Context, rows []networkRow) error {
 }
 
 func (c cometClient) submit(ctx context.Context, r networkRow) error {
-	var checked struct {
-		Code int    `json:"code"`
-		Log  string `json:"log"`
-	}
-	if err := c.call(ctx, "broadcast_tx_sync", map[string]any{"tx": []byte(r.key + "=" + r.value)}, &checked); err != nil {
+	var checked cometCheck
+	if err := c.call(ctx, cometSubmit, cometParams(r), &checked); err != nil {
 		return err
 	}
-	if checked.Code != 0 {
-		return fmt.Errorf("transaction %s: code %d: %s", r.key, checked.Code, checked.Log)
+	return checked.failure(r)
+}
+
+const cometSubmit = "broadcast_tx_sync"
+
+func cometParams(r networkRow) map[string]any {
+	return map[string]any{"tx": []byte(r.key + "=" + r.value)}
+}
+
+// cometCheck is a node's answer to a transaction.
+type cometCheck struct {
+	Code int    `json:"code"`
+	Log  string `json:"log"`
+}
+
+func (c cometCheck) failure(r networkRow) error {
+	if c.Code != 0 {
+		return fmt.Errorf("transaction %s: code %d: %s", r.key, c.Code, c.Log)
 	}
 	return nil
 }

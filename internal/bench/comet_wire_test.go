@@ -30,6 +30,7 @@ type cometCall struct {
 
 // cometReply is a node's response to a request, or an event for a subscriber.
 type cometReply struct {
+	ID     json.RawMessage `json:"id"`
 	Result json.RawMessage `json:"result"`
 	Error  *struct {
 		Message string `json:"message"`
@@ -134,6 +135,10 @@ func readComet(text []byte, result any) error {
 	if err := json.Unmarshal(text, &reply); err != nil {
 		return err
 	}
+	return reply.decode(result)
+}
+
+func (reply *cometReply) decode(result any) error {
 	switch {
 	case reply.Error == nil:
 		return json.Unmarshal(reply.Result, result)

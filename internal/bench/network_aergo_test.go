@@ -265,12 +265,14 @@ func (l *cluster) awaitFirstBlock(ctx context.Context) error {
 	return l.submitUntilFinal(ctx, client, networkRow{key: "first", value: "v"})
 }
 
-func (l *cluster) Name() string {
-	if l.settings.engine != "" {
-		return "aergo, " + l.settings.engine
+func (s aergoSettings) name() string {
+	if s.engine != "" {
+		return "aergo, " + s.engine
 	}
-	return fmt.Sprintf("aergo, dpos with slots of %d ms", l.settings.slotMillis)
+	return fmt.Sprintf("aergo, dpos with slots of %d ms", s.slotMillis)
 }
+
+func (l *cluster) Name() string { return l.settings.name() }
 
 func (l *cluster) Processes() []int {
 	var all []int
@@ -306,6 +308,11 @@ func (l *cluster) Dial(ctx context.Context, client int) (submitter, error) {
 		return nil, errors.Join(err, h.Close())
 	}
 	return &clusterClient{cluster: l, host: h, to: c}, nil
+}
+
+// DialShared is the same as Dial, since aergo's client gathers concurrent calls by itself.
+func (l *cluster) DialShared(ctx context.Context, validator int) (submitter, error) {
+	return l.Dial(ctx, validator)
 }
 
 // clusterClient submits rows to a daemon. The rows of one call share a signature.

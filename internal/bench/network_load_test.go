@@ -19,8 +19,10 @@ import (
 )
 
 var (
-	networkTime = flag.Duration("network-time", 10*time.Second, "how long each load on a network is measured")
-	onlyLoad    = flag.String("network-load", "", "the one load that BenchmarkNetwork measures; empty for all")
+	networkTime    = flag.Duration("network-time", 10*time.Second, "how long each load on a network is measured")
+	networkCallers = flag.Int("network-callers", 512, "the concurrent callers that saturate a network")
+	networkWindow  = flag.Int("network-window", 4096, "the rows that these callers may have submitted, and that are not final")
+	onlyLoad       = flag.String("network-load", "", "a regular expression for the lines of BenchmarkNetwork to measure; empty for all")
 )
 
 // networkWarmUp returns how long a load runs before it is measured. It should outlast the wait for the first
@@ -36,6 +38,7 @@ const (
 	busyWait = 5 * time.Millisecond
 
 	allLoad      = "saturated"
+	unsharedLoad = "saturated, a request for each row"
 	steadyLoad   = "200 a second"
 	batchLoad    = "saturated, 100 rows a signature"
 	rowsPerBatch = 100
@@ -49,6 +52,7 @@ type networkLoad struct {
 	perSecond   float64 // total rate in rows; 0 means as fast as maxInFlight allows
 	rowBytes    int
 	batchRows   int           // rows in each submission
+	isShared    bool          // the clients of a validator share one connection
 	gathered    bool          // one signature covers rows of all of a validator's clients
 	duration    time.Duration // excluding the warm-up
 }
@@ -56,7 +60,9 @@ type networkLoad struct {
 // networkLoads returns the loads with which every contestant is measured.
 func networkLoads() []networkLoad {
 	return []networkLoad{
-		{name: allLoad, clients: 32, maxInFlight: 300, rowBytes: networkRowBytes, batchRows: 1, duration: *networkTime},
+		{name: allLoad, clients: *networkCallers, maxInFlight: *networkWindow / *networkCallers, isShared: true,
+			rowBytes: networkRowBytes, batchRows: 1, duration: *networkTime},
+		{name: unsharedLoad, clients: 32, maxInFlight: 300, rowBytes: networkRowBytes, batchRows: 1, duration: *networkTime},
 		{name: steadyLoad, clients: 16, maxInFlight: 100, perSecond: 200, rowBytes: networkRowBytes, batchRows: 1, duration: *networkTime},
 		{name: "one at a time", clients: 1, maxInFlight: 1, rowBytes: networkRowBytes, batchRows: 1, duration: *networkTime},
 	}
@@ -68,7 +74,6 @@ type networkFigures struct {
 	final     latencies
 	rowMillis float64 // processor time per row, over the whole run
 	rssBytes  int64   // sum of the peak resident sets so far
-	height    uint64  // height of the last final block
 }
 
 // latencies summarizes latencies, which are measured from the time at which a row was due to be submitted.
@@ -94,6 +99,7 @@ type networkRun struct {
 	networkLoad
 	contestant          contestant
 	started, begin, end time.Time       // start of the warm-up; start and end of the measurement
+	shared              []submitter     // a connection per validator, if the load shares them
 	inFlight            []chan struct{} // a semaphore per client, with an element per row
 
 	mu     sync.Mutex
@@ -102,12 +108,11 @@ type networkRun struct {
 	blocks []finalBlock           // final blocks that contain rows
 }
 
-// runNetwork puts a load on a contestant, ignoring its blocks up to height. It fails the benchmark if an
-// accepted row does not become final.
-func runNetwork(b *testing.B, c contestant, l networkLoad, height uint64) networkFigures {
+// runNetwork puts a load on a contestant. It fails the benchmark if an accepted row does not become final.
+func runNetwork(b *testing.B, c contestant, l networkLoad) networkFigures {
 	now := time.Now()
 	r := &networkRun{
-		networkLoad: l, contestant: c, started: now, begin: now.Add(networkWarmUp()), height: height, rows: map[string]*submission{},
+		networkLoad: l, contestant: c, started: now, begin: now.Add(networkWarmUp()), rows: map[string]*submission{},
 	}
 	r.end = r.begin.Add(l.duration)
 	for range l.clients {
@@ -119,6 +124,12 @@ func runNetwork(b *testing.B, c contestant, l networkLoad, height uint64) networ
 		if err != nil {
 			b.Fatalf("%s, %s: %v", c.Name(), l.name, err)
 		}
+	}
+	for i := 0; l.isShared && i < len(c.Processes()); i++ {
+		s, err := c.DialShared(ctx, i)
+		fail(err)
+		defer s.Close()
+		r.shared = append(r.shared, s)
 	}
 	busyFirst, _, err := usage(c.Processes())
 	fail(err)
@@ -144,11 +155,18 @@ func runNetwork(b *testing.B, c contestant, l networkLoad, height uint64) networ
 
 // client submits rows until the load ends, and returns when all of them are final.
 func (r *networkRun) client(ctx context.Context, client int) error {
+	if r.isShared {
+		return r.submitAll(ctx, r.shared[client%len(r.shared)], client)
+	}
 	s, err := r.contestant.Dial(ctx, client)
 	if err != nil {
 		return err
 	}
 	defer s.Close()
+	return r.submitAll(ctx, s, client)
+}
+
+func (r *networkRun) submitAll(ctx context.Context, s submitter, client int) error {
 	random := rand.New(rand.NewPCG(uint64(client), 1))
 	for n := 0; ; n += r.batchRows {
 		due := r.started
@@ -251,7 +269,7 @@ func (r *networkRun) watch(ctx context.Context) error {
 
 // figures computes the latencies and the throughput of the period after the warm-up.
 func (r *networkRun) figures() networkFigures {
-	f := networkFigures{height: r.height}
+	f := networkFigures{}
 	var final []time.Duration
 	for _, s := range r.rows {
 		if s.due.Before(r.begin) {

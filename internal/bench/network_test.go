@@ -4,12 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
+	"regexp"
 	"testing"
 	"time"
 
 	"aergo/consensus/directory"
 	"aergo/internal/test/benchrun"
+	"aergo/internal/test/must"
 )
 
 // contestant is a network under measurement. Its validators are processes on this machine, and they agree on
@@ -21,12 +22,16 @@ type contestant interface {
 	// Dial connects a client. Clients are spread over the validators round-robin. It may be called at any
 	// time.
 	Dial(ctx context.Context, client int) (submitter, error)
+	// DialShared connects to a validator for concurrent callers, whose rows travel together.
+	DialShared(ctx context.Context, validator int) (submitter, error)
+	// Stop kills all validators.
+	Stop()
 	// Final waits until there is a final block above the given height, and returns all such blocks, lowest
 	// first. During a load, a single goroutine calls it in a loop.
 	Final(ctx context.Context, above uint64) ([]finalBlock, error)
 }
 
-// submitter is a client's connection, with one call at a time.
+// submitter is a client's connection. Unless it is shared, it takes one call at a time.
 type submitter interface {
 	// Submit returns when a validator has acknowledged the rows, either with a receipt or by queueing them
 	// for a block. It returns errBusy if the caller should retry.
@@ -48,23 +53,22 @@ type finalBlock struct {
 }
 
 func (t *tableBench) measureNetworks() (method string) {
-	loads := networkLoads()[:2]
+	saturated, steady := networkLoads()[0], networkLoads()[2]
 	for _, engine := range benchrun.NetworkEngines() {
-		l := startCluster(t.b, t.aergo.binary, networkValidators, settingsOf(engine))
+		loads := []networkLoad{saturated, steady}
 		if engine == directory.Instant {
-			t.measureLoads(t.b, l, slices.Concat(loads, []networkLoad{batchedLoad(), gatheringLoad()}))
-		} else {
-			t.measureLoads(t.b, l, loads)
+			loads = append(networkLoads()[:3], batchedLoad(), gatheringLoad())
 		}
-		l.Stop()
+		t.measureAergo(t.b, t.aergo.binary, settingsOf(engine), loads)
 	}
-	t.measureComet(t.b, loads)
-	return fmt.Sprintf(`%d validators and their clients share the machine. Each load submits new rows of %d bytes for %s, after a warm-up of %s.
-Each row is a request, which aergo's clients sign and CometBFT's do not. Gathered rows go through
-[a client that batches them](reference/go.md#single-rows). CometBFT runs its key-value application, with
-[two settings](../internal/bench/comet_test.go). Processor time and memory are sums over the validators.
-A daemon sorts its small packs meanwhile, and holds writes back while it stores them.`,
-		networkValidators, networkRowBytes, *networkTime, networkWarmUp())
+	t.measureComet(t.b, cometDefaults(), []networkLoad{saturated, steady})
+	t.measureComet(t.b, cometTuned(), networkLoads()[:3])
+	return fmt.Sprintf(`%d validators and their clients share the machine. Each load gets a new network, and submits new rows of %d bytes for %s,
+after a warm-up of %s. aergo's clients sign each row, unless the line says otherwise, and all validators verify it. CometBFT's rows are unsigned,
+and go to its key-value application, with [two settings](../internal/bench/comet_test.go). %d callers saturate a network through one connection for each
+validator; concurrent calls share a request, in CometBFT a JSON-RPC batch. Gathered rows [share a signature](reference/go.md#single-rows).
+Processor time and memory are sums over the validators.`,
+		networkValidators, networkRowBytes, *networkTime, networkWarmUp(), saturated.clients)
 }
 
 // BenchmarkNetwork prints every load on every engine, the time for a node to join, and the stall after the
@@ -72,48 +76,53 @@ A daemon sorts its small packs meanwhile, and holds writes back while it stores 
 func BenchmarkNetwork(b *testing.B) {
 	program, r := buildAergo(b), newResults()
 	for _, engine := range benchrun.NetworkEngines() {
-		l := startCluster(b, program, networkValidators, settingsOf(engine))
-		r.measureLoads(b, l, append(networkLoads(), batchedLoad(), gatheringLoad()))
+		r.measureAergo(b, program, settingsOf(engine), append(networkLoads(), batchedLoad(), gatheringLoad()))
 		if *onlyLoad == "" {
+			l := startCluster(b, program, networkValidators, settingsOf(engine))
+			runNetwork(b, l, networkLoads()[0]) // the history that the node joins
 			l.join(b, program)
 			l.killLeader(b)
+			l.Stop()
 		}
-		l.Stop()
 	}
-	r.measureComet(b, networkLoads())
+	r.measureComet(b, cometDefaults(), networkLoads())
+	r.measureComet(b, cometTuned(), networkLoads())
 	fmt.Print(r.markdown(r.jobs))
 }
 
+func (r *results) measureAergo(b *testing.B, program string, settings aergoSettings, loads []networkLoad) {
+	r.measureLoads(b, settings.name(), loads, func(l networkLoad) contestant {
+		c := startCluster(b, program, networkValidators, settings)
+		if l.gathered {
+			return c.withGatherers(b)
+		}
+		return c
+	})
+}
+
 // measureComet measures CometBFT, if it is installed.
-func (r *results) measureComet(b *testing.B, loads []networkLoad) {
-	program := findComet().binary
-	if program == "" {
-		return
-	}
-	for _, settings := range []cometSettings{cometDefaults(), cometTuned()} {
-		c := startComet(b, program, networkValidators, settings)
-		r.measureLoads(b, c, loads)
-		c.Stop()
+func (r *results) measureComet(b *testing.B, settings cometSettings, loads []networkLoad) {
+	if program := findComet().binary; program != "" {
+		r.measureLoads(b, settings.name, loads, func(networkLoad) contestant { return startComet(b, program, networkValidators, settings) })
 	}
 }
 
-// measureLoads puts loads on a contestant, one after the other.
-func (r *results) measureLoads(b *testing.B, c contestant, loads []networkLoad) {
-	var height uint64
+// measureLoads puts each load on a new network, so that none inherits the data or the memory of another.
+func (r *results) measureLoads(b *testing.B, name string, loads []networkLoad, start func(networkLoad) contestant) {
+	wanted, err := regexp.Compile(*onlyLoad)
+	must.Do(b, err)
 	for _, l := range loads {
-		if *onlyLoad != "" && l.name != *onlyLoad {
+		job := name + ": " + l.name
+		if !wanted.MatchString(job) {
 			continue
 		}
-		through := c
-		if own, ok := c.(*cluster); ok && l.gathered {
-			through = own.withGatherers(b)
-		}
-		f, job := runNetwork(b, through, l, height), c.Name()+": "+l.name
+		c := start(l)
+		f := runNetwork(b, c, l)
+		c.Stop()
 		if f.perSecond == 0 {
 			b.Fatalf("%s: no block with rows in %s", job, l.duration)
 		}
 
-		height = f.height
 		r.addFigure("rows a second", job, f.perSecond)
 		r.addFigure("median ms until final", job, millis(f.final.median))
 		r.addFigure("p99", job, millis(f.final.p99))
