@@ -71,7 +71,7 @@ func (s servedRepo) forwardPush(
 	// If a connection breaks, a second delegate may get a push that the first has already merged; it then
 	// finds nothing new. This node has already sent the contents of private files to the delegates who may
 	// read them.
-	out, err := askDelegates(ctx, s, refusal, openClient, func(to *transfer.Client) (repo.RemoteMergeResult, error) {
+	out, err := askDelegates(ctx, s, refusal, func(to *transfer.Client) (repo.RemoteMergeResult, error) {
 		return to.Forward(ctx, relayer.PublicSource{Source: from}, req, s.warrant)
 	})
 	if err == nil {
@@ -84,9 +84,9 @@ func (s servedRepo) forwardPush(
 // election, and so cannot sign receipts for submissions. Unlike a push, a batch needs no [transfer.Warrant]:
 // its author has signed it, and is responsible for it.
 func (s servedRepo) forwardSubmission(
-	ctx context.Context, r *repo.Repo, open clientOpener, ask func(*transfer.Client) (repo.SubmitResult, error),
+	ctx context.Context, r *repo.Repo, ask func(*transfer.Client) (repo.SubmitResult, error),
 ) (repo.SubmitResult, error) {
-	out, err := askDelegates(ctx, s, explainNodeError(replica.ErrNoSeat), open, ask)
+	out, err := askDelegates(ctx, s, explainNodeError(replica.ErrNoSeat), ask)
 	if err == nil && out.Reached(repo.UntilFinal, true) && !out.Block.IsZero() {
 		s.awaitBlock(ctx, r, out.Branch, out.Block)
 	}
@@ -100,7 +100,7 @@ func (s servedRepo) forwardWhole(ctx context.Context, r *repo.Repo, b mempool.Wh
 	if err != nil {
 		return repo.SubmitResult{}, err
 	}
-	return askEach(ctx, s, to, replica.ErrNoSeat, openClient, func(to *transfer.Client) (repo.SubmitResult, error) {
+	return askEach(ctx, s, to, replica.ErrNoSeat, func(to *transfer.Client) (repo.SubmitResult, error) {
 		return to.Commit(ctx, objects, b)
 	})
 }
@@ -175,9 +175,7 @@ func (s servedRepo) isObserver(ctx context.Context, r *repo.Repo) bool {
 }
 
 // askDelegates calls askEach for the other delegates, in the order of their turns.
-func askDelegates[T any](
-	ctx context.Context, s servedRepo, refusal error, open clientOpener, ask func(*transfer.Client) (T, error),
-) (none T, _ error) {
+func askDelegates[T any](ctx context.Context, s servedRepo, refusal error, ask func(*transfer.Client) (T, error)) (none T, _ error) {
 	m := s.d.networks.lookup(s.name)
 	if m == nil {
 		return none, refusal
@@ -186,7 +184,7 @@ func askDelegates[T any](
 	if err != nil {
 		return none, explainNodeError(err)
 	}
-	return askEach(ctx, s, m.findPeers(producers), refusal, open, ask)
+	return askEach(ctx, s, m.findPeers(producers), refusal, ask)
 }
 
 // findPeers returns the other nodes that run some delegates.
@@ -201,17 +199,17 @@ func (m *membership) findPeers(producers []replica.Producer) (all []peer.ID) {
 
 // askEach calls ask for each of some nodes in turn, until one answers. It returns refusal if none does.
 func askEach[T any](
-	ctx context.Context, s servedRepo, nodes []peer.ID, refusal error, open clientOpener, ask func(*transfer.Client) (T, error),
+	ctx context.Context, s servedRepo, nodes []peer.ID, refusal error, ask func(*transfer.Client) (T, error),
 ) (none T, _ error) {
 	m := s.d.networks.lookup(s.name)
 	if m == nil {
 		return none, refusal
 	}
 	for _, id := range nodes {
-		other, done, err := open(ctx, m, id)
+		other, done, err := s.connect(ctx, m, id)
 		if err == nil {
 			var out T
-			out, err = ask(other)
+			out, err = ask(other.(*transfer.Client))
 			done()
 			if !mayTryAnother(err) || ctx.Err() != nil {
 				return out, err
@@ -222,21 +220,16 @@ func askEach[T any](
 	return none, refusal
 }
 
-// clientOpener connects to another node. The caller calls done after its request.
-type clientOpener func(ctx context.Context, m *membership, at peer.ID) (_ *transfer.Client, done func(), _ error)
-
-func openClient(ctx context.Context, m *membership, at peer.ID) (*transfer.Client, func(), error) {
-	other, err := m.openRemote(ctx, at)
-	if err != nil {
-		return nil, nil, err
+// connect opens another node's copy of the repository for one request, after which the caller calls done.
+func (s servedRepo) connect(ctx context.Context, m *membership, at peer.ID) (_ repo.Remote, done func(), _ error) {
+	dial := func() (repo.Remote, func(), error) {
+		other, err := m.openRemote(ctx, at)
+		return other, func() { _ = other.Close() }, err
 	}
-	return other.(*transfer.Client), func() { _ = other.Close() }, nil
-}
-
-// borrowClient is like openClient, but concurrent callers get the same client, which sends their submissions
-// together.
-func borrowClient(ctx context.Context, m *membership, at peer.ID) (*transfer.Client, func(), error) {
-	return m.forwarders.Borrow(ctx, at, func() (*transfer.Client, func(), error) { return openClient(ctx, m, at) })
+	if s.sharesConnection {
+		return m.forwarders.Borrow(ctx, at, dial)
+	}
+	return dial()
 }
 
 // mayTryAnother reports whether an error is about the delegate that was asked, and not about the push.

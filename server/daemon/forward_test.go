@@ -5,7 +5,9 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/go-git/go-billy/v5/osfs"
@@ -96,4 +98,24 @@ func TestANodeWithoutASeatPassesPushesOn(t *testing.T) {
 	if _, err := mine.Push(t.Context(), repo.PushRequest{}); err == nil || !strings.Contains(err.Error(), "no seat") {
 		t.Errorf("the push ends with %v", err)
 	}
+}
+
+// A delegate serves only 64 conversations of one node, so these calls succeed only if they share some.
+func TestANodeWithoutASeatPassesManySubmissionsOnTogether(t *testing.T) {
+	t.Parallel()
+	l := newCluster(t, 1)
+	l.addReadOnlyNode("side")
+	mine := l.clone("d0", "side")
+
+	var calls sync.WaitGroup
+	for i := range 200 {
+		calls.Go(func() {
+			req := repo.SubmitRequest{Remote: "origin", Wait: repo.UntilNow}
+			out, err := mine.SubmitLines(t.Context(), repotest.Lines(repotest.PutLine(strconv.Itoa(i), 1)), req)
+			if err != nil || out.Receipt == nil {
+				t.Errorf("submission %d comes to %+v, %v", i, out, err)
+			}
+		})
+	}
+	calls.Wait()
 }

@@ -58,9 +58,8 @@ type membership struct {
 	peerByKey map[key.Public]peer.ID
 	signers   []consensus.Signer // see loadKeys
 
-	handOvers atomic.Int32 // transactions that wait for another delegate's answer
-
-	forwarders together.Connections[peer.ID, *transfer.Client] // see borrowClient
+	handOvers  atomic.Int32                               // transactions that wait for another delegate's answer
+	forwarders together.Connections[peer.ID, repo.Remote] // for the submissions that are passed on
 
 	changed chan struct{} // signaled when the Directory changes
 	matched key.Public    // the last key for which matchHashChain has succeeded

@@ -100,6 +100,8 @@ type servedRepo struct {
 	peer    peer.ID           // the caller; empty unless the request has come from a peer
 	who     key.Public        // the peer's key
 	warrant *transfer.Warrant // with which the peer's own push can be passed on; may be nil
+
+	sharesConnection bool // the request is passed on together with others, so it must not wait for a block
 }
 
 // withRepo calls fn with a served repository, which stays open during the call, and returns fn's result.
@@ -236,9 +238,8 @@ func (s servedRepo) Submit(ctx context.Context, submission repo.Submission) (out
 	s.d.networks.await(ctx, s.name) // wait for the node, which makes blocks of accepted batches
 	out, err = withRepo(ctx, s, func(r *repo.Repo) (repo.SubmitResult, error) {
 		if s.isObserver(ctx, r) {
-			return s.forwardSubmission(ctx, r, borrowClient, func(to *transfer.Client) (repo.SubmitResult, error) {
-				return to.Submit(ctx, submission)
-			})
+			s.sharesConnection = true
+			return s.forwardSubmission(ctx, r, func(to *transfer.Client) (repo.SubmitResult, error) { return to.Submit(ctx, submission) })
 		}
 		out, err := r.Submit(ctx, submission)
 		s.observeSubmission(ctx, r, submission, err != nil)
@@ -297,7 +298,7 @@ func (s servedRepo) Reinstate(ctx context.Context, from repo.Source, req exchang
 func (s servedRepo) Submission(ctx context.Context, name ref.Name, batch object.Hash, until repo.Until) (repo.SubmitResult, error) {
 	out, err := withRepo(ctx, s, func(r *repo.Repo) (repo.SubmitResult, error) {
 		if s.isObserver(ctx, r) {
-			return s.forwardSubmission(ctx, r, openClient, func(to *transfer.Client) (repo.SubmitResult, error) {
+			return s.forwardSubmission(ctx, r, func(to *transfer.Client) (repo.SubmitResult, error) {
 				return to.Submission(ctx, name, batch, until)
 			})
 		}
