@@ -250,7 +250,7 @@ func (s *Sandbox) sealWithFees(ctx context.Context, tariff *governance.Tariff, c
 	// Reserve for the default branch up to half of the transactions that this delegate may include in its
 	// turn.
 	governed, budget := open[s.at.Default], s.sizer.startTurn(within)
-	reserved := min(budget/2, countTransactions(governed))
+	reserved := min(budget/2, mempool.CountTransactions(governed))
 	budget -= reserved
 	delete(open, s.at.Default)
 	for _, name := range slices.Sorted(maps.Keys(open)) {
@@ -267,13 +267,6 @@ func (s *Sandbox) sealWithFees(ctx context.Context, tariff *governance.Tariff, c
 		return err
 	}
 	return s.sealSystemBlock(ctx, tariff, governed, budget+reserved)
-}
-
-func countTransactions(batches []*branch.AcceptedBatch) (count uint64) {
-	for _, a := range batches {
-		count += a.Batch.Count
-	}
-	return count
 }
 
 // sealPaidDirectory makes a block of the Directory from changes, like sealDirectory, but leaves out the

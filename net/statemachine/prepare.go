@@ -371,7 +371,7 @@ func (s *Sandbox) seal(
 	if len(batches) == 0 && frame == nil {
 		return out, nil
 	}
-	transactions, began := countTransactions(batches), time.Now()
+	transactions, began := mempool.CountTransactions(batches), time.Now()
 	defer func() { s.sizer.record(transactions, time.Since(began)) }()
 
 	err = s.repo.Update(ctx, "seal", func(c *plumbing.Change) (err error) {

@@ -38,7 +38,6 @@ func submitAll(ctx context.Context, to repo.Submitter, submits [][]byte) []messa
 					panics <- bug
 				}
 			}()
-			growStack(i)
 			replies[i] = replyOf(submitEncoded(ctx, to, data))
 		})
 	}
@@ -48,15 +47,6 @@ func submitAll(ctx context.Context, to repo.Submitter, submits [][]byte) []messa
 		panic(<-panics) // in the conversation's goroutine, where the caller of Serve can recover
 	}
 	return replies
-}
-
-// growStack makes a new goroutine's stack as large as a submission needs. That is cheap while the stack is
-// empty; growing it in steps from deep calls takes a twentieth of a busy node's time.
-//
-//go:noinline
-func growStack(i int) byte {
-	var frame [10 << 10]byte
-	return frame[i]
 }
 
 func submitEncoded(ctx context.Context, to repo.Submitter, data []byte) (repo.SubmitResult, error) {

@@ -209,10 +209,7 @@ func decode(b []byte) (message, error) {
 		return nil, fmt.Errorf("message: %w", err)
 	}
 
-	if err := decodeInto(m, b); err != nil {
-		return nil, err
-	}
-	return m, nil
+	return m, decodeInto(m, b)
 }
 
 // decodeInto decodes a message that must be of m's kind.

@@ -191,9 +191,9 @@ func (g *Gate) recordOpen(name ref.Name, open []*branch.AcceptedBatch, nowMillis
 	before := g.backlogs[name]
 	now := backlog{batches: len(open)}
 	if n := before.batches; n > 0 && n <= len(open) && open[n-1] == before.last {
-		now.all = before.all + transactionsOf(open[n:])
+		now.all = before.all + CountTransactions(open[n:])
 	} else {
-		now.all = transactionsOf(open)
+		now.all = CountTransactions(open)
 	}
 	if len(open) > 0 {
 		now.last = open[len(open)-1]
@@ -201,7 +201,7 @@ func (g *Gate) recordOpen(name ref.Name, open []*branch.AcceptedBatch, nowMillis
 
 	staleMillis := uint64(staleWindows * g.window.Milliseconds())
 	stale := sort.Search(len(open), func(i int) bool { return open[i].Receipt.TimeMillis+staleMillis >= nowMillis })
-	now.recent = now.all - transactionsOf(open[:stale])
+	now.recent = now.all - CountTransactions(open[:stale])
 
 	g.advance()
 	g.total = backlog{all: g.total.all - before.all + now.all, recent: g.total.recent - before.recent + now.recent}

@@ -78,7 +78,7 @@ func (l *simulatedNetwork) run(d time.Duration, offered, capacity int) {
 		for ; n < len(l.finalAt) && !l.finalAt[n].After(l.now); n++ {
 			l.longest = max(l.longest, time.Duration(l.millis()-l.open[n].Receipt.TimeMillis)*time.Millisecond)
 		}
-		l.recordOutcomes(nil, transactionsOf(l.open[:n]))
+		l.recordOutcomes(nil, CountTransactions(l.open[:n]))
 		l.open, l.finalAt, l.final = l.open[n:], l.finalAt[n:], l.final+n*batchSize
 		l.recordOpen("master", l.open, l.millis())
 	}

@@ -363,17 +363,18 @@ func (p *Pool) updateGate(q *queue) {
 // recordOutcomes durably records the outcomes of accepted batches that were waiting for a block.
 func (p *Pool) recordOutcomes(ctx context.Context, q *queue, outcomes []inbox.Outcome) error {
 	return p.withQueue(ctx, q, func() error {
-		before := transactionsOf(q.contents.Open)
+		before := CountTransactions(q.contents.Open)
 		if err := q.inbox.RecordOutcomes(q.contents, outcomes); err != nil {
 			return err
 		}
 
-		p.gate.recordOutcomes(outcomes, before-transactionsOf(q.contents.Open))
+		p.gate.recordOutcomes(outcomes, before-CountTransactions(q.contents.Open))
 		return nil
 	})
 }
 
-func transactionsOf(batches []*branch.AcceptedBatch) (count uint64) {
+// CountTransactions returns the number of transactions in batches.
+func CountTransactions(batches []*branch.AcceptedBatch) (count uint64) {
 	for _, a := range batches {
 		count += a.Batch.Count
 	}

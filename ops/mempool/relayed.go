@@ -72,7 +72,6 @@ func (m *RelayedBatches) Add(all []Submission) {
 	if hasWithdrawal {
 		m.compact()
 	}
-	m.trim()
 }
 
 // readRelayed decodes a batch, but not its chunks. It returns nil if the batch is malformed.
@@ -100,10 +99,9 @@ func (m *RelayedBatches) addOwn(to ref.Name, accepted []*branch.AcceptedBatch) {
 	for _, a := range accepted {
 		m.insert(&relayedBatch{AcceptedBatch: a, to: to, verified: true, own: true, hasChunks: true})
 	}
-	m.trim()
 }
 
-// insert adds a batch, unless it is nil or m has it. The caller holds mu, and calls trim.
+// insert adds a batch, unless it is nil or m has it, and keeps the limit. The caller holds mu.
 func (m *RelayedBatches) insert(b *relayedBatch) {
 	if b == nil || m.batches[b.Batch.ID] != nil {
 		return
@@ -112,19 +110,15 @@ func (m *RelayedBatches) insert(b *relayedBatch) {
 	for i := 0; b.hasChunks && i < len(b.Data); i++ {
 		m.chunks[b.Batch.Chunks[i].Hash] = b.Data[i]
 	}
+	for m.bytes > m.maxBytes {
+		m.drop(m.order[0])
+		m.order = m.order[1:]
+	}
 }
 
 // compact removes the dropped batches from m.order. The caller holds mu.
 func (m *RelayedBatches) compact() {
 	m.order = slices.DeleteFunc(m.order, func(b *relayedBatch) bool { return b.dropped })
-}
-
-// trim drops the oldest batches until the rest are within the limit. The caller holds mu.
-func (m *RelayedBatches) trim() {
-	for m.bytes > m.maxBytes {
-		m.drop(m.order[0])
-		m.order = m.order[1:]
-	}
 }
 
 // IsEmpty reports whether m holds no batch. A batch that another node relayed after the batch's block had
@@ -175,6 +169,9 @@ func (m *RelayedBatches) FromOthers() (transactions uint64) {
 // drop removes a batch from the maps and marks it as dropped. The caller holds mu, and removes the batch from
 // m.order.
 func (m *RelayedBatches) drop(b *relayedBatch) {
+	if b.dropped {
+		return
+	}
 	b.dropped = true
 	delete(m.batches, b.Batch.ID)
 	for _, c := range b.Batch.Chunks {
@@ -194,9 +191,6 @@ func (m *RelayedBatches) Verify(ctx context.Context, l *branch.Ledger) error {
 		}
 	}
 	m.mu.Unlock()
-	if len(fresh) == 0 {
-		return nil
-	}
 
 	bad, err := checkSeals(ctx, l, len(fresh), func(i int) *branch.AcceptedBatch { return fresh[i].AcceptedBatch })
 	if err != nil {
@@ -206,7 +200,7 @@ func (m *RelayedBatches) Verify(ctx context.Context, l *branch.Ledger) error {
 	defer m.mu.Unlock()
 	for i, b := range fresh {
 		b.verified = true
-		if (bad[i] != nil || b.Batch.Lineage != l.Directory.Lineage) && !b.dropped {
+		if bad[i] != nil || b.Batch.Lineage != l.Directory.Lineage {
 			m.drop(b)
 		}
 	}
