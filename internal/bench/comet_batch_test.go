@@ -28,7 +28,8 @@ type cometRow struct {
 
 // DialShared returns a cometBatcher, which works until ctx is done.
 func (c *comet) DialShared(ctx context.Context, validator int) (submitter, error) {
-	b := &cometBatcher{at: c.nodes[validator].at, http: &http.Client{Transport: &http.Transport{}}, waiting: make(chan cometRow, cometBatchRows)}
+	b := &cometBatcher{at: c.nodes[validator].at, waiting: make(chan cometRow, cometBatchRows)}
+	b.http = &http.Client{Transport: &http.Transport{}}
 	go b.sendBatches(ctx)
 	return b, nil
 }

@@ -63,11 +63,11 @@ func (t *tableBench) measureNetworks() (method string) {
 	}
 	t.measureComet(t.b, cometDefaults(), []networkLoad{saturated, steady})
 	t.measureComet(t.b, cometTuned(), networkLoads()[:3])
-	return fmt.Sprintf(`%d validators and their clients share the machine. Each load gets a new network, and submits new rows of %d bytes for %s,
-after a warm-up of %s. aergo's clients sign each row, unless the line says otherwise, and all validators verify it. CometBFT's rows are unsigned,
-and go to its key-value application, with [two settings](../internal/bench/comet_test.go). %d callers saturate a network through one connection for each
-validator; concurrent calls share a request, in CometBFT a JSON-RPC batch. Gathered rows [share a signature](reference/go.md#single-rows).
-Processor time and memory are sums over the validators.`,
+	return fmt.Sprintf(`%d validators and their clients share the machine. Each load submits rows of %d bytes to a new network for %s,
+after a warm-up of %s. aergo's clients sign each row, unless the line says otherwise, and all validators verify it. CometBFT runs its
+key-value application on unsigned rows, with [two settings](../internal/bench/comet_test.go). %d callers saturate a network through one
+connection for each validator; concurrent calls share a request, in CometBFT a JSON-RPC batch. Gathered rows
+[share a signature](reference/go.md#single-rows). Processor time and memory are sums over the validators.`,
 		networkValidators, networkRowBytes, *networkTime, networkWarmUp(), saturated.clients)
 }
 
