@@ -50,20 +50,14 @@ func (t *Table) surveyColumns(guesses []*columnGuess, e *infer.Evidence) {
 // being inferred. Once fn returns false for a column, that column is skipped. guesses must be sorted by
 // column.
 func (t *Table) eachCell(guesses []*columnGuess, fn func(s *columnGuess, line int, cell []byte) (more bool)) {
+	if t.encoded {
+		t.eachField(guesses, fn)
+		return
+	}
 	open := slices.Clone(guesses)
-	var plain []byte
 	for row := 0; row < t.Len() && len(open) > 0; row++ {
 		t.rows.ReleaseBehind(row)
 		line, rest := arena.TakeLine(t.rows.At(t.rows.Starts[row]))
-		if t.encoded {
-			var fields table.Finder
-			open = slices.DeleteFunc(open, func(s *columnGuess) bool {
-				var there bool
-				plain, there = t.appendPlainOf(plain[:0], rest, s.index, &fields)
-				return there && !fn(s, line, plain)
-			})
-			continue
-		}
 		for i, next := 0, 0; next < len(open); i++ {
 			var cell []byte
 			var null bool
@@ -80,20 +74,39 @@ func (t *Table) eachCell(guesses []*columnGuess, fn func(s *columnGuess, line in
 	}
 }
 
-// appendPlainOf appends the value in column i of an encoded row (see Table.encoded) as unformatted text. It
-// reports whether the row has a non-null value in that column.
-func (t *Table) appendPlainOf(dst, row []byte, i int, fields *table.Finder) ([]byte, bool) {
-	tuple, _, rest := arena.TakeCell(row)
-	if i < t.keys {
-		comps, err := key.Decode(tuple)
-		if err != nil || i >= len(comps) {
-			return dst, false
+// eachField is eachCell for encoded rows (see Table.encoded). It goes by the fields that a row has, which may
+// be few of many columns.
+func (t *Table) eachField(guesses []*columnGuess, fn func(s *columnGuess, line int, cell []byte) (more bool)) {
+	keys, fields := map[int]*columnGuess{}, map[string]*columnGuess{}
+	for _, s := range guesses {
+		if s.index < t.keys {
+			keys[s.index] = s
+		} else {
+			fields[t.columns[s.index].Name] = s
 		}
-		return append(dst, comps[i].String()...), true
 	}
-	body, _, _ := arena.TakeCell(rest)
-	enc, there := fields.Lookup(body, t.columns[i].Name)
-	return value.AppendPlain(dst, enc), there && value.KindOf(enc) != value.KindNull
+
+	var plain []byte
+	for row := 0; row < t.Len() && len(keys)+len(fields) > 0; row++ {
+		t.rows.ReleaseBehind(row)
+		line, rest := arena.TakeLine(t.rows.At(t.rows.Starts[row]))
+		tuple, _, rest := arena.TakeCell(rest)
+		for i, s := range keys {
+			comps, _ := key.Decode(tuple) // a damaged key has no components
+			if i < len(comps) && !fn(s, line, []byte(comps[i].String())) {
+				delete(keys, i)
+			}
+		}
+		body, _, _ := arena.TakeCell(rest)
+		for name, enc := range table.Fields(body) {
+			if s := fields[string(name)]; s != nil && value.KindOf(enc) != value.KindNull {
+				plain = value.AppendPlain(plain[:0], enc)
+				if !fn(s, line, plain) {
+					delete(fields, string(name))
+				}
+			}
+		}
+	}
 }
 
 // resolveColumns decides how to parse the guessed columns. Cells that do not fit are listed in the table's

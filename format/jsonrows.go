@@ -12,7 +12,9 @@ import (
 	"aergo/format/infer"
 	"aergo/format/jsonscan"
 	"aergo/format/locale"
+	"aergo/internal/hint"
 	"aergo/repo/state/key"
+	"aergo/table"
 	"aergo/table/inputerr"
 	"aergo/table/keytext"
 	"aergo/table/largevalue"
@@ -221,6 +223,10 @@ func (j *jsonReader) checkFields(text []byte, at Position, fields []value.Field)
 			return at.At(text, jsonscan.Locate(text, path...)).WrapError(f.Name, inputerr.MisfitJSON(t, f.Enc))
 		}
 		seen := j.columns[f.Name]
+		if seen == nil && len(j.columns) == table.MaxFields {
+			err := NewError(ErrLimit, "the different names of members exceed the limit of %d columns", table.MaxFields)
+			return at.WrapError("", hint.With(err, `turn such names into values, as in {"name": NAME, "value": VALUE}`))
+		}
 		if seen == nil {
 			seen = new(jsonColumn)
 			j.columns[f.Name] = seen

@@ -166,3 +166,40 @@ func TestASharedTextCountsInEachCellOfAnUpload(t *testing.T) {
 		}
 	}
 }
+
+func TestALongFormulaCannotFillManyCells(t *testing.T) {
+	long := strings.Repeat("A2+", 2600) + "1"
+	first := `<row><c><v>1</v></c><c><f t="shared" si="0" ref="B2:B9999">` + long + "</f><v>1</v></c></row>"
+	for name, file := range map[string]func(n int) []byte{
+		"xlsx": func(n int) []byte {
+			return xlsxOf(t, "", first+numbered(`<row><c><v>%d</v></c><c><f t="shared" si="0"/><v>1</v></c></row>`, n), "<styleSheet/>")
+		},
+		"ods": func(n int) []byte {
+			return odsOf(t, fmt.Sprintf(`<t:table-row><t:table-cell><p>1</p></t:table-cell>`+
+				`<t:table-cell t:number-columns-repeated="%d" t:formula="of:=%s"><p>1</p></t:table-cell></t:table-row>`, n, long))
+		},
+	} {
+		for n, want := range map[int]bool{10: false, 600: true} {
+			_, err := ByFileName("a."+name).Read(bytes.NewReader(file(n)), format.Options{Key: []string{"id"}, Lenient: true})
+			if got := errors.Is(err, format.ErrLimit) && strings.Contains(err.Error(), "formulas of all cells"); got != want || !want && err != nil {
+				t.Errorf("%s with %d cells: %v", name, n, err)
+			}
+			if name == "xlsx" { // a sheet without a table is read only for the form
+				kind, _ := Workbook(name)
+				if _, err := kind.Inputs(file(n), nil); errors.Is(err, format.ErrLimit) != want {
+					t.Errorf("the form with %d cells: %v", n, err)
+				}
+			}
+		}
+	}
+}
+
+func TestMembersHaveNoMoreNamesThanATableHasColumns(t *testing.T) {
+	for n, want := range map[int]error{16_384: nil, 16_385: format.ErrLimit} {
+		file := numbered(`{"id":%d,"m%[1]d":"x"}`+"\n", n)
+		_, err := Read("json", strings.NewReader(file), format.Options{Key: []string{"id"}, Typed: true})
+		if !errors.Is(err, want) || err != nil && !strings.Contains(err.Error(), "16384 columns") {
+			t.Errorf("%d names: %v", n, err)
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"aergo/format"
 	"aergo/format/formula"
 	"aergo/format/workbook"
 	"aergo/format/xmledit"
@@ -26,6 +27,7 @@ type digester struct {
 	formats    map[string]string          // the results of formatText
 	touched    formula.CellSet            // cells that SetDetails has changed
 	budget     int                        // how many repeated cells may still become details
+	repeated   format.Expansion           // their formulas
 }
 
 // placedTable is one of the tables in the spreadsheet that a [digester] reads, with its location.
@@ -44,6 +46,7 @@ func (b *document) newDigester(tables []workbook.Placement) (*digester, error) {
 		contents: c, Digester: workbook.NewDigester(b.sheets, changedBySaving+defaults), budget: maxRepeatedCells,
 		looks: map[string]string{"": "", "Default": ""}, lineStyles: map[string]string{}, portable: map[string]*workbook.Shape{},
 		styles: map[string]*xmledit.Node{}, formats: map[string]string{}, touched: formula.CellSet{},
+		repeated: format.Expansion{FileBytes: b.Size()},
 	}
 	for _, e := range b.Peek(stylesPart).Find("styles").Elements() {
 		if isNumberFormat(e) {
@@ -262,6 +265,10 @@ func (d *digester) eachCell(r *xmledit.Node, isRepeated bool, fn func(column int
 		for column := first; column <= last && (column == first || d.budget > 0); column++ {
 			if column > first || isRepeated {
 				d.budget--
+				if err := d.repeated.AddFormula(c.Get("formula")); err != nil {
+					d.book.Fail(err)
+					return
+				}
 			}
 			fn(column, c)
 		}

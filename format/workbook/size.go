@@ -26,6 +26,11 @@ func LimitRows(fileBytes int64, fn Row) Row {
 		if err := seen.Add(int64(len(cells)*weight), countText(cells)); err != nil {
 			return false, err
 		}
+		for i := range cells {
+			if err := seen.AddFormula(cells[i].Formula); err != nil {
+				return false, err
+			}
+		}
 		return fn(number, cells)
 	}
 }

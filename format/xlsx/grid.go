@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 
+	"aergo/format"
 	"aergo/format/formula"
 	"aergo/format/xmledit"
 )
@@ -85,14 +86,17 @@ func (g *grid) parse(text []byte) (err error) {
 // findFormulas parses the rows that have formulas, and expands shared formulas so that each cell has its own
 // text.
 func (g *grid) findFormulas() {
-	shared := sharedFormulas{}
+	shared, seen := sharedFormulas{}, format.Expansion{FileBytes: g.book.Size()}
 	var arrays arrays
 	for _, r := range g.rows {
 		if len(arrays) == 0 && !bytes.Contains(r.text, []byte("<"+g.prefix+"f")) {
 			continue
 		}
 		arrays.mark(g.cells(r), r.number)
-		shared.expand(r.cells, r.number)
+		if err := shared.expand(r.cells, r.number, &seen); err != nil {
+			g.book.Fail(err)
+			return
+		}
 	}
 }
 
@@ -103,7 +107,7 @@ type sharedFormulas map[string]struct {
 }
 
 // expand gives each shared formula in a row its own text. It must be called for the rows from top to bottom.
-func (shared sharedFormulas) expand(cells []cell, row int) {
+func (shared sharedFormulas) expand(cells []cell, row int, seen *format.Expansion) error {
 	for _, c := range cells {
 		if c.f == nil || c.f.kind != "shared" {
 			continue
@@ -112,11 +116,15 @@ func (shared sharedFormulas) expand(cells []cell, row int) {
 		first, ok := shared[group]
 		if c.f.text == "" && ok {
 			c.f.text = formula.Copy(first.text, c.column-first.column, row-first.row)
+			if err := seen.AddFormula(c.f.text); err != nil {
+				return err
+			}
 			continue
 		}
 		first.column, first.row, first.text = c.column, row, c.f.text
 		shared[group] = first
 	}
+	return nil
 }
 
 // cells parses r if necessary and returns its cells, which the caller may modify.

@@ -60,6 +60,7 @@ func (b *document) rows(s sheet, fn workbook.Row) error {
 		cells  []workbook.Cell
 		arrays arrays
 		shared = sharedFormulas{}
+		seen   = format.Expansion{FileBytes: b.Size()}
 	)
 	return b.Elements(s.file, "row", func(open, inner []byte) (more bool, err error) {
 		if number, err = rowNumber(open, number); err != nil {
@@ -69,7 +70,9 @@ func (b *document) rows(s sheet, fn workbook.Row) error {
 			return false, err
 		}
 		arrays.mark(parsed, number)
-		shared.expand(parsed, number)
+		if err := shared.expand(parsed, number, &seen); err != nil {
+			return false, err
+		}
 
 		cells = cells[:0]
 		for i := range parsed {
