@@ -18,9 +18,6 @@ func (p *Plan) MayForward(ctx context.Context, l *branch.Ledger, b ref.Branch) (
 	if can, err := p.CanForward(ctx, l, b); err != nil || !can {
 		return false, err
 	}
-	if keeps, err := cellwise.KeepsShownRivals(ctx, l, p.Target, p.Source); err != nil || !keeps {
-		return false, err
-	}
 	return cellwise.MayForward(ctx, l, p.Target, p.Source)
 }
 

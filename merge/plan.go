@@ -8,6 +8,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/ancestry"
 	"aergo/branch/runset"
+	"aergo/merge/cellwise"
 	"aergo/repo/object"
 )
 
@@ -164,84 +165,34 @@ func (g *spanCollector) countDecided(e *object.Entry) {
 	g.counted[e.Batch] = append(g.counted[e.Batch], made...)
 }
 
-func (g *spanCollector) visitEntry(ctx context.Context, b branch.Block, e *object.Entry) error {
+func (g *spanCollector) visitEntry(ctx context.Context, b branch.Block, e *object.Entry) (err error) {
 	needed := g.needed[e.Batch]
 	if len(needed) == 0 {
 		return nil
 	}
-	batch, err := g.loadBatch(ctx, e.Batch)
-	if err != nil {
-		return err
-	}
-
-	excluded := len(e.Excluded)
-	for i := len(e.Runs) - 1; i >= 0; i-- {
-		run := e.Runs[i]
-		var reasons []object.Exclusion
-		if run.Verdict.Explained() {
-			reasons = e.Excluded[excluded-int(run.Count) : excluded]
-			excluded -= int(run.Count)
-		}
-		parts := runset.Clip(needed, run)
-		for j := len(parts) - 1; j >= 0; j-- {
-			g.addSpans(b, batch, parts[j], run, reasons)
+	if g.loaded[e.Batch].Batch == nil {
+		if g.loaded[e.Batch], err = g.chain.Batch(ctx, e.Batch); err != nil {
+			return err
 		}
 	}
 
-	needed = runset.Subtract(needed, e.Runs)
-	if len(needed) == 0 {
+	for _, s := range cellwise.DecidedBy(b, g.loaded[e.Batch], e, needed) {
+		s.Order, s.Partly, s.Decided = 1, s.Verdict != object.VerdictApplied, true
+		switch s.Verdict {
+		case object.VerdictDropped:
+			g.plan.Dropped += s.Count
+		case object.VerdictExcluded:
+			g.plan.Inherited += s.Count
+		default:
+			s.Decided, s.Verdict = false, 0
+			g.plan.Replayed += s.Count
+		}
+		g.plan.Spans = append(g.plan.Spans, s)
+	}
+
+	g.needed[e.Batch] = runset.Subtract(needed, e.Runs)
+	if len(g.needed[e.Batch]) == 0 {
 		delete(g.needed, e.Batch)
-	} else {
-		g.needed[e.Batch] = needed
 	}
 	return nil
-}
-
-// addSpans appends, in reverse order, the [branch.Span] values that cover part. part is a subrange of run, a
-// range of the batch's transactions with the same verdict. reasons are the exclusions of run.
-func (g *spanCollector) addSpans(b branch.Block, batch branch.Batch, part, run object.Run, reasons []object.Exclusion) {
-	span := branch.Span{
-		Batch:  batch,
-		Order:  1,
-		First:  part.First,
-		Count:  part.Count,
-		Merged: true,
-		Partly: run.Verdict != object.VerdictApplied,
-	}
-
-	switch run.Verdict {
-	case object.VerdictDropped:
-		span.Decided, span.Verdict = true, run.Verdict
-		g.plan.Dropped += part.Count
-	case object.VerdictExcluded:
-		for i := part.Count; i > 0; i-- {
-			x := reasons[part.First+i-1-run.First]
-			one := span
-			one.First, one.Count = x.Index, 1
-			one.Decided = true
-			one.Verdict = run.Verdict
-			one.Block = b.ID
-			if x.Reason == object.ReasonInherited {
-				one.Block = x.Block
-			}
-			g.plan.Spans = append(g.plan.Spans, one)
-		}
-		g.plan.Inherited += part.Count
-		return
-	default:
-		g.plan.Replayed += part.Count
-	}
-	g.plan.Spans = append(g.plan.Spans, span)
-}
-
-func (g *spanCollector) loadBatch(ctx context.Context, id object.Hash) (branch.Batch, error) {
-	if b, ok := g.loaded[id]; ok {
-		return b, nil
-	}
-	b, err := g.chain.Batch(ctx, id)
-	if err != nil {
-		return branch.Batch{}, err
-	}
-	g.loaded[id] = b
-	return b, nil
 }

@@ -158,7 +158,7 @@ func (p *planner) eachCommonRow(isWanted func(table string) bool, fn func(table,
 		}
 		p.readRows(rows, true)
 		for i, theirs := range p.rowsOnSource(rows) {
-			if row := rows[i]; p.contested[row.key] || !bytes.Equal(row.current, theirs) {
+			if row := rows[i]; p.contested[row.key] || row.isSpared || !bytes.Equal(row.current, theirs) {
 				fn(name, row.key, row.onTarget, theirs)
 			}
 		}

@@ -106,14 +106,16 @@ func (p *planner) hasSourceMerged() bool {
 // mayHaveClashes reports whether the merge may use the fast path for simple conflicts. That requires that
 // nothing in the merge can resolve a conflict or make its transaction wait.
 func (p *planner) mayHaveClashes() bool {
-	if p.hasNoShortPath || p.Mode != object.ModeExclude || p.Resolving != nil || len(p.common) != 1 || len(p.reviews) > 0 {
-		return false
-	}
-	if p.ours.hasDecisions() || !p.theirs.isClean() || !p.view(p.common[0].ID).isClean() {
-		return false
-	}
-	return len(p.decided)+len(p.Holds) == 0 && !p.hasCalls && !p.mayNeedMisfits() &&
+	return p.Mode == object.ModeExclude && len(p.Holds) == 0 && p.mergesOnlyCells() &&
 		(p.rules.SchemaCells || !p.mayBeRefused()) // earlier editions have not compared the schemas
+}
+
+// mergesOnlyCells reports whether no merge logic, schema, call or earlier decision has a say in the merge.
+func (p *planner) mergesOnlyCells() bool {
+	if p.hasNoShortPath || p.Resolving != nil || len(p.common) != 1 || len(p.reviews)+len(p.decided) > 0 {
+		return false
+	}
+	return !p.ours.hasDecisions() && p.theirs.isClean() && p.view(p.common[0].ID).isClean() && !p.hasCalls && !p.mayNeedMisfits()
 }
 
 // findSinglePuts returns, in key order, the incoming edits that are alone on a contested row, and whose

@@ -14,18 +14,17 @@ import (
 // that value, so the cell is no reason to hold anything.
 func (o *Outcome) IsRuled(row, field string) bool {
 	kind, name, _, err := key.Split([]byte(row))
-	if err != nil {
-		return false
-	}
-	return kind == key.KindRow && o.HasColumnRule(name, field)
+	return err == nil && kind == key.KindRow && o.HasColumnRule(name, field)
 }
 
 // HasColumnRule is like IsRuled, for a column.
-func (o *Outcome) HasColumnRule(tableID, field string) bool {
+func (o *Outcome) HasColumnRule(tableID, field string) bool { return o.p.hasColumnRule(tableID, field) }
+
+func (p *planner) hasColumnRule(tableID, field string) bool {
 	note := table.NoteField(table.ConflictRuleNote(field))
-	_, isOurs := rowcodec.Lookup(o.p.schemaRow(o.p.ours, tableID), note)
-	_, isTheirs := rowcodec.Lookup(o.p.schemaRow(o.p.theirs, tableID), note)
-	return o.p.rules.Holds && (isOurs || isTheirs)
+	_, isOurs := rowcodec.Lookup(p.schemaRow(p.ours, tableID), note)
+	_, isTheirs := rowcodec.Lookup(p.schemaRow(p.theirs, tableID), note)
+	return p.rules.Holds && (isOurs || isTheirs)
 }
 
 // TimeOfValue returns when a person committed a value of an open cell, or 0 if both sides had seen that. An

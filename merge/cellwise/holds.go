@@ -102,9 +102,7 @@ func (p *planner) readHold(tx cellmerge.Tx, in *incomingTx, cause *object.HoldCa
 		h.ops = p.decode(in.tx, in.dict)
 	}
 	p.held[tx] = h
-	for _, op := range h.ops {
-		p.contested[string(op.Key)] = true
-	}
+	p.contest(h.ops)
 }
 
 // mayHold reports whether a person's transaction would take effect by this merge.

@@ -36,19 +36,23 @@ type incomingTx struct {
 	followsCall bool
 	// needsNoTrial is set if no rule can refuse the transaction, and no other one reads what it changes.
 	needsNoTrial bool
+	mustWait     bool // rows were spared on the guess that it waits
 }
+
+// isApplied reports whether the source has applied t, and the merge may do so too.
+func (t *incomingTx) isApplied() bool { return !t.isOmitted && t.span.Verdict == object.VerdictApplied }
 
 // isAlone reports whether the source has applied t, which is the only incoming operation on a table's row.
 func (t *incomingTx) isAlone() bool {
-	isApplied := !t.isOmitted && t.span.Verdict == object.VerdictApplied
-	return isApplied && len(t.rows) == 1 && t.rows[0].opCount == 1 && !isSchemaKey(t.rows[0].key)
+	return t.isApplied() && len(t.rows) == 1 && t.rows[0].opCount == 1 && !isSchemaKey(t.rows[0].key)
 }
 
-// rowKeys returns the distinct state keys of the transaction's rows, in the order of its operations.
+// rowKeys returns the distinct state keys of the transaction's rows, in the order of its operations. It
+// leaves out those that are spared.
 func (t *incomingTx) rowKeys() []string {
 	keys, seen := make([]string, 0, len(t.rows)), map[*touchedRow]bool{}
 	for _, row := range t.rows {
-		if !seen[row] {
+		if !seen[row] && !row.isSpared {
 			keys, seen[row] = append(keys, row.key), true
 		}
 	}
@@ -91,6 +95,7 @@ type touchedRow struct {
 	isDeleted bool        // deleted by a plain deletion
 	added     []string    // fields that the operations increment
 	isUnread  bool        // classified without onTarget and current; see join.go
+	isSpared  bool        // see spared.go
 	ours      *targetEdit // nil if the target has not named the row, or before planner.readTarget
 }
 
@@ -119,7 +124,7 @@ func (p *planner) findIncoming() []branch.Span {
 		}
 		for _, e := range slices.Backward(body.Entries) {
 			if wanted := needed[e.Batch]; wanted != nil {
-				spans = append(spans, p.decidedBy(b, &e, runset.Sorted(wanted))...)
+				spans = append(spans, DecidedBy(b, p.batch(e.Batch), &e, runset.Sorted(wanted))...)
 				needed[e.Batch] = runset.Subtract(wanted, e.Runs)
 				if len(needed[e.Batch]) == 0 {
 					delete(needed, e.Batch)
@@ -138,13 +143,13 @@ func (p *planner) findIncoming() []branch.Span {
 	return spans
 }
 
-// decidedBy returns the ranges of transactions that are in wanted and that get their verdict from e, an entry
-// of block b. The ranges are in reverse order.
-func (p *planner) decidedBy(b branch.Block, e *object.Entry, wanted []object.Run) (spans []branch.Span) {
+// DecidedBy returns the ranges of a batch's transactions that are in wanted and that get their verdict from
+// e, an entry of block b. The ranges are in reverse order.
+func DecidedBy(b branch.Block, batch branch.Batch, e *object.Entry, wanted []object.Run) (spans []branch.Span) {
 	reasons := e.Excluded
 	for _, run := range e.Runs {
 		for _, part := range runset.Clip(wanted, run) {
-			s := branch.Span{Batch: p.batch(e.Batch), First: part.First, Count: part.Count, Merged: true, Verdict: run.Verdict}
+			s := branch.Span{Batch: batch, First: part.First, Count: part.Count, Merged: true, Verdict: run.Verdict}
 			if run.Verdict != object.VerdictExcluded {
 				spans = append(spans, s)
 				continue

@@ -51,5 +51,6 @@ func (p *planner) recordWaiting(t *trial) {
 	p.recordStatuses(t)
 }
 
-// IsPartial reports whether the merge was interrupted. It then tells only which transactions wait so far.
-func (o *Outcome) IsPartial() bool { return o.p.isInterrupted }
+// IsPartial reports whether the merge was interrupted, or lacks parts of a group; see spared.go. It then
+// tells only which transactions wait so far, and where the group meets a conflict.
+func (o *Outcome) IsPartial() bool { return o.p.isInterrupted || o.p.isPartial }

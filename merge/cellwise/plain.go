@@ -64,7 +64,7 @@ func (p *planner) applyPlain() {
 		if t.isAlone() && t.rows[0].isUnread {
 			continue
 		}
-		isPlain := len(p.common) == 1 && t.span.Verdict == object.VerdictApplied && !t.isOmitted && !p.Lacks(p.ours.ID, t.Tx)
+		isPlain := len(p.common) == 1 && t.isApplied() && !p.Lacks(p.ours.ID, t.Tx)
 		p.withOperations(t.tx, t.dict, func(ops []operation.Op) {
 			for j := range ops {
 				row := t.rows[j]
@@ -424,14 +424,14 @@ func (p *planner) spreadContested() map[string][]*incomingTx {
 			}
 			t.ops = p.decode(t.tx, t.dict)
 			for _, row := range t.rows {
-				if !p.contested[row.key] {
+				if !p.contested[row.key] && !row.isSpared {
 					p.contested[row.key], queue = true, append(queue, row.key)
 				}
 			}
 		}
 	}
 	for i := range p.txs {
-		if t := &p.txs[i]; len(t.rows) > 0 && p.contested[t.rows[0].key] {
+		if t := &p.txs[i]; t.ops != nil || len(t.rows) > 0 && p.contested[t.rows[0].key] {
 			if t.ops == nil {
 				t.ops = p.decode(t.tx, t.dict)
 			}

@@ -1,6 +1,7 @@
 package cellwise
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"maps"
@@ -39,7 +40,7 @@ type Merger struct {
 //     special treatment. All other rows are contested (plain.go). From edition 3 on, so are the rows
 //     that a change of a schema conflicts with (schemareview.go). The simplest conflicts are recorded at
 //     once (clashes.go). A large merge first sets most plain transactions aside (sieve.go), and classifies
-//     most rows without reading them (join.go).
+//     most rows without reading them (join.go). Most rows of a statement that waits are spared (spared.go).
 //  3. Have package cellmerge merge the contested rows cell by cell, and divide each row's change among its
 //     transactions as rulings (rulings.go).
 //  4. Run the result in memory, since a rule or contract may reject a transaction (trial.go). A rejected
@@ -85,6 +86,7 @@ type planner struct {
 	rowSlab        []touchedRow
 	listSlab       []*touchedRow
 	contested      map[string]bool
+	spared         map[string]bool
 	clashes        map[branch.TxID]*execution.Ruling
 	clashRecords   [][]state.Edit // not in conflicts, which has no records of these rows
 	hasNoShortPath bool
@@ -106,8 +108,8 @@ type planner struct {
 	reviews    map[string]*tableReview  // by table; nil before edition 3
 	ourSchemas map[string]cellmerge.Row // cache of mergedSchema
 
-	mayInterrupt, isInterrupted bool
-	logicFailures               map[Claim]error // nil unless they are listed
+	mayInterrupt, isInterrupted, isPartial bool
+	logicFailures                          map[Claim]error // nil unless they are listed
 
 	merge    *cellmerge.Merge
 	resolver *resolver
@@ -138,14 +140,11 @@ func (merger Merger) plan(ctx context.Context, l *branch.Ledger, m branch.Sides)
 			p.found.HorizonMillis = p.horizonMillis
 			return p, p.err
 		}
-		if p.sieve == nil && (p.err == nil || sifting.window == 0) {
-			return p.complete()
-		}
-		if p.err == nil && p.contestsPassedRow() {
+		if p.err == nil && p.sieve != nil && p.contestsPassedRow() {
 			p.sieve.isTooCoarse = true
 		}
-		if p.err == nil && !p.sieve.isVoid() {
-			if done, err := p.complete(); !p.sieve.isVoid() {
+		if (p.err == nil || sifting.window == 0) && !p.sieve.isVoid() {
+			if done, err := p.complete(); !p.sieve.isVoid() && !p.hasSparedWrongly() {
 				return done, err
 			}
 		}
@@ -188,6 +187,9 @@ func (merger Merger) classify(ctx context.Context, l *branch.Ledger, m branch.Si
 	if p.rules.SchemaCells {
 		p.contestRowsOfCalls()
 		p.reviewSchemas()
+	}
+	if sifting.window > 0 && !sifting.sparesNothing {
+		p.spareRows(sifting.window * smallStatement / windowOperations)
 	}
 	p.findClashes()
 	return p, nil
@@ -249,6 +251,15 @@ func (p *planner) needsRuling(t *incomingTx) bool {
 	return t.ops != nil && (!p.IsReplay || p.merge.Forced[t.Tx])
 }
 
+// contest adds the rows of ops to p.contested, and returns them.
+func (p *planner) contest(ops []operation.Op) (rows []string) {
+	for i := range ops {
+		rows = append(rows, string(ops[i].Key))
+		p.contested[rows[i]] = true
+	}
+	return rows
+}
+
 // contestWaiting finds the waiting transactions that a replay names, and adds their rows to p.contested.
 func (p *planner) contestWaiting() {
 	for i := range p.txs {
@@ -278,9 +289,7 @@ func (p *planner) findDecided() {
 		if has := p.Has(p.ours.ID, tx); has != p.Has(p.theirs.ID, tx) {
 			ops, body := p.operations(tx)
 			p.kept[tx] = has && p.runsAgain(body) // a call that has run cannot be undone
-			for _, op := range ops {
-				d.Rows, p.contested[string(op.Key)] = append(d.Rows, string(op.Key)), true
-			}
+			d.Rows = p.contest(ops)
 		}
 		p.decided = append(p.decided, d)
 	}
@@ -398,7 +407,7 @@ func (p *planner) isInConflict(t *trial, tx cellmerge.Tx) bool {
 
 // MayForward reports whether target, an ancestor of source, can be fast-forwarded. It can if no transaction
 // of the target waits on the source, and each open cell of the source shows the value that a merge would
-// show.
+// show. Of rows that were created independently under one key (rivals), it must show the same one.
 func MayForward(ctx context.Context, l *branch.Ledger, target, source branch.Block) (bool, error) {
 	sides := branch.Sides{Target: target, Source: source, Nodes: l.Objects, Directory: l.Directory}
 	p, err := newPlanner(ctx, l, editions.Of(l.Edition), sides)
@@ -419,6 +428,9 @@ func MayForward(ctx context.Context, l *branch.Ledger, target, source branch.Blo
 	p.resetMerge()
 	for row := range p.contested {
 		merged := p.merge.Row(row)
+		if p.rules.RivalRows && merged.Theirs.HasRivals() && !bytes.Equal(merged.Shown(), merged.Theirs.Shown()) {
+			return false, p.err
+		}
 		for field, cell := range merged.Theirs.Open {
 			if is := merged.Cells[field]; is != nil && !cell[:1].Has(is.Shown()) {
 				return false, p.err

@@ -55,12 +55,8 @@ func (p *planner) findRepeatedReverts() {
 			byBlock[before] = p.revertsSince(before)
 		}
 		for _, tx := range p.findSurplus(count, slices.DeleteFunc(byBlock[before][o], func(r revertTx) bool { return joined.Left[r.Tx] })) {
-			d := cellmerge.DecidedTx{IncomingTx: cellmerge.IncomingTx{Tx: tx}, IsRepeated: true}
 			ops, _ := p.operations(tx)
-			for _, op := range ops {
-				d.Rows = append(d.Rows, string(op.Key))
-				p.contested[string(op.Key)] = true
-			}
+			d := cellmerge.DecidedTx{IncomingTx: cellmerge.IncomingTx{Tx: tx, Rows: p.contest(ops)}, IsRepeated: true}
 			p.sieve.demandKept(d.Rows)
 			p.decided = append(p.decided, d)
 		}

@@ -2,13 +2,9 @@ package cellwise
 
 import (
 	"bytes"
-	"context"
-	"maps"
 	"slices"
 	"strings"
 
-	"aergo/branch"
-	"aergo/repo/editions"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
 	"aergo/table/cellmerge"
@@ -107,32 +103,4 @@ func (h *history) chosenSide(id cellmerge.Block) cellmerge.Block {
 	default:
 		return cellmerge.Block{}
 	}
-}
-
-// KeepsShownRivals checks the keys under which the source has several independently created rows (rivals). It
-// reports whether a merge of source into its ancestor target would show, for each such key, the same row as
-// the source shows. If not, the target must not be fast-forwarded.
-func KeepsShownRivals(ctx context.Context, l *branch.Ledger, target, source branch.Block) (bool, error) {
-	rules := editions.Of(l.Edition)
-	if !rules.RivalRows {
-		return true, nil
-	}
-	p, err := newPlanner(ctx, l, rules, branch.Sides{Target: target, Source: source, Nodes: l.Objects, Directory: l.Directory})
-	if err != nil {
-		return false, err
-	}
-	p.contestDifferingRecords()
-	maps.DeleteFunc(p.contested, func(row string, _ bool) bool { return !p.Open(source.ID, row)[cellmerge.Existence].HasRivals() })
-	if len(p.contested) == 0 {
-		return p.err == nil, p.err
-	}
-
-	p.findDecided()
-	p.resetMerge()
-	for row := range p.contested {
-		if merged := p.merge.Row(row); merged.Theirs.HasRivals() && !bytes.Equal(merged.Shown(), merged.Theirs.Shown()) {
-			return false, p.err
-		}
-	}
-	return p.err == nil, p.err
 }

@@ -49,6 +49,8 @@ type mesh struct {
 	kept     map[string]bool // rows that must not pass
 	shared   map[string]bool // tables whose changed rows other transactions read; see stream.go
 	attempts int
+
+	sparesNothing bool // see spared.go
 }
 
 // A mark is what the sieve knows of an incoming transaction. Each window may add to it.
@@ -156,15 +158,20 @@ func (p *planner) sift(spans []branch.Span, m *mesh) *sieve {
 // mayHaveLargeGroups reports whether spans have so many chunks that even a few transactions may fill a
 // window. It assumes operations of 32 bytes.
 func mayHaveLargeGroups(spans []branch.Span, window int) bool {
-	chunks := map[object.Hash]int{}
+	const perChunk = object.ChunkTargetBytes / 32
+	count, isCounted := uint64(0), map[object.Hash]bool{}
 	for i := range spans {
-		chunks[spans[i].Batch.ID] = len(spans[i].Batch.Chunks) - 1 // the last may be almost empty
+		b := spans[i].Batch
+		for j := 0; !isCounted[b.ID] && j < len(b.Chunks)-1; j++ { // the last may be almost empty
+			n := b.Chunks[j].Count
+			if 2*n <= perChunk { // otherwise there is no room for two operations each
+				n = perChunk
+			}
+			count += n
+		}
+		isCounted[b.ID] = true
 	}
-	count := 0
-	for _, n := range chunks {
-		count += n
-	}
-	return count*(object.ChunkTargetBytes/32) > window
+	return count > uint64(window)
 }
 
 // A visitor is called with a transaction, its operations, and the piece that ends with it so far.
@@ -458,6 +465,10 @@ func (s *sieve) isVoid() bool { return s != nil && s.isTooCoarse }
 
 // refine changes m for the next attempt, after the one of p has lacked something.
 func (m *mesh) refine(p *planner) {
+	if p.err == nil && !p.sieve.isVoid() {
+		m.sparesNothing = true
+		return
+	}
 	m.attempts++
 	if m.attempts == maxSiftings || !p.sieve.isVoid() { // an error may concern data that only the short paths read
 		*m = mesh{}

@@ -138,8 +138,6 @@ func (s *stream) runPassed(in *incomingTx) {
 	if err == nil && out.Exclusion == nil {
 		return
 	}
-	for _, op := range s.decode(in.tx, in.dict) { // the next attempt meets the error again, and knows what it means
-		s.contested[string(op.Key)] = true
-	}
+	s.contest(s.decode(in.tx, in.dict)) // the next attempt meets the error again, and knows what it means
 	s.sieve.isTooCoarse, s.mustRestart = true, true
 }

@@ -281,9 +281,6 @@ func (t *trial) run(in *incomingTx, keep bool) bool {
 	return false
 }
 
-// errEdited stops an iteration over rows as soon as an edited row is found.
-var errEdited = errors.New("edited")
-
 // checkColumnDrop returns an exclusion if the transaction drops a column in which the target has changed
 // values since the merge base, and nil otherwise. From edition 3 on, such a drop causes a conflict in a cell
 // of the schema instead.
@@ -297,20 +294,15 @@ func (t *trial) checkColumnDrop(in *incomingTx) *object.Exclusion {
 			if op.Code != operation.Define || !isDropped || !value.Same(f.Value, t.merge.Row(string(op.Key)).Cell(f.Name).Shown()) {
 				continue
 			}
-			err := state.DiffWithin(t.ctx, t.view(t.common[0].ID).state, t.ours.state,
-				migration.RowSpan(op.Table), func(_, was, is []byte) error {
-					before, _ := rowcodec.Lookup(was, field)
-					if now, has := rowcodec.Lookup(is, field); has && !value.Equal(before, now) {
-						return errEdited
-					}
-					return nil
-				})
-			ours, _ := rowcodec.Lookup(t.shownRow(t.ours, string(op.Key)), f.Name)
-			if _, isDroppedOnTarget := table.DroppedColumn(f.Name, ours); errors.Is(err, errEdited) && !isDroppedOnTarget {
-				return &object.Exclusion{Reason: object.ReasonFieldChanged, Op: uint64(i), Key: op.Key, Field: f.Name, Found: operation.SeenHash(ours)}
+			isEdit := func(_, was, is []byte) bool {
+				before, _ := rowcodec.Lookup(was, field)
+				now, has := rowcodec.Lookup(is, field)
+				return has && !value.Equal(before, now)
 			}
-			if !errors.Is(err, errEdited) {
-				t.fail(err)
+			isEdited, err := state.Differs(t.ctx, t.view(t.common[0].ID).state, t.ours.state, migration.RowSpan(op.Table), isEdit)
+			ours, _ := rowcodec.Lookup(t.shownRow(t.ours, string(op.Key)), f.Name)
+			if _, isDroppedOnTarget := table.DroppedColumn(f.Name, ours); !t.fail(err) && isEdited && !isDroppedOnTarget {
+				return &object.Exclusion{Reason: object.ReasonFieldChanged, Op: uint64(i), Key: op.Key, Field: f.Name, Found: operation.SeenHash(ours)}
 			}
 		}
 	}

@@ -27,7 +27,7 @@ func (f *fileMerge) mayDiffer(row string, isContested bool) bool {
 		return false
 	}
 	ops := slices.Concat(past.Only(target, source, row), past.Only(source, target, row))
-	if slices.ContainsFunc(ops, func(op *cellmerge.CellOp) bool { return f.sides.Status(op.Tx).IsAbsent }) {
+	if f.sides.SparedRows()[row] || slices.ContainsFunc(ops, func(op *cellmerge.CellOp) bool { return f.sides.Status(op.Tx).IsAbsent }) {
 		return true
 	}
 	base, ours, theirs := past.Row(f.plan.Bases[0].ID, row).Fields, past.Row(target, row).Fields, past.Row(source, row).Fields

@@ -105,6 +105,9 @@ func listMetKeys(d *merge.Draft) map[string]map[string]bool {
 	for row := range d.Sides.ContestedRows() {
 		note(row, true)
 	}
+	for row := range d.Sides.SparedRows() {
+		note(row, true)
+	}
 	return met
 }
 

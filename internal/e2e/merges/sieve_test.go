@@ -50,7 +50,7 @@ func (p *repoSubject) compareWindows(sides branch.Sides, window int) (read, pass
 		p.must(err)
 		answers[i] = map[string]string{
 			"horizon":   fmt.Sprint(o.HorizonMillis),
-			"contested": fmt.Sprint(slices.Sorted(o.ContestedRows())),
+			"contested": fmt.Sprint(slices.Sorted(slices.Values(slices.AppendSeq(slices.Collect(o.ContestedRows()), maps.Keys(o.SparedRows()))))),
 			"groups":    fmt.Sprint(o.CountOverwrites(), o.OverwrittenRows()),
 		}
 		o.EachCommonRow(func(string) bool { return true }, func(_, row string, ours, theirs []byte) {
