@@ -10,6 +10,7 @@ import (
 	"aergo/format/form"
 	"aergo/format/formats"
 	"aergo/format/workbook"
+	"aergo/format/zipedit"
 	"aergo/internal/pieces"
 	"aergo/ops/importer"
 	"aergo/ops/query"
@@ -42,10 +43,15 @@ func (b *Book) readDetails(ctx context.Context, f File) (form.Details, error) {
 	return form.DetailsIn(f.Row, func(enc []byte) ([]byte, error) { return b.ReadValue(ctx, enc) })
 }
 
-// isLargeBook reports whether reading all of a workbook is worth avoiding.
-func isLargeBook(ctx context.Context, data []byte) bool {
-	const inflation = 8
-	return pieces.ScaleIn(ctx).IsWorthCutting(inflation * len(data))
+// isLargeBook reports whether reading all of an uncompressed workbook is worth avoiding.
+func isLargeBook(ctx context.Context, stored []byte) bool {
+	const usualRatio, highRatio = 8, 32 // of compression
+	scale := pieces.ScaleIn(ctx)
+	if scale.IsWorthCutting(usualRatio * len(stored) / highRatio) {
+		return true
+	}
+	data, _ := zipedit.Deflate(stored) // reading the workbook reports the error
+	return scale.IsWorthCutting(usualRatio * len(data))
 }
 
 // Build returns the workbook as a new clone gets it, before its formulas are merged.

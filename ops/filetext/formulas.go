@@ -100,9 +100,8 @@ func (b *Book) readMerge(ctx context.Context, merged []byte) (m workbook.Merge, 
 		earlier, _ := ReadVersions(ctx, b, b.File.Name, side.Revision()) // the base is missing then
 		m.Sides = append(m.Sides, workbook.Side{Data: side.data, IsPatched: slices.ContainsFunc(earlier, b.has)})
 	}
-	isLarge := isLargeBook(ctx, m.Sides[0].Data)
 	hasFormulas := slices.ContainsFunc(m.Sides, func(side workbook.Side) bool { return b.File.kind().HasFormulas(side.Data) })
-	if !hasFormulas && (isLarge || choice.base == nil) {
+	if !hasFormulas && (choice.isLarge || choice.base == nil) {
 		return m, ctx.Err()
 	}
 	if choice.base == nil {
@@ -116,7 +115,7 @@ func (b *Book) readMerge(ctx context.Context, merged []byte) (m workbook.Merge, 
 		}
 	}
 	m.Base, m.Keys = choice.base.data, map[string][]string{}
-	if isLarge && b.File.kind().IsSettled(merged, m, key) {
+	if choice.isLarge && b.File.kind().IsSettled(merged, m, key) {
 		m.Base = nil
 	}
 	return m, nil

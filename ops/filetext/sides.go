@@ -29,8 +29,8 @@ type savedSide struct {
 	Version
 	view     View
 	program  string
-	foreign  []string // see [workbook.Book.Foreign]
-	data     []byte
+	foreign  []string           // see [workbook.Book.Foreign]
+	data     []byte             // uncompressed
 	snapshot *workbook.Snapshot // with the present rows; nil if it is not needed, or the version does not fit them
 
 	files map[string]uint32 // the checksums of its files without the tables' values
@@ -58,6 +58,7 @@ type Choice struct {
 	base         *savedSide // from which the sides have parted; nil if the clone lacks it
 	baseRevision string     // a commit that has it
 	failure      error      // why the sides cannot be read
+	isLarge      bool       // see isLargeBook
 }
 
 // ChooseSide returns the choice among the versions, which it makes once.
@@ -232,7 +233,8 @@ func (b *Book) compareSides(ctx context.Context) (sides []*savedSide, _ error) {
 // cost only if several sides were resaved, since the bytes of just one can be kept.
 func (b *Book) takeSnapshots(ctx context.Context, base *savedSide, sides []*savedSide) error {
 	wanted := slices.DeleteFunc(append([]*savedSide{base}, sides...), func(side *savedSide) bool { return side == nil })
-	if isLargeBook(ctx, sides[0].data) {
+	b.choice.isLarge = isLargeBook(ctx, sides[0].data)
+	if b.choice.isLarge {
 		wanted = slices.DeleteFunc(wanted, func(side *savedSide) bool { return !side.isResaved })
 	}
 	if len(wanted) < 2 {
@@ -251,7 +253,7 @@ func (b *Book) readSide(ctx context.Context, v Version) (side *savedSide, err er
 	if side.view, err = v.ReadView(ctx); err != nil {
 		return nil, err
 	}
-	if side.data, err = v.Read(ctx); err != nil {
+	if side.data, err = v.readStored(ctx); err != nil {
 		return nil, err
 	}
 	opened, err := b.File.kind().OpenBytes(side.data)

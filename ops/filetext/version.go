@@ -126,16 +126,25 @@ func (v Version) ReadView(ctx context.Context) (view View, err error) {
 }
 
 // Read returns the file.
-func (v Version) Read(ctx context.Context) (data []byte, err error) {
+func (v Version) Read(ctx context.Context) ([]byte, error) {
+	data, err := v.readStored(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if v.isWorkbook {
+		return zipedit.Deflate(data)
+	}
+	return data, nil
+}
+
+// readStored is like Read, but leaves a workbook uncompressed.
+func (v Version) readStored(ctx context.Context) (data []byte, err error) {
 	for i := 0; len(data) == i*saved.PartBytes; i++ {
 		part, err := v.readField(ctx, saved.PartField(i))
 		if err != nil {
 			return nil, err
 		}
 		data = append(data, part...)
-	}
-	if v.isWorkbook {
-		return zipedit.Deflate(data)
 	}
 	return data, nil
 }
