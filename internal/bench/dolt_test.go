@@ -34,7 +34,7 @@ func (w *benchEnv) findDolt() tool {
 func doltVerbs() verbs {
 	return verbs{
 		data: ".dolt", commit: []string{"commit", "-a", "-m", "A commit"}, diff: []string{"diff", "-r", "sql", "HEAD~1", "HEAD"},
-		addRules: []string{"sql", "-q", "ALTER TABLE t MODIFY name varchar(200) NOT NULL; ALTER TABLE t ADD CHECK (amount >= 0)"},
+		addRules: []string{"sql", "-q", "ALTER TABLE t MODIFY name varchar(200) NOT NULL DEFAULT ''; ALTER TABLE t ADD CHECK (amount >= 0)"},
 		change: func(t *tableBench, _ string, changes rows.Changes) []string {
 			return []string{"table", "import", "-u", "t", t.file("updates.csv", changes.WriteUpdates)}
 		},
