@@ -1,6 +1,7 @@
 package branch
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -111,7 +112,8 @@ func (c *collector) addPlain(ctx context.Context, p *portion) (taken int, err er
 // access lists. It returns nil if the block may have changed what the table's rules read,
 // because its transactions then need access lists.
 func (c *collector) addSchema(ctx context.Context, k []byte) (*schemaRow, error) {
-	read := execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Read, Premise: c.in.plain.PlainPremise(k)}
+	premise := cmp.Or(c.in.plain.PlainPremise(k), execution.DependsOnAll)
+	read := execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Read, Premise: premise}
 	if c.checksUnseen {
 		if err := c.x.checkUnseenDependencies(ctx, []execution.Access{read}); err != nil {
 			return nil, err

@@ -253,22 +253,27 @@ func (p *portion) readChunks(ctx context.Context, f *feed) (err error) {
 }
 
 // findRows reports whether each transaction is plain, and if so fills p.rows. The row changes that a merge
-// has precomputed for a transaction do not matter here, since they affect only rows that it names.
+// has precomputed for a transaction affect only rows that it names, but perhaps other columns.
 func (p *portion) findRows(f *feed, plain execution.PlainDeclarer) bool {
 	var k, plainSchema []byte
 	p.rows = slices.Grow(p.rows[:0], len(p.txs))
 	for i := range p.txs {
 		it := &p.txs[i]
-		if span := &f.spans[it.span]; it.list != nil || span.Decided || span.Resolving != nil {
+		span := &f.spans[it.span]
+		if it.list != nil || span.Decided || span.Resolving != nil {
 			return false
 		}
 
 		var schema []byte
 		k, schema = plain.AppendRowKey(k[:0], it.tx, it.dict)
-		if schema == nil || !bytes.Equal(schema, plainSchema) && plain.PlainPremise(schema) == 0 {
+		if schema == nil {
 			return false
 		}
-		plainSchema = schema
+		if bytes.Equal(schema, plainSchema) || plain.PlainPremise(schema) != 0 {
+			plainSchema = schema
+		} else if ruling := span.ruling(it.index); ruling != nil && len(ruling.Effects) > 0 || !plain.IsPlainEdit(it.tx, it.dict) {
+			return false
+		}
 		p.rows = append(p.rows, namedRow{key: p.keys.clone(k), schemaKey: schema})
 	}
 	return true

@@ -361,6 +361,46 @@ func TestWhichTransactionsTakeTheShortPath(t *testing.T) {
 	}
 }
 
+func TestEditsBesideTiedColumnsTakeTheShortPath(t *testing.T) {
+	const n = portionTransactions + minParallelTransactions
+	w := newPathComparer(t, editions.Latest)
+	w.advance(w.batchOf(append(insertRows("parent", 0, n), insertRows("child", 0, n)...)))
+	edit := func(code table.Code, name string, from int, field string) (txs [][]table.Spec) {
+		for id := from; id < from+n; id++ {
+			txs = append(txs, []table.Spec{rowOp(code, name, id, num(field, uint64(n-1-id%n)))})
+		}
+		return txs
+	}
+	unique := ruleField(rule.Rule{ID: "two", Kind: lang.RuleUnique, Columns: []string{"b"}})
+	newRule := [][]table.Spec{{{Code: table.Define, Table: "parent", Fields: []value.Field{unique}}}}
+	for name, test := range map[string]struct {
+		txs  [][]table.Spec
+		want int
+	}{
+		"an addition":                    {edit(table.Incr, "child", 0, "n"), n},
+		"a table that another refers to": {edit(table.Put, "parent", 0, "b"), n},
+		"a unique column":                {edit(table.Put, "child", 0, "a"), 0},
+		"a reference":                    {edit(table.Put, "child", 0, "b"), 0},
+		"new rows":                       {edit(table.Put, "parent", n, "b"), 0},
+		"behind a new rule":              {append(newRule, edit(table.Put, "parent", 0, "b")...), 0},
+	} {
+		spans := w.batchOf(test.txs)
+		count := CountTransactions(spans)
+		if got := w.compare(spans, dtt.Par(dtt.Serial(count/2), dtt.Serial(count-count/2))); got != test.want {
+			t.Errorf("%s: %d transactions take the short path, want %d", name, got, test.want)
+		}
+	}
+
+	spans := w.batchOf(edit(table.Incr, "child", 0, "n")[:1])
+	row := rowkey.RowFromEncoded("child", rowkey.Append(nil, rowkey.Int(0)))
+	set := execution.Effect{Key: row, Fields: []execution.FieldEffect{{Name: "a", Value: value.AppendUint(nil, n)}}}
+	rulings := map[TxID]*execution.Ruling{{Batch: spans[0].Batch.ID}: {Wide: true, Effects: []execution.Effect{set}}}
+	spans[0].Merged, spans[0].Reconciled = true, &Reconciliation{Rulings: rulings}
+	if got := w.compare(spans); got != 0 {
+		t.Error("a transaction takes the short path, although a merge lets it write a unique column")
+	}
+}
+
 // A validator runs the rows of an import on the short path, although the first transaction defines the table.
 func TestValidatorSplitsThePublishedTree(t *testing.T) {
 	const n = 3 * portionTransactions

@@ -49,6 +49,12 @@ func (s *Set) Declare(op *table.Op, add func(execution.Access)) bool {
 	return s.DeclareNew(op.Tuple, data, add)
 }
 
+// IsConfined reports whether op edits an existing row, and the rules need nothing but that row to judge it.
+func (s *Set) IsConfined(op *table.Op) bool {
+	isEdit := op.Flags == 0 && (op.Code == table.Put && op.SawRow || op.Code == table.Incr)
+	return isEdit && s.By == "" && len(s.Handovers) == 0 && !s.opAffectsEntries(op, false)
+}
+
 // DeclareNew calls add for the accesses to the index entries that rules store beside a new row. It returns
 // false if these accesses cannot be determined.
 func (s *Set) DeclareNew(tuple, data []byte, add func(execution.Access)) bool {

@@ -12,7 +12,9 @@ import (
 	"aergo/contract/relation"
 	"aergo/contract/rule"
 	"aergo/repo/editions"
+	"aergo/repo/object"
 	"aergo/repo/state/key"
+	"aergo/table"
 	"aergo/table/execution"
 )
 
@@ -141,7 +143,7 @@ func (rt *Runtime) refersToGuarded(view execution.Reader, set *rule.Set) (bool, 
 		return false, nil
 	}
 	for _, r := range set.Rules {
-		if r.Kind != lang.RuleReferences || !strings.Contains(r.Table, ".") {
+		if !mayBeGuarded(r) {
 			continue
 		}
 		if by, _, err := rt.guardOfReferences(view, r.Table); by != nil || err != nil {
@@ -149,6 +151,22 @@ func (rt *Runtime) refersToGuarded(view execution.Reader, set *rule.Set) (bool, 
 		}
 	}
 	return false, nil
+}
+
+// mayBeGuarded reports whether r refers to a table that might have a guard.
+func mayBeGuarded(r *rule.Rule) bool {
+	return r.Kind == lang.RuleReferences && strings.Contains(r.Table, ".")
+}
+
+// IsPlainEdit implements execution.PlainDeclarer. No guard may have a say, since it may read any row.
+func (d *declarer) IsPlainEdit(tx *object.Transaction, dict any) (ok bool) {
+	d.rt.Operations(tx, dict, func(ops []table.Op) {
+		if len(ops) == 1 && ops[0].Table != ContractTable {
+			rules, err := d.ruleSet(ops[0].SchemaKey())
+			ok = err == nil && rules != nil && !slices.ContainsFunc(rules.Rules, mayBeGuarded) && rules.IsConfined(&ops[0])
+		}
+	})
+	return ok
 }
 
 // traceReferences records in the call's trace the new references from its changed rows to tables whose reads

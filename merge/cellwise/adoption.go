@@ -85,7 +85,7 @@ func (p *planner) adopt(spans []branch.Span) bool {
 // mayAdopt reports whether the source is a linear chain of applied transactions on top of the merge base, and
 // neither side has a conflict, or a change that comparing values would miss.
 func (p *planner) mayAdopt(spans []branch.Span) bool {
-	if p.hasNoShortPath || len(spans) == 0 || p.Mode != object.ModeExclude || !p.hasCleanSides() {
+	if p.hasNoShortPath || len(spans) == 0 || p.Mode != object.ModeExclude || len(p.Holds) > 0 || !p.hasCleanSides() {
 		return false
 	}
 	sawBase := p.descendantsOfBase()
@@ -99,9 +99,9 @@ func (p *planner) mayAdopt(spans []branch.Span) bool {
 }
 
 // hasCleanSides reports whether the source is a line of commits on the only merge base, and nothing is in
-// conflict, held or erased.
+// conflict or erased.
 func (p *planner) hasCleanSides() bool {
-	if len(p.common) != 1 || p.err != nil || len(p.ledger.Erased.Now().Replaced())+len(p.Holds) > 0 {
+	if len(p.common) != 1 || p.err != nil || len(p.ledger.Erased.Now().Replaced()) > 0 {
 		return false
 	}
 	return p.ours.isClean() && p.theirs.isClean() && p.view(p.common[0].ID).isClean() &&
@@ -114,15 +114,25 @@ func (p *planner) isCommit(b branch.Block) bool {
 	return err == nil && edition == p.ledger.Edition && b.Absorbed.IsZero()
 }
 
-// isPlainTable reports whether both sides have the same schema of a table, and the outcome of an operation
-// there depends on that schema and its own row alone.
-func (p *planner) isPlainTable(name string) bool {
-	if _, isKnown := p.plainTables[name]; !isKnown {
-		tables, ok := branch.NewDeclarer(p.ctx, p.ledger.Runtime, p.ours.state, p.Directory).(execution.PlainDeclarer)
+// plainTable says which transactions on a table are plain.
+type plainTable struct {
+	declarer execution.PlainDeclarer // nil if none is
+	areAll   bool
+}
+
+// isPlainTx reports whether both sides have the same schema of a table, and the outcome of tx, a single
+// operation there, depends on that schema and its own row alone.
+func (p *planner) isPlainTx(name string, tx *object.Transaction, dict any) bool {
+	t, isKnown := p.plainTables[name]
+	if !isKnown {
+		if bytes.Equal(p.schemaRow(p.ours, name), p.schemaRow(p.theirs, name)) {
+			t.declarer, _ = branch.NewDeclarer(p.ctx, p.ledger.Runtime, p.ours.state, p.Directory).(execution.PlainDeclarer)
+		}
 		k, _ := key.Schema(name) // the decoder has checked the name
-		p.plainTables[name] = ok && tables.PlainPremise(k) != 0 && bytes.Equal(p.schemaRow(p.ours, name), p.schemaRow(p.theirs, name))
+		t.areAll = t.declarer != nil && t.declarer.PlainPremise(k) != 0
+		p.plainTables[name] = t
 	}
-	return p.plainTables[name]
+	return t.areAll || t.declarer != nil && t.declarer.IsPlainEdit(tx, dict)
 }
 
 // examine returns errNotAdoptable unless the merge can take the results of the transactions in spans from the
@@ -176,7 +186,7 @@ func (a *adopter) addTx(_ uint64, tx *object.Transaction, dict any) error {
 	isPlain := false
 	if tx.Kind == object.TransactionOperations && tx.IsOrdinary() {
 		a.ledger.Runtime.Operations(tx, dict, func(ops []operation.Op) {
-			isPlain = len(ops) == 1 && a.isPlainEdit(&ops[0])
+			isPlain = len(ops) == 1 && setsOrAdds(&ops[0]) && a.isPlainTx(ops[0].Table, tx, dict)
 			if isPlain {
 				a.addEdit(ops, tx, dict)
 			}
@@ -198,10 +208,9 @@ func (a *adopter) addTx(_ uint64, tx *object.Transaction, dict any) error {
 	return nil
 }
 
-// isPlainEdit reports whether op does nothing but set or increment fields of a plain table.
-func (a *adopter) isPlainEdit(op *operation.Op) bool {
-	isEdit := op.Code == operation.Put || op.Code == operation.Insert || op.Code == operation.Incr
-	return isEdit && op.Flags == 0 && a.isPlainTable(op.Table)
+// setsOrAdds reports whether op does nothing but set or increment fields.
+func setsOrAdds(op *operation.Op) bool {
+	return op.Flags == 0 && (op.Code == operation.Put || op.Code == operation.Insert || op.Code == operation.Incr)
 }
 
 // addEdit records a transaction that consists of one operation.

@@ -32,7 +32,7 @@ type history struct {
 	bases          map[[2]cellmerge.Block][]cellmerge.Block
 	chunks         branch.ChunkReader
 	origins        originIndex
-	plainTables    map[string]bool                  // cache of planner.isPlainTable
+	plainTables    map[string]plainTable            // cache of planner.isPlainTx
 	lines          map[cellmerge.Block]line         // cache of planner.lineOf
 	reverts        map[object.Hash][]revertTx       // by batch; see loadReverts
 	marks          map[cellmerge.Tx]object.Revert   // marks of the reverts whose cell operations have been loaded
@@ -75,7 +75,7 @@ func newHistory(ctx context.Context, l *branch.Ledger, rules editions.Rules, m b
 		ctx: ctx, ledger: l, rules: rules, nodes: m.Nodes, chunks: branch.ChunkReader{Chain: l.Chain},
 		blocks: map[object.Hash]*blockView{}, batches: map[object.Hash]branch.Batch{}, bases: map[[2]cellmerge.Block][]cellmerge.Block{},
 		reverts: map[object.Hash][]revertTx{}, marks: map[cellmerge.Tx]object.Revert{}, lines: map[cellmerge.Block]line{},
-		plainTables: map[string]bool{},
+		plainTables: map[string]plainTable{},
 	}
 	h.setWantedRows(nil)
 	h.origins.init([]branch.Block{m.Target, m.Source})

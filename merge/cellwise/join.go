@@ -23,7 +23,8 @@ import (
 // A targetEdit stands for the target's new operations on a row.
 type targetEdit struct {
 	cellmerge.Tx
-	fields []operation.Arg // nil unless there is only one, a put that is in no group
+	fields  []operation.Arg // nil unless there is only one, a put that is in no group
+	arePuts bool
 }
 
 // valueOf returns the value that the put gives a field, or nil.
@@ -46,8 +47,8 @@ func (p *planner) noteTargetEdit(_ *piece, id cellmerge.Tx, tx *object.Transacti
 		if row == nil {
 			continue
 		}
-		edit := &targetEdit{Tx: id}
-		if row.ours == nil && len(ops) == 1 && tx.Group() == "" && isPlainPut(&ops[i]) {
+		edit := &targetEdit{Tx: id, arePuts: isPlainPut(&ops[i]) && (row.ours == nil || row.ours.arePuts)}
+		if row.ours == nil && len(ops) == 1 && tx.Group() == "" && edit.arePuts {
 			edit.fields = slices.Clone(ops[i].Fields)
 		}
 		row.ours = edit
@@ -62,12 +63,20 @@ func (w *window) meetTarget(pieces []piece) {
 // mayJoin reads the target's transactions if that costs less than the leaves for so many incoming ones, and
 // reports whether joinSides may be called. A merge that hardly fills a window has nothing to gain.
 func (p *planner) mayJoin(incoming, window int) bool {
-	if window == 0 || incoming < window/128 || p.hasCalls || !p.hasCleanSides() {
+	if window == 0 || incoming < window/128 || len(p.Holds) > 0 {
 		return false
 	}
 	rows, err := p.ours.state.Count(p.ctx)
-	limit := min(2*uint64(incoming), rows/4) // of the target's transactions
-	for b := p.ours.Block; !p.fail(err) && b.ID != p.common[0].ID; b = p.header(b.Parent) {
+	return !p.fail(err) && p.readLines(min(2*uint64(incoming), rows/4))
+}
+
+// readLines reports whether both sides are clean lines of ordinary commits without calls, and the target has
+// at most limit transactions. It has then read these.
+func (p *planner) readLines(limit uint64) bool {
+	if p.hasCalls || !p.hasCleanSides() {
+		return false
+	}
+	for b := p.ours.Block; p.err == nil && b.ID != p.common[0].ID; b = p.header(b.Parent) {
 		if !p.isCommit(b) {
 			return false
 		}
@@ -97,7 +106,7 @@ func (p *planner) joinSides(defined map[string]bool) {
 				return ours != nil && !operation.SeenMatches(f.Seen, ours)
 			}
 			if isPlainPut(op) && row.ours == nil {
-				in.needsNoTrial = p.isPlainTable(op.Table) && !defined[op.Table] && p.touched[string(op.SchemaKey())] == nil
+				in.needsNoTrial = p.isPlainTx(op.Table, in.tx, in.dict) && !defined[op.Table] && p.touched[string(op.SchemaKey())] == nil
 				// A put of several fields is applied even if some have their new values already.
 				row.isUnread, row.isWritten = in.needsNoTrial && len(op.Fields) == 1, true
 			} else if isPlainPut(op) && slices.ContainsFunc(op.Fields, isOverwritten) {

@@ -6,9 +6,11 @@ import (
 	"math/big"
 	"slices"
 
+	"aergo/repo/state"
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/cellmerge"
+	"aergo/table/migration"
 	"aergo/table/operation"
 	"aergo/table/value"
 )
@@ -107,7 +109,7 @@ func (p *planner) listReferences(wanted map[string]bool) *referenceReview {
 }
 
 // readForeignKeys returns the foreign keys of each table. For a table with foreign keys on both sides, the
-// target's take precedence.
+// target's take precedence. It leaves out the tables whose parents have the same rows on both sides.
 func (p *planner) readForeignKeys() map[string][]*foreignKey {
 	rules := map[string][]*foreignKey{}
 	prefix := []byte{byte(key.KindSchema)}
@@ -120,6 +122,11 @@ func (p *planner) readForeignKeys() map[string][]*foreignKey {
 			return err
 		}))
 	}
+	mayBeStale := func(f *foreignKey) bool {
+		differs, err := state.Differs(p.ctx, p.ours.state, p.theirs.state, migration.RowSpan(f.parent), nil)
+		return p.fail(err) || differs || p.hasNoShortPath
+	}
+	maps.DeleteFunc(rules, func(_ string, all []*foreignKey) bool { return !slices.ContainsFunc(all, mayBeStale) })
 	return rules
 }
 

@@ -182,6 +182,9 @@ type PlainDeclarer interface {
 	// PlainPremise returns the Premise with which the transactions for which AppendRowKey returns schemaKey
 	// read that schema. It returns zero unless they are plain.
 	PlainPremise(schemaKey []byte) Dependency
+	// IsPlainEdit reports whether tx is plain although PlainPremise is zero for its table: it edits only
+	// columns that no rule ties to other rows. Its premise is then DependsOnAll.
+	IsPlainEdit(tx *object.Transaction, dict any) bool
 }
 
 // EffectKind is the kind of change that an Effect makes.

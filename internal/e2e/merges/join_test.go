@@ -23,7 +23,11 @@ func TestWhichRowsOfAMergeNeedNoLeaf(t *testing.T) {
 		clashes, unread int
 	}{
 		{"a check", []string{ours}, []string{theirs}, 3, 8},
-		{"a unique column", []string{"UPDATE people SET b = 2 WHERE id < 3"}, []string{"UPDATE people SET b = 3 WHERE id < 8"}, 3, 3},
+		{"a unique column", []string{"UPDATE people SET a = 1 WHERE id = 0"}, []string{
+			"UPDATE people SET a = 2 WHERE id = 0", "UPDATE people SET a = 3 WHERE id = 1",
+		}, 1, 1},
+		{"beside a unique column", []string{"UPDATE people SET b = 2 WHERE id < 3"}, []string{"UPDATE people SET b = 3 WHERE id < 8"}, 3, 8},
+		{"beside a reference", []string{"UPDATE orders SET b = 2 WHERE id < 3"}, []string{"UPDATE orders SET b = 3 WHERE id < 8"}, 3, 8},
 		{"a reference", []string{"UPDATE orders SET a = 9 WHERE id < 3"}, []string{"UPDATE orders SET a = 8 WHERE id < 8"}, 3, 3},
 		{"a deletion", []string{ours}, []string{theirs, "DELETE FROM stock WHERE id = 9"}, 3, 8},
 		{"a check that refuses", []string{ours, "UPDATE stock SET b = 4 WHERE id = 5"}, []string{theirs}, 3, 7},
