@@ -77,7 +77,8 @@ func TestAMergeAdoptsRowsOnlyIfTheSidesWorkApart(t *testing.T) {
 func TestAMergeAdoptsNoRowsThatARuleTiesToOthers(t *testing.T) {
 	for columns, want := range map[string]bool{
 		"a INTEGER CHECK (a > 0), b INTEGER NOT NULL": true,
-		"a INTEGER, b INTEGER, c INTEGER UNIQUE":      false,
+		"a INTEGER, b INTEGER, c INTEGER UNIQUE":      true,
+		"a INTEGER, b INTEGER, UNIQUE (id, a)":        false,
 	} {
 		p := newRepoSubject(t)
 		_, err := p.r.SetContract(t.Context(), "c", []byte("CREATE TABLE t (id TEXT PRIMARY KEY, "+columns+");"))
