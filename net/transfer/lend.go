@@ -39,6 +39,9 @@ func (c *Client) Lend(ctx context.Context, name ref.Name, sign mempool.SignSerie
 		if isOffered {
 			return fmt.Errorf("%w: the turn has ended with the connection", ErrBusy)
 		}
+		if c.home.Version < versionGroups {
+			return fmt.Errorf("%w: the delegate is too old to lend its turn", ErrVersion)
+		}
 		m := &borrow{Branch: name}
 		if out, err = exchangeBorrow(w, m); err != nil {
 			return err

@@ -76,7 +76,7 @@ const (
 	numberDetails     = 38
 	numberSucceed     = 39
 	numberCommit      = 40
-	numberBorrow      = 47
+	numberBorrow      = 46
 
 	numberHoldingMerge = 41
 	numberReinstate    = 42

@@ -12,7 +12,7 @@ const Version = 13
 const (
 	oldestVersion    = 11 // that of aergo 0.7
 	versionEncrypted = 12 // the first in which a description says that the repository is encrypted
-	versionGroups    = 13 // the first with submitGroup
+	versionGroups    = 13 // the first with submitGroup and borrow
 )
 
 const hintOlderSide = "install aergo 0.7 or later on the older side; aergo version shows which one that is"

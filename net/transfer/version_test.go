@@ -143,3 +143,15 @@ func TestClientAcceptsAServerOfTheOldestVersion(t *testing.T) {
 	must.Do(t, err)
 	must.Do(t, c.Close())
 }
+
+func TestNoTurnIsBorrowedFromAnOlderServer(t *testing.T) {
+	w := newWorld(t)
+	w.scriptServer(func(s *wire, _ Stream) {
+		_ = s.send(&welcome{Version: versionGroups - 1, Home: repo.Home{Lineage: object.Hash{1}}})
+	})
+	c, err := w.open(t.Context(), "bob", "up")
+	must.Do(t, err)
+	if _, err := c.Lend(t.Context(), "master", nil); !errors.Is(err, ErrVersion) {
+		t.Errorf("got %v, want %v", err, ErrVersion)
+	}
+}
