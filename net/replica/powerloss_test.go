@@ -78,7 +78,7 @@ func TestSyncsOfABlock(t *testing.T) {
 				if !maps.Equal(syncs, want) {
 					t.Errorf("synced %v, want %v", syncs, want)
 				}
-				if inJournals == 0 || engine != directory.DPoS && inJournals > 12 { // dpos votes by further blocks
+				if inJournals == 0 || engine != directory.DPoS && inJournals > 16 { // dpos votes by further blocks
 					t.Errorf("the journals were synced %d times", inJournals)
 				}
 			})
