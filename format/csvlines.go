@@ -10,6 +10,7 @@ import (
 
 	"aergo/format/locale"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/repo/state/key"
 	"aergo/table/keytext"
 	"aergo/table/rowcodec"
@@ -135,11 +136,7 @@ func needsQuotes(name string) bool {
 }
 
 func columnNames(columns []Column) []string {
-	names := make([]string, len(columns))
-	for i, c := range columns {
-		names[i] = c.Name
-	}
-	return names
+	return lists.Map(columns, func(c Column) string { return c.Name })
 }
 
 // outCell is a cell to be written. Unless it is missing or null, its text is a span of csvLineEncoder.text.

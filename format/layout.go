@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/table/normalize"
 	"aergo/table/value"
 )
@@ -147,11 +148,7 @@ func (c *csvReader) findHeader(sample []byte, candidates string, lines int) erro
 
 // cellTexts returns the contents of the current record's cells, without surrounding spaces.
 func (s *csvScanner) cellTexts() []string {
-	texts := make([]string, len(s.cells))
-	for i, c := range s.cells {
-		texts[i] = strings.TrimSpace(string(c.data))
-	}
-	return texts
+	return lists.Map(s.cells, func(c cell) string { return strings.TrimSpace(string(c.data)) })
 }
 
 // hasKeyColumns reports whether all columns of the key are among the names.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/table/value"
 )
 
@@ -49,10 +50,7 @@ func (s *Sheet) Note(text string) { s.c.notes = append(s.c.notes, text) }
 
 // HasKey reports whether cells form the header, that is, include the names of the key columns.
 func (s *Sheet) HasKey(cells []SheetCell) bool {
-	names := make([]string, len(cells))
-	for i, c := range cells {
-		names[i] = strings.TrimSpace(c.Text)
-	}
+	names := lists.Map(cells, func(c SheetCell) string { return strings.TrimSpace(c.Text) })
 	return s.c.opt.isHeader(0, names)
 }
 

@@ -15,6 +15,7 @@ import (
 	"aergo/contract/link/message"
 	"aergo/contract/link/witness"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/repo"
 )
 
@@ -39,10 +40,7 @@ func (d database) verify(ctx context.Context, body []byte) (witness.VoteKind, er
 	if err != nil {
 		return witness.No, nil
 	}
-	keys := make([][]lang.Value, len(stated.Rows))
-	for i, row := range stated.Rows {
-		keys[i] = row.Key
-	}
+	keys := lists.Map(stated.Rows, func(row link.Row) []lang.Value { return row.Key })
 
 	var seen []byte
 	if stated.Range == nil {

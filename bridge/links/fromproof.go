@@ -8,6 +8,7 @@ import (
 	"aergo/consensus/lightclient"
 	"aergo/contract/link"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/repo/object"
 )
 
@@ -73,10 +74,7 @@ func (c *Client) QuoteProof(ctx context.Context, name string, p *lightclient.Pro
 	if err != nil {
 		return QuoteResult{}, c.Convict(ctx, err)
 	}
-	calls := make([]Call, len(proofs))
-	for i, proof := range proofs {
-		calls[i] = CallOf("quote", name, proof)
-	}
+	calls := lists.Map(proofs, func(proof []byte) Call { return CallOf("quote", name, proof) })
 	return out, c.Submit(ctx, fmt.Sprintf("Quote %s at height %d", name, out.Height), calls...)
 }
 

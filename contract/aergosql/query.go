@@ -5,6 +5,7 @@ import (
 
 	"aergo/contract/aergosql/syntax"
 	"aergo/contract/lang"
+	"aergo/internal/lists"
 )
 
 // A query reads its tables in the order in which they are written; search.go selects the rows of each.
@@ -155,11 +156,7 @@ func (m *machine) collectSorted(q *query, level int) ([]sortedRow, error) {
 }
 
 func (m *machine) orderOf(q *query, values []lang.Value) []lang.Value {
-	by := make([]lang.Value, len(q.Order))
-	for i, o := range q.Order {
-		by[i] = values[o.Item]
-	}
-	return by
+	return lists.Map(q.Order, func(o syntax.Ordering) lang.Value { return values[o.Item] })
 }
 
 // selectRun is one execution of a SELECT.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"aergo/contract/lang"
+	"aergo/internal/lists"
 	"aergo/table/execution"
 )
 
@@ -30,10 +31,7 @@ func (w *testLedger) runLine(mark, text string) (t LineResult, err error) {
 // expectEvent checks that the last call has emitted an event, after the events that earlier "emits"
 // directives have matched.
 func (w *testLedger) expectEvent(text string) (LineResult, error) {
-	var all []string
-	for _, e := range w.events {
-		all = append(all, formatEvent(e))
-	}
+	all := lists.Map(w.events, formatEvent)
 	t := LineResult{Got: strings.Join(all, ", ")}
 	if len(all) == 0 {
 		t.Got = "nothing"
@@ -68,10 +66,7 @@ func valuesOf(e execution.Event) []lang.Value {
 
 // formatEvent formats an event in the syntax of an "emits" directive.
 func formatEvent(e execution.Event) string {
-	var texts []string
-	for _, v := range valuesOf(e) {
-		texts = append(texts, v.String())
-	}
+	texts := lists.Map(valuesOf(e), lang.Value.String)
 	return e.Contract + "." + e.Name + "(" + strings.Join(texts, ", ") + ")"
 }
 

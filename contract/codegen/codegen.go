@@ -13,6 +13,7 @@ import (
 	"unicode"
 
 	"aergo/contract/lang"
+	"aergo/internal/lists"
 )
 
 // Contract is the input from which a client is generated.
@@ -118,10 +119,7 @@ func publicFunctions(p *lang.Interface) (out []*lang.Function) {
 
 // signature formats the name and the parameters of f for a comment.
 func signature(f *lang.Function) string {
-	var names []string
-	for _, p := range f.Parameters {
-		names = append(names, p.Name+" "+p.Type)
-	}
+	names := lists.Map(f.Parameters, func(p lang.Column) string { return p.Name + " " + p.Type })
 	return f.Name + "(" + strings.Join(names, ", ") + ")"
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"aergo/contract/builtin"
 	"aergo/contract/lang"
+	"aergo/internal/lists"
 	"aergo/repo/object"
 )
 
@@ -27,11 +28,7 @@ func (r Record) Hash(column string) object.Hash { return hashOf(r[column]) }
 
 // Values returns the values of the given columns, in that order.
 func (r Record) Values(columns []string) []lang.Value {
-	values := make([]lang.Value, len(columns))
-	for i, c := range columns {
-		values[i] = r[c]
-	}
-	return values
+	return lists.Map(columns, func(c string) lang.Value { return r[c] })
 }
 
 func asCount(v lang.Value) uint64 {
@@ -122,10 +119,7 @@ func Write(c *builtin.Call, table string, values ...lang.Value) error {
 		return err
 	}
 
-	key := make([]lang.Value, len(t.Key))
-	for i, column := range t.Key {
-		key[i] = values[t.ColumnIndex(column)]
-	}
+	key := lists.Map(t.Key, func(column string) lang.Value { return values[t.ColumnIndex(column)] })
 	if err := Delete(c, table, key...); err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/repo/state/key"
 	"aergo/table"
 	"aergo/table/execution"
@@ -141,10 +142,7 @@ func (l *Logic) schemaOf(c *execution.Conflict) (*table.Schema, error) {
 func (l *Logic) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	var errs []error
-	for _, s := range l.idle {
-		errs = append(errs, s.Close())
-	}
+	errs := lists.Map(l.idle, (*Session).Close)
 	l.idle = nil
 	return errors.Join(errs...)
 }

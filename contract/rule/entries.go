@@ -9,6 +9,7 @@ import (
 
 	"aergo/contract/lang"
 	"aergo/contract/relation"
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	"aergo/table"
 	"aergo/table/execution"
@@ -74,10 +75,7 @@ func (h *checker) recordEntries(set *Set, list ruleEntries, c *rowChange, isRemo
 
 // formatColumns returns the names of a rule's columns, joined by separator.
 func (r *Rule) formatColumns(s *table.Schema, separator string) string {
-	var names []string
-	for _, c := range r.Columns {
-		names = append(names, s.NameOf(c))
-	}
+	names := lists.Map(r.Columns, s.NameOf)
 	return strings.Join(names, separator)
 }
 

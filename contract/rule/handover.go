@@ -9,6 +9,7 @@ import (
 	"aergo/contract/aergosql"
 	"aergo/contract/lang"
 	"aergo/contract/relation"
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -90,10 +91,7 @@ func parseHandovers(elements [][]byte) (all []Handover) {
 }
 
 func formatHandovers(all []Handover, s *table.Schema) string {
-	var parts []string
-	for _, h := range all {
-		parts = append(parts, fmt.Sprintf("%s (%s)", h.Ledger, h.Describe(s)))
-	}
+	parts := lists.Map(all, func(h Handover) string { return fmt.Sprintf("%s (%s)", h.Ledger, h.Describe(s)) })
 	return HasGone + " " + strings.Join(parts, ", ")
 }
 

@@ -3,6 +3,7 @@ package rule
 import (
 	"aergo/contract/lang"
 	"aergo/contract/relation"
+	"aergo/internal/lists"
 )
 
 // A Reference is a foreign key value in a row: the rule that declares the foreign key, and the row that the
@@ -17,10 +18,7 @@ type Reference struct {
 func (s *Set) References(tuple, fields []byte) ([]Reference, error) {
 	row := &relation.Row{Table: s.Table, Tuple: tuple, Data: fields}
 	entries, err := s.entriesOf(row, func(r *Rule) bool { return r.Kind == lang.RuleReferences })
-	out := make([]Reference, len(entries.refers))
-	for i, e := range entries.refers {
-		out[i] = Reference{Rule: e.rule, Row: e.row}
-	}
+	out := lists.Map(entries.refers, func(e ruleEntry) Reference { return Reference{Rule: e.rule, Row: e.row} })
 	return out, err
 }
 
@@ -29,9 +27,6 @@ func (s *Set) References(tuple, fields []byte) ([]Reference, error) {
 func (s *Set) UniqueEntries(tuple, fields []byte) ([][]byte, error) {
 	row := &relation.Row{Table: s.Table, Tuple: tuple, Data: fields}
 	entries, err := s.entriesOf(row, func(r *Rule) bool { return r.Kind == lang.RuleUnique })
-	out := make([][]byte, len(entries.unique))
-	for i, e := range entries.unique {
-		out[i] = e.key
-	}
+	out := lists.Map(entries.unique, func(e ruleEntry) []byte { return e.key })
 	return out, err
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/table/inputerr"
 )
 
@@ -18,10 +19,7 @@ func (m *merger) mergeItems(v trio, place string) *node {
 		m.conflict(v, place, bothReordered)
 	}
 
-	merged := make([]*node, len(order))
-	for i, x := range order {
-		merged[i] = m.mergeSlot(p, x, place)
-	}
+	merged := lists.Map(order, func(x *slot) *node { return m.mergeSlot(p, x, place) })
 	m.separateKeys(p, order, merged, place)
 
 	n := &node{name: v[ours].name, kind: v[ours].kind, layout: m.mergeLayout(v, place)}

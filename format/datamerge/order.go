@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"aergo/internal/ascending"
+	"aergo/internal/lists"
 )
 
 // order returns the slots that either side has, in the merged order. If the sides' moves do not fit together,
@@ -54,10 +55,7 @@ func joinMoves(common [3][]*slot) ([]*slot, bool) {
 	}
 	merged, budget := slices.SortedStableFunc(slices.Values(common[ours]), compare), maxComparisons
 	for s := ours; s <= theirs; s++ {
-		places := make([]int, len(merged))
-		for i, x := range merged {
-			places[i] = x.at[s]
-		}
+		places := lists.Map(merged, func(x *slot) int { return x.at[s] })
 		for i, stays := range ascending.Longest(places) {
 			for j := 0; !stays && j < len(merged); j++ {
 				budget--

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"aergo/format"
+	"aergo/internal/lists"
 )
 
 // Reorder returns a file with its rows rearranged. order[i] is the index in rows of the row that is to be at
@@ -34,10 +35,7 @@ func Reorder(syntax Syntax, text []byte, rows *format.Table, order []int, opt fo
 	if err != nil {
 		return nil, err
 	}
-	moved := make([]*target, len(sources))
-	for at, source := range sources {
-		moved[at] = targets[source]
-	}
+	moved := lists.Map(sources, func(source int) *target { return targets[source] })
 	opt.Sheet = f.sheet()
 	t, err := openTemplate(syntax, f.template(), opt)
 	if err != nil {

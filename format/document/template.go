@@ -10,6 +10,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/spelling"
+	"aergo/internal/lists"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -89,10 +90,7 @@ func (f *file) eachValue(fn func(n, parent *node, id string) bool) {
 		}
 	}
 	for _, row := range f.rows.ownEntries() {
-		var keys []*node
-		for _, column := range f.key {
-			keys = append(keys, valueOf(memberAt(row.value, value.SplitPath(column))))
-		}
+		keys := lists.Map(f.key, func(column string) *node { return valueOf(memberAt(row.value, value.SplitPath(column))) })
 		if !f.rows.isAlias {
 			visit(row.value, f.rows, f.idOf(row.name, row.value), keys)
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
+	"aergo/internal/lists"
 	"aergo/table/value"
 )
 
@@ -43,10 +44,7 @@ func isTOMLDate(text string) bool {
 }
 
 func (s *source) writePath(names []string) string {
-	parts := make([]string, len(names))
-	for i, name := range names {
-		parts[i] = s.name(name, "")
-	}
+	parts := lists.Map(names, func(name string) string { return s.name(name, "") })
 	return strings.Join(parts, ".")
 }
 

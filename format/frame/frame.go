@@ -12,6 +12,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"aergo/internal/lists"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -92,10 +93,7 @@ func (f Frame) Lines(field string) (lines []string) {
 
 // SetLines stores lines in a field.
 func (f Frame) SetLines(field string, lines []string) {
-	elements := make([][]byte, len(lines))
-	for i, line := range lines {
-		elements[i] = value.AppendText(nil, line)
-	}
+	elements := lists.Map(lines, func(line string) []byte { return value.AppendText(nil, line) })
 	f[field] = value.AppendList(nil, elements...)
 	if len(lines) == 0 {
 		delete(f, field)

@@ -6,6 +6,7 @@ import (
 
 	"aergo/format/locale"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/repo/words"
 	"aergo/table/value"
 )
@@ -83,10 +84,7 @@ func (l *CellList) Len() int { return l.n }
 
 // String names the cells: "n/a" on line 3, "?" on line 9, "?" on line 12 and 2 more.
 func (l *CellList) String() string {
-	var names []string
-	for _, c := range l.first {
-		names = append(names, fmt.Sprintf("%s on line %d", quoteCell(c.Text), c.Line))
-	}
+	names := lists.Map(l.first, func(c locale.Cell) string { return fmt.Sprintf("%s on line %d", quoteCell(c.Text), c.Line) })
 	if l.n > len(names) {
 		names = append(names, fmt.Sprintf("%d more", l.n-len(names)))
 	}

@@ -9,6 +9,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/jsonscan"
+	"aergo/internal/lists"
 	"aergo/internal/textfile"
 	"aergo/repo/state/key"
 	"aergo/table/keytext"
@@ -244,10 +245,7 @@ func (e *editor) blankRow(row object) ([]byte, error) {
 
 // firstRow formats the first row of a file that has no row to copy.
 func (e *editor) firstRow(c *format.Change) ([]byte, error) {
-	var fields []value.Field
-	for _, f := range c.Fields {
-		fields = append(fields, value.Field{Name: f.Name, Enc: f.After})
-	}
+	fields := lists.Map(c.Fields, func(f format.FieldChange) value.Field { return value.Field{Name: f.Name, Enc: f.After} })
 	var out bytes.Buffer
 	w := format.NewJSONWriter(&out, e.opt.Key)
 	if err := w.WriteRow(c.Tuple, largevalue.AppendInputRow(nil, fields)); err != nil {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"aergo/internal/ascending"
+	"aergo/internal/lists"
 )
 
 // Version is the rows of one version of a file.
@@ -13,11 +14,7 @@ type Version struct {
 }
 
 func (v Version) marks() []Mark {
-	out := make([]Mark, len(v.Order))
-	for i, row := range v.Order {
-		out[i] = v.Rows[row]
-	}
-	return out
+	return lists.Map(v.Order, func(row int) Mark { return v.Rows[row] })
 }
 
 // positions returns the place of each row in the file.
@@ -66,10 +63,7 @@ func Diff(patches []Patch, before, after Version) (p Patch, needed bool) {
 // NewRows returns a [Patch] of the row order that gives a position to each row that is new in the version
 // after. The patch moves no other rows.
 func NewRows(before, after Version) (p Patch, needed bool) {
-	var stays []bool
-	for _, rank := range ranks(after, before.positions()) {
-		stays = append(stays, rank >= 0)
-	}
+	stays := lists.Map(ranks(after, before.positions()), func(rank int) bool { return rank >= 0 })
 	p.Moves = movesOf(after.marks(), stays)
 	return p, len(p.Moves) > 0
 }

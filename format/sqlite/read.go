@@ -14,6 +14,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/typed"
+	"aergo/internal/lists"
 	"aergo/table/value"
 )
 
@@ -163,10 +164,7 @@ func chooseTable(db *sqlite3.Conn, opt format.Options) (string, []column, error)
 
 // namesOf returns the names that the columns get in the imported table.
 func namesOf(columns []column, opt format.Options) []string {
-	names := make([]string, len(columns))
-	for i, c := range columns {
-		names[i] = c.name
-	}
+	names := lists.Map(columns, func(c column) string { return c.name })
 	return typed.Names(names, opt)
 }
 

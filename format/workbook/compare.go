@@ -9,6 +9,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/formula"
+	"aergo/internal/lists"
 	"aergo/repo/state/key"
 )
 
@@ -129,10 +130,7 @@ func isTotalRow(cells []Cell, row, header int) bool {
 // keyText returns the text of each component of an encoded key, joined by NUL bytes.
 func keyText(tuple []byte) (string, error) {
 	comps, err := key.Decode(tuple)
-	parts := make([]string, len(comps))
-	for i, c := range comps {
-		parts[i] = c.String()
-	}
+	parts := lists.Map(comps, key.Component.String)
 	return strings.Join(parts, "\x00"), err
 }
 

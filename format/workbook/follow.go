@@ -12,6 +12,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/formula"
+	"aergo/internal/lists"
 )
 
 // Follow returns the snapshot of a later version of the file. It finds the sheets, rows and columns that have
@@ -93,10 +94,7 @@ func (h Header) cells() (all []placedCell) {
 // corresponding old sheet, or nil if the sheet is new. A sheet with a new name counts as renamed if it has
 // most of the cells of a sheet that has disappeared.
 func (o Outline) followSheets(m *sheetMap, names []string, before, after map[string][]placedCell) []*sheetLines {
-	was := make([]*sheetLines, len(names))
-	for i, name := range names {
-		was[i] = m.named(name)
-	}
+	was := lists.Map(names, m.named)
 	for _, old := range m.sheets {
 		if slices.Contains(was, old) {
 			continue

@@ -7,15 +7,13 @@ import (
 
 	"aergo/format"
 	"aergo/format/formula"
+	"aergo/internal/lists"
 )
 
 // Reorder returns the workbook with the rows of its table reordered, each with its formats, links and notes.
 // order lists the index in rows of every row, from top to bottom. The other arguments are as for Edit.
 func (f Format) Reorder(file []byte, rows *format.Table, order []int, opt format.Options) ([]byte, error) {
-	places := make([]int, len(order))
-	for i, row := range order {
-		places[i] = rows.Line(row)
-	}
+	places := lists.Map(order, rows.Line)
 	to := map[int]int{}
 	for i, place := range slices.Sorted(slices.Values(places)) {
 		if places[i] != place {

@@ -6,6 +6,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/formula"
+	"aergo/internal/lists"
 	"aergo/table/value"
 )
 
@@ -47,10 +48,7 @@ func (w *Writer) begin(b Book, name string, columns []format.Column) error {
 		return err
 	}
 
-	names := make([][]byte, len(columns))
-	for i, c := range columns {
-		names[i] = value.AppendText(nil, c.Name)
-	}
+	names := lists.Map(columns, func(c format.Column) []byte { return value.AppendText(nil, c.Name) })
 	return w.row(nil, names)
 }
 

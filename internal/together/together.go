@@ -7,6 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"aergo/internal/lists"
 )
 
 // Context returns a context for work that serves several callers. It has the values of the first caller's
@@ -20,10 +22,7 @@ func Context(callers []context.Context) (context.Context, context.CancelFunc) {
 		}
 	}
 
-	stops := make([]func() bool, len(callers))
-	for i, caller := range callers {
-		stops[i] = context.AfterFunc(caller, leave)
-	}
+	stops := lists.Map(callers, func(caller context.Context) func() bool { return context.AfterFunc(caller, leave) })
 	return ctx, func() {
 		for _, stop := range stops {
 			stop()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"aergo/consensus/directory"
+	"aergo/internal/lists"
 )
 
 // The defaults of a new network.
@@ -81,9 +82,6 @@ func toleranceOf(slotMillis uint64) uint64 { return min(slotMillis/2, maxToleran
 
 // SettingsHint lists the engines and the settings of a network.
 func SettingsHint() string {
-	var names []string
-	for _, s := range (directory.Network{}).Settings() {
-		names = append(names, s.Name)
-	}
+	names := lists.Map((directory.Network{}).Settings(), func(s directory.Setting) string { return s.Name })
 	return "the engines are " + strings.Join(directory.Engines(), ", ") + "; the settings are " + strings.Join(names, ", ")
 }

@@ -9,6 +9,7 @@ import (
 	"aergo/contract/languages"
 	"aergo/contract/vm"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
@@ -110,10 +111,7 @@ func parseArguments(ctx context.Context, r *plumbing.Repository, c *vm.Contract,
 		return nil, fmt.Errorf("%w: contract %s has no function %s", edit.ErrNoFunction, req.Contract, req.Function)
 	}
 	if len(req.Words) != len(f.Parameters) {
-		var names []string
-		for _, param := range f.Parameters {
-			names = append(names, param.Name+" "+param.Type)
-		}
+		names := lists.Map(f.Parameters, func(param lang.Column) string { return param.Name + " " + param.Type })
 		return nil, fmt.Errorf("%w: expected %s.%s(%s)", ErrArguments, req.Contract, f.Name, strings.Join(names, ", "))
 	}
 	args := make([][]byte, len(req.Words))

@@ -11,6 +11,7 @@ import (
 	"aergo/contract/languages"
 	"aergo/contract/vm"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/ops/edit"
 	"aergo/table"
 	"aergo/table/value"
@@ -30,10 +31,7 @@ func (c *Contract) Text() string {
 	if offers, err := c.Describe(); err == nil {
 		fmt.Fprintf(&text, "table     %s\n", offers.Tables[0].Name)
 		for _, f := range offers.Functions {
-			var names []string
-			for _, p := range f.Parameters {
-				names = append(names, p.Name)
-			}
+			names := lists.Map(f.Parameters, func(p lang.Column) string { return p.Name })
 			fmt.Fprintf(&text, "function  %-16s  %s\n", f.Name+"("+strings.Join(names, ", ")+")", f.Comment)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"aergo/branch"
 	"aergo/contract/refusals"
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/repo/store"
@@ -87,10 +88,7 @@ func MaterialisePending(
 		return p, stale
 	}
 
-	var indexes []uint64
-	for _, x := range excluded.Exclusions {
-		indexes = append(indexes, x.Index)
-	}
+	indexes := lists.Map(excluded.Exclusions, func(x object.Exclusion) uint64 { return x.Index })
 	l = WithWriter(l, w)
 	f := newResultFinder(ctx, l.State(head), indexes)
 	if err := EachPending(ctx, l, p, f.observe); err != nil {

@@ -13,6 +13,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/wal"
+	"aergo/internal/lists"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	"aergo/repo/oplog"
@@ -294,10 +295,7 @@ func (s *squasher) squashRows(ctx context.Context, at squash.Place) (squashed, e
 		if err != nil {
 			return out, err
 		}
-		var keys [][]byte
-		for _, k := range slices.Sorted(maps.Keys(rows)) {
-			keys = append(keys, []byte(k))
-		}
+		keys := lists.Map(slices.Sorted(maps.Keys(rows)), func(k string) []byte { return []byte(k) })
 		before, err := s.ledger.State(s.head).GetAll(ctx, keys, 1)
 		if err != nil {
 			return out, err

@@ -9,6 +9,7 @@ import (
 
 	"aergo/branch"
 	"aergo/contract/vm"
+	"aergo/internal/lists"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/repo/editions"
@@ -211,11 +212,7 @@ func conflictsBeyondBoundary(ctx context.Context, l *branch.Ledger, list []excha
 }
 
 func conflictsIn(builders []*conflictBuilder) []Conflict {
-	out := make([]Conflict, len(builders))
-	for i, d := range builders {
-		out[i] = d.Conflict
-	}
-	return out
+	return lists.Map(builders, func(d *conflictBuilder) Conflict { return d.Conflict })
 }
 
 // conflictBuilder is a conflict under construction, with the data from which its cells are made.

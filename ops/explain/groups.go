@@ -8,6 +8,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/branch/runset"
+	"aergo/internal/lists"
 	"aergo/merge/hold"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
@@ -55,11 +56,7 @@ func GroupsAt(ctx context.Context, l *branch.Ledger, head branch.Block) (*Groups
 }
 
 func txIDs(txs []cellmerge.Tx) []exchange.TxID {
-	ids := make([]exchange.TxID, len(txs))
-	for i, tx := range txs {
-		ids[i] = exchange.TxID(tx)
-	}
-	return ids
+	return lists.Map(txs, func(tx cellmerge.Tx) exchange.TxID { return exchange.TxID(tx) })
 }
 
 // Of returns the group of tx, beginning with its leader.
@@ -90,10 +87,7 @@ func (g *Groups) Dependents(ctx context.Context, txs ...exchange.TxID) ([]exchan
 	if len(g.members) == 0 || len(txs) == 0 {
 		return nil, nil
 	}
-	leaders := make([]cellmerge.Tx, len(txs))
-	for i, tx := range txs {
-		leaders[i] = cellmerge.Tx(tx)
-	}
+	leaders := lists.Map(txs, func(tx exchange.TxID) cellmerge.Tx { return cellmerge.Tx(tx) })
 	found, err := hold.Dependents(ctx, g.ledger, g.head, leaders, g.waiting)
 	return txIDs(found), err
 }

@@ -8,6 +8,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/branch/runset"
+	"aergo/internal/lists"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
@@ -154,10 +155,7 @@ func markDecided(m *exchange.MergeResult, isOpen func(exchange.TxID) bool) {
 // describeWithRows is like Describe, for conflict records that were read without their table rows. It reads
 // these rows first.
 func (g MergeBlocks) describeWithRows(ctx context.Context, l *branch.Ledger, cells []*OpenRecord) ([]exchange.OpenCell, error) {
-	var rows []string
-	for _, o := range cells {
-		rows = append(rows, o.Row)
-	}
+	rows := lists.Map(cells, func(o *OpenRecord) string { return o.Row })
 	records, err := RecordsOf(ctx, l, g.After, rows...)
 	if err != nil {
 		return nil, err

@@ -9,6 +9,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/branch/conflictsv1"
+	"aergo/internal/lists"
 	"aergo/ops/exchange"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -53,11 +54,7 @@ type Option struct {
 
 // Disputes returns the cells in the form that [exchange.Exclusion.ByCell] takes.
 func Disputes(cells []*OpenRecord) []branch.Dispute {
-	out := make([]branch.Dispute, len(cells))
-	for i, o := range cells {
-		out[i] = branch.Dispute{Key: []byte(o.Row), Field: o.Field}
-	}
-	return out
+	return lists.Map(cells, func(o *OpenRecord) branch.Dispute { return branch.Dispute{Key: []byte(o.Row), Field: o.Field} })
 }
 
 // Same reports whether a and b, two [Option] values of a conflicting cell, stand for the same value,

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/lists"
 	"aergo/ops/exchange"
 	"aergo/table/execution"
 	"aergo/table/value"
@@ -83,10 +84,7 @@ func (s *writerSearch) walkBack(ctx context.Context) error {
 
 // keys returns the state keys of the cells whose writers have not been found yet, ascending.
 func (s *writerSearch) keys() [][]byte {
-	keys := make([][]byte, len(s.open))
-	for i, q := range s.open {
-		keys[i] = q.key
-	}
+	keys := lists.Map(s.open, func(q *openCell) []byte { return q.key })
 	slices.SortFunc(keys, bytes.Compare)
 	return slices.CompactFunc(keys, bytes.Equal)
 }

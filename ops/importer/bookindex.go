@@ -6,6 +6,7 @@ import (
 	"aergo/format/docversion"
 	"aergo/format/formats"
 	"aergo/format/workbook"
+	"aergo/internal/lists"
 	"aergo/internal/pieces"
 	"aergo/ops/importer/change"
 	"aergo/repo/state/key"
@@ -42,10 +43,7 @@ func (x *Index) CutBook(formatName string, copied, file []byte, rows change.List
 	req.Keys = map[string]bool{}
 	for _, c := range rows {
 		comps, _ := key.Decode(c.Tuple) // a damaged key is not found
-		var texts []string
-		for _, comp := range comps {
-			texts = append(texts, comp.String())
-		}
+		texts := lists.Map(comps, key.Component.String)
 		req.Keys[workbook.JoinKey(texts)] = true
 	}
 

@@ -9,6 +9,7 @@ import (
 	"aergo/format"
 	"aergo/format/findkey"
 	"aergo/format/keyless"
+	"aergo/internal/lists"
 	"aergo/ops/importer/change"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -32,10 +33,7 @@ func (t *Table) formerKey() string {
 	if column, ok := t.guessedKey(); ok {
 		return column.Name
 	}
-	var names []string
-	for _, c := range t.Schema.Columns {
-		names = append(names, c.Name)
-	}
+	names := lists.Map(t.Schema.Columns, func(c table.Column) string { return c.Name })
 	return findkey.OwnIdentifier(names, t.Name)
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/format/roworder"
+	"aergo/internal/lists"
 	"aergo/table"
 	"aergo/table/value"
 )
@@ -62,9 +63,5 @@ func LayoutPath(path string, row []byte) string {
 }
 
 func marksOf(tuples [][]byte) []roworder.Mark {
-	marks := make([]roworder.Mark, len(tuples))
-	for i, tuple := range tuples {
-		marks[i] = roworder.MarkOf(tuple)
-	}
-	return marks
+	return lists.Map(tuples, roworder.MarkOf)
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/branch/conflicts"
+	"aergo/internal/lists"
 	"aergo/repo/state"
 	"aergo/table"
 	"aergo/table/cellmerge"
@@ -180,10 +181,7 @@ type versions struct {
 }
 
 func (t *tableMerge) readRows(ctx context.Context, rows []string) (all []versions, err error) {
-	keys := make([][]byte, len(rows))
-	for i, row := range rows {
-		keys[i] = []byte(row)
-	}
+	keys := lists.Map(rows, func(row string) []byte { return []byte(row) })
 	var in [4][][]byte
 	for i, tree := range [...]state.Tree{t.Base, t.Old, t.Other, t.Merged} {
 		in[i], err = tree.GetAll(ctx, keys, 1)

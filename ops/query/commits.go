@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"aergo/branch"
+	"aergo/internal/lists"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
@@ -108,10 +109,7 @@ func (v Service) CommitsOf(ctx context.Context, ids []object.Hash) ([]object.Has
 	}
 
 	found, err := FindCommits(ctx, l, batches, heads...)
-	commits := make([]object.Hash, len(ids))
-	for i, id := range ids {
-		commits[i] = cmp.Or(found[id], id)
-	}
+	commits := lists.Map(ids, func(id object.Hash) object.Hash { return cmp.Or(found[id], id) })
 	return commits, err
 }
 

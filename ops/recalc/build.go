@@ -10,6 +10,7 @@ import (
 	"aergo/format/form"
 	"aergo/format/formats"
 	"aergo/format/workbook"
+	"aergo/internal/lists"
 	"aergo/ops/filetext"
 	"aergo/ops/importer"
 	"aergo/ops/query"
@@ -44,10 +45,7 @@ func (b *book) build(ctx context.Context) ([]byte, error) {
 
 // fill returns the workbook of f with the rows of a table.
 func (b *book) fill(ctx context.Context, t *bookTable, f form.Form) (*filetext.Part, error) {
-	rows := make([]query.Row, len(t.rows))
-	for i, row := range t.rows {
-		rows[i] = query.Row{Table: t.name, Tuple: row.Tuple, Data: row.data}
-	}
+	rows := lists.Map(t.rows, func(row bookRow) query.Row { return query.Row{Table: t.name, Tuple: row.Tuple, Data: row.data} })
 	shown := importer.TableOf(t.name, t.schema, rows)
 	f.Order = t.order
 	data, view, err := filetext.Fill(ctx, shown, b.format, f)

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/lists"
 	"aergo/ops/plumbing"
 	"aergo/ops/walk"
 	"aergo/repo/editions"
@@ -89,17 +90,9 @@ func (cl *cloneJob) checkTimes(ctx context.Context, r *plumbing.Repository, l *b
 }
 
 func blocksOf(tags []ref.Tag) []object.Hash {
-	blocks := make([]object.Hash, len(tags))
-	for i, t := range tags {
-		blocks[i] = t.Block
-	}
-	return blocks
+	return lists.Map(tags, func(t ref.Tag) object.Hash { return t.Block })
 }
 
 func headsOf(branches []ref.Branch) []object.Hash {
-	heads := make([]object.Hash, len(branches))
-	for i, b := range branches {
-		heads[i] = b.Head
-	}
-	return heads
+	return lists.Map(branches, func(b ref.Branch) object.Hash { return b.Head })
 }

@@ -10,6 +10,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/runset"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/merge/hold"
 	"aergo/ops/access"
 	"aergo/ops/edit"
@@ -226,10 +227,7 @@ func (d *decisionBuilder) commit(ctx context.Context, p *branch.PendingBatch, me
 
 // checkNotRepeated fails if one of some waiting transactions has been applied in another form.
 func (d *decisionBuilder) checkNotRepeated(ctx context.Context, originals ...originalTx) error {
-	ids := make([]cellmerge.Tx, len(originals))
-	for i, o := range originals {
-		ids[i] = cellmerge.Tx(o.id())
-	}
+	ids := lists.Map(originals, func(o originalTx) cellmerge.Tx { return cellmerge.Tx(o.id()) })
 	isRepeated, err := d.findRepeated(ctx, ids)
 	if at := slices.IndexFunc(ids, func(tx cellmerge.Tx) bool { return isRepeated[tx] }); err == nil && at >= 0 {
 		return d.repeatedError(ctx, originals[at].id())

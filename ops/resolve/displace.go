@@ -10,6 +10,7 @@ import (
 	"aergo/branch/conflicts"
 	"aergo/branch/runset"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/merge"
 	"aergo/merge/cellwise"
 	"aergo/merge/hold"
@@ -137,10 +138,7 @@ func (d *decisionBuilder) withoutPlainWrites(
 
 // renewChoices returns the same choices among the present values, for the cells that still have several.
 func (d *decisionBuilder) renewChoices(ctx context.Context, choices []choice) (renewed []choice, _ error) {
-	rows := make([]string, len(choices))
-	for i, c := range choices {
-		rows[i] = c.cell.Row
-	}
+	rows := lists.Map(choices, func(c choice) string { return c.cell.Row })
 	records, err := explain.RecordsOf(ctx, d.ledger, d.head, rows...)
 	if err != nil {
 		return nil, err

@@ -21,6 +21,7 @@ import (
 
 	"aergo/branch"
 	"aergo/consensus/directory"
+	"aergo/internal/lists"
 	"aergo/ops/access"
 	"aergo/repo/object"
 	"aergo/repo/ref"
@@ -204,10 +205,7 @@ func (s *Setback) IsEmpty() bool { return len(s.lost) == 0 && !s.IsBehind }
 
 // Losses puts the lost changes into words, such as "ben is removed".
 func (s *Setback) Losses() []string {
-	var all []string
-	for _, m := range s.lost {
-		all = append(all, s.describe(m))
-	}
+	all := lists.Map(s.lost, s.describe)
 	slices.Sort(all)
 	return slices.Compact(all)
 }

@@ -9,6 +9,7 @@ import (
 
 	"aergo/branch"
 	"aergo/format"
+	"aergo/internal/lists"
 	"aergo/ops/display"
 	"aergo/ops/draft"
 	"aergo/ops/plumbing"
@@ -229,10 +230,7 @@ func (g *grid) describeAdded(r *draft.Row) *Change {
 	switch {
 	case len(c.Cells) == 0: // an empty row is not committed
 	case g.keyless:
-		var fields []value.Field
-		for _, x := range c.Cells {
-			fields = append(fields, value.Field{Name: x.Column, Enc: x.value})
-		}
+		fields := lists.Map(c.Cells, func(x CellChange) value.Field { return value.Field{Name: x.Column, Enc: x.value} })
 		c.Name = g.formats.RowName([]rowkey.Component{rowkey.Text(r.ID)}, fields).Title
 	case lacksKey:
 		c.Problem = NoKey

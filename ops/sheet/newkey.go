@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"aergo/format"
+	"aergo/internal/lists"
 	"aergo/ops/draft"
 	"aergo/ops/edit"
 	rowkey "aergo/repo/state/key"
@@ -106,9 +107,6 @@ func (g *grid) keepPlaces(ctx context.Context, changes []*Change) ([][]table.Spe
 		return nil, err
 	}
 	slices.SortFunc(added, func(a, b *Change) int { return strings.Compare(a.Row, b.Row) }) // as in the sheet
-	var appended [][]byte
-	for _, c := range added {
-		appended = append(appended, c.newKey)
-	}
+	appended := lists.Map(added, func(c *Change) []byte { return c.newKey })
 	return layout.KeepPlaces(ctx, slices.DeleteFunc(tuples, func(tuple []byte) bool { return deleted[string(tuple)] }), newKeys, appended...)
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/ops/choices"
 	"aergo/ops/display"
 	"aergo/ops/exchange"
@@ -114,10 +115,7 @@ func (d *Session) cellOptions(cell exchange.OpenCell, c *Column, tuple []byte) (
 	conflict := choices.Of(cell)
 	shown := map[*choices.Side]string{}
 	if c != nil {
-		values := make([][]byte, len(conflict.Sides))
-		for i, side := range conflict.Sides {
-			values[i] = side.Value
-		}
+		values := lists.Map(conflict.Sides, func(side choices.Side) []byte { return side.Value })
 		for i, text := range c.formats.Format(tuple).Contrast(values...) {
 			shown[&conflict.Sides[i]] = text
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/go-git/go-billy/v5"
 
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 )
 
 // listTries limits the attempts of List to read a folder whose files keep vanishing.
@@ -46,10 +47,7 @@ func Names(from billy.Filesystem, folder string) ([]string, error) {
 		return layer.Names(folder)
 	}
 	infos, err := List(from, folder)
-	names := make([]string, len(infos))
-	for i, info := range infos {
-		names[i] = info.Name()
-	}
+	names := lists.Map(infos, os.FileInfo.Name)
 	return names, err
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/runset"
+	"aergo/internal/lists"
 	"aergo/ops/exchange"
 	"aergo/ops/mempool"
 	"aergo/repo/object"
@@ -85,10 +86,7 @@ func (t *Ticket) Wait(ctx context.Context, until mempool.Until) ([]Outcome, erro
 	}
 	status, err := t.batch.follow(ctx, until)
 
-	out := make([]Outcome, len(lines))
-	for i, line := range lines {
-		out[i] = outcomeOf(line, status)
-	}
+	out := lists.Map(lines, func(line mempool.Line) Outcome { return outcomeOf(line, status) })
 	return out, err
 }
 

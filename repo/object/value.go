@@ -5,6 +5,8 @@ import (
 	"encoding/base64"
 	"fmt"
 	"io"
+
+	"aergo/internal/lists"
 )
 
 // A value that is too long for its row is stored as a tree of blobs. The leaves are pieces of the value, cut
@@ -134,11 +136,7 @@ func BlobChildren(data []byte) ([]BlobRef, error) {
 	if err != nil || len(pieces) == 0 {
 		return nil, err
 	}
-	refs := make([]BlobRef, len(pieces))
-	for i, h := range pieces {
-		refs[i] = BlobRef{Hash: h}
-	}
-	return refs, nil
+	return lists.Map(pieces, func(h Hash) BlobRef { return BlobRef{Hash: h} }), nil
 }
 
 // CopyValue writes a long value, holding only one path of its tree in memory. Errors are the Getter's or the

@@ -11,6 +11,7 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
@@ -45,11 +46,7 @@ func PublicKey(id object.Identity) string { return hex.EncodeToString(id.Key[:])
 
 // mapSlice applies shape to each element of list. The result is never nil, so JSON has [] and not null.
 func mapSlice[T, S any](list []T, shape func(T) S) []S {
-	out := make([]S, len(list))
-	for i, each := range list {
-		out[i] = shape(each)
-	}
-	return out
+	return lists.Map(list, shape)
 }
 
 // mapOrNil is like mapSlice, but returns nil for an empty list.

@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"sync/atomic"
 
+	"aergo/internal/lists"
 	"aergo/internal/parallel"
 	"aergo/repo/store/packfile"
 )
@@ -149,10 +150,7 @@ func (w *diskWriter) link(s *SharedPacks, from sharedPack, to *pack) error {
 // unlink removes the packs that Link has hard-linked but PutShared has not added to the store. The caller
 // holds mu.
 func (w *diskWriter) unlink() error {
-	var errs []error
-	for _, g := range w.linked {
-		errs = append(errs, g.remove(&w.d.dir))
-	}
+	errs := lists.Map(w.linked, func(g *packAppend) error { return g.remove(&w.d.dir) })
 	w.linked = nil
 	return errors.Join(errs...)
 }

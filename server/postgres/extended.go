@@ -6,6 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"aergo/internal/lists"
 	"aergo/server/postgres/command"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
@@ -154,10 +155,7 @@ func (s *session) describe(msg *pgproto3.Describe) error {
 	}
 
 	if msg.ObjectType != 'P' {
-		oids := make([]uint32, len(p.params))
-		for i, each := range p.params {
-			oids[i] = uint32(each)
-		}
+		oids := lists.Map(p.params, func(each pgtype.Type) uint32 { return uint32(each) })
 		s.send(&pgproto3.ParameterDescription{ParameterOIDs: oids})
 	}
 	if p.columns == nil {

@@ -2,6 +2,7 @@ package review
 
 import (
 	"aergo/consensus/directory"
+	"aergo/internal/lists"
 	"aergo/ops/proposal"
 	"aergo/repo"
 	"aergo/repo/shape"
@@ -56,9 +57,6 @@ func (s server) setRule(v *gateway.Visit, rule shape.Protection) (rules []direct
 }
 
 func answerRules(rules []directory.Protection, err error) (gateway.Answer, error) {
-	items := []shape.Protection{}
-	for _, p := range rules {
-		items = append(items, shape.OfProtection(p))
-	}
+	items := lists.Map(rules, shape.OfProtection)
 	return gateway.JSON(map[string]any{"items": items}), err
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/ops/sheet"
 	"aergo/repo"
 	"aergo/repo/ref"
@@ -48,10 +49,7 @@ func (s *server) commitPage(v *gateway.Visit, n notice) (gateway.Answer, error) 
 // suggestMessage returns a message that names the edited files and tables.
 func (m *commitView) suggestMessage() string {
 	const maxNamed = 3
-	var names []string
-	for _, f := range m.Files {
-		names = append(names, f.Path)
-	}
+	names := lists.Map(m.Files, func(f worktree.FileStatus) string { return f.Path })
 	names = append(names, m.Tables...)
 	if len(names) == 0 {
 		return ""

@@ -9,6 +9,7 @@ import (
 	"aergo/format"
 	"aergo/format/formats"
 	"aergo/format/workbook"
+	"aergo/internal/lists"
 	"aergo/ops/display"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -195,10 +196,7 @@ func describePreview(v *gateway.Visit, head object.Hash, t *worktree.StageResult
 			row.Key = ""
 		}
 		if parts, err := rowkey.Decode(c.Tuple); err == nil && !c.Added && !c.Removed {
-			var shown []string
-			for _, f := range c.Fields {
-				shown = append(shown, f.Name)
-			}
+			shown := lists.Map(c.Fields, func(f format.FieldChange) string { return f.Name })
 			row.Rest = describeRest(v, head, t.Table, parts, shown...)
 		}
 		out.Sample = append(out.Sample, row)

@@ -13,6 +13,7 @@ import (
 	"aergo/branch"
 	"aergo/contract/lang"
 	"aergo/contract/vm"
+	"aergo/internal/lists"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
@@ -197,10 +198,7 @@ func (cat *Catalog) routineRows(arguments []string, yield Yield) error {
 	}
 	all, err := contracts.All()
 	for _, f := range all {
-		parameters := [][2]string{}
-		for _, p := range f.Parameters {
-			parameters = append(parameters, [2]string{p.Name, p.Type})
-		}
+		parameters := lists.Map(f.Parameters, func(p lang.Column) [2]string { return [2]string{p.Name, p.Type} })
 		list, _ := json.Marshal(parameters) // marshaling strings cannot fail
 		if err := yield(text(f.Contract), text(f.Name), text(string(list)), text(cmp.Or(f.Returns, "any")), text(f.Comment)); err != nil {
 			return err

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/table/decimal"
 	"aergo/table/value"
 )
@@ -254,10 +255,7 @@ func (w *writer) writeConverted(q *query) {
 	}
 
 	const name = "\"\x01converted\""
-	var columns []token
-	for _, e := range q.outputs {
-		columns = append(columns, e.names[0])
-	}
+	columns := lists.Map(q.outputs, func(e *expr) token { return e.names[0] })
 	w.put("WITH", name)
 	w.writeNames(columns)
 	w.put("AS (")

@@ -3,6 +3,8 @@ package dialect
 import (
 	"sort"
 	"strings"
+
+	"aergo/internal/lists"
 )
 
 // Query is a statement as SQLite runs it.
@@ -28,10 +30,7 @@ func (q *Query) Help(name string) string {
 		if of, _, ok := strings.Cut(name, "."); ok && !strings.EqualFold(of, s.visibleName()) {
 			continue
 		}
-		var names []string
-		for _, c := range s.columns[:min(len(s.columns), maxHelpColumns)] {
-			names = append(names, c.Name)
-		}
+		names := lists.Map(s.columns[:min(len(s.columns), maxHelpColumns)], func(c Column) string { return c.Name })
 		if len(s.columns) > len(names) {
 			names = append(names, "...")
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/sql/builtin"
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
@@ -77,10 +78,7 @@ func (d *Database) functionProperty(property func(f function) any) *pgtype.Funct
 }
 
 func (f function) arguments() any {
-	var all []string
-	for _, p := range f.parameters {
-		all = append(all, pgparse.Identifier(p.name)+" "+p.typ.String())
-	}
+	all := lists.Map(f.parameters, func(p column) string { return pgparse.Identifier(p.name) + " " + p.typ.String() })
 	return strings.Join(all, ", ")
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgschema"
 	"aergo/sql/pgtype"
@@ -23,10 +24,7 @@ func (t *relation) uniques() (all []*constraint) {
 		if !x.IsUnique && x.Where == "" && !slices.Contains(x.Columns, -1) {
 			continue
 		}
-		var list []string
-		for _, e := range x.Elements {
-			list = append(list, e.Value)
-		}
+		list := lists.Map(x.Elements, func(e pgschema.IndexElement) string { return e.Value })
 		c := add("index "+x.Name, strings.Join(list, ", "), cmp.Or(x.Where, "true"))
 		if x.IsUnique {
 			c.label, c.meaning = "unique "+c.label, "unique "+c.meaning

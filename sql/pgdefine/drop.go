@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"aergo/internal/lists"
 	rowkey "aergo/repo/state/key"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgschema"
@@ -109,10 +110,7 @@ func (r *runner) emptySchema(schema string, cascades bool) {
 }
 
 func (r *runner) truncate(c *pgparse.Truncate) {
-	var named []string
-	for _, n := range c.Names {
-		named = append(named, r.find(tableKind, n, false))
-	}
+	named := lists.Map(c.Names, func(n pgparse.ObjectName) string { return r.find(tableKind, n, false) })
 
 	isEmptied := map[string]bool{}
 	var empty func(name string)

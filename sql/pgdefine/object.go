@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/lists"
 	rowkey "aergo/repo/state/key"
 	"aergo/sql/builtin"
 	"aergo/sql/lexer"
@@ -172,10 +173,7 @@ func (r *runner) hasChanged(v describedView) bool {
 }
 
 func nameList(columns []pgquery.Column) string {
-	var names []string
-	for _, c := range columns {
-		names = append(names, pgparse.Identifier(c.Name))
-	}
+	names := lists.Map(columns, func(c pgquery.Column) string { return pgparse.Identifier(c.Name) })
 	return strings.Join(names, ", ")
 }
 

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
 )
@@ -105,11 +106,7 @@ func (c *compiler) fold(x *expr) *expr {
 }
 
 func (c *compiler) exprs(list []*pgparse.Expr, sc *scope) []*expr {
-	all := make([]*expr, len(list))
-	for i, e := range list {
-		all[i] = c.expr(e, sc)
-	}
-	return all
+	return lists.Map(list, func(e *pgparse.Expr) *expr { return c.expr(e, sc) })
 }
 
 func evalAll(dst []value, all []*expr) []value {
@@ -121,11 +118,7 @@ func evalAll(dst []value, all []*expr) []value {
 }
 
 func typesOf(all []*expr) []pgtype.Type {
-	types := make([]pgtype.Type, len(all))
-	for i, x := range all {
-		types[i] = x.typ
-	}
-	return types
+	return lists.Map(all, func(x *expr) pgtype.Type { return x.typ })
 }
 
 // expr compiles an expression.

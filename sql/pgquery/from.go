@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
 )
@@ -438,10 +439,7 @@ func (c *compiler) aliasJoin(inner names, s *pgparse.Source) names {
 	if s.Alias == "" {
 		return inner
 	}
-	described := make([]Column, len(inner.columns))
-	for i, col := range inner.columns {
-		described[i] = col.Column
-	}
+	described := lists.Map(inner.columns, func(col *column) Column { return col.Column })
 	t := &rangeVar{name: s.Alias}
 	for i, col := range rename(described, s.Columns, s.Alias) {
 		t.columns = append(t.columns, &column{Column: col, owner: t, value: inner.columns[i].value})

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
 )
@@ -53,11 +54,7 @@ func (c *compiler) yieldRows(rows [][]value, yield func([]value) bool) bool {
 }
 
 func (r *relation) types() []pgtype.Type {
-	types := make([]pgtype.Type, len(r.columns))
-	for i, col := range r.columns {
-		types[i] = col.Type
-	}
-	return types
+	return lists.Map(r.columns, func(col Column) pgtype.Type { return col.Type })
 }
 
 // resolveUnknownColumns gives the type text to the columns that have no type yet.

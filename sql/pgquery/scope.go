@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
 )
@@ -210,10 +211,7 @@ func (c *compiler) columnRef(e *pgparse.Expr, sc *scope) *expr {
 		}
 	}
 	if len(sc.tables) == 1 && len(sc.columns) <= maxHintedColumns {
-		var all []string
-		for _, item := range c.expandStar(&pgparse.Expr{}, sc) {
-			all = append(all, item.Name())
-		}
+		all := lists.Map(c.expandStar(&pgparse.Expr{}, sc), pgparse.Item.Name)
 		err.Help = "the columns of " + sc.tables[0].name + " are " + strings.Join(all, ", ")
 	}
 	err.At = e.At

@@ -9,6 +9,7 @@ import (
 
 	"aergo/contract/lang"
 	"aergo/contract/rule"
+	"aergo/internal/lists"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
 	"aergo/table/value"
@@ -122,10 +123,7 @@ type IndexRecord struct {
 
 // ElementList returns the elements as SQL writes them between the brackets.
 func (r *IndexRecord) ElementList() string {
-	var elements []string
-	for _, e := range r.Elements {
-		elements = append(elements, strings.TrimSpace(e.Value+" "+e.Options))
-	}
+	elements := lists.Map(r.Elements, func(e IndexElement) string { return strings.TrimSpace(e.Value + " " + e.Options) })
 	return strings.Join(elements, ", ")
 }
 

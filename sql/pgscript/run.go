@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/internal/lists"
 	"aergo/sql/builtin"
 	"aergo/sql/param"
 	"aergo/sql/pgcatalog"
@@ -132,10 +133,7 @@ func (r *runner) define(ctx context.Context, w *sqledit.Workspace, st *statement
 	if err != nil {
 		return effect, err
 	}
-	var names []string
-	for _, n := range d.Subjects() {
-		names = append(names, pgschema.StoredName(n.Schema, n.Name))
-	}
+	names := lists.Map(d.Subjects(), func(n *pgparse.ObjectName) string { return pgschema.StoredName(n.Schema, n.Name) })
 	effect.Statement, effect.Table = strings.TrimSuffix(d.Tag, " AS"), strings.Join(names, ", ")
 	run := &pgdefine.Statement{Definition: d, Options: r.options, Notice: func(text string) { effect.Notices = append(effect.Notices, text) }}
 	effect.Rows, err = run.Run(ctx, w)

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/ops/columnar"
 	"aergo/ops/index"
 	"aergo/sql/pgparse"
@@ -150,10 +151,7 @@ func (x *indexRows) search(keys ...string) (ids [][]byte, ok bool, _ error) {
 		return nil, false, nil
 	}
 
-	digests := make([][]byte, len(keys))
-	for i, key := range keys {
-		digests[i] = digestOf(key)
-	}
+	digests := lists.Map(keys, digestOf)
 	return t.db.finder().In(t.rows, x.definition()).Find(t.db.ctx, index.Search{Equal: [][][]byte{digests}}, int(count))
 }
 

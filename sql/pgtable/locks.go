@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/ops/edit"
 	"aergo/repo/state/key"
 	"aergo/sql/pgparse"
@@ -180,10 +181,7 @@ func (t *storedTable) nameValues(c Claim, scope string, columns []int, row []pgt
 	if row == nil || slices.ContainsFunc(columns, func(at int) bool { return row[at] == nil }) {
 		return ""
 	}
-	values := make([]string, len(columns))
-	for i, at := range columns {
-		values[i] = string(pgtype.AppendKey(nil, t.columns[at].Type, row[at]))
-	}
+	values := lists.Map(columns, func(at int) string { return string(pgtype.AppendKey(nil, t.columns[at].Type, row[at])) })
 	if c != WritesUnique {
 		slices.Sort(values)
 	}

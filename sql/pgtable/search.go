@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"aergo/format"
+	"aergo/internal/lists"
 	"aergo/ops/columnar"
 	"aergo/ops/index"
 	"aergo/ops/query"
@@ -117,10 +118,7 @@ func (s *search) run(revision string, values []pgtype.Value, yield func([]pgtype
 		}
 	}
 	if arePoints {
-		tuples := make([][]byte, len(ranges))
-		for i, r := range ranges {
-			tuples[i] = r.from
-		}
+		tuples := lists.Map(ranges, func(r keyRange) []byte { return r.from })
 		return s.readKeys(tuples, nil, yield)
 	}
 

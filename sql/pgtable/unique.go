@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
@@ -72,10 +73,7 @@ func (db *Database) checkEntries(e *indexRows) error {
 // refuse returns the error for a row whose key another row has.
 func (x *indexRows) refuse(row []pgtype.Value) error {
 	t := x.target
-	var texts []string
-	for _, e := range x.index.Elements {
-		texts = append(texts, "("+e.Value+")::text")
-	}
+	texts := lists.Map(x.index.Elements, func(e pgschema.IndexElement) string { return "(" + e.Value + ")::text" })
 	e, err := pgparse.ParseExpr("concat_ws(', ', " + strings.Join(texts, ", ") + ")")
 	if err != nil {
 		return err
@@ -113,10 +111,7 @@ func (db *Database) CheckUnique(t *pgschema.Table, x *pgschema.Index) error {
 }
 
 func duplicateError(t *pgschema.Table, x *pgschema.Index, values pgtype.Value) error {
-	var names []string
-	for _, e := range x.Elements {
-		names = append(names, e.Value)
-	}
+	names := lists.Map(x.Elements, func(e pgschema.IndexElement) string { return e.Value })
 	return &pgschema.Error{
 		Code: pgschema.CodeUnique, Table: t.Name, Constraint: x.Name,
 		Message: fmt.Sprintf("duplicate key value violates unique constraint %q", x.Name),

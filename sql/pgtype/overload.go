@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/sql/pgparse"
 )
 
@@ -27,10 +28,7 @@ func FindFunction(name string, args []Type, more ...*Function) (*Call, error) {
 		return calls[0].resolvePolymorphic()
 	}
 
-	names := make([]string, len(args))
-	for i, t := range args {
-		names[i] = t.String()
-	}
+	names := lists.Map(args, Type.String)
 	signature := name + "(" + strings.Join(names, ", ") + ")"
 	if len(calls) > 1 {
 		return nil, ambiguous("function %s is not unique", signature)

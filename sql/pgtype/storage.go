@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"time"
 
+	"aergo/internal/lists"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype/datetime"
 	"aergo/sql/pgtype/numeric"
@@ -189,10 +190,7 @@ func encode(dst []byte, t Type, v Value) []byte {
 	case datetime.Interval, *pgjson.Node, Label, netip.Prefix:
 		return value.AppendText(dst, Show(nil, t, v))
 	case Array:
-		items := make([][]byte, len(x.Elements))
-		for i, element := range x.Elements {
-			items[i] = encode(nil, t.Element(), element)
-		}
+		items := lists.Map(x.Elements, func(element Value) []byte { return encode(nil, t.Element(), element) })
 		if x.Lower == 1 || len(items) == 0 {
 			return value.AppendList(dst, items...)
 		}

@@ -14,6 +14,7 @@ import (
 	"aergo/format/findkey"
 	"aergo/format/formats"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	"aergo/worktree"
 	"aergo/worktree/filename"
@@ -211,10 +212,7 @@ func (im *importer) nameTables(all []*dataFile, h *history) error {
 	for _, f := range im.files {
 		taken[f.table] = true
 	}
-	var paths []string
-	for _, f := range all {
-		paths = append(paths, f.path)
-	}
+	paths := lists.Map(all, func(f *dataFile) string { return f.path })
 	tables := filename.Tables(paths, taken)
 	for _, f := range all {
 		f.table = tables[f.path]

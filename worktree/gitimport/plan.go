@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	"aergo/worktree/linetable"
 	"aergo/worktree/tracking"
@@ -87,10 +88,7 @@ func (im *importer) addMovedRefs(h *history, refs []gitRef) error {
 			h.base(p.commit)
 		}
 	}
-	var ids []string
-	for _, c := range h.bases {
-		ids = append(ids, c.id)
-	}
+	ids := lists.Map(h.bases, func(c *commit) string { return c.id })
 	return im.findBlocks(ids)
 }
 
@@ -117,10 +115,7 @@ func (im *importer) trackedIn(rev string) (map[string]string, error) {
 
 // followTables adds the files that earlier runs have imported, and locates them in the bases.
 func (im *importer) followTables(h *history) error {
-	var blocks []object.Hash
-	for _, p := range h.refs {
-		blocks = append(blocks, im.refs[p.name].last.ID)
-	}
+	blocks := lists.Map(h.refs, func(p gitRef) object.Hash { return im.refs[p.name].last.ID })
 	for _, c := range h.bases {
 		blocks = append(blocks, im.blocks[c.id].id)
 	}

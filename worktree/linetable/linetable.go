@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"aergo/format/linemerge"
+	"aergo/internal/lists"
 	"aergo/ops/query"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -134,10 +135,7 @@ type editor struct {
 
 // editRuns adds a transaction for each run of changed lines, and reports whether there was room for all.
 func (e *editor) editRuns(all Lines, wanted []string) bool {
-	var old []string
-	for _, l := range all[1:] {
-		old = append(old, l.Text)
-	}
+	old := lists.Map(all[1:], func(l Line) string { return l.Text })
 	all = append(slices.Clip(all), Line{Place: bottom})
 	from, to := 0, 0
 	for i, j := range append(linemerge.Align(old, wanted), len(wanted)) {

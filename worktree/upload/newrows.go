@@ -7,6 +7,7 @@ import (
 
 	"aergo/format"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/ops/importer"
 	"aergo/ops/importer/change"
 	"aergo/repo"
@@ -49,10 +50,7 @@ func (s *settlement) joinNewRows(e *importer.Edits, disputed change.Cells) (join
 }
 
 func describeRow(c *format.Change) string {
-	var cells []string
-	for _, f := range c.Fields {
-		cells = append(cells, f.Name+" "+change.PlainText(f.After))
-	}
+	cells := lists.Map(c.Fields, func(f format.FieldChange) string { return f.Name + " " + change.PlainText(f.After) })
 	return "(" + strings.Join(cells, ", ") + ")"
 }
 

@@ -15,6 +15,7 @@ import (
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/ops/admin"
 	"aergo/repo"
 	"aergo/repo/shape"
@@ -194,10 +195,7 @@ func (a Commands) printVoted(out repo.DirectoryChangeResult, m directory.Amendme
 }
 
 func formatSetting(all []directory.Setting) string {
-	var texts []string
-	for _, s := range all {
-		texts = append(texts, s.String())
-	}
+	texts := lists.Map(all, directory.Setting.String)
 	return ui.Clean(strings.Join(texts, " "))
 }
 

@@ -300,10 +300,7 @@ func (a Commands) showImported(o importOptions, done repo.ImportResult) error {
 			key, cli.CounterLines(done.Counters))
 		return nil
 	}
-	columns := make([]string, len(done.Columns))
-	for i, col := range done.Columns {
-		columns[i] = ui.Clean(col.Name) + " " + col.Type.String()
-	}
+	columns := lists.Map(done.Columns, func(col format.Column) string { return ui.Clean(col.Name) + " " + col.Type.String() })
 	a.UI.Printf("Would import %s: %s\nColumns: %s%s\n",
 		cli.Count(done.Rows, "row", ""), changes, strings.Join(columns, ", "), detectedKeyLine(done.FoundKey, "import with"))
 	return nil

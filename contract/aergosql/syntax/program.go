@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"aergo/contract/lang"
+	"aergo/internal/lists"
 )
 
 // Program is the tree of a contract's source.
@@ -104,10 +105,7 @@ func (p *parser) parseCreate(to *Program) error {
 		return p.errorAt(at.Offset, "", "function %s is defined twice", f.Head.Name)
 	}
 
-	var words []string
-	for _, t := range p.tokens[first:p.at] {
-		words = append(words, p.source[t.from:t.to])
-	}
+	words := lists.Map(p.tokens[first:p.at], func(t token) string { return p.source[t.from:t.to] })
 	f.Text, f.Head.Comment = strings.Join(words, " "), p.commentAbove(first)
 	to.Functions = append(to.Functions, f)
 	return nil

@@ -12,6 +12,7 @@ import (
 	"aergo/contract/link"
 	"aergo/contract/link/bitcoin/block"
 	"aergo/contract/link/witness"
+	"aergo/internal/lists"
 )
 
 // The tables in which links store Bitcoin's headers.
@@ -230,10 +231,7 @@ func (h *headerStore) extend(recent []*Entry, next block.Header) (*Entry, error)
 
 // rejectReason returns why e cannot follow its ancestors in recent, or "" if it is valid.
 func (h *headerStore) rejectReason(e *Entry, recent []*Entry) string {
-	var times []int64
-	for _, before := range recent {
-		times = append(times, before.Time())
-	}
+	times := lists.Map(recent, func(before *Entry) int64 { return before.Time() })
 	slices.Sort(times)
 
 	switch parent, err := recent[0], h.rules.CheckWork(e.Header); {

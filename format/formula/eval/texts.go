@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"aergo/format/numfmt"
+	"aergo/internal/lists"
 )
 
 func addTexts(all map[string]function) {
@@ -60,10 +61,7 @@ func ofTexts(least, texts int, fn func(t []string, n []int) (Value, error), defa
 		if slices.ContainsFunc(values, func(v Value) bool { return v.Kind == Truth }) {
 			return Value{}, errTruthAsNumber()
 		}
-		var t []string
-		for _, v := range values[:texts] {
-			t = append(t, v.String())
-		}
+		t := lists.Map(values[:texts], Value.String)
 		counts := append(make([]int, least-texts), defaults...)
 		for i, v := range values[texts:] {
 			n, err := v.toNumber()

@@ -11,6 +11,7 @@ import (
 	"unicode/utf16"
 
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/repo/shape"
 	"aergo/repo/words"
 	"aergo/server/gateway/htmlform"
@@ -86,10 +87,7 @@ func (in Input) value() ([]byte, error) {
 // Line formats a call as a JSON line for aergo apply and aergo submit. Characters that a page would not show
 // are escaped.
 func Line(c table.Call) string {
-	args := make([]json.RawMessage, len(c.Args))
-	for i, arg := range c.Args {
-		args[i] = shape.Value(arg)
-	}
+	args := lists.Map(c.Args, shape.Value)
 	text, _ := json.Marshal(struct { // cannot fail on strings and valid JSON
 		Call   string            `json:"call"`
 		Digest string            `json:"digest"`

@@ -13,6 +13,7 @@ import (
 	"aergo/format"
 	"aergo/format/formulaguard"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/internal/plainjson"
 	"aergo/repo"
 	"aergo/repo/shape"
@@ -150,10 +151,7 @@ type columnJSON struct {
 // WriteJSON writes the result as a JSON object with "columns" and "rows". The member "more", after the rows,
 // says whether the result was truncated.
 func WriteJSON(w io.Writer, q *Answer) error {
-	columns := make([]columnJSON, len(q.Columns))
-	for i, c := range q.Columns {
-		columns[i] = columnJSON{c.Name, c.Type.String()}
-	}
+	columns := lists.Map(q.Columns, func(c repo.QueryColumn) columnJSON { return columnJSON{c.Name, c.Type.String()} })
 	if _, err := fmt.Fprintf(w, `{"columns":%s,"rows":[`, encodeLine(columns)); err != nil {
 		return err
 	}
@@ -226,10 +224,7 @@ func WriteSpreadsheetCSV(w io.Writer, q *Answer) error {
 
 func writeCSV(w io.Writer, q *Answer, escape func(text []byte) []byte) error {
 	out := csv.NewWriter(w)
-	cells := make([]string, len(q.Columns))
-	for i, c := range q.Columns {
-		cells[i] = string(escape([]byte(c.Name)))
-	}
+	cells := lists.Map(q.Columns, func(c repo.QueryColumn) string { return string(escape([]byte(c.Name))) })
 	if err := out.Write(cells); err != nil {
 		return err
 	}

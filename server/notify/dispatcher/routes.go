@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/repo/ref"
 	"aergo/server/gateway"
@@ -88,11 +89,7 @@ func (s *Service) hooksOf(v *gateway.Visit) ([]outbox.HookJSON, error) {
 		return nil, err
 	}
 
-	all := []outbox.HookJSON{}
-	for _, h := range state.Hooks {
-		all = append(all, h.JSON())
-	}
-	return all, nil
+	return lists.Map(state.Hooks, func(h outbox.Hook) outbox.HookJSON { return h.JSON() }), nil
 }
 
 func (s *Service) hooks(v *gateway.Visit) (gateway.Answer, error) {
