@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/lists"
 	"aergo/merge/hold"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
@@ -27,10 +28,9 @@ func (v *Review) checkRowsOfCalls(ctx context.Context) error {
 	if !ok {
 		return err
 	}
-	var faults []hold.Fault
-	for _, found := range append([]*renumber.Error{first}, first.Later...) {
-		faults = append(faults, hold.Fault{Txs: []branch.TxID{found.Tx}, Rows: []string{found.Row()}, Words: found.Reason()})
-	}
+	faults := lists.Map(append([]*renumber.Error{first}, first.Later...), func(found *renumber.Error) hold.Fault {
+		return hold.Fault{Txs: []branch.TxID{found.Tx}, Rows: []string{found.Row()}, Words: found.Reason()}
+	})
 	return hold.Blame(err, faults...)
 }
 

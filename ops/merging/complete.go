@@ -6,16 +6,10 @@ import (
 
 	"aergo/merge"
 	"aergo/merge/hold"
-	"aergo/table/execution"
 )
 
 // complete adds the signer's own transactions to a merge block, unless it meets an obstacle.
 func (m *job) complete(ctx context.Context, d *merge.Draft) (none obstacle, _ error) {
-	with := func(message string) func([]execution.Effect) (*merge.Exclusion, error) {
-		return func(effects []execution.Effect) (*merge.Exclusion, error) {
-			return d.Write(ctx, merge.OneByOne(effects), message)
-		}
-	}
 	ruled, err := m.findRuledCells(ctx, d)
 	if err != nil {
 		return none, err
@@ -39,7 +33,7 @@ func (m *job) complete(ctx context.Context, d *merge.Draft) (none obstacle, _ er
 		}
 	}
 
-	err = m.migrateRows(ctx, d, with("Migrate the rows of the other side"))
+	err = m.migrateRows(ctx, d)
 	if c := findRepetition(corrections, hold.FaultsOf(err)); c != nil {
 		if isFirstTry { // the statements may succeed where the notes of the schema do not
 			return obstacle{blocked: corrections}, nil

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"aergo/merge/cellwise"
 	"aergo/merge/hold"
 	"aergo/ops/edit"
 	"aergo/ops/plumbing"
@@ -57,11 +56,7 @@ func (m *job) checkCopies(ctx context.Context) error {
 // hasDataStepOn reports whether a migration's data step reads or writes a table. It then runs again on the
 // other side's rows, or waits.
 func (m *job) hasDataStepOn(ctx context.Context, id string) (bool, error) {
-	sides, err := cellwise.TryForward(ctx, m.ledger, m.plan.Target, m.plan.Source)
-	if err != nil {
-		return false, plumbing.IgnoreLacking(err)
-	}
-	work, err := m.readWork(ctx, sides)
+	work, _, err := m.previewWork(ctx)
 	if err != nil {
 		return false, plumbing.IgnoreLacking(err)
 	}

@@ -266,14 +266,11 @@ func (k *keySetter) writeEffects(onBranch object.Hash, head branch.Block, txs []
 // copyRow returns the operation that gives one state the row which another has under the key of op. It
 // returns nil if they agree.
 func copyRow(ctx context.Context, from, to state.Tree, op *operation.Op) (*table.Spec, error) {
-	wanted, _, err := from.Get(ctx, op.Key)
+	rows, err := readRows(ctx, string(op.Key), from, to)
 	if err != nil {
 		return nil, err
 	}
-	old, _, err := to.Get(ctx, op.Key)
-	if err != nil {
-		return nil, err
-	}
+	wanted, old := rows[0], rows[1]
 	if bytes.Equal(old, wanted) {
 		return nil, nil
 	}
@@ -290,4 +287,13 @@ func replaceRow(key string, row []byte) execution.Effect {
 		return execution.Effect{Key: []byte(key), Kind: execution.EffectDelete}
 	}
 	return execution.Effect{Key: []byte(key), Kind: execution.EffectPut, Row: row}
+}
+
+// readRows returns the row that each tree has under key, or nil.
+func readRows(ctx context.Context, key string, trees ...state.Tree) (rows [][]byte, err error) {
+	rows = make([][]byte, len(trees))
+	for i := 0; i < len(trees) && err == nil; i++ {
+		rows[i], _, err = trees[i].Get(ctx, []byte(key))
+	}
+	return rows, err
 }

@@ -24,11 +24,7 @@ func (m *job) findDoneMigrations(ctx context.Context) (items []object.Selection,
 	if len(m.plan.Overruled) == 0 || len(m.plan.Bases) == 0 || m.hasDiscarded || m.takesOneBlock() {
 		return nil, nil
 	}
-	sides, err := cellwise.TryForward(ctx, m.ledger, m.plan.Target, m.plan.Source)
-	if err != nil {
-		return nil, plumbing.IgnoreLacking(err)
-	}
-	work, err := m.readWork(ctx, sides)
+	work, sides, err := m.previewWork(ctx)
 	if err != nil {
 		return nil, plumbing.IgnoreLacking(err)
 	}
@@ -98,11 +94,7 @@ func (m *job) findRetries(ctx context.Context) (all []correction, _ error) {
 	if len(m.plan.Overruled) == 0 || m.corrections != nil || !m.mayLift(repeatName) {
 		return nil, nil
 	}
-	sides, err := cellwise.TryForward(ctx, m.ledger, m.plan.Target, m.plan.Source)
-	if err != nil {
-		return nil, err
-	}
-	work, err := m.readWork(ctx, sides)
+	work, sides, err := m.previewWork(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -144,4 +136,12 @@ func (m *job) newReplacedTest(ctx context.Context) func(*cellwise.Outcome, cellm
 		twin, ok := work.FindSubstitute(tx)
 		return ok && !sides.Status(twin).IsAbsent
 	}
+}
+
+// previewWork is like readWork, for the steps that have no draft of the merge.
+func (m *job) previewWork(ctx context.Context) (work *migrating.Work, sides *cellwise.Outcome, err error) {
+	if sides, err = cellwise.TryForward(ctx, m.ledger, m.plan.Target, m.plan.Source); err == nil {
+		work, err = m.readWork(ctx, sides)
+	}
+	return work, sides, err
 }

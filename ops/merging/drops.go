@@ -11,6 +11,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/merge/hold"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
@@ -35,9 +36,7 @@ func (v *Review) checkDrops(ctx context.Context) error {
 	for i, side := range sides {
 		d := dropChecker{own: l.State(side), other: l.State(sides[1-i]), merged: l.State(v.After), mode: m.Mode}
 		d.ledger, d.ownVerdicts, d.otherVerdicts = l, l.Verdicts(side), l.Verdicts(sides[1-i])
-		for _, b := range m.plan.Bases {
-			d.bases = append(d.bases, l.State(b))
-		}
+		d.bases = lists.Map(m.plan.Bases, l.State)
 		for _, c := range m.corrections {
 			d.migrated = append(d.migrated, c.drops...)
 		}

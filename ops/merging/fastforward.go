@@ -11,7 +11,6 @@ import (
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/state"
-	rowkey "aergo/repo/state/key"
 )
 
 // forward records the source as the target's new head.
@@ -114,8 +113,7 @@ func (m *job) leavesItsChain(ctx context.Context, target, source branch.Block) (
 		if source.Branch == target.Branch && m.from != FromPush {
 			return false, nil
 		}
-		schema, _ := rowkey.Schema(link.Table) // a constant, valid name
-		if _, hasLinks, err := l.State(source).Get(ctx, schema); err != nil || !hasLinks {
+		if _, hasLinks, err := l.State(source).Get(ctx, []byte(schemaRow(link.Table))); err != nil || !hasLinks {
 			return false, err
 		}
 	}

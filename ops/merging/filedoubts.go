@@ -63,21 +63,18 @@ func (f *fileMerge) mayChangeMeaning(ctx context.Context) (bool, error) {
 	if f.file.Format != "yaml" {
 		return false, nil
 	}
-	var versions [2][]filetext.Version
-	for i, side := range [...]cellmerge.Block{f.sides.Target(), f.sides.Source()} {
+	var versions [3][]filetext.Version
+	for i, at := range [...]cellmerge.Block{f.sides.Target(), f.sides.Source(), f.plan.Bases[0].ID} {
 		var err error
-		if versions[i], err = filetext.ReadVersions(ctx, f.repository(), f.file.Name, side.String()); err != nil {
+		if versions[i], err = filetext.ReadVersions(ctx, f.repository(), f.file.Name, at.String()); err != nil {
 			return false, plumbing.IgnoreLacking(err)
 		}
 	}
-	base, err := filetext.ReadVersions(ctx, f.repository(), f.file.Name, f.plan.Bases[0].ID.String())
-	if err != nil {
-		return false, plumbing.IgnoreLacking(err)
-	}
-	if slices.EqualFunc(base, versions[0], filetext.Version.Is) || slices.EqualFunc(base, versions[1], filetext.Version.Is) {
+	ours, theirs, base := versions[0], versions[1], versions[2]
+	if slices.EqualFunc(base, ours, filetext.Version.Is) || slices.EqualFunc(base, theirs, filetext.Version.Is) {
 		return false, nil
 	}
-	has, err := filetext.AnyHasAliases(ctx, slices.Concat(versions[:]...))
+	has, err := filetext.AnyHasAliases(ctx, slices.Concat(ours, theirs))
 	return has, plumbing.IgnoreLacking(err)
 }
 

@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"aergo/branch/conflicts"
+	"aergo/internal/lists"
 	"aergo/repo/state"
 	"aergo/table"
 	"aergo/table/cellmerge"
@@ -49,9 +50,7 @@ func (f *fileMerge) checkNothingLost(ctx context.Context, corrected state.Tree, 
 
 // listJudgedRows returns the corrected rows, and the others between which a value may have moved.
 func (f *fileMerge) listJudgedRows(txs [][]execution.Effect) (rows []string) {
-	for _, e := range slices.Concat(txs...) {
-		rows = append(rows, string(e.Key))
-	}
+	rows = lists.Map(slices.Concat(txs...), func(e execution.Effect) string { return string(e.Key) })
 	for row := range f.lines {
 		if f.followsText || f.isApplied(row) {
 			rows = append(rows, row)

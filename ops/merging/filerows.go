@@ -2,7 +2,6 @@ package merging
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"reflect"
 	"slices"
@@ -12,7 +11,6 @@ import (
 	"aergo/merge"
 	"aergo/merge/hold"
 	"aergo/merge/lineage"
-	"aergo/ops/edit"
 	"aergo/ops/filetext"
 	"aergo/ops/importer"
 	"aergo/ops/query"
@@ -282,10 +280,7 @@ func (f *fileMerge) blameRows(rows map[string]bool) error {
 			faults = append(faults, fault)
 		}
 	}
-	if faults == nil {
-		return nil
-	}
-	return hold.Blame(fmt.Errorf("merge: %w: %s", edit.ErrConflict, words), faults...)
+	return blameFaults(faults...)
 }
 
 // listTransactions returns a transaction for each effect. Deletions come first, since they may free a unique

@@ -19,13 +19,12 @@ import (
 	"aergo/repo/state"
 	"aergo/repo/state/key"
 	"aergo/table"
-	"aergo/table/execution"
 	"aergo/table/migration"
 	"aergo/table/operation"
 )
 
 // migrateRows converts the other side's rows. If a row cannot be migrated, the incoming side waits.
-func (m *job) migrateRows(ctx context.Context, d *merge.Draft, write func([]execution.Effect) (*merge.Exclusion, error)) error {
+func (m *job) migrateRows(ctx context.Context, d *merge.Draft) error {
 	l := edit.WithWriter(m.ledger, m.writer)
 	if len(m.plan.Bases) == 0 {
 		return nil
@@ -56,7 +55,7 @@ func (m *job) migrateRows(ctx context.Context, d *merge.Draft, write func([]exec
 		if m.takesOneBlock() {
 			return blameMigration(string(effects[len(effects)/2].Key), nil, "the other side has rows to convert", old == 0)
 		}
-		refused, err := write(effects)
+		refused, err := d.Write(ctx, merge.OneByOne(effects), "Migrate the rows of the other side")
 		if err != nil {
 			return err
 		}

@@ -207,15 +207,11 @@ func (m *job) findTakeBack(ctx context.Context, r reimport) ([]execution.Effect,
 
 	var effects []execution.Effect
 	for _, e := range all {
-		own, _, err := spare.Get(ctx, e.Key)
+		rows, err := readRows(ctx, string(e.Key), spare, kept)
 		if err != nil {
 			return nil, err
 		}
-		other, _, err := kept.Get(ctx, e.Key)
-		if err != nil {
-			return nil, err
-		}
-		if !bytes.Equal(own, other) {
+		if !bytes.Equal(rows[0], rows[1]) {
 			effects = append(effects, e)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/merge"
 	"aergo/merge/cellwise"
 	"aergo/merge/hold"
@@ -234,14 +235,11 @@ func (r *repetition) blame(cause error) error {
 // side's values, although the data step may have moved these.
 func (r *repetition) listDrops(ctx context.Context) (drops []tableField, _ error) {
 	for id := range r.Tables {
-		var schemas [2]table.StoredSchema
-		for i, tree := range [...]state.Tree{r.Common, r.Wanted} {
-			row, _, err := tree.Get(ctx, []byte(schemaRow(id)))
-			if err != nil {
-				return nil, err
-			}
-			schemas[i] = table.ReadStoredSchema(row)
+		rows, err := readRows(ctx, schemaRow(id), r.Common, r.Wanted)
+		if err != nil {
+			return nil, err
 		}
+		schemas := lists.Map(rows, table.ReadStoredSchema)
 		if schemas[1].IsDropped() && !schemas[0].IsDropped() {
 			drops = append(drops, tableField{id, table.DroppedField})
 		}

@@ -260,7 +260,7 @@ func (t *twinTable) unpairedByKey(rows []twins.Row) map[string]twins.Row {
 }
 
 func (t *twinTable) remove(row string, otherwise hold.Fault) {
-	t.effects = append(t.effects, execution.Effect{Key: []byte(row), Kind: execution.EffectDelete})
+	t.effects = append(t.effects, replaceRow(row, nil))
 	t.decided = append(t.decided, otherwise)
 }
 

@@ -153,13 +153,9 @@ func (v *Review) findBases(ctx context.Context, seen branch.Block) ([]branch.Blo
 
 // tableDiffers reports whether a table has another schema or other rows in two states.
 func tableDiffers(ctx context.Context, id string, a, b state.Tree) (bool, error) {
-	var schemas [2][]byte
-	for i, tree := range [...]state.Tree{a, b} {
-		row, _, err := tree.Get(ctx, []byte(schemaRow(id)))
-		if err != nil {
-			return false, err
-		}
-		schemas[i] = row
+	schemas, err := readRows(ctx, schemaRow(id), a, b)
+	if err != nil {
+		return false, err
 	}
 	if !slices.Equal(schemas[0], schemas[1]) {
 		return true, nil
