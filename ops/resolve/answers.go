@@ -293,15 +293,7 @@ func (s *rowResolver) removeSpareRows(ctx context.Context) error {
 			return err
 		}
 	}
-	if specs == nil {
-		return nil
-	}
-
-	p, err := s.writeSpecs(ctx, specs, nil)
-	if err != nil {
-		return err
-	}
-	return s.commitAny(ctx, p)
+	return s.commitSpecs(ctx, specs)
 }
 
 // declareAnswer implements Request.Always: it writes the answer into the schemas.

@@ -10,6 +10,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
@@ -104,10 +105,7 @@ func (s *rowResolver) keepApplied(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var choices []choice
-	for _, row := range rows {
-		choices = append(choices, keepShown(records, records.Cell(row, cellmerge.Existence)))
-	}
+	choices := lists.Map(rows, func(row string) choice { return keepShown(records, records.Cell(row, cellmerge.Existence)) })
 	p, err := s.writeChoices(ctx, choices)
 	if err != nil {
 		return err

@@ -263,3 +263,15 @@ func claimText(field string, c exchange.Claim) string {
 	}
 	return field + "=" + words.Cut(string(value.AppendPlain(nil, c.Value)), maxListedValueBytes)
 }
+
+// commitSpecs commits each of specs as a transaction, if there are any.
+func (d *decisionBuilder) commitSpecs(ctx context.Context, specs []table.Spec) error {
+	if specs == nil {
+		return nil
+	}
+	p, err := d.writeSpecs(ctx, specs, nil)
+	if err != nil {
+		return err
+	}
+	return d.commitAny(ctx, p)
+}

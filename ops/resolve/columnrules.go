@@ -167,14 +167,7 @@ func (d *decisionBuilder) settleReplayed(ctx context.Context, before branch.Bloc
 			}
 		}
 	}
-	if specs == nil {
-		return nil
-	}
-	p, err := d.writeSpecs(ctx, specs, nil)
-	if err != nil {
-		return err
-	}
-	return d.commitAny(ctx, p)
+	return d.commitSpecs(ctx, specs)
 }
 
 // findOverruled returns the right values of the ruled cells that have the value of op now, but should not.

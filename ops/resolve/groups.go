@@ -9,6 +9,7 @@ import (
 
 	"aergo/branch/runset"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
@@ -83,10 +84,7 @@ func (o orderStep) decideGroups(ctx context.Context, items []object.Selection) e
 	if len(blocked) == len(failed) && !o.hasDisplaced {
 		return nil
 	}
-	var left []object.Selection
-	for _, x := range blocked {
-		left = runset.Extend(left, selectOne(x.Transaction))
-	}
+	left := selectAll(lists.Map(blocked, func(x exchange.Exclusion) exchange.TxID { return x.Transaction }))
 	report.Excluded = append(report.Excluded, blocked...)
 	o.head, *o.out, o.hasDisplaced = head, report, hadDisplaced
 	return o.decideGroups(ctx, runset.Without(items, left))

@@ -8,6 +8,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/runset"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
@@ -60,11 +61,7 @@ func (o orderStep) decideListed(ctx context.Context, items []object.Selection) (
 		return nil, err
 	}
 	listed, decided := found.Open, found.Decided
-	var seen []object.Selection
-	for _, tx := range slices.Concat(listed, decided) {
-		seen = append(seen, selectOne(tx))
-	}
-	rest := runset.Without(items, seen)
+	rest := runset.Without(items, lists.Map(slices.Concat(listed, decided), selectOne))
 
 	var p *branch.PendingBatch
 	switch {

@@ -98,8 +98,7 @@ func (o orderStep) decideParts(ctx context.Context, parts []openPart) error {
 		return err
 	}
 	o.reportDecided(len(transactions))
-	_, err := o.commit(ctx, p, o.message, nil)
-	return err
+	return o.commitAny(ctx, p)
 }
 
 // reportOpen adds the transactions that still have cells in conflict to the exclusions in the report o.out.

@@ -13,6 +13,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/contract/lang"
 	"aergo/contract/vm"
+	"aergo/internal/lists"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
@@ -191,11 +192,8 @@ func (s *replayJob) checkRenewable(ctx context.Context, call excludedCall, out *
 	return err
 }
 
-func parametersOf(f *lang.Function) (names []string) {
-	for _, p := range f.Parameters {
-		names = append(names, p.Name)
-	}
-	return names
+func parametersOf(f *lang.Function) []string {
+	return lists.Map(f.Parameters, func(p lang.Column) string { return p.Name })
 }
 
 // parametersMoved reports whether the number of parameters has changed, or a parameter has moved to another
