@@ -47,18 +47,15 @@ func (a Address) Place() string {
 
 // String formats the address in the syntax that ParseAddress accepts.
 func (a Address) String() string {
-	var b strings.Builder
-	b.WriteString(Scheme)
-	b.WriteString(string(a.Peer))
+	s := Scheme + string(a.Peer)
 	if a.Peer != "" && a.HostPort != "" {
-		b.WriteByte('@')
+		s += "@"
 	}
-	b.WriteString(a.Place())
+	s += a.Place()
 	if a.Repository != "" {
-		b.WriteByte('/')
-		b.WriteString(a.Repository)
+		s += "/" + a.Repository
 	}
-	return b.String()
+	return s
 }
 
 // maxAddressBytes bounds an address.

@@ -174,11 +174,8 @@ func checkListen(opts Options) error {
 const anyPortAttempts = 16
 
 // listen listens by TCP and by QUIC on one port.
-func (h *Host) listen(hostPort string) error {
-	at, err := netip.ParseAddrPort(hostPort)
-	if err != nil {
-		return fmt.Errorf("listen at %q: %w", hostPort, ErrBadAddress)
-	}
+func (h *Host) listen(hostPort string) (err error) {
+	at := netip.MustParseAddrPort(hostPort) // checkListen has accepted it
 	for range anyPortAttempts {
 		if err = h.listenOnce(at); err == nil || at.Port() != 0 {
 			break

@@ -26,24 +26,21 @@ type Limits struct {
 }
 
 func (l Limits) withDefaults() Limits {
-	or := func(n *int, otherwise int) {
-		if *n <= 0 {
-			*n = otherwise
-		}
-	}
-	or(&l.Conns, 512)
-	or(&l.ConnsPerIP, 128)
-	or(&l.ConnsPerPeer, 128)
-	or(&l.StreamsPerPeer, 128)
-	or(&l.Streams, 2048)
-	or(&l.StreamBytes, 8<<20)
-	if l.ConnsPerSecond <= 0 {
-		l.ConnsPerSecond = 32
-	}
-	if l.MemoryBytes <= 0 {
-		l.MemoryBytes = 512 << 20
-	}
+	setDefault(&l.Conns, 512)
+	setDefault(&l.ConnsPerIP, 128)
+	setDefault(&l.ConnsPerPeer, 128)
+	setDefault(&l.StreamsPerPeer, 128)
+	setDefault(&l.Streams, 2048)
+	setDefault(&l.StreamBytes, 8<<20)
+	setDefault(&l.ConnsPerSecond, 32)
+	setDefault(&l.MemoryBytes, 512<<20)
 	return l
+}
+
+func setDefault[N int | int64 | float64](n *N, otherwise N) {
+	if *n <= 0 {
+		*n = otherwise
+	}
 }
 
 // transient returns the limit on connections whose peer has not authenticated yet.
