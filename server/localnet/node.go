@@ -96,18 +96,12 @@ func (n *Node) initialize(ctx context.Context) error {
 // outgoing connection takes one before the daemons listen.
 func freePorts(n int) ([]string, error) {
 	var free []string
-	var held []net.Listener // kept open until the end, so that no port is chosen twice
-	defer func() {
-		for _, l := range held {
-			_ = l.Close()
-		}
-	}()
 	for range 100 * n {
 		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", 10000+rand.IntN(20000)))
 		if err != nil {
 			continue
 		}
-		held = append(held, l)
+		defer func() { _ = l.Close() }() // kept open until the end, so that no port is chosen twice
 		free = append(free, l.Addr().String())
 		if len(free) == n {
 			return free, nil
@@ -160,7 +154,7 @@ func Start(ctx context.Context, program Program, nodes []*Node) error {
 		if err != nil {
 			return err
 		}
-		if n.logFile, err = os.OpenFile(filepath.Join(n.Root, nodeLog), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o666); err != nil {
+		if n.logFile, err = os.OpenFile(n.Log(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o666); err != nil {
 			return err
 		}
 		n.daemon, err = daemon.Start(ctx, daemon.Options{
