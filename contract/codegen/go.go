@@ -4,6 +4,7 @@ import (
 	_ "embed"
 	"fmt"
 	"go/format"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -197,10 +198,8 @@ func goTable(b *strings.Builder, t *lang.Table, name, each string) {
 		if isRequired(t, c.Name) {
 			typ, from = "string", "text("+from+")"
 		}
-		for i, k := range t.Key {
-			if k == c.Name {
-				from = fmt.Sprintf("comps[%d].String()", i)
-			}
+		if i := slices.Index(t.Key, c.Name); i >= 0 {
+			from = fmt.Sprintf("comps[%d].String()", i)
 		}
 		fmt.Fprintf(b, "\t%s %s // %s\n", field, typ, c.Type)
 		fmt.Fprintf(&set, "\t\t\t%s: %s,\n", field, from)
