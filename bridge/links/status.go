@@ -108,18 +108,16 @@ func (c *Client) statusOfError(ctx context.Context, l *link.Link, err error) Sta
 // AdviseResume returns a hint on how to resume a link. The hint includes the height if the other ledger can
 // be asked for it.
 func (c *Client) AdviseResume(ctx context.Context, l *link.Link) string {
-	command := "aergo link resume " + l.Name + " --height "
-	if !HasHistory(l) {
-		return "an administrator can run " + command + "HEIGHT"
+	height := "HEIGHT"
+	if HasHistory(l) {
+		switch kept, err := c.IntactHeight(ctx, l); {
+		case errors.Is(err, ErrDropped): // the route must be repaired first
+			return problem.HintOf(err) + ", and then run aergo link resume " + l.Name + " here"
+		case err == nil:
+			height = fmt.Sprint(kept)
+		}
 	}
-	kept, err := c.IntactHeight(ctx, l)
-	switch {
-	case errors.Is(err, ErrDropped): // the route must be repaired first
-		return problem.HintOf(err) + ", and then run aergo link resume " + l.Name + " here"
-	case err != nil:
-		return "an administrator can run " + command + "HEIGHT"
-	}
-	return fmt.Sprint("an administrator can run ", command, kept)
+	return "an administrator can run aergo link resume " + l.Name + " --height " + height
 }
 
 // AdviseAccess adds a hint to err if it may mean that the daemon at a link's address has denied access. A
