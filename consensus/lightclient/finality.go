@@ -267,13 +267,8 @@ func (f *Finality) After(earlier *Finality) *Finality {
 	if len(f.Changes) > 0 {
 		first = f.Changes[0].Certificate.Height
 	}
-	var changes []CertifiedHeader
-	for _, c := range earlier.Changes {
-		if c.Certificate.Height < first {
-			changes = append(changes, c)
-		}
-	}
-	out.Changes = append(changes, f.Changes...)
+	older := slices.DeleteFunc(slices.Clone(earlier.Changes), func(c CertifiedHeader) bool { return c.Certificate.Height >= first })
+	out.Changes = slices.Concat(older, f.Changes)
 	if len(out.Genesis) == 0 {
 		out.Genesis = earlier.Genesis
 	}

@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/repo/object"
 )
@@ -63,10 +64,7 @@ func (c Consistency) Verify(now LogHead) error {
 	if c.Then.Size < 1 || c.Then.Size > now.Size || now.Size > 1<<62 || len(c.Path) > maxPath {
 		return inconsistent(fmt.Errorf("consistency of %d blocks with %d: %w", c.Then.Size, now.Size, ErrUnproven))
 	}
-	path := make(tlog.TreeProof, len(c.Path))
-	for i, h := range c.Path {
-		path[i] = tlog.Hash(h)
-	}
+	path := lists.Map(c.Path, func(h object.Hash) tlog.Hash { return tlog.Hash(h) })
 	if err := tlog.CheckTree(path, int64(now.Size), tlog.Hash(now.Root), int64(c.Then.Size), tlog.Hash(c.Then.Root)); err != nil {
 		return inconsistent(fmt.Errorf("consistency of %d blocks with %d: %w", c.Then.Size, now.Size, ErrUnproven))
 	}
