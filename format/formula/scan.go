@@ -222,15 +222,12 @@ func RenameColumns(text, table string, inside bool, names map[string]string) str
 	}
 	rename := strings.NewReplacer(pairs...).Replace
 
-	out, at := "", 0
-	Scan(text, func(Ref) string { return "" }, func(n Name) {
+	return ReplaceNames(text, func(n Name) string {
 		if n.Parts != "" && (strings.EqualFold(n.Text, table) || n.Text == "" && inside) {
-			parts := n.at + len(n.Text)
-			out += text[at:parts] + rename(n.Parts)
-			at = parts + len(n.Parts)
+			return n.Text + rename(n.Parts)
 		}
+		return ""
 	})
-	return out + text[at:]
 }
 
 // Constant returns "true" for the formula TRUE(), "false" for FALSE(), and the error itself for a formula
