@@ -109,7 +109,8 @@ func encodeExtra(round uint64, in object.Hash) []byte {
 // decodeExtra is the inverse of encodeExtra. It returns zeros for what is missing or malformed.
 func decodeExtra(extra []byte) (round uint64, in object.Hash) {
 	r := object.NewReader(extra)
-	if round = r.Uint(); len(extra) > len(in) {
+	round = r.Uint()
+	if len(extra) > len(in) {
 		in = r.Hash()
 	}
 	return round, in

@@ -91,7 +91,8 @@ func TestEachCycleHasAnOrderOfItsOwnAndCreditsEachDelegateOnce(t *testing.T) {
 			order[i] = c.lead(0).Credited
 		}
 		orders[order] = true
-		if slices.SortFunc(order[:], consensus.CompareKeys); !slices.Equal(order[:], c.Head.Delegates) {
+		slices.SortFunc(order[:], consensus.CompareKeys)
+		if !slices.Equal(order[:], c.Head.Delegates) {
 			t.Fatalf("a cycle has credited %v", order)
 		}
 	}

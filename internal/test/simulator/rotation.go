@@ -43,7 +43,8 @@ func (r *instantRules) reviewRotation(w *world, appoints seating) *rotationOracl
 
 	var appointed []key.Public
 	for _, b := range w.chainTo(w.finals[w.top]) {
-		if o.checkLead(b); len(o.faults) > 0 {
+		o.checkLead(b)
+		if len(o.faults) > 0 {
 			break
 		}
 		o.applyBody(b)
