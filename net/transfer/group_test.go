@@ -16,6 +16,7 @@ import (
 	"aergo/internal/test/repotest"
 	"aergo/ops/mempool"
 	"aergo/repo"
+	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 )
@@ -245,7 +246,7 @@ func TestGroupIsJudgedOneByOne(t *testing.T) {
 	good := repotest.Draft(t, clone, "master", repotest.PutLine("b", 1))
 	forged := repotest.Draft(t, clone, "master", repotest.PutLine("c", 1))
 	forged.Seal = good.Seal
-	foreign := repotest.Draft(t, w.clone("test://up", "bob"), "master", repotest.PutLine("d", 1))
+	foreign := repotest.Resign(t, "bob", forged, func(*object.Batch) {})
 	keepSealing(t, up)
 
 	var group submitGroup
@@ -255,7 +256,7 @@ func TestGroupIsJudgedOneByOne(t *testing.T) {
 	conversation := w.greetAs(Version)
 	must.Do(t, conversation.send(&group))
 	var receipts []object.Hash
-	for i, want := range []error{nil, branch.ErrInvalid, repo.ErrNotPermitted, nil} {
+	for i, want := range []error{nil, key.ErrBadSignature, repo.ErrNotPermitted, nil} {
 		out, err := await[*submitReply](conversation)
 		must.Do(t, err)
 		if err := out.Failed.failure(); !errors.Is(err, want) {
