@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"aergo/consensus/directory"
+	"aergo/consensus/term"
 	"aergo/contract/templates"
 	"aergo/internal/test/must"
 	"aergo/internal/test/random"
@@ -107,6 +108,11 @@ func TestLongBackupReplacesAbsentDelegate(t *testing.T) {
 				first.writeUntil("a backup", func() bool { return first.hasRow("stake_ranks", "d4", "rank", "5") })
 				first.writeUntilSeated("d0 d1 d2 d3")
 				began := first.status().Election.Term
+				first.writeUntil("a block of d3, since two terms without one end a candidacy", func() bool {
+					return slices.ContainsFunc(first.node.headRoll.Load().Records, func(r term.Record) bool {
+						return r.Key == w.member("d3").key.Public() && r.Made > 0
+					})
+				})
 
 				w.member("d3").stop()
 				first.writeUntilSeated("d0 d1 d2 d4")
