@@ -8,6 +8,7 @@ import (
 
 	"aergo/contract/aergosql/syntax"
 	"aergo/contract/lang"
+	"aergo/internal/lists"
 	"aergo/table/value"
 )
 
@@ -86,10 +87,7 @@ func (s selection) overlaps(o selection) bool {
 // the range of s.
 func (s selection) condition(column string) string {
 	column = syntax.QuoteName(column)
-	var terms []string
-	for _, v := range s.values {
-		terms = append(terms, v.String())
-	}
+	terms := lists.Map(s.values, lang.Value.String)
 	switch len(terms) {
 	case 0:
 	case 1:

@@ -16,6 +16,7 @@ import (
 
 	"aergo/internal/backoff"
 	"aergo/internal/codec"
+	"aergo/internal/lists"
 	"aergo/repo/object"
 )
 
@@ -138,10 +139,7 @@ func (p *Pool) resolve(ctx context.Context, address string) []string {
 		p.opts.Log.Warn("no workers found", "address", address, "error", err.Error())
 	}
 
-	var workers []string
-	for _, ip := range found {
-		workers = append(workers, net.JoinHostPort(ip, port))
-	}
+	workers := lists.Map(found, func(ip string) string { return net.JoinHostPort(ip, port) })
 	p.resolved[address] = workers
 	return workers
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"aergo/format/formulaguard"
+	"aergo/internal/lists"
 	"aergo/ops/plumbing"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -119,10 +120,7 @@ func (v *Visit) sampleQuery(ctx context.Context, m *queryView, at object.Hash) (
 			return nil
 		}
 
-		var line []cells.Cell
-		for _, enc := range row.Values[:min(len(row.Values), len(s.columns))] {
-			line = append(line, cells.Of(enc))
-		}
+		line := lists.Map(row.Values[:min(len(row.Values), len(s.columns))], cells.Of)
 		s.rows = append(s.rows, line)
 		if len(s.rows) > maxSeries {
 			return errFull

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	rowchange "aergo/ops/importer/change"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -45,10 +46,7 @@ func (im *importer) handOverFiles(repository string, home ref.Name) error {
 	if repository == "" || !im.hasImported {
 		return nil
 	}
-	var files []gitfiles.File
-	for _, f := range im.files {
-		files = append(files, gitfiles.File{Path: f.path, Table: f.table})
-	}
+	files := lists.Map(im.files, func(f *dataFile) gitfiles.File { return gitfiles.File{Path: f.path, Table: f.table} })
 	return worktree.With(im.api, repository, "aergo import-git", func(tree *worktree.Tree) error {
 		done, err := tree.Git().HandOver(im.ctx, files, im.refs[home].head)
 		for _, f := range files {

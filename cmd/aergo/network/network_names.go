@@ -11,6 +11,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
+	"aergo/internal/lists"
 	"aergo/net/peer"
 	"aergo/repo"
 	"aergo/repo/key"
@@ -186,9 +187,6 @@ func (a Commands) CompleteNetworkName(_ *cobra.Command, args []string, typed str
 	if len(args) > 0 || !named || strings.Contains(typed, "://") {
 		return nil, cobra.ShellCompDirectiveDefault
 	}
-	var words []string
-	for _, name := range a.knownNetworkNames() {
-		words = append(words, who+"@"+name)
-	}
+	words := lists.Map(a.knownNetworkNames(), func(name string) string { return who + "@" + name })
 	return words, cobra.ShellCompDirectiveNoFileComp
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"aergo/contract/evm/wire"
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	"aergo/repo/store/derived"
 )
@@ -57,17 +58,11 @@ func termsOf(l *Log) [][]byte {
 // conditions converts f to lists of search terms for the index of logs. A log that matches f has at least one
 // term from each list.
 func (f Filter) conditions() (all [][][]byte) {
-	var addresses [][]byte
-	for _, a := range f.Addresses {
-		addresses = append(addresses, keyOf(termAddress, a[:]))
-	}
+	addresses := lists.Map(f.Addresses, func(a wire.Address) []byte { return keyOf(termAddress, a[:]) })
 	all = append(all, addresses)
 
 	for i, wanted := range f.Topics {
-		var topics [][]byte
-		for _, topic := range wanted {
-			topics = append(topics, keyOf(byte(i), topic[:]))
-		}
+		topics := lists.Map(wanted, func(topic wire.Hash) []byte { return keyOf(byte(i), topic[:]) })
 		all = append(all, topics)
 	}
 
