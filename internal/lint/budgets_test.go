@@ -34,12 +34,12 @@ type part struct {
 var parts = [...]part{
 	{"upgrading", 700, []string{"operating/upgrading"}},
 	{"hosting", 6_000, []string{"operating/clusters", "operating/daemon", "operating/hosting", "operating/storage"}},
-	{"networks and contracts", 21_900, []string{
+	{"networks and contracts", 21_200, []string{
 		"operating/", "reference/aergosql", "reference/contracts", "reference/languages", "reference/templates",
 	}},
 	{"reference", 18_000, []string{"reference/"}},
 	{"start and guides", 15_000, []string{"start/", "guides/"}},
-	{"specifications and other pages", 28_100, []string{""}},
+	{"specifications and other pages", 27_800, []string{""}},
 }
 
 // wordsStep is the unit of a part's limit, so that mending a sentence need not change it.
