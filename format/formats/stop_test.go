@@ -14,7 +14,8 @@ var errLeft = errors.New("the client has left")
 func stopAt(n int) (stop func() error, calls *int) {
 	calls = new(int)
 	return func() error {
-		if *calls++; *calls >= n {
+		*calls++
+		if *calls >= n {
 			return errLeft
 		}
 		return nil

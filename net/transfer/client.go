@@ -56,9 +56,7 @@ func (o ClientOptions) withDefaults() ClientOptions {
 	if o.MaxBytes <= 0 {
 		o.MaxBytes = 64 << 30
 	}
-	if o.Attempts == 0 {
-		o.Attempts = 5
-	}
+	o.Attempts = cmp.Or(o.Attempts, 5)
 	if o.Wait == nil {
 		o.Wait = wait
 	}

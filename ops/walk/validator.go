@@ -135,7 +135,8 @@ const maxAskedOfMain = 64
 // onOwnChain reports whether b is on the chain of one of the known branches. It walks the chains back as far
 // as the time of b.
 func (v *Validator) onOwnChain(ctx context.Context, b branch.Block) (bool, error) {
-	if v.asked++; v.asked > maxAskedOfMain {
+	v.asked++
+	if v.asked > maxAskedOfMain {
 		if err := v.readAllHeads(ctx); err != nil {
 			return false, err
 		}

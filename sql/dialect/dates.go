@@ -34,7 +34,7 @@ func makeDatesComparable(all ...*expr) {
 // already set.
 func (e *expr) collateAsDate() {
 	if e.wrap == nil && e.op != opCollate {
-		e.wrap = wrapDates
+		e.wrap = &wrapDates
 	}
 }
 

@@ -94,7 +94,7 @@ func (e *expr) adaptForJSON() {
 	}
 	for i := from; i < len(e.args); i += every {
 		if a := e.args[i]; a.kind == Number || a.kind == JSON {
-			a.wrap = wrapJSON
+			a.wrap = &wrapJSON
 		}
 	}
 }

@@ -165,9 +165,9 @@ func (r *resolver) resolveOperation(e *expr, sc *scope) {
 func (e *expr) setResultKind(kind Kind) {
 	e.kind = kind
 	if kind.isExact() {
-		e.wrap = wrapExact
+		e.wrap = &wrapExact
 	} else if kind.isCollated() {
-		e.wrap = wrapDates
+		e.wrap = &wrapDates
 	}
 }
 
@@ -178,13 +178,13 @@ func (e *expr) setKindOfChoice(values []*expr) {
 	isAny := func(v *expr) bool { return v != nil && v.kind == Any }
 	isOther := func(v *expr) bool { return v != nil && v.kind != Any && v.kind != Text && v.kind != Null }
 	if slices.ContainsFunc(values, isAny) && !slices.ContainsFunc(values, isOther) {
-		e.wrap = wrapExact
+		e.wrap = &wrapExact
 	}
 }
 
 // useExactFunction makes e a call of the exact-arithmetic function num_NAME.
 func (e *expr) useExactFunction(name string) {
-	e.as, e.kind, e.wrap = "num_"+name, Number, wrapExact
+	e.as, e.kind, e.wrap = "num_"+name, Number, &wrapExact
 }
 
 func (r *resolver) resolveLiteral(e *expr) {
@@ -204,7 +204,7 @@ func (r *resolver) resolveLiteral(e *expr) {
 			check(ErrorAt(r.source, e.token.At, "", "%s is not a number", e.token.Text).Because(BadValue))
 		}
 		if _, fits := n.Int64(); !fits || n.Scale() > 0 || n.Coefficient().String() != e.as {
-			e.kind, e.wrap, e.as = Number, wrapExact, "'"+string(n.Append(nil))+"'"
+			e.kind, e.wrap, e.as = Number, &wrapExact, "'"+string(n.Append(nil))+"'"
 			r.chargeMemory(e.token.At, max(len(e.as)-len(e.token.Text), 0)) // a literal such as 1e900 expands to many digits
 		}
 	default:
@@ -259,7 +259,7 @@ func (r *resolver) resolvePrefix(e *expr) {
 // makeNativeInteger makes an expression yield one of SQLite's own integers, which bitwise operators need.
 func (e *expr) makeNativeInteger() {
 	if !e.kind.isNative() {
-		e.wrap = wrapInteger
+		e.wrap = &wrapInteger
 	}
 }
 

@@ -153,7 +153,7 @@ func (p *selectCore) valuesOf(column int) (all []*expr) {
 // makeExact makes an expression of integers comparable with exact numbers.
 func (e *expr) makeExact() {
 	if e.kind.isNative() {
-		e.kind, e.wrap = Number, wrapExact
+		e.kind, e.wrap = Number, &wrapExact
 	}
 }
 

@@ -180,10 +180,10 @@ type wrapper struct{ before, after string }
 
 var (
 	// wrapExact makes SQLite compare, sort and group numerically, also in outer queries.
-	wrapExact   = &wrapper{"( CAST (", "AS TEXT ) COLLATE exact )"}
-	wrapJSON    = &wrapper{"json (", ")"}      // turns digits into a JSON number
-	wrapInteger = &wrapper{"int_whole (", ")"} // accepts only integers
-	wrapDates   = &wrapper{"( (", ") COLLATE " + DateCollation + " )"}
+	wrapExact   = wrapper{"( CAST (", "AS TEXT ) COLLATE exact )"}
+	wrapJSON    = wrapper{"json (", ")"}      // turns digits into a JSON number
+	wrapInteger = wrapper{"int_whole (", ")"} // accepts only integers
+	wrapDates   = wrapper{"( (", ") COLLATE " + DateCollation + " )"}
 )
 
 // call holds the clauses of a function call, other than its arguments.

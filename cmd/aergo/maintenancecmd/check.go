@@ -151,8 +151,11 @@ func (a Commands) fsck(ctx context.Context, r repo.API) error {
 	if err != nil {
 		return err
 	}
-	if err := a.printFsck(f); err != nil || len(f.Problems) == 0 {
+	if err := a.printFsck(f); err != nil {
 		return err
+	}
+	if len(f.Problems) == 0 {
+		return nil
 	}
 	return cli.WithHint("aergo fsck --repair repairs what it can, and fetches the rest from the remotes", damagedError(len(f.Problems)))
 }

@@ -95,7 +95,7 @@ func (r *instantRules) filter(w *world, host int, s consensus.Send) []consensus.
 		return nil // a proof would make up for the dropped votes
 	}
 	h, err := consensus.DecodeHeader(n.Data)
-	if !isNote || err != nil || h.Extra[0] < yield {
+	if isVote := isNote && err == nil && h.Extra[0] >= yield; !isVote {
 		return []consensus.Send{s}
 	}
 

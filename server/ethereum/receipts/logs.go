@@ -66,7 +66,7 @@ func (f Filter) conditions() (all [][][]byte) {
 		all = append(all, topics)
 	}
 
-	all = slices.DeleteFunc(all, func(terms [][]byte) bool { return terms == nil })
+	all = slices.DeleteFunc(all, func(terms [][]byte) bool { return len(terms) == 0 })
 	if len(all) == 0 {
 		return [][][]byte{{{termAny}}}
 	}

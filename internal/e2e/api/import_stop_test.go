@@ -1,4 +1,4 @@
-package importer_test
+package api_test
 
 import (
 	"bytes"
