@@ -46,7 +46,7 @@ func TestSyncsOfABlock(t *testing.T) {
 					w.member(name).start()
 				}
 				m := w.member("d0")
-				for range blocksToOpenRun {
+				for range 2 * len(w.names) { // until the run is open, and each delegate has made its first block
 					m.addRows(1)
 				}
 

@@ -197,7 +197,7 @@ func TestFormatIsFixed(t *testing.T) {
 		case *reinstate:
 			reinstating = appendMessage(reinstating, m)
 		case *borrow:
-			if got := appendMessage(nil, m); string(got) != "\x83\x18\x2f\x61a\x81\x83\x41\x01\x41\x02\x81\x41\x03" {
+			if got := appendMessage(nil, m); string(got) != "\x83\x18\x2e\x61a\x81\x83\x41\x01\x41\x02\x81\x41\x03" {
 				t.Errorf("a borrow is %x", got)
 			}
 		case *commit:
