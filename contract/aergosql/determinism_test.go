@@ -44,7 +44,7 @@ func checkDeterministic(t *testing.T, pattern string) {
 		files = append(files, f)
 		for _, i := range f.Imports {
 			switch name := strings.Trim(i.Path.Value, `"`); name {
-			case "aergo/contract/lang", "aergo/repo/editions", "aergo/table/decimal", "aergo/table/value",
+			case "aergo/contract/lang", "aergo/internal/lists", "aergo/repo/editions", "aergo/table/decimal", "aergo/table/value",
 				"aergo/contract/aergosql/crypt", "aergo/contract/aergosql/inspect", "aergo/contract/aergosql/syntax",
 				"cmp", "crypto/sha256", "encoding/hex", "errors", "fmt", "iter", "math", "math/big", "slices", "strconv", "strings",
 				"sync", "sync/atomic", "unicode/utf8":
