@@ -27,10 +27,9 @@ func TestPartOfARunKeepsItsOwnReasons(t *testing.T) {
 		},
 	}
 	decidedIn := map[uint64]object.Hash{2: {3}, 3: block.ID, 4: {4}}
-	p := &planner{history: &history{batches: map[object.Hash]branch.Batch{batch.ID: batch}}}
 
 	for _, wanted := range []object.Run{{First: 2, Count: 3}, {First: 2, Count: 1}, {First: 3, Count: 2}, {First: 4, Count: 1}} {
-		spans := p.decidedBy(block, &entry, []object.Run{wanted})
+		spans := DecidedBy(block, batch, &entry, []object.Run{wanted})
 		if len(spans) != int(wanted.Count) {
 			t.Fatalf("%v: got %d spans", wanted, len(spans))
 		}
