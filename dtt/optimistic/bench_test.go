@@ -29,7 +29,7 @@ func BenchmarkRun(b *testing.B) {
 					m := workload.NewMachine(l.Blocks[0], work*perMicrosecond)
 					pool, e := newPool(b, workers), New[dtt.Unit, uint64](openingLedger{})
 					for b.Loop() {
-						err := e.Run(context.Background(), pool, n, func(_ context.Context, tx int, v *View[dtt.Unit, uint64]) error { return m.RunOn(tx, v) })
+						err := e.Run(b.Context(), pool, n, func(_ context.Context, tx int, v *View[dtt.Unit, uint64]) error { return m.RunOn(tx, v) })
 						must.Do(b, err)
 					}
 					b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*n), "ns/tx")

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"aergo/internal/lists"
 	"aergo/ops/columnar"
@@ -38,11 +39,8 @@ type indexRows struct {
 const entryBytes = 64
 
 func (t *target) newIndexRows(x *pgschema.Index) (*indexRows, error) {
-	list := ""
-	for _, element := range x.Elements {
-		list += ", (" + element.Value + ")"
-	}
-	text := "CASE WHEN " + cmp.Or(x.Where, "true") + " THEN ROW(" + list[2:] + ") END"
+	values := lists.Map(x.Elements, func(e pgschema.IndexElement) string { return "(" + e.Value + ")" })
+	text := "CASE WHEN " + cmp.Or(x.Where, "true") + " THEN ROW(" + strings.Join(values, ", ") + ") END"
 	e, err := pgparse.ParseExpr(text)
 	if err != nil {
 		return nil, err

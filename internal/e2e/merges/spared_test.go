@@ -26,8 +26,8 @@ func randomStatement(draw *rand.Rand, rows []int) string {
 	var ops []string
 	for _, row := range rows[:1+draw.IntN(len(rows))] {
 		v := randomValues[draw.IntN(len(randomValues))]
-		change := []string{`"fields":{"a":` + v + `}`, `"fields":{"b":` + v + `}`, `"fields":{"a":` + v + `,"b":2}`, `"unset":["a"]`}[draw.IntN(4)]
-		ops = append(ops, fmt.Sprintf(`{"table":"t","key":"k%d","op":"put",%s}`, row, change))
+		changes := []string{`"fields":{"a":` + v + `}`, `"fields":{"b":` + v + `}`, `"fields":{"a":` + v + `,"b":2}`, `"unset":["a"]`}
+		ops = append(ops, fmt.Sprintf(`{"table":"t","key":"k%d","op":"put",%s}`, row, changes[draw.IntN(len(changes))]))
 	}
 	return `{"tx":[` + strings.Join(ops, ",") + `]}`
 }
