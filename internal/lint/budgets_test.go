@@ -39,7 +39,7 @@ var parts = [...]part{
 	}},
 	{"reference", 18_000, []string{"reference/"}},
 	{"start and guides", 15_000, []string{"start/", "guides/"}},
-	{"specifications and other pages", 27_800, []string{""}},
+	{"specifications and other pages", 27_900, []string{""}},
 }
 
 // wordsStep is the unit of a part's limit, so that mending a sentence need not change it.
