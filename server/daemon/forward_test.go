@@ -40,6 +40,12 @@ func (l *cluster) addReadOnlyNode(name string) {
 	must.Do(t, err)
 	l.replicate(name)
 	l.startNode(name)
+
+	// A node passes changes on only to the delegates that it has heard from.
+	must.Become(t, name+" has heard from a delegate", func() bool {
+		producers, err := l.node(name).node.Producers(t.Context())
+		return err == nil && len(producers) > 0
+	})
 }
 
 func TestANodeWithoutASeatPassesPushesOn(t *testing.T) {
