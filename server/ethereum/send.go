@@ -46,8 +46,7 @@ func (v *visit) sendRawTransaction(p jsonrpc.Params) (any, error) {
 // send several transactions concurrently, and they may arrive out of order. It does not wait if the gap is
 // larger than the number of requests that can be in flight.
 func (v *visit) awaitNonce(from wire.Address, nonce wire.Uint) error {
-	tick := time.NewTicker(pollInterval) // poll for transactions submitted by other routes
-	defer tick.Stop()
+	tick := time.Tick(pollInterval) // poll for transactions submitted by other routes
 	v.waiting.Add(1)
 	defer v.waiting.Add(-1)
 
@@ -63,7 +62,7 @@ func (v *visit) awaitNonce(from wire.Address, nonce wire.Uint) error {
 
 		select {
 		case <-reached:
-		case <-tick.C:
+		case <-tick:
 		case <-v.ctx.Done():
 			return v.ctx.Err()
 		}

@@ -73,8 +73,7 @@ func (k *socket) read(ctx context.Context, into chan<- []byte) {
 // serveMessages answers messages and sends notifications, for as long as the request that opened the socket
 // would still be admitted. It returns the reason why it stopped.
 func (s *Server) serveMessages(k *socket, r *http.Request, messages <-chan []byte) error {
-	tick := time.NewTicker(pollInterval)
-	defer tick.Stop()
+	tick := time.Tick(pollInterval)
 
 	for changed := s.changes.Next(); ; {
 		var message []byte
@@ -84,7 +83,7 @@ func (s *Server) serveMessages(k *socket, r *http.Request, messages <-chan []byt
 		case message = <-messages:
 		case <-changed:
 			changed = s.changes.Next()
-		case <-tick.C:
+		case <-tick:
 		}
 
 		at, err := s.admit(r)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/internal/backoff"
 	"aergo/server/postgres/locks"
 	"aergo/sql/pgquery"
 	"aergo/sql/pgtype"
@@ -112,10 +113,8 @@ func (f sessionFunctions) sleep(_ *pgtype.Call, args []pgtype.Value) (pgtype.Val
 	if f.isCommitting || inputsOf(f.ctx).isReplay || !(seconds > 0) {
 		return "", nil
 	}
-	select {
-	case <-time.After(time.Duration(min(seconds, maxSeconds) * float64(time.Second))):
-		return "", nil
-	case <-f.ctx.Done():
+	if backoff.Sleep(f.ctx, time.Duration(min(seconds, maxSeconds) * float64(time.Second))) != nil {
 		return nil, context.Cause(f.ctx)
 	}
+	return "", nil
 }

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"aergo/internal/backoff"
 	"aergo/internal/problem"
 	"aergo/server/postgres/database"
 	"aergo/server/postgres/locks"
@@ -114,10 +115,7 @@ func (v *Server) Serve(ctx context.Context, l net.Listener) {
 			return
 		case err != nil:
 			v.opts.Report(Report{Verb: VerbConnect, Code: codeResources, Err: err})
-			select {
-			case <-ctx.Done():
-			case <-time.After(acceptPause):
-			}
+			_ = backoff.Sleep(ctx, acceptPause) // the end of ctx closes the listener
 		case v.beginLogin(conn):
 			running.Go(func() { v.serve(connCtx, conn) })
 		default:

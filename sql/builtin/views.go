@@ -3,9 +3,9 @@ package builtin
 import (
 	"context"
 	"errors"
-	"slices"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/ops/query"
 	"aergo/repo/state/key"
 	"aergo/table"
@@ -101,10 +101,7 @@ func (cat *Catalog) views(revision string) (all []StoredView, err error) {
 // View returns the view of a name, ignoring case, or the zero view if there is none.
 func (cat *Catalog) View(name, revision string) (StoredView, error) {
 	all, err := cat.views(revision)
-	at := slices.IndexFunc(all, func(v StoredView) bool { return v.Name == name })
-	if at < 0 {
-		at = slices.IndexFunc(all, func(v StoredView) bool { return strings.EqualFold(v.Name, name) })
-	}
+	at := indexFold(name, lists.Map(all, func(v StoredView) string { return v.Name }))
 	if at < 0 {
 		return StoredView{}, err
 	}

@@ -55,12 +55,9 @@ func mayBeFunction(name string) bool {
 	if name == "current_timestamp" || name == "current_date" {
 		return false
 	}
-	for _, prefix := range [...]string{"pg_", "_pg_", "current_", "has_", "to_reg", "txid_"} {
-		if strings.HasPrefix(name, prefix) {
-			return true
-		}
-	}
-	return strings.HasSuffix(name, "val") || strings.HasSuffix(name, "_description") ||
+	hasPrefix := func(prefix string) bool { return strings.HasPrefix(name, prefix) }
+	return slices.ContainsFunc([]string{"pg_", "_pg_", "current_", "has_", "to_reg", "txid_"}, hasPrefix) ||
+		strings.HasSuffix(name, "val") || strings.HasSuffix(name, "_description") ||
 		slices.Contains([]string{"user", "session_user", "version", "set_config", "format_type", "getdatabaseencoding", "acldefault"}, name)
 }
 

@@ -112,7 +112,7 @@ func (c *compiler) lookupType(named *pgparse.Type) (pgtype.Type, pgtype.Mod) {
 	case missing != nil:
 		panic(pgparse.Failure{Err: cmp.Or(err, missing)})
 	case named.IsArray:
-		return arrayOf(pgtype.Type(oid)), pgtype.NoMod
+		return pgtype.Type(oid).MustArray(), pgtype.NoMod
 	}
 	return pgtype.Type(oid), pgtype.NoMod
 }

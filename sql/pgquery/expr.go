@@ -296,20 +296,13 @@ func (c *compiler) array(e *pgparse.Expr, sc *scope, element pgtype.Type) *expr 
 		element = c.unify("ARRAY", elements)
 	}
 
-	x := c.fold(derive(arrayOf(element), func() value {
+	x := c.fold(derive(element.MustArray(), func() value {
 		return pgtype.Array{Lower: 1, Elements: evalAll(make([]value, 0, len(elements)), elements)}
 	}, elements...))
 	if len(elements) > 0 && !slices.ContainsFunc(elements, func(other *expr) bool { return other.mod != elements[0].mod }) {
 		x.mod = elements[0].mod
 	}
 	return x
-}
-
-func arrayOf(element pgtype.Type) pgtype.Type {
-	if element.Array() == 0 {
-		panic(unsupported("arrays of %s", element))
-	}
-	return element.Array()
 }
 
 // nameSubscript returns a byte of a name, counted from 0. Zeros pad a name to its full size.
@@ -351,7 +344,7 @@ func (c *compiler) subscript(e *pgparse.Expr, sc *scope) *expr {
 	}
 	t := base.typ.Element()
 	if e.Op == pgparse.Slice {
-		t = arrayOf(t)
+		t = t.MustArray()
 	}
 	x := derive(t, func() value {
 		a, isArray := base.eval().(pgtype.Array)

@@ -319,7 +319,7 @@ func (c *compiler) inList(e *pgparse.Expr, sc *scope) *expr {
 // quantifiedArray compiles x operator ANY (array), or ALL.
 func (c *compiler) quantifiedArray(operator string, isAll bool, left, list *expr) *expr {
 	if list.typ == pgtype.Unknown {
-		list = c.implicit(list, arrayOf(must(pgtype.FindOperator(operator, left.typ, pgtype.Unknown)).Args[1]))
+		list = c.implicit(list, must(pgtype.FindOperator(operator, left.typ, pgtype.Unknown)).Args[1].MustArray())
 	}
 	if list.typ.Element() == 0 {
 		panic(errorf(codeWrongObject, "op ANY/ALL (array) requires array on right side"))

@@ -111,7 +111,7 @@ func (c *compiler) arraySubquery(q *pgparse.Query, sc *scope) *expr {
 	r := c.subquery(q, sc)
 	col := onlyColumn(r)
 	kept := c.newAccount()
-	x := c.overRows(arrayOf(col.Type), r, func() value {
+	x := c.overRows(col.Type.MustArray(), r, func() value {
 		kept.release()
 		a := pgtype.Array{Lower: 1}
 		r.run(func(row []value) bool {

@@ -20,9 +20,9 @@ func (p prefix) terms() []int {
 	return slices.DeleteFunc(append(slices.Clone(p.equal), p.low, p.high), func(i int) bool { return i < 0 })
 }
 
-// isUsable reports whether the stored values of a column can be compared, without being decoded, with the
-// value in term, a search condition on that column.
-func (t *storedTable) isUsable(term pgquery.Term) bool {
+// Decides implements pgquery.Summarizer. It reports whether the stored values of a column can be compared,
+// without being decoded, with the value in term, a search condition on that column.
+func (t *storedTable) Decides(term pgquery.Term) bool {
 	c := &t.Columns[term.Column]
 	isAlike := term.Type == c.Type || isInteger(term.Type) && isInteger(c.Type) || isText(term.Type) && isText(c.Type)
 	return isAlike && !isWordSearch(term) && isOrdered(c)
@@ -33,7 +33,7 @@ func (t *storedTable) prefixOf(terms []pgquery.Term, columns []int) prefix {
 	for _, column := range columns {
 		find := func(operators ...string) int {
 			return slices.IndexFunc(terms, func(k pgquery.Term) bool {
-				return k.Column == column && slices.Contains(operators, k.Operator) && t.isUsable(k)
+				return k.Column == column && slices.Contains(operators, k.Operator) && t.Decides(k)
 			})
 		}
 		at := find("=")

@@ -122,7 +122,7 @@ func (db *Database) builtinColumns(b *builtin.Table) ([]pgschema.Column, error) 
 
 // builtinValue decodes a cell of b. A value that does not fit its column is an exception.
 func (db *Database) builtinValue(b *builtin.Table, origin builtin.Origin, c *pgschema.Column, enc []byte) (pgtype.Value, error) {
-	enc, err := db.loadValue(enc)
+	enc, err := db.reader.ReadValue(db.ctx, enc)
 	if err != nil {
 		return nil, err
 	}

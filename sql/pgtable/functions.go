@@ -3,6 +3,7 @@ package pgtable
 import (
 	"errors"
 	"math"
+	"slices"
 	"strings"
 
 	"aergo/sql/builtin"
@@ -54,9 +55,7 @@ func (db *Database) routine(contract, name, revision string) (*pgtype.Function, 
 	if f.Result == pgtype.Int8 {
 		f.Result = pgtype.Numeric // integers in contracts are unbounded
 	}
-	for range found.Parameters {
-		f.Args = append(f.Args, pgtype.Any)
-	}
+	f.Args = slices.Repeat([]pgtype.Type{pgtype.Any}, len(found.Parameters))
 	f.Eval = func(call *pgtype.Call, args []pgtype.Value) (pgtype.Value, error) {
 		encoded := make([][]byte, len(args))
 		for i, v := range args {

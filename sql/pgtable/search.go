@@ -157,7 +157,7 @@ func (s *search) run(revision string, values []pgtype.Value, yield func([]pgtype
 func (s *search) encodeOperands(values []pgtype.Value) [][][]byte {
 	all := make([][][]byte, len(s.Terms))
 	for i, term := range s.Terms {
-		if !s.table.isUsable(term) {
+		if !s.table.Decides(term) {
 			continue
 		}
 		list := values[i : i+1]

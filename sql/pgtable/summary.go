@@ -10,9 +10,6 @@ import (
 	"aergo/table/decimal"
 )
 
-// Decides implements pgquery.Summarizer.
-func (t *storedTable) Decides(term pgquery.Term) bool { return t.isUsable(term) }
-
 // CanMeasure implements pgquery.Summarizer.
 func (t *storedTable) CanMeasure(m pgquery.Measure) bool {
 	switch m.Function {

@@ -172,15 +172,6 @@ func (t *storedTable) field(column int, byName bool) columnar.Field {
 	return f
 }
 
-// loadValue returns enc, or the content of the long value that enc refers to. Rows hold only references to
-// long values.
-func (db *Database) loadValue(enc []byte) ([]byte, error) {
-	if !value.IsLong(enc) {
-		return enc, nil
-	}
-	return db.reader.ReadValue(db.ctx, enc)
-}
-
 func errMisfit(c pgquery.Column, enc []byte) error {
 	err := pgparse.Errorf(pgparse.CodeOutOfRange, "column %s: %.40s is not a value of type %s", c.Name, value.AppendPlain(nil, enc), c.Type)
 	return err.WithHint("convert it with CAST(x AS NUMERIC) or CAST(x AS TEXT)")
@@ -190,7 +181,7 @@ func errMisfit(c pgquery.Column, enc []byte) error {
 // value, an enum label or an exception. If showsException is set, the text of an exception is stored in the
 // extra element of row that is reserved for the exceptions of that column.
 func (t *storedTable) decodeSlow(row []pgtype.Value, column int, enc, tuple []byte, showsException bool) error {
-	enc, err := t.db.loadValue(enc)
+	enc, err := t.db.reader.ReadValue(t.db.ctx, enc)
 	if err != nil {
 		return err
 	}

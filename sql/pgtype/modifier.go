@@ -67,7 +67,7 @@ func Lookup(name string, mods []int, isArray bool) (t Type, mod Mod, err error) 
 			mod = encodeFields(fields)<<16 | mod&allDigits
 		}
 		if isArray || name[0] == '_' {
-			t = arrayOf(t)
+			t = t.MustArray()
 		}
 		return t, mod, nil
 	}
@@ -77,7 +77,8 @@ func Lookup(name string, mods []int, isArray bool) (t Type, mod Mod, err error) 
 	return 0, NoMod, pgparse.Errorf(pgparse.CodeUndefinedObject, "type %q does not exist", name)
 }
 
-func arrayOf(t Type) Type {
+// MustArray is like Array, but panics with the error for the client if there are no arrays of t.
+func (t Type) MustArray() Type {
 	if t.Array() == 0 {
 		panic(pgparse.Unsupported("arrays of %s", t))
 	}

@@ -243,7 +243,7 @@ func (c *Call) resolvePolymorphic() (call *Call, err error) {
 		case c.element == 0:
 			panic(pgparse.Errorf(pgparse.CodeTypeMismatch, "could not determine polymorphic type because input has type unknown"))
 		case isArray:
-			return arrayOf(c.element)
+			return c.element.MustArray()
 		}
 		return c.element
 	}
