@@ -100,11 +100,7 @@ func reservedInModules() nameSet {
 func parameterNames(f *lang.Function) []string {
 	taken := append(reservedInModules(), strings.Fields(`at called err any big bool object Answered integerWord boolWord listWord fileWord
 		readText readInteger readBool readList readFile`)...)
-	var out []string
-	for _, p := range f.Parameters {
-		out = append(out, taken.allocate(p.Name, false))
-	}
-	return out
+	return lists.Map(f.Parameters, func(p lang.Column) string { return taken.allocate(p.Name, false) })
 }
 
 // publicFunctions returns the functions that are not private.

@@ -11,6 +11,7 @@ import (
 
 	"aergo/branch"
 	"aergo/contract/evm/wire"
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	"aergo/server/ethereum/jsonrpc"
 	"aergo/server/ethereum/receipts"
@@ -72,11 +73,8 @@ func (q *logQuery) check() error {
 }
 
 func (q *logQuery) filter() receipts.Filter {
-	f := receipts.Filter{Addresses: q.Address}
-	for _, choices := range q.Topics {
-		f.Topics = append(f.Topics, choices)
-	}
-	return f
+	topics := lists.Map(q.Topics, func(choices oneOrMany[wire.Hash]) []wire.Hash { return choices })
+	return receipts.Filter{Addresses: q.Address, Topics: topics}
 }
 
 // heightOr returns the height that n specifies, or other if it specifies none.

@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+
+	"aergo/internal/lists"
 )
 
 // defaultPageItems is the default number of items on a page of a list.
@@ -156,10 +158,7 @@ func (v *Visit) answerList(a Answer, l *listPage, err error) (Answer, error) {
 
 // answerAll responds with a list that is not paginated.
 func answerAll[T, S any](v *Visit, a Answer, items []T, err error, shaped func(T) S) (Answer, error) {
-	l := &listPage{}
-	for _, item := range items {
-		l.items = append(l.items, encodeLine(shaped(item)))
-	}
+	l := &listPage{items: lists.Map(items, func(item T) json.RawMessage { return encodeLine(shaped(item)) })}
 	return v.answerList(a, l, err)
 }
 

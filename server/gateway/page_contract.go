@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strconv"
 
+	"aergo/internal/lists"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/shape"
@@ -84,9 +85,7 @@ func (v *Visit) contractPage() (Answer, error) {
 			return Answer{}, err
 		}
 	}
-	for _, f := range m.Offers.Functions {
-		m.Forms = append(m.Forms, formOf(name, f, mayCall))
-	}
+	m.Forms = lists.Map(m.Offers.Functions, func(f shape.Function) callform.Form { return formOf(name, f, mayCall) })
 	return v.render(a, "contract", pageFrame{Title: "Contract " + cells.Line(name), At: m.At, Page: "contracts", Main: m})
 }
 

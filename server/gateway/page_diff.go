@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/internal/lists"
 	"aergo/ops/display"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
@@ -153,9 +154,7 @@ func (v *Visit) readDiff(m *diffView, skip int) error {
 	}
 
 	tables, _ := v.repo.Tables(v.ctx, to) // a partial clone just offers fewer choices
-	for _, t := range listedTables(tables) {
-		m.Tables = append(m.Tables, t.Name)
-	}
+	m.Tables = lists.Map(listedTables(tables), func(t repo.Table) string { return t.Name })
 	if m.Table != "" && !slices.Contains(m.Tables, m.Table) {
 		m.Tables = append(m.Tables, m.Table)
 	}
@@ -197,9 +196,7 @@ func (v *Visit) newPicker(p revisionPicker, recent []repo.Block) revisionPicker 
 		}
 		group.Options = append(group.Options, revisionOption{c.Name, c.Name})
 	}
-	for _, b := range recent {
-		commits.Options = append(commits.Options, revisionOption{b.ID.String(), commitTitle(b)})
-	}
+	commits.Options = lists.Map(recent, func(b repo.Block) revisionOption { return revisionOption{b.ID.String(), commitTitle(b)} })
 
 	isChosen := func(o revisionOption) bool { return o.Value == p.Chosen }
 	if p.Chosen != "" && !slices.ContainsFunc(slices.Concat(branches.Options, tags.Options, commits.Options), isChosen) {

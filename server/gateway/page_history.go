@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/internal/lists"
 	"aergo/ops/display"
 	"aergo/ops/plumbing"
 	"aergo/repo"
@@ -103,10 +104,7 @@ func (v *Visit) homeRevision() string {
 
 // messageOf returns the message to show for a block: that of each of its commits, a paragraph each.
 func messageOf(b repo.Block) string {
-	var messages []string
-	for _, c := range b.Commits() {
-		messages = append(messages, display.DescribeMerge(c.Message, b.Batches))
-	}
+	messages := lists.Map(b.Commits(), func(c repo.Commit) string { return display.DescribeMerge(c.Message, b.Batches) })
 	if len(b.Batches)+len(b.Orders) == 0 && messages[0] == "" {
 		return "Empty commit"
 	}

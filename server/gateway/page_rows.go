@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/ops/display"
 	"aergo/ops/plumbing"
 	"aergo/ops/recalc"
@@ -76,10 +77,7 @@ func (v *Visit) readRow(m *rowView) (row repo.Row, err error) {
 	case m.IsDeleted && len(edits) == 0:
 		return row, getErr
 	case m.IsDeleted:
-		var last []value.Field
-		for _, f := range edits[0].Fields {
-			last = append(last, value.Field{Name: f.Name, Enc: f.Old})
-		}
+		last := lists.Map(edits[0].Fields, func(f repo.FieldDifference) value.Field { return value.Field{Name: f.Name, Enc: f.Old} })
 		m.Title = cells.TitleOf(formats, []rowkey.Component{rowkey.Text(m.Key)}, last)
 		m.Title.Key = m.Key
 		return row, nil
@@ -93,10 +91,8 @@ func (v *Visit) readRow(m *rowView) (row repo.Row, err error) {
 func (v *Visit) readFields(m *rowView, row repo.Row, formats *display.Table) error {
 	blamed, err := v.repo.Blame(v.ctx, m.Table, m.Key, m.Block.String())
 	if plumbing.IsLacking(err) {
-		blamed, err = nil, nil
-		for _, f := range row.Fields {
-			blamed = append(blamed, repo.FieldBlame{Field: f.Name, Value: f.Enc})
-		}
+		blamed = lists.Map(row.Fields, func(f value.Field) repo.FieldBlame { return repo.FieldBlame{Field: f.Name, Value: f.Enc} })
+		err = nil
 	}
 	results, tuple := v.results(m.Table, m.Block.String()), rowkey.Append(nil, row.Key...)
 	for i := 0; results != nil && i < len(formats.Schema.Columns); i++ { // a new row has no stored results

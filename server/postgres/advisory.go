@@ -113,7 +113,7 @@ func (f sessionFunctions) sleep(_ *pgtype.Call, args []pgtype.Value) (pgtype.Val
 	if f.isCommitting || inputsOf(f.ctx).isReplay || !(seconds > 0) {
 		return "", nil
 	}
-	if backoff.Sleep(f.ctx, time.Duration(min(seconds, maxSeconds) * float64(time.Second))) != nil {
+	if backoff.Sleep(f.ctx, time.Duration(min(seconds, maxSeconds)*float64(time.Second))) != nil {
 		return nil, context.Cause(f.ctx)
 	}
 	return "", nil

@@ -11,10 +11,12 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/server/postgres/command"
 	"aergo/server/postgres/copyformat"
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
+	"aergo/sql/pgquery"
 	"aergo/sql/pgschema"
 	"aergo/sql/pgtable"
 	"aergo/sql/pgtype"
@@ -57,10 +59,7 @@ func (s *session) prepareCopy(ctx context.Context, c command.Copy) (*statement, 
 	}
 	list := []string{"*"}
 	if c.Columns != nil {
-		list = nil
-	}
-	for _, name := range c.Columns {
-		list = append(list, lexer.Quote(name))
+		list = lists.Map(c.Columns, lexer.Quote)
 	}
 	st, err := s.prepareQuery(ctx, "SELECT "+strings.Join(list, ", ")+" FROM "+c.Table, nil)
 	if err != nil {
@@ -86,11 +85,7 @@ func (s *session) prepareCopy(ctx context.Context, c command.Copy) (*statement, 
 }
 
 func (st *statement) names() [][]byte {
-	names := make([][]byte, len(st.columns))
-	for i, c := range st.columns {
-		names[i] = []byte(c.Name)
-	}
-	return names
+	return lists.Map(st.columns, func(c pgquery.Column) []byte { return []byte(c.Name) })
 }
 
 // copyTo sends the rows of a query.

@@ -14,11 +14,7 @@ func listJSON(v *gateway.Visit) (gateway.Answer, error) {
 	out := struct {
 		Items  []shape.Proposal `json:"items"`
 		Before uint64           `json:"before,omitempty"`
-	}{[]shape.Proposal{}, next}
-
-	for _, p := range all {
-		out.Items = append(out.Items, shape.OfProposal(p))
-	}
+	}{lists.Map(all, shape.OfProposal), next}
 	return gateway.JSON(out), err
 }
 

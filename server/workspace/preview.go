@@ -125,9 +125,7 @@ func (out *uploadJSON) describePlan(p *upload.Plan) {
 	}
 	if f := formats.ByFileName(p.Name); f != nil {
 		sheets, _ := formats.Headings(f.Name(), p.Data) // the preview reports a file that cannot be read
-		for _, s := range sheets {
-			out.Sheets = append(out.Sheets, s.Sheet)
-		}
+		out.Sheets = lists.Map(sheets, func(s formats.Heading) string { return s.Sheet })
 	}
 }
 

@@ -129,11 +129,7 @@ func (c *Contracts) Find(contract, name string) (ContractFunction, error) {
 		return ContractFunction{}, &dialect.Error{Detail: "there is no contract " + contract, Help: list, Mistake: dialect.NoFunction}
 	}
 
-	names = nil
-	for _, f := range found.Functions {
-		names = append(names, f.Name)
-	}
-	at := indexFold(name, names)
+	at := indexFold(name, lists.Map(found.Functions, func(f *lang.Function) string { return f.Name }))
 	if at < 0 || found.Functions[at].Private {
 		why := fmt.Sprintf("contract %s has no function %s that others may call", found.Name, name)
 		return ContractFunction{}, &dialect.Error{Detail: why, Help: list, Mistake: dialect.NoFunction}

@@ -164,10 +164,7 @@ func convertAlternatives(all ...*expr) {
 // convertCompared converts values that are compared with each other, and with the rows of q unless that is
 // nil. Rows are compared field by field.
 func convertCompared(q *query, all ...*expr) {
-	var rows [][]*expr
-	for _, e := range all {
-		rows = append(rows, e.fields())
-	}
+	rows := lists.Map(all, (*expr).fields)
 	if q != nil {
 		rows = append(rows, q.fields())
 	}

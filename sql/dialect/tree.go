@@ -1,6 +1,9 @@
 package dialect
 
-import "aergo/sql/lexer"
+import (
+	"aergo/internal/lists"
+	"aergo/sql/lexer"
+)
 
 // Kind is the statically inferred type of an expression.
 type Kind uint8
@@ -168,12 +171,7 @@ func (e *expr) isString() bool {
 }
 
 // nameParts returns the unquoted parts of a column's name.
-func (e *expr) nameParts() (parts []string) {
-	for _, t := range e.names {
-		parts = append(parts, t.Unquoted())
-	}
-	return parts
-}
+func (e *expr) nameParts() []string { return lists.Map(e.names, token.Unquoted) }
 
 // wrapper is the SQL that is written around an expression.
 type wrapper struct{ before, after string }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 
+	"aergo/internal/lists"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgschema"
 	"aergo/sql/pgtype"
@@ -236,11 +237,8 @@ func (r *relation) numbers(columns []int) (keys []int64) {
 }
 
 // names returns the names of the columns with the given numbers.
-func (r *relation) names(keys []int64) (names []string) {
-	for _, n := range keys {
-		names = append(names, r.columns[n-1].name)
-	}
-	return names
+func (r *relation) names(keys []int64) []string {
+	return lists.Map(keys, func(n int64) string { return r.columns[n-1].name })
 }
 
 func (d *Database) describeConstraints(r *relation) {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/sql/lexer"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgschema"
@@ -30,11 +31,7 @@ func (d *Database) formatType(t pgtype.Type, mod pgtype.Mod) string {
 
 // columnList returns the names of the numbered columns as a comma-separated list of SQL identifiers.
 func (r *relation) columnList(keys []int64) string {
-	names := r.names(keys)
-	for i, name := range names {
-		names[i] = pgparse.Identifier(name)
-	}
-	return strings.Join(names, ", ")
+	return strings.Join(lists.Map(r.names(keys), pgparse.Identifier), ", ")
 }
 
 // showConstraint implements pg_get_constraintdef.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
 )
@@ -131,11 +132,8 @@ func constantFunction(result pgtype.Type, answer any, args ...pgtype.Type) *pgty
 }
 
 // fields returns columns of one type, for the rows of a function.
-func fields(t pgtype.Type, names ...string) (all []pgtype.Field) {
-	for _, name := range names {
-		all = append(all, pgtype.Field{Name: name, Type: t})
-	}
-	return all
+func fields(t pgtype.Type, names ...string) []pgtype.Field {
+	return lists.Map(names, func(name string) pgtype.Field { return pgtype.Field{Name: name, Type: t} })
 }
 
 // settings returns the session's settings, and the limits that drivers ask for.
@@ -148,15 +146,9 @@ func (d *Database) settings() map[string]string {
 // allSettings returns pg_settings as a function.
 func (d *Database) allSettings() *pgtype.Function {
 	r := d.systemRelation(system.name, "pg_settings")
-	var columns []pgtype.Field
-	for _, c := range r.columns {
-		columns = append(columns, pgtype.Field{Name: c.name, Type: c.typ})
-	}
-	return setFunction(columns, func() (rows [][]pgtype.Value) {
-		for _, values := range d.rowsOf(r).values {
-			rows = append(rows, values[:len(columns)])
-		}
-		return rows
+	columns := lists.Map(r.columns, func(c column) pgtype.Field { return pgtype.Field{Name: c.name, Type: c.typ} })
+	return setFunction(columns, func() [][]pgtype.Value {
+		return lists.Map(d.rowsOf(r).values, func(values []pgtype.Value) []pgtype.Value { return values[:len(columns)] })
 	})
 }
 

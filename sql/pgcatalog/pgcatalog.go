@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgschema"
 	"aergo/sql/pgtype"
@@ -425,9 +426,6 @@ func procedureRow(p procedure) row {
 	}
 }
 
-func keywords() (all [][]any) {
-	for _, word := range pgparse.Reserved() {
-		all = append(all, []any{word, "R", "reserved"})
-	}
-	return all
+func keywords() [][]any {
+	return lists.Map(pgparse.Reserved(), func(word string) []any { return []any{word, "R", "reserved"} })
 }

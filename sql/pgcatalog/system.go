@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
 	"aergo/sql/pgschema"
@@ -126,11 +127,8 @@ func (d *Database) Relation(schema, name string) (*pgquery.Relation, error) {
 	}}, nil
 }
 
-func queryColumns(columns []column) (all []pgquery.Column) {
-	for _, c := range columns {
-		all = append(all, pgquery.Column{Name: c.name, Type: c.typ, Mod: c.mod})
-	}
-	return all
+func queryColumns(columns []column) []pgquery.Column {
+	return lists.Map(columns, func(c column) pgquery.Column { return pgquery.Column{Name: c.name, Type: c.typ, Mod: c.mod} })
 }
 
 // rowsOf returns the rows of a catalog table. It caches them for other references to the table in the same

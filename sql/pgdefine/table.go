@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"aergo/contract/lang"
+	"aergo/internal/lists"
 	"aergo/ops/edit"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgquery"
@@ -97,10 +98,7 @@ func (r *runner) createTable(c *pgparse.CreateTable) {
 		return
 	}
 
-	var columns []pgschema.Column
-	for _, d := range c.Columns {
-		columns = append(columns, e.definedColumn(d))
-	}
+	columns := lists.Map(c.Columns, e.definedColumn)
 	switch {
 	case slices.ContainsFunc(c.Constraints, isPrimary):
 		e.declareAll(columns)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
 )
@@ -414,10 +415,8 @@ func (g *grouping) buildGroups(c *compiler, from *join, isCounted bool, kept *ac
 		return grp
 	}
 
-	keys, widest := make([]*expr, len(g.keys)), 0
-	for i, k := range g.keys {
-		keys[i] = c.withExceptions(k.value)
-	}
+	keys := lists.Map(g.keys, func(k groupKey) *expr { return c.withExceptions(k.value) })
+	widest := 0
 	for _, a := range g.aggregates {
 		widest = max(widest, len(a.args))
 	}

@@ -3,6 +3,7 @@ package pgquery
 import (
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
 )
@@ -219,10 +220,7 @@ func (c *compiler) sortKeys(s *selection, terms []pgparse.Term, sc *scope, claus
 
 // distinctOn returns the keys of DISTINCT ON, and the full sort keys, which begin with the DISTINCT ON keys.
 func (c *compiler) distinctOn(s *selection, list []*pgparse.Expr, order []sortKey, sc *scope) (firsts, all []sortKey) {
-	var terms []pgparse.Term
-	for _, e := range list {
-		terms = append(terms, pgparse.Term{Value: e})
-	}
+	terms := lists.Map(list, func(e *pgparse.Expr) pgparse.Term { return pgparse.Term{Value: e} })
 	firsts, all = c.sortKeys(s, terms, sc, "DISTINCT ON"), order
 	for _, k := range firsts {
 		if !slices.ContainsFunc(order, func(other sortKey) bool { return other.at == k.at }) {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
 	"aergo/sql/pgtype/datetime"
@@ -139,19 +140,11 @@ func (c *compiler) sortedOrder(rows [][]value, keys []sortKey) []int32 {
 		return cmp.Or(compareRows(keys, rows[a.at], rows[b.at]), int(a.at-b.at))
 	})
 
-	order := make([]int32, len(rows))
-	for i, e := range entries {
-		order[i] = e.at
-	}
-	return order
+	return lists.Map(entries, func(e entry) int32 { return e.at })
 }
 
 func (c *compiler) sortRows(rows [][]value, keys []sortKey) [][]value {
-	sorted := make([][]value, len(rows))
-	for i, at := range c.sortedOrder(rows, keys) {
-		sorted[i] = rows[at]
-	}
-	return sorted
+	return lists.Map(c.sortedOrder(rows, keys), func(at int32) []value { return rows[at] })
 }
 
 // cutoff is the last row that a sort with a LIMIT still needs.

@@ -3,6 +3,7 @@ package pgquery
 import (
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
 )
@@ -105,10 +106,7 @@ func (c *compiler) windowCall(e *pgparse.Expr, outer *scope) *expr {
 	}
 
 	over := all.resolve(e.Call.Over, len(all.named))
-	var terms []pgparse.Term
-	for _, by := range over.Partition {
-		terms = append(terms, pgparse.Term{Value: by})
-	}
+	terms := lists.Map(over.Partition, func(by *pgparse.Expr) pgparse.Term { return pgparse.Term{Value: by} })
 	w.partition = len(terms)
 	for _, term := range append(terms, over.Order...) {
 		x := c.resolveUnknown(c.expr(term.Value, sc))

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/ops/display"
 	"aergo/ops/query"
 	rowkey "aergo/repo/state/key"
@@ -70,11 +71,7 @@ func OID(names ...string) int64 {
 
 // QuoteStored returns a stored name as an SQL identifier, quoted where necessary.
 func QuoteStored(name string) string {
-	parts := strings.SplitN(name, ".", 2)
-	for i := range parts {
-		parts[i] = pgparse.Identifier(parts[i])
-	}
-	return strings.Join(parts, ".")
+	return strings.Join(lists.Map(strings.SplitN(name, ".", 2), pgparse.Identifier), ".")
 }
 
 // Database reads and caches the definitions in one state. It is not safe for concurrent use. All Databases

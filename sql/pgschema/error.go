@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"aergo/contract/refusals"
+	"aergo/internal/lists"
 	"aergo/ops/edit"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype"
@@ -54,11 +55,7 @@ func (t *Table) showValues(env *pgtype.Env, columns []int, row []pgtype.Value) s
 
 // List returns the names of the given columns as a comma-separated list of SQL identifiers.
 func (t *Table) List(columns []int) string {
-	names := t.Names(columns)
-	for i, name := range names {
-		names[i] = pgparse.Identifier(name)
-	}
-	return strings.Join(names, ", ")
+	return strings.Join(lists.Map(t.Names(columns), pgparse.Identifier), ", ")
 }
 
 // DescribeKey returns the start of an error detail about some columns of a row, such as Key (id)=(7).

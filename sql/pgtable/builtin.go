@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/sql/builtin"
@@ -69,9 +70,7 @@ func (db *Database) readBuiltin(b *builtin.Table) (*pgquery.History, error) {
 	}
 
 	h := &pgquery.History{TakesAsOf: len(b.Arguments) == 1}
-	for _, c := range columns {
-		h.Columns = append(h.Columns, c.ForQuery())
-	}
+	h.Columns = lists.Map(columns, func(c pgschema.Column) pgquery.Column { return c.ForQuery() })
 	h.Rows = func(given []string, yield func([]pgtype.Value) bool) error {
 		row := make([]pgtype.Value, len(columns))
 		return asPostgresError(plumbing.Ignore(b.Rows(append(slices.Clone(given), "", ""), func(cells ...[]byte) (err error) {

@@ -4,9 +4,11 @@ import (
 	"maps"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/ops/edit"
 	"aergo/repo/state/key"
 	"aergo/sql/pgparse"
+	"aergo/sql/pgquery"
 	"aergo/sql/pgschema"
 	"aergo/sql/pgtype"
 	"aergo/table"
@@ -30,9 +32,7 @@ func ReleaseKey(t *pgschema.Table) edit.SchemaChange {
 	req := edit.SchemaChange{
 		Table: t.Name, Key: []string{hiddenkey.Column}, Notes: map[string]string{pgschema.SoftKeyNote: "", pgschema.OrderNote: "true"},
 	}
-	for _, c := range t.Columns {
-		req.Order = append(req.Order, c.Name)
-	}
+	req.Order = lists.Map(t.Columns, func(c pgschema.Column) string { return c.Name })
 	return req
 }
 
@@ -83,10 +83,7 @@ func (t *target) setAside(row []pgtype.Value) error {
 	}
 	a := pending.aside[t.Name]
 	if a == nil {
-		a = &asideRows{}
-		for _, c := range t.columns {
-			a.columns = append(a.columns, c.Name)
-		}
+		a = &asideRows{columns: lists.Map(t.columns, func(c pgquery.Column) string { return c.Name })}
 		pending.aside[t.Name] = a
 	}
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/ops/columnar"
 	"aergo/sql/pgquery"
 	"aergo/sql/pgtype"
@@ -53,10 +54,7 @@ func (t *storedTable) Summarize(r pgquery.Summary, values []pgtype.Value, yield 
 		return false, nil
 	}
 
-	var by []int
-	for _, column := range r.By {
-		by = append(by, s.fieldOf(column))
-	}
+	by := lists.Map(r.By, s.fieldOf)
 	measures, types := s.measuresOf(r.Measures)
 	where, _ := s.conditions(operands)
 	if err := s.openReader(""); err != nil {

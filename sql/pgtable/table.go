@@ -3,6 +3,7 @@ package pgtable
 import (
 	"slices"
 
+	"aergo/internal/lists"
 	"aergo/ops/columnar"
 	"aergo/ops/index"
 	"aergo/ops/query"
@@ -75,11 +76,7 @@ func (db *Database) newTable(name, revision string, rows *query.TableReader) (*s
 			all = append(all, index.OfKey(name, rows.Schema))
 		}
 		for _, d := range all {
-			each := tableIndex{Definition: d}
-			for _, column := range d.Columns {
-				each.columns = append(each.columns, t.Column(column))
-			}
-			t.indexes = append(t.indexes, each)
+			t.indexes = append(t.indexes, tableIndex{Definition: d, columns: lists.Map(d.Columns, t.Column)})
 		}
 	}
 	return t, nil

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"hash/fnv"
 
+	"aergo/internal/lists"
 	"aergo/sql/pgparse"
 	"aergo/table/value"
 )
@@ -110,12 +111,9 @@ func (e *Enum) parse(text string) Value {
 }
 
 func (l library) addEnums() {
-	labelsOf := func(c *Call) (all []Value) {
+	labelsOf := func(c *Call) []Value {
 		e := c.Env.enum(c.Args[0])
-		for _, text := range e.Labels {
-			all = append(all, e.values[text])
-		}
-		return all
+		return lists.Map(e.Labels, func(text string) Value { return e.values[text] })
 	}
 	l.add("enum_range", AnyArray, general(func(c *Call, _ []Value) Array { return ArrayOf(labelsOf(c)...) }), anyEnum).withNulls()
 	l.add("enum_range", AnyArray, general(func(c *Call, v []Value) Array {
@@ -127,7 +125,7 @@ func (l library) addEnums() {
 		l.add(name, anyEnum, general(func(c *Call, _ []Value) Value {
 			all := labelsOf(c)
 			switch {
-			case all == nil:
+			case len(all) == 0:
 				panic(pgparse.Errorf("55000", "enum %s contains no values", c.Env.enum(c.Args[0]).Name))
 			case name == "enum_first":
 				return all[0]

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"aergo/internal/lists"
 	"aergo/sql/pgparse"
 	"aergo/sql/pgtype/datetime"
 	"aergo/sql/pgtype/numeric"
@@ -131,11 +132,7 @@ func checkElements(n int) {
 
 // ArrayOf returns the array of some elements.
 func ArrayOf[T any](elements ...T) Array {
-	a := Array{Lower: 1, Elements: make([]Value, len(elements))}
-	for i, e := range elements {
-		a.Elements[i] = e
-	}
-	return a
+	return Array{Lower: 1, Elements: lists.Map(elements, func(e T) Value { return e })}
 }
 
 func (a Array) upper() int64 { return a.Lower + int64(len(a.Elements)) - 1 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ncruces/go-sqlite3"
 
+	"aergo/internal/lists"
 	"aergo/sql/builtin"
 	"aergo/sql/dialect"
 )
@@ -98,13 +99,10 @@ func (s *Session) answer(st *dialect.Statement, fn func(Row) error) error {
 // kindsOf returns the kinds of the result columns. They are all unknown if SQLite finds a different number of
 // columns than package dialect.
 func kindsOf(prepared *sqlite3.Stmt, q *dialect.Query) []dialect.Kind {
-	kinds := make([]dialect.Kind, prepared.ColumnCount())
-	if len(q.Columns) == len(kinds) {
-		for i, c := range q.Columns {
-			kinds[i] = c.Kind
-		}
+	if len(q.Columns) != prepared.ColumnCount() {
+		return make([]dialect.Kind, prepared.ColumnCount())
 	}
-	return kinds
+	return lists.Map(q.Columns, func(c dialect.Column) dialect.Kind { return c.Kind })
 }
 
 // tryStatement makes one attempt at a statement: it prepares it, and calls use with it.

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"aergo/internal/lists"
 	"aergo/table/value"
 )
 
@@ -108,11 +109,9 @@ func (s *simulation) openRows(ctx context.Context, rows []stateRow, bookmark str
 }
 
 func (s *simulation) resultsOf(rows []stateRow) []proto.Message {
-	results := make([]proto.Message, len(rows))
-	for i, row := range rows {
-		results[i] = &queryresult.KV{Namespace: s.contract.name, Key: row.key, Value: row.value}
-	}
-	return results
+	return lists.Map(rows, func(row stateRow) proto.Message {
+		return &queryresult.KV{Namespace: s.contract.name, Key: row.key, Value: row.value}
+	})
 }
 
 // openHistory lists the changes of a key, newest first. As in Fabric, the history is not a precondition of

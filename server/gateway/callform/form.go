@@ -38,11 +38,8 @@ var ErrArguments = hint.With(errors.New("the form is incomplete"), "fill in the 
 
 // NewForm returns the empty form of a function.
 func NewForm(contract string, f shape.Function) Form {
-	out := Form{Function: f, Contract: contract}
-	for _, p := range f.Parameters {
-		out.Inputs = append(out.Inputs, Input{TypedName: p})
-	}
-	return out
+	inputs := lists.Map(f.Parameters, func(p shape.TypedName) Input { return Input{TypedName: p} })
+	return Form{Function: f, Contract: contract, Inputs: inputs}
 }
 
 // Help returns a hint on the syntax of the parameter's type, or "" if the type needs none.

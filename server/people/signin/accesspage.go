@@ -106,9 +106,7 @@ func (s *Service) explainRights(v *gateway.Visit, d *directory.Directory, view *
 		return err
 	}
 	if p != nil {
-		for _, team := range p.Joined {
-			view.Joined = append(view.Joined, "@"+team)
-		}
+		view.Joined = lists.Map(p.Joined, func(team string) string { return "@" + team })
 	}
 	return s.host.Use(v.Context(), v.Name(), func(r *repo.Repo) (err error) {
 		view.IsReadable, err = s.host.MayRead(v.Context(), object.Identity{}, v.Name(), r)

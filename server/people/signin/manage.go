@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	"aergo/server/gateway"
 	"aergo/server/people"
@@ -83,10 +84,7 @@ func (s *Service) listPeople(v *gateway.Visit) (listJSON, error) {
 		return listJSON{}, err
 	}
 
-	out := listJSON{Teams: snapshot.TeamsJSON(), Last: snapshot.Last}
-	for _, p := range snapshot.People {
-		out.People = append(out.People, p.JSON())
-	}
+	out := listJSON{People: lists.Map(snapshot.People, (*people.Person).JSON), Teams: snapshot.TeamsJSON(), Last: snapshot.Last}
 	out.Ledgers, err = dirsync.ReadReport(s.registry)
 	return out, err
 }
