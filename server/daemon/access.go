@@ -24,19 +24,14 @@ type Request struct {
 	byToken bool // Who is the key that a token names; see findSuccessor
 }
 
-// Access authorizes requests for a repository. Allow returns nil if a request is allowed, and otherwise an
-// error that wraps transfer.ErrDenied and gives the reason, for the log.
-type Access interface {
-	Allow(ctx context.Context, r *repo.Repo, req Request) error
-}
-
-// Rights is an Access that follows the repository's Directory, and additionally lets everybody read some
-// repositories.
+// Rights authorizes requests for a repository. It follows the repository's Directory, and additionally lets
+// everybody read some repositories.
 type Rights struct {
 	Readable []string // repository name patterns, for path.Match
 }
 
-// Allow implements Access.
+// Allow returns nil if a request is allowed, and otherwise an error that wraps transfer.ErrDenied and gives
+// the reason, for the log.
 func (a Rights) Allow(ctx context.Context, r *repo.Repo, req Request) error {
 	if req.Action == transfer.Write {
 		err := r.MayPush(ctx, req.Who, string(req.Branch))

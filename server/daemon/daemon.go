@@ -46,8 +46,6 @@ type Options struct {
 	Caller func(caller rpc.Caller, folder string, notes rpc.Notes) repo.Options
 	// Program is the program's name and version.
 	Program string
-	// Access authorizes requests. Nil means Rights, which follows each repository's Directory.
-	Access Access
 	// NotifySocket is where a service manager listens for the daemon's readiness and shutdown; empty for
 	// none.
 	NotifySocket string
@@ -118,9 +116,6 @@ func Start(ctx context.Context, opts Options) (*Daemon, error) {
 	level, err := opts.Settings.level()
 	if err != nil {
 		return nil, err
-	}
-	if opts.Access == nil {
-		opts.Access = Rights{Readable: opts.Settings.Readable}
 	}
 	if opts.Log == nil {
 		opts.Log = io.Discard

@@ -183,13 +183,15 @@ func TestDeniedRepositoryLooksMissing(t *testing.T) {
 	}
 }
 
-// hookAccess is an Access that calls itself with each request and then allows the request.
-type hookAccess func(req Request)
+// buggyLog is a log that panics whenever a denial is written to it.
+type buggyLog struct{ io.Writer }
 
-// Allow implements Access.
-func (a hookAccess) Allow(_ context.Context, _ *repo.Repo, req Request) error {
-	a(req)
-	return nil
+// Write implements io.Writer.
+func (l buggyLog) Write(line []byte) (int, error) {
+	if strings.Contains(string(line), "msg=denied") {
+		panic("a bug")
+	}
+	return l.Writer.Write(line)
 }
 
 // The gateway shows public repositories to anonymous clients, and shows the bearer of a token every
@@ -330,16 +332,8 @@ func TestPanicEndsOneConversation(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.init("a")
-	bug := true
-	d := w.start(func(o *Options) {
-		o.Access = hookAccess(func(Request) {
-			if bug {
-				bug = false
-				panic("a bug")
-			}
-		})
-	})
-	if _, err := w.connect(d, "ada", "a"); !errors.Is(err, transfer.ErrCut) {
+	d := w.start(func(o *Options) { o.Log = buggyLog{o.Log} })
+	if _, err := w.connect(d, "ada", "missing"); !errors.Is(err, transfer.ErrCut) {
 		t.Errorf("with a bug: %v", err)
 	}
 	if _, err := w.clone(d, "ada", "a"); err != nil {

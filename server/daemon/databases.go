@@ -26,22 +26,20 @@ const (
 	anonymousTimeout = 10 * time.Second // for a statement without a token, as over HTTP
 )
 
-// pgDatabases presents the repositories as databases to Postgres clients.
-type pgDatabases struct{ d *Daemon }
-
 // pgClient is a Postgres client that is connected to a repository. It implements database.Writer.
 type pgClient struct {
-	*pgDatabases
+	d          *Daemon
 	token      string          // empty for an anonymous client
 	who        object.Identity // as the token names it; see findSuccessor
 	repository string
 	end        func(error) // cuts the connection
 }
 
-// connect finds the database of a login. A repository that the client may not read is reported as missing.
-func (all *pgDatabases) connect(ctx context.Context, login postgres.Login) (*database.Database, error) {
-	g := &pgClient{pgDatabases: all, token: login.Password, end: login.End}
-	connCtx, leave := all.d.conns.track(ctx, func() { login.End(errToken) })
+// connectPostgres finds the database of a login. A repository that the client may not read is reported as
+// missing.
+func (d *Daemon) connectPostgres(ctx context.Context, login postgres.Login) (*database.Database, error) {
+	g := &pgClient{d: d, token: login.Password, end: login.End}
+	connCtx, leave := d.conns.track(ctx, func() { login.End(errToken) })
 	context.AfterFunc(ctx, leave)
 	var err error
 	if g.who, err = g.identify(connCtx); err != nil {
@@ -59,10 +57,10 @@ func (all *pgDatabases) connect(ctx context.Context, login postgres.Login) (*dat
 		}
 	}
 	for _, name := range readings {
-		if all.d.repositories.Check(name.Repository) != nil {
+		if d.repositories.Check(name.Repository) != nil {
 			continue
 		}
-		err := gatewayRepos{all.d}.Allow(ctx, g.who, name.Repository, gateway.Read, "")
+		err := gatewayRepos{d}.Allow(ctx, g.who, name.Repository, gateway.Read, "")
 		if errors.Is(err, gateway.ErrDenied) {
 			continue
 		}

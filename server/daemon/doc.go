@@ -5,6 +5,6 @@
 // at the same time.
 //
 // The daemon serves nothing outside its root, however a name is spelled and wherever a symbolic link leads.
-// Other machines can reach it only if its settings allow it. An Access decides on rights, net/transfer moves
+// Other machines can reach it only if its settings allow it. Rights decides on access, net/transfer moves
 // objects, and net/peer makes the connections.
 package daemon

@@ -23,7 +23,7 @@ import (
 // in server/people/signin.
 
 // allow authorizes every request for a repository: first against the host's registry of people, then by
-// Options.Access.
+// Rights.
 func (d *Daemon) allow(ctx context.Context, r *repo.Repo, req Request) error {
 	if req.byToken {
 		req.Who = d.findSuccessor(ctx, r, req.Who)
@@ -34,7 +34,7 @@ func (d *Daemon) allow(ctx context.Context, r *repo.Repo, req Request) error {
 	if req.Action == transfer.Read {
 		req.Who = d.findReader(ctx, r, req.Who)
 	}
-	return d.opts.Access.Allow(ctx, r, req)
+	return Rights{Readable: d.opts.Settings.Readable}.Allow(ctx, r, req)
 }
 
 // findReader returns the key whose right to read counts for k. That is k, unless k is the key of a token and

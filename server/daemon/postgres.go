@@ -34,7 +34,7 @@ func (d *Daemon) startPostgres(at string) (*postgresListener, error) {
 	}
 
 	server := postgres.NewServer(postgres.Options{
-		Connect: (&pgDatabases{d: d}).connect, TLS: certificate.Config(pair, postgres.Protocol), Clear: settings.PostgresClear,
+		Connect: d.connectPostgres, TLS: certificate.Config(pair, postgres.Protocol), Clear: settings.PostgresClear,
 		Connections: settings.Conversations, Shared: true, Report: d.reportStatement,
 	})
 	ctx, cancel := context.WithCancel(context.Background())

@@ -407,7 +407,7 @@ func (w *world) startWithPurses() (*Daemon, *sqlClient) {
 func TestPostgresCommitIsAppliedToTheStateThatItHasSeen(t *testing.T) {
 	t.Parallel()
 	d, c := newWorld(t).startWithPurses()
-	g := &pgClient{pgDatabases: &pgDatabases{d: d}, repository: "shop"}
+	g := &pgClient{d: d, repository: "shop"}
 	var added repo.SubmittedLines
 	must.Do(t, d.repositories.Use(t.Context(), "shop", func(r *repo.Repo) error {
 		_, err := g.Write(t.Context(), r, database.Change{Branch: "master", Write: func(s *edit.Script) (err error) {

@@ -60,12 +60,6 @@ func (c *visibilityCache) add(name string, v *visibility, who key.Public, mayRea
 	c.added++
 }
 
-// followsDirectories reports whether the daemon's Access is Rights. Any other may change its answers at will.
-func (d *Daemon) followsDirectories() bool {
-	_, ok := d.opts.Access.(Rights)
-	return ok
-}
-
 // isVisible reports whether a list of repositories may show one of them to who.
 func (d *Daemon) isVisible(ctx context.Context, who object.Identity, name string) (bool, error) {
 	lastPeople, err := d.people.Registry().Last()
@@ -88,7 +82,7 @@ func (d *Daemon) isVisible(ctx context.Context, who object.Identity, name string
 			return err
 		}
 		mayRead = err == nil
-		if d.followsDirectories() && hasLastingRights(ctx, r, who.Key) && v.isCurrent(lastPeople) {
+		if hasLastingRights(ctx, r, who.Key) && v.isCurrent(lastPeople) {
 			d.visibility.add(name, v, who.Key, mayRead)
 		}
 		return nil

@@ -107,9 +107,7 @@ func (d *Daemon) startGateway(at string) (*webServer, error) {
 	opts.Hosts = d.opts.Settings.hosts()
 	d.tunnel = d.newTunnel()
 	opts.Session, opts.Farewell = d.session, d.people.Farewell
-	if d.followsDirectories() {
-		opts.Visible = d.isVisible
-	}
+	opts.Visible = d.isVisible
 	opts.Aside = d.tunnel.Answer
 	g, err := gateway.New(opts)
 	if err != nil {
