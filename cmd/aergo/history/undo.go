@@ -36,11 +36,8 @@ type ChangeJSON struct {
 }
 
 func operationShape(e oplog.Entry) OperationJSON {
-	out := OperationJSON{N: e.N, Time: e.Time, Who: e.Who, Verb: e.Verb, Args: append([]string{}, e.Args...), Refs: []ChangeJSON{}}
-	for _, c := range e.Refs {
-		out.Refs = append(out.Refs, ChangeJSON{c.Name, refValue(c.Before), refValue(c.After)})
-	}
-	return out
+	refs := lists.Map(e.Refs, func(c oplog.Change) ChangeJSON { return ChangeJSON{c.Name, refValue(c.Before), refValue(c.After)} })
+	return OperationJSON{N: e.N, Time: e.Time, Who: e.Who, Verb: e.Verb, Args: append([]string{}, e.Args...), Refs: refs}
 }
 
 // refValue returns the block, branch or tag that a ref's record points to, or nil if there is no valid
@@ -50,8 +47,7 @@ func refValue(record json.RawMessage) *string {
 	if len(record) == 0 || json.Unmarshal(record, &r) != nil {
 		return nil
 	}
-	value := cmp.Or(r.Head, r.Block, r.Branch, r.Tag)
-	return &value
+	return new(cmp.Or(r.Head, r.Block, r.Branch, r.Tag))
 }
 
 // Undo returns the command aergo undo.
@@ -77,7 +73,7 @@ command that reverses the change.`,
 			case given && len(args) > 0:
 				return cli.Usagef("give only one: aergo undo N, or aergo undo --to NUMBER", "undo: N and --to cannot be used together")
 			case len(args) == 0 && !given:
-				return a.WithRepository(c.Context(), func(r repo.API) error { return a.undo(c.Context(), r) })
+				req.Count = 1
 			case len(args) > 0:
 				n, err := strconv.ParseUint(args[0], 10, 32)
 				if err != nil || n == 0 {
@@ -85,30 +81,18 @@ command that reverses the change.`,
 				}
 				req.Count = n
 			}
-			return a.WithRepository(c.Context(), func(r repo.API) error { return a.undoMany(c.Context(), r, req) })
+			return a.WithRepository(c.Context(), func(r repo.API) error { return a.undo(c.Context(), r, req) })
 		},
 	}
 	c.Flags().Uint64Var(&to, "to", 0, "return to the state after operation `OP` of aergo op log")
 	return c
 }
 
-func (a Commands) undo(ctx context.Context, r repo.API) error {
-	e, err := r.Undo(ctx)
-	if err != nil {
-		return err
-	}
-	return a.printUndone([]oplog.Entry{e})
-}
-
-func (a Commands) undoMany(ctx context.Context, r repo.API, req repo.UndoRequest) error {
+func (a Commands) undo(ctx context.Context, r repo.API, req repo.UndoRequest) error {
 	undone, err := r.UndoMany(ctx, req)
 	if err != nil {
 		return err
 	}
-	return a.printUndone(undone)
-}
-
-func (a Commands) printUndone(undone []oplog.Entry) error {
 	for _, e := range undone {
 		if err := a.UI.Result(operationShape(e), "Undid operation %s: %s\n", cli.Number(e.N), commandLine(e)); err != nil {
 			return err

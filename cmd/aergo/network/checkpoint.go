@@ -264,8 +264,7 @@ func (a Commands) verifyCheckpoint(file, against string, known lightclient.Known
 	for _, w := range c.Witnesses {
 		signed := CosignedJSON{Name: w.Name}
 		if w.TimeSeconds > 0 {
-			at := time.Unix(int64(min(w.TimeSeconds, 1<<40)), 0).UTC()
-			signed.Time = &at
+			signed.Time = new(time.Unix(int64(min(w.TimeSeconds, 1<<40)), 0).UTC())
 		}
 		out.Witnesses = append(out.Witnesses, signed)
 	}

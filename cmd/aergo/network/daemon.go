@@ -60,7 +60,7 @@ type SettingJSON struct {
 func (a Commands) Daemon() *cobra.Command {
 	var config string
 	var show, showPeer bool
-	typed := map[string][]string{}
+	typed := map[string][]string{} // the command-line values of the settings, by option name
 	c := &cobra.Command{
 		Use:   "daemon",
 		Short: "Serve repositories to others",
@@ -103,9 +103,14 @@ AERGO_HOME. The root defaults to the current folder.`,
 		},
 	}
 	for _, s := range daemon.List() {
-		f := c.Flags().VarPF(&settingFlag{setting: s, all: typed}, s.Option(), "", s.Help)
+		collect := func(text string) error {
+			typed[s.Option()] = append(typed[s.Option()], text)
+			return nil
+		}
 		if s.IsSwitch() {
-			f.NoOptDefVal = "true"
+			c.Flags().BoolFunc(s.Option(), s.Help, collect)
+		} else {
+			c.Flags().Func(s.Option(), s.Help, collect)
 		}
 	}
 	c.AddCommand(newDaemonInit(a), newDaemonToken(a), newDaemonSchedules(a))
@@ -114,29 +119,6 @@ AERGO_HOME. The root defaults to the current folder.`,
 	c.Flags().BoolVar(&show, "show-config", false, "print the settings, and where each comes from, then exit")
 	c.Flags().BoolVar(&showPeer, "show-peer", false, "print the daemon's peer ID, creating its key if needed, then exit")
 	return c
-}
-
-// settingFlag is a pflag.Value that collects the command-line values of one daemon setting.
-type settingFlag struct {
-	setting setting.Setting
-	all     map[string][]string // the values of all settings, by option name
-}
-
-// Set implements pflag.Value.
-func (v *settingFlag) Set(s string) error {
-	v.all[v.setting.Option()] = append(v.all[v.setting.Option()], s)
-	return nil
-}
-
-// String implements pflag.Value: defaults are shown by --show-config.
-func (v *settingFlag) String() string { return "" }
-
-// Type implements pflag.Value.
-func (v *settingFlag) Type() string {
-	if v.setting.IsSwitch() {
-		return "bool"
-	}
-	return "string"
 }
 
 // daemonSettings returns the effective settings, merged from the file, the environment and the options, and a

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"aergo/cmd/aergo/cli"
+	"aergo/internal/backoff"
 	"aergo/repo/object"
 )
 
@@ -51,16 +52,12 @@ func (a Commands) await(ctx context.Context, condition string, fn func() (bool, 
 		ctx, cancel = context.WithTimeout(ctx, a.Wait)
 		defer cancel()
 	}
-	tick := time.NewTicker(pollEvery)
-	defer tick.Stop()
 	for {
 		if come, err := fn(); come || err != nil {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("waiting until %s: %w", condition, ctx.Err())
-		case <-tick.C:
+		if err := backoff.Sleep(ctx, pollEvery); err != nil {
+			return fmt.Errorf("waiting until %s: %w", condition, err)
 		}
 	}
 }

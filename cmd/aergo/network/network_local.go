@@ -13,7 +13,6 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/consensus/directory"
 	"aergo/ops/admin"
-	"aergo/repo"
 	"aergo/repo/local"
 	"aergo/repo/object"
 	"aergo/server/localnet"
@@ -179,24 +178,14 @@ func (a Commands) awaitConnected(ctx context.Context, by localnet.Program, nodes
 		err = a.await(ctx, n.Name+" is ready", func() (bool, error) {
 			s, err := r.Network(ctx)
 			trust = s.Trust
-			return s.Ready() || s.Running && 3*len(nodes) <= 2*countSeated(s), err
+			_, seats, _ := s.Presence()
+			return s.Ready() || s.Running && 3*len(nodes) <= 2*seats, err
 		})
 		if err = errors.Join(err, r.Close()); err != nil {
 			return trust, err
 		}
 	}
 	return trust, nil
-}
-
-// countSeated returns the number of delegates that hold a seat.
-func countSeated(n repo.NetworkInfo) int {
-	seats := 0
-	for _, d := range n.Delegates {
-		if d.Sits {
-			seats++
-		}
-	}
-	return seats
 }
 
 // announceLocal prints the addresses of the nodes, and some commands to try.

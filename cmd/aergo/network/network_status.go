@@ -13,6 +13,7 @@ import (
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
+	"aergo/internal/backoff"
 	"aergo/ops/admin"
 	"aergo/repo"
 	"aergo/repo/shape"
@@ -99,8 +100,6 @@ func (a Commands) awaitNetwork(ctx context.Context, until string) error {
 // watchNetwork refreshes the status until ctx is canceled. Cancellation is not an error.
 func (a Commands) watchNetwork(ctx context.Context) error {
 	live := a.UI.Live()
-	tick := time.NewTicker(watchEvery)
-	defer tick.Stop()
 	for {
 		n, err := a.fetchNetworkStatus(ctx)
 		if ctx.Err() != nil {
@@ -118,25 +117,17 @@ func (a Commands) watchNetwork(ctx context.Context) error {
 		if err := live.Show(text.String()); err != nil {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if backoff.Sleep(ctx, watchEvery) != nil {
 			return nil
-		case <-tick.C:
 		}
 	}
 }
 
-// printNetwork prints the status of a network, as text or as JSON.
+// printNetwork prints a network's health, branches, nodes and trust hash, as text or as JSON.
 func printNetwork(s *ui.Streams, n repo.NetworkInfo) error {
 	if s.JSON {
 		return s.PrintJSON(shape.OfNetworkStatus(n))
 	}
-	printNetworkStatus(s, n)
-	return nil
-}
-
-// printNetworkStatus prints a network's health, branches, nodes and trust hash as text.
-func printNetworkStatus(s *ui.Streams, n repo.NetworkInfo) {
 	s.Printf("%s\n%s\n", s.Strong(admin.HealthOf(n).Summary), heading(n))
 	printNetworkBranches(s, n)
 
@@ -144,6 +135,7 @@ func printNetworkStatus(s *ui.Streams, n repo.NetworkInfo) {
 		printNodes(s, n)
 	}
 	s.Printf("\nThe hash to trust, as in aergo verify-proof FILE --delegates HASH:\n%s\n", n.Trust)
+	return nil
 }
 
 // heading returns the lines below the summary: the network's warnings and, if a daemon runs, this node's role

@@ -9,6 +9,7 @@ import (
 
 	"aergo/cmd/aergo/ui"
 	"aergo/consensus/directory"
+	"aergo/internal/test/must"
 	"aergo/ops/admin"
 	"aergo/repo"
 	"aergo/repo/object"
@@ -54,7 +55,7 @@ func TestNetworkStatusPrintsEachState(t *testing.T) {
 		n := all
 		change(&n)
 		var out bytes.Buffer
-		printNetworkStatus(&ui.Streams{Out: &out}, n)
+		must.Do(t, printNetwork(&ui.Streams{Out: &out}, n))
 		if said := strings.Join(strings.Fields(out.String()), " "); !strings.Contains(said, want) {
 			t.Errorf("no %q in\n%s", want, &out)
 		}
@@ -71,7 +72,7 @@ func TestNetworkStatusOfAnElection(t *testing.T) {
 		"ada yes 5":         {},
 	} {
 		var out bytes.Buffer
-		printNetworkStatus(&ui.Streams{Out: &out}, repo.NetworkInfo{Running: true, Delegates: delegates, Election: &e})
+		must.Do(t, printNetwork(&ui.Streams{Out: &out}, repo.NetworkInfo{Running: true, Delegates: delegates, Election: &e}))
 		if said := strings.Join(strings.Fields(out.String()), " "); !strings.Contains(said, want) {
 			t.Errorf("no %q in\n%s", want, &out)
 		}
@@ -93,7 +94,7 @@ func TestNetworkStatusOfManyBranches(t *testing.T) {
 		n.Branches = append(n.Branches, b)
 	}
 	var out bytes.Buffer
-	printNetworkStatus(&ui.Streams{Out: &out}, n)
+	must.Do(t, printNetwork(&ui.Streams{Out: &out}, n))
 	text := out.String()
 	for _, want := range []string{"b300 ", "b700 ", "and 980 branches more"} {
 		if !strings.Contains(text, want) {

@@ -438,8 +438,7 @@ func (a Commands) printProvenJSON(shown lightclient.ProofResult, trust TrustJSON
 		out.Next = &NextBlockJSON{Block: object.Sum(next.Encode()), Producer: producer}
 	}
 	if shown.Call != nil {
-		output := shape.OfCallOutput(shown.Call)
-		out.Call = &output
+		out.Call = new(shape.OfCallOutput(shown.Call))
 	}
 	if shown.Exists {
 		if out.Fields, err = fieldsShape(shown.Key, shown.Data); err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"aergo/cmd/aergo/cli"
 	"aergo/cmd/aergo/share"
+	"aergo/internal/lists"
 	"aergo/ops/proposal"
 	"aergo/repo"
 	"aergo/repo/ref"
@@ -75,11 +76,8 @@ func (a Commands) numberOfBranch(ctx context.Context, r repo.API, remote string,
 }
 
 // proposalNumbers completes the numbers of the open proposals, as of the last fetch.
-func proposalNumbers(ctx context.Context, r repo.API) (words []string) {
+func proposalNumbers(ctx context.Context, r repo.API) []string {
 	remote, _ := new(remoteFlags).resolve(ctx, r) // completion cannot report errors
 	all, _ := r.Proposals(ctx, proposal.Query{Remote: remote})
-	for i := range all {
-		words = append(words, strconv.FormatUint(all[i].Number, 10))
-	}
-	return words
+	return lists.Map(all, func(p proposal.Proposal) string { return strconv.FormatUint(p.Number, 10) })
 }
