@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 
 	"github.com/go-git/go-billy/v5"
 	"github.com/go-git/go-billy/v5/util"
@@ -115,8 +116,7 @@ func (b *bundleJob) run(ctx context.Context, names []ref.Name) error {
 	}
 	c := r.Config()
 	c.Remotes = nil
-	found, err := b.copyObjects(ctx, c.DirectoryHead())
-	if err != nil {
+	if err := b.copyObjects(ctx, c.DirectoryHead()); err != nil {
 		return err
 	}
 	folder, err := b.to.Chroot(plumbing.RefsFolder)
@@ -124,27 +124,17 @@ func (b *bundleJob) run(ctx context.Context, names []ref.Name) error {
 		return err
 	}
 	refs := ref.NewStore(folder)
-	hasHeadBranch := false
 	for _, br := range b.out.Branches {
 		if err := refs.SetBranch(ctx, ref.Branch{}, br); err != nil {
 			return err
 		}
-		hasHeadBranch = hasHeadBranch || br.Name == head.Branch
 	}
-	tags, err := r.Refs.Tags(ctx)
-	if err != nil {
-		return err
-	}
-	for _, t := range tags {
-		if !found.Contains(t.Block) {
-			continue
-		}
+	for _, t := range b.out.Tags {
 		if err := refs.SetTag(ctx, ref.Tag{}, t); err != nil {
 			return err
 		}
-		b.out.Tags = append(b.out.Tags, t)
 	}
-	if !hasHeadBranch {
+	if !slices.ContainsFunc(b.out.Branches, func(br ref.Branch) bool { return br.Name == head.Branch }) {
 		head = ref.Head{Branch: b.out.Branches[0].Name}
 	}
 	if err := refs.SetHead(ctx, ref.Head{}, head); err != nil {
@@ -175,20 +165,20 @@ func (b *bundleJob) selectBranches(ctx context.Context, names []ref.Name) ([]ref
 }
 
 // copyObjects copies the objects that are reachable from the branches, the Directory and the tags in their
-// history, and returns the set of their hashes.
-func (b *bundleJob) copyObjects(ctx context.Context, directory object.Hash) (walk.HashSet, error) {
+// history, and lists those tags in b.out.
+func (b *bundleJob) copyObjects(ctx context.Context, directory object.Hash) error {
 	packs, err := b.to.Chroot(plumbing.PacksFolder)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	disk, err := store.Open(packs, store.Options{})
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer func() { _ = disk.Close() }() // the writes are committed below
 	w, err := disk.Begin(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer w.Rollback()
 	r, found := b.repo, walk.HashSet{}
@@ -211,21 +201,22 @@ func (b *bundleJob) copyObjects(ctx context.Context, directory object.Hash) (wal
 		heads = append(heads, br.Head)
 	}
 	if err := from.Blocks(ctx, heads...); err != nil {
-		return nil, err
+		return err
 	}
 	tags, err := r.Refs.Tags(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	for _, t := range tags {
-		if !found.Contains(t.Block) || t.Object.IsZero() {
+	b.out.Tags = slices.DeleteFunc(tags, func(t ref.Tag) bool { return !found.Contains(t.Block) })
+	for _, t := range b.out.Tags {
+		if t.Object.IsZero() {
 			continue
 		}
 		if err := from.Leaf(ctx, object.KindTag, t.Object); err != nil {
-			return nil, fmt.Errorf("%s: %w", path.Join("tags", string(t.Name)), err)
+			return fmt.Errorf("%s: %w", path.Join("tags", string(t.Name)), err)
 		}
 	}
-	return found, w.Commit(ctx)
+	return w.Commit(ctx)
 }
 
 // IsBundle reports whether the archive is a bundle.
