@@ -13,6 +13,7 @@ import (
 	"aergo/contract/lang"
 	"aergo/contract/link"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/repo"
 	"aergo/table/value"
@@ -169,7 +170,7 @@ func quoteIdentifier(name string) string { return `"` + strings.ReplaceAll(name,
 
 // query returns the rows that a statement reads.
 func (d database) query(ctx context.Context, statement string, args ...lang.Value) ([]link.Record, error) {
-	answer, err := d.db.Select(ctx, maxReadBytes, statement, arguments(args)...)
+	answer, err := d.db.Select(ctx, maxReadBytes, statement, lists.Map(args, argument)...)
 	if err != nil {
 		return nil, fmt.Errorf("%w %s: %w", ErrDatabase, d.db.Name, err)
 	}
@@ -189,7 +190,7 @@ func (d database) query(ctx context.Context, statement string, args ...lang.Valu
 // execute runs a statement that writes. Its parameters are written ?1, ?2 and so on, and it has no other
 // question mark.
 func (d database) execute(ctx context.Context, statement string, args ...lang.Value) error {
-	if _, err := d.db.ExecContext(ctx, d.numberParameters(statement), arguments(args)...); err != nil {
+	if _, err := d.db.ExecContext(ctx, d.numberParameters(statement), lists.Map(args, argument)...); err != nil {
 		return fmt.Errorf("%w %s: %w", ErrDatabase, d.db.Name, err)
 	}
 	return nil
@@ -197,13 +198,6 @@ func (d database) execute(ctx context.Context, statement string, args ...lang.Va
 
 func (d database) numberParameters(statement string) string {
 	return strings.ReplaceAll(statement, "?", d.db.Parameter(1)[:1])
-}
-
-func arguments(values []lang.Value) (all []any) {
-	for _, v := range values {
-		all = append(all, argument(v))
-	}
-	return all
 }
 
 // argument converts v to an SQL argument: nil for NULL, int64 for an integer, and a string for anything else.

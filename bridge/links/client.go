@@ -16,6 +16,7 @@ import (
 
 	"aergo/contract/lang"
 	"aergo/contract/link"
+	"aergo/internal/lists"
 	"aergo/internal/problem"
 	"aergo/repo"
 	"aergo/repo/ref"
@@ -93,12 +94,9 @@ func (c *Client) Records(ctx context.Context, name string) (all []link.Record, e
 }
 
 // Links returns all links, sorted by name.
-func (c *Client) Links(ctx context.Context) (all []*link.Link, err error) {
+func (c *Client) Links(ctx context.Context) ([]*link.Link, error) {
 	rows, err := c.Records(ctx, link.Table)
-	for _, r := range rows {
-		all = append(all, link.Of(r))
-	}
-	return all, err
+	return lists.Map(rows, link.Of), err
 }
 
 // Link returns a link. The error wraps ErrNoLink if no link has that name.

@@ -10,6 +10,7 @@ import (
 	"aergo/contract/lang"
 	"aergo/contract/link"
 	"aergo/contract/relation"
+	"aergo/ops/query"
 	"aergo/repo"
 	rowkey "aergo/repo/state/key"
 	"aergo/table/value"
@@ -32,16 +33,7 @@ func (s State) ParseRange(ctx context.Context, name, first, last string) (link.R
 	if err != nil {
 		return link.Range{}, err
 	}
-	return link.ParseRange(first, last, keyTypes(t))
-}
-
-func keyTypes(t *relation.Table) []value.Type {
-	types := make([]value.Type, len(t.Key))
-	for i, column := range t.Key {
-		stated, _ := t.Schema.Column(column)
-		types[i] = stated.Type
-	}
-	return types
+	return link.ParseRange(first, last, query.KeyTypesOf(t.Schema))
 }
 
 // firstIntegerTag separates the key encodings: integers begin with this byte or a greater one, and texts with
@@ -56,7 +48,7 @@ func (s State) widen(ctx context.Context, t *relation.Table, r link.Range) (link
 		comps, _ = rowkey.Decode(r.From) // the 0xff belongs to the last value
 	}
 
-	for i, typ := range keyTypes(t)[:min(len(comps)+1, len(t.Key))] {
+	for i, typ := range query.KeyTypesOf(t.Schema)[:min(len(comps)+1, len(t.Key))] {
 		unusual := *link.RangeBelow(rowkey.Append(nil, comps[:i]...))
 		switch border := append(slices.Clip(unusual.From), firstIntegerTag); typ {
 		case value.TypeInteger:

@@ -14,6 +14,7 @@ import (
 	"aergo/contract/relation"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
+	"aergo/ops/query"
 	"aergo/repo"
 	"aergo/repo/object"
 	"aergo/repo/state"
@@ -126,7 +127,7 @@ func (s State) keyAndRow(ctx context.Context, name, keyText string) (key []lang.
 
 // parseKey parses keyText, and returns the key and its encoding.
 func (s State) parseKey(ctx context.Context, t *relation.Table, keyText string) (key []lang.Value, tuple []byte, err error) {
-	comps, err := keytext.Parse(keyText, keyTypes(t))
+	comps, err := keytext.Parse(keyText, query.KeyTypesOf(t.Schema))
 	if err != nil {
 		return nil, nil, err
 	}

@@ -1,6 +1,7 @@
 package partfolder
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
@@ -29,9 +30,7 @@ func newLevel(ctx context.Context, p place, dir string, names []string) (*level,
 		if isLog(name) {
 			l.log = name
 		}
-		if l.unfinished == nil {
-			l.unfinished = checkFinished(name)
-		}
+		l.unfinished = cmp.Or(l.unfinished, checkFinished(name))
 	}
 	if l.log != "" || l.unfinished != nil {
 		return l, nil

@@ -10,6 +10,7 @@ import (
 	"aergo/contract/link"
 	"aergo/contract/link/message"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/repo"
 )
 
@@ -38,7 +39,7 @@ func remoteRows(from Reader) rowReader {
 }
 
 func localRows(c *links.Client) rowReader {
-	return func(ctx context.Context, table string, key ...lang.Value) (rows []message.Row, err error) {
+	return func(ctx context.Context, table string, key ...lang.Value) ([]message.Row, error) {
 		if len(key) > 0 {
 			r, err := c.Record(ctx, table, key...)
 			if r == nil {
@@ -47,10 +48,7 @@ func localRows(c *links.Client) rowReader {
 			return []message.Row{message.Row(r)}, nil
 		}
 		records, err := c.Records(ctx, table)
-		for _, r := range records {
-			rows = append(rows, message.Row(r))
-		}
-		return rows, err
+		return lists.Map(records, func(r link.Record) message.Row { return message.Row(r) }), err
 	}
 }
 

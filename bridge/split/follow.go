@@ -272,18 +272,10 @@ func hasChanged(op exchange.Operation, seen, latest *repo.Row) bool {
 		return !bytes.Equal(seen.Data, latest.Data)
 	}
 	return slices.ContainsFunc(op.Fields, func(f value.Field) bool {
-		current := fieldOf(latest, f.Name)
-		return !bytes.Equal(current, fieldOf(seen, f.Name)) && !bytes.Equal(current, f.Enc)
+		current, _ := table.Lookup(latest.Data, f.Name)
+		before, _ := table.Lookup(seen.Data, f.Name)
+		return !bytes.Equal(current, before) && !bytes.Equal(current, f.Enc)
 	})
-}
-
-func fieldOf(row *repo.Row, name string) []byte {
-	for _, f := range row.Fields {
-		if f.Name == name {
-			return f.Enc
-		}
-	}
-	return nil
 }
 
 // submit applies edits of one batch to a ledger. It finds the edits that the ledger refuses by halving the

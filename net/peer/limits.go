@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"cmp"
 	"net/netip"
 
 	"github.com/libp2p/go-libp2p/core/network"
@@ -26,21 +27,15 @@ type Limits struct {
 }
 
 func (l Limits) withDefaults() Limits {
-	setDefault(&l.Conns, 512)
-	setDefault(&l.ConnsPerIP, 128)
-	setDefault(&l.ConnsPerPeer, 128)
-	setDefault(&l.StreamsPerPeer, 128)
-	setDefault(&l.Streams, 2048)
-	setDefault(&l.StreamBytes, 8<<20)
-	setDefault(&l.ConnsPerSecond, 32)
-	setDefault(&l.MemoryBytes, 512<<20)
+	l.Conns = cmp.Or(l.Conns, 512)
+	l.ConnsPerIP = cmp.Or(l.ConnsPerIP, 128)
+	l.ConnsPerPeer = cmp.Or(l.ConnsPerPeer, 128)
+	l.StreamsPerPeer = cmp.Or(l.StreamsPerPeer, 128)
+	l.Streams = cmp.Or(l.Streams, 2048)
+	l.StreamBytes = cmp.Or(l.StreamBytes, 8<<20)
+	l.ConnsPerSecond = cmp.Or(l.ConnsPerSecond, 32)
+	l.MemoryBytes = cmp.Or(l.MemoryBytes, 512<<20)
 	return l
-}
-
-func setDefault[N int | int64 | float64](n *N, otherwise N) {
-	if *n <= 0 {
-		*n = otherwise
-	}
 }
 
 // transient returns the limit on connections whose peer has not authenticated yet.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"aergo/internal/codec"
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	"aergo/table/execution"
 )
@@ -235,10 +236,7 @@ func (v *remoteView) guessOrAsk(name string, question []byte) ([]byte, error) {
 // worker guesses that result the next time instead of asking the daemon, and that guess would be wrong for
 // the next call.
 func (v *remoteView) forgetChanged(effects []execution.Effect) {
-	var changed []string
-	for i := range effects {
-		changed = append(changed, string(effects[i].Key))
-	}
+	changed := lists.Map(effects, func(e execution.Effect) string { return string(e.Key) })
 	slices.Sort(changed)
 
 	for name, r := range v.reads {

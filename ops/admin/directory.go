@@ -100,8 +100,7 @@ func (v Service) Directory(ctx context.Context) (DirectoryInfo, error) {
 		out.Keys = append(out.Keys, d.Keys(i.Name)...)
 	}
 	if editions.Of(l.Edition).StepLimits {
-		limits := d.Limits()
-		out.Limits = &limits
+		out.Limits = new(d.Limits())
 	}
 	for _, p := range d.Protections() {
 		out.Protections = append(out.Protections, *p)

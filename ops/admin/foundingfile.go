@@ -14,6 +14,7 @@ import (
 	"aergo/consensus/directory"
 	"aergo/contract/languages"
 	"aergo/internal/hint"
+	"aergo/internal/lists"
 	"aergo/internal/plainjson"
 	"aergo/internal/problem"
 	"aergo/repo/key"
@@ -311,11 +312,7 @@ func (f *FoundingFile) Hash() object.Hash { return object.Sum([]byte(f.Text)) }
 
 // ContractNames returns the names of the contracts, in the order of the file.
 func (f *FoundingFile) ContractNames() []string {
-	var names []string
-	for _, c := range f.contracts {
-		names = append(names, c.Name)
-	}
-	return names
+	return lists.Map(f.contracts, func(c contract) string { return c.Name })
 }
 
 // Governor returns the name of the governing contract, and "" for none.

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/consensus/directory"
+	"aergo/internal/lists"
 	"aergo/repo/words"
 )
 
@@ -13,10 +15,7 @@ import (
 func DescribeChanges(n NetworkInfo) []string {
 	var all []string
 	for _, a := range n.Changes {
-		var settings []string
-		for _, s := range a.Settings {
-			settings = append(settings, s.String())
-		}
+		settings := lists.Map(a.Settings, directory.Setting.String)
 
 		status := "is adopted"
 		switch {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/go-git/go-billy/v5"
 
+	"aergo/internal/lists"
 	"aergo/ops/access"
 	"aergo/ops/blobstore"
 	"aergo/ops/plumbing"
@@ -44,10 +45,7 @@ func List(path string) (folder string, names []string, err error) {
 	if err == nil && len(numbers) == 0 {
 		err = fmt.Errorf("%s: %w: the folder contains no backups", path, ErrIncomplete)
 	}
-	for _, n := range numbers {
-		names = append(names, SeriesName(n))
-	}
-	return path, names, err
+	return path, lists.Map(numbers, SeriesName), err
 }
 
 // Verify reads every byte of a backup, and returns any damage that it finds. If followRefs is set, it also

@@ -1,6 +1,7 @@
 package blobstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -260,9 +261,7 @@ func readFirst[T any](s *Volumes, read func(disk *store.Disk) (T, error)) (T, er
 	var first error
 	for _, v := range s.all {
 		if v.isBackingOff() && len(s.all) > 1 {
-			if first == nil {
-				first = fmt.Errorf("%w: %s is not responding", ErrVolume, v.location)
-			}
+			first = cmp.Or(first, fmt.Errorf("%w: %s is not responding", ErrVolume, v.location))
 			continue
 		}
 		data, err := read(v.disk)

@@ -8,6 +8,7 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/erasure"
+	"aergo/internal/lists"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/object"
@@ -256,11 +257,7 @@ func rowOf(op *table.Op) []byte {
 }
 
 func fieldsOf(op *table.Op) []value.Field {
-	fields := make([]value.Field, len(op.Fields))
-	for i, a := range op.Fields {
-		fields[i] = value.Field{Name: a.Name, Enc: a.Value}
-	}
-	return fields
+	return lists.Map(op.Fields, func(a table.Arg) value.Field { return value.Field{Name: a.Name, Enc: a.Value} })
 }
 
 // isVersion reports whether v stands for a saved version, and not for the value of a cell.

@@ -186,8 +186,7 @@ func originOf(ctx context.Context, r *plumbing.Repository, remote string) (*orig
 	if err != nil {
 		return nil, err
 	}
-	tree := l.State(head)
-	at.log.tree = &tree
+	at.log.tree = new(l.State(head))
 	if remote == "" {
 		return at, nil
 	}
@@ -381,13 +380,10 @@ func (o *origin) hasAllChanges(ctx context.Context, target, source object.Hash) 
 
 // mergeBase returns the block that a source is compared with: the newest that both sides have.
 func mergeBase(plan *merge.Plan) object.Hash {
-	base := plan.Target
-	for i, b := range plan.Bases {
-		if i == 0 || b.TimeMillis > base.TimeMillis {
-			base = b
-		}
+	if len(plan.Bases) == 0 {
+		return plan.Target.ID
 	}
-	return base.ID
+	return slices.MaxFunc(plan.Bases, func(a, b branch.Block) int { return cmp.Compare(a.TimeMillis, b.TimeMillis) }).ID
 }
 
 // countReviews tallies the last review of each person, and sets p.Waits if the proposal cannot be merged yet.

@@ -9,9 +9,11 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/erasure"
+	"aergo/internal/lists"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
+	"aergo/repo/ref"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
 )
@@ -147,10 +149,7 @@ func allHeads(ctx context.Context, r *plumbing.Repository) (blocks []branch.Bloc
 		return nil, err
 	}
 
-	var heads []object.Hash
-	for _, b := range branches {
-		heads = append(heads, b.Head)
-	}
+	heads := lists.Map(branches, func(b ref.Branch) object.Hash { return b.Head })
 	for _, t := range tags {
 		if !strings.HasPrefix(string(t.Name), erasure.Prefix) { // such a tag names a block of the Directory
 			heads = append(heads, t.Block)

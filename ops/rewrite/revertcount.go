@@ -7,6 +7,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/conflicts"
 	"aergo/branch/runset"
+	"aergo/internal/lists"
 	"aergo/merge/edition3"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
@@ -161,10 +162,7 @@ func WithoutRepeatedReverts(
 	if err != nil || reverts == nil {
 		return items, err
 	}
-	var originals []object.Original
-	for _, r := range reverts {
-		originals = append(originals, r.Original)
-	}
+	originals := lists.Map(reverts, func(r markedTx) object.Original { return r.Original })
 	log, err := readRevertLog(ctx, l, head, originals)
 	if err != nil {
 		return nil, err

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/internal/lists"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	rowkey "aergo/repo/state/key"
@@ -152,10 +153,7 @@ func (u *reverter) markDrops(w store.Writer, effects []execution.Effect) error {
 
 // addMarks adds a transaction that sets drop marks in a table's schema.
 func (u *reverter) addMarks(name string, marks []string) error {
-	var fields []value.Field
-	for _, mark := range marks {
-		fields = append(fields, value.Field{Name: mark, Enc: value.AppendBool(nil, true)})
-	}
+	fields := lists.Map(marks, func(mark string) value.Field { return value.Field{Name: mark, Enc: value.AppendBool(nil, true)} })
 	return u.define(name, fields...)
 }
 

@@ -36,18 +36,17 @@ type Choices struct {
 const maxChoices = 50
 
 // findReferences sets References in the columns that alone refer to another table.
-func (g *grid) findReferences(ctx context.Context) {
+func (g *grid) findReferences() {
 	if g.Schema == nil || len(g.Schema.Rules) == 0 {
 		return
 	}
-	schemas := query.Snapshot{Ledger: g.session.ledger, Tree: g.session.ledger.State(g.session.head)}.Schemas(ctx)
 	for _, f := range g.Schema.Rules {
 		r, err := rule.Parse(f)
 		if err != nil || r.Kind != lang.RuleReferences || len(r.Columns) != 1 {
 			continue
 		}
 		if i := slices.IndexFunc(g.columns, func(c *Column) bool { return c.field == r.Columns[0] }); i >= 0 {
-			g.columns[i].References = schemas.TableName(r.Table)
+			g.columns[i].References = g.session.schemas.TableName(r.Table)
 		}
 	}
 }

@@ -65,7 +65,7 @@ func (d *Session) openGrid(ctx context.Context, name string) (*grid, error) {
 
 	g.arrangeColumns(found)
 	g.findGuesses(ctx)
-	g.findReferences(ctx)
+	g.findReferences()
 	d.grids[name] = g
 	return g, nil
 }

@@ -13,7 +13,6 @@ import (
 	"aergo/ops/exchange"
 	"aergo/ops/explain"
 	"aergo/ops/plumbing"
-	"aergo/ops/query"
 	"aergo/ops/resolve"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
@@ -51,17 +50,13 @@ func (g *grid) openRows(ctx context.Context) (map[string][]*explain.OpenRecord, 
 		}
 	}
 
-	tableID, err := query.Snapshot{Ledger: g.session.ledger, Tree: g.session.ledger.State(g.session.head)}.TableID(ctx, g.Name)
-	if err != nil {
-		return nil, err
-	}
 	cells, err := explain.Fold(ctx, d.ledger, d.head, records.Cells)
 	if err != nil {
 		return nil, err
 	}
 	rows := map[string][]*explain.OpenRecord{}
 	for _, o := range cells {
-		if kind, name, tuple, err := rowkey.Split([]byte(o.Row)); err == nil && kind == rowkey.KindRow && name == tableID {
+		if kind, name, tuple, err := rowkey.Split([]byte(o.Row)); err == nil && kind == rowkey.KindRow && name == g.ID() {
 			id := hex.EncodeToString(tuple)
 			rows[id] = append(rows[id], o)
 		}

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"aergo/format"
+	"aergo/internal/lists"
 	"aergo/ops/draft"
 	"aergo/ops/importer/change"
 	"aergo/ops/plumbing"
@@ -174,9 +175,6 @@ func (k *keyChange) moveRow(ctx context.Context, r *draft.Row) error {
 	if r.Deleted.IsZero() {
 		return nil
 	}
-	var all []string
-	for _, c := range k.columns {
-		all = append(all, c.field)
-	}
+	all := lists.Map(k.columns, func(c *Column) string { return c.field })
 	return follow(&r.Deleted, all...)
 }
