@@ -21,19 +21,18 @@ func readProjectFile(t *testing.T, name string) string {
 	return string(text)
 }
 
-// The dashboard and the alerts use only metrics that the manuals list. Other tests compare the manuals' lists
-// with the daemon.
+// The dashboard and the alerts use only metrics that the manual lists. Other tests compare that list with the
+// daemon, and net/monitor checks the metrics of networks.
 func TestContribDashboardAndAlertsUseOnlyDocumentedMetrics(t *testing.T) {
 	dashboard := readProjectFile(t, "contrib/grafana/aergo.json")
 	if !json.Valid([]byte(dashboard)) {
 		t.Error("the dashboard is no JSON")
 	}
 
-	ofDaemons, ofNetworks := readProjectFile(t, "docs/operating/daemon.md"), readProjectFile(t, "docs/operating/networks.md")
+	ofDaemons := readProjectFile(t, "docs/operating/daemon.md")
 	for _, name := range regexp.MustCompile(`aergo_\w+`).FindAllString(dashboard+readProjectFile(t, "contrib/prometheus/host.yml"), -1) {
 		family := regexp.MustCompile(`_seconds_(count|bucket)$`).ReplaceAllString(name, "_seconds")
-		short, isNetworks := strings.CutPrefix(name, "aergo_network_")
-		if !strings.Contains(ofDaemons, "`"+family+"`") && (!isNetworks || !strings.Contains(ofNetworks, "`"+short+"`")) {
+		if !strings.Contains(ofDaemons, "`"+family+"`") && !strings.HasPrefix(name, "aergo_network_") {
 			t.Errorf("there is no metric %s", name)
 		}
 	}

@@ -68,24 +68,27 @@ func TestLongJobsPushConcurrentlyWithoutLosingResults(t *testing.T) {
 // The tests below run the commands that the manual shows. The addresses on a page are replaced by free ones.
 
 func TestLongNetworkGuideMatchesProgramOutput(t *testing.T) {
-	runTour(t, "docs/operating/networks.md", 25)
+	runTour(t, "docs/operating/networks.md", 23)
 }
 
-func TestLongRunningGuideMatchesProgramOutput(t *testing.T) {
-	runTour(t, "docs/operating/running.md", 25)
+func TestLongNetworkSurvivesNewKeysAddressesAndDisasters(t *testing.T) {
+	runTour(t, "testdata/script/shell/running.md", 25)
 }
 
+// The examples continue with the network that docs/operating/networks.md founds.
 func TestLongNetworkChangeExamplesMatchProgramOutput(t *testing.T) {
-	runTour(t, "docs/operating/governance.md#Settings..Governing by contract", 25)
+	runTour(t, "docs/operating/governance.md#Settings..Governing by contract", 7, func(r *tour) {
+		founding, _, _ := strings.Cut(readSection(t, "../../docs/operating/networks.md", "Found a network"), "\n### ")
+		for line := range strings.SplitSeq(founding, "\n") {
+			if command, ok := strings.CutPrefix(line, "$ "); ok {
+				r.run(command)
+			}
+		}
+	})
 }
 
 func TestLongFoundingExamplesMatchProgramOutput(t *testing.T) {
-	runTour(t, "docs/operating/governance.md#Founding from a file", 7)
-}
-
-// The tour's terms count blocks and not time, so its commits end them, and every reward is exact.
-func TestLongEconomyGuideMatchesProgramOutput(t *testing.T) {
-	runTour(t, "docs/operating/governance.md#Stakes and fees", 20)
+	runTour(t, "docs/operating/governance.md#Founding from a file", 3)
 }
 
 // TestLongDemoStakesShowsRewardAndMoveToSideLedger checks that the demo shows a backer's first reward, and
@@ -100,15 +103,23 @@ func TestLongDemoStakesShowsRewardAndMoveToSideLedger(t *testing.T) {
 }
 
 func TestLongSplittingExamplesMatchProgramOutput(t *testing.T) {
-	runTour(t, "docs/operating/linked-ledgers.md#Splitting a table..The index", 25)
+	runTour(t, "docs/operating/linked-ledgers.md#Splitting a table", 5)
+}
+
+func TestLongRoutesQuoteCallsAndDroppedLedgers(t *testing.T) {
+	runTour(t, "testdata/script/shell/routes.md", 25)
+}
+
+func TestLongKeeperVotesAtTheTerminal(t *testing.T) {
+	runTour(t, "testdata/script/shell/hub.md", 12)
 }
 
 func TestLongMessageExamplesMatchProgramOutput(t *testing.T) {
-	runTour(t, "docs/operating/messages.md", 20)
+	runTour(t, "docs/operating/messages.md", 9)
 }
 
 func TestLongTemplateExamplesMatchProgramOutput(t *testing.T) {
-	runTour(t, "docs/reference/templates.md", 20)
+	runTour(t, "docs/reference/templates.md", 6)
 }
 
 func TestLongSQLExamplesMatchProgramOutput(t *testing.T) {
@@ -120,7 +131,7 @@ func TestLongContractExamplesMatchProgramOutput(t *testing.T) {
 }
 
 func TestLongLedgersGuideMatchesProgramOutput(t *testing.T) {
-	runTour(t, "docs/operating/linked-ledgers.md#Quotes", 15)
+	runTour(t, "docs/operating/linked-ledgers.md#Quotes", 11)
 }
 
 func TestLongResolverExamplesMatchProgramOutput(t *testing.T) {
@@ -128,7 +139,7 @@ func TestLongResolverExamplesMatchProgramOutput(t *testing.T) {
 }
 
 func TestLongAgentExamplesMatchProgramOutput(t *testing.T) {
-	runTour(t, "docs/operating/outside-data.md#Agents", 11)
+	runTour(t, "docs/operating/outside-data.md#Agents", 10)
 }
 
 func TestLongProposalsGuideMatchesProgramOutput(t *testing.T) {

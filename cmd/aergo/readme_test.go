@@ -51,7 +51,7 @@ func TestFromGitExamples(t *testing.T) {
 		t.Log("the examples need git; .ci/run has it")
 		return
 	}
-	runTour(t, "docs/start/from-git.md", 12)
+	runTour(t, "docs/start/from-git.md", 8)
 }
 
 func TestGitGuideMatchesProgramOutput(t *testing.T) {

@@ -27,4 +27,5 @@ var slowTests = []func(*testing.T){
 	TestValuesInStore,
 	TestVolumesInStore,
 	TestWitnessExamplesMatchProgramOutput,
+	TestWitnessesCarryMessagesAndStateUnspentOutputs,
 }

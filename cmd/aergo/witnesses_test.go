@@ -18,21 +18,29 @@ import (
 )
 
 // TestWitnessExamplesMatchProgramOutput runs the database and Bitcoin examples of
-// docs/operating/outside-data.md. Its Bitcoin node has nine blocks, the third with a payment.
+// docs/operating/outside-data.md.
 func TestWitnessExamplesMatchProgramOutput(t *testing.T) {
-	runTour(t, "docs/operating/outside-data.md#Databases and Bitcoin", 20, func(r *tour) {
-		node := miner.New()
-		node.Mine(2)
-		node.Mine(7, miner.Pay(1, 50_000, []byte{0x51}))
-		server := httptest.NewServer(node)
-		t.Cleanup(server.Close)
-		r.ports["127.0.0.1:18443"] = server.Listener.Addr().String()
+	runTour(t, "docs/operating/outside-data.md#Databases and Bitcoin", 10, addBitcoinAndSQLite)
+}
 
-		self, err := os.Executable()
-		must.Do(t, err)
-		must.Do(t, os.Mkdir(r.programs(), 0o700))
-		must.Do(t, os.Symlink(self, filepath.Join(r.programs(), "sqlite3")))
-	})
+func TestWitnessesCarryMessagesAndStateUnspentOutputs(t *testing.T) {
+	runTour(t, "testdata/script/shell/witnesses.md", 20, addBitcoinAndSQLite)
+}
+
+// addBitcoinAndSQLite gives a tour the command sqlite3, and a Bitcoin node with nine blocks. The third has a
+// payment.
+func addBitcoinAndSQLite(r *tour) {
+	node := miner.New()
+	node.Mine(2)
+	node.Mine(7, miner.Pay(1, 50_000, []byte{0x51}))
+	server := httptest.NewServer(node)
+	r.t.Cleanup(server.Close)
+	r.ports["127.0.0.1:18443"] = server.Listener.Addr().String()
+
+	self, err := os.Executable()
+	must.Do(r.t, err)
+	must.Do(r.t, os.Mkdir(r.programs(), 0o700))
+	must.Do(r.t, os.Symlink(self, filepath.Join(r.programs(), "sqlite3")))
 }
 
 // TestEthereumExamplesMatchProgramOutput runs the Ethereum examples of docs/operating/outside-data.md. Its

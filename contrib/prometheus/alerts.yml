@@ -1,5 +1,5 @@
 # Alerts for the nodes of aergo's networks. Name this file in rule_files of prometheus.yml, and scrape the address of the
-# daemon's setting "status" in a job named aergo. docs/operating/networks.md explains the metrics.
+# daemon's setting "status" in a job named aergo. The daemon's /metrics describes each metric.
 groups:
   - name: aergo
     rules:

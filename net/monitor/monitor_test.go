@@ -166,8 +166,9 @@ func TestFailedNodeReportsStopped(t *testing.T) {
 	}
 }
 
-// The manual must document every metric, and the alert rules must refer only to metrics that exist.
-func TestMetricsAreThoseOfManualAndAlerts(t *testing.T) {
+// Every metric must describe itself, since the manual lists none. The alert rules and the dashboard must refer
+// only to metrics that exist.
+func TestMetricsAreDescribedAndThoseOfAlerts(t *testing.T) {
 	registry := prometheus.NewRegistry()
 	sample := Sample{Info: network("b"), Stages: new(mempool.Meter).Read()}
 	sample.Info.Own = repo.NetworkPeer{HasReported: true, LastVote: time.Now()}
@@ -175,21 +176,21 @@ func TestMetricsAreThoseOfManualAndAlerts(t *testing.T) {
 	families, err := registry.Gather()
 	must.Do(t, err)
 
-	manual, err := os.ReadFile("../../docs/operating/networks.md")
-	must.Do(t, err)
 	known := map[string]bool{}
 	for _, f := range families {
 		known[f.GetName()] = true
-		if !bytes.Contains(manual, []byte("`"+strings.TrimPrefix(f.GetName(), "aergo_network_")+"`")) {
-			t.Errorf("the manual lacks %s", f.GetName())
+		if !strings.HasSuffix(f.GetHelp(), ".") {
+			t.Errorf("%s has the description %q", f.GetName(), f.GetHelp())
 		}
 	}
 
-	alerts, err := os.ReadFile("../../contrib/prometheus/alerts.yml")
-	must.Do(t, err)
-	for _, name := range regexp.MustCompile(`aergo_network_\w+`).FindAllString(string(alerts), -1) {
-		if !known[name] {
-			t.Errorf("the alerts name %s", name)
+	for _, file := range []string{"prometheus/alerts.yml", "prometheus/host.yml", "grafana/aergo.json"} {
+		text, err := os.ReadFile("../../contrib/" + file)
+		must.Do(t, err)
+		for _, name := range regexp.MustCompile(`aergo_network_\w+`).FindAllString(string(text), -1) {
+			if !known[name] {
+				t.Errorf("%s names %s", file, name)
+			}
 		}
 	}
 }

@@ -28,19 +28,26 @@ import (
 	"aergo/table"
 )
 
-// These tests run the example settings of docs/operating/outside-data.md against servers in this process.
+// These tests run the example settings of contrib/agent.toml against servers in this process.
 // real_test.go runs them against real servers.
 
-// loadExample configures the agent with the TOML block of docs/operating/outside-data.md that defines job. It
-// prepends the settings in above, and applies the replacements in oldNew, which are pairs of old and new
-// strings.
+// loadExample configures the agent with a job of contrib/agent.toml. The jobs for signing in come together,
+// with the address at which the agent listens. It prepends the settings in above, and applies the
+// replacements in oldNew, which are pairs of old and new strings.
 func (w *world) loadExample(job, above string, oldNew ...string) {
 	w.t.Helper()
-	page, err := os.ReadFile("../../docs/operating/outside-data.md")
+	file, err := os.ReadFile("../../contrib/agent.toml")
 	must.Do(w.t, err)
-	block := regexp.MustCompile("```toml\n([^`]*\\[job\\." + job + "\\][^`]*)```").FindSubmatch(page)[1]
+	wanted := `\[job\.` + job + `\]`
+	if job == "staff" {
+		wanted = `listen = .*|\[job\.(staff|guests)\]`
+	}
+	paragraphs := regexp.MustCompile(`(?m)^(`+wanted+`)\n(.+\n)*`).FindAllString(string(file), -1)
+	if len(paragraphs) == 0 {
+		w.t.Fatalf("contrib/agent.toml has no job %s", job)
+	}
 
-	text := strings.NewReplacer(oldNew...).Replace(string(block))
+	text := strings.NewReplacer(oldNew...).Replace(strings.Join(paragraphs, "\n"))
 	if regexp.MustCompile(`://[^"/]*example\.org`).MatchString(text) {
 		w.t.Fatalf("a server is not on this machine: %s", text)
 	}
