@@ -30,17 +30,23 @@ type part struct {
 	pages    []string // prefixes of paths in docs
 }
 
-// parts covers docs. A page belongs to the first part that lists it.
+// parts covers docs. A page belongs to the first part that lists it. All parts but the last are the manual.
 var parts = [...]part{
 	{"upgrading", 700, []string{"operating/upgrading"}},
-	{"hosting", 6_000, []string{"operating/clusters", "operating/daemon", "operating/hosting", "operating/storage"}},
-	{"networks and contracts", 21_200, []string{
+	{"hosting", 5_900, []string{"operating/clusters", "operating/daemon", "operating/hosting", "operating/storage"}},
+	{"networks and contracts", 16_000, []string{
 		"operating/", "reference/aergosql", "reference/contracts", "reference/languages", "reference/templates",
 	}},
 	{"reference", 18_000, []string{"reference/"}},
-	{"start and guides", 15_000, []string{"start/", "guides/"}},
-	{"specifications and other pages", 27_900, []string{""}},
+	{"start and guides", 14_900, []string{"start/", "guides/"}},
+	{"specifications and other pages", 24_700, []string{""}},
 }
+
+// The budgets of release 0.8. They also hold if a part's limit is raised at the cost of another part.
+const (
+	maxManualWords = 56_000
+	maxDocsWords   = 80_000
+)
 
 // wordsStep is the unit of a part's limit, so that mending a sentence need not change it.
 const wordsStep = 100
@@ -65,6 +71,17 @@ func TestManualOnlyShrinks(t *testing.T) {
 		case n <= p.maxWords-2*wordsStep:
 			t.Errorf("%q has shrunk: set its limit to %d in internal/lint/budgets_test.go", p.name, (n/wordsStep+1)*wordsStep)
 		}
+	}
+
+	all := 0
+	for _, n := range words {
+		all += n
+	}
+	if all > maxDocsWords {
+		t.Errorf("docs has %d words, and may have %d", all, maxDocsWords)
+	}
+	if manual := all - words[len(words)-1]; manual > maxManualWords {
+		t.Errorf("the manual has %d words, and may have %d", manual, maxManualWords)
 	}
 }
 

@@ -166,8 +166,8 @@ func TestFailedNodeReportsStopped(t *testing.T) {
 	}
 }
 
-// Every metric must describe itself, since the manual lists none. The alert rules and the dashboard must refer
-// only to metrics that exist.
+// Every metric must describe itself, since the manual lists none. The alert rules and the dashboard must
+// refer only to metrics that exist.
 func TestMetricsAreDescribedAndThoseOfAlerts(t *testing.T) {
 	registry := prometheus.NewRegistry()
 	sample := Sample{Info: network("b"), Stages: new(mempool.Meter).Read()}
