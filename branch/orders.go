@@ -119,7 +119,6 @@ func (l *Ledger) loadBatches(ctx context.Context, ids []object.Hash, edition uin
 	if err != nil {
 		return nil, err
 	}
-	seals.verifier.Grow(len(ids))
 	marks := map[object.Hash]Block{}
 	for i := range batches {
 		if err := l.checkBatchRecord(ctx, batches[i], edition, marks); err != nil {

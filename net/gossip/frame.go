@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	pool "github.com/libp2p/go-buffer-pool"
+
 	"aergo/net/peer"
 )
 
@@ -116,7 +118,8 @@ func writeFrames(s peer.Stream, all ...frame) error {
 	for i := range all {
 		size += headerBytes + len(all[i].data)
 	}
-	buf := make([]byte, 0, min(size, writeStep+headerBytes))
+	buf := pool.Get(min(size, writeStep+headerBytes))[:0]
+	defer pool.Put(buf)
 	write := func() error {
 		if err := s.SetWriteDeadline(time.Now().Add(writeWait)); err != nil {
 			return err

@@ -88,7 +88,8 @@ func (n *Node) Receive(from peer.ID, message []byte) gossip.Verdict {
 // receiveSubmissions adds a peer's submissions to the mempools. Dropping a submission is harmless, because
 // the node that accepted it stores and resends it until it is final.
 func (n *Node) receiveSubmissions(all []repo.Submission) {
-	var changes, batches []repo.Submission
+	var changes []repo.Submission
+	batches := all[:0]
 	for _, s := range all {
 		if s.Branch == "" {
 			changes = append(changes, s)

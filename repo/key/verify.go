@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/oasisprotocol/curve25519-voi/curve"
 	"github.com/oasisprotocol/curve25519-voi/primitives/ed25519"
@@ -41,6 +42,7 @@ func Verify(pub Public, d Domain, lineage, id object.Hash, sig Signature) error 
 type Cache struct {
 	keys cache.Cache
 	good signatureSet
+	idle sync.Pool // of *ed25519.BatchVerifier, which takes 400 bytes for each signature
 }
 
 // NewCache returns a [Cache] that holds up to the given number of public keys. A number below 1 counts as 1.
@@ -81,8 +83,14 @@ func (c *Cache) verify(s *signedMessage) bool {
 	return key != nil && ed25519.VerifyExpandedWithOptions(key, s.domain.appendMessage(buf[:0], s.lineage, s.id), s.sig[:], options())
 }
 
-// verifyGroup reports whether all signatures of a group are valid. It reuses the memory of batch.
-func (c *Cache) verifyGroup(batch *ed25519.BatchVerifier, group []signedMessage) bool {
+// verifyGroup reports whether all signatures of a group are valid.
+func (c *Cache) verifyGroup(group []signedMessage) bool {
+	batch, ok := c.idle.Get().(*ed25519.BatchVerifier)
+	if !ok {
+		batch = ed25519.NewBatchVerifierWithCapacity(len(group))
+	}
+	defer c.idle.Put(batch)
+
 	var buf [messageCap]byte
 	rules := options()
 	batch.Reset()
@@ -152,7 +160,7 @@ func (v *Verifier) Reset() { v.items, v.index, v.added = v.items[:0], v.index[:0
 // has a group to check.
 const (
 	maxGroup = 1024
-	minGroup = 64
+	minGroup = 192
 )
 
 // VerifyAll checks all added signatures, with at most workers goroutines (below 1 counts as 1). It returns
@@ -163,12 +171,8 @@ func (v *Verifier) VerifyAll(ctx context.Context, workers int) error {
 	size := min(max((len(v.items)+workers-1)/workers, minGroup), maxGroup)
 	groups := (len(v.items) + size - 1) / size
 
-	batches := make([]*ed25519.BatchVerifier, min(workers, groups)) // by worker
-	for i := range batches {
-		batches[i] = ed25519.NewBatchVerifierWithCapacity(min(size, len(v.items)))
-	}
-	bad := parallel.For(ctx, workers, groups, func(worker, group int) error {
-		return v.checkRange(batches[worker], group*size, min((group+1)*size, len(v.items)))
+	bad := parallel.For(ctx, workers, groups, func(_, group int) error {
+		return v.checkRange(group*size, min((group+1)*size, len(v.items)))
 	})
 
 	if err := ctx.Err(); err != nil {
@@ -182,8 +186,8 @@ func (v *Verifier) VerifyAll(ctx context.Context, workers int) error {
 }
 
 // checkRange returns a *BatchError for the first invalid signature among the items [start, end).
-func (v *Verifier) checkRange(batch *ed25519.BatchVerifier, start, end int) error {
-	if v.cache.verifyGroup(batch, v.items[start:end]) {
+func (v *Verifier) checkRange(start, end int) error {
+	if v.cache.verifyGroup(v.items[start:end]) {
 		return nil
 	}
 	for i := start; i < end; i++ {

@@ -41,7 +41,7 @@ func (b *Body) Transactions() uint64 {
 
 // Encode returns the canonical encoding of b. It may be larger than an object: see Split.
 func (b *Body) Encode() []byte {
-	out := appendRecord(nil, KindBody, 2)
+	out := appendRecord(make([]byte, 0, (minEntryBytes+8)*(1+len(b.Entries))), KindBody, 2)
 	out = AppendList(out, b.Orders, AppendHash)
 	out = AppendArray(out, len(b.Entries))
 	for i := range b.Entries {
