@@ -20,27 +20,23 @@ func UseFastCompression(w Writer) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		if w.fastFrom == 0 {
-			w.fastFrom = uint32(len(w.frames)) + fastAfterFrames
+			w.fastFrom = uint32(len(w.frames)) + 1 + fastAfterFrames
 		}
 	}
 }
 
-// A block that the nodes of a network are waiting for (see ExpectNetworkBlock) counts as large once it fills
-// largeBlockFrames frames. Its writer keeps at most maxKeptBytes of frames in memory.
-const (
-	largeBlockFrames = 4
-	maxKeptBytes     = 32 << 20
-)
+// maxKeptBytes bounds the frames that the writer of a network's block keeps in memory.
+const maxKeptBytes = 32 << 20
 
-// ExpectNetworkBlock tunes a writer for a block that the nodes of a network are waiting for. All but the
-// smallest blocks are compressed fast, until Compact rewrites them. Batches and chunks stay in memory while
-// the writer lasts, since executing the block reads them back at once.
+// ExpectNetworkBlock tunes a writer for a block that the nodes of a network are waiting for. It is compressed
+// fast, until JoinSmall or Compact rewrites it. Batches and chunks stay in memory while the writer lasts,
+// since checking the block reads them back at once.
 func ExpectNetworkBlock(w Writer) {
 	if w, ok := w.(*diskWriter); ok {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 
-		w.fastFrom = uint32(len(w.frames)) + largeBlockFrames
+		w.fastFrom = uint32(len(w.frames)) + 1
 		w.largeChunks = max(w.largeChunks, lightAfterChunks)
 		w.keepBytes = maxKeptBytes
 	}
@@ -57,7 +53,7 @@ func (w *diskWriter) keepIfNeeded(f *pendingFrame, e packfile.DirEntry) {
 
 // useFastCompression reports whether to compress a frame quickly. The caller holds mu.
 func (w *diskWriter) useFastCompression(f *pendingFrame) bool {
-	return w.fastFrom > 0 && f.id >= w.fastFrom && len(f.entries) > 1
+	return w.fastFrom > 0 && f.id+1 >= w.fastFrom && len(f.entries) > 1
 }
 
 // wasCompressedFast reports whether most of a sealed pack seems to use fast compression, although this store

@@ -115,7 +115,7 @@ func TestNetworkBlocksAreReadBack(t *testing.T) {
 	w := begin(t, d)
 	ExpectNetworkBlock(w)
 
-	all, early := compressibleObjects(3*largeBlockFrames, o), map[object.Hash][]byte{}
+	all, early := compressibleObjects(12, o), map[object.Hash][]byte{}
 	for _, each := range randomObjects(rand.New(rand.NewPCG(1, 2)), 300) {
 		if _, twice := all[each.hash()]; twice {
 			continue

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"aergo/internal/parallel"
 	"aergo/repo/object"
 	"aergo/repo/store/packfile"
 )
@@ -26,17 +25,14 @@ func (c *copier) preparePortion(ctx context.Context) ([]preparedFrame, error) {
 		return nil, err
 	}
 	frames := make([]preparedFrame, len(p.frames))
-	for i, f := range p.frames {
+	scratch := make([]byte, 0, 2*versionsFactor*c.d.opt.FrameBytes)
+	for i, f := range p.frames { // on one core, since requests are being served meanwhile
 		frames[i] = preparedFrame{f, p.sources[i]}
-	}
-
-	var scratch [compressors][]byte
-	return frames, parallel.For(ctx, compressors, len(frames), func(worker, i int) error {
-		if scratch[worker] == nil {
-			scratch[worker] = make([]byte, 0, 2*versionsFactor*c.d.opt.FrameBytes)
+		if err := c.d.compressWhole(f, scratch); err != nil {
+			return nil, err
 		}
-		return c.d.compressWhole(frames[i].pendingFrame, scratch[worker])
-	})
+	}
+	return frames, nil
 }
 
 // compressWhole replaces the objects of f by their stored form.

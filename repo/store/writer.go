@@ -39,7 +39,7 @@ type diskWriter struct {
 	lastLinked  uint32                          // number of the last linked pack; new packs get higher numbers
 	appends     []*packAppend                   // packs appended to, in order; only the last is still open
 	lastFound   *packAppend                     // the pack of the last hit of findComplete
-	fastFrom    uint32                          // id of the first frame to use fast compression; 0 for never
+	fastFrom    uint32                          // the first frame to use fast compression, from 1; 0 for never
 	largeChunks int                             // the number of large chunks put so far
 	keepBytes   int                             // remaining budget for frames that stay in memory
 

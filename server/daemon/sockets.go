@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"math/rand/v2"
 	"net"
 	"path/filepath"
 	"slices"
@@ -53,8 +54,13 @@ func (d *Daemon) startSockets() error {
 			if err := s.refresh(); err != nil {
 				d.log.Warn("cannot scan for repositories", "error", err)
 			}
-			d.joinPacks(s.ctx)
 			unerased = d.sweepFiles(s.ctx, unerased)
+		})
+	})
+	s.all.Go(func() {
+		jobs.Repeat(s.ctx, scanInterval, func() time.Duration {
+			d.joinPacks(s.ctx)
+			return scanInterval/2 + rand.N(scanInterval) // or all nodes of a network would slow down at once
 		})
 	})
 	return nil
