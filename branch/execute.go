@@ -117,7 +117,7 @@ const executorCacheBytes = 192 << 20
 // NewExecutor returns an executor for the block next, starting from the parent's state. It reads and writes
 // through w, and runs on the ledger's workers.
 func (l *Ledger) NewExecutor(w store.Writer, next NextBlock) *Executor {
-	return l.newExecutor(Chain{Objects: w}, w, next, newStage(l.Runtime, l.Workers.Workers()))
+	return l.newExecutor(Chain{Objects: w, Decoded: l.Decoded}, w, next, newStage(l.Runtime, l.Workers.Workers()))
 }
 
 // newExecutor is like NewExecutor, but reads transactions from chain and reuses scratch, which no other

@@ -102,7 +102,7 @@ func (l *Ledger) Seal(ctx context.Context, w store.Writer, d Draft, producer Sig
 		return Block{}, err
 	}
 
-	if err := x.checkSteps(ctx, Chain{Objects: w}); err != nil {
+	if err := x.checkSteps(ctx, Chain{Objects: w, Decoded: l.Decoded}); err != nil {
 		return Block{}, err
 	}
 	if err := x.countConflicts(ctx); err != nil {
@@ -137,7 +137,7 @@ func (l *Ledger) Seal(ctx context.Context, w store.Writer, d Draft, producer Sig
 	if absorbed != nil {
 		h.Absorbed = absorbed.ID
 	}
-	if err := x.addSummaries(ctx, Chain{Objects: w}, h, d.Orders, edition); err != nil {
+	if err := x.addSummaries(ctx, Chain{Objects: w, Decoded: l.Decoded}, h, d.Orders, edition); err != nil {
 		return Block{}, err
 	}
 	if !d.Branch.IsZero() {

@@ -32,7 +32,23 @@ type Batch struct {
 }
 
 // Chain reads blocks and the objects that they refer to. It is safe for concurrent use if its store is.
-type Chain struct{ Objects store.Reader }
+type Chain struct {
+	Objects store.Reader
+	Decoded Decoded // may be nil
+}
+
+// Decoded holds batches in memory, so that a [Chain] need not read and decode them again.
+type Decoded interface {
+	// Decoded returns a batch and all its chunks, or nil. Nobody may modify them.
+	Decoded(id object.Hash) (*object.Batch, []*object.Chunk)
+}
+
+func (c Chain) decoded(id object.Hash) (*object.Batch, []*object.Chunk) {
+	if c.Decoded == nil {
+		return nil, nil
+	}
+	return c.Decoded.Decoded(id)
+}
 
 // Block loads the header named id.
 func (c Chain) Block(ctx context.Context, id object.Hash) (Block, error) {
@@ -115,6 +131,9 @@ func (c Chain) Batches(ctx context.Context, b Block) ([]Batch, *object.Body, err
 
 // Batch loads the batch named id.
 func (c Chain) Batch(ctx context.Context, id object.Hash) (Batch, error) {
+	if b, _ := c.decoded(id); b != nil {
+		return Batch{ID: id, Batch: b}, nil
+	}
 	data, err := c.Objects.Get(ctx, id)
 	if err != nil {
 		return Batch{}, fmt.Errorf("changes %s: %w", id.Short(), err)
@@ -150,6 +169,9 @@ func (c Chain) Order(ctx context.Context, id object.Hash) (*object.Order, error)
 
 // Chunk loads chunk i of a batch.
 func (c Chain) Chunk(ctx context.Context, b Batch, i int) (*object.Chunk, error) {
+	if _, chunks := c.decoded(b.ID); chunks != nil {
+		return chunks[i], nil
+	}
 	ref := b.Chunks[i]
 	data, err := c.Objects.Get(ctx, ref.Hash)
 	if err != nil {

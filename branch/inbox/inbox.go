@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path"
-	"slices"
 
 	"github.com/go-git/go-billy/v5"
 
@@ -26,10 +25,15 @@ import (
 //
 // The branch's blocks are the authority on outcomes, so losing an outcome record is harmless. An accepted
 // batch, however, must be durable here before its receipt is sent.
+//
+// Only the last frame may lack its sync, since a torn frame before an intact one counts as damage. So the
+// next write replaces that frame with one that holds its records too.
 type Inbox struct {
 	fs     billy.Filesystem
 	folder string
 	files  wal.Log
+
+	frame []byte // memory that write reuses
 }
 
 const (
@@ -42,6 +46,8 @@ const (
 	maxOutcomeBytes = 4 << 20
 	// compactBytes is the smallest size at which a file is compacted.
 	compactBytes = 8 << 20
+	// maxUnsyncedBytes bounds the records that are written again.
+	maxUnsyncedBytes = 1 << 20
 )
 
 // New returns the inbox in a folder, which need not exist.
@@ -73,6 +79,15 @@ type Contents struct {
 	outcomeBytes int
 	position     wal.Position
 	known        map[object.Hash]receiptRef // by batch
+
+	unsynced records // of the last frame, if this process has written it without a sync
+	syncedAt int64   // the length that this process has made durable
+}
+
+// records is the encoded records of a frame.
+type records struct {
+	count int
+	data  []byte
 }
 
 // receiptRef counts the occurrences of a batch in the inbox's lists Open and Settled. A batch can be in both
@@ -176,11 +191,11 @@ func ignoreMissing(err error) error {
 // Accept adds batches, durably and atomically. The caller must hold the intake lock, which belongs to the
 // process that accepts submissions.
 func (b *Inbox) Accept(c *Contents, batches []*branch.AcceptedBatch) error {
-	records := make([][]byte, len(batches))
-	for i, a := range batches {
-		records[i] = acceptedRecord(a)
+	data := c.unsynced.data
+	for _, a := range batches {
+		data = appendAccepted(data, a)
 	}
-	if err := b.write(c, records); err != nil {
+	if err := b.write(c, records{c.unsynced.count + len(batches), data}, true); err != nil {
 		return err
 	}
 	for _, a := range batches {
@@ -189,13 +204,14 @@ func (b *Inbox) Accept(c *Contents, batches []*branch.AcceptedBatch) error {
 	return nil
 }
 
-// RecordOutcomes records the outcomes of batches, and compacts the file if it has grown large.
-func (b *Inbox) RecordOutcomes(c *Contents, outcomes []Outcome) error {
-	records := make([][]byte, len(outcomes))
+// RecordOutcomes records the outcomes of batches, and compacts the file if it has grown large. Unless syncs
+// is set, a loss of power may open the batches again.
+func (b *Inbox) RecordOutcomes(c *Contents, outcomes []Outcome, syncs bool) error {
+	data := c.unsynced.data
 	for i := range outcomes {
-		records[i] = outcomeRecord(&outcomes[i])
+		data = appendOutcome(data, &outcomes[i])
 	}
-	if err := b.write(c, records); err != nil {
+	if err := b.write(c, records{c.unsynced.count + len(outcomes), data}, syncs || len(data) > maxUnsyncedBytes); err != nil {
 		return err
 	}
 	c.applyOutcomes(outcomes)
@@ -207,18 +223,20 @@ func (b *Inbox) RecordOutcomes(c *Contents, outcomes []Outcome) error {
 
 // Compact rewrites the inbox into a new file with only the contents c. A file must already exist.
 func (b *Inbox) Compact(c *Contents) error {
-	var data []byte
+	var data, record []byte
 	for i := range c.Settled {
-		data = appendRecords(data, outcomeRecord(&c.Settled[i]))
+		record = appendOutcome(record[:0], &c.Settled[i])
+		data = records{1, record}.appendFrame(data)
 	}
 	for _, a := range c.Open {
-		data = appendRecords(data, acceptedRecord(a))
+		record = appendAccepted(record[:0], a)
+		data = records{1, record}.appendFrame(data)
 	}
-	pos, err := b.files.Append(c.position, true, data)
+	pos, err := b.files.Begin(data)
 	if err != nil {
 		return err
 	}
-	c.position = pos
+	c.position, c.unsynced, c.syncedAt = pos, records{}, pos.LengthBytes
 	files, err := b.files.Files()
 	if err != nil {
 		return err
@@ -231,21 +249,39 @@ func (b *Inbox) Compact(c *Contents) error {
 	return nil
 }
 
-// write appends records as one frame, durably.
-func (b *Inbox) write(c *Contents, records [][]byte) error {
-	frame := appendRecords(nil, records...)
-	if len(frame) > wal.MaxBytes {
-		return hint.With(fmt.Errorf("too much was submitted at once: %d records, %d bytes in all", len(records), len(frame)),
+// write stores records, which begin with c.unsynced, as one frame.
+func (b *Inbox) write(c *Contents, all records, syncs bool) error {
+	b.frame = all.appendFrame(b.frame[:0])
+	if len(b.frame) > wal.MaxBytes {
+		return hint.With(fmt.Errorf("too much was submitted at once: %d records, %d bytes in all", all.count, len(b.frame)),
 			"make the change in several smaller steps")
 	}
 	if c.position.File == 0 {
-		return b.createFirstFile(c, frame)
+		return b.createFirstFile(c, b.frame)
 	}
-	pos, err := b.files.Append(c.position, false, frame)
-	if err == nil {
-		c.position = pos
+
+	at := c.position
+	if c.unsynced.count > 0 {
+		at.LengthBytes = c.syncedAt
+	} else if at.LengthBytes != c.syncedAt && !b.files.IsDurable(at) { // another process has left such a frame
+		if err := b.files.Sync(at); err != nil {
+			return err
+		}
 	}
-	return err
+
+	end := at.LengthBytes + int64(len(b.frame))
+	if !syncs {
+		if err := b.files.AppendUnsynced(at, b.frame); err != nil {
+			return err
+		}
+		c.unsynced, c.syncedAt, c.position.LengthBytes = all, at.LengthBytes, end
+		return nil
+	}
+	if _, err := b.files.Append(at, false, b.frame); err != nil {
+		return err
+	}
+	c.unsynced, c.syncedAt, c.position.LengthBytes = records{data: all.data[:0]}, end, end
+	return nil
 }
 
 // createFirstFile creates the first file. If it fails, it leaves no file behind.
@@ -268,14 +304,11 @@ func (b *Inbox) createFirstFile(c *Contents, frame []byte) error {
 	return nil
 }
 
-// appendRecords appends records to data as a single entry of the write-ahead log (see [wal.Append]).
-func appendRecords(data []byte, records ...[]byte) []byte {
-	payload := slices.Concat(append([][]byte{object.AppendArray(nil, len(records))}, records...)...)
-	return wal.Append(data, payload)
+func (r records) appendFrame(data []byte) []byte {
+	return wal.Append(data, object.AppendArray(nil, r.count), r.data)
 }
 
-func acceptedRecord(a *branch.AcceptedBatch) []byte {
-	f := make([]byte, 0, a.SizeBytes()+len(a.Receipt.Record)+256)
+func appendAccepted(f []byte, a *branch.AcceptedBatch) []byte {
 	f = object.AppendUint(object.AppendArray(f, 6), recordAccepted)
 	f = object.AppendBytes(f, a.Record)
 	f = object.AppendBytes(f, a.Seal[:])
@@ -284,8 +317,8 @@ func acceptedRecord(a *branch.AcceptedBatch) []byte {
 	return object.AppendBytes(f, a.Receipt.Seal[:])
 }
 
-func outcomeRecord(s *Outcome) []byte {
-	f := wal.Record(8, recordOutcome)
+func appendOutcome(f []byte, s *Outcome) []byte {
+	f = object.AppendUint(object.AppendArray(f, 8), recordOutcome)
 	f = object.AppendBytes(f, s.Receipt.Record)
 	f = object.AppendBytes(f, s.Receipt.Seal[:])
 	f = object.AppendOptionalHash(f, s.Block)
@@ -386,7 +419,7 @@ func (c *Contents) applyOutcomes(all []Outcome) {
 	for i := range all {
 		settled[all[i].Receipt.Batch] = true
 	}
-	var open []*branch.AcceptedBatch // a new slice, since callers may still hold the old slice
+	open := make([]*branch.AcceptedBatch, 0, len(c.Open)) // a new slice, since callers may still hold the old slice
 	for _, a := range c.Open {
 		if !settled[a.Batch.ID] {
 			open = append(open, a)
@@ -396,13 +429,19 @@ func (c *Contents) applyOutcomes(all []Outcome) {
 		c.addRef(a.Batch.ID, -1, nil)
 	}
 	c.Open = open
+
+	var record []byte
+	size := func(s *Outcome) int {
+		record = appendOutcome(record[:0], s)
+		return len(record)
+	}
 	for _, s := range all {
 		c.Settled = append(c.Settled, s)
-		c.outcomeBytes += len(outcomeRecord(&s))
+		c.outcomeBytes += size(&s)
 		c.addRef(s.Receipt.Batch, 1, &s.Receipt)
 	}
 	for len(c.Settled) > maxOutcomes || c.outcomeBytes > maxOutcomeBytes && len(c.Settled) > 1 {
-		c.outcomeBytes -= len(outcomeRecord(&c.Settled[0]))
+		c.outcomeBytes -= size(&c.Settled[0])
 		c.addRef(c.Settled[0].Receipt.Batch, -1, nil)
 		c.Settled[0] = Outcome{} // release the outcome's memory; the backing array stays alive
 		c.Settled = c.Settled[1:]

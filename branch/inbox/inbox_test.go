@@ -3,6 +3,7 @@ package inbox
 import (
 	"bytes"
 	"errors"
+	"math/rand/v2"
 	"slices"
 	"testing"
 
@@ -28,9 +29,9 @@ func inboxOf(t testing.TB, b *Inbox) *Contents {
 // sameInbox reports whether two inboxes have the same contents.
 func sameInbox(a, b *Contents) bool {
 	return slices.EqualFunc(a.Open, b.Open, func(x, y *branch.AcceptedBatch) bool {
-		return bytes.Equal(acceptedRecord(x), acceptedRecord(y))
+		return bytes.Equal(appendAccepted(nil, x), appendAccepted(nil, y))
 	}) && slices.EqualFunc(a.Settled, b.Settled, func(x, y Outcome) bool {
-		return bytes.Equal(outcomeRecord(&x), outcomeRecord(&y))
+		return bytes.Equal(appendOutcome(nil, &x), appendOutcome(nil, &y))
 	}) && a.OpenBytes == b.OpenBytes && a.outcomeBytes == b.outcomeBytes
 }
 
@@ -75,7 +76,7 @@ func TestInboxesKeepWhatIsAccepted(t *testing.T) {
 		{Receipt: all[1].Receipt, Block: object.Hash{5}, Height: 3},
 		{Receipt: all[3].Receipt, Block: object.Hash{5}, Height: 3, Runs: []object.Run{{Count: 1, Verdict: object.VerdictNoop}}},
 		{Receipt: all[4].Receipt, Refusal: "too late"},
-	}))
+	}, false))
 	must.Do(t, b.Accept(c, all[5:]))
 	if len(c.Open) != 3 || c.Open[0] != all[0] || c.Open[1] != all[2] || c.Open[2] != all[5] || len(c.Settled) != 3 {
 		t.Fatalf("it holds %+v", c)
@@ -139,7 +140,7 @@ func TestInboxesForgetWhatIsSettled(t *testing.T) {
 	}
 	sum := 0
 	for i := range c.Settled {
-		sum += len(outcomeRecord(&c.Settled[i]))
+		sum += len(appendOutcome(nil, &c.Settled[i]))
 	}
 	if sum != c.outcomeBytes {
 		t.Errorf("%d bytes are kept, counted %d", sum, c.outcomeBytes)
@@ -199,7 +200,7 @@ func TestDamagedInboxesAreReported(t *testing.T) {
 	b := New(fs, "inboxes/master")
 	c := inboxOf(t, b)
 	must.Do(t, b.Accept(c, all[:1]))
-	must.Do(t, b.RecordOutcomes(c, []Outcome{{Receipt: all[0].Receipt, Block: object.Hash{5}, Height: 3}}))
+	must.Do(t, b.RecordOutcomes(c, []Outcome{{Receipt: all[0].Receipt, Block: object.Hash{5}, Height: 3}}, true))
 	last := c.position.LengthBytes
 	must.Do(t, b.Accept(c, all[1:]))
 	name := b.files.Name(1)
@@ -232,12 +233,29 @@ func TestDamagedInboxesAreReported(t *testing.T) {
 func TestInboxesSurviveCrashes(t *testing.T) {
 	all := sampleSubmissions(t, 5)
 	rng := random.New(t)
+	for name, between := range map[string]step{
+		"one file":        func(_ *Inbox, c *Contents) (*Contents, error) { return c, nil },
+		"compacted":       func(b *Inbox, c *Contents) (*Contents, error) { return c, b.Compact(c) },
+		"another process": func(b *Inbox, _ *Contents) (*Contents, error) { return b.Load() },
+	} {
+		t.Run(name, func(t *testing.T) { crashAtEveryWrite(t, rng, all, between) })
+	}
+}
+
+// A step is what happens to an inbox between the outcomes of a block and the next submissions.
+type step func(*Inbox, *Contents) (*Contents, error)
+
+func crashAtEveryWrite(t *testing.T, rng *rand.Rand, all []*branch.AcceptedBatch, between step) {
 	for n, done := 0, false; !done; n++ {
 		fs := faultfs.New()
 		fs.SetPlan(faultfs.CrashAt(n))
-		confirmed, attempted := acceptUntilFailure(fs, all)
+		confirmed, attempted := acceptUntilFailure(fs, all, between)
 		done = fs.Ops() <= n
-		for _, crashed := range []*faultfs.FS{fs.CrashClone(rng), fs.SyncedClone()} {
+		clones := []*faultfs.FS{fs.SyncedClone()}
+		for range 20 {
+			clones = append(clones, fs.CrashClone(rng))
+		}
+		for _, crashed := range clones {
 			b := New(crashed, "inboxes/master")
 			c := inboxOf(t, b)
 			if held := len(c.Open) + len(c.Settled); held < confirmed || held > attempted {
@@ -253,7 +271,7 @@ func TestInboxesSurviveCrashes(t *testing.T) {
 
 // acceptUntilFailure accepts and settles batches until an operation fails. It returns the number of batches
 // whose acceptance was confirmed, and the number for which it was attempted.
-func acceptUntilFailure(fs *faultfs.FS, all []*branch.AcceptedBatch) (confirmed, attempted int) {
+func acceptUntilFailure(fs *faultfs.FS, all []*branch.AcceptedBatch, between step) (confirmed, attempted int) {
 	b := New(fs, "inboxes/master")
 	c, err := b.Load()
 	if err != nil {
@@ -265,7 +283,12 @@ func acceptUntilFailure(fs *faultfs.FS, all []*branch.AcceptedBatch) (confirmed,
 			return confirmed, attempted
 		}
 		confirmed = attempted
-		if b.RecordOutcomes(c, []Outcome{{Receipt: group[0].Receipt, Block: object.Hash{5}, Height: 3}}) != nil || b.Compact(c) != nil {
+		for _, a := range group { // the next write replaces each of these frames
+			if b.RecordOutcomes(c, []Outcome{{Receipt: a.Receipt, Block: object.Hash{5}, Height: 3}}, false) != nil {
+				return confirmed, attempted
+			}
+		}
+		if c, err = between(b, c); err != nil {
 			return confirmed, attempted
 		}
 	}
@@ -276,12 +299,12 @@ func FuzzInbox(f *testing.F) {
 	all := sampleSubmissions(f, 3)
 	payload := object.AppendArray(nil, 4)
 	for _, a := range all {
-		payload = append(payload, acceptedRecord(a)...)
+		payload = append(payload, appendAccepted(nil, a)...)
 	}
 	payload = append(payload,
-		outcomeRecord(&Outcome{Receipt: all[1].Receipt, Block: object.Hash{5}, Height: 3, Runs: []object.Run{{Count: 1}}})...)
+		appendOutcome(nil, &Outcome{Receipt: all[1].Receipt, Block: object.Hash{5}, Height: 3, Runs: []object.Run{{Count: 1}}})...)
 	f.Add(payload)
-	f.Add(append(object.AppendArray(nil, 1), outcomeRecord(&Outcome{Receipt: all[0].Receipt, Refusal: "late"})...))
+	f.Add(append(object.AppendArray(nil, 1), appendOutcome(nil, &Outcome{Receipt: all[0].Receipt, Refusal: "late"})...))
 	f.Add(append(object.AppendArray(nil, 1), wal.VersionRecord(48)...))
 	f.Fuzz(func(t *testing.T, payload []byte) {
 		c, err := parseInbox(1, wal.Append(nil, payload))

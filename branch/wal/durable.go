@@ -28,6 +28,12 @@ func (l Log) durable() (file uint64, lengthBytes int64) {
 	return durable.Noted(l.fs, path.Join(l.folder, durableFile))
 }
 
+// IsDurable reports whether the log is known to be durable up to a position.
+func (l Log) IsDurable(at Position) bool {
+	file, length := l.durable()
+	return at == Position{file, length}
+}
+
 // Files returns the numbers of the log's files, ascending, or nil if the folder does not exist.
 func (l Log) Files() ([]uint64, error) {
 	names, err := durable.Names(l.fs, l.folder)

@@ -44,12 +44,18 @@ func Next(data []byte) (payload []byte, size int) {
 	return payload, HeadBytes + int(n)
 }
 
-// Append appends to dst a frame that holds payload.
-func Append(dst, payload []byte) []byte {
-	dst = slices.Grow(dst, HeadBytes+len(payload))
-	dst = binary.BigEndian.AppendUint32(dst, uint32(len(payload)))
-	dst = binary.BigEndian.AppendUint32(dst, checksum(payload))
-	return append(dst, payload...)
+// Append appends to dst a frame whose payload consists of parts.
+func Append(dst []byte, parts ...[]byte) []byte {
+	size, sum := 0, uint32(0)
+	for _, part := range parts {
+		size, sum = size+len(part), crc32.Update(sum, crc32.MakeTable(crc32.Castagnoli), part)
+	}
+	dst = binary.BigEndian.AppendUint32(slices.Grow(dst, HeadBytes+size), uint32(size))
+	dst = binary.BigEndian.AppendUint32(dst, sum)
+	for _, part := range parts {
+		dst = append(dst, part...)
+	}
+	return dst
 }
 
 // FindNextFrame returns the offset of the first intact frame after the first byte of data, or -1.

@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -174,5 +176,33 @@ func TestSubmissionOnBlockNotYetReceived(t *testing.T) {
 
 		w.split(nil)
 		w.awaitAgreement(3)
+	})
+}
+
+func TestWaitEndsWhenTheBranchIsDeleted(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
+		ctx, w := t.Context(), newWorldWithEngine(t, directory.Instant, 1)
+		m := w.member("d0")
+		m.start()
+		m.finalise("one")
+		must.Do(t, m.node.Do(ctx, m.repo, func(r *repo.Repo) error {
+			_, err := r.CreateBranch(ctx, "side", "master")
+			return err
+		}))
+
+		var accepted repo.SubmittedLines
+		must.Do(t, m.node.Do(ctx, m.repo, func(r *repo.Repo) (err error) {
+			req := repo.SubmitRequest{As: "d0", Branch: "side", Wait: repo.UntilNow}
+			if accepted, err = m.repo.SubmitLines(ctx, strings.NewReader(repotest.PutLine("late", 1)), req); err != nil {
+				return err
+			}
+			_, err = r.DeleteBranch(ctx, "side", true)
+			return err
+		}))
+		limited, cancel := context.WithTimeout(ctx, time.Minute)
+		defer cancel()
+		if out, err := m.repo.Submission(limited, "side", accepted.Batch, repo.UntilFinal); !errors.Is(err, ref.ErrNotFound) {
+			t.Errorf("got %+v, %v", out, err)
+		}
 	})
 }

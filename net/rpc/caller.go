@@ -173,10 +173,7 @@ func (p timedLock) Acquire(ctx context.Context, wait func(holder string)) (func(
 
 // AcquireBriefly implements lock.Brief.
 func (p timedLock) AcquireBriefly(ctx context.Context, wait func(holder string)) (func(), error) {
-	if brief, ok := p.Lock.(lock.Brief); ok {
-		return p.acquire(ctx, wait, brief.AcquireBriefly)
-	}
-	return p.Acquire(ctx, wait)
+	return p.acquire(ctx, wait, lock.Briefly(p.Lock))
 }
 
 func (p timedLock) acquire(

@@ -182,14 +182,13 @@ func (m *meter) measureSubmissions(
 		return nil, err
 	}
 
-	chunks := mempool.ChunksOver(m.repo, objects)
 	items, refusals := make([]governance.BillItem, len(entries)), map[object.Hash]error{}
 	for i, e := range entries {
 		if !e.IsNew {
 			refusals[e.Batch.ID] = governance.ErrKnown
 			continue
 		}
-		items[i], err = m.tariff.MeasureItem(ctx, chunks, e.UsageEntry)
+		items[i], err = m.tariff.MeasureItem(ctx, objects, e.UsageEntry)
 		if errors.Is(err, governance.ErrFeeLimit) {
 			refusals[e.Batch.ID] = err
 		} else if err != nil {

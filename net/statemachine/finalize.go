@@ -59,9 +59,9 @@ func (m Machine) FinalizeBlock(ctx context.Context, accepted, final *directorytr
 	}
 
 	// A crash may have come between the last move and its outcomes.
-	var all []ref.Name
+	var all []plumbing.RefEdit[ref.Branch]
 	for b := range final.Branches() {
-		all = append(all, b.Name)
+		all = append(all, plumbing.RefEdit[ref.Branch]{Old: b, New: b})
 	}
 	return mempool.RecordFinalOutcomes(ctx, r, all)
 }
@@ -115,7 +115,7 @@ func moveRefs(ctx context.Context, r *plumbing.Repository, now *refTrees, accept
 	}
 
 	reached, erased := false, false
-	var moved []ref.Name
+	var moved []plumbing.RefEdit[ref.Branch]
 	err := r.Update(ctx, "network", func(c *plumbing.Change) error {
 		c.Delegated = true
 		for _, to := range [...]*directorytree.Tree{final, accepted} {
@@ -131,11 +131,7 @@ func moveRefs(ctx context.Context, r *plumbing.Repository, now *refTrees, accept
 		if erased, err = erase(ctx, r, c, change.Tags, final); err != nil {
 			return err
 		}
-		for _, e := range c.Branches {
-			if e.New.Name != "" {
-				moved = append(moved, e.New.Name)
-			}
-		}
+		moved = c.Branches
 		for _, e := range acceptedEdits(now.accepted, accepted) {
 			c.SetRemote(e.Old, e.New)
 		}

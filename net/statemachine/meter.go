@@ -179,11 +179,11 @@ func (m *meter) addBlock(ctx context.Context, b *newBlock) error {
 	isPlain := !hasPayment && b.Absorbed.IsZero() && len(b.batches) > 0 && !slices.ContainsFunc(entries, isRepeated)
 	hasOverhead := !isPlain && !b.Branch.IsZero()
 
-	first, chunks := len(m.items), mempool.ChunksOver(m.repo, m.ledger.Objects)
+	first := len(m.items)
 	var overhead governance.Usage
 	for _, e := range entries {
 		m.seen[e.Batch.ID] = true
-		usage, err := governance.MeasureUsage(ctx, chunks, e.UsageEntry)
+		usage, err := governance.MeasureUsage(ctx, m.ledger.Objects, e.UsageEntry)
 		if err != nil {
 			return err
 		}
@@ -237,7 +237,7 @@ func (m *meter) readEntries(ctx context.Context, b *newBlock, receipts *object.R
 			continue
 		}
 		if free != nil {
-			isFree, err := free.Take(ctx, m.ledger.Objects, batch)
+			isFree, err := free.Take(ctx, m.ledger.Objects, governance.UsageEntry{Batch: batch})
 			if err != nil {
 				return nil, err
 			}
@@ -248,7 +248,8 @@ func (m *meter) readEntries(ctx context.Context, b *newBlock, receipts *object.R
 
 		if _, found := indexOf[batch.ID]; !found {
 			indexOf[batch.ID] = len(entries)
-			entries = append(entries, blockEntry{UsageEntry: governance.UsageEntry{Batch: batch}, isMerged: e.Order > 0 && !b.Absorbed.IsZero()})
+			usage := governance.UsageEntry{Batch: batch, Held: mempool.RelayedTo(m.repo).Find(batch.ID)}
+			entries = append(entries, blockEntry{UsageEntry: usage, isMerged: e.Order > 0 && !b.Absorbed.IsZero()})
 			batches = append(batches, batch)
 		}
 

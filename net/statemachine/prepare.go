@@ -331,11 +331,9 @@ func (s *Sandbox) sealOn(
 		var batches []*branch.AcceptedBatch
 		left := *budget
 		for ; len(undecided) > 0 && (undecided[0].Batch.Count <= left || len(batches) == 0); undecided = undecided[1:] {
-			switch a := withReceipt(undecided[0], b); {
-			case a == nil: // the node that accepted the batch informs its author
-			case early.mustWait(a):
+			if a := withReceipt(undecided[0], b); early.mustWait(a) {
 				postponed = append(postponed, a)
-			default:
+			} else {
 				batches, left = append(batches, a), left-min(a.Batch.Count, left)
 			}
 		}
@@ -349,18 +347,14 @@ func (s *Sandbox) sealOn(
 	return out, err
 }
 
-// withReceipt returns a batch with the receipt that the mempool needs to seal it on a branch. It returns nil
-// for a relayed batch that cannot be decoded.
+// withReceipt returns a batch with the receipt that the mempool needs to seal it on a branch.
 func withReceipt(a *branch.AcceptedBatch, on ref.Branch) *branch.AcceptedBatch {
 	if a.Receipt.PoolReceipt != nil {
 		return a
 	}
-	a, err := branch.ReadAcceptedBatch(a.Record, a.Seal[:], a.Data)
-	if err != nil {
-		return nil
-	}
-	a.Receipt.PoolReceipt = &object.PoolReceipt{Branch: on.ID, Batch: a.Batch.ID}
-	return a
+	with := *a
+	with.Receipt.PoolReceipt = &object.PoolReceipt{Branch: on.ID, Batch: a.Batch.ID}
+	return &with
 }
 
 // seal makes a block of batches on the named branch, unless the block would be empty, and records how long
@@ -375,7 +369,7 @@ func (s *Sandbox) seal(
 	defer func() { s.sizer.record(transactions, time.Since(began)) }()
 
 	err = s.repo.Update(ctx, "seal", func(c *plumbing.Change) (err error) {
-		if err = beginBlocks(ctx, c); err == nil {
+		if err = s.beginBlocks(ctx, c); err == nil {
 			out, _, err = mempool.Seal(ctx, c, name, batches, frame)
 		}
 		return err
@@ -383,10 +377,12 @@ func (s *Sandbox) seal(
 	return out, err
 }
 
-// beginBlocks starts the change c, and tells its object writer to expect the objects of a network block.
-func beginBlocks(ctx context.Context, c *plumbing.Change) error {
-	_, w, err := c.Begin(ctx)
+// beginBlocks starts the change c for blocks that the network waits for. Its ledger takes their batches from
+// memory.
+func (s *Sandbox) beginBlocks(ctx context.Context, c *plumbing.Change) error {
+	l, w, err := c.Begin(ctx)
 	if err == nil {
+		l.Decoded = mempool.RelayedTo(s.home)
 		store.ExpectNetworkBlock(w)
 	}
 	return err

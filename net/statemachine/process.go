@@ -74,7 +74,7 @@ func (s *Sandbox) process(
 	var rc *remote.Receiver
 	began := time.Now()
 	err = remote.UpdateReceived(ctx, r, "examine", func(c *plumbing.Change) error {
-		err := beginBlocks(ctx, c)
+		err := s.beginBlocks(ctx, c)
 		if err == nil {
 			err = putRelayed(ctx, c, from, change.Branches)
 		}
@@ -138,8 +138,7 @@ func putRelayed(ctx context.Context, c *plumbing.Change, from exchange.Source, b
 		if err != nil {
 			continue
 		}
-		isReplaced := func(h object.Hash) bool { return r.ReplacementOf(h) != h }
-		if err := mempool.RelayedTo(r).Put(ctx, c.Writer, body.Entries, isReplaced); err != nil {
+		if err := mempool.RelayedTo(r).Put(ctx, c.Writer, body.Entries); err != nil {
 			return err
 		}
 	}

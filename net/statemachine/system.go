@@ -39,18 +39,8 @@ type newBlock struct {
 }
 
 func readNewBlock(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, block branch.Block) (*newBlock, error) {
-	body, err := l.Body(ctx, block)
-	if err != nil {
-		return nil, err
-	}
-	b := &newBlock{Block: block, body: body, batches: make([]branch.Batch, len(body.Entries))}
-	relayed := mempool.RelayedTo(r)
-	for i := range b.batches {
-		if b.batches[i], err = relayed.ReadBatch(ctx, l.Chain, body.Entries[i].Batch); err != nil {
-			return nil, err
-		}
-	}
-	return b, nil
+	batches, body, err := branch.Chain{Objects: l.Objects, Decoded: mempool.RelayedTo(r)}.Batches(ctx, block)
+	return &newBlock{Block: block, body: body, batches: batches}, err
 }
 
 // isOnlySystem reports whether the block has system batches, and nothing else.

@@ -42,13 +42,14 @@ type Exemptions struct {
 	proposed map[string]int  // number of amendments in the free batches, by proposer
 }
 
-// Take reports whether b, the next batch of the block, is exempt from fees, and counts the batch's writes
-// against the limits on exempt writes. It reads the batch's chunks from objects.
-func (e *Exemptions) Take(ctx context.Context, objects object.Getter, b branch.Batch) (bool, error) {
+// Take reports whether the next batch of the block is exempt from fees, and counts the batch's writes against
+// the limits on exempt writes. Chunks that next does not hold are read from objects.
+func (e *Exemptions) Take(ctx context.Context, objects object.Getter, next UsageEntry) (bool, error) {
+	b := next.Batch
 	if !e.Directory.MayAmend(b.Author.Key) || b.NamesValues() {
 		return false, nil
 	}
-	written, sizeBytes, err := e.listWrites(ctx, objects, b)
+	written, sizeBytes, err := e.listWrites(ctx, objects, next)
 	if err != nil {
 		return false, err
 	}
@@ -99,10 +100,10 @@ func (e *Exemptions) isShort(ctx context.Context, author directory.Key, sizeByte
 
 // listWrites returns the state keys that a batch may write, ascending, and the batch's size. It returns no
 // keys if the batch is too large, or has a transaction that may write anything.
-func (e *Exemptions) listWrites(ctx context.Context, objects object.Getter, b branch.Batch) (keys [][]byte, total uint64, err error) {
-	total, writesAnything := SignedBytes(b.Encode()), false
-	for _, ref := range b.Chunks {
-		size, chunk, err := readChunk(ctx, objects, ref)
+func (e *Exemptions) listWrites(ctx context.Context, objects object.Getter, u UsageEntry) (keys [][]byte, total uint64, err error) {
+	total, writesAnything := SignedBytes(u.Batch.Encode()), false
+	for i := range u.Batch.Chunks {
+		size, chunk, err := u.chunk(ctx, objects, i)
 		total += size
 		if err != nil || total > maxFreeBytes {
 			return nil, total, err

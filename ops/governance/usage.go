@@ -35,13 +35,14 @@ func SignedBytes(record []byte) uint64 { return uint64(len(record)) + sealBytes 
 // UsageEntry holds the transactions of a batch on which one block has given a verdict.
 type UsageEntry struct {
 	Batch branch.Batch
+	Held  *branch.AcceptedBatch // has the chunks; nil if they must be read
 	Runs  []object.Run
 	Total object.Receipt // the sums of Cost and Written over the receipts of Runs
 	IsNew bool           // no node had the batch before, so all of it is sent
 }
 
 // MeasureUsage returns the resources, such as steps and bytes, that a batch uses in a block and that fees are
-// charged for. e describes the batch and its verdicts. The batch's chunks are read from objects.
+// charged for. e describes the batch and its verdicts. Chunks that e does not hold are read from objects.
 func MeasureUsage(ctx context.Context, objects object.Getter, e UsageEntry) (Usage, error) {
 	u := Usage{Steps: e.Total.Cost, Stored: e.Total.Written}
 	if e.IsNew {
@@ -49,13 +50,13 @@ func MeasureUsage(ctx context.Context, objects object.Getter, e UsageEntry) (Usa
 	}
 
 	runs, within := runset.Sorted(e.Runs), object.Run{}
-	for _, ref := range e.Batch.Chunks {
+	for i, ref := range e.Batch.Chunks {
 		within = object.Run{First: runset.End(within), Count: ref.Count}
 		decided := runset.Clip(runs, within)
 		if len(decided) == 0 && !e.IsNew {
 			continue
 		}
-		size, chunk, err := readChunk(ctx, objects, ref)
+		size, chunk, err := e.chunk(ctx, objects, i)
 		if err != nil {
 			return u, err
 		}
@@ -100,8 +101,11 @@ func contentBytes(b branch.Batch, chunk *object.Chunk) (size uint64) {
 	return size
 }
 
-func readChunk(ctx context.Context, objects object.Getter, ref object.ChunkRef) (size uint64, chunk *object.Chunk, err error) {
-	data, err := objects.Get(ctx, ref.Hash)
+func (e *UsageEntry) chunk(ctx context.Context, objects object.Getter, i int) (size uint64, chunk *object.Chunk, err error) {
+	if e.Held != nil {
+		return uint64(len(e.Held.Data[i])), e.Held.Chunks[i], nil
+	}
+	data, err := objects.Get(ctx, e.Batch.Chunks[i].Hash)
 	if err != nil {
 		return 0, nil, err
 	}

@@ -3,7 +3,6 @@ package mempool
 import (
 	"context"
 	"fmt"
-	"slices"
 	"sync"
 
 	"aergo/branch"
@@ -11,7 +10,6 @@ import (
 	"aergo/ops/governance"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
-	"aergo/repo/store"
 )
 
 // The checks in this file give a submitter early feedback, and keep unpaid batches away from the delegates.
@@ -70,7 +68,7 @@ func checkLeastFee(ctx context.Context, r *plumbing.Repository, a *branch.Accept
 	if err != nil {
 		return err
 	}
-	if it.Usage, err = governance.MeasureUsage(ctx, chunkGetter{a}, governance.UsageEntry{Batch: a.Batch, IsNew: true}); err != nil {
+	if it.Usage, err = governance.MeasureUsage(ctx, nil, governance.UsageEntry{Batch: a.Batch, Held: a, IsNew: true}); err != nil {
 		return err
 	}
 	price, err := tariff.Price(ctx, it.Usage)
@@ -90,24 +88,12 @@ func checkLeastFee(ctx context.Context, r *plumbing.Repository, a *branch.Accept
 	return fmt.Errorf("%w: %s needs at least %d, but has %d", governance.ErrFunds, it.Payer, least, funds)
 }
 
-// chunkGetter is an object.Getter for the chunks of a batch.
-type chunkGetter struct{ *branch.AcceptedBatch }
-
-// Get implements object.Getter.
-func (c chunkGetter) Get(_ context.Context, id object.Hash) ([]byte, error) {
-	at := slices.IndexFunc(c.Batch.Chunks, func(ref object.ChunkRef) bool { return ref.Hash == id })
-	if at < 0 {
-		return nil, store.ErrNotFound
-	}
-	return c.Data[at], nil
-}
-
 // measureRehearsed measures the resources that the batch a has used, and computes its fee. re is a trial
 // execution, and a must be the batch that it ran last. runs holds the batch's verdicts.
 func measureRehearsed(
 	ctx context.Context, tariff *governance.Tariff, re *branch.Rehearsal, a *branch.AcceptedBatch, runs []object.Run,
 ) (governance.BillItem, error) {
-	return tariff.MeasureItem(ctx, chunkGetter{a}, governance.UsageEntry{Batch: a.Batch, Runs: runs, Total: re.Total(), IsNew: true})
+	return tariff.MeasureItem(ctx, nil, governance.UsageEntry{Batch: a.Batch, Held: a, Runs: runs, Total: re.Total(), IsNew: true})
 }
 
 // checkFee refuses the batch a if a delegate would leave it out of a block because of its fee. The trial
@@ -171,7 +157,7 @@ func CheckDirectoryFee(ctx context.Context, r *plumbing.Repository, s Submission
 		Directory: l.Directory, Tariff: tariff, Runtime: l.Runtime, TimeMillis: now,
 		Before: branch.NewOverlay(ctx, l.Runtime, re.Base()), After: branch.NewOverlay(ctx, l.Runtime, re.Base()).WithRows(re.Changes()),
 	}
-	if isFree, err := free.Take(ctx, chunkGetter{a}, a.Batch); err != nil || isFree {
+	if isFree, err := free.Take(ctx, nil, governance.UsageEntry{Batch: a.Batch, Held: a}); err != nil || isFree {
 		return err
 	}
 	return checkFee(ctx, tariff, re, a, runs)

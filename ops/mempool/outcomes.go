@@ -1,8 +1,10 @@
 package mempool
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"aergo/branch"
 	"aergo/branch/inbox"
@@ -14,26 +16,17 @@ import (
 	"aergo/repo/store"
 )
 
-// RecordFinalOutcomes records the outcomes of locally accepted batches for the branches in moved, whose final
-// heads have advanced. A batch has an outcome once a final block has decided it, or no later block can
-// include it. RecordFinalOutcomes also drops the relayed batches that are in the new final blocks.
-func RecordFinalOutcomes(ctx context.Context, r *plumbing.Repository, moved []ref.Name) error {
-	for _, name := range moved {
-		open, err := Of(r).OpenOn(ctx, name)
+// RecordFinalOutcomes records the outcomes of locally accepted batches, after the final heads of some branches
+// have moved. A batch has an outcome once a final block has decided it, or no later block can include it.
+// RecordFinalOutcomes also drops the relayed batches that are in the new final blocks.
+func RecordFinalOutcomes(ctx context.Context, r *plumbing.Repository, moved []plumbing.RefEdit[ref.Branch]) error {
+	for _, e := range moved {
+		name := cmp.Or(e.Old.Name, e.New.Name)
+		settled, err := outcomesOn(ctx, r, name, e.New, cmp.Or(e.Old.Head, e.New.Head))
+		if err == nil && len(settled) > 0 {
+			err = Of(r).recordOutcomes(ctx, Of(r).lookupQueue(name), settled)
+		}
 		if err != nil {
-			return err
-		}
-		if len(open) == 0 && RelayedTo(r).IsEmpty() {
-			continue
-		}
-		settled, err := outcomesOn(ctx, r, name, open)
-		if err != nil {
-			return err
-		}
-		if len(settled) == 0 {
-			continue
-		}
-		if err := Of(r).recordOutcomes(ctx, Of(r).lookupQueue(name), settled); err != nil {
 			return err
 		}
 	}
@@ -43,81 +36,82 @@ func RecordFinalOutcomes(ctx context.Context, r *plumbing.Repository, moved []re
 	return nil
 }
 
-// outcomesOn returns the final outcomes of batches on a branch, and drops the relayed batches of its newest
-// blocks. It omits the batches that may still enter a block.
-func outcomesOn(ctx context.Context, r *plumbing.Repository, name ref.Name, open []*branch.AcceptedBatch) ([]inbox.Outcome, error) {
-	l, err := r.Ledger(ctx)
+// outcomesOn returns the final outcomes of the batches that wait on a branch, whose head was the block since.
+// b is zero if the branch was deleted.
+func outcomesOn(ctx context.Context, r *plumbing.Repository, name ref.Name, b ref.Branch, since object.Hash) ([]inbox.Outcome, error) {
+	open, err := Of(r).OpenOn(ctx, name)
+	if err != nil || len(open) == 0 && RelayedTo(r).IsEmpty() {
+		return nil, err
+	}
+	l, head, err := r.LedgerAndBlock(ctx, cmp.Or(b.Head, since))
 	if err != nil {
 		return nil, err
 	}
-	b, err := r.Refs.Branch(ctx, name)
-	if err != nil {
-		return nil, err
-	}
-	head, err := l.Block(ctx, b.Head)
-	if err != nil {
-		return nil, err
-	}
-	left, err := Undecided(ctx, l, head, open)
-	if err != nil {
-		return nil, err
-	}
-
-	var out []inbox.Outcome
-	decided := make(map[object.Hash]*branch.AcceptedBatch, len(open))
+	waiting := make(map[object.Hash]*branch.AcceptedBatch, len(open))
 	for _, a := range open {
-		decided[a.Batch.ID] = a
+		waiting[a.Batch.ID] = a
 	}
-	for _, a := range left {
-		delete(decided, a.Batch.ID)
-		if reason := checkEntry(b, head, a); reason != nil {
-			out = append(out, inbox.Outcome{Receipt: a.Receipt, Refusal: reason.Error()})
-		}
-	}
-
-	found, err := tip{l, b, head}.readOutcomes(ctx, r, decided)
+	at := tip{l, b, head}
+	found, err := at.readOutcomes(ctx, r, since, waiting)
 	if err != nil {
 		return nil, err
 	}
-	for _, a := range open {
-		if decided[a.Batch.ID] == nil {
-			continue
-		}
-		s, err := FindDecision(ctx, l, head, a.Batch, &a.Receipt) // slower, for batches decided in parts or long ago
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, s)
-	}
-	return append(found, out...), nil
+	more, err := at.searchOutcomes(ctx, slices.DeleteFunc(open, func(a *branch.AcceptedBatch) bool { return waiting[a.Batch.ID] == nil }))
+	return append(found, more...), err
 }
 
-// readOutcomes returns the outcomes of the batches that the newest blocks hold as a whole, and removes these
-// batches from decided and from the relayed ones. It reads each block once, from the head back to the first
-// that has nothing more to give.
+// readOutcomes returns the outcomes of the batches that the blocks after since hold as a whole, and removes
+// these batches from waiting and from the relayed ones.
 func (t tip) readOutcomes(
-	ctx context.Context, r *plumbing.Repository, decided map[object.Hash]*branch.AcceptedBatch,
-) ([]inbox.Outcome, error) {
-	found, at := make([]inbox.Outcome, 0, len(decided)), t.head
-	for range r.Opts.Limits.TurnBlocks {
-		body, err := t.ledger.Body(ctx, at)
+	ctx context.Context, r *plumbing.Repository, since object.Hash, waiting map[object.Hash]*branch.AcceptedBatch,
+) (found []inbox.Outcome, _ error) {
+	for id, left := t.head.ID, r.Opts.Limits.TurnBlocks; id != since && !id.IsZero() && left > 0; left-- {
+		at, err := t.ledger.Block(ctx, id)
+		var body *object.Body
+		if err == nil {
+			body, err = t.ledger.Body(ctx, at)
+		}
 		if err != nil {
 			return found, plumbing.Ignore(err, store.ErrNotFound) // a node that has joined from a snapshot lacks older blocks
 		}
+
+		found = slices.Grow(found, min(len(waiting), len(body.Entries)))
 		for i := range body.Entries {
 			e := &body.Entries[i]
-			if a := decided[e.Batch]; a != nil && runset.Count(e.Runs) == a.Batch.Count {
+			if a := waiting[e.Batch]; a != nil && runset.Count(e.Runs) == a.Batch.Count {
 				found = append(found, outcomeOf(at, e, a.Receipt))
-				delete(decided, e.Batch)
+				delete(waiting, e.Batch)
 			}
 		}
+		RelayedTo(r).forgetFinal(t.branch.Name, body.Entries)
+		id = at.Parent
+	}
+	return found, nil
+}
 
-		hadRelayed := RelayedTo(r).forgetFinal(t.branch.Name, body.Entries)
-		if !hadRelayed && len(decided) == 0 || at.Parent.IsZero() {
-			break
+// searchOutcomes returns the outcomes of batches that were decided in parts or before a crash, or that no
+// block can hold. Blocks take batches in order, so it looks up none behind one that may still enter a block.
+func (t tip) searchOutcomes(ctx context.Context, open []*branch.AcceptedBatch) (found []inbox.Outcome, _ error) {
+	isBehind := false
+	for _, a := range open {
+		reason := checkEntry(t.branch, t.head, a)
+		if reason == nil && isBehind {
+			continue
 		}
-		if at, err = t.ledger.Block(ctx, at.Parent); err != nil {
-			return found, plumbing.Ignore(err, store.ErrNotFound)
+		left, err := t.ledger.Undecided(ctx, t.head, a.Batch)
+		switch {
+		case err != nil:
+			return nil, err
+		case len(left) == 0:
+			s, err := FindDecision(ctx, t.ledger, t.head, a.Batch, &a.Receipt)
+			if err != nil {
+				return nil, err
+			}
+			found = append(found, s)
+		case reason != nil:
+			found = append(found, inbox.Outcome{Receipt: a.Receipt, Refusal: reason.Error()})
+		default:
+			isBehind = true
 		}
 	}
 	return found, nil

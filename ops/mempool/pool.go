@@ -10,6 +10,7 @@ import (
 	"aergo/branch"
 	"aergo/branch/inbox"
 	"aergo/consensus/directorytree"
+	"aergo/internal/cache"
 	"aergo/internal/wake"
 	"aergo/ops/plumbing"
 	"aergo/repo/lock"
@@ -31,7 +32,8 @@ type Pool struct {
 	gate     Gate
 	tree     atomic.Pointer[directorytree.Tree] // see SetTree
 	solvent  solventAuthors
-	settled  wake.Signal // raised whenever the outcome of a submission is known
+	recent   cache.LRU[submitted, *SubmitResult] // see recent.go
+	settled  wake.Signal                         // raised whenever the outcome of a submission is known
 
 	token chan struct{} // its holder may use turn; see turn.go
 	turn  *turn         // nil unless one is open
@@ -61,7 +63,7 @@ func newPool(home *plumbing.Repository) *Pool {
 	return &Pool{
 		lock: home.Opts.Intake, home: home, maxGroup: home.Opts.Limits.Together, gate: Gate{clock: time.Now}, queues: map[ref.Name]*queue{},
 		accepted: make(chan struct{}, 1), unrelayedIn: make(chan struct{}, 1),
-		relayNow: make(chan struct{}, 1), token: make(chan struct{}, 1),
+		relayNow: make(chan struct{}, 1), token: make(chan struct{}, 1), recent: cache.NewLRU[submitted, *SubmitResult](maxRecent),
 	}
 }
 
@@ -328,7 +330,7 @@ func (p *Pool) addLockWaiters(change int) {
 // withQueue calls fn under the pool's lock, after reloading the queue's contents if its files have changed.
 func (p *Pool) withQueue(ctx context.Context, q *queue, fn func() error) error {
 	p.addLockWaiters(1)
-	unlock, err := p.lock.Acquire(ctx, nil)
+	unlock, err := lock.Briefly(p.lock)(ctx, nil)
 	p.addLockWaiters(-1)
 	if err != nil {
 		return err
@@ -360,14 +362,20 @@ func (p *Pool) updateGate(q *queue) {
 	}
 }
 
-// recordOutcomes durably records the outcomes of accepted batches that were waiting for a block.
+// recordOutcomes records the outcomes of accepted batches that were waiting for a block. They need no sync if
+// they can be found again, in blocks that no undo removes.
 func (p *Pool) recordOutcomes(ctx context.Context, q *queue, outcomes []inbox.Outcome) error {
 	return p.withQueue(ctx, q, func() error {
 		before := CountTransactions(q.contents.Open)
-		if err := q.inbox.RecordOutcomes(q.contents, outcomes); err != nil {
+		isFinal := p.home.Capabilities().AwaitsFinality
+		syncs := !isFinal || slices.ContainsFunc(outcomes, func(s inbox.Outcome) bool { return s.Block.IsZero() })
+		if err := q.inbox.RecordOutcomes(q.contents, outcomes, syncs); err != nil {
 			return err
 		}
 
+		if isFinal {
+			p.noteFinal(q.name, outcomes)
+		}
 		p.gate.recordOutcomes(outcomes, before-CountTransactions(q.contents.Open))
 		return nil
 	})

@@ -10,7 +10,6 @@ import (
 	"aergo/branch"
 	"aergo/ops/exchange"
 	"aergo/ops/plumbing"
-	"aergo/repo/key"
 	"aergo/repo/object"
 	"aergo/repo/ref"
 	"aergo/repo/store"
@@ -20,7 +19,8 @@ import (
 // a block. Every delegate includes them in its blocks, so that a batch need not wait for the turn of the node
 // that accepted it. Nodes that hold a batch also need not fetch it with the block.
 type RelayedBatches struct {
-	maxBytes int
+	maxBytes    int
+	replacement func(object.Hash) object.Hash // see plumbing.Repository.ReplacementOf
 
 	mu      sync.Mutex
 	batches map[object.Hash]*relayedBatch
@@ -31,25 +31,25 @@ type RelayedBatches struct {
 
 // relayedBatch is the one record of a batch at a node, until the batch is final.
 type relayedBatch struct {
-	// AcceptedBatch is never modified. Unless this node has accepted the batch, it lacks Receipt and Chunks.
+	// AcceptedBatch is never modified. Unless this node has accepted the batch, it lacks Receipt.
 	*branch.AcceptedBatch
 	to       ref.Name
 	verified bool
 	own      bool // this node accepted the batch
 	dropped  bool
-
-	hasChunks bool // Data has the chunks that the batch names
 }
 
 // RelayedTo returns the batches that were relayed to an open repository.
 func RelayedTo(r *plumbing.Repository) *RelayedBatches {
 	return plumbing.Shared(r, func(home *plumbing.Repository) *RelayedBatches {
-		return newRelayedBatches(home.Opts.Limits.RelayedBytes)
+		return newRelayedBatches(home.Opts.Limits.RelayedBytes, home.ReplacementOf)
 	})
 }
 
-func newRelayedBatches(maxBytes int) *RelayedBatches {
-	return &RelayedBatches{maxBytes: maxBytes, batches: map[object.Hash]*relayedBatch{}, chunks: map[object.Hash][]byte{}}
+func newRelayedBatches(maxBytes int, replacement func(object.Hash) object.Hash) *RelayedBatches {
+	return &RelayedBatches{
+		maxBytes: maxBytes, replacement: replacement, batches: map[object.Hash]*relayedBatch{}, chunks: map[object.Hash][]byte{},
+	}
 }
 
 // Add adds batches that another node has sent, and retains their bytes. Malformed batches are ignored;
@@ -61,9 +61,8 @@ func (m *RelayedBatches) Add(all []Submission) {
 
 	hasWithdrawal := false
 	for _, s := range all {
-		id := object.Sum(s.Batch)
-		if held := m.batches[id]; held == nil {
-			m.insert(readRelayed(id, s))
+		if held := m.batches[object.Sum(s.Batch)]; held == nil {
+			m.insert(readRelayed(s))
 		} else if len(s.Seal) == 0 {
 			m.drop(held)
 			hasWithdrawal = true
@@ -74,21 +73,16 @@ func (m *RelayedBatches) Add(all []Submission) {
 	}
 }
 
-// readRelayed decodes a batch, but not its chunks. It returns nil if the batch is malformed.
-func readRelayed(id object.Hash, s Submission) *relayedBatch {
-	record, err := object.DecodeBatch(s.Batch)
-	if err != nil || len(record.Chunks) != len(s.Chunks) || s.Branch.Check() != nil || s.SizeBytes() > MaxSubmissionBytes {
+// readRelayed decodes a batch with its chunks. It returns nil if the batch is malformed.
+func readRelayed(s Submission) *relayedBatch {
+	if s.Branch.Check() != nil || s.SizeBytes() > MaxSubmissionBytes {
 		return nil
 	}
-	a := &branch.AcceptedBatch{Batch: branch.Batch{ID: id, Batch: record}, Record: s.Batch, Data: s.Chunks}
-	if a.Seal, err = key.SignatureFromBytes(s.Seal); err != nil {
+	a, err := branch.ReadAcceptedBatch(s.Batch, s.Seal, s.Chunks)
+	if err != nil {
 		return nil
 	}
-	isNamed := func(data []byte, named object.ChunkRef) bool {
-		kind, _ := object.KindOf(data) // no kind if the data is malformed
-		return kind == object.KindChunk && object.Sum(data) == named.Hash
-	}
-	return &relayedBatch{AcceptedBatch: a, to: s.Branch, hasChunks: slices.EqualFunc(s.Chunks, record.Chunks, isNamed)}
+	return &relayedBatch{AcceptedBatch: a, to: s.Branch}
 }
 
 // addOwn adds batches that this node has accepted, since another delegate may include them in a block first.
@@ -97,7 +91,7 @@ func (m *RelayedBatches) addOwn(to ref.Name, accepted []*branch.AcceptedBatch) {
 	defer m.mu.Unlock()
 
 	for _, a := range accepted {
-		m.insert(&relayedBatch{AcceptedBatch: a, to: to, verified: true, own: true, hasChunks: true})
+		m.insert(&relayedBatch{AcceptedBatch: a, to: to, verified: true, own: true})
 	}
 }
 
@@ -107,8 +101,8 @@ func (m *RelayedBatches) insert(b *relayedBatch) {
 		return
 	}
 	m.batches[b.Batch.ID], m.order, m.bytes = b, append(m.order, b), m.bytes+b.SizeBytes()
-	for i := 0; b.hasChunks && i < len(b.Data); i++ {
-		m.chunks[b.Batch.Chunks[i].Hash] = b.Data[i]
+	for i, c := range b.Batch.Chunks {
+		m.chunks[c.Hash] = b.Data[i]
 	}
 	for m.bytes > m.maxBytes {
 		m.drop(m.order[0])
@@ -208,8 +202,7 @@ func (m *RelayedBatches) Verify(ctx context.Context, l *branch.Ledger) error {
 	return nil
 }
 
-// Open returns the verified batches by branch, oldest first. Those of other nodes have no receipts, and
-// their chunks are not decoded.
+// Open returns the verified batches by branch, oldest first. Those of other nodes have no receipts.
 func (m *RelayedBatches) Open(ctx context.Context, l *branch.Ledger) (map[ref.Name][]*branch.AcceptedBatch, error) {
 	if err := m.Verify(ctx, l); err != nil {
 		return nil, err
@@ -242,20 +235,18 @@ func (m *RelayedBatches) Forget(batches, postponed []*branch.AcceptedBatch) {
 	m.compact()
 }
 
-// forgetFinal drops the batches of a final block of the branch name, and reports whether it held any. Batches
-// that were submitted to other branches stay, since they still wait for a block there.
-func (m *RelayedBatches) forgetFinal(name ref.Name, entries []object.Entry) (found bool) {
+// forgetFinal drops the batches of a final block of the branch name. Batches that were submitted to other
+// branches stay, since they still wait for a block there.
+func (m *RelayedBatches) forgetFinal(name ref.Name, entries []object.Entry) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
 	for i := range entries {
 		if b := m.batches[entries[i].Batch]; b != nil && b.to == name {
 			m.drop(b)
-			found = true
 		}
 	}
 	m.compact()
-	return found
 }
 
 // object returns the bytes and the seal of a batch, or the bytes of a chunk; nil if it is not held.
@@ -268,54 +259,38 @@ func (m *RelayedBatches) object(id object.Hash) (data, seal []byte) {
 	return m.chunks[id], nil
 }
 
-// ReadBatch is like Chain.Batch for a stored batch. If the batch is among the relayed batches, it is returned
-// without being read and decoded.
-func (m *RelayedBatches) ReadBatch(ctx context.Context, from branch.Chain, id object.Hash) (branch.Batch, error) {
+// Find returns a verified batch, or nil. It hides a batch of which an erasure has replaced a chunk, so that
+// the stored chunk is used.
+func (m *RelayedBatches) Find(id object.Hash) *branch.AcceptedBatch {
 	m.mu.Lock()
-	held := m.batches[id]
-	m.mu.Unlock()
-	if held != nil {
-		return held.Batch, nil
-	}
-	return from.Batch(ctx, id)
-}
-
-// ChunksOver returns a getter that serves relayed chunks from memory, and all other chunks from stored. It
-// returns the same bytes as stored would, so a chunk that the store has replaced is read from stored.
-func ChunksOver(r *plumbing.Repository, stored object.Getter) object.Getter {
-	return relayedChunks{RelayedTo(r), r, stored}
-}
-
-type relayedChunks struct {
-	relayed *RelayedBatches
-	repo    *plumbing.Repository
-	stored  object.Getter
-}
-
-// Get implements object.Getter.
-func (c relayedChunks) Get(ctx context.Context, id object.Hash) ([]byte, error) {
-	if data, _ := c.relayed.object(id); data != nil && c.repo.ReplacementOf(id) == id {
-		return data, nil
-	}
-	return c.stored.Get(ctx, id)
-}
-
-// Put writes the verified relayed batches that a block's entries name, with their chunks, so that they need
-// not be fetched one by one. An object may be stored only if all objects that it refers to are stored. So Put
-// skips a batch if it refers to long values, if the block on which it was signed is missing, or if the
-// store has replaced one of its chunks.
-func (m *RelayedBatches) Put(ctx context.Context, w store.Writer, entries []object.Entry, isReplaced func(object.Hash) bool) error {
-	m.mu.Lock()
-	held := make([]*relayedBatch, 0, len(entries))
-	for i := range entries {
-		if b := m.batches[entries[i].Batch]; b != nil && b.verified && b.hasChunks && !b.Batch.NamesValues() {
-			held = append(held, b)
-		}
-	}
+	b := m.batches[id]
+	isVerified := b != nil && b.verified
 	m.mu.Unlock()
 
+	if !isVerified || slices.ContainsFunc(b.Batch.Chunks, func(c object.ChunkRef) bool { return m.replacement(c.Hash) != c.Hash }) {
+		return nil
+	}
+	return b.AcceptedBatch
+}
+
+// Decoded implements chain.Decoded.
+func (m *RelayedBatches) Decoded(id object.Hash) (*object.Batch, []*object.Chunk) {
+	if a := m.Find(id); a != nil {
+		return a.Batch.Batch, a.Chunks
+	}
+	return nil, nil
+}
+
+// Put writes the relayed batches that a block's entries name, with their chunks, so that they need not be
+// fetched one by one. An object may be stored only if all objects that it refers to are stored. So Put skips
+// a batch if it refers to long values, or if the block on which it was signed is missing.
+func (m *RelayedBatches) Put(ctx context.Context, w store.Writer, entries []object.Entry) error {
 	hasMark := map[object.Hash]bool{}
-	for _, b := range held {
+	for i := range entries {
+		b := m.Find(entries[i].Batch)
+		if b == nil || b.Batch.NamesValues() {
+			continue
+		}
 		has, known := hasMark[b.Batch.Mark.Block]
 		if !known {
 			var err error
@@ -324,7 +299,7 @@ func (m *RelayedBatches) Put(ctx context.Context, w store.Writer, entries []obje
 			}
 			hasMark[b.Batch.Mark.Block] = has
 		}
-		if !has || slices.ContainsFunc(b.Batch.Chunks, func(c object.ChunkRef) bool { return isReplaced(c.Hash) }) {
+		if !has {
 			continue
 		}
 

@@ -56,10 +56,15 @@ func TestPutStoresOnlyValidVerifiedRelayedBatches(t *testing.T) {
 				seal[0] ^= 1
 			}
 
-			m := newRelayedBatches(1 << 20)
+			m := newRelayedBatches(1<<20, func(id object.Hash) object.Hash {
+				if c.erased {
+					id[0]++
+				}
+				return id
+			})
 			m.Add([]Submission{{Branch: "master", Batch: record, Seal: seal[:], Chunks: [][]byte{c.chunk}}})
-			if m.IsEmpty() {
-				t.Fatal("the batch is malformed")
+			if m.IsEmpty() != (name == "another chunk" || name == "no chunk") {
+				t.Fatalf("taken for malformed: %t", m.IsEmpty())
 			}
 			if !c.unverified {
 				must.Do(t, m.Verify(ctx, l))
@@ -68,9 +73,14 @@ func TestPutStoresOnlyValidVerifiedRelayedBatches(t *testing.T) {
 			w, err := memstore.New().Begin(ctx)
 			must.Do(t, err)
 			must.Do(t, w.Put(object.KindBody, object.Sum(mark), mark))
-			must.Do(t, m.Put(ctx, w, []object.Entry{{Batch: batch.ID}}, func(object.Hash) bool { return c.erased }))
+			must.Do(t, m.Put(ctx, w, []object.Entry{{Batch: batch.ID}}))
 			if has, err := w.Has(ctx, batch.ID); err != nil || has != (name == "good") {
 				t.Errorf("stored: %v, %v", has, err)
+			}
+
+			_, err = branch.Chain{Objects: memstore.New(), Decoded: m}.Chunk(ctx, batch, 0)
+			if isHeld := name == "good" || name == "long values" || name == "missing mark"; isHeld != (err == nil) {
+				t.Errorf("the chunk, without a store: %v", err)
 			}
 		})
 	}
@@ -79,14 +89,14 @@ func TestPutStoresOnlyValidVerifiedRelayedBatches(t *testing.T) {
 // A relayed batch stops waiting only when a block of the branch that it was submitted to includes it. A block
 // of another branch does not count.
 func TestRelayedBatchesWaitForTheirBranch(t *testing.T) {
-	m := newRelayedBatches(1 << 20)
+	m := newRelayedBatches(1<<20, nil)
 	m.addOwn("master", []*branch.AcceptedBatch{{Batch: branch.Batch{ID: object.Hash{1}, Batch: &object.Batch{}}}})
 	entries := []object.Entry{{Batch: object.Hash{1}}, {Batch: object.Hash{2}}}
 
-	if m.forgetFinal("draft", entries) || m.IsEmpty() {
+	if m.forgetFinal("draft", entries); m.IsEmpty() {
 		t.Error("a block of another branch has dropped the batch")
 	}
-	if !m.forgetFinal("master", entries) || !m.IsEmpty() {
+	if m.forgetFinal("master", entries); !m.IsEmpty() {
 		t.Error("a block of its branch has not dropped the batch")
 	}
 }

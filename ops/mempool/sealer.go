@@ -118,6 +118,8 @@ func (p *Pool) notifyAccepted(name ref.Name, batches []*branch.AcceptedBatch) {
 		RelayedTo(p.home).addOwn(name, batches)
 		for _, a := range batches {
 			p.unrelayed = append(p.unrelayed, submissionOf(name, a))
+			status := &SubmitResult{Branch: name, Batch: a.Batch.ID, State: SubmissionAccepted, Receipt: &a.Receipt}
+			p.recent.Add(submitted{name, a.Batch.ID}, status)
 		}
 	}
 	p.mu.Unlock()

@@ -173,12 +173,17 @@ func (t tip) status(ctx context.Context, c *inbox.Contents, id object.Hash, batc
 	if err != nil {
 		return out, err
 	}
-	out.State, out.Refusal, out.Changed = SubmissionSealed, "", out.Receipt != nil && s.Changed()
-	out.Block, out.Height, out.Runs, out.Excluded = s.Block, s.Height, s.Runs, s.Excluded
-	if out.Receipt != nil && !out.Changed {
-		out.Runs, out.Excluded = out.Receipt.Runs, out.Receipt.Excluded
-	}
+	out.setDecision(SubmissionSealed, s)
 	return out, nil
+}
+
+// setDecision records that a block holds the batch.
+func (s *SubmitResult) setDecision(state SubmissionState, d inbox.Outcome) {
+	s.State, s.Refusal, s.Changed = state, "", s.Receipt != nil && d.Changed()
+	s.Block, s.Height, s.Runs, s.Excluded = d.Block, d.Height, d.Runs, d.Excluded
+	if s.Receipt != nil && !s.Changed {
+		s.Runs, s.Excluded = s.Receipt.Runs, s.Receipt.Excluded
+	}
 }
 
 // decisionOn returns the outcome of a batch on which a block has given its verdicts. The argument recorded is
@@ -203,7 +208,7 @@ func Await(ctx context.Context, r *plumbing.Repository, name ref.Name, id object
 		p := Of(r)
 		settled := p.settled.Next() // before the checks, so that no change is missed
 		hasSealer := p.HasSealer()
-		out, err := currentStatus(ctx, r, name, id)
+		out, err := p.recallStatus(ctx, r, submitted{name, id}, hasSealer && until == UntilFinal)
 		if err != nil || out.Reached(until, r.Capabilities().AwaitsFinality) {
 			return out, err
 		}

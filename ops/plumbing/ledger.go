@@ -182,7 +182,7 @@ func (r *Repository) newLedger(disk store.Store, dir *directory.Directory, editi
 }
 
 // networkCacheBytes limits the cache of tree nodes that a member of a network reuses from block to block.
-const networkCacheBytes = 64 << 20
+const networkCacheBytes = 16 << 20
 
 // runtimes holds, for each edition, the [branch.Runtime] that executes the transactions of all blocks of that
 // edition.

@@ -68,7 +68,7 @@ func NewReceiver(r *plumbing.Repository, l *branch.Ledger, w store.Writer, from 
 // withObjects returns a copy of l that reads from objects.
 func withObjects(l *branch.Ledger, objects store.Reader) *branch.Ledger {
 	out := *l
-	out.Chain = branch.Chain{Objects: objects}
+	out.Objects = objects
 	return &out
 }
 

@@ -36,6 +36,14 @@ type Brief interface {
 	AcquireBriefly(ctx context.Context, wait func(holder string)) (release func(), err error)
 }
 
+// Briefly returns l's method AcquireBriefly, or Acquire if it has none.
+func Briefly(l Lock) func(context.Context, func(holder string)) (release func(), err error) {
+	if brief, ok := l.(Brief); ok {
+		return brief.AcquireBriefly
+	}
+	return l.Acquire
+}
+
 // unknownHolder is passed to wait if the holder has not described itself.
 const unknownHolder = "another command"
 
