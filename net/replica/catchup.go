@@ -138,7 +138,7 @@ func (n *Node) skipTo(ctx context.Context, to *startingPoint) error {
 // of the chain. Calls that wait for a block stay queued.
 func (n *Node) restart(ctx context.Context, to *startingPoint) {
 	entries := to.entries()
-	if err := n.journal.replace(&to.journalBase, entries); err != nil {
+	if err := n.journal.replace(&to.journalBase, entries, to.tree); err != nil {
 		n.failure = fmt.Errorf("%s: %w", journalFile, err)
 		return
 	}

@@ -62,11 +62,11 @@ func (n *Node) handleOutputs(all []consensus.Output) {
 		}
 	}
 
-	if len(entries) == 0 {
+	if err := n.journal.append(entries, n.final.tree); err != nil {
+		n.failure = fmt.Errorf("%s: %w", journalFile, err) // a vote that is not on disk must not be sent
 		return
 	}
-	if err := n.journal.append(entries); err != nil {
-		n.failure = fmt.Errorf("%s: %w", journalFile, err) // a vote that is not on disk must not be sent
+	if len(entries) == 0 {
 		return
 	}
 	n.pending = append(n.pending, consensus.SyncResult{Write: last})
@@ -261,7 +261,7 @@ func (n *Node) compactJournal() {
 	for i, r := range records {
 		entries[i] = n.newEntry(r)
 	}
-	if err := n.journal.replace(&base, entries); err != nil {
+	if err := n.journal.replace(&base, entries, n.final.tree); err != nil {
 		n.failure = fmt.Errorf("%s: %w", journalFile, err)
 	}
 }

@@ -80,7 +80,7 @@ func FuzzSnapshot(f *testing.F) {
 // FuzzJournal reads a journal, frame by frame.
 func FuzzJournal(f *testing.F) {
 	b := wal.Append(nil, someBase().encode())
-	for _, frame := range encodeEntries(someEntries()) {
+	for _, frame := range encodeEntries(someEntries(), encodeHeads(nil, someBase().tree)) {
 		b = append(b, frame...)
 	}
 	f.Add(b)
@@ -92,8 +92,8 @@ func FuzzJournal(f *testing.F) {
 			}
 		}
 		// Decode payloads without a valid checksum, too.
-		if entries, err := readEntries(data); err == nil && len(entries) > 0 &&
-			string(encodeEntries(entries)[0][wal.HeadBytes:]) != string(data) {
+		if entries, heads, err := readEntries(data); err == nil && len(entries) > 0 &&
+			string(encodeEntries(entries, heads)[0][wal.HeadBytes:]) != string(data) {
 			t.Errorf("entries have two encodings")
 		}
 		if _, _, size, err := decodeJournal(t, data); err == nil {

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -25,7 +26,7 @@ var ErrDamaged = problem.Explain(errors.New("damaged journal"), "this node's rec
 	"stop the daemon, and run aergo network recover")
 
 const (
-	journalFile = "journal"
+	journalFile = plumbing.JournalFile
 	// maxFrameBytes is large enough for a Tree of Life, or for a block with its content.
 	maxFrameBytes = directorytree.MaxTreeBytes + 1<<20
 	// fullFrameBytes is the size at which the journal ends a frame, and begins the next.
@@ -68,12 +69,14 @@ type journalEntry struct {
 //
 // The frames are those of package [wal]. A payload is [1, tree, history, opening, roll] for the base, and
 // [1, [[kind, data, content, roll], ...]] for entries. An opening or roll that is absent is empty, and is
-// left out at the end of its array.
+// left out at the end of its array. Entries by which final heads move are [2, heads, [...]]. The node does not
+// read these heads, but others need them after a loss of power; see [plumbing.JournalHeads].
 type journal struct {
 	fs        billy.Filesystem
 	file      billy.File
 	sizeBytes int64
-	baseBytes int64 // size after the last attempt to compact
+	baseBytes int64               // size after the last attempt to compact
+	final     *directorytree.Tree // the file names its heads; nil if unknown
 }
 
 func (base journalBase) encode() []byte {
@@ -132,20 +135,30 @@ func readRoll(r *object.Reader) *term.Roll {
 	return roll
 }
 
-// encodeEntries encodes entries into as many frames as they need.
-func encodeEntries(entries []journalEntry) [][]byte {
+// encodeEntries encodes entries into as many frames as they need. The last frame has the heads.
+func encodeEntries(entries []journalEntry, heads []byte) [][]byte {
 	var frames [][]byte
-	for len(entries) > 0 {
+	for len(entries) > 0 || len(heads) > 0 {
 		var encoded []byte
 		n := 0
 		for ; n < len(entries) && len(encoded) < fullFrameBytes; n++ {
 			encoded = entries[n].append(encoded)
 		}
-		b := object.AppendUint(object.AppendArray(make([]byte, 0, len(encoded)+16), 2), wireVersion)
-		b = append(object.AppendArray(b, n), encoded...)
-		frames, entries = append(frames, wal.Append(nil, b)), entries[n:]
+		b := object.AppendUint(object.AppendArray(nil, 2), wireVersion)
+		if n == len(entries) && len(heads) > 0 {
+			b, heads = object.AppendBytes(object.AppendUint(object.AppendArray(nil, 3), plumbing.JournalHeads), heads), nil
+		}
+		frames, entries = append(frames, wal.Append(nil, object.AppendArray(b, n), encoded)), entries[n:]
 	}
 	return frames
+}
+
+// encodeHeads returns the heads of the branches of a tree that differ from those of before, which may be nil.
+func encodeHeads(before, now *directorytree.Tree) (heads []byte) {
+	for _, b := range directorytree.Diff(cmp.Or(before, &directorytree.Tree{}), now).Branches {
+		heads = append(append(heads, b.ID[:]...), b.Head[:]...)
+	}
+	return heads
 }
 
 func (e *journalEntry) append(b []byte) []byte {
@@ -163,11 +176,16 @@ func (e *journalEntry) append(b []byte) []byte {
 
 // readEntries decodes the journal entries in payload, the content of one checksummed frame of the journal
 // file. The error wraps object.ErrMalformed.
-func readEntries(payload []byte) ([]journalEntry, error) {
+func readEntries(payload []byte) (entries []journalEntry, heads []byte, _ error) {
 	r := object.NewReader(payload)
-	r.ArrayOf(2)
-	r.Version(wireVersion)
-	var entries []journalEntry
+	if items := r.Array(3); items == 3 {
+		r.Version(plumbing.JournalHeads)
+		if heads = r.Bytes(maxFrameBytes); len(heads) == 0 {
+			r.Fail("no heads")
+		}
+	} else if r.Version(wireVersion); items != 2 {
+		r.Fail("frame of %d elements", items)
+	}
 	for range r.Array(fullFrameBytes) {
 		items := r.Array(4)
 		e := journalEntry{
@@ -184,7 +202,7 @@ func readEntries(payload []byte) ([]journalEntry, error) {
 		}
 		entries = append(entries, e)
 	}
-	return entries, r.End()
+	return entries, heads, r.End()
 }
 
 // openJournal reads a journal and opens it for appending. It also returns the state on which the journal's
@@ -228,7 +246,7 @@ func readJournal(fs billy.Filesystem) (base *journalBase, entries []journalEntry
 			*base, err = readBase(payload)
 			return err
 		}
-		more, err := readEntries(payload)
+		more, _, err := readEntries(payload)
 		entries = append(entries, more...)
 		return err
 	})
@@ -241,9 +259,11 @@ func readJournal(fs billy.Filesystem) (base *journalBase, entries []journalEntry
 	return base, entries, sizeBytes, nil
 }
 
-// append appends and syncs entries.
-func (j *journal) append(entries []journalEntry) error {
-	for _, frame := range encodeEntries(entries) {
+// append appends and syncs entries, and the heads that have moved on the way to the final tree.
+func (j *journal) append(entries []journalEntry, final *directorytree.Tree) error {
+	heads := encodeHeads(j.final, final)
+	j.final = final
+	for _, frame := range encodeEntries(entries, heads) {
 		if _, err := j.file.Write(frame); err != nil {
 			return err
 		}
@@ -259,9 +279,10 @@ func (j *journal) append(entries []journalEntry) error {
 func (j *journal) needsCompaction(bytes int64) bool { return j.sizeBytes > max(bytes, 2*j.baseBytes) }
 
 // replace atomically replaces the journal's starting state (base) and all its entries.
-func (j *journal) replace(base *journalBase, entries []journalEntry) error {
+func (j *journal) replace(base *journalBase, entries []journalEntry, final *directorytree.Tree) error {
 	b := wal.Append(nil, base.encode())
-	for _, frame := range encodeEntries(entries) {
+	j.final = final
+	for _, frame := range encodeEntries(entries, encodeHeads(nil, final)) {
 		b = append(b, frame...)
 	}
 	if err := durable.Replace(j.fs, journalFile, b, 0o600); err != nil {

@@ -54,7 +54,7 @@ func TestJournalKeepsConfirmedEntriesAfterCrash(t *testing.T) {
 			fs := faultfs.New()
 			j, _, _, err := openJournal(fs)
 			must.Do(t, err)
-			must.Do(t, j.replace(someBase(), []journalEntry{entryNamed("a")}))
+			must.Do(t, j.replace(someBase(), []journalEntry{entryNamed("a")}, someBase().tree))
 			start := fs.Ops()
 			fs.SetPlan(faultfs.CrashAt(start + n))
 			kept, all := "a", "a"
@@ -71,9 +71,9 @@ func TestJournalKeepsConfirmedEntriesAfterCrash(t *testing.T) {
 					for name := range strings.FieldsSeq(kept) {
 						before = append(before, entryNamed(name))
 					}
-					err = j.replace(someBase(), append(before, more...))
+					err = j.replace(someBase(), append(before, more...), someBase().tree)
 				} else {
-					err = j.append(more)
+					err = j.append(more, someBase().tree)
 				}
 				if err != nil {
 					break
@@ -88,7 +88,7 @@ func TestJournalKeepsConfirmedEntriesAfterCrash(t *testing.T) {
 			}
 			j, _, _, err = openJournal(after)
 			must.Do(t, err)
-			must.Do(t, j.append([]journalEntry{entryNamed("more")}))
+			must.Do(t, j.append([]journalEntry{entryNamed("more")}, someBase().tree))
 			if now, err := journalNames(t, after.SyncedClone()); err != nil || now != got+" more" {
 				t.Fatalf("crash at %d: %q, %v, want %q and more", n, now, err, got)
 			}
@@ -102,11 +102,11 @@ func TestJournalReportsDamageExceptInItsLastFrame(t *testing.T) {
 	fs := faultfs.New()
 	j, _, _, err := openJournal(fs)
 	must.Do(t, err)
-	must.Do(t, j.replace(someBase(), nil))
+	must.Do(t, j.replace(someBase(), nil, someBase().tree))
 	var ends []int64
 	for _, name := range []string{"a", "b", "c"} {
 		ends = append(ends, j.sizeBytes)
-		must.Do(t, j.append([]journalEntry{entryNamed(name)}))
+		must.Do(t, j.append([]journalEntry{entryNamed(name)}, someBase().tree))
 	}
 	must.Do(t, j.close())
 	whole, err := util.ReadFile(fs, journalFile)

@@ -373,7 +373,7 @@ func (n *Node) start(ctx context.Context) error {
 			base, entries = &s.journalBase, s.entries()
 			n.silentUntil = silentFromFirstTick
 		}
-		if err := j.replace(base, entries); err != nil {
+		if err := j.replace(base, entries, base.tree); err != nil {
 			return err
 		}
 		n.offer.Store(nil)

@@ -70,8 +70,8 @@ func TestSyncsOfABlock(t *testing.T) {
 				inJournals := syncs["/network/journal"]
 				delete(syncs, "/network/journal")
 				want := map[string]int{
-					"/packs/pack-00000001.aergo": 4, "/oplog": 4,
-					"/inboxes/master/00000001": 2, // the receipt and the outcome
+					"/packs/pack-00000001.aergo": 4,
+					"/inboxes/master/00000001":   1, // the receipt
 					// The proof of finality, which a busy node saves only for some blocks.
 					"/network/blocks": 4, "/network/finality.new": 4, "/network/snapshot.new": 4, "/network": 8,
 				}
@@ -84,6 +84,60 @@ func TestSyncsOfABlock(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestRunOfBlocksIsOneOperation(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
+		w := newWorldWithEngine(t, directory.Instant, 1)
+		m := w.member("d0")
+		m.start()
+		m.addRows(blocksToOpenRun + 1)
+		r := m.repo.Inside()
+		opening, err := r.Log.Last(t.Context())
+		must.Do(t, err)
+		before, err := r.LogStamp()
+		must.Do(t, err)
+
+		m.addRows(5)
+		if now, err := r.LogStamp(); err != nil || now == before {
+			t.Errorf("readers would keep the old head: %v", err)
+		}
+		reopened, err := repo.Open(m.disk.SyncedClone(), w.options("d0"))
+		must.Do(t, err)
+		defer reopened.Close()
+		last, err := reopened.Inside().Log.Last(t.Context())
+		must.Do(t, err)
+		if last.N != opening.N+1 || string(last.Refs[0].Before) != string(opening.Refs[0].After) {
+			t.Errorf("after %+v comes %+v", opening, last)
+		}
+		if got := (&member{w: w, repo: reopened}).rows(); got != m.rows() {
+			t.Errorf("%d of %d rows", got, m.rows())
+		}
+	})
+}
+
+// The journal can be several blocks ahead of the refs. A branch follows it only as far as its Directory reaches.
+func TestBranchFollowsTheJournalUpToAChangeOfTheDirectory(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
+		w := newWorldWithEngine(t, directory.Instant, 1)
+		m := w.member("d0")
+		m.start()
+		m.addRows(blocksToOpenRun + 1)
+		behind := m.disk.Clone()
+		m.addRows(2)
+		want := m.rows()
+		must.Do(t, m.govern(directory.Change{Allot: &directory.Allotment{Name: "d0", Amount: 7}}))
+		m.addRows(2)
+
+		for _, name := range []string{"packs/pack-00000001.aergo", "network/journal"} {
+			repotest.WriteFile(t, behind, name, repotest.ReadFile(t, m.disk, name))
+		}
+		r := repotest.Open(t, behind, w.options("d0"))
+		if got := (&member{w: w, repo: r}).rows(); got != want {
+			t.Errorf("%d rows, want %d", got, want)
+		}
+		must.Do(t, r.Close())
+	})
 }
 
 // TestOnlyDelegateSurvivesAFaultAtEveryWrite has no peer from which a loss could be made good.

@@ -1,20 +1,35 @@
 package plumbing
 
 import (
+	"bytes"
 	"context"
 	"errors"
+	"os"
 	"path"
+	"slices"
 
+	"aergo/branch/wal"
+	"aergo/repo/crypt"
+	"aergo/repo/object"
 	"aergo/repo/oplog"
 	"aergo/repo/ref"
+	"aergo/repo/store"
 )
 
 // A node that moves one branch from final block to final block makes these moves a run, too. A block in a run
-// has no intent, and syncs only its entry in the operation log. So after a power loss the branch and its
-// accepted head may be old, empty or torn. Whoever ends the run writes them again, from the last entry.
+// has no intent and no entry in the operation log, and its refs are not synced. So after a power loss the
+// branch and its accepted head may be old, empty or torn.
 //
-// The node's journal cannot take the place of that entry: only a consensus engine can tell from it which
-// blocks are final, and a backup or gc needs the newest heads before the node has started again.
+// The node's journal makes up for that: before a branch moves, a synced frame names its new final head.
+// Whoever ends the run sets the branch to the newest head, and logs one entry for all its blocks. So a backup
+// or gc finds every final block, even if the node has not started again.
+
+// JournalFile is the name of a node's journal in NetworkFolder. Package net/replica describes it.
+const JournalFile = "journal"
+
+// JournalHeads is the version of the journal's frames whose next element lists final heads, each as the ID of
+// a branch followed by that of a block.
+const JournalHeads = 2
 
 // movedBranch returns the branch that a node's operation has moved. It is zero if the operation has changed
 // more than one branch and its accepted head.
@@ -47,21 +62,80 @@ func (r *Repository) blockRun() *clientRun {
 	return nil
 }
 
-// appendBlock applies a change that fits the open run of blocks. The entry comes last, since readers keep
-// what they have read for as long as the LogStamp stays the same.
-func (c *Change) appendBlock(ctx context.Context, entry *oplog.Entry, run clientRun) error {
-	r := c.Repo
+// appendBlock applies a change that fits the open run of blocks.
+func (c *Change) appendBlock(ctx context.Context) error {
 	err := c.applyRefs(ctx, ref.Unsynced)
-	if err == nil {
-		_, err = r.Log.Append(ctx, *entry)
-	}
 	if err != nil {
-		r.clients.Store(nil)
-		r.tryEndRun(ctx) // sets the branch back
+		c.Repo.clients.Store(nil)
+		c.Repo.tryEndRun(ctx)
+	}
+	return err
+}
+
+// logBlocks makes the moves of a run durable, and logs them. entry is the last operation.
+func (r *Repository) logBlocks(ctx context.Context, entry *oplog.Entry) error {
+	logged := movedBranch(entry)
+	now, err := r.newestFinal(ctx, logged)
+	if err == nil {
+		err = r.restoreBranch(ctx, now)
+	}
+	if err != nil || now == logged {
 		return err
 	}
-	c.finishIntent(&run)
-	return nil
+	entry.Time, entry.Refs = r.Opts.Clock().UTC(), nil
+	appendChange(&entry.Refs, "branches/"+string(now.Name), logged, now)
+	_, err = r.Log.Append(ctx, *entry)
+	return err
+}
+
+// newestFinal returns b with the highest of the heads that it, its file and the journal name.
+func (r *Repository) newestFinal(ctx context.Context, b ref.Branch) (ref.Branch, error) {
+	stored, err := r.Refs.Branch(ctx, b.Name)
+	if r.blockRun() != nil { // the journal may be ahead, but this process has yet to move the branch there
+		return stored, err
+	}
+	if err := Ignore(Ignore(err, ref.ErrDamaged), ref.ErrNotFound); err != nil {
+		return b, err
+	}
+	heads, err := r.journaledHeads(b.ID)
+	if err != nil {
+		return b, err
+	}
+	l, newest, err := r.LedgerAndBlock(ctx, b.Head)
+	if err != nil {
+		return b, err
+	}
+
+	for _, id := range append(heads, stored.Head) {
+		head, err := l.Block(ctx, id)
+		if err := Ignore(err, store.ErrNotFound); err != nil { // a node that catches up fetches the blocks later
+			return b, err
+		}
+		// A block that cites a later Directory must wait until the node has moved that too.
+		if err == nil && head.Height > newest.Height && (id == stored.Head || head.Directory == l.Directory.ID) {
+			newest, b.Head = head, id
+		}
+	}
+	return b, nil
+}
+
+// journaledHeads returns the final heads of a branch that the journal names. It stops at any damage, which the
+// node reports.
+func (r *Repository) journaledHeads(branch object.Hash) (heads []object.Hash, _ error) {
+	data, err := crypt.SalvageFile(r.FS, path.Join(NetworkFolder, JournalFile))
+	for payload, size := wal.Next(data); payload != nil; payload, size = wal.Next(data) {
+		data = data[size:]
+		frame := object.NewReader(payload)
+		if frame.Array(3) != 3 || frame.Uint() != JournalHeads {
+			continue
+		}
+		for pair := range slices.Chunk(frame.Bytes(len(payload)), 2*object.HashSize) {
+			if head, ok := bytes.CutPrefix(pair, branch[:]); ok && len(head) == object.HashSize {
+				heads = append(heads, object.Hash(head))
+			}
+		}
+	}
+	return heads, Ignore(err, os.ErrNotExist)
 }
 
 // restoreBranch durably sets a branch to b, and makes its accepted head durable. If that is damaged it

@@ -318,14 +318,8 @@ func (c *Change) apply(ctx context.Context, op string) error {
 // writeLogged takes the steps of apply that follow the objects. drops is the result of checkPublished.
 func (c *Change) writeLogged(ctx context.Context, op string, drops bool) error {
 	r := c.Repo
-	if run := r.blockRun(); run != nil {
-		entry, err := c.newLogEntry(ctx, op)
-		if err != nil {
-			return err
-		}
-		if movedBranch(entry).Name == run.branch {
-			return c.appendBlock(ctx, entry, *run)
-		}
+	if run := r.blockRun(); run != nil && movedBranch(c.describe(op)).Name == run.branch {
+		return c.appendBlock(ctx)
 	}
 	if err := r.endRun(ctx); err != nil {
 		return err
@@ -400,13 +394,19 @@ func (c *Change) newLogEntry(ctx context.Context, op string) (*oplog.Entry, erro
 	if err := Ignore(err, oplog.ErrNotFound); err != nil {
 		return nil, err
 	}
-	entry := &oplog.Entry{N: last.N + 1, Time: r.Opts.Clock().UTC(), Who: r.Opts.Who, Verb: op, Args: r.Opts.Args}
+	entry := c.describe(op)
+	entry.N, entry.Time, entry.Who, entry.Args = last.N+1, r.Opts.Clock().UTC(), r.Opts.Who, r.Opts.Args
 	entry.Daemon = !r.Capabilities().Attended
 	if first := r.firstOperation.Load(); first != 0 && first < entry.N {
 		entry.First = first
 		entry.Command = r.Opts.Command
 	}
+	return entry, nil
+}
 
+// describe returns an entry with the change's refs and pools.
+func (c *Change) describe(op string) *oplog.Entry {
+	entry := &oplog.Entry{Verb: op}
 	for _, e := range c.Branches {
 		appendChange(&entry.Refs, "branches/"+string(cmp.Or(e.Old.Name, e.New.Name)), e.Old, e.New)
 	}
@@ -421,12 +421,12 @@ func (c *Change) newLogEntry(ctx context.Context, op string) (*oplog.Entry, erro
 		appendChange(&entry.Refs, "HEAD", c.head.Old, c.head.New)
 	}
 	if c.Config != nil {
-		entry.Refs = append(entry.Refs, oplog.Change{Name: ConfigFile, Before: encode(r.Config()), After: encode(*c.Config)})
+		entry.Refs = append(entry.Refs, oplog.Change{Name: ConfigFile, Before: encode(c.Repo.Config()), After: encode(*c.Config)})
 	}
 	for _, p := range c.Pools {
 		appendChange(&entry.Pools, string(p.Branch), p.From.Position, p.From.Position)
 	}
-	return entry, nil
+	return entry
 }
 
 // writeFiles writes the pools, the configuration and the refs. Pools that gain transactions are written

@@ -82,7 +82,10 @@ func (r *Repository) currentStamp() (m writeStamp, err error) {
 
 // A LogStamp identifies the last completed operation, at the cost of one system call. Refs and pools that
 // were read after taking a stamp are up to date for as long as it stays the same, but see MayGrowUnlogged.
-type LogStamp struct{ sizeBytes, modifiedNanos int64 }
+type LogStamp struct {
+	sizeBytes, modifiedNanos int64
+	refChanges               uint64 // since a run of blocks is not logged
+}
 
 // LogStamp returns the current stamp of the operation log.
 func (r *Repository) LogStamp() (LogStamp, error) {
@@ -90,7 +93,7 @@ func (r *Repository) LogStamp() (LogStamp, error) {
 	if err != nil {
 		return LogStamp{}, Ignore(err, os.ErrNotExist)
 	}
-	return LogStamp{info.Size(), info.ModTime().UnixNano()}, nil
+	return LogStamp{info.Size(), info.ModTime().UnixNano(), r.Refs.Changes()}, nil
 }
 
 // isBusy reports whether an operation is in progress, or was interrupted and can still be rolled back. So is

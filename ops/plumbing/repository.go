@@ -19,6 +19,7 @@ import (
 	"aergo/internal/hint"
 	"aergo/repo/crypt"
 	"aergo/repo/key"
+	"aergo/repo/lock"
 	"aergo/repo/oplog"
 	"aergo/repo/ref"
 	"aergo/repo/state"
@@ -226,7 +227,8 @@ func (s *sharedState) sharedValue(key any, create func() any) any {
 
 // Acquire waits for the repository lock, and returns the function that releases it.
 func (r *Repository) Acquire(ctx context.Context) (func(), error) {
-	unlock, err := r.acquire(ctx, r.Opts.Lock.Acquire)
+	run := r.ownRun()
+	unlock, err := r.acquire(ctx, run != nil && run.isBlocks)
 	if err == nil {
 		r.catchUp(ctx)
 	}
@@ -239,10 +241,14 @@ func (r *Repository) catchUp(ctx context.Context) {
 	r.RefreshErasures(ctx)
 }
 
-// acquire calls take, which is a method of Options.Lock, if the handle may write.
-func (r *Repository) acquire(ctx context.Context, take func(context.Context, func(string)) (func(), error)) (func(), error) {
+// acquire takes Options.Lock, if the handle may write. See [lock.Brief] for isBrief.
+func (r *Repository) acquire(ctx context.Context, isBrief bool) (func(), error) {
 	if err := r.Opts.Actor.Check(); err != nil {
 		return nil, err
+	}
+	take := r.Opts.Lock.Acquire
+	if isBrief {
+		take = lock.Briefly(r.Opts.Lock)
 	}
 	unlock, err := take(ctx, r.Opts.Waiting)
 	if err != nil {

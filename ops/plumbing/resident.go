@@ -8,7 +8,6 @@ import (
 
 	"aergo/branch/journal"
 	"aergo/branch/wal"
-	"aergo/repo/lock"
 	"aergo/repo/oplog"
 	"aergo/repo/ref"
 )
@@ -50,11 +49,7 @@ func (run *clientRun) isOpen() bool { return run != nil && run.count == runAfter
 // UpdateResident is like Update, for a server whose changes are mostly [Change.AppendsOnly]. It calls then
 // with the outcome, before it releases the lock.
 func (r *Repository) UpdateResident(ctx context.Context, op string, fn func(c *Change) error, then func(error)) error {
-	acquire := r.Opts.Lock.Acquire
-	if brief, ok := r.Opts.Lock.(lock.Brief); ok && r.ownRun() != nil {
-		acquire = brief.AcquireBriefly
-	}
-	unlock, err := r.acquire(ctx, acquire)
+	unlock, err := r.acquire(ctx, r.ownRun() != nil)
 	if err != nil {
 		return err
 	}
@@ -189,10 +184,16 @@ func opensRun(intent, last *oplog.Entry) bool {
 		json.Unmarshal(intent.Pools[0].After, &planned) == nil && planned.OpensRun
 }
 
-// MayGrowUnlogged reports whether a branch's pool can change while the LogStamp stays the same.
+// MayGrowUnlogged reports whether a branch or its pool can change while the LogStamp stays the same.
 func (r *Repository) MayGrowUnlogged(ctx context.Context, name ref.Name) bool {
+	if r.blockRun() != nil {
+		return false // the stamp counts the moves of this process
+	}
 	opening, err := r.findRun(ctx)
-	return err != nil || opening != nil && len(opening.Pools) > 0 && opening.Pools[0].Name == string(name)
+	if opening == nil {
+		return err != nil
+	}
+	return movedBranch(opening).Name == name || len(opening.Pools) > 0 && opening.Pools[0].Name == string(name)
 }
 
 // endRun ends the open run, if there is one. The caller holds the lock.
@@ -201,8 +202,8 @@ func (r *Repository) endRun(ctx context.Context) error {
 	if entry == nil {
 		return err
 	}
-	if b := movedBranch(entry); b.Name != "" {
-		err = r.restoreBranch(ctx, b)
+	if movedBranch(entry).Name != "" {
+		err = r.logBlocks(ctx, entry)
 	} else {
 		err = r.logPool(ctx, entry)
 	}
