@@ -78,6 +78,7 @@ type Client struct {
 	source     *source
 	meter      meter
 	submits    submitQueue
+	follower   *Client // has only a stream, which it opens at the first call of Submission that waits
 
 	mu        sync.Mutex
 	w         *wire // the main stream; nil after it was lost
@@ -113,6 +114,7 @@ func Open(ctx context.Context, dial Dialer, repository string, opts ClientOption
 		c.w.abort()
 		return nil, err
 	}
+	c.follower = &Client{dial: dial, repository: repository, opts: opts, home: c.home}
 	c.source = &source{spool: c.spool, onReceived: c.count, withRequester: c.ask, bulkFetcher: c.bulkFetcher}
 	return c, nil
 }
@@ -351,6 +353,12 @@ func (c *Client) serveObjects(ctx context.Context, w *wire, from, public repo.So
 // Close implements repo.Remote. If the transfer was interrupted, the files of received objects are kept, so
 // that the next transfer can resume from them.
 func (c *Client) Close() error {
+	c.follower.closeStreams()
+	c.closeStreams()
+	return c.spool.close(c.keepSpool)
+}
+
+func (c *Client) closeStreams() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.w != nil {
@@ -365,7 +373,6 @@ func (c *Client) Close() error {
 		return nil, hint.With(errors.New("transfer: the connection is closed"),
 			"check your connection, and run the command again")
 	}
-	return c.spool.close(c.keepSpool)
 }
 
 // The pause before reconnecting after a lost connection doubles from firstRetry up to lastRetry.

@@ -6,9 +6,12 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"aergo/internal/together"
 	"aergo/repo"
+	"aergo/repo/object"
+	"aergo/repo/ref"
 )
 
 const (
@@ -16,8 +19,12 @@ const (
 	maxGroupBytes = 1 << 20 // a client adds no submission to a group that would then be larger
 )
 
-// submitGroup is the message that carries several submit messages. Each is decoded, judged and answered by
-// itself, so that a bad one fails alone. The answers are written together, in the order of the requests.
+// followWait is how long a follow may hold up the others on its stream. It is then answered without a state,
+// and the client asks again.
+const followWait = 500 * time.Millisecond
+
+// submitGroup is the message that carries several submit or follow messages. Each is decoded, judged and
+// answered by itself, so that a bad one fails alone. The answers are written together, in order.
 type submitGroup struct{ Submits [][]byte }
 
 func (m *submitGroup) fields(c *coder) {
@@ -38,7 +45,7 @@ func submitAll(ctx context.Context, to repo.Submitter, submits [][]byte) []messa
 					panics <- bug
 				}
 			}()
-			replies[i] = replyOf(submitEncoded(ctx, to, data))
+			replies[i] = replyOf(answerEncoded(ctx, to, data))
 		})
 	}
 	running.Wait()
@@ -49,15 +56,36 @@ func submitAll(ctx context.Context, to repo.Submitter, submits [][]byte) []messa
 	return replies
 }
 
-func submitEncoded(ctx context.Context, to repo.Submitter, data []byte) (repo.SubmitResult, error) {
-	var m submit
-	if err := decodeInto(&m, data); err != nil {
+func answerEncoded(ctx context.Context, to repo.Submitter, data []byte) (repo.SubmitResult, error) {
+	m, err := decode(data)
+	if err != nil {
 		return repo.SubmitResult{}, fmt.Errorf("%w: %w", ErrProtocol, err)
 	}
-	return submitTo(ctx, to, m.Submission)
+	switch m := m.(type) {
+	case *submit:
+		return submitTo(ctx, to, m.Submission)
+	case *follow:
+		return followBriefly(ctx, to, m)
+	}
+	return repo.SubmitResult{}, unexpected(m)
 }
 
-// submitQueue holds the calls of [Client.Submit] that wait for the stream.
+// followBriefly returns a result without a state if the batch has not got far enough after followWait.
+func followBriefly(ctx context.Context, to repo.Submitter, m *follow) (repo.SubmitResult, error) {
+	limited, cancel := context.WithTimeout(ctx, followWait)
+	defer cancel()
+	out, err := to.Submission(limited, m.Branch, m.Batch, m.Wait)
+	if err == nil || limited.Err() == nil {
+		return out, err
+	}
+	out, err = to.Submission(ctx, m.Branch, m.Batch, repo.UntilNow) // the lookup itself may take longer
+	if err == nil && !out.Reached(m.Wait, true) {
+		out = repo.SubmitResult{}
+	}
+	return out, err
+}
+
+// submitQueue holds the calls of [Client.Submit] or [Client.Submission] that wait for the stream.
 type submitQueue struct {
 	mu        sync.Mutex
 	waiting   []*submitCall
@@ -66,7 +94,7 @@ type submitQueue struct {
 
 type submitCall struct {
 	ctx     context.Context
-	message *submit
+	message message
 	encoded []byte
 	out     repo.SubmitResult
 	done    chan error // buffered, since the caller may be gone
@@ -76,8 +104,25 @@ type submitCall struct {
 // meanwhile share the next request. A submission that is repeated after a lost connection is accepted only
 // once. If ctx ends first, the batch may still be accepted, and s must stay unchanged.
 func (c *Client) Submit(ctx context.Context, s repo.Submission) (repo.SubmitResult, error) {
-	call := &submitCall{ctx: ctx, message: &submit{s}, done: make(chan error, 1)}
-	call.encoded = appendMessage(make([]byte, 0, s.SizeBytes()+len(s.Seal)+64), call.message)
+	return c.enqueue(ctx, &submit{s}, s.SizeBytes()+len(s.Seal))
+}
+
+// Submission implements repo.Submitter. Calls that wait share requests too, on a stream of their own, so that
+// they do not hold up submissions.
+func (c *Client) Submission(ctx context.Context, name ref.Name, batch object.Hash, until repo.Until) (repo.SubmitResult, error) {
+	if until != repo.UntilNow {
+		c = c.follower
+	}
+	for {
+		if out, err := c.enqueue(ctx, &follow{name, batch, until}, len(name)); err != nil || out.State != "" {
+			return out, err
+		}
+	}
+}
+
+// enqueue sends a message of about sizeBytes with the next request, and returns its answer.
+func (c *Client) enqueue(ctx context.Context, m message, sizeBytes int) (repo.SubmitResult, error) {
+	call := &submitCall{ctx: ctx, message: m, encoded: appendMessage(make([]byte, 0, sizeBytes+64), m), done: make(chan error, 1)}
 	if size := len(call.encoded); size > c.opts.limits.requestBytes {
 		return repo.SubmitResult{}, fmt.Errorf("%w: a submission of %d bytes", ErrTooLarge, size)
 	}

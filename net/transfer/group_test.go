@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"aergo/branch"
+	"aergo/internal/backoff"
 	"aergo/internal/test/must"
 	"aergo/internal/test/repotest"
 	"aergo/ops/mempool"
@@ -31,8 +32,13 @@ func (f fakeSubmitter) Submit(ctx context.Context, s repo.Submission) (repo.Subm
 	return repo.SubmitResult{Branch: s.Branch, Batch: object.Sum(s.Batch), State: repo.SubmissionAccepted}, f.answer(ctx, string(s.Batch))
 }
 
-func (fakeSubmitter) Submission(context.Context, ref.Name, object.Hash, repo.Until) (repo.SubmitResult, error) {
-	return repo.SubmitResult{}, repo.ErrNoSubmission
+// Submission has a batch become final after as many milliseconds as ten times the first byte of its ID.
+func (fakeSubmitter) Submission(ctx context.Context, _ ref.Name, id object.Hash, until repo.Until) (repo.SubmitResult, error) {
+	final := time.Date(2000, 1, 1, 0, 0, 0, int(id[0])*10e6, time.UTC) // synctest's clock begins then
+	if until == repo.UntilNow && time.Now().Before(final) {
+		return repo.SubmitResult{Batch: id, State: repo.SubmissionAccepted}, nil
+	}
+	return repo.SubmitResult{Batch: id, State: repo.SubmissionFinal}, backoff.Sleep(ctx, time.Until(final))
 }
 
 // countedStream counts a client's writes, each of which is a request.
@@ -116,6 +122,56 @@ func TestConcurrentSubmissionsShareRequests(t *testing.T) {
 			}
 		})
 	}
+}
+
+// follow begins a wait for a batch that is final after a time, which must end within slack after that.
+func (g *groupWorld) follow(after, slack time.Duration) {
+	began := time.Now()
+	g.calls.Go(func() {
+		out, err := g.to.Submission(g.T.Context(), "master", object.Hash{byte(after / (10 * time.Millisecond))}, repo.UntilFinal)
+		if took := time.Since(began); err != nil || out.State != repo.SubmissionFinal || took < after || took > after+slack {
+			g.T.Errorf("final after %v: %q after %v, %v", after, out.State, took, err)
+		}
+	})
+	synctest.Wait()
+}
+
+func TestCallersThatWaitShareRequests(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGroupWorld(t, acceptAll)
+		for range 100 {
+			g.follow(50*time.Millisecond, 0)
+		}
+		if requests := g.finish(); requests != 1 {
+			t.Errorf("%d requests after the first", requests)
+		}
+	})
+}
+
+func TestSlowBatchHoldsUpNobodyForLong(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, began := newGroupWorld(t, acceptAll), time.Now()
+		g.follow(2500*time.Millisecond, 0)
+		g.follow(50*time.Millisecond, 2*followWait)
+		g.calls.Go(func() {
+			if _, err := g.to.Submit(t.Context(), named("next")); err != nil || time.Since(began) > 0 {
+				t.Errorf("a submission took %v: %v", time.Since(began), err)
+			}
+		})
+		g.finish()
+	})
+}
+
+func TestOlderClientIsNotToldToAskAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGroupWorld(t, acceptAll)
+		g.finish()
+		conversation := g.greetAs(oldestVersion)
+		must.Do(t, conversation.send(&follow{"master", object.Hash{200}, repo.UntilFinal}))
+		if out, err := await[*submitReply](conversation); err != nil || out.State != repo.SubmissionFinal {
+			t.Errorf("got %+v, %v", out, err)
+		}
+	})
 }
 
 func TestOlderServerGetsSubmissionsOneByOne(t *testing.T) {
@@ -229,6 +285,9 @@ func FuzzSubmitGroup(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		replies := submitAll(t.Context(), fakeSubmitter{answer: acceptAll}, [][]byte{good, b, good})
 		m, _ := decode(b)
+		if _, isFollow := m.(*follow); isFollow {
+			return
+		}
 		_, isSubmit := m.(*submit)
 		if refusalIn(replies[0]) != nil || refusalIn(replies[2]) != nil || !isSubmit && refusalIn(replies[1]) == nil {
 			t.Errorf("got %+v, %+v, %+v", replies[0], replies[1], replies[2])
@@ -289,7 +348,7 @@ func TestCallsOfTheAPIShareAConnection(t *testing.T) {
 		for i := range 5 {
 			calls.Go(func() {
 				_, err := clone.SubmitLines(t.Context(), strings.NewReader(repotest.PutLine(fmt.Sprint("k", i), 1)),
-					repo.SubmitRequest{Remote: "origin", Branch: "master", Wait: repo.UntilNow})
+					repo.SubmitRequest{Remote: "origin", Branch: "master"})
 				if err != nil {
 					t.Error(err)
 				}

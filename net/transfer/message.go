@@ -209,17 +209,12 @@ func decode(b []byte) (message, error) {
 		return nil, fmt.Errorf("message: %w", err)
 	}
 
-	return m, decodeInto(m, b)
-}
-
-// decodeInto decodes a message that must be of m's kind.
-func decodeInto(m message, b []byte) error {
 	r := object.NewReader(b)
 	m.fields(&coder{r.Coder()})
 	if err := r.End(); err != nil {
-		return fmt.Errorf("message: %w", err)
+		return nil, fmt.Errorf("message: %w", err)
 	}
-	return nil
+	return m, nil
 }
 
 // appendMessage appends the encoding of m to b.

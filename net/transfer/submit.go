@@ -125,7 +125,11 @@ func (s *Server) submit(ctx context.Context, w *wire, r Repository, request mess
 		case *submitGroup:
 			replies = submitAll(ctx, to, m.Submits)
 		case *follow:
-			replies = []message{replyOf(to.Submission(ctx, m.Branch, m.Batch, m.Wait))}
+			if w.version >= versionGroups {
+				replies = []message{replyOf(followBriefly(ctx, to, m))}
+			} else {
+				replies = []message{replyOf(to.Submission(ctx, m.Branch, m.Batch, m.Wait))}
+			}
 		}
 		return ctx.Err()
 	})
@@ -150,25 +154,6 @@ func (c *Client) Govern(ctx context.Context, s repo.Submission) (repo.DirectoryC
 		err = fmt.Errorf("%w: the response is for a different change", ErrProtocol)
 	}
 	return repo.DirectoryChangeResult{Block: out.Block, Height: out.Height, Batch: out.Batch}, err
-}
-
-// Submission implements repo.Submitter.
-func (c *Client) Submission(ctx context.Context, name ref.Name, batch object.Hash, until repo.Until) (repo.SubmitResult, error) {
-	var out *submitReply
-	err := c.withStream(ctx, func(w *wire) error {
-		err := w.send(&follow{name, batch, until})
-		if err == nil {
-			out, err = await[*submitReply](w)
-		}
-		return err
-	})
-	if err == nil {
-		err = out.Failed.failure()
-	}
-	if err != nil {
-		return repo.SubmitResult{}, err
-	}
-	return out.SubmitResult, nil
 }
 
 var (

@@ -204,8 +204,7 @@ func openSubmitTarget(
 		to, done, _, err := dialToChange(ctx, r, remote, name)
 		return to, done, err
 	}
-	// A caller that waits for a block would hold up the others on its connection.
-	if req.Wait != mempool.UntilNow || len(req.FinalAbove) > 0 || !strings.Contains(address, "://") || backend.IsStore(address) {
+	if !strings.Contains(address, "://") || backend.IsStore(address) {
 		to, done, err = dial()
 		return to, on, done, err
 	}

@@ -80,10 +80,11 @@ func (c *connector) open(ctx context.Context, to transport, extra transfer.Diale
 	}
 
 	dial := func(ctx context.Context) (s transfer.Stream, err error) {
-		s, first = first, nil
-		if s == nil {
-			s, _, err = to.open(ctx, transfer.Protocol)
+		if first != nil {
+			s, first = first, nil
+			return s, nil
 		}
+		s, _, err = to.open(ctx, transfer.Protocol)
 		return s, err
 	}
 	client, err := transfer.Open(ctx, dial, name, transfer.ClientOptions{

@@ -86,6 +86,7 @@ func (s servedRepo) forwardPush(
 func (s servedRepo) forwardSubmission(
 	ctx context.Context, r *repo.Repo, ask func(*transfer.Client) (repo.SubmitResult, error),
 ) (repo.SubmitResult, error) {
+	s.sharesConnection = true
 	out, err := askDelegates(ctx, s, explainNodeError(replica.ErrNoSeat), ask)
 	if err == nil && out.Reached(repo.UntilFinal, true) && !out.Block.IsZero() {
 		s.awaitBlock(ctx, r, out.Branch, out.Block)

@@ -101,7 +101,7 @@ type servedRepo struct {
 	who     key.Public        // the peer's key
 	warrant *transfer.Warrant // with which the peer's own push can be passed on; may be nil
 
-	sharesConnection bool // the request is passed on together with others, so it must not wait for a block
+	sharesConnection bool // the request is passed on together with others
 }
 
 // withRepo calls fn with a served repository, which stays open during the call, and returns fn's result.
@@ -238,7 +238,6 @@ func (s servedRepo) Submit(ctx context.Context, submission repo.Submission) (out
 	s.d.networks.await(ctx, s.name) // wait for the node, which makes blocks of accepted batches
 	out, err = withRepo(ctx, s, func(r *repo.Repo) (repo.SubmitResult, error) {
 		if s.isObserver(ctx, r) {
-			s.sharesConnection = true
 			return s.forwardSubmission(ctx, r, func(to *transfer.Client) (repo.SubmitResult, error) { return to.Submit(ctx, submission) })
 		}
 		out, err := r.Submit(ctx, submission)
