@@ -246,6 +246,8 @@ func (c *comet) Stop() {
 
 func (c *comet) Name() string { return c.settings.name }
 
+func (*comet) AllocatedBytes(*testing.B) float64 { return 0 }
+
 func (c *comet) Processes() []int {
 	var all []int
 	for _, n := range c.nodes {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -60,10 +61,18 @@ func batchedLoad() networkLoad {
 	}
 }
 
+// awaitingLoad returns a saturating load whose callers each have one row in flight.
+func awaitingLoad() networkLoad {
+	l := networkLoads()[0]
+	l.name, l.clients, l.maxInFlight, l.awaits = "saturated, each caller waits until final", 2048, 1, true
+	return l
+}
+
 // cluster is a network of aergo daemons on the loopback, each with its own root, home and key. It implements
 // contestant with the rows of one table and the blocks of one branch.
 type cluster struct {
 	settings aergoSettings
+	awaits   bool // see networkLoad
 	nodes    []clusterNode
 	signer   branch.Signer
 	refs     *ref.Store // the first daemon's refs, read from its files
@@ -282,6 +291,22 @@ func (l *cluster) Processes() []int {
 	return all
 }
 
+func (l *cluster) AllocatedBytes(b *testing.B) (sum float64) {
+	for _, n := range l.nodes {
+		resp, err := http.Get("http://" + n.status + "/metrics")
+		must.Do(b, err)
+		text, err := io.ReadAll(resp.Body)
+		must.Do(b, errors.Join(err, resp.Body.Close()))
+
+		var total float64
+		_, line, _ := strings.Cut(string(text), "\ngo_memstats_alloc_bytes_total ")
+		_, err = fmt.Sscan(line, &total)
+		must.Do(b, err)
+		sum += total
+	}
+	return sum
+}
+
 // Stop kills all daemons.
 func (l *cluster) Stop() {
 	for _, n := range l.nodes {
@@ -333,6 +358,9 @@ func (c *clusterClient) Submit(ctx context.Context, rows []networkRow) error {
 	c.cluster.keys[id] = keys
 	c.cluster.mu.Unlock()
 	out, err := c.to.Submit(ctx, s)
+	if err == nil && c.cluster.awaits {
+		out, err = c.to.Submission(ctx, clusterBranch, id, repo.UntilFinal)
+	}
 	switch {
 	case errors.Is(err, repo.ErrFull), errors.Is(err, transfer.ErrBusy):
 		return errors.Join(errBusy, err)

@@ -54,6 +54,7 @@ type networkLoad struct {
 	batchRows   int           // rows in each submission
 	isShared    bool          // the clients of a validator share one connection
 	gathered    bool          // one signature covers rows of all of a validator's clients
+	awaits      bool          // each call also waits until its row is final, as the API does by default
 	duration    time.Duration // excluding the warm-up
 }
 
@@ -72,6 +73,7 @@ func networkLoads() []networkLoad {
 type networkFigures struct {
 	perSecond float64 // rows in final blocks
 	final     latencies
+	rows      int     // of the whole run
 	rowMillis float64 // processor time per row, over the whole run
 	rssBytes  int64   // sum of the peak resident sets so far
 }
@@ -149,7 +151,7 @@ func runNetwork(b *testing.B, c contestant, l networkLoad) networkFigures {
 
 	f := r.figures()
 	f.rowMillis = millis(busyLast-busyFirst) / float64(len(r.rows))
-	f.rssBytes = rssBytes
+	f.rssBytes, f.rows = rssBytes, len(r.rows)
 	return f
 }
 

@@ -24,6 +24,8 @@ type contestant interface {
 	Dial(ctx context.Context, client int) (submitter, error)
 	// DialShared connects to a validator for concurrent callers, whose rows travel together.
 	DialShared(ctx context.Context, validator int) (submitter, error)
+	// AllocatedBytes returns how much the validators have allocated so far, or 0 if they do not tell.
+	AllocatedBytes(b *testing.B) float64
 	// Stop kills all validators.
 	Stop()
 	// Final waits until there is a final block above the given height, and returns all such blocks, lowest
@@ -57,7 +59,7 @@ func (t *tableBench) measureNetworks() (method string) {
 	for _, engine := range benchrun.NetworkEngines() {
 		loads := []networkLoad{saturated, steady}
 		if engine == directory.Instant {
-			loads = append(networkLoads()[:3], batchedLoad(), gatheringLoad())
+			loads = append(networkLoads()[:3], awaitingLoad(), batchedLoad(), gatheringLoad())
 		}
 		t.measureAergo(t.b, t.aergo.binary, settingsOf(engine), loads)
 	}
@@ -76,7 +78,7 @@ connection for each validator; concurrent calls share a request, in CometBFT a J
 func BenchmarkNetwork(b *testing.B) {
 	program, r := buildAergo(b), newResults()
 	for _, engine := range benchrun.NetworkEngines() {
-		r.measureAergo(b, program, settingsOf(engine), append(networkLoads(), batchedLoad(), gatheringLoad()))
+		r.measureAergo(b, program, settingsOf(engine), append(networkLoads(), awaitingLoad(), batchedLoad(), gatheringLoad()))
 		if *onlyLoad == "" {
 			l := startCluster(b, program, networkValidators, settingsOf(engine))
 			runNetwork(b, l, networkLoads()[0]) // the history that the node joins
@@ -93,6 +95,7 @@ func BenchmarkNetwork(b *testing.B) {
 func (r *results) measureAergo(b *testing.B, program string, settings aergoSettings, loads []networkLoad) {
 	r.measureLoads(b, settings.name(), loads, func(l networkLoad) contestant {
 		c := startCluster(b, program, networkValidators, settings)
+		c.awaits = l.awaits
 		if l.gathered {
 			return c.withGatherers(b)
 		}
@@ -117,7 +120,9 @@ func (r *results) measureLoads(b *testing.B, name string, loads []networkLoad, s
 			continue
 		}
 		c := start(l)
+		before := c.AllocatedBytes(b)
 		f := runNetwork(b, c, l)
+		allocated := c.AllocatedBytes(b) - before
 		c.Stop()
 		if f.perSecond == 0 {
 			b.Fatalf("%s: no block with rows in %s", job, l.duration)
@@ -128,5 +133,8 @@ func (r *results) measureLoads(b *testing.B, name string, loads []networkLoad, s
 		r.addFigure("p99", job, millis(f.final.p99))
 		r.addFigure("processor ms a row", job, f.rowMillis)
 		r.addFigure("MiB", job, mebi(f.rssBytes))
+		if allocated > 0 {
+			r.addFigure("kB allocated a row", job, allocated/1000/float64(f.rows))
+		}
 	}
 }
