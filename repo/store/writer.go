@@ -42,6 +42,8 @@ type diskWriter struct {
 	fastFrom    uint32                          // the first frame to use fast compression, from 1; 0 for never
 	largeChunks int                             // the number of large chunks put so far
 	keepBytes   int                             // remaining budget for frames that stay in memory
+	misses      int                             // searches of the store's packs in vain
+	stored      *packfile.Filter                // of all these packs; see noteMiss
 
 	jobs     chan *pendingFrame // nil until the first frame is full
 	sending  sync.WaitGroup     // goroutines that send to jobs
@@ -247,11 +249,46 @@ func (w *diskWriter) holds(h object.Hash) (bool, error) {
 	if _, ok := w.pending[h]; ok {
 		return true, nil
 	}
-	if _, ok := w.findComplete(h); ok || w.compacting {
+	if _, ok := w.findComplete(h); ok || w.compacting || w.stored.Excludes(h) {
 		return ok, nil
 	}
 	_, ok, err := w.d.find(h)
+	if !ok {
+		w.noteMiss()
+	}
 	return ok, err
+}
+
+// missesPerCount is the number of misses after which noteMiss counts the objects again.
+const missesPerCount = 1024
+
+// noteMiss makes one filter for all packs, once asking each of them has cost as much as that. Otherwise a
+// write that grows with the store would take quadratic time. The caller holds mu.
+func (w *diskWriter) noteMiss() {
+	w.misses++
+	if w.misses%missesPerCount != 0 {
+		return
+	}
+	w.d.mu.RLock()
+	defer w.d.mu.RUnlock()
+	count := 0
+	for _, p := range w.d.packs {
+		count += p.index.Count()
+	}
+	if w.stored != nil || w.misses*(len(w.d.packs)-1) < count {
+		return
+	}
+
+	filter := packfile.NewFilter(count)
+	for _, p := range w.d.packs {
+		for h := range p.each {
+			filter.Add(h)
+			count--
+		}
+	}
+	if count == 0 { // otherwise an index is unreadable
+		w.stored = filter
+	}
 }
 
 func (w *diskWriter) addToFrame(f *pendingFrame, e packfile.DirEntry, data, seal []byte) {

@@ -16,6 +16,17 @@ import (
 // many of the rest.
 type Filter [2][]uint64
 
+// NewFilter returns an empty Filter with room for n hashes.
+func NewFilter(n int) *Filter { return &Filter{make([]uint64, n/4+1), make([]uint64, n/4+1)} }
+
+// Add makes f let h pass. It must not run concurrently with other calls.
+func (f *Filter) Add(h object.Hash) {
+	for half := range f {
+		word, mask := f.bitsOf(h[:], half)
+		*word |= mask
+	}
+}
+
 // Excludes reports whether h is certainly not in the pack. A nil Filter excludes nothing.
 func (f *Filter) Excludes(h object.Hash) bool {
 	if f == nil {
@@ -58,15 +69,10 @@ func (f *lazyFilter) recordMiss() { f.misses.Add(1) }
 // Filter returns the filter of t's hashes, which shares no memory with t.
 func (t *Table) Filter() *Filter {
 	t.filter.once.Do(func() {
-		f := &Filter{}
-		for half := range f {
-			f[half] = make([]uint64, t.N/4+1)
-			for i := range t.N {
-				word, mask := f.bitsOf(t.hashBytes(i), half)
-				*word |= mask
-			}
+		t.filter.built = NewFilter(t.N)
+		for i := range t.N {
+			t.filter.built.Add(object.Hash(t.hashBytes(i)))
 		}
-		t.filter.built = f
 	})
 	return t.filter.built
 }
