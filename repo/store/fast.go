@@ -88,10 +88,10 @@ func isLargeChunk(kind object.Kind, size uint32) bool {
 
 // useLightCompression reports whether to use light compression for an object that is compressed by itself. It
 // does so for large chunks once the writer has seen more than lightAfterChunks of them, and updates that
-// count. The caller holds mu.
+// count. For other objects it follows UseFastCompression. The caller holds mu.
 func (w *diskWriter) useLightCompression(e packfile.DirEntry) bool {
 	if w.compacting || !isLargeChunk(e.Kind, e.Size) {
-		return false
+		return w.fastFrom > 0 && uint32(len(w.frames)) > w.fastFrom
 	}
 	w.largeChunks++
 	return w.largeChunks > lightAfterChunks

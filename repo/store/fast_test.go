@@ -145,3 +145,53 @@ func TestNetworkBlocksAreReadBack(t *testing.T) {
 		t.Errorf("frames by codec: %v", got)
 	}
 }
+
+func TestFastCompressionIsLightForAllLargeObjects(t *testing.T) {
+	o := smallOptions()
+	d := mustOpen(t, faultfs.New(), o)
+	w := begin(t, d)
+	UseFastCompression(w)
+	putLarge := func(word string) {
+		put(t, w, sampleObject{kind: object.KindBlob, data: []byte(strings.Repeat(word, compress.ThoroughBytes))})
+	}
+	putLarge("early")
+	for _, object := range compressibleObjects(2*fastAfterFrames, o) {
+		put(t, w, object)
+	}
+	putLarge("late")
+	must.Do(t, w.Commit(t.Context()))
+	if n := lightFrames(t, d); n != 1 {
+		t.Errorf("%d light frames, want 1", n)
+	}
+}
+
+func TestALargeWriteAsksOneFilterAndStoresNothingTwice(t *testing.T) {
+	fs, count := faultfs.New(), 2*missesPerCount
+	numbered := func(i int) sampleObject {
+		return sampleObject{kind: object.KindBlob, data: fmt.Appendf(nil, "object %d", i)}
+	}
+	d := mustOpen(t, fs, smallOptions())
+	w := begin(t, d)
+	for i := range count {
+		put(t, w, numbered(i))
+	}
+	must.Do(t, w.Commit(t.Context()))
+	must.Do(t, d.Close())
+
+	d = mustOpen(t, fs, smallOptions())
+	w = begin(t, d)
+	for i := range 2 * count { // the stored ones come last
+		put(t, w, numbered(2*count-1-i))
+	}
+	if w.(*diskWriter).stored == nil {
+		t.Errorf("the writer has no filter for its %d packs", len(d.packs))
+	}
+	must.Do(t, w.Commit(t.Context()))
+	stored := 0
+	for _, p := range d.packs {
+		stored += p.index.Count()
+	}
+	if stored != 2*count {
+		t.Errorf("%d objects are stored, want %d", stored, 2*count)
+	}
+}
