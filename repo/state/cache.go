@@ -143,7 +143,7 @@ func (c *Cache) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return n.bytes(), nil
+	return n.data, nil
 }
 
 func (c *Cache) node(ctx context.Context, h object.Hash) (*node, error) {
@@ -169,15 +169,10 @@ func (c *Cache) node(ctx context.Context, h object.Hash) (*node, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.addDecoded(h, n)
-	return n, nil
-}
-
-// addDecoded caches n, which must not be visible to other goroutines yet.
-func (c *Cache) addDecoded(h object.Hash, n *node) {
 	n.entry.data = n.data
 	n.entry.node.Store(n)
-	c.shard(h).put(h, &n.entry)
+	s.put(h, &n.entry)
+	return n, nil
 }
 
 func (s *cacheShard) get(h object.Hash) *cacheEntry {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"slices"
 
 	"aergo/internal/parallel"
 )
@@ -118,20 +117,7 @@ func (m *multiGet) split(ctx context.Context, l lookup, fn func(lookup) error) e
 			}
 			break
 		}
-		end := k + 1
-		if l.hi-end > 16 {
-			d, _ := slices.BinarySearchFunc(m.keys[end:l.hi], 0, func(key []byte, _ int) int {
-				if l.n.compare(i, key) >= 0 {
-					return -1
-				}
-				return 1
-			})
-			end += d
-		} else {
-			for end < l.hi && l.n.compare(i, m.keys[end]) >= 0 {
-				end++
-			}
-		}
+		end := k + 1 + countWhile(l.hi-k-1, func(j int) bool { return l.n.compare(i, m.keys[k+1+j]) >= 0 })
 		if err := ctx.Err(); err != nil {
 			return err
 		}

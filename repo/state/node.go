@@ -30,18 +30,14 @@ const (
 // ErrCorrupt is wrapped by errors about nodes that do not form a valid tree.
 var ErrCorrupt = problem.New("state.corrupt", "state tree is corrupt")
 
-// node is an immutable decoded node: its encoding, and the offsets of its items in that encoding. To save a
-// copy, a cached leaf may instead share the encoding of its previous version and list the changed values; see
-// patch.
+// node is an immutable decoded node: its encoding, and the offsets of its items in that encoding.
 type node struct {
 	entry    cacheEntry // storage for the node's cache entry, which saves an allocation
 	level    int
 	rows     uint64 // number of rows in the whole subtree
 	data     []byte
 	prefix   []byte // common prefix of all keys
-	prefixAt int    // offset of the prefix in data
 	spans    []span
-	changes  []change        // values that override data, by ascending item; leaves only
 	counts   []uint64        // rows below each item; nil in leaves
 	verified []atomic.Uint64 // bitmap of the children already checked against n; nil in leaves
 }
@@ -59,11 +55,6 @@ func (n *node) suffix(i int) []byte { s := n.spans[i]; return n.data[s.key:s.key
 
 // value returns the value of the node's entry i. In an inner node, that is the hash of a child.
 func (n *node) value(i int) []byte {
-	for k := range n.changes {
-		if n.changes[k].item == i {
-			return n.changes[k].value
-		}
-	}
 	s := n.spans[i]
 	return n.data[s.val:s.valEnd:s.valEnd]
 }
@@ -149,7 +140,6 @@ func decode(data []byte) (*node, error) {
 	}
 	n := &node{data: data, level: int(r.UintMax(maxLevel))}
 	n.prefix = r.Bytes(MaxKeyBytes)
-	n.prefixAt = r.Pos() - len(n.prefix)
 	perItem := 2
 	if n.level > 0 {
 		perItem = 3

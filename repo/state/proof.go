@@ -85,7 +85,7 @@ func (c *proofBuilder) collect(ctx context.Context) (Proof, error) {
 }
 
 func (c *proofBuilder) add(ctx context.Context, n *node) error {
-	data := n.bytes()
+	data := n.data
 	c.nodes = append(c.nodes, data)
 	c.bytes += len(data) + 9
 	if c.bytes+16 > MaxProofBytes || len(c.nodes) > maxProofNodes {
