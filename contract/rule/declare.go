@@ -36,12 +36,7 @@ func (s *Set) Declare(op *table.Op, add func(execution.Access)) bool {
 	if !isNew {
 		return false
 	}
-	var fields []value.Field
-	for i := range op.Fields {
-		if f := &op.Fields[i]; !value.Absent(f.Value) {
-			fields = append(fields, value.Field{Name: f.Name, Enc: f.Value})
-		}
-	}
+	fields := slices.DeleteFunc(op.Values(), func(f value.Field) bool { return value.Absent(f.Enc) })
 	data, err := table.AppendRow(nil, fields)
 	if err != nil {
 		return true // the transaction is excluded when it runs

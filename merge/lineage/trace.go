@@ -209,10 +209,6 @@ func writesOnly(op *operation.Op, row []byte) bool {
 
 // encodeFields returns the row that op creates, or nil if that is too large.
 func encodeFields(op *operation.Op) []byte {
-	fields := make([]value.Field, len(op.Fields))
-	for i, f := range op.Fields {
-		fields[i] = value.Field{Name: f.Name, Enc: f.Value}
-	}
-	row, _ := rowcodec.Append(nil, fields)
+	row, _ := rowcodec.Append(nil, op.Values())
 	return row
 }

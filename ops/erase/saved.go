@@ -8,7 +8,6 @@ import (
 
 	"aergo/branch"
 	"aergo/branch/erasure"
-	"aergo/internal/lists"
 	"aergo/ops/plumbing"
 	"aergo/ops/query"
 	"aergo/repo/object"
@@ -252,12 +251,8 @@ func (d *redaction) redactSaved(op *table.Op) bool {
 
 // rowOf returns the row that op creates.
 func rowOf(op *table.Op) []byte {
-	row, _ := table.AppendRow(nil, fieldsOf(op)) // if the row is too large, op was never applied
+	row, _ := table.AppendRow(nil, op.Values()) // if the row is too large, op was never applied
 	return row
-}
-
-func fieldsOf(op *table.Op) []value.Field {
-	return lists.Map(op.Fields, func(a table.Arg) value.Field { return value.Field{Name: a.Name, Enc: a.Value} })
 }
 
 // isVersion reports whether v stands for a saved version, and not for the value of a cell.

@@ -249,7 +249,7 @@ func (f *finder) searchChunk(ctx context.Context, h object.Hash, data []byte) er
 		}
 		ops, _ := decoder.Decode(tx.Payload) // an undecodable transaction has no rows
 		for _, op := range ops {
-			if err := f.searchRow(ctx, op.Key, fieldsOf(&op)); err != nil {
+			if err := f.searchRow(ctx, op.Key, op.Values()); err != nil {
 				return err
 			}
 		}

@@ -260,11 +260,7 @@ func writtenVersion(op *table.Op, field string) Version {
 		v.Delta = op.Code
 	}
 	if field == "" {
-		for _, arg := range op.Fields {
-			if !value.Absent(arg.Value) {
-				v.Fields = append(v.Fields, value.Field{Name: arg.Name, Enc: arg.Value})
-			}
-		}
+		v.Fields = append(v.Fields, slices.DeleteFunc(op.Values(), func(f value.Field) bool { return value.Absent(f.Enc) })...)
 		return v
 	}
 	if arg := argOf(op, field); arg != nil {

@@ -16,7 +16,6 @@ import (
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
 	"aergo/table"
-	"aergo/table/value"
 )
 
 type (
@@ -308,12 +307,9 @@ func (r *OperationReader) Read(ctx context.Context, id exchange.TxID) (ops []tab
 	}
 	for i := range ops {
 		op := &ops[i]
-		o := exchange.Operation{Code: op.Code, Flags: op.Flags, Table: op.Table}
+		o := exchange.Operation{Code: op.Code, Flags: op.Flags, Table: op.Table, Fields: op.Values()}
 		if o.Key, err = keyOf(op); err != nil {
 			return nil, nil, err
-		}
-		for _, arg := range op.Fields {
-			o.Fields = append(o.Fields, value.Field{Name: arg.Name, Enc: arg.Value})
 		}
 		decodedOps = append(decodedOps, o)
 	}

@@ -100,7 +100,10 @@ func (f *fileMerge) findSavedDrops() map[string]bool {
 // keepRemovalsOfDropped returns the part of an effect that a saved file has made by dropping columns, or the
 // zero Effect.
 func (f *fileMerge) keepRemovalsOfDropped(e execution.Effect) execution.Effect {
-	isOther := func(c execution.FieldEffect) bool { return c.Value != nil || !f.isSavedDrop(c.Name) }
+	return withoutFields(e, func(c execution.FieldEffect) bool { return c.Value != nil || !f.isSavedDrop(c.Name) })
+}
+
+func withoutFields(e execution.Effect, isOther func(execution.FieldEffect) bool) execution.Effect {
 	e.Fields = slices.DeleteFunc(slices.Clone(e.Fields), isOther)
 	if len(e.Fields) == 0 {
 		return execution.Effect{}

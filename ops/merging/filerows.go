@@ -246,12 +246,7 @@ func withoutCells(e execution.Effect, open, dropped map[string]cellmerge.Cell) e
 	if e.Fields == nil {
 		return e
 	}
-	isDisputed := func(f execution.FieldEffect) bool { return open[f.Name] != nil || dropped[f.Name] != nil }
-	e.Fields = slices.DeleteFunc(slices.Clone(e.Fields), isDisputed)
-	if len(e.Fields) == 0 {
-		return execution.Effect{}
-	}
-	return e
+	return withoutFields(e, func(f execution.FieldEffect) bool { return open[f.Name] != nil || dropped[f.Name] != nil })
 }
 
 // isApplied reports whether a row has changes, and the merge leaves none of them out.

@@ -73,10 +73,7 @@ func (s Site) findSources(ctx context.Context, before object.Hash, added map[str
 func listValueSets(ops []*operation.Op) (sets []*valueSet) {
 	byColumn := map[string]*valueSet{}
 	for _, op := range ops {
-		fields := listKeyParts(op.Tuple)
-		for _, f := range op.Fields {
-			fields = append(fields, value.Field{Name: f.Name, Enc: f.Value})
-		}
+		fields := append(listKeyParts(op.Tuple), op.Values()...)
 		eachComparable(fields, func(f value.Field, text []byte) {
 			if byColumn[f.Name] == nil {
 				byColumn[f.Name] = &valueSet{values: map[string]bool{}, isText: value.KindOf(f.Enc) == value.KindText}

@@ -1,6 +1,10 @@
 package operation
 
-import "slices"
+import (
+	"slices"
+
+	"aergo/table/value"
+)
 
 // Writes reports whether op may change the named field. An empty field name stands for the whole row.
 func (op *Op) Writes(field string) bool {
@@ -37,4 +41,12 @@ func (op *Op) Names() []string {
 		names[i] = op.Fields[i].Name
 	}
 	return names
+}
+
+// Values returns op's operands, each under the name of its field.
+func (op *Op) Values() (fields []value.Field) {
+	for _, f := range op.Fields {
+		fields = append(fields, value.Field{Name: f.Name, Enc: f.Value})
+	}
+	return fields
 }
