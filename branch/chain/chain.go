@@ -72,6 +72,23 @@ func (c Chain) BlockPair(ctx context.Context, a, b object.Hash) (first, second B
 	return first, second, err
 }
 
+// Fork returns the newest block that is on the chains of both a and b, and its ID. If there is none, it
+// returns the first block of one chain, and a zero ID.
+func (c Chain) Fork(ctx context.Context, a, b Block) (_ Block, shared object.Hash, err error) {
+	for a.ID != b.ID {
+		if a.Height < b.Height {
+			a, b = b, a
+		}
+		if a.Parent.IsZero() {
+			return a, object.Hash{}, nil
+		}
+		if a, err = c.Block(ctx, a.Parent); err != nil {
+			return Block{}, object.Hash{}, err
+		}
+	}
+	return a, a.ID, nil
+}
+
 // Mark returns the block's ID and height, by which a batch or an order states that it was signed on top of
 // the block.
 func (b Block) Mark() object.Mark { return object.Mark{Block: b.ID, Height: b.Height} }

@@ -107,7 +107,7 @@ func (s *eventStream) resumePosition(ctx context.Context, head branch.Block, pos
 		}
 
 		if i == 0 {
-			shared, err := lastCommonBlock(ctx, s.ledger, head, b)
+			_, shared, err := s.ledger.Fork(ctx, head, b)
 			if err != nil {
 				return from, err
 			}
@@ -122,22 +122,6 @@ func (s *eventStream) resumePosition(ctx context.Context, head branch.Block, pos
 		}
 	}
 	return from, nil
-}
-
-// lastCommonBlock returns the newest block that is on the chains of two blocks, and zero if there is none.
-func lastCommonBlock(ctx context.Context, l *branch.Ledger, a, b branch.Block) (_ object.Hash, err error) {
-	for a.ID != b.ID {
-		if a.Height < b.Height {
-			a, b = b, a
-		}
-		if a.Parent.IsZero() {
-			return object.Hash{}, nil
-		}
-		if a, err = l.Block(ctx, a.Parent); err != nil {
-			return object.Hash{}, err
-		}
-	}
-	return a.ID, nil
 }
 
 // recordMergedChain records that the caller has already received the events of the chain that ends at b, up

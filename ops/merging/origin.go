@@ -125,7 +125,7 @@ func (m *job) rerun(ctx context.Context, b branch.Block, report exchange.MergeRe
 	if leaves, err := m.leavesItsChain(ctx, head, source); err != nil || leaves || !m.decidesAlone {
 		return nil, err
 	}
-	fork, err := findFork(ctx, l, head, source)
+	fork, _, err := l.Fork(ctx, head, source)
 	if err != nil {
 		return nil, err
 	}
@@ -143,19 +143,6 @@ func (m *job) rerun(ctx context.Context, b branch.Block, report exchange.MergeRe
 		return nil, err
 	}
 	return &again, nil
-}
-
-// findFork returns the last block that is on the chains of both a and b.
-func findFork(ctx context.Context, l *branch.Ledger, a, b branch.Block) (_ branch.Block, err error) {
-	for a.ID != b.ID && a.Height+b.Height > 0 {
-		if a.Height < b.Height {
-			a, b = b, a
-		}
-		if a, err = l.Block(ctx, a.Parent); err != nil {
-			return a, err
-		}
-	}
-	return a, nil
 }
 
 // followInstead follows a source that contains the target, or else returns the error of the merge.
