@@ -22,6 +22,9 @@ import (
 // transactions run.
 func (x *Executor) SetReconciliation(r *Reconciliation) { x.reconciliation = r }
 
+// Opened returns the cells that were open before a merge's transactions ran, if the Merger has listed them.
+func (x *Executor) Opened() conflicts.Known { return x.opened }
+
 // loadConflicts applies the state edits of a merge's [Reconciliation], if they have not been applied yet, and
 // opens the conflict records.
 func (x *Executor) loadConflicts(ctx context.Context) (err error) {
@@ -34,6 +37,7 @@ func (x *Executor) loadConflicts(ctx context.Context) (err error) {
 		if err := x.applyEdits(ctx, reconciliation.Edits); err != nil {
 			return err
 		}
+		x.opened = conflicts.Known{Root: x.tree.Root(), Cells: reconciliation.Opened}
 	}
 	if x.disputes == nil {
 		if x.disputes, err = conflictsv1.Open(ctx, x.tree); err != nil {
@@ -67,7 +71,7 @@ func (x *Executor) countConflicts(ctx context.Context) error {
 		return nil
 	}
 
-	edits, err := conflicts.Recount(ctx, state.New(x.nodes, x.next.parentState()), x.tree)
+	edits, err := conflicts.Recount(ctx, state.New(x.nodes, x.next.parentState()), x.tree, x.opened)
 	if err != nil {
 		return err
 	}
@@ -133,7 +137,7 @@ func (x *Executor) recordOutcome(span *Span, i int) {
 	if x.disputes != nil && (x.conflicts == nil || x.disputes.Count() > 0 && d.exclusion == nil) {
 		s.recordDisputes(x.disputes, span, i)
 	}
-	if x.conflicts == nil || span.Merged && span.Decided || span.ruling(it.index) != nil {
+	if x.conflicts == nil || span.Merged && span.Decided || it.ruling != nil {
 		return // the Merger has already written the records
 	}
 

@@ -21,7 +21,7 @@ func (s *stage) recordDisputes(disputes *conflictsv1.Set, span *Span, i int) {
 	switch {
 	case d.verdict == object.VerdictDropped:
 		disputes.Drop(id.Batch, id.Index)
-	case span.ruling(it.index) != nil:
+	case it.ruling != nil:
 		for _, c := range span.Reconciled.Disputes[id] {
 			disputes.Add(c, DisputedTx{Head: span.Reconciled.Source.ID, Batch: id.Batch, Index: id.Index})
 		}

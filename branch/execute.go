@@ -92,6 +92,7 @@ type Executor struct {
 	disputes       *conflictsv1.Set // conflicts recorded by edition 1; nil in edition 0
 	conflicts      *conflicts.Set   // conflicts recorded by edition 2 and later; nil before
 	reconciliation *Reconciliation  // set by SetReconciliation, consumed by loadConflicts
+	opened         conflicts.Known
 	tree           state.Tree
 	entries        []object.Entry
 	receipts       object.Receipts

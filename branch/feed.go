@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"aergo/branch/accesslist"
+	"aergo/branch/chain"
 	"aergo/internal/parallel"
 	"aergo/repo/object"
 	"aergo/table/execution"
@@ -232,7 +233,7 @@ func (p *portion) readChunks(ctx context.Context, f *feed) (err error) {
 	for _, at := range p.ranges {
 		ref := at.batch.Chunks[at.chunk]
 		if chunk == nil || ref.Hash != last || ref.Count != uint64(len(chunk.Transactions)) {
-			if chunk, err = f.chain.Chunk(ctx, at.batch, at.chunk); err != nil {
+			if chunk, err = f.readChunk(ctx, at); err != nil {
 				return err
 			}
 			last = ref.Hash
@@ -245,11 +246,19 @@ func (p *portion) readChunks(ctx context.Context, f *feed) (err error) {
 		}
 		for i := range at.count {
 			it := stageTx{tx: &chunk.Transactions[at.skip+i], dict: dict, span: at.span, index: at.first + i}
-			it.list = f.lists.At(p.first + len(p.txs))
+			it.list, it.ruling = f.lists.At(p.first+len(p.txs)), f.spans[at.span].ruling(it.index)
 			p.txs = append(p.txs, it)
 		}
 	}
 	return nil
+}
+
+func (f *feed) readChunk(ctx context.Context, at chunkRange) (*object.Chunk, error) {
+	id := chain.ChunkID{Batch: at.batch.ID, Index: at.chunk}
+	if r := f.spans[at.span].Reconciled; r != nil && r.Chunks[id] != nil {
+		return r.Chunks[id], nil
+	}
+	return f.chain.Chunk(ctx, at.batch, at.chunk)
 }
 
 // findRows reports whether each transaction is plain, and if so fills p.rows. The row changes that a merge
@@ -271,7 +280,7 @@ func (p *portion) findRows(f *feed, plain execution.PlainDeclarer) bool {
 		}
 		if bytes.Equal(schema, plainSchema) || plain.PlainPremise(schema) != 0 {
 			plainSchema = schema
-		} else if ruling := span.ruling(it.index); ruling != nil && len(ruling.Effects) > 0 || !plain.IsPlainEdit(it.tx, it.dict) {
+		} else if it.ruling != nil && len(it.ruling.Effects) > 0 || !plain.IsPlainEdit(it.tx, it.dict) {
 			return false
 		}
 		p.rows = append(p.rows, namedRow{key: p.keys.clone(k), schemaKey: schema})
@@ -361,7 +370,7 @@ func (f *feed) declare(it *stageTx, take func(execution.Access)) error {
 	}
 
 	err := f.declareTx(it, span, take)
-	ruling := span.ruling(it.index)
+	ruling := it.ruling
 	if err != nil || ruling == nil {
 		return err
 	}

@@ -163,10 +163,10 @@ func (x *Executor) sweepLength(ctx context.Context) (int, error) {
 
 // loadTail reads from tree the rows of some transactions of the tail, which come in key order. It skips those
 // for which a merge has ruled that nothing changes.
-func (s *stage) loadTail(ctx context.Context, tree state.Tree, spans []Span, txs []int32, workers int) error {
+func (s *stage) loadTail(ctx context.Context, tree state.Tree, txs []int32, workers int) error {
 	keys, rows := make([][]byte, 0, len(txs)), make([]*plainRow, 0, len(txs))
 	for _, i := range txs {
-		if ruling := spans[s.txs[i].span].ruling(s.txs[i].index); ruling == nil || len(ruling.Effects) > 0 {
+		if ruling := s.txs[i].ruling; ruling == nil || len(ruling.Effects) > 0 {
 			keys, rows = append(keys, s.tail.rows[i].key), append(rows, &s.tail.rows[i])
 		}
 	}
@@ -267,8 +267,13 @@ func (x *Executor) runTail(ctx context.Context, spans []Span, given *dtt.Tree) e
 	if err != nil {
 		return err
 	}
+	nodes, unfilled := x.tree.Reader(), x.tree.WithoutFilling().Reader()
+	defer func() { x.tree = state.New(nodes, x.tree.Root()) }()
 	for from := 0; ; from += length {
 		to := min(from+length, len(s.txs))
+		if length < len(s.txs) { // no later sweep needs these leaves
+			x.tree = state.New(state.NewBriefCache(unfilled, executorCacheBytes), x.tree.Root())
+		}
 		edits, err := x.sweep(ctx, spans, tree, from, to)
 		if err != nil {
 			return err
@@ -286,7 +291,7 @@ func (x *Executor) runTail(ctx context.Context, spans []Span, given *dtt.Tree) e
 // Since any tree is valid for plain transactions, a part of the tail runs by an even one.
 func (x *Executor) sweep(ctx context.Context, spans []Span, tree dtt.Tree, from, to int) ([]state.Edit, error) {
 	s, txs := x.stage, x.stage.tail.order[from:to]
-	if err := s.loadTail(ctx, x.tree, spans, txs, x.pool.Workers()); err != nil {
+	if err := s.loadTail(ctx, x.tree, txs, x.pool.Workers()); err != nil {
 		return nil, err
 	}
 	for i := range s.workers {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"aergo/branch/chain"
+	"aergo/branch/conflicts"
 	"aergo/branch/conflictsv1"
 	"aergo/consensus/directory"
 	"aergo/repo/editions"
@@ -73,6 +75,10 @@ type Reconciliation struct {
 	// Edits are applied to the state before any transaction runs, and are sorted by key. They hold the
 	// conflict records, and row changes that belong to no transaction of the block.
 	Edits []state.Edit
+	// Opened, unless it is empty, has all cells that are open after Edits; see conflicts.Known.
+	Opened []conflicts.OpenCell
+	// Chunks has those of Spans that the Merger has in memory anyway, so that they are decoded once.
+	Chunks map[chain.ChunkID]*object.Chunk
 	// HorizonMillis is the time of the oldest block that is read to validate the merge, as [Horizon] defines
 	// it. The merge's header must state this time.
 	HorizonMillis uint64

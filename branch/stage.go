@@ -21,12 +21,13 @@ type stageTx struct {
 	tx         *object.Transaction
 	dict       any
 	span       int
-	index      uint64   // index in its batch
-	steps      uint32   // steps of a call: predicted, or counted once it has run; see costs.go
-	isCompound bool     // is a call, or changes several rows; see costs.go
-	alone      bool     // must not run in parallel with any other transaction
-	prefixes   []string // key prefixes that the transaction may scan
-	reserved   []string // prefixes of tables; see reserve.go
+	index      uint64            // index in its batch
+	ruling     *execution.Ruling // see Span.ruling
+	steps      uint32            // steps of a call: predicted, or counted once it has run; see costs.go
+	isCompound bool              // is a call, or changes several rows; see costs.go
+	alone      bool              // must not run in parallel with any other transaction
+	prefixes   []string          // key prefixes that the transaction may scan
+	reserved   []string          // prefixes of tables; see reserve.go
 	// changesDependency is set if the transaction may change a row from which the declared accesses of
 	// transactions are derived, such as a table's rules or a contract's source.
 	changesDependency bool

@@ -8,7 +8,6 @@ import (
 
 	"aergo/branch"
 	"aergo/merge/cellwise"
-	"aergo/merge/hold"
 	"aergo/repo/object"
 	"aergo/repo/state"
 	"aergo/table/migration"
@@ -104,7 +103,7 @@ func findMissedUpdate(
 	if err != nil {
 		return nil, err
 	}
-	isUpdated, err := hold.FindUpdatedTables(ctx, l, past, m.Head.ID, seen.ID)
+	isUpdated, err := past.FindUpdatedTables(m.Head.ID, seen.ID)
 	if err != nil {
 		return nil, err
 	}

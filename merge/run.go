@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/branch/conflicts"
 	"aergo/internal/hint"
 	"aergo/internal/problem"
 	"aergo/merge/cellwise"
@@ -76,6 +77,10 @@ type Result struct {
 	// order in which the cherry-pick lists them.
 	Overruled []branch.BatchVerdicts
 	Holds     []object.Hold // those of the order
+
+	// A merge passes on what it has learned, so that its checks and its report need not read it again.
+	Opened     conflicts.Known
+	IsOrdinary bool // see cellwise.Outcome.IsOrdinary
 }
 
 // Exclusion is an excluded transaction with the reason.
@@ -125,7 +130,7 @@ func Merge(ctx context.Context, l *branch.Ledger, w store.Writer, p *Plan, req R
 		return nil, blameSource(ctx, l, p, err)
 	}
 
-	m.result.Already = p.Already
+	m.result.Already, m.result.Opened, m.result.IsOrdinary = p.Already, m.draft.Run.Opened(), m.sides.IsOrdinary()
 	return m.seal(ctx, &object.Order{Kind: object.OrderMerge, Source: p.Source.ID, Mode: req.Mode})
 }
 

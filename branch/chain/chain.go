@@ -220,9 +220,16 @@ func (c Chain) Transactions(ctx context.Context, b Batch, first, count uint64,
 // often begins, and reads ahead within a span. It is not safe for concurrent use.
 type ChunkReader struct {
 	Chain Chain
+	Kept  map[ChunkID]*object.Chunk // if not nil, receives each chunk that is read
 	last  object.Hash
 	chunk *object.Chunk
 	batch Batch // the last that Each has loaded
+}
+
+// ChunkID names a chunk by its batch, and its index there.
+type ChunkID struct {
+	Batch object.Hash
+	Index int
 }
 
 // chunkRead is a background read of a chunk. The other fields are valid once done is closed.
@@ -280,6 +287,9 @@ func (r *ChunkReader) Transactions(ctx context.Context, b Batch, first, count ui
 		chunk, err := r.read(ctx, b, i, ahead)
 		if err != nil {
 			return err
+		}
+		if r.Kept != nil {
+			r.Kept[ChunkID{b.ID, i}] = chunk
 		}
 		ahead = nil
 		if end < first+count && i+1 < len(b.Chunks) {

@@ -39,7 +39,7 @@ func ListedCount(ctx context.Context, tree state.Tree) (n uint64, ok bool, err e
 // state after. If the count stored in that state must change, Recount returns the edit that corrects it. The
 // parameter before is the state of a block. If that state has a stored count, only the rows that differ
 // between the two states are read.
-func Recount(ctx context.Context, before, after state.Tree) ([]state.Edit, error) {
+func Recount(ctx context.Context, before, after state.Tree, known Known) ([]state.Edit, error) {
 	was, isRecorded, err := ListedCount(ctx, before)
 	if err != nil {
 		return nil, err
@@ -48,7 +48,7 @@ func Recount(ctx context.Context, before, after state.Tree) ([]state.Edit, error
 	if isRecorded {
 		n, err = updateCount(ctx, before, after, was)
 	} else {
-		n, err = countAll(ctx, after)
+		n, err = countAll(ctx, after, known)
 	}
 
 	switch {
@@ -85,10 +85,10 @@ func updateCount(ctx context.Context, before, after state.Tree, n uint64) (uint6
 
 // countAll counts, for each row, the distinct transactions that its open cells list as alternatives, and
 // returns the sum.
-func countAll(ctx context.Context, tree state.Tree) (n uint64, err error) {
+func countAll(ctx context.Context, tree state.Tree, known Known) (n uint64, err error) {
 	var current string
 	var listed []cellmerge.Tx // transactions listed in the current row
-	err = EachCell(ctx, tree, func(row, _ string, cell cellmerge.Cell) {
+	err = known.EachCell(ctx, tree, func(row, _ string, cell cellmerge.Cell) {
 		if row != current {
 			n += countDistinct(listed)
 			current, listed = row, listed[:0]

@@ -14,7 +14,7 @@ import (
 // recount updates the count of listed transactions in after, and returns the new state and the count.
 func recount(t *testing.T, before, after snapshot) (snapshot, uint64) {
 	t.Helper()
-	edits, err := conflicts.Recount(t.Context(), before.Tree, after.Tree)
+	edits, err := conflicts.Recount(t.Context(), before.Tree, after.Tree, conflicts.Known{})
 	must.Do(t, err)
 	after = after.with(t, edits...)
 	n, _, err := conflicts.ListedCount(t.Context(), after.Tree)
@@ -47,7 +47,22 @@ func TestTheCountDependsOnlyOnTheRecords(t *testing.T) {
 
 func TestAMalformedCountIsRefused(t *testing.T) {
 	s := emptySnapshot(t).with(t, state.Edit{Key: []byte("\x30listed"), Value: []byte{0x81}})
-	if _, err := conflicts.Recount(t.Context(), s.Tree, s.Tree); err == nil {
+	if _, err := conflicts.Recount(t.Context(), s.Tree, s.Tree, conflicts.Known{}); err == nil {
 		t.Error("it was accepted")
 	}
+}
+
+// The known cells are false here, which shows where the answer comes from.
+func TestKnownCellsStandInOnlyForTheSameRecords(t *testing.T) {
+	written := emptySnapshot(t).withRows(t, map[string]cellmerge.Row{"a": conflictBetween(1, 2)})
+	known := conflicts.Known{Root: written.Root(), Cells: []conflicts.OpenCell{{Row: "known"}}}
+	list := func(known conflicts.Known, s snapshot) (rows []string) {
+		must.Do(t, known.EachCell(t.Context(), s.Tree, func(row, _ string, _ cellmerge.Cell) { rows = append(rows, row) }))
+		return rows
+	}
+	otherRow := state.Edit{Key: []byte("\x10row"), Value: []byte{0x80}}
+	wantEqual(t, "the same records", list(known, written.with(t, otherRow)), []string{"known"})
+	wantEqual(t, "nothing known", list(conflicts.Known{Root: written.Root()}, written), []string{"a"})
+	wantEqual(t, "another value", list(known, written.withRows(t, map[string]cellmerge.Row{"a": conflictBetween(1, 3)})), []string{"a"})
+	wantEqual(t, "a resolved cell", list(known, written.withRows(t, map[string]cellmerge.Row{"a": {}})), nil)
 }

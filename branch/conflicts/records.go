@@ -55,13 +55,9 @@ func rowID(row string) string {
 	return string(id[:])
 }
 
-func cellKey(row string, number int) []byte { return numberedKey(value.Seen([]byte(row)), number) }
-
-// numberedKey returns the state key of the conflict record with the given number for a row. It is like
-// cellKey, but takes the hash of the row's key.
-func numberedKey(id [value.HashSize]byte, number int) []byte {
-	k := append(make([]byte, 0, len(cellPrefix)+len(id)+4), cellPrefix...)
-	return binary.BigEndian.AppendUint32(append(k, id[:]...), uint32(number))
+// appendCellKey appends the state key of a row's numbered record. id is the hash of the row's key.
+func appendCellKey(k []byte, id [value.HashSize]byte, number int) []byte {
+	return binary.BigEndian.AppendUint32(append(append(k, cellPrefix...), id[:]...), uint32(number))
 }
 
 // alternative is the record of one value of an open cell.
@@ -72,11 +68,6 @@ type alternative struct {
 
 // usualRecordBytes is enough for most records, so that they can be built on the stack.
 const usualRecordBytes = 256
-
-func (a *alternative) encode() []byte {
-	var buf [usualRecordBytes]byte
-	return bytes.Clone(a.appendRecord(buf[:0]))
-}
 
 func (a *alternative) appendRecord(b []byte) []byte {
 	var buf [usualRecordBytes]byte
@@ -169,7 +160,10 @@ func appendRecords(out []state.Edit, row string, r cellmerge.Row) []state.Edit {
 func AppendCell(out []state.Edit, first int, row, field string, cell cellmerge.Cell) []state.Edit {
 	id := value.Seen([]byte(row))
 	for i, a := range cell {
-		out = append(out, state.Edit{Key: numberedKey(id, first+i), Value: (&alternative{row, field, a}).encode()})
+		var buf [usualRecordBytes]byte
+		k := appendCellKey(buf[:0], id, first+i)
+		both, n := bytes.Clone((&alternative{row, field, a}).appendRecord(k)), len(k)
+		out = append(out, state.Edit{Key: both[:n:n], Value: both[n:]})
 	}
 	return out
 }

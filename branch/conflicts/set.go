@@ -12,6 +12,7 @@ import (
 	"aergo/repo/state"
 	"aergo/table/cellmerge"
 	"aergo/table/execution"
+	"aergo/table/value"
 )
 
 // Set holds the conflict records of a state, and keeps them up to date while transactions run. It is not safe
@@ -211,7 +212,7 @@ func (k *Set) Watches(row []byte) bool {
 	if r, known := k.rows[string(row)]; known || k.isComplete {
 		return r.Open != nil
 	}
-	_, isOpen, err := k.tree.Get(k.ctx, cellKey(string(row), 0))
+	_, isOpen, err := k.tree.Get(k.ctx, appendCellKey(nil, value.Seen(row), 0))
 	k.fail(err)
 	return isOpen
 }

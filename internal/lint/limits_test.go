@@ -29,7 +29,7 @@ const (
 	errorsOrElse = 1636
 
 	// Say why nothing happens.
-	silentCases = 345
+	silentCases = 344
 )
 
 // A limit bounds the number of places in the program, without its tests, that find returns.

@@ -71,20 +71,26 @@ func (p *planner) findClashes() {
 	}
 
 	rulings, workers := make([]execution.Ruling, len(puts)), max(p.ledger.Workers.Workers(), 1)
-	p.clashRecords = make([][]state.Edit, workers)
+	p.clashRecords, p.clashCells = make([][]state.Edit, workers), make([][]conflicts.OpenCell, workers)
 	p.fail(parallel.For(p.ctx, workers, workers, func(_, share int) error {
 		results := [...]*derived.Records{derived.NewRecords(p.ctx, p.ours.state), derived.NewRecords(p.ctx, p.theirs.state)}
 		from, to := share*len(puts)/workers, (share+1)*len(puts)/workers
-		records := make([]state.Edit, 0, 2*(to-from))
+		records, cells := make([]state.Edit, 0, 2*(to-from)), make([]conflicts.OpenCell, 0, to-from)
 		for i := from; i < to; i++ {
 			p.withOperations(puts[i].tx, puts[i].dict, func(ops []operation.Op) {
-				if put := &ops[0]; rows[i].isClash(put, base[i], results) && (theirs == nil || leadsTo(put, base[i], theirs[i])) {
-					records = rows[i].appendClash(records, put, puts[i].Tx)
-					rulings[i] = execution.Ruling{Wide: true, AllowsMisfits: p.allowsMisfits(), Exclusion: rows[i].explainClash(put)}
+				put, row := &ops[0], rows[i]
+				if !row.isClash(put, base[i], results) || theirs != nil && !leadsTo(put, base[i], theirs[i]) {
+					return
 				}
+				for n, f := range put.Fields { // their names ascend
+					cell := cellmerge.Cell{{Value: row.ours.written(f.Name).Value, By: row.ours.Tx}, {Value: f.Value, By: puts[i].Tx}}
+					records = conflicts.AppendCell(records, n*len(cell), row.key, f.Name, cell)
+					cells = append(cells, conflicts.OpenCell{Row: row.key, Field: f.Name, Cell: cell})
+				}
+				rulings[i] = execution.Ruling{Wide: true, AllowsMisfits: p.allowsMisfits(), Exclusion: row.explainClash(put)}
 			})
 		}
-		p.clashRecords[share] = records
+		p.clashRecords[share], p.clashCells[share] = records, cells
 		return cmp.Or(results[0].Err(), results[1].Err())
 	}))
 
@@ -162,7 +168,7 @@ func (row *touchedRow) isClash(put *operation.Op, base []byte, results [2]*deriv
 	return !slices.ContainsFunc(put.Fields, func(f operation.Arg) bool {
 		was, _ := rowcodec.Lookup(base, f.Name)
 		shown, _ := rowcodec.Lookup(row.onTarget, f.Name)
-		ours := row.ours.valueOf(f.Name)
+		ours := row.ours.written(f.Name).Value
 		return !row.isUnread && !bytes.Equal(ours, shown) || !isScalar(ours) || !isScalar(f.Value) ||
 			value.Equal(ours, f.Value) || value.Equal(ours, was) || value.Equal(f.Value, was) ||
 			results[0].IsResult(put.Key, f.Name, ours) || results[1].IsResult(put.Key, f.Name, f.Value)
@@ -175,20 +181,8 @@ func leadsTo(put *operation.Op, before, after []byte) bool {
 	return err == nil && bytes.Equal(row, after)
 }
 
-// appendClash appends the records that mark each field of put, the operation of the source's transaction tx,
-// as an unresolved conflict.
-func (row *touchedRow) appendClash(records []state.Edit, put *operation.Op, tx cellmerge.Tx) []state.Edit {
-	first := len(records)
-	for _, f := range put.Fields { // their names ascend
-		cell := cellmerge.Cell{{Value: row.ours.valueOf(f.Name), By: row.ours.Tx}, {Value: f.Value, By: tx}}
-		records = conflicts.AppendCell(records, len(records)-first, row.key, f.Name, cell)
-	}
-	return records
-}
-
 // explainClash returns the reason for which put, the source's operation, is excluded.
 func (row *touchedRow) explainClash(put *operation.Op) *object.Exclusion {
 	field := put.Fields[0].Name
-	found := operation.SeenHash(row.ours.valueOf(field))
-	return &object.Exclusion{Reason: object.ReasonFieldChanged, Key: []byte(row.key), Field: field, Found: found}
+	return &object.Exclusion{Reason: object.ReasonFieldChanged, Key: []byte(row.key), Field: field, Found: row.ours.written(field).Seen}
 }

@@ -24,9 +24,9 @@ func PlainRows(ctx context.Context, l *branch.Ledger, target, source branch.Bloc
 	p.findDecided()
 	p.spreadContested()
 	plain := map[string]cellmerge.Row{}
-	for row := range p.touched {
-		if !p.contested[row] {
-			plain[row], p.contested[row] = cellmerge.Row{}, true
+	for _, row := range p.sortedRows {
+		if !p.contested[row.key] {
+			plain[row.key], p.contested[row.key] = cellmerge.Row{}, true
 		}
 	}
 	if len(plain) == 0 {

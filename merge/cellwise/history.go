@@ -169,12 +169,8 @@ func (h *history) prefetch(at cellmerge.Block, rows []string) {
 			keys = append(keys, []byte(row))
 		}
 	}
-	values, err := b.state.GetAll(h.ctx, keys, h.ledger.Workers.Workers())
-	if h.fail(err) {
-		return
-	}
-	for i, k := range keys {
-		b.rows[string(k)] = values[i]
+	for i, row := range h.valuesAt(b.state, keys) {
+		b.rows[string(keys[i])] = row
 	}
 }
 

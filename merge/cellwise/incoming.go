@@ -3,8 +3,10 @@ package cellwise
 import (
 	"fmt"
 	"slices"
+	"sort"
 
 	"aergo/branch"
+	"aergo/branch/chain"
 	"aergo/branch/runset"
 	"aergo/consensus/directory"
 	"aergo/repo/object"
@@ -170,13 +172,15 @@ func DecidedBy(b branch.Block, batch branch.Batch, e *object.Entry, wanted []obj
 	return spans
 }
 
-// readIncoming loads the transactions of spans into p.txs, and their rows into p.touched. It leaves out those
-// that have passed p.sieve. If the merge may have to skip an incr, append or remove operation, readIncoming
-// adds the operation's row to p.contested, since comparing the row's values would not reveal that need.
+// readIncoming loads the transactions of spans into p.txs, and their rows into p.sortedRows. It leaves out
+// those that have passed p.sieve. If the merge may have to skip an incr, append or remove operation, it adds
+// the operation's row to p.contested, since comparing the row's values would not reveal that need.
 func (p *planner) readIncoming(spans []branch.Span) {
 	chunks := &branch.ChunkReader{Chain: p.ledger.Chain}
 	if p.sieve == nil {
 		p.reserve(min(branch.CountTransactions(spans), branch.StageTransactions))
+		p.found.Chunks = map[chain.ChunkID]*object.Chunk{}
+		chunks.Kept = p.found.Chunks
 		for i := range spans {
 			s := &spans[i]
 			p.readPiece(chunks, &piece{span: s, batch: s.Batch, first: s.First, count: s.Count})
@@ -196,12 +200,14 @@ func (p *planner) readIncoming(spans []branch.Span) {
 }
 
 func (p *planner) reserve(count int) {
-	p.txs, p.touched = make([]incomingTx, 0, count), make(map[string]*touchedRow, count)
+	p.txs, p.sortedRows = make([]incomingTx, 0, count), make([]*touchedRow, 0, count)
 }
 
 func (p *planner) readPiece(chunks *branch.ChunkReader, c *piece) {
 	s, isSifted := c.span, slices.ContainsFunc(c.marks, mark.hasPassed)
 	isRevoked := p.Directory.KeyState(s.Batch.Actor()) == directory.Revoked
+	var t incomingTx
+	add := func(ops []operation.Op) { p.addIncoming(&t, ops, state.Span{}) }
 	p.eachTransaction(chunks, s.Batch, c.first, c.count, func(id cellmerge.Tx, tx *object.Transaction, dict any) {
 		if isSifted && c.markOf(id).hasPassed() {
 			return
@@ -209,14 +215,15 @@ func (p *planner) readPiece(chunks *branch.ChunkReader, c *piece) {
 		if isSifted {
 			tx = detach(tx)
 		}
-		t := incomingTx{Tx: id, span: s, tx: tx, dict: dict, isCall: p.runsAgain(tx)}
+		p.hasMarks = p.hasMarks || !tx.IsOrdinary()
+		t = incomingTx{Tx: id, span: s, tx: tx, dict: dict, isCall: p.runsAgain(tx)}
 		t.isOmitted = isRevoked || s.Merged && (s.Verdict == object.VerdictDropped || p.status(p.theirs, id).IsAbsent)
 		t.followsCall = p.hasCalls && p.rules.WritesAfterCalls
 		p.hasCalls = p.hasCalls || t.isCall && !t.isOmitted
 		if p.revertsCall(tx) {
 			p.recordRevert(&t)
 		}
-		p.withOperations(tx, dict, func(ops []operation.Op) { p.addIncoming(&t, ops, state.Span{}) })
+		p.withOperations(tx, dict, add)
 	})
 }
 
@@ -239,15 +246,43 @@ func (p *planner) addIncoming(t *incomingTx, ops []operation.Op, keys state.Span
 	p.txs = append(p.txs, *t)
 }
 
-// touch returns the row with the key k, and adds it to p.touched if it is new.
+// touch returns the row with the key k, and adds it to p.sortedRows if it is new.
 func (p *planner) touch(k []byte) *touchedRow {
-	row := p.touched[string(k)]
-	if row == nil {
-		row = &allocate(&p.rowSlab, 1)[0]
-		row.key = string(k)
-		p.touched[row.key], p.sortedRows = row, append(p.sortedRows, row)
+	if row := p.findRow(string(k)); row != nil {
+		return row
+	}
+	if p.unsorted == nil && p.nearRow < len(p.sortedRows) {
+		p.unsorted = make(map[string]*touchedRow, cap(p.sortedRows))
+		for _, row := range p.sortedRows {
+			p.unsorted[row.key] = row
+		}
+	}
+	row := &allocate(&p.rowSlab, 1)[0]
+	row.key, p.sortedRows = string(k), append(p.sortedRows, row)
+	if p.unsorted != nil {
+		p.unsorted[row.key] = row
 	}
 	return row
+}
+
+// findRow returns the row with the key k, or nil if no incoming transaction touches it. Bulk edits mostly
+// come in key order on both sides. They need no map: each search gallops on from the end of the last.
+func (p *planner) findRow(k string) *touchedRow {
+	if p.unsorted != nil {
+		return p.unsorted[k]
+	}
+	rows, at, step := p.sortedRows, p.nearRow, 1
+	if at > len(rows) || at > 0 && rows[at-1].key >= k {
+		at = 0
+	}
+	for ; at+step <= len(rows) && rows[at+step-1].key < k; step *= 2 {
+		at += step
+	}
+	p.nearRow = at + sort.Search(min(step-1, len(rows)-at), func(i int) bool { return rows[at+i].key >= k })
+	if p.nearRow == len(rows) || rows[p.nearRow].key != k {
+		return nil
+	}
+	return rows[p.nearRow]
 }
 
 // allocate returns n zero values from a slab. All values live as long as the merge, so allocating in bulk

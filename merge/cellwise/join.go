@@ -1,6 +1,7 @@
 package cellwise
 
 import (
+	"bytes"
 	"slices"
 
 	"aergo/repo/object"
@@ -23,19 +24,23 @@ import (
 // A targetEdit stands for the target's new operations on a row.
 type targetEdit struct {
 	cellmerge.Tx
-	fields  []operation.Arg // nil unless there is only one, a put that is in no group
+	// fields is nil unless there is only one, a put that is in no group. Seen is the hash of the new value.
+	fields  []operation.Arg
 	arePuts bool
 }
 
-// valueOf returns the value that the put gives a field, or nil.
-func (e *targetEdit) valueOf(field string) []byte {
-	return (&operation.Op{Fields: e.fields}).ValueOf(field)
+// written returns what the put writes to a field, or the zero Arg.
+func (e *targetEdit) written(field string) operation.Arg {
+	if at := slices.IndexFunc(e.fields, func(f operation.Arg) bool { return f.Name == field }); at >= 0 {
+		return e.fields[at]
+	}
+	return operation.Arg{}
 }
 
 // readTarget calls noteTargetEdit for the target's new transactions, unless it has done so before.
 func (p *planner) readTarget() {
 	if p.targetPieces == nil {
-		p.targetPieces = p.surveyOnlyOnTarget(p.noteTargetEdit)
+		p.targetPieces, p.hasReadTarget = p.surveyOnlyOnTarget(p.noteTargetEdit), true
 	}
 }
 
@@ -43,13 +48,15 @@ func (p *planner) readTarget() {
 func (p *planner) noteTargetEdit(_ *piece, id cellmerge.Tx, tx *object.Transaction, ops []operation.Op) {
 	p.targetHasCalls = p.targetHasCalls || p.runsAgain(tx)
 	for i := range ops {
-		row := p.touched[string(ops[i].Key)]
+		row := p.findRow(string(ops[i].Key))
 		if row == nil {
 			continue
 		}
 		edit := &targetEdit{Tx: id, arePuts: isPlainPut(&ops[i]) && (row.ours == nil || row.ours.arePuts)}
 		if row.ours == nil && len(ops) == 1 && tx.Group() == "" && edit.arePuts {
-			edit.fields = slices.Clone(ops[i].Fields)
+			for _, f := range ops[i].Fields {
+				edit.fields = append(edit.fields, operation.Arg{Name: f.Name, Value: f.Value, Seen: operation.SeenHash(f.Value)})
+			}
 		}
 		row.ours = edit
 	}
@@ -102,11 +109,11 @@ func (p *planner) joinSides(defined map[string]bool) {
 		p.withOperations(in.tx, in.dict, func(ops []operation.Op) {
 			op, row := &ops[0], in.rows[0]
 			isOverwritten := func(f operation.Arg) bool {
-				ours := row.ours.valueOf(f.Name)
-				return ours != nil && !operation.SeenMatches(f.Seen, ours)
+				ours := row.ours.written(f.Name)
+				return ours.Value != nil && !bytes.Equal(f.Seen, ours.Seen)
 			}
 			if isPlainPut(op) && row.ours == nil {
-				in.needsNoTrial = p.isPlainTx(op.Table, in.tx, in.dict) && !defined[op.Table] && p.touched[string(op.SchemaKey())] == nil
+				in.needsNoTrial = p.isPlainTx(op.Table, in.tx, in.dict) && !defined[op.Table] && p.findRow(string(op.SchemaKey())) == nil
 				// A put of several fields is applied even if some have their new values already.
 				row.isUnread, row.isWritten = in.needsNoTrial && len(op.Fields) == 1, true
 			} else if isPlainPut(op) && slices.ContainsFunc(op.Fields, isOverwritten) {

@@ -238,6 +238,45 @@ func (o *Outcome) ReadOnlyIn(in, notIn cellmerge.Block, rows map[string]bool) (c
 	return changes
 }
 
+// EachOnlyIn calls fn for the transactions that ReadOnlyIn would return, batch by batch and in their order
+// there. It keeps none of them, and the operations are valid until fn returns.
+func (o *Outcome) EachOnlyIn(in, notIn cellmerge.Block, fn func(cellmerge.Tx, *object.Transaction, []operation.Op)) {
+	p, runs := o.p, map[object.Hash][]object.Run{}
+	p.eachRunOnlyIn(p.view(in), p.view(notIn), func(batch object.Hash, run object.Run) { runs[batch] = append(runs[batch], run) })
+	visit := func(id cellmerge.Tx, tx *object.Transaction, dict any) {
+		if p.Lacks(in, id) {
+			return
+		}
+		if verdict, _ := p.verdict(p.view(in), id); verdict.Applied() && tx.IsOrdinary() && !p.Lacks(notIn, id) {
+			p.withOperations(tx, dict, func(ops []operation.Op) { fn(id, tx, ops) })
+		} else if c := o.Read(id); c != nil { // no block may have applied it, or it may count as a call
+			fn(id, tx, c.Ops)
+		}
+	}
+	for _, batch := range slices.SortedFunc(maps.Keys(runs), object.Hash.Compare) {
+		for _, run := range runset.Union(runs[batch]) {
+			p.eachTransaction(&p.chunks, p.batch(batch), run.First, run.Count, visit)
+		}
+	}
+}
+
+// FindUpdatedTables returns the tables of the computed UPDATE statements that the block in has, and notIn
+// lacks. It keeps no transaction in memory.
+func (o *Outcome) FindUpdatedTables(in, notIn cellmerge.Block) (map[string]bool, error) {
+	p, tables := o.p, map[string]bool{}
+	p.eachRunOnlyIn(p.view(in), p.view(notIn), func(batch object.Hash, run object.Run) {
+		p.eachTransaction(&p.chunks, p.batch(batch), run.First, run.Count, func(_ cellmerge.Tx, tx *object.Transaction, _ any) {
+			for _, u := range migration.ReadUpdates(tx.Extensions) {
+				tables[u.Table] = true
+			}
+		})
+	})
+	return tables, o.Err()
+}
+
+// IsOrdinary reports whether the merge has read the new transactions of both sides, and all are ordinary.
+func (o *Outcome) IsOrdinary() bool { return o.p.hasReadTarget && !o.p.hasMarks }
+
 // ListReplaced returns, by batch, the transactions that were dropped in the block which first applied c. Its
 // author has signed it in their place. It adds those that they have replaced in turn, as far as the history
 // has been read.

@@ -117,7 +117,7 @@ func (p *planner) contestLackedBySource() {
 	for _, tx := range p.lackedBy(p.theirs, p.ours) {
 		ops, _ := p.operations(tx)
 		for _, op := range ops {
-			if row := p.touched[string(op.Key)]; row != nil {
+			if row := p.findRow(string(op.Key)); row != nil {
 				p.contested[row.key] = true
 			}
 		}
@@ -163,7 +163,7 @@ func (p *planner) mayHideChange(row *touchedRow) bool {
 // contestHiddenBy is contestHiddenChanges for one transaction of the target.
 func (p *planner) contestHiddenBy(batch *branch.Batch, id cellmerge.Tx, ops []operation.Op) {
 	for i := range ops {
-		op, row := &ops[i], p.touched[string(ops[i].Key)]
+		op, row := &ops[i], p.findRow(string(ops[i].Key))
 		isHidden := op.Code.IsDelta() || op.Code == operation.Del || batch.ByMerge()
 		if p.mayHideChange(row) && (isHidden || p.Open(p.Before(id), row.key) != nil) {
 			p.contested[row.key] = true
@@ -201,9 +201,9 @@ func (p *planner) rowsAt(tree state.Tree, rows []*touchedRow) [][]byte {
 	return p.valuesAt(tree, keys)
 }
 
-func (p *planner) valuesAt(tree state.Tree, keys [][]byte) [][]byte {
-	values, err := tree.GetAll(p.ctx, keys, p.ledger.Workers.Workers())
-	p.fail(err)
+func (h *history) valuesAt(tree state.Tree, keys [][]byte) [][]byte {
+	values, err := tree.GetAll(h.ctx, keys, h.ledger.Workers.Workers())
+	h.fail(err)
 	return values
 }
 
@@ -358,7 +358,7 @@ func (p *planner) rowsWithDifferingRecords() []string {
 // tables that only a contract may change, since each branch derives their rows from the calls alone.
 func (p *planner) contestUnaccounted() {
 	var rows []string
-	if p.sieve != nil { // p.touched lacks the rows that have passed
+	if p.sieve != nil { // p.sortedRows lacks the rows that have passed
 		rows = slices.DeleteFunc(p.sieve.unaccounted, func(row string) bool { return p.hasCalls && p.mayBeCalled(row) })
 	} else {
 		rows = p.findUnaccounted(state.Span{})
@@ -376,7 +376,7 @@ func (p *planner) findUnaccounted(keys state.Span) (rows []string) {
 	for _, base := range p.common {
 		p.fail(state.DiffWithin(p.ctx, p.view(base.ID).state, p.theirs.state, keys, func(k, _, theirs []byte) error {
 			kind, name, _, err := key.Split(k)
-			if err != nil || kind != key.KindRow && kind != key.KindSchema || p.touched[string(k)] != nil {
+			if err != nil || kind != key.KindRow && kind != key.KindSchema || p.findRow(string(k)) != nil {
 				return nil //nolint:nilerr // not part of a table
 			}
 			if p.hasCalls && p.mayBeCalled(string(k)) {

@@ -81,17 +81,21 @@ type planner struct {
 	callable       *callableTables // computed on demand
 	revertedTables map[string]bool // tables that incoming reverts of calls write
 	revertedCalls  map[cellmerge.Tx]bool
-	touched        map[string]*touchedRow
 	sortedRows     []*touchedRow
+	unsorted       map[string]*touchedRow // the same by key, if they have not come in order
+	nearRow        int                    // where findRow has ended
 	rowSlab        []touchedRow
 	listSlab       []*touchedRow
 	contested      map[string]bool
 	spared         map[string]bool
 	clashes        map[branch.TxID]*execution.Ruling
 	clashRecords   [][]state.Edit // not in conflicts, which has no records of these rows
+	clashCells     [][]conflicts.OpenCell
 	hasNoShortPath bool
 	targetPieces   []piece // the target's new transactions, once readTarget has read them
 	targetHasCalls bool
+	hasReadTarget  bool // even if the sieve has dropped targetPieces
+	hasMarks       bool // a transaction of either side that has been read is not ordinary
 
 	changesContractTwice bool // txs have several operations on one contract
 

@@ -46,38 +46,35 @@ func (p *planner) buildResult(t *trial) {
 	p.fail(err)
 	edits := slices.Concat(p.conflicts.Edits(), earlier, slices.Collect(maps.Values(t.rest)))
 	p.found.Edits = sortedEdits(append(p.clashRecords, edits), p.ledger.Workers.Workers())
+	if p.hasCleanSides() { // otherwise the target may have open cells already
+		p.found.Opened = slices.Concat(append(p.clashCells, p.conflicts.ListKnown())...)
+	}
 }
 
-// sortedEdits returns the edits of all lists in key order, or nil if there are none. The keys of conflict
+// sortedEdits returns the edits of all parts in key order, or nil if there are none. The keys of conflict
 // records differ early and lie all over the heap, so it sorts copies of their first bytes.
-func sortedEdits(lists [][]state.Edit, workers int) []state.Edit {
+func sortedEdits(parts [][]state.Edit, workers int) []state.Edit {
 	type entry struct {
-		first, second uint64
-		edit          *state.Edit
+		head uint64
+		edit *state.Edit
 	}
-	count := 0
-	for _, edits := range lists {
-		count += len(edits)
-	}
-	order := make([]entry, 0, count)
-	for _, edits := range lists {
+	var order []entry
+	for _, edits := range parts {
+		order = slices.Grow(order, len(edits))
 		for i := range edits {
-			var head [16]byte
+			var head [8]byte
 			copy(head[:], edits[i].Key)
-			order = append(order, entry{binary.BigEndian.Uint64(head[:]), binary.BigEndian.Uint64(head[8:]), &edits[i]})
+			order = append(order, entry{binary.BigEndian.Uint64(head[:]), &edits[i]})
 		}
 	}
 	parallel.Sort(workers, order, func(a, b entry) int {
-		switch {
-		case a.first != b.first:
-			return cmp.Compare(a.first, b.first)
-		case a.second != b.second:
-			return cmp.Compare(a.second, b.second)
+		if a.head != b.head {
+			return cmp.Compare(a.head, b.head)
 		}
 		return bytes.Compare(a.edit.Key, b.edit.Key)
 	})
 
-	sorted := slices.Grow([]state.Edit(nil), count)
+	sorted := slices.Grow([]state.Edit(nil), len(order))
 	for _, e := range order {
 		sorted = append(sorted, *e.edit)
 	}
@@ -298,7 +295,6 @@ func (p *planner) addTx(in *incomingTx) {
 		return
 	}
 	s := branch.Span{Batch: in.span.Batch, First: in.Index, Count: 1, Merged: in.span.Merged, Replayed: in.span.Replayed}
-	ruling := p.found.Rulings[in.Tx]
 	_, waits := p.waiting[in.Tx]
 	s.Again = s.Merged && p.Lacks(p.ours.ID, in.Tx)
 	if s.Again {
@@ -307,11 +303,13 @@ func (p *planner) addTx(in *incomingTx) {
 			return
 		}
 	}
-	isIdle := !waits && !s.Again && ruling != nil && len(ruling.Effects) == 0 && !p.merge.Forced[in.Tx]
+	isIdle := func(r *execution.Ruling) bool {
+		return !waits && !s.Again && r != nil && len(r.Effects) == 0 && !p.merge.Forced[in.Tx]
+	}
 	switch excludedThere := s.Merged && in.span.Verdict == object.VerdictExcluded; {
 	case s.Merged && in.span.Verdict == object.VerdictDropped:
 		s.Decided, s.Verdict = true, object.VerdictDropped
-	case excludedThere && (in.isOmitted || isIdle || p.isInherited(in)):
+	case excludedThere && (in.isOmitted || isIdle(p.found.Rulings[in.Tx]) || p.isInherited(in)):
 		s.Decided, s.Verdict, s.Block = true, object.VerdictExcluded, in.span.Block
 	case in.isOmitted: // the author's key is revoked
 		s.Decided, s.Verdict = true, object.VerdictExcluded

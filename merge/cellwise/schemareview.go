@@ -461,7 +461,7 @@ func (p *planner) contestReviewed(r *tableReview) {
 	changesDrop := func(own, other table.StoredSchema) bool {
 		return slices.ContainsFunc(differingFields(own, other), table.IsDropField)
 	}
-	isDropBrought := p.touched[r.key] != nil && (changesDrop(r.schemas[0], r.schemas[1]) || changesDrop(r.schemas[1], r.schemas[0]))
+	isDropBrought := p.findRow(r.key) != nil && (changesDrop(r.schemas[0], r.schemas[1]) || changesDrop(r.schemas[1], r.schemas[0]))
 	if len(r.objections)+len(r.clashes) > 0 || isDropBrought {
 		p.contested[r.key] = true
 	}

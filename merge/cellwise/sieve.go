@@ -81,6 +81,12 @@ type piece struct {
 
 func (c *piece) markOf(tx cellmerge.Tx) *mark { return &c.marks[tx.Index-c.first] }
 
+func (c *piece) end() uint64 { return c.first + c.count }
+
+func (c *piece) follows(before *piece) bool {
+	return c.batch.ID == before.batch.ID && c.first == before.end()
+}
+
 func (c *piece) hasKept() bool {
 	return slices.ContainsFunc(c.marks, func(m mark) bool { return !m.hasPassed() })
 }
@@ -188,6 +194,7 @@ func (p *planner) survey(pieces *[]piece, all piece, visit visitor) {
 		}
 		c := &(*pieces)[len(*pieces)-1]
 		c.count++
+		p.hasMarks = p.hasMarks || !tx.IsOrdinary()
 		p.withOperations(tx, dict, func(ops []operation.Op) {
 			for i := range ops {
 				c.cover(ops[i].Key)
@@ -371,15 +378,22 @@ func (s *sieve) rereadsAtMost(times uint64, pieces []piece) bool {
 
 // eachWithin calls fn for the transactions of the pieces that may have an operation on one of keys.
 func (p *planner) eachWithin(pieces []piece, keys state.Span, fn func(*piece, *incomingTx, []operation.Op)) {
-	for i := range pieces {
-		c := &pieces[i]
-		if !c.overlaps(keys) {
+	var in incomingTx
+	for at := 0; at < len(pieces); at++ {
+		if !pieces[at].overlaps(keys) {
 			continue
 		}
-		var in incomingTx
-		visit := func(ops []operation.Op) { fn(c, &in, ops) }
-		p.eachTransaction(&p.chunks, c.batch, c.first, c.count, func(id cellmerge.Tx, tx *object.Transaction, dict any) {
-			in = incomingTx{Tx: id, span: c.span, tx: tx, dict: dict}
+		last := at // adjacent pieces are read in one go, so that their chunks are read ahead
+		for last+1 < len(pieces) && pieces[last+1].follows(&pieces[last]) && pieces[last+1].overlaps(keys) {
+			last++
+		}
+		visit := func(ops []operation.Op) { fn(&pieces[at], &in, ops) }
+		c := &pieces[at]
+		p.eachTransaction(&p.chunks, c.batch, c.first, pieces[last].end()-c.first, func(id cellmerge.Tx, tx *object.Transaction, dict any) {
+			if id.Index == pieces[at].end() {
+				at++
+			}
+			in = incomingTx{Tx: id, span: pieces[at].span, tx: tx, dict: dict}
 			p.withOperations(tx, dict, visit)
 		})
 	}
@@ -481,7 +495,7 @@ func (m *mesh) refine(p *planner) {
 func (p *planner) contestsPassedRow() (isFound bool) {
 	var unread piece
 	for row := range p.contested {
-		if p.touched[row] == nil && key.Kind(row[0]) == key.KindRow {
+		if p.findRow(row) == nil && key.Kind(row[0]) == key.KindRow {
 			unread.cover([]byte(row))
 		}
 	}

@@ -68,7 +68,7 @@ func (t *trial) newStream() *stream {
 func (s *stream) runs(m mark) bool { return m.hasPassed() && m&s.skips == s.skips }
 
 func (s *stream) checkRead(k []byte) {
-	if key.Kind(k[0]) == key.KindRow && s.touched[string(k)] == nil && !s.contested[string(k)] {
+	if key.Kind(k[0]) == key.KindRow && s.findRow(string(k)) == nil && !s.contested[string(k)] {
 		s.share(tableOf(string(k)))
 	}
 }

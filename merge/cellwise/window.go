@@ -126,7 +126,7 @@ func (w *window) keepHiddenChanges() {
 	others := slices.DeleteFunc(slices.Clone(w.sieve.opaque), func(c piece) bool { return isRead[c.batch.ID] })
 	w.eachWithin(others, w.keys, func(_ *piece, _ *incomingTx, ops []operation.Op) {
 		for i := range ops {
-			if row := w.touched[string(ops[i].Key)]; row != nil && row.isWritten {
+			if row := w.findRow(string(ops[i].Key)); row != nil && row.isWritten {
 				w.contested[row.key] = true
 			}
 		}

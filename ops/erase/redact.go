@@ -232,7 +232,7 @@ func recountEdits(ctx context.Context, from store.Reader, root object.Hash, edit
 	if err != nil {
 		return nil, err
 	}
-	return conflicts.Recount(ctx, before, after)
+	return conflicts.Recount(ctx, before, after, conflicts.Known{})
 }
 
 // redactRow returns a row in which the erased values have been replaced.

@@ -39,7 +39,7 @@ func (g MergeBlocks) findFirstConflicts(ctx context.Context, l *branch.Ledger, m
 	}
 
 	c, hasSchema := &firstConflicts{listed: make(map[exchange.TxID]bool, len(m.Excluded))}, false
-	err := conflicts.EachCell(ctx, l.State(g.After), func(row, field string, cell cellmerge.Cell) {
+	err := g.Opened.EachCell(ctx, l.State(g.After), func(row, field string, cell cellmerge.Cell) {
 		hasSchema = hasSchema || row == "" || rowkey.Kind(row[0]) != rowkey.KindRow
 		c.add(row, field, cell.Listed())
 	})

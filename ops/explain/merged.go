@@ -33,6 +33,7 @@ type UndecidedCounts struct {
 type MergeBlocks struct {
 	Before, Source, After branch.Block
 	Forms                 exchange.FormDescriber
+	Opened                conflicts.Known // may be zero
 }
 
 // Report adds to m the cells that the merge leaves open, and the target's transactions that the merge has

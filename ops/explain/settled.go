@@ -22,7 +22,7 @@ func ListSettled(ctx context.Context, l *branch.Ledger, commit object.Hash) ([]e
 	if err != nil {
 		return nil, ignoreMissing(err)
 	}
-	if after.Absorbed.IsZero() || !query.HasColumnRules(ctx, l, after) {
+	if after.Absorbed.IsZero() {
 		return nil, nil
 	}
 	g := MergeBlocks{After: after}
@@ -39,7 +39,7 @@ func ListSettled(ctx context.Context, l *branch.Ledger, commit object.Hash) ([]e
 // writes, so that a pusher learns of them too.
 func (g MergeBlocks) reportSettled(ctx context.Context, l *branch.Ledger, m *exchange.MergeResult) error {
 	m.Settled = nil
-	if g.After.Absorbed.IsZero() || g.After.ID == g.Source.ID || g.After.ID == g.Before.ID {
+	if g.After.Absorbed.IsZero() || g.After.ID == g.Source.ID || g.After.ID == g.Before.ID || !query.HasColumnRules(ctx, l, g.After) {
 		return nil
 	}
 	schemas := query.NewSchemas(ctx, branch.NewOverlay(ctx, l.Runtime, l.State(g.After)))

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"aergo/branch"
+	"aergo/branch/conflicts"
 	"aergo/merge"
 	"aergo/merge/hold"
 	"aergo/ops/edit"
@@ -75,6 +76,7 @@ type job struct {
 	isProposed   bool // the source is a proposal
 
 	reports    [][]hold.Fault          // the faults of the earlier attempts
+	opened     conflicts.Known         // see merge.Result
 	unresolved explain.UndecidedCounts // the conflicts that fail a strict merge
 	// resolvedFields are the schema fields that a commit after the merge sets; see prepareSchemas.
 	resolvedFields  map[merge.SchemaField]bool

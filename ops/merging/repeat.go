@@ -90,7 +90,7 @@ func (m *job) repeatPart(ctx context.Context, work *migrating.Work, sides *cellw
 		return nil, err
 	}
 
-	if r.writes, err = m.site().ReadWrites(ctx, work); err != nil {
+	if r.writes, err = work.ReadWrites(); err != nil {
 		return nil, err
 	}
 	r.lines = tracer.TraceKeys(r.writes.Shared)

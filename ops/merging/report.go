@@ -29,6 +29,7 @@ func (m *job) report(ctx context.Context, res *merge.Result) (err error) {
 		}
 	}
 	AddResult(out, res)
+	m.opened = res.Opened
 	if m.List {
 		if err := listMerged(ctx, withWrites, res.Entries, out); err != nil {
 			return err
@@ -83,7 +84,7 @@ func (m *job) finishReport(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	blocks := explain.MergeBlocks{Before: m.plan.Target, Source: m.plan.Source, After: after, Forms: m.repo.Opts.Forms}
+	blocks := explain.MergeBlocks{Before: m.plan.Target, Source: m.plan.Source, After: after, Forms: m.repo.Opts.Forms, Opened: m.opened}
 	if m.from != FromPush || m.DryRun { // a pusher counts for itself
 		blocks.CountRows(ctx, l, out)
 	}

@@ -20,6 +20,9 @@ const runOrLeave = "; run it on such rows too, or take the change and leave thei
 
 // checkUpdates blames the incoming side of each gap.
 func (v *Review) checkUpdates(ctx context.Context) error {
+	if v.Made != nil && v.Made.IsOrdinary { // a computed UPDATE is not
+		return nil
+	}
 	site := migrating.Site{Repo: v.Repo, Ledger: v.Ledger}
 	gaps, err := site.FindGaps(ctx, [...]branch.Block{v.Before, v.merge.plan.Source}, v.After)
 	if err != nil {

@@ -1,13 +1,10 @@
 package migrating
 
 import (
-	"context"
 	"hash/maphash"
 	"iter"
-	"maps"
 	"slices"
 
-	"aergo/branch"
 	"aergo/branch/runset"
 	"aergo/merge/cellwise"
 	"aergo/repo/object"
@@ -28,67 +25,15 @@ type followers struct {
 // opBytes is what an operation adds to the size of followers, besides its encoding.
 const opBytes = 64
 
-// eachOnlyIn calls fn for the transactions that [cellwise.Outcome.ReadOnlyIn] would return, batch by batch
-// and in their order there. It keeps none of them, and the operations are valid until fn returns.
-func (s Site) eachOnlyIn(
-	ctx context.Context, past *cellwise.Outcome, in, notIn object.Hash, fn func(cellmerge.Tx, *object.Transaction, []operation.Op),
-) error {
-	l := s.Ledger
-	verdicts, wanted := map[object.Hash][]object.Run{}, map[object.Hash][]object.Run{}
-	err := branch.EachMissing(ctx, l.Verdicts(past.Header(notIn)), l.Verdicts(past.Header(in)), func(e branch.BatchVerdicts) error {
-		verdicts[e.Batch] = slices.Clone(e.Runs)
-		wanted[e.Batch] = slices.DeleteFunc(slices.Clone(e.Runs), func(run object.Run) bool { return run.Verdict == object.VerdictDropped })
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	for _, tx := range past.LackedBy(notIn, in) {
-		wanted[tx.Batch] = append(wanted[tx.Batch], object.Run{First: tx.Index, Count: 1})
-	}
-
-	chunks := branch.ChunkReader{Chain: l.Chain}
-	for _, id := range slices.SortedFunc(maps.Keys(wanted), object.Hash.Compare) {
-		if len(wanted[id]) == 0 {
-			continue
-		}
-		batch, err := l.Batch(ctx, id)
-		if err != nil {
-			return err
-		}
-		each := branch.WithNames(l.Runtime, func(index uint64, body *object.Transaction, dict any) error {
-			tx := cellmerge.Tx{Batch: id, Index: index}
-			verdict, isMissing := runset.VerdictOf(verdicts[id], index)
-			switch {
-			case past.History().Lacks(in, tx):
-				return nil
-			case isMissing && verdict.Applied() && body.IsOrdinary():
-				l.Runtime.Operations(body, dict, func(ops []operation.Op) { fn(tx, body, ops) })
-			default: // no block may have applied it, or it may count as a call
-				if c := past.Read(tx); c != nil {
-					fn(tx, body, c.Ops)
-				}
-			}
-			return nil
-		})
-		for _, run := range runset.Union(wanted[id]) {
-			if err := chunks.Transactions(ctx, batch, run.First, run.Count, each); err != nil {
-				return err
-			}
-		}
-	}
-	return past.Err()
-}
-
 // readSteps returns the steps that the block in has, and notIn lacks. A run of tied transactions without a
 // record has no followers, since only its operations tell what it does.
-func (s Site) readSteps(ctx context.Context, past *cellwise.Outcome, in, notIn object.Hash) ([]*step, error) {
+func readSteps(past *cellwise.Outcome, in, notIn object.Hash) ([]*step, error) {
 	var changes []*cellwise.Change
 	var next cellmerge.Tx // would continue the run
 	hasRecord, isWritten, skipped := false, map[string]bool{}, map[cellmerge.Tx]followers{}
 	isNews := func(op operation.Op) bool { return !isWritten[op.Table] || isDefinition(&op) }
 
-	err := s.eachOnlyIn(ctx, past, in, notIn, func(tx cellmerge.Tx, body *object.Transaction, ops []operation.Op) {
+	past.EachOnlyIn(in, notIn, func(tx cellmerge.Tx, body *object.Transaction, ops []operation.Op) {
 		_, isRecord := object.FindExtension(body.Extensions, object.ExtensionStatements)
 		if tx != next || !body.IsTied() || isRecord {
 			hasRecord = isRecord
@@ -111,7 +56,7 @@ func (s Site) readSteps(ctx context.Context, past *cellwise.Outcome, in, notIn o
 			isWritten[ops[i].Table] = isWritten[ops[i].Table] || isData(&ops[i])
 		}
 	})
-	if err != nil {
+	if err := past.Err(); err != nil {
 		return nil, err
 	}
 	return splitSteps(changes, skipped), nil
@@ -162,10 +107,10 @@ type Writes struct {
 }
 
 // ReadWrites returns the writes to w.Tables.
-func (s Site) ReadWrites(ctx context.Context, w *Work) (*Writes, error) {
+func (w *Work) ReadWrites() (*Writes, error) {
 	out, heads := &Writes{Shared: map[string]bool{}, seed: maphash.MakeSeed()}, [...]object.Hash{w.past.Target(), w.past.Source()}
 	for side, head := range heads {
-		err := s.eachOnlyIn(ctx, w.past, head, heads[1-side], func(tx cellmerge.Tx, _ *object.Transaction, ops []operation.Op) {
+		w.past.EachOnlyIn(head, heads[1-side], func(tx cellmerge.Tx, _ *object.Transaction, ops []operation.Op) {
 			before := len(out.hashes[side])
 			for i := range ops {
 				if !w.Tables[ops[i].Table] {
@@ -181,12 +126,9 @@ func (s Site) ReadWrites(ctx context.Context, w *Work) (*Writes, error) {
 				out.Transactions = runset.Extend(out.Transactions, object.Selection{Batch: tx.Batch, First: tx.Index, Count: 1})
 			}
 		})
-		if err != nil {
-			return nil, err
-		}
 		slices.Sort(out.hashes[side])
 	}
-	return out, nil
+	return out, w.past.Err()
 }
 
 func (w *Writes) has(side int, hash uint64) bool {

@@ -6,7 +6,6 @@ import (
 
 	"aergo/branch"
 	"aergo/merge/cellwise"
-	"aergo/merge/hold"
 	"aergo/repo/object"
 	"aergo/table/cellmerge"
 	"aergo/table/execution"
@@ -98,7 +97,7 @@ func (g gapSearch) findAll(ctx context.Context, heads [2]branch.Block) (gaps []G
 	}
 
 	for side, head := range heads {
-		isUpdated, err := hold.FindUpdatedTables(ctx, g.Ledger, past, head.ID, g.since[side].ID)
+		isUpdated, err := past.FindUpdatedTables(head.ID, g.since[side].ID)
 		if err != nil {
 			return nil, err
 		}

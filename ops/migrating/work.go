@@ -99,7 +99,7 @@ func (s Site) ReadWork(ctx context.Context, past *cellwise.Outcome, heads [2]bra
 // seen is the block on which the second head's first own change was made.
 func (s Site) ReadWorkAround(ctx context.Context, past *cellwise.Outcome, heads [2]branch.Block, seen object.Hash) (*Work, error) {
 	history := past.History()
-	shared, err := s.readSteps(ctx, past, heads[1].ID, seen)
+	shared, err := readSteps(past, heads[1].ID, seen)
 	if err != nil {
 		return nil, err
 	}
@@ -133,7 +133,7 @@ func (s Site) readWorkSince(ctx context.Context, past *cellwise.Outcome, heads [
 		if err != nil {
 			return nil, err
 		}
-		if w.steps[i], err = s.readSteps(ctx, past, head.ID, since[i]); err != nil {
+		if w.steps[i], err = readSteps(past, head.ID, since[i]); err != nil {
 			return nil, err
 		}
 		w.links.add(schemas)

@@ -15,6 +15,9 @@ func isRevoked(x repo.Exclusion) bool { return x.Reason == object.ReasonRevoked 
 
 // revokedIn returns the transactions that the merge m leaves out because their author's key is revoked.
 func revokedIn(m repo.MergeResult) []repo.Exclusion {
+	if !slices.ContainsFunc(m.Excluded, isRevoked) { // a copy of many conflicts takes long
+		m.Excluded = nil
+	}
 	return slices.DeleteFunc(slices.Concat(m.Excluded, m.Overruled), func(x repo.Exclusion) bool { return !isRevoked(x) })
 }
 

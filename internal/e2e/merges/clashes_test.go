@@ -4,15 +4,19 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"reflect"
+	"slices"
 	"testing"
 
 	"aergo/branch"
+	"aergo/branch/conflicts"
 	"aergo/internal/test/random"
 	"aergo/internal/test/repotest"
 	"aergo/merge/cellwise"
 	"aergo/repo"
 	"aergo/repo/editions"
 	"aergo/repo/ref"
+	"aergo/repo/state"
+	"aergo/table/cellmerge"
 )
 
 func (p *repoSubject) sides(target, source branch.Block) branch.Sides {
@@ -37,7 +41,8 @@ func (p *repoSubject) comparePathsOf(sides branch.Sides) {
 		for i := range r.Spans {
 			r.Spans[i].Reconciled = nil
 		}
-		r.Adoption = nil
+		p.checkOpened(sides, r)
+		r.Adoption, r.Chunks, r.Opened = nil, nil, nil
 		r.SourceRow = nil // functions cannot be compared
 		found = append(found, *r)
 	}
@@ -49,6 +54,35 @@ func (p *repoSubject) comparePathsOf(sides branch.Sides) {
 	}
 	if !reflect.DeepEqual(found[0], found[3]) {
 		p.t.Fatalf("the leaves give\n%+v\nand the join of the operations gives\n%+v", found[0], found[3])
+	}
+}
+
+// checkOpened checks that the cells which a merge lists as open, if any, are those that it records.
+func (p *repoSubject) checkOpened(sides branch.Sides, r *branch.Reconciliation) {
+	p.t.Helper()
+	if len(r.Opened) == 0 {
+		return
+	}
+	nodes := state.NewOverlay(p.ledger.Objects)
+	after, err := state.New(nodes, sides.Target.Header.State).Update(p.t.Context(), nodes, r.Edits, 1)
+	p.must(err)
+	var listed, recorded []string
+	for _, c := range r.Opened {
+		listed = append(listed, fmt.Sprintf("%q %q %v", c.Row, c.Field, c.Cell))
+	}
+	p.must(conflicts.EachCell(p.t.Context(), after, func(row, field string, cell cellmerge.Cell) {
+		recorded = append(recorded, fmt.Sprintf("%q %q %v", row, field, cell))
+	}))
+	slices.Sort(listed)
+	slices.Sort(recorded)
+	if !slices.Equal(listed, recorded) {
+		p.t.Fatalf("the merge lists the open cells\n%q\nand records\n%q", listed, recorded)
+	}
+	rows := slices.CompactFunc(slices.Clone(r.Opened), func(a, b conflicts.OpenCell) bool { return a.Row == b.Row })
+	open, err := conflicts.OpenRows(p.t.Context(), after)
+	p.must(err)
+	if len(rows) != len(open) {
+		p.t.Fatalf("the cells of a row are not adjacent in %v", r.Opened)
 	}
 }
 
@@ -155,5 +189,10 @@ func TestTheShortPathAgreesWithCellmergeOnThousandsOfRows(t *testing.T) {
 	p.comparePaths(target, source)
 	if count, _ := p.countShortCuts(p.sides(target, source)); count != rows*3/4 {
 		t.Errorf("%d rows took the short path, want %d", count, rows*3/4)
+	}
+	found, err := cellwise.Merger{Rules: editions.Of(p.ledger.Edition)}.Try(ctx, p.ledger, p.sides(target, source))
+	p.must(err)
+	if len(found.Opened) != rows*3/4 || len(found.Chunks) == 0 || !found.IsOrdinary() {
+		t.Errorf("the merge passes on %d open cells and %d chunks; ordinary: %t", len(found.Opened), len(found.Chunks), found.IsOrdinary())
 	}
 }
