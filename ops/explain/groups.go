@@ -92,8 +92,8 @@ func (g *Groups) Dependents(ctx context.Context, txs ...exchange.TxID) ([]exchan
 	return txIDs(found), err
 }
 
-// fold returns cells with each group as one option. It omits a cell that has only dependents.
-func (g *Groups) fold(cells []*OpenRecord) (folded []*OpenRecord) {
+// Fold returns cells with each group as one option. It omits a cell that has only dependents.
+func (g *Groups) Fold(cells []*OpenRecord) (folded []*OpenRecord) {
 	if len(g.members) == 0 {
 		return cells
 	}
@@ -115,17 +115,18 @@ func (g *Groups) fold(cells []*OpenRecord) (folded []*OpenRecord) {
 
 // Fold returns cells of a block as people see them, with each of its [Groups] as one option.
 func Fold(ctx context.Context, l *branch.Ledger, at branch.Block, cells []*OpenRecord) ([]*OpenRecord, error) {
-	if !slices.ContainsFunc(cells, (*OpenRecord).hasWaiting) {
+	if !slices.ContainsFunc(cells, (*OpenRecord).HasWaiting) {
 		return cells, nil
 	}
 	g, err := GroupsAt(ctx, l, at)
 	if err != nil {
 		return nil, err
 	}
-	return g.fold(cells), nil
+	return g.Fold(cells), nil
 }
 
-func (o *OpenRecord) hasWaiting() bool {
+// HasWaiting reports whether a transaction waits in the cell.
+func (o *OpenRecord) HasWaiting() bool {
 	return slices.ContainsFunc(o.Others, func(x Option) bool { return x.Waits })
 }
 

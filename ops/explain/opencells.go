@@ -76,7 +76,7 @@ func EachRecordPage(ctx context.Context, l *branch.Ledger, head branch.Block, re
 		if err != nil {
 			return err
 		}
-		if err := visitPage(ctx, reader, groups.fold(records.Cells), fn); err != nil {
+		if err := visitPage(ctx, reader, groups.Fold(records.Cells), fn); err != nil {
 			return err
 		}
 	}
@@ -139,7 +139,7 @@ func eachWithoutCell(ctx context.Context, r *recordReader, groups *Groups, fn fu
 		for i, tx := range page {
 			cells[i] = &OpenRecord{Others: []Option{{Tx: tx, Waits: true}}}
 		}
-		if err := visitPage(ctx, r, groups.fold(cells), fn); err != nil {
+		if err := visitPage(ctx, r, groups.Fold(cells), fn); err != nil {
 			return err
 		}
 	}

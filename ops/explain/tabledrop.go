@@ -78,7 +78,7 @@ func withoutFollowers(ctx context.Context, l *branch.Ledger, at branch.Block, ce
 			}
 			drops[tableID] = open[table.DroppedField]
 		}
-		if !o.isRemovedBy(drops[tableID]) || o.hasWaiting() {
+		if !o.isRemovedBy(drops[tableID]) || o.HasWaiting() {
 			kept = append(kept, o)
 		}
 	}

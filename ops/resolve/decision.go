@@ -46,6 +46,8 @@ type decisionBuilder struct {
 	// impliedRules has the rules that a choice only brings back with their table, by table and field. If one
 	// no longer holds, it stays in conflict.
 	impliedRules map[[2]string]bool
+	// groups keeps the results of groupsAt, by block. The trials of a listing share it.
+	groups map[object.Hash]*explain.Groups
 }
 
 // errDryRun rolls back the writes of a dry run.
@@ -71,6 +73,7 @@ func (v Service) update(ctx context.Context, operation, message string, fn func(
 		l := edit.WithWriter(c.Ledger, c.Writer)
 		d := &decisionBuilder{
 			change: &plumbing.Change{Repo: c.Repo, Ledger: l, Writer: c.Writer}, ledger: l, branch: b, head: head, message: message,
+			groups: map[object.Hash]*explain.Groups{},
 		}
 		if err := fn(d); err != nil || d.head.ID == head.ID {
 			return err

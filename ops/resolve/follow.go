@@ -13,7 +13,6 @@ import (
 	"aergo/merge/lineage"
 	"aergo/ops/edit"
 	"aergo/ops/exchange"
-	"aergo/ops/explain"
 	"aergo/ops/plumbing"
 	"aergo/repo/object"
 	rowkey "aergo/repo/state/key"
@@ -36,7 +35,7 @@ func (o orderStep) signUnreplayable(ctx context.Context, first int) error {
 	if len(failed) == 0 {
 		return nil
 	}
-	groups, err := explain.GroupsAt(ctx, o.ledger, o.head)
+	groups, err := o.groupsAt(ctx, o.head)
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"aergo/branch"
 	"aergo/branch/runset"
 	"aergo/internal/hint"
 	"aergo/internal/lists"
@@ -16,10 +17,22 @@ import (
 	"aergo/repo/object"
 )
 
+// groupsAt returns the groups of a block. It finds them only once, since that reads all that waits.
+func (d *decisionBuilder) groupsAt(ctx context.Context, b branch.Block) (*explain.Groups, error) {
+	if g := d.groups[b.ID]; g != nil {
+		return g, nil
+	}
+	g, err := explain.GroupsAt(ctx, d.ledger, b)
+	if err == nil {
+		d.groups[b.ID] = g
+	}
+	return g, err
+}
+
 // withGroups returns items and the waiting transactions that must be decided with them. A replay takes whole
 // groups. A drop takes dependents but no leader, so that a group can be rid of a change that blocks it.
 func (d *decisionBuilder) withGroups(ctx context.Context, kind object.OrderKind, items []object.Selection) ([]object.Selection, error) {
-	groups, err := explain.GroupsAt(ctx, d.ledger, d.head)
+	groups, err := d.groupsAt(ctx, d.head)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +89,7 @@ func (o orderStep) decideGroups(ctx context.Context, items []object.Selection) e
 		return nil
 	}
 
-	groups, err := explain.GroupsAt(ctx, o.ledger, head)
+	groups, err := o.groupsAt(ctx, head)
 	if err != nil {
 		return err
 	}

@@ -166,7 +166,7 @@ func (s *rowResolver) signAgain(ctx context.Context, tx exchange.TxID) error {
 func (d *decisionBuilder) signDependents(
 	ctx context.Context, before branch.Block, leader exchange.TxID, set []RowChange,
 ) (done []exchange.TxID, _ error) {
-	groups, err := explain.GroupsAt(ctx, d.ledger, before)
+	groups, err := d.groupsAt(ctx, before)
 	if err != nil {
 		return nil, err
 	}

@@ -215,8 +215,12 @@ func (s *rowResolver) findRow(ctx context.Context) (err error) {
 	for i := 0; i < len(rows) && len(s.cells) == 0; i++ {
 		s.cells = slices.DeleteFunc(slices.Clone(records.Cells), func(o *explain.OpenRecord) bool { return o.Row != rows[i] })
 	}
-	if s.cells, err = explain.Fold(ctx, l, s.head, s.cells); err != nil {
-		return err
+	if slices.ContainsFunc(s.cells, (*explain.OpenRecord).HasWaiting) {
+		groups, err := s.groupsAt(ctx, s.head)
+		if err != nil {
+			return err
+		}
+		s.cells = groups.Fold(s.cells)
 	}
 	if len(s.cells) == 0 {
 		return hint.With(fmt.Errorf("%s: %w: it has no unresolved conflict", rowName(s.Table, key), plumbing.ErrNothing),

@@ -187,7 +187,7 @@ func listAdding(groups []waitingGroup) (txs []cellmerge.Tx) {
 
 // readGroups returns the groups of some leaders. rows has the row for which each waits.
 func (p *splitter) readGroups(ctx context.Context, leaders []exchange.TxID, rows map[exchange.TxID]string) ([]waitingGroup, error) {
-	groups, err := explain.GroupsAt(ctx, p.ledger, p.head)
+	groups, err := p.groupsAt(ctx, p.head)
 	if err != nil {
 		return nil, err
 	}

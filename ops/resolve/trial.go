@@ -36,7 +36,6 @@ const maxTriedDependents = 500
 type Adviser struct {
 	at         decisionBuilder // each trial starts from a copy
 	trialsLeft uint64
-	groups     *explain.Groups    // read on demand
 	runsAgain  map[[2]string]bool // see adviseOnUpdate
 	txs        *txReader
 }
@@ -63,6 +62,7 @@ func NewAdviser(ctx context.Context, r *plumbing.Repository, rev string) (*Advis
 		b = ref.Branch{Head: head.ID}
 	}
 	at := decisionBuilder{change: &plumbing.Change{Repo: r}, ledger: plumbing.AsUpgraded(l), branch: b, head: head}
+	at.groups = map[object.Hash]*explain.Groups{}
 	return &Adviser{
 		at: at, trialsLeft: min(maxTrials, maxTrialReads/max(open, 1)),
 		runsAgain: map[[2]string]bool{}, txs: &txReader{explain.NewOperationReader(l)},
@@ -118,13 +118,12 @@ func (a *Adviser) Advise(ctx context.Context, cell *exchange.OpenCell) error {
 }
 
 // countDependents sets c.AllDependents.
-func (a *Adviser) countDependents(ctx context.Context, c *exchange.Claim) (err error) {
-	if a.groups == nil {
-		if a.groups, err = explain.GroupsAt(ctx, a.at.ledger, a.at.head); err != nil {
-			return err
-		}
+func (a *Adviser) countDependents(ctx context.Context, c *exchange.Claim) error {
+	groups, err := a.at.groupsAt(ctx, a.at.head)
+	if err != nil {
+		return err
 	}
-	all, err := a.groups.Dependents(ctx, c.By.Transaction)
+	all, err := groups.Dependents(ctx, c.By.Transaction)
 	c.AllDependents = uint64(len(all))
 	return err
 }
