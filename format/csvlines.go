@@ -22,13 +22,13 @@ var ErrNoColumn = errors.New("is not a column")
 
 // csvLineEncoder encodes rows as CSV lines. Copies of an encoder can run concurrently.
 type csvLineEncoder struct {
-	dialect     Dialect
-	comma       byte
-	lineEnd     string
-	special     *[256]byte // 1 for the bytes that need quotes
-	order       []int      // column indexes in file order
-	notations   []*locale.Style
-	useFastPath bool // see appendFastLine
+	dialect        Dialect
+	comma          byte
+	lineEnd        string
+	special        *[256]byte // 1 for the bytes that need quotes
+	order          []int      // column indexes in file order
+	notations      []*locale.Style
+	hasBareNumbers bool // no number needs quotes
 
 	null    *string
 	columns []Column
@@ -38,9 +38,8 @@ type csvLineEncoder struct {
 	// State of the current row.
 	emptyKey bool // the row's key is empty
 	key      []key.Component
-	values   [][]byte // encoded value of each column
 	cells    []outCell
-	text     []byte // buffer that the spans in cells refer to
+	text     []byte // buffer for the cells that are not stored as texts
 }
 
 func newCSVLineEncoder(columns []Column, opt CSVOptions) (*csvLineEncoder, error) {
@@ -63,7 +62,9 @@ func newCSVLineEncoder(columns []Column, opt CSVOptions) (*csvLineEncoder, error
 	}
 	slices.SortFunc(c.byName, func(a, b int) int { return strings.Compare(columns[a].Name, columns[b].Name) })
 	c.orderColumns()
-	c.initFastPath()
+	c.special = &[256]byte{'"': 1, '\r': 1, '\n': 1}
+	c.special[c.comma] = 1
+	c.hasBareNumbers = c.comma == ',' && c.null == nil && c.dialect.Quotes == QuoteNeeded && len(c.dialect.Notations) == 0
 	return c, nil
 }
 
@@ -91,12 +92,12 @@ func (c *csvLineEncoder) header() []byte {
 		case place == 0 && nameless && c.dialect.Quotes != QuoteNeeded:
 			text = appendQuoted(text, nil)
 		case i < 0, place == 0 && nameless:
-			text = c.appendCell(text, place, outCell{}, nil)
+			text = c.appendCell(text, place, &outCell{})
 		// Early releases kept the padding of an aligned file in its names. Such a file stays aligned.
 		case needsQuotes(c.columns[i].Name), c.dialect.Columns == nil && strings.HasPrefix(c.columns[i].Name, "  "):
 			text = appendQuoted(c.appendSeparator(text, place), c.dialect.guard([]byte(c.columns[i].Name)))
 		default:
-			text = c.appendCell(text, place, outCell{state: cellText, isText: true}, []byte(c.columns[i].Name))
+			text = c.appendCell(text, place, &outCell{state: cellText, isText: true, text: []byte(c.columns[i].Name)})
 		}
 	}
 	if !c.dialect.Unended {
@@ -139,12 +140,12 @@ func columnNames(columns []Column) []string {
 	return lists.Map(columns, func(c Column) string { return c.Name })
 }
 
-// outCell is a cell to be written. Unless it is missing or null, its text is a span of csvLineEncoder.text.
+// outCell is a cell to be written.
 type outCell struct {
 	state    cellState
 	isText   bool // the value is a text, not a number, boolean or other type
 	isNumber bool // a number's sign needs no formula guard
-	text     span
+	text     []byte
 }
 
 // span is a part of a text: from <= offset < to.
@@ -162,7 +163,7 @@ const (
 
 // encodeBatch encodes the rows of a batch into b.lines.
 func (c csvLineEncoder) encodeBatch(b *csvBatch) {
-	c.cells, c.values = make([]outCell, len(c.columns)), make([][]byte, len(c.columns))
+	c.cells = make([]outCell, len(c.columns))
 	from := 0
 	for i := 0; i < len(b.ends); i += 2 {
 		tuple, row := b.data[from:b.ends[i]], b.data[b.ends[i]:b.ends[i+1]]
@@ -170,9 +171,7 @@ func (c csvLineEncoder) encodeBatch(b *csvBatch) {
 		if c.dialect.Unended { // the last line gets no line end, so each line end precedes its line
 			b.lines = append(b.lines, c.lineEnd...)
 		}
-		if line, ok := c.appendFastLine(b.lines, tuple, row); ok {
-			b.lines = line
-		} else if b.lines, b.err = c.appendLine(b.lines, tuple, row); b.err != nil {
+		if b.lines, b.err = c.appendLine(b.lines, tuple, row); b.err != nil {
 			return
 		}
 		if !c.dialect.Unended {
@@ -181,8 +180,7 @@ func (c csvLineEncoder) encodeBatch(b *csvBatch) {
 	}
 }
 
-// appendLine appends the CSV line of a row, without the line ending. Unlike appendFastLine, it handles every
-// row and every dialect.
+// appendLine appends the CSV line of a row, without the line ending.
 func (c *csvLineEncoder) appendLine(dst, tuple, row []byte) ([]byte, error) {
 	if err := c.loadCells(tuple, row); err != nil {
 		return dst, err
@@ -192,7 +190,7 @@ func (c *csvLineEncoder) appendLine(dst, tuple, row []byte) ([]byte, error) {
 			dst = c.appendSeparator(dst, place)
 			continue
 		}
-		dst = c.appendCell(dst, place, c.cells[at], c.cells[at].text.of(c.text))
+		dst = c.appendCell(dst, place, &c.cells[at])
 	}
 	return dst, nil
 }
@@ -209,14 +207,15 @@ func (c *csvLineEncoder) loadCells(tuple, row []byte) (err error) {
 		if c.columns[i].Key {
 			from := len(c.text)
 			c.text = appendFormattedKey(c.text, c.notations[i], comps[0])
-			c.cells[i] = outCell{cellText, comps[0].Type() == key.TypeText, comps[0].Type() == key.TypeInt, span{from, len(c.text)}}
+			c.cells[i] = outCell{cellText, comps[0].Type() == key.TypeText, comps[0].Type() == key.TypeInt, c.text[from:]}
 			c.emptyKey = c.emptyKey && from == len(c.text)
 			comps = comps[1:]
 		}
 	}
 
-	rest := c.byName // a row's fields are sorted by name too
-	for field := rowcodec.CursorOf(row); field.Next(); rest = rest[1:] {
+	rest := c.byName                // a row's fields are sorted by name too
+	field := rowcodec.CursorOf(row) // outside the loop, which would copy it for each field
+	for ; field.Next(); rest = rest[1:] {
 		for len(rest) > 0 && c.columns[rest[0]].Name != string(field.Name) {
 			rest = rest[1:]
 		}
@@ -243,12 +242,13 @@ func (c *csvLineEncoder) loadCell(column int, kind value.Kind, enc []byte) {
 	case written != nil:
 		c.text = appendFormatted(c.text, written, c.columns[column].Type, enc)
 	case kind == value.KindText:
-		c.text = append(c.text, rowcodec.TextOf(enc)...)
+		c.cells[column] = outCell{cellText, true, false, rowcodec.TextOf(enc)}
+		return
 	default:
 		c.text = value.AppendPlain(c.text, enc)
 	}
 	isNumber := kind == value.KindInteger || kind == value.KindDecimal
-	c.cells[column] = outCell{cellText, kind == value.KindText, isNumber, span{from, len(c.text)}}
+	c.cells[column] = outCell{cellText, kind == value.KindText, isNumber, c.text[from:]}
 }
 
 // keyFor fits a key to the given number of key columns. If the key has a different number of components,
@@ -274,13 +274,15 @@ func (c *csvLineEncoder) appendSeparator(dst []byte, place int) []byte {
 }
 
 // appendCell appends a cell of a row, quoted if it would otherwise be misread.
-func (c *csvLineEncoder) appendCell(dst []byte, place int, cell outCell, text []byte) []byte {
-	dst = c.appendSeparator(dst, place)
+func (c *csvLineEncoder) appendCell(dst []byte, place int, cell *outCell) []byte {
+	dst, text := c.appendSeparator(dst, place), cell.text
 	if !cell.isNumber {
 		text = c.dialect.guard(text)
 	}
 	alone := len(c.order) == 1 // an empty cell would then be a blank line, which readers skip
 	switch {
+	case cell.isNumber && c.hasBareNumbers:
+		return append(dst, text...)
 	case cell.state == cellNull && c.null != nil && !(alone && *c.null == ""):
 		return append(dst, *c.null...)
 	case cell.state == cellNull && c.quotesEmpty(place):
@@ -296,6 +298,22 @@ func (c *csvLineEncoder) appendCell(dst []byte, place int, cell outCell, text []
 		return appendQuoted(dst, text)
 	}
 	return append(dst, text...)
+}
+
+// hasSpecial reports whether a cell has a byte for which it needs quotes.
+func (c *csvLineEncoder) hasSpecial(text []byte) bool {
+	if len(text) >= 64 { // four vectorized searches are then quicker than one loop
+		return bytes.IndexByte(text, c.comma) >= 0 || bytes.IndexByte(text, '"') >= 0 ||
+			bytes.IndexByte(text, '\n') >= 0 || bytes.IndexByte(text, '\r') >= 0
+	}
+	special, found := c.special, byte(0)
+	for ; len(text) >= 4; text = text[4:] {
+		found |= special[text[0]] | special[text[1]] | special[text[2]] | special[text[3]]
+	}
+	for _, b := range text {
+		found |= special[b]
+	}
+	return found != 0
 }
 
 // quotesEmpty reports whether the file has quotes for an empty cell at a position of its lines.
