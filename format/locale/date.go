@@ -121,9 +121,6 @@ func (s *dateScanner) scan(cell []byte) bool {
 	if len(cell) < len("1:00") || len(cell) > maxDateBytes {
 		return false
 	}
-	if s.form == nil && s.parseCommon(cell) {
-		return true
-	}
 	s.rest = bytes.Trim(cell, " \t")
 	if i := bytes.IndexByte(s.rest, ':'); i == 1 || i == 2 {
 		s.typ, s.year, s.pair = value.TypeTime, 1970, [2]int{1, 1}
@@ -143,53 +140,6 @@ func (s *dateScanner) scan(cell []byte) bool {
 		s.zone()
 	}
 	return !s.failed && len(s.rest) == 0 && s.year > 0
-}
-
-// parseCommon is the fast path for 2024-01-13 and 13.01.2024, optionally followed by 08:30:00 and Z. A cell
-// that it rejects may still be a date.
-func (m *dateParts) parseCommon(c []byte) bool {
-	const day, stamp = len("2024-01-13"), len("2024-01-13 08:30:00")
-	read := dateParts{typ: value.TypeDate}
-	if len(c) != day {
-		read.typ = value.TypeTimestamp
-		if len(c) == stamp+1 && c[stamp] == 'Z' {
-			read.typ = value.TypeTimestampZ
-		} else if len(c) != stamp {
-			return false
-		}
-		hour, minute, second := twoDigits(c[11:]), twoDigits(c[14:]), twoDigits(c[17:])
-		if c[day] != ' ' && c[day] != 'T' || c[13] != ':' || c[16] != ':' || hour > 23 || minute > 59 || second > 59 {
-			return false
-		}
-		read.clock = time.Duration(hour*3600+minute*60+second) * time.Second
-	}
-	switch {
-	case c[4] == '-' && c[7] == '-':
-		read.year, read.pair, read.order = twoDigits(c)*100+twoDigits(c[2:]), [2]int{twoDigits(c[5:]), twoDigits(c[8:])}, MonthFirst
-	case c[2] == c[5] && (c[2] == '.' || c[2] == '/'):
-		read.year, read.pair, read.dotted = twoDigits(c[6:])*100+twoDigits(c[8:]), [2]int{twoDigits(c), twoDigits(c[3:])}, c[2] == '.'
-	}
-	if read.year < 1 || read.year >= noDigits || max(read.pair[0], read.pair[1]) > 31 {
-		return false
-	}
-	if read.pair[0] < 10 {
-		read.padded = firstPart
-	}
-	if read.pair[1] < 10 {
-		read.padded |= secondPart
-	}
-	*m = read
-	return true
-}
-
-// noDigits is the result of twoDigits for non-digits. It exceeds every part of a date.
-const noDigits = 10000
-
-func twoDigits(c []byte) int {
-	if c[0]-'0' > 9 || c[1]-'0' > 9 {
-		return noDigits
-	}
-	return int(c[0]-'0')*10 + int(c[1]-'0')
 }
 
 func (s *dateScanner) appendLayout(form string) {

@@ -106,7 +106,7 @@ func FuzzDatesComeBack(f *testing.F) {
 	f.Add("2024-02-29T00:00:00")
 	f.Add("13. Sept 2024, 08:30")
 	f.Fuzz(func(t *testing.T, cell string) {
-		// The fast path, which does not record the layout, must agree with the slow path.
+		// Recording the layout must not change the result.
 		fast, slow := dateScanner{}, dateScanner{form: []byte{}}
 		isDate := slow.scan([]byte(cell))
 		if fast.scan([]byte(cell)) != isDate ||
