@@ -63,7 +63,7 @@ func (in *writeInput) decide() (d writeDecision, err error) {
 	if d.copied, d.notes, err = filetext.EditRows(in.base, in.changes, in.order); err != nil {
 		return d, err
 	}
-	if d.copied, d.excerpt, err = expand(e.Copy, d.copied); err != nil {
+	if d.copied, d.excerpt, err = expand(e.Copy, d.copied, in.changes); err != nil {
 		return d, err
 	}
 	if e.File.Rows != nil {
@@ -97,6 +97,6 @@ func (in *writeInput) patchEdited(d writeDecision) (writeDecision, error) {
 		d.file = draft.Respell(file, d.file, append([][]byte{e.File.Data}, in.spellings...))
 		d.copied = draft.Respell(in.base, d.copied, append([][]byte{e.Copy.Data}, in.spellings...))
 	}
-	d.file, _, err = expand(e.File, d.file)
+	d.file, _, err = expand(e.File, d.file, in.changes)
 	return d, err
 }

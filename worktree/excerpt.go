@@ -57,6 +57,9 @@ func (cp *comparer) compareExcerpts(ctx context.Context, name string, rows chang
 	if e.Table, err = cp.api.Open(ctx, w.Table); err != nil {
 		return nil, err
 	}
+	if err := cp.record.LoadRowKeys(w); err != nil {
+		return nil, err
+	}
 	if err := e.ReadCopyExcerpt(&w.View, x); err != nil || !isSaved {
 		return e, err
 	}
@@ -110,10 +113,13 @@ func (cp *comparer) readText(name string, scale pieces.Scale) (pieces.Text, erro
 
 // expand takes data, an edited version of the file f, and returns the whole edited file. If f is an excerpt,
 // which has only some of the file's rows, the omitted rows are added back, and next is data in parsed form.
-// Otherwise next is zero.
-func expand(f importer.File, data []byte) (whole []byte, next importer.File, err error) {
+// Otherwise next is zero. changes are those that data has, if its rows must get their hidden keys.
+func expand(f importer.File, data []byte, changes change.List) (whole []byte, next importer.File, err error) {
 	if !f.IsExcerpt() {
 		return data, next, nil
+	}
+	if f, err = f.Expecting(changes); err != nil {
+		return nil, next, err
 	}
 	if next, err = f.Revise(data); err != nil {
 		return nil, next, err
@@ -125,7 +131,8 @@ func expand(f importer.File, data []byte) (whole []byte, next importer.File, err
 // indexFirstCopy builds the index of aergo's stored copy of a large new working file, so that importing the
 // file's first edit costs no more than importing later edits.
 func (cp *comparer) indexFirstCopy(ctx context.Context, w *record.File) {
-	if w.Rows == "" && w.Reading.CanIndex() && cp.contents.IsLarge(w.Reading.Format, int(w.Bytes)) && cp.contents.LoadIndex(w.Copy) == nil {
+	canIndex := w.Reading.IsText() || w.Rows == "" && w.Reading.CanIndex()
+	if canIndex && cp.contents.IsLarge(w.Reading.Format, int(w.Bytes)) && cp.contents.LoadIndex(w.Copy) == nil {
 		_ = cp.readCopy(ctx, w, &edits{}) // the next command that needs the copy reports an error
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -50,7 +51,9 @@ func newLedger(t *testing.T, name string, pieceSize int, data []byte, req worktr
 	must.Do(t, err)
 	t.Cleanup(func() { must.Do(t, l.api.Close()) })
 	l.save(data)
-	req.Table, req.Key = "t", []string{"id"}
+	if req.Table = "t"; req.Key == nil {
+		req.Key = []string{"id"}
+	}
 	must.Do(t, l.tree(func(w *worktree.Tree) error {
 		w.Sharing.Share = worktree.ShareWorkbook
 		_, err := w.Stage(l.context(), []string{name}, req)
@@ -80,6 +83,9 @@ func (l *ledger) read() []byte {
 	return data
 }
 
+// randomMark matches the end of a hidden key, which is random for a row that is not staged yet.
+var randomMark = regexp.MustCompile(`-[a-z2-7]{6}`)
+
 // status returns the file's status and changes as text, including any error.
 func (l *ledger) status() string {
 	var out strings.Builder
@@ -90,7 +96,7 @@ func (l *ledger) status() string {
 		}
 		fmt.Fprintf(&out, "%+v %+v\n", all, w.DamagedFiles())
 		return errors.Join(err, w.Changes(l.context(), l.name, func(c format.Change) error {
-			_, err := fmt.Fprintf(&out, "%v\n", c)
+			_, err := fmt.Fprintf(&out, "%q %t %t %v\n", randomMark.ReplaceAll(c.Tuple, nil), c.Added, c.Removed, c.Fields)
 			return err
 		}))
 	})
@@ -99,7 +105,7 @@ func (l *ledger) status() string {
 
 func (l *ledger) stage() (result string, err error) {
 	err = l.tree(func(w *worktree.Tree) error {
-		done, err := w.Stage(l.context(), []string{l.name}, worktree.Request{})
+		done, err := w.Stage(l.context(), []string{l.name}, worktree.Request{KeySeed: fmt.Sprint(l.saves)})
 		result = fmt.Sprintf("%+v %v", done, err)
 		return err
 	})

@@ -208,7 +208,7 @@ func (wr *writer) writeLayout(
 		now = *w
 		out.Notes = append(out.Notes, fmt.Sprintf("kept your row order and formatting, since the shared ones do not fit: %v", err))
 	case !bytes.Equal(data, e.Copy.Data):
-		whole, next, err := expand(e.Copy, data)
+		whole, next, err := expand(e.Copy, data, nil)
 		if err == nil {
 			err = wr.record.WriteWithCopy(out.Path, &now, whole, whole)
 		}

@@ -102,7 +102,7 @@ func (sv *saver) areEditsRebuilt(ctx context.Context, name string, p *plan) bool
 
 // isPatchedCopy reports whether a CSV file differs from its copy only by a few rows, or only by new columns.
 func (e *edits) isPatchedCopy() bool {
-	if !e.File.Reading.IsText() || e.File.HidesKey() || len(e.Changes) > maxProvenRows {
+	if !e.File.Reading.IsText() || len(e.Changes) > maxProvenRows {
 		return false
 	}
 	if len(e.Fresh) > 0 {

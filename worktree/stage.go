@@ -401,24 +401,23 @@ func listBadRows(plans []plan, refusal error) error {
 
 // apply adds the transactions in plans to the branch's uncommitted transactions.
 func (t *Tree) apply(ctx context.Context, plans []plan) error {
-	transactions := transactionsOf(plans)
-	if len(transactions) == 0 {
-		return nil
-	}
-	hasIntents := false
+	transactions, hasIntents := transactionsOf(plans), false
 	for i := range plans {
 		if p := &plans[i]; p.edits != nil {
 			data, err := p.edits.File.Whole()
 			if err == nil {
 				err = t.record.StoreRowKeys(&p.nextState, p.edits.File)
 			}
-			if err == nil && p.edits.needsIntent(p.rows) {
+			if err == nil && len(transactions) > 0 && p.edits.needsIntent(p.rows) {
 				hasIntents, err = true, t.record.LogIntent(p.state, p.nextState, data, record.Intent{After: p.after})
 			}
 			if err != nil {
 				return err
 			}
 		}
+	}
+	if len(transactions) == 0 {
+		return nil
 	}
 	if hasIntents {
 		if err := t.owner.SaveRecord(); err != nil {
@@ -726,9 +725,6 @@ func (t *Tree) recordStagedEdits(ctx context.Context, p *plan) error {
 		if !slices.Contains(e.Lacking, before) {
 			w.Columns[column.Field()] = name
 		}
-	}
-	if err := t.record.StoreRowKeys(w, e.File); err != nil {
-		return err
 	}
 	data, err := e.File.Whole()
 	if err == nil {

@@ -363,7 +363,12 @@ func (wr *writer) carryOut(ctx context.Context, name string, e *edits, d *writeD
 		return err
 	}
 	now.Reading, now.Columns = d.reading, change.NamesIn(e.Table.Schema)
-	if err := wr.record.StoreTableKeys(ctx, &now, e.Table, d.copied); err != nil {
+	if d.excerpt.Rows != nil {
+		err = wr.record.StoreRowKeys(&now, d.excerpt)
+	} else {
+		err = wr.record.StoreTableKeys(ctx, &now, e.Table, d.copied)
+	}
+	if err != nil {
 		return err
 	}
 

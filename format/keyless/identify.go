@@ -30,19 +30,19 @@ type Matching struct {
 	Seed string
 }
 
-// Identify assigns keys to the rows that Read has returned. A row that matches a row of known inherits its
-// key, and other rows get new keys.
+// Identify assigns keys to the rows that Read has returned, and returns their snapshot. A row that matches a
+// row of known inherits its key, and other rows get new keys.
 //
 // known is nil for a new table. The keys are then derived from the file alone, so that importing the same
 // file on two branches yields the same rows. Keys generated later have a random suffix, so they differ from
 // the keys that other clones generate, unless those have the same seed.
-func Identify(t *format.Table, known *Snapshot, by Matching) error {
+func Identify(t *format.Table, known *Snapshot, by Matching) (*Snapshot, error) {
+	file := withColumns(t.Columns(), t.Len())
 	if hiddenkey.Is(format.KeyNames(t.Columns())) {
-		return nil
+		return file, t.Each(func(_ int, tuple, row []byte) error { return file.Add(tuple, row) })
 	}
-	file := withColumns(t.Columns())
 	if err := t.Each(func(_ int, _, row []byte) error { return file.Add(nil, row) }); err != nil {
-		return err
+		return nil, err
 	}
 	mark := rand.Text()
 	if known == nil {
@@ -52,19 +52,18 @@ func Identify(t *format.Table, known *Snapshot, by Matching) error {
 	}
 	roles, err := findRoles(t)
 	if err != nil {
-		return err
+		return nil, err
 	}
 
-	keys := make([]string, t.Len())
 	for i, was := range matchRows(known, file, roles, by) {
 		if was >= 0 {
-			keys[i] = known.keys[was]
+			file.keys[i] = known.keys[was]
 		}
 	}
-	known.restoreKeys(keys)
-	hiddenkey.Fill(keys, known.keys, mark)
-	t.SetKeys(hiddenkey.Column, keys)
-	return nil
+	known.restoreKeys(file.keys)
+	hiddenkey.Fill(file.keys, known.keys, mark)
+	t.SetKeys(hiddenkey.Column, file.keys)
+	return file, nil
 }
 
 func markOf(seed []byte) string {

@@ -26,10 +26,14 @@ func read(t *testing.T, lines []string, known *Snapshot, extent Extent) ([]strin
 	t.Helper()
 	rows, _, err := Read("csv", []byte(header+strings.Join(lines, "\n")), format.Options{})
 	must.Do(t, err)
-	must.Do(t, Identify(rows, known, Matching{Extent: extent}))
-	must.Do(t, rows.Sort()) // Sort refuses duplicate keys
-	now, err := TakeSnapshot(rows)
+	now, err := Identify(rows, known, Matching{Extent: extent})
 	must.Do(t, err)
+	must.Do(t, rows.Sort()) // Sort refuses duplicate keys
+	inTable, err := SnapshotInOrder(rows, rows.InputOrder())
+	must.Do(t, err)
+	if !slices.Equal(now.Bytes(), inTable.Bytes()) {
+		t.Fatalf("the snapshot has the keys %q, and the rows %q, or their cells differ", now.keys, inTable.keys)
+	}
 	now, err = Parse(now.Bytes())
 	must.Do(t, err)
 	return now.keys, now
@@ -160,8 +164,7 @@ func TestGeneratedKeysAreDistinctAndInFileOrder(t *testing.T) {
 func TestFilesDoNotShowTheKey(t *testing.T) {
 	rows, _, err := Read("csv", []byte("payee,n\ncafe,3\ncafe,3\n"), format.Options{})
 	must.Do(t, err)
-	must.Do(t, Identify(rows, nil, Matching{}))
-	known, err := TakeSnapshot(rows)
+	known, err := Identify(rows, nil, Matching{})
 	must.Do(t, err)
 	all := func(fn func(tuple, row []byte) error) error {
 		return rows.Each(func(_ int, tuple, row []byte) error { return fn(tuple, row) })
@@ -181,7 +184,8 @@ func TestFilesDoNotShowTheKey(t *testing.T) {
 		if err != nil || len(back.Columns()) != 2 {
 			t.Fatalf("%s has other columns: %v", name, err)
 		}
-		must.Do(t, Identify(back, known, Matching{Extent: Whole}))
+		_, err = Identify(back, known, Matching{Extent: Whole})
+		must.Do(t, err)
 		must.Do(t, format.Changes(rows, back, func(c format.Change) error { return fmt.Errorf("%s: %+v", name, c) }))
 		if !formats.CanEdit(name) {
 			continue
@@ -292,10 +296,9 @@ func TestResultsOfFormulasAreIgnored(t *testing.T) {
 func matchTables(t *testing.T, old, now *format.Table, formerKey string) (was []int) {
 	t.Helper()
 	identify := func(rows *format.Table, known *Snapshot) *Snapshot {
-		must.Do(t, Identify(rows, known, Matching{Extent: Whole, FormerKey: formerKey}))
-		must.Do(t, rows.Sort())
-		snapshot, err := TakeSnapshot(rows)
+		snapshot, err := Identify(rows, known, Matching{Extent: Whole, FormerKey: formerKey})
 		must.Do(t, err)
+		must.Do(t, rows.Sort())
 		return snapshot
 	}
 	known := identify(old, nil)

@@ -23,12 +23,10 @@ type Snapshot struct {
 	order   Order      // see WithOrder
 }
 
-// TakeSnapshot returns the rows of t in file order. [Identify] must have assigned their keys.
-func TakeSnapshot(t *format.Table) (*Snapshot, error) { return SnapshotInOrder(t, t.InputOrder()) }
-
-// SnapshotInOrder is like TakeSnapshot, but takes the rows of t in the given order, a list of row indexes.
+// SnapshotInOrder returns the rows of t in the given order, a list of row indexes. [Identify] must have
+// assigned their keys.
 func SnapshotInOrder(t *format.Table, order []int) (*Snapshot, error) {
-	k := withColumns(t.Columns())
+	k := withColumns(t.Columns(), len(order))
 	for _, i := range order {
 		if err := t.EachIn(i, i+1, func(_ int, tuple, row []byte) error { return k.Add(tuple, row) }); err != nil {
 			return nil, err
@@ -38,16 +36,16 @@ func SnapshotInOrder(t *format.Table, order []int) (*Snapshot, error) {
 }
 
 // NewSnapshot returns an empty Snapshot for a table's columns.
-func NewSnapshot(schema *table.Schema) *Snapshot { return withColumns(format.SchemaColumns(schema)) }
+func NewSnapshot(schema *table.Schema) *Snapshot { return withColumns(format.SchemaColumns(schema), 0) }
 
-func withColumns(columns []format.Column) *Snapshot {
-	k := &Snapshot{}
+// withColumns returns an empty Snapshot with room for some rows.
+func withColumns(columns []format.Column, rows int) *Snapshot {
+	k := &Snapshot{keys: make([]string, 0, rows)}
 	for _, c := range columns {
 		if !c.Key {
-			k.columns = append(k.columns, c.Name)
+			k.columns, k.cells = append(k.columns, c.Name), append(k.cells, make([]uint64, 0, rows))
 		}
 	}
-	k.cells = make([][]uint64, len(k.columns))
 	return k
 }
 
@@ -149,7 +147,9 @@ func hashOf(enc []byte) uint64 {
 }
 
 // Bytes returns the encoding of the snapshot, which Parse decodes.
-func (k *Snapshot) Bytes() (out []byte) {
+func (k *Snapshot) Bytes() []byte {
+	const usualKeyBytes = 16
+	out := make([]byte, 0, len(k.keys)*(usualKeyBytes+8*len(k.columns)))
 	for _, texts := range [][]string{k.columns, k.keys} {
 		out = binary.AppendUvarint(out, uint64(len(texts)))
 		for _, s := range texts {
@@ -177,6 +177,7 @@ func Parse(data []byte) (*Snapshot, error) {
 	}
 	for _, texts := range []*[]string{&k.columns, &k.keys} {
 		count, ok := next()
+		*texts = make([]string, 0, min(uint(count), uint(len(data))))
 		for i := 0; ok && i < count; i++ {
 			var n int
 			if n, ok = next(); ok {

@@ -43,7 +43,10 @@ func clearWorkbook(kind workbook.Format, t format.Output, columns []format.Colum
 	}
 	rows, opt, err := Read(kind.Name(), data, opt)
 	isKnown := func(c format.Column) bool { return format.ColumnIndex(columns, c.Name) >= 0 }
-	if err != nil || len(opt.Key) > 0 || !slices.ContainsFunc(rows.Columns(), isKnown) || Identify(rows, nil, Matching{}) != nil {
+	if err != nil || len(opt.Key) > 0 || !slices.ContainsFunc(rows.Columns(), isKnown) {
+		return nil
+	}
+	if _, err := Identify(rows, nil, Matching{}); err != nil {
 		return nil
 	}
 

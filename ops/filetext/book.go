@@ -153,9 +153,7 @@ func (b *Book) arrange(ctx context.Context, d *Draft, saved []TableView) error {
 		if err := part.ReadArranged(a); err != nil {
 			return err
 		}
-		if err := part.noteKeys(); err != nil {
-			return err
-		}
+		part.Reading.Known = part.File.Snapshot()
 		if err := d.Replace(a.Data); err != nil {
 			return err
 		}

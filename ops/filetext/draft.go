@@ -35,14 +35,6 @@ type Part struct {
 	File           importer.File
 }
 
-// noteKeys has the view keep the hidden keys that the file's rows have now.
-func (p *Part) noteKeys() (err error) {
-	if p.File.HidesKey() {
-		p.Reading.Known, err = keyless.TakeSnapshot(p.File.Rows)
-	}
-	return err
-}
-
 // ReadArranged makes an arrangement of the part's file its file. A layout comes from other clones and is
 // merged unchecked, so it fails unless the rows have stayed the same.
 func (p *Part) ReadArranged(a importer.Arrangement) (err error) {
@@ -134,5 +126,6 @@ func FillPart(ctx context.Context, shown *importer.Table, formatName string, f f
 		return nil, hint.With(fmt.Errorf("row %s would be read back with different values", change.KeyText(differ[0].Tuple)),
 			"this file format cannot hold that row exactly; use another format, or change the row with aergo put")
 	}
-	return part, part.noteKeys()
+	part.Reading.Known = part.File.Snapshot()
+	return part, nil
 }

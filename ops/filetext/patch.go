@@ -78,7 +78,8 @@ func patchTable(ctx context.Context, r Tables, name Name, s TableView, data []by
 			return nil, nil, err
 		}
 	}
-	return part, changes, part.noteKeys()
+	part.Reading.Known = part.File.Snapshot()
+	return part, changes, nil
 }
 
 // RowOrder returns the shared order of the rows in one of a workbook's tables. If that order cannot be read,

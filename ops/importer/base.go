@@ -156,14 +156,9 @@ func (e *Edits) copyFile(ctx context.Context, api API, v View, req Request) (*Co
 		}
 	}
 	next := &Copy{Data: e.File.Data, View: v, Request: &req}
-	if !e.File.HidesKey() {
-		return next, nil
+	if e.File.HidesKey() {
+		next.Keys = e.File.Snapshot().Bytes()
 	}
-	known, err := keyless.TakeSnapshot(e.File.Rows)
-	if err != nil {
-		return nil, err
-	}
-	next.Keys = known.Bytes()
 	return next, nil
 }
 
@@ -195,9 +190,9 @@ func (e *Edits) readCopy(ctx context.Context, v *View, data []byte) (err error) 
 		return err
 	}
 	if hasLostKey {
-		v.Reading.Known, err = keyless.TakeSnapshot(e.Copy.Rows)
+		v.Reading.Known = e.Copy.Snapshot()
 	}
-	return err
+	return nil
 }
 
 // copyAt returns an [Edits] without changes whose Copy, the version that the user started from, is the table

@@ -24,6 +24,9 @@ func excerpterOf(formatName string) (workbook.Format, workbook.Excerpter) {
 // (an excerpt). Rows are never added to or removed from such an excerpt, since that would renumber the other
 // rows.
 func (f File) newWorkbookIndex(scale pieces.Scale) *Index {
+	if isKeyless(f.Options) { // its rows are cut out by their keys
+		return nil
+	}
 	kind, _ := excerpterOf(f.Format)
 	req, err := kind.NewExcerptRequest(f.Data, f.Rows, f.Options, scale.LeadRows)
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"aergo/format/autoconvert"
+	"aergo/format/keyless"
 	"aergo/format/roworder"
 	"aergo/internal/parallel"
 	"aergo/ops/importer/change"
@@ -49,8 +50,9 @@ type excerpt struct {
 type gap struct {
 	at            int // the offset in the excerpt
 	text          []byte
-	marks         []Mark // the index marks within text
-	before, after []byte // the keys of the rows before and after the gap
+	marks         []Mark            // the index marks within text
+	before, after []byte            // the keys of the rows before and after the gap
+	known         *keyless.Snapshot // its rows, if the file has no key
 }
 
 // Excerpts holds two excerpts that omit the same rows: an excerpt of the user's edited file, and an excerpt
@@ -76,8 +78,10 @@ func (f File) signature() string {
 // ReadCopyExcerpt parses x.Copy into e.Copy. x.Copy holds some rows of the stored version of the file from
 // which the user's edits started.
 func (e *Edits) ReadCopyExcerpt(v *View, x *Excerpts) (err error) {
-	e.Copy, err = v.Read(e.Table, v.Reading, x.Copy)
-	if err != nil || !x.index.Describes(e.Copy) {
+	r := v.Reading
+	r.Known = x.ofCopy.omitKnown(r.Known)
+	e.Copy, err = v.Read(e.Table, r, x.Copy)
+	if err != nil || !x.index.Describes(e.Copy) || e.Copy.HidesKey() && !e.Copy.hasKnownRows() {
 		return ErrExcerpt
 	}
 	// Later versions of the file are read with the date formats that were detected in the stored copy, and
@@ -118,7 +122,7 @@ func (e *Edits) CheckExcerpts(x *Excerpts) (err error) {
 		return err
 	}
 	isSamePlace := func(a, b gap) bool { return a.at == b.at }
-	if !slices.EqualFunc(e.File.excerpt.gaps, x.ofFile.gaps, isSamePlace) ||
+	if !slices.EqualFunc(e.File.excerpt.gaps, x.ofFile.gaps, isSamePlace) || e.mayMatchOtherwise() ||
 		len(e.Fresh)+len(e.Calculations) > 0 || e.CheckNeedsConfirmation(false) != nil {
 		return ErrExcerpt
 	}

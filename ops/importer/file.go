@@ -12,6 +12,7 @@ import (
 
 	"aergo/format"
 	"aergo/format/form"
+	"aergo/format/keyless"
 	"aergo/internal/hint"
 	"aergo/ops/edit"
 	"aergo/ops/importer/change"
@@ -31,7 +32,8 @@ type File struct {
 	// tuples returns the encoded keys in ascending order. They are computed on first use.
 	tuples func() [][]byte
 
-	excerpt *excerpt // nil for a whole file
+	excerpt  *excerpt          // nil for a whole file
+	snapshot *keyless.Snapshot // of Rows; nil if the table has a key
 }
 
 // View maps a file to its table, whose columns may have been renamed since the file was written.

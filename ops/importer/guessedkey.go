@@ -8,7 +8,6 @@ import (
 
 	"aergo/format"
 	"aergo/format/findkey"
-	"aergo/format/keyless"
 	"aergo/internal/lists"
 	"aergo/ops/importer/change"
 	"aergo/repo/state/key"
@@ -77,9 +76,7 @@ func (e *Edits) FindWithoutKey(v View, data []byte) (*Edits, error) {
 			return nil, err
 		}
 	}
-	if r.Known, err = keyless.TakeSnapshot(copied.Rows); err != nil {
-		return nil, err
-	}
+	r.Known = copied.Snapshot()
 	out := &Edits{Table: t, Copy: copied}
 	return out, out.Find(&v, r, data, false)
 }

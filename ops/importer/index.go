@@ -48,7 +48,7 @@ func (r *ReadSettings) CanIndex() bool {
 func (f File) NewIndex(scale pieces.Scale) *Index {
 	dialect := f.Rows.Dialect()
 	hasLineFeeds := dialect.LineEnd != "\r" && !strings.HasPrefix(strings.ToLower(dialect.Encoding), "utf-16")
-	if !f.Reading.CanIndex() || isKeyless(f.Options) || len(f.Reading.loose) > 0 || !hasLineFeeds || len(f.keys().nonCanonical) > 0 {
+	if !f.Reading.CanIndex() || len(f.Reading.loose) > 0 || !hasLineFeeds || len(f.keys().nonCanonical) > 0 {
 		return nil
 	}
 	if f.Options.TakesStrayBytes { // only the whole file shows that
@@ -144,7 +144,8 @@ func (x *Index) CutText(copied StoredText, text pieces.Text, rows change.List) (
 		}
 		out.File = append(out.File, file[last.To+last.Shift:g.From+g.Shift]...)
 		text := file[g.From+g.Shift : g.To+g.Shift]
-		out.ofCopy.gaps = append(out.ofCopy.gaps, gap{at: len(out.Copy), text: text, marks: x.marksIn(g)})
+		after := x.Marks[x.sectionAt(g.To)].Key
+		out.ofCopy.gaps = append(out.ofCopy.gaps, gap{at: len(out.Copy), text: text, marks: x.marksIn(g), after: after})
 		out.ofFile.gaps = append(out.ofFile.gaps, gap{at: len(out.File)})
 		last = g
 	}

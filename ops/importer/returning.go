@@ -244,12 +244,10 @@ func (s *baseSearch) allEdits(ctx context.Context, behind change.List) (change.L
 		return *s.edits, nil
 	}
 
-	f := s.file
-	known, err := f.Reading.Known.After(f.AsWritten(undone))
+	f, err := s.file.Expecting(undone)
 	if err != nil {
 		return nil, err
 	}
-	f.Reading.Known = known
 	if f, err = f.Reread(f.Data); err != nil {
 		return nil, err
 	}

@@ -219,8 +219,8 @@ func (r ReadSettings) Stored() ReadSettings {
 
 // buildFile returns a [File] for the rows that were read from data, sorted by key. If the file has no key
 // column, it first assigns keys to the rows.
-func (r ReadSettings) buildFile(data []byte, rows *format.Table, opt format.Options) (File, error) {
-	f := File{File: form.File{Format: r.Format, Data: data, Rows: rows, Options: opt}, Reading: r, Names: map[string]string{}}
+func (r ReadSettings) buildFile(data []byte, rows *format.Table, opt format.Options) (f File, err error) {
+	f = File{File: form.File{Format: r.Format, Data: data, Rows: rows, Options: opt}, Reading: r, Names: map[string]string{}}
 	f.keys = sync.OnceValue(func() *keyMatcher { return newKeyMatcher(rows) })
 	f.tuples = sync.OnceValue(func() [][]byte { return tuplesOf(rows) })
 	for _, c := range rows.Columns() {
@@ -230,7 +230,7 @@ func (r ReadSettings) buildFile(data []byte, rows *format.Table, opt format.Opti
 	}
 	if isKeyless(opt) {
 		by := keyless.Matching{Extent: r.once == nil || keyless.Extent(r.once.DeleteMissing), FormerKey: r.formerKey, Seed: r.KeySeed}
-		if err := keyless.Identify(rows, r.Known, by); err != nil {
+		if f.snapshot, err = keyless.Identify(rows, r.Known, by); err != nil {
 			return f, err
 		}
 	}

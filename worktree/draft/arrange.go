@@ -52,8 +52,9 @@ func (b *Builder) Arrange(
 		return nil, false, err
 	}
 
-	if !part.File.IsExcerpt() {
+	if !part.File.IsExcerpt() { // an excerpt keeps the order of its rows, and so their keys
 		b.contents.PutIndex(contents.Name(a.Data), arranged)
+		err = b.record.StoreRowKeys(w, arranged)
 	}
 
 	var columns form.Difference
@@ -69,7 +70,7 @@ func (b *Builder) Arrange(
 			w.Form.Replaced = columns.Before
 		}
 	}
-	return a.Data, columns.Changed || len(frame.Changed(a.Before, a.After)) > 0, b.record.StoreRowKeys(w, arranged)
+	return a.Data, columns.Changed || len(frame.Changed(a.Before, a.After)) > 0, err
 }
 
 // needsTableDecimals reports whether a text file has a decimal column, and the form that a rebuild gives.

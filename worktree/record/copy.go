@@ -103,7 +103,7 @@ func (r *Record) renewedVersions(name string, w *File, base, file []byte) [][2]s
 
 // ReadCopy parses the copy of a file, whose table is shown.
 func (r *Record) ReadCopy(ctx context.Context, w *File, shown *importer.Table) (importer.File, error) {
-	if err := r.loadRowKeys(w); err != nil {
+	if err := r.LoadRowKeys(w); err != nil {
 		return importer.File{}, err
 	}
 	if parsed, ok := r.takeParsed(w, shown); ok {
@@ -120,12 +120,16 @@ func (r *Record) ReadCopy(ctx context.Context, w *File, shown *importer.Table) (
 	return copied, err
 }
 
-// loadRowKeys loads the keys of the rows of a file's stored copy into w.Reading.
+// LoadRowKeys loads the keys of the rows of a file's stored copy into w.Reading.
 //
 // A file without key columns has its row keys stored beside the copy. Each time the file is read, its rows
 // are matched with the copy's rows and inherit their keys.
-func (r *Record) loadRowKeys(w *File) error {
+func (r *Record) LoadRowKeys(w *File) error {
 	if w.Rows == "" {
+		return nil
+	}
+	if w.Rows == r.storedRows {
+		w.Reading.Known = r.storedKeys
 		return nil
 	}
 	data, err := r.contents.Load(w.Rows)
@@ -142,9 +146,9 @@ func (r *Record) StoreRowKeys(w *File, copied importer.File) (err error) {
 	if !copied.HidesKey() {
 		return nil
 	}
-	if w.Reading.Known, err = keyless.TakeSnapshot(copied.Rows); err == nil {
-		w.Rows, err = r.contents.Put(w.Reading.Known.Bytes())
-	}
+	w.Reading.Known = copied.Snapshot()
+	w.Rows, err = r.contents.Put(w.Reading.Known.Bytes())
+	r.storedRows, r.storedKeys = w.Rows, w.Reading.Known
 	return err
 }
 

@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"aergo/format/keyless"
 	"aergo/internal/hint"
 	"aergo/repo/crypt"
 	"aergo/repo/durable"
@@ -41,6 +42,8 @@ type Record struct {
 	isAsLoaded   bool   // State follows from text alone, so it need not be parsed again
 	settledBytes int64  // the size of the files whose sightings were settled, but not saved
 	parsed       map[string]parsedFile
+	storedKeys   *keyless.Snapshot // what StoreRowKeys has last stored
+	storedRows   string            // the name of storedKeys
 }
 
 // A Cache holds what follows from the copies of files, and is told when that no longer holds.

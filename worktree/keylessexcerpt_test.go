@@ -1,0 +1,114 @@
+package worktree_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"strings"
+	"testing"
+
+	"aergo/internal/test/must"
+	"aergo/internal/test/random"
+	"aergo/internal/test/tier"
+	"aergo/repo"
+	"aergo/repo/state/key"
+	"aergo/table"
+	"aergo/table/hiddenkey"
+	"aergo/worktree"
+)
+
+// withoutKey is a dialect whose column id is no key.
+type withoutKey struct {
+	*dialect
+	mark string // the end of the first rows' hidden keys
+}
+
+func newKeylessLedger(t *testing.T, d *dialect, pieceSize int, data []byte) (*ledger, withoutKey) {
+	l := newLedger(t, "t.csv", pieceSize, data, worktree.Request{Reading: d.reading, Key: []string{hiddenkey.Column}})
+	kind := withoutKey{dialect: d}
+	must.Do(t, l.api.Rows(t.Context(), "t", "", func(row repo.Row) error {
+		kind.mark = string(randomMark.Find(row.Tuple))
+		return nil
+	}))
+	return l, kind
+}
+
+// keyOf returns the hidden key of the row that has the number n, or would have it.
+func (k withoutKey) keyOf(n int) key.Component {
+	return key.Text(strings.TrimSuffix(fmt.Sprintf("%07d.%d", n/10, n%10), ".0") + k.mark)
+}
+
+func (k withoutKey) change(r *rand.Rand) table.Spec {
+	spec := k.dialect.change(r)
+	var n int
+	_, _ = fmt.Sscanf(spec.Key[0].String(), "%d", &n) // a number
+	spec.Key[0] = k.keyOf(n)
+	return spec
+}
+
+func TestExcerptsWithoutAKeyGiveTheResultsOfWholeFiles(t *testing.T) {
+	excerpts, rounds := 0, tier.Rounds(t, len(dialects))
+	random.Each(t, rounds, func(t *testing.T, seed uint64) {
+		r, d := rand.New(rand.NewPCG(seed, 0)), dialects[seed%uint64(len(dialects))]
+		data := d.file(r)
+		p := &ledgerPair{t: t, history: []string{d.name}}
+		var kind withoutKey
+		p.excerpted, kind = newKeylessLedger(t, &d, smallPieces, data)
+		p.whole, _ = newKeylessLedger(t, &d, noPieces, data)
+		p.runRandomSteps(r, kind)
+		excerpts += p.excerpted.excerpts
+	})
+	if excerpts < rounds {
+		t.Errorf("only %d comparisons in %d rounds have read excerpts", excerpts, rounds)
+	}
+}
+
+func TestEditsWithoutAKeyTouchFewPieces(t *testing.T) {
+	d := dialects[0]
+	l, kind := newKeylessLedger(t, &d, smallPieces, d.file(nil))
+	must.Do(t, os.WriteFile(l.piecesWith(d.row(5000))[0], []byte("damaged"), 0o644)) // reading the whole copy would fail
+
+	for _, edit := range [][3]string{
+		{"n8000,", "edited,", "Added:0 Changed:1 Removed:0"},
+		{d.row(7000), d.row(7000) + d.row(7000), "Added:1 Changed:0 Removed:0"},
+		{d.row(9000), "", "Added:0 Changed:0 Removed:1"},
+	} {
+		l.replace(edit[0], edit[1])
+		l.wantStatus(edit[2])
+		l.mustStage()
+		l.commitAndWrite()
+	}
+	must.Do(t, l.apply(putName(kind.keyOf(6000), "written"), putName(kind.keyOf(6505), "new")))
+	l.commitAndWrite()
+	l.replace("\n6000,written,", "\n6000,again,")
+	l.replace(d.row(6500)+",new,", d.row(6500)+",new,1.00")
+	l.wantStatus("Added:0 Changed:2 Removed:0")
+}
+
+// A line that is deleted and typed again gives the file its old bytes, and so its old index, but another key.
+func TestAnIndexOutlivesTheKeysOfItsRows(t *testing.T) {
+	d := dialects[0]
+	l, kind := newKeylessLedger(t, &d, smallPieces, d.file(nil))
+	moved := table.Spec{Code: table.Put, Table: "t", Key: []key.Component{kind.keyOf(2005)}}
+	must.Do(t, l.api.Rows(t.Context(), "t", "", func(row repo.Row) error {
+		if strings.Contains(string(row.Data), "n5000") {
+			moved.Fields = table.FieldList([]byte(string(row.Data)))
+		}
+		return nil
+	}))
+	index, data := l.ownFiles("*.index")[0], l.read()
+	stale, err := os.ReadFile(index)
+	must.Do(t, err)
+	must.Do(t, l.apply(moved, table.Spec{Code: table.Del, Table: "t", Key: []key.Component{kind.keyOf(5000)}}))
+	l.commitAndWrite()
+	l.save(data)
+	l.mustStage()
+	l.commitAndWrite()
+	must.Do(t, os.WriteFile(index, stale, 0o644))
+
+	must.Do(t, l.apply(putName(kind.keyOf(2005), "written")))
+	l.commitAndWrite()
+	if want := strings.Replace(string(data), "n5000", "written", 1); string(l.read()) != want {
+		t.Errorf("the row in the middle of the file has not got its change: %s", l.status())
+	}
+}
