@@ -43,6 +43,9 @@ func (k withoutKey) change(r *rand.Rand) table.Spec {
 	var n int
 	_, _ = fmt.Sscanf(spec.Key[0].String(), "%d", &n) // a number
 	spec.Key[0] = k.keyOf(n)
+	if n%10 != 0 {
+		spec.Code = table.Insert
+	}
 	return spec
 }
 
@@ -78,7 +81,9 @@ func TestEditsWithoutAKeyTouchFewPieces(t *testing.T) {
 		l.mustStage()
 		l.commitAndWrite()
 	}
-	must.Do(t, l.apply(putName(kind.keyOf(6000), "written"), putName(kind.keyOf(6505), "new")))
+	added := putName(kind.keyOf(6505), "new")
+	added.Code = table.Insert
+	must.Do(t, l.apply(putName(kind.keyOf(6000), "written"), added))
 	l.commitAndWrite()
 	l.replace("\n6000,written,", "\n6000,again,")
 	l.replace(d.row(6500)+",new,", d.row(6500)+",new,1.00")
@@ -89,7 +94,7 @@ func TestEditsWithoutAKeyTouchFewPieces(t *testing.T) {
 func TestAnIndexOutlivesTheKeysOfItsRows(t *testing.T) {
 	d := dialects[0]
 	l, kind := newKeylessLedger(t, &d, smallPieces, d.file(nil))
-	moved := table.Spec{Code: table.Put, Table: "t", Key: []key.Component{kind.keyOf(2005)}}
+	moved := table.Spec{Code: table.Insert, Table: "t", Key: []key.Component{kind.keyOf(2005)}}
 	must.Do(t, l.api.Rows(t.Context(), "t", "", func(row repo.Row) error {
 		if strings.Contains(string(row.Data), "n5000") {
 			moved.Fields = table.FieldList([]byte(string(row.Data)))
@@ -110,5 +115,22 @@ func TestAnIndexOutlivesTheKeysOfItsRows(t *testing.T) {
 	l.commitAndWrite()
 	if want := strings.Replace(string(data), "n5000", "written", 1); string(l.read()) != want {
 		t.Errorf("the row in the middle of the file has not got its change: %s", l.status())
+	}
+}
+
+// Whether such rows pair depends on which columns are labels or constant, and an excerpt may differ in that.
+func TestRowsThatMayPairOtherwiseAreMatchedAmongAllRows(t *testing.T) {
+	d := dialects[0]
+	l, _ := newKeylessLedger(t, &d, smallPieces, d.file(nil))
+	data := l.read()
+	for row, want := range map[string]string{
+		"1,other,0.50,2024-02-14,y\n": "Added:1 Changed:0 Removed:1",
+		"1,n5000,0.50,2024-02-14,y\n": "Added:0 Changed:1 Removed:0",
+	} {
+		l.save(data)
+		l.replace(d.row(5000), row)
+		if l.wantStatus(want); l.excerpts > 0 {
+			t.Errorf("%q was matched within an excerpt", row)
+		}
 	}
 }
