@@ -307,9 +307,6 @@ func (c *csvLineEncoder) hasSpecial(text []byte) bool {
 			bytes.IndexByte(text, '\n') >= 0 || bytes.IndexByte(text, '\r') >= 0
 	}
 	special, found := c.special, byte(0)
-	for ; len(text) >= 4; text = text[4:] {
-		found |= special[text[0]] | special[text[1]] | special[text[2]] | special[text[3]]
-	}
 	for _, b := range text {
 		found |= special[b]
 	}

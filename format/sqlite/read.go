@@ -97,11 +97,11 @@ type column struct {
 	isGenerated bool
 }
 
-// query runs sql and calls fn for each result row.
-func query(db *sqlite3.Conn, sql string, fn func(*sqlite3.Stmt) error) error {
+// query runs sql and calls fn for each result row. SQLite's errors pass through wrap.
+func query(db *sqlite3.Conn, wrap func(error) error, sql string, fn func(*sqlite3.Stmt) error) error {
 	st, _, err := db.Prepare(sql)
 	if err != nil {
-		return damagedError(err)
+		return wrap(err)
 	}
 	defer func() { _ = st.Close() }() // Close only repeats the result of Err
 	for st.Step() {
@@ -110,14 +110,14 @@ func query(db *sqlite3.Conn, sql string, fn func(*sqlite3.Stmt) error) error {
 		}
 	}
 	if err := st.Err(); err != nil {
-		return damagedError(err)
+		return wrap(err)
 	}
 	return nil
 }
 
 // listTables returns the names of all tables but virtual ones, which cannot be read without their modules.
 func listTables(db *sqlite3.Conn) (names []string, err error) {
-	err = query(db, `SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage > 0 AND name NOT LIKE 'sqlite\_%' ESCAPE '\' ORDER BY rowid`, func(st *sqlite3.Stmt) error {
+	err = query(db, damagedError, `SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage > 0 AND name NOT LIKE 'sqlite\_%' ESCAPE '\' ORDER BY rowid`, func(st *sqlite3.Stmt) error {
 		names = append(names, st.ColumnText(0))
 		return nil
 	})
@@ -125,7 +125,7 @@ func listTables(db *sqlite3.Conn) (names []string, err error) {
 }
 
 func columnsOf(db *sqlite3.Conn, table string) (columns []column, err error) {
-	err = query(db, "SELECT name, type, hidden FROM pragma_table_xinfo("+sqlite3.Quote(table)+")", func(st *sqlite3.Stmt) error {
+	err = query(db, damagedError, "SELECT name, type, hidden FROM pragma_table_xinfo("+sqlite3.Quote(table)+")", func(st *sqlite3.Stmt) error {
 		columns = append(columns, column{st.ColumnText(0), strings.Contains(strings.ToUpper(st.ColumnText(1)), "BOOL"), st.ColumnBool(2)})
 		return nil
 	})
@@ -211,7 +211,7 @@ func read(db *sqlite3.Conn, logged bool, opt format.Options) (*format.Table, err
 	expansion := format.Expansion{FileBytes: size} // defaults and generated columns take no room in the file
 	floats := typed.Floats{Null: opt.Null}
 	number, fields := 0, make([]value.Field, 0, len(columns))
-	err = query(db, "SELECT "+strings.Join(quoted, ", ")+" FROM "+sqlite3.QuoteIdentifier(table), func(st *sqlite3.Stmt) error {
+	err = query(db, damagedError, "SELECT "+strings.Join(quoted, ", ")+" FROM "+sqlite3.QuoteIdentifier(table), func(st *sqlite3.Stmt) error {
 		number++
 		fields = fields[:0]
 		for _, i := range byName {

@@ -337,15 +337,10 @@ func (t *table) fit(tuple []byte, f field, enc []byte) ([]byte, error) {
 
 // eachRow runs sql and calls fn for each result row. It returns SQLite's errors unchanged.
 func eachRow(db *sqlite3.Conn, sql string, fn func(*sqlite3.Stmt)) error {
-	st, _, err := db.Prepare(sql)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = st.Close() }() // Close only repeats the result of Err
-	for st.Step() {
+	return query(db, func(err error) error { return err }, sql, func(st *sqlite3.Stmt) error {
 		fn(st)
-	}
-	return st.Err()
+		return nil
+	})
 }
 
 // queryInt returns the result of a query for one integer, or 0 for null.

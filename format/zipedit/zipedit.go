@@ -138,10 +138,6 @@ func (a *Archive) Names(prefix string) []string {
 	})
 }
 
-// WillLoad, unless it is nil, is told the size of each file that Part is about to load. A program may set it
-// at its start, in order to give up while it still can: Go does not survive an allocation that fails.
-var WillLoad func(bytes int64)
-
 // Part returns the contents of the named file, or nil if there is none.
 func (a *Archive) Part(name string) []byte {
 	f := a.files[name]
@@ -151,9 +147,6 @@ func (a *Archive) Part(name string) []byte {
 	if f.UncompressedSize64 > MaxBytes {
 		a.Fail(format.NewError(format.ErrLimit, "%s in the workbook exceeds the limit of %d bytes", name, MaxBytes))
 		return nil
-	}
-	if WillLoad != nil {
-		WillLoad(int64(f.UncompressedSize64))
 	}
 	r, err := f.Open()
 	if err != nil {

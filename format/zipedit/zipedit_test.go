@@ -34,17 +34,3 @@ func TestACompressedFolderIsCopied(t *testing.T) {
 		}
 	}
 }
-
-func TestTheSizeOfAPartIsAnnounced(t *testing.T) {
-	empty := New(nil, nil)
-	empty.Put("sheet.xml", make([]byte, 1000))
-	file, err := empty.Bytes()
-	must.Do(t, err)
-
-	var sizes []int64
-	WillLoad = func(bytes int64) { sizes = append(sizes, bytes) }
-	defer func() { WillLoad = nil }()
-	if open(t, file).Part("sheet.xml"); !slices.Equal(sizes, []int64{1000}) {
-		t.Errorf("it has announced %v", sizes)
-	}
-}

@@ -6,8 +6,6 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"sync/atomic"
-
-	"aergo/format/zipedit"
 )
 
 // GC percentages for App.SetGCPercent.
@@ -32,7 +30,7 @@ type Memory struct {
 // WatchMemory calls giveUp, which must end the process, with an error that wraps ENOMEM.
 func WatchMemory(giveUp func(error)) *Memory {
 	m := &Memory{}
-	check := func(live uint64) int64 {
+	boundMemory(func(live uint64) int64 {
 		if live < minWatchedBytes || m.isSteady.Load() {
 			return math.MaxInt64
 		}
@@ -41,11 +39,7 @@ func WatchMemory(giveUp func(error)) *Memory {
 			giveUp(err)
 		}
 		return most
-	}
-	boundMemory(check)
-	// A sheet's XML is loaded and edited in a few huge blocks, which can fail between two collections.
-	const copies = 7
-	zipedit.WillLoad = func(bytes int64) { check(copies * uint64(bytes)) }
+	})
 	return m
 }
 
