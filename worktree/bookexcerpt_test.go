@@ -3,13 +3,17 @@ package worktree_test
 import (
 	"archive/zip"
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/xuri/excelize/v2"
@@ -197,4 +201,18 @@ func TestExcerptsOfFilledColumnsGiveTheResultsOfWholeFiles(t *testing.T) {
 		p.whole = newLedger(t, "t.xlsx", noPieces, data, worktree.Request{})
 		p.runRandomSteps(r, b)
 	})
+}
+
+func TestANewWorkbookMayBeRefusedBeforeItIsRead(t *testing.T) {
+	l := newPlainLedger(t, noPieces)
+	path := filepath.Join(l.folder, "huge.xlsx")
+	must.Do(t, os.WriteFile(path, []byte("reading this would fail"), 0o644))
+	err := l.tree(func(w *worktree.Tree) error {
+		w.CheckWorkbook = func(at string) error { return fmt.Errorf("%s: %w", at, syscall.ENOMEM) }
+		_, err := w.Stage(t.Context(), []string{"huge.xlsx"}, worktree.Request{})
+		return err
+	})
+	if !errors.Is(err, syscall.ENOMEM) || !strings.Contains(err.Error(), path) {
+		t.Errorf("staging ends with %v", err)
+	}
 }

@@ -51,7 +51,8 @@ func newLedger(t *testing.T, name string, pieceSize int, data []byte, req worktr
 	must.Do(t, err)
 	t.Cleanup(func() { must.Do(t, l.api.Close()) })
 	l.save(data)
-	if req.Table = "t"; req.Key == nil {
+	req.Table = "t"
+	if req.Key == nil {
 		req.Key = []string{"id"}
 	}
 	must.Do(t, l.tree(func(w *worktree.Tree) error {

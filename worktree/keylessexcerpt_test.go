@@ -129,7 +129,8 @@ func TestRowsThatMayPairOtherwiseAreMatchedAmongAllRows(t *testing.T) {
 	} {
 		l.save(data)
 		l.replace(d.row(5000), row)
-		if l.wantStatus(want); l.excerpts > 0 {
+		l.wantStatus(want)
+		if l.excerpts > 0 {
 			t.Errorf("%q was matched within an excerpt", row)
 		}
 	}

@@ -27,6 +27,11 @@ func (t *Tree) admit(ctx context.Context, p *plan, req Request, known *owner.Ide
 	if err := acquire(ctx, t, p, req, known); err != nil {
 		return err
 	}
+	if t.CheckWorkbook != nil && p.Table == "" && filename.IsWorkbook(p.Path) {
+		if err := t.CheckWorkbook(t.disk.Absolute(filename.Path(p.Path))); err != nil {
+			return err
+		}
+	}
 	return sharer{t}.makePrivate(ctx, p, req)
 }
 

@@ -58,6 +58,8 @@ type clone struct {
 type Tree struct {
 	// Sharing applies to all workbooks that the tree stages.
 	Sharing Sharing
+	// CheckWorkbook, unless it is nil, may refuse a new workbook before it is read.
+	CheckWorkbook func(path string) error
 
 	*clone
 	git    *gitfiles.Followed

@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"archive/zip"
+	"cmp"
 	"fmt"
 	"math"
 	"os"
@@ -21,9 +23,9 @@ func importBytes(fileBytes int64) int64 { return min(3*fileBytes, 256<<20+fileBy
 const reservedBytes = 128 << 20
 
 // CheckFitsMemory fails with ENOMEM if there is too little free memory to import files of the given total
-// size. Running out of memory later would end the process without any advice.
-func CheckFitsMemory(fileBytes int64) error {
-	needed, free := importBytes(fileBytes), memoryFree("/", cgroupLimit())
+// size, and to hold heldBytes besides. Running out of memory later would end the process without any advice.
+func CheckFitsMemory(fileBytes, heldBytes int64) error {
+	needed, free := importBytes(fileBytes)+heldBytes, memoryFree("/", cgroupLimit())
 	if addresses := addressesFree("/"); addresses < math.MaxInt64 {
 		needed, free = needed+fileBytes+reservedBytes, min(free, addresses)
 	}
@@ -32,6 +34,21 @@ func CheckFitsMemory(fileBytes int64) error {
 	}
 	return fmt.Errorf("importing a file of %s needs at least %s of memory, but only %s are free: %w",
 		ui.Bytes(fileBytes), ui.Bytes(needed), ui.Bytes(free), syscall.ENOMEM)
+}
+
+// CheckWorkbookFits is CheckFitsMemory for a workbook that is to be tracked. Its XML is edited in a few huge
+// blocks, which can fail to be allocated before WatchMemory gets its turn.
+func CheckWorkbookFits(path string) error {
+	const copies, mostBytes = 5, 1 << 40 // a file may state any size, which must not overflow the sum
+	z, err := zip.OpenReader(path)
+	if err != nil { // reading the workbook reports it
+		return nil
+	}
+	var packed, unpacked uint64
+	for _, f := range z.File {
+		packed, unpacked = packed+min(f.CompressedSize64, mostBytes), unpacked+min(f.UncompressedSize64, mostBytes)
+	}
+	return cmp.Or(CheckFitsMemory(int64(packed), int64(copies*unpacked)), z.Close())
 }
 
 // memoryCeiling returns the most memory that Go's runtime can hold, given that it has mapped so many bytes.

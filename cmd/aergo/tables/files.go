@@ -141,6 +141,7 @@ func (a Commands) withFiles(r repo.API, fn func(t *worktree.Tree) error) error {
 	if err != nil {
 		return err
 	}
+	t.CheckWorkbook = cli.CheckWorkbookFits
 	err = fn(t)
 	if a.CommandName != "add" {
 		err = referToAdd(err)

@@ -239,7 +239,7 @@ func (a Commands) checkFitsMemory(o importOptions) error {
 			total += info.Size()
 		}
 	}
-	return cli.CheckFitsMemory(total)
+	return cli.CheckFitsMemory(total, 0)
 }
 
 // importInput opens the input of an import. Several files are concatenated, and described in o.Parts. So is a

@@ -223,7 +223,7 @@ func (in *partsInput) addFolder(ctx context.Context, typed string) error {
 	}
 	contents := folder.Open(ctx, parts)
 	in.readers, in.open, in.o.hasFolder = append(in.readers, contents), append(in.open, contents), true
-	return cli.CheckFitsMemory(total)
+	return cli.CheckFitsMemory(total, 0)
 }
 
 func (in *partsInput) addPart(p repo.ImportPart, folders []parquet.FolderValue) {
