@@ -220,8 +220,7 @@ func (p *portion) read(ctx context.Context, f *feed, plain execution.PlainDeclar
 
 // readChunks decodes the portion's chunks into p.txs.
 func (p *portion) readChunks(ctx context.Context, f *feed) (err error) {
-	var chunk *object.Chunk
-	var last object.Hash
+	decoded := map[object.Hash]*object.Chunk{} // an order may jump between chunks, which p.txs retains anyway
 	var names []string
 	var dict any
 	n := uint64(0)
@@ -232,17 +231,18 @@ func (p *portion) readChunks(ctx context.Context, f *feed) (err error) {
 	p.txs = slices.Grow(p.txs[:0], int(n))
 	for _, at := range p.ranges {
 		ref := at.batch.Chunks[at.chunk]
-		if chunk == nil || ref.Hash != last || ref.Count != uint64(len(chunk.Transactions)) {
+		chunk := decoded[ref.Hash]
+		if chunk == nil || ref.Count != uint64(len(chunk.Transactions)) {
 			if chunk, err = f.readChunk(ctx, at); err != nil {
 				return err
 			}
-			last = ref.Hash
-			// Consecutive small batches mostly use the same table and field names, so reuse the prepared
-			// dictionary of names.
-			if dict == nil || !slices.Equal(names, chunk.Names) {
-				names = chunk.Names
-				dict = f.runtime.Prepare(chunk.Names)
-			}
+			decoded[ref.Hash] = chunk
+		}
+		// Consecutive small batches mostly use the same table and field names, so reuse the prepared
+		// dictionary of names.
+		if dict == nil || !slices.Equal(names, chunk.Names) {
+			names = chunk.Names
+			dict = f.runtime.Prepare(chunk.Names)
 		}
 		for i := range at.count {
 			it := stageTx{tx: &chunk.Transactions[at.skip+i], dict: dict, span: at.span, index: at.first + i}
