@@ -220,7 +220,9 @@ func (p *portion) read(ctx context.Context, f *feed, plain execution.PlainDeclar
 
 // readChunks decodes the portion's chunks into p.txs.
 func (p *portion) readChunks(ctx context.Context, f *feed) (err error) {
-	decoded := map[object.Hash]*object.Chunk{} // an order may jump between chunks, which p.txs retains anyway
+	decoded := map[chain.ChunkID]*object.Chunk{} // an order may jump between chunks, which p.txs retains anyway
+	var chunk *object.Chunk
+	var last object.Hash
 	var names []string
 	var dict any
 	n := uint64(0)
@@ -231,18 +233,17 @@ func (p *portion) readChunks(ctx context.Context, f *feed) (err error) {
 	p.txs = slices.Grow(p.txs[:0], int(n))
 	for _, at := range p.ranges {
 		ref := at.batch.Chunks[at.chunk]
-		chunk := decoded[ref.Hash]
-		if chunk == nil || ref.Count != uint64(len(chunk.Transactions)) {
-			if chunk, err = f.readChunk(ctx, at); err != nil {
+		if chunk == nil || ref.Hash != last || ref.Count != uint64(len(chunk.Transactions)) {
+			if chunk, err = f.readChunk(ctx, at, decoded); err != nil {
 				return err
 			}
-			decoded[ref.Hash] = chunk
-		}
-		// Consecutive small batches mostly use the same table and field names, so reuse the prepared
-		// dictionary of names.
-		if dict == nil || !slices.Equal(names, chunk.Names) {
-			names = chunk.Names
-			dict = f.runtime.Prepare(chunk.Names)
+			last = ref.Hash
+			// Consecutive small batches mostly use the same table and field names, so reuse the prepared
+			// dictionary of names.
+			if dict == nil || !slices.Equal(names, chunk.Names) {
+				names = chunk.Names
+				dict = f.runtime.Prepare(chunk.Names)
+			}
 		}
 		for i := range at.count {
 			it := stageTx{tx: &chunk.Transactions[at.skip+i], dict: dict, span: at.span, index: at.first + i}
@@ -253,12 +254,15 @@ func (p *portion) readChunks(ctx context.Context, f *feed) (err error) {
 	return nil
 }
 
-func (f *feed) readChunk(ctx context.Context, at chunkRange) (*object.Chunk, error) {
+func (f *feed) readChunk(ctx context.Context, at chunkRange, decoded map[chain.ChunkID]*object.Chunk) (_ *object.Chunk, err error) {
 	id := chain.ChunkID{Batch: at.batch.ID, Index: at.chunk}
 	if r := f.spans[at.span].Reconciled; r != nil && r.Chunks[id] != nil {
 		return r.Chunks[id], nil
 	}
-	return f.chain.Chunk(ctx, at.batch, at.chunk)
+	if decoded[id] == nil {
+		decoded[id], err = f.chain.Chunk(ctx, at.batch, at.chunk)
+	}
+	return decoded[id], err
 }
 
 // findRows reports whether each transaction is plain, and if so fills p.rows. The row changes that a merge
